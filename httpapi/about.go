@@ -40,6 +40,7 @@ const (
 	matches                     // checks If-Match and If-None-Match
 	tagged                      // matches, and sends an ETag
 	located                     // sends a Location
+	upserts                     // answers with 201 and a Location in place of 200 if it creates something
 	indexed                     // sends a Todod-Index, as all reads and writes do
 	fixed                       // does not depend on to-dos: sends an ETag and checks If-None-Match
 	follows                     // a stream of changes that can start after an event id

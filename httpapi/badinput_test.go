@@ -27,7 +27,7 @@ func TestBadBodies(t *testing.T) {
 		`{"title":{"title":"a"}}`:                "title must be a string",
 		`{"Title":"a"}`:                          `"Title" is not a known field`,
 		`{"title":"a","colour":"red"}`:           `"colour" is not a known field`,
-		`{"title":"a","id":7}`:                   `"id" is not a known field`,
+		`{"title":"a","id":7}`:                   `"id" is read-only`,
 		`{"title":"a","":1}`:                     `"" is not a known field`,
 		`{"title":"a","title":"a"}`:              `"title" is given twice`,
 		`{"title":"a","\u0074itle":"b"}`:         `"title" is given twice`,
@@ -71,7 +71,7 @@ func TestBadBodies(t *testing.T) {
 	}
 	for body, says := range map[string]string{
 		`{"title":null}`: "title must not be empty", `{"title":""}`: "title must not be empty", `{"done":"x"}`: "done must be",
-		`{"rev":1}`: `"rev" is not a known field`, `[]`: "body must be a JSON object",
+		`{"rev":1}`: `"rev" is read-only`, `[]`: "body must be a JSON object",
 	} {
 		w.do("PATCH", "/v1/lists/bob/entries/1", body).problem(api.CodeInvalid, "not_applied", says)
 	}
@@ -81,8 +81,8 @@ func TestBadBodies(t *testing.T) {
 func TestBodyMediaTypeAndSize(t *testing.T) {
 	w := newWorld(t)
 	const path, body = "/v1/lists/bob/entries", `{"title":"a"}`
-	for _, kind := range []string{"text/plain", "application/x-www-form-urlencoded", "application/jsonp", "application/merge-patch+json",
-		"application/json; charset=latin1", "application/json; charset", "", "*/*", "multipart/form-data; boundary=x"} {
+	for _, kind := range []string{"text/plain", "application/jsonp", "application/merge-patch+json",
+		"application/json; charset=latin1", "application/json; charset", "*/*", "multipart/form-data; boundary=x"} {
 		w.do("POST", path, body, "Content-Type: "+kind).problem(api.CodeMediaType, "not_applied", "application/json")
 	}
 	w.do("POST", path, body, "Content-Encoding: gzip").problem(api.CodeMediaType, "not_applied", "compressed")

@@ -43,7 +43,7 @@ func postBatch(req *request) error {
 	}
 	var in api.Batch
 	if err := decode(req, &in); err != nil {
-		return err
+		return explainReadOnly(err)
 	}
 	cmd := todo.Command{Batch: true, Ops: make([]todo.Op, len(in.Commands))}
 	asks := req.asksDefaultReminder()
@@ -103,13 +103,16 @@ func batchOp(op *todo.Op, c *api.Command) (err error) {
 	fields := wire.ChangeOf(&c.EntryPatch)
 	op.Kind, op.List, op.ID, op.To = batchKinds[c.Op], c.List, c.ID, c.To
 	op.IDOf, op.ParentOf, op.Seen = refOf(c.IDOf), refOf(c.ParentOf), c.SeenRev
+	op.Key = c.Key
 	onEntry := op.Kind != todo.Add && op.Kind != todo.DeleteList
 	takesFields := op.Kind == todo.Add || op.Kind == todo.Put || op.Kind == todo.Patch
 	switch {
 	case op.Kind == 0:
 		return &todo.Invalid{Field: "op", Reason: "must be " + batchOps}
-	case onEntry && c.ID == 0 && c.IDOf == nil:
+	case onEntry && c.ID == 0 && c.IDOf == nil && c.Key == "":
 		return &todo.Invalid{Field: "id", Reason: "is missing"}
+	case c.IfNoneMatch != "" && c.Key == "":
+		return &todo.Invalid{Field: "if_none_match", Reason: "belongs to a command with a key"}
 	case !onEntry && c.ID != 0:
 		return &todo.Invalid{Field: "id", Reason: "must not be given for " + c.Op}
 	case !onEntry && c.IDOf != nil:
@@ -135,6 +138,9 @@ func batchOp(op *todo.Op, c *api.Command) (err error) {
 	if c.IfMatch != "" {
 		op.If.Match, err = parseETags("if_match", c.IfMatch, false)
 	}
+	if err == nil && c.IfNoneMatch != "" {
+		op.If.NoneMatch, err = parseETags("if_none_match", c.IfNoneMatch, true)
+	}
 	return err
 }
 
@@ -147,6 +153,9 @@ func batchResult(res *fsm.Result) api.BatchResult {
 		if change.ID != 0 && item.Kind != todo.Delete && item.Kind != todo.Purge {
 			e := wire.Entry(res.Epoch, item.List, &item.Entry)
 			change.Entry = &e
+		}
+		if item.Kind == todo.Delete {
+			change.UID = item.Entry.More.Get().UID
 		}
 		if item.Origin.ID != 0 || item.Left().List != "" {
 			change.From = &api.EntryRef{List: item.Origin.List, ID: item.Origin.ID}

@@ -41,6 +41,7 @@ func describeAndCheck(table []route) (*openapi.Document, []string) {
 	for _, s := range d.asked {
 		d.schemas.Close(s)
 	}
+	allowReadOnly(d.schemas.Made)
 	d.doc.Components.Schemas = d.schemas.Made
 	for _, name := range d.schemas.Missing {
 		d.noteMissing("the glossary has no word for the field %s", name)
@@ -123,6 +124,12 @@ func (d *describer) route(r *route) {
 		}
 	}
 	op.Responses.Put(strconv.Itoa(r.answers()), d.answer(r))
+	if r.how&upserts != 0 {
+		creates := *r
+		creates.status = http.StatusCreated
+		creates.how |= located
+		op.Responses.Put("201", d.answer(&creates))
+	}
 	if r.how&(tagged|fixed) != 0 && r.method == http.MethodGet {
 		op.Responses.Put("304", &openapi.Response{Description: "The current state has one of the tags of If-None-Match.", Headers: headerRefs("ETag")})
 	}

@@ -109,6 +109,8 @@ func (r *route) chapter() string {
 		return "node"
 	case strings.Contains(r.path, "{list}/entries"), strings.Contains(r.path, "{list}/trash"), first == "batch", first == "undo", first == "entries", first == "search", first == "quick":
 		return "entries"
+	case strings.Contains(r.path, "{list}/keys"):
+		return "keys"
 	case first == "events", strings.HasSuffix(r.path, "{list}/events"), strings.HasSuffix(r.path, "{list}/sync"):
 		return "changes"
 	case first == "session", first == "welcome", first == "tokens", first == "people", first == "audit":
@@ -121,6 +123,7 @@ func (r *route) chapter() string {
 
 var chapters = []openapi.Tag{
 	{Name: "entries", Description: "To-dos of a list."},
+	{Name: "keys", Description: "To-dos under keys that you choose."},
 	{Name: "lists", Description: "Lists. A list is created with its first entry."},
 	{Name: "changes", Description: "Follow changes."},
 	{Name: "accounts", Description: "People, sessions, tokens and rights. A cluster has accounts from the first `todod user add` on. Until then everybody may do everything."},

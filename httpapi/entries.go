@@ -50,12 +50,12 @@ var entryRoutes = []route{
 	}},
 	{http.MethodPut, "/v1/lists/{list}/entries/{id}", putEntry, doParams, about{
 		id: "putEntry", who: writer, does: "Replace all fields of an entry", more: "It never creates an entry, and the uid stays unless you give another one. If the entry repeats, done moves it to its next date, as in a patch. " +
-			"A field that is newer than cluster version 1 stays unless you give it.",
+			"A field that is newer than cluster version 1 stays unless you give it.\n\n" + readOnlyDoc,
 		how: writes | tagged, body: api.NewEntry{Title: "Dentist", Date: "2018-12-20"}, gives: dentist, fails: []api.Code{api.CodeNotFound, api.CodeMoved},
 	}},
 	{http.MethodPatch, "/v1/lists/{list}/entries/{id}", patchEntry, editParams, about{
 		id: "patchEntry", who: writer, does: "Change some fields of an entry",
-		more: "The body is a JSON merge patch (RFC 7396). Patches of different fields never conflict; for the same field the later one wins.\n\nIf the entry repeats, done moves it to its next date and leaves it open. Send repeat null as well to finish it.",
+		more: "The body is a JSON merge patch (RFC 7396). Patches of different fields never conflict; for the same field the later one wins.\n\nIf the entry repeats, done moves it to its next date and leaves it open. Send repeat null as well to finish it.\n\n" + readOnlyDoc,
 		how:  writes | tagged, body: patch{"EntryPatch", api.NewEntry{}, map[string]any{"done": true}}, gives: dentist, fails: []api.Code{api.CodeNotFound, api.CodeMoved},
 	}},
 	{http.MethodDelete, "/v1/lists/{list}/entries/{id}", deleteEntry, dropParams, about{
@@ -95,7 +95,7 @@ var entryWords = openapi.Words{
 	"repeat":          {Description: "An RRULE of RFC 5545 without its name. Parts smaller than a day are refused.", MaxLength: todo.MaxRepeat, Examples: []any{"FREQ=WEEKLY;BYDAY=MO"}},
 	"repeat_from":     {Description: "done counts the next date from the day on which it was done, due from the day on which it was due.", Enum: []any{"", "due", "done"}},
 	"remind":          {Description: "Instants, or durations before or after the due time.", MaxItems: todo.MaxReminds, Items: &openapi.Schema{Examples: []any{"-PT15M"}}},
-	"uid":             {Description: "Identifies the entry for life, also in files and in other lists. Unique in a list. An entry without its own has one in exports.", MaxLength: todo.MaxUID},
+	"uid":             {Description: "Identifies the entry for life, also in files and in other lists. It is unique in a list, and is the key of the entry there. An entry without its own has one in exports.", MaxLength: todo.MaxUID},
 	"x":               {Type: object, Description: "An object of properties for clients, at most 96 KiB. It is kept as sent."},
 	"due":             {Description: "When it is due, made of date, time and tz: 2006-01-02, 2006-01-02T15:04:05 without a time zone, or with the offset of the zone."},
 	"completed":       {Description: "When it was done, in UTC. For an open entry that repeats, when it was last done."},
@@ -118,7 +118,7 @@ var entryWords = openapi.Words{
 func addEntry(req *request) error {
 	var in api.AddEntry
 	if err := decode(req, &in); err != nil {
-		return err
+		return explainReadOnly(err)
 	}
 	cmd, err := req.readQuick(&in)
 	asks := in.Remind == nil && req.asksDefaultReminder()
@@ -144,9 +144,14 @@ func addEntry(req *request) error {
 
 // onEntry returns a handler that applies one operation to the entry in the path and responds with the entry.
 func onEntry[In any](operation func(*In) (todo.Op, error)) handler {
+	return onEntryWith(unmarshal[In], operation)
+}
+
+// onEntryWith is onEntry with its own way to parse the body.
+func onEntryWith[In any](parse func([]byte, *In) error, operation func(*In) (todo.Op, error)) handler {
 	return func(req *request) error {
 		var in In
-		if err := decode(req, &in); err != nil {
+		if err := decodeWith(req, &in, parse); err != nil {
 			return err
 		}
 		op, err := operation(&in)
@@ -157,8 +162,13 @@ func onEntry[In any](operation func(*In) (todo.Op, error)) handler {
 		if err != nil {
 			return err
 		}
+		item := &res.Items[0]
+		if item.Kind == todo.Add { // a PUT with a new key
+			req.locate(item)
+			return req.sendItem(http.StatusCreated, &res)
+		}
 		if op.Kind == todo.Move || op.Kind == todo.Copy {
-			req.locate(&res.Items[0])
+			req.locate(item)
 		}
 		return req.sendItem(http.StatusOK, &res)
 	}
@@ -166,10 +176,10 @@ func onEntry[In any](operation func(*In) (todo.Op, error)) handler {
 
 // The handlers that change one entry.
 var (
-	putEntry = onEntry(func(in *wire.Put) (todo.Op, error) {
+	putEntry = onEntryWith(unmarshalEdit, func(in *wire.Put) (todo.Op, error) {
 		return todo.Op{Kind: todo.Put, Fields: in.Fields()}, nil
 	})
-	patchEntry = onEntry(func(in *api.EntryPatch) (todo.Op, error) {
+	patchEntry = onEntryWith(unmarshalEdit, func(in *api.EntryPatch) (todo.Op, error) {
 		return todo.Op{Kind: todo.Patch, Fields: wire.ChangeOf(in)}, nil
 	})
 	placeEntry = onEntry(func(in *api.Place) (todo.Op, error) {
@@ -184,7 +194,11 @@ var (
 func deleteEntry(req *request) error {
 	ops := []todo.Op{{Kind: todo.Delete}}
 	if req.query.is("purge") {
-		ops = append(ops, todo.Op{Kind: todo.Purge, List: req.list, ID: req.id})
+		purge := todo.Op{Kind: todo.Purge, List: req.list, ID: req.id}
+		if req.key != "" {
+			purge.IDOf = 1 // only Apply knows which entry the key names
+		}
+		ops = append(ops, purge)
 	}
 	return req.drop(ops...)
 }
@@ -200,6 +214,7 @@ func (req *request) drop(ops ...todo.Op) error {
 // writeHere applies an operation to the list or entry in the path, subject to the request's preconditions.
 func (req *request) writeHere(op todo.Op, more ...todo.Op) (res fsm.Result, err error) {
 	op.List, op.ID = req.list, req.id
+	op.Key = req.key
 	op.DefaultReminder = leavesReminders(&op) && req.asksDefaultReminder()
 	if op.If, err = conditions(req.r.Header); err != nil {
 		return res, err

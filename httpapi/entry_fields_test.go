@@ -91,7 +91,7 @@ func TestBadFields(t *testing.T) {
 		`"remind":["-PT15M"]`:                                                "remind needs a date",
 		`"date":"2018-12-19","remind":["soon"]`:                              "remind must hold durations",
 		`"remind":["a","a"]`:                                                 "remind",
-		`"completed":"2018-12-19T11:00:00Z"`:                                 `"completed" is not a known field`,
+		`"completed":"2018-12-19T11:00:00Z"`:                                 `"completed" is read-only`,
 	} {
 		w.do("POST", "/v1/lists/bob/entries", `{"title":"a",`+body+`}`).problem(api.CodeInvalid, "not_applied", says)
 	}

@@ -34,38 +34,70 @@ func accept[In, Out any](do func(*request, *In) (Out, error)) handler {
 type nothing struct{}
 
 // decode reads the JSON body strictly into in.
-func decode[T any](req *request, in *T) error {
+func decode[T any](req *request, in *T) error { return decodeWith(req, in, unmarshal[T]) }
+
+func unmarshal[T any](body []byte, in *T) error { return strict.Unmarshal(body, in) }
+
+// decodeWith reads the JSON body, and parses it into in.
+func decodeWith[T any](req *request, in *T, parse func([]byte, *T) error) error {
 	if _, none := any(in).(*nothing); none {
 		return nil
 	}
-	if err := req.isJSON(); err != nil {
-		return err
-	}
 	buf := req.s.buffer()
 	defer req.s.release(buf)
-	if err := req.body(buf); err != nil {
+	if err := req.readJSON(buf); err != nil {
 		return err
 	}
-	return strict.Unmarshal(buf.Bytes(), in)
+	return parse(buf.Bytes(), in)
 }
 
-// isJSON refuses a body that is not declared as JSON. Browsers send JSON to another site only after a preflight request, so this
-// also blocks cross-site forms.
-func (req *request) isJSON() error {
+var errNotJSON = problem.New(api.CodeMediaType, "the body must be JSON: send it with Content-Type: application/json")
+
+// readJSON reads a body that is declared as JSON into buf. Browsers send that type to another site only after a preflight
+// request, so this also blocks cross-site forms. curl -d declares no JSON, so its body counts if it begins with {.
+func (req *request) readJSON(buf *bytes.Buffer) error {
 	if err := req.isPlain(); err != nil {
 		return err
 	}
-	given := req.r.Header.Get("Content-Type")
+	if declaresJSON(req.r) {
+		return req.body(buf)
+	}
+	if !hasDefaultType(req.r) || mayBeFromBrowser(req.r) {
+		return errNotJSON
+	}
+	_, _ = io.CopyN(buf, req.r.Body, 1) // after an error, buf is empty
+	if buf.String() != "{" {
+		return errNotJSON
+	}
+	return req.body(buf)
+}
+
+// declaresJSON reports whether the type of the body is JSON in UTF-8.
+func declaresJSON(r *http.Request) bool {
+	given := r.Header.Get("Content-Type")
 	if given == "application/json" {
-		return nil
+		return true
 	}
 	kind, params, err := mime.ParseMediaType(given)
-	isPatch := req.r.Method == http.MethodPatch && kind == "application/merge-patch+json"
-	charset := params["charset"]
-	if err != nil || kind != "application/json" && !isPatch || charset != "" && !strings.EqualFold(charset, "utf-8") {
-		return problem.New(api.CodeMediaType, "the body must be JSON: send it with Content-Type: application/json")
+	if err != nil {
+		return false
 	}
-	return nil
+	if charset := params["charset"]; charset != "" && !strings.EqualFold(charset, "utf-8") {
+		return false
+	}
+	isPatch := r.Method == http.MethodPatch && kind == "application/merge-patch+json"
+	return kind == "application/json" || isPatch
+}
+
+// hasDefaultType reports whether the body has no type, or the one that curl -d sends.
+func hasDefaultType(r *http.Request) bool {
+	given := r.Header.Get("Content-Type")
+	return given == "" || given == "application/x-www-form-urlencoded"
+}
+
+// mayBeFromBrowser reports whether the request has a header that browsers add by themselves. A page cannot suppress all of them.
+func mayBeFromBrowser(r *http.Request) bool {
+	return r.Header["Cookie"] != nil || r.Header["Origin"] != nil || r.Header["Sec-Fetch-Site"] != nil
 }
 
 // isPlain refuses a compressed body.

@@ -41,6 +41,7 @@ type request struct {
 	vars      vars
 	list      string // the list in the path, in its stored form
 	id        uint64 // the entry in the path
+	key       string // the key in the path, in place of id
 	principal string // identifies the caller; see server.ReadOptions
 	page      bool   // it has a page token
 	admin     bool   // the principal is an admin; known for routes that need a person
@@ -85,6 +86,10 @@ func (req *request) readPath(res *resource) (err error) {
 		if req.list, err = req.listName(name); err != nil {
 			return err
 		}
+	}
+	if res.path == keyPath {
+		req.key, err = parseKey(req.vars.id)
+		return err
 	}
 	provisional := strings.HasPrefix(req.vars.id, "-") && strings.HasPrefix(res.path, "/list/") // only the page knows such a to-do
 	if res.hasEntry && !provisional {

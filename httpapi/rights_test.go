@@ -189,8 +189,9 @@ func (c *testCluster) signIn(who *role) string {
 // rev that added the to-dos.
 func (c *testCluster) list(name, ann string) (rev uint64) {
 	add := todo.Op{Kind: todo.Add, List: name, Fields: todo.Fields{Title: "a secret of " + name, More: &todo.More{Section: "Dairy"}}}
+	withKey := todo.Op{Kind: todo.Put, List: name, Key: login.UID, Fields: add.Fields}
 	for i, ops := range [][]todo.Op{
-		{{Kind: todo.AddList, List: name}}, {{Kind: todo.DeleteList, List: name}}, {add, add, add, add}, {{Kind: todo.Delete, List: name, ID: 4}},
+		{{Kind: todo.AddList, List: name}}, {{Kind: todo.DeleteList, List: name}}, {add, add, withKey, add}, {{Kind: todo.Delete, List: name, ID: 4}},
 		{{Kind: todo.Share, List: name, To: "will", May: todo.Write}}, {{Kind: todo.Share, List: name, To: "rita", May: todo.Read}},
 	} {
 		res, err := c.nodes[0].Write(context.Background(), todo.Command{Ops: ops, Batch: true}, server.WriteOptions{Principal: fsm.HashSecret(ann)})

@@ -33,6 +33,7 @@ type feature struct {
 // features lists the whole API. The busiest routes come first, because mux tries them in order.
 var features = []feature{
 	{entryRoutes, entryWords},
+	{keyRoutes, keyWords},
 	{quickRoutes, quickWords},
 	{bookRoutes, nil},
 	{queryRoutes, queryWords},
@@ -163,7 +164,7 @@ func (res *resource) pattern() string {
 	if res.path == davPath {
 		return "/dav{path:(?:/.*)?}"
 	}
-	return strings.Replace(res.path, "{list}/", "{list:[^/]*}/", 1)
+	return strings.NewReplacer("{list}/", "{list:[^/]*}/", "{key}", "{key:.*}").Replace(res.path)
 }
 
 func (res *resource) prepare(m *metrics) {
@@ -193,20 +194,23 @@ func (rs *routes) find(r *http.Request) (*resource, vars) {
 	if res := rs.plain[path]; res != nil {
 		return res, vars{}
 	}
-	if res, list := rs.findOfList(path); res != nil {
-		return res, vars{list: list}
+	if res, v := rs.findOfList(path); res != nil {
+		return res, v
 	}
 	return rs.match(r)
 }
 
 // findOfList handles the most common paths without mux, which would try a regular expression for each route.
-func (rs *routes) findOfList(path string) (*resource, string) {
+func (rs *routes) findOfList(path string) (*resource, vars) {
 	path, ok := strings.CutPrefix(path, listsPrefix)
 	list, rest, slash := strings.Cut(path, "/")
 	if !ok || !slash {
-		return nil, ""
+		return nil, vars{}
 	}
-	return rs.ofList[rest], list
+	if key, ok := strings.CutPrefix(rest, "keys/"); ok {
+		return rs.byPath[keyPath], vars{list: list, id: key}
+	}
+	return rs.ofList[rest], vars{list: list}
 }
 
 // match finds any path with mux.

@@ -41,7 +41,7 @@ func FuzzRoutes(f *testing.F) {
 // The busiest route, the entries of a list, bypasses mux.
 func TestEntriesRouteBypassesMux(t *testing.T) {
 	s := New(Config{Insecure: true, Node: newTestNode(t)})
-	if res, list := s.routes.findOfList("/v1/lists/b%20b/entries"); res == nil || res.path != "/v1/lists/{list}/entries" || list != "b%20b" {
-		t.Errorf("found %+v of %q", res, list)
+	if res, v := s.routes.findOfList("/v1/lists/b%20b/entries"); res == nil || res.path != "/v1/lists/{list}/entries" || v.list != "b%20b" {
+		t.Errorf("found %+v of %q", res, v.list)
 	}
 }

@@ -28,7 +28,7 @@ var tokenRoutes = []route{
 		more: "Programs send it as `Authorization: Bearer`, or as the password if they only know names and passwords. It is shown once. A token cannot make tokens, people or shares.\n\n" +
 			"A person has at most 100 tokens; a further one is refused. Of more than 100 sessions, the least recently used ends.\n\n" +
 			"A token with `lists` can neither see nor change targets, failed reminders and saved filters, and changes no preferences.",
-		how: forwarded, body: api.NewCredential{Name: "phone", ReadOnly: true, Lists: []string{"bob"}, Days: 90}, gives: api.Token{Token: "tdd_mfrggzdfmy2tqnrzgezdgnbvgyqk4x7a"},
+		how: forwarded, body: api.NewCredential{Name: "phone", ReadOnly: true, Lists: []string{"bob"}, Days: 90}, gives: api.Token{Token: "tdd_mfrggzdfmy2tqnrzgezdgnbvgyqk4x7a", ID: phone.ID},
 		fails: []api.Code{api.CodeConflict, api.CodeConflict, api.CodeNotFound},
 	}},
 	{http.MethodDelete, "/v1/tokens/{id}", accept(deleteCredential), nil, about{
@@ -49,6 +49,7 @@ var tokenWords = openapi.Words{
 	"NewCredential.name":  {Description: "The program or device.", MinLength: 1, MaxLength: maxTokenName},
 	"NewCredential.lists": {Description: "The only lists that it may use. Default: all.", MaxItems: maxOfLists},
 	"days":                {Description: "How many days it lasts. Default: until it was not used for 180 days.", Minimum: openapi.Int(0), Maximum: openapi.Int(maxTokenDays)},
+	"Token.id":            {Type: openapi.Types{"string"}, Description: "Identifies the token, in the list of tokens and to end it."},
 	"Token.token":         {Description: "The token. It is shown only once."},
 }
 
@@ -104,7 +105,7 @@ func postCredential(req *request, in *api.NewCredential) (out api.Token, err err
 		c.Idle = tokenIdle.Milliseconds()
 	}
 	_, err = req.changeAccounts(fsm.SignIn{Credential: c}, req.principal)
-	return api.Token{Token: token}, err
+	return api.Token{Token: token, ID: credentialID(&c)}, err
 }
 
 // deleteCredential revokes one of the caller's sessions or tokens.

@@ -54,6 +54,9 @@ func (req *request) write(cmd todo.Command) (res fsm.Result, err error) {
 	}
 	if res.Code != todo.OK {
 		f := problem.Refused(&res, cmd.Batch)
+		if res.Code == todo.NoEntry && res.At < len(cmd.Ops) && cmd.Ops[res.At].Key != "" {
+			f.Detail = strings.Replace(f.Detail, problem.Refusal(todo.NoEntry).Detail, noKey, 1)
+		}
 		if res.Code == todo.NoList && res.At < len(cmd.Ops) {
 			f.Detail += req.renameHint(cmd.Ops[res.At].List, res.Rev)
 		}

@@ -173,6 +173,34 @@ func (u *upgrade) wantAllWrites() {
 	waitFor(u.t, "equal hashes", func() bool { first := hash(0); return first == hash(1) && first == hash(2) })
 }
 
+// oldKey is the path of a to-do whose uid was stored before the upgrade.
+const oldKey = "/v1/lists/own/keys/gh/12"
+
+// wantKeysRefused checks that a new node reads by key, but refuses to write by key until all nodes are new.
+func (u *upgrade) wantKeysRefused(n *localnode.Node) {
+	u.t.Helper()
+	wantIn(u.t, u.bob.call(n, "GET", oldKey, ""), "Stored before")
+	var status int
+	var answer string
+	waitFor(u.t, "an answer", func() bool {
+		status, answer = u.bob.try(n, "PUT", oldKey, `{"title":"Too early"}`)
+		return !unavailable(status)
+	})
+	if status != http.StatusConflict || !strings.Contains(answer, `"code":"version"`) {
+		u.t.Errorf("a put by key at %s: %d %s", n.ID, status, answer)
+	}
+}
+
+// wantKeysWork checks that a uid from before the upgrade is a key.
+func (u *upgrade) wantKeysWork() {
+	u.t.Helper()
+	before := get[api.Entry](u.bob, u.nodes[0], oldKey)
+	u.bob.call(u.nodes[1], "PUT", oldKey, `{"title":"Put after"}`)
+	if after := get[api.Entry](u.bob, u.nodes[2], oldKey); before.Title != "Stored before" || after.ID != before.ID || after.Title != "Put after" {
+		u.t.Errorf("the key had %+v, and then %+v", before, after)
+	}
+}
+
 // The nodes compare their hashes every second, and one that differs exits.
 func TestRollingUpgrade(t *testing.T) {
 	t.Parallel()
@@ -220,9 +248,11 @@ func rollingUpgrade(t *testing.T, old release) {
 	}
 
 	t.Log("the upgrade itself")
+	u.bob.call(n1, "POST", "/v1/lists/own/entries", `{"title":"Stored before","uid":"gh/12"}`)
 	for _, n := range u.nodes[:2] {
 		restart(t, n, current)
 		u.settle(old.version())
+		u.wantKeysRefused(n)
 	}
 	u.lead(n3) // the next leader must find the reminder in its replica
 	u.bob.call(n3, "POST", "/v1/lists/own/entries", `{"title":"Dentist","remind":["`+time.Now().Add(8*time.Second).UTC().Format(time.RFC3339)+`"]}`)
@@ -231,6 +261,7 @@ func rollingUpgrade(t *testing.T, old release) {
 		waitFor(t, "the new version", func() bool { return u.cluster(n).GroupVersion > old.version() })
 	}
 	u.settle(u.cluster(n1).Reads)
+	u.wantKeysWork()
 	u.bob.addThread(n2, "/v1/lists/home/entries/1")
 	waitFor(t, "Bob's reminder", rang.Load)
 	stop()

@@ -111,7 +111,7 @@ func TestOldRequestsKeepTheirRules(t *testing.T) {
 	})
 }
 
-// newRequests need cluster version 3. TARGET stands for the ID of a webhook, and LOCAL for an address on this machine.
+// newRequests need cluster version 3 or later. TARGET stands for the ID of a webhook, and LOCAL for an address on this machine.
 var newRequests = []string{
 	`POST E/1/comments {"text":"Hello"}`, `DELETE E/1/comments/1`, `POST E/1/attachments?name=a.txt bytes`,
 	`POST E/1/reopen {"completed":"2026-01-01T00:00:00Z"}`, `POST E/1/skip`, `POST E/1/hand-over {"assignee":"bob"}`,
@@ -123,6 +123,7 @@ var newRequests = []string{
 	`PATCH /v1/cluster/settings {"attachments_mib":10}`, `PATCH /v1/cluster/settings {"heartbeat_url":"LOCAL"}`,
 	`PUT /v1/cluster/oidc {"issuer":"LOCAL","client_id":"todod","client_secret":"secret"}`, `DELETE /v1/cluster/oidc`, `DELETE /v1/session/oidc`,
 	`PUT /v1/reminders/targets/TARGET/changes {"lists":[]}`, `DELETE /v1/reminders/targets/TARGET/changes`,
+	`PUT /v1/lists/home/keys/k {"title":"New"}`, `PATCH /v1/lists/home/keys/k {"done":true}`, `DELETE /v1/lists/home/keys/k`,
 }
 
 // newAnswers are new requests that store nothing of version 3, with their status.

@@ -115,6 +115,7 @@ type NewCredential struct {
 // Token is a new token. It is shown once.
 type Token struct {
 	Token string `json:"token"`
+	ID    string `json:"id,omitempty"` // as in Credential; it revokes the token
 }
 
 // Share grants a person access to somebody else's list. May is read or write.

@@ -40,6 +40,7 @@ type Meta struct {
 	Consistency string        // of a read
 	LastContact time.Duration // for a stale read: since that node heard from a leader, or -1 for never
 	Replayed    bool          // it is the answer to an earlier request with the same key
+	Created     bool          // the status is 201: the write created something
 	Note        string        // Todod-Note: a warning about a write that took effect
 
 	session string // the secret of a new session
@@ -193,6 +194,7 @@ func answer(node string, resp *http.Response, out any) (Meta, *Error) {
 		return Meta{}, foreignResponse(node, err)
 	}
 	meta := readMeta(node, resp.Header)
+	meta.Created = resp.StatusCode == http.StatusCreated
 	meta.session = sessionCookie(resp.Cookies())
 	return meta, nil
 }

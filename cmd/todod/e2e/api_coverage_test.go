@@ -63,6 +63,7 @@ func (d *day) remainingSteps() {
 	d.purges()
 	d.listSettings()
 	d.sections()
+	d.keys()
 	d.assignees()
 	d.comments()
 	d.lateChanges()

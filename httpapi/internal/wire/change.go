@@ -43,6 +43,9 @@ func appendItem(b []byte, epoch uint64, item *todo.Item) []byte {
 			b = AppendEntry(b, epoch, item.List, &item.Entry)
 		}
 	}
+	if item.Kind == todo.Delete {
+		b = appendField(b, `,"uid":`, item.Entry.More.Get().UID)
+	}
 	if item.Origin.ID != 0 || item.Left().List != "" {
 		b = append(b, `,"from":{"list":`...)
 		b = AppendString(b, item.Origin.List)

@@ -1,0 +1,49 @@
+package e2e_test
+
+import (
+	"time"
+
+	"todod/httpapi/api"
+)
+
+// keys puts, reads, lists and deletes to-dos by their keys.
+func (d *day) keys() {
+	ctx, list := d.t.Context(), d.list("keys")
+	made, meta, err := d.c.PutKey(ctx, list, "gh/12", api.NewEntry{Title: "Fix the login"}, api.WriteOptions{IfNoneMatch: "*"})
+	d.ok(err)
+	_, replaced, err := d.c.PutKey(ctx, list, "gh/12", api.NewEntry{Title: "Fix it"}, api.WriteOptions{IfMatch: meta.ETag})
+	d.ok(err)
+	if !meta.Created || replaced.Created {
+		d.t.Errorf("created with %+v, and replaced with %+v", meta, replaced)
+	}
+	d.entry(d.c.PatchKey(ctx, list, "gh/12", api.EntryPatch{Done: new(true)}, api.WriteOptions{}))
+	if e := d.entry(d.c.GetKey(ctx, list, "gh/12", api.ReadOptions{})); e.ID != made.ID || !e.Done {
+		d.t.Errorf("the key has %+v", e)
+	}
+	d.sendOK("POST", "/v1/batch", `{"commands":[{"op":"put","list":"`+list+`","key":"gh/13","title":"x","if_none_match":"*"},`+
+		`{"op":"put","list":"`+list+`","key":"other","title":"x"},{"op":"delete","list":"`+list+`","key":"gh/13"}]}`)
+	for e, err := range d.c.AllKeys(ctx, list, "gh/", api.ReadOptions{}) {
+		if d.ok(err); e.UID != "gh/12" {
+			d.t.Errorf("the prefix gives %+v", e)
+		}
+	}
+	page, _, err := d.c.Keys(ctx, list, "", 1, "", api.ReadOptions{})
+	d.ok(err)
+	d.read(d.path("keys", "/keys"), "cursor", page.Next)
+	d.read(d.path("keys", "/keys/other"))
+	d.editKey()
+	_, err = d.c.DeleteKey(ctx, list, "gh/12", api.WriteOptions{})
+	d.ok(err)
+	d.send(204, "DELETE", d.path("keys", "/keys/other?purge=true"), "")
+}
+
+// editKey sets every field by key, with every parameter.
+func (d *day) editKey() {
+	path := d.path("keys", "/keys/bins?tz=Europe/Berlin&here=Europe/Berlin&at="+time.Now().UTC().Format(time.RFC3339))
+	const fields = `"title":"Bins","date":"2431-03-01","done":false,"time":"07:00","tz":"Europe/Berlin","priority":2,"tags":["home"],"notes":"n",
+		"parent":0,"repeat":"FREQ=WEEKLY","remind":["-PT15M"],"start":"2431-02-01","uid":"bins","x":{"a":1},"section":"A","assignee":"","rotation":[]`
+	d.send(201, "PUT", path, `{`+fields+`,"repeat_from":"due"}`)
+	d.sendOK("PUT", path, `{`+fields+`,"repeat_from":"done"}`)
+	d.sendOK("PATCH", path+"&scope=series", `{`+fields+`,"repeat_from":"done"}`)
+	d.sendOK("PATCH", path+"&scope=occurrence", `{`+fields+`,"repeat_from":"due"}`)
+}

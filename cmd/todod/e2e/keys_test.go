@@ -1,0 +1,53 @@
+package e2e_test
+
+import (
+	"fmt"
+	"net/http"
+	"slices"
+	"sync"
+	"testing"
+)
+
+func TestE2ERacingPutsMakeOneToDo(t *testing.T) {
+	t.Parallel()
+	g := newGroup(t, 3)
+	const keys = 20
+	put := func(n *node, key, racer int) (response, error) {
+		return n.do("PUT", fmt.Sprint("/v1/lists/work/keys/", key), newEntry(fmt.Sprint("by ", racer)),
+			"Idempotency-Key", fmt.Sprintf("the-put-of-key-%d-by-%d", key, racer))
+	}
+	var answers [keys][3]response
+	for key := range keys {
+		var racers sync.WaitGroup
+		for racer, n := range g.nodes {
+			racers.Go(func() {
+				var err error
+				if answers[key][racer], err = put(n, key, racer); err != nil {
+					t.Error(err)
+				}
+			})
+		}
+		racers.Wait()
+		statuses := []int{answers[key][0].status, answers[key][1].status, answers[key][2].status}
+		if slices.Sort(statuses); !slices.Equal(statuses, []int{200, 200, 201}) {
+			t.Fatalf("key %d was answered with %v", key, statuses)
+		}
+	}
+
+	// A retry gets its first answer, after a delete and from another leader.
+	leader := g.leader()
+	leader.must(http.StatusNoContent, "DELETE", "/v1/lists/work/keys/0", "")
+	leader.Kill()
+	left := g.others(leader)
+	g.leader(left...)
+	for key := range keys {
+		for racer, first := range answers[key] {
+			if again, err := put(left[0], key, racer); err != nil || again.status != first.status || string(again.body) != string(first.body) {
+				t.Errorf("key %d was answered with %+v, and then with %+v, %v", key, first, again, err)
+			}
+		}
+	}
+	if all, err := left[1].entries("work", "linearizable"); err != nil || len(all) != keys-1 {
+		t.Errorf("the list has %d to-dos, %v", len(all), err)
+	}
+}

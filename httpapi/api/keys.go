@@ -1,0 +1,55 @@
+package api
+
+import (
+	"context"
+	"iter"
+	"net/http"
+	"net/url"
+	"strings"
+)
+
+// GetKey returns the entry of a list with a key, which is its UID. It fails with CodeNotFound if there is none.
+func (c *Client) GetKey(ctx context.Context, list, key string, opt ReadOptions) (Entry, Meta, error) {
+	return read[Entry](ctx, c, keyPath(list, key), url.Values{}, opt)
+}
+
+// PutKey replaces the entry with a key, or creates it and its list. Meta.Created tells which. With IfNoneMatch "*" it only
+// creates. Writes by key need cluster version 5.
+func (c *Client) PutKey(ctx context.Context, list, key string, e NewEntry, opt WriteOptions) (Entry, Meta, error) {
+	return write[Entry](ctx, c, http.MethodPut, keyPath(list, key), e, opt)
+}
+
+// PatchKey changes some fields of the entry with a key.
+func (c *Client) PatchKey(ctx context.Context, list, key string, p EntryPatch, opt WriteOptions) (Entry, Meta, error) {
+	return write[Entry](ctx, c, http.MethodPatch, keyPath(list, key), p, opt)
+}
+
+// DeleteKey moves the entry with a key to the trash of its list.
+func (c *Client) DeleteKey(ctx context.Context, list, key string, opt WriteOptions) (Meta, error) {
+	return c.drop(ctx, keyPath(list, key), opt)
+}
+
+// Keys returns a page of the entries whose keys begin with prefix, in the byte order of the keys. A limit of 0 means 100.
+func (c *Client) Keys(ctx context.Context, list, prefix string, limit int, cursor string, opt ReadOptions) (Entries, Meta, error) {
+	v := url.Values{}
+	set(v, "prefix", prefix)
+	page(v, limit, cursor)
+	return read[Entries](ctx, c, listPath(list)+"/keys", v, opt)
+}
+
+// AllKeys iterates over all pages of Keys. An error ends it.
+func (c *Client) AllKeys(ctx context.Context, list, prefix string, opt ReadOptions) iter.Seq2[Entry, error] {
+	return each("", func(cursor string) ([]Entry, string, error) {
+		p, _, err := c.Keys(ctx, list, prefix, 1000, cursor, opt)
+		return p.Entries, p.Next, err
+	})
+}
+
+// keyPath returns the path of a key. It also escapes the keys . and .., which a proxy would resolve.
+func keyPath(list, key string) string {
+	escaped := url.PathEscape(key)
+	if key == "." || key == ".." {
+		escaped = strings.Repeat("%2E", len(key))
+	}
+	return listPath(list) + "/keys/" + escaped
+}

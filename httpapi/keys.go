@@ -1,0 +1,171 @@
+package httpapi
+
+import (
+	"bytes"
+	"context"
+	"net/http"
+	"net/url"
+	"unicode/utf8"
+
+	"todod/fsm/todo"
+	"todod/httpapi/api"
+	"todod/httpapi/internal/problem"
+	"todod/httpapi/internal/wire"
+	"todod/httpapi/openapi"
+	"todod/server"
+)
+
+// keyPath is the path of a to-do by its key. The key is the rest of the path, and may have slashes.
+const keyPath = "/v1/lists/{list}/keys/{key}"
+
+var (
+	login = api.Entry{List: "work", ID: 1, Title: "Fix the login", Rev: 42, Created: then, Updated: then, More: api.More{UID: "gh-12"}}
+
+	keyParamWords = openapi.Words{
+		"key":    {Description: "The uid of the entry. It is the rest of the path, unescaped once, so a/b and a%2Fb are one key.", MinLength: 1, MaxLength: todo.MaxUID, Examples: []any{"gh-12"}},
+		"prefix": {Description: "Only entries whose keys begin with this.", MaxLength: todo.MaxUID},
+	}
+)
+
+const keyWriteDoc = "If-Match and If-None-Match compare with the entry of the key, and If-Match fails if there is none. It needs cluster version 5."
+
+var keyRoutes = []route{
+	{http.MethodGet, "/v1/lists/{list}/keys", getKeys, append([]string{"prefix"}, pageParams...), about{
+		id: "listKeys", who: reader, does: "Read a page of the entries that have keys",
+		more: "They come in the byte order of their keys. An entry without a uid of its own is left out.",
+		how:  reads | tagged, words: keyParamWords, gives: api.Entries{List: "work", Rev: 42, Entries: []api.Entry{login}},
+	}},
+	{http.MethodGet, keyPath, getKey, readParams, about{
+		id: "getKey", who: reader, does: "Read the entry with a key",
+		more: "The key of an entry is its uid. A deleted or moved entry is not found.",
+		how:  reads | tagged, words: keyParamWords, gives: login, fails: []api.Code{api.CodeNotFound},
+	}},
+	{http.MethodPut, keyPath, putEntry, doParams, about{
+		id: "putKey", who: writer, does: "Replace or create the entry with a key",
+		more: "It replaces the entry as putEntry does. If there is none, it creates the entry, and its list if needed, and answers with 201. " +
+			"With If-None-Match: * it only creates.\n\n" + keyWriteDoc,
+		how: writes | tagged | upserts, words: keyParamWords, body: api.NewEntry{Title: "Fix the login"}, gives: login, fails: []api.Code{api.CodeNotFound},
+	}},
+	{http.MethodPatch, keyPath, patchEntry, editParams, about{
+		id: "patchKey", who: writer, does: "Change some fields of the entry with a key",
+		more: "It changes the entry as patchEntry does.\n\n" + keyWriteDoc,
+		how:  writes | tagged, words: keyParamWords, body: patch{"EntryPatch", api.NewEntry{}, map[string]any{"done": true}}, gives: login, fails: []api.Code{api.CodeNotFound},
+	}},
+	{http.MethodDelete, keyPath, deleteEntry, dropParams, about{
+		id: "deleteKey", who: writer, does: "Delete the entry with a key",
+		more: "It deletes the entry as deleteEntry does. purge leaves earlier entries with that key in the trash.\n\n" + keyWriteDoc,
+		how:  writes | matches, words: keyParamWords, fails: []api.Code{api.CodeNotFound},
+	}},
+}
+
+var keyWords = openapi.Words{
+	"Command.key":     {Description: "In place of id, for put, patch and delete: the uid of the entry. Such a put creates the entry if there is none. Needs cluster version 5.", MinLength: 1, MaxLength: todo.MaxUID},
+	"if_none_match":   {Description: "Entity tags as in If-None-Match, for a command with key. With *, the whole batch is refused if the key exists."},
+	"BatchChange.uid": {Description: "Of a delete: the uid that the entry had, if it had its own.", MaxLength: todo.MaxUID},
+}
+
+// noKey is the sentence for a key that names no to-do.
+const noKey = "the list has no to-do with this key"
+
+// parseKey unescapes and validates the key of a path.
+func parseKey(escaped string) (string, error) {
+	key, err := url.PathUnescape(escaped)
+	if err != nil {
+		return "", &todo.Invalid{Field: "key", Reason: "must be escaped as in a URL"}
+	}
+	return key, todo.Key(key)
+}
+
+// getKey sends the entry with the key in the path.
+func getKey(req *request) error {
+	r, err := req.read(server.Linearizable)
+	if err != nil {
+		return err
+	}
+	defer r.Close()
+
+	e, ok := r.UID(req.list, req.key)
+	if !ok {
+		return req.missingKey(r)
+	}
+	if err := req.fresh(r, true, e.Rev); err != nil {
+		return err
+	}
+	return req.sendEntry(http.StatusOK, r.Epoch(), req.list, &e)
+}
+
+// missingKey returns the error for a read of a key that names no to-do.
+func (req *request) missingKey(r *server.Reading) error {
+	c, err := conditions(req.r.Header)
+	if err != nil {
+		return err
+	}
+	if c.Match != nil {
+		return problem.Refusal(todo.Precondition)
+	}
+	if _, exists := r.List(req.list); !exists {
+		return problem.NoList(r.View, req.list)
+	}
+	f := problem.Refusal(todo.NoEntry)
+	f.Detail = noKey
+	return f
+}
+
+// getKeys sends a page of the entries of a list, in the order of their keys.
+func getKeys(req *request) error {
+	prefix := param(&req.query, "prefix", "", keyPrefix)
+	limit := req.query.limit()
+	hash := hashQuery("keys", prefix)
+	at, err := req.query.cursor(hash)
+	if err != nil {
+		return err
+	}
+	at.query = hash
+
+	buf := req.s.buffer()
+	defer req.s.release(buf)
+	if err := req.readKeys(buf, prefix, limit, at); err != nil {
+		return err
+	}
+	return req.send(http.StatusOK, applicationJSON, buf.Bytes())
+}
+
+// keyPrefix validates the beginning of a key. Unlike a key, it may be empty or end with a space.
+func keyPrefix(text string) (string, error) {
+	if len(text) > todo.MaxUID || !utf8.ValidString(text) {
+		return "", &todo.Invalid{Field: "prefix", Reason: "must be valid UTF-8 of at most 255 bytes"}
+	}
+	return text, nil
+}
+
+// readKeys writes a page into buf. The view is closed before anything is sent, so that a slow client does not keep it open.
+func (req *request) readKeys(buf *bytes.Buffer, prefix string, limit int, at cursor) error {
+	r, err := req.read(server.Linearizable)
+	if err != nil {
+		return err
+	}
+	defer r.Close()
+
+	l, exists := r.List(req.list)
+	if at.stale(r.Epoch(), l.Num) {
+		return errStale
+	}
+	if err := req.fresh(r, exists, l.Rev); err != nil {
+		return err
+	}
+
+	r.LimitPages(context.Background(), pageBytes)
+	b := wire.BeginEntries(buf.AvailableBuffer(), req.list, l.Rev)
+	last := ""
+	more := r.PageOfKeys(req.list, prefix, at.text, limit, func(e *todo.Entry) {
+		b = wire.AppendNext(b, r.Epoch(), req.list, e)
+		last = e.More.UID
+	})
+
+	next := ""
+	if more {
+		next = cursor{epoch: r.Epoch(), query: at.query, list: l.Num, text: last}.String()
+	}
+	buf.Write(append(wire.EndEntries(b, next), '\n'))
+	return nil
+}

@@ -1,0 +1,89 @@
+package httpapi
+
+import (
+	"errors"
+	"maps"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/go-json-experiment/json"
+	"github.com/go-json-experiment/json/jsontext"
+
+	"todod/fsm/todo"
+	"todod/httpapi/openapi"
+	"todod/httpapi/strict"
+)
+
+// readOnlyFields has the fields that an entry has only in answers, each with what to do instead of setting it.
+var readOnlyFields = map[string]string{
+	"list":             "name the list in the path, and change it with POST .../move",
+	"id":               "leave it out, or choose your own key with PUT /v1/lists/{list}/keys/{key}",
+	"rev":              "to guard a change, send the etag in the header If-Match",
+	"etag":             "to guard a change, send it in the header If-Match",
+	"created":          "leave it out",
+	"updated":          "leave it out",
+	"due":              "set date, time and tz",
+	"completed":        "set done",
+	"added_by":         "leave it out",
+	"completed_by":     "set done",
+	"instead_of":       "hand over a turn with POST .../hand-over",
+	"comment_count":    "add a comment with POST .../comments",
+	"attachment_count": "add a file with POST .../attachments",
+}
+
+const readOnlyDoc = "What a GET gives can be sent back: in a body that has id and rev, the read-only fields are ignored."
+
+// allowReadOnly lets the schemas of a PUT and a PATCH have the read-only fields. As a pattern, they add nothing to the types of
+// generated clients.
+func allowReadOnly(schemas openapi.Map[*openapi.Schema]) {
+	pattern := "^(" + strings.Join(slices.Sorted(maps.Keys(readOnlyFields)), "|") + ")$"
+	for _, name := range []string{"NewEntry", "EntryPatch"} {
+		if schema := schemas.Get(name); schema != nil {
+			schema.ByPattern.Put(pattern, &openapi.Schema{Description: readOnlyDoc})
+		}
+	}
+}
+
+// unmarshalEdit decodes the body of a PUT or a PATCH of an entry. A body with id and rev is an entry that was read before, so
+// its read-only fields are ignored.
+func unmarshalEdit[T any](body []byte, in *T) error {
+	err := strict.Unmarshal(body, in)
+	if err == nil {
+		return nil
+	}
+	settable, wasRead := withoutReadOnly(body)
+	if !wasRead {
+		return explainReadOnly(err)
+	}
+	*in = *new(T)
+	return strict.Unmarshal(settable, in)
+}
+
+// withoutReadOnly removes the read-only fields from a JSON object that has id and rev. It reports false for any other body.
+func withoutReadOnly(body []byte) (settable []byte, ok bool) {
+	var fields map[string]jsontext.Value
+	if json.Unmarshal(body, &fields) != nil || fields["id"] == nil || fields["rev"] == nil {
+		return nil, false
+	}
+	for name := range readOnlyFields {
+		delete(fields, name)
+	}
+	settable, err := json.Marshal(fields, json.Deterministic(true))
+	return settable, err == nil
+}
+
+// explainReadOnly adds what to use instead if err refuses a read-only field of an entry. It returns other errors unchanged.
+func explainReadOnly(err error) error {
+	inv, ok := errors.AsType[*todo.Invalid](err)
+	if !ok || inv.Reason != "is not a known field" {
+		return err
+	}
+	_, quoted, _ := strings.Cut(inv.Field, `"`)
+	name, _ := strconv.Unquote(`"` + quoted)
+	instead, readOnly := readOnlyFields[name]
+	if !readOnly {
+		return err
+	}
+	return &todo.Invalid{Field: inv.Field, Reason: "is read-only: " + instead}
+}
