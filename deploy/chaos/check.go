@@ -31,6 +31,9 @@ func (r *run) check() {
 	if err := l.regs.Check(history.Registers, checkTime, filepath.Join(r.dir, "registers.html")); err != nil {
 		r.violation("registers: %v", err)
 	}
+	if err := l.keyOps.Check(history.Keys, checkTime, filepath.Join(r.dir, "keys.html")); err != nil {
+		r.violation("keys: %v", err)
+	}
 	if err := l.lists.Check(history.Lists, checkTime, filepath.Join(r.dir, "lists.html")); err != nil {
 		r.violation("lists: %v", err)
 	}
@@ -132,6 +135,7 @@ func (r *run) deleteLists() {
 		}
 	}
 	r.delete(probeList)
+	r.delete(r.load.keyList())
 	for _, list := range r.load.mover.lists {
 		r.delete(list)
 	}

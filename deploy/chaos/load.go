@@ -36,6 +36,7 @@ type load struct {
 	done sync.WaitGroup
 
 	regs, lists history.History
+	keyOps      history.History
 	followers   []*follower // first one for each of listOwners
 	mover       *mover
 	alarms      *alarms
@@ -48,6 +49,8 @@ type load struct {
 
 	mu        sync.Mutex
 	registers [inUse]*register
+	keys      [keysInUse]*register
+	keysMade  int
 	books     [inUse]*book
 	all       []*book           // includes books that are no longer in use
 	revs      map[uint64]string // the write that each rev belongs to

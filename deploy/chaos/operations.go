@@ -41,10 +41,13 @@ func (b *book) listName(list int) string { return b.name + string(rune('a'+list)
 
 // step performs one random operation. title must be unused.
 func (c *client) step(title string) {
-	if k := c.random.IntN(100); k < 35 {
+	switch k := c.random.IntN(130); {
+	case k < 35:
 		c.register(title, k)
-	} else {
+	case k < 100:
 		c.list(title, k)
+	default:
+		c.useKey(title)
 	}
 }
 

@@ -8,14 +8,21 @@ import (
 
 // TestSlowUpload is the checker of deploy/planted for a follower that never catches up. The seed gives an upload at the leader.
 func TestSlowUpload(t *testing.T) {
+	runOneFault(t, "slow-upload", plantedSeed(t), 4)
+}
+
+// TestRacingKeys is the checker of deploy/planted for a key that is resolved before Apply.
+func TestRacingKeys(t *testing.T) { runOneFault(t, "kill-leader", 1, 12) }
+
+func runOneFault(t *testing.T, fault string, seed uint64, clients int) {
 	if os.Getenv("CHAOS_PLANTED") == "" {
 		t.Skip("it runs real nodes for a minute: 'make planted' and 'make chaos' do that")
 	}
 	var out strings.Builder
-	err := chaos(t.Context(), options{seed: plantedSeed(t), faults: 1, most: waitTimeout, part: 1, nodes: 3, clients: 4, alarms: 60, only: []string{"slow-upload"}}, &out)
+	err := chaos(t.Context(), options{seed: seed, faults: 1, most: waitTimeout, part: 1, nodes: 3, clients: clients, alarms: 60, only: []string{fault}}, &out)
 	if _, finding, found := strings.Cut(out.String(), "FINDING: "); found {
 		t.Fatalf("%s\n%v", finding, err)
-	} else if err != nil || !strings.Contains(out.String(), "slow-upload n") {
+	} else if err != nil || !strings.Contains(out.String(), fault+" n") {
 		t.Fatalf("%v\n%s", err, &out)
 	}
 }

@@ -44,6 +44,7 @@ var (
 	ways      = checker{"./cmd/todod/e2e", "TestE2EWays"}
 	states    = checker{"./httpapi", "TestEveryRouteInEveryState"}
 	slowChaos = checker{"./deploy/chaos", "TestSlowUpload"}
+	keyChaos  = checker{"./deploy/chaos", "TestRacingKeys"}
 	slowSim   = checker{"./server", "TestOnlyReceivedEntriesCommit"}
 )
 
@@ -89,6 +90,7 @@ var bugs = []struct {
 	{"joining_node_has_no_accounts", states},
 	{"failed_read_means_no_accounts", states},
 	{"message_of_any_size", slowChaos},
+	{"key_resolved_before_apply", keyChaos},
 	{"shortened_copy_sent", slowSim},
 	{"no_answer_passes_a_mark", marks},
 	{"removed_node_let_in", keys},

@@ -23,7 +23,7 @@ const (
 // never is the return time of an operation with an unknown outcome.
 const never = 1 << 60
 
-// Input is a RegisterOp or a ListOp. Operations with different keys do not affect each other.
+// Input is a RegisterOp, a KeyOp or a ListOp. Operations with different keys do not affect each other.
 type Input interface{ key() string }
 
 // History holds the operations of several clients. It may be used concurrently until it is checked.
