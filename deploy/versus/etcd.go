@@ -25,6 +25,7 @@ import (
 const (
 	lists     = 1000
 	perClient = 32
+	keyCount  = 10_000 // as in todod bench --by-key
 	warmup    = 500 * time.Millisecond
 )
 
@@ -46,7 +47,7 @@ func etcdIn(dir string) program {
 		if err := g.start(own); err != nil {
 			return f, err
 		}
-		clients, err := g.clients(ctx, w.conns)
+		clients, err := g.clients(ctx, w)
 		if err != nil {
 			return f, err
 		}
@@ -112,8 +113,8 @@ func (g *group) end() {
 }
 
 // clients connects to the cluster and stores the keys that the load will read.
-func (g *group) clients(ctx context.Context, callers int) (all []*clientv3.Client, err error) {
-	for range (callers + perClient - 1) / perClient {
+func (g *group) clients(ctx context.Context, w workload) (all []*clientv3.Client, err error) {
+	for range (w.conns + perClient - 1) / perClient {
 		c, err := clientv3.New(clientv3.Config{Endpoints: g.endpoints, DialTimeout: 5 * time.Second, Logger: zap.NewNop()})
 		if err != nil {
 			return nil, fmt.Errorf("connect with etcd: %w", err)
@@ -122,10 +123,10 @@ func (g *group) clients(ctx context.Context, callers int) (all []*clientv3.Clien
 	}
 	ctx, cancel := context.WithTimeout(ctx, 30*time.Second)
 	defer cancel()
-	for n := 0; n < lists; n += 20 {
+	for keys := range slices.Chunk(storedKeys(w), 100) { // a transaction allows at most 128 operations
 		var ops []clientv3.Op
-		for i := range 100 { // a transaction allows at most 128 operations
-			ops = append(ops, clientv3.OpPut(fmt.Sprintf("read/%d/2018-12-19/%d", n+i/5, i%5), title))
+		for _, key := range keys {
+			ops = append(ops, clientv3.OpPut(key, title))
 		}
 		for {
 			if _, err = all[0].Txn(ctx).Then(ops...).Commit(); err == nil || ctx.Err() != nil {
@@ -138,6 +139,20 @@ func (g *group) clients(ctx context.Context, callers int) (all []*clientv3.Clien
 		}
 	}
 	return all, nil
+}
+
+// storedKeys returns the keys that exist before the load begins.
+func storedKeys(w workload) (keys []string) {
+	if w.byKey {
+		for key := range keyCount {
+			keys = append(keys, strconv.Itoa(key))
+		}
+		return keys
+	}
+	for i := range 5 * lists {
+		keys = append(keys, fmt.Sprintf("read/%d/2018-12-19/%d", i/5, i%5))
+	}
+	return keys
 }
 
 // load runs the work and measures it.
@@ -184,6 +199,9 @@ func (g *group) load(ctx context.Context, clients []*clientv3.Client, w workload
 
 // one performs one write, or one read of five entries.
 func one(ctx context.Context, c *clientv3.Client, w workload, r *rand.Rand, key string) error {
+	if w.byKey {
+		return oneByKey(ctx, c, strconv.Itoa(r.IntN(keyCount)), r.IntN(100) < w.writes)
+	}
 	if r.IntN(100) < w.writes {
 		_, err := c.Put(ctx, key, title)
 		return err
@@ -195,6 +213,19 @@ func one(ctx context.Context, c *clientv3.Client, w workload, r *rand.Rand, key 
 	got, err := c.Get(ctx, fmt.Sprintf("read/%d/2018-12-19/", r.IntN(lists)), opts...)
 	if err == nil && len(got.Kvs) != 5 {
 		return fmt.Errorf("%d entries were read, not 5", len(got.Kvs))
+	}
+	return err
+}
+
+// oneByKey puts or gets one key.
+func oneByKey(ctx context.Context, c *clientv3.Client, key string, put bool) error {
+	if put {
+		_, err := c.Put(ctx, key, title)
+		return err
+	}
+	got, err := c.Get(ctx, key)
+	if err == nil && len(got.Kvs) != 1 {
+		return fmt.Errorf("the key %s is missing", key)
 	}
 	return err
 }

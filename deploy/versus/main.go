@@ -29,10 +29,18 @@ const asNode = "etcd-node"
 
 // workloads are the loads to measure: a write adds 100 bytes, a read returns the five entries of one list and date.
 var workloads = []workload{
-	{"durable writes", 1, 100, false}, {"durable writes", 64, 100, false}, {"durable writes", 256, 100, false},
-	{"linearizable reads", 64, 0, false}, {"linearizable reads", 256, 0, false},
-	{"stale reads", 256, 0, true},
-	{"90 % reads, 10 % writes", 64, 10, false}, {"90 % reads, 10 % writes", 256, 10, false},
+	{name: "durable writes", conns: 1, writes: 100},
+	{name: "durable writes", conns: 64, writes: 100},
+	{name: "durable writes", conns: 256, writes: 100},
+	{name: "linearizable reads", conns: 64},
+	{name: "linearizable reads", conns: 256},
+	{name: "stale reads", conns: 256, stale: true},
+	{name: "90 % reads, 10 % writes", conns: 64, writes: 10},
+	{name: "90 % reads, 10 % writes", conns: 256, writes: 10},
+	{name: "puts by key", conns: 64, writes: 100, byKey: true},
+	{name: "puts by key", conns: 256, writes: 100, byKey: true},
+	{name: "linearizable gets by key", conns: 64, byKey: true},
+	{name: "linearizable gets by key", conns: 256, byKey: true},
 	silentLeader,
 }
 
@@ -41,6 +49,7 @@ type workload struct {
 	conns  int
 	writes int // percent
 	stale  bool
+	byKey  bool // it replaces and gets single values of 100 bytes, under keyCount keys
 }
 
 // figures are the results of one run.

@@ -13,6 +13,9 @@ import (
 func tododAt(exe, nodes, dir string) program {
 	return func(ctx context.Context, w workload, length time.Duration) (figures, error) {
 		args := []string{"bench", "--program", nodes, "--output", "json", "--keys=false", "--mix", strconv.Itoa(w.writes), "--conns", strconv.Itoa(w.conns), "--duration", length.String(), "--data", dir}
+		if w.byKey {
+			args = append(args, "--by-key", "--lists", "1")
+		}
 		if w.stale {
 			args = append(args, "--consistency", "stale")
 		}

@@ -36,6 +36,9 @@ func (a audit) String() string {
 
 // audit compares the stored to-dos with the writes of a stopped load. opt sets the consistency level.
 func (l *load) audit(ctx context.Context, c *api.Client, opt api.ReadOptions) (a audit, err error) {
+	if l.byKey {
+		return l.auditKeys(ctx, c, opt)
+	}
 	for _, w := range l.workers {
 		for i := range w.ops {
 			w.ops[i].seen = 0
@@ -64,18 +67,26 @@ func (l *load) audit(ctx context.Context, c *api.Client, opt api.ReadOptions) (a
 	return a, nil
 }
 
-// found counts a stored to-do. Its title names the operation that wrote it.
-func (l *load) found(a *audit, e api.Entry) {
-	a.Stored++
-	name, _, _ := strings.Cut(e.Title, " ")
+// writerOf returns the operation that a title names, or nil.
+func (l *load) writerOf(title string) *loadOp {
+	name, _, _ := strings.Cut(title, " ")
 	first, second, _ := strings.Cut(name, "-")
 	worker, err1 := strconv.Atoi(first)
 	n, err2 := strconv.Atoi(second)
 	if err1 != nil || err2 != nil || worker < 0 || worker >= len(l.workers) || n < 0 || n >= len(l.workers[worker].ops) {
+		return nil
+	}
+	return &l.workers[worker].ops[n]
+}
+
+// found counts a stored to-do.
+func (l *load) found(a *audit, e api.Entry) {
+	a.Stored++
+	op := l.writerOf(e.Title)
+	if op == nil {
 		a.Foreign++
 		return
 	}
-	op := &l.workers[worker].ops[n]
 	op.seen++
 	switch {
 	case op.seen > 1:

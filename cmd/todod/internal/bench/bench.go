@@ -38,6 +38,7 @@ type bench struct {
 	mix           int
 	reads, writes bool
 	book, keep    bool
+	byKey         bool
 	warmUp        time.Duration
 	conns         int
 	duration      time.Duration
@@ -79,6 +80,7 @@ SIGSTOP. The node is back after half of the time to the next fault, or after 3 s
 
 bench writes only to lists named bench-RUN-N, and deletes them at the end unless --keep is given.
 --book uses POST /add_entry and GET /entries, on 365 dates that are empty at the start.
+--by-key puts and gets 10,000 keys, spread over --lists. Each key must then hold its last put.
 
 To compare two versions, run bench with the --program of each in turns, and compare the medians.`,
 		Example: `  todod bench
@@ -114,6 +116,7 @@ func (b *bench) addFlags(cmd *cobra.Command) {
 	fs.BoolVar(&b.writes, "writes", false, "only writes (the default)")
 	fs.BoolVar(&b.reads, "reads", false, "only reads")
 	fs.BoolVar(&b.book, "book", false, "use the book's two routes, with 70 % writes unless --mix says otherwise")
+	fs.BoolVar(&b.byKey, "by-key", false, "put and get 10,000 keys, instead of adding to-dos and reading five")
 	fs.BoolVar(&b.keep, "keep", false, "leave the lists at --server")
 	fs.DurationVar(&b.warmUp, "warmup", 500*time.Millisecond, "how long the load runs before it is measured")
 	fs.IntVar(&b.conns, "conns", 64, "connections")
@@ -155,6 +158,7 @@ func (b *bench) check() error {
 		what  string
 	}{
 		{running && (len(b.faults) > 0 || b.data != "" || b.program != ""), "--faults, --data and --program are for nodes that bench starts: leave out --server"},
+		{b.byKey && b.book, "give only one of --by-key and --book"},
 		{b.keep && !running, "--keep needs --server: the nodes that bench starts are deleted at the end"},
 		{b.warmUp < 0 || b.warmUp > 24*time.Hour, "--warmup must be 0 to 24h"},
 		{b.nodes < 1 || b.nodes > 9, "--nodes must be 1 to 9"},
@@ -211,6 +215,7 @@ func (b *bench) run(ctx context.Context) (err error) {
 	}
 	defer b.all.Close()
 	b.load = &load{prefix: fmt.Sprintf("bench-%x-", time.Now().UnixMilli()), nodes: b.servers, lists: b.lists, percent: b.mix, size: b.size, rate: b.rate, keys: b.keys, book: b.book}
+	b.load.byKey = b.byKey
 	if b.level == "stale" || b.level == "auto" || b.book && b.level != "" {
 		b.load.level = "&consistency=" + b.level
 	}
@@ -245,6 +250,9 @@ func (b *bench) startNodes(ctx context.Context, dir string) (err error) {
 
 // prepare adds the to-dos that the load will read. It returns the number of lists it created.
 func (b *bench) prepare(ctx context.Context) (lists int, err error) {
+	if b.byKey {
+		return b.prepareKeys(ctx)
+	}
 	title, date := strings.Repeat("x", b.size), readDate
 	for lists < b.lists {
 		fmt.Fprintf(b.log, "\radding what is read: list %d of %d", lists, b.lists)
@@ -312,6 +320,9 @@ func (b *bench) description() string {
 	}
 	if b.book {
 		pace += ", through the book's routes"
+	}
+	if b.byKey {
+		pace += ", by key"
 	}
 	return fmt.Sprintf("%d %% writes, titles of %d bytes, %s lists, %s connections, %s, for %v",
 		b.mix, b.size, thousands(b.lists), thousands(b.conns), pace, b.duration)

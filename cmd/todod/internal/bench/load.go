@@ -46,6 +46,7 @@ type load struct {
 	rate    float64 // operations per second; 0 means unlimited
 	keys    bool
 	book    bool   // use the book's two routes
+	byKey   bool   // put and get keyCount keys
 	level   string // ?consistency= of the reads
 
 	begin   time.Time
@@ -70,6 +71,7 @@ type loadOp struct {
 	due, sent, done time.Duration // sent refers to the last attempt
 	id              uint64
 	list            int32
+	key             uint16 // with byKey
 	day             uint16 // of the year of writeDate, for the book's routes
 	write           bool
 	outcome         uint8
@@ -148,6 +150,10 @@ func (w *worker) next(conns int) (due time.Duration, more bool) {
 // do sends one operation and records its outcome. It retries on the next node if that is safe.
 func (w *worker) do(ctx context.Context, due time.Duration) {
 	op := loadOp{due: due, list: int32(w.random.IntN(w.lists)), write: w.random.IntN(100) < w.percent, day: uint16(w.random.IntN(365))}
+	if w.byKey {
+		op.key = uint16(w.random.IntN(keyCount))
+		op.list = int32(int(op.key) % w.lists)
+	}
 	unsure := false // an earlier try may have been applied
 	give := time.Now().Add(loadPatience)
 	for pause := loadPause; ; pause = min(pause+loadPause, loadPauseMax) {
@@ -227,6 +233,9 @@ func (w *worker) request(op *loadOp) []byte {
 	if w.book && !op.write {
 		return fmt.Appendf(b, "GET /entries?list=%s%d&date=%s%s HTTP/1.1\r\nHost: %s\r\n\r\n", w.prefix, op.list, op.date(), w.level, host)
 	}
+	if w.byKey && !op.write {
+		return fmt.Appendf(b, "GET /v1/lists/%s%d/keys/%d?%s HTTP/1.1\r\nHost: %s\r\n\r\n", w.prefix, op.list, op.key, strings.TrimPrefix(w.level, "&"), host)
+	}
 	if !op.write {
 		return fmt.Appendf(b, "GET /v1/lists/%s%d/entries?date=%s%s HTTP/1.1\r\nHost: %s\r\n\r\n", w.prefix, op.list, readDate, w.level, host)
 	}
@@ -236,6 +245,10 @@ func (w *worker) request(op *loadOp) []byte {
 	key := ""
 	if w.keys {
 		key = fmt.Sprintf("Idempotency-Key: load-%s%05d-%09d\r\n", w.prefix, w.number, len(w.ops))
+	}
+	if w.byKey {
+		return fmt.Appendf(b, "PUT /v1/lists/%s%d/keys/%d HTTP/1.1\r\nHost: %s\r\nContent-Type: application/json\r\n%sContent-Length: %d\r\n\r\n{\"title\":%q}",
+			w.prefix, op.list, op.key, host, key, len(`{"title":""}`)+len(title), title)
 	}
 	if w.book {
 		return fmt.Appendf(b, "POST /add_entry?list=%s%d&date=%s&title=%s HTTP/1.1\r\nHost: %s\r\n%sContent-Length: 0\r\n\r\n",
@@ -250,6 +263,12 @@ func (w *worker) classify(op *loadOp, status int, body []byte) (why string, agai
 	switch {
 	case status == http.StatusOK && w.book:
 		if op.write && string(body) != "OK" || !op.write && len(body) > 0 && !bytes.HasPrefix(body, []byte(op.date())) {
+			return "wrong_answer", false
+		}
+		op.outcome = acknowledged
+		return "", false
+	case status == http.StatusOK && w.byKey:
+		if !bytes.Contains(body, fmt.Appendf(nil, `"uid":"%d"`, op.key)) {
 			return "wrong_answer", false
 		}
 		op.outcome = acknowledged
