@@ -83,7 +83,7 @@ func (p Program) Run(ctx context.Context, args []string) int {
 			text = "too few or too many arguments: " + strings.TrimSuffix(cmd.UseLine(), " [flags]")
 		}
 		if errors.Is(err, api.CodeSignedOut) && cmd.Flag("socket") != nil {
-			text += "; on a node's machine, run this command with sudo"
+			text += "; on a node's machine, run this command with sudo, or name the node's admin.sock with --socket"
 		}
 		if code == Usage {
 			text += fmt.Sprintf(" (see '%s --help')", cmd.CommandPath())
