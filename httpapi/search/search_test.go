@@ -207,7 +207,7 @@ func BenchmarkSearch(b *testing.B) {
 		s := newStore(b)
 		s.fill(size)
 		v := s.view()
-		for _, query := range []string{"task", "bacodi", "b", "task baco d", "bacodx"} {
+		for _, query := range []string{"task", "bacodi", "b", "task baco d", "bacodx", "dentist"} {
 			b.Run(fmt.Sprintf("%d/%s", size, query), func(b *testing.B) {
 				q := words(query)
 				b.ReportAllocs()

@@ -51,15 +51,8 @@ func (s *scan) similar(wanted []term) (out []term, ok bool) {
 		texts.read(e)
 		for i := range texts.fields {
 			for _, g := range guesses {
-				g.inside = g.inside || !g.there && bytes.Contains(texts.fields[i].text, []byte(g.term))
+				g.read(texts.fields[i].text)
 			}
-			fold.EachWord(texts.fields[i].text, func(word []byte, _ int) {
-				for _, g := range guesses {
-					if !g.there && strings.HasPrefix(string(word), g.first) {
-						g.compare(word)
-					}
-				}
-			})
 		}
 	}) != nil {
 		return nil, false
@@ -81,6 +74,35 @@ func (s *scan) similar(wanted []term) (out []term, ok bool) {
 		out = append(out, t)
 	}
 	return out, ok
+}
+
+// read compares the term with the words of a folded text that have its first letter.
+func (g *guess) read(text []byte) {
+	for from := 0; !g.there; {
+		i := bytes.Index(text[from:], []byte(g.first))
+		if i < 0 {
+			return
+		}
+		from += i
+		g.inside = g.inside || bytes.HasPrefix(text[from:], []byte(g.term))
+		if before, _ := utf8.DecodeLastRune(text[:from]); !fold.InWord(before) {
+			g.compare(firstWord(text[from:]))
+		}
+		from += len(g.first)
+	}
+}
+
+// firstWord returns the word with which a folded text begins, as fold.EachWord gives it.
+func firstWord(text []byte) []byte {
+	end := 0
+	for end < len(text) {
+		c, size := utf8.DecodeRune(text[end:])
+		if !fold.InWord(c) || end+size > fold.MaxWord {
+			break
+		}
+		end += size
+	}
+	return text[:end]
 }
 
 func (g *guess) compare(word []byte) {

@@ -3,6 +3,7 @@ package fold
 import (
 	"math/rand/v2"
 	"testing"
+	"unicode"
 )
 
 // Append agrees with its slow path, which has no case for ASCII, wherever a character stands among eight bytes.
@@ -20,6 +21,14 @@ func TestAppendAgreesWithSlowPath(t *testing.T) {
 		got, want := Append([]byte("X"), string(text)), appendOrdered([]byte("X"), string(text))
 		if string(got) != string(want) {
 			t.Fatalf("%q is folded to %q, want %q", string(text), got, want)
+		}
+	}
+}
+
+func TestInWordAgreesWithUnicode(t *testing.T) {
+	for c := range rune(256) {
+		if want := unicode.In(c, unicode.L, unicode.Nd, unicode.M); InWord(c) != want {
+			t.Errorf("%q: want %v", c, want)
 		}
 	}
 }

@@ -40,7 +40,13 @@ func EachWord(folded []byte, visit func(word []byte, at int)) {
 }
 
 // InWord reports whether a character belongs to a word.
-func InWord(c rune) bool { return unicode.IsLetter(c) || unicode.IsDigit(c) || unicode.IsMark(c) }
+func InWord(c rune) bool {
+	if c < utf8.RuneSelf {
+		lower := c | ('a' - 'A')
+		return ('a' <= lower && lower <= 'z') || ('0' <= c && c <= '9')
+	}
+	return unicode.IsLetter(c) || unicode.IsDigit(c) || unicode.IsMark(c)
+}
 
 // truncate truncates a word to at most MaxWord bytes, at a character boundary.
 func truncate(word []byte) []byte {

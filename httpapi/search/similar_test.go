@@ -1,0 +1,38 @@
+package search
+
+import (
+	"bytes"
+	"maps"
+	"strings"
+	"testing"
+
+	"pgregory.net/rapid"
+
+	"todod/fsm/todo/fold"
+)
+
+// Jumping to the first letter of a term finds the same words as splitting the whole text.
+func TestGuessSeesTheWordsOfEachWord(t *testing.T) {
+	pieces := rapid.SampledFrom([]string{"a", "b", "ab", "ba", "ж", "жa", "日", "1", "ा", " ", "-", "…", "\xff", strings.Repeat("жa", 21)})
+	text := rapid.Map(rapid.SliceOf(pieces), func(all []string) string { return strings.Join(all, "") })
+	rapid.Check(t, func(t *rapid.T) {
+		folded := fold.Append(nil, text.Draw(t, "text"))
+		first := rapid.SampledFrom([]string{"a", "ж"}).Draw(t, "first letter")
+		term := fold.Words(first + text.Draw(t, "rest of the term"))[0]
+
+		got := &guess{term: term, first: first, most: 2, compared: map[string]bool{}}
+		got.read(folded)
+		want := &guess{term: term, first: first, most: 2, compared: map[string]bool{}}
+		fold.EachWord(folded, func(word []byte, _ int) {
+			if !want.there && bytes.HasPrefix(word, []byte(first)) {
+				want.compare(word)
+			}
+		})
+		if got.there != want.there || got.word != want.word || !maps.Equal(got.compared, want.compared) {
+			t.Fatalf("got %+v, want %+v", got, want)
+		}
+		if !got.there && got.inside != bytes.Contains(folded, []byte(term)) {
+			t.Fatalf("inside is %v", got.inside)
+		}
+	})
+}
