@@ -9,8 +9,8 @@ import (
 	"todod/httpapi/format"
 )
 
-// postponementKeys are the keys of x that hold the moved occurrences of a series.
-var postponementKeys = []string{"ical_series", "ical_as", "ical_other", "ical_zones"}
+// postponementKeys are the keys of x that hold the moved occurrences of a series. They depend on the time of its start.
+var postponementKeys = []string{"ical_series", "ical_as", "ical_other", "ical_zones", "dtstart"}
 
 // withPostponement returns after with the postponement of before, if a client has replaced x without knowing of it. That is so if
 // the date and the rule stay, and the new x has no key that begins with ical_. Otherwise the result is nil.
@@ -30,7 +30,7 @@ func withPostponement(before, after *todo.Entry) *todo.Entry {
 		}
 	}
 	for _, key := range postponementKeys {
-		if value, has := old[key]; has {
+		if value, has := old[key]; has && x[key] == nil {
 			x[key] = value
 		}
 	}
