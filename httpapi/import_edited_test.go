@@ -109,3 +109,13 @@ func TestEditOfAnOlderRowReplacesAnImportedField(t *testing.T) {
 	w.patchBob(1, `{"notes":"four"}`)
 	w.imports("", strings.Replace(export, "Oat", "Soy", 1), "0 1 0 0 0", "Soy milk (four)", "differs: notes")
 }
+
+// An export omits the last zeros of a time. They must not make its row look like one from a moment later.
+func TestUntouchedTimeOfChangeIsExact(t *testing.T) {
+	w := newWorld(t)
+	w.node.now = time.Date(2027, 3, 4, 16, 46, 16, 700e6, time.UTC).UnixMilli() - 1
+	w.post("bob", `{"title":"Milk"}`)
+	export := w.do("GET", "/v1/lists/bob/export?format=csv", "").contains("16:46:16.7Z").body
+	w.patchBob(1, `{"title":"Oat milk"}`)
+	w.imports("", export, "0 0 1 0 0", "Oat milk")
+}

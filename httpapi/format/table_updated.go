@@ -24,6 +24,9 @@ func (e *Entry) Reflects(updated time.Time) bool {
 	if e.updatedCell == "" || e.UID == "" {
 		return false
 	}
+	if at, err := time.Parse(time.RFC3339, e.updatedCell); err == nil && at.Nanosecond() != 0 && instant(at) == e.updatedCell {
+		return at.Equal(updated) // the cell is as it was exported, so its missing digits are zeros
+	}
 	for _, order := range []orders{dayFirst, monthFirst | evenDotted} {
 		at, unit := exactTime(e.updatedCell, order)
 		if d := updated.Sub(at); unit > 0 && -unit/2 <= d && d < unit {
