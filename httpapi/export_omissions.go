@@ -24,7 +24,7 @@ func (x *export) reportOmissions(list string) (err error) {
 		losesZone := x.f.Name != format.JSON && x.list.More.Get().TZ != "" && !x.r.FollowsCaller(x.list.Name)
 		return x.each(func(e *todo.Entry) error {
 			x.f.CountOmitted(e, counts)
-			if m := e.More.Get(); losesZone && m.Time != "" && m.TZ == "" {
+			if losesZone && usesListZone(e.More.Get()) {
 				counts["zone"]++
 			}
 			return nil
@@ -49,4 +49,12 @@ func (x *export) reportOmissions(list string) (err error) {
 		x.req.header("Todod-Left-Out", strings.Join(all, ", "))
 	}
 	return err
+}
+
+// usesListZone reports whether a to-do is due, or rings, at a time in the zone of its list.
+func usesListZone(m *todo.More) bool {
+	if m.Time != "" {
+		return m.TZ == ""
+	}
+	return slices.ContainsFunc(m.Remind, func(remind string) bool { return strings.Contains(remind, "P") }) // a duration, no instant
 }
