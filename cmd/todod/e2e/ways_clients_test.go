@@ -53,6 +53,9 @@ type wayUser struct {
 	assistant         *mcp.ClientSession
 }
 
+// ownerZone is the zone of Ann and her lists.
+const ownerZone = "Europe/Berlin"
+
 func newWayUsers(t *testing.T) (ann, bob *wayUser) {
 	p := &accounts{newGroup(t, 1), map[string]string{}, map[string]string{}}
 	n := p.nodes[0]
@@ -69,7 +72,7 @@ func newWayUsers(t *testing.T) (ann, bob *wayUser) {
 		u.token = p.secrets[name]
 		return u
 	}
-	return join("", "ann", "Europe/Berlin"), join("ann", "bob", "America/New_York")
+	return join("", "ann", ownerZone), join("ann", "bob", "America/New_York")
 }
 
 func (u *wayUser) todo(args ...string) *exec.Cmd {

@@ -6,10 +6,12 @@ import (
 	"fmt"
 	"maps"
 	"os"
+	"path"
 	"reflect"
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"todod/fsm/todo"
 	"todod/fsm/todo/due"
@@ -25,62 +27,80 @@ type fieldChange struct {
 	follows string
 }
 
+// daysLater stands for a day that is counted from the date of the to-do.
+type daysLater int
+
 // fieldChanges has a row for each field that the API can change. A uid stays.
 var fieldChanges = map[string]fieldChange{
 	"title":       {"Pay the rent", ""},
-	"date":        {"2031-01-27", "due rings"},
+	"date":        {daysLater(1), "due rings"},
 	"time":        {"02:30", "due rings"},
 	"tz":          {"Europe/Lisbon", "due rings"},
 	"priority":    {1, ""},
 	"tags":        {[]string{"bank"}, ""},
 	"notes":       {"Ask; then pay, \"soon\"", ""},
 	"parent":      {1, ""},
-	"repeat":      {"FREQ=WEEKLY", "next"},
-	"repeat_from": {"done", "next"},
+	"repeat":      {"FREQ=WEEKLY", "next next_times"},
+	"repeat_from": {"done", "next next_times"},
 	"remind":      {[]string{"-PT2H"}, "rings"},
 	"x":           {facts{"other": 2}, ""},
-	"start":       {"2031-01-18", ""},
+	"start":       {daysLater(-9), ""},
 	"section":     {"Later", ""},
 	"assignee":    {"bob", ""},
 	"rotation":    {[]string{"bob", "ann"}, ""},
 }
 
-// releasedDifferences says what a new date does to a postponed series. The manual has the same table.
-var releasedDifferences = []struct{ ways, newDate string }{
-	{"PUT, PATCH, batch, bulk", "postpones the occurrence again"},
-	{"MCP", "postpones the occurrence again"},
-	{"todo edit", "moves the series"},
+// The effects of a new date on a series.
+const (
+	postponesAgain = "postpones the occurrence again"
+	postpones      = "postpones the occurrence"
+	movesSeries    = "moves the series"
+)
+
+// releasedDifferences says what a new date does to a series that was postponed, and to one that was not. The manual has the same table.
+var releasedDifferences = []struct{ ways, postponed, regular string }{
+	{"PUT, PATCH, batch, bulk", postponesAgain, movesSeries},
+	{"MCP", postponesAgain, postpones},
+	{"todo edit", movesSeries, movesSeries},
 }
 
-// A change by any way in changes only what was meant.
+// A change by any way in changes only what was meant. WAYS_SEED chooses other to-dos, and WAYS_ROUNDS more of them.
 func TestE2EWays(t *testing.T) {
 	t.Parallel()
 	ann, bob := newWayUsers(t)
-	for i, w := range allWays {
-		for _, u := range []*wayUser{ann, bob} {
-			for k, zone := range []string{"", "Asia/Tokyo"} {
-				s := ann.richToDo(fmt.Sprint(u.name, i, "-", k), zone, u)
+	first := numberFrom(t, "WAYS_SEED", 1)
+	for round := range numberFrom(t, "WAYS_ROUNDS", 1) {
+		seed := first + round
+		create := func(name string, kind toDoKind, user *wayUser) *subject {
+			list := fmt.Sprint("seed", seed, "-", strings.ReplaceAll(name, " ", "-"), "-", user.name)
+			return ann.create(list, drawToDo(list, kind), user)
+		}
+
+		for _, w := range allWays {
+			for _, s := range []*subject{create(w.name+" any", anyToDo, ann), create(w.name+" any", anyToDo, bob), create(w.name+" full", fullToDo, bob)} {
 				s.judgeEcho(w)
 				s.judgeChanges(w)
 			}
 		}
-	}
-	for _, format := range []string{"zip", "json", "csv"} {
-		ann.richToDo("from-"+format, "", bob).judgeCopy(format)
-	}
-	for i, order := range [][]int{{0, 1, 0}, {1, 0, 1}} {
-		for _, format := range []string{"zip", "csv"} {
-			ann.richToDo(fmt.Sprint("old-", format, i), "", bob).judgeOlderExports(format, order)
+		for _, format := range []string{"zip", "json", "csv"} {
+			for _, kind := range []toDoKind{anyToDo, inListZone, onADay} {
+				create(fmt.Sprint(format, kind), kind, bob).judgeCopy(format)
+			}
 		}
+		for i, order := range [][]int{{0, 1, 0}, {1, 0, 1}} {
+			for _, format := range []string{"zip", "csv"} {
+				create(fmt.Sprint("old ", format, i), fullToDo, bob).judgeOlderExports(format, order)
+			}
+		}
+		create("cleared", fullToDo, ann).judgeClearedX()
 	}
-	ann.richToDo("cleared", "", ann).judgeClearedX()
 }
 
 func TestWaysAreInTheManual(t *testing.T) {
 	manual, err := os.ReadFile("../../../deploy/docs/ways-in.md")
 	must(t, err)
 	for _, d := range releasedDifferences {
-		if row := "| " + d.ways + " | " + d.newDate + " |"; !strings.Contains(strings.ReplaceAll(string(manual), "`", ""), row) {
+		if row := "| " + d.ways + " | " + d.postponed + " | " + d.regular; !strings.Contains(strings.ReplaceAll(string(manual), "`", ""), row) {
 			t.Errorf("the manual lacks the row %s", row)
 		}
 	}
@@ -92,33 +112,33 @@ type subject struct {
 	list   string // as that person names it
 	id     uint64
 	shared bool
+	drawn  drawnToDo
 }
 
 func (s *subject) listPath() string { return strings.TrimSuffix(entriesPath(s.list), "/entries") }
 func (s *subject) path() string     { return fmt.Sprint(entriesPath(s.list), "/", s.id) }
 
-// richToDo makes a list in Berlin with a postponed series that has every field. The list is shared if user is not the owner.
-// The time is on another day in New York.
-func (owner *wayUser) richToDo(list, zone string, user *wayUser) *subject {
-	s := &subject{wayUser: owner, list: list, id: 2, shared: user != owner}
+// create makes a list in the owner's zone with the to-do, a subtask and a comment. The list is shared if user is not the owner.
+func (owner *wayUser) create(list string, d drawnToDo, user *wayUser) *subject {
+	s := &subject{wayUser: owner, list: list, id: 2, shared: user != owner, drawn: d}
 	s.send("POST", entriesPath(list), facts{"title": "Flat"})
 	s.send("PATCH", s.listPath(), facts{"tz": owner.zone})
-	rent := facts{"title": "Rent", "date": "2031-01-20", "time": "01:00", "tz": zone, "priority": 2, "tags": []string{"home", "money"},
-		"notes": "first", "repeat": "FREQ=MONTHLY", "remind": []string{"-PT15M"}, "uid": "rent", "x": facts{"mine": 1},
-		"section": "Bills", "assignee": "ann"}
+	fields := with(d.Fields, facts{"uid": "rent", "assignee": "ann"})
 	if s.shared {
 		s.send("PUT", s.listPath()+"/shares/"+user.name, facts{"may": "write"})
-		rent["rotation"] = []string{"ann", "bob"}
+		fields["rotation"] = []string{"ann", "bob"}
 	}
-	s.send("POST", entriesPath(list), rent)
+	s.send("POST", entriesPath(list), fields)
 	s.send("POST", entriesPath(list), facts{"title": "Find the account", "parent": s.id})
 	s.send("POST", s.path()+"/comments", facts{"text": "It went up."})
-	s.send("PATCH", s.path()+"?scope=occurrence", facts{"date": "2031-01-25"})
+
+	if d.PostponedTo != "" {
+		before := s.facts()
+		s.send("PATCH", s.path()+"?scope=occurrence", facts{"date": d.PostponedTo})
+		s.wantSame("a postponement", before, s.facts(), "date due rings start instead_of")
+	}
 	if s.shared {
 		s.wayUser, s.list = user, owner.name+"/"+list
-	}
-	if next := fmt.Sprint(s.facts()["next"]); !strings.Contains(next, "2031-02-20") {
-		s.t.Fatalf("the next dates after a postponement are %s", next)
 	}
 	return s
 }
@@ -147,7 +167,16 @@ func (s *subject) facts() facts {
 	}
 	x, _ := f["x"].(facts)
 	maps.DeleteFunc(x, func(key string, _ any) bool { return strings.HasPrefix(key, "ical") || key == "dtstart" })
-	f["next"] = next.Occurrences[:min(3, len(next.Occurrences))]
+	if len(x) == 0 {
+		delete(f, "x")
+	}
+
+	var days, times []string
+	for _, o := range next.Occurrences[:min(3, len(next.Occurrences))] {
+		days = append(days, o.Date)
+		times = append(times, o.Time+o.TZ)
+	}
+	f["next"], f["next_times"] = days, times
 
 	var rings, subtasks []string
 	clock := due.ClockOf(&todo.List{More: &todo.ListMore{TZ: list.TZ}}, "")
@@ -169,7 +198,7 @@ func (s *subject) wantSame(what string, before, after facts, except string) {
 	maps.Copy(all, after)
 	for _, name := range slices.Sorted(maps.Keys(all)) {
 		if !slices.Contains(strings.Fields(except), name) && !reflect.DeepEqual(before[name], after[name]) {
-			s.t.Errorf("%s in %s: %s was %v and is %v", what, s.list, name, before[name], after[name])
+			s.t.Errorf("%s in %s: %s was %v and is %v. The to-do began as %s", what, s.list, name, before[name], after[name], jsonOf(s.drawn))
 		}
 	}
 }
@@ -193,46 +222,77 @@ func (s *subject) judgeChanges(w way) {
 	for _, name := range append(names, last...) {
 		change, known := fieldChanges[name]
 		if !known {
-			s.t.Fatalf("add the field %s to fieldChanges and to richToDo", name)
+			s.t.Fatalf("add the field %s to fieldChanges and to drawToDo", name)
 		}
 		needsPeople := name == "assignee" || name == "rotation"
 		if !w.sets(name) || (needsPeople && !s.shared) {
 			continue
 		}
-		w.send(s, facts{name: change.value})
-		after, what := s.facts(), w.name+" changed "+name
-		s.wantSame(what, before, after, name+" "+change.follows+" "+w.alsoChanges(name))
-
-		want := change.value
-		if name == "date" && w.isLocal && s.shared {
-			want = "2031-01-28" // 01:00 in Berlin or Tokyo is on the day before in New York
-		}
-		if name == "date" && w.isLocal && !s.shared && before["tz"] != nil {
-			want = "2031-01-28" // 01:00 in Tokyo is on the day before in Berlin
-		}
-		if got := jsonOf(after[name]); got != jsonOf(want) {
-			s.t.Errorf("%s in %s: it is %s, want %s", what, s.list, got, jsonOf(want))
-		}
-		if name == "date" && w.movesSeries() && reflect.DeepEqual(before["next"], after["next"]) {
-			s.t.Errorf("%s in %s: the series has not moved", what, s.list)
-		}
-		before = after
+		before = s.judgeChange(w, name, change, before)
 	}
 }
 
-func (w way) movesSeries() bool {
+// judgeChange changes one field of a to-do with the facts before, and returns the new facts.
+func (s *subject) judgeChange(w way, name string, change fieldChange, before facts) facts {
+	sent, want := change.value, change.value
+	if days, ok := change.value.(daysLater); ok {
+		want = addDays(before["date"].(string), int(days))
+		sent = want
+		if w.isLocal {
+			sent = addDays(s.localDate(before), int(days))
+		}
+	}
+	w.send(s, facts{name: sent})
+	after, what := s.facts(), w.name+" changed "+name
+
+	follows := name + " " + change.follows
+	moves := w.newDate(s.drawn.PostponedTo != "") == movesSeries
+	if moves && (name == "time" || name == "tz") {
+		follows += " next_times"
+	}
+	if moves && name == "date" {
+		follows += " next"
+		if reflect.DeepEqual(before["next"], after["next"]) {
+			s.t.Errorf("%s in %s: the series has not moved. The to-do began as %s", what, s.list, jsonOf(s.drawn))
+		}
+	}
+	if name == "date" && w.name == "todo edit" && want.(string)[8:] > "28" {
+		follows += " repeat" // the rule follows the series, and names the end of shorter months
+	}
+	s.wantSame(what, before, after, follows)
+	if got := jsonOf(after[name]); got != jsonOf(want) {
+		s.t.Errorf("%s in %s: it is %s, want %s. The to-do began as %s", what, s.list, got, jsonOf(want), jsonOf(s.drawn))
+	}
+	return after
+}
+
+// localDate returns the day on which the user's calendar has the to-do.
+func (s *subject) localDate(f facts) string {
+	clock, timed := f["time"].(string)
+	if !timed {
+		return f["date"].(string)
+	}
+	own, _ := f["tz"].(string)
+	from, err := time.LoadLocation(cmp.Or(own, ownerZone))
+	must(s.t, err)
+	to, err := time.LoadLocation(s.zone)
+	must(s.t, err)
+	at, err := time.ParseInLocation("2006-01-02 15:04", fmt.Sprint(f["date"], " ", clock), from)
+	must(s.t, err)
+	return at.In(to).Format(time.DateOnly)
+}
+
+// newDate returns what a new date does to a series in this way.
+func (w way) newDate(postponed bool) string {
+	kind, _, _ := strings.Cut(w.name, " by ")
 	for _, d := range releasedDifferences {
-		if slices.Contains(strings.Split(d.ways, ", "), w.name) {
-			return d.newDate == "moves the series"
+		if !slices.Contains(strings.Split(d.ways, ", "), kind) {
+			continue
 		}
-	}
-	return false
-}
-
-// alsoChanges returns the facts that follow from a field in this way, but not in all.
-func (w way) alsoChanges(field string) string {
-	if field == "date" && w.movesSeries() {
-		return "next"
+		if postponed {
+			return d.postponed
+		}
+		return d.regular
 	}
 	return ""
 }
@@ -240,7 +300,7 @@ func (w way) alsoChanges(field string) string {
 // judgeCopy imports an export into a new list of the second person, who is in another zone.
 func (s *subject) judgeCopy(format string) {
 	file := s.request("GET", s.listPath()+"/export?format="+format, "")
-	copied := &subject{wayUser: s.wayUser, list: "copy-" + format, id: s.id}
+	copied := &subject{wayUser: s.wayUser, list: "copy-" + path.Base(s.list), id: s.id}
 	copied.importFile(file.body)
 
 	except := "list created added_by assignee rotation" // the others may not write the new list
@@ -256,7 +316,10 @@ func (s *subject) judgeCopy(format string) {
 // judgeOlderExports imports two exports from before the last edits.
 func (s *subject) judgeOlderExports(format string, order []int) {
 	var files []string
-	for _, edit := range []facts{{"notes": "second", "start": "2031-01-02"}, {"notes": "third", "start": nil, "tags": nil, "section": nil}} {
+	for _, edit := range []facts{{"notes": "second", "start": "2030-01-02"}, {"notes": "third", "start": nil, "tags": nil, "section": nil}} {
+		for try := 0; !strings.Contains(s.stored()["updated"].(string), "."); try++ { // a full second matches all changes within it
+			s.send("PATCH", s.path(), facts{"title": fmt.Sprint("Try ", try)})
+		}
 		files = append(files, s.request("GET", s.listPath()+"/export?format="+format, "").body)
 		s.send("PATCH", s.path(), facts{"done": true})
 		s.send("PATCH", s.path(), edit)
@@ -275,8 +338,8 @@ func (s *subject) judgeClearedX() {
 	s.send("PUT", s.path(), e)
 	after := s.facts()
 	s.wantSame("PUT without x", before, after, "x")
-	if own := jsonOf(after["x"]); own != "{}" {
-		s.t.Errorf("a PUT without x has left %s", own)
+	if own := after["x"]; own != nil {
+		s.t.Errorf("a PUT without x has left %v", own)
 	}
 	s.send("PATCH", s.path(), facts{"x": nil})
 	if x := s.stored()["x"]; x != nil {
