@@ -52,8 +52,10 @@ func TestBackAsInAnApp(t *testing.T) {
 			touch(`.bar a[href="/"]`, "/")
 		}
 		touch(lists, "/ /lists")
+		touch(`main a[href="/trash"]`, "/ /lists /trash")
+		touch("header .back", "/ /lists")
 		touch(`main a[href="/settings"]`, "/ /lists /settings")
-		touch(`main a[href="/trash"]`, "/ /lists /settings /trash")
+		touch(`main a[href="/settings/import"]`, "/ /lists /settings /settings/import")
 		touch("header .back", "/ /lists /settings")
 		touch(`.bar a[href="/upcoming"]`, "/ /upcoming")
 		back("/", "Today")

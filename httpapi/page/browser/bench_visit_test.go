@@ -84,9 +84,13 @@ func measureVisits(b *testing.B, size int) {
 	tab.leavePage()
 	addMany(b, node, "new", 20, nil)
 	_, newList := visit()
-	defer m.hang()()
-	for range times {
+	for range times { // a finished visit precedes each sample, as it does for the others
+		resume := m.hang()
 		hanging = append(hanging, paint())
+		tab.leavePage()
+		resume()
+		m.benchSlowDown()
+		visit()
 	}
 	b.ReportMetric(median(times), "repeat-ms")
 	b.ReportMetric(median(hanging), "hanging-ms")

@@ -43,7 +43,7 @@ func TestOpenOvernight(t *testing.T) {
 	b.eval(`window.Date = class extends Date { constructor(...args) { super(...(args.length ? args : [Date.now() + 864e5])) } }`)
 	b.eval(`document.dispatchEvent(new Event("visibilitychange"))`)
 	b.wait(fmt.Sprintf(`document.querySelector("h1").textContent !== %q`, before))
-	b.keys("a")
+	b.goToAddField()
 	b.write("Milk")
 	b.keys(kb.Enter)
 	waitFor(t, day(1), func() string { return stored(t, node, "home", "date") })

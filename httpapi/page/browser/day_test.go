@@ -201,7 +201,7 @@ func TestOneDayByTouch(t *testing.T) {
 
 	// The menu selects, as a long press does.
 	tom.finger("header button", "More")
-	tom.waitText(".list-menu", "Week")
+	tom.waitText(".list-menu", "Select")
 	station("12-menu")
 	tom.finger(".list-menu button", "Select")
 	tom.finger("li.row", "Take out the bins")

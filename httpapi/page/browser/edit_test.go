@@ -178,7 +178,7 @@ func TestKeyboardOnly(t *testing.T) {
 	node := start(t, 1)[0]
 	add(t, node, "work", "Report")
 	b := open(t, node, "/list/home")
-	b.keys("a")
+	b.goToAddField()
 	b.write("Milk")
 	b.keys(kb.Enter + kb.Escape)
 	b.waitRows("Milk")

@@ -116,7 +116,7 @@ func loseMajority(t *testing.T, b *tab, left *localnode.Node, others ...*localno
 	for _, node := range others {
 		node.Kill()
 	}
-	b.keys("a")
+	b.goToAddField()
 	b.write("Bread")
 	b.keys("\r")
 	b.wait(`document.querySelector('.pending .content[data-note="waits here"]')?.innerText.includes("Bread")`)

@@ -66,7 +66,7 @@ func TestShareAList(t *testing.T) {
 	ann.write("Groceries")
 	ann.keys(kb.Enter)
 	ann.waitText("h1", "Groceries")
-	ann.keys("a")
+	ann.goToAddField()
 	ann.write("Milk today")
 	ann.keys(kb.Enter)
 	ann.waitRows("Milk")
@@ -82,12 +82,12 @@ func TestShareAList(t *testing.T) {
 	ann.waitText(".said", "Eve can change this list.")
 	ann.saveScreenshot("sharing")
 	eve.waitRows("Milk") // on the Today screen
-	eve.keys("a")
+	eve.goToAddField()
 	eve.write("Present for Ann")
 	eve.wait(`document.querySelector(".preview select")?.value === "home"`) // not Ann's list, though it is the only one
 	eve.click(`.side a[href="/list/ann%2FGroceries"]`)
 	eve.waitText("h1", "Groceries")
-	eve.keys("a")
+	eve.goToAddField()
 	eve.write("Bread")
 	eve.keys(kb.Enter)
 	eve.waitRows("Milk", "Bread")

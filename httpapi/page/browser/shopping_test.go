@@ -248,8 +248,17 @@ func TestChangeAWholeList(t *testing.T) {
 	b.visit("/list/eve%2Fhome")
 	choose := func(item string) {
 		b.t.Helper()
+		if item == "Delete done" {
+			b.followLink(b.eval(`location.pathname`) + "?by=done")
+			defer b.followLink(b.eval(`location.pathname`))
+		}
 		b.touchText(listMenuButton, "")
 		b.touchText(".list-menu button", item)
+		if item == "Delete done" {
+			b.waitText(".ask", "forgets their sections")
+			b.touchText(".ask button", "Delete")
+			b.wait(`!document.querySelector("dialog") && !history.state?.layers`)
+		}
 	}
 	b.step(t, "untick all skips repeats", func(t *testing.T) {
 		b.touchText(listMenuButton, "")

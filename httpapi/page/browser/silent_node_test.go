@@ -39,7 +39,7 @@ func TestSilentNode(t *testing.T) {
 	others[0].Signal(syscall.SIGSTOP)
 
 	writer.eval(`(window.gateway = 2, window.silent = "http://` + others[0].HTTP + `")`)
-	writer.keys("a")
+	writer.goToAddField()
 	writer.write("Bread")
 	writer.keys("\r")
 	waitFor(t, "Milk|Eggs|Bread", func() string { return stored(t, first, "shop", "title") })

@@ -78,7 +78,7 @@ func TestQuickAdd(t *testing.T) {
 	node := start(t, 1)[0]
 	b := open(t, node, "/")
 	b.waitText(".empty", "first to-do")
-	b.keys("a")
+	b.goToAddField()
 	b.write("Dentist tomorrow 9am #health p1")
 	b.wait(`[...document.querySelectorAll(".typed mark")].map(m => m.textContent).join() === "tomorrow 9am,#health,p1"`)
 	b.waitText(".preview", fmt.Sprintf("%s, 9:00", strings.TrimSpace(b.eval(`new Intl.DateTimeFormat("en-GB", {weekday: "short", day: "numeric", month: "short"}).format(Date.now() + 864e5).replace(",", "")`))))
@@ -98,7 +98,7 @@ func TestKeepDateAsLiteralText(t *testing.T) {
 	t.Parallel()
 	node := start(t, 1)[0]
 	b := open(t, node, "/list/films")
-	b.keys("a")
+	b.goToAddField()
 	b.write("The 5th Wave on friday")
 	b.click(".typed mark")
 	b.wait(`!document.querySelector(".typed mark") && document.querySelector(".preview strong").textContent === "The 5th Wave on friday"`)
@@ -131,7 +131,7 @@ func TestPreviewMatchesStoredTitle(t *testing.T) {
 		t.Fatalf("only %d lines", len(lines))
 	}
 	b := open(t, node, "/list/all")
-	b.keys("a")
+	b.goToAddField()
 	var ids []string
 	for i, line := range lines {
 		b.write(line)
@@ -193,7 +193,7 @@ func TestAddedToDoIsNeverShownTwice(t *testing.T) {
 	b := open(t, node, "/list/home")
 	b.waitRows("First")
 	b.eval(`(() => { window.most = 0; new MutationObserver(() => { const titles = [...document.querySelectorAll("li.row a")].map(a => a.textContent); window.most = Math.max(window.most, titles.length - new Set(titles).size) }).observe(document.body, {childList: true, subtree: true}) })()`)
-	b.keys("a")
+	b.goToAddField()
 	b.wait(`document.querySelector(".add .preview")`) // from here on the field takes its text from input events
 	b.eval(fmt.Sprintf(`(field => {
 		for (let i = 0; i < %d; i++) {
@@ -219,7 +219,7 @@ func TestPasteLines(t *testing.T) {
 	add(t, node, "shop", "Milk")
 	b := open(t, node, "/list/shop")
 	b.waitRows("Milk")
-	b.keys("a")
+	b.goToAddField()
 	want := []string{"Milk"}
 	lines := ""
 	for i := range 10 {

@@ -90,11 +90,15 @@ export const inOrder = <T extends Entry>(all: T[]): T[] =>
 
 const compare = (a: string, b: string): number => (a < b ? -1 : a > b ? 1 : 0);
 
-/** byTime returns to-dos by day, time, list and manual order. A missing day or time sorts last. */
+/** byTime returns to-dos by day, time, priority, list and manual order. A missing day, time or priority sorts last. */
 export function byTime<T extends Entry>(all: T[]): T[] {
   const keyed = all.map((e) => {
     const { day, time } = due(e);
-    return { e, key: `${day || "9999"} ${time || "99"} ${e.list.toLowerCase()}`, position: positionOf(e) };
+    return {
+      e,
+      key: `${day || "9999"} ${time || "99"} ${e.priority || "x"} ${e.list.toLowerCase()}`,
+      position: positionOf(e),
+    };
   });
   return keyed.sort((a, b) => compare(a.key, b.key) || a.position - b.position).map(({ e }) => e);
 }

@@ -31,6 +31,13 @@ export function indexOf(todos: Earlier[]): Index {
   return index;
 }
 
+/** sectionFor returns the section of an earlier to-do with a title, whatever their amounts. */
+export function sectionFor(index: Index, title: string): string | undefined {
+  const nameOf = (text: string): string => caseless(splitAmount(text)[1]);
+  const [same, name] = [index.get(caseless(title)), nameOf(title)];
+  return (same ?? [...index.values()].find(({ e }) => e.section && nameOf(e.title) === name))?.e.section;
+}
+
 /** titleFor returns the title that a suggestion stands for. It has the typed amount, unless that is the start of its own title. */
 export const titleFor = (e: Earlier, typed: string): string =>
   spaced(e.title).startsWith(spaced(typed)) ? e.title : withAmount(e.title, typed);

@@ -88,11 +88,15 @@ function asks(draft: Draft, what: "who" | "section"): Pick<Chip, "expanded" | "c
 
 function whoChip(draft: Draft): HTMLElement {
   const value = (): string => {
-    const { assignee, rotation } = draft.picked();
+    const { assignee = draft.named()?.assignee, rotation } = draft.picked();
     return !assignee ? "" : rotation ? words.turnsFrom(displayName(assignee)) : displayName(assignee);
   };
   const offered = (): number => peopleFor(draft.list()).length;
-  const remove = (): void => draft.pick({ assignee: undefined, rotation: undefined });
+  const remove = (): void => {
+    const named = draft.named();
+    if (named) draft.line.set(draft.line.text().replace(named.word, "").trim());
+    draft.pick({ assignee: undefined, rotation: undefined });
+  };
   return chip({ name: words.who, symbol: "person", value, offered, remove, ...asks(draft, "who") });
 }
 
@@ -129,7 +133,8 @@ function listChip(draft: Draft): HTMLElement {
 export function chips(draft: Draft): HTMLElement {
   const marks = (): string => {
     const { tags = [], priority } = draft.fields();
-    return [...tags.map((tag) => `#${tag}`), ...(priority ? [`p${priority}`] : [])].join(" ");
+    const others = tags.filter((tag) => `@${tag}` !== draft.named()?.word);
+    return [...others.map((tag) => `#${tag}`), ...(priority ? [`p${priority}`] : [])].join(" ");
   };
   const remarks = (): string => draft.line.reading()?.remarks?.join(" ") ?? "";
   const notes = (): string => draft.picks().notes ?? "";

@@ -11,10 +11,13 @@ import { doneBefore, rememberedParents } from "../data/done_titles.ts";
 import { readDraft, writeDraft } from "../data/drafts.ts";
 import { languageSince } from "../data/line_options.ts";
 import { inList } from "../data/listed.ts";
+import { displayName } from "../data/names.ts";
+import { writersOf } from "../data/people.ts";
 import type { QuickAdd } from "../data/queue.ts";
-import { canReopen, caseless, type Earlier, type Index, indexOf } from "../data/suggestions.ts";
+import { canReopen, caseless, type Earlier, type Index, indexOf, sectionFor } from "../data/suggestions.ts";
 import { withTypedZone } from "../data/zones.ts";
 import { type AddField, defaultList } from "../ui/add_field.ts";
+import { isShared } from "../ui/sharing.ts";
 import { toast } from "../ui/toast.ts";
 import { type TypedLine, typedLine } from "./add_line.ts";
 import { reopenSuggestion } from "./reopen_suggestion.ts";
@@ -114,8 +117,35 @@ export class Draft {
     return { ...entry, date: entry?.date ?? this.defaultDay(), ...this.picked() };
   }
 
+  /** named returns the person whom an @ word of the line names, if exactly one writer has that name and nobody was picked. */
+  named(): { assignee: string; word: string } | undefined {
+    const text = this.line.text();
+    const words = text.match(/(?<!\S)@\S+/g) ?? [];
+    if (words.length === 0 || this.picks().assignee || !isShared(this.list())) return undefined;
+    for (const word of words.filter((one) => !this.line.literal().includes(one))) {
+      const fits = (name: string): boolean => [name, displayName(name)].map(caseless).includes(caseless(word.slice(1)));
+      const people = (writersOf(this.list()) ?? []).filter(fits);
+      if (people.length === 1) return { assignee: people[0], word };
+    }
+    return undefined;
+  }
+
+  /** pickNamed turns the name of a writer into a pick, and takes it out of the line. */
+  private pickNamed(): void {
+    const named = this.named();
+    const rest = this.line
+      .text()
+      .split(/\s+/)
+      .filter((word) => word !== named?.word)
+      .join(" ");
+    if (!named || !rest.trim()) return;
+    this.pick({ assignee: named.assignee });
+    this.line.set(rest);
+  }
+
   /** submit adds the line, or reopens the done to-do with that title. */
   submit(): void {
+    this.pickNamed();
     const text = this.line.text().trim();
     if (!text) return;
     const same = this.earlier().get(caseless(text))?.e;
@@ -148,7 +178,7 @@ export class Draft {
   private typed(text: string, literal: string[], known: Fields): QuickAdd {
     const [list, day] = [this.list(), this.defaultDay()];
     const { title = text } = known;
-    const section = this.section() || known.section || this.earlier().get(caseless(title))?.e.section;
+    const section = this.section() || known.section || sectionFor(this.earlier(), title);
     const fields = { ...this.picked(), rotation: known.rotation };
     const spare = Object.values(fields).some(Boolean) ? spareLine(text, literal, known, day) : undefined;
     return { list, text, literal, shown: withTypedZone(list, known), day, section, fields, spare };

@@ -137,7 +137,7 @@ function signOptions(draft: Draft, { sign, word, from, to }: Sign): Option[] {
   const tag: Option = {
     key: `tag ${word}`,
     content: () => [icon("tag"), label(words.keepTag(`#${word}`), `#${word}`)],
-    pick: () => draft.line.set(`${text.slice(0, to)} ${text.slice(to).trimStart()}`, to + 1),
+    pick: () => draft.line.set(`${text.slice(0, from)}#${word} ${text.slice(to).trimStart()}`, to + 1),
   };
   return [...[...assign, ...turns].map(taking), ...(word && people.length ? [tag] : [])];
 }

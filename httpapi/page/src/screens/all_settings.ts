@@ -124,12 +124,7 @@ export function screen(): ScreenSpec {
       menu("half", text.theme, () => Object.entries(text.themes), theme, theme.set),
       link("/settings/language", "globe", titles.language, LANGUAGES[language]),
     ),
-    group(
-      "",
-      link("/trash", "trash", t.Trash),
-      link("/settings/import", "file", titles.import),
-      link("/settings/phone", "today", text.calendars),
-    ),
+    group("", link("/settings/import", "file", titles.import), link("/settings/phone", "today", text.calendars)),
     isAdmin() && forAdmins(),
   ];
   rows.append(h("div", {}, ...groups));

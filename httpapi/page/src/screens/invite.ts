@@ -7,7 +7,7 @@ import { clusterVersion } from "../data/client.ts";
 import { displayName } from "../data/names.ts";
 import { orderedLists } from "../data/preferences.ts";
 import { requestWithCookie } from "../data/session.ts";
-import { ownAuthority } from "../ui/cluster.ts";
+import { clusterURL, ownAuthority } from "../ui/cluster.ts";
 import { listTitle } from "../ui/row.ts";
 import { renderKeyed } from "../ui/screen.ts";
 import { isGuest, sharesPath } from "../ui/sharing.ts";
@@ -85,6 +85,7 @@ export function inviteForm(invited: (link: Link) => void, firstList = ""): HTMLE
   const hint = h("p", { class: "soft" }, () => (account() ? t.signsInAs(account()) : ""));
   const asAdmin = h("label", { class: "check" }, admin, t.asAdmin);
   const form = requestForm(t.invite, send, name, hint, listChoice(firstList), asAdmin);
+  form.prepend(h("p", { class: "caution", hidden: () => !isLocal(clusterURL()) }, t.localYet));
   form.classList.add("invite");
   form.querySelector("button")?.classList.add("main");
   return form;

@@ -14,4 +14,7 @@ export function keyHelp(): void {
   const single = h("label", { class: "check" }, box, ` ${t.singleKeys}`);
   const docs = h("p", { class: "buttons" }, h("a", { class: "link", href: "/docs", target: "_blank" }, t.apiDocs));
   const shown = dialog(t.keys, h("h2", {}, t.keys), h("dl", { class: "keys" }, ...rows), single, docs, close);
+  shown.tabIndex = -1;
+  shown.focus(); // the checkbox would scroll the first keys out of view
+  shown.scrollTop = 0;
 }

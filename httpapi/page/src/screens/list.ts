@@ -8,6 +8,7 @@ import { type ScreenSpec, emptyState, fold, scroller } from "../ui/screen.ts";
 import { listRows } from "./list_rows.ts";
 import { listTitle, rowList } from "../ui/row.ts";
 import { sectionTexts, sectioned } from "../ui/sections.ts";
+import { inList } from "../data/listed.ts";
 import { listPath } from "../data/route.ts";
 import { lists, mayWrite, readList, trashedLists } from "../data/store.ts";
 import { listButtons } from "../ui/list_head.ts";
@@ -25,7 +26,7 @@ export function listScreen(list: string, asked: string): ScreenSpec {
   const path = listPath(list);
   const sections = by === "day" || by === "done" ? undefined : sectioned(list, shown, rows, by === "board");
   const tab = (text: string, name: string) => ({ text, href: name === usual ? path : `${path}?by=${name}`, on: by === name });
-  const field = addField({ list, section: sections?.target });
+  const field = addField({ list, section: sections?.target, isAlone: lists().get(list)?.entries === 0 && inList(list).length === 0 });
   effect(() => void (field.hidden = !mayWrite(list)));
   const isTrashed = () => trashedLists().has(list) && !lists().has(list);
   const sharedWithMe = list.includes("/");

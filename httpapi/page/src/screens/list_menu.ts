@@ -1,17 +1,23 @@
 // The menus of a list and of Today.
 
+import { dueText } from "../base/dates.ts";
 import { t } from "../base/messages.ts";
+import type { Entry } from "../base/types.ts";
 import { type Child, h, icon, scope } from "../base/view.ts";
 import { editList, rememberForUndo } from "../data/changes.ts";
+import { inOrder, openIn } from "../data/listed.ts";
 import { problemText } from "../data/problems.ts";
 import { listPath, navigate, route } from "../data/route.ts";
 import { mayWrite } from "../data/store.ts";
 import { connected } from "../data/stream.ts";
 import { deleteDone, duplicate, type Stored, untickAll } from "../data/whole_list.ts";
 import { screenEntries, selecting } from "../ui/actions.ts";
+import { ask } from "../ui/ask.ts";
+import { isPhone } from "../ui/dock.ts";
 import { listDialog } from "../ui/list_dialog.ts";
 import type { View } from "../ui/list_head.ts";
 import { listTitle } from "../ui/row.ts";
+import { sectionNames } from "../ui/section_edits.ts";
 import { editSections } from "../ui/sections.ts";
 import { isShared } from "../ui/sharing.ts";
 import { sheet } from "../ui/sheet.ts";
@@ -33,6 +39,34 @@ async function openDuplicate(list: string): Promise<void> {
   toast(words.duplicated(name), rememberForUndo(words.duplicated(name), { revert }));
 }
 
+async function askAndDeleteDone(list: string): Promise<void> {
+  if (await ask(words.deleteDone, words.forgets, t.Delete)) report(await deleteDone(list));
+}
+
+/** plainText returns the open to-dos of a list as Markdown, which the add field can read again. */
+function plainText(list: string): string {
+  const open = inOrder(openIn(list));
+  const ids = new Set(open.map((e) => e.id));
+  const lines = (e: Entry, indent: string): string[] => [
+    `${indent}- ${[e.title, dueText(e)].filter(Boolean).join(", ")}`,
+    ...open.filter((sub) => sub.parent === e.id).flatMap((sub) => lines(sub, `${indent}  `)),
+  ];
+  const top = open.filter((e) => !ids.has(e.parent ?? 0));
+  const sections = ["", ...sectionNames(list)].flatMap((name) => {
+    const items = top.filter((e) => (e.section ?? "") === name).flatMap((e) => lines(e, ""));
+    return name && items.length ? ["", `## ${name}`, ...items] : items;
+  });
+  return sections.join("\n").trim();
+}
+
+/** copyText shares the text where the device can, and else copies it. */
+async function copyText(list: string): Promise<void> {
+  const text = plainText(list);
+  if (isPhone() && navigator.share) return navigator.share({ title: listTitle(list), text }).catch(() => {}); // cancelled
+  await navigator.clipboard.writeText(text);
+  toast(TEXTS("copy").copied);
+}
+
 function item(symbol: string, text: string, act: () => void, needsConnection = false): HTMLElement {
   const disabled = (): boolean => needsConnection && !connected();
   const onclick = (event: Event): void => {
@@ -46,12 +80,13 @@ function item(symbol: string, text: string, act: () => void, needsConnection = f
 /** viewMenu opens a menu with the ways to show a screen, Select, and more items. */
 export function viewMenu(title: string, views: View[], more = (): Child[] => []): void {
   const [items, dispose] = scope(() => [
-    h(
-      "nav",
-      { "aria-label": words.view, onclick: () => box.close() },
-      ...views.map(({ text, href, on }) => h("a", { href, "aria-current": on && "true" }, text)),
-    ),
-    screenEntries()().length > 0 && item("select", t.select, () => selecting.set(true)),
+    views.length > 0 &&
+      h(
+        "nav",
+        { "aria-label": words.view, onclick: () => box.close() },
+        ...views.map(({ text, href, on }) => h("a", { href, "aria-current": on && "true" }, text)),
+      ),
+    screenEntries()().length > 0 && item("select", views.length ? t.select : words.select, () => selecting.set(true)),
     ...more(),
   ]);
   const box = sheet({ title, class: "list-menu" }, ...items);
@@ -68,7 +103,8 @@ export function listMenu(list: string, views: View[]): void {
     isShared(list) && item("clock", words.activity, () => showActivity(list), true),
     h("hr"),
     writes && onNode("again", words.untickAll, async () => report(await untickAll(list))),
-    writes && onNode("trash", words.deleteDone, async () => report(await deleteDone(list))),
+    writes && route().query.get("by") === "done" && onNode("trash", words.deleteDone, () => askAndDeleteDone(list)),
+    item("note", words.copyText, () => void copyText(list).catch(() => toast(words.notCopied))),
     onNode("addbox", words.duplicate, () => openDuplicate(list)),
     h("hr"),
     item("knobs", t.editList, () => listDialog(list)),

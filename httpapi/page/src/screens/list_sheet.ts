@@ -6,6 +6,7 @@ import { h } from "../base/view.ts";
 import { editList } from "../data/changes.ts";
 import { sleep } from "../data/client.ts";
 import { keepTyped } from "../data/drafts.ts";
+import { moveList } from "../data/preferences.ts";
 import { listPath, navigate } from "../data/route.ts";
 import { lists } from "../data/store.ts";
 import { isPhone } from "../ui/dock.ts";
@@ -31,6 +32,7 @@ function nameAndTitle(text: string): { name: string; title: string } {
 
 function createList(text: string, colour: string): void {
   const { name, title } = nameAndTitle(text);
+  if (lists().size > 0) void moveList(name); // to the end, so that Today's default list stays
   editList({ op: "add", list: name, set: { ...(title && { title }), ...(colour && { colour }) } }, text);
   navigate(listPath(name));
 }

@@ -78,6 +78,7 @@ export function listsScreen(): ScreenSpec {
       foldSummary(() => text.archived(countArchived())),
       archived,
     ),
+    h("div", { class: "views" }, h("a", { href: "/trash" }, icon("trash"), h("span", {}, t.Trash))),
     noAccountsNote(),
   );
   return {

@@ -36,7 +36,7 @@ function settingsLink(): HTMLElement {
   const down = (): string => (isAdmin() ? nodesDown() : "");
   const mark = h("u", { class: "gone", role: "img", "aria-label": down, title: down, hidden: () => !down() });
   const name = h("b", { class: "cut" }, () => displayName(signedInAs()));
-  const views = ["settings", "account", "trash", "group"];
+  const views = ["settings", "account", "group"];
   const settings = link("/settings", views, icon("knobs"), h("span", {}, t.Settings), mark, name, avatar(signedInAs));
   return h("ul", { class: "foot" }, h("li", {}, settings));
 }

@@ -7,10 +7,12 @@ import type { Entry, Fields } from "../base/types.ts";
 import { h, signal } from "../base/view.ts";
 import { addAll, editList, findEntry } from "../data/changes.ts";
 import { knownVersion } from "../data/client.ts";
+import { doneBefore } from "../data/done_titles.ts";
+import { inList } from "../data/listed.ts";
 import { type PastedLine, pastedLines } from "../data/pasted_lines.ts";
 import { parseLine } from "../data/quick.ts";
 import { lists } from "../data/store.ts";
-import { sectionLike } from "../data/suggestions.ts";
+import { caseless, indexOf, sectionFor, sectionLike } from "../data/suggestions.ts";
 import { withTypedZone } from "../data/zones.ts";
 import type { PasteTarget } from "../ui/add_field.ts";
 import { dialog } from "../ui/dialog.ts";
@@ -40,7 +42,7 @@ function detailsText(f: Fields): string {
   return [when, repeatText(f), ...tags, f.priority && `p${f.priority}`].filter(Boolean).join(" · ");
 }
 
-function previewRow(line: PastedLine, readAll: () => boolean) {
+function previewRow(line: PastedLine, readAll: () => boolean, isListed: (title: string) => boolean) {
   const parsed = signal<Fields | undefined>(undefined);
   const literal = signal(false);
   const fields = (): Fields => (readAll() && !literal() && parsed()) || asTyped(line.text);
@@ -55,11 +57,24 @@ function previewRow(line: PastedLine, readAll: () => boolean) {
     () => (literal() ? words.readIt : words.asTyped),
   );
   const title = h("bdi", {}, () => fields().title ?? "");
-  const done = h("input", { type: "checkbox", checked: line.done, "aria-label": `${t.Done}: ${line.text}` });
-  const details = h("small", {}, () => detailsText(fields()));
-  const node = h("li", {}, done, h("span", {}, title, " ", details), toggle);
+  const isLeftOut = signal(false);
+  const isDouble = (): boolean => isLeftOut() || isListed(fields().title ?? "");
+  const leaveOut = h(
+    "button",
+    { type: "button", class: "link leave-out", hidden: () => !isDouble(), onclick: () => isLeftOut.set(!isLeftOut()) },
+    () => (isLeftOut() ? words.addAnyway : words.leaveOut),
+  );
+  const facts = () => [line.done && t.Done, detailsText(fields()), isDouble() && TEXTS("adding").alreadyThere];
+  const details = h("small", {}, () => facts().filter(Boolean).join(" · "));
+  const node = h(
+    "li",
+    { class: () => (isLeftOut() ? "left-out" : "") },
+    h("span", {}, title, " ", details),
+    toggle,
+    leaveOut,
+  );
   node.style.paddingLeft = `${10 + 22 * line.depth}px`;
-  return { node, line, parsed, fields, done };
+  return { node, line, parsed, fields, isLeftOut };
 }
 
 const levelOf = (e?: Entry): number => (e ? 1 + levelOf(e.parent ? findEntry(e.list, e.parent) : undefined) : 0);
@@ -93,25 +108,33 @@ export async function previewLines(text: string, target: PasteTarget): Promise<v
   if (lines.length === 0) return;
   if (lines.length > maxLines) return toast(words.tooMany);
   const [readAll, parsing, note] = [signal(true), signal(true), signal("")];
-  const rows = lines.map((line) => previewRow(line, readAll));
+  const earlier = indexOf([...inList(list), ...doneBefore(list)]);
+  const isOpen = (title: string): boolean => earlier.get(caseless(title))?.e.done === false;
+  const parents = new Set(lines.map((line) => line.parent));
+  const isPlain = (i: number): boolean => !parent && lines[i].parent === undefined && !parents.has(i);
+  const rows = lines.map((line, i) => previewRow(line, readAll, (title) => isPlain(i) && isOpen(title)));
+  const kept = () => rows.filter((row) => !row.isLeftOut());
+  const sectionOf = (title = ""): string | undefined => section ?? (parent ? undefined : sectionFor(earlier, title));
   const waits = (): boolean => readAll() && parsing();
   const onsubmit = (event: Event): void => {
     event.preventDefault();
     if (waits()) return;
     box.close();
-    const all = rows.map(({ line, fields, done }) => ({
+    const adding = kept();
+    const all = adding.map(({ line, fields }) => ({
       ...(line.parent === undefined
-        ? { date: day, parent: parent?.id, section: line.section ?? section, assignee }
-        : { parent_of: line.parent }),
+        ? { date: day, parent: parent?.id, section: line.section ?? sectionOf(fields().title), assignee }
+        : { parent_of: adding.indexOf(rows[line.parent]) }),
       ...withTypedZone(list, fields()),
-      ...(done.checked && { done: true }),
+      ...(line.done && { done: true }),
     }));
+    if (all.length === 0) return;
     addSections(list, lines);
-    addAll(list, all, all.length === 1 ? t.added(lines[0].text) : t.addedMany(all.length));
+    addAll(list, all, all.length === 1 ? t.added(adding[0].line.text) : t.addedMany(all.length));
   };
   const title = words.title(lines.length);
   const read = h("input", { type: "checkbox", checked: true, onchange: () => readAll.set(read.checked) });
-  const add = h("button", { class: "main", "aria-disabled": () => String(waits()) }, title);
+  const add = h("button", { class: "main", "aria-disabled": () => String(waits()) }, () => words.title(kept().length));
   const place = [parent?.title ?? listTitle(list), section, isShared(list) && t.shared, day && fullDay(day)];
   const heading = (i: number): HTMLElement | false =>
     lines[i].section !== lines[i - 1]?.section && h("li", {}, h("h3", { dir: "auto" }, lines[i].section));

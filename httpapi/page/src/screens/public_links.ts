@@ -42,8 +42,9 @@ function editor({ path, name, fields, button, options, about }: Editor): HTMLEle
     all.set(links ?? feeds ?? []);
   };
   const make = async () => {
-    if (!name.value.trim()) throw text.nameMissing;
-    made.set(await requestWithCookie("POST", path, { name: name.value.trim(), ...options() }));
+    const chosen = name.value.trim() || name.placeholder;
+    if (!chosen) throw text.nameMissing;
+    made.set(await requestWithCookie("POST", path, { name: chosen, ...options() }));
     name.value = "";
     await load();
   };
@@ -118,6 +119,7 @@ export function linksDialog(list: string): void {
 
 export function feedSection(): HTMLElement {
   const name = nameField();
+  name.placeholder = "todod"; // the default
   const titles = () => orderedLists().map((l): [string, string] => [l.name, listTitle(l.name)]);
   const list = choice("feed-list", [["", t.AllLists], ...titles()], "");
   const saved = preferences().filters.map((f): [string, string] => [f.filter, f.name]);

@@ -11,7 +11,7 @@ import { beforeTick, byDay, byTime, completedOn, dueByToday } from "../data/list
 import { accountNumber, namesText } from "../data/names.ts";
 import { assigneeOf, isMineOrNobodys } from "../data/people.ts";
 import { signedInAs } from "../data/session.ts";
-import { lists, mayWrite } from "../data/store.ts";
+import { lastEventId, lists, mayWrite } from "../data/store.ts";
 import { moveAllToToday } from "../ui/actions.ts";
 import { addField } from "../ui/add_field.ts";
 import { avatars } from "../ui/avatar.ts";
@@ -94,13 +94,22 @@ export function todayScreen(): ScreenSpec {
     }),
   );
   const tabs = rangeTabs(t.Day, "/", "") ?? [];
-  const openMenu = (): unknown => import("./list_menu.ts").then((m) => m.viewMenu(t.Today, tabs), toast);
+  const openMenu = (): unknown => import("./list_menu.ts").then((m) => m.viewMenu(t.Today, []), toast);
   return {
     title: () => (isPhone() ? t.Today : longDay(today())),
     note: () => (isPhone() ? longDay(today()) : mine().length ? t.toDo(countToday()) : ""),
     tabs,
-    button: h("button", { class: "icon phone-menu", "aria-label": text.menu, onclick: openMenu }, icon("dots")),
-    field: addField({ day: today }),
+    button: h(
+      "button",
+      {
+        class: "icon phone-menu",
+        "aria-label": text.menu,
+        disabled: () => mine().length + others().length === 0,
+        onclick: openMenu,
+      },
+      icon("dots"),
+    ),
+    field: addField({ day: today, isAlone: lastEventId !== "" && lists().size === 0 }),
     rows,
     order: () => [...sorted(), ...(open() ? byTime(others()) : [])],
   };

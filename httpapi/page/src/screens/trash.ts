@@ -67,5 +67,5 @@ export function screen(): ScreenSpec {
   rows.append(h("p", { class: "more trash-tools", hidden: () => deleted().length === 0 && !trash()?.length }, h("button", { class: "link", onclick: empty }, text.empty)));
   rows.append(listRows, list, emptyState(() => deleted().length > 0 || !trash() || shown().length > 0, () => text.none));
   rows.append(emptyState(() => trash() !== undefined || outage() !== "offline", () => queueTexts.trashOffline));
-  return { title: () => t.Trash, note: () => (days() ? text.kept(days()) : ""), back: "/settings", rows, order: () => [] };
+  return { title: () => t.Trash, note: () => (days() ? text.kept(days()) : ""), back: "/lists", rows, order: () => [] };
 }

@@ -112,13 +112,13 @@ const postpones = (e: Entry, { date, repeat = e.repeat }: Fields) => Boolean(e.r
 export function setFields(rows: Entry[], fields: Fields): void {
   const todos = rows.map(actual);
   const ended = fields.date === "" || fields.repeat === "" ? todos.filter((e) => e.repeat) : [];
-  const says = ended.length ? (ended.some((e) => e.rotation) ? texts.turnsEnded : texts.repeatEnded)(ended.length === 1 ? ended[0].title : t.toDo(ended.length)) : todos.length === 1 ? t.changed(todos[0].title) : t.changedMany(todos.length);
+  const says = ended.length ? (ended.some((e) => e.rotation) ? texts.turnsEnded : texts.repeatEnded)(ended.length === 1 ? ended[0].title : t.several(ended.length)) : todos.length === 1 ? t.changed(todos[0].title) : t.changedMany(todos.length);
   editEntries(todos.map((e) => [e, { set: fields.date === "" ? withoutDate(e) : fields }]), says, todos.some((e) => postpones(e, fields)) ? "occurrence" : undefined);
 }
 
 export function moveToList(todos: Entry[], to: string): void {
   const moving = outermost(todos).filter((e) => e.list !== to);
-  editEntries(moving.map((e) => [e, { op: "move", to }]), t.movedTo({ what: moving.length === 1 ? moving[0].title : t.toDo(moving.length), list: listTitle(to) }));
+  editEntries(moving.map((e) => [e, { op: "move", to }]), t.movedTo({ what: moving.length === 1 ? moving[0].title : t.several(moving.length), list: listTitle(to) }));
   endSelection();
 }
 

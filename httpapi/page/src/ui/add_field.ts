@@ -6,6 +6,7 @@ import { flush, h, icon, onCleanup, type Signal } from "../base/view.ts";
 import { quickAdd } from "../data/changes.ts";
 import { keepTyped } from "../data/drafts.ts";
 import { orderedLists } from "../data/preferences.ts";
+import { isPhone } from "./dock.ts";
 import { listTitle } from "./row.ts";
 import { isShared } from "./sharing.ts";
 import { toast } from "./toast.ts";
@@ -15,6 +16,7 @@ interface Options {
   list?: string; // if unset, the user chooses the list
   day?: () => string; // the default date; a function, because it changes at midnight
   section?: Signal<string>; // of the list
+  isAlone?: boolean; // the screen is known to have no to-dos, so a desktop gives the field the focus
 }
 
 /** A PasteTarget is where new to-dos go. */
@@ -79,6 +81,7 @@ export function addField(opt: Options = {}): HTMLElement {
   input.addEventListener("input", enhance);
   if (input.value || /[?&](add|text|url)=/.test(location.search)) enhance();
   onPastedLines(input, () => field.target());
+  if (opt.isAlone && !isPhone() && navigator.maxTouchPoints === 0) queueMicrotask(() => input.focus());
   return form;
 }
 

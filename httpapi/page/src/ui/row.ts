@@ -1,6 +1,6 @@
 // To-do rows: rendering, state classes and keyboard focus.
 
-import { due, today } from "../base/dates.ts";
+import { due, timeText, today } from "../base/dates.ts";
 import { t } from "../base/messages.ts";
 import type { Entry } from "../base/types.ts";
 import { computed, each, effect, h, icon, type Row, setProp, signal, stable, untrack } from "../base/view.ts";
@@ -101,13 +101,14 @@ function commentFact(e: Entry): Fact | false {
   );
 }
 
-function factsOf({ e, withList, excerpt }: RowItem, subtasks: string): Fact[] {
+function factsOf({ e, byTime, withList, excerpt }: RowItem, subtasks: string): Fact[] {
   const all: (Fact | false)[] = [
+    !byTime && !isPhone() && !e.done && ["at", timeText(due(e).time)], // the margin has the day
     e.done && ["by", doneText(e), "tick"],
     withList === true && ["in", listTitle(e.list)],
     Boolean(e.repeat) && ["turn-of", turnText(e), "again"],
     Boolean(e.remind?.length) && ["rings", "", "bell"],
-    Boolean(e.notes) && ["noted", "", "note"],
+    Boolean(e.notes) && ["noted", firstLine(e.notes), undefined, ""],
     ["subtasks", subtasks],
     commentFact(e),
     ["excerpt", excerpt?.(e) ?? ""],
@@ -116,6 +117,8 @@ function factsOf({ e, withList, excerpt }: RowItem, subtasks: string): Fact[] {
   ];
   return all.filter((fact): fact is Fact => fact && Boolean(fact[1] || fact[2]));
 }
+
+const firstLine = (notes = ""): string => notes.trimStart().slice(0, 120).split("\n")[0];
 
 const tagText = (e: Entry): string => (e.tags ?? []).map((tag) => `#${tag}`).join(" ");
 

@@ -1,0 +1,95 @@
+package browser_test
+
+import (
+	"testing"
+
+	"github.com/chromedp/chromedp/kb"
+)
+
+// goToAddField presses the key a, unless an empty screen has given the field the focus.
+func (b *tab) goToAddField() {
+	b.t.Helper()
+	if b.eval(`document.activeElement.matches("main .add input")`) != "true" {
+		b.keys("a")
+	}
+}
+
+// The first letters on an empty page or list are no shortcuts.
+func TestEmptyScreenHasTheFocus(t *testing.T) {
+	t.Parallel()
+	node := start(t, 1)[0]
+	b := open(t, node, "/")
+	b.keys("Call the plumber" + kb.Enter)
+	waitStored(t, node, "home", "title", "Call the plumber")
+	b.click(".side h2 button")
+	b.waitFocusOn("dialog input")
+	b.keys("Books" + kb.Enter)
+	b.waitText("h1", "Books")
+	b.keys("Walden" + kb.Enter)
+	waitStored(t, node, "Books", "title", "Walden")
+}
+
+func TestNameAssigns(t *testing.T) {
+	t.Parallel()
+	node, ann, eve := sharedHome(t)
+	eve.visit("/list/home")
+	eve.click(addInput)
+	eve.write("Call the vet @Ann tomorrow @phone")
+	eve.wait(query(`.preview [aria-label="Who: Ann"]`))
+	eve.keys(kb.Enter)
+	waitStored(t, node, "home", "assignee", "ann")
+	waitStored(t, node, "home", "tags", "[phone]")
+	ann.visit("/settings/people")
+	ann.waitText(".invite", "Phones cannot reach todod yet")
+}
+
+func TestOrdinaryJobs(t *testing.T) {
+	t.Parallel()
+	node := start(t, 1)[0]
+	call(t, node, "POST", "/v1/lists", object{"name": "shop", "sections": []string{"Dairy"}})
+	addItems(t, node, "shop", []object{{"title": "Eggs x6", "section": "Dairy", "done": true}, {"title": "Butter"}})
+	b := open(t, node, "/list/shop")
+	b.step(t, "an item finds its section with any amount, and a pasted double is left out", func(t *testing.T) {
+		b.click(addInput)
+		b.write("12 eggs")
+		b.waitText(addOption, "Dairy")
+		b.keys(kb.Enter)
+		b.paste("butter\n2 eggs\nCake\n  Icing")
+		b.waitText(".paste li", "already on the list")
+		b.click(".paste .leave-out")
+		b.checkLooks(axeCore(t), "paste")
+		b.click(`.paste .main[aria-disabled="false"]`)
+		waitStored(t, node, "shop", "title", "Eggs x6|Butter|12 eggs|2 eggs|Cake|Icing")
+		waitStored(t, node, "shop", "section", "Dairy|<nil>|Dairy|Dairy|<nil>|<nil>")
+		waitStored(t, node, "shop", "parent", "<nil>|<nil>|<nil>|<nil>|<nil>|5")
+	})
+	b.step(t, "a list is copied as text", func(t *testing.T) {
+		b.visit("/list/shop")
+		b.waitRows("Butter", "Cake", "Icing", "12 eggs", "2 eggs", "Eggs x6")
+		b.eval(`navigator.clipboard.writeText = async (text) => (window.copied = text)`)
+		b.fromListMenu("Copy as text")
+		waitFor(t, "- Butter\n- Cake\n  - Icing\n\n## Dairy\n- 12 eggs\n- 2 eggs", func() string { return b.eval(`window.copied`) })
+	})
+	b.step(t, "a new list does not take over Today, which sorts by priority", func(t *testing.T) {
+		b.click(".side h2 button")
+		b.waitFocusOn("dialog input")
+		b.write("Books")
+		b.keys(kb.Enter)
+		b.waitText("h1", "Books")
+		b.followLink("/")
+		b.addLine("Bank")
+		b.addLine("Tax p1")
+		waitStored(t, node, "shop", "title", "Eggs x6|Butter|12 eggs|2 eggs|Cake|Icing|Bank|Tax")
+		b.waitRows("Tax", "Bank", "Eggs x6") // the last was done today
+	})
+	b.step(t, "a row shows its time and the start of its notes", func(t *testing.T) {
+		addItems(t, node, "health", []object{{"title": "Dentist", "date": day(1), "time": "15:00", "notes": "Bring the card\nand more", "tags": []string{"teeth"}}})
+		b.visit("/list/health")
+		b.waitAll("li.row .meta > span:is(.at, .noted)", "15:00", "Bring the card")
+		b.checkLooks(axeCore(t), "row")
+	})
+	b.step(t, "the key help begins at its top", func(t *testing.T) {
+		b.keys("?")
+		b.wait(`document.querySelector("dialog[open]")?.scrollTop === 0`)
+	})
+}
