@@ -134,10 +134,11 @@ func TestGestures(t *testing.T) {
 	b.step(t, "a long press selects and drags", func(t *testing.T) {
 		b.pressAndDrag(cardOf("shop", 1), `document.querySelector(".selecting .row.on")`, 125)
 		waitStored(t, node, "shop", "title", "Bread|Cheese|Apples")
-		b.waitText(".selection", "1 selected")
+		b.wait(`!document.querySelector(".selecting")`)
 		undo("Changed: Apples")
 		waitStored(t, node, "shop", "title", "Apples|Bread|Cheese")
 		b.waitRows("Apples", "Bread", "Cheese") // the page reads the order a moment later
+		b.pressAndDrag(cardOf("shop", 1), `document.querySelector(".selecting .row.on")`, 0)
 		b.pressAndDrag(cardOf("shop", 2), `document.querySelectorAll(".row.on").length === 2`, 0)
 		b.waitText(".selection", "2 selected")
 		b.keys(kb.Escape)

@@ -82,11 +82,14 @@ func TestOrdinaryJobs(t *testing.T) {
 		waitStored(t, node, "shop", "title", "Eggs x6|Butter|12 eggs|2 eggs|Cake|Icing|Bank|Tax")
 		b.waitRows("Tax", "Bank", "Eggs x6") // the last was done today
 	})
-	b.step(t, "a row shows its time and the start of its notes", func(t *testing.T) {
+	b.step(t, "a row shows its time and the start of its notes, and its tag leads on", func(t *testing.T) {
 		addItems(t, node, "health", []object{{"title": "Dentist", "date": day(1), "time": "15:00", "notes": "Bring the card\nand more", "tags": []string{"teeth"}}})
 		b.visit("/list/health")
 		b.waitAll("li.row .meta > span:is(.at, .noted)", "15:00", "Bring the card")
 		b.checkLooks(axeCore(t), "row")
+		b.click("li.row .tag")
+		b.wait(`location.pathname === "/filter"`)
+		b.waitRows("Dentist")
 	})
 	b.step(t, "the key help begins at its top", func(t *testing.T) {
 		b.keys("?")

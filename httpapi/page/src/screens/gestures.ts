@@ -96,8 +96,10 @@ function swipe(row: HTMLElement, e: Entry, from: number, toRight: boolean): Gest
   };
 }
 
-/** selectAndDrag selects a row. If the finger then moves, the row's grip drags it. */
+/** selectAndDrag selects a row. If the finger then moves, the row's grip drags it, and no selection remains. */
 function selectAndDrag(row: HTMLElement, e: Entry, start: PointerEvent): Gesture {
+  const wasSelecting = isSelecting();
+  let hasDragged = false;
   selectedKeys.set(new Set([...selectedKeys(), rowKey(e)]));
   focusedKey.set(rowKey(e));
   flush();
@@ -107,9 +109,12 @@ function selectAndDrag(row: HTMLElement, e: Entry, start: PointerEvent): Gesture
     move(x, y) {
       if (Math.hypot(x - clientX, y - clientY) < slop) return;
       grip?.dispatchEvent(new PointerEvent("pointerdown", { bubbles: true, pointerId, pointerType, clientX, clientY }));
+      hasDragged ||= grip !== null;
       grip = null;
     },
-    end() {},
+    end() {
+      if (hasDragged && !wasSelecting) endSelection();
+    },
   };
 }
 

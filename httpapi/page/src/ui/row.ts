@@ -10,7 +10,7 @@ import { newComments } from "../data/comment_counts.ts";
 import { type Shown, withHold } from "../data/holds.ts";
 import { displayName } from "../data/names.ts";
 import { assigneeOf } from "../data/people.ts";
-import { entryPath, route } from "../data/route.ts";
+import { entryPath, navigate, route } from "../data/route.ts";
 import { signedInAs } from "../data/session.ts";
 import { lastRender } from "../data/steady.ts";
 import { keyOf, mayWrite } from "../data/store.ts";
@@ -122,6 +122,14 @@ const firstLine = (notes = ""): string => notes.trimStart().slice(0, 120).split(
 
 const tagText = (e: Entry): string => (e.tags ?? []).map((tag) => `#${tag}`).join(" ");
 
+/** tagLink leads to the open to-dos with a tag. Only a desktop shows it, so a tap on a phone's row opens the to-do. */
+function tagLink(tag: string): HTMLElement {
+  const onclick = (event: Event): void => {
+    if (!event.defaultPrevented) navigate(`/filter?f=${encodeURIComponent(`!done & #${tag}`)}`); // else it has selected the row
+  };
+  return h("span", { class: "tag", onclick }, `#${tag}`);
+}
+
 const classesOf = ({ e, depth }: RowItem): string[] =>
   [
     e.priority ? `p${Math.min(e.priority, 4)}` : "",
@@ -158,7 +166,7 @@ function makeRow(first: RowItem): Row<RowItem> {
     rowEntries.set(node, e);
     title.replaceChildren(...withLinks(e.title));
     title.href = e.id ? entryPath(e.list, e.id) : "/";
-    tags.textContent = tagText(e);
+    tags.replaceChildren(...(e.tags ?? []).flatMap((tag) => [tagLink(tag), " "]).slice(0, -1));
     tick.update(e);
   });
   const subtasks = stable(() => subtaskText(item().e));
