@@ -67,15 +67,21 @@ func Inspect(dir string) (st State, err error) {
 	if err != nil {
 		return st, err
 	}
-	st = State{Hash: m.hash(), Term: m.Term, Rev: m.Rev, Epoch: m.Epoch, Time: m.Time}
-	if len(m.Conf) > 0 {
-		st.Servers = raft.DecodeConfiguration(m.Conf).Servers
-	}
+	st = m.state()
 	if st.Cluster, err = boltstore.Cluster(path); err != nil {
 		return st, err
 	}
 	err = boltstore.Read(path, func(in boltstore.Rows) { st.Members = rows{in}.members() })
 	return st, err
+}
+
+// state returns the parts of a State that the meta row has.
+func (m *meta) state() State {
+	st := State{Hash: m.hash(), Term: m.Term, Rev: m.Rev, Epoch: m.Epoch, Time: m.Time}
+	if len(m.Conf) > 0 {
+		st.Servers = raft.DecodeConfiguration(m.Conf).Servers
+	}
+	return st
 }
 
 // LoggedMembers returns the members in the TypeMember commands of a log entry. It fails as DecodeLogEntry does.

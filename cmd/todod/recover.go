@@ -2,6 +2,7 @@ package main
 
 import (
 	"bufio"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -49,8 +50,9 @@ An old node that comes back later refuses writes once it reaches the new cluster
 majority of the old voters still accepts them. The old files are kept in before-recover-1 in the
 node's folder. If recover is interrupted, run the same command again.
 
-The only node of a cluster needs just step 2 when one of its files is damaged. If log entries are
-lost that the replica lacks, recover names them and changes nothing, unless you add --accept-loss.
+The only node of a cluster needs just step 2 when one of its files is damaged. If attached files are
+lost, or log entries that the replica lacks, recover names them and changes nothing, unless you add
+--accept-loss.
 
 The same steps upgrade a cluster whose data folders have format 0.`,
 		Example: `  sudo todod recover --show
@@ -65,7 +67,7 @@ The same steps upgrade a cluster whose data folders have format 0.`,
 	fs.StringSliceVar(&f.join, "join", nil, "move the old files aside and join the new cluster with this `TOKEN`; without accounts, HTTP addresses of members work too")
 	fs.BoolVar(&f.nonVoter, "non-voter", false, "with --join: join without a vote, as the second of two machines (default the role that the node had)")
 	fs.BoolVar(&f.yes, "yes", false, "do not ask")
-	fs.BoolVar(&f.lose, "accept-loss", false, "continue although the log has lost entries, and with them perhaps acknowledged writes")
+	fs.BoolVar(&f.lose, "accept-loss", false, "continue although attached files are lost, or log entries and with them perhaps acknowledged writes")
 	cmd.MarkFlagsMutuallyExclusive("show", "join")
 	f.conn.AddOutput(cmd)
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
@@ -103,6 +105,9 @@ type folderJSON struct {
 	Damage    string       `json:"damage,omitempty"`
 	LostFrom  uint64       `json:"lost_from,omitempty"`
 	LostTo    uint64       `json:"lost_to,omitempty"` // absent beside lost_from if the end of the log is unknown
+	LostFiles []string     `json:"lost_files,omitempty"`
+
+	lost string // all of that in words
 }
 
 type memberJSON struct {
@@ -115,7 +120,7 @@ type memberJSON struct {
 func folderJSONOf(s *offline.Info) folderJSON {
 	t := folderJSON{ID: s.ID, Group: s.Group, Phase: s.Phase, Term: max(s.Term, s.LastTerm), LastTerm: s.LastTerm, LastIndex: s.LastIndex,
 		Applied: s.Replica.Index, Rev: s.Replica.Rev, Epoch: s.Replica.Epoch, Chain: s.Replica.Chain, Set: s.Replica.Set, Members: []memberJSON{},
-		Damage: s.Damage(), LostFrom: s.Lost.From, LostTo: s.Lost.To}
+		Damage: s.Damage(), LostFrom: s.Lost.From, LostTo: s.Lost.To, LostFiles: s.LostFiles.Names(), lost: s.Loses()}
 	for _, m := range s.Servers {
 		id := string(m.ID)
 		t.Members = append(t.Members, memberJSON{ID: id, HTTP: s.Members[id].HTTP, Raft: s.Members[id].Raft, Voter: s.Voter(id)})
@@ -141,11 +146,7 @@ func (t *folderJSON) table() [][]string {
 		rows = append(rows, []string{"member", fmt.Sprintf("%s, %s, http %s, raft %s", m.ID, vote, m.HTTP, m.Raft)})
 	}
 	if t.Damage != "" {
-		lost := "nothing"
-		if t.LostFrom != 0 {
-			lost = offline.Loss{From: t.LostFrom, To: t.LostTo}.String()
-		}
-		rows = append(rows, []string{"damage", t.Damage}, []string{"lost", lost})
+		rows = append(rows, []string{"damage", t.Damage}, []string{"lost", cmp.Or(t.lost, "nothing")})
 	}
 	return rows
 }
@@ -176,18 +177,22 @@ func (f *recoverFlags) createCluster(cmd *cobra.Command) error {
 		if err := checkNoLeader(cmd.Context(), s); err != nil {
 			return err
 		}
-		if !f.yes && (s.Lost.From == 0 || f.lose) { // otherwise the recovery is refused below
+		if !f.yes && (s.Loses() == "" || f.lose) { // otherwise the recovery is refused below
 			if err := f.confirm(cmd, s); err != nil {
 				return err
 			}
 		}
 	}
-	done, err := (&offline.Recovery{AcceptLoss: f.lose}).Do(f.data, f.id, nil)
+	recovery := &offline.Recovery{AcceptLoss: f.lose}
+	done, err := recovery.Do(f.data, f.id, nil)
 	if err != nil {
 		return withExitCode(err)
 	}
 	if s.Lost.From != 0 {
 		fmt.Fprintf(cmd.ErrOrStderr(), "lost: %s\n", s.Lost)
+	}
+	for _, name := range recovery.LostFiles().Names() {
+		fmt.Fprintf(cmd.ErrOrStderr(), "lost: %s\n", cli.Safe(name))
 	}
 	if s.Sole() {
 		return f.printResult(cmd, done, "%s is a new cluster of one, %s: start it; the old files are in %s", done.ID, done.Group, done.Aside)

@@ -60,21 +60,41 @@ type meta struct {
 // that both meta pages are intact. If not, the last transaction may be lost. With several visits, each runs in its own
 // goroutine and gets a part of the rows. Walk fails with ErrDamaged, ErrGone, or the error of the reader or of a visit.
 func Walk(r io.ReaderAt, size int64, tx uint64, visits ...Visit) (whole bool, err error) {
-	m, whole, err := newest(r, tx)
+	w, whole, err := newWalker(r, size, tx)
 	if err != nil {
 		return whole, err
 	}
-	if m.pages > uint64(size/m.pageSize) {
-		return whole, fmt.Errorf("the file is cut short: %w", ErrDamaged)
-	}
-	w := &walker{r: r, meta: m, used: make([]uint64, m.pages/64+1), visit: visits[0], visits: visits}
-	if _, err := w.page(m.root, 0, nil, nil, nil); err != nil {
+	w.visit, w.visits = visits[0], visits
+	if _, err := w.page(w.root, 0, nil, nil, nil); err != nil {
 		return whole, err
 	}
 	if err := w.readLeaves(); err != nil {
 		return whole, err
 	}
 	return whole, w.freelist()
+}
+
+// Salvage is like Walk for the newest transaction of a damaged file. It visits the rows in the order of their keys, and does not
+// read the freelist. It leaves out the rest of a damaged page if skip accepts the range of its keys, whose bounds may be nil.
+func Salvage(r io.ReaderAt, size int64, visit Visit, skip func(first, below []byte) bool) error {
+	w, _, err := newWalker(r, size, 0)
+	if err != nil {
+		return err
+	}
+	w.visit, w.skip = visit, skip
+	_, err = w.page(w.root, 0, nil, nil, nil)
+	return err
+}
+
+func newWalker(r io.ReaderAt, size int64, tx uint64) (w *walker, whole bool, err error) {
+	m, whole, err := newest(r, tx)
+	if err != nil {
+		return nil, whole, err
+	}
+	if m.pages > uint64(size/m.pageSize) {
+		return nil, whole, fmt.Errorf("the file is cut short: %w", ErrDamaged)
+	}
+	return &walker{r: r, meta: m, used: make([]uint64, m.pages/64+1)}, whole, nil
 }
 
 // newest returns the meta page of a transaction.
@@ -132,6 +152,8 @@ type walker struct {
 	visit  Visit
 	visits []Visit // nil in the walkers that read leaves
 	leaves []leaf  // to be read in the order of the file
+
+	skip func(first, below []byte) bool // see Salvage; nil in Walk
 }
 
 // page reads a page and all pages below it, and reports whether it is a leaf. The lowest key must equal first, and all
@@ -256,12 +278,17 @@ func (w *walker) branch(b []byte, depth int, bucket *string, first, below []byte
 		} else {
 			isLeaf, err = w.page(id, depth+1, bucket, key, next)
 		}
-		if err != nil {
+		if err != nil && !w.skips(err, key, next) {
 			return err
 		}
 		key = next
 	}
 	return nil
+}
+
+// skips reports whether the walk continues after the error of a page with this range of keys.
+func (w *walker) skips(err error, first, below []byte) bool {
+	return w.skip != nil && errors.Is(err, ErrDamaged) && w.skip(first, below)
 }
 
 func (w *walker) leaf(b []byte, depth int, bucket *string, first, below []byte) error {

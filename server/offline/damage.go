@@ -59,7 +59,7 @@ func (s *Info) lossExit() *nodeerr.Exit {
 	if s.Sole() {
 		advice = "add --accept-loss to continue with what is left"
 	}
-	return nodeerr.Exitf(exit.Code, "%s. A recovery loses %s: %s", exit.Reason, s.Lost, advice)
+	return nodeerr.Exitf(exit.Code, "%s. A recovery loses %s: %s", exit.Reason, s.Loses(), advice)
 }
 
 // stoppedNode is the locked folder of a stopped node.
@@ -130,6 +130,8 @@ var (
 	errForeignReplica = nodeerr.Exitf(nodeerr.ExitFolderRefused, "the replica (replica.db) belongs to another cluster")
 	errForeignLog     = nodeerr.Exitf(nodeerr.ExitFolderRefused, "a file of the log belongs to another data folder")
 )
+
+var errDamagedReplica = nodeerr.Exitf(nodeerr.ExitStorage, "the replica is damaged")
 
 // errNoReplica is the refusal to recover a sole node whose replica is lost.
 var errNoReplica = nodeerr.Exitf(nodeerr.ExitStorage, "the replica is damaged, missing or foreign, and entries are missing from the log to rebuild it. "+

@@ -26,12 +26,14 @@ type Info struct {
 	Servers           []raft.Server         // the members in the newest configuration, committed or not
 	Members           map[string]fsm.Member // with their addresses, by node ID
 	Lost              Loss
+	LostFiles         LostFiles
 
-	old         *fsm.Format0 // nil for later formats
-	entries     []*raft.Log  // those after the replica's last one
-	damage      error        // an *nodeerr.Exit without advice, or nil
-	replicaLost bool         // Replica is empty because the file is damaged or foreign
-	knowsPeers  bool         // node.json names other nodes
+	old             *fsm.Format0 // nil for later formats
+	entries         []*raft.Log  // those after the replica's last one
+	damage          error        // an *nodeerr.Exit without advice, or nil
+	replicaLost     bool         // Replica is empty because the file is damaged or foreign
+	replicaSalvaged bool         // the file is damaged, and Replica has all of it except LostFiles
+	knowsPeers      bool         // node.json names other nodes
 }
 
 // Server returns a member of the newest configuration.
@@ -82,14 +84,8 @@ func inspect(f stoppedNode) (s *Info, err error) {
 	if f.Format == 0 {
 		return inspectFormat0(f.Folder, s)
 	}
-	if s.Replica, err = fsm.Inspect(f.Dir); errors.Is(err, fsm.ErrCorrupt) || err != nil && !f.Has(datadir.ReplicaFile) {
-		s.Replica, s.replicaLost = fsm.State{}, true
-		s.damage = cmp.Or[error](s.damage, nodeerr.Exitf(nodeerr.ExitStorage, "the replica is damaged"))
-	} else if err != nil {
+	if err := s.readReplica(f); err != nil {
 		return nil, datadir.ReplicaExit(err)
-	} else if c := s.Replica.Cluster; c != "" && c != s.Group && f.Phase == datadir.Member {
-		s.Replica, s.replicaLost = fsm.State{}, true
-		s.damage = cmp.Or[error](s.damage, errForeignReplica)
 	}
 	s.LastIndex, s.LastTerm, s.Servers = s.Replica.Index, s.Replica.Term, s.Replica.Servers
 	s.learn(s.Replica.Members)
@@ -122,6 +118,24 @@ func inspect(f stoppedNode) (s *Info, err error) {
 		return nil, nodeerr.Exitf(nodeerr.ExitFolderRefused, "the folder %s holds the files of another node: give it the name of that node", s.ID)
 	}
 	return s, nil
+}
+
+// readReplica reads what a recovery can use of the replica, and notes any damage.
+func (s *Info) readReplica(f stoppedNode) (err error) {
+	var damage error
+	switch s.Replica, err = fsm.Inspect(f.Dir); {
+	case err != nil && !f.Has(datadir.ReplicaFile):
+		damage, err = errDamagedReplica, nil
+		s.loseReplica()
+	case errors.Is(err, fsm.ErrCorrupt):
+		damage, err = errDamagedReplica, s.readDamagedReplica(f.Dir)
+	}
+	if c := s.Replica.Cluster; c != "" && c != s.Group && f.Phase == datadir.Member {
+		damage = errForeignReplica
+		s.loseReplica()
+	}
+	s.damage = cmp.Or(s.damage, damage)
+	return err
 }
 
 func (s *Info) learn(members []fsm.Member) {

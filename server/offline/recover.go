@@ -57,11 +57,20 @@ type Recovery struct {
 	Step func(string) // for tests: called wherever a crash may happen; optional
 	// NonVoter makes a node that joins another cluster do so without a vote.
 	NonVoter bool
-	// AcceptLoss lets a recovery continue although Info.Lost names entries.
+	// AcceptLoss lets a recovery continue although Info.Loses names something.
 	AcceptLoss bool
 
-	f      stoppedNode
-	single bool // a single node is migrated, and stays in its cluster
+	f         stoppedNode
+	single    bool  // a single node is migrated, and stays in its cluster
+	recovered *Info // what prepare has used
+}
+
+// LostFiles returns the attached files that Do has given up.
+func (r *Recovery) LostFiles() LostFiles {
+	if r.recovered == nil {
+		return nil
+	}
+	return r.recovered.LostFiles
 }
 
 func (r *Recovery) at(step string) {
@@ -121,7 +130,7 @@ func (r *Recovery) prepare() error {
 		return nodeerr.Exitf(nodeerr.ExitFolderRefused, "node %s has no data of its cluster yet: recover another node", s.ID)
 	case !in:
 		return nodeerr.Exitf(nodeerr.ExitFolderRefused, "node %s is no longer in its cluster: recover another node", s.ID)
-	case s.Lost.From != 0 && !r.AcceptLoss:
+	case s.Loses() != "" && !r.AcceptLoss:
 		return s.lossExit()
 	}
 	group := rand.Text()
@@ -138,6 +147,7 @@ func (r *Recovery) prepare() error {
 		_ = os.RemoveAll(filepath.Join(f.Dir, datadir.RecoverDir)) // it may fill the disk
 		return err
 	}
+	r.recovered = s
 	r.at("recover: new files written")
 	return r.commit(func(st *datadir.State) { st.Next = group })
 }
@@ -154,10 +164,8 @@ func (r *Recovery) writeFiles(s *Info, address raft.ServerAddress, group string)
 	if err := errors.Join(os.RemoveAll(fresh), os.Mkdir(fresh, 0o700)); err != nil {
 		return err
 	}
-	if !s.replicaLost {
-		if err := copyFile(filepath.Join(f.Dir, datadir.ReplicaFile), filepath.Join(fresh, datadir.ReplicaFile)); err != nil {
-			return err
-		}
+	if err := r.copyReplica(s, fresh); err != nil {
+		return err
 	}
 	r.at("recover: replica copied")
 	// Index and term are above any that a node of the old cluster used, so that none of its entries looks newer.
@@ -200,6 +208,9 @@ func (r *Recovery) writeReplica(dir string, s *Info, found *fsm.NewCluster) (err
 		} else if not {
 			return nodeerr.Exitf(nodeerr.ExitFailed, "the log restores a backup that is missing from this folder: recover another node (%v)", nodeerr.Cause(err))
 		}
+	}
+	if err := r.dropLostFiles(s, replica); err != nil {
+		return err
 	}
 	if r.f.keyLost {
 		if s.Folder, err = (&datadir.Folder{Dir: dir}).NewKey(); err != nil {

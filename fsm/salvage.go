@@ -1,0 +1,150 @@
+package fsm
+
+import (
+	"io"
+	"path/filepath"
+	"runtime/debug"
+	"strings"
+
+	"todod/fsm/boltstore"
+	"todod/fsm/todo"
+)
+
+// Attached files are most of a replica's bytes, so they take most of the damage. A recovery can give them up and keep all other rows.
+
+// LostFile names an attached file that lacks a chunk.
+type LostFile struct {
+	Name  string
+	List  string // the name of the list, without its owner
+	Entry uint64 // the ID of the to-do
+}
+
+// Salvage is Inspect for the file of a replica in which only attached files may be damaged. Unless dir is "", it writes a replica
+// with all intact rows there. Call DropLostFiles on that before it is used. Salvage fails with ErrCorrupt for any other damage.
+func Salvage(file io.ReaderAt, size int64, dir string) (st State, lost []LostFile, err error) {
+	var m meta
+	var members []Member
+	files := newFileIndex()
+	s := boltstore.Salvager{Meta: &m, Expendable: isChunkKey, Visit: func(key string, payload []byte) {
+		if key[0] == tabMember {
+			members = append(members, decodeMember(payload))
+		}
+		files.add(key, payload)
+	}}
+	if dir != "" {
+		if s.To, err = boltstore.NewBuilder(filepath.Join(dir, FileName), false); err != nil {
+			return st, nil, err
+		}
+	}
+	err = s.Read(file, size)
+	if s.To != nil && err == nil {
+		err = s.To.Finish()
+	} else if s.To != nil {
+		s.To.Discard()
+	}
+	if err != nil {
+		return st, nil, err
+	}
+	st = m.state()
+	st.Cluster, st.Members = s.Cluster, members
+	return st, files.lost(), nil
+}
+
+// isChunkKey checks the length too, because one flipped bit turns the letter of another table into tabChunk.
+func isChunkKey(key []byte) bool { return len(key) == 1+fileIDSize+8 && key[0] == tabChunk }
+
+// fileIndex finds the files that lack a chunk. It must get the rows in the order of their keys, so that chunks precede comments.
+type fileIndex struct {
+	chunks map[string]bool
+	lists  map[uint64]string
+	broken []brokenComment
+}
+
+// brokenComment is a comment whose file lacks a chunk.
+type brokenComment struct {
+	key string
+	at  todo.ThreadKey
+	todo.Comment
+}
+
+func newFileIndex() *fileIndex {
+	return &fileIndex{chunks: map[string]bool{}, lists: map[uint64]string{}}
+}
+
+func (x *fileIndex) add(key string, payload []byte) {
+	switch key[0] {
+	case tabChunk:
+		x.chunks[key] = true
+	case tabComment:
+		if c := decodeComment(key, payload); c.File != nil && !x.isWhole(c.File) {
+			at := todo.ThreadKey{Num: lastNum(key[:1+8]), ID: lastNum(key[:1+2*8])}
+			x.broken = append(x.broken, brokenComment{key, at, c})
+		}
+	case tabList:
+		_, name := new(actor).owner(strings.TrimPrefix(key[1:], todo.TrashPrefix))
+		x.lists[decodeList(key[1:], payload).Num] = name
+	}
+}
+
+func (x *fileIndex) isWhole(file *todo.Attachment) bool {
+	for offset := int64(0); offset < file.Size; offset += ChunkSize {
+		if !x.chunks[chunkKey(file.ID, offset)] {
+			return false
+		}
+	}
+	return true
+}
+
+func (x *fileIndex) lost() (all []LostFile) {
+	for _, c := range x.broken {
+		all = append(all, LostFile{Name: c.File.Name, List: x.lists[c.at.Num], Entry: c.at.ID})
+	}
+	return all
+}
+
+// DropLostFiles deletes the files that lack a chunk from their to-dos, and returns them. The sweep deletes their other chunks.
+// No log entry describes this change, so ForceNewCluster must follow.
+func (r *Replica) DropLostFiles() ([]LostFile, error) {
+	if err := r.store.Begin(); err != nil {
+		return nil, err
+	}
+	lost, err := r.dropLostFiles()
+	if err != nil {
+		r.store.Abandon(err)
+		return nil, err
+	}
+	return lost, r.store.Commit()
+}
+
+func (r *Replica) dropLostFiles() (lost []LostFile, err error) {
+	defer boltstore.Guard(&err, debug.SetPanicOnFault(true))
+	files := newFileIndex()
+	for _, table := range []string{string(tabChunk), string(tabComment), string(tabList)} {
+		r.rows().Scan(table, after(table), func(key string, payload []byte) bool {
+			files.add(key, payload)
+			return true
+		})
+	}
+	for _, c := range files.broken {
+		r.sweepComment(c.key)
+		r.uncountFile(c.at)
+	}
+	r.storeUsage()
+	return files.lost(), nil
+}
+
+// uncountFile lowers the count of files of an entry, in its list or in the trash. A purged entry has no count.
+func (r *Replica) uncountFile(at todo.ThreadKey) {
+	lower := func(e *todo.Entry) {
+		more := *e.More.Get()
+		more.Thread.Files--
+		e.More = more.Normalized()
+	}
+	if e, live := r.rows().entry(at.Num, at.ID); live {
+		lower(&e)
+		r.store.Put(numKey(tabEntry, at.Num, at.ID), appendEntry(boltstore.NewRow(e.Size()), &e))
+	} else if t, trashed := r.rows().trashed(at.Num, at.ID); trashed && t.Kind != todo.MovedAway {
+		lower(&t.Entry)
+		r.store.Put(numKey(tabTrash, at.Num, at.ID), appendTrashed(boltstore.NewRow(t.Entry.Size()), &t))
+	}
+}

@@ -1,0 +1,101 @@
+package offline
+
+import (
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+
+	"todod/fsm"
+	"todod/server/datadir"
+	"todod/server/raftlog"
+)
+
+// LostFiles names the attached files that a recovery gives up.
+type LostFiles []fsm.LostFile
+
+// Names returns a description of each file.
+func (files LostFiles) Names() (names []string) {
+	for _, f := range files {
+		names = append(names, fmt.Sprintf("the file %q of to-do %d in the list %s", f.Name, f.Entry, f.List))
+	}
+	return names
+}
+
+// Loses describes all that a recovery gives up, or is "".
+func (s *Info) Loses() string {
+	names := s.LostFiles.Names()
+	if s.Lost.From != 0 {
+		names = append(names, s.Lost.String())
+	}
+	return strings.Join(names, ", ")
+}
+
+// salvageReplica is fsm.Salvage for the replica in the folder from.
+func salvageReplica(from, to string) (fsm.State, LostFiles, error) {
+	file, err := os.Open(filepath.Join(from, datadir.ReplicaFile))
+	if err != nil {
+		return fsm.State{}, nil, err
+	}
+	defer file.Close()
+	info, err := file.Stat()
+	if err != nil {
+		return fsm.State{}, nil, err
+	}
+	return fsm.Salvage(file, info.Size(), to)
+}
+
+// readDamagedReplica reads what is left of the replica. It prefers a log that can rebuild the replica to losing a file.
+func (s *Info) readDamagedReplica(dir string) error {
+	replica, lost, err := salvageReplica(dir, "")
+	switch {
+	case errors.Is(err, fsm.ErrCorrupt), len(lost) > 0 && s.logReaches(dir, replica.Index):
+		s.loseReplica()
+	case err != nil:
+		return err
+	default:
+		s.Replica, s.LostFiles, s.replicaSalvaged = replica, lost, true
+	}
+	return nil
+}
+
+// loseReplica makes a recovery begin with an empty replica.
+func (s *Info) loseReplica() {
+	s.Replica, s.LostFiles, s.replicaLost, s.replicaSalvaged = fsm.State{}, nil, true, false
+}
+
+// logReaches reports whether the log has lost nothing, and holds all entries up to index.
+func (s *Info) logReaches(dir string, index uint64) bool {
+	log, err := raftlog.Salvage(dir, s.Folder, s.Group, 0, 0)
+	return err == nil && log.Lost == 0 && uint64(len(log.Entries)) >= index
+}
+
+// copyReplica copies what a recovery can use of the replica to the folder dir.
+func (r *Recovery) copyReplica(s *Info, dir string) error {
+	switch {
+	case s.replicaLost:
+		return nil
+	case !s.replicaSalvaged:
+		return copyFile(filepath.Join(r.f.Dir, datadir.ReplicaFile), filepath.Join(dir, datadir.ReplicaFile))
+	}
+	copied, _, err := salvageReplica(r.f.Dir, dir)
+	if err == nil && copied.Index != s.Replica.Index {
+		return errors.New("the disk returned another replica than a moment ago")
+	}
+	return err
+}
+
+// dropLostFiles removes the damaged files from a salvaged replica. The log entries after it may have attached or deleted some.
+func (r *Recovery) dropLostFiles(s *Info, replica *fsm.Replica) (err error) {
+	if !s.replicaSalvaged {
+		return nil
+	}
+	if s.LostFiles, err = replica.DropLostFiles(); err != nil {
+		return err
+	}
+	if len(s.LostFiles) > 0 && !r.AcceptLoss {
+		return s.lossExit()
+	}
+	return nil
+}
