@@ -110,7 +110,7 @@ func batchOp(op *todo.Op, c *api.Command) (err error) {
 	case op.Kind == 0:
 		return &todo.Invalid{Field: "op", Reason: "must be " + batchOps}
 	case onEntry && c.ID == 0 && c.IDOf == nil && c.Key == "":
-		return &todo.Invalid{Field: "id", Reason: "is missing"}
+		return &todo.Invalid{Field: "id", Reason: "is missing: name the to-do by id, or by key in a put, patch or delete"}
 	case c.IfNoneMatch != "" && c.Key == "":
 		return &todo.Invalid{Field: "if_none_match", Reason: "belongs to a command with a key"}
 	case !onEntry && c.ID != 0:

@@ -61,7 +61,7 @@ func parseETags(field, text string, weak bool) (tags []todo.ETag, err error) {
 
 // eachETag calls do with the text between the quotes of each tag.
 func eachETag(field, text string, do func(opaque string, weak bool)) error {
-	bad := &todo.Invalid{Field: field, Reason: `must be * or a list of entity tags such as "1.42"`}
+	bad := &todo.Invalid{Field: field, Reason: `must be * or a list of entity tags such as "1.42", each with its quotes`}
 	n := 0
 	for text = trim(text); text != ""; {
 		if text[0] == ',' { // RFC 9110, section 5.6.1: empty elements are allowed

@@ -19,8 +19,8 @@ import (
 var readOnlyFields = map[string]string{
 	"list":             "name the list in the path, and change it with POST .../move",
 	"id":               "leave it out, or choose your own key with PUT /v1/lists/{list}/keys/{key}",
-	"rev":              "to guard a change, send the etag in the header If-Match",
-	"etag":             "to guard a change, send it in the header If-Match",
+	"rev":              "to guard a change, send the etag in If-Match, or in if_match of a batch",
+	"etag":             "to guard a change, send it in If-Match, or in if_match of a batch",
 	"created":          "leave it out",
 	"updated":          "leave it out",
 	"due":              "set date, time and tz",
