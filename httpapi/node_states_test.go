@@ -52,9 +52,9 @@ var nodeStates = []struct {
 	{"repairing", noData, func(c *stateCluster) {
 		c.addThird()
 		c.fill()
-		waitUntil(c.t, "a snapshot", func() bool { return c.nodes[2].Cluster().Snapshot > 0 }) // or the log could rebuild the replica
 		c.nodes[2].Close()
-		if err := os.Remove(filepath.Join(c.dir, "n3", "n3", datadir.ReplicaFile)); err != nil {
+		garbage := []byte(strings.Repeat("x", 1<<16)) // a missing replica could be rebuilt from the log
+		if err := os.WriteFile(filepath.Join(c.dir, "n3", "n3", datadir.ReplicaFile), garbage, 0o600); err != nil {
 			c.t.Fatal(err)
 		}
 		c.start(2, narrow)
@@ -366,7 +366,7 @@ func TestEveryRouteInEveryState(t *testing.T) {
 		t.Run(state.name, func(t *testing.T) {
 			t.Parallel()
 			c := &stateCluster{testCluster: testCluster{t: t, ids: map[string]string{}}, dir: t.TempDir()}
-			c.snapshots = state.name == "joining by snapshot" || state.name == "repairing"
+			c.snapshots = state.name == "joining by snapshot"
 			c.start(0, nil)
 			c.join = c.nodes[0].Address()
 			c.start(1, nil)
