@@ -156,7 +156,7 @@ func (l *Log) openEntries(readOnly bool) error {
 // openSegments opens or creates the segments.
 func (l *Log) openSegments(o owner, opt segment.Options) (err error) {
 	opt.Owner, opt.NoSync, opt.Stamp, opt.Steps = o.String(), l.opt.NoSync, l.txID, stepFunc(l.opt.Step)
-	opt.Applied = func() uint64 { return applied(l.dir, o.Group) }
+	opt.Applied = replicaBeside{l.dir, o.Group}
 	if opt.NoSync {
 		opt.Size = 64 << 10
 	}
@@ -164,10 +164,13 @@ func (l *Log) openSegments(o owner, opt segment.Options) (err error) {
 	return err
 }
 
-// applied returns the index of the last entry in the replica beside the log. It is 0 if that is unusable or of another cluster.
-func applied(dir, cluster string) uint64 {
-	replica, err := fsm.Inspect(dir)
-	if err != nil || replica.Cluster != cluster {
+// replicaBeside is the replica in the folder of a cluster's log.
+type replicaBeside struct{ dir, cluster string }
+
+// Index returns the index of the last entry in the replica. It is 0 if that is unusable or of another cluster.
+func (r replicaBeside) Index() uint64 {
+	replica, err := fsm.Inspect(r.dir)
+	if err != nil || replica.Cluster != r.cluster {
 		return 0
 	}
 	return replica.Index

@@ -33,9 +33,9 @@ type Options struct {
 	Size     int64  // of a segment in bytes; 0 is 8 MiB
 	Stamp    uint64 // the count of transactions in raft.db before it was opened; see manifest
 
-	// Applied returns the index of the last entry that the replica has. That entry was durable, so a crash cannot have torn it or
+	// Applied gives the index of the last entry that the replica has. That entry was durable, so a crash cannot have torn it or
 	// an earlier one. Applied is optional, and only called if the log ends with a torn write.
-	Applied func() uint64
+	Applied interface{ Index() uint64 }
 
 	Steps interface{ Step(name string) } // for tests: called after a file was added, cut or removed; optional
 }

@@ -177,7 +177,7 @@ func (l *Log) load(i int, m manifest) (tail, error) {
 	case l.opt.End != nil || !torn(rest, end, s.salt) || writeFollows(rest, s.salt, s.next()):
 		return tail{}, fmt.Errorf("log entry %d: %w", s.next(), fsm.ErrDamaged)
 	}
-	if index := tornIndex(rest, s.salt, s.next()); index != 0 && l.opt.Applied != nil && index <= l.opt.Applied() {
+	if index := tornIndex(rest, s.salt, s.next()); index != 0 && l.opt.Applied != nil && index <= l.opt.Applied.Index() {
 		return tail{}, fmt.Errorf("log entry %d was applied, but is incomplete: %w", index, fsm.ErrDamaged)
 	}
 	l.dropped = len(bytes.TrimRight(rest, "\x00"))
