@@ -60,7 +60,8 @@ func (p *planner) isRemoved(list string, e *state) bool {
 		if p.keys.removed[e] {
 			return true
 		}
-		if e = p.byID(list, e.More.Get().Parent); e == nil {
+		e = p.byID(list, e.More.Get().Parent)
+		if e == nil {
 			break
 		}
 	}
