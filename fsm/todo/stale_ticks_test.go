@@ -135,7 +135,7 @@ func (s *tickStory) deliver() {
 	}
 }
 
-// A tick that waited acts on the occurrence that its maker saw, or on nothing: see "Working offline" in deploy/docs/ticks.md.
+// A tick that waited acts on the occurrence that its maker saw, or on nothing: see deploy/docs/offline.md.
 func TestLateTicksMatchModel(t *testing.T) {
 	seed, _ := strconv.ParseUint(os.Getenv("TESTSEED"), 10, 64) // 0 if it is not set
 	var adds []Op
