@@ -40,7 +40,7 @@ func TestMakeInstall(t *testing.T) {
 
 // The manual's program builds outside the checkout, with the manual's go.mod and no other module.
 func TestGoClientOutsideCheckout(t *testing.T) {
-	page, err1 := os.ReadFile("docs/go-client.md")
+	page, err1 := os.ReadFile("../httpapi/README.md")
 	top, err2 := filepath.Abs("..")
 	dir := filepath.Join(t.TempDir(), "hello")
 	if err := errors.Join(err1, err2, os.Mkdir(dir, 0o700), os.Symlink(top, filepath.Join(dir, "../todod"))); err != nil {

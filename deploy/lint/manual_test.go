@@ -53,11 +53,15 @@ func TestLinksExist(t *testing.T) {
 	})
 }
 
-func TestReadmeListsEveryPage(t *testing.T) {
-	readme := readFile(t, "README.md")
+func TestIndexListsEveryPage(t *testing.T) {
+	const indexPath = "deploy/docs/README.md"
+	index := readFile(t, indexPath)
 	walkFiles(t, func(path string, _ []byte) {
-		if filepath.Dir(path) == "deploy/docs" && !strings.Contains(readme, "]("+path+") |") {
-			t.Errorf("the README's table of pages lacks %s", path)
+		if filepath.Dir(path) != "deploy/docs" || path == indexPath {
+			return
+		}
+		if !strings.Contains(index, "]("+filepath.Base(path)+") |") {
+			t.Errorf("the tables of %s lack %s", indexPath, path)
 		}
 	})
 }

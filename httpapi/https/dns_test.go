@@ -178,7 +178,7 @@ func TestManualScriptForDeSEC(t *testing.T) {
 		got <- fmt.Sprint(r.Method, " ", r.URL.Path, " ", sets)
 	}))
 	defer fake.Close()
-	page, err := os.ReadFile("../../deploy/docs/home-certificate.md")
+	page, err := os.ReadFile("../../deploy/docs/https.md")
 	must(t, err)
 	text := regexp.MustCompile("(?s)#!/bin/sh\n(.*?)https://desec.io(.*?)```").FindStringSubmatch(string(page))
 	s := script(t, text[1]+fake.URL+text[2])

@@ -58,7 +58,7 @@ func (m *machine) destroy() {
 // setUpHome runs the manual's setup for a DNS command, and starts keepalived as systemd would.
 func (m *machine) setUpHome(says string) string {
 	m.t.Helper()
-	line := strings.Replace(manualLines(m.t, "home-certificate.md", "sudo todod setup .* --dns command .*")[0], "192.168.1.250", sharedIP, 1)
+	line := strings.Replace(manualLines(m.t, "https.md", "sudo todod setup .* --dns command .*")[0], "192.168.1.250", sharedIP, 1)
 	out := m.shell(line+" --dns-wait 1s --dns-token-file - <token", says)
 	m.startKeepalived()
 	return out
