@@ -297,6 +297,7 @@ func interruptSnapshot(t *testing.T, s *sim) (leader, behind string) {
 			conn, err := dial(ctx, addr)
 			return &hookConn{Conn: conn, onLargeWrite: func() {
 				if armed.Swap(false) {
+					time.Sleep(10 * time.Millisecond) // the follower reads what was sent so far
 					s.isolate(leader)
 					close(cut)
 				}
@@ -306,12 +307,14 @@ func interruptSnapshot(t *testing.T, s *sim) (leader, behind string) {
 	s.startCluster(3)
 	leader = s.resolve("leader")
 	behind = s.followers()[0]
+	time.Sleep(time.Second) // the log is held for a minute for a node that dies before it has caught up
 	s.crash(behind)
 	s.mustAdd(leader, trailingLogs+300)
 	s.settle()
 	if err := s.node(leader).group().raft().Snapshot().Error(); err != nil {
 		t.Fatal(err)
 	}
+	s.await("the log to be truncated", func() bool { return s.node(leader).group().Compacted(200) })
 	armed.Store(true)
 	s.mustStart(behind, nil)
 	<-cut
