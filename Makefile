@@ -23,14 +23,21 @@ VERSION  ?=
 PREFIX   ?= /usr/local
 SYSTEMS  ?= linux/amd64 linux/arm64 linux/arm darwin/amd64 darwin/arm64 freebsd/amd64 windows/amd64
 BENCH    ?= ^Benchmark(Write|Read|Apply|ApplyFullWindow|View|PostEntry|AddEntry|GetEntries|GetEntriesOfADay)$$
+SEEDS    = $(foreach name,RAPID SIM HOUSEHOLD CHURN TODOD_POWER,$(name)_SEED=$(TESTSEED))
 # Many tests run programs that they build, whose changes the test cache does not see. `make lint` runs vet.
-GOTEST   = $(foreach name,RAPID SIM HOUSEHOLD CHURN TODOD_POWER,$(name)_SEED=$(TESTSEED)) go test -timeout 20m -count=1 -vet=off
+GOTEST   = $(SEEDS) $(REPORT) go test -timeout 20m -count=1 -vet=off
 # These take longest, so they start first. Many tests wait, so three packages run at a time.
 HEAVY    = todod/cmd/todod/e2e todod/server todod/httpapi todod/deploy todod/fsm
 BROWSER  = todod/httpapi/page/browser
 HOUSEHOLD = todod/httpapi/page/household
-# The end-to-end tests that call slow(t).
-SLOW     = ^($(shell awk '/^func Test/ { name = $$2; sub(/[^A-Za-z0-9_].*/, "", name) } /^\tslow.t.$$/ { printf "%s%s", bar, name; bar = "|" }' cmd/todod/e2e/*_test.go))$$
+# The end-to-end tests that call slow(t) or timed(t).
+marked   = ^($(shell awk '/^func Test/ { name = $$2; sub(/[^A-Za-z0-9_].*/, "", name) } /^\t($(1)).t.$$/ { printf "%s%s", bar, name; bar = "|" }' cmd/todod/e2e/*_test.go))$$
+SLOW     = $(call marked,slow|timed)
+TIMED    = $(call marked,timed)
+# The packages whose tests start no program. Only for them does Go's test cache see every input.
+CACHED   = $(shell go list -f '{{.ImportPath}} {{.TestImports}} {{.XTestImports}}' ./... | grep -Ev 'os/exec|/localnode|/clitest|/need' | cut -d' ' -f1)
+# It runs a command, and then lists the tests that were skipped because this machine lacks something.
+REPORT   = deploy/internal/need/report
 # The race detector can find nothing in these: they only run programs that are built without it, or run in one goroutine.
 NORACE   = todod/(deploy|deploy/lint|deploy/planted|httpapi/page/.*|fsm/todo|fsm/todo/quick|fsm/todo/recur|httpapi/format)
 # Programs do not sleep a second before they exit. The arithmetic of TLS handshakes shares no memory, so it is not instrumented.
@@ -59,13 +66,15 @@ run: build ## build, start one node in ./data and print its address
 demo: build ## kill the leader of three nodes under load, and count what is left
 	@bin/todod demo
 
-# None of these tests builds a program, so Go's test cache skips the packages that a change does not touch.
-quick: ## the rules, the replica and the API, in about a minute; for use between commits
-	RAPID_SEED=$(TESTSEED) go test -vet=off -short ./httpapi ./fsm/... ./httpapi/internal/... ./deploy/lint
+# A few tests of the API and of its formats start Node.js or Python. They are here too, and `make test` reports their skips.
+quick: ## the API, and each package that starts no program, unless it is unchanged; for use between commits
+	@$(SEEDS) go test -vet=off ./httpapi ./httpapi/format $(CACHED)
+	@$(GOTEST) ./deploy/lint
 
 test: ## all tests, except those of slow-test, browser and household
-	$(GOTEST) -p 3 -skip '$(SLOW)' $(HEAVY) $(filter-out $(HEAVY) $(BROWSER) $(HOUSEHOLD),$(shell go list ./...))
-	$(GOTEST) -tags next -run 'Golden|Next|Version|Unknown|Older|CanPropose' -skip KeepsItsHashes ./fsm
+	@echo "The tests take about five minutes. The longest packages start first, so little is printed until then."
+	@$(GOTEST) -tags next -run 'Golden|Next|Version|Unknown|Older|CanPropose' -skip KeepsItsHashes ./fsm
+	@$(GOTEST) -p 3 -skip '$(SLOW)' $(HEAVY) $(filter-out $(HEAVY) $(BROWSER) $(HOUSEHOLD),$(shell go list ./...))
 
 slow-test: ## the slowest tests on real processes
 	$(GOTEST) -run '$(SLOW)' ./cmd/todod/e2e
@@ -76,13 +85,11 @@ browser: ## the tests of the web page, in Chromium, Firefox and WebKit
 household: ## three people use the page's queue offline and on journeys, against a real node
 	$(GOTEST) $(HOUSEHOLD)
 
-# The race detector needs a C compiler. Without one this fails under CI and does nothing elsewhere.
-race: ## tests under the race detector, without the longest (SHORT= for all)
-	@if command -v "$$(go env CC)" >/dev/null; then \
-		set -x; $(RACEENV) $(GOTEST) -race $(SHORT) ./server ./cmd/todod/e2e ./httpapi ./fsm $$(go list ./... | grep -Evx '$(NORACE)'); \
-	else \
-		echo "race: skipped, there is no C compiler ($$(go env CC))"; [ "$(CI)" != true ]; \
-	fi
+# With more threads, the timers of a synctest bubble can crash the race detector (go.dev/issue/78156). It finds races on one
+# thread too, because it checks the order of accesses. The nodes that tests start use all cores.
+race: ## tests under the race detector, without the longest (SHORT= for all); it needs a C compiler
+	$(RACEENV) $(GOTEST) -race $(SHORT) -cpu 1 -parallel 2 -skip '$(TIMED)' ./server ./cmd/todod/e2e ./httpapi ./fsm $$(go list ./... | grep -Evx '$(NORACE)')
+	$(RACEENV) $(GOTEST) -race $(SHORT) -run '$(TIMED)' ./cmd/todod/e2e
 
 # Each package is linked once, because that takes longer than a second of fuzzing. If the time ends in the middle of an input,
 # Go's fuzzer may report "context deadline exceeded" without a failing input: such a target runs again.

@@ -7,14 +7,14 @@ import (
 	"runtime"
 	"strings"
 	"testing"
+
+	"todod/deploy/internal/need"
 )
 
 // A release is built, and its package is installed into a folder with dpkg. In that mode its scripts leave this machine's services
 // alone.
 func TestDebianPackage(t *testing.T) {
-	if _, err := exec.LookPath("deb-systemd-helper"); err != nil {
-		t.Skip("this is no Debian")
-	}
+	need.Programs(t, "deb-systemd-helper")
 	out, root := t.TempDir(), t.TempDir()
 	t.Setenv("DPKG_DEB_COMPRESSOR_TYPE", "none")           // xz would take most of the time
 	t.Setenv("PATH", os.Getenv("PATH")+":/usr/sbin:/sbin") // dpkg looks for ldconfig, also if it is not root

@@ -19,6 +19,7 @@ import (
 	"time"
 
 	"todod/cmd/localnode"
+	"todod/deploy/internal/need"
 )
 
 // imageTree is the file tree of the container image. Its commands run in a chroot, with the image's user and environment.
@@ -46,7 +47,7 @@ func mustRun(t *testing.T, dir, name string, args ...string) string {
 func buildImage(t *testing.T) *imageTree {
 	t.Helper()
 	if _, err := os.Stat("/etc/debian_version"); err != nil || os.Geteuid() != 0 {
-		t.Skip("the image's file tree needs root on Debian")
+		need.Skip(t, need.Other("root on Debian", "run the tests there"))
 	}
 	stages, out := readDockerfile(t, "Dockerfile"), t.TempDir()+"/"
 	im := &imageTree{t: t, root: t.TempDir()}

@@ -4,11 +4,12 @@ import (
 	"errors"
 	"fmt"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"regexp"
 	"strings"
 	"testing"
+
+	"todod/deploy/internal/need"
 )
 
 // wantInstalled checks the programs below a prefix, their manual pages and their completions.
@@ -30,9 +31,7 @@ func wantInstalled(t *testing.T, prefix, version string) {
 }
 
 func TestMakeInstall(t *testing.T) {
-	if _, err := exec.LookPath("make"); err != nil {
-		t.Skip("make is not installed here")
-	}
+	need.Programs(t, "make")
 	stage := filepath.Join(t.TempDir(), "a stage")
 	mustRun(t, "..", "make", "install", "DESTDIR="+stage, "PREFIX=/opt/todod", "SUDO_USER=")
 	wantInstalled(t, stage+"/opt/todod", `v?\d+\.\d\S*`)

@@ -8,6 +8,8 @@ import (
 	"runtime"
 	"testing"
 	"time"
+
+	"todod/deploy/internal/need"
 )
 
 // sshProgram stands in for ssh and systemd. A machine is a folder with the node's files, its settings and its log.
@@ -67,7 +69,7 @@ var operatorPages = []string{"monitoring.md", "settings.md", "backups.md", "upgr
 func TestOperationsReadme(t *testing.T) {
 	needCurl(t)
 	if runtime.GOOS != "linux" {
-		t.Skip("the simulated machines need Linux")
+		need.Skip(t, need.Linux())
 	}
 	bin, err := programs()
 	if err != nil {

@@ -11,15 +11,13 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"todod/deploy/internal/need"
 )
 
 func needCurl(t *testing.T) {
 	t.Helper()
-	for _, name := range []string{"bash", "curl"} {
-		if _, err := exec.LookPath(name); err != nil {
-			t.Skipf("%s is not installed here, and the README's lines need it", name)
-		}
-	}
+	need.Programs(t, "bash", "curl")
 }
 
 var loopback = regexp.MustCompile(`127\.0\.0\.1:\d+`)
@@ -161,9 +159,7 @@ func checkLine(t *testing.T, out string, i int, line, want string) {
 // make run works, and so does each command that it prints.
 func TestMakeRun(t *testing.T) {
 	needCurl(t)
-	if _, err := exec.LookPath("make"); err != nil {
-		t.Skip("make is not installed here")
-	}
+	need.Programs(t, "make")
 	addr := freeAddr(t)
 	env := []string{"TODOD_HTTP=" + addr, "TODOD_RAFT=" + freeAddr(t), "TODOD_DATA=" + filepath.Join(t.TempDir(), "data")}
 	top, err := filepath.Abs("..")

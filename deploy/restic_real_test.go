@@ -12,6 +12,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"todod/deploy/internal/need"
 )
 
 // datedRestic runs the real restic, and dates its snapshots by $DAY. It runs $INSTEAD in place of the command $BREAK.
@@ -29,10 +31,7 @@ type storage struct {
 }
 
 func newStorage(t *testing.T) *storage {
-	real, err := exec.LookPath("restic")
-	if err != nil {
-		t.Skip("restic is not installed here")
-	}
+	real := need.Program(t, "restic")
 	s, bin := &storage{t: t, repository: t.TempDir(), folder: t.TempDir()}, t.TempDir()
 	s.must(os.CopyFS(s.repository, os.DirFS("testdata/restic")), os.WriteFile(bin+"/restic", []byte(datedRestic), 0o700))
 	s.env = []string{"PATH=" + bin + ":" + os.Getenv("PATH"), "REAL=" + real, "TODOD_CLUSTER_ID=c", "TODOD_NODE_ID=n1", "DAY=01",

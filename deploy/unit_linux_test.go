@@ -14,6 +14,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"todod/cmd/localnode"
+	"todod/deploy/internal/need"
 )
 
 // restrictFamilies lets the calling thread and its children open sockets of the named families only. Like systemd's
@@ -41,12 +42,10 @@ func restrictFamilies(t *testing.T, names []string) {
 // own, with the address 10.77.0.1.
 func setupRestricted(t *testing.T, families []string) (string, error) {
 	todod, dir := program(t, "todod"), t.TempDir()
-	if _, err := exec.LookPath("ip"); err != nil {
-		t.Skip(err)
-	}
+	need.Programs(t, "ip")
 	runtime.LockOSThread() // never unlocked: the thread ends with the test, and so do its namespace and filter
 	if err := unix.Unshare(unix.CLONE_NEWNET); err != nil {
-		t.Skipf("only root makes network namespaces: %v", err)
+		need.Skip(t, need.Root(), err)
 	}
 	ip := exec.Command("ip", "-batch", "-")
 	ip.Stdin = strings.NewReader("link set lo up\nlink add eth0 type veth peer name eth1\naddr add 10.77.0.1/24 dev eth0\nlink set eth0 up\nlink set eth1 up\n")

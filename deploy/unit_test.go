@@ -13,6 +13,7 @@ import (
 	"testing"
 	"time"
 
+	"todod/deploy/internal/need"
 	"todod/server/nodeerr"
 )
 
@@ -141,9 +142,7 @@ func TestUnitRestartsAfterCrash(t *testing.T) {
 }
 
 func TestUnitUnderSystemd(t *testing.T) {
-	if _, err := exec.LookPath("systemd-analyze"); err != nil {
-		t.Skip("systemd-analyze is not installed here")
-	}
+	need.Programs(t, "systemd-analyze")
 	text, err := os.ReadFile("todod.service")
 	if err != nil {
 		t.Fatal(err)
@@ -161,7 +160,7 @@ func TestUnitUnderSystemd(t *testing.T) {
 	out, err := exec.Command("systemd-analyze", "security", "--offline=yes", "--threshold=20", path).CombinedOutput()
 	switch {
 	case err != nil && strings.Contains(string(out), "offline"):
-		t.Skip("this systemd-analyze has no --offline")
+		need.Skip(t, need.Other("systemd-analyze --offline", "install systemd 250 or later"))
 	case err != nil:
 		t.Errorf("systemd-analyze security: %v\n%s", err, out)
 	}

@@ -12,6 +12,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"todod/httpapi/internal/need"
 )
 
 // visible returns the fields that clients can see, and the alarms. Clients get UNTIL in the type of DTSTART, so they cannot see its own.
@@ -224,9 +226,7 @@ func icalJS(t *testing.T) *exec.Cmd {
 		t.Fatal(err)
 	}
 	dir := t.TempDir()
-	if err := exec.Command("npm", "install", "--prefix", dir, "--prefer-offline", "--fetch-retries=0", "--no-audit", "--no-fund", "--ignore-scripts", "ical.js@2.2.1").Run(); err != nil {
-		t.Skipf("npm does not fetch ical.js here: %v", err)
-	}
+	need.NPM(t, dir, "ical.js@2.2.1")
 	node := exec.Command("node", "--input-type=module", "--eval", string(script))
 	node.Dir = dir
 	return node

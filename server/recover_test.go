@@ -19,6 +19,7 @@ import (
 
 	"todod/fsm"
 	"todod/server/datadir"
+	"todod/server/internal/need"
 	"todod/server/nodeerr"
 	"todod/server/offline"
 	"todod/server/raftlog/raftlogtest"
@@ -252,7 +253,7 @@ func tree(t *testing.T, dir string) string {
 // After a recovery by root the files still belong to the service's user.
 func TestRecoverKeepsTheOwner(t *testing.T) {
 	if os.Geteuid() != 0 {
-		t.Skip("only root may give files away")
+		need.Skip(t, need.Root())
 	}
 	synctest.Test(t, func(t *testing.T) {
 		s, best := survivors(t)

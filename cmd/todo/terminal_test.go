@@ -19,6 +19,7 @@ import (
 	"github.com/creack/pty"
 
 	"todod/cmd/internal/cli"
+	"todod/cmd/internal/need"
 	"todod/httpapi/api"
 )
 
@@ -121,7 +122,7 @@ func runInTerminal(t *testing.T, n *fakeNode, width, height uint16, typed string
 	t.Helper()
 	ours, theirs, err := pty.Open()
 	if err != nil {
-		t.Skipf("cannot open a pseudo-terminal: %v", err)
+		need.Skip(t, need.Other("a pseudo-terminal", "mount /dev/pts"), err)
 	}
 	defer ours.Close()
 	if err := pty.Setsize(ours, &pty.Winsize{Cols: width, Rows: height}); err != nil {
@@ -273,7 +274,7 @@ func TestStartupDoesNotQueryTerminal(t *testing.T) {
 	cmd.Env = []string{"TERM=xterm"}
 	terminal, err := pty.Start(cmd)
 	if err != nil {
-		t.Skipf("cannot open a pseudo-terminal: %v", err)
+		need.Skip(t, need.Other("a pseudo-terminal", "mount /dev/pts"), err)
 	}
 	defer terminal.Close()
 	out, _ := io.ReadAll(terminal) // ends with an error when the program does

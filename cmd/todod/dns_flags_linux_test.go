@@ -12,6 +12,7 @@ import (
 	"github.com/spf13/cobra"
 	"golang.org/x/sys/unix"
 
+	"todod/cmd/internal/need"
 	"todod/cmd/localnode"
 	"todod/httpapi/api"
 )
@@ -20,7 +21,7 @@ import (
 func TestDNSPrompt(t *testing.T) {
 	keyboard, terminal, err := pty.Open()
 	if err != nil {
-		t.Skip(err)
+		need.Skip(t, need.Other("a pseudo-terminal", "mount /dev/pts"), err)
 	}
 	defer keyboard.Close()
 	defer terminal.Close()

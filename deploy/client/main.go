@@ -4,7 +4,7 @@
 //	cd deploy/client && go run . -todod ../../bin/todod
 //
 // It is a separate module to keep the generator out of todod's dependencies. If the generator cannot be downloaded, the command
-// prints one line and skips the check.
+// prints one line and skips the check. With TODOD_TEST_STRICT=1 it fails.
 package main
 
 import (
@@ -38,7 +38,8 @@ func main() {
 	// Listing the dependencies downloads only the modules that are needed. A failed download names a URL or GOPROXY. Other
 	// errors, such as an outdated go.mod, fail the run below.
 	out, err := exec.CommandContext(ctx, "go", "list", "-deps", generator, "./generated").CombinedOutput()
-	if err != nil && (ctx.Err() != nil || strings.Contains(string(out), "://") || strings.Contains(string(out), "GOPROXY")) {
+	strict := os.Getenv("TODOD_TEST_STRICT") == "1"
+	if err != nil && !strict && (ctx.Err() != nil || strings.Contains(string(out), "://") || strings.Contains(string(out), "GOPROXY")) {
 		lines := strings.Split(strings.TrimSpace(string(out)), "\n")
 		fmt.Println("client: skipped, the generator cannot be downloaded:", lines[len(lines)-1])
 		return

@@ -5,21 +5,19 @@ package compat_test
 import (
 	"context"
 	"fmt"
-	"os/exec"
 	"strings"
 	"testing"
 	"time"
 
 	"github.com/chromedp/chromedp"
 
+	"todod/deploy/internal/need"
 	"todod/httpapi/api"
 )
 
 // openTab starts Chromium. wait evaluates an expression in the tab until it is true.
 func openTab(t *testing.T) (tab context.Context, wait func(js string)) {
-	if _, err := exec.LookPath("chromium"); err != nil {
-		t.Skip("needs chromium")
-	}
+	need.Programs(t, "chromium")
 	allocator, cancel := chromedp.NewExecAllocator(context.Background(), append(chromedp.DefaultExecAllocatorOptions[:],
 		chromedp.ExecPath("chromium"), chromedp.NoSandbox, chromedp.Flag("disable-dev-shm-usage", true), chromedp.WindowSize(1280, 800),
 		chromedp.WSURLReadTimeout(patience))...)

@@ -14,6 +14,7 @@ import (
 	"testing"
 
 	"todod/cmd/localnode"
+	"todod/deploy/internal/need"
 	"todod/httpapi/api"
 )
 
@@ -224,7 +225,7 @@ func TestClusterOfFormat0(t *testing.T) {
 func TestMigrationOnAFullDisk(t *testing.T) {
 	t.Parallel()
 	if exec.Command("unshare", "-rm", "true").Run() != nil {
-		t.Skip("needs a mount namespace")
+		need.Skip(t, need.Root())
 	}
 	n := start(t, format0, 1)[0]
 	check(t, n.Stop(soon(t)))

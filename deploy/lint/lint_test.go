@@ -16,6 +16,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"todod/deploy/internal/need"
 )
 
 const root = "../.."
@@ -100,7 +102,7 @@ var layers = map[string][]string{
 	"todod/httpapi/strict":       {"todod/fsm/todo"},
 	"todod/httpapi/search":       {"todod/fsm", "todod/fsm/todo", "todod/fsm/todo/fold"},
 	"todod/cmd/internal/cli":     {"todod/httpapi/api", "todod/server/dial", "todod/fsm/todo"},
-	"todod/cmd/internal/clitest": {"todod/cmd/localnode", "todod/httpapi/api"},
+	"todod/cmd/internal/clitest": {"todod/cmd/internal/need", "todod/cmd/localnode", "todod/httpapi/api"},
 	"todod/cmd/localnode":        {"todod/httpapi/api"},
 	"todod/cmd/chart":            {},
 	"todod/cmd/todod": {"todod/httpapi", "todod/httpapi/https", "todod/server", "todod/server/datadir", "todod/server/dial", "todod/server/joining", "todod/server/jointoken", "todod/server/peer", "todod/server/nodeerr", "todod/server/offline", "todod/fsm", "todod/fsm/todo", "todod/httpapi/api",
@@ -330,7 +332,7 @@ func exportedReceiver(fn *ast.FuncDecl) bool {
 func TestNoPathsOfThisMachine(t *testing.T) {
 	home, err := os.UserHomeDir()
 	if err != nil {
-		t.Skip("the home folder is unknown")
+		need.Skip(t, need.Other("a home folder", "set HOME"))
 	}
 	top, err := filepath.Abs(root)
 	if err != nil {
@@ -393,9 +395,7 @@ func TestDocumentedTestsExist(t *testing.T) {
 }
 
 func TestMakePrintsItsTargets(t *testing.T) {
-	if _, err := exec.LookPath("make"); err != nil {
-		t.Skip("make is not installed here")
-	}
+	need.Programs(t, "make")
 	cmd := exec.Command("make", "--no-print-directory")
 	cmd.Dir = root
 	out, err := cmd.CombinedOutput()

@@ -184,7 +184,7 @@ func (t tree) copy(from string) error {
 			return filepath.SkipDir
 		case d.IsDir():
 			return os.MkdirAll(to, 0o755)
-		case !d.Type().IsRegular():
+		case !d.Type().IsRegular() && filepath.Ext(path) != ".go": // a link to a Go file is copied as that file
 			return nil
 		}
 		b, err := os.ReadFile(path)

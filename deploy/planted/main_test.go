@@ -16,11 +16,13 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"todod/deploy/internal/need"
 )
 
 // Every patch still applies, and the result has no type error. Checking types is much cheaper than a build.
 func TestPatchesApply(t *testing.T) {
-	needGit(t)
+	need.Programs(t, "git")
 	files, err := filepath.Glob("testdata/*.patch")
 	if err != nil || len(files) != len(bugs) {
 		t.Fatalf("%d patches for %d bugs, %v", len(files), len(bugs), err)
@@ -113,7 +115,7 @@ func parseFolder(t *testing.T, set *token.FileSet, dir string) (files []*ast.Fil
 
 // If a patch does not apply, the error explains how to fix it.
 func TestStalePatchError(t *testing.T) {
-	needGit(t)
+	need.Programs(t, "git")
 	dir := tree{t.TempDir()}
 	if err := dir.copy("../.."); err != nil {
 		t.Fatal(err)
@@ -135,12 +137,5 @@ func TestFinding(t *testing.T) {
 		if got := finding(said); got != want {
 			t.Errorf("finding(%q) = %q, want %q", said, got, want)
 		}
-	}
-}
-
-func needGit(t *testing.T) {
-	t.Helper()
-	if _, err := exec.LookPath("git"); err != nil {
-		t.Skip("git is not installed here")
 	}
 }

@@ -10,6 +10,8 @@ import (
 	"time"
 
 	"pgregory.net/rapid"
+
+	"todod/httpapi/internal/need"
 )
 
 func TestCSVRoundTrip(t *testing.T) {
@@ -126,10 +128,7 @@ func TestCSVEdgeCases(t *testing.T) {
 
 // An export survives a round trip through Python's csv module.
 func TestCSVAndPython(t *testing.T) {
-	python, err := exec.LookPath("python3")
-	if err != nil {
-		t.Skip("python3 is not here")
-	}
+	python := need.Program(t, "python3")
 	e := &Entry{}
 	e.ID, e.Title, e.Notes, e.Tags = 1, `=HYPERLINK("x")`, "two\nlines, \"quoted\"", []string{"a", "é"}
 	const script = `

@@ -9,6 +9,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"todod/httpapi/internal/need"
 )
 
 func TestTaskwarriorRoundTrip(t *testing.T) {
@@ -58,10 +60,7 @@ func TestTaskwarriorInterop(t *testing.T) {
 
 // taskwarrior returns the folder of an empty database, and a function that runs the real program on it.
 func taskwarrior(t *testing.T) (string, func(stdin string, args ...string) string) {
-	program, err := exec.LookPath("task")
-	if err != nil {
-		t.Skip("task is not here: apt-get install taskwarrior")
-	}
+	program := need.Program(t, "task")
 	dir := t.TempDir()
 	if err := os.WriteFile(filepath.Join(dir, "rc"), []byte("confirmation=no\nverbose=nothing\nrecurrence=yes\n"), 0o600); err != nil {
 		t.Fatal(err)

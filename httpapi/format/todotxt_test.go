@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"todod/fsm/todo"
+	"todod/httpapi/internal/need"
 )
 
 func TestTodoTxtRoundTrip(t *testing.T) {
@@ -95,10 +96,7 @@ func TestTodoTxtEdgeCases(t *testing.T) {
 
 // todod reads a file from todo.sh, and todo.sh can edit an export.
 func TestTodoTxtInterop(t *testing.T) {
-	program, err := exec.LookPath("todo-txt")
-	if err != nil {
-		t.Skip("todo-txt is not here: apt-get install todotxt-cli")
-	}
+	program := need.Program(t, "todo-txt")
 	dir := t.TempDir()
 	config := filepath.Join(dir, "config")
 	if err := os.WriteFile(config, []byte("export TODO_DIR="+dir+"\nexport TODO_FILE=$TODO_DIR/todo.txt\nexport DONE_FILE=$TODO_DIR/done.txt\nexport REPORT_FILE=$TODO_DIR/report.txt\n"), 0o600); err != nil {

@@ -27,6 +27,7 @@ import (
 	"github.com/mholt/acmez/v3/acme"
 
 	"todod/fsm"
+	"todod/httpapi/internal/need"
 	"todod/server"
 )
 
@@ -111,9 +112,7 @@ func TestProviderErrorsHideTheToken(t *testing.T) {
 // script returns a solver whose program is a shell script.
 func script(t *testing.T, text string) *solver {
 	t.Helper()
-	if _, err := exec.LookPath("sh"); err != nil {
-		t.Skip(err)
-	}
+	need.Programs(t, "sh")
 	s := &solver{server.DNS{Name: "smith.dedyn.io", Provider: server.DNSCommand}, "s3cr3t+to/ken", filepath.Join(t.TempDir(), "dns hook")}
 	must(t, os.WriteFile(s.program, []byte("#!/bin/sh\n"+text), 0o700))
 	return s
@@ -140,8 +139,9 @@ func TestDNSCommand(t *testing.T) {
 // A program that hangs is ended, with its children.
 func TestDNSCommandThatHangs(t *testing.T) {
 	s := script(t, `sleep 600 >"$0.pipe"; true`)
+	need.Programs(t, "mkfifo")
 	if err := exec.Command("mkfifo", s.program+".pipe").Run(); err != nil {
-		t.Skip(err)
+		t.Fatal(err)
 	}
 	ctx, cancel := context.WithCancel(t.Context())
 	failed := make(chan error)
@@ -160,9 +160,7 @@ func TestDNSCommandThatHangs(t *testing.T) {
 // The manual's script sends what deSEC's API takes: a list of record sets, in which one without records is deleted.
 // See github.com/desec-io/desec-stack, docs/dns/rrsets.rst, "Bulk Operations".
 func TestManualScriptForDeSEC(t *testing.T) {
-	if _, err := exec.LookPath("curl"); err != nil {
-		t.Skip(err)
-	}
+	need.Programs(t, "curl")
 	got := make(chan string, 3)
 	fake := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		var sets []struct {
@@ -196,11 +194,7 @@ func TestManualScriptForDeSEC(t *testing.T) {
 // publishes a TXT record.
 func (s *acmeServer) useDNS() (publish func(name, text string)) {
 	t := s.t
-	install := exec.Command("go", "install", strings.Replace(pebble, "@", "-challtestsrv@", 1))
-	install.Env = append(os.Environ(), "GOBIN="+s.dir)
-	if out, err := install.CombinedOutput(); err != nil {
-		t.Skipf("pebble-challtestsrv cannot be fetched here: %v %s", err, out)
-	}
+	need.GoProgram(t, s.dir, strings.Replace(pebble, "@", "-challtestsrv@", 1))
 	free, err := net.Listen("tcp", "127.0.0.1:0") // freeAddr would keep the UDP port
 	must(t, err)
 	must(t, free.Close())

@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"todod/cmd/localnode"
+	"todod/httpapi/internal/need"
 )
 
 // pebble is an ACME server for tests, by the makers of Let's Encrypt.
@@ -41,11 +42,7 @@ func freeAddr(t *testing.T) string {
 func newACMEServer(t *testing.T, lasts time.Duration) *acmeServer {
 	t.Helper()
 	s := &acmeServer{t: t, dir: t.TempDir(), addr: freeAddr(t), management: freeAddr(t)}
-	install := exec.Command("go", "install", pebble)
-	install.Env = append(os.Environ(), "GOBIN="+s.dir)
-	if out, err := install.CombinedOutput(); err != nil {
-		t.Skipf("Pebble cannot be fetched here: %v %s", err, out)
-	}
+	need.GoProgram(t, s.dir, pebble)
 	_, key, cert, err := sign(&x509.Certificate{IPAddresses: []net.IP{net.IPv4(127, 0, 0, 1)}, NotAfter: time.Now().Add(time.Hour)}, nil)
 	if err != nil {
 		t.Fatal(err)

@@ -21,6 +21,7 @@ import (
 
 	"todod/fsm"
 	"todod/fsm/todo"
+	"todod/server/internal/need"
 )
 
 const day = 24 * time.Hour
@@ -291,11 +292,11 @@ func TestPauseGrowsAfterFailures(t *testing.T) {
 func TestAnotherDiskIsCheckedFirstAndGetsASpooledBackup(t *testing.T) {
 	other, err := os.MkdirTemp("/dev/shm", "")
 	if err != nil {
-		t.Skip("there is no second file system here")
+		need.Skip(t, need.Other("a second file system", "mount /dev/shm"))
 	}
 	defer os.RemoveAll(other)
 	if sameDisk(other, t.TempDir()) {
-		t.Skip("there is no second file system here")
+		need.Skip(t, need.Other("a second file system", "mount /dev/shm"))
 	}
 	withMachine(t, func(m *machine) {
 		m.dir = other

@@ -7,12 +7,14 @@ import (
 	"strings"
 	"syscall"
 	"testing"
+
+	"todod/server/internal/need"
 )
 
 // A node without --id must not skip an unreadable folder and create a new cluster beside it.
 func TestFolderOfAnotherUser(t *testing.T) {
 	if os.Getuid() != 0 {
-		t.Skip("only root can act as another user")
+		need.Skip(t, need.Root())
 	}
 	data := t.TempDir()
 	if err := os.Chmod(filepath.Dir(data), 0o755); err != nil {

@@ -10,6 +10,8 @@ import (
 	"time"
 
 	"golang.org/x/sys/unix"
+
+	"todod/server/internal/need"
 )
 
 // dropPackets attaches a socket filter that drops all incoming packets, like a firewall that has lost the connection's state.
@@ -24,7 +26,7 @@ func dropPackets(t *testing.T, conn net.Conn) {
 	if err := raw.Control(func(fd uintptr) {
 		failed = unix.SetsockoptSockFprog(int(fd), unix.SOL_SOCKET, unix.SO_ATTACH_FILTER, &unix.SockFprog{Len: 1, Filter: &nothing[0]})
 	}); errors.Is(failed, unix.EPERM) {
-		t.Skip("this user may not filter a socket")
+		need.Skip(t, need.Root())
 	} else if err != nil || failed != nil {
 		t.Fatal(err, failed)
 	}

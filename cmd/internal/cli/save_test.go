@@ -8,6 +8,8 @@ import (
 	"path/filepath"
 	"syscall"
 	"testing"
+
+	"todod/cmd/internal/need"
 )
 
 func saveText(path, text string) error {
@@ -101,7 +103,7 @@ func TestSaveFileIntoPipe(t *testing.T) {
 // When a shell redirects /dev/stdout, SaveFile writes to the open file instead of replacing it.
 func TestSaveFileIntoOpenFile(t *testing.T) {
 	if _, err := os.Stat("/proc/self/fd"); err != nil {
-		t.Skip("there is no /proc here")
+		need.Skip(t, need.Linux())
 	}
 	file, err := os.Create(filepath.Join(t.TempDir(), "file"))
 	if err != nil {

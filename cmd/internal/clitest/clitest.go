@@ -17,6 +17,7 @@ import (
 
 	"github.com/rogpeppe/go-internal/testscript"
 
+	"todod/cmd/internal/need"
 	"todod/cmd/localnode"
 	"todod/httpapi/api"
 )
@@ -37,6 +38,9 @@ func Run(t *testing.T, dir string) {
 	if raceDetector() {
 		t.Skip("the programs are not built with the race detector, so a second run shows nothing new")
 	}
+	need.Programs(t, "bash", "sed")
+	need.HasPrograms(t, "curl") // without it, the sessions leave out their lines with [exec:curl]
+
 	bin := t.TempDir()
 	if err := localnode.Build(bin); err != nil {
 		t.Fatal(err)

@@ -21,6 +21,7 @@ import (
 	tea "charm.land/bubbletea/v2"
 
 	"todod/cmd/internal/cli"
+	"todod/cmd/internal/need"
 	"todod/cmd/todo/journal"
 	"todod/fsm/todo/quick"
 	"todod/httpapi/api"
@@ -195,9 +196,7 @@ type terminal struct {
 
 func (n *fakeNode) startUI(t *testing.T, list string, width, height int) *terminal {
 	t.Helper()
-	if _, err := exec.LookPath("tmux"); err != nil {
-		t.Skip("tmux is not installed")
-	}
+	need.Programs(t, "tmux")
 	server := httptest.NewServer(n)
 	t.Cleanup(server.Close)
 	term := &terminal{t, filepath.Join(t.TempDir(), "tmux")}

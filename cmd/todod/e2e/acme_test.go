@@ -3,12 +3,12 @@ package e2e_test
 import (
 	"encoding/json"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"strings"
 	"testing"
 	"time"
 
+	"todod/cmd/internal/need"
 	"todod/cmd/localnode"
 )
 
@@ -18,11 +18,7 @@ const pebble = "github.com/letsencrypt/pebble/v2/cmd/pebble@v2.10.3"
 // install builds a program of Pebble's module in the machine's folder.
 func (m *machine) install(program string) {
 	m.t.Helper()
-	install := exec.Command("go", "install", program)
-	install.Env = append(os.Environ(), "GOBIN="+m.dir)
-	if out, err := install.CombinedOutput(); err != nil {
-		m.t.Skipf("Pebble cannot be fetched here: %v %s", err, out)
-	}
+	need.GoProgram(m.t, m.dir, program)
 }
 
 // startPebble builds and starts Pebble on this machine. No certificate lasts longer than lasts, whichever profile it draws.

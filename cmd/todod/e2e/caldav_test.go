@@ -7,24 +7,14 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"todod/cmd/internal/need"
 )
 
 // device is a folder in which programs keep their settings and their copies of the lists.
 type device struct {
 	t   *testing.T
 	dir string
-}
-
-// missingPrograms reports whether any of the programs is missing, and logs it.
-func missingPrograms(t *testing.T, programs ...string) bool {
-	t.Helper()
-	for _, p := range programs {
-		if _, err := exec.LookPath(p); err != nil {
-			t.Logf("without %s, which is not installed", p)
-			return true
-		}
-	}
-	return false
 }
 
 func newDevice(t *testing.T, files map[string]string) *device {
@@ -101,7 +91,7 @@ func TestE2ECalDAVClients(t *testing.T) {
 	one.add("home", "Milk")
 
 	var vdir *device
-	if !missingPrograms(t, "vdirsyncer", "todoman") {
+	if need.HasPrograms(t, "vdirsyncer", "todoman") {
 		vdir = newDevice(t, map[string]string{"todoman.py": "path = 'DIR/lists/*'\ndate_format = '%Y-%m-%d'\ntime_format = '%H:%M'\ndefault_list = 'home'\n", "status/x": "", "lists/x": ""})
 		vdir.pointTo(leader)
 		vdir.run("vdirsyncer", "-c", "vdirsyncer", "sync")
@@ -121,9 +111,7 @@ func TestE2ECalDAVClients(t *testing.T) {
 	g.leader(one, two)
 
 	titles := []string{"Bread"}
-	if text, err := exec.Command("/usr/bin/python3", "-c", "import caldav").CombinedOutput(); err != nil {
-		t.Logf("without python3-caldav, which is not installed: %s", text)
-	} else {
+	if need.HasPython(t, "caldav") {
 		titles = append(titles, "Candles")
 		if got := newDevice(t, nil).run("/usr/bin/python3", absolute(t, "testdata/caldav/client.py"), "http://"+one.HTTP+"/dav/"); got != "Bread\nCandles\n" {
 			t.Errorf("python-caldav finds the open to-dos %q", got)
@@ -146,7 +134,7 @@ func TestE2ECalDAVClients(t *testing.T) {
 			}
 		}
 	}
-	if httplib2 := exec.Command("/usr/bin/python3", "-c", "import httplib2").Run(); !missingPrograms(t, "calcurse", "calcurse-caldav") && httplib2 == nil {
+	if need.HasPrograms(t, "calcurse", "calcurse-caldav") && need.HasPython(t, "httplib2") {
 		c := newDevice(t, map[string]string{
 			".config/calcurse/caldav/config": fmt.Sprintf("[General]\nHostname = %s\nPath = /dav/me/home/\nHTTPS = No\nDryRun = No\nSyncFilter = todo\n[Auth]\nUsername = x\nPassword = y\n", two.HTTP),
 			".local/share/calcurse/todo":     "", ".config/calcurse/conf": "", ".local/share/calcurse/apts": "", ".config/calcurse/caldav/hooks/x": "",
@@ -173,15 +161,10 @@ func absolute(t *testing.T, path string) string {
 // tsdav installs tsdav with npm and returns its device, or nil if that fails.
 func tsdav(t *testing.T) *device {
 	t.Helper()
-	if missingPrograms(t, "node", "npm") {
-		return nil
-	}
 	script, err := os.ReadFile("testdata/caldav/client.mjs")
 	must(t, err)
 	d := newDevice(t, map[string]string{"client.mjs": string(script)})
-	npm := exec.Command("npm", "install", "--no-audit", "--no-fund", "--ignore-scripts", "tsdav@2.3.4")
-	if npm.Dir = d.dir; npm.Run() != nil {
-		t.Log("without tsdav, which npm does not fetch here")
+	if !need.HasNPM(t, d.dir, "tsdav@2.3.4") {
 		return nil
 	}
 	return d

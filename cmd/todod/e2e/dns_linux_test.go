@@ -15,6 +15,8 @@ import (
 	"time"
 
 	"golang.org/x/sys/unix"
+
+	"todod/cmd/internal/need"
 )
 
 const (
@@ -123,7 +125,7 @@ func TestE2EDNSTokenStaysSecret(t *testing.T) {
 	if testing.Short() {
 		t.Skip("it waits for a certificate to be due")
 	}
-	needPrograms(t, "keepalived", "nft", "curl", "openssl")
+	need.Programs(t, "keepalived", "nft", "curl", "openssl")
 	t.Parallel()
 	m := newMachines(t, 3, "10.77.0")
 	n1, n2, internet := m[0], m[1], m[2]
@@ -206,7 +208,7 @@ func TestE2EDNSTokenStaysSecret(t *testing.T) {
 func TestE2EDNSForOneMachine(t *testing.T) {
 	slow(t)
 	skipInShortRace(t)
-	needPrograms(t, "nft", "curl", "openssl")
+	need.Programs(t, "nft", "curl", "openssl")
 	t.Parallel()
 	m := newMachines(t, 2, "10.77.0")
 	n1, internet := m[0], m[1]

@@ -5,15 +5,18 @@ import (
 	"os/exec"
 	"strings"
 	"testing"
+
+	"todod/cmd/internal/need"
 )
 
 // evolution-data-server lists, completes, edits, deletes and creates to-dos.
 func TestE2ECalDAVEvolution(t *testing.T) {
 	t.Parallel()
 	skipInShortRace(t)
-	if exec.Command("/usr/bin/python3", "-c", "import gi; gi.require_version('ECal', '2.0')").Run() != nil ||
-		missingPrograms(t, "dbus-run-session", "/usr/libexec/evolution-calendar-factory") {
-		t.Skip("evolution-data-server and its Python bindings are not installed")
+	need.Programs(t, "dbus-run-session", "/usr/libexec/evolution-calendar-factory")
+	need.Python(t, "gi")
+	if exec.Command("/usr/bin/python3", "-c", "import gi; gi.require_version('ECal', '2.0')").Run() != nil {
+		need.Skip(t, need.Package("gir1.2-ecal-2.0"))
 	}
 	n := newGroup(t, 1).leader()
 	for _, todo := range []string{

@@ -2,18 +2,16 @@ package e2e_test
 
 import (
 	"encoding/json"
-	"os/exec"
 	"testing"
 
+	"todod/cmd/internal/need"
 	"todod/httpapi/api"
 )
 
 // Home Assistant's calls work with a token for one list. It can edit a repeat and then tick it, with or without a time.
 func TestE2EHomeAssistantCalls(t *testing.T) {
 	t.Parallel()
-	if exec.Command("/usr/bin/python3", "-c", "import caldav").Run() != nil {
-		t.Skip("without python3-caldav, which is not installed")
-	}
+	need.Python(t, "caldav")
 	p := &accounts{startGroup(t, 1, func(*node) {}), map[string]string{}, map[string]string{}}
 	n := p.leader()
 	code := p.code(p.as("", n, 200, "POST", "/v1/people", `{"name":"ann"}`))

@@ -11,6 +11,8 @@ import (
 	"sync"
 	"testing"
 	"time"
+
+	"todod/cmd/internal/need"
 )
 
 // homeCertificatesLast is short, so that the test sees renewals. They begin at half time.
@@ -101,7 +103,7 @@ func enterHomeTest(t *testing.T) {
 // setup outwaits a DNS command that hangs, although requests have less time. The node serves meanwhile, and stays as it was.
 func TestHomeWithAHookThatHangs(t *testing.T) {
 	enterHomeTest(t)
-	needPrograms(t, "keepalived", "openssl")
+	need.Programs(t, "keepalived", "openssl")
 	m := newMachines(t, 1, "10.77.0")[0]
 	m.writeEtc("resolv.conf", "nameserver 127.0.0.1\n")
 	m.write("hook.txt", "#!/bin/sh\ntouch called\nsleep 600\n")
@@ -131,7 +133,7 @@ func TestHomeWithAHookThatHangs(t *testing.T) {
 // 'make home-test' runs this.
 func TestHomeWithoutAnOpenPort(t *testing.T) {
 	enterHomeTest(t)
-	needPrograms(t, "keepalived", "nft", "curl", "openssl", "restic", "chromium", "certutil")
+	need.Programs(t, "keepalived", "nft", "curl", "openssl", "restic", "chromium", "certutil")
 	m := newMachines(t, 8, "10.77.0")
 	nodes, spares, ann, bob, internet := m[:3], m[3:5], m[5], m[6], m[7]
 	internet.becomeInternet(homeCertificatesLast)

@@ -6,12 +6,12 @@ import (
 	"io"
 	"net/http"
 	"net/http/httptest"
-	"os/exec"
 	"slices"
 	"strings"
 	"sync"
 	"testing"
 
+	"todod/cmd/internal/need"
 	"todod/httpapi/api"
 )
 
@@ -137,9 +137,6 @@ func TestE2EChangesThroughAFailover(t *testing.T) {
 
 // verifySignatures lets the reference library check each request, and reject it with another body.
 func verifySignatures(t *testing.T, secret string, requests []signedRequest) {
-	if missingPrograms(t, "node", "npm") {
-		t.SkipNow()
-	}
 	all, err := json.Marshal(requests)
 	must(t, err)
 	d := newDevice(t, map[string]string{"package.json": "{}", "verify.cjs": `const { Webhook } = require("standardwebhooks")
@@ -148,10 +145,7 @@ for (const { body, headers } of JSON.parse(process.argv[3])) {
   console.log(hook.verify(body, headers).type)
   require("assert").throws(() => hook.verify(body + " ", headers))
 }`})
-	npm := exec.Command("npm", "install", "--no-audit", "--no-fund", "--ignore-scripts", "standardwebhooks@1.4.2")
-	if npm.Dir = d.dir; npm.Run() != nil {
-		t.Skip("without standardwebhooks, which npm does not fetch here")
-	}
+	need.NPM(t, d.dir, "standardwebhooks@1.4.2")
 	if got := d.run("node", "verify.cjs", secret, string(all)); got != strings.Repeat("change\n", len(requests)) {
 		t.Errorf("of %d requests it accepts %q", len(requests), got)
 	}

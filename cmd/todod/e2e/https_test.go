@@ -9,6 +9,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"todod/cmd/internal/need"
 )
 
 // nonLoopbackAddr returns a non-loopback address of this machine with a free port.
@@ -28,7 +30,7 @@ func nonLoopbackAddr(t *testing.T) string {
 			}
 		}
 	}
-	t.Skip("this machine has loopback addresses only")
+	need.Skip(t, need.Other("an address besides loopback", "connect this machine to a network"))
 	return ""
 }
 

@@ -18,7 +18,7 @@ const reportDeadline = 8 * time.Second
 
 // Two of three nodes accept connections but never answer. todo reports the problem quickly, whichever node it tries first.
 func TestE2EHungNodesAreExplained(t *testing.T) {
-	t.Parallel()
+	timed(t)
 	g := newGroup(t, 3)
 	leader := g.leader()
 	leader.add("bob", "Milk")

@@ -14,6 +14,8 @@ import (
 
 	"github.com/hanwen/go-fuse/v2/fs"
 	"github.com/hanwen/go-fuse/v2/fuse"
+
+	"todod/cmd/internal/need"
 )
 
 // lossyDisk is a FUSE disk that gives only the durability that POSIX guarantees. Writes are visible immediately, but only synced
@@ -63,7 +65,7 @@ func newLossyDisk(t *testing.T, seed uint64) *lossyDisk {
 	d := &lossyDisk{t: t, dir: t.TempDir(), random: rand.New(rand.NewPCG(seed, 1)), left: -1, down: make(chan struct{})}
 	d.root = d.newDir()
 	if err := d.mount(); err != nil {
-		t.Skipf("cannot mount a FUSE file system: %v", err)
+		need.Skip(t, need.Root(), err)
 	}
 	t.Cleanup(func() { detachMount(d.dir) })
 	return d

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"todod/cmd/internal/need"
 	"todod/httpapi/api"
 )
 
@@ -31,16 +32,10 @@ func withTokens(t *testing.T) (*accounts, *node) {
 // The official client uses every tool of 'todo mcp'. The first address is dead.
 func TestE2EMCP(t *testing.T) {
 	slow(t)
-	if missingPrograms(t, "node", "npm") {
-		t.SkipNow()
-	}
 	t.Parallel()
 	dir := t.TempDir()
 	must(t, os.CopyFS(dir, os.DirFS("testdata/mcp")))
-	npm := exec.Command("npm", "install", "--prefix", ".", "--no-audit", "--no-fund", "--ignore-scripts", "@modelcontextprotocol/sdk@1.32.3")
-	if npm.Dir = dir; npm.Run() != nil {
-		t.Skip("npm does not fetch the MCP client here")
-	}
+	need.NPM(t, dir, "@modelcontextprotocol/sdk@1.32.3")
 	p, n := withTokens(t)
 	code := p.code(p.as("ann", n, 200, "POST", "/v1/people", `{"name":"eve"}`))
 	p.secrets["eve"] = sessionCookie(p.as("", n, 200, "POST", "/v1/welcome", `{"code":"`+code+`","password":"`+testPassword+`"}`))

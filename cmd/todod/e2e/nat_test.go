@@ -2,18 +2,17 @@ package e2e_test
 
 import (
 	"os"
-	"os/exec"
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"todod/cmd/internal/need"
 )
 
 // A cloud machine's public address often belongs to a NAT router. setup detects whether the peer port is open there.
 func TestE2ESetupBehindNAT(t *testing.T) {
 	slow(t)
-	if _, err := exec.LookPath("nft"); err != nil {
-		t.Skip(err)
-	}
+	need.Programs(t, "nft")
 	m := newMachines(t, 3, "10.77.0")
 	cloud, router, elsewhere := m[0], m[1], m[2]
 	for _, at := range []*machine{cloud, elsewhere} {

@@ -11,6 +11,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"todod/cmd/internal/need"
 )
 
 // offSite is a machine with a restic repository, on which the lines of the manual run.
@@ -78,9 +80,7 @@ func (o *offSite) restartAndCopy(n *node, code int, says string, env ...string) 
 // the lists back by the manual.
 func TestE2EOffSiteBackups(t *testing.T) {
 	slow(t)
-	if _, err := exec.LookPath("restic"); err != nil {
-		t.Skip("restic is not installed here")
-	}
+	need.Programs(t, "restic")
 	t.Parallel()
 	const password, wrong = "so-sweet-and-so-cold", "plums-in-the-icebox"
 	o := newOffSite(t, password)

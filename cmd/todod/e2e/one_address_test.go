@@ -8,6 +8,7 @@ import (
 	"strings"
 	"testing"
 
+	"todod/cmd/internal/need"
 	"todod/cmd/localnode"
 )
 
@@ -15,15 +16,6 @@ const (
 	sharedIP = "10.77.0.250"
 	siteName = "todo.home.arpa"
 )
-
-func needPrograms(t *testing.T, names ...string) {
-	t.Helper()
-	for _, name := range names {
-		if _, err := exec.LookPath(name); err != nil {
-			t.Skip(err)
-		}
-	}
-}
 
 func (m *machine) write(name, text string) {
 	m.t.Helper()
@@ -142,7 +134,7 @@ func (m *machine) startProxy(kind, printed string) (p *localnode.Process, trust 
 
 func TestE2ESharedAddress(t *testing.T) {
 	slow(t)
-	needPrograms(t, "keepalived")
+	need.Programs(t, "keepalived")
 	t.Parallel()
 	m, todod := newMachines(t, 4, "10.77.0"), installed(t)
 	nodes, phone := m[:3], m[3]
@@ -182,7 +174,7 @@ func TestE2ESharedAddress(t *testing.T) {
 // The printed configurations reach every node, wherever the proxy runs.
 func TestE2EPrintedProxyConfigurations(t *testing.T) {
 	slow(t)
-	needPrograms(t, "caddy", "nginx", "openssl")
+	need.Programs(t, "caddy", "nginx", "openssl")
 	t.Parallel()
 	for name, c := range map[string]struct {
 		network, flag string

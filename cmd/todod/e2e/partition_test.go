@@ -89,8 +89,7 @@ func (s *partitionSide) check(t *testing.T, n *node, list, prefix string) {
 
 // 1,000 adds are tried on each side of a partition. The original server lost 1,000 of the 2,000 each time.
 func TestE2EPartition(t *testing.T) {
-	slow(t)
-	t.Parallel()
+	timed(t)
 	skipInShortRace(t)
 	g, c := newCabledGroup(t, 3)
 	adds := rounds(1000, 200)

@@ -21,6 +21,8 @@ import (
 
 	"github.com/chromedp/chromedp"
 	"github.com/chromedp/chromedp/kb"
+
+	"todod/cmd/internal/need"
 )
 
 const (
@@ -84,7 +86,7 @@ func enterPlugTest(t *testing.T) {
 	if all, _ := net.Interfaces(); slices.ContainsFunc(all, func(i net.Interface) bool { return i.Flags&(net.FlagUp|net.FlagLoopback) == net.FlagUp }) {
 		t.Fatal("this test needs an empty network namespace: run 'make plug-test'")
 	}
-	needPrograms(t, "keepalived", "caddy", "nginx", "openssl", "curl", "vdirsyncer", "chromium", "certutil")
+	need.Programs(t, "keepalived", "caddy", "nginx", "openssl", "curl", "vdirsyncer", "chromium", "certutil")
 	runIP(t, "link set lo up")
 }
 

@@ -6,11 +6,13 @@ import (
 	"regexp"
 	"strings"
 	"testing"
+
+	"todod/cmd/internal/need"
 )
 
 // A machine may lose power right after setup. The command and the node sync each file that they write, and then its folder.
 func TestE2ESetupSyncsItsFiles(t *testing.T) {
-	needPrograms(t, "strace", "keepalived")
+	need.Programs(t, "strace", "keepalived")
 	m := newMachines(t, 1, "10.77.0")[0]
 	todod := installed(t)
 	traced := func(output string) string { // with -D, the traced program is the child of the test

@@ -12,6 +12,7 @@ import (
 	"testing"
 	"time"
 
+	"todod/cmd/internal/need"
 	"todod/cmd/localnode"
 )
 
@@ -37,10 +38,11 @@ var networks atomic.Int32
 func newMachines(t *testing.T, n int, network string) []*machine {
 	t.Helper()
 	if os.Geteuid() != 0 {
-		t.Skip("only root makes network namespaces")
+		need.Skip(t, need.Root())
 	}
-	if out, err := exec.Command("ip", "netns").CombinedOutput(); err != nil {
-		t.Skipf("this machine has no network namespaces: %v %s", err, out)
+	need.Programs(t, "ip")
+	if out, err := exec.Command("unshare", "--net", "true").CombinedOutput(); err != nil {
+		need.Skip(t, need.Root(), err, string(out))
 	}
 	// Each test needs unique names, because the kernel removes an earlier test's devices shortly after its namespaces.
 	id := fmt.Sprintf("td%d-%d", os.Getpid()%100_000, networks.Add(1))
@@ -140,11 +142,8 @@ func (m *machine) run(line, says string) string {
 // untrusted certificates.
 func (m *machine) wantInBrowser(authority, says string, urls ...string) {
 	m.t.Helper()
-	for _, name := range []string{"chromium", "certutil"} {
-		if _, err := exec.LookPath(name); err != nil {
-			m.t.Logf("not tried in a browser: %v", err)
-			return
-		}
+	if !need.HasPrograms(m.t, "chromium", "certutil") {
+		return
 	}
 	if err := errors.Join(os.RemoveAll(filepath.Join(m.dir, ".pki")), os.RemoveAll(filepath.Join(m.dir, "profile")), os.MkdirAll(filepath.Join(m.dir, ".pki/nssdb"), 0o700)); err != nil {
 		m.t.Fatal(err)

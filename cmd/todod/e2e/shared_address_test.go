@@ -8,11 +8,13 @@ import (
 	"strings"
 	"syscall"
 	"testing"
+
+	"todod/cmd/internal/need"
 )
 
 // newHome returns three machines that share an address, and a fourth for clients. n1 holds the address.
 func newHome(t *testing.T) (nodes []*machine, phone *machine) {
-	needPrograms(t, "keepalived", "nft")
+	need.Programs(t, "keepalived", "nft")
 	t.Parallel()
 	m := newMachines(t, 4, "10.77.0")
 	link, _ := formCluster(t, m[:3], "todod", "--shared-address "+sharedIP)
@@ -131,7 +133,7 @@ func TestE2ENewRouter(t *testing.T) {
 // Release 0.2.0 wrote a configuration with one check, which runs todod, and without preemption.
 func TestE2EOlderKeepalivedConfiguration(t *testing.T) {
 	slow(t)
-	needPrograms(t, "keepalived")
+	need.Programs(t, "keepalived")
 	t.Parallel()
 	m := newMachines(t, 1, "10.77.0")
 	formCluster(t, m, "todod", "--shared-address "+sharedIP)
@@ -156,7 +158,7 @@ func TestE2EOlderKeepalivedConfiguration(t *testing.T) {
 // The voter of two machines returns after its copy was recovered. Clients of the shared address stay with the new cluster.
 func TestE2EOldVoterLeavesTheSharedAddress(t *testing.T) {
 	slow(t)
-	needPrograms(t, "keepalived")
+	need.Programs(t, "keepalived")
 	t.Parallel()
 	m := newMachines(t, 3, "10.77.0")
 	old, recovered, phone := m[0], m[1], m[2]
@@ -192,7 +194,7 @@ func TestE2EOldVoterLeavesTheSharedAddress(t *testing.T) {
 
 // Two machines boot from copies of one card. Only the first may set up the shared address.
 func TestE2ECloneCannotShareTheAddress(t *testing.T) {
-	needPrograms(t, "keepalived")
+	need.Programs(t, "keepalived")
 	t.Parallel()
 	m := newMachines(t, 2, "10.77.0")
 	m[0].start("n1")

@@ -11,6 +11,7 @@ import (
 	"testing"
 	"time"
 
+	"todod/cmd/internal/need"
 	"todod/cmd/localnode"
 	"todod/httpapi/api"
 	"todod/server/diskmeter"
@@ -19,9 +20,10 @@ import (
 // tamperWith uses strace to fail or delay each sync of a running node until undo is called.
 func tamperWith(t *testing.T, n *node, inject string) (undo func()) {
 	t.Helper()
+	need.Programs(t, "strace")
 	undo, err := localnode.Tamper(t.Context(), n.Node, inject)
 	if err != nil {
-		t.Skipf("cannot inject disk faults: %v", err)
+		need.Skip(t, need.Root(), err)
 	}
 	t.Cleanup(undo)
 	return undo
@@ -144,7 +146,7 @@ func newSmallDisk(t *testing.T, size string) *smallDisk {
 	t.Helper()
 	d := &smallDisk{t, t.TempDir()}
 	if err := mountTmpfs(d.dir, size); err != nil {
-		t.Skipf("a small disk cannot be mounted here: %v", err)
+		need.Skip(t, need.Root(), err)
 	}
 	t.Cleanup(func() { detachMount(d.dir) })
 	return d

@@ -6,11 +6,13 @@ import (
 	"errors"
 	"os"
 	"testing"
+
+	"todod/cmd/internal/need"
 )
 
 func needLinux(t *testing.T) {
 	t.Helper()
-	t.Skip("this test needs Linux")
+	need.Skip(t, need.Linux())
 }
 
 func mountTmpfs(_, _ string) error       { return errors.ErrUnsupported }

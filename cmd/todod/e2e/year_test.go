@@ -16,6 +16,7 @@ import (
 	"testing"
 	"time"
 
+	"todod/cmd/internal/need"
 	"todod/httpapi/api"
 )
 
@@ -43,10 +44,7 @@ type year struct {
 }
 
 func newYear(t *testing.T) *year {
-	real, err := exec.LookPath("restic")
-	if err != nil {
-		t.Skip("restic is not installed here")
-	}
+	real := need.Program(t, "restic")
 	bin, err := build("bin-year", "-tags=chaos")
 	must(t, err)
 	y := &year{dir: t.TempDir(), program: bin + "/todod", disks: map[*node]*smallDisk{}, began: time.Now(),

@@ -7,6 +7,8 @@ import (
 	"runtime"
 	"testing"
 	"time"
+
+	"todod/deploy/internal/need"
 )
 
 // Both ends are in this process, so the order in which the proxies ask for the pid decides which node dials: one has a pid,
@@ -14,7 +16,7 @@ import (
 func pair(t *testing.T) (c *Net, dial func() net.Conn, accepted <-chan net.Conn) {
 	t.Helper()
 	if runtime.GOOS != "linux" {
-		t.Skip("only Linux tells which process opened a connection")
+		need.Skip(t, need.Linux())
 	}
 	c = New()
 	t.Cleanup(c.Close)

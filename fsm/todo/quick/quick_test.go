@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 	"time"
+	_ "time/tzdata" // the machine may have no zone data
 	"unicode"
 	"unicode/utf8"
 
@@ -85,7 +86,7 @@ func TestPhrases(t *testing.T) {
 func TestDatesFollowLocalCalendar(t *testing.T) {
 	berlin, err := time.LoadLocation("Europe/Berlin")
 	if err != nil {
-		t.Skip("no zone data here")
+		t.Fatal(err)
 	}
 	for _, try := range []struct {
 		now        time.Time

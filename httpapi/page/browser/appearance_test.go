@@ -15,6 +15,7 @@ import (
 	"github.com/chromedp/chromedp/kb"
 
 	"todod/cmd/localnode"
+	"todod/httpapi/internal/need"
 )
 
 // addSampleData adds realistic lists and to-dos.
@@ -143,15 +144,12 @@ var fetchAxe = sync.OnceValues(func() ([]byte, error) {
 	return os.ReadFile(filepath.Join(dir, "node_modules/axe-core/axe.min.js"))
 })
 
-// axeCore returns the script of axe-core. Outside CI it is empty if npm cannot fetch it.
+// axeCore returns the script of axe-core. It is empty if npm cannot fetch it.
 func axeCore(t testing.TB) string {
 	t.Helper()
 	script, err := fetchAxe()
-	if err != nil && os.Getenv("CI") == "true" {
-		t.Fatal(err)
-	}
 	if err != nil {
-		t.Logf("skipping accessibility checks: %v", err)
+		need.Omit(t, need.Download("axe-core"), err)
 	}
 	return string(script)
 }

@@ -11,6 +11,8 @@ import (
 	"path/filepath"
 	"testing"
 	"time"
+
+	"todod/httpapi/internal/need"
 )
 
 // firefox drives a Firefox over Marionette, its own protocol for WebDriver commands.
@@ -31,10 +33,7 @@ user_pref("dom.ipc.processPrelaunch.enabled", false);
 
 func startFirefox(t *testing.T) *firefox {
 	t.Helper()
-	program, err := exec.LookPath("firefox-esr")
-	if err != nil {
-		t.Skip("this test needs firefox-esr")
-	}
+	program := need.Program(t, "firefox-esr")
 	profile, err := os.MkdirTemp(filepath.Dir(todod), "firefox") // not t.TempDir: child processes may write a moment longer
 	if err == nil {
 		err = os.WriteFile(filepath.Join(profile, "user.js"), []byte(firefoxPreferences), 0o600)

@@ -27,6 +27,7 @@ import (
 	"github.com/chromedp/chromedp/kb"
 
 	"todod/cmd/localnode"
+	"todod/httpapi/internal/need"
 )
 
 // waitTimeout is how long a test waits without seeing any progress. On an idle machine all of it happens within milliseconds.
@@ -47,11 +48,7 @@ func day(days int) string { return time.Now().In(zone).AddDate(0, 0, days).Forma
 func TestMain(m *testing.M) {
 	os.Exit(func() int {
 		if _, err := exec.LookPath("chromium"); err != nil {
-			fmt.Println("skipped: these tests need chromium")
-			if os.Getenv("CI") == "true" {
-				return 1
-			}
-			return 0
+			return m.Run() // start skips each test
 		}
 		dir, err := os.MkdirTemp("", "browser")
 		if err == nil {
@@ -91,6 +88,7 @@ func startBrowser(dir string, more ...chromedp.ExecAllocatorOption) (browser con
 // start starts a cluster that stops with the test. Each function in change may modify a node before it starts.
 func start(t testing.TB, n int, change ...func(*localnode.Node)) []*localnode.Node {
 	t.Helper()
+	need.Programs(t, "chromium")
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 	defer cancel()
 	nodes, err := localnode.StartCluster(ctx, todod, t.TempDir(), n, change...)

@@ -17,6 +17,7 @@ import (
 	"github.com/chromedp/cdproto/security"
 
 	"todod/cmd/localnode"
+	"todod/httpapi/internal/need"
 )
 
 const giteaConfig = `I_AM_BEING_UNSAFE_RUNNING_AS_ROOT = true
@@ -40,7 +41,7 @@ ENABLED = false
 func startGitea(t *testing.T) *httptest.Server {
 	t.Helper()
 	if _, err := exec.LookPath("gitea"); err != nil {
-		t.Skip("this test needs gitea")
+		need.Skip(t, need.Other("gitea", "install it from conda-forge"))
 	}
 	addr, err := localnode.FreeAddr()
 	must(t, err)

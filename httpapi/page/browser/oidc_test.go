@@ -18,6 +18,7 @@ import (
 	"github.com/chromedp/chromedp/kb"
 
 	"todod/cmd/localnode"
+	"todod/httpapi/internal/need"
 	"todod/server"
 )
 
@@ -30,12 +31,7 @@ const (
 func startProvider(t *testing.T, redirect string) (issuer string, stop func()) {
 	t.Helper()
 	dir := t.TempDir()
-	if err := exec.Command("npm", "install", "--prefix", dir, "--prefer-offline", "--no-audit", "--no-fund", "--ignore-scripts", "oidc-provider@8.8.1").Run(); err != nil {
-		if os.Getenv("CI") == "true" {
-			t.Fatalf("install oidc-provider: %v", err)
-		}
-		t.Skipf("npm does not fetch oidc-provider here: %v", err)
-	}
+	need.NPM(t, dir, "oidc-provider@8.8.1")
 	script, err := os.ReadFile("testdata/provider.mjs")
 	must(t, err)
 	must(t, os.WriteFile(filepath.Join(dir, "provider.mjs"), script, 0o600))

@@ -14,6 +14,8 @@ import (
 	"syscall"
 	"testing"
 	"time"
+
+	"todod/httpapi/internal/need"
 )
 
 // webKit drives the browser of WebKitGTK, which has Safari's engine, over the W3C WebDriver protocol.
@@ -55,11 +57,7 @@ func startDisplay(t *testing.T) string {
 // startWebKit starts a browser whose window is narrow enough for the layout of a phone.
 func startWebKit(t *testing.T) *webKit {
 	t.Helper()
-	_, noDriver := exec.LookPath("WebKitWebDriver")
-	_, noDisplay := exec.LookPath("Xvfb")
-	if noDriver != nil || noDisplay != nil {
-		t.Skip("this test needs the Debian packages webkit2gtk-driver and xvfb")
-	}
+	need.Programs(t, "WebKitWebDriver", "Xvfb")
 	home, err := os.MkdirTemp(filepath.Dir(todod), "webkit") // not t.TempDir: child processes may write a moment longer
 	if err != nil {
 		t.Fatal(err)

@@ -18,6 +18,7 @@ import (
 	"github.com/evanw/esbuild/pkg/api"
 
 	"todod/cmd/localnode"
+	"todod/httpapi/internal/need"
 	"todod/httpapi/page/internal/texts"
 )
 
@@ -27,12 +28,7 @@ const patience = 30 * time.Second
 // build makes a todod with the test clock, and bundles device.ts with the page's source. It returns their folder.
 func build(t *testing.T) string {
 	t.Helper()
-	if _, err := exec.LookPath("node"); err != nil {
-		if os.Getenv("CI") == "true" {
-			t.Fatal("this test needs node")
-		}
-		t.Skip("this test needs node")
-	}
+	need.Programs(t, "node")
 	dir := t.TempDir()
 	res := api.Build(api.BuildOptions{EntryPoints: []string{"device.ts"}, Outfile: filepath.Join(dir, "device.mjs"), Bundle: true, Write: true,
 		Platform: api.PlatformNode, Format: api.FormatESModule, Banner: map[string]string{"js": texts.Globals("en")},

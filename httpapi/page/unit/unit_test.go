@@ -2,24 +2,18 @@
 package unit_test
 
 import (
-	"os"
 	"os/exec"
 	"path/filepath"
 	"testing"
 
 	"github.com/evanw/esbuild/pkg/api"
 
+	"todod/httpapi/internal/need"
 	"todod/httpapi/page/internal/texts"
 )
 
 func TestModules(t *testing.T) {
-	node, err := exec.LookPath("node")
-	if err != nil {
-		if os.Getenv("CI") == "true" {
-			t.Fatal("these tests need node")
-		}
-		t.Skip("these tests need node")
-	}
+	node := need.Program(t, "node")
 	files, err := filepath.Glob("*.test.ts")
 	if err != nil || len(files) == 0 {
 		t.Fatalf("found no tests: %v", err)

@@ -16,6 +16,7 @@ import (
 	"testing"
 
 	"todod/fsm"
+	"todod/server/internal/need"
 	"todod/server/reminders"
 )
 
@@ -28,9 +29,7 @@ type mailbox struct {
 
 func newMailbox(t *testing.T) *mailbox {
 	t.Helper()
-	if exec.Command("/usr/bin/python3", "-c", "import aiosmtpd").Run() != nil {
-		t.Skip("python3-aiosmtpd is not installed here")
-	}
+	need.Python(t, "aiosmtpd")
 	web := httptest.NewTLSServer(nil) // for its certificate
 	defer web.Close()
 	box := &mailbox{Client: courier(true), dir: t.TempDir()}

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"todod/cmd/internal/cli"
+	"todod/cmd/internal/need"
 	"todod/cmd/localnode"
 	"todod/deploy/chaos/cable"
 )
@@ -51,11 +52,7 @@ func settledCluster(b *testing.B, change ...func(*localnode.Node)) ([]*localnode
 
 // BenchmarkQuietMinute measures an idle cluster: CPU time and traffic of the leader, and disk flushes of a follower.
 func BenchmarkQuietMinute(b *testing.B) {
-	for _, tool := range []string{"ss", "strace"} {
-		if _, err := exec.LookPath(tool); err != nil {
-			b.Skip("this benchmark needs ", tool)
-		}
-	}
+	need.Programs(b, "ss", "strace")
 	nodes, leader := settledCluster(b)
 	follower := nodes[0]
 	if follower == leader {

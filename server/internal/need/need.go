@@ -1,0 +1,1 @@
+../../../deploy/internal/need/need.go
