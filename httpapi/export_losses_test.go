@@ -10,8 +10,24 @@ import (
 	"strings"
 	"testing"
 
+	"todod/fsm/todo"
 	"todod/httpapi/api"
 )
+
+const toDoWithEveryField = `{"title":"Bins","date":"2431-03-04","time":"09:00","tz":"Europe/Berlin","start":"2431-03-02","priority":4,"tags":["+t","home"],"notes":"blue\none",
+	"repeat":"FREQ=WEEKLY","repeat_from":"done","remind":["-PT15M"],"x":{"a":1},"section":"Out","assignee":"eve","rotation":["ann","eve"]}`
+
+// The test of the exports sees only the fields of its to-do. Its subtask has the parent, and a uid only identifies a to-do.
+func TestExportsAreTriedWithEveryField(t *testing.T) {
+	for _, row := range todo.FieldTable {
+		if row.DAV || row.Set == todo.FieldParent || row.Set == todo.FieldUID {
+			continue
+		}
+		if !strings.Contains(toDoWithEveryField, `"`+row.Name+`":`) {
+			t.Errorf("add %s to toDoWithEveryField, and name the formats that lose it in httpapi/format/omissions.go", row.Name)
+		}
+	}
+}
 
 // The manual's table of export formats and each export name exactly the fields that do not come back.
 func TestManualNamesWhatExportsLose(t *testing.T) {
@@ -24,8 +40,7 @@ func TestManualNamesWhatExportsLose(t *testing.T) {
 		p.as("ann", "PUT", "/v1/lists/"+list+"/shares/eve", `{"may":"write"}`).want(http.StatusNoContent, "")
 	}
 	for _, entry := range []string{
-		`{"title":"Bins","date":"2431-03-04","time":"09:00","tz":"Europe/Berlin","start":"2431-03-02","priority":4,"tags":["+t","home"],"notes":"blue\none",
-		"repeat":"FREQ=WEEKLY","repeat_from":"done","remind":["-PT15M"],"x":{"a":1},"section":"Out","assignee":"eve","rotation":["ann","eve"]}`,
+		toDoWithEveryField,
 		`{"title":"Lid","parent":1}`, `{"title":"Rent","date":"2431-03-20","repeat":"FREQ=MONTHLY"}`, `{"title":"Tax","done":true}`,
 	} {
 		p.as("ann", "POST", "/v1/lists/home/entries", entry).want(http.StatusCreated, "")
@@ -72,10 +87,10 @@ func TestManualNamesWhatExportsLose(t *testing.T) {
 		}
 		slices.Sort(lost)
 		if slices.Sort(named); !slices.Equal(lost, named) {
-			t.Errorf("%s loses %v, but the manual names %v: %v", name, lost, named, back)
+			t.Errorf("%s loses %v, but deploy/docs/import-export.md names %v: %v", name, lost, named, back)
 		}
 		if said := regexp.MustCompile("[a-z]+").FindAllString(headers[name], -1); !slices.Equal(lost, said) {
-			t.Errorf("%s loses %v, but its export names %s", name, lost, headers[name])
+			t.Errorf("%s loses %v, but its export names %s: correct httpapi/format/omissions.go", name, lost, headers[name])
 		}
 	}
 }

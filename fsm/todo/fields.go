@@ -7,7 +7,7 @@ import (
 
 // A new field needs four things here: its bit, its place in More, its row in FieldTable, and its bit in KeptFields. The log, the
 // history, patches and JSON follow from the row. For a plain field or a label, so do filters, the flag of todo and 'todo show'.
-// The API types and wire.Put are edited by hand. deploy/docs/extending.md has all steps.
+// Its limit in More.check, the API types and a few lists are edited by hand. deploy/docs/extending.md has all steps.
 
 // FieldSet is a set of settable fields of a to-do.
 type FieldSet uint64

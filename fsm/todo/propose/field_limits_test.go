@@ -1,0 +1,61 @@
+package propose
+
+import (
+	"errors"
+	"fmt"
+	"strings"
+	"testing"
+
+	"todod/fsm/todo"
+)
+
+// No field may be larger than x. A number needs no limit, because its type has one.
+func TestEveryFieldHasALimit(t *testing.T) {
+	long := strings.Repeat("a", todo.MaxX+1)
+	var many []string
+	for i := range 1000 {
+		many = append(many, fmt.Sprint("a", i))
+	}
+
+	for _, row := range todo.FieldTable {
+		m := &todo.More{}
+		switch value := row.Of(m).(type) {
+		case *string:
+			*value = long
+			wantRefused(t, row, m, "a text of any length")
+		case *[]string:
+			*value = []string{"a", long}
+			wantRefused(t, row, m, "a text of any length")
+			*value = many
+			wantRefused(t, row, m, "any number of texts")
+		}
+	}
+}
+
+func TestTextFieldsRefuseControlCharacters(t *testing.T) {
+	for _, row := range todo.FieldTable {
+		if row.DAV || row.Set == todo.FieldX { // people do not read these
+			continue
+		}
+		m := &todo.More{}
+		switch value := row.Of(m).(type) {
+		case *string:
+			*value = "a\x1bb"
+		case *[]string:
+			*value = []string{"a", "a\x1bb"}
+		default:
+			continue
+		}
+		wantRefused(t, row, m, "control characters")
+	}
+}
+
+func wantRefused(t *testing.T, row todo.Field, m *todo.More, what string) {
+	t.Helper()
+	patch := todo.Op{Kind: todo.Patch, List: "bob", ID: 1, Fields: todo.Fields{Set: row.Set, More: m}}
+	err := Check(&todo.Command{Ops: []todo.Op{patch}})
+	var invalid *todo.Invalid
+	if !errors.As(err, &invalid) || invalid.Field != row.Name {
+		t.Errorf("%s takes %s: give it a limit in fsm/todo/limits.go, and check it in More.check (got %.100v)", row.Name, what, err)
+	}
+}
