@@ -85,14 +85,19 @@ Put double quotes around words to keep them in the title, or use -- or --literal
 				return err
 			}
 		}
+		missing, err := isMissing(ctx, c, to.list)
+		if err != nil {
+			return err
+		}
 		added, meta, err := a.store(ctx, c, to.list, to.line, to.rest, said, p, opt)
 		if err != nil {
 			return err
 		}
 		a.recordRev(cmd, to.list, meta.Rev, "add "+added.Title)
-		a.printCreated(cmd, added.ID == 1, added.List)
+		created := missing && added.ID == 1
+		a.printCreated(cmd, created, added.List)
 		mayBeTitle := len(args) > 2 || !strings.Contains(to.text(), " ") // the first word may have been meant as part of it
-		if added.ID == 1 && mayBeTitle && a.list == "" && !asks {
+		if created && mayBeTitle && a.list == "" && !asks {
 			fmt.Fprintln(cmd.ErrOrStderr(), "the first word names the list; with a default list ('todo config list NAME') all words are the title")
 		}
 		for _, remark := range said.Remarks {
@@ -101,6 +106,18 @@ Put double quotes around words to keep them in the title, or use -- or --literal
 		a.warnAboutReminders(ctx, c, cmd, &added)
 		return a.printEntry(cmd, "added", added)
 	})
+}
+
+// isMissing reports whether a list is known not to exist. It fails only if no node could answer. The write reports any refusal.
+func isMissing(ctx context.Context, c *api.Client, list string) (bool, error) {
+	_, _, err := c.List(ctx, list, anyNode)
+	if errors.Is(err, api.CodeNotFound) { // a node that lags may not know a new list
+		_, _, err = c.List(ctx, list, api.ReadOptions{Consistency: "auto"})
+	}
+	if e := api.AsError(err); e != nil && e.Retryable() {
+		return false, err
+	}
+	return errors.Is(err, api.CodeNotFound), nil
 }
 
 // typedLine is a parsed line, with the language in which it was read.
