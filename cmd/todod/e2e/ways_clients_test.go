@@ -36,6 +36,10 @@ var allWays = []way{
 	{name: "batch", send: func(s *subject, change facts) {
 		s.send("POST", "/v1/batch", facts{"commands": []facts{with(s.patchOf(change), facts{"op": "patch", "list": s.list, "id": s.id})}})
 	}},
+	{name: "PUT by key", send: func(s *subject, change facts) { s.send("PUT", s.keyPath(), with(s.read(s.keyPath()), change)) }},
+	{name: "PATCH by key", send: func(s *subject, change facts) { s.send("PATCH", s.keyPath(), s.patchOf(change)) }},
+	{name: "batch by key", send: func(s *subject, change facts) { s.batchByKey("patch", s.patchOf(change)) }},
+	{name: "batch by key with put", send: func(s *subject, change facts) { s.batchByKey("put", with(settable(s.stored()), change)) }},
 	{name: "bulk", fields: "title date time tz priority tags notes repeat repeat_from remind x start section assignee rotation", send: byBulk},
 	{name: "todo edit", fields: "title date priority notes section assignee", isLocal: true, send: byCommand},
 	{name: "MCP", fields: "title date priority tags notes section assignee repeat", isLocal: true, send: byAssistant},
@@ -147,6 +151,11 @@ func (s *subject) importFile(file string) {
 	s.request("POST", s.listPath()+"/import?tz="+s.zone, file, "Content-Type", "application/octet-stream")
 }
 
+func (s *subject) batchByKey(op string, fields facts) {
+	command := with(fields, facts{"op": op, "list": s.list, "key": subjectKey})
+	s.send("POST", "/v1/batch", facts{"commands": []facts{command}})
+}
+
 func byBulk(s *subject, change facts) {
 	body := with(s.patchOf(change), facts{"op": "patch", "filter": fmt.Sprint("id=", s.id)})
 	delete(body, "uid")
@@ -185,7 +194,7 @@ func byCalDAV(s *subject, change facts) {
 	path := ""
 	for _, list := range strings.Split(lists, "<D:response><D:href>")[1:] {
 		if href, _, _ := strings.Cut(list, "<"); strings.Contains(list, name) {
-			path = href + "rent.ics"
+			path = href + subjectKey + ".ics"
 		}
 	}
 	got := s.request("GET", path, "")

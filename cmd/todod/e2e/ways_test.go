@@ -92,7 +92,10 @@ func TestE2EWays(t *testing.T) {
 				create(fmt.Sprint("old ", format, i), fullToDo, bob).judgeOlderExports(format, order)
 			}
 		}
-		create("cleared", fullToDo, ann).judgeClearedX()
+		byID := create("cleared", fullToDo, ann)
+		byID.judgeClearedX(byID.path())
+		byKey := create("cleared by key", fullToDo, ann)
+		byKey.judgeClearedX(byKey.keyPath())
 	}
 }
 
@@ -115,6 +118,10 @@ type subject struct {
 	drawn  drawnToDo
 }
 
+// subjectKey is the uid of every subject.
+const subjectKey = "rent"
+
+func (s *subject) keyPath() string  { return s.listPath() + "/keys/" + subjectKey }
 func (s *subject) listPath() string { return strings.TrimSuffix(entriesPath(s.list), "/entries") }
 func (s *subject) path() string     { return fmt.Sprint(entriesPath(s.list), "/", s.id) }
 
@@ -123,7 +130,7 @@ func (owner *wayUser) create(list string, d drawnToDo, user *wayUser) *subject {
 	s := &subject{wayUser: owner, list: list, id: 2, shared: user != owner, drawn: d}
 	s.send("POST", entriesPath(list), facts{"title": "Flat"})
 	s.send("PATCH", s.listPath(), facts{"tz": owner.zone})
-	fields := with(d.Fields, facts{"uid": "rent", "assignee": "ann"})
+	fields := with(d.Fields, facts{"uid": subjectKey, "assignee": "ann"})
 	if s.shared {
 		s.send("PUT", s.listPath()+"/shares/"+user.name, facts{"may": "write"})
 		fields["rotation"] = []string{"ann", "bob"}
@@ -143,8 +150,10 @@ func (owner *wayUser) create(list string, d drawnToDo, user *wayUser) *subject {
 	return s
 }
 
-func (s *subject) stored() (e facts) {
-	must(s.t, json.Unmarshal([]byte(s.send("GET", s.path(), nil)), &e))
+func (s *subject) stored() facts { return s.read(s.path()) }
+
+func (s *subject) read(path string) (e facts) {
+	must(s.t, json.Unmarshal([]byte(s.send("GET", path, nil)), &e))
 	return e
 }
 
@@ -332,16 +341,16 @@ func (s *subject) judgeOlderExports(format string, order []int) {
 }
 
 // judgeClearedX checks that a PUT without x keeps the postponement, and that a PATCH with null does not.
-func (s *subject) judgeClearedX() {
+func (s *subject) judgeClearedX(path string) {
 	before, e := s.facts(), settable(s.stored())
 	delete(e, "x")
-	s.send("PUT", s.path(), e)
+	s.send("PUT", path, e)
 	after := s.facts()
 	s.wantSame("PUT without x", before, after, "x")
 	if own := after["x"]; own != nil {
 		s.t.Errorf("a PUT without x has left %v", own)
 	}
-	s.send("PATCH", s.path(), facts{"x": nil})
+	s.send("PATCH", path, facts{"x": nil})
 	if x := s.stored()["x"]; x != nil {
 		s.t.Errorf("a PATCH with null has left %v", x)
 	}
