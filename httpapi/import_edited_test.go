@@ -89,7 +89,7 @@ func TestEditOfAnOlderRowFillsAField(t *testing.T) {
 		counts, entry, stays string
 	}{
 		{1, "0 1 0 0 0", "Oat milk 2431-03-04", "differs: title, notes"},
-		{todo.HistoryDays + 1, "0 0 1 0 0", "Oat milk", "differs: title, date, notes"},
+		{todo.HistoryDays + 1, "0 0 1 0 0", "Oat milk", "differs: title, date, notes the history does not reach back to this row"},
 	} {
 		w := newWorld(t)
 		w.node.now = time.Now().AddDate(0, 0, -c.days).UnixMilli()
@@ -118,4 +118,19 @@ func TestUntouchedTimeOfChangeIsExact(t *testing.T) {
 	export := w.do("GET", "/v1/lists/bob/export?format=csv", "").contains("16:46:16.7Z").body
 	w.patchBob(1, `{"title":"Oat milk"}`)
 	w.imports("", export, "0 0 1 0 0", "Oat milk")
+}
+
+// In a shared list the history also counts the adding of a to-do.
+func TestEditOfAnOlderRowAppliesInASharedList(t *testing.T) {
+	p := newPeople(t, "ann", "eve")
+	p.as("ann", "PUT", "/v1/lists/home/shares/eve", `{"may":"write"}`).want(http.StatusNoContent, "")
+	p.as("ann", "POST", "/v1/lists/home/entries", `{"title":"Milk","notes":"two"}`).want(http.StatusCreated, "")
+	export := p.as("ann", "GET", "/v1/lists/home/export?format=csv", "").body
+	p.as("ann", "PATCH", "/v1/lists/home/entries/1", `{"title":"Oat milk","notes":null}`).want(http.StatusOK, "")
+
+	edited := strings.Replace(export, "Milk,false,", "Milk,false,2431-03-04", 1)
+	p.as("eve", "POST", "/v1/lists/ann%2Fhome/import", edited).want(http.StatusOK, "")
+	if got := brief(p.as("ann", "GET", "/v1/lists/home/entries", "")); got != "Oat milk 2431-03-04" {
+		t.Errorf("got %s", got)
+	}
 }

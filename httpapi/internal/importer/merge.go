@@ -132,7 +132,7 @@ func (im *Importer) merge(r *server.Reading, it *item, op *todo.Op, old *todo.En
 	}
 	f, stored := &op.Fields, it.lastImport(old, read)
 	after, wins := old.With(f), im.overwrites(it) || it.source.Reflects(time.UnixMilli(old.Updated))
-	outdated := im.outdatedFields(r, it, old, &after)
+	outdated, unsure := im.outdatedFields(r, it, old, &after)
 	var differ, keep todo.FieldSet
 	for i := range fields {
 		x := &fields[i]
@@ -167,6 +167,9 @@ func (im *Importer) merge(r *server.Reading, it *item, op *todo.Op, old *todo.En
 		withParent(f, 0)
 	}
 	s.describe(old, differ&^keep, differ&keep&^todo.FieldX)
+	if unsure && s.kept {
+		s.remarks = append(s.remarks, beyondHistory)
+	}
 	if now := old.With(f); now.Done && !old.Done && now.More.Get().Repeat != "" {
 		s.remarks = append(s.remarks, fmt.Sprintf("the repeat of %.60q has ended, because the file says done: reopen it to resume it", old.Title))
 	}

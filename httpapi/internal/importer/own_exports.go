@@ -5,6 +5,7 @@ import (
 	"strconv"
 	"time"
 
+	"todod/fsm"
 	"todod/fsm/todo"
 	"todod/fsm/todo/propose"
 	"todod/httpapi/api"
@@ -20,6 +21,9 @@ const laterFilled = todo.KeptFields | todo.FieldParent
 
 // exportTimeBase is 2020-01-01 in Unix seconds. Six digits of base 36 reach from there to 2088.
 const exportTimeBase = 1_577_836_800
+
+// beyondHistory is the remark on a row whose edited cells cannot be told from its outdated ones.
+const beyondHistory = "the history does not reach back to this row: if you have edited it, make the same edit in a new export"
 
 // isArchive reports whether the file is todod's own ZIP.
 func (im *Importer) isArchive() bool { return im.job.File != nil }
@@ -60,25 +64,26 @@ func (it *item) isOlderExport(old *todo.Entry, stored hashes) bool {
 
 // outdatedFields returns the fields in which a file of todod may only show an earlier state of the to-do old. row has the values of
 // the file. A field that differs from the exported state was edited in the file, and so is not outdated.
-func (im *Importer) outdatedFields(r *server.Reading, it *item, old, row *todo.Entry) todo.FieldSet {
+// If that state is unknown, all fields count as outdated, and unsure is true.
+func (im *Importer) outdatedFields(r *server.Reading, it *item, old, row *todo.Entry) (outdated todo.FieldSet, unsure bool) {
 	const all = ^todo.FieldSet(0)
 	if im.isArchive() {
-		return all
+		return all, false
 	}
 	if !it.isOlderExport(old, storedHashes(old)) {
-		return 0
+		return 0, false
 	}
 	exported, known := im.exportedState(r, it, old)
 	if !known {
-		return all
+		return all, true
 	}
-	outdated := all
+	outdated = all
 	for i := range fields {
 		if x := &fields[i]; x.text(row) != x.text(&exported) {
 			outdated &^= x.set
 		}
 	}
-	return outdated
+	return outdated, false
 }
 
 // exportedState returns a to-do as it was when its row was exported. It returns false if the history does not reach back to then.
@@ -87,8 +92,7 @@ func (im *Importer) exportedState(r *server.Reading, it *item, old *todo.Entry) 
 	traces, _, _ := r.History(it.list, old.ID, 0, todo.MaxTraces)
 	for i, t := range traces {
 		if t.Kind == todo.Add { // the history always ends with it, even if changes have expired, or were made in another list
-			recent := it.source.Updated.After(im.cfg.Options.Now.AddDate(0, 0, -todo.HistoryDays))
-			return state, t.At == at && recent && i > 0 && traces[i-1].Count == 1
+			return state, t.At == at && i > 0 && im.isFirstChange(r, it.list, old, &traces[i-1])
 		}
 		if t.At <= at {
 			return state, t.At == at
@@ -97,6 +101,19 @@ func (im *Importer) exportedState(r *server.Reading, it *item, old *todo.Entry) 
 		state = state.With(&t.From)
 	}
 	return state, false
+}
+
+// isFirstChange reports whether the oldest change in the history of a to-do is the first since it was added.
+func (im *Importer) isFirstChange(r *server.Reading, list string, e *todo.Entry, oldest *fsm.Trace) bool {
+	switch oldest.Count {
+	case 1: // the count also starts again when all changes have expired
+		return time.UnixMilli(e.Created).After(im.cfg.Options.Now.AddDate(0, 0, -todo.HistoryDays))
+	case 2: // a shared list counts the adding too, and shows it only in its activity
+		l, _ := r.List(list)
+		before, _ := r.Activity(list, "", fsm.ActivityPlace{Rev: oldest.Was, Num: l.Num, ID: e.ID + 1}, 1)
+		return len(before) == 1 && before[0].ID == e.ID && before[0].Kind == todo.Add && before[0].At == e.Created
+	}
+	return false
 }
 
 // only returns the hashes of the fields in set.
