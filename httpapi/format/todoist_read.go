@@ -106,13 +106,21 @@ func (t *todoistRows) reminder(r *record) {
 			e.Lacks &^= todo.FieldRemind
 			return
 		}
-	} else if minutes, ok := parseDecimal(r.get("offset")); ok && minutes >= 0 && minutes < maxOffset && e.Date != "" {
+	} else if minutes, ok := parseMinutes(r.get("offset")); ok && minutes >= 0 && minutes < maxOffset && e.Date != "" {
 		e.Remind = append(e.Remind, fmt.Sprintf("-PT%.0fM", minutes))
 		e.Lacks &^= todo.FieldRemind
 		return
 	}
 	e.addNote(r.text())
 	e.remark("the row %.100q was put into the notes: it is no reminder that todod can ring", r.text())
+}
+
+// groupedThousands matches a whole number such as 1,440 or 10.080.
+var groupedThousands = regexp.MustCompile(`^([1-9][0-9]{0,2})[.,\p{Zs}]([0-9]{3})$`)
+
+// parseMinutes reads an offset. Todoist writes whole minutes, so a separator before three digits is no decimal point.
+func parseMinutes(cell string) (float64, bool) {
+	return parseDecimal(groupedThousands.ReplaceAllString(cell, "$1$2"))
 }
 
 // maxOffset is a year in minutes.

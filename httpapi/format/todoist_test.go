@@ -98,3 +98,13 @@ reminder,Shop,,,,location,,,
 		t.Errorf("%+v", got[1])
 	}
 }
+
+func TestTodoistOffsetFromASpreadsheet(t *testing.T) {
+	const head = "TYPE,CONTENT,DATE,DATE_LANG,REMINDER_OFFSET\ntask,Dentist,2027-05-20 10:00,en,\n"
+	for _, oneDay := range []string{"1440", "1440.00", "1,440", "1.440", "1 440", "1\u202f440"} {
+		got, _ := decode(t, Find(Todoist), head+`reminder,Dentist,,,"`+oneDay+`"`)
+		if len(got) != 1 || strings.Join(got[0].Remind, " ") != "-PT24H" {
+			t.Errorf("%q: %+v", oneDay, got)
+		}
+	}
+}
