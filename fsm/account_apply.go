@@ -3,6 +3,7 @@ package fsm
 import (
 	"slices"
 
+	"todod/fsm/internal/rule"
 	"todod/fsm/todo"
 )
 
@@ -77,7 +78,7 @@ func (r *Replica) applyPerson(to *Person, by *actor) Result {
 // addPerson creates a person. The first one enables accounts, is an admin, and owns all existing lists.
 func (r *Replica) addPerson(to *Person, by *actor) Result {
 	p := Person{ID: to.ID, Role: max(to.Role, Plain), Password: to.Password, Since: r.meta.Time}
-	if by.first == "" {
+	if !by.hasAccounts() {
 		p.Role = Admin
 	}
 	switch {
@@ -88,12 +89,12 @@ func (r *Replica) addPerson(to *Person, by *actor) Result {
 	case !r.rename(&p, to.Name, by):
 		return r.result(PersonKnown)
 	}
-	if by.first == "" {
+	if !by.hasAccounts() {
 		r.meta.First = p.ID
-		if r.rules() >= 4 && r.rows().preference(p.ID, p.ID, DefaultRemind) == "" {
+		if r.follows(rule.FirstPersonIsNewcomer) && r.rows().preference(p.ID, p.ID, DefaultRemind) == "" {
 			r.storeProfile(p.ID, Profile{Stage: Newcomer})
 		}
-	} else if r.meta.Group >= 3 && p.Password == "" {
+	} else if r.meta.has(rule.Invitations) && p.Password == "" {
 		r.invite(p.ID, by.id)
 	}
 	if to.Link != "" {
@@ -211,7 +212,7 @@ func (r *Replica) addCredential(c *Credential, by *actor) Result {
 	if c.Since, c.Used = now, now; c.End != 0 {
 		c.End += now
 	}
-	if c.Lists != nil && r.meta.Group >= 3 {
+	if c.Lists != nil && r.meta.has(rule.TokenRevs) {
 		c.firstRev = r.meta.Rev + 1
 	}
 	if !r.makeRoomFor(c) {
@@ -229,7 +230,7 @@ func (r *Replica) makeRoomFor(c *Credential) bool {
 	kept := 0                                            // of the same kind
 	for i, old := range r.rows().credentials(c.Person) { // most recently used first
 		switch {
-		case r.isSpent(&old), r.rules() < 2 && i >= maxCredentials-1:
+		case r.isSpent(&old), !r.follows(rule.SeparateTokenLimit) && i >= maxCredentials-1:
 			r.endCredential(&old)
 		case old.Token != c.Token:
 		case kept < maxCredentials-1:

@@ -4,6 +4,7 @@ import (
 	"runtime/debug"
 	"slices"
 
+	"todod/fsm/internal/rule"
 	"todod/fsm/todo"
 )
 
@@ -80,7 +81,7 @@ type nameCache struct {
 }
 
 // namesPeople reports whether entries are shown with names. Results of version 1 must stay as they are.
-func (a *actor) namesPeople() bool { return a.first != "" && a.rules >= 2 }
+func (a *actor) namesPeople() bool { return a.hasAccounts() && a.follows(rule.NamedPeople) }
 
 // personName is nameOf with a cache. It returns "" for "".
 func (a *actor) personName(id string) string {
@@ -151,7 +152,7 @@ func (v *View) nameEntry(list string, e *todo.Entry, room *todo.More) {
 
 // nameTrace replaces the IDs of people in a change of an entry by their names.
 func (a *actor) nameTrace(t *todo.Trace) {
-	if a.first != "" {
+	if a.hasAccounts() {
 		t.Who, t.From.More, t.To.More = a.personName(t.Who), a.named(t.From.More, "", nil), a.named(t.To.More, "", nil)
 	}
 }

@@ -5,6 +5,7 @@ import (
 	"runtime/debug"
 
 	"todod/fsm/boltstore"
+	"todod/fsm/internal/rule"
 	"todod/fsm/todo"
 )
 
@@ -119,7 +120,7 @@ const (
 // takeGrant reports whether the actor may make one more grant, and counts it. It is a token bucket, stored as the time at which
 // it is full again.
 func (r *Replica) takeGrant(by *actor) bool {
-	if r.rules() < 2 || by.cred.Hash == "" {
+	if !r.follows(rule.GrantRate) || by.cred.Hash == "" {
 		return true
 	}
 	key, now := textKey(tabGrants, by.id), uint64(r.meta.Time)

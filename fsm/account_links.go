@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"todod/fsm/boltstore"
+	"todod/fsm/internal/rule"
 	"todod/fsm/todo"
 )
 
@@ -164,7 +165,7 @@ func (r *Replica) makeRoomForLink(p *PublicLink) todo.Code {
 			}
 		}
 	}
-	if r.rules() >= 3 && !p.Feed { // other admins may have made some
+	if r.follows(rule.LinksBelongToLists) && !p.Feed { // other admins may have made some
 		others := r.by.linksTo([]todo.List{r.rows().list(p.lists[0].name)})
 		ofList = len(slices.DeleteFunc(others, func(old PublicLink) bool { return old.expired(r.meta.Time) }))
 	}
@@ -229,7 +230,7 @@ func (a *actor) managedLists(stored string) (lists []todo.List) {
 	if l := a.rows.list(stored); l.Num != 0 {
 		lists = append(lists, l)
 	}
-	if a.rules >= 3 {
+	if a.follows(rule.LinksBelongToLists) {
 		lists = append(lists, a.rows.trashedLists(stored)...)
 	}
 	return lists
@@ -241,7 +242,7 @@ func (a *actor) linksTo(lists []todo.List) (links []PublicLink) {
 		return nil
 	}
 	makers := []string{a.self()}
-	if owner, _ := a.owner(lists[0].Name); a.rules >= 3 {
+	if owner, _ := a.owner(lists[0].Name); a.follows(rule.LinksBelongToLists) {
 		makers = append(makers, owner)
 		if p, _ := a.rows.person(owner); p.Role == Dismissed {
 			for _, p := range a.rows.people() {
@@ -264,7 +265,7 @@ func (a *actor) linksTo(lists []todo.List) (links []PublicLink) {
 
 // endLinksTo revokes the links to a stored list that is about to be purged. Otherwise an older backup would revive them.
 func (r *Replica) endLinksTo(stored string) {
-	if r.rules() < 3 {
+	if !r.follows(rule.LinksBelongToLists) {
 		return
 	}
 	for _, p := range r.by.linksTo([]todo.List{r.rows().list(stored)}) {
@@ -384,7 +385,7 @@ func (v *View) LinkedLists(p *PublicLink) (lists []string, all bool) {
 	names := v.rows.locate(p.lists)
 	for _, ref := range p.lists {
 		name := names[ref.identity]
-		if name != "" && !strings.HasPrefix(name, todo.TrashPrefix) && (v.as.first == "" || v.as.reads(name)) {
+		if name != "" && !strings.HasPrefix(name, todo.TrashPrefix) && (!v.as.hasAccounts() || v.as.reads(name)) {
 			lists = append(lists, v.as.displayName(name))
 		}
 	}
@@ -402,6 +403,6 @@ func (v *View) AsMakerOf(hash string) (PublicLink, bool) {
 	if !ok || p.expired(v.now) || v.HasAccounts() && (!known || maker.Role == Dismissed) {
 		return PublicLink{}, false
 	}
-	v.last, v.as = todo.List{}, actor{rows: v.rows, first: v.meta.First, id: p.Person, rules: v.meta.Group}
+	v.last, v.as = todo.List{}, actor{rows: v.rows, first: v.meta.First, id: p.Person, rules: v.meta.Version}
 	return p, true
 }

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"todod/fsm/boltstore"
+	"todod/fsm/internal/rule"
 )
 
 // From version 2, a cluster with accounts counts what each person holds of the pools that all share. Commands of every version
@@ -89,7 +90,7 @@ func (r *Replica) holder(person string) string {
 	return person
 }
 
-func (m *meta) countsUsage() bool { return m.Group >= 2 && m.First != "" }
+func (m *meta) countsUsage() bool { return m.has(rule.UsageCounters) && m.hasAccounts() }
 
 // hold records that a person holds an item. An item is a key that sorts by age.
 func (r *Replica) hold(pool byte, person, item string, bytes int) {

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"todod/fsm/boltstore"
+	"todod/fsm/internal/rule"
 	"todod/fsm/todo"
 )
 
@@ -74,15 +75,15 @@ func (r *Replica) applyPreference(p Preference, by *actor) Result {
 		return r.result(code)
 	}
 	was := r.rows().preference(by.self(), by.first, p.Name)
-	if p.Name == TimeZone && p.Value != was && r.rules() >= 3 {
+	if p.Name == TimeZone && p.Value != was && r.follows(rule.SharedListsKeepZone) {
 		r.storeSharedZonesOf(by.self(), cmp.Or(was, p.Value))
 	}
-	if strings.HasPrefix(p.Name, listOrder) && r.rules() >= 3 {
+	if strings.HasPrefix(p.Name, listOrder) && r.follows(rule.PrunedListOrders) {
 		r.pruneListOrders(by.self())
 	}
 	if key := preferenceKey(by.self(), p.Name); p.Value == "" {
 		r.store.Delete(key)
-		if r.rules() >= 2 && by.self() == by.first { // or the value from before there were accounts would return
+		if r.follows(rule.ClearedPreferences) && by.self() == by.first { // or the value from before there were accounts would return
 			r.store.Delete(preferenceKey("", p.Name))
 		}
 	} else {
@@ -91,7 +92,7 @@ func (r *Replica) applyPreference(p Preference, by *actor) Result {
 	if p.Name == DefaultRemind {
 		r.advance(by.self(), Newcomer, Settled)
 	}
-	if p.Name == SummaryAt && r.rules() >= 2 {
+	if p.Name == SummaryAt && r.follows(rule.DailySummary) {
 		r.planSummary(by.settings())
 	}
 	if (p.Name == RemindAt || p.Name == TimeZone) && p.Value != was {

@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"todod/fsm/boltstore"
+	"todod/fsm/internal/rule"
 	"todod/fsm/todo"
 )
 
@@ -95,7 +96,7 @@ func (r *Replica) charge(key string, from, to int) {
 // countStorage moves the cursor by one step. Writes and sweeps call it.
 func (r *Replica) countStorage() {
 	c := &r.storage
-	if c.next == counted || r.rules() < 2 || !r.meta.countsUsage() {
+	if c.next == counted || !r.follows(rule.Quotas) || !r.meta.countsUsage() {
 		return
 	}
 	c.next = cmp.Or(c.next, paidTables[:1])
@@ -125,7 +126,7 @@ func (r *Replica) NeedsSweep() (needs bool) {
 		defer v.guard(debug.SetPanicOnFault(true))
 		file, _ := v.rows.endedFile(v.meta.Time)
 		needs = file != "" || v.meta.Garbage > 0 || v.meta.countsUsage() && string(v.rows.Get(countKey)) != counted ||
-			v.meta.Group >= 3 && string(v.rows.Get(movedCursor)) != counted
+			v.meta.has(rule.MovedIndex) && string(v.rows.Get(movedCursor)) != counted
 	})
 	return needs
 }
@@ -147,7 +148,7 @@ func (r *Replica) overQuota(cmd *todo.Command) bool {
 			was := r.rows().list(op.List).More.Get()
 			growth[payerOf(op.List)] += max(0, len(op.ListFields.Props)-len(was.Props)) + max(0, len(op.ListFields.Title)-len(was.Title))
 		}
-		if op := &cmd.Ops[i]; r.rules() >= 3 && (op.Kind == todo.PatchList || op.Kind == todo.AddList) {
+		if op := &cmd.Ops[i]; r.follows(rule.SectionsInQuota) && (op.Kind == todo.PatchList || op.Kind == todo.AddList) {
 			growth[payerOf(op.List)] += r.sectionsGrowth(op.List)
 		}
 	}

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 
+	"todod/fsm/internal/rule"
 	"todod/fsm/todo"
 )
 
@@ -26,11 +27,11 @@ const ownedPrefix = "\x01"
 // authenticate initialises the actor for a principal at now (Unix ms). It returns false if the principal is unknown or
 // has expired. known is a cache of credentials.
 func (a *actor) authenticate(principal string, in rows, m *meta, now int64, known map[string]Credential) bool {
-	*a = actor{rows: in, first: m.First, id: principal, rules: m.Group}
-	if a.first == "" && principal != Root {
+	*a = actor{rows: in, first: m.First, id: principal, rules: m.Version}
+	if !a.hasAccounts() && principal != Root {
 		a.id = "" // without accounts, credentials are ignored
 	}
-	if a.first == "" || principal == "" || principal == Root {
+	if !a.hasAccounts() || principal == "" || principal == Root {
 		return true
 	}
 	var ok bool
@@ -41,12 +42,15 @@ func (a *actor) authenticate(principal string, in rows, m *meta, now int64, know
 	return ok && a.cred.valid(m, now)
 }
 
+// hasAccounts reports whether the cluster had accounts when the actor was identified.
+func (a *actor) hasAccounts() bool { return a.first != "" }
+
 // anonymous reports whether the actor has no principal although accounts are enabled.
-func (a *actor) anonymous() bool { return a.first != "" && a.id == "" }
+func (a *actor) anonymous() bool { return a.hasAccounts() && a.id == "" }
 
 // isAdmin reports whether the actor may change people, settings and the cluster.
 func (a *actor) isAdmin() bool {
-	if a.first == "" || a.id == Root || a.id == "" {
+	if !a.hasAccounts() || a.id == Root || a.id == "" {
 		return true
 	}
 	p, _ := a.rows.person(a.id)
@@ -87,7 +91,7 @@ func (a *actor) self() string {
 
 // list returns the stored name of a list, and what the actor may do with it.
 func (a *actor) list(called string) (stored string, may todo.Right) {
-	if a.first == "" {
+	if !a.hasAccounts() {
 		return called, todo.Own
 	}
 	name, owner := called, a.self()
@@ -107,7 +111,7 @@ func (a *actor) may(owner, stored string) todo.Right {
 		return a.limit(stored, todo.Own)
 	}
 	right := a.rows.shared(a.rows.listNum(stored), a.id)
-	if (right == todo.NoRight || a.rules >= 3) && a.inherits(owner) {
+	if (right == todo.NoRight || a.follows(rule.AdminsInheritShared)) && a.inherits(owner) {
 		right = todo.Own
 	}
 	return a.limit(stored, right)
@@ -135,7 +139,7 @@ func (a *actor) limit(stored string, right todo.Right) todo.Right {
 
 // displayName translates a stored list name to the name that the actor uses.
 func (a *actor) displayName(stored string) string {
-	if a.first == "" {
+	if !a.hasAccounts() {
 		return stored
 	}
 	owner, name := a.owner(stored)
@@ -161,8 +165,8 @@ func (r rows) listNum(stored string) uint64 {
 // authorize checks that the actor may run a command, and replaces the names in it by the stored ones. Otherwise it
 // returns the code and the index of the refused operation. A list that the actor may not read is reported as missing.
 func (a *actor) authorize(cmd *todo.Command) (code todo.Code, at int) {
-	if a.first == "" {
-		if a.rules >= 4 && len(cmd.Ops) > 0 && cmd.Ops[0].Kind == todo.Share && cmd.Ops[0].May != todo.NoRight {
+	if !a.hasAccounts() {
+		if a.follows(rule.SharingNeedsAccounts) && len(cmd.Ops) > 0 && cmd.Ops[0].Kind == todo.Share && cmd.Ops[0].May != todo.NoRight {
 			return NoAccounts, 0
 		}
 		return todo.OK, 0
@@ -180,7 +184,7 @@ func (a *actor) authorize(cmd *todo.Command) (code todo.Code, at int) {
 		if code != todo.OK {
 			return code, i
 		}
-		if a.rules >= 2 && cmd.Zone != "" && !a.changesOwnLists(op) {
+		if a.follows(rule.OwnerSetsZone) && cmd.Zone != "" && !a.changesOwnLists(op) {
 			cmd.Zone = ""
 		}
 	}
@@ -227,7 +231,7 @@ func (a *actor) authorizeOp(op *todo.Op) (code todo.Code) {
 	if leaves {
 		needs = todo.Read // everybody may leave a list
 	}
-	if op.List, code = a.authorizeList(op.List, needs); code == todo.OK && a.rules >= 2 {
+	if op.List, code = a.authorizeList(op.List, needs); code == todo.OK && a.follows(rule.WholeListRights) {
 		code = a.authorizeListOp(op)
 	}
 	if code != todo.OK {
@@ -239,7 +243,7 @@ func (a *actor) authorizeOp(op *todo.Op) (code todo.Code) {
 	case todo.DeleteComment:
 		code = a.mayDeleteComment(op)
 	case todo.AddComment:
-		if a.rules >= 4 && op.Comment != 0 { // it replaces that comment
+		if a.follows(rule.ReplacingNeedsRight) && op.Comment != 0 { // it replaces that comment
 			code = a.mayDeleteComment(op)
 		}
 	case todo.Move, todo.Copy:
@@ -293,10 +297,10 @@ func (a *actor) mayUndo(rev uint64) todo.Code {
 		it := &items[i]
 		needs, _ := (&todo.Op{Kind: it.Kind, To: it.Left().List}).Needs() // To is set for a renamed list
 		needs = max(needs, todo.Write)
-		if c := it.ListChange; a.rules >= 2 && c != nil && (c.From.TZ != c.To.TZ || c.From.TZChosen != c.To.TZChosen) {
+		if c := it.ListChange; a.follows(rule.OwnerSetsZone) && c != nil && (c.From.TZ != c.To.TZ || c.From.TZChosen != c.To.TZChosen) {
 			needs = todo.Own
 		}
-		if a.rules >= 2 && it.Kind == todo.DeleteList && !a.mayUseTrashed(it.List) {
+		if a.follows(rule.WholeListRights) && it.Kind == todo.DeleteList && !a.mayUseTrashed(it.List) {
 			return todo.NoRev
 		}
 		for _, name := range []string{it.List, it.Left().List} {
@@ -318,10 +322,10 @@ func (a *actor) mayUndo(rev uint64) todo.Code {
 
 // showResult replaces the stored names in a result by those that the actor uses.
 func (a *actor) showResult(res *Result) {
-	if a.first == "" {
+	if !a.hasAccounts() {
 		return
 	}
-	if a.rules >= 2 && res.Code == todo.Moved && !a.mayFollowMove(&res.Items[0]) {
+	if a.follows(rule.HiddenMoves) && res.Code == todo.Moved && !a.mayFollowMove(&res.Items[0]) {
 		res.Code, res.Items = todo.NoEntry, nil
 	}
 	for i := range res.Items {
@@ -334,7 +338,7 @@ func (a *actor) showResult(res *Result) {
 // mayFollowMove reports whether the actor may learn where a moved entry is. If the entry is gone, its last list is known only by
 // a name that another list may have now. Then only the owner may.
 func (a *actor) mayFollowMove(it *todo.Item) bool {
-	if owner, _ := a.owner(it.List); a.first == "" || a.cred.Lists == nil && (owner == a.id || a.inherits(owner)) {
+	if owner, _ := a.owner(it.List); !a.hasAccounts() || a.cred.Lists == nil && (owner == a.id || a.inherits(owner)) {
 		return true
 	}
 	_, there := a.rows.entry(a.rows.list(it.List).Num, it.Entry.ID)
@@ -354,7 +358,7 @@ func (a *actor) mayUseTrashed(stored string) bool {
 // showItem prepares an item about the present lists for the actor. It returns false if the actor may see nothing of it. For past
 // changes, see sight.
 func (a *actor) showItem(it *todo.Item) bool {
-	if a.first == "" {
+	if !a.hasAccounts() {
 		return true
 	}
 	share := it.Kind == todo.Share
@@ -392,7 +396,7 @@ func (a *actor) restrictItem(it *todo.Item, readsList, readsOrigin bool) bool {
 func (a *actor) nameItem(it *todo.Item) {
 	a.nameEntry(it.List, &it.Entry, nil)
 	switch it.List = a.displayName(it.List); {
-	case a.first == "" || it.Origin.List == "":
+	case !a.hasAccounts() || it.Origin.List == "":
 	case it.Kind == todo.Share:
 		it.Origin.List = a.rows.nameOf(it.Origin.List)
 	default:

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"todod/fsm/boltstore"
+	"todod/fsm/internal/rule"
 	"todod/fsm/todo"
 )
 
@@ -72,7 +73,7 @@ func (r rows) roomForShare(person string) (evict uint64, ok bool) {
 
 // sharesFull reports whether the limit of shares forbids giving a person a right to a stored list.
 func (a *actor) sharesFull(stored, person string) bool {
-	if a.rules < 2 {
+	if !a.follows(rule.TrashedSharesYield) {
 		return len(a.rows.sharedNums(person)) >= maxShared
 	}
 	_, room := a.rows.roomForShare(person)
@@ -82,18 +83,18 @@ func (a *actor) sharesFull(stored, person string) bool {
 // storeSharing writes the rows of a share, or deletes them.
 func (r *Replica) storeSharing(s *todo.Sharing, name string) {
 	key, reverse := numKey(tabShare, s.Num)+s.Person, sharedKey(s.Person, s.Num)
-	if s.May == todo.NoRight || r.meta.Group >= 4 && r.meta.First == "" { // an older command must leave no stray share
+	if s.May == todo.NoRight || r.meta.has(rule.NoStrayShares) && !r.meta.hasAccounts() { // an older command must leave no stray share
 		r.store.Delete(key)
 		r.store.Delete(reverse)
 		r.store.Delete(sharedAtKey(s.Num, s.Person))
 		return
 	}
-	if r.rules() >= 2 && r.rows().shared(s.Num, s.Person) == todo.NoRight {
+	if r.follows(rule.TrashedSharesYield) && r.rows().shared(s.Num, s.Person) == todo.NoRight {
 		if evict, _ := r.rows().roomForShare(s.Person); evict != 0 {
 			r.storeSharing(&todo.Sharing{Num: evict, Person: s.Person}, "")
 		}
 	}
-	if r.meta.Group >= 3 && r.rows().shared(s.Num, s.Person) == todo.NoRight {
+	if r.meta.has(rule.ShareRevs) && r.rows().shared(s.Num, s.Person) == todo.NoRight {
 		r.store.Put(sharedAtKey(s.Num, s.Person), appendUvarints(boltstore.NewRow(4), r.meta.Rev))
 	}
 	r.store.Put(key, append(boltstore.NewRow(1), byte(s.May)))

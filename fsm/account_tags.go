@@ -6,6 +6,7 @@ import (
 	"runtime/debug"
 
 	"todod/fsm/boltstore"
+	"todod/fsm/internal/rule"
 )
 
 // Changes of people take no rev, but they change what a read answers. This file has what entity tags need beside the rev.
@@ -14,7 +15,7 @@ import (
 const renamedKey = string(tabSetting) + "renamed"
 
 func (r *Replica) noteRenaming() {
-	if r.meta.Group >= 4 {
+	if r.meta.has(rule.RenamingRev) {
 		r.store.Put(renamedKey, appendUvarints(boltstore.NewRow(8), r.meta.Rev+1))
 	}
 }

@@ -43,7 +43,7 @@ func (v *View) DisplayName(stored string) string {
 }
 
 // HasAccounts reports whether the cluster has accounts.
-func (v *View) HasAccounts() bool { return v.meta.First != "" }
+func (v *View) HasAccounts() bool { return v.meta.hasAccounts() }
 
 // Who returns the person and the session or token that the view belongs to. Both are empty for Root and without accounts.
 func (v *View) Who() (Person, Credential) {
@@ -132,7 +132,7 @@ func (a *actor) find(called string) todo.List {
 // lists implements View.Lists. It returns the lists that the actor may read, sorted by name and then by owner. A prefix
 // OWNER/ selects the lists of one owner.
 func (a *actor) lists(prefix, afterName string, limit int) (lists []todo.List, more bool) {
-	if a.first == "" {
+	if !a.hasAccounts() {
 		return a.rows.lists(prefix, afterName, limit, todo.TrashPrefix)
 	}
 	owner, name := todo.CutOwner(prefix)

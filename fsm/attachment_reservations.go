@@ -4,6 +4,7 @@ import (
 	"runtime/debug"
 	"strings"
 
+	"todod/fsm/internal/rule"
 	"todod/fsm/todo"
 )
 
@@ -67,7 +68,7 @@ func (a *actor) planUpload(p *Reservation, now int64) (f looseFile, earlier stri
 	others := a.rows.looseUsage(now, f.payer, f.request)
 	used, limit := a.rows.attachmentUsage()
 	switch quota := a.rows.quota(); {
-	case a.first != "" && quota != 0 && a.rows.storageUsed(f.payer)+others.quota+rowCharge+p.Size > quota:
+	case a.hasAccounts() && quota != 0 && a.rows.storageUsed(f.payer)+others.quota+rowCharge+p.Size > quota:
 		code = OverQuota
 	case used-others.chunks+others.room+p.Size > limit:
 		code = AttachmentsFull
@@ -80,7 +81,7 @@ func (a *actor) requestKey(key string) string {
 	switch {
 	case key == "":
 		return ""
-	case a.first == "":
+	case !a.hasAccounts():
 		return keyHash("", key)
 	}
 	return keyHash(a.id, key)
@@ -113,7 +114,7 @@ func (r rows) looseUsage(now int64, payer, request string) (u looseUsage) {
 
 // reservedQuota returns the bytes that uploads hold in the quota of a payer. It is 0 for an attachment, whose reservation counts them.
 func (r *Replica) reservedQuota(cmd *todo.Command, payer string) int64 {
-	if op := &cmd.Ops[0]; r.rules() < 4 || op.Kind == todo.AddComment && op.Comments[0].File != nil {
+	if op := &cmd.Ops[0]; !r.follows(rule.UploadReservations) || op.Kind == todo.AddComment && op.Comments[0].File != nil {
 		return 0
 	}
 	return r.rows().looseUsage(r.meta.Time, payer, "").quota

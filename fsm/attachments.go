@@ -8,6 +8,7 @@ import (
 	"strconv"
 
 	"todod/fsm/boltstore"
+	"todod/fsm/internal/rule"
 	"todod/fsm/todo"
 )
 
@@ -141,7 +142,7 @@ func applyChunk(r *Replica, in *reader, by *actor) Result {
 	size, key := int64(len(p.Bytes)), chunkKey(p.File, p.Offset)
 	used, limit := r.rows().attachmentUsage()
 	f, known := r.rows().loose(p.File)
-	if r.rules() >= 4 && f.reserved == 0 {
+	if r.follows(rule.UploadReservations) && f.reserved == 0 {
 		all := r.rows().looseUsage(r.meta.Time, "", "")
 		limit += all.chunks - all.room
 	}
@@ -151,7 +152,7 @@ func applyChunk(r *Replica, in *reader, by *actor) Result {
 	case len(p.File) != fileIDSize, size == 0, size > ChunkSize, p.Offset != r.uploaded(p.File), p.Offset%ChunkSize != 0,
 		p.Offset+size > todo.MaxAttachment, r.rows().Raw(key) != nil:
 		return r.result(NoBytes)
-	case r.rules() >= 4 && known && f.ended(r.meta.Time), f.reserved != 0 && p.Offset+size > f.reserved:
+	case r.follows(rule.UploadReservations) && known && f.ended(r.meta.Time), f.reserved != 0 && p.Offset+size > f.reserved:
 		return r.result(NoBytes)
 	case f.reserved == 0 && used+size > limit:
 		return r.result(AttachmentsFull)
@@ -171,7 +172,7 @@ func (r *Replica) admitFile(op *todo.Op) todo.Code {
 	}
 	f := op.Comments[0].File
 	used, limit := r.rows().attachmentUsage()
-	if f.ID == "" && r.rules() >= 4 {
+	if f.ID == "" && r.follows(rule.UploadReservations) {
 		used -= r.rows().looseUsage(r.meta.Time, "", "").chunks
 	}
 	if f.ID == "" && used+f.Size > limit {

@@ -14,6 +14,7 @@ import (
 	"runtime/debug"
 
 	"todod/fsm/boltstore"
+	"todod/fsm/internal/rule"
 	"todod/fsm/todo"
 )
 
@@ -34,14 +35,14 @@ const (
 	maxBackupHead   = 4 << 10
 )
 
-// backupFormat returns the lowest format that holds the data of a cluster version. The number 2 belongs to a release before format 1.
-func backupFormat(clusterVersion uint64) int {
+// backupFormat returns the lowest format that holds the data of the backup's cluster. The number 2 belongs to a release before format 1.
+func backupFormat(about *BackupInfo) int {
 	switch {
-	case clusterVersion <= 1:
+	case !about.has(rule.BackupRows):
 		return 1
-	case clusterVersion == 2:
+	case !about.has(rule.Attachments):
 		return 3
-	case clusterVersion == 3:
+	case !about.has(rule.BackupSettings):
 		return 4
 	}
 	return backupVersion
@@ -132,8 +133,8 @@ func (r *Replica) Backup(to io.Writer, about BackupInfo) (_ BackupInfo, err erro
 	defer tx.Rollback()
 	m := state.(*meta)
 	about.Epoch, about.Rev, about.Index, about.Time = m.Epoch, m.Rev, m.Index, m.Time
-	if about.Needs = 0; m.Group > 1 {
-		about.Needs = m.Group
+	if about.Needs = 0; m.has(rule.BackupRows) {
+		about.Needs = m.Version
 	}
 	h := m.hash()
 	about.Chain, about.Set = h.Chain, h.Set
@@ -160,7 +161,7 @@ func newBackupWriter(to io.Writer, about *BackupInfo) *backupWriter {
 	if err != nil {
 		w.err = err
 	}
-	w.write(fmt.Appendf(nil, "%s%d\n%s\n", backupMagic, backupFormat(about.Needs), head))
+	w.write(fmt.Appendf(nil, "%s%d\n%s\n", backupMagic, backupFormat(about), head))
 	return w
 }
 
@@ -267,7 +268,7 @@ func (w *backupWriter) trash(in rows, num uint64) {
 // nameOf returns the present stored name of the list to which an entry was moved. From version 3 that may be a name in the trash.
 func (w *backupWriter) nameOf(in rows, num uint64, was string) string {
 	name := cmp.Or(in.names(num).now, was)
-	if w.about.Needs >= 3 && in.list(name).Num != num {
+	if w.about.has(rule.BackupTrashNames) && in.list(name).Num != num {
 		for _, l := range in.trashedLists(name) {
 			if l.Num == num {
 				return l.Name

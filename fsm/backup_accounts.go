@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"todod/fsm/boltstore"
+	"todod/fsm/internal/rule"
 	"todod/fsm/todo"
 )
 
@@ -115,7 +116,7 @@ func (r *backupReader) knows(person string) bool {
 
 // isStray reports whether the person of a share is that of a stray share. Only the backups of earlier releases have those.
 func (r *backupReader) isStray(person string) bool {
-	return r.fresh && r.about.Needs < 4 && !r.knows(person) && validPersonName(person)
+	return r.fresh && !r.about.has(rule.NoStrayShares) && !r.knows(person) && validPersonName(person)
 }
 
 // validStoredName checks the name of a list, which may begin with the ID of its owner.

@@ -10,6 +10,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"todod/fsm/boltstore"
+	"todod/fsm/internal/rule"
 	"todod/fsm/todo"
 )
 
@@ -140,7 +141,7 @@ func (s *backupRestore) complete(path string, m meta) (_ meta, err error) {
 // adopt copies the rows of the cluster that a restore preserves. first is the ID of the cluster's first person.
 func (b *builder) adopt(cluster rows, first string) (err error) {
 	for _, table := range tableSpecs {
-		if table.onRestore != merged || table.letter == tabToken && b.rules < 4 {
+		if table.onRestore != merged || table.letter == tabToken && !b.follows(rule.RestoreKeepsJoinTokens) {
 			continue
 		}
 		if err := b.adoptTable(cluster, table.letter, first); err != nil {
@@ -161,7 +162,7 @@ func (b *builder) adopt(cluster rows, first string) (err error) {
 
 // adoptTable copies the rows of a table that the backup does not have. Of two settings, the cluster's wins.
 func (b *builder) adoptTable(cluster rows, table byte, first string) (err error) {
-	rekeys := b.rules >= 2 && first != "" && b.m.First != "" && b.m.First != first
+	rekeys := b.follows(rule.RestoreKeepsRights) && first != "" && b.m.hasAccounts() && b.m.First != first
 	cluster.Scan(string(table), after(string(table)), func(key string, payload []byte) bool {
 		if rekeys {
 			key, payload = b.keepOwner(cluster, key, payload, first)
@@ -187,11 +188,11 @@ func (b *builder) adoptList(was todo.List) error {
 // setMeta sets the metadata of the restored replica. Its applied index is that of the restoring log entry, and its rev is
 // above both the cluster's and the backup's. It has no open sessions and no change rows.
 func (s *backupRestore) setMeta(m, cluster *meta) {
-	m.Group, m.ConfIndex, m.Conf = cluster.Group, cluster.ConfIndex, cluster.Conf
+	m.Version, m.ConfIndex, m.Conf = cluster.Version, cluster.ConfIndex, cluster.Conf
 	m.Index, m.Term = s.log.Index, s.log.Term
 	m.Rev = max(m.Rev, cluster.Rev) + 1
 	m.Epoch = s.what.Epoch
-	if now := max(cluster.Time, s.time); m.Time < now || s.rules >= 3 && m.Time-now > MinJump {
+	if now := max(cluster.Time, s.time); m.Time < now || s.follows(rule.RestoreKeepsTime) && m.Time-now > MinJump {
 		m.Time = now // a backup from a wrong date must not move the cluster there
 	}
 	m.NextSession = cluster.NextSession

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"todod/fsm/boltstore"
+	"todod/fsm/internal/rule"
 	"todod/fsm/todo"
 )
 
@@ -41,7 +42,7 @@ func (v *View) ReturnedShares() (all []ReturnedShare) {
 
 // adoptRights adjusts the shares of the backup and the scopes of the cluster's tokens. It returns audit records.
 func (b *builder) adoptRights(cluster rows) (log []AuditRecord, err error) {
-	if b.rules < 2 || b.m.First == "" {
+	if !b.follows(rule.RestoreKeepsRights) || !b.m.hasAccounts() {
 		return nil, nil
 	}
 	nums := map[uint64]uint64{} // in the cluster, by identity

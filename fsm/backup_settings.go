@@ -6,6 +6,7 @@ import (
 	"strconv"
 
 	"todod/fsm/boltstore"
+	"todod/fsm/internal/rule"
 	"todod/fsm/todo"
 )
 
@@ -20,7 +21,7 @@ const settingTrashDays, settingEventsMiB = "trash_days", "events_mib"
 // settings writes a record for each carried setting that is set.
 func (w *backupWriter) settings(in rows, m *meta) {
 	write := func(name, value string) {
-		if m.Group >= 4 && value != "" && value != "0" {
+		if m.has(rule.BackupSettings) && value != "" && value != "0" {
 			w.record(recSetting, appendBytes(appendBytes(w.buf[:0], name), value))
 		}
 	}
@@ -43,7 +44,7 @@ func (r *backupReader) takeSetting(in *reader) error {
 	}
 	named := slices.Contains(carriedSettings, name) && value != "" && len(value) <= maxSetting
 	switch {
-	case in.end() != nil, r.about.Needs < 4, r.named != "", numbers.Check() != nil, !named && numbers == Settings{}:
+	case in.end() != nil, !r.about.has(rule.BackupSettings), r.named != "", numbers.Check() != nil, !named && numbers == Settings{}:
 		return damagedBackup("a setting cannot be read")
 	case r.to == nil:
 		return nil

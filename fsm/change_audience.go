@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"todod/fsm/boltstore"
+	"todod/fsm/internal/rule"
 	"todod/fsm/todo"
 )
 
@@ -54,7 +55,7 @@ type audienceBuilder struct {
 // audienceOf returns the audience of the changed items, or nil if the cluster stores none. Call it before the command's rows are
 // written.
 func (r *Replica) audienceOf(items []todo.Item) *audience {
-	if r.meta.First == "" || r.meta.Group < 2 {
+	if !r.meta.hasAccounts() || !r.meta.has(rule.Audiences) {
 		return nil
 	}
 	b := &audienceBuilder{r: r, next: r.meta.NextList, nums: map[string]uint64{}, readers: map[uint64][]string{}, places: map[string]int{}}

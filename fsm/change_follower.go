@@ -89,7 +89,7 @@ type sight struct {
 // show reduces a change to the visible items of the list only, and translates their names. It returns false if none is left.
 func (s *sight) show(c *Change, only *Names) bool {
 	c.private = s.v.HasAccounts()
-	if s.v.as.first == "" && only.now == "" {
+	if !s.v.as.hasAccounts() && only.now == "" {
 		return true
 	}
 	items, follows := make([]todo.Item, 0, len(c.Items)), false
@@ -101,7 +101,7 @@ func (s *sight) show(c *Change, only *Names) bool {
 		s.v.as.nameItem(&it)
 		items = append(items, it)
 	}
-	if c.Items = items; follows && s.v.as.first != "" {
+	if c.Items = items; follows && s.v.as.hasAccounts() {
 		c.By = s.v.as.personName(c.By)
 	}
 	return follows
@@ -109,7 +109,7 @@ func (s *sight) show(c *Change, only *Names) bool {
 
 // restrict removes from it, a copy of item i, what the principal may not see. It returns false if nothing is left.
 func (s *sight) restrict(c *Change, i int, it *todo.Item) bool {
-	if s.v.as.first == "" {
+	if !s.v.as.hasAccounts() {
 		return true
 	}
 	if it.Kind == todo.Ring && s.v.as.cred.Person != "" && s.v.as.remindsOther(it.List, &it.Entry) {

@@ -121,7 +121,7 @@ func (r *Replica) startHook(id HookID, names []string, by *actor) todo.Code {
 		h.epoch, h.rev = r.meta.Epoch, r.meta.Rev
 	}
 	h.lists = lists
-	if r.storeHook(id, &h); by.first != "" {
+	if r.storeHook(id, &h); by.hasAccounts() {
 		r.audit(by.id, AuditChanges, by.self(), id.Target)
 	}
 	return todo.OK

@@ -4,6 +4,7 @@ import (
 	"errors"
 
 	"todod/fsm/boltstore"
+	"todod/fsm/internal/rule"
 	"todod/fsm/todo"
 )
 
@@ -97,7 +98,7 @@ const resultLife = 60 * minute
 // dropOldAnswers drops the results beyond resultLife and some expired idempotency keys, from version 4. Otherwise they would stay until
 // the next write, with the text of a to-do that may be deleted permanently.
 func (r *Replica) dropOldAnswers() {
-	if r.rules() < 4 {
+	if !r.follows(rule.AnswersExpire) {
 		return
 	}
 	for n := 0; n < maxEvictions && r.evictKey(nobody, r.limits.keyLife); n++ {

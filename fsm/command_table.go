@@ -3,6 +3,7 @@ package fsm
 import (
 	"fmt"
 
+	"todod/fsm/internal/rule"
 	"todod/fsm/todo"
 )
 
@@ -170,7 +171,7 @@ func applyMemberCommand(r *Replica, c *Command, _ *actor) (Result, error) {
 	switch m := in.member(); {
 	case in.end() != nil:
 		return Result{}, ErrDamaged
-	case m.Status != Known && m.Status != Removed && (m.Status != NonVoter || c.Version < 2):
+	case m.Status != Known && m.Status != Removed && (m.Status != NonVoter || !c.follows(rule.NonVoters)):
 		return Result{}, fmt.Errorf("member of status %d: %w", m.Status, ErrUnknown)
 	default:
 		return r.applyMember(m), nil

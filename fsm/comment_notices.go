@@ -5,6 +5,7 @@ import (
 	"encoding/binary"
 	"slices"
 
+	"todod/fsm/internal/rule"
 	"todod/fsm/todo"
 )
 
@@ -40,7 +41,7 @@ func (a *actor) concerned(l *todo.List, e *todo.Entry, added *todo.Comment) []st
 
 // setUntold marks the comment of an AddComment in a shared list, if it concerns no other reader. It is then news for the writers.
 func (r *Replica) setUntold(op *todo.Op, by *actor) {
-	if r.rules() < 4 || op.Kind != todo.AddComment || r.txn.Comments[0].Imported {
+	if !r.follows(rule.UntoldComments) || op.Kind != todo.AddComment || r.txn.Comments[0].Imported {
 		return
 	}
 	l := &r.txn.Lists[0]

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"todod/fsm/boltstore"
+	"todod/fsm/internal/rule"
 	"todod/fsm/todo"
 )
 
@@ -154,7 +155,7 @@ func (a *actor) keeps(c *todo.Comment) bool {
 // setKeepers records the owner of a list in the comments of others that a guest moves out of it. Otherwise the guest could delete
 // them in a list of their own, and move the to-do back. An owner's move passes the right on, and an undo leaves it as it is.
 func (r *Replica) setKeepers(cmd *todo.Command, by *actor) {
-	if r.rules() < 4 || cmd.Ops[0].Kind == todo.Undo {
+	if !r.follows(rule.CommentKeepers) || cmd.Ops[0].Kind == todo.Undo {
 		return
 	}
 	for i := range r.txn.Comments {
@@ -248,7 +249,7 @@ func (v *View) threadOf(list string, id uint64) (num uint64, ok bool) {
 // CommentAuthor returns the name under which the view's principal comments, "" without accounts.
 func (v *View) CommentAuthor() string {
 	defer v.guard(debug.SetPanicOnFault(true))
-	if v.as.first == "" {
+	if !v.as.hasAccounts() {
 		return ""
 	}
 	return v.as.personName(v.as.id)

@@ -6,6 +6,7 @@ import (
 
 	"todod/fsm/boltstore"
 	"todod/fsm/internal/format0"
+	"todod/fsm/internal/rule"
 	"todod/fsm/todo"
 )
 
@@ -79,13 +80,13 @@ func (r *Replica) shorten(cmd *todo.Command, res *Result, most int) *Result {
 		item := res.Items[0]
 		item.Entry.Title, item.Entry.Date, item.Entry.More = "", "", peopleOnly(item.Entry.More)
 		// The list may spell the section differently, or have renamed it.
-		if section := res.Items[0].Entry.More.Get().Section; r.rules() >= 3 && section != cmd.Ops[0].Fields.More.Get().Section {
+		if section := res.Items[0].Entry.More.Get().Section; r.follows(rule.ListedSections) && section != cmd.Ops[0].Fields.More.Get().Section {
 			more := *item.Entry.More.Get()
 			more.Section = section
 			item.Entry.More = &more
 		}
 		// The default reminder is not in the request, and the preference may change.
-		if remind := res.Items[0].Entry.More.Get().Remind; r.follows(replayedReminder) && len(remind) > len(cmd.Ops[0].Fields.More.Get().Remind) {
+		if remind := res.Items[0].Entry.More.Get().Remind; r.follows(rule.ReplayedReminder) && len(remind) > len(cmd.Ops[0].Fields.More.Get().Remind) {
 			more := *item.Entry.More.Get()
 			more.Remind = remind
 			item.Entry.More = &more
@@ -120,7 +121,7 @@ func isSingleAdd(cmd *todo.Command, res *Result) bool {
 
 // replay returns the result for a request whose key was used before.
 func (r *Replica) replay(row *keyRow, print string, cmd *todo.Command) Result {
-	if row.fingerprint != print && (r.rules() < 2 || row.fingerprint != format0.Fingerprint(*cmd)) {
+	if row.fingerprint != print && (!r.follows(rule.Format0Retries) || row.fingerprint != format0.Fingerprint(*cmd)) {
 		return r.result(KeyReused)
 	}
 	in := &reader{b: row.result}
@@ -153,7 +154,7 @@ type oldestKey struct {
 // keyMinLife. It reports whether there is room for a new key.
 func (r *Replica) makeRoom() bool {
 	m := &r.meta
-	if m.Group > 1 {
+	if m.has(rule.KeysLeaveInAnyOrder) {
 		r.oldest = oldestKey{} // evictKey may have cached a later key
 	}
 	for range 2 {
@@ -265,5 +266,5 @@ func (r *Replica) keyIsYounger(at, age int64) bool {
 	if age == r.limits.keyLife {
 		return m.age(at) < age
 	}
-	return m.Time-at < age && (at <= m.Time || r.rules() < 3)
+	return m.Time-at < age && (at <= m.Time || !r.follows(rule.FutureKeysYield))
 }

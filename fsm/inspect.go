@@ -9,6 +9,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"todod/fsm/boltstore"
+	"todod/fsm/internal/rule"
 )
 
 // The errors of the replica's file: see package boltstore.
@@ -28,9 +29,9 @@ func Check(dir string) error {
 	path := filepath.Join(dir, FileName)
 	m, err := checkFile(path)
 	if err == nil {
-		err = tooNew(m.Group, MaxVersion)
+		err = tooNew(m.Version, MaxVersion)
 	}
-	if err != nil || m.Group < 3 {
+	if err != nil || !m.has(rule.Attachments) {
 		return err
 	}
 	return boltstore.Read(path, func(in boltstore.Rows) { rows{in}.checkFiles() })

@@ -32,7 +32,7 @@ func (v *View) Address(address string) (todo.List, bool) {
 			return l, l.Num != 0
 		}
 	}
-	if v.as.first == "" || address[:min(1, len(address))] != sharedPrefix {
+	if !v.as.hasAccounts() || address[:min(1, len(address))] != sharedPrefix {
 		return todo.List{}, false
 	}
 	for _, l := range v.as.others() {

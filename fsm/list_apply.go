@@ -1,6 +1,9 @@
 package fsm
 
-import "todod/fsm/todo"
+import (
+	"todod/fsm/internal/rule"
+	"todod/fsm/todo"
+)
 
 // applyKeyed applies a command on lists once for each idempotency key. The same request gets the same result again; another
 // request with the key is refused.
@@ -9,7 +12,7 @@ func (r *Replica) applyKeyed(c *Command, by *actor) (Result, error) {
 	if err != nil {
 		return Result{}, err
 	}
-	if by.first == "" {
+	if !by.hasAccounts() {
 		by.id = "" // a browser may send a cookie from the time before a restore
 	}
 	print := ""
@@ -46,7 +49,7 @@ func (r *Replica) applyKeyed(c *Command, by *actor) (Result, error) {
 
 // makeRoomForKey reports whether there is room for another idempotency key of the actor, after dropping old ones.
 func (r *Replica) makeRoomForKey(by *actor) bool {
-	if r.follows(fairKeyPool) {
+	if r.follows(rule.FairKeyPool) {
 		return r.makeFairRoom(by.id)
 	}
 	return r.makeRoom()
@@ -63,7 +66,7 @@ func (r *Replica) applyTodo(cmd *todo.Command, by *actor) Result {
 func (r *Replica) applyStored(cmd *todo.Command, by *actor) Result {
 	m := &r.meta
 	rev := m.Rev + 1
-	out := r.view.decide(cmd, by, m, r.rules() >= 2)
+	out := r.view.decide(cmd, by, m, r.follows(rule.BoundedBatches))
 	r.txn = r.view.txn
 	defer r.releaseTxn()
 	res := r.result(out.Code)
@@ -85,7 +88,7 @@ func (r *Replica) applyStored(cmd *todo.Command, by *actor) Result {
 	if out.Changes != nil {
 		changed = out.Changes
 	}
-	if by.first != "" {
+	if by.hasAccounts() {
 		r.setAdders(changed, by)
 		r.setKeepers(cmd, by)
 		r.setUntold(&cmd.Ops[0], by)
@@ -101,7 +104,7 @@ func (r *Replica) applyStored(cmd *todo.Command, by *actor) Result {
 	}
 	r.storeTraces(rev, by.id)
 	r.storeTrash() // after storeTraces: it deletes the histories of entries that are gone
-	if m.has(changeNotices) {
+	if m.has(rule.ChangeNotices) {
 		r.followSnoozes()
 		r.queueNotices(cmd, changed, to)
 	}
@@ -111,7 +114,7 @@ func (r *Replica) applyStored(cmd *todo.Command, by *actor) Result {
 
 // admit checks the changes in r.txn against the limits of each person.
 func (r *Replica) admit(cmd *todo.Command, by *actor) todo.Code {
-	if r.rules() < 2 || by.first == "" {
+	if !r.follows(rule.Quotas) || !by.hasAccounts() {
 		return todo.OK
 	}
 	r.countStorage()
@@ -142,7 +145,7 @@ func (r *Replica) storeTxn(by *actor) {
 	}
 	for i := range tx.Renamed {
 		r.storeName(&tx.Renamed[i], r.meta.Rev)
-		if r.meta.First != "" {
+		if r.meta.hasAccounts() {
 			r.renameScopes(tx.Renamed[i].From, tx.Renamed[i].To)
 		}
 	}

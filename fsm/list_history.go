@@ -6,6 +6,7 @@ import (
 	"runtime/debug"
 
 	"todod/fsm/boltstore"
+	"todod/fsm/internal/rule"
 	"todod/fsm/todo"
 )
 
@@ -21,7 +22,7 @@ func (r *Replica) storeTraces(rev uint64, who string) {
 			r.addTrace(e.Num, e.Entry.ID, &t)
 		}
 	}
-	if r.rules() >= 2 {
+	if r.follows(rule.FairHistory) {
 		r.trimHistory()
 	}
 }
@@ -80,7 +81,7 @@ func (r *Replica) addTrace(num, id uint64, t *todo.Trace) {
 			r.dropTrace(key)
 		}
 	}
-	for r.rules() < 2 && m.HistoryBytes > r.limits.historyBytes {
+	for !r.follows(rule.FairHistory) && m.HistoryBytes > r.limits.historyBytes {
 		key, ok := r.oldestTrace()
 		if !ok {
 			boltstore.PanicCorrupt(errors.New("there is less history than counted"))
@@ -236,7 +237,7 @@ func (v *View) History(list string, id, below uint64, limit int) (page []Trace, 
 
 // adder returns the name of the person who added an entry of a list, "" if there were no accounts yet.
 func (v *View) adder(list string, e *todo.Entry) string {
-	if v.as.first == "" {
+	if !v.as.hasAccounts() {
 		return ""
 	}
 	if id := e.More.Get().Adder; id != "" {

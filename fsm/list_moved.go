@@ -5,6 +5,7 @@ import (
 	"runtime/debug"
 
 	"todod/fsm/boltstore"
+	"todod/fsm/internal/rule"
 	"todod/fsm/todo"
 )
 
@@ -27,7 +28,7 @@ func movedFromKey(num uint64, t *todo.Trashed) string {
 
 // indexMoved records a new row of the trash in tabMovedFrom, if it is a copy.
 func (r *Replica) indexMoved(num uint64, t *todo.Trashed) {
-	if t.Kind == todo.MovedAway && r.meta.Group >= 3 {
+	if t.Kind == todo.MovedAway && r.meta.has(rule.MovedIndex) {
 		r.store.Put(movedFromKey(num, t), boltstore.NewRow(0))
 	}
 }
@@ -45,7 +46,7 @@ func (r *Replica) sweepMoved(key string) {
 // indexOldCopies moves the cursor by one step of countBytes. It deletes the copies whose next place no longer exists.
 func (r *Replica) indexOldCopies() {
 	next := string(r.rows().Get(movedCursor))
-	if r.meta.Group < 3 || next == counted {
+	if !r.meta.has(rule.MovedIndex) || next == counted {
 		return
 	}
 	for left := countBytes; left > 0 && next != counted; {
@@ -106,7 +107,7 @@ func (v *View) showsCopy(list string, num uint64, t *todo.Trashed) bool {
 		return false
 	}
 	if a := &v.as; a.cred.Lists == nil {
-		if owner, _ := a.owner(v.Stored(list)); a.first == "" || owner == a.id || a.inherits(owner) {
+		if owner, _ := a.owner(v.Stored(list)); !a.hasAccounts() || owner == a.id || a.inherits(owner) {
 			return true
 		}
 		if since := v.rows.Get(sharedAtKey(num, a.id)); since != nil {

@@ -4,6 +4,7 @@ import (
 	"encoding/binary"
 
 	"todod/fsm/boltstore"
+	"todod/fsm/internal/rule"
 	"todod/fsm/todo"
 )
 
@@ -64,7 +65,7 @@ func (r *Replica) sweep(key string) {
 	case key[0] == tabTrash:
 		num := binary.BigEndian.Uint64([]byte(key[1:]))
 		// sweepMoved has deleted a copy that points into its own list. Before version 4 that counted twice.
-		if t, ok := r.rows().trashed(num, lastNum(key)); ok || r.meta.Group < 4 {
+		if t, ok := r.rows().trashed(num, lastNum(key)); ok || !r.meta.has(rule.SweepCountsOnce) {
 			r.dropTrash(num, &t)
 		}
 	default:

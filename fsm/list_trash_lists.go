@@ -2,6 +2,7 @@ package fsm
 
 import (
 	"todod/fsm/boltstore"
+	"todod/fsm/internal/rule"
 	"todod/fsm/todo"
 )
 
@@ -23,7 +24,7 @@ func (r *Replica) storeList(l *todo.List) {
 	} else if was := r.rows().Get(key); was == nil { // a new list may have the name of an old one
 		r.store.Delete(textKey(tabFormer, l.Name))
 		r.storePayer(l)
-	} else if num := (&reader{b: was}).uvarint(); num != l.Num && r.meta.Group >= 4 { // the old one left in this command
+	} else if num := (&reader{b: was}).uvarint(); num != l.Num && r.meta.has(rule.EveryListHasPayer) { // the old one left in this command
 		r.storePayer(l)
 	}
 	r.store.Put(listKey(l), appendList(boltstore.NewRow(32), l))
@@ -56,7 +57,7 @@ func (r *Replica) storeAddress(l *todo.List) {
 func (r *Replica) unlink(num uint64) {
 	r.store.Insert(numKey(tabGarbage, num), boltstore.NewRow(0))
 	r.meta.Garbage++
-	if r.meta.First != "" {
+	if r.meta.hasAccounts() {
 		r.unshare(num)
 	}
 }

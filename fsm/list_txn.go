@@ -51,7 +51,7 @@ func (v *applyView) count(e *todo.Entry) {
 func (v *View) Exceeds(c *Command) (refusal Result, exceeds bool) {
 	defer v.guard(debug.SetPanicOnFault(true))
 	m, by := v.meta, v.as
-	if by.first == "" {
+	if !by.hasAccounts() {
 		by.id = ""
 	}
 	if row := v.rows.Get(keyHash(by.id, c.Key)); c.Key != "" && row != nil && v.now-decodeKeyRow(row).time < defaultLimits.keyLife {

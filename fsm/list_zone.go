@@ -6,6 +6,7 @@ import (
 	"runtime/debug"
 	"strings"
 
+	"todod/fsm/internal/rule"
 	"todod/fsm/todo"
 )
 
@@ -37,12 +38,12 @@ func (v *View) addOwnersZone(l *todo.List) {
 func (v *View) FollowsCaller(list string) bool {
 	defer v.guard(debug.SetPanicOnFault(true))
 	l := v.list(list)
-	return v.follows(&v.as, v.Stored(list), &l)
+	return v.takesZoneOf(&v.as, v.Stored(list), &l)
 }
 
-func (v *View) follows(a *actor, stored string, l *todo.List) bool {
+func (v *View) takesZoneOf(a *actor, stored string, l *todo.List) bool {
 	owner, _ := a.owner(stored)
-	return owner == a.self() && (v.meta.Group < 3 || !l.KeepsZone(v.rows.isShared(l.Num)))
+	return owner == a.self() && (!v.meta.has(rule.StoredZones) || !l.KeepsZone(v.rows.isShared(l.Num)))
 }
 
 // ownedNames returns the stored names of a person's lists, without those in the trash.
@@ -124,7 +125,7 @@ func (v *View) addZones(m *Message) {
 		l.OwnerTZ = v.rows.ownerTZ(stored, v.meta.First)
 		x.ListTZ, x.ReaderTZ = strings.Clone(l.Zone()), v.preference(to.id, TimeZone)
 		// A list that follows its owner knows where they are. The preference stays at home.
-		if owner, _ := to.owner(stored); v.follows(&to, stored, &l) || owner == to.id && x.ReaderTZ == "" {
+		if owner, _ := to.owner(stored); v.takesZoneOf(&to, stored, &l) || owner == to.id && x.ReaderTZ == "" {
 			x.ReaderTZ = x.ListTZ
 		}
 	}

@@ -16,7 +16,7 @@ type meta struct {
 	ConfIndex uint64 // of the last configuration of the cluster
 	Conf      []byte // that configuration, as Raft encodes it
 
-	Group      uint64 // version of the cluster
+	Version    uint64 // of the cluster
 	Rev, Epoch uint64
 	Time       int64  // the highest leader time seen since the last step back, Unix ms
 	Chain      uint64 // hash over the history
@@ -51,15 +51,18 @@ type meta struct {
 }
 
 func newMeta() meta {
-	return meta{Head: boltstore.Head{Flush: 1}, Group: 1, NextList: 1, NextSession: 1, FirstChange: 1, FirstKey: 1, NextKey: 1}
+	return meta{Head: boltstore.Head{Flush: 1}, Version: 1, NextList: 1, NextSession: 1, FirstChange: 1, FirstKey: 1, NextKey: 1}
 }
+
+// hasAccounts reports whether the cluster has accounts.
+func (m *meta) hasAccounts() bool { return m.First != "" }
 
 // Clone implements boltstore.Meta.
 func (m *meta) Clone() boltstore.Meta { c := *m; return &c }
 
 // numbers returns the stored numbers in their order. Time, which is signed, is passed in.
 func (m *meta) numbers(time *uint64) []*uint64 {
-	return []*uint64{&m.Group, &m.Index, &m.Term, &m.ConfIndex, &m.Rev, &m.Epoch, time, &m.Chain, &m.Set,
+	return []*uint64{&m.Version, &m.Index, &m.Term, &m.ConfIndex, &m.Rev, &m.Epoch, time, &m.Chain, &m.Set,
 		&m.NextList, &m.NextSession, &m.Garbage, &m.FirstChange, &m.ChangeBytes,
 		&m.FirstKey, &m.NextKey, &m.Keys, &m.KeyBytes, &m.HistoryBytes, &m.TrashDays, &m.EventsMiB,
 		&m.Quiet, &m.MarkRev, &m.NextMessage, &m.Outbox, &m.Failed}

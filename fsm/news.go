@@ -93,7 +93,7 @@ func (v *View) News() (items []NewsItem, more bool) {
 // PacedNews is like News, and calls pace for each row with the bytes of its text. pace may wait. Its first error ends the read.
 func (v *View) PacedNews(pace func(bytes int) error) (items []NewsItem, more bool, err error) {
 	defer v.guard(debug.SetPanicOnFault(true))
-	if v.as.first == "" {
+	if !v.as.hasAccounts() {
 		return nil, false, nil
 	}
 	n := &newsRead{View: v, me: v.as.self(), since: v.meta.ageTime(v.now) - NewsDays*dayMS, lists: map[uint64]*newsList{}, pace: pace}

@@ -78,7 +78,7 @@ func (n *node) seenByAll() (lines []string) {
 	}
 	for _, p := range people {
 		v := n.view()
-		v.as = actor{rows: v.rows, first: v.meta.First, id: p.ID, rules: v.meta.Group}
+		v.as = actor{rows: v.rows, first: v.meta.First, id: p.ID, rules: v.meta.Version}
 		lines = append(lines, fmt.Sprint(p.Name, p.Role, p.Password, v.Subject(p.ID), v.Preference(TimeZone), v.Preference(SummaryAt)))
 		for _, l := range slices.Concat(first(v.Lists("", "", 100)), first(v.Lists(todo.TrashPrefix, "", 100))) {
 			for _, line := range v.seenOf(l) {
@@ -105,7 +105,7 @@ func (v *View) seenOf(l todo.List) (lines []string) {
 		entries = append(entries, t.Entry)
 	}
 	for _, e := range entries {
-		if m := *e.More.Get(); v.meta.Group < 4 {
+		if m := *e.More.Get(); v.meta.Version < 4 {
 			m.AddedBy, e.More = "", &m // the owner is named if the list has a share, even a stray one
 		}
 		say(entryText(e), v.HasSubtasks(l.Name, e.ID), first(v.UID(l.Name, l.UID(&e))).ID)
@@ -121,7 +121,7 @@ func (v *View) seenOf(l todo.List) (lines []string) {
 	}
 	for _, a := range first(v.Activity(l.Name, "", ActivityPlace{}, todo.MaxPage)) {
 		// Before version 3, a backup cannot say that a to-do moved to a list that is now in the trash.
-		if t, _ := v.rows.trashed(l.Num, a.ID); v.meta.Group >= 3 || t.Kind != todo.MovedAway {
+		if t, _ := v.rows.trashed(l.Num, a.ID); v.meta.Version >= 3 || t.Kind != todo.MovedAway {
 			say("activity", a.ID, a.Title, trace(a.Trace))
 		}
 	}
@@ -201,7 +201,7 @@ func (g *randomLog) checkRowsForget() {
 	kept, v := g.keptTexts(), g.view()
 	defer v.Close()
 	for _, table := range tableSpecs {
-		if table.letter == tabChange || table.letter == tabKey || table.letter == tabResult && (v.meta.Group < 4 || v.meta.jumps.held(v.meta.Time) > 0) {
+		if table.letter == tabChange || table.letter == tabKey || table.letter == tabResult && (v.meta.Version < 4 || v.meta.jumps.held(v.meta.Time) > 0) {
 			continue
 		}
 		v.rows.Scan(string(table.letter), after(string(table.letter)), func(key string, payload []byte) bool {

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"todod/fsm/boltstore"
+	"todod/fsm/internal/rule"
 	"todod/fsm/todo"
 )
 
@@ -136,10 +137,10 @@ func (r *Replica) storeWatermarks() {
 			s.Put(numKey(tabWatermark, l.Num, 0), appendWatermark(now))
 		}
 	}
-	if len(tx.Renamed) > 0 && r.rules() < 2 { // the leader schedules by name, and version 1 must keep its MarkRev
+	if len(tx.Renamed) > 0 && !r.follows(rule.RenameMarksAlarms) { // the leader schedules by name, and version 1 must keep its MarkRev
 		r.meta.changeClocks(clockChange{allLists: true})
 	}
-	if restored || tx.ZoneChanged || len(tx.Renamed) > 0 && r.rules() >= 2 {
+	if restored || tx.ZoneChanged || len(tx.Renamed) > 0 && r.follows(rule.RenameMarksAlarms) {
 		r.meta.MarkRev = r.meta.Rev
 	}
 }

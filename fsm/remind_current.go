@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"todod/fsm/boltstore"
+	"todod/fsm/internal/rule"
 	"todod/fsm/todo"
 )
 
@@ -16,7 +17,7 @@ const maxChecked = 2000
 // messageRow returns the row of a message. From version 4 it has no titles, which would outlast a permanent deletion.
 func (r *Replica) messageRow(m *Message) []byte {
 	stored := *m
-	if r.meta.Group >= 4 {
+	if r.meta.has(rule.UntitledMessages) {
 		stored.Reminders, stored.Notices = slices.Clone(m.Reminders), slices.Clone(m.Notices)
 		for i := range stored.Reminders {
 			if x := &stored.Reminders[i]; x.num != 0 { // else the to-do cannot be found again
@@ -37,7 +38,7 @@ func (v *View) readable(m *Message) (left Message, ok bool) {
 	if !active {
 		return left, false
 	}
-	to.rules = v.meta.Group
+	to.rules = v.meta.Version
 	left = *m
 	left.Reminders = m.Reminders[:0:0]
 	for _, x := range m.Reminders {

@@ -1,5 +1,7 @@
 package fsm
 
+import "todod/fsm/internal/rule"
+
 // A waiting reminder follows its to-do to another list, by the copies that moves leave in the trash.
 
 // maxFollowed limits the waiting and failed reminders that one sweep reads.
@@ -24,7 +26,7 @@ func (a *actor) followMove(x *Reminder) (changed bool) {
 
 // storeMovedReminders writes the new places into the messages, before a sweep deletes the copies that lead there.
 func (r *Replica) storeMovedReminders() {
-	if r.meta.Group < 4 || r.meta.Garbage == 0 {
+	if !r.meta.has(rule.UntitledMessages) || r.meta.Garbage == 0 {
 		return
 	}
 	left := maxFollowed
@@ -32,7 +34,7 @@ func (r *Replica) storeMovedReminders() {
 		for _, key := range r.rows().Keys(string(rune(table)), after(string(rune(table))), left) {
 			m, changed := decodeMessage(r.rows().Get(key)), false
 			to, _ := r.rows().recipient(m.Owner, r.meta.First)
-			to.rules = r.meta.Group
+			to.rules = r.meta.Version
 			for i := range m.Reminders {
 				changed = to.followMove(&m.Reminders[i]) || changed
 			}

@@ -3,6 +3,7 @@ package fsm
 import (
 	"slices"
 
+	"todod/fsm/internal/rule"
 	"todod/fsm/todo"
 )
 
@@ -42,7 +43,7 @@ type listAudience struct {
 // queueNotices tells people about the changes in r.txn. A command on lists that only its author reads costs no lookup, and any other
 // list without subscribers costs one.
 func (r *Replica) queueNotices(cmd *todo.Command, changed []todo.Item, to *audience) {
-	if to == nil || len(to.people) == 1 && to.people[0].id == r.by.id || cmd.Quiet || cmd.Ops[0].Kind == todo.Undo || r.rules() < 2 {
+	if to == nil || len(to.people) == 1 && to.people[0].id == r.by.id || cmd.Quiet || cmd.Ops[0].Kind == todo.Undo || !r.follows(rule.Notices) {
 		return
 	}
 	q := noticeQueue{r: r, moved: movedAssignees(changed)}
@@ -107,7 +108,7 @@ func noticeKindOf(e *todo.TxnEntry) NoticeKind {
 // newAssignee returns the ID of the person to whom the command assigned an open entry, or "". A move assigns nothing.
 func (q *noticeQueue) newAssignee(e *todo.TxnEntry) string {
 	now := e.Entry.More.Get().Assignee
-	again := q.r.rules() >= 3 && e.Entry.More.Get().Rotation != nil && noticeKindOf(e) == NoticeDone // nobody else can take the turn
+	again := q.r.follows(rule.RepeatedTurnNotice) && e.Entry.More.Get().Rotation != nil && noticeKindOf(e) == NoticeDone // nobody else can take the turn
 	if now == "" || e.Entry.Done || e.Existed && e.Old.More.Get().Assignee == now && !again {
 		return ""
 	}
@@ -212,7 +213,7 @@ func (r *Replica) addNotice(all *[]Notice, more *uint64, x Notice) {
 	}
 	last := &(*all)[n-1]
 	switch x.Title = ""; {
-	case r.rules() < 3:
+	case !r.follows(rule.NoticeRuns):
 	case last.Title == "" && last.ID+last.following+1 == x.ID && last.num == x.num && last.What == x.What && last.By == x.By && last.completed == x.completed &&
 		last.comment == x.comment:
 		last.following += 1 + x.following

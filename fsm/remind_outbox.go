@@ -7,6 +7,7 @@ import (
 	"runtime/debug"
 	"unicode/utf8"
 
+	"todod/fsm/internal/rule"
 	"todod/fsm/todo"
 )
 
@@ -103,7 +104,7 @@ func (r *Replica) queueMessages(list *todo.List, rang []todo.Item) {
 		targets := r.rows().targets(person.settings())
 		for i := range reminders {
 			reminders[i].List = person.displayName(list.Name)
-			if r.meta.Group >= 2 {
+			if r.meta.has(rule.ReminderListNumbers) {
 				reminders[i].num = list.Num
 			}
 		}
@@ -211,7 +212,7 @@ func (r *Replica) giveUp(m *Message) {
 		if recent && r.meta.Failed <= maxFailed {
 			return
 		}
-		if recent && r.rules() >= 3 {
+		if recent && r.follows(rule.FairFailedMessages) {
 			oldest = r.rows().oldestFailedOfHeaviest()
 		}
 		r.store.Delete(oldest)
@@ -289,7 +290,7 @@ func (r *Replica) applyDelivery(d Delivery, by *actor) Result {
 	case !ok || again && m.Owner != by.settings():
 		return r.result(NoMessage)
 	}
-	if t, known := r.rows().target(m.Owner, m.Target); again && known && r.rules() >= 3 {
+	if t, known := r.rows().target(m.Owner, m.Target); again && known && r.follows(rule.ResendRate) {
 		if !t.takeMessage(r.meta.Time) {
 			return r.result(TargetBusy)
 		}

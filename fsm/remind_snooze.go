@@ -92,7 +92,7 @@ func (r *Replica) dropSnooze(s *snooze) {
 // snoozed returns the list and the entry of a snooze. ok is false if the list is deleted, or the actor may not read it.
 func (a *actor) snoozed(s *snooze) (l todo.List, e todo.Entry, ok bool) {
 	l = a.rows.list(cmp.Or(a.rows.names(s.num).now, s.list))
-	if l.Num != s.num || a.first != "" && !a.reads(l.Name) {
+	if l.Num != s.num || a.hasAccounts() && !a.reads(l.Name) {
 		return l, e, false
 	}
 	e, ok = a.rows.entry(s.num, s.id)

@@ -92,7 +92,7 @@ func (r *Replica) applySummary(s Summary) Result {
 func (v *View) SummaryPlans() (all []SummaryPlan) {
 	defer v.guard(debug.SetPanicOnFault(true))
 	people := []Person{{}} // without accounts
-	if v.meta.First != "" {
+	if v.meta.hasAccounts() {
 		people = v.rows.people()
 	}
 	for _, person := range people {
@@ -110,5 +110,5 @@ func (v *View) AsRecipient(p *SummaryPlan) {
 	defer v.guard(debug.SetPanicOnFault(true))
 	v.last = todo.List{}
 	v.as, _ = v.rows.recipient(p.Owner, v.meta.First)
-	v.as.rules = v.meta.Group
+	v.as.rules = v.meta.Version
 }

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"todod/fsm/boltstore"
+	"todod/fsm/internal/rule"
 )
 
 // A target that a token made ends with that token, unless the token only lay idle. A browser's push subscription ends with its
@@ -16,7 +17,7 @@ func makerKey(owner, id string) string { return textKey(tabMaker, owner) + "/" +
 // storeMaker records the credential with which a target ends, if any.
 func (r *Replica) storeMaker(t *Target, by *actor) {
 	switch key := makerKey(t.Owner, t.ID); {
-	case r.meta.Group < 2:
+	case !r.meta.has(rule.TargetMakers):
 	case by.cred.Token || by.cred.Hash != "" && t.Kind == "push":
 		r.store.Put(key, append(boltstore.NewRow(len(by.cred.Hash)), by.cred.Hash...))
 	default:
@@ -37,7 +38,7 @@ func (r rows) makerEnded(t *Target, m *meta, now int64) bool {
 // endsTargets reports whether the credential has expired in a way that ends its targets. A wrong clock ends none.
 func (c *Credential) endsTargets(m *meta, now int64) bool {
 	now = m.ageTime(now)
-	if c.Token && m.has(idleTokensKeepTargets) {
+	if c.Token && m.has(rule.IdleTokensKeepTargets) {
 		return c.End != 0 && now >= c.End
 	}
 	return c.expired(now)
@@ -57,7 +58,7 @@ func (r *Replica) isSpent(c *Credential) bool {
 	})
 }
 
-// dropAllEndedTargets deletes the ended targets of all people, so that idleTokensKeepTargets brings none back.
+// dropAllEndedTargets deletes the ended targets of all people, so that rule.IdleTokensKeepTargets brings none back.
 func (r *Replica) dropAllEndedTargets() {
 	for _, p := range r.rows().people() {
 		owner := actor{first: r.meta.First, id: p.ID}
@@ -93,7 +94,7 @@ func (v *View) Deliverable(m *Message, now time.Time) (Target, Message) {
 	v.addZones(&send)
 	to, _ := v.rows.recipient(m.Owner, v.meta.First)
 	send.Language, send.DisplayNames = v.preference(to.id, Language), v.rows.displayNames()
-	to.rules = v.meta.Group
+	to.rules = v.meta.Version
 	send.ListTitles = to.listTitles(&send)
 	return t, send
 }

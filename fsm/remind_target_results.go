@@ -3,6 +3,8 @@ package fsm
 import (
 	"math"
 	"runtime/debug"
+
+	"todod/fsm/internal/rule"
 )
 
 // SecretPushKey is the key of the secret that holds the cluster's private key for Web Push.
@@ -15,7 +17,7 @@ const pushKind = "push"
 // it never comes back.
 func (r *Replica) recordAttempt(m *Message, d *Delivery) {
 	t, ok := r.rows().target(m.Owner, m.Target)
-	gone, current := d.Result == TargetOff, r.rules() >= 2
+	gone, current := d.Result == TargetOff, r.follows(rule.TargetResults)
 	dropped := d.Result == Delivered && d.Error != ""
 	if !ok || dropped || !gone && (!current || t.Off != "") {
 		return
@@ -35,7 +37,7 @@ func (r *Replica) recordAttempt(m *Message, d *Delivery) {
 
 // dropReplacedPushTargets makes room for a new push target. It deletes the owner's ended subscriptions and those of the same browser.
 func (r *Replica) dropReplacedPushTargets(added *Target) {
-	if r.rules() < 2 || added.Kind != pushKind {
+	if !r.follows(rule.PushCleanup) || added.Kind != pushKind {
 		return
 	}
 	for _, t := range r.rows().targets(added.Owner) {
@@ -50,7 +52,7 @@ func (r *Replica) dropReplacedPushTargets(added *Target) {
 
 // dropAllPushTargets deletes everybody's subscriptions. Each is bound to the key with which it was made (RFC 8292, section 4).
 func (r *Replica) dropAllPushTargets() {
-	if r.rules() < 2 {
+	if !r.follows(rule.PushCleanup) {
 		return
 	}
 	for _, key := range r.rows().Keys(string(tabTarget), after(string(tabTarget)), math.MaxInt) {

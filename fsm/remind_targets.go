@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"todod/fsm/boltstore"
+	"todod/fsm/internal/rule"
 	"todod/fsm/todo"
 )
 
@@ -144,7 +145,7 @@ func (r *Replica) applyTarget(t Target, by *actor) Result {
 // checkOwnSettings returns todo.OK if the actor may change their own settings. These affect all lists, so a scoped token
 // may not.
 func (a *actor) checkOwnSettings() todo.Code {
-	if a.rules >= 2 && a.cred.Lists != nil {
+	if a.follows(rule.ScopeExcludesSettings) && a.cred.Lists != nil {
 		return Forbidden
 	}
 	return a.checkWriter()

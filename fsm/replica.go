@@ -92,7 +92,7 @@ func Open(cfg Config) (*Replica, error) {
 	r.superseded.Store(newSuperseded())
 	m, err := checkFile(path)
 	if err == nil {
-		err = tooNew(m.Group, r.maxVersion)
+		err = tooNew(m.Version, r.maxVersion)
 	}
 	if err != nil {
 		return nil, err
@@ -196,7 +196,7 @@ func (r *Replica) Durable() (index, term uint64, err error) {
 func (r *Replica) Time() int64 { return r.newest().Time }
 
 // HasAccounts reports whether the newest state has accounts.
-func (r *Replica) HasAccounts() bool { return r.newest().First != "" }
+func (r *Replica) HasAccounts() bool { return r.newest().hasAccounts() }
 
 // Garbage returns how many deleted lists still have rows to be swept.
 func (r *Replica) Garbage() uint64 { return r.newest().Garbage }

@@ -1,37 +1,29 @@
 package fsm
 
-// This file names each change of the rules, with the cluster version that brought it. Old log entries must keep their
-// results and hashes, so the old rule stays in the code beside the new one.
-//
-// Two versions can decide, and they differ for a command that was stamped just before the cluster's version rose. The two
-// types keep them apart.
+import "todod/fsm/internal/rule"
 
-// commandRule is a rule that the version of the command selects. Such rules decide the result of that command.
-type commandRule uint64
+// These methods tell whether a rule is in force. Package rule lists the rules of each version.
 
-// clusterRule is a rule that the version of the cluster selects. Such rules keep counters and indexes right, which all
-// commands must do alike.
-type clusterRule uint64
+// follows reports whether the command follows a rule.
+func (c *Command) follows(x rule.Command) bool { return uint64(c.Version) >= uint64(x) }
 
-// Version 2.
-const (
-	fairKeyPool commandRule = 2 // one person cannot use up the room for idempotency keys
+// follows reports whether the command that is being applied follows a rule.
+func (r *Replica) follows(x rule.Command) bool { return r.by.follows(x) }
 
-	changeNotices clusterRule = 2 // a change queues notices for the others on a list, and snoozes follow their to-dos
-)
+// follows reports whether the actor's command follows a rule. A read follows the rules of the cluster's version.
+func (a *actor) follows(x rule.Command) bool { return a.rules >= uint64(x) }
 
-// Version 5.
-const (
-	replayedReminder commandRule = 5 // the idempotency key of an add keeps the default reminder that the add got
+// follows reports whether the restoring command follows a rule.
+func (s *backupRestore) follows(x rule.Command) bool { return s.rules >= uint64(x) }
 
-	idleTokensKeepTargets clusterRule = 5 // the targets of a token go on after its idle timeout, and the token stays listed
-)
+// follows reports whether the restoring command follows a rule. It is false while the backup is only staged.
+func (b *builder) follows(x rule.Command) bool { return b.rules >= uint64(x) }
 
-// follows reports whether the command that is being applied follows the rule.
-func (r *Replica) follows(rule commandRule) bool { return r.by.follows(rule) }
+// has reports whether the cluster has a rule.
+func (m *meta) has(x rule.Cluster) bool { return m.Version >= uint64(x) }
 
-// follows reports whether the actor's command follows the rule. A read follows the rules of the cluster's version.
-func (a *actor) follows(rule commandRule) bool { return a.rules >= uint64(rule) }
+// gains reports whether a rise to a version gives the cluster a rule that it lacks.
+func (m *meta) gains(x rule.Cluster, to Version) bool { return !m.has(x) && to.Group >= uint64(x) }
 
-// has reports whether the cluster's version includes the rule.
-func (m *meta) has(rule clusterRule) bool { return m.Group >= uint64(rule) }
+// has reports whether the cluster had a rule when it made the backup.
+func (b *BackupInfo) has(x rule.Cluster) bool { return b.Needs >= uint64(x) }

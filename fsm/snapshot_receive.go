@@ -121,7 +121,7 @@ func (s *sink) sync() error {
 func prepareReceived(path string, snap *raft.SnapshotMeta, r *Replica) error {
 	m, err := checkFile(path)
 	if err == nil {
-		err = tooNew(m.Group, r.maxVersion)
+		err = tooNew(m.Version, r.maxVersion)
 	}
 	if err != nil {
 		return err

@@ -129,7 +129,7 @@ func (r *Replica) applySetTime(p SetTime, by *actor) Result {
 	default:
 		return r.result(todo.OK)
 	}
-	if p.Why == TimeForced && m.First != "" {
+	if p.Why == TimeForced && m.hasAccounts() {
 		r.audit(by.id, AuditTime, "", "")
 	}
 	return r.result(todo.OK)

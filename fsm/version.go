@@ -6,6 +6,7 @@ import (
 	"math"
 	"strconv"
 
+	"todod/fsm/internal/rule"
 	"todod/fsm/todo"
 )
 
@@ -32,12 +33,8 @@ func (r *Replica) Stamp(c *Command) {
 	}
 }
 
-// rules returns the version of the command that is being applied. It selects the rules that decide the result. A command that
-// was stamped just before the cluster's version rose is applied after it, so counters and indexes go by meta.Group instead.
-func (r *Replica) rules() uint64 { return r.by.rules }
-
 // Version returns the version of the cluster in the view's state, from 1.
-func (v *View) Version() uint64 { return v.meta.Group }
+func (v *View) Version() uint64 { return v.meta.Version }
 
 // TodoCommand returns a command on lists, without session or key, in the lowest version that can express it.
 func TodoCommand(cmd *todo.Command) Command {
@@ -57,7 +54,7 @@ func (r *Replica) CanPropose(c *Command) error {
 }
 
 // GroupVersion returns the version of the cluster, from 1.
-func (r *Replica) GroupVersion() uint64 { return r.newest().Group }
+func (r *Replica) GroupVersion() uint64 { return r.newest().Version }
 
 // TooNew means that the version of a cluster is higher than this program can read. It is an ErrUnknown.
 type TooNew struct{ Group, MaxVersion uint64 }
@@ -83,26 +80,36 @@ func (r *Replica) applyVersion(v Version) (Result, error) {
 		return Result{}, err
 	}
 	m := &r.meta
-	if v.Group > m.Group {
-		if m.Group == 1 && m.Rev == 0 && m.First == "" { // a new cluster
-			r.storeSetting(SettingQuota, strconv.Itoa(todo.QuotaMiB))
-		}
-		if m.Group < 3 && v.Group >= 3 {
-			r.storeSharedZones()
-			r.findInvited()
-		}
-		if m.Group < 4 && v.Group >= 4 {
-			r.dropStrayShares()
-			r.recountStorage()
-		}
-		if !m.has(idleTokensKeepTargets) && v.Group >= uint64(idleTokensKeepTargets) {
-			r.dropAllEndedTargets()
-		}
-		m.Group = v.Group
+	if v.Group > m.Version {
+		r.prepareRows(v)
+		m.Version = v.Group
 		r.indexOldCopies()
 		r.store.FlushOnCommit() // an older program must find the new version if it is started on this folder
 	}
 	res := r.result(0)
-	res.Value = m.Group
+	res.Value = m.Version
 	return res, nil
+}
+
+// prepareRows brings the stored rows in line with the rules that the cluster is about to gain.
+func (r *Replica) prepareRows(to Version) {
+	m := &r.meta
+	if m.gains(rule.UsageCounters, to) && m.Rev == 0 && !m.hasAccounts() { // a new cluster
+		r.storeSetting(SettingQuota, strconv.Itoa(todo.QuotaMiB))
+	}
+	if m.gains(rule.StoredZones, to) {
+		r.storeSharedZones()
+	}
+	if m.gains(rule.Invitations, to) {
+		r.findInvited()
+	}
+	if m.gains(rule.NoStrayShares, to) {
+		r.dropStrayShares()
+	}
+	if m.gains(rule.EveryListHasPayer, to) {
+		r.recountStorage()
+	}
+	if m.gains(rule.IdleTokensKeepTargets, to) {
+		r.dropAllEndedTargets()
+	}
 }

@@ -31,7 +31,8 @@ const (
 
 // layers lists the packages of this module that each package may import. An unlisted package may import none.
 var layers = map[string][]string{
-	"todod/fsm/todo": {},
+	"todod/fsm/internal/rule": {},
+	"todod/fsm/todo":          {"todod/fsm/internal/rule"},
 	// These prepare commands before they are proposed. Apply must not depend on them.
 	"todod/fsm/todo/due":               {"todod/fsm/todo"},
 	"todod/fsm/todo/recur":             {"todod/fsm/todo", "todod/fsm/todo/due"},
@@ -42,7 +43,7 @@ var layers = map[string][]string{
 	"todod/fsm/todo/filter":            {"todod/fsm/todo", "todod/fsm/todo/due", "todod/fsm/todo/fold"},
 	"todod/fsm/boltfile":               {},
 	"todod/fsm/boltstore":              {"todod/fsm/boltfile"},
-	"todod/fsm":                        {"todod/fsm/todo", "todod/fsm/boltstore", "todod/fsm/internal/format0"},
+	"todod/fsm":                        {"todod/fsm/todo", "todod/fsm/boltstore", "todod/fsm/internal/format0", "todod/fsm/internal/rule"},
 	"todod/fsm/internal/format0":       {"todod/fsm/todo", "todod/fsm/boltstore", "todod/fsm/boltfile"},
 	"todod/server/nodeerr":             {"todod/fsm"},
 	"todod/server/backups":             {"todod/server/internal/tick", "todod/server/datadir", "todod/server/nodeerr", "todod/fsm"},

@@ -1,6 +1,10 @@
 package todo
 
-import "cmp"
+import (
+	"cmp"
+
+	"todod/fsm/internal/rule"
+)
 
 // A comment is a row of its own below its entry. An attachment is a comment that has a file instead of a text. The entry only
 // counts them, so no edit can erase one.
@@ -122,7 +126,7 @@ func (tx *Txn) thread(at ThreadKey) []Comment {
 // comment runs an AddComment or a DeleteComment. Both raise the rev of the entry, so that clients learn its new counts.
 func (tx *Txn) comment(op *Op, list List, old Entry, now int64, rev uint64) (Item, Code) {
 	is := Item{Kind: op.Kind, List: op.List, Entry: old, Comment: op.Comment}
-	at, thread, imported := ThreadKey{list.Num, old.ID}, old.More.Get().Thread, tx.Rules >= 4 && op.importsFile()
+	at, thread, imported := ThreadKey{list.Num, old.ID}, old.More.Get().Thread, tx.follows(rule.ImportedFiles) && op.importsFile()
 	switch {
 	case op.Kind == DeleteComment:
 		if !tx.dropComment(at, &thread, op.Comment) {
@@ -258,7 +262,7 @@ func (tx *Txn) returnThreads(all []netChange, undone uint64) Code {
 				t.Entry.More = t.Entry.More.withThread(Thread{Last: thread.Last})
 			}
 			tx.setTrash(from.Num, from.ID, t)
-		} else if tx.Rules >= 4 {
+		} else if tx.follows(rule.UndoKeepsComments) {
 			return UndoConflict
 		}
 		e := &tx.staged(to.Num, to.ID).Entry

@@ -1,5 +1,7 @@
 package todo
 
+import "todod/fsm/internal/rule"
+
 // A to-do's key is its UID. An operation with Op.Key is resolved here, in Apply, so that racing requests agree on whether the
 // to-do exists.
 
@@ -101,7 +103,7 @@ func (tx *Txn) withUID(list *List, uid string, except uint64) (Entry, bool) {
 // conflict returns the item of an operation that was refused for its result e. After UIDTaken that is the other entry with the
 // UID. Otherwise it is is.
 func (tx *Txn) conflict(code Code, is Item, list *List, e *Entry) Item {
-	if code != UIDTaken || tx.Rules < 5 {
+	if code != UIDTaken || !tx.follows(rule.ConflictNamesHolder) {
 		return is
 	}
 	other, _ := tx.withUID(list, list.UID(e), e.ID)

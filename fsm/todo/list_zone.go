@@ -1,6 +1,10 @@
 package todo
 
-import "cmp"
+import (
+	"cmp"
+
+	"todod/fsm/internal/rule"
+)
 
 // A private list follows its owner: it takes the time zone that the owner's program sends with a change. From version 3 on, a list
 // keeps its zone if it is shared or if the owner chose the zone. Otherwise one person's journey would move everybody's reminders.
@@ -34,7 +38,7 @@ func (tx *Txn) setZone(zone string, rev uint64) (moved []Item) {
 			continue
 		}
 		to := zone
-		if tx.Rules >= 3 {
+		if tx.follows(rule.SharedListsKeepZone) {
 			shared, ownerTZ := tx.zoneFacts(list)
 			was := List{More: list.More, OwnerTZ: ownerTZ}
 			if was.KeepsZone(shared) {
@@ -55,7 +59,7 @@ func (tx *Txn) setZone(zone string, rev uint64) (moved []Item) {
 
 // zoneToKeep returns the zone that a time needs to keep its instant in another list, from version 4 on. It is "" if none is needed.
 func (tx *Txn) zoneToKeep(from, to *List) string {
-	if tx.Rules < 4 {
+	if !tx.follows(rule.MoveKeepsInstant) {
 		return ""
 	}
 	was, fromKeeps := tx.zoneAfter(from)
@@ -79,7 +83,7 @@ func (tx *Txn) zoneAfter(list *List) (zone string, keeps bool) {
 // operation says otherwise. A list that keeps its zone gets its owner's in place of none.
 func (tx *Txn) setListFields(list *List, f *ListFields, m ListMore) ListMore {
 	m = f.set(m)
-	if tx.Rules < 3 || f == nil || f.Set&ListTZ == 0 && f.Set2&ListTZChosen == 0 {
+	if !tx.follows(rule.ChosenZones) || f == nil || f.Set&ListTZ == 0 && f.Set2&ListTZChosen == 0 {
 		return m
 	}
 	if f.Set2&ListTZChosen == 0 {
@@ -94,7 +98,7 @@ func (tx *Txn) setListFields(list *List, f *ListFields, m ListMore) ListMore {
 
 // storeOwnersZone gives a list that is being shared its owner's time zone, if it has none.
 func (tx *Txn) storeOwnersZone(list *List) {
-	if more := list.More.Get(); tx.Rules >= 3 && more.TZ == "" {
+	if more := list.More.Get(); tx.follows(rule.SharedListsKeepZone) && more.TZ == "" {
 		_, more.TZ = tx.zoneFacts(list)
 		list.More = more.orNil()
 	}

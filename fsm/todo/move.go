@@ -1,5 +1,7 @@
 package todo
 
+import "todod/fsm/internal/rule"
+
 // move moves or copies an entry and its subtasks to another list, where they get new IDs.
 func (tx *Txn) move(op *Op, from List, old Entry, now int64, rev uint64) (Item, Code) {
 	is := Item{Kind: op.Kind, List: op.List, Entry: old, Origin: Ref{op.List, old.ID}}
@@ -33,7 +35,7 @@ func (tx *Txn) move(op *Op, from List, old Entry, now int64, rev uint64) (Item, 
 				return Item{}, code
 			}
 		}
-		if tx.Rules >= 3 && op.To != op.List {
+		if tx.follows(rule.MoveChecksSection) && op.To != op.List {
 			moved.More = to.keepSection(moved.More)
 		}
 		to.Entries++

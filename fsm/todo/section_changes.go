@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"slices"
 	"strings"
+
+	"todod/fsm/internal/rule"
 )
 
 // A change that waited on a device names sections as they were called then. The list remembers its last renames for such changes.
@@ -41,7 +43,7 @@ func (p *SectionPlace) check() (err error) {
 // changeSections returns m after the changes of sections in a PatchList.
 func (tx *Txn) changeSections(op *Op, m ListMore) (ListMore, Code) {
 	c := op.Section
-	if c != nil && tx.Rules >= 3 && c.From != c.To && slices.Contains(m.SectionNames(), c.From) {
+	if c != nil && tx.follows(rule.ListedSections) && c.From != c.To && slices.Contains(m.SectionNames(), c.From) {
 		others := slices.DeleteFunc(m.SectionNames(), func(name string) bool { return name == c.From })
 		c = &SectionChange{From: c.From, To: spelledAsIn(others, c.To)}
 		m.Former = c.addTo(m.Former)
@@ -121,7 +123,7 @@ func (tx *Txn) followSection(l *List, op *Op, m *More, was string) *More {
 		return m
 	}
 	meant := l.More.Get().sectionMeant(op, name)
-	if tx.Rules >= 3 {
+	if tx.follows(rule.ListedSections) {
 		meant = l.More.Get().ListedSection(meant)
 	}
 	if meant == name {

@@ -1,6 +1,10 @@
 package todo
 
-import "slices"
+import (
+	"slices"
+
+	"todod/fsm/internal/rule"
+)
 
 // Every part of a command has the cluster version that introduced it. The fields of a to-do have theirs in FieldTable,
 // and those of a list in ListTable.
@@ -62,3 +66,6 @@ func (c *Command) Since() uint8 {
 	}
 	return since
 }
+
+// follows reports whether the command that is being run follows a rule.
+func (tx *Txn) follows(x rule.Command) bool { return tx.Rules >= uint64(x) }

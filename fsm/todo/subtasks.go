@@ -1,6 +1,10 @@
 package todo
 
-import "slices"
+import (
+	"slices"
+
+	"todod/fsm/internal/rule"
+)
 
 // checkParent checks whether an entry may become a subtask of parent. If the entry existed before, its descendants count too.
 func (tx *Txn) checkParent(num uint64, e *Entry, parent uint64, existed bool) Code {
@@ -31,7 +35,7 @@ func (tx *Txn) checkParent(num uint64, e *Entry, parent uint64, existed bool) Co
 		size += len(found)
 	}
 	was, live := tx.entry(num, e.ID)
-	if tx.Rules >= 2 {
+	if tx.follows(rule.UndoCountsOnce) {
 		existed = live // an undo has put the entry back already, so it must not be counted twice
 	}
 	key, elsewhere := entryKey{num, top}, existed && was.More.Get().Parent != 0

@@ -1,6 +1,10 @@
 package todo
 
-import "slices"
+import (
+	"slices"
+
+	"todod/fsm/internal/rule"
+)
 
 // View is the state that a command reads. The parameter num is the number of a list.
 type View interface {
@@ -269,7 +273,7 @@ func (tx *Txn) add(op *Op, now int64, rev uint64) (Item, Code) {
 	e.More = tx.followSection(&list, op, e.More, "")
 	if e.Done {
 		e.More = e.More.completedBy(tx.By)
-	} else if d := op.Derived; d != nil && tx.Rules >= 4 && e.More.Get().Repeat != "" && d.More.Get().Completed > 0 {
+	} else if d := op.Derived; d != nil && tx.follows(rule.AddKeepsLastCompletion) && e.More.Get().Repeat != "" && d.More.Get().Completed > 0 {
 		e.More = e.More.withCompleted(d.More.Completed).completedBy(tx.By)
 	}
 	if code := tx.checkPeople(&list, &e, nil); code != OK {

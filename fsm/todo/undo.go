@@ -1,6 +1,10 @@
 package todo
 
-import "cmp"
+import (
+	"cmp"
+
+	"todod/fsm/internal/rule"
+)
 
 // netChange is the net effect of a rev on one entry.
 type netChange struct {
@@ -87,7 +91,7 @@ func (tx *Txn) undo(op *Op, now int64, rev uint64) (Item, Code) {
 	if code != OK {
 		return Item{}, code
 	}
-	if tx.Rules >= 4 {
+	if tx.follows(rule.UndoFollowsMoves) {
 		tx.pairReturned(items, all, at)
 	}
 	for i := range all {
@@ -124,7 +128,7 @@ func (tx *Txn) undoOutcome(all []netChange, kept []Item) (Item, Code) {
 		e, ok := tx.entry(tx.list(n.list).Num, n.id)
 		if !ok {
 			e = Entry{ID: n.id, Title: n.trace.From.Title}
-			if t, ok := tx.trashed(tx.list(n.list).Num, n.id); tx.Rules >= 3 && t.Kind != Deleted {
+			if t, ok := tx.trashed(tx.list(n.list).Num, n.id); tx.follows(rule.UndoHidesTitles) && t.Kind != Deleted {
 				e.Title = "" // it was moved or purged, perhaps before the sender could read the list
 			} else if ok {
 				e = t.Entry
@@ -360,7 +364,7 @@ func (tx *Txn) undoAdd(n *netChange, now int64, rev uint64) {
 	list.Rev = rev
 	t := Trashed{Kind: Deleted, Rev: rev, At: now, Entry: e, Undone: n.trace.Rev == 0}
 	back := n.home
-	if tx.Rules < 4 {
+	if !tx.follows(rule.UndoFollowsMoves) {
 		back = n.origin // which may be a copy that points here
 	}
 	if back != (Ref{}) {

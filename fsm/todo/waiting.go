@@ -1,10 +1,12 @@
 package todo
 
+import "todod/fsm/internal/rule"
+
 // CalDAV clients send one to-do at a time, in any order. Since version 2 these rules make the result independent of that order.
 
 // keepFile gives a moved entry its file name again, unless that name is taken in its new list.
 func (tx *Txn) keepFile(to *List, moved *Entry, file string) {
-	if tx.Rules < 2 || file == "" {
+	if !tx.follows(rule.MoveKeepsFileName) || file == "" {
 		return
 	}
 	named, m := *moved, *moved.More
@@ -16,7 +18,7 @@ func (tx *Txn) keepFile(to *List, moved *Entry, file string) {
 
 // adoptAfterMove attaches the entries that were waiting for one of the last n entries of a list.
 func (tx *Txn) adoptAfterMove(list *List, n int, now int64, rev uint64) {
-	for id := list.LastID - uint64(n) + 1; tx.Rules >= 2 && id <= list.LastID; id++ {
+	for id := list.LastID - uint64(n) + 1; tx.follows(rule.LateAdoption) && id <= list.LastID; id++ {
 		e, _ := tx.entry(list.Num, id)
 		tx.adopt(list, &e, now, rev)
 	}
@@ -24,7 +26,7 @@ func (tx *Txn) adoptAfterMove(list *List, n int, now int64, rev uint64) {
 
 // adoptAfterCycle attaches the top of a tree that a subtask has left, if it was waiting to go below a part of that tree.
 func (tx *Txn) adoptAfterCycle(list *List, old, e *Entry, now int64, rev uint64) {
-	if parent := old.More.Get().Parent; tx.Rules < 2 || parent == 0 || parent == e.More.Get().Parent {
+	if parent := old.More.Get().Parent; !tx.follows(rule.LateAdoption) || parent == 0 || parent == e.More.Get().Parent {
 		return
 	}
 	top := *old

@@ -1,0 +1,122 @@
+// Package rule names each change of the state machine's rules, with the version that brought it. Old log entries must keep their
+// results and hashes, so the old rule stays in the code beside the new one. Version 1 has none of these rules.
+//
+// Either the version of the command or that of the cluster selects a rule. They differ for a command that was stamped just before
+// the cluster's version rose. The two types keep them apart: a command "follows" a rule, and a cluster "has" one.
+//
+// A new command, table, setting or field has its version in the table that defines it, such as commandTable or todo.FieldTable.
+package rule
+
+// Command is a rule that the version of the command selects. Such rules decide the result of that command.
+type Command uint64
+
+// Cluster is a rule that the version of the cluster selects. Such rules keep counters, indexes and formats right, which all
+// commands must do alike.
+type Cluster uint64
+
+// The rules of commands from version 2.
+const (
+	BoundedBatches        Command = 2 // A batch is refused if it reads or changes too much.
+	FairKeyPool           Command = 2 // One person cannot use up the room for idempotency keys.
+	Format0Retries        Command = 2 // A retry matches an idempotency key that was stored in format 0.
+	FairHistory           Command = 2 // A full history drops the changes of the person who has written most.
+	Quotas                Command = 2 // A change is refused if it takes a person beyond their limits.
+	GrantRate             Command = 2 // A person can grant access only at a limited rate.
+	SeparateTokenLimit    Command = 2 // Sessions and tokens have separate limits, and no valid token is evicted.
+	TrashedSharesYield    Command = 2 // At the limit of shares, the share of a deleted list makes room.
+	NamedPeople           Command = 2 // To-dos record and show who added and completed them.
+	OwnerSetsZone         Command = 2 // Only the owner's commands and undos change the time zone of a list.
+	WholeListRights       Command = 2 // A guest cannot set a list's zone, nor a scoped token use lists deleted before it.
+	HiddenMoves           Command = 2 // Only the owner learns where a to-do was moved if it has left that place.
+	ScopeExcludesSettings Command = 2 // A scoped token cannot change its person's settings.
+	ClearedPreferences    Command = 2 // The first person also clears the preference from before there were accounts.
+	DailySummary          Command = 2 // Setting the time of the daily summary schedules it.
+	Notices               Command = 2 // A change queues notices for the other people on its list.
+	RenameMarksAlarms     Command = 2 // Renaming a list raises MarkRev, so the leader schedules its alarms again.
+	TargetResults         Command = 2 // A target keeps the result of its last delivery.
+	PushCleanup           Command = 2 // Push subscriptions are deleted when they or their key are replaced.
+	RestoreKeepsRights    Command = 2 // A restore adjusts shares, scopes and targets to the cluster's people and lists.
+	UndoCountsOnce        Command = 2 // A subtask that an undo puts back counts once against the limit.
+	MoveKeepsFileName     Command = 2 // A moved to-do keeps its CalDAV file name, unless that is taken.
+	LateAdoption          Command = 2 // A to-do that waits for its parent is also attached after a move or a cycle.
+	NonVoters             Command = 2 // A member can be added that gets no vote until it is promoted.
+)
+
+// The rules of clusters from version 2.
+const (
+	UsageCounters       Cluster = 2 // The replica counts what each person holds of the shared pools.
+	KeysLeaveInAnyOrder Cluster = 2 // An idempotency key may be evicted before an older one.
+	Audiences           Cluster = 2 // A change stores who could read it.
+	ChangeNotices       Cluster = 2 // Snoozes and notices are kept up to date with each change.
+	ReminderListNumbers Cluster = 2 // A queued reminder stores the number of its list.
+	TargetMakers        Cluster = 2 // A target stores the token or session with which it ends.
+	BackupRows          Cluster = 2 // Backups have format 3, with the newer tables and the cluster's version.
+)
+
+// The rules of commands from version 3.
+const (
+	SharedListsKeepZone Command = 3 // A shared list keeps its time zone when its owner travels.
+	ChosenZones         Command = 3 // A time zone that is set on a list counts as chosen, and stays.
+	ListedSections      Command = 3 // A section takes the list's spelling, and the list remembers its former names.
+	MoveChecksSection   Command = 3 // A moved to-do keeps its section only if the new list has it.
+	SectionsInQuota     Command = 3 // New sections are checked against the quota.
+	PrunedListOrders    Command = 3 // Ordering a list drops the person's order of lists that are no longer shared.
+	LinksBelongToLists  Command = 3 // Public links are counted, managed and purged by list, whoever made them.
+	AdminsInheritShared Command = 3 // An admin inherits a dismissed person's list even if it is shared with them.
+	UndoHidesTitles     Command = 3 // An undo does not show the title of a skipped to-do that was moved or purged.
+	RepeatedTurnNotice  Command = 3 // A person gets a notice when the next turn is theirs again.
+	NoticeRuns          Command = 3 // Notices beyond the limit of a message are kept as runs of IDs.
+	FairFailedMessages  Command = 3 // At the limit of failed messages, the person who has most loses one.
+	ResendRate          Command = 3 // Sending a failed message again counts against the rate of its target.
+	FutureKeysYield     Command = 3 // A full table may evict an idempotency key that a wrong clock dated ahead.
+	RestoreKeepsTime    Command = 3 // A backup with a future date does not move the cluster's time.
+)
+
+// The rules of clusters from version 3.
+const (
+	StoredZones      Cluster = 3 // Shared lists store a time zone, and readers get their times in it.
+	Invitations      Cluster = 3 // A new person without a password is marked as invited.
+	TokenRevs        Cluster = 3 // A scoped token stores the first rev after it was made.
+	ShareRevs        Cluster = 3 // A share stores the rev at which it began.
+	MovedIndex       Cluster = 3 // The copies that moved to-dos leave in the trash have an index.
+	Attachments      Cluster = 3 // The replica holds attached files, and backups have format 4.
+	BackupTrashNames Cluster = 3 // In a backup, a moved to-do may point to a list in the trash.
+)
+
+// The rules of commands from version 4.
+const (
+	SharingNeedsAccounts   Command = 4 // Sharing a list is refused while there are no accounts.
+	FirstPersonIsNewcomer  Command = 4 // The first person starts as a newcomer, unless a default reminder is set.
+	UploadReservations     Command = 4 // An upload reserves its room first, and takes no chunks once it has expired.
+	ImportedFiles          Command = 4 // An imported comment can have a file.
+	ReplacingNeedsRight    Command = 4 // Replacing a comment needs the right to delete it.
+	CommentKeepers         Command = 4 // A guest who moves a to-do gains no right to delete the comments of others.
+	UntoldComments         Command = 4 // A comment that concerns no other reader is news for the list's writers.
+	AnswersExpire          Command = 4 // A mark drops old results and expired idempotency keys.
+	RestoreKeepsJoinTokens Command = 4 // A restore keeps the cluster's join tokens.
+	MoveKeepsInstant       Command = 4 // A due time keeps its instant when it moves to a list in another zone.
+	AddKeepsLastCompletion Command = 4 // A new repeating to-do can bring the time of its last completion.
+	UndoFollowsMoves       Command = 4 // An undo treats repeated and undone moves as one move back.
+	UndoKeepsComments      Command = 4 // The undo of a move is refused if the comments cannot come back.
+)
+
+// The rules of clusters from version 4.
+const (
+	NoStrayShares     Cluster = 4 // No share is stored while there are no accounts.
+	EveryListHasPayer Cluster = 4 // A list gets a payer even if it takes a name that the same command freed.
+	RenamingRev       Cluster = 4 // The replica stores the rev at which a person was last renamed.
+	SweepCountsOnce   Cluster = 4 // A sweep drops a copy that points into its own list only once.
+	UntitledMessages  Cluster = 4 // Queued messages store where their to-dos are, and no titles.
+	BackupSettings    Cluster = 4 // Backups have format 5, with the cluster's settings.
+)
+
+// The rules of commands from version 5.
+const (
+	ReplayedReminder    Command = 5 // The idempotency key of an add keeps the default reminder that the add got.
+	ConflictNamesHolder Command = 5 // The refusal of a UID that is taken names the to-do that has it.
+)
+
+// The rules of clusters from version 5.
+const (
+	IdleTokensKeepTargets Cluster = 5 // After its idle timeout a token stays listed, and its targets go on.
+)
