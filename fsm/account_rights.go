@@ -166,7 +166,8 @@ func (r rows) listNum(stored string) uint64 {
 // returns the code and the index of the refused operation. A list that the actor may not read is reported as missing.
 func (a *actor) authorize(cmd *todo.Command) (code todo.Code, at int) {
 	if !a.hasAccounts() {
-		if a.follows(rule.SharingNeedsAccounts) && len(cmd.Ops) > 0 && cmd.Ops[0].Kind == todo.Share && cmd.Ops[0].May != todo.NoRight {
+		shares := len(cmd.Ops) > 0 && cmd.Ops[0].Kind == todo.Share && cmd.Ops[0].May != todo.NoRight
+		if shares && a.follows(rule.SharingNeedsAccounts) {
 			return NoAccounts, 0
 		}
 		return todo.OK, 0
@@ -174,6 +175,7 @@ func (a *actor) authorize(cmd *todo.Command) (code todo.Code, at int) {
 	if a.anonymous() {
 		return SignedOut, 0
 	}
+
 	for i := range cmd.Ops {
 		op := &cmd.Ops[i]
 		if op.Kind == todo.Undo {

@@ -24,7 +24,8 @@ func (r *Replica) ApplyBatch(logs []*raft.Log) []any {
 		n, err := r.applySome(logs[i:], responses[i:])
 		i += n
 		if restore, ok := errors.AsType[*backupRestore](err); ok {
-			if responses[i], err = restore.run(); err == nil {
+			responses[i], err = restore.run()
+			if err == nil {
 				i++
 			}
 		}
@@ -74,6 +75,7 @@ func (r *Replica) applyLog(log *raft.Log) (results []Result, err error) {
 		m.ConfIndex, m.Conf = log.Index, append([]byte(nil), log.Data...)
 		return nil, nil
 	}
+
 	header, cmds, err := DecodeLogEntry(log.Data)
 	if err != nil {
 		return nil, err
@@ -81,6 +83,7 @@ func (r *Replica) applyLog(log *raft.Log) (results []Result, err error) {
 	if err := r.findRestore(log, header, cmds); err != nil {
 		return nil, err
 	}
+
 	results = make([]Result, len(cmds))
 	if header.Term != 0 && header.Term != log.Term {
 		// The leader lost its term and won a later one before it noticed. Commands that it batched in the old term must
@@ -92,13 +95,16 @@ func (r *Replica) applyLog(log *raft.Log) (results []Result, err error) {
 	} else {
 		m.Time = max(m.Time, header.Time)
 	}
+
 	marked := false
 	for i := range cmds {
-		if results[i], err = r.applyNumbered(&cmds[i]); err != nil {
+		results[i], err = r.applyNumbered(&cmds[i])
+		if err != nil {
 			return nil, err
 		}
 		marked = marked || cmds[i].Type == TypeMark
 	}
+
 	r.storeMoved()
 	m.Index, m.Term = log.Index, log.Term
 	if marked {
@@ -112,6 +118,7 @@ func (r *Replica) applyNumbered(c *Command) (Result, error) {
 	if err := r.known(c); err != nil {
 		return Result{}, err
 	}
+
 	ses := r.sessions[c.Session]
 	if c.Session != 0 {
 		if ses == nil {
@@ -124,10 +131,12 @@ func (r *Replica) applyNumbered(c *Command) (Result, error) {
 			return res, nil
 		}
 	}
+
 	res, err := r.applyCommand(c)
 	if err != nil {
 		return Result{}, err
 	}
+
 	row := AppendResult(boltstore.NewRow(64+len(c.Payload)), &res)
 	r.meta.extendChain(c.Payload, row[1:])
 	if ses != nil && r.sessions[c.Session] == ses { // unless the command closed it
@@ -146,22 +155,35 @@ func (r *Replica) known(c *Command) error {
 
 // applyCommand applies a command of any type. None of its changes become visible if it returns an error.
 func (r *Replica) applyCommand(c *Command) (res Result, err error) {
-	by := &r.by
-	if !by.authenticate(c.Principal, r.rows(), &r.meta, r.meta.Time, r.credentials) {
+	by, ok := r.identifySender(c)
+	if !ok {
 		return r.result(SignedOut), nil
 	}
-	by.rules = uint64(c.Version)
-	r.cacheCredential(&by.cred)
-	if by.cred.Idle != 0 && r.meta.Time-by.cred.Used >= seenEvery {
-		r.applySeen(by)
-	}
+
 	spec := c.Type.spec()
 	if !spec.from.includes(by) {
 		return r.result(Forbidden), nil
 	}
+
 	res, err = spec.apply(r, c, by)
 	r.storeUsage()
 	return res, err
+}
+
+// identifySender sets r.by to the sender of a command, and records that the credential was used. It returns false if the
+// credential is unknown or has expired.
+func (r *Replica) identifySender(c *Command) (*actor, bool) {
+	by := &r.by
+	if !by.authenticate(c.Principal, r.rows(), &r.meta, r.meta.Time, r.credentials) {
+		return nil, false
+	}
+	by.rules = uint64(c.Version)
+
+	r.cacheCredential(&by.cred)
+	if by.cred.Idle != 0 && r.meta.Time-by.cred.Used >= seenEvery {
+		r.applySeen(by)
+	}
+	return by, true
 }
 
 // result returns a Result with the given code at the current rev.

@@ -92,7 +92,8 @@ func (v *View) Activity(list, by string, from ActivityPlace, limit int) (page []
 	return page, next
 }
 
-// firstChange returns the rev of the oldest change in the histories of a list. It returns 0 if they have more than fewChanges.
+// firstChange returns the rev of the oldest change in the histories of a list. It returns math.MaxUint64 if they are empty,
+// and 0 if they have more than fewChanges.
 func (r rows) firstChange(num uint64) uint64 {
 	first, count, prefix := uint64(math.MaxUint64), 0, numKey(tabHistory, num)
 	r.ScanShared(prefix, after(prefix), func(_ string, payload []byte) bool {

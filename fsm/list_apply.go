@@ -5,8 +5,7 @@ import (
 	"todod/fsm/todo"
 )
 
-// applyKeyed applies a command on lists once for each idempotency key. The same request gets the same result again; another
-// request with the key is refused.
+// applyKeyed applies a command on lists. It checks the rights first, and then the idempotency key, if there is one.
 func (r *Replica) applyKeyed(c *Command, by *actor) (Result, error) {
 	cmd, err := DecodeTodo(c.Payload)
 	if err != nil {
@@ -19,32 +18,39 @@ func (r *Replica) applyKeyed(c *Command, by *actor) (Result, error) {
 	if c.Key != "" {
 		print = fingerprint(requestPayload(c.Payload, &cmd)) // before authorize, which changes the names
 	}
+
 	if code, at := by.authorize(&cmd); code != todo.OK {
 		res := r.result(code)
 		res.At = at
 		return res, nil
 	}
+
 	if c.Key == "" {
 		return r.applyTodo(&cmd, by), nil
 	}
-	m := &r.meta
-	key := keyHash(by.id, c.Key)
+	return r.applyOnce(&cmd, by, keyHash(by.id, c.Key), print), nil
+}
+
+// applyOnce applies a command once for its idempotency key. A request with the same fingerprint gets the same result again.
+// Another request with the key is refused.
+func (r *Replica) applyOnce(cmd *todo.Command, by *actor, key, print string) Result {
 	if row, ok := r.keyRow(key); ok {
-		if m.age(row.time) < r.limits.keyLife {
-			return r.replay(&row, print, &cmd), nil
+		if r.meta.age(row.time) < r.limits.keyLife {
+			return r.replay(&row, print, cmd)
 		}
 		r.dropKey(row.seq, key, &row)
 	}
 	if !r.makeRoomForKey(by) {
-		return r.result(KeysFull), nil
+		return r.result(KeysFull)
 	}
-	res := r.applyTodo(&cmd, by)
+
+	res := r.applyTodo(cmd, by)
 	switch res.Code {
 	case todo.Outdated, OverQuota, TooManyGrants, NoBytes, AttachmentsFull: // these may be tried again with the same key
 	default:
-		r.storeKey(key, print, &cmd, &res)
+		r.storeKey(key, print, cmd, &res)
 	}
-	return res, nil
+	return res
 }
 
 // makeRoomForKey reports whether there is room for another idempotency key of the actor, after dropping old ones.
@@ -62,58 +68,57 @@ func (r *Replica) applyTodo(cmd *todo.Command, by *actor) Result {
 	return res
 }
 
-// applyStored is applyTodo with stored names in the command and in the result.
+// applyStored decides, admits, stores and announces a command on lists. The command and the result have the stored names of lists.
 func (r *Replica) applyStored(cmd *todo.Command, by *actor) Result {
-	m := &r.meta
-	rev := m.Rev + 1
-	out := r.view.decide(cmd, by, m, r.follows(rule.BoundedBatches))
-	r.txn = r.view.txn
+	res, changes := r.decide(cmd, by)
 	defer r.releaseTxn()
-	res := r.result(out.Code)
+	if len(changes) == 0 {
+		return res
+	}
+
+	if code := r.admit(cmd, by); code != todo.OK {
+		return r.result(code)
+	}
+
+	r.meta.Rev++
+	res.Rev = r.meta.Rev
+	readers := r.storeDecision(cmd, changes, by)
+
+	r.announce(cmd, changes, readers)
+	return res
+}
+
+// decide computes the result of a command, and leaves its new rows in r.txn. It stores nothing. changes includes side effects,
+// such as those on subtasks. It is empty if the command is refused or changes nothing.
+func (r *Replica) decide(cmd *todo.Command, by *actor) (res Result, changes []todo.Item) {
+	out := r.view.decide(cmd, by, &r.meta, r.follows(rule.BoundedBatches))
+	r.txn = r.view.txn
+
+	res = r.result(out.Code)
 	res.At, res.Items = out.At, out.Items
 	if out.Changes != nil && cmd.Ops[0].Kind == todo.Undo {
 		res.Items = out.Changes
 	}
+
 	if out.Code != todo.OK || !out.Changed() {
-		return res
+		return res, nil
 	}
-	if code := r.admit(cmd, by); code != todo.OK {
-		return r.result(code)
-	}
-	if code := r.admitFile(&cmd.Ops[0]); code != todo.OK {
-		return r.result(code)
-	}
-	m.Rev, res.Rev = rev, rev
-	changed := out.Items
 	if out.Changes != nil {
-		changed = out.Changes
+		return res, out.Changes
 	}
-	if by.hasAccounts() {
-		r.setAdders(changed, by)
-		r.setKeepers(cmd, by)
-		r.setUntold(&cmd.Ops[0], by)
-	}
-	to := r.audienceOf(changed)
-	r.storeTxn(by)
-	if by.namesPeople() {
-		if to != nil && len(to.people) == 1 {
-			by.cache.list = changed[0].List // it is not shared, so addedBy has nothing to look up
-		} else {
-			r.storeAddTraces(rev, by.id)
-		}
-	}
-	r.storeTraces(rev, by.id)
-	r.storeTrash() // after storeTraces: it deletes the histories of entries that are gone
-	if m.has(rule.ChangeNotices) {
-		r.followSnoozes()
-		r.queueNotices(cmd, changed, to)
-	}
-	r.storeChange(rev, changed, to)
-	return res
+	return res, out.Items
 }
 
-// admit checks the changes in r.txn against the limits of each person.
+// admit checks that there is room for the changes in r.txn, and that the file of a new attachment has arrived.
 func (r *Replica) admit(cmd *todo.Command, by *actor) todo.Code {
+	if code := r.checkQuotas(cmd, by); code != todo.OK {
+		return code
+	}
+	return r.admitFile(&cmd.Ops[0])
+}
+
+// checkQuotas checks the changes in r.txn against the limits of each person.
+func (r *Replica) checkQuotas(cmd *todo.Command, by *actor) todo.Code {
 	if !r.follows(rule.Quotas) || !by.hasAccounts() {
 		return todo.OK
 	}
@@ -121,10 +126,49 @@ func (r *Replica) admit(cmd *todo.Command, by *actor) todo.Code {
 	if r.overQuota(cmd) {
 		return OverQuota
 	}
-	if s := r.txn.Sharing; s != nil && s.May > r.rows().shared(s.Num, s.Person) && !r.takeGrant(by) {
+
+	s := r.txn.Sharing
+	grants := s != nil && s.May > r.rows().shared(s.Num, s.Person)
+	if grants && !r.takeGrant(by) {
 		return TooManyGrants
 	}
 	return todo.OK
+}
+
+// storeDecision writes the rows in r.txn with their authors, their history and the trash. It returns who may read the changes.
+func (r *Replica) storeDecision(cmd *todo.Command, changes []todo.Item, by *actor) *audience {
+	if by.hasAccounts() {
+		r.setAdders(changes, by)
+		r.setKeepers(cmd, by)
+		r.setUntold(&cmd.Ops[0], by)
+	}
+	readers := r.audienceOf(changes) // before storeTxn, which may change the shares
+
+	r.storeTxn(by)
+	r.storeHistory(changes, readers, by)
+	r.storeTrash() // after storeHistory: it deletes the histories of entries that are gone
+	return readers
+}
+
+// storeHistory records the changes in the histories of their entries. An add is recorded only in a shared list.
+func (r *Replica) storeHistory(changes []todo.Item, readers *audience, by *actor) {
+	if by.namesPeople() {
+		if readers != nil && len(readers.people) == 1 {
+			by.cache.list = changes[0].List // it is not shared, so addedBy has nothing to look up
+		} else {
+			r.storeAddTraces(r.meta.Rev, by.id)
+		}
+	}
+	r.storeTraces(r.meta.Rev, by.id)
+}
+
+// announce updates snoozes, queues notices for people, and writes the change row that clients and webhooks follow.
+func (r *Replica) announce(cmd *todo.Command, changes []todo.Item, readers *audience) {
+	if r.meta.has(rule.ChangeNotices) {
+		r.followSnoozes()
+		r.queueNotices(cmd, changes, readers)
+	}
+	r.storeChange(r.meta.Rev, changes, readers)
 }
 
 // storeTxn writes the rows of the lists and entries that a command changed.
@@ -137,23 +181,27 @@ func (r *Replica) storeTxn(by *actor) {
 		}
 		r.storeList(&tx.Lists[i])
 	}
+
 	for i := range tx.Entries {
 		r.unindex(&tx.Entries[i])
 	}
 	for i := range tx.Entries {
 		r.storeEntry(&tx.Entries[i])
 	}
+
 	for i := range tx.Renamed {
 		r.storeName(&tx.Renamed[i], r.meta.Rev)
 		if r.meta.hasAccounts() {
 			r.renameScopes(tx.Renamed[i].From, tx.Renamed[i].To)
 		}
 	}
+
 	r.storeWatermarks()
 	r.storeComments()
 	for _, num := range tx.Unlinked {
 		r.unlink(num)
 	}
+
 	if tx.Sharing != nil {
 		r.storeSharing(tx.Sharing, tx.Lists[0].Name)
 		r.audit(by.id, auditShare(tx.Sharing.May), tx.Sharing.Person, tx.Lists[0].Name)

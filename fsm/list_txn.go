@@ -25,9 +25,14 @@ func (v *applyView) decide(cmd *todo.Command, by *actor, m *meta, bounded bool) 
 		v.txn, v.read = todo.NewTxn(v), 0
 		v.txn.Owners = v
 	}
-	v.rows, v.meta, v.sender = by.rows, m, by.self()
-	v.txn.Rules, v.txn.Bounded = by.rules, bounded
-	if v.txn.By = ""; by.namesPeople() {
+	v.rows = by.rows
+	v.meta = m
+	v.sender = by.self()
+
+	v.txn.Rules = by.rules
+	v.txn.Bounded = bounded
+	v.txn.By = ""
+	if by.namesPeople() {
 		v.txn.By = by.id
 	}
 	return v.txn.Do(*cmd, m.Time, m.Rev+1)

@@ -247,25 +247,35 @@ func (v *View) Scan(list string, q *Query, visit func(e *todo.Entry) bool) {
 		return
 	}
 	buf := &entryBuffer{}
-	decode := func(row []byte) *todo.Entry {
+	visitRow := func(row []byte) bool {
 		e := buf.decode(row)
 		v.nameEntry(list, e, &buf.more)
-		return e
+		return visit(e)
 	}
+
 	if q.Date == "" && q.From == "" && q.To == "" {
-		from := numKey(tabEntry, num, q.After.ID+1)
-		v.rows.ScanShared(from, after(numKey(tabEntry, num)), func(_ string, payload []byte) bool {
-			return visit(decode(payload))
-		})
-		return
+		v.scanByID(num, q, visitRow)
+	} else {
+		v.scanByDate(num, q, visitRow)
 	}
+}
+
+// scanByID visits the rows of a list's entries after q.After, in the order in which they were added.
+func (v *View) scanByID(num uint64, q *Query, visit func(row []byte) bool) {
+	from := numKey(tabEntry, num, q.After.ID+1)
+	v.rows.ScanShared(from, after(numKey(tabEntry, num)), func(_ string, row []byte) bool { return visit(row) })
+}
+
+// scanByDate visits the rows of the entries that the index by date has for a query.
+func (v *View) scanByDate(num uint64, q *Query, visit func(row []byte) bool) {
 	from, below, ok := q.dates(num)
 	if !ok {
 		return
 	}
 	last := uint64(0)
 	v.rows.ScanShared(from, below, func(key string, _ []byte) bool {
-		id, row := lastNum(key), []byte(nil)
+		id := lastNum(key)
+		var row []byte
 		if id == last+1 { // entries of one day are often added one after the other
 			row = v.rows.Next(numKey(tabEntry, num, id))
 		} else {
@@ -275,7 +285,7 @@ func (v *View) Scan(list string, q *Query, visit func(e *todo.Entry) bool) {
 		if row == nil {
 			boltstore.PanicCorrupt(errors.New("the index by date names a missing entry"))
 		}
-		return visit(decode(row))
+		return visit(row)
 	})
 }
 

@@ -97,7 +97,8 @@ func newWalker(r io.ReaderAt, size int64, tx uint64) (w *walker, whole bool, err
 	return &walker{r: r, meta: m, used: make([]uint64, m.pages/64+1)}, whole, nil
 }
 
-// newest returns the meta page of a transaction.
+// newest returns the meta page of a transaction, or the newest valid one if tx is 0. whole is true if both meta pages are valid.
+// It fails with ErrGone if no valid page has the transaction.
 func newest(r io.ReaderAt, tx uint64) (m meta, whole bool, err error) {
 	first, err := readMeta(r, 0)
 	if err != nil {

@@ -244,6 +244,23 @@ func (o Decision) Changed() bool {
 	return false
 }
 
+// addItem records the result of an operation.
+func (o *Decision) addItem(item Item) {
+	o.Items = append(o.Items, item)
+	if o.Changes != nil {
+		o.Changes = append(o.Changes, item)
+	}
+}
+
+// addSideEffects records changes that no operation names. Changes stays nil until there is one.
+func (o *Decision) addSideEffects(effects []Item) {
+	if o.Changes != nil {
+		o.Changes = append(o.Changes, effects...)
+	} else if len(effects) > 0 {
+		o.Changes = slices.Concat(o.Items, effects)
+	}
+}
+
 // resolve replaces references to earlier operations of a batch by the IDs of the entries that they created.
 func resolve(op Op, items []Item) Op {
 	if i := op.IDOf; i > 0 && i <= uint64(len(items)) {

@@ -1,10 +1,6 @@
 package todo
 
-import (
-	"slices"
-
-	"todod/fsm/internal/rule"
-)
+import "todod/fsm/internal/rule"
 
 // View is the state that a command reads. The parameter num is the number of a list.
 type View interface {
@@ -121,17 +117,20 @@ func (tx *Txn) NextNum() uint64 { return tx.nextNum }
 func (tx *Txn) Do(cmd Command, now int64, rev uint64) Decision {
 	tx.reset()
 	clear(tx.stored)
-	tx.cost, tx.senderZone = cost{batch: tx.Bounded && len(cmd.Ops) > 1}, cmd.Zone
-	items, changes := make([]Item, 0, len(cmd.Ops)), []Item(nil)
+	tx.cost = cost{batch: tx.Bounded && len(cmd.Ops) > 1}
+	tx.senderZone = cmd.Zone
+
+	out := Decision{Items: make([]Item, 0, len(cmd.Ops))}
 	for i := range cmd.Ops {
 		op := &cmd.Ops[i]
-		if op.IDOf|op.ParentOf != 0 {
-			resolved := resolve(*op, items)
+		if op.IDOf != 0 || op.ParentOf != 0 {
+			resolved := resolve(*op, out.Items)
 			op = &resolved
 		}
 		if !tx.expects(cmd.Lists, op) {
 			return Decision{Code: NoList, At: i}
 		}
+
 		item, code := tx.op(op, now, rev)
 		if over := tx.checkBounds(&item); over != OK {
 			return Decision{Code: over, At: i}
@@ -139,22 +138,16 @@ func (tx *Txn) Do(cmd Command, now int64, rev uint64) Decision {
 		if code != OK {
 			return tx.refused(code, i, item)
 		}
-		if changes == nil && len(tx.also) > 0 {
-			changes = append(make([]Item, 0, len(items)+1+len(tx.also)), items...)
-		}
-		if items = append(items, item); changes != nil {
-			changes = append(append(changes, item), tx.also...)
-			tx.also = tx.also[:0]
-		}
+
+		out.addItem(item)
+		out.addSideEffects(tx.also)
+		tx.also = tx.also[:0]
 	}
+
 	if cmd.Zone != "" {
-		if moved := tx.setZone(cmd.Zone, rev); moved != nil && changes == nil {
-			changes = slices.Concat(items, moved)
-		} else {
-			changes = append(changes, moved...)
-		}
+		out.addSideEffects(tx.setZone(cmd.Zone, rev))
 	}
-	return Decision{Items: items, Changes: changes}
+	return out
 }
 
 // reset drops all changes.

@@ -153,37 +153,73 @@ func (p *planner) remember(list string, e todo.Entry) *state {
 	return p.seen[name]
 }
 
-// change computes one operation and applies it to e.
+// change computes the values that follow from a put or a patch, stores them in the operation, and applies it to e.
 func (p *planner) change(op *todo.Op, e *state) error {
-	before, asked := e.Entry, todo.Changed(op, &e.Entry, p.now.UnixMilli())
+	before := e.Entry
+	asked := todo.Changed(op, &e.Entry, p.now.UnixMilli())
+
+	// The edit may change the rule and the calendar data.
 	var derived bool
 	e.Entry, derived = p.derived(op.List, withoutClearedX(op, before), p.fitted(op, &before, asked), false)
-	set := differing(&asked, &e.Entry)
-	derived = derived || set != 0
-	pinned := derived
-	ends := op.Next != nil && *op.Next == todo.Next{}
-	if asked.Done && !before.Done && asked.More.Get().Repeat != "" && asked.Date != "" && !ends { // Apply refuses a repeat without a date
+	fields := differing(&asked, &e.Entry)
+
+	// Completing a repeating to-do opens it again on its next date, unless the series is over.
+	completes := completesOccurrence(op, &before, &asked)
+	if completes {
 		done := e.Entry
 		if err := p.next(op, e); err != nil {
 			return err
 		}
-		if pinned = true; !e.Done {
-			e.Entry, derived = p.derived(op.List, &done, e.Entry, true)
-			if set = differing(&asked, &e.Entry) | todo.FieldDate | todo.FieldStart | todo.FieldRemind; derived {
-				keepRhythm(op.Next, &done, &e.Entry)
-			}
+		if !e.Done {
+			fields = p.deriveNext(op, e, &asked, &done)
 		}
 	}
-	if op.Derived = nil; derived && set != 0 {
-		only := (&todo.Entry{}).With(&todo.Fields{Set: set, Date: e.Date, More: e.More})
-		op.Derived = &todo.Fields{Set: set, Date: only.Date, More: only.More}
-	}
-	if pinned {
-		if op.At = e.before; e.from != nil && e.from.At == 0 {
-			e.from.At = e.of
-		}
+
+	op.Derived = onlyFields(&e.Entry, fields)
+	if derived || completes || fields != 0 {
+		e.pin(op)
 	}
 	return nil
+}
+
+// completesOccurrence reports whether an operation completes a repeating to-do, and so needs its next date.
+func completesOccurrence(op *todo.Op, before, asked *todo.Entry) bool {
+	if before.Done || !asked.Done {
+		return false
+	}
+	if op.Next != nil && *op.Next == (todo.Next{}) {
+		return false // the sender ends the series
+	}
+	return asked.More.Get().Repeat != "" && asked.Date != "" // Apply refuses a repeat without a date
+}
+
+// deriveNext adapts the calendar data of e, which has advanced from the occurrence done. It returns the fields for Op.Derived,
+// or 0 if Op.Next is enough.
+func (p *planner) deriveNext(op *todo.Op, e *state, asked, done *todo.Entry) todo.FieldSet {
+	var derived bool
+	e.Entry, derived = p.derived(op.List, done, e.Entry, true)
+	if !derived {
+		return 0
+	}
+	keepRhythm(op.Next, done, &e.Entry)
+	return differing(asked, &e.Entry) | todo.FieldDate | todo.FieldStart | todo.FieldRemind
+}
+
+// onlyFields returns a patch that sets some fields to their values in e. It returns nil for no fields.
+func onlyFields(e *todo.Entry, set todo.FieldSet) *todo.Fields {
+	if set == 0 {
+		return nil
+	}
+	only := (&todo.Entry{}).With(&todo.Fields{Set: set, Date: e.Date, More: e.More})
+	return &todo.Fields{Set: set, Date: only.Date, More: only.More}
+}
+
+// pin makes Apply refuse the command if the to-do, or its original, has changed since it was read.
+func (e *state) pin(op *todo.Op) {
+	op.At = e.before
+	if e.from != nil && e.from.At == 0 {
+		e.from.At = e.of
+	}
 }
 
 // withoutClearedX returns a to-do without x if a patch clears that, so that Derive keeps nothing of it.

@@ -31,7 +31,7 @@ type reading struct {
 	midnight bool
 	early    bool   // 1 to 5 o'clock, which defaults to the afternoon
 	either   bool   // 6 to 10 o'clock without am or pm, which defaults to the morning
-	spoken   bool   // 6 to 11 o'clock as people say it, which means the evening once that hour of today has passed
+	spoken   bool   // 6 to 11 o'clock without am or pm, as in "at 8". Typed at noon, that means 20:00
 	part     string // of the day: morning, afternoon, evening
 	wantsDay bool   // it is a time only next to a date: 9.30 may be a price
 

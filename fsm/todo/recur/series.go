@@ -163,30 +163,52 @@ func (s *Series) After(day string) iter.Seq2[Dates, Rule] {
 		if s.rule == nil {
 			return
 		}
-		r, d, lead := *s.rule, s.Regular, s.Regular.lead()
-		back, clock := 0, d.Time // the rule applies to this time, so many days before the due date
-		if s.Anchor == StartRule || lead == 0 || s.StartShift != 0 {
-			back, clock = lead-s.StartShift, d.StartTime
-		}
+		rule := *s.rule
+		dates := s.Regular
+		lead := dates.lead()
+
+		// The rule counts in its own days, which may lie before the due dates.
+		daysEarlier, clock := s.ruleTime(lead)
+		current := midnight(dayNumber(dates.Date) - daysEarlier)
+		passed := midnight(dayNumber(day) - daysEarlier)
 		excluded := map[int]bool{}
 		for date := range s.excluded {
-			excluded[dayNumber(date)-back] = true
+			excluded[dayNumber(date)-daysEarlier] = true
 		}
-		for from, passed := midnight(dayNumber(d.Date)-back), midnight(dayNumber(day)-back); ; {
-			next, steps, ok := r.next(from, passed, excluded)
-			date := next.AddDate(0, 0, back)
-			if !ok || r.count > 0 && steps >= r.count || !r.until.allows(next.AddDate(0, 0, -s.StartShift), clock, d.TZ) || date.Year() > lastYear {
+
+		for {
+			next, steps, ok := rule.next(current, passed, excluded)
+			dueDate := next.AddDate(0, 0, daysEarlier)
+			if !ok || dueDate.Year() > lastYear {
 				return
 			}
-			from, r.count, d.Date = next, max(0, r.count-steps), date.Format(time.DateOnly)
-			if d.Start != "" {
-				d.Start = date.AddDate(0, 0, -lead).Format(time.DateOnly)
+			if rule.count > 0 && steps >= rule.count {
+				return
 			}
-			if !yield(d, r) {
+			if !rule.until.allows(next.AddDate(0, 0, -s.StartShift), clock, dates.TZ) {
+				return
+			}
+
+			current = next
+			rule.count = max(0, rule.count-steps)
+			dates.Date = dueDate.Format(time.DateOnly)
+			if dates.Start != "" {
+				dates.Start = dueDate.AddDate(0, 0, -lead).Format(time.DateOnly)
+			}
+			if !yield(dates, rule) {
 				return
 			}
 		}
 	}
+}
+
+// ruleTime returns how many days before the due date the rule applies, and at which time of day. lead is the number of days from
+// the start to the due date.
+func (s *Series) ruleTime(lead int) (daysEarlier int, clock string) {
+	if s.Anchor == StartRule || lead == 0 || s.StartShift != 0 {
+		return lead - s.StartShift, s.Regular.StartTime
+	}
+	return 0, s.Regular.Time
 }
 
 // passed returns the last day whose occurrence is over at an instant. An occurrence that was moved past that day is not over.
