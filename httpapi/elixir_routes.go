@@ -36,7 +36,9 @@ func elixirAddEntry(req *request) error {
 	q := &req.query
 	q.require("list", "date", "title")
 	req.list = param(q, "list", "", req.listName)
-	if _, err := req.writeHere(todo.Op{Kind: todo.Add, Fields: todo.Fields{Date: q.date("date"), Title: q.text("title")}}); err != nil {
+
+	add := todo.Op{Kind: todo.Add, Fields: todo.Fields{Date: q.date("date"), Title: q.text("title")}}
+	if _, err := req.writeHere(add); err != nil {
 		return err
 	}
 	return req.send(http.StatusOK, textPlain, plainOK)
@@ -48,7 +50,9 @@ func elixirEntries(req *request) error {
 		return err
 	}
 	req.query.require("list", "date")
-	list, q := param(&req.query, "list", "", req.listName), fsm.Query{Date: req.query.date("date")}
+	list := param(&req.query, "list", "", req.listName)
+	q := fsm.Query{Date: req.query.date("date")}
+
 	r, err := req.read(server.Auto)
 	if err != nil {
 		return err

@@ -217,6 +217,8 @@ func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	}
 }
 
+// serve identifies the caller, checks the query, the path and the right that the route needs, and calls the handler. me is nil if
+// the resource lacks the method.
 func (s *Server) serve(req *request, res *resource, me *method) error {
 	if s.cors.handle(req, res) {
 		return nil
@@ -233,8 +235,10 @@ func (s *Server) serve(req *request, res *resource, me *method) error {
 	if me.ends != nil {
 		me.ends.setHeaders(req.w.Header())
 	}
+
 	req.identify() // first, because an invalid request without a principal gets 401
 	req.w.private = req.principal != "" && req.principal != unknown
+
 	req.query.known = me.params
 	if err := req.query.add(req.r.URL.RawQuery, res.strict); err != nil {
 		return err
@@ -245,6 +249,7 @@ func (s *Server) serve(req *request, res *resource, me *method) error {
 		}
 		return err
 	}
+
 	if me.who != anyone {
 		if err := req.checkPerson(); err != nil {
 			return err

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 
 	"todod/fsm"
 	"todod/fsm/todo"
@@ -27,6 +28,7 @@ func (req *request) write(cmd todo.Command) (res fsm.Result, err error) {
 	if cmd.Lists, err = req.expectedLists(); err != nil {
 		return res, err
 	}
+
 	ctx := req.r.Context()
 	if req.r.Header["Prefer"] != nil { // without it the node applies the same limit itself
 		bounded, cancel := req.bounded()
@@ -41,6 +43,18 @@ func (req *request) write(cmd todo.Command) (res fsm.Result, err error) {
 	if err != nil {
 		return res, err
 	}
+
+	req.setResultHeaders(&res)
+	if res.Code != todo.OK {
+		err = req.explainRefusal(&cmd, &res)
+		return res, err
+	}
+	req.applied = true
+	return res, nil
+}
+
+// setResultHeaders reports the rev of a result, and whether the result is that of an earlier request.
+func (req *request) setResultHeaders(res *fsm.Result) {
 	h := req.w.Header()
 	req.header("Todod-Index", strconv.FormatUint(res.Rev, 10))
 	if res.Code == todo.OK && (todo.Decision{Items: res.Items}).Changed() {
@@ -49,21 +63,27 @@ func (req *request) write(cmd todo.Command) (res fsm.Result, err error) {
 	if res.Replayed {
 		h["Idempotency-Replayed"] = isTrue
 	}
-	if res.Code == todo.Moved && res.At < len(cmd.Ops) && req.wasPurged(&cmd.Ops[res.At], res.Rev) {
+}
+
+// explainRefusal returns the problem for a refused command. If a moved entry was purged since, it changes res to say that the
+// entry is missing.
+func (req *request) explainRefusal(cmd *todo.Command, res *fsm.Result) error {
+	if res.At >= len(cmd.Ops) {
+		return problem.Refused(res, cmd.Batch)
+	}
+	op := &cmd.Ops[res.At]
+	if res.Code == todo.Moved && req.wasPurged(op, res.Rev) {
 		res.Code, res.Items = todo.NoEntry, nil
 	}
-	if res.Code != todo.OK {
-		f := problem.Refused(&res, cmd.Batch)
-		if res.Code == todo.NoEntry && res.At < len(cmd.Ops) && cmd.Ops[res.At].Key != "" {
-			f.Detail = strings.Replace(f.Detail, problem.Refusal(todo.NoEntry).Detail, noKey, 1)
-		}
-		if res.Code == todo.NoList && res.At < len(cmd.Ops) {
-			f.Detail += req.renameHint(cmd.Ops[res.At].List, res.Rev)
-		}
-		return res, f
+
+	f := problem.Refused(res, cmd.Batch)
+	if res.Code == todo.NoEntry && op.Key != "" {
+		f.Detail = strings.Replace(f.Detail, problem.Refusal(todo.NoEntry).Detail, noKey, 1)
 	}
-	req.applied = true
-	return res, nil
+	if res.Code == todo.NoList {
+		f.Detail += req.renameHint(op.List, res.Rev)
+	}
+	return f
 }
 
 // idempotencyKey returns the key of a request, "" if it has none.
@@ -80,44 +100,60 @@ func idempotencyKey(h http.Header) (string, error) {
 	return key, nil
 }
 
-// propose submits a command to the cluster. If the command completes repeating entries, propose first computes their next dates,
-// because only the request has the client's time zone. It also adapts the calendar objects of edited entries. A stale read is
-// enough for both. A bulk change needs a linearizable read, or it could miss acknowledged entries. So does a scope: Apply cannot
-// tell that it was ignored because this node did not know of the repeat yet.
+// propose adds the client's time and zone to a command, and submits it to the cluster.
 func (req *request) propose(ctx context.Context, cmd todo.Command, opt server.WriteOptions) (fsm.Result, error) {
-	reader, made := req.query.zone(), req.query.made()
+	reader := req.query.zone()
+	made := req.query.made()
 	here := param(&req.query, "here", reader, due.Zone) // a late change was made in one zone, and is sent from another
 	scope := format.Scope(req.query.oneOf("scope", "must be occurrence or series", api.ScopeOccurrence, api.ScopeSeries))
 	if err := req.query.err; err != nil {
 		return fsm.Result{}, err
 	}
+
 	for i := range cmd.Ops {
 		cmd.Ops[i].Made = made
 	}
 	if here != nil {
 		cmd.Zone = here.String()
 	}
+
 	if !editsEntries(&cmd) && req.choose == nil {
 		return req.s.node.Write(ctx, cmd, opt)
 	}
+	return req.proposeEdits(ctx, cmd, opt, reader, scope)
+}
+
+// proposeEdits computes the next dates of the repeating entries that a command completes, and then submits it. Only the request
+// has the client's time zone for that. It also adapts the calendar objects of edited entries. A stale read is enough for both.
+//
+// A bulk change needs a linearizable read, or it could miss acknowledged entries. So does a scope: Apply cannot tell that it was
+// ignored because this node did not know of the repeat yet.
+func (req *request) proposeEdits(ctx context.Context, cmd todo.Command, opt server.WriteOptions, reader *time.Location, scope format.Scope) (fsm.Result, error) {
 	cmd.Accounts = req.principal != ""
 	if err := propose.Check(&cmd); err != nil { // normalises list names to NFC for lookups
 		return fsm.Result{}, err
 	}
 	ctx, cancel := context.WithTimeout(ctx, req.s.cfg.RequestTimeout)
 	defer cancel()
-	var ops []todo.Op
+
+	bulk := req.choose != nil
 	plan := propose.Edits
-	if scope == format.Series && (req.choose == nil || req.byID) { // a bulk change keeps the rules, because nobody has looked at them
+	if scope == format.Series && (!bulk || req.byID) { // a bulk change keeps the rules, because nobody has looked at them
 		plan = propose.SeriesEdits
 	}
-	p := server.Proposal{Level: server.Stale, Principal: req.principal, Work: func(r *server.Reading) (todo.Command, server.WriteOptions, error) {
+	level := server.Stale
+	if bulk || scope != "" {
+		level = server.Linearizable
+	}
+
+	var ops []todo.Op // of the last attempt
+	work := func(r *server.Reading) (todo.Command, server.WriteOptions, error) {
 		worked := cmd
 		worked.Ops = slices.Clone(cmd.Ops)
 		if scope != "" && r.Version() < 2 {
 			return worked, opt, problem.New(api.CodeVersion, "scope needs cluster version 2: upgrade all nodes first")
 		}
-		if req.choose != nil {
+		if bulk {
 			if err := req.choose(ctx, r, &worked); err != nil {
 				return worked, opt, err
 			}
@@ -125,24 +161,26 @@ func (req *request) propose(ctx context.Context, cmd todo.Command, opt server.Wr
 		ops = worked.Ops
 		err := plan(&worked, r, req.s.cfg.Now(), reader, dav.Editor(r, false, scope))
 		return worked, opt, err
-	}, Again: func(res *fsm.Result) bool {
-		// Do not retry an operation that is pinned to a rev.
-		return res.Code == todo.Outdated && (req.choose != nil || cmd.Ops[res.At].At == 0)
-	}}
-	if req.choose != nil || scope != "" {
-		p.Level = server.Linearizable
 	}
-	res, err := server.Propose(ctx, req.s.node, p)
-	if err == nil && res.Code == todo.OK && scope != "" {
+	again := func(res *fsm.Result) bool {
+		// Do not retry an operation that is pinned to a rev.
+		return res.Code == todo.Outdated && (bulk || cmd.Ops[res.At].At == 0)
+	}
+	res, err := server.Propose(ctx, req.s.node, server.Proposal{Level: level, Principal: req.principal, Work: work, Again: again})
+	if err != nil || res.Code != todo.OK {
+		return res, err
+	}
+
+	if scope != "" {
 		req.awaitRev(ctx, res.Rev) // the next edit at this node must see the moved occurrence
 	}
-	if err == nil && res.Code == todo.OK && slices.ContainsFunc(ops, func(op todo.Op) bool { return op.MayComplete() }) {
+	if slices.ContainsFunc(ops, func(op todo.Op) bool { return op.MayComplete() }) {
 		req.noteEndedSeries(res.Items)
 	}
-	if err == nil && res.Code == todo.OK && len(ops) == len(res.Items) {
+	if len(ops) == len(res.Items) {
 		req.noteRules(ops, res.Items, scope, reader)
 	}
-	return res, err
+	return res, nil
 }
 
 // noteEndedSeries warns in the Todod-Note header if a completion has ended a series of a CalDAV client. It names the first.

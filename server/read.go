@@ -14,19 +14,10 @@ func (n *Node) Read(ctx context.Context, opt ReadOptions) (*Reading, error) {
 	if err != nil {
 		return nil, err
 	}
-	level := opt.Level
-	if level == Linearizable || level == Auto {
-		err := g.AwaitReadIndex(ctx)
-		switch successor := g.successor(); { // it may have acknowledged writes that this cluster lacks
-		case successor != nil && opt.Strict && level == Linearizable:
-			return nil, nodeerr.Refuse(nodeerr.Joining, "node %s was recovered as a new cluster, so this old one has only stale data: ask %[1]s, or read at the consistency stale", successor.Node)
-		case successor == nil && err == nil:
-			level = Linearizable
-		case err == nil, level == Auto && ctx.Err() == nil:
-			level = Stale
-		default:
-			return nil, &nodeerr.Error{Kind: nodeerr.NoLeader, Leader: g.LeaderID(), Detail: "no leader was confirmed in time: try again"}
-		}
+
+	level, err := g.awaitLevel(ctx, opt)
+	if err != nil {
+		return nil, err
 	}
 	if level != Linearizable {
 		if err := g.checkData(); err != nil {
@@ -36,6 +27,7 @@ func (n *Node) Read(ctx context.Context, opt ReadOptions) (*Reading, error) {
 	if err := g.AwaitRev(ctx, opt.MinRev); err != nil {
 		return nil, err
 	}
+
 	view, err := g.replica.View()
 	if err != nil {
 		return nil, nodeerr.NodeStopping()
@@ -46,6 +38,27 @@ func (n *Node) Read(ctx context.Context, opt ReadOptions) (*Reading, error) {
 	}
 	n.metrics.reads.WithLabelValues(string(level)).Inc()
 	return &Reading{View: view, Level: level, LastContact: g.LastContact()}, nil
+}
+
+// awaitLevel waits until the replica is fresh enough for a read, and returns the level that it reached.
+func (g *group) awaitLevel(ctx context.Context, opt ReadOptions) (Level, error) {
+	if opt.Level != Linearizable && opt.Level != Auto {
+		return opt.Level, nil
+	}
+	confirmed := g.AwaitReadIndex(ctx) == nil
+	successor := g.successor() // it may have acknowledged writes that this cluster lacks
+
+	switch {
+	case confirmed && successor == nil:
+		return Linearizable, nil
+	case successor != nil && opt.Strict && opt.Level == Linearizable:
+		return "", nodeerr.Refuse(nodeerr.Joining, "node %s was recovered as a new cluster, so this old one has only stale data: ask %[1]s, or read at the consistency stale", successor.Node)
+	case confirmed: // but only within the old cluster
+		return Stale, nil
+	case opt.Level == Auto && ctx.Err() == nil:
+		return Stale, nil
+	}
+	return "", &nodeerr.Error{Kind: nodeerr.NoLeader, Leader: g.LeaderID(), Detail: "no leader was confirmed in time: try again"}
 }
 
 // Window returns the window of changes that this node has applied. It blocks while the window equals from. The error is the

@@ -13,18 +13,10 @@ import (
 // The error is a *todo.Invalid if the command itself is wrong, else an *nodeerr.Error with an accurate Outcome. It may be called
 // concurrently.
 func (n *Node) Write(ctx context.Context, cmd todo.Command, opt WriteOptions) (fsm.Result, error) {
-	cmd.Accounts = n.hasAccounts()
-	if !cmd.Accounts && opt.Principal != "" && cmd.NamesOwner() { // this node may not know the accounts yet
-		v, err := n.Read(ctx, ReadOptions{Level: Linearizable, Principal: fsm.Root})
-		if err != nil {
-			return fsm.Result{}, err
-		}
-		cmd.Accounts = v.HasAccounts()
-		v.Close()
-	}
-	if err := propose.Check(&cmd); err != nil {
+	if err := n.checkCommand(ctx, &cmd, opt.Principal); err != nil {
 		return fsm.Result{}, err
 	}
+
 	if mayBeLarge(&cmd) {
 		var cancel context.CancelFunc
 		ctx, cancel = n.deadline(ctx)
@@ -37,13 +29,28 @@ func (n *Node) Write(ctx context.Context, cmd todo.Command, opt WriteOptions) (f
 	if refusal, exceeds, err := n.checkBounds(ctx, &cmd, opt); exceeds || err != nil {
 		return refusal, err
 	}
-	list := ""
+
+	list := "" // a batch bypasses the list processes
 	if len(cmd.Ops) == 1 {
 		list = cmd.Ops[0].List
 	}
 	c := fsm.TodoCommand(&cmd)
 	c.Principal, c.Key = opt.Principal, opt.Key
 	return n.write(ctx, c, list, len(cmd.Ops))
+}
+
+// checkCommand refuses a command that is wrong in itself. It sets cmd.Accounts first, which decides what names of lists are valid.
+func (n *Node) checkCommand(ctx context.Context, cmd *todo.Command, principal string) error {
+	cmd.Accounts = n.hasAccounts()
+	if !cmd.Accounts && principal != "" && cmd.NamesOwner() { // this node may not know the accounts yet
+		v, err := n.Read(ctx, ReadOptions{Level: Linearizable, Principal: fsm.Root})
+		if err != nil {
+			return err
+		}
+		cmd.Accounts = v.HasAccounts()
+		v.Close()
+	}
+	return propose.Check(cmd)
 }
 
 // SetSettings changes settings of the cluster. Fields that are 0 stay as they are. Errors are those of Write.

@@ -92,7 +92,7 @@ func vikunjaTask(in *input, task value) *Entry {
 			e.remindAfter(time.Duration(r.get("relative_period").number()) * time.Second)
 		} else if !at.IsZero() {
 			e.remindAt(at)
-			r.get("relative_to").use() // Vikunja has computed the instant from these two
+			r.get("relative_to").use() // the instant already includes these two fields, so they are not reported as lost
 			r.get("relative_period").use()
 		}
 	}

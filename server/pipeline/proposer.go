@@ -155,6 +155,31 @@ func (p *Proposer) take() (batch []*Request, closed bool) {
 func (p *Proposer) propose(batch []*Request) {
 	now := time.Now()
 	stamp, stampErr := p.stamp()
+	live := claimLive(batch, now, stampErr)
+	if len(live) == 0 {
+		<-p.slots
+		return
+	}
+
+	cmds := make([]*fsm.Command, len(live))
+	for i, c := range live {
+		cmds[i] = &c.Cmd
+	}
+	p.metrics.Entries.Inc()
+	p.metrics.Commands.Add(float64(len(live)))
+
+	began := time.Now()
+	future := p.raft.Apply(fsm.EncodeLogEntry(fsm.EntryHeader{Term: p.term, Time: stamp}, cmds), proposeTimeout)
+	p.done.Go(func() {
+		answer(live, future)
+		p.metrics.Commits.Observe(time.Since(began).Seconds())
+		<-p.slots
+	})
+}
+
+// claimLive claims the commands of a batch, and returns those that can be proposed. It fails those whose deadline has passed. If
+// the cluster's time is unknown, it fails commands on lists with stampErr.
+func claimLive(batch []*Request, now time.Time, stampErr error) []*Request {
 	live := batch[:0]
 	for _, c := range batch {
 		switch {
@@ -168,23 +193,7 @@ func (p *Proposer) propose(batch []*Request) {
 			live = append(live, c)
 		}
 	}
-	if len(live) == 0 {
-		<-p.slots
-		return
-	}
-	cmds := make([]*fsm.Command, len(live))
-	for i, c := range live {
-		cmds[i] = &c.Cmd
-	}
-	p.metrics.Entries.Inc()
-	p.metrics.Commands.Add(float64(len(live)))
-	began := time.Now()
-	future := p.raft.Apply(fsm.EncodeLogEntry(fsm.EntryHeader{Term: p.term, Time: stamp}, cmds), proposeTimeout)
-	p.done.Go(func() {
-		answer(live, future)
-		p.metrics.Commits.Observe(time.Since(began).Seconds())
-		<-p.slots
-	})
+	return live
 }
 
 // answer waits for the outcome of a proposal and answers its commands.

@@ -63,6 +63,7 @@ func (r *Registry) Send(c *Request) error {
 	if r.closed {
 		return notLeader()
 	}
+
 	p := r.procs[c.List]
 	if p == nil {
 		if len(r.procs) >= r.max && !r.evict() {
@@ -70,6 +71,7 @@ func (r *Registry) Send(c *Request) error {
 		}
 		p = r.start(c.List)
 	}
+
 	if len(p.mailbox) >= MaxMailbox {
 		return nodeerr.Refuse(nodeerr.MailboxFull, "the list %q has too many commands waiting: try again", c.List)
 	}

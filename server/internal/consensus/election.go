@@ -9,6 +9,7 @@ import (
 
 	"todod/server/internal/calls"
 	"todod/server/internal/tick"
+	"todod/server/peer"
 )
 
 // Fast failover replaces a dead leader as soon as its connections close and new ones are refused. Once a majority of the voters
@@ -32,12 +33,14 @@ type exitReply struct {
 func (h *peerHealth) onPeerExit(p *peerState) {
 	h.mu.Lock()
 	boot := p.exitedBoot
-	first := boot != "" && p.replacedBoot != boot
+	newExit := boot != "" && p.replacedBoot != boot
 	h.mu.Unlock()
+
 	term := h.g.raft.CurrentTerm()
-	if !first || !h.mayReplaceLeader(p.id, term) {
+	if !newExit || !h.mayReplaceLeader(p.id, term) {
 		return
 	}
+
 	h.mu.Lock()
 	p.replacedBoot = boot
 	h.mu.Unlock()
@@ -81,13 +84,15 @@ func (h *peerHealth) awaitStreams(boot string) {
 // whether a majority of all voters agrees.
 func (h *peerHealth) pollVoters(leader string, kind uint8, query any) (rank int, agreed bool) {
 	g := h.g
-	conf := g.configuration()
-	all := voters(conf)
+	all := voters(g.configuration())
+	majority := len(all)/2 + 1
 	ctx, cancel := context.WithTimeout(g.ctx, pollTimeout)
 	defer cancel()
-	says := make(chan bool, len(all)) // one value from each voter that agrees: has it a better log?
-	asked := 0
+
 	index, term := g.lastLog()
+	own := exitReply{Exited: true, LastTerm: term, LastIndex: index}
+	agreements := make(chan bool, len(all)) // one value from each voter that agrees: has it a better log?
+	asked := 0
 	for _, v := range all {
 		id := string(v.ID)
 		if id == g.id || id == leader {
@@ -96,33 +101,41 @@ func (h *peerHealth) pollVoters(leader string, kind uint8, query any) (rank int,
 		asked++
 		client := g.port.Client(id)
 		g.tasks.Go(func() {
-			for pause := pollFirst; ctx.Err() == nil; pause = min(2*pause, pollEvery) {
-				body, err := client.Call(ctx, kind, calls.JSON(query))
-				var say exitReply
-				if err == nil && json.Unmarshal(body, &say) == nil && say.Exited {
-					says <- hasBetterLog(say, id, exitReply{true, term, index}, g.id)
-					return
-				}
-				tick.Wait(ctx, pause)
+			if reply, ok := awaitAgreement(ctx, client, kind, query); ok {
+				agreements <- hasBetterLog(reply, id, own, g.id)
 			}
 		})
 	}
-	agree := 1
+
+	agreeing := 1 // this node
 	for range asked {
 		select {
-		case ahead := <-says:
-			agree++
-			if ahead {
+		case better := <-agreements:
+			agreeing++
+			if better {
 				rank++
 			}
 		case <-ctx.Done():
-			return rank, agree > len(all)/2
+			return rank, agreeing >= majority
 		}
-		if agree > len(all)/2 { // slower voters get a little more time
+		if agreeing >= majority { // slower voters get a little more time
 			time.AfterFunc(pollGrace, cancel)
 		}
 	}
-	return rank, agree > len(all)/2
+	return rank, agreeing >= majority
+}
+
+// awaitAgreement asks a voter until it agrees that the leader is gone. It returns false if ctx ends first.
+func awaitAgreement(ctx context.Context, voter *peer.Client, kind uint8, query any) (exitReply, bool) {
+	for pause := pollFirst; ctx.Err() == nil; pause = min(2*pause, pollEvery) {
+		body, err := voter.Call(ctx, kind, calls.JSON(query))
+		var reply exitReply
+		if err == nil && json.Unmarshal(body, &reply) == nil && reply.Exited {
+			return reply, true
+		}
+		tick.Wait(ctx, pause)
+	}
+	return exitReply{}, false
 }
 
 // hasBetterLog orders candidates by the last entry of their logs, as Raft's voters do, then by ID.

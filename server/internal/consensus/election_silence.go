@@ -47,14 +47,22 @@ func (h *peerHealth) watchLeader(ctx context.Context, leader string) {
 			tick.Wait(ctx, suspectAfter-quiet)
 			continue
 		}
-		if q := (silenceQuery{leader, g.raft.CurrentTerm()}); h.suspect(q) {
-			for _, v := range voters(g.configuration()) {
-				if id := string(v.ID); id != leader && id != g.id { // all probe at the same time; the poll collects the results
-					g.tasks.Go(func() { _, _ = g.port.Client(id).Call(ctx, calls.Silent, calls.JSON(q)) })
-				}
-			}
+		q := silenceQuery{leader, g.raft.CurrentTerm()}
+		if h.suspect(q) {
+			h.shareSuspicion(ctx, leader, q)
 		}
 		tick.Wait(ctx, suspectAfter)
+	}
+}
+
+// shareSuspicion makes the other voters probe the leader at the same time as this node. The poll collects their results.
+func (h *peerHealth) shareSuspicion(ctx context.Context, leader string, q silenceQuery) {
+	g := h.g
+	for _, v := range voters(g.configuration()) {
+		id := string(v.ID)
+		if id != leader && id != g.id {
+			g.tasks.Go(func() { _, _ = g.port.Client(id).Call(ctx, calls.Silent, calls.JSON(q)) })
+		}
 	}
 }
 

@@ -112,22 +112,13 @@ func (f *forwarder) send(batch []*pipeline.Request) {
 		}
 		return
 	}
+
 	batch = slices.DeleteFunc(batch, func(c *pipeline.Request) bool { return !c.Claim() })
 	if len(batch) == 0 {
 		return
 	}
-	body := encodeForward(batch)
-	ctx, cancel := context.WithTimeout(g.ctx, g.cfg.RequestTimeout+transferTime(len(body)))
-	defer cancel()
-	defer g.afterLeader(to, cancel)()
-	g.metrics.forwards.Add(float64(len(batch)))
-	reply, err := g.callLeader(ctx, to.id, calls.Forward, body)
-	var answers []answer
-	if err == nil {
-		answers, err = decodeAnswers(reply, len(batch))
-	} else {
-		err = calls.Outcome(err)
-	}
+
+	answers, err := f.call(to, batch)
 	for i, c := range batch {
 		if err != nil {
 			c.Fail(err)
@@ -135,6 +126,23 @@ func (f *forwarder) send(batch []*pipeline.Request) {
 			c.Done(answers[i].res, answers[i].err)
 		}
 	}
+}
+
+// call takes a batch to the leader, and returns an answer for each command. It gives up when the leader changes.
+func (f *forwarder) call(to route, batch []*pipeline.Request) ([]answer, error) {
+	g := f.g
+	body := encodeForward(batch)
+	ctx, cancel := context.WithTimeout(g.ctx, g.cfg.RequestTimeout+transferTime(len(body)))
+	defer cancel()
+	stopWatching := g.afterLeader(to, cancel)
+	defer stopWatching()
+
+	g.metrics.forwards.Add(float64(len(batch)))
+	reply, err := g.callLeader(ctx, to.id, calls.Forward, body)
+	if err != nil {
+		return nil, calls.Outcome(err)
+	}
+	return decodeAnswers(reply, len(batch))
 }
 
 // encodeForward encodes a batch as the list name of each command, followed by the commands in the encoding of package fsm.
@@ -235,13 +243,15 @@ func (g *Group) handleForward(body []byte, reply func([]byte)) {
 		g.acceptBatch(l, nil, batch, reply)
 		return
 	}
+
 	// This node was elected and its first commit is still pending.
-	if !g.tasks.Go(func() {
+	started := g.tasks.Go(func() {
 		ctx, cancel := context.WithTimeout(g.ctx, ElectionTimeout)
 		defer cancel()
 		l, err := g.AwaitLeadership(ctx)
 		g.acceptBatch(l, err, batch, reply)
-	}) {
+	})
+	if !started {
 		reply(nil)
 	}
 }

@@ -17,6 +17,7 @@ type route struct {
 	id  string      // the leader
 }
 
+// send passes a write to this node's leadership or to the forwarder, and waits for the answer.
 func (l route) send(ctx context.Context, w *write) (fsm.Result, error) {
 	c := &pipeline.Request{Cmd: w.cmd, List: w.list, Ops: w.ops}
 	if end, ok := ctx.Deadline(); ok {
@@ -24,11 +25,18 @@ func (l route) send(ctx context.Context, w *write) (fsm.Result, error) {
 	}
 	ch := make(chan answer, 1)
 	c.Done = func(res fsm.Result, err error) { ch <- answer{res, err} }
+
 	if l.own != nil {
 		l.own.Accept(c)
 	} else {
 		w.g.forwarder.submit(c)
 	}
+	return w.awaitAnswer(ctx, c, ch)
+}
+
+// awaitAnswer waits for the answer to one attempt. When ctx ends, it withdraws a command that still waits in a queue. A large
+// command that is under way gets more time.
+func (w *write) awaitAnswer(ctx context.Context, c *pipeline.Request, ch <-chan answer) (fsm.Result, error) {
 	select {
 	case a := <-ch:
 		return a.res, a.err
@@ -37,6 +45,7 @@ func (l route) send(ctx context.Context, w *write) (fsm.Result, error) {
 			return fsm.Result{}, nodeerr.Refuse(nodeerr.Timeout, "the write did not start in time: try again")
 		}
 	}
+
 	if more := transferTime(w.cmd.Size()); more > 0 && errors.Is(ctx.Err(), context.DeadlineExceeded) {
 		select { // a dead link ends this too, with the leadership or with the call to the leader
 		case a := <-ch:

@@ -50,6 +50,7 @@ func (g *Group) manageLeadership() {
 	}
 }
 
+// startLeadership begins this node's leadership of the current term, with a new proposer and an empty registry.
 func (g *Group) startLeadership() *Leadership {
 	l := &Leadership{g: g, term: g.raft.CurrentTerm(), changing: make(chan struct{}, 1)}
 	l.ctx, l.cancel = context.WithCancel(g.ctx)
@@ -79,31 +80,50 @@ func (g *Group) endLeadership(l *Leadership) {
 // that command reaches every state machine, so reads can wait for the commit index to be applied.
 func (l *Leadership) run() {
 	g := l.g
-	for tries := 0; tries < 100 && !g.clock().Known; tries++ {
-		if !tick.Wait(l.ctx, 10*time.Millisecond) { // wait for the first pongs
-			return
-		}
-	}
-	g.cfg.BeforeLeading(l.ctx)
-	for l.ctx.Err() == nil {
-		_, err := l.propose(l.ctx, fsm.TypeTerm, fsm.Term{Node: g.id, Epoch: fsm.NewEpoch()}.Encode())
-		if err == nil {
-			break
-		}
-		if !tick.Wait(l.ctx, 10*time.Millisecond) {
-			return
-		}
-	}
-	if l.ctx.Err() != nil {
+	if !l.awaitClocks() {
 		return
 	}
+	g.cfg.BeforeLeading(l.ctx)
+	if !l.commitFirstCommand() {
+		return
+	}
+
 	l.membersIndex, _ = g.replica.Applied()
 	l.raiseFirstVersion()
 	l.stamps.Store(true)
 	l.logTime()
-	g.leadership.Store(l)
+
+	g.leadership.Store(l) // reads and writes can use it from here on
 	g.notifyLeaderChange()
-	for _, job := range g.cfg.LeaderJobs {
+	l.startJobs()
+}
+
+// awaitClocks waits up to a second for the first pongs, which carry the clocks of the other nodes. It returns false if the
+// leadership ends meanwhile.
+func (l *Leadership) awaitClocks() bool {
+	for tries := 0; tries < 100 && !l.g.clock().Known; tries++ {
+		if !tick.Wait(l.ctx, 10*time.Millisecond) {
+			return false
+		}
+	}
+	return true
+}
+
+// commitFirstCommand proposes TypeTerm until it is applied. It returns false if the leadership has ended.
+func (l *Leadership) commitFirstCommand() bool {
+	for l.ctx.Err() == nil {
+		_, err := l.propose(l.ctx, fsm.TypeTerm, fsm.Term{Node: l.g.id, Epoch: fsm.NewEpoch()}.Encode())
+		if err == nil {
+			break
+		}
+		tick.Wait(l.ctx, 10*time.Millisecond)
+	}
+	return l.ctx.Err() == nil
+}
+
+// startJobs starts the background tasks that end with the leadership.
+func (l *Leadership) startJobs() {
+	for _, job := range l.g.cfg.LeaderJobs {
 		l.done.Go(func() { job(l) })
 	}
 	l.done.Go(l.promoteMembers)

@@ -145,11 +145,15 @@ func (g *Group) confirmLeadership(ctx context.Context, l *Leadership) (commitPoi
 	if err != nil {
 		return at, err
 	}
+
 	sameTerm := func(b []byte) bool { return len(b) == 8 && binary.BigEndian.Uint64(b) == l.term }
-	if !sameTerm(g.askNearest(ctx)) && !g.MajorityAgrees(ctx, calls.Term, nil, sameTerm) {
-		return commitPoint{}, nodeerr.Refuse(nodeerr.NoLeader, "no majority of the nodes confirms the leader: try again")
+	if sameTerm(g.askNearest(ctx)) {
+		return at, nil
 	}
-	return at, nil
+	if g.MajorityAgrees(ctx, calls.Term, nil, sameTerm) {
+		return at, nil
+	}
+	return commitPoint{}, nodeerr.Refuse(nodeerr.NoLeader, "no majority of the nodes confirms the leader: try again")
 }
 
 // askNearest returns the term of the nearest follower, if that follower and this node are a majority of three voters. That
@@ -182,10 +186,15 @@ func (r *readIndex) askLeader(ctx context.Context, to route) (commitPoint, error
 	if err != nil {
 		return commitPoint{}, calls.Outcome(err)
 	}
+
 	at, confirmed, ok := decodeCommitPoint(b)
-	if !ok || !confirmed && g.raft.CurrentTerm() != at.term {
+	if !confirmed {
+		confirmed = g.raft.CurrentTerm() == at.term // this voter completes the majority
+	}
+	if !ok || !confirmed {
 		return commitPoint{}, nodeerr.Refuse(nodeerr.NoLeader, "the leader was not confirmed: try again")
 	}
+
 	at.leader = to.id
 	if g.raft.CommitIndex() < at.index {
 		r.catchUpTo(at)
@@ -315,12 +324,14 @@ func (g *Group) AwaitReadIndex(ctx context.Context) error {
 	if applied, _ := g.replica.Applied(); at != nil && applied >= at.index {
 		return nil
 	}
+
 	ctx, cancel := context.WithDeadline(ctx, end)
 	defer cancel()
-	for ; at == nil; at = g.readIndex.await(ctx) { // the round used the earlier deadline of its first read
+	for at == nil { // the round failed, perhaps at the earlier deadline of its first read
 		if err := cmp.Or(ctx.Err(), g.ctx.Err()); err != nil {
 			return err
 		}
+		at = g.readIndex.await(ctx)
 	}
 	return g.replica.WaitIndex(ctx, at.index)
 }

@@ -26,7 +26,7 @@ const (
 // readiness decides whether this node is ready, and times how long it has not been. It counts in ticks, so a pause adds nothing.
 type readiness struct {
 	g          *Group
-	standstill atomic.Pointer[standstill] // nil unless the leader had applied more at the last tick
+	standstill atomic.Pointer[standstill] // how long this node has been stuck behind the leader; nil if it is not behind
 	overdue    atomic.Uint64              // the index that the leader had applied applyStall ago
 	failing    atomic.Int64               // how long check has failed while the cluster had a leader, as a time.Duration
 }

@@ -41,6 +41,8 @@ type write struct {
 	sent bool // an earlier attempt may have arrived
 }
 
+// run gives the command the next number of this node's session, and sends it. If the session was closed and the command was
+// certainly not applied, it starts again in a new session.
 func (w *write) run(ctx context.Context) (fsm.Result, error) {
 	for {
 		session, number, err := w.g.session.Await(ctx, w.g.openSession)
@@ -48,16 +50,19 @@ func (w *write) run(ctx context.Context) (fsm.Result, error) {
 			return fsm.Result{}, w.withOutcome(err)
 		}
 		w.cmd.Session, w.cmd.Number = session, number
+
 		res, err := asResult(w.try(ctx))
 		w.g.session.Done(session, number)
 		var closed *sessionError
 		if !errors.As(err, &closed) {
 			return res, w.withOutcome(err)
 		}
+
 		if closed.code == fsm.SessionClosed {
 			w.g.session.End(session)
 		}
-		if w.sent || closed.code == fsm.NumberClosed || !tick.Wait(ctx, roundPause) {
+		mayBeApplied := w.sent || closed.code == fsm.NumberClosed
+		if mayBeApplied || !tick.Wait(ctx, roundPause) {
 			return fsm.Result{}, nodeerr.New(nodeerr.Timeout, nodeerr.Unknown, "the node's session was closed before the outcome was known")
 		}
 	}
@@ -77,7 +82,8 @@ func (w *write) withOutcome(err error) error {
 
 // try sends the command to the leader until there is an answer.
 func (w *write) try(ctx context.Context) (res fsm.Result, err error) {
-	for tries := 0; ; {
+	tries := 0 // attempts that may have arrived
+	for {
 		to, waitErr := w.g.awaitLeader(ctx)
 		if waitErr != nil {
 			if err == nil {
@@ -85,11 +91,13 @@ func (w *write) try(ctx context.Context) (res fsm.Result, err error) {
 			}
 			return res, err
 		}
+
 		w.cmd.Low = w.g.session.Lowest()
 		res, err = to.send(ctx, w)
 		if err == nil {
 			return res, nil
 		}
+
 		failed := nodeerr.As(err)
 		if failed.Outcome == nodeerr.Unknown {
 			w.sent = true
@@ -98,14 +106,21 @@ func (w *write) try(ctx context.Context) (res fsm.Result, err error) {
 		if tries == maxTries || ctx.Err() != nil || !failed.Retryable() {
 			return res, failed
 		}
+
 		w.g.metrics.retries.Inc()
-		change, cancel := context.WithTimeout(ctx, ElectionTimeout)
-		_, unchanged := w.g.awaitLeader(change, to)
-		cancel()
-		if unchanged != nil && failed.Kind == nodeerr.Clock {
+		changed := w.awaitOtherLeader(ctx, to)
+		if !changed && failed.Kind == nodeerr.Clock {
 			return res, failed // no other node can lead
 		}
 	}
+}
+
+// awaitOtherLeader waits up to an election timeout for a leader other than old, and reports whether there is one.
+func (w *write) awaitOtherLeader(ctx context.Context, old route) bool {
+	ctx, cancel := context.WithTimeout(ctx, ElectionTimeout)
+	defer cancel()
+	_, err := w.g.awaitLeader(ctx, old)
+	return err == nil
 }
 
 // CheckDisks returns an error if the disks of the leader or of a majority cannot take a write of to-dos.
@@ -114,28 +129,40 @@ func (l *Leadership) CheckDisks() error { return l.g.disk.checkWrite(fsm.TypeTod
 // Accept passes a command to its list process, or straight to the proposer if it changes several lists. It does not block.
 // c.Done gets the result.
 func (l *Leadership) Accept(c *pipeline.Request) {
-	err := l.g.checkVersion(&c.Cmd)
-	if err == nil {
-		err = l.g.disk.checkWrite(c.Cmd.Type)
-	}
-	if err == nil && c.Cmd.Type != fsm.TypeDelivery { // the result of a message that was sent is recorded in any case
-		err = l.g.cfg.RefuseWrites()
-	}
-	if err == nil && c.Cmd.Type == fsm.TypeChunk {
-		err = l.g.cfg.RefuseUpload()
-	}
-	if err != nil {
+	if err := l.admit(&c.Cmd); err != nil {
 		c.Fail(err)
 		return
 	}
-	switch {
-	case l.proposer.Full():
-		c.Fail(nodeerr.Refuse(nodeerr.Overloaded, "the leader is overloaded: try again"))
-	case c.List == "":
+	if c.List == "" {
 		l.proposer.Submit(c)
-	default:
-		if err := l.registry.Send(c); err != nil {
-			c.Fail(err)
+		return
+	}
+	if err := l.registry.Send(c); err != nil {
+		c.Fail(err)
+	}
+}
+
+// admit stamps a command with the cluster's version. It returns an error if the leader cannot take the command now.
+func (l *Leadership) admit(c *fsm.Command) error {
+	g := l.g
+	if err := g.checkVersion(c); err != nil {
+		return err
+	}
+	if err := g.disk.checkWrite(c.Type); err != nil {
+		return err
+	}
+	if c.Type != fsm.TypeDelivery { // the result of a message that was sent is recorded in any case
+		if err := g.cfg.RefuseWrites(); err != nil {
+			return err
 		}
 	}
+	if c.Type == fsm.TypeChunk {
+		if err := g.cfg.RefuseUpload(); err != nil {
+			return err
+		}
+	}
+	if l.proposer.Full() {
+		return nodeerr.Refuse(nodeerr.Overloaded, "the leader is overloaded: try again")
+	}
+	return nil
 }
