@@ -370,4 +370,8 @@ func TestE2EAssistantKnowsEpochs(t *testing.T) {
 	if _, refusal := ann.tool("undo", facts{"rev": added["rev"]}); refusal != "" {
 		t.Errorf("the undo of a new rev: %s", refusal)
 	}
+	other := ann.request("POST", entriesPath("home"), `{"title":"Jam"}`).header.Get("Todod-Rev")
+	if _, refusal := ann.tool("undo", facts{"rev": json.Number(other)}); refusal != "" {
+		t.Errorf("the undo of a rev that the assistant did not give out: %s", refusal)
+	}
 }
