@@ -1,6 +1,7 @@
 package fsm
 
 import (
+	"fmt"
 	"io"
 	"path/filepath"
 	"runtime/debug"
@@ -12,41 +13,36 @@ import (
 
 // Attached files are most of a replica's bytes, so they take most of the damage. A recovery can give them up and keep all other rows.
 
-// LostFile names an attached file that lacks a chunk.
-type LostFile struct {
-	Name  string
-	List  string // the name of the list, without its owner
-	Entry uint64 // the ID of the to-do
-}
-
 // Salvage is Inspect for the file of a replica in which only attached files may be damaged. Unless dir is "", it writes a replica
-// with all intact rows there. Call DropLostFiles on that before it is used. Salvage fails with ErrCorrupt for any other damage.
-func Salvage(file io.ReaderAt, size int64, dir string) (st State, lost []LostFile, err error) {
+// with all intact rows there. Call DropLostFiles on that before it is used. lost describes each file that lacks a chunk, for people.
+// Salvage fails with ErrCorrupt for any other damage.
+func Salvage(file io.ReaderAt, size int64, dir string) (st State, lost []string, err error) {
 	var m meta
 	var members []Member
 	files := newFileIndex()
-	s := boltstore.Salvager{Meta: &m, Expendable: isChunkKey, Visit: func(key string, payload []byte) {
+	visit := func(key string, payload []byte) {
 		if key[0] == tabMember {
 			members = append(members, decodeMember(payload))
 		}
 		files.add(key, payload)
-	}}
+	}
+	var to *boltstore.Builder
 	if dir != "" {
-		if s.To, err = boltstore.NewBuilder(filepath.Join(dir, FileName), false); err != nil {
+		if to, err = boltstore.NewBuilder(filepath.Join(dir, FileName), false); err != nil {
 			return st, nil, err
 		}
 	}
-	err = s.Read(file, size)
-	if s.To != nil && err == nil {
-		err = s.To.Finish()
-	} else if s.To != nil {
-		s.To.Discard()
+	cluster, err := boltstore.Salvage(file, size, &m, to, isChunkKey, visit)
+	if to != nil && err == nil {
+		err = to.Finish()
+	} else if to != nil {
+		to.Discard()
 	}
 	if err != nil {
 		return st, nil, err
 	}
 	st = m.state()
-	st.Cluster, st.Members = s.Cluster, members
+	st.Cluster, st.Members = cluster, members
 	return st, files.lost(), nil
 }
 
@@ -95,16 +91,16 @@ func (x *fileIndex) isWhole(file *todo.Attachment) bool {
 	return true
 }
 
-func (x *fileIndex) lost() (all []LostFile) {
+func (x *fileIndex) lost() (all []string) {
 	for _, c := range x.broken {
-		all = append(all, LostFile{Name: c.File.Name, List: x.lists[c.at.Num], Entry: c.at.ID})
+		all = append(all, fmt.Sprintf("the file %q of to-do %d in the list %s", c.File.Name, c.at.ID, x.lists[c.at.Num]))
 	}
 	return all
 }
 
-// DropLostFiles deletes the files that lack a chunk from their to-dos, and returns them. The sweep deletes their other chunks.
+// DropLostFiles deletes the files that lack a chunk from their to-dos, and describes them. The sweep deletes their other chunks.
 // No log entry describes this change, so ForceNewCluster must follow.
-func (r *Replica) DropLostFiles() ([]LostFile, error) {
+func (r *Replica) DropLostFiles() ([]string, error) {
 	if err := r.store.Begin(); err != nil {
 		return nil, err
 	}
@@ -116,7 +112,7 @@ func (r *Replica) DropLostFiles() ([]LostFile, error) {
 	return lost, r.store.Commit()
 }
 
-func (r *Replica) dropLostFiles() (lost []LostFile, err error) {
+func (r *Replica) dropLostFiles() (lost []string, err error) {
 	defer boltstore.Guard(&err, debug.SetPanicOnFault(true))
 	files := newFileIndex()
 	for _, table := range []string{string(tabChunk), string(tabComment), string(tabList)} {

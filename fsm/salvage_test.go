@@ -3,6 +3,7 @@ package fsm
 import (
 	"bytes"
 	"errors"
+	"fmt"
 	"os"
 	"slices"
 	"testing"
@@ -31,7 +32,7 @@ func TestSalvageLosesOnlyNamedFiles(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	named, refused, headers := map[LostFile]int{}, 0, 0
+	named, refused, headers := map[string]int{}, 0, 0
 	for at := 0; at < len(bytes.TrimRight(whole, "\x00")); at += block {
 		damaged := slices.Concat(whole[:at], bytes.Repeat([]byte{0xBD}, block), whole[at+block:])
 		_, lost, err := Salvage(bytes.NewReader(damaged), int64(len(damaged)), "")
@@ -53,7 +54,7 @@ func TestSalvageLosesOnlyNamedFiles(t *testing.T) {
 		}
 	}
 	for id := range files {
-		if named[LostFile{"tap.jpg", "l", id}] < 3*ChunkSize/block {
+		if named[lostPhoto(id)] < 3*ChunkSize/block {
 			t.Errorf("most blocks of the file of to-do %d should cost only that file: %v", id, named)
 		}
 	}
@@ -63,7 +64,7 @@ func TestSalvageLosesOnlyNamedFiles(t *testing.T) {
 }
 
 // wantRecovered recovers the damaged file of a node.
-func wantRecovered(t *testing.T, was *node, damaged []byte, lost []LostFile, files map[uint64][]byte) {
+func wantRecovered(t *testing.T, was *node, damaged []byte, lost []string, files map[uint64][]byte) {
 	t.Helper()
 	dir := t.TempDir()
 	st, _, err := Salvage(bytes.NewReader(damaged), int64(len(damaged)), dir)
@@ -81,7 +82,7 @@ func wantRecovered(t *testing.T, was *node, damaged []byte, lost []LostFile, fil
 	}
 	want := 0
 	for id, data := range files {
-		if !slices.Contains(lost, LostFile{"tap.jpg", "l", id}) {
+		if !slices.Contains(lost, lostPhoto(id)) {
 			want += len(data)
 		}
 	}
@@ -95,4 +96,8 @@ func wantRecovered(t *testing.T, was *node, damaged []byte, lost []LostFile, fil
 	}
 	n.want(todo.OK, as("bob", addOp("l", "afterwards")))
 	n.flushAndCheck()
+}
+
+func lostPhoto(id uint64) string {
+	return fmt.Sprintf(`the file "tap.jpg" of to-do %d in the list l`, id)
 }

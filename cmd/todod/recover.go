@@ -120,7 +120,7 @@ type memberJSON struct {
 func folderJSONOf(s *offline.Info) folderJSON {
 	t := folderJSON{ID: s.ID, Group: s.Group, Phase: s.Phase, Term: max(s.Term, s.LastTerm), LastTerm: s.LastTerm, LastIndex: s.LastIndex,
 		Applied: s.Replica.Index, Rev: s.Replica.Rev, Epoch: s.Replica.Epoch, Chain: s.Replica.Chain, Set: s.Replica.Set, Members: []memberJSON{},
-		Damage: s.Damage(), LostFrom: s.Lost.From, LostTo: s.Lost.To, LostFiles: s.LostFiles.Names(), lost: s.Loses()}
+		Damage: s.Damage(), LostFrom: s.Lost.From, LostTo: s.Lost.To, LostFiles: s.LostFiles, lost: s.Loses()}
 	for _, m := range s.Servers {
 		id := string(m.ID)
 		t.Members = append(t.Members, memberJSON{ID: id, HTTP: s.Members[id].HTTP, Raft: s.Members[id].Raft, Voter: s.Voter(id)})
@@ -191,7 +191,7 @@ func (f *recoverFlags) createCluster(cmd *cobra.Command) error {
 	if s.Lost.From != 0 {
 		fmt.Fprintf(cmd.ErrOrStderr(), "lost: %s\n", s.Lost)
 	}
-	for _, name := range recovery.LostFiles().Names() {
+	for _, name := range recovery.LostFiles() {
 		fmt.Fprintf(cmd.ErrOrStderr(), "lost: %s\n", cli.Safe(name))
 	}
 	if s.Sole() {

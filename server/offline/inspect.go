@@ -26,7 +26,7 @@ type Info struct {
 	Servers           []raft.Server         // the members in the newest configuration, committed or not
 	Members           map[string]fsm.Member // with their addresses, by node ID
 	Lost              Loss
-	LostFiles         LostFiles
+	LostFiles         []string // describes each attached file that a recovery gives up
 
 	old             *fsm.Format0 // nil for later formats
 	entries         []*raft.Log  // those after the replica's last one

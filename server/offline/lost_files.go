@@ -2,9 +2,9 @@ package offline
 
 import (
 	"errors"
-	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 
 	"todod/fsm"
@@ -12,20 +12,9 @@ import (
 	"todod/server/raftlog"
 )
 
-// LostFiles names the attached files that a recovery gives up.
-type LostFiles []fsm.LostFile
-
-// Names returns a description of each file.
-func (files LostFiles) Names() (names []string) {
-	for _, f := range files {
-		names = append(names, fmt.Sprintf("the file %q of to-do %d in the list %s", f.Name, f.Entry, f.List))
-	}
-	return names
-}
-
 // Loses describes all that a recovery gives up, or is "".
 func (s *Info) Loses() string {
-	names := s.LostFiles.Names()
+	names := slices.Clone(s.LostFiles)
 	if s.Lost.From != 0 {
 		names = append(names, s.Lost.String())
 	}
@@ -33,7 +22,7 @@ func (s *Info) Loses() string {
 }
 
 // salvageReplica is fsm.Salvage for the replica in the folder from.
-func salvageReplica(from, to string) (fsm.State, LostFiles, error) {
+func salvageReplica(from, to string) (fsm.State, []string, error) {
 	file, err := os.Open(filepath.Join(from, datadir.ReplicaFile))
 	if err != nil {
 		return fsm.State{}, nil, err

@@ -65,8 +65,8 @@ type Recovery struct {
 	recovered *Info // what prepare has used
 }
 
-// LostFiles returns the attached files that Do has given up.
-func (r *Recovery) LostFiles() LostFiles {
+// LostFiles describes the attached files that Do has given up.
+func (r *Recovery) LostFiles() []string {
 	if r.recovered == nil {
 		return nil
 	}
