@@ -9,11 +9,13 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"syscall"
 
 	"github.com/hashicorp/raft"
 
 	"todod/fsm"
 	"todod/server/datadir"
+	"todod/server/internal/badblock"
 	"todod/server/internal/calls"
 	"todod/server/internal/consensus"
 	"todod/server/internal/report"
@@ -35,16 +37,21 @@ func (n *Node) hasNoPeers() bool {
 // errOnlyReplica is the Exit for damage to a cluster's only replica.
 var errOnlyReplica = nodeerr.Exitf(nodeerr.ExitStorage, datadir.OnlyReplicaLost)
 
+// errUnreadableReplica is the Exit for a bad block in a cluster's only replica. If the error stays, offline.Advise adds the next step.
+var errUnreadableReplica = nodeerr.StorageExit(syscall.EIO, "the replica cannot be read")
+
 // orRepair starts a repair if only a lost replica keeps this node from running. Other errors are returned.
 func (n *Node) orRepair(err error) error {
 	var lost consensus.LostReplica
 	switch {
 	case !errors.As(err, &lost):
 		return err
+	case n.hasNoPeers() && badblock.Is(lost.Cause):
+		return errUnreadableReplica
 	case n.hasNoPeers():
 		return errOnlyReplica
 	}
-	n.log.Error("the replica is damaged, downloading another one", "err", lost.Reason)
+	n.log.Error("the replica is damaged, downloading another one", "err", lost.Cause)
 	n.tasks.Go(n.repair)
 	return nil
 }

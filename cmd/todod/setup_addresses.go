@@ -45,6 +45,10 @@ func (f *serveFlags) readSetupFile(cmd *cobra.Command) error {
 	if errors.Is(err, os.ErrNotExist) {
 		return nil
 	}
+	if errors.Is(err, syscall.EIO) {
+		return withExitCode(nodeerr.Exitf(nodeerr.ExitStorage, "%s in the data folder cannot be read (%v): check the disk, then start the node again. "+
+			"If the error stays, delete the file and run 'todod setup' again", setupFile, syscall.EIO))
+	}
 	if err == nil {
 		err = json.Unmarshal(text, &f.chosen)
 	}

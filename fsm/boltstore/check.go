@@ -82,7 +82,7 @@ func checkPages(f *os.File, tx uint64, m Meta, goroutines int, pause func() erro
 	var errno syscall.Errno
 	switch {
 	case errors.As(err, &errno):
-		return fmt.Errorf("read the replica: %w: %w", err, ErrStorage)
+		return fmt.Errorf("read the replica: %w: %w", err, readFailure(errno))
 	case errors.Is(err, boltfile.ErrDamaged), errors.Is(err, io.EOF): // EOF: the file became shorter
 		return fmt.Errorf("%v: %w", err, ErrCorrupt)
 	case err != nil:

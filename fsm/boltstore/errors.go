@@ -12,7 +12,7 @@ import (
 var (
 	// ErrStorage means that the file cannot be read or written.
 	ErrStorage = errors.New("the storage of the replica failed")
-	// ErrCorrupt means that a row or a page is not as it was written. It is an ErrStorage too.
+	// ErrCorrupt means that a row or a page is not as it was written, or that reading it fails with EIO. It is an ErrStorage too.
 	ErrCorrupt error = corrupt{}
 	// ErrUnknown means that data was written by a newer version of this program.
 	ErrUnknown = errors.New("of a newer version")
@@ -28,6 +28,14 @@ var (
 // error does not indicate a disk failure.
 func Exhausted(err error) bool {
 	return errors.Is(err, syscall.EMFILE) || errors.Is(err, syscall.ENFILE) || errors.Is(err, syscall.ENOMEM)
+}
+
+// readFailure returns what the error of a read means. EIO is a bad block, and no other error is damage.
+func readFailure(errno syscall.Errno) error {
+	if errno == syscall.EIO {
+		return ErrCorrupt
+	}
+	return ErrStorage
 }
 
 type corrupt struct{}
@@ -85,7 +93,7 @@ func AsError(p any) error {
 	case storageError:
 		return p.error
 	case interface{ Addr() uintptr }: // the runtime's error for a fault at a non-nil address
-		return fmt.Errorf("the file is shorter than it was: %w", ErrCorrupt)
+		return fmt.Errorf("the file is unreadable, or shorter than it was: %w", ErrCorrupt)
 	}
 	if inBolt() {
 		return fmt.Errorf("a page of the file is wrong: %w", ErrCorrupt)

@@ -23,7 +23,7 @@ func (s *Store) Stream(tx *bolt.Tx) io.ReadCloser {
 		stop()
 		var errno syscall.Errno
 		if errors.As(err, &errno) && !Exhausted(err) { // any other error comes from the reader
-			err = s.Fail(fmt.Errorf("send the replica: %w: %w", err, ErrStorage))
+			err = s.Fail(fmt.Errorf("send the replica: %w: %w", err, readFailure(errno)))
 		}
 		pw.CloseWithError(err)
 	}()

@@ -28,7 +28,7 @@ const probeFile = "canary"
 
 // OpenDisk opens the disk that holds the folder dir.
 func OpenDisk(dir string, noSync bool) (Disk, error) {
-	file, err := os.OpenFile(filepath.Join(dir, probeFile), os.O_CREATE|os.O_RDWR, 0o600)
+	file, err := os.OpenFile(filepath.Join(dir, probeFile), os.O_CREATE|os.O_RDWR|os.O_TRUNC, 0o600) // its old block may be bad
 	if err != nil {
 		return nil, fmt.Errorf("open the disk probe: %w", err)
 	}

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"todod/fsm"
+	"todod/server/internal/badblock"
 	"todod/server/nodeerr"
 )
 
@@ -84,7 +85,7 @@ func (f *Folder) writeFile(name string, b []byte) error {
 // runs as another user.
 func (f *Folder) ChownFiles() error {
 	return filepath.WalkDir(f.Dir, func(path string, _ os.DirEntry, err error) error {
-		if err != nil {
+		if err != nil && !badblock.Is(err) { // a recovery keeps an unreadable folder among the old files
 			return err
 		}
 		return chownLike(f.Dir, path)

@@ -79,8 +79,8 @@ func refuseUnusable(f *Folder, unusable, err error) (*Folder, error) {
 	return f.orClose(unusable)
 }
 
-// OpenToRecover is OpenStopped or OpenReadOnly, but also opens a folder whose node.json is missing, damaged or that of another
-// node. unusable says so then, and State has only the ID and what could be read of the peers.
+// OpenToRecover is OpenStopped or OpenReadOnly, but also opens a folder whose node.json is missing, damaged, unreadable or
+// that of another node. unusable says so then, and State has only the ID and what could be read of the peers.
 func OpenToRecover(data, id string, readOnly bool) (f *Folder, unusable, err error) {
 	dir, id, err := findNode(data, id)
 	if err != nil {
@@ -96,7 +96,8 @@ func OpenToRecover(data, id string, readOnly bool) (f *Folder, unusable, err err
 	if err == nil {
 		err = f.readState(id)
 	}
-	if err != nil && nodeerr.AsExit(err).Code == nodeerr.ExitFolderRefused && f.Format <= format {
+	refused := err != nil && nodeerr.AsExit(err).Code == nodeerr.ExitFolderRefused && f.Format <= format
+	if refused || err == errStateUnreadable {
 		f.State = State{ID: id, Peers: f.Peers}
 		return f, err, nil
 	}

@@ -6,7 +6,9 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+	"syscall"
 
+	"todod/server/internal/badblock"
 	"todod/server/nodeerr"
 )
 
@@ -93,8 +95,9 @@ func (s *State) valid() bool {
 }
 
 var (
-	errStateDamaged = nodeerr.Exitf(nodeerr.ExitFolderRefused, "the data folder's node.json is damaged: restore it, or run 'todod reset' and join again")
-	errStateMissing = nodeerr.Exitf(nodeerr.ExitFolderRefused, "node.json is missing from the data folder: restore it, or run 'todod reset' and join again")
+	errStateDamaged    = nodeerr.Exitf(nodeerr.ExitFolderRefused, "the data folder's node.json is damaged: restore it, or run 'todod reset' and join again")
+	errStateUnreadable = nodeerr.StorageExit(syscall.EIO, "the data folder's node.json cannot be read")
+	errStateMissing    = nodeerr.Exitf(nodeerr.ExitFolderRefused, "node.json is missing from the data folder: restore it, or run 'todod reset' and join again")
 )
 
 // readState reads node.json, which must name the node id.
@@ -103,6 +106,8 @@ func (f *Folder) readState(id string) error {
 	switch {
 	case errors.Is(err, os.ErrNotExist):
 		return errStateMissing
+	case badblock.Is(err):
+		return errStateUnreadable
 	case errors.Is(err, os.ErrPermission):
 		return nodeerr.Exitf(nodeerr.ExitFailed, "the data folder cannot be read: %v", nodeerr.Cause(err))
 	case err != nil:

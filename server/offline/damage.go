@@ -7,11 +7,14 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"syscall"
 
 	"github.com/hashicorp/raft"
 
 	"todod/fsm"
 	"todod/server/datadir"
+	"todod/server/internal/badblock"
+	"todod/server/internal/report"
 	"todod/server/nodeerr"
 	"todod/server/nodekey"
 	"todod/server/raftlog"
@@ -65,8 +68,9 @@ func (s *Info) lossExit() *nodeerr.Exit {
 // stoppedNode is the locked folder of a stopped node.
 type stoppedNode struct {
 	*datadir.Folder
-	stateLost bool // node.json is unusable, and State comes from the log
-	keyLost   bool
+	stateLost  bool // node.json is unusable, and State comes from the log
+	keyLost    bool
+	unreadable error // the damage, if one of the two has a bad block
 }
 
 // openStopped locks the folder of a stopped node. If node.json is lost or contradicts both the key and the log, the log says
@@ -80,8 +84,13 @@ func openStopped(data, id string, readOnly bool) (n stoppedNode, err error) {
 	if unusable == nil && (f.Format == 0 || f.Phase != datadir.Member && f.Phase != datadir.Empty) {
 		return n, nil
 	}
+	if unusable != nil && nodeerr.AsExit(unusable).Code == nodeerr.ExitStorage {
+		n.unreadable = unreadable("the data folder's node.json")
+	}
 	b, err := os.ReadFile(filepath.Join(f.Dir, datadir.KeyFile))
-	if err != nil && !errors.Is(err, os.ErrNotExist) {
+	if badblock.Is(err) {
+		n.unreadable = unreadable("the data folder's node.key")
+	} else if err != nil && !errors.Is(err, os.ErrNotExist) {
 		return n, errors.Join(nodeerr.StorageExit(err, "the node's key cannot be read"), f.Close())
 	}
 	_, key, _ := nodekey.Parse(b) // "" if it is damaged
@@ -104,6 +113,8 @@ func openStopped(data, id string, readOnly bool) (n stoppedNode, err error) {
 // identityDamage describes a lost node.json or node.key, or returns nil.
 func (n stoppedNode) identityDamage() error {
 	switch {
+	case n.unreadable != nil:
+		return n.unreadable
 	case n.stateLost:
 		return nodeerr.Exitf(nodeerr.ExitFolderRefused, "the data folder's node.json is missing or damaged")
 	case n.keyLost:
@@ -117,6 +128,8 @@ func logDamage(err error) error {
 	switch {
 	case err == nil:
 		return nil
+	case badblock.Is(err):
+		return errUnreadableLog
 	case raftlog.Exit(err).Code == nodeerr.ExitFolderRefused:
 		return errForeignLog
 	case errors.Is(err, fsm.ErrDamaged):
@@ -133,12 +146,22 @@ var (
 
 var errDamagedReplica = nodeerr.Exitf(nodeerr.ExitStorage, "the replica is damaged")
 
+var (
+	errUnreadableLog     = unreadable("the log")
+	errUnreadableReplica = unreadable("the replica")
+)
+
+// unreadable describes a file with a bad block.
+func unreadable(what string) error {
+	return nodeerr.Exitf(nodeerr.ExitStorage, "%s cannot be read (%v)", what, syscall.EIO)
+}
+
 // errNoReplica is the refusal to recover a sole node whose replica is lost.
 var errNoReplica = nodeerr.Exitf(nodeerr.ExitStorage, "the replica is damaged, missing or foreign, and entries are missing from the log to rebuild it. "+
 	"Without the right files, all changes since the last backup are lost: run 'todod reset', start the node, then run 'todod restore FILE'")
 
 // Advise returns the error with which a stopped node refused to start. If the cause is a damaged file and no other node can
-// replace this one, the error says how to recover instead. The exit code stays.
+// replace this one, the error says how to recover instead. After a bad block it advises another start first. The exit code stays.
 func Advise(data, id string, refused error) error {
 	exit, ok := errors.AsType[*nodeerr.Exit](refused)
 	if !ok || !slices.Contains([]int{nodeerr.ExitFolderRefused, nodeerr.ExitStorage, nodeerr.ExitUnknownEntry}, exit.Code) {
@@ -148,14 +171,37 @@ func Advise(data, id string, refused error) error {
 	switch {
 	case err != nil || s.damage == nil || s.Phase != datadir.Member:
 		return refused
+	case exit.Code == nodeerr.ExitStorage && s.blockedByBadBlock(): // the cause may be a loose cable
+		return nodeerr.Exitf(exit.Code, "%v: check the disk, then start the node again. If the error stays, %s", s.unreadable, s.remedy())
 	case s.Sole() && (s.damage == errForeignReplica || s.damage == errForeignLog):
 		return nodeerr.Exitf(exit.Code, "%v, and this is the only node: put the right file back, or run 'todod recover' here", s.damage)
 	case s.Sole() && s.LastIndex == 0:
 		return nodeerr.Exitf(exit.Code, "%s", datadir.OnlyReplicaLost)
 	case s.Sole():
-		return nodeerr.Exitf(exit.Code, "%v, and this is the only node: run 'todod recover' here, which names any loss before it changes anything", s.damage)
+		return nodeerr.Exitf(exit.Code, "%v, and this is the only node: %s", s.damage, s.remedy())
 	case !s.othersHaveMajority() && exit.Code != nodeerr.ExitStorage: // a replica is downloaded
-		return nodeerr.Exitf(exit.Code, "%v, and the other nodes have no majority without this one: follow the steps of 'todod recover --help'", s.damage)
+		return nodeerr.Exitf(exit.Code, "%v, and the other nodes have no majority without this one: %s", s.damage, s.remedy())
+	case strings.Contains(exit.Reason, "'todod reset'"):
+		return nodeerr.Exitf(exit.Code, "%s. %s", exit.Reason, report.ResetNeedsLeader)
 	}
 	return refused
+}
+
+// blockedByBadBlock reports whether an unreadable file keeps the node from starting. A member downloads another replica.
+func (s *Info) blockedByBadBlock() bool {
+	if s.unreadable == errUnreadableReplica {
+		return s.Sole()
+	}
+	return s.unreadable != nil
+}
+
+// remedy says what to do about a damaged file that no start replaces.
+func (s *Info) remedy() string {
+	switch {
+	case s.Sole():
+		return "run 'todod recover' here, which names any loss before it changes anything"
+	case !s.othersHaveMajority():
+		return "follow the steps of 'todod recover --help'"
+	}
+	return raftlog.ResetAdvice + ". " + report.ResetNeedsLeader
 }

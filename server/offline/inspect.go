@@ -10,6 +10,7 @@ import (
 
 	"todod/fsm"
 	"todod/server/datadir"
+	"todod/server/internal/badblock"
 	"todod/server/nodeerr"
 	"todod/server/raftlog"
 )
@@ -31,6 +32,7 @@ type Info struct {
 	old             *fsm.Format0 // nil for later formats
 	entries         []*raft.Log  // those after the replica's last one
 	damage          error        // an *nodeerr.Exit without advice, or nil
+	unreadable      error        // the damage of a file with a bad block, or nil
 	replicaLost     bool         // Replica is empty because the file is damaged or foreign
 	replicaSalvaged bool         // the file is damaged, and Replica has all of it except LostFiles
 	knowsPeers      bool         // node.json names other nodes
@@ -77,7 +79,7 @@ func Inspect(data, id string) (*Info, error) {
 
 func inspect(f stoppedNode) (s *Info, err error) {
 	s = &Info{ID: f.ID, Group: f.Group, Folder: f.State.Folder, Phase: f.Phase, NonVoter: f.NonVoter,
-		damage: f.identityDamage(), knowsPeers: len(f.Peers)+len(f.Targets) > 0}
+		damage: f.identityDamage(), unreadable: f.unreadable, knowsPeers: len(f.Peers)+len(f.Targets) > 0}
 	if s.Interrupted() {
 		return s, nil
 	}
@@ -101,6 +103,9 @@ func inspect(f stoppedNode) (s *Info, err error) {
 		s.damage = cmp.Or(logDamage(log.Damage), s.damage)
 	}
 	s.damage = cmp.Or(s.damage, logDamage(log.Damage))
+	if badblock.Is(log.Damage) {
+		s.unreadable = errUnreadableLog
+	}
 	for _, l := range s.entries {
 		s.LastIndex, s.LastTerm = l.Index, l.Term
 		switch l.Type {
@@ -127,6 +132,9 @@ func (s *Info) readReplica(f stoppedNode) (err error) {
 	case err != nil && !f.Has(datadir.ReplicaFile):
 		damage, err = errDamagedReplica, nil
 		s.loseReplica()
+	case errors.Is(err, fsm.ErrCorrupt) && badblock.Is(err):
+		s.unreadable = cmp.Or(s.unreadable, errUnreadableReplica)
+		damage, err = errUnreadableReplica, s.readDamagedReplica(f.Dir)
 	case errors.Is(err, fsm.ErrCorrupt):
 		damage, err = errDamagedReplica, s.readDamagedReplica(f.Dir)
 	}

@@ -2,13 +2,13 @@ package offline
 
 import (
 	"errors"
-	"os"
 	"path/filepath"
 	"slices"
 	"strings"
 
 	"todod/fsm"
 	"todod/server/datadir"
+	"todod/server/internal/badblock"
 	"todod/server/raftlog"
 )
 
@@ -22,17 +22,12 @@ func (s *Info) Loses() string {
 }
 
 // salvageReplica is fsm.Salvage for the replica in the folder from.
-func salvageReplica(from, to string) (fsm.State, []string, error) {
-	file, err := os.Open(filepath.Join(from, datadir.ReplicaFile))
-	if err != nil {
-		return fsm.State{}, nil, err
-	}
-	defer file.Close()
-	info, err := file.Stat()
-	if err != nil {
-		return fsm.State{}, nil, err
-	}
-	return fsm.Salvage(file, info.Size(), to)
+func salvageReplica(from, to string) (replica fsm.State, lost []string, err error) {
+	err = badblock.Read(filepath.Join(from, datadir.ReplicaFile), func(r *badblock.Reader) error {
+		replica, lost, err = fsm.Salvage(r, r.Size, to)
+		return err
+	})
+	return replica, lost, err
 }
 
 // readDamagedReplica reads what is left of the replica. It prefers a log that can rebuild the replica to losing a file.
@@ -65,12 +60,14 @@ func (r *Recovery) copyReplica(s *Info, dir string) error {
 	switch {
 	case s.replicaLost:
 		return nil
-	case !s.replicaSalvaged:
-		return copyFile(filepath.Join(r.f.Dir, datadir.ReplicaFile), filepath.Join(dir, datadir.ReplicaFile))
+	case s.replicaSalvaged:
+		_, _, err := salvageReplica(r.f.Dir, dir)
+		return err
 	}
-	copied, _, err := salvageReplica(r.f.Dir, dir)
-	if err == nil && copied.Index != s.Replica.Index {
-		return errors.New("the disk returned another replica than a moment ago")
+	from, to := filepath.Join(r.f.Dir, datadir.ReplicaFile), filepath.Join(dir, datadir.ReplicaFile)
+	err := copyFile(from, to)
+	if badblock.Is(err) && !s.Format0() { // the replica passed its check, so the block is a free one
+		return copyAroundBadBlocks(from, to)
 	}
 	return err
 }

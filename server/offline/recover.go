@@ -5,7 +5,6 @@ import (
 	"crypto/rand"
 	"errors"
 	"fmt"
-	"io"
 	"os"
 	"path/filepath"
 
@@ -198,6 +197,9 @@ func (r *Recovery) writeReplica(dir string, s *Info, found *fsm.NewCluster) (err
 		return datadir.ReplicaExit(err)
 	}
 	defer func() { err = errors.Join(err, replica.Close()) }()
+	if index, _ := replica.LastEntry(); index != s.Replica.Index {
+		return errors.New("the disk returned another replica than a moment ago")
+	}
 	for _, l := range s.entries {
 		if l.Type != raft.LogCommand && l.Type != raft.LogConfiguration { // Raft passes on the same types
 			continue
@@ -271,7 +273,7 @@ func (r *Recovery) makeAside() (name string, err error) {
 	}
 	for _, file := range []string{datadir.StateFile, datadir.KeyFile} {
 		if err == nil {
-			err = copyFile(filepath.Join(f.Dir, file), filepath.Join(f.Dir, name, file))
+			err = keepFile(filepath.Join(f.Dir, file), filepath.Join(f.Dir, name, file))
 		}
 	}
 	return name, errors.Join(err, datadir.SyncDir(filepath.Join(f.Dir, name)), f.Sync())
@@ -375,21 +377,4 @@ func (r *Recovery) exchangeKey() (folder string, err error) {
 		_, folder, err = nodekey.Parse(key)
 	}
 	return folder, err
-}
-
-// copyFile copies a file durably. It does nothing if the file does not exist.
-func copyFile(from, to string) (err error) {
-	in, err := os.Open(from)
-	if errors.Is(err, os.ErrNotExist) {
-		return nil
-	} else if err != nil {
-		return err
-	}
-	defer in.Close()
-	out, err := os.OpenFile(to, os.O_CREATE|os.O_TRUNC|os.O_WRONLY, 0o600)
-	if err != nil {
-		return err
-	}
-	_, err = io.Copy(out, in)
-	return errors.Join(err, out.Sync(), out.Close())
 }

@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"path/filepath"
+	"regexp"
 	"slices"
 	"time"
 
@@ -13,6 +15,7 @@ import (
 
 	"todod/fsm"
 	"todod/fsm/boltfile"
+	"todod/server/internal/badblock"
 )
 
 // lockTimeout is how long to wait for a file that another process has open.
@@ -36,6 +39,9 @@ func check(path string) (txID uint64, err error) {
 		return 0, errors.New("it is not a file")
 	case info.Size() < 2*4096:
 		return 0, fmt.Errorf("its meta pages are missing: %w", fsm.ErrDamaged)
+	}
+	if err := readThrough(path); err != nil { // bolt would report a bad block as a wrong page
+		return 0, err
 	}
 	err = guard(func() error {
 		db, err := bolt.Open(path, 0o600, &bolt.Options{ReadOnly: true, Timeout: lockTimeout})
@@ -73,5 +79,36 @@ func checkPages(path string, size int64) error {
 	case err == nil && !whole:
 		return fmt.Errorf("a meta page is wrong: %w", fsm.ErrDamaged)
 	}
+	return err
+}
+
+// checkReadable fails if the manifest or a segment has a bad block. Opening raft.db for writing changes it, so this comes first.
+// Other errors are left to segment.Open.
+func checkReadable(dir string) error {
+	files, err := os.ReadDir(dir)
+	if badblock.Is(err) {
+		return err
+	}
+	for _, f := range files {
+		if !logFileName.MatchString(f.Name()) {
+			continue
+		}
+		if err := readThrough(filepath.Join(dir, f.Name())); badblock.Is(err) {
+			return err
+		}
+	}
+	return nil
+}
+
+var logFileName = regexp.MustCompile(`^(manifest|\d{16}\.log)$`)
+
+// readThrough reads a whole file and discards it.
+func readThrough(path string) error {
+	f, err := os.Open(path)
+	if err != nil {
+		return err
+	}
+	defer f.Close()
+	_, err = io.Copy(io.Discard, f)
 	return err
 }

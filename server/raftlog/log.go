@@ -74,8 +74,12 @@ func (o Options) withDefaults() Options {
 	return o
 }
 
-// Open opens the log in a node's data folder and checks all of it. A damaged log fails with fsm.ErrDamaged.
+// Open opens the log in a node's data folder and checks all of it. A damaged log fails with fsm.ErrDamaged. A log with a bad
+// block fails with EIO, and stays unchanged.
 func Open(dir string, opt Options) (*Log, error) {
+	if err := checkReadable(filepath.Join(dir, datadir.LogFolder)); err != nil {
+		return nil, fmt.Errorf("open the log: %w", err)
+	}
 	l, err := open(dir, opt, false)
 	if err != nil {
 		return nil, fmt.Errorf("open the log: %w", err)

@@ -11,6 +11,7 @@ import (
 
 	"todod/fsm"
 	"todod/server/datadir"
+	"todod/server/internal/badblock"
 	"todod/server/raftlog/segment"
 )
 
@@ -25,7 +26,7 @@ type Remains struct {
 }
 
 // Salvage reads the entries after the replica's last one, which index and term identify. Damage in earlier entries and in the hard
-// state loses nothing. It changes no file. It fails if the log cannot be read or is newer.
+// state loses nothing. It changes no file. A bad block counts as damage. It fails for any other error of a read, and for a newer log.
 func Salvage(dir, folder, group string, index, term uint64) (r Remains, err error) {
 	want := owner{version, folder, group}
 	opt := segment.Options{Owner: want.String()}
@@ -85,7 +86,7 @@ func (r *Remains) check(dir string, want owner, index uint64, opt *segment.Optio
 
 // onlyDamage returns an error as the first result if it means damage, and else as the second.
 func onlyDamage(err error) (damage, other error) {
-	if errors.Is(err, fsm.ErrDamaged) || errors.Is(err, segment.ErrForeign) {
+	if errors.Is(err, fsm.ErrDamaged) || errors.Is(err, segment.ErrForeign) || badblock.Is(err) {
 		return err, nil
 	}
 	return nil, err

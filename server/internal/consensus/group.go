@@ -141,7 +141,7 @@ func (g *Group) openFiles() (err error) {
 	}
 	if err := g.openReplica(member && !g.cfg.Folder.Has(datadir.ReplicaFile)); err != nil {
 		if errors.Is(err, fsm.ErrCorrupt) {
-			return LostReplica{datadir.ReplicaExit(err)}
+			return LostReplica{datadir.ReplicaExit(err), err}
 		}
 		return datadir.ReplicaExit(err)
 	}
@@ -167,7 +167,10 @@ func (g *Group) shrinkReplica() {
 }
 
 // LostReplica is the Exit of a node whose replica cannot be used, but may be downloaded from others.
-type LostReplica struct{ *nodeerr.Exit }
+type LostReplica struct {
+	*nodeerr.Exit
+	Cause error
+}
 
 func (l LostReplica) Unwrap() error { return l.Exit }
 

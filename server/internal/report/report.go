@@ -81,6 +81,9 @@ func NeedsRoom(size int64) string {
 	return fmt.Sprintf("this node needs at least %d MiB of free room to receive the data", wholeMiB(size))
 }
 
+// ResetNeedsLeader follows the advice to reset a damaged member, which cannot know whether the other nodes are damaged too.
+const ResetNeedsLeader = "Reset it only while the other nodes have a leader: if they cannot elect one, follow the steps of 'todod recover --help'"
+
 // wholeMiB converts bytes to MiB, and rounds up.
 func wholeMiB(size int64) int64 { return (size + 1<<20 - 1) >> 20 }
 

@@ -5,11 +5,11 @@ import (
 	"encoding/binary"
 	"errors"
 	"hash/crc32"
-	"os"
 
 	"github.com/hashicorp/raft"
 
 	"todod/fsm"
+	"todod/server/internal/badblock"
 )
 
 // Remains are the parts of a log that Salvage could read.
@@ -20,16 +20,19 @@ type Remains struct {
 }
 
 // Salvage reads the entries after the last applied one from a log that may be damaged, and changes nothing. It uses Owner, End and
-// Stamp of the options. Stamp is 0 if raft.db cannot be read. Another owner's segment counts as lost.
+// Stamp of the options. Stamp is 0 if raft.db cannot be read. Another owner's segment counts as lost, and so does a bad block.
 func Salvage(dir string, after uint64, opt Options) (Remains, error) {
-	numbers, err1 := list(dir)
-	m, err2 := readManifest(dir)
-	if err := errors.Join(err1, err2); err != nil {
+	numbers, err := list(dir)
+	if err != nil && !badblock.Is(err) {
+		return Remains{}, err
+	}
+	m, err := readManifest(dir)
+	if err != nil && !badblock.Is(err) {
 		return Remains{}, err
 	}
 	r, sum := Remains{Open: true}, uint32(0)
 	for i, n := range numbers {
-		b, err := os.ReadFile((&Log{dir: dir}).path(n))
+		b, bad, err := badblock.ReadFile((&Log{dir: dir}).path(n))
 		if err != nil {
 			return r, err
 		}
@@ -45,7 +48,8 @@ func Salvage(dir string, after uint64, opt Options) (Remains, error) {
 		default:
 			r.Last = max(r.Last, s.first-1)
 		}
-		sum = r.scan(s, b, after, opt.End == nil && i == len(numbers)-1)
+		mayBeTorn := opt.End == nil && i == len(numbers)-1 && !bad // a bad block may hide later writes
+		sum = r.scan(s, b, after, mayBeTorn)
 	}
 	if len(numbers) > 0 && numbers[len(numbers)-1] < m.newest && (m.stamp == opt.Stamp || opt.Stamp == 0) {
 		r.Open = true
@@ -167,7 +171,7 @@ func saltOf(b []byte) uint32 {
 func Owner(dir string) string {
 	numbers, _ := list(dir) // Salvage reports errors
 	for _, n := range numbers {
-		b, _ := os.ReadFile((&Log{dir: dir}).path(n))
+		b, _, _ := badblock.ReadFile((&Log{dir: dir}).path(n))
 		if _, owner, ok := parseHeader(b); ok {
 			return owner
 		}
