@@ -28,8 +28,8 @@ type Config struct {
 	AdvertiseHTTP string // the advertised client address; required
 	AdvertiseRaft string // the advertised peer address; Raft by default
 
-	Join            []string      // client or peer addresses of members of the cluster to join
-	BootstrapExpect int           // number of nodes that create a cluster together; 0 for none
+	Join            []string      // client or peer addresses of members of the cluster to join, or one join token
+	BootstrapExpect int           // number of nodes that create a cluster together; 0 for none; ignored with a join token
 	Expiry          time.Duration // how long an idle list process lives; 60 s by default
 	RequestTimeout  time.Duration // the longest time that a client's request may take; 5 s by default
 	Insecure        bool          // let nodes of other machines join without a secret

@@ -99,7 +99,7 @@ func (n *Node) joinAgain() {
 		n.onRemoved()
 		return
 	}
-	n.end(nodeerr.Exitf(nodeerr.ExitFolderRefused, "the cluster no longer accepts node %s: %s", n.id, refused.Detail))
+	n.end(nodeerr.Exitf(nodeerr.ExitFolderRefused, "the cluster no longer accepts node %s: %s. Run 'todod reset' here before it joins again", n.id, refused.Detail))
 }
 
 // step tells tests which step was reached.
@@ -126,11 +126,16 @@ func (n *Node) onJoined(to joining.Joined) {
 	n.log.Info("joined cluster", "cluster", to.Group)
 }
 
-// onRefused turns this node back into a cluster of one if it was one, and otherwise stops it.
+// onRefused turns this node back into a cluster of one if it was one, and otherwise stops it. Its folder keeps asking to join,
+// so that no later start creates an empty cluster.
 func (n *Node) onRefused(why *nodeerr.Error) {
 	former := n.folder.State.Former
 	if former == "" {
-		n.end(nodeerr.Exitf(nodeerr.ExitFolderRefused, "the cluster refused node %s: %s", n.id, why.Detail))
+		advice := why.Detail
+		if strings.Contains(advice, "token") { // 'todod join' needs a running node
+			advice += ". This node has stopped, so start it with the token in --join (TODOD_JOIN)"
+		}
+		n.end(nodeerr.Exitf(nodeerr.ExitFolderRefused, "the cluster refused node %s: %s", n.id, advice))
 		return
 	}
 	n.log.Error("the cluster refused this node, which stays a cluster of one", "err", why.Detail)

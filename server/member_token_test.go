@@ -146,3 +146,44 @@ func TestRemovedIDNeedsItsOwnToken(t *testing.T) {
 		s.awaitVoters(2)
 	})
 }
+
+// A token in --join wins in a folder that is empty or was refused. A member ignores it, even if it is of another cluster.
+func TestTokenInJoinWins(t *testing.T) {
+	withCluster(t, 3, func(t *testing.T, s *sim) {
+		restart := func(data string, expect int, join ...string) {
+			s.crash("n3")
+			s.mustStart("n3", func(c *Config) { c.Data, c.BootstrapExpect, c.Join = data, expect, join })
+		}
+		wantRefusal := func() {
+			n := s.node("n3")
+			s.await("the refusal", func() bool { return n.Err() != nil })
+			if why := n.Err().Reason; !strings.Contains(why, "'todod token --replace n3'") || !strings.Contains(why, "token in --join") {
+				t.Errorf("the refusal says: %s", why)
+			}
+		}
+		wantMember := func() {
+			s.await("n3 to be ready", func() bool { return s.node("n3").Ready() == nil })
+			s.awaitVoters(3)
+			s.mustAdd("n3", 1)
+			s.check()
+		}
+
+		restart(t.TempDir(), 3, s.token("n1", 1, "n3"))
+		wantMember()
+
+		data := t.TempDir()
+		restart(data, 3, "n1:80", "n2:80", "n3:80")
+		wantRefusal()
+		restart(data, 0) // it creates no cluster of its own
+		wantRefusal()
+		restart(data, 3, s.token("n1", 1, "n3"))
+		wantMember()
+
+		s.startAlone("n4")
+		restart(data, 3, s.token("n4", 1, ""))
+		s.await("n3 to be ready", func() bool { return s.node("n3").Ready() == nil })
+		if s.node("n3").clusterName() != s.node("n1").clusterName() {
+			t.Error("the member has left its cluster")
+		}
+	})
+}

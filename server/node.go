@@ -20,6 +20,7 @@ import (
 	"todod/server/dial"
 	"todod/server/events"
 	"todod/server/joining"
+	"todod/server/jointoken"
 	"todod/server/nodeerr"
 	"todod/server/offline"
 	"todod/server/peer"
@@ -131,8 +132,14 @@ func (c *Config) check() error {
 	if c.BootstrapExpect < 0 || c.BootstrapExpect == 1 && len(c.Join) == 0 {
 		c.BootstrapExpect = 0
 	}
+	if c.joinsByToken() { // the cluster exists already
+		c.BootstrapExpect = 0
+	}
 	return nil
 }
+
+// joinsByToken reports whether Join is a token rather than addresses.
+func (c *Config) joinsByToken() bool { return len(c.Join) == 1 && jointoken.Is(c.Join[0]) }
 
 func listen(cfg *Config) (net.Listener, error) {
 	if cfg.Listener != nil {
@@ -161,7 +168,9 @@ func (n *Node) openPort(listener net.Listener) {
 // start resumes from the phase stored in the data folder.
 func (n *Node) start() error {
 	s := n.folder.State
-	if s.Phase != datadir.Empty && len(n.cfg.Join) > 0 {
+	if s.Phase == datadir.Joining && n.cfg.joinsByToken() { // the stored targets may have refused this node
+		s.Targets = n.cfg.Join
+	} else if s.Phase != datadir.Empty && len(n.cfg.Join) > 0 {
 		n.log.Info("the data folder belongs to a cluster already: --join is only used to find its members", "cluster", s.Group)
 	}
 	switch {

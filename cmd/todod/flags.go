@@ -136,8 +136,6 @@ func (f *serveFlags) check() error {
 		return cli.UsageError("--data must not be empty")
 	case c.BootstrapExpect < 0:
 		return cli.UsageError("--bootstrap-expect must not be negative")
-	case c.BootstrapExpect != 0 && len(c.Join) == 1 && jointoken.Is(c.Join[0]):
-		return cli.UsageError("--bootstrap-expect needs --join with addresses: a token only works for an existing cluster")
 	case c.BootstrapExpect > 1 && len(c.Join) == 0:
 		return cli.UsageError("--bootstrap-expect %d needs --join with the HTTP addresses of those nodes", c.BootstrapExpect)
 	case c.BackupDir == "" && (c.BackupEvery != 0 || c.BackupKeep != 0):

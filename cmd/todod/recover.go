@@ -35,7 +35,7 @@ func recoverCommand() *cobra.Command {
 	var f recoverFlags
 	cmd := &cobra.Command{
 		Use: "recover", Short: "rebuild a cluster that lost the majority of its nodes",
-		Long: `recover is for a cluster whose majority is lost. If enough nodes can be brought back, bring them back
+		Long: `recover is for a cluster whose majority is lost or damaged. If enough nodes can be brought back, do that
 instead: only a majority is sure to have every acknowledged write.
 
 1. Stop all nodes that are left, and run recover --show on each.
@@ -44,7 +44,7 @@ instead: only a majority is sure to have every acknowledged write.
 recover there. It turns the node into a new cluster of one, with the data that it has. Start it.
 
 3. Run 'todod token' there. Run recover --join TOKEN on each of the others, and start them within
-an hour. They join the new cluster.
+an hour. They join the new cluster. If one has an older token in TODOD_JOIN, take that out first.
 
 An old node that comes back later refuses writes once it reaches the new cluster. Until then, a
 majority of the old voters still accepts them. The old files are kept in before-recover-1 in the

@@ -80,7 +80,7 @@ reset does not remove the old node from its cluster. 'todod token --replace ID' 
 
 // afterReset says how a machine continues whose folder had this state.
 func afterReset(s *datadir.State) string {
-	const join = "start the node, run %s, then 'todod join TOKEN' here"
+	const join = "start the node, run %s, then 'todod join TOKEN' here. If the node has --join (TODOD_JOIN), start it with the token there instead"
 	switch {
 	case s.Phase == datadir.Member && len(s.Peers)+len(s.Targets) == 0:
 		return "start the node, which is then a new, empty cluster. 'todod restore FILE' brings back a backup"

@@ -33,7 +33,8 @@ func serveCommand() *cobra.Command {
 		Use: "serve", Short: "run a node",
 		Long: `serve runs a node. With an empty data folder it creates a cluster of one, unless --join or
 --bootstrap-expect is given. A node that belongs to a cluster stays in it: it uses --join only to find
-the other members after addresses have changed.
+the other members after addresses have changed. In a folder that is empty or still asks to join, a token in
+--join wins over --bootstrap-expect and over what the node has tried before.
 
 A node exits when its disk reports an error. A leader also exits when its disk does not answer for 3 s
 and the disks of a majority work. With less than --disk-reserve free, a leader hands over. When fewer than

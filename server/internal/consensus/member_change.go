@@ -345,7 +345,8 @@ func configError(err error) error {
 func memberError(code todo.Code, id string) error {
 	switch code {
 	case fsm.MemberKnown:
-		return nodeerr.Refuse(nodeerr.Conflict, "the cluster already knows this node ID or data folder (%s): run 'todod reset', and join with 'sudo todod join' or under a new --id (TODOD_ID in /etc/todod.env)", id)
+		return nodeerr.Refuse(nodeerr.Conflict, "the cluster already knows this node ID or data folder (%s): give this node a new --id (TODOD_ID), "+
+			"or let it take the old one's place with 'todod token --replace %s' on a member; if it had such a token, run 'todod reset' first", id, id)
 	case fsm.TokenInvalid:
 		return nodeerr.Refuse(nodeerr.Conflict, "the join token or secret has ended or is used up: make another token with 'todod token'")
 	}
