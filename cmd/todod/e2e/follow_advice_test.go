@@ -22,6 +22,7 @@ import (
 	"strings"
 	"testing"
 
+	"todod/fsm"
 	"todod/httpapi/api"
 )
 
@@ -30,23 +31,44 @@ const (
 	newSegment = "log/0000000000000002.log"
 )
 
-// fault is what happens to one file in the folder of a node.
+// fault is what happens to the folders of a cluster.
 type fault struct {
-	crashed bool   // the node was killed, and its replica lacks the last writes
-	how     string // flip, cut, remove or sync
-	file    string
+	crashed bool // the nodes were killed, and the replica of the first lacks the last writes
+	// how is flip, cut, remove, zero (the last block), sync (it fails), spoil (a block cannot be read) or glitch (at one start only).
+	how      string
+	files    string // one for each damaged node, with spaces between them; "." is the whole folder
+	manifest string // the file in deploy whose settings the nodes have, if any
 }
 
 // quickFaults are those of 'make check', by the size of the cluster.
 var quickFaults = map[int][]fault{
-	1: {{false, "flip", oldSegment}, {true, "flip", oldSegment}, {true, "cut", newSegment}, {true, "remove", newSegment}, {true, "remove", "raft.db"},
-		{true, "cut", "replica.db"}, {true, "cut", "node.json"}, {true, "remove", "node.key"}, {false, "sync", newSegment},
-		{true, "sync", "log/manifest"}},
-	3: {{true, "cut", newSegment}, {true, "remove", newSegment}, {true, "sync", newSegment}},
+	1: {
+		{how: "flip", files: oldSegment},
+		{how: "flip", files: oldSegment, crashed: true},
+		{how: "cut", files: newSegment, crashed: true},
+		{how: "remove", files: newSegment, crashed: true},
+		{how: "remove", files: "raft.db", crashed: true},
+		{how: "cut", files: "replica.db", crashed: true},
+		{how: "cut", files: "node.json", crashed: true},
+		{how: "remove", files: "node.key", crashed: true},
+		{how: "sync", files: newSegment},
+		{how: "sync", files: "log/manifest", crashed: true},
+		{how: "zero", files: newSegment, crashed: true},
+		{how: "spoil", files: newSegment, crashed: true},
+		{how: "spoil", files: "raft.db", crashed: true},
+	},
+	3: {
+		{how: "cut", files: newSegment, crashed: true},
+		{how: "remove", files: newSegment, crashed: true, manifest: "compose.yaml"},
+		{how: "sync", files: newSegment, crashed: true},
+		{how: "spoil", files: "replica.db"},
+		{how: "cut", files: oldSegment + " " + oldSegment, crashed: true},
+		{how: "remove", files: ".", manifest: "kubernetes.yaml"},
+	},
 }
 
-// Each file of a sole node, and of one node of three, gets a flipped bit, is cut or removed, or fails to sync. The test then does
-// what the messages say. In the end the cluster has all acknowledged writes, or a message has named the loss beforehand.
+// Each file of a sole node, and of one or more nodes of three, gets a fault. The test then does what the messages say, and fails if
+// they lead in a circle. In the end the cluster has all acknowledged writes, or a message has named the loss beforehand.
 //
 // With DAMAGE_RUNS=n, each file gets each fault n times, at seeded places.
 func TestE2EFollowTheAdvice(t *testing.T) {
@@ -64,7 +86,8 @@ func TestE2EFollowTheAdvice(t *testing.T) {
 			}
 			for _, f := range faults {
 				seed := random.Uint64()
-				t.Run(fmt.Sprintf("%s %s crashed=%v", f.how, filepath.Base(f.file), f.crashed), func(t *testing.T) {
+				name := fmt.Sprintf("%s %s crashed=%v %s", f.how, strings.ReplaceAll(f.files, "log/", ""), f.crashed, f.manifest)
+				t.Run(strings.TrimSpace(name), func(t *testing.T) {
 					newOperator(t, stopped[f.crashed], rand.New(rand.NewPCG(seed, 0))).run(f)
 				})
 			}
@@ -74,12 +97,31 @@ func TestE2EFollowTheAdvice(t *testing.T) {
 
 func allFaults(t *testing.T, c *stoppedCluster) (all []fault) {
 	for _, crashed := range []bool{false, true} {
-		for _, file := range filesOf(t, filepath.Join(c.dir, c.nodes[0].ID)) {
-			for _, how := range []string{"flip", "cut", "remove", "sync"} {
-				all = append(all, fault{crashed, how, file})
+		add := func(manifest, files string, hows ...string) {
+			for _, how := range hows {
+				all = append(all, fault{crashed, how, files, manifest})
 			}
 		}
-		all = append(all, fault{crashed, "remove", "log"}, fault{crashed, "sync", "log"}, fault{crashed, "sync", "."})
+		for _, file := range filesOf(t, filepath.Join(c.dir, c.nodes[0].ID)) {
+			add("", file, "flip", "cut", "remove", "sync", "spoil", "glitch")
+		}
+		add("", "log", "remove", "sync", "spoil")
+		add("", ".", "sync")
+		add("", newSegment, "zero")
+		if len(c.nodes) == 1 {
+			continue
+		}
+		twoLogs := newSegment + " " + newSegment
+		for _, files := range []string{twoLogs, twoLogs + " " + newSegment, "raft.db node.key", oldSegment + " replica.db",
+			"replica.db replica.db " + oldSegment, "replica.db replica.db replica.db"} {
+			add("", files, "cut", "spoil")
+		}
+		for _, manifest := range []string{"compose.yaml", "kubernetes.yaml"} {
+			add(manifest, ".", "remove")
+			for _, files := range []string{newSegment, "node.json", "replica.db", twoLogs} {
+				add(manifest, files, "cut")
+			}
+		}
 	}
 	return all
 }
@@ -114,6 +156,7 @@ type stoppedCluster struct {
 	acked   map[string]uint64 // the titles in the list home, with a log index that is not below that of their write
 	photo   []byte
 	flushed uint64 // the index of the first node's replica
+	current string // after a crash, a folder with the first node's replica as it was with all writes
 }
 
 // stopCluster fills a cluster with a restore, two segments of log and some to-dos. It returns its state after a clean stop, and
@@ -162,6 +205,7 @@ func stopCluster(t *testing.T, size int, random *rand.Rand) (clean, crashed *sto
 		n.start()
 	}
 	write(20)
+	state.current = copyReplica(n, slices.Max(slices.Collect(maps.Values(state.acked))))
 	for _, n := range running {
 		n.Kill()
 	}
@@ -169,6 +213,21 @@ func stopCluster(t *testing.T, size int, random *rand.Rand) (clean, crashed *sto
 	old, err := os.ReadFile(filepath.Join(clean.dir, n.ID, "replica.db")) // as if the crash had come before the next flush
 	must(t, cmp.Or(err, os.WriteFile(filepath.Join(crashed.dir, n.ID, "replica.db"), old, 0o600)))
 	return clean, crashed
+}
+
+// copyReplica copies the replica of a running node to a new folder, once its file has a log entry.
+func copyReplica(n *node, index uint64) (dir string) {
+	dir = n.t.TempDir()
+	waitFor(n.t, "a flush", func() error {
+		b, err := os.ReadFile(filepath.Join(n.Data, n.ID, "replica.db"))
+		must(n.t, cmp.Or(err, os.WriteFile(filepath.Join(dir, "replica.db"), b, 0o600)))
+		replica, err := fsm.Inspect(dir)
+		if err == nil && replica.Index < index {
+			return errors.New("the file is behind")
+		}
+		return err
+	})
+	return dir
 }
 
 // addLong adds a to-do that fills several sectors of the log. It may be repeated.
@@ -184,12 +243,13 @@ type operator struct {
 	random   *rand.Rand
 	victim   *node
 	acked    map[string]uint64
-	lostFrom uint64 // the first log entry that a message has named as lost
-	repairs  int    // how often the advice was more than another start
+	lostFrom uint64         // the first log entry that a message has named as lost
+	repairs  int            // how often the advice was more than another start
+	heard    map[string]int // how often each node has said each message
 }
 
 func newOperator(t *testing.T, was *stoppedCluster, random *rand.Rand) *operator {
-	o := &operator{group: &group{t: t}, was: was, random: random, acked: maps.Clone(was.acked), lostFrom: math.MaxUint64}
+	o := &operator{group: &group{t: t}, was: was, random: random, acked: maps.Clone(was.acked), lostFrom: math.MaxUint64, heard: map[string]int{}}
 	for _, old := range was.nodes {
 		n := newNode(t, old.ID)
 		n.HTTP, n.Raft = old.HTTP, old.Raft
@@ -202,26 +262,69 @@ func newOperator(t *testing.T, was *stoppedCluster, random *rand.Rand) *operator
 
 func (o *operator) sole() bool { return len(o.nodes) == 1 }
 
+// useSettings gives the nodes the settings by which those of a manifest find and admit each other, with local addresses.
+func (o *operator) useSettings(manifest string) {
+	text, err := os.ReadFile(filepath.Join("../../../deploy", manifest))
+	must(o.t, err)
+	setting := func(name string) string {
+		found := regexp.MustCompile(name + `(?:, value)?: "?([^"}\s]+)`).FindSubmatch(text)
+		if found == nil {
+			o.t.Fatalf("%s does not set %s", manifest, name)
+		}
+		return string(found[1])
+	}
+	join := strings.Split(setting("TODOD_JOIN"), ",")
+	for i, addr := range join {
+		join[i] = o.nodes[i].HTTP
+		if strings.HasSuffix(addr, ":7454") {
+			join[i] = o.nodes[i].Raft
+		}
+	}
+	secret := filepath.Join(o.t.TempDir(), filepath.Base(setting("TODOD_SECRET_FILE")))
+	must(o.t, os.WriteFile(secret, []byte(wantCommand(o.t, 0, "secret")), 0o600))
+	for _, n := range o.nodes {
+		n.Env = []string{"TODOD_JOIN=" + strings.Join(join, ","), "TODOD_SECRET_FILE=" + secret, "TODOD_BOOTSTRAP_EXPECT=" + setting("TODOD_BOOTSTRAP_EXPECT")}
+	}
+}
+
 func (o *operator) run(f fault) {
-	t := o.t
-	if f.how == "sync" {
-		o.failSync(f.file)
-	} else {
-		o.damage(f)
+	if f.manifest != "" {
+		o.useSettings(f.manifest)
+	}
+	files := strings.Fields(f.files)
+	for i, file := range files {
+		o.inflict(o.nodes[i], f.how, file)
 	}
 	// The node that lacks the last writes starts first. With the vote of a victim that has forgotten them, it would lead.
-	if !o.sole() && !o.nodes[2].Running() {
-		o.nodes[2].start()
+	if !o.sole() && len(files) == 1 && f.files != "." {
+		o.settle(o.nodes[2], o.victim)
 	}
-	o.startVictim()
-	startAll(o.group)
+	o.settle(o.nodes...)
 	o.waitReady(o.nodes...)
 	o.waitVoters(len(o.nodes))
-	if lostLog := f.crashed && strings.HasPrefix(f.file, "log") && o.sole() && o.lostFrom > o.was.flushed; o.lostFrom != math.MaxUint64 && !lostLog {
+	o.check(f)
+}
+
+// mayLoseWrites reports whether a fault hits the log of each node that has the last writes.
+func (o *operator) mayLoseWrites(f fault) bool {
+	files, holders := strings.Fields(f.files), min(len(o.nodes), 2)
+	if !f.crashed || len(files) < holders {
+		return false
+	}
+	return !slices.ContainsFunc(files[:holders], func(file string) bool { return !strings.HasPrefix(file, "log") })
+}
+
+// check compares the repaired cluster with what it had acknowledged.
+func (o *operator) check(f fault) {
+	t := o.t
+	if o.lostFrom != math.MaxUint64 && (!o.mayLoseWrites(f) || o.lostFrom <= o.was.flushed) {
 		t.Errorf("entries from %d on were given up, although the replica had those up to %d", o.lostFrom, o.was.flushed)
 	}
-	if f.how == "sync" && o.repairs > 0 {
-		t.Error("a failed sync has damaged the folder")
+	if (f.how == "sync" || f.how == "glitch") && o.repairs > 0 {
+		t.Error("an error that went away has damaged the folder")
+	}
+	if f.how == "zero" && o.repairs == 0 {
+		t.Error("the zeros have passed as a torn write")
 	}
 	waitFor(t, "a write", func() error { return addLong(o.victim, "afterwards") })
 	o.acked["afterwards"] = 0
@@ -236,20 +339,45 @@ func (o *operator) run(f fault) {
 	wantAttachment(o.victim, "home", 1, o.was.photo)
 }
 
-// damage changes a file of the victim, in the part that is not preallocated.
-func (o *operator) damage(f fault) {
-	path := filepath.Join(o.victim.Data, o.victim.ID, f.file)
-	if f.how == "remove" {
+func (o *operator) inflict(n *node, how, file string) {
+	path := filepath.Join(n.Data, n.ID, file)
+	switch how {
+	case "remove":
 		must(o.t, os.RemoveAll(path))
-		return
+	case "sync":
+		o.failSync(file)
+	case "zero":
+		o.zeroEnd(path)
+	case "spoil":
+		o.spoil(n, file)
+	case "glitch":
+		o.spoil(n, file).heal()
+	default:
+		o.damage(path, how)
 	}
+}
+
+// zeroEnd fills the victim's segment with zeros from a sector within the last to-do on. Its replica has applied that to-do.
+func (o *operator) zeroEnd(path string) {
+	b, err := os.ReadFile(path)
+	must(o.t, err)
+	at := bytes.LastIndex(b, []byte("notes")) - sector
+	clear(b[at-at%sector:])
+	must(o.t, os.WriteFile(path, b, 0o600))
+	if o.was.current != "" {
+		copyFiles(o.t, o.was.current, filepath.Join(o.victim.Data, o.victim.ID))
+	}
+}
+
+// damage cuts a file or flips a bit, in the part that is not preallocated.
+func (o *operator) damage(path, how string) {
 	b, err := os.ReadFile(path)
 	must(o.t, err)
 	at := o.random.IntN(max(1, len(bytes.TrimRight(b, "\x00\n"))))
 	switch {
-	case f.how == "cut" && at > 2*sector:
+	case how == "cut" && at > 2*sector:
 		b = b[:at-o.random.IntN(2)*(at%sector)]
-	case f.how == "cut":
+	case how == "cut":
 		b = b[:at]
 	case len(b) > 0:
 		b[at] ^= 1 << o.random.IntN(8)
@@ -262,11 +390,7 @@ func (o *operator) damage(f fault) {
 // again and acknowledges more writes. Then its machine reboots, which empties the kernel's cache.
 func (o *operator) failSync(file string) {
 	t, n := o.t, o.victim
-	disk := newLossyDisk(t, o.random.Uint64())
-	copyFiles(t, filepath.Join(n.Data, n.ID), filepath.Join(disk.dir, n.ID))
-	disk.writeBack()
-	n.Data = disk.dir
-	t.Cleanup(n.Kill) // before its disk is unmounted
+	disk := o.moveToLossyDisk(n)
 	nth := 1 + o.random.IntN(3)
 	if file == newSegment {
 		nth += 4 * o.random.IntN(2) // after the first entries of a term
@@ -280,7 +404,7 @@ func (o *operator) failSync(file string) {
 	}
 	for i := range 12 {
 		title := fmt.Sprint("later ", i)
-		waitFor(t, "a write", func() error { o.startVictim(); return addLong(n, title) })
+		waitFor(t, "a write", func() error { o.settle(n); return addLong(n, title) })
 		o.acked[title] = 0
 	}
 	n.Kill()
@@ -288,94 +412,60 @@ func (o *operator) failSync(file string) {
 	disk.powerCycle()
 }
 
-// startVictim starts the victim if it does not run, and does what it says until it stays up.
-func (o *operator) startVictim() {
-	n := o.victim
-	for range 5 {
-		if n.Process() != nil && !n.Running() && n.Process().Code > 0 {
-			o.follow(n.LastLines(1))
-		}
-		if !n.Running() {
-			n.start()
-		}
-		waitFor(o.t, n.ID+" to be ready or to exit", func() error {
-			c, err := n.cluster()
-			if !n.Running() || err == nil && c.Leader != "" {
-				return nil
-			}
-			return errors.Join(err, errors.New("it knows no leader"))
-		})
-		if n.Running() {
-			return
-		}
-	}
-	o.t.Fatalf("the advice does not help: %s", n.LastLines(1))
+// moveToLossyDisk moves the folder of a stopped node.
+func (o *operator) moveToLossyDisk(n *node) *lossyDisk {
+	disk := newLossyDisk(o.t, o.random.Uint64())
+	copyFiles(o.t, filepath.Join(n.Data, n.ID), filepath.Join(disk.dir, n.ID))
+	disk.writeBack()
+	n.Data = disk.dir
+	o.t.Cleanup(n.Kill) // before its disk is unmounted
+	return disk
 }
 
-var (
-	startAgain  = regexp.MustCompile(`start (the|this) node again`)
-	namedLoss   = regexp.MustCompile(`loses (?:any )?log entr(?:y|ies) (?:from )?(\d+).*--accept-loss`)
-	resetAdvice = regexp.MustCompile(`start the node, run 'todod (token[^']*)' on a member, then 'todod join TOKEN' here`)
-)
+// spoil makes a block of a file unreadable, and starts the node. If the node notices, that file must be kept to the end.
+func (o *operator) spoil(n *node, file string) *lossyDisk {
+	t, name := o.t, filepath.Join(n.ID, file)
+	b, _ := os.ReadFile(filepath.Join(n.Data, name)) // a folder has no content
+	at := o.random.IntN(max(1, len(bytes.TrimRight(b, "\x00"))))
+	t.Logf("at byte %d", at)
+	disk := o.moveToLossyDisk(n)
+	disk.powerCycle() // this empties the kernel's cache
+	disk.spoil(name, at)
+	before := disk.checksums()
 
-// follow does what the last line of the victim says, except for starting it.
-func (o *operator) follow(said string) {
-	t, n := o.t, o.victim
-	t.Log(said)
-	switch {
-	case strings.Contains(said, "run the todod that wrote it"), strings.Contains(said, "newer todod"):
-		t.Skip("the flipped bit is in a format number, so the files claim to be those of a later release")
-	case o.sole() && strings.Contains(said, "join"):
-		t.Fatalf("a sole node has nobody to join: %s", said)
-	case strings.Contains(said, "run 'todod recover' here"):
-		o.repairs++
-		o.recover()
-	case strings.Contains(said, "'todod reset'") && strings.Contains(said, "join again"):
-		o.repairs++
-		o.joinAgain(strings.Contains(said, "remove this node"))
-	case !startAgain.MatchString(said):
-		t.Fatalf("%s exited with %d, and gives no advice: %s", n.ID, n.Process().Code, said)
+	if o.awaitState(n) == "member" { // it does not need that block
+		return disk
 	}
+	if !n.Running() {
+		o.wantHarmlessExit(n, file, before, disk.checksums())
+	}
+	downloads := n.Running()
+	t.Cleanup(func() {
+		sum, isFile := before[name]
+		if isFile && (downloads || o.repairs > 0) && !slices.Contains(slices.Collect(maps.Values(disk.checksums())), sum) {
+			t.Errorf("the unreadable %s is not kept", name)
+		}
+	})
+	return disk
 }
 
-func (o *operator) recover() {
-	t, n := o.t, o.victim
-	before := filesOf(t, filepath.Join(n.Data, n.ID))
-	out, said, code := command(t, "recover", "--yes", "--data", n.Data)
-	if loss := namedLoss.FindStringSubmatch(said); code != 0 && loss != nil {
-		t.Log(said)
-		o.lostFrom, _ = strconv.ParseUint(loss[1], 10, 64)
-		out, said, code = command(t, "recover", "--yes", "--accept-loss", "--data", n.Data)
+// wantHarmlessExit checks a start that a bad block in a file has ended. It gets the checksums of the files before and after.
+func (o *operator) wantHarmlessExit(n *node, file string, before, after map[string]uint32) {
+	t := o.t
+	first, _, _ := strings.Cut(n.LastLines(1), ifItStays)
+	if n.Process().Code != 74 || !startAgain.MatchString(first) || strings.Contains(first, "'todod re") {
+		t.Errorf("want 74 and another start first, got %d: %s", n.Process().Code, n.LastLines(1))
 	}
-	if code != 0 || strings.Contains(out+said, "join") {
-		t.Fatalf("recover exited with %d: %s%s", code, out, said)
+	if file == "replica.db" && !o.sole() {
+		t.Error("a member does not download a replica")
 	}
-	for _, name := range before {
-		if _, err := os.Stat(filepath.Join(n.Data, n.ID, "before-recover-1", name)); err != nil && (strings.HasSuffix(name, ".log") || strings.HasSuffix(name, ".db")) {
-			t.Errorf("%s is not kept: %v", name, err)
+	unchanged := []string{"node.json", "node.key", "replica.db", oldSegment, newSegment}
+	if file != "replica.db" { // otherwise the sound log has noted a start and a stop
+		unchanged = append(unchanged, "raft.db", "log/manifest")
+	}
+	for _, file := range unchanged {
+		if name := filepath.Join(n.ID, file); before[name] != after[name] {
+			t.Errorf("the start has changed %s", name)
 		}
 	}
-}
-
-func (o *operator) joinAgain(remove bool) {
-	t, n := o.t, o.victim
-	rest := o.others(n)
-	for _, other := range rest {
-		if !other.Running() {
-			other.start()
-		}
-	}
-	o.waitReady(rest...)
-	if remove {
-		wantCommand(t, 0, "remove", n.ID, "--server", rest[0].HTTP)
-	}
-	said := wantCommand(t, 0, "reset", "--yes", "--data", n.Data)
-	advice := resetAdvice.FindStringSubmatch(said)
-	if advice == nil {
-		t.Fatalf("reset says: %s", said)
-	}
-	n.start()
-	waitReady(t, n)
-	token := wantCommand(t, 0, append(strings.Fields(advice[1]), "--server", rest[0].HTTP)...)
-	wantCommand(t, 0, "join", strings.TrimSpace(token), "--server", n.HTTP)
 }

@@ -40,6 +40,7 @@ type lossyDisk struct {
 
 	failing string // the path whose sync will fail, below dir; a rename does not count
 	failIn  int    // syncs of that path until one fails; 0 if none will
+	bad     badBlock
 }
 
 const sector = 512
@@ -330,6 +331,9 @@ func (n *dirNode) Rename(ctx context.Context, name string, to fs.InodeEmbedder, 
 func (n *dirNode) Readdir(context.Context) (fs.DirStream, syscall.Errno) {
 	n.d.mu.Lock()
 	defer n.d.mu.Unlock()
+	if n.d.bad.in == n.p {
+		return nil, syscall.EIO
+	}
 	var all []fuse.DirEntry
 	for name, what := range n.p.live {
 		mode := uint32(syscall.S_IFREG)
@@ -377,6 +381,9 @@ func (n *fileNode) Read(_ context.Context, _ fs.FileHandle, dest []byte, off int
 	if off >= int64(len(n.f.live)) {
 		return fuse.ReadResultData(nil), 0
 	}
+	if n.d.bad.touches(n.f, int(off), int(off)+len(dest)) {
+		return nil, syscall.EIO
+	}
 	return fuse.ReadResultData(dest[:copy(dest, n.f.live[off:])]), 0
 }
 
@@ -386,6 +393,9 @@ func (n *fileNode) Write(ctx context.Context, _ fs.FileHandle, data []byte, off 
 		return 0, syscall.EINTR
 	}
 	end := int(off) + len(data)
+	if n.d.bad.refusesWrite(n.f, int(off), end) {
+		return 0, syscall.EIO
+	}
 	if end > len(n.f.live) {
 		n.f.resize(end)
 	}
@@ -425,6 +435,9 @@ func (n *fileNode) Setattr(ctx context.Context, _ fs.FileHandle, in *fuse.SetAtt
 	}
 	if size, ok := in.GetSize(); ok {
 		n.f.resize(int(size))
+		if n.d.bad.in == n.f && int(size) <= n.d.bad.at {
+			n.d.bad.in = nil
+		}
 	}
 	out.Mode, out.Size = syscall.S_IFREG|0o600, uint64(len(n.f.live))
 	return 0
