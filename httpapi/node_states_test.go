@@ -46,8 +46,9 @@ var nodeStates = []struct {
 	}},
 	{"joining by snapshot", noData, func(c *stateCluster) {
 		c.fill()
-		waitUntil(c.t, "a snapshot", func() bool { return c.nodes[0].Cluster().Snapshot > 0 && c.nodes[1].Cluster().Snapshot > 0 })
+		waitUntil(c.t, "a truncation", func() bool { return c.isTruncated("n1") && c.isTruncated("n2") })
 		c.joinNarrowly()
+		waitUntil(c.t, "a part of a snapshot", func() bool { return strings.Contains(fmt.Sprint(c.nodes[2].Ready()), "receives the data") })
 	}},
 	{"repairing", noData, func(c *stateCluster) {
 		c.addThird()
@@ -193,6 +194,12 @@ func (c *stateCluster) token(replace string) string {
 		return err == nil
 	})
 	return made.Token
+}
+
+// isTruncated reports whether a node has deleted the first segment of its log.
+func (c *stateCluster) isTruncated(id string) bool {
+	_, err := os.Stat(filepath.Join(c.dir, id, id, datadir.LogFolder, "0000000000000001.log"))
+	return os.IsNotExist(err)
 }
 
 func (c *stateCluster) joinNarrowly() {
