@@ -263,7 +263,7 @@ func (n *dirNode) child(ctx context.Context, what any, out *fuse.EntryOut) *fs.I
 		out.Mode = syscall.S_IFDIR | 0o700
 		return n.NewInode(ctx, &dirNode{d: n.d, p: what}, fs.StableAttr{Mode: syscall.S_IFDIR, Ino: what.ino})
 	case *diskFile:
-		out.Mode, out.Size = syscall.S_IFREG|0o600, uint64(len(what.live))
+		out.Mode, out.Size, out.Nlink = syscall.S_IFREG|0o600, uint64(len(what.live)), 1
 		return n.NewInode(ctx, &fileNode{d: n.d, f: what}, fs.StableAttr{Mode: syscall.S_IFREG, Ino: what.ino})
 	}
 	return nil
@@ -424,7 +424,7 @@ func (n *fileNode) Fsync(ctx context.Context, _ fs.FileHandle, _ uint32) syscall
 func (n *fileNode) Getattr(_ context.Context, _ fs.FileHandle, out *fuse.AttrOut) syscall.Errno {
 	n.d.mu.Lock()
 	defer n.d.mu.Unlock()
-	out.Mode, out.Size = syscall.S_IFREG|0o600, uint64(len(n.f.live))
+	out.Mode, out.Size, out.Nlink = syscall.S_IFREG|0o600, uint64(len(n.f.live)), 1
 	return 0
 }
 
@@ -439,7 +439,7 @@ func (n *fileNode) Setattr(ctx context.Context, _ fs.FileHandle, in *fuse.SetAtt
 			n.d.bad.in = nil
 		}
 	}
-	out.Mode, out.Size = syscall.S_IFREG|0o600, uint64(len(n.f.live))
+	out.Mode, out.Size, out.Nlink = syscall.S_IFREG|0o600, uint64(len(n.f.live)), 1
 	return 0
 }
 
