@@ -182,6 +182,21 @@ func TestOldClientWorks(t *testing.T) {
 	})
 }
 
+// The join command of 0.4.0 asks a node for its status while that has no data, and so refuses most requests.
+func TestOldJoinWorks(t *testing.T) {
+	t.Parallel()
+	p, member := newPerson(t), start(t, current, 1)[0]
+	p.call(member, "POST", "/v1/lists/home/entries", `{"title":"Milk"}`)
+	n, err := localnode.New(current.path("todod"), t.TempDir(), "n2")
+	check(t, err)
+	t.Cleanup(n.Kill)
+	restart(t, n, current)
+
+	token := regexp.MustCompile(`todod\d-\w+`).FindString(p.run(0, format4, "todod", "token", "--server", member.HTTP))
+	wantIn(t, p.run(0, format4, "todod", "join", token, "--server", n.HTTP), "n2 joined the cluster")
+	wantIn(t, p.todo(format4, "ls home --server "+n.HTTP), "Milk")
+}
+
 func TestClusterOfFormat0(t *testing.T) {
 	t.Parallel()
 	p, nodes := newPerson(t), start(t, format0, 3)

@@ -131,3 +131,12 @@ func TestE2EOffSiteBackups(t *testing.T) {
 		t.Errorf("lines of the manual that were not tried: %q", o.manual)
 	}
 }
+
+// A node reads /etc/todod.env only at a start, and the package has started it before that file is back.
+func TestChecklistRestartsANodeBeforeItJoins(t *testing.T) {
+	page, err := os.ReadFile("../../../deploy/docs/off-site.md")
+	must(t, err)
+	if !regexp.MustCompile(`n2\$ sudo systemctl restart todod\s+n2\$ sudo todod join`).Match(page) {
+		t.Error("off-site.md lets n2 join without its settings")
+	}
+}

@@ -114,7 +114,7 @@ func TestE2ERunbook(t *testing.T) {
 	r.run("n3$ sudo todod join todod1-...", "n3 joined the cluster")
 	healthy("3")
 
-	signIn(r.run("n1$ sudo todod user reset ann", "https://"))
+	signIn(r.run("n1$ sudo todod user reset ann", "Each phone and program needs a new token"))
 	person.run("todo ls home", "Milk")
 
 	// n3 is stolen. The running cluster replaces the certificates that it signed.
