@@ -81,8 +81,10 @@ func checkPages(f *os.File, tx uint64, m Meta, goroutines int, pause func() erro
 	}
 	var errno syscall.Errno
 	switch {
+	case errors.Is(err, syscall.EIO): // a bad block; no other error of a read is damage
+		return fmt.Errorf("read the replica: %w: %w", err, ErrCorrupt)
 	case errors.As(err, &errno):
-		return fmt.Errorf("read the replica: %w: %w", err, readFailure(errno))
+		return fmt.Errorf("read the replica: %w: %w", err, ErrStorage)
 	case errors.Is(err, boltfile.ErrDamaged), errors.Is(err, io.EOF): // EOF: the file became shorter
 		return fmt.Errorf("%v: %w", err, ErrCorrupt)
 	case err != nil:

@@ -30,14 +30,6 @@ func Exhausted(err error) bool {
 	return errors.Is(err, syscall.EMFILE) || errors.Is(err, syscall.ENFILE) || errors.Is(err, syscall.ENOMEM)
 }
 
-// readFailure returns what the error of a read means. EIO is a bad block, and no other error is damage.
-func readFailure(errno syscall.Errno) error {
-	if errno == syscall.EIO {
-		return ErrCorrupt
-	}
-	return ErrStorage
-}
-
 type corrupt struct{}
 
 func (corrupt) Error() string        { return "the replica is damaged" }

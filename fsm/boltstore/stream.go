@@ -5,29 +5,58 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"os"
 	"syscall"
 
 	bolt "go.etcd.io/bbolt"
 )
 
 // Stream returns a reader of the whole file as a transaction sees it. Closing the reader ends the transaction. A disk
-// error fails the store.
+// error other than a bad block fails the store.
 func (s *Store) Stream(tx *bolt.Tx) io.ReadCloser {
 	pr, pw := io.Pipe()
 	f := &stream{pr, make(chan struct{})}
 	stop := context.AfterFunc(s.streams.Load(), func() { f.CloseWithError(errReplacing) })
 	go func() {
 		defer close(f.done)
-		_, err := tx.WriteTo(pw)
+		written, err := tx.WriteTo(pw)
+		if errors.Is(err, syscall.EIO) {
+			err = copyAroundBadPages(pw, tx, written)
+		}
 		tx.Rollback()
 		stop()
 		var errno syscall.Errno
 		if errors.As(err, &errno) && !Exhausted(err) { // any other error comes from the reader
-			err = s.Fail(fmt.Errorf("send the replica: %w: %w", err, readFailure(errno)))
+			err = s.Fail(fmt.Errorf("send the replica: %w: %w", err, ErrStorage))
 		}
 		pw.CloseWithError(err)
 	}()
 	return f
+}
+
+// copyAroundBadPages copies the file from an offset on, with zeros for each page that cannot be read. Such a page is free, or the
+// check before the stream would have failed. The receiver checks the copy again.
+func copyAroundBadPages(to io.Writer, tx *bolt.Tx, offset int64) error {
+	f, err := os.Open(tx.DB().Path())
+	if err != nil {
+		return err
+	}
+	defer f.Close()
+	const blockSize = 4096 // a page consists of whole blocks
+	block := make([]byte, blockSize)
+	for offset < tx.Size() {
+		part := block[offset%blockSize:]
+		if _, err := f.ReadAt(part, offset); errors.Is(err, syscall.EIO) {
+			clear(part)
+		} else if err != nil {
+			return err
+		}
+		if _, err := to.Write(part); err != nil {
+			return err
+		}
+		offset += int64(len(part))
+	}
+	return nil
 }
 
 type stream struct {

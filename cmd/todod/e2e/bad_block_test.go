@@ -6,13 +6,20 @@ package e2e_test
 
 import (
 	"context"
+	"errors"
 	"hash/crc32"
+	"io"
+	"os"
 	"path"
+	"path/filepath"
 	"strings"
 	"syscall"
+	"testing"
 
 	"github.com/hanwen/go-fuse/v2/fs"
 	"github.com/hanwen/go-fuse/v2/fuse"
+
+	"todod/fsm"
 )
 
 const blockSize = 4096
@@ -86,4 +93,51 @@ func (n *dirNode) Link(ctx context.Context, target fs.InodeEmbedder, name string
 // Setattr accepts the owner that a recovery gives to a folder.
 func (n *dirNode) Setattr(ctx context.Context, h fs.FileHandle, _ *fuse.SetAttrIn, out *fuse.AttrOut) syscall.Errno {
 	return n.Getattr(ctx, h, out)
+}
+
+// Each block of a replica is unreadable in turn. A start finds the damage, or the replica can still be sent to another node.
+// Otherwise a node would exit at each attempt to send it, and no start would repair it.
+func TestE2EReplicaWithABadBlock(t *testing.T) {
+	skipInShortRace(t)
+	n := newGroup(t, 1).nodes[0]
+	n.add("home", "Milk")
+	n.terminate()
+	file := filepath.Join(n.Data, n.ID, "replica.db")
+	sound, err := os.ReadFile(file)
+	must(t, err)
+
+	disk := newLossyDisk(t, 1)
+	damaged, sent := 0, 0
+	for block := range int(usedSize(t, file)) / blockSize {
+		must(t, os.WriteFile(filepath.Join(disk.dir, "replica.db"), sound, 0o600))
+		disk.writeBack()
+		disk.powerCycle()
+		disk.spoil("replica.db", block*blockSize)
+		replica, err := fsm.Open(fsm.Config{Dir: disk.dir, Fatal: func(err error) { t.Errorf("block %d: %v", block, err) }})
+		if errors.Is(err, fsm.ErrCorrupt) {
+			damaged++
+			continue
+		}
+		must(t, err)
+		wantSoundSnapshot(t, replica)
+		must(t, replica.Close())
+		sent++
+	}
+	if damaged == 0 || sent == 0 {
+		t.Errorf("%d blocks were in use, and %d were free", damaged, sent)
+	}
+}
+
+func wantSoundSnapshot(t *testing.T, replica *fsm.Replica) {
+	t.Helper()
+	list, err := replica.Snapshots().List()
+	must(t, err)
+	_, stream, err := replica.Snapshots().Open(list[0].ID)
+	must(t, err)
+	defer stream.Close()
+	received, err := io.ReadAll(stream)
+	must(t, err)
+	dir := t.TempDir()
+	must(t, os.WriteFile(filepath.Join(dir, "replica.db"), received, 0o600))
+	must(t, fsm.Check(dir))
 }
