@@ -46,6 +46,10 @@ func differ(old, now *Entry) (from, to Fields) {
 	}
 	a, b := old.More.Get(), now.More.Get()
 	set := a.differs(b)
+	if set == 0 && a.Completed == b.Completed && a.Completer == b.Completer && a.Place == b.Place {
+		return from, to
+	}
+
 	f, t := *none.set(set, a).Get(), *none.set(set, b).Get()
 	if a.Completed != b.Completed {
 		f.Completed, t.Completed = a.Completed, b.Completed

@@ -101,7 +101,7 @@ func (tx *Txn) withUID(list *List, uid string, except uint64) (Entry, bool) {
 }
 
 // conflict returns the item of an operation that was refused for its result e. After UIDTaken that is the other entry with the
-// UID. Otherwise it is is.
+// UID. Any other refusal keeps its item.
 func (tx *Txn) conflict(code Code, is Item, list *List, e *Entry) Item {
 	if code != UIDTaken || !tx.follows(rule.ConflictNamesHolder) {
 		return is
