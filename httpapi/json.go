@@ -51,7 +51,10 @@ func decodeWith[T any](req *request, in *T, parse func([]byte, *T) error) error 
 	return parse(buf.Bytes(), in)
 }
 
-var errNotJSON = problem.New(api.CodeMediaType, "the body must be JSON: send it with Content-Type: application/json")
+var (
+	errNotJSON   = problem.New(api.CodeMediaType, "the body must be JSON: send it with Content-Type: application/json")
+	errNotObject = problem.New(api.CodeMediaType, "the body must be JSON: send an object that begins with {, with Content-Type: application/json")
+)
 
 // readJSON reads a body that is declared as JSON into buf. Browsers send that type to another site only after a preflight
 // request, so this also blocks cross-site forms. curl -d declares no JSON, so its body counts if it begins with {.
@@ -67,7 +70,7 @@ func (req *request) readJSON(buf *bytes.Buffer) error {
 	}
 	_, _ = io.CopyN(buf, req.r.Body, 1) // after an error, buf is empty
 	if buf.String() != "{" {
-		return errNotJSON
+		return errNotObject
 	}
 	return req.body(buf)
 }

@@ -32,3 +32,14 @@ func (req *request) sendNotFoundPage() error {
 	h.Set("Content-Security-Policy", "default-src 'none'; frame-ancestors 'none'; style-src 'sha256-"+base64.StdEncoding.EncodeToString(sum[:])+"'")
 	return req.send(http.StatusNotFound, textHTML, fmt.Appendf(nil, notFoundPage, language, notFoundStyle, say("title"), say("help"), say("home")))
 }
+
+// pathAdvice returns the next step for a program that asked for a path which the API does not have.
+func (rs *routes) pathAdvice(r *http.Request) string {
+	trimmed := *r.URL
+	trimmed.Path = strings.TrimSuffix(trimmed.Path, "/")
+	trimmed.RawPath = strings.TrimSuffix(trimmed.RawPath, "/")
+	if res, _ := rs.find(&http.Request{Method: r.Method, URL: &trimmed}); res.methods != nil {
+		return "leave out the / at its end"
+	}
+	return "to-dos are at /v1/lists/{list}/entries, and /docs describes all routes"
+}

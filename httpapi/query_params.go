@@ -53,7 +53,7 @@ func (q *query) add(raw string, refuseUnknown bool) error {
 		}
 		if !slices.Contains(q.known, name) {
 			if refuseUnknown {
-				return &todo.Invalid{Field: strict.Quote(name), Reason: "is not a known parameter"}
+				return &todo.Invalid{Field: strict.Quote(name), Reason: "is not a known parameter: this route takes " + q.knownNames()}
 			}
 			continue
 		}
@@ -67,6 +67,14 @@ func (q *query) add(raw string, refuseUnknown bool) error {
 		q.params = append(q.params, queryParam{name, value})
 	}
 	return nil
+}
+
+// knownNames lists the route's parameters for an error message.
+func (q *query) knownNames() string {
+	if len(q.known) == 0 {
+		return "none"
+	}
+	return strings.Join(slices.Sorted(slices.Values(q.known)), ", ")
 }
 
 // param parses a parameter. It returns usual if the parameter is absent.

@@ -94,7 +94,11 @@ func (req *request) readPath(res *resource) (err error) {
 	provisional := strings.HasPrefix(req.vars.id, "-") && strings.HasPrefix(res.path, "/list/") // only the page knows such a to-do
 	if res.hasEntry && !provisional {
 		if req.id, err = strict.Number(req.vars.id); err != nil {
-			return &todo.Invalid{Field: "id", Reason: err.Error()}
+			reason := err.Error()
+			if res.path == "/v1/lists/{list}/entries/{id}" {
+				reason += ": for a key of your own, use " + keyPath
+			}
+			return &todo.Invalid{Field: "id", Reason: reason}
 		}
 	}
 	return nil

@@ -229,12 +229,12 @@ func (rs *routes) match(r *http.Request) (*resource, vars) {
 }
 
 // refuse returns the error for a method or path that does not exist.
-func (res *resource) refuse(r *http.Request) error {
+func (rs *routes) refuse(res *resource, r *http.Request) error {
 	switch {
 	case !isV1(r.URL.Path) && res.path != davPath:
 		return problem.New(api.CodeNotFound, "not found")
 	case res.methods == nil:
-		return problem.New(api.CodeNotFound, "there is nothing under this path")
+		return problem.New(api.CodeNotFound, "there is nothing under this path: %s", rs.pathAdvice(r))
 	}
 	f := problem.New(api.CodeMethod, "this path has other methods: %s", res.allow)
 	f.Allow = res.allow

@@ -230,7 +230,7 @@ func (s *Server) serve(req *request, res *resource, me *method) error {
 		return req.sendNotFoundPage()
 	}
 	if me == nil {
-		return res.refuse(req.r)
+		return s.routes.refuse(res, req.r)
 	}
 	if me.ends != nil {
 		me.ends.setHeaders(req.w.Header())

@@ -1,0 +1,34 @@
+package httpapi
+
+import (
+	"testing"
+
+	"todod/httpapi/api"
+)
+
+func TestWrongPathSaysWhatToDo(t *testing.T) {
+	w := newWorld(t)
+	for _, path := range []string{"/v1", "/v1/", "/v1/todos", "/v1/todos/", "/v1/keys/a"} {
+		w.do("GET", path, "").problem(api.CodeNotFound, "", "/v1/lists/{list}/entries", "/docs")
+	}
+	for _, path := range []string{"/v1/lists/", "/v1/lists/bob/entries/", "/v1/lists/a%20b/entries/1/", "/v1/cluster/"} {
+		w.do("GET", path, "").problem(api.CodeNotFound, "", "leave out the / at its end")
+	}
+	w.do("PUT", "/v1/lists/bob/entries/gh-12", `{"title":"a"}`).problem(api.CodeInvalid, "not_applied", "/v1/lists/{list}/keys/{key}")
+}
+
+func TestUnknownParameterNamesTheKnownOnes(t *testing.T) {
+	w := newWorld(t)
+	w.do("GET", "/v1/lists/bob/entries?offset=10", "").problem(api.CodeInvalid, "", `"offset" is not a known parameter`, "cursor", "limit")
+	w.do("GET", "/v1/lists/bob/keys/a?stale", "").problem(api.CodeInvalid, "", "consistency")
+	w.do("GET", "/v1/cluster?pretty", "").problem(api.CodeInvalid, "", "this route takes none")
+}
+
+// Another Content-Type alone would not make these bodies valid.
+func TestPlainValueAsksForAnObject(t *testing.T) {
+	w := newWorld(t)
+	for _, body := range []string{"hello", "title=Milk", `[{"title":"Milk"}]`} {
+		got := w.do("PUT", "/v1/lists/bob/keys/a", body, "Content-Type: application/x-www-form-urlencoded")
+		got.problem(api.CodeMediaType, "not_applied", "an object that begins with {")
+	}
+}
