@@ -60,52 +60,63 @@ Put double quotes around words to keep them in the title, or use -- or --literal
 	f.Bool("done", false, "add it as done")
 	yesFlag(cmd, &yes)
 	return a.writeCommand(cmd, &opt, func(ctx context.Context, c *api.Client, cmd *cobra.Command, args []string) error {
-		to, err := a.splitAddArgs(cmd, args, literal)
-		if err != nil {
-			return err
-		}
-		to.list = a.resolveShared(ctx, c, to.list)
-		p, err := a.patch(cmd)
-		if err == nil {
-			err = checkVersion(ctx, c, &p)
-		}
-		if err != nil {
-			return err
-		}
-		beginRotation(&p, "")
-		asks := !yes && interactive(cmd)
-		if asks {
-			if to, err = a.askWhereToAdd(ctx, c, cmd, to, addWords(cmd, args, 0, literal)); err != nil {
-				return err
-			}
-		}
-		said := a.readLine(ctx, c, to.line, apply(api.NewEntry{}, p).Date) // for the remarks
-		if repeat := cmd.Flag("repeat"); repeat.Changed {
-			if err := a.setRepeatFor(&p, repeat.Value.String(), said.Date); err != nil {
-				return err
-			}
-		}
-		missing, err := isMissing(ctx, c, to.list)
-		if err != nil {
-			return err
-		}
-		added, meta, err := a.store(ctx, c, to.list, to.line, to.rest, said, p, opt)
-		if err != nil {
-			return err
-		}
-		a.recordRev(cmd, to.list, meta.Rev, "add "+added.Title)
-		created := missing && added.ID == 1
-		a.printCreated(cmd, created, added.List)
-		mayBeTitle := len(args) > 2 || !strings.Contains(to.text(), " ") // the first word may have been meant as part of it
-		if created && mayBeTitle && a.list == "" && !asks {
-			fmt.Fprintln(cmd.ErrOrStderr(), "the first word names the list; with a default list ('todo config list NAME') all words are the title")
-		}
-		for _, remark := range said.Remarks {
-			fmt.Fprintln(cmd.ErrOrStderr(), cli.Safe(remark))
-		}
-		a.warnAboutReminders(ctx, c, cmd, &added)
-		return a.printEntry(cmd, "added", added)
+		return a.add(ctx, c, cmd, args, literal, yes, opt)
 	})
+}
+
+// add adds the to-do that the arguments and flags describe.
+func (a *app) add(ctx context.Context, c *api.Client, cmd *cobra.Command, args []string, literal, yes bool, opt api.WriteOptions) error {
+	if a.list == "" && len(args) == 1 && !yes && a.atTerminal(cmd) {
+		if err := a.offerHomeList(ctx, c, cmd, args[0]); err != nil {
+			return err
+		}
+	}
+	to, err := a.splitAddArgs(cmd, args, literal)
+	if err != nil {
+		return err
+	}
+	to.list = a.resolveShared(ctx, c, to.list)
+	p, err := a.patch(cmd)
+	if err == nil {
+		err = checkVersion(ctx, c, &p)
+	}
+	if err != nil {
+		return err
+	}
+	beginRotation(&p, "")
+	asks := !yes && interactive(cmd)
+	if asks {
+		if to, err = a.askWhereToAdd(ctx, c, cmd, to, addWords(cmd, args, 0, literal)); err != nil {
+			return err
+		}
+	}
+	said := a.readLine(ctx, c, to.line, apply(api.NewEntry{}, p).Date) // for the remarks
+	if repeat := cmd.Flag("repeat"); repeat.Changed {
+		if err := a.setRepeatFor(&p, repeat.Value.String(), said.Date); err != nil {
+			return err
+		}
+	}
+	missing, err := isMissing(ctx, c, to.list)
+	if err != nil {
+		return err
+	}
+	added, meta, err := a.store(ctx, c, to.list, to.line, to.rest, said, p, opt)
+	if err != nil {
+		return err
+	}
+	a.recordRev(cmd, to.list, meta.Rev, "add "+added.Title)
+	created := missing && added.ID == 1
+	a.printCreated(cmd, created, added.List)
+	mayBeTitle := len(args) > 2 || !strings.Contains(to.text(), " ") // the first word may have been meant as part of it
+	if created && mayBeTitle && a.list == "" && !asks {
+		fmt.Fprintln(cmd.ErrOrStderr(), "the first word names the list; with a default list ('todo config list NAME') all words are the title")
+	}
+	for _, remark := range said.Remarks {
+		fmt.Fprintln(cmd.ErrOrStderr(), cli.Safe(remark))
+	}
+	a.hintAtFirstWord(ctx, c, cmd, args)
+	a.warnAboutReminders(ctx, c, cmd, &added)
+	return a.printEntry(cmd, "added", added)
 }
 
 // isMissing reports whether a list is known not to exist. It fails only if no node could answer. The write reports any refusal.
@@ -194,6 +205,13 @@ func addWords(cmd *cobra.Command, args []string, first int, literal bool) additi
 
 // homeList is the list that is offered to a user without a default list. The web page offers the same.
 const homeList = "home"
+
+// offerHomeList asks whether a title without a list goes to homeList. If so, that is the default list for this command.
+func (a *app) offerHomeList(ctx context.Context, c *api.Client, cmd *cobra.Command, title string) error {
+	a.list = a.resolveShared(ctx, c, homeList)
+	printHint(cmd, "No list is named, and there is no default list ('todo config list NAME').")
+	return confirm(cmd, false, cli.Safe(fmt.Sprintf("Add %q to %s?", title, a.list)))
+}
 
 // askWhereToAdd asks before a list is created, unless that is the default list. If the first word names the missing list, it also
 // offers to add whole, which has all words as its title.

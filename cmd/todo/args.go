@@ -19,6 +19,9 @@ import (
 
 const noList = "no list is named: name one first, or set a default with 'todo config list NAME'"
 
+// noListOrAll is noList for the commands whose --all selects all lists.
+const noListOrAll = noList + "; --all shows all lists"
+
 // listFirst splits args into a list and the rest. --list takes precedence. The default list applies if all args are ids or, with
 // titles set, words of a title. Otherwise the first argument is the list.
 func (a *app) listFirst(cmd *cobra.Command, args []string, titles bool) (string, []string, error) {
@@ -51,6 +54,9 @@ func (a *app) listAndIDs(ctx context.Context, c *api.Client, cmd *cobra.Command,
 		return "", nil, err
 	}
 	ids, err := parseIDs(rest)
+	if len(ids) == 0 {
+		a.hintAtTitle(ctx, c, cmd, args)
+	}
 	return a.resolveShared(ctx, c, list), ids, err
 }
 
@@ -61,11 +67,17 @@ func (a *app) listAndTodos(ctx context.Context, c *api.Client, cmd *cobra.Comman
 		return "", nil, err
 	}
 	list = a.resolveShared(ctx, c, list)
+	if len(rest) == 0 {
+		a.hintAtTitle(ctx, c, cmd, args)
+	}
 	if isIDs(rest...) {
 		ids, err := parseIDs(rest)
 		return list, ids, err
 	}
 	id, err := findTitle(ctx, c, list, strings.Join(rest, " "), interactive(cmd))
+	if cli.Code(err) == cli.NotFound {
+		a.hintAtTitle(ctx, c, cmd, args)
+	}
 	return list, []uint64{id}, err
 }
 

@@ -54,6 +54,7 @@ func (a *app) bulk(ctx context.Context, c *api.Client, cmd *cobra.Command, args 
 		return err
 	}
 	if do.DryRun && !b.dry && len(res.IDs) > 0 {
+		a.printMatches(ctx, c, cmd, list, res.IDs)
 		question := fmt.Sprintf("%s of %s would be %s: %s. Continue?", cli.Count(len(res.IDs), "to-do", "to-dos"), cli.Safe(list), strings.TrimSuffix(what, ":"), formatRanges(res.IDs))
 		if err := confirm(cmd, b.yes, question); err != nil {
 			return err

@@ -30,7 +30,7 @@ func (a *app) withClient(do command) func(*cobra.Command, []string) error {
 		defer c.Close()
 		defer tries.giveUp()
 		if err := do(ctx, c, cmd, args); err != nil {
-			return tries.explain(c, err)
+			return a.withFlagWording(cmd, tries.explain(c, err))
 		}
 		tries.mu.Lock()
 		silent := maps.Clone(tries.silent)

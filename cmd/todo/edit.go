@@ -145,9 +145,16 @@ func (a *app) editOne(ctx context.Context, c *api.Client, cmd *cobra.Command, ar
 		return cli.UsageError("--file cannot be combined with flags that change fields")
 	}
 	opt.TZ = zone(a.now())
+	replaced := a.replacedTags(ctx, c, cmd, list, id, do.EntryPatch)
 	e, meta, err := c.PatchEntry(ctx, list, id, do.EntryPatch, opt)
 	if err != nil {
 		return err
+	}
+	if len(replaced) > 0 {
+		printHint(cmd, "--tag removed #%s; --add-tag keeps the other tags", strings.Join(replaced, " #"))
+	}
+	if cmd.Flag("remind").Changed && a.atTerminal(cmd) {
+		a.warnAboutReminders(ctx, c, cmd, &e)
 	}
 	if opt.Scope != "" {
 		printNote(cmd, meta)

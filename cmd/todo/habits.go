@@ -16,7 +16,8 @@ import (
 
 // The hints in this file are for people who know Taskwarrior. None changes what a command does, or its exit code.
 
-// otherCommands maps the commands of Taskwarrior and todo.txt to what does the same here. ID stands for the ids that were typed.
+// otherCommands maps the commands of Taskwarrior and todo.txt, and common guesses, to what does the same here.
+// ID stands for the ids that were typed.
 var otherCommands = spread(map[string]string{
 	"modify mod":                      "edit ID",
 	"info information":                "show ID",
@@ -34,6 +35,11 @@ var otherCommands = spread(map[string]string{
 	"all":                             "ls --all",
 	"completed":                       "filter done",
 	"overdue":                         "filter overdue",
+	"today":                           "filter 'open & due<=today'",
+	"tomorrow":                        "filter 'open & tomorrow'",
+	"week upcoming":                   "filter 'open & due<today+7'",
+	"assign":                          "edit ID --assignee NAME",
+	"remind":                          "edit ID --remind 1h",
 	"waiting":                         "filter 'start>today'",
 	"recurring":                       "filter has:repeat",
 	"newest":                          "filter open --sort -created",
@@ -234,6 +240,14 @@ func oneListArg(cmd *cobra.Command, args []string) error {
 		hintAtList(cmd, args...)
 	}
 	return err
+}
+
+// listsArgs accepts no argument, and says how a list is created if the first one asks for that.
+func listsArgs(cmd *cobra.Command, args []string) error {
+	if len(args) > 0 && slices.Contains([]string{"add", "create", "new"}, args[0]) {
+		return cli.UsageError("a list is created with its first to-do: todo add -l LIST TITLE")
+	}
+	return cobra.NoArgs(cmd, args)
 }
 
 // withFlagHint adds the flags that were probably meant to the error of "todo edit 7 friday".

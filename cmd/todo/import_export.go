@@ -124,6 +124,7 @@ Standard error says what the file leaves out.`,
 		if err := a.saveExport(cmd, file, d); err != nil {
 			return err
 		}
+		a.hintAtSuffix(cmd, file, name)
 		leftOut := d.LeftOut()
 		if filesDir != "" {
 			delete(leftOut, "attachments")

@@ -65,7 +65,7 @@ func (a *app) listsCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "lists", Short: "show the lists",
 		Example: "  todo lists\n  todo lists --archived\n  todo lists --deleted\n  todo lists --prefix b --output json",
-		Args:    cobra.NoArgs, ValidArgsFunction: cobra.NoFileCompletions,
+		Args:    listsArgs, ValidArgsFunction: cobra.NoFileCompletions,
 	}
 	cmd.Flags().StringVar(&prefix, "prefix", "", "only names that begin with `TEXT`; OWNER/ also finds a removed person's lists for admins")
 	cmd.Flags().BoolVar(&archived, "archived", false, "include archived lists")

@@ -33,7 +33,7 @@ func (a *app) lsCommand() *cobra.Command {
 		Long: `Shows the to-dos of a list. At a terminal they are grouped by day: overdue, today, tomorrow, this week, later.
 A list with sections is grouped by those instead. Done to-dos are only counted, unless a flag such as --done
 or --tag selects them. Elsewhere all are a table in the order of the list; its columns stay the same in later
-versions.`,
+versions. At a terminal, 'todo ls' without a default list shows all lists.`,
 		Example: `  todo ls bob
   todo ls                                # the default list
   todo ls --all --overdue                # all lists
@@ -55,6 +55,12 @@ versions.`,
 		}
 		if err := oneOf(views...)(cmp.Or(view, "date")); err != nil {
 			return cli.UsageError("--view %w", err)
+		}
+		if !all && len(args) == 0 && a.list == "" {
+			if !a.atTerminal(cmd) {
+				return cli.UsageError(noListOrAll)
+			}
+			all = true
 		}
 		list, err := a.oneList(args, all)
 		if err != nil {
@@ -81,7 +87,7 @@ func (a *app) oneList(args []string, all bool) (string, error) {
 	case len(args) == 1:
 		return args[0], nil
 	case a.list == "":
-		return "", cli.UsageError(noList + "; --all shows all lists")
+		return "", cli.UsageError(noList)
 	}
 	return a.list, nil
 }
@@ -123,6 +129,7 @@ func (a *app) showList(ctx context.Context, c *api.Client, cmd *cobra.Command, l
 		if page, ok := whole.(api.Entries); ok && page.Rev == 0 && len(found) == 0 { // a typing mistake, or the old name of a list
 			if _, _, err := c.List(ctx, list, opt); errors.Is(err, api.CodeNotFound) {
 				fmt.Fprintln(cmd.ErrOrStderr(), noTodos+": "+cli.Safe(api.AsError(err).Error()))
+				a.hintAtLists(ctx, c, cmd)
 				return nil
 			}
 		}

@@ -89,6 +89,9 @@ func (a *app) orderCommand() *cobra.Command {
 		if err != nil {
 			return err
 		}
+		if len(ids) == 0 {
+			return cli.UsageError("no to-dos selected: give the ids that 'todo ls' shows")
+		}
 		if slices.Contains(ids, p.Before+p.After) {
 			return cli.UsageError("a to-do cannot be moved before or after itself")
 		}

@@ -8,6 +8,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"todod/cmd/internal/cli"
 	"todod/httpapi/api"
 )
 
@@ -63,6 +64,9 @@ func (a *app) restoreCommand() *cobra.Command {
 		list, ids, err := a.listAndIDs(ctx, c, cmd, args)
 		if err != nil {
 			return err
+		}
+		if len(ids) == 0 {
+			return cli.UsageError("no to-dos selected: give the ids that 'todo trash' shows, or use 'todo lists restore' for a list")
 		}
 		if len(ids) == 1 {
 			e, meta, err := c.RestoreEntry(ctx, list, ids[0], opt)

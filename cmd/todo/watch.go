@@ -34,6 +34,9 @@ each change appears exactly once. With --output json each line has the ID of its
 	f.BoolVarP(&all, "all", "a", false, "all lists")
 	f.IntVar(&limit, "limit", 0, "stop after `N` changes; 0 for never")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
+		if !all && len(args) == 0 && a.list == "" {
+			return cli.UsageError(noListOrAll)
+		}
 		list, err := a.oneList(args, all)
 		if err != nil {
 			return err

@@ -1,0 +1,157 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"path"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"todod/cmd/internal/cli"
+	"todod/fsm/todo"
+	"todod/fsm/todo/fold"
+	"todod/httpapi/api"
+	"todod/httpapi/format"
+)
+
+// The hints in this file appear only at a terminal. They are advice, so a hint whose request fails is left out.
+
+// maxHints limits how many to-dos or lists a hint names.
+const maxHints = 10
+
+// atTerminal reports whether a person types the input and reads all the output.
+func (a *app) atTerminal(cmd *cobra.Command) bool {
+	return interactive(cmd) && cli.Terminal(cmd.OutOrStdout()) && a.Output == "text"
+}
+
+// printHint prints one line to standard error, with control characters escaped.
+func printHint(cmd *cobra.Command, layout string, args ...any) {
+	fmt.Fprintln(cmd.ErrOrStderr(), cli.Safe(fmt.Sprintf(layout, args...)))
+}
+
+// hintAtTitle gives the lists and ids of the to-dos that args may mean. It is for arguments that selected no to-do.
+func (a *app) hintAtTitle(ctx context.Context, c *api.Client, cmd *cobra.Command, args []string) {
+	text := strings.Join(args, " ")
+	words := fold.Words(text)
+	if !a.atTerminal(cmd) || isIDs(args...) || len(words) == 0 || cmd.Name() == "restore" {
+		return
+	}
+	q := api.EntriesQuery{Filter: `title:"` + words[len(words)-1] + `"`, Done: new(cmd.Name() == "undone"), Limit: todo.MaxPage}
+	page, _, err := c.FindEntries(ctx, "", q, anyNode)
+	if err != nil {
+		return
+	}
+
+	found := slices.DeleteFunc(page.Entries, func(e api.Entry) bool {
+		has := fold.String(e.List + " " + e.Title)
+		return slices.ContainsFunc(words, func(word string) bool { return !strings.Contains(has, word) })
+	})
+	for _, e := range found[:min(len(found), maxHints)] {
+		list := shellWord(e.List)
+		if cli.Given(cmd.Flag("list")) {
+			list = "-l " + list
+		}
+		printHint(cmd, "todo: for %q, replace %q with: %s %d", e.Title, text, list, e.ID)
+	}
+}
+
+// shellWord quotes a name if a shell needs that.
+func shellWord(name string) string {
+	if strings.ContainsAny(name, " '\"`\\$&|;<>()[]{}*?!#~") {
+		return quoted(name)
+	}
+	return name
+}
+
+// hintAtLists names the user's lists, after a name that is none of them.
+func (a *app) hintAtLists(ctx context.Context, c *api.Client, cmd *cobra.Command) {
+	if !a.atTerminal(cmd) {
+		return
+	}
+	page, _, err := c.Lists(ctx, "", maxHints, "", anyNode)
+	if err != nil || len(page.Lists) == 0 {
+		return
+	}
+	var names []string
+	for _, l := range page.Lists {
+		names = append(names, l.Name)
+	}
+	if page.Next != "" {
+		names = append(names, "and more in 'todo lists'")
+	}
+	printHint(cmd, "your lists: %s", strings.Join(names, ", "))
+}
+
+// hintAtFirstWord says so if a title that went to the default list begins with the name of a list.
+func (a *app) hintAtFirstWord(ctx context.Context, c *api.Client, cmd *cobra.Command, args []string) {
+	if !a.atTerminal(cmd) || a.list == "" || cli.Given(cmd.Flag("list")) || len(args) < 2 {
+		return
+	}
+	page, _, err := c.Lists(ctx, "", todo.MaxPage, "", anyNode)
+	if err != nil {
+		return
+	}
+	for _, l := range page.Lists {
+		if path.Base(l.Name) == args[0] || l.Name == args[0] {
+			printHint(cmd, "%q stays in the title; if you meant the list, run 'todo undo' and add it with -l %s", args[0], shellWord(l.Name))
+			return
+		}
+	}
+}
+
+// printMatches shows the first to-dos that a change by filter would affect.
+func (a *app) printMatches(ctx context.Context, c *api.Client, cmd *cobra.Command, list string, ids []uint64) {
+	for _, id := range ids[:min(len(ids), maxHints)] {
+		e, _, err := c.Entry(ctx, list, id, anyNode)
+		if err != nil {
+			return
+		}
+		fmt.Fprintln(cmd.ErrOrStderr(), "  "+a.describe(e))
+	}
+	if more := len(ids) - maxHints; more > 0 {
+		printHint(cmd, "  ... and %d more", more)
+	}
+}
+
+// replacedTags returns the tags of a to-do that a patch would remove. It returns none unless a person is there to be told.
+func (a *app) replacedTags(ctx context.Context, c *api.Client, cmd *cobra.Command, list string, id uint64, p api.EntryPatch) []string {
+	if !a.atTerminal(cmd) || p.Tags == nil || len(*p.Tags) == 0 {
+		return nil
+	}
+	e, _, err := c.Entry(ctx, list, id, anyNode)
+	if err != nil {
+		return nil
+	}
+	return slices.DeleteFunc(e.Tags, func(old string) bool {
+		return slices.ContainsFunc(*p.Tags, func(tag string) bool { return strings.EqualFold(tag, old) })
+	})
+}
+
+// hintAtSuffix says so if an export is JSON only because the suffix of its file is unknown.
+func (a *app) hintAtSuffix(cmd *cobra.Command, file, written string) {
+	suffix := strings.ToLower(filepath.Ext(file))
+	if !a.atTerminal(cmd) || cmd.Flag("format").Changed || written != format.JSON || suffix == "" || suffix == ".json" {
+		return
+	}
+	printHint(cmd, "the file holds JSON, because todo cannot write %s: use .csv for a spreadsheet, or 'todo ls LIST > FILE' to print", suffix)
+}
+
+// flagWording turns the advice of a node, which names parameters of the API, into advice about flags.
+var flagWording = strings.NewReplacer(
+	"map=COLUMN=title (todo import --map)", "--map 'COLUMN=title'",
+	"date_order=dmy or date_order=mdy (todo import --date-order)", "--date-order dmy or --date-order mdy",
+	"must hold durations like -PT15M or instants like", "must be 0, 15m, 2h, 1d or 1w before the to-do is due, or a timestamp like",
+)
+
+// withFlagWording applies flagWording to an error, and keeps its exit code.
+func (a *app) withFlagWording(cmd *cobra.Command, err error) error {
+	text := flagWording.Replace(err.Error())
+	if !a.atTerminal(cmd) || text == err.Error() {
+		return err
+	}
+	return &cli.Error{Code: cli.Code(err), Err: errors.New(text)}
+}

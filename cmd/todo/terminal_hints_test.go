@@ -1,0 +1,80 @@
+package main
+
+import (
+	"slices"
+	"strings"
+	"testing"
+
+	"todod/httpapi/api"
+)
+
+func shopNode() *fakeNode {
+	return &fakeNode{
+		lists:   []api.List{{Name: "shop"}},
+		entries: []api.Entry{{List: "shop", ID: 6, Title: "Oat milk", More: api.More{Tags: []string{"organic"}, Remind: []string{"-PT1H"}}}},
+	}
+}
+
+func TestHintsAtTerminal(t *testing.T) {
+	t.Chdir(t.TempDir())
+	for _, try := range []struct {
+		defaultList, line string
+		code              int
+		words             string
+		shown             bool
+	}{
+		{"", "ls", 0, "Oat milk", true},
+		{"", "ls -o json", 2, "no list is named", true},
+		{"", "done milk", 2, `replace "milk" with: shop 6`, true},
+		{"", "rm milk", 2, `replace "milk" with: shop 6`, true},
+		{"", "rm -l shop milk", 2, "with: -l shop 6", true},
+		{"", "rm soy milk", 2, "shop 6", false},
+		{"bob", "done shop milk", 3, `replace "shop milk" with: shop 6`, true},
+		{"bob", "add shop apples", 0, "add it with -l shop", true},
+		{"bob", "add red apples", 0, "stays in the title", false},
+		{"", "add shop apples", 0, "stays in the title", false},
+		{"", "rm shop -f milk", 1, "shop 6: Oat milk", true},
+		{"", "edit shop 6 --tag cheap", 0, "--tag removed #organic", true},
+		{"", "edit shop 6 --tag cheap,organic", 0, "removed", false},
+		{"", "edit shop 6 --remind 1h", 0, "todo remind-to", true},
+		{"", "export shop shop.xlsx", 0, "holds JSON", true},
+		{"", "export shop shop.json", 0, "holds JSON", false},
+		{"", "export shop shop.bak --format json", 0, "holds JSON", false},
+	} {
+		env := map[string]string{"TODO_LIST": try.defaultList}
+		screen, code := runInTerminal(t, shopNode(), 80, 24, "n\n", env, strings.Fields(try.line)...)
+		if code != try.code || strings.Contains(screen, try.words) != try.shown {
+			t.Errorf("%+v: code %d, on the screen %q", try, code, screen)
+		}
+	}
+}
+
+func TestUnknownListNamesTheOthers(t *testing.T) {
+	n := shopNode()
+	n.entries = nil
+	if screen, _ := runInTerminal(t, n, 80, 24, "", nil, "ls", "new"); !strings.Contains(screen, "your lists: shop") {
+		t.Errorf("on the screen %q", screen)
+	}
+}
+
+func TestRefusalNamesWhatTheFlagTakes(t *testing.T) {
+	n := shopNode()
+	n.refuse = &api.Problem{Status: 400, Code: "invalid", Detail: "remind must hold durations like -PT15M or instants like 2018-12-19T08:00:00Z"}
+	screen, code := runInTerminal(t, n, 80, 24, "", nil, "edit", "shop", "6", "--remind", "soon")
+	if code != 2 || !strings.Contains(screen, "15m, 2h") {
+		t.Errorf("code %d, on the screen %q", code, screen)
+	}
+}
+
+func TestAddOffersHomeForTitleAlone(t *testing.T) {
+	for typed, want := range map[string][]string{
+		"y\n": {`POST /v1/lists/home/entries {"title":"","quick":"Buy milk"}`},
+		"\n":  nil,
+	} {
+		n := shopNode()
+		screen, _ := runInTerminal(t, n, 80, 24, typed, nil, "add", "Buy milk")
+		if !slices.Equal(n.sent, want) || !strings.Contains(screen, `Add "Buy milk" to home?`) {
+			t.Errorf("typed %q: sent %q, on the screen %q", typed, n.sent, screen)
+		}
+	}
+}
