@@ -38,7 +38,7 @@ func Salvage(dir string, after uint64, opt Options) (Remains, error) {
 		}
 		s, owner, ok := parseHeader(b)
 		switch {
-		case !ok && len(b) < headerSize+recordSize, ok && owner != opt.Owner:
+		case !ok && len(b) < headerSize+recordSize, zero(b), ok && owner != opt.Owner:
 			r.Open = true
 			continue
 		case !ok:
