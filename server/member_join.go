@@ -112,7 +112,7 @@ func (n *Node) step(at string) {
 // onJoined makes this node a member of the cluster that accepted it.
 func (n *Node) onJoined(to joining.Joined) {
 	n.joined.Store(true)
-	err := n.folder.Change(func(s *datadir.State) { s.Peers = to.Members })
+	err := n.folder.Change(func(s *datadir.State) { s.Peers, s.KeepTargets = to.Members, false })
 	if err == nil {
 		n.learnPeers()
 		n.setClusterID(to.Group)
@@ -129,6 +129,10 @@ func (n *Node) onJoined(to joining.Joined) {
 // onRefused turns this node back into a cluster of one if it was one, and otherwise stops it. Its folder keeps asking to join,
 // so that no later start creates an empty cluster.
 func (n *Node) onRefused(why *nodeerr.Error) {
+	if err := n.folder.Change(func(s *datadir.State) { s.KeepTargets = false }); err != nil {
+		n.end(nodeerr.AsExit(err))
+		return
+	}
 	former := n.folder.State.Former
 	if former == "" {
 		advice := why.Detail

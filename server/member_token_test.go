@@ -9,6 +9,7 @@ import (
 
 	"todod/server/jointoken"
 	"todod/server/nodeerr"
+	"todod/server/offline"
 )
 
 // startAlone starts a node that may join another cluster, and returns when it is ready.
@@ -185,5 +186,37 @@ func TestTokenInJoinWins(t *testing.T) {
 		if s.node("n3").clusterName() != s.node("n1").clusterName() {
 			t.Error("the member has left its cluster")
 		}
+	})
+}
+
+// The token of 'todod recover --join' wins over one in --join, until the cluster refuses it.
+func TestTokenOfRecoverWins(t *testing.T) {
+	withCluster(t, 3, func(t *testing.T, s *sim) {
+		start := func(id, token string) {
+			s.mustStart(id, func(c *Config) { c.Join = []string{token} })
+		}
+		rejoin := func(id, token string) {
+			if _, err := new(offline.Recovery).Do(s.data(id), id, []string{token}); err != nil {
+				t.Fatal(err)
+			}
+		}
+		unknown := jointoken.New([]string{"n1:70"}).String()
+		s.settle()
+		for _, id := range []string{"n1", "n2", "n3"} {
+			s.crash(id)
+		}
+		s.recoverAs("n1", "n1")
+
+		rejoin("n2", s.token("n1", 1, ""))
+		start("n2", unknown)
+		s.await("n2 to be ready", func() bool { return s.node("n2").Ready() == nil })
+
+		rejoin("n3", unknown)
+		start("n3", unknown)
+		refused := s.node("n3")
+		s.await("the refusal", func() bool { return refused.Err() != nil })
+		s.crash("n3")
+		start("n3", s.token("n1", 1, ""))
+		s.await("n3 to be ready", func() bool { return s.node("n3").Ready() == nil })
 	})
 }

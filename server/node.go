@@ -168,7 +168,7 @@ func (n *Node) openPort(listener net.Listener) {
 // start resumes from the phase stored in the data folder.
 func (n *Node) start() error {
 	s := n.folder.State
-	if s.Phase == datadir.Joining && n.cfg.joinsByToken() { // the stored targets may have refused this node
+	if s.Phase == datadir.Joining && n.cfg.joinsByToken() && !s.KeepTargets { // the stored targets may have refused this node
 		s.Targets = n.cfg.Join
 	} else if s.Phase != datadir.Empty && len(n.cfg.Join) > 0 {
 		n.log.Info("the data folder belongs to a cluster already: --join is only used to find its members", "cluster", s.Group)

@@ -39,6 +39,9 @@ type State struct {
 	Aside   string   `json:"aside,omitempty"`   // while recovering: the folder for the old files
 	// NonVoter is set while the node joins without a vote. Afterwards its row has the role.
 	NonVoter bool `json:"non_voter,omitempty"`
+	// KeepTargets is set from 'todod recover --join' until the cluster answers. A token in --join does not replace Targets meanwhile,
+	// because it may be left from the old cluster.
+	KeepTargets bool `json:"keep_targets,omitempty"`
 	// NoLeaderAlert is set from when the node has alerted admins that there is no leader, until it has reported the end. It is
 	// when the problem began, in Unix ms.
 	NoLeaderAlert int64 `json:"no_leader_alert,omitempty"`

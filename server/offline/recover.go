@@ -228,7 +228,7 @@ func (r *Recovery) writeReplica(dir string, s *Info, found *fsm.NewCluster) (err
 
 // prepareJoin writes to node.json that the node abandons its files to join the cluster of targets.
 func (r *Recovery) prepareJoin(targets []string) error {
-	set := func(st *datadir.State) { st.Targets, st.NonVoter = targets, r.NonVoter }
+	set := func(st *datadir.State) { st.Targets, st.KeepTargets, st.NonVoter = targets, true, r.NonVoter }
 	switch phase := r.f.Phase; {
 	case phase == datadir.Member, r.f.Format == 0 && phase != datadir.Removed:
 		return r.commit(set)
