@@ -52,7 +52,7 @@ gets its vote when it has returned and caught up. Promotion needs a leader: afte
 const (
 	twoVoters = "With two voters, the loss of either machine stops all writes."
 	// noLeaderAdvice is what an operator can do without a leader.
-	noLeaderAdvice = "start the nodes that are down; if they are lost, stop this node and run 'todod recover'"
+	noLeaderAdvice = "start the nodes that are down; if they are lost, follow the steps of 'todod recover --help'"
 	// electionPatience is how long a command waits for an election, or for a new node to learn the members.
 	electionPatience = 3 * time.Second
 )

@@ -42,9 +42,10 @@ instead: only a majority is sure to have every acknowledged write.
 
 2. Choose the node with the highest last term, and among equal terms the highest last index. Run
 recover there. It turns the node into a new cluster of one, with the data that it has. Start it.
+Where TODOD_JOIN is set, as in a container, run recover --join= with nothing after the sign.
 
 3. Run 'todod token' there. Run recover --join TOKEN on each of the others, and start them within
-an hour. They join the new cluster. If one has an older token in TODOD_JOIN, take that out first.
+an hour. They join the new cluster.
 
 An old node that comes back later refuses writes once it reaches the new cluster. Until then, a
 majority of the old voters still accepts them. The old files are kept in before-recover-1 in the
@@ -68,25 +69,33 @@ The same steps upgrade a cluster whose data folders have format 0.`,
 	fs.BoolVar(&f.nonVoter, "non-voter", false, "with --join: join without a vote, as the second of two machines (default the role that the node had)")
 	fs.BoolVar(&f.yes, "yes", false, "do not ask")
 	fs.BoolVar(&f.lose, "accept-loss", false, "continue although attached files are lost, or log entries and with them perhaps acknowledged writes")
-	cmd.MarkFlagsMutuallyExclusive("show", "join")
 	f.conn.AddOutput(cmd)
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		if err := f.conn.Check(); err != nil {
 			return err
 		}
 		f.data = findData(f.data, packageData)
+		joinGiven := cli.Given(fs.Lookup("join"))
 		switch {
+		case f.show && joinGiven:
+			return cli.UsageError("--show changes nothing, so leave out --join")
 		case f.nonVoter && len(f.join) == 0:
 			return cli.UsageError("--non-voter needs --join: the recovered node is the new cluster's voter")
 		case f.show:
 			return f.inspect(cmd)
 		case len(f.join) > 0:
+			if !joinGiven {
+				fmt.Fprintln(cmd.ErrOrStderr(), joinFromEnv)
+			}
 			return f.rejoin(cmd)
 		}
 		return f.createCluster(cmd)
 	}
 	return cmd
 }
+
+// joinFromEnv warns that recover has read a setting that was probably meant for serve.
+const joinFromEnv = "TODOD_JOIN is set, and counts as --join. To make a new cluster from this node's data instead, run 'todod recover --join='."
 
 // folderJSON describes a data folder for --output json.
 type folderJSON struct {
