@@ -23,6 +23,7 @@ import (
 	"github.com/chromedp/cdproto/emulation"
 	"github.com/chromedp/cdproto/input"
 	"github.com/chromedp/cdproto/page"
+	"github.com/chromedp/cdproto/target"
 	"github.com/chromedp/chromedp"
 	"github.com/chromedp/chromedp/kb"
 
@@ -223,6 +224,8 @@ func newTab(t testing.TB, parent context.Context, url string, opt ...chromedp.Co
 	if err := chromedp.Do(ctx); err != nil { // no deadline, because the tab closes with the context of its first run
 		t.Fatal(err)
 	}
+	// A reload can hang while the debugger is attached to a service worker that is being replaced.
+	devTools(b, target.SetAutoAttach, target.SetAutoAttachParams{})
 	console := chromedp.Console(ctx)
 	go func() { // an uncaught exception fails the test
 		for m, err := range console {

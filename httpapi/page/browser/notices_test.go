@@ -1,6 +1,7 @@
 package browser_test
 
 import (
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"net/http"
@@ -94,17 +95,19 @@ func TestNoticesAndSnoozes(t *testing.T) {
 	eve.waitText(".snoozes", "Bins")
 	eve.checkLook(axe, "summary")
 
-	// The open page rings a snooze by itself. A slow machine may load the page too late, so the test repeats the snooze.
+	// The open page rings a snooze by itself. A slow machine may load the page too late, so the test repeats the snooze, further ahead.
 	call(t, node, "PATCH", entry, map[string]any{"done": true})                // this ends the snooze
 	waitFor(t, inKiritimati(t, day(7))["date"].(string), field(entry, "date")) // the button has moved only one occurrence
+	var ahead time.Duration
 	waitFor(t, "Bins /list/ann%2Fhome/1", func() string {
 		ended := snoozed() == "false"
 		shown := eve.eval(`new Promise((done) => setTimeout(done, 300)).then(() => String(window.shown ?? ""))`)
 		if ended && shown == "" {
-			call(t, node, "PUT", entry+"/snooze", map[string]any{"until": time.Now().Add(3 * time.Second)})
+			ahead = min(ahead+3*time.Second, 15*time.Second)
+			call(t, node, "PUT", entry+"/snooze", map[string]any{"until": time.Now().Add(ahead)})
 			eve.visit("/settings/reminders")
 			eve.eval(recordNotificationsJS)
 		}
-		return shown
+		return cmp.Or(shown, fmt.Sprint("nothing after a snooze of ", ahead))
 	})
 }
