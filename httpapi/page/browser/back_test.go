@@ -102,3 +102,35 @@ func TestBackAsInAnApp(t *testing.T) {
 		launch(t, "/", true).waitTrail("/ /lists")
 	})
 }
+
+// waitNoSheet waits until the last sheet has closed and has left the history.
+func (b *tab) waitNoSheet() {
+	b.t.Helper()
+	b.wait(`!document.querySelector("dialog") && (history.state?.layers ?? 0) === (history.state?.under ? 1 : 0)`)
+}
+
+func TestBackFromASubtask(t *testing.T) {
+	t.Parallel()
+	node := start(t, 1)[0]
+	addItems(t, node, "home", []object{{"title": "Renovate"}, {"title": "Bathroom", "parent": 1}, {"title": "Tiles", "parent": 2}})
+	b := open(t, node, "/list/home").asPhone()
+	at := func(title, trail string) {
+		t.Helper()
+		b.waitValue("aside .title", title)
+		b.waitTrail("/list/home " + trail)
+	}
+	b.touchMiddle(`li.row a[href="/list/home/1"]`)
+	b.touchMiddle(`aside .sub a[href="/list/home/2"]`)
+	b.touchMiddle(`aside .sub a[href="/list/home/3"]`)
+	at("Tiles", "/list/home/1 /list/home/2 /list/home/3")
+	b.eval(`history.back()`)
+	at("Bathroom", "/list/home/1 /list/home/2")
+	b.touchMiddle("aside .parent")
+	at("Renovate", "/list/home/1")
+
+	b.touchMiddle(`aside .sub a`)
+	at("Bathroom", "/list/home/1 /list/home/2")
+	b.touchMiddle(`aside [aria-label="Close"]`)
+	b.waitTrail("/list/home")
+	b.wait(`!document.querySelector("aside")`)
+}

@@ -135,7 +135,7 @@ func TestGestures(t *testing.T) {
 		b.pressAndDrag(cardOf("shop", 1), `document.querySelector(".selecting .row.on")`, 125)
 		waitStored(t, node, "shop", "title", "Bread|Cheese|Apples")
 		b.wait(`!document.querySelector(".selecting")`)
-		undo("Changed: Apples")
+		undo("Moved: Apples")
 		waitStored(t, node, "shop", "title", "Apples|Bread|Cheese")
 		b.waitRows("Apples", "Bread", "Cheese") // the page reads the order a moment later
 		b.pressAndDrag(cardOf("shop", 1), `document.querySelector(".selecting .row.on")`, 0)
@@ -149,7 +149,7 @@ func TestGestures(t *testing.T) {
 		b.touchMiddle(`.bar a[href="/lists"]`)
 		b.pressAndDrag(`[data-list="garden"]`, `document.querySelector(".lifted")`, 80)
 		waitFor(t, "[shop garden]", order)
-		undo("Changed: garden")
+		undo("Moved: garden")
 		waitFor(t, "[garden shop]", order)
 	})
 

@@ -9,12 +9,6 @@ import (
 	"todod/cmd/localnode"
 )
 
-// answerQuestions answers each confirm() of the page, and keeps the question in window.asked.
-func (b *tab) answerQuestions(yes bool) {
-	b.t.Helper()
-	b.eval(fmt.Sprintf(`void (window.asked = "", window.confirm = text => (asked = text, %t))`, yes))
-}
-
 // Eve and Ann share Eve's lists. Changes that waited keep their meaning, and wrong taps are taken back.
 func TestLateChangesAndWrongTaps(t *testing.T) {
 	t.Parallel()
@@ -51,7 +45,7 @@ func TestLateChangesAndWrongTaps(t *testing.T) {
 		eve.send("PATCH", "/v1/lists/shop", `{"sections":["Produce","Dairy","Bakery","Household"]}`)
 		eve.waitSections("Produce: Dairy:Milk Bakery: Household:")
 		eve.fromListMenu("Sections") // loads the dialog's script
-		eve.press("Close")
+		eve.click(`dialog [aria-label="Close"]`)
 		eve.setOffline(true)
 		eve.click(`section[data-section="Dairy"] h2 button`)
 		eve.addLine("Butter")
@@ -59,7 +53,7 @@ func TestLateChangesAndWrongTaps(t *testing.T) {
 		eve.click("dialog form input")
 		eve.write("Frozen")
 		eve.keys(kb.Enter)
-		eve.press("Close")
+		eve.click(`dialog [aria-label="Close"]`)
 		eve.waitQueue(2)
 
 		ann.visit("/list/eve%2Fshop")
@@ -82,12 +76,13 @@ func TestLateChangesAndWrongTaps(t *testing.T) {
 		ann.visit("/list/eve%2Fdishes")
 		// Her page may start from before Eve's tick. A tap then counts as the same tick.
 		ann.wait(fmt.Sprintf(`document.querySelector("main .row").textContent.includes("your turn") && !document.querySelector(%q).checked && `, boxOf("Dishes")) + settledJS)
-		ann.answerQuestions(false)
 		ann.click(boxOf("Dishes"))
-		ann.wait(`asked === "Dishes was done today by Eve. Complete it for tomorrow too?"`)
+		ann.waitText("dialog.ask", "Dishes was done today by Eve. Complete it for tomorrow too?")
+		ann.press("Cancel")
+		ann.waitNoSheet()
 		ann.wait(fmt.Sprintf(`!document.querySelector(%q).checked`, boxOf("Dishes")))
-		ann.answerQuestions(true)
 		ann.click(boxOf("Dishes"))
+		ann.click("dialog.ask .main")
 		want("date", day(2))
 		ann.waitQueue(0)
 
@@ -120,6 +115,11 @@ func TestLateChangesAndWrongTaps(t *testing.T) {
 		choose("Swap with Ann")
 		want("rotation", "[ann eve]")
 		want("assignee", "ann")
+		eve.waitQueue(0)
+		eve.click(`[data-field="rotation"] button`)
+		eve.waitAll("dialog .link", "Swap with Ann", "Skip this time", "Take over, this time") // Eve is next
+		eve.keys(kb.Escape)
+		eve.waitNoSheet()
 	})
 
 	run("removing the date says what else goes", "plants", chore("Water", 0), func(_ *testing.T, _, eve *tab, want func(string, string)) {

@@ -21,12 +21,16 @@ func TestEmptyScreenHasTheFocus(t *testing.T) {
 	b := open(t, node, "/")
 	b.keys("Call the plumber" + kb.Enter)
 	waitStored(t, node, "home", "title", "Call the plumber")
+	b.waitRows("Call the plumber")
+	b.wait(`!document.querySelector("li.row .in")`) // the only list needs no name
 	b.click(".side h2 button")
 	b.waitFocusOn("dialog input")
 	b.keys("Books" + kb.Enter)
 	b.waitText("h1", "Books")
 	b.keys("Walden" + kb.Enter)
 	waitStored(t, node, "Books", "title", "Walden")
+	b.followLink("/")
+	b.waitText("li.row .in", "home")
 }
 
 func TestNameAssigns(t *testing.T) {
@@ -93,6 +97,25 @@ func TestOrdinaryJobs(t *testing.T) {
 	})
 	b.step(t, "the key help begins at its top", func(t *testing.T) {
 		b.keys("?")
-		b.wait(`document.querySelector("dialog[open]")?.scrollTop === 0`)
+		b.wait(`document.querySelector("dialog[open] .body")?.scrollTop === 0`)
 	})
+}
+
+// A tap on a tag opens the to-do, Today's menu offers only Select, and a list goes to other apps as text.
+func TestRowsAndMenusOfAPhone(t *testing.T) {
+	t.Parallel()
+	node := start(t, 1)[0]
+	add(t, node, "home", "Rent today @money")
+	b := open(t, node, "/").asPhone()
+	b.wait(`((tag) => document.elementFromPoint(tag.x + 5, tag.y + 5).pathname)(document.querySelector(".row .tags").getBoundingClientRect()) === "/list/home/1"`)
+	b.touchMiddle(".phone-menu")
+	b.waitAll(".list-menu .body :is(a, button)", "Select")
+	b.keys(kb.Escape)
+	b.waitNoSheet()
+
+	b.followLink("/list/home")
+	b.eval(`navigator.share = async ({text}) => (window.sharedText = text)`)
+	b.touchMiddle(listMenuButton)
+	b.touchText("dialog button", "Copy as text")
+	b.wait(`window.sharedText === "- Rent, today"`)
 }

@@ -89,6 +89,16 @@ var phoneScreens = []phoneScreen{
 	{"sections", "/list/Shopping", touching(".list-tools > :last-child", ".list-menu .item + .item", ".sections-dialog li")},
 	{"edit", "/list/Shopping", touching(".list-tools > :last-child", ".list-menu .item:last-child", ".colours")},
 	{"share", "/list/Bills", touching(".list-tools .chip", ".share select")},
+	{"links", "/list/Bills", touching(".list-tools .chip", ".share .apart", `dialog [name="secret-name"]`)},
+	{"paste", "/list/Shopping", func(b *tab) {
+		b.typeInto(addInput, "")
+		b.paste("Milk\n200 g flour\n[x] Salt")
+		b.wait(query(`.paste .main[aria-disabled="false"]`))
+	}},
+	{"remind", "/list/Chores/1", func(b *tab) {
+		b.pick(`aside [data-field="remind"] select`, "other")
+		b.wait(query(".reminder-time"))
+	}},
 	{"selection", "/", touching(".phone-menu", ".list-menu .item", "li.row .content > a", ".selection")},
 	{"upcoming", "/upcoming", touching("li.row")},
 	{"board", "/list/Chores?by=board", touching(".board li.row")},
@@ -131,6 +141,11 @@ const smallTargetsJS = `[...([...document.querySelectorAll("dialog")].at(-1) ?? 
 	.filter((e) => Math.max(e.offsetHeight, e.labels?.[0]?.offsetHeight ?? 0, parseFloat(getComputedStyle(e, "::after").height) || 0) < 44)
 	.map((e) => "small target: " + e.outerHTML.slice(0, 100) + " " + e.offsetHeight).join("\n")`
 
+// floatingJS lists the dialogs that are no sheets: they lack the width of the screen, or do not reach its bottom.
+const floatingJS = `[...document.querySelectorAll("dialog")]
+	.filter((e) => e.offsetWidth < innerWidth || e.getBoundingClientRect().bottom < innerHeight - 1)
+	.map((e) => "floating dialog: " + e.ariaLabel).join("\n")`
+
 // The screens of a phone fit 320 pixels in French, which has the longest texts, and in German, which has the longest words.
 // PICTURES=DIR also saves them in English.
 func TestLongTextsFitASmallPhone(t *testing.T) {
@@ -155,7 +170,7 @@ func TestLongTextsFitASmallPhone(t *testing.T) {
 			b.step(t, s.name+"-"+l.language, func(t *testing.T) {
 				b.show(s, l.language)
 				b.saveScreenshot(l.colours)
-				if got := b.eval(layoutProblemsJS) + b.eval(brokenTextJS) + b.eval(smallTargetsJS); got != "" {
+				if got := b.eval(layoutProblemsJS) + b.eval(brokenTextJS) + b.eval(smallTargetsJS) + b.eval(floatingJS); got != "" {
 					t.Error(got)
 				}
 			})

@@ -66,4 +66,6 @@ func TestLinksAndFeeds(t *testing.T) {
 		t.Errorf("the feed: %s", got)
 	}
 	revoke(feed)
+	b.press("Abo erstellen") // a feed needs no name
+	b.waitText(".secrets", "todod")
 }

@@ -136,7 +136,7 @@ func BenchmarkRendering(bench *testing.B) {
 							if page.eval("location.pathname") != c.from {
 								page.followLink(c.from)
 							}
-							page.eval(`new Promise(done => setTimeout(() => requestIdleCallback(done), 150))`)
+							page.eval(`new Promise(done => setTimeout(() => requestIdleCallback(done, {timeout: 2000}), 150))`)
 							times[slowed] = append(times[slowed], page.cpuUntilPainted(c.click, c.painted, slowed))
 						}
 					}
@@ -148,4 +148,33 @@ func BenchmarkRendering(bench *testing.B) {
 			}
 		})
 	}
+}
+
+// Upcoming paints the sections in view first. The others follow, and the screen returns to where it was left.
+func TestUpcomingPaintsItsFirstSections(t *testing.T) {
+	t.Parallel()
+	node := start(t, 1)[0]
+	var commands []object
+	for i := range 600 {
+		commands = append(commands, object{"op": "add", "list": "home", "title": fmt.Sprint("Job ", i), "date": day(28 + i/15*7)})
+	}
+	call(t, node, "POST", "/v1/batch", object{"commands": commands})
+	b := open(t, node, "/lists")
+	b.waitText("header p", "600 to do")
+	b.holdInHand()
+	const sections = `document.querySelectorAll(".rows section .long").length`
+	first := b.eval(`new Promise((done) => {
+		document.querySelector('.bar a[href="/upcoming"]').click();
+		requestAnimationFrame(() => done(` + sections + `));
+	})`)
+	if n := number(first); n < 1 || n > 2 {
+		t.Errorf("the first paint has %s sections of 15 rows, want 1 or 2", first)
+	}
+	b.wait(sections + ` === 40`)
+	b.eval(`document.querySelector(".rows").scrollTop = 1e6`)
+	b.waitText(".rows", "Job 599")
+	b.touchMiddle(`.bar a[href="/lists"]`)
+	b.waitText("h1", "Lists")
+	b.touchMiddle(`.bar a[href="/upcoming"]`)
+	b.waitText(".rows", "Job 599")
 }

@@ -37,6 +37,7 @@ export const conflicts = () => blockedChanges().filter((c) => c.kind === "clash"
 /** Callbacks that report the outcome of a change. toast.ts sets them. made is called for a change that is stored or has to wait. */
 export const outcomeHandlers = {
   made(_change: Change, _entry?: Entry): void {},
+  withdrawn(_change: Change): void {}, // undone before it was sent
   failed(_text: string): void {},
   dropped(_change: Change, _text: string): void {}, // others were first, so a part of the change was left out
   numbered(_provisional: number, _entry: Entry): void {},
@@ -149,11 +150,15 @@ export function rememberForUndo(says: string, how: { rev?: number; revert?(): vo
   return key;
 }
 
+/** actionText says what a change did. The description of an add is only the typed text. */
+const actionText = (c: Change) => (c.typed || c.whole?.op === "add" ? t.added(c.says) : c.says);
+
 /** undo reverts the change with the given key, or the newest change. It returns false if there is none. */
 export function undo(key?: string): boolean {
   const waiting = queue().findLast((c) => !c.stuck && !c.undo && !c.body && (!key || c.key === key));
   if (waiting) {
     dequeue(waiting);
+    outcomeHandlers.withdrawn(waiting);
     return true;
   }
   const sent: typeof undoStack = [...undoStack.filter((c) => !predatesRestore(c)), ...pending().filter((c) => !c.undo)];
@@ -162,7 +167,7 @@ export function undo(key?: string): boolean {
   undoStack = undoStack.filter((d) => d !== target);
   if (target.revert) return target.revert(), true;
   const before = target.rev ? undefined : target.edits?.flatMap((edit) => storedEntry(edit.list, edit.id) ?? []);
-  enqueue({ says: target.says, undo: target.key, rev: target.rev, before, undoesToggle: isToggle(target) });
+  enqueue({ says: actionText(target), undo: target.key, rev: target.rev, before, undoesToggle: isToggle(target) });
   return true;
 }
 

@@ -24,11 +24,13 @@ function parseRoute(path: string): Route {
 interface Place {
   path: string;
   under?: string;
+  parents?: string[]; // the paths of the to-dos through which the user came to an open subtask
 }
 
 /** An open to-do and a dialog are layers. Each has an entry in the history, so that Back closes the top one. */
-const historyState = () => (history.state ?? {}) as { under?: string; layers?: number; trail?: string[] };
-const browserPlace = (): Place => ({ path: location.pathname + location.search, under: historyState().under });
+const historyState = () => (history.state ?? {}) as { under?: string; parents?: string[]; layers?: number; trail?: string[] };
+const browserPlace = (): Place => ({ path: location.pathname + location.search, under: historyState().under, parents: historyState().parents });
+const entryLayers = ({ under, parents = [] }: Place) => (under ? 1 + parents.length : 0);
 const routeOf = ({ path, under }: Place): Route => (under ? { ...parseRoute(under), open: parseRoute(path).open } : parseRoute(path));
 
 const ownLayers = new Map<string, { close(): void }>(); // see setLayer
@@ -49,8 +51,8 @@ export const route = signal(routeOf(place));
 /** syncHistory makes the browser's history match the trail, the place and the layers. Call it when a dialog opens or closes. */
 export function syncHistory(): void {
   if (goingBack) return;
-  const { path, under } = place;
-  const wanted = Number(Boolean(under)) + openDialogs().length;
+  const { path, under, parents } = place;
+  const wanted = entryLayers(place) + openDialogs().length;
   if (newScreen) history[historyState().layers ? "replaceState" : "pushState"](null, "", path);
   newScreen = false;
   let { layers = 0, trail: had = [] } = historyState();
@@ -65,8 +67,8 @@ export function syncHistory(): void {
     history.replaceState({ trail: trail.slice(0, kept) }, "", trail[kept++]);
     history.pushState({ trail }, "", under ?? path);
   }
-  if (layers === wanted) history.replaceState({ trail, under, layers }, "", path);
-  while (layers < wanted) history.pushState({ trail, under, layers: ++layers }, "", path);
+  if (layers === wanted) history.replaceState({ trail, under, parents, layers }, "", path);
+  while (layers < wanted) history.pushState({ trail, under, parents, layers: ++layers }, "", path);
 }
 
 /** setLayer makes Back call close, for a part of the screen that is no dialog. Without close it removes that layer. */
@@ -87,7 +89,7 @@ addEventListener("popstate", () => {
   if (goingBack) return wentBack();
   place = browserPlace();
   trail = historyState().trail ?? [];
-  for (const box of openDialogs().slice(Math.max(0, (historyState().layers ?? 0) - Number(Boolean(place.under))))) box.close();
+  for (const box of openDialogs().slice(Math.max(0, (historyState().layers ?? 0) - entryLayers(place)))) box.close();
   route.set(routeOf(place));
   if (historyState().layers) syncHistory(); // Forward may lead to a dialog that is gone
 });
@@ -106,12 +108,12 @@ function trailTo(path: string, up?: boolean): string[] {
 }
 
 /** navigate shows a place. up is for the arrow in the head of a screen, which adds no entry. */
-export function navigate(path: string, opt: { under?: string; replace?: boolean; up?: boolean } = {}): void {
+export function navigate(path: string, opt: { under?: string; parents?: string[]; replace?: boolean; up?: boolean } = {}): void {
   if (!opt.replace && path !== (place.under ?? place.path)) {
     newScreen = !handheld.matches;
     trail = newScreen ? [] : trailTo(path, opt.up);
   }
-  place = { path, under: opt.under };
+  place = { path, under: opt.under, parents: opt.parents };
   route.set(routeOf(place));
   syncHistory();
 }
@@ -125,7 +127,14 @@ export function renameListInRoute(from: string, to: string): void {
   navigate(moved(place.path), { under: place.under && moved(place.under), replace: true });
 }
 
-export const openEntry = (list: string, id: number) => navigate(entryPath(list, id), { under: backgroundPath(), replace: true });
+/** openEntry opens a to-do in place of the open one. Back from a subtask of that one returns to it. */
+export function openEntry(list: string, id: number, isSubtask = false): void {
+  const path = entryPath(list, id);
+  const opened = place.under ? [...(place.parents ?? []), place.path] : [];
+  const parents = isSubtask ? opened : opened.slice(0, Math.max(0, opened.indexOf(path)));
+  navigate(path, { under: backgroundPath(), parents, replace: true });
+}
+
 export const closeEntry = () => navigate(backgroundPath(), { replace: true });
 
 /** lastScreen returns the path that screens/last_screen.ts keeps for the user. It is "" for Today. */
@@ -154,7 +163,7 @@ export function interceptLinks(): void {
     event.preventDefault();
     if (link.dataset.entry) {
       const { open } = parseRoute(link.pathname);
-      if (open?.id) openEntry(open.list, open.id); // a to-do has no id until it is stored
+      if (open?.id) openEntry(open.list, open.id, link.dataset.entry === "subtask"); // a to-do has no id until it is stored
     } else navigate(link.pathname + link.search, { up: link.matches(".back") });
   });
 }

@@ -2,15 +2,15 @@
 
 import { dayAt, dayText, timeOf } from "../base/dates.ts";
 import { t as common } from "../base/messages.ts";
-import { effect, h, icon, scope, signal } from "../base/view.ts";
+import { effect, h, scope, signal } from "../base/view.ts";
 import { get } from "../data/client.ts";
 import { displayName } from "../data/names.ts";
 import { writersOf } from "../data/people.ts";
 import { problemText } from "../data/problems.ts";
 import { entryPath } from "../data/route.ts";
 import { peopleTexts } from "../ui/assignee.ts";
-import { dialog } from "../ui/dialog.ts";
 import { listTitle } from "../ui/row.ts";
+import { sheet } from "../ui/sheet.ts";
 import { changeText, type EntryChange } from "./history.ts";
 import "./activity.css";
 
@@ -101,13 +101,7 @@ export function showActivity(list: string): void {
     return h(
       "div",
       { class: "activity", "aria-busy": () => String(busy()) },
-      h(
-        "div",
-        { class: "activity-top" },
-        h("h2", {}, `${peopleTexts.activity}: `, h("bdi", {}, listTitle(list))),
-        person,
-        h("button", { class: "icon", "aria-label": common.Close, onclick: () => box.close() }, icon("close")),
-      ),
+      person,
       days,
       h("p", { role: "status" }, () => problem() || (next() === "" && changes().length === 0 ? t.none : "")),
       h("button", { class: "link", hidden: () => !next() && !problem(), onclick: more }, () =>
@@ -115,7 +109,7 @@ export function showActivity(list: string): void {
       ),
     );
   });
-  const box = dialog(peopleTexts.activity, content);
+  const box = sheet({ title: `${peopleTexts.activity}: ${listTitle(list)}`, class: "form", full: true }, content);
   box.addEventListener("close", dispose);
   void read("", "");
 }

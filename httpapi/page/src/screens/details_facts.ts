@@ -15,10 +15,10 @@ import { mayWrite } from "../data/store.ts";
 import { setFields } from "../ui/actions.ts";
 import { peopleTexts } from "../ui/assignee.ts";
 import { avatar } from "../ui/avatar.ts";
-import { promptText } from "../ui/dialog.ts";
 import { isPhone } from "../ui/dock.ts";
 import { editor, type Property } from "../ui/editor.ts";
 import { withLinks } from "../ui/links.ts";
+import { promptText } from "../ui/prompt.ts";
 import { offerNotifications } from "../ui/reminders.ts";
 import { editRepeat, editWhen } from "../ui/schedule.ts";
 import { renderKeyed } from "../ui/screen.ts";
@@ -125,7 +125,7 @@ function skipNote(e: Todo): HTMLElement {
 /** repeatMenu offers the common repeats, and asks for any other as text. */
 function repeatMenu(e: Todo): HTMLElement {
   const value = (): string => repeatText(e());
-  const ask = (text: string): void => promptText(`${t.repeat}. ${words.repeatHint}`, text, save);
+  const ask = (text: string): void => promptText(t.repeat, text, save, words.repeatHint);
   const save = (text: string): void =>
     void editRepeat(text, e()).catch((reason: unknown) => {
       ask(text);

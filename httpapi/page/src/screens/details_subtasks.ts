@@ -43,7 +43,7 @@ export function parentLink(e: () => Entry): HTMLElement {
 function subtaskRow(first: Entry): Row<Entry> {
   let current = first;
   const tick = checkbox(() => toggleDone([current]));
-  const link = h("a", { "data-entry": "yes", dir: "auto" });
+  const link = h("a", { "data-entry": "subtask", dir: "auto" });
   const node = h("li", {}, tick.node, link);
   const update = (e: Entry): void => {
     current = e;

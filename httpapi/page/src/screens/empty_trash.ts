@@ -7,7 +7,7 @@ import { clusterVersion, newKey, request } from "../data/client.ts";
 import { getUpTo } from "../data/pages.ts";
 import { problemText } from "../data/problems.ts";
 import { epoch, lists } from "../data/store.ts";
-import { dialog } from "../ui/dialog.ts";
+import { sheet } from "../ui/sheet.ts";
 import { toast } from "../ui/toast.ts";
 import { task } from "./controls.ts";
 
@@ -89,5 +89,5 @@ export async function emptyTrash(onChange: () => unknown): Promise<void> {
     h("progress", { "aria-label": text.confirm, hidden: () => !job.running() }),
     job.error,
   );
-  const box = dialog(text.title, h("h2", {}, text.title), body);
+  const box = sheet({ title: text.title, class: "form" }, body);
 }

@@ -11,7 +11,7 @@ async function move(list: string, before: string | undefined): Promise<void> {
   const undo = (): void => void moveList(list, wasBefore).then((error) => error && toast(error));
   const error = await moveList(list, before);
   if (error) toast(error);
-  else toast(t.changed(listTitle(list)), undefined, [t.Undo, undo]);
+  else toast(t.reordered(listTitle(list)), undefined, [t.Undo, undo]);
 }
 
 /** dragList lifts the row of a list, and moves the list to where the finger releases it. */

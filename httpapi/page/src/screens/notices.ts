@@ -1,7 +1,6 @@
 // The controls for notices, the daily summary and snoozes.
 
 import { reminderText, zone } from "../base/dates.ts";
-import { t } from "../base/messages.ts";
 import type { Preferences } from "../base/types.ts";
 import { each, effect, h, type Row } from "../base/view.ts";
 import { get } from "../data/client.ts";
@@ -9,9 +8,9 @@ import { preferences } from "../data/preferences.ts";
 import { problemText } from "../data/problems.ts";
 import { entryPath } from "../data/route.ts";
 import { snoozes } from "../data/snoozes.ts";
-import { dialog } from "../ui/dialog.ts";
 import { muted, offerNotifications, readReminders } from "../ui/reminders.ts";
 import { listTitle } from "../ui/row.ts";
+import { sheet } from "../ui/sheet.ts";
 import { toast } from "../ui/toast.ts";
 import { hideWhen, labelled, send } from "./controls.ts";
 import { section } from "./settings.ts";
@@ -208,7 +207,6 @@ export async function notifyDialog(list: string): Promise<void> {
     muted().has(list) && h("p", { class: "note" }, text.muted),
     !reachable(targets as Target[]) && h("p", { class: "note" }, text.nowhere, " ", settings),
     error,
-    h("button", { class: "button main", onclick: () => popup.close() }, t.Close),
   );
-  const popup = dialog(title, h("h2", { dir: "auto" }, title), body);
+  sheet({ title, class: "form" }, body);
 }

@@ -13,7 +13,8 @@ import { allowAndTell } from "./allow_reminders.ts";
 import { mute, muted, pushEnabled } from "../ui/reminders.ts";
 import { toast, undoLast } from "../ui/toast.ts";
 import { lists } from "../data/store.ts";
-import { dialog, promptText } from "../ui/dialog.ts";
+import { promptText } from "../ui/prompt.ts";
+import { sheet } from "../ui/sheet.ts";
 import { shareList } from "../ui/list_head.ts";
 import { offeredScreens } from "./screen_loader.ts";
 import { signedInAs } from "../data/session.ts";
@@ -35,7 +36,8 @@ interface Command {
 export function commandDialog(label: string, commands: Command[], other?: (text: string) => Command | undefined, value = ""): void {
   const input = h("input", { value, role: "combobox", "aria-label": label, placeholder: label, "aria-expanded": "true", "aria-controls": "commands", autocomplete: "off" });
   const list = h("ul", { role: "listbox", id: "commands", "aria-label": label });
-  const box = dialog(label, input, list);
+  const box = sheet({ title: label, head: [input], class: "form" }, list);
+  input.focus();
   let active = 0;
   let found: Command[] = [];
   const run = (command?: Command) => {
@@ -76,7 +78,7 @@ export function promptDate(todos: Entry[], refused = "", why = ""): void {
   const presets = days.map(([text, date]) => ({ text, hint: date && fullDay(date), run: () => Map.groupBy(todos, (e) => onDay(e, date).date).forEach((all, date) => setFields(all, { date })) }));
   const askAgain = (text: string) => (error: string) => (document.querySelector("dialog[open]") ? toast(error) : promptDate(todos, text, error));
   commandDialog(t.whenHint, presets, (text) => ({ text, run: () => setWhen(todos, text).catch(askAgain(text)) }), refused);
-  if (why) document.querySelector("dialog[open] input")!.after(h("p", { class: "late", role: "alert" }, why));
+  if (why) document.querySelector("dialog[open] #commands")!.before(h("p", { class: "late", role: "alert" }, why));
 }
 
 export const promptTitle = (e: Entry) => promptText(t.title, e.title, (text) => text.trim() && editEntries([[e, { set: { title: text.trim() } }]], t.changed(text.trim())));

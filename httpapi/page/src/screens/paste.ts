@@ -15,11 +15,11 @@ import { lists } from "../data/store.ts";
 import { caseless, indexOf, sectionFor, sectionLike } from "../data/suggestions.ts";
 import { withTypedZone } from "../data/zones.ts";
 import type { PasteTarget } from "../ui/add_field.ts";
-import { dialog } from "../ui/dialog.ts";
 import { listTitle } from "../ui/row.ts";
 import { addSection, maxSections, sectionName, sectionNames } from "../ui/section_edits.ts";
 import { listedSections } from "../ui/sections.ts";
 import { isShared } from "../ui/sharing.ts";
+import { sheet } from "../ui/sheet.ts";
 import { toast } from "../ui/toast.ts";
 import "./paste.css";
 
@@ -132,22 +132,21 @@ export async function previewLines(text: string, target: PasteTarget): Promise<v
     addSections(list, lines);
     addAll(list, all, all.length === 1 ? t.added(adding[0].line.text) : t.addedMany(all.length));
   };
-  const title = words.title(lines.length);
   const read = h("input", { type: "checkbox", checked: true, onchange: () => readAll.set(read.checked) });
   const add = h("button", { class: "main", "aria-disabled": () => String(waits()) }, () => words.title(kept().length));
-  const place = [parent?.title ?? listTitle(list), section, isShared(list) && t.shared, day && fullDay(day)];
+  const title = t.addTo(parent?.title ?? listTitle(list));
+  const place = [section, isShared(list) && t.shared, day && fullDay(day)].filter(Boolean).join(", ");
   const heading = (i: number): HTMLElement | false =>
     lines[i].section !== lines[i - 1]?.section && h("li", {}, h("h3", { dir: "auto" }, lines[i].section));
   const form = h(
     "form",
-    { class: "paste", onsubmit },
-    h("h2", { dir: "auto" }, t.addTo(place.filter(Boolean).join(", "))),
+    { onsubmit },
     h("ul", {}, ...rows.flatMap((row, i) => [heading(i), row.node])),
     h("label", { class: "check" }, read, words.read),
     h("p", { role: "status" }, note),
-    h("div", { class: "buttons" }, add, h("button", { type: "button", onclick: () => box.close() }, t.cancel)),
+    h("div", { class: "buttons" }, add),
   );
-  const box = dialog(title, form);
+  const box = sheet({ title, note: place || undefined, class: "form paste" }, form);
   add.focus();
   const unread = rows.values();
   const parse = async (): Promise<void> => {

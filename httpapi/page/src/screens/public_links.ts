@@ -5,9 +5,9 @@ import { t } from "../base/messages.ts";
 import { type Child, each, h, signal } from "../base/view.ts";
 import { orderedLists, preferences } from "../data/preferences.ts";
 import { requestWithCookie, signedInAs } from "../data/session.ts";
-import { dialog } from "../ui/dialog.ts";
 import { listTitle } from "../ui/row.ts";
 import { renderKeyed } from "../ui/screen.ts";
+import { sheet } from "../ui/sheet.ts";
 import { choice, labelled, submitTo, task } from "./controls.ts";
 import { copyable, isLocal } from "./copy.ts";
 import { section } from "./settings.ts";
@@ -109,12 +109,7 @@ export function linksDialog(list: string): void {
   });
   const title = text.links(listTitle(list));
   const body = h("div", { class: "settings controls" }, h("p", { class: "soft" }, text.linksHelp), ...parts);
-  const box = dialog(
-    title,
-    h("h2", { dir: "auto" }, title),
-    body,
-    h("div", { class: "buttons" }, h("button", { onclick: () => box.close() }, t.Close)),
-  );
+  sheet({ title, class: "form" }, body);
 }
 
 export function feedSection(): HTMLElement {

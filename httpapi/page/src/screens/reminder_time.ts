@@ -4,7 +4,7 @@ import { addDays, dayAt, due, today } from "../base/dates.ts";
 import { t } from "../base/messages.ts";
 import type { Entry } from "../base/types.ts";
 import { h, signal } from "../base/view.ts";
-import { dialog } from "../ui/dialog.ts";
+import { sheet } from "../ui/sheet.ts";
 import "./reminder_time.css";
 
 const words = TEXTS("reminderTime");
@@ -44,15 +44,14 @@ export function askReminder(e: Entry, current: string | undefined, done: (remind
     box.close();
     done(relative() ? unit.value.replace("#", String(n)) : at.toISOString().replace(".000", ""));
   };
-  const cancel = h("button", { type: "button", onclick: () => box.close() }, t.cancel);
   const form = h(
     "form",
     { class: "reminder-time", onsubmit },
     choice(words.before, true, amount, unit),
     choice(words.at, false, day, time),
     h("p", { class: "late", role: "alert" }, problem),
-    h("div", { class: "buttons" }, h("button", { class: "main" }, t.save), cancel),
+    h("div", { class: "buttons" }, h("button", { class: "main" }, t.save)),
   );
-  const box = dialog(t.remind, h("h2", {}, t.remind), form);
+  const box = sheet({ title: t.remind, class: "form" }, form);
   (relative() ? amount : day).focus();
 }

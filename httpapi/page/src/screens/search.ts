@@ -5,7 +5,6 @@ import { get } from "../data/client.ts";
 import { defaultList } from "../ui/add_field.ts";
 import { entries, findEntry, quickAdd, rowKey } from "../data/changes.ts";
 import { zone } from "../base/dates.ts";
-import { promptText } from "../ui/dialog.ts";
 import { preferences, updatePreferences } from "../data/preferences.ts";
 import { navigate, route } from "../data/route.ts";
 import { focusRow, rowList } from "../ui/row.ts";
@@ -145,8 +144,9 @@ const isSaved = (text: string) => preferences().filters.some((f) => f.filter ===
 function toggleSavedFilter(text: string): void {
   const others = preferences().filters.filter((f) => f.filter !== text);
   const save = async (filters: Preferences["filters"]) => toast((await updatePreferences({ filters })) || t.changed(t.Filters));
+  const saveAs = (name: string) => save([...others, { name: name.trim() || text, filter: text }]);
   if (isSaved(text)) void save(others);
-  else promptText(t.name, text, (name) => void save([...others, { name: name.trim() || text, filter: text }]));
+  else import("../ui/prompt.ts").then((m) => m.promptText(t.name, text, saveAs), toast);
 }
 
 export function filterScreen(): ScreenSpec {

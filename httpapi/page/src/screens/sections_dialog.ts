@@ -8,7 +8,6 @@ import { clusterVersion, knownVersion } from "../data/client.ts";
 import { problemText } from "../data/problems.ts";
 import { lists } from "../data/store.ts";
 import { sectionLike } from "../data/suggestions.ts";
-import { dialog } from "../ui/dialog.ts";
 import {
   addSection,
   maxSectionName,
@@ -19,6 +18,7 @@ import {
   sectionNames,
 } from "../ui/section_edits.ts";
 import { listedSections, sectionTexts } from "../ui/sections.ts";
+import { sheet } from "../ui/sheet.ts";
 import { toast } from "../ui/toast.ts";
 
 const words = TEXTS("sectionsDialog");
@@ -145,9 +145,7 @@ export async function sectionsDialog(list: string): Promise<void> {
     return toast(problemText(error));
   }
   const [nodes, dispose] = scope(() => controls(list));
-  const close = h("button", { onclick: () => box.close() }, t.Close);
-  const box = dialog(sectionTexts.Sections, h("h2", {}, sectionTexts.Sections), ...nodes, close);
-  box.classList.add("sections-dialog");
+  const box = sheet({ title: sectionTexts.Sections, class: "form sections-dialog" }, ...nodes);
   box.addEventListener("close", dispose);
   box.querySelector<HTMLElement>("form input")?.focus();
 }

@@ -6,7 +6,7 @@ import { type EntryEdit, editEntries, positionOf } from "../data/changes.ts";
 import { openIn } from "../data/listed.ts";
 import { displayName } from "../data/names.ts";
 import { writersOf } from "../data/people.ts";
-import { endSelection, setFields } from "../ui/actions.ts";
+import { endSelection, setFields, titleOrCount } from "../ui/actions.ts";
 import { sectionNames } from "../ui/section_edits.ts";
 import { isShared } from "../ui/sharing.ts";
 import { toast } from "../ui/toast.ts";
@@ -62,5 +62,5 @@ export function moveAllBy(todos: Entry[], by: 1 | -1): void {
       }
     });
   }
-  editEntries(edits, todos.length === 1 ? t.changed(todos[0].title) : t.changedMany(todos.length));
+  editEntries(edits, t.reordered(titleOrCount(todos)));
 }

@@ -6,12 +6,12 @@ import { knownVersion } from "../data/client.ts";
 import { displayName } from "../data/names.ts";
 import { moveList, orderedLists } from "../data/preferences.ts";
 import { requestWithCookie, signedInAs } from "../data/session.ts";
+import { askFirst } from "../ui/ask.ts";
 import { mute, muted } from "../ui/reminders.ts";
 import { listTitle } from "../ui/row.ts";
 import { mayWrite, ownerOf, sharesPath } from "../ui/sharing.ts";
 import { sheet } from "../ui/sheet.ts";
 import { toast } from "../ui/toast.ts";
-import { askFirst } from "./forms.ts";
 import { action, checkRow } from "./list_parts.ts";
 
 const t = TEXTS("sharing");

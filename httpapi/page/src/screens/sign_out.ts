@@ -6,6 +6,9 @@ import { until } from "../base/view.ts";
 import { pending } from "../data/changes.ts";
 import { attemptTimeout, authHeader, currentNode, personHeader, request, sleep } from "../data/client.ts";
 import { unsubscribe } from "../data/push.ts";
+import { signedInAs } from "../data/session.ts";
+import { ask } from "../ui/ask.ts";
+import { toast } from "../ui/toast.ts";
 
 /** endSession ends the session at the page's own node or, if that is down, at another. It returns that node's origin, or "". */
 async function endSession(): Promise<string> {
@@ -23,9 +26,10 @@ export async function signOut(): Promise<void> {
   const allSaved = (): boolean => pending().length === 0;
   if (!allSaved()) await Promise.race([until(allSaved), sleep(2000)]); // let requests in flight finish
   const unsaved = Math.max(pending().length, (await dbGetAll("changes")).length) + (await dbGetAll("outbox")).length; // with those of other tabs
-  if (unsaved && !confirm(t.signOutLoses(unsaved))) return;
+  const title = t.signOut(signedInAs());
+  if (unsaved && !(await ask(title, t.signOutLoses(unsaved), title))) return;
   const origin = await endSession();
-  if (!origin) return alert(t.offline(0));
+  if (!origin) return toast(t.offline(0));
   await Promise.race([unsubscribe(), sleep(2000)]);
   deleteDatabase();
   leave(`${origin}/signin`);

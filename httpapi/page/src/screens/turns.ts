@@ -172,14 +172,17 @@ function turnActions({ e: entry, people, order, days }: Turns, done: () => void)
   const [current, next] = order();
   const swap = (e: Entry): void => setFields([e], swapped(e, next));
   const swaps = rotation.includes(owner) && next && next !== owner;
+  const partner = next === signedInAs() ? owner : next;
+  const handOverText = (name: string): string =>
+    name === signedInAs() ? words.takeOver : words.handOver(displayName(name));
   const once = [
     action("skip", TEXTS("queue").skip, skip, outcome("", current)),
     ...people()
       .filter((name) => name !== assignee && rotation.includes(owner))
-      .map((name) => action("morrow", words.handOver(displayName(name)), handOver(name))),
+      .map((name) => action("morrow", handOverText(name), handOver(name))),
   ];
   return [
-    ...(swaps ? [action("swap", words.swap(displayName(next)), swap, outcome(next, owner))] : []),
+    ...(swaps ? [action("swap", words.swap(displayName(partner)), swap, outcome(next, owner))] : []),
     ...(belowVersion(3) ? [] : once),
   ];
 }

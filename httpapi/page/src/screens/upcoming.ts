@@ -7,6 +7,7 @@ import { computed, each, h, signal } from "../base/view.ts";
 import { byDay, byTime, countUpcoming } from "../data/listed.ts";
 import { fullyLoaded } from "../data/store.ts";
 import { addField } from "../ui/add_field.ts";
+import { budgetOf } from "../ui/budget.ts";
 import { emptyState, renderKeyed, type ScreenSpec, scroller, section } from "../ui/screen.ts";
 import { toast } from "../ui/toast.ts";
 
@@ -37,26 +38,47 @@ const sections = computed(() => {
 
 const todosOf = (first: string): Entry[][] => (sections().get(first) ?? []).map((day) => byDay().get(day) ?? []);
 
+const countOf = (first: string): number => todosOf(first).reduce((sum, all) => sum + all.length, 0);
+
+/** firstSections returns the sections that begin within so many lines. A heading counts as a line. */
+function firstSections(lines: number): string[] {
+  const found: string[] = [];
+  let used = 0;
+  for (const first of sections().keys()) {
+    if (used >= lines) break;
+    found.push(first);
+    used += 1 + countOf(first);
+  }
+  return found;
+}
+
+/** dayList returns the sections. A year has about 70, so those out of view follow the first paint. */
 function dayList(rows: HTMLElement): HTMLElement {
   const list = h("div");
+  const budget = budgetOf(rows);
+  const rendered = computed(() => firstSections(budget.room()));
   const isDay = (first: string): boolean => first < firstWeek();
   const makeSection = (first: string): HTMLElement =>
     section(rows, isDay(first) ? longDay(first) : `${fullDay(first)} – ${fullDay(addDays(first, 6))}`, {
       items: () => byTime(todosOf(first).flat()).map((e) => ({ e, withList: true, byTime: isDay(first) })),
-      count: () => todosOf(first).reduce((sum, all) => sum + all.length, 0),
+      count: () => countOf(first),
     });
   // The headings depend on the day, so a new day starts anew.
   renderKeyed(list, today, () => {
     const days = h("div");
     each(
       days,
-      () => [...sections().keys()],
+      rendered,
       (first) => first,
       (first) => ({ node: makeSection(first), update() {} }),
     );
     return [days];
   });
-  return list;
+  // The budget counts the rows of the later sections too, because their number decides the height of a row.
+  const later = h("div");
+  const laterSections = (): string[] => [...sections().keys()].slice(rendered().length);
+  budget.join(later, () => laterSections().reduce((sum, first) => sum + countOf(first), 0));
+  return h("div", {}, list, later);
 }
 
 /** calendar returns a week or a month, which is loaded on demand. */

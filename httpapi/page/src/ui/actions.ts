@@ -73,10 +73,22 @@ export const takeBack = (e: Entry) => editEntries([[e, { op: "reopen", occurrenc
 /** skip moves a repeating to-do to its next date. */
 export const skip = (e: Entry) => editEntries([[e, { op: "skip", old: { date: e.date }, etag: e.etag }]], texts.skipped(e.title));
 
-/** isMeant asks before a tick of a repeating to-do that is not due and was done today. Somebody else may have been faster. */
-function isMeant(e: Entry): boolean {
-  const { day } = due(e);
-  return !(e.repeat && e.completed && !e.reopened && day > today() && dayAt(e.completed) === today()) || confirm((e.completed_by ? texts.doneTodayBy : texts.doneToday)({ title: e.title, by: displayName(e.completed_by ?? ""), day: dayText(day) }));
+/** isDoneForToday reports whether a repeating to-do was done today and is not due. Somebody else may have been faster. */
+function isDoneForToday(e: Entry): boolean {
+  if (!e.repeat || !e.completed || e.reopened) return false;
+  return due(e).day > today() && dayAt(e.completed) === today();
+}
+
+/** askAndComplete completes to-dos, but asks about each that is done for today. */
+async function askAndComplete(open: Entry[]): Promise<void> {
+  const { ask } = await import("./ask.ts");
+  const meant = open.filter((e) => !isDoneForToday(e));
+  for (const e of open.filter(isDoneForToday)) {
+    const facts = { title: e.title, by: displayName(e.completed_by ?? ""), day: dayText(due(e).day) };
+    const question = (e.completed_by ? texts.doneTodayBy : texts.doneToday)(facts);
+    if (await ask(e.title, question, t.Done)) meant.push(e);
+  }
+  complete(meant);
 }
 
 /** toggleDone completes to-dos or, if all are done, opens them again. A tick that did more than set "done" is undone instead. */
@@ -84,7 +96,8 @@ export function toggleDone(rows: Shown[]): void {
   for (const e of rows) if (e.copy === "past") takeBack(e);
   const todos = rows.map(withHold).filter((e) => e.copy !== "past" && !isTheirTick(e));
   const open = todos.filter((e) => !e.done);
-  if (open.length) return complete(open.filter(isMeant));
+  if (open.some(isDoneForToday)) return void askAndComplete(open).catch(toast);
+  if (open.length) return complete(open);
   const ticks = new Set<string>();
   const reopen = todos.filter((e) => {
     const tick = lastTick(e);
@@ -96,7 +109,7 @@ export function toggleDone(rows: Shown[]): void {
     return false;
   });
   for (const key of ticks) undo(key);
-  if (reopen.length) editEntries(reopen.map((e) => [e, { set: { done: false } }]), t.reopened(reopen[0].title));
+  if (reopen.length) editEntries(reopen.map((e) => [e, { set: { done: false } }]), reopen.length === 1 ? t.reopened(reopen[0].title) : t.reopenedMany(reopen.length));
 }
 
 export function deleteEntries(todos: Entry[]): void {
@@ -109,16 +122,29 @@ const withoutDate = (e: Entry): Fields => ({ date: "", time: "", tz: "", repeat:
 /** postpones reports whether fields give a repeating to-do another day and the same rule. Only one occurrence moves then. */
 const postpones = (e: Entry, { date, repeat = e.repeat }: Fields) => Boolean(e.repeat && e.repeat_from !== "done" && date && date !== e.date && repeat === e.repeat);
 
+/** titleOrCount names to-dos in a toast. */
+export const titleOrCount = (todos: Entry[]) => (todos.length === 1 ? todos[0].title : t.several(todos.length));
+
+/** fieldsText says what setting fields does to some to-dos. */
+function fieldsText(todos: Entry[], fields: Fields): string {
+  const ended = fields.date === "" || fields.repeat === "" ? todos.filter((e) => e.repeat) : [];
+  if (ended.length) return (ended.some((e) => e.rotation) ? texts.turnsEnded : texts.repeatEnded)(titleOrCount(ended));
+  const what = titleOrCount(todos);
+  if (fields.date === "") return t.dateRemoved(what);
+  const moves = fields.date && todos.some((e) => e.date !== fields.date);
+  if (moves) return t.dueNow({ what, when: dayText(due({ ...todos[0], due: undefined, ...fields }).day) });
+  return todos.length === 1 ? t.changed(what) : t.changedMany(todos.length);
+}
+
 export function setFields(rows: Entry[], fields: Fields): void {
   const todos = rows.map(actual);
-  const ended = fields.date === "" || fields.repeat === "" ? todos.filter((e) => e.repeat) : [];
-  const says = ended.length ? (ended.some((e) => e.rotation) ? texts.turnsEnded : texts.repeatEnded)(ended.length === 1 ? ended[0].title : t.several(ended.length)) : todos.length === 1 ? t.changed(todos[0].title) : t.changedMany(todos.length);
+  const says = fieldsText(todos, fields);
   editEntries(todos.map((e) => [e, { set: fields.date === "" ? withoutDate(e) : fields }]), says, todos.some((e) => postpones(e, fields)) ? "occurrence" : undefined);
 }
 
 export function moveToList(todos: Entry[], to: string): void {
   const moving = outermost(todos).filter((e) => e.list !== to);
-  editEntries(moving.map((e) => [e, { op: "move", to }]), t.movedTo({ what: moving.length === 1 ? moving[0].title : t.several(moving.length), list: listTitle(to) }));
+  editEntries(moving.map((e) => [e, { op: "move", to }]), t.movedTo({ what: titleOrCount(moving), list: listTitle(to) }));
   endSelection();
 }
 
@@ -132,7 +158,7 @@ export function moveNextTo(e: Entry, target: Entry, where: "before" | "after"): 
   const section = target.section ?? "";
   const set = { ...(parent !== (e.parent ?? 0) && { parent }), ...(section !== (e.section ?? "") && { section }) };
   const reparent: EntryEdit[] = Object.keys(set).length ? [[e, { set }]] : [];
-  editEntries([...reparent, [e, { op: "place", place: { [where]: target.id } }]], t.changed(e.title));
+  editEntries([...reparent, [e, { op: "place", place: { [where]: target.id } }]], t.reordered(e.title));
 }
 
 /** siblings returns the open to-dos with the same parent and section as e, in list order. */

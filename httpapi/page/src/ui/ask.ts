@@ -16,3 +16,8 @@ export function ask(title: string, note: string, yes: string): Promise<boolean> 
   const box = sheet({ title, note, class: "ask" }, buttons);
   return new Promise((resolve) => box.addEventListener("close", () => resolve(box.returnValue === "yes")));
 }
+
+/** askFirst asks, and then acts if the user agrees. */
+export function askFirst(title: string, note: string, yes: string, act: () => unknown): void {
+  void ask(title, note, yes).then((agreed) => agreed && act());
+}

@@ -8,7 +8,7 @@ import { isPhone } from "./dock.ts";
 
 const maxFullyRendered = 500; // rows
 const rowsPerFrame = 25;
-const margin = 4; // rows beyond each edge of a long screen
+const margin = 4; // rows beyond each edge of a long screen, after its first paint
 
 /** A Range is the index of the first rendered row, and the index after the last. */
 type Range = [first: number, end: number];
@@ -23,6 +23,8 @@ export interface Budget {
   /** total returns the number of rows on the screen, rendered or not. */
   total(): number;
   isLong(): boolean;
+  /** room returns how many rows and headings the first paint needs. It is Infinity after that paint. */
+  room(): number;
   /** join adds a list, and returns its rows that are to be rendered. The range may reach beyond the list. */
   join(node: HTMLElement, count: () => number): () => Range;
   /** reveal renders a row of a list, and scrolls to it. */
@@ -36,13 +38,16 @@ const rowHeight = computed(() =>
   Math.round((isPhone() ? 3.5 : 2.25) * Number.parseFloat(getComputedStyle(document.documentElement).fontSize)),
 );
 
-function rangeInView(node: HTMLElement, view: DOMRect): Range {
+function rangeInView(node: HTMLElement, view: DOMRect, withMargin: boolean): Range {
   const { top, left, right, width } = node.getBoundingClientRect();
   if (!width || left > view.right + width / 2 || right < view.left - width / 2) return [0, 0]; // a column of a board
   const steps = (y: number): number => (y - top) / rowHeight() / margin;
   const rows = (n: number): number => Math.max(0, n * margin);
-  return [rows(Math.floor(steps(view.top)) - 1), rows(Math.ceil(steps(view.bottom)) + 1)];
+  const extra = withMargin ? 1 : 0;
+  return [rows(Math.floor(steps(view.top)) - extra), rows(Math.ceil(steps(view.bottom)) + extra)];
 }
+
+const afterPaint = (act: () => void): unknown => requestAnimationFrame(() => setTimeout(act));
 
 /** fillByFrames raises the number of allowed rows after each paint, until it is ahead of the wanted number. */
 function fillByFrames(allowed: Signal<number>, wanted: () => number): void {
@@ -54,13 +59,16 @@ function fillByFrames(allowed: Signal<number>, wanted: () => number): void {
   effect(() => {
     if (allowed() >= wanted() || waits) return;
     waits = true;
-    requestAnimationFrame(() => setTimeout(raise));
+    afterPaint(raise);
   });
 }
 
 function newBudget(scroller: HTMLElement): Budget {
   const parts = signal<Part[]>([]);
-  const allowed = signal(Math.ceil(innerHeight / (isPhone() ? 48 : 36)));
+  const screenful = Math.ceil(innerHeight / (isPhone() ? 48 : 36));
+  const allowed = signal(screenful);
+  const room = signal(screenful);
+  const guess = Math.ceil(innerHeight / (isPhone() ? 72 : 36)); // rows of a long screen until it is measured, before the paint
   const layout = computed(() => {
     const starts = new Map<Part, number>();
     let total = 0;
@@ -74,9 +82,10 @@ function newBudget(scroller: HTMLElement): Budget {
   const isLong = stable(() => total() > maxFullyRendered);
   const measure = (): void => {
     const view = scroller.getBoundingClientRect();
-    for (const { node, inView } of parts()) inView.set(rangeInView(node, view).join());
+    for (const { node, inView } of parts()) inView.set(rangeInView(node, view, room() === Infinity).join());
   };
   const allow = (rows: number): void => {
+    room.set(Infinity);
     allowed.set(Math.max(allowed(), rows));
     flush();
   };
@@ -88,6 +97,10 @@ function newBudget(scroller: HTMLElement): Budget {
   onCleanup(() => {
     sizes.disconnect();
     removeEventListener("beforeprint", allowAll);
+  });
+  afterPaint(() => {
+    room.set(Infinity);
+    if (isLong()) measure();
   });
   fillByFrames(allowed, () => (isLong() ? 0 : total() + margin)); // with room for a new row
 
@@ -103,7 +116,9 @@ function newBudget(scroller: HTMLElement): Budget {
     const hasJoined = signal(false);
     const text = stable(() => {
       if (!hasJoined()) return "0,0";
-      return (isLong() && part.inView()) || `0,${Math.max(0, allowed() - (layout().starts.get(part) ?? 0))}`;
+      if (isLong() && part.inView()) return part.inView();
+      const rows = isLong() ? guess : allowed();
+      return `0,${Math.max(0, rows - (layout().starts.get(part) ?? 0))}`;
     });
     hasJoined.set(true);
     const range = computed(() => text().split(",").map(Number) as Range);
@@ -124,10 +139,10 @@ function newBudget(scroller: HTMLElement): Budget {
     }
   };
   const scrollTo = (top: number): void => {
-    if (!isLong()) allow(Math.ceil((top + innerHeight) / 36));
+    allow(isLong() ? 0 : Math.ceil((top + innerHeight) / 36));
     scroller.scrollTop = top;
   };
-  return { total, isLong, join, reveal, scrollTo };
+  return { total, isLong, room, join, reveal, scrollTo };
 }
 
 /** pad gives a list the height of all its rows. */

@@ -13,7 +13,7 @@ import { assigneeOf } from "../data/people.ts";
 import { entryPath, navigate, route } from "../data/route.ts";
 import { signedInAs } from "../data/session.ts";
 import { lastRender } from "../data/steady.ts";
-import { keyOf, mayWrite } from "../data/store.ts";
+import { keyOf, lists, mayWrite } from "../data/store.ts";
 import { newsMarks } from "../data/unseen.ts";
 import { focusedKey, isSelecting, screenEntries, selectedKeys, toggleDone } from "./actions.ts";
 import { avatar } from "./avatar.ts";
@@ -24,6 +24,7 @@ import { dragHandle } from "./drag.ts";
 import { withLinks } from "./links.ts";
 import { listDot, listTitle } from "./list_names.ts";
 import { addedText, commentCount, doneText, subtaskText, turnText, whenText } from "./row_texts.ts";
+import { isShared } from "./sharing.ts";
 import "./rows.css";
 
 export { listDot, listTitle };
@@ -101,11 +102,14 @@ function commentFact(e: Entry): Fact | false {
   );
 }
 
+/** Today leaves out the name of the list while there is no other, unless it is shared. */
+const isOnlyList = stable(() => lists().size === 1 && route().view === "today" && ![...lists().keys()].some(isShared));
+
 function factsOf({ e, byTime, withList, excerpt }: RowItem, subtasks: string): Fact[] {
   const all: (Fact | false)[] = [
     !byTime && !isPhone() && !e.done && ["at", timeText(due(e).time)], // the margin has the day
     e.done && ["by", doneText(e), "tick"],
-    withList === true && ["in", listTitle(e.list)],
+    withList === true && !isOnlyList() && ["in", listTitle(e.list)],
     Boolean(e.repeat) && ["turn-of", turnText(e), "again"],
     Boolean(e.remind?.length) && ["rings", "", "bell"],
     Boolean(e.notes) && ["noted", firstLine(e.notes), undefined, ""],

@@ -1,8 +1,8 @@
-// Sheets: modal dialogs that rise from the bottom of a phone.
+// Sheets are the modal dialogs of the page. They rise from the bottom of a phone.
 
 import { t } from "../base/messages.ts";
 import { type Child, h, icon } from "../base/view.ts";
-import { dialog } from "./dialog.ts";
+import { syncHistory } from "../data/route.ts";
 import { isPhone } from "./dock.ts";
 import "./sheet.css";
 
@@ -13,7 +13,7 @@ export interface SheetOptions {
   note?: Child; // a line below the heading
   head?: Node[]; // replaces the heading
   full?: boolean; // as high as the screen allows
-  class?: string;
+  class?: string; // "form" gives styles to plain fields and lists
 }
 
 /** isScrolled reports whether a pull down at an element would scroll, or move the caret of a field. */
@@ -68,8 +68,15 @@ export function sheet(
   // The frame takes the first focus, so that no field opens the keyboard unasked.
   const frame = h("div", { tabindex: -1 }, top, note !== undefined && h("p", { class: "note" }, note), body);
   frame.autofocus = !body.querySelector("[autofocus]");
-  const box = dialog(title, frame);
-  box.className = `drawer ${kind}${full ? " full" : ""}`;
+  const box = h("dialog", { class: `drawer ${kind}${full ? " full" : ""}`, "aria-label": title }, frame);
+  box.addEventListener("close", () => {
+    box.remove();
+    syncHistory();
+  });
+  box.addEventListener("click", (event) => event.target === box && close());
   pullToClose(box, close);
+  document.body.append(box);
+  box.showModal();
+  syncHistory();
   return box;
 }

@@ -32,6 +32,9 @@ export function toast(text: string, key?: string, offer?: Toast["offer"]): void 
 }
 
 outcomeHandlers.failed = (text) => toast(text);
+outcomeHandlers.withdrawn = (change) => {
+  if (currentToast()?.key === change.key) currentToast.set(undefined);
+};
 outcomeHandlers.dropped = (change, text) => (hasWaited(change, Date.now()) ? setDropped([...dropped(), text]) : toast(text));
 outcomeHandlers.numbered = (provisional, e) => {
   const typing = document.activeElement?.matches("aside textarea, aside input"); // another address renders the panel again

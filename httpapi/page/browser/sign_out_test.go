@@ -1,0 +1,21 @@
+package browser_test
+
+import (
+	"net/http"
+	"testing"
+)
+
+// Signing out asks before it loses a change, and gives up on a request that hangs.
+func TestSignOutOnAHangingLink(t *testing.T) {
+	t.Parallel()
+	nodes := start(t, 1)
+	m := newMeter(t, nodes[0])
+	eve := signIn(t, browser, m.URL, nodes)["eve"]
+	eve.wait(`todod.modules`)
+	m.answer(func(w http.ResponseWriter, r *http.Request) bool { return r.Method != "GET" && swallow(w, r) })
+	eve.addLine("Milk")
+	eve.followLink("/account")
+	eve.press("Sign out (eve)")
+	eve.click("dialog.ask .main")
+	eve.waitToast("No connection.")
+}
