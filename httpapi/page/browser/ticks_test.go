@@ -74,7 +74,7 @@ func TestTicks(t *testing.T) {
 			b.followLink("/list/chores")
 			b.eval(fmt.Sprintf(`document.querySelector(%q).focus()`, boxOf("Sheets")))
 			b.setDate(day(1))
-			b.waitText(".toasts", "Sheets: only this time")
+			b.waitText(".toasts", "Sheets: moved only this time")
 			b.saveScreenshot("postponed")
 			b.click(".toast button:last-of-type") // Every time
 			b.waitText(".toasts", "Sheets: every 2 weeks. After this one: ")
@@ -86,7 +86,7 @@ func TestTicks(t *testing.T) {
 		{"title": "Filter", "date": "2431-01-31", "repeat": "FREQ=MONTHLY"}}, func(t *testing.T, b *tab, want func(string, string)) {
 		b.eval(fmt.Sprintf(`document.querySelector(%q).focus()`, boxOf("Rent")))
 		b.setDate("2431-01-31")
-		b.waitText(".toasts", "Rent: only this time")
+		b.waitText(".toasts", "Rent: moved only this time")
 		b.click(".toast button:last-of-type") // Every time
 		b.waitText(".toasts", "Rent: every month on the last day. After this one: ")
 		b.click(boxOf("Rent"))

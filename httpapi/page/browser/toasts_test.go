@@ -24,7 +24,7 @@ func TestToastsAreSentences(t *testing.T) {
 	b := open(t, node, "/docs").asPhone()
 	for _, l := range []struct{ code, undid, done, deleted, moved, postponed, added string }{
 		{"en-GB", "Undid “%s”", "Done: Milk", "Deleted: Milk", "Moved: Milk", "Milk: now due tomorrow", "Added: Jam"},
-		{"de", "„%s“ rückgängig gemacht", "Erledigt: Milk", "Gelöscht: Milk", "Verschoben: Milk", "Milk: jetzt morgen fällig", "Hinzugefügt: Jam"},
+		{"de", "„%s“ rückgängig gemacht", "Erledigt: Milk", "Gelöscht: Milk", "Verschoben: Milk", "Milk: auf morgen gelegt", "Hinzugefügt: Jam"},
 		{"fr", "« %s » a été annulé", "Fait : Milk", "Supprimée : Milk", "Déplacement : Milk", "Milk : à faire demain", "Ajoutée : Jam"},
 		{"es", "Se deshizo «%s»", "Hecha: Milk", "Eliminada: Milk", "Cambio de lugar: Milk", "Milk: ahora para mañana", "Añadida: Jam"},
 	} {
