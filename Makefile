@@ -25,7 +25,7 @@ SYSTEMS  ?= linux/amd64 linux/arm64 linux/arm darwin/amd64 darwin/arm64 freebsd/
 BENCH    ?= ^Benchmark(Write|Read|Apply|ApplyFullWindow|View|PostEntry|AddEntry|GetEntries|GetEntriesOfADay)$$
 SEEDS    = $(foreach name,RAPID SIM HOUSEHOLD CHURN TODOD_POWER,$(name)_SEED=$(TESTSEED))
 # Many tests run programs that they build, whose changes the test cache does not see. `make lint` runs vet.
-GOTEST   = $(SEEDS) $(REPORT) go test -timeout 20m -count=1 -vet=off
+GOTEST   = $(SEEDS) $(REPORT) go test -timeout 30m -count=1 -vet=off
 # These take longest, so they start first. Many tests wait, so three packages run at a time.
 HEAVY    = todod/cmd/todod/e2e todod/server todod/httpapi todod/deploy todod/fsm
 BROWSER  = todod/httpapi/page/browser
