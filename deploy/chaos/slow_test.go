@@ -2,6 +2,7 @@ package main
 
 import (
 	"os"
+	"regexp"
 	"strings"
 	"testing"
 )
@@ -22,7 +23,7 @@ func runOneFault(t *testing.T, fault string, seed uint64, clients int) {
 	err := chaos(t.Context(), options{seed: seed, faults: 1, most: waitTimeout, part: 1, nodes: 3, clients: clients, alarms: 60, only: []string{fault}}, &out)
 	if _, finding, found := strings.Cut(out.String(), "FINDING: "); found {
 		t.Fatalf("%s\n%v", finding, err)
-	} else if err != nil || !strings.Contains(out.String(), fault+" n") {
+	} else if err != nil || !regexp.MustCompile(fault+` \[?n`).MatchString(out.String()) { // the fault must have hit a node
 		t.Fatalf("%v\n%s", err, &out)
 	}
 }
