@@ -133,7 +133,8 @@ func (r *Replica) Backup(to io.Writer, about BackupInfo) (_ BackupInfo, err erro
 	defer tx.Rollback()
 	m := state.(*meta)
 	about.Epoch, about.Rev, about.Index, about.Time = m.Epoch, m.Rev, m.Index, m.Time
-	if about.Needs = 0; m.has(rule.BackupRows) {
+	about.Needs = 0
+	if m.has(rule.BackupRows) {
 		about.Needs = m.Version
 	}
 	h := m.hash()

@@ -101,7 +101,8 @@ func (s *sight) show(c *Change, only *Names) bool {
 		s.v.as.nameItem(&it)
 		items = append(items, it)
 	}
-	if c.Items = items; follows && s.v.as.hasAccounts() {
+	c.Items = items
+	if follows && s.v.as.hasAccounts() {
 		c.By = s.v.as.personName(c.By)
 	}
 	return follows
