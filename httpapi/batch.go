@@ -43,7 +43,7 @@ func postBatch(req *request) error {
 	}
 	var in api.Batch
 	if err := decode(req, &in); err != nil {
-		return explainReadOnly(err)
+		return explainField(err)
 	}
 	cmd := todo.Command{Batch: true, Ops: make([]todo.Op, len(in.Commands))}
 	asks := req.asksDefaultReminder()

@@ -118,7 +118,7 @@ var entryWords = openapi.Words{
 func addEntry(req *request) error {
 	var in api.AddEntry
 	if err := decode(req, &in); err != nil {
-		return explainReadOnly(err)
+		return explainField(err)
 	}
 	cmd, err := req.readQuick(&in)
 	asks := in.Remind == nil && req.asksDefaultReminder()

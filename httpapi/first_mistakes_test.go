@@ -32,3 +32,9 @@ func TestPlainValueAsksForAnObject(t *testing.T) {
 		got.problem(api.CodeMediaType, "not_applied", "an object that begins with {")
 	}
 }
+
+func TestFieldOfAnotherServerNamesOurs(t *testing.T) {
+	w := newWorld(t)
+	w.do("POST", "/v1/lists/bob/entries", `{"title":"a","description":"b"}`).problem(api.CodeInvalid, "not_applied", `"description" is not a known field: use notes`)
+	w.do("PUT", "/v1/lists/bob/keys/a", `{"value":"b"}`).problem(api.CodeInvalid, "not_applied", "use title")
+}

@@ -32,6 +32,19 @@ var readOnlyFields = map[string]string{
 	"attachment_count": "add a file with POST .../attachments",
 }
 
+// foreignFields has the names that other to-do and key-value servers use, each with the field to use here.
+var foreignFields = map[string]string{
+	"name":        "title",
+	"text":        "title",
+	"content":     "title",
+	"value":       "title for a text, or x for data of your own",
+	"description": "notes",
+	"note":        "notes",
+	"due_date":    "date",
+	"labels":      "tags",
+	"status":      "done",
+}
+
 const readOnlyDoc = "What a GET gives can be sent back: in a body that has id and rev, the read-only fields are ignored."
 
 // allowReadOnly lets the schemas of a PUT and a PATCH have the read-only fields. As a pattern, they add nothing to the types of
@@ -54,7 +67,7 @@ func unmarshalEdit[T any](body []byte, in *T) error {
 	}
 	settable, wasRead := withoutReadOnly(body)
 	if !wasRead {
-		return explainReadOnly(err)
+		return explainField(err)
 	}
 	*in = *new(T)
 	return strict.Unmarshal(settable, in)
@@ -73,14 +86,17 @@ func withoutReadOnly(body []byte) (settable []byte, ok bool) {
 	return settable, err == nil
 }
 
-// explainReadOnly adds what to use instead if err refuses a read-only field of an entry. It returns other errors unchanged.
-func explainReadOnly(err error) error {
+// explainField adds what to use instead if err refuses a read-only or a foreign field. It returns other errors unchanged.
+func explainField(err error) error {
 	inv, ok := errors.AsType[*todo.Invalid](err)
 	if !ok || inv.Reason != "is not a known field" {
 		return err
 	}
 	_, quoted, _ := strings.Cut(inv.Field, `"`)
 	name, _ := strconv.Unquote(`"` + quoted)
+	if ours, found := foreignFields[name]; found {
+		return &todo.Invalid{Field: inv.Field, Reason: inv.Reason + ": use " + ours}
+	}
 	instead, readOnly := readOnlyFields[name]
 	if !readOnly {
 		return err
