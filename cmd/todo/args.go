@@ -249,7 +249,11 @@ func (a *app) listAndIDNames(cmd *cobra.Command, args []string, prefix string) (
 	case cli.Given(cmd.Flag("list")), a.env("TODO_LIST") != "" && (len(args) > 0 && isIDs(args[0]) || prefix != "" && isIDs(prefix)):
 		return a.completeIDs(cmd, cmp.Or(a.list, a.env("TODO_LIST")), prefix), none
 	case len(args) == 0:
-		return a.completeLists(cmd, prefix), none
+		names := a.completeLists(cmd, prefix)
+		if list := a.env("TODO_LIST"); list != "" && prefix == "" && len(names) > 0 {
+			names = append(a.completeIDs(cmd, list, ""), names...)
+		}
+		return names, none
 	}
 	return a.completeIDs(cmd, args[0], prefix), none
 }

@@ -73,6 +73,12 @@ func (a *app) findThread(ctx context.Context, c *api.Client, cmd *cobra.Command,
 	if cli.Given(cmd.Flag("list")) || len(args) == 1 || a.list != "" && isIDs(args[0]) {
 		n = 1
 	}
+	if !isIDs(args[n-1]) {
+		if !a.hintAtTitle(ctx, c, cmd, args[:n]) { // the second word may already be the text
+			a.hintAtTitle(ctx, c, cmd, args[:n-1])
+		}
+		return t, nil, cli.UsageError("give the id of one to-do, not its title: 'todo ls' shows the ids")
+	}
 	list, ids, err := a.listAndIDs(ctx, c, cmd, args[:n])
 	if err == nil && len(ids) != 1 {
 		err = cli.UsageError("give the id of one to-do")

@@ -81,22 +81,31 @@ func (a *app) setDoneCommand(done bool, cmd *cobra.Command) *cobra.Command {
 
 // batch applies the same command to several to-dos atomically.
 func (a *app) batch(ctx context.Context, c *api.Client, cmd *cobra.Command, list string, ids []uint64, one api.Command, what string, opt api.WriteOptions) error {
+	res, err := a.sendBatch(ctx, c, cmd, list, ids, one, what, opt)
+	if err != nil {
+		return err
+	}
+	return a.printBatch(cmd, what, res)
+}
+
+// sendBatch is batch without the output.
+func (a *app) sendBatch(ctx context.Context, c *api.Client, cmd *cobra.Command, list string, ids []uint64, one api.Command, what string, opt api.WriteOptions) (api.BatchResult, error) {
 	var b api.Batch
 	for _, id := range ids {
 		each := one
 		each.List, each.ID = list, id
 		var err error
 		if each.EntryPatch, err = a.typedFor(ctx, c, list, id, one.EntryPatch); err != nil {
-			return err
+			return api.BatchResult{}, err
 		}
 		b.Commands = append(b.Commands, each)
 	}
 	res, meta, err := c.Batch(ctx, b, opt)
 	if err != nil {
-		return nameTodo(err, ids)
+		return res, nameTodo(err, ids)
 	}
 	a.recordRev(cmd, list, meta.Rev, strings.TrimSuffix(what, " to")+" "+formatRanges(ids))
-	return a.printBatch(cmd, what, res)
+	return res, nil
 }
 
 // nameTodo replaces the command index in a batch error with the id of the to-do.

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"os"
 	"os/exec"
+	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -79,13 +80,21 @@ EDITOR) and stores what you changed there. If somebody else changed the to-do me
 			if isEmptyPatch(p) && !retags {
 				return cli.UsageError("--filter needs a flag that changes a field")
 			}
-			return a.bulk(ctx, c, cmd, args, many, do, "changed", opt)
+			return withClearAdvice(a.bulk(ctx, c, cmd, args, many, do, "changed", opt), clear, "--no-date --clear remind")
 		}
 		if f.Changed("date") && *p.Date == "" {
 			return cli.UsageError("--date must be a date like 2018-12-19; --no-date removes it")
 		}
-		return a.editOne(ctx, c, cmd, args, do, noDate, file, opt)
+		return withClearAdvice(a.editOne(ctx, c, cmd, args, do, noDate, file, opt), clear, "--no-date")
 	})
+}
+
+// withClearAdvice says what to type if a cleared date is needed by other fields. noDate has the flags that remove a date.
+func withClearAdvice(err error, clear []string, noDate string) error {
+	if e := api.AsError(err); e == nil || e.Reason != "inconsistent" || !slices.Contains(clear, "date") {
+		return err
+	}
+	return fmt.Errorf("%w; %s removes the date with its time, repeat and reminders", err, noDate)
 }
 
 // seriesScope returns the scope with which the date of a patch moves a whole series.

@@ -93,7 +93,7 @@ var settable = slices.Concat([]field{
 		func(_ *app, p *api.EntryPatch, v string) error {
 			n, err := strconv.ParseUint(cmp.Or(v, "0"), 10, 64)
 			if p.Parent = &n; err != nil {
-				return errors.New("must be the id of a to-do, or nothing")
+				return errors.New("must be the id of a to-do, or nothing: 'todo ls' shows the ids")
 			}
 			return nil
 		}},

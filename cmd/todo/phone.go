@@ -60,13 +60,17 @@ func (a *app) addPhone(ctx context.Context, c *api.Client, cmd *cobra.Command, t
 		fmt.Fprint(cmd.OutOrStdout(), "\nScan this code for the server address:\n\n"+renderQR(code, cli.Paint(cmd.OutOrStdout(), a.env)))
 	}
 	if who.Person != nil {
-		ends := "when it was not used for 180 days"
-		if t.Days > 0 {
-			ends = fmt.Sprintf("after %d days", t.Days)
-		}
-		fmt.Fprintf(cmd.OutOrStdout(), "\nThe password is shown only now. It ends %s, or with 'todo token --end ID'.\n", ends)
+		fmt.Fprintf(cmd.OutOrStdout(), "\nThe password is shown only now. It ends %s, or with 'todo token --end ID'.\n", lifetime(t.Days))
 	}
 	return nil
+}
+
+// lifetime says when a token ends that was made with this value of --days.
+func lifetime(days int) string {
+	if days > 0 {
+		return fmt.Sprintf("after %d days", days)
+	}
+	return "when it was not used for 180 days"
 }
 
 func (p *phoneAccount) text() string {

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -73,18 +74,41 @@ func (a *app) remove(ctx context.Context, c *api.Client, cmd *cobra.Command, lis
 		return err
 	}
 	if len(ids) > 1 {
-		err = a.batch(ctx, c, cmd, list, ids, api.Command{Op: "delete"}, "removed", opt)
+		err = a.removeSeveral(ctx, c, cmd, list, ids, opt)
 	} else {
-		var meta api.Meta
-		if meta, err = c.DeleteEntry(ctx, list, ids[0], opt); err == nil {
-			a.recordRev(cmd, list, meta.Rev, "rm "+formatRanges(ids))
-			err = a.printGone(cmd, fmt.Sprintf("removed %s %d", cli.Safe(list), ids[0]), affected{list, ids[0]})
-		}
+		err = a.removeOne(ctx, c, cmd, list, ids[0], opt)
 	}
 	if err == nil && len(subtasks) > 0 {
 		fmt.Fprintf(cmd.ErrOrStderr(), "%s went too; 'todo undo' brings everything back\n", cli.Count(len(subtasks), "subtask", "subtasks"))
 	}
 	return err
+}
+
+// removeOne moves a to-do to the trash. At a terminal it shows the title, so that a wrong id is noticed.
+func (a *app) removeOne(ctx context.Context, c *api.Client, cmd *cobra.Command, list string, id uint64, opt api.WriteOptions) error {
+	text := fmt.Sprintf("%s %d", cli.Safe(list), id)
+	if e := a.readForDisplay(ctx, c, cmd, list, []uint64{id})[id]; e != nil {
+		text = a.describe(*e)
+	}
+	meta, err := c.DeleteEntry(ctx, list, id, opt)
+	if err != nil {
+		return err
+	}
+	a.recordRev(cmd, list, meta.Rev, fmt.Sprint("rm ", id))
+	return a.printGone(cmd, "removed "+text, affected{list, id})
+}
+
+// removeSeveral is removeOne for several to-dos, in one atomic change.
+func (a *app) removeSeveral(ctx context.Context, c *api.Client, cmd *cobra.Command, list string, ids []uint64, opt api.WriteOptions) error {
+	known := a.readForDisplay(ctx, c, cmd, list, ids)
+	res, err := a.sendBatch(ctx, c, cmd, list, ids, api.Command{Op: "delete"}, "removed", opt)
+	if err != nil {
+		return err
+	}
+	for i, r := range res.Results {
+		res.Results[i].Entry = cmp.Or(r.Entry, known[r.ID])
+	}
+	return a.printBatch(cmd, "removed", res)
 }
 
 // purge permanently deletes to-dos from the list or from its trash.

@@ -116,6 +116,9 @@ and tokens.`,
 			return cli.PrintJSON(cmd.OutOrStdout(), made)
 		}
 		_, err = fmt.Fprintln(cmd.OutOrStdout(), made.Token)
+		if a.onScreen(cmd) {
+			printHint(cmd, "The token is shown only now. It ends %s, or with 'todo token --end %s'.", lifetime(t.Days), made.ID)
+		}
 		return err
 	})
 	return cmd
@@ -144,9 +147,26 @@ func (a *app) printTokens(ctx context.Context, c *api.Client, cmd *cobra.Command
 		for _, t := range all.Tokens {
 			rows = append(rows, cells(t))
 		}
+		if a.onScreen(cmd) {
+			rows[0] = append(rows[0], "EXPIRES")
+			for i, t := range all.Tokens {
+				rows[i+1] = append(rows[i+1], a.expiry(t))
+			}
+		}
 		return cli.Table(w, rows)
 	}
 	return printable[api.Credential]{whole: all, rows: all.Tokens, head: []string{"id", "name", "kind", "used"}, cells: cells, table: table, text: table}.print(cmd, a.Output)
+}
+
+// expiry says when a session or token expires.
+func (a *app) expiry(t api.Credential) string {
+	switch {
+	case t.Ends != nil:
+		return a.local(*t.Ends)
+	case t.Token:
+		return "if unused for 180 days"
+	}
+	return "if unused for 30 days"
 }
 
 // resolveShared expands list to OWNER/LIST if the user has no such list and exactly one other person shares one of that name.

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"path"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -25,7 +26,12 @@ const maxHints = 10
 
 // atTerminal reports whether a person types the input and reads all the output.
 func (a *app) atTerminal(cmd *cobra.Command) bool {
-	return interactive(cmd) && cli.Terminal(cmd.OutOrStdout()) && a.Output == "text"
+	return interactive(cmd) && a.onScreen(cmd)
+}
+
+// onScreen reports whether a person reads all the output. The input may be a pipe.
+func (a *app) onScreen(cmd *cobra.Command) bool {
+	return cli.Terminal(cmd.OutOrStdout()) && cli.Terminal(cmd.ErrOrStderr()) && a.Output == "text"
 }
 
 // printHint prints one line to standard error, with control characters escaped.
@@ -34,16 +40,17 @@ func printHint(cmd *cobra.Command, layout string, args ...any) {
 }
 
 // hintAtTitle gives the lists and ids of the to-dos that args may mean. It is for arguments that selected no to-do.
-func (a *app) hintAtTitle(ctx context.Context, c *api.Client, cmd *cobra.Command, args []string) {
+// It reports whether it found any.
+func (a *app) hintAtTitle(ctx context.Context, c *api.Client, cmd *cobra.Command, args []string) bool {
 	text := strings.Join(args, " ")
 	words := fold.Words(text)
 	if !a.atTerminal(cmd) || isIDs(args...) || len(words) == 0 || cmd.Name() == "restore" {
-		return
+		return false
 	}
 	q := api.EntriesQuery{Filter: `title:"` + words[len(words)-1] + `"`, Done: new(cmd.Name() == "undone"), Limit: todo.MaxPage}
 	page, _, err := c.FindEntries(ctx, "", q, anyNode)
 	if err != nil {
-		return
+		return false
 	}
 
 	found := slices.DeleteFunc(page.Entries, func(e api.Entry) bool {
@@ -57,6 +64,7 @@ func (a *app) hintAtTitle(ctx context.Context, c *api.Client, cmd *cobra.Command
 		}
 		printHint(cmd, "todo: for %q, replace %q with: %s %d", e.Title, text, list, e.ID)
 	}
+	return len(found) > 0
 }
 
 // shellWord quotes a name if a shell needs that.
@@ -103,6 +111,46 @@ func (a *app) hintAtFirstWord(ctx context.Context, c *api.Client, cmd *cobra.Com
 	}
 }
 
+// hintAtLine names the words of a quick-add line that did not do what many people expect.
+func (a *app) hintAtLine(cmd *cobra.Command, line string, added *api.Entry) {
+	if !a.onScreen(cmd) {
+		return
+	}
+	list := shellWord(added.List)
+	if line == "-" {
+		printHint(cmd, `"-" became the title; to add each line of the input, run 'todo undo' and use: todo import %s - --format todotxt`, list)
+	}
+
+	edit := fmt.Sprintf("todo edit %s %d", list, added.ID)
+	words := strings.Fields(strings.ToLower(line))
+	if added.Date == "" && slices.Contains(words, "yesterday") {
+		printHint(cmd, `"yesterday" stays in the title; to make it the date: %s --date yesterday`, edit)
+	}
+	for _, tag := range added.Tags {
+		name := strings.ToLower(tag)
+		if added.Assignee == "" && slices.Contains(words, "@"+name) {
+			printHint(cmd, "@%s became a tag; if you meant a person: %s --assignee %s --remove-tag %s", tag, edit, shellWord(name), shellWord(tag))
+			return
+		}
+	}
+}
+
+// readForDisplay reads the first to-dos of ids, so that their titles can be shown after they are removed.
+func (a *app) readForDisplay(ctx context.Context, c *api.Client, cmd *cobra.Command, list string, ids []uint64) map[uint64]*api.Entry {
+	if !a.atTerminal(cmd) {
+		return nil
+	}
+	known := map[uint64]*api.Entry{}
+	for _, id := range ids[:min(len(ids), maxLines+1)] {
+		e, _, err := c.Entry(ctx, list, id, anyNode)
+		if err != nil {
+			break
+		}
+		known[id] = &e
+	}
+	return known
+}
+
 // printMatches shows the first to-dos that a change by filter would affect.
 func (a *app) printMatches(ctx context.Context, c *api.Client, cmd *cobra.Command, list string, ids []uint64) {
 	for _, id := range ids[:min(len(ids), maxHints)] {
@@ -147,11 +195,17 @@ var flagWording = strings.NewReplacer(
 	"must hold durations like -PT15M or instants like", "must be 0, 15m, 2h, 1d or 1w before the to-do is due, or a timestamp like",
 )
 
+// firstColumn finds the first heading in the refusal of a table without a known heading for the titles.
+var firstColumn = regexp.MustCompile(`holds the titles: name one of "([^"\\]+)"`)
+
 // withFlagWording applies flagWording to an error, and keeps its exit code.
 func (a *app) withFlagWording(cmd *cobra.Command, err error) error {
 	text := flagWording.Replace(err.Error())
 	if !a.atTerminal(cmd) || text == err.Error() {
 		return err
+	}
+	if m := firstColumn.FindStringSubmatch(text); m != nil {
+		text += ", such as --map " + quoted(m[1]+"=title")
 	}
 	return &cli.Error{Code: cli.Code(err), Err: errors.New(text)}
 }

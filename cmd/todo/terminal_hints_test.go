@@ -1,6 +1,8 @@
 package main
 
 import (
+	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
@@ -37,6 +39,20 @@ func TestHintsAtTerminal(t *testing.T) {
 		{"", "edit shop 6 --tag cheap", 0, "--tag removed #organic", true},
 		{"", "edit shop 6 --tag cheap,organic", 0, "removed", false},
 		{"", "edit shop 6 --remind 1h", 0, "todo remind-to", true},
+		{"", "add shop milk @organic", 0, "todo edit shop 6 --assignee organic --remove-tag organic", true},
+		{"", "add shop milk #organic", 0, "--assignee", false},
+		{"", "add shop milk yesterday", 0, "todo edit shop 6 --date yesterday", true},
+		{"", "add shop --literal milk yesterday", 0, "--date", false},
+		{"", "add shop -", 0, "todo import shop - --format todotxt", true},
+		{"", "add shop milk - oat", 0, "todo import", false},
+		{"", "rm shop 6", 0, "removed shop 6: Oat milk", true},
+		{"", "rm shop 6 -o json", 0, "Oat milk", false},
+		{"", "comment milk is sour", 2, `replace "milk" with: shop 6`, true},
+		{"", "comment shop milk is sour", 2, `replace "shop milk" with: shop 6`, true},
+		{"", "token", 0, "2031-06-1", true},
+		{"", "token", 0, "if unused for 180 days", true},
+		{"", "token -o table", 0, "EXPIRES", false},
+		{"", "token script --days 90", 0, "ends after 90 days", true},
 		{"", "export shop shop.xlsx", 0, "holds JSON", true},
 		{"", "export shop shop.json", 0, "holds JSON", false},
 		{"", "export shop shop.bak --format json", 0, "holds JSON", false},
@@ -76,5 +92,19 @@ func TestAddOffersHomeForTitleAlone(t *testing.T) {
 		if !slices.Equal(n.sent, want) || !strings.Contains(screen, `Add "Buy milk" to home?`) {
 			t.Errorf("typed %q: sent %q, on the screen %q", typed, n.sent, screen)
 		}
+	}
+}
+
+func TestUnknownHeadingGetsAnExample(t *testing.T) {
+	file := filepath.Join(t.TempDir(), "jobs.csv")
+	if err := os.WriteFile(file, []byte("Job,Who,When\nHoover,bob,2031-01-03\n"), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	n := shopNode()
+	n.refuse = &api.Problem{Status: 400, Code: "invalid",
+		Detail: `no column clearly holds the titles: name one of "Job", "Who", "When" with map=COLUMN=title (todo import --map)`}
+	screen, code := runInTerminal(t, n, 200, 24, "", nil, "import", "shop", file)
+	if code != 2 || !strings.Contains(screen, "--map 'Job=title'") {
+		t.Errorf("code %d, on the screen %q", code, screen)
 	}
 }

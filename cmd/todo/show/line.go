@@ -25,6 +25,7 @@ type row struct {
 	whenSGR string
 	entry   *api.Entry
 	depth   int
+	below   bool // name the parent, because no indent shows it
 	list    string
 	note    string // on the next line
 }
@@ -38,6 +39,7 @@ func (p *printer) group(g Group, hideDay bool) {
 	p.lines = append(p.lines, p.opt.paint(strings.TrimSuffix(head+";"+g.Colour, ";"), g.Title))
 	for _, it := range g.items {
 		p.add(it, 0, hideDay)
+		p.rows[len(p.rows)-1].below = it.Parent != 0 && p.opt.Width > 0 // only at a terminal
 	}
 }
 
@@ -149,6 +151,9 @@ func (p *printer) line(r row, c columns) string {
 	}
 	indent := strings.Repeat("  ", r.depth)
 	parts = append(parts, part{sgr, indent + cli.Safe(e.Title), true, false})
+	if r.below {
+		parts = append(parts, part{sgr: faint, text: "(below " + strconv.FormatUint(e.Parent, 10) + ")", more: true})
+	}
 	if e.Assignee != "" {
 		parts = append(parts, part{sgr: faint, text: "[" + cli.Safe(e.Assignee) + "]", more: true})
 	}
