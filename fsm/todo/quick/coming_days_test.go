@@ -63,3 +63,12 @@ func TestTheWeekendOnASunday(t *testing.T) {
 		}
 	}
 }
+
+func TestADayOfThisWeekMayHavePassedInAFile(t *testing.T) {
+	sunday := time.Date(2026, 12, 27, 12, 0, 0, 0, time.UTC)
+	for text, want := range map[string]string{"monday this week": "2026-12-21", "this weekend": "2026-12-26"} {
+		if got, _, _ := ParseDate(text, Options{At: sunday, Past: true}); got != want {
+			t.Errorf("%q is on %q, want %s", text, got, want)
+		}
+	}
+}

@@ -38,11 +38,8 @@ func days(n int) func(time.Time) time.Time {
 }
 
 // inWeek returns a function that finds a weekday (0 is Monday) in the week that is the given number of weeks ahead.
-// It never goes back, so on a Sunday "this weekend" is today.
 func inWeek(weeks, day int) func(time.Time) time.Time {
-	return func(today time.Time) time.Time {
-		return today.AddDate(0, 0, max(0, 7*weeks+day-sinceMonday(today.Weekday())))
-	}
+	return func(today time.Time) time.Time { return today.AddDate(0, 0, 7*weeks+day-sinceMonday(today.Weekday())) }
 }
 
 func sinceMonday(d time.Weekday) int { return int(d+6) % 7 }
@@ -100,6 +97,14 @@ func (r *reading) justPassed(days int) bool {
 	return r.yearless && last.Day() == r.day.Day() && last.Before(r.today()) && !last.Before(r.today().AddDate(0, 0, -days))
 }
 
+// notPassed returns today in place of an earlier day, unless the text may name the past. So on a Sunday "this weekend" is today.
+func (r *reading) notPassed(day time.Time) time.Time {
+	if day.Before(r.today()) && !r.in.Past {
+		return r.today()
+	}
+	return day
+}
+
 func (r *reading) readName(w []string, _ bool) int {
 	if r.alone && w[0] == "yesterday" && r.setDay(r.today().AddDate(0, 0, -1), false) {
 		r.sure += 2
@@ -112,7 +117,7 @@ func (r *reading) readName(w []string, _ bool) int {
 	}
 	the := begins(w, "the end") / 2
 	for _, name := range names {
-		if n := begins(w[the:], name.texts...); n > 0 && r.setDay(name.day(r.today()), false) {
+		if n := begins(w[the:], name.texts...); n > 0 && r.setDay(r.notPassed(name.day(r.today())), false) {
 			r.sure += 2
 			r.saidToday, r.weekend = w[the+n-1] == "today", w[the+n-1] == "weekend"
 			return the + n
@@ -174,7 +179,7 @@ func (r *reading) readWeekday(w []string, said bool) int {
 	if weeks >= 0 {
 		ahead = 7*weeks + sinceMonday(wd) - sinceMonday(today.Weekday())
 	}
-	if ahead < 0 { // that day of this week has passed, or the writer's week begins on Sunday
+	if ahead < 0 && !r.in.Past { // that day of this week has passed, or the writer's week begins on Sunday
 		ahead += 7
 	}
 	if r.hasDay && said || !r.setDay(today.AddDate(0, 0, ahead), weeks < 0) {
