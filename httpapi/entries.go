@@ -55,7 +55,7 @@ var entryRoutes = []route{
 	}},
 	{http.MethodPatch, "/v1/lists/{list}/entries/{id}", patchEntry, editParams, about{
 		id: "patchEntry", who: writer, does: "Change some fields of an entry",
-		more: "The body is a JSON merge patch (RFC 7396). Patches of different fields never conflict; for the same field the later one wins.\n\nIf the entry repeats, done moves it to its next date and leaves it open. Send repeat null as well to finish it.\n\n" + readOnlyDoc,
+		more: "The body is a JSON merge patch (RFC 7396), except that x is replaced as a whole. Patches of different fields never conflict; for the same field the later one wins.\n\nIf the entry repeats, done moves it to its next date and leaves it open. Send repeat null as well to finish it.\n\n" + readOnlyDoc,
 		how:  writes | tagged, body: patch{"EntryPatch", api.NewEntry{}, map[string]any{"done": true}}, gives: dentist, fails: []api.Code{api.CodeNotFound, api.CodeMoved},
 	}},
 	{http.MethodDelete, "/v1/lists/{list}/entries/{id}", deleteEntry, dropParams, about{

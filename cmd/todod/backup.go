@@ -121,10 +121,14 @@ with the code that the node would exit with: 70 if its data diverged, 73 if the 
 		if conn.JSON() {
 			return cli.PrintJSON(cmd.OutOrStdout(), about)
 		}
+		keys := fmt.Sprint(about.Keys)
+		if cli.Terminal(cmd.OutOrStdout()) {
+			keys += " of recent requests (Idempotency-Key); the keys of to-dos are stored with the to-dos"
+		}
 		return cli.Table(cmd.OutOrStdout(), [][]string{
 			{"backup", describeBackup(about)},
 			{"trash", cli.Count(about.Trash, "to-do", "to-dos") + ", " + cli.Count(about.Traces, "change", "changes") + " in histories"},
-			{"keys", fmt.Sprint(about.Keys)},
+			{"keys", keys},
 			{"cluster", fmt.Sprintf("%s, epoch %d", about.Group, about.Epoch)},
 			{"made", fmt.Sprintf("%s by %s, todod %s", time.UnixMilli(about.Made).UTC().Format(time.RFC3339), about.Node, about.Program)},
 			{"state", fmt.Sprintf("log entry %d, chain %s, set %s", about.Index, about.Chain, about.Set)},

@@ -290,7 +290,7 @@ func Notes(notes string) error {
 	case !utf8.ValidString(notes):
 		return invalid("notes", "must be valid UTF-8")
 	case strings.ContainsFunc(notes, func(r rune) bool { return unicode.IsControl(r) && r != '\n' && r != '\t' && r != '\r' }):
-		return invalid("notes", "must not contain control characters other than tabs and line ends")
+		return invalid("notes", "must not contain control characters other than tabs and line ends: remove them, such as the colour codes of a terminal")
 	}
 	return nil
 }

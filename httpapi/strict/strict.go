@@ -186,7 +186,7 @@ func invalid(err error) *todo.Invalid {
 	case errors.Is(e, io.ErrUnexpectedEOF):
 		return &todo.Invalid{Field: "body", Reason: "must be JSON: it ends too early"}
 	}
-	return &todo.Invalid{Field: "body", Reason: fmt.Sprintf("must be JSON in valid UTF-8: it is not at byte %d", e.ByteOffset)}
+	return &todo.Invalid{Field: "body", Reason: fmt.Sprintf("must be JSON in valid UTF-8: check the quotes, commas and characters at byte %d", e.ByteOffset)}
 }
 
 // must describes the JSON that a type requires.

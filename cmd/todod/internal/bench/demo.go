@@ -155,7 +155,7 @@ func (d *demo) write(ctx context.Context) error {
 
 // show starts the load and prints where the list processes live.
 func (d *demo) show(ctx context.Context) error {
-	d.title(fmt.Sprintf("A load: %.0f writes a second, through all three nodes", d.load.rate))
+	d.title(fmt.Sprintf("A load: up to %.0f writes a second, through all three nodes", d.load.rate))
 	d.load.start(context.WithoutCancel(ctx), demoConns) // it continues in the next steps
 	cli.Sleep(ctx, time.Second)
 	d.draw(ctx)
