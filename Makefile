@@ -4,6 +4,7 @@
 STATICCHECK = honnef.co/go/tools/cmd/staticcheck@v0.8.2
 BENCHSTAT   = golang.org/x/perf/cmd/benchstat@v0.0.0-20260929162123-406019bb8b68
 GOVULNCHECK = golang.org/x/vuln/cmd/govulncheck@v1.10.0
+TYPECHECK   = go run ./deploy/internal/typecheck
 BIOME       = npx --yes @biomejs/biome@2.6.11
 
 # All targets compile the same way, so they share Go's build cache, also between checkouts.
@@ -39,12 +40,12 @@ CACHED   = $(shell go list -f '{{.ImportPath}} {{.TestImports}} {{.XTestImports}
 # It runs a command, and then lists the tests that were skipped because this machine lacks something.
 REPORT   = deploy/internal/need/report
 # The race detector can find nothing in these: they only run programs that are built without it, or run in one goroutine.
-NORACE   = todod/(deploy|deploy/lint|deploy/planted|httpapi/page/.*|fsm/todo|fsm/todo/quick|fsm/todo/recur|httpapi/format)
-# Programs do not sleep a second before they exit. The arithmetic of TLS handshakes shares no memory, so it is not instrumented.
+NORACE   = todod/(cmd/internal/calendartest|deploy|deploy/internal/typecheck|deploy/lint|deploy/planted|httpapi/page/.*|fsm/todo|fsm/todo/quick|fsm/todo/recur|httpapi/format)
+# Programs do not sleep a second before they exit. The arithmetic of TLS handshakes and of password hashes shares no memory, so it is not instrumented.
 RACEENV  = CGO_ENABLED=1 GORACE=atexit_sleep_ms=0 \
-           GOFLAGS='$(GOFLAGS) $(foreach p,mlkem edwards25519 nistec bigmod,-gcflags=crypto/internal/fips140/$(p)/...=-race=false)'
+           GOFLAGS='$(GOFLAGS) -gcflags=golang.org/x/crypto/argon2=-race=false $(foreach p,mlkem edwards25519 nistec bigmod,-gcflags=crypto/internal/fips140/$(p)/...=-race=false)'
 
-.PHONY: help run demo quick test slow-test browser household race fuzz golden lint vuln format bench chaos plug-test home-test arm-test soak versus simulate planted client compat check page pictures build install install-test dist deb man clean
+.PHONY: help run demo quick test slow-test browser household race fuzz golden lint cross vuln format bench chaos plug-test home-test arm-test soak versus simulate planted client compat check page pictures build install install-test dist deb man clean
 .DEFAULT_GOAL := help
 
 help: ## print this list
@@ -114,18 +115,24 @@ golden: ## make the golden files of the unreleased format, which pin its log, re
 	rm -rf fsm/testdata/golden/$(RELEASE)
 	GOLDEN=$(RELEASE) go test ./fsm -count=1 -run '^TestGolden'
 
-lint: ## vet for each system, staticcheck, a tidy go.mod, the rules in deploy/lint, and the page's types and style
+lint: ## vet, the types for each system, staticcheck, a tidy go.mod, the rules in deploy/lint, and the page's types and style
 	go vet -tags compat ./...
 	go vet -tags next ./fsm/...
-	GOOS=darwin GOARCH=arm64 go vet ./...
-	GOOS=linux GOARCH=arm GOARM=6 go vet ./...
-	GOOS=freebsd GOARCH=amd64 go build ./cmd/todod ./cmd/todo
-	GOOS=windows GOARCH=amd64 go build -o /dev/null ./cmd/todo
+	$(TYPECHECK) darwin/arm64 ./...
+	$(TYPECHECK) linux/arm ./...
+	$(TYPECHECK) -tests=false freebsd/amd64 ./cmd/todod ./cmd/todo
+	$(TYPECHECK) -tests=false windows/amd64 ./cmd/todo
 	go run $(STATICCHECK) ./...
 	go mod tidy -diff
 	go test ./deploy/lint
 	go run ./httpapi/page/build -check
 	cd httpapi/page && $(BIOME) ci --error-on-warnings
+
+cross: ## compile and vet for the other systems, whose types make lint checks
+	GOOS=darwin GOARCH=arm64 go vet ./...
+	GOOS=linux GOARCH=arm GOARM=6 go vet ./...
+	GOOS=freebsd GOARCH=amd64 go build ./cmd/todod ./cmd/todo
+	GOOS=windows GOARCH=amd64 go build -o /dev/null ./cmd/todo
 
 # It reads Go's vulnerability database on the internet, so it is no part of `make check`.
 vuln: ## look for known vulnerabilities in the code that the programs call

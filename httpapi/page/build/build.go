@@ -20,8 +20,8 @@ import (
 	"todod/httpapi/page/internal/texts"
 )
 
-// checker is the TypeScript compiler, which is a Go program. It is compiled once, which takes some minutes.
-const checker = "github.com/microsoft/typescript-go/cmd/tsgo@v0.0.0-20260708042240-2bd066d87f5b"
+// checker is the npm package of the TypeScript compiler.
+const checker = "typescript@7.0.2"
 
 // declarations is the file in src with the types of the texts. It is generated, and not committed.
 const declarations = "base/texts.d.ts"
@@ -40,10 +40,10 @@ func run(dir string, checkOnly bool) error {
 	if err := os.WriteFile(filepath.Join(src, declarations), []byte(texts.Declarations()), 0o644); err != nil {
 		return err
 	}
-	check := exec.Command("go", "run", checker, "-p", src)
+	check := exec.Command("npx", "--yes", "--package", checker, "tsc", "-p", src)
 	check.Stdout, check.Stderr = os.Stderr, os.Stderr
 	if err := check.Run(); err != nil {
-		return fmt.Errorf("check the types: %w", err)
+		return fmt.Errorf("check the types, which needs npm: %w", err)
 	}
 	files, err := build(src)
 	if err != nil || checkOnly {
