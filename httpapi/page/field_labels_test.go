@@ -9,12 +9,16 @@ import (
 )
 
 // unlabelled has the fields that the history and the questions about conflicts leave out.
-const unlabelled = todo.FieldTZ | todo.FieldRepeatFrom | todo.FieldUID | todo.FieldX | todo.FieldStart
+const unlabelled = todo.FieldUID | todo.FieldX
 
 func TestEveryFieldHasALabel(t *testing.T) {
-	source, err := os.ReadFile("src/ui/field_labels.ts")
-	if err != nil {
-		t.Fatal(err)
+	var source []byte
+	for _, file := range []string{"src/ui/field_labels.ts", "src/screens/history.ts"} {
+		text, err := os.ReadFile(file)
+		if err != nil {
+			t.Fatal(err)
+		}
+		source = append(source, text...)
 	}
 	for _, row := range todo.FieldTable {
 		if row.DAV || row.Set&unlabelled != 0 {

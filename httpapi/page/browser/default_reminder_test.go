@@ -1,6 +1,7 @@
 package browser_test
 
 import (
+	"encoding/base64"
 	"fmt"
 	"strings"
 	"testing"
@@ -31,7 +32,7 @@ func TestFirstToDoRings(t *testing.T) {
 	waitStored(t, node, "home", "remind", "[PT0S]|<nil>")
 }
 
-// Both new accounts ring from the start. A reset link does not turn on what Eve has turned off.
+// Both new accounts ring from the start. Neither a reset link nor a restore turns on what Eve has turned off.
 func TestNewAccountsRing(t *testing.T) {
 	t.Parallel()
 	people := withAccounts(t, start(t, 1))
@@ -41,6 +42,10 @@ func TestNewAccountsRing(t *testing.T) {
 
 	eve.send("PATCH", "/v1/preferences", `{"default_remind":"","tz":""}`)
 	eve.visit("/docs")
+	file, err := base64.StdEncoding.DecodeString(ann.eval(`fetch("/v1/backup").then((r) => r.bytes()).then((all) => btoa(String.fromCharCode(...all)))`))
+	if err != nil {
+		t.Fatal(err)
+	}
 	eve.visit(strings.TrimPrefix(ann.post("/v1/people/eve/reset", "", "link"), ann.url))
 	eve.waitFocusOn("#password")
 	eve.write(password)
@@ -48,6 +53,13 @@ func TestNewAccountsRing(t *testing.T) {
 	eve.wait(query(".side"))
 	eve.waitOwnZone()
 	eve.waitDefaultReminder("")
+
+	fresh := start(t, 1)[0]
+	backup(t, fresh, string(file))
+	restored := open(t, fresh, "/signin")
+	restored.signInAs("eve")
+	restored.waitOwnZone() // the page stores it after it has decided on the reminder
+	restored.waitDefaultReminder("")
 }
 
 // A cluster that a script has used stays silent until the user agrees. Past and untimed to-dos get no reminder then.

@@ -15,11 +15,23 @@ func withText(selector, text string) string {
 	return fmt.Sprintf(`[...document.querySelectorAll(%q)].find(e => e.textContent.startsWith(%q))`, selector, text)
 }
 
+const detailsMenuButton = "aside .top [aria-haspopup]"
+
 // fromDetailsMenu chooses an item in the menu of the open to-do.
 func (b *tab) fromDetailsMenu(text string) {
 	b.t.Helper()
-	b.click("aside .details-menu summary")
-	b.clickOn(withText("aside [role=menuitem]", text))
+	b.click(detailsMenuButton)
+	b.clickOn(withText(".details-menu .item", text))
+	b.waitNoSheet()
+}
+
+// waitDetailsMenu waits until the menu of the open to-do offers an item.
+func (b *tab) waitDetailsMenu(text string) {
+	b.t.Helper()
+	b.click(detailsMenuButton)
+	b.waitText(".details-menu", text)
+	b.keys(kb.Escape)
+	b.waitNoSheet()
 }
 
 // waitHistory waits until the changes of the open to-do have some texts.
@@ -231,9 +243,10 @@ func TestDetailsByKeyboard(t *testing.T) {
 		b.waitFocusOn(`aside [aria-label="Calendar"]`)
 	})
 	b.step(t, "the menu", func(t *testing.T) {
-		b.eval(`document.querySelector("aside summary").focus()`)
+		b.eval(query(detailsMenuButton) + ".focus()")
 		b.keys(kb.Enter + kb.ArrowDown + kb.Escape)
-		b.waitFocusOn("aside details:not([open]) summary")
+		b.waitNoSheet()
+		b.waitFocusOn(detailsMenuButton)
 		b.keys(kb.Enter + kb.ArrowUp)
 		b.saveScreenshot("menu")
 		b.keys(kb.Enter) // the last item is Delete

@@ -99,6 +99,7 @@ func TestHousehold(t *testing.T) {
 		t.Errorf("the QR code says %s, the page %s", link, shown)
 	}
 	ann.waitText(".handover", "only on this computer")
+	ann.wait(`document.body.innerText.match(/sudo todod setup/g).length === 1`)
 	ann.checkLook(axe, "invited")
 	eve.acceptLink(link, "eve")
 	eve.wait(`[...document.querySelectorAll('[href="/settings/people"], [href="/settings/cluster"]')].every(a => !a.checkVisibility())`)

@@ -1,6 +1,7 @@
 package browser_test
 
 import (
+	"fmt"
 	"testing"
 
 	"github.com/chromedp/chromedp/kb"
@@ -45,6 +46,23 @@ func TestNameAssigns(t *testing.T) {
 	waitStored(t, node, "home", "tags", "[phone]")
 	ann.visit("/settings/people")
 	ann.waitText(".invite", "Phones cannot reach todod yet")
+
+	// A first name assigns until two writers have it.
+	for _, c := range []struct{ account, name, assignees, tags string }{
+		{"miller", "Bob Miller", "ann|miller", "[phone]|<nil>"},
+		{"stone", "Bob Stone", "ann|miller|<nil>", "[phone]|<nil>|[Bob]"},
+	} {
+		ann.send("POST", "/v1/people", fmt.Sprintf(`{"name":%q,"display_name":%q}`, c.account, c.name))
+		eve.send("PUT", "/v1/lists/home/shares/"+c.account, `{"may":"write"}`)
+		eve.visit("/list/home")
+		eve.click(addInput)
+		eve.write("Visit " + c.account + " @Bob")
+		eve.waitText("main", "Assign to "+c.name)
+		eve.write(" tomorrow")
+		eve.keys(kb.Enter)
+		waitStored(t, node, "home", "assignee", c.assignees)
+		waitStored(t, node, "home", "tags", c.tags)
+	}
 }
 
 func TestOrdinaryJobs(t *testing.T) {
@@ -59,7 +77,7 @@ func TestOrdinaryJobs(t *testing.T) {
 		b.waitText(addOption, "Dairy")
 		b.keys(kb.Enter)
 		b.paste("butter\n2 eggs\nCake\n  Icing")
-		b.waitText(".paste li", "already on the list")
+		b.waitAll(".paste li small", "already on the list", "already on the list", "", "")
 		b.click(".paste .leave-out")
 		b.checkLooks(axeCore(t), "paste")
 		b.click(`.paste .main[aria-disabled="false"]`)
@@ -85,6 +103,7 @@ func TestOrdinaryJobs(t *testing.T) {
 		b.addLine("Tax p1")
 		waitStored(t, node, "shop", "title", "Eggs x6|Butter|12 eggs|2 eggs|Cake|Icing|Bank|Tax")
 		b.waitRows("Tax", "Bank", "Eggs x6") // the last was done today
+		b.wait(query(`header [aria-label="Select"]`))
 	})
 	b.step(t, "a row shows its time and the start of its notes, and its tag leads on", func(t *testing.T) {
 		addItems(t, node, "health", []object{{"title": "Dentist", "date": day(1), "time": "15:00", "notes": "Bring the card\nand more", "tags": []string{"teeth"}}})
@@ -118,4 +137,29 @@ func TestRowsAndMenusOfAPhone(t *testing.T) {
 	b.touchMiddle(listMenuButton)
 	b.touchText("dialog button", "Copy as text")
 	b.wait(`window.sharedText === "- Rent, today"`)
+
+	b.step(t, "the menu of a to-do is a sheet, which Back closes", func(t *testing.T) {
+		b.waitNoSheet()
+		b.touchMiddle("li.row a")
+		b.touchMiddle(detailsMenuButton)
+		b.wait(`document.querySelector("dialog.details-menu").getBoundingClientRect().bottom === innerHeight`)
+		b.saveScreenshot("menu")
+		b.eval(`history.back()`)
+		b.waitNoSheet()
+		b.fromDetailsMenu("Remind me in an hour")
+		b.waitText(".toasts", "Next reminder: ")
+	})
+	b.step(t, "the history names the fields that other programs set", func(t *testing.T) {
+		const rent = "/v1/lists/home/entries/1"
+		call(t, node, "PATCH", rent, object{"time": "09:00", "tz": "Europe/Paris", "repeat": "FREQ=DAILY"})
+		call(t, node, "PATCH", rent, object{"start": "2020-03-02", "tz": "Europe/Rome", "repeat_from": "done"})
+		b.waitHistory("Start: Mon 2 Mar 2020", "Time zone from Europe/Paris to Europe/Rome", "Repeat counts from: completion")
+	})
+	b.step(t, "the view Done has a heading", func(t *testing.T) {
+		addItems(t, node, "home", []object{{"title": "Tax", "done": true}})
+		b.visit("/list/home?by=done")
+		b.waitRows("Tax")
+		b.waitText(".rows h2", "Done")
+		b.saveScreenshot("done")
+	})
 }

@@ -62,12 +62,13 @@ func TestNoticesAndSnoozes(t *testing.T) {
 	snoozed := func() string { return fmt.Sprint(call(t, node, "GET", "/v1/reminders", nil)["snoozed"] != nil) }
 	eve.visit("/list/ann%2Fhome/1")
 	eve.fromDetailsMenu("Remind me in an hour")
-	eve.wait(withText("aside [role=menuitem]", "Cancel reminder"))
+	eve.waitText(".toasts", "Only you are reminded: ")
+	eve.waitDetailsMenu("Cancel reminder")
 	waitFor(t, "true", snoozed)
 	eve.checkLook(axe, "snoozed")
 	eve.fromDetailsMenu("Move to tomorrow")
 	waitFor(t, day(1), field(entry, "date"))
-	eve.wait(withText("aside [role=menuitem]", "Remind me in an hour")) // the new date has ended the snooze
+	eve.waitDetailsMenu("Remind me in an hour") // the new date has ended the snooze
 
 	// The buttons of a notification. Headless Chromium has nothing to click, so the service worker gets synthetic events.
 	allowNotifications(t, eve)

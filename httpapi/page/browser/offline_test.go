@@ -207,7 +207,7 @@ func TestRestoreBlocksQueuedChanges(t *testing.T) {
 	backup(t, node, saved)
 	b.setOffline(false)
 	b.waitRows("Milk")
-	b.waitText(".conflict", "replaced by a backup")
+	b.waitText(".conflict", "The lists were restored")
 	if got := stored(t, node, "home", "date"); got != "<nil>" {
 		t.Errorf("sent without asking: %s", got)
 	}

@@ -39,8 +39,6 @@ func TestLinksAndFeeds(t *testing.T) {
 	b.click(linksButton)
 	b.click(`[name="notes"]`)
 	b.click(`[name="secret-name"]`)
-	b.keys(kb.Enter)
-	b.waitText("dialog .settings", "Give it a name")
 	b.write("<b>Grandma</b>")
 	b.keys(kb.Enter)
 	link := address()
@@ -53,6 +51,8 @@ func TestLinksAndFeeds(t *testing.T) {
 	grandma.wait(`getComputedStyle(document.querySelector("main")).maxWidth === "680px"`) // the policy allows the style
 	grandma.checkLook(axe, "page")
 	revoke(link)
+	b.click("dialog .settings .main") // a link needs no name
+	b.waitText(".secrets", "Guest")
 
 	b.setLanguage("de-DE")
 	b.visit("/settings/import")

@@ -17,5 +17,5 @@ func TestSignOutOnAHangingLink(t *testing.T) {
 	eve.followLink("/account")
 	eve.press("Sign out (eve)")
 	eve.click("dialog.ask .main")
-	eve.waitToast("No connection.")
+	eve.waitToast("You are still signed in. Sign out again when you have a connection.")
 }

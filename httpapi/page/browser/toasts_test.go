@@ -22,11 +22,11 @@ func TestToastsAreSentences(t *testing.T) {
 	node := start(t, 1)[0]
 	addItems(t, node, "home", []object{{"title": "Milk"}, {"title": "Tea"}})
 	b := open(t, node, "/docs").asPhone()
-	for _, l := range []struct{ code, undid, done, deleted, moved, postponed, added string }{
-		{"en-GB", "Undid “%s”", "Done: Milk", "Deleted: Milk", "Moved: Milk", "Milk: now due tomorrow", "Added: Jam"},
-		{"de", "„%s“ rückgängig gemacht", "Erledigt: Milk", "Gelöscht: Milk", "Verschoben: Milk", "Milk: auf morgen gelegt", "Hinzugefügt: Jam"},
-		{"fr", "« %s » a été annulé", "Fait : Milk", "Supprimée : Milk", "Déplacement : Milk", "Milk : à faire demain", "Ajoutée : Jam"},
-		{"es", "Se deshizo «%s»", "Hecha: Milk", "Eliminada: Milk", "Cambio de lugar: Milk", "Milk: ahora para mañana", "Añadida: Jam"},
+	for _, l := range []struct{ code, undid, done, deleted, moved, postponed, added, ranked string }{
+		{"en-GB", "Undid “%s”", "Done: Milk", "Deleted: Milk", "Moved: Milk", "Milk: now due tomorrow", "Added: Jam", "Priority changed: Milk"},
+		{"de", "„%s“ rückgängig gemacht", "Erledigt: Milk", "Gelöscht: Milk", "Verschoben: Milk", "Milk: auf morgen gelegt", "Hinzugefügt: Jam", "Priorität geändert: Milk"},
+		{"fr", "« %s » a été annulé", "Faite : Milk", "Supprimée : Milk", "Déplacement : Milk", "Milk : à faire demain", "Ajoutée : Jam", "Priorité modifiée : Milk"},
+		{"es", "Se deshizo «%s»", "Hecha: Milk", "Eliminada: Milk", "Cambio de lugar: Milk", "Nueva fecha de Milk: mañana", "Añadida: Jam", "Se cambió la prioridad: Milk"},
 	} {
 		b.setLanguage(l.code)
 		b.visit("/list/home")
@@ -52,5 +52,20 @@ func TestToastsAreSentences(t *testing.T) {
 		b.addLine("Jam")
 		waitStored(t, node, "home", "title", "Milk|Tea|Jam")
 		undo(l.added)
+		b.keyOn("Milk", "1")
+		waitStored(t, node, "home", "priority", "1|<nil>")
+		undo(l.ranked)
 	}
+
+	// A change that waited is not announced again when it is stored.
+	b.setOffline(true)
+	b.keyOn("Milk", "x")
+	b.waitToast("Eliminada: Milk")
+	b.keyOn("Tea", "]")
+	const later = "No hay ninguna tarea encima"
+	b.waitToast(later)
+	b.setOffline(false)
+	waitStored(t, node, "home", "title", "Tea")
+	b.waitQueue(0)
+	b.waitToast(later)
 }

@@ -36,7 +36,7 @@ export const blockedChanges = () => queue().filter((c) => c.stuck);
 export const conflicts = () => blockedChanges().filter((c) => c.kind === "clash");
 /** Callbacks that report the outcome of a change. toast.ts sets them. made is called for a change that is stored or has to wait. */
 export const outcomeHandlers = {
-  made(_change: Change, _entry?: Entry): void {},
+  made(_change: Change, _entry?: Entry, _wasAnnounced?: boolean): void {},
   withdrawn(_change: Change): void {}, // undone before it was sent
   failed(_text: string): void {},
   dropped(_change: Change, _text: string): void {}, // others were first, so a part of the change was left out
@@ -75,12 +75,20 @@ export const pendingKeys = computed(() => new Set(pending().flatMap((c) => [uidO
 const savedKeys = new Set<string>(); // of the changes that IndexedDB has had
 const save = (c: Change) => void dbPut("changes", c.key, asSaved(c)).then((worked) => worked && savedKeys.add(c.key));
 
+const unannounced = new Set<number>(); // the n of each change of this tab that has not had to wait
+
 function enqueue(change: Partial<Change> & { says: string }): void {
   const c: Change = { key: newKey(), n: counter++, at: new Date().toISOString(), zone, epoch: epoch(), person, lists: listsOf(change, storedLists()), ...change };
   if (c.typed) ownUids.add(uidOf(c));
   setQueue([...queue(), c]);
   save(c);
-  setTimeout(() => pending().includes(c) && outcomeHandlers.made(c), outage() || !navigator.onLine ? 0 : 1000);
+  unannounced.add(c.n);
+  const announce = () => {
+    if (!pending().includes(c)) return;
+    unannounced.delete(c.n);
+    outcomeHandlers.made(c);
+  };
+  setTimeout(announce, outage() || !navigator.onLine ? 0 : 1000);
   void sendQueue();
 }
 
@@ -542,9 +550,10 @@ function handleSuccess(c: Change, reply: Reply): void {
   else if (undoable && !c.undo) undoStack.push({ ...c, rev, body: undefined });
   if (rev) settle(c);
   else drop(c);
+  const wasAnnounced = !unannounced.delete(c.n);
   if (undoing) return;
   const dropped = droppedTicks(c, items, rev);
-  if (dropped.length === 0) return outcomeHandlers.made(c, items[0]?.entry);
+  if (dropped.length === 0) return outcomeHandlers.made(c, items[0]?.entry, wasAnnounced);
   if (!rev) rememberForUndo(c.says, { revert() {} }); // otherwise Undo would take back the change before it
   outcomeHandlers.dropped(c, texts.tickDropped(dropped.map((e) => e.title).join(", ")));
 }

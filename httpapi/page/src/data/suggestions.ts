@@ -31,9 +31,11 @@ export function indexOf(todos: Earlier[]): Index {
   return index;
 }
 
+/** nameOf returns a title without its case and its amount. */
+export const nameOf = (title: string): string => caseless(splitAmount(title)[1]);
+
 /** sectionFor returns the section of an earlier to-do with a title, whatever their amounts. */
 export function sectionFor(index: Index, title: string): string | undefined {
-  const nameOf = (text: string): string => caseless(splitAmount(text)[1]);
   const [same, name] = [index.get(caseless(title)), nameOf(title)];
   return (same ?? [...index.values()].find(({ e }) => e.section && nameOf(e.title) === name))?.e.section;
 }

@@ -117,14 +117,18 @@ export class Draft {
     return { ...entry, date: entry?.date ?? this.defaultDay(), ...this.picked() };
   }
 
-  /** named returns the person whom an @ word of the line names, if exactly one writer has that name and nobody was picked. */
+  /** named returns the person whom an @ word of the line names, if exactly one writer has that name or first name, and nobody was picked. */
   named(): { assignee: string; word: string } | undefined {
     const text = this.line.text();
     const words = text.match(/(?<!\S)@\S+/g) ?? [];
     if (words.length === 0 || this.picks().assignee || !isShared(this.list())) return undefined;
     for (const word of words.filter((one) => !this.line.literal().includes(one))) {
-      const fits = (name: string): boolean => [name, displayName(name)].map(caseless).includes(caseless(word.slice(1)));
-      const people = (writersOf(this.list()) ?? []).filter(fits);
+      const typed = caseless(word.slice(1));
+      const writers = writersOf(this.list()) ?? [];
+      const exact = writers.filter((name) => [name, displayName(name)].map(caseless).includes(typed));
+      const people = exact.length
+        ? exact
+        : writers.filter((name) => caseless(displayName(name)).startsWith(`${typed} `));
       if (people.length === 1) return { assignee: people[0], word };
     }
     return undefined;

@@ -3,12 +3,13 @@
 import { addDays, due, instantText, onDay, today } from "../base/dates.ts";
 import { t } from "../base/messages.ts";
 import type { Entry } from "../base/types.ts";
-import { h, icon } from "../base/view.ts";
+import { h, icon, onCleanup } from "../base/view.ts";
 import { belowVersion, knownVersion } from "../data/client.ts";
 import { closeEntry } from "../data/route.ts";
 import { snoozes, snoozeTexts } from "../data/snoozes.ts";
 import { mayWrite } from "../data/store.ts";
 import { deleteEntries, indent, moveBy, outdent, setFields, skip, takeBack } from "../ui/actions.ts";
+import { sheet } from "../ui/sheet.ts";
 import { snooze } from "./notices.ts";
 
 const texts = TEXTS("queue");
@@ -39,35 +40,32 @@ function itemsOf(e: () => Entry): Item[] {
   ];
 }
 
+/** moveFocus lets the arrow keys go round the buttons that show. */
+function moveFocus(event: KeyboardEvent, buttons: HTMLElement[]): void {
+  const by = { ArrowDown: 1, ArrowUp: -1 }[event.key];
+  if (!by) return;
+  event.preventDefault();
+  const shown = buttons.filter((button) => !button.hidden);
+  const at = shown.indexOf(event.target as HTMLElement);
+  shown.at(at < 0 ? Math.min(by, 0) : (at + by) % shown.length)?.focus();
+}
+
+/** detailsMenu returns the button that opens the menu. The menu closes with the to-do. */
 export function detailsMenu(e: () => Entry): HTMLElement {
   const all = itemsOf(e);
-  const opener = h("summary", { class: "icon", "aria-label": t.more }, icon("dots"));
-  const close = (): void => {
-    box.open = false;
-    opener.focus();
-  };
+  let box: HTMLDialogElement | undefined;
+  onCleanup(() => box?.close());
   const buttons = all.map(([text, act, fits]) => {
     const onclick = (): void => {
-      close();
+      box?.close();
       act(e());
     };
-    return h("button", { role: "menuitem", hidden: () => !fits(), onclick }, text);
+    return h("button", { class: "item", hidden: () => !fits(), onclick }, text);
   });
-  const onkeydown = (event: KeyboardEvent): void => {
-    const by = { ArrowDown: 1, ArrowUp: -1, Escape: 0 }[event.key];
-    if (by === undefined || !box.open) return;
-    event.preventDefault();
-    event.stopPropagation();
-    const shown = buttons.filter((button) => !button.hidden);
-    const at = shown.indexOf(event.target as HTMLButtonElement);
-    if (by) shown.at(at < 0 ? Math.min(by, 0) : (at + by) % shown.length)?.focus();
-    else close();
+  const onclick = (): void => {
+    box = sheet({ title: e().title, class: "details-menu" }, ...buttons);
+    box.addEventListener("keydown", (event) => moveFocus(event, buttons));
   };
-  const onfocusout = (event: FocusEvent): void => {
-    if (!box.contains(event.relatedTarget as Node | null)) box.open = false;
-  };
-  const onmousedown = (event: Event): void => event.preventDefault(); // Safari would move the focus out, which closes the menu
-  const props = { class: "details-menu", hidden: () => !all.some(([, , fits]) => fits()), onkeydown, onfocusout };
-  const box = h("details", props, opener, h("div", { role: "menu", onmousedown }, ...buttons));
-  return box;
+  const hidden = (): boolean => !all.some(([, , fits]) => fits());
+  return h("button", { class: "icon", "aria-label": t.more, "aria-haspopup": "dialog", hidden, onclick }, icon("dots"));
 }

@@ -16,6 +16,14 @@ const words = TEXTS("history");
 
 const pageSize = 50;
 
+/** labels adds the fields about which a conflict never asks. */
+const labels: Record<string, string> = {
+  ...fieldLabels,
+  start: words.start,
+  tz: t.ownZone,
+  repeat_from: words.repeatFrom,
+};
+
 export interface EntryChange {
   time: string;
   by?: string;
@@ -26,7 +34,7 @@ export interface EntryChange {
 
 function valueText(name: string, value: unknown): string {
   if (!value) return "";
-  if (name === "date") return fullDay(String(value));
+  if (name === "date" || name === "start") return fullDay(String(value));
   if (name === "time") return timeText(String(value));
   if (name === "assignee") return displayName(String(value));
   if (name === "rotation") return (value as string[]).map(displayName).join(" → ");
@@ -35,9 +43,17 @@ function valueText(name: string, value: unknown): string {
 }
 
 function fieldText(name: string, values: { from: unknown; to: unknown }): string {
-  const [field, from, to] = [fieldLabels[name], valueText(name, values.from), valueText(name, values.to)];
+  const [field, from, to] = [labels[name], valueText(name, values.from), valueText(name, values.to)];
   if (name === "notes" || name === "parent") return field;
+  if (name === "repeat_from") return words.set({ field, to: to === "done" ? words.completion : words.dueDate });
   return !from ? words.set({ field, to }) : to ? words.changed({ field, from, to }) : words.removed(field);
+}
+
+/** isImplied reports whether a field only came or went with the time, or went with the repeat. */
+function isImplied(name: string, { time, repeat }: EntryChange["fields"]): boolean {
+  if (name === "tz" && time) return !time.from || !time.to;
+  if (name === "repeat_from" && repeat) return !repeat.to;
+  return false;
 }
 
 /** changeText describes a change of a to-do. It is empty for fields that the page does not show. */
@@ -54,7 +70,7 @@ export function changeText({ op, action, fields }: EntryChange): string {
   const { from, to } = others.completed ?? {}; // a repeating to-do stays open
   if (from || to) return action !== "reopen" && String(to ?? "") > String(from ?? "") ? t.Done : words.reopened;
   return Object.entries(title ? { title, ...others } : others)
-    .filter(([name]) => fieldLabels[name])
+    .filter(([name]) => labels[name] && !isImplied(name, fields))
     .map(([name, values]) => fieldText(name, values))
     .join(", ");
 }

@@ -37,7 +37,8 @@ export function listScreen(list: string, asked: string): ScreenSpec {
   };
   const placeholder = emptyState(() => shown().length > 0 || (loading() && !isTrashed()), emptyText);
   placeholder.append(restoreButton);
-  rows.append(sections?.node ?? rowList(shown, rows, listTitle(list)), placeholder);
+  const todos = sections?.node ?? rowList(shown, rows, listTitle(list));
+  rows.append(by === "done" ? h("section", {}, h("h2", {}, t.Done), todos) : todos, placeholder); // a phone has no tabs to name the view
   const showsDone = signal(false);
   effect(() => void (showsDone() && readList(list, true).catch(() => {})));
   if (by === "list") rows.append(fold(rows, { label: t.doneCount, count: () => counts().done, items: done, open: showsDone }));

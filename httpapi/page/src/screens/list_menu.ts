@@ -11,7 +11,7 @@ import { listPath, navigate, route } from "../data/route.ts";
 import { mayWrite } from "../data/store.ts";
 import { connected } from "../data/stream.ts";
 import { deleteDone, duplicate, type Stored, untickAll } from "../data/whole_list.ts";
-import { screenEntries, selecting } from "../ui/actions.ts";
+import { isOrdered, screenEntries, selecting } from "../ui/actions.ts";
 import { ask } from "../ui/ask.ts";
 import { isPhone } from "../ui/dock.ts";
 import { listDialog } from "../ui/list_dialog.ts";
@@ -86,7 +86,7 @@ export function viewMenu(title: string, views: View[], more = (): Child[] => [])
         { "aria-label": words.view, onclick: () => box.close() },
         ...views.map(({ text, href, on }) => h("a", { href, "aria-current": on && "true" }, text)),
       ),
-    screenEntries()().length > 0 && item("select", views.length ? t.select : words.select, () => selecting.set(true)),
+    screenEntries()().length > 0 && item("select", isOrdered() ? words.reorder : t.select, () => selecting.set(true)),
     ...more(),
   ]);
   const box = sheet({ title, class: "list-menu" }, ...items);

@@ -40,7 +40,7 @@ export function listSettings(list: string): void {
       ...(archive.checked !== archived && { archived: archive.checked }),
     };
     if (Object.keys(set).length === 0) return;
-    const says = set.archived ? text.archived(title) : t.changed(title);
+    const says = set.archived ? text.archived(title) : t.changedList(title);
     editList({ op: "patch", list, set }, says);
     toast(says);
   };

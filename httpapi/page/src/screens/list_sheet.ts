@@ -46,7 +46,7 @@ async function saveList(list: string, text: string, colour: string, quiet: boole
   const set: ListFields = {};
   if (text !== ownTitle(list)) Object.assign(set, nameAndTitle(text));
   if (colour !== (lists().get(list)?.colour ?? "")) set.colour = colour;
-  if (Object.keys(set).length) editList({ op: "patch", list, set }, t.changed(text));
+  if (Object.keys(set).length) editList({ op: "patch", list, set }, t.changedList(text));
 }
 
 /** nameProblem says why a list, or a new list, cannot have a name. It returns "" if it can. */

@@ -7,6 +7,7 @@ import { get } from "../data/client.ts";
 import { preferences } from "../data/preferences.ts";
 import { problemText } from "../data/problems.ts";
 import { entryPath } from "../data/route.ts";
+import { signedInAs } from "../data/session.ts";
 import { snoozes } from "../data/snoozes.ts";
 import { muted, offerNotifications, readReminders } from "../ui/reminders.ts";
 import { listTitle } from "../ui/row.ts";
@@ -35,6 +36,10 @@ const fresh = "linearizable"; // these settings have no rev to wait for
 const listRoute = (list: string): string => `/v1/lists/${encodeURIComponent(list)}`;
 const complain = (error: unknown): void => toast(problemText(error));
 
+/** snoozedText confirms a snooze. Without accounts it rings for everybody. */
+export const snoozedText = (until: string): string =>
+  (signedInAs() ? text.snoozedUntil : text.snoozedForAll)(reminderText(until));
+
 /** snooze reminds the user of a to-do in an hour, or with on = false ends that. */
 export async function snooze({ list, id }: { list: string; id: number }, on: boolean): Promise<void> {
   const until = new Date(Math.floor(Date.now() / 1000) * 1000 + hour).toISOString();
@@ -42,7 +47,7 @@ export async function snooze({ list, id }: { list: string; id: number }, on: boo
   try {
     await send(on ? "PUT" : "DELETE", `${listRoute(list)}/entries/${id}/snooze`, on ? { until } : undefined);
     await readReminders(fresh);
-    toast(on ? text.snoozedUntil(reminderText(until)) : text.ended);
+    toast(on ? snoozedText(until) : text.ended);
   } catch (error) {
     complain(error);
   }

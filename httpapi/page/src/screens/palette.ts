@@ -81,7 +81,7 @@ export function promptDate(todos: Entry[], refused = "", why = ""): void {
   if (why) document.querySelector("dialog[open] #commands")!.before(h("p", { class: "late", role: "alert" }, why));
 }
 
-export const promptTitle = (e: Entry) => promptText(t.title, e.title, (text) => text.trim() && editEntries([[e, { set: { title: text.trim() } }]], t.changed(text.trim())));
+export const promptTitle = (e: Entry) => promptText(t.title, e.title, (text) => text.trim() && editEntries([[e, { set: { title: text.trim() } }]], t.changedField.title(text.trim())));
 
 const themes = ["", "light", "dark"];
 

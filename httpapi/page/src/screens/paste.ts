@@ -12,7 +12,7 @@ import { inList } from "../data/listed.ts";
 import { type PastedLine, pastedLines } from "../data/pasted_lines.ts";
 import { parseLine } from "../data/quick.ts";
 import { lists } from "../data/store.ts";
-import { caseless, indexOf, sectionFor, sectionLike } from "../data/suggestions.ts";
+import { indexOf, nameOf, sectionFor, sectionLike } from "../data/suggestions.ts";
 import { withTypedZone } from "../data/zones.ts";
 import type { PasteTarget } from "../ui/add_field.ts";
 import { listTitle } from "../ui/row.ts";
@@ -109,7 +109,8 @@ export async function previewLines(text: string, target: PasteTarget): Promise<v
   if (lines.length > maxLines) return toast(words.tooMany);
   const [readAll, parsing, note] = [signal(true), signal(true), signal("")];
   const earlier = indexOf([...inList(list), ...doneBefore(list)]);
-  const isOpen = (title: string): boolean => earlier.get(caseless(title))?.e.done === false;
+  const openNames = new Set(inList(list).flatMap((e) => (e.done ? [] : nameOf(e.title))));
+  const isOpen = (title: string): boolean => openNames.has(nameOf(title));
   const parents = new Set(lines.map((line) => line.parent));
   const isPlain = (i: number): boolean => !parent && lines[i].parent === undefined && !parents.has(i);
   const rows = lines.map((line, i) => previewRow(line, readAll, (title) => isPlain(i) && isOpen(title)));

@@ -43,7 +43,6 @@ function editor({ path, name, fields, button, options, about }: Editor): HTMLEle
   };
   const make = async () => {
     const chosen = name.value.trim() || name.placeholder;
-    if (!chosen) throw text.nameMissing;
     made.set(await requestWithCookie("POST", path, { name: chosen, ...options() }));
     name.value = "";
     await load();
@@ -90,11 +89,13 @@ function editor({ path, name, fields, button, options, about }: Editor): HTMLEle
   return [rows, first.error, shown, form];
 }
 
-const nameField = () => h("input", { name: "secret-name", maxlength: 50, autocomplete: "off" });
+/** nameField returns the field for a name. Its placeholder is the default. */
+const nameField = (placeholder: string) =>
+  h("input", { name: "secret-name", placeholder, maxlength: 50, autocomplete: "off" });
 
 /** linksDialog opens the dialog for the links to one of the user's own lists. */
 export function linksDialog(list: string): void {
-  const [name, notes] = [nameField(), h("input", { type: "checkbox", name: "notes" })];
+  const [name, notes] = [nameField(text.guest), h("input", { type: "checkbox", name: "notes" })];
   const days = choice("days", Object.entries(text.days), "30");
   const parts = editor({
     path: `/v1/lists/${encodeURIComponent(list)}/links`,
@@ -113,8 +114,7 @@ export function linksDialog(list: string): void {
 }
 
 export function feedSection(): HTMLElement {
-  const name = nameField();
-  name.placeholder = "todod"; // the default
+  const name = nameField("todod");
   const titles = () => orderedLists().map((l): [string, string] => [l.name, listTitle(l.name)]);
   const list = choice("feed-list", [["", t.AllLists], ...titles()], "");
   const saved = preferences().filters.map((f): [string, string] => [f.filter, f.name]);

@@ -1,6 +1,6 @@
 // The card of a reminder that rings. It lies below the screen, so it covers no row, and it takes no focus.
 
-import { dayAt, instantText, reminderText, timeOf, today } from "../base/dates.ts";
+import { dayAt, instantText, timeOf, today } from "../base/dates.ts";
 import { t } from "../base/messages.ts";
 import type { Entry } from "../base/types.ts";
 import { h, icon, signal } from "../base/view.ts";
@@ -20,6 +20,7 @@ import { listDot, listTitle } from "../ui/row.ts";
 import { renderKeyed } from "../ui/screen.ts";
 import { toast } from "../ui/toast.ts";
 import { send, task } from "./controls.ts";
+import { snoozedText } from "./notices.ts";
 import "./reminder_card.css";
 
 const text = TEXTS("reminderCard");
@@ -50,7 +51,7 @@ function snoozeButtons(ring: Ring): HTMLElement {
     const until = end.toISOString();
     await send("PUT", `/v1/lists/${encodeURIComponent(ring.list)}/entries/${ring.id}/snooze`, { until });
     answer(ring);
-    toast(TEXTS("notices").snoozedUntil(reminderText(until)));
+    toast(snoozedText(until));
     await readReminders("linearizable");
   };
   const button = (label: string, end: () => Date): HTMLElement =>

@@ -143,7 +143,7 @@ const isSaved = (text: string) => preferences().filters.some((f) => f.filter ===
 /** toggleSavedFilter removes a saved filter, or asks for a name and saves it. */
 function toggleSavedFilter(text: string): void {
   const others = preferences().filters.filter((f) => f.filter !== text);
-  const save = async (filters: Preferences["filters"]) => toast((await updatePreferences({ filters })) || t.changed(t.Filters));
+  const save = async (filters: Preferences["filters"]) => toast((await updatePreferences({ filters })) || t.filtersSaved);
   const saveAs = (name: string) => save([...others, { name: name.trim() || text, filter: text }]);
   if (isSaved(text)) void save(others);
   else import("../ui/prompt.ts").then((m) => m.promptText(t.name, text, saveAs), toast);

@@ -11,6 +11,7 @@ import {
   deleteEntries,
   endSelection,
   focusedKey,
+  isOrdered,
   isSelecting,
   screenEntries,
   selectedKeys,
@@ -74,7 +75,6 @@ export function selectionBar(): HTMLElement {
   const anyList = (test: (list: string) => unknown) => (): unknown =>
     route().view === "list" ? test(route().list) : [...lists().keys()].some(test);
   const hasSections = (list: string): unknown => lists().get(list)?.sections?.length;
-  const isOrdered = (): boolean => route().view === "list" && !/day|done/.test(route().query.get("by") ?? "");
   const move = (by: 1 | -1) => (todos: Entry[]) =>
     import("./selection_actions.ts").then((m) => m.moveAllBy(todos, by), toast);
   return h(

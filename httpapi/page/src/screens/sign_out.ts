@@ -29,7 +29,7 @@ export async function signOut(): Promise<void> {
   const title = t.signOut(signedInAs());
   if (unsaved && !(await ask(title, t.signOutLoses(unsaved), title))) return;
   const origin = await endSession();
-  if (!origin) return toast(t.offline(0));
+  if (!origin) return toast(TEXTS("account").stillSignedIn);
   await Promise.race([unsubscribe(), sleep(2000)]);
   deleteDatabase();
   leave(`${origin}/signin`);

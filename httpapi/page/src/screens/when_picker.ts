@@ -20,7 +20,7 @@ import { belowVersion } from "../data/client.ts";
 import { displayName } from "../data/names.ts";
 import { preferences } from "../data/preferences.ts";
 import { signedInAs } from "../data/session.ts";
-import { setFields, skip } from "../ui/actions.ts";
+import { fieldsText, setFields, skip } from "../ui/actions.ts";
 import { offerNotifications } from "../ui/reminders.ts";
 import { at } from "../ui/schedule.ts";
 import { sheet } from "../ui/sheet.ts";
@@ -177,7 +177,7 @@ function changeOf(e: Entry, q: Question, { day, time, remind }: When): Fields {
 function store(todos: Entry[], set: Fields): void {
   const [e] = todos;
   if (todos.length === 1 && e.repeat && e.repeat_from !== "done" && e.time && set.time)
-    editEntries([[findEntry(e.list, e.id) ?? e, { set }]], t.changed(e.title), "occurrence");
+    editEntries([[findEntry(e.list, e.id) ?? e, { set }]], fieldsText(todos, set), "occurrence");
   else setFields(todos, set);
 }
 

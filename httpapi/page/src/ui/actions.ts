@@ -9,6 +9,7 @@ import { listTitle } from "./list_names.ts";
 import { toast } from "./toast.ts";
 import { keyOf, storedEntry } from "../data/store.ts";
 import { displayName } from "../data/names.ts";
+import { same } from "../base/merge.ts";
 import { t } from "../base/messages.ts";
 import { route } from "../data/route.ts";
 import type { Entry, Fields } from "../base/types.ts";
@@ -25,6 +26,9 @@ export const selecting = signal(false);
 export const screenEntries = signal<() => Entry[]>(() => []);
 
 export const isSelecting = () => selecting() || selectedKeys().size > 0;
+
+/** isOrdered reports whether the screen shows to-dos in their list's order, which the user can change. */
+export const isOrdered = (): boolean => route().view === "list" && !/day|done/.test(route().query.get("by") ?? "");
 
 export function endSelection(): void {
   selecting.set(false);
@@ -126,14 +130,16 @@ const postpones = (e: Entry, { date, repeat = e.repeat }: Fields) => Boolean(e.r
 export const titleOrCount = (todos: Entry[]) => (todos.length === 1 ? todos[0].title : t.several(todos.length));
 
 /** fieldsText says what setting fields does to some to-dos. */
-function fieldsText(todos: Entry[], fields: Fields): string {
+export function fieldsText(todos: Entry[], fields: Fields): string {
   const ended = fields.date === "" || fields.repeat === "" ? todos.filter((e) => e.repeat) : [];
   if (ended.length) return (ended.some((e) => e.rotation) ? texts.turnsEnded : texts.repeatEnded)(titleOrCount(ended));
   const what = titleOrCount(todos);
   if (fields.date === "") return t.dateRemoved(what);
   const moves = fields.date && todos.some((e) => e.date !== fields.date);
   if (moves) return t.dueNow({ what, when: dayText(due({ ...todos[0], due: undefined, ...fields }).day) });
-  return todos.length === 1 ? t.changed(what) : t.changedMany(todos.length);
+  const names = Object.keys(t.changedField) as (keyof typeof t.changedField)[];
+  const name = names.find((one) => one in fields && todos.some((e) => !same(e[one], fields[one])));
+  return name ? t.changedField[name](what) : t.changed(what);
 }
 
 export function setFields(rows: Entry[], fields: Fields): void {

@@ -16,6 +16,7 @@ const texts = TEXTS("queue");
 interface Toast {
   text: string;
   key?: string; // of the change that can be undone
+  change?: number; // the n of the change that it announces
   offer?: [label: string, act: () => void]; // what the user may have meant instead
 }
 
@@ -40,7 +41,17 @@ outcomeHandlers.numbered = (provisional, e) => {
   const typing = document.activeElement?.matches("aside textarea, aside input"); // another address renders the panel again
   if (route().open?.id === provisional && !typing) openEntry(e.list, e.id);
 };
-outcomeHandlers.made = (change: Change, entry?: Entry) => {
+outcomeHandlers.made = (change, entry, wasAnnounced) => {
+  const before = currentToast();
+  // The node's answer may complete a toast that still shows. A typed line had none, because only the node reads its date.
+  if (wasAnnounced && !change.typed && before?.change !== change.n) return;
+  announce(change, entry);
+  const after = currentToast();
+  if (after && after !== before) after.change = change.n;
+};
+
+/** announce shows the toast of a change, if it needs one. entry is its result, once it is stored. */
+function announce(change: Change, entry?: Entry): void {
   if (change.undo) return toast(t.undid(change.says));
   const repeats = change.edits?.length === 1 && change.edits[0].set?.done && entry?.repeat && !entry.done;
   if (repeats) return toast(t.completedNext({ title: entry.title, day: fullDay(due(entry).day) }), change.key);
@@ -51,13 +62,13 @@ outcomeHandlers.made = (change: Change, entry?: Entry) => {
   if (series) return toast(t.completedSeries(series.title), change.key);
   if (change.scope === "series" && entry?.repeat) return void showSeries(entry, change.key);
   const postponed = change.scope === "occurrence" && knownVersion !== 1 && edits.length === 1 && findEntry(edits[0].list, edits[0].id);
-  if (postponed) return toast(texts.postponed(postponed.title), change.key, [texts.everyTime, () => editEntries([[postponed, { set: { date: postponed.date } }]], t.changed(postponed.title), "series")]);
+  if (postponed) return toast(texts.postponed(postponed.title), change.key, [texts.everyTime, () => editEntries([[postponed, { set: { date: postponed.date } }]], t.changedField.repeat(postponed.title), "series")]);
   const ended = edits.find(({ set, old }) => set?.repeat === "" && old?.repeat);
   if (ended) return toast(change.says, change.key, edits.length === 1 && ended.set!.date === "" && knownVersion >= 3 ? [texts.skip, () => skipInstead(change.key, ended)] : undefined);
   const obvious = edits.length < 2 && edits.every((e) => e.op === "place" || (e.op === "patch" && e.set?.done === undefined));
   const byFinger = navigator.maxTouchPoints > 0 && !route().open && edits.some((e) => e.op === "place" || e.set?.date !== undefined); // it may have slipped
   if (!obvious || byFinger) toast(change.says, change.key); // no toast if the row itself shows the change
-};
+}
 
 /** showSeries names the rule of a series that was moved. It adds the following day once a node has named it. */
 async function showSeries(e: Entry, key: string): Promise<void> {
