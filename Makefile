@@ -115,6 +115,7 @@ golden: ## make the golden files of the unreleased format, which pin its log, re
 	rm -rf fsm/testdata/golden/$(RELEASE)
 	GOLDEN=$(RELEASE) go test ./fsm -count=1 -run '^TestGolden'
 
+lint: export GOGC = 400
 lint: ## vet, the types for each system, staticcheck, a tidy go.mod, the rules in deploy/lint, and the page's types and style
 	go vet -tags compat ./...
 	go vet -tags next ./fsm/...
