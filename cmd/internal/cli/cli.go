@@ -85,6 +85,9 @@ func (p Program) Run(ctx context.Context, args []string) int {
 		if errors.Is(err, api.CodeSignedOut) && cmd.Flag("socket") != nil {
 			text += "; on a node's machine, run this command with sudo, or name the node's admin.sock with --socket"
 		}
+		if Terminal(p.Err) && strings.HasSuffix(text, "connection refused") && errors.Is(err, api.CodeUnreachable) {
+			text += "; start that node, or name a running one with --server"
+		}
 		if code == Usage {
 			text += fmt.Sprintf(" (see '%s --help')", cmd.CommandPath())
 		}
