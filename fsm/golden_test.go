@@ -188,7 +188,7 @@ func writeGolden(t *testing.T, dir string) {
 }
 
 // goldenSteps end goldenHistory with the features of later versions. By then ann is an admin, and nobody is signed in.
-var goldenSteps = []func(n *node){goldenBounds, goldenRoles, goldenRights, goldenCalendars, goldenNotices, goldenAlerts, goldenProbe, goldenLinks, goldenProfiles, goldenSubjects, goldenTurns, goldenSections, goldenPurges, goldenLateChanges, goldenStaleTick, goldenZones, goldenImports, goldenComments, goldenPayers, goldenImportedFiles, goldenMentions, goldenReservations, goldenDefaultReminders, goldenMovedReminders, goldenRedoneMoves, goldenKeys}
+var goldenSteps = []func(n *node){goldenBounds, goldenRoles, goldenRights, goldenCalendars, goldenNotices, goldenAlerts, goldenProbe, goldenLinks, goldenProfiles, goldenSubjects, goldenTurns, goldenSections, goldenPurges, goldenLateChanges, goldenStaleTick, goldenZones, goldenImports, goldenComments, goldenPayers, goldenImportedFiles, goldenMentions, goldenReservations, goldenDefaultReminders, goldenMovedReminders, goldenRedoneMoves, goldenKeys, goldenReplayedReminder, goldenIdleToken}
 
 // goldenHistory applies a command of every type and version that this release proposes.
 func goldenHistory(n *node) {
@@ -311,6 +311,34 @@ func goldenAccounts(n *node) {
 	n.do(as("ann", shareOp("list0", "eve", todo.Read)), as("ann", shareOp("list0", "bob", todo.Read)), as("ann", shareOp("new", "bob", todo.Write)), as("bob", addOp("ann/new", "x")), as("bob", addOp("own", "x")))
 	n.setSecret(SetSecret{Key: "ca", Value: "k"})
 	n.account(hashOf("ann"), Seen{}, Note{AuditBackup, "f"}, SetPerson{Person{ID: idOf("bob"), Name: "rob", Role: Dismissed}}, SignOut{})
+}
+
+// goldenReplayedReminder retries an add after the default reminder that it got has changed.
+func goldenReplayedReminder(n *node) {
+	add := func() *Command { return keyed(as("roz", parcelOp("parcels", "rex")), "the key of a parcel") }
+	n.want(todo.OK, add())
+	n.account(hashOf("rex"), Preference{DefaultRemind, "-PT1H"})
+	if got := strings.Join(n.do(add())[0].Items[0].Entry.More.Get().Remind, " "); got != "-PT5M" {
+		n.tb.Fatalf("the retry has the reminders %q, want those of the first answer", got)
+	}
+}
+
+// goldenIdleToken lets a token that made a target pass its idle timeout. The next token and the next target leave both in place.
+func goldenIdleToken(n *node) {
+	n.addPeople("idris")
+	addToken := func(secret string) {
+		token := Credential{Hash: hashOf(secret), Person: idOf("idris"), Token: true, Idle: 1000}
+		n.want(todo.OK, new(SignIn{Credential: token}.Command(hashOf("idris"))))
+		n.want(todo.OK, new(Target{ID: secret, Kind: "ntfy", Address: "https://example.org/" + secret}.Command(token.Hash)))
+	}
+	addToken("idle")
+	n.elapsed += 2000
+	addToken("fresh")
+	v := n.view()
+	defer v.Close()
+	if got := v.rows.targets(idOf("idris")); len(got) != 2 {
+		n.tb.Fatalf("got the targets %v, want both", got)
+	}
 }
 
 func zip(t *testing.T, from, to string) {
