@@ -67,18 +67,23 @@ func (a *app) listAndTodos(ctx context.Context, c *api.Client, cmd *cobra.Comman
 		return "", nil, err
 	}
 	list = a.resolveShared(ctx, c, list)
-	if len(rest) == 0 {
-		a.hintAtTitle(ctx, c, cmd, args)
+	if len(rest) > 0 {
+		if isIDs(rest...) {
+			ids, err := parseIDs(rest)
+			return list, ids, err
+		}
+		var id uint64
+		id, err = findTitle(ctx, c, list, strings.Join(rest, " "), interactive(cmd))
+		if cli.Code(err) != cli.NotFound {
+			return list, []uint64{id}, err
+		}
 	}
-	if isIDs(rest...) {
-		ids, err := parseIDs(rest)
-		return list, ids, err
+
+	if found, ok := a.findLoosely(ctx, c, cmd, list, args); ok {
+		return found.List, []uint64{found.ID}, nil
 	}
-	id, err := findTitle(ctx, c, list, strings.Join(rest, " "), interactive(cmd))
-	if cli.Code(err) == cli.NotFound {
-		a.hintAtTitle(ctx, c, cmd, args)
-	}
-	return list, []uint64{id}, err
+	a.hintAtTitle(ctx, c, cmd, args)
+	return list, nil, err
 }
 
 // oneTodo is like listAndTodos but requires exactly one to-do.
@@ -105,8 +110,7 @@ func findTitle(ctx context.Context, c *api.Client, list, text string, words bool
 		if fold.String(e.Title) == title {
 			equal = append(equal, e)
 		}
-		has := fold.Words(e.Title)
-		if words && len(want) > 0 && !slices.ContainsFunc(want, func(w string) bool { return !slices.Contains(has, w) }) {
+		if words && len(want) > 0 && hasWords(e.Title, want) {
 			found = append(found, e)
 		}
 	}
@@ -127,6 +131,12 @@ func findTitle(ctx context.Context, c *api.Client, list, text string, words bool
 		names = append(names, fmt.Sprintf("%d more", n))
 	}
 	return 0, &cli.Error{Code: cli.Conflict, Err: fmt.Errorf("%q matches several to-dos, give the id: %s", text, strings.Join(names, ", "))}
+}
+
+// hasWords reports whether a title has all the words, which are folded.
+func hasWords(title string, words []string) bool {
+	has := fold.Words(title)
+	return !slices.ContainsFunc(words, func(word string) bool { return !slices.Contains(has, word) })
 }
 
 // isIDs reports whether args look like ids, valid or not.

@@ -10,6 +10,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"strconv"
 	"strings"
 	"unicode"
 
@@ -25,7 +26,7 @@ const downloadAttempts = 3
 
 func (a *app) attachCommand() *cobra.Command {
 	var opt api.WriteOptions
-	var get uint64
+	var get string
 	cmd := &cobra.Command{
 		Use: "attach [LIST] ID FILE...", Short: "attach files to a to-do, or download one",
 		Long: `Attaches files of at most 10 MiB each. They are sent unchanged, so a photo keeps the place where it was taken. The web page
@@ -41,17 +42,22 @@ removes that. 'todo show' lists the files with their numbers, and 'todo comment 
 		}
 		return a.listAndIDNames(cmd, args, prefix)
 	}
-	cmd.Flags().Uint64Var(&get, "get", 0, "download the file with this `NUMBER`")
+	cmd.Flags().StringVar(&get, "get", "", "download the file with this `NUMBER`")
 	_ = cmd.RegisterFlagCompletionFunc("get", cobra.NoFileCompletions)
 	return a.writeCommand(cmd, &opt, func(ctx context.Context, c *api.Client, cmd *cobra.Command, args []string) error {
+		gets := cli.Given(cmd.Flag("get"))
+		number, err := strconv.ParseUint(get, 0, 64)
+		if gets && err != nil {
+			return cli.UsageError("--get takes a number, such as --get 1: 'todo show' has the numbers of the files")
+		}
 		t, files, err := a.findThread(ctx, c, cmd, args)
-		switch gets := cli.Given(cmd.Flag("get")); {
+		switch {
 		case err != nil:
 			return err
 		case len(files) > 1 && (gets || opt.Key != ""):
 			return cli.UsageError("--get and --key take one file")
 		case gets:
-			return a.getAttachment(ctx, cmd, t, get, strings.Join(files, ""))
+			return a.getAttachment(ctx, cmd, t, number, strings.Join(files, ""))
 		case len(files) == 0:
 			return cli.UsageError("name a file to attach, or download one with --get")
 		}

@@ -99,6 +99,7 @@ type tries struct {
 	first    time.Time       // time of the first failed attempt
 	silent   map[string]bool // the nodes that did not answer
 	told     bool            // the delay has been reported
+	gaveUp   bool            // the only address refused connections, so later requests were cancelled
 	answered *api.Error      // the last error response, which explains more than a timeout
 }
 
@@ -117,6 +118,7 @@ func (a *app) connect(cmd *cobra.Command, steady bool) (context.Context, *api.Cl
 		return ctx, c, t, err
 	}
 	a.client, a.listZones = c, newListZones(ctx, c, cmd)
+	a.looseNames = a.allowsLooseNames(cmd)
 	go t.checkLeader(ctx, c)
 	return ctx, c, t, nil
 }
@@ -165,6 +167,7 @@ func (t *tries) failed(node string, err error) {
 		t.reportDelay(fmt.Sprintf("no answer from %s", cli.Safe(strings.Join(t.app.Servers, ", "))))
 	case interactive(t.cmd) && !t.steady:
 		t.told = true
+		t.gaveUp = true
 		t.giveUp()
 	default:
 		t.reportDelay(t.unreachableHint())
@@ -204,6 +207,7 @@ func (t *tries) explain(c *api.Client, err error) error {
 		return err
 	}
 	t.mu.Lock()
+	gaveUp := t.gaveUp
 	answered := t.answered
 	if e.Status != 0 {
 		answered = e
@@ -218,7 +222,7 @@ func (t *tries) explain(c *api.Client, err error) error {
 		return t.app.signInAdvice(err)
 	case !e.Retryable():
 		return err
-	case len(t.app.Servers) == 1 && isDialError(err):
+	case gaveUp, len(t.app.Servers) == 1 && isDialError(err):
 		return &cli.Error{Code: cli.Retry, Err: errors.New(t.unreachableHint())}
 	case e.Status == 0 && answered != nil:
 		why = cmp.Or(answered.Detail, answered.Title)

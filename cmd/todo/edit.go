@@ -30,7 +30,8 @@ EDITOR) and stores what you changed there. If somebody else changed the to-do me
 
 --date moves the whole series of a to-do that repeats, and its rule follows the day; 'todo postpone' moves one occurrence.
 
---filter changes all to-dos that match, as one change, and keeps their rules unless it is id=N. At a terminal it lists them and asks first.`,
+--filter changes all to-dos that match, as one change, and keeps their rules unless it is id=N. At a terminal it lists them and asks first.
+There, several ids work like a filter for them.`,
 		Example: `  todo edit bob 1
   todo edit bob 1 --title 'Dentist, bring the x-rays'
   todo edit bob 1 --date "next friday" --time 9am
@@ -74,19 +75,39 @@ EDITOR) and stores what you changed there. If somebody else changed the to-do me
 			return err
 		}
 		do := api.Bulk{Op: "patch", EntryPatch: p, AddTags: *tags(addTags), RemoveTags: *tags(removeTags)}
-		retags := len(do.AddTags)+len(do.RemoveTags) > 0
 		opt.Scope = seriesScope(ctx, c, &p)
+		changes := len(do.AddTags)+len(do.RemoveTags) > 0 || !isEmptyPatch(p)
+		if f.Changed("date") && !many.requested() && (*p.Date == "" || *p.Date == "none") {
+			return cli.UsageError("--date must be a date like 2018-12-19; --no-date removes it")
+		}
+		if changes && !many.requested() {
+			args, many.filter = a.idsAsFilter(cmd, args)
+		}
 		if many.requested() {
-			if isEmptyPatch(p) && !retags {
+			if !changes {
 				return cli.UsageError("--filter needs a flag that changes a field")
 			}
 			return withClearAdvice(a.bulk(ctx, c, cmd, args, many, do, "changed", opt), clear, "--no-date --clear remind")
 		}
-		if f.Changed("date") && *p.Date == "" {
-			return cli.UsageError("--date must be a date like 2018-12-19; --no-date removes it")
-		}
 		return withClearAdvice(a.editOne(ctx, c, cmd, args, do, noDate, file, opt), clear, "--no-date")
 	})
+}
+
+// idsAsFilter turns [LIST] ID ID... at a terminal into the list and a filter. It returns other arguments unchanged, with no filter.
+func (a *app) idsAsFilter(cmd *cobra.Command, args []string) ([]string, string) {
+	list, rest, err := a.listFirst(cmd, args, false)
+	if err != nil || !a.atTerminal(cmd) || cmd.Flag("add-note").Changed || cmd.Flag("file").Changed {
+		return args, ""
+	}
+	ids, err := parseIDs(rest)
+	if err != nil || len(ids) < 2 {
+		return args, ""
+	}
+	var terms []string
+	for _, n := range ids {
+		terms = append(terms, "id="+id(n))
+	}
+	return []string{list}, strings.Join(terms, " | ")
 }
 
 // withClearAdvice says what to type if a cleared date is needed by other fields. noDate has the flags that remove a date.

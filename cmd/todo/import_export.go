@@ -248,7 +248,10 @@ func (a *app) importFile(ctx context.Context, c *api.Client, cmd *cobra.Command,
 	list, file, send, created := args[0], args[len(args)-1], c.Import, false
 	if f.all {
 		list, send = cmp.Or(a.namedList(cmd), listOfFile(file), a.list), c.ImportAll
-	} else if !f.DryRun {
+	} else {
+		list = a.resolveCase(ctx, c, list)
+	}
+	if !f.all && !f.DryRun {
 		if created, err = a.confirmCreate(ctx, c, cmd, list, f.yes); err != nil {
 			return err
 		}
@@ -314,6 +317,7 @@ func detectFormat(cmd *cobra.Command, from io.ReadSeeker, yes bool) (string, err
 	for _, line := range plain.Lines {
 		question += "  " + cli.Cut(cli.Safe(line), 76) + "\n"
 	}
+	question += "Dates in words stay in the title; due:2030-12-19 sets a date.\n"
 	return format.Todo, confirm(cmd, yes, question+"Import each line as a to-do?")
 }
 

@@ -47,6 +47,7 @@ type app struct {
 	at      time.Time // --now; zero means the real time
 
 	everywhere bool        // the output covers all lists, so each to-do shows its list
+	looseNames bool        // see allowsLooseNames
 	client     *api.Client // nil until a command connects
 	listZones  *listZones  // nil until there is a client
 }

@@ -30,7 +30,7 @@ there; a command that uses an old id says where the to-do went.`,
 	cmd.Flags().BoolVar(&copies, "copy", false, "copy them instead")
 	many.flags(cmd)
 	return a.writeCommand(cmd, &opt, func(ctx context.Context, c *api.Client, cmd *cobra.Command, args []string) error {
-		to := args[len(args)-1]
+		to := a.resolveCase(ctx, c, args[len(args)-1])
 		op, what, one := "move", "moved to", c.MoveEntry
 		if copies {
 			op, what, one = "copy", "copied to", c.CopyEntry

@@ -27,7 +27,7 @@ their days. 'todo edit --date' moves the whole series.`,
 	return a.writeCommand(cmd, &opt, func(ctx context.Context, c *api.Client, cmd *cobra.Command, args []string) error {
 		date, clock, ok := quick.ParseDate(to, a.quickOptions())
 		if !ok {
-			return cli.UsageError("--to must be a date like 2018-12-19, tomorrow or \"friday 9am\"")
+			return cli.UsageError("--to must be a date like 2018-12-19, tomorrow, \"in 2 days\" or \"friday 9am\"")
 		}
 		patch := api.EntryPatch{Date: &date}
 		if clock != "" {
@@ -43,6 +43,7 @@ their days. 'todo edit --date' moves the whole series.`,
 		}
 		list, ids, err := a.listAndTodos(ctx, c, cmd, args)
 		if err != nil {
+			a.hintAtNewDay(cmd, args)
 			return err
 		}
 		if len(ids) == 0 {

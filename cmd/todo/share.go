@@ -169,9 +169,14 @@ func (a *app) expiry(t api.Credential) string {
 	return "if unused for 30 days"
 }
 
-// resolveShared expands list to OWNER/LIST if the user has no such list and exactly one other person shares one of that name.
-// Otherwise it returns list unchanged.
+// resolveShared returns the full name of a list that the user typed. A shared list of that very name beats one with other capitals.
 func (a *app) resolveShared(ctx context.Context, c *api.Client, list string) string {
+	return a.resolveCase(ctx, c, a.withOwner(ctx, c, list))
+}
+
+// withOwner expands list to OWNER/LIST if the user has no such list and exactly one other person shares one of that name.
+// Otherwise it returns list unchanged.
+func (a *app) withOwner(ctx context.Context, c *api.Client, list string) string {
 	if list == "" || strings.Contains(list, "/") || a.Token == "" && len(cli.LoadCredentials(a.Credentials)) == 0 {
 		return list
 	}
@@ -191,7 +196,7 @@ func (a *app) resolveShared(ctx context.Context, c *api.Client, list string) str
 		return list
 	}
 	// A node that lags may not know a list that the user has just created.
-	if _, _, err := c.List(ctx, list, api.ReadOptions{Consistency: "auto"}); !errors.Is(err, api.CodeNotFound) {
+	if !isMissing(ctx, c, list) {
 		return list
 	}
 	return found[0]

@@ -104,7 +104,7 @@ func (a *app) hintAtFirstWord(ctx context.Context, c *api.Client, cmd *cobra.Com
 		return
 	}
 	for _, l := range page.Lists {
-		if path.Base(l.Name) == args[0] || l.Name == args[0] {
+		if path.Base(l.Name) == args[0] || l.Name == args[0] || strings.ToLower(l.Name) == args[0] {
 			printHint(cmd, "%q stays in the title; if you meant the list, run 'todo undo' and add it with -l %s", args[0], shellWord(l.Name))
 			return
 		}
@@ -132,6 +132,27 @@ func (a *app) hintAtLine(cmd *cobra.Command, line string, added *api.Entry) {
 			printHint(cmd, "@%s became a tag; if you meant a person: %s --assignee %s --remove-tag %s", tag, edit, shellWord(name), shellWord(tag))
 			return
 		}
+	}
+}
+
+// sinceWeekday matches a term of a filter that compares a past event with a weekday.
+var sinceWeekday = regexp.MustCompile(`\b((?:completed|created|updated)(?:>=|>|=)(mon|tue|wed|thu|fri|sat|sun)[a-z]*)(?:$|[ &|)])`)
+
+// hintAtWeekday says so if a filter looks for past events on a day that is still to come.
+func (a *app) hintAtWeekday(cmd *cobra.Command, filter string) {
+	m := sinceWeekday.FindStringSubmatch(strings.ToLower(filter))
+	if m != nil && a.onScreen(cmd) && !strings.EqualFold(m[2], a.now().Format("Mon")) {
+		printHint(cmd, "todo: a weekday in a filter is the next one; for the last one, write '%s-7'", m[1])
+	}
+}
+
+// hintAtNewDay names --to if the last argument of a failed 'todo postpone' is a date.
+func (a *app) hintAtNewDay(cmd *cobra.Command, args []string) {
+	if len(args) < 2 || !a.atTerminal(cmd) {
+		return
+	}
+	if _, _, ok := a.parseDate(args[len(args)-1]); ok {
+		printHint(cmd, "todo: the new day needs --to, as in --to friday or --to 'in 2 days', which counts from today")
 	}
 }
 

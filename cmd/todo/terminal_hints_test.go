@@ -31,7 +31,7 @@ func TestHintsAtTerminal(t *testing.T) {
 		{"", "rm milk", 2, `replace "milk" with: shop 6`, true},
 		{"", "rm -l shop milk", 2, "with: -l shop 6", true},
 		{"", "rm soy milk", 2, "shop 6", false},
-		{"bob", "done shop milk", 3, `replace "shop milk" with: shop 6`, true},
+		{"bob", "rm shop milk", 2, `replace "shop milk" with: shop 6`, true},
 		{"bob", "add shop apples", 0, "add it with -l shop", true},
 		{"bob", "add red apples", 0, "stays in the title", false},
 		{"", "add shop apples", 0, "stays in the title", false},

@@ -33,6 +33,7 @@ type fakeNode struct {
 	lists   []api.List
 	refuse  *api.Problem // for writes
 	sent    []string
+	strict  bool // the cluster has version 5; for reads, only the lists in lists exist, each with its own to-dos
 }
 
 // zoneSent matches this machine's time zone in a request.
@@ -55,7 +56,16 @@ func (n *fakeNode) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		w.Header().Set("Content-Type", "application/json")
 		_ = json.NewEncoder(w).Encode(v)
 	}
+	name, below, _ := strings.Cut(strings.TrimPrefix(r.URL.Path, "/v1/lists/"), "/")
+	strict := n.strict && r.Method == http.MethodGet && name != ""
+	if n.strict {
+		w.Header().Set("Todod-Cluster-Version", "5")
+	}
 	switch path := r.URL.Path; {
+	case strict && below == "entries":
+		say(api.Entries{Entries: slices.DeleteFunc(slices.Clone(n.entries), func(e api.Entry) bool { return e.List != name })})
+	case strict && below == "" && slices.ContainsFunc(n.lists, func(l api.List) bool { return l.Name == name }):
+		say(api.List{Name: name, Archived: name == "old"})
 	case strings.HasSuffix(path, "/events"):
 		var change api.Change
 		for _, e := range n.entries {
@@ -99,7 +109,7 @@ func (n *fakeNode) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	case strings.Contains(path, "/entries"):
 		w.Header().Set("ETag", `"1.1"`)
 		say(n.entries[0])
-	case path == "/v1/lists/new", path == "/v1/lists/home":
+	case strict, path == "/v1/lists/new", path == "/v1/lists/home":
 		w.Header().Set("Content-Type", "application/problem+json")
 		w.WriteHeader(http.StatusNotFound)
 		_ = json.NewEncoder(w).Encode(api.Problem{Status: 404, Code: "not_found", Detail: "there is no list new"})
