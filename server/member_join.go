@@ -333,10 +333,15 @@ func (n *Node) addPreview(a *joining.Answer, from peer.Identity, token string) {
 	if g == nil {
 		return
 	}
+	now := g.now()
 	_ = g.replica.Read(func(v *fsm.View) { // an error has already stopped the node
 		t, _ := v.JoinToken(token)
 		m, known := v.Member(from.Node)
-		a.Address, a.IDTaken = calls.JSON(addressIn(v)), known && m.Folder != from.Folder && t.Replace != m.ID
+		a.Address = calls.JSON(addressIn(v))
+		if t.Nodes == 0 || t.End < now {
+			return // the join will be refused, and the next token may let the node keep its ID
+		}
+		a.IDTaken = known && m.Folder != from.Folder && t.Replace != m.ID
 	})
 }
 

@@ -74,6 +74,40 @@ func TestJoinByToken(t *testing.T) {
 	})
 }
 
+// A new machine tries the old token of the machine that it replaces. It keeps its ID for the right token, which the refusal names.
+func TestOldTokenRenamesNoNode(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := newSim(t)
+		s.startAlone("n1")
+		expired := s.token("n1", 1, "")
+		time.Sleep(tokenLifetime + time.Minute)
+		used := s.token("n1", 2, "")
+		for _, id := range []string{"n2", "n3"} {
+			if err := s.startAlone(id).JoinGroup(t.Context(), used); err != nil {
+				t.Fatal(err)
+			}
+		}
+		s.awaitVoters(3)
+		valid := s.token("n1", 1, "")
+		s.crash("n3")
+
+		fresh, err := s.start("n3", func(c *Config) { c.Data = t.TempDir() })
+		if err != nil {
+			t.Fatal(err)
+		}
+		s.await("n3 to lead itself", func() bool { return fresh.group() != nil && fresh.group().Leadership() != nil })
+		for name, token := range map[string]string{"expired": expired, "used": used, "valid": valid} {
+			if _, taken, err := fresh.PreviewJoin(t.Context(), token); err != nil || taken != (token == valid) {
+				t.Errorf("the %s token asks for another ID: %v, %v", name, taken, err)
+			}
+		}
+		err = fresh.JoinGroup(t.Context(), used)
+		if kindOf(err) != nodeerr.Conflict || !strings.Contains(err.Error(), "used up") || !strings.Contains(err.Error(), "--replace") {
+			t.Errorf("the refusal: %v", err)
+		}
+	})
+}
+
 // A node whose peer port is unreachable cannot join.
 func TestUnreachableNodeDoesNotJoin(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {

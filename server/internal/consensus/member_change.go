@@ -348,7 +348,8 @@ func memberError(code todo.Code, id string) error {
 		return nodeerr.Refuse(nodeerr.Conflict, "the cluster already knows this node ID or data folder (%s): give this node a new --id (TODOD_ID), "+
 			"or let it take the old one's place with 'todod token --replace %s' on a member; if it had such a token, run 'todod reset' first", id, id)
 	case fsm.TokenInvalid:
-		return nodeerr.Refuse(nodeerr.Conflict, "the join token or secret has ended or is used up: make another token with 'todod token'")
+		return nodeerr.Refuse(nodeerr.Conflict, "the join token or secret has ended or is used up: make another token with 'todod token', "+
+			"or with 'todod token --replace ID' if this machine replaces a member")
 	}
 	return nodeerr.Refuse(nodeerr.Conflict, "the cluster refused the change (code %d)", code)
 }
