@@ -22,8 +22,8 @@ const notInBackups = `A backup does not carry these, so this cluster keeps its o
 - the setting heartbeat_url: see 'todod settings'
 - the cluster's address and certificates: see 'todod setup'
 - the token for a DNS provider, and the provider for signing in: see 'todod setup' and 'todod oidc'
-- sessions, tokens, links and feeds: everybody signs in again
-- reminder targets: everybody adds theirs again, and admins get no alerts until they do
+- sessions, tokens, links and feeds: those that work here stay valid, and all others must be made again
+- reminder targets: people who have none here add theirs again, and admins get no alerts without one
 `
 
 func restoreCommand() *cobra.Command {

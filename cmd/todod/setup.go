@@ -161,6 +161,9 @@ func (f *setupFlags) run(cmd *cobra.Command, conn *cli.Connection, c *api.Client
 		}
 	}
 	_, err = fmt.Fprint(cmd.OutOrStdout(), proxyText(&now), done.text(), closingText(&before, &now, done.Link != nil))
+	if cli.Terminal(cmd.OutOrStdout()) {
+		fmt.Fprint(cmd.OutOrStdout(), trustAdvice(at, &now))
+	}
 	return err
 }
 
@@ -204,6 +207,15 @@ func warnOfCertificates(w io.Writer, at api.Addresses, c *api.Cluster) {
 			fmt.Fprintf(w, "Let's Encrypt connects to port 443 only: forward that port to %s\n", cli.Safe(port))
 		}
 	}
+}
+
+// trustAdvice explains the browser's warning about an address that the cluster's own authority signs. It is empty for other addresses.
+func trustAdvice(at api.Addresses, c *api.Cluster) string {
+	if c.Address == nil || !c.Address.OwnCA || at.Unsigned || len(c.Certificates) > 0 {
+		return ""
+	}
+	return "\nBrowsers warn about this address until you install " + cli.Safe(c.Address.URL) + "/ca.pem on the device.\n" +
+		"For a certificate that they trust already, see --dns in 'todod setup --help'.\n"
 }
 
 // closingText says what the cluster's address survives, and what is left to do.

@@ -5,7 +5,27 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"todod/httpapi/api"
 )
+
+// setup names the cluster's authority only if installing it is the way to end a browser's warning.
+func TestTrustAdvice(t *testing.T) {
+	private := &api.ClusterAddress{URL: "https://192.168.1.250", OwnCA: true}
+	if got := trustAdvice(api.Addresses{}, &api.Cluster{Address: private}); !strings.Contains(got, "install https://192.168.1.250/ca.pem") {
+		t.Errorf("a private address: %q", got)
+	}
+	for name, got := range map[string]string{
+		"no address":       trustAdvice(api.Addresses{}, &api.Cluster{}),
+		"a proxy":          trustAdvice(api.Addresses{}, &api.Cluster{Address: &api.ClusterAddress{URL: "https://todo.example"}}),
+		"an excluded name": trustAdvice(api.Addresses{Unsigned: true}, &api.Cluster{Address: private}),
+		"a pending order":  trustAdvice(api.Addresses{}, &api.Cluster{Address: private, Certificates: []api.Certificate{{Host: "todo.example"}}}),
+	} {
+		if got != "" {
+			t.Errorf("%s: %q", name, got)
+		}
+	}
+}
 
 // A Raspberry Pi boots in 1970 and may or may not get the time from the network.
 func TestAwaitClock(t *testing.T) {
