@@ -36,7 +36,7 @@ func (a *app) withClient(do command) func(*cobra.Command, []string) error {
 		silent := maps.Clone(tries.silent)
 		tries.told = true // the command is done
 		tries.mu.Unlock()
-		a.refreshServers(ctx, c, silent)
+		a.refreshServers(ctx, c, silent, a.atTerminal(cmd))
 		return nil
 	}
 }

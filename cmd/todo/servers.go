@@ -41,12 +41,19 @@ const refreshEvery = 24 * time.Hour
 
 // refreshServers updates the addresses that 'todo login' saved, after one of them did not answer or when they are old. A failure
 // changes nothing that the next command needs, so it is not reported.
-func (a *app) refreshServers(ctx context.Context, c *api.Client, silent map[string]bool) {
+// At a terminal, a single address is always checked, because the cluster may have just grown.
+func (a *app) refreshServers(ctx context.Context, c *api.Client, silent map[string]bool, atTerminal bool) {
 	saved := a.config.values["server"]
 	file, err := os.Stat(a.Credentials)
-	if err != nil || len(silent) == 0 && time.Since(file.ModTime()) < refreshEvery || saved != strings.Join(a.Servers, ",") {
+	if err != nil || saved != strings.Join(a.Servers, ",") {
 		return
 	}
+	due := len(silent) > 0 || time.Since(file.ModTime()) >= refreshEvery
+	mayHaveGrown := atTerminal && len(a.Servers) == 1
+	if !due && !mayHaveGrown {
+		return
+	}
+
 	secrets := cli.LoadCredentials(a.Credentials)
 	secret := secrets[c.Addrs()[0]]
 	if secret == "" || slices.ContainsFunc(c.Addrs(), func(node string) bool { return secrets[node] != secret }) {
@@ -59,6 +66,9 @@ func (a *app) refreshServers(ctx context.Context, c *api.Client, silent map[stri
 		return
 	}
 	now := strings.Join(nextServers(c.Addrs(), shareSession(secrets, secret, c, &cluster), silent), ",")
+	if !due && now == saved {
+		return
+	}
 	if cli.SaveCredentials(a.Credentials, secrets) == nil && now != saved {
 		_ = a.config.set("server", now, false)
 	}

@@ -234,6 +234,8 @@ func TestE2EClusterGrowsAndKeepsItsAddress(t *testing.T) {
 	join, laptop := lineWithPrefix(t, out, "sudo todod join "), m[2]
 	laptop.run("todo login "+lineWithPrefix(t, m[0].run("todod user add bob", ""), "https://"), "signed in as bob")
 	m[1].run(join+" --non-voter", "a full copy")
+	laptop.runAtTerminal("todo lists") // todo knows one address, so it asks for more at once
+	laptop.run("todo config server", "https://10.77.0.2")
 	m[2].run(join, "'todod promote n2' makes a third")
 	m[0].await("todod status", "'todod promote n2' makes a third")
 	m[0].run("todod promote n2", "n2 is a voter now")

@@ -1,0 +1,22 @@
+package e2e_test
+
+import (
+	"io"
+
+	"github.com/creack/pty"
+)
+
+// runAtTerminal runs a line in a pseudo-terminal, and expects it to succeed.
+func (m *machine) runAtTerminal(line string) {
+	m.t.Helper()
+	cmd := m.command(line)
+	terminal, err := pty.Start(cmd)
+	if err != nil {
+		m.t.Fatal(err)
+	}
+	defer terminal.Close()
+	screen, _ := io.ReadAll(terminal) // ends with an error when the program exits
+	if err := cmd.Wait(); err != nil {
+		m.t.Fatalf("%s: %v\n%s", line, err, screen)
+	}
+}
