@@ -100,7 +100,7 @@ func final(format string, args ...any) error {
 	return &reminders.Failed{Reason: fmt.Sprintf(format, args...), Final: true}
 }
 
-var errPrivate = errors.New("the address is in a private network or on the node itself: start the nodes with --private-targets to allow that")
+var errPrivate = errors.New("the address is in a private network: give each node --private-targets, or TODOD_PRIVATE_TARGETS=true in /etc/todod.env")
 
 // dial connects to a public address. It checks the resolved IP address instead of the name, to prevent DNS rebinding.
 func (c *Client) dial(ctx context.Context, network, addr string) (net.Conn, error) {
