@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -117,7 +118,8 @@ and tokens.`,
 		}
 		_, err = fmt.Fprintln(cmd.OutOrStdout(), made.Token)
 		if a.onScreen(cmd) {
-			printHint(cmd, "The token is shown only now. It ends %s, or with 'todo token --end %s'.", lifetime(t.Days), made.ID)
+			id := cmp.Or(made.ID, "ID") // a node before release 0.5.0 gives none
+			printHint(cmd, "The token is shown only now. It ends %s, or with 'todo token --end %s'.", lifetime(t.Days), id)
 		}
 		return err
 	})
