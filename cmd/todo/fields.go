@@ -326,6 +326,16 @@ func (a *app) parseDay(text string) string {
 	return text
 }
 
+// parsePastDay is parseDay for a day that may have passed, such as "monday this week".
+func (a *app) parsePastDay(text string) string {
+	typed := a.quickOptions()
+	typed.Past = true
+	if date, _, ok := quick.ParseDate(text, typed); ok {
+		return date
+	}
+	return a.parseDay(text)
+}
+
 // quickOptions returns the options for parsing user input: the current time and the date order.
 func (a *app) quickOptions() quick.Options {
 	return quick.Options{At: a.now(), Order: dateOrder(a.env), Lang: language(a.env)}

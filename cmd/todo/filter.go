@@ -65,7 +65,7 @@ func (a *app) query(cmd *cobra.Command, sel *selection) error {
 		sel.q.Priority = fmt.Sprint(n)
 	}
 	for _, day := range []*string{&sel.q.Date, &sel.q.From, &sel.q.To} {
-		*day = a.parseDay(*day)
+		*day = a.parsePastDay(*day)
 	}
 	sel.q.TZ = zone(a.now())
 	return nil

@@ -10,6 +10,8 @@ import (
 	"time"
 	"unicode/utf8"
 
+	"github.com/spf13/cobra"
+
 	"todod/cmd/internal/cli"
 	"todod/httpapi/api"
 )
@@ -165,6 +167,27 @@ func TestDateOrder(t *testing.T) {
 		env := map[string]string{"TODO_DATE_ORDER": try.set, "LC_ALL": try.all, "LC_TIME": try.time, "LANG": try.lang}
 		if got := dateOrder(func(name string) string { return env[name] }); got != try.want {
 			t.Errorf("%+v: %q", try, got)
+		}
+	}
+}
+
+func TestASelectionMayBeginEarlierThisWeek(t *testing.T) {
+	sunday := time.Date(2026, 12, 27, 12, 0, 0, 0, time.UTC)
+	a := &app{env: func(string) string { return "" }, now: func() time.Time { return sunday }}
+	for from, want := range map[string]string{"monday this week": "2026-12-21", "this weekend": "2026-12-26", "3d": "2026-12-30"} {
+		sel := selection{q: api.EntriesQuery{From: from}}
+		if err := a.query(&cobra.Command{}, &sel); err != nil || sel.q.From != want {
+			t.Errorf("--from %q is %q, want %s: %v", from, sel.q.From, want, err)
+		}
+	}
+}
+
+func TestAToDoMayBeDoneEarlierThisWeek(t *testing.T) {
+	thursday := time.Date(2026, 12, 24, 19, 0, 0, 0, time.UTC)
+	a := &app{env: func(string) string { return "" }, now: func() time.Time { return thursday }}
+	for text, want := range map[string]string{"monday this week": "2026-12-21 23:59:00", "today at 6": "2026-12-24 18:00:00"} {
+		if at, err := a.parseDoneAt(text); err != nil || at.Format(time.DateTime) != want {
+			t.Errorf("--at %q is %v, want %s: %v", text, at, want, err)
 		}
 	}
 }

@@ -101,10 +101,20 @@ func swap(ctx context.Context, c *api.Client, e api.Entry, person string, opt ap
 	return c.PatchEntry(ctx, e.List, e.ID, p, opt)
 }
 
-// doneAt reads the flag --at of 'todo done'. A day without a time stands for its end.
+// doneAt reads the flag --at of 'todo done', and checks that the cluster supports it.
 func (a *app) doneAt(ctx context.Context, c *api.Client, text string) (time.Time, error) {
+	at, err := a.parseDoneAt(text)
+	if err != nil {
+		return at, err
+	}
+	return at, cli.NeedVersion(ctx, c, 3, cli.Feature{Name: "--at", Exit: cli.Conflict})
+}
+
+// parseDoneAt parses a typed moment that is not after today. A day without a time stands for its end.
+func (a *app) parseDoneAt(text string) (time.Time, error) {
 	now := a.now()
-	date, clock, ok := quick.ParseDate(text, a.quickOptions())
+	date := a.parsePastDay(text)
+	_, clock, ok := quick.ParseDate(text, a.quickOptions()) // in the evening, "today at 6" is 18:00
 	if clock == "" {
 		clock = "23:59"
 	}
@@ -112,5 +122,5 @@ func (a *app) doneAt(ctx context.Context, c *api.Client, text string) (time.Time
 	if !ok || err != nil || date > now.Format(time.DateOnly) {
 		return at, cli.UsageError("--at must be a day in the past like yesterday, 2018-12-19 or \"2018-12-19 9pm\"")
 	}
-	return at, cli.NeedVersion(ctx, c, 3, cli.Feature{Name: "--at", Exit: cli.Conflict})
+	return at, nil
 }
