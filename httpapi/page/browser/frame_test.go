@@ -174,6 +174,8 @@ func TestDoneCountFollowsTicks(t *testing.T) {
 	if got := b.text("main .more summary"); got != "19 done" {
 		t.Errorf("after a late reply the fold says %q", got)
 	}
+	call(t, node, "DELETE", "/v1/lists/shop/entries/3", nil)
+	b.waitText("main .more summary", "18 done")
 }
 
 // A late reply does not take a deleted list out of the trash screen.

@@ -63,6 +63,18 @@ func TestNameAssigns(t *testing.T) {
 		waitStored(t, node, "home", "assignee", c.assignees)
 		waitStored(t, node, "home", "tags", c.tags)
 	}
+
+	ann.step(t, "Settings counts the people who were invited elsewhere", func(t *testing.T) {
+		ann.followLink("/settings")
+		ann.waitText(`main [href="/settings/people"]`, "4")
+	})
+	eve.step(t, "a move to a private list says what others still see", func(t *testing.T) {
+		add(t, node, "Gifts", "Scarf")
+		eve.asPhone().visit("/list/home/1")
+		eve.pick("aside .in-list select", "Gifts")
+		eve.waitToast("Call the vet: now in Gifts. Others still see the title in the activity of the old list.")
+		eve.saveScreenshot("moved")
+	})
 }
 
 func TestOrdinaryJobs(t *testing.T) {
@@ -154,6 +166,11 @@ func TestRowsAndMenusOfAPhone(t *testing.T) {
 		call(t, node, "PATCH", rent, object{"time": "09:00", "tz": "Europe/Paris", "repeat": "FREQ=DAILY"})
 		call(t, node, "PATCH", rent, object{"start": "2020-03-02", "tz": "Europe/Rome", "repeat_from": "done"})
 		b.waitHistory("Start: Mon 2 Mar 2020", "Time zone from Europe/Paris to Europe/Rome", "Repeat counts from: completion")
+	})
+	b.step(t, "a subtask shows its date", func(t *testing.T) {
+		addItems(t, node, "home", []object{{"title": "Ask the bank about the transfer", "parent": 1, "date": day(1)}})
+		b.waitText("aside .sub li", "tomorrow")
+		b.saveScreenshot("subtask")
 	})
 	b.step(t, "the view Done has a heading", func(t *testing.T) {
 		addItems(t, node, "home", []object{{"title": "Tax", "done": true}})

@@ -250,14 +250,13 @@ func TestChangeAWholeList(t *testing.T) {
 		b.t.Helper()
 		if item == "Delete done" {
 			b.followLink(b.eval(`location.pathname`) + "?by=done")
-			defer b.followLink(b.eval(`location.pathname`))
 		}
 		b.touchText(listMenuButton, "")
 		b.touchText(".list-menu button", item)
 		if item == "Delete done" {
 			b.waitText(".ask", "forgets their sections")
 			b.touchText(".ask button", "Delete")
-			b.wait(`!document.querySelector("dialog") && !history.state?.layers`)
+			b.wait(`!document.querySelector("dialog") && !history.state?.layers && !location.search`) // back on the list
 		}
 	}
 	b.step(t, "untick all skips repeats", func(t *testing.T) {

@@ -164,6 +164,15 @@ func TestTicks(t *testing.T) {
 		want("notes", "Dear Max")
 	})
 
+	run("ticked rows keep their places in a new order", "order", []object{{"title": "A"}, {"title": "B"}, {"title": "C"}, {"title": "D"}}, func(t *testing.T, b *tab, want func(string, string)) {
+		b.eval(`((later) => window.setTimeout = (f, ms, ...rest) => later(f, ms === 5000 ? 600000 : ms, ...rest))(setTimeout)`) // the rows stay held
+		b.click(boxOf("A"))
+		b.click(boxOf("B"))
+		want("done", "true|true|false|false")
+		call(t, node, "POST", "/v1/batch", object{"commands": []object{{"op": "place", "list": "order", "id": 4, "place": object{"before": 3}}}})
+		b.waitRows("A", "B", "D", "C")
+	})
+
 	var many []map[string]any
 	for i := range 25 {
 		many = append(many, map[string]any{"title": fmt.Sprint("Thing ", i)})

@@ -32,6 +32,8 @@ export const trashedLists = signal<ReadonlyMap<string, boolean>>(new Map());
 export const fullyLoaded = signal(false);
 /** The keys of to-dos that another client added in the last minute. */
 export const addedRemotely = signal<Set<string>>(new Set());
+/** The rev of the last change that deleted a to-do or moved it away, even one that is not loaded. */
+export const lastRemoval = signal(0);
 /** The id of the last event applied, as EPOCH.INDEX. */
 export let lastEventId = "";
 
@@ -49,7 +51,7 @@ export const storedEntry = (list: string, id: number) => entries.get(keyOf(list,
 export const isDeleted = (list: string, id: number) => tombstones.has(keyOf(list, id));
 
 /** storedPosition returns the sort key of a to-do within its list. New to-dos sort last. */
-export const storedPosition = (e: Entry) => positions.get(keyOf(e.list, e.id)) ?? 1e9 + Math.abs(e.id);
+export const storedPosition = (e: Pick<Entry, "list" | "id">) => positions.get(keyOf(e.list, e.id)) ?? 1e9 + Math.abs(e.id);
 
 /** putEntry stores a to-do, unless the same or a newer revision is known. */
 export function putEntry(e: Entry): void {
@@ -69,6 +71,7 @@ export function remove(list: string, id: number, rev: number): void {
   const key = keyOf(list, id);
   if ((entries.get(key)?.rev ?? 0) > rev) return;
   tombstones.set(key, rev);
+  lastRemoval.set(rev);
   entries.delete(key);
   touch();
 }
@@ -152,7 +155,19 @@ export async function readList(list: string, done = false): Promise<void> {
     await resumed;
     if (batch.some((e) => !storedEntry(list, e.id) || storedEntry(list, e.id)!.done)) return readWholeList(list);
   }
-  if (newestRead.get(list) === read) setOrder(list, ids);
+  if (newestRead.get(list) === read) setOrder(list, withHeld(list, ids));
+}
+
+/** withHeld adds the rows that were just ticked to the order of the open to-dos, each in its old place. */
+function withHeld(list: string, open: number[]): number[] {
+  const ids = [...open];
+  for (const { before } of holds().values()) {
+    if (before.list !== list || ids.includes(before.id)) continue;
+    const position = storedPosition(before);
+    const previous = ids.findLastIndex((id) => storedPosition({ list, id }) < position);
+    ids.splice(previous + 1, 0, before.id);
+  }
+  return ids;
 }
 
 /** readWholeList is readList without the short cut. */

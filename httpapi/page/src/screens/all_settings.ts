@@ -2,8 +2,8 @@
 
 import { reminderText, timeText } from "../base/dates.ts";
 import { language, t } from "../base/messages.ts";
-import { type Child, effect, h, icon, signal } from "../base/view.ts";
-import { people } from "../data/accounts.ts";
+import { type Child, effect, h, icon, signal, untrack } from "../base/view.ts";
+import { people, readPeople } from "../data/accounts.ts";
 import { outage } from "../data/client.ts";
 import { displayName } from "../data/names.ts";
 import { preferences, updatePreferences } from "../data/preferences.ts";
@@ -105,6 +105,7 @@ function forAdmins(): HTMLElement {
   const state = h("span", { class: () => (allUp() ? "" : "late"), hidden: () => outage() === "offline" }, () =>
     allUp() ? text.allUp(up()) : t.up({ up: up(), all: members().length }),
   );
+  if (signedInAs()) untrack(readPeople).catch(() => {}); // a new account makes no event
   const count = (): number | string => people().filter((p) => p.role !== "dismissed").length || "";
   return group(
     text.forAdmins,

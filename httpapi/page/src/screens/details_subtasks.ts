@@ -1,5 +1,6 @@
 // The subtasks in the details of a to-do, and the link to its parent.
 
+import { dueText } from "../base/dates.ts";
 import type { Entry } from "../base/types.ts";
 import { computed, each, effect, h, icon, type Row } from "../base/view.ts";
 import { findEntry, quickAdd } from "../data/changes.ts";
@@ -44,12 +45,14 @@ function subtaskRow(first: Entry): Row<Entry> {
   let current = first;
   const tick = checkbox(() => toggleDone([current]));
   const link = h("a", { "data-entry": "subtask", dir: "auto" });
-  const node = h("li", {}, tick.node, link);
+  const when = h("small");
+  const node = h("li", {}, tick.node, link, when);
   const update = (e: Entry): void => {
     current = e;
     tick.update(e);
     link.replaceChildren(...withLinks(e.title));
     link.href = entryPath(e.list, e.id);
+    when.textContent = e.done ? "" : dueText(e);
     node.className = e.done ? "done" : "";
   };
   return { node, update };

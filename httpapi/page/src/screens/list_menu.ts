@@ -40,7 +40,9 @@ async function openDuplicate(list: string): Promise<void> {
 }
 
 async function askAndDeleteDone(list: string): Promise<void> {
-  if (await ask(words.deleteDone, words.forgets, t.Delete)) report(await deleteDone(list));
+  if (!(await ask(words.deleteDone, words.forgets, t.Delete))) return;
+  navigate(listPath(list)); // the view Done will be empty
+  report(await deleteDone(list));
 }
 
 /** plainText returns the open to-dos of a list as Markdown, which the add field can read again. */

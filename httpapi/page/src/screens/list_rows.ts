@@ -6,7 +6,7 @@ import { pending } from "../data/changes.ts";
 import { get } from "../data/client.ts";
 import { doneRows, heldTest, withDoneRow, withHold } from "../data/holds.ts";
 import { byTime, inList, inOrder, openIn } from "../data/listed.ts";
-import { lists } from "../data/store.ts";
+import { lastRemoval, lists } from "../data/store.ts";
 import { needDoneSubtasks } from "../data/subtasks.ts";
 import type { RowItem } from "../ui/row.ts";
 
@@ -27,16 +27,17 @@ function tree(all: Entry[]): RowItem[] {
   return out;
 }
 
-/** countStoredDone returns how many done to-dos the node has. If it has any, the page asks again after each tick. */
+/** countStoredDone returns how many done to-dos the node has. If it has any, the page asks again after each tick or deletion. */
 function countStoredDone(list: string, open: () => number): () => number {
   const doneIn = ({ entries = 0, open = 0 }: Partial<List> = {}): number => entries - open;
   const count = signal(0);
-  let openBefore = untrack(open);
+  const state = (): string => `${open()} ${lastRemoval()}`;
+  let before = untrack(state);
   let reads = 0; // only the latest counts
   effect(() => count.set(doneIn(lists().get(list))));
   effect(() => {
-    if (pending().length > 0 || open() === openBefore) return;
-    openBefore = open();
+    if (pending().length > 0 || state() === before) return;
+    before = state();
     if (untrack(count) === 0) return;
     const read = ++reads;
     get<List>(`/v1/lists/${encodeURIComponent(list)}`).then(

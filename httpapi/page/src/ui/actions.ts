@@ -6,6 +6,7 @@ import { type Shown, hold, holds, isTheirTick, withHold } from "../data/holds.ts
 import { openIn, subtasksOf } from "../data/listed.ts";
 import { dayAt, dayText, due, onDay, today } from "../base/dates.ts";
 import { listTitle } from "./list_names.ts";
+import { isShared } from "./sharing.ts";
 import { toast } from "./toast.ts";
 import { keyOf, storedEntry } from "../data/store.ts";
 import { displayName } from "../data/names.ts";
@@ -150,7 +151,8 @@ export function setFields(rows: Entry[], fields: Fields): void {
 
 export function moveToList(todos: Entry[], to: string): void {
   const moving = outermost(todos).filter((e) => e.list !== to);
-  editEntries(moving.map((e) => [e, { op: "move", to }]), t.movedTo({ what: titleOrCount(moving), list: listTitle(to) }));
+  const says = !isShared(to) && moving.some((e) => isShared(e.list)) ? t.movedFromShared : t.movedTo;
+  editEntries(moving.map((e) => [e, { op: "move", to }]), says({ what: titleOrCount(moving), list: listTitle(to) }));
   endSelection();
 }
 

@@ -84,7 +84,7 @@ function showState(row: HTMLElement, title: HTMLElement, { e, withList }: RowIte
   const waits = conflict.has(stored) ? t.inConflict : pending?.has(key) || pending?.has(stored) ? t.pending : "";
   setProp(title, "role", selects && "button");
   setProp(title, "aria-pressed", selects && String(selectedKeys().has(key)));
-  const added = withList && newsMarks().has(stored) ? "" : addedText(e, !withList); // the mark says "from Ann"
+  const added = newsMarks().has(stored) ? "" : addedText(e, !withList); // the mark says "from Ann"
   setProp(title.parentElement ?? row, "data-note", waits || added || undefined);
   row.classList.toggle("on", selects ? selectedKeys().has(key) : key === focusedKey());
   row.classList.toggle("open", open === stored);
