@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"path/filepath"
+	"syscall"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -60,6 +62,9 @@ The command fails if the node or the transfer is silent for 30 s.`,
 			about, err = copyBackup(to, from, progress(cmd, from.Size))
 			return err
 		})
+		if errors.Is(err, syscall.EISDIR) && !conn.JSON() {
+			return fmt.Errorf("%s is a directory: name a file in it, such as %s", args[0], filepath.Join(args[0], "lists.backup"))
+		}
 		if err != nil {
 			return err
 		}

@@ -227,6 +227,7 @@ The data folder is kept, but cannot be used to join again.`,
 		if err != nil {
 			return err
 		}
+		warnIfTwoVotersRemain(cmd.ErrOrStderr(), self, self.ID)
 		return printResult(cmd, &conn, map[string]string{"left": self.ID}, "%s left its cluster and stopped", self.ID)
 	})
 	return cmd
@@ -264,6 +265,7 @@ Webhooks for changes are turned off.`,
 		if d := dnsOf(&before); stolen && d != nil && d.HasToken {
 			fmt.Fprintf(cmd.ErrOrStderr(), "that disk has the DNS token of %s: revoke it at the provider, then run 'sudo todod setup --dns %s' with a new one\n", cli.Safe(d.Name), cli.Safe(d.Provider))
 		}
+		warnIfTwoVotersRemain(cmd.ErrOrStderr(), before, args[0])
 		return printResult(cmd, &conn, map[string]string{"removed": args[0]}, "%s was removed from the cluster", args[0])
 	})
 	cmd.Flags().BoolVar(&stolen, "stolen", false, "somebody else may have the node's disk: end all sessions, tokens and secrets")

@@ -75,6 +75,14 @@ func twoVotersAdvice(c api.Cluster) string {
 	return twoVoters + " Add a third."
 }
 
+// warnIfTwoVotersRemain warns a person at a terminal if c has two voters without the removed member.
+func warnIfTwoVotersRemain(to io.Writer, c api.Cluster, removed string) {
+	c.Members = slices.DeleteFunc(slices.Clone(c.Members), func(m api.Member) bool { return m.ID == removed })
+	if cli.Terminal(to) && plannedVoters(c) == 2 {
+		fmt.Fprintln(to, twoVotersAdvice(c))
+	}
+}
+
 // explainRole tells the operator of a node that has just joined what a small cluster survives.
 func explainRole(ctx context.Context, to io.Writer, c *api.Client, nonVoter bool) {
 	ctx, cancel := context.WithTimeout(ctx, electionPatience)

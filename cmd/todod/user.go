@@ -3,7 +3,9 @@ package main
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
+	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -16,7 +18,10 @@ func userCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "user", Short: "manage the people who may use the cluster",
 		Long: `user manages accounts. A cluster has none at first, and everybody who reaches it can read and change all lists. The first
-'todod user add' ends that: that person is an admin and gets all lists that exist, and from then on everybody has to sign in.`,
+'todod user add' ends that: that person is an admin and gets all lists that exist, and from then on everybody has to sign in.
+
+To change the role of an account, choose Settings, People, then Make admin or Make member in the web page.
+To lock somebody out for a while, run 'todod user reset' and keep the link to yourself.`,
 		Example: "  todod user add ann\n  todod user reset ann\n  todod user list",
 	}
 	cmd.AddCommand(userAddCommand(), userResetCommand(), userRemoveCommand(), userListCommand())
@@ -36,7 +41,7 @@ func userAddCommand() *cobra.Command {
 	var p api.NewPerson
 	cmd := &cobra.Command{
 		Use: "add NAME", Short: "make an account, and print the link with which that person chooses a password",
-		Example: "  todod user add eve\n  todod user add bob --admin",
+		Example: "  todod user add eve\n  todod user add bob --admin\n  todod user add tom --display-name 'Tom Berg'",
 		Args:    cobra.ExactArgs(1), ValidArgsFunction: cobra.NoFileCompletions,
 	}
 	conn.AddAdminFlags(cmd)
@@ -50,6 +55,9 @@ func userAddCommand() *cobra.Command {
 			}
 		}
 		link, err := c.AddPerson(ctx, p)
+		if errors.Is(err, api.CodeInvalid) && len(strings.Fields(p.Name)) > 1 && !conn.JSON() {
+			return cli.UsageError("the name must be one word: choose a short one, and add --display-name %q", p.Name)
+		}
 		if err != nil {
 			return err
 		}
@@ -82,7 +90,7 @@ func userRemoveCommand() *cobra.Command {
 	var conn cli.Connection
 	cmd := &cobra.Command{
 		Use: "remove NAME", Short: "remove an account",
-		Long:    "remove closes an account at once. The name stays taken, and the admins own the lists of that person.",
+		Long:    "remove closes an account at once, and cannot be undone. The name stays taken, and the admins own the lists of that person.",
 		Example: "  todod user remove eve",
 		Args:    cobra.ExactArgs(1), ValidArgsFunction: cobra.NoFileCompletions,
 	}

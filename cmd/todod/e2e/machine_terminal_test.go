@@ -6,8 +6,8 @@ import (
 	"github.com/creack/pty"
 )
 
-// runAtTerminal runs a line in a pseudo-terminal, and expects it to succeed.
-func (m *machine) runAtTerminal(line string) {
+// runAtTerminal runs a line in a pseudo-terminal, expects it to succeed, and returns its output.
+func (m *machine) runAtTerminal(line string) string {
 	m.t.Helper()
 	cmd := m.command(line)
 	terminal, err := pty.Start(cmd)
@@ -19,4 +19,5 @@ func (m *machine) runAtTerminal(line string) {
 	if err := cmd.Wait(); err != nil {
 		m.t.Fatalf("%s: %v\n%s", line, err, screen)
 	}
+	return string(screen)
 }
