@@ -1,14 +1,11 @@
 package main
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"io"
-	"slices"
 	"strings"
-	"time"
 
 	"github.com/spf13/cobra"
 
@@ -99,13 +96,16 @@ func (a *app) add(ctx context.Context, c *api.Client, cmd *cobra.Command, args [
 			return err
 		}
 	}
+	missing, err := wouldCreate(ctx, c, to.list)
+	if err != nil {
+		return err
+	}
 	added, meta, err := a.store(ctx, c, to.list, to.line, to.rest, said, p, opt)
 	if err != nil {
 		return err
 	}
 	a.recordRev(cmd, to.list, meta.Rev, "add "+added.Title)
-	repeated := opt.Key != "" && meta.Replayed
-	created := added.ID == 1 && !repeated && !wasSetUp(ctx, c, &added)
+	created := missing && added.ID == 1
 	a.printCreated(cmd, created, added.List)
 	mayBeTitle := len(args) > 2 || !strings.Contains(to.text(), " ") // the first word may have been meant as part of it
 	if created && mayBeTitle && a.list == "" && !asks {
@@ -120,17 +120,16 @@ func (a *app) add(ctx context.Context, c *api.Client, cmd *cobra.Command, args [
 	return a.printEntry(cmd, "added", added)
 }
 
-// wasSetUp reports whether a list has settings that its first to-do cannot have given it, so that it existed before.
-// Only a remark depends on the answer, so it waits briefly and reports false after an error.
-func wasSetUp(ctx context.Context, c *api.Client, first *api.Entry) bool {
-	ctx, cancel := context.WithTimeout(ctx, time.Second)
-	defer cancel()
-	l, _, err := c.List(ctx, first.List, api.ReadOptions{Consistency: "stale", ListIDs: true})
-	if err != nil {
-		return false
+// wouldCreate reports whether an add would create a list. It fails only if no node could answer. The write reports any refusal.
+func wouldCreate(ctx context.Context, c *api.Client, list string) (bool, error) {
+	_, _, err := c.List(ctx, list, anyNode)
+	if errors.Is(err, api.CodeNotFound) { // a node that lags may not know a new list
+		_, _, err = c.List(ctx, list, api.ReadOptions{Consistency: "auto"})
 	}
-	hadSections := slices.ContainsFunc(l.SectionNames(), func(name string) bool { return name != first.Section })
-	return hadSections || l.Shared || cmp.Or(l.Owner, l.Title, l.Colour, l.Sort, l.View) != ""
+	if e := api.AsError(err); e != nil && e.Retryable() {
+		return false, err
+	}
+	return errors.Is(err, api.CodeNotFound), nil
 }
 
 // typedLine is a parsed line, with the language in which it was read.

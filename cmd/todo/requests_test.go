@@ -70,11 +70,11 @@ func TestSectionsAddSendsNoOrder(t *testing.T) {
 	}
 }
 
-// A read before the write would cost time, and could fail where the write succeeds.
-func TestAddOnlyWrites(t *testing.T) {
+// The read tells whether the add creates the list.
+func TestAddReadsItsListOnce(t *testing.T) {
 	answers := map[string]string{"/v1/lists/shop": `{"name":"shop"}`, "/v1/lists/shop/entries": `{"list":"shop","id":2}`}
 	_, requests := runAgainst(t, 5, answers, "add", "shop", "Milk")
-	if !slices.Equal(requests, []string{"POST /v1/lists/shop/entries"}) {
+	if !slices.Equal(requests, []string{"GET /v1/lists/shop", "POST /v1/lists/shop/entries"}) {
 		t.Errorf("got the requests %q", requests)
 	}
 }
