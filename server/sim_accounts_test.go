@@ -102,16 +102,20 @@ func (w *world) retryUntilKnown(do func(*Node) (fsm.Result, error)) (res fsm.Res
 	return res, false
 }
 
-// newToken makes a token for the guest that expires soon.
+// newToken makes a token for the guest that expires soon. Each attempt has its own secret, as each request of the API does.
+// Otherwise an attempt with an unknown outcome could be applied after its retry, and prolong the token.
 func (w *world) newToken() bool {
-	token, lasts := w.guests.token.Load()+1, int64(200+w.intN(1500))
-	cmd := fsm.SignIn{Credential: fsm.Credential{Hash: fsm.HashSecret(secretOf(token)), Person: w.guests.person, Token: true, End: lasts}, Password: passwordHash}
-	res, ok := w.retryUntilKnown(func(n *Node) (fsm.Result, error) { return n.ChangeAccounts(context.Background(), cmd, "") })
+	token, lasts := w.guests.token.Load(), int64(200+w.intN(1500))
+	res, ok := w.retryUntilKnown(func(n *Node) (fsm.Result, error) {
+		token++
+		cmd := fsm.SignIn{Credential: fsm.Credential{Hash: fsm.HashSecret(secretOf(token)), Person: w.guests.person, Token: true, End: lasts}, Password: passwordHash}
+		return n.ChangeAccounts(context.Background(), cmd, "")
+	})
 	if !ok {
 		return false
 	}
 	w.guests.mu.Lock()
-	w.guests.ends[token] = res.Time + lasts // an earlier attempt may have set an earlier expiry
+	w.guests.ends[token] = res.Time + lasts
 	w.guests.mu.Unlock()
 	w.guests.token.Store(token)
 	return true
