@@ -250,11 +250,16 @@ func (t tree) check(by checker, budget time.Duration) (found string, took time.D
 	case !bytes.Contains(said, []byte("--- FAIL: "+by.test)) && !bytes.Contains(said, []byte("panic: ")):
 		return "", took, fmt.Errorf("%s did not run:\n%.2000s", by.test, said)
 	}
-	return finding(string(said)), took, nil
+	found = finding(string(said))
+	if seed := seedLine.Find(said); seed != nil {
+		found += fmt.Sprintf(" (%s)", seed)
+	}
+	return found, took, nil
 }
 
 var (
 	complaint = regexp.MustCompile(`(?m)^ +\w+_test\.go:\d+: (.+)$`)
+	seedLine  = regexp.MustCompile(`\w+_SEED=\d+`)
 	noise     = regexp.MustCompile(`^SIM_SEED=|^TODOD_POWER_SEED=|^what happened|stories in `)
 )
 
