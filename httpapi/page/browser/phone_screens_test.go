@@ -116,6 +116,7 @@ func (b *tab) show(s phoneScreen, language string) {
 	b.visit(s.path)
 	b.wait(`document.documentElement.lang === "` + language[:2] + `"`)
 	s.then(b)
+	b.wait(`!document.querySelector(".updating:not([hidden])")`) // it floats over the header until the event stream is open
 	b.wait(`document.getAnimations().length === 0`)
 }
 
