@@ -35,7 +35,7 @@ func manualLines(t *testing.T, page, pattern string) (lines []string) {
 // shell runs a line of the manual in a shell. /etc/todod.env is a file in the machine's folder.
 func (m *machine) shell(line, says string) string {
 	m.t.Helper()
-	m.write("line.sh", strings.NewReplacer("n1$ ", "", "sudo todod", program(m.t, "todod"), "sudo ", "", "/etc/todod.env", "./todod.env").Replace(line)+"\n")
+	m.write("line.sh", strings.NewReplacer("n1$ ", "", "n2$ ", "", "sudo todod", program(m.t, "todod"), "sudo ", "", "/etc/todod.env", "./todod.env").Replace(line)+"\n")
 	return m.run("sh -e line.sh", says)
 }
 
@@ -271,14 +271,22 @@ func followChecklist(t *testing.T, machines []*machine, env []string) {
 	first, second := machines[0], machines[1]
 	first.start("n4")
 	second.start("n5")
-	first.configure(env...)
-	first.addBackupCommand()
+	for _, m := range machines[:2] {
+		m.configure(env...)
+		m.addBackupCommand()
+	}
 	var snapshot, file, out string
 	for _, line := range manualLines(t, "off-site.md", `n[12]\$ .*`)[2:] {
+		at := first
+		if strings.HasPrefix(line, "n2$") {
+			at = second
+		}
 		switch {
 		case strings.Contains(line, "systemctl restart"):
-			first.node.Kill()
-			first.start("")
+			at.node.Kill()
+			at.start("")
+		case strings.Contains(line, "chmod"): // out keeps the line for joining
+			at.shell(line, "")
 		case strings.Contains(line, "todod setup"): // with the arguments from before
 			out = first.setUpHome("Users connect at https://" + homeName)
 		case strings.Contains(line, "todod join"):
