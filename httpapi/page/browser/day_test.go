@@ -218,6 +218,7 @@ func TestSnoozeUntilMorning(t *testing.T) {
 	for _, c := range []struct{ at, day string }{{"07:30", day(1)}, {"21:00", day(0)}} {
 		call(t, node, "PATCH", "/v1/preferences", object{"remind_at": c.at})
 		b.visit("/")
+		b.waitPreferences()
 		remindSoon(t, node, "home")
 		b.finger(".ring button", "Until morning")
 		waitFor(t, c.day+" "+c.at, b.snoozedUntil)

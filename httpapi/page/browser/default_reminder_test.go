@@ -16,6 +16,12 @@ func (b *tab) waitDefaultReminder(want string) {
 	})
 }
 
+// waitPreferences waits until this visit has read the preferences. Until then the page follows those of its copy.
+func (b *tab) waitPreferences() {
+	b.t.Helper()
+	b.wait(`performance.getEntriesByType("resource").some((r) => r.name.includes("/v1/preferences"))`)
+}
+
 // The first to-do of a new cluster rings. Off stays off at the next visit, and for the first account.
 func TestFirstToDoRings(t *testing.T) {
 	t.Parallel()
@@ -28,6 +34,7 @@ func TestFirstToDoRings(t *testing.T) {
 	b.waitOwnZone()
 	b.send("PATCH", "/v1/preferences", `{"default_remind":""}`)
 	b.visit("/")
+	b.waitPreferences()
 	b.addLine("Vet tomorrow 4pm")
 	waitStored(t, node, "home", "remind", "[PT0S]|<nil>")
 }
@@ -82,15 +89,16 @@ func TestAllowingOffersTheDefaultReminder(t *testing.T) {
 	waitStored(t, node, "home", "remind", "[PT0S]|<nil>|<nil>|[-PT1H]")
 }
 
-// Eve's answer leaves alone what would also ring for Ann.
+// Eve's answer leaves alone what would also ring for Ann. She is asked although it was another device that turned her default off.
 func TestOfferLeavesOthersToDos(t *testing.T) {
 	t.Parallel()
 	node, _, eve := sharedHome(t)
-	eve.send("PATCH", "/v1/preferences", `{"default_remind":""}`)
 	for _, assignee := range []string{"eve", "ann", ""} {
 		call(t, node, "POST", "/v1/lists/home/entries", object{"title": "For " + assignee, "date": day(2), "time": "15:00", "assignee": assignee})
 	}
 	eve.visit("/list/home")
+	eve.waitPreferences()
+	eve.send("PATCH", "/v1/preferences", `{"default_remind":""}`)
 	eve.eval("(() => {" + pushManagerJS + "})()")
 	allowNotifications(t, eve)
 	eve.followLink("/settings/reminders")

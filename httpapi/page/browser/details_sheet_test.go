@@ -96,6 +96,7 @@ func TestDetailsByFinger(t *testing.T) {
 	b.size(390, 844, "light")
 	devTools(b, emulation.SetTouchEmulationEnabled, emulation.SetTouchEmulationEnabledParams{Enabled: true})
 	b.visit("/list/home")
+	b.waitPreferences()
 
 	b.step(t, "day and time, offline", func(t *testing.T) {
 		waitFor(t, "true", func() string { return b.eval(savedWritersJS + `.then((all) => all.flat().includes("tom"))`) })

@@ -36,6 +36,7 @@ func TestListSettingsAndTrash(t *testing.T) {
 
 	// A to-do that gets its time later has the default reminder too.
 	b.visit("/list/Trip/1")
+	b.waitPreferences()
 	b.click(`aside input[aria-label="When"]`)
 	b.eval(`document.activeElement.select()`)
 	b.write("2086-03-04 9am")

@@ -34,10 +34,12 @@ function silentToDos(): Entry[] {
   return entries().filter((e) => isComing(e) && !e.remind?.length && isOwn(e) && mayWrite(e.list));
 }
 
-/** offerDefault asks whether to-dos with a time should ring, the coming ones too. */
-async function offerDefault(): Promise<void> {
-  await readPreferences(); // the cluster gives a newcomer a default reminder with their push target
+/** offerDefault asks whether to-dos with a time should ring, the coming ones too, if that is off or was off until just now. */
+async function offerDefault(wasOff: boolean): Promise<void> {
+  // The cluster gives a newcomer a default reminder with their push target. Another device may have turned it off.
+  await readPreferences();
   const [chosen, silent] = [preferences().default_remind, silentToDos().length];
+  if (chosen && !wasOff) return;
   if (chosen && silent === 0) return;
   if (!(await ask(text.askTimed, text.timedHelp(silent), text.turnOn))) return;
   const error = chosen ? "" : await updatePreferences({ default_remind: whenDue });
@@ -52,7 +54,7 @@ export async function allowHere(): Promise<string> {
   if (knownObstacle()) return knownObstacle();
   const wasOff = !preferences().default_remind;
   const obstacle = await enableReminders();
-  if (wasOff && obstacle !== t.remindersBlocked && !belowVersion(2)) void offerDefault();
+  if (obstacle !== t.remindersBlocked && !belowVersion(2)) void offerDefault(wasOff);
   return obstacle;
 }
 
