@@ -31,10 +31,12 @@ GOTEST   = $(SEEDS) $(REPORT) go test -timeout 30m -count=1 -vet=off
 HEAVY    = todod/cmd/todod/e2e todod/server todod/httpapi todod/deploy todod/fsm
 BROWSER  = todod/httpapi/page/browser
 HOUSEHOLD = todod/httpapi/page/household
-# The end-to-end tests that call slow(t) or timed(t).
-marked   = ^($(shell awk '/^func Test/ { name = $$2; sub(/[^A-Za-z0-9_].*/, "", name) } /^\t($(1)).t.$$/ { printf "%s%s", bar, name; bar = "|" }' cmd/todod/e2e/*_test.go))$$
-SLOW     = $(call marked,slow|timed)
-TIMED    = $(call marked,timed)
+# The tests that call slow(t) or timed(t).
+marked   = ($(shell awk '/^func Test/ { name = $$2; sub(/[^A-Za-z0-9_].*/, "", name) } /^\t($(1)).t.$$/ { printf "%s%s", bar, name; bar = "|" }' cmd/todod/e2e/*_test.go server/*_test.go deploy/*_test.go))
+SLOW     = ^$(call marked,slow|timed)$$
+TIMED    = ^$(call marked,timed)$$
+# `make test` skips by name in all packages, so `make slow-test` takes each package that has such a name.
+SLOW_IN  = $(sort $(dir $(shell grep -rlwE --include='*_test.go' '^func $(call marked,slow)' .)))
 # The packages whose tests start no program. Only for them does Go's test cache see every input.
 CACHED   = $(shell go list -f '{{.ImportPath}} {{.TestImports}} {{.XTestImports}}' ./... | grep -Ev 'os/exec|/localnode|/clitest|/need' | cut -d' ' -f1)
 # It runs a command, and then lists the tests that were skipped because this machine lacks something.
@@ -73,12 +75,13 @@ quick: ## the API, and each package that starts no program, unless it is unchang
 	@$(GOTEST) ./deploy/lint
 
 test: ## all tests, except those of slow-test, browser and household
-	@echo "The tests take about seven minutes on two cores. The longest packages start first, so little is printed until then."
+	@echo "The tests take about five minutes on two cores. The longest packages start first, so little is printed until then."
 	@$(GOTEST) -tags next -run 'Golden|Next|Version|Unknown|Older|CanPropose' -skip KeepsItsHashes ./fsm
 	@$(GOTEST) -p 3 -skip '$(SLOW)' $(HEAVY) $(filter-out $(HEAVY) $(BROWSER) $(HOUSEHOLD),$(shell go list ./...))
 
-slow-test: ## the slowest tests on real processes
-	$(GOTEST) -run '$(SLOW)' ./cmd/todod/e2e
+slow-test: ## the slowest tests
+	$(GOTEST) -p 2 -run '$(SLOW)' -skip '$(TIMED)' $(SLOW_IN)
+	$(GOTEST) -run '$(TIMED)' ./cmd/todod/e2e
 
 browser: ## the tests of the web page, in Chromium, Firefox and WebKit
 	$(GOTEST) $(BROWSER)

@@ -118,6 +118,7 @@ func (im *imageTree) trust(cert *x509.Certificate) {
 }
 
 func TestImageRuns(t *testing.T) {
+	slow(t)
 	im, addr := buildImage(t), freeAddr(t)
 	bodies := make(chan string, 10)
 	hook := httptest.NewTLSServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {

@@ -89,6 +89,7 @@ const impatient = `INSTEAD="$REAL" "$@" --no-lock 2>&1 | sed -E '/^(Load|List)\(
 	echo "Fatal: repository contains errors"; exit 1`
 
 func TestResticFailedDownloadIsNoDamage(t *testing.T) {
+	slow(t)
 	s := newStorage(t)
 	rest := s.serve()
 	s.run(copyLine, 0, "^$")

@@ -83,6 +83,7 @@ func (s *storage) wantDays(want string) {
 }
 
 func TestResticRetriesExpireNoOlderDay(t *testing.T) {
+	slow(t)
 	s := newStorage(t)
 	s.run(copyLine, 0, "^$")
 	s.run(copyLine, 0, "^$", "DAY=02")
@@ -127,6 +128,7 @@ func (s *storage) checkNext(pack string) {
 }
 
 func TestResticFindsDamageAndRepairsIt(t *testing.T) {
+	slow(t)
 	s := newStorage(t)
 	s.run(copyLine, 0, "^$")
 	pack, content := s.largestPack()

@@ -116,6 +116,7 @@ func withCluster(t *testing.T, size int, f func(t *testing.T, s *sim)) {
 
 // The leader exits as with kill -9. This measures the time to the next acknowledged write.
 func TestFailoverTime(t *testing.T) {
+	slow(t)
 	skipInShort(t)
 	for _, size := range []int{3, 5} {
 		for _, writers := range []int{0, 16} {

@@ -55,6 +55,7 @@ var steps = []struct {
 // A node is killed at each step of a membership change under load. The change completes, repeated or not, and no
 // acknowledged entry is lost.
 func TestCrashDuringMembershipChange(t *testing.T) {
+	slow(t)
 	skipInShort(t)
 	for i, st := range steps {
 		t.Run(st.change+"/"+st.at, func(t *testing.T) {

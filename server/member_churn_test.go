@@ -21,6 +21,7 @@ import (
 // end the members have a working cluster, nothing is lost, and removed nodes know it. CHURN_RUNS sets the number of runs,
 // CHURN_SEED the first seed.
 func TestChurn(t *testing.T) {
+	slow(t)
 	usual := 4
 	if testing.Short() {
 		usual = 1

@@ -113,6 +113,7 @@ func (s *sim) overwriteRow(id string, old, planted storedRow) {
 // old or a matching checksum, idle and under load. Only that node exits. After its restart it downloads another replica and
 // agrees with the others within two marks.
 func TestCorruptRowIsDetected(t *testing.T) {
+	slow(t)
 	seed := simSeed(t)
 	tried := map[byte]int{}
 	runs := 25 // at least one for each table

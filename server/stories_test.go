@@ -24,6 +24,7 @@ import (
 // TestStories runs the stories in testdata/stories: failures of a cluster of real nodes in virtual time. stories.md there
 // explains the actions.
 func TestStories(t *testing.T) {
+	slow(t)
 	paths, err := filepath.Glob("testdata/stories/*.txt")
 	if err != nil || len(paths) == 0 {
 		t.Fatal("no stories", err)

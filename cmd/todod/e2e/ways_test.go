@@ -66,6 +66,7 @@ var releasedDifferences = []struct{ ways, postponed, regular string }{
 
 // A change by any way in changes only what was meant. WAYS_SEED chooses other to-dos, and WAYS_ROUNDS more of them.
 func TestE2EWays(t *testing.T) {
+	slow(t)
 	skipInShortRace(t)
 	t.Parallel()
 	ann, bob := newWayUsers(t)
