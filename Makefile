@@ -173,7 +173,7 @@ home-test: ## get a certificate without an open port, renew it after a machine d
 	HOME_TEST=1 $(GOTEST) -v -run '^TestHome' ./cmd/todod/e2e
 
 # It needs qemu-user-static, and 8 GiB of free disk space.
-arm-test: ## run amd64, arm64 and 32-bit ARM in one cluster, and fill the 32-bit node
+arm-test: ## run amd64, arm64 and 32-bit ARM in one cluster, and fill a 32-bit node
 	ARM_TEST=1 $(GOTEST) -v ./deploy/arm
 
 # A module of its own, so that only this fetches etcd.

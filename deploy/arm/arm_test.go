@@ -22,7 +22,10 @@ import (
 )
 
 // emulators has the command that runs a program of each architecture.
-var emulators = map[string]string{"amd64": "", "arm64": "qemu-aarch64-static", "arm": "qemu-arm-static"}
+var emulators = map[string]string{"amd64": "", "arm64": "qemu-aarch64-static", "arm": "qemu-arm-static", "386": "setarch i386 --3gb"}
+
+// linkerFlags load the x86 program at the address of one for ARM, which leaves it the same room for its files.
+var linkerFlags = map[string]string{"386": "-T 0x11000"}
 
 func check(t *testing.T, err error) {
 	t.Helper()
@@ -41,7 +44,7 @@ func soon(t *testing.T) context.Context {
 // program builds todod for an architecture, and returns a script that runs it.
 func program(t *testing.T, arch string) string {
 	dir, _ := filepath.Abs(filepath.Join("../../bin/arm-test", arch))
-	build := exec.Command("go", "build", "-ldflags=-s", "-o", dir+"/", "todod/cmd/todod")
+	build := exec.Command("go", "build", "-ldflags=-s "+linkerFlags[arch], "-o", dir+"/", "todod/cmd/todod")
 	build.Env = append(os.Environ(), "CGO_ENABLED=0", "GOARCH="+arch, "GOARM=6")
 	if out, err := build.CombinedOutput(); err != nil {
 		t.Fatalf("build for %s: %v\n%s", arch, err, out)
@@ -204,9 +207,12 @@ func TestThreeArchitectures(t *testing.T) {
 }
 
 // The real limit: uploads end while the 32-bit node still runs. It restores that much, deletes it, and gives the room back.
+//
+// A restore maps two files of 1 GiB. qemu does not reuse freed addresses as Linux does, so there the second one fits only by luck.
+// The node is therefore an x86 program on the real kernel, with the 3 GiB of addresses that Linux gives a program on ARM by default.
 func TestFull32BitNode(t *testing.T) {
 	const size = 10 << 20
-	nodes, backup := start(t, "amd64", "amd64", "arm"), filepath.Join(t.TempDir(), "lists.backup")
+	nodes, backup := start(t, "amd64", "amd64", "386"), filepath.Join(t.TempDir(), "lists.backup")
 	wide, narrow := nodes[0], nodes[2]
 	lead(t, wide)
 	retry(t, func() error { _, err := todod(wide, "settings", "attachments_mib", "2048"); return err })
