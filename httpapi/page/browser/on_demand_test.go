@@ -83,6 +83,16 @@ func TestScreensOnDemand(t *testing.T) {
 		b.click("main [role=alert] button")
 		b.wait(loaded + ` && !window.foreign`)
 	})
+	t.Run("a try that began before the click fails after it", func(t *testing.T) {
+		b := openWithoutWorker(t, http.StatusOK, 1000)
+		b.followLink(link)
+		b.waitText("main [role=alert]", "needs a connection")
+		release := b.holdReply("/screens.js", func() { b.wait(`window.release || void todod.load("").catch(() => {})`) })
+		refusals.Store(0)
+		b.click("main [role=alert] button")
+		release()
+		b.wait(loaded)
+	})
 	t.Run("an older node, then none", func(t *testing.T) {
 		b := openIn(t, browser, proxy.URL, "/")
 		waitFor(t, "2", func() string { return b.eval(`caches.open("screens").then((c) => c.keys()).then((all) => all.length)`) })

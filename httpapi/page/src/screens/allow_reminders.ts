@@ -34,7 +34,10 @@ function silentToDos(): Entry[] {
   return entries().filter((e) => isComing(e) && !e.remind?.length && isOwn(e) && mayWrite(e.list));
 }
 
-/** offerDefault asks whether to-dos with a time should ring, the coming ones too, if that is off or was off until just now. */
+/**
+ * offerDefault offers to turn on the default reminder, and to add it to the user's coming to-dos with a time.
+ * wasOff tells whether the default was off before the user allowed reminders on this device.
+ */
 async function offerDefault(wasOff: boolean): Promise<void> {
   // The cluster gives a newcomer a default reminder with their push target. Another device may have turned it off.
   await readPreferences();

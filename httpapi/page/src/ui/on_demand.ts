@@ -64,6 +64,8 @@ let loading: Promise<void> | undefined;
 
 /** load returns a module of screens.js. It throws a message for the user, and the next call tries again. */
 async function load(name: string): Promise<unknown> {
+  // An earlier attempt may have failed for a reason that is gone by now, so its failure does not answer this call.
+  await loading?.catch(() => {});
   loading ??= fetchScript().catch((error: unknown) => {
     loading = undefined;
     throw error;
