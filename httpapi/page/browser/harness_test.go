@@ -243,6 +243,7 @@ func newTab(t testing.TB, parent context.Context, url string, opt ...chromedp.Co
 			t.Errorf("the page threw %s", *text)
 		}
 	})
+	b.delayReplies()
 	b.do(chromedp.EmulateViewport(1280, 800))
 	devTools(b, emulation.SetTimezoneOverride, emulation.SetTimezoneOverrideParams{TimezoneID: zone.String()})
 	return b

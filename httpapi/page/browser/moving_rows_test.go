@@ -91,6 +91,7 @@ func TestShoppingWhileSomebodyAdds(t *testing.T) {
 	addItems(t, node, "home", []object{{"title": "Wipes"}}, 42)
 	ann.asPhone().visitByFinger("/list/eve%2Fhome")
 	ann.wait(`document.querySelector(".arrivals") && document.querySelectorAll(".sections li.row").length === 41`)
+	ann.waitLoaded() // until then, the page cannot tell an item that comes back from one that it has not read yet
 	const inView = `((r, view) => r.top >= view.top && r.bottom <= view.bottom)(%s.getBoundingClientRect(), document.querySelector(".rows").getBoundingClientRect())`
 
 	ann.step(t, "a new item below the screen is named, and no toast covers a box", func(t *testing.T) {
