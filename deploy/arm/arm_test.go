@@ -24,7 +24,7 @@ import (
 // emulators has the command that runs a program of each architecture.
 var emulators = map[string]string{"amd64": "", "arm64": "qemu-aarch64-static", "arm": "qemu-arm-static", "386": "setarch i386 --3gb"}
 
-// linkerFlags load the x86 program at the address of one for ARM, which leaves it the same room for its files.
+// linkerFlags give the x86 program the load address of an ARM program. Both then have the same address space left to map files.
 var linkerFlags = map[string]string{"386": "-T 0x11000"}
 
 func check(t *testing.T, err error) {
@@ -208,8 +208,8 @@ func TestThreeArchitectures(t *testing.T) {
 
 // The real limit: uploads end while the 32-bit node still runs. It restores that much, deletes it, and gives the room back.
 //
-// A restore maps two files of 1 GiB. qemu does not reuse freed addresses as Linux does, so there the second one fits only by luck.
-// The node is therefore an x86 program on the real kernel, with the 3 GiB of addresses that Linux gives a program on ARM by default.
+// A restore maps two files of 1 GiB. qemu does not reuse freed address space as Linux does, so there the second one fits only by luck.
+// The node is therefore an x86 program on the real kernel, with the 3 GiB of address space that Linux gives a program on ARM by default.
 func TestFull32BitNode(t *testing.T) {
 	const size = 10 << 20
 	nodes, backup := start(t, "amd64", "amd64", "386"), filepath.Join(t.TempDir(), "lists.backup")
