@@ -1,6 +1,8 @@
 package browser_test
 
 import (
+	"context"
+	"fmt"
 	"net/http"
 	"net/http/httptest"
 	"net/http/httputil"
@@ -25,7 +27,9 @@ func TestScreensOnDemand(t *testing.T) {
 
 	// The proxy stands for one address before several nodes. It answers for the script as long as refusals are left.
 	var refusals, status atomic.Int32
-	var olderNode atomic.Bool
+	var olderNode, holdNext atomic.Bool
+	held, release := context.WithCancel(t.Context())
+	defer release()
 	forward := &httputil.ReverseProxy{}
 	forward.Rewrite = func(r *httputil.ProxyRequest) {
 		r.SetURL(&url.URL{Scheme: "http", Host: node.HTTP})
@@ -35,6 +39,9 @@ func TestScreensOnDemand(t *testing.T) {
 	proxy := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if r.URL.Path == "/screens.js" {
 			if refusals.Add(-1) >= 0 {
+				if holdNext.Swap(false) {
+					<-held.Done()
+				}
 				w.WriteHeader(int(status.Load()))
 				_, _ = w.Write([]byte(`document.title = "foreign script"; window.foreign = true`))
 				return
@@ -87,13 +94,16 @@ func TestScreensOnDemand(t *testing.T) {
 		b := openWithoutWorker(t, http.StatusOK, 1000)
 		b.followLink(link)
 		b.waitText("main [role=alert]", "needs a connection")
-		release := b.holdReply("/screens.js", func() { b.wait(`window.release || void todod.load("").catch(() => {})`) })
+		holdNext.Store(true)
+		b.eval(`void todod.load("").catch(() => {})`)
+		waitFor(t, "false", func() string { return fmt.Sprint(holdNext.Load()) })
 		refusals.Store(0)
 		b.click("main [role=alert] button")
 		release()
 		b.wait(loaded)
 	})
 	t.Run("an older node, then none", func(t *testing.T) {
+		refusals.Store(0)
 		b := openIn(t, browser, proxy.URL, "/")
 		waitFor(t, "2", func() string { return b.eval(`caches.open("screens").then((c) => c.keys()).then((all) => all.length)`) })
 		waitFor(t, "activated", func() string { return b.eval(`navigator.serviceWorker.ready.then((r) => r.active.state)`) })

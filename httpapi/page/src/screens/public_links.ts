@@ -37,9 +37,11 @@ interface Editor {
 function editor({ path, name, fields, button, options, about }: Editor): HTMLElement[] {
   const [all, made] = [signal<Secret[]>([]), signal<{ id: string; link: string } | undefined>(undefined)];
   const job = task();
+  let reads = 0;
   const load = async () => {
+    const read = ++reads;
     const { links, feeds } = await requestWithCookie<{ links?: Secret[]; feeds?: Secret[] }>("GET", path);
-    all.set(links ?? feeds ?? []);
+    if (read === reads) all.set(links ?? feeds ?? []); // a late reply would hide a link that was just made
   };
   const make = async () => {
     const chosen = name.value.trim() || name.placeholder;
