@@ -165,6 +165,8 @@ function withHeld(list: string, open: number[]): number[] {
     if (before.list !== list || ids.includes(before.id)) continue;
     const position = storedPosition(before);
     const previous = ids.findLastIndex((id) => storedPosition({ list, id }) < position);
+    // A new row sorts last by itself. A position would put it before the to-dos that were added since this read.
+    if (previous === ids.length - 1 && !positions.has(keyOf(list, before.id))) continue;
     ids.splice(previous + 1, 0, before.id);
   }
   return ids;
