@@ -90,7 +90,7 @@ func TestScreensOnDemand(t *testing.T) {
 		b.click("main [role=alert] button")
 		b.wait(loaded + ` && !window.foreign`)
 	})
-	t.Run("a try that began before the click fails after it", func(t *testing.T) {
+	t.Run("Try again works while an earlier load is failing", func(t *testing.T) {
 		b := openWithoutWorker(t, http.StatusOK, 1000)
 		b.followLink(link)
 		b.waitText("main [role=alert]", "needs a connection")
