@@ -56,7 +56,7 @@ func TestSignIn(t *testing.T) {
 	b.waitRows("Milk", "Bread")
 
 	// This path stays on the site only as part of a whole URL. Alone, it names the node by another host name.
-	b.send("DELETE", "/v1/session", "")
+	b.endSession()
 	path := "//" + strings.Replace(node.HTTP, "127.0.0.1", "localhost", 1) + "/livez"
 	b.visit("/signin?next=/." + path)
 	b.keys("Ann" + kb.Tab + password + kb.Enter)

@@ -74,7 +74,7 @@ func TestDraftsBelongToTheirPerson(t *testing.T) {
 	b.waitValue(addInput, "A present for A")
 
 	for _, turn := range [][2]string{{"ann", ""}, {"eve", "A present for A"}} {
-		b.send("DELETE", "/v1/session", "")
+		b.endSession()
 		b.visit("/signin")
 		b.signInAs(turn[0])
 		b.waitValue(addInput, turn[1])

@@ -151,7 +151,7 @@ func TestSharedBrowserAtGitea(t *testing.T) {
 	}
 
 	// Gitea remembers the scopes that Eve has allowed, and a sign-in asks for fewer.
-	eve.send("DELETE", "/v1/session", "")
+	eve.endSession()
 	eve.visit("/signin")
 	eve.click("#provider")
 	eve.waitSignedInAs("eve")

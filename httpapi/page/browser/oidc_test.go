@@ -269,7 +269,7 @@ func (h *providerHome) linkAndUnlink(ann *tab, axe string) {
 	ann.click(".provider form button")
 	ann.waitText(".provider", "Link your account")
 	h.admin(true, "", "restore", file, "--yes")
-	ann.send("DELETE", "/v1/session", "")
+	ann.endSession()
 	ann.visit("/signin")
 	ann.click("#provider")
 	ann.waitText("#problem", "not linked")

@@ -19,3 +19,11 @@ func TestSignOutOnAHangingLink(t *testing.T) {
 	eve.click("dialog.ask .main")
 	eve.waitToast("You are still signed in. Sign out again when you have a connection.")
 }
+
+// endSession ends the session past the page. It leaves the page first, which could otherwise go to the sign-in during the request.
+func (b *tab) endSession() {
+	b.t.Helper()
+	b.navigate("/livez")
+	b.wait(`location.pathname === "/livez"`)
+	b.send("DELETE", "/v1/session", "")
+}
