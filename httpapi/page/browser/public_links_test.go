@@ -69,3 +69,21 @@ func TestLinksAndFeeds(t *testing.T) {
 	b.press("Abo erstellen") // a feed needs no name
 	b.waitText(".secrets", "todod")
 }
+
+// The dialog's first read of the links is answered only after Eve has made one.
+func TestNewLinkOutlastsALateReply(t *testing.T) {
+	t.Parallel()
+	nodes := start(t, 1)
+	b := withAccounts(t, nodes)["eve"]
+	add(t, nodes[0], "Shopping", "Milk")
+	b.visit("/list/Shopping")
+	b.click(sharingButton)
+	release := b.holdReply("/links", func() { b.click(linksButton) })
+	b.click("dialog .settings .main")
+	b.waitText(".secrets", "Guest")
+
+	release()
+	if got := b.eval(`document.querySelectorAll(".secrets li").length`); got != "1" {
+		t.Errorf("%s links are listed, want 1", got)
+	}
+}
