@@ -124,3 +124,40 @@ func TestShoppingWhileSomebodyAdds(t *testing.T) {
 		}
 	})
 }
+
+// Eve reopens Wipes, which was in Ann's view when it was ticked. Since then it has got a place below the screen.
+func TestReopenedItemIsNamedByItsNewPlace(t *testing.T) {
+	t.Parallel()
+	node, ann, _ := sharedHome(t)
+	addItems(t, node, "home", []object{{"title": "Wipes"}})
+	addMany(t, node, "home", 40, nil)
+	ann.asPhone().visitByFinger("/list/eve%2Fhome")
+	ann.wait(`document.querySelector(".arrivals") && document.querySelectorAll(".sections li.row").length === 41`)
+	ann.waitLoaded()
+	call(t, node, "PATCH", "/v1/lists/home/entries/1", object{"done": true})
+	ann.wait(`document.querySelectorAll(".sections li.row").length === 40`)
+
+	call(t, node, "POST", "/v1/lists/home/entries/1/place", object{"after": 41})
+	call(t, node, "PATCH", "/v1/lists/home/entries/1", object{"done": false})
+	ann.waitText(".arrivals", "Eve added Wipes")
+}
+
+// Two items are added and the second is ticked, while a read of the order is under way that has neither.
+func TestOlderOrderDoesNotPlaceANewRow(t *testing.T) {
+	t.Parallel()
+	node := start(t, 1)[0]
+	addItems(t, node, "shop", []object{{"title": "Milk"}, {"title": "Butter"}})
+	b := open(t, node, "/list/shop")
+	b.waitLoaded()
+	release := b.holdReply("sort=order", func() {
+		call(t, node, "POST", "/v1/lists/shop/entries/2/place", object{"first": true})
+	})
+	addItems(t, node, "shop", []object{{"title": "Soap"}, {"title": "Tea"}}, 4)
+	call(t, node, "PATCH", "/v1/lists/shop/entries/3", object{"title": "Hand soap"})
+	b.wait(rowJS("Hand soap")) // so the page has the tick too
+	release()
+
+	b.eval(`window.fetch = () => new Promise(() => {})`) // a later read would correct the order
+	call(t, node, "PATCH", "/v1/lists/shop/entries/4", object{"done": false})
+	b.waitRows("Butter", "Milk", "Hand soap", "Tea")
+}

@@ -80,6 +80,7 @@ export function remove(list: string, id: number, rev: number): void {
 export function setOrder(list: string, ids: number[], from = 0): void {
   ids.forEach((id, i) => positions.set(keyOf(list, id), from + i));
   touch();
+  listHandlers.ordered(list);
 }
 
 /** setPosition overrides the position of a to-do until the order is read again. */
@@ -244,7 +245,11 @@ function rename(from: string, to: string): void {
 }
 
 /** Callbacks that report changes of lists. changing is called before an item of an event is applied. */
-export const listHandlers = { renamed(_from: string, _to: string): void {}, changing(_item: Item, _by?: string): void {} };
+export const listHandlers = {
+  renamed(_from: string, _to: string): void {},
+  changing(_item: Item, _by?: string): void {},
+  ordered(_list: string): void {},
+};
 
 /** putList stores a list that a node has returned, or forgets a deleted one. */
 export function putList(name: string, list?: List): void {

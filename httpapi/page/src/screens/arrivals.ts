@@ -20,6 +20,9 @@ const showTime = 15_000; // ms
 const arrived = signal<ReadonlyMap<string, string>>(new Map());
 let timer = 0;
 
+/** Who reopened each to-do whose position is not read yet, by row key. Until then its row may be in the wrong place. */
+const unplaced = new Map<string, string>();
+
 const openList = (): string => (route().view === "list" ? route().list : "");
 
 function isInView(key: string): boolean {
@@ -37,9 +40,20 @@ function note({ op, entry }: Item, by = ""): void {
   const isNew = known ? known.done && known.rev < entry.rev : op === "add" || fullyLoaded();
   const isTheirs = signedInAs() ? by !== "" && by !== signedInAs() : op === "add" && !isOwnUid(entry.uid);
   if (!isNew || !isTheirs) return;
+  if (op === "add") announceUnlessInView(rowKey(entry), by);
+  else unplaced.set(rowKey(entry), by);
+}
+
+function noteOrder(list: string): void {
+  if (list !== openList()) return;
+  for (const [key, by] of unplaced) announceUnlessInView(key, by);
+  unplaced.clear();
+}
+
+function announceUnlessInView(key: string, by: string): void {
   requestAnimationFrame(() => {
-    if (isInView(rowKey(entry))) return;
-    arrived.set(new Map(arrived()).set(rowKey(entry), by));
+    if (isInView(key)) return;
+    arrived.set(new Map(arrived()).set(key, by));
     clearTimeout(timer);
     timer = window.setTimeout(() => arrived.set(new Map()), showTime);
   });
@@ -71,8 +85,10 @@ export function announceArrivals(toasts: Element): void {
   const list = stable(openList);
   effect(() => {
     list();
+    unplaced.clear();
     arrived.set(new Map());
   });
   toasts.append(status);
   listHandlers.changing = note;
+  listHandlers.ordered = noteOrder;
 }
