@@ -305,10 +305,12 @@ func (o *operator) run(f fault) {
 	o.check(f)
 }
 
-// mayLoseWrites reports whether a fault hits the log of each node that has the last writes.
-func (o *operator) mayLoseWrites(f fault) bool {
+// mayLoseEntries reports whether some entries are only in the logs, and a fault hits each log that has them. Several nodes have
+// such entries even after a clean stop: the leader hands over, and the first entries of its successor are never applied.
+func (o *operator) mayLoseEntries(f fault) bool {
 	files, holders := strings.Fields(f.files), min(len(o.nodes), 2)
-	if !f.crashed || len(files) < holders {
+	onlyInLogs := f.crashed || !o.sole()
+	if !onlyInLogs || len(files) < holders {
 		return false
 	}
 	return !slices.ContainsFunc(files[:holders], func(file string) bool { return !strings.HasPrefix(file, "log") })
@@ -317,7 +319,7 @@ func (o *operator) mayLoseWrites(f fault) bool {
 // check compares the repaired cluster with what it had acknowledged.
 func (o *operator) check(f fault) {
 	t := o.t
-	if o.lostFrom != math.MaxUint64 && (!o.mayLoseWrites(f) || o.lostFrom <= o.was.flushed) {
+	if o.lostFrom != math.MaxUint64 && (!o.mayLoseEntries(f) || o.lostFrom <= o.was.flushed) {
 		t.Errorf("entries from %d on were given up, although the replica had those up to %d", o.lostFrom, o.was.flushed)
 	}
 	if (f.how == "sync" || f.how == "glitch") && o.repairs > 0 {
