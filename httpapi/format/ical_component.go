@@ -84,6 +84,16 @@ func (c *component) lines() []string {
 	return slices.DeleteFunc(append(lines, "END:"+c.kind), func(line string) bool { return !clean(line) })
 }
 
+// cleanOverride removes control characters from the lines that say which occurrence an override is, and whether it is done.
+// Otherwise it would be stored without these lines, and mean something else.
+func (c *component) cleanOverride() {
+	for _, name := range []string{"UID", "RECURRENCE-ID", "STATUS"} {
+		if p := c.get(name); p != nil && !clean(p.raw) {
+			c.set(name, strings.Join(strings.FieldsFunc(p.raw, isForbidden), ""))
+		}
+	}
+}
+
 func (c *component) alarms() []*component {
 	return slices.DeleteFunc(slices.Clone(c.parts), func(part *component) bool { return part.kind != "VALARM" })
 }

@@ -82,6 +82,9 @@ func (im *icalImport) flush(all bool) bool {
 }
 
 func (im *icalImport) pass(s *todoSet) bool {
+	for _, c := range s.overrides {
+		c.cleanOverride()
+	}
 	why, room := "its series is not in the file, or too far from it", 0
 	if s.master != nil {
 		why = "todod cannot follow its series"

@@ -114,6 +114,9 @@ func parseObject(text []byte) (*Object, error) {
 	if strings.TrimSpace(uid) == "" || slices.ContainsFunc(s.overrides, func(c *component) bool { return c.text("UID") != uid || !s.id(c).set }) {
 		return nil, ErrTwoUIDs
 	}
+	for _, c := range s.overrides {
+		c.cleanOverride()
+	}
 	return &Object{UID: fitUID(uid), todos: s, zones: d.zones, by: d.by}, nil
 }
 

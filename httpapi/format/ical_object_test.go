@@ -69,6 +69,44 @@ func checkWriteBack(t interface{ Fatalf(string, ...any) }, e *Entry) {
 	}
 }
 
+// A line with a control character is not kept. Whichever line has one, writing back the fetched object changes nothing.
+func TestObjectWithAControlCharacter(t *testing.T) {
+	files, err := filepath.Glob("testdata/caldav/*.ics")
+	if err != nil || len(files) == 0 {
+		t.Fatalf("%d files, %v", len(files), err)
+	}
+	for _, file := range files {
+		text, err := os.ReadFile(file)
+		if err != nil {
+			t.Fatal(err)
+		}
+		for line := range strings.Lines(string(text)) {
+			for _, colon := range []string{":\x10", ";X-A=\x10:"} { // in the value, and in a parameter
+				spoiled := strings.Replace(line, ":", colon, 1)
+				o, err := ReadObject([]byte(strings.ReplaceAll(string(text), line, spoiled)))
+				if err == nil {
+					t.Run(filepath.Base(file)+" "+spoiled, func(t *testing.T) { checkWriteBack(t, o.stored(nil)) })
+				}
+			}
+		}
+	}
+}
+
+// The override of an imported series keeps its UID, without which clients would get an invalid object.
+func TestImportWithAControlCharacterInTheUID(t *testing.T) {
+	text, err := os.ReadFile("testdata/caldav/thunderbird-moved-occurrence.ics")
+	if err != nil {
+		t.Fatal(err)
+	}
+	entries, _ := decode(t, Find(ICal), strings.ReplaceAll(string(text), "UID:", "UID:\x10"))
+	if len(entries) != 1 {
+		t.Fatalf("got %d to-dos, want 1", len(entries))
+	}
+	if got := string(WriteObject(entries[0])); strings.Count(got, "\nUID:") != 2 {
+		t.Errorf("the series and its override need a UID each:\n%s", got)
+	}
+}
+
 // For any combination of lines from real clients, writing back a fetched object changes nothing.
 func TestObjectWriteBackChangesNothing(t *testing.T) {
 	var lines, alarms []string
