@@ -328,7 +328,19 @@ func (w *world) repairAll() {
 	w.repairNodes()
 	// A new node may have asked the removed one, which takes a request's time limit to answer.
 	well := slices.DeleteFunc(w.healthy(), func(id string) bool { return len(w.gone) > 0 && w.node(id).Cluster().State != StateMember })
-	if wrong := w.checkLiveness(len(well), well); wrong != "" {
+	// A join request on a stalled connection takes that time limit too. So the members are checked first.
+	joining := slices.IndexFunc(well, func(id string) bool { return w.groupOf(id) == nil })
+	if joining >= 0 && slices.Contains(w.lines, "stall") {
+		askedAgain := time.After(w.node(well[joining]).cfg.RequestTimeout)
+		w.wantWrites(slices.Delete(slices.Clone(well), joining, joining+1))
+		<-askedAgain
+	}
+	w.wantWrites(well)
+}
+
+// wantWrites checks that each of the repaired nodes acknowledges a write in time.
+func (w *world) wantWrites(ids []string) {
+	if wrong := w.checkLiveness(len(ids), ids); wrong != "" {
 		w.errorf("after all repairs: %s", wrong)
 		w.describe()
 	}
