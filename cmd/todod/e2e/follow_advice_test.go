@@ -5,12 +5,7 @@
 package e2e_test
 
 import (
-	"bytes"
-	"cmp"
-	"encoding/json"
-	"errors"
 	"fmt"
-	"io/fs"
 	"maps"
 	"math"
 	"math/rand/v2"
@@ -22,7 +17,6 @@ import (
 	"strings"
 	"testing"
 
-	"todod/fsm"
 	"todod/httpapi/api"
 )
 
@@ -124,116 +118,6 @@ func allFaults(t *testing.T, c *stoppedCluster) (all []fault) {
 		}
 	}
 	return all
-}
-
-// filesOf returns the regular files below a folder.
-func filesOf(t *testing.T, dir string) (names []string) {
-	t.Helper()
-	must(t, fs.WalkDir(os.DirFS(dir), ".", func(name string, d fs.DirEntry, err error) error {
-		if err == nil && d.Type().IsRegular() {
-			names = append(names, name)
-		}
-		return err
-	}))
-	return names
-}
-
-// copyFiles copies the regular files below a folder.
-func copyFiles(t *testing.T, from, to string) {
-	t.Helper()
-	for _, name := range filesOf(t, from) {
-		b, err := os.ReadFile(filepath.Join(from, name))
-		must(t, cmp.Or(err, os.MkdirAll(filepath.Dir(filepath.Join(to, name)), 0o700)))
-		must(t, os.WriteFile(filepath.Join(to, name), b, 0o600))
-	}
-}
-
-// stoppedCluster is a copy of the folders of a cluster, and what it had acknowledged. The first node gets the fault. Of three, only
-// it and the second have the last writes.
-type stoppedCluster struct {
-	nodes   []*node
-	dir     string
-	acked   map[string]uint64 // the titles in the list home, with a log index that is not below that of their write
-	photo   []byte
-	flushed uint64 // the index of the first node's replica
-	current string // after a crash, a folder with the first node's replica as it was with all writes
-}
-
-// stopCluster fills a cluster with a restore, two segments of log and some to-dos. It returns its state after a clean stop, and
-// after a later crash.
-func stopCluster(t *testing.T, size int, random *rand.Rand) (clean, crashed *stoppedCluster) {
-	g := newGroup(t, size)
-	n, running := g.nodes[0], g.nodes[:min(size, 2)]
-	state := stoppedCluster{nodes: g.nodes, acked: map[string]uint64{}, photo: randomBytes(random, 8<<20)}
-	write := func(count int) {
-		for range count {
-			title := fmt.Sprint("to-do ", len(state.acked))
-			waitFor(t, "a write", func() error { return addLong(n, title) })
-			var at api.Hash
-			must(t, json.Unmarshal([]byte(n.must(200, "GET", "/v1/hash", "").body), &at))
-			state.acked[title] = at.Index
-		}
-	}
-	save := func() *stoppedCluster {
-		c := state
-		c.dir, c.acked = t.TempDir(), maps.Clone(state.acked)
-		for _, n := range g.nodes {
-			copyFiles(t, filepath.Join(n.Data, n.ID), filepath.Join(c.dir, n.ID))
-		}
-		return &c
-	}
-	write(5)
-	backup := filepath.Join(t.TempDir(), "backup")
-	wantCommand(t, 0, "backup", backup, "--server", n.HTTP)
-	wantCommand(t, 0, "restore", backup, "--yes", "--server", n.HTTP)
-	c := n.Client()
-	defer c.Close()
-	_, _, err := c.Attach(t.Context(), "home", 1, "photo", bytes.NewReader(state.photo), api.WriteOptions{})
-	must(t, err)
-	g.wantSameHashes(g.nodes...)
-	for _, behind := range g.nodes[len(running):] {
-		behind.terminate()
-	}
-	write(5)
-	for _, n := range running {
-		n.terminate()
-	}
-	state.flushed = n.recoverInfo().Applied
-	clean = save()
-
-	for _, n := range running {
-		n.start()
-	}
-	write(20)
-	state.current = copyReplica(n, slices.Max(slices.Collect(maps.Values(state.acked))))
-	for _, n := range running {
-		n.Kill()
-	}
-	crashed = save()
-	old, err := os.ReadFile(filepath.Join(clean.dir, n.ID, "replica.db")) // as if the crash had come before the next flush
-	must(t, cmp.Or(err, os.WriteFile(filepath.Join(crashed.dir, n.ID, "replica.db"), old, 0o600)))
-	return clean, crashed
-}
-
-// copyReplica copies the replica of a running node to a new folder, once its file has a log entry.
-func copyReplica(n *node, index uint64) (dir string) {
-	dir = n.t.TempDir()
-	waitFor(n.t, "a flush", func() error {
-		b, err := os.ReadFile(filepath.Join(n.Data, n.ID, "replica.db"))
-		must(n.t, cmp.Or(err, os.WriteFile(filepath.Join(dir, "replica.db"), b, 0o600)))
-		replica, err := fsm.Inspect(dir)
-		if err == nil && replica.Index < index {
-			return errors.New("the file is behind")
-		}
-		return err
-	})
-	return dir
-}
-
-// addLong adds a to-do that fills several sectors of the log. It may be repeated.
-func addLong(n *node, title string) error {
-	body := fmt.Sprintf(`{"title":%q,"notes":%q}`, title, strings.Repeat("notes", 800))
-	return wantStatus(201)(n.do("POST", entriesPath("home"), body, "Idempotency-Key", "the-key-of-"+strings.ReplaceAll(title, " ", "-")))
 }
 
 // operator runs a copy of a stopped cluster, and follows its messages.
@@ -339,116 +223,6 @@ func (o *operator) check(f fault) {
 		}
 	}
 	wantAttachment(o.victim, "home", 1, o.was.photo)
-}
-
-func (o *operator) inflict(n *node, how, file string) {
-	path := filepath.Join(n.Data, n.ID, file)
-	switch how {
-	case "remove":
-		must(o.t, os.RemoveAll(path))
-	case "sync":
-		o.failSync(file)
-	case "zero":
-		o.zeroEnd(path)
-	case "spoil":
-		o.spoil(n, file)
-	case "glitch":
-		o.spoil(n, file).heal()
-	default:
-		o.damage(path, how)
-	}
-}
-
-// zeroEnd fills the victim's segment with zeros from a sector within the last to-do on. Its replica has applied that to-do.
-func (o *operator) zeroEnd(path string) {
-	b, err := os.ReadFile(path)
-	must(o.t, err)
-	at := bytes.LastIndex(b, []byte("notes")) - sector
-	clear(b[at-at%sector:])
-	must(o.t, os.WriteFile(path, b, 0o600))
-	if o.was.current != "" {
-		copyFiles(o.t, o.was.current, filepath.Join(o.victim.Data, o.victim.ID))
-	}
-}
-
-// damage cuts a file or flips a bit, in the part that is not preallocated.
-func (o *operator) damage(path, how string) {
-	b, err := os.ReadFile(path)
-	must(o.t, err)
-	at := o.random.IntN(max(1, len(bytes.TrimRight(b, "\x00\n"))))
-	switch {
-	case how == "cut" && at > 2*sector:
-		b = b[:at-o.random.IntN(2)*(at%sector)]
-	case how == "cut":
-		b = b[:at]
-	case len(b) > 0:
-		b[at] ^= 1 << o.random.IntN(8)
-	}
-	o.t.Logf("at byte %d", at)
-	must(o.t, os.WriteFile(path, b, 0o600))
-}
-
-// failSync runs the victim on a disk on which one sync of a file fails, if the node syncs that file at all. The node is started
-// again and acknowledges more writes. Then its machine reboots, which empties the kernel's cache.
-func (o *operator) failSync(file string) {
-	t, n := o.t, o.victim
-	disk := o.moveToLossyDisk(n)
-	nth := 1 + o.random.IntN(3)
-	if file == newSegment {
-		nth += 4 * o.random.IntN(2) // after the first entries of a term
-		if os.Getenv("DAMAGE_RUNS") == "" {
-			nth = 7
-		}
-	}
-	disk.failSync(filepath.Join(n.ID, file), nth)
-	for _, other := range o.others(n) {
-		other.start()
-	}
-	for i := range 12 {
-		title := fmt.Sprint("later ", i)
-		waitFor(t, "a write", func() error { o.settle(n); return addLong(n, title) })
-		o.acked[title] = 0
-	}
-	n.Kill()
-	disk.failSync("", 0)
-	disk.powerCycle()
-}
-
-// moveToLossyDisk moves the folder of a stopped node.
-func (o *operator) moveToLossyDisk(n *node) *lossyDisk {
-	disk := newLossyDisk(o.t, o.random.Uint64())
-	copyFiles(o.t, filepath.Join(n.Data, n.ID), filepath.Join(disk.dir, n.ID))
-	disk.writeBack()
-	n.Data = disk.dir
-	o.t.Cleanup(n.Kill) // before its disk is unmounted
-	return disk
-}
-
-// spoil makes a block of a file unreadable, and starts the node. If the node notices, that file must be kept to the end.
-func (o *operator) spoil(n *node, file string) *lossyDisk {
-	t, name := o.t, filepath.Join(n.ID, file)
-	b, _ := os.ReadFile(filepath.Join(n.Data, name)) // a folder has no content
-	at := o.random.IntN(max(1, len(bytes.TrimRight(b, "\x00"))))
-	t.Logf("at byte %d", at)
-	disk := o.moveToLossyDisk(n)
-	disk.powerCycle() // this empties the kernel's cache
-	disk.spoil(name, at)
-	before := disk.checksums()
-
-	if o.awaitState(n) == "member" { // it does not need that block
-		return disk
-	}
-	if !n.Running() {
-		o.wantHarmlessExit(n, file, before, disk.checksums())
-	}
-	downloads := n.Running()
-	t.Cleanup(func() {
-		sum, isFile := before[name]
-		if isFile && (downloads || o.repairs > 0) && !slices.Contains(slices.Collect(maps.Values(disk.checksums())), sum) {
-			t.Errorf("the unreadable %s is not kept", name)
-		}
-	})
-	return disk
 }
 
 // wantHarmlessExit checks a start that a bad block in a file has ended. It gets the checksums of the files before and after.
