@@ -89,7 +89,7 @@ func (c *component) lines() []string {
 func (c *component) cleanOverride() {
 	for _, name := range []string{"UID", "RECURRENCE-ID", "STATUS"} {
 		if p := c.get(name); p != nil && !clean(p.raw) {
-			c.set(name, strings.Join(strings.FieldsFunc(p.raw, isForbidden), ""))
+			c.set(name, strings.Join(strings.FieldsFunc(p.raw, isControlExceptTab), ""))
 		}
 	}
 }

@@ -241,6 +241,6 @@ func formatDuration(d time.Duration) string {
 }
 
 // clean reports whether a content line is free of control characters other than tabs, and so safe to export.
-func clean(line string) bool { return !strings.ContainsFunc(line, isForbidden) }
+func clean(line string) bool { return !strings.ContainsFunc(line, isControlExceptTab) }
 
-func isForbidden(r rune) bool { return r != '\t' && unicode.IsControl(r) }
+func isControlExceptTab(r rune) bool { return r != '\t' && unicode.IsControl(r) }
