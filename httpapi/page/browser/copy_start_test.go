@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"github.com/chromedp/cdproto/cdp"
+	"github.com/chromedp/cdproto/network"
 	"github.com/chromedp/cdproto/page"
 	"github.com/chromedp/chromedp/kb"
 )
@@ -166,12 +167,35 @@ func keptJS(database string) string {
 	}))).then((all) => all.flat())`, database)
 }
 
+// slowLeaveJS makes the next page learn who is signed in before it gets another reply. It then takes three seconds to leave.
+const slowLeaveJS = `if (!localStorage.leftSlowly) {
+	localStorage.leftSlowly = true;
+	const leaving = Promise.withResolvers();
+	const send = fetch;
+	window.fetch = async (url, init) => {
+		if (!String(url).endsWith("/v1/session/token")) await leaving.promise;
+		return send(url, init);
+	};
+	const deleteCache = caches.delete.bind(caches);
+	caches.delete = (name) => {
+		deleteCache(name);
+		leaving.resolve();
+		return new Promise(() => {});
+	};
+}`
+
 // When Eve's session is over, her to-dos, threads and pictures leave the browser. What she has not sent waits for her.
 func TestCopyGoesWithTheSession(t *testing.T) {
 	t.Parallel()
 	for name, end := range map[string]func(b *tab){
 		"the session ends": func(b *tab) {
 			b.send("DELETE", "/v1/session", "")
+			b.navigate("/list/home")
+			b.wait(`document.querySelector("#password")`)
+		},
+		"the cookie is deleted": func(b *tab) {
+			devTools(b, network.ClearBrowserCookies, cdp.Empty{})
+			devTools(b, page.AddScriptToEvaluateOnNewDocument, page.AddScriptToEvaluateOnNewDocumentParams{Source: slowLeaveJS})
 			b.navigate("/list/home")
 			b.wait(`document.querySelector("#password")`)
 		},
@@ -187,6 +211,7 @@ func TestCopyGoesWithTheSession(t *testing.T) {
 		},
 		"Ann signs in past the page": func(b *tab) {
 			b.send("POST", "/v1/session", `{"name":"ann","password":"`+password+`"}`)
+			devTools(b, page.AddScriptToEvaluateOnNewDocument, page.AddScriptToEvaluateOnNewDocumentParams{Source: slowLeaveJS})
 			b.navigate("/list/home")
 			b.waitText(".side .foot", "Ann")
 		},

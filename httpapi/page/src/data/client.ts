@@ -122,16 +122,22 @@ async function fetchToken(): Promise<boolean> {
       if (res.status === 401) refused.push(origin);
       if (res.status !== 200) continue;
       if (!takeToken(((await res.json()) as { token: string }).token)) { // somebody else has signed in
-        leave(person ? "/" : here, deleteCopies());
+        leaveSession(person ? "/" : here);
         return false;
       }
       signInAt.set("");
       return true;
     } catch { /* try the next node */ }
   }
-  if (refused[0] === location.origin) leave("/signin?next=" + encodeURIComponent(here), deleteCopies());
+  if (refused[0] === location.origin) leaveSession("/signin?next=" + encodeURIComponent(here));
   else signInAt.set(refused[0] ?? "");
   return false;
+}
+
+/** leaveSession drops the user's token and copies, and opens another address. */
+function leaveSession(url: string): void {
+  token = ""; // it may still be valid, and the page runs until the next document arrives
+  leave(url, deleteCopies());
 }
 
 /** switchToNode makes origin the current node and records the failover. */
