@@ -30,7 +30,7 @@ const waitTimeout = 20 * time.Second
 //	exits CODE PROGRAM ARGS...      run a program and expect this exit code
 //	until REGEXP PROGRAM ARGS...    run a program until its stdout matches
 //	ready ADDR                      wait until the node at ADDR is ready
-//	terminate ARG                   send SIGTERM to background programs with this argument
+//	terminate ARG                   send SIGTERM to background programs with this argument; follow it with wait
 //
 // $HTTP1 to $HTTP3 and $RAFT1 to $RAFT3 are free addresses. Sessions run in UTC. Set TZ=$NOON if today's date matters.
 func Run(t *testing.T, dir string) {
@@ -110,10 +110,16 @@ func terminate(ts *testscript.TestScript, neg bool, args []string) {
 	if neg || len(args) != 1 {
 		ts.Fatalf("usage: terminate ARG")
 	}
+
+	found := false
 	for _, cmd := range ts.BackgroundCmds() {
 		if slices.Contains(cmd.Args, args[0]) {
 			ts.Check(cmd.Process.Signal(syscall.SIGTERM))
+			found = true
 		}
+	}
+	if !found {
+		ts.Fatalf("no background program has the argument %q", args[0])
 	}
 }
 
