@@ -103,10 +103,12 @@ func TestBackAsInAnApp(t *testing.T) {
 	})
 }
 
+const noSheetJS = `!document.querySelector("dialog") && (history.state?.layers ?? 0) === (history.state?.under ? 1 : 0)`
+
 // waitNoSheet waits until the last sheet has closed and has left the history.
 func (b *tab) waitNoSheet() {
 	b.t.Helper()
-	b.wait(`!document.querySelector("dialog") && (history.state?.layers ?? 0) === (history.state?.under ? 1 : 0)`)
+	b.wait(noSheetJS)
 }
 
 func TestBackFromASubtask(t *testing.T) {

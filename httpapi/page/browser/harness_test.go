@@ -244,6 +244,7 @@ func newTab(t testing.TB, parent context.Context, url string, opt ...chromedp.Co
 		}
 	})
 	b.delayReplies()
+	b.watchStepsBack()
 	b.do(chromedp.EmulateViewport(1280, 800))
 	devTools(b, emulation.SetTimezoneOverride, emulation.SetTimezoneOverrideParams{TimezoneID: zone.String()})
 	return b
@@ -284,8 +285,9 @@ func (b *tab) visit(path string) {
 // navigate loads an address.
 func (b *tab) navigate(path string) {
 	b.t.Helper()
+	b.waitStepBack()
 	res := devTools(b, page.Navigate, page.NavigateParams{URL: b.url + path})
-	if res.ErrorText == "net::ERR_ABORTED" { // the page was still changing its history after a tap, which cancels a navigation
+	if res.ErrorText == "net::ERR_ABORTED" { // the page began a navigation of its own meanwhile, for example after a reply
 		res = devTools(b, page.Navigate, page.NavigateParams{URL: b.url + path})
 	}
 	if res.ErrorText != "" {

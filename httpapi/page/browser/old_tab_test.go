@@ -3,7 +3,6 @@ package browser_test
 import (
 	"testing"
 
-	"github.com/chromedp/cdproto/page"
 	"github.com/chromedp/chromedp/kb"
 )
 
@@ -51,7 +50,7 @@ func TestOldTabSendsPickedFields(t *testing.T) {
 	b.eval(`window.fetch = () => Promise.reject(new TypeError("offline"))`) // unlike setOffline, it lasts while the page unloads
 	b.keys(kb.Enter)
 	b.waitQueue(1)
-	devTools(b, page.Navigate, page.NavigateParams{URL: b.url + "/livez"})
+	b.navigate("/livez")
 	b.wait(`location.pathname === "/livez"`)
 	status := b.eval(readStoreJS("changes") + `.then(([c]) => fetch("/v1/lists/home/entries", {method: "POST",
 		headers: {"Content-Type": "application/json", "Idempotency-Key": c.key}, body: JSON.stringify(c.body)})).then((r) => r.status)`)

@@ -23,6 +23,7 @@ func (b *tab) paste(text string) {
 // refresh reloads the page as the browser's button does.
 func (b *tab) refresh() {
 	b.t.Helper()
+	b.waitStepBack()
 	b.eval(`window.stale = true`)
 	devTools(b, page.Reload, page.ReloadParams{})
 	b.wait(`!window.stale && document.querySelector("h1") && ` + settledJS + ` && !document.querySelector(".panel[aria-busy]")`)

@@ -164,6 +164,7 @@ func TestWebKit(t *testing.T) {
 	w.post("/url", object{"url": "http://" + node.HTTP + invite(t, node, "ann")})
 	w.write("form:not([hidden]) #password", password+enter)
 	w.click("dialog[open] .plain") // a newcomer is asked to install the page
+	w.waitFor(noSheetJS, "true")
 	if _, err := w.try("DELETE", "/cookie", nil); err != nil {
 		t.Fatal(err)
 	}
