@@ -3,11 +3,19 @@ package browser_test
 import (
 	"fmt"
 	"testing"
+	"time"
 
 	"github.com/chromedp/cdproto/emulation"
 	"github.com/chromedp/cdproto/input"
 	"github.com/chromedp/chromedp/kb"
 )
+
+// restAndLift stops the fingers and lifts them. A moving finger would start a fling, and Chromium drops the tap that ends one.
+func (b *tab) restAndLift() {
+	b.t.Helper()
+	time.Sleep(150 * time.Millisecond)
+	b.fingerAt(input.DispatchTouchEventTypeTouchEnd)
+}
 
 // pinch moves two fingers, which lie side by side around a point, from one distance to another.
 func (b *tab) pinch(x, y, from, to float64) {
@@ -18,7 +26,7 @@ func (b *tab) pinch(x, y, from, to float64) {
 		devTools(b, input.DispatchTouchEvent, input.DispatchTouchEventParams{Type: kind, TouchPoints: points})
 		kind = input.DispatchTouchEventTypeTouchMove
 	}
-	b.fingerAt(input.DispatchTouchEventTypeTouchEnd)
+	b.restAndLift()
 }
 
 func TestZoomAndMoveAPhoto(t *testing.T) {
@@ -45,7 +53,7 @@ func TestZoomAndMoveAPhoto(t *testing.T) {
 	drag := func(dx, dy float64) {
 		b.fingerDown(x, y)
 		b.slide(x, y, dx, dy)
-		b.fingerAt(input.DispatchTouchEventTypeTouchEnd)
+		b.restAndLift()
 	}
 	b.pinch(x, y, 60, 240)
 	waitView(4, 0, 0)
