@@ -1,6 +1,9 @@
 package browser_test
 
 import (
+	"crypto/rand"
+	"crypto/rsa"
+	"crypto/x509"
 	"encoding/json"
 	"encoding/pem"
 	"fmt"
@@ -31,11 +34,23 @@ OFFLINE_MODE = true
 DB_TYPE = sqlite3
 [security]
 INSTALL_LOCK = true
-[oauth2]
-JWT_SIGNING_ALGORITHM = ES256
 [cron.update_checker]
 ENABLED = false
 `
+
+// writeGiteaKey gives Gitea an RSA key for its tokens, because it takes seconds to make its own.
+// ES256 would fail for one key in 128: Gitea drops the leading zero of a coordinate, against RFC 7518, section 6.2.1.2.
+func writeGiteaKey(t *testing.T, dir string) {
+	t.Helper()
+	key, err := rsa.GenerateKey(rand.Reader, 2048)
+	must(t, err)
+	der, err := x509.MarshalPKCS8PrivateKey(key)
+	must(t, err)
+
+	path := filepath.Join(dir, "data", "jwt", "private.pem")
+	must(t, os.MkdirAll(filepath.Dir(path), 0o700))
+	must(t, os.WriteFile(path, pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: der}), 0o600))
+}
 
 // startGitea starts Gitea behind HTTPS, with the users bob and eve.
 func startGitea(t *testing.T) *httptest.Server {
@@ -51,6 +66,7 @@ func startGitea(t *testing.T) *httptest.Server {
 	t.Cleanup(func() { front.CloseClientConnections(); front.Close() })
 	config := filepath.Join(dir, "app.ini")
 	must(t, os.WriteFile(config, fmt.Appendf(nil, giteaConfig, addr[strings.LastIndex(addr, ":")+1:], front.URL), 0o600))
+	writeGiteaKey(t, dir)
 	gitea := func(line string) *exec.Cmd {
 		cmd := exec.Command("gitea", append(strings.Fields(line), "--work-path", dir, "--config", config)...)
 		cmd.Env = append(os.Environ(), "HOME="+dir)
