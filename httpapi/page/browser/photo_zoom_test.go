@@ -13,8 +13,12 @@ import (
 // restAndLift stops the fingers and lifts them. A moving finger would start a fling, and Chromium drops the tap that ends one.
 func (b *tab) restAndLift() {
 	b.t.Helper()
-	time.Sleep(150 * time.Millisecond)
-	b.fingerAt(input.DispatchTouchEventTypeTouchEnd)
+	afterRest := time.Now().Add(150 * time.Millisecond) // the browser takes the speed from the times of the events
+	devTools(b, input.DispatchTouchEvent, input.DispatchTouchEventParams{
+		Type:        input.DispatchTouchEventTypeTouchEnd,
+		TouchPoints: []*input.TouchPoint{},
+		Timestamp:   input.TimeSinceEpoch(afterRest.UnixMilli()) / 1000,
+	})
 }
 
 // pinch moves two fingers, which lie side by side around a point, from one distance to another.
