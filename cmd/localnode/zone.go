@@ -9,5 +9,9 @@ import (
 // so that they never cross midnight.
 func Noon() *time.Location {
 	west := time.Now().UTC().Hour() - 12
+	if west == 0 {
+		// A browser reports Etc/GMT+0 as UTC, which the page takes for a hidden zone. Abidjan has the same time all year.
+		return time.FixedZone("Africa/Abidjan", 0)
+	}
 	return time.FixedZone(fmt.Sprintf("Etc/GMT%+d", west), -west*3600)
 }

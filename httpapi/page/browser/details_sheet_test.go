@@ -171,9 +171,6 @@ func TestDetailsByFinger(t *testing.T) {
 		want(1, "date time", day(8)+" 19:00")
 		next := func() string {
 			first := call(t, node, "GET", "/v1/lists/home/entries/1/occurrences", nil)["occurrences"].([]any)[0].(map[string]any)
-			if first["tz"] == "UTC" && zone.String() == "Etc/GMT+0" { // the browser has another name for the list's zone
-				delete(first, "tz")
-			}
 			return fmt.Sprint(first)
 		}
 		b.touchMiddle(`aside [data-field="date"] button`)

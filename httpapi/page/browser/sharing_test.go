@@ -42,10 +42,11 @@ func signIn(t testing.TB, browser context.Context, origin string, nodes []*local
 }
 
 // waitOwnZone waits until the first visit has stored the person's time zone. A list that is shared before that keeps UTC.
+// The page stores a newcomer's default reminder first, so a test may change that afterwards.
 func (b *tab) waitOwnZone() {
 	b.t.Helper()
 	const settled = `fetch("/v1/preferences").then(async (r) => Boolean((await r.json()).tz) ||
-		Number(r.headers.get("Todod-Cluster-Version")) < 2 || Intl.DateTimeFormat().resolvedOptions().timeZone === "UTC")`
+		Number(r.headers.get("Todod-Cluster-Version")) < 2)`
 	waitFor(b.t, "true", func() string { return b.eval(settled) })
 }
 
