@@ -1,6 +1,7 @@
 package e2e_test
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"os"
@@ -9,6 +10,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"syscall"
 	"testing"
 	"time"
 
@@ -55,6 +57,20 @@ func (m *machine) destroy() {
 	m.powerOff()
 	<-m.node.Ended
 	must(m.t, errors.Join(os.RemoveAll(filepath.Join(m.dir, "data")), os.RemoveAll(filepath.Join(m.dir, "backups"))))
+}
+
+// terminate sends SIGTERM to the node and expects a clean exit. The node then ends a running restic, which would outlive a
+// killed node and write into a folder that the test is removing.
+func (m *machine) terminate() {
+	m.t.Helper()
+	ctx, cancel := context.WithTimeout(m.t.Context(), waitTimeout)
+	defer cancel()
+	m.node.Signal(syscall.SIGTERM)
+	code, err := m.node.Wait(ctx)
+	must(m.t, err)
+	if code != 0 {
+		m.t.Errorf("the node on %s ended with %d after SIGTERM", m.name, code)
+	}
 }
 
 // setUpHome runs the manual's setup for a DNS command, and starts keepalived as systemd would.
@@ -186,6 +202,9 @@ func TestHomeWithoutAnOpenPort(t *testing.T) {
 		if env, _ := os.ReadFile(filepath.Join(at.dir, "hook.env")); regexp.MustCompile("RESTIC_|AWS_|TODOD_").Match(env) || at == spares[0] && len(env) == 0 {
 			t.Errorf("the environment of the hook on %s:\n%s", at.name, env)
 		}
+	}
+	for _, at := range spares {
+		at.terminate()
 	}
 }
 
