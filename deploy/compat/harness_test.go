@@ -31,11 +31,12 @@ const (
 	format2 release = "0b256f2a"
 	format3 release = "c61a093d"
 	format4 release = "f42f5bcc"
+	format5 release = "775bee64"
 	current release = "current"
 )
 
 var (
-	releases = []release{format0, format1, format2, format3, format4}
+	releases = []release{format0, format1, format2, format3, format4, format5}
 	root, _  = filepath.Abs("../..")
 )
 
