@@ -40,7 +40,7 @@ SLOW_IN  = $(sort $(dir $(shell grep -rlwE --include='*_test.go' '^func $(call m
 # The packages whose tests start no program. Only for them does Go's test cache see every input.
 CACHED   = $(shell go list -f '{{.ImportPath}} {{.TestImports}} {{.XTestImports}}' ./... | grep -Ev 'os/exec|/localnode|/clitest|/need' | cut -d' ' -f1)
 # It runs a command, and then lists the tests that were skipped because this machine lacks something.
-REPORT   = deploy/internal/need/report
+REPORT   = deploy/need/report
 # The race detector can find nothing in these: they only run programs that are built without it, or run in one goroutine.
 NORACE   = todod/(cmd/internal/calendartest|deploy|deploy/internal/typecheck|deploy/lint|deploy/planted|httpapi/page/.*|fsm/todo|fsm/todo/quick|fsm/todo/recur|httpapi/format)
 # Programs do not sleep a second before they exit. The arithmetic of TLS handshakes and of password hashes shares no memory, so it is not instrumented.
@@ -211,7 +211,7 @@ pictures: ## take the pictures of the web page in the README again
 		cp "$$dir/TestReadmePhone-$$colours.png" deploy/pictures/phone-$$colours.png; done
 
 build: ## build bin/todod and bin/todo, static
-	go build $(if $(VERSION),-ldflags='-X todod/cmd/internal/cli.version=$(VERSION)') -o bin/ ./cmd/...
+	go build $(if $(VERSION),-ldflags='-X todod/cmd/internal/cli.version=$(VERSION)') -o bin/ ./cmd/todo ./cmd/todod
 
 # Under sudo this installs what `make build` made, because root often has no Go.
 install: $(if $(and $(SUDO_USER),$(wildcard bin/todod)),,build) ## install programs, manual pages and completions in PREFIX (/usr/local)

@@ -9,7 +9,7 @@ COPY go.mod go.sum ./
 RUN go mod download
 COPY . .
 ARG VERSION
-RUN CGO_ENABLED=0 go build -trimpath -ldflags="-s -X todod/cmd/internal/cli.version=$VERSION" -o /out/ ./cmd/...
+RUN CGO_ENABLED=0 go build -trimpath -ldflags="-s -X todod/cmd/internal/cli.version=$VERSION" -o /out/ ./cmd/todo ./cmd/todod
 # A volume inherits the owner of its mount point. Create that folder here, because scratch has no mkdir.
 RUN mkdir /out/data
 

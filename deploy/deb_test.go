@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"todod/deploy/internal/need"
+	"todod/deploy/need"
 )
 
 // A release is built, and its package is installed into a folder with dpkg. In that mode its scripts leave this machine's services

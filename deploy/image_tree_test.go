@@ -19,7 +19,7 @@ import (
 	"time"
 
 	"todod/cmd/localnode"
-	"todod/deploy/internal/need"
+	"todod/deploy/need"
 )
 
 // imageTree is the file tree of the container image. Its commands run in a chroot, with the image's user and environment.

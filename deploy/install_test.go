@@ -9,7 +9,7 @@ import (
 	"strings"
 	"testing"
 
-	"todod/deploy/internal/need"
+	"todod/deploy/need"
 )
 
 // wantInstalled checks the programs below a prefix, their manual pages and their completions.

@@ -9,7 +9,7 @@ import (
 	"testing"
 	"time"
 
-	"todod/deploy/internal/need"
+	"todod/deploy/need"
 )
 
 // sshProgram stands in for ssh and systemd. A machine is a folder with the node's files, its settings and its log.

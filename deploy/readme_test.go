@@ -12,7 +12,7 @@ import (
 	"testing"
 	"time"
 
-	"todod/deploy/internal/need"
+	"todod/deploy/need"
 )
 
 func needCurl(t *testing.T) {

@@ -13,7 +13,7 @@ import (
 	"strings"
 	"testing"
 
-	"todod/deploy/internal/need"
+	"todod/deploy/need"
 )
 
 // datedRestic runs the real restic, and dates its snapshots by $DAY. It runs $INSTEAD in place of the command $BREAK.

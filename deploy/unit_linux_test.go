@@ -14,7 +14,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"todod/cmd/localnode"
-	"todod/deploy/internal/need"
+	"todod/deploy/need"
 )
 
 // restrictFamilies lets the calling thread and its children open sockets of the named families only. Like systemd's

@@ -13,7 +13,7 @@ import (
 	"testing"
 	"time"
 
-	"todod/deploy/internal/need"
+	"todod/deploy/need"
 	"todod/server/nodeerr"
 )
 

@@ -13,7 +13,7 @@ import (
 	"testing"
 	"time"
 
-	"todod/httpapi/internal/need"
+	"todod/deploy/need"
 )
 
 // visible returns the fields that clients can see, and the alarms. Clients get UNTIL in the type of DTSTART, so they cannot see its own.

@@ -17,9 +17,9 @@ import (
 
 	"github.com/hashicorp/raft"
 
+	"todod/deploy/need"
 	"todod/fsm"
 	"todod/server/datadir"
-	"todod/server/internal/need"
 	"todod/server/nodeerr"
 	"todod/server/offline"
 	"todod/server/raftlog/raftlogtest"

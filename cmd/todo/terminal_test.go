@@ -19,7 +19,7 @@ import (
 	"github.com/creack/pty"
 
 	"todod/cmd/internal/cli"
-	"todod/cmd/internal/need"
+	"todod/deploy/need"
 	"todod/httpapi/api"
 )
 

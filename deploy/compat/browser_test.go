@@ -11,7 +11,7 @@ import (
 
 	"github.com/chromedp/chromedp"
 
-	"todod/deploy/internal/need"
+	"todod/deploy/need"
 	"todod/httpapi/api"
 )
 

@@ -14,7 +14,7 @@ import (
 	"testing"
 
 	"todod/cmd/localnode"
-	"todod/deploy/internal/need"
+	"todod/deploy/need"
 	"todod/httpapi/api"
 )
 

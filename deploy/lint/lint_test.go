@@ -17,7 +17,7 @@ import (
 	"strings"
 	"testing"
 
-	"todod/deploy/internal/need"
+	"todod/deploy/need"
 )
 
 const root = "../.."
@@ -103,7 +103,7 @@ var layers = map[string][]string{
 	"todod/httpapi/strict":       {"todod/fsm/todo"},
 	"todod/httpapi/search":       {"todod/fsm", "todod/fsm/todo", "todod/fsm/todo/fold"},
 	"todod/cmd/internal/cli":     {"todod/httpapi/api", "todod/server/dial", "todod/fsm/todo"},
-	"todod/cmd/internal/clitest": {"todod/cmd/internal/need", "todod/cmd/localnode", "todod/httpapi/api"},
+	"todod/cmd/internal/clitest": {"todod/deploy/need", "todod/cmd/localnode", "todod/httpapi/api"},
 	"todod/cmd/localnode":        {"todod/httpapi/api"},
 	"todod/cmd/chart":            {},
 	"todod/cmd/todod": {"todod/httpapi", "todod/httpapi/https", "todod/server", "todod/server/datadir", "todod/server/dial", "todod/server/joining", "todod/server/jointoken", "todod/server/peer", "todod/server/nodeerr", "todod/server/offline", "todod/fsm", "todod/fsm/todo", "todod/httpapi/api",
@@ -118,6 +118,7 @@ var layers = map[string][]string{
 	// chaos reads Raft logs from disk and uses the API for everything else.
 	"todod/deploy/chaos":         {"todod/cmd/localnode", "todod/cmd/chart", "todod/fsm", "todod/fsm/boltfile", "todod/server/raftlog", "todod/server/raftlog/raftlogtest", "todod/httpapi/api", "todod/deploy/chaos/cable", "todod/deploy/chaos/history"},
 	"todod/deploy/chaos/cable":   {},
+	"todod/deploy/need":          {},
 	"todod/deploy/chaos/history": {},
 }
 

@@ -17,7 +17,7 @@ import (
 	"strings"
 	"testing"
 
-	"todod/deploy/internal/need"
+	"todod/deploy/need"
 )
 
 // Every patch still applies, and the result has no type error. Checking types is much cheaper than a build.

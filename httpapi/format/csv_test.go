@@ -11,7 +11,7 @@ import (
 
 	"pgregory.net/rapid"
 
-	"todod/httpapi/internal/need"
+	"todod/deploy/need"
 )
 
 func TestCSVRoundTrip(t *testing.T) {

@@ -10,7 +10,7 @@ import (
 	"testing"
 	"time"
 
-	"todod/httpapi/internal/need"
+	"todod/deploy/need"
 )
 
 func TestTaskwarriorRoundTrip(t *testing.T) {

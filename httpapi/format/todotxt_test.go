@@ -9,8 +9,8 @@ import (
 	"testing"
 	"time"
 
+	"todod/deploy/need"
 	"todod/fsm/todo"
-	"todod/httpapi/internal/need"
 )
 
 func TestTodoTxtRoundTrip(t *testing.T) {

@@ -26,8 +26,8 @@ import (
 
 	"github.com/mholt/acmez/v3/acme"
 
+	"todod/deploy/need"
 	"todod/fsm"
-	"todod/httpapi/internal/need"
 	"todod/server"
 )
 

@@ -16,7 +16,7 @@ import (
 	"time"
 
 	"todod/cmd/localnode"
-	"todod/httpapi/internal/need"
+	"todod/deploy/need"
 )
 
 // pebble is an ACME server for tests, by the makers of Let's Encrypt.

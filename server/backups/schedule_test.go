@@ -19,9 +19,9 @@ import (
 
 	"github.com/hashicorp/raft"
 
+	"todod/deploy/need"
 	"todod/fsm"
 	"todod/fsm/todo"
-	"todod/server/internal/need"
 )
 
 const day = 24 * time.Hour

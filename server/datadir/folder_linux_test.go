@@ -8,7 +8,7 @@ import (
 	"syscall"
 	"testing"
 
-	"todod/server/internal/need"
+	"todod/deploy/need"
 )
 
 // A node without --id must not skip an unreadable folder and create a new cluster beside it.

@@ -11,7 +11,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"todod/server/internal/need"
+	"todod/deploy/need"
 )
 
 // dropPackets attaches a socket filter that drops all incoming packets, like a firewall that has lost the connection's state.

@@ -9,7 +9,7 @@ import (
 	"syscall"
 	"testing"
 
-	"todod/cmd/internal/need"
+	"todod/deploy/need"
 )
 
 func saveText(path, text string) error {

@@ -17,8 +17,8 @@ import (
 
 	"github.com/rogpeppe/go-internal/testscript"
 
-	"todod/cmd/internal/need"
 	"todod/cmd/localnode"
+	"todod/deploy/need"
 	"todod/httpapi/api"
 )
 

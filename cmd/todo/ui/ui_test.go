@@ -21,8 +21,8 @@ import (
 	tea "charm.land/bubbletea/v2"
 
 	"todod/cmd/internal/cli"
-	"todod/cmd/internal/need"
 	"todod/cmd/todo/journal"
+	"todod/deploy/need"
 	"todod/fsm/todo/quick"
 	"todod/httpapi/api"
 )

@@ -8,8 +8,8 @@ import (
 	"testing"
 	"time"
 
-	"todod/cmd/internal/need"
 	"todod/cmd/localnode"
+	"todod/deploy/need"
 )
 
 // pebble is an ACME server for tests, by the makers of Let's Encrypt.

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"todod/cmd/internal/need"
+	"todod/deploy/need"
 )
 
 // device is a folder in which programs keep their settings and their copies of the lists.

@@ -16,7 +16,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"todod/cmd/internal/need"
+	"todod/deploy/need"
 )
 
 const (

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"todod/cmd/internal/need"
+	"todod/deploy/need"
 )
 
 // evolution-data-server lists, completes, edits, deletes and creates to-dos.

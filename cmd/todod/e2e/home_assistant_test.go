@@ -4,7 +4,7 @@ import (
 	"encoding/json"
 	"testing"
 
-	"todod/cmd/internal/need"
+	"todod/deploy/need"
 	"todod/httpapi/api"
 )
 

@@ -14,7 +14,7 @@ import (
 	"testing"
 	"time"
 
-	"todod/cmd/internal/need"
+	"todod/deploy/need"
 )
 
 // homeCertificatesLast is short, so that the test sees renewals. They begin at half time.

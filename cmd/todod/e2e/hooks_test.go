@@ -11,7 +11,7 @@ import (
 	"sync"
 	"testing"
 
-	"todod/cmd/internal/need"
+	"todod/deploy/need"
 	"todod/httpapi/api"
 )
 

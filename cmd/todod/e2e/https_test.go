@@ -10,7 +10,7 @@ import (
 	"testing"
 	"time"
 
-	"todod/cmd/internal/need"
+	"todod/deploy/need"
 )
 
 // nonLoopbackAddr returns a non-loopback address of this machine with a free port.

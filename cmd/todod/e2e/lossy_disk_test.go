@@ -15,7 +15,7 @@ import (
 	"github.com/hanwen/go-fuse/v2/fs"
 	"github.com/hanwen/go-fuse/v2/fuse"
 
-	"todod/cmd/internal/need"
+	"todod/deploy/need"
 )
 
 // lossyDisk is a FUSE disk that gives only the durability that POSIX guarantees. Writes are visible immediately, but only synced

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"todod/cmd/internal/need"
+	"todod/deploy/need"
 	"todod/httpapi/api"
 )
 

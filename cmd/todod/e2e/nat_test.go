@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"todod/cmd/internal/need"
+	"todod/deploy/need"
 )
 
 // A cloud machine's public address often belongs to a NAT router. setup detects whether the peer port is open there.

@@ -12,7 +12,7 @@ import (
 	"strings"
 	"testing"
 
-	"todod/cmd/internal/need"
+	"todod/deploy/need"
 )
 
 // offSite is a machine with a restic repository, on which the lines of the manual run.

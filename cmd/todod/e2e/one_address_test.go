@@ -8,8 +8,8 @@ import (
 	"strings"
 	"testing"
 
-	"todod/cmd/internal/need"
 	"todod/cmd/localnode"
+	"todod/deploy/need"
 )
 
 const (

@@ -22,7 +22,7 @@ import (
 	"github.com/chromedp/chromedp"
 	"github.com/chromedp/chromedp/kb"
 
-	"todod/cmd/internal/need"
+	"todod/deploy/need"
 )
 
 const (

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"todod/cmd/internal/need"
+	"todod/deploy/need"
 )
 
 // A machine may lose power right after setup. The command and the node sync each file that they write, and then its folder.

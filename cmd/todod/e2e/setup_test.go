@@ -12,8 +12,8 @@ import (
 	"testing"
 	"time"
 
-	"todod/cmd/internal/need"
 	"todod/cmd/localnode"
+	"todod/deploy/need"
 )
 
 // machine is a network namespace with its own IP address that runs a node.

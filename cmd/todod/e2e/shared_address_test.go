@@ -9,7 +9,7 @@ import (
 	"syscall"
 	"testing"
 
-	"todod/cmd/internal/need"
+	"todod/deploy/need"
 )
 
 // newHome returns three machines that share an address, and a fourth for clients. n1 holds the address.

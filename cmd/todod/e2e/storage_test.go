@@ -11,8 +11,8 @@ import (
 	"testing"
 	"time"
 
-	"todod/cmd/internal/need"
 	"todod/cmd/localnode"
+	"todod/deploy/need"
 	"todod/httpapi/api"
 	"todod/server/diskmeter"
 )

@@ -7,7 +7,7 @@ import (
 	"os"
 	"testing"
 
-	"todod/cmd/internal/need"
+	"todod/deploy/need"
 )
 
 func needLinux(t *testing.T) {

@@ -16,7 +16,7 @@ import (
 	"testing"
 	"time"
 
-	"todod/cmd/internal/need"
+	"todod/deploy/need"
 	"todod/httpapi/api"
 )
 

@@ -8,7 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"todod/deploy/internal/need"
+	"todod/deploy/need"
 )
 
 // Both ends are in this process, so the order in which the proxies ask for the pid decides which node dials: one has a pid,

@@ -15,7 +15,7 @@ import (
 	"github.com/chromedp/chromedp/kb"
 
 	"todod/cmd/localnode"
-	"todod/httpapi/internal/need"
+	"todod/deploy/need"
 )
 
 // addSampleData adds realistic lists and to-dos.

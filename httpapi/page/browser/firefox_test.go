@@ -12,7 +12,7 @@ import (
 	"testing"
 	"time"
 
-	"todod/httpapi/internal/need"
+	"todod/deploy/need"
 )
 
 // firefox drives a Firefox over Marionette, its own protocol for WebDriver commands.

@@ -28,7 +28,7 @@ import (
 	"github.com/chromedp/chromedp/kb"
 
 	"todod/cmd/localnode"
-	"todod/httpapi/internal/need"
+	"todod/deploy/need"
 )
 
 // waitTimeout is how long a test waits without seeing any progress. On an idle machine all of it happens within milliseconds.

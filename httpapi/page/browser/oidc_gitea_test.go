@@ -20,7 +20,7 @@ import (
 	"github.com/chromedp/cdproto/security"
 
 	"todod/cmd/localnode"
-	"todod/httpapi/internal/need"
+	"todod/deploy/need"
 )
 
 const giteaConfig = `I_AM_BEING_UNSAFE_RUNNING_AS_ROOT = true

@@ -18,7 +18,7 @@ import (
 	"github.com/chromedp/chromedp/kb"
 
 	"todod/cmd/localnode"
-	"todod/httpapi/internal/need"
+	"todod/deploy/need"
 	"todod/server"
 )
 

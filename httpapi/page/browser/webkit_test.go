@@ -15,7 +15,7 @@ import (
 	"testing"
 	"time"
 
-	"todod/httpapi/internal/need"
+	"todod/deploy/need"
 )
 
 // webKit drives the browser of WebKitGTK, which has Safari's engine, over the W3C WebDriver protocol.

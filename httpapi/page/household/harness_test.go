@@ -18,7 +18,7 @@ import (
 	"github.com/evanw/esbuild/pkg/api"
 
 	"todod/cmd/localnode"
-	"todod/httpapi/internal/need"
+	"todod/deploy/need"
 	"todod/httpapi/page/internal/texts"
 )
 

@@ -8,7 +8,7 @@ import (
 
 	"github.com/evanw/esbuild/pkg/api"
 
-	"todod/httpapi/internal/need"
+	"todod/deploy/need"
 	"todod/httpapi/page/internal/texts"
 )
 

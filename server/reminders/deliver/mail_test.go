@@ -15,8 +15,8 @@ import (
 	"strings"
 	"testing"
 
+	"todod/deploy/need"
 	"todod/fsm"
-	"todod/server/internal/need"
 	"todod/server/reminders"
 )
 

@@ -13,9 +13,9 @@ import (
 	"time"
 
 	"todod/cmd/internal/cli"
-	"todod/cmd/internal/need"
 	"todod/cmd/localnode"
 	"todod/deploy/chaos/cable"
+	"todod/deploy/need"
 )
 
 // measuredProgram returns the todod at $BENCH_TODOD, else one built from this tree.

@@ -3,8 +3,7 @@
 // The test is skipped, and a line is added to the file that TODOD_TEST_SKIPS names. make prints a summary of that file.
 // With TODOD_TEST_STRICT=1, a missing Debian package or a failed download fails the test instead.
 //
-// Go shows an internal package only to its own tree. So cmd, httpapi and server each have a symbolic link to this file,
-// which is in deploy/internal/need.
+// The tests of every top-level folder use this package, so it is not internal. The programs do not link it.
 package need
 
 import (

@@ -1,1 +1,0 @@
-../../../deploy/internal/need/need.go
