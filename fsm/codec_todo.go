@@ -271,6 +271,9 @@ const (
 	opDefaultReminder = 18
 
 	opKey = 25
+
+	opCreate    = 26
+	opMissingOK = 27
 )
 
 func appendOperands(b []byte, op *todo.Op) []byte {
@@ -294,9 +297,7 @@ func appendOperands(b []byte, op *todo.Op) []byte {
 	}
 	b = appendNumber(b, opMade, uint64(op.Made))
 	b = appendNumber(b, opAction, uint64(op.Action))
-	if op.DefaultReminder {
-		b = appendNumber(b, opDefaultReminder, 1)
-	}
+	b = appendFlag(b, opDefaultReminder, op.DefaultReminder)
 	b = appendNumber(b, opSeen, op.Seen)
 	if f := op.ListFields; f != nil {
 		b = appendText(b, opList, string(appendListFields(nil, f)))
@@ -310,7 +311,23 @@ func appendOperands(b []byte, op *todo.Op) []byte {
 	b = appendText(b, opComments, string(appendComments(nil, op.Comments)))
 	b = appendNumber(b, opComment, op.Comment)
 	b = appendText(b, opKey, op.Key)
+	b = appendFlag(b, opCreate, op.Create)
+	b = appendFlag(b, opMissingOK, op.MissingOK)
 	return append(b, 0)
+}
+
+// appendFlag appends an operand that is true as the number 1.
+func appendFlag(b []byte, number byte, on bool) []byte {
+	if !on {
+		return b
+	}
+	return appendNumber(b, number, 1)
+}
+
+// flag reads the value that appendFlag wrote.
+func (r *reader) flag() bool {
+	r.bad = r.nonzero() != 1 || r.bad
+	return true
 }
 
 func (r *reader) operands(op *todo.Op) {
@@ -345,8 +362,11 @@ func (r *reader) operands(op *todo.Op) {
 		case opAction:
 			op.Action = todo.Action(in.small())
 		case opDefaultReminder:
-			op.DefaultReminder = true
-			in.bad = in.nonzero() != 1 || in.bad
+			op.DefaultReminder = in.flag()
+		case opCreate:
+			op.Create = in.flag()
+		case opMissingOK:
+			op.MissingOK = in.flag()
 		case opWhere:
 			op.Where.Rel = todo.Rel(in.small())
 			op.Where.Neighbor = in.uvarint()

@@ -261,7 +261,7 @@ func TestGoldenHistory(t *testing.T) {
 			}
 		}
 	}
-	for kind := todo.Add; kind <= todo.DeleteComment; kind++ {
+	for kind := todo.Add; kind <= todo.Check; kind++ {
 		if !logged[kind] {
 			t.Errorf("no operation of kind %d", kind)
 		}

@@ -22,6 +22,16 @@ func goldenKeys(n *node) {
 	n.do(as("kay", onlyNew), as("kay", taken))
 	n.do(as("kay", deleteKeyOp("keys", "a/b"), todo.Op{Kind: todo.Purge, List: "keys", IDOf: 1}, putKeyOp("keys", "c", "third")))
 	n.do(keyed(as("kay", putKeyOp("keys", "a/b", "first")), "the key of a put"))
+	goldenMissingKeys(n)
+}
+
+// goldenMissingKeys applies the operations that accept a missing to-do.
+func goldenMissingKeys(n *node) {
+	create := todo.Op{Kind: todo.Patch, List: "keys", Key: "d", Create: true, Fields: todo.Fields{Set: todo.FieldTitle, Title: "fourth"}}
+	absent := todo.Op{Kind: todo.Check, List: "keys", Key: "d", If: todo.Condition{NoneMatch: []todo.ETag{todo.AnyETag}}}
+	drop := todo.Op{Kind: todo.Delete, List: "keys", Key: "never", MissingOK: true}
+	n.do(keyed(as("kay", absent, create, drop), "the key of a sync"), as("kay", absent, create))
+	n.do(keyed(as("kay", todo.Op{Kind: todo.Check, List: "keys", Key: "d"}, create, drop), "the key of another sync"))
 }
 
 // A proposer pins the rev that it read by key. Whatever else the key names by then must not get its result.

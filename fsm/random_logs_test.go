@@ -58,7 +58,7 @@ func TestRandomLogs(t *testing.T) {
 	if ran < 2*len(logPlans) {
 		return
 	}
-	for _, what := range slices.Concat(keysAsAny(commandGenerators), keysAsAny(opGenerators)) {
+	for _, what := range slices.Concat(keysAsAny(commandGenerators), keysAsAny(opGenerators), []any{patchCreated, deletedNothing}) {
 		if t.Logf("%T %v succeeded %d times", what, what, succeeded[what]); succeeded[what] == 0 {
 			t.Errorf("no %T %v succeeded: give its generator better values or more weight", what, what)
 		}

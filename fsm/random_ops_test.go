@@ -26,6 +26,7 @@ var opGenerators = map[todo.Kind]opGenerator{
 	todo.Put:     {3, func(g *randomLog, op *todo.Op) { op.Fields = g.fields(op.ID) }},
 	todo.Patch:   {12, (*randomLog).fillPatch},
 	todo.Delete:  {9, func(*randomLog, *todo.Op) {}},
+	todo.Check:   {3, func(*randomLog, *todo.Op) {}},
 	todo.Untrash: {3, func(g *randomLog, op *todo.Op) { op.ID = g.trashedID(op.List) }},
 	todo.Purge:   {5, func(g *randomLog, op *todo.Op) { op.ID = g.trashedID(op.List) }},
 	todo.Move:    {10, func(g *randomLog, op *todo.Op) { op.To = g.list() }},
@@ -59,19 +60,21 @@ var opGenerators = map[todo.Kind]opGenerator{
 func (g *randomLog) op(inBatch bool) todo.Op {
 	for {
 		op := todo.Op{Kind: weighted(g, g.ops, func(o opGenerator) int { return o.weight }), List: g.list()}
-		if inBatch && (op.Kind == todo.Undo || op.Kind >= todo.UntrashList) {
+		if inBatch && op.Kind.StandsAlone() {
 			continue
 		}
 		op.ID = g.id(op.List)
 		g.ops[op.Kind].fill(g, &op)
 		g.mayUseKey(&op)
+		g.mayAcceptMissing(&op)
 		return op
 	}
 }
 
 // mayUseKey lets some operations name their to-do by one of a few keys, and gives some of those a condition.
 func (g *randomLog) mayUseKey(op *todo.Op) {
-	takesKey := op.Kind == todo.Put || op.Kind == todo.Delete || op.Kind == todo.Patch && op.Action == 0 && op.Seen == 0
+	plainPatch := op.Kind == todo.Patch && op.Action == 0 && op.Seen == 0
+	takesKey := op.Kind == todo.Put || op.Kind == todo.Delete || op.Kind == todo.Check || plainPatch
 	if g.r.GroupVersion() < 5 || !takesKey || op.Kind != todo.Put && !g.oneIn(3) || g.oneIn(4) {
 		return
 	}
@@ -83,6 +86,18 @@ func (g *randomLog) mayUseKey(op *todo.Op) {
 		g.read(func(v *View) {
 			op.If.Match = []todo.ETag{{Epoch: v.Epoch(), Rev: first(v.UID(op.List, op.Key)).Rev}}
 		})
+	}
+}
+
+// mayAcceptMissing lets some deletes accept a missing to-do, and some patches create theirs.
+func (g *randomLog) mayAcceptMissing(op *todo.Op) {
+	if g.r.GroupVersion() < 6 || g.oneIn(3) {
+		return
+	}
+	op.MissingOK = op.Kind == todo.Delete
+	op.Create = op.Kind == todo.Patch && op.Key != ""
+	if op.Create && !g.oneIn(4) {
+		op.Fields.Set |= todo.FieldTitle
 	}
 }
 
@@ -248,6 +263,7 @@ func (g *randomLog) sendOps(c Command, ops []todo.Op) Result {
 	if checkMove(res); res.Code != todo.OK {
 		return res
 	}
+	g.checkAcceptedMissing(ops, &res)
 	for i, op := range ops {
 		if g.succeeded[op.Kind]++; op.Kind == todo.Move && i > 0 && res.Rev > 0 {
 			g.movesAgain[res.Rev] = true
@@ -256,4 +272,35 @@ func (g *randomLog) sendOps(c Command, ops []todo.Op) Result {
 		g.mayLackPayer = g.mayLackPayer || freesName && i < len(ops)-1
 	}
 	return res
+}
+
+// The outcomes on missing to-dos that TestRandomLogs must reach.
+const (
+	patchCreated   = "patch that created its to-do"
+	deletedNothing = "delete of a missing to-do"
+)
+
+// checkAcceptedMissing checks the result of each operation that may have met a missing to-do, and counts those that did.
+func (g *randomLog) checkAcceptedMissing(ops []todo.Op, res *Result) {
+	if ops[0].Kind == todo.Undo || res.Elided {
+		return
+	}
+	if len(res.Items) != len(ops) {
+		g.t.Fatalf("entry %d: %d operations have %d items", len(g.log), len(ops), len(res.Items))
+	}
+	for i, op := range ops {
+		item := res.Items[i]
+		switch {
+		case op.Kind == todo.Check && item.Changed:
+			g.t.Fatalf("entry %d: a check changed %+v", len(g.log), item)
+		case op.MissingOK && item.Changed != (item.Entry.ID != 0):
+			g.t.Fatalf("entry %d: a delete has the result %+v", len(g.log), item)
+		case op.MissingOK && !item.Changed:
+			g.succeeded[deletedNothing]++
+		case op.Create && item.Entry.Title == "":
+			g.t.Fatalf("entry %d: a patch has left a to-do without a title", len(g.log))
+		case op.Create && item.Kind == todo.Add:
+			g.succeeded[patchCreated]++
+		}
+	}
 }

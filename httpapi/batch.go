@@ -20,19 +20,27 @@ var batchRoutes = []route{
 	}},
 }
 
+const (
+	missingOKDoc = "For a delete: go on if the entry is missing or was moved, or if your own list is missing. The result then has no id. " +
+		"A failed condition or right still refuses the batch. Needs cluster version 6."
+	checkDoc = "check has only a key or an id and its conditions, and changes nothing. Without a condition, the entry must exist. " +
+		"It needs the right to write the list, and cluster version 6."
+)
+
 var batchWords = openapi.Words{
 	"if_match":       {Description: "Entity tags as in If-Match. If none matches, the whole batch is refused."},
 	"seen_rev":       {Type: number, Description: "For a patch that only sets done to true: the rev of the entry that the user saw. If the entry was completed, reopened or skipped after that, the patch changes nothing and the batch goes on. The same holds if its repeating parent is at another occurrence than at the time in at. Needs cluster version 4."},
 	"commands":       {Description: "Applied in this order, all or none.", MaxItems: todo.MaxBatch},
-	"op":             {Description: "The operation.", Enum: []any{"add", "put", "patch", "delete", "delete_list", "move", "copy", "place", "restore", "purge", "reopen", "skip", "hand_over"}},
+	"missing_ok":     {Type: truth, Description: missingOKDoc},
+	"op":             {Description: "The operation. " + checkDoc, Enum: []any{"add", "put", "patch", "delete", "delete_list", "move", "copy", "place", "restore", "purge", "reopen", "skip", "hand_over", "check"}},
 	"Command.to":     {Description: "The list that the entry goes to. It is created if it does not exist.", MinLength: 1, MaxLength: todo.MaxListName},
 	"id_of":          {Type: number, Description: "In place of id: the command of this batch, counted from 0, that adds the entry."},
 	"parent_of":      {Type: number, Description: "In place of parent: the command of this batch, counted from 0, that adds it."},
 	"results":        {Description: "One for each command, in order."},
-	"entry":          {Description: "The entry after the change. Absent after a delete."},
+	"entry":          {Description: "The entry after the change. Absent after a delete, and after a check that found none."},
 	"Command":        {Description: "One command of a batch. A patch changes only the fields that it names."},
 	"Command.date":   {Description: "A day, as 2006-01-02. In a patch \"\" removes it.", Pattern: `^([0-9]{4}-[0-9]{2}-[0-9]{2})?$`},
-	"BatchChange.op": {Description: "The operation. keep is what an undo left as it is, because it was changed since. reminder only comes as an event: a reminder of the entry rang, and nothing changed. So do comment and delete_comment, with the new counts in the entry.", Enum: []any{"add", "put", "patch", "delete", "delete_list", "add_list", "patch_list", "restore_list", "purge_list", "move", "copy", "place", "restore", "purge", "share", "keep", "reminder", "comment", "delete_comment"}},
+	"BatchChange.op": {Description: "The operation. keep is what an undo left as it is, because it was changed since. reminder only comes as an event: a reminder of the entry rang, and nothing changed. So do comment and delete_comment, with the new counts in the entry.", Enum: []any{"add", "put", "patch", "delete", "delete_list", "add_list", "patch_list", "restore_list", "purge_list", "move", "copy", "place", "restore", "purge", "share", "keep", "reminder", "comment", "delete_comment", "check"}},
 	"from":           {Description: "Where the entry was moved or copied from."},
 }
 
@@ -85,9 +93,9 @@ func sendResult[Out any](req *request, res *fsm.Result, encode func(*fsm.Result)
 // batchKinds maps op names to kinds.
 var batchKinds = map[string]todo.Kind{"add": todo.Add, "put": todo.Put, "patch": todo.Patch, "delete": todo.Delete, "delete_list": todo.DeleteList,
 	"move": todo.Move, "copy": todo.Copy, "place": todo.Arrange, "restore": todo.Untrash, "purge": todo.Purge,
-	"reopen": todo.Patch, "skip": todo.Patch, "hand_over": todo.Patch}
+	"reopen": todo.Patch, "skip": todo.Patch, "hand_over": todo.Patch, "check": todo.Check}
 
-const batchOps = "add, put, patch, delete, delete_list, move, copy, place, restore, purge, reopen, skip or hand_over"
+const batchOps = "add, put, patch, delete, check, delete_list, move, copy, place, restore, purge, reopen, skip or hand_over"
 
 // refOf converts a 0-based reference to the 1-based form of todo.Op, where 0 means none.
 func refOf(of *uint64) uint64 {
@@ -103,16 +111,16 @@ func batchOp(op *todo.Op, c *api.Command) (err error) {
 	fields := wire.ChangeOf(&c.EntryPatch)
 	op.Kind, op.List, op.ID, op.To = batchKinds[c.Op], c.List, c.ID, c.To
 	op.IDOf, op.ParentOf, op.Seen = refOf(c.IDOf), refOf(c.ParentOf), c.SeenRev
-	op.Key = c.Key
+	op.Key, op.Create, op.MissingOK = c.Key, c.Create, c.MissingOK
 	onEntry := op.Kind != todo.Add && op.Kind != todo.DeleteList
 	takesFields := op.Kind == todo.Add || op.Kind == todo.Put || op.Kind == todo.Patch
 	switch {
 	case op.Kind == 0:
 		return &todo.Invalid{Field: "op", Reason: "must be " + batchOps}
 	case onEntry && c.ID == 0 && c.IDOf == nil && c.Key == "":
-		return &todo.Invalid{Field: "id", Reason: "is missing: name the to-do by id, or by key in a put, patch or delete"}
-	case c.IfNoneMatch != "" && c.Key == "":
-		return &todo.Invalid{Field: "if_none_match", Reason: "belongs to a command with a key"}
+		return &todo.Invalid{Field: "id", Reason: "is missing: name the to-do by id, or by key in a put, patch, delete or check"}
+	case c.IfNoneMatch != "" && c.Key == "" && op.Kind != todo.Check:
+		return &todo.Invalid{Field: "if_none_match", Reason: "belongs to a command with a key, or to a check"}
 	case !onEntry && c.ID != 0:
 		return &todo.Invalid{Field: "id", Reason: "must not be given for " + c.Op}
 	case !onEntry && c.IDOf != nil:

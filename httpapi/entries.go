@@ -163,7 +163,7 @@ func onEntryWith[In any](parse func([]byte, *In) error, operation func(*In) (tod
 			return err
 		}
 		item := &res.Items[0]
-		if item.Kind == todo.Add { // a PUT with a new key
+		if item.Kind == todo.Add { // the key was new
 			req.locate(item)
 			return req.sendItem(http.StatusCreated, &res)
 		}
@@ -214,7 +214,7 @@ func (req *request) drop(ops ...todo.Op) error {
 // writeHere applies an operation to the list or entry in the path, subject to the request's preconditions.
 func (req *request) writeHere(op todo.Op, more ...todo.Op) (res fsm.Result, err error) {
 	op.List, op.ID = req.list, req.id
-	op.Key = req.key
+	op.Key, op.Create = req.key, req.query.is("create")
 	op.DefaultReminder = leavesReminders(&op) && req.asksDefaultReminder()
 	if op.If, err = conditions(req.r.Header); err != nil {
 		return res, err

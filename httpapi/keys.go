@@ -29,6 +29,9 @@ var (
 
 const keyWriteDoc = "If-Match and If-None-Match compare with the entry of the key, and If-Match fails if there is none. It needs cluster version 5."
 
+const createDoc = "For a patch by key: create the entry, and its list, if the key is missing. Otherwise only the given fields change. " +
+	"Without a title, a missing key gets 404. Needs cluster version 6."
+
 var keyRoutes = []route{
 	{http.MethodGet, "/v1/lists/{list}/keys", getKeys, append([]string{"prefix"}, pageParams...), about{
 		id: "listKeys", who: reader, does: "Read a page of the entries that have keys",
@@ -46,10 +49,10 @@ var keyRoutes = []route{
 			"With If-None-Match: * it only creates.\n\n" + keyWriteDoc,
 		how: writes | tagged | upserts, words: keyParamWords, body: api.NewEntry{Title: "Fix the login"}, gives: login, fails: []api.Code{api.CodeNotFound},
 	}},
-	{http.MethodPatch, keyPath, patchEntry, editParams, about{
+	{http.MethodPatch, keyPath, patchEntry, append([]string{"create"}, editParams...), about{
 		id: "patchKey", who: writer, does: "Change some fields of the entry with a key",
-		more: "It changes the entry as patchEntry does.\n\n" + keyWriteDoc,
-		how:  writes | tagged, words: keyParamWords, body: patch{"EntryPatch", api.NewEntry{}, map[string]any{"done": true}}, gives: login, fails: []api.Code{api.CodeNotFound},
+		more: "It changes the entry as patchEntry does. With create, it creates a missing entry, and answers with 201.\n\n" + keyWriteDoc,
+		how:  writes | tagged | upserts, words: keyParamWords, body: patch{"EntryPatch", api.NewEntry{}, map[string]any{"done": true}}, gives: login, fails: []api.Code{api.CodeNotFound},
 	}},
 	{http.MethodDelete, keyPath, deleteEntry, dropParams, about{
 		id: "deleteKey", who: writer, does: "Delete the entry with a key",
@@ -59,8 +62,9 @@ var keyRoutes = []route{
 }
 
 var keyWords = openapi.Words{
-	"Command.key":     {Description: "In place of id, for put, patch and delete: the uid of the entry. Such a put creates the entry if there is none. Needs cluster version 5.", MinLength: 1, MaxLength: todo.MaxUID},
-	"if_none_match":   {Description: "Entity tags as in If-None-Match, for a command with key. With *, the whole batch is refused if the key exists."},
+	"Command.key":     {Description: "In place of id, for put, patch, delete and check: the uid of the entry. Such a put creates the entry if there is none. Needs cluster version 5.", MinLength: 1, MaxLength: todo.MaxUID},
+	"if_none_match":   {Description: "Entity tags as in If-None-Match, for a command with key and for a check. With *, the whole batch is refused if the key exists."},
+	"create":          {Type: truth, Description: createDoc},
 	"BatchChange.uid": {Description: "Of a delete: the uid that the entry had, if it had its own.", MaxLength: todo.MaxUID},
 }
 

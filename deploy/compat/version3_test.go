@@ -124,6 +124,8 @@ var newRequests = []string{
 	`PUT /v1/cluster/oidc {"issuer":"LOCAL","client_id":"todod","client_secret":"secret"}`, `DELETE /v1/cluster/oidc`, `DELETE /v1/session/oidc`,
 	`PUT /v1/reminders/targets/TARGET/changes {"lists":[]}`, `DELETE /v1/reminders/targets/TARGET/changes`,
 	`PUT /v1/lists/home/keys/k {"title":"New"}`, `PATCH /v1/lists/home/keys/k {"done":true}`, `DELETE /v1/lists/home/keys/k`,
+	`PATCH /v1/lists/home/keys/k?create=true {"title":"New"}`, `POST /v1/batch {"commands":[{"op":"check","list":"home","id":1}]}`,
+	`POST /v1/batch {"commands":[{"op":"delete","list":"home","id":99,"missing_ok":true}]}`,
 }
 
 // newAnswers are new requests that store nothing of version 3, with their status.

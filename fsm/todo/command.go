@@ -84,8 +84,13 @@ const (
 	AddComment    Kind = 17 // adds the one element of Comments to an entry
 	DeleteComment Kind = 18 // deletes the comment with the number Comment permanently
 
+	Check Kind = 19 // tests the conditions on an entry, and changes nothing
+
 	Ring Kind = 30 // only in changes, never an operation: a reminder of the entry rang
 )
+
+// StandsAlone reports whether an operation of this kind must be the only one of its command.
+func (k Kind) StandsAlone() bool { return k == Undo || k >= UntrashList && k != Check }
 
 // ETag is an entity tag: a rev and its epoch.
 type ETag struct{ Epoch, Rev uint64 }
@@ -115,7 +120,7 @@ type Op struct {
 	Kind       Kind
 	List       string
 	ID         uint64 // of the entry; operations on lists, Add and Undo do not use it
-	Key        string // of a Put, Patch or Delete, in place of ID: the UID of the entry. Such a Put creates a missing entry
+	Key        string // of a Put, Patch, Delete or Check, in place of ID: the UID of the entry. Such a Put creates a missing entry
 	Fields     Fields
 	If         Condition
 	To         string      // of Move and Copy: the other list; of PatchList: the new name; of Share: a person
@@ -137,6 +142,9 @@ type Op struct {
 	Seen    uint64         // of a Patch that only completes: the rev of the entry that the user saw; 0: none. See dropsTick
 
 	DefaultReminder bool // of an Add or a Patch: see withDefaultReminder
+
+	Create    bool // of a Patch with Key: it creates a missing entry if it sets the title
+	MissingOK bool // of a Delete: a missing or moved entry is no reason to refuse it
 
 	Comments []Comment // of an AddComment; of an Add: imported comments, oldest first
 	Comment  uint64    // of a DeleteComment; of an imported file: the comment that it replaces, or 0
@@ -201,7 +209,7 @@ type Ref struct {
 }
 
 // Item is the result of one operation. After a Delete or a Purge, Entry is the entry as it was. After a DeleteList or a
-// PatchList, only its Rev is set.
+// PatchList, only its Rev is set. It is zero if the operation accepted a missing entry.
 type Item struct {
 	Kind    Kind
 	List    string
@@ -300,8 +308,8 @@ func (c *Command) createsEntry(ref uint64, i int, list string) bool {
 	switch op.Kind {
 	case Add:
 		return op.List == list
-	case Put:
-		return op.Key != "" && op.List == list
+	case Put, Patch:
+		return op.MayCreate() && op.List == list
 	case Move, Copy:
 		return op.To == list
 	}

@@ -26,7 +26,7 @@ func (op *Op) checkKey() error {
 		return invalid("key", "must not be given with id or id_of")
 	}
 	if !op.takesKey() {
-		return invalid("key", "belongs to put, patch and delete")
+		return invalid("key", "belongs to put, patch, delete and check")
 	}
 
 	uid := op.Fields.More.Get().UID
@@ -43,7 +43,7 @@ func (op *Op) checkKey() error {
 
 // takesKey reports whether the operation may name its to-do by key.
 func (op *Op) takesKey() bool {
-	return op.Kind == Put || op.Kind == Delete || op.Kind == Patch && op.Action == 0
+	return op.Kind == Put || op.Kind == Delete || op.Kind == Check || op.Kind == Patch && op.Action == 0
 }
 
 // hasKeyIn reports whether the command names a to-do of a list by key.
@@ -56,9 +56,21 @@ func (c *Command) hasKeyIn(list string) bool {
 	return false
 }
 
-// NewFields returns the fields of the to-do that an Add, or a Put with a key, creates.
+// MayCreate reports whether the operation creates its to-do if the key is missing.
+func (op *Op) MayCreate() bool {
+	if op.Key == "" {
+		return false
+	}
+	return op.Kind == Put || op.Create && op.Fields.Set&FieldTitle != 0
+}
+
+// NewFields returns the fields of the to-do that an Add, or an operation with a key, creates.
 func (op *Op) NewFields() Fields {
 	f := op.Fields
+	if op.Kind == Patch {
+		e := new(Entry).With(&f)
+		f = Fields{Set: f.Set, Title: e.Title, Date: e.Date, Done: e.Done, More: e.More}
+	}
 	if op.Key != "" {
 		f.More = f.More.withUID(op.Key)
 	}
@@ -79,13 +91,14 @@ func (tx *Txn) byKey(op *Op, now int64, rev uint64) (Item, Code) {
 		return Item{}, Precondition
 	case op.At != 0: // the to-do that the proposer read is gone
 		return Item{}, Outdated
-	case op.Kind == Put:
+	case op.MayCreate():
 		add := Op{Kind: Add, List: op.List, Fields: op.NewFields(), Made: op.Made}
+		add.DefaultReminder = op.Create && op.DefaultReminder
 		return tx.add(&add, now, rev)
 	case list.Num == 0:
-		return Item{}, NoList
+		return op.onMissing(Item{}, NoList)
 	}
-	return Item{}, NoEntry
+	return op.onMissing(Item{}, NoEntry)
 }
 
 // withUID returns the entry of a list that has a UID. It ignores the entry with ID except.

@@ -14,6 +14,7 @@ var kindSince = [256]uint8{
 	Add: 1, Put: 1, Patch: 1, Delete: 1, DeleteList: 1, Untrash: 1, Purge: 1, Undo: 1, Move: 1, Copy: 1,
 	PatchList: 1, Arrange: 1, UntrashList: 1, PurgeList: 1, Share: 1, AddList: 1,
 	AddComment: 3, DeleteComment: 3,
+	Check: 6,
 }
 
 // laterPart is an operand or a value that version 1 lacks.
@@ -43,6 +44,8 @@ var laterParts = []laterPart{
 		return slices.ContainsFunc(op.Comments, func(c Comment) bool { return c.Resolved || c.Untold != 0 })
 	}},
 	{"Op.Key", 5, func(_ *Command, op *Op) bool { return op.Key != "" }},
+	{"Op.Create", 6, func(_ *Command, op *Op) bool { return op.Create }},
+	{"Op.MissingOK", 6, func(_ *Command, op *Op) bool { return op.MissingOK }},
 	{"ListMore.Former", 3, func(_ *Command, op *Op) bool { return op.ListFields != nil && op.ListFields.Former != "" }},
 }
 

@@ -193,6 +193,9 @@ func (tx *Txn) op(op *Op, now int64, rev uint64) (Item, Code) {
 	case Untrash:
 		return tx.untrash(op, now, rev)
 	case Purge:
+		if op.purgesNothing() {
+			return Item{Kind: Purge, List: op.List}, OK
+		}
 		return tx.purge(op)
 	case Undo:
 		return tx.undo(op, now, rev)
@@ -204,11 +207,11 @@ func (tx *Txn) op(op *Op, now int64, rev uint64) (Item, Code) {
 	}
 	list := tx.list(op.List)
 	if list.Num == 0 {
-		return Item{}, NoList
+		return op.onMissing(Item{}, NoList)
 	}
 	old, ok := tx.entry(list.Num, op.ID)
 	if !ok {
-		return tx.missing(op, list.Num)
+		return op.onMissing(tx.missing(op, list.Num))
 	}
 	return tx.onEntry(op, list, old, now, rev)
 }
@@ -226,6 +229,8 @@ func (tx *Txn) onEntry(op *Op, list List, old Entry, now int64, rev uint64) (Ite
 		return is, Outdated
 	}
 	switch op.Kind {
+	case Check:
+		return is, OK
 	case Delete:
 		is.Changed = true
 		list.Rev = rev

@@ -90,7 +90,7 @@ func (c *Command) Check(more ...func(*Op) error) error {
 		return invalid("commands", "must be at most %d", MaxBatch)
 	}
 	for i := range c.Ops {
-		if k := c.Ops[i].Kind; (k == Undo || k >= UntrashList) && len(c.Ops) > 1 {
+		if c.Ops[i].Kind.StandsAlone() && len(c.Ops) > 1 {
 			return invalid("commands", "must not undo or comment, nor create, restore, purge or share a list: that is a request of its own")
 		}
 		err := c.checkOp(&c.Ops[i])
@@ -128,7 +128,7 @@ func (c *Command) checkOp(op *Op) (err error) {
 	if len(op.If.NoneMatch) > MaxETags {
 		return invalid("if_none_match", "must name at most %d tags", MaxETags)
 	}
-	if err := cmp.Or(op.checkKey(), op.checkComments()); err != nil {
+	if err := cmp.Or(op.checkKey(), op.checkMissing(), op.checkComments()); err != nil {
 		return err
 	}
 	set := op.Fields.Set
@@ -136,7 +136,7 @@ func (c *Command) checkOp(op *Op) (err error) {
 	case Add, Put:
 		set = FieldTitle | FieldDate
 	case Patch:
-	case Delete, DeleteList, Untrash, Purge, PurgeList, AddComment, DeleteComment:
+	case Delete, DeleteList, Untrash, Purge, PurgeList, AddComment, DeleteComment, Check:
 		return nil
 	case UntrashList:
 		if op.To != "" {

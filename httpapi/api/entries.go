@@ -27,6 +27,9 @@ type WriteOptions struct {
 	// DefaultReminder gives an entry without reminders its assignee's default when its time or its assignee is new. A new time falls
 	// back to the caller's default. It is for adds and patches that do not name Remind, and is ignored below cluster version 4.
 	DefaultReminder bool
+
+	// Create lets PatchKey create the entry if the key is missing. Meta.Created tells whether it did. It needs cluster version 6.
+	Create bool
 }
 
 // The values of WriteOptions.Scope. Without one, a new date moves the series, unless the current occurrence was moved before.
@@ -289,6 +292,9 @@ func write[T any](ctx context.Context, c *Client, method, path string, in any, o
 	}
 	set(q, "tz", opt.TZ)
 	set(q, "scope", opt.Scope)
+	if opt.Create {
+		q.Set("create", "true")
+	}
 	if !opt.At.IsZero() {
 		set(q, "at", opt.At.UTC().Format(time.RFC3339Nano))
 	}

@@ -19,7 +19,7 @@ func (c *Client) PutKey(ctx context.Context, list, key string, e NewEntry, opt W
 	return write[Entry](ctx, c, http.MethodPut, keyPath(list, key), e, opt)
 }
 
-// PatchKey changes some fields of the entry with a key.
+// PatchKey changes some fields of the entry with a key. With WriteOptions.Create and a title, it creates a missing entry.
 func (c *Client) PatchKey(ctx context.Context, list, key string, p EntryPatch, opt WriteOptions) (Entry, Meta, error) {
 	return write[Entry](ctx, c, http.MethodPatch, keyPath(list, key), p, opt)
 }

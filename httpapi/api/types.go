@@ -194,11 +194,12 @@ type Search struct {
 
 // Command is a command of a batch. Op is add, put, patch, delete, delete_list, move, copy, place, restore or purge. From cluster
 // version 3 on it may be reopen, with Completed, skip, or hand_over, with Assignee. Add and put set all fields; a patch changes those that are not nil.
+// From cluster version 6 on it may be check, which only tests IfMatch and IfNoneMatch, or without them that the entry exists.
 type Command struct {
 	Op   string `json:"op"`
 	List string `json:"list"`
 	ID   uint64 `json:"id,omitempty"`
-	Key  string `json:"key,omitempty"` // instead of ID, for put, patch and delete. Such a put creates. It needs cluster version 5
+	Key  string `json:"key,omitempty"` // instead of ID, for put, patch, delete and check. Such a put creates. It needs cluster version 5
 	EntryPatch
 	To       string  `json:"to,omitempty"`        // for move and copy: the other list
 	Place    *Place  `json:"place,omitempty"`     // for place
@@ -206,7 +207,11 @@ type Command struct {
 	ParentOf *uint64 `json:"parent_of,omitempty"` // instead of Parent: the command that adds the parent
 	IfMatch  string  `json:"if_match,omitempty"`
 
-	IfNoneMatch string `json:"if_none_match,omitempty"` // with Key; "*" refuses the batch if the key exists
+	IfNoneMatch string `json:"if_none_match,omitempty"` // with Key, or for check; "*" refuses the batch if the entry exists
+
+	// These need cluster version 6.
+	Create    bool `json:"create,omitempty"`     // for patch with Key and Title: create the entry if the key is missing
+	MissingOK bool `json:"missing_ok,omitempty"` // for delete: go on if the entry is missing. Its result then has no ID
 
 	Completed *time.Time `json:"completed,omitempty"` // for reopen: Entry.Completed
 

@@ -32,6 +32,7 @@ func (d *day) keys() {
 	d.read(d.path("keys", "/keys"), "cursor", page.Next)
 	d.read(d.path("keys", "/keys/other"))
 	d.editKey()
+	d.syncKeys()
 	_, err = d.c.DeleteKey(ctx, list, "gh/12", api.WriteOptions{})
 	d.ok(err)
 	d.send(204, "DELETE", d.path("keys", "/keys/other?purge=true"), "")
@@ -46,4 +47,20 @@ func (d *day) editKey() {
 	d.sendOK("PUT", path, `{`+fields+`,"repeat_from":"done"}`)
 	d.sendOK("PATCH", path+"&scope=series", `{`+fields+`,"repeat_from":"done"}`)
 	d.sendOK("PATCH", path+"&scope=occurrence", `{`+fields+`,"repeat_from":"due"}`)
+}
+
+// syncKeys uses the writes that accept a missing key.
+func (d *day) syncKeys() {
+	ctx, list := d.t.Context(), d.list("keys")
+	_, meta, err := d.c.PatchKey(ctx, list, "t-1", api.EntryPatch{Title: new("Ticket")}, api.WriteOptions{Create: true})
+	d.ok(err)
+	if !meta.Created {
+		d.t.Errorf("the patch created nothing: %+v", meta)
+	}
+	_, _, err = d.c.Batch(ctx, api.Batch{Commands: []api.Command{
+		{Op: "check", List: list, Key: "t-1", IfMatch: meta.ETag},
+		{Op: "patch", List: list, Key: "t-2", Create: true, EntryPatch: api.EntryPatch{Title: new("Ticket")}},
+		{Op: "delete", List: list, Key: "t-3", MissingOK: true},
+	}}, api.WriteOptions{})
+	d.ok(err)
 }

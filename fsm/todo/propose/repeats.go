@@ -101,7 +101,7 @@ func (p *planner) op(i int) error {
 		}
 	case todo.Put, todo.Patch:
 		e := p.target(op)
-		if op.Kind == todo.Put && op.Key != "" {
+		if op.MayCreate() {
 			p.made[i] = cmp.Or(e, created(op))
 		}
 		if e != nil && op.Action != todo.Reopen && (op.At == 0 || op.At == e.before) {
