@@ -16,6 +16,10 @@ import (
 // proxyTemplate is the configuration for Caddy and nginx. Neither keeps idle connections to the nodes: a request on one to a
 // machine without power would hang, while a new connection times out and moves to the next node.
 // nginx does not try the next node after a 503. It would count that as a failure, and block the last readable node for everybody.
+//
+// nginx never repeats a POST or a PATCH that it has begun to send, but it repeats every other method. So the other writes get a
+// location without retries. It buffers the body, which the second try needs. None of those writes has a body above 1 MiB, and the
+// node's refusal of a slightly larger one is clearer than that of nginx.
 const proxyTemplate = `{{if .TLS}}The proxy reaches the nodes over the internet, so it uses HTTPS. Save /ca.pem of a node as /etc/todod-ca.pem on its machine.
 
 {{end}}For Caddy, put this into the Caddyfile:
@@ -59,22 +63,41 @@ For nginx, put this into /etc/nginx/conf.d/todod.conf, with the paths of your ce
       server_name {{.Host}};
       ssl_certificate /etc/letsencrypt/live/{{.Host}}/fullchain.pem;
       ssl_certificate_key /etc/letsencrypt/live/{{.Host}}/privkey.pem;
-      client_max_body_size 0;
-      location / {
-          proxy_pass http{{if .TLS}}s{{end}}://todod;
-          proxy_http_version 1.1;
-          proxy_request_buffering off;
-          proxy_set_header Host $http_host;
-          proxy_set_header X-Forwarded-For $remote_addr;
-          proxy_set_header X-Forwarded-Proto $scheme;
-          proxy_connect_timeout 500ms;
-          proxy_next_upstream error timeout;
+      proxy_http_version 1.1;
+      proxy_set_header Host $http_host;
+      proxy_set_header X-Forwarded-For $remote_addr;
+      proxy_set_header X-Forwarded-Proto $scheme;
+      proxy_connect_timeout 500ms;
 {{- if .TLS}}
-          proxy_ssl_verify on;
-          proxy_ssl_trusted_certificate /etc/todod-ca.pem;
-          proxy_ssl_server_name on;
-          proxy_ssl_name localhost;
+      proxy_ssl_verify on;
+      proxy_ssl_trusted_certificate /etc/todod-ca.pem;
+      proxy_ssl_server_name on;
+      proxy_ssl_name localhost;
 {{- end}}
+      location / {
+          # nginx would repeat other writes, such as PUT and DELETE, after a lost answer.
+          if ($request_method !~ "^(GET|HEAD|OPTIONS|PROPFIND|REPORT|POST|PATCH)$") {
+              rewrite ^ /.once last;
+          }
+          client_max_body_size 0;
+          proxy_request_buffering off;
+          proxy_pass {{.Scheme}}://todod;
+          proxy_next_upstream error timeout;
+      }
+      location = /.once {
+          internal;
+          client_max_body_size 2m;
+          proxy_pass {{.Scheme}}://todod$request_uri;
+          proxy_next_upstream off;
+          error_page 502 504 = @unsent;
+      }
+      location @unsent {
+          # Try a second node only if the first got no byte of the request.
+          if ($upstream_bytes_sent != 0) {
+              return 502;
+          }
+          proxy_pass {{.Scheme}}://todod$request_uri;
+          proxy_next_upstream off;
       }
   }
 
@@ -97,9 +120,14 @@ func proxyText(c *api.Cluster) string {
 	}
 	var b strings.Builder
 	url := cli.Safe(a.URL)
+	public := slices.ContainsFunc(upstreams, func(addr string) bool { return https.IsPublic(hostOf(addr)) })
+	scheme := "http"
+	if public {
+		scheme = "https"
+	}
 	_ = template.Must(template.New("").Parse(proxyTemplate)).Execute(&b, map[string]any{ // writing to b cannot fail
 		"Site": strings.TrimPrefix(url, dial.HTTPS), "Host": hostOf(url), "Port": portOf(url), "Upstreams": upstreams,
-		"TLS": slices.ContainsFunc(upstreams, func(addr string) bool { return https.IsPublic(hostOf(addr)) }),
+		"TLS": public, "Scheme": scheme,
 	})
 	return b.String()
 }
