@@ -175,6 +175,7 @@ func (s *Server) HTTPServer() *http.Server {
 func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	begin := time.Now()
 	s.metrics.inFlight.Inc()
+	r = withEscapedPath(r)
 	res, vars := s.routes.find(r)
 	req := &request{s: s, r: r, w: recorder{ResponseWriter: w}, route: res.path, vars: vars}
 	counts := res.other
