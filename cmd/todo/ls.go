@@ -95,7 +95,6 @@ func (a *app) oneList(args []string, all bool) (string, error) {
 // showList reads and prints the to-dos of a list, or of all lists if list is "".
 func (a *app) showList(ctx context.Context, c *api.Client, cmd *cobra.Command, list string, sel selection, opt api.ReadOptions, view string) error {
 	hintAtFilter(cmd, sel.q.Filter)
-	a.hintAtWeekday(cmd, sel.q.Filter)
 	var known api.List
 	ofOneList := (a.Output == "text" || a.Output == "table") && list != ""
 	if ofOneList && view != "date" {

@@ -135,17 +135,6 @@ func (a *app) hintAtLine(cmd *cobra.Command, line string, added *api.Entry) {
 	}
 }
 
-// sinceWeekday matches a term of a filter that compares a past event with a weekday.
-var sinceWeekday = regexp.MustCompile(`\b((?:completed|created|updated)(?:>=|>|=)(mon|tue|wed|thu|fri|sat|sun)[a-z]*)(?:$|[ &|)])`)
-
-// hintAtWeekday says so if a filter looks for past events on a day that is still to come.
-func (a *app) hintAtWeekday(cmd *cobra.Command, filter string) {
-	m := sinceWeekday.FindStringSubmatch(strings.ToLower(filter))
-	if m != nil && a.onScreen(cmd) && !strings.EqualFold(m[2], a.now().Format("Mon")) {
-		printHint(cmd, "todo: a weekday in a filter is the next one; for the last one, write '%s-7'", m[1])
-	}
-}
-
 // hintAtNewDay names --to if the last argument of a failed 'todo postpone' is a date.
 func (a *app) hintAtNewDay(cmd *cobra.Command, args []string) {
 	if len(args) < 2 || !a.atTerminal(cmd) {

@@ -57,7 +57,6 @@ func TestLooseNamesAtTerminal(t *testing.T) {
 		{"", "edit Move 7 --date none", "", "--no-date removes it"},
 		{"", "postpone Move 7 friday", "", "--to friday"},
 		{"", "attach Move 7 --get lease.pdf", "", "'todo show' has the numbers"},
-		{"", "filter completed>=monday --now 2026-12-30T12:00:00Z", "", "completed>=monday-7"},
 	} {
 		n := movingNode()
 		screen, _ := runInTerminal(t, n, 120, 24, "y\ny\n", map[string]string{"TODO_LIST": try.defaultList}, strings.Fields(try.line)...)

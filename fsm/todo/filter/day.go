@@ -1,6 +1,7 @@
 package filter
 
 import (
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -146,6 +147,31 @@ func (d day) on(now time.Time) string {
 	}
 	y, m, dd := now.Date()
 	return dateOf(time.Date(y, m, dd+plus, 0, 0, 0, 0, time.UTC))
+}
+
+// last resolves a weekday to a date as on does, but counts from the last such weekday, or from today if it is one.
+func (d day) last(now time.Time) string {
+	if int(d.base) != int(now.Weekday()) {
+		d.plus -= 7
+	}
+	return d.on(now)
+}
+
+// asksPastByWeekday reports whether a term compares the time of a past event with a weekday.
+func (n *node) asksPastByWeekday() bool {
+	if n.kind != isDay || n.day.base > saturday {
+		return false
+	}
+	return n.field == fieldCreated || n.field == fieldUpdated || n.field == fieldCompleted
+}
+
+// countsBack reports whether a filter subtracts days from such a weekday, as in completed>=monday-7 & completed<monday.
+// That filter counts from the coming weekdays, as released scripts expect.
+func (n *node) countsBack() bool {
+	if n.asksPastByWeekday() && n.day.plus < 0 {
+		return true
+	}
+	return slices.ContainsFunc(n.kids, (*node).countsBack)
 }
 
 // startOfDay returns the first instant of a date in a zone, in Unix ms. It uses binary search, because a clock change can

@@ -20,7 +20,8 @@
 //
 // A colon is equivalent to =. An unset field is never less than, greater than or equal to a value. Texts and tags
 // ignore case and accents, and field names and days ignore case. Days are in the caller's time zone. date is the
-// entry's stored date, and due is the day on which it is due in the caller's zone.
+// entry's stored date, and due is the day on which it is due in the caller's zone. For created, updated and completed, a
+// weekday is the last one, unless the filter subtracts days from such a weekday.
 //
 // Apply must not use this package, because it depends on time zone data and Unicode tables.
 package filter

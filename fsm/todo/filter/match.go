@@ -82,6 +82,9 @@ type Matcher struct {
 	clock
 	root *test
 
+	// looksBack is set if a weekday is the last one for the fields of past events.
+	looksBack bool
+
 	// The texts of the current entry, each folded once for all terms.
 	title, notes folded
 	labels       []folded // by the index in tableRows
@@ -107,6 +110,7 @@ type test struct {
 // Bind prepares the filter for matching entries in a context.
 func (e *Expr) Bind(c Context) *Matcher {
 	m := &Matcher{clock: newClock(c), labels: make([]folded, len(tableRows))}
+	m.looksBack = !e.root.countsBack()
 	m.root = m.bind(e.root)
 	return m
 }
@@ -121,6 +125,9 @@ func (m *Matcher) bind(n *node) *test {
 		t.needle = fold.Append(nil, n.text)
 	case isDay:
 		t.date = n.day.on(m.now)
+		if m.looksBack && n.asksPastByWeekday() {
+			t.date = n.day.last(m.now)
+		}
 		t.from = startOfDay(t.date, m.Zone)
 		t.to = 1<<63 - 1
 		if next, _ := parseDate(t.date); next.AddDate(0, 0, 1).Year() <= 9999 {
