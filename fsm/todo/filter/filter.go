@@ -14,6 +14,7 @@
 //	has:notes  no:date                     date due time tag priority notes repeat remind parent sub completed uid start
 //	assignee:me  assignee:eve              assigned to the caller, or to a person; also has: and no: assignee or rotation
 //	section:Dairy  no:section              in that section, or in none
+//	key:gh-12  key:gh-*  key:"a b"*        that stored key, or keys with that prefix; byte for byte. In quotes, * is a character
 //	parent:7  parent:0  id<=20             subtasks of entry 7; top-level entries
 //	milk  "oat milk"  title:milk  notes:x  a text anywhere in title, notes and tags, or in one of them
 //	done:true  done:false                  as done and open
@@ -73,6 +74,8 @@ const (
 	isNumber   // field op num
 	isAssignee // text
 	isLabel    // field text
+	isKey      // text
+	isKeyStart // text, which may be empty
 )
 
 // node is a node of the syntax tree: an operator or a term. AND and OR nodes are flattened, so they have at least two
@@ -116,6 +119,7 @@ const (
 	fieldRotation
 	fieldComments
 	fieldAttachments
+	fieldKey
 	fieldHas
 	fieldNo
 )
@@ -137,7 +141,7 @@ var fieldNames = append(tableNames(), []fieldName{
 	{"done", fieldDone}, {"p", fieldPriority}, {"tag", fieldTag}, {"parent", fieldParent}, {"sub", fieldSub}, {"repeat", fieldRepeat},
 	{"remind", fieldRemind}, {"uid", fieldUID}, {"created", fieldCreated}, {"updated", fieldUpdated}, {"completed", fieldCompleted},
 	{"assignee", fieldAssignee}, {"rotation", fieldRotation}, {"comments", fieldComments}, {"attachments", fieldAttachments},
-	{"has", fieldHas}, {"no", fieldNo},
+	{"key", fieldKey}, {"has", fieldHas}, {"no", fieldNo},
 	{"priority", fieldPriority}, {"tags", fieldTag}, {"subs", fieldSub},
 }...)
 
@@ -345,6 +349,10 @@ func (n *node) append(b []byte) []byte {
 		return appendText(fmt.Appendf(b, "%s:", n.field), n.text, true)
 	case isAssignee:
 		return appendText(append(b, "assignee:"...), n.text, true)
+	case isKey:
+		return appendText(append(b, "key:"...), n.text, true)
+	case isKeyStart:
+		return append(appendText(append(b, "key:"...), n.text, true), '*')
 	case isHas:
 		return fmt.Appendf(b, "has:%s", n.field)
 	case isParent:

@@ -167,6 +167,10 @@ func (m *Matcher) match(t *test, e *todo.Entry) bool {
 		return bytes.Equal(m.fold(&m.labels[t.field-tableField], t.field.row().Text(more)), t.needle)
 	case isAssignee:
 		return m.People.assigned(more, t.text)
+	case isKey:
+		return more.UID == t.text
+	case isKeyStart:
+		return more.UID != "" && strings.HasPrefix(more.UID, t.text)
 	case isParent:
 		return more.Parent == t.num
 	case isNumber:

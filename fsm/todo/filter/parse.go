@@ -232,7 +232,9 @@ func (p *parser) value(f field, o op) *node {
 		return leaf(node{kind: isNumber, field: f, op: o, num: p.number(9)})
 	case fieldID:
 		return leaf(node{kind: isNumber, field: f, op: o, num: p.number(anyNumber)})
-	case fieldHas, fieldNo, fieldTag, fieldTitle, fieldNotes, fieldParent, fieldDone, fieldAssignee:
+	case fieldHas, fieldNo, fieldTag, fieldTitle, fieldNotes, fieldParent, fieldDone, fieldAssignee, fieldKey:
+	case fieldUID:
+		p.fail(at, "uid cannot be compared: give key:gh-12, key:gh-*, has:uid or no:uid")
 	default:
 		if !f.isLabel() {
 			p.fail(at, "%s cannot be compared: give has:%s or no:%s", f, f, f)
@@ -263,6 +265,8 @@ func (p *parser) exactly(f field) *node {
 		return p.textOf(node{kind: isTag})
 	case fieldAssignee:
 		return p.assignee()
+	case fieldKey:
+		return p.key()
 	case fieldParent:
 		return leaf(node{kind: isParent, num: p.number(anyNumber)})
 	case fieldDone:

@@ -22,7 +22,7 @@ import (
 
 var someTerms = []string{"done", "open", "overdue", "today", "due<today+7", "due>=monday-1w", "date=2026-11-28", "date!=2026-11-27", "created<=yesterday",
 	"updated>today-3", "completed!=today", "p1", "p<=3", "priority>2", "#home", `#"next week"`, "has:date", "no:notes", "has:sub", "parent:1", "parent!=0", "id<3",
-	"milk", `"a \"b\" & c"`, "title:Café", "notes!=x", "done:false", `"p1"`}
+	"milk", `"a \"b\" & c"`, "title:Café", "notes!=x", "done:false", `"p1"`, "key:gh-1", "key:gh-*", `key:"gh-*"`, `key!="a b"*`, "key:*"}
 
 func genFilter() *rapid.Generator[string] {
 	return rapid.Custom(func(t *rapid.T) string { return drawFilter(t, 4) })
