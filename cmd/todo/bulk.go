@@ -28,7 +28,8 @@ func (b *bulk) flags(cmd *cobra.Command) {
 // requested reports whether the flags request a bulk change.
 func (b *bulk) requested() bool { return b.filter != "" || b.dry }
 
-// bulk applies one atomic change to all to-dos that match a filter. At a terminal, it lists them and asks first.
+// bulk applies one atomic change to all to-dos that match a filter. At a terminal, it lists them and asks first, and
+// then changes only those.
 func (a *app) bulk(ctx context.Context, c *api.Client, cmd *cobra.Command, args []string, b bulk, do api.Bulk, what string, opt api.WriteOptions) error {
 	switch {
 	case b.filter == "":
@@ -54,15 +55,7 @@ func (a *app) bulk(ctx context.Context, c *api.Client, cmd *cobra.Command, args 
 		return err
 	}
 	if do.DryRun && !b.dry && len(res.IDs) > 0 {
-		a.printMatches(ctx, c, cmd, list, res.IDs)
-		question := fmt.Sprintf("%s of %s would be %s: %s. Continue?", cli.Count(len(res.IDs), "to-do", "to-dos"), cli.Safe(list), strings.TrimSuffix(what, ":"), formatRanges(res.IDs))
-		if err := confirm(cmd, b.yes, question); err != nil {
-			return err
-		}
-		do.DryRun = false
-		if res, meta, err = c.Bulk(ctx, list, do, opt); err != nil {
-			return err
-		}
+		return a.confirmBulk(ctx, c, cmd, list, res.IDs, do, what, opt)
 	}
 	if !do.DryRun {
 		a.recordRev(cmd, list, meta.Rev, fmt.Sprint(what, " ", b.filter))

@@ -118,9 +118,30 @@ func (a *app) layout(cmd *cobra.Command, entries []api.Entry) show.Options {
 	}
 	opt.Lists = a.everywhere
 	for _, e := range entries {
-		opt.Lists = opt.Lists || e.List != entries[0].List
+		opt.Lists = opt.Lists || e.List != entries[0].List || a.needsListName(cmd, e.List)
+	}
+	if a.showsRows(cmd) {
+		opt.ListName = typedList
 	}
 	return opt
+}
+
+// showsRows reports whether the output is for a person, who may type what a row shows.
+func (a *app) showsRows(cmd *cobra.Command) bool {
+	return cli.Terminal(cmd.OutOrStdout()) && a.Output == "text"
+}
+
+// needsListName reports whether a row must show its list, because its number alone would name another to-do.
+func (a *app) needsListName(cmd *cobra.Command, list string) bool {
+	return a.showsRows(cmd) && list != a.env("TODO_LIST")
+}
+
+// typedList returns the name of a list as it is typed before an id.
+func typedList(name string) string {
+	if isIDs(name) || strings.HasPrefix(name, "-") {
+		return "-l " + shellWord(name)
+	}
+	return shellWord(name)
 }
 
 // page shows text that is longer than the terminal in PAGER, by default less. PAGER=cat turns that off.

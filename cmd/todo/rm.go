@@ -147,7 +147,7 @@ func (a *app) wholeList(cmd *cobra.Command, args []string) (string, error) {
 // removeList moves a list to the trash. It asks first at a terminal.
 func (a *app) removeList(ctx context.Context, c *api.Client, cmd *cobra.Command, list string, yes bool, opt api.WriteOptions) error {
 	if !yes && interactive(cmd) {
-		known, _, err := c.List(ctx, list, api.ReadOptions{})
+		known, meta, err := c.List(ctx, list, api.ReadOptions{})
 		if err != nil {
 			return err
 		}
@@ -155,8 +155,13 @@ func (a *app) removeList(ctx context.Context, c *api.Client, cmd *cobra.Command,
 		if err := confirm(cmd, yes, question); err != nil {
 			return err
 		}
+		opt.IfMatch = cmp.Or(opt.IfMatch, meta.ETag) // the question counted these to-dos
 	}
 	meta, err := c.DeleteList(ctx, list, opt)
+	if errors.Is(err, api.CodePrecondition) && !cmd.Flag("if-match").Changed {
+		return &cli.Error{Code: cli.Conflict,
+			Err: fmt.Errorf("nothing was changed, because the list %s has changed since the question: run the command again", list)}
+	}
 	if err != nil {
 		return err
 	}

@@ -34,7 +34,7 @@ func (a *app) showCommand() *cobra.Command {
 			if err != nil {
 				return err
 			}
-			return a.page(cmd, func(w io.Writer) error { return whole.Write(w, a.layout(cmd, nil)) })
+			return a.page(cmd, func(w io.Writer) error { return whole.Write(w, a.layout(cmd, whole.Subtasks)) })
 		})
 	})
 }

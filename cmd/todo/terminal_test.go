@@ -91,7 +91,7 @@ func (n *fakeNode) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	case path == "/v1/search":
 		say(api.Search{Entries: n.entries, More: true})
 	case strings.HasSuffix(path, "/bulk"):
-		res := api.BulkResult{IDs: []uint64{1, 2, 3, 7}}
+		res := api.BulkResult{IDs: idsOf(n.entries)}
 		if strings.Contains(string(body), "none") {
 			res.IDs = nil
 		}
@@ -263,7 +263,8 @@ func TestConfirmationPrompts(t *testing.T) {
 		{"n\n", "rm bob 1 --purge", "Delete 1 to-do of bob permanently? This cannot be undone. [y/N]", 1, nil},
 		{"", "rm bob 1", "", 0, []string{"DELETE /v1/lists/bob/entries/1 "}}, // it goes to the trash
 		{"y\n", "rm bob -f x", "4 to-dos of bob would be removed: 1-3 7. Continue? [y/N]", 0,
-			[]string{`POST /v1/lists/bob/bulk {"filter":"x","op":"delete","dry_run":true}`, `POST /v1/lists/bob/bulk {"filter":"x","op":"delete"}`}},
+			[]string{`POST /v1/lists/bob/bulk {"filter":"x","op":"delete","dry_run":true}`, `POST /v1/batch {"commands":[{"op":"delete","list":"bob","id":1},` +
+				`{"op":"delete","list":"bob","id":2},{"op":"delete","list":"bob","id":3},{"op":"delete","list":"bob","id":7}]}`}},
 		{"\n", "edit bob -f x --add-tag t", "4 to-dos of bob would be changed: 1-3 7. Continue? [y/N]", 1,
 			[]string{`POST /v1/lists/bob/bulk {"filter":"x","op":"patch","add_tags":["t"],"dry_run":true}`}},
 		{"n\n", "mv bob -f x alice", "would be moved to alice: 1-3 7. Continue?", 1, []string{`POST /v1/lists/bob/bulk {"filter":"x","op":"move","to":"alice","dry_run":true}`}},
@@ -272,6 +273,7 @@ func TestConfirmationPrompts(t *testing.T) {
 		{"", "done bob -f none", "", 0, []string{`POST /v1/lists/bob/bulk {"filter":"none","op":"patch","done":true,"dry_run":true}`}}, // nothing to ask about
 	} {
 		n := evilNode()
+		n.entries = []api.Entry{{List: "bob", ID: 1}, {List: "bob", ID: 2}, {List: "bob", ID: 3}, {List: "bob", ID: 7}}
 		screen, code := runInTerminal(t, n, 80, 24, try.typed, nil, strings.Fields(try.line)...)
 		if code != try.code || !strings.Contains(screen, try.asked) || strings.Contains(screen, "[y/N]") != (try.asked != "") || !slices.Equal(n.sent, try.sent) {
 			t.Errorf("%s, typed %q: code %d, sent %q, on the screen %q", try.line, try.typed, code, n.sent, screen)

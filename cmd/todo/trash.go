@@ -42,6 +42,11 @@ func (a *app) trashCommand() *cobra.Command {
 		show := printable[api.Trashed]{whole: all, rows: all.Trash, head: []string{"id", "removed", "with", "title"}, cells: func(t api.Trashed) []string {
 			return []string{id(t.ID), a.local(t.Deleted), cmp.Or(id(t.With), "-"), t.Title}
 		}}
+		if a.needsListName(cmd, list) {
+			cells := show.cells
+			show.head = append([]string{"list"}, show.head...)
+			show.cells = func(t api.Trashed) []string { return append([]string{typedList(list)}, cells(t)...) }
+		}
 		show.text = func(w io.Writer) error {
 			if len(all.Trash) == 0 {
 				fmt.Fprintln(cmd.ErrOrStderr(), "the trash is empty")

@@ -57,7 +57,7 @@ func (p *printer) add(it item, depth int, hideDay bool) {
 	}
 	r := row{at: len(p.lines), id: strconv.FormatUint(it.ID, 10), entry: it.Entry, depth: depth, when: strings.TrimSpace(day + " " + clock)}
 	if p.opt.Lists {
-		r.list = cli.Safe(it.List)
+		r.list = cli.Safe(p.opt.listName(it.List))
 	}
 	r.whenSGR = it.sgr()
 	p.rows = append(p.rows, r)
@@ -65,7 +65,7 @@ func (p *printer) add(it item, depth int, hideDay bool) {
 }
 
 const (
-	// maxList is the maximum width of the list column. It leaves room for titles.
+	// maxList is the maximum width of the list column. A longer name shifts its row, because people type it.
 	maxList = 16
 	// minWideWidth is the minimum terminal width for a separate day column.
 	minWideWidth = 60
@@ -139,7 +139,7 @@ func (p *printer) line(r row, c columns) string {
 	}
 	var parts []part
 	if c.list > 0 {
-		parts = append(parts, part{sgr: faint, text: cli.Pad(cli.Cut(r.list, c.list), c.list)})
+		parts = append(parts, part{sgr: faint, text: cli.Pad(r.list, c.list)})
 	}
 	parts = append(parts, part{sgr: faint, text: strings.Repeat(" ", c.id-len(r.id)) + r.id}, part{sgr: faint, text: "[" + mark + "]"},
 		part{sgr: prioritySGR, text: priority})

@@ -36,6 +36,9 @@ type Options struct {
 	Words []string // search words to highlight, from fold.Words
 	Done  bool     // Days and Sections list done to-dos instead of counting them
 
+	// ListName returns the name of a list as a row shows it. nil stands for the name itself.
+	ListName func(list string) string
+
 	// ListZone returns the time zone of a list, in which its times without a zone are meant. nil stands for the reader's.
 	ListZone func(list string) *time.Location
 }
@@ -64,6 +67,13 @@ func (o Options) listZone(e *api.Entry) *time.Location {
 		return o.Now.Location()
 	}
 	return cmp.Or(o.ListZone(e.List), o.Now.Location())
+}
+
+func (o Options) listName(list string) string {
+	if o.ListName == nil {
+		return list
+	}
+	return o.ListName(list)
 }
 
 func (o Options) item(e *api.Entry) item {
@@ -112,7 +122,7 @@ func Table(w io.Writer, entries []api.Entry, opt Options) error {
 			row[4] += " #" + tag
 		}
 		if opt.Lists {
-			row = append([]string{e.List}, row...)
+			row = append([]string{opt.listName(e.List)}, row...)
 		}
 		rows = append(rows, row)
 	}
