@@ -15,7 +15,7 @@ func (a *app) uiCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "ui [LIST]", Short: "see and change to-dos full-screen",
 		Long: `Shows what is due today, your lists and their to-dos, and keeps them up to date while others change them.
-Press ? for the keys.`,
+Press ? for the keys. If a text cannot be stored, its field opens again.`,
 		Example: "  todo ui\n  todo ui bob",
 		Args:    cobra.MaximumNArgs(1), ValidArgsFunction: a.listNames,
 	}

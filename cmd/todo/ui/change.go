@@ -23,6 +23,7 @@ import (
 type writeResult struct {
 	message string
 	err     error
+	typed   *typedText // the field that the change came from, if any
 }
 
 // send returns a command that runs a write in the background.
@@ -35,7 +36,7 @@ func (m *model) send(do func(ctx context.Context) (message string, err error)) t
 		if e := api.AsError(err); e != nil && e.Retryable() && e.Outcome == api.NotApplied {
 			err = fmt.Errorf("nothing was stored: %w", err)
 		}
-		return writeResult{message, err}
+		return writeResult{message: message, err: err}
 	}
 }
 
@@ -75,7 +76,7 @@ func (m *model) resolveShared(name string) string {
 }
 
 // add adds a to-do, or a subtask if parent is not 0.
-func (m *model) add(text, list string, parent uint64) tea.Cmd {
+func (m *model) add(text, list string, parent uint64, idempotencyKey string) tea.Cmd {
 	typed := m.Typed()
 	r := quick.Parse(text, typed)
 	in := api.AddEntry{NewEntry: api.NewEntry{More: api.More{Parent: parent, TZ: m.TZ}}, Quick: text, Typed: api.Typed{DateOrder: m.Typed().Order}}
@@ -87,7 +88,7 @@ func (m *model) add(text, list string, parent uint64) tea.Cmd {
 		}
 		typed.Lang = in.Lang
 		r := quick.Parse(text, typed) // for the remarks
-		e, meta, err := m.client.AddQuick(ctx, list, in, api.WriteOptions{DefaultReminder: true})
+		e, meta, err := m.client.AddQuick(ctx, list, in, api.WriteOptions{Key: idempotencyKey, DefaultReminder: true})
 		message := strings.Join(append([]string{"added to " + list + ": " + e.Title, when(&e), m.marks(&e)}, r.Remarks...), "  ")
 		return strings.TrimSpace(message), meta, err
 	})

@@ -204,18 +204,18 @@ func (m *model) ask(what question, text string) {
 func (m *model) promptKey(k tea.KeyPressMsg) tea.Cmd {
 	switch k.String() {
 	case "esc":
-		m.asks = nothing
+		m.asks, m.failed = nothing, typedText{}
+		m.reopenField()
 		return nil
 	case "enter":
-		what, text := m.asks, strings.TrimSpace(string(m.input.text))
-		m.asks = nothing
-		return m.submitPrompt(what, text)
+		return m.submit(strings.TrimSpace(string(m.input.text)))
 	}
 	m.input.key(k)
 	return nil
 }
 
-func (m *model) submitPrompt(what question, text string) tea.Cmd {
+func (m *model) submitPrompt(typed typedText) tea.Cmd {
+	what, text := typed.asks, typed.text
 	switch {
 	case what == searchFor:
 		m.search, m.row, m.pane, m.open = text, 0, todoPane, nil
@@ -230,9 +230,9 @@ func (m *model) submitPrompt(what question, text string) tea.Cmd {
 	case text == "":
 		return nil
 	case what == newTodo:
-		return m.add(text, m.target(), 0)
+		return m.add(text, m.target(), 0, typed.key)
 	case what == newSubtask:
-		return m.add(text, m.about.List, m.about.ID)
+		return m.add(text, m.about.List, m.about.ID, typed.key)
 	case what == title:
 		return m.patch(m.about, api.EntryPatch{Title: &text})
 	}

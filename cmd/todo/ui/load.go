@@ -49,6 +49,7 @@ type changedMsg struct{ live bool }
 // load fetches the data for the screen.
 func (m *model) load() tea.Cmd {
 	m.loads++
+	m.dropOtherRows()
 	l, place := loadResult{number: m.loads, list: m.list, of: m.open}, m.place
 	q := api.EntriesQuery{TZ: m.TZ, Limit: maxRows, Filter: m.filter, Sort: []string{"order"}}
 	search := m.search

@@ -89,6 +89,10 @@ type model struct {
 	stale   string // why the screen may be out of date; "" if it is not
 	live    bool   // the change stream is connected
 
+	failed  typedText   // the text that the open field shows again; zero for a new field
+	unsent  []typedText // texts that were not stored, and wait until the open field closes
+	readFor *scope      // what entries was read for; nil before the first answer
+
 	loads        int              // counts loads, so that late answers are dropped
 	writing      int              // number of pending writes
 	pendingUndos []func() tea.Cmd // undo and redo requests that wait for the pending writes
@@ -170,6 +174,9 @@ func (m *model) applyWrite(w writeResult) tea.Cmd {
 	if w.err != nil {
 		m.message = w.err.Error()
 	}
+	if w.err != nil && w.typed != nil {
+		m.keepText(*w.typed, w.err)
+	}
 	if m.writing == 0 && len(m.pendingUndos) > 0 {
 		turn := m.pendingUndos[0]
 		m.pendingUndos = m.pendingUndos[1:]
@@ -185,6 +192,7 @@ func (m *model) applyLoad(l loadResult) tea.Cmd {
 	}
 	if m.stale = ""; l.err != nil {
 		m.stale = l.err.Error()
+		m.dropOtherRows()
 		if e := api.AsError(l.err); e != nil && !e.Retryable() {
 			return nil
 		}
@@ -206,8 +214,27 @@ func (m *model) applyLoad(l loadResult) tea.Cmd {
 	if m.later = 0; m.search == "" && m.filter == "" {
 		m.entries, m.later = show.Started(m.entries, m.now())
 	}
+	m.readFor = new(m.scope())
 	m.buildRows()
 	return nil
+}
+
+// scope says which to-dos the screen is to show.
+type scope struct {
+	place                int
+	list, search, filter string
+}
+
+func (m *model) scope() scope { return scope{m.place, m.list, m.search, m.filter} }
+
+// hasRead reports whether the entries belong to the heading of the screen.
+func (m *model) hasRead() bool { return m.readFor != nil && *m.readFor == m.scope() }
+
+// dropOtherRows empties the screen if reads fail and its rows are those of another list or view.
+func (m *model) dropOtherRows() {
+	if m.stale != "" && !m.hasRead() {
+		m.entries, m.rows, m.row, m.readFor = nil, nil, 0, nil
+	}
 }
 
 // buildRows builds the rows from the loaded entries.

@@ -78,7 +78,11 @@ func (m *model) screen() string {
 	for i := range m.lines() {
 		b.WriteString(m.placeLine(places+i, left) + " │ " + line(at+i, right) + "\n")
 	}
-	b.WriteString(strings.Repeat("─", left) + "─┴─" + strings.Repeat("─", right) + "\n")
+	if m.failed.why != "" { // the field needs the bottom line
+		b.WriteString(m.paint(red, cli.Cut(cli.Safe(m.failed.why), m.width)) + "\n")
+	} else {
+		b.WriteString(strings.Repeat("─", left) + "─┴─" + strings.Repeat("─", right) + "\n")
+	}
 	b.WriteString(m.footer())
 	return b.String()
 }
@@ -160,6 +164,10 @@ func (m *model) rowLine(i, width int) string {
 // emptyMessage returns the message for a screen without rows.
 func (m *model) emptyMessage() string {
 	switch {
+	case m.stale != "":
+		return "the to-dos could not be read"
+	case !m.hasRead():
+		return "reading ..."
 	case m.search != "" || m.filter != "":
 		return "no match; Esc shows everything again"
 	case m.list == "" && m.place == today:
