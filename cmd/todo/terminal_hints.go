@@ -161,20 +161,6 @@ func (a *app) readForDisplay(ctx context.Context, c *api.Client, cmd *cobra.Comm
 	return known
 }
 
-// printMatches shows the first to-dos that a change by filter would affect.
-func (a *app) printMatches(ctx context.Context, c *api.Client, cmd *cobra.Command, list string, ids []uint64) {
-	for _, id := range ids[:min(len(ids), maxHints)] {
-		e, _, err := c.Entry(ctx, list, id, anyNode)
-		if err != nil {
-			return
-		}
-		fmt.Fprintln(cmd.ErrOrStderr(), "  "+a.describe(e))
-	}
-	if more := len(ids) - maxHints; more > 0 {
-		printHint(cmd, "  ... and %d more", more)
-	}
-}
-
 // replacedTags returns the tags of a to-do that a patch would remove. It returns none unless a person is there to be told.
 func (a *app) replacedTags(ctx context.Context, c *api.Client, cmd *cobra.Command, list string, id uint64, p api.EntryPatch) []string {
 	if !a.atTerminal(cmd) || p.Tags == nil || len(*p.Tags) == 0 {

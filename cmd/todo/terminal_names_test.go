@@ -50,7 +50,7 @@ func TestLooseNamesAtTerminal(t *testing.T) {
 		{"home", "done move sofa", "/Move/entries/7", ""},
 		{"home", "done move bike", "/home/entries/2", ""},
 
-		{"", "edit Move 7 9 --add-tag ad", `{"filter":"id=7 | id=9","op":"patch","add_tags":["ad"]}`, "Continue?"},
+		{"", "edit Move 7 9 --add-tag ad", `{"op":"patch","list":"Move","id":9,"tags":["ad"]}`, "Continue?"},
 		{"", "edit Move 7 9 --add-tag ad -o json", "", "one to-do"},
 		{"", "edit Move 7 9 --priority 1 --add-note x", "", "one to-do"},
 		{"", "edit Move 7 9", "", "one to-do"},
