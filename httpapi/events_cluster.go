@@ -18,14 +18,18 @@ import (
 var clusterEventRoutes = []route{
 	{http.MethodGet, "/v1/cluster/events", clusterEvents, nil, about{
 		id: "clusterEvents", who: person, does: "Follow what happens in the cluster, as this node sees it",
-		more:  "Kinds include node_down, node_up, leader_changed, member_added and member_removed.",
+		more:  "Kinds include node_down, node_up, leader_changed, member_added, member_removed, vote_granted, entries_dropped, snapshot_sent and snapshot_installed. New kinds may be added.",
 		gives: stream{api.Event{Type: "node_down", Node: "n2", Term: 3, Time: then}}, fails: []api.Code{api.CodeOverloaded},
 	}},
 }
 
 var clusterEventWords = openapi.Words{
-	"type":       {Description: "The kind of event."},
-	"Event.time": {Description: "When it happened, in UTC."},
+	"type":              {Description: "The kind of event."},
+	"Event.time":        {Description: "When it happened, in UTC."},
+	"Event.peer":        {Description: "With vote_granted: the candidate. With snapshot_sent and snapshot_installed: the other node."},
+	"Event.first_index": {Description: "With entries_dropped: the first log entry that the node dropped."},
+	"Event.last_index":  {Description: "The last log entry that was dropped, or the last one in the snapshot."},
+	"entry_term":        {Description: "The term of the log entry at last_index."},
 }
 
 // clusterEvents streams the events of this node. An id is BOOT.SEQ, because a node numbers its events from 1 after
@@ -95,7 +99,8 @@ func (s *Server) appendEvent(b []byte, e *events.Event) []byte {
 	b = append(append(append(b, "id: "...), s.boot...), '.')
 	b = strconv.AppendUint(b, e.Seq, 10)
 	b = append(append(append(b, "\nevent: "...), e.Type...), "\ndata: "...)
-	data, err := json.Marshal(api.Event{Type: e.Type, Node: e.Node, Term: e.Term, Time: e.Time.UTC()})
+	data, err := json.Marshal(api.Event{Type: e.Type, Node: e.Node, Term: e.Term, Time: e.Time.UTC(),
+		Peer: e.Peer, FirstIndex: e.First, LastIndex: e.Last, EntryTerm: e.EntryTerm})
 	if err != nil || bytes.IndexByte(data, '\n') >= 0 {
 		return b[:0] // cannot happen: JSON has no line ends
 	}

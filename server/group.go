@@ -94,7 +94,7 @@ func (g *group) engineConfig() consensus.Config {
 		Simulation: consensus.Simulation{NoSync: c.NoSync, Disk: c.disk, Machine: c.machine, Step: n.step, Unguarded: c.keepStuck},
 
 		Started: func(lastIndex uint64) { n.logEnd.Store(&lastIndex) },
-		Event:   n.event, End: n.end, StorageFailed: n.storageFailed,
+		Event:   n.event, RaftEvent: n.raftEvent, End: n.end, StorageFailed: n.storageFailed,
 		Restart: func() { n.restartGroup(g) },
 
 		Notes: g.notes, SavePeers: n.savePeers,

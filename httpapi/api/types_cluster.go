@@ -111,6 +111,12 @@ type Event struct {
 	Node string    `json:"node"`
 	Term uint64    `json:"term"`
 	Time time.Time `json:"time"`
+
+	// Only vote_granted, entries_dropped, snapshot_sent and snapshot_installed have these fields.
+	Peer       string `json:"peer,omitempty"`        // the candidate, or the other node of a snapshot
+	FirstIndex uint64 `json:"first_index,omitempty"` // of the dropped entries
+	LastIndex  uint64 `json:"last_index,omitempty"`  // of the dropped entries, or of the entries in the snapshot
+	EntryTerm  uint64 `json:"entry_term,omitempty"`  // of the entry at LastIndex
 }
 
 // Hash has the hashes of a node's data at an index of the log, to compare nodes.

@@ -16,6 +16,11 @@ type Event struct {
 	Node string // the node concerned; for leader_changed the new leader, "" for none
 	Term uint64
 	Time time.Time
+
+	// Only VoteGranted and the types after it have these fields.
+	Peer        string // the other node
+	First, Last uint64 // the log entries concerned; a snapshot has no First
+	EntryTerm   uint64 // the term of the entry Last
 }
 
 // The types of event.
@@ -31,6 +36,11 @@ const (
 	SnapshotLoop  = "snapshot_loop" // a node is sent snapshots over and over
 	Agreed        = "agreed"        // a majority has the same data again
 	NodeDead      = "node_dead"     // a node was down for --remove-dead-after; the leader removes it
+
+	VoteGranted       = "vote_granted"       // this node voted for Peer, which may be itself
+	EntriesDropped    = "entries_dropped"    // this node deleted uncommitted entries that conflict with the leader's log
+	SnapshotSent      = "snapshot_sent"      // Peer has received this node's snapshot
+	SnapshotInstalled = "snapshot_installed" // this node replaced its replica and its log with the snapshot of Peer
 )
 
 // Disk returns the event for a change of a node's disk: disk_ok, disk_slow, disk_low or disk_stalled.
@@ -52,10 +62,16 @@ func New() *Log { return &Log{more: make(chan struct{})} }
 
 // Add adds an event.
 func (e *Log) Add(typ, node string, term uint64, now time.Time) {
+	e.Append(Event{Type: typ, Node: node, Term: term, Time: now})
+}
+
+// Append adds an event, and gives it the next number.
+func (e *Log) Append(event Event) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	e.last++
-	e.kept = append(e.kept, Event{Seq: e.last, Type: typ, Node: node, Term: term, Time: now.UTC()})
+	event.Seq, event.Time = e.last, event.Time.UTC()
+	e.kept = append(e.kept, event)
 	if len(e.kept) > maxEvents {
 		e.kept = slices.Clone(e.kept[len(e.kept)-maxEvents/2:])
 	}

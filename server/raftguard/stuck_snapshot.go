@@ -37,9 +37,13 @@ func (t *Transport) installSnapshot(rpc raft.RPC, req *raft.InstallSnapshotReque
 	} else {
 		t.ForgetFailedSnapshots()
 	}
-	answer <- got // the channel is buffered
 	resp, ok := got.Response.(*raft.InstallSnapshotResponse)
-	if !stuck || !ok || got.Error != nil || !resp.Success || t.cfg.Unguarded {
+	installed := ok && got.Error == nil && resp.Success
+	if installed {
+		t.cfg.SnapshotArrived(req, string(t.LocalAddr()))
+	}
+	answer <- got // the channel is buffered
+	if !stuck || !installed || t.cfg.Unguarded {
 		return true
 	}
 	t.cfg.Logger.Info("restarting Raft: a snapshot replaced a log that had diverged", "index", req.LastLogIndex)

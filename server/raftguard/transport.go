@@ -52,6 +52,9 @@ type Config struct {
 	CaughtUp     func(node string) // called once a node has all entries that the log held
 	Restart      func()            // called when Raft must be started again on the same files; see stuck_snapshot.go
 
+	// SnapshotArrived is called at both nodes when one has accepted the snapshot of the other; optional.
+	SnapshotArrived func(req *raft.InstallSnapshotRequest, to string)
+
 	Unguarded bool // for tests: disables the workarounds for truncated and diverged logs
 }
 
@@ -74,6 +77,9 @@ func NewTransport(cfg Config) *Transport {
 	t := &Transport{cfg: cfg, store: cfg.Log, in: make(chan raft.RPC), closed: make(chan struct{}), start: start}
 	if cfg.Behind == nil {
 		t.cfg.Behind = func(string) {}
+	}
+	if cfg.SnapshotArrived == nil {
+		t.cfg.SnapshotArrived = func(*raft.InstallSnapshotRequest, string) {}
 	}
 	if !cfg.Unguarded {
 		t.store = &logStore{cfg.Log, cfg.Replica}
@@ -185,6 +191,9 @@ func (t *Transport) InstallSnapshot(id raft.ServerID, to raft.ServerAddress, req
 	stream := &stoppingReader{ctx: t.cfg.Context, Reader: data}
 	err := t.NetworkTransport.InstallSnapshot(id, to, req, resp, stream)
 	if err == nil {
+		if resp.Success {
+			t.cfg.SnapshotArrived(req, string(id))
+		}
 		t.cfg.SnapshotSent(string(id))
 		return nil
 	}

@@ -18,6 +18,7 @@ import (
 	"todod/fsm"
 	"todod/fsm/todo"
 	"todod/server/datadir"
+	"todod/server/events"
 	"todod/server/internal/report"
 	"todod/server/joining"
 	"todod/server/nodeerr"
@@ -103,6 +104,7 @@ func (s *sim) start(id string) *Group {
 		StorageFailed:  func(err error) { t.Errorf("the storage of %s failed: %v", id, err) },
 		Restart:        func() { t.Errorf("Raft is stuck at %s", id) },
 		Started:        func(uint64) {},
+		RaftEvent:      func(events.Event) {},
 		Event:          func(string, string, uint64, ...any) {},
 		Notes:          func() (none report.Notes) { return none },
 		Heard:          func(string, bool) {},

@@ -8,6 +8,7 @@
 //   - Membership changes (4.1, 4.2.1): [Group.AddMember], [Group.RemoveMember].
 //   - Leadership transfer (3.10): [Group.Transfer], [Group.HandOver].
 //   - Failure detection: [Group.Members], [Group.Ready], [Group.CheckDisk].
+//   - The log for operators, and a snapshot on request (5.1): [Group.DescribeLog], [Group.TakeSnapshot].
 //   - One time for the cluster: [Group.Now].
 //
 // Some parts run by themselves: fast failover (election.go, election_silence.go), log compaction (log_truncation.go), the promotion
@@ -24,6 +25,7 @@ import (
 
 	"todod/fsm"
 	"todod/server/datadir"
+	"todod/server/events"
 	"todod/server/internal/report"
 	"todod/server/joining"
 	"todod/server/nodeerr"
@@ -52,6 +54,7 @@ type Config struct {
 
 	Started       func(lastIndex uint64)                              // Raft has read the log, and no peer was pinged yet
 	Event         func(typ, node string, term uint64, details ...any) // records an event of package events
+	RaftEvent     func(events.Event)                                  // records a vote, dropped entries or a snapshot; must not block
 	End           func(*nodeerr.Exit)                                 // stops the node
 	StorageFailed func(error)                                         // stops the node after a disk error or corruption
 	Restart       func()                                              // replaces the group by a new one on the same files; must not block

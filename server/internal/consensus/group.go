@@ -66,13 +66,15 @@ type Group struct {
 	tasks          tasks.Group   // all other goroutines
 
 	transferring chan struct{} // held while leadership is being transferred
+	snapshotting chan struct{} // held while a snapshot is being taken
 }
 
 // Open opens the log and the replica. Start or Close must follow. A *nodeerr.Exit or a LostReplica says why the files cannot be used.
 func Open(cfg Config) (*Group, error) {
 	cfg.fill()
 	g := &Group{cfg: cfg, id: cfg.ID, log: cfg.Log, port: cfg.Port, metrics: cfg.Metrics, boot: rand.Text(),
-		opening: make(chan struct{}, 1), transferring: make(chan struct{}, 1), leadershipDone: make(chan struct{})}
+		opening: make(chan struct{}, 1), transferring: make(chan struct{}, 1), leadershipDone: make(chan struct{}),
+		snapshotting: make(chan struct{}, 1)}
 	g.ctx, g.cancel = context.WithCancel(context.Background())
 	g.leaderChange.next = make(chan struct{})
 	g.leaderChange.ctx, g.leaderChange.cancel = context.WithCancel(g.ctx)
@@ -88,7 +90,7 @@ func Open(cfg Config) (*Group, error) {
 		Context: g.ctx, Stream: g.port.RaftLayer(), Timeout: transportTimeout, ElectionTimeout: ElectionTimeout,
 		SnapshotSilence: snapshotSilence, MaxEntries: maxAppendEntries, Logger: g.log, Log: g.logs, Replica: g.replica, HangUp: g.port.HangUp,
 		SnapshotSent: g.onSnapshotSent, SnapshotLost: g.countSnapshot, Behind: g.logHold.Installed, CaughtUp: g.logHold.CaughtUp,
-		Restart: cfg.Restart, Unguarded: cfg.Simulation.Unguarded,
+		SnapshotArrived: g.reportSnapshot, Restart: cfg.Restart, Unguarded: cfg.Simulation.Unguarded,
 	})
 	return g, nil
 }
@@ -215,7 +217,7 @@ func (g *Group) startRaft(found bool) (err error) {
 	conf.ShutdownOnRemove = false // the node shuts itself down cleanly
 	conf.Logger = raftguard.NewLogger(g.log)
 
-	g.cache = raftguard.NewLogCache(g.trans.LogStore())
+	g.cache = raftguard.NewLogCache(dropReporter{g.trans.LogStore(), g})
 	snaps := g.logHold.Snapshots(g.replica.Snapshots())
 	if found {
 		has, err := raft.HasExistingState(g.cache, g.logs, snaps)
@@ -242,7 +244,7 @@ func (g *Group) startRaft(found bool) (err error) {
 		machine = g.cfg.Simulation.Machine(machine)
 	}
 	g.applier.BatchingFSM, g.applier.took = machine, g.metrics.applies
-	if g.raft, err = raft.NewRaft(conf, &g.applier, g.cache, g.logs, snaps, g.trans); err != nil {
+	if g.raft, err = raft.NewRaft(conf, &g.applier, g.cache, voteReporter{g.logs, g}, snaps, g.trans); err != nil {
 		return nodeerr.StorageExit(err, "the log cannot be read")
 	}
 	g.cfg.Started(g.raft.LastIndex())

@@ -1,6 +1,7 @@
 package consensus
 
 import (
+	"context"
 	"time"
 
 	"github.com/hashicorp/raft"
@@ -23,23 +24,39 @@ func (g *Group) truncateLog() {
 			continue
 		}
 		tried = last
-		conf := g.raft.ReloadableConfig()
-		if conf.TrailingLogs = g.trailingEntries(first, last); conf.TrailingLogs == 0 {
+		trailing := g.trailingEntries(first, last)
+		if trailing == 0 {
 			continue // reported by the log itself
 		}
 		if keep != 0 {
-			conf.TrailingLogs = min(conf.TrailingLogs, max(last, keep)-keep+1)
+			trailing = min(trailing, max(last, keep)-keep+1)
 		}
-		if err := g.raft.ReloadConfig(conf); err != nil {
-			g.log.Error("could not set how many log entries to keep", "err", err)
-		}
-		size := g.logs.Fresh()
-		if err := g.raft.Snapshot().Error(); err != nil {
+		if err := g.snapshot(g.ctx, trailing); err != nil {
 			g.log.Debug("no snapshot taken, trying again", "err", err)
-			continue
 		}
-		g.logs.Snapshotted(size)
 	}
+}
+
+// snapshot makes Raft take a snapshot, and delete the entries in it, except the last trailing ones of the log.
+func (g *Group) snapshot(ctx context.Context, trailing uint64) error {
+	select {
+	case g.snapshotting <- struct{}{}:
+		defer func() { <-g.snapshotting }()
+	case <-ctx.Done():
+		return ctx.Err()
+	}
+
+	conf := g.raft.ReloadableConfig()
+	conf.TrailingLogs = trailing
+	if err := g.raft.ReloadConfig(conf); err != nil {
+		g.log.Error("could not set how many log entries to keep", "err", err)
+	}
+	size := g.logs.Fresh()
+	if err := g.raft.Snapshot().Error(); err != nil {
+		return err
+	}
+	g.logs.Snapshotted(size)
+	return nil
 }
 
 // expired returns the index before which the log is deleted for its age, or 0. So it does not keep what was deleted permanently.

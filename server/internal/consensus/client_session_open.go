@@ -1,0 +1,10 @@
+package consensus
+
+import "context"
+
+// OpenSession opens the client session of this process now, unless it is open. Otherwise the first write does that.
+func (g *Group) OpenSession(ctx context.Context) error {
+	ctx, cancel := g.deadline(ctx)
+	defer cancel()
+	return g.openSession(ctx)
+}

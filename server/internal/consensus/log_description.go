@@ -1,0 +1,130 @@
+package consensus
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/hashicorp/raft"
+
+	"todod/fsm"
+	"todod/fsm/todo"
+)
+
+// maxDescribedBytes ends a description of the log once that many bytes of entries were read. Entries have up to a few MiB.
+const maxDescribedBytes = 4 << 20
+
+// LogDescription is this node's Raft state with a part of its log.
+type LogDescription struct {
+	Role    string // leader, follower or candidate
+	Term    uint64
+	Vote    string // the candidate that got this node's vote in Term, or ""
+	Leader  string // "" if unknown
+	First   uint64 // the index of the first entry; Last+1 if a snapshot has replaced all entries
+	Last    uint64
+	Commit  uint64 // the highest index that this node knows to be committed
+	Applied uint64
+	Entries []LogEntry // by ascending index, without gaps
+}
+
+// EntryKind is the kind of a log entry.
+type EntryKind string
+
+// The kinds of log entry.
+const (
+	EntryCommands      EntryKind = "commands"
+	EntryNoop          EntryKind = "noop" // the first entry of a leader's term
+	EntryConfiguration EntryKind = "configuration"
+	EntryOther         EntryKind = "other"
+)
+
+// LogEntry describes a log entry. The log holds to-dos, password hashes and tokens, so nothing of a command may be added here.
+type LogEntry struct {
+	Index, Term   uint64
+	Kind          EntryKind
+	Voters        []string          // of a configuration, sorted
+	Operations    map[todo.Kind]int // how many operations on to-dos of each kind
+	OtherCommands int               // how many commands are not on to-dos
+}
+
+// DescribeLog describes up to limit entries that begin at the index from, or the last ones if from is 0. It returns fewer
+// entries if they exceed maxDescribedBytes. It needs no leader.
+func (g *Group) DescribeLog(from uint64, limit int) LogDescription {
+	d := LogDescription{Role: strings.ToLower(g.raft.State().String()), Leader: g.LeaderID()}
+	d.Term, d.Vote = g.logs.CurrentVote()
+
+	// The commit index is read before the entries, so none that is replaced meanwhile counts as committed.
+	// Raft's own is 0 after a start, and does not rise with a snapshot.
+	d.Applied, _ = g.replica.Applied()
+	d.Commit = max(g.raft.CommitIndex(), d.Applied)
+	d.First, d.Last = g.logBounds()
+
+	backwards := from == 0
+	index := max(from, d.First)
+	if backwards {
+		index = d.Last
+	}
+	for size := 0; d.First <= index && index <= d.Last && len(d.Entries) < limit && size < maxDescribedBytes; {
+		var entry raft.Log
+		if g.logs.GetLog(index, &entry) != nil {
+			break // it was deleted meanwhile; the log itself reports damage
+		}
+		size += len(entry.Data)
+		d.Entries = append(d.Entries, describeEntry(&entry))
+		if backwards {
+			index--
+		} else {
+			index++
+		}
+	}
+	if backwards {
+		slices.Reverse(d.Entries)
+	}
+	return d
+}
+
+// logBounds returns LogDescription.First and LogDescription.Last.
+func (g *Group) logBounds() (first, last uint64) {
+	applied, _ := g.replica.Applied()
+	first, _ = g.logs.FirstIndex() // the log itself reports errors
+	last, _ = g.logs.LastIndex()
+	if first == 0 || last < applied {
+		return applied + 1, applied
+	}
+	return first, last
+}
+
+func describeEntry(entry *raft.Log) LogEntry {
+	e := LogEntry{Index: entry.Index, Term: entry.Term, Kind: EntryOther}
+	switch entry.Type {
+	case raft.LogNoop:
+		e.Kind = EntryNoop
+	case raft.LogConfiguration:
+		e.Kind = EntryConfiguration
+		e.Voters = idsOf(voters(raft.DecodeConfiguration(entry.Data)))
+		slices.Sort(e.Voters)
+	case raft.LogCommand:
+		if _, commands, err := fsm.DecodeLogEntry(entry.Data); err == nil {
+			e.Kind = EntryCommands
+			e.Operations, e.OtherCommands = countOperations(commands)
+		}
+	}
+	return e
+}
+
+// countOperations counts the operations on to-dos by kind, and the commands that have none that this program can read.
+func countOperations(commands []fsm.Command) (operations map[todo.Kind]int, others int) {
+	operations = map[todo.Kind]int{}
+	for _, c := range commands {
+		var onTodos todo.Command
+		if c.Type == fsm.TypeTodo {
+			onTodos, _ = fsm.DecodeTodo(c.Payload)
+		}
+		if len(onTodos.Ops) == 0 {
+			others++
+		}
+		for i := range onTodos.Ops {
+			operations[onTodos.Ops[i].Kind]++
+		}
+	}
+	return operations, others
+}
