@@ -68,6 +68,7 @@ var features = []feature{
 	{newsRoutes, newsWords},
 	{clusterRoutes, clusterWords},
 	{clockRoutes, clockWords},
+	{raftLogRoutes, raftLogWords},
 	{settingRoutes, settingWords},
 	{clusterEventRoutes, clusterEventWords},
 	{backupRoutes, backupWords},

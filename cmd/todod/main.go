@@ -42,7 +42,7 @@ unreachable (try again later), 6 not allowed.`,
 	cli.AddGroup(root, "Set up", serveCommand(), setupCommand(env), tokenCommand(env), joinCommand(), oidcCommand())
 	cli.AddGroup(root, "Back up and restore", backupCommand(env), restoreCommand(), verifyCommand(), dismissCommand())
 	cli.AddGroup(root, "Change the members", membersCommand(env), removeCommand(env), leaveCommand(), promoteCommand(env), transferCommand(env), secretCommand())
-	cli.AddGroup(root, "Investigate and repair", auditCommand(), eventsCommand(), clockCommand(), recoverCommand(), resetCommand())
+	cli.AddGroup(root, "Investigate and repair", auditCommand(), eventsCommand(), logCommand(), snapshotCommand(), clockCommand(), recoverCommand(), resetCommand())
 	cli.AddGroup(root, "Try it out", bench.DemoCommand(env), bench.Command())
 	root.AddCommand(checkAddressCommand())
 	return root

@@ -313,7 +313,9 @@ func eventsCommand() *cobra.Command {
 		Use: "events", Short: "print what happens in the cluster, until Ctrl-C",
 		Long: `events prints what happens in the cluster, until Ctrl-C: node_down, node_up, leader_changed, member_added, member_removed, node_dead, disk_ok,
 disk_slow, disk_low, disk_stalled, diverged, agreed, snapshot_loop, backup_made, backup_failed. Events are lost
-while it moves from one node to the next.`,
+while it moves from one node to the next.
+
+A node also reports the steps of its own Raft: vote_granted, entries_dropped, snapshot_sent, snapshot_installed.`,
 		Example: "  todod events\n  todod events --output json | jq .node",
 		Args:    cobra.NoArgs, ValidArgsFunction: cobra.NoFileCompletions,
 	}
@@ -347,5 +349,5 @@ func eventLine(e api.Event) string {
 	if node == "" {
 		node = "none"
 	}
-	return fmt.Sprintf("%s %s %s (term %d)", e.Time.Local().Format("15:04:05.000"), e.Type, node, e.Term)
+	return fmt.Sprintf("%s %s %s%s (term %d)", e.Time.Local().Format("15:04:05.000"), e.Type, node, raftEventDetails(e), e.Term)
 }

@@ -132,9 +132,11 @@ var newRequests = []string{
 var newAnswers = map[string]int{
 	`GET E/1/comments`: 200, `GET E/1/attachments/1`: 404, `GET E/1/occurrences`: 200, `GET /v1/entries?filter=has:comments`: 200,
 	`GET /v1/news`: 200, `GET /v1/entries/outlook`: 200, `GET /v1/cluster/clock`: 200, `GET /v1/cluster/oidc`: 200, `GET /v1/session/oidc`: 200,
-	`POST /v1/cluster/clock/set-back`:                                               204, // the time is right
-	`DELETE /v1/cluster/problems/backups_gone`:                                      204, // only the node stores that
-	`POST /v1/session/oidc {}`:                                                      409, // there is no provider
+	`POST /v1/cluster/clock/set-back`:          204, // the time is right
+	`POST /v1/cluster/snapshot`:                200, // only the node does that
+	`GET /v1/cluster/log`:                      200,
+	`DELETE /v1/cluster/problems/backups_gone`: 204, // only the node stores that
+	`POST /v1/session/oidc {}`:                 409, // there is no provider
 	`POST /v1/lists/file/import?format=ical&overwrite=true ` + calendar("file", ""): 200,
 }
 

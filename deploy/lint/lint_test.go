@@ -107,8 +107,9 @@ var layers = map[string][]string{
 	"todod/cmd/localnode":        {"todod/httpapi/api"},
 	"todod/cmd/chart":            {},
 	"todod/cmd/todod": {"todod/httpapi", "todod/httpapi/https", "todod/server", "todod/server/datadir", "todod/server/dial", "todod/server/joining", "todod/server/jointoken", "todod/server/peer", "todod/server/nodeerr", "todod/server/offline", "todod/fsm", "todod/fsm/todo", "todod/httpapi/api",
-		"todod/cmd/internal/cli", "todod/cmd/todod/internal/bench"},
-	"todod/cmd/todod/internal/bench": {"todod/cmd/internal/cli", "todod/cmd/localnode", "todod/cmd/chart", "todod/fsm/todo", "todod/httpapi/api"},
+		"todod/cmd/internal/cli", "todod/cmd/todod/internal/bench", "todod/cmd/todod/internal/logtable"},
+	"todod/cmd/todod/internal/logtable": {"todod/cmd/internal/cli", "todod/httpapi/api"},
+	"todod/cmd/todod/internal/bench":    {"todod/cmd/internal/cli", "todod/cmd/localnode", "todod/cmd/chart", "todod/fsm/todo", "todod/httpapi/api"},
 
 	"todod/cmd/todo":                {"todod/cmd/todo/internal/zones", "todod/cmd/todo/journal", "todod/httpapi/format", "todod/httpapi/api", "todod/fsm/todo", "todod/fsm/todo/due", "todod/fsm/todo/filter", "todod/fsm/todo/fold", "todod/cmd/internal/cli", "todod/cmd/todo/show", "todod/fsm/todo/quick", "todod/cmd/todo/ui"},
 	"todod/cmd/todo/ui":             {"todod/cmd/todo/internal/zones", "todod/cmd/todo/journal", "todod/httpapi/api", "todod/fsm/todo/fold", "todod/cmd/internal/cli", "todod/fsm/todo/quick", "todod/cmd/todo/show"},

@@ -102,6 +102,9 @@ func TestRequests(t *testing.T) {
 		{func() error { _, err := c.Clock(ctx); return err }, `GET /v1/cluster/clock`},
 		{func() error { return c.DismissProblem(ctx, "backups_gone") }, `DELETE /v1/cluster/problems/backups_gone`},
 		{func() error { return c.SetClockBack(ctx) }, `POST /v1/cluster/clock/set-back`},
+		{func() error { _, err := c.RaftLog(ctx, 0, 0); return err }, `GET /v1/cluster/log`},
+		{func() error { _, err := c.RaftLog(ctx, 7, 3); return err }, `GET /v1/cluster/log?from=7&limit=3`},
+		{func() error { _, err := c.TakeSnapshot(ctx); return err }, `POST /v1/cluster/snapshot`},
 		{func() error { _, err := c.Hash(ctx); return err }, `GET /v1/hash`},
 		{func() error {
 			d, err := c.Backup(ctx, "stale")

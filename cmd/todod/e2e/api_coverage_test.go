@@ -76,6 +76,7 @@ func (d *day) remainingSteps() {
 	d.syncAndWatch()
 	d.pageAndReminders()
 	d.backupAndRestore()
+	d.raftLog()
 	d.membership()
 }
 

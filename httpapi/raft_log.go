@@ -1,0 +1,156 @@
+package httpapi
+
+import (
+	"context"
+	"net/http"
+	"strconv"
+
+	"todod/fsm/todo"
+	"todod/httpapi/api"
+	"todod/httpapi/internal/problem"
+	"todod/httpapi/internal/wire"
+	"todod/httpapi/openapi"
+	"todod/httpapi/strict"
+	"todod/server"
+)
+
+// defaultLogEntries fills a screen.
+const defaultLogEntries = 20
+
+var raftLogRoutes = []route{
+	{http.MethodGet, "/v1/cluster/log", accept(getRaftLog), []string{"from", "limit"}, about{
+		id: "getRaftLog", who: admin, does: "Read this node's Raft state, and describe entries of its log",
+		more: "It works without a leader. It never returns the content of a command. It stops after reading 4 MiB of entries.",
+		gives: api.RaftLog{
+			ID: "n1", Role: "leader", Term: 3, Vote: "n1", Leader: "n1", FirstIndex: 1, LastIndex: 105, Commit: 105, Applied: 105,
+			Entries: []api.RaftEntry{{Index: 105, Term: 3, Kind: "commands", Operations: map[string]int{"put": 1}}},
+		},
+		words: openapi.Words{
+			"from": {
+				Type: number, Minimum: openapi.Int(1),
+				Description: "The index at which to begin. By default the answer has the last entries.",
+			},
+			"limit": {
+				Type: number, Minimum: openapi.Int(1), Maximum: openapi.Int(api.MaxLogEntries), Default: defaultLogEntries,
+				Description: "The most log entries in the answer.",
+			},
+		},
+	}},
+	{http.MethodPost, "/v1/cluster/snapshot", accept(postSnapshot), nil, about{
+		id: "takeSnapshot", who: admin, does: "Make this node take a snapshot, and cut its log to one entry",
+		more: "Entries that the node has not applied stay too. The deleted entries may remain on its disk. " +
+			"409 means that a member is catching up from this log, or that the node has applied nothing since it started.",
+		how: forwarded, fails: []api.Code{api.CodeConflict},
+		gives: api.Snapshot{ID: "n1", Index: 105, Deleted: 104, FirstIndex: 105, Behind: []api.MemberBehind{{ID: "n3", LastIndex: 17}}},
+	}},
+}
+
+var raftLogWords = openapi.Words{
+	"RaftLog.id":              {Description: "The id of the node that answers."},
+	"RaftLog.role":            {Description: "The node's role in Raft: leader, follower or candidate."},
+	"RaftLog.vote":            {Description: "The id of the candidate that got its vote in this term, or \"\"."},
+	"RaftLog.first_index":     {Description: "Where its log begins. It is last_index + 1 if a snapshot has replaced all entries."},
+	"RaftLog.last_index":      {Description: "Where its log ends."},
+	"RaftLog.entries":         {Description: "Log entries by ascending index, without gaps."},
+	"RaftEntry.term":          {Description: "The term of the leader that created the entry."},
+	"RaftEntry.kind":          {Description: "commands, configuration, noop (the first entry of a leader's term) or other."},
+	"RaftEntry.voters":        {Description: "The ids of the voters of a configuration."},
+	"RaftEntry.operations":    {Description: "How many operations on to-dos it has, by name. Any other command counts as other."},
+	"Snapshot.id":             {Description: "The id of the node that took the snapshot."},
+	"Snapshot.index":          {Description: "The index of the last log entry in the snapshot."},
+	"Snapshot.deleted":        {Description: "How many entries left the log."},
+	"Snapshot.first_index":    {Description: "Where the log begins now."},
+	"Snapshot.behind":         {Description: "The members whose logs end before that. They need the snapshot when this node leads."},
+	"MemberBehind.id":         {Description: "The id of the member."},
+	"MemberBehind.last_index": {Description: "Where its log ends, as it last reported it. 0 if it never did."},
+	"MemberBehind.answers":    {Description: "Whether it has reported that just now."},
+}
+
+// raftLogNode is an optional part of Node, which cannot get more methods without breaking its implementations.
+type raftLogNode interface {
+	DescribeLog(from uint64, limit int) (server.LogDescription, error)
+	TakeSnapshot(ctx context.Context) (server.TakenSnapshot, error)
+}
+
+var _ raftLogNode = (*server.Node)(nil)
+
+var errNoRaftLog = problem.New(api.CodeNotFound, "this node has no Raft log")
+
+func getRaftLog(req *request, _ *nothing) (api.RaftLog, error) {
+	from := param(&req.query, "from", 0, parseLogIndex)
+	limit := param(&req.query, "limit", defaultLogEntries, parseLogLimit)
+	if req.query.err != nil {
+		return api.RaftLog{}, req.query.err
+	}
+	node, ok := req.s.node.(raftLogNode)
+	if !ok {
+		return api.RaftLog{}, errNoRaftLog
+	}
+	d, err := node.DescribeLog(from, limit)
+	if err != nil {
+		return api.RaftLog{}, err
+	}
+
+	out := api.RaftLog{
+		ID: req.s.node.Cluster().ID, Role: d.Role, Term: d.Term, Vote: d.Vote, Leader: d.Leader,
+		FirstIndex: d.First, LastIndex: d.Last, Commit: d.Commit, Applied: d.Applied,
+		Entries: make([]api.RaftEntry, len(d.Entries)),
+	}
+	for i, e := range d.Entries {
+		out.Entries[i] = raftEntry(e)
+	}
+	return out, nil
+}
+
+func parseLogIndex(text string) (uint64, error) {
+	index, err := strict.Number(text)
+	if err != nil {
+		return 0, &todo.Invalid{Reason: "must be the index of a log entry, a whole number from 1"}
+	}
+	return index, nil
+}
+
+func parseLogLimit(text string) (int, error) {
+	limit, err := strict.Number(text)
+	if err != nil || limit > api.MaxLogEntries {
+		return 0, &todo.Invalid{Reason: "must be a whole number from 1 to " + strconv.Itoa(api.MaxLogEntries)}
+	}
+	return int(limit), nil
+}
+
+func raftEntry(e server.LogEntry) api.RaftEntry {
+	out := api.RaftEntry{Index: e.Index, Term: e.Term, Kind: string(e.Kind), Voters: e.Voters, Operations: map[string]int{}}
+	for kind, count := range e.Operations {
+		name := wire.OpName(kind)
+		if kind == todo.Undo { // OpName has the name of an undo's result
+			name = "undo"
+		}
+		out.Operations[name] += count
+	}
+	if e.OtherCommands > 0 {
+		out.Operations["other"] += e.OtherCommands
+	}
+	return out
+}
+
+func postSnapshot(req *request, _ *nothing) (api.Snapshot, error) {
+	node, ok := req.s.node.(raftLogNode)
+	if !ok {
+		return api.Snapshot{}, errNoRaftLog
+	}
+	ctx, cancel := req.bounded()
+	defer cancel()
+	s, err := node.TakeSnapshot(ctx)
+	if err != nil {
+		return api.Snapshot{}, err
+	}
+
+	out := api.Snapshot{
+		ID: req.s.node.Cluster().ID, Index: s.Index, Deleted: s.Deleted, FirstIndex: s.First,
+		Behind: make([]api.MemberBehind, len(s.Behind)),
+	}
+	for i, m := range s.Behind {
+		out.Behind[i] = api.MemberBehind{ID: m.ID, LastIndex: m.Last, Answers: m.Answers}
+	}
+	return out, nil
+}
