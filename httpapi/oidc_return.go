@@ -129,7 +129,7 @@ func (req *request) verifyAnswer(s *providerState, f *provider.Flow, answer url.
 	}
 	ctx, cancel := req.providerContext()
 	defer cancel()
-	return s.Verify(ctx, f, answer.Get("code"), s.now)
+	return s.Verify(ctx, f, answer.Get("code"), s.now, req.s.log)
 }
 
 // answerQuestion ends a flow that has a pending account.

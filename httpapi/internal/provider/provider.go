@@ -7,6 +7,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"log/slog"
 	"net"
 	"net/http"
 	"net/netip"
@@ -57,13 +58,16 @@ var transport = func() http.RoundTripper {
 	return limited{t}
 }()
 
-// withClient gives ctx a client for the libraries. The client repeats the deadline, because go-oidc fetches keys without it.
-func withClient(ctx context.Context) context.Context {
+// withClient gives ctx a client for the libraries.
+func withClient(ctx context.Context) context.Context { return oidc.ClientContext(ctx, newClient(ctx)) }
+
+// newClient returns a client that repeats the deadline of ctx, because go-oidc fetches keys without it.
+func newClient(ctx context.Context) *http.Client {
 	client := &http.Client{Transport: transport, CheckRedirect: checkRedirect}
 	if end, ok := ctx.Deadline(); ok {
 		client.Timeout = max(time.Until(end), time.Nanosecond)
 	}
-	return oidc.ClientContext(ctx, client)
+	return client
 }
 
 // checkRedirect lets discovery follow redirects within its origin. Other requests follow none, because they may carry a secret.
@@ -192,8 +196,8 @@ type Account struct {
 	Name string // only in a flow that links. It is the ID if the provider gives no name
 }
 
-// Verify redeems the code of a flow and verifies the ID token at now.
-func (p *Provider) Verify(ctx context.Context, f *Flow, code string, now time.Time) (a Account, err error) {
+// Verify redeems the code of a flow and verifies the ID token at now. It logs the provider's keys that it cannot use.
+func (p *Provider) Verify(ctx context.Context, f *Flow, code string, now time.Time, log *slog.Logger) (a Account, err error) {
 	ctx = withClient(ctx)
 	found, config, err := p.discover(ctx, f.Redirect)
 	if err != nil {
@@ -204,7 +208,8 @@ func (p *Provider) Verify(ctx context.Context, f *Flow, code string, now time.Ti
 		return a, p.exchangeError(err)
 	}
 	raw, _ := tokens.Extra("id_token").(string)
-	token, err := found.VerifierContext(ctx, &oidc.Config{ClientID: p.ClientID, Now: func() time.Time { return now }}).Verify(ctx, raw)
+	checks := &oidc.Config{ClientID: p.ClientID, Now: func() time.Time { return now }}
+	token, err := found.VerifierContext(withUsableKeys(ctx, log), checks).Verify(ctx, raw)
 	if err != nil {
 		return a, fmt.Errorf("verify the ID token: %.300s", strings.ReplaceAll(err.Error(), p.ClientSecret, "..."))
 	}
