@@ -96,8 +96,8 @@ func (s *mailServer) options(c *Client, opened *net.Conn) []mail.Option {
 	if s.tls {
 		policy = mail.TLSOpportunistic // the connection is encrypted already
 	}
-	dial := func(ctx context.Context, network, addr string) (net.Conn, error) {
-		conn, err := c.dial(ctx, network, addr)
+	dial := func(ctx context.Context, network, _ string) (net.Conn, error) { // go-mail puts no brackets around an IPv6 address
+		conn, err := c.dial(ctx, network, net.JoinHostPort(s.host, strconv.Itoa(s.port)))
 		if err != nil {
 			return nil, err
 		}
