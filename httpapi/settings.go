@@ -15,6 +15,7 @@ import (
 	"todod/httpapi/api"
 	"todod/httpapi/openapi"
 	"todod/server"
+	"todod/server/reminders/deliver"
 )
 
 var settingRoutes = []route{
@@ -45,7 +46,7 @@ var textSettings = []struct {
 }{
 	{fsm.SettingAlertAfter, func(s *api.Settings) **string { return &s.AlertAfter }, validAlertDelay, "must be a duration from 1s to 168h, such as 5m"},
 	{fsm.SettingPushContact, func(s *api.Settings) **string { return &s.PushContact }, validPushContact,
-		"must be a mailto: or https: address of at most 255 bytes, such as mailto:ann@example.org"},
+		"must be a mailto: or https: address in a public domain, of at most 255 bytes, such as mailto:ann@example.org"},
 	{fsm.SettingHeartbeatURL, func(s *api.Settings) **string { return &s.HeartbeatURL }, validHeartbeatURL,
 		"must be an http or https address of at most 2048 bytes, without spaces, such as https://monitor.example/ping/KEY"},
 }
@@ -63,7 +64,7 @@ func validHeartbeatURL(text string) bool {
 // validPushContact checks the subject of a VAPID token (RFC 8292, section 2.1).
 func validPushContact(text string) bool {
 	u, err := url.Parse(text)
-	if err != nil || len(text) > 255 {
+	if err != nil || len(text) > 255 || !deliver.IsPublicContact(text) {
 		return false
 	}
 	if to, err := mail.ParseAddress(u.Opaque); u.Scheme == "mailto" {

@@ -41,6 +41,8 @@ func TestNamedSettings(t *testing.T) {
 	for body, says := range map[string]string{
 		`{"quota_mib":1048577}`: "quota_mib must be", `{"quota_mib":9,"alert_after":"5"}`: "such as 5m", `{"quota_mib":9,"trash_days":9999}`: "trash_days",
 		`{"push_contact":"ann@example.org"}`: "mailto:", `{"push_contact":"mailto:ann"}`: "mailto:", `{"push_contact":"http://example.org"}`: "https:",
+		`{"push_contact":"mailto:ann@localhost"}`: "public domain", `{"push_contact":"mailto:ann@nas.lan"}`: "public domain",
+		`{"push_contact":"https://192.168.1.10"}`: "public domain",
 	} {
 		w.do("PATCH", path, body).problem(api.CodeInvalid, "not_applied", says)
 	}

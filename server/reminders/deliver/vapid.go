@@ -1,7 +1,6 @@
 package deliver
 
 import (
-	"cmp"
 	"crypto/ecdsa"
 	"crypto/elliptic"
 	"crypto/rand"
@@ -23,6 +22,8 @@ const (
 	// noSubject stands in if the cluster has no contact. Mozilla needs some subject. Apple refuses this one.
 	noSubject   = "mailto:reminders@todod.invalid"
 	noApplePush = "Apple devices get no push until an admin runs 'todod settings push_contact mailto:ADDRESS'"
+	// otherContact follows a push service's refusal of any other subject.
+	otherContact = "The service may refuse the cluster's contact: an admin sets another with 'todod settings push_contact mailto:ADDRESS'"
 
 	// tokenLasts is the lifetime of a token. It is used for half of that, because Apple wants at most one new token an hour.
 	tokenLasts = 12 * time.Hour
@@ -32,10 +33,22 @@ const (
 
 // subjectOf returns how push services can contact the operator (RFC 8292, section 2.1). base is the cluster's address.
 func subjectOf(v *fsm.View, base string) string {
-	if u, err := url.Parse(base); err == nil && u.Scheme == "https" && publicHost(u.Hostname()) {
+	if contact := v.Setting(fsm.SettingPushContact); IsPublicContact(contact) { // an earlier release accepted private ones
+		return contact
+	}
+	if IsPublicContact(base) {
 		return base
 	}
-	return cmp.Or(v.Setting(fsm.SettingPushContact), noSubject)
+	return noSubject
+}
+
+// IsPublicContact reports whether a text is a mailto: or https: address in a domain that may exist on the internet.
+func IsPublicContact(contact string) bool {
+	if mailbox, ok := strings.CutPrefix(contact, "mailto:"); ok {
+		return publicHost(mailbox[strings.LastIndex(mailbox, "@")+1:])
+	}
+	u, err := url.Parse(contact)
+	return err == nil && u.Scheme == "https" && publicHost(u.Hostname())
 }
 
 // privateDomains do not exist on the internet.

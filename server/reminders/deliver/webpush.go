@@ -80,8 +80,11 @@ func (c *Client) push(ctx context.Context, t *fsm.Target, m *fsm.Message) error 
 	}, body)
 	if failed, ok := err.(*reminders.Failed); ok {
 		failed.Gone = failed.Gone || failed.Status == http.StatusNotFound // the subscription has ended
-		if subject == noSubject && strings.Contains(failed.Reason, "BadJwtToken") {
+		switch badToken := strings.Contains(failed.Reason, "BadJwtToken"); {
+		case badToken && subject == noSubject:
 			failed.Reason += ". " + noApplePush
+		case badToken:
+			failed.Reason += ". " + otherContact
 		}
 	}
 	return err

@@ -109,8 +109,18 @@ func TestPushSubject(t *testing.T) {
 		}
 	}
 	p.apply(fsm.SetSetting{Name: fsm.SettingPushContact, Value: "mailto:ann@example.org"}.Command(fsm.Root))
-	if err := p.send(apple, message); err != nil || *subject != "mailto:ann@example.org" {
-		t.Errorf("with a contact: %q, %v", *subject, err)
+	for _, p.base = range []string{"https://nas", "https://todo.corp", "https://todo.example.org"} {
+		if err := p.send(apple, message); err != nil || *subject != "mailto:ann@example.org" {
+			t.Errorf("with a contact, at %s: %q, %v", p.base, *subject, err)
+		}
+	}
+	refuses, _ := service(func(*http.Request, []byte) (string, string) { return "", `{"reason":"BadJwtToken"}` }).listen(t, http.StatusForbidden)
+	if err := p.send(refuses, message); err == nil || !strings.Contains(err.Error(), "push_contact") {
+		t.Errorf("a refused contact: %v", err)
+	}
+	p.apply(fsm.SetSetting{Name: fsm.SettingPushContact, Value: "mailto:ann@nas.lan"}.Command(fsm.Root))
+	if err := p.send(apple, message); err != nil || *subject != p.base {
+		t.Errorf("with a private contact of an earlier release: %q, %v", *subject, err)
 	}
 }
 
