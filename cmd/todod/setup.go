@@ -59,7 +59,8 @@ nginx or a load balancer, give --proxy and a NAME. Otherwise the address is that
 At home, add --dns and a NAME for a certificate that browsers trust, without an open port. setup asks for the token of the DNS
 provider, and points NAME to the shared address, or to --dns-address. Without a name, each device must install the cluster's own authority.
 
-Run setup again to change the address. Without arguments it keeps the cluster's address, and adapts this machine to it. That also
+Run setup again to change the address. It keeps what you do not mention, but --proxy ends a shared address, and a NAME or
+--shared-address without --proxy ends the proxy. Without arguments it adapts this machine to the cluster's address. That also
 works without a leader.`,
 		Example: `  sudo todod setup --shared-address 192.168.1.250 --dns duckdns smith.duckdns.org
   sudo todod setup --shared-address 192.168.1.250         # at home, without a name

@@ -93,7 +93,6 @@ func (c *addressChooser) choose(ctx context.Context, in api.Setup) (now api.Addr
 	if err := c.checkSetup(in, old, &cluster); err != nil {
 		return now, err
 	}
-	in.Host = dnsHost(c.node.DNS(), old, in)
 	a, ip, closed, err := c.plan(ctx, in, old, &cluster)
 	if err != nil {
 		return now, err
@@ -139,13 +138,10 @@ func (c *addressChooser) plan(ctx context.Context, in api.Setup, old server.Clus
 	} else if listing != nil {
 		return a, "", "", listing
 	}
-	if host == "" && len(in.Proxies) > 0 && old.Node == "" && old.Shared == "" {
-		host = old.Host()
-	}
-	if host == "" && remote {
+	a = nextAddress(old, in, host)
+	if a.Host() == "" && remote {
 		return a, "", "", nodeerr.Refuse(nodeerr.Invalid, "give the name at which people reach the proxy: todod setup --proxy %s NAME", in.Proxies[0])
 	}
-	a = nextAddress(old, in, host)
 	if _, own, err := sharedNetwork(in.Shared, all); in.Shared != "" && err != nil {
 		return a, "", "", err
 	} else if err == nil && len(cluster.Members) == 1 {
@@ -157,7 +153,7 @@ func (c *addressChooser) plan(ctx context.Context, in api.Setup, old server.Clus
 		}
 	}
 	if len(in.Proxies) > 0 && !remote {
-		a.URL, a.Local = httpsURL(cmp.Or(host, ip), portOf(a.URL)), c.ports.local()
+		a.URL, a.Local = httpsURL(cmp.Or(a.Host(), ip), portOf(a.URL)), c.ports.local()
 	}
 	if a.Node == c.node.ID() || a.Node != "" && !slices.ContainsFunc(cluster.Members, func(m server.Member) bool { return m.ID == a.Node }) {
 		a = server.ClusterAddress{}

@@ -46,7 +46,8 @@ func onLoopback(proxy string) bool {
 }
 
 // nextAddress returns the cluster's address after a setup. host is the name or address for people, if one was given. A result
-// without a URL stands for this node's own address. Whatever setup does not mention stays.
+// without a URL stands for this node's own address. Whatever setup does not mention stays, with two exceptions. A proxy ends the
+// shared address, and a name or a shared address ends the proxy. The port of a proxy is not that of the nodes, so it ends with either.
 func nextAddress(old server.ClusterAddress, in api.Setup, host string) server.ClusterAddress {
 	a, port := old, "443"
 	if old.URL != "" && (len(old.Proxies) > 0) == (len(in.Proxies) > 0) {
@@ -61,15 +62,34 @@ func nextAddress(old server.ClusterAddress, in api.Setup, host string) server.Cl
 	if slices.Contains(in.Forget, a.Host()) {
 		a = server.ClusterAddress{Shared: a.Shared}
 	}
+	kept := a.Host()
+	if a.Node != "" || kept == old.Shared {
+		kept = "" // it belongs to one node, or is the shared address
+	}
 	switch {
 	case len(in.Proxies) > 0:
-		return server.ClusterAddress{URL: httpsURL(host, port), Proxies: in.Proxies}
+		return server.ClusterAddress{URL: httpsURL(cmp.Or(host, kept), port), Proxies: in.Proxies}
 	case in.Shared != "" && in.Shared != a.Shared:
-		return server.ClusterAddress{URL: httpsURL(cmp.Or(host, in.Shared), port), Shared: in.Shared}
+		if isIP(kept) {
+			kept = ""
+		}
+		return server.ClusterAddress{URL: httpsURL(cmp.Or(host, kept, in.Shared), port), Shared: in.Shared}
 	case host != "" || a.Shared != "" || a.URL != "" && a.Node == "" && len(a.Proxies) == 0:
 		return server.ClusterAddress{URL: httpsURL(cmp.Or(host, a.Host(), a.Shared), port), Shared: a.Shared}
 	}
 	return a
+}
+
+// checkProxyKeepsName refuses to forget the name of a proxy that would stay.
+func checkProxyKeepsName(old server.ClusterAddress, in api.Setup) error {
+	if len(old.Proxies) == 0 || isIP(old.Host()) || !slices.Contains(in.Forget, old.Host()) {
+		return nil
+	}
+	if in.Host != "" || in.Shared != "" || len(in.Proxies) > 0 {
+		return nil
+	}
+	return nodeerr.Refuse(nodeerr.Invalid, "the proxy needs a name: add --proxy %s and a new NAME, or end the proxy first with 'todod setup %s'",
+		old.Proxies[0], old.Host())
 }
 
 // checkSetup refuses a request that does not fit the cluster.
@@ -79,6 +99,9 @@ func (c *addressChooser) checkSetup(in api.Setup, old server.ClusterAddress, clu
 		if name == "" || !slices.Contains(known, name) {
 			return nodeerr.Refuse(nodeerr.Invalid, "%q is no name of this cluster: choose from %s", name, cmp.Or(strings.Join(c.certificates.Names(), ", "), "none"))
 		}
+	}
+	if err := checkProxyKeepsName(old, in); err != nil {
+		return err
 	}
 	switch {
 	case in.Host != "" && !isIP(in.Host) && !strings.Contains(in.Host, "."):

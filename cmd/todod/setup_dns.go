@@ -47,14 +47,6 @@ func checkDNS(in api.Setup) error {
 	return nil
 }
 
-// dnsHost returns the host of a setup. A name that is validated by DNS stays the cluster's address when the shared address changes.
-func dnsHost(old server.DNS, a server.ClusterAddress, in api.Setup) string {
-	if in.Host == "" && in.Shared != "" && a.Host() == old.Name && !slices.Contains(in.Forget, old.Name) {
-		return old.Name
-	}
-	return in.Host
-}
-
 // nextDNS returns the DNS setting after a setup that leads to the address a. Whatever setup does not mention stays.
 func nextDNS(old server.DNS, a server.ClusterAddress, in api.Setup, version uint64) (server.DNS, error) {
 	if err := checkDNS(in); err != nil {

@@ -64,7 +64,7 @@ func TestNextDNS(t *testing.T) {
 		t.Errorf("beside an older node: %v", err)
 	}
 	moved := api.Setup{Shared: "192.168.0.250"}
-	if a := nextAddress(home, moved, dnsHost(duck, home, moved)); a.URL != home.URL || a.Shared != moved.Shared {
+	if a := nextAddress(home, moved, ""); a.URL != home.URL || a.Shared != moved.Shared {
 		t.Errorf("with a new router, the address is %+v", a)
 	}
 }
