@@ -233,15 +233,23 @@ The data folder is kept, but cannot be used to join again.`,
 	return cmd
 }
 
+// endedByTheft names what 'remove --stolen' has ended.
+const endedByTheft = `All sessions, tokens, invitations, links, feeds and join tokens have ended, and so has the secret of --secret-file.
+The certificate authority is new, any sign-in provider is removed, and webhooks for changes are off.
+Everybody should choose a new password: run 'todod user reset NAME' for each person.
+`
+
 func removeCommand(env func(string) string) *cobra.Command {
 	var conn cli.Connection
 	var stolen bool
 	cmd := &cobra.Command{
 		Use: "remove ID", Short: "remove a node from the cluster, alive or dead",
 		Long: `remove removes a node from the cluster, alive or dead. Its data folder cannot be used to join again.
+It does not ask, and cannot be undone.
 
-With --stolen, all sessions, tokens and links of the cluster end, and so does the secret of --secret-file. Whoever
-has the machine has all to-dos, and can try to guess passwords from their hashes: everybody should set a new one.
+With --stolen, all sessions, tokens and links of the cluster end, and so does the secret of --secret-file. The cluster
+gets a new certificate authority. None of that can be undone either.
+Whoever has the machine has all to-dos, and can try to guess passwords from their hashes: everybody should set a new one.
 A sign-in provider is removed too: make a new client secret there, and run 'todod oidc' again.
 Webhooks for changes are turned off.`,
 		Example: "  todod remove n3\n  todod remove n3 --stolen",
@@ -261,6 +269,9 @@ Webhooks for changes are turned off.`,
 		}
 		if err := c.RemoveMember(ctx, args[0], stolen); err != nil {
 			return err
+		}
+		if stolen && !conn.JSON() {
+			fmt.Fprint(cmd.ErrOrStderr(), endedByTheft)
 		}
 		if d := dnsOf(&before); stolen && d != nil && d.HasToken {
 			fmt.Fprintf(cmd.ErrOrStderr(), "that disk has the DNS token of %s: revoke it at the provider, then run 'sudo todod setup --dns %s' with a new one\n", cli.Safe(d.Name), cli.Safe(d.Provider))

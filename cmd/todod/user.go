@@ -90,13 +90,19 @@ func userRemoveCommand() *cobra.Command {
 	var conn cli.Connection
 	cmd := &cobra.Command{
 		Use: "remove NAME", Short: "remove an account",
-		Long:    "remove closes an account at once, and cannot be undone. The name stays taken, and the admins own the lists of that person.",
+		Long: `remove closes an account at once. It does not ask, and cannot be undone, not even by a restore.
+The person's password, sessions, tokens, links, webhooks for changes and rights to the lists of others end.
+The name stays taken, and the admins own the lists of that person.`,
 		Example: "  todod user remove eve",
 		Args:    cobra.ExactArgs(1), ValidArgsFunction: cobra.NoFileCompletions,
 	}
 	return adminCommand(cmd, &conn, func(ctx context.Context, c *api.Client, cmd *cobra.Command, args []string) error {
 		if err := c.DismissPerson(ctx, args[0]); err != nil {
 			return err
+		}
+		if !conn.JSON() {
+			fmt.Fprintf(cmd.ErrOrStderr(), "The password, sessions, tokens, links and webhooks for changes of %s have ended, and so have the rights "+
+				"to the lists of others. The admins own that person's lists.\n", cli.Safe(args[0]))
 		}
 		return printResult(cmd, &conn, map[string]string{"removed": args[0]}, "%s can no longer sign in", args[0])
 	})
