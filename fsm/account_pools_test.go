@@ -220,7 +220,7 @@ func (n *node) checkUsage() {
 	})
 	each(string([]byte{tabHeld, poolHistory}), func(key string) {
 		_, item, _ := strings.Cut(key, "/")
-		row := v.rows.Get(traceKey(item, v.rows.Get(item)))
+		row := v.rows.traceByRev(placeOfTrace(item), v.rows.Get(item)).body
 		want[poolHistory].add(decodeTrace(row).Who, 1, len(row)+64)
 	})
 	for id := range want {

@@ -11,6 +11,7 @@ import (
 	"fmt"
 	"hash"
 	"io"
+	"math"
 	"runtime/debug"
 
 	"todod/fsm/boltstore"
@@ -281,17 +282,13 @@ func (w *backupWriter) nameOf(in rows, num uint64, was string) string {
 
 // traces writes the histories of a list's entries, except those waiting to be swept.
 func (w *backupWriter) traces(in rows, num uint64) {
-	last, kept := uint64(0), false
-	prefix := numKey(tabHistory, num)
-	in.Scan(prefix, after(prefix), func(key string, payload []byte) bool {
-		id := binary.BigEndian.Uint64([]byte(key[1+8:]))
-		if id != last {
-			last = id
-			kept = in.Get(numKey(tabEntry, num, id)) != nil || !in.purged(num, id) && in.Raw(numKey(tabGarbage, num, id)) == nil
+	in.historiesOf(num, func(entry tracePlace) bool {
+		if entry.rev == 0 && (in.purged(num, entry.id) || in.Raw(numKey(tabGarbage, num, entry.id)) != nil) {
+			return true
 		}
-		if kept {
+		for t := range in.history(entry, math.MaxUint64) {
 			w.about.Traces++
-			w.buf = append(appendUvarints(w.buf[:0], id, ^lastNum(key)), payload...)
+			w.buf = append(appendUvarints(w.buf[:0], t.id, t.count), t.body...)
 			w.record(recTrace, w.buf)
 		}
 		return w.err == nil

@@ -101,7 +101,7 @@ type completion struct {
 func (r rows) completions(rev uint64) map[completion]bool {
 	all, prefix := map[completion]bool{}, numKey(tabTraces, rev)
 	r.Scan(prefix, after(prefix), func(key string, payload []byte) bool {
-		if t := r.trace(traceKey(key, payload)); t.To.More.Get().Completed > t.From.More.Get().Completed {
+		if t := r.traceByRev(placeOfTrace(key), payload).decode(); t.To.More.Get().Completed > t.From.More.Get().Completed {
 			all[completion{lastNum(key), t.To.More.Get().Completed}] = true
 		}
 		return true

@@ -2,7 +2,6 @@ package fsm
 
 import (
 	"cmp"
-	"encoding/binary"
 	"slices"
 
 	"todod/fsm/internal/rule"
@@ -77,10 +76,11 @@ func (n *newsRead) addComments() {
 			n.cut = true
 			return false
 		}
-		if !n.spend(0) || scanned%newsAgeEvery == 0 && n.rows.trace(traceKey(key, payload)).At < n.since {
+		place := placeOfTrace(key)
+		if !n.spend(0) || scanned%newsAgeEvery == 0 && n.rows.traceByRev(place, payload).decode().At < n.since {
 			return false
 		}
-		at := todo.ThreadKey{Num: binary.BigEndian.Uint64([]byte(key[9:17])), ID: lastNum(key)}
+		at := todo.ThreadKey{Num: place.num, ID: place.id}
 		l := n.newsList(at.Num)
 		if l == nil || !l.comments || seen[at] {
 			return true

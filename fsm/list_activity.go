@@ -1,8 +1,6 @@
 package fsm
 
 import (
-	"encoding/binary"
-	"math"
 	"runtime/debug"
 
 	"todod/fsm/todo"
@@ -13,8 +11,6 @@ import (
 const (
 	// maxActivityScan limits the keys that one page of activity looks at. They belong to all lists.
 	maxActivityScan = 20_000
-	// fewChanges is how many changes of a list are read to find its first one, where the activity ends.
-	fewChanges = 2000
 	// maxTracedAdds is the size of the largest command whose new entries appear in the activity. An import would bury the rest.
 	maxTracedAdds = 100
 )
@@ -41,7 +37,7 @@ func (r *Replica) storeAddTraces(rev uint64, who string) {
 			num, shared = e.Num, r.rows().first(numKey(tabShare, e.Num)) != ""
 		}
 		if shared {
-			r.addTrace(e.Num, e.Entry.ID, &todo.Trace{Rev: rev, At: r.meta.Time, Who: who, Kind: todo.Add})
+			r.addTrace(e, &todo.Trace{Rev: rev, At: r.meta.Time, Who: who, Kind: todo.Add})
 		}
 	}
 }
@@ -74,10 +70,10 @@ func (v *View) Activity(list, by string, from ActivityPlace, limit int) (page []
 			next = last
 			return false
 		}
-		history := traceKey(key, payload)
-		at := ActivityPlace{binary.BigEndian.Uint64([]byte(key[1:9])), binary.BigEndian.Uint64([]byte(key[9:17])), lastNum(key)}
+		place := placeOfTrace(key)
+		at := ActivityPlace{place.rev, place.num, place.id}
 		if at.Num == l.Num {
-			a, size, ok := v.activity(list, at, history, by)
+			a, size, ok := v.activity(list, at, v.rows.traceByRev(place, payload).decode(), by)
 			if ok && len(page) == limit {
 				next = last
 				return false
@@ -92,24 +88,10 @@ func (v *View) Activity(list, by string, from ActivityPlace, limit int) (page []
 	return page, next
 }
 
-// firstChange returns the rev of the oldest change in the histories of a list. It returns math.MaxUint64 if they are empty,
-// and 0 if they have more than fewChanges.
-func (r rows) firstChange(num uint64) uint64 {
-	first, count, prefix := uint64(math.MaxUint64), 0, numKey(tabHistory, num)
-	r.ScanShared(prefix, after(prefix), func(_ string, payload []byte) bool {
-		in := reader{b: payload}
-		if first, count = min(first, in.uvarint()), count+1; count > fewChanges {
-			first = 0
-		}
-		return first != 0
-	})
-	return first
-}
-
 // activity reads one change, and returns about how many bytes that took. ok is false if somebody else made it, if the entry
 // was deleted permanently, or if showsCopy hides it.
-func (v *View) activity(list string, at ActivityPlace, key, by string) (a Activity, size int, ok bool) {
-	a = Activity{ID: at.ID, Trace: v.rows.trace(key)}
+func (v *View) activity(list string, at ActivityPlace, change todo.Trace, by string) (a Activity, size int, ok bool) {
+	a = Activity{ID: at.ID, Trace: change}
 	size = (&todo.Entry{More: a.From.More}).Size() + (&todo.Entry{More: a.To.More}).Size()
 	if v.as.nameTrace(&a.Trace); by != "" && a.Who != by {
 		return a, size, false

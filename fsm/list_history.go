@@ -1,8 +1,6 @@
 package fsm
 
 import (
-	"encoding/binary"
-	"errors"
 	"runtime/debug"
 
 	"todod/fsm/boltstore"
@@ -19,7 +17,7 @@ func (r *Replica) storeTraces(rev uint64, who string) {
 		e := &r.txn.Entries[i]
 		if t, ok := e.Trace(rev); ok {
 			t.At, t.Who = r.meta.Time, who
-			r.addTrace(e.Num, e.Entry.ID, &t)
+			r.addTrace(e, &t)
 		}
 	}
 	if r.follows(rule.FairHistory) {
@@ -32,10 +30,9 @@ func (r *Replica) trimHistory() {
 	for n := 0; n < maxTrim && r.meta.HistoryBytes > r.limits.historyBytes; n++ {
 		if person := r.pools[poolHistory].heaviest(r.meta.HistoryBytes, byBytes); person != nobody {
 			item := r.oldestHeld(poolHistory, person)
-			r.dropTrace(traceKey(item, r.rows().Get(item)))
+			r.dropTrace(r.rows().traceByRev(placeOfTrace(item), r.rows().Get(item)))
 		} else {
-			key, _ := r.oldestTrace() // nobody's changes are the oldest of all
-			r.dropTrace(key)
+			r.dropOldestTrace() // nobody's changes are the oldest of all
 		}
 	}
 }
@@ -63,71 +60,7 @@ func (r *Replica) setAdders(changes []todo.Item, by *actor) {
 	}
 }
 
-// addTrace appends a change to an entry's history. It then deletes the oldest changes to enforce the per-entry limit
-// and, in version 1, the total size limit. It frees no more than the new change requires.
-func (r *Replica) addTrace(num, id uint64, t *todo.Trace) {
-	s, m := r.store, &r.meta
-	count := uint64(1)
-	if newest := r.rows().newestTrace(num, id); newest != "" {
-		count = ^lastNum(newest) + 1
-	}
-	row := appendTrace(boltstore.NewRow(64), t)
-	s.Insert(numKey(tabHistory, num, id, ^count), row)
-	s.Insert(numKey(tabTraces, t.Rev, num, id), appendUvarints(boltstore.NewRow(4), count))
-	m.HistoryBytes += traceSize(row[1:])
-	r.hold(poolHistory, r.holder(t.Who), numKey(tabTraces, t.Rev, num, id), int(traceSize(row[1:])))
-	if count > r.limits.traces {
-		if key := numKey(tabHistory, num, id, ^(count - r.limits.traces)); r.rows().Get(key) != nil {
-			r.dropTrace(key)
-		}
-	}
-	for !r.follows(rule.FairHistory) && m.HistoryBytes > r.limits.historyBytes {
-		key, ok := r.oldestTrace()
-		if !ok {
-			boltstore.PanicCorrupt(errors.New("there is less history than counted"))
-		}
-		r.dropTrace(key)
-	}
-}
-
 func traceSize(payload []byte) uint64 { return uint64(len(payload)) + traceKeys }
-
-// newestTrace returns the key of the newest change of an entry, "" if none is kept.
-func (r rows) newestTrace(num, id uint64) string { return r.first(numKey(tabHistory, num, id)) }
-
-// oldestTrace returns the key of the oldest change of any entry.
-func (r *Replica) oldestTrace() (string, bool) {
-	keys := r.rows().Keys(numKey(tabTraces, r.firstTrace), after(string(tabTraces)), 1)
-	if len(keys) == 0 {
-		return "", false
-	}
-	key := traceKey(keys[0], r.rows().Get(keys[0]))
-	r.firstTrace = binary.BigEndian.Uint64([]byte(keys[0][1:]))
-	return key, true
-}
-
-// traceKey converts a row of tabTraces to the corresponding key in tabHistory.
-func traceKey(key string, payload []byte) string {
-	if len(key) != 1+3*8 {
-		boltstore.PanicCorrupt(errShort)
-	}
-	return numKey(tabHistory, binary.BigEndian.Uint64([]byte(key[9:])), lastNum(key), ^decodeID(payload))
-}
-
-// dropTrace deletes a change from a history.
-func (r *Replica) dropTrace(key string) {
-	payload := r.rows().Get(key)
-	if payload == nil || len(key) != 1+3*8 {
-		boltstore.PanicCorrupt(errors.New("the history by age names a missing change"))
-	}
-	b := []byte(key)
-	t := decodeTrace(payload)
-	r.meta.HistoryBytes -= traceSize(payload)
-	r.store.Delete(key)
-	byAge := numKey(tabTraces, t.Rev, binary.BigEndian.Uint64(b[1:]), binary.BigEndian.Uint64(b[9:]))
-	r.store.Delete(byAge)
-	r.release(poolHistory, t.Who, byAge, int(traceSize(payload)))
-}
 
 // discardHistory schedules the history and the other rows of a permanently deleted entry for sweeping.
 func (r *Replica) discardHistory(num, id uint64) {
@@ -181,13 +114,14 @@ func decodeTrace(b []byte) todo.Trace {
 	return t
 }
 
-// trace returns the change with the given key.
-func (r rows) trace(key string) todo.Trace {
-	b := r.Get(key)
-	if b == nil {
-		boltstore.PanicCorrupt(errors.New("the history by age names a missing change"))
+// authorOf returns the Who of an encoded change.
+func authorOf(b []byte) string {
+	in := reader{b: b}
+	for range 4 { // Rev, Was, As and At
+		in.uvarint()
 	}
-	return decodeTrace(b)
+	in.byte()
+	return in.string()
 }
 
 // Trace is a change of an entry.
@@ -195,6 +129,9 @@ type Trace struct {
 	Count uint64 // its place in the history of the entry, from 1, the oldest
 	todo.Trace
 }
+
+// usualPage limits the room that History reserves. A count says how many changes there were, not how many are kept.
+const usualPage = 100
 
 // History returns a page of an entry's changes, newest first, and whether there are more. The history ends with the
 // entry's creation. It returns only changes with Count < below, unless below is 0. ok is false if the entry is neither
@@ -206,6 +143,7 @@ func (v *View) History(list string, id, below uint64, limit int) (page []Trace, 
 		return nil, false, false
 	}
 	e, ok := v.rows.entry(num, id)
+	entry := tracePlace{e.Rev, num, id}
 	if !ok {
 		t, ok := v.rows.trashed(num, id)
 		if !ok || t.Kind != todo.Deleted {
@@ -213,22 +151,20 @@ func (v *View) History(list string, id, below uint64, limit int) (page []Trace, 
 		}
 		e = t.Entry
 	}
-	prefix := numKey(tabHistory, num, id)
-	from, budget := prefix, v.pages
-	if below != 0 {
-		from = numKey(tabHistory, num, id, ^below+1)
-	}
-	v.rows.Scan(from, after(prefix), func(key string, payload []byte) bool {
+	budget := v.pages
+	for stored := range v.rows.history(entry, below-1) { // 0 becomes the highest count
 		if len(page) == limit || budget.full() {
-			return false
+			break
 		}
-		budget.size += len(payload)
-		t := decodeTrace(payload)
+		if page == nil {
+			page = make([]Trace, 0, min(stored.count, uint64(limit), usualPage)+1)
+		}
+		budget.size += len(stored.body)
+		t := stored.decode()
 		if v.as.nameTrace(&t); t.Kind != todo.Add { // the creation is derived from the entry
-			page = append(page, Trace{^lastNum(key), t})
+			page = append(page, Trace{stored.count, t})
 		}
-		return true
-	})
+	}
 	if len(page) == limit || budget.full() {
 		return page, true, true
 	}

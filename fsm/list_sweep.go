@@ -19,15 +19,18 @@ func (r *Replica) applySweep(p Sweep) Result {
 	for left > 0 && r.meta.Garbage > 0 {
 		garbage := r.rows().first(string(tabGarbage))
 		keys := r.rows().garbage(garbage, string(r.rows().Get(garbage)), left)
-		for _, key := range keys {
-			r.sweep(key)
+		last := ""
+		for i := 0; i < len(keys) && left > 0; i++ {
+			last = keys[i]
+			for key := last; key != "" && left > 0; left-- {
+				key = r.sweep(key)
+			}
 		}
-		if left -= len(keys); left > 0 {
+		if left > 0 {
 			r.store.Delete(garbage)
 			r.store.Delete(textKey(tabPayer, garbage[1:]))
 			r.meta.Garbage--
 		} else {
-			last := keys[len(keys)-1]
 			r.store.Put(garbage, append(boltstore.NewRow(len(last)), last...))
 		}
 	}
@@ -53,11 +56,14 @@ func (r rows) garbage(key, from string, most int) (keys []string) {
 	return keys
 }
 
-// sweep deletes a row of a deleted list, or of the history of a deleted entry.
-func (r *Replica) sweep(key string) {
+// sweep deletes a row of a deleted list, or of the history of a deleted entry. If that writes an anchor, it returns its key,
+// which must be swept too. The key sorts after the given one, so a later sweep finds it.
+func (r *Replica) sweep(key string) (anchor string) {
 	switch {
+	case key[0] == tabEntry:
+		return r.sweepEntry(key)
 	case key[0] == tabHistory:
-		r.dropTrace(key)
+		return r.sweepTrace(key)
 	case key[0] == tabComment:
 		r.sweepComment(key)
 	case key[0] == tabMovedFrom:
@@ -71,4 +77,5 @@ func (r *Replica) sweep(key string) {
 	default:
 		r.store.Delete(key)
 	}
+	return ""
 }

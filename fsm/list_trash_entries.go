@@ -120,14 +120,11 @@ func (r *Replica) applyPurge(p Purge) Result {
 		}
 	}
 	for ; left > 0; left-- {
-		key, ok := r.oldestTrace()
-		if !ok {
+		t, ok := r.oldestTrace()
+		if !ok || m.age(t.decode().At) < r.limits.historyLife {
 			break
 		}
-		if t := r.rows().trace(key); m.age(t.At) < r.limits.historyLife {
-			break
-		}
-		r.dropTrace(key)
+		r.dropTrace(t)
 	}
 	return r.result(todo.OK)
 }
@@ -265,8 +262,8 @@ func (r *Replica) HasExpired(now int64) (expired bool) {
 		now := v.meta.ageTime(now)
 		if _, _, at, ok := v.rows.oldestTrash(); ok && now-at >= v.meta.trashLife() {
 			expired = true
-		} else if key := v.rows.first(string(tabTraces)); key != "" {
-			expired = now-v.rows.trace(traceKey(key, v.rows.Get(key))).At >= r.limits.historyLife
+		} else if t, ok := v.rows.oldestTrace(0); ok {
+			expired = now-t.decode().At >= r.limits.historyLife
 		}
 	})
 	return expired

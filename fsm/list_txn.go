@@ -128,12 +128,11 @@ func (v *applyView) Around(num uint64, at todo.Position, back bool, limit int) (
 }
 
 func (v *applyView) Trace(num, id, rev uint64) (t todo.Trace, ok bool) {
-	key := numKey(tabTraces, rev, num, id)
-	payload := v.rows.Get(key)
-	if payload == nil {
+	stored, ok := v.rows.traceAt(tracePlace{rev, num, id})
+	if !ok {
 		return t, false
 	}
-	if t = v.rows.trace(traceKey(key, payload)); t.Kind == todo.Add { // only for the activity
+	if t = stored.decode(); t.Kind == todo.Add { // only for the activity
 		return todo.Trace{}, false
 	}
 	return t, true

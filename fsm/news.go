@@ -132,12 +132,12 @@ func (n *newsRead) addAssignments() {
 			n.cut = true
 			return false
 		}
-		history := traceKey(key, payload)
-		if !n.spend(size-spent) || scanned%newsAgeEvery == 0 && n.rows.trace(history).At < n.since {
+		change := placeOfTrace(key)
+		if !n.spend(size-spent) || scanned%newsAgeEvery == 0 && n.rows.traceByRev(change, payload).decode().At < n.since {
 			return false
 		}
 		spent = size
-		at := place{binary.BigEndian.Uint64([]byte(key[9:17])), lastNum(key)}
+		at := place{change.num, change.id}
 		l := n.newsList(at.num)
 		if l == nil || !l.assignments {
 			return true
@@ -153,7 +153,7 @@ func (n *newsRead) addAssignments() {
 		if e == nil {
 			return true
 		}
-		t := n.rows.trace(history)
+		t := n.rows.traceByRev(change, payload).decode()
 		reads, size = reads+1, size+len(t.From.More.Get().Notes)+len(t.To.More.Get().Notes)
 		if what := assignmentIn(&t, e); what != "" {
 			if pending[at] = nil; t.Who != n.me && t.At >= n.since {

@@ -15,6 +15,7 @@ import (
 // check checks the rules that hold at every point of every log. It checks the backup first, while sweeps are still due.
 func (g *randomLog) check() {
 	backup := g.backup()
+	g.checkHistory()
 	g.checkRestore(backup)
 	g.checkBackupForgets(backup)
 	for range 2 { // a result may be ahead after a step back
@@ -22,6 +23,7 @@ func (g *randomLog) check() {
 		g.do(markCommand())
 	}
 	g.finishSweeps()
+	g.checkHistory()
 	g.checkThreads()
 	if version := g.r.GroupVersion(); g.r.meta.countsUsage() && (version >= 4 || !g.mayLackPayer) {
 		g.checkUsage()
@@ -155,16 +157,21 @@ func (g *randomLog) keptTexts() map[string]bool {
 		}
 		return false
 	}
-	for _, table := range []byte{tabEntry, tabTrash, tabHistory, tabComment} {
+	for _, table := range []byte{tabEntry, tabTrash, tabTraces, tabComment} {
 		for _, key := range g.keysOf(string(table)) {
 			if len(key) < 1+2*8 {
 				continue
 			}
 			num, id := lastNum(key[:1+8]), lastNum(key[:1+2*8])
+			row := v.rows.Get(key)
+			if table == tabTraces {
+				t := v.rows.traceByRev(placeOfTrace(key), row)
+				num, id, row = t.num, t.id, t.body
+			}
 			if t, _ := v.rows.trashed(num, id); !lives(num, id) || t.Erased() && table != tabTrash {
 				continue
 			}
-			if keep(v.rows.Get(key)); table != tabComment {
+			if keep(row); table != tabComment {
 				continue
 			}
 			if file := decodeComment(key, v.rows.Get(key)).File; file != nil {

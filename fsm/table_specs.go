@@ -111,6 +111,8 @@ var tableSpecs = sortTables([]tableSpec{
 
 	{letter: tabMovedFrom, since: 3, scope: scopeEntry, onRestore: emptied},
 	{letter: tabSharedAt, since: 3, scope: scopeList, onRestore: replaced, record: recRow, valid: validSharedAt},
+
+	{letter: tabSpans, since: 6, scope: scopeIndex, onRestore: emptied},
 })
 
 func sortTables(specs []tableSpec) []tableSpec {

@@ -31,8 +31,8 @@ const (
 	tabEntry   = 'e' // list number, ID -> the entry
 	tabFolder  = 'f' // ID of a data folder -> node ID
 	tabGarbage = 'g' // number of a deleted list that is still to be swept -> the last row swept
-	tabHistory = 'h' // list number, ID, complement of a count -> a change of the entry; the newest first
-	tabTraces  = 'i' // rev, list number, ID -> that count: all histories by age
+	tabHistory = 'h' // list number, ID, complement of a count -> a change of the entry, or its rev; the newest first
+	tabTraces  = 'i' // rev, list number, ID -> that count, and from version 6 the change: see list_history_rows.go
 	tabFormer  = 'j' // former list name -> as tabList, with number 0; preserves the highest ID ever used
 	tabKey     = 'k' // hash of principal and idempotency key -> the result
 	tabList    = 'l' // name -> list number, counters and the highest ID ever used. Lists in the trash too: todo.TrashPrefix
@@ -60,6 +60,8 @@ const (
 	tabAudience = 'I' // ID of a person, rev -> nothing: the changes that concern them; nothing -> the first rev in this index
 	tabMaker    = 'J' // as tabTarget -> hash of the credential with which the target ends
 	tabReturned = 'L' // list number, ID of a person -> list name, right: shares that the last restore brought back
+
+	tabSpans = '+' // list number, rev / spanRevs -> the first rev and the number of the list's linked changes
 
 	tabHook = '%' // as tabTarget -> the cursor and the lists of a webhook that gets changes
 

@@ -120,3 +120,8 @@ const (
 const (
 	IdleTokensKeepTargets Cluster = 5 // After its idle timeout a token stays listed, and its targets go on.
 )
+
+// The rules of clusters from version 6.
+const (
+	LinkedHistory Cluster = 6 // A change of a to-do is one row in the order of revs, and points to the one before.
+)

@@ -1,0 +1,117 @@
+package fsm
+
+import (
+	"fmt"
+	"testing"
+
+	"github.com/hashicorp/raft"
+
+	"todod/fsm/todo"
+)
+
+// agedPuts is enough puts to fill the history, and to replace a part of it.
+const agedPuts = 600_000
+
+// puts encodes n puts of new 100-byte titles under random keys, as log entries of 200 commands.
+func (l *load) puts(n, keys int) (logs []*raft.Log) {
+	for ; n > 0; n -= 200 {
+		cmds := make([]*Command, min(n, 200))
+		for i := range cmds {
+			key, c := l.rng.IntN(keys), l.add()
+			title := fmt.Sprintf("%.90s%10d", benchTitle, l.number)
+			c.Payload = todoCommand(putKeyOp(fmt.Sprint("list-", key%l.lists), fmt.Sprint("key-", key), title)).Payload
+			cmds[i] = c
+		}
+		l.index++
+		data := EncodeLogEntry(EntryHeader{Time: testTime + int64(l.index)}, cmds)
+		logs = append(logs, &raft.Log{Index: l.index, Term: 1, Type: raft.LogCommand, Data: data})
+	}
+	return logs
+}
+
+func (l *load) flush(b *testing.B) {
+	if err := l.r.Flush(); err != nil {
+		b.Fatal(err)
+	}
+}
+
+// age applies n puts in steps, to save memory.
+func (l *load) age(b *testing.B, n, keys int) {
+	for ; n > 0; n -= 10_000 {
+		l.run(b, l.puts(min(n, 10_000), keys))
+	}
+	l.flush(b)
+}
+
+// measurePuts applies and flushes b.N puts. It flushes as often as a node that gets 5,000 puts a second, whatever the machine's speed.
+func (l *load) measurePuts(b *testing.B, keys int) {
+	logs := l.puts(b.N, keys)
+	b.ReportAllocs()
+	b.ResetTimer()
+	cpu := cpuTime(b)
+	for len(logs) > 0 {
+		n := min(len(logs), 25)
+		l.run(b, logs[:n])
+		l.flush(b)
+		logs = logs[n:]
+	}
+	b.ReportMetric(float64(cpuTime(b)-cpu)/float64(b.N), "cpu-ns/op")
+}
+
+// measurePages reads b.N pages. Each must have at least the given number of changes.
+func (l *load) measurePages(b *testing.B, least int, read func(v *View, i int) int) {
+	b.ReportAllocs()
+	cpu := cpuTime(b)
+	for i := range b.N {
+		v, err := l.r.View()
+		if err != nil {
+			b.Fatal(err)
+		}
+		if got := read(v, i); got < least {
+			b.Fatalf("page %d has %d changes", i, got)
+		}
+		v.Close()
+	}
+	b.ReportMetric(float64(cpuTime(b)-cpu)/float64(b.N), "cpu-ns/op")
+}
+
+func historyPage(list string, id uint64, v *View, below uint64) int {
+	page, _, _ := v.History(list, id, below, 100)
+	return len(page)
+}
+
+func activityPage(list string) func(v *View, _ int) int {
+	return func(v *View, _ int) int { return len(first(v.Activity(list, "", ActivityPlace{}, 100))) }
+}
+
+// BenchmarkFullHistory measures puts and pages of 100 changes after the history of 10,000 keys has reached its total limit.
+func BenchmarkFullHistory(b *testing.B) {
+	const keys = 10_000
+	l := newLoad(b, 1, false)
+	l.age(b, agedPuts, keys)
+	if l.r.meta.HistoryBytes < l.r.limits.historyBytes-1000 {
+		b.Fatalf("the history has only %d bytes", l.r.meta.HistoryBytes)
+	}
+	b.Run("put", func(b *testing.B) { l.measurePuts(b, keys) })
+
+	l.apply(addCommand("quiet", "a"), todoCommand(titleOp("quiet", 1, "b")))
+	l.age(b, maxActivityScan/2, keys)
+	l.apply(todoCommand(titleOp("quiet", 1, "c")))
+	l.flush(b)
+	b.Run("history", func(b *testing.B) {
+		l.measurePages(b, 10, func(v *View, i int) int { return historyPage("list-0", uint64(1+i*7919%keys), v, 0) })
+	})
+	b.Run("activity", func(b *testing.B) { l.measurePages(b, 100, activityPage("list-0")) })
+	b.Run("activity of a quiet list", func(b *testing.B) { l.measurePages(b, 2, activityPage("quiet")) })
+}
+
+// BenchmarkBusyKeys measures puts and pages of 100 changes after each of 50 keys has reached its limit of changes.
+func BenchmarkBusyKeys(b *testing.B) {
+	const keys = 50
+	l := newLoad(b, 1, false)
+	l.age(b, keys*todo.MaxTraces*5/4, keys)
+	b.Run("history", func(b *testing.B) {
+		l.measurePages(b, 100, func(v *View, i int) int { return historyPage("list-0", uint64(1+i%keys), v, uint64(600+i%400)) })
+	})
+	b.Run("put", func(b *testing.B) { l.measurePuts(b, keys) })
+}

@@ -1,0 +1,177 @@
+package fsm
+
+import (
+	"errors"
+
+	"todod/fsm/boltstore"
+	"todod/fsm/internal/rule"
+	"todod/fsm/todo"
+)
+
+// addTrace appends a change to an entry's history. It then deletes the oldest changes to enforce the per-entry limit
+// and, in version 1, the total size limit. It frees no more than the new change requires.
+func (r *Replica) addTrace(e *todo.TxnEntry, change *todo.Trace) {
+	m := &r.meta
+	t := storedTrace{tracePlace: tracePlace{change.Rev, e.Num, e.Entry.ID}, count: 1, linked: m.has(rule.LinkedHistory)}
+	was := tracePlace{num: t.num, id: t.id}
+	if t.linked && e.Existed {
+		was.rev = e.Old.Rev
+	}
+	if newest, ok := r.rows().linkedTrace(was); ok {
+		t.count, t.before = newest.count+1, newest.rev
+	} else if key := r.rows().first(numKey(tabHistory, t.num, t.id)); key != "" {
+		t.count = ^lastNum(key) + 1
+	}
+
+	size := r.insertTrace(&t, change)
+	if t.linked && (e.Gone || t.count == nextAnchor(t.count)) {
+		r.anchor(t)
+	}
+	m.HistoryBytes += size
+	r.hold(poolHistory, r.holder(change.Who), t.key(), int(size))
+
+	if t.count > r.limits.traces {
+		r.dropByCount(t.tracePlace, t.count-r.limits.traces)
+	}
+	for !r.follows(rule.FairHistory) && m.HistoryBytes > r.limits.historyBytes {
+		r.dropOldestTrace()
+	}
+}
+
+// insertTrace writes the rows of a change, and returns the size that it is charged. The size is the same in both layouts.
+func (r *Replica) insertTrace(t *storedTrace, change *todo.Trace) uint64 {
+	row := boltstore.NewRow(64 + len(change.From.Title) + len(change.To.Title))
+	if t.linked {
+		row = appendLink(row, t)
+	}
+	head := len(row)
+	row = appendTrace(row, change)
+	size := traceSize(row[head:])
+
+	if t.linked {
+		r.store.Insert(t.key(), row)
+		r.countInSpan(t.tracePlace, 1)
+	} else {
+		r.store.Insert(t.historyKey(), row)
+		r.store.Insert(t.key(), appendUvarints(boltstore.NewRow(4), t.count))
+	}
+	return size
+}
+
+// anchor gives a linked change an anchor, and returns its key. It returns "" if the change has one already.
+func (r *Replica) anchor(t storedTrace) string {
+	key := t.historyKey()
+	if r.rows().Raw(key) != nil {
+		return ""
+	}
+	r.store.Insert(key, appendUvarints(boltstore.NewRow(8), t.rev))
+	return key
+}
+
+// anchorAt is anchor for a change that may be gone or indexed. It then returns "" too.
+func (r *Replica) anchorAt(at tracePlace) string {
+	if at.rev < r.firstTrace {
+		return ""
+	}
+	t, ok := r.rows().linkedTrace(at)
+	if !ok {
+		return ""
+	}
+	return r.anchor(t)
+}
+
+// countInSpan changes the number of a list's linked changes around a rev. A number of 0 has no row.
+func (r *Replica) countInSpan(at tracePlace, by int) {
+	key := numKey(tabSpans, at.num, at.rev/spanRevs)
+	first, changes := at.rev, uint64(0)
+	if payload := r.rows().Get(key); payload != nil {
+		first, changes = decodeSpan(payload)
+	}
+	if changes += uint64(by); changes == 0 {
+		r.store.Delete(key)
+		return
+	}
+	r.store.Put(key, appendUvarints(boltstore.NewRow(12), first, changes))
+}
+
+// dropTrace deletes a change. If the change before needs a new anchor for that, it returns the key of the anchor.
+func (r *Replica) dropTrace(t storedTrace) (anchor string) {
+	key, size := t.key(), traceSize(t.body)
+	r.meta.HistoryBytes -= size
+	r.release(poolHistory, authorOf(t.body), key, int(size))
+	r.store.Delete(key)
+	r.store.Delete(t.historyKey())
+	if !t.linked {
+		return ""
+	}
+	r.countInSpan(t.tracePlace, -1)
+	return r.anchorAt(tracePlace{t.before, t.num, t.id})
+}
+
+// dropByCount deletes the change of an entry that has a count, if it is kept. The changes that it passes on the way get anchors,
+// because they are deleted next.
+func (r *Replica) dropByCount(newest tracePlace, count uint64) {
+	key := historyKey(newest.num, newest.id, count)
+	if payload := r.rows().Get(key); payload != nil {
+		r.dropTrace(r.rows().traceByEntry(key, payload))
+		return
+	}
+	if !r.meta.has(rule.LinkedHistory) {
+		return
+	}
+
+	var passed []storedTrace
+	for t := range r.rows().history(newest, nextAnchor(count)) {
+		if t.count < count {
+			break
+		}
+		passed = append(passed, t)
+	}
+	for _, t := range passed {
+		if t.count == count {
+			r.dropTrace(t)
+		} else {
+			r.anchor(t)
+		}
+	}
+}
+
+// oldestTrace returns the oldest change of any entry, among those from a rev.
+func (r rows) oldestTrace(from uint64) (t storedTrace, ok bool) {
+	r.ScanShared(numKey(tabTraces, from), after(string(tabTraces)), func(key string, payload []byte) bool {
+		t, ok = r.traceByRev(placeOfTrace(key), payload), true
+		return false
+	})
+	return t, ok
+}
+
+// oldestTrace returns the oldest change of any entry.
+func (r *Replica) oldestTrace() (storedTrace, bool) {
+	t, ok := r.rows().oldestTrace(r.firstTrace)
+	if ok {
+		r.firstTrace = t.rev
+	}
+	return t, ok
+}
+
+func (r *Replica) dropOldestTrace() {
+	t, ok := r.oldestTrace()
+	if !ok {
+		boltstore.PanicCorrupt(errors.New("there is less history than counted"))
+	}
+	r.dropTrace(t)
+}
+
+// sweepEntry deletes an entry of a deleted list. If its newest change needs a new anchor, it returns the key of the anchor.
+func (r *Replica) sweepEntry(key string) (anchor string) {
+	if r.meta.has(rule.LinkedHistory) {
+		anchor = r.anchorAt(placeOfEntry(key, r.rows().Get(key)))
+	}
+	r.store.Delete(key)
+	return anchor
+}
+
+// sweepTrace deletes the change of a row of tabHistory, and returns what dropTrace does.
+func (r *Replica) sweepTrace(key string) (anchor string) {
+	return r.dropTrace(r.rows().traceByEntry(key, r.rows().Get(key)))
+}
