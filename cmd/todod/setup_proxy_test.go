@@ -215,6 +215,7 @@ func (l *proxyLab) writes(list, member string) []proxiedRequest {
 	return []proxiedRequest{
 		{"POST", "/v1/lists/" + list + "/entries", `{"title":"Milk"}`, nil},
 		{"PUT", key, `{"title":"Lock"}` + strings.Repeat(" ", 900_000), map[string]string{"If-None-Match": "*"}},
+		{"PUT", key, `{"title":"Small"}`, nil},
 		{"PATCH", key, `{"done":true}`, nil},
 		{"DELETE", key + "?purge=true", "", nil},
 		{"PUT", "/v1/lists/" + list + "/shares/" + person, `{"may":"read"}`, nil},
