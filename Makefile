@@ -177,8 +177,8 @@ arm-test: ## run amd64, arm64 and 32-bit ARM in one cluster, and fill a 32-bit n
 	ARM_TEST=1 $(GOTEST) -v ./deploy/arm
 
 # A module of its own, so that only this fetches etcd.
-versus: build ## compare todod with etcd on this machine
-	cd deploy/versus && go run . -todod ../../bin/todod
+versus: build ## compare todod with etcd on this machine; VERSUS=-aged does so after 1,000,000 puts
+	cd deploy/versus && go run . -todod ../../bin/todod $(VERSUS)
 
 # Fresh seeds. A story that fails is kept in server/testdata/stories.
 simulate: ## crash simulated nodes after each durable write, apply random logs, and damage each file; with DURATION, random stories follow

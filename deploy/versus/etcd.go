@@ -29,7 +29,7 @@ const (
 	warmup    = 500 * time.Millisecond
 )
 
-// group is a three-node etcd cluster.
+// group is a cluster of three nodes.
 type group struct {
 	nodes     []*exec.Cmd
 	endpoints []string
@@ -47,7 +47,7 @@ func etcdIn(dir string) program {
 		if err := g.start(own); err != nil {
 			return f, err
 		}
-		clients, err := g.clients(ctx, w)
+		clients, err := g.clients(ctx, w, storedKeys(w))
 		if err != nil {
 			return f, err
 		}
@@ -59,11 +59,14 @@ func etcdIn(dir string) program {
 		if w == silentLeader {
 			return g.silence(ctx, clients[0])
 		}
-		return g.load(ctx, clients, w, length)
+		return g.load(ctx, w.conns, length, func(ctx context.Context, caller, n int, r *rand.Rand) error {
+			return one(ctx, clients[caller/perClient], w, r, fmt.Sprintf("write/%d/2018-12-19/%d-%d", r.IntN(lists), caller, n))
+		})
 	}
 }
 
-func (g *group) start(dir string) error {
+// start starts three nodes of etcd, with further flags.
+func (g *group) start(dir string, flags ...string) error {
 	addrs, err := freeAddrs(6)
 	if err != nil {
 		return err
@@ -82,12 +85,21 @@ func (g *group) start(dir string) error {
 		cmd := exec.Command(exe, asNode, "--name", fmt.Sprint("n", i), "--data-dir", filepath.Join(dir, fmt.Sprint("n", i)),
 			"--listen-client-urls", web, "--advertise-client-urls", web, "--listen-peer-urls", peer, "--initial-advertise-peer-urls", peer,
 			"--initial-cluster", strings.Join(members, ","), "--initial-cluster-state", "new", "--log-level", "error")
-		cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true, Pdeathsig: syscall.SIGKILL}
-		if err := cmd.Start(); err != nil {
-			return fmt.Errorf("start etcd: %w", err)
+		cmd.Args = append(cmd.Args, flags...)
+		if err := g.add(cmd); err != nil {
+			return err
 		}
-		g.nodes = append(g.nodes, cmd)
 	}
+	return nil
+}
+
+// add starts a node, which ends with this program at the latest.
+func (g *group) add(cmd *exec.Cmd) error {
+	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true, Pdeathsig: syscall.SIGKILL}
+	if err := cmd.Start(); err != nil {
+		return fmt.Errorf("start a node: %w", err)
+	}
+	g.nodes = append(g.nodes, cmd)
 	return nil
 }
 
@@ -113,7 +125,7 @@ func (g *group) end() {
 }
 
 // clients connects to the cluster and stores the keys that the load will read.
-func (g *group) clients(ctx context.Context, w workload) (all []*clientv3.Client, err error) {
+func (g *group) clients(ctx context.Context, w workload, stored []string) (all []*clientv3.Client, err error) {
 	for range (w.conns + perClient - 1) / perClient {
 		c, err := clientv3.New(clientv3.Config{Endpoints: g.endpoints, DialTimeout: 5 * time.Second, Logger: zap.NewNop()})
 		if err != nil {
@@ -123,7 +135,7 @@ func (g *group) clients(ctx context.Context, w workload) (all []*clientv3.Client
 	}
 	ctx, cancel := context.WithTimeout(ctx, 30*time.Second)
 	defer cancel()
-	for keys := range slices.Chunk(storedKeys(w), 100) { // a transaction allows at most 128 operations
+	for keys := range slices.Chunk(stored, 100) { // a transaction allows at most 128 operations
 		var ops []clientv3.Op
 		for _, key := range keys {
 			ops = append(ops, clientv3.OpPut(key, title))
@@ -155,20 +167,23 @@ func storedKeys(w workload) (keys []string) {
 	return keys
 }
 
-// load runs the work and measures it.
-func (g *group) load(ctx context.Context, clients []*clientv3.Client, w workload, length time.Duration) (f figures, err error) {
+// operation performs the nth operation of a caller.
+type operation func(ctx context.Context, caller, n int, r *rand.Rand) error
+
+// load repeats an operation for each of conns callers, and measures that.
+func (g *group) load(ctx context.Context, conns int, length time.Duration, do operation) (f figures, err error) {
 	begin := time.Now().Add(warmup)
 	ctx, cancel := context.WithDeadline(ctx, begin.Add(length))
 	defer cancel()
-	took := make([][]time.Duration, w.conns)
+	took := make([][]time.Duration, conns)
 	var failed atomic.Int64
 	var callers sync.WaitGroup
-	for i := range w.conns {
+	for i := range conns {
 		callers.Go(func() {
-			c, r := clients[i/perClient], rand.New(rand.NewPCG(uint64(i), 1))
+			r := rand.New(rand.NewPCG(uint64(i), uint64(begin.UnixNano())))
 			for n := 0; ; n++ {
 				at := time.Now()
-				err := one(ctx, c, w, r, fmt.Sprintf("write/%d/2018-12-19/%d-%d", r.IntN(lists), i, n))
+				err := do(ctx, i, n, r)
 				if ctx.Err() != nil {
 					return
 				}
@@ -235,7 +250,7 @@ func (g *group) cpu() (sum float64, err error) {
 	for _, n := range g.nodes {
 		stat, err := os.ReadFile(fmt.Sprintf("/proc/%d/stat", n.Process.Pid))
 		if err != nil {
-			return 0, fmt.Errorf("look at etcd: %w", err)
+			return 0, fmt.Errorf("look at a node: %w", err)
 		}
 		fields := strings.Fields(string(stat[strings.LastIndexByte(string(stat), ')')+1:]))
 		for _, f := range fields[11:13] {

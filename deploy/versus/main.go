@@ -74,6 +74,8 @@ func main() {
 	length := flag.Duration("time", 4*time.Second, "how long each run is measured")
 	runs := flag.Int("runs", 5, "how often each is run")
 	against := flag.String("against", "", "compare with this `PROGRAM`, another todod, instead of etcd")
+	aged := flag.Bool("aged", false, "measure only puts by key, after 1,000,000 puts; etcd compacts its history every minute")
+	keys := flag.Int("keys", keyCount, "measure only puts by key, among `N` keys (at most 1,000,000)")
 	flag.Func("only", "run the workloads whose names match this `REGEXP`", func(text string) error {
 		only, err := regexp.Compile(text)
 		if err == nil {
@@ -82,20 +84,33 @@ func main() {
 		return err
 	})
 	flag.Parse()
-	name, other := "ETCD", etcdIn(*dir)
+	if *keys < 1 || *keys > maxKeys {
+		fmt.Fprintln(os.Stderr, "versus: -keys must be 1 to 1000000")
+		os.Exit(2)
+	}
+
+	name, other, otherStore := "ETCD", etcdIn(*dir), opener(openEtcd)
 	if *against != "" {
-		name, other = "OTHER", tododAt(*todod, *against, *dir)
+		name, other, otherStore = "OTHER", tododAt(*todod, *against, *dir), openTodod(*against)
 	}
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	defer stop()
-	if err := compare(ctx, tododAt(*todod, *todod, *dir), other, name, *length, *runs); err != nil {
+
+	var err error
+	if *aged || *keys != keyCount {
+		grown := grownRun{dir: *dir, keys: *keys, aged: *aged, length: *length, runs: *runs}
+		err = grown.compare(ctx, openTodod(*todod), otherStore, name)
+	} else {
+		err = compare(ctx, workloads, tododAt(*todod, *todod, *dir), other, name, *length, *runs)
+	}
+	if err != nil {
 		fmt.Fprintln(os.Stderr, "versus:", err)
 		os.Exit(1)
 	}
 }
 
 // compare runs each workload alternately on both systems and prints the median results and ratios.
-func compare(ctx context.Context, todod, other program, name string, length time.Duration, runs int) error {
+func compare(ctx context.Context, workloads []workload, todod, other program, name string, length time.Duration, runs int) error {
 	t := tabwriter.NewWriter(os.Stdout, 0, 0, 2, ' ', tabwriter.AlignRight)
 	fmt.Fprintf(t, "WORK\tCONNS\tTODOD/S\t%[1]s/S\tRATIO\tTODOD P50\t%[1]s P50\tTODOD CPU\t%[1]s CPU\tRATIO\tFAILED\t\n", name)
 	for _, w := range workloads {

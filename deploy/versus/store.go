@@ -1,0 +1,184 @@
+package main
+
+import (
+	"bufio"
+	"context"
+	"fmt"
+	"io"
+	"net"
+	"net/http"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"time"
+
+	clientv3 "go.etcd.io/etcd/client/v3"
+)
+
+// store is a running cluster of todod or etcd that takes puts.
+type store struct {
+	group
+	dir  string
+	file string // the bolt file of one node
+
+	// put replaces the value of a key. Each of maxCallers callers may have one call running.
+	put func(ctx context.Context, caller int, key, value string) error
+	// putAll stores several keys in one write.
+	putAll func(ctx context.Context, keys []string) error
+	hangUp func()
+}
+
+// opener starts a cluster in s.dir, and fills in the rest of s.
+type opener func(ctx context.Context, s *store) error
+
+func (s *store) close() {
+	if s.hangUp != nil {
+		s.hangUp()
+	}
+	s.end()
+	_ = os.RemoveAll(s.dir) // it is a temporary folder
+}
+
+// printSize prints the size of a node's bolt file, and the memory of the nodes that the kernel cannot reclaim.
+func (s *store) printSize(name string) error {
+	info, err := os.Stat(s.file)
+	if err != nil {
+		return err
+	}
+
+	sum := 0
+	for _, n := range s.nodes {
+		status, err := os.ReadFile(fmt.Sprintf("/proc/%d/status", n.Process.Pid))
+		if err != nil {
+			return err
+		}
+		_, rest, _ := strings.Cut(string(status), "RssAnon:")
+		var kB int
+		if _, err := fmt.Sscan(rest, &kB); err != nil {
+			return fmt.Errorf("read the memory of a node: %w", err)
+		}
+		sum += kB
+	}
+
+	fmt.Printf("%s: a node's bolt file has %d MB, and its RssAnon is %d MB on average\n",
+		name, info.Size()/1e6, sum*1024/len(s.nodes)/1e6)
+	return nil
+}
+
+func openEtcd(ctx context.Context, s *store) error {
+	if err := s.start(s.dir, "--auto-compaction-mode", "periodic", "--auto-compaction-retention", "1m"); err != nil {
+		return err
+	}
+	clients, err := s.clients(ctx, workload{conns: maxCallers}, nil)
+	if err != nil {
+		return err
+	}
+
+	s.file = filepath.Join(s.dir, "n0", "member", "snap", "db")
+	s.put = func(ctx context.Context, caller int, key, value string) error {
+		_, err := clients[caller/perClient].Put(ctx, key, value)
+		return err
+	}
+	s.putAll = func(ctx context.Context, keys []string) error {
+		var ops []clientv3.Op
+		for _, key := range keys {
+			ops = append(ops, clientv3.OpPut(key, title))
+		}
+		_, err := clients[0].Txn(ctx).Then(ops...).Commit()
+		return err
+	}
+	s.hangUp = func() {
+		for _, c := range clients {
+			c.Close()
+		}
+	}
+	return nil
+}
+
+func openTodod(exe string) opener {
+	return func(ctx context.Context, s *store) error {
+		addrs, err := freeAddrs(6)
+		if err != nil {
+			return err
+		}
+		for i := range 3 {
+			node := exec.Command(exe, "serve", "--id", fmt.Sprint("n", i), "--data", s.dir, "--http", addrs[i], "--raft", addrs[3+i])
+			if err := s.add(node); err != nil {
+				return err
+			}
+		}
+		for _, addr := range addrs[1:3] {
+			if out, err := exec.CommandContext(ctx, exe, "join", addrs[0], "--server", addr).CombinedOutput(); err != nil {
+				return fmt.Errorf("todod join: %w: %s", err, out)
+			}
+		}
+
+		conns := make([]connection, maxCallers)
+		for i := range conns {
+			conns[i].addr = addrs[i%3]
+		}
+		s.file = filepath.Join(s.dir, "n0", "replica.db")
+		s.put = func(_ context.Context, caller int, key, value string) error {
+			return conns[caller].send("PUT /v1/lists/bench/keys/"+key, `{"title":"`+value+`"}`)
+		}
+		s.putAll = func(_ context.Context, keys []string) error {
+			var commands []string
+			for _, key := range keys {
+				commands = append(commands, `{"op":"put","list":"bench","key":"`+key+`","title":"`+title+`"}`)
+			}
+			return conns[0].send("POST /v1/batch", `{"commands":[`+strings.Join(commands, ",")+`]}`)
+		}
+		s.hangUp = func() {
+			for i := range conns {
+				conns[i].close()
+			}
+		}
+		return nil
+	}
+}
+
+// connection sends requests to a node of todod, one at a time. Like todod bench, it avoids the CPU time of http.Client.
+type connection struct {
+	addr string
+	conn net.Conn
+	in   *bufio.Reader
+}
+
+// send fails unless the answer has the status 200.
+func (c *connection) send(target, body string) (err error) {
+	if c.conn == nil {
+		if c.conn, err = net.Dial("tcp", c.addr); err != nil {
+			return err
+		}
+		c.in = bufio.NewReader(c.conn)
+	}
+	defer func() {
+		if err != nil {
+			c.close()
+		}
+	}()
+
+	_ = c.conn.SetDeadline(time.Now().Add(10 * time.Second)) // if that fails, so does the write
+	const request = "%s HTTP/1.1\r\nHost: %s\r\nContent-Type: application/json\r\nContent-Length: %d\r\n\r\n%s"
+	if _, err := fmt.Fprintf(c.conn, request, target, c.addr, len(body), body); err != nil {
+		return err
+	}
+	res, err := http.ReadResponse(c.in, nil)
+	if err != nil {
+		return err
+	}
+	if res.StatusCode != http.StatusOK {
+		answer, _ := io.ReadAll(res.Body)
+		return fmt.Errorf("%s: %s", target, answer)
+	}
+	_, err = io.Copy(io.Discard, res.Body)
+	return err
+}
+
+func (c *connection) close() {
+	if c.conn != nil {
+		c.conn.Close()
+		c.conn = nil
+	}
+}
