@@ -108,8 +108,12 @@ func refOf(of *uint64) uint64 {
 // batchOp turns a command of a batch into an operation. It refuses fields that the operation does not use, because the client
 // expects an effect.
 func batchOp(op *todo.Op, c *api.Command) (err error) {
-	fields := wire.ChangeOf(&c.EntryPatch)
 	op.Kind, op.List, op.ID, op.To = batchKinds[c.Op], c.List, c.ID, c.To
+	if op.Kind == todo.Add || op.Kind == todo.Put {
+		op.Fields = wire.WholeOf(&c.EntryPatch)
+	} else {
+		op.Fields = wire.ChangeOf(&c.EntryPatch)
+	}
 	op.IDOf, op.ParentOf, op.Seen = refOf(c.IDOf), refOf(c.ParentOf), c.SeenRev
 	op.Key, op.Create, op.MissingOK = c.Key, c.Create, c.MissingOK
 	onEntry := op.Kind != todo.Add && op.Kind != todo.DeleteList
@@ -125,7 +129,7 @@ func batchOp(op *todo.Op, c *api.Command) (err error) {
 		return &todo.Invalid{Field: "id", Reason: "must not be given for " + c.Op}
 	case !onEntry && c.IDOf != nil:
 		return &todo.Invalid{Field: "id_of", Reason: "must not be given for " + c.Op}
-	case !takesFields && (fields.Set != 0 || c.ParentOf != nil):
+	case !takesFields && (op.Fields.Set != 0 || c.ParentOf != nil):
 		return &todo.Invalid{Field: "op", Reason: c.Op + " takes no fields of an entry"}
 	case c.To != "" && op.Kind != todo.Move && op.Kind != todo.Copy:
 		return &todo.Invalid{Field: "to", Reason: "must not be given for " + c.Op}
@@ -136,12 +140,8 @@ func batchOp(op *todo.Op, c *api.Command) (err error) {
 			return err
 		}
 	}
-	op.Fields = fields
 	if err := batchAction(op, c); err != nil {
 		return err
-	}
-	if op.Kind != todo.Patch {
-		op.Fields.Set &= todo.KeptFields // all others are always set; equal requests must give equal commands
 	}
 	if c.IfMatch != "" {
 		op.If.Match, err = parseETags("if_match", c.IfMatch, false)

@@ -42,11 +42,28 @@ func describeAndCheck(table []route) (*openapi.Document, []string) {
 		d.schemas.Close(s)
 	}
 	allowReadOnly(d.schemas.Made)
+	allowNull(d.schemas.Made)
 	d.doc.Components.Schemas = d.schemas.Made
 	for _, name := range d.schemas.Missing {
 		d.noteMissing("the glossary has no word for the field %s", name)
 	}
 	return d.doc, d.missing
+}
+
+// allowNull lets every body with the fields of an entry have null where a patch may.
+func allowNull(schemas openapi.Map[*openapi.Schema]) {
+	patch := schemas.Get("EntryPatch")
+	for _, name := range []string{"NewEntry", "AddEntry", "Command"} {
+		body := schemas.Get(name)
+		if patch == nil || body == nil {
+			continue
+		}
+		for _, field := range patch.Properties {
+			if same := body.Properties.Get(field.Name); same != nil {
+				same.Type, same.Enum = field.Value.Type, field.Value.Enum
+			}
+		}
+	}
 }
 
 func (d *describer) noteMissing(format string, args ...any) {

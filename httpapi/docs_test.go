@@ -35,7 +35,7 @@ func TestOpenAPIDocumentIsServed(t *testing.T) {
 	w.do("GET", "/openapi.json", "", `If-None-Match: "1.2", W/`+tag).want(304, "")
 	w.do("GET", "/openapi.json", "", "If-None-Match: *").want(304, "")
 	w.do("GET", "/openapi.json", "", `If-None-Match: "1.2"`).want(200, a.body)
-	w.do("GET", "/openapi.json", "", `If-None-Match: 1.2`).line(400, "If-None-Match")
+	w.do("GET", "/openapi.json", "", `If-None-Match: 1.x`).line(400, "If-None-Match")
 	w.do("HEAD", "/openapi.json", "").want(200, "").has("ETag", tag)
 	w.do("POST", "/openapi.json", "").line(404, "not found")
 	if !json.Valid([]byte(a.body)) {

@@ -83,7 +83,7 @@ var entryWords = openapi.Words{
 	"title":           {Description: "No control characters, and at least one character that is not a space. Kept as sent.", MinLength: 1, MaxLength: todo.MaxTitle},
 	"date":            {Description: "A day, as 2006-01-02.", Format: "date"},
 	"done":            {Type: truth, Description: "Whether it is done."},
-	"etag":            {Description: "The entity tag of the entry. Put it in quotes and send it as If-Match, and the change is refused if somebody else changed the entry.", Examples: []any{"7.42"}},
+	"etag":            {Description: "The entity tag of the entry. Send it as If-Match, with or without quotes, and the change is refused if somebody else changed the entry.", Examples: []any{"7.42"}},
 	"created":         {Description: "When it was added, in UTC."},
 	"updated":         {Description: "When it was last changed, in UTC."},
 	"time":            {Description: "A time of day, as 15:04. It needs a date.", Pattern: `^([01][0-9]|2[0-3]):[0-5][0-9]$`},
@@ -108,18 +108,27 @@ var entryWords = openapi.Words{
 	"?scope":          {Description: "What a new date of a repeating entry moves. occurrence: only the current one, so the rhythm stays. series: all, and a rule that names one day gets the new one, except in a bulk change whose filter is not id=N. Default: the series, unless its current occurrence was moved before. It needs cluster version 2.", Enum: []any{"occurrence", "series"}},
 	"Entry":           {Description: "One to-do. Fields without a value are absent."},
 	"AddEntry":        {Description: "A new to-do, by its fields or as a typed line in quick."},
-	"NewEntry":        {Description: "The fields of an entry that can be set."},
+	"NewEntry":        {Description: "The fields of an entry that can be set. null is an empty value."},
 	"EntryPatch":      {Description: "The fields to change. null removes a value."},
 	"Entries.entries": {Description: "A page of entries.", Items: &openapi.Schema{Ref: partialEntry}},
 	"EntryPart":       {Description: "One to-do. Fields without a value are absent, and so are those that the parameter fields does not name."},
 }
 
+// addBody is an api.AddEntry as it is read. Every request reads the fields of an entry into an api.EntryPatch, so all accept the
+// same values.
+type addBody struct {
+	api.EntryPatch
+	Quick string `json:"quick"`
+	api.Typed
+}
+
 // addEntry adds an entry to the list in the path.
 func addEntry(req *request) error {
-	var in api.AddEntry
-	if err := decode(req, &in); err != nil {
+	var body addBody
+	if err := decode(req, &body); err != nil {
 		return explainField(err)
 	}
+	in := api.AddEntry{NewEntry: wire.NewEntryOf(&body.EntryPatch), Quick: body.Quick, Typed: body.Typed}
 	cmd, err := req.readQuick(&in)
 	asks := in.Remind == nil && req.asksDefaultReminder()
 	if err == nil && in.Quick != "" && !asks {
@@ -176,8 +185,8 @@ func onEntryWith[In any](parse func([]byte, *In) error, operation func(*In) (tod
 
 // The handlers that change one entry.
 var (
-	putEntry = onEntryWith(unmarshalEdit, func(in *wire.Put) (todo.Op, error) {
-		return todo.Op{Kind: todo.Put, Fields: in.Fields()}, nil
+	putEntry = onEntryWith(unmarshalEdit, func(in *api.EntryPatch) (todo.Op, error) {
+		return todo.Op{Kind: todo.Put, Fields: wire.WholeOf(in)}, nil
 	})
 	patchEntry = onEntryWith(unmarshalEdit, func(in *api.EntryPatch) (todo.Op, error) {
 		return todo.Op{Kind: todo.Patch, Fields: wire.ChangeOf(in)}, nil

@@ -128,7 +128,7 @@ func TestConditions(t *testing.T) {
 	w.do("PATCH", entry, `{"title":"b"}`, `If-Match: "7.9"`, `If-Match: "7.1"`).want(200, "").has("ETag", `"7.3"`)
 	w.do("DELETE", "/v1/lists/bob", "", `If-Match: "7.2"`).problem(api.CodePrecondition, "not_applied")
 
-	for _, bad := range []string{"", "7.1", `"7.1`, `"a" "b"`, `*, "7.1"`, `w/"7.1"`, `"a b"`, ",", strings.Repeat(`"7.1",`, 33) + `"7.1"`} {
+	for _, bad := range []string{"", "7", `"7.1`, `"a" "b"`, `*, "7.1"`, `w/"7.1"`, `"a b"`, ",", strings.Repeat(`"7.1",`, 33) + `"7.1"`} {
 		for _, name := range []string{"If-Match", "If-None-Match"} {
 			w.do("DELETE", entry, "", name+": "+bad).problem(api.CodeInvalid, "not_applied", name)
 			w.do("GET", entry, "", name+": "+bad).problem(api.CodeInvalid, "", name)
@@ -327,7 +327,7 @@ func TestBatches(t *testing.T) {
 		`{"commands":[{"op":"patch","list":"bob","id":1.0}]}`:                                        "commands[0].id must be a whole number",
 		`{"commands":[{"op":"delete","list":"bob","id":-1}]}`:                                        "commands[0].id must be a whole number",
 		`{"commands":[{"op":"delete","list":"bob","id":1,"done":true}]}`:                             "delete takes no fields",
-		`{"commands":[{"op":"delete","list":"bob","id":1,"if_match":"7.1"}]}`:                        "commands[0].if_match must be",
+		`{"commands":[{"op":"delete","list":"bob","id":1,"if_match":"7.x"}]}`:                        "commands[0].if_match must be",
 	} {
 		w.do("POST", "/v1/batch", body).problem(api.CodeInvalid, "not_applied", says)
 	}

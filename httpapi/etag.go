@@ -59,28 +59,24 @@ func parseETags(field, text string, weak bool) (tags []todo.ETag, err error) {
 	return tags, err
 }
 
-// eachETag calls do with the text between the quotes of each tag.
+// eachETag calls do with the text of each tag, without its quotes.
 func eachETag(field, text string, do func(opaque string, weak bool)) error {
-	bad := &todo.Invalid{Field: field, Reason: `must be * or a list of entity tags such as "1.42", each with its quotes`}
+	bad := &todo.Invalid{Field: field, Reason: `must be * or a list of entity tags such as "1.42"; only todod's own work without quotes`}
 	n := 0
 	for text = trim(text); text != ""; {
 		if text[0] == ',' { // RFC 9110, section 5.6.1: empty elements are allowed
 			text = trim(text[1:])
 			continue
 		}
-		isWeak := strings.HasPrefix(text, `W/`)
-		if isWeak {
-			text = text[2:]
-		}
-		end := quoted(text)
-		if end < 0 {
+		opaque, rest, ok := cutETag(text)
+		if !ok {
 			return bad
 		}
-		do(text[1:end], isWeak)
+		do(opaque, strings.HasPrefix(text, `W/`))
 		if n++; n > todo.MaxETags {
 			return &todo.Invalid{Field: field, Reason: "must name at most " + strconv.Itoa(todo.MaxETags) + " tags"}
 		}
-		if text = trim(text[end+1:]); text != "" && text[0] != ',' {
+		if text = trim(rest); text != "" && text[0] != ',' {
 			return bad
 		}
 	}
@@ -88,6 +84,24 @@ func eachETag(field, text string, do func(opaque string, weak bool)) error {
 		return bad
 	}
 	return nil
+}
+
+// cutETag returns the first tag of a list without its quotes, and the text after it. Our own tags need no quotes, because the field
+// etag of an entry has none.
+func cutETag(text string) (opaque, rest string, ok bool) {
+	strong := strings.TrimPrefix(text, `W/`)
+	if end := quoted(strong); end >= 0 {
+		return strong[1:end], strong[end+1:], true
+	}
+	first, _, _ := strings.Cut(text, ",")
+	bare := trim(first)
+	return bare, text[len(first):], isOwnETag(bare)
+}
+
+// isOwnETag reports whether a text has the form of our tags.
+func isOwnETag(text string) bool {
+	_, suffix, _ := strings.Cut(strings.TrimSuffix(text, gzipSuffix), "-")
+	return parseETag(text) != foreignETag && strings.Trim(suffix, "0123456789abcdef") == ""
 }
 
 func trim(s string) string { return strings.Trim(s, " \t") }

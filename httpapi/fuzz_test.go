@@ -194,10 +194,10 @@ func FuzzQuery(f *testing.F) {
 	})
 }
 
-// FuzzConditional parses arbitrary conditions. An accepted condition consists of quoted tags, none of which becomes AnyETag by
+// FuzzConditional parses arbitrary conditions. An accepted condition consists of quoted tags and our own, none of which becomes AnyETag by
 // accident. Our own tags survive a round trip.
 func FuzzConditional(f *testing.F) {
-	for _, h := range []string{"*", `"7.1"`, `W/"7.1"`, `"a","b"`, `"0.0"`, "", ",", `"`, `"7.1" , *`, `"7.1""7.2"`} {
+	for _, h := range []string{"*", `"7.1"`, `W/"7.1"`, `"a","b"`, `"0.0"`, "", ",", `"`, `"7.1" , *`, `"7.1""7.2"`, `7.1, "a"`} {
 		f.Add(h, uint64(7), uint64(1))
 	}
 	f.Fuzz(func(t *testing.T, value string, epoch, rev uint64) {
@@ -210,7 +210,8 @@ func FuzzConditional(f *testing.F) {
 				t.Fatalf("%q: %v", value, tags)
 			}
 		}
-		if err == nil && strings.Count(value, `"`) != 2*len(c.Match) && trim(value) != "*" {
+		unquoted := regexp.MustCompile(`"[^"]*"`).ReplaceAllString(value, "")
+		if err == nil && strings.Count(value, `"`)/2+strings.Count(unquoted, ".") != len(c.Match) && trim(value) != "*" {
 			t.Fatalf("%q: %v", value, c.Match)
 		}
 		own := string(appendETag(nil, epoch, rev))

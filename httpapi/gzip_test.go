@@ -105,7 +105,8 @@ func TestListsPageETag(t *testing.T) {
 	w.do("PATCH", "/v1/lists/alice/entries/1", `{"done":true}`).want(200, "")
 	w.do("GET", "/v1/lists", "", "If-None-Match: "+tag).want(200, `{"lists":[{"name":"alice","entries":1,"open":0,"rev":2}]}`).has("ETag", `"7.2"`)
 	w.do("GET", "/v1/lists", "", "If-Match: "+tag).problem(api.CodePrecondition, "")
-	w.do("GET", "/v1/lists", "", "If-None-Match: 7.2").problem(api.CodeInvalid, "")
+	w.do("GET", "/v1/lists", "", "If-None-Match: 7.2").want(304, "")
+	w.do("GET", "/v1/lists", "", "If-None-Match: 7.x").problem(api.CodeInvalid, "")
 }
 
 // If all compressors are busy, the response is sent at once without compression.

@@ -68,11 +68,25 @@ func (req *request) readJSON(buf *bytes.Buffer) error {
 	if !hasDefaultType(req.r) || mayBeFromBrowser(req.r) {
 		return errNotJSON
 	}
-	_, _ = io.CopyN(buf, req.r.Body, 1) // after an error, buf is empty
-	if buf.String() != "{" {
+	if !beginsObject(buf, req.r.Body) {
 		return errNotObject
 	}
 	return req.body(buf)
+}
+
+// beginsObject copies a body into buf up to its first byte after white space, and reports whether that is {.
+func beginsObject(buf *bytes.Buffer, body io.Reader) bool {
+	next := make([]byte, 1)
+	for buf.Len() < maxBody {
+		if _, err := io.ReadFull(body, next); err != nil {
+			return false
+		}
+		buf.Write(next)
+		if !bytes.ContainsAny(next, " \t\r\n") {
+			return next[0] == '{'
+		}
+	}
+	return false
 }
 
 // declaresJSON reports whether the type of the body is JSON in UTF-8.

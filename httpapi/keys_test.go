@@ -248,7 +248,7 @@ func TestTransactionOverKeys(t *testing.T) {
 	for command, says := range map[string]string{
 		`{"op":"put","list":"work","key":"a","id":1,"title":"x"}`:           "commands[0].key must not be given with id",
 		`{"op":"put","list":"work","uid":"a","title":"x"}`:                  "commands[0].id is missing: name the to-do by id, or by key",
-		`{"op":"delete","list":"work","key":"a","if_match":"7.1"}`:          "each with its quotes",
+		`{"op":"delete","list":"work","key":"a","if_match":"7.x"}`:          "commands[0].if_match must be",
 		`{"op":"add","list":"work","key":"a","title":"x"}`:                  "commands[0].key belongs to put, patch, delete and check",
 		`{"op":"move","list":"work","key":"a","to":"home"}`:                 "commands[0].key belongs to put, patch, delete and check",
 		`{"op":"skip","list":"work","key":"a"}`:                             "commands[0].key belongs to put, patch, delete and check",

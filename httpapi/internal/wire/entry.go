@@ -70,7 +70,8 @@ func appendField(b []byte, name, value string) []byte {
 	return AppendString(append(b, name...), value)
 }
 
-func appendTexts(b []byte, name string, texts []string) []byte {
+// AppendTexts appends a field with an array of texts, unless it is empty. name has the comma before it and the colon.
+func AppendTexts(b []byte, name string, texts []string) []byte {
 	if len(texts) == 0 {
 		return b
 	}

@@ -97,23 +97,34 @@ func FieldsOf(in *api.NewEntry) todo.Fields {
 	return f
 }
 
-// Put is the body of a PUT. It tells a kept field that is left out from one that is null or empty.
-type Put struct {
-	api.NewEntry
-	Section  *string   `json:"section"`
-	Assignee *string   `json:"assignee"`
-	Rotation *[]string `json:"rotation"`
+// WholeOf returns the fields of a body that describes a whole entry. Set names only the kept fields that the body has. The others
+// are always replaced, and equal requests must give equal commands.
+func WholeOf(p *api.EntryPatch) todo.Fields {
+	f := ChangeOf(p)
+	f.Set &= todo.KeptFields
+	return f
 }
 
-// Fields returns the fields of the PUT. Set names the kept fields that it has.
-func (p *Put) Fields() todo.Fields {
-	f, kept := FieldsOf(&p.NewEntry), todo.Fields{}
-	m := *f.More.Get()
-	take(&kept, todo.FieldSection, p.Section, &m.Section)
-	take(&kept, todo.FieldAssignee, p.Assignee, &m.Assignee)
-	take(&kept, todo.FieldRotation, p.Rotation, &m.Rotation)
-	f.Set, f.More = kept.Set, m.Normalized()
-	return f
+// NewEntryOf returns the values that a body has, as they were sent. An array is nil only if the body leaves it out.
+func NewEntryOf(p *api.EntryPatch) (e api.NewEntry) {
+	var named todo.Fields
+	take(&named, todo.FieldTitle, p.Title, &e.Title)
+	take(&named, todo.FieldDate, p.Date, &e.Date)
+	take(&named, todo.FieldDone, p.Done, &e.Done)
+
+	from, to := reflect.ValueOf(p).Elem(), reflect.ValueOf(&e.More).Elem()
+	for i := range wireFields {
+		value := from.Field(wireFields[i].patch)
+		if value.IsNil() {
+			continue
+		}
+		value = reflect.Indirect(value)
+		if value.Kind() == reflect.Slice && value.IsNil() { // it was null
+			value = reflect.MakeSlice(value.Type(), 0, 0)
+		}
+		to.Field(wireFields[i].more).Set(value)
+	}
+	return e
 }
 
 // ChangeOf returns the fields that a patch names.
@@ -166,7 +177,7 @@ func appendMore(b []byte, m *todo.More) []byte {
 				b = appendField(b, f.key, *v)
 			}
 		case *[]string:
-			b = appendTexts(b, f.key, *v)
+			b = AppendTexts(b, f.key, *v)
 		case *uint64:
 			b = appendNumber(b, f.key, *v)
 		case *uint8:

@@ -5,9 +5,10 @@ import (
 	"testing"
 
 	"todod/fsm/todo"
+	"todod/httpapi/api"
 )
 
-// Put lists the kept fields by hand. A PUT could not clear one that it lacks.
+// A PUT could not clear a kept field that its command does not name.
 func TestPutNamesEveryKeptField(t *testing.T) {
 	for _, f := range todo.FieldTable {
 		if f.Set&todo.KeptFields == 0 {
@@ -17,12 +18,12 @@ func TestPutNamesEveryKeptField(t *testing.T) {
 		if _, many := f.Of(&todo.More{}).(*[]string); many {
 			empty = "[]"
 		}
-		var p Put
-		if err := json.Unmarshal([]byte(`{"`+f.Name+`":`+empty+`}`), &p); err != nil {
+		var p api.EntryPatch
+		if err := json.Unmarshal([]byte(`{"title":"x","`+f.Name+`":`+empty+`}`), &p); err != nil {
 			t.Fatal(err)
 		}
-		if got := p.Fields().Set; got != f.Set {
-			t.Errorf("a PUT with an empty %s names the fields %#x, want %#x: add it to Put", f.Name, got, f.Set)
+		if got := WholeOf(&p).Set; got != f.Set {
+			t.Errorf("a PUT with an empty %s names the fields %#x, want %#x", f.Name, got, f.Set)
 		}
 	}
 }
