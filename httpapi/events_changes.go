@@ -27,13 +27,16 @@ const streamDoc = "An event id is EPOCH.REV. After a lost connection continue wi
 	"If a node has not reached an id yet, it waits until a leader confirms how far the cluster is. Then an id that does not exist is answered with 400, and a missing leader with 503. " +
 	"A quiet stream sends a comment every 10 s, or as `Prefer: heartbeat=N` asks. A client that reads too slowly is disconnected."
 
+const eventPrefixDoc = "Only changes of entries whose keys begin with this. Changes of the whole list always come, and the ids are the same as without it."
+
 var changeRoutes = []route{
 	{http.MethodGet, "/v1/events", allChanges, eventParams, about{
 		id: "followAll", who: person, does: "Follow the changes of all lists", more: streamDoc, how: follows | indexed, gives: stream{added},
 	}},
-	{http.MethodGet, "/v1/lists/{list}/events", listChanges, eventParams, about{
+	{http.MethodGet, "/v1/lists/{list}/events", listChanges, []string{"since", "prefix"}, about{
 		id: "followList", who: person, does: "Follow the changes of a list",
 		more: streamDoc + "\n\nAfter a rename, follow the list by its new name: the stream then includes its changes under the old one. An open stream keeps its name.", how: follows | indexed, gives: stream{added},
+		words: openapi.Words{"prefix": {Description: eventPrefixDoc, MaxLength: todo.MaxUID}},
 	}},
 }
 
@@ -54,6 +57,10 @@ func listChanges(req *request) error { return req.follow(req.list) }
 // follow sends the changes after a rev and all later ones as server-sent events. The id EPOCH.REV is the same on
 // every node, so a client can continue at any of them.
 func (req *request) follow(list string) error {
+	prefix := param(&req.query, "prefix", "", keyPrefix)
+	if err := req.query.err; err != nil {
+		return err
+	}
 	at, w, err := req.startOfStream()
 	if err != nil {
 		return err
@@ -63,7 +70,7 @@ func (req *request) follow(list string) error {
 		return err
 	}
 	defer leave()
-	f := follower{req: req, list: list, epoch: w.Epoch, at: at, done: req.r.Context().Done(), heartbeat: req.s.cfg.Heartbeat}
+	f := follower{req: req, list: list, prefix: prefix, epoch: w.Epoch, at: at, done: req.r.Context().Done(), heartbeat: req.s.cfg.Heartbeat}
 	if err := f.begin(); err != nil {
 		return err
 	}

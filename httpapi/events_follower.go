@@ -2,9 +2,12 @@ package httpapi
 
 import (
 	"math"
+	"slices"
+	"strings"
 	"time"
 
 	"todod/fsm"
+	"todod/fsm/todo"
 	"todod/httpapi/api"
 	"todod/httpapi/internal/feed"
 	"todod/httpapi/internal/problem"
@@ -12,13 +15,14 @@ import (
 	"todod/server"
 )
 
-// follower writes a stream of changes to one client. Without accounts it sends the events of the feed. With accounts the feed only
-// wakes it, and it reads the replica with the client's rights.
+// follower writes a stream of changes to one client. Without accounts it sends the events of the feed. With accounts or a prefix,
+// the feed only wakes it, and it reads the replica with the client's rights.
 type follower struct {
 	req     *request
 	feed    *feed.Feed
 	changes *fsm.Follower
 	list    string // "" for all
+	prefix  string // of the keys; "" for all entries
 	topic   string // in the feed
 	private bool   // the cluster has accounts
 	epoch   uint64
@@ -97,7 +101,7 @@ func (f *follower) run() {
 			s.log.Info("disconnected a client that reads changes too slowly", "client", f.req.r.RemoteAddr)
 			f.req.cut = true
 			return
-		case state.Behind, f.private, f.changes.Renamed(f.at), state.Events[0].Private:
+		case state.Behind, f.private, f.prefix != "", f.changes.Renamed(f.at), state.Events[0].Private:
 			ok = f.catchUp()
 			continue
 		default:
@@ -229,11 +233,21 @@ func (f *follower) read() error {
 		return streamGone("it is not known which of the changes after rev %d you may see", f.at)
 	}
 	for i := range changes {
-		if f.unsent = wire.AppendChange(f.unsent, f.epoch, &changes[i], changes[i].Items); len(f.unsent) >= sendChunk {
+		items := slices.DeleteFunc(changes[i].Items, f.skips)
+		if len(items) == 0 {
+			continue
+		}
+		f.unsent = wire.AppendChange(f.unsent, f.epoch, &changes[i], items)
+		if len(f.unsent) >= sendChunk {
 			upto = changes[i].Rev
 			break
 		}
 	}
 	f.upto = upto
 	return nil
+}
+
+// skips reports whether an item is about an entry whose key lacks the prefix.
+func (f *follower) skips(it todo.Item) bool {
+	return it.Entry.ID != 0 && !strings.HasPrefix(it.Entry.More.Get().UID, f.prefix)
 }

@@ -5,6 +5,7 @@ import (
 	"context"
 	"net/http"
 	"net/url"
+	"strings"
 	"unicode/utf8"
 
 	"todod/fsm/todo"
@@ -33,10 +34,11 @@ const createDoc = "For a patch by key: create the entry, and its list, if the ke
 	"Without a title, a missing key gets 404. Needs cluster version 6."
 
 var keyRoutes = []route{
-	{http.MethodGet, "/v1/lists/{list}/keys", getKeys, append([]string{"prefix"}, pageParams...), about{
+	{http.MethodGet, "/v1/lists/{list}/keys", getKeys, append([]string{"prefix", "filter", "fields", "tz"}, pageParams...), about{
 		id: "listKeys", who: reader, does: "Read a page of the entries that have keys",
-		more: "They come in the byte order of their keys. An entry without a uid of its own is left out.",
-		how:  reads | tagged, words: keyParamWords, gives: api.Entries{List: "work", Rev: 42, Entries: []api.Entry{login}},
+		more: "They come in the byte order of their keys. An entry without a uid of its own is left out.\n\n" +
+			"With filter, a page looks at no more than 20,000 entries. It can be short or even empty and still have a next one.",
+		how: reads | tagged, words: keyParamWords, gives: api.Entries{List: "work", Rev: 42, Entries: []api.Entry{login}},
 	}},
 	{http.MethodGet, keyPath, getKey, readParams, about{
 		id: "getKey", who: reader, does: "Read the entry with a key",
@@ -118,6 +120,9 @@ func (req *request) missingKey(r *server.Reading) error {
 // getKeys sends a page of the entries of a list, in the order of their keys.
 func getKeys(req *request) error {
 	prefix := param(&req.query, "prefix", "", keyPrefix)
+	if req.query.hasChoice() {
+		return req.chosenKeys(prefix)
+	}
 	limit := req.query.limit()
 	hash := hashQuery("keys", prefix)
 	at, err := req.query.cursor(hash)
@@ -132,6 +137,29 @@ func getKeys(req *request) error {
 		return err
 	}
 	return req.send(http.StatusOK, applicationJSON, buf.Bytes())
+}
+
+// chosenKeys sends a page in the order of the keys that is filtered, or reduced to some fields.
+func (req *request) chosenKeys(prefix string) error {
+	c, err := req.choiceOf("keys/"+prefix, true)
+	if err != nil {
+		return err
+	}
+	return req.sendChoice(c, req.list, prefix)
+}
+
+// inKeys scans the entries of one list whose keys begin with prefix, in the order of the keys.
+func (f *finder) inKeys(list, prefix string) {
+	f.list = list
+	l, _ := f.view.List(list)
+	f.bind(filterZone(&l, f.zone))
+	f.view.ScanKeys(list, prefix, f.after.key, func(e *todo.Entry) bool {
+		if !f.visit(e) {
+			return false
+		}
+		f.last.key = strings.Clone(e.More.UID)
+		return true
+	})
 }
 
 // keyPrefix validates the beginning of a key. Unlike a key, it may be empty or end with a space.

@@ -47,7 +47,7 @@ var queryWords = openapi.Words{
 	"?has":      {Description: "Only entries with all of these, separated by commas: " + strings.Join(filter.HasNames(), ", ") + ". sub means subtasks.", Examples: []any{"notes,date"}},
 	"?parent":   {Description: "Only subtasks of this entry. 0 finds entries that are not subtasks.", Examples: []any{"0"}},
 	"?filter": {Description: "Only entries that match this expression. Combine terms with ! (not), & or a space (and), | (or) and parentheses. Terms are done, open, overdue, today, due<today+7, date>=2026-11-28, " +
-		"p1, p<=3, #home, has:notes, no:date, parent:7, id<=20, words and \"texts\". These fields can be compared with a day: " + strings.Join(filter.DayNames(), ", ") + ". An error names the column.", MaxLength: filter.MaxBytes, Examples: []any{"due<today+7 & #home & !done | p1"}},
+		"p1, p<=3, #home, has:notes, no:date, parent:7, id<=20, key:gh-12, key:gh-* for a prefix, words and \"texts\". These fields can be compared with a day: " + strings.Join(filter.DayNames(), ", ") + ". An error names the column.", MaxLength: filter.MaxBytes, Examples: []any{"due<today+7 & #home & !done | p1"}},
 	"?sort":                {Description: "Up to four of " + strings.Join(filter.SortNames(), ", ") + ", separated by commas. A - reverses one. Entries without a value come last. Titles are compared by their first 128 bytes.", Examples: []any{"due,-priority"}},
 	"?fields":              {Description: "The fields to send, separated by commas. Default: all.", Examples: []any{"id,title"}},
 	"Outlook.tomorrow":     {Description: "How many are due tomorrow."},
@@ -71,6 +71,7 @@ type choice struct {
 	fsm.Query                // date, from, to, done and limit; After is where the page begins
 	expr      *filter.Expr   // nil for all
 	order     filter.Order   // nil for the order of the replica
+	byKey     bool           // in the order of the keys, and only entries that have one
 	fields    []string       // nil for all
 	zone      *time.Location // nil means the zone of each list
 	now       time.Time      // of the first page, so that today is the same day on all pages
@@ -86,7 +87,10 @@ func (q *query) hasChoice() bool {
 
 // choice parses the parameters of a query for entries. where identifies the lists and is hashed into the cursor. It is "" for a
 // single list, which may be renamed between pages.
-func (req *request) choice(where string) (*choice, error) {
+func (req *request) choice(where string) (*choice, error) { return req.choiceOf(where, false) }
+
+// choiceOf is choice, also for the order of the keys.
+func (req *request) choiceOf(where string, byKey bool) (*choice, error) {
 	q := &req.query
 	plain, err := req.entryQuery()
 	if err != nil {
@@ -96,6 +100,7 @@ func (req *request) choice(where string) (*choice, error) {
 	if q.err != nil {
 		return nil, q.err
 	}
+	c.byKey = byKey
 	c.hash = hashQuery("choice", where, c.Date, c.From, c.To, flagText(c.Done), c.expr.String(), c.order.String(), q.text("tz"))
 	at, err := q.cursor(c.hash)
 	if err != nil || at.epoch == 0 {
@@ -143,7 +148,7 @@ func parseFields(text string) ([]string, error) {
 	return names, nil
 }
 
-// place is where a page ends: at an entry in the order of the replica, or at a sort key.
+// place is where a page ends: at an entry in the order of the replica, at a sort key, or at a key of a to-do.
 type place struct {
 	list string
 	at   fsm.Position
@@ -158,7 +163,7 @@ func (c *choice) cursor(epoch, list uint64, p *place) cursor {
 		now = strconv.FormatInt(c.now.UnixMilli(), 36)
 	}
 	rest := p.key
-	if c.order == nil {
+	if c.order == nil && !c.byKey {
 		rest = p.list + "\x00" + p.at.Date
 	}
 	return cursor{epoch: epoch, query: c.hash, list: list, id: p.at.ID, text: now + "\x00" + rest}
@@ -174,7 +179,7 @@ func (c *choice) resume(at cursor) error {
 	}
 	c.from = at
 	c.after.key = rest
-	if c.order == nil && ok {
+	if c.order == nil && !c.byKey && ok {
 		c.after = place{at: fsm.Position{ID: at.id}}
 		c.after.list, c.after.at.Date, ok = strings.Cut(rest, "\x00")
 	}
@@ -203,7 +208,8 @@ func findEntries(req *request) error {
 	return req.sendChoice(c, "", prefix)
 }
 
-// sendChoice sends a page of one list or, if list is "", of all lists whose names begin with prefix.
+// sendChoice sends a page of one list or, if list is "", of all lists whose names begin with prefix. In the order of the keys,
+// prefix is that of the keys.
 func (req *request) sendChoice(c *choice, list, prefix string) error {
 	buf := req.s.buffer()
 	defer req.s.release(buf)
@@ -239,9 +245,12 @@ func (req *request) readChoice(buf *bytes.Buffer, c *choice, list, prefix string
 	defer s.leave()
 	f := newFinder(c, r.View, s, &req.s.cfg)
 	f.agendas = req.s.agendas
-	if list != "" {
+	switch {
+	case c.byKey:
+		f.inKeys(list, prefix)
+	case list != "":
 		f.inOnly(list)
-	} else {
+	default:
 		f.inLists(prefix)
 	}
 	page, at, err := f.end()

@@ -9,6 +9,7 @@ import (
 	"iter"
 	"mime"
 	"net/http"
+	"net/url"
 	"strings"
 	"time"
 )
@@ -51,6 +52,7 @@ var errStopped = errors.New("the reader wants no more")
 // subscription identifies the stream to follow.
 type subscription struct {
 	path   string
+	query  url.Values
 	since  string // the id after which to start, or ""
 	shared bool   // ids are the same on all nodes; else each node has its own
 }
@@ -73,7 +75,7 @@ func (c *Client) follow(ctx context.Context, what subscription, take func(frame)
 	for at := int(c.prefer.Load()); ; at = (at + 1) % len(c.nodes) {
 		node := c.nodes[at]
 		connected := false
-		err := c.stream(ctx, node, what.path, last[key(node)], func(f frame) bool {
+		err := c.stream(ctx, node, what, last[key(node)], func(f frame) bool {
 			if f.id != "" {
 				last[key(node)] = f.id
 			}
@@ -109,7 +111,7 @@ func (c *Client) follow(ctx context.Context, what subscription, take func(frame)
 }
 
 // stream reads the events of one node until the connection ends. It always returns an error.
-func (c *Client) stream(ctx context.Context, node, path, lastID string, take func(frame) bool) error {
+func (c *Client) stream(ctx context.Context, node string, what subscription, lastID string, take func(frame) bool) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	idle := time.AfterFunc(min(streamIdle, max(c.opt.PerTry, dialTimeout)), cancel)
@@ -118,7 +120,7 @@ func (c *Client) stream(ctx context.Context, node, path, lastID string, take fun
 	if lastID != "" {
 		h.Set("Last-Event-ID", lastID)
 	}
-	resp, err := c.send(ctx, node, call{method: http.MethodGet, path: path, header: h}, nil, 0)
+	resp, err := c.send(ctx, node, call{method: http.MethodGet, path: what.path, query: what.query, header: h}, nil, 0)
 	if err != nil {
 		return transportError(node, err)
 	}

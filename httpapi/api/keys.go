@@ -31,16 +31,41 @@ func (c *Client) DeleteKey(ctx context.Context, list, key string, opt WriteOptio
 
 // Keys returns a page of the entries whose keys begin with prefix, in the byte order of the keys. A limit of 0 means 100.
 func (c *Client) Keys(ctx context.Context, list, prefix string, limit int, cursor string, opt ReadOptions) (Entries, Meta, error) {
-	v := url.Values{}
-	set(v, "prefix", prefix)
-	page(v, limit, cursor)
-	return read[Entries](ctx, c, listPath(list)+"/keys", v, opt)
+	return c.FindKeys(ctx, list, KeysQuery{Prefix: prefix, Limit: limit, Cursor: cursor}, opt)
 }
 
 // AllKeys iterates over all pages of Keys. An error ends it.
 func (c *Client) AllKeys(ctx context.Context, list, prefix string, opt ReadOptions) iter.Seq2[Entry, error] {
-	return each("", func(cursor string) ([]Entry, string, error) {
-		p, _, err := c.Keys(ctx, list, prefix, 1000, cursor, opt)
+	return c.AllFoundKeys(ctx, list, KeysQuery{Prefix: prefix, Limit: 1000}, opt)
+}
+
+// KeysQuery filters and reduces a page of the entries that have keys.
+type KeysQuery struct {
+	Prefix string   // of the keys
+	Filter string   // as in EntriesQuery
+	TZ     string   // the time zone that decides which day is today; the list's by default
+	Fields []string // the fields to send; all by default
+	Limit  int      // 100 by default, 1,000 at most
+	Cursor string
+}
+
+// FindKeys is Keys with a filter or a choice of fields. A filtered page can be empty and still have a next one.
+func (c *Client) FindKeys(ctx context.Context, list string, q KeysQuery, opt ReadOptions) (Entries, Meta, error) {
+	v := url.Values{}
+	set(v, "prefix", q.Prefix)
+	set(v, "filter", q.Filter)
+	set(v, "tz", q.TZ)
+	set(v, "fields", strings.Join(q.Fields, ","))
+	page(v, q.Limit, q.Cursor)
+	return read[Entries](ctx, c, listPath(list)+"/keys", v, opt)
+}
+
+// AllFoundKeys iterates over all pages of FindKeys. An error ends it.
+func (c *Client) AllFoundKeys(ctx context.Context, list string, q KeysQuery, opt ReadOptions) iter.Seq2[Entry, error] {
+	return each(q.Cursor, func(cursor string) ([]Entry, string, error) {
+		q := q
+		q.Cursor = cursor
+		p, _, err := c.FindKeys(ctx, list, q, opt)
 		return p.Entries, p.Next, err
 	})
 }

@@ -16,17 +16,27 @@ import (
 // restored: read the lists again, then watch from the Index of that read. CodeUnreachable and similar codes mean that
 // no node answered within the client's patience.
 func (c *Client) Watch(ctx context.Context, list, since string) iter.Seq2[Change, error] {
-	path := "/v1/events"
-	if list != "" {
-		path = listPath(list) + "/events"
+	if list == "" {
+		return c.watch(ctx, "/v1/events", nil, since)
 	}
+	return c.WatchKeys(ctx, list, "", since)
+}
+
+// WatchKeys is Watch for the entries of one list whose keys begin with prefix. Changes of the whole list always come.
+func (c *Client) WatchKeys(ctx context.Context, list, prefix, since string) iter.Seq2[Change, error] {
+	query := url.Values{}
+	set(query, "prefix", prefix)
+	return c.watch(ctx, listPath(list)+"/events", query, since)
+}
+
+func (c *Client) watch(ctx context.Context, path string, query url.Values, since string) iter.Seq2[Change, error] {
 	return func(yield func(Change, error) bool) {
 		if err := checkPath(path); err != nil {
 			yield(Change{}, err)
 			return
 		}
 		var damaged error
-		err := c.follow(ctx, subscription{path: path, since: since, shared: true}, func(f frame) bool {
+		err := c.follow(ctx, subscription{path: path, query: query, since: since, shared: true}, func(f frame) bool {
 			change := Change{ID: f.id}
 			if err := json.Unmarshal(f.data, &change); err != nil {
 				damaged = fmt.Errorf("the change %s cannot be read: %w", f.id, err)

@@ -1,6 +1,7 @@
 package e2e_test
 
 import (
+	"fmt"
 	"time"
 
 	"todod/httpapi/api"
@@ -63,4 +64,22 @@ func (d *day) syncKeys() {
 		{Op: "delete", List: list, Key: "t-3", MissingOK: true},
 	}}, api.WriteOptions{})
 	d.ok(err)
+	d.followKeys(meta.Index)
+}
+
+// followKeys filters and watches the keys of syncKeys. since is the rev at which t-1 was made.
+func (d *day) followKeys(since uint64) {
+	ctx, list := d.t.Context(), d.list("keys")
+	q := api.KeysQuery{Filter: "key:t-* & !overdue", TZ: "Europe/Berlin", Fields: []string{"uid"}}
+	page, _, err := d.c.FindKeys(ctx, list, q, api.ReadOptions{})
+	if d.ok(err); len(page.Entries) != 2 {
+		d.t.Errorf("the filter finds %+v", page)
+	}
+
+	for change, err := range d.c.WatchKeys(ctx, list, "t-2", fmt.Sprint(since-1)) {
+		if d.ok(err); change.Items[0].Entry.UID != "t-2" {
+			d.t.Errorf("the prefix gives %+v", change)
+		}
+		break
+	}
 }

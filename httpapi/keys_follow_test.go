@@ -1,0 +1,148 @@
+package httpapi
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"todod/httpapi/api"
+)
+
+func TestKeysTakeAFilterAndFields(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t, func(c *Config) { c.maxScan = 3 })
+	c := w.goClient()
+	long := "gh-" + strings.Repeat("z", 252)
+	keys := []string{"a", "gh-1", "gh-2", "gh-3", "gh-4", "gh-5", "gh-6", "gh-7", long, "h"}
+	for i, key := range slices.Backward(keys) {
+		w.do("PUT", workKeys+key, fmt.Sprintf(`{"title":"x","date":"2018-01-%02d","done":%t}`, 20-i, i > 1 && i < 7)).want(201, "")
+	}
+	w.add("work", "Without a key", "")
+	for query, want := range map[[2]string][]string{
+		{"", ""}:           keys,
+		{"", "open"}:       {"a", "gh-1", "gh-7", long, "h"},
+		{"gh-", "overdue"}: {"gh-1", "gh-7", long},
+		{"gh-", "key:h"}:   nil,
+	} {
+		for limit := 1; limit <= 4; limit++ {
+			var got []string
+			q := api.KeysQuery{Prefix: query[0], Filter: query[1], Fields: []string{"uid"}, TZ: "Asia/Tokyo", Limit: limit}
+			for e, err := range c.AllFoundKeys(t.Context(), "work", q, api.ReadOptions{}) {
+				if err != nil || e.Title != "" {
+					t.Fatalf("%+v: %+v, %v", q, e, err)
+				}
+				got = append(got, e.UID)
+			}
+			if !slices.Equal(got, want) {
+				t.Errorf("%+v: %q, want %q", q, got, want)
+			}
+		}
+	}
+
+	var page api.Entries
+	w.do("GET", "/v1/lists/work/keys?limit=1&filter=open", "").want(200, "").decode(&page)
+	for _, other := range []string{"keys?filter=done", "keys?filter=open&prefix=a", "entries?filter=open"} {
+		w.do("GET", "/v1/lists/work/"+other+"&cursor="+page.Next, "").problem(api.CodeInvalid, "", "cursor")
+	}
+	w.do("GET", "/v1/lists/work/keys?filter=due%3C", "").problem(api.CodeInvalid, "", "filter, column")
+	w.do("GET", "/v1/lists/work/keys?filter=open&prefix=%FF", "").problem(api.CodeInvalid, "", "prefix")
+	w.do("GET", "/v1/lists/none/keys?fields=uid", "").want(200, `{"list":"none","rev":0,"entries":[]}`)
+}
+
+func TestBulkDeletesByPrefix(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t)
+	w.do("PUT", workKeys+"gh-1", `{"title":"x"}`).want(201, "")
+	w.do("PUT", workKeys+"gh-2", `{"title":"x","parent":1}`).want(201, "")
+	w.do("PUT", workKeys+"own", `{"title":"A subtask goes along","parent":1}`).want(201, "")
+	w.do("PUT", workKeys+"GH-3", `{"title":"gh-3"}`).want(201, "")
+	w.do("POST", "/v1/lists/work/bulk", `{"filter":"key:gh-*","op":"delete"}`).want(200, "")
+	w.do("GET", "/v1/lists/work/entries?fields=uid", "").want(200, `{"list":"work","rev":5,"entries":[{"uid":"GH-3"}]}`)
+}
+
+// eventsOfKeys returns a line for each event of the list work with the prefix gh-, until the list is deleted, and their IDs.
+func eventsOfKeys(t *testing.T, c *api.Client, since string) (lines, ids []string) {
+	ctx, cancel := context.WithTimeout(t.Context(), 20*time.Second)
+	defer cancel()
+	for change, err := range c.WatchKeys(ctx, "work", "gh-", since) {
+		if err != nil {
+			t.Error(err)
+			break
+		}
+		var words []string
+		for _, it := range change.Items {
+			if it.Entry != nil {
+				it.UID = it.Entry.UID
+			}
+			words = append(words, strings.TrimSpace(it.Op+" "+it.UID))
+		}
+		lines, ids = append(lines, strings.Join(words, ", ")), append(ids, change.ID)
+		if words[0] == "delete_list" {
+			break
+		}
+	}
+	return lines, ids
+}
+
+func TestEventsOfAPrefix(t *testing.T) {
+	t.Parallel()
+	for name, p := range map[string]*people{"": newPeople(t), "ann": newPeople(t, "ann")} {
+		c, err := api.NewClient([]string{p.addr}, api.Options{Tokens: map[string]string{p.addr: p.secrets[name]}})
+		if err != nil {
+			t.Fatal(err)
+		}
+		send := func(line string) {
+			request := strings.SplitN(line+" ", " ", 3)
+			if a := p.as(name, request[0], request[1], request[2]); a.status >= 300 {
+				t.Fatalf("%s: %s", line, a.body)
+			}
+		}
+		live := make(chan []string)
+		go func() {
+			lines, _ := eventsOfKeys(t, c, "0")
+			live <- lines
+		}()
+		for _, line := range []string{
+			`PUT /v1/lists/work/keys/gh-1 {"title":"x"}`,
+			`PUT /v1/lists/work/keys/GH-2 {"title":"x"}`,
+			`POST /v1/lists/work/entries {"title":"gh-3"}`,
+			`PUT /v1/lists/home/keys/gh-4 {"title":"x"}`,
+			`POST /v1/batch ` + batchOf(`{"op":"put","list":"work","key":"a","title":"x"}`, `{"op":"put","list":"work","key":"gh-5","title":"x","parent":2}`),
+			`PATCH /v1/lists/work {"title":"Work"}`,
+			`POST /v1/lists/work/entries/1/comments {"text":"c"}`,
+			`POST /v1/lists/work/entries/1/move {"to":"home"}`,
+			`DELETE /v1/lists/work/keys/GH-2?purge=true`,
+			`DELETE /v1/lists/work`,
+		} {
+			send(line)
+		}
+
+		want := []string{"add gh-1", "add gh-5", "patch_list", "comment gh-1", "move gh-1", "delete gh-5, purge", "delete_list"}
+		lines, ids := eventsOfKeys(t, c, "0")
+		if watched := <-live; !slices.Equal(lines, want) || !slices.Equal(watched, want) {
+			t.Fatalf("as %q: got %q, and meanwhile %q, want %q", name, lines, watched, want)
+		}
+		for i, id := range ids[:len(ids)-1] {
+			if rest, _ := eventsOfKeys(t, c, id); !slices.Equal(rest, want[i+1:]) {
+				t.Errorf("as %q after %s: got %q, want %q", name, id, rest, want[i+1:])
+			}
+		}
+	}
+}
+
+func TestStreamOfAPrefixKeepsItsPosition(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t, func(c *Config) { c.Heartbeat = 20 * time.Millisecond })
+	w.do("GET", "/v1/lists/work/events?prefix=%FF", "").problem(api.CodeInvalid, "", "prefix")
+	w.do("GET", "/v1/events?prefix=a", "").problem(api.CodeInvalid, "", "prefix")
+	next := w.events("/v1/lists/work/events?prefix=gh-", "")
+	w.do("PUT", workKeys+"other", `{"title":"x"}`).want(201, "")
+	for lines := next(); !slices.Contains(lines, "id: 7.1"); lines = next() {
+		if len(lines) > 2 {
+			t.Fatalf("the stream has %q", lines)
+		}
+	}
+}
