@@ -82,6 +82,9 @@ func TestReadmes(t *testing.T) {
 			if path == "README.md" && len(lines) < 4 {
 				t.Fatalf("only %d lines to try", len(lines))
 			}
+			if slices.ContainsFunc(lines, func(line string) bool { return strings.HasPrefix(line, "jq ") }) {
+				need.Programs(t, "jq")
+			}
 			t.Parallel()
 			dir := t.TempDir()
 			if err := os.Symlink(bin, filepath.Join(dir, "bin")); err != nil {
