@@ -27,8 +27,8 @@ func (a *app) addCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "add [LIST] TITLE...", Short: "add a to-do",
 		Long: `Adds a to-do. With a default list ('todo config list NAME') all words are the title, and -l names another
-list. Without one the first word is the list. A list is created with its first to-do; at a terminal,
-todo asks before that.
+list. Without one the first word is the list. A list is created with its first to-do. At a terminal,
+todo asks before that, and Enter puts all words into the list home.
 
 todo understands dates, times, repeats, tags and priorities in the title, and prints what it understood:
 
@@ -39,10 +39,11 @@ todo understands dates, times, repeats, tags and priorities in the title, and pr
   #tag  p1 (highest) to p9
   due:friday  due:3d  recur:weekly  priority:H  +tag, as in Taskwarrior
 
-Put double quotes around words to keep them in the title, or use -- or --literal to keep all of them.`,
-		Example: `  todo add bob "Dentist tomorrow 9am #health p1 every 6 months"
-  todo add bob call the bank
-  todo add Milk today                       # to the default list
+Put double quotes around words to keep them in the title, or use -- or --literal to keep all of them.
+--due is the same as --date.`,
+		Example: `  todo add call mum friday
+  todo add "Dentist tomorrow 9am #health p1 every 6 months"
+  todo add bob call the bank                # to the list bob
   todo add -l shopping Oat milk
   todo add bob 'Read "USA Today" on friday'
   todo add bob Dentist --date 2018-12-19 --notes 'Bring the x-rays'`,
@@ -89,6 +90,9 @@ func (a *app) add(ctx context.Context, c *api.Client, cmd *cobra.Command, args [
 		if to, err = a.askWhereToAdd(ctx, c, cmd, to, addWords(cmd, args, 0, literal)); err != nil {
 			return err
 		}
+	}
+	if err := withParentKey(ctx, c, to.list, cmd, &p); err != nil {
+		return err
 	}
 	said := a.readLine(ctx, c, to.line, apply(api.NewEntry{}, p).Date) // for the remarks
 	if repeat := cmd.Flag("repeat"); repeat.Changed {
@@ -211,7 +215,10 @@ const homeList = "home"
 func (a *app) offerHomeList(ctx context.Context, c *api.Client, cmd *cobra.Command, title string) error {
 	a.list = a.resolveShared(ctx, c, homeList)
 	printHint(cmd, "No list is named, and there is no default list ('todo config list NAME').")
-	return confirm(cmd, false, cli.Safe(fmt.Sprintf("Add %q to %s?", title, a.list)))
+	if !offer(cmd, cli.Safe(fmt.Sprintf("Add %q to %s?", title, a.list))) {
+		return errDeclined
+	}
+	return nil
 }
 
 // askWhereToAdd asks before a list is created, unless that is the default list. If the first word names the missing list, it also
@@ -234,7 +241,7 @@ func (a *app) askWhereToAdd(ctx context.Context, c *api.Client, cmd *cobra.Comma
 	fmt.Fprintf(w, "  1  add \"%s\" to %s\n", cli.Safe(whole.text()), cli.Safe(whole.list))
 	fmt.Fprintf(w, "  2  create the list %s, with \"%s\"\n", cli.Safe(to.list), cli.Safe(to.text()))
 	fmt.Fprintln(w, "With a default list ('todo config list NAME') all words are the title.")
-	switch ask(cmd, "Which one? [1/2]") {
+	switch askOr(cmd, "Which one? [1/2, Enter for 1]", "1") {
 	case "1":
 		return whole, nil
 	case "2":

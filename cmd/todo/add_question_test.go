@@ -18,7 +18,8 @@ func TestAddAsksWhatTheFirstWordIs(t *testing.T) {
 		{"1\n", "add new milk", 0, []string{`POST /v1/lists/home/entries {"title":"","quick":"new milk"}`}},
 		{"1\n", "add --literal new milk", 0, []string{`POST /v1/lists/home/entries {"title":"new milk"}`}},
 		{"2\n", "add new milk", 0, []string{`POST /v1/lists/new/entries {"title":"","quick":"milk"}`}},
-		{"\n", "add new milk", 1, nil},
+		{"\n", "add new milk", 0, []string{`POST /v1/lists/home/entries {"title":"","quick":"new milk"}`}},
+		{endOfInput, "add new milk", 1, nil},
 		{"y\n", "add new milk", 1, nil},
 	} {
 		n, config := evilNode(), filepath.Join(t.TempDir(), "config.toml")

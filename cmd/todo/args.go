@@ -3,7 +3,6 @@ package main
 import (
 	"cmp"
 	"context"
-	"fmt"
 	"slices"
 	"strconv"
 	"strings"
@@ -22,20 +21,6 @@ const noList = "no list is named: name one first, or set a default with 'todo co
 // noListOrAll is noList for the commands whose --all selects all lists.
 const noListOrAll = noList + "; --all shows all lists"
 
-// listFirst splits args into a list and the rest. --list takes precedence. The default list applies if all args are ids or, with
-// titles set, words of a title. Otherwise the first argument is the list.
-func (a *app) listFirst(cmd *cobra.Command, args []string, titles bool) (string, []string, error) {
-	switch {
-	case cli.Given(cmd.Flag("list")):
-		return a.list, args, nil
-	case a.list != "" && (isIDs(args...) || titles && (len(args) < 2 || !isIDs(args[1:]...))):
-		return a.list, args, nil
-	case len(args) == 0 || isIDs(args...) && len(args) == 1:
-		return "", nil, cli.UsageError(noList)
-	}
-	return args[0], args[1:], nil
-}
-
 // namedList returns the list that [LIST] or --list names, "" for none.
 func (a *app) namedList(cmd *cobra.Command, args ...string) string {
 	switch {
@@ -45,92 +30,6 @@ func (a *app) namedList(cmd *cobra.Command, args ...string) string {
 		return a.list
 	}
 	return ""
-}
-
-// listAndIDs parses [LIST] ID...
-func (a *app) listAndIDs(ctx context.Context, c *api.Client, cmd *cobra.Command, args []string) (string, []uint64, error) {
-	list, rest, err := a.listFirst(cmd, args, false)
-	if err != nil {
-		return "", nil, err
-	}
-	ids, err := parseIDs(rest)
-	if len(ids) == 0 {
-		a.hintAtTitle(ctx, c, cmd, args)
-	}
-	return a.resolveShared(ctx, c, list), ids, err
-}
-
-// listAndTodos parses [LIST] ID... or [LIST] WORD..., where the words identify one open to-do by its title.
-func (a *app) listAndTodos(ctx context.Context, c *api.Client, cmd *cobra.Command, args []string) (string, []uint64, error) {
-	list, rest, err := a.listFirst(cmd, args, true)
-	if err != nil {
-		return "", nil, err
-	}
-	list = a.resolveShared(ctx, c, list)
-	if len(rest) > 0 {
-		if isIDs(rest...) {
-			ids, err := parseIDs(rest)
-			return list, ids, err
-		}
-		var id uint64
-		id, err = findTitle(ctx, c, list, strings.Join(rest, " "), interactive(cmd))
-		if cli.Code(err) != cli.NotFound {
-			return list, []uint64{id}, err
-		}
-	}
-
-	if found, ok := a.findLoosely(ctx, c, cmd, list, args); ok {
-		return found.List, []uint64{found.ID}, nil
-	}
-	a.hintAtTitle(ctx, c, cmd, args)
-	return list, nil, err
-}
-
-// oneTodo is like listAndTodos but requires exactly one to-do.
-func (a *app) oneTodo(ctx context.Context, c *api.Client, cmd *cobra.Command, args []string) (string, uint64, error) {
-	list, ids, err := a.listAndTodos(ctx, c, cmd, args)
-	if err == nil && len(ids) != 1 {
-		err = cli.UsageError("give the id of one to-do")
-	}
-	if err != nil {
-		return "", 0, err
-	}
-	return list, ids[0], nil
-}
-
-// findTitle finds the open to-do with this title. If words is set, it falls back to titles that contain all the words.
-func findTitle(ctx context.Context, c *api.Client, list, text string, words bool) (uint64, error) {
-	open := false
-	want, title := fold.Words(text), fold.String(text)
-	var equal, found []api.Entry
-	for e, err := range c.AllEntries(ctx, list, api.EntriesQuery{Done: &open, Fields: []string{"id", "title"}, Limit: todo.MaxPage}, api.ReadOptions{}) {
-		if err != nil {
-			return 0, err
-		}
-		if fold.String(e.Title) == title {
-			equal = append(equal, e)
-		}
-		if words && len(want) > 0 && hasWords(e.Title, want) {
-			found = append(found, e)
-		}
-	}
-	if len(equal) > 0 {
-		found = equal
-	}
-	switch len(found) {
-	case 0:
-		return 0, &cli.Error{Code: cli.NotFound, Err: fmt.Errorf("no open to-do of the list %s is called %q: 'todo ls' shows them with their ids", list, text)}
-	case 1:
-		return found[0].ID, nil
-	}
-	var names []string
-	for _, e := range found[:min(len(found), maxRanges)] {
-		names = append(names, fmt.Sprintf("%d (%s)", e.ID, e.Title))
-	}
-	if n := len(found) - len(names); n > 0 {
-		names = append(names, fmt.Sprintf("%d more", n))
-	}
-	return 0, &cli.Error{Code: cli.Conflict, Err: fmt.Errorf("%q matches several to-dos, give the id: %s", text, strings.Join(names, ", "))}
 }
 
 // hasWords reports whether a title has all the words, which are folded.

@@ -28,7 +28,7 @@ func (a *app) attachCommand() *cobra.Command {
 	var opt api.WriteOptions
 	var get string
 	cmd := &cobra.Command{
-		Use: "attach [LIST] ID FILE...", Short: "attach files to a to-do, or download one",
+		Use: "attach WHICH FILE...", Short: "attach files to a to-do, or download one",
 		Long: `Attaches files of at most 10 MiB each. They are sent unchanged, so a photo keeps the place where it was taken. The web page
 removes that. 'todo show' lists the files with their numbers, and 'todo comment --rm' deletes one.
 
@@ -55,7 +55,7 @@ removes that. 'todo show' lists the files with their numbers, and 'todo comment 
 		case err != nil:
 			return err
 		case len(files) > 1 && (gets || opt.Key != ""):
-			return cli.UsageError("--get and --key take one file")
+			return cli.UsageError("--get and --idempotency-key take one file")
 		case gets:
 			return a.getAttachment(ctx, cmd, t, number, strings.Join(files, ""))
 		case len(files) == 0:
@@ -194,7 +194,7 @@ func exportAttachments(ctx context.Context, c *api.Client, cmd *cobra.Command, l
 			if err != nil {
 				return err
 			}
-			n, err := thread{c, list, e.ID}.saveFiles(ctx, filepath.Join(dir, localName(list), id(e.ID)), opt)
+			n, err := thread{client: c, list: list, id: e.ID}.saveFiles(ctx, filepath.Join(dir, localName(list), id(e.ID)), opt)
 			if count += n; err != nil {
 				return err
 			}

@@ -41,7 +41,7 @@ func TestDownloadChecksTheHash(t *testing.T) {
 	defer client.Close()
 	c := api.Comment{ID: 1, Attachment: &api.Attachment{Name: "a", SHA256: fmt.Sprintf("%x", sha256.Sum256([]byte("whole")))}}
 	for _, want := range []string{"whole", ""} {
-		if got, err := (thread{client, "home", 1}).download(t.Context(), c, api.ReadOptions{}); string(got) != want || (err == nil) != (want != "") {
+		if got, err := (thread{client: client, list: "home", id: 1}).download(t.Context(), c, api.ReadOptions{}); string(got) != want || (err == nil) != (want != "") {
 			t.Errorf("got %q and %v, want %q", got, err, want)
 		}
 	}

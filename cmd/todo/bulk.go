@@ -47,6 +47,9 @@ func (a *app) bulk(ctx context.Context, c *api.Client, cmd *cobra.Command, args 
 	if do.EntryPatch, err = a.typedFor(ctx, c, list, 0, do.EntryPatch); err != nil {
 		return err
 	}
+	if err := withParentKey(ctx, c, list, cmd, &do.EntryPatch); err != nil {
+		return err
+	}
 	hintAtFilter(cmd, b.filter)
 	do.Filter, opt.TZ = b.filter, zone(a.now())
 	do.DryRun = b.dry || !b.yes && interactive(cmd)

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"io"
@@ -20,10 +21,10 @@ func (a *app) commentCommand() *cobra.Command {
 	var remove uint64
 	var yes bool
 	cmd := &cobra.Command{
-		Use: "comment [LIST] ID [TEXT...]", Short: "comment on a to-do, or show its comments",
+		Use: "comment WHICH [TEXT...]", Short: "comment on a to-do, or show its comments",
 		Long: `Adds a comment of at most 4,096 bytes. The TEXT - reads it from standard input. @NAME tells that person, if they may read the list.
 Without a text, it shows the comments and files with their numbers. A comment cannot be edited, and 'todo undo' passes over it.`,
-		Example: "  todo comment home 5 The washer is worn, @ann\n  todo comment home 5\n  todo comment home 5 --rm 2",
+		Example: "  todo comment tap It still drips\n  todo comment home 5 The washer is worn, @ann\n  todo comment home 5\n  todo comment home 5 --rm 2",
 		Args:    cobra.MinimumNArgs(1), ValidArgsFunction: a.listAndIDNames,
 	}
 	cmd.Flags().Uint64Var(&remove, "rm", 0, "permanently delete the comment or file with this `NUMBER`")
@@ -63,30 +64,21 @@ type thread struct {
 	client *api.Client
 	list   string
 	id     uint64
+	name   string // from nameOf; optional
 }
 
-func (t thread) String() string { return fmt.Sprintf("%s %d", cli.Safe(t.list), t.id) }
+func (t thread) String() string { return cmp.Or(t.name, fmt.Sprintf("%s %d", cli.Safe(t.list), t.id)) }
 
-// findThread parses [LIST] ID at the start of args, and returns the rest. It fails if the cluster cannot store comments.
-func (a *app) findThread(ctx context.Context, c *api.Client, cmd *cobra.Command, args []string) (t thread, rest []string, err error) {
-	n := 2
-	if cli.Given(cmd.Flag("list")) || len(args) == 1 || a.list != "" && isIDs(args[0]) {
-		n = 1
-	}
-	if !isIDs(args[n-1]) {
-		if !a.hintAtTitle(ctx, c, cmd, args[:n]) { // the second word may already be the text
-			a.hintAtTitle(ctx, c, cmd, args[:n-1])
-		}
-		return t, nil, cli.UsageError("give the id of one to-do, not its title: 'todo ls' shows the ids")
-	}
-	list, ids, err := a.listAndIDs(ctx, c, cmd, args[:n])
-	if err == nil && len(ids) != 1 {
-		err = cli.UsageError("give the id of one to-do")
-	}
+// findThread returns the thread that WHICH names, and the WORDS. It fails if the cluster cannot store comments.
+func (a *app) findThread(ctx context.Context, c *api.Client, cmd *cobra.Command, args []string) (thread, []string, error) {
+	t, err := a.which(ctx, c, cmd, args)
 	if err != nil {
-		return t, nil, err
+		return thread{}, nil, err
 	}
-	return thread{c, list, ids[0]}, args[n:], cli.NeedVersion(ctx, c, 3, cli.Feature{Name: "'todo " + cmd.Name() + "'"})
+	if err := cli.NeedVersion(ctx, c, 3, cli.Feature{Name: "'todo " + cmd.Name() + "'"}); err != nil {
+		return thread{}, nil, err
+	}
+	return thread{c, t.list, t.ids[0], a.nameOf(ctx, c, cmd, t.list, t.ids[0])}, t.words, nil
 }
 
 // find returns the comment with a number.

@@ -2,6 +2,7 @@ package main
 
 import (
 	"bufio"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -22,9 +23,25 @@ func interactive(cmd *cobra.Command) bool {
 
 // ask prints a question, and returns the answer in lower case.
 func ask(cmd *cobra.Command, question string) string {
+	return askOr(cmd, question, "")
+}
+
+// askOr is ask with the answer that Enter alone gives. Ctrl-D gives "".
+func askOr(cmd *cobra.Command, question, usual string) string {
 	fmt.Fprint(cmd.ErrOrStderr(), question, " ")
-	line, _ := bufio.NewReader(cmd.InOrStdin()).ReadString('\n') // accept a last line without a newline
-	return strings.ToLower(strings.TrimSpace(line))
+	line, err := bufio.NewReader(cmd.InOrStdin()).ReadString('\n')
+	answer := strings.ToLower(strings.TrimSpace(line))
+	if err != nil { // accept a last line without a newline
+		fmt.Fprintln(cmd.ErrOrStderr())
+		return answer
+	}
+	return cmp.Or(answer, usual)
+}
+
+// offer asks a question to which Enter alone says yes.
+func offer(cmd *cobra.Command, question string) bool {
+	answer := askOr(cmd, question+" [Y/n]", "y")
+	return (answer == "y" || answer == "yes") && cmd.Context().Err() == nil
 }
 
 // confirm asks the user for confirmation. In scripts and with --yes, it succeeds without asking.

@@ -31,6 +31,12 @@ func (shown confirmed) ifMatch(id uint64) string {
 	return ""
 }
 
+// guard returns the options of a write to one to-do, with its ETag if a question showed it.
+func (shown confirmed) guard(opt api.WriteOptions, id uint64) api.WriteOptions {
+	opt.IfMatch = cmp.Or(opt.IfMatch, shown.ifMatch(id))
+	return opt
+}
+
 // explain names the to-do whose change made a write fail. It returns other errors unchanged.
 func (shown confirmed) explain(err error) error {
 	e, bare := err.(*api.Error)
@@ -77,7 +83,7 @@ func (a *app) confirmBulk(
 	}
 	res, meta, err := c.Batch(ctx, batch, opt)
 	if err != nil {
-		return nameTodo(shown.explain(err), idsOf(shown))
+		return nameTodo(shown.explain(err), list, idsOf(shown))
 	}
 
 	a.recordRev(cmd, list, meta.Rev, what+" "+do.Filter)

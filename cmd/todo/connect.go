@@ -30,7 +30,7 @@ func (a *app) withClient(do command) func(*cobra.Command, []string) error {
 		defer c.Close()
 		defer tries.giveUp()
 		if err := do(ctx, c, cmd, args); err != nil {
-			return a.withFlagWording(cmd, tries.explain(c, err))
+			return a.withFlagWording(cmd, tries.explain(c, a.confirmed.explain(err)))
 		}
 		tries.mu.Lock()
 		silent := maps.Clone(tries.silent)
@@ -49,10 +49,23 @@ func (a *app) readCommand(cmd *cobra.Command, opt *api.ReadOptions, do command) 
 	return cmd
 }
 
-// writeCommand sets up cmd as a write command with the --key flag, which lets scripts retry safely.
+// idempotencyFlag is the flag that lets scripts retry a write. --key is a synonym.
+const idempotencyFlag = "idempotency-key"
+
+// withOldKeyVariable returns an environment in which TODO_KEY sets idempotencyFlag too.
+func withOldKeyVariable(env func(string) string) func(string) string {
+	return func(name string) string {
+		if name == "TODO_IDEMPOTENCY_KEY" {
+			return cmp.Or(env(name), env("TODO_KEY"))
+		}
+		return env(name)
+	}
+}
+
+// writeCommand sets up cmd as a write command with idempotencyFlag.
 func (a *app) writeCommand(cmd *cobra.Command, opt *api.WriteOptions, do command) *cobra.Command {
-	cmd.Flags().StringVar(&opt.Key, "key", "", "idempotency `KEY` of 16-128 visible characters: a command repeated with the same key is done once")
-	_ = cmd.RegisterFlagCompletionFunc("key", cobra.NoFileCompletions)
+	cmd.Flags().StringVar(&opt.Key, idempotencyFlag, "", "`TEXT` of 16-128 visible characters: a command repeated with the same text is done once")
+	_ = cmd.RegisterFlagCompletionFunc(idempotencyFlag, cobra.NoFileCompletions)
 	opt.DefaultReminder = true
 	cmd.RunE = a.withWriteClient(do)
 	return cmd
@@ -118,6 +131,7 @@ func (a *app) connect(cmd *cobra.Command, steady bool) (context.Context, *api.Cl
 		return ctx, c, t, err
 	}
 	a.client, a.listZones = c, newListZones(ctx, c, cmd)
+	a.forPerson = a.atTerminal(cmd)
 	a.looseNames = a.allowsLooseNames(cmd)
 	go t.checkLeader(ctx, c)
 	return ctx, c, t, nil

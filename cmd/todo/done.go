@@ -13,18 +13,18 @@ import (
 
 func (a *app) doneCommand() *cobra.Command {
 	return a.setDoneCommand(true, &cobra.Command{
-		Use: "done [LIST] ID... | done [LIST] WORD...", Short: "mark to-dos as done",
+		Use: "done WHICH", Short: "mark to-dos as done",
 		Long: `Marks to-dos as done: either all of them or none. A to-do that repeats moves to its next date and
-stays open. Words of the title will do instead of an id; in a script they must be the whole title.`,
-		Example: "  todo done bob 1\n  todo done bob 1 3-5\n  todo done eggs                # of the default list\n  todo done bob --filter '#shop & today'",
+stays open.`,
+		Example: "  todo done eggs\n  todo done 2\n  todo done bob 1 3-5\n  todo done bob --filter '#shop & today'",
 	})
 }
 
 func (a *app) undoneCommand() *cobra.Command {
 	return a.setDoneCommand(false, &cobra.Command{
-		Use: "undone [LIST] ID...", Short: "mark to-dos as not done",
+		Use: "undone WHICH", Short: "mark to-dos as not done",
 		Long:    "Marks to-dos as not done. A to-do that repeats is open already: 'todo reopen' takes back its last completion.",
-		Example: "  todo undone bob 1\n  todo undone bob 1 3-5",
+		Example: "  todo undone eggs\n  todo undone bob 1 3-5",
 	})
 }
 
@@ -55,26 +55,18 @@ func (a *app) setDoneCommand(done bool, cmd *cobra.Command) *cobra.Command {
 		if many.requested() {
 			return a.bulk(ctx, c, cmd, args, many, api.Bulk{Op: "patch", EntryPatch: patch}, what, opt)
 		}
-		var list string
-		var ids []uint64
-		if done {
-			list, ids, err = a.listAndTodos(ctx, c, cmd, args)
-		} else {
-			list, ids, err = a.listAndIDs(ctx, c, cmd, args)
-		}
-		switch {
-		case err != nil:
-			return err
-		case len(ids) == 0:
-			return cli.UsageError("no to-dos selected: give ids, or --filter")
-		case len(ids) > 1:
-			return a.batch(ctx, c, cmd, list, ids, api.Command{Op: "patch", EntryPatch: patch}, what, opt)
-		}
-		e, meta, err := c.PatchEntry(ctx, list, ids[0], patch, opt)
+		t, err := a.which(ctx, c, cmd, args)
 		if err != nil {
 			return err
 		}
-		a.recordRev(cmd, list, meta.Rev, what+" "+e.Title)
+		if len(t.ids) > 1 {
+			return a.batch(ctx, c, cmd, t.list, t.ids, api.Command{Op: "patch", EntryPatch: patch}, what, opt)
+		}
+		e, meta, err := c.PatchEntry(ctx, t.list, t.ids[0], patch, a.confirmed.guard(opt, t.ids[0]))
+		if err != nil {
+			return err
+		}
+		a.recordRev(cmd, t.list, meta.Rev, what+" "+e.Title)
 		return a.printEntry(cmd, what, e)
 	})
 }
@@ -93,7 +85,7 @@ func (a *app) sendBatch(ctx context.Context, c *api.Client, cmd *cobra.Command, 
 	var b api.Batch
 	for _, id := range ids {
 		each := one
-		each.List, each.ID = list, id
+		each.List, each.ID, each.IfMatch = list, id, a.confirmed.ifMatch(id)
 		var err error
 		if each.EntryPatch, err = a.typedFor(ctx, c, list, id, one.EntryPatch); err != nil {
 			return api.BatchResult{}, err
@@ -102,14 +94,14 @@ func (a *app) sendBatch(ctx context.Context, c *api.Client, cmd *cobra.Command, 
 	}
 	res, meta, err := c.Batch(ctx, b, opt)
 	if err != nil {
-		return res, nameTodo(err, ids)
+		return res, nameTodo(a.confirmed.explain(err), list, ids)
 	}
 	a.recordRev(cmd, list, meta.Rev, strings.TrimSuffix(what, " to")+" "+formatRanges(ids))
 	return res, nil
 }
 
-// nameTodo replaces the command index in a batch error with the id of the to-do.
-func nameTodo(err error, ids []uint64) error {
+// nameTodo replaces the command index in a batch error with the id of the to-do, or with the list if that is missing.
+func nameTodo(err error, list string, ids []uint64) error {
 	var at int
 	e := api.AsError(err)
 	if e == nil {
@@ -120,5 +112,8 @@ func nameTodo(err error, ids []uint64) error {
 	}
 	_, reason, _ := strings.Cut(e.Detail, ": ")
 	e.Detail = id(ids[at]) + ": " + reason
+	if e.Reason == "no_list" {
+		e.Detail = list + ": " + reason
+	}
 	return err
 }

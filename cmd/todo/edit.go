@@ -23,8 +23,12 @@ func (a *app) editCommand() *cobra.Command {
 	var opt api.WriteOptions
 	var many bulk
 	cmd := &cobra.Command{
-		Use: "edit [LIST] ID | edit [LIST] WORD...", Short: "change a to-do",
-		Long: `Changes the fields of a to-do that the flags name. Without flags it opens the to-do in your editor (VISUAL or
+		Use: "edit WHICH [WORDS]", Short: "change a to-do",
+		Long: `Changes a to-do. At a terminal, WORDS are those of 'todo add': they set the date, time, repeat and priority, and add
+tags. Other words become the title, after a question unless they are one phrase in quotes. Scripts use the flags.
+--due is the same as --date, and the date "none" is the same as --no-date.
+
+Without words and flags it opens the to-do in your editor (VISUAL or
 EDITOR) and stores what you changed there. If somebody else changed the to-do meanwhile, nothing is stored; your text is kept, and
 --file sends it again.
 
@@ -32,7 +36,9 @@ EDITOR) and stores what you changed there. If somebody else changed the to-do me
 
 --filter changes all to-dos that match, as one change, and keeps their rules unless it is id=N. At a terminal it lists them and asks first.
 There, several ids work like a filter for them.`,
-		Example: `  todo edit bob 1
+		Example: `  todo edit rent monday p1
+  todo edit 2 'Pay the rent'
+  todo edit bob 1
   todo edit bob 1 --title 'Dentist, bring the x-rays'
   todo edit bob 1 --date "next friday" --time 9am
   todo edit bob 1 --repeat "every 6 months" --clear tags,notes
@@ -64,8 +70,10 @@ There, several ids work like a filter for them.`,
 		cmd.MarkFlagsMutuallyExclusive("add-note", other)
 	}
 	return a.writeCommand(cmd, &opt, func(ctx context.Context, c *api.Client, cmd *cobra.Command, args []string) error {
-		if noDate {
-			clear = append(clear, "date", "time", "tz", "repeat")
+		if noDate || cmd.Flag("date").Value.String() == noDateWord {
+			noDate, clear = true, append(clear, "date", "time", "tz", "repeat")
+		} else if f.Changed("date") && !many.requested() && cmd.Flag("date").Value.String() == "" {
+			return cli.UsageError("--date must be a date like 2018-12-19; --no-date removes it")
 		}
 		p, err := a.patch(cmd, clear...)
 		if err == nil {
@@ -74,40 +82,65 @@ There, several ids work like a filter for them.`,
 		if err != nil {
 			return err
 		}
-		do := api.Bulk{Op: "patch", EntryPatch: p, AddTags: *tags(addTags), RemoveTags: *tags(removeTags)}
-		opt.Scope = seriesScope(ctx, c, &p)
-		changes := len(do.AddTags)+len(do.RemoveTags) > 0 || !isEmptyPatch(p)
-		if f.Changed("date") && !many.requested() && (*p.Date == "" || *p.Date == "none") {
-			return cli.UsageError("--date must be a date like 2018-12-19; --no-date removes it")
-		}
-		if changes && !many.requested() {
-			args, many.filter = a.idsAsFilter(cmd, args)
-		}
+		do := edit{api.Bulk{Op: "patch", EntryPatch: p, AddTags: *tags(addTags), RemoveTags: *tags(removeTags)}, noDate, file}
 		if many.requested() {
-			if !changes {
-				return cli.UsageError("--filter needs a flag that changes a field")
-			}
-			return withClearAdvice(a.bulk(ctx, c, cmd, args, many, do, "changed", opt), clear, "--no-date --clear remind")
+			return withClearAdvice(a.editMany(ctx, c, cmd, args, many, do, opt), clear, "--no-date --clear remind")
 		}
-		return withClearAdvice(a.editOne(ctx, c, cmd, args, do, noDate, file, opt), clear, "--no-date")
+		return withClearAdvice(a.editNamed(ctx, c, cmd, args, many, do, opt), clear, "--no-date")
 	})
 }
 
-// idsAsFilter turns [LIST] ID ID... at a terminal into the list and a filter. It returns other arguments unchanged, with no filter.
-func (a *app) idsAsFilter(cmd *cobra.Command, args []string) ([]string, string) {
-	list, rest, err := a.listFirst(cmd, args, false)
-	if err != nil || !a.atTerminal(cmd) || cmd.Flag("add-note").Changed || cmd.Flag("file").Changed {
-		return args, ""
+// edit is the change that the flags and the words of 'todo edit' ask for.
+type edit struct {
+	api.Bulk
+	noDate bool   // the reminders before the date go too
+	file   string // --file
+}
+
+func (do *edit) changes() bool {
+	return len(do.AddTags)+len(do.RemoveTags) > 0 || !isEmptyPatch(do.EntryPatch)
+}
+
+// removeDate does what --no-date does.
+func (do *edit) removeDate() {
+	none := api.WithoutDate(api.Entry{})
+	do.Date, do.Time, do.TZ = none.Date, none.Time, none.TZ
+	do.Repeat, do.RepeatFrom = none.Repeat, none.RepeatFrom
+	do.noDate = true
+}
+
+// editMany applies do to the to-dos that match a filter. args has at most their list.
+func (a *app) editMany(ctx context.Context, c *api.Client, cmd *cobra.Command, args []string, many bulk, do edit, opt api.WriteOptions) error {
+	if !do.changes() {
+		return cli.UsageError("--filter needs a flag that changes a field")
 	}
-	ids, err := parseIDs(rest)
-	if err != nil || len(ids) < 2 {
-		return args, ""
+	opt.Scope = seriesScope(ctx, c, &do.EntryPatch)
+	return a.bulk(ctx, c, cmd, args, many, do.Bulk, "changed", opt)
+}
+
+// editNamed applies do and the WORDS to the to-dos that WHICH names. At a terminal, several ids work like a filter for them.
+func (a *app) editNamed(ctx context.Context, c *api.Client, cmd *cobra.Command, args []string, many bulk, do edit, opt api.WriteOptions) error {
+	t, err := a.which(ctx, c, cmd, args)
+	if err == nil && len(t.words) > 0 {
+		err = a.applyWords(ctx, c, cmd, t, &do)
+	}
+	if err != nil {
+		return err
+	}
+	if len(t.ids) == 1 {
+		opt.Scope = seriesScope(ctx, c, &do.EntryPatch)
+		return a.editOne(ctx, c, cmd, t.list, t.ids[0], do, a.confirmed.guard(opt, t.ids[0]))
+	}
+
+	if !a.atTerminal(cmd) || !do.changes() || cmd.Flag("add-note").Changed || cmd.Flag("file").Changed {
+		return cli.UsageError(needsOne)
 	}
 	var terms []string
-	for _, n := range ids {
+	for _, n := range t.ids {
 		terms = append(terms, "id="+id(n))
 	}
-	return []string{list}, strings.Join(terms, " | ")
+	many.filter = strings.Join(terms, " | ")
+	return a.editMany(ctx, c, cmd, []string{t.list}, many, do, opt)
 }
 
 // withClearAdvice says what to type if a cleared date is needed by other fields. noDate has the flags that remove a date.
@@ -127,10 +160,16 @@ func seriesScope(ctx context.Context, c *api.Client, p *api.EntryPatch) string {
 }
 
 // editOne applies do to one to-do. If do is empty, the user edits the to-do as text.
-func (a *app) editOne(ctx context.Context, c *api.Client, cmd *cobra.Command, args []string, do api.Bulk, noDate bool, file string, opt api.WriteOptions) error {
-	list, id, err := a.oneTodo(ctx, c, cmd, args)
+func (a *app) editOne(ctx context.Context, c *api.Client, cmd *cobra.Command, list string, id uint64, do edit, opt api.WriteOptions) error {
+	err := withParentKey(ctx, c, list, cmd, &do.EntryPatch)
 	if err != nil {
-		return a.withFlagHint(err, args)
+		return err
+	}
+	if len(a.confirmed) == 1 { // unlike a patch, retag cannot carry the ETag
+		if do.EntryPatch, err = withTags(a.confirmed[0], do.Bulk); err != nil {
+			return err
+		}
+		do.AddTags, do.RemoveTags = nil, nil
 	}
 	if note := cmd.Flag("add-note"); note.Changed {
 		e, meta, err := c.Entry(ctx, list, id, api.ReadOptions{})
@@ -150,12 +189,12 @@ func (a *app) editOne(ctx context.Context, c *api.Client, cmd *cobra.Command, ar
 		}
 		beginRotation(&do.EntryPatch, e.Assignee)
 	}
-	if repeat := cmd.Flag("repeat"); noDate || repeat.Changed && do.Date == nil {
+	if repeat := cmd.Flag("repeat"); do.noDate || repeat.Changed && do.Date == nil {
 		e, _, err := c.Entry(ctx, list, id, api.ReadOptions{})
 		switch {
 		case err != nil:
 			return err
-		case noDate:
+		case do.noDate:
 			do.Remind = cmp.Or(do.Remind, api.WithoutDate(e).Remind)
 		default:
 			if err := a.setRepeatFor(&do.EntryPatch, repeat.Value.String(), e.Date); err != nil {
@@ -168,10 +207,10 @@ func (a *app) editOne(ctx context.Context, c *api.Client, cmd *cobra.Command, ar
 	}
 	switch {
 	case len(do.AddTags)+len(do.RemoveTags) > 0:
-		return a.retag(ctx, c, cmd, list, id, do, file, opt)
+		return a.retag(ctx, c, cmd, list, id, do.Bulk, do.file, opt)
 	case isEmptyPatch(do.EntryPatch):
-		return a.editText(ctx, c, cmd, list, id, file, opt)
-	case file != "":
+		return a.editText(ctx, c, cmd, list, id, do.file, opt)
+	case do.file != "":
 		return cli.UsageError("--file cannot be combined with flags that change fields")
 	}
 	opt.TZ = zone(a.now())

@@ -89,7 +89,7 @@ var settable = slices.Concat([]field{
 		}},
 	{"tags", "Tags", "tag", "`TAG[,TAG...]`", func(e api.Entry) string { return strings.Join(e.Tags, ", ") },
 		func(_ *app, p *api.EntryPatch, v string) error { p.Tags = tags(split(v)); return nil }},
-	{"parent", "Below", "parent", "`ID` of the parent to-do; 0 for none", func(e api.Entry) string { return id(e.Parent) },
+	{"parent", "Below", "parent", "`ID` or key:KEY of the parent to-do; 0 for none", func(e api.Entry) string { return id(e.Parent) },
 		func(_ *app, p *api.EntryPatch, v string) error {
 			n, err := strconv.ParseUint(cmp.Or(v, "0"), 10, 64)
 			if p.Parent = &n; err != nil {
@@ -205,6 +205,12 @@ func (a *app) patch(cmd *cobra.Command, clear ...string) (p api.EntryPatch, err 
 		value := flag.Value.String()
 		if many, err := cmd.Flags().GetStringSlice(f.flag); err == nil {
 			value = strings.Join(many, ",")
+		}
+		if f.name == "parent" && isKey(value) {
+			value = "" // withParentKey finds it, once the list is known
+		}
+		if f.name == "date" && value == noDateWord {
+			value = ""
 		}
 		if f.name == "notes" && value == "-" {
 			if value, err = readText(cmd.InOrStdin()); err != nil {

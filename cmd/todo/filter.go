@@ -19,7 +19,7 @@ type selection struct {
 	q       api.EntriesQuery
 	done    bool
 	overdue bool
-	parent  uint64
+	parent  idFlag
 	limit   int
 }
 
@@ -34,7 +34,7 @@ func (a *app) selectFlags(cmd *cobra.Command, sel *selection) {
 	f.StringVar(&sel.q.Tag, "tag", "", "with this `TAG`")
 	f.StringVar(&sel.q.Priority, "priority", "", "of priority `N`, or \"<=3\"; 1 is the highest")
 	f.StringSliceVar(&sel.q.Has, "has", nil, "that have `FIELD[,FIELD...]`: notes, date, repeat, sub ...")
-	f.Uint64Var(&sel.parent, "parent", 0, "subtasks of `ID`; 0: those that are not subtasks")
+	f.Var(&sel.parent, "parent", "subtasks of `ID`; 0: those that are not subtasks")
 	f.StringSliceVar(&sel.q.Sort, "sort", nil, "sort by `FIELD[,FIELD...]`: due, priority, title, order, created ...; -due reverses")
 	f.IntVar(&sel.limit, "limit", 0, "show at most `N`; 0 for all")
 	for _, name := range []string{"date", "from", "to", "due", "priority", "parent", "limit"} {
@@ -58,7 +58,7 @@ func (a *app) query(cmd *cobra.Command, sel *selection) error {
 		sel.q.Overdue = &sel.overdue
 	}
 	if given("parent") {
-		sel.q.Parent = &sel.parent
+		sel.q.Parent = &sel.parent.id // showList finds a key, once the list is known
 	}
 	sel.q.Tag = strings.TrimPrefix(sel.q.Tag, "#")
 	if n, ok := priorityNamed(sel.q.Priority); ok {

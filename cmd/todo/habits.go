@@ -2,7 +2,6 @@ package main
 
 import (
 	"cmp"
-	"errors"
 	"fmt"
 	"regexp"
 	"slices"
@@ -11,7 +10,6 @@ import (
 	"github.com/spf13/cobra"
 
 	"todod/cmd/internal/cli"
-	"todod/fsm/todo/quick"
 )
 
 // The hints in this file are for people who know Taskwarrior. None changes what a command does, or its exit code.
@@ -19,34 +17,23 @@ import (
 // otherCommands maps the commands of Taskwarrior and todo.txt, and common guesses, to what does the same here.
 // ID stands for the ids that were typed.
 var otherCommands = spread(map[string]string{
-	"modify mod":                      "edit ID",
-	"info information":                "show ID",
-	"delete del remove":               "rm ID",
-	"purge":                           "rm ID --purge",
-	"do complete finish":              "done ID",
-	"annotate":                        "edit ID --add-note TEXT",
-	"denotate":                        "edit ID",
-	"append prepend":                  "edit ID --title TITLE",
-	"start":                           "edit ID --add-tag active",
-	"stop":                            "edit ID --remove-tag active",
-	"pri":                             "edit ID --priority N",
-	"log":                             "add TITLE --done",
-	"next ready long minimal pending": "filter open",
-	"all":                             "ls --all",
-	"completed":                       "filter done",
-	"overdue":                         "filter overdue",
-	"today":                           "filter 'open & due<=today'",
-	"tomorrow":                        "filter 'open & tomorrow'",
-	"week upcoming":                   "filter 'open & due<today+7'",
-	"assign":                          "edit ID --assignee NAME",
-	"remind":                          "edit ID --remind 1h",
-	"waiting":                         "filter 'start>today'",
-	"recurring":                       "filter has:repeat",
-	"newest":                          "filter open --sort -created",
-	"oldest":                          "filter open --sort created",
-	"projects":                        "lists",
-	"tags count summary":              "stats",
-	"context":                         "config list NAME",
+	"purge":              "rm ID --purge",
+	"annotate":           "edit ID --add-note TEXT",
+	"denotate":           "edit ID",
+	"append prepend":     "edit ID --title TITLE",
+	"start":              "edit ID --add-tag active",
+	"stop":               "edit ID --remove-tag active",
+	"pri":                "edit ID --priority N",
+	"log":                "add TITLE --done",
+	"ready long minimal": "filter open",
+	"assign":             "edit ID --assignee NAME",
+	"remind":             "edit ID --remind 1h",
+	"waiting":            "filter 'start>today'",
+	"recurring":          "filter has:repeat",
+	"newest":             "filter open --sort -created",
+	"oldest":             "filter open --sort created",
+	"tags count summary": "stats",
+	"context":            "config list NAME",
 })
 
 // virtualTags maps Taskwarrior's virtual tags, and the values of status:, to filters.
@@ -63,8 +50,8 @@ var otherFields = spread(map[string]string{
 })
 
 // spread gives each of the space-separated words of a key its own entry.
-func spread(table map[string]string) map[string]string {
-	all := map[string]string{}
+func spread[V any](table map[string]V) map[string]V {
+	all := map[string]V{}
 	for words, value := range table {
 		for word := range strings.FieldsSeq(words) {
 			all[word] = value
@@ -84,10 +71,15 @@ func commandHint(root *cobra.Command, args []string) string {
 	var ids, terms []string
 	command := ""
 	for _, word := range args[max(0, slices.Index(args, first)):] {
+		if meant := commandSynonyms[word]; len(meant) == 1 {
+			word = meant[0]
+		}
 		switch own, _, err := root.Find([]string{word}); {
 		case strings.HasPrefix(word, "-") || command != "" && !isIDs(word):
 		case isIDs(word):
 			ids = append(ids, word)
+		case commandSynonyms[word] != nil:
+			command = commandSynonyms[word][0] + " " + shellWord(commandSynonyms[word][1])
 		case otherCommands[word] != "":
 			command = otherCommands[word]
 		case err == nil && own != root && len(ids)+len(terms) > 0:
@@ -248,29 +240,6 @@ func listsArgs(cmd *cobra.Command, args []string) error {
 		return cli.UsageError("a list is created with its first to-do: todo add -l LIST TITLE")
 	}
 	return cobra.NoArgs(cmd, args)
-}
-
-// withFlagHint adds the flags that were probably meant to the error of "todo edit 7 friday".
-func (a *app) withFlagHint(err error, args []string) error {
-	at := slices.IndexFunc(args, func(arg string) bool { return isIDs(arg) })
-	if code := cli.Code(err); code != cli.NotFound && code != cli.Usage || at < 0 || at > 1 || isIDs(args[at:]...) {
-		return err
-	}
-	const stand = "_" // a line needs a title
-	said := quick.Parse(stand+" "+strings.Join(args[at+1:], " "), a.quickOptions())
-	if said.RepeatFrom != "" || said.Repeat != "" {
-		said.Repeat = quick.Words(said.Repeat, said.RepeatFrom)
-	}
-	line := "todo edit " + strings.Join(args[:at+1], " ")
-	title := strings.TrimSpace(strings.TrimPrefix(said.Title, stand))
-	for _, flag := range [][2]string{{"title", title}, {"date", said.Date}, {"time", said.Time}, {"repeat", said.Repeat},
-		{"priority", id(uint64(said.Priority))}, {"add-tag", strings.Join(said.Tags, ",")}} {
-		if flag[1] != "" && (flag[0] != "title" || said.Remarks == nil) {
-			line += " --" + flag[0] + " " + quoted(flag[1])
-		}
-	}
-	hint := strings.Join(append([]string{"a change needs flags: " + line}, said.Remarks...), "; ")
-	return &cli.Error{Code: cli.Code(err), Err: errors.New(err.Error() + "; " + hint)}
 }
 
 // priorityNamed returns the priority for a word such as high or H.

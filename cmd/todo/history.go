@@ -13,15 +13,17 @@ import (
 func (a *app) historyCommand() *cobra.Command {
 	var opt api.ReadOptions
 	cmd := &cobra.Command{
-		Use: "history [LIST] ID", Short: "show what was changed in a to-do, newest first",
+		Use: "history WHICH", Short: "show what was changed in a to-do, newest first",
+		Long:    "Shows what was changed in a to-do, newest first.",
 		Example: "  todo history bob 1\n  todo undo --rev 42      # undo one of these changes",
 		Args:    cobra.MinimumNArgs(1), ValidArgsFunction: a.listAndIDNames,
 	}
 	return a.readCommand(cmd, &opt, func(ctx context.Context, c *api.Client, cmd *cobra.Command, args []string) error {
-		list, entry, err := a.oneTodo(ctx, c, cmd, args)
+		t, err := a.which(ctx, c, cmd, args)
 		if err != nil {
 			return err
 		}
+		list, entry := t.list, t.ids[0]
 		all := api.History{List: list, ID: entry, Changes: []api.EntryChange{}}
 		for change, err := range c.AllHistory(ctx, list, entry, opt) {
 			if err != nil {

@@ -4,7 +4,9 @@ import (
 	"bytes"
 	"fmt"
 	"io"
+	"maps"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"regexp"
 	"slices"
@@ -220,4 +222,28 @@ func (h *household) changes(step func()) string {
 		h.t.Fatalf("one undo led to %q, want %q", now, before)
 	}
 	return strings.Join(diff, ", ")
+}
+
+// invite creates accounts, and signs the household's person in as the first, who is an admin. It returns the second.
+func (h *household) invite(admin, member string) *household {
+	h.t.Helper()
+	other := &household{t: h.t, node: h.node, env: maps.Clone(h.env)}
+	other.env["HOME"] = h.t.TempDir()
+	h.signUp(admin, h)
+	h.signUp(member, other)
+	return other
+}
+
+// signUp lets the household's person create an account, and signs who in with it.
+func (h *household) signUp(name string, who *household) {
+	h.t.Helper()
+	add := exec.Command(h.node.Program, "user", "add", name, "--socket", filepath.Join(h.node.Data, h.node.ID, "admin.sock"))
+	add.Env = []string{"HOME=" + h.env["HOME"]}
+	link, err := add.Output()
+	must(h.t, err)
+	var out bytes.Buffer
+	args, env := who.command("login " + string(link))
+	if run(h.t.Context(), args, strings.NewReader("a long and secret password\n"), &out, &out, env) != 0 {
+		h.t.Fatalf("%s cannot sign in: %s", name, &out)
+	}
 }

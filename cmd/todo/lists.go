@@ -118,10 +118,13 @@ func (a *app) listCommand() *cobra.Command {
 	var archive bool
 	var opt api.WriteOptions
 	cmd := &cobra.Command{
-		Use: "list [LIST]", Short: "show the settings of a list, or change them",
+		Use: "list [LIST]", Short: "show a list, or change its settings",
 		Long: `Shows the settings of a list, or changes them: the title shown instead of its name, its colour, how it is
 sorted, its name. An archived list is kept but hidden. 'todo rm LIST --all' deletes a list,
-'todo lists restore' brings it back.`,
+'todo lists restore' brings it back.
+
+At a terminal it also shows the open to-dos, and without a default list 'todo list' is 'todo ls'.
+With a flag that only 'todo ls' has, it is 'todo ls' in scripts too.`,
 		Example: `  todo list bob
   todo list bob --title "Bob's things" --colour '#ff8800' --sort due
   todo list bob --archive              # --archive=false shows it again
@@ -164,14 +167,7 @@ sorted, its name. An archived list is kept but hidden. 'todo rm LIST --all' dele
 			p.Archived = &archive
 		}
 		if p == (api.ListPatch{}) {
-			l, _, err := c.List(ctx, list, api.ReadOptions{})
-			if errors.Is(err, api.CodeNotFound) {
-				hintAtList(cmd, list)
-			}
-			if err != nil {
-				return err
-			}
-			return a.printLists(cmd, l, []api.List{l})
+			return a.showSettings(ctx, c, cmd, list)
 		}
 		l, meta, err := c.PatchList(ctx, list, p, opt)
 		if err != nil {
@@ -184,6 +180,28 @@ sorted, its name. An archived list is kept but hidden. 'todo rm LIST --all' dele
 		default:
 			a.recordRev(cmd, l.Name, meta.Rev, "list "+l.Name)
 		}
+		if p.Sort != nil && meta.Rev > 0 && a.atTerminal(cmd) {
+			printHint(cmd, "changed how %s is sorted from now on; 'todo ls --sort' sorts only once", l.Name)
+		}
 		return a.printLists(cmd, l, []api.List{l})
 	})
+}
+
+// showSettings prints the counts of a list. At a terminal, its open to-dos follow.
+func (a *app) showSettings(ctx context.Context, c *api.Client, cmd *cobra.Command, list string) error {
+	if a.looseNames {
+		list = a.resolveShared(ctx, c, list)
+	}
+	l, _, err := c.List(ctx, list, api.ReadOptions{})
+	if errors.Is(err, api.CodeNotFound) {
+		hintAtList(cmd, list)
+	}
+	if err != nil {
+		return err
+	}
+	if err := a.printLists(cmd, l, []api.List{l}); err != nil || !a.atTerminal(cmd) || l.Open == 0 {
+		return err
+	}
+	fmt.Fprintln(cmd.OutOrStdout())
+	return a.showList(ctx, c, cmd, list, selection{q: api.EntriesQuery{TZ: zone(a.now())}}, api.ReadOptions{}, "")
 }

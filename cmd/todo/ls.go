@@ -33,9 +33,9 @@ func (a *app) lsCommand() *cobra.Command {
 		Long: `Shows the to-dos of a list. At a terminal they are grouped by day: overdue, today, tomorrow, this week, later.
 A list with sections is grouped by those instead. Done to-dos are only counted, unless a flag such as --done
 or --tag selects them. Elsewhere all are a table in the order of the list; its columns stay the same in later
-versions. At a terminal, 'todo ls' without a default list shows all lists.`,
-		Example: `  todo ls bob
-  todo ls                                # the default list
+versions. At a terminal, 'todo ls' without a default list shows all lists, also if you pipe its output.`,
+		Example: `  todo ls                                # the default list, or else all lists
+  todo ls bob
   todo ls --all --overdue                # all lists
   todo ls bob --view tree
   todo ls bob --date 2018-12-19
@@ -57,7 +57,7 @@ versions. At a terminal, 'todo ls' without a default list shows all lists.`,
 			return cli.UsageError("--view %w", err)
 		}
 		if !all && len(args) == 0 && a.list == "" {
-			if !a.atTerminal(cmd) {
+			if !interactive(cmd) {
 				return cli.UsageError(noListOrAll)
 			}
 			all = true
@@ -95,6 +95,13 @@ func (a *app) oneList(args []string, all bool) (string, error) {
 // showList reads and prints the to-dos of a list, or of all lists if list is "".
 func (a *app) showList(ctx context.Context, c *api.Client, cmd *cobra.Command, list string, sel selection, opt api.ReadOptions, view string) error {
 	hintAtFilter(cmd, sel.q.Filter)
+	if sel.q.Parent != nil {
+		parent, err := sel.parent.in(ctx, c, list)
+		if err != nil {
+			return err
+		}
+		sel.q.Parent = &parent
+	}
 	var known api.List
 	ofOneList := (a.Output == "text" || a.Output == "table") && list != ""
 	if ofOneList && view != "date" {
@@ -120,6 +127,9 @@ func (a *app) showList(ctx context.Context, c *api.Client, cmd *cobra.Command, l
 	}
 	if len(found) == 0 && tagTerm.MatchString(sel.q.Tag) {
 		fmt.Fprintf(cmd.ErrOrStderr(), "todo: the sign is not part of a tag: write --tag %s\n", cli.Safe(sel.q.Tag[1:]))
+	}
+	if len(found) == 0 {
+		a.hintAtText(cmd, sel.q.Filter)
 	}
 	later := 0
 	if people := a.Output == "text" || a.Output == "table"; people && sel.q.Filter == "" {

@@ -27,8 +27,9 @@ func run(ctx context.Context, args []string, stdin io.Reader, stdout, stderr io.
 		fmt.Fprintf(stderr, "todo: %s\n", cli.Safe(err.Error()))
 		return cli.Usage
 	}
-	env = config.asDefaults(env)
+	env = withOldKeyVariable(config.asDefaults(env))
 	root := newRoot(env, config)
+	args = replaceSynonyms(root, args, cli.Terminal(stdin) && cli.Terminal(stderr) && env("TODO_LIST") == "")
 	if hint := commandHint(root, args); hint != "" {
 		fmt.Fprintf(stderr, "todo: %s\n", cli.Safe(hint))
 		return cli.Usage
@@ -47,6 +48,8 @@ type app struct {
 	at      time.Time // --now; zero means the real time
 
 	everywhere bool        // the output covers all lists, so each to-do shows its list
+	forPerson  bool        // see atTerminal
+	confirmed  confirmed   // the to-dos that a question has shown
 	looseNames bool        // see allowsLooseNames
 	client     *api.Client // nil until a command connects
 	listZones  *listZones  // nil until there is a client
@@ -74,6 +77,7 @@ func newRoot(env func(string) string, config config) *cobra.Command {
 		return a.completeLists(cmd, prefix), cobra.ShellCompDirectiveNoFileComp
 	})
 	a.addCommands(root)
+	explainWhich(root)
 	return root
 }
 

@@ -15,10 +15,10 @@ func (a *app) mvCommand() *cobra.Command {
 	var opt api.WriteOptions
 	var many bulk
 	cmd := &cobra.Command{
-		Use: "mv [LIST] ID... TO", Short: "move to-dos to another list",
+		Use: "mv WHICH LIST", Short: "move to-dos to another list",
 		Long: `Moves to-dos to another list, with their subtasks: either all of them or none. They get new ids
 there; a command that uses an old id says where the to-do went.`,
-		Example: "  todo mv bob 1 3-5 alice\n  todo mv 2 alice\n  todo mv bob 1 alice --copy\n  todo mv bob alice --filter '#alice'",
+		Example: "  todo mv bread work\n  todo mv bob 1 3-5 alice\n  todo mv 2 alice\n  todo mv bob 1 alice --copy\n  todo mv bob alice --filter '#alice'",
 		Args:    cobra.MinimumNArgs(1),
 		ValidArgsFunction: func(cmd *cobra.Command, args []string, prefix string) ([]string, cobra.ShellCompDirective) {
 			if len(args) > 0 && isIDs(args[len(args)-1]) && !(prefix != "" && isIDs(prefix)) {
@@ -43,19 +43,17 @@ there; a command that uses an old id says where the to-do went.`,
 			}
 			return a.bulk(ctx, c, cmd, args[:len(args)-1], many, api.Bulk{Op: op, To: to}, what+" "+cli.Safe(to)+":", opt)
 		}
-		list, ids, err := a.listAndIDs(ctx, c, cmd, args[:len(args)-1])
-		switch {
-		case err != nil:
+		t, err := a.which(ctx, c, cmd, args)
+		if err != nil {
 			return err
-		case len(ids) == 0:
-			return cli.UsageError("give ids, and then the list to move them to")
 		}
+		list, ids := t.list, t.ids
 		created, err := a.confirmCreate(ctx, c, cmd, to, many.yes)
 		if err != nil {
 			return err
 		}
 		if len(ids) == 1 {
-			e, meta, err := one(ctx, list, ids[0], to, opt)
+			e, meta, err := one(ctx, list, ids[0], to, a.confirmed.guard(opt, ids[0]))
 			if err != nil {
 				return err
 			}
@@ -71,32 +69,38 @@ there; a command that uses an old id says where the to-do went.`,
 
 func (a *app) orderCommand() *cobra.Command {
 	var p api.Place
+	var before, after idFlag
 	var opt api.WriteOptions
 	cmd := &cobra.Command{
-		Use: "order [LIST] ID...", Short: "reorder the to-dos of a list",
+		Use: "order WHICH", Short: "reorder the to-dos of a list",
+		Long:    "Moves to-dos to another place in the order of their list.",
 		Example: "  todo order bob 7 --first\n  todo order bob 3-5 --after 1\n  todo order bob 2 --before 7",
 		Args:    cobra.MinimumNArgs(1), ValidArgsFunction: a.listAndIDNames,
 	}
 	f := cmd.Flags()
 	f.BoolVar(&p.First, "first", false, "move them to the top")
 	f.BoolVar(&p.Last, "last", false, "move them to the bottom")
-	f.Uint64Var(&p.Before, "before", 0, "move them before `ID`")
-	f.Uint64Var(&p.After, "after", 0, "move them after `ID`")
+	f.Var(&before, "before", "move them before `ID`")
+	f.Var(&after, "after", "move them after `ID`")
 	cmd.MarkFlagsMutuallyExclusive("first", "last", "before", "after")
 	cmd.MarkFlagsOneRequired("first", "last", "before", "after")
 	return a.writeCommand(cmd, &opt, func(ctx context.Context, c *api.Client, cmd *cobra.Command, args []string) error {
-		list, ids, err := a.listAndIDs(ctx, c, cmd, args)
+		t, err := a.which(ctx, c, cmd, args)
 		if err != nil {
 			return err
 		}
-		if len(ids) == 0 {
-			return cli.UsageError("no to-dos selected: give the ids that 'todo ls' shows")
+		list, ids := t.list, t.ids
+		if p.Before, err = before.in(ctx, c, list); err != nil {
+			return err
+		}
+		if p.After, err = after.in(ctx, c, list); err != nil {
+			return err
 		}
 		if slices.Contains(ids, p.Before+p.After) {
 			return cli.UsageError("a to-do cannot be moved before or after itself")
 		}
 		if len(ids) == 1 {
-			e, meta, err := c.PlaceEntry(ctx, list, ids[0], p, opt)
+			e, meta, err := c.PlaceEntry(ctx, list, ids[0], p, a.confirmed.guard(opt, ids[0]))
 			if err != nil {
 				return err
 			}
@@ -109,11 +113,11 @@ func (a *app) orderCommand() *cobra.Command {
 			if i > 0 {
 				place = api.Place{After: ids[i-1]}
 			}
-			b.Commands = append(b.Commands, api.Command{Op: "place", List: list, ID: id, Place: &place})
+			b.Commands = append(b.Commands, api.Command{Op: "place", List: list, ID: id, Place: &place, IfMatch: a.confirmed.ifMatch(id)})
 		}
 		res, meta, err := c.Batch(ctx, b, opt)
 		if err != nil {
-			return nameTodo(err, ids)
+			return nameTodo(a.confirmed.explain(err), list, ids)
 		}
 		a.recordRev(cmd, list, meta.Rev, "order "+formatRanges(ids))
 		return a.printBatch(cmd, "placed", res)

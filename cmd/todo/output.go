@@ -217,6 +217,9 @@ func (a *app) describeOutcome(what string, e api.Entry) string {
 		return what + " " + a.describe(e)
 	}
 	line := what + ": " + cli.Safe(e.Title)
+	if a.forPerson {
+		line = fmt.Sprintf("%s %s %d: %s", what, cli.Safe(e.List), e.ID, cli.Safe(e.Title))
+	}
 	if line += show.EndedSeries(&e); what == didDone && !e.Done {
 		if line += ". Next: " + a.clock().When(&e); e.Assignee != "" {
 			line += ", for " + cli.Safe(e.Assignee)

@@ -15,10 +15,10 @@ func (a *app) postponeCommand() *cobra.Command {
 	var opt api.WriteOptions
 	var many bulk
 	cmd := &cobra.Command{
-		Use: "postpone [LIST] ID... | postpone [LIST] WORD...", Short: "move to-dos to another day, and keep the rhythm of repeats",
+		Use: "postpone WHICH [DAY]", Short: "move to-dos to another day, and keep the rhythm of repeats",
 		Long: `Moves to-dos to another day. Of a to-do that repeats, only the current occurrence moves, and the later ones keep
-their days. 'todo edit --date' moves the whole series.`,
-		Example: "  todo postpone bob 1\n  todo postpone bob 1 3-5 --to 'friday 9am'\n  todo postpone bob --filter overdue --to today",
+their days. 'todo edit --date' moves the whole series. The new day is tomorrow unless you give one; a script gives it with --to.`,
+		Example: "  todo postpone rent monday\n  todo postpone bob 1\n  todo postpone bob 1 3-5 --to 'friday 9am'\n  todo postpone bob --filter overdue --to today",
 		Args:    cobra.ArbitraryArgs, ValidArgsFunction: a.listAndIDNames,
 	}
 	cmd.Flags().StringVar(&to, "to", "tomorrow", "the new `DATE`, with or without a time")
@@ -29,10 +29,7 @@ their days. 'todo edit --date' moves the whole series.`,
 		if !ok {
 			return cli.UsageError("--to must be a date like 2018-12-19, tomorrow, \"in 2 days\" or \"friday 9am\"")
 		}
-		patch := api.EntryPatch{Date: &date}
-		if clock != "" {
-			patch.Time = &clock
-		}
+		patch := dayPatch(date, clock)
 		if err := cli.NeedVersion(ctx, c, 2, cli.Feature{Name: "postponing", Exit: cli.Conflict,
 			Instead: "use 'todo edit --date', which moves a whole series"}); err != nil {
 			return err
@@ -41,14 +38,22 @@ their days. 'todo edit --date' moves the whole series.`,
 		if many.requested() {
 			return a.bulk(ctx, c, cmd, args, many, api.Bulk{Op: "patch", EntryPatch: patch}, "postponed", opt)
 		}
-		list, ids, err := a.listAndTodos(ctx, c, cmd, args)
+		t, err := a.which(ctx, c, cmd, args)
 		if err != nil {
-			a.hintAtNewDay(cmd, args)
 			return err
 		}
-		if len(ids) == 0 {
-			return cli.UsageError("no to-dos selected: give ids, or --filter")
+		if date, clock, ok := a.dayOf(t.words); ok {
+			patch = dayPatch(date, clock)
 		}
-		return a.batch(ctx, c, cmd, list, ids, api.Command{Op: "patch", EntryPatch: patch}, "postponed", opt)
+		return a.batch(ctx, c, cmd, t.list, t.ids, api.Command{Op: "patch", EntryPatch: patch}, "postponed", opt)
 	})
+}
+
+// dayPatch returns the patch that sets a date. Without a clock, the to-do keeps its time.
+func dayPatch(date, clock string) api.EntryPatch {
+	patch := api.EntryPatch{Date: &date}
+	if clock != "" {
+		patch.Time = &clock
+	}
+	return patch
 }

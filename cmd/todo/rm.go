@@ -20,10 +20,11 @@ func (a *app) rmCommand() *cobra.Command {
 	var opt api.WriteOptions
 	var many bulk
 	cmd := &cobra.Command{
-		Use: "rm [LIST] ID... | rm LIST --all", Short: "move to-dos to the trash",
+		Use: "rm WHICH | rm LIST --all", Short: "move to-dos to the trash",
 		Long: `Moves to-dos to the trash, with their subtasks: either all of them or none. 'todo undo' and
-'todo restore' bring them back, 'todo lists restore' a whole list. --purge deletes permanently and asks first; a script has to say --yes.`,
-		Example: "  todo rm bob 1\n  todo rm bob 2 4-6\n  todo rm bob --filter done\n  todo rm bob 1 --purge  # permanently, from the trash too\n  todo rm bob --all      # the list with all its to-dos",
+'todo restore' bring them back, 'todo lists restore' a whole list. For a title, todo shows the to-do and asks.
+--purge deletes permanently, takes no title and asks first; a script has to say --yes.`,
+		Example: "  todo rm bread\n  todo rm bob 2 4-6\n  todo rm bob --filter done\n  todo rm bob 1 --purge  # permanently, from the trash too\n  todo rm bob --all      # the list with all its to-dos",
 		Args:    cobra.ArbitraryArgs, ValidArgsFunction: a.listAndIDNames,
 	}
 	cmd.Flags().BoolVar(&all, "all", false, "delete the whole list")
@@ -52,12 +53,11 @@ func (a *app) rmCommand() *cobra.Command {
 		if many.requested() {
 			return a.bulk(ctx, c, cmd, args, many, api.Bulk{Op: "delete"}, "removed", opt)
 		}
-		list, ids, err := a.listAndIDs(ctx, c, cmd, args)
+		t, err := a.which(ctx, c, cmd, args)
+		list, ids := t.list, t.ids
 		switch {
 		case err != nil:
 			return err
-		case len(ids) == 0:
-			return cli.UsageError("no to-dos selected: give ids, or --all for the whole list")
 		case len(ids) > 1 && opt.IfMatch != "":
 			return cli.UsageError("--if-match takes one to-do")
 		case purge:
@@ -90,7 +90,7 @@ func (a *app) removeOne(ctx context.Context, c *api.Client, cmd *cobra.Command, 
 	if e := a.readForDisplay(ctx, c, cmd, list, []uint64{id})[id]; e != nil {
 		text = a.describe(*e)
 	}
-	meta, err := c.DeleteEntry(ctx, list, id, opt)
+	meta, err := c.DeleteEntry(ctx, list, id, a.confirmed.guard(opt, id))
 	if err != nil {
 		return err
 	}
@@ -117,6 +117,7 @@ func (a *app) purge(ctx context.Context, c *api.Client, cmd *cobra.Command, list
 		return err
 	}
 	for _, id := range ids {
+		name := a.nameOf(ctx, c, cmd, list, id)
 		_, err := c.PurgeEntry(ctx, list, id, opt)
 		if errors.Is(err, api.CodeNotFound) {
 			_, err = c.PurgeTrashed(ctx, list, id, opt)
@@ -124,7 +125,7 @@ func (a *app) purge(ctx context.Context, c *api.Client, cmd *cobra.Command, list
 		if err != nil {
 			return err
 		}
-		if err := a.printGone(cmd, fmt.Sprintf("deleted %s %d permanently", cli.Safe(list), id), affected{list, id}); err != nil {
+		if err := a.printGone(cmd, "deleted "+name+" permanently", affected{list, id}); err != nil {
 			return err
 		}
 		opt.Key = "" // an idempotency key is valid for one request only

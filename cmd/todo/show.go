@@ -16,16 +16,17 @@ const maxChanges = 5
 func (a *app) showCommand() *cobra.Command {
 	var opt api.ReadOptions
 	cmd := &cobra.Command{
-		Use: "show [LIST] ID | show [LIST] WORD...", Short: "show one to-do with notes, subtasks, comments and history",
-		Example: "  todo show bob 5\n  todo show 5               # of the default list\n  todo show dentist",
+		Use: "show WHICH", Short: "show one to-do with notes, subtasks, comments and history",
+		Long:    "Shows one to-do with its notes, subtasks, comments and last changes.",
+		Example: "  todo show dentist\n  todo show 5\n  todo show bob 5\n  todo show work key:gh-12",
 		Args:    cobra.MinimumNArgs(1), ValidArgsFunction: a.listAndIDNames,
 	}
 	return a.readCommand(cmd, &opt, func(ctx context.Context, c *api.Client, cmd *cobra.Command, args []string) error {
-		list, id, err := a.oneTodo(ctx, c, cmd, args)
+		t, err := a.which(ctx, c, cmd, args)
 		if err != nil {
 			return err
 		}
-		e, _, err := c.Entry(ctx, list, id, opt)
+		e, _, err := c.Entry(ctx, t.list, t.ids[0], opt)
 		if err != nil {
 			return err
 		}

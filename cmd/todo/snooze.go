@@ -18,7 +18,7 @@ const snoozeLayout = "Mon 2 Jan 2006 15:04"
 func (a *app) snoozeCommand() *cobra.Command {
 	var wait, until string
 	var end bool
-	cmd := &cobra.Command{Use: "snooze [LIST] ID | snooze [LIST] WORD...", Short: "get one reminder of a to-do later",
+	cmd := &cobra.Command{Use: "snooze WHICH", Short: "get one reminder of a to-do later",
 		Long: `Reminds you of a to-do once, in an hour unless you give another time, and at most 30 days from now. Only you get this reminder,
 and the to-do keeps its date. Completing or deleting the to-do, or a new date, ends the snooze. 'todo reminders' shows your snoozes.`,
 		Example: "  todo snooze bob 1\n  todo snooze bob 1 --for 20m\n  todo snooze bob 1 --until 18:30\n  todo snooze bob 1 --end",
@@ -34,18 +34,20 @@ and the to-do keeps its date. Completing or deleting the to-do, or a new date, e
 		if err != nil {
 			return err
 		}
-		list, id, err := a.oneTodo(ctx, c, cmd, args)
+		t, err := a.which(ctx, c, cmd, args)
 		if err != nil {
 			return err
 		}
 		if err := cli.NeedVersion(ctx, c, 2, cli.Feature{Name: "snoozing", Exit: cli.Conflict}); err != nil {
 			return err
 		}
+		list, id := t.list, t.ids[0]
+		name := a.nameOf(ctx, c, cmd, list, id)
 		if end {
 			if err := c.EndSnooze(ctx, list, id); err != nil {
 				return err
 			}
-			return a.report(cmd, map[string]any{"list": list, "id": id}, fmt.Sprintf("not snoozed: %s %d", list, id))
+			return a.report(cmd, map[string]any{"list": list, "id": id}, "not snoozed: "+name)
 		}
 		if err := c.Snooze(ctx, list, id, at); err != nil {
 			return err
@@ -53,7 +55,7 @@ and the to-do keeps its date. Completing or deleting the to-do, or a new date, e
 		if all, err := c.Reminders(ctx); err == nil && len(all.Targets) == 0 {
 			fmt.Fprintln(cmd.ErrOrStderr(), noTargetHint)
 		}
-		return a.report(cmd, map[string]any{"list": list, "id": id, "until": at.UTC()}, fmt.Sprintf("snoozed %s %d until %s", list, id, at.Format(snoozeLayout)))
+		return a.report(cmd, map[string]any{"list": list, "id": id, "until": at.UTC()}, fmt.Sprintf("snoozed %s until %s", name, at.Format(snoozeLayout)))
 	})
 	return cmd
 }

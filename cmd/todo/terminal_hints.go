@@ -14,7 +14,6 @@ import (
 
 	"todod/cmd/internal/cli"
 	"todod/fsm/todo"
-	"todod/fsm/todo/fold"
 	"todod/httpapi/api"
 	"todod/httpapi/format"
 )
@@ -37,34 +36,6 @@ func (a *app) onScreen(cmd *cobra.Command) bool {
 // printHint prints one line to standard error, with control characters escaped.
 func printHint(cmd *cobra.Command, layout string, args ...any) {
 	fmt.Fprintln(cmd.ErrOrStderr(), cli.Safe(fmt.Sprintf(layout, args...)))
-}
-
-// hintAtTitle gives the lists and ids of the to-dos that args may mean. It is for arguments that selected no to-do.
-// It reports whether it found any.
-func (a *app) hintAtTitle(ctx context.Context, c *api.Client, cmd *cobra.Command, args []string) bool {
-	text := strings.Join(args, " ")
-	words := fold.Words(text)
-	if !a.atTerminal(cmd) || isIDs(args...) || len(words) == 0 || cmd.Name() == "restore" {
-		return false
-	}
-	q := api.EntriesQuery{Filter: `title:"` + words[len(words)-1] + `"`, Done: new(cmd.Name() == "undone"), Limit: todo.MaxPage}
-	page, _, err := c.FindEntries(ctx, "", q, anyNode)
-	if err != nil {
-		return false
-	}
-
-	found := slices.DeleteFunc(page.Entries, func(e api.Entry) bool {
-		has := fold.String(e.List + " " + e.Title)
-		return slices.ContainsFunc(words, func(word string) bool { return !strings.Contains(has, word) })
-	})
-	for _, e := range found[:min(len(found), maxHints)] {
-		list := shellWord(e.List)
-		if cli.Given(cmd.Flag("list")) {
-			list = "-l " + list
-		}
-		printHint(cmd, "todo: for %q, replace %q with: %s %d", e.Title, text, list, e.ID)
-	}
-	return len(found) > 0
 }
 
 // shellWord quotes a name if a shell needs that.
@@ -135,13 +106,19 @@ func (a *app) hintAtLine(cmd *cobra.Command, line string, added *api.Entry) {
 	}
 }
 
-// hintAtNewDay names --to if the last argument of a failed 'todo postpone' is a date.
-func (a *app) hintAtNewDay(cmd *cobra.Command, args []string) {
-	if len(args) < 2 || !a.atTerminal(cmd) {
+// plainWords matches a filter that has only words.
+var plainWords = regexp.MustCompile(`^\pL+( \pL+)*$`)
+
+// hintAtText says so if a filter that found nothing took words for text, as it does with "this week".
+func (a *app) hintAtText(cmd *cobra.Command, filter string) {
+	if !a.onScreen(cmd) || !plainWords.MatchString(filter) {
 		return
 	}
-	if _, _, ok := a.parseDate(args[len(args)-1]); ok {
-		printHint(cmd, "todo: the new day needs --to, as in --to friday or --to 'in 2 days', which counts from today")
+	text := slices.DeleteFunc(strings.Fields(filter), func(word string) bool {
+		return slices.Contains([]string{"open", "done", "overdue", "today", "tomorrow", "yesterday"}, strings.ToLower(word))
+	})
+	if len(text) > 0 {
+		printHint(cmd, "todo: the filter searched for the text %q; 'todo filter --help' lists its other terms", strings.Join(text, " "))
 	}
 }
 
@@ -163,7 +140,7 @@ func (a *app) readForDisplay(ctx context.Context, c *api.Client, cmd *cobra.Comm
 
 // replacedTags returns the tags of a to-do that a patch would remove. It returns none unless a person is there to be told.
 func (a *app) replacedTags(ctx context.Context, c *api.Client, cmd *cobra.Command, list string, id uint64, p api.EntryPatch) []string {
-	if !a.atTerminal(cmd) || p.Tags == nil || len(*p.Tags) == 0 {
+	if !a.atTerminal(cmd) || !cmd.Flag("tag").Changed || p.Tags == nil || len(*p.Tags) == 0 {
 		return nil
 	}
 	e, _, err := c.Entry(ctx, list, id, anyNode)

@@ -26,12 +26,7 @@ func TestHintsAtTerminal(t *testing.T) {
 		shown             bool
 	}{
 		{"", "ls", 0, "Oat milk", true},
-		{"", "ls -o json", 2, "no list is named", true},
-		{"", "done milk", 2, `replace "milk" with: shop 6`, true},
-		{"", "rm milk", 2, `replace "milk" with: shop 6`, true},
-		{"", "rm -l shop milk", 2, "with: -l shop 6", true},
-		{"", "rm soy milk", 2, "shop 6", false},
-		{"bob", "rm shop milk", 2, `replace "shop milk" with: shop 6`, true},
+		{"", "ls -o json", 0, "Oat milk", true},
 		{"bob", "add shop apples", 0, "add it with -l shop", true},
 		{"bob", "add red apples", 0, "stays in the title", false},
 		{"", "add shop apples", 0, "stays in the title", false},
@@ -47,8 +42,6 @@ func TestHintsAtTerminal(t *testing.T) {
 		{"", "add shop milk - oat", 0, "todo import", false},
 		{"", "rm shop 6", 0, "removed shop 6: Oat milk", true},
 		{"", "rm shop 6 -o json", 0, "Oat milk", false},
-		{"", "comment milk is sour", 2, `replace "milk" with: shop 6`, true},
-		{"", "comment shop milk is sour", 2, `replace "shop milk" with: shop 6`, true},
 		{"", "token", 0, "2031-06-1", true},
 		{"", "token", 0, "if unused for 180 days", true},
 		{"", "token -o table", 0, "EXPIRES", false},
@@ -84,8 +77,10 @@ func TestRefusalNamesWhatTheFlagTakes(t *testing.T) {
 
 func TestAddOffersHomeForTitleAlone(t *testing.T) {
 	for typed, want := range map[string][]string{
-		"y\n": {`POST /v1/lists/home/entries {"title":"","quick":"Buy milk"}`},
-		"\n":  nil,
+		"y\n":      {`POST /v1/lists/home/entries {"title":"","quick":"Buy milk"}`},
+		"\n":       {`POST /v1/lists/home/entries {"title":"","quick":"Buy milk"}`},
+		"n\n":      nil,
+		endOfInput: nil,
 	} {
 		n := shopNode()
 		screen, _ := runInTerminal(t, n, 80, 24, typed, nil, "add", "Buy milk")

@@ -42,11 +42,11 @@ func TestLooseNamesAtTerminal(t *testing.T) {
 		{"", "done sofa", "/Move/entries/7", ""},
 		{"", "edit sell sofa --priority 1", "/Move/entries/7", ""},
 		{"", "done sofa -o json", "", "no to-dos selected"},
-		{"", "done bike", "", "with: home 2"},
-		{"", "done fence", "", "with: old 1"},
-		{"", "done home", "", "no to-dos selected"},
-		{"", "done -l home sofa", "", "with: -l Move 7"},
-		{"home", "done sofa", "", "with: Move 7"},
+		{"", "done bike", "", "2) home 2: Move bike"},
+		{"", "done fence", "", `no open to-do matches "fence"`},
+		{"", "done home", "/Move/entries/8", ""},
+		{"", "done -l home sofa", "", "no open to-do of the list home"},
+		{"home", "done sofa", "/Move/entries/7", ""},
 		{"home", "done move sofa", "/Move/entries/7", ""},
 		{"home", "done move bike", "/home/entries/2", ""},
 
@@ -54,8 +54,8 @@ func TestLooseNamesAtTerminal(t *testing.T) {
 		{"", "edit Move 7 9 --add-tag ad -o json", "", "one to-do"},
 		{"", "edit Move 7 9 --priority 1 --add-note x", "", "one to-do"},
 		{"", "edit Move 7 9", "", "one to-do"},
-		{"", "edit Move 7 --date none", "", "--no-date removes it"},
-		{"", "postpone Move 7 friday", "", "--to friday"},
+		{"", "edit Move 7 --date none", `"date":""`, ""},
+		{"", "postpone Move 7 friday", `"id":7,"date":`, ""},
 		{"", "attach Move 7 --get lease.pdf", "", "'todo show' has the numbers"},
 	} {
 		n := movingNode()

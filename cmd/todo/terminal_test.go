@@ -76,7 +76,11 @@ func (n *fakeNode) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		w.Header().Set("Content-Type", "text/event-stream")
 		fmt.Fprintf(w, "id: 1.1\ndata: %s\n\n", data)
 	case path == "/v1/lists":
-		say(api.Lists{Lists: n.lists})
+		all := slices.Clone(n.lists)
+		for i := range all {
+			all[i].Archived = all[i].Name == "old"
+		}
+		say(api.Lists{Lists: all})
 	case strings.HasSuffix(path, "/trash"):
 		say(api.Trash{Trash: []api.Trashed{{Entry: n.entries[0]}}})
 	case strings.HasSuffix(path, "/history"):

@@ -19,15 +19,33 @@ func (a *app) todayCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "todo",
 		Short: "to-do lists that survive the loss of a machine",
-		Long: `todo shows and changes to-do lists that a todod cluster stores. Without a command it shows what is overdue or
-due today in all lists.
+		Long: `Say what to do, to which to-do, and how:
+
+  todo VERB [WHICH] [WORDS]
+
+  todo add call mum friday
+  todo edit rent monday p1
+  todo mv bread work
+  todo done 2
+  todo week
+
+WHICH is an optional list, and then ids such as 2 or 3-5, keys such as key:gh-12, or words of a title. WORDS are a
+day, a priority, tags, a list or a text. If a line can mean several things, todo asks. Without a verb it shows what
+is overdue or due today in all lists. The lists are stored by a todod cluster.
+
+Scripts must be exact: they name the list or have a default one, give ids, keys or a whole title, and use flags in
+place of WORDS. --yes marks a script.
+
+today, tomorrow, week and overdue show what is due then. Other words work too, such as delete for rm, complete for
+done and note for comment. --json is --output json.
 
 Every flag can be set in the environment too, for example --server as TODO_SERVER. Some can be saved with 'todo config'.
 
 Exit codes: 0 done, 1 failed, 2 usage, 3 not found, 4 conflict, 5 no leader or unreachable (try again later),
 6 not allowed.`,
 		Example: `  todo                                                        # what is due
-  todo add bob "Dentist tomorrow 9am #health p1 every 6 months"
+  todo add "Dentist tomorrow 9am #health p1 every 6 months"
+  todo postpone dentist friday
   todo ls bob
   todo done bob 1
   TODO_SERVER=10.0.0.1:5454,10.0.0.2:5454 todo lists`,

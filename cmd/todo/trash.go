@@ -8,7 +8,6 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"todod/cmd/internal/cli"
 	"todod/httpapi/api"
 )
 
@@ -61,18 +60,17 @@ func (a *app) trashCommand() *cobra.Command {
 func (a *app) restoreCommand() *cobra.Command {
 	var opt api.WriteOptions
 	cmd := &cobra.Command{
-		Use: "restore [LIST] ID...", Short: "bring removed to-dos back from the trash",
-		Example: "  todo restore bob 3\n  todo restore bob 3-5",
+		Use: "restore WHICH", Short: "bring removed to-dos back from the trash",
+		Long:    "Brings removed to-dos back from the trash, with their subtasks.",
+		Example: "  todo restore bread\n  todo restore bob 3-5",
 		Args:    cobra.MinimumNArgs(1), ValidArgsFunction: a.listNames,
 	}
 	return a.writeCommand(cmd, &opt, func(ctx context.Context, c *api.Client, cmd *cobra.Command, args []string) error {
-		list, ids, err := a.listAndIDs(ctx, c, cmd, args)
+		t, err := a.which(ctx, c, cmd, args)
 		if err != nil {
 			return err
 		}
-		if len(ids) == 0 {
-			return cli.UsageError("no to-dos selected: give the ids that 'todo trash' shows, or use 'todo lists restore' for a list")
-		}
+		list, ids := t.list, t.ids
 		if len(ids) == 1 {
 			e, meta, err := c.RestoreEntry(ctx, list, ids[0], opt)
 			if err != nil {

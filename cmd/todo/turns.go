@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"strings"
@@ -21,22 +22,22 @@ type turnChange func(ctx context.Context, c *api.Client, e api.Entry, person str
 func (a *app) turnCommands() []*cobra.Command {
 	return []*cobra.Command{
 		a.turnCommand("reopened", 3, reopen, &cobra.Command{
-			Use: "reopen [LIST] ID | reopen [LIST] WORD...", Short: "take back the last completion of a to-do that repeats",
+			Use: "reopen WHICH", Short: "take back the last completion of a to-do that repeats",
 			Long:    "Takes back the last completion of a to-do that repeats, whoever made it. The to-do gets back its date and its turn.",
 			Example: "  todo reopen home 1",
 		}),
 		a.turnCommand("skipped", 3, a.skip, &cobra.Command{
-			Use: "skip [LIST] ID | skip [LIST] WORD...", Short: "move a to-do that repeats to its next date, without completing it",
+			Use: "skip WHICH", Short: "move a to-do that repeats to its next date, without completing it",
 			Long:    "Moves a to-do that repeats to its next date. It is not completed, and the turn stays with the same person.",
 			Example: "  todo skip home 1",
 		}),
 		a.turnCommand("handed over", 3, handOver, &cobra.Command{
-			Use: "hand-over [LIST] ID NAME", Short: "give the current turn to another person, once",
+			Use: "hand-over WHICH NAME", Short: "give the current turn to another person, once",
 			Long:    "Gives the current turn to another person, or to me. Afterwards the turns go on as if nothing had been handed over.",
 			Example: "  todo hand-over home 1 eve",
 		}),
 		a.turnCommand("swapped", 2, swap, &cobra.Command{
-			Use: "swap [LIST] ID NAME", Short: "swap the current turn with another person, permanently",
+			Use: "swap WHICH NAME", Short: "swap the current turn with another person, permanently",
 			Long:    "Exchanges the person whose turn it is with another person of the rotation. The new order stays.",
 			Example: "  todo swap home 1 eve",
 		}),
@@ -53,24 +54,23 @@ func (a *app) turnCommand(what string, version uint64, change turnChange, cmd *c
 			if person, err = todo.PersonName(args[last]); err != nil || last == 0 || isIDs(args[last]) {
 				return cli.UsageError("give the id of a to-do, and then the name of a person")
 			}
-			args = args[:last]
 		}
 		if err := cli.NeedVersion(ctx, c, version, cli.Feature{Name: "'todo " + cmd.Name() + "'", Exit: cli.Conflict}); err != nil {
 			return err
 		}
-		list, id, err := a.oneTodo(ctx, c, cmd, args)
+		t, err := a.which(ctx, c, cmd, args)
 		if err != nil {
 			return err
 		}
-		e, _, err := c.Entry(ctx, list, id, api.ReadOptions{})
+		e, _, err := c.Entry(ctx, t.list, t.ids[0], api.ReadOptions{})
 		if err != nil {
 			return err
 		}
-		e, meta, err := change(ctx, c, e, person, opt)
+		e, meta, err := change(ctx, c, e, person, a.confirmed.guard(opt, e.ID))
 		if err != nil {
 			return err
 		}
-		a.recordRev(cmd, list, meta.Rev, what+" "+e.Title)
+		a.recordRev(cmd, t.list, meta.Rev, what+" "+e.Title)
 		return a.printEntry(cmd, what, e)
 	})
 }
@@ -97,7 +97,7 @@ func swap(ctx context.Context, c *api.Client, e api.Entry, person string, opt ap
 		return e, api.Meta{}, &cli.Error{Code: cli.Conflict,
 			Err: fmt.Errorf("a swap needs the person whose turn it is and another of the rotation: 'todo show' lists the turns of %s", cli.Safe(e.Title))}
 	}
-	opt.IfMatch = `"` + e.ETag + `"`
+	opt.IfMatch = cmp.Or(opt.IfMatch, `"`+e.ETag+`"`)
 	return c.PatchEntry(ctx, e.List, e.ID, p, opt)
 }
 

@@ -1,0 +1,251 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"todod/cmd/internal/cli"
+	"todod/fsm/todo"
+	"todod/fsm/todo/fold"
+	"todod/httpapi/api"
+)
+
+// verb describes the arguments of a command of the form todo VERB [WHICH] [WORDS]. WHICH is an optional list, and then
+// ids, keys or words of a title.
+type verb struct {
+	among   pool      // where a person's title or bare number is sought
+	words   wordsKind // what may follow WHICH
+	titles  bool      // scripts may give a whole title
+	several bool      // it takes several ids
+	reads   bool      // it changes nothing
+	removes bool      // it asks before it acts on a title
+	missing string    // the refusal of a line without WHICH; needsOne by default
+}
+
+// pool is a set of to-dos.
+type pool int
+
+const (
+	openTodos    pool = iota
+	allTodos          // the open ones, or else the done ones
+	doneTodos         // for undone
+	trashedTodos      // for restore
+)
+
+// wordsKind says what the WORDS of a verb are.
+type wordsKind int
+
+const (
+	noWords    wordsKind = iota
+	fieldWords           // the words of 'todo add'; only a person may give them
+	dayWords             // a day; only a person may give it
+	lastWord             // one argument, which is a list or a person
+	textWords            // a text or files
+)
+
+const (
+	needsOne  = "give the id of one to-do"
+	needsSome = "no to-dos selected: give ids, or --filter"
+)
+
+// verbs has a row for each command that takes a to-do.
+var verbs = map[string]verb{
+	"show":      {among: allTodos, titles: true, reads: true},
+	"history":   {among: allTodos, titles: true, reads: true},
+	"done":      {titles: true, several: true, missing: needsSome},
+	"undone":    {among: doneTodos, several: true, missing: needsSome},
+	"edit":      {among: allTodos, words: fieldWords, titles: true, several: true},
+	"postpone":  {words: dayWords, titles: true, several: true, missing: needsSome},
+	"snooze":    {titles: true},
+	"skip":      {titles: true},
+	"reopen":    {among: allTodos, titles: true},
+	"hand-over": {words: lastWord, titles: true},
+	"swap":      {words: lastWord, titles: true},
+	"comment":   {among: allTodos, words: textWords},
+	"attach":    {among: allTodos, words: textWords},
+	"mv":        {among: allTodos, words: lastWord, several: true, missing: "give ids, and then the list to move them to"},
+	"order":     {several: true, missing: "no to-dos selected: give the ids that 'todo ls' shows"},
+	"rm": {among: allTodos, several: true, removes: true,
+		missing: "no to-dos selected: give ids, or --all for the whole list"},
+	"restore": {among: trashedTodos, several: true,
+		missing: "no to-dos selected: give the ids that 'todo trash' shows, or use 'todo lists restore' for a list"},
+}
+
+// target is what WHICH names, with the WORDS after it. It has at least one id.
+type target struct {
+	list  string
+	ids   []uint64
+	words []string
+}
+
+// resolver reads the arguments of one command.
+type resolver struct {
+	*app
+	verb
+	ctx context.Context
+	c   *api.Client
+	cmd *cobra.Command
+}
+
+// which finds the to-dos that the arguments of a verb name. It writes nothing. The exact reading comes first, and is all
+// that a script gets. If that selects nothing, a person's line gets a second reading, which may ask.
+func (a *app) which(ctx context.Context, c *api.Client, cmd *cobra.Command, args []string) (target, error) {
+	v, known := verbs[cmd.Name()]
+	if !known {
+		return target{}, fmt.Errorf("the table of verbs lacks %s", cmd.Name())
+	}
+	r := &resolver{a, v, ctx, c, cmd}
+	t, err := r.exact(args)
+	if isUnclear(err) || err == nil && isKey(t.list) && isMissing(ctx, c, t.list) {
+		if list, refs, words, ok := r.splitAtKeys(args); ok {
+			t, err = r.byRefs(a.resolveShared(ctx, c, list), refs, words)
+		}
+	}
+
+	if a.looseNames && !r.purges() && (isUnclear(err) || err == nil && isMissing(ctx, c, t.list)) {
+		t, err = r.second(args, t, err)
+	}
+	if err == nil && len(t.ids) > 1 && !v.several {
+		err = cli.UsageError(needsOne)
+	}
+	return t, err
+}
+
+// errSeveral marks a title that several to-dos have.
+var errSeveral = errors.New("matches several to-dos")
+
+// isUnclear reports whether err says that the arguments are malformed, or name no single to-do.
+func isUnclear(err error) bool {
+	return err != nil && (cli.Code(err) == cli.Usage || cli.Code(err) == cli.NotFound || errors.Is(err, errSeveral))
+}
+
+func (r *resolver) purges() bool {
+	purge, _ := r.cmd.Flags().GetBool("purge") // false if the command has no such flag
+	return purge
+}
+
+// exact reads [LIST] ID..., or [LIST] TITLE if the verb takes titles. Scripts depend on it, so it never changes.
+func (r *resolver) exact(args []string) (target, error) {
+	which, words := r.splitWords(args, isIDs)
+	if r.words == textWords && !isIDs(which[len(which)-1]) {
+		return target{}, cli.UsageError("give the id of one to-do, not its title: 'todo ls' shows the ids")
+	}
+	list, rest, err := r.splitList(which, isIDs)
+	if err != nil {
+		return target{}, err
+	}
+	t := target{list: r.resolveShared(r.ctx, r.c, list), words: words}
+
+	switch {
+	case len(rest) == 0 && r.missing == "":
+		err = cli.UsageError(needsOne)
+	case len(rest) == 0:
+		err = cli.UsageError("%s", r.missing)
+	case r.titles && !isIDs(rest...):
+		var id uint64
+		id, err = r.findTitle(t.list, strings.Join(rest, " "), interactive(r.cmd) && !slices.ContainsFunc(rest, isKey))
+		t.ids = []uint64{id}
+	default:
+		t.ids, err = parseIDs(rest)
+	}
+	return t, err
+}
+
+// splitWords splits off the WORDS that scripts may give too. areIDs reports whether arguments stand for ids.
+func (r *resolver) splitWords(args []string, areIDs func(...string) bool) (which, words []string) {
+	n := len(args)
+	switch {
+	case r.words == lastWord:
+		n--
+	case r.words != textWords:
+	case r.listGiven() || len(args) == 1 || r.list != "" && areIDs(args[0]):
+		n = 1
+	default:
+		n = 2
+	}
+	return args[:n], args[n:]
+}
+
+// splitList splits WHICH into a list and the rest. --list takes precedence. The default list applies if all arguments
+// are ids, or may be a title. Otherwise the first argument is the list.
+func (r *resolver) splitList(args []string, areIDs func(...string) bool) (string, []string, error) {
+	switch {
+	case r.listGiven():
+		return r.list, args, nil
+	case r.list != "" && (areIDs(args...) || r.titles && (len(args) < 2 || !areIDs(args[1:]...))):
+		return r.list, args, nil
+	case len(args) == 0 || areIDs(args...) && len(args) == 1:
+		return "", nil, cli.UsageError(noList)
+	}
+	return args[0], args[1:], nil
+}
+
+func (r *resolver) listGiven() bool { return cli.Given(r.cmd.Flag("list")) }
+
+// findTitle finds the open to-do with this title. If words is set, it falls back to titles that contain all the words.
+func (r *resolver) findTitle(list, text string, words bool) (uint64, error) {
+	q := api.EntriesQuery{Done: new(false), Fields: []string{"id", "title"}, Limit: todo.MaxPage}
+	if strings.Contains(text, keyPrefix) {
+		q.Filter = "title:key" // programs that use keys have long lists
+	}
+	want, title := fold.Words(text), fold.String(text)
+	var equal, found []api.Entry
+	for e, err := range r.c.AllEntries(r.ctx, list, q, api.ReadOptions{}) {
+		if err != nil {
+			return 0, err
+		}
+		if fold.String(e.Title) == title {
+			equal = append(equal, e)
+		}
+		if words && len(want) > 0 && hasWords(e.Title, want) {
+			found = append(found, e)
+		}
+	}
+	if len(equal) > 0 {
+		found = equal
+	}
+	switch len(found) {
+	case 0:
+		return 0, notFound("no open to-do of the list %s is called %q: 'todo ls' shows them with their ids", list, text)
+	case 1:
+		return found[0].ID, nil
+	}
+	var names []string
+	for _, e := range found[:min(len(found), maxRanges)] {
+		names = append(names, fmt.Sprintf("%d (%s)", e.ID, e.Title))
+	}
+	if n := len(found) - len(names); n > 0 {
+		names = append(names, fmt.Sprintf("%d more", n))
+	}
+	return 0, &cli.Error{Code: cli.Conflict, Err: fmt.Errorf("%q %w, give the id: %s", text, errSeveral, strings.Join(names, ", "))}
+}
+
+func notFound(format string, args ...any) error {
+	return &cli.Error{Code: cli.NotFound, Err: fmt.Errorf(format, args...)}
+}
+
+// nameOf returns the list and the id of a to-do for an answer. At a terminal, it adds the title.
+func (a *app) nameOf(ctx context.Context, c *api.Client, cmd *cobra.Command, list string, id uint64) string {
+	name := fmt.Sprintf("%s %d", list, id)
+	if e := a.readForDisplay(ctx, c, cmd, list, []uint64{id})[id]; e != nil {
+		name += " (" + e.Title + ")"
+	}
+	return cli.Safe(name)
+}
+
+// whichHelp explains WHICH in the help of each verb.
+const whichHelp = `WHICH is an optional list, and then an id, a key such as key:gh-12, or words of a title. 'todo --help' says more.`
+
+// explainWhich adds whichHelp to the help of each verb.
+func explainWhich(root *cobra.Command) {
+	for _, cmd := range root.Commands() {
+		if _, isVerb := verbs[cmd.Name()]; isVerb {
+			cmd.Long += "\n\n" + whichHelp
+		}
+	}
+}

@@ -1,0 +1,131 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"todod/cmd/internal/cli"
+	"todod/fsm/todo"
+	"todod/httpapi/api"
+)
+
+// keyPrefix begins an argument that names a to-do by its key, as in key:gh-12.
+const keyPrefix = "key:"
+
+func isKey(arg string) bool { return len(arg) > len(keyPrefix) && strings.HasPrefix(arg, keyPrefix) }
+
+// areRefs reports whether each argument is a key or looks like ids.
+func areRefs(args ...string) bool {
+	return !slices.ContainsFunc(args, func(arg string) bool { return !isKey(arg) && !isIDs(arg) })
+}
+
+// splitAtKeys splits a line as the exact reading does, with keys in the place of ids. ok is false unless WHICH has a key.
+func (r *resolver) splitAtKeys(args []string) (list string, refs, words []string, ok bool) {
+	which, words := r.splitWords(args, areRefs)
+	list, refs, err := r.splitList(which, areRefs)
+	return list, refs, words, err == nil && areRefs(refs...) && slices.ContainsFunc(refs, isKey)
+}
+
+// byRefs returns the to-dos of a list that ids and keys name.
+func (r *resolver) byRefs(list string, refs, words []string) (target, error) {
+	if len(refs) > todo.MaxBatch {
+		return target{}, cli.UsageError("these are too many: at most %d to-dos at once", todo.MaxBatch)
+	}
+	numbers := slices.Clone(refs)
+	for i, ref := range refs {
+		if !isKey(ref) {
+			continue
+		}
+		n, err := r.idOfKey(list, ref)
+		if err != nil {
+			return target{}, err
+		}
+		numbers[i] = id(n)
+	}
+	ids, err := parseIDs(numbers)
+	return target{list, ids, words}, err
+}
+
+// idOfKey returns the id that an argument such as key:gh-12 names. An open to-do with that title comes first.
+func (r *resolver) idOfKey(list, arg string) (uint64, error) {
+	if r.among != trashedTodos && r.among != doneTodos {
+		if id, err := r.findTitle(list, arg, false); cli.Code(err) != cli.NotFound {
+			return id, err
+		}
+	}
+	if r.among != trashedTodos {
+		if id, err := findKey(r.ctx, r.c, list, arg); cli.Code(err) != cli.NotFound || !r.purges() {
+			return id, err
+		}
+	}
+
+	var last api.Trashed
+	for t, err := range r.c.AllTrash(r.ctx, list, api.ReadOptions{}) {
+		if err != nil {
+			return 0, err
+		}
+		if keyPrefix+t.UID == arg && !t.Deleted.Before(last.Deleted) {
+			last = t
+		}
+	}
+	if last.ID == 0 {
+		return 0, notFound("no to-do in the trash of %s has the key %q", list, strings.TrimPrefix(arg, keyPrefix))
+	}
+	return last.ID, nil
+}
+
+// findKey returns the id of the to-do with the key in arg.
+func findKey(ctx context.Context, c *api.Client, list, arg string) (uint64, error) {
+	key := strings.TrimPrefix(arg, keyPrefix)
+	e, _, err := c.GetKey(ctx, list, key, api.ReadOptions{})
+	if errors.Is(err, api.CodeNotFound) {
+		return 0, notFound("no to-do of the list %s has the key %q", list, key)
+	}
+	return e.ID, err
+}
+
+// idFlag is the value of a flag that takes an id or a key.
+type idFlag struct {
+	id  uint64
+	key string // with keyPrefix
+}
+
+func (f *idFlag) Type() string   { return "uint" }
+func (f *idFlag) String() string { return f.key + id(f.id) }
+
+func (f *idFlag) Set(text string) (err error) {
+	*f = idFlag{}
+	if isKey(text) {
+		f.key = text
+		return nil
+	}
+	f.id, err = strconv.ParseUint(text, 0, 64)
+	return err
+}
+
+// in returns the id that the flag names in a list.
+func (f *idFlag) in(ctx context.Context, c *api.Client, list string) (uint64, error) {
+	switch {
+	case f.key == "":
+		return f.id, nil
+	case list == "":
+		return 0, cli.UsageError("%s needs a list: name one", f.key)
+	}
+	return findKey(ctx, c, list, f.key)
+}
+
+// withParentKey sets the parent of a patch if the command has --parent with a key.
+func withParentKey(ctx context.Context, c *api.Client, list string, cmd *cobra.Command, p *api.EntryPatch) error {
+	parent := cmd.Flag("parent")
+	if parent == nil || !isKey(parent.Value.String()) {
+		return nil
+	}
+	id, err := findKey(ctx, c, list, parent.Value.String())
+	p.Parent = &id
+	return err
+}

@@ -1,0 +1,121 @@
+package main
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"todod/cmd/internal/cli"
+	"todod/fsm/todo/quick"
+	"todod/httpapi/api"
+)
+
+// noDateWord is the word that stands for the absence of a date.
+const noDateWord = "none"
+
+// dayOf reads WORDS that name a day, such as "monday", "to friday 9am" or "3d".
+func (a *app) dayOf(words []string) (date, clock string, ok bool) {
+	if len(words) > 1 && (words[0] == "to" || words[0] == "until") {
+		words = words[1:]
+	}
+	return a.parseDate(strings.Join(words, " "))
+}
+
+// fieldsOf reads WORDS as 'todo add' does, for a to-do that is due on date. Title is what remains, and may be empty.
+// Date is empty if the to-do keeps its date.
+func (a *app) fieldsOf(words []string, date string) quick.Result {
+	text, o := strings.Join(words, " "), a.quickOptions()
+	if text == noDateWord {
+		return quick.Result{Date: noDateWord}
+	}
+	if clock, ok := quick.ParseTime(text, o); ok && date != "" {
+		return quick.Result{Time: clock}
+	}
+	if day, clock, ok := a.dayOf(words); ok {
+		return quick.Result{Date: day, Time: clock}
+	}
+
+	const stand = "_" // a line needs a title
+	o.Date = date
+	said := quick.Parse(stand+" "+text, o)
+	said.Title = strings.TrimSpace(strings.TrimPrefix(said.Title, stand))
+	if date != "" && !namesDay(said, o) {
+		said.Date = ""
+	}
+	return said
+}
+
+// namesDay reports whether a line gives its date itself. A time alone only implies one.
+func namesDay(said quick.Result, o quick.Options) bool {
+	return slices.ContainsFunc(said.Parts, func(part quick.Part) bool {
+		_, onlyTime := quick.ParseTime(part.Text, o)
+		return part.As == quick.Date || part.As == quick.Repeat || part.As == quick.Time && !onlyTime
+	})
+}
+
+// applyWords adds the WORDS of 'todo edit' to the change that its flags make. Flags take precedence.
+// It asks before it changes the title, unless that is one quoted phrase of several words.
+func (a *app) applyWords(ctx context.Context, c *api.Client, cmd *cobra.Command, t target, do *edit) error {
+	e, _, err := c.Entry(ctx, t.list, t.ids[0], api.ReadOptions{})
+	if err != nil {
+		return err
+	}
+	if len(t.ids) > 1 {
+		e.Date = ""
+	}
+	said := a.fieldsOf(t.words, e.Date)
+	for _, remark := range said.Remarks {
+		printHint(cmd, "%s", remark)
+	}
+	if said.Notes != "" {
+		return cli.UsageError("the new title is too long, or has several lines: put the rest into --notes")
+	}
+
+	if said.Title != "" {
+		if do.Title != nil {
+			return cli.UsageError("%q is no date, repeat, priority or tag, and --title gives the title already", said.Title)
+		}
+		if err := a.confirmTitle(cmd, e, said.Title, t.words); err != nil {
+			return err
+		}
+		do.Title = &said.Title
+	}
+	if said.Date == noDateWord {
+		do.removeDate()
+	} else if said.Date != "" && said.Date != e.Date {
+		do.Date = cmp.Or(do.Date, &said.Date)
+	}
+	if said.Time != "" {
+		do.Time = cmp.Or(do.Time, &said.Time)
+	}
+	if said.Repeat != "" && do.Repeat == nil {
+		do.Repeat, do.RepeatFrom = &said.Repeat, new(cmp.Or(said.RepeatFrom, "due"))
+	}
+	if said.Priority != 0 {
+		do.Priority = cmp.Or(do.Priority, &said.Priority)
+	}
+	if do.Tags != nil {
+		*do.Tags = append(*do.Tags, said.Tags...)
+	} else {
+		do.AddTags = append(do.AddTags, said.Tags...)
+	}
+	if !do.changes() { // the words repeat the date, and must not open the editor
+		do.Date = &e.Date
+	}
+	return nil
+}
+
+func (a *app) confirmTitle(cmd *cobra.Command, e api.Entry, title string, words []string) error {
+	isPhrase := func(arg string) bool { return len(strings.Fields(arg)) > 1 && strings.Contains(arg, title) }
+	if len(strings.Fields(title)) > 1 && slices.ContainsFunc(words, isPhrase) {
+		return nil
+	}
+	if a.confirmed == nil {
+		a.confirmed = confirmed{e}
+	}
+	return confirm(cmd, false, cli.Safe(fmt.Sprintf(`Rename %s %d from "%s" to "%s"?`, e.List, e.ID, e.Title, title)))
+}
