@@ -46,6 +46,10 @@ func (n names) addFlags(p *person, r release, command ...string) names {
 	_, help, _ := strings.Cut(p.run(0, r, command[0], append(slices.Clone(command[1:]), "--help")...), "\nUsage:")
 	for _, m := range flagLine.FindAllStringSubmatch(help, -1) {
 		n[fmt.Sprint(command, " ", m[2], ", with a value: ", m[3] != "")] = true
+		if m[2] == "--idempotency-key" { // the help leaves out its former name
+			p.run(0, r, command[0], append(slices.Clone(command[1:]), "--key", "k", "--help")...)
+			n[fmt.Sprint(command, " --key, with a value: ", true)] = true
+		}
 		if m[1] != "" {
 			n[fmt.Sprint(command, " ", m[1], " for ", m[2])] = true
 		}
