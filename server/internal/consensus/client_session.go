@@ -24,14 +24,22 @@ func (g *Group) openSession(ctx context.Context) error {
 		Payload: fsm.Session{Node: g.id, Boot: g.boot}.Encode()}}
 	res, err := w.try(ctx)
 	if err != nil {
-		failed := nodeerr.As(err)
-		return &nodeerr.Error{Kind: failed.Kind, Outcome: nodeerr.NotApplied, Detail: failed.Detail} // the write itself was never sent
+		return neverSent(err)
 	}
 	if res.Code == fsm.MemberKnown {
 		return nodeerr.Refuse(nodeerr.Stopping, "node %s was removed from its cluster: ask another node", g.id)
 	}
 	g.session.Start(res.Value)
 	return nil
+}
+
+// neverSent returns the error of a write whose session could not be opened. Whatever became of that attempt, the write itself was
+// not applied.
+func neverSent(err error) error {
+	if failed := nodeerr.As(err); failed.Outcome == nodeerr.NotApplied {
+		return failed
+	}
+	return nodeerr.Refuse(nodeerr.NoLeader, "no leader with a majority answered in time, so the write was not sent: try again")
 }
 
 // asResult turns the refusal of a session into an error.

@@ -117,3 +117,12 @@ func TestErrorsOfCommandsInFlight(t *testing.T) {
 	s.wantError(configError(raft.ErrEnqueueTimeout), nodeerr.Timeout, nodeerr.NotApplied, "are already being changed")
 	s.wantError(configError(errors.New("another")), nodeerr.Timeout, nodeerr.Unknown, "could not be changed")
 }
+
+// The first write of a node opens its session. If that fails, the write itself is never sent, and the error says so.
+func TestFirstWriteWithoutAMajority(t *testing.T) {
+	withCluster(t, 3, func(t *testing.T, s *sim) {
+		id := s.leader().id
+		s.isolate(id)
+		s.write(id, nodeerr.NoLeader, nodeerr.NotApplied, "was not sent")
+	})
+}
