@@ -173,6 +173,8 @@ const (
 	zoneFlag   = 4
 	quietFlag  = 8
 	listsFlag  = 16
+
+	unplannedFlag = 32
 )
 
 func commandFlags(cmd *todo.Command) (f byte) {
@@ -190,6 +192,9 @@ func commandFlags(cmd *todo.Command) (f byte) {
 	}
 	if cmd.Quiet {
 		f |= quietFlag
+	}
+	if cmd.Unplanned {
+		f |= unplannedFlag
 	}
 	return f
 }
@@ -211,6 +216,7 @@ func DecodeTodo(b []byte) (cmd todo.Command, err error) {
 		}
 	}
 	cmd.Quiet = f&quietFlag != 0
+	cmd.Unplanned = f&unplannedFlag != 0
 	r.bad = r.bad || f != commandFlags(&cmd)
 	cmd.Ops = make([]todo.Op, r.count(10))
 	for i := range cmd.Ops {

@@ -23,6 +23,7 @@ func goldenKeys(n *node) {
 	n.do(as("kay", deleteKeyOp("keys", "a/b"), todo.Op{Kind: todo.Purge, List: "keys", IDOf: 1}, putKeyOp("keys", "c", "third")))
 	n.do(keyed(as("kay", putKeyOp("keys", "a/b", "first")), "the key of a put"))
 	goldenMissingKeys(n)
+	goldenUnplanned(n)
 }
 
 // goldenMissingKeys applies the operations that accept a missing to-do.

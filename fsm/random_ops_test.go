@@ -232,6 +232,7 @@ func (g *randomLog) write() {
 	} else {
 		cmd.Ops = []todo.Op{g.op(false)}
 	}
+	cmd.Unplanned = g.r.GroupVersion() >= 6 && g.oneIn(4)
 	if propose.Check(&cmd) != nil {
 		return
 	}

@@ -174,14 +174,18 @@ type Command struct {
 	// Lists has the identities of the lists that the sender means. An operation that names another list, or a missing
 	// one, is refused with NoList. nil allows all.
 	Lists []uint64
+	// Unplanned is the proposer's guess, from a stale view, that no edit of the command involves calendar data. If one does, the
+	// command is refused with Outdated.
+	Unplanned bool
 
 	Accounts bool // for Check: the cluster has accounts, so names of lists may be OWNER/NAME. Not stored
 }
 
-// AsRequested returns the command without the parts that may differ on a retry: the time zone, Quiet, Lists, Made,
+// AsRequested returns the command without the parts that may differ on a retry: the time zone, Quiet, Lists, Unplanned, Made,
 // DefaultReminder and computed values. It reports whether it removed anything.
 func (c Command) AsRequested() (Command, bool) {
-	less := c.Choice != "" || c.Zone != "" || c.Quiet || c.Lists != nil
+	less := c.Choice != "" || c.Zone != "" || c.Quiet || c.Lists != nil || c.Unplanned
+	c.Unplanned = false
 	if c.Zone, c.Quiet, c.Lists = "", false, nil; c.Choice != "" {
 		c.Ops = nil
 	}

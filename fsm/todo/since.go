@@ -29,6 +29,7 @@ type laterPart struct {
 var laterParts = []laterPart{
 	{"Command.Lists", 2, func(c *Command, _ *Op) bool { return c.Lists != nil }},
 	{"Command.Quiet", 2, func(c *Command, _ *Op) bool { return c.Quiet }},
+	{"Command.Unplanned", 6, func(c *Command, _ *Op) bool { return c.Unplanned }},
 	{"Op.Derived", 2, func(_ *Command, op *Op) bool { return op.Derived != nil }},
 	{"Op.Derived", 4, func(_ *Command, op *Op) bool { return op.Derived != nil && op.Kind == Add }},
 	{"Op.Section", 2, func(_ *Command, op *Op) bool { return op.Section != nil }},

@@ -62,6 +62,7 @@ type Txn struct {
 	ZoneChanged bool         // the time zone of a list changed
 
 	senderZone string // Command.Zone
+	unplanned  bool   // Command.Unplanned
 
 	also     []Item // further changes of the current operation, for Decision.Changes
 	cost     cost
@@ -118,7 +119,7 @@ func (tx *Txn) Do(cmd Command, now int64, rev uint64) Decision {
 	tx.reset()
 	clear(tx.stored)
 	tx.cost = cost{batch: tx.Bounded && len(cmd.Ops) > 1}
-	tx.senderZone = cmd.Zone
+	tx.senderZone, tx.unplanned = cmd.Zone, cmd.Unplanned
 
 	out := Decision{Items: make([]Item, 0, len(cmd.Ops))}
 	for i := range cmd.Ops {
@@ -307,6 +308,9 @@ func Added(e Entry, f *Fields) Entry {
 // change runs a Put or a Patch. If the entry stays the same, it takes no rev.
 func (tx *Txn) change(op *Op, list List, old Entry, now int64, rev uint64) (Item, Code) {
 	e, is := Changed(op, &old, now), Item{Kind: op.Kind, List: op.List, Entry: old}
+	if tx.unplanned && op.InvolvesCalendarData(&old, &e) {
+		return is, Outdated
+	}
 	if op.MayComplete() && tx.reopened[entryKey{list.Num, e.ID}] {
 		return is, OK // the command completed a repeating ancestor, which reopens this entry
 	}

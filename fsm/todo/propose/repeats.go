@@ -99,6 +99,10 @@ func (p *planner) op(i int) error {
 		if e := p.target(op); e != nil {
 			p.made[i] = &state{Entry: e.Entry, from: op, of: e.before}
 		}
+	case todo.Untrash:
+		if i < len(p.c.Ops)-1 {
+			p.restore(op)
+		}
 	case todo.Put, todo.Patch:
 		e := p.target(op)
 		if op.MayCreate() {
@@ -176,7 +180,7 @@ func (p *planner) change(op *todo.Op, e *state) error {
 	}
 
 	op.Derived = onlyFields(&e.Entry, fields)
-	if derived || completes || fields != 0 {
+	if derived || completes || fields != 0 || op.InvolvesCalendarData(&before, &asked) {
 		e.pin(op)
 	}
 	return nil

@@ -1,0 +1,42 @@
+package propose
+
+import "todod/fsm/todo"
+
+// trashView is implemented by a View that has the trash.
+type trashView interface {
+	Trashed(list string, id uint64) (todo.Trashed, bool)
+}
+
+// restore makes the to-dos that an Untrash brings back known to the later operations of the command.
+func (p *planner) restore(op *todo.Op) {
+	if e := p.target(op); e != nil { // the command itself has deleted it
+		p.keys.restore(op.List, e)
+		return
+	}
+	view, ok := p.view.(trashView)
+	if !ok {
+		return
+	}
+	root, ok := view.Trashed(op.List, op.ID)
+	if !ok || root.Kind != todo.Deleted {
+		return
+	}
+
+	p.keys.restore(op.List, p.remember(op.List, root.Entry))
+	for _, id := range root.With {
+		if p.read > todo.MaxBatchBytes {
+			return // Apply refuses the batch
+		}
+		if t, ok := view.Trashed(op.List, id); ok && t.Root == op.ID && t.Rev == root.Rev {
+			p.keys.restore(op.List, p.remember(op.List, t.Entry))
+		}
+	}
+}
+
+// restore gives a to-do its key back. k may be nil.
+func (k *keys) restore(list string, e *state) {
+	if k != nil {
+		delete(k.removed, e)
+		k.give(list, e)
+	}
+}

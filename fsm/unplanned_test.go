@@ -1,0 +1,59 @@
+package fsm
+
+import (
+	"testing"
+
+	"todod/fsm/todo"
+)
+
+// unplanned returns a command whose proposer has guessed that it needs no plan.
+func unplanned(ops ...todo.Op) *Command {
+	return new(TodoCommand(&todo.Command{Ops: ops, Unplanned: true}))
+}
+
+func putMoreOp(more todo.More) todo.Op {
+	return todo.Op{Kind: todo.Put, List: "plans", Key: "k", Fields: todo.Fields{Title: "Rent", Date: "2027-01-04", More: more.Normalized()}}
+}
+
+const calendarX = `{"ical":["X-A:b"]}`
+
+func goldenUnplanned(n *node) {
+	for _, x := range []string{`{"mine":1}`, calendarX} {
+		c := unplanned(putMoreOp(todo.More{X: x}))
+		c.Principal = hashOf("kay")
+		n.do(c)
+	}
+}
+
+// Apply refuses an unplanned edit only if it involves calendar data. So writers that race for any other to-do never conflict.
+func TestUnplannedEdits(t *testing.T) {
+	t.Parallel()
+	rename := todo.Op{Kind: todo.Patch, List: "plans", Key: "k", Fields: todo.Fields{Set: todo.FieldTitle, Title: "Loan"}}
+	for name, c := range map[string]struct {
+		stored todo.More
+		edit   todo.Op
+		want   todo.Code
+	}{
+		"a patch":                          {todo.More{}, rename, todo.OK},
+		"a patch of a repeat":              {todo.More{Repeat: "FREQ=WEEKLY"}, rename, todo.OK},
+		"a put of a program's x":           {todo.More{X: `{"n":1}`}, putMoreOp(todo.More{X: `{"n":2}`}), todo.OK},
+		"a plain put over calendar data":   {todo.More{X: calendarX}, putMoreOp(todo.More{}), todo.OK},
+		"a patch of calendar data":         {todo.More{X: calendarX}, rename, todo.Outdated},
+		"a patch of a start with a time":   {todo.More{X: `{"dtstart":"08:00"}`}, rename, todo.Outdated},
+		"a put of an x over calendar data": {todo.More{X: calendarX}, putMoreOp(todo.More{X: `{"n":2}`}), todo.Outdated},
+		"a put that brings calendar data":  {todo.More{}, putMoreOp(todo.More{X: calendarX}), todo.Outdated},
+	} {
+		n := newCurrentNode(t)
+		n.do(todoCommand(putMoreOp(c.stored)))
+		const key = "the key of an edit"
+		if got := n.do(keyed(unplanned(c.edit), key))[0]; got.Code != c.want {
+			t.Errorf("%s: code %d, want %d", name, got.Code, c.want)
+		}
+
+		// The guess is no part of the request, so the same edit with a plan is its retry.
+		again := n.do(keyed(todoCommand(c.edit), key))[0]
+		if again.Code != todo.OK || again.Replayed != (c.want == todo.OK) {
+			t.Errorf("%s with a plan: code %d, replayed %v", name, again.Code, again.Replayed)
+		}
+	}
+}
