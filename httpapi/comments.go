@@ -94,27 +94,20 @@ func addComment(req *request) error {
 
 // commenter returns the caller's name. It refuses one who cannot comment in the list, so that no file is read in vain.
 func (req *request) commenter() (name string, err error) {
-	ctx, cancel := req.bounded()
-	defer cancel()
-	for _, level := range []server.Level{server.Stale, server.Linearizable} { // this replica may not know a new share or version yet
-		var r *server.Reading
-		if r, err = req.open(ctx, server.ReadOptions{Level: level}); err != nil {
-			break
-		}
-		switch may := r.May(req.list); {
-		case may == todo.NoRight:
-			err = problem.NoList(r.View, req.list)
-		case may < todo.Write:
-			err = problem.Refusal(fsm.Forbidden)
-		case r.Version() < 3:
-			err = problem.New(api.CodeVersion, "comments and attachments need cluster version 3: upgrade all nodes first")
-		}
-		name = r.CommentAuthor()
-		if r.Close(); err == nil {
-			break
-		}
+	r, err := req.latest()
+	if err != nil {
+		return "", err
 	}
-	return name, err
+	defer r.Close()
+	switch may := r.May(req.list); {
+	case may == todo.NoRight:
+		return "", problem.NoList(r.View, req.list)
+	case may < todo.Write:
+		return "", problem.Refusal(fsm.Forbidden)
+	case r.Version() < 3:
+		return "", problem.New(api.CodeVersion, "comments and attachments need cluster version 3: upgrade all nodes first")
+	}
+	return r.CommentAuthor(), nil
 }
 
 // sendNewComment adds a comment to the entry in the path, and answers with it. The result has only its number and its time.

@@ -27,7 +27,7 @@ func (req *request) addDefaultReminder(e *api.NewEntry) error {
 	if e.Time == "" || e.Date == "" || e.Remind != nil {
 		return nil
 	}
-	r, err := req.view(server.ReadOptions{Level: server.Stale})
+	r, err := req.latest()
 	if err != nil {
 		return err
 	}
@@ -44,12 +44,8 @@ func (req *request) asksDefaultReminder() bool {
 	if !req.prefers("default-reminder") {
 		return false
 	}
-	r, err := req.view(server.ReadOptions{Level: server.Stale})
-	if err != nil {
-		return false // the write reports it
-	}
-	defer r.Close()
-	return r.Version() >= 4
+	supported, _ := req.holds(func(r *server.Reading) bool { return r.Version() >= 4 }) // the write reports an error
+	return supported
 }
 
 // leavesReminders reports whether an operation is a patch that does not name the reminders.

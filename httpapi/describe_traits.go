@@ -12,7 +12,7 @@ import (
 var (
 	readCodes  = []api.Code{api.CodeNoLeader, api.CodeBehind, api.CodeOverloaded, api.CodeJoining, api.CodeStopping, api.CodeStalled, api.CodeTimeout}
 	writeCodes = []api.Code{api.CodeNoLeader, api.CodeOverloaded, api.CodeJoining, api.CodeStopping, api.CodeStalled, api.CodeClock, api.CodeTimeout,
-		api.CodeConflict, api.CodeVersion, api.CodeKeyReused, api.CodeKeysFull, api.CodeMailboxFull, api.CodeStorage}
+		api.CodeConflict, api.CodeVersion, api.CodeKeyReused, api.CodeKeysFull, api.CodeMailboxFull, api.CodeStorage, api.CodeBehind}
 	askCodes = []api.Code{api.CodeNoLeader, api.CodeOverloaded, api.CodeJoining, api.CodeStopping, api.CodeStalled, api.CodeTimeout}
 )
 

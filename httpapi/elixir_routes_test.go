@@ -85,6 +85,7 @@ func TestElixirRouteErrors(t *testing.T) {
 	w.do("GET", "/entries?list=bob&date=2018-12-19", "").line(503, "no leader").has("Retry-After", "1")
 	w.node.set(func(g *groupState) {
 		g.writeErr = &nodeerr.Error{Kind: nodeerr.Timeout, Outcome: nodeerr.Unknown, Detail: "not\nknown"}
+		g.readErr = nil
 	})
 	w.do("POST", "/add_entry?list=bob&date=2018-12-19&title=a", "").line(504, "not known")
 }

@@ -7,11 +7,11 @@ import (
 	"strings"
 	"time"
 
+	"todod/fsm"
 	"todod/httpapi/api"
 	"todod/httpapi/internal/problem"
 	"todod/httpapi/internal/wire"
 	"todod/server"
-	"todod/server/nodeerr"
 )
 
 // renameHint returns the hint for a write that was refused at rev, or "" if this node does not reach rev in time.
@@ -31,8 +31,11 @@ func (req *request) fail(err error) {
 	if write {
 		copied := *f
 		f = &copied
+		if isSignedOut(err) { // the same sentence, whether this node or Apply has noticed
+			f.Detail = problem.Refusal(fsm.SignedOut).Detail
+		}
 		if req.applied {
-			f.Outcome = nodeerr.Applied
+			f.MarkApplied()
 		}
 		f.AlignWithOutcome()
 	}

@@ -18,15 +18,14 @@ func (req *request) checkPerson() error {
 	if want == nil {
 		return nil
 	}
-	r, err := req.view(server.ReadOptions{Level: server.Stale})
-	if err != nil {
-		return err
-	}
-	defer r.Close()
-	if who, _ := r.Who(); len(want) != 1 || who.ID != want[0] {
+	meant, err := req.holds(func(r *server.Reading) bool {
+		who, _ := r.Who()
+		return len(want) == 1 && who.ID == want[0]
+	})
+	if err == nil && !meant {
 		return problem.New(api.CodeSignedOut, "this request was meant for another person: sign in as that person")
 	}
-	return nil
+	return err
 }
 
 // expectedLists returns the identities in the header Todod-Lists.

@@ -46,6 +46,7 @@ var quickWords = openapi.Words{
 
 // postQuick parses a typed line without adding a to-do.
 func postQuick(req *request, in *api.Quick) (out api.QuickResult, err error) {
+	req.staleOK = true
 	if in.Text == "" {
 		return out, &todo.Invalid{Field: "text", Reason: "must not be empty"}
 	}
@@ -123,7 +124,7 @@ func (req *request) readQuick(in *api.AddEntry) (cmd todo.Command, err error) {
 
 // typedZone returns the zone to store with a time that was typed in a zone. It is "" if the list has that zone or will take it.
 func (req *request) typedZone(zone *time.Location) (string, error) {
-	r, err := req.view(server.ReadOptions{Level: server.Linearizable}) // the list may just have been shared
+	r, err := req.latest() // the list may just have been shared
 	if err != nil {
 		return "", err
 	}

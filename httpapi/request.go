@@ -46,6 +46,8 @@ type request struct {
 	page      bool   // it has a page token
 	admin     bool   // the principal is an admin; known for routes that need a person
 	person    string // ID of the caller, on routes for a person or above
+	needs     right  // of its route
+	staleOK   bool   // the replica has every write from before the request, or the request decides no write
 	query     query
 	cut       bool                                                        // truncated response: abort the connection
 	choose    func(context.Context, *server.Reading, *todo.Command) error // sets the operations of a bulk change; nil for other requests

@@ -109,6 +109,7 @@ func (req *request) sessionOf(token *signin.PageToken, level server.Level) strin
 
 // authorize refuses a request whose principal may not use the route.
 func (req *request) authorize(needs right) error {
+	req.needs = needs
 	if needs < person { // the replica checks the right to each list, in the state that the request reads or changes
 		return nil
 	}
@@ -116,9 +117,9 @@ func (req *request) authorize(needs right) error {
 	defer cancel()
 	reads := req.r.Method == http.MethodGet || req.r.Method == http.MethodHead
 	socket := fromAdminSocket(req.r)
-	// A stale replica may lack the first account, or the end of a right. So a request that acts on the cluster, or returns the
-	// leader's data, is checked linearizably. Setup must work without a leader.
-	confirm := needs > allLists && (!reads || req.route == "/v1/registry")
+	// A stale replica may lack the first account, or the end of a right. So a request that acts on the cluster or on
+	// a person's settings, or returns the leader's data, is checked linearizably. Setup must work without a leader.
+	confirm := needs >= allLists && (!reads || req.route == "/v1/registry")
 	if socket && req.route == "/v1/cluster/setup" {
 		confirm = false
 	}
@@ -171,19 +172,69 @@ func (req *request) isAnonymous() bool {
 	return isSignedOut(err)
 }
 
-// open opens a view that is restricted to the data that the caller may read. If this replica does not know the session, open
+// checkSignedIn refuses a write of a caller who is not signed in, so that strangers add nothing to the log. Apply still decides,
+// because this replica may lack the end of a session.
+func (req *request) checkSignedIn(ctx context.Context) error {
+	if req.needs == anyone || req.needs >= person { // authorize has checked the latter
+		return nil
+	}
+	r, err := req.readAsCaller(ctx, server.ReadOptions{Level: server.Stale})
+	if err == nil {
+		r.Close()
+	}
+	return err
+}
+
+// readAsCaller opens a view that is restricted to the data that the caller may read. If this replica does not know the session, it
 // retries with a linearizable read, because the person may just have signed in at another node.
-func (req *request) open(ctx context.Context, opt server.ReadOptions) (*server.Reading, error) {
+func (req *request) readAsCaller(ctx context.Context, opt server.ReadOptions) (*server.Reading, error) {
 	opt.Principal = req.principal
 	r, err := req.s.node.Read(ctx, opt)
 	if isSignedOut(err) && req.principal != "" && req.principal != unknown && opt.Level != server.Linearizable {
 		opt.Level = server.Linearizable
-		r, err = req.s.node.Read(ctx, opt)
+		return req.s.node.Read(ctx, opt)
 	}
+	return r, err
+}
+
+// open is readAsCaller, and also records the use of the session.
+func (req *request) open(ctx context.Context, opt server.ReadOptions) (*server.Reading, error) {
+	r, err := req.readAsCaller(ctx, opt)
 	if err == nil && r.NeedsSeen() {
 		go req.s.note(fsm.Seen{}, req.principal)
 	}
 	return r, err
+}
+
+// latest opens a view that has every write that was acknowledged before the request. Use it for whatever decides a write and is
+// not checked by Apply. Only its first call in a request asks the leader.
+func (req *request) latest() (*server.Reading, error) {
+	level := server.Linearizable
+	if req.staleOK {
+		level = server.Stale
+	}
+	r, err := req.view(server.ReadOptions{Level: level})
+	req.staleOK = req.staleOK || err == nil
+	return r, err
+}
+
+// holds reports whether something is true in the caller's view. It asks the leader only if this replica says no.
+func (req *request) holds(is func(*server.Reading) bool) (bool, error) {
+	r, err := req.view(server.ReadOptions{Level: server.Stale})
+	if err != nil {
+		return false, err
+	}
+	yes := is(r)
+	r.Close()
+	if yes {
+		return true, nil
+	}
+
+	if r, err = req.latest(); err != nil {
+		return false, err
+	}
+	defer r.Close()
+	return is(r), nil
 }
 
 // view is open within the time limit of the request.

@@ -234,6 +234,9 @@ func (req *request) startSession(in fsm.SignIn, who fsm.Person) (out api.Session
 func (req *request) changeAccounts(cmd fsm.AccountCommand, principal string) (fsm.Result, error) {
 	ctx, cancel := req.bounded()
 	defer cancel()
+	if err := req.checkSignedIn(ctx); err != nil {
+		return fsm.Result{}, err
+	}
 	res, err := req.s.node.ChangeAccounts(ctx, cmd, principal)
 	if err == nil && res.Code != todo.OK {
 		return res, problem.Refused(&res, false)

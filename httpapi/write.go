@@ -3,18 +3,14 @@ package httpapi
 import (
 	"context"
 	"net/http"
-	"slices"
 	"strconv"
 	"strings"
-	"time"
 
 	"todod/fsm"
 	"todod/fsm/todo"
 	"todod/fsm/todo/due"
-	"todod/fsm/todo/propose"
 	"todod/httpapi/api"
 	"todod/httpapi/format"
-	"todod/httpapi/internal/dav"
 	"todod/httpapi/internal/problem"
 	"todod/server"
 )
@@ -44,7 +40,9 @@ func (req *request) write(cmd todo.Command) (res fsm.Result, err error) {
 		return res, err
 	}
 
-	req.setResultHeaders(&res)
+	if res.Code != fsm.SignedOut {
+		req.setResultHeaders(&res)
+	}
 	if res.Code != todo.OK {
 		err = req.explainRefusal(&cmd, &res)
 		return res, err
@@ -117,70 +115,14 @@ func (req *request) propose(ctx context.Context, cmd todo.Command, opt server.Wr
 		cmd.Zone = here.String()
 	}
 
-	if !editsEntries(&cmd) && req.choose == nil {
-		return req.s.node.Write(ctx, cmd, opt)
+	e := edits{req: req, asked: cmd, opt: opt, reader: reader, scope: scope}
+	if e.mayNeedPlan() {
+		return e.propose(ctx)
 	}
-	return req.proposeEdits(ctx, cmd, opt, reader, scope)
-}
-
-// proposeEdits computes the next dates of the repeating entries that a command completes, and then submits it. Only the request
-// has the client's time zone for that. It also adapts the calendar objects of edited entries. A stale read is enough for both.
-//
-// A bulk change needs a linearizable read, or it could miss acknowledged entries. So does a scope: Apply cannot tell that it was
-// ignored because this node did not know of the repeat yet.
-func (req *request) proposeEdits(ctx context.Context, cmd todo.Command, opt server.WriteOptions, reader *time.Location, scope format.Scope) (fsm.Result, error) {
-	cmd.Accounts = req.principal != ""
-	if err := propose.Check(&cmd); err != nil { // normalises list names to NFC for lookups
+	if err := req.checkSignedIn(ctx); err != nil {
 		return fsm.Result{}, err
 	}
-	ctx, cancel := context.WithTimeout(ctx, req.s.cfg.RequestTimeout)
-	defer cancel()
-
-	bulk := req.choose != nil
-	plan := propose.Edits
-	if scope == format.Series && (!bulk || req.byID) { // a bulk change keeps the rules, because nobody has looked at them
-		plan = propose.SeriesEdits
-	}
-	level := server.Stale
-	if bulk || scope != "" {
-		level = server.Linearizable
-	}
-
-	var ops []todo.Op // of the last attempt
-	work := func(r *server.Reading) (todo.Command, server.WriteOptions, error) {
-		worked := cmd
-		worked.Ops = slices.Clone(cmd.Ops)
-		if scope != "" && r.Version() < 2 {
-			return worked, opt, problem.New(api.CodeVersion, "scope needs cluster version 2: upgrade all nodes first")
-		}
-		if bulk {
-			if err := req.choose(ctx, r, &worked); err != nil {
-				return worked, opt, err
-			}
-		}
-		ops = worked.Ops
-		err := plan(&worked, r, req.s.cfg.Now(), reader, dav.Editor(r, false, scope))
-		return worked, opt, err
-	}
-	again := func(res *fsm.Result) bool {
-		// Do not retry an operation that is pinned to a rev.
-		return res.Code == todo.Outdated && (bulk || cmd.Ops[res.At].At == 0)
-	}
-	res, err := server.Propose(ctx, req.s.node, server.Proposal{Level: level, Principal: req.principal, Work: work, Again: again})
-	if err != nil || res.Code != todo.OK {
-		return res, err
-	}
-
-	if scope != "" {
-		req.awaitRev(ctx, res.Rev) // the next edit at this node must see the moved occurrence
-	}
-	if slices.ContainsFunc(ops, func(op todo.Op) bool { return op.MayComplete() }) {
-		req.noteEndedSeries(res.Items)
-	}
-	if len(ops) == len(res.Items) {
-		req.noteRules(ops, res.Items, scope, reader)
-	}
-	return res, nil
+	return req.s.node.Write(ctx, cmd, opt)
 }
 
 // noteEndedSeries warns in the Todod-Note header if a completion has ended a series of a CalDAV client. It names the first.
@@ -194,21 +136,9 @@ func (req *request) noteEndedSeries(items []todo.Item) {
 	}
 }
 
-// editsEntries reports whether a command changes fields of a to-do that exists.
-func editsEntries(cmd *todo.Command) bool {
-	return slices.ContainsFunc(cmd.Ops, func(op todo.Op) bool { return op.Kind == todo.Put || op.Kind == todo.Patch })
-}
-
-// awaitRev waits until the local replica has a rev, or the context ends.
-func (req *request) awaitRev(ctx context.Context, rev uint64) {
-	if r, err := req.s.node.Read(ctx, server.ReadOptions{Level: server.Stale, MinRev: rev, Principal: req.principal}); err == nil {
-		r.Close()
-	}
-}
-
-// listHere returns the list in the path from the local replica, and the caller's right to it.
+// listHere returns the list in the path and the caller's right to it, for a write that depends on them.
 func (req *request) listHere() (l todo.List, may todo.Right, err error) {
-	r, err := req.view(server.ReadOptions{Level: server.Stale})
+	r, err := req.latest()
 	if err == nil {
 		l, _ = r.List(req.list)
 		may = r.May(req.list)

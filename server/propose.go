@@ -2,9 +2,12 @@ package server
 
 import (
 	"context"
+	"time"
 
 	"todod/fsm"
 	"todod/fsm/todo"
+	"todod/server/internal/tick"
+	"todod/server/nodeerr"
 )
 
 // MaxTries is how many times Propose builds a command. Each conflict means that another writer has made progress.
@@ -18,30 +21,73 @@ type ReadWriter interface {
 
 // Proposal is a command that depends on the stored state.
 type Proposal struct {
-	Level     Level                                              // of the view that Work gets
+	Level     Level                                              // of the first view that Work gets
 	Principal string                                             // the reader of that view
 	Work      func(*Reading) (todo.Command, WriteOptions, error) // builds the command; an empty command is not written
 	Again     func(*fsm.Result) bool                             // reports whether a concurrent change caused a refusal
 }
 
 // Propose builds a command from a view of the replica and writes it. If a concurrent change causes a refusal, it retries with a
-// view that includes that change, up to MaxTries attempts. The context should have a deadline that bounds all attempts.
+// linearizable view, up to MaxTries attempts. The context should have a deadline that bounds all attempts.
+//
+// What Work builds from a stale view is a guess, which only Apply may refuse. If Work fails there or builds nothing, or if the
+// replica does not know the principal, Propose starts again with a linearizable view.
 func Propose(ctx context.Context, n ReadWriter, p Proposal) (fsm.Result, error) {
-	seen := uint64(0)
+	read := ReadOptions{Level: p.Level, Principal: p.Principal}
 	for try := 1; ; try++ {
-		r, err := n.Read(ctx, ReadOptions{Level: p.Level, MinRev: seen, Principal: p.Principal})
-		if err != nil {
-			return fsm.Result{}, err
-		}
-		cmd, opt, err := p.Work(r)
-		r.Close()
-		if err != nil || len(cmd.Ops) == 0 && cmd.Choice == "" {
+		cmd, opt, err := p.build(ctx, n, read)
+		if err != nil || isEmpty(&cmd) {
 			return fsm.Result{Code: todo.OK}, err
 		}
 		res, err := n.Write(ctx, cmd, opt)
 		if err != nil || res.Code == todo.OK || try == MaxTries || !p.Again(&res) {
 			return res, err
 		}
-		seen = res.Rev
+		read.Level, read.MinRev = Linearizable, res.Rev
 	}
 }
+
+// build returns the command for one attempt.
+func (p *Proposal) build(ctx context.Context, n ReadWriter, read ReadOptions) (todo.Command, WriteOptions, error) {
+	if read.Level == Stale {
+		r, err := n.Read(ctx, read)
+		if err == nil {
+			if cmd, opt, err := p.work(r); err == nil && !isEmpty(&cmd) {
+				return cmd, opt, nil
+			}
+		} else if nodeerr.As(err).Kind != nodeerr.SignedOut || p.Principal == "" {
+			return todo.Command{}, WriteOptions{}, err
+		}
+		read.Level = Linearizable
+	}
+
+	r, err := n.Read(ctx, read)
+	for p.waitsForLeader(ctx, err) {
+		r, err = n.Read(ctx, read)
+	}
+	if err != nil {
+		return todo.Command{}, WriteOptions{}, err
+	}
+	return p.work(r)
+}
+
+// work calls Work and closes the view.
+func (p *Proposal) work(r *Reading) (todo.Command, WriteOptions, error) {
+	defer r.Close()
+	return p.Work(r)
+}
+
+// leaderPause is the pause between two reads that found no leader.
+const leaderPause = 20 * time.Millisecond
+
+// waitsForLeader pauses and reports true if a failed read is to be tried again. A read gives up on an election sooner than a
+// write, and a proposal that asked for no leader must wait as long as its write would.
+func (p *Proposal) waitsForLeader(ctx context.Context, err error) bool {
+	if err == nil || p.Level != Stale || nodeerr.As(err).Kind != nodeerr.NoLeader {
+		return false
+	}
+	_, bounded := ctx.Deadline()
+	return bounded && tick.Wait(ctx, leaderPause)
+}
+
+func isEmpty(cmd *todo.Command) bool { return len(cmd.Ops) == 0 && cmd.Choice == "" }

@@ -94,8 +94,17 @@ func invalidField(inv *todo.Invalid) *Error {
 	return f
 }
 
+// MarkApplied records that the write took effect before the error. A sentence that asks to try again is replaced, except that of an
+// import, which does go on when it is sent again.
+func (f *Error) MarkApplied() {
+	f.Outcome = nodeerr.Applied
+	if api.Statuses[f.Code] == http.StatusServiceUnavailable && f.Report == nil {
+		f.Detail = "the change was applied, but this node cannot read the result now: read it later, or at another node"
+	}
+}
+
 // AlignWithOutcome makes the code consistent with the outcome of a write. 504 means that the outcome is unknown. 429 and 503 mean that
-// nothing was applied.
+// it is known.
 func (f *Error) AlignWithOutcome() {
 	status := api.Statuses[f.Code]
 	busy := status == http.StatusServiceUnavailable || status == http.StatusTooManyRequests
