@@ -31,6 +31,9 @@ type testNode struct {
 	index uint64
 	now   int64 // leader time in Unix ms; each write adds 1
 
+	stopped bool            // writes leave now as it is
+	logged  func(*raft.Log) // is called with each entry before it is applied; optional
+
 	signIns attempts.Table
 	groupState
 	events chan struct{} // closed and replaced when an event is added
@@ -92,13 +95,18 @@ func (n *testNode) state() groupState {
 // apply applies a log entry and returns the result of its first command.
 func (n *testNode) apply(cmds ...*fsm.Command) fsm.Result {
 	n.index++
-	n.now++
+	if !n.stopped {
+		n.now++
+	}
 	for _, c := range cmds {
 		n.replica.Stamp(c)
 	}
 	data := fsm.EncodeLogEntry(fsm.EntryHeader{Time: n.now}, cmds)
-	out := n.replica.Apply(&raft.Log{Index: n.index, Term: 1, Type: raft.LogCommand, Data: data})
-	return out.([]fsm.Result)[0]
+	entry := &raft.Log{Index: n.index, Term: 1, Type: raft.LogCommand, Data: data}
+	if n.logged != nil {
+		n.logged(entry)
+	}
+	return n.replica.Apply(entry).([]fsm.Result)[0]
 }
 
 func (n *testNode) Write(ctx context.Context, cmd todo.Command, opt server.WriteOptions) (fsm.Result, error) {

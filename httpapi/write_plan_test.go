@@ -1,0 +1,233 @@
+package httpapi
+
+import (
+	"context"
+	"fmt"
+	"math/rand/v2"
+	"reflect"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"todod/fsm"
+	"todod/fsm/todo"
+	"todod/fsm/todo/propose"
+	"todod/httpapi/api"
+	"todod/httpapi/internal/dav"
+	"todod/server"
+	"todod/server/nodeerr"
+)
+
+// storeEveryKind stores to-dos from which a plan can follow, and returns their keys. Each is due on 2018-12-17 in the list bob.
+func storeEveryKind(w *world) []string {
+	for key, fields := range map[string]string{
+		"plain":     `"x":{"mine":1}`,
+		"done":      `"done":true`,
+		"weekly":    `"repeat":"FREQ=WEEKLY","start":"2018-12-15","remind":["-P1D"]`,
+		"afterdone": `"repeat":"FREQ=DAILY","repeat_from":"done","time":"09:00","tz":"Asia/Tokyo"`,
+		"postponed": `"repeat":"FREQ=WEEKLY"`,
+	} {
+		w.do("PUT", "/v1/lists/bob/keys/"+key, `{"title":"Rent","date":"2018-12-17",`+fields+`}`).want(201, "")
+	}
+	w.do("PATCH", "/v1/lists/bob/keys/postponed?scope=occurrence", `{"date":"2018-12-21"}`).want(200, "")
+	for key, line := range map[string]string{"phone": "X-APP:a", "hourly": "RRULE:FREQ=HOURLY", "series": "RRULE:FREQ=MONTHLY"} {
+		object := vtodo("UID:"+key, "SUMMARY:Rent", "DTSTART:20181217T080000", "DUE:20181217T090000", line)
+		w.do("PUT", "/dav/me/bob/"+key+".ics", object, calendarType).want(201, "")
+	}
+	return []string{"plain", "done", "weekly", "afterdone", "postponed", "phone", "hourly", "series", "missing"}
+}
+
+// drawEdit returns a put or a patch. It may give a value to any row of FieldTable that has a text.
+func drawEdit(rnd *rand.Rand, keys []string) todo.Op {
+	samples := map[string][]string{
+		"time": {"09:00", "18:30"}, "tz": {"Europe/Berlin"}, "start": {"2018-12-15"}, "uid": {""}, "file": {""}, "above": {""},
+		"repeat": {"", "", "FREQ=WEEKLY"}, "x": {"", "", `{"mine":2}`, `{"dtstart":"08:00"}`},
+	}
+	op := todo.Op{Kind: todo.Put, List: "bob", Key: keys[rnd.IntN(len(keys))]}
+	dates := []string{"", "2018-12-17", "2018-12-21", "2019-01-31"}
+	op.Fields = todo.Fields{Title: "Loan", Date: dates[rnd.IntN(len(dates))], Done: rnd.IntN(2) == 0}
+	var more todo.More
+	for _, f := range todo.FieldTable {
+		text, ok := f.Of(&more).(*string)
+		if !ok || f.DAV || rnd.IntN(3) > 0 {
+			continue
+		}
+		*text = "ann"
+		if values := samples[f.Name]; values != nil {
+			*text = values[rnd.IntN(len(values))]
+		}
+		op.Fields.Set |= f.Set & todo.KeptFields
+	}
+	if rnd.IntN(3) == 0 {
+		more.Remind = []string{"-PT15M"}
+	}
+	op.Fields.More = more.Normalized()
+	if rnd.IntN(8) == 0 {
+		op.Kind, op.Fields.Set = todo.Patch, todo.FieldDone|todo.FieldDate
+	}
+	return op
+}
+
+// The planner would change nothing in any command that skips it, whatever is stored.
+func TestSkippedPlanChangesNothing(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t, withNodeClock)
+	keys := storeEveryKind(w)
+	r, err := w.node.Read(t.Context(), server.ReadOptions{Level: server.Stale})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer r.Close()
+
+	rnd := rand.New(rand.NewPCG(1, 2))
+	skipped, planned := 0, 0
+	for range 3000 {
+		e := edits{req: &request{}}
+		for range 1 + rnd.IntN(3) {
+			e.asked.Ops = append(e.asked.Ops, drawEdit(rnd, keys))
+		}
+		if propose.Check(&e.asked) != nil {
+			continue
+		}
+		cmd := e.asked
+		cmd.Ops = slices.Clone(cmd.Ops)
+		err := propose.Edits(&cmd, r, w.srv.cfg.Now(), time.UTC, dav.Editor(r, false, ""))
+		changed := err != nil || !reflect.DeepEqual(cmd, e.asked)
+		switch {
+		case !e.mayNeedPlan() && changed:
+			t.Fatalf("the plan is skipped for\n%+v\nbut it is\n%+v, %v", e.asked, cmd, err)
+		case !e.mayNeedPlan():
+			skipped++
+		case changed:
+			planned++
+		}
+	}
+	if skipped < 200 || planned < 100 {
+		t.Errorf("only %d commands skipped the plan, and %d had one", skipped, planned)
+	}
+}
+
+// countingNode counts the reads that ask the leader, and the writes.
+type countingNode struct {
+	*testNode
+	confirmed, proposed int
+}
+
+func (n *countingNode) Read(ctx context.Context, opt server.ReadOptions) (*server.Reading, error) {
+	if opt.Level != server.Stale {
+		n.confirmed++
+	}
+	return n.testNode.Read(ctx, opt)
+}
+
+func (n *countingNode) Write(ctx context.Context, cmd todo.Command, opt server.WriteOptions) (fsm.Result, error) {
+	n.proposed++
+	return n.testNode.Write(ctx, cmd, opt)
+}
+
+// Only an edit that needs a plan asks the leader first, and a right guess takes one log entry.
+func TestRoundTripsOfEdits(t *testing.T) {
+	t.Parallel()
+	j, w := newJudge(t), newWorld(t, withNodeClock)
+	storeEveryKind(w)
+	for _, c := range []struct {
+		method, key, body string
+		confirmed         int
+	}{
+		{"PUT", "phone", `{"title":"Loan"}`, 0},
+		{"PUT", "plain", `{"title":"Loan","x":{"mine":2}}`, 0},
+		{"PATCH", "plain", `{"done":true}`, 0},
+		{"PATCH", "weekly", `{"title":"Loan"}`, 0},
+		{"PATCH", "missing?create=true", `{"title":"Loan"}`, 0},
+		{"PATCH", "weekly", `{"done":true}`, 1},
+		{"PATCH", "postponed", `{"x":{"mine":2}}`, 1},
+	} {
+		n := &countingNode{testNode: w.node}
+		got := j.send(n, &scene{}, ask(c.method, "/v1/lists/bob/keys/"+c.key, c.body))
+		if got.Code >= 400 || n.confirmed != c.confirmed || n.proposed != 1 {
+			t.Errorf("%+v: status %d after %d linearizable reads and %d writes", c, got.Code, n.confirmed, n.proposed)
+		}
+	}
+}
+
+// A batch that ticks a repeat which it has restored, added or moved itself either applies or gets 400. No retry could help it.
+func TestBatchTicksItsOwnRepeat(t *testing.T) {
+	t.Parallel()
+	const (
+		addRepeat = `{"op":"add","list":"bob","title":"Tax","date":"2018-12-19","repeat":"FREQ=WEEKLY"}`
+		drop      = `{"op":"delete","list":"bob","id":1}`
+		restore   = `{"op":"restore","list":"bob","id":1}`
+		move      = `{"op":"move","list":"bob","id":1,"to":"eve"}`
+	)
+	tick := func(list, name string) string {
+		return fmt.Sprintf(`{"op":"patch","list":%q,%s,"done":true}`, list, name)
+	}
+	for name, c := range map[string]struct {
+		deleted  bool
+		commands []string
+		refused  string // the field, if it is refused
+	}{
+		"restored, by key":         {true, []string{restore, tick("bob", `"key":"rent"`)}, ""},
+		"restored, by id":          {true, []string{restore, tick("bob", `"id":1`)}, ""},
+		"a restored subtask":       {true, []string{restore, tick("bob", `"key":"bins"`)}, ""},
+		"deleted and restored":     {false, []string{drop, restore, tick("bob", `"key":"rent"`)}, ""},
+		"its subtask, likewise":    {false, []string{drop, restore, tick("bob", `"key":"bins"`)}, ""},
+		"moved, by key":            {false, []string{move, tick("eve", `"key":"rent"`)}, ""},
+		"added, by id_of":          {false, []string{addRepeat, tick("bob", `"id_of":0`)}, ""},
+		"a moved subtask":          {false, []string{move, tick("eve", `"key":"bins"`)}, "key"},
+		"added, by a predicted id": {false, []string{addRepeat, tick("bob", `"id":3`)}, "id"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			w := newWorld(t, withNodeClock)
+			w.do("PUT", "/v1/lists/bob/keys/rent", `{"title":"Rent","date":"2018-12-19","repeat":"FREQ=WEEKLY"}`).want(201, "")
+			w.do("PUT", "/v1/lists/bob/keys/bins", `{"title":"Bins","date":"2018-12-19","repeat":"FREQ=WEEKLY","parent":1}`).want(201, "")
+			if c.deleted {
+				w.do("DELETE", "/v1/lists/bob/keys/rent", "").want(204, "")
+			}
+
+			a := w.do("POST", "/v1/batch", `{"commands":[`+strings.Join(c.commands, ",")+`]}`)
+			if c.refused != "" {
+				a.problem(api.CodeInvalid, api.NotApplied, "commands[1]."+c.refused, "later request")
+				return
+			}
+			var out api.BatchResult
+			a.want(200, "").decode(&out)
+			if e := out.Results[len(c.commands)-1].Entry; e.Done || e.Date != "2018-12-26" {
+				t.Errorf("the ticked to-do is %+v, want it open on 2018-12-26", e)
+			}
+		})
+	}
+}
+
+// A batch that another request disturbs is planned again, and is not taken for one that can never apply.
+func TestDisturbedBatchIsPlannedAgain(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t, withNodeClock)
+	w.do("PUT", "/v1/lists/bob/keys/rent", `{"title":"Rent","date":"2018-12-19","repeat":"FREQ=WEEKLY"}`).want(201, "")
+	w.node.set(func(g *groupState) {
+		g.beforeWrite = func() {
+			w.batch(todo.Op{Kind: todo.Patch, List: "bob", ID: 1, Fields: todo.Fields{Set: todo.FieldDate, Date: "2018-12-20"}})
+		}
+	})
+	w.do("POST", "/v1/batch", `{"commands":[{"op":"patch","list":"bob","key":"rent","title":"Loan"},
+		{"op":"patch","list":"bob","key":"rent","done":true}]}`).want(200, "")
+	if e := w.entry("/v1/lists/bob/entries/1"); e.Title != "Loan" || e.Date != "2018-12-27" {
+		t.Errorf("got %+v, want Loan on 2018-12-27", e)
+	}
+}
+
+// An error after the write took effect does not ask to send it again.
+func TestErrorAfterTheWriteSaysSo(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t)
+	w.add("bob", "Rent", "")
+	behind := nodeerr.Refuse(nodeerr.Behind, "this node is behind: try again")
+	w.node.set(func(g *groupState) {
+		g.beforeWrite = func() { w.node.set(func(g *groupState) { g.readErr = behind }) }
+	})
+	a := w.do("PATCH", "/v1/lists/bob", `{"title":"Home"}`).problem(api.CodeBehind, api.Applied, "was applied")
+	if strings.Contains(a.body, "try again") {
+		t.Errorf("the answer is %s", a.body)
+	}
+}
