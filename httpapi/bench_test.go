@@ -70,6 +70,10 @@ func BenchmarkPostEntry(b *testing.B) {
 	benchmark(b, "POST", "/v1/lists/bob/entries", "application/json", `{"title":"Dentist, and then the shopping","date":"2018-12-19"}`, 201)
 }
 
+func BenchmarkPutKey(b *testing.B) {
+	benchmark(b, "PUT", "/v1/lists/bob/keys/gh-12", "application/json", `{"title":"Dentist, and then the shopping"}`, 200)
+}
+
 func BenchmarkPatchEntry(b *testing.B) {
 	benchmark(b, "PATCH", "/v1/lists/bob/entries/1", "application/json", `{"title":"Dentist, and then the shopping","date":"2018-12-20"}`, 200)
 }

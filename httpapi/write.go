@@ -115,14 +115,19 @@ func (req *request) propose(ctx context.Context, cmd todo.Command, opt server.Wr
 		cmd.Zone = here.String()
 	}
 
-	e := edits{req: req, asked: cmd, opt: opt, reader: reader, scope: scope}
+	return req.proposeEdits(ctx, edits{req: req, asked: cmd, opt: opt, reader: reader, scope: scope})
+}
+
+// proposeEdits submits a command, with a plan if the stored to-dos can matter for it. Otherwise it reads only the credentials.
+func (req *request) proposeEdits(ctx context.Context, e edits) (fsm.Result, error) {
 	if e.mayNeedPlan() {
-		return e.propose(ctx)
+		planned := e // only this copy moves to the heap
+		return planned.propose(ctx)
 	}
 	if err := req.checkSignedIn(ctx); err != nil {
 		return fsm.Result{}, err
 	}
-	return req.s.node.Write(ctx, cmd, opt)
+	return req.s.node.Write(ctx, e.asked, e.opt)
 }
 
 // noteEndedSeries warns in the Todod-Note header if a completion has ended a series of a CalDAV client. It names the first.
