@@ -127,6 +127,7 @@ func TestSameAnswerAtEveryNode(t *testing.T) {
 	j := newJudge(t)
 	base := newScene(t, j)
 	succeeded := map[string]bool{}
+	left := 0 // pairs that -run leaves out
 	for _, first := range firstWrites {
 		s := base.after(t, j, first)
 		for _, r := range writingRoutes() {
@@ -134,7 +135,9 @@ func TestSameAnswerAtEveryNode(t *testing.T) {
 				continue
 			}
 			for _, c := range secondRequests(&r) {
+				left++
 				t.Run(first.name+"/"+r.id, func(t *testing.T) {
+					left--
 					status := j.compare(t, s, c)
 					succeeded[r.id] = succeeded[r.id] || status < 400
 				})
@@ -143,7 +146,7 @@ func TestSameAnswerAtEveryNode(t *testing.T) {
 	}
 
 	for id, ok := range succeeded {
-		if ok == (alwaysRefused[id] != "") {
+		if left == 0 && ok == (alwaysRefused[id] != "") {
 			t.Errorf("%s must either succeed with a request in ownRequests, or have a reason in alwaysRefused", id)
 		}
 	}
