@@ -58,20 +58,27 @@ func (c *Client) RaftLog(ctx context.Context, from uint64, limit int) (out RaftL
 		query.Set("from", strconv.FormatUint(from, 10))
 	}
 	page(query, limit, "")
-
-	ctx, cancel := c.bounded(ctx)
-	defer cancel()
-	r := call{method: http.MethodGet, path: "/v1/cluster/log", query: query}
-	if _, err := c.try(ctx, c.nodes[c.prefer.Load()], r, nil, &out); err != nil {
-		err.Outcome = NotApplied // a read changes nothing
-		return RaftLog{}, err
-	}
-	return out, nil
+	err = c.askOnce(ctx, call{method: http.MethodGet, path: "/v1/cluster/log", query: query}, &out)
+	return out, err
 }
 
 // TakeSnapshot makes a node take a snapshot and cut its log to one entry. Only admins may do that. Use it with a client of one
-// node. It fails with CodeConflict while a member catches up from that log.
+// node. It does not retry, and fails with CodeConflict while a member catches up from that log.
 func (c *Client) TakeSnapshot(ctx context.Context) (out Snapshot, err error) {
-	err = c.post(ctx, "/v1/cluster/snapshot", nil, &out)
+	err = c.askOnce(ctx, call{method: http.MethodPost, path: "/v1/cluster/snapshot"}, &out)
 	return out, err
+}
+
+// askOnce sends a call without a body to one node. No other node could answer in its place.
+func (c *Client) askOnce(ctx context.Context, r call, out any) error {
+	ctx, cancel := c.bounded(ctx)
+	defer cancel()
+	_, err := c.try(ctx, c.nodes[c.prefer.Load()], r, nil, out)
+	if err == nil {
+		return nil
+	}
+	if r.method == http.MethodGet {
+		err.Outcome = NotApplied // a read changes nothing
+	}
+	return err
 }
