@@ -39,6 +39,7 @@ type serveFlags struct {
 	proxies    []string
 	given      func(name string) bool // reports whether the user set a flag
 	chosen     map[string]string      // flags that 'todod setup' chose
+	opened     func(*server.Node)     // runs beside the node once it serves; optional
 	logLevel   string
 	logFormat  string
 }

@@ -11,6 +11,7 @@ import (
 
 	"todod/cmd/internal/cli"
 	"todod/cmd/todod/internal/bench"
+	"todod/cmd/todod/internal/demo"
 	"todod/httpapi/api"
 )
 
@@ -43,8 +44,8 @@ unreachable (try again later), 6 not allowed.`,
 	cli.AddGroup(root, "Back up and restore", backupCommand(env), restoreCommand(), verifyCommand(), dismissCommand())
 	cli.AddGroup(root, "Change the members", membersCommand(env), removeCommand(env), leaveCommand(), promoteCommand(env), transferCommand(env), secretCommand())
 	cli.AddGroup(root, "Investigate and repair", auditCommand(), eventsCommand(), logCommand(), snapshotCommand(), clockCommand(), recoverCommand(), resetCommand())
-	cli.AddGroup(root, "Try it out", bench.DemoCommand(env), bench.Command())
-	root.AddCommand(checkAddressCommand())
+	cli.AddGroup(root, "Try it out", demo.Command(env), bench.Command())
+	root.AddCommand(checkAddressCommand(), labNodeCommand())
 	return root
 }
 

@@ -27,8 +27,10 @@ const (
 	drainTimeout    = 10 * time.Second
 )
 
-func serveCommand() *cobra.Command {
-	var f serveFlags
+func serveCommand() *cobra.Command { return serveWith(new(serveFlags)) }
+
+// serveWith returns todod serve, which keeps its flags in f.
+func serveWith(f *serveFlags) *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "serve", Short: "run a node",
 		Long: `serve runs a node. With an empty data folder it creates a cluster of one, unless --join or
@@ -77,7 +79,7 @@ refused, 74 the disk failed, stalled or is full, 78 a log entry is damaged or of
 			out.flush()
 			os.Exit(why.Code)
 		}
-		err = serve(cmd.Context(), &f, log, cli.Terminal(cmd.ErrOrStderr()))
+		err = serve(cmd.Context(), f, log, cli.Terminal(cmd.ErrOrStderr()))
 		if err == errRestart {
 			out.flush()
 			return reexec()
@@ -142,6 +144,9 @@ func serve(ctx context.Context, f *serveFlags, log *slog.Logger, terminal bool) 
 	log.Info("serving", "node", node.ID(), "http", ports.http.Addr().String(), "version", cfg.Version)
 	notifySystemd("READY=1")
 	go feedWatchdog(node)
+	if f.opened != nil {
+		go f.opened(node)
+	}
 
 	select {
 	case <-node.Done():

@@ -1,4 +1,4 @@
-// Package bench has the commands todod bench and todod demo. Both put load on real nodes and count what was stored.
+// Package bench has the command todod bench, which puts load on real nodes and counts what was stored. The demo uses its load too.
 // Its benchmarks measure real nodes too.
 package bench
 
@@ -269,10 +269,13 @@ func (b *bench) prepare(ctx context.Context) (lists int, err error) {
 	return lists, nil
 }
 
+// deleteTimeout is how long the deletion of the lists may take.
+const deleteTimeout = 30 * time.Second
+
 // deleteLists purges the lists of the run. It is needed only with --server.
 func (b *bench) deleteLists(lists int) error {
 	for i := range lists {
-		ctx, cancel := context.WithTimeout(context.Background(), stepTimeout)
+		ctx, cancel := context.WithTimeout(context.Background(), deleteTimeout)
 		_, err := b.all.PurgeList(ctx, b.load.prefix+strconv.Itoa(i), api.WriteOptions{})
 		cancel()
 		if err != nil {

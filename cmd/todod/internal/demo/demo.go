@@ -1,4 +1,6 @@
-package bench
+// Package demo has todod demo, which kills the leader of three real nodes under load, and its lab, in which a student kills
+// nodes, cuts the network and reads the logs.
+package demo
 
 import (
 	"context"
@@ -16,18 +18,20 @@ import (
 
 	"todod/cmd/internal/cli"
 	"todod/cmd/localnode"
+	"todod/cmd/todod/internal/bench"
 	"todod/httpapi/api"
 )
 
 const (
 	stepTimeout = 30 * time.Second // how long one step of the demo may take
+	demoPrefix  = "demo-"          // of the lists
 	demoConns   = 12
 	demoRate    = 1000 // writes per second; low enough to keep running while the user reads
 )
 
-// DemoCommand returns todod demo. env looks up an environment variable.
-func DemoCommand(env func(string) string) *cobra.Command {
-	var noPause, web bool
+// Command returns todod demo. env looks up an environment variable.
+func Command(env func(string) string) *cobra.Command {
+	var noPause, web, lab bool
 	cmd := &cobra.Command{
 		Use: "demo", Short: "kill the leader of three nodes under load, and count what is left",
 		Long: `demo starts three nodes on this machine, adds to-dos through all of them and kills the leader
@@ -38,16 +42,24 @@ compares what was acknowledged with what each node has stored. It exits with 0 o
 At a terminal it waits for Enter between the steps. Ctrl-C stops the nodes and deletes their files.
 
 With --web it prints the address of the web page's cluster screen, and writes at a lower rate. The cluster
-keeps running after the last step. Kill any node then, and watch: it starts again a few seconds later.`,
-		Example: "  todod demo\n  todod demo --no-pause\n  todod demo --web",
+keeps running after the last step. Kill any node then, and watch: it starts again a few seconds later.
+
+With --lab it starts three nodes without load, and reads commands: put a key, kill a node, cut one off, and
+print the Raft logs side by side. Each answer says what Raft did. Type help there. With --web too, it also
+prints the address of a page with the logs and a button for each command.`,
+		Example: "  todod demo\n  todod demo --no-pause\n  todod demo --web\n  todod demo --lab\n  todod demo --lab --web",
 		Args:    cobra.NoArgs, ValidArgsFunction: cobra.NoFileCompletions,
 	}
 	cmd.Flags().BoolVar(&noPause, "no-pause", false, "do not wait for Enter")
 	cmd.Flags().BoolVar(&web, "web", false, "print the address of the cluster screen, and keep running until Ctrl-C")
+	cmd.Flags().BoolVar(&lab, "lab", false, "run a Raft lab that reads commands; with --web, also serve its page")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		// A closed terminal or pipe ends the demo as Ctrl-C does, so that it can clean up.
 		ctx, stop := signal.NotifyContext(cmd.Context(), syscall.SIGHUP, syscall.SIGPIPE)
 		defer stop()
+		if lab {
+			return runLab(ctx, cmd.InOrStdin(), cmd.OutOrStdout(), web)
+		}
 		d := &demo{web: web, out: cmd.OutOrStdout(), paint: cli.Paint(cmd.OutOrStdout(), env), drawn: cli.Terminal(cmd.OutOrStdout())}
 		if d.drawn && !noPause && cli.Terminal(cmd.InOrStdin()) {
 			d.enter = cmd.InOrStdin()
@@ -65,7 +77,8 @@ type demo struct {
 	enter  io.Reader // read for Enter between steps; nil disables the pauses
 	nodes  []*localnode.Node
 	all    *api.Client // a client for all nodes
-	load   *load
+	rate   float64     // of the load
+	load   *bench.Writes
 	silent *localnode.Node // the node that is stopped by SIGSTOP, if any
 }
 
@@ -119,17 +132,18 @@ func (d *demo) start(ctx context.Context, dir string) error {
 	if d.nodes, err = localnode.StartCluster(ctx, program, dir, 3); err != nil {
 		return err
 	}
-	d.load = &load{prefix: "demo-", lists: 10, percent: 100, size: 20, rate: demoRate, keys: true}
+	d.rate = demoRate
+	var addrs []string
 	for _, n := range d.nodes {
 		d.linef("%s is process %d, http %s", n.ID, n.PID(), n.HTTP)
-		d.load.nodes = append(d.load.nodes, n.HTTP)
+		addrs = append(addrs, n.HTTP)
 	}
-	if d.all, err = api.NewClient(d.load.nodes, api.Options{}); err != nil {
+	if d.all, err = api.NewClient(addrs, api.Options{}); err != nil {
 		return err
 	}
 	d.draw(ctx)
 	if d.web {
-		d.load.rate = webRate
+		d.rate = webRate
 		return d.printScreen(ctx)
 	}
 	return nil
@@ -155,8 +169,9 @@ func (d *demo) write(ctx context.Context) error {
 
 // show starts the load and prints where the list processes live.
 func (d *demo) show(ctx context.Context) error {
-	d.title(fmt.Sprintf("A load: up to %.0f writes a second, through all three nodes", d.load.rate))
-	d.load.start(context.WithoutCancel(ctx), demoConns) // it continues in the next steps
+	d.title(fmt.Sprintf("A load: up to %.0f writes a second, through all three nodes", d.rate))
+	ongoing := context.WithoutCancel(ctx) // the load continues in the next steps
+	d.load = bench.StartWrites(ongoing, d.all.Addrs(), demoPrefix, d.rate, demoConns, true)
 	cli.Sleep(ctx, time.Second)
 	d.draw(ctx)
 	return d.processes(ctx)
@@ -171,7 +186,7 @@ func (d *demo) processes(ctx context.Context) error {
 	for _, p := range reg.Processes {
 		d.linef("  %-8s handled %d", cli.Safe(p.List), p.Handled)
 	}
-	d.linef("acknowledged so far: %d", d.load.acknowledged())
+	d.linef("acknowledged so far: %d", d.load.Acknowledged())
 	return nil
 }
 
@@ -182,7 +197,7 @@ func (d *demo) killLeader(ctx context.Context) error {
 		return err
 	}
 	d.title("kill -9 of the leader, " + old.ID)
-	at := time.Since(d.load.begin)
+	at := d.load.Elapsed()
 	old.Kill()
 	if err := d.showFailover(ctx, old, at); err != nil {
 		return err
@@ -197,7 +212,7 @@ func (d *demo) silenceLeader(ctx context.Context) error {
 		return err
 	}
 	d.title("The leader, " + old.ID + ", falls silent: kill -STOP")
-	at := time.Since(d.load.begin)
+	at := d.load.Elapsed()
 	d.silent = old
 	old.Signal(syscall.SIGSTOP)
 	if err := d.showFailover(ctx, old, at); err != nil {
@@ -222,7 +237,7 @@ func (d *demo) showFailover(ctx context.Context, old *localnode.Node, at time.Du
 		return err
 	}
 	cli.Sleep(ctx, 1500*time.Millisecond)
-	pause := d.load.longestPause(at, time.Since(d.load.begin))
+	pause := d.load.LongestPause(at)
 	d.linef("%s leads now; for %s no write was acknowledged", d.paint("1;32", next.ID), d.paint("1", fmt.Sprintf("%d ms", pause.Milliseconds())))
 	d.draw(ctx)
 	return nil
@@ -248,20 +263,20 @@ func (d *demo) restart(ctx context.Context) error {
 // count stops the load and checks that every node has stored the acknowledged writes.
 func (d *demo) count(ctx context.Context) error {
 	d.title("Acknowledged against stored")
-	d.load.stop()
+	d.load.Stop()
 	_, now, err := d.all.Lists(ctx, "", 1, "", api.ReadOptions{})
 	if err != nil {
 		return fmt.Errorf("ask for the newest revision: %w", err)
 	}
 	equal := true
 	for _, n := range d.nodes {
-		a, err := d.load.audit(ctx, n.Client(), api.ReadOptions{Consistency: "stale", MinIndex: now.Index})
+		a, err := d.load.Count(ctx, n.Client(), api.ReadOptions{Consistency: "stale", MinIndex: now.Index})
 		if err != nil {
 			return fmt.Errorf("%s: %w", n.ID, err)
 		}
 		verdict := d.paint("32", "equal")
-		if !a.equal() || a.Acknowledged == 0 {
-			equal, verdict = false, d.paint("1;31", a.String())
+		if !a.Equal || a.Acknowledged == 0 {
+			equal, verdict = false, d.paint("1;31", a.Details)
 		}
 		if n == d.nodes[0] {
 			d.linef("acknowledged: %d", a.Acknowledged)

@@ -1,4 +1,4 @@
-package bench
+package demo
 
 import (
 	"bufio"
@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"todod/cmd/localnode"
+	"todod/cmd/todod/internal/bench"
 )
 
 const (
@@ -36,9 +37,8 @@ func (d *demo) keepRunning(ctx context.Context) error {
 	if err := d.printScreen(ctx); err != nil {
 		return err
 	}
-	light := &load{prefix: d.load.prefix, nodes: d.load.nodes, lists: d.load.lists, percent: 100, size: d.load.size, rate: 2}
-	light.start(ctx, 1)
-	defer light.stop()
+	light := bench.StartWrites(ctx, d.all.Addrs(), demoPrefix, 2, 1, false)
+	defer light.Stop()
 	enter := d.enterKeys(ctx)
 	tick := time.NewTicker(100 * time.Millisecond)
 	defer tick.Stop()

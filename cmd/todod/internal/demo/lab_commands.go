@@ -1,0 +1,353 @@
+package demo
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"net/http"
+	"regexp"
+	"slices"
+	"strings"
+
+	"todod/cmd/internal/cli"
+	"todod/cmd/todod/internal/logtable"
+	"todod/httpapi/api"
+)
+
+const (
+	maxLine    = 200 // bytes of a command
+	putSeconds = 5   // how long a node may try to commit a put
+	cutSeconds = 2   // the same for cut --put, which always waits that long
+	logRows    = 8   // the entries that the command log prints
+)
+
+const labHelp = `put NODE KEY          write a key through a node
+get NODE KEY [stale]  read a key; with stale, the node reads its own copy and asks nobody
+log                   print the last entries of all logs
+kill NODE             kill a node, as kill -9 does
+start [NODE]          start a node again; by default the one that was killed last
+cut NODE [--put KEY]  cut a node off from the others; with --put, just after the leader has stored a put
+heal                  connect all nodes again
+snapshot NODE         make a node take a snapshot, and cut its log to one entry
+join                  add a fourth or a fifth node
+help                  print this list
+quit                  stop the nodes, and delete their files
+NODE is a name such as n2, or leader, or follower.`
+
+// labCommand is a command of the lab.
+type labCommand struct {
+	usage string
+	// args matches the words after the name. Its groups are the arguments of run.
+	args *regexp.Regexp
+	run  func(s *step, args []string) error
+}
+
+func takes(pattern string) *regexp.Regexp { return regexp.MustCompile("^(?:" + pattern + ")$") }
+
+var labCommands = map[string]labCommand{
+	"put":      {"put NODE KEY", takes(`(\S+) (\S+)`), (*step).put},
+	"get":      {"get NODE KEY, or get NODE KEY stale", takes(`(\S+) (\S+)( stale)?`), (*step).get},
+	"log":      {"log", takes(``), (*step).log},
+	"kill":     {"kill NODE", takes(`(\S+)`), (*step).kill},
+	"start":    {"start, or start NODE", takes(`(\S*)`), (*step).start},
+	"cut":      {"cut NODE, or cut leader --put KEY", takes(`(\S+)(?: --put (\S+))?`), (*step).cut},
+	"heal":     {"heal", takes(``), (*step).heal},
+	"snapshot": {"snapshot NODE", takes(`(\S+)`), (*step).snapshot},
+	"join":     {"join", takes(``), (*step).join},
+	"help":     {"help", takes(``), (*step).help},
+	"quit":     {"quit alone, in the terminal", takes(``), nil}, // the terminal takes a plain quit itself
+}
+
+// step is one run of a command.
+type step struct {
+	*lab
+	ctx           context.Context
+	before, after cluster  // after is set by finish
+	answer        []string // lines
+}
+
+// do runs a command line, and returns the answer once the nodes have settled. It may be called concurrently.
+func (l *lab) do(ctx context.Context, line string) string {
+	words := strings.Fields(line)
+	if len(line) > maxLine {
+		return fmt.Sprintf("A command has at most %d characters: type help to see them all.", maxLine)
+	}
+	if len(words) == 0 {
+		return ""
+	}
+	command, known := labCommands[words[0]]
+	if !known {
+		return cli.Safe(fmt.Sprintf("There is no command %q: type help to see them all.", words[0]))
+	}
+	args := command.args.FindStringSubmatch(strings.Join(words[1:], " "))
+	if args == nil || command.run == nil {
+		return "Type " + command.usage + "."
+	}
+
+	select {
+	case l.turn <- struct{}{}:
+		defer func() { <-l.turn }()
+	case <-ctx.Done():
+		return ""
+	}
+	ctx, cancel := context.WithTimeout(ctx, stepTimeout)
+	defer cancel()
+	s := &step{lab: l, ctx: ctx, before: l.look(ctx)}
+	if err := command.run(s, args[1:]); err != nil {
+		s.say("%s.", cli.Safe(sentence(err.Error())))
+	}
+	return strings.Join(s.answer, "\n")
+}
+
+func (s *step) say(format string, args ...any) {
+	s.answer = append(s.answer, fmt.Sprintf(format, args...))
+}
+
+// finish waits until the nodes have settled.
+func (s *step) finish() (err error) {
+	s.after, err = s.settle(s.ctx)
+	return err
+}
+
+// resolve returns the node that a word names.
+func (s *step) resolve(word string) (*labNode, error) {
+	leader, hasLeader := s.before.leader()
+	followers := s.before.names(func(n nodeStatus) bool { return n.connected() && n.id != leader.id })
+	switch {
+	case s.node(word) != nil:
+		return s.node(word), nil
+	case word != "leader" && word != "follower":
+		return nil, fmt.Errorf("there is no node %q: name one of n1 to n%d, or leader, or follower", word, len(s.before))
+	case !hasLeader:
+		return nil, fmt.Errorf("no node leads now, so there is no %s: name one of n1 to n%d", word, len(s.before))
+	case word == "leader":
+		return s.node(leader.id), nil
+	case followers == nil:
+		return nil, errors.New("the leader has no follower now: start a node, or type heal")
+	}
+	return s.node(followers[len(followers)-1]), nil
+}
+
+// running is resolve for a node that must run.
+func (s *step) running(word string) (*labNode, error) {
+	n, err := s.resolve(word)
+	if err == nil && !n.status().running {
+		return nil, fmt.Errorf("%s does not run: type start %s first", n.ID, n.ID)
+	}
+	return n, err
+}
+
+var validKey = regexp.MustCompile(`^[\pL\d][\pL\d_-]{0,19}$`)
+
+func checkKey(key string) error {
+	if !validKey.MatchString(key) {
+		return errors.New("a key in the lab is one word of up to 20 letters and digits, such as milk")
+	}
+	return nil
+}
+
+func (s *step) help([]string) error {
+	s.say("%s", labHelp)
+	return nil
+}
+
+func (s *step) log([]string) error {
+	var table strings.Builder
+	columns := s.before.columns()
+	err := logtable.Print(&table, columns, logtable.Indexes(columns, 0, logRows), s.kind)
+	s.say("%s", strings.TrimSuffix(table.String(), "\n"))
+	return err
+}
+
+func (s *step) put(args []string) error {
+	key := args[1]
+	n, err := s.running(args[0])
+	if err = cmp.Or(err, checkKey(key)); err != nil {
+		return err
+	}
+	res, err := n.put(s.ctx, key, putSeconds)
+	if err = cmp.Or(err, s.finish()); err != nil {
+		return err
+	}
+	s.tellPut(n.ID, key, res)
+	s.tellChanges()
+	return nil
+}
+
+func (s *step) get(args []string) error {
+	key, stale := args[1], args[2] != ""
+	n, err := s.running(args[0])
+	if err = cmp.Or(err, checkKey(key)); err != nil {
+		return err
+	}
+	level := "linearizable"
+	if stale {
+		level = "stale"
+	}
+	res, err := n.get(s.ctx, key, level)
+	if err != nil {
+		return err
+	}
+
+	found := fmt.Sprintf("%s has %s.", n.ID, key)
+	if res.status == http.StatusNotFound {
+		found = fmt.Sprintf("%s does not have %s.", n.ID, key)
+	}
+	switch {
+	case res.status != http.StatusOK && res.status != http.StatusNotFound:
+		s.tellRefusal(n.ID, res)
+	case stale:
+		s.say("%s It asked nobody, and read its own copy, which has the log up to entry %d.", found, n.readLog(s.ctx).log.Applied)
+	default:
+		s.say("%s A majority confirmed the leader first, so the answer is current.", found)
+	}
+	return nil
+}
+
+func (s *step) kill(args []string) error {
+	n, err := s.running(args[0])
+	if err != nil {
+		return err
+	}
+	n.kill()
+	s.killed = append(s.killed, n)
+	s.say("%s is killed. Its log ends at entry %d.", n.ID, n.status().log.LastIndex)
+	return s.finishAndTell()
+}
+
+func (s *step) start(args []string) error {
+	name := args[0]
+	if name == "" && len(s.killed) == 0 {
+		return errors.New("no node was killed, so there is none to start")
+	}
+	if name == "" {
+		name = s.killed[len(s.killed)-1].ID
+	}
+	n, err := s.resolve(name)
+	if err != nil {
+		return err
+	}
+	if n.status().running {
+		return fmt.Errorf("%s runs already", n.ID)
+	}
+
+	if err := n.start(); err != nil {
+		return err
+	}
+	s.killed = slices.DeleteFunc(s.killed, func(other *labNode) bool { return other == n })
+	if n.status().cut {
+		s.say("%s runs again, and is still cut off.", n.ID)
+	} else {
+		s.say("%s runs again.", n.ID)
+	}
+	return s.finishAndTell()
+}
+
+func (s *step) cut(args []string) error {
+	n, err := s.running(args[0])
+	if err != nil {
+		return err
+	}
+	if n.status().cut {
+		return fmt.Errorf("%s is cut off already: type heal to connect it again", n.ID)
+	}
+	if key := args[1]; key != "" {
+		return s.cutAtPut(n, key)
+	}
+	if _, err := n.send(orderCut); err != nil {
+		return err
+	}
+	n.update(func(status *nodeStatus) { status.cut = true })
+	s.say("%s is cut off.", n.ID)
+	return s.finishAndTell()
+}
+
+// cutAtPut leaves the leader with an entry that no other node has.
+func (s *step) cutAtPut(n *labNode, key string) error {
+	if leader, _ := s.before.leader(); leader.id != n.ID {
+		return fmt.Errorf("only the leader stores a put first, and %s does not lead: type cut leader --put KEY", n.ID)
+	}
+	if err := checkKey(key); err != nil {
+		return err
+	}
+	if _, err := n.send(orderCutAtPut); err != nil {
+		return err
+	}
+	n.update(func(status *nodeStatus) { status.cut = true })
+	res, putErr := n.put(s.ctx, key, cutSeconds)
+	_, cutErr := n.send(orderCut) // the node may have refused the put
+	if err := cmp.Or(putErr, cutErr, s.finish()); err != nil {
+		return err
+	}
+	s.say("%s is cut off.", n.ID)
+	s.tellPut(n.ID, key, res)
+	s.tellChanges()
+	return nil
+}
+
+func (s *step) heal([]string) error {
+	cut := s.before.names(func(n nodeStatus) bool { return n.cut })
+	if cut == nil {
+		return errors.New("no node is cut off, so there is nothing to heal")
+	}
+	for _, id := range cut {
+		n := s.node(id)
+		n.update(func(status *nodeStatus) { status.cut = false })
+		if !n.status().running {
+			continue
+		}
+		if _, err := n.send(orderHeal); err != nil {
+			return err
+		}
+	}
+	s.say("The network reaches %s again.", and(cut))
+	return s.finishAndTell()
+}
+
+func (s *step) snapshot(args []string) error {
+	n, err := s.running(args[0])
+	if err != nil {
+		return err
+	}
+	taken, err := n.admin.TakeSnapshot(s.ctx)
+	if err != nil {
+		return fmt.Errorf("%s took no snapshot: %w", n.ID, err)
+	}
+	// The lab has a newer report of a member that the node does not reach.
+	for i := range taken.Behind {
+		member := &taken.Behind[i]
+		member.LastIndex, member.Answers = s.before.of(member.ID).log.LastIndex, true
+	}
+	taken.Behind = slices.DeleteFunc(taken.Behind, func(m api.MemberBehind) bool {
+		return m.LastIndex >= min(taken.FirstIndex, taken.Index)
+	})
+	s.answer = logtable.SnapshotSentences(taken)
+	return nil
+}
+
+func (s *step) join([]string) error {
+	if len(s.before) == maxNodes {
+		return fmt.Errorf("the lab has at most %d nodes", maxNodes)
+	}
+	leader, found := s.before.leader()
+	if !found || len(s.before.names(nodeStatus.connected)) < len(s.before) {
+		return errors.New("in the lab a node joins only while all others follow a leader: start or heal them first")
+	}
+	n, err := s.addNode(s.ctx, s.node(leader.id))
+	if err = cmp.Or(err, s.finish()); err != nil {
+		return err
+	}
+	s.say("%s has joined at http://%s. It got the data first, and then its vote.", n.ID, n.HTTP)
+	s.say("A majority is now %d of %d nodes.", s.after.majority(), len(s.after))
+	s.tellChanges()
+	return nil
+}
+
+func (s *step) finishAndTell() error {
+	if err := s.finish(); err != nil {
+		return err
+	}
+	s.tellChanges()
+	return nil
+}

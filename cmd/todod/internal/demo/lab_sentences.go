@@ -1,0 +1,187 @@
+package demo
+
+import (
+	"fmt"
+	"net/http"
+	"regexp"
+	"slices"
+	"strings"
+
+	"todod/cmd/internal/cli"
+	"todod/cmd/todod/internal/logtable"
+	"todod/server/events"
+)
+
+// The sentences compare what the nodes have reported before and after a command, and add the nodes' events.
+
+// tellPut says what became of a put through a node.
+func (s *step) tellPut(via, key string, res response) {
+	id, stored := s.labelNewEntry(s.before, s.after, "put", "put "+key)
+	holders := s.after.holders(id)
+	switch {
+	case res.status == http.StatusGatewayTimeout && stored:
+		s.say("%s stored %s as entry %d of term %d, and could not commit it in time.", and(holders), key, id.index, id.term)
+		s.say("%s answered 504: the client cannot know whether the write will happen.", via)
+		s.undecided = append(s.undecided, id)
+	case res.status >= http.StatusMultipleChoices:
+		s.tellRefusal(via, res)
+		if !stored {
+			s.say("No log has the put.")
+		}
+	case !stored:
+		s.say("%s answered %d, so the put is committed. Other writes came with it, and the lab cannot tell its entry.", via, res.status)
+	default:
+		if leader, _ := s.after.leader(); leader.id != via && leader.log.Term == id.term {
+			s.say("%s passed the put to the leader, %s.", via, leader.id)
+		}
+		s.say("%s is entry %d of term %d. It is in the logs of %s, and %d of %d nodes are a majority.",
+			key, id.index, id.term, and(holders), s.after.majority(), len(s.after))
+		s.say("So it is committed, and %s answered %d.", via, res.status)
+	}
+}
+
+func (s *step) tellRefusal(node string, res response) {
+	s.say("%s answered %d: %s.", node, res.status, cli.Safe(res.detail))
+}
+
+// tellChanges says what Raft has done during the command.
+func (s *step) tellChanges() {
+	happened := s.raftEvents()
+	s.tellLeader()
+	for _, now := range s.after {
+		s.tellFollower(now, happened[now.id])
+	}
+	s.tellDecided()
+}
+
+// raftEvents returns the new events of each running node.
+func (l *lab) raftEvents() map[string][]events.Event {
+	all := map[string][]events.Event{}
+	for _, n := range l.allNodes() {
+		if n.status().running {
+			r, _ := n.send(orderEvents) // a node that fails shows as killed
+			all[n.ID] = r.Events
+		}
+	}
+	return all
+}
+
+// tellLeader reports who has stopped leading, and who leads.
+func (s *step) tellLeader() {
+	old, hadLeader := s.before.leader()
+	leader, hasLeader := s.after.leader()
+	if now := s.after.of(old.id); hadLeader && now.running && now.log.Leader == "" {
+		s.say("%s no longer hears from a majority, and has stepped down.", old.id)
+	}
+
+	connected := s.after.names(nodeStatus.connected)
+	changed := !slices.Equal(connected, s.before.names(nodeStatus.connected))
+	switch {
+	case !hasLeader && changed:
+		s.say("No node leads: an election needs %d of the %d nodes, and %s.", s.after.majority(), len(s.after), onlyConnected(connected))
+	case hasLeader && leader.log.Term != old.log.Term:
+		s.tellElection(leader)
+	case hasLeader && len(connected) < len(s.before.names(nodeStatus.connected)):
+		s.say("%s still leads in term %d, because %s are a majority.", leader.id, leader.log.Term, and(connected))
+	}
+}
+
+func onlyConnected(ids []string) string {
+	switch len(ids) {
+	case 0:
+		return "none is connected"
+	case 1:
+		return "only " + ids[0] + " is connected"
+	}
+	return "only " + and(ids) + " are connected"
+}
+
+// tellElection names the votes of a new leader, and the nodes that could not have got its own.
+func (s *step) tellElection(leader nodeStatus) {
+	voters := s.after.names(func(n nodeStatus) bool { return n.log.Term == leader.log.Term && n.log.Vote == leader.id })
+	s.say("%s leads in term %d, with the votes of %s.", leader.id, leader.log.Term, and(voters))
+
+	own, known := lastEntry(s.before.of(leader.id))
+	behind := s.after.names(func(n nodeStatus) bool {
+		theirs, ok := lastEntry(s.before.of(n.id))
+		older := theirs.term < own.term || theirs.term == own.term && theirs.index < own.index
+		return known && ok && n.connected() && older
+	})
+	if behind != nil {
+		s.say("Its log was newer than that of %s, and no node votes for a log older than its own.", and(behind))
+	}
+}
+
+func lastEntry(s nodeStatus) (id entryID, known bool) {
+	if len(s.log.Entries) == 0 {
+		return entryID{}, false
+	}
+	return idOf(s.log.Entries[len(s.log.Entries)-1]), true
+}
+
+// tellFollower reports how a node has returned to the leader.
+func (s *step) tellFollower(now nodeStatus, happened []events.Event) {
+	was := s.before.of(now.id)
+	returned := !was.connected() && now.connected() && now.log.Leader != "" && now.log.Leader != now.id
+	if returned {
+		s.say("%s follows %s in term %d.", now.id, now.log.Leader, now.log.Term)
+	}
+
+	next := was.log.LastIndex + 1 // the first entry that it has received
+	for _, e := range happened {
+		switch e.Type {
+		case events.EntriesDropped:
+			s.tellDrop(e)
+			next = min(next, e.First)
+		case events.SnapshotInstalled:
+			s.say("%s needed entries that %s no longer has in its log.", now.id, e.Peer)
+			s.say("So %s sent its snapshot up to entry %d, and %s replaced its data and its log with that.", e.Peer, e.Last, now.id)
+			next = e.Last + 1
+		}
+	}
+	if returned && next <= now.log.LastIndex {
+		s.say("%s received %s from %s.", now.id, logtable.Entries(next, now.log.LastIndex), now.log.Leader)
+	}
+}
+
+func (s *step) tellDrop(e events.Event) {
+	dropped := fmt.Sprintf("%s of term %d", logtable.Entries(e.First, e.Last), e.EntryTerm)
+	if label := s.label(entryID{e.First, e.EntryTerm}); label != "" && e.First == e.Last {
+		dropped += " (" + label + ")"
+	}
+	s.say("%s dropped %s, which was never committed.", e.Node, dropped)
+	if other, found := s.after.committedAt(e.First); found {
+		s.say("The leader has an entry of term %d at index %d, and a follower's log must match the leader's.", other.Term, e.First)
+	}
+}
+
+// tellDecided reports the puts that got 504, and have been committed since.
+func (s *step) tellDecided() {
+	s.undecided = slices.DeleteFunc(s.undecided, func(id entryID) bool {
+		entry, decided := s.after.committedAt(id.index)
+		if decided && idOf(entry) == id {
+			s.say("Entry %d (%s) is committed now, although its client got 504. It is in the logs of %s.",
+				id.index, s.label(id), and(s.after.holders(id)))
+		}
+		return decided
+	})
+}
+
+// and joins names for a sentence: n1, n2 and n3.
+func and(names []string) string {
+	if len(names) < 2 {
+		return strings.Join(names, "")
+	}
+	last := len(names) - 1
+	return strings.Join(names[:last], ", ") + " and " + names[last]
+}
+
+var nodeName = regexp.MustCompile(`^n\d`)
+
+// sentence capitalises the text of an error, unless it begins with the name of a node.
+func sentence(text string) string {
+	if text == "" || nodeName.MatchString(text) {
+		return text
+	}
+	return strings.ToUpper(text[:1]) + text[1:]
+}

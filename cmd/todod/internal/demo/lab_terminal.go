@@ -1,0 +1,116 @@
+package demo
+
+import (
+	"bufio"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"os/signal"
+	"strings"
+	"syscall"
+
+	"todod/cmd/internal/cli"
+)
+
+// runLab runs the lab until quit or Ctrl-C. Without a page it also ends with its input.
+func runLab(ctx context.Context, in io.Reader, out io.Writer, web bool) (err error) {
+	l, err := newLab()
+	if err != nil {
+		return err
+	}
+	ctx, cancel := context.WithCancel(ctx)
+	defer func() {
+		// Signals must not interrupt the cleanup.
+		signal.Ignore(os.Interrupt, syscall.SIGTERM, syscall.SIGHUP, syscall.SIGPIPE)
+		if ctx.Err() != nil {
+			err = nil // Ctrl-C is one way to end the lab
+		}
+		cancel()
+		err = errors.Join(err, l.close())
+	}()
+
+	now, err := l.start(ctx)
+	if err != nil {
+		return err
+	}
+	l.greet(out, now)
+	do := l.do
+	if web {
+		p, err := servePage(ctx, l)
+		if err != nil {
+			return err
+		}
+		fmt.Fprintf(out, "Open the lab in a browser: %s\n", p.url)
+		do = p.do
+	}
+
+	if quit := converse(ctx, in, out, do); web && !quit {
+		<-ctx.Done()
+	}
+	return nil
+}
+
+func (l *lab) greet(out io.Writer, now cluster) {
+	nodes := l.allNodes()
+	fmt.Fprintln(out, "Three real nodes run on this machine:")
+	for _, n := range nodes {
+		fmt.Fprintf(out, "  %s  http://%s\n", n.ID, n.HTTP)
+	}
+	fmt.Fprintf(out, "curl reaches the lab's keys too: curl %s\n", nodes[0].keyURL("milk"))
+	leader, _ := now.leader()
+	fmt.Fprintf(out, "%s leads in term %d. Try put follower milk, and then log. Type help for all commands.\n", leader.id, leader.log.Term)
+}
+
+// converse answers each line of the input. It returns true after quit, and false when the input or ctx ends.
+func converse(ctx context.Context, in io.Reader, out io.Writer, do func(context.Context, string) string) (quit bool) {
+	lines := readLines(ctx, in)
+	for {
+		fmt.Fprint(out, "> ")
+		var line string
+		var more bool
+		select {
+		case line, more = <-lines:
+		case <-ctx.Done():
+		}
+		if !more {
+			fmt.Fprintln(out)
+			return false
+		}
+
+		if !cli.Terminal(in) { // a terminal has shown the line
+			fmt.Fprintln(out, cli.Safe(line))
+		}
+		if strings.TrimSpace(line) == "quit" {
+			return true
+		}
+		if answer := do(ctx, line); answer != "" && ctx.Err() == nil {
+			fmt.Fprintln(out, answer)
+		}
+	}
+}
+
+// readLines returns a channel of the input's lines, which is closed at its end. A line over maxLine is cut, but stays too long.
+func readLines(ctx context.Context, in io.Reader) <-chan string {
+	lines := make(chan string)
+	go func() {
+		defer close(lines)
+		for r := bufio.NewReaderSize(in, maxLine+2); ; {
+			start, partial, err := r.ReadLine()
+			if err != nil {
+				return
+			}
+			line := string(start)
+			for partial {
+				_, partial, _ = r.ReadLine() // the next call reports an error again
+			}
+			select {
+			case lines <- line:
+			case <-ctx.Done():
+				return
+			}
+		}
+	}()
+	return lines
+}

@@ -1,0 +1,126 @@
+// The page of the Raft lab. It shows what /state reports, and sends the command of a button to /command.
+
+const pollEvery = 300; // milliseconds
+const nodes = document.querySelector("#nodes");
+const answers = document.querySelector("#answers");
+const status = document.querySelector("#status");
+
+let running = ""; // the command that has not been answered yet
+let lastExchange = 0;
+let requests = 0;
+let lastShown = 0; // the number of the request whose state the page shows
+
+function element(tag, className, ...children) {
+  const made = document.createElement(tag);
+  made.className = className;
+  made.append(...children);
+  return made;
+}
+
+// cardOf returns the card of a node. Cards are never replaced, so their buttons keep the focus.
+function cardOf(id) {
+  let card = document.getElementById(id);
+  if (!card) {
+    card = document.querySelector("#card").content.firstElementChild.cloneNode(true);
+    card.id = id;
+    card.ariaLabel = id;
+    card.querySelector("h2").textContent = id;
+    card.querySelector(".strip").ariaLabel = `The log of ${id}`;
+    nodes.append(card);
+  }
+  return card;
+}
+
+function cellOf(cell) {
+  const entry = element("div", "entry");
+  if (cell.term) {
+    entry.append(element("b", "", `t${cell.term}`), cell.label);
+    entry.title = `Entry ${cell.index} of term ${cell.term}: ${cell.label}`;
+    entry.style.setProperty("--hue", (cell.term * 137 + 336) % 360); // consecutive terms are far apart
+  } else if (cell.state === "compacted") {
+    entry.append("in the snapshot");
+  }
+  return element("li", cell.state, element("div", "index", cell.index), entry, element("span", "unseen", cell.state));
+}
+
+// canPress reports whether a command can work at a node.
+function canPress(command, node) {
+  if (command.startsWith("cut")) {
+    return node.running && !node.cut && (node.role === "leader" || !command.includes("--put"));
+  }
+  return node.running || command.startsWith("start");
+}
+
+function showNode(node) {
+  const card = cardOf(node.id);
+  const text = JSON.stringify(node);
+  if (card.shown === text) return;
+  card.shown = text;
+
+  card.classList.toggle("leader", node.running && node.role === "leader");
+  card.classList.toggle("apart", node.note !== "");
+  card.classList.toggle("killed", !node.running);
+  card.querySelector(".role").textContent = node.running ? node.role : "";
+  card.querySelector(".note").textContent = node.note;
+  const vote = node.vote ? `voted for ${node.vote}` : "no vote in this term";
+  card.querySelector(".facts").textContent = `term ${node.term}, ${vote}, committed up to ${node.commit}`;
+  card.querySelector(".strip").replaceChildren(...(node.cells ?? []).map(cellOf));
+
+  const power = card.querySelector(".power");
+  power.textContent = node.running ? "kill" : "start";
+  power.dataset.command = `${power.textContent} NODE`;
+  for (const button of card.querySelectorAll("button")) {
+    button.ariaDisabled = String(!canPress(button.dataset.command, node));
+  }
+}
+
+function showExchange(exchange) {
+  if (exchange.number <= lastExchange) return;
+  lastExchange = exchange.number;
+  answers.querySelector(".hint")?.remove();
+  const isTable = ["log", "help"].includes(exchange.command.trim());
+  answers.append(element("p", isTable ? "table" : "", element("code", "", `> ${exchange.command}`), exchange.answer));
+  answers.scrollTop = answers.scrollHeight;
+}
+
+// load shows the state that a request returns, unless that of a later request is shown.
+async function load(path, options) {
+  const number = ++requests;
+  try {
+    const state = await (await fetch(path, options)).json();
+    if (number > lastShown || options) {
+      lastShown = options ? requests : number;
+      state.nodes.forEach(showNode);
+      state.exchanges?.forEach(showExchange);
+    }
+    return true;
+  } catch {
+    return false;
+  }
+}
+
+function showStatus(reached) {
+  const text = reached ? running && `Running ${running} …` : "The lab has ended. Start it again, and open its new address.";
+  if (status.textContent !== text) status.textContent = text;
+  document.body.classList.toggle("busy", text !== "");
+}
+
+async function press(button) {
+  const words = { NODE: button.closest(".card")?.id, KEY: document.querySelector("#key").value.trim() };
+  running = button.dataset.command.replace(/NODE|KEY/g, (word) => words[word]);
+  showStatus(true);
+  const reached = await load("command", { method: "POST", body: running });
+  running = "";
+  showStatus(reached);
+}
+
+// A button that cannot work still sends its command, so that the lab says why.
+document.addEventListener("click", (event) => {
+  const button = event.target.closest("button");
+  if (button && !running) press(button);
+});
+
+for (;;) {
+  showStatus(await load("state"));
+  await new Promise((resolve) => setTimeout(resolve, pollEvery));
+}
