@@ -47,7 +47,7 @@ NORACE   = todod/(cmd/internal/calendartest|deploy|deploy/internal/typecheck|dep
 RACEENV  = CGO_ENABLED=1 GORACE=atexit_sleep_ms=0 \
            GOFLAGS='$(GOFLAGS) -gcflags=golang.org/x/crypto/argon2=-race=false $(foreach p,mlkem edwards25519 nistec bigmod,-gcflags=crypto/internal/fips140/$(p)/...=-race=false)'
 
-.PHONY: help run demo quick test slow-test browser household race fuzz golden lint cross vuln format bench chaos plug-test home-test arm-test soak versus simulate planted client compat check page pictures build install install-test dist deb man clean
+.PHONY: help run demo lab quick test slow-test browser household race fuzz golden lint cross vuln format bench chaos plug-test home-test arm-test soak versus simulate planted client compat check page pictures build install install-test dist deb man clean
 .DEFAULT_GOAL := help
 
 help: ## print this list
@@ -68,6 +68,9 @@ run: build ## build, start one node in ./data and print its address
 
 demo: build ## kill the leader of three nodes under load, and count what is left
 	@bin/todod demo
+
+lab: build ## study Raft on three real nodes: see their logs, kill them and cut the network
+	@exec bin/todod demo --lab --web
 
 # A few tests of the API and of its formats start Node.js or Python. They are here too, and `make test` reports their skips.
 quick: ## the API, and each package that starts no program, unless it is unchanged; for use between commits
@@ -206,8 +209,9 @@ page: ## make the web page from httpapi/page/src
 	go run ./httpapi/page/build
 
 pictures: ## take the pictures of the web page in the README again
-	@dir=$$(mktemp -d) && trap 'rm -rf "$$dir"' EXIT && PICTURES=$$dir go test ./httpapi/page/browser -count=1 -run '^TestReadme' && \
+	@dir=$$(mktemp -d) && trap 'rm -rf "$$dir"' EXIT && PICTURES=$$dir go test ./httpapi/page/browser -count=1 -run '^Test(Readme|LabPage)' && \
 	for colours in light dark; do cp "$$dir/TestReadmePictures-$$colours.png" deploy/pictures/page-$$colours.png && \
+		cp "$$dir/TestLabPage-$$colours.png" deploy/pictures/lab-$$colours.png && \
 		cp "$$dir/TestReadmePhone-$$colours.png" deploy/pictures/phone-$$colours.png; done
 
 build: ## build bin/todod and bin/todo, static
