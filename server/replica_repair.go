@@ -2,6 +2,7 @@ package server
 
 import (
 	"context"
+	"encoding/binary"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -111,7 +112,7 @@ const (
 // file, none, or the new one; in the first two cases the next start tries again.
 func (n *Node) fetchReplica() (err error) {
 	dir := n.folder.Dir
-	logs, err := raftlog.Open(dir, raftlog.Options{NoSync: n.cfg.NoSync, Fatal: n.storageFailed, Logger: n.log})
+	logs, err := raftlog.Open(dir, raftlog.Options{NoSync: n.cfg.NoSync, Fatal: n.storageFailed, Logger: n.log, Step: n.step})
 	if err != nil {
 		return raftlog.Exit(err)
 	}
@@ -123,14 +124,23 @@ func (n *Node) fetchReplica() (err error) {
 	tmp := filepath.Join(dir, repairName)
 	defer func() { err = errors.Join(err, os.RemoveAll(tmp)) }()
 	n.askForMembers(n.cfg.Join) // their addresses may have changed
-	meta, err := n.receiveReplica(tmp, first)
+	meta, term, err := n.receiveReplica(tmp, first)
 	if err != nil {
 		return err
+	}
+	if term > logs.Term.Load() { // a leader of an earlier term may lack entries of the new replica
+		if err := logs.SetTerm(term); err != nil {
+			return asStorageExit(err)
+		}
+	}
+	if err := logs.ExpectReplica(); err != nil {
+		return asStorageExit(err)
 	}
 	if n.folder.Has(datadir.ReplicaFile) {
 		if err := os.Rename(filepath.Join(dir, datadir.ReplicaFile), filepath.Join(dir, asideName)); err != nil {
 			return asStorageExit(err)
 		}
+		n.step("repair: the old file is aside")
 	}
 	if err := os.Rename(filepath.Join(tmp, datadir.ReplicaFile), filepath.Join(dir, datadir.ReplicaFile)); err != nil {
 		return asStorageExit(err)
@@ -138,6 +148,7 @@ func (n *Node) fetchReplica() (err error) {
 	if err := n.folder.Sync(); err != nil {
 		return asStorageExit(err)
 	}
+	n.step("repair: the new file is in place")
 	n.log.Info("downloaded a replica", "index", meta.Index)
 	return nil // consensus.Open deletes log entries that the new replica made obsolete
 }
@@ -146,24 +157,42 @@ func asStorageExit(err error) error {
 	return nodeerr.StorageExit(err, "the replica cannot be put in place")
 }
 
-// receiveReplica downloads a replica that leaves no gap before first, the first index of this node's log.
-func (n *Node) receiveReplica(tmp string, first uint64) (meta *raft.SnapshotMeta, err error) {
+// receiveReplica downloads a replica that leaves no gap before first, the first index of this node's log. All its entries were
+// committed in the returned term or earlier.
+func (n *Node) receiveReplica(tmp string, first uint64) (meta *raft.SnapshotMeta, term uint64, err error) {
 	for _, id := range consensus.PeersByProgress(n.ctx, n.port, slices.Collect(maps.Keys(n.folder.KnownPeers()))) {
 		if err = os.RemoveAll(tmp); err != nil {
-			return nil, asStorageExit(err)
+			return nil, 0, asStorageExit(err)
 		}
 		if err = os.Mkdir(tmp, 0o700); err != nil {
-			return nil, asStorageExit(err)
+			return nil, 0, asStorageExit(err)
 		}
 		if meta, err = n.receiveFrom(id, tmp, first); err == nil {
-			return meta, nil
+			term, err = n.askTerm(id)
+		}
+		if err == nil {
+			return meta, term, nil
 		}
 		err = fmt.Errorf("from node %s: %w", id, err)
 	}
 	if err == nil {
 		err = errNoSource
 	}
-	return nil, err
+	return nil, 0, err
+}
+
+// askTerm returns the current term of a member.
+func (n *Node) askTerm(id string) (uint64, error) {
+	ctx, cancel := context.WithTimeout(n.ctx, calls.Timeout)
+	defer cancel()
+	b, err := n.port.Client(id).Call(ctx, calls.Term, nil)
+	if err != nil {
+		return 0, err
+	}
+	if len(b) != 8 {
+		return 0, errors.New("it does not tell its term now")
+	}
+	return binary.BigEndian.Uint64(b), nil
 }
 
 func (n *Node) receiveFrom(id, tmp string, first uint64) (_ *raft.SnapshotMeta, err error) {

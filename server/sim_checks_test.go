@@ -207,7 +207,7 @@ func (w *world) checkWiped() {
 	}
 }
 
-// checkFolders compares every row in the folders with its checksum and the sum of all. No story damages a file, so a node
+// checkFolders compares every row in the folders with its checksum and the sum of all. Unless the story has damaged it, a node
 // that needed another replica damaged its own.
 func (w *world) checkFolders() {
 	for _, id := range w.ids {
@@ -217,7 +217,7 @@ func (w *world) checkFolders() {
 		if err := fsm.Check(w.path(id)); err != nil {
 			w.errorf("the folder of %s: %v", id, err)
 		}
-		if _, err := os.Stat(filepath.Join(w.path(id), asideName)); !errors.Is(err, fs.ErrNotExist) {
+		if _, err := os.Stat(filepath.Join(w.path(id), asideName)); !errors.Is(err, fs.ErrNotExist) && !w.spoiled[id] {
 			w.errorf("%s replaced its replica, although no fault damaged it", id)
 		}
 	}

@@ -53,6 +53,8 @@ func (w *world) doForCrashPoints(words []string) bool {
 		})
 	case "fill":
 		at(w.fill)
+	case "spoil":
+		w.spoilReplica(words[1])
 	case "settle":
 		w.catchUp()
 	case "backup":

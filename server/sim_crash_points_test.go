@@ -83,9 +83,16 @@ var operations = []operation{
 		p.add("fill "+p.leader, "pass 5ms", "fill "+p.leader, "pass 5ms", "settle")
 		p.watch("snapshot n1", "snapshot n2", "snapshot n3", "pass 5ms")
 	}},
-	{"install", []string{"receive: the file is checked", "restore: the new file is in place", "segment: added", "log: truncated"}, func(p *plot) {
+	{"install", []string{"receive: the file is checked", "segment: detached", "restore: the new file is in place", "segment: added",
+		"log: truncated", "segment: attached"}, func(p *plot) {
 		p.round(p.nodes[0])
 		p.add("crash "+p.nextLeader(""), "fill "+p.leader, "pass 5ms", "write "+p.leader, "snapshot n1", "snapshot n2", "snapshot n3", "pass 5ms")
+		p.watch("revive", "settle", "pass 20ms")
+	}},
+	{"repair", []string{"segment: detached", "repair: the new file is in place", "log: truncated", "segment: attached"}, func(p *plot) {
+		p.round(p.nodes[0])
+		damaged := p.nextLeader("")
+		p.add("crash "+damaged, "spoil "+damaged, "write "+p.leader, "write "+p.leader) // its log ends before the new replica
 		p.watch("revive", "settle", "pass 20ms")
 	}},
 	{"truncation", []string{"log: truncating", "segment: cut", "log: stored"}, func(p *plot) { // of a deposed leader's entries

@@ -100,6 +100,8 @@ func (w *world) do(words []string) {
 		w.skew[id].Store(int64(d - 12*time.Second))
 	case "fail":
 		w.failDisk(id)
+	case "zero":
+		w.zeroAppliedEntry(id)
 	case "wipe":
 		w.wipe(id)
 	default:

@@ -102,6 +102,7 @@ var simActions = []struct {
 	{6, "revive"}, {1, "restart"}, {2, "rotate"}, {3, "isolate WHO"}, {3, "cut WHO WHO"}, {2, "split"}, {5, "heal"}, {2, "sever WHO"},
 	{1, "stall"}, {2, "slow Nms"}, {5, "usurp WHO"}, {2, "transfer"}, {2, "clock WHO Ns"}, {1, "join"}, {1, "remove WHO"},
 	{6, "snapshot WHO"}, {2, "session WHO"}, {2, "late WHO"}, {1, "fail WHO"}, {1, "wipe WHO"}, {3, "upload WHO"},
+	{2, "zero WHO"},
 }
 
 func newScenario(seed uint64) *scenario {
@@ -146,6 +147,8 @@ func (s *scenario) addFaults(r *rand.Rand) {
 	}
 	if newer {
 		s.lines = append(s.lines, "newer")
+	} else if r.IntN(6) == 0 {
+		s.lines = append(s.lines, "lost "+lostHistoryWays[r.IntN(len(lostHistoryWays))])
 	}
 }
 
@@ -217,6 +220,7 @@ type world struct {
 	gone       map[string]bool   // removed permanently
 	wiped      map[string]bool   // came back with an empty folder
 	broken     map[string]bool   // its disk fails
+	spoiled    map[string]bool   // its replica was damaged
 	traps      map[string]*trap  // nodes that will be killed at a step
 	terms      map[uint64]string // the leader of each term
 	watching   bool              // the story is between "watch" or "trap", and "disarm"
@@ -241,7 +245,7 @@ func newWorld(t *testing.T, s *scenario) *world {
 	dir := memoryDir(t) // removed after its nodes have stopped
 	w := &world{sim: newSim(t), lockedRand: &lockedRand{r: rand.New(rand.NewPCG(s.seed, 2))}, scenario: s,
 		lifecycle: make(chan struct{}, 1), dead: map[string]bool{}, gone: map[string]bool{}, wiped: map[string]bool{},
-		broken: map[string]bool{}, traps: map[string]*trap{}, terms: map[uint64]string{}}
+		broken: map[string]bool{}, spoiled: map[string]bool{}, traps: map[string]*trap{}, terms: map[uint64]string{}}
 	w.history = newHistory(w.errorf)
 	w.dir, w.markEvery, w.scrubEvery = dir, time.Second, 3*time.Second
 	w.net.beforeSend = func(addr string) { w.step(strings.TrimSuffix(addr, ":70"), "send") }
@@ -289,7 +293,7 @@ func (w *world) run() {
 		switch line {
 		case "clients":
 			w.startClients(&clients)
-		case "newer": // checked last
+		case "newer", "lost " + w.lostHistoryWay(): // checked last
 		default:
 			w.do(strings.Fields(line))
 		}
@@ -302,6 +306,9 @@ func (w *world) run() {
 	w.checkHashes()
 	if slices.Contains(w.lines, "newer") {
 		w.checkUnknownEntry()
+		return
+	}
+	if way := w.lostHistoryWay(); way != "" && w.checkLostHistory(way) {
 		return
 	}
 	w.close()

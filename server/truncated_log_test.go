@@ -94,7 +94,10 @@ func TestCrashAfterSnapshotDiscardsOldLog(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				s, id := prepare(t)
 				r := s.leaderSnapshot(t)
-				if err := os.WriteFile(filepath.Join(s.data(id), id, datadir.ReplicaFile), r.data, 0o600); err != nil {
+				dir := filepath.Join(s.data(id), id)
+				log := openLog(t, dir)
+				err := errors.Join(log.ExpectReplica(), log.Close(), os.WriteFile(filepath.Join(dir, datadir.ReplicaFile), r.data, 0o600))
+				if err != nil {
 					t.Fatal(err)
 				}
 				n, err := s.start(id, nil)

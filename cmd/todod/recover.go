@@ -15,6 +15,7 @@ import (
 	"todod/cmd/internal/cli"
 	"todod/fsm"
 	"todod/httpapi/api"
+	"todod/server/datadir"
 	"todod/server/joining"
 	"todod/server/offline"
 	"todod/server/peer"
@@ -288,6 +289,9 @@ func checkNoLeader(ctx context.Context, s *offline.Info) error {
 	all.Wait()
 	select {
 	case id := <-leads:
+		if s.HoldsLostWrites {
+			return &cli.Error{Code: cli.Conflict, Err: fmt.Errorf("the cluster works without %s, led by %s: %s", s.ID, id, datadir.LostWritesAdvice)}
+		}
 		if s.Format0() {
 			return &cli.Error{Code: cli.Conflict, Err: fmt.Errorf("the old cluster still takes writes, led by %s: stop all its nodes first", id)}
 		}

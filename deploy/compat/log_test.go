@@ -76,3 +76,34 @@ func TestLogChangesHands(t *testing.T) {
 	cutAtTheEnd()
 	wantIn(t, p.run(78, current, "todod", "verify", "--data", n.Data), "log is damaged", "todod recover")
 }
+
+// A node is upgraded, rolled back and upgraded again. 0.5.0 announces no snapshot, so a log that ends before its replica passes
+// after it has run. It is damage once this release has written to the log.
+func TestLogMayEndEarlyOnlyAfterAnOlderRelease(t *testing.T) {
+	t.Parallel()
+	n, p := start(t, format5, 1)[0], newPerson(t)
+	// run leaves a replica that has a new write, and a log that has lost it. It returns the folder with them.
+	run := func(r release) (data string) {
+		t.Helper()
+		restart(t, n, r, "--hold-version")
+		p.call(n, "POST", "/v1/lists/home/entries", `{"title":"before"}`)
+		data = t.TempDir()
+		check(t, os.CopyFS(filepath.Join(data, n.ID, "log"), os.DirFS(filepath.Join(n.Data, n.ID, "log"))))
+		copyFile := func(name string) {
+			b, err := os.ReadFile(filepath.Join(n.Data, n.ID, name))
+			check(t, err)
+			check(t, os.WriteFile(filepath.Join(data, n.ID, name), b, 0o600))
+		}
+		copyFile("raft.db")
+		p.call(n, "POST", "/v1/lists/home/entries", `{"title":"after"}`)
+		check(t, n.Stop(soon(t)))
+		for _, name := range []string{"replica.db", "node.json", "node.key", "lock"} {
+			copyFile(name)
+		}
+		return data
+	}
+	for range 2 {
+		p.run(0, current, "todod", "verify", "--data", run(format5))
+		wantIn(t, p.run(78, current, "todod", "verify", "--data", run(current)), "log has lost its end", "todod recover")
+	}
+}

@@ -32,6 +32,7 @@ type checker struct{ pkg, test string }
 var (
 	simulator = checker{"./server", "TestSimulator"}
 	elections = checker{"./server", "TestCrashPoints/election"}
+	installs  = checker{"./server", "TestCrashPoints/install"}
 	uploads   = checker{"./server", "TestUploadsAreWhole"}
 	household = checker{"./httpapi/page/household", "TestHousehold"}
 	marks     = checker{"./server/internal/consensus", "TestMissingHashIsNotAgreement"}
@@ -68,6 +69,10 @@ var bugs = []struct {
 	{"nobody_misses_the_leader", simulator},
 	{"stale_right_accepted", simulator},
 	{"token_outlives_its_end", simulator},
+	{"log_may_end_before_replica", simulator},
+	{"applied_entries_overwritten", simulator},
+	{"read_index_not_compared", simulator},
+	{"snapshot_not_announced", installs},
 	{"half_written_vote", elections},
 	{"half_swept_file_attached", uploads},
 	{"file_id_in_fingerprint", uploads},

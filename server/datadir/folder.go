@@ -277,6 +277,8 @@ func (f *Folder) Check() error {
 		return nodeerr.Exitf(nodeerr.ExitFolderRefused, "node %s was removed from its cluster: run 'todod reset' here and join again", s.ID)
 	case s.Phase == Recovering:
 		return nodeerr.Exitf(nodeerr.ExitFolderRefused, "a recovery of node %s was interrupted: run the same 'todod recover' command again", s.ID)
+	case f.HoldsLostWrites():
+		return LostWrites(s.ID)
 	case f.Has(FenceFile):
 		return Fenced(s.ID)
 	case s.Phase == Empty && (f.Has(HardStateFile) || f.Has(ReplicaFile)):

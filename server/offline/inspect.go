@@ -28,10 +28,12 @@ type Info struct {
 	Members           map[string]fsm.Member // with their addresses, by node ID
 	Lost              Loss
 	LostFiles         []string // describes each attached file that a recovery gives up
+	HoldsLostWrites   bool     // the folder is fenced, because it has writes that its cluster has lost
 
 	old             *fsm.Format0 // nil for later formats
 	entries         []*raft.Log  // those after the replica's last one
 	damage          error        // an *nodeerr.Exit without advice, or nil
+	logError        error        // why the log does not allow a start, as package raftlog says it
 	unreadable      error        // the damage of a file with a bad block, or nil
 	replicaLost     bool         // Replica is empty because the file is damaged or foreign
 	replicaSalvaged bool         // the file is damaged, and Replica has all of it except LostFiles
@@ -80,6 +82,7 @@ func Inspect(data, id string) (*Info, error) {
 func inspect(f stoppedNode) (s *Info, err error) {
 	s = &Info{ID: f.ID, Group: f.Group, Folder: f.State.Folder, Phase: f.Phase, NonVoter: f.NonVoter,
 		damage: f.identityDamage(), unreadable: f.unreadable, knowsPeers: len(f.Peers)+len(f.Targets) > 0}
+	s.HoldsLostWrites = f.HoldsLostWrites()
 	if s.Interrupted() {
 		return s, nil
 	}
@@ -99,6 +102,7 @@ func inspect(f stoppedNode) (s *Info, err error) {
 		return nil, logExit(err)
 	}
 	s.Term, s.entries, s.Lost = log.Term, log.Entries, Loss{log.Lost, log.LostTo}
+	s.logError = log.Damage
 	if s.Lost.From != 0 && s.damage != errForeignReplica { // the log explains the loss
 		s.damage = cmp.Or(logDamage(log.Damage), s.damage)
 	}

@@ -117,7 +117,7 @@ func (r *Recovery) prepare() error {
 	}
 	self, in := s.Server(s.ID)
 	switch {
-	case f.Has(datadir.FenceFile):
+	case f.Has(datadir.FenceFile) && !s.HoldsLostWrites:
 		return datadir.Fenced(s.ID)
 	case r.single && (len(s.Servers) != 1 || !in):
 		return errOldCluster
@@ -334,7 +334,8 @@ func (r *Recovery) exchange() (*Recovered, error) {
 func (r *Recovery) exchangeFile(name string) error {
 	f := r.f
 	fresh := filepath.Join(datadir.RecoverDir, name)
-	if f.Next != "" && !exists(filepath.Join(f.Dir, fresh)) {
+	replaced := f.Next != "" && name != datadir.FenceFile
+	if replaced && !exists(filepath.Join(f.Dir, fresh)) {
 		return nil // in place already
 	}
 	if exists(filepath.Join(f.Dir, name)) {
@@ -347,7 +348,7 @@ func (r *Recovery) exchangeFile(name string) error {
 		}
 		r.at("recover: old " + name + " kept")
 	}
-	if f.Next == "" {
+	if !replaced {
 		return nil
 	}
 	if err := os.Rename(filepath.Join(f.Dir, fresh), filepath.Join(f.Dir, name)); err != nil {

@@ -54,6 +54,9 @@ func verify(data, id string) (*Verified, error) {
 	if v.damage == errForeignReplica {
 		return nil, datadir.ReplicaExit(fsm.ErrForeign)
 	}
+	if v.Lost.From != 0 && errors.Is(v.logError, fsm.ErrDamaged) { // the log ends before the replica
+		return nil, raftlog.Exit(v.logError)
+	}
 	if v.Lost.From != 0 { // the log does not continue the replica
 		return nil, datadir.ReplicaExit(fsm.ErrCorrupt)
 	}

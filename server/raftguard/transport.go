@@ -28,6 +28,7 @@ type Transport struct {
 	paces           sync.Map                      // raft.ServerID -> *pace
 	receiving       atomic.Pointer[boundedStream] // the snapshot that is arriving, or nil
 	failures        atomic.Int64                  // see FailedSnapshots
+	contradicted    atomic.Bool                   // see Agrees
 	closed          chan struct{}
 	once            sync.Once
 	done            sync.WaitGroup
@@ -55,6 +56,9 @@ type Config struct {
 	// SnapshotArrived is called at both nodes when one has accepted the snapshot of the other; optional.
 	SnapshotArrived func(req *raft.InstallSnapshotRequest, to string)
 
+	// Contradicted is called when a leader lacks an applied entry, and must stop the node; see lost_history.go. Optional.
+	Contradicted func(Contradiction)
+
 	Unguarded bool // for tests: disables the workarounds for truncated and diverged logs
 }
 
@@ -81,6 +85,9 @@ func NewTransport(cfg Config) *Transport {
 	if cfg.SnapshotArrived == nil {
 		t.cfg.SnapshotArrived = func(*raft.InstallSnapshotRequest, string) {}
 	}
+	if cfg.Contradicted == nil {
+		t.cfg.Contradicted = func(Contradiction) {}
+	}
 	if !cfg.Unguarded {
 		t.store = &logStore{cfg.Log, cfg.Replica}
 	}
@@ -103,6 +110,9 @@ func (t *Transport) receive() {
 		select {
 		case rpc := <-t.NetworkTransport.Consumer():
 			t.noteLeader(rpc)
+			if t.refuseContradiction(rpc) {
+				continue
+			}
 			running := t.raft.Load() != nil
 			switch req := rpc.Command.(type) {
 			case *raft.InstallSnapshotRequest:
@@ -114,7 +124,7 @@ func (t *Transport) receive() {
 					continue
 				}
 			case *raft.AppendEntriesRequest:
-				if running && !t.cfg.Unguarded {
+				if !t.cfg.Unguarded {
 					rpc.Command = t.fitEntries(req)
 				}
 			case *raft.RequestVoteRequest:

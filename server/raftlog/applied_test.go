@@ -42,7 +42,7 @@ func zeroFrom(t *testing.T, path string, offset int) []byte {
 
 // An entry is durable before it is applied, so a crash cannot tear one that the replica has.
 func TestTornEntryThatWasAppliedIsDamage(t *testing.T) {
-	const inEntry5, afterEntry5 = 36 << 10, headerBytes + 2*recordBytes
+	const inEntry5 = 36 << 10
 	for _, c := range []struct {
 		name    string
 		zeros   int
@@ -54,7 +54,6 @@ func TestTornEntryThatWasAppliedIsDamage(t *testing.T) {
 		{"applied", inEntry5, "G", 5, 6},
 		{"later ones applied too", inEntry5, "G", 9, 10},
 		{"the replica of another cluster", inEntry5, "other", 9, 0},
-		{"a crash after a snapshot came, before the log was cleared", afterEntry5, "G", 9, 0},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			dir, newest := crashedLog(t)
@@ -90,9 +89,12 @@ func TestTornFirstEntryAfterASnapshot(t *testing.T) {
 	for applied, damaged := range map[uint64]bool{9: false, 10: true} {
 		dir, _ := newLog(t, 5)
 		l := openLog(t, dir)
-		err := errors.Join(l.DeleteRange(1, 5), l.StoreLog(&raft.Log{Index: 10, Term: 1, Data: bytes.Repeat([]byte{1}, 6000)}))
+		err := l.DeleteRange(1, 5)
+		manifest := filepath.Join(dir, datadir.LogFolder, "manifest")
+		unfinished, readErr := os.ReadFile(manifest) // only a finished write changes it
+		err = errors.Join(err, readErr, l.StoreLog(&raft.Log{Index: 10, Term: 1, Data: bytes.Repeat([]byte{1}, 6000)}))
 		l.failed.Store(true)
-		if err := errors.Join(err, l.Close()); err != nil {
+		if err := errors.Join(err, l.Close(), os.WriteFile(manifest, unfinished, 0o600)); err != nil {
 			t.Fatal(err)
 		}
 		writeReplica(t, dir, "G", applied)

@@ -269,11 +269,11 @@ func (l *Log) DeleteRange(first, last uint64) error {
 
 // ClearStale deletes entries that an installed snapshot made obsolete, in case the process exited before Raft deleted them. index
 // and term identify the snapshot's last entry. A log that holds this entry is kept. A log that ends before it, or has another
-// term at that index, is cleared.
+// term at that index, is cleared. If it ends before it and no snapshot explains that, ClearStale fails with fsm.ErrDamaged.
 func (l *Log) ClearStale(index, term uint64) error {
 	first, err1 := l.FirstIndex()
 	last, err2 := l.LastIndex()
-	if err := errors.Join(err1, err2); err != nil || first == 0 || first > index {
+	if err := errors.Join(err1, err2, l.checkEnd(index)); err != nil || first == 0 || first > index {
 		return err
 	}
 	entry := new(raft.Log)

@@ -81,7 +81,7 @@ func (r *Remains) check(dir string, want owner, index uint64, opt *segment.Optio
 	if first, _ := l.FirstIndex(); first > index+1 {
 		return gap(index, first), nil
 	}
-	return nil, nil
+	return l.checkEnd(index), nil
 }
 
 // onlyDamage returns an error as the first result if it means damage, and else as the second.

@@ -11,6 +11,8 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+
+	"todod/server/raftlog/raftlogtest"
 )
 
 func (o *operator) inflict(n *node, how, file string) {
@@ -22,6 +24,8 @@ func (o *operator) inflict(n *node, how, file string) {
 		o.failSync(file)
 	case "zero":
 		o.zeroEnd(path)
+	case "erase":
+		o.eraseApplied(n)
 	case "spoil":
 		o.spoil(n, file)
 	case "glitch":
@@ -40,6 +44,16 @@ func (o *operator) zeroEnd(path string) {
 	must(o.t, os.WriteFile(path, b, 0o600))
 	if o.was.current != "" {
 		copyFiles(o.t, o.was.current, filepath.Join(o.victim.Data, o.victim.ID))
+	}
+}
+
+// eraseApplied fills the victim's log with zeros from the start of the third last to-do on. Its replica has applied all three.
+func (o *operator) eraseApplied(n *node) {
+	dir := filepath.Join(n.Data, n.ID)
+	indexes := slices.Sorted(maps.Values(o.acked))
+	must(o.t, raftlogtest.ZeroFrom(dir, indexes[len(indexes)-3]))
+	if o.was.current != "" {
+		copyFiles(o.t, o.was.current, dir)
 	}
 }
 

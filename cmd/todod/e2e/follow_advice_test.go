@@ -28,7 +28,8 @@ const (
 // fault is what happens to the folders of a cluster.
 type fault struct {
 	crashed bool // the nodes were killed, and the replica of the first lacks the last writes
-	// how is flip, cut, remove, zero (the last block), sync (it fails), spoil (a block cannot be read) or glitch (at one start only).
+	// how is flip, cut, remove, zero (the last block), erase (the last entries, whole), sync (it fails), spoil (a block cannot be read),
+	// glitch (at one start only) or forget (entries that were not applied, while the intact node is late).
 	how      string
 	files    string // one for each damaged node, with spaces between them; "." is the whole folder
 	manifest string // the file in deploy whose settings the nodes have, if any
@@ -48,6 +49,7 @@ var quickFaults = map[int][]fault{
 		{how: "sync", files: newSegment},
 		{how: "sync", files: "log/manifest", crashed: true},
 		{how: "zero", files: newSegment, crashed: true},
+		{how: "erase", files: newSegment, crashed: true},
 		{how: "spoil", files: newSegment, crashed: true},
 		{how: "spoil", files: "raft.db", crashed: true},
 	},
@@ -55,6 +57,8 @@ var quickFaults = map[int][]fault{
 		{how: "cut", files: newSegment, crashed: true},
 		{how: "remove", files: newSegment, crashed: true, manifest: "compose.yaml"},
 		{how: "sync", files: newSegment, crashed: true},
+		{how: "erase", files: newSegment, crashed: true},
+		{how: "forget", files: newSegment, crashed: true},
 		{how: "spoil", files: "replica.db"},
 		{how: "cut", files: oldSegment + " " + oldSegment, crashed: true},
 		{how: "remove", files: ".", manifest: "kubernetes.yaml"},
@@ -101,9 +105,12 @@ func allFaults(t *testing.T, c *stoppedCluster) (all []fault) {
 		}
 		add("", "log", "remove", "sync", "spoil")
 		add("", ".", "sync")
-		add("", newSegment, "zero")
+		add("", newSegment, "zero", "erase")
 		if len(c.nodes) == 1 {
 			continue
+		}
+		if crashed {
+			add("", newSegment, "forget")
 		}
 		twoLogs := newSegment + " " + newSegment
 		for _, files := range []string{twoLogs, twoLogs + " " + newSegment, "raft.db node.key", oldSegment + " replica.db",
@@ -175,6 +182,10 @@ func (o *operator) run(f fault) {
 	if f.manifest != "" {
 		o.useSettings(f.manifest)
 	}
+	if f.how == "forget" {
+		o.loseHistory()
+		return
+	}
 	files := strings.Fields(f.files)
 	for i, file := range files {
 		o.inflict(o.nodes[i], f.how, file)
@@ -209,7 +220,7 @@ func (o *operator) check(f fault) {
 	if (f.how == "sync" || f.how == "glitch") && o.repairs > 0 {
 		t.Error("an error that went away has damaged the folder")
 	}
-	if f.how == "zero" && o.repairs == 0 {
+	if (f.how == "zero" || f.how == "erase") && o.repairs == 0 {
 		t.Error("the zeros have passed as a torn write")
 	}
 	waitFor(t, "a write", func() error { return addLong(o.victim, "afterwards") })

@@ -18,6 +18,7 @@ import (
 	"todod/server/events"
 	"todod/server/internal/calls"
 	"todod/server/internal/tick"
+	"todod/server/nodeerr"
 )
 
 // Divergence describes nodes whose data differ at the same log entry.
@@ -203,7 +204,6 @@ func differing(own fsm.Hash, said map[string]fsm.Hash) (ids []string) {
 // fence stops this node permanently, because a majority has different data. It first writes a report.
 func (d *divergence) fence(own fsm.Hash, said map[string]fsm.Hash) {
 	g := d.g
-	d.g.replica.Quarantine(errFenced)
 	file := fenceReport{
 		Node: g.id, Group: g.cfg.Cluster, Time: g.cfg.Now().UTC(),
 		Divergence: Divergence{Index: own.Index, Agreed: d.agreed.Load(), Hashes: said},
@@ -212,7 +212,13 @@ func (d *divergence) fence(own fsm.Hash, said map[string]fsm.Hash) {
 		file.History = file.History || said[id].Chain != own.Chain
 		file.Rows = file.Rows || said[id].Set != own.Set
 	}
-	b, err := json.MarshalIndent(file, "", "  ")
+	g.fence(file, datadir.Fenced(g.id))
+}
+
+// fence writes a report as datadir.FenceFile, which keeps this node from starting again, and stops the node.
+func (g *Group) fence(report any, why *nodeerr.Exit) {
+	g.replica.Quarantine(errFenced)
+	b, err := json.MarshalIndent(report, "", "  ")
 	if err == nil {
 		err = g.cfg.Folder.WriteFile(datadir.FenceFile, append(b, '\n'))
 	}
@@ -221,7 +227,7 @@ func (d *divergence) fence(own fsm.Hash, said map[string]fsm.Hash) {
 	}
 	// From here on this node sends no vote, no answer and no Raft message, even if the process does not end at once.
 	go func() { _ = g.port.Close() }()
-	g.cfg.End(datadir.Fenced(g.id))
+	g.cfg.End(why)
 }
 
 var errFenced = errors.New("this node is fenced")

@@ -90,7 +90,7 @@ func Open(cfg Config) (*Group, error) {
 		Context: g.ctx, Stream: g.port.RaftLayer(), Timeout: transportTimeout, ElectionTimeout: ElectionTimeout,
 		SnapshotSilence: snapshotSilence, MaxEntries: maxAppendEntries, Logger: g.log, Log: g.logs, Replica: g.replica, HangUp: g.port.HangUp,
 		SnapshotSent: g.onSnapshotSent, SnapshotLost: g.countSnapshot, Behind: g.logHold.Installed, CaughtUp: g.logHold.CaughtUp,
-		SnapshotArrived: g.reportSnapshot, Restart: cfg.Restart, Unguarded: cfg.Simulation.Unguarded,
+		SnapshotArrived: g.reportSnapshot, Restart: cfg.Restart, Contradicted: g.onContradiction, Unguarded: cfg.Simulation.Unguarded,
 	})
 	return g, nil
 }
@@ -239,7 +239,7 @@ func (g *Group) startRaft(found bool) (err error) {
 			}
 		}
 	}()
-	machine := raft.BatchingFSM(g.replica)
+	machine := raft.BatchingFSM(installer{g.replica, g.logs})
 	if g.cfg.Simulation.Machine != nil {
 		machine = g.cfg.Simulation.Machine(machine)
 	}

@@ -14,6 +14,7 @@ import (
 	"todod/server/internal/calls"
 	"todod/server/internal/tick"
 	"todod/server/nodeerr"
+	"todod/server/raftguard"
 )
 
 // Linearizable reads use ReadIndex (the thesis, section 6.4). Raft's VerifyLeader is not enough, since it counts
@@ -196,6 +197,10 @@ func (r *readIndex) askLeader(ctx context.Context, to route) (commitPoint, error
 	}
 
 	at.leader = to.id
+	// A leader answers reads only after it has committed an entry of its own term, so its commit index has that term.
+	if !g.trans.Agrees(at.leader, at.term, raftguard.Position{Index: at.index, Term: at.term}) {
+		return commitPoint{}, nodeerr.Refuse(nodeerr.NoLeader, "the leader's log does not fit this node's data: ask another node")
+	}
 	if g.raft.CommitIndex() < at.index {
 		r.catchUpTo(at)
 	}

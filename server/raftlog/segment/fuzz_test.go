@@ -99,7 +99,7 @@ func FuzzManifest(f *testing.F) {
 	f.Add([]byte{}, true, uint64(1), uint64(file), int64(headerSize))
 	f.Add([]byte{}, true, uint64(1), uint64(file+1), int64(-1))
 	f.Fuzz(func(t *testing.T, raw []byte, valid bool, stamp, newest uint64, cut int64) {
-		dir, want := s.copyWith(t, file, raw), manifest{stamp, newest, cut}
+		dir, want := s.copyWith(t, file, raw), manifest{stamp, newest, cut, newest%2 == 1}
 		if valid {
 			out, err := os.OpenFile(filepath.Join(dir, manifestName), os.O_WRONLY, 0)
 			if err = errors.Join(err, (&manifestFile{file: out, manifest: want}).write(), out.Close()); err != nil {

@@ -188,6 +188,9 @@ func (l *Log) StoreLogs(entries []*raft.Log) error {
 	if err == nil {
 		err = l.sync(s.file)
 	}
+	if err == nil {
+		err = l.setAttached(true)
+	}
 	if err != nil {
 		l.broken = err
 		return err

@@ -12,19 +12,24 @@ import (
 
 const (
 	manifestName = "manifest"
-	manifestSize = 3*8 + crc32.Size
+	manifestSize = 3*8 + crc32.Size // without the mark
 )
 
 // manifest records how far the files of the log reach. It is overwritten in place, and fits in one sector:
 //
-//	stamp 8 | newest 8 | cut 8 | CRC32C 4
+//	stamp 8 | newest 8 | cut 8 | CRC32C 4 | mark 8
 //
 // Earlier releases change the segments and ignore the manifest. But each of their starts adds a transaction to raft.db. So the
 // manifest counts these transactions, and is valid only while its count is that of raft.db.
+//
+// The mark is the complement of the stamp while the log is attached. Release 0.5.0 writes only the bytes before the mark, with a
+// higher stamp. So the log counts as detached after that release has run.
 type manifest struct {
 	stamp  uint64
 	newest uint64 // the number of a segment that exists; one more may have been added
 	cut    int64  // the offset at which that segment is being cut, or 0
+
+	attached bool // the log must reach the replica's last entry; see replica.go
 }
 
 // manifestFile is the manifest of a log that is open for writing. The file stays open, so saving needs no descriptor.
@@ -43,7 +48,14 @@ func readManifest(dir string) (manifest, error) {
 	if len(b) < manifestSize || crc32.Checksum(b[:24], castagnoli) != binary.BigEndian.Uint32(b[24:]) {
 		return manifest{}, nil
 	}
-	return manifest{binary.BigEndian.Uint64(b), binary.BigEndian.Uint64(b[8:]), int64(binary.BigEndian.Uint64(b[16:]))}, nil
+	m := manifest{
+		stamp:  binary.BigEndian.Uint64(b),
+		newest: binary.BigEndian.Uint64(b[8:]),
+		cut:    int64(binary.BigEndian.Uint64(b[16:])),
+	}
+	mark := b[manifestSize:]
+	m.attached = len(mark) >= 8 && binary.BigEndian.Uint64(mark) == ^m.stamp
+	return m, nil
 }
 
 // write overwrites the file. The caller holds mu.
@@ -52,7 +64,12 @@ func (m *manifestFile) write() error {
 	for _, n := range []uint64{m.stamp, m.newest, uint64(m.cut)} {
 		b = binary.BigEndian.AppendUint64(b, n)
 	}
-	_, err := m.file.WriteAt(binary.BigEndian.AppendUint32(b, crc32.Checksum(b, castagnoli)), 0)
+	b = binary.BigEndian.AppendUint32(b, crc32.Checksum(b, castagnoli))
+	var mark uint64
+	if m.attached {
+		mark = ^m.stamp
+	}
+	_, err := m.file.WriteAt(binary.BigEndian.AppendUint64(b, mark), 0)
 	return err
 }
 

@@ -51,6 +51,7 @@ func (l *Log) open() error {
 	if m.stamp != l.opt.Stamp {
 		m = manifest{} // an earlier release ran last
 	}
+	l.manifest.attached = m.attached
 	if !l.opt.ReadOnly {
 		if err := l.openForWriting(m); err != nil {
 			return err
@@ -176,6 +177,9 @@ func (l *Log) load(i int, m manifest) (tail, error) {
 		return tail{last, short}, nil
 	case l.opt.End != nil || !torn(rest, end, s.salt) || writeFollows(rest, s.salt, s.next()):
 		return tail{}, fmt.Errorf("log entry %d: %w", s.next(), fsm.ErrDamaged)
+	}
+	if m.attached && s.next() == 0 { // a log is attached only after its first write
+		return tail{}, fmt.Errorf("the first entry of the log is incomplete: %w", fsm.ErrDamaged)
 	}
 	if index := tornIndex(rest, s.salt, s.next()); index != 0 && l.opt.Applied != nil && index <= l.opt.Applied.Index() {
 		return tail{}, fmt.Errorf("log entry %d was applied, but is incomplete: %w", index, fsm.ErrDamaged)

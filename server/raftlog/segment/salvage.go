@@ -51,11 +51,17 @@ func Salvage(dir string, after uint64, opt Options) (Remains, error) {
 		mayBeTorn := opt.End == nil && i == len(numbers)-1 && !bad // a bad block may hide later writes
 		sum = r.scan(s, b, after, mayBeTorn)
 	}
-	if len(numbers) > 0 && numbers[len(numbers)-1] < m.newest && (m.stamp == opt.Stamp || opt.Stamp == 0) {
+	if m.stamp != opt.Stamp && opt.Stamp != 0 {
+		m = manifest{} // an earlier release ran last
+	}
+	if len(numbers) > 0 && numbers[len(numbers)-1] < m.newest {
 		r.Open = true
 	}
 	if opt.End != nil {
 		r.Last, r.Open = opt.End.Index, false
+	}
+	if m.lostEnd(r.Last, after) { // later entries may be lost with the applied ones
+		r.Open = true
 	}
 	return r, nil
 }

@@ -29,6 +29,9 @@ func (l *Log) DeleteRange(from, to uint64) error {
 
 // clear begins a new log in the next segment and deletes all before it.
 func (l *Log) clear() error {
+	if err := l.setAttached(false); err != nil {
+		return err
+	}
 	if err := l.addSegment(0, 0, 0); err != nil {
 		return err
 	}

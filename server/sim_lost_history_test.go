@@ -1,0 +1,156 @@
+package server
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/hashicorp/raft"
+
+	"todod/fsm"
+	"todod/server/nodeerr"
+	"todod/server/offline"
+)
+
+// Of three nodes, one is down, one forgets the last writes without a trace, and the third returns after the other two have elected
+// a leader. It finds out by the leader's entries, its snapshot or its read index.
+func TestLostHistory(t *testing.T) {
+	for i, way := range lostHistoryWays {
+		t.Run(way, func(t *testing.T) {
+			(&scenario{seed: simSeed(t) + uint64(i), size: 3, lines: []string{"pass 50ms", "lost " + way}}).simulate(t)
+		})
+	}
+}
+
+var lostHistoryWays = []string{"entries", "snapshot", "read"}
+
+// lostWrites is how many writes a story loses. The new leader's log stays shorter than that, unless it is told to grow.
+const lostWrites = 12
+
+// checkLostHistory ends a story of three voters with lost writes. The node that has them must stop, and answer no linearizable read.
+// It returns false if the story has left another cluster.
+func (w *world) checkLostHistory(way string) bool {
+	if len(w.ids) != 3 || len(w.gone)+len(w.wiped) > 0 {
+		return false
+	}
+	intact := w.resolve("leader")
+	others := slices.DeleteFunc(w.members(), func(id string) bool { return id == intact })
+	w.loseWrites(intact, others[0], others[1])
+
+	for _, id := range others {
+		w.mustStart(id, func(c *Config) {
+			if way == "read" { // the leader can answer the intact node, but not send it entries
+				c.Dial = dialAllBut(c.Dial, w.hostOf(intact))
+			}
+		})
+	}
+	leader := w.resolve("leader")
+	switch way {
+	case "entries":
+		w.mustWriteAt(leader, w.intN(2*lostWrites))
+	case "snapshot":
+		w.snapshot(leader)
+	}
+
+	w.mustStart(intact, nil)
+	n := w.node(intact)
+	w.await(intact+" to stop", func() bool {
+		if way == "read" {
+			w.tellOfLeader(n, w.sim.leader())
+		}
+		if v, err := n.Read(context.Background(), ReadOptions{Level: Linearizable, Principal: fsm.Root}); err == nil {
+			v.Close()
+			w.t.Fatalf("%s answered a linearizable read from the lost history", intact)
+		}
+		return n.Err() != nil
+	})
+	w.wantLostWrites(n.Err())
+	w.crash(intact)
+	_, err := w.start(intact, nil)
+	w.wantLostWrites(err)
+	w.wantWritesRecovered(intact)
+	return true
+}
+
+// loseWrites stops all three nodes. The leader has applied writes that the second node has forgotten, and the third never had.
+func (w *world) loseWrites(leader, forgets, behind string) {
+	w.crash(behind)
+	before := w.quietImage(forgets)
+	w.mustWriteAt(leader, lostWrites)
+	if err := w.groupOf(leader).replica.Flush(); err != nil {
+		w.t.Fatal(err)
+	}
+	w.crash(leader)
+	w.kill(forgets, before) // zeros in entries that were not applied leave the same files
+}
+
+const lostList = "lost"
+
+func (w *world) mustWriteAt(id string, times int) {
+	for range times {
+		if _, err := w.node(id).Write(context.Background(), addCommand(lostList, "a write"), asOwner("")); err != nil {
+			w.t.Fatal(err)
+		}
+	}
+}
+
+func dialAllBut(dial func(context.Context, string) (net.Conn, error), host string) func(context.Context, string) (net.Conn, error) {
+	return func(ctx context.Context, addr string) (net.Conn, error) {
+		if strings.HasPrefix(addr, host+":") {
+			return nil, errors.New("no route")
+		}
+		return dial(ctx, addr)
+	}
+}
+
+// tellOfLeader gives a node the heartbeat that a leader cannot send.
+func (w *world) tellOfLeader(n, leader *Node) {
+	if leader == nil {
+		return
+	}
+	from := raft.RPCHeader{ProtocolVersion: raft.ProtocolVersionMax, ID: []byte(leader.id), Addr: []byte(leader.id)}
+	_, _ = n.group().trans().Deliver(&raft.AppendEntriesRequest{RPCHeader: from, Term: leader.group().raft().CurrentTerm()})
+	time.Sleep(time.Millisecond)
+}
+
+func (w *world) wantLostWrites(err error) {
+	why, _ := errors.AsType[*nodeerr.Exit](err)
+	if why == nil || why.Code != nodeerr.ExitFenced || !strings.Contains(why.Reason, "writes that the other nodes lack") {
+		w.errorf("got %v, want an exit with 70 that names the lost writes", err)
+	}
+}
+
+// wantWritesRecovered recovers the fenced folder of a node, and counts the lost writes in it.
+func (w *world) wantWritesRecovered(id string) {
+	w.isolate(id)
+	if _, err := offline.Recover(w.data(id), id); err != nil {
+		w.t.Fatal(err)
+	}
+	w.mustStart(id, nil)
+	w.await("a read at the recovered node", func() bool {
+		v, err := w.node(id).Read(context.Background(), ReadOptions{Level: Linearizable, Principal: fsm.HashSecret(owner)})
+		if err != nil {
+			return false
+		}
+		defer v.Close()
+		if found, _ := v.Entries(lostList, fsm.Query{Limit: 100}); len(found) != lostWrites {
+			w.errorf("the recovered folder has %d of the %d lost writes", len(found), lostWrites)
+		}
+		return true
+	})
+}
+
+// lostHistoryWay returns the way in a story's line "lost WAY", or "".
+func (s *scenario) lostHistoryWay() string {
+	for _, way := range lostHistoryWays {
+		if slices.Contains(s.lines, fmt.Sprint("lost ", way)) {
+			return way
+		}
+	}
+	return ""
+}
