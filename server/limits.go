@@ -23,6 +23,8 @@ const (
 	joinEvery = 500 * time.Millisecond
 	// maxRepairPause is the longest pause between two attempts to download a replica.
 	maxRepairPause = 30 * time.Second
+	// maxRereadPause is the longest pause before a node that gets no replica reads its own again, after a read error.
+	maxRereadPause = 5 * time.Minute
 	// maxBackups is the number of backups that a node makes and keeps for their readers at a time. Each takes as much
 	// disk space as there is data, and a reader may be slow.
 	maxBackups = 2

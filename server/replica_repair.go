@@ -11,6 +11,7 @@ import (
 	"path/filepath"
 	"slices"
 	"syscall"
+	"time"
 
 	"github.com/hashicorp/raft"
 
@@ -53,7 +54,7 @@ func (n *Node) orRepair(err error) error {
 		return errOnlyReplica
 	}
 	n.log.Error("the replica is damaged, downloading another one", "err", lost.Cause)
-	n.tasks.Go(n.repair)
+	n.tasks.Go(func() { n.repair(lost.Cause) })
 	return nil
 }
 
@@ -61,8 +62,9 @@ func (n *Node) orRepair(err error) error {
 var errNoSource = errors.New("no other node with a replica answers")
 
 // repair downloads a replica and starts the group. It pauses longer after each failure, because the other nodes copy their whole
-// replica for each attempt.
-func (n *Node) repair() {
+// replica for each attempt. cause is why the node's own replica is unusable.
+func (n *Node) repair(cause error) {
+	own := rereading{cause: cause, pause: joinEvery}
 	for pause := joinEvery; ; pause = min(2*pause, maxRepairPause) {
 		err := n.fetchReplica()
 		if err == nil {
@@ -76,6 +78,9 @@ func (n *Node) repair() {
 			n.end(why)
 			return
 		}
+		if own.due() && n.startWithOwnReplica(&own) {
+			return
+		}
 		n.noteRepairFailure(err)
 		if errors.Is(err, errNoSource) { // that cost only pings, and the cluster may wait for this node's vote
 			pause = min(pause, downAfter)
@@ -84,6 +89,32 @@ func (n *Node) repair() {
 			return
 		}
 	}
+}
+
+// rereading says when a node reads its own replica again. A read error may pass, as with a loose cable. But a failing disk
+// should be read rarely, so the pause grows.
+type rereading struct {
+	cause error // of the last failure
+	next  time.Time
+	pause time.Duration
+}
+
+func (r *rereading) due() bool { return badblock.Is(r.cause) && !time.Now().Before(r.next) }
+
+// startWithOwnReplica tries to start the group. It returns false if the replica is still unusable.
+func (n *Node) startWithOwnReplica(own *rereading) bool {
+	err := n.startGroup(false)
+	if lost, ok := errors.AsType[consensus.LostReplica](err); ok {
+		*own = rereading{cause: lost.Cause, next: time.Now().Add(own.pause), pause: min(2*own.pause, maxRereadPause)}
+		return false
+	}
+	if err != nil {
+		n.end(nodeerr.AsExit(err))
+		return true
+	}
+	n.repairFailure.Store(nil)
+	n.log.Warn("the replica can be read again: check the disk and its cable")
+	return true
 }
 
 // noteRepairFailure keeps an error for repairRefusal, and logs it unless it is the same as the last one.
