@@ -8,6 +8,7 @@ import (
 
 	"todod/fsm"
 	"todod/fsm/todo"
+	"todod/httpapi/internal/listindex"
 )
 
 // The limits of the agendas.
@@ -22,17 +23,14 @@ const (
 	agendaLife = time.Hour
 	// agendaShare says how selective a query must be: reading a row by its ID costs five times as much as scanning it.
 	agendaShare = 5
-	// agendaRead is how many bytes of changes are read to update an agenda. With more, it is built again.
-	agendaRead = 1 << 20
 )
 
 // agenda is an index of one list in memory. It finds the open entries up to a date, and the entries completed since a time, without
 // reading the others. It is derived from the replica when a query needs it, so it is in no file, snapshot or hash.
 type agenda struct {
-	mu      sync.Mutex
-	rows    []agendaRow // one for each entry, by ID
-	listRev uint64      // the rev of the list that rows reflect; 0 before the first build
-	upto    uint64      // the newest rev of the replica at which the list had listRev
+	mu   sync.Mutex
+	rows []agendaRow // one for each entry, by ID
+	at   listindex.Position
 
 	// These belong to agendas.mu.
 	size int
@@ -84,8 +82,8 @@ func dateNumber(date string) (n uint32) {
 // agendas holds the agendas of a node. The zero value is ready, and it is safe for concurrent use.
 type agendas struct {
 	mu    sync.Mutex
-	lists map[[2]uint64]*agenda // by epoch and list number
-	size  int                   // rows of all
+	lists map[listindex.Key]*agenda
+	size  int // rows of all
 }
 
 // of returns the agenda of a list, or nil if the list gets none.
@@ -95,7 +93,7 @@ func (s *agendas) of(epoch uint64, l *todo.List, now time.Time) *agenda {
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	key := [2]uint64{epoch, l.Num}
+	key := listindex.Key{Epoch: epoch, Num: l.Num}
 	a := s.drop(key)
 	if s.size+int(l.Entries) > agendaRows {
 		for other, old := range s.lists {
@@ -111,7 +109,7 @@ func (s *agendas) of(epoch uint64, l *todo.List, now time.Time) *agenda {
 		a = &agenda{}
 	}
 	if s.lists == nil {
-		s.lists = map[[2]uint64]*agenda{}
+		s.lists = map[listindex.Key]*agenda{}
 	}
 	a.size, a.used = int(l.Entries), now
 	s.lists[key], s.size = a, s.size+a.size
@@ -119,7 +117,7 @@ func (s *agendas) of(epoch uint64, l *todo.List, now time.Time) *agenda {
 }
 
 // drop removes an agenda and returns it, or nil if there is none. The caller holds mu.
-func (s *agendas) drop(key [2]uint64) *agenda {
+func (s *agendas) drop(key listindex.Key) *agenda {
 	a := s.lists[key]
 	if a != nil {
 		s.size -= a.size
@@ -151,13 +149,12 @@ func (a *agenda) find(v *fsm.View, list string, q agendaQuery) (ids []uint64, re
 // agenda. The caller holds mu.
 func (a *agenda) catchUp(v *fsm.View, list string) (read int, ok bool) {
 	l, _ := v.List(list)
-	if l.Rev < a.listRev {
+	now := listindex.At(v, &l)
+	if a.at.After(now) {
 		return 0, false
 	}
-	if l.Rev > a.listRev {
-		read = a.update(v, list, &l)
-	}
-	a.listRev, a.upto = l.Rev, max(a.upto, v.Rev())
+	read = a.update(v, list, &l)
+	a.at = now
 	return read, true
 }
 
@@ -165,15 +162,12 @@ func (a *agenda) search(id uint64) (int, bool) {
 	return slices.BinarySearchFunc(a.rows, id, func(row agendaRow, id uint64) int { return cmp.Compare(row.id, id) })
 }
 
-// update applies the changes of the list since upto, or scans the list if they are too many or no longer kept. It returns how many
-// rows it read.
+// update applies the changes of the list since a.at, or scans the list if they are not known. It returns how many rows it read.
 func (a *agenda) update(v *fsm.View, list string, l *todo.List) int {
-	if a.listRev > 0 {
-		if d, ok := v.Delta(list, a.upto, todo.MaxBatch, agendaRead); ok && d.Upto >= l.Rev && !d.Replaced && !d.Cut {
-			a.apply(&d)
-			if uint64(len(a.rows)) == l.Entries {
-				return len(d.Entries)
-			}
+	if d, ok := a.at.Changes(v, list, l); ok {
+		a.apply(&d)
+		if uint64(len(a.rows)) == l.Entries {
+			return len(d.Entries)
 		}
 	}
 	a.rows = make([]agendaRow, 0, l.Entries)

@@ -66,6 +66,7 @@ func searchEntries(req *request) error {
 		slot := req.s.scanSlot(ctx, r.View)
 		defer slot.leave() // before a slow client can hold it
 		q.Pause = slot.take
+		q.Cache = req.s.texts
 		return search.Hits(r.View, q)
 	}()
 	if err != nil {

@@ -22,6 +22,7 @@ import (
 	"todod/httpapi/https"
 	"todod/httpapi/internal/feed"
 	"todod/httpapi/internal/problem"
+	"todod/httpapi/search"
 	"todod/httpapi/signin"
 	"todod/server"
 	"todod/server/nodeerr"
@@ -114,6 +115,7 @@ type Server struct {
 	buffers sync.Pool
 	gzips   gzips
 	agendas *agendas
+	texts   *search.Cache
 	fixed   staticResponses
 	clients *connlimit.Limiter
 	slots   chan struct{} // one token for each scanSlot
@@ -147,6 +149,7 @@ func New(cfg Config) *Server {
 	s.fixed = newStaticResponses(s.routes.table)
 	s.makeScanSlots()
 	s.agendas = &agendas{}
+	s.texts = &search.Cache{}
 	s.passwords = signin.NewPasswords()
 	s.feeds = feed.Hub{Source: s.node, Log: s.log, MaxBytes: feedBytes}
 	s.streams, s.catchUps = newSlots(uint64(max(1, cfg.maxConnections/2))), make(chan struct{}, maxCatchUps)

@@ -81,7 +81,7 @@ var layers = map[string][]string{
 	"todod/httpapi/format": {"todod/httpapi/internal/importjob", "todod/httpapi/api", "todod/httpapi/strict", "todod/fsm/todo", "todod/fsm/todo/due", "todod/fsm/todo/fold", "todod/fsm/todo/quick", "todod/fsm/todo/recur"},
 	"todod/httpapi": {"todod/httpapi/https", "todod/httpapi/page", "todod/httpapi/signin/pages", "todod/httpapi/internal/sharedpage", "todod/server/languages", "todod/server", "todod/server/attempts", "todod/server/datadir", "todod/server/dial", "todod/server/events", "todod/server/jointoken", "todod/server/pipeline", "todod/server/nodeerr", "todod/fsm", "todod/fsm/todo", "todod/fsm/todo/alarm", "todod/fsm/todo/due", "todod/fsm/todo/filter", "todod/fsm/todo/fold", "todod/fsm/todo/propose", "todod/fsm/todo/quick", "todod/fsm/todo/recur", "todod/server/reminders/deliver",
 		"todod/httpapi/api", "todod/httpapi/caldav", "todod/httpapi/format", "todod/httpapi/search", "todod/httpapi/strict", "todod/httpapi/internal/feed", "todod/httpapi/internal/importjob", "todod/httpapi/internal/wire",
-		"todod/httpapi/internal/problem", "todod/httpapi/internal/dav", "todod/httpapi/internal/importer", "todod/httpapi/internal/mention"},
+		"todod/httpapi/internal/problem", "todod/httpapi/internal/dav", "todod/httpapi/internal/importer", "todod/httpapi/internal/mention", "todod/httpapi/internal/listindex"},
 
 	"todod/httpapi/page":                {"todod/httpapi/page/internal/texts", "todod/server/languages"},
 	"todod/httpapi/signin/pages":        {"todod/server/languages"},
@@ -90,6 +90,7 @@ var layers = map[string][]string{
 	"todod/httpapi/page/internal/texts": {"todod/server/languages"},
 
 	"todod/httpapi/internal/feed":      {"todod/httpapi/internal/wire", "todod/fsm", "todod/fsm/todo"},
+	"todod/httpapi/internal/listindex": {"todod/fsm", "todod/fsm/todo"},
 	"todod/httpapi/internal/xlsx":      {"todod/httpapi/internal/importjob"},
 	"todod/httpapi/internal/mention":   {"todod/fsm/todo", "todod/fsm/todo/fold"},
 	"todod/httpapi/internal/importjob": {"todod/httpapi/api"},
@@ -101,7 +102,7 @@ var layers = map[string][]string{
 	"todod/httpapi/https":        {"todod/server", "todod/fsm"},
 	"todod/httpapi/caldav":       {"todod/httpapi/format", "todod/fsm/todo", "todod/fsm/todo/recur"},
 	"todod/httpapi/strict":       {"todod/fsm/todo"},
-	"todod/httpapi/search":       {"todod/fsm", "todod/fsm/todo", "todod/fsm/todo/fold"},
+	"todod/httpapi/search":       {"todod/httpapi/internal/listindex", "todod/fsm", "todod/fsm/todo", "todod/fsm/todo/fold"},
 	"todod/cmd/internal/cli":     {"todod/httpapi/api", "todod/server/dial", "todod/fsm/todo"},
 	"todod/cmd/internal/clitest": {"todod/deploy/need", "todod/cmd/localnode", "todod/httpapi/api"},
 	"todod/cmd/localnode":        {"todod/httpapi/api"},

@@ -1,8 +1,8 @@
 // Package search finds entries by words. The beginning of a word is enough, case and accents do not matter, and the
 // best matches come first.
 //
-// Each search scans all entries, at about 0.3 us per entry. An index for 1,000,000 entries would need 150 MB and take many
-// seconds to build at each start.
+// A search looks at every entry. With a Cache it finds their folded texts in memory, and reads only the best matches from the
+// replica. An index of words for 1,000,000 entries would need 150 MB and take many seconds to build at each start.
 package search
 
 import (
@@ -38,6 +38,7 @@ type Query struct {
 	Limit int
 	After *Hit         // the last match of the previous page; nil for the first page
 	Pause func() error // called periodically during a long search; an error ends the search
+	Cache *Cache       // nil for none; it changes no result
 }
 
 // Found is an entry that matches.
@@ -82,17 +83,25 @@ type scan struct {
 	view    View
 	rows    int  // since the last pause
 	matched bool // on this page or an earlier one
+
+	cached  int   // bytes that the cache holds of the lists of this pass
+	scratch block // the block that was read last
 }
 
-func (s *scan) each(visit func(list string, e *todo.Entry)) error {
+// visitor gets the folded texts of an entry.
+type visitor func(list string, id, rev uint64, t *texts)
+
+// each visits the entries in the scope, in order. It may skip those that lack a wanted term.
+func (s *scan) each(wanted []term, visit visitor) error {
+	s.cached = 0
 	if s.List != "" {
-		return s.in(s.List, visit)
+		return s.in(s.List, wanted, visit)
 	}
 	for after := ""; ; {
 		lists, more := s.view.Lists("", after, pageLists)
 		for i := range lists {
 			after = lists[i].Name
-			if err := cmp.Or(s.in(after, visit), s.count(1)); err != nil {
+			if err := cmp.Or(s.in(after, wanted, visit), s.count(1)); err != nil {
 				return err
 			}
 		}
@@ -102,11 +111,17 @@ func (s *scan) each(visit func(list string, e *todo.Entry)) error {
 	}
 }
 
-func (s *scan) in(list string, visit func(list string, e *todo.Entry)) (err error) {
+func (s *scan) in(list string, wanted []term, visit visitor) (err error) {
+	if ok, err := s.inCache(list, wanted, visit); ok {
+		return err
+	}
+
+	t := newTexts(wanted)
 	s.view.Scan(list, &fsm.Query{}, func(e *todo.Entry) bool {
 		if s.Done == nil || e.Done == *s.Done {
 			e = s.withComments(list, e)
-			visit(list, e)
+			t.read(e)
+			visit(list, e.ID, e.Rev, t)
 		}
 		err = s.count(max(1, e.Size()/rowBytes))
 		return err == nil
@@ -160,20 +175,34 @@ type Hit struct {
 
 // compare sorts by how well entries match, then by the latest change.
 func compare(a, b Hit) int {
-	return cmp.Or(b.Score-a.Score, cmp.Compare(b.Rev, a.Rev), cmp.Compare(a.List, b.List), cmp.Compare(a.ID, b.ID))
+	if order := cmp.Or(b.Score-a.Score, cmp.Compare(b.Rev, a.Rev)); order != 0 {
+		return order
+	}
+	return cmp.Or(cmp.Compare(a.List, b.List), cmp.Compare(a.ID, b.ID))
 }
 
-// find returns the best matches, up to one more than the limit.
-func (s *scan) find(wanted []term) (best []Hit, err error) {
+// find returns the best matches, up to one more than the limit. The cache only chooses candidates: if a stored entry disagrees
+// with it, the rest of the search scans.
+func (s *scan) find(wanted []term) ([]Hit, error) {
+	best, err := s.rank(wanted)
+	if err != nil || s.cached == 0 || s.confirms(best, wanted) {
+		return best, err
+	}
+	s.Cache = nil
+	s.matched = false
+	return s.rank(wanted)
+}
+
+// rank returns the best matches by the texts that each visits.
+func (s *scan) rank(wanted []term) (best []Hit, err error) {
 	limit := s.Limit + 1
 	keep := func() {
 		slices.SortStableFunc(best, compare)
 		best = best[:min(len(best), limit)]
 	}
 	cut := false // best[limit-1] is the worst that can be on the page
-	texts := newTexts(wanted)
-	err = s.each(func(list string, e *todo.Entry) {
-		h := Hit{texts.score(e, wanted), e.Rev, list, e.ID}
+	err = s.each(wanted, func(list string, id, rev uint64, t *texts) {
+		h := Hit{t.score(wanted), rev, list, id}
 		s.matched = s.matched || h.Score > 0
 		if h.Score == 0 || s.After != nil && compare(h, *s.After) <= 0 || cut && compare(best[limit-1], h) <= 0 {
 			return

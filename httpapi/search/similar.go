@@ -6,7 +6,6 @@ import (
 	"strings"
 	"unicode/utf8"
 
-	"todod/fsm/todo"
 	"todod/fsm/todo/fold"
 )
 
@@ -46,9 +45,7 @@ func (s *scan) similar(wanted []term) (out []term, ok bool) {
 		g.first = t.text[:size]
 		guesses = append(guesses, g)
 	}
-	texts := newTexts(nil)
-	if s.each(func(_ string, e *todo.Entry) {
-		texts.read(e)
+	if s.each(nil, func(_ string, _, _ uint64, texts *texts) {
 		for i := range texts.fields {
 			for _, g := range guesses {
 				g.read(texts.fields[i].text)

@@ -114,6 +114,10 @@ func (t *texts) read(e *todo.Entry) {
 		}
 		notes.text = fold.Append(notes.text, m.Notes)
 	}
+	t.findPhones()
+}
+
+func (t *texts) findPhones() {
 	if t.phones {
 		for i := range t.fields {
 			t.fields[i].phones = appendPhones(t.fields[i].phones[:0], t.fields[i].text)
@@ -121,9 +125,8 @@ func (t *texts) read(e *todo.Entry) {
 	}
 }
 
-// score returns how well an entry matches: 0 if it lacks a term.
-func (t *texts) score(e *todo.Entry, wanted []term) (sum int) {
-	t.read(e)
+// score returns how well the texts match: 0 if they lack a term.
+func (t *texts) score(wanted []term) (sum int) {
 	for i := range wanted {
 		best := 0
 		for j := range t.fields {
