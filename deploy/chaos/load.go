@@ -183,12 +183,7 @@ func (c *client) read(path string) (response, string) {
 // write sends a write, with retries if c.retries is set.
 func (c *client) write(method, path, body string, header ...string) (response, string) {
 	floor := c.l.rev.Load()
-	send := c.try
-	if c.retries {
-		send = c.retryWithKey
-	}
-	a, outcome := send(floor, method, path, body, header...)
-	c.l.r.countWrite(outcome)
+	a, outcome := c.submit(floor, method, path, body, header...)
 	if outcome == history.Done {
 		switch {
 		case method == http.MethodPost && a.status >= 300:
@@ -197,6 +192,17 @@ func (c *client) write(method, path, body string, header ...string) (response, s
 			c.checkNewRev(a, floor, method+" "+path+" "+body)
 		}
 	}
+	return a, outcome
+}
+
+// submit sends and counts a write that may be refused or change nothing.
+func (c *client) submit(floor uint64, method, path, body string, header ...string) (response, string) {
+	send := c.try
+	if c.retries {
+		send = c.retryWithKey
+	}
+	a, outcome := send(floor, method, path, body, header...)
+	c.l.r.countWrite(outcome)
 	return a, outcome
 }
 

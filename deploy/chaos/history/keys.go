@@ -6,18 +6,23 @@ import (
 	"github.com/anishathalye/porcupine"
 )
 
-// KeyOp is a GET, PUT or DELETE of a key.
+// MethodCheck is the Method of a batch that only checks a key.
+const MethodCheck = "CHECK"
+
+// KeyOp is a GET, a PUT, a PATCH that may create, a DELETE or a check of a key.
 type KeyOp struct {
 	Path    string
 	Method  string
-	Title   string // of a PUT
+	Title   string // of a PUT or a PATCH
 	Match   string // If-Match of a write; "" for none
-	OnlyNew bool   // the PUT has If-None-Match: *
+	OnlyNew bool   // the write has If-None-Match: *
+	Batch   bool   // a batch has the conditions in a check before the write, and its delete accepts a missing key
 }
 
 func (op KeyOp) key() string { return op.Path }
 
-// KeyResult is the answer to a KeyOp. Its Status is 0 if the outcome is unknown.
+// KeyResult is the answer to a KeyOp. Its Status is 0 if the outcome is unknown. A batch that added or deleted the to-do counts as
+// 201 or 204.
 type KeyResult struct {
 	Status int
 	Title  string
@@ -44,8 +49,10 @@ func stepKey(s register, in KeyOp, out KeyResult) (bool, register) {
 		return true, s
 	case in.Method == http.MethodDelete:
 		return true, register{}
-	case in.Method == http.MethodPut:
+	case in.Title != "":
 		return true, register{in.Title, out.ETag}
+	case out.Status == 0:
+		return true, s
 	}
 	sameTag := s.etag == "" || s.etag == out.ETag // if the answer to a put was lost, the next read reveals its ETag
 	return s.title == out.Title && sameTag, register{out.Title, out.ETag}
@@ -56,8 +63,10 @@ func expectedStatus(s register, in KeyOp) int {
 	switch {
 	case in.OnlyNew && exists, in.Match != "" && in.Match != s.etag:
 		return http.StatusPreconditionFailed
-	case !exists && in.Method == http.MethodPut:
+	case !exists && in.Title != "":
 		return http.StatusCreated
+	case !exists && in.Batch && (in.Method == http.MethodDelete || in.OnlyNew):
+		return http.StatusOK
 	case !exists:
 		return http.StatusNotFound
 	case in.Method == http.MethodDelete:

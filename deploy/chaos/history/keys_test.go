@@ -37,3 +37,37 @@ func TestKeys(t *testing.T) {
 		}
 	}
 }
+
+func TestKeysThatMayBeMissing(t *testing.T) {
+	created := op(1, 2, KeyOp{Method: "PUT", Title: "a"}, KeyResult{201, "a", "a"})
+	create := KeyOp{Method: "PATCH", Title: "b"}
+	drop := KeyOp{Method: "DELETE", Batch: true}
+	absent := KeyOp{Method: MethodCheck, Batch: true, OnlyNew: true}
+	same := KeyOp{Method: MethodCheck, Batch: true, Match: "a"}
+	for name, c := range map[string]struct {
+		exists bool
+		in     KeyOp
+		out    KeyResult
+		want   bool
+	}{
+		"a patch creates":                 {false, create, KeyResult{Status: 201}, true},
+		"a patch creates a second to-do":  {true, create, KeyResult{Status: 201}, false},
+		"a delete accepts a missing key":  {false, drop, KeyResult{Status: 200}, true},
+		"a delete refuses a missing key":  {false, drop, KeyResult{Status: 404}, false},
+		"a delete misses a key":           {true, drop, KeyResult{Status: 200}, false},
+		"a check finds no key":            {false, absent, KeyResult{Status: 200}, true},
+		"a check misses a key":            {true, absent, KeyResult{Status: 200}, false},
+		"a check holds":                   {true, same, KeyResult{200, "a", "a"}, true},
+		"a check shows another title":     {true, same, KeyResult{200, "z", "a"}, false},
+		"a check holds for a missing key": {false, same, KeyResult{Status: 200}, false},
+		"a check has an unknown outcome":  {true, same, KeyResult{}, true},
+	} {
+		ops := []porcupine.Operation{op(3, 4, c.in, c.out)}
+		if c.exists {
+			ops = append(ops, created)
+		}
+		if got := porcupine.CheckOperations(Keys, ops); got != c.want {
+			t.Errorf("%s: linearizable: %v, want %v", name, got, c.want)
+		}
+	}
+}
