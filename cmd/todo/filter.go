@@ -115,6 +115,7 @@ space (and) and | (or), in this order of precedence; parentheses group. The term
   #home  #"next week"  tag:home          a tag
   has:notes  no:date                     a field is set; is not set
   assignee:me  assignee:eve              assigned to you; to somebody else
+  key:gh-12  key:gh-*                    that key; keys that begin with gh-
 ` + labelHelp() + `  parent:7  parent:0  id<=20             subtasks of 7; top-level to-dos; ids
   milk  "oat milk"                       text in title, notes or tags
   title:milk  notes:milk                 text in one of them
