@@ -40,7 +40,9 @@ todo understands dates, times, repeats, tags and priorities in the title, and pr
   due:friday  due:3d  recur:weekly  priority:H  +tag, as in Taskwarrior
 
 Put double quotes around words to keep them in the title, or use -- or --literal to keep all of them.
---due is the same as --date.`,
+--due is the same as --date.
+
+If no node can be reached, todo offers at a terminal to keep the line and send it later; see 'todo kept --help'.`,
 		Example: `  todo add call mum friday
   todo add "Dentist tomorrow 9am #health p1 every 6 months"
   todo add bob call the bank                # to the list bob
@@ -60,9 +62,18 @@ Put double quotes around words to keep them in the title, or use -- or --literal
 	f.BoolVar(&literal, "literal", false, "store the title as typed")
 	f.Bool("done", false, "add it as done")
 	yesFlag(cmd, &yes)
-	return a.writeCommand(cmd, &opt, func(ctx context.Context, c *api.Client, cmd *cobra.Command, args []string) error {
+	a.writeCommand(cmd, &opt, func(ctx context.Context, c *api.Client, cmd *cobra.Command, args []string) error {
 		return a.add(ctx, c, cmd, args, literal, yes, opt)
 	})
+	send := cmd.RunE
+	cmd.RunE = func(cmd *cobra.Command, args []string) error {
+		err := send(cmd, args)
+		if a.unreached && a.looseNames && opt.Key == "" { // with an idempotency key, the user means to repeat the command
+			return a.offerToKeep(cmd, args, literal, err)
+		}
+		return err
+	}
+	return cmd
 }
 
 // add adds the to-do that the arguments and flags describe.
@@ -78,6 +89,9 @@ func (a *app) add(ctx context.Context, c *api.Client, cmd *cobra.Command, args [
 	}
 	to.list = a.resolveShared(ctx, c, to.list)
 	p, err := a.patch(cmd)
+	if p.Notes != nil {
+		_ = cmd.Flag("notes").Value.Set(*p.Notes) // offerToKeep reads the flags again, and the input is used up
+	}
 	if err == nil {
 		err = checkVersion(ctx, c, &p)
 	}
@@ -152,26 +166,57 @@ func (a *app) readLine(ctx context.Context, c *api.Client, line, date string) ty
 	return typedLine{quick.Parse(line, o), o.Lang}
 }
 
-// store adds a to-do. The node parses the line, so a retry with the same key is the same request even after midnight.
+// store adds a to-do.
 func (a *app) store(ctx context.Context, c *api.Client, list, line, rest string, said typedLine, p api.EntryPatch, opt api.WriteOptions) (api.Entry, api.Meta, error) {
-	opt.TZ, opt.DefaultReminder = zone(a.now()), p.Remind == nil
-	// The API does not accept both a quick-add line and a title, and older nodes read no German.
-	if rest != "" || said.lang == "de" && !cli.AtVersion(ctx, c, 2) {
-		e := entryOf(said.Result)
-		if rest != "" {
-			e.Title = strings.TrimLeft(said.Title+" "+rest, " ")
-		}
-		if e = apply(e, p); e.Time != "" && e.TZ == "" && opt.TZ != "" {
-			l, err := readZone(ctx, c, list)
-			if err != nil {
-				return api.Entry{}, api.Meta{}, err
-			}
-			e.TZ = zones.ForTime(&l, opt.TZ)
-		}
-		return c.AddEntry(ctx, list, e, opt)
+	request, err := a.newAddRequest(ctx, c, addition{list, line, rest}, said, p)
+	if err != nil {
+		return api.Entry{}, api.Meta{}, err
 	}
-	in := api.AddEntry{NewEntry: apply(api.NewEntry{}, p), Quick: line, Typed: api.Typed{DateOrder: a.quickOptions().Order, At: a.at, Lang: said.lang}}
-	return c.AddQuick(ctx, list, in, opt)
+	return request.send(ctx, c, opt)
+}
+
+// addRequest is the request that adds a to-do. It is saved with a kept line.
+type addRequest struct {
+	List            string       `json:"list"`
+	Body            api.AddEntry `json:"body"`
+	Parsed          bool         `json:"parsed,omitempty"` // Body has the fields instead of a line
+	Zone            string       `json:"zone,omitempty"`
+	DefaultReminder bool         `json:"default_reminder,omitempty"`
+}
+
+// newAddRequest returns the request for an addition. The node parses the line, so a retry with the same key is the same
+// request even after midnight.
+func (a *app) newAddRequest(ctx context.Context, c *api.Client, to addition, said typedLine, p api.EntryPatch) (addRequest, error) {
+	r := addRequest{List: to.list, Zone: zone(a.now()), DefaultReminder: p.Remind == nil}
+	// The API does not accept both a quick-add line and a title, and older nodes read no German.
+	r.Parsed = to.rest != "" || said.lang == "de" && !cli.AtVersion(ctx, c, 2)
+	if !r.Parsed {
+		typed := api.Typed{DateOrder: a.quickOptions().Order, At: a.at, Lang: said.lang}
+		r.Body = api.AddEntry{NewEntry: apply(api.NewEntry{}, p), Quick: to.line, Typed: typed}
+		return r, nil
+	}
+
+	e := entryOf(said.Result)
+	if to.rest != "" {
+		e.Title = strings.TrimLeft(said.Title+" "+to.rest, " ")
+	}
+	if e = apply(e, p); e.Time != "" && e.TZ == "" && r.Zone != "" {
+		l, err := readZone(ctx, c, to.list)
+		if err != nil {
+			return r, err
+		}
+		e.TZ = zones.ForTime(&l, r.Zone)
+	}
+	r.Body.NewEntry = e
+	return r, nil
+}
+
+func (r *addRequest) send(ctx context.Context, c *api.Client, opt api.WriteOptions) (api.Entry, api.Meta, error) {
+	opt.TZ, opt.DefaultReminder = r.Zone, r.DefaultReminder
+	if r.Parsed {
+		return c.AddEntry(ctx, r.List, r.Body.NewEntry, opt)
+	}
+	return c.AddQuick(ctx, r.List, r.Body, opt)
 }
 
 // addition is a to-do as the arguments give it.
@@ -199,12 +244,23 @@ func (a *app) splitAddArgs(cmd *cobra.Command, args []string, literal bool) (add
 
 // addWords returns an addition without a list, whose title begins at args[first].
 func addWords(cmd *cobra.Command, args []string, first int, literal bool) addition {
-	end := len(args)
+	return splitTitle(args, first, parsedWords(cmd, args, literal))
+}
+
+// parsedWords returns how many of the arguments may hold dates and tags. The others stay in the title.
+func parsedWords(cmd *cobra.Command, args []string, literal bool) int {
 	if literal {
-		end = first
-	} else if dash := cmd.ArgsLenAtDash(); dash >= 0 {
-		end = dash
+		return 0
 	}
+	if dash := cmd.ArgsLenAtDash(); dash >= 0 {
+		return dash
+	}
+	return len(args)
+}
+
+// splitTitle returns the addition whose title begins at args[first], and is literal from args[parsed] on.
+func splitTitle(args []string, first, parsed int) addition {
+	end := max(first, parsed)
 	return addition{line: strings.Join(args[first:end], " "), rest: strings.Join(args[end:], " ")}
 }
 
@@ -213,7 +269,11 @@ const homeList = "home"
 
 // offerHomeList asks whether a title without a list goes to homeList. If so, that is the default list for this command.
 func (a *app) offerHomeList(ctx context.Context, c *api.Client, cmd *cobra.Command, title string) error {
-	a.list = a.resolveShared(ctx, c, homeList)
+	list := a.resolveShared(ctx, c, homeList)
+	if _, err := wouldCreate(ctx, c, list); err != nil { // the question is of no use without a node
+		return err
+	}
+	a.list = list
 	printHint(cmd, "No list is named, and there is no default list ('todo config list NAME').")
 	if !offer(cmd, cli.Safe(fmt.Sprintf("Add %q to %s?", title, a.list))) {
 		return errDeclined

@@ -29,7 +29,14 @@ func (a *app) withClient(do command) func(*cobra.Command, []string) error {
 		}
 		defer c.Close()
 		defer tries.giveUp()
-		if err := do(ctx, c, cmd, args); err != nil {
+		defer a.mentionKept(cmd, c)
+
+		err = a.sendWaiting(ctx, c, cmd)
+		if err == nil {
+			err = do(ctx, c, cmd, args)
+		}
+		if err != nil {
+			a.unreached = tries.reachedNone(err)
 			return a.withFlagWording(cmd, tries.explain(c, a.confirmed.explain(err)))
 		}
 		tries.mu.Lock()
@@ -37,6 +44,9 @@ func (a *app) withClient(do command) func(*cobra.Command, []string) error {
 		tries.told = true // the command is done
 		tries.mu.Unlock()
 		a.refreshServers(ctx, c, silent, a.atTerminal(cmd))
+		if name := cmd.Name(); name != "login" && name != "logout" { // they leave the client with an outdated secret
+			a.noteContact(ctx, c)
+		}
 		return nil
 	}
 }
@@ -81,7 +91,7 @@ func (a *app) withWriteClient(do command) func(*cobra.Command, []string) error {
 			stored = e == nil || !e.Retryable() || e.Outcome != api.NotApplied
 			return err
 		})(cmd, args)
-		if !stored {
+		if !stored || a.unreached {
 			return &cli.Error{Code: cli.Retry, Err: fmt.Errorf("nothing was stored: %w", err)}
 		}
 		return err
@@ -186,6 +196,14 @@ func (t *tries) failed(node string, err error) {
 	default:
 		t.reportDelay(t.unreachableHint())
 	}
+}
+
+// reachedNone reports whether err means that no node answered, and that no write can have arrived.
+func (t *tries) reachedNone(err error) bool {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	unsent := errors.Is(err, api.CodeUnreachable) && api.AsError(err).Outcome == api.NotApplied
+	return unsent && t.answered == nil && t.cmd.Context().Err() == nil
 }
 
 // reportDelay prints the reason for the delay, at most once. The caller holds mu.

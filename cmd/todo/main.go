@@ -48,6 +48,7 @@ type app struct {
 	at      time.Time // --now; zero means the real time
 
 	everywhere bool        // the output covers all lists, so each to-do shows its list
+	unreached  bool        // the command failed because no node answered, and it sent nothing
 	forPerson  bool        // see atTerminal
 	confirmed  confirmed   // the to-dos that a question has shown
 	looseNames bool        // see allowsLooseNames
@@ -84,7 +85,7 @@ func newRoot(env func(string) string, config config) *cobra.Command {
 // addCommands adds the commands, in the groups of the help.
 func (a *app) addCommands(root *cobra.Command) {
 	cli.AddGroup(root, "Every day", a.addCommand(), a.lsCommand(), a.showCommand(), a.doneCommand(), a.editCommand(),
-		a.postponeCommand(), a.rmCommand(), a.undoCommand(), a.uiCommand())
+		a.postponeCommand(), a.rmCommand(), a.undoCommand(), a.uiCommand(), a.keptCommand())
 	cli.AddGroup(root, "Find", a.searchCommand(), a.filterCommand(), a.statsCommand())
 	cli.AddGroup(root, "Organise", a.listsCommand(), a.listCommand(), a.sectionsCommand(), a.mvCommand(), a.orderCommand(), a.attachCommand())
 	cli.AddGroup(root, "Repeats and turns", a.turnCommands()...)

@@ -17,7 +17,7 @@ import (
 // journal returns the journal of changes made from this machine.
 func (a *app) journal() journal.Journal {
 	return journal.Journal{
-		File: cli.XDG(a.env, "XDG_STATE_HOME", ".local/state", "changes.json"), Now: a.now,
+		File: a.stateFile("changes.json"), Now: a.now,
 		Cluster: strings.Join(slices.Sorted(slices.Values(a.Servers)), ","),
 	}
 }

@@ -7,6 +7,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"io"
 	"os"
 	"path/filepath"
 	"slices"
@@ -219,17 +220,11 @@ func (j Journal) update(change func([]Step) []Step) error {
 	if j.File == "" {
 		return nil
 	}
-	if err := os.MkdirAll(filepath.Dir(j.File), 0o700); err != nil {
-		return err
-	}
-	lock, err := os.OpenFile(j.File+".lock", os.O_CREATE|os.O_RDWR, 0o600)
+	lock, err := Lock(j.File)
 	if err != nil {
 		return err
 	}
 	defer lock.Close()
-	if err := lockFile(lock); err != nil {
-		return err
-	}
 	all := change(j.Steps())
 	content, err := json.Marshal(all[:min(len(all), maxSteps)])
 	if err != nil {
@@ -240,4 +235,20 @@ func (j Journal) update(change func([]Step) []Step) error {
 		return err
 	}
 	return os.Rename(tmp, j.File)
+}
+
+// Lock creates the folder of a file, and waits until no other process or caller holds the file's lock. Close releases it.
+func Lock(file string) (io.Closer, error) {
+	if err := os.MkdirAll(filepath.Dir(file), 0o700); err != nil {
+		return nil, err
+	}
+	lock, err := os.OpenFile(file+".lock", os.O_CREATE|os.O_RDWR, 0o600)
+	if err != nil {
+		return nil, err
+	}
+	if err := lockFile(lock); err != nil {
+		lock.Close()
+		return nil, err
+	}
+	return lock, nil
 }

@@ -1,0 +1,219 @@
+package main
+
+import (
+	"cmp"
+	"context"
+	"crypto/rand"
+	"errors"
+	"fmt"
+	"io"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"todod/cmd/internal/cli"
+	"todod/httpapi/api"
+)
+
+func (a *app) keptCommand() *cobra.Command {
+	cmd := &cobra.Command{
+		Use: "kept", Short: "show the to-dos that were added while no node could be reached",
+		Long: `If no node can be reached, 'todo add' at a terminal offers to keep the line on this computer. The next command at a
+terminal that reaches the cluster sends it. Dates count from when you typed the line. A line that the cluster refuses
+stays here, with the reason. Scripts keep and send nothing.`,
+		Example: "  todo kept\n  todo kept discard 2\n  todo kept send",
+		Args:    cobra.NoArgs, ValidArgsFunction: cobra.NoFileCompletions,
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			lines, err := a.readKept()
+			if err = cmp.Or(a.Check(), err); err != nil {
+				return err
+			}
+			return a.printKept(cmd, lines)
+		},
+	}
+	cmd.AddCommand(a.discardKeptCommand(), a.sendKeptCommand())
+	return cmd
+}
+
+func (a *app) discardKeptCommand() *cobra.Command {
+	var all bool
+	cmd := &cobra.Command{
+		Use: "discard NUMBER... | discard --all", Short: "delete kept lines without sending them",
+		Example: "  todo kept discard 2\n  todo kept discard --all", ValidArgsFunction: cobra.NoFileCompletions,
+	}
+	cmd.Flags().BoolVar(&all, "all", false, "all kept lines")
+	cmd.RunE = func(cmd *cobra.Command, args []string) error {
+		numbers, err := parseIDs(args)
+		everything := all && cli.Given(cmd.Flag("all")) // TODO_ALL is meant for 'todo ls'
+		if err != nil || everything == (len(args) > 0) {
+			return cli.UsageError("give the numbers that 'todo kept' shows, or --all")
+		}
+		lines, err := a.readKept()
+		if err != nil {
+			return err
+		}
+		for _, n := range numbers {
+			if !slices.ContainsFunc(lines, func(l keptLine) bool { return uint64(l.Number) == n }) {
+				return notFound("there is no kept line %d: 'todo kept' shows them", n)
+			}
+		}
+		if len(lines) > 0 {
+			lines, err = a.removeKept(func(l keptLine) bool { return everything || slices.Contains(numbers, uint64(l.Number)) })
+		}
+		if err != nil {
+			return err
+		}
+		for _, l := range lines {
+			fmt.Fprintln(cmd.OutOrStdout(), "discarded: "+cli.Safe(l.text()))
+		}
+		return nil
+	}
+	return cmd
+}
+
+func (a *app) sendKeptCommand() *cobra.Command {
+	cmd := &cobra.Command{
+		Use: "send", Short: "send the kept lines now, also those that were refused",
+		Example: "  todo kept send", Args: cobra.NoArgs, ValidArgsFunction: cobra.NoFileCompletions,
+	}
+	cmd.RunE = func(cmd *cobra.Command, args []string) error {
+		if !a.allowsLooseNames(cmd) {
+			return cli.UsageError("kept lines are sent only at a terminal")
+		}
+		return a.withClient(func(ctx context.Context, c *api.Client, cmd *cobra.Command, _ []string) error {
+			if err := a.sendKept(ctx, c, cmd, true); err != nil {
+				return err
+			}
+			left, err := a.readKept()
+			if err = cmp.Or(err, a.printKept(cmd, left)); err != nil || len(left) == 0 {
+				return err
+			}
+			return &cli.Error{Code: cli.Failed, Err: errors.New("these lines were not sent")}
+		})(cmd, args)
+	}
+	return cmd
+}
+
+// text returns the line as it was typed, without the flags other than --list.
+func (l *keptLine) text() string {
+	if l.ListGiven {
+		return "-l " + shellWord(l.List) + " " + strings.Join(l.Words, " ")
+	}
+	return strings.Join(l.Words, " ")
+}
+
+// keptRow is a kept line in the output of 'todo kept'.
+type keptRow struct {
+	Number int       `json:"number"`
+	Typed  time.Time `json:"typed"`
+	Line   string    `json:"line"`
+	State  string    `json:"state"`
+}
+
+// keptTable returns the table of kept lines. here is the identity of the last contact.
+func (a *app) keptTable(lines []keptLine, here identity) printable[keptRow] {
+	rows := []keptRow{}
+	for _, l := range lines {
+		state := "waits"
+		switch {
+		case here.known() && !l.For.matches(here):
+			state = "waits for another cluster or person"
+		case l.Refused != "":
+			state = "not sent: " + l.Refused
+		case l.Unanswered > 0:
+			state = "waits, and may have arrived"
+		}
+		rows = append(rows, keptRow{l.Number, l.At, l.text(), state})
+	}
+	table := printable[keptRow]{
+		whole: map[string]any{"kept": rows}, rows: rows, head: []string{"number", "typed", "line", "state"},
+		cells: func(r keptRow) []string { return []string{strconv.Itoa(r.Number), a.local(r.Typed), r.Line, r.State} },
+	}
+	table.text = table.columns
+	return table
+}
+
+func (a *app) printKept(cmd *cobra.Command, lines []keptLine) error {
+	c, err := a.Client() // it makes no request
+	if err != nil {
+		return err
+	}
+	table := a.keptTable(lines, a.lastIdentity(c))
+	if len(lines) == 0 {
+		table.text = func(io.Writer) error {
+			printHint(cmd, "no kept lines")
+			return nil
+		}
+	}
+	return table.print(cmd, a.Output)
+}
+
+// mentionKept lists the kept lines after 'todo', 'todo ls' and 'todo logout' at a terminal.
+func (a *app) mentionKept(cmd *cobra.Command, c *api.Client) {
+	if !a.looseNames || !slices.Contains([]string{"todo", "todo ls", "todo logout"}, cmd.CommandPath()) {
+		return
+	}
+	lines, _ := a.readKept() // sendWaiting has reported an error
+	if len(lines) > 0 {
+		printHint(cmd, "Kept on this computer and not sent yet ('todo kept discard NUMBER' deletes one):")
+		_ = a.keptTable(lines, a.lastIdentity(c)).columns(cmd.ErrOrStderr())
+	}
+}
+
+// offerToKeep asks whether to keep a line of 'todo add' that reached no node. It returns the error with which the
+// command ends; failed is the one so far.
+func (a *app) offerToKeep(cmd *cobra.Command, args []string, literal bool, failed error) error {
+	who := a.lastIdentity(a.client)
+	if !who.known() {
+		return failed
+	}
+	line, err := a.newKeptLine(cmd, args, literal)
+	if err != nil {
+		return err
+	}
+	line.For = who
+	if !offer(cmd, "No node can be reached. Keep the line, and send it later?") {
+		return failed
+	}
+
+	_, err = updateState(a.keptFile(), func(kept *keptLines) error {
+		if len(kept.Lines) >= maxKept {
+			return fmt.Errorf("%d lines wait already: send or discard some with 'todo kept'", maxKept)
+		}
+		kept.Last++
+		line.Number = kept.Last
+		kept.Lines = append(kept.Lines, line)
+		return nil
+	})
+	if err != nil {
+		return &cli.Error{Code: cli.Retry, Err: fmt.Errorf("nothing was stored, and the line could not be kept: %w", err)}
+	}
+	printHint(cmd, "kept: %s", line.text())
+	return &cli.Error{Code: cli.Retry,
+		Err: errors.New("nothing was stored yet; the next command at a terminal that reaches the cluster sends the line")}
+}
+
+// newKeptLine records a command line, with everything that decides how it is read.
+func (a *app) newKeptLine(cmd *cobra.Command, args []string, literal bool) (keptLine, error) {
+	flags, err := a.patch(cmd)
+	if err != nil {
+		return keptLine{}, err
+	}
+	if strings.TrimSpace(strings.Join(args, "")) == "" {
+		return keptLine{}, cli.UsageError("give the title of the to-do")
+	}
+	beginRotation(&flags, "")
+	now := a.now()
+	line := keptLine{
+		ID: rand.Text(), List: a.list, ListGiven: cli.Given(cmd.Flag("list")),
+		Words: args, Parsed: parsedWords(cmd, args, literal), Flags: flags, Parent: cmd.Flag("parent").Value.String(),
+		At: now, Zone: zone(now), DateOrder: dateOrder(a.env), Lang: cmp.Or(language(a.env), "en"),
+	}
+	if repeat := cmd.Flag("repeat"); repeat.Changed {
+		line.Repeat = new(repeat.Value.String())
+	}
+	return line, nil
+}

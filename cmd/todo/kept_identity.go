@@ -1,0 +1,109 @@
+package main
+
+import (
+	"cmp"
+	"context"
+	"crypto/sha256"
+	"fmt"
+	"maps"
+	"time"
+
+	"todod/cmd/internal/cli"
+	"todod/httpapi/api"
+)
+
+// identity says to which cluster and person a kept line belongs.
+type identity struct {
+	Group string `json:"group,omitempty"` // "" for a member, because nodes tell it only to admins
+	// Person is the millisecond in which the account was created, or 0 without accounts. Unlike the name, it never changes,
+	// and a later account of the same name has another. The API does not tell the person's id.
+	Person int64 `json:"person,omitempty"`
+}
+
+func (who identity) known() bool { return who != identity{} }
+
+// matches reports whether both are the same person in the same cluster. A member's account stands for the cluster too.
+func (who identity) matches(other identity) bool {
+	ofMember := who.Person != 0 && (who.Group == "" || other.Group == "")
+	return who.known() && who.Person == other.Person && (who.Group == other.Group || ofMember)
+}
+
+// identify asks a node for the identity. It needs no leader.
+func identify(ctx context.Context, c *api.Client) (identity, error) {
+	cluster, err := c.Cluster(ctx)
+	if err != nil {
+		return identity{}, err
+	}
+	session, err := c.Session(ctx)
+	if err != nil {
+		return identity{}, err
+	}
+	who := identity{Group: cluster.Group}
+	if session.Person != nil {
+		who.Person = session.Person.Since.UnixMilli()
+	}
+	return who, nil
+}
+
+// contacts maps a hash of a node's address and of the secret for it to the identity at the last contact.
+type contacts map[string]identity
+
+const (
+	// maxContacts limits the file of contacts. Each new token or address adds an entry.
+	maxContacts = 100
+	// contactTimeout limits how long a finished command waits for the identity.
+	contactTimeout = 2 * time.Second
+)
+
+func (a *app) contactsFile() string { return a.stateFile("contacts.json") }
+
+// contactNames returns the entries of contacts for the nodes of a client.
+func (a *app) contactNames(c *api.Client) (names []string) {
+	secrets := cli.LoadCredentials(a.Credentials)
+	for _, node := range c.Addrs() {
+		names = append(names, fmt.Sprintf("%x", sha256.Sum256([]byte(node+" "+cmp.Or(a.Token, secrets[node])))))
+	}
+	return names
+}
+
+// lastIdentity returns the identity at the last contact with one of the client's nodes. It is zero if there was none.
+func (a *app) lastIdentity(c *api.Client) (who identity) {
+	all, _ := readState[contacts](a.contactsFile()) // a damaged file knows nobody
+	for _, name := range a.contactNames(c) {
+		who = cmp.Or(who, all[name])
+	}
+	return who
+}
+
+// noteContact remembers the identity after a command has succeeded. A script asks for it only while none is known.
+func (a *app) noteContact(ctx context.Context, c *api.Client) {
+	if a.contactsFile() == "" || !a.looseNames && a.lastIdentity(c).known() {
+		return
+	}
+	ctx, cancel := context.WithTimeout(ctx, contactTimeout)
+	defer cancel()
+	if who, err := identify(ctx, c); err == nil {
+		a.remember(c, who)
+	}
+}
+
+// remember saves the identity for the client's nodes. If that fails, 'todo add' only makes no offer to keep a line.
+func (a *app) remember(c *api.Client, who identity) {
+	now := contacts{}
+	changed := false
+	all, _ := readState[contacts](a.contactsFile())
+	for _, name := range a.contactNames(c) {
+		now[name] = who
+		changed = changed || all[name] != who
+	}
+	if !changed {
+		return
+	}
+	_, _ = updateState(a.contactsFile(), func(all *contacts) error {
+		if *all == nil || len(*all) >= maxContacts {
+			*all = contacts{}
+		}
+		maps.Copy(*all, now)
+		return nil
+	})
+}
