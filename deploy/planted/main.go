@@ -46,6 +46,7 @@ var (
 	states    = checker{"./httpapi", "TestEveryRouteInEveryState"}
 	slowChaos = checker{"./deploy/chaos", "TestSlowUpload"}
 	keyChaos  = checker{"./deploy/chaos", "TestRacingKeys"}
+	layouts   = checker{"./fsm", "TestHistoryLayoutsAgree"}
 	slowSim   = checker{"./server", "TestOnlyReceivedEntriesCommit"}
 )
 
@@ -102,6 +103,8 @@ var bugs = []struct {
 	{"log_keeps_truncated_entries", logModel},
 	{"log_ignores_its_end", logStop},
 	{"log_without_sync", power},
+	{"purge_leaves_a_change", layouts},
+	{"backup_omits_a_change", layouts},
 }
 
 func main() {
