@@ -188,7 +188,7 @@ func writeGolden(t *testing.T, dir string) {
 }
 
 // goldenSteps end goldenHistory with the features of later versions. By then ann is an admin, and nobody is signed in.
-var goldenSteps = []func(n *node){goldenBounds, goldenRoles, goldenRights, goldenCalendars, goldenNotices, goldenAlerts, goldenProbe, goldenLinks, goldenProfiles, goldenSubjects, goldenTurns, goldenSections, goldenPurges, goldenLateChanges, goldenStaleTick, goldenZones, goldenImports, goldenComments, goldenPayers, goldenImportedFiles, goldenMentions, goldenReservations, goldenDefaultReminders, goldenMovedReminders, goldenRedoneMoves, goldenKeys, goldenReplayedReminder, goldenIdleToken}
+var goldenSteps = []func(n *node){goldenBounds, goldenRoles, goldenRights, goldenCalendars, goldenNotices, goldenAlerts, goldenProbe, goldenLinks, goldenProfiles, goldenSubjects, goldenTurns, goldenSections, goldenPurges, goldenLateChanges, goldenStaleTick, goldenZones, goldenImports, goldenComments, goldenPayers, goldenImportedFiles, goldenMentions, goldenReservations, goldenDefaultReminders, goldenMovedReminders, goldenRedoneMoves, goldenKeys, goldenAnchors, goldenReplayedReminder, goldenIdleToken}
 
 // goldenHistory applies a command of every type and version that this release proposes.
 func goldenHistory(n *node) {

@@ -56,6 +56,21 @@ func (n *node) wantTitles(list string, id, below uint64, want []string) {
 	}
 }
 
+// goldenAnchors gives a to-do a regular anchor, and sweeps its history in steps.
+func goldenAnchors(n *node) {
+	send := func(ops ...todo.Op) {
+		c := todoCommand(ops...)
+		c.Principal = Root
+		n.want(todo.OK, c)
+	}
+	send(addOp("busy", "x"))
+	for i := range anchorEvery + 2 {
+		send(titleOp("busy", 1, fmt.Sprint(i)))
+	}
+	send(purgeOps("busy", 1)...)
+	n.do(sweepCommand(2))
+}
+
 // The total limit has room for about 1,500 changes, so it would take the other to-do's if the busy key kept more than 1,000.
 func TestBusyKeyKeepsItsNewestChanges(t *testing.T) {
 	n := newIndexedNode(t)
