@@ -187,6 +187,7 @@ versus: build ## compare todod with etcd on this machine; VERSUS=-aged does so a
 simulate: ## crash simulated nodes after each durable write, apply random logs, and damage each file; with DURATION, random stories follow
 	SIM_RUNS=3 go test -timeout 1h -count=1 -vet=off ./server -run '^TestCrashPoints$$'
 	SIM_RUNS=500 go test -timeout 1h -count=1 -vet=off ./fsm -run '^TestRandomLogs$$'
+	SIM_RUNS=100 go test -timeout 1h -count=1 -vet=off ./fsm -run '^TestHistoryLayoutsAgree$$'
 	DAMAGE_RUNS=1 go test -timeout 1h -count=1 -vet=off ./cmd/todod/e2e -run '^TestE2EFollowTheAdvice$$'
 	$(if $(filter file,$(origin DURATION)),,SIM_TIME=$(DURATION) go test -timeout 0 -count=1 -vet=off ./server -run '^TestSimulator$$')
 
