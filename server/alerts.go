@@ -50,7 +50,7 @@ func (g *group) newAlerter() *alerts.Alerter {
 }
 
 // Diagnose runs the checks. It asks no other node. It returns nil if the node belongs to no cluster. During the repair
-// of its replica, it returns only the progress.
+// of its replica, it returns only the progress or the failure.
 func (n *Node) Diagnose() *Diagnosis {
 	if g := n.group(); g != nil {
 		d := g.alerter.Diagnose()
@@ -62,16 +62,32 @@ func (n *Node) Diagnose() *Diagnosis {
 		}
 		return d
 	}
-	if progress := n.repairing.Load(); progress != nil {
-		return &Diagnosis{Problems: []Problem{repairProblem(n.id, *progress)}}
+	if state := n.repairState(); state != "" {
+		return &Diagnosis{Problems: []Problem{repairProblem(n.id, state)}}
 	}
 	return nil
 }
 
 // repairProblem describes a node that downloads a replica. It has no alert of its own, because the node counts as down.
-func repairProblem(id, progress string) Problem {
-	return Problem{Kind: alerts.ReadinessCheck().Kind, Node: id, Text: id + " " + progress, Unfit: true,
+func repairProblem(id, state string) Problem {
+	p := Problem{Kind: alerts.ReadinessCheck().Kind, Node: id, Text: id + " " + state, Unfit: true,
 		Detail: "It replaces its damaged replica, and counts as down until then."}
+	if why, fails := strings.CutPrefix(state, report.RepairFails+": "); fails {
+		p.Text = id + " " + report.RepairFails
+		p.Detail = "The last attempt failed (" + why + "). It tries again by itself. If no node can send a replica, see 'todod recover --help'."
+	}
+	return p
+}
+
+// repairState returns the progress of this node's repair, or why its last attempt failed. It is "" if there is neither.
+func (n *Node) repairState() string {
+	if progress := n.repairing.Load(); progress != nil {
+		return *progress
+	}
+	if why := n.repairFailure.Load(); why != nil {
+		return report.RepairFails + ": " + *why
+	}
+	return ""
 }
 
 // noteNoLeaderAlert records that admins were told of a problem that began at since. 0 means that they know of its end.

@@ -12,8 +12,8 @@ import (
 
 // handleCall passes a peer's call to the part that answers it. Package calls lists them.
 func (n *Node) handleCall(from peer.Identity, kind uint8, body []byte, reply func([]byte)) {
-	if progress := n.repairing.Load(); progress != nil && kind == calls.Repair {
-		reply([]byte(*progress))
+	if kind == calls.Repair {
+		reply([]byte(n.repairState()))
 		return
 	}
 	g := n.group()

@@ -26,7 +26,7 @@ func (n *Node) Cluster() Cluster {
 		case datadir.Joining:
 			c.State = StateJoining
 		case datadir.Member:
-			c.State = StateRepairing
+			c.State, c.Expect, c.Sees = StateRepairing, 0, nil // its cluster exists
 		}
 		return c
 	}

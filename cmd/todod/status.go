@@ -60,8 +60,9 @@ cluster's data that its program can read. ` + more,
 		}
 		defer c.Close()
 		v := view{conn: &conn, client: c, out: cmd.OutOrStdout(), paint: cli.Paint(cmd.OutOrStdout(), env), whole: whole, check: check}
+		v.stderr = cmd.ErrOrStderr()
 		if watch {
-			return v.watch(cmd.Context(), cmd.ErrOrStderr())
+			return v.watch(cmd.Context())
 		}
 		return v.show(cmd.Context())
 	}
@@ -72,6 +73,7 @@ type view struct {
 	conn   *cli.Connection
 	client *api.Client
 	out    io.Writer
+	stderr io.Writer
 	paint  func(sgr, text string) string
 	whole  bool // print the full status, not only the members
 	check  bool // report the health in the exit code
@@ -87,6 +89,9 @@ func (v *view) show(ctx context.Context) error {
 	if err := v.print(c); err != nil {
 		return err
 	}
+	if !v.whole && !v.conn.JSON() {
+		printRepairs(v.stderr, c)
+	}
 	health, _ := clusterHealth(c, time.Now())
 	if v.whole && (health == leaderless || v.check && health != healthy) {
 		return &cli.Error{Code: health} // the verdict is already printed
@@ -95,7 +100,7 @@ func (v *view) show(ctx context.Context) error {
 }
 
 // watch prints the cluster every second. It prints temporary errors and continues.
-func (v *view) watch(ctx context.Context, stderr io.Writer) error {
+func (v *view) watch(ctx context.Context) error {
 	tick := time.NewTicker(watchEvery)
 	defer tick.Stop()
 	for first := true; ; first = false {
@@ -109,7 +114,7 @@ func (v *view) watch(ctx context.Context, stderr io.Writer) error {
 			if cli.Code(err) != cli.Retry {
 				return err
 			}
-			fmt.Fprintln(stderr, cli.Safe(err.Error()))
+			fmt.Fprintln(v.stderr, cli.Safe(err.Error()))
 		}
 		select {
 		case <-ctx.Done():
@@ -122,6 +127,9 @@ func (v *view) watch(ctx context.Context, stderr io.Writer) error {
 // fetchStatus returns the cluster as a node sees it, with the members as the leader sees them.
 func fetchStatus(ctx context.Context, client *api.Client) (api.Cluster, error) {
 	c, err := client.Cluster(ctx)
+	if err == nil && len(c.Members) == 0 {
+		c = askOtherNodes(ctx, client, c)
+	}
 	if err != nil || c.Leader == "" || c.Leader == c.ID {
 		return c, err
 	}

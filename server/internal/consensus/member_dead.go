@@ -53,7 +53,7 @@ func (l *Leadership) removeDeadMembers() {
 		seen := map[string]time.Duration{}
 		for _, s := range l.g.configuration().Servers {
 			id := string(s.ID)
-			if p, alive := l.g.peers.state(id); !alive && p.repair == "" && id != l.g.id {
+			if p, alive := l.g.peers.state(id); !alive && !p.downloads() && id != l.g.id {
 				seen[id] = silent[id] + cleanEvery
 			}
 			all = append(all, memberSilence{id: id, voter: s.Suffrage == raft.Voter, silent: seen[id]})

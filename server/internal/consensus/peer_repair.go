@@ -2,6 +2,7 @@ package consensus
 
 import (
 	"context"
+	"strings"
 
 	"todod/server/internal/calls"
 	"todod/server/internal/report"
@@ -20,7 +21,12 @@ func (h *peerHealth) askRepair(p *peerState, emptyPong bool) {
 	p.repair = report.Shorten(string(progress))
 }
 
-// RepairProgress returns the progress of another member that is downloading a replica, or "".
+// downloads reports whether a member is receiving a replica.
+func (p *peerState) downloads() bool {
+	return p.repair != "" && !strings.HasPrefix(p.repair, report.RepairFails)
+}
+
+// RepairProgress returns the progress of another member that is downloading a replica, why it cannot, or "".
 func (g *Group) RepairProgress(id string) string {
 	p, _ := g.peers.state(id)
 	return p.repair

@@ -76,6 +76,9 @@ func Receiving(what string, done, size int64) string {
 	return fmt.Sprintf("receives %s: %d of %d MiB", what, done>>20, wholeMiB(size))
 }
 
+// RepairFails begins the state of a repair whose last attempt failed. A colon and the reason follow.
+const RepairFails = "cannot replace its damaged replica"
+
 // NeedsRoom returns a clause for a node whose disk filled while it received a replica of size bytes.
 func NeedsRoom(size int64) string {
 	return fmt.Sprintf("this node needs at least %d MiB of free room to receive the data", wholeMiB(size))
