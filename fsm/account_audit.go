@@ -33,8 +33,8 @@ const (
 	AuditRead     = "share list to read"
 	AuditWrite    = "share list to write"
 	AuditUnshare  = "unshare list"
-	AuditMember   = "add member"
-	AuditRemove   = "remove member"
+	AuditMember   = "add member"    // Of is the node
+	AuditRemove   = "remove member" // Of is the node
 	AuditRestore  = "restore backup"
 	AuditBackup   = "take backup"
 )

@@ -43,8 +43,8 @@ var commandTable = [...]commandSpec{
 	TypeSettings: {1, adminSessions, payload(func(r *Replica, in *reader, _ *actor) Result {
 		return r.applySettings(Settings{TrashDays: in.uvarint(), EventsMiB: in.uvarint()})
 	})},
-	TypeToken: {1, adminSessions, payload(func(r *Replica, in *reader, _ *actor) Result {
-		return r.applyToken(in.joinToken())
+	TypeToken: {1, adminSessions, payload(func(r *Replica, in *reader, by *actor) Result {
+		return r.applyAuditedToken(in.joinToken(), by)
 	})},
 	TypeSecret: {1, adminSessions, payload(func(r *Replica, in *reader, _ *actor) Result {
 		return r.applySecret(in.setSecret())
@@ -166,7 +166,7 @@ func applyAccountCommand(r *Replica, c *Command, by *actor) (Result, error) {
 	return r.applyAccounts(c.Type, &reader{b: c.Payload}, by)
 }
 
-func applyMemberCommand(r *Replica, c *Command, _ *actor) (Result, error) {
+func applyMemberCommand(r *Replica, c *Command, by *actor) (Result, error) {
 	in := &reader{b: c.Payload}
 	switch m := in.member(); {
 	case in.end() != nil:
@@ -174,7 +174,7 @@ func applyMemberCommand(r *Replica, c *Command, _ *actor) (Result, error) {
 	case m.Status != Known && m.Status != Removed && (m.Status != NonVoter || !c.follows(rule.NonVoters)):
 		return Result{}, fmt.Errorf("member of status %d: %w", m.Status, ErrUnknown)
 	default:
-		return r.applyMember(m), nil
+		return r.applyAuditedMember(m, by), nil
 	}
 }
 

@@ -221,7 +221,7 @@ func deleteMember(req *request, _ *nothing) (nothing, error) {
 	if req.query.is("stolen") {
 		return nothing{}, req.s.cfg.RevokeAfter(ctx, func() error { return req.s.node.RemoveStolen(ctx, id, req.principal) })
 	}
-	return nothing{}, req.s.node.RemoveMember(ctx, id)
+	return nothing{}, req.s.node.RemoveMember(server.WithPrincipal(ctx, req.principal), id)
 }
 
 func postJoin(req *request, in *api.JoinAddr) (nothing, error) {
@@ -289,7 +289,7 @@ func postToken(req *request, in *api.MakeToken) (api.JoinToken, error) {
 	}
 	ctx, cancel := req.bounded()
 	defer cancel()
-	t, err := req.s.node.CreateToken(ctx, in.Nodes, in.Replace)
+	t, err := req.s.node.CreateToken(server.WithPrincipal(ctx, req.principal), in.Nodes, in.Replace)
 	return api.JoinToken{Token: t.Token, Nodes: t.Nodes, Ends: t.Ends.UTC().Truncate(time.Second)}, err
 }
 

@@ -6,6 +6,7 @@ import (
 
 	"todod/fsm"
 	"todod/server/datadir"
+	"todod/server/internal/consensus"
 	"todod/server/joining"
 	"todod/server/jointoken"
 	"todod/server/nodeerr"
@@ -33,6 +34,11 @@ func (n *Node) AddMember(ctx context.Context, req joining.Request) (joining.Join
 	members[n.id] = datadir.Peer{Raft: n.advertise, Folder: n.identity().Folder}
 	delete(members, req.ID)
 	return joining.Joined{Group: n.clusterName(), Members: members}, nil
+}
+
+// WithPrincipal returns a context for RemoveMember and CreateToken, so that the audit log names who asked for them.
+func WithPrincipal(ctx context.Context, principal string) context.Context {
+	return consensus.WithPrincipal(ctx, principal)
 }
 
 // RemoveMember removes a node permanently. The request is forwarded to the leader.
@@ -67,7 +73,7 @@ func (n *Node) RemoveMember(ctx context.Context, id string) error {
 // RemoveStolen removes a node whose disk may have been stolen. It revokes the credentials on that disk: sessions, tokens, links
 // and the secret of --secret-file.
 func (n *Node) RemoveStolen(ctx context.Context, id, principal string) error {
-	if err := n.RemoveMember(ctx, id); err != nil {
+	if err := n.RemoveMember(WithPrincipal(ctx, principal), id); err != nil {
 		return err
 	}
 	if err := n.recordFileSecret(ctx); err != nil {

@@ -121,6 +121,11 @@ const (
 	IdleTokensKeepTargets Cluster = 5 // After its idle timeout a token stays listed, and its targets go on.
 )
 
+// The rules of commands from version 6.
+const (
+	AuditMembers Command = 6 // Join tokens, joins and removals of members are in the audit log.
+)
+
 // The rules of clusters from version 6.
 const (
 	LinkedHistory Cluster = 6 // A change of a to-do is one row in the order of revs, and points to the one before.

@@ -20,12 +20,14 @@ import (
 	"todod/server/peer"
 )
 
-// clusterChange is a change of the cluster. Exactly one field is set.
+// clusterChange is a change of the cluster. Exactly one field beside Principal is set.
 type clusterChange struct {
 	Add      *joining.Request `json:"add,omitempty"`
 	Remove   string           `json:"remove,omitempty"`
 	Transfer *string          `json:"transfer,omitempty"`
 	Token    *fsm.JoinToken   `json:"token,omitempty"`
+
+	Principal string `json:"principal,omitempty"` // who asks for the change
 }
 
 // AddMember asks the leader to add a node as a non-voter, or to change a member's addresses. The leader promotes a new member once
@@ -53,6 +55,7 @@ func (g *Group) AddToken(ctx context.Context, t fsm.JoinToken) error {
 func (g *Group) changeCluster(ctx context.Context, a clusterChange) error {
 	ctx, cancel := g.deadline(ctx)
 	defer cancel()
+	a.Principal = principalOf(ctx)
 	for sent := false; ; {
 		to, err := g.awaitLeader(ctx)
 		last := err != nil
@@ -94,6 +97,7 @@ func (l *Leadership) changeCluster(ctx context.Context, a clusterChange) error {
 		return err
 	}
 	defer release()
+	ctx = WithPrincipal(ctx, a.Principal)
 	switch {
 	case a.Add != nil:
 		return l.addMember(ctx, *a.Add)
@@ -102,7 +106,10 @@ func (l *Leadership) changeCluster(ctx context.Context, a clusterChange) error {
 	case a.Transfer != nil:
 		return l.g.transferLeadership(ctx, *a.Transfer)
 	case a.Token != nil:
-		_, err := l.propose(ctx, fsm.TypeToken, a.Token.Encode())
+		res, err := l.Propose(ctx, fsm.Command{Type: fsm.TypeToken, Version: 1, Principal: a.Principal, Payload: a.Token.Encode()})
+		if err == nil && res.Code != todo.OK {
+			err = memberError(res.Code, "")
+		}
 		return err
 	}
 	return nodeerr.Refuse(nodeerr.Invalid, "this node does not know that kind of membership change: run the same todod on all nodes")
@@ -242,7 +249,7 @@ func (l *Leadership) checkMove(ctx context.Context, req joining.Request) error {
 
 // recordMember stores a node in the replicated state.
 func (l *Leadership) recordMember(ctx context.Context, m fsm.Member) error {
-	cmd := fsm.Command{Type: fsm.TypeMember, Version: 1, Payload: m.Encode()}
+	cmd := fsm.Command{Type: fsm.TypeMember, Version: 1, Principal: principalOf(ctx), Payload: m.Encode()}
 	if m.Status == fsm.NonVoter {
 		cmd.Version = NonVoterVersion
 	}
@@ -347,6 +354,8 @@ func memberError(code todo.Code, id string) error {
 	case fsm.MemberKnown:
 		return nodeerr.Refuse(nodeerr.Conflict, "the cluster already knows this node ID or data folder (%s): give this node a new --id (TODOD_ID), "+
 			"or let it take the old one's place with 'todod token --replace %s' on a member; if it had such a token, run 'todod reset' first", id, id)
+	case fsm.SignedOut, fsm.Forbidden:
+		return nodeerr.Refuse(nodeerr.Conflict, "your session has ended, or you are no admin any more: sign in as an admin, and try again")
 	case fsm.TokenInvalid:
 		return nodeerr.Refuse(nodeerr.Conflict, "the join token or secret has ended or is used up: make another token with 'todod token', "+
 			"or with 'todod token --replace ID' if this machine replaces a member")
