@@ -151,15 +151,21 @@ func (b *builder) share(list string, s *todo.Sharing) error {
 
 // adoptAccounts preserves the cluster's people, sessions and tokens across a restore. If a person is in both the
 // cluster and the backup, the cluster's record wins, so old passwords and dismissed people do not return. If two
-// different people have the same name, the person from the backup is renamed.
+// different people have the same name, the person from the backup is renamed, unless the other was only invited.
 func (b *builder) adoptAccounts(cluster rows, m *meta, who string) error {
-	people := cluster.people()
+	people, yield := b.splitYielding(cluster, m.First)
+	log := []AuditRecord{{Who: who, Action: AuditRestore}}
+	for _, p := range yield {
+		if err := b.dropYielding(&p); err != nil {
+			return err
+		}
+		log = append(log, AuditRecord{Action: AuditYield, Of: p.Name})
+	}
 	for _, p := range people { // drop all first, because they may have swapped names since the backup
 		if err := b.dropPerson(p.ID); err != nil {
 			return err
 		}
 	}
-	log := []AuditRecord{{Who: who, Action: AuditRestore}}
 	for _, p := range people {
 		if other := string(b.Get(textKey(tabPersonName, p.Name))); other != "" {
 			was, err := b.renamePerson(cluster, other)

@@ -21,7 +21,7 @@ type tableScope uint8
 
 const (
 	scopeCluster tableScope = iota + 1
-	scopePerson             // keys begin with the ID of a person. People are never deleted
+	scopePerson             // keys begin with the ID of a person. Only a restore deletes a person
 	scopeList               // keys begin with a list number. The rows are swept with the list
 	scopeEntry              // keys begin with a list number and an ID. The rows are swept with the list or the entry
 	scopeIndex              // the code that writes another table deletes the rows too

@@ -26,16 +26,17 @@ var backupRoutes = []route{
 }
 
 var backupWords = openapi.Words{
-	"epoch":              {Description: "Counts restores. Entity tags and cursors of another epoch are refused."},
-	"Restored.lists":     {Description: "How many lists the backup has."},
-	"Restored.entries":   {Description: "How many entries the backup has."},
-	"made":               {Description: "When the backup was made, in UTC."},
-	"sha256":             {Description: "The hash of the backup."},
-	"new_names":          {Description: "People whose names in the backup belong to others in this cluster, each with the new name."},
-	"?foreign":           {Type: truth, Description: "Accept a backup of another cluster."},
-	"Restored.shares":    {Description: "Shares that came back with lists that the cluster did not have. For all other lists the lower right stays, of the backup or of the cluster."},
-	"RestoredShare.list": {Description: "The list, as OWNER/NAME."},
-	"RestoredShare.may":  {Description: "What they may do.", Enum: []any{"read", "write"}},
+	"epoch":               {Description: "Counts restores. Entity tags and cursors of another epoch are refused."},
+	"Restored.lists":      {Description: "How many lists the backup has."},
+	"Restored.entries":    {Description: "How many entries the backup has."},
+	"made":                {Description: "When the backup was made, in UTC."},
+	"sha256":              {Description: "The hash of the backup."},
+	"removed_invitations": {Description: "Names whose invitations were removed with their links, because the backup has people of those names."},
+	"new_names":           {Description: "People whose names in the backup belong to others in this cluster, each with the new name."},
+	"?foreign":            {Type: truth, Description: "Accept a backup of another cluster."},
+	"Restored.shares":     {Description: "Shares that came back with lists that the cluster did not have. For all other lists the lower right stays, of the backup or of the cluster."},
+	"RestoredShare.list":  {Description: "The list, as OWNER/NAME."},
+	"RestoredShare.may":   {Description: "What they may do.", Enum: []any{"read", "write"}},
 }
 
 // getBackup sends a backup. It may take any time, as long as the client keeps reading.
@@ -112,7 +113,8 @@ func postRestore(req *request) error {
 		shares = append(shares, api.RestoredShare{List: s.List, Person: s.Person, May: rightNames[s.May]})
 	}
 	return req.answer(api.Restored{Epoch: res.Epoch, Rev: res.Rev, Lists: b.Lists, Entries: b.Entries,
-		Group: b.Group, Made: time.UnixMilli(b.Made).UTC(), SHA256: cmp.Or(b.Original, b.Hash), NewNames: res.NewNames, Shares: shares})
+		Group: b.Group, Made: time.UnixMilli(b.Made).UTC(), SHA256: cmp.Or(b.Original, b.Hash), NewNames: res.NewNames, Shares: shares,
+		RemovedInvitations: res.RemovedInvitations})
 }
 
 // timedReader reads a body of any length. Each chunk must arrive in time.

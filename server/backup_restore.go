@@ -23,6 +23,8 @@ type Restored struct {
 	Epoch, Rev uint64              // the new state of the cluster: a new epoch, and a rev above all earlier ones
 	NewNames   map[string]string   // old name -> new name, for people whose name was already taken
 	Shares     []fsm.ReturnedShare // of lists that the cluster did not have
+
+	RemovedInvitations []string // the names of invited people who yielded to those of the backup
 }
 
 // RestoreBackup reads a backup and replaces the cluster's lists with it. Nothing changes until the backup was read and checked
@@ -65,6 +67,7 @@ func (n *Node) RestoreBackup(ctx context.Context, from io.Reader, opt RestoreOpt
 	if about.People > 0 {
 		if v, err := n.Read(ctx, ReadOptions{Level: Stale, MinRev: rev, Principal: fsm.Root}); err == nil { // best effort
 			res.NewNames, res.Shares = v.NewNames(), v.ReturnedShares()
+			res.RemovedInvitations = v.RemovedInvitations()
 			v.Close()
 		}
 	}

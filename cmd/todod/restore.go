@@ -80,6 +80,10 @@ terminal, restore asks first. Without one, as in a script, it does not.`,
 			for _, was := range slices.Sorted(maps.Keys(res.NewNames)) {
 				fmt.Fprintf(cmd.ErrOrStderr(), "%s of the backup is called %s now, because this cluster has another %[1]s\n", cli.Safe(was), cli.Safe(res.NewNames[was]))
 			}
+			for _, name := range res.RemovedInvitations {
+				fmt.Fprintf(cmd.ErrOrStderr(), "the invitation for %s and its link have ended, because the backup has an account of that name: "+
+					"sign in as before the backup, or get a new link with 'todod user reset %[1]s'\n", cli.Safe(name))
+			}
 			for _, s := range res.Shares {
 				fmt.Fprintf(cmd.ErrOrStderr(), "a share came back: %s may %s %s\n", cli.Safe(s.Person), cli.Safe(s.May), cli.Safe(s.List))
 			}

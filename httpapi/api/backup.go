@@ -148,6 +148,8 @@ type Restored struct {
 	NewNames map[string]string `json:"new_names,omitempty"`
 	// Shares came back together with lists that the cluster did not have. Nobody's right to any other list has risen.
 	Shares []RestoredShare `json:"shares,omitempty"`
+	// RemovedInvitations are the names of people who were only invited, and were removed because the backup has people of those names.
+	RemovedInvitations []string `json:"removed_invitations,omitempty"`
 }
 
 // RestoredShare is a share that a restore brought back.

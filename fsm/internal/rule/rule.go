@@ -123,7 +123,8 @@ const (
 
 // The rules of commands from version 6.
 const (
-	AuditMembers Command = 6 // Join tokens, joins and removals of members are in the audit log.
+	AuditMembers     Command = 6 // Join tokens, joins and removals of members are in the audit log.
+	InvitationsYield Command = 6 // A restore removes an unused invitation that has the name of a person in the backup.
 )
 
 // The rules of clusters from version 6.
