@@ -49,7 +49,7 @@ var clusterRoutes = []route{
 	}},
 	{http.MethodPost, "/v1/cluster/tokens", accept(postToken), nil, about{
 		id: "makeToken", who: admin, does: "Make a token with which new nodes join the cluster", more: "It ends after an hour. The secret in it is shown only once.",
-		how: forwarded, body: api.MakeToken{Nodes: 2}, gives: api.JoinToken{Token: "todod1-mfrggzdfmy2tqnrz", Nodes: 2, Ends: time.Date(2026, 12, 18, 10, 0, 0, 0, time.UTC)}, fails: []api.Code{api.CodeNotFound},
+		how: forwarded, body: api.MakeToken{Nodes: 2}, gives: api.JoinToken{Token: "todod1-mfrggzdfmy2tqnrz", Nodes: 2, Ends: time.Date(2026, 12, 18, 10, 0, 0, 0, time.UTC)}, fails: []api.Code{api.CodeNotFound, api.CodeConflict},
 	}},
 	{http.MethodPost, "/v1/cluster/transfer", accept(postTransfer), nil, about{
 		id: "transferLeadership", who: admin, does: "Transfer leadership to another node", how: forwarded, body: api.Transfer{To: "n2"}, fails: []api.Code{api.CodeConflict, api.CodeNotFound},

@@ -254,3 +254,16 @@ func TestTokenOfRecoverWins(t *testing.T) {
 		s.await("n3 to be ready", func() bool { return s.node("n3").Ready() == nil })
 	})
 }
+
+// A join cannot remove the only voter, so no token is made for that.
+func TestOnlyVoterCannotBeReplaced(t *testing.T) {
+	withCluster(t, 1, func(t *testing.T, s *sim) {
+		if err := s.joinAsNonVoter("n2"); err != nil {
+			t.Fatal(err)
+		}
+		if _, err := s.node("n1").CreateToken(t.Context(), 0, "n1"); kindOf(err) != nodeerr.Conflict || !strings.Contains(err.Error(), "copy its data folder") {
+			t.Errorf("the only voter: %v", err)
+		}
+		s.token("n1", 0, "n2")
+	})
+}

@@ -2,6 +2,7 @@ package server
 
 import (
 	"context"
+	"slices"
 	"time"
 
 	"todod/fsm"
@@ -121,6 +122,10 @@ func (n *Node) CreateToken(ctx context.Context, nodes int, replace string) (t Ne
 	}
 	if _, known, err := n.lookUpMember(replace); replace != "" && (err != nil || !known) {
 		return t, nodeerr.Refuse(nodeerr.NotFound, "the cluster has no node %s", replace)
+	}
+	if slices.Equal(g.VoterIDs(), []string{replace}) {
+		return t, nodeerr.Refuse(nodeerr.Conflict, "node %s is the only voter, so no join can replace it: copy its data folder to the new machine, "+
+			"or let that machine join with a plain token and then run 'todod leave' on %[1]s", replace)
 	}
 	members := g.MemberIDs()
 	switch {
