@@ -3,6 +3,8 @@
 #   docker build -f deploy/Dockerfile -t todod .
 #   docker run --name todod -p 5454:5454 -v todod:/data todod serve --advertise-http https://localhost:5454
 #   docker exec todod /todod user add ann    # prints a link for you
+#
+# For other devices, advertise an address that they reach, such as https://192.168.1.20:5454.
 FROM golang:1.26 AS build
 WORKDIR /src
 COPY go.mod go.sum ./

@@ -15,6 +15,7 @@ x-node: &node
     TODOD_BOOTSTRAP_EXPECT: "3"
     TODOD_JOIN: n1:5454,n2:5454,n3:5454
     TODOD_SECRET_FILE: /run/secrets/todod
+    TODOD_BACKUP_DIR: /data/backups # a week of daily backups in each node's volume
   secrets: [todod]
   restart: unless-stopped
   stop_grace_period: 20s
@@ -45,7 +46,7 @@ services:
 
 secrets:
   todod:
-    file: todod.secret
+    file: ./todod.secret # podman-compose needs the dot
 
 volumes:
   n1:

@@ -170,7 +170,7 @@ func TestCompose(t *testing.T) {
 		t.Fatalf("%d services, want three nodes", len(c.Services))
 	}
 	ignored, err := os.ReadFile("Dockerfile.dockerignore")
-	if err != nil || !slices.Contains(strings.Fields(string(ignored)), "deploy/"+c.Secrets["todod"].File) {
+	if err != nil || !slices.Contains(strings.Fields(string(ignored)), filepath.Join("deploy", c.Secrets["todod"].File)) {
 		t.Errorf("the secret is copied into the build stage: %v", err)
 	}
 	for name, s := range c.Services {
@@ -250,6 +250,9 @@ func TestComposeRuns(t *testing.T) {
 				t.Errorf("%s does not list %s: %v\n%s", name, other, err, out)
 			}
 		}
+	}
+	if out, err := exec.Command(program(t, "todod"), "status", "--server", addrs["n1:5454"]).Output(); !strings.Contains(string(out), "backup  n1, ") {
+		t.Errorf("no backups are scheduled: %v\n%s", err, out)
 	}
 	// The health check must fail if no node is running.
 	if err := exec.Command(program(t, "todod"), "status", "--server", freeAddr(t), "--timeout", "1s").Run(); err == nil {

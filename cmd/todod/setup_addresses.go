@@ -273,6 +273,10 @@ func (c *addressChooser) flags(in api.Setup, a server.ClusterAddress, ip string,
 		if a.Shared != "" && port != portOf(a.URL) {
 			return nil, nodeerr.Refuse(nodeerr.Conflict, "all machines that share %s must use its port: leave out --port", a.URL)
 		}
+		if port == portOf(c.f.http) && port != portOf(c.f.https) {
+			return nil, nodeerr.Refuse(nodeerr.Conflict, "this node already uses port %s for --http: choose another port with --port 8443, "+
+				"or in a container start it with --advertise-http %s instead", port, httpsURL(cmp.Or(a.Host(), ip), port))
+		}
 		if chosen["https"] = ":" + port; port != portOf(c.f.https) {
 			if err := portFree(port); err != nil {
 				return nil, err
@@ -308,7 +312,8 @@ func portFree(port string) error {
 	case errors.Is(err, syscall.EADDRINUSE):
 		return nodeerr.Refuse(nodeerr.Conflict, "another program uses port %s: if that is a proxy such as Caddy or nginx, add --proxy 127.0.0.1, otherwise choose another port with --port 8443", port)
 	case errors.Is(err, syscall.EACCES):
-		return nodeerr.Refuse(nodeerr.Conflict, "the node may not use port %s: start it as a service, or choose another port with --port 8443", port)
+		return nodeerr.Refuse(nodeerr.Conflict, "the node may not use port %s: start it as a service, or choose another port with --port 8443; "+
+			"in a container, start it with --advertise-http https://ADDRESS:PORT instead", port)
 	}
 	return nodeerr.Refuse(nodeerr.Conflict, "port %s cannot be used: %v", port, nodeerr.Cause(err))
 }
