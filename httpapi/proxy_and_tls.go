@@ -52,15 +52,17 @@ func (g *guard) arrival(r *http.Request) arrival {
 // client that guesses passwords would lock them all out.
 func (a arrival) refuse(r *http.Request, accounts, insecure bool) error {
 	insecure = insecure && !accounts
+	plain := !a.loopback && !a.secure && !a.proxy && !insecure
 	switch {
-	case !a.loopback && !a.secure && !a.proxy && !insecure:
+	case a.forwarded && !a.proxy && (accounts || plain) && !isProbe(r): // the advice to use HTTPS would name the proxy's own address
+		return problem.New(api.CodeForbidden, "a proxy that this node does not know sent the request: "+
+			"run 'todod setup --proxy %s NAME', or start the node with --proxy %[1]s", remoteIP(r))
+	case plain:
 		return problem.New(api.CodeInvalid, "this address speaks HTTPS: use https://%s", r.Host)
 	case isProbe(r):
 		return nil
 	case !a.loopback && !accounts && !insecure:
 		return problem.New(api.CodeForbidden, "this node has no accounts yet: run 'todod setup' or 'todod join' on its machine")
-	case accounts && a.forwarded && !a.proxy:
-		return problem.New(api.CodeForbidden, "a proxy that this node does not know sent the request: start the node with --proxy %s", remoteIP(r))
 	}
 	return nil
 }

@@ -31,6 +31,8 @@ func TestTLSAndProxyRequirements(t *testing.T) {
 		{"another address, a named proxy", arrival{proxy: true, forwarded: true}, false, false, setup, ""},
 		{"another address, accounts, a named proxy", arrival{proxy: true, forwarded: true}, true, false, "", ""},
 		{"another address, accounts, an unknown proxy", arrival{secure: true, forwarded: true}, true, false, proxy, ""},
+		{"another address, accounts, HTTP, an unknown proxy", arrival{forwarded: true}, true, false, "'todod setup " + proxy + " NAME'", https},
+		{"another address, HTTP, an unknown proxy", arrival{forwarded: true}, false, false, "'todod setup " + proxy + " NAME'", https},
 		{"--insecure", arrival{}, false, true, "", ""},
 		{"--insecure, an unknown proxy", arrival{forwarded: true}, false, true, "", ""},
 		{"--insecure, accounts", arrival{}, true, true, https, https},

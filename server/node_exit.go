@@ -31,7 +31,8 @@ func (n *Node) onRemoved() {
 			n.end(nodeerr.AsExit(err))
 			return
 		}
-		n.end(nodeerr.Exitf(code, "node %s was removed from its cluster: its data folder is kept, but cannot join again", n.id))
+		n.end(nodeerr.Exitf(code, "node %s was removed from its cluster: its data folder is kept, but cannot join again; "+
+			"to use this machine again, run 'todod reset' here", n.id))
 	})
 }
 

@@ -79,6 +79,10 @@ func unwritten(err error) error {
 	if err == nil {
 		return nil
 	}
+	if errors.Is(err, syscall.EROFS) { // the service unit makes all other folders read-only
+		return fmt.Errorf("the backup cannot be written: %w; if the disk is writable, add the folder to ReadWritePaths= with 'systemctl edit todod'",
+			nodeerr.Cause(err))
+	}
 	return fmt.Errorf("the backup cannot be written: %w", nodeerr.Cause(err))
 }
 

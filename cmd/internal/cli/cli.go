@@ -85,7 +85,10 @@ func (p Program) Run(ctx context.Context, args []string) int {
 		if errors.Is(err, api.CodeSignedOut) && cmd.Flag("socket") != nil {
 			text += "; on a node's machine, run this command with sudo, or name the node's admin.sock with --socket"
 		}
-		if Terminal(p.Err) && strings.HasSuffix(text, "connection refused") && errors.Is(err, api.CodeUnreachable) {
+		switch refused := strings.HasSuffix(text, "connection refused") && errors.Is(err, api.CodeUnreachable); {
+		case refused && meantForService(cmd):
+			text += "; the service todod may be down: see 'systemctl status todod'"
+		case refused && Terminal(p.Err):
 			text += "; start that node, or name a running one with --server"
 		}
 		if code == Usage {
@@ -143,6 +146,14 @@ const fromEnv = "from the environment"
 // Given reports whether a flag was set on the command line rather than in the environment.
 func Given(f *pflag.Flag) bool { return f.Changed && f.Annotations[fromEnv] == nil }
 
+// validValues returns the end of a sentence that refuses a flag's value.
+func validValues(f *pflag.Flag) string {
+	if f.Value.Type() == "bool" {
+		return ": use true or false"
+	}
+	return ""
+}
+
 // FromEnv sets each unset flag of cmd from the environment variable PROGRAM_FLAG.
 func (p Program) FromEnv(cmd *cobra.Command) (err error) {
 	prefix := strings.ToUpper(p.Root.Name()) + "_"
@@ -156,7 +167,7 @@ func (p Program) FromEnv(cmd *cobra.Command) (err error) {
 			return
 		}
 		if e := cmd.Flags().Set(f.Name, value); e != nil {
-			err = fmt.Errorf("%s=%q in the environment is not valid for --%s", name, value, f.Name)
+			err = fmt.Errorf("%s=%q in the environment is not valid for --%s%s", name, value, f.Name, validValues(f))
 		}
 		_ = cmd.Flags().SetAnnotation(f.Name, fromEnv, []string{name})
 	})

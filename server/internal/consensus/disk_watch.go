@@ -190,7 +190,7 @@ func (d *diskWatch) checkWrite(typ fsm.Type) error {
 func (g *Group) CheckDisk() error { return g.disk.stalled() }
 
 // ErrNoRoom refuses a file for which the disk has no room.
-var ErrNoRoom = nodeerr.Refuse(nodeerr.DiskFull, "the disk does not have enough free space: free some, or ask another node")
+var ErrNoRoom = nodeerr.Refuse(nodeerr.DiskFull, "the node's data disk does not have enough free space: free some, or ask another node")
 
 // DiskRoom measures the disk's free space, and returns it with the reserve, in bytes. A negative reserve is none.
 func (g *Group) DiskRoom() (free, reserve int64, err error) {
