@@ -68,6 +68,7 @@ refused, 74 the disk failed, stalled or is full, 78 a log entry is damaged or of
 		if err != nil {
 			return err
 		}
+		warnOfUnknownVariables(log, cmd.Root(), os.Environ())
 		if err := f.readSetupFile(cmd); err != nil {
 			return err
 		}
