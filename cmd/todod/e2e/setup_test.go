@@ -221,6 +221,7 @@ func TestE2ESetupErrorsAndProxy(t *testing.T) {
 	for line, says := range map[string]string{
 		"todod setup":                            "another program uses port 443: if that is a proxy such as Caddy or nginx, add --proxy 127.0.0.1, otherwise choose another port with --port 8443",
 		"todod setup raspberrypi":                "try raspberrypi.local",
+		"todod setup --port 5454":                "start it with --advertise-http https://",
 		"todod setup 10.77.0.311":                "neither an IP address nor a host name",
 		"todod setup --server 127.0.0.1:5454":    "run 'todod setup' there, as root",
 		"todod setup --proxy caddy todo.example": "must be an IP address or a network",
