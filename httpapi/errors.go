@@ -51,6 +51,12 @@ func (req *request) fail(err error) {
 		f = &copied
 		f.Detail += ", or read at consistency=stale"
 	}
+	if f.Code == api.CodeSignedOut && req.sentPassword() {
+		copied := *f
+		f = &copied
+		f.Detail = needsToken
+		req.logPassword()
+	}
 	status := api.Statuses[f.Code]
 	h := req.w.Header()
 	if status == http.StatusTooManyRequests || status == http.StatusServiceUnavailable {

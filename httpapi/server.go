@@ -12,6 +12,7 @@ import (
 	"net/netip"
 	"runtime/debug"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
@@ -123,6 +124,8 @@ type Server struct {
 
 	passwords *signin.Passwords
 	noting    sync.Mutex // held by note
+
+	passwordLogged atomic.Int64 // see logPassword; Unix ms
 
 	feeds    feed.Hub
 	streams  *slots        // open event streams of people

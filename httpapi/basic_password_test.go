@@ -1,0 +1,25 @@
+package httpapi
+
+import (
+	"encoding/base64"
+	"strings"
+	"testing"
+)
+
+// A calendar app that sends a password is told to use a token. The log has one line for that, without the name or the password.
+func TestAppWithAPasswordIsToldToUseAToken(t *testing.T) {
+	p := newPeople(t, "ann")
+	basic := "Authorization: Basic " + base64.StdEncoding.EncodeToString([]byte("plums:in the icebox"))
+	for _, call := range [][2]string{{"PROPFIND", "/dav/"}, {"GET", "/v1/lists"}} {
+		if a := p.do(call[0], call[1], "", basic).want(401, ""); !strings.Contains(a.body, "needs a token") {
+			t.Errorf("%s: %s", call, a.body)
+		}
+		if a := p.do(call[0], call[1], "").want(401, ""); strings.Contains(a.body, "needs a token") {
+			t.Errorf("%s without credentials: %s", call, a.body)
+		}
+	}
+	log := p.logs.String()
+	if strings.Count(log, "sent a password") != 1 || strings.Contains(log, "plums") || strings.Contains(log, "icebox") {
+		t.Errorf("the log is:\n%s", log)
+	}
+}
