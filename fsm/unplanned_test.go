@@ -29,6 +29,7 @@ func goldenUnplanned(n *node) {
 func TestUnplannedEdits(t *testing.T) {
 	t.Parallel()
 	rename := todo.Op{Kind: todo.Patch, List: "plans", Key: "k", Fields: todo.Fields{Set: todo.FieldTitle, Title: "Loan"}}
+	delay := todo.Op{Kind: todo.Patch, List: "plans", Key: "k", Fields: todo.Fields{Set: todo.FieldDate, Date: "2027-01-05"}}
 	for name, c := range map[string]struct {
 		stored todo.More
 		edit   todo.Op
@@ -38,8 +39,10 @@ func TestUnplannedEdits(t *testing.T) {
 		"a patch of a repeat":              {todo.More{Repeat: "FREQ=WEEKLY"}, rename, todo.OK},
 		"a put of a program's x":           {todo.More{X: `{"n":1}`}, putMoreOp(todo.More{X: `{"n":2}`}), todo.OK},
 		"a plain put over calendar data":   {todo.More{X: calendarX}, putMoreOp(todo.More{}), todo.OK},
-		"a patch of calendar data":         {todo.More{X: calendarX}, rename, todo.Outdated},
-		"a patch of a start with a time":   {todo.More{X: `{"dtstart":"08:00"}`}, rename, todo.Outdated},
+		"a new title beside calendar data": {todo.More{X: calendarX}, rename, todo.OK},
+		"a new title of moved occurrences": {todo.More{X: `{"ical_other":{}}`}, rename, todo.Outdated},
+		"a new date beside calendar data":  {todo.More{X: calendarX}, delay, todo.Outdated},
+		"a new date beside a start time":   {todo.More{X: `{"dtstart":"08:00"}`}, delay, todo.Outdated},
 		"a put of an x over calendar data": {todo.More{X: calendarX}, putMoreOp(todo.More{X: `{"n":2}`}), todo.Outdated},
 		"a put that brings calendar data":  {todo.More{}, putMoreOp(todo.More{X: calendarX}), todo.Outdated},
 	} {

@@ -64,8 +64,16 @@ func drawEdit(rnd *rand.Rand, keys []string) todo.Op {
 	}
 	op.Fields.More = more.Normalized()
 	if rnd.IntN(8) == 0 {
-		op.Kind, op.Fields.Set = todo.Patch, todo.FieldDone|todo.FieldDate
+		op = asPatch(rnd, op)
 	}
+	return op
+}
+
+// asPatch turns a put into a patch that names a few of its fields.
+func asPatch(rnd *rand.Rand, op todo.Op) todo.Op {
+	set := todo.FieldSet(rnd.Uint64()&rnd.Uint64()&rnd.Uint64()) & todo.AllFields &^ todo.FieldUID
+	e := new(todo.Entry).With(&todo.Fields{Set: set, Title: op.Fields.Title, Date: op.Fields.Date, Done: op.Fields.Done, More: op.Fields.More})
+	op.Kind, op.Fields = todo.Patch, todo.Fields{Set: set, Title: e.Title, Date: e.Date, Done: e.Done, More: e.More}
 	return op
 }
 
@@ -108,6 +116,43 @@ func TestSkippedPlanChangesNothing(t *testing.T) {
 	}
 }
 
+// Apply refuses every unplanned edit for which the planner would have computed something.
+func TestWrongGuessIsRefused(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t, withNodeClock)
+	keys := storeEveryKind(w)
+	r, err := w.node.Read(t.Context(), server.ReadOptions{Level: server.Stale})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer r.Close()
+
+	rnd := rand.New(rand.NewPCG(3, 4))
+	wrong := 0
+	for range 3000 {
+		op := drawEdit(rnd, keys)
+		if rnd.IntN(4) > 0 {
+			op = asPatch(rnd, op)
+		}
+		guess := todo.Command{Ops: []todo.Op{op}, Unplanned: true}
+		if propose.Check(&guess) != nil {
+			continue
+		}
+		plan := one(guess.Ops[0])
+		err := propose.Edits(&plan, r, w.srv.cfg.Now(), time.UTC, dav.Editor(r, false, ""))
+		if err != nil || plan.Ops[0].Next == nil && plan.Ops[0].Derived == nil {
+			continue
+		}
+		wrong++
+		if res, err := w.node.Write(t.Context(), guess, server.WriteOptions{}); err != nil || res.Code == todo.OK {
+			t.Fatalf("%+v with %+v was not refused: %v", op, op.Fields.More, err)
+		}
+	}
+	if wrong < 200 {
+		t.Errorf("only %d guesses were wrong", wrong)
+	}
+}
+
 // countingNode counts the reads that ask the leader, and the writes.
 type countingNode struct {
 	*testNode
@@ -135,6 +180,7 @@ func TestRoundTripsOfEdits(t *testing.T) {
 		method, key, body string
 		confirmed         int
 	}{
+		{"PATCH", "phone", `{"priority":1}`, 0},
 		{"PUT", "phone", `{"title":"Loan"}`, 0},
 		{"PUT", "plain", `{"title":"Loan","x":{"mine":2}}`, 0},
 		{"PATCH", "plain", `{"done":true}`, 0},

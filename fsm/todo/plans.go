@@ -1,6 +1,9 @@
 package todo
 
-import "strings"
+import (
+	"slices"
+	"strings"
+)
 
 // A plan is what the proposer computes for an edit from the stored to-do: the next date of a repeat, and the changes to its
 // calendar data. See package propose.
@@ -18,7 +21,19 @@ func (op *Op) MayNeedPlan() bool {
 // InvolvesCalendarData reports whether the operation, which changes a to-do from before to after, must keep calendar data in
 // agreement with that change. Apply asks it, so a change of its answers needs a new cluster version.
 func (op *Op) InvolvesCalendarData(before, after *Entry) bool {
-	return op.MayNeedPlan() && (before.hasCalendarData() || after.hasCalendarData())
+	if !op.MayNeedPlan() || !before.hasCalendarData() && !after.hasCalendarData() {
+		return false
+	}
+	was, is := before.More.Get(), after.More.Get()
+	hasOccurrences := strings.Contains(is.X, `ical_other`) // each has its own copy of the texts
+	return hasOccurrences || was.X != is.X || !sameSchedule(before, after)
+}
+
+// sameSchedule reports whether two to-dos have the same dates, repeat and reminders, and are both open or both done.
+func sameSchedule(a, b *Entry) bool {
+	m, n := a.More.Get(), b.More.Get()
+	sameDates := a.Date == b.Date && m.Time == n.Time && m.TZ == n.TZ && m.Start == n.Start
+	return sameDates && a.Done == b.Done && m.Repeat == n.Repeat && slices.Equal(m.Remind, n.Remind)
 }
 
 // hasCalendarData reports whether x may hold parts of a calendar object, such as a postponed occurrence.
