@@ -63,6 +63,12 @@ const testEpoch = 7
 
 func newTestNode(t testing.TB) *testNode {
 	t.Helper()
+	return newTestNodeAt(t, fsm.MaxVersion)
+}
+
+// newTestNodeAt returns a node whose cluster is at a version.
+func newTestNodeAt(t testing.TB, version uint64) *testNode {
+	t.Helper()
 	n := &testNode{now: 1_545_217_200_000, events: make(chan struct{})}
 	n.cluster.State = server.StateMember
 	r, err := fsm.Open(fsm.Config{Dir: t.TempDir(), NoSync: true, Fatal: func(err error) { t.Errorf("fatal: %v", err) }})
@@ -76,7 +82,7 @@ func newTestNode(t testing.TB) *testNode {
 	})
 	n.replica = r
 	n.apply(&fsm.Command{Type: fsm.TypeTerm, Version: 1, Payload: fsm.Term{Node: "n1", Epoch: testEpoch}.Encode()},
-		&fsm.Command{Type: fsm.TypeVersion, Version: 1, Payload: fsm.Version{Group: fsm.MaxVersion}.Encode()})
+		&fsm.Command{Type: fsm.TypeVersion, Version: 1, Payload: fsm.Version{Group: version}.Encode()})
 	return n
 }
 

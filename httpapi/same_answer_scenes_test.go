@@ -29,6 +29,7 @@ func ask(method, target, body string, header ...string) call {
 // scene is the log of a cluster, and the names and secrets that its next request uses.
 type scene struct {
 	name     string
+	version  uint64 // of the cluster
 	log      []*raft.Log
 	seen     int  // the entries that the follower has applied
 	restores bool // the log restores $BACKUP
@@ -122,8 +123,8 @@ const (
 
 // newScene makes the state that the examples of the routes assume. Ann's list is called bob, and Will may write it. Its to-do 1
 // has the key gh-12, 3 repeats and has turns, 4 is in the trash, and 5 has moved away.
-func newScene(t *testing.T, j *judge) *scene {
-	s := &scene{values: map[string]string{"$LIST": "bob", "$DAV": "bob", "$PASSWORD": "correct horse battery"}}
+func newScene(t *testing.T, j *judge, version uint64) *scene {
+	s := &scene{version: version, values: map[string]string{"$LIST": "bob", "$DAV": "bob", "$PASSWORD": "correct horse battery"}}
 	st := s.stage(t, j)
 	password, err := j.server.passwords.Hash(t.Context(), s.values["$PASSWORD"])
 	if err != nil {
@@ -171,7 +172,8 @@ type firstWrite struct {
 
 // after returns the scene after a first write.
 func (s *scene) after(t *testing.T, j *judge, first firstWrite) *scene {
-	next := &scene{name: first.name, log: slices.Clone(s.log), seen: len(s.log), values: maps.Clone(s.values)}
+	next := &scene{name: first.name, version: s.version, log: slices.Clone(s.log), seen: len(s.log)}
+	next.values = maps.Clone(s.values)
 	st := next.stage(t, j)
 	first.write(st)
 	if next.seen == len(next.log) {

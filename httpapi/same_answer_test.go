@@ -77,7 +77,7 @@ func (j *judge) send(to Node, s *scene, c call) *httptest.ResponseRecorder {
 
 // replayed returns a node that has applied a log. It can apply the restore of the scene's backup.
 func (s *scene) replayed(t *testing.T, log []*raft.Log) *testNode {
-	n := newTestNode(t)
+	n := newTestNodeAt(t, s.version)
 	n.stopped = true
 	if s.restores {
 		if _, err := n.replica.StageBackup(strings.NewReader(s.values["$BACKUP"]), true); err != nil {
@@ -125,7 +125,7 @@ func (j *judge) compare(t *testing.T, s *scene, c call) int {
 // A follower that lacks the last acknowledged write answers each request as a single node does, and stores the same rows.
 func TestSameAnswerAtEveryNode(t *testing.T) {
 	j := newJudge(t)
-	base := newScene(t, j)
+	base := newScene(t, j, fsm.MaxVersion)
 	succeeded := map[string]bool{}
 	left := 0 // pairs that -run leaves out
 	for _, first := range firstWrites {
@@ -152,10 +152,24 @@ func TestSameAnswerAtEveryNode(t *testing.T) {
 	}
 }
 
+// Below version 6 Apply cannot refuse a wrong guess, so a follower must make none.
+func TestSameAnswerBeforeTheUpgrade(t *testing.T) {
+	j := newJudge(t)
+	base := newScene(t, j, guessVersion-1)
+	for _, first := range firstWrites {
+		s := base.after(t, j, first)
+		t.Run(first.name, func(t *testing.T) {
+			for _, c := range ownRequests["patchEntry"] {
+				j.compare(t, s, c)
+			}
+		})
+	}
+}
+
 // Each route that writes refuses a caller who is not signed in, and proposes nothing.
 func TestStrangersAddNothingToTheLog(t *testing.T) {
 	j := newJudge(t)
-	s := newScene(t, j)
+	s := newScene(t, j, fsm.MaxVersion)
 	n := s.replayed(t, s.log)
 	secrets := map[string]string{
 		"nobody":               "",
