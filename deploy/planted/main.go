@@ -44,6 +44,7 @@ var (
 	power     = checker{"./cmd/todod/e2e", "TestE2EPowerLoss"}
 	ways      = checker{"./cmd/todod/e2e", "TestE2EWays"}
 	states    = checker{"./httpapi", "TestEveryRouteInEveryState"}
+	followers = checker{"./httpapi", "TestSameAnswerAtEveryNode"}
 	slowChaos = checker{"./deploy/chaos", "TestSlowUpload"}
 	keyChaos  = checker{"./deploy/chaos", "TestRacingKeys"}
 	layouts   = checker{"./fsm", "TestHistoryLayoutsAgree"}
@@ -95,6 +96,8 @@ var bugs = []struct {
 	{"new_x_drops_postponement", ways},
 	{"joining_node_has_no_accounts", states},
 	{"failed_read_means_no_accounts", states},
+	{"stale_plan_drops_postponement", followers},
+	{"follower_refuses_new_token", followers},
 	{"message_of_any_size", slowChaos},
 	{"key_resolved_before_apply", keyChaos},
 	{"shortened_copy_sent", slowSim},
