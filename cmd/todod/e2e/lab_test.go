@@ -272,7 +272,8 @@ func checkLateCommit(_ labStep, e exercise) {
 	e.after("get follower jam").says("has jam")
 }
 
-// The lab answers wrong lines with one sentence, and follows five nodes through the loss of their majority.
+// The lab answers wrong lines with one sentence. It reports a put that a snapshot replaces, and follows five nodes through the
+// loss of their majority.
 func TestE2ELabWithFiveNodes(t *testing.T) {
 	slow(t)
 	skipInShortRace(t)
@@ -287,6 +288,13 @@ func TestE2ELabWithFiveNodes(t *testing.T) {
 		step.says("%s", want)
 		step.want(!strings.ContainsAny(step.answer, "\n\x1b"), "the answer is one plain line")
 	}
+
+	l.do("cut leader --put lost")
+	l.do("snapshot leader").says("will need the snapshot")
+	heal := l.do("heal")
+	heal.says("sent its snapshot")
+	heal.says("(put lost), which was never committed")
+	l.do("snapshot leader").says("No member needs the snapshot.")
 
 	l.do("join").says("3 of 4 nodes")
 	l.do("join").says("3 of 5 nodes")

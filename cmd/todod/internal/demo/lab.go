@@ -26,9 +26,10 @@ const (
 type lab struct {
 	program, dir string
 
-	turn      chan struct{} // held by the running command, and guards the next two fields
-	killed    []*labNode    // in the order in which they were killed
-	undecided []entryID     // the entries of puts that got 504, until they are committed or replaced
+	turn      chan struct{}    // held by the running command, and guards the next three fields
+	killed    []*labNode       // in the order in which they were killed
+	undecided []entryID        // the entries of puts that got 504, until they are committed or replaced
+	lost      map[entryID]bool // those of them at whose index another entry was committed
 
 	mu     sync.Mutex
 	nodes  []*labNode
@@ -50,7 +51,10 @@ func newLab() (*lab, error) {
 	if err != nil {
 		return nil, fmt.Errorf("make a temporary folder: %w", err)
 	}
-	return &lab{program: program, dir: dir, turn: make(chan struct{}, 1), labels: map[entryID]string{}}, nil
+	return &lab{
+		program: program, dir: dir, turn: make(chan struct{}, 1),
+		lost: map[entryID]bool{}, labels: map[entryID]string{},
+	}, nil
 }
 
 // start creates a cluster of three.
@@ -69,7 +73,6 @@ func (l *lab) start(ctx context.Context) (cluster, error) {
 		}
 		member = l.allNodes()[0]
 	}
-	l.raftEvents() // the first command must not report those of the start
 	return now, nil
 }
 

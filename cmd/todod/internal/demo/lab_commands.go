@@ -9,6 +9,7 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"time"
 
 	"todod/cmd/internal/cli"
 	"todod/cmd/todod/internal/logtable"
@@ -21,6 +22,9 @@ const (
 	cutSeconds = 2   // the same for cut --put, which always waits that long
 	logRows    = 8   // the entries that the command log prints
 )
+
+// holdWait is how long snapshot waits for a leader to notice that a follower has caught up, and to release its log.
+const holdWait = 3 * time.Second
 
 const labHelp = `put NODE KEY          write a key through a node
 get NODE KEY [stale]  read a key; with stale, the node reads its own copy and asks nobody
@@ -311,6 +315,10 @@ func (s *step) snapshot(args []string) error {
 		return err
 	}
 	taken, err := n.admin.TakeSnapshot(s.ctx)
+	for end := time.Now().Add(holdWait); errors.Is(err, api.CodeConflict) && time.Now().Before(end); {
+		cli.Sleep(s.ctx, settlePause)
+		taken, err = n.admin.TakeSnapshot(s.ctx)
+	}
 	if err != nil {
 		return fmt.Errorf("%s took no snapshot: %w", n.ID, err)
 	}

@@ -46,21 +46,25 @@ func (s *step) tellRefusal(node string, res response) {
 
 // tellChanges says what Raft has done during the command.
 func (s *step) tellChanges() {
-	happened := s.raftEvents()
 	s.tellLeader()
 	for _, now := range s.after {
-		s.tellFollower(now, happened[now.id])
+		s.tellFollower(now, s.newEvents(now))
 	}
 	s.tellDecided()
 }
 
-// raftEvents returns the new events of each running node.
-func (l *lab) raftEvents() map[string][]events.Event {
-	all := map[string][]events.Event{}
-	for _, n := range l.allNodes() {
-		if n.status().running {
-			r, _ := n.send(orderEvents) // a node that fails shows as killed
-			all[n.ID] = r.Events
+// newEvents returns the events of a node that no command has reported yet. The data of a snapshot shows a moment before its
+// event, so it waits for that event if the node has lost its whole log.
+func (s *step) newEvents(now nodeStatus) (all []events.Event) {
+	was := s.before.of(now.id)
+	installs := len(now.log.Entries) == 0 && now.log.FirstIndex > was.log.FirstIndex
+	isInstall := func(e events.Event) bool { return e.Type == events.SnapshotInstalled }
+
+	for n := s.node(now.id); n.status().running; cli.Sleep(s.ctx, settlePause) {
+		r, _ := n.send(orderEvents) // a node that fails shows as killed
+		all = append(all, r.Events...)
+		if !installs || slices.ContainsFunc(all, isInstall) || s.ctx.Err() != nil {
+			break
 		}
 	}
 	return all
@@ -136,6 +140,7 @@ func (s *step) tellFollower(now nodeStatus, happened []events.Event) {
 		case events.SnapshotInstalled:
 			s.say("%s needed entries that %s no longer has in its log.", now.id, e.Peer)
 			s.say("So %s sent its snapshot up to entry %d, and %s replaced its data and its log with that.", e.Peer, e.Last, now.id)
+			s.tellLostBySnapshot(was)
 			next = e.Last + 1
 		}
 	}
@@ -155,10 +160,20 @@ func (s *step) tellDrop(e events.Event) {
 	}
 }
 
-// tellDecided reports the puts that got 504, and have been committed since.
+// tellLostBySnapshot names the puts that were in a node's log before a snapshot replaced it, and are not in the snapshot.
+func (s *step) tellLostBySnapshot(was nodeStatus) {
+	for _, e := range was.log.Entries {
+		if s.lost[idOf(e)] {
+			s.say("With its old log, %s lost entry %d of term %d (%s), which was never committed.", was.id, e.Index, e.Term, s.kind(e))
+		}
+	}
+}
+
+// tellDecided reports the puts that got 504, and have been committed since. It notes those that never will be.
 func (s *step) tellDecided() {
 	s.undecided = slices.DeleteFunc(s.undecided, func(id entryID) bool {
 		entry, decided := s.after.committedAt(id.index)
+		s.lost[id] = decided && idOf(entry) != id
 		if decided && idOf(entry) == id {
 			s.say("Entry %d (%s) is committed now, although its client got 504. It is in the logs of %s.",
 				id.index, s.label(id), and(s.after.holders(id)))
