@@ -158,7 +158,16 @@ func TestSnapshotOnRequestLeavesAHeldLogAlone(t *testing.T) {
 		if after := s.describeLog(leader.id, 0, 1).First; after != before {
 			t.Errorf("the log began at %d, and now at %d", before, after)
 		}
+
+		// A transfer to a node that has died no longer runs.
+		s.await("the snapshot to arrive", func() bool { return s.eventsOf(leader.id, events.SnapshotSent) != nil })
+		s.crash(away)
 		stop()
+		time.Sleep(3 * time.Second)
+		if _, err := leader.TakeSnapshot(t.Context()); err != nil {
+			t.Errorf("got %v after the node died", err)
+		}
+		s.mustStart(away, nil)
 		s.check()
 	})
 }

@@ -3,6 +3,7 @@ package raftguard
 import (
 	"io"
 	"maps"
+	"slices"
 	"sync"
 	"time"
 
@@ -76,9 +77,12 @@ func (h *LogHold) CaughtUp(node string) {
 }
 
 // Active reports whether the log must not be truncated now.
-func (h *LogHold) Active() bool {
+func (h *LogHold) Active() bool { return h.ActiveFor(func(string) bool { return true }) }
+
+// ActiveFor is Active, but ignores the nodes that are catching up unless counts returns true for them.
+func (h *LogHold) ActiveFor(counts func(node string) bool) bool {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	maps.DeleteFunc(h.behind, func(_ string, since time.Time) bool { return time.Since(since) >= HoldFor })
-	return h.open > 0 || len(h.behind) > 0
+	return h.open > 0 || slices.ContainsFunc(slices.Collect(maps.Keys(h.behind)), counts)
 }

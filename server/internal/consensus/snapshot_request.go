@@ -34,9 +34,9 @@ func (g *Group) TakeSnapshot(ctx context.Context) (TakenSnapshot, error) {
 	if err := g.disk.stalled(); err != nil {
 		return TakenSnapshot{}, err
 	}
-	if g.holdsLog() {
+	if g.logHold.ActiveFor(g.replicatesTo) {
 		return TakenSnapshot{}, nodeerr.Refuse(nodeerr.Conflict,
-			"a member is catching up from this node's log: try again when it has finished, or a minute after it stopped")
+			"a member is catching up from this node's log: try again when it has finished")
 	}
 
 	before, _ := g.logBounds()
@@ -52,6 +52,9 @@ func (g *Group) TakeSnapshot(ctx context.Context) (TakenSnapshot, error) {
 	s.Behind = g.membersBelow(ctx, min(s.First, s.Index))
 	return s, nil
 }
+
+// replicatesTo reports whether this node leads, and the member answers. A transfer to any other member has stopped.
+func (g *Group) replicatesTo(id string) bool { return g.raft.State() == raft.Leader && g.Alive(id) }
 
 func snapshotRefusal(ctx context.Context, err error) error {
 	switch {
