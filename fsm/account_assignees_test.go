@@ -86,9 +86,14 @@ func (n *node) activityFor(name, list string, limit int) string {
 	return strings.Join(all, ", ")
 }
 
-// A page looks at a limited number of changes, and the next one continues there. Large commands leave no trace of their adds.
+// A page looks at a limited number of changes, and the next one continues there. From version 6 it skips those of other lists.
+// Large commands leave no trace of their adds.
 func TestActivityAmongOtherLists(t *testing.T) {
-	n := newCurrentNode(t)
+	t.Run("indexed", func(t *testing.T) { activityAmongOtherLists(t, newIndexedNode(t), 1) })
+	t.Run("linked", func(t *testing.T) { activityAmongOtherLists(t, newCurrentNode(t), 2) })
+}
+
+func activityAmongOtherLists(t *testing.T, n *node, onFirstPage int) {
 	n.addPeople("ann", "eve")
 	n.do(as("ann", shareOp("l", "eve", todo.Write)), as("eve", addOp("ann/l", "first")))
 	n.do(as("ann", slices.Repeat([]todo.Op{addOp("busy", "x")}, todo.MaxBatch)...))
@@ -102,7 +107,7 @@ func TestActivityAmongOtherLists(t *testing.T) {
 	n.do(as("ann", slices.Repeat([]todo.Op{addOp("l", "x")}, maxTracedAdds+1)...), as("ann", deleteOp("l", 2)))
 	v := n.view()
 	defer v.Close()
-	if page, next := v.Activity("l", "", ActivityPlace{}, 10); len(page) != 1 || next.Rev == 0 {
+	if page, next := v.Activity("l", "", ActivityPlace{}, 10); len(page) != onFirstPage || (next.Rev == 0) != (onFirstPage == 2) {
 		t.Errorf("the first page has %d changes and ends at %v", len(page), next)
 	}
 	if got := n.activityFor("eve", "ann/l", 10); got != "ann 4 2, eve 1 1" {

@@ -65,12 +65,11 @@ func (v *View) Activity(list, by string, from ActivityPlace, limit int) (page []
 		below = numKey(tabTraces, from.Rev, from.Num, from.ID)
 	}
 	budget, scanned, last := v.pages, 0, from
-	v.rows.ScanBack(below, numKey(tabTraces, v.rows.firstChange(l.Num)), func(key string, payload []byte) bool {
+	v.rows.scanChanges(l.Num, below, func(place tracePlace, payload []byte) bool {
 		if scanned++; scanned > maxActivityScan || budget.full() {
 			next = last
 			return false
 		}
-		place := placeOfTrace(key)
 		at := ActivityPlace{place.rev, place.num, place.id}
 		if at.Num == l.Num {
 			a, size, ok := v.activity(list, at, v.rows.traceByRev(place, payload).decode(), by)

@@ -285,7 +285,7 @@ func (n *node) checkHistory() {
 		entry := tracePlace{e.Rev, t.num, t.id}
 		byEntry[entry] = append(byEntry[entry], t.count)
 		if t.linked {
-			spans[numKey(tabSpans, t.num, t.rev/spanRevs)]++
+			spans[spanKey(t.tracePlace)]++
 		}
 		if from := v.rows.firstChange(t.num); t.rev < from {
 			n.tb.Fatalf("the activity of list %d ends at %d, before the change %v", t.num, from, t.tracePlace)
@@ -310,7 +310,7 @@ func (n *node) checkHistory() {
 
 	counted := map[string]uint64{}
 	v.rows.Scan(string(tabSpans), after(string(tabSpans)), func(key string, payload []byte) bool {
-		_, counted[key] = decodeSpan(payload)
+		counted[key] = decodeSpan(payload).changes
 		return true
 	})
 	if !maps.Equal(counted, spans) {

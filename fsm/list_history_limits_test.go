@@ -241,3 +241,33 @@ func TestBackupsOfAllReleasesKeepTheirHistory(t *testing.T) {
 		n.checkHistory()
 	})
 }
+
+// Each span of revs has two changes of the quiet list. Purging a to-do empties the one in the middle.
+func TestActivityAcrossSpans(t *testing.T) {
+	n := newCurrentNode(t)
+	n.do(addCommand("busy", "x"), addCommand("quiet", "stays"), addCommand("quiet", "goes"))
+	for span, id := range []uint64{1, 2, 1, 1} {
+		n.r.meta.Rev = uint64(span+1) * spanRevs
+		for i := range 2 {
+			n.retitle("quiet", id, fmt.Sprint("span ", span), i, i)
+			n.retitle("busy", 1, fmt.Sprint("span ", span), 3*i, 3*i+2)
+		}
+	}
+	wantActivity := func(want ...string) {
+		t.Helper()
+		n.checkHistory()
+		v := n.view()
+		defer v.Close()
+		var got []string
+		for _, a := range first(v.Activity("quiet", "", ActivityPlace{}, 100)) {
+			got = append(got, strings.TrimPrefix(a.To.Title, "span "))
+		}
+		if !slices.Equal(got, want) {
+			t.Errorf("the activity has %q, want %q", got, want)
+		}
+	}
+	wantActivity("3 1", "3 0", "2 1", "2 0", "1 1", "1 0", "0 1", "0 0")
+	n.do(todoCommand(purgeOps("quiet", 2)...))
+	n.finishSweeps()
+	wantActivity("3 1", "3 0", "2 1", "2 0", "0 1", "0 0")
+}

@@ -10,11 +10,11 @@ import (
 	"todod/fsm/todo"
 )
 
-// A change of an entry is stored in one of two layouts. Only this file and list_history_store.go know them.
+// A change of an entry is stored in one of two layouts. Only the files list_history_*.go know them.
 //
 //	          tabTraces, by rev                         tabHistory, by entry
 //	indexed   its count                                 the change
-//	linked    its count, a link back, and the change    its rev, only if it has an anchor
+//	linked    its count, links back, and the change     its rev, only if it has an anchor
 //
 // Clusters before version 6 and restores write the indexed layout. The linked layout appends to the file, where the indexed one
 // rewrites a page for each entry. A linked change is found by following links, from the rev of a live entry or from an anchor.
@@ -52,6 +52,7 @@ type storedTrace struct {
 	body   []byte // as appendTrace writes it
 	linked bool
 	before uint64 // the rev of the linked change with the count before, which may be gone by now; 0 for none
+	skipTo uint64 // the list has no change between this rev and the change's own; 0 if that is not known
 }
 
 func (t storedTrace) decode() todo.Trace { return decodeTrace(t.body) }
@@ -92,16 +93,18 @@ func (r rows) traceByEntry(key string, payload []byte) storedTrace {
 	return t
 }
 
-// appendLink appends the part of a linked row that precedes the change. The link is the distance between the revs.
-func appendLink(b []byte, t *storedTrace) []byte { return appendUvarints(b, t.count, t.rev-t.before) }
+// appendLinks appends the part of a linked row that precedes the change. A link is the distance between two revs.
+func appendLinks(b []byte, t *storedTrace) []byte {
+	return appendUvarints(b, t.count, t.rev-t.before, t.rev-t.skipTo)
+}
 
 func decodeLinked(at tracePlace, payload []byte) storedTrace {
 	in := reader{b: payload}
-	count, distance := in.uvarint(), in.uvarint()
-	if in.bad || distance == 0 || distance > at.rev {
+	count, inEntry, inList := in.uvarint(), in.uvarint(), in.uvarint()
+	if in.bad || min(inEntry, inList) == 0 || max(inEntry, inList) > at.rev {
 		boltstore.PanicCorrupt(errShort)
 	}
-	return storedTrace{tracePlace: at, count: count, body: in.b, linked: true, before: at.rev - distance}
+	return storedTrace{tracePlace: at, count: count, body: in.b, linked: true, before: at.rev - inEntry, skipTo: at.rev - inList}
 }
 
 // traceAt returns a change, if it is kept.
@@ -187,42 +190,4 @@ func placeOfEntry(key string, payload []byte) tracePlace {
 	in := reader{b: payload}
 	id, rev := in.uvarint(), in.uvarint()
 	return tracePlace{rev, lastNum(key[:1+8]), id}
-}
-
-// spanRevs is how many revs share a row of tabSpans. It is part of the format.
-const spanRevs = 1 << 14
-
-// firstLinked returns a rev that no linked change of a list precedes, or math.MaxUint64 if the list has none. Unless the
-// list's oldest changes were deleted, it is the rev of the oldest.
-func (r rows) firstLinked(num uint64) uint64 {
-	key := r.first(numKey(tabSpans, num))
-	if key == "" {
-		return math.MaxUint64
-	}
-	first, _ := decodeSpan(r.Get(key))
-	return first
-}
-
-func decodeSpan(payload []byte) (first, changes uint64) {
-	in := reader{b: payload}
-	first, changes = in.uvarint(), in.uvarint()
-	in.must()
-	return first, changes
-}
-
-// fewChanges is how many rows of tabHistory are read to find the first change of a list.
-const fewChanges = 2000
-
-// firstChange returns a rev that no change in the histories of a list precedes. It returns math.MaxUint64 if they are empty,
-// and 0 if they have more than fewChanges rows in tabHistory.
-func (r rows) firstChange(num uint64) uint64 {
-	first, count, prefix := r.firstLinked(num), 0, numKey(tabHistory, num)
-	r.ScanShared(prefix, after(prefix), func(_ string, payload []byte) bool {
-		in := reader{b: payload}
-		if first, count = min(first, in.uvarint()), count+1; count > fewChanges {
-			first = 0
-		}
-		return first != 0
-	})
-	return first
 }

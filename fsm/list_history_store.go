@@ -42,7 +42,8 @@ func (r *Replica) addTrace(e *todo.TxnEntry, change *todo.Trace) {
 func (r *Replica) insertTrace(t *storedTrace, change *todo.Trace) uint64 {
 	row := boltstore.NewRow(64 + len(change.From.Title) + len(change.To.Title))
 	if t.linked {
-		row = appendLink(row, t)
+		t.skipTo = r.addToSpan(t.tracePlace)
+		row = appendLinks(row, t)
 	}
 	head := len(row)
 	row = appendTrace(row, change)
@@ -50,7 +51,6 @@ func (r *Replica) insertTrace(t *storedTrace, change *todo.Trace) uint64 {
 
 	if t.linked {
 		r.store.Insert(t.key(), row)
-		r.countInSpan(t.tracePlace, 1)
 	} else {
 		r.store.Insert(t.historyKey(), row)
 		r.store.Insert(t.key(), appendUvarints(boltstore.NewRow(4), t.count))
@@ -80,20 +80,6 @@ func (r *Replica) anchorAt(at tracePlace) string {
 	return r.anchor(t)
 }
 
-// countInSpan changes the number of a list's linked changes around a rev. A number of 0 has no row.
-func (r *Replica) countInSpan(at tracePlace, by int) {
-	key := numKey(tabSpans, at.num, at.rev/spanRevs)
-	first, changes := at.rev, uint64(0)
-	if payload := r.rows().Get(key); payload != nil {
-		first, changes = decodeSpan(payload)
-	}
-	if changes += uint64(by); changes == 0 {
-		r.store.Delete(key)
-		return
-	}
-	r.store.Put(key, appendUvarints(boltstore.NewRow(12), first, changes))
-}
-
 // dropTrace deletes a change. If the change before needs a new anchor for that, it returns the key of the anchor.
 func (r *Replica) dropTrace(t storedTrace) (anchor string) {
 	key, size := t.key(), traceSize(t.body)
@@ -104,7 +90,7 @@ func (r *Replica) dropTrace(t storedTrace) (anchor string) {
 	if !t.linked {
 		return ""
 	}
-	r.countInSpan(t.tracePlace, -1)
+	r.removeFromSpan(t.tracePlace)
 	return r.anchorAt(tracePlace{t.before, t.num, t.id})
 }
 

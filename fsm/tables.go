@@ -61,7 +61,7 @@ const (
 	tabMaker    = 'J' // as tabTarget -> hash of the credential with which the target ends
 	tabReturned = 'L' // list number, ID of a person -> list name, right: shares that the last restore brought back
 
-	tabSpans = '+' // list number, rev / spanRevs -> the first rev and the number of the list's linked changes
+	tabSpans = '+' // list number, rev / spanRevs -> the first and last rev and the number of the list's linked changes
 
 	tabHook = '%' // as tabTarget -> the cursor and the lists of a webhook that gets changes
 

@@ -1,0 +1,111 @@
+package fsm
+
+import (
+	"cmp"
+	"math"
+
+	"todod/fsm/boltstore"
+)
+
+// spanRevs is how many revs share a row of tabSpans. It is part of the format.
+const spanRevs = 1 << 14
+
+// span is a row of tabSpans. It describes the linked changes of a list among spanRevs revs.
+type span struct {
+	first, last uint64 // the revs of the oldest and the newest, which may be gone by now
+	changes     uint64 // that are kept; a span without any has no row
+}
+
+func spanKey(at tracePlace) string { return numKey(tabSpans, at.num, at.rev/spanRevs) }
+
+func decodeSpan(payload []byte) span {
+	in := reader{b: payload}
+	s := span{in.uvarint(), in.uvarint(), in.uvarint()}
+	in.must()
+	return s
+}
+
+func (r *Replica) storeSpan(key string, s span) {
+	if s.changes == 0 {
+		r.store.Delete(key)
+		return
+	}
+	r.store.Put(key, appendUvarints(boltstore.NewRow(16), s.first, s.last, s.changes))
+}
+
+// addToSpan counts a new linked change, and returns its skipTo. Of a command's changes in a list, only the first gets one.
+func (r *Replica) addToSpan(at tracePlace) (skipTo uint64) {
+	key := spanKey(at)
+	s, ok := decodeRow(r.rows().Get(key), decodeSpan)
+	if !ok {
+		s = span{first: at.rev, last: r.rows().lastLinked(at.num)}
+	}
+	if s.last != at.rev {
+		skipTo = s.last
+	}
+	r.storeSpan(key, span{s.first, at.rev, s.changes + 1})
+	return skipTo
+}
+
+func (r *Replica) removeFromSpan(at tracePlace) {
+	key := spanKey(at)
+	s := decodeSpan(r.rows().Get(key))
+	s.changes--
+	r.storeSpan(key, s)
+}
+
+// firstLinked returns a rev that no linked change of a list precedes, or math.MaxUint64 if the list has none.
+func (r rows) firstLinked(num uint64) uint64 {
+	key := r.first(numKey(tabSpans, num))
+	if key == "" {
+		return math.MaxUint64
+	}
+	return decodeSpan(r.Get(key)).first
+}
+
+// lastLinked returns a rev that no change of a list follows, or 0 if the list has no linked change.
+func (r rows) lastLinked(num uint64) (rev uint64) {
+	prefix := numKey(tabSpans, num)
+	r.ScanBack(after(prefix), prefix, func(_ string, payload []byte) bool {
+		rev = decodeSpan(payload).last
+		return false
+	})
+	return rev
+}
+
+// fewChanges is how many rows of tabHistory are read to find the first change of a list.
+const fewChanges = 2000
+
+// firstChange returns a rev that no change in the histories of a list precedes. It returns math.MaxUint64 if they are empty,
+// and 0 if they have more than fewChanges rows in tabHistory.
+func (r rows) firstChange(num uint64) uint64 {
+	first, count, prefix := r.firstLinked(num), 0, numKey(tabHistory, num)
+	r.ScanShared(prefix, after(prefix), func(_ string, payload []byte) bool {
+		in := reader{b: payload}
+		if first, count = min(first, in.uvarint()), count+1; count > fewChanges {
+			first = 0
+		}
+		return first != 0
+	})
+	return first
+}
+
+// scanChanges visits the rows of tabTraces below a key, newest first, until visit returns false. They include all changes of
+// a list, and those of other lists that it cannot skip.
+func (r rows) scanChanges(num uint64, below string, visit func(at tracePlace, payload []byte) bool) {
+	end, skipTo := numKey(tabTraces, r.firstChange(num)), r.lastLinked(num)
+	for skipped := true; skipped; {
+		skipped = false
+		r.ScanBack(below, end, func(key string, payload []byte) bool {
+			at := placeOfTrace(key)
+			if at.num != num && skipTo != 0 && at.rev > skipTo {
+				below, skipped = numKey(tabTraces, skipTo, num+1), true
+				return false
+			}
+			if at.num == num && !isPointer(payload) {
+				skipTo = cmp.Or(decodeLinked(at, payload).skipTo, skipTo)
+			}
+			return visit(at, payload)
+		})
+	}
+}
