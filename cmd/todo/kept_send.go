@@ -203,8 +203,8 @@ func (a *app) whereToSend(ctx context.Context, c *api.Client, cmd *cobra.Command
 	return to, nil
 }
 
-// sendAfterLogin remembers who has signed in, and sends their kept lines. A failure is only reported.
-func (a *app) sendAfterLogin(ctx context.Context, c *api.Client, cmd *cobra.Command) {
+// sendAtContact remembers who is signed in, and sends their kept lines. A failure is only reported.
+func (a *app) sendAtContact(ctx context.Context, c *api.Client, cmd *cobra.Command) {
 	a.noteContact(ctx, c)
 	if !a.looseNames {
 		return
@@ -212,5 +212,30 @@ func (a *app) sendAfterLogin(ctx context.Context, c *api.Client, cmd *cobra.Comm
 	a.listZones = newListZones(ctx, c, cmd)
 	if err := a.sendKept(ctx, c, cmd, false); err != nil {
 		printHint(cmd, "todo: the kept lines still wait: %v", err)
+	}
+}
+
+// sendBeforeFollowing sends the kept lines before a command that keeps running. Such a command also starts without a
+// node, so this waits for one only briefly.
+func (a *app) sendBeforeFollowing(cmd *cobra.Command) {
+	own := *a // the command sets up a client of its own
+	own.looseNames = a.allowsLooseNames(cmd)
+	c, err := own.Client()
+	if err != nil || !own.looseNames { // the command reports the error
+		return
+	}
+	if lines, _ := own.readKept(); len(lines) == 0 {
+		go func() {
+			defer c.Close()
+			own.noteContact(cmd.Context(), c)
+		}()
+		return
+	}
+
+	defer c.Close()
+	ctx, cancel := context.WithTimeout(cmd.Context(), contactTimeout)
+	defer cancel()
+	if _, err := identify(ctx, c); err == nil {
+		own.sendAtContact(cmd.Context(), c, cmd)
 	}
 }

@@ -115,6 +115,8 @@ func TestRefusedLineStays(t *testing.T) {
 	h.want("ls", nil, 0, "not sent: ", "there is no list garden", "!stays")
 	h.script("add home pot")
 	h.want("kept send", []string{"y"}, 0, "added home 4: lid below 3", "added garden 1: mow", "no kept lines")
+	h.keep(l, "add home third")
+	h.want("watch home --since 0 --limit 1", nil, 0, "sent a kept line")
 }
 
 func TestKeptLineIsForOneCluster(t *testing.T) {

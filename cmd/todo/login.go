@@ -96,7 +96,7 @@ func (a *app) saveSession(ctx context.Context, cmd *cobra.Command, c *api.Client
 	}
 	if again, err := a.Client(); err == nil {
 		defer again.Close()
-		defer a.sendAfterLogin(ctx, again, cmd)
+		defer a.sendAtContact(ctx, again, cmd)
 		a.adoptZone(ctx, again)
 		tellOfLostTargets(ctx, again, cmd)
 		if cluster, err := again.Cluster(ctx); err == nil {

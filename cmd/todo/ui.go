@@ -23,6 +23,7 @@ Press ? for the keys. If a text cannot be stored, its field opens again.`,
 		if !cli.Terminal(cmd.InOrStdin()) || !cli.Terminal(cmd.OutOrStdout()) {
 			return cli.UsageError("todo ui needs a terminal; scripts can use 'todo ls' and 'todo watch'")
 		}
+		a.sendBeforeFollowing(cmd)
 		dial := func(moved func(string, error)) (*api.Client, error) {
 			a.Moved = moved
 			return a.Client()

@@ -44,6 +44,7 @@ each change appears exactly once. With --output json each line has the ID of its
 		if limit < 0 {
 			return cli.UsageError("--limit must not be negative")
 		}
+		a.sendBeforeFollowing(cmd)
 		ctx, c, tries, err := a.connect(cmd, true) // keep watching while a node restarts
 		if err != nil {
 			return err

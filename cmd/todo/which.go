@@ -99,6 +99,9 @@ func (a *app) which(ctx context.Context, c *api.Client, cmd *cobra.Command, args
 	if !known {
 		return target{}, fmt.Errorf("the table of verbs lacks %s", cmd.Name())
 	}
+	if a.looseNames && len(args) == 0 && a.list == "" { // the exact reading would ask for a list
+		return target{}, cli.UsageError("say which to-do you mean, by its id or by words of its title")
+	}
 	r := &resolver{a, v, ctx, c, cmd}
 	t, err := r.exact(args)
 	if isUnclear(err) || err == nil && isKey(t.list) && isMissing(ctx, c, t.list) {

@@ -52,6 +52,7 @@ func TestSecondReading(t *testing.T) {
 		{"done 2 3", "", 0, "-home: buy bread, -home: pay rent, +home: buy bread done, +home: pay rent done", "done home 3: buy bread"},
 		{"done 1", "2", 0, reportDone, "1) home 1: buy milk"},
 		{"done 1", "enter", 1, "", "2) work 1: write report"},
+		{"done", "", 2, "", "say which to-do"},
 		{"done 9", "", 3, "", "no list has the open to-do 9"},
 		{"done 3 4 5", "", 3, "", "3-5"},
 		{"done buy", "1", 0, milkDone, "2) home 3: buy bread"},
