@@ -5,6 +5,11 @@ var french = language{
 	ignoresAccents: true,
 	follows:        set("the a my"),
 	shortDays:      dictionary(`mar=tuesday, mer=wednesday, jeu=thursday, sam=saturday`),
+	reminders: reminders(
+		`(?:et )?(?:(?:rappelle|rappelez|previens|prevenez)(?:[- ]le)?[- ](?:moi|nous)|(?:me|nous) (?:le )?(?:rappeler|prevenir)|`+
+			`(?:avec )?(?:un )?rappel) (.+) (?:avant|a l'avance|en avance|plus tot)`,
+		"la veille", "1 jour avant", "une demi-heure", "30 minutes", "une demi heure", "30 minutes", "un quart d'heure", "15 minutes",
+		"une heure et demie", "90 minutes", "quinze jours", "2 semaines", " sept ", " 7 "),
 	words: dictionary(`
 		aujourd'hui|aujourdhui|auj|ajd=today, demain|dmn|2m1=tomorrow, apres-demain|apresdemain=day after tomorrow, avant-hier=2 days ago
 		lundi|lun=monday, mardi|mar.=tuesday, mercredi|mer.=wednesday, jeudi|jeu.=thursday, vendredi|ven=friday, samedi|sam.=saturday, dimanche|dim=sunday
@@ -93,8 +98,9 @@ var french = language{
 		en semaine = weekdays
 		(semaine|semaines) le weekday = on weekdays
 		les week-end|week-ends = every weekend
-		apres achevement = after completion
-		une fois fait|faite = after completion
+		apres achevement|realisation|fait|faite|termine|terminee = after completion
+		apres l'avoir fait|faite|termine|terminee = after completion
+		une fois fait|faite|termine|terminee = after completion
 		pendant NUMBER jours|semaines|mois = for $2 $3
 		la semaine prochaine = next week
 		semaine prochaine = next week

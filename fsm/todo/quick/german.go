@@ -7,6 +7,11 @@ var german = language{
 	dotOrdinals: true,
 	verbEndings: []string{"en", "ern", "eln", "tun"},
 	shortDays:   dictionary(`mo=monday, di=tuesday, mi=wednesday, do=thursday, fr=friday, sa=saturday, so=sunday`),
+	reminders: reminders(
+		`(?:und )?(?:bitte )?(?:erinnere? (?:mich|uns)(?: bitte)?|(?:mit )?erinnerung|erinnern) (.+) vorher(?: daran| dran)?|`+
+			`(?:und )?(?:bitte )?(?:mich |uns )?(.+) vorher (?:daran |dran )?erinnern`,
+		"davor", "vorher", "zuvor", "vorher", "früher", "vorher", "im voraus", "vorher", "am vortag", "1 tag vorher", "am tag", "1 tag",
+		"eine halbe stunde", "30 minuten", "eine viertelstunde", "15 minuten", "anderthalb stunden", "90 minuten"),
 	words: withPartsOfDays(declined(dictionary(`
 		heute=today, morgen=tomorrow, übermorgen|uebermorgen=day after tomorrow, gestern=yesterday, vorgestern=2 days ago
 		montag=monday, dienstag=tuesday, mittwoch=wednesday, donnerstag=thursday, freitag=friday, samstag|sonnabend=saturday, sonntag=sunday
@@ -56,7 +61,9 @@ var german = language{
 		heute|morgen in NUMBER|einer tagen|woche|wochen = $3 $4 from $1
 		nächsten|nächster|nächstem|naechsten|kommenden|kommender|kommendem DAY = upcoming $2
 		kommende|kommenden|kommendes (woche|monat|jahr|wochenende) = next
-		nach erledigung = after completion
+		nach erledigung|erledigt|erledigen|abhaken = after completion
+		nach der|dem|letzter|letztem erledigung|erledigen|abhaken = after completion
+		nach der|dem letzten erledigung|erledigen|abhaken = after completion
 		NUMBER tage|wochen|monate lang = for $1 $2
 		halb NUMBER = 30 minutes to $2
 		viertel nach NUMBER = quarter past $3

@@ -19,6 +19,7 @@ type language struct {
 	idioms         []idiom           // the first match wins, and comes before words
 	spellings      []idiom           // apply before all else, and join the words that idioms treat as one: "9 h 30"
 	follows        map[string]bool   // more words that start a new part of the title after a phrase
+	reminders      *reminderWords
 	ignoresAccents bool
 	dotOrdinals    bool     // "3." means 3rd
 	verbEndings    []string // a verb may follow a date at the end of the line
@@ -41,6 +42,9 @@ var english = idioms(`
 	in an hour and a half = in 90 minutes
 	in a quarter of an hour = in 15 minutes
 	once daily|weekly|monthly|yearly = $2
+	after done|completed = after completion
+	after last|being|it's|its done|completed|completion = after completion
+	after it is|was done|completed = after completion
 	semiannually|semi-annually|half-yearly = every 6 months
 	(ORDINAL|every|each) working|business|work day = weekday
 	2nd|second|next to last = 2nd-last

@@ -18,6 +18,9 @@ type line struct {
 	rest  []int // indexes of the words that are not tags, once for each English word of their cores
 	lang  *language
 	tags  []string
+
+	remind       string // the duration of the word that is marked as the reminder
+	remindsApart bool   // the reminder names the writer, or begins with a dash or a bracket
 }
 
 // word is text[from:to]. text[first:last] excludes the surrounding punctuation, and core is its normalised lower-case form.
@@ -62,14 +65,21 @@ func split(text string, literal []string, lang string) *line {
 			l.words[i].core = "\x00" // matches no phrase
 		}
 	}
+	return l
+}
+
+// prepare marks prices, translates the words, and lists those in which to search for phrases.
+func (l *line) prepare() {
 	l.markPrices()
 	l.translate()
 	for i, w := range l.words {
+		if w.as == Reminder {
+			continue
+		}
 		for range strings.SplitSeq(w.core, " ") {
 			l.rest = append(l.rest, i)
 		}
 	}
-	return l
 }
 
 // addWord appends the word text[from:to]. "@9am" is two words.

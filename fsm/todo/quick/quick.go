@@ -5,6 +5,7 @@
 // No line is refused and no date is guessed. The rules, in the order in which they apply:
 //
 //   - Text in double quotes, or in Options.Literal, stays in the title.
+//   - A closing "remind me a week before" is the reminder, if the to-do has a date (reminder.go).
 //   - A table translates the words of another language into English ones (language.go).
 //   - "#word" is a tag anywhere; "@word" and "+word" only among the last words.
 //   - Prices and fractions are no dates (amounts.go). Attributes such as recur:weekly count anywhere (taskwarrior.go).
@@ -18,6 +19,7 @@
 package quick
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 	"time"
@@ -47,6 +49,7 @@ type Result struct {
 	Tags       []string // sorted by bytes, without duplicates
 	Repeat     string   // an RRULE of RFC 5545
 	RepeatFrom string   // "done" for "every!": the next date counts from when it was done
+	Remind     string   // a duration of RFC 5545 before the date, such as -PT1H
 	Parts      []Part   // their texts concatenate to the input
 	Remarks    []string // messages for the user about text that was not understood
 }
@@ -68,6 +71,7 @@ const (
 	Repeat   Kind = "repeat"
 	Tag      Kind = "tag"
 	Priority Kind = "priority"
+	Reminder Kind = "remind"
 )
 
 const (
@@ -113,6 +117,27 @@ func clean(text string) string {
 
 func parseLine(line string, o Options) Result {
 	l := split(line, o.Literal, o.Lang)
+	l.markReminder()
+	res := l.parse(o)
+	if l.remind == "" {
+		return res
+	}
+	apart := l.reminderStandsApart()
+	if apart && cmp.Or(res.Date, o.Date) != "" && l.title() != "" {
+		res.Remind = l.remind
+		return res
+	}
+
+	res = split(line, o.Literal, o.Lang).parse(o)
+	if apart && res.Date == "" && res.Remarks == nil {
+		res.Remarks = []string{l.undatedRemark()}
+	}
+	return res
+}
+
+// parse reads all of a line but its reminder.
+func (l *line) parse(o Options) Result {
+	l.prepare()
 	l.takeTags(o)
 	found, remark := l.choose(l.find(o))
 	res, ok := found.resolve()
@@ -125,7 +150,7 @@ func parseLine(line string, o Options) Result {
 	}
 	res.Remarks = append(res.Remarks, l.attributeRemarks()...)
 	if res.Title = l.title(); res.Title == "" {
-		return asTyped(line)
+		return asTyped(l.text)
 	}
 	res.Tags, res.Parts = l.tags, l.parts()
 	return res
@@ -173,7 +198,9 @@ func parsePhrases(text string, o Options) (reading, bool) {
 	if len(text) > 256 {
 		return reading{}, false
 	}
-	w := split(text, nil, o.Lang).cores()
+	l := split(text, nil, o.Lang)
+	l.prepare()
+	w := l.cores()
 	r, n := reading{in: &o, alone: true}.longest(w)
 	return r, n > 0 && n == len(w) && r.unclear == "" && r.priority == 0
 }

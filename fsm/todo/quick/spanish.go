@@ -5,6 +5,11 @@ var spanish = language{
 	ignoresAccents: true,
 	follows:        set("the a my"),
 	shortDays:      dictionary(`mar=tuesday, dom=sunday`),
+	reminders: reminders(
+		`(?:y )?(?:(?:recuerda|recordar|avisar?)(?:me|nos)?(?:lo)?|(?:con )?(?:un )?(?:recordatorio|aviso)) `+
+			`(?:(.+) antes|con (.+) de (?:antelacion|anticipacion))`,
+		"el dia anterior", "1 dia antes", "el dia antes", "1 dia antes", "la vispera", "1 dia antes", "media hora", "30 minutos",
+		"un cuarto de hora", "15 minutos", "una hora y media", "90 minutos", "quince dias", "2 semanas"),
 	words: dictionary(`
 		hoy=today, manana|mnn=tomorrow, ayer=yesterday, anteayer|antier=2 days ago
 		lunes|lun=monday, martes|mar.=tuesday, miercoles|mie|mier=wednesday, jueves|jue=thursday, viernes|vie=friday, sabado|sab=saturday, domingo|dom.=sunday
@@ -89,7 +94,9 @@ var spanish = language{
 		entre semana = weekdays
 		(semana|semanas) el weekday = on weekdays
 		los finde|findes = every weekend
-		tras completar|completarla|hacerla = after completion
+		tras completar|completarla|completarlo|hacerla|hacerlo = after completion
+		despues de completar|completarla|completarlo|hacerla|hacerlo|hecha|hecho = after completion
+		una vez hecha|hecho|completada|completado = after completion
 		durante NUMBER dias|semanas|meses = for $2 $3
 		el|la semana|mes|ano|finde proximo|proxima = next $2
 		el|la proximo|proxima semana|mes|ano|finde = next $3
