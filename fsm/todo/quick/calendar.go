@@ -37,7 +37,10 @@ func (r *reading) readDigits(w []string, said bool) int {
 	if !r.setDay(ways[0], false) {
 		return 0
 	}
-	r.sure, r.yearless = r.sure+2, short
+	r.sure += 2
+	if short {
+		r.withoutYear()
+	}
 	if !short && sep == "." && len(w[0]) == len("15.1.27") && !said {
 		r.sure-- // probably a version number, unless next to a time
 	}
@@ -164,7 +167,10 @@ func (r *reading) readMonthDay(w []string, _ bool) int {
 	if !ok || !r.setDay(t, false) {
 		return 0
 	}
-	r.sure, r.yearless = r.sure+2, year == 0
+	r.sure += 2
+	if year == 0 {
+		r.withoutYear()
+	}
 	if isRange {
 		return -n
 	}

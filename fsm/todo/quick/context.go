@@ -180,9 +180,6 @@ func (l *line) choose(runs []run) (all reading, remark string) {
 	if word = cmp.Or(word, l.unreadDay(w, taken, &all)); word != "" {
 		return all.priorityOnly(), unreadRemark(word)
 	}
-	if all.freq == "" && all.justPassed(recentDays) {
-		return all, fmt.Sprintf("%s has just passed, so it was read as %s: add the year if you mean the past", all.day.Format("2 January"), all.day.Format("2 January 2006"))
-	}
 	return all, ""
 }
 

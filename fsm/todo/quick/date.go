@@ -74,8 +74,8 @@ func (r *reading) readDate(w []string) int {
 		next = *r
 		if n := form(&next, w[said:], said > 0); n != 0 {
 			next.sure = min(next.sure, r.sure+2)
-			if w[0] == "due" && next.justPassed(overdueDays) {
-				next.day, next.yearless = next.day.AddDate(-1, 0, 0), false
+			if w[0] == "due" && next.yearless && next.isRecent(next.passed) { // it is overdue
+				next.day, next.yearless, next.passed = next.passed, false, time.Time{}
 			}
 			*r = next
 			if n < 0 {
@@ -85,16 +85,6 @@ func (r *reading) readDate(w []string) int {
 		}
 	}
 	return 0
-}
-
-// A date without a year means the past if it follows "due" and was at most overdueDays ago. Otherwise it means next year, with a remark
-// if it was at most recentDays ago.
-const overdueDays, recentDays = 31, 7
-
-// justPassed reports whether the date has no year, and was last at most the given number of days ago.
-func (r *reading) justPassed(days int) bool {
-	last := r.day.AddDate(-1, 0, 0)
-	return r.yearless && last.Day() == r.day.Day() && last.Before(r.today()) && !last.Before(r.today().AddDate(0, 0, -days))
 }
 
 // notPassed returns today in place of an earlier day, unless the text may name the past. So on a Sunday "this weekend" is today.
@@ -128,6 +118,7 @@ func (r *reading) readName(w []string, _ bool) int {
 		first := firstOf(r.today(), (int(month-r.today().Month())+12)%12)
 		r.sure += 2
 		if r.setDay(first.AddDate(0, 1, -1), false) {
+			r.passed = first.AddDate(-1, 1, -1)
 			return n + 1
 		}
 	}
@@ -214,10 +205,17 @@ func (r *reading) readDayOfMonth(w []string, said bool) int {
 			day = nthOf(first, place, wd)
 		}
 		if day.Before(today) && month != 0 && year == 0 {
-			day = nthOf(first.AddDate(1, 0, 0), place, wd)
+			first = first.AddDate(1, 0, 0)
+			day = nthOf(first, place, wd)
 		}
 		if day.Month() != first.Month() || !r.setDay(day, false) {
 			return 0
+		}
+		if month != 0 && year == 0 {
+			r.passed = first.AddDate(-1, 1, -1)
+			if ok {
+				r.passed = nthOf(first.AddDate(-1, 0, 0), place, wd)
+			}
 		}
 		r.sure += 2
 		return n

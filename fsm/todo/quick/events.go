@@ -1,9 +1,6 @@
 package quick
 
-import (
-	"strings"
-	"time"
-)
+import "strings"
 
 // readRange reads the days of an event: "vom 12. bis 14. Juni", "from 28 May until 2 June", "from 12-14 June". It sets the first day,
 // and the words stay in the title. "from 12 June to 14 June" is not read, because it may say where something moves to.
@@ -19,7 +16,7 @@ func (r *reading) readRange(w []string, said bool) int {
 		return 0
 	}
 	first, n := r.calendarDay(w[from:])
-	day, month := first.Day(), first.Month()
+	day, month := first.day.Day(), first.day.Month()
 	if n == 0 {
 		_, isOrdinal := ordinal(w[from])
 		number, isDay := dayNumber(w[from])
@@ -35,9 +32,12 @@ func (r *reading) readRange(w []string, said bool) int {
 	last, more := r.calendarDay(w[n+1:])
 	const longest = 366 // days
 	for back := 1; more > 0 && back < longest; back++ {
-		if t := last.AddDate(0, 0, -back); t.Day() == day && (t.Month() == month || month == 0 && (from > 0 || t.Month() == last.Month()) && back < 31) {
+		if t := last.day.AddDate(0, 0, -back); t.Day() == day && (t.Month() == month || month == 0 && (from > 0 || t.Month() == last.day.Month()) && back < 31) {
 			r.sure += 2
 			if r.setDay(t, false) {
+				if last.yearless && !t.Before(r.today()) {
+					r.withoutYear()
+				}
 				return -(n + 1 + more)
 			}
 		}
@@ -46,13 +46,13 @@ func (r *reading) readRange(w []string, said bool) int {
 }
 
 // calendarDay reads a day with its month, such as "14 June" or "14.6.", and returns how many words it has.
-func (r *reading) calendarDay(w []string) (time.Time, int) {
+func (r *reading) calendarDay(w []string) (reading, int) {
 	alone := reading{in: r.in}
 	n := alone.readMonthDay(w, true)
 	if n == 0 && strings.Count(w[0], ".") == 2 {
 		n = alone.readDigits(w, true)
 	}
-	return alone.day, max(n, 0)
+	return alone, max(n, 0)
 }
 
 var (

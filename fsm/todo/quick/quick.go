@@ -15,7 +15,8 @@
 //     for a phrase with two meanings, such as 5/6. Result.Remarks explains why.
 //   - If the title would be empty, the entire line is the title.
 //
-// Dates without a year and weekdays mean their next occurrence. "next friday" is the Friday of next week, which begins on Monday.
+// Dates without a year and weekdays mean their next occurrence, but a repeat may count from a day that has passed (years.go).
+// "next friday" is the Friday of next week, which begins on Monday.
 package quick
 
 import (
@@ -34,6 +35,7 @@ type Options struct {
 	At      time.Time // the time of typing, in the zone of the user
 	Order   string    // how the user writes 5/6: "dmy", "mdy", "ymd", or "" if unknown
 	Date    string    // of the to-do, if it is known already: a repeat begins there
+	Repeat  string    // the RRULE of the to-do, if it is known already: it decides the year of a day that has just passed
 	Literal []string  // pieces of the line that always stay in the title
 	Lang    string    // "de", "es" or "fr" reads German, Spanish or French too; English is always read
 	Past    bool      // the text may name a time that has passed, as a file does: "today at 9" stays in the morning
@@ -44,6 +46,7 @@ type Result struct {
 	Title      string
 	Notes      string // the lines after the first, and the full text of an overlong title
 	Date       string // 2006-01-02
+	Yearless   bool   // the date is from a day and a month without a year
 	Time       string // 15:04
 	Priority   uint8
 	Tags       []string // sorted by bytes, without duplicates
@@ -158,12 +161,23 @@ func (l *line) parse(o Options) Result {
 
 // ParseDate parses a standalone date with an optional time: "tomorrow", "19 Dec 9am".
 func ParseDate(text string, o Options) (date, clock string, ok bool) {
-	r, ok := parsePhrases(text, o)
-	if !ok || !r.hasDay || r.freq != "" {
-		return "", "", false
-	}
-	res, ok := r.resolve()
+	res, ok := ParseDue(text, o)
 	return res.Date, res.Time, ok
+}
+
+// ParseDue is ParseDate with remarks.
+func ParseDue(text string, o Options) (Result, bool) {
+	r, ok := parseDay(text, o)
+	if !ok {
+		return Result{}, false
+	}
+	return r.resolve()
+}
+
+// parseDay parses a text that is a date, with or without a time.
+func parseDay(text string, o Options) (reading, bool) {
+	r, ok := parsePhrases(text, o)
+	return r, ok && r.hasDay && r.freq == ""
 }
 
 // ParseTime parses a standalone time of day: "9am", "9".

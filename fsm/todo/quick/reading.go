@@ -19,12 +19,14 @@ type reading struct {
 	loose   bool   // at the beginning of a line it belongs to the title: "Monday meeting"
 	unclear string // remark for the user if the reading is ambiguous
 
-	hasDay    bool
-	day       time.Time // midnight, in UTC: days are counted without a zone
-	weekday   bool      // day is known by its weekday alone
-	yearless  bool      // a day and a month were given without a year
-	saidToday bool
-	weekend   bool // Sunday will do as well
+	hasDay     bool
+	day        time.Time // midnight, in UTC: days are counted without a zone
+	weekday    bool      // day is known by its weekday alone
+	yearless   bool      // a day and a month were given without a year
+	passed     time.Time // the last such day before today, if no year was given
+	weekdayToo bool      // a weekday confirms the date, and so its year
+	saidToday  bool
+	weekend    bool // Sunday will do as well
 
 	hasClock bool
 	clock    int // minutes of the day
@@ -107,6 +109,7 @@ func (r *reading) merge(o *reading) bool {
 	r.phrases += copy(r.marks[r.phrases:], o.marks[:o.phrases])
 	if o.hasDay {
 		r.hasDay, r.day, r.weekday, r.yearless, r.saidToday, r.weekend = true, o.day, o.weekday, o.yearless, o.saidToday, o.weekend
+		r.passed, r.weekdayToo = o.passed, o.weekdayToo
 	}
 	if o.hasClock {
 		r.hasClock, r.clock, r.midnight, r.early, r.either, r.spoken = true, o.clock, o.midnight, o.early, o.either, o.spoken
@@ -146,6 +149,10 @@ func (r *reading) resolve() (Result, bool) {
 	if !r.partOfDay() {
 		return res, false
 	}
+	if remark := r.chooseYear(); remark != "" {
+		res.Remarks = []string{remark}
+	}
+	res.Yearless = r.yearless
 	r.midnight = r.midnight && r.freq == "" // "every day at midnight" means 00:00 of each day
 	if r.yearless && r.freq == "YEARLY" && r.interval == 1 && r.month == 0 && r.day.Format("01-02") == "02-29" {
 		r.day, r.month, r.monthDays = r.today(), time.February, []int{29} // as "every 29 Feb", which does not wait for a leap year
@@ -205,7 +212,7 @@ func (r *reading) setDay(day time.Time, weekday bool) bool {
 	case r.weekday:
 		r.day, r.weekday = day, false
 	}
-	r.hasDay = true
+	r.hasDay, r.weekdayToo = true, r.hasDay
 	return true
 }
 

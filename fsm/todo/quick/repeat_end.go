@@ -28,6 +28,7 @@ func (r *reading) readEnd(w []string) int {
 			return 0
 		}
 		r.ends = ";UNTIL=" + end.day.Format("20060102")
+		r.until, r.untilPassed = end.day, end.passed
 		return n + more
 	}
 	n := begins(w, "for")

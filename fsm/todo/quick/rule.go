@@ -11,15 +11,16 @@ import (
 
 // repeat is a partly parsed RRULE.
 type repeat struct {
-	freq       string // "": none
-	interval   int
-	by         string // the BY parts, each with a semicolon before it
-	monthDays  []int  // BYMONTHDAY
-	month      time.Month
-	ends       string // COUNT or UNTIL, with a semicolon
-	lasts      [2]int // "for 3 weeks": months and days, to be counted from the first date
-	done       bool   // it counts from when it was done
-	wantsClock bool   // it is a repeat only with a time: "mon-fri" may be a trip
+	freq               string // "": none
+	interval           int
+	by                 string // the BY parts, each with a semicolon before it
+	monthDays          []int  // BYMONTHDAY
+	month              time.Month
+	ends               string    // COUNT or UNTIL, with a semicolon
+	until, untilPassed time.Time // the day of UNTIL, and the last such day before today if no year was given
+	lasts              [2]int    // "for 3 weeks": months and days, to be counted from the first date
+	done               bool      // it counts from when it was done
+	wantsClock         bool      // it is a repeat only with a time: "mon-fri" may be a trip
 }
 
 // The weekdays as RFC 5545 names them, by time.Weekday.

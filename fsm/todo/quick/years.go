@@ -1,0 +1,108 @@
+package quick
+
+import (
+	"cmp"
+	"fmt"
+	"strconv"
+	"strings"
+	"time"
+)
+
+// A day without a year is read as the coming one. This file decides when it is the one that has passed instead.
+
+// recentDays is how long a day counts as just passed.
+const recentDays = 31
+
+// withoutYear notes that the day of the reading was given as a day and a month.
+func (r *reading) withoutYear() {
+	r.yearless = true
+	for year := r.today().Year() - 1; year <= r.today().Year(); year++ {
+		if t, ok := date(year, r.day.Month(), r.day.Day()); ok && t.Before(r.today()) {
+			r.passed = t
+		}
+	}
+}
+
+// isRecent reports whether a day that has passed is at most recentDays ago.
+func (r *reading) isRecent(passed time.Time) bool {
+	return !passed.Before(r.today().AddDate(0, 0, -recentDays))
+}
+
+// The periods of repeats, in twelfths of a day, so that twelve months are a year.
+const aYear = 12 * 365
+
+var periodOf = map[string]int{"DAILY": 12, "WEEKLY": 12 * 7, "MONTHLY": aYear / 12, "YEARLY": aYear}
+
+// period returns the period of the to-do's repeat, or 0 if it has none.
+func (r *reading) period() int {
+	freq, interval := r.freq, r.interval
+	if r.in.Repeat != "" {
+		parts := map[string]string{}
+		for part := range strings.SplitSeq(strings.ToUpper(r.in.Repeat), ";") {
+			name, value, _ := strings.Cut(part, "=")
+			parts[name] = value
+		}
+		freq = parts["FREQ"]
+		interval, _ = strconv.Atoi(parts["INTERVAL"])
+	}
+	return periodOf[freq] * min(max(interval, 1), aYear)
+}
+
+// chooseYear lets a repeat that is shorter than a year count from the day that has passed. It returns a remark if the day or the
+// end of the repeat is almost a year ahead instead.
+func (r *reading) chooseYear() (remark string) {
+	period, recent := r.period(), r.isRecent(r.passed)
+	short := 0 < period && period < aYear
+	nearer := r.hasDay && r.today().Sub(r.passed) < r.day.Sub(r.today())
+	switch {
+	case short && !r.weekdayToo && (recent || nearer && r.in.Past):
+		r.day = r.passed
+		if !r.untilPassed.IsZero() && !r.untilPassed.Before(r.day) {
+			r.ends = ";UNTIL=" + r.untilPassed.Format("20060102")
+		}
+	case recent && period != aYear, short && nearer:
+		return r.passedRemark(r.passed, r.day)
+	case r.isRecent(r.untilPassed) && r.day.Before(r.until.AddDate(0, -6, 0)):
+		return r.passedRemark(r.untilPassed, r.until)
+	}
+	return ""
+}
+
+func (r *reading) passedRemark(passed, coming time.Time) string {
+	has := "has passed"
+	if r.isRecent(passed) {
+		has = "has just passed"
+	}
+	const form = "%s %s, so it was read as %s: add the year if you mean the past"
+	return fmt.Sprintf(form, passed.Format("2 January"), has, coming.Format("2 January 2006"))
+}
+
+// ParseStart parses a standalone date as the start of a to-do. A day without a year takes the year that is nearest to
+// Options.Date. If there is no such date, it is the coming day, unless it has just passed.
+func ParseStart(text string, o Options) (date string, ok bool) {
+	r, ok := parseDay(text, o)
+	if !ok {
+		return "", false
+	}
+	res, ok := r.resolve()
+	due, err := time.Parse(time.DateOnly, o.Date)
+	switch {
+	case !ok || r.weekdayToo:
+	case err == nil && r.yearless:
+		res.Date = nearest(r.day, due).Format(time.DateOnly)
+	case err == nil && due.Sub(r.passed).Abs() < due.Sub(r.day).Abs(), err != nil && r.isRecent(r.passed):
+		res.Date = r.passed.Format(time.DateOnly)
+	}
+	return res.Date, ok
+}
+
+// nearest returns the date with the day and month of day that is nearest to another. Of two it returns the earlier.
+func nearest(day, to time.Time) (best time.Time) {
+	for year := to.Year() - 4; year <= min(to.Year()+4, 9999); year++ { // 29 February may be 4 years off
+		t, ok := date(year, day.Month(), day.Day())
+		if ok && (best.IsZero() || to.Sub(t).Abs() < to.Sub(best).Abs()) {
+			best = t
+		}
+	}
+	return cmp.Or(best, day)
+}

@@ -1,0 +1,91 @@
+package quick
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+	"time"
+)
+
+// yearlessForms has, for each language, a way to write a day without a year, and repeats that begin on it.
+var yearlessForms = []struct {
+	lang, on, fortnightly, yearly string
+	months                        []string // nil for numbers
+}{
+	{"", "%d %s", "every 2 weeks starting", "every year starting", strings.Fields("Jan Feb Mar Apr May Jun Jul Aug Sep Oct Nov Dec")},
+	{"de", "%d.%s.", "alle 2 Wochen ab", "jedes Jahr ab", nil},
+	{"fr", "%d %s", "toutes les 2 semaines à partir du", "tous les ans à partir du",
+		strings.Fields("janvier février mars avril mai juin juillet août septembre octobre novembre décembre")},
+	{"es", "%d de %s", "cada 2 semanas a partir del", "cada año a partir del",
+		strings.Fields("enero febrero marzo abril mayo junio julio agosto septiembre octubre noviembre diciembre")},
+}
+
+// The year has a 29 February, and its days meet those of the years before and after it.
+func TestDaysWithoutAYearOverAWholeYear(t *testing.T) {
+	for n := range 366 {
+		today := time.Date(2028, 1, 1+n, 0, 0, 0, 0, time.UTC)
+		for i, ahead := range []int{-170, -32, -31, -8, -1, 0, 1, 170} {
+			meant := today.AddDate(0, 0, ahead)
+			form := yearlessForms[(n+i)%len(yearlessForms)]
+			month := fmt.Sprint(int(meant.Month()))
+			if form.months != nil {
+				month = form.months[meant.Month()-1]
+			}
+			day, o := fmt.Sprintf(form.on, meant.Day(), month), Options{At: today.Add(10 * time.Hour), Lang: form.lang}
+			coming := meant
+			for years := 1; coming.Before(today) || coming.Day() != meant.Day(); years++ {
+				coming = meant.AddDate(years, 0, 0)
+			}
+			want := func(what string, got Result, date time.Time, remark bool) {
+				t.Helper()
+				if got.Date != date.Format(time.DateOnly) || (got.Remarks != nil) != remark {
+					t.Fatalf("%s %q on %s: %s, want %s, remark %v", what, day, today.Format(time.DateOnly), brief(got), date, remark)
+				}
+			}
+
+			justPassed, running := -31 <= ahead && ahead < 0, coming
+			if justPassed {
+				running = meant
+			}
+			flag, _ := ParseDue(day, o)
+			want("a flag", flag, coming, justPassed)
+			want("a line", Parse("Bins "+day, o), coming, justPassed)
+			want("a short repeat", Parse("Bins "+form.fortnightly+" "+day, o), running, ahead < -31)
+			start, _ := ParseStart(day, o)
+			want("a start without a date", Result{Date: start}, running, false)
+
+			known, file, due := o, o, o
+			known.Repeat, file.Past = "FREQ=MONTHLY;INTERVAL=11", true
+			flag, _ = ParseDue(day, known)
+			want("a flag beside a repeat", flag, running, ahead < -31)
+			want("a short repeat in a file", Parse("Bins "+form.fortnightly+" "+day, file), meant, false)
+			due.Date = meant.AddDate(0, 0, n%341-170).Format(time.DateOnly)
+			start, _ = ParseStart(day, due)
+			want("a start for "+due.Date, Result{Date: start}, meant, false)
+			if meant.Format("01-02") != "02-29" { // such a birthday does not wait for a leap year
+				want("a yearly repeat", Parse("Bins "+form.yearly+" "+day, o), coming, false)
+				want("a yearly repeat in a file", Parse("Bins "+form.yearly+" "+day, file), coming, false)
+			}
+		}
+	}
+}
+
+func TestOtherFormsWithoutAYear(t *testing.T) {
+	const nextYear = " has just passed, so it was read as %s 2027: add the year if you mean the past"
+	remark := func(day string) string { return " | ! " + day + fmt.Sprintf(nextYear, day) }
+	checkRemarks(t, Options{At: saturday}, `
+		Pills every day from 23 Dec => Pills | 2026-12-23 | FREQ=DAILY
+		Bins 23 Dec every monday => Bins | 2026-12-28 | FREQ=WEEKLY;BYDAY=MO
+		Pills every day from 20 Dec until 5 Jan => Pills | 2026-12-20 | FREQ=DAILY;UNTIL=20270105
+		Pills every day from 20 Dec until 24 Dec => Pills | 2026-12-20 | FREQ=DAILY;UNTIL=20261224
+		Pills every day from 20 Dec for 2 weeks => Pills | 2026-12-20 | FREQ=DAILY;UNTIL=20270102
+		Pills every day from 20 Dec 2027 => Pills | 2027-12-20 | FREQ=DAILY
+		Pills every day until 24 Dec => Pills | 2026-12-26 | FREQ=DAILY;UNTIL=20271224`+remark("24 December")+`
+		Pills every day from Mon 20 Dec => Pills | 2027-12-20 | FREQ=DAILY`+remark("20 December")+`
+		Boiler every 12 months from 20 Dec => Boiler | 2027-12-20 | FREQ=MONTHLY;INTERVAL=12
+		Car every 2 years from 20 Dec => Car | 2027-12-20 | FREQ=YEARLY;INTERVAL=2`+remark("20 December")+`
+		Tax end of november => Tax | 2027-11-30`+remark("30 November")+`
+		Tax last day of november => Tax | 2027-11-30`+remark("30 November")+`
+		Fair from 12 until 14 Dec => Fair from 12 until 14 Dec | 2027-12-12`+remark("12 December")+`
+		Club every 4 weeks starting first monday of december => Club | 2026-12-07 | FREQ=WEEKLY;INTERVAL=4`)
+}
