@@ -17,6 +17,7 @@ type wallTime struct {
 	date, time, tz string
 	at             time.Time // the instant with its offset, if the text has one
 	words          string    // the text, if its meaning depends on the day of the import
+	yearless       bool      // the text has a day and a month, but no year
 	newWords       bool      // release 0.4.0 could not read the text
 }
 
@@ -136,6 +137,27 @@ func cutClock(text string) (before, clock, offset string) {
 // can holds the possible orders of day and month, or 0 if the order does not matter. If both are possible, the argument in
 // selects one.
 func parseWall(text string, in orders) (w wallTime, can orders, ok bool) {
+	w, can, ok = parseLeniently(text, in)
+	if ok && hasBareHour(text) {
+		return wallTime{}, 0, false
+	}
+	return w, can, ok
+}
+
+// bareHour matches a number after "at" that follows a part of the date, or that a day follows: "15 Jan at 10", "at 10, 15 Jan".
+var bareHour = regexp.MustCompile(`[0-9].*(?:@|\b(?:at|um|a|las)) ?[0-9]|(?:@|\b(?:at|um|a|las)) ?[0-9]{1,2},? (?:(?:le|el|the) )?[0-9]`)
+
+// hasBareHour reports whether the date in a text has an hour without minutes, which would pass for its year.
+func hasBareHour(text string) bool {
+	if !strings.ContainsAny(text, " @") {
+		return false
+	}
+	date, _, _ := cutClock(strings.TrimSpace(fold.String(text)))
+	return bareHour.MatchString(date)
+}
+
+// parseLeniently is parseWall, but takes a bare hour for the year. That still tells a date from text, and the day from the month.
+func parseLeniently(text string, in orders) (w wallTime, can orders, ok bool) {
 	if len(text) > 100 || strings.HasPrefix(text, "0001-01-01") && len(text) > 10 { // some programs write that for no date
 		return w, 0, false
 	}

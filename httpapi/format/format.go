@@ -44,16 +44,17 @@ type Entry struct {
 
 	threadBytes int // of the texts of its comments
 
-	untagged  bool     // From is too general to become a tag
-	section   string   // its section, column or heading
-	heading   string   // the section of its topmost ancestor
-	origin    Origin   // see place
-	assignees []string // the names of the people responsible for it
-	lineage   string   // identifies its ancestors, if the file has no UIDs
-	former    string   // its identity in earlier releases, if that differs
-	unread    []string // the words of its schedule that were not understood, as lines for the notes
-	steps     []string // the titles of subtasks that its row has
-	exact     bool     // spaces around the title belong to it
+	untagged   bool     // From is too general to become a tag
+	section    string   // its section, column or heading
+	heading    string   // the section of its topmost ancestor
+	origin     Origin   // see place
+	assignees  []string // the names of the people responsible for it
+	lineage    string   // identifies its ancestors, if the file has no UIDs
+	former     string   // its identity in earlier releases, if that differs
+	formerDays []string // the dates that release 0.5.0 may have given it, if they differ
+	unread     []string // the words of its schedule that were not understood, as lines for the notes
+	steps      []string // the titles of subtasks that its row has
+	exact      bool     // spaces around the title belong to it
 
 	updatedCell string // the time of its last change, as a table of todod has it
 

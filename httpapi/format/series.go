@@ -72,6 +72,7 @@ func (r *decodeRun) take(e *Entry, err error) bool {
 	}
 	if e.Date != "" && !isDay(e.Date) { // an edited export
 		order := orderNames[r.opt.DateOrder]
+		e.noteBareHour(e.Date, order)
 		if w, can, ok := parseWall(e.Date, order); ok && (can != eitherFirst || order != 0) {
 			w = w.local(r.opt.Zone)
 			if e.Date = w.date; e.Time == "" {

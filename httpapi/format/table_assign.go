@@ -201,7 +201,7 @@ func isText(cell string) bool {
 	if _, link, _ := strings.Cut(cell, " ("); strings.Contains(link, "%20") && !strings.HasPrefix(link, "http") || withoutLinks(cell) != cell {
 		return false
 	}
-	_, _, isDate := parseWall(cell, 0)
+	_, _, isDate := parseLeniently(cell, 0)
 	_, err := strconv.ParseBool(cell)
 	return !isDate && (err != nil || len(cell) == 1) && strings.ContainsFunc(cell, func(r rune) bool { return unicode.IsLetter(r) || unicode.IsSymbol(r) })
 }

@@ -311,6 +311,13 @@ func readSteps(_ *record, e *Entry, cell string) bool {
 	return true
 }
 
+// remarkEnd passes on the remark that the end of a repeat is almost a year ahead.
+func (e *Entry) remarkEnd(got *quick.Result) {
+	if !got.Yearless && len(got.Remarks) > 0 {
+		e.remark("%s", got.Remarks[0])
+	}
+}
+
 // tickTickPart matches a part that TickTick adds to an RRULE.
 var tickTickPart = regexp.MustCompile(`;TT_[A-Z_]+=[^;]*`)
 
@@ -330,10 +337,11 @@ func (r *record) repeat(e *Entry, cell string) bool {
 	}
 	var got quick.Result
 	var read quick.Options
+	var line string
 	for text, typed := range r.asTyped(cell) {
 		typed.Date = e.Date
-		read = typed
-		got = quick.Parse("task "+text, typed)
+		read, line = typed, "task "+text
+		got = quick.Parse(line, typed)
 		if rule, from, ok := quick.ParseRepeat(text, typed); ok {
 			got.Title, got.Repeat, got.RepeatFrom = "task", rule, from
 		}
@@ -341,16 +349,24 @@ func (r *record) repeat(e *Entry, cell string) bool {
 			break
 		}
 	}
-	if got.Title != "task" || got.Repeat == "" {
+	if got.Title != "task" || got.Repeat == "" || got.Remind != "" {
 		return false
 	}
-	if e.noteLanguage(read) && e.dueText == "" {
+	givesDate := e.Date == "" && got.Date != "" && r.get("date") == ""
+	isNew := e.noteRepeat(line, read, &got, givesDate)
+	if (e.noteLanguage(read) || isNew) && e.dueText == "" {
 		e.dueText = e.Date + e.Time // the time of the repeat stays out of the derived UID
 	}
-	if e.Date == "" && got.Date != "" && r.get("date") == "" {
+	if givesDate {
 		e.Date, e.dueText = got.Date, noDue
+	}
+	switch {
+	case givesDate && got.Yearless:
+		e.remarkYear(cell, e.Date)
+	case givesDate:
 		e.remark("the repeat has no date and begins on %s", e.Date)
 	}
+	e.remarkEnd(&got)
 	e.Repeat, e.RepeatFrom, e.Time = got.Repeat, cmp.Or(got.RepeatFrom, e.RepeatFrom), cmp.Or(e.Time, got.Time)
 	e.clamps = true
 	return true

@@ -122,7 +122,11 @@ func plainColumns() (all []*column) {
 				if !f.Day {
 					return set(value(e), cell)
 				}
-				w, ok := r.when(e, cell)
+				read := r.when
+				if f.Set == todo.FieldStart {
+					read = r.start
+				}
+				w, ok := read(e, cell)
 				if ok && w.time != "" && (w.date != e.Date || w.time != e.Time) {
 					e.remark("the time %s of the %s was left out: only its day is kept", w.time, f.Name)
 				}

@@ -33,7 +33,7 @@ func (v *dateOrderClues) add(r *record) {
 }
 
 func (v *dateOrderClues) addDate(r *record, c *column, date string) {
-	first, can, ok := parseWall(date, dayFirst)
+	first, can, ok := parseLeniently(date, dayFirst)
 	if !ok || can == 0 {
 		return
 	}
@@ -44,7 +44,7 @@ func (v *dateOrderClues) addDate(r *record, c *column, date string) {
 	if v.date == "" && c.field&^todo.FieldDone != 0 {
 		v.date, v.line = date, r.line
 	}
-	second, _, _ := parseWall(date, monthFirst)
+	second, _, _ := parseLeniently(date, monthFirst)
 	if a, b := weekdayOf(first.date), weekdayOf(second.date); c.name == "date" && a != b {
 		switch weekday := r.get("weekday"); {
 		case strings.EqualFold(weekday, a):
@@ -74,21 +74,57 @@ var rangeMark = regexp.MustCompile(` *(?:→|->) *| – `)
 // date reads the due date, or a range from the start to the due date.
 func (r *record) date(e *Entry, cell string) bool {
 	if ends := rangeMark.Split(cell, 2); len(ends) == 2 {
-		start, ok := r.when(e, ends[0])
+		_, ok := r.when(&Entry{}, ends[0])
 		if ok && parseClock(ends[1]) != "" {
 			e.remark("the end %.40q was left out: the to-do is due at the start", ends[1])
 			return r.date(e, ends[0])
 		}
 		if ok = ok && r.date(e, ends[1]); ok {
+			start, _ := r.start(e, ends[0])
 			e.setStart(start)
 		}
 		return ok
 	}
+	e.noteBareHour(cell, r.t.order)
 	w, ok := r.when(e, cell)
 	if ok {
 		e.setDue(w)
 	}
 	return ok
+}
+
+// start reads a start. Without a year it takes the one that is nearest to the due date.
+func (r *record) start(e *Entry, cell string) (wallTime, bool) {
+	w, ok := r.when(&Entry{}, cell)
+	if w.yearless || hasBareHour(cell) {
+		e.origin.Corrected |= todo.FieldStart
+	}
+	if !ok || !w.yearless || e.Date == "" {
+		return r.when(e, cell)
+	}
+	for text, typed := range r.asTyped(cell) {
+		typed.Date = e.Date
+		if date, ok := quick.ParseStart(text, typed); ok {
+			e.noteLanguage(typed)
+			w.date = date
+			break
+		}
+	}
+	e.remarkYear(cell, w.date)
+	return w, true
+}
+
+// remarkYear says which year a date without one has got.
+func (e *Entry) remarkYear(text, date string) {
+	e.remark("the date %.40q has no year and was read as %s", text, date)
+}
+
+// moment reads a date with an optional time that is neither the due date nor the start.
+func (r *record) moment(cell string) (w wallTime, can orders, ok bool) {
+	if w, can, ok = parseWall(cell, r.t.order); !ok && hasBareHour(cell) {
+		w, ok = r.relativeDate(&Entry{}, cell)
+	}
+	return w, can, ok
 }
 
 // zone returns the time zone of the row, or else that of the import.
@@ -158,13 +194,13 @@ func (r *record) relativeDate(e *Entry, cell string) (w wallTime, ok bool) {
 		return w, false
 	}
 	for text, typed := range r.asTyped(cell) {
-		w, yearless, ok := nearestDate(text, typed)
+		w, ok := nearestDate(text, typed)
 		if !ok {
 			continue
 		}
 		w.newWords = e.noteLanguage(typed)
-		if yearless {
-			e.remark("the date %.40q has no year and was read as %s", cell, w.date)
+		if w.yearless {
+			e.remarkYear(cell, w.date)
 			return w, true
 		}
 		e.remark("the date %.40q was read as %s", cell, w.date)
@@ -177,18 +213,18 @@ func (r *record) relativeDate(e *Entry, cell string) (w wallTime, ok bool) {
 }
 
 // nearestDate reads a typed date. A day without a year is the nearest such day, because a file may hold overdue to-dos.
-func nearestDate(text string, typed quick.Options) (w wallTime, yearless, ok bool) {
+func nearestDate(text string, typed quick.Options) (w wallTime, ok bool) {
 	if rest, past := strings.CutPrefix(text, "yesterday"); past {
 		text, typed.At = "today"+rest, typed.At.AddDate(0, 0, -1)
 	}
 	if w.date, w.time, ok = quick.ParseDate(text, typed); !ok {
-		return w, false, false
+		return w, false
 	}
 	typed.At = typed.At.AddDate(0, -6, 0)
 	if earlier, _, ok := quick.ParseDate(text, typed); ok && earlier[4:] == w.date[4:] && strings.ContainsFunc(text, unicode.IsDigit) {
-		w.date, yearless = earlier, !strings.Contains(text, earlier[:4])
+		w.date, w.yearless = earlier, !strings.Contains(text, earlier[:4])
 	}
-	return w, yearless, true
+	return w, true
 }
 
 // instant reads a timestamp, even if a spreadsheet reformatted it.
@@ -197,7 +233,7 @@ func (r *record) instant(to *time.Time, cell string) bool {
 		*to = t.UTC()
 		return true
 	}
-	w, _, ok := parseWall(cell, r.t.order)
+	w, _, ok := r.moment(cell)
 	if ok && w.time == "" && w.at.IsZero() {
 		*to = withinDay(w.date, r.t.in.Zone)
 	} else if ok && r.t.localTimes {
@@ -258,9 +294,13 @@ func (r *record) remind(e *Entry, cell string) bool {
 		e.Remind = all
 		return true
 	}
-	w, can, ok := parseWall(cell, r.t.order)
+	w, can, ok := r.moment(cell)
 	if !ok || can == eitherFirst && r.t.order == 0 {
 		return false
+	}
+	if w.yearless {
+		e.origin.Corrected |= todo.FieldRemind
+		e.remarkYear(cell, w.date)
 	}
 	if w.time = cmp.Or(parseClock(r.get("remind_time")), w.time); w.time == "" {
 		w.time = "09:00"

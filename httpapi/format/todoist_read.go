@@ -223,6 +223,7 @@ func todoistWhen(r *record, e *Entry, cell string) bool {
 		}
 		return ok
 	}
+	e.noteBareHour(text, r.t.order)
 	for words, typed := range r.asTyped(text) {
 		if m := todoistMonthDays.FindStringSubmatch(words); m != nil {
 			words = m[1] + " month on the " + asOrdinals(m[2]) + m[3]
@@ -230,18 +231,22 @@ func todoistWhen(r *record, e *Entry, cell string) bool {
 		for _, phrase := range todoistPhrases {
 			words = phrase.form.ReplaceAllString(words, phrase.means)
 		}
-		if w, yearless, ok := nearestDate(words, typed); ok {
+		if w, ok := nearestDate(words, typed); ok {
 			e.noteLanguage(typed)
-			if e.setDue(w); yearless {
-				e.remark("the date %.40q has no year and was read as %s", text, w.date)
+			if e.setDue(w); w.yearless {
+				e.remarkYear(text, w.date)
 			}
 			return true
 		}
 		for _, line := range []string{"task " + words, "task on " + words} {
-			if got := quick.Parse(line, typed); got.Title == "task" && got.Date != "" {
+			if got := quick.Parse(line, typed); got.Title == "task" && got.Date != "" && got.Remind == "" {
 				e.noteLanguage(typed)
+				e.noteRepeat(line, typed, &got, true)
 				e.Date, e.Time, e.Repeat, e.RepeatFrom = got.Date, got.Time, got.Repeat, got.RepeatFrom
-				if e.Repeat != "" && dependsOnToday(e, line, typed) {
+				e.remarkEnd(&got)
+				if got.Yearless {
+					e.remarkYear(text, e.Date)
+				} else if e.Repeat != "" && dependsOnToday(e, line, typed) {
 					e.remark("the repeat %.40q has no date and begins on %s: correct the date if it is due on another day", text, e.Date)
 				}
 				return true

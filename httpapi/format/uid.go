@@ -96,6 +96,12 @@ type Origin struct {
 
 	Reread   todo.FieldSet // the fields that release 0.3.0 may have read differently
 	NewWords bool          // its schedule has words that release 0.4.0 left in the notes
+
+	Corrected  todo.FieldSet // the fields that release 0.5.0 may have read differently
+	FormerDate string        // the date that it would read today, if Corrected has the date
+	Rule       string        // its date and repeat as written, if the repeat has an end, which may depend on the day of the import
+
+	DueBefore, StartBefore string // Due and Start a year earlier, if they have no year. An earlier import may have read them so
 }
 
 // Origin returns the origin of a to-do that was read.
@@ -109,6 +115,12 @@ func (e *Entry) Origin() Origin {
 	}
 	if e.Repeat != "" {
 		o.Template = e.series
+	}
+	if e.dueRead.yearless {
+		o.DueBefore = yearBefore(o.Due)
+	}
+	if e.startRead.yearless {
+		o.StartBefore = yearBefore(e.Start)
 	}
 	if o.Start = e.startRead.written(e.Start); e.clamps {
 		o.Reread |= todo.FieldRepeat

@@ -24,8 +24,11 @@ const (
 	headingLetter = 'h' // the section under which the row stood, also for a subtask
 	parentLetter  = 'u'
 	repeatLetter  = 'r'
+	startLetter   = 'b'
 	readerLetter  = 'v' // no field: the hashes are from a release that knows Origin.Reread
 	wordsLetter   = 'l' // no field: the hashes are from a release that knows Origin.NewWords. Only such rows have it
+
+	correctedLetter = 'k' // no field: the hashes are from a release that knows Origin.Corrected. Only such rows have it
 
 	exportLetter     = 'w' // no field: identifies the export of todod that the hashes are from
 	exportTimeLetter = 'y' // no field and no hash: see exportTime
@@ -86,7 +89,7 @@ var fields = []field{
 	{'c', "done", todo.FieldDone},
 	{dateLetter, "date", todo.FieldDate},
 	{'m', "time", todo.FieldTime | todo.FieldTZ},
-	{'b', "start", todo.FieldStart},
+	{startLetter, "start", todo.FieldStart},
 	{repeatLetter, "repeat", todo.FieldRepeat | todo.FieldRepeatFrom},
 	{'e', "remind", todo.FieldRemind},
 	{'p', "priority", todo.FieldPriority},
@@ -141,6 +144,9 @@ func (it *item) hashes(set todo.FieldSet) hashes {
 	if m.Start = origin.Start; origin.Timed {
 		m.Time, m.TZ = origin.Due, ""
 	}
+	if origin.Rule != "" && m.Repeat != "" {
+		m.Repeat = origin.Rule
+	}
 	read := todo.Entry{Title: it.fields.Title, Date: origin.Due, Done: it.fields.Done, More: &m}
 	for i := range fields {
 		if f := &fields[i]; f.set&set != 0 {
@@ -155,6 +161,9 @@ func (it *item) hashes(set todo.FieldSet) hashes {
 	}
 	if origin.NewWords {
 		h[wordsLetter] = ""
+	}
+	if origin.Corrected != 0 {
+		h[correctedLetter] = ""
 	}
 	return h
 }
@@ -177,10 +186,27 @@ func (it *item) hasNewWords(stored hashes) bool {
 	return it.origin.NewWords && !current
 }
 
-// lastImport returns the hashes of the last import of an item. A date that this import could not read counts as empty, although
-// it may have hashed the words.
+// corrected returns the fields that the last import may have read as release 0.5.0 did.
+func (it *item) corrected(stored hashes) todo.FieldSet {
+	if _, current := stored[correctedLetter]; current {
+		return 0
+	}
+	return it.origin.Corrected
+}
+
+// lastImport returns the hashes of the last import of an item. If that import misread the words of a date or could not read them,
+// the hash is that of its result. A day without a year counts as the same, even if the nearest such day is now a year later.
 func (it *item) lastImport(old *todo.Entry, read hashes) hashes {
 	stored := storedHashes(old)
+	if hash, known := stored[dateLetter]; known && hash == read[dateLetter] && it.corrected(stored)&todo.FieldDate != 0 {
+		stored[dateLetter] = hashOf(it.origin.FormerDate)
+	}
+	if before := it.origin.DueBefore; before != "" && stored[dateLetter] == hashOf(before) {
+		stored[dateLetter] = read[dateLetter]
+		if before := it.origin.StartBefore; before != "" && stored[startLetter] == hashOf(before) {
+			stored[startLetter] = read[startLetter]
+		}
+	}
 	if hash, known := stored[dateLetter]; known && hash == read[dateLetter] && old.Date == "" && it.hasNewWords(stored) {
 		stored[dateLetter] = ""
 	}
@@ -201,7 +227,7 @@ func (it *item) reread(stored hashes) (set todo.FieldSet) {
 	if it.hasNewWords(stored) {
 		set |= todo.FieldDate | todo.FieldTime | todo.FieldStart | todo.FieldRepeat | todo.FieldNotes
 	}
-	return set
+	return set | it.corrected(stored)
 }
 
 // misread returns the fields that an earlier release has read differently, if somebody has edited one of them since. Their hashes

@@ -36,10 +36,10 @@ func (im *Importer) match(r *server.Reading, it *item, parent uint64, pending ma
 	switch {
 	case owner != 0 && owner != it.hash, m.found() && !im.samePlace(it, &m.Entry, parent):
 		return im.findNamesake(r, it, parent, pending)
-	case !m.found():
-		return im.findFormer(r, it, parent)
+	case m.found():
+		return m
 	}
-	return m
+	return im.findFormer(r, it, parent)
 }
 
 // lookUp finds a uid in the list of an item, or in its trash unless the item overwrites.
@@ -108,24 +108,36 @@ func (im *Importer) findNamesake(r *server.Reading, it *item, parent uint64, pen
 	return m
 }
 
-// findFormer finds a to-do below this parent for which an earlier release derived another uid, and gives the item that uid.
+// formerUIDs returns the uids that an earlier import may have derived for the nth to-do like an item.
+func (im *Importer) formerUIDs(it *item, n int) []string {
+	uids := slices.DeleteFunc(it.source.MisdatedUIDs(n), func(uid string) bool {
+		_, otherRow := im.known[im.hashIn(it.list, uid)]
+		return otherRow
+	})
+	if uid := it.source.FormerUID(n); uid != "" {
+		uids = append(uids, uid)
+	}
+	return uids
+}
+
+// findFormer finds a to-do below this parent for which an earlier import derived another uid, and gives the item that uid.
 func (im *Importer) findFormer(r *server.Reading, it *item, parent uint64) match {
-	for n := 1; n <= maxNamesakes; n++ {
-		uid := it.source.FormerUID(n)
-		if uid == "" {
-			break
-		}
-		old := im.lookUp(r, it, uid)
-		if !old.found() {
-			break
-		}
-		// A parent that is new or gone has no id, and its subtask must not take a to-do of the top level.
-		was := old.More.Get().Parent
-		below := was == parent && (was != 0) == (it.source.Parent != 0) || was != 0 && old.left != 0 && parent == 0
-		if hash := im.hashIn(it.list, uid); below && im.takenBy[hash] == 0 && im.samePlace(it, &old.Entry, parent) {
-			im.takenBy[hash] = it.hash
-			it.uid, it.fields.More.UID = uid, uid
-			return old
+	for n, more := 1, true; more && n <= maxNamesakes; n++ {
+		more = false
+		for _, uid := range im.formerUIDs(it, n) {
+			old := im.lookUp(r, it, uid)
+			if !old.found() {
+				continue
+			}
+			more = true
+			// A parent that is new or gone has no id, and its subtask must not take a to-do of the top level.
+			was := old.More.Get().Parent
+			below := was == parent && (was != 0) == (it.source.Parent != 0) || was != 0 && old.left != 0 && parent == 0
+			if hash := im.hashIn(it.list, uid); below && im.takenBy[hash] == 0 && im.samePlace(it, &old.Entry, parent) {
+				im.takenBy[hash] = it.hash
+				it.uid, it.fields.More.UID = uid, uid
+				return old
+			}
 		}
 	}
 	return match{}

@@ -1,0 +1,86 @@
+package format
+
+import (
+	"cmp"
+	"regexp"
+	"strings"
+	"time"
+
+	"todod/fsm/todo"
+	"todod/fsm/todo/fold"
+	"todod/fsm/todo/quick"
+)
+
+// Release 0.5.0 read some schedules differently. This file records its reading, so that a second import of the same file finds its
+// to-dos again, and can tell a corrected value from an edit.
+
+// wordedFields are the fields that the words of a schedule can set. The notes get those that are not understood.
+const wordedFields = todo.FieldDate | todo.FieldTime | todo.FieldRepeat | todo.FieldNotes
+
+// noteBareHour records the date that release 0.5.0 made of a due date such as "Jan 15 at 10".
+func (e *Entry) noteBareHour(text string, order orders) {
+	if w, _, ok := parseLeniently(text, order); ok && hasBareHour(text) {
+		e.origin.Corrected |= wordedFields
+		e.origin.FormerDate = w.date
+		e.formerDays = append(e.formerDays, w.date)
+	}
+}
+
+// afterCompletion matches the folded words with which release 0.5.0 let a repeat count from its completion.
+var afterCompletion = regexp.MustCompile(`!|after completion|nach erledigung|apres achevement|une fois fait|tras (completar|completarla|hacerla)\b`)
+
+// noteRepeat records how the repeat in a typed line differs from the reading of release 0.5.0, and reports whether that could not
+// read it. givesDate says that the date of the to-do is from the line too.
+func (e *Entry) noteRepeat(line string, typed quick.Options, got *quick.Result, givesDate bool) (isNew bool) {
+	origin := &e.origin
+	isNew = got.RepeatFrom != "" && !afterCompletion.MatchString(fold.String(line))
+	if strings.Contains(got.Repeat, "UNTIL=") {
+		origin.Rule = typed.Date + fold.String(line)
+	}
+	if !isNew && origin.Rule == "" && !got.Yearless {
+		return false
+	}
+
+	origin.Corrected |= todo.FieldRepeat
+	if isNew {
+		origin.Corrected |= wordedFields &^ todo.FieldDate
+	}
+	if !givesDate {
+		return isNew
+	}
+	origin.Corrected |= todo.FieldDate
+	switch {
+	case isNew:
+	case got.Yearless: // it always took the coming day, which is the nearest one half a year from now
+		typed.At = typed.At.AddDate(0, 6, 0)
+		origin.FormerDate = quick.Parse(line, typed).Date
+	default:
+		origin.FormerDate = got.Date
+	}
+	return isNew
+}
+
+// yearBefore returns a date a year earlier. It returns "" for any other text.
+func yearBefore(date string) string {
+	t, err := time.Parse(time.DateOnly, date)
+	if err != nil {
+		return ""
+	}
+	return day(t.AddDate(-1, 0, 0))
+}
+
+// MisdatedUIDs returns the UIDs of the nth to-do with this title, counted from 1, under the other dates that an earlier import may
+// have given it. That import took an hour for the year, or its nearest such day was a year earlier.
+func (e *Entry) MisdatedUIDs(n int) (uids []string) {
+	if e.UID != "" {
+		return nil
+	}
+	above := cmp.Or(e.Above, e.lineage)
+	for _, date := range e.formerDays {
+		uids = append(uids, nthUID(n, digest(e.Title, date, above)), nthUID(n, digest(e.Title, date+e.Time, above)))
+	}
+	if e.dueRead.yearless {
+		uids = append(uids, nthUID(n, digest(e.Title, yearBefore(e.Date)+e.Time, above)))
+	}
+	return uids
+}
