@@ -44,7 +44,7 @@ func TestEditsOfAnExportApply(t *testing.T) {
 func TestEditsOfAnExportTakeNoLaterChangeBack(t *testing.T) {
 	w, file, _ := exportedMilk(t)
 	w.patchBob(1, `{"notes":"three"}`)
-	w.imports("", file, "0 0 1 0 0", "Milk (three)", "though the file differs: title, notes")
+	w.imports("", file, "0 1 0 0 0", "Oat milk (three)", "though the file differs: notes")
 
 	w, file, _ = exportedMilk(t)
 	w.imports("", file, "0 1 0 0 0", "Oat milk")
@@ -133,4 +133,66 @@ func TestEditOfAnOlderRowAppliesInASharedList(t *testing.T) {
 	if got := brief(p.as("ann", "GET", "/v1/lists/home/entries", "")); got != "Oat milk 2431-03-04" {
 		t.Errorf("got %s", got)
 	}
+}
+
+// rentExports exports a rent of January and then of February, from the list home.
+func rentExports(t *testing.T) (w *world, january, february string) {
+	w = newWorld(t)
+	w.node.now = time.Now().UnixMilli()
+	w.post("home", `{"title":"Rent","date":"2431-01-01"}`)
+	january = w.do("GET", "/v1/lists/home/export?format=csv", "").body
+	w.do("PATCH", "/v1/lists/home/entries/1", `{"date":"2431-02-01"}`).want(http.StatusOK, "")
+	return w, january, w.do("GET", "/v1/lists/home/export?format=csv", "").body
+}
+
+func TestOlderExportDoesNotMakeTheNewerOneLookChanged(t *testing.T) {
+	w, january, february := rentExports(t)
+	w.imports("", february, "1 0 0 0 0", "Rent 2431-02-01")
+	w.patchBob(1, `{"date":"2431-03-01"}`)
+	w.imports("", january, "0 0 1 0 0", "Rent 2431-03-01")
+	w.imports("", february, "0 0 1 0 0", "Rent 2431-03-01")
+}
+
+// Two people edit different cells of one export. The to-do may be older than its history, or in another cluster.
+func TestTwoEditsOfOneExportBothApply(t *testing.T) {
+	for _, c := range []struct {
+		days int
+		copy bool
+	}{{1, false}, {todo.HistoryDays + 1, false}, {1, true}} {
+		w := newWorld(t)
+		w.node.now = time.Now().AddDate(0, 0, -c.days).UnixMilli()
+		w.post("bob", `{"title":"Milk","notes":"two"}`)
+		export := w.do("GET", "/v1/lists/bob/export?format=csv", "").body
+		if c.copy {
+			w = newWorld(t)
+			w.imports("", export, "1 0 0 0 0", "Milk (two)")
+		}
+		w.imports("", strings.Replace(export, "Milk", "Oat milk", 1), "0 1 0 0 0", "Oat milk (two)")
+		w.imports("", strings.Replace(export, "two", "three", 1), "0 1 0 0 0", "Oat milk (three)")
+		w.imports("", export, "0 0 1 0 0", "Oat milk (three)")
+	}
+}
+
+// The ids of a copy differ from those in the file.
+func TestCopyFollowsTheParentOfItsOriginal(t *testing.T) {
+	w, _, _ := rentExports(t)
+	w.post("bob", `{"title":"Own"}`)
+	w.post("home", `{"title":"Keys"}`)
+	export := func() string { return w.do("GET", "/v1/lists/home/export?format=csv", "").body }
+	w.imports("", export(), "2 0 0 0 0", "Own / Rent 2431-02-01 / Keys")
+	w.do("PATCH", "/v1/lists/home/entries/2", `{"parent":1}`).want(http.StatusOK, "")
+	below := export()
+	w.imports("", below, "0 1 1 0 0", "Own / Rent 2431-02-01 / Keys ^2")
+	w.patchBob(3, `{"parent":1}`)
+	w.do("PATCH", "/v1/lists/home/entries/2", `{"parent":null}`).want(http.StatusOK, "")
+	for _, file := range []string{below, export()} {
+		w.imports("", file, "0 0 2 0 0", "Own / Rent 2431-02-01 / Keys ^1")
+	}
+}
+
+func TestEditOfAnExportAppliesAgainAfterAnUndo(t *testing.T) {
+	w, file, _ := exportedMilk(t)
+	r := w.imports("", file, "0 1 0 0 0", "Oat milk")
+	w.do("POST", "/v1/undo", fmt.Sprintf(`{"rev":%d}`, r.Rev)).want(http.StatusOK, "")
+	w.imports("", file, "0 1 0 0 0", "Oat milk")
 }

@@ -30,8 +30,9 @@ const (
 
 	correctedLetter = 'k' // no field: the hashes are from a release that knows Origin.Corrected. Only such rows have it
 
-	exportLetter     = 'w' // no field: identifies the export of todod that the hashes are from
-	exportTimeLetter = 'y' // no field and no hash: see exportTime
+	exportLetter       = 'w' // no field: identifies the export of todod that the hashes are from
+	exportTimeLetter   = 'y' // no field and no hash: see sortableTime
+	exportMillisLetter = 'z' // the second half of that
 )
 
 // hashLength is the length of a hash. With 36 bits, one change in 70 billion goes unnoticed.

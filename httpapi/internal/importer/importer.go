@@ -67,6 +67,9 @@ type Importer struct {
 	renamed map[uint64]bool              // the hashes of items whose derived uid belongs to another to-do
 	trash   map[uint64]map[uint64]uint64 // by the number of a list and the hash of a uid: the id in its trash
 
+	originals string // the other list from which rows of the file were exported, once it is found
+	searches  int    // for that list
+
 	seed   maphash.Seed
 	known  map[uint64]target // by the hash of a uid
 	ids    map[uint64]uint64 // hashes of uids by fileID

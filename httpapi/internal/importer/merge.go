@@ -97,7 +97,11 @@ func (im *Importer) complete(r *server.Reading, it *item, op *todo.Op, old *todo
 		}
 		return needed
 	}
-	it.markExport(read, storedHashes(old))
+	stored := storedHashes(old)
+	if mark := it.exportMark(); mark.id != "" && mark.before(stored.exportMark()) && !im.cfg.Overwrite {
+		return needed // the hashes stay those of the newest export, which would otherwise look changed
+	}
+	it.markExport(read, stored)
 	// An unchanged to-do without a uid of its own is in the file only because the file is an export of its list.
 	if r.Version() >= hashesSince && !it.origin.Complete && (needed || s.kept || old.More.Get().UID != "") {
 		needed = storeHashes(&op.Fields, old, read) || needed
@@ -121,40 +125,30 @@ func completedAt(e *format.Entry, now time.Time) time.Time {
 // schedule has the fields that depend on each other.
 const schedule = todo.FieldDate | todo.FieldTime | todo.FieldTZ | todo.FieldRepeat | todo.FieldRepeatFrom | todo.FieldRemind | todo.FieldRotation
 
-// merge removes from a patch the fields that must stay, and reports whether it still changes anything. A field is replaced if the file
-// changed it since the last import. Without a hash it is only filled. An open to-do is not empty: somebody may have reopened it.
-// An exported row whose to-do has not changed since differs only by its edits, so it replaces every field.
-// A ZIP and an older export replace nothing, and fill only what an earlier import had to leave empty. That does not hold
-// for the fields that somebody has edited in the older row.
+// merge removes from a patch the fields that must stay, and reports whether it still changes anything. An exported row whose to-do
+// has not changed since differs only by its edits, so it replaces every field.
 func (im *Importer) merge(r *server.Reading, it *item, op *todo.Op, old *todo.Entry, read hashes, s *step) (changes bool) {
 	if wire.Unchanged(op, old) && op.ParentOf == 0 && !s.late {
 		return false
 	}
-	f, stored := &op.Fields, it.lastImport(old, read)
-	after, wins := old.With(f), im.overwrites(it) || it.source.Reflects(time.UnixMilli(old.Updated))
-	outdated, unsure := im.outdatedFields(r, it, old, &after)
+	f := &op.Fields
+	after, wins := old.With(f), im.overwrites(it) || it.isExportOf(old)
 	var differ, keep todo.FieldSet
 	for i := range fields {
-		x := &fields[i]
-		if x.text(&after) != x.text(old) || x.letter == parentLetter && op.ParentOf != 0 {
+		if x := &fields[i]; x.text(&after) != x.text(old) || x.letter == parentLetter && op.ParentOf != 0 {
 			differ |= x.set
 		}
-		hash, known := stored[x.letter]
-		fills := x.text(old) == "" && x.set != todo.FieldDone
-		if outdated&x.set != 0 {
-			fills = fills && !known && len(stored) > 0 && x.set&laterFilled != 0 // else somebody has cleared it
-			known = false
-		}
-		if x.set&todo.FieldRepeat != 0 && known && keepsRule(x, hash, old, &after, keep&todo.FieldDate != 0) {
-			hash = read[x.letter]
-		}
-		if !wins && (known && hash == read[x.letter] || !known && !fills) {
-			keep |= x.set
-		}
 	}
-	if !wins {
-		keep |= it.misread(old, stored, read)
+	unsure := false
+	switch {
+	case wins:
+	case it.exportMark().id != "":
+		row := im.readOwnRow(r, it, old, read)
+		keep, unsure = row.keeps(), row.unsure()
+	default:
+		keep = im.keeps(it, old, &after, read)
 	}
+
 	if keep&differ&todo.FieldDate != 0 { // x holds the postponements of a series
 		keep |= todo.FieldX
 	}
@@ -178,6 +172,29 @@ func (im *Importer) merge(r *server.Reading, it *item, op *todo.Op, old *todo.En
 		f.Set, f.More = f.Set|todo.FieldNotes, m.Normalized()
 	}
 	return op.ParentOf != 0 || !wire.Unchanged(op, old)
+}
+
+// keeps returns the fields that the row of any file but todod's CSV leaves alone. after is the to-do with the values of the row.
+// A field is replaced if the file changed it since the last import. Without a hash it is only filled. An open to-do is not empty:
+// somebody may have reopened it. A ZIP replaces nothing, and fills only what an earlier import had to leave empty.
+func (im *Importer) keeps(it *item, old, after *todo.Entry, read hashes) (keep todo.FieldSet) {
+	stored := it.lastImport(old, read)
+	for i := range fields {
+		x := &fields[i]
+		hash, known := stored[x.letter]
+		fills := x.text(old) == "" && x.set != todo.FieldDone
+		if im.isArchive() {
+			fills = fills && !known && len(stored) > 0 && x.set&laterFilled != 0 // else somebody has cleared it
+			known = false
+		}
+		if x.set&todo.FieldRepeat != 0 && known && keepsRule(x, hash, old, after, keep&todo.FieldDate != 0) {
+			hash = read[x.letter]
+		}
+		if known && hash == read[x.letter] || !known && !fills {
+			keep |= x.set
+		}
+	}
+	return keep | it.misread(old, stored, read)
 }
 
 // keepsRule reports whether a to-do keeps its rule, because that of the file differs from the last import's only by the month's end
