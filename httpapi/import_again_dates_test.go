@@ -6,7 +6,9 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+	"sync/atomic"
 	"testing"
+	"time"
 )
 
 // A file with instants gives other days and times in another zone. That is no change of the file.
@@ -109,5 +111,29 @@ func TestImportKeepsTheLastTickOfASeries(t *testing.T) {
 		if e := w.entry("/v1/lists/" + name + "/entries/1"); e.Done || e.Date != "2431-03-11" || e.Completed == nil || e.Completed.Unix() != want.Unix() {
 			t.Errorf("%s: got %+v, want the completion %v", name, e, want)
 		}
+	}
+}
+
+// Half a year after a day, the nearest such day becomes that of the next year. That is no change of the file.
+func TestSecondImportFindsADayWhoseNearestYearHasChanged(t *testing.T) {
+	for _, file := range []string{"Task,Due,Start\nTax,30 Jun,20 Jun\n", "uid,Task,Due,Start\na,Tax,30 Jun,20 Jun\n"} {
+		var now atomic.Int64
+		w := newWorld(t, func(c *Config) { c.Now = func() time.Time { return time.Unix(now.Load(), 0) } })
+		for i, counts := range []string{"1 0 0 0 0", "0 0 1 0 0", "0 0 1 0 0"} {
+			now.Store(time.Date(2030, 12, 20+20*i, 12, 0, 0, 0, time.UTC).Unix())
+			w.imports("tz=UTC", file, counts, "Tax 2030-06-30")
+			w.do("GET", "/v1/lists/bob/entries/1", "").contains(`"start":"2030-06-20"`)
+		}
+	}
+}
+
+// The end of such a repeat depends on the day of the import.
+func TestSecondImportKeepsTheEndOfARepeat(t *testing.T) {
+	var now atomic.Int64
+	w := newWorld(t, func(c *Config) { c.Now = func() time.Time { return time.Unix(now.Load(), 0) } })
+	for i, counts := range []string{"1 0 0 0 0", "0 0 1 0 0"} {
+		now.Store(time.Date(2030, 3, 1+i, 12, 0, 0, 0, time.UTC).Unix())
+		w.imports("tz=UTC", "TYPE,CONTENT,DATE\ntask,Pills,every day for 2 weeks\n", counts, "Pills 2030-03-01")
+		w.do("GET", "/v1/lists/bob/entries/1", "").contains("UNTIL=20300314")
 	}
 }
