@@ -31,7 +31,7 @@ var quickRoutes = []route{
 var quickWords = openapi.Words{
 	"Quick":       {Description: "A typed line."},
 	"QuickResult": {Description: "What a typed line means."},
-	"quick":       {Description: "The to-do as a person types it: title, date, time, repeat, #tags and p1 to p9 in one line. With it, tz in the body is that person's time zone, unless the query names one."},
+	"quick":       {Description: "The to-do as a person types it: title, date, time, repeat, reminder, #tags and p1 to p9 in one line. With it, tz in the body is that person's time zone, unless the query names one."},
 	"text":        {Description: "The line, or a part of it."},
 	"literal":     {Description: "Parts of the line that belong to the title, whatever they look like.", Items: &openapi.Schema{}},
 	"lang":        {Description: "The language of dates and repeats in the line. English is always read. es and fr need cluster version 4.", Enum: []any{"en", "de", "es", "fr"}},
@@ -41,7 +41,7 @@ var quickWords = openapi.Words{
 	"Quick.tz":    {Description: "The time zone of the person who typed the line, by its IANA name; UTC if left out.", MaxLength: 64, Examples: []any{"Europe/Berlin"}},
 	"parts":       {Description: "The line in pieces. Joined, their texts are the line."},
 	"QuickPart":   {Description: "A piece of the line."},
-	"as":          {Description: "What the piece was read as; absent for title.", Enum: []any{"", "date", "time", "repeat", "tag", "priority"}},
+	"as":          {Description: "What the piece was read as; absent for title.", Enum: []any{"", "date", "time", "repeat", "tag", "priority", "remind"}},
 }
 
 // postQuick parses a typed line without adding a to-do.
@@ -61,7 +61,7 @@ func postQuick(req *request, in *api.Quick) (out api.QuickResult, err error) {
 			return out, err
 		}
 	}
-	res, err := req.readLine(in.Text, zone, in.Date, &in.Typed)
+	res, err := req.readLine(in.Text, zone, in.Date, "", &in.Typed)
 	if err != nil {
 		return out, err
 	}
@@ -101,7 +101,7 @@ func (req *request) readQuick(in *api.AddEntry) (cmd todo.Command, err error) {
 	if err != nil {
 		return cmd, err
 	}
-	res, err := req.readLine(in.Quick, zone, in.Date, &in.Typed)
+	res, err := req.readLine(in.Quick, zone, in.Date, in.Repeat, &in.Typed)
 	if err != nil {
 		return cmd, err
 	}
@@ -110,6 +110,9 @@ func (req *request) readQuick(in *api.AddEntry) (cmd todo.Command, err error) {
 	in.Date, in.Time, in.Priority = cmp.Or(in.Date, said.Date), cmp.Or(in.Time, said.Time), cmp.Or(in.Priority, said.Priority)
 	if in.Repeat == "" {
 		in.Repeat, in.RepeatFrom = said.Repeat, cmp.Or(in.RepeatFrom, said.RepeatFrom)
+	}
+	if in.Remind == nil {
+		in.Remind = said.Remind
 	}
 	if typedIn != nil && in.Time != "" && in.TZ == "" {
 		if in.TZ, err = req.typedZone(typedIn); err != nil {
@@ -135,8 +138,8 @@ func (req *request) typedZone(zone *time.Location) (string, error) {
 	return zone.String(), nil
 }
 
-// readLine parses a line relative to the time and zone in which it was typed.
-func (req *request) readLine(text string, zone *time.Location, date string, typed *api.Typed) (res quick.Result, err error) {
+// readLine parses a line relative to the time and zone in which it was typed. date and repeat are those beside the line.
+func (req *request) readLine(text string, zone *time.Location, date, repeat string, typed *api.Typed) (res quick.Result, err error) {
 	if !slices.Contains([]string{"", "dmy", "mdy", "ymd"}, typed.DateOrder) {
 		return res, &todo.Invalid{Field: "date_order", Reason: "must be dmy, mdy or ymd"}
 	}
@@ -150,7 +153,8 @@ func (req *request) readLine(text string, zone *time.Location, date string, type
 	if at.IsZero() {
 		at = req.s.cfg.Now()
 	}
-	return quick.Parse(text, quick.Options{At: at.In(zone), Order: typed.DateOrder, Date: date, Literal: typed.Literal, Lang: typed.Lang}), nil
+	o := quick.Options{At: at.In(zone), Order: typed.DateOrder, Date: date, Repeat: repeat, Literal: typed.Literal, Lang: typed.Lang}
+	return quick.Parse(text, o), nil
 }
 
 // checkLanguage refuses Spanish and French below cluster version 4, where another node may not read them.
@@ -174,7 +178,13 @@ func (req *request) checkLanguage(lang string) error {
 }
 
 func entryOf(r *quick.Result) api.NewEntry {
-	return api.NewEntry{Title: r.Title, Date: r.Date, More: api.More{Notes: r.Notes, Time: r.Time, Priority: r.Priority, Tags: r.Tags, Repeat: r.Repeat, RepeatFrom: r.RepeatFrom}}
+	e := api.NewEntry{Title: r.Title, Date: r.Date, More: api.More{
+		Notes: r.Notes, Time: r.Time, Priority: r.Priority, Tags: r.Tags, Repeat: r.Repeat, RepeatFrom: r.RepeatFrom,
+	}}
+	if r.Remind != "" {
+		e.Remind = []string{r.Remind}
+	}
+	return e
 }
 
 // fingerprint identifies a request whose operations may differ the next time it is sent.

@@ -69,7 +69,7 @@ type QuickResult struct {
 	Remarks []string    `json:"remarks,omitempty"` // what was not understood, a sentence each
 }
 
-// QuickPart is a piece of the line and what it was read as: date, time, repeat, tag, priority, or "" for title.
+// QuickPart is a piece of the line and what it was read as: date, time, repeat, remind, tag, priority, or "" for title.
 type QuickPart struct {
 	Text string `json:"text"`
 	As   string `json:"as,omitempty"`
