@@ -36,6 +36,7 @@ todo understands dates, times, repeats, tags and priorities in the title, and pr
   9am, 21:00, at 9, noon
   every day, every 2 weeks, every monday and friday, every 15th, every last day of the month,
   until 31 Jan, 10 times; "every! 3 days" counts from the day you did it
+  remind me 1 hour before, at the end of the line
   #tag  p1 (highest) to p9
   due:friday  due:3d  recur:weekly  priority:H  +tag, as in Taskwarrior
 
@@ -108,7 +109,8 @@ func (a *app) add(ctx context.Context, c *api.Client, cmd *cobra.Command, args [
 	if err := withParentKey(ctx, c, to.list, cmd, &p); err != nil {
 		return err
 	}
-	said := a.readLine(ctx, c, to.line, apply(api.NewEntry{}, p).Date) // for the remarks
+	said := a.readLine(ctx, c, to.line, "") // for the remarks
+	said.Result = a.readWithFlags(cmd, to.line, said.lang, &p)
 	if repeat := cmd.Flag("repeat"); repeat.Changed {
 		if err := a.setRepeatFor(&p, repeat.Value.String(), said.Date); err != nil {
 			return err
@@ -129,9 +131,7 @@ func (a *app) add(ctx context.Context, c *api.Client, cmd *cobra.Command, args [
 	if created && mayBeTitle && a.list == "" && !asks {
 		fmt.Fprintln(cmd.ErrOrStderr(), "the first word names the list; with a default list ('todo config list NAME') all words are the title")
 	}
-	for _, remark := range said.Remarks {
-		fmt.Fprintln(cmd.ErrOrStderr(), cli.Safe(remark))
-	}
+	printRemarks(cmd, said.Remarks)
 	a.hintAtFirstWord(ctx, c, cmd, args)
 	a.hintAtLine(cmd, to.line, &added)
 	a.warnAboutReminders(ctx, c, cmd, &added)
@@ -311,9 +311,13 @@ func (a *app) askWhereToAdd(ctx context.Context, c *api.Client, cmd *cobra.Comma
 }
 
 func entryOf(said quick.Result) api.NewEntry {
-	return api.NewEntry{Title: said.Title, Date: said.Date, More: api.More{
+	e := api.NewEntry{Title: said.Title, Date: said.Date, More: api.More{
 		Time: said.Time, Priority: said.Priority, Tags: said.Tags, Repeat: said.Repeat, RepeatFrom: said.RepeatFrom,
 	}}
+	if said.Remind != "" {
+		e.Remind = []string{said.Remind}
+	}
+	return e
 }
 
 // readText reads notes and rejects them if they exceed todo.MaxNotes.

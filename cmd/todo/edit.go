@@ -114,6 +114,7 @@ func (a *app) editMany(ctx context.Context, c *api.Client, cmd *cobra.Command, a
 	if !do.changes() {
 		return cli.UsageError("--filter needs a flag that changes a field")
 	}
+	a.settleYears(cmd, &do.EntryPatch, scheduleFlags(cmd), "", "")
 	opt.Scope = seriesScope(ctx, c, &do.EntryPatch)
 	return a.bulk(ctx, c, cmd, args, many, do.Bulk, "changed", opt)
 }
@@ -202,6 +203,13 @@ func (a *app) editOne(ctx context.Context, c *api.Client, cmd *cobra.Command, li
 			}
 		}
 	}
+	if typed := scheduleFlags(cmd); a.lacksYear(typed) {
+		e, _, err := c.Entry(ctx, list, id, api.ReadOptions{})
+		if err != nil {
+			return err
+		}
+		a.settleYears(cmd, &do.EntryPatch, typed, e.Date, e.Repeat)
+	}
 	if do.EntryPatch, err = a.typedFor(ctx, c, list, id, do.EntryPatch); err != nil {
 		return err
 	}
@@ -278,10 +286,12 @@ func (a *app) editText(ctx context.Context, c *api.Client, cmd *cobra.Command, l
 	if err != nil {
 		return err
 	}
-	p, err := a.readEntry(before, string(text))
+	typed := typedSchedule{}
+	p, err := a.readEntry(before, string(text), typed)
 	if err != nil {
 		return cli.UsageError("%w: %s", err, resendHint(list, id, file))
 	}
+	a.settleYears(cmd, &p, typed, before.Date, before.Repeat)
 	if !keep && isEmptyPatch(p) {
 		os.Remove(file)
 	}

@@ -28,7 +28,7 @@ func entryText(e api.Entry) string {
 }
 
 // readEntry parses the edited text and returns a patch against before. A missing line leaves its field unchanged.
-func (a *app) readEntry(before api.Entry, text string) (p api.EntryPatch, err error) {
+func (a *app) readEntry(before api.Entry, text string, typed typedSchedule) (p api.EntryPatch, err error) {
 	text = strings.ReplaceAll(text, "\r\n", "\n")
 	head, notes, hasNotes := strings.Cut("\n"+text+"\n", "\n"+notesBelow+"\n") // so the lines count from 1
 	for n, row := range strings.Split(head, "\n") {
@@ -44,6 +44,7 @@ func (a *app) readEntry(before api.Entry, text string) (p api.EntryPatch, err er
 		if value = strings.TrimSpace(value); value == strings.TrimSpace(f.have(before)) {
 			continue
 		}
+		typed[f.name] = value
 		if err := f.setFor(a, &p, value, before.Date); err != nil {
 			return p, fmt.Errorf("line %d: %s: %w", n, strings.ToLower(f.label), err)
 		}

@@ -332,11 +332,11 @@ func (a *app) parseDay(text string) string {
 	return text
 }
 
-// parsePastDay is parseDay for a day that may have passed, such as "monday this week".
+// parsePastDay is parseDay for a day that may have passed, such as "monday this week", or "28 Dec" in January.
 func (a *app) parsePastDay(text string) string {
 	typed := a.quickOptions()
 	typed.Past = true
-	if date, _, ok := quick.ParseDate(text, typed); ok {
+	if date, ok := quick.ParseStart(text, typed); ok {
 		return date
 	}
 	return a.parseDay(text)

@@ -206,6 +206,7 @@ func (a *app) newKeptLine(cmd *cobra.Command, args []string, literal bool) (kept
 		return keptLine{}, cli.UsageError("give the title of the to-do")
 	}
 	beginRotation(&flags, "")
+	a.readWithFlags(cmd, splitTitle(args, 0, parsedWords(cmd, args, literal)).line, language(a.env), &flags)
 	now := a.now()
 	line := keptLine{
 		ID: rand.Text(), List: a.list, ListGiven: cli.Given(cmd.Flag("list")),

@@ -100,12 +100,12 @@ func TestEntryText(t *testing.T) {
 		Parent: 7, Repeat: "FREQ=DAILY", RepeatFrom: "done", Remind: []string{"-PT1H", "-PT5M"}, UID: "u", Notes: "one\n# two\n\nTitle: three\n"}}
 	for _, e := range []api.Entry{whole, {ID: 2, Title: "Milk"}} {
 		for _, text := range []string{entryText(e), strings.ReplaceAll(entryText(e), "\n", "\r\n"), "", "\n# a remark\n"} {
-			if p, err := a.readEntry(e, text); err != nil || !isEmptyPatch(p) {
+			if p, err := a.readEntry(e, text, typedSchedule{}); err != nil || !isEmptyPatch(p) {
 				t.Errorf("%q changed %+v: %v", text, p, err)
 			}
 		}
 	}
-	p, err := a.readEntry(whole, entryText(api.Entry{Title: "Milk"}))
+	p, err := a.readEntry(whole, entryText(api.Entry{Title: "Milk"}), typedSchedule{})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -113,7 +113,7 @@ func TestEntryText(t *testing.T) {
 	if got := fmt.Sprintf("%+v", e); got != fmt.Sprintf("%+v", api.NewEntry{Title: "Milk", More: api.More{RepeatFrom: "due", Remind: []string{}}}) {
 		t.Errorf("left %s", got)
 	}
-	p, err = a.readEntry(whole, "date: tomorrow\ntime: 9pm\nrepeat: every 2 weeks\ntags: #x, y\n"+notesBelow+"\n\n")
+	p, err = a.readEntry(whole, "date: tomorrow\ntime: 9pm\nrepeat: every 2 weeks\ntags: #x, y\n"+notesBelow+"\n\n", typedSchedule{})
 	if err != nil || *p.Date != "2018-12-13" || *p.Time != "21:00" || *p.Repeat != "FREQ=WEEKLY;INTERVAL=2" || *p.RepeatFrom != "due" || fmt.Sprint(*p.Tags) != "[x y]" || *p.Notes != "" || p.Title != nil {
 		t.Errorf("English: %+v, %v", p, err)
 	}
@@ -121,7 +121,7 @@ func TestEntryText(t *testing.T) {
 		"Colour: red": "line 1 is not a field", "Title Milk": "line 1 is not a field", "\nDone: perhaps": "line 2: done: must be yes or no", "Priority: 10": "priority: must be",
 		"Priority: -1": "priority: must be", "Below: x": "below: must be",
 	} {
-		if _, err := a.readEntry(whole, text); err == nil || !strings.Contains(err.Error(), want) {
+		if _, err := a.readEntry(whole, text, typedSchedule{}); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%q: %v, want %s", text, err, want)
 		}
 	}
@@ -134,14 +134,14 @@ func FuzzReadEntry(f *testing.F) {
 	a := &app{env: func(string) string { return "" }, now: func() time.Time { return time.Date(2018, 12, 12, 10, 0, 0, 0, time.UTC) }}
 	f.Fuzz(func(t *testing.T, text string) {
 		e := api.Entry{Title: "Dentist", Date: "2018-12-19"}
-		p, err := a.readEntry(e, text)
+		p, err := a.readEntry(e, text, typedSchedule{})
 		if err != nil {
 			return
 		}
 		// After the patch is applied, the entry's text yields an empty patch.
 		n := apply(api.NewEntry{Title: e.Title, Date: e.Date}, p)
 		after := api.Entry{Title: n.Title, Date: n.Date, Done: n.Done, More: n.More}
-		if again, err := a.readEntry(after, entryText(after)); err != nil && !strings.ContainsAny(text, "\r\n") || err == nil && !isEmptyPatch(again) && !strings.Contains(n.Notes, "\r") {
+		if again, err := a.readEntry(after, entryText(after), typedSchedule{}); err != nil && !strings.ContainsAny(text, "\r\n") || err == nil && !isEmptyPatch(again) && !strings.Contains(n.Notes, "\r") {
 			t.Errorf("%q: %+v then %+v, %v", text, p, again, err)
 		}
 	})

@@ -25,11 +25,12 @@ their days. 'todo edit --date' moves the whole series. The new day is tomorrow u
 	_ = cmd.RegisterFlagCompletionFunc("to", cobra.NoFileCompletions)
 	many.flags(cmd)
 	return a.writeCommand(cmd, &opt, func(ctx context.Context, c *api.Client, cmd *cobra.Command, args []string) error {
-		date, clock, ok := quick.ParseDate(to, a.quickOptions())
+		day, ok := quick.ParseDue(to, a.quickOptions())
 		if !ok {
 			return cli.UsageError("--to must be a date like 2018-12-19, tomorrow, \"in 2 days\" or \"friday 9am\"")
 		}
-		patch := dayPatch(date, clock)
+		printRemarks(cmd, day.Remarks)
+		patch := dayPatch(day.Date, day.Time)
 		if err := cli.NeedVersion(ctx, c, 2, cli.Feature{Name: "postponing", Exit: cli.Conflict,
 			Instead: "use 'todo edit --date', which moves a whole series"}); err != nil {
 			return err
@@ -43,6 +44,7 @@ their days. 'todo edit --date' moves the whole series. The new day is tomorrow u
 			return err
 		}
 		if date, clock, ok := a.dayOf(t.words); ok {
+			printRemarks(cmd, a.fieldsOf(t.words, "", "").Remarks)
 			patch = dayPatch(date, clock)
 		}
 		return a.batch(ctx, c, cmd, t.list, t.ids, api.Command{Op: "patch", EntryPatch: patch}, "postponed", opt)

@@ -161,7 +161,7 @@ func (s *search) areOnlyWords(words []string) bool {
 		_, _, ok := s.dayOf(words)
 		return ok && !cli.Given(s.cmd.Flag("to"))
 	case fieldWords:
-		return s.fieldsOf(words, "").Title == ""
+		return s.fieldsOf(words, "", "").Title == ""
 	}
 	return s.words == textWords
 }

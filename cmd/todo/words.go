@@ -19,15 +19,19 @@ const noDateWord = "none"
 
 // dayOf reads WORDS that name a day, such as "monday", "to friday 9am" or "3d".
 func (a *app) dayOf(words []string) (date, clock string, ok bool) {
+	return a.parseDate(dayText(words))
+}
+
+func dayText(words []string) string {
 	if len(words) > 1 && (words[0] == "to" || words[0] == "until") {
 		words = words[1:]
 	}
-	return a.parseDate(strings.Join(words, " "))
+	return strings.Join(words, " ")
 }
 
-// fieldsOf reads WORDS as 'todo add' does, for a to-do that is due on date. Title is what remains, and may be empty.
+// fieldsOf reads WORDS as 'todo add' does, for a to-do with a date and a repeat. Title is what remains, and may be empty.
 // Date is empty if the to-do keeps its date.
-func (a *app) fieldsOf(words []string, date string) quick.Result {
+func (a *app) fieldsOf(words []string, date, repeat string) quick.Result {
 	text, o := strings.Join(words, " "), a.quickOptions()
 	if text == noDateWord {
 		return quick.Result{Date: noDateWord}
@@ -35,13 +39,21 @@ func (a *app) fieldsOf(words []string, date string) quick.Result {
 	if clock, ok := quick.ParseTime(text, o); ok && date != "" {
 		return quick.Result{Time: clock}
 	}
+	repeating := o
+	repeating.Repeat = repeat
+	if day, ok := quick.ParseDue(dayText(words), repeating); ok {
+		return day
+	}
 	if day, clock, ok := a.dayOf(words); ok {
 		return quick.Result{Date: day, Time: clock}
 	}
 
 	const stand = "_" // a line needs a title
-	o.Date = date
+	o.Date, repeating.Date = date, date
 	said := quick.Parse(stand+" "+text, o)
+	if said.Repeat == "" {
+		said = quick.Parse(stand+" "+text, repeating)
+	}
 	said.Title = strings.TrimSpace(strings.TrimPrefix(said.Title, stand))
 	if date != "" && !namesDay(said, o) {
 		said.Date = ""
@@ -65,9 +77,9 @@ func (a *app) applyWords(ctx context.Context, c *api.Client, cmd *cobra.Command,
 		return err
 	}
 	if len(t.ids) > 1 {
-		e.Date = ""
+		e.Date, e.Repeat = "", ""
 	}
-	said := a.fieldsOf(t.words, e.Date)
+	said := a.fieldsOf(t.words, e.Date, e.Repeat)
 	for _, remark := range said.Remarks {
 		printHint(cmd, "%s", remark)
 	}
@@ -94,6 +106,9 @@ func (a *app) applyWords(ctx context.Context, c *api.Client, cmd *cobra.Command,
 	}
 	if said.Repeat != "" && do.Repeat == nil {
 		do.Repeat, do.RepeatFrom = &said.Repeat, new(cmp.Or(said.RepeatFrom, "due"))
+	}
+	if said.Remind != "" {
+		do.Remind = cmp.Or(do.Remind, &[]string{said.Remind})
 	}
 	if said.Priority != 0 {
 		do.Priority = cmp.Or(do.Priority, &said.Priority)

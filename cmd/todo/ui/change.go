@@ -94,7 +94,7 @@ func (m *model) add(text, list string, parent uint64, idempotencyKey string) tea
 	})
 }
 
-func (m *model) patch(e api.Entry, p api.EntryPatch) tea.Cmd {
+func (m *model) patch(e api.Entry, p api.EntryPatch, remarks ...string) tea.Cmd {
 	p, when := zones.Typed(p, &e, m.listNamed(e.List), m.TZ), m.when(e.List)
 	return m.change(e.List, "edit "+e.Title, func(ctx context.Context) (string, api.Meta, error) {
 		opt := api.WriteOptions{TZ: m.TZ, DefaultReminder: true}
@@ -108,7 +108,8 @@ func (m *model) patch(e api.Entry, p api.EntryPatch) tea.Cmd {
 			}
 		}
 		got, meta, err := m.client.PatchEntry(ctx, e.List, e.ID, p, opt)
-		return strings.TrimSpace("changed: " + got.Title + "  " + when(&got) + "  " + m.marks(&got)), meta, err
+		message := strings.Join(append([]string{"changed: " + got.Title, when(&got), m.marks(&got)}, remarks...), "  ")
+		return strings.TrimSpace(message), meta, err
 	})
 }
 
@@ -179,7 +180,10 @@ func (m *model) setWhen(e api.Entry, text string) tea.Cmd {
 			r.RepeatFrom = "due"
 		}
 	}
-	return m.patch(e, p)
+	if r.Remind != "" {
+		p.Remind = &[]string{r.Remind}
+	}
+	return m.patch(e, p, r.Remarks...)
 }
 
 func (m *model) setTags(e api.Entry, text string) tea.Cmd {
