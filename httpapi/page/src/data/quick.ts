@@ -5,6 +5,12 @@ import { lineOptions } from "./line_options.ts";
 import { t } from "../base/messages.ts";
 import type { Quick } from "../base/types.ts";
 
+/** translated returns a remark of the node in the page's language, or "" if the page has no words for it. */
+function translated(remark: string, quick: Quick): string {
+  if (remark.includes("add the year")) return t.yearRemark;
+  return quick.entry.date ? "" : t.remark; // that says that no date was understood
+}
+
 /** parseLine parses a quick-add line. date is that of the to-do, and at the time of typing. It throws if no node replies in time. */
 export async function parseLine(text: string, literal: string[] = [], more: { date?: string; at?: string } = {}): Promise<Quick> {
   const timeout = 1500; // ms
@@ -12,6 +18,5 @@ export async function parseLine(text: string, literal: string[] = [], more: { da
   const reply = await request("POST", "/v1/quick", { body, readOnly: true, timeout });
   if (reply.status !== 200) throw reply.body;
   const quick = reply.body as Quick;
-  if (quick.entry.date) return quick; // the translated remark says that no date was understood
-  return { ...quick, remarks: quick.remarks?.map((remark) => t.remark || remark) };
+  return { ...quick, remarks: quick.remarks?.map((remark) => translated(remark, quick) || remark) };
 }

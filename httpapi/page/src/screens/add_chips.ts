@@ -1,6 +1,6 @@
 // The chips of the add field. They show how the line is read, and set what it does not say.
 
-import { fullDay, timeText, today } from "../base/dates.ts";
+import { fullDay, reminderText, timeText, today } from "../base/dates.ts";
 import { t } from "../base/messages.ts";
 import { repeatText } from "../base/repeat.ts";
 import { type Child, computed, effect, h, icon, setProp } from "../base/view.ts";
@@ -48,21 +48,24 @@ function whenChip(draft: Draft): HTMLElement {
   const value = computed(() => {
     const fields = draft.fields();
     const day = fields.date === today() ? t.Today : fields.date && fullDay(fields.date);
-    return [day, timeText(fields.time ?? ""), repeatText(fields)].filter(Boolean).join(", ");
+    const reminders = draft.typedReminders()?.map(reminderText) ?? [];
+    return [day, timeText(fields.time ?? ""), repeatText(fields), ...reminders].filter(Boolean).join(", ");
   });
   const remove = (): void => {
     draft.pick({ date: "", time: undefined, remind: undefined, rotation: undefined });
-    draft.line.keepAsTitle("date", "time", "repeat");
+    draft.line.keepAsTitle("date", "time", "repeat", "remind");
   };
   const chosen = ({ day, time, remind }: { day: string; time: string; remind?: string[] }): void => {
     if (day) {
-      draft.line.remove("date", "time");
-      draft.pick({ date: day, time, remind });
+      const typed = draft.typedReminders();
+      draft.line.remove("date", "time", "remind");
+      draft.pick({ date: day, time, remind: remind ?? typed });
     } else remove();
   };
   const choose = async (): Promise<void> => {
     const { title, date: day = "", time = "", repeat } = draft.fields();
-    const { remind, assignee } = draft.picks();
+    const { assignee } = draft.picks();
+    const remind = draft.typedReminders() ?? draft.picks().remind;
     const { askWhen } = await import("./when_picker.ts");
     askWhen({ title, day, time, remind, usual: !remind, assignee, repeats: Boolean(repeat) }, chosen);
   };

@@ -105,10 +105,16 @@ export class Draft {
       ...rest,
       date: !typed("date") && date,
       time: !typed("time") && time,
-      remind: time && remind,
+      remind: !typed("remind") && (time || date) && remind,
       rotation: (!entry || entry.repeat) && rotation,
     };
     return Object.fromEntries(Object.entries(all).filter(([, value]) => value));
+  }
+
+  /** typedReminders returns the reminder at the end of the line, if it has one. */
+  typedReminders(): string[] | undefined {
+    const { entry, parts = [] } = this.line.reading() ?? {};
+    return parts.some(({ as }) => as === "remind") ? entry?.remind : undefined;
   }
 
   /** fields returns the to-do as far as it is known. */

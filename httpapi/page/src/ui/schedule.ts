@@ -15,13 +15,24 @@ const wrongWeekday = TEXTS("schedule").wrongWeekday;
 export const at = (e: Entry, day: string, time?: string): Fields =>
   !time || time === due(e).time ? onDay(e, day) : { date: day, time, tz: e.tz ? zone : typedZone(e.list) };
 
+/** A Typed is the change that a text makes, with the node's remark about it. */
+type Typed = Fields & { remark?: string };
+
+const setTyped = (todos: Entry[], { remark, ...fields }: Typed): void => setFields(todos, fields, remark);
+
+/** localDay is readLocalDay, but leaves a day that has just passed to the node, which has a remark about its year. */
+function localDay(text: string): string | undefined {
+  const day = readLocalDay(text);
+  return day && !/\d{4}/.test(text) && day > addDays(today(), 333) ? undefined : day;
+}
+
 /** knownDay reads the days that need no node: today, tomorrow, 2026-12-18, and the to-do's day as the page shows it. */
 function knownDay(text: string, shown: string): string | undefined {
   const word = text.toLowerCase();
   if (shown && word === dayText(shown).toLowerCase()) return shown;
   if (word === t.today || word === "today") return today();
   if (word === t.tomorrow || word === "tomorrow") return addDays(today(), 1);
-  return /^\d{4}-\d\d-\d\d$/.test(text) && addDays(text, 0) === text ? text : readLocalDay(text);
+  return /^\d{4}-\d\d-\d\d$/.test(text) && addDays(text, 0) === text ? text : localDay(text);
 }
 
 /** parse asks the node about a text without a title. It returns undefined unless all of the text is a schedule. */
@@ -30,11 +41,11 @@ async function parse(text: string, more: { date?: string; at?: string }): Promis
   return quick.entry.title === "x" && quick.entry.date ? quick : undefined;
 }
 
-async function askNode(text: string, e: Entry): Promise<Fields | undefined> {
+async function askNode(text: string, e: Entry): Promise<Typed | undefined> {
   const { day } = due(e);
   const quick = await parse(text, { date: day || undefined });
   if (!quick) return undefined;
-  const { repeat, repeat_from = "", time } = quick.entry;
+  const { repeat, repeat_from = "", time, remind } = quick.entry;
   let date = quick.entry.date;
   if (repeat?.includes("BY") && date === day && !quick.parts.some((part) => part.as === "date")) {
     // The to-do moves on to the first day that the rule names.
@@ -43,11 +54,17 @@ async function askNode(text: string, e: Entry): Promise<Fields | undefined> {
   }
   // A rule names days of the to-do's zone. If its day is not the user's, the to-do gets the user's zone.
   const here = repeat?.includes("BY") && e.time && day !== e.date && { date, time: time ?? due(e).time, tz: zone };
-  return { ...(here || at(e, date ?? day, time)), ...(repeat && { repeat, repeat_from }) };
+  const reminds = quick.parts.some((part) => part.as === "remind"); // otherwise it is the default for new to-dos
+  return {
+    ...(here || at(e, date ?? day, time)),
+    ...(repeat && { repeat, repeat_from }),
+    ...(reminds && { remind }),
+    remark: quick.remarks?.join(" "),
+  };
 }
 
 /** readWhen returns the change that a text such as "friday", "5pm" or "friday 9am" makes. It throws a sentence. */
-async function readWhen(text: string, e: Entry): Promise<Fields> {
+async function readWhen(text: string, e: Entry): Promise<Typed> {
   if (!text) return { date: "" };
   const { day, time } = due(e);
   const [, words = text, clock = ""] = /^(|.*?[, ]+)(\d[\d:.]* ?(?:[ap]m|uhr)?)$/i.exec(text) ?? [];
@@ -74,7 +91,7 @@ export async function setWhen(todos: Entry[], text: string): Promise<void> {
     const change = JSON.stringify(await readWhen(text.trim(), alike[0]));
     changes.set(change, [...(changes.get(change) ?? []), ...alike]);
   }
-  for (const [change, all] of changes) setFields(all, JSON.parse(change));
+  for (const [change, all] of changes) setTyped(all, JSON.parse(change));
 }
 
 /** editWhen is setWhen for the field that shows the schedule. Deleting only the time there removes it. */
@@ -91,5 +108,5 @@ export async function editRepeat(text: string, e: Entry): Promise<void> {
   const rule = text.startsWith("FREQ=") ? { repeat: text.trim() } : simpleRepeat(text, e.date ?? today());
   const fields = rule ? { ...rule, ...(!e.date && { date: today() }) } : await askNode(text, e);
   if (!fields?.repeat) throw t.notARepeat(text);
-  setFields([e], fields);
+  setTyped([e], fields);
 }

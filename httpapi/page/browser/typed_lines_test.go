@@ -1,0 +1,29 @@
+package browser_test
+
+import (
+	"testing"
+	"time"
+)
+
+func TestTypedReminderAndDayThatHasPassed(t *testing.T) {
+	t.Parallel()
+	node := start(t, 1)[0]
+	add(t, node, "home", "Party")
+	b := open(t, node, "/list/home")
+	b.waitRows("Party")
+	b.click("main .add input")
+	b.write("Vet tomorrow 3pm remind me 2 hours before")
+	b.waitText(".chips", "2 hours before")
+	b.keys("\r")
+	b.waitQueue(0)
+	waitFor(t, "-PT2H", func() string {
+		return b.eval(`fetch("/v1/lists/home/entries/2").then((r) => r.json()).then((e) => e.remind)`)
+	})
+
+	b.visit("/list/home/1")
+	b.retype(`aside [data-field="date"] input`, time.Now().In(zone).AddDate(0, 0, -5).Format("2 Jan")+" remind me a day before")
+	b.waitText(".toasts", "has just passed")
+	waitFor(t, "-P1D", func() string {
+		return b.eval(`fetch("/v1/lists/home/entries/1").then((r) => r.json()).then((e) => e.remind)`)
+	})
+}
