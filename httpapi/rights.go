@@ -84,7 +84,11 @@ func (req *request) principalOf(secret string) string {
 		return unknown
 	}
 	for _, level := range []server.Level{server.Stale, server.Linearizable} { // the session may be newer than this replica
-		if session := req.sessionOf(&token, level); session != "" {
+		session, err := req.sessionOf(&token, level)
+		if err != nil && level == server.Linearizable {
+			return fsm.HashSecret(secret) // no replica knows it, but unlike unknown it is only refused once a leader confirms that
+		}
+		if session != "" {
 			req.page = true
 			return session
 		}
@@ -93,18 +97,18 @@ func (req *request) principalOf(secret string) string {
 }
 
 // sessionOf returns the stored hash of the session for which a page token was made, or "" if either has ended.
-func (req *request) sessionOf(token *signin.PageToken, level server.Level) string {
+func (req *request) sessionOf(token *signin.PageToken, level server.Level) (string, error) {
 	r, err := req.s.node.Read(req.r.Context(), server.ReadOptions{Level: level, Principal: fsm.Root})
 	if err != nil {
-		return ""
+		return "", err
 	}
 	defer r.Close()
 	for _, c := range r.Credentials(token.Person) {
 		if !c.Token && token.Proves(c.Hash) && r.Now().Before(token.Ends) {
-			return c.Hash
+			return c.Hash, nil
 		}
 	}
-	return ""
+	return "", nil
 }
 
 // authorize refuses a request whose principal may not use the route.

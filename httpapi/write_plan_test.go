@@ -15,6 +15,7 @@ import (
 	"todod/fsm/todo/propose"
 	"todod/httpapi/api"
 	"todod/httpapi/internal/dav"
+	"todod/httpapi/signin"
 	"todod/server"
 	"todod/server/nodeerr"
 )
@@ -276,4 +277,32 @@ func TestErrorAfterTheWriteSaysSo(t *testing.T) {
 	if strings.Contains(a.body, "try again") {
 		t.Errorf("the answer is %s", a.body)
 	}
+}
+
+// leaderlessNode can only read its own replica.
+type leaderlessNode struct{ *testNode }
+
+func (n leaderlessNode) Read(ctx context.Context, opt server.ReadOptions) (*server.Reading, error) {
+	if opt.Level == server.Linearizable {
+		return nil, nodeerr.Refuse(nodeerr.NoLeader, "no leader was confirmed in time: try again")
+	}
+	return n.testNode.Read(ctx, opt)
+}
+
+// A node that cannot confirm that a secret is unknown does not call its owner signed out. The secret may just have been made.
+func TestUnconfirmedSecretIsNotRefused(t *testing.T) {
+	t.Parallel()
+	p := newPeople(t, "ann")
+	cfg := Config{Node: leaderlessNode{p.node}, RequestTimeout: 50 * time.Millisecond}
+	j := &judge{server: New(cfg)}
+	defer j.server.stop()
+	for _, secret := range []string{signin.NewToken(), signin.NewSecret(), signin.NewPageToken(p.ids["ann"], "new", then.AddDate(1, 0, 0))} {
+		s := &scene{values: map[string]string{"$SECRET": secret}}
+		for _, method := range []string{"PUT", "PATCH"} {
+			if w := j.send(nil, s, ask(method, "/v1/lists/bob/keys/a", `{"title":"Rent"}`)); w.Code != 503 {
+				t.Errorf("%s with %.12s: %d %s", method, secret, w.Code, w.Body)
+			}
+		}
+	}
+	p.wantWrites(0)
 }
