@@ -111,6 +111,7 @@ type Delta struct {
 	Upto     uint64       // the last rev that it covers; below the view's if there was too much for one delta
 	Entries  []todo.Entry // changed entries, in the view's state
 	Gone     []uint64     // IDs of entries that are no longer in the list
+	GoneKeys []string     // the keys of deleted and moved entries that the list does not have again, sorted
 	Replaced bool         // another list has the name now: read all of it
 	Cut      bool         // one change exceeds LimitPages: also read all entries with higher IDs than the last of Entries
 }
@@ -132,6 +133,7 @@ func (v *View) Delta(list string, since uint64, limit, size int) (d Delta, ok bo
 		return d, true
 	}
 	ids, seen, budget := []uint64(nil), map[uint64]bool{}, v.pages
+	var removals []uint64 // the revs at which an entry left the list
 	owner, _ := v.as.owner(names.now)
 	v.scanChanges(owner, since, func(rev uint64, payload []byte) bool {
 		size -= len(payload)
@@ -146,6 +148,9 @@ func (v *View) Delta(list string, since uint64, limit, size int) (d Delta, ok bo
 			it := &c.Items[i]
 			if it.Kind == todo.Ring { // it changed nothing in the entry
 				continue
+			}
+			if from := leftBy(it); from.ID != 0 && names.Has(rev, from.List) {
+				removals = append(removals, rev)
 			}
 			for _, at := range []todo.Ref{{List: it.List, ID: it.Entry.ID}, it.Left()} {
 				switch {
@@ -168,6 +173,7 @@ func (v *View) Delta(list string, since uint64, limit, size int) (d Delta, ok bo
 		slices.Sort(ids) // for Cut
 	}
 	v.fillDelta(&d, l.Num, ids)
+	d.GoneKeys = v.goneKeys(&l, &names, slices.Compact(removals))
 	for i := range d.Entries {
 		v.nameEntry(list, &d.Entries[i], nil)
 	}

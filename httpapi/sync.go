@@ -31,6 +31,7 @@ var syncWords = openapi.Words{
 	"Synced.entries": {Description: "Entries that changed since the cursor, as they are now. With reset, all entries."},
 	"reset":          {Description: "Drop what you have of the list: this answer starts again from the beginning."},
 	"gone":           {Description: "The ids of entries that no longer exist."},
+	"gone_keys":      {Description: "The keys of deleted and moved entries. A key that the list has again is left out.", Items: &openapi.Schema{}},
 	"cursor":         {Description: "Send it with the next call. It is opaque."},
 }
 
@@ -125,7 +126,8 @@ func (req *request) readSync(buf *bytes.Buffer, opt server.ReadOptions, list str
 			next = out.all(r.View, syncPoint{num: l.Num, rev: r.Rev()}, limit)
 			out.reset = true
 		default:
-			out.entries, out.gone, next.rev = d.Entries, d.Gone, d.Upto
+			out.entries, out.gone, out.goneKeys = d.Entries, d.Gone, d.GoneKeys
+			next.rev = d.Upto
 			if d.Cut { // the rest of the list follows as in an initial download
 				next.id = d.Entries[len(d.Entries)-1].ID
 			}
@@ -145,6 +147,7 @@ type synced struct {
 	reset, more bool
 	entries     []todo.Entry
 	gone        []uint64
+	goneKeys    []string
 	cursor      string
 }
 
@@ -184,5 +187,6 @@ func (s *synced) append(b []byte) []byte {
 	if s.more {
 		b = append(b, `,"more":true`...)
 	}
+	b = wire.AppendTexts(b, `,"gone_keys":`, s.goneKeys)
 	return append(b, '}')
 }

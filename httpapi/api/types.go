@@ -15,7 +15,7 @@ type Entry struct {
 	Date    string    `json:"date,omitempty"`
 	Done    bool      `json:"done"`
 	Rev     uint64    `json:"rev"`
-	ETag    string    `json:"etag,omitempty"` // add quotes to use it in If-Match
+	ETag    string    `json:"etag,omitempty"` // for WriteOptions.IfMatch and Command.IfMatch
 	Created time.Time `json:"created"`
 	Updated time.Time `json:"updated"`
 	More
@@ -300,6 +300,8 @@ type Synced struct {
 	Gone    []uint64 `json:"gone,omitempty"`  // deleted entries
 	Cursor  string   `json:"cursor"`          // for the next call
 	More    bool     `json:"more,omitempty"`  // call again at once
+
+	GoneKeys []string `json:"gone_keys,omitempty"` // keys of deleted and moved entries, unless the list has them again
 }
 
 // Settings are the settings of the cluster. A patch changes those that are not 0.

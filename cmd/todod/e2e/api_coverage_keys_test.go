@@ -2,6 +2,7 @@ package e2e_test
 
 import (
 	"fmt"
+	"slices"
 	"time"
 
 	"todod/httpapi/api"
@@ -67,7 +68,7 @@ func (d *day) syncKeys() {
 	d.followKeys(meta.Index)
 }
 
-// followKeys filters and watches the keys of syncKeys. since is the rev at which t-1 was made.
+// followKeys filters, watches and polls the keys of syncKeys. since is the rev at which t-1 was made.
 func (d *day) followKeys(since uint64) {
 	ctx, list := d.t.Context(), d.list("keys")
 	q := api.KeysQuery{Filter: "key:t-* & !overdue", TZ: "Europe/Berlin", Fields: []string{"uid"}}
@@ -81,5 +82,14 @@ func (d *day) followKeys(since uint64) {
 			d.t.Errorf("the prefix gives %+v", change)
 		}
 		break
+	}
+
+	synced, _, err := d.c.Sync(ctx, list, "", 0, api.ReadOptions{})
+	d.ok(err)
+	_, err = d.c.DeleteKey(ctx, list, "t-1", api.WriteOptions{})
+	d.ok(err)
+	synced, _, err = d.c.Sync(ctx, list, synced.Cursor, 0, api.ReadOptions{})
+	if d.ok(err); !slices.Equal(synced.GoneKeys, []string{"t-1"}) {
+		d.t.Errorf("after a delete, sync gives %+v", synced)
 	}
 }

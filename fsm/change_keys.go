@@ -1,0 +1,34 @@
+package fsm
+
+import (
+	"slices"
+
+	"todod/fsm/todo"
+)
+
+// goneKeys returns the stored keys that left a list at some revs, and that it does not have now. They are sorted.
+func (v *View) goneKeys(l *todo.List, names *Names, revs []uint64) (keys []string) {
+	for _, rev := range revs {
+		items, _ := v.rows.change(rev)
+		for i := range items {
+			from, key := leftBy(&items[i]), items[i].Entry.More.Get().UID
+			if from.ID == 0 || key == "" || !names.Has(rev, from.List) {
+				continue
+			}
+			derived := key == todo.MakeUID(l.Identity, from.ID, items[i].Entry.Created) // a move stores that one
+			if !derived && v.rows.Get(uidKey(l.Num, key)) == nil {
+				keys = append(keys, key)
+			}
+		}
+	}
+	slices.Sort(keys)
+	return slices.Compact(keys)
+}
+
+// leftBy returns the place that an entry left by a delete or a move. Its ID is 0 for other items.
+func leftBy(it *todo.Item) todo.Ref {
+	if it.Kind == todo.Delete {
+		return todo.Ref{List: it.List, ID: it.Entry.ID}
+	}
+	return it.Left()
+}

@@ -1,0 +1,90 @@
+package httpapi
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"testing"
+
+	"pgregory.net/rapid"
+
+	"todod/httpapi/api"
+)
+
+// A program that knows only keys has those of the list after its last call, whatever happens between the calls.
+func TestSyncByKeysConverges(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t)
+	c := w.goClient()
+	lists := 0
+	rapid.Check(t, func(rt *rapid.T) {
+		lists++
+		list, other := fmt.Sprint("list", lists), fmt.Sprint("other", lists)
+		w.add(list, "Without a key", "")
+		mirror, cursor := map[string]bool{}, ""
+		call := func() (more bool) {
+			got, _, err := c.Sync(t.Context(), list, cursor, rapid.IntRange(1, 3).Draw(rt, "limit"), api.ReadOptions{})
+			if err != nil {
+				rt.Fatal(err)
+			}
+			for _, e := range got.Entries {
+				mirror[e.UID] = true
+			}
+			for _, key := range got.GoneKeys {
+				w.do("GET", "/v1/lists/"+list+"/keys/"+key, "").want(404, "")
+				delete(mirror, key)
+			}
+			cursor = got.Cursor
+			return got.More
+		}
+
+		for range rapid.IntRange(0, 20).Draw(rt, "steps") {
+			step := rapid.SampledFrom([]string{"sync", "sync",
+				`PUT LIST/keys/KEY {"title":"x"}`, `PUT LIST/keys/KEY {"title":"x"}`, `PUT LIST/keys/KEY {"title":"x","parent":ID}`,
+				`DELETE LIST/keys/KEY `, `DELETE LIST/keys/KEY?purge=true `, `POST LIST/trash/ID/restore `,
+				`POST LIST/entries/ID/move {"to":"OTHER"}`, `POST OTHER/entries/ID/move {"to":"LIST"}`,
+			}).Draw(rt, "step")
+			if step == "sync" {
+				call()
+				continue
+			}
+			key, id := rapid.StringMatching("[abc]").Draw(rt, "key"), rapid.StringMatching("[1-4]").Draw(rt, "id")
+			request := strings.SplitN(strings.NewReplacer("LIST", list, "OTHER", other, "KEY", key, "ID", id).Replace(step), " ", 3)
+			w.do(request[0], "/v1/lists/"+request[1], request[2])
+		}
+		for call() {
+		}
+
+		var want []string
+		for e, err := range c.AllKeys(t.Context(), list, "", api.ReadOptions{}) {
+			if err != nil {
+				rt.Fatal(err)
+			}
+			want = append(want, e.UID)
+		}
+		delete(mirror, "")
+		if got := slices.Sorted(maps.Keys(mirror)); !slices.Equal(got, want) {
+			rt.Fatalf("the copy has %q, and the list %q", got, want)
+		}
+	})
+}
+
+func TestSyncNamesOnlyItsOwnStoredKeys(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t)
+	w.add("work", "Without a key", "")
+	w.do("PUT", workKeys+"a", `{"title":"x"}`).want(201, "")
+	w.do("PUT", "/v1/lists/home/keys/b", `{"title":"x"}`).want(201, "")
+	var first, second api.Synced
+	w.sync("work", "", "").want(200, "").decode(&first)
+	w.do("POST", "/v1/batch", batchOf(
+		`{"op":"move","list":"work","id":1,"to":"home"}`,
+		`{"op":"delete","list":"work","key":"a"}`,
+		`{"op":"delete","list":"home","key":"b"}`)).want(200, "")
+	w.do("PATCH", "/v1/lists/work", `{"name":"job"}`).want(200, "")
+	w.sync("job", first.Cursor, "").want(200, "").decode(&second)
+	if len(second.Gone) != 2 || !slices.Equal(second.GoneKeys, []string{"a"}) {
+		t.Errorf("gone are %v with the keys %q", second.Gone, second.GoneKeys)
+	}
+}
