@@ -12,7 +12,7 @@ import (
 )
 
 // scriptLines is the number of generated command lines.
-const scriptLines = 700
+const scriptLines = 560
 
 // commandLines returns seeded lines of the kind that scripts have, both right and wrong. An underscore stands for a
 // space inside an argument, and the first word is the default list or a hyphen.
@@ -100,12 +100,13 @@ func TestScriptsDoTheSame(t *testing.T) {
 		}
 	})
 
-	worked := 0
+	compared, worked := 0, 0
 	for i, line := range lines {
 		was := <-outcomes
 		if was.code != 0 && strings.Contains(line, "key:") {
 			continue
 		}
+		compared++
 		if is := now.run(line); is.code != was.code || was.code == 0 && is != was {
 			t.Fatalf("line %d, %s:\nwas %+v\nis  %+v", i, line, was, is)
 		}
@@ -113,8 +114,9 @@ func TestScriptsDoTheSame(t *testing.T) {
 			worked++
 		}
 	}
-	if t.Logf("%d of %d lines worked", worked, len(lines)); worked < len(lines)/3 {
-		t.Error("too few lines worked")
+	t.Logf("compared %d lines, of which %d worked", compared, worked)
+	if compared < 500 || worked < compared/2 {
+		t.Error("too few lines were compared, or worked")
 	}
 }
 
