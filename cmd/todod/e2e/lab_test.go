@@ -280,7 +280,7 @@ func TestE2ELabWithFiveNodes(t *testing.T) {
 	t.Parallel()
 	l := startLab(t)
 	for line, want := range map[string]string{
-		"dance": "no command", "put": "Type put NODE KEY.", "put n9 a": "no node", "put n1 a/b": "one word", "get n1 a fresh": "Type get",
+		"dance": "no command", "put": "Type put NODE KEY,", "put n9 a": "no node", "put n1 a/b": "one word", "get n1 a fresh": "Type get",
 		"start": "none to start", "start n1": "runs already", "heal": "nothing to heal", "cut follower --put a": "does not lead",
 		"quit now": "Type quit", strings.Repeat("long ", 5000): "at most 200", "\x1b[2J": "no command",
 	} {

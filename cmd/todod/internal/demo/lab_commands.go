@@ -50,7 +50,7 @@ type labCommand struct {
 func takes(pattern string) *regexp.Regexp { return regexp.MustCompile("^(?:" + pattern + ")$") }
 
 var labCommands = map[string]labCommand{
-	"put":      {"put NODE KEY", takes(`(\S+) (\S+)`), (*step).put},
+	"put":      {"put NODE KEY, with one word as the key", takes(`(\S+) (\S+)`), (*step).put},
 	"get":      {"get NODE KEY, or get NODE KEY stale", takes(`(\S+) (\S+)( stale)?`), (*step).get},
 	"log":      {"log", takes(``), (*step).log},
 	"kill":     {"kill NODE", takes(`(\S+)`), (*step).kill},
@@ -202,7 +202,8 @@ func (s *step) get(args []string) error {
 	case res.status != http.StatusOK && res.status != http.StatusNotFound:
 		s.tellRefusal(n.ID, res)
 	case stale:
-		s.say("%s It asked nobody, and read its own copy, which has the log up to entry %d.", found, n.readLog(s.ctx).log.Applied)
+		applied := n.readLog(s.ctx).log.Applied
+		s.say("%s It asked nobody, and read its own copy, to which it has applied the entries up to %d.", found, applied)
 	default:
 		s.say("%s A majority confirmed the leader first, so the answer is current.", found)
 	}

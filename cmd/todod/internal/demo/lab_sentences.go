@@ -34,7 +34,7 @@ func (s *step) tellPut(via, key string, res response) {
 		if leader, _ := s.after.leader(); leader.id != via && leader.log.Term == id.term {
 			s.say("%s passed the put to the leader, %s.", via, leader.id)
 		}
-		s.say("%s is entry %d of term %d. It is in the logs of %s, and %d of %d nodes are a majority.",
+		s.say("%s is entry %d of term %d. It is in the logs of %s. A majority needs %d of the %d nodes.",
 			key, id.index, id.term, and(holders), s.after.majority(), len(s.after))
 		s.say("So it is committed, and %s answered %d.", via, res.status)
 	}
@@ -42,6 +42,9 @@ func (s *step) tellPut(via, key string, res response) {
 
 func (s *step) tellRefusal(node string, res response) {
 	s.say("%s answered %d: %s.", node, res.status, cli.Safe(res.detail))
+	if leader, ok := s.before.leader(); ok && !s.before.of(node).connected() {
+		s.say("%s is cut off, so it cannot know that %s leads.", node, leader.id)
+	}
 }
 
 // tellChanges says what Raft has done during the command.

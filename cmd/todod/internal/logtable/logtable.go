@@ -95,7 +95,7 @@ var legend = []struct {
 	state State
 	text  string
 }{
-	{Committed, "t2 stands for an entry of term 2."},
+	{Committed, "A cell has the term of an entry: t2 would be term 2."},
 	{Uncommitted, "? marks an entry that the node does not know to be committed."},
 	{Missing, "- means that the node has no such entry."},
 	{Compacted, "snap means that a snapshot has replaced the entry."},

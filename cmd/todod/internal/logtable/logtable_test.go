@@ -27,7 +27,7 @@ vote    none       n2
 commit  15         17
 last    16         17
 note                       no answer
-t2 stands for`
+A cell has the term`
 	var out strings.Builder
 	if err := Print(&out, columns, Indexes(columns, 0, 3), Kind); err != nil || !strings.HasPrefix(out.String(), want) {
 		t.Errorf("got %v and\n%s\nwant\n%s", err, &out, want)

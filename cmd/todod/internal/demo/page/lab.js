@@ -36,7 +36,7 @@ function cellOf(cell) {
   if (cell.term) {
     entry.append(element("b", "", `t${cell.term}`), cell.label);
     entry.title = `Entry ${cell.index} of term ${cell.term}: ${cell.label}`;
-    entry.style.setProperty("--hue", (cell.term * 137 + 336) % 360); // consecutive terms are far apart
+    entry.style.setProperty("--hue", 70 + ((cell.term * 100 + 240) % 260)); // far apart, and never the red of a cut
   } else if (cell.state === "compacted") {
     entry.append("in the snapshot");
   }
