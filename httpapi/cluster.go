@@ -116,6 +116,7 @@ var clusterWords = openapi.Words{
 	"backup_error":        {Description: "Why its last scheduled backup or off-site copy failed. Absent after a good one."},
 	"certificate_error":   {Description: "Which of its certificates has expired or is not being renewed, and why."},
 	"certificate_expired": {Description: "One of its certificates has expired."},
+	"certificate_missing": {Description: "One of its names has no certificate, and the order has failed."},
 	"non_voter":           {Description: "The node is a full copy that gets no vote until it is promoted."},
 	"voter":               {Description: "Whether the node votes."},
 	"alive":               {Description: "Whether the node responds. null if not known."},
@@ -176,6 +177,7 @@ func getCluster(req *request, _ *nothing) (api.Cluster, error) {
 
 func setUpkeep(m *api.Member, u server.Upkeep) {
 	m.BackupsScheduled, m.BackupError, m.CertificateError, m.CertificateExpired = u.Backups, u.BackupError, u.CertificateError, u.CertificateExpired
+	m.CertificateMissing = u.CertificateMissing
 	m.ForeignBackups, m.LastBackupEntries = u.ForeignBackups, u.LastEntries
 	if u.LastBackup != 0 {
 		m.LastBackup = time.UnixMilli(u.LastBackup).UTC()

@@ -141,6 +141,7 @@ func (n *Node) upkeep() (u Upkeep) {
 func (n *Node) checkCertificates() {
 	if n.cfg.Certificates != nil {
 		problem, expired := n.cfg.Certificates()
-		n.certificates.Store(&Upkeep{CertificateError: report.Shorten(problem), CertificateExpired: expired})
+		missing := n.cfg.CertificateMissing != nil && n.cfg.CertificateMissing()
+		n.certificates.Store(&Upkeep{CertificateError: report.Shorten(problem), CertificateExpired: expired, CertificateMissing: missing})
 	}
 }

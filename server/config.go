@@ -59,6 +59,8 @@ type Config struct {
 	// Certificates describes a problem with the certificates that this node shows to clients, "" for none. It is optional, and
 	// called once a second.
 	Certificates func() (problem string, expired bool)
+	// CertificateMissing reports whether a name has no certificate after a failed order. It is optional, and called with Certificates.
+	CertificateMissing func() bool
 	// HasDNSCommand tells the other members that this node has a program for DNS records.
 	HasDNSCommand bool
 

@@ -25,15 +25,17 @@ const maxBehind = 5000
 
 // clusterHealth returns the health of a cluster and a one-line explanation. It judges the members itself, so that it also works
 // with older nodes, and adds the problems that the node's checks found (server/alerts.go). Facts that a member does not report
-// fail nothing. The page has the same rules in health.ts.
+// fail nothing. The page has the same rules in health.ts, and testdata/verdicts.json tests both.
 func clusterHealth(c api.Cluster, now time.Time) (health int, why string) {
 	v := countVoters(c)
+	// A follower names a dead leader until the next election begins.
+	leads := c.Leader != "" && !slices.ContainsFunc(c.Members, func(m api.Member) bool { return m.ID == c.Leader && !isUp(c, m) })
 	switch {
-	case c.Leader == "" && len(c.Members) == 0:
+	case !leads && len(c.Members) == 0:
 		return leaderless, "no leader"
-	case c.Leader == "" && v.all < len(c.Members):
+	case !leads && v.all < len(c.Members):
 		return leaderless, fmt.Sprintf("no leader: %d of %s alive", v.up, cli.Count(v.all, "voter", "voters"))
-	case c.Leader == "":
+	case !leads:
 		return leaderless, fmt.Sprintf("no leader: %d of %s alive", v.up, cli.Count(v.all, "node", "nodes"))
 	}
 	wrong, spare := problemClauses(c, now), max(0, v.fit-v.all/2-1)
@@ -89,7 +91,8 @@ func problemClauses(c api.Cluster, now time.Time) (wrong []string) {
 			wrong = append(wrong, cli.Safe(m.ID)+" "+what)
 		}
 	}
-	if len(c.Members) == 0 && len(c.Problems) == 0 { // it has joined, and the leader's data has not arrived
+	knowsLeader := slices.ContainsFunc(c.Members, func(m api.Member) bool { return m.ID == c.Leader })
+	if !knowsLeader && len(c.Problems) == 0 { // it has joined or was away, and the leader's data has not arrived
 		wrong = append(wrong, cli.Safe(c.ID)+" does not know the members yet")
 	}
 	if c.Diverged != nil {
@@ -123,6 +126,8 @@ func memberProblem(m api.Member, up bool, commit uint64, now time.Time) string {
 		return fmt.Sprintf("stuck applying the log for %v", time.Duration(m.StuckMS)*time.Millisecond)
 	case m.CertificateExpired:
 		return "certificate expired"
+	case m.CertificateMissing:
+		return "certificate missing"
 	case m.BackupError != "":
 		return "backups fail"
 	case m.Applied+maxBehind < commit:

@@ -13,6 +13,7 @@ import (
 
 // The page's health.test.ts reads the same cases. Each is the view of n1 at commit index 10,000, and lists how the cluster and
 // its members differ from healthy voters. The line has the verdict for both programs. Only the page reads the faults.
+// A case with an alert shows what that kind of alert does to the verdict; TestEveryAlertHasAVerdict in package server reads those.
 func TestClusterHealth(t *testing.T) {
 	decode := func(text []byte, into any) {
 		if err := json.Unmarshal(text, into); err != nil {

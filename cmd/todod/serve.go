@@ -120,6 +120,7 @@ func serve(ctx context.Context, f *serveFlags, log *slog.Logger, terminal bool) 
 	cfg.AdvertiseHTTP = cmp.Or(cfg.AdvertiseHTTP, ports.advertised(f))
 	cfg.Version, cfg.Logger, cfg.Metrics, cfg.Insecure = cli.Version(), log, reg, f.insecure
 	cfg.Certificates, cfg.Now = ports.certificates.Problem, machineClock
+	cfg.CertificateMissing = ports.certificates.Missing
 	cfg.HasDNSCommand = f.dnsCommand != ""
 	cfg.EncodeChange = httpapi.EncodeChange
 	if err := chaosHooks(&cfg); err != nil {

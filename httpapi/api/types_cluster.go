@@ -58,6 +58,7 @@ type Member struct {
 	ForeignBackups     int       `json:"foreign_backups,omitempty"`
 	CertificateError   string    `json:"certificate_error,omitempty"`
 	CertificateExpired bool      `json:"certificate_expired,omitempty"`
+	CertificateMissing bool      `json:"certificate_missing,omitempty"` // a name has none, and its order has failed
 
 	PrivateTargets *bool `json:"private_targets,omitempty"` // it runs with --private-targets; nil if not known
 

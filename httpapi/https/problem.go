@@ -1,6 +1,10 @@
 package https
 
-import "time"
+import (
+	"cmp"
+	"slices"
+	"time"
+)
 
 // fileWarning is how long before its end a certificate from a file counts as a problem. Another program renews it on its own
 // schedule.
@@ -11,7 +15,13 @@ func (c *Certificates) Problem() (text string, expired bool) {
 	return problemOf(c.Status(), c.cfg.CertFile != "", time.Now())
 }
 
+// Missing reports whether a name of this node has no certificate, although it was ordered.
+func (c *Certificates) Missing() bool { return slices.ContainsFunc(c.Status(), Status.missing) }
+
+func (s Status) missing() bool { return s.Ends.IsZero() && s.Error != "" }
+
 func problemOf(all []Status, fromFile bool, now time.Time) (text string, expired bool) {
+	missing := ""
 	for _, s := range all {
 		ends, why := s.Ends.UTC().Format("2 Jan 2006 15:04 MST"), ""
 		if s.Error != "" {
@@ -19,15 +29,14 @@ func problemOf(all []Status, fromFile bool, now time.Time) (text string, expired
 		}
 		switch {
 		case !s.due: // another node may have renewed it since this one failed
-		case s.Ends.IsZero():
-			if s.Error != "" {
-				text = s.Host + " has no certificate" + why
-			}
+		case s.missing():
+			missing = s.Host + " has no certificate" + why
+		case s.Ends.IsZero(): // the first order is under way
 		case now.After(s.Ends):
 			return "the certificate for " + s.Host + " expired on " + ends + why, true
 		case s.Error != "" || fromFile && s.Ends.Sub(now) < fileWarning:
 			text = "the certificate for " + s.Host + " expires on " + ends + why
 		}
 	}
-	return text, false
+	return cmp.Or(missing, text), false
 }

@@ -27,3 +27,16 @@ func TestCertificateProblem(t *testing.T) {
 		}
 	}
 }
+
+// Only a failed first order makes a certificate missing. That is named before a failed renewal of another name.
+func TestMissingCertificate(t *testing.T) {
+	now := time.Now()
+	pending, failed := Status{Host: "a.example", due: true}, Status{Host: "a.example", due: true, Error: "refused"}
+	unrenewed := Status{Host: "b.example", Ends: now.Add(time.Hour), due: true, Error: "refused"}
+	if pending.missing() || !failed.missing() || unrenewed.missing() {
+		t.Errorf("missing: pending %v, failed %v, not renewed %v", pending.missing(), failed.missing(), unrenewed.missing())
+	}
+	if got, _ := problemOf([]Status{failed, unrenewed}, false, now); got != "a.example has no certificate: refused" {
+		t.Errorf("got %q", got)
+	}
+}

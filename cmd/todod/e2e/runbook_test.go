@@ -1,6 +1,7 @@
 package e2e_test
 
 import (
+	"fmt"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -92,13 +93,17 @@ func TestE2ERunbook(t *testing.T) {
 		}
 	}
 	r := newRunbook(t, map[string]*machine{"n1": m[0], "n2": m[1], "n3": m[2]})
-	healthy := func(nodes string) {
+	// Without an ACME server the name gets no certificate, and each node must report exactly that.
+	working := func(nodes int) {
 		t.Helper()
-		waitFor(t, nodes+" nodes", func() error {
-			_, err := m[0].try("todod status --check")
-			return err
+		verdict := regexp.MustCompile(fmt.Sprintf(`degraded: (n\d certificate missing, ){%d}can lose %d\n`, nodes, (nodes-1)/2))
+		waitFor(t, verdict.String(), func() error {
+			out, err := m[0].try("todod status --check")
+			if err == nil || !verdict.MatchString(err.Error()) {
+				return fmt.Errorf("status says %s%v", out, err)
+			}
+			return nil
 		})
-		m[0].run("todod status", "healthy: "+nodes+" of "+nodes+" node")
 	}
 	signIn := func(out string) {
 		t.Helper()
@@ -108,12 +113,12 @@ func TestE2ERunbook(t *testing.T) {
 	r.run("n2$ sudo todod join todod1-...", "n2 joined the cluster")
 	r.run("n3$ sudo todod join todod1-...", "n3 joined the cluster")
 	person.run("todo add home Milk", "Milk")
-	healthy("3")
+	working(3)
 
 	m[2].reinstall("n3") // n3 is dead, and its replacement has the same name
 	r.run("n1$ sudo todod token --replace n3", "todod1-")
 	r.run("n3$ sudo todod join todod1-...", "n3 joined the cluster")
-	healthy("3")
+	working(3)
 
 	signIn(r.run("n1$ sudo todod user reset ann", "Each phone and program needs a new token"))
 	person.run("todo ls home", "Milk")
@@ -148,20 +153,20 @@ func TestE2ERunbook(t *testing.T) {
 	m[2].reinstall("n3")
 	r.run("n1$ sudo todod token --replace n3", "todod1-")
 	r.run("n3$ sudo todod join todod1-...", "n3 joined the cluster")
-	healthy("3")
+	working(3)
 
 	for _, at := range m[:3] { // the majority is given up, and one of its machines returns later
 		at.node.Kill()
 	}
 	m[0].run("sudo todod recover --yes", "n1 is a new cluster of one")
 	m[0].start("n1")
-	healthy("1")
+	working(1)
 	token := lineWithPrefix(t, m[0].run("sudo todod token", ""), "todod1-")
 	if out := m[1].run("sudo todod recover --join "+token, "n2 joins the cluster"); strings.Contains(out, token) {
 		t.Errorf("recover prints the token: %s", out)
 	}
 	m[1].start("n2")
-	healthy("2")
+	working(2)
 	person.run("todo ls home", "Milk")
 
 	r.backUpOverSSH(m[0], "lists.backup")

@@ -24,8 +24,6 @@ for (const { name, cluster: more, members, line, faults } of verdicts) {
   });
 }
 
-test("a follower still names the leader that has just died", () => assert.equal(healthOf(cluster("n2", [{}, down, {}])).verdict, "leaderless"));
-
 const changes: [name: string, after: ClusterStatus, want: string][] = [
   ["nothing changes", cluster("n2", [{}, {}, {}]), ""],
   ["an election runs", cluster("", [{}, down, {}], { term: 3 }), "n2 down"],

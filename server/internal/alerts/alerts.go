@@ -9,6 +9,7 @@ import (
 	"context"
 	"fmt"
 	"log/slog"
+	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -75,6 +76,15 @@ var alertKinds = map[string]Wording{
 		"Browsers and phones refuse a node without a valid one.", "the certificates are in order again"},
 	fsm.AlertNoLeader: {time.Minute, alertTick, "the cluster has no leader",
 		"Writes need a majority of the voters. Check the machines and the network between them. Only if they are lost, see 'todod recover'.", "the cluster has a leader again"},
+}
+
+// Kinds returns the names of all kinds of alert.
+func (a *Alerter) Kinds() []string {
+	kinds := slices.Collect(maps.Keys(alertKinds))
+	for _, c := range a.cfg.Checks {
+		kinds = append(kinds, c.Kind)
+	}
+	return kinds
 }
 
 // alertKey identifies an alert. node is "" for a problem of the whole cluster.

@@ -61,6 +61,7 @@ type Upkeep struct {
 
 	CertificateError   string `json:"cert,omitempty"` // see server.Config.Certificates
 	CertificateExpired bool   `json:"expired,omitempty"`
+	CertificateMissing bool   `json:"missing,omitempty"`
 }
 
 // Notes are the application's part of a pong.

@@ -17,6 +17,7 @@ export interface NodeStatus extends Member {
   backup_error?: string;
   certificate_error?: string;
   certificate_expired?: boolean;
+  certificate_missing?: boolean;
   stuck_ms?: number;
 }
 
@@ -42,7 +43,7 @@ export interface ClusterStatus extends Cluster {
   certificates?: { host: string; ends?: string; error?: string }[];
 }
 
-export type Fault = "down" | "disk" | "stuck" | "certificate" | "backup" | "behind" | "notReady";
+export type Fault = "down" | "disk" | "stuck" | "certificate" | "noCertificate" | "backup" | "behind" | "notReady";
 
 export interface Health {
   verdict: "healthy" | "degraded" | "leaderless";
@@ -67,6 +68,7 @@ export function faultOf(c: ClusterStatus, m: NodeStatus): Fault | undefined {
   if (m.disk && m.disk !== "ok") return "disk";
   if (m.stuck_ms) return "stuck";
   if (m.certificate_expired) return "certificate";
+  if (m.certificate_missing) return "noCertificate";
   if (m.backup_error) return "backup";
   if (lagOf(c, m) > maxBehind) return "behind";
   return c.problems?.some((p) => p.kind === notReady && p.node === m.id) ? "notReady" : undefined;
@@ -97,7 +99,7 @@ export function healthOf(c: ClusterStatus): Health {
     storing.length < Math.min(up.length, majority) ||
     up.some((m) => m.id === c.leader && (m.stuck_ms || m.disk === "stalled")) ||
     problems.some((p) => p.stops_writes);
-  const isNew = Boolean(c.leader) && !c.members.length; // it has joined, and the leader's data has not arrived
+  const isNew = Boolean(c.leader) && !c.members.some((m) => m.id === c.leader); // it has joined or was away, and the leader's data has not arrived
   const wrong = isNew || faults.length || problems.length || c.diverged || isAddressDown(c);
   const verdict = !leaderOf(c) && !isNew ? "leaderless" : wrong ? "degraded" : "healthy";
   const canLose = refusesWrites ? 0 : Math.max(0, storing.filter((m) => isFit(c, m)).length - majority);

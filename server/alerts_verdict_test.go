@@ -1,0 +1,45 @@
+package server
+
+import (
+	"encoding/json"
+	"os"
+	"slices"
+	"testing"
+
+	"todod/server/internal/alerts"
+)
+
+// verdictTable has the cases against which 'todod status' and the page are tested.
+const verdictTable = "../cmd/todod/testdata/verdicts.json"
+
+// Each kind of alert has a case that says whether it makes the cluster unhealthy. The case of a check has that check's problem.
+func TestEveryAlertHasAVerdict(t *testing.T) {
+	type verdictCase struct {
+		Name, Alert string
+		Cluster     struct{ Problems []struct{ Kind string } }
+	}
+	var cases []verdictCase
+	text, err := os.ReadFile(verdictTable)
+	if err == nil {
+		err = json.Unmarshal(text, &cases)
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	withCluster(t, 1, func(t *testing.T, s *sim) {
+		g := s.groupOf("n1")
+		kinds := g.alerter.Kinds()
+		for _, kind := range kinds {
+			if !slices.ContainsFunc(cases, func(c verdictCase) bool { return c.Alert == kind }) {
+				t.Errorf("the alert %s has no case in %s: add one that says whether the cluster is healthy with it", kind, verdictTable)
+			}
+		}
+		for _, c := range cases {
+			isCheck := slices.ContainsFunc(g.checks(), func(check alerts.Check) bool { return check.Kind == c.Alert })
+			hasProblem := len(c.Cluster.Problems) == 1 && c.Cluster.Problems[0].Kind == c.Alert
+			if c.Alert != "" && (!slices.Contains(kinds, c.Alert) || isCheck != hasProblem) {
+				t.Errorf("the case %q does not show the alert %s", c.Name, c.Alert)
+			}
+		}
+	})
+}
