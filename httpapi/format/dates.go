@@ -149,11 +149,11 @@ var bareHour = regexp.MustCompile(`[0-9].*(?:@|\b(?:at|um|a|las)) ?[0-9]|(?:@|\b
 
 // hasBareHour reports whether the date in a text has an hour without minutes, which would pass for its year.
 func hasBareHour(text string) bool {
-	if !strings.ContainsAny(text, " @") {
+	if !strings.ContainsAny(text, "@aAàÀuU") {
 		return false
 	}
 	date, _, _ := cutClock(strings.TrimSpace(fold.String(text)))
-	return bareHour.MatchString(date)
+	return bareHour.MatchString(strings.Join(strings.Fields(date), " "))
 }
 
 // parseLeniently is parseWall, but takes a bare hour for the year. That still tells a date from text, and the day from the month.

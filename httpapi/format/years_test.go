@@ -74,7 +74,7 @@ func TestABareHourIsNoYear(t *testing.T) {
 	for text, want := range map[string]string{
 		"Jan 15 at 10": "", "15/1 at 10": "", "15.1. um 10": "", "Jan 15 @ 10": "", "a las 10 el 15 de enero": "", "Jan 15 at 1030": "",
 		"Jan 15, 10": "2010-01-15", "a 10 de enero de 2031": "2031-01-10", "at 15/1/2031": "2031-01-15", "15 Jan 2031 at 10:30": "2031-01-15",
-		"15 Jan 2031 at 10am": "2031-01-15",
+		"15 Jan 2031 at 10am": "2031-01-15", "Jan\u00a015\u00a0at\u00a010": "", "Jan 15 at  10": "",
 	} {
 		if w, _, ok := parseWall(text, 0); ok != (want != "") || ok && w.date != want {
 			t.Errorf("%q is %s, %v", text, w.date, ok)
