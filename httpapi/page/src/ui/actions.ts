@@ -143,9 +143,9 @@ export function fieldsText(todos: Entry[], fields: Fields): string {
   return name ? t.changedField[name](what) : t.changed(what);
 }
 
-export function setFields(rows: Entry[], fields: Fields, remark = ""): void {
+export function setFields(rows: Entry[], fields: Fields): void {
   const todos = rows.map(actual);
-  const says = [fieldsText(todos, fields), remark].filter(Boolean).join(". ");
+  const says = fieldsText(todos, fields);
   editEntries(todos.map((e) => [e, { set: fields.date === "" ? withoutDate(e) : fields }]), says, todos.some((e) => postpones(e, fields)) ? "occurrence" : undefined);
 }
 

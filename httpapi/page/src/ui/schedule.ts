@@ -8,6 +8,7 @@ import type { Entry, Fields, Quick } from "../base/types.ts";
 import { parseLine } from "../data/quick.ts";
 import { typedZone } from "../data/zones.ts";
 import { setFields } from "./actions.ts";
+import { toast } from "./toast.ts";
 
 const wrongWeekday = TEXTS("schedule").wrongWeekday;
 
@@ -18,7 +19,10 @@ export const at = (e: Entry, day: string, time?: string): Fields =>
 /** A Typed is the change that a text makes, with the node's remark about it. */
 type Typed = Fields & { remark?: string };
 
-const setTyped = (todos: Entry[], { remark, ...fields }: Typed): void => setFields(todos, fields, remark);
+function setTyped(todos: Entry[], { remark, ...fields }: Typed): void {
+  setFields(todos, fields);
+  if (remark) toast(remark);
+}
 
 /** localDay is readLocalDay, but leaves a day that has just passed to the node, which has a remark about its year. */
 function localDay(text: string): string | undefined {
