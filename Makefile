@@ -32,7 +32,7 @@ HEAVY    = todod/cmd/todod/e2e todod/server todod/httpapi todod/deploy todod/fsm
 BROWSER  = todod/httpapi/page/browser
 HOUSEHOLD = todod/httpapi/page/household
 # The tests that call slow(t) or timed(t).
-marked   = ($(shell awk '/^func Test/ { name = $$2; sub(/[^A-Za-z0-9_].*/, "", name) } /^\t($(1)).t.$$/ { printf "%s%s", bar, name; bar = "|" }' cmd/todod/e2e/*_test.go server/*_test.go deploy/*_test.go))
+marked   = ($(shell awk '/^func Test/ { name = $$2; sub(/[^A-Za-z0-9_].*/, "", name) } /^\t($(1)).t.$$/ { printf "%s%s", bar, name; bar = "|" }' cmd/todod/e2e/*_test.go httpapi/*_test.go server/*_test.go deploy/*_test.go))
 SLOW     = ^$(call marked,slow|timed)$$
 TIMED    = ^$(call marked,timed)$$
 # `make test` skips by name in all packages, so `make slow-test` takes each package that has such a name.
