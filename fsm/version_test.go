@@ -45,7 +45,8 @@ func TestUnknownOperations(t *testing.T) {
 	for kind := range 256 {
 		for _, set := range []todo.FieldSet{0, todo.FieldTitle, all, all + 1} {
 			op := todo.Op{Kind: todo.Kind(kind), Fields: todo.Fields{Set: set}}
-			want := (kind >= int(todo.Add) && kind <= int(todo.AddList) || kind == int(todo.DeleteComment)) && set <= all // an AddComment needs its comment
+			known := op.Kind >= todo.Add && op.Kind <= todo.AddList || op.Kind == todo.DeleteComment || op.Kind == todo.Check
+			want := known && set <= all // an AddComment needs its comment
 			_, err := DecodeTodo(EncodeTodo(&todo.Command{Ops: []todo.Op{op}}))
 			if (err == nil) != want || err != nil && !errors.Is(err, ErrUnknown) {
 				t.Errorf("operation of kind %d on fields %b: %v", kind, set, err)
