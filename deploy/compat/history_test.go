@@ -6,6 +6,7 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
+	"regexp"
 	"slices"
 	"strings"
 	"sync"
@@ -115,4 +116,13 @@ func TestHistoryAcrossTheUpgrade(t *testing.T) {
 	u.putTitle(n1, "busy", "after-the-backup")
 	u.ann.run(0, current, "todod", "restore", "new.backup", socket(n1))
 	u.wantTitles(busy.ID, "", countdown("busy", last, max(0, last-999)))
+
+	t.Log("0.5.0 restores that backup too")
+	back := &upgrade{t: t, nodes: start(t, format5, 1)}
+	u.ann.run(0, format5, "todod", "restore", "new.backup", socket(back.nodes[0]))
+	back.bob = newPerson(t)
+	link := regexp.MustCompile(`http\S+`).FindString(back.bob.run(0, format5, "todod", "user", "reset", "bob", socket(back.nodes[0])))
+	said := back.bob.todo(format5, "config server "+back.nodes[0].HTTP, "login "+link, "token phone")
+	back.bob.token = regexp.MustCompile(`tdd_\w+`).FindString(said)
+	back.wantTitles(busy.ID, "", countdown("busy", last, max(0, last-999)))
 }
