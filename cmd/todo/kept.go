@@ -13,8 +13,11 @@ import (
 	"time"
 
 	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
 
 	"todod/cmd/internal/cli"
+	"todod/fsm/todo"
+	"todod/fsm/todo/due"
 	"todod/httpapi/api"
 )
 
@@ -97,12 +100,56 @@ func (a *app) sendKeptCommand() *cobra.Command {
 	return cmd
 }
 
-// text returns the line as it was typed, without the flags other than --list.
+// text returns the line as it was typed, with the flags that describe the to-do.
 func (l *keptLine) text() string {
+	words := slices.Concat(l.Words, l.Typed)
 	if l.ListGiven {
-		return "-l " + shellWord(l.List) + " " + strings.Join(l.Words, " ")
+		words = slices.Insert(words, 0, "-l", shellWord(l.List))
 	}
-	return strings.Join(l.Words, " ")
+	return strings.Join(words, " ")
+}
+
+// maxShownValue limits the columns that the value of a flag takes in a kept line. Notes can be long.
+const maxShownValue = 60
+
+// typedFlags returns the flags of 'todo add' that were given, for display.
+func typedFlags(cmd *cobra.Command) (words []string) {
+	cmd.LocalNonPersistentFlags().VisitAll(func(f *pflag.Flag) {
+		if !cli.Given(f) {
+			return
+		}
+		value := f.Value.String()
+		if many, ok := f.Value.(pflag.SliceValue); ok {
+			value = strings.Join(many.GetSlice(), ",")
+		}
+		switch {
+		case f.NoOptDefVal == "":
+			words = append(words, "--"+f.Name, cmp.Or(shellWord(cli.Cut(value, maxShownValue)), "''"))
+		case value == f.NoOptDefVal:
+			words = append(words, "--"+f.Name)
+		}
+	})
+	return words
+}
+
+// checkFlags refuses the values of flags that any node would refuse.
+func checkFlags(cmd *cobra.Command, flags api.EntryPatch) error {
+	e := apply(api.NewEntry{}, flags)
+	more := todo.More{Notes: e.Notes, Tags: e.Tags, Start: e.Start, UID: e.UID}
+	_, err := more.Check()
+	if err == nil && e.Date != "" {
+		err = todo.Date(e.Date)
+	}
+	if err == nil && e.Time != "" {
+		err = due.Time(e.Time)
+	}
+	if err == nil {
+		_, err = due.Reminds(e.Remind)
+	}
+	if err != nil {
+		return cli.UsageError("the line with %s was not kept: %s", strings.Join(typedFlags(cmd), " "), flagWording.Replace(err.Error()))
+	}
+	return nil
 }
 
 // keptRow is a kept line in the output of 'todo kept'.
@@ -207,11 +254,14 @@ func (a *app) newKeptLine(cmd *cobra.Command, args []string, literal bool) (kept
 	}
 	beginRotation(&flags, "")
 	a.readWithFlags(cmd, splitTitle(args, 0, parsedWords(cmd, args, literal)).line, language(a.env), &flags)
+	if err := checkFlags(cmd, flags); err != nil {
+		return keptLine{}, err
+	}
 	now := a.now()
 	line := keptLine{
 		ID: rand.Text(), List: a.list, ListGiven: cli.Given(cmd.Flag("list")),
 		Words: args, Parsed: parsedWords(cmd, args, literal), Flags: flags, Parent: cmd.Flag("parent").Value.String(),
-		At: now, Zone: zone(now), DateOrder: dateOrder(a.env), Lang: cmp.Or(language(a.env), "en"),
+		Typed: typedFlags(cmd), At: now, Zone: zone(now), DateOrder: dateOrder(a.env), Lang: cmp.Or(language(a.env), "en"),
 	}
 	if repeat := cmd.Flag("repeat"); repeat.Changed {
 		line.Repeat = new(repeat.Value.String())

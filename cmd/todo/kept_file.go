@@ -30,6 +30,7 @@ type keptLine struct {
 	Words     []string       `json:"words"`
 	Parsed    int            `json:"parsed"` // the words after this many stay in the title
 	Flags     api.EntryPatch `json:"flags"`
+	Typed     []string       `json:"typed,omitempty"`  // the flags, for display
 	Repeat    *string        `json:"repeat,omitempty"` // --repeat, which depends on the date in the words
 	Parent    string         `json:"parent,omitempty"` // --parent
 

@@ -106,12 +106,25 @@ func TestAddingAwayFromHome(t *testing.T) {
 		"work: plan friday", "work: report")
 }
 
+func TestKeptLineShowsItsFlags(t *testing.T) {
+	h := newHousehold(t, "add work report")
+	h.node.Kill()
+	h.env["TODO_TIMEOUT"] = "50ms"
+	const shown = "-l work Standup --date 'next monday' --tag team,daily"
+	h.want("add -l work Standup --due 'next monday' --tag team,daily", enter, 5, "kept: "+shown+"\n")
+	for _, flag := range []string{"--date", "--time", "--start", "--remind"} {
+		h.want("add bad "+flag+" nonsense", nil, 2, flag+" nonsense was not kept")
+	}
+	h.want("add good --time 9am --start monday --remind 1h --date friday", enter, 5, "kept: good")
+	h.want("kept", nil, 0, shown, "!bad")
+}
+
 func TestRefusedLineStays(t *testing.T) {
 	h := newHousehold(t)
 	l := h.throughLink()
 	h.script("add home first")
 	h.keep(l, "add home lid --parent 3", "add -l garden mow", "add home second")
-	h.want("lists", []string{"n"}, 0, `"home lid" stays`, "added home 2: second")
+	h.want("lists", []string{"n"}, 0, `"home lid --parent 3" stays`, "added home 2: second")
 	h.want("ls", nil, 0, "not sent: ", "there is no list garden", "!stays")
 	h.script("add home pot")
 	h.want("kept send", []string{"y"}, 0, "added home 4: lid below 3", "added garden 1: mow", "no kept lines")
