@@ -3,6 +3,7 @@ package main
 import (
 	"context"
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -82,12 +83,20 @@ func (a *app) batch(ctx context.Context, c *api.Client, cmd *cobra.Command, list
 
 // sendBatch is batch without the output.
 func (a *app) sendBatch(ctx context.Context, c *api.Client, cmd *cobra.Command, list string, ids []uint64, one api.Command, what string, opt api.WriteOptions) (api.BatchResult, error) {
+	return a.sendEach(ctx, c, cmd, list, ids, slices.Repeat([]api.Command{one}, len(ids)), what, opt)
+}
+
+// sendEach is sendBatch with a command for each id.
+func (a *app) sendEach(
+	ctx context.Context, c *api.Client, cmd *cobra.Command,
+	list string, ids []uint64, commands []api.Command, what string, opt api.WriteOptions,
+) (api.BatchResult, error) {
 	var b api.Batch
-	for _, id := range ids {
-		each := one
+	for i, id := range ids {
+		each := commands[i]
 		each.List, each.ID, each.IfMatch = list, id, a.confirmed.ifMatch(id)
 		var err error
-		if each.EntryPatch, err = a.typedFor(ctx, c, list, id, one.EntryPatch); err != nil {
+		if each.EntryPatch, err = a.typedFor(ctx, c, list, id, each.EntryPatch); err != nil {
 			return api.BatchResult{}, err
 		}
 		b.Commands = append(b.Commands, each)

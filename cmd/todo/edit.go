@@ -25,7 +25,7 @@ func (a *app) editCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "edit WHICH [WORDS]", Short: "change a to-do",
 		Long: `Changes a to-do. At a terminal, WORDS are those of 'todo add': they set the date, time, repeat and priority, and add
-tags. Other words become the title, after a question unless they are one phrase in quotes. Scripts use the flags.
+tags. "high", "medium", "low" or "done" may stand alone. Other words become the title, after a question unless they are one phrase in quotes. Scripts use the flags.
 --due is the same as --date, and the date "none" is the same as --no-date.
 
 Without words and flags it opens the to-do in your editor (VISUAL or

@@ -14,26 +14,14 @@ import (
 
 // The hints in this file are for people who know Taskwarrior. None changes what a command does, or its exit code.
 
-// otherCommands maps the commands of Taskwarrior and todo.txt, and common guesses, to what does the same here.
-// ID stands for the ids that were typed.
+// otherCommands maps commands of Taskwarrior and todo.txt to what comes closest here. They are no synonyms, because they
+// destroy, save a setting, or need other words. ID stands for the ids that were typed.
 var otherCommands = spread(map[string]string{
-	"purge":              "rm ID --purge",
-	"annotate":           "edit ID --add-note TEXT",
-	"denotate":           "edit ID",
-	"append prepend":     "edit ID --title TITLE",
-	"start":              "edit ID --add-tag active",
-	"stop":               "edit ID --remove-tag active",
-	"pri":                "edit ID --priority N",
-	"log":                "add TITLE --done",
-	"ready long minimal": "filter open",
-	"assign":             "edit ID --assignee NAME",
-	"remind":             "edit ID --remind 1h",
-	"waiting":            "filter 'start>today'",
-	"recurring":          "filter has:repeat",
-	"newest":             "filter open --sort -created",
-	"oldest":             "filter open --sort created",
-	"tags count summary": "stats",
-	"context":            "config list NAME",
+	"purge":          "rm ID --purge",
+	"denotate":       "edit ID",
+	"append prepend": "edit ID --title TITLE",
+	"context":        "config list NAME",
+	"clear":          "rm LIST done",
 })
 
 // virtualTags maps Taskwarrior's virtual tags, and the values of status:, to filters.
@@ -78,8 +66,6 @@ func commandHint(root *cobra.Command, args []string) string {
 		case strings.HasPrefix(word, "-") || command != "" && !isIDs(word):
 		case isIDs(word):
 			ids = append(ids, word)
-		case commandSynonyms[word] != nil:
-			command = commandSynonyms[word][0] + " " + shellWord(commandSynonyms[word][1])
 		case otherCommands[word] != "":
 			command = otherCommands[word]
 		case err == nil && own != root && len(ids)+len(terms) > 0:
@@ -205,7 +191,35 @@ func hintAtFilter(cmd *cobra.Command, text string) {
 	}
 }
 
-// hintAtList tells how to filter if words in the place of a list look like a filter.
+// filterOf reads words such as "today", "+shop list" or "project:work +urgent" as a filter, and the list that they name.
+func filterOf(words []string) (list, filter string, ok bool) {
+	var terms []string
+	for len(words) > 0 {
+		word := words[0]
+		meant, n := synonymAt(words)
+		name, value, _ := strings.Cut(word, ":")
+		term, known := translateTerm(word)
+		switch {
+		case len(meant) == 2 && meant[0] == "filter":
+			terms = append(terms, meant[1])
+		case slices.Contains([]string{"list", "ls", "all", "tasks", "todos"}, word):
+		case isProject(name) && value != "":
+			list = value
+		case word == "open", looksLikeFilter(word) && known:
+			terms = append(terms, term)
+		default:
+			return "", "", false
+		}
+		words = words[max(n, 1):]
+	}
+	return list, strings.Join(terms, " "), true
+}
+
+func isProject(attribute string) bool {
+	return slices.Contains([]string{"project", "proj", "pro"}, attribute)
+}
+
+// hintAtList tells a script how to filter if words in the place of a list look like a filter.
 func hintAtList(cmd *cobra.Command, words ...string) {
 	i := slices.IndexFunc(words, func(word string) bool {
 		return looksLikeFilter(word) || slices.Contains([]string{"open", "done", "overdue", "today", "tomorrow"}, word)
@@ -213,7 +227,7 @@ func hintAtList(cmd *cobra.Command, words ...string) {
 	if i < 0 {
 		return
 	}
-	if name, list, _ := strings.Cut(words[i], ":"); name == "project" || name == "proj" || name == "pro" {
+	if name, list, _ := strings.Cut(words[i], ":"); isProject(name) {
 		fmt.Fprintln(cmd.ErrOrStderr(), cli.Safe("todo: a project is a list here: todo ls "+quoted(list)))
 		return
 	}
@@ -225,13 +239,13 @@ func hintAtList(cmd *cobra.Command, words ...string) {
 	fmt.Fprintln(cmd.ErrOrStderr(), cli.Safe(fmt.Sprintf("todo: a filter needs -f: todo ls %s -f %s", list, quoted(text))))
 }
 
-// oneListArg accepts at most one argument, and has a hint if further ones look like a filter.
+// oneListArg refuses a second argument, and has a hint if the arguments look like a filter.
 func oneListArg(cmd *cobra.Command, args []string) error {
-	err := cobra.MaximumNArgs(1)(cmd, args)
-	if err != nil {
+	if err := cobra.MaximumNArgs(1)(cmd, args); err != nil {
 		hintAtList(cmd, args...)
+		return cli.UsageError("%w", err)
 	}
-	return err
+	return nil
 }
 
 // listsArgs accepts no argument, and says how a list is created if the first one asks for that.
@@ -242,10 +256,11 @@ func listsArgs(cmd *cobra.Command, args []string) error {
 	return cobra.NoArgs(cmd, args)
 }
 
-// priorityNamed returns the priority for a word such as high or H.
+// priorityNamed returns the priority for a word such as high, H, or A as in todo.txt.
 func priorityNamed(word string) (uint8, bool) {
 	n, ok := map[string]uint8{"h": 1, "high": 1, "highest": 1, "urgent": 1, "critical": 1, "hoch": 1, "dringend": 1, "m": 5, "medium": 5, "mittel": 5,
-		"l": 9, "low": 9, "lowest": 9, "niedrig": 9, "none": 0, "normal": 0, "keine": 0}[strings.ToLower(word)]
+		"l": 9, "low": 9, "lowest": 9, "niedrig": 9, "a": 1, "b": 2, "c": 3, "med": 5,
+		"none": 0, "normal": 0, "keine": 0}[strings.ToLower(word)]
 	if len(word) == 2 && (word[0] == 'p' || word[0] == 'P') && '0' <= word[1] && word[1] <= '9' {
 		return word[1] - '0', true
 	}

@@ -1,11 +1,13 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"io"
 	"os"
+	"slices"
 	"strconv"
 	"time"
 
@@ -129,7 +131,7 @@ With a flag that only 'todo ls' has, it is 'todo ls' in scripts too.`,
   todo list bob --title "Bob's things" --colour '#ff8800' --sort due
   todo list bob --archive              # --archive=false shows it again
   todo list bob --rename robert`,
-		Args: oneListArg, ValidArgsFunction: a.listNames,
+		Args: cobra.ArbitraryArgs, ValidArgsFunction: a.listNames,
 	}
 	f := cmd.Flags()
 	f.StringVar(&title, "title", "", "`TITLE` to show instead of the name; '' removes it")
@@ -141,8 +143,13 @@ With a flag that only 'todo ls' has, it is 'todo ls' in scripts too.`,
 	f.StringVar(&name, "rename", "", "new `NAME`, never used by any list before; ids and history stay")
 	ifMatchFlag(cmd, &opt)
 	return a.writeCommand(cmd, &opt, func(ctx context.Context, c *api.Client, cmd *cobra.Command, args []string) error {
+		if !slices.ContainsFunc([]string{"title", "colour", "sort", "tz", "view", "archive", "rename"}, f.Changed) {
+			if list, filter, ok := a.viewOf(ctx, c, cmd, args); ok {
+				return a.showView(ctx, c, cmd, list, filter, api.ReadOptions{})
+			}
+		}
 		list, err := a.oneList(args, false)
-		if err != nil {
+		if err = cmp.Or(oneListArg(cmd, args), err); err != nil {
 			return err
 		}
 		for flag, value := range map[string]struct {
@@ -203,5 +210,5 @@ func (a *app) showSettings(ctx context.Context, c *api.Client, cmd *cobra.Comman
 		return err
 	}
 	fmt.Fprintln(cmd.OutOrStdout())
-	return a.showList(ctx, c, cmd, list, selection{q: api.EntriesQuery{TZ: zone(a.now())}}, api.ReadOptions{}, "")
+	return a.showView(ctx, c, cmd, list, "", api.ReadOptions{})
 }

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"slices"
 
 	"github.com/spf13/cobra"
 
@@ -33,7 +34,8 @@ func (a *app) lsCommand() *cobra.Command {
 		Long: `Shows the to-dos of a list. At a terminal they are grouped by day: overdue, today, tomorrow, this week, later.
 A list with sections is grouped by those instead. Done to-dos are only counted, unless a flag such as --done
 or --tag selects them. Elsewhere all are a table in the order of the list; its columns stay the same in later
-versions. At a terminal, 'todo ls' without a default list shows all lists, also if you pipe its output.`,
+versions. At a terminal, 'todo ls' without a default list shows all lists, also if you pipe its output.
+There, words such as today, done or +shop may follow the list, or stand in its place if no list has that name.`,
 		Example: `  todo ls                                # the default list, or else all lists
   todo ls bob
   todo ls --all --overdue                # all lists
@@ -42,7 +44,7 @@ versions. At a terminal, 'todo ls' without a default list shows all lists, also 
   todo ls bob --tag home --sort -priority,due
   todo ls bob --from today --done=false --output json
   todo ls bob --consistency stale        # works without a leader`,
-		Args: oneListArg, ValidArgsFunction: a.listNames,
+		Args: cobra.ArbitraryArgs, ValidArgsFunction: a.listNames,
 	}
 	f := cmd.Flags()
 	a.selectFlags(cmd, &sel)
@@ -56,6 +58,15 @@ versions. At a terminal, 'todo ls' without a default list shows all lists, also 
 		if err := oneOf(views...)(cmp.Or(view, "date")); err != nil {
 			return cli.UsageError("--view %w", err)
 		}
+		if !all && sel.q.Filter == "" {
+			if list, filter, ok := a.viewOf(ctx, c, cmd, args); ok {
+				sel.q.Filter = filter
+				return a.showList(ctx, c, cmd, list, sel, opt, view)
+			}
+		}
+		if err := oneListArg(cmd, args); err != nil {
+			return err
+		}
 		if !all && len(args) == 0 && a.list == "" {
 			if !interactive(cmd) {
 				return cli.UsageError(noListOrAll)
@@ -68,6 +79,41 @@ versions. At a terminal, 'todo ls' without a default list shows all lists, also 
 		}
 		return a.showList(ctx, c, cmd, a.resolveShared(ctx, c, list), sel, opt, view)
 	})
+}
+
+// viewOf is the second reading of the arguments of ls, list and show: an optional list, and then words such as "today"
+// or "+shop". list is "" for all lists. ok is false for a script, and if the arguments are only the name of a list.
+func (a *app) viewOf(ctx context.Context, c *api.Client, cmd *cobra.Command, args []string) (list, filter string, ok bool) {
+	if !a.looseNames || len(args) == 0 {
+		return "", "", false
+	}
+	words := slices.Clone(args)
+	for i, word := range words {
+		if word == "done" { // as a first word, it is the verb
+			words[i] = "completed"
+		}
+	}
+	if _, _, ok := filterOf(words); !ok && len(args) == 1 { // the usual case needs no request
+		return "", "", false
+	}
+
+	list = a.namedList(cmd)
+	if first := a.resolveShared(ctx, c, args[0]); !isMissingOrInvalid(ctx, c, first) {
+		list, words = first, words[1:]
+	}
+	project, filter, ok := filterOf(words)
+	return a.resolveShared(ctx, c, cmp.Or(project, list)), filter, ok && len(words) > 0
+}
+
+// isMissingOrInvalid reports whether the cluster says that no list has a name, or can have it.
+func isMissingOrInvalid(ctx context.Context, c *api.Client, name string) bool {
+	_, _, err := c.List(ctx, name, api.ReadOptions{Consistency: "auto"})
+	return isUnclear(err)
+}
+
+// showView prints what viewOf found.
+func (a *app) showView(ctx context.Context, c *api.Client, cmd *cobra.Command, list, filter string, opt api.ReadOptions) error {
+	return a.showList(ctx, c, cmd, list, selection{q: api.EntriesQuery{Filter: filter, TZ: zone(a.now())}}, opt, "")
 }
 
 func viewFlag(cmd *cobra.Command, view *string) {

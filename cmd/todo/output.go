@@ -121,7 +121,7 @@ func (a *app) layout(cmd *cobra.Command, entries []api.Entry) show.Options {
 		opt.Lists = opt.Lists || e.List != entries[0].List || a.needsListName(cmd, e.List)
 	}
 	if a.showsRows(cmd) {
-		opt.ListName = typedList
+		opt.ListName, opt.Key = typedList, true
 	}
 	return opt
 }

@@ -1,11 +1,16 @@
 package main
 
 import (
+	"cmp"
 	"context"
+	"time"
 
 	"github.com/spf13/cobra"
 
 	"todod/cmd/internal/cli"
+	"todod/cmd/todo/internal/zones"
+	"todod/fsm/todo"
+	"todod/fsm/todo/due"
 	"todod/fsm/todo/quick"
 	"todod/httpapi/api"
 )
@@ -17,7 +22,8 @@ func (a *app) postponeCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "postpone WHICH [DAY]", Short: "move to-dos to another day, and keep the rhythm of repeats",
 		Long: `Moves to-dos to another day. Of a to-do that repeats, only the current occurrence moves, and the later ones keep
-their days. 'todo edit --date' moves the whole series. The new day is tomorrow unless you give one; a script gives it with --to.`,
+their days. 'todo edit --date' moves the whole series. The new day is tomorrow unless you give one; a script gives it with --to.
+"2 days" and "by a week" count from the due date, unless that has passed. "in 2 days" and --to count from today.`,
 		Example: "  todo postpone rent monday\n  todo postpone bob 1\n  todo postpone bob 1 3-5 --to 'friday 9am'\n  todo postpone bob --filter overdue --to today",
 		Args:    cobra.ArbitraryArgs, ValidArgsFunction: a.listAndIDNames,
 	}
@@ -43,12 +49,53 @@ their days. 'todo edit --date' moves the whole series. The new day is tomorrow u
 		if err != nil {
 			return err
 		}
+		if _, _, isSpan := a.spanFrom(a.now(), t.words); isSpan {
+			return a.postponeBy(ctx, c, cmd, t, opt)
+		}
 		if date, clock, ok := a.dayOf(t.words); ok {
 			printRemarks(cmd, a.fieldsOf(t.words, "", "").Remarks)
 			patch = dayPatch(date, clock)
 		}
 		return a.batch(ctx, c, cmd, t.list, t.ids, api.Command{Op: "patch", EntryPatch: patch}, "postponed", opt)
 	})
+}
+
+// postponeBy moves each to-do by the span that the WORDS name.
+func (a *app) postponeBy(ctx context.Context, c *api.Client, cmd *cobra.Command, t target, opt api.WriteOptions) error {
+	l, err := readZone(ctx, c, t.list)
+	if err != nil {
+		return err
+	}
+	var commands []api.Command
+	for _, id := range t.ids {
+		e, _, err := c.Entry(ctx, t.list, id, api.ReadOptions{})
+		if err != nil {
+			return err
+		}
+		date, clock, ok := a.spanFrom(dueOrNow(e, zones.Of(&l), a.now()), t.words)
+		if !ok {
+			return cli.UsageError("that is too far ahead: give a date")
+		}
+		commands = append(commands, api.Command{Op: "patch", EntryPatch: dayPatch(date, clock)})
+	}
+
+	res, err := a.sendEach(ctx, c, cmd, t.list, t.ids, commands, "postponed", opt)
+	if err != nil {
+		return err
+	}
+	return a.printBatch(cmd, "postponed", res)
+}
+
+// dueOrNow returns when a to-do is due in the zone of now, or now if that has passed or it has no date.
+// A to-do without a time gets the time of now. listZone may be nil.
+func dueOrNow(e api.Entry, listZone *time.Location, now time.Time) time.Time {
+	here := now.Location()
+	day, clock := due.Local(&todo.Entry{Date: e.Date, More: &todo.More{Time: e.Time, TZ: e.TZ}}, cmp.Or(listZone, here), here)
+	at, err := time.ParseInLocation("2006-01-02 15:04", day+" "+cmp.Or(clock, now.Format("15:04")), here)
+	if err != nil || at.Before(now) {
+		return now
+	}
+	return at
 }
 
 // dayPatch returns the patch that sets a date. Without a clock, the to-do keeps its time.

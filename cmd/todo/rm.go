@@ -23,6 +23,7 @@ func (a *app) rmCommand() *cobra.Command {
 		Use: "rm WHICH | rm LIST --all", Short: "move to-dos to the trash",
 		Long: `Moves to-dos to the trash, with their subtasks: either all of them or none. 'todo undo' and
 'todo restore' bring them back, 'todo lists restore' a whole list. For a title, todo shows the to-do and asks.
+At a terminal, 'todo rm done' or 'todo clear' shows the done to-dos of a list and asks.
 --purge deletes permanently, takes no title and asks first; a script has to say --yes.`,
 		Example: "  todo rm bread\n  todo rm bob 2 4-6\n  todo rm bob --filter done\n  todo rm bob 1 --purge  # permanently, from the trash too\n  todo rm bob --all      # the list with all its to-dos",
 		Args:    cobra.ArbitraryArgs, ValidArgsFunction: a.listAndIDNames,

@@ -117,11 +117,10 @@ func (p pool) String() string {
 
 // find reads which as ids or keys, or else as a title. Both may be followed by WORDS.
 func (s *search) find(which []string) (target, error) {
-	refs := 0
-	for refs < len(which) && isRef(which[refs]) {
-		refs++
-	}
+	refs := countRefs(which)
 	switch {
+	case s.removes && len(which) == 1 && doneWords[which[0]]:
+		return s.allDone()
 	case refs == len(which) && s.words != textWords:
 		return s.byNumber(which, nil)
 	case refs == 0 || s.words == noWords || s.words == lastWord:
@@ -161,7 +160,7 @@ func (s *search) areOnlyWords(words []string) bool {
 		_, _, ok := s.dayOf(words)
 		return ok && !cli.Given(s.cmd.Flag("to"))
 	case fieldWords:
-		return s.fieldsOf(words, "", "").Title == ""
+		return s.fieldsOf(words, "", "").Title == "" || saysDone(words)
 	}
 	return s.words == textWords
 }
@@ -191,7 +190,7 @@ func (s *search) byNumber(refs, words []string) (target, error) {
 		}
 		list := choices[0][0].List
 		onlyInHome := len(found) == len(ids) && list == s.resolveShared(s.ctx, s.c, homeList)
-		return s.choose(choices, words, s.question(list, words, len(s.lists) > 1 && !onlyInHome))
+		return s.choose(choices, words, s.question(list, words, len(s.lists) > 1 && !onlyInHome && !s.onlyReads(words)))
 	}
 	return target{}, notFound("no list has the %s %s: 'todo ls' shows the ids", s.among, formatRanges(ids))
 }
@@ -296,14 +295,18 @@ func inList(all []api.Entry, list string) []api.Entry {
 func (s *search) question(list string, words []string, unsure bool) string {
 	l := s.lists[list]
 	shared := l.Owner != "" || l.Shared
-	showsThread := s.cmd.Name() == "comment" && len(words) == 0 && !s.cmd.Flag("rm").Changed
 	switch {
-	case shared && list != s.usual && !s.reads && !showsThread:
+	case shared && list != s.usual && !s.onlyReads(words):
 		return cli.Safe(list) + " is a shared list. Change it there?"
 	case unsure:
 		return "Do you mean this?"
 	}
 	return ""
+}
+
+// onlyReads reports whether the verb changes nothing with these WORDS.
+func (s *search) onlyReads(words []string) bool {
+	return s.reads || s.cmd.Name() == "comment" && len(words) == 0 && !s.cmd.Flag("rm").Changed
 }
 
 // choose lets the user pick one of several choices. For a single one, it asks the question unless that is "".
@@ -320,6 +323,9 @@ func (s *search) choose(choices []confirmed, words []string, question string) (t
 					label = ""
 				}
 				fmt.Fprintf(s.cmd.ErrOrStderr(), "%4s %s\n", label, s.describe(e))
+			}
+			if more := len(choice) - maxHints; more > 0 {
+				printHint(s.cmd, "     ... and %d more", more)
 			}
 		}
 		if more := len(choices) - len(shown); more > 0 {

@@ -6,6 +6,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"todod/cmd/internal/cli"
 	"todod/cmd/todo/show"
 	"todod/httpapi/api"
 )
@@ -17,12 +18,27 @@ func (a *app) showCommand() *cobra.Command {
 	var opt api.ReadOptions
 	cmd := &cobra.Command{
 		Use: "show WHICH", Short: "show one to-do with notes, subtasks, comments and history",
-		Long:    "Shows one to-do with its notes, subtasks, comments and last changes.",
+		Long: `Shows one to-do with its notes, subtasks, comments and last changes. At a terminal it shows the key too, and a line
+that names no to-do is read as 'todo ls' reads it.`,
 		Example: "  todo show dentist\n  todo show 5\n  todo show bob 5\n  todo show work key:gh-12",
-		Args:    cobra.MinimumNArgs(1), ValidArgsFunction: a.listAndIDNames,
+		Args:    cobra.ArbitraryArgs, ValidArgsFunction: a.listAndIDNames,
 	}
 	return a.readCommand(cmd, &opt, func(ctx context.Context, c *api.Client, cmd *cobra.Command, args []string) error {
+		if len(args) == 0 && a.looseNames {
+			return a.showView(ctx, c, cmd, a.resolveShared(ctx, c, a.list), "", opt)
+		}
+		if err := cobra.MinimumNArgs(1)(cmd, args); err != nil {
+			return cli.UsageError("%w", err)
+		}
 		t, err := a.which(ctx, c, cmd, args)
+		if a.looseNames && isUnclear(err) {
+			if list, filter, ok := a.viewOf(ctx, c, cmd, args); ok {
+				return a.showView(ctx, c, cmd, list, filter, opt)
+			}
+			if list := a.resolveShared(ctx, c, args[0]); len(args) == 1 && !isIDs(list) && !isMissingOrInvalid(ctx, c, list) {
+				return a.showView(ctx, c, cmd, list, "", opt)
+			}
+		}
 		if err != nil {
 			return err
 		}

@@ -1,6 +1,8 @@
 package main
 
 import (
+	"cmp"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -10,34 +12,22 @@ import (
 
 // Synonyms are replaced on the command line before it is parsed. So they work in scripts, and the environment cannot set them.
 
-// commandSynonyms maps a first word to the words that it stands for.
-var commandSynonyms = spread(map[string][]string{
-	"today":              {"filter", "open & due<=today"},
-	"tomorrow":           {"filter", "open & tomorrow"},
-	"week upcoming":      {"filter", "open & due<today+7"},
-	"overdue":            {"filter", "overdue"},
-	"completed":          {"filter", "done"},
-	"next pending":       {"filter", "open"},
-	"all":                {"ls", "--all"},
-	"note":               {"comment"},
-	"do complete finish": {"done"},
-	"modify mod rename":  {"edit"},
-	"delete del remove":  {"rm"},
-	"move":               {"mv"},
-	"info information":   {"show"},
-	"find":               {"search"},
-	"projects":           {"lists"},
-})
-
-// flagSynonym returns the name of the flag that a name stands for in a command.
-func flagSynonym(cmd *cobra.Command, name string) string {
-	switch {
-	case name == "due" && (cmd.Name() == "add" || cmd.Name() == "edit") && cmd.Flag("date") != nil:
-		return "date"
-	case name == "key" && cmd.Flag(idempotencyFlag) != nil:
-		return idempotencyFlag
+// flagSynonym returns the flag that an argument stands for in a command, or else the argument.
+func flagSynonym(cmd *cobra.Command, arg string) string {
+	name, value, hasValue := strings.Cut(arg, "=")
+	meant := flagSynonyms[strings.TrimPrefix(cmd.CommandPath(), "todo ")][name]
+	if name == "--key" && cmd.Flag(idempotencyFlag) != nil {
+		meant = "--" + idempotencyFlag
 	}
-	return name
+	switch {
+	case arg == "--json":
+		return "--output=json"
+	case meant == "", hasValue && strings.Contains(meant, "="):
+		return arg
+	case hasValue:
+		return meant + "=" + value
+	}
+	return meant
 }
 
 // replaceSynonyms returns a command line without synonyms. listsAll is true if 'todo ls' without a list shows all lists.
@@ -60,9 +50,7 @@ func replaceSynonyms(root *cobra.Command, args []string, listsAll bool) []string
 		return args
 	}
 	at := words[0]
-	if meant := commandSynonyms[args[at]]; meant != nil {
-		args = slices.Replace(args, at, at+1, meant...)
-	}
+	args = slices.Concat(args[:at], replaceCommand(root, args[at:]))
 	cmd, _, err := root.Find(args)
 	if err != nil {
 		return args
@@ -71,17 +59,142 @@ func replaceSynonyms(root *cobra.Command, args []string, listsAll bool) []string
 		args[at], cmd = "ls", ls
 	}
 
-	flags, _ = scanArgs(cmd, args)
-	for _, i := range flags {
-		if args[i] == "--json" {
-			args[i] = "--output=json"
-		} else if long, ok := strings.CutPrefix(args[i], "--"); ok {
-			name, _, _ := strings.Cut(long, "=")
-			args[i] = "--" + flagSynonym(cmd, name) + long[len(name):]
+	return replaceFlags(cmd, args)
+}
+
+// replaceFlags replaces the synonyms among the flags of a command.
+func replaceFlags(cmd *cobra.Command, args []string) []string {
+	flags, _ := scanArgs(cmd, args)
+	for _, i := range slices.Backward(flags) {
+		meant := flagSynonym(cmd, args[i])
+		if value, ok := strings.CutPrefix(meant, asLastWord+"="); ok && !strings.HasPrefix(value, "-") {
+			args = append(slices.Delete(args, i, i+1), value)
+		} else if meant == asLastWord && i+1 < len(args) && !strings.HasPrefix(args[i+1], "-") {
+			value := args[i+1]
+			args = append(slices.Delete(args, i, i+2), value)
+		} else if !strings.HasPrefix(meant, asLastWord) {
+			args[i] = meant
 		}
 	}
 	return args
 }
+
+// replaceCommand returns a line that begins with a command, for one that begins with a synonym, ids or a filter.
+// Words are rearranged only up to the first flag, and never in a line that has --purge, --all or --filter.
+func replaceCommand(root *cobra.Command, line []string) []string {
+	if _, _, err := root.Find(line[:1]); err == nil {
+		return line
+	}
+	end := slices.IndexFunc(line, func(arg string) bool { return strings.HasPrefix(arg, "-") })
+	if end < 0 {
+		end = len(line)
+	}
+	words, flags := line[:end], line[end:]
+	if len(words) == 0 {
+		return line
+	}
+	if slices.ContainsFunc(flags, sweepingFlag.MatchString) {
+		if meant := commandSynonyms[words[0]]; meant != nil && !slices.Contains(meant, lastValue) {
+			return slices.Concat(meant, line[1:])
+		}
+		return line
+	}
+
+	if looksLikeFilter(words[0]) && !isKey(words[0]) {
+		list, filter, ok := filterOf(words)
+		if !ok {
+			return line
+		}
+		if list != "" {
+			flags = slices.Concat([]string{"--list=" + list}, flags)
+		}
+		return slices.Concat([]string{"filter", cmp.Or(filter, "open")}, flags)
+	}
+	words = verbFirst(words)
+	meant, n := synonymAt(words)
+	rest := words[n:]
+	if i := slices.Index(meant, lastValue); i >= 0 {
+		return slices.Concat(meant[:i-1], withValue(rest, meant[i-1], flags))
+	}
+	return slices.Concat(meant, rest, flags)
+}
+
+// sweepingFlag matches the flags with which a command changes many to-dos, or destroys one.
+var sweepingFlag = regexp.MustCompile(`^(--(purge|all|filter)(=|$)|-[yn]*f)`)
+
+// synonymAt returns the row for the longest phrase with which words begin, and the length of that phrase.
+func synonymAt(words []string) (meant []string, n int) {
+	if meant := commandSynonyms[strings.Join(words, "_")+"."]; meant != nil {
+		return meant, len(words)
+	}
+	for n := min(len(words), maxPhrase); n > 0; n-- {
+		if meant := commandSynonyms[strings.Join(words[:n], "_")]; meant != nil {
+			return meant, n
+		}
+	}
+	return nil, 0
+}
+
+// maxPhrase is the number of words in the longest phrase of commandSynonyms.
+const maxPhrase = 3
+
+// verbFirst moves a verb before the ids that precede it, as in "1 2 done". Ids alone are shown.
+func verbFirst(words []string) []string {
+	n := countRefs(words)
+	if n == 0 {
+		return words
+	}
+	if n == len(words) {
+		return slices.Concat([]string{"show"}, words)
+	}
+	name := words[n]
+	if meant := commandSynonyms[name]; meant != nil {
+		name = meant[0]
+	}
+	if _, isVerb := verbs[name]; !isVerb {
+		return words
+	}
+	return slices.Concat(words[n:n+1], words[:n], words[n+1:])
+}
+
+// countRefs returns how many of the first words are ids or keys.
+func countRefs(words []string) (n int) {
+	for n < len(words) && isRef(words[n]) {
+		n++
+	}
+	return n
+}
+
+// withValue splits words into WHICH and the value of a flag. It returns WHICH, the other flags and that flag.
+func withValue(words []string, flag string, others []string) []string {
+	if len(words) < 2 {
+		return slices.Concat(words, others, []string{flag}) // the parser says that the value is missing
+	}
+	n := len(words) - 1
+	for list := range 2 { // a list may precede the ids
+		if refs := countRefs(words[list:]); refs > 0 {
+			n = min(n, list+refs)
+			break
+		}
+	}
+	which, values := words[:n], slices.Clone(words[n:])
+	if isFiller(values[0]) && len(values) > 1 {
+		values = values[1:]
+	} else if isFiller(which[n-1]) && n > 1 {
+		which = which[:n-1]
+	}
+
+	separator := " "
+	if strings.HasSuffix(flag, "-tag") {
+		separator = ","
+		for i := range values {
+			values[i] = strings.TrimLeft(values[i], "+@")
+		}
+	}
+	return slices.Concat(which, []string{flag + "=" + strings.Join(values, separator)}, others)
+}
+
+func isFiller(word string) bool { return word == "to" || word == "as" || word == "with" }
 
 // meansLs reports whether a line of 'todo list' has a flag that only ls has, or names no list where ls needs none.
 func meansLs(list, ls *cobra.Command, args []string, listsAll bool) bool {
@@ -116,7 +229,10 @@ func scanArgs(cmd *cobra.Command, args []string) (flags, words []int) {
 
 // takesNextArg reports whether a flag is followed by its value. As in cobra, an unknown flag is.
 func takesNextArg(cmd *cobra.Command, arg string) bool {
-	if strings.Contains(arg, "=") || arg == "--json" || arg == "--help" || arg == "-h" {
+	if arg = flagSynonym(cmd, arg); strings.HasPrefix(arg, asLastWord) {
+		return arg == asLastWord
+	}
+	if strings.Contains(arg, "=") || arg == "--help" || arg == "-h" {
 		return false
 	}
 	f := flagOf(cmd, arg)
@@ -131,9 +247,10 @@ func takesNextArg(cmd *cobra.Command, arg string) bool {
 
 // flagOf returns the flag with which an argument begins, or nil.
 func flagOf(cmd *cobra.Command, arg string) *pflag.Flag {
+	arg = flagSynonym(cmd, arg)
 	if long, ok := strings.CutPrefix(arg, "--"); ok {
 		name, _, _ := strings.Cut(long, "=")
-		return cmd.Flag(flagSynonym(cmd, name))
+		return cmd.Flag(name)
 	}
 	if f := cmd.Flags().ShorthandLookup(arg[1:2]); f != nil {
 		return f

@@ -37,7 +37,8 @@ Scripts must be exact: they name the list or have a default one, give ids, keys 
 place of WORDS. --yes marks a script.
 
 today, tomorrow, week and overdue show what is due then. Other words work too, such as delete for rm, complete for
-done and note for comment. --json is --output json.
+done and note for comment. priority, tag, untag and due change that field, as in 'todo tag 2 urgent'. Ids may come
+before the verb. -d, -p and -t are --date, --priority and --tag, and --json is --output json.
 
 Every flag can be set in the environment too, for example --server as TODO_SERVER. Some can be saved with 'todo config'.
 

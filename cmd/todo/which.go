@@ -107,6 +107,8 @@ func (a *app) which(ctx context.Context, c *api.Client, cmd *cobra.Command, args
 	if isUnclear(err) || err == nil && isKey(t.list) && isMissing(ctx, c, t.list) {
 		if list, refs, words, ok := r.splitAtKeys(args); ok {
 			t, err = r.byRefs(a.resolveShared(ctx, c, list), refs, words)
+		} else if err != nil && r.isBareKey(args) {
+			err = cli.UsageError(noList)
 		}
 	}
 

@@ -31,6 +31,12 @@ func (r *resolver) splitAtKeys(args []string) (list string, refs, words []string
 	return list, refs, words, err == nil && areRefs(refs...) && slices.ContainsFunc(refs, isKey)
 }
 
+// isBareKey reports whether WHICH is only a key, in a line that has no list.
+func (r *resolver) isBareKey(args []string) bool {
+	which, _ := r.splitWords(args, areRefs)
+	return r.list == "" && len(which) == 1 && isKey(which[0])
+}
+
 // byRefs returns the to-dos of a list that ids and keys name.
 func (r *resolver) byRefs(list string, refs, words []string) (target, error) {
 	if len(refs) > todo.MaxBatch {

@@ -248,6 +248,19 @@ func TestSynonyms(t *testing.T) {
 		"list --archive":                    "list|--archive",
 		"list -l work":                      "list|-l|work",
 		"list --json":                       "ls|--output=json",
+		"priority 6 7 high --json":          "edit|6|7|--priority=high|--output=json",
+		"pri 6 1":                           "edit|6|--priority=1",
+		"pri 6":                             "edit|6|--priority",
+		"untag work 6 +a b":                 "edit|work|6|--remove-tag=a,b",
+		"assign pay rent to eve":            "edit|pay|rent|--assignee=eve",
+		"tag a --filter b":                  "tag|a|--filter|b",
+		"clear done --all":                  "clear|done|--all",
+		"clear done --purge":                "clear|done|--purge",
+		"1 rm -yf x":                        "1|rm|-yf|x",
+		"modify 2 -tax":                     "edit|2|-tax",
+		"edit 2 --project work":             "edit|2|--project|work",
+		"add x --notes -t -t a -p=1":        "add|x|--notes|-t|--tag|a|--priority=1",
+		"mv --to work 2":                    "mv|2|work",
 		"help delete":                       "help|rm",
 		"__complete delete work --key k de": "__complete|rm|work|--idempotency-key|k|de",
 	} {
@@ -256,11 +269,28 @@ func TestSynonyms(t *testing.T) {
 		}
 	}
 	for word, meant := range commandSynonyms {
-		if _, _, err := root.Find([]string{word}); err == nil {
+		first, _, _ := strings.Cut(strings.TrimSuffix(word, "."), "_")
+		if _, _, err := root.Find([]string{first}); err == nil {
 			t.Errorf("the synonym %s hides a command", word)
 		}
 		if _, _, err := root.Find(meant); err != nil {
 			t.Errorf("%s: %v", word, err)
+		}
+	}
+}
+
+func TestFlagSynonymsHideNoFlag(t *testing.T) {
+	root := newRoot(func(string) string { return "" }, config{})
+	for name, rows := range flagSynonyms {
+		cmd, _, err := root.Find([]string{name})
+		must(t, err)
+		for typed, meant := range rows {
+			if cmd.Flag(strings.TrimPrefix(typed, "--")) != nil || len(typed) == 2 && cmd.Flags().ShorthandLookup(typed[1:]) != nil {
+				t.Errorf("the synonym %s hides a flag of %s", typed, name)
+			}
+			if meant != asLastWord && flagOf(cmd, meant) == nil {
+				t.Errorf("%s has no flag %s", name, meant)
+			}
 		}
 	}
 }

@@ -4,8 +4,10 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"regexp"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/spf13/cobra"
 
@@ -17,16 +19,66 @@ import (
 // noDateWord is the word that stands for the absence of a date.
 const noDateWord = "none"
 
-// dayOf reads WORDS that name a day, such as "monday", "to friday 9am" or "3d".
+// doneWords are the words for the state of a done to-do.
+var doneWords = spread(map[string]bool{"done complete completed finished": true})
+
+// saysDone reports whether WORDS are "done" or "as done".
+func saysDone(words []string) bool {
+	return doneWords[strings.TrimPrefix(strings.Join(words, " "), "as ")]
+}
+
+// dayOf reads WORDS that name a day, such as "monday", "to friday 9am", "3d" or "by a week".
 func (a *app) dayOf(words []string) (date, clock string, ok bool) {
+	if date, clock, ok := a.spanFrom(a.now(), words); ok {
+		return date, clock, true
+	}
 	return a.parseDate(dayText(words))
 }
 
+// span matches a length of time without "in", such as "2 days", "by a week" or "+3d".
+var span = regexp.MustCompile(`^(?:by |for )?\+?(\d+ ?|(?:an?|one|two|three|four|five|six|seven|ten) )(\pL+)(?: later)?$`)
+
+// spanUnits spells out the units of a span.
+var spanUnits = spread(map[string]string{
+	"min mins minute minutes": "minutes", "h hour hours": "hours", "d day days": "days", "w wk wks week weeks": "weeks",
+	"mo month months": "months", "y year years": "years",
+})
+
+var numberWords = spread(map[string]string{
+	"a an one": "1", "two": "2", "three": "3", "four": "4", "five": "5", "six": "6", "seven": "7", "ten": "10",
+})
+
+// spanFrom reads WORDS that are a span, and returns the day that lies so long after start.
+func (a *app) spanFrom(start time.Time, words []string) (date, clock string, ok bool) {
+	m := span.FindStringSubmatch(strings.ToLower(strings.Join(words, " ")))
+	if m == nil || spanUnits[m[2]] == "" {
+		return "", "", false
+	}
+	count := strings.TrimSpace(m[1])
+	return quick.ParseDate("in "+cmp.Or(numberWords[count], count)+" "+spanUnits[m[2]], quick.Options{At: start})
+}
+
 func dayText(words []string) string {
-	if len(words) > 1 && (words[0] == "to" || words[0] == "until") {
+	if len(words) > 1 && slices.Contains([]string{"to", "until", "till", "for"}, words[0]) {
 		words = words[1:]
 	}
 	return strings.Join(words, " ")
+}
+
+// priorityWords matches WORDS that only name a priority, such as "high", "priority 2" or "to low priority".
+var priorityWords = regexp.MustCompile(`^(?:to |as )?(?:(high|medium|low)(?: priority)?|priority (?:to )?(\w+))$`)
+
+// priorityOf reads WORDS that only name a priority. It returns 0 for other words.
+func priorityOf(text string) uint8 {
+	m := priorityWords.FindStringSubmatch(strings.ToLower(text))
+	if m == nil {
+		return 0
+	}
+	if n, ok := priorityNamed(m[1] + m[2]); ok {
+		return n
+	}
+	n, _ := priorityNamed("p" + m[2])
+	return n
 }
 
 // fieldsOf reads WORDS as 'todo add' does, for a to-do with a date and a repeat. Title is what remains, and may be empty.
@@ -35,6 +87,9 @@ func (a *app) fieldsOf(words []string, date, repeat string) quick.Result {
 	text, o := strings.Join(words, " "), a.quickOptions()
 	if text == noDateWord {
 		return quick.Result{Date: noDateWord}
+	}
+	if priority := priorityOf(text); priority != 0 {
+		return quick.Result{Priority: priority}
 	}
 	if clock, ok := quick.ParseTime(text, o); ok && date != "" {
 		return quick.Result{Time: clock}
@@ -72,6 +127,10 @@ func namesDay(said quick.Result, o quick.Options) bool {
 // applyWords adds the WORDS of 'todo edit' to the change that its flags make. Flags take precedence.
 // It asks before it changes the title, unless that is one quoted phrase of several words.
 func (a *app) applyWords(ctx context.Context, c *api.Client, cmd *cobra.Command, t target, do *edit) error {
+	if saysDone(t.words) {
+		do.Done = cmp.Or(do.Done, new(true))
+		return nil
+	}
 	e, _, err := c.Entry(ctx, t.list, t.ids[0], api.ReadOptions{})
 	if err != nil {
 		return err

@@ -78,6 +78,9 @@ func (t Whole) Lines(opt Options) []string {
 		}
 	}
 	field("list", fmt.Sprintf("%s, id %d", t.List, t.ID))
+	if opt.Key {
+		field("key", t.UID)
+	}
 	if t.Completed != nil {
 		field("done", strings.TrimSuffix(t.Completed.In(opt.Now.Location()).Format("Mon 2 Jan 2006 15:04")+" by "+t.CompletedBy, " by "))
 	}

@@ -34,6 +34,7 @@ type Options struct {
 	Paint func(sgr, text string) string
 	Lists bool     // name the list of each to-do
 	Words []string // search words to highlight, from fold.Words
+	Key   bool     // Whole shows the key of the to-do
 	Done  bool     // Days and Sections list done to-dos instead of counting them
 
 	// ListName returns the name of a list as a row shows it. nil stands for the name itself.
