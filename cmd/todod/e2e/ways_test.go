@@ -59,7 +59,8 @@ const (
 
 // releasedDifferences says what a new date does to a series that was postponed, and to one that was not. The manual has the same table.
 var releasedDifferences = []struct{ ways, postponed, regular string }{
-	{"PUT, PATCH, batch, bulk", postponesAgain, movesSeries},
+	{"PUT", postponesAgain, movesSeries},
+	{"PATCH, batch, bulk", postponesAgain, movesSeries},
 	{"MCP", postponesAgain, postpones},
 	{"todo edit", movesSeries, movesSeries},
 }
