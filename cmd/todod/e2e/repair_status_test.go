@@ -30,6 +30,11 @@ func TestE2EStatusWhileARepairFails(t *testing.T) {
 	})
 	broken.terminate()
 	must(t, os.WriteFile(filepath.Join(broken.Data, broken.ID, "replica.db"), []byte(strings.Repeat("garbage", 2000)), 0o600))
+	// The log allocates its spare segment again at each start, and the download could get that room in between.
+	spares, _ := filepath.Glob(filepath.Join(broken.Data, broken.ID, "*", "next")) // the pattern is valid
+	for _, spare := range spares {
+		must(t, os.Remove(spare))
+	}
 	disk.leave(0)
 	broken.start()
 
