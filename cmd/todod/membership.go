@@ -92,7 +92,8 @@ A node that holds to-dos is refused. join then prints the progress while the nod
 		}
 		before, err := c.Cluster(ctx)
 		if errors.Is(err, api.CodeUnreachable) {
-			return fmt.Errorf("%w; start todod on that machine first, and if it exits with 70, 73 or 78, run 'todod reset' there", err)
+			return fmt.Errorf("%w; start todod on that machine first, and if it exits with 70, 73 or 78, "+
+				"run 'todod reset' there, unless it says to keep its folder", err)
 		}
 		if err != nil {
 			return err

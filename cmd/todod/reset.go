@@ -63,6 +63,10 @@ reset does not remove the old node from its cluster. 'todod token --replace ID' 
 			return withExitCode(err)
 		}
 		defer f.Close()
+		if f.HoldsLostWrites() {
+			fmt.Fprintf(cmd.ErrOrStderr(), "todod: this folder holds acknowledged writes that the other nodes lack, "+
+				"so do not delete it. To get them out, %s\n", datadir.LostWritesAdvice)
+		}
 		if !yes {
 			if err := confirm(cmd, fmt.Sprintf("%s will be moved aside, and this machine will start without its lists and without a cluster.", f.Dir)); err != nil {
 				return err
