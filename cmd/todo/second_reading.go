@@ -112,7 +112,13 @@ func (s *search) noMatch(which []string, first target, firstErr error) error {
 }
 
 func (p pool) String() string {
-	return [...]string{openTodos: "open to-do", allTodos: "to-do", doneTodos: "done to-do", trashedTodos: "removed to-do"}[p]
+	return [...]string{
+		openTodos:    "open to-do",
+		allTodos:     "to-do",
+		doneTodos:    "done to-do",
+		trashedTodos: "removed to-do",
+		tickedTodos:  "completed to-do",
+	}[p]
 }
 
 // find reads which as ids or keys, or else as a title. Both may be followed by WORDS.
@@ -250,6 +256,10 @@ func (s *search) read(p pool, filter string) ([]api.Entry, error) {
 		return s.readTrash()
 	}
 	q := api.EntriesQuery{Filter: filter, Done: new(p == doneTodos), Limit: todo.MaxPage}
+	if p == tickedTodos {
+		q.Done = nil
+		q.Filter = "(done | has:completed) " + filter
+	}
 	all := s.c.AllFound(s.ctx, "", q, api.ReadOptions{})
 	if s.named != "" {
 		all = s.c.AllEntries(s.ctx, s.named, q, api.ReadOptions{})

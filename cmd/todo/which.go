@@ -35,6 +35,7 @@ const (
 	allTodos          // the open ones, or else the done ones
 	doneTodos         // for undone
 	trashedTodos      // for restore
+	tickedTodos       // for reopen: the done ones, and repeats that were completed before
 )
 
 // wordsKind says what the WORDS of a verb are.
@@ -63,7 +64,7 @@ var verbs = map[string]verb{
 	"postpone":  {words: dayWords, titles: true, several: true, missing: needsSome},
 	"snooze":    {titles: true},
 	"skip":      {titles: true},
-	"reopen":    {among: allTodos, titles: true},
+	"reopen":    {among: tickedTodos, titles: true},
 	"hand-over": {words: lastWord, titles: true},
 	"swap":      {words: lastWord, titles: true},
 	"comment":   {among: allTodos, words: textWords},

@@ -96,6 +96,8 @@ func TestSecondReading(t *testing.T) {
 	h.script("done home 2", "rm home 3")
 	h.want("show rent", nil, 0, "home, id 2")
 	h.want("undone rent", nil, 0, "not done home 2: pay rent")
+	h.script("done home 1")
+	h.want("reopen 1", nil, 0, "reopened home 1") // work 1 is open, and was never completed
 	h.want("restore bread", nil, 0, "restored home 3: buy bread")
 
 	// Scripts keep their reading.
