@@ -70,7 +70,8 @@ func (r rows) traceByRev(at tracePlace, payload []byte) storedTrace {
 		return decodeLinked(at, payload)
 	}
 	t := storedTrace{tracePlace: at, count: decodeID(payload)}
-	if t.body = r.Get(t.historyKey()); t.body == nil {
+	t.body = r.Get(t.historyKey())
+	if t.body == nil {
 		boltstore.PanicCorrupt(errMissingTrace)
 	}
 	return t

@@ -132,7 +132,8 @@ func (v *applyView) Trace(num, id, rev uint64) (t todo.Trace, ok bool) {
 	if !ok {
 		return t, false
 	}
-	if t = stored.decode(); t.Kind == todo.Add { // only for the activity
+	t = stored.decode()
+	if t.Kind == todo.Add { // only for the activity
 		return todo.Trace{}, false
 	}
 	return t, true

@@ -191,7 +191,7 @@ func (a *app) whereToSend(ctx context.Context, c *api.Client, cmd *cobra.Command
 	}
 	to.list = a.resolveShared(ctx, c, cmp.Or(line.List, homeList))
 
-	// The request is saved for good, so it must not rest on a lookup that failed.
+	// The saved request never changes, so it must not rest on a lookup that failed.
 	_, _, err := c.List(ctx, to.list, api.ReadOptions{})
 	if !errors.Is(err, api.CodeNotFound) {
 		return to, err

@@ -288,7 +288,8 @@ func (s *search) readTrash() (found []api.Entry, _ error) {
 				return nil, err
 			}
 			t.List, t.ETag = list, "" // a to-do does not change in the trash
-			if found = append(found, t.Entry); len(found) > maxCandidates {
+			found = append(found, t.Entry)
+			if len(found) > maxCandidates {
 				return nil, errTooMany
 			}
 		}

@@ -229,7 +229,8 @@ func scanArgs(cmd *cobra.Command, args []string) (flags, words []int) {
 
 // takesNextArg reports whether a flag is followed by its value. As in cobra, an unknown flag is.
 func takesNextArg(cmd *cobra.Command, arg string) bool {
-	if arg = flagSynonym(cmd, arg); strings.HasPrefix(arg, asLastWord) {
+	arg = flagSynonym(cmd, arg)
+	if strings.HasPrefix(arg, asLastWord) {
 		return arg == asLastWord
 	}
 	if strings.Contains(arg, "=") || arg == "--help" || arg == "-h" {
