@@ -176,18 +176,23 @@ func (u *upgrade) wantAllWrites() {
 // oldKey is the path of a to-do whose uid was stored before the upgrade.
 const oldKey = "/v1/lists/own/keys/gh/12"
 
-// wantKeysRefused checks that a new node reads by key, but refuses to write by key until all nodes are new.
-func (u *upgrade) wantKeysRefused(n *localnode.Node) {
+// wantKeysRefused checks that a new node reads by key, but refuses the writes by key that the old release lacks.
+func (u *upgrade) wantKeysRefused(n *localnode.Node, old release) {
 	u.t.Helper()
+	method, path := "PUT", oldKey
+	if old.version() >= format5.version() {
+		method, path = "PATCH", oldKey+"?create=true"
+	}
+
 	wantIn(u.t, u.bob.call(n, "GET", oldKey, ""), "Stored before")
 	var status int
 	var answer string
 	waitFor(u.t, "an answer", func() bool {
-		status, answer = u.bob.try(n, "PUT", oldKey, `{"title":"Too early"}`)
+		status, answer = u.bob.try(n, method, path, `{"title":"Too early"}`)
 		return !unavailable(status)
 	})
 	if status != http.StatusConflict || !strings.Contains(answer, `"code":"version"`) {
-		u.t.Errorf("a put by key at %s: %d %s", n.ID, status, answer)
+		u.t.Errorf("%s %s at %s: %d %s", method, path, n.ID, status, answer)
 	}
 }
 
@@ -199,6 +204,7 @@ func (u *upgrade) wantKeysWork() {
 	if after := get[api.Entry](u.bob, u.nodes[2], oldKey); before.Title != "Stored before" || after.ID != before.ID || after.Title != "Put after" {
 		u.t.Errorf("the key had %+v, and then %+v", before, after)
 	}
+	wantIn(u.t, u.bob.call(u.nodes[0], "PATCH", oldKey+"0?create=true", `{"title":"Created"}`), `"uid":"gh/120"`)
 }
 
 // The nodes compare their hashes every second, and one that differs exits.
@@ -252,7 +258,7 @@ func rollingUpgrade(t *testing.T, old release) {
 	for _, n := range u.nodes[:2] {
 		restart(t, n, current)
 		u.settle(old.version())
-		u.wantKeysRefused(n)
+		u.wantKeysRefused(n, old)
 	}
 	u.lead(n3) // the next leader must find the reminder in its replica
 	u.bob.call(n3, "POST", "/v1/lists/own/entries", `{"title":"Dentist","remind":["`+time.Now().Add(8*time.Second).UTC().Format(time.RFC3339)+`"]}`)
