@@ -143,10 +143,16 @@ type connection struct {
 	addr string
 	conn net.Conn
 	in   *bufio.Reader
+	used time.Time
 }
 
 // send fails unless the answer has the status 200.
 func (c *connection) send(target, body string) (err error) {
+	if time.Since(c.used) > time.Minute { // the node closes idle connections
+		c.close()
+	}
+	c.used = time.Now()
+
 	if c.conn == nil {
 		if c.conn, err = net.Dial("tcp", c.addr); err != nil {
 			return err
