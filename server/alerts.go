@@ -10,7 +10,7 @@ import (
 	"todod/server/internal/report"
 )
 
-// checks lists the checks. Describe each kind in deploy/docs/alerts.md.
+// checks lists the checks. Describe each kind in deploy/docs/monitoring.md.
 func (g *group) checks() []alerts.Check {
 	return []alerts.Check{
 		alerts.ReadinessCheck(),

@@ -65,7 +65,9 @@ var releasedDifferences = []struct{ ways, postponed, regular string }{
 	{"todo edit", movesSeries, movesSeries},
 }
 
-// A change by any way in changes only what was meant. WAYS_SEED chooses other to-dos, and WAYS_ROUNDS more of them.
+// A change by any way in changes only what was meant. Each way is tried on generated to-dos, in a private list and in one
+// that is shared with a person in another time zone.
+// WAYS_SEED chooses other to-dos, and WAYS_ROUNDS more of them.
 func TestE2EWays(t *testing.T) {
 	slow(t)
 	skipInShortRace(t)
@@ -103,7 +105,7 @@ func TestE2EWays(t *testing.T) {
 }
 
 func TestWaysAreInTheManual(t *testing.T) {
-	manual, err := os.ReadFile("../../../deploy/docs/ways-in.md")
+	manual, err := os.ReadFile("../../../deploy/docs/api-features.md")
 	must(t, err)
 	for _, d := range releasedDifferences {
 		if row := "| " + d.ways + " | " + d.postponed + " | " + d.regular; !strings.Contains(strings.ReplaceAll(string(manual), "`", ""), row) {
