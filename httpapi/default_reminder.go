@@ -27,15 +27,22 @@ func (req *request) addDefaultReminder(e *api.NewEntry) error {
 	if e.Time == "" || e.Date == "" || e.Remind != nil {
 		return nil
 	}
-	r, err := req.latest()
-	if err != nil {
-		return err
-	}
-	defer r.Close()
-	if remind, _ := defaultReminder(r.Preference(fsm.DefaultRemind)); remind != "" { // an edited backup may hold anything
+	remind, err := req.ownDefaultReminder()
+	if remind != "" {
 		e.Remind = []string{remind}
 	}
-	return nil
+	return err
+}
+
+// ownDefaultReminder returns the caller's default reminder, or "" for none.
+func (req *request) ownDefaultReminder() (string, error) {
+	r, err := req.latest()
+	if err != nil {
+		return "", err
+	}
+	defer r.Close()
+	remind, _ := defaultReminder(r.Preference(fsm.DefaultRemind)) // an edited backup may hold anything
+	return remind, nil
 }
 
 // asksDefaultReminder reports whether the request has Prefer: default-reminder. It is ignored below cluster version 4, as older

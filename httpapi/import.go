@@ -23,7 +23,7 @@ import (
 )
 
 var (
-	importParams = []string{"format", "tz", "date_order", "dry_run", "map", "overwrite"}
+	importParams = []string{"format", "tz", "date_order", "dry_run", "map", "overwrite", "default_reminder"}
 
 	imported = api.ImportReport{List: "bob", Format: format.CSV, Added: 1, Rev: 42, Lines: []api.ImportLine{{Line: 2, Did: api.DidAdd, ID: 1}}}
 	listFile = formats{
@@ -44,6 +44,9 @@ var importParamWords = openapi.Words{
 		strings.Join(format.Fields(), ", ") + ".", Examples: []any{"title=title"}},
 	"overwrite": {Type: truth, Description: "Let the file replace what was changed since the last import, and bring back deleted entries. An export in JSON always does."},
 	"key":       {Description: "The Idempotency-Key of the import.", Examples: []any{"0123456789abcdef"}},
+
+	"default_reminder": {Type: truth, Description: "Give your `default_remind` to the open entries that this import adds, " +
+		"if they have a coming time and no reminder. An export of todod never gets it."},
 }
 
 var importRoutes = []route{
@@ -107,6 +110,8 @@ var importWords = openapi.Words{
 	"ImportReport.refused_files": {Description: "Attached files of a ZIP export that were left out. The remarks say why."},
 
 	"ImportReport.without_reminder": {Description: "In a dry run: the new open entries that have a coming time and no reminder."},
+
+	"ImportReport.default_reminders": {Description: "The new entries that got your default reminder."},
 }
 
 // postImport imports a file in parts of up to 1,000 entries. Each part is one atomic command. Entries are matched by uid, so a
@@ -152,12 +157,16 @@ func importConfig(req *request) (cfg importer.Config, err error) {
 	if opt.Job = (&importjob.Job{Map: q.columnMap(), Split: req.list == ""}); opt.Job.Split {
 		req.list = param(q, "list", defaultImportList, todo.ListName)
 	}
+	reminds := q.is("default_reminder")
 	if q.err != nil {
 		return cfg, q.err
 	}
 	l, may, err := req.listHere()
 	if err == nil && !opt.Job.Split { // otherwise the importer checks each list
 		err = importer.MayImport(may)
+	}
+	if err == nil && reminds {
+		cfg.Reminder, err = req.ownDefaultReminder()
 	}
 	if err != nil {
 		return cfg, err

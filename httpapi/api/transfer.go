@@ -81,6 +81,9 @@ type ImportOptions struct {
 	Map map[string]string
 	// Imported is called from another goroutine a few times a second while the node imports the file.
 	Imported func(ImportProgress)
+	// DefaultReminder gives the caller's default reminder to added entries that have a coming time and no reminder, unless the
+	// file is an export of todod. Nodes before release 0.6.0 refuse it.
+	DefaultReminder bool
 }
 
 // Import imports a file into a list. If format is "", the node detects it. If a node fails, the client resends the file to the
@@ -115,6 +118,9 @@ func (c *Client) importFile(ctx context.Context, path string, q url.Values, form
 	}
 	if opt.Overwrite {
 		r.query.Set("overwrite", "true")
+	}
+	if opt.DefaultReminder {
+		r.query.Set("default_reminder", "true")
 	}
 	for heading, field := range opt.Map {
 		r.query.Add("map", heading+"="+field)
@@ -176,6 +182,8 @@ type ImportReport struct {
 	WithoutReminder int `json:"without_reminder,omitempty"`
 	// Needs names the parameter without which the file, or a table in it, was refused: format, date_order or map.
 	Needs string `json:"needs,omitempty"`
+	// DefaultReminders counts the new entries that got a reminder by ImportOptions.DefaultReminder.
+	DefaultReminders int `json:"default_reminders,omitempty"`
 }
 
 // ImportColumn says which field a column of a table became. For other JSON, only keys that were left out are listed.

@@ -80,6 +80,7 @@ func (r *decodeRun) take(e *Entry, err error) bool {
 			}
 		}
 	}
+	e.origin.Own = e.origin.Own || r.src.own
 	e.place(r.opt.Job)
 	e.repair()
 	e.noteUnread()

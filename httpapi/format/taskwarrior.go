@@ -311,6 +311,7 @@ func (t taskDecoder) take(e *Entry, as *task) {
 	}
 	if as.Own != "" {
 		t.restoreTododFields(e, as)
+		e.origin.Own = true
 	}
 }
 

@@ -2,6 +2,8 @@ package format
 
 import (
 	"io"
+	"regexp"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -52,6 +54,19 @@ func (t *todoistEncoder) Encode(e *Entry) error {
 	}
 	_, err := t.w.Write(append(row, crlf...))
 	return err
+}
+
+// ownTodoistTime matches what todoistDate writes for a to-do with a time.
+var ownTodoistTime = regexp.MustCompile(`^\d{4}-\d\d-\d\d \d\d:\d\d$|^every.* at \d\d:\d\d starting \d{4}-`)
+
+// isOwnTodoistRow reports whether todod has written a row with a time. The format has no place for a mark, and Todoist once
+// had the same columns. But Todoist names the author, and keeps a date as it was typed.
+func isOwnTodoistRow(r *record) bool {
+	if !slices.Equal(r.t.header.cells, todoistColumns) {
+		return false
+	}
+	author := slices.Index(todoistColumns, "AUTHOR")
+	return author < len(r.cells) && r.cells[author] == "" && ownTodoistTime.MatchString(r.get("date"))
 }
 
 // todoistText escapes words of a title that would be read as labels, as Todoist does.

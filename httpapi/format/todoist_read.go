@@ -141,6 +141,7 @@ func (t *todoistRows) task(r *record) {
 	}
 	t.in.serial++
 	e.ID, e.section = t.in.serial, t.section
+	e.origin.Own = isOwnTodoistRow(r)
 	if e.Time == "" {
 		e.TZ = ""
 	}

@@ -236,6 +236,7 @@ func todoEntry(line string, at int, zone *time.Location) *Entry {
 	if e.exact = strings.Contains(line, " uid:"); !e.exact { // typed or pasted, not exported
 		line = strings.TrimSpace(otherSpaces.Replace(line))
 	}
+	e.origin.Own = e.exact
 	words := strings.Split(line, " ")
 	if words[0] == "x" && len(words) > 1 {
 		e.Done = true

@@ -92,6 +92,7 @@ type Origin struct {
 	TagRepeats bool   // the tag says no more than the section
 	Note       string // the line that was added to its notes to name its people
 	Complete   bool   // the file is todod's own JSON, outside a ZIP export
+	Own        bool   // todod has exported it, in any format
 	Updated    string // the time of its last change, as todod's own table has it
 
 	Reread   todo.FieldSet // the fields that release 0.3.0 may have read differently

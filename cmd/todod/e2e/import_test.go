@@ -47,6 +47,12 @@ func (d *day) importsOfOtherFiles() {
 		if r := d.importFile(path+"dry_run=true&overwrite=true", "- [ ] Pack"); r.Changed != 1 {
 			d.t.Errorf("with overwrite: %+v", r)
 		}
+		d.sendOK("PATCH", "/v1/preferences", `{"default_remind":"-PT5M"}`)
+		timed := "Task,Due\nTrain,2086-03-04 09:00\n"
+		if r := d.importFile(path+"dry_run=true&default_reminder=true", timed); r.DefaultReminders != 1 {
+			d.t.Errorf("with the default reminder: %+v", r)
+		}
+		d.sendOK("PATCH", "/v1/preferences", `{"default_remind":""}`)
 	}
 }
 

@@ -48,6 +48,7 @@ type Config struct {
 	Overwrite bool   // the file replaces what was changed in todod, and brings back deleted to-dos
 	Key       string // the idempotency key, or ""
 	Zone      string // the sender's time zone, or "" if not given
+	Reminder  string // for added to-dos with a coming time and no reminder, as in -PT15M; "" for none
 }
 
 // Importer imports the entries of a file into one list or several. For each entry it keeps a target, some 40 bytes in a map.

@@ -23,6 +23,7 @@ type step struct {
 	gone    bool   // its entry was deleted or moved to another list
 	kept    bool   // todod has something else than the file, and keeps it
 	again   bool   // an earlier import could set the sections of its list
+	reminds bool   // the step gives the entry the default reminder
 	section string // that the step gives the entry
 	files   []missingFile
 	remarks []string
@@ -75,6 +76,10 @@ func (im *Importer) complete(r *server.Reading, it *item, op *todo.Op, old *todo
 		} else {
 			s.did = api.DidLeave
 		}
+	}
+	s.reminds = op.Kind == todo.Add && im.takesDefaultReminder(it)
+	if s.reminds {
+		im.addDefaultReminder(it, &op.Fields)
 	}
 	if f := &op.Fields; f.Done && !old.Done && (op.Kind == todo.Add || op.MayComplete()) {
 		m := *f.More.Get()
@@ -160,7 +165,11 @@ func (im *Importer) merge(r *server.Reading, it *item, op *todo.Op, old *todo.En
 		op.ParentOf, s.late = 0, false
 		withParent(f, 0)
 	}
-	s.describe(old, differ&^keep, differ&keep&^todo.FieldX)
+	unnamed := todo.FieldX
+	if im.hasDefaultReminder(it, old) {
+		unnamed |= todo.FieldRemind
+	}
+	s.describe(old, differ&^keep, differ&keep&^unnamed)
 	if unsure && s.kept {
 		s.remarks = append(s.remarks, beyondHistory)
 	}

@@ -282,7 +282,9 @@ func (im *Importer) recordOutcome(p *plan, res *fsm.Result) {
 		if s.kept {
 			im.report.kept++
 		}
-		if im.cfg.DryRun && s.did == api.DidAdd && im.staysSilent(it) {
+		if s.reminds {
+			im.report.defaultReminders++
+		} else if im.cfg.DryRun && s.did == api.DidAdd && im.isSilent(it) {
 			im.report.withoutReminder++
 		}
 		line := it.line

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
-	"time"
 
 	"todod/fsm"
 	"todod/fsm/todo"
@@ -19,7 +18,8 @@ type report struct {
 	added, changed, left, refused, skipped, kept, n int
 	notable, plain                                  []api.ImportLine
 	withRemarks                                     int // lines, listed or not
-	withoutReminder                                 int // see staysSilent
+	withoutReminder                                 int // see isSilent
+	defaultReminders                                int
 	remarks                                         []string
 }
 
@@ -92,6 +92,7 @@ func (im *Importer) Report() api.ImportReport {
 	out := im.report.api()
 	out.Program, out.Columns, out.Remarks = im.job.Program, im.job.Columns, append(im.files.remarks(im.cfg.DryRun), im.report.remarks...)
 	out.Needs, out.WithoutReminder = im.report.needs, im.report.withoutReminder
+	out.DefaultReminders = im.report.defaultReminders
 	for _, l := range im.files.leftOut {
 		out.RefusedFiles += l.n
 	}
@@ -102,19 +103,6 @@ func (im *Importer) Report() api.ImportReport {
 		out.Lists = append(out.Lists, l.ImportList)
 	}
 	return out
-}
-
-// staysSilent reports whether an item is open, and has a coming time and no reminder. A time without a zone is the sender's.
-func (im *Importer) staysSilent(it *item) bool {
-	e := it.source
-	if e.Done || e.Date == "" || e.Time == "" || len(e.Remind) > 0 {
-		return false
-	}
-	zone := cmp.Or(im.cfg.Options.Zone, time.UTC)
-	if own, err := time.LoadLocation(e.TZ); e.TZ != "" && err == nil {
-		zone = own
-	}
-	return e.Repeat != "" || e.Date+" "+e.Time > im.cfg.Options.Now.In(zone).Format("2006-01-02 15:04")
 }
 
 func (im *Importer) refuse(line api.ImportLine, reason string) {

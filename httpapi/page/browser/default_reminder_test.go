@@ -107,11 +107,40 @@ func TestOfferLeavesOthersToDos(t *testing.T) {
 	waitStored(t, node, "home", "remind", "[PT0S]|<nil>|<nil>")
 }
 
-func TestImportCountsSilentToDos(t *testing.T) {
+func TestImportGivesTheDefaultReminder(t *testing.T) {
 	t.Parallel()
-	b := open(t, start(t, 1)[0], "/settings/import")
+	const box = "[name=default-reminder]"
+	const rows = "title,date,time,remind,done\nA,%[1]s,15:00,,\nRings,%[1]s,15:00,-PT1H,\n" +
+		"Untimed,%[1]s,,,\nDone,%[1]s,15:00,,true\nPast,%[2]s,15:00,,\n"
+	file := fmt.Sprintf(rows, day(2), day(-2))
+	node := start(t, 1)[0]
+	call(t, node, "PATCH", "/v1/preferences", object{"default_remind": "-PT15M"})
+	b := open(t, node, "/settings/import")
 	b.waitText(".import", "Choose a file")
-	const file = "title,date,time,remind,done\nA,%[1]s,15:00,,\nB,%[1]s,16:00,,\nRings,%[1]s,15:00,PT0S,\nUntimed,%[1]s,,,\nDone,%[1]s,15:00,,true\nPast,%[2]s,15:00,,\n"
-	b.dropFile("Trip.csv", fmt.Sprintf(file, day(2), day(-2)))
-	b.waitText(".summary", "2 coming to-dos have a time but no reminder")
+	preview := func(name string) {
+		t.Helper()
+		b.dropFile(name, file)
+		b.waitText(".summary", "5 new")
+	}
+	finish := func() {
+		t.Helper()
+		b.press("Import 5 to-dos")
+		b.press("Import another file")
+	}
+
+	preview("Trip.csv")
+	b.waitText(".import .check", "15 minutes before")
+	finish()
+	waitStored(t, node, "Trip", "remind", "[-PT15M]|[-PT1H]|<nil>|<nil>|<nil>")
+
+	preview("Quiet.csv")
+	b.click(box)
+	finish()
+	waitStored(t, node, "Quiet", "remind", "<nil>|[-PT1H]|<nil>|<nil>|<nil>")
+
+	call(t, node, "PATCH", "/v1/preferences", object{"default_remind": ""})
+	preview("Off.csv")
+	b.wait("!" + query(box) + ".checkVisibility()")
+	finish()
+	waitStored(t, node, "Off", "remind", "<nil>|[-PT1H]|<nil>|<nil>|<nil>")
 }

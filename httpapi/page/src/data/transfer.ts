@@ -30,7 +30,7 @@ export interface ImportReport {
   refused: number;
   skipped: number;
   kept?: number;
-  without_reminder?: number;
+  default_reminders?: number;
   revs?: number[];
   lines: ImportLine[];
   program?: string;

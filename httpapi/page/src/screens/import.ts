@@ -1,9 +1,10 @@
 // The steps of an import: choose a file, correct the preview, import, and undo.
 
+import { reminderText } from "../base/dates.ts";
 import { t } from "../base/messages.ts";
 import type { Problem } from "../base/types.ts";
 import { each, effect, h, signal, untrack } from "../base/view.ts";
-import { orderedLists } from "../data/preferences.ts";
+import { orderedLists, preferences } from "../data/preferences.ts";
 import { problemText } from "../data/problems.ts";
 import { lists } from "../data/store.ts";
 import type { ImportColumn } from "../data/transfer.ts";
@@ -94,6 +95,20 @@ function overwriteChoice(): HTMLElement {
   return field;
 }
 
+/** reminderChoice is offered if the default reminder would go to some of the new to-dos. */
+function reminderChoice(): HTMLElement {
+  const box = h("input", {
+    type: "checkbox",
+    name: "default-reminder",
+    checked: job.choices().remind ?? true,
+    onchange: () => job.preview({ remind: box.checked }),
+  });
+  const when = (): string => reminderText(preferences().default_remind ?? "PT0S");
+  const field = h("label", { class: "check" }, box, h("span", {}, text.remind, h("br"), h("small", {}, when)));
+  hideWhen(field, () => !job.result().report?.default_reminders && job.choices().remind === undefined);
+  return field;
+}
+
 /** mapColumn gives a column a field. Only notes and tags can come from several columns. */
 function mapColumn(key: string, field: string): void {
   const others = Object.entries(job.choices().map).filter(
@@ -159,9 +174,6 @@ function previewStep(): HTMLElement[] {
       ? [
           h("h3", {}, counts(report)),
           receivingLists(report, job.choices().list !== undefined, false),
-          ...(report.without_reminder
-            ? [h("p", { class: "note" }, text.withoutReminder(report.without_reminder))]
-            : []),
           ...remarks(report),
         ]
       : [];
@@ -181,6 +193,7 @@ function previewStep(): HTMLElement[] {
     whenResult(h("div", { class: "stack", role: "alert" }), question),
     whenResult(h("div", { class: "stack" }), firstRows),
     whenResult(h("div", { class: "stack summary" }), summary),
+    reminderChoice(),
     overwriteChoice(),
     columnMenus(),
     h(

@@ -3,6 +3,7 @@
 import { zone } from "../base/dates.ts";
 import { t } from "../base/messages.ts";
 import { signal } from "../base/view.ts";
+import { clusterVersion, knownVersion } from "../data/client.ts";
 import { epoch, lists } from "../data/store.ts";
 import {
   type ImportColumn,
@@ -24,6 +25,7 @@ export interface Choices {
   format?: string;
   dateOrder?: string;
   overwrite?: boolean;
+  remind?: boolean; // give coming times the default reminder; unset means yes
   map: Record<string, string>; // the field for each columnKey
 }
 
@@ -66,13 +68,17 @@ export function columnKey(column: ImportColumn, all: ImportColumn[]): string {
   return twice || /^(#\d*)?$/.test(heading(column)) ? `#${column.position}` : column.name;
 }
 
+/** Whether every node knows the parameter default_reminder. It stays the same from the preview to the import. */
+let offersReminder = false;
+
 function address(dryRun: boolean): string {
-  const { list, format, dateOrder, overwrite, map } = choices();
+  const { list, format, dateOrder, overwrite, remind = true, map } = choices();
   const query = new URLSearchParams({ tz: zone });
   if (list === undefined) query.set("list", nameOfFile());
   if (format) query.set("format", format);
   if (dateOrder) query.set("date_order", dateOrder);
   if (overwrite) query.set("overwrite", "true");
+  if (remind && offersReminder) query.set("default_reminder", "true");
   if (dryRun) query.set("dry_run", "true");
   for (const [column, field] of Object.entries(map)) query.append("map", `${column}=${field}`);
   return `${list === undefined ? "/v1" : `/v1/lists/${encodeURIComponent(list)}`}/import?${query}`;
@@ -89,6 +95,7 @@ export async function preview(change: Partial<Choices> = {}): Promise<void> {
   if (!chosen) return;
   previewing.set(true);
   progress.set(undefined);
+  offersReminder = (knownVersion || (await clusterVersion().catch(() => 0))) >= 6;
   const read = await upload(address(true), chosen, stopped, (p) => stopped.aborted || progress.set(p));
   if (stopped.aborted) return;
   if (read.report?.columns) columns.set(read.report.columns);
