@@ -14,6 +14,7 @@ func token(name string, c Credential) SignIn {
 }
 
 // A sequence of steps checks the rights to change accounts.
+// A one-time link is refused when it is used again, or after a dismissal.
 func TestAccountCommandPermissions(t *testing.T) {
 	n := newNode(t)
 	const ok = todo.OK

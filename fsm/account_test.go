@@ -151,6 +151,7 @@ func TestRights(t *testing.T) {
 }
 
 // An idempotency key belongs to a person, not to one of their sessions.
+// A request that is repeated after its right was withdrawn is refused, and its first result stays hidden.
 func TestIdempotencyKeysArePerPerson(t *testing.T) {
 	n := newNode(t)
 	if res := n.do(keyed(as("stale cookie", addOp("a", "x")), "key"), keyed(addCommand("a", "x"), "key")); !res[1].Replayed {

@@ -43,6 +43,7 @@ func backupThenWrite(t testing.TB) (b []byte, n *node) {
 	return b, n
 }
 
+// After a restore, no ID, rev, ETag, session or idempotency key is reused or wrongly valid.
 func TestRestoreBackup(t *testing.T) {
 	b, n := backupThenWrite(t)
 	was := n.view()
@@ -188,6 +189,7 @@ func TestRestoreIsDeterministic(t *testing.T) {
 }
 
 // The process may end at any step of staging and restoring. The log entry is replayed unless the file has it.
+// A crash leaves the old or the new replica, and the restore applies once.
 func TestCrashInRestoreOfBackup(t *testing.T) {
 	for name, setup := range map[string]func(testing.TB) ([]byte, *node){"plain": backupThenWrite, "with trash": backupThenWriteTrash} {
 		t.Run(name, func(t *testing.T) {

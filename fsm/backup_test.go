@@ -259,6 +259,7 @@ func TestGoldenBackups(t *testing.T) {
 	})
 }
 
+// A backup that is damaged, truncated or newer is refused with the reason.
 func FuzzBackup(f *testing.F) {
 	for _, b := range [][]byte{populatedNode(f).backup(), version4Backup(f)} {
 		f.Add(b[:len(b)-sha256.Size])

@@ -58,6 +58,7 @@ func goldenBounds(n *node) {
 	n.want(OverQuota, byRoot(slices.Repeat([]todo.Op{copyTree}, 70)...))
 }
 
+// A batch that is too large, counting subtasks, is refused at once.
 func TestBatchesCountSubtasks(t *testing.T) {
 	n := newCurrentNode(t)
 	n.addTree("t", 1)

@@ -17,6 +17,7 @@ func codes(res []Result) (codes []todo.Code) {
 	return codes
 }
 
+// A command that is sent twice gets its first result.
 func TestDuplicateCommandAppliesOnce(t *testing.T) {
 	n := newNode(t)
 	ses := n.do(openSession("n1", "boot1"))[0].Value
@@ -85,6 +86,7 @@ func TestClosedSequenceNumbersAreRefused(t *testing.T) {
 	n.flushAndCheck()
 }
 
+// A command from an old process of a node is refused.
 func TestSessionReopens(t *testing.T) {
 	n := newNode(t)
 	one := n.do(openSession("n1", "boot1"))[0].Value

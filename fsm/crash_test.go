@@ -69,6 +69,7 @@ func (c *crashRecorder) check(t *testing.T, want *node, steps ...string) {
 	}
 }
 
+// After a crash at any step of a flush, the file is the old or the new one, and the log has the later entries.
 func TestCrashInFlush(t *testing.T) {
 	n, want := newNode(t), newNode(t)
 	applyTrashWorkload(want, 0, 80)
@@ -86,6 +87,7 @@ func TestCrashInFlush(t *testing.T) {
 
 // Raft truncates as much of its log as it may after each snapshot. The snapshot's index counts a barrier that the state
 // machine never sees.
+// After a crash at any step of a snapshot, the file is never behind the log.
 func TestCrashInSnapshot(t *testing.T) {
 	n, want := newNode(t), newNode(t)
 	applyTrashWorkload(want, 0, 80)
@@ -106,6 +108,7 @@ func TestCrashInSnapshot(t *testing.T) {
 		"snapshot: the replica is durable", "snapshot", "truncated")
 }
 
+// A snapshot never leaves the file behind the log, even if the log ends with barriers.
 func TestSnapshotCountsBarriers(t *testing.T) {
 	n := newNode(t)
 	n.do(addCommand("bob", "one"))
@@ -121,6 +124,7 @@ func TestSnapshotCountsBarriers(t *testing.T) {
 	}
 }
 
+// A crash while a snapshot is installed leaves the old or the new replica.
 func TestCrashInSnapshotInstall(t *testing.T) {
 	leader := newNode(t)
 	applyTrashWorkload(leader, 0, 80)
@@ -145,6 +149,7 @@ func TestCrashInSnapshotInstall(t *testing.T) {
 		"restore: the old file is closed", "restore: the new file is in place", "restore: the new file is open", "restored")
 }
 
+// A crash while the file is created leaves only a temporary file, which the next start deletes.
 func TestCrashInCreate(t *testing.T) {
 	dir := t.TempDir()
 	if err := os.WriteFile(filepath.Join(dir, "replica-new.tmp"), []byte("half of a file"), 0o600); err != nil {
@@ -194,6 +199,7 @@ func TestInstalledSnapshotUsesRaftMetadata(t *testing.T) {
 	}
 }
 
+// A received replica that is damaged or truncated is refused, and nothing changes.
 func TestDamagedSnapshotIsRefused(t *testing.T) {
 	leader := newNode(t)
 	applyWorkload(leader, 0, 40)
@@ -314,6 +320,7 @@ func TestPersistFailsAfterSnapshotInstall(t *testing.T) {
 	n.flushAndCheck()
 }
 
+// Two snapshots that are taken at once are both good.
 func TestOverlappingSnapshots(t *testing.T) {
 	n := newNode(t)
 	applyWorkload(n, 0, 12)

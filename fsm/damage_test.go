@@ -67,6 +67,7 @@ func recoverError(f func()) (err error) {
 	return nil
 }
 
+// A command or a read that hits a damaged row calls Fatal, and gives no result.
 func TestDamagedRows(t *testing.T) {
 	cases := map[string]struct {
 		key  string
@@ -149,6 +150,7 @@ func TestDamagedRows(t *testing.T) {
 	}
 }
 
+// Open fails if the file is damaged or newer.
 func TestDamagedFile(t *testing.T) {
 	newer := func(b *bolt.Bucket) error {
 		row := append([]byte(nil), b.Get(metaKey)...)

@@ -177,6 +177,7 @@ func TestFormat0FolderEqualsItsBackup(t *testing.T) {
 	}
 }
 
+// A backup of format 0 is converted to backup format 1.
 func TestFormat0Backups(t *testing.T) {
 	eachFormat0(t, func(t *testing.T, dir string) {
 		b := format0File(t, dir, "lists.backup")

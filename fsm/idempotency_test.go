@@ -25,6 +25,7 @@ func limitKeys(n *node, keys, bytes uint64) {
 	n.limit, n.r.limits = &l, l
 }
 
+// A request that is sent twice with an idempotency key gets the first result, also after a restart.
 func TestKeyReplay(t *testing.T) {
 	n := newNode(t)
 	long := strings.Repeat("x", 900)
@@ -97,6 +98,7 @@ func TestKeysExpire(t *testing.T) {
 	n.flushAndCheck()
 }
 
+// A full table evicts the oldest idempotency keys, but none that is less than 60 s old.
 func TestKeysFull(t *testing.T) {
 	n := newNode(t)
 	limitKeys(n, 10, 1<<20)
@@ -135,6 +137,7 @@ func TestKeysFull(t *testing.T) {
 	n.flushAndCheck()
 }
 
+// Large results under idempotency keys lose their texts.
 func TestKeyResultBytesAreBounded(t *testing.T) {
 	n := newNode(t)
 	limitKeys(n, 1000, 2000)

@@ -122,6 +122,7 @@ func (n *node) unflushedRows() (rows int) {
 }
 
 // The rows in memory are limited within one batch too: Raft hands over up to 64 log entries.
+// Applying waits for the flush if more is applied than flushed.
 func TestBackpressure(t *testing.T) {
 	n := newNode(t)
 	n.r.store.MaxDirty = 20_000
@@ -194,6 +195,7 @@ func TestMembers(t *testing.T) {
 	}
 }
 
+// The cluster's time does not advance while a leader's clock is behind.
 func TestEpochIsSetOnceAndTimeIsMonotonic(t *testing.T) {
 	n := newNode(t)
 	for _, epoch := range []uint64{7, 8} { // only the first term of a cluster sets its epoch

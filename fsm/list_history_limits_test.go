@@ -142,6 +142,7 @@ func TestCursorsWorkAcrossTheRise(t *testing.T) {
 }
 
 // Only the change rows, which last a day, may keep a title.
+// No backup has the old titles of a purged to-do or list, and the sweeps erase them.
 func TestPurgeErasesOldTitles(t *testing.T) {
 	for name, purge := range map[string]func(n *node){
 		"to-do": func(n *node) { n.do(todoCommand(purgeOps("l", 1)...)) },

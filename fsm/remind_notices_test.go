@@ -160,6 +160,7 @@ func TestChangesWithoutNotices(t *testing.T) {
 	n.wantSent(pastWindow, "")
 }
 
+// A waiting notice is not sent once its share or token has ended.
 func TestRightsAreCheckedBeforeNoticesAreSent(t *testing.T) {
 	n := newFamily(t)
 	n.addToken("token", "bob")
@@ -182,6 +183,7 @@ func TestRightsAreCheckedBeforeNoticesAreSent(t *testing.T) {
 	}
 }
 
+// A notice that joins a message while it is sent follows in another one.
 func TestNoticeThatArrivesDuringTheDeliveryIsNotLost(t *testing.T) {
 	n := newFamily(t)
 	n.account(hashOf("eve"), Notify{"ann/l", NoticeAdded})

@@ -49,6 +49,7 @@ func TestSnoozeRingsOnceForOnePerson(t *testing.T) {
 	}
 }
 
+// A snooze follows its entry through a move, and through the undo of a move.
 func TestSnoozeFollowsItsEntry(t *testing.T) {
 	n := newFamily(t)
 	n.do(as("ann", slices.Repeat([]todo.Op{addOp("l", "x")}, 7)...), as("ann", shareOp("m", "eve", todo.Read)))

@@ -62,6 +62,7 @@ func (n *node) outbox() (all []Message) {
 	return all
 }
 
+// An alarm that is fired twice, early or after a change rings once, as the entry is then.
 func TestAlarmsRingOnce(t *testing.T) {
 	n := newNode(t)
 	n.do(todoCommand(addReminderOp("bob", "a"), addReminderOp("bob", "b"), addReminderOp("bob", "c"), addOp("bob", "silent")))
@@ -233,6 +234,7 @@ func TestMessagesAreRateLimited(t *testing.T) {
 	n.flushAndCheck()
 }
 
+// A message that fails, or whose target is gone, is kept for 30 days and can be sent again.
 func TestDeliveries(t *testing.T) {
 	n := newNode(t)
 	n.do(targetCommand(Target{ID: "t1", Kind: "webhook", Address: "https://example.org"}), todoCommand(addReminderOp("bob", "a"), addReminderOp("bob", "b"), addReminderOp("bob", "c")))

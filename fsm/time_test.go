@@ -48,6 +48,7 @@ func goldenTime(n *node) {
 	n.setTime(TimeForced, began+20)
 }
 
+// After a jump that no second voter confirms, nothing is deleted by age until the cluster has run for a day.
 func TestHeldJumpDelaysDeletionByAge(t *testing.T) {
 	t.Parallel()
 	for name, release := range map[string]func(n *node){
@@ -160,6 +161,7 @@ func TestOnlyAnAdminForcesTheTimeBack(t *testing.T) {
 	}
 }
 
+// Alarms ring after the time has gone back.
 func TestAlarmsAfterAStepBack(t *testing.T) {
 	t.Parallel()
 	for _, c := range []struct {
@@ -214,6 +216,7 @@ func TestMessagesAndSummariesGoBackWithTheTime(t *testing.T) {
 	}
 }
 
+// Tokens and links keep their lifetime across a wrong date.
 func TestCredentialsAcrossAJumpAndBack(t *testing.T) {
 	n := newFamily(t)
 	signIn := func(secret string, idle, lasts int64) {

@@ -97,6 +97,7 @@ func (n *dirNode) Setattr(ctx context.Context, h fs.FileHandle, _ *fuse.SetAttrI
 
 // Each block of a replica is unreadable in turn. A start finds the damage, or the replica can still be sent to another node.
 // Otherwise a node would exit at each attempt to send it, and no start would repair it.
+// Zeros are sent in place of a free page that cannot be read.
 func TestE2EReplicaWithABadBlock(t *testing.T) {
 	skipInShortRace(t)
 	n := newGroup(t, 1).nodes[0]
