@@ -14,9 +14,8 @@ export GOFLAGS := $(shell go env GOFLAGS) -trimpath
 HTTP     ?= $(or $(TODOD_HTTP),127.0.0.1:5454)
 FUZZTIME ?= 1s
 SHORT    ?= -short
-SEED     ?= 0
-# The seed of property tests and of the simulator. Without make they draw one.
-TESTSEED ?= 1
+# TESTSEED seeds every generated test, and 0 draws a fresh seed. Without it, tests use 1, and targets that explore use 0.
+SEED     ?= $(or $(TESTSEED),0)
 DURATION ?= 2h
 SOAK     ?= bin/soak.html
 # Without a VERSION, the programs tell the tag of their commit, or the release that the source leads to.
@@ -24,9 +23,8 @@ VERSION  ?=
 PREFIX   ?= /usr/local
 SYSTEMS  ?= linux/amd64 linux/arm64 linux/arm darwin/amd64 darwin/arm64 freebsd/amd64 windows/amd64
 BENCH    ?= ^Benchmark(Write|Read|Apply|ApplyFullWindow|View|PostEntry|AddEntry|GetEntries|GetEntriesOfADay)$$
-SEEDS    = $(foreach name,RAPID SIM HOUSEHOLD CHURN TODOD_POWER,$(name)_SEED=$(TESTSEED))
 # Many tests run programs that they build, whose changes the test cache does not see. `make lint` runs vet.
-GOTEST   = $(SEEDS) $(REPORT) go test -timeout 30m -count=1 -vet=off
+GOTEST   = $(REPORT) go test -timeout 30m -count=1 -vet=off
 # These take longest, so they start first. Many tests wait, so three packages run at a time.
 HEAVY    = todod/cmd/todod/e2e todod/server todod/httpapi todod/deploy todod/fsm
 BROWSER  = todod/httpapi/page/browser
@@ -74,7 +72,7 @@ lab: build ## study Raft on three real nodes: see their logs, kill them and cut 
 
 # A few tests of the API and of its formats start Node.js or Python. They are here too, and `make test` reports their skips.
 quick: ## the API, and each package that starts no program, unless it is unchanged; for use between commits
-	@$(SEEDS) go test -vet=off ./httpapi ./httpapi/format $(CACHED)
+	@go test -vet=off ./httpapi ./httpapi/format $(CACHED)
 	@$(GOTEST) ./deploy/lint
 
 test: ## all tests, except those of slow-test, browser and household
@@ -157,7 +155,7 @@ bench: ## run the Go benchmarks and print how to compare two runs
 	@echo; echo "Compare: go run $(BENCHSTAT) bin/bench-OLD.txt bin/bench-NEW.txt"
 	@echo "Two programs under load, in turns: bin/todod bench --program OLD, bin/todod bench"
 
-# go run ./deploy/chaos -list prints the faults. SEED=n repeats those of an earlier run.
+# go run ./deploy/chaos -list prints the faults. TESTSEED=n repeats those of an earlier run.
 chaos: ## a minute of faults on real nodes under load, every answer checked
 	go run ./deploy/chaos -seed $(SEED) -for 60s -part 45
 
@@ -185,11 +183,11 @@ versus: build ## compare todod with etcd on this machine; VERSUS=-aged does so a
 
 # Fresh seeds. A story that fails is kept in server/testdata/stories.
 simulate: ## crash simulated nodes after each durable write, apply random logs, and damage each file; with DURATION, random stories follow
-	SIM_RUNS=3 go test -timeout 1h -count=1 -vet=off ./server -run '^TestCrashPoints$$'
-	SIM_RUNS=500 go test -timeout 1h -count=1 -vet=off ./fsm -run '^TestRandomLogs$$'
-	SIM_RUNS=100 go test -timeout 1h -count=1 -vet=off ./fsm -run '^TestHistoryLayoutsAgree$$'
-	DAMAGE_RUNS=1 go test -timeout 1h -count=1 -vet=off ./cmd/todod/e2e -run '^TestE2EFollowTheAdvice$$'
-	$(if $(filter file,$(origin DURATION)),,SIM_TIME=$(DURATION) go test -timeout 0 -count=1 -vet=off ./server -run '^TestSimulator$$')
+	TESTSEED=$(SEED) SIM_RUNS=3 go test -timeout 1h -count=1 -vet=off ./server -run '^TestCrashPoints$$'
+	TESTSEED=$(SEED) SIM_RUNS=500 go test -timeout 1h -count=1 -vet=off ./fsm -run '^TestRandomLogs$$'
+	TESTSEED=$(SEED) SIM_RUNS=100 go test -timeout 1h -count=1 -vet=off ./fsm -run '^TestHistoryLayoutsAgree$$'
+	TESTSEED=$(SEED) DAMAGE_RUNS=1 go test -timeout 1h -count=1 -vet=off ./cmd/todod/e2e -run '^TestE2EFollowTheAdvice$$'
+	$(if $(filter file,$(origin DURATION)),,TESTSEED=$(SEED) SIM_TIME=$(DURATION) go test -timeout 0 -count=1 -vet=off ./server -run '^TestSimulator$$')
 
 planted: ## plant bugs, one at a time, and check that the tests find each
 	go run ./deploy/planted
@@ -202,7 +200,7 @@ compat: ## run the released programs and their data against this checkout
 client: build ## generate a client from /openapi.json and use it
 	cd deploy/client && go run . -todod ../../bin/todod
 
-check: SEED = $(TESTSEED)
+check: SEED = $(or $(TESTSEED),1)
 check: test lint slow-test browser household race client compat chaos ## what CI runs: test, lint, slow-test, browser, household, race, client, compat, chaos
 
 # Run this after a change of the page. It checks the types and makes httpapi/page/dist, which is committed.

@@ -11,6 +11,7 @@ import (
 	"strings"
 	"testing"
 
+	"todod/deploy/testseed"
 	"todod/fsm/todo"
 )
 
@@ -246,7 +247,7 @@ func (n *node) randomCommentCommand(random *rand.Rand) (ops []todo.Op, adds int)
 
 // Only a deletion or a purge loses a comment, and none changes its to-do. A node that crashes often agrees.
 func TestCommentsAgainstAModel(t *testing.T) {
-	for seed := range uint64(4) {
+	for _, seed := range testseed.Cases(t, 4) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			n, twin, random := newFamily(t), newNode(t), rand.New(rand.NewPCG(seed, 39))
 			n.do(as("ann", shareOp("m", "bob", todo.Write)))

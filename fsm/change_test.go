@@ -10,12 +10,13 @@ import (
 
 	"pgregory.net/rapid"
 
+	"todod/deploy/testseed"
 	"todod/fsm/todo"
 )
 
 // The limits of size and age decide which changes are kept. A node that was restarted in between keeps the same ones.
 func TestChangeRetention(t *testing.T) {
-	rapid.Check(t, func(rt *rapid.T) {
+	testseed.Check(t, func(rt *rapid.T) {
 		n := newNode(t)
 		n.tb = rt
 		n.r.limits.changeBytes, n.r.limits.changeMost, n.r.limits.changeFew, n.r.limits.changeLife = 3000, 6000, 5, 100
@@ -147,7 +148,7 @@ func TestEventsMiB(t *testing.T) {
 // A client that reads deltas of a list between writes ends with the same list. An entry comes at most once in deltas
 // without a write between them.
 func TestDeltas(t *testing.T) {
-	rapid.Check(t, func(rt *rapid.T) {
+	testseed.Check(t, func(rt *rapid.T) {
 		n := newNode(t)
 		n.tb = rt
 		has, since := map[uint64]string{}, uint64(0)

@@ -5,13 +5,13 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"math/rand/v2"
 	"os"
 	"path/filepath"
 	"testing"
 
 	bolt "go.etcd.io/bbolt"
 
+	"todod/deploy/testseed"
 	"todod/fsm/boltstore"
 )
 
@@ -152,7 +152,7 @@ func TestFlippedBitsAtRest(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	r := rand.New(rand.NewPCG(7, 8))
+	r := testseed.Rand(t, 8)
 	found, harmless := 0, 0
 	for i := range 600 {
 		at, bit := r.IntN(len(file)), byte(1)<<r.IntN(8)

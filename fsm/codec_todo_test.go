@@ -7,6 +7,7 @@ import (
 
 	"pgregory.net/rapid"
 
+	"todod/deploy/testseed"
 	"todod/fsm/todo"
 )
 
@@ -28,7 +29,7 @@ func drawMore(t *rapid.T) *todo.More {
 
 // Set fields round-trip, unset fields take no space, and the encoding is canonical.
 func TestOptionalFields(t *testing.T) {
-	rapid.Check(t, func(t *rapid.T) {
+	testseed.Check(t, func(t *rapid.T) {
 		e := todo.Entry{ID: 1, Title: "Dentist", Date: "2018-12-19", Done: rapid.Bool().Draw(t, "done"), Rev: 5, Created: testTime, Updated: testTime, More: drawMore(t)}
 		b := appendEntry(nil, &e)
 		if got := decodeEntry(b); !reflect.DeepEqual(got, e) {
@@ -56,7 +57,7 @@ func TestOptionalFields(t *testing.T) {
 // An entry in a buffer is correct after others were decoded there, and a clone does not change with the row.
 func TestEntryBuffer(t *testing.T) {
 	buf := &entryBuffer{}
-	rapid.Check(t, func(t *rapid.T) {
+	testseed.Check(t, func(t *rapid.T) {
 		text := rapid.SampledFrom([]string{"", "2018-12-19"})
 		e := todo.Entry{ID: 1, Title: text.Draw(t, "title"), Date: text.Draw(t, "date"), Rev: 5, More: drawMore(t)}
 		row := appendEntry(nil, &e)

@@ -10,6 +10,7 @@ import (
 
 	"pgregory.net/rapid"
 
+	"todod/deploy/testseed"
 	"todod/fsm/todo"
 )
 
@@ -109,7 +110,7 @@ func (k *keyTable) checkEvictions(t *rapid.T) {
 // The table of keys follows the contract and its limits, for any sequence and timing of requests.
 func TestIdempotencyKeyModel(t *testing.T) {
 	dir := t.TempDir()
-	rapid.Check(t, func(t *rapid.T) {
+	testseed.Check(t, func(t *rapid.T) {
 		n := rapidNode(t, dir)
 		l := defaultLimits
 		l.keys, l.keyBytes, l.keyLife, l.keyMinLife = rapid.Uint64Range(2, 8).Draw(t, "keys"), 1<<20, 1000, 100

@@ -8,12 +8,12 @@ import (
 	"fmt"
 	"maps"
 	"math"
-	"math/rand/v2"
 	"os"
 	"slices"
 	"strconv"
 	"testing"
 
+	"todod/deploy/testseed"
 	"todod/fsm/todo"
 )
 
@@ -33,14 +33,11 @@ var historyLimits = []struct{ traces, bytes uint64 }{
 }
 
 // TestHistoryLayoutsAgree applies the same random commands at version 5, at version 6 and across the rise. All that reads the
-// history must give the same answers, also at the limits. SIM_SEED and SIM_RUNS work as in TestRandomLogs.
+// history must give the same answers, also at the limits. TESTSEED and SIM_RUNS work as in TestRandomLogs.
 func TestHistoryLayoutsAgree(t *testing.T) {
 	t.Parallel()
-	from, _ := strconv.ParseUint(os.Getenv("SIM_SEED"), 10, 64)
+	from := testseed.Get(t)
 	runs, _ := strconv.ParseUint(os.Getenv("SIM_RUNS"), 10, 64)
-	if from == 0 && runs > 0 {
-		from = uint64(rand.Uint32())
-	}
 	if runs = cmp.Or(runs, 2*uint64(len(historyLimits))); testing.Short() {
 		runs = 1
 	}

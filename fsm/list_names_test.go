@@ -9,6 +9,7 @@ import (
 
 	"pgregory.net/rapid"
 
+	"todod/deploy/testseed"
 	"todod/fsm/todo"
 )
 
@@ -60,7 +61,7 @@ func (m *namesModel) rename(rev uint64, from, to string) {
 // A client that follows a list gets all of its changes and no others, however lists are renamed. The changes add up to
 // the list.
 func TestChangesFollowRenamedLists(t *testing.T) {
-	rapid.Check(t, func(rt *rapid.T) {
+	testseed.Check(t, func(rt *rapid.T) {
 		n := newNode(t)
 		n.tb = rt
 		m := &namesModel{map[string]*namedList{}, map[string][]uint64{}, "home"}

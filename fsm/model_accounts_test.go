@@ -10,6 +10,7 @@ import (
 
 	"pgregory.net/rapid"
 
+	"todod/deploy/testseed"
 	"todod/fsm/todo"
 )
 
@@ -152,7 +153,7 @@ func (n *node) visibleTo(who string) string {
 func TestAccountsModel(t *testing.T) {
 	dir := t.TempDir()
 	genCalled := rapid.SampledFrom([]string{"a", "a", "b", "ann/a", "bob/a", "eve/a", "ann/b", "bob/b"})
-	rapid.Check(t, func(t *rapid.T) {
+	testseed.Check(t, func(t *rapid.T) {
 		plain, packed := rapidPair(t, dir)
 		defer func() {
 			plain.r.Abandon()

@@ -10,6 +10,7 @@ import (
 
 	"pgregory.net/rapid"
 
+	"todod/deploy/testseed"
 	"todod/fsm/todo"
 )
 
@@ -171,7 +172,7 @@ func (m *model) restored(saved *model) *model {
 // model, and have equal hashes.
 func TestModel(t *testing.T) {
 	dir := t.TempDir()
-	rapid.Check(t, func(t *rapid.T) {
+	testseed.Check(t, func(t *rapid.T) {
 		plain, packed := rapidPair(t, dir)
 		defer func() {
 			plain.r.Abandon()

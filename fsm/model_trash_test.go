@@ -10,6 +10,7 @@ import (
 
 	"pgregory.net/rapid"
 
+	"todod/deploy/testseed"
 	"todod/fsm/todo"
 )
 
@@ -347,7 +348,7 @@ func genTrashOps(t *rapid.T, m *trashModel) []todo.Op {
 // other gets batches, flushes, crashes and receives replicas. Deleting everything leaves nothing.
 func TestTrashModel(t *testing.T) {
 	dir := t.TempDir()
-	rapid.Check(t, func(t *rapid.T) {
+	testseed.Check(t, func(t *rapid.T) {
 		plain, packed := rapidPair(t, dir)
 		defer func() {
 			plain.r.Abandon()

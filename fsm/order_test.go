@@ -6,6 +6,7 @@ import (
 
 	"pgregory.net/rapid"
 
+	"todod/deploy/testseed"
 	"todod/fsm/todo"
 )
 
@@ -13,7 +14,7 @@ import (
 // anywhere.
 func TestManualOrder(tt *testing.T) {
 	dir := tt.TempDir()
-	rapid.Check(tt, func(t *rapid.T) {
+	testseed.Check(tt, func(t *rapid.T) {
 		n := rapidNode(t, dir)
 		defer n.r.Abandon()
 		var ids []uint64

@@ -10,6 +10,7 @@ import (
 	"strconv"
 	"testing"
 
+	"todod/deploy/testseed"
 	"todod/fsm/todo"
 )
 
@@ -34,21 +35,18 @@ var logPlans = []logPlan{
 }
 
 // TestRandomLogs applies random logs of all commands, and checks the rules in random_checks_test.go at random points. A seed
-// selects one log and its plan. SIM_SEED is the first seed. SIM_RUNS is the number of logs, which then start at a fresh seed.
+// selects one log and its plan. TESTSEED is the first seed. SIM_RUNS is the number of logs.
 func TestRandomLogs(t *testing.T) {
 	t.Parallel()
-	from, _ := strconv.ParseUint(os.Getenv("SIM_SEED"), 10, 64)
+	from := testseed.Get(t)
 	runs, _ := strconv.ParseUint(os.Getenv("SIM_RUNS"), 10, 64)
-	if from == 0 && runs > 0 {
-		from = uint64(rand.Uint32())
-	}
 	if runs = cmp.Or(runs, 2*uint64(len(logPlans))); testing.Short() {
 		runs = 1
 	}
 	succeeded, ran := map[any]int{}, 0
 	for seed := from; seed < from+runs; seed++ {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
-			t.Logf("print this log with SIM_SEED=%d SIM_RUNS=1", seed)
+			t.Logf("print this log with TESTSEED=%d SIM_RUNS=1", seed)
 			g := newRandomLog(t, seed, succeeded)
 			defer g.printHistory()
 			g.run(logPlans[seed%uint64(len(logPlans))])

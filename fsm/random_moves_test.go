@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"todod/deploy/testseed"
 	"todod/fsm/todo"
 )
 
@@ -41,7 +42,7 @@ func (g *randomLog) watchMove(ops []todo.Op) (check func(Result)) {
 
 // A reminder waits while its to-do moves, and other to-dos and lists are deleted.
 func TestWaitingReminderOutlastsRandomMoves(t *testing.T) {
-	for seed := range uint64(100) {
+	for _, seed := range testseed.Cases(t, 100) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			n, r := newFamily(t), rand.New(rand.NewPCG(seed, 5))
 			n.do(as("ann", addReminderOp("l", "Pills")))

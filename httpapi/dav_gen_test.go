@@ -7,6 +7,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"todod/deploy/testseed"
 )
 
 var davSeeds = flag.Int("dav.seeds", 100, "how many seeds each of the CalDAV rules tries")
@@ -23,8 +25,8 @@ type davDice struct {
 func eachSeed(t *testing.T, check func(d *davDice, f davFile)) {
 	t.Parallel()
 	w := newDAVWorld(t)
-	for seed := range *davSeeds {
-		if check(&davDice{Rand: rand.New(rand.NewPCG(uint64(seed), 0)), seed: seed}, w.file(fmt.Sprint("seed", seed))); t.Failed() {
+	for _, seed := range testseed.Cases(t, *davSeeds) {
+		if check(&davDice{Rand: rand.New(rand.NewPCG(seed, 0)), seed: int(seed)}, w.file(fmt.Sprint("seed", seed))); t.Failed() {
 			t.Fatalf("with seed %d", seed)
 		}
 	}

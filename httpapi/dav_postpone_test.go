@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"todod/deploy/testseed"
 	"todod/fsm"
 	"todod/httpapi/api"
 )
@@ -97,9 +98,9 @@ func (c *chore) shows() map[string]string {
 func TestDAVPhonesFollowPostponements(t *testing.T) {
 	t.Parallel()
 	p := newPeople(t, "ann", "eve")
-	for seed := range *davSeeds / 4 {
+	for _, seed := range testseed.Cases(t, *davSeeds/4) {
 		name := fmt.Sprintf("seed%04d", seed)
-		c := &chore{people: p, davDice: &davDice{Rand: rand.New(rand.NewPCG(uint64(seed), 1))}, list: "/v1/lists/" + name}
+		c := &chore{people: p, davDice: &davDice{Rand: rand.New(rand.NewPCG(seed, 1))}, list: "/v1/lists/" + name}
 		p.as("ann", "POST", "/v1/lists", `{"name":"`+name+`","tz":"Europe/Berlin"}`).want(201, "")
 		p.as("ann", "PUT", c.list+"/shares/eve", `{"may":"write"}`).want(204, "")
 		day := time.Date(2031, 5, 1+c.IntN(27), 0, 0, 0, 0, time.UTC)

@@ -12,6 +12,7 @@ import (
 
 	"pgregory.net/rapid"
 
+	"todod/deploy/testseed"
 	"todod/fsm/todo"
 	"todod/httpapi/caldav"
 	"todod/server/nodeerr"
@@ -457,7 +458,7 @@ func TestDAVBadInput(t *testing.T) {
 func TestDAVETagsAreStrong(t *testing.T) {
 	w := newWorld(t)
 	bodies, lists := map[string]string{}, 0
-	rapid.Check(t, func(rt *rapid.T) {
+	testseed.Check(t, func(rt *rapid.T) {
 		lists++
 		list := fmt.Sprintf("list%d", lists)
 		w.do("POST", "/v1/lists/"+list+"/entries", `{"title":"a"}`).want(201, "")

@@ -7,7 +7,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"math/rand/v2"
 	"net/http"
 	"reflect"
 	"strconv"
@@ -18,6 +17,7 @@ import (
 
 	"pgregory.net/rapid"
 
+	"todod/deploy/testseed"
 	"todod/fsm"
 	"todod/fsm/todo"
 	"todod/httpapi/api"
@@ -241,12 +241,13 @@ func TestStreamsHaveNoGapAndNoRepeat(t *testing.T) {
 	var mu sync.Mutex
 	ofList := map[string][]uint64{} // the revs of each list
 	lists := []string{"a", "b", "c"}
-	for range writers {
+	for writer := range uint64(writers) {
+		random := testseed.Rand(t, writer)
 		writing.Go(func() {
 			for range writes {
-				two := rand.Perm(len(lists))[:2]
-				cmd := todo.Command{Ops: []todo.Op{{Kind: todo.Add, List: lists[two[0]], Fields: todo.Fields{Title: strings.Repeat("x", rand.IntN(500)+1)}}}}
-				if rand.IntN(4) == 0 {
+				two := random.Perm(len(lists))[:2]
+				cmd := todo.Command{Ops: []todo.Op{{Kind: todo.Add, List: lists[two[0]], Fields: todo.Fields{Title: strings.Repeat("x", random.IntN(500)+1)}}}}
+				if random.IntN(4) == 0 {
 					cmd.Ops, cmd.Batch = append(cmd.Ops, todo.Op{Kind: todo.Add, List: lists[two[1]], Fields: todo.Fields{Title: "y"}}), true
 				}
 				res, err := w.node.Write(context.Background(), cmd, server.WriteOptions{})
@@ -269,10 +270,11 @@ func TestStreamsHaveNoGapAndNoRepeat(t *testing.T) {
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), 20*time.Second)
 	defer cancel()
-	for _, l := range tails {
+	for i, l := range tails {
+		random := testseed.Rand(t, uint64(writers+i))
 		reading.Go(func() {
 			for len(l.revs) == 0 || l.revs[len(l.revs)-1] < last {
-				if err := l.read(ctx, w.addr, rand.IntN(300)+1); err != nil && !errors.Is(err, io.ErrUnexpectedEOF) {
+				if err := l.read(ctx, w.addr, random.IntN(300)+1); err != nil && !errors.Is(err, io.ErrUnexpectedEOF) {
 					t.Errorf("%s, at %s after %d changes: %v", l.path, l.id, len(l.revs), err)
 					return
 				}
@@ -355,7 +357,7 @@ func drawItem(t *rapid.T) todo.Item {
 
 // The hand-written encoder of changes matches encoding/json.
 func TestChangeEncoderMatchesEncodingJSON(t *testing.T) {
-	rapid.Check(t, func(t *rapid.T) {
+	testseed.Check(t, func(t *rapid.T) {
 		c := fsm.Change{Rev: rapid.Uint64().Draw(t, "rev"), Time: rapid.Int64Range(0, 253402300799999).Draw(t, "time")}
 		want := api.Change{Rev: c.Rev, Time: time.UnixMilli(c.Time).UTC(), Items: []api.BatchChange{}}
 		for range rapid.IntRange(1, 4).Draw(t, "items") {

@@ -17,6 +17,7 @@ import (
 
 	"pgregory.net/rapid"
 
+	"todod/deploy/testseed"
 	"todod/fsm/todo"
 	"todod/httpapi/api"
 	"todod/httpapi/internal/wire"
@@ -25,7 +26,7 @@ import (
 
 // The hand-written encoder of entries matches encoding/json.
 func TestEntryEncoderMatchesEncodingJSON(t *testing.T) {
-	rapid.Check(t, func(t *rapid.T) {
+	testseed.Check(t, func(t *rapid.T) {
 		text := rapid.OneOf(rapid.String(), rapid.StringN(0, 20, -1), rapid.Custom(func(t *rapid.T) string {
 			return string(rapid.SliceOf(rapid.Byte()).Draw(t, "bytes"))
 		}), rapid.StringOf(rapid.SampledFrom([]rune("<>&\"\\\b\f\n\r\t\x00\x1f\x7f\u2028\u2029\ufffd é漢😀"))))
@@ -136,7 +137,7 @@ func drawMore(t *rapid.T) api.More {
 
 // The strict decoder accepts everything that encoding/json writes.
 func TestStrictDecoderReadsEncodingJSON(t *testing.T) {
-	rapid.Check(t, func(t *rapid.T) {
+	testseed.Check(t, func(t *rapid.T) {
 		e := api.NewEntry{Title: rapid.String().Draw(t, "title"), Date: rapid.String().Draw(t, "date"), Done: rapid.Bool().Draw(t, "done"), More: drawMore(t)}
 		body, err := json.MarshalIndent(e, "\r\n", "\t ")
 		if err != nil {

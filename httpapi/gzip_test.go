@@ -15,6 +15,7 @@ import (
 
 	"pgregory.net/rapid"
 
+	"todod/deploy/testseed"
 	"todod/fsm/todo"
 	"todod/httpapi/api"
 	"todod/server"
@@ -142,7 +143,7 @@ func TestAcceptEncoding(t *testing.T) {
 
 // The weights in Accept-Encoding decide, however the header is formatted.
 func TestAcceptEncodingByWeight(t *testing.T) {
-	rapid.Check(t, func(t *rapid.T) {
+	testseed.Check(t, func(t *rapid.T) {
 		weights := rapid.MapOfN(rapid.SampledFrom([]string{"gzip", "*", "identity", "br"}), rapid.IntRange(0, 1000), 0, 4).Draw(t, "weights")
 		space := rapid.StringMatching(`[ \t]{0,2}`)
 		var elements []string

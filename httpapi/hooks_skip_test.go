@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"todod/deploy/testseed"
 	"todod/server/reminders"
 )
 
@@ -109,7 +110,7 @@ func TestHookSendsTheShortFormAfterA413(t *testing.T) {
 // The receiver changes its answer at random times, and the leader changes. A receiver that drops repeated IDs gets the changes in
 // order, and a reset in each gap. If it recovers between refusing a reset and the change right after it, the reset follows.
 func TestNoGapWithoutAReset(t *testing.T) {
-	for seed := range uint64(4) {
+	for _, seed := range testseed.Cases(t, 4) {
 		withHooks(t, func(h *household) {
 			dice := rand.New(rand.NewPCG(seed, 0))
 			const changes = 30

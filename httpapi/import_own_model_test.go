@@ -12,6 +12,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"todod/deploy/testseed"
 )
 
 // This file compares imports of todod's own CSV with a model of their rule:
@@ -206,8 +208,8 @@ func TestOwnCSVFollowsItsModel(t *testing.T) {
 	}
 	home, away, verdicts := newWorld(t), newWorld(t), map[string]int{}
 	home.node.now = time.Now().UnixMilli()
-	for seed := range runs {
-		run := &modelRun{t: t, dice: rand.New(rand.NewPCG(uint64(seed), 1)), worlds: [3]*world{home, home, away}, verdicts: verdicts}
+	for _, seed := range testseed.Cases(t, runs) {
+		run := &modelRun{t: t, dice: rand.New(rand.NewPCG(seed, 1)), worlds: [3]*world{home, home, away}, verdicts: verdicts}
 		for i, name := range []string{"original", "copy", "away"} {
 			run.lists[i] = &modelToDo{list: fmt.Sprint(name, seed)}
 		}

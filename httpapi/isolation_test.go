@@ -15,10 +15,11 @@ import (
 	"testing"
 	"time"
 
+	"todod/deploy/testseed"
 	"todod/httpapi/api"
 )
 
-var isolationSeeds = flag.Uint64("isolation.seeds", 6, "how many histories TestAccountsAreIsolated tries")
+var isolationSeeds = flag.Int("isolation.seeds", 6, "how many histories TestAccountsAreIsolated tries")
 
 // Three accounts and their scoped tokens go through random shares, renames, deletions, reused names, moves, purges, restores and restarts.
 // No route, stream, page or delivery shows a to-do, its comments or its files to somebody without the right, or a purged one to a later guest.
@@ -28,8 +29,8 @@ var isolationSeeds = flag.Uint64("isolation.seeds", 6, "how many histories TestA
 // The requests come from the table of routes, so a new route is covered by its example. If that finds no to-dos, add a request to
 // furtherProbes.
 func TestAccountsAreIsolated(t *testing.T) {
-	for seed := range *isolationSeeds {
-		if seed > 0 && testing.Short() {
+	for i, seed := range testseed.Cases(t, *isolationSeeds) {
+		if i > 0 && testing.Short() {
 			break
 		}
 		t.Run(fmt.Sprint("seed", seed), func(t *testing.T) {

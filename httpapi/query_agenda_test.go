@@ -11,6 +11,7 @@ import (
 	"testing"
 	"time"
 
+	"todod/deploy/testseed"
 	"todod/fsm/todo"
 	"todod/httpapi/api"
 	"todod/server"
@@ -77,7 +78,7 @@ func TestAgendaMatchesScan(t *testing.T) {
 	cfg := Config{Insecure: true, Node: w.node, Now: func() time.Time { return now }}
 	fast, slow := New(cfg), New(cfg)
 	slow.agendas = nil
-	rng := rand.New(rand.NewPCG(7, 8))
+	rng := testseed.Rand(t, 8)
 	pick := func(of ...string) string { return of[rng.IntN(len(of))] }
 	add := func(list string, n int) {
 		cmd := todo.Command{Batch: true}

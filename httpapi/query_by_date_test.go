@@ -13,6 +13,7 @@ import (
 
 	"pgregory.net/rapid"
 
+	"todod/deploy/testseed"
 	"todod/fsm"
 	"todod/fsm/todo"
 	"todod/fsm/todo/due"
@@ -27,7 +28,7 @@ func TestDateIndexMatchesFullScan(t *testing.T) {
 	node := newTestNode(t)
 	s := New(Config{Insecure: true, Node: node, Now: func() time.Time { return filterNow }})
 	try := 0
-	rapid.Check(t, func(t *rapid.T) {
+	testseed.Check(t, func(t *rapid.T) {
 		try++
 		prefix := fmt.Sprintf("try-%d-", try)
 		cmd := todo.Command{Batch: true}

@@ -18,6 +18,7 @@ import (
 
 	"pgregory.net/rapid"
 
+	"todod/deploy/testseed"
 	"todod/fsm/todo"
 	"todod/httpapi/api"
 	"todod/server"
@@ -270,7 +271,7 @@ func TestPagingDuringWrites(t *testing.T) {
 		return res.Items[0].Entry
 	}
 	try := 0
-	rapid.Check(t, func(t *rapid.T) {
+	testseed.Check(t, func(t *rapid.T) {
 		try++
 		mine := fmt.Sprintf("try-%d-", try)
 		add := func(tag string) (string, todo.Entry) {

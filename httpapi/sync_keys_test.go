@@ -9,6 +9,7 @@ import (
 
 	"pgregory.net/rapid"
 
+	"todod/deploy/testseed"
 	"todod/httpapi/api"
 )
 
@@ -18,7 +19,7 @@ func TestSyncByKeysConverges(t *testing.T) {
 	w := newWorld(t)
 	c := w.goClient()
 	lists := 0
-	rapid.Check(t, func(rt *rapid.T) {
+	testseed.Check(t, func(rt *rapid.T) {
 		lists++
 		list, other := fmt.Sprint("list", lists), fmt.Sprint("other", lists)
 		w.add(list, "Without a key", "")

@@ -3,7 +3,6 @@ package httpapi
 import (
 	"fmt"
 	"maps"
-	"math/rand/v2"
 	"net/url"
 	"reflect"
 	"strings"
@@ -11,6 +10,7 @@ import (
 
 	"pgregory.net/rapid"
 
+	"todod/deploy/testseed"
 	"todod/httpapi/api"
 )
 
@@ -99,7 +99,7 @@ func TestSyncConverges(t *testing.T) {
 	w := newWorld(t)
 	c, _ := w.nodes(2)
 	n := 0
-	rapid.Check(t, func(rt *rapid.T) {
+	testseed.Check(t, func(rt *rapid.T) {
 		n++
 		bob := fmt.Sprint("bob", n)
 		mirror := listCopy{}
@@ -152,10 +152,11 @@ func TestSyncWhileOthersWrite(t *testing.T) {
 	c, _ := w.nodes(2)
 	done := make(chan struct{})
 	defer func() { <-done }() // the writer must not outlive a failed test
+	random := testseed.Rand(t, 0)
 	go func() {
 		defer close(done)
 		for i := range 300 {
-			switch id := uint64(rand.IntN(i+1) + 1); i % 3 {
+			switch id := uint64(random.IntN(i+1) + 1); i % 3 {
 			case 0, 1:
 				w.add("bob", strings.Repeat("x", i%7+1), "")
 			default:

@@ -3,11 +3,11 @@ package httpapi
 import (
 	"context"
 	"errors"
-	"math/rand/v2"
 	"net/http/httptest"
 	"testing"
 	"time"
 
+	"todod/deploy/testseed"
 	"todod/httpapi/api"
 )
 
@@ -37,6 +37,7 @@ func TestWatchFailsOver(t *testing.T) {
 	const changes = 200
 	written := make(chan struct{})
 	defer func() { <-written }() // the last event can arrive before the answer to its write
+	random := testseed.Rand(t, 0)
 	go func() {
 		defer close(written)
 		for i := range changes {
@@ -49,7 +50,7 @@ func TestWatchFailsOver(t *testing.T) {
 				return
 			}
 			if i%10 == 0 {
-				servers[rand.IntN(len(servers))].CloseClientConnections()
+				servers[random.IntN(len(servers))].CloseClientConnections()
 			}
 		}
 	}()

@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"todod/deploy/testseed"
 	"todod/fsm"
 	"todod/fsm/todo"
 	"todod/fsm/todo/propose"
@@ -89,7 +90,7 @@ func TestSkippedPlanChangesNothing(t *testing.T) {
 	}
 	defer r.Close()
 
-	rnd := rand.New(rand.NewPCG(1, 2))
+	rnd := testseed.Rand(t, 2)
 	skipped, planned := 0, 0
 	for range 3000 {
 		e := edits{req: &request{}}
@@ -128,7 +129,7 @@ func TestWrongGuessIsRefused(t *testing.T) {
 	}
 	defer r.Close()
 
-	rnd := rand.New(rand.NewPCG(3, 4))
+	rnd := testseed.Rand(t, 4)
 	wrong := 0
 	for range 3000 {
 		op := drawEdit(rnd, keys)

@@ -17,6 +17,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
+	"todod/deploy/testseed"
 	"todod/fsm"
 	"todod/server/datadir"
 	"todod/server/nodeerr"
@@ -145,7 +146,7 @@ func (s *sim) applied(id string) uint64 {
 // A node whose data diverged is found within two marks. It exits with 70, records the difference in its folder, and does not
 // start again. The other nodes keep running.
 func TestDivergedNodeIsFenced(t *testing.T) {
-	seed, runs := simSeed(t), uint64(15)
+	seed, runs := testseed.Get(t), uint64(15)
 	if testing.Short() { // the race detector takes six times as long
 		runs = 3
 	}

@@ -2,7 +2,6 @@ package server
 
 import (
 	"errors"
-	"math/rand/v2"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -10,6 +9,7 @@ import (
 	"github.com/hashicorp/raft"
 	bolt "go.etcd.io/bbolt"
 
+	"todod/deploy/testseed"
 	"todod/fsm"
 	"todod/server/datadir"
 	"todod/server/nodeerr"
@@ -104,7 +104,7 @@ func TestDamagedAppliedEntryIsDetected(t *testing.T) {
 		entry := raft.Log{Index: i, Term: 1, Type: raft.LogCommand, Data: fsm.EncodeLogEntry(fsm.EntryHeader{Time: int64(i), Term: 1}, nil)}
 		r.Apply(&entry)
 	}
-	if err := errors.Join(r.Close(), raftlogtest.FlipEntry(dir, rand.New(rand.NewPCG(1, 1)), func(i uint64) bool { return i == 3 })); err != nil {
+	if err := errors.Join(r.Close(), raftlogtest.FlipEntry(dir, testseed.Rand(t, 1), func(i uint64) bool { return i == 3 })); err != nil {
 		t.Fatal(err)
 	}
 	wantRefused(t, data, nodeerr.ExitUnknownEntry, "log entry 3")

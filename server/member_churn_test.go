@@ -12,6 +12,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"todod/deploy/testseed"
 	"todod/fsm"
 	"todod/server/internal/tick"
 	"todod/server/nodeerr"
@@ -19,14 +20,14 @@ import (
 
 // TestChurn changes the members at random with two operators at a time, while nodes crash and restart and links fail. In the
 // end the members have a working cluster, nothing is lost, and removed nodes know it. CHURN_RUNS sets the number of runs,
-// CHURN_SEED the first seed.
+// TESTSEED the first seed.
 func TestChurn(t *testing.T) {
 	slow(t)
 	usual := 4
 	if testing.Short() {
 		usual = 1
 	}
-	runs, seed := churnSetting(t, "CHURN_RUNS", usual), uint64(churnSetting(t, "CHURN_SEED", int(time.Now().UnixNano()%1e6)))
+	runs, seed := churnSetting(t, "CHURN_RUNS", usual), testseed.Get(t)
 	for run := range uint64(runs) {
 		t.Run(fmt.Sprint(seed+run), func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {

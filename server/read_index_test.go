@@ -10,6 +10,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"todod/deploy/testseed"
 	"todod/server/internal/tick"
 	"todod/server/nodeerr"
 )
@@ -96,7 +97,7 @@ func (w *readChecker) freeze(id string, way int) {
 func TestReadsAcrossElections(t *testing.T) {
 	for _, c := range []struct{ size, elections int }{{3, 130}, {5, 70}} {
 		t.Run(fmt.Sprint(c.size), func(t *testing.T) {
-			seed := simSeed(t)
+			seed := testseed.Get(t)
 			synctest.Test(t, func(t *testing.T) {
 				w := &readChecker{sim: newSim(t)}
 				w.startCluster(c.size)

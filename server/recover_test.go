@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
-	"math/rand/v2"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -18,6 +17,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"todod/deploy/need"
+	"todod/deploy/testseed"
 	"todod/fsm"
 	"todod/server/datadir"
 	"todod/server/nodeerr"
@@ -229,7 +229,7 @@ func skipEntries(t *testing.T, dir string) {
 func damageLog(t *testing.T, dir string) {
 	t.Helper()
 	replica, err := fsm.Inspect(dir)
-	if err := errors.Join(err, raftlogtest.FlipEntry(dir, rand.New(rand.NewPCG(1, 1)), func(i uint64) bool { return i > replica.Index })); err != nil {
+	if err := errors.Join(err, raftlogtest.FlipEntry(dir, testseed.Rand(t, 1), func(i uint64) bool { return i > replica.Index })); err != nil {
 		t.Fatal(err)
 	}
 }

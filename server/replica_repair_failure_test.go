@@ -1,11 +1,12 @@
 package server
 
 import (
-	"math/rand/v2"
 	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"todod/deploy/testseed"
 )
 
 // wantRefusal waits until a node's refusal of requests has all the texts.
@@ -24,7 +25,7 @@ func TestRepairWithoutAnyReplicaNamesRecover(t *testing.T) {
 		s := withTruncatedLogs(t, 3)
 		for _, id := range s.ids {
 			s.crash(id)
-			damage(t, rand.New(rand.NewPCG(1, 1)), 2, s.replicaPath(id))
+			damage(t, testseed.Rand(t, 1), 2, s.replicaPath(id))
 		}
 		for _, id := range s.ids {
 			s.mustStart(id, nil)
@@ -52,7 +53,7 @@ func TestRepairFromAnOldReplicaSlowsDown(t *testing.T) {
 		for _, id := range s.running() {
 			s.crash(id)
 		}
-		damage(t, rand.New(rand.NewPCG(1, 1)), 2, s.replicaPath(damaged))
+		damage(t, testseed.Rand(t, 1), 2, s.replicaPath(damaged))
 		s.mustStart(damaged, nil)
 		s.mustStart(behind, nil)
 

@@ -2,9 +2,10 @@ package server
 
 import (
 	"context"
-	"math/rand/v2"
 	"testing"
 	"testing/synctest"
+
+	"todod/deploy/testseed"
 )
 
 // A downloaded replica may hold entries that were committed in terms which the node has missed. It must know those terms before
@@ -14,7 +15,7 @@ func TestRepairLearnsTheTerm(t *testing.T) {
 		s := withTruncatedLogs(t, 3)
 		damaged, next := s.followers()[0], s.followers()[1]
 		s.crash(damaged)
-		damage(t, rand.New(rand.NewPCG(1, 1)), 2, s.replicaPath(damaged))
+		damage(t, testseed.Rand(t, 1), 2, s.replicaPath(damaged))
 		s.groupOf(next).startElection("forced by the test")
 		s.await("the next leader", func() bool { return s.leader() == s.node(next) })
 		term := s.groupOf(next).raft().CurrentTerm()

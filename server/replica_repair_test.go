@@ -11,6 +11,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"todod/deploy/testseed"
 	"todod/server/datadir"
 	"todod/server/nodeerr"
 )
@@ -72,7 +73,7 @@ func (s *sim) corruptTitles(id string) {
 func TestDamagedReplicaIsReplaced(t *testing.T) {
 	slow(t)
 	skipInShort(t)
-	seed := simSeed(t)
+	seed := testseed.Get(t)
 	for run := range uint64(30) {
 		synctest.Test(t, func(t *testing.T) {
 			r := rand.New(rand.NewPCG(seed+run, 3))
@@ -186,7 +187,7 @@ func TestRepairKeepsCommittedEntries(t *testing.T) {
 		s.addAtLeader(3)
 		s.crash(leader)
 		s.crash(holds)
-		damage(t, rand.New(rand.NewPCG(1, 1)), 2, s.replicaPath(holds))
+		damage(t, testseed.Rand(t, 1), 2, s.replicaPath(holds))
 		s.net.heal()
 		s.mustStart(holds, nil)
 		s.await("a leader", func() bool { return s.leader() != nil })
@@ -199,7 +200,7 @@ func TestDamagedSingleNodeRefusesToStart(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := withTruncatedLogs(t, 1)
 		s.crash("n1")
-		damage(t, rand.New(rand.NewPCG(1, 1)), 0, s.replicaPath("n1"))
+		damage(t, testseed.Rand(t, 1), 0, s.replicaPath("n1"))
 		before, err := os.ReadFile(s.replicaPath("n1"))
 		if err != nil {
 			t.Fatal(err)

@@ -16,6 +16,7 @@ import (
 
 	"github.com/cespare/xxhash/v2"
 
+	"todod/deploy/testseed"
 	"todod/fsm/boltfile"
 	"todod/fsm/todo"
 	"todod/server/internal/tick"
@@ -114,7 +115,7 @@ func (s *sim) overwriteRow(id string, old, planted storedRow) {
 // agrees with the others within two marks.
 func TestCorruptRowIsDetected(t *testing.T) {
 	slow(t)
-	seed := simSeed(t)
+	seed := testseed.Get(t)
 	tried := map[byte]int{}
 	runs := 25 // at least one for each table
 	if testing.Short() {

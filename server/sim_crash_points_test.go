@@ -13,6 +13,8 @@ import (
 	"sync/atomic"
 	"testing"
 	"time"
+
+	"todod/deploy/testseed"
 )
 
 // TestCrashPoints crashes a node after each durable write of an operation. A first run of a seeded story records the steps that
@@ -29,7 +31,7 @@ func TestCrashPoints(t *testing.T) {
 			most = 1
 		}
 	}
-	seed := simSeed(t)
+	seed := testseed.Get(t)
 	defer debug.SetGCPercent(debug.SetGCPercent(400))
 	began := time.Now()
 	var count crashCount

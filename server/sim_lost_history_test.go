@@ -12,6 +12,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
+	"todod/deploy/testseed"
 	"todod/fsm"
 	"todod/server/nodeerr"
 	"todod/server/offline"
@@ -22,7 +23,7 @@ import (
 func TestLostHistory(t *testing.T) {
 	for i, way := range lostHistoryWays {
 		t.Run(way, func(t *testing.T) {
-			(&scenario{seed: simSeed(t) + uint64(i), size: 3, lines: []string{"pass 50ms", "lost " + way}}).simulate(t)
+			(&scenario{seed: testseed.Get(t) + uint64(i), size: 3, lines: []string{"pass 50ms", "lost " + way}}).simulate(t)
 		})
 	}
 }

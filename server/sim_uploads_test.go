@@ -14,6 +14,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"todod/deploy/testseed"
 	"todod/fsm"
 	"todod/fsm/todo"
 	"todod/server/nodeerr"
@@ -242,7 +243,7 @@ var uploadFaults = map[string]func(u *uploadStory, at, name string, data []byte)
 // TestUploadsAreWhole puts each fault after each step of an upload, which the client then repeats at other nodes. Every node must have
 // each acknowledged file whole and once. After the sweep it must have no other chunk.
 func TestUploadsAreWhole(t *testing.T) {
-	seed := simSeed(t)
+	seed := testseed.Get(t)
 	story := func(name string, run func(u *uploadStory)) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()

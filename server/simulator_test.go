@@ -19,18 +19,19 @@ import (
 
 	"github.com/cockroachdb/datadriven"
 
+	"todod/deploy/testseed"
 	"todod/server/internal/tick"
 	"todod/server/jointoken"
 )
 
 // TestSimulator runs random stories with clusters of real nodes in virtual time: crashes, network faults, disk errors,
 // leadership transfers, changes of members and clocks, and snapshots that truncate the whole log, while clients add, put,
-// delete and read. SIM_RUNS sets the number of stories, SIM_TIME the time, SIM_SEED the first seed. A story that fails is
+// delete and read. SIM_RUNS sets the number of stories, SIM_TIME the time, TESTSEED the first seed. A story that fails is
 // printed and kept in testdata/stories, where TestStories runs it again. Runs are not exactly reproducible: the seed
 // determines the story but not who wins an election.
 func TestSimulator(t *testing.T) {
 	runs, until := simBudget(t)
-	seed := simSeed(t)
+	seed := testseed.Get(t)
 	defer debug.SetGCPercent(debug.SetGCPercent(400))
 	began := time.Now()
 	var finished, answered, next atomic.Int64

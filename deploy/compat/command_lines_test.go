@@ -3,12 +3,13 @@
 package compat_test
 
 import (
-	"math/rand/v2"
 	"os/exec"
 	"regexp"
 	"strings"
 	"sync"
 	"testing"
+
+	"todod/deploy/testseed"
 )
 
 // scriptLines is the number of generated command lines.
@@ -16,8 +17,8 @@ const scriptLines = 560
 
 // commandLines returns seeded lines of the kind that scripts have, both right and wrong. An underscore stands for a
 // space inside an argument, and the first word is the default list or a hyphen.
-func commandLines() []string {
-	random := rand.New(rand.NewPCG(1, 2))
+func commandLines(t *testing.T) []string {
+	random := testseed.Rand(t, 2)
 	pick := func(choices string) string {
 		all := strings.Split(choices, "|")
 		return all[random.IntN(len(all))]
@@ -90,7 +91,7 @@ func (s script) run(line string) outcome {
 // A line that works with release 0.5.0 has the same output today. One that fails keeps its exit code, unless it has a key.
 func TestScriptsDoTheSame(t *testing.T) {
 	t.Parallel()
-	lines, before, now := commandLines(), newScript(t, format5), newScript(t, current)
+	lines, before, now := commandLines(t), newScript(t, format5), newScript(t, current)
 	outcomes := make(chan outcome, len(lines))
 	var ahead sync.WaitGroup
 	t.Cleanup(ahead.Wait)

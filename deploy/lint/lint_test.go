@@ -123,6 +123,7 @@ var layers = map[string][]string{
 	"todod/deploy/chaos":         {"todod/cmd/localnode", "todod/cmd/chart", "todod/fsm", "todod/fsm/boltfile", "todod/server/raftlog", "todod/server/raftlog/raftlogtest", "todod/httpapi/api", "todod/deploy/chaos/cable", "todod/deploy/chaos/history"},
 	"todod/deploy/chaos/cable":   {},
 	"todod/deploy/need":          {},
+	"todod/deploy/testseed":      {},
 	"todod/deploy/chaos/history": {},
 }
 

@@ -11,6 +11,7 @@ package main
 
 import (
 	"bytes"
+	"cmp"
 	"errors"
 	"flag"
 	"fmt"
@@ -28,6 +29,15 @@ import (
 
 // checker is a test that looks for bugs of any kind.
 type checker struct{ pkg, test string }
+
+// seed returns the checker's TESTSEED. Unless the caller has set one, each run draws a fresh seed.
+func (c checker) seed() string {
+	usual := "0"
+	if c == ways { // a run tries few to-dos, and its bugs were chosen for those of seed 1
+		usual = "1"
+	}
+	return cmp.Or(os.Getenv("TESTSEED"), usual)
+}
 
 var (
 	simulator = checker{"./server", "TestSimulator"}
@@ -246,7 +256,7 @@ func (t tree) check(by checker, budget time.Duration) (found string, took time.D
 	for err == nil && time.Since(began) < budget { // the simulator uses the full budget; other tests are repeated
 		cmd := t.command(binary, "-test.run", "^"+by.test+"$", "-test.timeout", (2*budget + time.Minute).String())
 		cmd.Dir = filepath.Join(t.dir, by.pkg)
-		cmd.Env = append(cmd.Env, "SIM_TIME="+budget.String(), "HOUSEHOLD_STORIES=1", "CHAOS_PLANTED=1")
+		cmd.Env = append(cmd.Env, "SIM_TIME="+budget.String(), "HOUSEHOLD_STORIES=1", "CHAOS_PLANTED=1", "TESTSEED="+by.seed())
 		said, err = cmd.CombinedOutput()
 	}
 	took = time.Since(began)
@@ -270,8 +280,8 @@ func (t tree) check(by checker, budget time.Duration) (found string, took time.D
 
 var (
 	complaint = regexp.MustCompile(`(?m)^ +\w+_test\.go:\d+: (.+)$`)
-	seedLine  = regexp.MustCompile(`\w+_SEED=\d+`)
-	noise     = regexp.MustCompile(`^SIM_SEED=|^TODOD_POWER_SEED=|^what happened|stories in `)
+	seedLine  = regexp.MustCompile(`TESTSEED=\d+`)
+	noise     = regexp.MustCompile(`^repeat with |^what happened|stories in `)
 )
 
 // finding returns the first failure message in a checker's output.

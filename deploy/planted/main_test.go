@@ -130,7 +130,7 @@ func TestStalePatchError(t *testing.T) {
 
 func TestFinding(t *testing.T) {
 	for said, want := range map[string]string{
-		"    seed_test.go:21: SIM_SEED=7\n    simchecks_test.go:9: bob lost 3, which was acknowledged\n": "bob lost 3, which was acknowledged",
+		"    seed_test.go:21: repeat with TESTSEED=7\n    simchecks_test.go:9: bob lost 3, which was acknowledged\n": "bob lost 3, which was acknowledged",
 		"panic: log not found\n\ngoroutine 1": "panic: log not found",
 		"FAIL\n":                              "it failed",
 	} {

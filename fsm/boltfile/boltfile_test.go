@@ -13,6 +13,8 @@ import (
 	"testing"
 
 	bolt "go.etcd.io/bbolt"
+
+	"todod/deploy/testseed"
 )
 
 // errSum reports a row with a wrong checksum or in an unknown bucket.
@@ -117,7 +119,7 @@ func change(tx *bolt.Tx, r *rand.Rand, round int, want map[string]string) error 
 
 // Walk finds the same rows as bolt after each transaction, even while later ones are written.
 func TestWalkFindsAll(t *testing.T) {
-	r := rand.New(rand.NewPCG(1, 2))
+	r := testseed.Rand(t, 2)
 	transactions := 300
 	if testing.Short() {
 		transactions = 50
@@ -142,7 +144,7 @@ func TestWalkFindsAll(t *testing.T) {
 // A flipped bit is detected, unless it is in a page that the newest transaction does not use. If it is in a meta page,
 // Walk uses the other meta page.
 func TestFlippedBits(t *testing.T) {
-	r := rand.New(rand.NewPCG(3, 4))
+	r := testseed.Rand(t, 4)
 	var states []map[string]string // after each transaction
 	file, want := buildFile(t, r, 60, func(_ *bolt.Tx, _ string, want map[string]string) { states = append(states, maps.Clone(want)) })
 	earlier := func(found map[string]string) bool {
@@ -190,7 +192,7 @@ func TestFlippedBits(t *testing.T) {
 
 // An element count flipped to zero is detected, both in a page and in an inline bucket.
 func TestZeroElementCountIsDetected(t *testing.T) {
-	file, _ := buildFile(t, rand.New(rand.NewPCG(7, 8)), 60, nil)
+	file, _ := buildFile(t, testseed.Rand(t, 8), 60, nil)
 	m, _, err := newest(bytes.NewReader(file), 0)
 	if err != nil {
 		t.Fatal(err)

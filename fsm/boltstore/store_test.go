@@ -4,11 +4,12 @@ import (
 	"encoding/binary"
 	"errors"
 	"fmt"
-	"math/rand/v2"
 	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
+
+	"todod/deploy/testseed"
 )
 
 type testMeta struct{ Head }
@@ -59,7 +60,7 @@ func change(t *testing.T, s *Store, m *testMeta, f func()) {
 // Scans in both directions see the newest rows, whether they are in the file, being flushed, or in memory.
 func TestScans(t *testing.T) {
 	s, m := newStore(t)
-	r := rand.New(rand.NewPCG(1, 2))
+	r := testseed.Rand(t, 2)
 	model := map[string]string{}
 	write := func() {
 		change(t, s, m, func() {

@@ -5,6 +5,8 @@ import (
 	"testing"
 
 	"pgregory.net/rapid"
+
+	"todod/deploy/testseed"
 )
 
 // inOrder returns the IDs of a list in its manual order.
@@ -55,7 +57,7 @@ func drawWhere(t *rapid.T, ids []uint64, self uint64) Where {
 
 // Entries stay in the order of a model, in commands of one operation and in batches.
 func TestOrder(t *testing.T) {
-	rapid.Check(t, func(t *rapid.T) {
+	testseed.Check(t, func(t *rapid.T) {
 		m, ids := newMemory(), []uint64(nil)
 		for range rapid.IntRange(1, 30).Draw(t, "commands") {
 			var ops []Op

@@ -4,11 +4,11 @@ import (
 	"fmt"
 	"maps"
 	"math/rand/v2"
-	"os"
 	"slices"
-	"strconv"
 	"strings"
 	"testing"
+
+	"todod/deploy/testseed"
 )
 
 // chores are the to-dos of a tickStory, by their ID. Those that repeat do so weekly, and are postponed only within their week.
@@ -137,7 +137,7 @@ func (s *tickStory) deliver() {
 
 // A tick that waited acts on the occurrence that its maker saw, or on nothing: see deploy/docs/offline.md.
 func TestLateTicksMatchModel(t *testing.T) {
-	seed, _ := strconv.ParseUint(os.Getenv("TESTSEED"), 10, 64) // 0 if it is not set
+	seed := testseed.Get(t)
 	var adds []Op
 	for _, c := range chores[1:] {
 		op := add("home", c.title, "")

@@ -12,6 +12,7 @@ import (
 	"pgregory.net/rapid"
 
 	"todod/deploy/need"
+	"todod/deploy/testseed"
 )
 
 func TestCSVRoundTrip(t *testing.T) {
@@ -22,7 +23,7 @@ func TestCSVRoundTrip(t *testing.T) {
 
 // No exported cell begins like a formula, and an import removes only the guard.
 func TestCSVEscapesFormulas(t *testing.T) {
-	rapid.Check(t, func(rt *rapid.T) {
+	testseed.Check(t, func(rt *rapid.T) {
 		entries := genList().Draw(rt, "entries")
 		file := encode(t, Find(CSV), entries)
 		r := csv.NewReader(strings.NewReader(strings.TrimPrefix(file, byteOrderMark)))
@@ -48,7 +49,7 @@ func TestCSVEscapesFormulas(t *testing.T) {
 // csvReader agrees with encoding/csv on valid input.
 func TestCSVReaderMatchesEncodingCSV(t *testing.T) {
 	cell := rapid.OneOf(rapid.SampledFrom([]string{"", "a", "a,b", "say \"hi\"", "two\nlines", " ", "é", ";"}), rapid.StringMatching(`[a-z"\n ,]{0,6}`))
-	rapid.Check(t, func(rt *rapid.T) {
+	testseed.Check(t, func(rt *rapid.T) {
 		want := rapid.SliceOfN(rapid.SliceOfN(cell, 2, 4), 1, 5).Draw(rt, "records")
 		var file strings.Builder
 		w := csv.NewWriter(&file)

@@ -13,6 +13,8 @@ import (
 	"unicode"
 
 	"pgregory.net/rapid"
+
+	"todod/deploy/testseed"
 )
 
 // hardTexts biases the property tests towards texts that are hard to encode.
@@ -161,7 +163,7 @@ func read(t testing.TB, f *Format, r io.Reader) (entries []*Entry, faults []*Fau
 
 // roundTrip checks that entries survive encoding and decoding. keep reduces an entry to the fields that the format preserves.
 func roundTrip(t *testing.T, f *Format, keep func(e *Entry), prepare ...func(e *Entry)) {
-	rapid.Check(t, func(rt *rapid.T) {
+	testseed.Check(t, func(rt *rapid.T) {
 		entries := genList().Draw(rt, "entries")
 		for _, do := range prepare {
 			for _, e := range entries {

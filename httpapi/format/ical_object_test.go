@@ -10,6 +10,8 @@ import (
 	"time"
 
 	"pgregory.net/rapid"
+
+	"todod/deploy/testseed"
 )
 
 // stored returns a to-do as a list has it after a client stored it.
@@ -132,7 +134,7 @@ func TestObjectWriteBackChangesNothing(t *testing.T) {
 	}
 	lines = append(lines, "PRIORITY:0", "PRIORITY:11", "PERCENT-COMPLETE:100", "STATUS:COMPLETED", "DUE:nonsense", "RRULE:FREQ=DAILY;COUNT=3", "RRULE:FREQ=WEEKLY;UNTIL=20270401T000000Z", "DTSTART:20261231T235959",
 		"DUE:20270101", "DURATION:P1D", "CATEGORIES:", "CATEGORIES:a,b,,#c", "SUMMARY: ", "SUMMARY;LANGUAGE=de:Zahnarzt", "RELATED-TO;RELTYPE=CHILD:x", "RELATED-TO:", "X-TODOD-START:2020-01-01", "COMPLETED:20270101T000000Z")
-	rapid.Check(t, func(rt *rapid.T) {
+	testseed.Check(t, func(rt *rapid.T) {
 		some := append(rapid.SliceOfN(rapid.SampledFrom(lines), 0, 8).Draw(rt, "lines"), rapid.SliceOfN(rapid.SampledFrom(alarms), 0, 3).Draw(rt, "alarms")...)
 		text := "BEGIN:VCALENDAR\r\nVERSION:2.0\r\nBEGIN:VTODO\r\nUID:u\r\n" + strings.Join(append(some, "END:VTODO", "END:VCALENDAR"), "\r\n") + "\r\n"
 		o, err := ReadObject([]byte(text))

@@ -7,6 +7,8 @@ import (
 	"unicode/utf8"
 
 	"pgregory.net/rapid"
+
+	"todod/deploy/testseed"
 )
 
 func TestICalRoundTrip(t *testing.T) {
@@ -25,7 +27,7 @@ func TestICalRoundTrip(t *testing.T) {
 
 // Lines have at most 75 octets and end with CRLF; no character is cut.
 func TestICalFolds(t *testing.T) {
-	rapid.Check(t, func(rt *rapid.T) {
+	testseed.Check(t, func(rt *rapid.T) {
 		file := encode(t, Find(ICal), genList().Draw(rt, "entries"))
 		lines := strings.Split(file, "\r\n")
 		for _, line := range lines[:len(lines)-1] {

@@ -11,6 +11,8 @@ import (
 	"golang.org/x/text/encoding/charmap"
 	"golang.org/x/text/encoding/unicode"
 	"pgregory.net/rapid"
+
+	"todod/deploy/testseed"
 )
 
 // sheet simulates how Excel, in one locale, rewrites a table that it opens and saves.
@@ -55,7 +57,7 @@ func TestCSVThroughASpreadsheet(t *testing.T) {
 	texts := rapid.SampledFrom([]string{"Dentist", "1/2", "1/2 lb butter", "007", "Jan 5", "3 January", "true", "Vrai", "=1+1", "-5", "+49 30 1234", "'tis", "12:30", "1 000", "3.10", "a,b;c", `"quoted"`, "Müll", "5"})
 	for name, s := range sheets {
 		t.Run(name, func(t *testing.T) {
-			rapid.Check(t, func(rt *rapid.T) {
+			testseed.Check(t, func(rt *rapid.T) {
 				var entries []*Entry
 				for i := range rapid.IntRange(1, 4).Draw(rt, "entries") {
 					e := &Entry{}

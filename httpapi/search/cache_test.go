@@ -12,6 +12,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
+	"todod/deploy/testseed"
 	"todod/fsm"
 	"todod/fsm/todo"
 	"todod/httpapi/internal/listindex"
@@ -173,7 +174,7 @@ func wantCurrentBlocks(t *testing.T, v *fsm.View, cache *Cache, name string) {
 // A search with a cache gives the hits of a scan, in the same order, while the lists change in random ways. One cache holds only a
 // part of the lists, one serves a follower that catches up by snapshots, and old views use the same caches.
 func TestCacheEqualsScan(t *testing.T) {
-	leader, follower, r := newStore(t), newStore(t), rand.New(rand.NewPCG(1, 2))
+	leader, follower, r := newStore(t), newStore(t), testseed.Rand(t, 2)
 	whole, small, behind := &Cache{}, &Cache{limit: 150_000}, &Cache{}
 	leader.addRandom(r, "a", 400)
 	leader.addRandom(r, "b", 300)

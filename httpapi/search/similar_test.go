@@ -8,6 +8,7 @@ import (
 
 	"pgregory.net/rapid"
 
+	"todod/deploy/testseed"
 	"todod/fsm/todo/fold"
 )
 
@@ -15,7 +16,7 @@ import (
 func TestGuessSeesTheWordsOfEachWord(t *testing.T) {
 	pieces := rapid.SampledFrom([]string{"a", "b", "ab", "ba", "ж", "жa", "日", "1", "ा", " ", "-", "…", "\xff", strings.Repeat("жa", 21)})
 	text := rapid.Map(rapid.SliceOf(pieces), func(all []string) string { return strings.Join(all, "") })
-	rapid.Check(t, func(t *rapid.T) {
+	testseed.Check(t, func(t *rapid.T) {
 		folded := fold.Append(nil, text.Draw(t, "text"))
 		first := rapid.SampledFrom([]string{"a", "ж"}).Draw(t, "first letter")
 		term := fold.Words(first + text.Draw(t, "rest of the term"))[0]

@@ -5,11 +5,11 @@ import (
 	"errors"
 	"fmt"
 	"hash/crc32"
-	"math/rand/v2"
 	"os"
 	"slices"
 	"testing"
 
+	"todod/deploy/testseed"
 	"todod/fsm"
 	"todod/server/nodeerr"
 )
@@ -112,7 +112,7 @@ func TestFlippedBitInHardState(t *testing.T) {
 			t.Errorf("of %s, which the file has %d times, %d flipped bits were found", key, copies, refused-before)
 		}
 	}
-	r := rand.New(rand.NewPCG(1, 2))
+	r := testseed.Rand(t, 2)
 	for range 500 { // anywhere; every third flip is in a page header
 		at := r.IntN(len(whole))
 		if r.IntN(3) == 0 {

@@ -3,7 +3,6 @@ package raftlog
 import (
 	"encoding/binary"
 	"errors"
-	"math/rand/v2"
 	"os"
 	"path/filepath"
 	"strings"
@@ -12,6 +11,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
+	"todod/deploy/testseed"
 	"todod/fsm"
 	"todod/server/datadir"
 )
@@ -151,7 +151,7 @@ func TestEndOfLog(t *testing.T) {
 
 // Open finds no damage after any sequence of operations.
 func TestUndamagedLogOpens(t *testing.T) {
-	r := rand.New(rand.NewPCG(1, 1))
+	r := testseed.Rand(t, 1)
 	dir := t.TempDir()
 	first, last := uint64(1), uint64(0)
 	for range 40 {

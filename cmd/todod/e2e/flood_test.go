@@ -14,6 +14,8 @@ import (
 	"syscall"
 	"testing"
 	"time"
+
+	"todod/deploy/testseed"
 )
 
 // resourceUsage is the resource usage of a process. It must return to normal after a flood.
@@ -187,7 +189,7 @@ func TestE2EFloodOfThePeerPort(t *testing.T) {
 	l.waitAcks(20)
 	before := n.usage()
 	noise := make([]byte, 4096)
-	rand.NewChaCha8([32]byte{2}).Read(noise)
+	rand.NewChaCha8([32]byte{byte(testseed.Get(t) + 1)}).Read(noise)
 	says := []string{"", begin[:1], begin[:len(begin)/2], begin, begin + string(noise), begin + strings.Repeat("\xff", 4096),
 		begin + strings.Repeat("\x00", 4096), strings.Repeat("\xff", 64), "GET / HTTP/1.1\r\n\r\n", string(noise)}
 	conns := openStalledConns(t, n.Raft, many, func(i int) string { return says[i%len(says)] })

@@ -17,6 +17,7 @@ import (
 	"strings"
 	"testing"
 
+	"todod/deploy/testseed"
 	"todod/httpapi/api"
 )
 
@@ -72,7 +73,7 @@ var quickFaults = map[int][]fault{
 func TestE2EFollowTheAdvice(t *testing.T) {
 	slow(t)
 	skipInShortRace(t)
-	random := diskRandom(t)
+	random := testseed.Rand(t, 0)
 	runs, _ := strconv.Atoi(os.Getenv("DAMAGE_RUNS"))
 	for _, size := range []int{1, 3} {
 		t.Run(fmt.Sprint(size, " nodes"), func(t *testing.T) {

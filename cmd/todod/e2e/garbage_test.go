@@ -12,6 +12,8 @@ import (
 	"sync"
 	"testing"
 	"time"
+
+	"todod/deploy/testseed"
 )
 
 // A node that receives garbage on its peer port keeps serving clients and closes silent connections.
@@ -19,7 +21,7 @@ func TestE2EGarbageOnThePeerPort(t *testing.T) {
 	t.Parallel()
 	g, cable := newCabledGroup(t, 2)
 	n := g.nodes[0]
-	random := rand.NewChaCha8([32]byte{1})
+	random := rand.NewChaCha8([32]byte{byte(testseed.Get(t))})
 	noise := make([]byte, 64<<10)
 	random.Read(noise)
 

@@ -16,6 +16,7 @@ import (
 	"github.com/anishathalye/porcupine"
 
 	"todod/deploy/chaos/history"
+	"todod/deploy/testseed"
 	"todod/httpapi/api"
 )
 
@@ -147,8 +148,9 @@ func linearRound(t *testing.T, g *group, round int, regs, adds *history.History)
 	var wg sync.WaitGroup
 	defer func() { stop(); wg.Wait() }() // the workers must not outlive a failed test
 	var done atomic.Int64
+	seed := testseed.Get(t) - 1 + uint64(round)
 	for i := range workers {
-		w := &worker{t, g.nodes, rand.New(rand.NewPCG(uint64(round), uint64(i)))}
+		w := &worker{t, g.nodes, rand.New(rand.NewPCG(seed, uint64(i)))}
 		wg.Go(func() {
 			etags := make([]string, len(paths))
 			for op := 0; ctx.Err() == nil; op++ {

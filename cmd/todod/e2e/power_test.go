@@ -18,6 +18,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
+	"todod/deploy/testseed"
 	"todod/httpapi/api"
 	"todod/server/raftlog/segment"
 )
@@ -33,26 +34,13 @@ func powerCycles(t *testing.T) int {
 	return rounds(12, 6)
 }
 
-// diskRandom returns the source of a test's disk faults. TODOD_POWER_SEED repeats them.
-func diskRandom(t *testing.T) *rand.Rand {
-	t.Helper()
-	seed := uint64(time.Now().UnixNano())
-	if text := os.Getenv("TODOD_POWER_SEED"); text != "" {
-		n, err := strconv.ParseUint(text, 10, 64)
-		must(t, err)
-		seed = n
-	}
-	t.Logf("TODOD_POWER_SEED=%d", seed)
-	return rand.New(rand.NewPCG(seed, 0))
-}
-
 // One node or all nodes lose power at random: during writes, startup, cluster creation, a join, a snapshot, a restore or an upload.
 // Unsynced data is partly lost. Every node must restart, and no acknowledged write may be lost.
 func TestE2EPowerLoss(t *testing.T) {
 	slow(t)
 	skipInShortRace(t)
 	const life = 20 // power cycles per cluster
-	random := diskRandom(t)
+	random := testseed.Rand(t, 0)
 	t.Run("all unsynced data is lost", func(t *testing.T) { harshPowerLosses(t, random) })
 	for left := powerCycles(t); left > 0 && !t.Failed(); left -= life {
 		t.Run("group", func(t *testing.T) { powerLosses(t, random, min(left, life)) })

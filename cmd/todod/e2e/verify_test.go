@@ -8,6 +8,8 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"todod/deploy/testseed"
 )
 
 // flipBits flips random bits in a bolt file, after its meta pages. Half of them are at the start of a page.
@@ -62,7 +64,7 @@ func TestE2EVerifyFolder(t *testing.T) {
 			t.Errorf("%s was changed", name)
 		}
 	}
-	r := rand.New(rand.NewPCG(1, 2))
+	r := testseed.Rand(t, 2)
 	flipBits(t, r, filepath.Join(folder, "replica.db"), 200)
 	verify(74, "replica is damaged")
 	copyFolder(t, whole, folder)

@@ -13,6 +13,7 @@ import (
 	"testing"
 	"time"
 
+	"todod/deploy/testseed"
 	"todod/fsm/todo"
 	"todod/fsm/todo/due"
 	"todod/httpapi/api"
@@ -67,15 +68,15 @@ var releasedDifferences = []struct{ ways, postponed, regular string }{
 
 // A change by any way in changes only what was meant. Each way is tried on generated to-dos, in a private list and in one
 // that is shared with a person in another time zone.
-// WAYS_SEED chooses other to-dos, and WAYS_ROUNDS more of them.
+// TESTSEED chooses other to-dos, and WAYS_ROUNDS more of them.
 func TestE2EWays(t *testing.T) {
 	slow(t)
 	skipInShortRace(t)
 	t.Parallel()
 	ann, bob := newWayUsers(t)
-	first := numberFrom(t, "WAYS_SEED", 1)
+	first := testseed.Get(t)
 	for round := range numberFrom(t, "WAYS_ROUNDS", 1) {
-		seed := first + round
+		seed := first + uint64(round)
 		create := func(name string, kind toDoKind, user *wayUser) *subject {
 			list := fmt.Sprint("seed", seed, "-", strings.ReplaceAll(name, " ", "-"), "-", user.name)
 			return ann.create(list, drawToDo(list, kind), user)

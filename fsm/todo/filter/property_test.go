@@ -16,6 +16,7 @@ import (
 
 	"pgregory.net/rapid"
 
+	"todod/deploy/testseed"
 	"todod/fsm/todo"
 	"todod/fsm/todo/due"
 )
@@ -80,7 +81,7 @@ func drawContext(t *rapid.T) Context {
 
 // A filter and its canonical spelling are equal, and operators obey Boolean logic.
 func TestCanonicalFormAndBooleanLogic(t *testing.T) {
-	rapid.Check(t, func(t *rapid.T) {
+	testseed.Check(t, func(t *rapid.T) {
 		parse := func(text string) *Expr {
 			e, err := Parse(text)
 			if err != nil {
@@ -174,7 +175,7 @@ func value(s *Sorter, f field, e *todo.Entry) []string {
 
 // The order of the keys is the order of the entries.
 func TestSortKeysMatchEntryOrder(t *testing.T) {
-	rapid.Check(t, func(t *rapid.T) {
+	testseed.Check(t, func(t *rapid.T) {
 		names := rapid.SliceOfNDistinct(rapid.SampledFrom([]string{"id", "due", "date", "priority", "title", "created", "updated", "completed", "order"}), 1, 4,
 			func(s string) string { return s }).Draw(t, "names")
 		for i := range names {

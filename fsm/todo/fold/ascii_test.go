@@ -1,14 +1,15 @@
 package fold
 
 import (
-	"math/rand/v2"
 	"testing"
 	"unicode"
+
+	"todod/deploy/testseed"
 )
 
 // Append agrees with its slow path, which has no case for ASCII, wherever a character stands among eight bytes.
 func TestAppendAgreesWithSlowPath(t *testing.T) {
-	r := rand.New(rand.NewPCG(1, 2))
+	r := testseed.Rand(t, 2)
 	others := []rune("ÄéßŁ’ﬁ日\u0301")
 	for range 20_000 {
 		text := make([]rune, r.IntN(40))

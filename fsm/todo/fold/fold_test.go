@@ -7,6 +7,8 @@ import (
 
 	"golang.org/x/text/unicode/norm"
 	"pgregory.net/rapid"
+
+	"todod/deploy/testseed"
 )
 
 func TestFold(t *testing.T) {
@@ -40,7 +42,7 @@ func TestFold(t *testing.T) {
 
 // All Unicode forms of a text fold to the same result, and folding is idempotent.
 func TestFoldIsIdempotent(t *testing.T) {
-	rapid.Check(t, func(t *rapid.T) {
+	testseed.Check(t, func(t *rapid.T) {
 		s := rapid.String().Draw(t, "text")
 		f := String(s)
 		for _, again := range []string{f, norm.NFC.String(s), norm.NFD.String(s), norm.NFKC.String(s)} {

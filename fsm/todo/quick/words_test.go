@@ -7,6 +7,7 @@ import (
 
 	"pgregory.net/rapid"
 
+	"todod/deploy/testseed"
 	"todod/fsm/todo/recur"
 )
 
@@ -52,7 +53,7 @@ func TestWords(t *testing.T) {
 func TestWordsRoundTrip(t *testing.T) {
 	weekday := rapid.SampledFrom([]string{"monday", "tue", "Wednesday", "thu", "friday", "sat", "sunday"})
 	place := rapid.SampledFrom([]string{"1st", "2nd", "3rd", "4th", "last", "first"})
-	rapid.Check(t, func(t *rapid.T) {
+	testseed.Check(t, func(t *rapid.T) {
 		n := rapid.IntRange(1, 12).Draw(t, "interval")
 		day := nth(rapid.IntRange(1, 31).Draw(t, "day"))
 		text := fmt.Sprintf("every %d ", n) + rapid.SampledFrom([]string{

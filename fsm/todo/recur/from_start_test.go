@@ -1,11 +1,11 @@
 package recur
 
 import (
-	"math/rand/v2"
 	"slices"
 	"testing"
 	"time"
 
+	"todod/deploy/testseed"
 	"todod/fsm/todo"
 )
 
@@ -21,7 +21,7 @@ func TestRuleOfStart(t *testing.T) {
 		}
 		return all
 	}
-	r, found := rand.New(rand.NewPCG(1, 1)), 0
+	r, found := testseed.Rand(t, 1), 0
 	for range 5000 {
 		date := time.Date(2031, 12, r.IntN(500), 0, 0, 0, 0, time.UTC)
 		m := todo.More{Start: date.AddDate(0, 0, -1-r.IntN(1+r.IntN(40))).Format(time.DateOnly),

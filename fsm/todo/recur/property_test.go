@@ -8,6 +8,7 @@ import (
 
 	"pgregory.net/rapid"
 
+	"todod/deploy/testseed"
 	"todod/fsm/todo"
 )
 
@@ -59,7 +60,7 @@ func dates(t *rapid.T, name string) time.Time {
 // The next date is a later match of the rule, and the first one unless the rule has INTERVAL or BYSETPOS. Starting from
 // a skipped day leads to the same date.
 func TestNextIsTheFirstMatch(t *testing.T) {
-	rapid.Check(t, func(t *rapid.T) {
+	testseed.Check(t, func(t *rapid.T) {
 		r, err := Parse(rules(t))
 		if err != nil {
 			t.SkipNow() // it never matches
@@ -90,7 +91,7 @@ func TestNextIsTheFirstMatch(t *testing.T) {
 
 // Next is monotonic in the start date, provided that the rule derives no parts from that date and has no INTERVAL.
 func TestNextIsMonotone(t *testing.T) {
-	rapid.Check(t, func(t *rapid.T) {
+	testseed.Check(t, func(t *rapid.T) {
 		r, err := Parse(rules(t))
 		if err != nil {
 			t.SkipNow()
@@ -111,7 +112,7 @@ func TestNextIsMonotone(t *testing.T) {
 
 // A rule with COUNT has exactly that many occurrences.
 func TestCountIsExact(t *testing.T) {
-	rapid.Check(t, func(t *rapid.T) {
+	testseed.Check(t, func(t *rapid.T) {
 		count := rapid.IntRange(1, 20).Draw(t, "count")
 		every := rapid.SampledFrom(freqNames[:3]).Draw(t, "freq")
 		e := repeating(dates(t, "start").Format(time.DateOnly), fmt.Sprintf("FREQ=%s;COUNT=%d", every, count))

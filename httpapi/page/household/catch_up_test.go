@@ -2,9 +2,10 @@ package household_test
 
 import (
 	"fmt"
-	"math/rand/v2"
 	"slices"
 	"testing"
+
+	"todod/deploy/testseed"
 )
 
 // Eve adds and ticks offline. At her next start the link is cut, or the app is closed, after each number of requests in turn.
@@ -14,7 +15,7 @@ func TestInterruptedCatchUp(t *testing.T) {
 	for name, closes := range map[string]bool{"the link is cut": false, "the app is closed": true} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			s := &story{t: t, programs: programs, dir: t.TempDir(), rand: rand.New(rand.NewPCG(1, 0))}
+			s := &story{t: t, programs: programs, dir: t.TempDir(), rand: testseed.Rand(t, 0)}
 			s.moveIn()
 			eve := s.people[1]
 			s.do(eve, "putOnList", object{"name": s.unique("Item")})

@@ -1,7 +1,7 @@
 // Package household_test runs the page's own queue and merge code against a real node. Three people share chores and a shopping list.
 // They go offline, travel and close the app, while the test clock passes midnights and a clock change. `make household` runs it.
 //
-// A seed decides the story. HOUSEHOLD_SEED=n repeats one, and HOUSEHOLD_STORIES=n sets how many seeds follow it.
+// A seed decides the story. TESTSEED=n repeats one, and HOUSEHOLD_STORIES=n sets how many seeds follow it.
 package household_test
 
 import (
@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"todod/cmd/localnode"
+	"todod/deploy/testseed"
 )
 
 const (
@@ -46,7 +47,7 @@ type story struct {
 // Each time on a screen is the instant at which its reminder is planned.
 func TestHousehold(t *testing.T) {
 	programs := build(t)
-	first := number("HOUSEHOLD_SEED", 1+rand.Uint64N(1e9))
+	first := testseed.Get(t)
 	for i := range number("HOUSEHOLD_STORIES", 4) {
 		t.Run(fmt.Sprint("seed ", first+i), func(t *testing.T) {
 			t.Parallel()

@@ -16,7 +16,7 @@ interface Item {
 const ids = (items: Item[] = []) => items.map(({ id }) => id).sort((a, b) => a - b);
 
 test("the groups match the array after any change", () => {
-  let seed = 7;
+  let seed = 6 + Number(process.env.TESTSEED);
   const random = (n: number) => (seed = (seed * 48271) % 2147483647) % n;
   const keys = ["", "a", "b", "c"];
   const group = grouper((item: Item) => item.key);

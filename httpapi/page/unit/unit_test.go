@@ -2,6 +2,8 @@
 package unit_test
 
 import (
+	"fmt"
+	"os"
 	"os/exec"
 	"path/filepath"
 	"testing"
@@ -9,6 +11,7 @@ import (
 	"github.com/evanw/esbuild/pkg/api"
 
 	"todod/deploy/need"
+	"todod/deploy/testseed"
 	"todod/httpapi/page/internal/texts"
 )
 
@@ -18,6 +21,7 @@ func TestModules(t *testing.T) {
 	if err != nil || len(files) == 0 {
 		t.Fatalf("found no tests: %v", err)
 	}
+	env := append(os.Environ(), fmt.Sprint("TESTSEED=", testseed.Get(t)))
 	for _, file := range files {
 		t.Run(file, func(t *testing.T) {
 			t.Parallel()
@@ -27,7 +31,9 @@ func TestModules(t *testing.T) {
 			for _, m := range res.Errors {
 				t.Fatal(m.Text)
 			}
-			if out, err := exec.CommandContext(t.Context(), node, "--enable-source-maps", script).CombinedOutput(); err != nil {
+			cmd := exec.CommandContext(t.Context(), node, "--enable-source-maps", script)
+			cmd.Env = env
+			if out, err := cmd.CombinedOutput(); err != nil {
 				t.Errorf("%v\n%s", err, out)
 			}
 		})

@@ -2,7 +2,6 @@ package segment
 
 import (
 	"errors"
-	"math/rand/v2"
 	"os"
 	"path/filepath"
 	"slices"
@@ -11,6 +10,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
+	"todod/deploy/testseed"
 	"todod/fsm"
 )
 
@@ -101,7 +101,7 @@ func TestSalvage(t *testing.T) {
 	}
 	names, _ := filepath.Glob(filepath.Join(whole, "*"+suffix))
 	_ = l.Close()
-	r := rand.New(rand.NewPCG(1, 3))
+	r := testseed.Rand(t, 3)
 	for range 300 {
 		dir, name := copyLog(t, whole), filepath.Base(names[r.IntN(len(names))])
 		path, at, how := filepath.Join(dir, name), r.IntN(used[name]), r.IntN(5)

@@ -14,6 +14,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
+	"todod/deploy/testseed"
 	"todod/fsm"
 )
 
@@ -75,7 +76,7 @@ func equal(a, b []*raft.Log) bool {
 // A long random sequence of writes, truncations, clean stops and crashes leaves the log that a plain slice would hold. Only
 // the front may hold more after a restart, since whole files are deleted there.
 func TestLogMatchesModel(t *testing.T) {
-	for seed := range uint64(20) {
+	for _, seed := range testseed.Cases(t, 20) {
 		r := rand.New(rand.NewPCG(seed, 1))
 		dir := t.TempDir()
 		l := open(t, dir, Options{})
@@ -168,7 +169,7 @@ func write(t testing.TB, path string, b []byte) {
 
 // A power cut during a write leaves any of its sectors on the disk. All earlier writes survive, and the log stays writable.
 func TestPowerCutDuringWrite(t *testing.T) {
-	r := rand.New(rand.NewPCG(1, 2))
+	r := testseed.Rand(t, 2)
 	for range 300 {
 		dir := t.TempDir()
 		l := open(t, dir, Options{Size: 1 << 16})
@@ -365,7 +366,7 @@ func TestReadWhileTruncating(t *testing.T) {
 	done := make(chan struct{})
 	for range 2 {
 		readers.Go(func() {
-			for r := rand.New(rand.NewPCG(1, 1)); ; {
+			for r := testseed.Rand(t, 1); ; {
 				select {
 				case <-done:
 					return
