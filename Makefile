@@ -29,12 +29,11 @@ GOTEST   = $(REPORT) go test -timeout 30m -count=1 -vet=off
 HEAVY    = todod/cmd/todod/e2e todod/server todod/httpapi todod/deploy todod/fsm
 BROWSER  = todod/httpapi/page/browser
 HOUSEHOLD = todod/httpapi/page/household
-# The tests that call slow(t) or timed(t).
-marked   = ($(shell awk '/^func Test/ { name = $$2; sub(/[^A-Za-z0-9_].*/, "", name) } /^\t($(1)).t.$$/ { printf "%s%s", bar, name; bar = "|" }' cmd/todod/e2e/*_test.go httpapi/*_test.go server/*_test.go deploy/*_test.go))
-SLOW     = ^$(call marked,slow|timed)$$
-TIMED    = ^$(call marked,timed)$$
-# `make test` skips by name in all packages, so `make slow-test` takes each package that has such a name.
-SLOW_IN  = $(sort $(dir $(shell grep -rlwE --include='*_test.go' '^func $(call marked,slow)' .)))
+# The name of a slow test ends in _Slow. That of a test with a limit in seconds ends in _Timed, and it runs alone.
+SLOW     = _(Slow|Timed)$$
+TIMED    = _Timed$$
+# The packages that have _Slow tests. Only e2e has _Timed ones. deploy/lint checks both.
+SLOW_IN  = ./cmd/todod/e2e ./deploy ./httpapi ./server
 # The packages whose tests start no program. Only for them does Go's test cache see every input.
 CACHED   = $(shell go list -f '{{.ImportPath}} {{.TestImports}} {{.XTestImports}}' ./... | grep -Ev 'os/exec|/localnode|/clitest|/need' | cut -d' ' -f1)
 # It runs a command, and then lists the tests that were skipped because this machine lacks something.
@@ -71,8 +70,10 @@ lab: build ## study Raft on three real nodes: see their logs, kill them and cut 
 	@exec bin/todod demo --lab --web
 
 # A few tests of the API and of its formats start Node.js or Python. They are here too, and `make test` reports their skips.
-quick: ## the API, and each package that starts no program, unless it is unchanged; for use between commits
+# The tests of server start only their own binary, whose changes the cache sees.
+quick: ## the API, the server, and each package that starts no program, unless it is unchanged; for use between commits
 	@go test -vet=off ./httpapi ./httpapi/format $(CACHED)
+	@go test -vet=off -timeout 30m -skip '$(SLOW)' ./server
 	@$(GOTEST) ./deploy/lint
 
 test: ## all tests, except those of slow-test, browser and household
@@ -186,7 +187,7 @@ simulate: ## crash simulated nodes after each durable write, apply random logs, 
 	TESTSEED=$(SEED) SIM_RUNS=3 go test -timeout 1h -count=1 -vet=off ./server -run '^TestCrashPoints$$'
 	TESTSEED=$(SEED) SIM_RUNS=500 go test -timeout 1h -count=1 -vet=off ./fsm -run '^TestRandomLogs$$'
 	TESTSEED=$(SEED) SIM_RUNS=100 go test -timeout 1h -count=1 -vet=off ./fsm -run '^TestHistoryLayoutsAgree$$'
-	TESTSEED=$(SEED) DAMAGE_RUNS=1 go test -timeout 1h -count=1 -vet=off ./cmd/todod/e2e -run '^TestE2EFollowTheAdvice$$'
+	TESTSEED=$(SEED) DAMAGE_RUNS=1 go test -timeout 1h -count=1 -vet=off ./cmd/todod/e2e -run '^TestE2EFollowTheAdvice_Slow$$'
 	$(if $(filter file,$(origin DURATION)),,TESTSEED=$(SEED) SIM_TIME=$(DURATION) go test -timeout 0 -count=1 -vet=off ./server -run '^TestSimulator$$')
 
 planted: ## plant bugs, one at a time, and check that the tests find each

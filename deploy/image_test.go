@@ -207,8 +207,7 @@ func secretFile(t *testing.T) string {
 }
 
 // Three nodes run with the flags and environment of the compose file and the image, and pass their health checks.
-func TestComposeRuns(t *testing.T) {
-	slow(t)
+func TestComposeRuns_Slow(t *testing.T) {
 	c := readCompose(t)
 	image := strings.Fields(lastArgs(readDockerfile(t, "Dockerfile")[1], "ENV"))
 	addrs := map[string]string{} // shared, so that all nodes resolve names alike

@@ -117,8 +117,7 @@ func (im *imageTree) trust(cert *x509.Certificate) {
 	}
 }
 
-func TestImageRuns(t *testing.T) {
-	slow(t)
+func TestImageRuns_Slow(t *testing.T) {
 	im, addr := buildImage(t), freeAddr(t)
 	bodies := make(chan string, 10)
 	hook := httptest.NewTLSServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {

@@ -30,8 +30,7 @@ func wantInstalled(t *testing.T, prefix, version string) {
 	}
 }
 
-func TestMakeInstall(t *testing.T) {
-	slow(t)
+func TestMakeInstall_Slow(t *testing.T) {
 	need.Programs(t, "make")
 	stage := filepath.Join(t.TempDir(), "a stage")
 	mustRun(t, "..", "make", "install", "DESTDIR="+stage, "PREFIX=/opt/todod", "SUDO_USER=")

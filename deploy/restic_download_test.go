@@ -88,8 +88,7 @@ func filesBelow(dir string) []storedFile {
 const impatient = `INSTEAD="$REAL" "$@" --no-lock 2>&1 | sed -E '/^(Load|List)\(|^Fatal/q1' && exit
 	echo "Fatal: repository contains errors"; exit 1`
 
-func TestResticFailedDownloadIsNoDamage(t *testing.T) {
-	slow(t)
+func TestResticFailedDownloadIsNoDamage_Slow(t *testing.T) {
 	s := newStorage(t)
 	rest := s.serve()
 	s.run(copyLine, 0, "^$")

@@ -82,8 +82,7 @@ func (s *storage) wantDays(want string) {
 	}
 }
 
-func TestResticRetriesExpireNoOlderDay(t *testing.T) {
-	slow(t)
+func TestResticRetriesExpireNoOlderDay_Slow(t *testing.T) {
 	s := newStorage(t)
 	s.run(copyLine, 0, "^$")
 	s.run(copyLine, 0, "^$", "DAY=02")
@@ -127,8 +126,7 @@ func (s *storage) checkNext(pack string) {
 	s.run(fmt.Sprintf(`echo %d $(($(date +%%s) - 2*86400)) >"$1/.restic-check-n1"`, (first+29)%30), 0, "")
 }
 
-func TestResticFindsDamageAndRepairsIt(t *testing.T) {
-	slow(t)
+func TestResticFindsDamageAndRepairsIt_Slow(t *testing.T) {
 	s := newStorage(t)
 	s.run(copyLine, 0, "^$")
 	pack, content := s.largestPack()

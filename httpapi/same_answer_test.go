@@ -123,8 +123,7 @@ func (j *judge) compare(t *testing.T, s *scene, c call) int {
 }
 
 // A follower that lacks the last acknowledged write answers each request as a single node does, and stores the same rows.
-func TestSameAnswerAtEveryNode(t *testing.T) {
-	slow(t)
+func TestSameAnswerAtEveryNode_Slow(t *testing.T) {
 	j := newJudge(t)
 	base := newScene(t, j, fsm.MaxVersion)
 	succeeded := map[string]bool{}

@@ -115,8 +115,7 @@ func withCluster(t *testing.T, size int, f func(t *testing.T, s *sim)) {
 }
 
 // The leader exits as with kill -9. This measures the time to the next acknowledged write.
-func TestFailoverTime(t *testing.T) {
-	slow(t)
+func TestFailoverTime_Slow(t *testing.T) {
 	skipInShort(t)
 	for _, size := range []int{3, 5} {
 		for _, writers := range []int{0, 16} {

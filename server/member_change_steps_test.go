@@ -54,8 +54,7 @@ var steps = []struct {
 
 // A node is killed at each step of a membership change under load. The change completes, repeated or not, and no
 // acknowledged entry is lost.
-func TestCrashDuringMembershipChange(t *testing.T) {
-	slow(t)
+func TestCrashDuringMembershipChange_Slow(t *testing.T) {
 	skipInShort(t)
 	for i, st := range steps {
 		t.Run(st.change+"/"+st.at, func(t *testing.T) {

@@ -18,11 +18,10 @@ import (
 	"todod/server/nodeerr"
 )
 
-// TestChurn changes the members at random with two operators at a time, while nodes crash and restart and links fail. In the
+// TestChurn_Slow changes the members at random with two operators at a time, while nodes crash and restart and links fail. In the
 // end the members have a working cluster, nothing is lost, and removed nodes know it. CHURN_RUNS sets the number of runs,
 // TESTSEED the first seed.
-func TestChurn(t *testing.T) {
-	slow(t)
+func TestChurn_Slow(t *testing.T) {
 	usual := 4
 	if testing.Short() {
 		usual = 1

@@ -283,7 +283,7 @@ const recoverEnv = "TODOD_TEST_RECOVER"
 func TestRecoverChild(t *testing.T) {
 	params := strings.Split(os.Getenv(recoverEnv), "|")
 	if len(params) != 4 {
-		t.Skip("it is started by TestRecoverAtEveryStep")
+		t.Skip("it is started by TestRecoverAtEveryStep_Slow")
 	}
 	r := &offline.Recovery{Step: func(step string) {
 		if step == params[3] {
@@ -316,8 +316,7 @@ func dieAt(t *testing.T, data, id, target, step string) {
 
 // The process exits at each step of a recovery, and at each later step when it is repeated. Until the swap is recorded, the
 // folder belongs to the old cluster. After that it cannot start before the recovery is complete. Nothing is lost.
-func TestRecoverAtEveryStep(t *testing.T) {
-	slow(t)
+func TestRecoverAtEveryStep_Slow(t *testing.T) {
 	skipInShort(t)
 	for _, target := range []string{"", "n9:80"} {
 		var from *sim

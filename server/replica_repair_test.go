@@ -70,8 +70,7 @@ func (s *sim) corruptTitles(id string) {
 
 // A node finds at the start that its replica is damaged. It downloads another one and keeps everything it had promised, even
 // if it is killed in the middle.
-func TestDamagedReplicaIsReplaced(t *testing.T) {
-	slow(t)
+func TestDamagedReplicaIsReplaced_Slow(t *testing.T) {
 	skipInShort(t)
 	seed := testseed.Get(t)
 	for run := range uint64(30) {

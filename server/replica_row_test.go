@@ -113,8 +113,7 @@ func (s *sim) overwriteRow(id string, old, planted storedRow) {
 // A changed row in the file of one node is found within two marks after the next rescan, whichever table it is in, with the
 // old or a matching checksum, idle and under load. Only that node exits. After its restart it downloads another replica and
 // agrees with the others within two marks.
-func TestCorruptRowIsDetected(t *testing.T) {
-	slow(t)
+func TestCorruptRowIsDetected_Slow(t *testing.T) {
 	seed := testseed.Get(t)
 	tried := map[byte]int{}
 	runs := 25 // at least one for each table

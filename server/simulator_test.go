@@ -27,7 +27,7 @@ import (
 // TestSimulator runs random stories with clusters of real nodes in virtual time: crashes, network faults, disk errors,
 // leadership transfers, changes of members and clocks, and snapshots that truncate the whole log, while clients add, put,
 // delete and read. SIM_RUNS sets the number of stories, SIM_TIME the time, TESTSEED the first seed. A story that fails is
-// printed and kept in testdata/stories, where TestStories runs it again. Runs are not exactly reproducible: the seed
+// printed and kept in testdata/stories, where TestStories_Slow runs it again. Runs are not exactly reproducible: the seed
 // determines the story but not who wins an election.
 func TestSimulator(t *testing.T) {
 	runs, until := simBudget(t)
@@ -179,7 +179,7 @@ func (s *scenario) simulate(t *testing.T) int64 {
 	return w.answered.Load()
 }
 
-// String returns the story in the form that TestStories reads.
+// String returns the story in the form that TestStories_Slow reads.
 func (s *scenario) String() string {
 	return fmt.Sprintf("simulate %d %d\n%s\n----\nok\n", s.size, s.seed, strings.Join(s.lines, "\n"))
 }

@@ -21,10 +21,9 @@ import (
 	"todod/server/pipeline"
 )
 
-// TestStories runs the stories in testdata/stories: failures of a cluster of real nodes in virtual time. stories.md there
+// TestStories_Slow runs the stories in testdata/stories: failures of a cluster of real nodes in virtual time. stories.md there
 // explains the actions.
-func TestStories(t *testing.T) {
-	slow(t)
+func TestStories_Slow(t *testing.T) {
 	paths, err := filepath.Glob("testdata/stories/*.txt")
 	if err != nil || len(paths) == 0 {
 		t.Fatal("no stories", err)

@@ -384,6 +384,7 @@ func TestDocumentedTestsExist(t *testing.T) {
 		case strings.HasSuffix(path, "_test.go"):
 			for _, m := range regexp.MustCompile(`(?m)^func ((?:Test|Fuzz|Benchmark)\w+)\(`).FindAllSubmatch(content, -1) {
 				there[string(m[1])] = true
+				there[speedSuffix.ReplaceAllString(string(m[1]), "")] = true // go test -run finds it by that too
 			}
 		case strings.HasSuffix(path, ".md"):
 			for _, m := range regexp.MustCompile("`(?:[a-z]+\\.)?((?:Test|Fuzz|Benchmark)[A-Z]\\w*)`").FindAllSubmatch(content, -1) {

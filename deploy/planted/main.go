@@ -51,10 +51,10 @@ var (
 	keys      = checker{"./server", "TestOnlyMemberKeysAreAdmitted"}
 	logModel  = checker{"./server/raftlog/segment", "TestLogMatchesModel"}
 	logStop   = checker{"./server/raftlog", "TestEndOfLog"}
-	power     = checker{"./cmd/todod/e2e", "TestE2EPowerLoss"}
-	ways      = checker{"./cmd/todod/e2e", "TestE2EWays"}
+	power     = checker{"./cmd/todod/e2e", "TestE2EPowerLoss_Slow"}
+	ways      = checker{"./cmd/todod/e2e", "TestE2EWays_Slow"}
 	states    = checker{"./httpapi", "TestEveryRouteInEveryState"}
-	followers = checker{"./httpapi", "TestSameAnswerAtEveryNode"}
+	followers = checker{"./httpapi", "TestSameAnswerAtEveryNode_Slow"}
 	slowChaos = checker{"./deploy/chaos", "TestSlowUpload"}
 	keyChaos  = checker{"./deploy/chaos", "TestRacingKeys"}
 	layouts   = checker{"./fsm", "TestHistoryLayoutsAgree"}

@@ -14,7 +14,7 @@ import (
 // Nothing is proposed until TimeoutNow is answered, so a node that was paused a moment ago must not block the cluster for the
 // transport's own timeout.
 //
-// Test: TestStories, with seed_18333146556466230292.txt.
+// Test: TestStories_Slow, with seed_18333146556466230292.txt.
 
 var errNoAnswer = errors.New("the peer does not answer")
 

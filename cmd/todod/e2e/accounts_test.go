@@ -69,8 +69,7 @@ func sessionCookie(a response) string {
 // A cluster gets its first accounts. A link works once, on any node. A revoked permission blocks later writes on all nodes, even
 // on a node that missed the revocation. A reset revokes sessions and tokens everywhere. No secret appears in a file, log,
 // response or metric.
-func TestE2EAccounts(t *testing.T) {
-	slow(t)
+func TestE2EAccounts_Slow(t *testing.T) {
 	debug := func(n *node) { n.Args = append(n.Args, "--log-level", "debug") }
 	p := &accounts{startGroup(t, 2, debug), map[string]string{}, map[string]string{"the password": testPassword}}
 	token := p.recordSecret("the join token", strings.TrimSpace(wantCommand(t, 0, "token", "--server", p.nodes[0].HTTP)))

@@ -15,8 +15,7 @@ import (
 )
 
 // A follower's backups fail, and later it is the only node left. Status at the leader and a webhook tell.
-func TestE2EAlerts(t *testing.T) {
-	slow(t)
+func TestE2EAlerts_Slow(t *testing.T) {
 	t.Parallel()
 	skipInShortRace(t)
 	var got sync.Map

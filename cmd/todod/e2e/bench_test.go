@@ -10,8 +10,7 @@ import (
 
 // The leader of three real nodes is killed during a short load. Every acknowledged write is stored, the page shows the fault, and
 // bench cleans up.
-func TestE2EBench(t *testing.T) {
-	slow(t)
+func TestE2EBench_Slow(t *testing.T) {
 	skipInShortRace(t)
 	dir := t.TempDir()
 	page := filepath.Join(dir, "bench.html")

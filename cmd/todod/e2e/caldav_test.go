@@ -82,8 +82,7 @@ func (d *device) editAfterComment(n *node) {
 }
 
 // Real programs at different nodes share a list, and continue at another node when the leader is killed.
-func TestE2ECalDAVClients(t *testing.T) {
-	slow(t)
+func TestE2ECalDAVClients_Slow(t *testing.T) {
 	skipInShortRace(t)
 	g := newGroup(t, 3)
 	leader := g.leader()

@@ -10,8 +10,7 @@ import (
 )
 
 // Three cards are copied from one on which todod has started once.
-func TestE2EClonedCards(t *testing.T) {
-	slow(t)
+func TestE2EClonedCards_Slow(t *testing.T) {
 	m := newMachines(t, 4, "10.77.0")
 	m[0].start("")
 	m[0].node.Kill()

@@ -141,8 +141,7 @@ func withNodeFields(fields map[string]any) damage {
 
 // Each file of a node is in turn missing, empty, truncated, garbage, or from another node, cluster or version. The node must
 // either repair itself or exit with a one-sentence error and the right code. It must never start with a wrong identity.
-func TestE2EDamagedFiles(t *testing.T) {
-	slow(t)
+func TestE2EDamagedFiles_Slow(t *testing.T) {
 	skipInShortRace(t)
 	o := newDamageFixture(t)
 	for _, c := range []struct {

@@ -103,8 +103,7 @@ func maxConns(t *testing.T) int {
 
 // A node gets 10,000 connections that are silent, stall in mid-request or do not read their responses. The node and the cluster
 // keep working, and the node frees the resources afterwards.
-func TestE2ETenThousandConnections(t *testing.T) {
-	timed(t)
+func TestE2ETenThousandConnections_Timed(t *testing.T) {
 	many := rounds(maxConns(t), 2000)
 	g := startGroup(t, 3, withForcedGC)
 	n := g.nodes[0]
@@ -143,8 +142,7 @@ func TestE2ETenThousandConnections(t *testing.T) {
 
 // Clients open more idle connections than a node has file descriptors. A member can still join, which requires the node to write
 // files.
-func TestE2EIdleClientsLeaveDescriptors(t *testing.T) {
-	timed(t)
+func TestE2EIdleClientsLeaveDescriptors_Timed(t *testing.T) {
 	const files = 100
 	g := startGroup(t, 2, func(n *node) {
 		script := filepath.Join(t.TempDir(), "todod")
@@ -178,8 +176,7 @@ func wantReadyWithin(t *testing.T, n *node, most time.Duration) {
 
 // The peer port is flooded with connections that send nothing, half a handshake, or a handshake followed by garbage. Some replay
 // a real member's opening bytes.
-func TestE2EFloodOfThePeerPort(t *testing.T) {
-	timed(t)
+func TestE2EFloodOfThePeerPort_Timed(t *testing.T) {
 	many := rounds(maxConns(t), 2000)
 	cable := newNetwork(t)
 	g := startGroup(t, 3, func(n *node) { cable.plug(n); withForcedGC(n) })

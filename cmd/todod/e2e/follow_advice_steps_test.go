@@ -15,7 +15,7 @@ import (
 	"strings"
 )
 
-// The operator of TestE2EFollowTheAdvice knows no remedy. It does only what these phrases tell it.
+// The operator of TestE2EFollowTheAdvice_Slow knows no remedy. It does only what these phrases tell it.
 var (
 	startAgain   = regexp.MustCompile(`start (the|this) node again`)
 	namedLoss    = regexp.MustCompile(`loses (?:any )?log entr(?:y|ies) (?:from )?(\d+).*--accept-loss`)

@@ -70,8 +70,7 @@ var quickFaults = map[int][]fault{
 // they lead in a circle. In the end the cluster has all acknowledged writes, or a message has named the loss beforehand.
 //
 // With DAMAGE_RUNS=n, each file gets each fault n times, at seeded places.
-func TestE2EFollowTheAdvice(t *testing.T) {
-	slow(t)
+func TestE2EFollowTheAdvice_Slow(t *testing.T) {
 	skipInShortRace(t)
 	random := testseed.Rand(t, 0)
 	runs, _ := strconv.Atoi(os.Getenv("DAMAGE_RUNS"))

@@ -17,8 +17,7 @@ import (
 const reportDeadline = 8 * time.Second
 
 // Two of three nodes accept connections but never answer. todo reports the problem quickly, whichever node it tries first.
-func TestE2EHungNodesAreExplained(t *testing.T) {
-	timed(t)
+func TestE2EHungNodesAreExplained_Timed(t *testing.T) {
 	g := newGroup(t, 3)
 	leader := g.leader()
 	leader.add("bob", "Milk")

@@ -182,8 +182,7 @@ func (e exercise) after(words string) labStep {
 }
 
 // The commands of each exercise in the manual lead to the logs that it describes. Winners, terms and indexes vary.
-func TestE2ELabExercises(t *testing.T) {
-	slow(t)
+func TestE2ELabExercises_Slow(t *testing.T) {
 	skipInShortRace(t)
 	t.Parallel()
 	page, err := os.ReadFile("../../../deploy/docs/lab.md")
@@ -274,8 +273,7 @@ func checkLateCommit(_ labStep, e exercise) {
 
 // The lab answers wrong lines with one sentence. It reports a put that a snapshot replaces, and follows five nodes through the
 // loss of their majority.
-func TestE2ELabWithFiveNodes(t *testing.T) {
-	slow(t)
+func TestE2ELabWithFiveNodes_Slow(t *testing.T) {
 	skipInShortRace(t)
 	t.Parallel()
 	l := startLab(t)

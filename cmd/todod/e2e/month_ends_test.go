@@ -24,8 +24,7 @@ type monthEnds struct {
 }
 
 // The ends of months go through a real node by every way in, and get the dates of the calendar's model.
-func TestE2EMonthEnds(t *testing.T) {
-	slow(t)
+func TestE2EMonthEnds_Slow(t *testing.T) {
 	skipInShortRace(t)
 	t.Parallel()
 	m := &monthEnds{node: newGroup(t, 1).leader(), home: t.TempDir()}

@@ -10,8 +10,7 @@ import (
 )
 
 // A cloud machine's public address often belongs to a NAT router. setup detects whether the peer port is open there.
-func TestE2ESetupBehindNAT(t *testing.T) {
-	slow(t)
+func TestE2ESetupBehindNAT_Slow(t *testing.T) {
 	need.Programs(t, "nft")
 	m := newMachines(t, 3, "10.77.0")
 	cloud, router, elsewhere := m[0], m[1], m[2]

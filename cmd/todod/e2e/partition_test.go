@@ -88,8 +88,7 @@ func (s *partitionSide) check(t *testing.T, n *node, list, prefix string) {
 }
 
 // 1,000 adds are tried on each side of a partition. The original server lost 1,000 of the 2,000 each time.
-func TestE2EPartition(t *testing.T) {
-	timed(t)
+func TestE2EPartition_Timed(t *testing.T) {
 	skipInShortRace(t)
 	g, c := newCabledGroup(t, 3)
 	adds := rounds(1000, 200)

@@ -13,8 +13,7 @@ import (
 )
 
 // A voter cannot read its replica at the start, and its only peer is off. It starts by itself once the error has passed.
-func TestE2EPassingReadErrorHeals(t *testing.T) {
-	slow(t)
+func TestE2EPassingReadErrorHeals_Slow(t *testing.T) {
 	t.Parallel()
 	n, peer := newNode(t, "n1"), newNode(t, "n2")
 	for _, each := range []*node{n, peer} {

@@ -114,8 +114,7 @@ func gzipBomb() string {
 
 // All raw requests go to one node of a busy cluster at once. Each gets the expected responses, no smuggled request runs, and the
 // nodes stay up and consistent.
-func TestE2ERawRequests(t *testing.T) {
-	slow(t)
+func TestE2ERawRequests_Slow(t *testing.T) {
 	skipInShortRace(t)
 	g := startGroup(t, 3, withForcedGC)
 	n := g.nodes[0]

@@ -172,8 +172,7 @@ func lineWithPrefix(t *testing.T, out, begin string) string {
 }
 
 // Three machines on a home network form a cluster with the three printed commands, and users connect over HTTPS.
-func TestE2ESetupAndJoin(t *testing.T) {
-	slow(t)
+func TestE2ESetupAndJoin_Slow(t *testing.T) {
 	m := newMachines(t, 3, "10.77.0")
 	for i, id := range []string{"n1", "n2", "n3"} {
 		m[i].start(id)

@@ -66,8 +66,7 @@ func (m *machine) stopKeepalived() {
 	<-m.keepalived.Ended
 }
 
-func TestE2EReadyMachineWinsTheSharedAddress(t *testing.T) {
-	slow(t)
+func TestE2EReadyMachineWinsTheSharedAddress_Slow(t *testing.T) {
 	m, phone := newHome(t)
 	m[0].drop("tcp dport 7454", "tcp sport 7454")
 	m[0].awaitRelease()
@@ -81,8 +80,7 @@ func TestE2EReadyMachineWinsTheSharedAddress(t *testing.T) {
 	}
 }
 
-func TestE2EStatusKnowsTheHolder(t *testing.T) {
-	slow(t)
+func TestE2EStatusKnowsTheHolder_Slow(t *testing.T) {
 	m, _ := newHome(t)
 	for _, at := range m {
 		at.drop("ip protocol 112")
@@ -108,8 +106,7 @@ func TestE2EStatusKnowsTheHolder(t *testing.T) {
 }
 
 // A new router gives all machines addresses of another network.
-func TestE2ENewRouter(t *testing.T) {
-	slow(t)
+func TestE2ENewRouter_Slow(t *testing.T) {
 	m, _ := newHome(t)
 	for i, at := range m {
 		at.node.Kill()
@@ -131,8 +128,7 @@ func TestE2ENewRouter(t *testing.T) {
 }
 
 // Release 0.2.0 wrote a configuration with one check, which runs todod, and without preemption.
-func TestE2EOlderKeepalivedConfiguration(t *testing.T) {
-	slow(t)
+func TestE2EOlderKeepalivedConfiguration_Slow(t *testing.T) {
 	need.Programs(t, "keepalived")
 	t.Parallel()
 	m := newMachines(t, 1, "10.77.0")
@@ -156,8 +152,7 @@ func TestE2EOlderKeepalivedConfiguration(t *testing.T) {
 }
 
 // The voter of two machines returns after its copy was recovered. Clients of the shared address stay with the new cluster.
-func TestE2EOldVoterLeavesTheSharedAddress(t *testing.T) {
-	slow(t)
+func TestE2EOldVoterLeavesTheSharedAddress_Slow(t *testing.T) {
 	need.Programs(t, "keepalived")
 	t.Parallel()
 	m := newMachines(t, 3, "10.77.0")

@@ -66,8 +66,7 @@ func wantRunning(t *testing.T, nodes ...*node) {
 
 // A follower with a stalled disk reports it and waits while the others continue. If all disks stall, a handover cannot help, so
 // all nodes wait.
-func TestE2EStalledDisks(t *testing.T) {
-	slow(t)
+func TestE2EStalledDisks_Slow(t *testing.T) {
 	skipInShortRace(t)
 	g := newGroup(t, 3)
 	g.nodes[0].add("bob", "before")
@@ -104,8 +103,7 @@ func TestE2EStalledDisks(t *testing.T) {
 }
 
 // Time spent paused does not count as a disk stall, whether the leader is paused in mid-write or all nodes are.
-func TestE2EPauseIsNotADiskStall(t *testing.T) {
-	slow(t)
+func TestE2EPauseIsNotADiskStall_Slow(t *testing.T) {
 	t.Parallel()
 	skipInShortRace(t)
 	g := newGroup(t, 3)

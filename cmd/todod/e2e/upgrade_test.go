@@ -76,8 +76,7 @@ func (n *node) waitVersion(version uint64) {
 
 // Three nodes are upgraded in turn under load, with one rollback. Old and new leaders refuse new features until every node runs
 // the new program. After that, no node can be rolled back.
-func TestE2EUpgrade(t *testing.T) {
-	slow(t)
+func TestE2EUpgrade_Slow(t *testing.T) {
 	skipInShortRace(t)
 	next := nextTodod(t)
 	g := newGroup(t, 3)

@@ -69,8 +69,7 @@ var releasedDifferences = []struct{ ways, postponed, regular string }{
 // A change by any way in changes only what was meant. Each way is tried on generated to-dos, in a private list and in one
 // that is shared with a person in another time zone.
 // TESTSEED chooses other to-dos, and WAYS_ROUNDS more of them.
-func TestE2EWays(t *testing.T) {
-	slow(t)
+func TestE2EWays_Slow(t *testing.T) {
 	skipInShortRace(t)
 	t.Parallel()
 	ann, bob := newWayUsers(t)

@@ -45,8 +45,7 @@ func fakeZones(t *testing.T) string {
 // One of three nodes has different zone data and Unicode tables, as during a rolling upgrade. Each node prepares writes with its
 // own tables, and all nodes store the same result. The replicas stay identical through a kill, a restore and leader changes,
 // including to the odd node.
-func TestE2EDifferentZoneAndUnicodeData(t *testing.T) {
-	slow(t)
+func TestE2EDifferentZoneAndUnicodeData_Slow(t *testing.T) {
 	skipInShortRace(t)
 	next := nextTodod(t)
 	g := startGroup(t, 3, func(n *node) {

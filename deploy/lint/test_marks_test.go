@@ -1,0 +1,63 @@
+package lint_test
+
+import (
+	"bytes"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+)
+
+// speedSuffix ends the name of a test that make test leaves to make slow-test.
+var speedSuffix = regexp.MustCompile(`_(Slow|Timed)$`)
+
+// make test skips these tests in all packages, but make slow-test visits only a few. No test may fall between the two.
+func TestSlowTestsHaveATarget(t *testing.T) {
+	makefile, err := os.ReadFile(filepath.Join(root, "Makefile"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	slowIn := regexp.MustCompile(`(?m)^SLOW_IN += (.*)$`).FindSubmatch(makefile)
+	if slowIn == nil {
+		t.Fatal("the Makefile does not set SLOW_IN")
+	}
+
+	testFunc := regexp.MustCompile(`(?m)^func (Test\w+)\(.*(?:\n(?:\t.*)?)*`)
+	var found []string
+	walkFiles(t, func(path string, content []byte) {
+		if !strings.HasSuffix(path, "_test.go") {
+			return
+		}
+		pkg := "./" + filepath.Dir(path)
+		for _, m := range testFunc.FindAllSubmatch(content, -1) {
+			name := string(m[1])
+			switch speedSuffix.FindString(name) {
+			case "_Slow":
+				found = append(found, pkg)
+			case "_Timed":
+				if pkg != "./cmd/todod/e2e" || bytes.Contains(m[0], []byte("t.Parallel()")) {
+					t.Errorf("%s: %s must be in cmd/todod/e2e, and must not call t.Parallel", path, name)
+				}
+			}
+		}
+	})
+
+	listed := strings.Fields(string(slowIn[1]))
+	slices.Sort(listed)
+	slices.Sort(found)
+	if found = slices.Compact(found); !slices.Equal(found, listed) {
+		t.Errorf("SLOW_IN in the Makefile has %v, but the packages with _Slow tests are %v", listed, found)
+	}
+}
+
+// A seed from anywhere else would escape TESTSEED.
+func TestSeedsHaveOneSource(t *testing.T) {
+	otherSource := regexp.MustCompile(`rapid\.Check\(|"\w+_SEED"`)
+	walkFiles(t, func(path string, content []byte) {
+		if use := otherSource.Find(content); use != nil && strings.HasSuffix(path, "_test.go") {
+			t.Errorf("%s has %s: take the seed from package deploy/testseed", path, use)
+		}
+	})
+}
