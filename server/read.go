@@ -45,7 +45,8 @@ func (g *group) awaitLevel(ctx context.Context, opt ReadOptions) (Level, error) 
 	if opt.Level != Linearizable && opt.Level != Auto {
 		return opt.Level, nil
 	}
-	confirmed := g.AwaitReadIndex(ctx) == nil
+	err := g.AwaitReadIndex(ctx)
+	confirmed := err == nil
 	successor := g.successor() // it may have acknowledged writes that this cluster lacks
 
 	switch {
@@ -58,7 +59,7 @@ func (g *group) awaitLevel(ctx context.Context, opt ReadOptions) (Level, error) 
 	case opt.Level == Auto && ctx.Err() == nil:
 		return Stale, nil
 	}
-	return "", &nodeerr.Error{Kind: nodeerr.NoLeader, Leader: g.LeaderID(), Detail: "no leader was confirmed in time: try again"}
+	return "", err
 }
 
 // Window returns the window of changes that this node has applied. It blocks while the window equals from. The error is the

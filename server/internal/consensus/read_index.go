@@ -1,7 +1,6 @@
 package consensus
 
 import (
-	"cmp"
 	"context"
 	"encoding/binary"
 	"runtime"
@@ -321,8 +320,8 @@ func (g *Group) advanceCommit(at commitPoint) {
 	})
 }
 
-// AwaitReadIndex waits until this node has applied all writes acknowledged before the call. After 1.4 s it returns the error of a
-// context.
+// AwaitReadIndex waits until this node has applied all writes acknowledged before the call. After 1.4 s, or when ctx or the
+// group ends, it returns a NoLeader error that says what it waited for.
 func (g *Group) AwaitReadIndex(ctx context.Context) error {
 	end := time.Now().Add(readTimeout)
 	at := g.readIndex.await(ctx)
@@ -333,12 +332,32 @@ func (g *Group) AwaitReadIndex(ctx context.Context) error {
 	ctx, cancel := context.WithDeadline(ctx, end)
 	defer cancel()
 	for at == nil { // the round failed, perhaps at the earlier deadline of its first read
-		if err := cmp.Or(ctx.Err(), g.ctx.Err()); err != nil {
-			return err
+		if ctx.Err() != nil || g.ctx.Err() != nil {
+			return g.refuseRead(g.whyUnconfirmed())
 		}
 		at = g.readIndex.await(ctx)
 	}
-	return g.replica.WaitIndex(ctx, at.index)
+	if g.replica.WaitIndex(ctx, at.index) != nil {
+		return g.refuseRead("this node did not apply the latest writes in time")
+	}
+	return nil
+}
+
+// whyUnconfirmed says why a read got no commit index. A sole voter needs no other node for that, so only its own disk or
+// processor can have delayed it.
+func (g *Group) whyUnconfirmed() string {
+	switch {
+	case !g.soleVoter() || g.ctx.Err() != nil:
+		return "no leader was confirmed in time"
+	case g.leadership.Load() == nil:
+		return "this node did not finish starting in time"
+	}
+	return "this node was too busy to begin the read in time"
+}
+
+// refuseRead returns the error of a linearizable read. It has the same kind for every cause, since clients retry by it.
+func (g *Group) refuseRead(why string) error {
+	return &nodeerr.Error{Kind: nodeerr.NoLeader, Leader: g.LeaderID(), Detail: why + ": try again"}
 }
 
 // AwaitRev waits up to Config.RequestTimeout until this node has applied a rev.

@@ -7,6 +7,8 @@ import (
 	"time"
 
 	"github.com/hashicorp/raft"
+
+	"todod/server/nodeerr"
 )
 
 // A follower learns the leader's commit index early. If its log has another entry at that index, left from its own time as
@@ -71,6 +73,26 @@ func TestReadWhileStopping(t *testing.T) {
 		began := time.Now()
 		if err := g.AwaitReadIndex(context.Background()); err == nil || time.Since(began) > 0 {
 			t.Errorf("%v after %s", err, time.Since(began))
+		}
+	})
+}
+
+// On a machine without a free processor, the goroutine that runs the rounds may not start before a read has timed out.
+func TestStarvedReadBlamesNoLeader(t *testing.T) {
+	withCluster(t, 1, func(t *testing.T, s *sim) {
+		g := s.node("n1")
+		g.readIndex.mu.Lock()
+		g.readIndex.running = true
+		g.readIndex.mu.Unlock()
+
+		const want = "this node was too busy to begin the read in time: try again"
+		if err := g.AwaitReadIndex(t.Context()); err == nil || nodeerr.As(err).Detail != want {
+			t.Errorf("got %v, want %s", err, want)
+		}
+
+		go g.readIndex.run()
+		if err := g.AwaitReadIndex(t.Context()); err != nil {
+			t.Error(err)
 		}
 	})
 }
