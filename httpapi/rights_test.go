@@ -151,9 +151,9 @@ func newTestCluster(t *testing.T) *testCluster {
 		t.Cleanup(c.servers[i].stop)
 	}
 	for _, n := range c.nodes {
-		waitUntil(t, "three voters", func() bool {
+		waitUntil(t, "three voters that are ready", func() bool {
 			members := n.Cluster().Members
-			return len(members) == 3 && members[0].Voter && members[1].Voter && members[2].Voter
+			return len(members) == 3 && members[0].Voter && members[1].Voter && members[2].Voter && n.Ready() == nil
 		})
 	}
 	return c

@@ -29,6 +29,7 @@ func startNode(t *testing.T) *server.Node {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { n.Close() })
+	waitUntil(t, "the node to be ready", func() bool { return n.Ready() == nil })
 	return n
 }
 

@@ -21,6 +21,7 @@ func startNodeWithClock(t *testing.T) (n *server.Node, skip func(time.Duration))
 		Now: func() time.Time { return time.Now().Add(time.Duration(ahead.Load())) }})
 	must(t, err)
 	t.Cleanup(func() { n.Close() })
+	waitUntil(t, "the node to be ready", func() bool { return n.Ready() == nil })
 	return n, func(d time.Duration) { ahead.Add(int64(d)) }
 }
 

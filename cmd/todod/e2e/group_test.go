@@ -229,8 +229,9 @@ func (n *node) must(status int, method, path, body string, header ...string) res
 	return a
 }
 
+// cluster returns the node's view of the cluster. Its time limit is ample for a busy machine, and lets waitFor try several times.
 func (n *node) cluster() (c api.Cluster, err error) {
-	ctx, cancel := context.WithTimeout(context.Background(), time.Second)
+	ctx, cancel := context.WithTimeout(context.Background(), waitTimeout/8)
 	defer cancel()
 	a, err := n.request(ctx, "GET", "/v1/cluster", "")
 	if err = wantStatus(200)(a, err); err != nil {
