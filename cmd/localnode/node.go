@@ -168,13 +168,17 @@ func (n *Node) PID() int {
 // Signal sends a signal to the process, if there is one.
 func (n *Node) Signal(sig syscall.Signal) { n.Process().Signal(sig) }
 
-// Kill sends SIGKILL and waits for the process to exit.
+// Kill sends SIGKILL and waits for the process and its descendants to exit.
 func (n *Node) Kill() { n.Process().Kill() }
 
-// Stop sends SIGTERM and waits for a clean exit.
+// Stop sends SIGTERM and waits for a clean exit. It then kills the descendants that the node has left.
 func (n *Node) Stop(ctx context.Context) error {
+	wasRunning := n.Running() // otherwise another process may have its ID by now
 	n.Signal(syscall.SIGTERM)
 	code, err := n.Process().Wait(ctx)
+	if err == nil && wasRunning {
+		endSession(n.PID())
+	}
 	if err == nil && code != 0 {
 		err = fmt.Errorf("%s ended with %d after SIGTERM: %s", n.ID, code, n.LastLines(1))
 	}

@@ -18,13 +18,13 @@ type Process struct {
 	Code  int           // exit code, -1 after a signal; valid once Ended is closed
 }
 
-// StartProcess starts cmd in a new process group, so that Ctrl-C does not reach it. Linux and FreeBSD kill the process
+// StartProcess starts cmd in a new session, so that Ctrl-C does not reach it. Linux and FreeBSD kill the process
 // when this program exits. onExit, if not nil, runs before Ended is closed.
 func StartProcess(cmd *exec.Cmd, onExit func(code int)) (*Process, error) {
 	if cmd.SysProcAttr == nil {
 		cmd.SysProcAttr = &syscall.SysProcAttr{}
 	}
-	cmd.SysProcAttr.Setpgid = true
+	cmd.SysProcAttr.Setsid = true
 	endWithParent(cmd.SysProcAttr)
 	if err := cmd.Start(); err != nil {
 		return nil, fmt.Errorf("start %s: %w", cmd.Path, err)
@@ -55,13 +55,17 @@ func (p *Process) Running() bool {
 }
 
 // Signal sends a signal to the process and its children. It does nothing after the process has ended. After SIGSTOP it waits until
-// the process has stopped, because on a busy machine its threads continue for a moment.
+// the process has stopped, because on a busy machine its threads continue for a moment. SIGKILL also ends descendants in
+// other process groups.
 func (p *Process) Signal(sig syscall.Signal) {
 	if !p.Running() {
 		return
 	}
 	pid := p.Cmd.Process.Pid
 	_ = syscall.Kill(-pid, sig) // the process may have just exited
+	if sig == syscall.SIGKILL {
+		endSession(pid)
+	}
 	for end := time.Now().Add(time.Second); sig == syscall.SIGSTOP && time.Now().Before(end); time.Sleep(time.Millisecond) {
 		stat, err := os.ReadFile(fmt.Sprintf("/proc/%d/stat", pid))
 		if _, state, _ := strings.Cut(string(stat), ") "); err != nil || strings.HasPrefix(state, "T") {
@@ -70,7 +74,7 @@ func (p *Process) Signal(sig syscall.Signal) {
 	}
 }
 
-// Kill sends SIGKILL and waits for the process to exit.
+// Kill sends SIGKILL and waits for the process and its descendants to exit.
 func (p *Process) Kill() {
 	if p != nil {
 		p.Signal(syscall.SIGKILL)
