@@ -103,7 +103,7 @@ func measureVisits(b *testing.B, size int) {
 func median(all []float64) float64 { return slices.Sorted(slices.Values(all))[len(all)/2] }
 
 func (b *tab) leavePage() {
-	b.waitStepBack()
+	b.settleBeforeLeaving()
 	devTools(b, page.Navigate, page.NavigateParams{URL: "about:blank"})
 	b.wait(`location.href === "about:blank"`)
 }

@@ -60,6 +60,7 @@ func TestStartOnAHangingLink(t *testing.T) {
 			b.visit("/docs")
 			b.eval(`sessionStorage.clear()`) // the app was closed
 			devTools(b, page.AddScriptToEvaluateOnNewDocument, page.AddScriptToEvaluateOnNewDocumentParams{Source: markedJS})
+			b.expectHeldReplies()
 			resume := m.hang()
 			defer resume()
 			call(t, node, "DELETE", "/v1/lists/shop/entries/3", nil)
@@ -98,6 +99,7 @@ func TestCopyStaysWhileItIsReplaced(t *testing.T) {
 	b.visit("/docs")
 	call(t, node, "DELETE", "/v1/lists/home/entries/2", nil)
 	call(t, node, "PATCH", "/v1/lists/home", object{"name": "flat"})
+	b.expectHeldReplies()
 	asked, answer := make(chan bool, 100), make(chan bool)
 	m.answer(func(_ http.ResponseWriter, r *http.Request) bool {
 		if r.URL.Path == "/v1/entries" && r.URL.Query().Has("done") {

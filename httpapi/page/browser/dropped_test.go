@@ -111,6 +111,7 @@ func TestCopyDuringACatchUp(t *testing.T) {
 	waitStored(t, node, "home", "title", "Milk|Jam")
 	b.waitQueue(0)
 
+	b.expectHeldReplies()
 	resume := m.hang()
 	defer resume()
 	b.navigate("/list/home")

@@ -57,12 +57,13 @@ func failOver(t testing.TB, first, other *localnode.Node, b *tab, fail func(*loc
 	add(t, first, "numbers", "Number 0")
 	b.followLink("/list/numbers")
 	b.waitRows("Number 0")
+	b.expectHeldReplies()
 	b.eval(keepAddingJS)
 	b.wait(`window.added() > 10`)
 	fail(first)
 	b.wait(`window.added() > 40`)
-	b.eval(`clearInterval(window.timer)`)
-	for i := range 1 + int(number(b.eval(`window.added()`))) {
+	b.evalNow(`clearInterval(window.timer)`) // the page is never idle before that
+	for i := range 1 + int(number(b.evalNow(`window.added()`))) {
 		want = append(want, fmt.Sprint("Number ", i))
 	}
 	waitFor(t, strings.Join(want, "|"), func() string { return stored(t, other, "numbers", "title") })
@@ -113,6 +114,7 @@ func loseMajority(t *testing.T, b *tab, left *localnode.Node, others ...*localno
 	add(t, left, "shop", "Milk")
 	b.followLink("/list/shop")
 	b.waitRows("Milk")
+	b.expectHeldReplies() // a node holds a write while it waits for a leader
 	for _, node := range others {
 		node.Kill()
 	}

@@ -20,6 +20,8 @@ import (
 	"time"
 
 	"github.com/chromedp/cdproto/cdp"
+	"github.com/chromedp/cdproto/css"
+	"github.com/chromedp/cdproto/dom"
 	"github.com/chromedp/cdproto/emulation"
 	"github.com/chromedp/cdproto/input"
 	"github.com/chromedp/cdproto/page"
@@ -193,7 +195,14 @@ type tab struct {
 	end context.CancelFunc
 	url string
 
+	shared     *tabState
 	exceptions atomic.Pointer[string] // the last one
+}
+
+// tabState is the state that a tab shares with its copies in subtests.
+type tabState struct {
+	repliesAreHeld bool          // see expectHeldReplies
+	touchLead      time.Duration // how far the times of touch events are ahead of the machine's
 }
 
 // open opens a page in a new profile.
@@ -220,13 +229,16 @@ func (b *tab) openTab(path string) *tab {
 func newTab(t testing.TB, parent context.Context, url string, opt ...chromedp.ContextOption) *tab {
 	t.Helper()
 	ctx, cancel := chromedp.NewContext(parent, opt...)
-	b := &tab{t: t, ctx: ctx, end: cancel, url: url}
+	b := &tab{t: t, ctx: ctx, end: cancel, url: url, shared: &tabState{}}
 	t.Cleanup(cancel)
 	if err := chromedp.Do(ctx); err != nil { // no deadline, because the tab closes with the context of its first run
 		t.Fatal(err)
 	}
 	// A reload can hang while the debugger is attached to a service worker that is being replaced.
 	devTools(b, target.SetAutoAttach, target.SetAutoAttachParams{})
+	// chromedp follows each document's nodes and style sheets, which no test reads.
+	devTools(b, css.Disable, cdp.Empty{})
+	devTools(b, dom.Disable, cdp.Empty{})
 	console := chromedp.Console(ctx)
 	go func() { // an uncaught exception fails the test
 		for m, err := range console {
@@ -243,8 +255,7 @@ func newTab(t testing.TB, parent context.Context, url string, opt ...chromedp.Co
 			t.Errorf("the page threw %s", *text)
 		}
 	})
-	b.delayReplies()
-	b.watchStepsBack()
+	b.installHarness()
 	b.do(chromedp.EmulateViewport(1280, 800))
 	devTools(b, emulation.SetTimezoneOverride, emulation.SetTimezoneOverrideParams{TimezoneID: zone.String()})
 	return b
@@ -274,18 +285,19 @@ func devTools[P, R any](b *tab, cmd cdp.Command[P, R], params P) R {
 // settledJS is false while a page that has started from its copy neither is current nor says why not.
 const settledJS = `(document.hidden || document.querySelector("#start")?.text.includes('"last":') || !document.querySelector(".updating:not([hidden])"))`
 
-// visit loads an address and waits until the page has drawn itself and is current.
+// visit loads an address and waits until the page has drawn itself and is current and idle.
 func (b *tab) visit(path string) {
 	b.t.Helper()
 	b.navigate(path)
 	// A browser gives the focus to a field with autofocus a moment after the field is there.
 	b.wait(`document.querySelector("h1") && ` + settledJS + ` && !document.querySelector(".panel[aria-busy]") && [...document.querySelectorAll("[autofocus]")].every(e => !e.checkVisibility() || e === document.activeElement)`)
+	b.settle()
 }
 
 // navigate loads an address.
 func (b *tab) navigate(path string) {
 	b.t.Helper()
-	b.waitStepBack()
+	b.settleBeforeLeaving()
 	res := devTools(b, page.Navigate, page.NavigateParams{URL: b.url + path})
 	if res.ErrorText == "net::ERR_ABORTED" { // the page began a navigation of its own meanwhile, for example after a reply
 		res = devTools(b, page.Navigate, page.NavigateParams{URL: b.url + path})
@@ -295,8 +307,15 @@ func (b *tab) navigate(path string) {
 	}
 }
 
-// eval evaluates JavaScript in the page, and returns the result as text.
+// eval evaluates JavaScript in the idle page, and returns the result as text.
 func (b *tab) eval(js string) string {
+	b.t.Helper()
+	b.settle()
+	return b.evalNow(js)
+}
+
+// evalNow is eval without the wait, for a step inside an action.
+func (b *tab) evalNow(js string) string {
 	b.t.Helper()
 	out, err := b.try(js)
 	if err != nil {
@@ -305,7 +324,7 @@ func (b *tab) eval(js string) string {
 	return out
 }
 
-// try is eval for a page that may be loading, which makes the evaluation fail.
+// try is evalNow for a page that may be loading, which makes the evaluation fail.
 func (b *tab) try(js string) (string, error) {
 	ctx, cancel := context.WithTimeout(b.ctx, waitTimeout)
 	defer cancel()
@@ -328,7 +347,7 @@ func (b *tab) poll(js string) string {
 		}
 		if time.Now().After(end) {
 			b.saveScreenshot("failed")
-			b.t.Fatalf("timed out waiting for %s (last error: %v); page text:\n%s", js, err, b.eval(`document.body.innerText`))
+			b.t.Fatalf("timed out waiting for %s (last error: %v); page text:\n%s", js, err, b.evalNow(`document.body.innerText`))
 		}
 	}
 }
@@ -336,7 +355,7 @@ func (b *tab) poll(js string) string {
 // nextFrame waits until a visible page has begun another frame, and so has seen its new size and scroll position.
 func (b *tab) nextFrame() {
 	b.t.Helper()
-	b.eval(`document.hidden || new Promise(requestAnimationFrame)`)
+	b.evalNow(`document.hidden || new Promise(requestAnimationFrame)`)
 }
 
 // waitText waits until an element contains a text.
@@ -371,6 +390,7 @@ func (b *tab) keys(keys string) { b.t.Helper(); b.keysWith(chromedp.ModifierNone
 func (b *tab) keysWith(m chromedp.Modifier, keys string) {
 	b.t.Helper()
 	for _, r := range keys {
+		b.settle()
 		events := kb.Encode(r)
 		down, up := *events[0], *events[len(events)-1]
 		if len(events) == 3 && m != chromedp.ModifierCtrl {
@@ -386,6 +406,7 @@ func (b *tab) keysWith(m chromedp.Modifier, keys string) {
 // write types text at the cursor.
 func (b *tab) write(text string) {
 	b.t.Helper()
+	b.settle()
 	devTools(b, input.InsertText, input.InsertTextParams{Text: text})
 }
 
@@ -396,12 +417,13 @@ func (b *tab) size(width, height int64, colours string) {
 	devTools(b, emulation.SetEmulatedMedia, emulation.SetEmulatedMediaParams{Features: []*emulation.MediaFeature{{Name: "prefers-color-scheme", Value: colours}}})
 	b.wait(fmt.Sprint("innerWidth === ", width, " && innerHeight === ", height))
 	b.nextFrame()
-	b.eval(`document.getAnimations().forEach((a) => a.animationName === "rise" && a.finish())`) // an open panel becomes a sheet
+	b.settle()
 }
 
 // screenshot returns a screenshot.
 func (b *tab) screenshot() image.Image {
 	b.t.Helper()
+	b.settle()
 	ctx, cancel := context.WithTimeout(b.ctx, waitTimeout)
 	defer cancel()
 	file, err := chromedp.Run(ctx, chromedp.CaptureScreenshot())

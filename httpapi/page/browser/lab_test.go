@@ -37,6 +37,7 @@ func openLab(t *testing.T) *tab {
 	for lines := bufio.NewScanner(out); lines.Scan(); {
 		if url, found := strings.CutPrefix(lines.Text(), "Open the lab in a browser: "); found {
 			b := newTab(t, browser, url, chromedp.WithNewBrowserContext())
+			b.expectHeldReplies() // a node that is cut off holds them
 			b.do(chromedp.Navigate(url))
 			b.wait(`document.querySelectorAll(".card").length === 3`)
 			return b

@@ -2,35 +2,51 @@ package browser_test
 
 import (
 	"fmt"
+	"hash/crc32"
 	"os"
 	"strconv"
-
-	"github.com/chromedp/cdproto/page"
+	"testing"
 )
 
-// lateRepliesJS delays every third reply on average, by a random time up to a limit.
+// lateLimit is LATE_MS, the longest delay of a reply in milliseconds. If it is set, actions do not wait for an idle page.
+var lateLimit, _ = strconv.Atoi(os.Getenv("LATE_MS"))
+
+// lateRepliesJS delays every third reply on average. A delay depends only on the seed, the method, the path and the
+// number of such requests in the document, so other requests do not change it.
 const lateRepliesJS = `{
-	const [send, later] = [fetch, setTimeout];
-	window.fetch = async (...request) => {
-		const reply = await send(...request);
-		if (Math.random() < 1 / 3) await new Promise((done) => later(done, Math.random() * %d));
+	const [seed, limit] = [%d, %d];
+	const [send, later, counts] = [fetch, setTimeout, new Map()];
+	const draw = (text) => {
+		let hash = seed;
+		for (const letter of text) {
+			hash = Math.imul(hash ^ letter.codePointAt(0), 0x9e3779b1);
+			hash ^= hash >>> 15;
+		}
+		return (hash >>> 0) / 2 ** 32;
+	};
+	window.fetch = async (what, init) => {
+		const name = (init?.method ?? "GET") + new URL(what.url ?? what, location.href).pathname;
+		counts.set(name, (counts.get(name) ?? 0) + 1);
+		const share = 3 * draw(counts.get(name) + name);
+		const reply = await send(what, init);
+		if (share < 1) await new Promise((done) => later(done, share * limit));
 		return reply;
 	};
-}`
+}
+`
 
-// delayReplies makes replies up to LATE_MS milliseconds late, if that is set. This exposes tests that rely on their order.
-func (b *tab) delayReplies() {
-	b.t.Helper()
-	limit, err := strconv.Atoi(os.Getenv("LATE_MS"))
-	if err != nil {
-		return
+// lateRepliesScript returns the script that delays a test's replies, or "" without LATE_MS.
+func lateRepliesScript(t testing.TB) string {
+	if lateLimit == 0 {
+		return ""
 	}
-	script := page.AddScriptToEvaluateOnNewDocumentParams{Source: fmt.Sprintf(lateRepliesJS, limit)}
-	devTools(b, page.AddScriptToEvaluateOnNewDocument, script)
+	seed := os.Getenv("TESTSEED")
+	t.Logf("replies are late: LATE_MS=%d TESTSEED=%s", lateLimit, seed)
+	return fmt.Sprintf(lateRepliesJS, crc32.ChecksumIEEE([]byte(seed+t.Name())), lateLimit)
 }
 
-// waitLoaded waits until the page has read all open to-dos. Its last read of a visit asks for those completed today.
+// waitLoaded waits until the page has read all open to-dos.
 func (b *tab) waitLoaded() {
 	b.t.Helper()
-	b.wait(`performance.getEntriesByType("resource").some((r) => r.name.includes("filter=completed"))`)
+	b.idle()
 }

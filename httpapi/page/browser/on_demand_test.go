@@ -94,6 +94,7 @@ func TestScreensOnDemand(t *testing.T) {
 		b := openWithoutWorker(t, http.StatusOK, 1000)
 		b.followLink(link)
 		b.waitText("main [role=alert]", "needs a connection")
+		b.expectHeldReplies()
 		holdNext.Store(true)
 		b.eval(`void todod.load("").catch(() => {})`)
 		waitFor(t, "false", func() string { return fmt.Sprint(holdNext.Load()) })

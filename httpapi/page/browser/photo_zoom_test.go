@@ -13,12 +13,8 @@ import (
 // restAndLift stops the fingers and lifts them. A moving finger would start a fling, and Chromium drops the tap that ends one.
 func (b *tab) restAndLift() {
 	b.t.Helper()
-	afterRest := time.Now().Add(150 * time.Millisecond) // the browser takes the speed from the times of the events
-	devTools(b, input.DispatchTouchEvent, input.DispatchTouchEventParams{
-		Type:        input.DispatchTouchEventTypeTouchEnd,
-		TouchPoints: []*input.TouchPoint{},
-		Timestamp:   input.TimeSinceEpoch(afterRest.UnixMilli()) / 1000,
-	})
+	b.shared.touchLead += 150 * time.Millisecond // the browser takes the speed from the times of the events
+	b.touch(input.DispatchTouchEventTypeTouchEnd)
 }
 
 // pinch moves two fingers, which lie side by side around a point, from one distance to another.
@@ -27,7 +23,7 @@ func (b *tab) pinch(x, y, from, to float64) {
 	kind := input.DispatchTouchEventTypeTouchStart
 	for _, apart := range []float64{from, (from + to) / 2, to} {
 		points := []*input.TouchPoint{{X: x - apart/2, Y: y, ID: new(1.0)}, {X: x + apart/2, Y: y, ID: new(2.0)}}
-		devTools(b, input.DispatchTouchEvent, input.DispatchTouchEventParams{Type: kind, TouchPoints: points})
+		b.touch(kind, points...)
 		kind = input.DispatchTouchEventTypeTouchMove
 	}
 	b.restAndLift()

@@ -3,6 +3,7 @@ package browser_test
 import (
 	"fmt"
 	"testing"
+	"time"
 
 	"github.com/chromedp/cdproto/input"
 	"github.com/chromedp/chromedp"
@@ -11,10 +12,10 @@ import (
 // query is an expression for the first element of a selector.
 func query(selector string) string { return fmt.Sprintf("document.querySelector(%q)", selector) }
 
-// centreJS scrolls to a visible element and gives its centre. It first ends the animations that move the element.
+// centreJS scrolls to a visible element and gives its centre. It first ends all animations.
 const centreJS = `((e) => {
 	if (!e?.checkVisibility()) return "";
-	for (const a of document.getAnimations()) if (a.id === "glide" || a.effect.target.contains(e)) a.finish();
+	window.harness?.endAnimations();
 	e.scrollIntoView({block: %q});
 	const r = e.getBoundingClientRect();
 	return (r.x + r.width / 2) + " " + (r.y + r.height / 2);
@@ -29,6 +30,7 @@ func (b *tab) centre(selector string) (x, y float64) {
 // centreOf is centre for the element that an expression finds. block is the option of scrollIntoView.
 func (b *tab) centreOf(find, block string) (x, y float64) {
 	b.t.Helper()
+	b.settle()
 	if _, err := fmt.Sscan(b.poll(fmt.Sprintf(centreJS, block, find)), &x, &y); err != nil {
 		b.t.Fatal(err)
 	}
@@ -57,11 +59,11 @@ const guardClickJS = `(() => {
 		if (!down) return;
 		const hit = document.elementFromPoint(event.clientX, event.clientY), isTap = event.pointerType === "touch";
 		if (!pressed.isConnected || !aimed.contains(hit)) return miss(hit);
-		if (isTap && event.timeStamp - down.timeStamp > 400) return (guard.missed = "it as a long press");
+		if (isTap && harness.browserTimeOf(event) - harness.browserTimeOf(down) > 400) return (guard.missed = "it as a long press");
 		guard.abort();
 		guard.awaitsClick = isTap;
 		addEventListener("click", (click) => {
-			[guard.awaitsClick, guard.clickedAt] = [false, performance.now()];
+			guard.awaitsClick = false;
 			if (click.cancelBubble) guard.missed = "` + movedRow + `";
 		}, {once: true, capture: true});
 	});
@@ -81,10 +83,10 @@ func (b *tab) hit(find string, aim func(again bool) (x, y float64), press func(x
 	var missed string
 	for range 10 {
 		if missed == movedRow {
-			b.wait(`performance.now() > (window.clickGuard?.clickedAt ?? 0) + 500`) // sooner would be a double tap, which a box ignores
+			b.advance(500 * time.Millisecond) // sooner would be a double tap, which a box ignores
 		}
 		x, y := aim(missed != "" && missed != movedRow)
-		b.eval(fmt.Sprintf(guardClickJS, find))
+		b.evalNow(fmt.Sprintf(guardClickJS, find))
 		press(x, y)
 		var err error // if the click has left the document, and then it was a hit
 		if missed, err = b.try(`window.clickGuard?.abort(), window.clickGuard?.missed ?? ""`); err != nil || missed == "" {
@@ -118,24 +120,10 @@ func (b *tab) clickOn(find string, opt ...chromedp.MouseOption) {
 	b.hit(find, b.scrollingTo(find), func(x, y float64) { b.do(chromedp.MouseClickXY(x, y, opt...)) })
 }
 
-// restingFingerJS delays the timers that the next touch starts, until the finger moves or lifts.
-const restingFingerJS = `(() => {
-	if (window.fingerRests === undefined) {
-		const later = setTimeout;
-		window.setTimeout = (run, ms, ...args) => {
-			if (window.event?.type !== "touchstart") return later(run, ms, ...args);
-			const timer = setInterval(() => fingerRests || (clearInterval(timer), run(...args)), ms);
-			return timer;
-		};
-		for (const type of ["touchmove", "touchend", "touchcancel"]) document.addEventListener(type, () => (fingerRests = false), true);
-	}
-	window.fingerRests = true;
-})()`
-
-// fingerDown begins a swipe or a tap. The page does not take it for a long press, however late the next event comes.
+// fingerDown begins a swipe or a tap. The page's clock stops until the finger lifts, so it sees no long press.
 func (b *tab) fingerDown(x, y float64) {
 	b.t.Helper()
-	b.eval(restingFingerJS)
+	b.evalNow(`window.harness?.stop("finger")`)
 	b.fingerAt(input.DispatchTouchEventTypeTouchStart, x, y)
 }
 
@@ -149,10 +137,10 @@ func (b *tab) tap(find string, aim func(again bool) (x, y float64)) {
 	})
 }
 
-// touchOn touches the middle of the element that an expression finds, once the sheets have risen.
+// touchOn touches the middle of the element that an expression finds.
 func (b *tab) touchOn(find string) {
 	b.t.Helper()
-	b.tap(find, b.scrollingTo("document.getAnimations().length ? null : "+find))
+	b.tap(find, b.scrollingTo(find))
 }
 
 // touchMiddle is touchOn for a selector.

@@ -54,7 +54,7 @@ func (b *tab) waitQueue(n int) {
 // in returns the tab for use in a subtest. It is online afterwards, even if the subtest fails.
 func (b *tab) in(t *testing.T) *tab {
 	t.Cleanup(func() { b.setOffline(false) })
-	return &tab{t: t, ctx: b.ctx, end: b.end, url: b.url}
+	return &tab{t: t, ctx: b.ctx, end: b.end, url: b.url, shared: b.shared}
 }
 
 // plainTab opens a tab of the same profile that has the cookie, but does not run the page and so sends no waiting changes.

@@ -55,11 +55,11 @@ func (b *tab) holdOver(from, to string, dy float64) (release func()) {
 
 func (b *tab) fingerAt(kind input.DispatchTouchEventType, xy ...float64) {
 	b.t.Helper()
-	points := []*input.TouchPoint{}
-	if xy != nil {
-		points = append(points, &input.TouchPoint{X: xy[0], Y: xy[1]})
+	if xy == nil {
+		b.touch(kind)
+		return
 	}
-	devTools(b, input.DispatchTouchEvent, input.DispatchTouchEventParams{Type: kind, TouchPoints: points})
+	b.touch(kind, &input.TouchPoint{X: xy[0], Y: xy[1]})
 }
 
 // holdListsJS delays each reply to a read of all lists until the test releases it, once a list's first section is Fruit.

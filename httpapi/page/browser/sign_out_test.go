@@ -12,6 +12,7 @@ func TestSignOutOnAHangingLink(t *testing.T) {
 	m := newMeter(t, nodes[0])
 	eve := signIn(t, browser, m.URL, nodes)["eve"]
 	eve.wait(`todod.modules`)
+	eve.expectHeldReplies()
 	m.answer(func(w http.ResponseWriter, r *http.Request) bool { return r.Method != "GET" && swallow(w, r) })
 	eve.addLine("Milk")
 	eve.followLink("/account")

@@ -36,6 +36,7 @@ func TestSilentNode(t *testing.T) {
 	add(t, first, "shop", "Eggs") // both streams are open once this shows
 	writer.waitRows("Milk", "Eggs")
 	reader.waitRows("Milk", "Eggs")
+	writer.expectHeldReplies()
 	others[0].Signal(syscall.SIGSTOP)
 
 	writer.eval(`(window.gateway = 2, window.silent = "http://` + others[0].HTTP + `")`)

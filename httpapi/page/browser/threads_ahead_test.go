@@ -78,6 +78,7 @@ func TestPhotoInTheShop(t *testing.T) {
 	eve.attach("IMG_1.jpg", grainyPhoto(t))
 	ann.asPhone().waitKept("This one please,IMG_1.jpg|picture")
 	ann.waitSaved(1)
+	ann.expectHeldReplies()
 	node.Signal(syscall.SIGSTOP)
 	ann.visit("/list/eve%2Fhome")
 	ann.tapOn("li.row .content a")

@@ -23,10 +23,11 @@ func (b *tab) paste(text string) {
 // refresh reloads the page as the browser's button does.
 func (b *tab) refresh() {
 	b.t.Helper()
-	b.waitStepBack()
+	b.settleBeforeLeaving()
 	b.eval(`window.stale = true`)
 	devTools(b, page.Reload, page.ReloadParams{})
 	b.wait(`!window.stale && document.querySelector("h1") && ` + settledJS + ` && !document.querySelector(".panel[aria-busy]")`)
+	b.settle()
 }
 
 func (b *tab) waitValue(selector, want string) {

@@ -35,6 +35,7 @@ func openOnBadLink(t *testing.T, node *localnode.Node, spoil func(http.ResponseW
 	})
 	b := openIn(t, browser, link.URL, "/docs").asPhone()
 	b.visit("/list/home/1")
+	b.expectHeldReplies()
 	return link, b
 }
 
