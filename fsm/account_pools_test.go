@@ -100,6 +100,7 @@ func (n *node) finishSweeps() {
 	}
 }
 
+// An owner who is over the quota is refused only what needs more room.
 func TestQuota(t *testing.T) {
 	n := newCurrentNode(t)
 	megabyte := slices.Repeat([]todo.Op{notesOp(todo.Add, "l", 0, strings.Repeat("n", 10_000))}, 100)

@@ -70,6 +70,7 @@ var quickFaults = map[int][]fault{
 // they lead in a circle. In the end the cluster has all acknowledged writes, or a message has named the loss beforehand.
 //
 // With DAMAGE_RUNS=n, each file gets each fault n times, at seeded places.
+// A read that fails with EIO counts as damage. Other errors do not.
 func TestE2EFollowTheAdvice_Slow(t *testing.T) {
 	skipInShortRace(t)
 	random := testseed.Rand(t, 0)
