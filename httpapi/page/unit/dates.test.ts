@@ -69,7 +69,11 @@ table(dates.readClock, [
 table(dates.shortDay, [
   ["2031-03-05", "today"],
   ["2031-03-06", "tomorrow"],
-  ["2031-03-03", "Mon 3"],
+  ["2031-03-07", "Friday"],
+  ["2031-03-11", "Tuesday"],
+  ["2031-03-12", "Mar 12"], // "Wednesday" would be today
+  ["2031-03-04", "yesterday"],
+  ["2031-03-03", "Mar 3"],
   ["2031-02-26", "Feb 26"],
   ["2032-01-15", "Jan 15, 2032"],
 ]);
@@ -77,6 +81,9 @@ table(dates.shortDay, [
 table(dates.dueText, [
   [{}, ""],
   [{ date: "2031-03-06", time: "15:30" }, "tomorrow, 3:30 PM"],
+  [{ date: "2031-03-08", time: "09:00" }, "Saturday, 9:00 AM"],
+  [{ date: "2031-03-04" }, "yesterday"],
+  [{ date: "2031-03-01" }, "Sat, Mar 1"],
   [{ date: "2031-03-20" }, "Thu, Mar 20"],
 ]);
 

@@ -103,20 +103,20 @@ const yearOption = (day: string, how: "numeric" | "2-digit") => (Math.abs(daysBe
 /** longDay is "Thursday, 17 December". */
 export const longDay = (day: string) => format(dateOf(day), { weekday: "long" }) + ", " + format(dateOf(day), { day: "numeric", month: "long", ...yearOption(day, "numeric") });
 
-/** shortDay is "today", "tomorrow", "Mon 14" within the past week, or "15 Jan". */
-export function shortDay(day: string): string {
+/** nearDay is "yesterday", "today", "tomorrow", or the weekday up to six days ahead. It is "" for other days, which need a date. */
+export function nearDay(day: string): string {
   const days = daysBetween(today(), day);
-  if (days === 0) return t.today;
-  if (days === 1) return t.tomorrow;
-  if (days < 0 && days > -7) return format(dateOf(day), { weekday: "short" }) + " " + dateOf(day).getDate();
-  return format(dateOf(day), { day: "numeric", month: "short", ...yearOption(day, dateLocale === "en-US" ? "numeric" : "2-digit") });
+  return days > 1 && days < 7 ? dateText(day, { weekday: "long" }) : ([t.yesterday, t.today, t.tomorrow][days + 1] ?? "");
 }
+
+/** shortDay is nearDay, or else "15 Jan". */
+export const shortDay = (day: string) => nearDay(day) || dateText(day, { day: "numeric", month: "short", ...yearOption(day, dateLocale === "en-US" ? "numeric" : "2-digit") });
 
 /** fullDay is "Fri 18 Dec", for a preview. */
 export const fullDay = (day: string) => format(dateOf(day), { weekday: "short", day: "numeric", month: "short", ...yearOption(day, "numeric") });
 
-/** dayText is "today", "tomorrow" or "Sun 20 Dec". */
-export const dayText = (day: string) => (day === today() ? t.today : day === addDays(today(), 1) ? t.tomorrow : fullDay(day));
+/** dayText is nearDay, or else "Sun 20 Dec". */
+export const dayText = (day: string) => nearDay(day) || fullDay(day);
 
 /** dueText is "today, 11:00" or "Sun 20 Dec". */
 export function dueText(e: Schedule): string {
@@ -142,8 +142,7 @@ export const dayAt = (instant: string) => dayOf(new Date(instant));
 export function instantText(instant: string): string {
   const d = new Date(instant);
   const day = dayOf(d);
-  if (day === today()) return timeOf(d);
-  return day === addDays(today(), -1) ? t.yesterday : shortDay(day);
+  return day === today() ? timeOf(d) : shortDay(day);
 }
 
 export const timeOf = (d: Date) => timeText(`${pad(d.getHours())}:${pad(d.getMinutes())}`);

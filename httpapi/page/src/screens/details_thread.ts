@@ -1,7 +1,6 @@
 // The end of the details of a to-do: what people did with it.
 
-import { addDays, dayAt, shortDay, today } from "../base/dates.ts";
-import { t } from "../base/messages.ts";
+import { dayAt, nearDay, shortDay } from "../base/dates.ts";
 import type { Entry } from "../base/types.ts";
 import { h } from "../base/view.ts";
 import { displayName } from "../data/names.ts";
@@ -16,8 +15,7 @@ const words = TEXTS("details");
 function lastDoneText({ completed, completed_by: by }: Entry): string {
   if (!completed) return "";
   const day = dayAt(completed);
-  const when =
-    day === today() ? t.today : day === addDays(today(), -1) ? t.yesterday : TEXTS("turns").on(shortDay(day));
+  const when = nearDay(day) || TEXTS("turns").on(shortDay(day));
   if (!by) return words.doneLast(when);
   return by === signedInAs() ? words.youDidLast(when) : words.didLast({ name: displayName(by), when });
 }

@@ -1,6 +1,6 @@
 // The screen News: what others did that concerns the user.
 
-import { addDays, dateText, dayAt, dayText, due, dueText, fullDay, timeOf, today } from "../base/dates.ts";
+import { dayText, due, dueText, instantText, today } from "../base/dates.ts";
 import { each, effect, h, icon, signal, untrack } from "../base/view.ts";
 import { findEntry } from "../data/changes.ts";
 import { belowVersion } from "../data/client.ts";
@@ -25,12 +25,6 @@ const text = TEXTS("news");
 const sentences: Record<string, ((name: string) => string) | undefined> = text.kinds;
 
 const keyOf = (x: NewsItem): string => `${x.what} ${x.list} ${x.id} ${x.at} ${x.comment}`;
-
-function whenText(at: string): string {
-  const day = dayAt(at);
-  if (day === today()) return timeOf(new Date(at));
-  return day > addDays(today(), -7) ? dateText(day, { weekday: "long" }) : fullDay(day);
-}
 
 /** excerpt shows the start of a comment, or its file. */
 function excerpt({ list, id, comment = 0, text: words = "", file_type: type }: NewsItem): HTMLElement {
@@ -58,7 +52,7 @@ function itemRow(x: NewsItem, isNew: boolean, group: () => NewsItem[]): HTMLElem
       "small",
       {},
       h("span", { class: "grow" }, () => sentences[x.what]?.(displayName(x.by)) ?? displayName(x.by)),
-      h("time", { datetime: x.at }, () => whenText(x.at)),
+      h("time", { datetime: x.at }, () => instantText(x.at)),
       isNew && h("i", { class: "unseen" }),
     ),
     h("p", { dir: "auto" }, () => e()?.title ?? x.title),

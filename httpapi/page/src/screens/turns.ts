@@ -1,6 +1,6 @@
 // The turns of a to-do: who is next and when, and the sheet that reorders, swaps, skips and hands over.
 
-import { addDays, dateText, dayText, due, shortDay, today } from "../base/dates.ts";
+import { addDays, dateText, due, nearDay, shortDay, today } from "../base/dates.ts";
 import { t } from "../base/messages.ts";
 import { repeatText } from "../base/repeat.ts";
 import type { Entry } from "../base/types.ts";
@@ -43,12 +43,10 @@ export function turnsOf(e: () => Entry, people: () => string[]): Turns {
 const nameOf = (name: string): string => (!name ? words.nobody : name === signedInAs() ? words.you : displayName(name));
 /** nameInText is nameOf in the middle of a sentence. */
 const nameInText = (name: string): string => (name === signedInAs() ? words.youInText : nameOf(name));
-const isNear = (day: string): boolean => day === today() || day === addDays(today(), 1);
 const dateOf = (day: string): string =>
   dateText(day, { day: "numeric", month: "long", ...(day > addDays(today(), 180) && { year: "numeric" }) });
 /** onDayText is "today" or "on 21 January". */
-const onDayText = (day?: string): string =>
-  !day ? words.nextTime : isNear(day) ? dayText(day) : words.on(dateOf(day));
+const onDayText = (day?: string): string => (!day ? words.nextTime : nearDay(day) || words.on(dateOf(day)));
 
 /** turnsText names the people in their order. */
 export const turnsText = ({ order }: Turns): string => order().map(nameOf).join(", ");
@@ -80,7 +78,7 @@ export function turnsSummary({ order, days }: Turns): HTMLElement {
 function turnText({ e, days }: Turns, i: number): string {
   const day = days()[i];
   if (i === 1) return day ? words.nextOn(onDayText(day)) : capitalized(words.next);
-  const text = !day ? "" : isNear(day) ? capitalized(dayText(day)) : dateOf(day);
+  const text = !day ? "" : capitalized(nearDay(day)) || dateOf(day);
   const owner = e().instead_of;
   return i === 0 && owner ? words.insteadOf({ day: text, owner: displayName(owner) }) : text;
 }

@@ -6,7 +6,7 @@ import { dropped, setDropped } from "../data/dropped.ts";
 import { type Edit, hasWaited } from "../data/queue.ts";
 import { openEntry, route } from "../data/route.ts";
 import { type Change, editEntries, findEntry, outcomeHandlers, undo } from "../data/changes.ts";
-import { due, dueText, fullDay, zone } from "../base/dates.ts";
+import { dayText, due, dueText, zone } from "../base/dates.ts";
 import { t } from "../base/messages.ts";
 import { repeatText } from "../base/repeat.ts";
 import type { Entry, Fields } from "../base/types.ts";
@@ -54,7 +54,7 @@ outcomeHandlers.made = (change, entry, wasAnnounced) => {
 function announce(change: Change, entry?: Entry): void {
   if (change.undo) return toast(t.undid(change.says));
   const repeats = change.edits?.length === 1 && change.edits[0].set?.done && entry?.repeat && !entry.done;
-  if (repeats) return toast(t.completedNext({ title: entry.title, day: fullDay(due(entry).day) }), change.key);
+  if (repeats) return toast(t.completedNext({ title: entry.title, day: dayText(due(entry).day) }), change.key);
   if (change.typed) return change.typed.day && entry && entry.date !== change.typed.day ? toast(`${t.added(entry.title)}, ${dueText(entry)}`, change.key) : undefined;
   if (change.whole) return change.whole.op === "delete" || change.whole.op === "restore" ? toast(change.says, change.key) : undefined;
   const edits = change.edits ?? [];
@@ -76,7 +76,7 @@ async function showSeries(e: Entry, key: string): Promise<void> {
   toast(texts.series(series), key);
   const path = `/v1/lists/${encodeURIComponent(e.list)}/entries/${e.id}/occurrences`;
   const [next] = await get<{ occurrences: Fields[] }>(path, { tz: zone }).then((all) => all.occurrences, () => []); // older nodes lack the route
-  if (next && currentToast()?.key === key) toast(texts.seriesNext({ ...series, day: fullDay(due({ ...next, list: e.list }).day) }), key);
+  if (next && currentToast()?.key === key) toast(texts.seriesNext({ ...series, day: dayText(due({ ...next, list: e.list }).day) }), key);
 }
 
 /** isEndedSeries reports whether a done to-do is a series that only calendar programs can follow, as todo.UnfollowedSeries does in Go. */
