@@ -74,7 +74,8 @@ func TestReorder(t *testing.T) {
 	b := open(t, node, "/list/home")
 	b.waitRows("One", "Two", "Three")
 	order := func() string { return stored(t, node, "home", "title") }
-	x, y := b.centre("li.row:nth-child(3) .grip")
+	b.wait(`todod.modules`)
+	x, y := b.centre("li.row:nth-child(3) .content")
 	_, top := b.centre("li.row:nth-child(1)")
 	for i, at := range []float64{y, y, y - 30, top - 12, top - 12} {
 		kind := input.DispatchMouseEventTypeMouseMoved
@@ -83,7 +84,7 @@ func TestReorder(t *testing.T) {
 		}
 		devTools(b, input.DispatchMouseEvent, input.DispatchMouseEventParams{Type: kind, X: x, Y: at, Button: input.MouseButtonLeft, ClickCount: 1})
 	}
-	b.wait(`document.querySelector(".drop")`)
+	b.wait(`document.querySelector(".section-drop")`)
 	b.eval(`new Promise(done => requestAnimationFrame(() => requestAnimationFrame(done)))`)
 	devTools(b, input.DispatchMouseEvent, input.DispatchMouseEventParams{Type: input.DispatchMouseEventTypeMouseReleased, X: x, Y: top - 12, Button: input.MouseButtonLeft, ClickCount: 1})
 	waitFor(t, "Three|One|Two", order)
@@ -91,7 +92,7 @@ func TestReorder(t *testing.T) {
 	b.keys("u")
 	waitFor(t, "One|Two|Three", order)
 	b.waitRows("One", "Two", "Three")
-	b.keys("kKK")
+	b.keys("KK") // the dragged row has the focus
 	waitFor(t, "Three|One|Two", order)
 	b.waitRows("Three", "One", "Two")
 

@@ -98,10 +98,10 @@ func TestShortWaysOnAPhone(t *testing.T) {
 	b.step(t, "Month has dots and says their number", func(t *testing.T) {
 		b.visit("/upcoming?by=month")
 		b.wait(`document.querySelector('.now [role=img][aria-label="6 to do"] .dot')?.checkVisibility()`)
-		if got := b.eval(`document.querySelector(".grid .now").innerText.match(/\d+/g).length`); got != "1" {
+		if got := b.eval(`document.querySelector(".month-grid .now").innerText.match(/\d+/g).length`); got != "1" {
 			t.Errorf("today shows %s numbers, want only its date", got)
 		}
-		b.checkPhone(axe, "month", ".turn")
+		b.checkPhone(axe, "month", ".turn, .month-grid")
 	})
 	b.step(t, "New list and Edit list are sheets", func(t *testing.T) {
 		b.visit("/lists")

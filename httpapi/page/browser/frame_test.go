@@ -88,9 +88,9 @@ func TestTodayIsMineFirst(t *testing.T) {
 
 	ann.step(t, "a week begins today, and shows each day of a chore", func(t *testing.T) {
 		ann.followLink("/upcoming?by=week")
-		ann.wait(`document.querySelector(".grid > li")?.matches(".now")`)
-		ann.wait(`[...document.querySelectorAll(".grid > li")].every(day => day.innerText.includes("Bins"))`)
-		ann.wait(`document.querySelector('.grid a[title="Bins"] .dot') && document.querySelector('.grid a[title="Bins"] .av').title === "Ann"`)
+		ann.wait(`document.querySelector(".days section")?.matches(".now")`)
+		ann.wait(`[...document.querySelectorAll(".days section")].filter(day => day.innerText.includes("Bins")).length === 7`)
+		ann.wait(rowJS("Bins") + `.querySelector(".dot") && ` + rowJS("Bins") + `.querySelector(".av").title === "Ann"`)
 		ann.checkLook(axe, "week")
 	})
 

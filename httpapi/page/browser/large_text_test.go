@@ -56,7 +56,7 @@ func TestLargeText(t *testing.T) {
 		looks = append(looks, [2]string{"en-GB", "dark"})
 	}
 	all := slices.Clone(phoneScreens)
-	for _, more := range [][3]string{{"search", "/search?q=the", "li.row"}, {"week", "/upcoming?by=week", ".grid a"}, {"month", "/upcoming?by=month", ".grid li"},
+	for _, more := range [][3]string{{"search", "/search?q=the", "li.row"}, {"week", "/upcoming?by=week", ".days li.row"}, {"month", "/upcoming?by=month", ".month-grid button"},
 		{"account", "/account", ".settings input"}, {"reminders", "/settings/reminders", ".settings h2"}, {"import", "/settings/import", ".settings h2"}} {
 		all = append(all, phoneScreen{more[0], more[1], touching(more[2])})
 	}

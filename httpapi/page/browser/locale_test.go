@@ -18,7 +18,7 @@ func TestLocale(t *testing.T) {
 	firstWeekday := func(want string) {
 		b.t.Helper()
 		b.followLink("/upcoming?by=month")
-		b.waitText(".grid time span", want)
+		b.waitText(".month-grid small", want)
 	}
 	b.step(t, "the United States", func(t *testing.T) {
 		b.setLanguage("en-US")

@@ -52,8 +52,8 @@ func TestTapMissesARowThatHasJustMoved(t *testing.T) {
 			call(b.t, node, "DELETE", "/v1/lists/"+list+"/entries/2", nil)
 			b.waitRows("Milk", "Yoghurt", "Cheddar")
 		}},
-		{"a strip appears", "no-preference", "Milk,Butter,Yoghurt,Cheddar", func(b *tab, _ string) {
-			b.eval(`document.querySelector(".rows").before(Object.assign(document.createElement("div"), {className: "toast off on", style: "height: 48px"}))`)
+		{"something appears above the rows", "no-preference", "Milk,Butter,Yoghurt,Cheddar", func(b *tab, _ string) {
+			b.eval(`document.querySelector(".rows").before(Object.assign(document.createElement("div"), {style: "height: 48px"}))`)
 		}},
 	} {
 		t.Run(c.name, func(t *testing.T) {

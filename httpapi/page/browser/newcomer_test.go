@@ -120,7 +120,7 @@ func TestOrdinaryJobs(t *testing.T) {
 	b.step(t, "a row shows its time and the start of its notes, and its tag leads on", func(t *testing.T) {
 		addItems(t, node, "health", []object{{"title": "Dentist", "date": day(1), "time": "15:00", "notes": "Bring the card\nand more", "tags": []string{"teeth"}}})
 		b.visit("/list/health")
-		b.waitAll("li.row .meta > span:is(.at, .noted)", "15:00", "Bring the card")
+		b.waitAll("li.row .meta > :is(time, .noted)", "Tomorrow 15:00", "Bring the card")
 		b.checkLooks(axeCore(t), "row")
 		b.click("li.row .tag")
 		b.wait(`location.pathname === "/filter"`)

@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-// Long notes and a long name of a list leave the title at least a third of its row, and stay inside the row.
+// Long notes and a long name of a list leave the title the width of its row, and stay inside the row.
 func TestTitleKeepsItsRoom(t *testing.T) {
 	t.Parallel()
 	node := start(t, 1)[0]
@@ -18,7 +18,7 @@ func TestTitleKeepsItsRoom(t *testing.T) {
 		b.size(width, 800, "light")
 		got := b.eval(`(() => {
 			const box = (selector) => document.querySelector("main li.row " + selector).getBoundingClientRect();
-			if (box(".content a").width < box("").width / 3) return "the title has " + box(".content a").width;
+			if (box(".content a").width < box("").width - 100) return "the title has " + box(".content a").width;
 			return [".noted", ".in"].filter((fact) => box(fact).right > box("").right || box(fact).width < 20).join();
 		})()`)
 		if got != "" {

@@ -1,4 +1,4 @@
-// The parts of a list with sections that its first render does not need: the styles of a board, dragging, and the keys.
+// The parts of a list that its first render does not need: the styles of a board, dragging, and the keys.
 
 import "./board.css";
 import type { Entry } from "../base/types.ts";

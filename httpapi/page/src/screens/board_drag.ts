@@ -1,4 +1,4 @@
-// Dragging to-dos within and between sections. A finger holds the grip. A mouse may hold a card anywhere.
+// Dragging to-dos within and between sections. A finger holds the grip. A mouse may hold a row anywhere.
 
 import type { Entry } from "../base/types.ts";
 import { h } from "../base/view.ts";
@@ -42,6 +42,8 @@ function dropAt(view: Sectioned, key: string, x: number, y: number): Drop | unde
   const section = sectionAt(view, x, y);
   if (!section || !dragged.length) return undefined;
   const own = new Set(dragged.map(({ e }) => rowKey(e)));
+  const under = document.elementFromPoint(x, y)?.closest<HTMLElement>("li.row");
+  if (own.has(under?.dataset.key ?? "")) return undefined;
   const rows = [...section.querySelectorAll<HTMLElement>("li.row")].filter((row) => !own.has(row.dataset.key ?? ""));
   const over = rows.find((row) => y < row.getBoundingClientRect().bottom) ?? rows.at(-1);
   if (!over) return { section, top: (section.querySelector("ul") ?? section).getBoundingClientRect().top };
@@ -85,7 +87,8 @@ function drag(view: Sectioned, row: HTMLElement, start: PointerEvent): void {
   const move = (event: PointerEvent): void => {
     if (event.pointerId !== start.pointerId) return;
     ({ clientX: x, clientY: y } = event);
-    if (frame || Math.hypot(x - start.clientX, y - start.clientY) < threshold) return;
+    const slipped = event.pointerType === "mouse" && !view.board && row.contains(event.target as Node); // it is still a click
+    if (frame || slipped || Math.hypot(x - start.clientX, y - start.clientY) < threshold) return;
     view.scroller.setPointerCapture(event.pointerId); // the release is then no click on the to-do
     view.scroller.classList.add("dragging");
     row.classList.add("dragged");
@@ -111,17 +114,17 @@ function drag(view: Sectioned, row: HTMLElement, start: PointerEvent): void {
   addEventListener("keydown", (event) => event.key === "Escape" && end(event), options);
 }
 
-/** dragBetweenSections replaces the dragging of drag.ts, which knows only one list of rows. */
+/** dragBetweenSections lets the user drag the rows of a list, with or without sections. */
 export function dragBetweenSections(view: Sectioned): void {
   const onPointerDown = (event: PointerEvent): void => {
     const target = event.target as Element;
     const row = target.closest<HTMLElement>("li.row");
-    const card = view.board && event.pointerType === "mouse" && !target.closest(".tick");
-    if (!row || event.button !== 0 || !mayWrite(view.list) || !(card || target.closest(".grip"))) return;
-    if (!card) event.preventDefault();
+    const byMouse = event.pointerType === "mouse" && !target.closest(".tick");
+    if (!row || event.button !== 0 || !mayWrite(view.list) || !(byMouse || target.closest(".grip"))) return;
+    if (!byMouse) event.preventDefault();
     event.stopPropagation();
     drag(view, row, event);
   };
   view.node.addEventListener("pointerdown", onPointerDown, true);
-  view.node.addEventListener("dragstart", (event) => view.board && event.preventDefault()); // the title is a link
+  view.node.addEventListener("dragstart", (event) => event.preventDefault()); // the title is a link
 }

@@ -1,115 +1,129 @@
-// A week or a month as a grid of days.
+// A week as seven days of rows, and a month as a small grid above the rows of one day.
 
 import "./calendar.css";
-import {
-  addDays,
-  dayNumber,
-  daysBetween,
-  due,
-  longDay,
-  monthName,
-  timeText,
-  today,
-  weekday,
-  weekStart,
-} from "../base/dates.ts";
+import { addDays, dayNumber, daysBetween, due, longDay, monthName, today, weekday, weekStart } from "../base/dates.ts";
 import { t } from "../base/messages.ts";
 import { regularDate, repeatsOn } from "../base/occurrences.ts";
 import type { Entry } from "../base/types.ts";
-import { computed, h, icon, signal } from "../base/view.ts";
+import { computed, each, h, icon, type Signal, signal, stable } from "../base/view.ts";
 import { byDay, byTime } from "../data/listed.ts";
-import { displayName } from "../data/names.ts";
-import { assigneeOf } from "../data/people.ts";
-import { entryPath } from "../data/route.ts";
-import { avatar } from "../ui/avatar.ts";
-import { listDot } from "../ui/row.ts";
+import { listDot, type RowItem, rowList } from "../ui/row.ts";
 import { renderKeyed } from "../ui/screen.ts";
 
-/** A Day has the to-dos that are due on it, and those that will repeat on it. */
-interface Day {
-  day: string;
-  todos: Entry[];
-  repeats: Entry[];
+/** A Calendar is the content of a week or a month. */
+export interface Calendar {
+  nodes: HTMLElement[];
+  order(): Entry[]; // the to-dos that have a box
 }
 
-/** daysFrom returns consecutive days. A repeat counts in the to-do's own zone, whose date may differ from the user's. */
-function daysFrom(first: string, count: number): Day[] {
-  const repeating = [...byDay().values()]
+/** The repeats whose later dates are known. One that was just ticked counts, so that its later rows stay in place. */
+const repeating = computed(() =>
+  [...byDay().values()]
     .flat()
-    .filter((e) => e.repeat && e.repeat_from !== "done" && !e.done)
+    .filter((e) => e.repeat && e.repeat_from !== "done" && (!e.done || e.copy === "held"))
     .map((e) => {
-      const date = e.date ?? "";
-      return { e, fits: repeatsOn(e.repeat ?? "", regularDate(e)), shift: daysBetween(due(e).day, date) };
-    });
-  return Array.from({ length: count }, (_, i) => {
-    const day = addDays(first, i);
-    const todos = (byDay().get(day) ?? []).filter((e) => day > today() || !e.start || e.start <= today());
-    const later = repeating.filter(
-      ({ e, fits, shift }) => day > today() && day > due(e).day && fits(shift ? addDays(day, shift) : day),
-    );
-    return { day, todos: byTime(todos), repeats: later.map(({ e }) => e) };
+      const first = due(e).day;
+      return { e, first, fits: repeatsOn(e.repeat ?? "", regularDate(e)), shift: daysBetween(first, e.date ?? "") };
+    }),
+);
+
+const dueOn = (day: string): Entry[] =>
+  (byDay().get(day) ?? []).filter((e) => day > today() || !e.start || e.start <= today());
+
+/** laterOn returns the later dates of repeats on a day. A repeat counts in its own zone, whose date may differ. */
+function laterOn(day: string): Entry[] {
+  if (day <= today()) return [];
+  return repeating().flatMap(({ e, first, fits, shift }) => {
+    const date = shift ? addDays(day, shift) : day;
+    if (day <= first || !fits(date)) return [];
+    const assignee = e.rotation ? undefined : e.assignee; // whose turn it will be is open
+    return { ...e, date, due: undefined, done: false, assignee };
   });
 }
 
-function entry(e: Entry, isRepeat: boolean): HTMLElement {
-  const { time } = due(e);
-  const who = isRepeat && e.rotation ? "" : assigneeOf(e); // whose turn it will be is open
-  const props = { href: entryPath(e.list, e.id), "data-entry": "yes", title: e.title };
-  const link = h(
-    "a",
-    { ...props, "aria-description": displayName(who) || undefined },
-    listDot(() => e.list),
-    h("span", { class: "grow" }, time && h("small", {}, `${timeText(time)} `), h("bdi", {}, e.title)),
-    who && avatar(who),
-  );
-  return h("li", { class: e.done ? "done" : isRepeat ? "again" : "" }, link);
+/** daySection returns the heading and the rows of a day. Unlike other sections, it is shown while it is empty. */
+function daySection(scroller: HTMLElement, day: string): HTMLElement {
+  const items = computed((): RowItem[] => {
+    const later = new Set(laterOn(day));
+    return byTime([...dueOn(day), ...later]).map((e) => ({ e, withList: true, byTime: true, later: later.has(e) }));
+  });
+  const kind = (): string => (day === today() ? "now" : items().length ? "" : "free");
+  const heading = h("h2", {}, () => longDay(day));
+  return h("section", { class: kind }, heading, rowList(items, scroller, longDay(day)));
 }
 
 const maxDots = 4;
 
-/** dots stands for the to-dos of a day where a phone has no room for their titles. Digits would read as dates. */
-function dots(todos: Entry[]): HTMLElement | false {
+/** dots stands for the open to-dos of a day. Digits would read as dates. */
+function dots(todos: Entry[]): HTMLElement[] {
   const all = todos.slice(0, todos.length > maxDots ? maxDots - 1 : maxDots).map((e) => listDot(() => e.list));
   const props = { class: "day-dots", role: "img", "aria-label": t.toDo(todos.length) };
-  return todos.length > 0 && h("span", props, ...all, todos.length > maxDots && icon("plus"));
+  return todos.length ? [h("span", props, ...all, todos.length > maxDots && icon("plus"))] : [];
 }
 
-/** cell shows the first to-dos of a day. Its date links to all that are due on it. */
-function cell({ day, todos, repeats }: Day, otherMonth: boolean, limit: number): HTMLElement {
-  const all = [...todos, ...repeats];
-  const rows = all.slice(0, limit).map((e, i) => entry(e, i >= todos.length));
-  const href = `/filter?f=${encodeURIComponent(`!done & due=${day}`)}`;
-  const more = todos.length > limit && h("li", { class: "soft" }, h("a", { href }, t.andMore(todos.length - limit)));
-  const date = h("time", { datetime: day }, h("span", {}, `${weekday(day)} `), dayNumber(day));
-  const link = h("a", { href, title: longDay(day) }, date, dots(todos.filter((e) => !e.done)));
-  const kind = (day === today() ? "now" : "") + (otherMonth ? " other" : "");
-  return h("li", { class: kind }, link, h("ul", {}, ...rows, more));
+/** dayButton returns the cell of a month that chooses a day. */
+function dayButton(day: string, month: string, chosen: Signal<string>): HTMLElement {
+  const open = computed(() => [...dueOn(day).filter((e) => !e.done), ...laterOn(day)]);
+  const marks = h("span");
+  const listsOf = (): string => JSON.stringify(open().map((e) => e.list));
+  renderKeyed(marks, listsOf, () => dots(open()));
+  const props = {
+    class: () => (day === today() ? "now" : day.startsWith(month) ? "" : "other"),
+    "aria-label": () => (open().length ? `${longDay(day)}, ${t.toDo(open().length)}` : longDay(day)),
+    "aria-pressed": () => String(day === chosen()),
+    onclick: () => chosen.set(day),
+  };
+  return h("button", props, h("time", { datetime: day }, dayNumber(day)), marks);
 }
 
-/** grid shows to-dos on their days. A week begins today. */
-export function grid(by: string): HTMLElement[] {
-  const isWeek = by === "week";
-  const shownDay = signal(today());
-  const month = (): string => shownDay().slice(0, 7);
-  const pageBy = (to: number) => (): void =>
-    shownDay.set(isWeek ? addDays(shownDay(), 7 * to) : addDays(`${month()}-15`, 30 * to));
-  const days = computed(() => {
-    const first = isWeek ? shownDay() : weekStart(`${month()}-01`);
-    return daysFrom(first, isWeek ? 7 : addDays(first, 35).startsWith(month()) ? 42 : 35);
-  });
-  const cells = h("ul", { class: `grid ${by}` });
-  let version = 0;
-  const key = (): string => String(days() && ++version);
-  renderKeyed(cells, key, () =>
-    days().map((one) => cell(one, !isWeek && !one.day.startsWith(month()), isWeek ? 30 : 3)),
-  );
+const daysFrom = (first: string, length: number): string[] => Array.from({ length }, (_, i) => addDays(first, i));
+
+/** monthCells returns the names of the weekdays, and the days of all weeks that a month touches. */
+function monthCells(month: string, chosen: Signal<string>): HTMLElement[] {
+  const first = weekStart(`${month}-01`);
+  const weeks = [4, 5].find((n) => !addDays(first, 7 * n).startsWith(month)) ?? 6;
+  return [
+    ...daysFrom(first, 7).map((day) => h("small", { "aria-hidden": "true" }, weekday(day))),
+    ...daysFrom(first, 7 * weeks).map((day) => dayButton(day, month, chosen)),
+  ];
+}
+
+/** pager returns the name of the month and the buttons that turn the page. They call turn with -1, 0 for today, or 1. */
+function pager(day: () => string, turn: (by: number) => void): HTMLElement {
   const nav = h(
     "nav",
     {},
-    h("button", { onclick: pageBy(-1), "aria-label": t.earlier }, "‹"),
-    h("button", { onclick: () => shownDay.set(today()) }, t.Today),
-    h("button", { onclick: pageBy(1), "aria-label": t.later }, "›"),
+    h("button", { class: "icon", onclick: () => turn(-1), "aria-label": t.earlier }, icon("left")),
+    h("button", { class: "link", onclick: () => turn(0) }, t.Today),
+    h("button", { class: "icon", onclick: () => turn(1), "aria-label": t.later }, icon("right")),
   );
-  const heading = h("h2", {}, () => monthName(shownDay()));
-  return [h("div", { class: "turn" }, heading, nav), cells];
+  const heading = h("h2", {}, () => monthName(day()));
+  return h("div", { class: "turn" }, heading, nav);
+}
+
+function withDays(scroller: HTMLElement, above: HTMLElement[], days: () => string[]): Calendar {
+  const list = h("div");
+  each(list, days, String, (day) => ({ node: daySection(scroller, day), update() {} }));
+  return { nodes: [...above, list], order: () => days().flatMap((day) => byTime(dueOn(day))) };
+}
+
+/** week shows seven days from the chosen one. Choosing "" follows today. */
+export function week(scroller: HTMLElement, chosen: Signal<string>): Calendar {
+  const turn = (by: number): void => chosen.set(by ? addDays(chosen(), 7 * by) : "");
+  return withDays(scroller, [pager(chosen, turn)], () => daysFrom(chosen(), 7));
+}
+
+/** month shows the rows of the chosen day. Choosing a day of a neighbouring month leaves the grid in place. */
+export function month(scroller: HTMLElement, chosen: Signal<string>): Calendar {
+  const turned = signal("");
+  const shown = stable(() => turned() || today().slice(0, 7));
+  const turn = (by: number): void => {
+    const to = addDays(`${shown()}-15`, 30 * by).slice(0, 7);
+    const isNow = by === 0 || today().startsWith(to);
+    turned.set(isNow ? "" : to);
+    chosen.set(isNow ? "" : `${to}-01`);
+  };
+  const grid = h("div", { class: "month-grid" });
+  renderKeyed(grid, shown, () => monthCells(shown(), chosen));
+  return withDays(scroller, [pager(() => `${shown()}-01`, turn), grid], () => [chosen()]);
 }

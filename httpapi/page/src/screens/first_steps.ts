@@ -63,7 +63,7 @@ function sharedLists(shown: () => boolean): HTMLElement {
   );
   return h(
     "section",
-    { class: "shared-with all-lists ledger", hidden: () => shared().length === 0 },
+    { class: "shared-with all-lists", hidden: () => shared().length === 0 },
     h("h2", {}, text.shared),
     rows,
   );

@@ -3,7 +3,7 @@
 import { deferMenuChanges } from "../ui/menus_by_key.ts";
 import { flush } from "../base/view.ts";
 import { singleKeys } from "../data/single_keys.ts";
-import { actionTargets, deleteEntries, endSelection, focusedKey, indent, isSelecting, moveBy, outdent, screenEntries, selectedKeys, setFields, toggleDone } from "../ui/actions.ts";
+import { actionTargets, deleteEntries, endSelection, focusedKey, indent, isSelecting, moveBy, outdent, screenEntries, setFields } from "../ui/actions.ts";
 import { closeEntry, navigate, openEntry, route } from "../data/route.ts";
 import { focusRow, moveFocus } from "../ui/row.ts";
 import { toast, undoLast } from "../ui/toast.ts";
@@ -84,10 +84,6 @@ function onKeyDown(event: KeyboardEvent): void {
     const [e] = actionTargets();
     if (e?.id) openEntry(e.list, e.id);
     return;
-  }
-  if (event.key === " " && row && isCheckbox && selectedKeys().size > 1) {
-    event.preventDefault();
-    return actAndFocusNext(toggleDone);
   }
   if (!singleKeys()) return;
   const key = previousKey === "g" ? `g ${event.key}` : event.key;

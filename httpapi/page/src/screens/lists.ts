@@ -66,7 +66,7 @@ export function listsScreen(): ScreenSpec {
   const rows = scroller();
   const [[current], [archived, countArchived]] = [listsThatAre(false), listsThatAre(true)];
   const mine = h("a", { href: "/mine" }, icon("person"), h("span", {}, mineTitle), h("b", {}, countMine));
-  rows.classList.add("all-lists", "ledger");
+  rows.classList.add("all-lists");
   rows.append(
     current,
     h("button", { class: "item link", onclick: () => listDialog() }, icon("plus"), t.newList),

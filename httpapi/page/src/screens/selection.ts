@@ -17,6 +17,7 @@ import {
   selectedKeys,
   toggleDone,
 } from "../ui/actions.ts";
+import { selectableKeys } from "../ui/row.ts";
 import { isShared } from "../ui/sharing.ts";
 import { toast } from "../ui/toast.ts";
 import "./selection.css";
@@ -40,9 +41,16 @@ export function selectByClicks(): void {
   let anchor = ""; // the row that had the focus before the click
   const onclick = (event: MouseEvent): void => {
     const target = event.target as Element;
-    const key = target.closest<HTMLElement>("li.row")?.dataset.key;
+    const row = target.closest<HTMLElement>("li.row[data-key], li.again");
+    const key = row?.dataset.key ?? "";
     const selects = isSelecting() || event.shiftKey || event.ctrlKey || event.metaKey;
-    if (!key || target.closest(".tick, .grip, .more") || !selects) return;
+    if (!row || !selects || target.closest(".grip")) return;
+    if (target.closest(".tick")) {
+      // The box selects its own row.
+      if (isSelecting() && event.shiftKey && selectableKeys().has(key)) selectRange(anchor, key);
+      return;
+    }
+    if (!selectableKeys().has(key)) return void (isSelecting() && event.preventDefault());
     event.preventDefault();
     if (event.shiftKey) selectRange(anchor, key);
     else toggleSelected(key);

@@ -1,6 +1,6 @@
 // The trash screen: lists and to-dos that were deleted, newest first.
 
-import { each, effect, h, signal } from "../base/view.ts";
+import { type Child, each, effect, h, signal } from "../base/view.ts";
 import { outage } from "../data/client.ts";
 import { getUpTo } from "../data/pages.ts";
 import { editEntries, editList, pendingDeletions } from "../data/changes.ts";
@@ -22,6 +22,12 @@ interface Trashed extends Entry {
 }
 
 const text = TEXTS("trash");
+
+/** goneRow returns the row of a deleted to-do or list. It has a button in place of a box. */
+function goneRow(title: string, deleted: string, button: HTMLElement, ...facts: Child[]): HTMLElement {
+  const meta = h("div", { class: "meta" }, h("time", {}, instantText(deleted)), ...facts);
+  return h("li", { class: "row gone" }, h("div", { class: "content" }, h("span", { dir: "auto" }, title), meta), button);
+}
 
 export function screen(): ScreenSpec {
   const rows = scroller();
@@ -53,14 +59,14 @@ export function screen(): ScreenSpec {
   const shown = (): Trashed[] => [...pendingDeletions(), ...(trash() ?? []).filter((e) => !pendingDeletions().some((o) => o.list === e.list && o.id === e.id))];
   each(list, shown, (e) => keyOf(e.list, e.id), (e) => {
     const restoreButton = h("button", { disabled: () => !mayWrite(e.list), onclick: () => editEntries([[e, { op: "restore" }]], t.wasPutBack(e.title)) }, t.putBack);
-    const node = h("li", { class: "row gone" }, h("time", {}, instantText(e.deleted)), h("span"), h("div", { class: "content" }, h("span", { dir: "auto" }, e.title)), h("div", { class: "meta" }, commentCount(e) > 0 && h("span", {}, t.comments(commentCount(e))), h("span", {}, listTitle(e.list)), listDot(() => e.list), restoreButton));
+    const node = goneRow(e.title, e.deleted, restoreButton, h("span", {}, listDot(() => e.list), h("bdi", {}, listTitle(e.list))), commentCount(e) > 0 && h("span", {}, t.comments(commentCount(e))));
     return { node, update() {} };
   });
   const listRows = h("ul", { class: "list" });
   each(listRows, deleted, (l) => `${l.name} ${l.deleted}`, (l) => {
     const title = l.title ?? l.name;
     const restore = () => editList({ op: "restore", list: l.name, as: lists().has(l.name) ? `${l.name} 2` : undefined }, t.wasPutBack(title));
-    const node = h("li", { class: "row gone" }, h("time", {}, instantText(l.deleted!)), h("span"), h("div", { class: "content" }, h("span", { dir: "auto" }, title)), h("div", { class: "meta" }, h("span", {}, t.listWith(l.entries)), listDot(() => l.name), h("button", { onclick: restore }, t.putBack)));
+    const node = goneRow(title, l.deleted!, h("button", { onclick: restore }, t.putBack), h("span", {}, listDot(() => l.name), t.listWith(l.entries)));
     return { node, update() {} };
   });
   const empty = () => import("./empty_trash.ts").then((m) => m.emptyTrash(load)).catch((error) => toast(String(error)));

@@ -81,30 +81,44 @@ function dayList(rows: HTMLElement): HTMLElement {
   return h("div", {}, list, later);
 }
 
-/** calendar returns a week or a month, which is loaded on demand. */
-function calendar(by: string): HTMLElement {
+/** calendar returns the parts of a week or a month, which is loaded on demand. Typed to-dos go to its chosen day. */
+function calendar(rows: HTMLElement, by: string): Pick<ScreenSpec, "field" | "order"> {
   const module = signal<typeof import("./calendar.ts") | undefined>(undefined);
   import("./calendar.ts").then(module.set, toast);
+  const picked = signal("");
+  const chosen = Object.assign(() => picked() || today(), { set: picked.set });
+  const shown = signal<import("./calendar.ts").Calendar | undefined>(undefined);
   const box = h("div", { class: "days", "aria-busy": () => String(!module()) });
-  renderKeyed(
-    box,
-    () => String(!module()),
-    () => module()?.grid(by) ?? [],
+  const make = (): Node[] => {
+    shown.set(module()?.[by === "week" ? "week" : "month"](rows, chosen));
+    return shown()?.nodes ?? [];
+  };
+  renderKeyed(box, () => String(!module()), make);
+  rows.append(box);
+  return { field: addField({ day: chosen }), order: () => shown()?.order() ?? [] };
+}
+
+/** comingDays returns the parts of the list of all coming days. */
+function comingDays(rows: HTMLElement): Pick<ScreenSpec, "field" | "order"> {
+  const hasDays = (): boolean => sections().size > 0 || !fullyLoaded();
+  rows.append(
+    dayList(rows),
+    emptyState(hasDays, () => t.nothingDated),
   );
-  return box;
+  return {
+    field: addField({ day: () => addDays(today(), 1) }),
+    order: () => byTime([...sections().keys()].flatMap(todosOf).flat()),
+  };
 }
 
 export function upcomingScreen(by: string): ScreenSpec {
   const rows = scroller();
-  const hasDays = (): boolean => sections().size > 0 || !fullyLoaded();
-  rows.append(...(by ? [calendar(by)] : [dayList(rows), emptyState(hasDays, () => t.nothingDated)]));
   return {
     title: () => t.Upcoming,
     note: () => t.toDo(countUpcoming()),
     tabs: rangeTabs(t.List, "/upcoming", by),
     tabsOnPhone: true,
-    field: by ? undefined : addField({ day: () => addDays(today(), 1) }),
     rows,
-    order: () => (by ? [] : byTime([...sections().keys()].flatMap(todosOf).flat())),
+    ...(by ? calendar(rows, by) : comingDays(rows)),
   };
 }

@@ -35,7 +35,7 @@ export interface Budget {
 
 /** The height of a row on a long screen, in px. It follows the size of the text. */
 const rowHeight = computed(() =>
-  Math.round((isPhone() ? 3.5 : 2.25) * Number.parseFloat(getComputedStyle(document.documentElement).fontSize)),
+  Math.round((isPhone() ? 3.375 : 3.125) * Number.parseFloat(getComputedStyle(document.documentElement).fontSize)),
 );
 
 function rangeInView(node: HTMLElement, view: DOMRect, withMargin: boolean): Range {
@@ -65,10 +65,10 @@ function fillByFrames(allowed: Signal<number>, wanted: () => number): void {
 
 function newBudget(scroller: HTMLElement): Budget {
   const parts = signal<Part[]>([]);
-  const screenful = Math.ceil(innerHeight / (isPhone() ? 48 : 36));
+  const screenful = Math.ceil(innerHeight / (isPhone() ? 54 : 50));
   const allowed = signal(screenful);
   const room = signal(screenful);
-  const guess = Math.ceil(innerHeight / (isPhone() ? 72 : 36)); // rows of a long screen until it is measured, before the paint
+  const guess = Math.ceil(innerHeight / (isPhone() ? 72 : 50)); // rows of a long screen until it is measured, before the paint
   const layout = computed(() => {
     const starts = new Map<Part, number>();
     let total = 0;
@@ -139,7 +139,7 @@ function newBudget(scroller: HTMLElement): Budget {
     }
   };
   const scrollTo = (top: number): void => {
-    allow(isLong() ? 0 : Math.ceil((top + innerHeight) / 36));
+    allow(isLong() ? 0 : Math.ceil((top + innerHeight) / 50));
     scroller.scrollTop = top;
   };
   return { total, isLong, room, join, reveal, scrollTo };

@@ -1,4 +1,4 @@
-// The strip above the rows that explains why changes wait, and the mark on rows that may be out of date.
+// The strip below the rows that explains why changes wait, and the mark on rows that may be out of date.
 
 import { dayAt, dayText, timeOf } from "../base/dates.ts";
 import { t } from "../base/messages.ts";

@@ -1,6 +1,6 @@
 // To-do rows: rendering, state classes and keyboard focus.
 
-import { due, timeText, today } from "../base/dates.ts";
+import { due, today } from "../base/dates.ts";
 import { t } from "../base/messages.ts";
 import type { Entry } from "../base/types.ts";
 import { computed, each, effect, h, icon, type Row, setProp, signal, stable, untrack } from "../base/view.ts";
@@ -15,12 +15,10 @@ import { signedInAs } from "../data/session.ts";
 import { lastRender } from "../data/steady.ts";
 import { keyOf, lists, mayWrite } from "../data/store.ts";
 import { newsMarks } from "../data/unseen.ts";
-import { focusedKey, isSelecting, screenEntries, selectedKeys, toggleDone } from "./actions.ts";
+import { focusedKey, isSelecting, screenEntries, selectedKeys, selecting, toggleDone } from "./actions.ts";
 import { avatar } from "./avatar.ts";
 import { budgetOf } from "./budget.ts";
 import { pendingLongerThan } from "./cluster.ts";
-import { isPhone } from "./dock.ts";
-import { dragHandle } from "./drag.ts";
 import { withLinks } from "./links.ts";
 import { listDot, listTitle } from "./list_names.ts";
 import { addedText, commentCount, doneText, subtaskText, turnText, whenText } from "./row_texts.ts";
@@ -34,13 +32,26 @@ export interface RowItem {
   depth?: number; // the subtask level; set only if the list is shown in manual order
   byTime?: boolean; // show the time instead of the day, which is in the heading
   withList?: boolean;
+  later?: boolean; // a later date of a repeat, which can only be opened
   excerpt?: (e: Entry) => string; // of the comment that a search has found
 }
 
-/** checkbox returns a native checkbox that shows the priority until it is checked. When disabled, it still takes the focus for its row. */
-export function checkbox(onchange: (event: Event) => void): { node: HTMLElement; update(e: Shown): void } {
+/** The keys of the rows that can be selected. Those in a fold of done to-dos cannot. */
+export const selectableKeys: () => Set<string> = computed(() => new Set(screenEntries()().map(rowKey)));
+
+/**
+ * checkbox returns a native checkbox that shows the priority until it is checked. When disabled, it still takes the
+ * focus for its row. While selects is true, it shows whether the to-do is selected.
+ */
+export function checkbox(
+  onchange: (event: Event) => void,
+  selects = (): boolean => false,
+): { node: HTMLElement; update(e: Shown): void } {
   const entry = signal<Shown | undefined>(undefined);
-  const isDisabled = (e = entry()): boolean => !e || (e.copy === "past" && belowVersion(3)) || !mayWrite(e.list);
+  const isDisabled = (e = entry()): boolean => {
+    if (e && selects()) return !selectableKeys().has(rowKey(e));
+    return !e || (e.copy === "past" && belowVersion(3)) || !mayWrite(e.list);
+  };
   const onclick = (event: MouseEvent): void => {
     if (event.detail > 1 || isDisabled()) event.preventDefault(); // a double click ticks once
   };
@@ -51,11 +62,11 @@ export function checkbox(onchange: (event: Event) => void): { node: HTMLElement;
     const given = entry();
     if (!given) return;
     const e = withHold(given);
-    box.checked = e.done;
+    box.checked = selects() ? selectedKeys().has(rowKey(e)) : e.done;
     setProp(box, "aria-label", e.title);
     setProp(box, "aria-disabled", isDisabled() && "true");
-    const wanted = e.done ? "tick" : String(e.priority || "");
-    if (wanted !== shownFace) face.replaceChildren(e.done ? icon("tick") : wanted);
+    const wanted = box.checked ? "tick" : String((!selects() && e.priority) || "");
+    if (wanted !== shownFace) face.replaceChildren(box.checked ? icon("tick") : wanted);
     shownFace = wanted;
   };
   box.addEventListener("change", (event) => {
@@ -64,6 +75,23 @@ export function checkbox(onchange: (event: Event) => void): { node: HTMLElement;
   });
   effect(render);
   return { node: h("span", { class: "tick" }, box, face), update: entry.set };
+}
+
+/** rowBox returns the box of a row. It ticks the to-do, or selects it while the user selects. */
+function rowBox(item: () => RowItem): ReturnType<typeof checkbox> {
+  const onchange = (event: Event): void => {
+    const box = event.target as HTMLInputElement;
+    if (!isSelecting()) {
+      toggleDone([item().e]);
+      if (box.matches(":focus-visible")) moveFocus(1);
+      return;
+    }
+    const keys = new Set(selectedKeys());
+    keys[box.checked ? "add" : "delete"](rowKey(item().e));
+    selecting.set(true); // or else the boxes would tick again when the last one is cleared
+    selectedKeys.set(keys);
+  };
+  return checkbox(onchange, isSelecting);
 }
 
 /** The keys that decide the state of rows. */
@@ -91,7 +119,7 @@ function showState(row: HTMLElement, title: HTMLElement, { e, withList }: RowIte
   row.classList.toggle("pending", waits !== "");
 }
 
-/** A Fact is a piece of the line beside or below a title. */
+/** A Fact is a piece of the line below a title. */
 type Fact = [kind: string, text: string, symbol?: string, spoken?: string];
 
 function commentFact(e: Entry): Fact | false {
@@ -105,33 +133,28 @@ function commentFact(e: Entry): Fact | false {
 /** Today leaves out the name of the list while there is no other, unless it is shared. */
 const isOnlyList = stable(() => lists().size === 1 && route().view === "today" && ![...lists().keys()].some(isShared));
 
-function factsOf({ e, byTime, withList, excerpt }: RowItem, subtasks: string): Fact[] {
+function factsOf({ e, withList, excerpt, later }: RowItem, subtasks: string): Fact[] {
   const all: (Fact | false)[] = [
-    !byTime && !isPhone() && !e.done && ["at", timeText(due(e).time)], // the margin has the day
     e.done && ["by", doneText(e), "tick"],
     withList === true && !isOnlyList() && ["in", listTitle(e.list)],
-    Boolean(e.repeat) && ["turn-of", turnText(e), "again"],
+    Boolean(e.repeat) && !later && ["turn-of", turnText(e), "again"],
     Boolean(e.remind?.length) && ["rings", "", "bell"],
-    Boolean(e.notes) && ["noted", firstLine(e.notes), undefined, ""],
     ["subtasks", subtasks],
     commentFact(e),
     ["excerpt", excerpt?.(e) ?? ""],
     ["unseen", newsMarks().get(keyOf(e.list, e.id)) ?? ""],
-    isPhone() && ["tags", tagText(e)],
+    ...(e.tags ?? []).map((tag): Fact => ["tag", `#${tag}`]),
+    ["noted", firstLine(e.notes), undefined, ""],
   ];
   return all.filter((fact): fact is Fact => fact && Boolean(fact[1] || fact[2]));
 }
 
 const firstLine = (notes = ""): string => notes.trimStart().slice(0, 120).split("\n")[0];
 
-const tagText = (e: Entry): string => (e.tags ?? []).map((tag) => `#${tag}`).join(" ");
-
-/** tagLink leads to the open to-dos with a tag. Only a desktop shows it, so a tap on a phone's row opens the to-do. */
-function tagLink(tag: string): HTMLElement {
-  const onclick = (event: Event): void => {
-    if (!event.defaultPrevented) navigate(`/filter?f=${encodeURIComponent(`!done & #${tag}`)}`); // else it has selected the row
-  };
-  return h("span", { class: "tag", onclick }, `#${tag}`);
+/** openTag leads to the open to-dos with the tag that was clicked, unless the click has selected the row. */
+function openTag(event: Event): void {
+  const tag = (event.target as Element).closest(".tag")?.textContent;
+  if (tag && !event.defaultPrevented) navigate(`/filter?f=${encodeURIComponent(`!done & ${tag}`)}`);
 }
 
 const classesOf = ({ e, depth }: RowItem): string[] =>
@@ -147,30 +170,34 @@ export const rowEntries: WeakMap<Element, Shown> = new WeakMap();
 
 function makeRow(first: RowItem): Row<RowItem> {
   const item = signal(first);
-  const tick = checkbox(() => {
-    toggleDone([item().e]);
-    if (tick.node.querySelector(":focus-visible")) moveFocus(1);
-  });
-  const [time, tags, meta] = [h("time"), h("em"), h("div", { class: "meta" })];
-  const title = h("a", { "data-entry": "yes", tabindex: -1, dir: "auto" });
+  const tick = first.later ? undefined : rowBox(item);
+  const meta = h("div", { class: "meta", onclick: openTag });
+  const title = h("a", { "data-entry": "yes", tabindex: tick && -1, dir: "auto" });
   const assignee = signal("");
   const dot = first.withList && listDot(() => item().e.list);
-  const who = signedInAs() !== "" && h("span", { class: "who" }, avatar(assignee));
-  const content = h("div", { class: "content" }, title, tags);
-  const node = h("li", { class: "row" }, time, tick.node, content, meta, who);
-  if (first.depth !== undefined) node.append(dragHandle(() => item().e));
-  node.addEventListener("focusin", () => focusedKey.set(rowKey(item().e)));
+  const node = h(
+    "li",
+    { class: tick ? "row" : "row again" },
+    tick?.node ?? icon("again"),
+    h("div", { class: "content" }, title, meta),
+    signedInAs() !== "" && h("span", { class: "who" }, avatar(assignee)),
+  );
+  if (first.depth !== undefined) {
+    const hidden = (): boolean => !mayWrite(item().e.list);
+    node.append(h("span", { class: "grip", "aria-hidden": "true", title: t.changeOrder, hidden }, icon("grip")));
+  }
+  node.addEventListener("focusin", () => focusedKey.set(node.dataset.key ?? ""));
   let classes: string[] = [];
   effect(() => {
     const { e } = item();
     node.classList.remove(...classes);
     classes = classesOf(item());
     node.classList.add(...classes);
-    node.dataset.key = rowKey(e);
-    rowEntries.set(node, e);
     title.replaceChildren(...withLinks(e.title));
     title.href = e.id ? entryPath(e.list, e.id) : "/";
-    tags.replaceChildren(...(e.tags ?? []).flatMap((tag) => [tagLink(tag), " "]).slice(0, -1));
+    if (!tick) return; // without a key, a row is not selected, swiped or dragged
+    node.dataset.key = rowKey(e);
+    rowEntries.set(node, e);
     tick.update(e);
   });
   const subtasks = stable(() => subtaskText(item().e));
@@ -178,7 +205,7 @@ function makeRow(first: RowItem): Row<RowItem> {
   let shown = "";
   effect(() => {
     const { e, byTime = false } = item();
-    const [when, facts] = [whenText(e, byTime, isPhone()), factsOf(item(), subtasks())];
+    const [when, facts] = [whenText(e, byTime), factsOf(item(), subtasks())];
     const late = !e.done && Boolean(e.date) && due(e).day < today();
     const name = e.done ? "" : assigneeOf(e);
     assignee.set(name);
@@ -190,16 +217,15 @@ function makeRow(first: RowItem): Row<RowItem> {
     const all = JSON.stringify([e.title, late, words, facts]);
     if (all === shown) return;
     shown = all;
-    time.textContent = when;
-    time.className = late ? "late" : "";
+    const time = when ? [h("time", { class: late && "late" }, when)] : [];
     const fact = ([kind, text, symbol]: Fact): HTMLElement =>
       h("span", { class: kind }, kind === "in" ? dot : symbol && icon(symbol), text !== "" && h("bdi", {}, text));
-    meta.replaceChildren(...facts.map(fact));
+    meta.replaceChildren(...time, ...facts.map(fact));
     const hasLinks = withLinks(e.title).length > 1; // a label would hide them
     setProp(title, "aria-label", !hasLinks && [e.title, ...words].join(", "));
-    setProp(tick.node.children[0], "aria-description", words.join(", ") || undefined);
+    if (tick) setProp(tick.node.children[0], "aria-description", words.join(", ") || undefined);
   });
-  effect(() => showState(node, title, item()));
+  if (tick) effect(() => showState(node, title, item()));
   const update = (next: RowItem): void => {
     const { e, depth, byTime } = item();
     if (e !== next.e || depth !== next.depth || byTime !== next.byTime) item.set(next);
@@ -221,13 +247,13 @@ export function rowList(
   const budget = budgetOf(scroller);
   const size = stable(count);
   const range = budget.join(list, size);
-  const held = (s: RowItem): RowItem => (withHold(s.e) === s.e ? s : { ...s, e: withHold(s.e) });
+  const held = (s: RowItem): RowItem => (s.later || withHold(s.e) === s.e ? s : { ...s, e: withHold(s.e) });
   const rendered = computed(() => {
     const [first, end] = range();
     lastRender.at = performance.now();
     return first < Math.min(end, size()) ? items().slice(first, end).map(held) : [];
   });
-  each(list, rendered, (s) => rowKey(s.e), makeRow);
+  each(list, rendered, (s) => rowKey(s.e) + (s.later ? "/later" : ""), makeRow);
   effect(() => {
     const [[first], all] = [range(), budget.isLong() && rendered().length > 0 && size()];
     if (!all && !list.firstElementChild?.hasAttribute("aria-setsize")) return;

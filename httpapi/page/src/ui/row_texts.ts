@@ -1,6 +1,6 @@
 // The words of a row beside its title.
 
-import { dateText, daysBetween, due, instantText, shortDay, timeText, today } from "../base/dates.ts";
+import { due, instantText, shortDay, timeText } from "../base/dates.ts";
 import { t } from "../base/messages.ts";
 import type { Entry } from "../base/types.ts";
 import { signal, untrack } from "../base/view.ts";
@@ -11,13 +11,11 @@ import { signedInAs } from "../data/session.ts";
 import { addedRemotely, keyOf } from "../data/store.ts";
 import { needDoneSubtasks } from "../data/subtasks.ts";
 
-/** whenText returns the day or the time for the margin of a desktop. With roomy, it returns both for the line below the title. */
-export function whenText(e: Entry, onlyTime: boolean, roomy: boolean): string {
+/** whenText is "Friday 15:30". With onlyTime it leaves out the day, which a heading names. */
+export function whenText(e: Entry, onlyTime: boolean): string {
   const { day, time } = due(e);
   if (onlyTime || !day) return timeText(time);
-  if (!roomy) return shortDay(day);
-  const days = daysBetween(today(), day);
-  const name = days === -1 ? t.yesterday : days < 0 && days > -7 ? dateText(day, { weekday: "long" }) : shortDay(day);
+  const name = shortDay(day);
   return `${name[0].toUpperCase()}${name.slice(1)} ${timeText(time)}`.trim();
 }
 

@@ -26,7 +26,7 @@ export function editSections(list: string): void {
   import("../screens/sections_dialog.ts").then((module) => module.sectionsDialog(list), toast);
 }
 
-/** sectioned renders the rows of a tree. A list without sections has no heading and loads nothing. */
+/** sectioned renders the rows of a tree. A list without sections has no heading, and loads its dragging when it is pointed at. */
 export function sectioned(list: string, items: () => RowItem[], scroller: HTMLElement, board: boolean): Sectioned {
   const groups = computed(() => groupBySection(items(), listedSections(list)));
   const chosen = signal("");
@@ -64,15 +64,18 @@ export function sectioned(list: string, items: () => RowItem[], scroller: HTMLEl
   const listeners = new AbortController();
   let asked = false;
   onCleanup(() => listeners.abort());
-  effect(() => {
-    if (asked || (!board && groups().length === 1)) return;
+  const enhance = (): void => {
+    if (asked) return;
     asked = true;
+    const failed = (error: string): void => {
+      asked = board;
+      if (board) toast(error); // the sections remain as headings
+    };
     import("../screens/board.ts")
-      .then(
-        (module) => module.enhance(view, listeners.signal),
-        (error) => board && toast(error), // the sections remain as headings
-      )
+      .then((module) => module.enhance(view, listeners.signal), failed)
       .finally(() => node.removeAttribute("hidden"));
-  });
+  };
+  effect(() => (board || groups().length > 1) && enhance());
+  node.addEventListener("pointerover", enhance);
   return view;
 }
