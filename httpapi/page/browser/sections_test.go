@@ -163,7 +163,7 @@ func TestSections(t *testing.T) {
 		stored := newBoard(t, "flat", "list")
 		b.waitText(".sections section:last-child h2", "<b>Some day")
 		b.checkLook(axe, "headings")
-		b.holdOver(cardOf("flat", 1)+" .grip", cardOf("flat", 4), 8)()
+		b.holdOver(cardOf("flat", 1)+" .content", cardOf("flat", 4), 8)()
 		waitFor(t, "[Next Doing Waiting] Paint:Next Tape: Wire:Doing Sand:Doing Roof:<b>Some day", stored)
 		b.click(cardOf("flat", 3) + " .content")
 		b.wait(`document.querySelector("aside .title")?.value === "Tape" && !document.querySelector('aside [data-field="section"]').checkVisibility()`)
