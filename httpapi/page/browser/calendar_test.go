@@ -46,7 +46,9 @@ func TestMonthShowsTheChosenDay(t *testing.T) {
 	b.touchMiddle(dayCell(other))
 	b.waitRows("Milk")
 	b.addLine("Bread")
-	waitFor(t, other, func() string { return b.eval(`document.querySelector('.month-grid [aria-pressed="true"] time').dateTime`) })
+	waitFor(t, other, func() string {
+		return b.eval(`document.querySelector('.month-grid [aria-pressed="true"] time').dateTime`)
+	})
 	b.waitRows("Bread", "Milk")
 	b.wait(query(dayCell(other) + ` [aria-label="2 to do"]`))
 	b.touchMiddle(boxOf("Milk"))
