@@ -112,7 +112,6 @@ func TestScreensAreAccessible(t *testing.T) {
 				b.followLink("/list/Home")
 				b.click(sharingButton)
 				b.waitText(".share", "eve")
-				b.wait(`document.getAnimations().length === 0`)
 			}
 			b.saveScreenshot(fmt.Sprintf("%d-%d-%s", i, look.width, look.colours))
 			if got := b.eval(layoutProblemsJS); look.width < 400 && got != "" {

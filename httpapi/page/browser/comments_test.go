@@ -17,6 +17,7 @@ import (
 	"strings"
 	"sync/atomic"
 	"testing"
+	"time"
 
 	"github.com/chromedp/cdproto/input"
 	"github.com/chromedp/cdproto/target"
@@ -58,7 +59,6 @@ func tempFile(t testing.TB, name, content string) string {
 // attach chooses a file with the photo button of the open to-do.
 func (b *tab) attach(name, content string) {
 	b.t.Helper()
-	b.nextFrame() // a comment just before scrolls into view
 	b.answerChooser(func() { b.click(".say .icon") }, name, content)
 }
 
@@ -319,7 +319,7 @@ func TestTransfersOfAttachments(t *testing.T) {
 	b.wait(`window.release`)
 	b.click("aside .head .tick input")
 	waitStored(t, first, "home", "done", "true")
-	b.eval(`new Promise((done) => setTimeout(done, 700))`) // longer than a write waits before it asks the next node
+	b.advance(700 * time.Millisecond) // longer than a write waits before it asks the next node
 	if got := b.eval(`(release(), release = undefined, transfers.splice(0).length)`); got != "1" {
 		t.Errorf("the upload began %s times", got)
 	}

@@ -11,7 +11,6 @@ import (
 // coveredJS lists the controls whose middle a finger cannot hit, however it scrolls. Only the top dialog counts, or a panel that
 // fills a phone. A toast is left out, because it goes away. A label stands in for its control.
 const coveredJS = `(() => {
-	for (const a of document.getAnimations()) if (a.animationName === "rise") a.finish();
 	const aside = document.querySelector("aside"), dialog = [...document.querySelectorAll("dialog")].at(-1);
 	const top = dialog ?? (aside?.offsetWidth === innerWidth ? aside : document);
 	const scrolled = [...document.querySelectorAll("*")].map((e) => [e, e.scrollLeft, e.scrollTop]);
@@ -82,7 +81,6 @@ func TestNothingCoversAControl(t *testing.T) {
 				b.fromListMenu(opener)
 			}
 			b.wait(`document.querySelector("dialog")`)
-			b.wait(`document.getAnimations().length === 0`)
 			b.checkUncovered(opener)
 		}
 		b.visit("/")

@@ -31,6 +31,7 @@ func (b *tab) reach(selector, text string) (x, y float64) {
 	b.t.Helper()
 	js := fmt.Sprintf(inReachJS, withLabel(selector, text))
 	for {
+		b.settle()
 		before := b.poll(js)
 		at := b.eval(`new Promise(requestAnimationFrame).then(() => ` + js + `)`)
 		if _, err := fmt.Sscan(at, &x, &y); err == nil && at == before {
@@ -102,7 +103,6 @@ func TestOneDayByTouch(t *testing.T) {
 	devTools(tom, page.AddScriptToEvaluateOnNewDocument, page.AddScriptToEvaluateOnNewDocumentParams{Source: pushManagerJS + workingPushJS})
 	station := func(name string) {
 		t.Helper()
-		tom.wait(`document.getAnimations().length === 0`)
 		tom.saveScreenshot(name)
 		if got := tom.violations(axe) + tom.eval(layoutProblemsJS); got != "" {
 			t.Errorf("%s: %s", name, got)
@@ -218,7 +218,7 @@ func TestSnoozeUntilMorning(t *testing.T) {
 	for _, c := range []struct{ at, day string }{{"07:30", day(1)}, {"21:00", day(0)}} {
 		call(t, node, "PATCH", "/v1/preferences", object{"remind_at": c.at})
 		b.visit("/")
-		b.waitPreferences()
+		b.idle()
 		remindSoon(t, node, "home")
 		b.finger(".ring button", "Until morning")
 		waitFor(t, c.day+" "+c.at, b.snoozedUntil)

@@ -34,7 +34,7 @@ func TestFirstToDoRings(t *testing.T) {
 	b.waitOwnZone()
 	b.send("PATCH", "/v1/preferences", `{"default_remind":""}`)
 	b.visit("/")
-	b.waitPreferences()
+	b.idle()
 	b.addLine("Vet tomorrow 4pm")
 	waitStored(t, node, "home", "remind", "[PT0S]|<nil>")
 }
@@ -97,7 +97,7 @@ func TestOfferLeavesOthersToDos(t *testing.T) {
 		call(t, node, "POST", "/v1/lists/home/entries", object{"title": "For " + assignee, "date": day(2), "time": "15:00", "assignee": assignee})
 	}
 	eve.visit("/list/home")
-	eve.waitPreferences()
+	eve.idle()
 	eve.send("PATCH", "/v1/preferences", `{"default_remind":""}`)
 	eve.eval("(() => {" + pushManagerJS + "})()")
 	allowNotifications(t, eve)

@@ -4,6 +4,7 @@ import (
 	"net/http"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/chromedp/cdproto/cdp"
 	"github.com/chromedp/cdproto/page"
@@ -15,13 +16,6 @@ func (b *tab) keyOn(title, keys string) {
 	b.wait(query(boxOf(title)))
 	b.eval(query(boxOf(title)) + `.focus()`)
 	b.keys(keys)
-}
-
-// waitUntilLate waits until a number of changes are saved, and count as having waited.
-func (b *tab) waitUntilLate(n int) {
-	b.t.Helper()
-	b.waitQueue(n)
-	b.wait(readStoreJS("changes") + `.then((all) => all.every((c) => Date.now() - Date.parse(c.at) > 1000))`)
 }
 
 // A waiting delete spares what others have changed, also beneath a change of the user. The note names each, and outlasts a reload.
@@ -41,7 +35,8 @@ func TestWaitingDeletes(t *testing.T) {
 	b.keyOn("Bins", "")
 	b.setDate(day(2))
 	b.keyOn("Cat", " ")
-	b.waitUntilLate(9)
+	b.waitQueue(9)
+	b.shiftDate(2 * time.Second) // now they count as having waited
 	b.waitText(".toast.off.on", "9 changes wait here until todod is open and online. As of today, ")
 	for id, change := range map[string]object{"1": {"notes": "rye"}, "4": {"notes": "two"}, "5": {"done": true}, "6": {"done": true}} {
 		call(t, node, "PATCH", "/v1/lists/shop/entries/"+id, change)
@@ -72,7 +67,9 @@ func TestChangesOfOtherTabs(t *testing.T) {
 	for _, title := range []string{"Bread", "Jam", "Slip"} {
 		second.addLine(title)
 	}
-	second.waitUntilLate(3)
+	second.waitQueue(3)
+	first.shiftDate(2 * time.Second) // now they count as having waited
+	second.shiftDate(2 * time.Second)
 
 	devTools(first, page.BringToFront, cdp.Empty{})
 	first.waitRows("Milk", "Bread", "Jam", "Slip")

@@ -116,7 +116,7 @@ func TestGestures(t *testing.T) {
 		} {
 			b.swipeFrom(cardOf("shop", 2), 300, -170)
 			b.touchMiddle(".tray button:first-child")
-			b.wait(`document.querySelector("dialog[open]") && document.getAnimations().length === 0`)
+			b.wait(`document.querySelector("dialog[open]")`)
 			closeIt()
 			b.wait(`!document.querySelector("dialog") && !history.state?.layers && document.activeElement.ariaLabel === "Bread"`)
 		}

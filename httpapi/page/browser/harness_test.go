@@ -443,6 +443,7 @@ func (b *tab) saveScreenshot(name string) {
 	if dir == "" {
 		return
 	}
+	_, _ = b.try(`window.harness?.endAnimations()`) // fails while the page loads
 	ctx, cancel := context.WithTimeout(b.ctx, waitTimeout)
 	defer cancel()
 	png, err := chromedp.Run(ctx, chromedp.CaptureScreenshot())

@@ -61,7 +61,7 @@ func TestScreensOnDemand(t *testing.T) {
 		devTools(b, page.AddScriptToEvaluateOnNewDocument, page.AddScriptToEvaluateOnNewDocumentParams{Source: `delete Navigator.prototype.serviceWorker`})
 		b.visit("/")
 		b.waitRows("Milk")
-		b.eval(`new Promise((done) => requestAnimationFrame(() => setTimeout(done)))`) // now the page has asked for the script by itself
+		b.idle() // now the page has asked for the script by itself
 		return b
 	}
 

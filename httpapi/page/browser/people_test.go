@@ -27,7 +27,6 @@ func (b *tab) tapOn(selector string) {
 // checkPhone runs axe-core, and checks that the controls in a part of the page are 44 px high. With PICTURES it saves all looks.
 func (b *tab) checkPhone(axe, name, part string) {
 	b.t.Helper()
-	b.wait(`document.getAnimations().length === 0`)
 	const small = `[...document.querySelectorAll(":is(%s) :is(a, button, select, input)")].filter((e) => e.checkVisibility() && e.offsetHeight < 44).map((e) => e.outerHTML.slice(0, 90))`
 	if got := b.violations(axe) + b.eval(fmt.Sprintf(small, part)); got != "" {
 		b.t.Errorf("%s: %s", name, got)
@@ -40,7 +39,6 @@ func (b *tab) checkPhone(axe, name, part string) {
 		colours       string
 	}{{1280, 800, "light"}, {320, 640, "light"}, {390, 844, "dark"}, {390, 844, "light"}} {
 		b.size(look.width, look.height, look.colours)
-		b.wait(`document.getAnimations().length === 0`)
 		b.saveScreenshot(fmt.Sprint(name, "-", look.width, "-", look.colours))
 	}
 }

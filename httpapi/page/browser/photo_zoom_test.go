@@ -38,7 +38,7 @@ func TestZoomAndMoveAPhoto(t *testing.T) {
 	b.visit("/list/home/1")
 	b.tapOn(".comments .attached") // it has more than 1 MiB
 	b.tapOn(".comments .photo")
-	b.wait(`document.querySelector(".zoom img")?.naturalWidth && !document.getAnimations().length`)
+	b.wait(`document.querySelector(".zoom img")?.naturalWidth`)
 	b.saveScreenshot("whole")
 	waitView := func(scale, x, y int) {
 		t.Helper()
@@ -98,7 +98,7 @@ func TestHugePictureWaitsForATap(t *testing.T) {
 	ann.saveScreenshot("news")
 	ann.visit("/list/eve%2Fhome/1")
 	ann.waitText(".comments li:last-child", "4001 × 4000")
-	ann.wait(shown + ` === "400" && !document.getAnimations().length`)
+	ann.wait(shown + ` === "400"`)
 	ann.saveScreenshot("thread")
 	ann.tapOn(".comments li:last-child .attached")
 	ann.wait(shown + ` === "400,4001"`)

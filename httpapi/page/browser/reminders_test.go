@@ -71,7 +71,7 @@ func TestOpenPageShowsReminders(t *testing.T) {
 	waitFor(t, `[work]`, func() string { return fmt.Sprint(call(t, node, "GET", "/v1/reminders", nil)["muted"]) })
 	b.openTab("/docs")
 	b.wait(`document.hidden`)
-	b.eval(`new Promise((done) => setTimeout(done, 2500))`) // the page's own timer, which ends a hidden tab's stream, fires before this one
+	b.advance(2500 * time.Millisecond) // after 2 s a hidden tab ends a stream that it does not need
 	remindSoon(t, node, "work", "home")
 	waitFor(t, "Milk /list/home/1", func() string { return b.eval(`window.shown`) })
 }

@@ -71,7 +71,7 @@ func TestMuteAtAFollower(t *testing.T) {
 	b := open(t, others[0], "/list/shop")
 	b.waitRows("Milk")
 	// The page reads the muted lists at the end of its start. That read would replace the one that follows the write.
-	b.wait(`performance.getEntriesByType("resource").some((r) => r.name.includes("/v1/reminders"))`)
+	b.idle()
 	b.keysWith(chromedp.ModifierCtrl, "k")
 	b.wait(`document.querySelector("dialog input")`)
 	b.write("No reminders")

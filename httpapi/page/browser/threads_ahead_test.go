@@ -83,7 +83,7 @@ func TestPhotoInTheShop(t *testing.T) {
 	ann.visit("/list/eve%2Fhome")
 	ann.tapOn("li.row .content a")
 	ann.waitText(".comments", "This one please")
-	ann.wait(shownPhotoJS + ` === 1536 && document.querySelector(".comments-missing").hidden && !document.getAnimations().length`)
+	ann.wait(shownPhotoJS + ` === 1536 && document.querySelector(".comments-missing").hidden`)
 	ann.saveScreenshot("shop")
 }
 

@@ -44,7 +44,7 @@ func TestToastsAreSentences(t *testing.T) {
 			if action[0] == "t" {
 				b.waitFocusOn("dialog input")
 				b.keys(kb.ArrowDown + kb.Enter)
-				b.waitNoSheet()
+				b.wait(noSheetJS)
 			}
 			b.waitToast(action[1])
 			undo(action[1])

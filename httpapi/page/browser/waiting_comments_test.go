@@ -3,6 +3,7 @@ package browser_test
 import (
 	"fmt"
 	"testing"
+	"time"
 
 	"github.com/chromedp/cdproto/page"
 )
@@ -102,10 +103,7 @@ func TestCommentOutlastsItsKey(t *testing.T) {
 		outbox.clear();
 		outbox.put({...w, key: "forgotten-key-0001"}, "forgotten-key-0001");
 	}`)
-	devTools(b, page.AddScriptToEvaluateOnNewDocument, page.AddScriptToEvaluateOnNewDocumentParams{Source: `{
-		const now = Date.now;
-		Date.now = () => now() + 2 * 86400e3;
-	}`})
+	b.shiftDate(48 * time.Hour)
 	b.visit("/")
 	b.waitCommentStore("outbox", 0)
 	waitThread(t, node, "home/entries/1", "Two litres")
