@@ -111,6 +111,7 @@ func (b *tab) leavePage() {
 // cpuUntilRows visits Today at full speed, and returns the main thread's CPU time in ms from the start of the document until the
 // rows are painted. Unlike the elapsed time, it depends little on other work of the machine.
 func (b *tab) cpuUntilRows() float64 {
+	b.removeHarness()
 	b.leavePage()
 	stamps := map[string]float64{}
 	for _, e := range b.traceUntilPainted(func() {

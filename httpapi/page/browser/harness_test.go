@@ -201,8 +201,9 @@ type tab struct {
 
 // tabState is the state that a tab shares with its copies in subtests.
 type tabState struct {
-	repliesAreHeld bool          // see expectHeldReplies
-	touchLead      time.Duration // how far the times of touch events are ahead of the machine's
+	harness        page.ScriptIdentifier // empty without the harness
+	repliesAreHeld bool                  // see expectHeldReplies
+	touchLead      time.Duration         // how far the times of touch events are ahead of the machine's
 }
 
 // open opens a page in a new profile.

@@ -21,9 +21,22 @@ func (b *tab) beforeEachPage(js string) {
 // installHarness gives a new tab the idle signal and the clock. A benchmark measures the page without them.
 func (b *tab) installHarness() {
 	b.t.Helper()
-	if _, isBenchmark := b.t.(*testing.B); !isBenchmark {
-		b.beforeEachPage(lateRepliesScript(b.t) + harnessJS)
+	if _, isBenchmark := b.t.(*testing.B); isBenchmark {
+		return
 	}
+	script := page.AddScriptToEvaluateOnNewDocumentParams{Source: lateRepliesScript(b.t) + harnessJS}
+	b.shared.harness = devTools(b, page.AddScriptToEvaluateOnNewDocument, script).Identifier
+}
+
+// removeHarness loads later documents as a benchmark does, so their actions do not wait.
+func (b *tab) removeHarness() {
+	b.t.Helper()
+	if b.shared.harness == "" {
+		return
+	}
+	script := page.RemoveScriptToEvaluateOnNewDocumentParams{Identifier: b.shared.harness}
+	devTools(b, page.RemoveScriptToEvaluateOnNewDocument, script)
+	b.shared.harness = ""
 }
 
 // expectHeldReplies makes the tab's actions stop waiting for requests. Call it before a proxy or a node holds a reply.
