@@ -90,7 +90,7 @@ func TestOrdinaryJobs(t *testing.T) {
 		b.keys(kb.Enter)
 		b.paste("butter\n2 eggs\nCake\n  Icing")
 		b.waitAll(".paste li small", "already on the list", "already on the list", "", "")
-		b.click(".paste .leave-out")
+		b.click(".paste li:nth-child(2) input") // both doubles start unticked
 		b.checkLooks(axeCore(t), "paste")
 		b.click(`.paste .main[aria-disabled="false"]`)
 		waitStored(t, node, "shop", "title", "Eggs x6|Butter|12 eggs|2 eggs|Cake|Icing")
@@ -138,7 +138,7 @@ func TestRowsAndMenusOfAPhone(t *testing.T) {
 	node := start(t, 1)[0]
 	add(t, node, "home", "Rent today @money")
 	b := open(t, node, "/").asPhone()
-	b.wait(`((tag) => document.elementFromPoint(tag.x + 5, tag.y + 5).pathname)(document.querySelector(".row .tags").getBoundingClientRect()) === "/list/home/1"`)
+	b.wait(`((tag) => document.elementFromPoint(tag.x + 5, tag.y + 5).pathname)(document.querySelector(".row .tag").getBoundingClientRect()) === "/list/home/1"`)
 	b.touchMiddle(".phone-menu")
 	b.waitAll(".list-menu .body :is(a, button)", "Select")
 	b.keys(kb.Escape)

@@ -11,7 +11,7 @@ export interface PastedLine {
 const bullet = /^(?:[-*+–—](?:\s+|$)|[•◦▪▫‣·●○■]\s*|\d{1,3}\)\s+)/;
 const heading = /^#{1,6}\s+(.*?)[\s#:]*$/;
 const numbered = /^\d{1,3}\.\s+/;
-const box = /^(?:\[([ xX]?)\](?!\()|([☑☒✅✓✔])\uFE0F?|[☐□◻⬜]\uFE0F?)\s*/;
+const box = /^(?:\[([ xX]?)\](?!\()|([☑☒✅✓✔▣⊠🗸🗹🗷])|[☐□▢◻◽⬜❏❐❑❒◯⚪🔲🔳])[\uFE0E\uFE0F]?\s*/u;
 
 /**
  * pastedLines returns the lines that have text. A line is below the last one that is indented less, up to maxDepth.

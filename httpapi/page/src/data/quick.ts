@@ -20,3 +20,14 @@ export async function parseLine(text: string, literal: string[] = [], more: { da
   const quick = reply.body as Quick;
   return { ...quick, remarks: quick.remarks?.map((remark) => translated(remark, quick) || remark) };
 }
+
+/** typedReminders returns the reminder at the end of a line, if it has one. Any other is the default for new to-dos. */
+export const typedReminders = (quick?: Quick): string[] | undefined =>
+  quick?.parts.some(({ as }) => as === "remind") ? quick.entry.remind : undefined;
+
+/** parseNewLine parses a line as it will be added. If it names no date it gets day, which a reminder in it needs. */
+export async function parseNewLine(text: string, literal: string[], day?: string): Promise<Quick> {
+  const quick = await parseLine(text, literal);
+  if (!day || quick.entry.date || !quick.remarks) return quick;
+  return parseLine(text, literal, { date: day });
+}

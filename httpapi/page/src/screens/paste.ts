@@ -1,16 +1,16 @@
 // The preview of pasted lines. Nothing is added until the user has seen how each line was read.
 
-import { fullDay, timeText } from "../base/dates.ts";
+import { dayText, reminderText, timeText } from "../base/dates.ts";
 import { t } from "../base/messages.ts";
 import { repeatText } from "../base/repeat.ts";
-import type { Entry, Fields } from "../base/types.ts";
-import { h, signal } from "../base/view.ts";
+import type { Entry, Fields, Quick } from "../base/types.ts";
+import { computed, h, type Signal, signal } from "../base/view.ts";
 import { addAll, editList, findEntry } from "../data/changes.ts";
 import { knownVersion } from "../data/client.ts";
 import { doneBefore } from "../data/done_titles.ts";
 import { inList } from "../data/listed.ts";
 import { type PastedLine, pastedLines } from "../data/pasted_lines.ts";
-import { parseLine } from "../data/quick.ts";
+import { parseNewLine, typedReminders } from "../data/quick.ts";
 import { lists } from "../data/store.ts";
 import { indexOf, nameOf, sectionFor, sectionLike } from "../data/suggestions.ts";
 import { withTypedZone } from "../data/zones.ts";
@@ -37,44 +37,56 @@ function asTyped(text: string): Fields {
 }
 
 function detailsText(f: Fields): string {
-  const when = f.date && fullDay(f.date) + (f.time ? `, ${timeText(f.time)}` : "");
+  const when = f.date && dayText(f.date) + (f.time ? `, ${timeText(f.time)}` : "");
+  const reminders = (f.remind ?? []).map(reminderText);
   const tags = (f.tags ?? []).map((tag) => `#${tag}`);
-  return [when, repeatText(f), ...tags, f.priority && `p${f.priority}`].filter(Boolean).join(" · ");
+  return [when, repeatText(f), ...reminders, ...tags, f.priority && `p${f.priority}`].filter(Boolean).join(" · ");
 }
 
-function previewRow(line: PastedLine, readAll: () => boolean, isListed: (title: string) => boolean) {
-  const parsed = signal<Fields | undefined>(undefined);
+interface PreviewRow {
+  node: HTMLElement;
+  line: PastedLine;
+  reading: Signal<Quick | undefined>;
+  fields(): Fields;
+  isKept(): boolean;
+}
+
+/** previewRow returns a line with its box. A double starts unticked, and a subtask is left out with its parent. */
+function previewRow(
+  line: PastedLine,
+  parent: PreviewRow | undefined,
+  readAll: () => boolean,
+  isListed: (title: string) => boolean,
+): PreviewRow {
+  const reading = signal<Quick | undefined>(undefined);
   const literal = signal(false);
-  const fields = (): Fields => (readAll() && !literal() && parsed()) || asTyped(line.text);
+  const fields = (): Fields => (readAll() && !literal() && reading()?.entry) || asTyped(line.text);
   const toggle = h(
     "button",
     {
       type: "button",
       class: "link",
-      hidden: () => !readAll() || !detailsText(parsed() ?? {}),
+      hidden: () => !readAll() || !detailsText(reading()?.entry ?? {}),
       onclick: () => literal.set(!literal()),
     },
     () => (literal() ? words.readIt : words.asTyped),
   );
+
+  const choice = signal<boolean | undefined>(undefined);
+  const isDouble = computed(() => isListed(fields().title ?? ""));
+  const lacksParent = (): boolean => parent?.isKept() === false;
+  const isKept = (): boolean => !lacksParent() && (choice() ?? !isDouble());
+  const onchange = (): void => choice.set(box.checked);
+  const box = h("input", { type: "checkbox", checked: isKept, disabled: lacksParent, onchange });
+
   const title = h("bdi", {}, () => fields().title ?? "");
-  const isLeftOut = signal(false);
-  const isDouble = (): boolean => isLeftOut() || isListed(fields().title ?? "");
-  const leaveOut = h(
-    "button",
-    { type: "button", class: "link leave-out", hidden: () => !isDouble(), onclick: () => isLeftOut.set(!isLeftOut()) },
-    () => (isLeftOut() ? words.addAnyway : words.leaveOut),
-  );
-  const facts = () => [line.done && t.Done, detailsText(fields()), isDouble() && TEXTS("adding").alreadyThere];
+  const shown = (): Fields => ({ ...fields(), remind: fields().remind && typedReminders(reading()) });
+  const facts = () => [line.done && t.Done, detailsText(shown()), isDouble() && TEXTS("adding").alreadyThere];
   const details = h("small", {}, () => facts().filter(Boolean).join(" · "));
-  const node = h(
-    "li",
-    { class: () => (isLeftOut() ? "left-out" : "") },
-    h("span", {}, title, " ", details),
-    toggle,
-    leaveOut,
-  );
+  const label = h("label", {}, box, h("span", {}, title, " ", details));
+  const node = h("li", { class: () => (isKept() ? "" : "left-out") }, label, toggle);
   node.style.paddingLeft = `${10 + 22 * line.depth}px`;
-  return { node, line, parsed, fields, isLeftOut };
+  return { node, line, reading, fields, isKept };
 }
 
 const levelOf = (e?: Entry): number => (e ? 1 + levelOf(e.parent ? findEntry(e.list, e.parent) : undefined) : 0);
@@ -113,13 +125,16 @@ export async function previewLines(text: string, target: PasteTarget): Promise<v
   const isOpen = (title: string): boolean => openNames.has(nameOf(title));
   const parents = new Set(lines.map((line) => line.parent));
   const isPlain = (i: number): boolean => !parent && lines[i].parent === undefined && !parents.has(i);
-  const rows = lines.map((line, i) => previewRow(line, readAll, (title) => isPlain(i) && isOpen(title)));
-  const kept = () => rows.filter((row) => !row.isLeftOut());
+  const rows: PreviewRow[] = [];
+  for (const [i, line] of lines.entries()) {
+    rows.push(previewRow(line, rows[line.parent ?? -1], readAll, (title) => isPlain(i) && isOpen(title)));
+  }
+  const kept = computed(() => rows.filter((row) => row.isKept()));
   const sectionOf = (title = ""): string | undefined => section ?? (parent ? undefined : sectionFor(earlier, title));
-  const waits = (): boolean => readAll() && parsing();
+  const isBlocked = (): boolean => (readAll() && parsing()) || kept().length === 0;
   const onsubmit = (event: Event): void => {
     event.preventDefault();
-    if (waits()) return;
+    if (isBlocked()) return;
     box.close();
     const adding = kept();
     const all = adding.map(({ line, fields }) => ({
@@ -129,14 +144,18 @@ export async function previewLines(text: string, target: PasteTarget): Promise<v
       ...withTypedZone(list, fields()),
       ...(line.done && { done: true }),
     }));
-    if (all.length === 0) return;
-    addSections(list, lines);
+    addSections(
+      list,
+      adding.map(({ line }) => line),
+    );
     addAll(list, all, all.length === 1 ? t.added(adding[0].line.text) : t.addedMany(all.length));
   };
   const read = h("input", { type: "checkbox", checked: true, onchange: () => readAll.set(read.checked) });
-  const add = h("button", { class: "main", "aria-disabled": () => String(waits()) }, () => words.title(kept().length));
+  const add = h("button", { class: "btn main grow", "aria-disabled": () => String(isBlocked()) }, () =>
+    words.title(kept().length),
+  );
   const title = t.addTo(parent?.title ?? listTitle(list));
-  const place = [section, isShared(list) && t.shared, day && fullDay(day)].filter(Boolean).join(", ");
+  const place = [section, isShared(list) && t.shared, day && dayText(day)].filter(Boolean).join(", ");
   const heading = (i: number): HTMLElement | false =>
     lines[i].section !== lines[i - 1]?.section && h("li", {}, h("h3", { dir: "auto" }, lines[i].section));
   const form = h(
@@ -145,13 +164,15 @@ export async function previewLines(text: string, target: PasteTarget): Promise<v
     h("ul", {}, ...rows.flatMap((row, i) => [heading(i), row.node])),
     h("label", { class: "check" }, read, words.read),
     h("p", { role: "status" }, note),
-    h("div", { class: "buttons" }, add),
+    h("div", { class: "foot" }, add),
   );
   const box = sheet({ title, note: place || undefined, class: "form paste" }, form);
   add.focus();
   const unread = rows.values();
   const parse = async (): Promise<void> => {
-    for (const row of unread) if (box.open && !note()) row.parsed.set((await parseLine(row.line.text)).entry);
+    for (const { line, reading } of unread) {
+      if (box.open && !note()) reading.set(await parseNewLine(line.text, [], line.depth ? undefined : day));
+    }
   };
   await Promise.all([1, 2, 3].map(() => parse().catch(() => note.set(words.offline)))); // three requests at a time
   parsing.set(false);
