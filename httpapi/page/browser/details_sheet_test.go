@@ -103,7 +103,7 @@ func TestDetailsByFinger(t *testing.T) {
 		b.setOffline(true)
 		defer b.setOffline(false)
 		b.touchMiddle(`main a[href="/list/home/2"]`)
-		b.waitFacts("(date) (remind) (repeat) (assignee) (priority) (tags) (notes) (subtasks)")
+		b.waitFacts("(date) (assignee) (notes) (remind) (repeat) (priority) (tags) (subtasks)")
 		b.touchMiddle(`aside [aria-label="When"]`)
 		b.touchMiddle(dayButton(3))
 		b.eval(`history.back()`)
@@ -118,7 +118,7 @@ func TestDetailsByFinger(t *testing.T) {
 		b.waitText("dialog .main", "Set to tomorrow, 9:15")
 		look("when")
 		b.touchMiddle("dialog .main")
-		b.waitFacts("date remind (repeat) (assignee) (priority) (tags) (notes) (subtasks)")
+		b.waitFacts("date remind (assignee) (notes) (repeat) (priority) (tags) (subtasks)")
 		b.setOffline(false)
 		want(2, "date time remind", day(1)+" 09:15 [-PT15M]")
 
@@ -127,7 +127,9 @@ func TestDetailsByFinger(t *testing.T) {
 		b.touchMiddle(dayButton(9))
 		b.touchMiddle("dialog .main")
 		want(2, "date time remind", day(9)+" 09:15 <nil>")
-		b.pick(`aside [aria-label="Repeat"]`, "every 2 weeks")
+		b.touchMiddle(factButton("repeat"))
+		b.touchMiddle(`dialog [aria-label="One more"]`)
+		b.touchMiddle("dialog .main")
 		want(2, "date repeat", day(9)+" FREQ=WEEKLY;INTERVAL=2")
 		b.touchMiddle("aside .notes")
 		b.write("Ask for Mr Lee")
@@ -140,7 +142,7 @@ func TestDetailsByFinger(t *testing.T) {
 	})
 	b.step(t, "turns", func(t *testing.T) {
 		b.touchMiddle(`main a[href="/list/home/1"]`)
-		b.waitFacts("date remind repeat rotation (priority) (tags) (notes) (subtasks)")
+		b.waitFacts("date remind repeat rotation (notes) (priority) (tags) (subtasks)")
 		b.wait(`document.querySelector(".turn-summary > :last-child small").textContent && document.querySelector("main > .sheet").inert`)
 		look("details")
 		const turns = `aside [data-field="rotation"] button`
@@ -221,11 +223,11 @@ func TestDetailsByKeyboard(t *testing.T) {
 		b.size(1280, 800, "light")
 	})
 	b.step(t, "arrow keys move in the days, and only the button saves", func(t *testing.T) {
-		b.wait(`document.querySelector('aside [aria-label="Calendar"]')`)
-		b.eval(`document.querySelector('aside [aria-label="Calendar"]').focus()`)
+		b.wait(query(factButton("date")))
+		b.eval(query(factButton("date")) + ".focus()")
 		b.keys(kb.Enter)
 		b.wait(`document.querySelector("dialog")`)
-		b.keys(strings.Repeat(kb.Tab, 8)) // the cross, four common days, and the two arrows come first
+		b.keys(strings.Repeat(kb.Tab, 7)) // after the text field, four common days, and the two arrows come first
 		b.waitFocusOn(`[data-day="2040-03-03"]`)
 		b.keys(kb.ArrowUp + kb.ArrowLeft + kb.PageDown + kb.ArrowDown) // 2040 is a leap year
 		b.waitFocusOn(`[data-day="2040-03-30"][aria-pressed="true"]`)
@@ -237,8 +239,8 @@ func TestDetailsByKeyboard(t *testing.T) {
 		b.eval(`document.querySelector("dialog .main").focus()`)
 		b.keys(kb.Enter)
 		waitStored(t, node, "home", "time", "23:30|<nil>")
-		b.waitValue(whenInput, "Fri 30 Mar 2040, 23:30")
-		b.waitFocusOn(`aside [aria-label="Calendar"]`)
+		b.waitFact("date", "Fri 30 Mar 2040, 23:30")
+		b.waitFocusOn(factButton("date"))
 	})
 	b.step(t, "the menu", func(t *testing.T) {
 		b.eval(query(detailsMenuButton) + ".focus()")

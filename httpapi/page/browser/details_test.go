@@ -9,14 +9,35 @@ import (
 	"github.com/chromedp/chromedp/kb"
 )
 
-// replace types another text into a field of the open to-do.
+// wordsInput is the text field of the When and Repeat sheets.
+const wordsInput = "dialog[open] .when-words input"
+
+// factButton opens the sheet for the date or the repeat of the open to-do.
+func factButton(field string) string { return fmt.Sprintf(`aside [data-field=%q] button`, field) }
+
+// factJS is an expression for the date or the repeat of the open to-do, in the words of the page.
+func factJS(field string) string {
+	return query(factButton(field)) + `?.ariaLabel.replace(/^[^:]*: /, "")`
+}
+
+func (b *tab) waitFact(field, want string) {
+	b.t.Helper()
+	waitFor(b.t, want, func() string { return b.eval(factJS(field)) })
+}
+
+// enterWords types into the open sheet, and waits until it closes, refuses the text or asks back.
+func (b *tab) enterWords(text string) {
+	b.t.Helper()
+	b.retype(wordsInput, text)
+	b.wait(`!document.querySelector(".when-picker") ||
+		[...document.querySelectorAll(".when-picker [role=alert]")].some((e) => e.textContent)`)
+}
+
+// replace types another date or repeat for the open to-do.
 func (b *tab) replace(field, text string) {
 	b.t.Helper()
-	b.wait(fmt.Sprintf(`document.querySelector('[data-field=%q] input')`, field))
-	b.eval(fmt.Sprintf(`(e => (e.focus(), e.select()))(document.querySelector('[data-field=%q] input'))`, field))
-	b.keys(kb.Backspace)
-	b.write(text)
-	b.keys(kb.Enter)
+	b.click(factButton(field))
+	b.enterWords(text)
 }
 
 // Changing one reminder keeps the others. Removing the date removes what depends on it, and nothing else.
@@ -30,7 +51,8 @@ func TestEditReminders(t *testing.T) {
 	b.eval(`(e => (e.value = "-PT1H", e.dispatchEvent(new Event("change"))))(document.querySelector('[data-field="remind"] select'))`)
 	reminders := func() string { return stored(t, node, "home", "remind") }
 	waitFor(t, "[-PT1H 2040-01-01T08:00:00Z]", reminders)
-	b.replace("date", "")
+	b.replace("date", "no date")
+	b.press("Remove the date") // it repeats
 	waitFor(t, "[2040-01-01T08:00:00Z]", reminders)
 }
 
@@ -42,8 +64,8 @@ func TestEditDateAndRepeatAsDisplayed(t *testing.T) {
 	b := open(t, node, "/list/home/1")
 	edit := func(field, old, now string) {
 		t.Helper()
-		value := fmt.Sprintf(`document.querySelector('[data-field=%q] input')?.value`, field)
-		b.wait(fmt.Sprintf("%s.includes(%q)", value, old))
+		value := factJS(field)
+		b.wait(fmt.Sprintf("%s?.includes(%q)", value, old))
 		b.replace(field, strings.Replace(b.eval(value), old, now, 1))
 	}
 	fields := func() string {
@@ -91,7 +113,7 @@ func TestSelectByClicks(t *testing.T) {
 	}
 	b.waitText(".selection", "2 selected")
 	b.press("When")
-	b.click("dialog li:nth-child(2)")
+	b.clickOn(withText(".when-common button", "Tomorrow"))
 	waitFor(t, day(1)+"|<nil>|"+day(1)+"|<nil>", func() string { return stored(t, node, "home", "date") })
 	b.keys(kb.Escape)
 

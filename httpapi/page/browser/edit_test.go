@@ -161,8 +161,8 @@ func TestMoveAllToToday(t *testing.T) {
 	}
 	b := open(t, node, "/")
 	b.waitRows("trip", "work", "home")
-	b.click(".rows h2 button")
-	b.waitText(".toast.on", "Moved 3 to-dos to today")
+	b.moveAllTo("Today")
+	b.waitText(".toast.on", "3 to-dos: now due today")
 	revs := map[string]bool{}
 	for _, list := range []string{"home", "work", "trip"} {
 		waitStored(t, node, list, "date", day(0)) // the toast also comes when a change has waited for a second

@@ -150,7 +150,7 @@ func TestFirefox(t *testing.T) {
 	f.write(addInput, "Piano 3/5/2040 3:30 PM"+enter+"Milk"+enter)
 	waitStored(t, node, "home", "title", "Piano|Milk")
 	f.click(`li.row a[href="/list/home/1"]`)
-	f.waitFor(`document.querySelector('[data-field="date"] input').value`, "Mon, Mar 5, 2040, 3:30 PM")
+	f.waitFor(factJS("date"), "Mon, Mar 5, 2040, 3:30 PM")
 	f.write("aside .title", " lesson"+escape)
 	waitStored(t, node, "home", "title", "Piano lesson|Milk")
 	f.click("li.row:nth-child(2) input")

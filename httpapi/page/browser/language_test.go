@@ -29,7 +29,6 @@ func TestFrenchAndSpanishLines(t *testing.T) {
 		b.keys(kb.Enter)
 		waitStored(t, node, c[0], "date", "2040-03-03")
 		b.click(`li.row a[href="/list/` + c[0] + `/1"]`)
-		b.click(whenInput)
 		b.replace("date", c[2])
 		waitStored(t, node, c[0], "time", "14:30")
 		b.replace("repeat", c[3])
@@ -50,7 +49,7 @@ func TestLanguageThatTheNodeDoesNotParse(t *testing.T) {
 	b.keys(kb.Enter)
 	waitStored(t, node, "maison", "date", "2040-03-03")
 	b.click(`li.row a[href="/list/maison/1"]`)
-	b.waitValue(whenInput, "sam. 3 mars 2040, 9:00")
+	b.waitFact("date", "sam. 3 mars 2040, 9:00")
 	for _, c := range [][2]string{
 		{"sam. 3 mars 2040, 10:00", "sam. 3 mars 2040, 10:00"},
 		{"mar. 6 mars 2040, 11:00", "mar. 6 mars 2040, 11:00"}, // the node would read "mar" as March
@@ -58,7 +57,7 @@ func TestLanguageThatTheNodeDoesNotParse(t *testing.T) {
 		{"2 Aug 2040", "jeu. 2 août 2040, 11:00"},
 	} {
 		b.replace("date", c[0])
-		b.waitValue(whenInput, c[1])
+		b.waitFact("date", c[1])
 	}
 	waitStored(t, node, "maison", "date", "2040-08-02")
 }

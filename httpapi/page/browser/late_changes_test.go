@@ -124,9 +124,9 @@ func TestLateChangesAndWrongTaps(t *testing.T) {
 
 	run("removing the date says what else goes", "plants", chore("Water", 0), func(_ *testing.T, _, eve *tab, want func(string, string)) {
 		eve.visit("/list/plants/1")
-		eve.click(`aside [data-field="date"] [aria-label="When"]`)
-		eve.eval(`document.activeElement.select()`)
-		eve.keys(kb.Backspace + kb.Enter)
+		eve.replace("date", "no date")
+		eve.waitText(".when-foot", "it no longer repeats and has no turns")
+		eve.keys(kb.Enter)
 		eve.waitText(".toasts", "No longer repeats, no more turns: Water")
 		eve.click(".toast button:last-of-type") // Skip this time
 		want("date", day(1))

@@ -37,10 +37,7 @@ func TestListSettingsAndTrash(t *testing.T) {
 	// A to-do that gets its time later has the default reminder too.
 	b.visit("/list/Trip/1")
 	b.waitPreferences()
-	b.click(`aside input[aria-label="When"]`)
-	b.eval(`document.activeElement.select()`)
-	b.write("2086-03-04 9am")
-	b.keys(kb.Enter)
+	b.replace("date", "2086-03-04 9am")
 	waitFor(t, "[-PT1H]", func() string { return stored(t, node, "Trip", "remind") })
 
 	b.visit("/list/Trip")

@@ -9,8 +9,6 @@ import (
 	"todod/cmd/localnode"
 )
 
-const whenInput = `[data-field="date"] input`
-
 func TestLocale(t *testing.T) {
 	t.Parallel()
 	node := start(t, 1)[0]
@@ -27,7 +25,7 @@ func TestLocale(t *testing.T) {
 		b.write("Piano 3/5/2040 3:30 PM")
 		b.keys(kb.Enter)
 		b.click(`li.row a[href="/list/home/1"]`)
-		b.waitValue(whenInput, "Mon, Mar 5, 2040, 3:30 PM")
+		b.waitFact("date", "Mon, Mar 5, 2040, 3:30 PM")
 		b.replace("date", "Tue, Mar 6, 2040, 3:30 AM")
 		waitStored(t, node, "home", "time", "03:30")
 		waitStored(t, node, "home", "date", "2040-03-06")
@@ -41,7 +39,7 @@ func TestLocale(t *testing.T) {
 		b.waitText("h1", "Sprache und Datum")
 		firstWeekday("Mo")
 		b.followLink("/list/home/1")
-		b.waitValue(whenInput, "Di. 6. März 2040, 3:30")
+		b.waitFact("date", "Di. 6. März 2040, 3:30")
 		b.eval(`document.cookie = "todod-language=; path=/; max-age=0"`) // as after a long absence
 		b.refresh()
 		b.wait(`document.documentElement.lang === "de" && document.querySelector("h1")`)
@@ -57,17 +55,18 @@ func TestLocale(t *testing.T) {
 		}
 		waitStored(t, node, "haus", "repeat", "<nil>|FREQ=WEEKLY;BYDAY=MO")
 		b.click(`li.row a[href="/list/haus/1"]`)
-		b.waitValue(whenInput, "morgen, 9:00")
+		b.waitFact("date", "morgen, 9:00")
 		for _, c := range [][2]string{{"heute", "heute, 9:00"}, {"Sa. 3. März 2040, 10:00", "Sa. 3. März 2040, 10:00"}, {"11 Uhr", "Sa. 3. März 2040, 11:00"}} {
 			b.replace("date", c[0])
-			b.waitValue(whenInput, c[1])
+			b.waitFact("date", c[1])
 		}
-		// A second text that is entered before the node has read the first builds on it.
+		// A text that is changed before the node has read it is not stored.
 		b.eval(`window.realFetch = fetch, window.gate = Promise.withResolvers(), window.fetch = (...a) => gate.promise.then(() => realFetch(...a))`)
-		b.replace("date", "4. März 2040")
-		b.replace("date", "12 Uhr")
+		b.click(factButton("date"))
+		b.retype(wordsInput, "5. März 2040")
+		b.retype(wordsInput, "4. März 2040 12 Uhr")
 		b.eval(`gate.resolve(), window.fetch = realFetch`)
-		b.waitValue(whenInput, "So. 4. März 2040, 12:00")
+		b.waitFact("date", "So. 4. März 2040, 12:00")
 		b.followLink("/filter?f=offen%20%26%20(7%20Tage%20%7C%20kein%20Datum)%20%26%20M%C3%BCll")
 		b.waitText(".preview", "Gelesen als: open & ((due>=today")
 		b.followLink("/filter?f=f%C3%A4llig%3C")
@@ -77,7 +76,7 @@ func TestLocale(t *testing.T) {
 		b.eval(`(localStorage.clear(), document.cookie = "todod-language=; path=/; max-age=0")`)
 		devTools(b, page.AddScriptToEvaluateOnNewDocument, page.AddScriptToEvaluateOnNewDocumentParams{Source: `Object.defineProperty(navigator, "language", {value: "C"})`})
 		b.visit("/list/home/1")
-		b.waitValue(whenInput, "Tue 6 Mar 2040, 3:30")
+		b.waitFact("date", "Tue 6 Mar 2040, 3:30")
 	})
 }
 
@@ -93,7 +92,6 @@ func TestGermanBeforeVersion2(t *testing.T) {
 	b.keys(kb.Enter)
 	waitStored(t, node, "haus", "title", "Zahnarzt morgen")
 	b.click(`li.row a[href="/list/haus/1"]`)
-	b.click(whenInput)
 	b.replace("date", "morgen 9:00") // the page reads this itself
 	waitStored(t, node, "haus", "date", day(1))
 }

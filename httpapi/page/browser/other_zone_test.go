@@ -33,14 +33,14 @@ func TestDaysOfAnotherZone(t *testing.T) {
 		fields := inKiritimati(t, day(-3))
 		fields["title"] = "Call"
 		call(t, node, "POST", "/v1/lists/work/entries", fields)
-		b.press("Move all to today")
+		b.moveAllTo("Today")
 		waitStored(t, node, "work", "date", inKiritimati(t, day(0))["date"].(string))
 
 		schedule := scheduled(b, node, inKiritimati(t, day(0)))
 		b.setOffline(true)
 		defer b.setOffline(false)
 		b.fromDetailsMenu("Move to tomorrow")
-		b.wait(`document.querySelector("[data-field=date] input").value.startsWith("tomorrow")`)
+		b.wait(factJS("date") + `.startsWith("tomorrow")`)
 		b.setOffline(false)
 		waitFor(t, on(day(1)), schedule)
 	})
@@ -53,7 +53,7 @@ func TestDaysOfAnotherZone(t *testing.T) {
 	})
 	b.step(t, "a weekday that is not the user's names its zone", func(t *testing.T) {
 		scheduled(b, node, object{"date": "2040-03-05", "time": "00:30", "tz": "Pacific/Kiritimati", "repeat": "FREQ=WEEKLY;BYDAY=MO"})
-		b.wait(`document.querySelector("[data-field=repeat] input").value === "every week on Mon (Pacific/Kiritimati)"`)
+		b.waitFact("repeat", "every week on Mon (Pacific/Kiritimati)")
 	})
 	b.step(t, "the history has the user's clock", func(t *testing.T) {
 		b.setLanguage("en-US")

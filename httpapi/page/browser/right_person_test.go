@@ -23,7 +23,7 @@ func TestAssigneesDefaultReminder(t *testing.T) {
 		ann.waitText("li.row:has(a[href$='/"+fmt.Sprint(id)+"'])", title)
 	}
 	pickNoon := func() {
-		ann.click(`aside [data-field="date"] button.icon[aria-label="Calendar"]`)
+		ann.click(factButton("date"))
 		ann.click(".when-picker .item + .when-common button:nth-child(3)")
 		ann.waitText(".when-picker", "Default reminder of Eve")
 	}

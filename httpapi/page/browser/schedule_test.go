@@ -47,7 +47,7 @@ func TestScheduleKeepsItsOtherParts(t *testing.T) {
 		{"a time keeps the day", fields{"date": "2040-03-03"}, "date", "5pm", "2040-03-03 17:00"},
 		{"also in words", fields{"date": "2040-03-03"}, "date", "at noon", "2040-03-03 12:00"},
 		{"an early time stays early", fields{"date": "2040-03-03", "time": "03:30"}, "date", "5 Mar 2040, 3:30", "2040-03-05 03:30"},
-		{"deleting the time removes it", fields{"date": day(1), "time": "20:00"}, "date", "tomorrow", day(1)},
+		{"the name of its button removes the time", fields{"date": day(1), "time": "20:00"}, "date", "no time", day(1)},
 		{"a repeat brings its day and time", fields{"date": "2040-03-03"}, "repeat", "every monday 7pm", "2040-03-05 19:00 FREQ=WEEKLY;BYDAY=MO"},
 		{"a repeat keeps the time", fields{"date": "2040-03-03", "time": "08:00"}, "repeat", "every other week", "2040-03-03 08:00 FREQ=WEEKLY;INTERVAL=2"},
 	} {
@@ -60,10 +60,10 @@ func TestScheduleKeepsItsOtherParts(t *testing.T) {
 	b.step(t, "a wrong weekday is named, and the text stays", func(t *testing.T) {
 		schedule := scheduled(b, node, fields{"date": "2040-03-03"})
 		b.replace("date", "Sat 4 Mar 2040")
-		b.waitText(`[data-field="date"] .unsaved`, "that date is Sunday, 4 March 2040")
-		b.waitValue(`[data-field="date"] input`, "Sat 4 Mar 2040")
+		b.waitText(".when-words .late", "that date is Sunday, 4 March 2040")
+		b.waitValue(wordsInput, "Sat 4 Mar 2040")
 		b.saveScreenshot("refused")
-		b.replace("date", "Sun 4 Mar 2040")
+		b.enterWords("Sun 4 Mar 2040")
 		waitFor(t, " 2040-03-04", schedule)
 	})
 	b.step(t, "a reminder takes any time", func(t *testing.T) {
@@ -87,7 +87,7 @@ func TestScheduleKeepsItsOtherParts(t *testing.T) {
 		schedule := scheduled(b, node, fields{"date": "2040-03-03", "time": "08:00"})
 		b.setOffline(true)
 		b.replace("date", "Tomorrow")
-		b.waitValue(`[data-field="date"] input`, "tomorrow, 8:00")
+		b.waitFact("date", "tomorrow, 8:00")
 		b.setOffline(false)
 		waitFor(t, " "+day(1)+" 08:00", schedule)
 	})
@@ -117,7 +117,7 @@ func TestRepeatsAreWordedAndReadBack(t *testing.T) {
 				schedule := scheduled(b, node, map[string]any{"date": c.date})
 				b.replace("repeat", text+" ")
 				waitFor(t, " "+c.date+" "+c.rule, schedule)
-				b.waitValue(`[data-field="repeat"] input`, text)
+				b.waitFact("repeat", text)
 			})
 		}
 	}

@@ -17,7 +17,7 @@ func TestTimesOfAListInAnotherZone(t *testing.T) {
 	devTools(b, emulation.SetTimezoneOverride, emulation.SetTimezoneOverrideParams{TimezoneID: "Asia/Tokyo"})
 	shows := func(text string) {
 		b.t.Helper()
-		b.wait(`document.querySelector("[data-field=date] input")?.value.endsWith("` + text + `")`)
+		b.wait(factJS("date") + `?.endsWith("` + text + `")`)
 	}
 	b.step(t, "a time is shown when it rings, and typed in the user's zone", func(t *testing.T) {
 		b.visit("/list/home/1")

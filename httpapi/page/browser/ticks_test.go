@@ -257,7 +257,7 @@ func TestChangesOfTheReleasedPage(t *testing.T) {
 		t.Errorf("sent to a cluster of version 1: %s", got)
 	}
 
-	b.click(`aside [aria-label="Calendar"]`)
+	b.click(factButton("date"))
 	b.centre(".when-stepper b")
 	const reached = `(r => document.elementFromPoint(r.x + r.width / 2, r.y + r.height / 2).type)(document.querySelector(".when-stepper b").getBoundingClientRect())`
 	b.wait(`document.getAnimations().length === 0`)

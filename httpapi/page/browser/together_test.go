@@ -26,7 +26,7 @@ func TestMoveToTodayLeavesOthersChores(t *testing.T) {
 		call(t, node, "POST", "/v1/lists/home/entries", map[string]any{"title": "Chore-" + assignee, "date": day(-1), "assignee": assignee})
 	}
 	ann.waitRows("Chore-ann", "Chore-", "Chore-eve")
-	ann.press("Move all to today")
+	ann.moveAllTo("Today")
 	waitFor(t, day(0)+"|"+day(-1)+"|"+day(0), func() string { return stored(t, node, "home", "date") })
 	ann.wait(`!document.querySelector(".rows h2 button").checkVisibility()`)
 }

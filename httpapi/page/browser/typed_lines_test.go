@@ -21,7 +21,7 @@ func TestTypedReminderAndDayThatHasPassed(t *testing.T) {
 	})
 
 	b.visit("/list/home/1")
-	b.retype(`aside [data-field="date"] input`, time.Now().In(zone).AddDate(0, 0, -5).Format("2 Jan")+" remind me a day before")
+	b.replace("date", time.Now().In(zone).AddDate(0, 0, -5).Format("2 Jan")+" remind me a day before")
 	b.waitText(".toasts", "has just passed")
 	waitFor(t, "-P1D", func() string {
 		return b.eval(`fetch("/v1/lists/home/entries/1").then((r) => r.json()).then((e) => e.remind)`)

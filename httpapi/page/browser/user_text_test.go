@@ -89,8 +89,9 @@ func TestPastedLinesAndLinks(t *testing.T) {
 	})
 	b.step(t, "the other new screens are accessible", func(t *testing.T) {
 		b.replace("date", "soon")
-		b.waitText(`[data-field="date"] .unsaved`, "is not a date")
+		b.waitText(".when-words .late", "is not a date")
 		b.checkLooks(axe, "refused")
+		b.keys(kb.Escape)
 		b.eval(`(e => (e.value = "other", e.dispatchEvent(new Event("change"))))(document.querySelector('[data-field="remind"] select'))`)
 		b.wait(`document.querySelector(".reminder-time")`)
 		b.checkLooks(axe, "reminder")

@@ -15,8 +15,9 @@ import { initData, synchronize } from "../src/data/sync.ts";
 import { deleteDone } from "../src/data/whole_list.ts";
 import { reopenSuggestion } from "../src/screens/reopen_suggestion.ts";
 import { complete, setFields } from "../src/ui/actions.ts";
-import { setWhen } from "../src/ui/schedule.ts";
+import { saveWhens } from "../src/ui/schedule.ts";
 import { addSection, moveSection, renameSection, sectionNames } from "../src/ui/section_edits.ts";
+import { readWhens } from "../src/ui/when_words.ts";
 
 const list = process.env.LIST;
 const shop = list.replace("home", "shop");
@@ -72,13 +73,16 @@ function putOnList({ name }): void {
   else quickAdd(typed);
 }
 
+/** typeWhen does what the When sheet does with a text. */
+const typeWhen = async (e: Entry, text: string) => saveWhens([e], await readWhens(text, [due(e)]));
+
 /** The commands. Each change goes through the function that the page's own control calls. */
 const commands = {
   look() {},
   wake: ({ now, zone, online, hangs, losesReply }) => (wake(now, zone, online, hangs), (machine.losesReply = losesReply)),
   add: ({ value, section }) => quickAdd({ list, text: value, literal: [], shown: { title: value }, section: section || undefined }),
   tick: ({ name }) => complete([todo(name)]),
-  edit: ({ name, field, value }) => (field === "when" ? setWhen([todo(name)], value) : setFields([todo(name)], { [field]: value })),
+  edit: ({ name, field, value }) => (field === "when" ? typeWhen(todo(name), value) : setFields([todo(name)], { [field]: value })),
   addSection: ({ name }) => addSection(list, name),
   moveSection: ({ name, by }) => moveSection(list, name, by),
   renameSection: ({ name, value }) => renameSection(list, name, value),

@@ -8,7 +8,7 @@ const words = (text: string): string => (text.toLowerCase().match(/[\p{L}\p{N}]+
 export function readLocalDay(text: string): string | undefined {
   const year = /\d{4}/.exec(text)?.[0];
   const number = /\b\d\d?\b/.exec(text)?.[0].padStart(2, "0");
-  if (!number || LANGUAGE === "en" || LANGUAGE === "de") return undefined;
+  if (!number) return undefined;
   const typed = words(text);
   for (let i = 0; i < 2 * 366; i++) {
     const day = addDays(year ? `${year}-01-01` : today(), i < 366 ? i : 365 - i); // only a weekday can name a past day
@@ -21,4 +21,17 @@ export function readLocalDay(text: string): string | undefined {
     }
   }
   return undefined;
+}
+
+/** readNearDay returns the day of the next such weekday, or of a text such as "in 3 days" or "in 2 weeks". */
+export function readNearDay(text: string): string | undefined {
+  const typed = words(text);
+  for (let days = 1; days <= 7; days++) {
+    const day = addDays(today(), days);
+    if ((["short", "long"] as const).some((weekday) => words(dateText(day, { weekday })) === typed)) return day;
+  }
+  const n = Number(/\b\d{1,3}\b/.exec(text) ?? 0);
+  const ahead = new Intl.RelativeTimeFormat(LANGUAGE);
+  if (words(ahead.format(n, "day")) === typed) return addDays(today(), n);
+  return words(ahead.format(n, "week")) === typed ? addDays(today(), 7 * n) : undefined;
 }

@@ -42,18 +42,39 @@ export function repeatText(e: Fields & { list?: string }): string {
 }
 
 /** simpleRepeats returns the repeats of every n days, weeks, months and years. */
-export const simpleRepeats = (n: number): Fields[] =>
+const simpleRepeats = (n: number): Fields[] =>
   ["", "done"].flatMap((repeat_from) => Object.keys(units).map((unit) => ({ repeat: `FREQ=${unit}` + (n > 1 ? `;INTERVAL=${n}` : ""), repeat_from })));
 
 /** clamped makes a simple rule that begins on a date use the last day of a shorter month, as recur.Clamp does in Go. */
-function clamped(rule: string, date: string): string {
+export function clamped(rule: string, date: string): string {
+  if (rule.includes("BY")) return rule;
   const days = { 29: "28,29;BYSETPOS=-1", 30: "28,29,30;BYSETPOS=-1", 31: "-1" }[date.slice(8)];
   if (days && rule.includes("MONTHLY")) return `${rule};BYMONTHDAY=${days}`;
   return rule.includes("YEARLY") && date.endsWith("-02-29") ? `${rule};BYMONTH=2;BYMONTHDAY=${days}` : rule;
+}
+
+/** unclamped is the inverse of clamped. */
+export function unclamped(rule: string, date: string): string {
+  const simple = rule.replace(monthEnd, "$1$2");
+  return clamped(simple, date) === rule ? simple : rule;
 }
 
 /** simpleRepeat is the inverse of repeatText for simple repeats that begin on a date. The node parses all others. */
 export function simpleRepeat(text: string, date: string): Fields | undefined {
   const found = simpleRepeats(Number(/\d+/.exec(text) ?? 1)).find((fields) => repeatText(fields).toLowerCase() === text.trim().toLowerCase());
   return found && !found.repeat_from ? { ...found, repeat: clamped(found.repeat!, date) } : found;
+}
+
+/** partOf returns the value of a part of a rule, such as FREQ, or "". */
+export const partOf = (rule: string, name: string): string => new RegExp(`(?:^|;)${name}=([^;]*)`).exec(rule)?.[1] ?? "";
+
+/** withInterval returns a rule with another INTERVAL. All its other parts stay. */
+export function withInterval(rule: string, n: number): string {
+  return rule.replace(/;INTERVAL=\d*/, "").replace(/FREQ=\w+/, n > 1 ? `$&;INTERVAL=${n}` : "$&");
+}
+
+/** withUnit returns a rule with another FREQ. It keeps its interval and its end. The days that it names belong to the old unit. */
+export function withUnit(rule: string, unit: string): string {
+  if (partOf(rule, "FREQ") === unit) return rule;
+  return [`FREQ=${unit}`, ...rule.split(";").filter((part) => /^(INTERVAL|COUNT|UNTIL)=/.test(part))].join(";");
 }

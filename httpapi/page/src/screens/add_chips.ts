@@ -1,18 +1,22 @@
 // The chips of the add field. They show how the line is read, and set what it does not say.
 
-import { fullDay, reminderText, timeText, today } from "../base/dates.ts";
+import { dayText, reminderText, timeText } from "../base/dates.ts";
 import { t } from "../base/messages.ts";
-import { repeatText } from "../base/repeat.ts";
-import { type Child, computed, effect, h, icon, setProp } from "../base/view.ts";
+import { repeatText, unclamped } from "../base/repeat.ts";
+import { type Child, computed, each, effect, h, icon, setProp } from "../base/view.ts";
 import { displayName } from "../data/names.ts";
 import { orderedLists } from "../data/preferences.ts";
+import { typedReminders } from "../data/quick.ts";
 import { lists, mayWrite } from "../data/store.ts";
 import { listDot, listTitle } from "../ui/row.ts";
 import { sectionNames } from "../ui/section_edits.ts";
 import { isShared } from "../ui/sharing.ts";
-import { toast } from "../ui/toast.ts";
+import type { When } from "../ui/when_words.ts";
 import type { Draft } from "./add_draft.ts";
 import { peopleFor } from "./add_options.ts";
+import { capitalized } from "./fact.ts";
+import { askRepeat } from "./repeat_sheet.ts";
+import { askWhen } from "./when_picker.ts";
 
 const words = TEXTS("adding");
 
@@ -44,39 +48,62 @@ function chip({ name, symbol, value, offered, expanded, choose, remove }: Chip):
   );
 }
 
+/** startOf returns the day and the time of the draft. */
+function startOf(draft: Draft): When {
+  const { date: day = "", time = "" } = draft.fields();
+  return { day, time };
+}
+
+function removeWhen(draft: Draft): void {
+  draft.pick({ date: "", time: undefined, repeat: undefined, remind: undefined, rotation: undefined });
+  draft.line.keepAsTitle("date", "time", "repeat", "remind");
+}
+
+/** takeWhen makes the answer of a sheet the picks of the draft, and takes the words that it replaces out of the line. */
+function takeWhen(draft: Draft, { day, time, remind, rule }: When): void {
+  if (!day) {
+    removeWhen(draft);
+    return;
+  }
+  const reminders = remind ?? typedReminders(draft.line.reading()) ?? draft.picks().remind;
+  draft.line.remove("date", "time", "remind", ...(rule ? ["repeat"] : []));
+  draft.pick({ date: day, time, remind: reminders });
+  if (rule) draft.pick({ repeat: unclamped(rule.repeat, day), repeat_from: rule.repeat_from }); // the day may change yet
+}
+
 function whenChip(draft: Draft): HTMLElement {
-  const value = computed(() => {
-    const fields = draft.fields();
-    const day = fields.date === today() ? t.Today : fields.date && fullDay(fields.date);
-    const reminders = draft.typedReminders()?.map(reminderText) ?? [];
-    return [day, timeText(fields.time ?? ""), repeatText(fields), ...reminders].filter(Boolean).join(", ");
-  });
-  const remove = (): void => {
-    draft.pick({ date: "", time: undefined, remind: undefined, rotation: undefined });
-    draft.line.keepAsTitle("date", "time", "repeat", "remind");
+  const value = (): string => {
+    const { day, time } = startOf(draft);
+    return [day && capitalized(dayText(day)), timeText(time)].filter(Boolean).join(", ");
   };
-  const chosen = ({ day, time, remind }: { day: string; time: string; remind?: string[] }): void => {
-    if (day) {
-      const typed = draft.typedReminders();
-      draft.line.remove("date", "time", "remind");
-      draft.pick({ date: day, time, remind: remind ?? typed });
-    } else remove();
-  };
-  const choose = async (): Promise<void> => {
-    const { title, date: day = "", time = "", repeat } = draft.fields();
+  const choose = (): void => {
+    const { title, repeat } = draft.fields();
     const { assignee } = draft.picks();
-    const remind = draft.typedReminders() ?? draft.picks().remind;
-    const { askWhen } = await import("./when_picker.ts");
-    askWhen({ title, day, time, remind, usual: !remind, assignee, repeats: Boolean(repeat) }, chosen);
+    const remind = draft.reminders();
+    const q = { title, starts: [startOf(draft)], remind, usual: !remind, assignee, repeats: Boolean(repeat) };
+    askWhen(q, ([when]) => takeWhen(draft, when));
   };
-  return chip({
-    name: t.when,
-    symbol: "today",
-    value,
-    offered: () => true,
-    choose: () => choose().catch(toast),
-    remove,
-  });
+  return chip({ name: t.when, symbol: "today", value, offered: () => true, choose, remove: () => removeWhen(draft) });
+}
+
+/** repeatChip is offered once the to-do has a date. */
+function repeatChip(draft: Draft): HTMLElement {
+  const value = (): string => repeatText(draft.fields());
+  const remove = (): void => {
+    draft.pick({ repeat: undefined, rotation: undefined });
+    draft.line.keepAsTitle("repeat");
+  };
+  const choose = (): void => askRepeat(draft.fields(), (when) => takeWhen(draft, when));
+  return chip({ name: t.repeat, symbol: "again", value, offered: () => draft.fields().date, choose, remove });
+}
+
+function reminderChip(draft: Draft): HTMLElement {
+  const value = (): string => draft.reminders()?.map(reminderText).join(", ") ?? "";
+  const remove = (): void => {
+    if (typedReminders(draft.line.reading())) draft.line.keepAsTitle("remind");
+    else draft.pick({ remind: [] });
+  };
+  return chip({ name: t.remind, symbol: "bell", value, remove });
 }
 
 /** asks returns the parts of a chip that shows its choices in the listbox. */
@@ -110,7 +137,7 @@ function sectionChip(draft: Draft): HTMLElement {
   return chip({ name, symbol: "section", value: draft.section, offered, remove, ...asks(draft, "section") });
 }
 
-/** listChip returns the menu for the list, on screens that show several. */
+/** listChip returns the menu for the list, on screens that show several, and where another list was chosen. */
 function listChip(draft: Draft): HTMLElement {
   const onchange = (): void => draft.chooseList(select.value);
   const select = h("select", { "aria-label": t.list, onchange });
@@ -124,12 +151,46 @@ function listChip(draft: Draft): HTMLElement {
   });
   return h(
     "span",
-    { class: "chip to" },
+    { class: "chip to", hidden: () => draft.list() === draft.field.list },
     listDot(() => draft.list()),
     h("bdi", { "aria-hidden": "true" }, () => listTitle(draft.list())),
     h("small", { hidden: () => !isPrivate() }, `· ${words.onlyYou}`),
     select,
   );
+}
+
+/** outsiderNote says that a named person cannot be assigned in the list, and offers the lists in which they can. */
+function outsiderNote(draft: Draft): HTMLElement {
+  const outsider = computed(() => draft.outsider());
+  const says = (): string => {
+    const { why, lists: shared = [] } = outsider() ?? {};
+    return why ? `${why} ${shared.length ? words.useList : words.shareFirst}` : "";
+  };
+  const offer = (list: string): HTMLElement => {
+    const title = h("bdi", {}, () => listTitle(list));
+    const onclick = (): void => {
+      draft.chooseList(list);
+      draft.field.input.focus();
+    };
+    return h(
+      "span",
+      { class: "chip" },
+      h(
+        "button",
+        { type: "button", onclick },
+        listDot(() => list),
+        title,
+      ),
+    );
+  };
+  const offers = h("div", { class: "offers" });
+  each(
+    offers,
+    () => outsider()?.lists ?? [],
+    String,
+    (list) => ({ node: offer(list), update(): void {} }),
+  );
+  return h("div", { class: "remark outsider", hidden: () => !outsider() }, h("p", { role: "status" }, says), offers);
 }
 
 /** chips returns the preview of the to-do. */
@@ -148,8 +209,10 @@ export function chips(draft: Draft): HTMLElement {
       "div",
       { class: "chips" },
       h("strong", { dir: "auto" }, () => draft.fields().title ?? ""),
-      !draft.field.list && listChip(draft),
+      listChip(draft),
       whenChip(draft),
+      repeatChip(draft),
+      reminderChip(draft),
       whoChip(draft),
       sectionChip(draft),
       chip({ name: t.notes, symbol: "note", value: notes, remove: () => draft.pick({ notes: undefined }) }),
@@ -157,5 +220,6 @@ export function chips(draft: Draft): HTMLElement {
       h("kbd", {}, "Enter"),
     ),
     h("p", { class: "remark", hidden: () => !remarks() }, remarks),
+    outsiderNote(draft),
   );
 }

@@ -3,6 +3,7 @@
 import { dueText, zone } from "../base/dates.ts";
 import { dateOrder, language } from "../base/locale.ts";
 import { t } from "../base/messages.ts";
+import { clamped } from "../base/repeat.ts";
 import type { Fields } from "../base/types.ts";
 import { computed, type Signal, signal } from "../base/view.ts";
 import { lastAdded, quickAdd } from "../data/changes.ts";
@@ -11,19 +12,21 @@ import { doneBefore, rememberedParents } from "../data/done_titles.ts";
 import { readDraft, writeDraft } from "../data/drafts.ts";
 import { languageSince } from "../data/line_options.ts";
 import { inList } from "../data/listed.ts";
-import { displayName } from "../data/names.ts";
-import { writersOf } from "../data/people.ts";
 import type { QuickAdd } from "../data/queue.ts";
+import { typedReminders } from "../data/quick.ts";
 import { canReopen, caseless, type Earlier, type Index, indexOf, sectionFor } from "../data/suggestions.ts";
 import { withTypedZone } from "../data/zones.ts";
 import { type AddField, defaultList } from "../ui/add_field.ts";
-import { isShared } from "../ui/sharing.ts";
+import { listTitle } from "../ui/row.ts";
 import { toast } from "../ui/toast.ts";
 import { type TypedLine, typedLine } from "./add_line.ts";
+import { type Outsider, outsiderNamed, writerNamed } from "./add_people.ts";
 import { reopenSuggestion } from "./reopen_suggestion.ts";
 
+const words = TEXTS("adding");
+
 /** Picks are the fields that the user chose. The date "" removes the date that the screen would give. */
-type Picks = Pick<Fields, "date" | "time" | "remind" | "assignee" | "rotation" | "notes">;
+type Picks = Pick<Fields, "date" | "time" | "repeat" | "repeat_from" | "remind" | "assignee" | "rotation" | "notes">;
 
 /** spareLine returns the request fields of a line for a page that cannot ask the node whether the line names a date. */
 function spareLine(text: string, literal: string[], known: Fields, day?: string): object {
@@ -54,7 +57,7 @@ export class Draft {
 
   constructor(field: AddField) {
     this.field = field;
-    this.line = typedLine(field.input);
+    this.line = typedLine(field.input, () => this.picks().date || this.defaultDay());
     this.section = field.section ?? signal("");
     this.notesKey = `add notes ${field.list ?? ""}`;
     const notes = field.input.value && readDraft(this.notesKey)?.text;
@@ -68,7 +71,7 @@ export class Draft {
   }
 
   list(): string {
-    return this.field.list ?? (this.chosenList() || defaultList());
+    return this.chosenList() || (this.field.list ?? defaultList());
   }
 
   /** chooseList drops the picks that belong to the list before. */
@@ -96,25 +99,26 @@ export class Draft {
     return this.picks().date === undefined ? this.field.day?.() : undefined;
   }
 
-  /** picked returns the picks that apply. A date or a time that is typed later wins, and turns need a repeat. */
+  /** picked returns the picks that apply. What is typed later wins, and turns need a repeat. */
   picked(): Fields {
     const { entry, parts = [] } = this.line.reading() ?? {};
-    const { date, time, remind, rotation, ...rest } = this.picks();
+    const { date, time, repeat, repeat_from, remind, rotation, ...rest } = this.picks();
     const typed = (kind: string): boolean => parts.some(({ as }) => as === kind);
+    const day = (typed("date") && entry?.date) || date;
     const all = {
       ...rest,
+      ...(repeat && day && !typed("repeat") && { repeat: repeat_from ? repeat : clamped(repeat, day), repeat_from }),
       date: !typed("date") && date,
       time: !typed("time") && time,
       remind: !typed("remind") && (time || date) && remind,
-      rotation: (!entry || entry.repeat) && rotation,
+      rotation: (!entry || entry.repeat || repeat) && rotation,
     };
     return Object.fromEntries(Object.entries(all).filter(([, value]) => value));
   }
 
-  /** typedReminders returns the reminder at the end of the line, if it has one. */
-  typedReminders(): string[] | undefined {
-    const { entry, parts = [] } = this.line.reading() ?? {};
-    return parts.some(({ as }) => as === "remind") ? entry?.remind : undefined;
+  /** reminders returns the typed reminder, or else the picked ones. */
+  reminders(): string[] | undefined {
+    return typedReminders(this.line.reading()) ?? this.picked().remind;
   }
 
   /** fields returns the to-do as far as it is known. */
@@ -123,21 +127,20 @@ export class Draft {
     return { ...entry, date: entry?.date ?? this.defaultDay(), ...this.picked() };
   }
 
-  /** named returns the person whom an @ word of the line names, if exactly one writer has that name or first name, and nobody was picked. */
+  /** atWords returns the words of the line that may name its assignee. There are none if somebody was picked. */
+  private atWords(): string[] {
+    const all = this.line.text().match(/(?<!\S)@\S+/g) ?? [];
+    return this.picks().assignee ? [] : all.filter((word) => !this.line.literal().includes(word));
+  }
+
+  /** named returns the writer of the list whom the line names. */
   named(): { assignee: string; word: string } | undefined {
-    const text = this.line.text();
-    const words = text.match(/(?<!\S)@\S+/g) ?? [];
-    if (words.length === 0 || this.picks().assignee || !isShared(this.list())) return undefined;
-    for (const word of words.filter((one) => !this.line.literal().includes(one))) {
-      const typed = caseless(word.slice(1));
-      const writers = writersOf(this.list()) ?? [];
-      const exact = writers.filter((name) => [name, displayName(name)].map(caseless).includes(typed));
-      const people = exact.length
-        ? exact
-        : writers.filter((name) => caseless(displayName(name)).startsWith(`${typed} `));
-      if (people.length === 1) return { assignee: people[0], word };
-    }
-    return undefined;
+    return writerNamed(this.list(), this.atWords());
+  }
+
+  /** outsider returns the person whom the line names in vain. */
+  outsider(): Outsider | undefined {
+    return this.named() ? undefined : outsiderNamed(this.list(), this.atWords());
   }
 
   /** pickNamed turns the name of a writer into a pick, and takes it out of the line. */
@@ -197,15 +200,20 @@ export class Draft {
   /** add queues a new to-do. */
   private add(text: string, literal: string[], known: Fields): void {
     const [day, { title = text }] = [this.defaultDay(), known];
+    const outsider = this.outsider();
     quickAdd(this.typed(text, literal, known));
-    if (this.field.day && !day && known.date !== this.field.day()) {
+    if (outsider) toast(`${words.notAssigned} ${outsider.why}`, lastAdded());
+    else if (this.field.list && this.field.list !== this.list()) {
+      toast(t.movedTo({ what: title, list: listTitle(this.list()) }), lastAdded());
+    } else if (this.field.day && !day && known.date !== this.field.day()) {
       toast([t.added(title), dueText(known)].filter(Boolean).join(", "), lastAdded()); // its row is on another screen
     }
     this.clear();
   }
 
-  /** clear empties the field for the next to-do. The list stays. */
+  /** clear empties the field for the next to-do. A chosen list stays, except on the screen of another. */
   clear(): void {
+    if (this.field.list) this.chosenList.set("");
     if (this.section() === this.pickedSection) this.section.set("");
     this.pickedSection = "";
     this.picks.set({});

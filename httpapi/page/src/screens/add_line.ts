@@ -2,8 +2,8 @@
 
 import { t } from "../base/messages.ts";
 import type { Part, Quick } from "../base/types.ts";
-import { computed, effect, h, signal } from "../base/view.ts";
-import { parseLine } from "../data/quick.ts";
+import { computed, effect, h, signal, untrack } from "../base/view.ts";
+import { parseNewLine } from "../data/quick.ts";
 
 /** A TypedLine follows an input. Its functions are reactive. */
 export interface TypedLine {
@@ -60,22 +60,22 @@ function showMarks(input: HTMLInputElement, line: TypedLine, keep: (text: string
   });
 }
 
-/** typedLine asks the node about the text of an input, one request at a time. */
-export function typedLine(input: HTMLInputElement): TypedLine {
+/** typedLine asks the node about the text of an input, one request at a time. day is the date of a line that names none. */
+export function typedLine(input: HTMLInputElement, day: () => string | undefined): TypedLine {
   const [text, caret] = [signal(input.value), signal(input.value.length)];
   const literal = signal<string[]>([]);
-  const reply = signal<{ text: string; literal: string[]; quick: Quick } | undefined>(undefined);
+  const reply = signal<{ text: string; literal: string[]; day?: string; quick: Quick } | undefined>(undefined);
   const fits = (last = reply()): boolean => last?.literal === literal() && text().startsWith(last.text);
   const reading = computed(() => (fits() ? reply()?.quick : undefined));
-  const isRead = (): boolean => fits() && reply()?.text === text();
+  const isRead = (): boolean => fits() && reply()?.text === text() && reply()?.day === day();
   let asking = false;
   const ask = async (): Promise<void> => {
     if (asking) return; // the running loop picks up the new text
     asking = true;
     while (text().trim() && !isRead()) {
-      const asked = { text: text(), literal: literal() };
+      const asked = { text: text(), literal: literal(), day: day() };
       const unread = { entry: { title: asked.text }, parts: [{ text: asked.text }], remarks: [t.offlineDates] };
-      reply.set({ ...asked, quick: await parseLine(asked.text, asked.literal).catch(() => unread) });
+      reply.set({ ...asked, quick: await parseNewLine(asked.text, asked.literal, asked.day).catch(() => unread) });
     }
     asking = false;
   };
@@ -114,6 +114,9 @@ export function typedLine(input: HTMLInputElement): TypedLine {
     },
   };
   showMarks(input, line, keep);
-  void ask();
+  effect(() => {
+    day();
+    void untrack(ask);
+  });
   return line;
 }

@@ -3,9 +3,9 @@
 import { dueText, monthName, reminderText } from "../base/dates.ts";
 import { t } from "../base/messages.ts";
 import { firstSkipped } from "../base/occurrences.ts";
-import { repeatText, simpleRepeats } from "../base/repeat.ts";
+import { repeatText } from "../base/repeat.ts";
 import type { Entry } from "../base/types.ts";
-import { each, effect, h, icon } from "../base/view.ts";
+import { each, effect, h } from "../base/view.ts";
 import { findEntry } from "../data/changes.ts";
 import { knownVersion } from "../data/client.ts";
 import { displayName } from "../data/names.ts";
@@ -15,17 +15,14 @@ import { mayWrite } from "../data/store.ts";
 import { setFields } from "../ui/actions.ts";
 import { peopleTexts } from "../ui/assignee.ts";
 import { avatar } from "../ui/avatar.ts";
-import { isPhone } from "../ui/dock.ts";
 import { editor, type Property } from "../ui/editor.ts";
 import { withLinks } from "../ui/links.ts";
-import { promptText } from "../ui/prompt.ts";
 import { offerNotifications } from "../ui/reminders.ts";
-import { editRepeat, editWhen } from "../ui/schedule.ts";
-import { renderKeyed } from "../ui/screen.ts";
 import { listedSections, sectionTexts } from "../ui/sections.ts";
 import { toast } from "../ui/toast.ts";
 import { buttonFact, capitalized, type Fact, type Menu, menuFact, textFact } from "./fact.ts";
 import { askReminder } from "./reminder_time.ts";
+import { pickRepeat } from "./repeat_sheet.ts";
 import { showTurns, turnsOf, turnsSummary, turnsText } from "./turns.ts";
 import { pickWhen } from "./when_picker.ts";
 
@@ -41,44 +38,25 @@ export function factOf(e: Todo, name: string, icon: string, chip: string, isSet:
   return { name, icon, chip, isSet, isLocked: () => !mayWrite(e().list) };
 }
 
-function typed(e: Todo, iconName: string, p: Property, ...more: HTMLElement[]): HTMLElement {
+function typed(e: Todo, iconName: string, p: Property): HTMLElement {
   const [field, problem] = editor(e, p);
   const f = factOf(e, p.name, iconName, p.label, () => p.show(e()));
-  return textFact(f, field, field, problem, ...more);
+  return textFact(f, field, field, problem);
 }
 
-function byScreen(forPhone: () => HTMLElement, forDesktop: () => HTMLElement): HTMLElement {
-  const box = h("div", { class: "several" });
-  renderKeyed(
-    box,
-    () => String(isPhone()),
-    () => [isPhone() ? forPhone() : forDesktop()],
-  );
-  return box;
+/** sheetFact returns a fact that shows a text, and opens a sheet. */
+function sheetFact(f: Fact, text: () => string, open: () => void): HTMLElement {
+  const label = (): string => (text() ? `${f.chip}: ${text()}` : f.chip);
+  return buttonFact(f, label, () => capitalized(text()), open);
 }
 
-/** when opens the picker on a phone. A desktop has a text field, and the picker beside it. */
 function when(e: Todo): HTMLElement {
-  const pick = (): void => pickWhen([e()]);
   const f = factOf(e, "date", "today", t.when, () => e().date);
-  const forPhone = (): HTMLElement => {
-    const label = (): string => (e().date ? `${t.when}: ${dueText(e())}` : t.when);
-    return buttonFact(f, label, () => capitalized(dueText(e())), pick);
-  };
-  const forDesktop = (): HTMLElement => {
-    const button = h(
-      "button",
-      { class: "icon", "aria-label": words.calendar, hidden: f.isLocked, onclick: pick },
-      icon("right"),
-    );
-    return typed(
-      e,
-      f.icon,
-      { name: "date", label: t.when, hint: words.whenHint, show: dueText, save: editWhen },
-      button,
-    );
-  };
-  return byScreen(forPhone, forDesktop);
+  return sheetFact(
+    f,
+    () => dueText(e()),
+    () => pickWhen([e()]),
+  );
 }
 
 function reminder(e: Todo, i: number): HTMLElement {
@@ -122,35 +100,15 @@ function skipNote(e: Todo): HTMLElement {
   return h("p", { class: "skips", hidden: () => !month() }, () => month() && words.skips(monthName(month())));
 }
 
-/** repeatMenu offers the common repeats, and asks for any other as text. */
-function repeatMenu(e: Todo): HTMLElement {
-  const value = (): string => repeatText(e());
-  const ask = (text: string): void => promptText(t.repeat, text, save, words.repeatHint);
-  const save = (text: string): void =>
-    void editRepeat(text, e()).catch((reason: unknown) => {
-      ask(text);
-      toast(String(reason));
-    });
-  const common = simpleRepeats(1).toSpliced(2, 0, { repeat: "FREQ=WEEKLY;INTERVAL=2" }).map(repeatText);
-  const menu: Menu = {
-    label: t.repeat,
-    value,
-    options: () => [
-      ["", words.never],
-      ...common.map((text): [string, string] => [text, text]),
-      ["other", words.otherRepeat],
-    ],
-    choose: (text) => (text === "other" ? ask(value()) : save(text)),
-  };
-  const row = menuFact(factOf(e, "repeat", "again", t.repeat, value), menu, () => capitalized(value()));
+function repeat(e: Todo): HTMLElement {
+  const f = factOf(e, "repeat", "again", t.repeat, () => e().repeat);
+  const row = sheetFact(
+    f,
+    () => repeatText(e()),
+    () => pickRepeat(e()),
+  );
   row.append(skipNote(e));
   return row;
-}
-
-function repeatField(e: Todo): HTMLElement {
-  const suggestions = simpleRepeats(1).map((fields) => h("option", { value: repeatText(fields) }));
-  const p = { label: t.repeat, hint: words.repeatHint, suggestions: "repeats", show: repeatText, save: editRepeat };
-  return typed(e, "again", { name: "repeat", ...p }, h("datalist", { id: "repeats" }, ...suggestions), skipNote(e));
 }
 
 /** who returns the assignee and the turns. They are offered where people share the work. */
@@ -237,10 +195,7 @@ export function facts(e: Todo): HTMLElement[] {
   return [
     when(e),
     reminders(e),
-    byScreen(
-      () => repeatMenu(e),
-      () => repeatField(e),
-    ),
+    repeat(e),
     ...who(e),
     section(e),
     priority(e),

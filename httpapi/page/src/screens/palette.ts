@@ -1,12 +1,10 @@
-// The command palette, the prompts for a date, title or list, and the keyboard help.
+// The command palette, the prompts for a title or a list, and the keyboard help.
 
 import { h, setProp } from "../base/view.ts";
-import { addDays, fullDay, mondayOf, onDay, today } from "../base/dates.ts";
 import { findList, listDialog } from "../ui/list_dialog.ts";
-import { actionTargets, deleteEntries, moveToList, setFields, toggleDone } from "../ui/actions.ts";
+import { actionTargets, deleteEntries, moveToList, toggleDone } from "../ui/actions.ts";
 import { editEntries } from "../data/changes.ts";
 import { orderedLists } from "../data/preferences.ts";
-import { setWhen } from "../ui/schedule.ts";
 import { listPath, navigate, route } from "../data/route.ts";
 import { listTitle } from "../ui/row.ts";
 import { allowAndTell } from "./allow_reminders.ts";
@@ -20,6 +18,7 @@ import { offeredScreens } from "./screen_loader.ts";
 import { signedInAs } from "../data/session.ts";
 import { theme } from "../ui/theme.ts";
 import { signOut } from "./sign_out.ts";
+import { pickWhen } from "./when_picker.ts";
 import { mineTitle } from "./mine.ts";
 import { t } from "../base/messages.ts";
 import type { Entry } from "../base/types.ts";
@@ -33,8 +32,8 @@ interface Command {
 }
 
 /** commandDialog lists commands and filters them as the user types. other may add a command for the typed text. */
-export function commandDialog(label: string, commands: Command[], other?: (text: string) => Command | undefined, value = ""): void {
-  const input = h("input", { value, role: "combobox", "aria-label": label, placeholder: label, "aria-expanded": "true", "aria-controls": "commands", autocomplete: "off" });
+export function commandDialog(label: string, commands: Command[], other?: (text: string) => Command | undefined): void {
+  const input = h("input", { role: "combobox", "aria-label": label, placeholder: label, "aria-expanded": "true", "aria-controls": "commands", autocomplete: "off" });
   const list = h("ul", { role: "listbox", id: "commands", "aria-label": label });
   const box = sheet({ title: label, head: [input], class: "form" }, list);
   input.focus();
@@ -72,14 +71,7 @@ export const chooseList = (todos: Entry[]) => commandDialog(t.setList, listComma
 export const chooseAssignee = (todos: Entry[]) => void import("./selection_actions.ts").then((m) => m.chooseAssignee(todos), toast);
 export const chooseSection = (todos: Entry[]) => void import("./selection_actions.ts").then((m) => m.chooseSection(todos), toast);
 
-/** promptDate sets the date of to-dos from a preset or from typed text. */
-export function promptDate(todos: Entry[], refused = "", why = ""): void {
-  const days = [[t.today, today()], [t.tomorrow, addDays(today(), 1)], [t.nextWeek, mondayOf(addDays(today(), 7))], [t.noDate, ""]];
-  const presets = days.map(([text, date]) => ({ text, hint: date && fullDay(date), run: () => Map.groupBy(todos, (e) => onDay(e, date).date).forEach((all, date) => setFields(all, { date })) }));
-  const askAgain = (text: string) => (error: string) => (document.querySelector("dialog[open]") ? toast(error) : promptDate(todos, text, error));
-  commandDialog(t.whenHint, presets, (text) => ({ text, run: () => setWhen(todos, text).catch(askAgain(text)) }), refused);
-  if (why) document.querySelector("dialog[open] #commands")!.before(h("p", { class: "late", role: "alert" }, why));
-}
+export { pickWhen };
 
 export const promptTitle = (e: Entry) => promptText(t.title, e.title, (text) => text.trim() && editEntries([[e, { set: { title: text.trim() } }]], t.changedField.title(text.trim())));
 
@@ -90,7 +82,7 @@ export function palette(): void {
   const entryCommands: Command[] = todos.length
     ? [
         { text: t.Done, hint: "space", run: () => toggleDone(todos) },
-        { text: t.setWhen, hint: "t", run: () => promptDate(todos) },
+        { text: t.setWhen, hint: "t", run: () => pickWhen(todos) },
         { text: t.setList, hint: "m", run: () => chooseList(todos) },
         ...(signedInAs() ? [{ text: words.assign, hint: "@", run: () => chooseAssignee(todos) }] : []),
         { text: words.section, run: () => chooseSection(todos) },

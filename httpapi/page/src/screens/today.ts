@@ -12,7 +12,6 @@ import { accountNumber, namesText } from "../data/names.ts";
 import { assigneeOf, isMineOrNobodys } from "../data/people.ts";
 import { signedInAs } from "../data/session.ts";
 import { lastEventId, lists, mayWrite } from "../data/store.ts";
-import { moveAllToToday } from "../ui/actions.ts";
 import { addField } from "../ui/add_field.ts";
 import { avatars } from "../ui/avatar.ts";
 import { isPhone, todayCards } from "../ui/dock.ts";
@@ -64,7 +63,7 @@ export function todayScreen(): ScreenSpec {
   const sorted = computed(() => byTime(mine()));
   const overdue = computed(() => sorted().filter((e) => due(e).day < today()));
   const movable = (): Entry[] => overdue().filter((e) => !e.done && mayWrite(e.list));
-  const onclick = (): void => moveAllToToday(movable());
+  const onclick = (): unknown => import("./when_picker.ts").then((m) => m.pickWhen(movable(), today()), toast);
   const done = computed(() => withDoneRow(completedOn(today())));
   const people = computed(() =>
     [...new Set(others().map((e) => assigneeOf(beforeTick(e))))].sort((a, b) => accountNumber(a) - accountNumber(b)),
@@ -76,7 +75,7 @@ export function todayScreen(): ScreenSpec {
       rows,
       t.Overdue,
       { items: () => overdue().map(asRow) },
-      h("button", { hidden: () => movable().length === 0, onclick }, text.moveToToday),
+      h("button", { hidden: () => movable().length === 0, onclick }, text.moveAll),
     ),
     section(rows, t.Today, { items: () => sorted().slice(overdue().length).map(asRow) }),
     allDone(() => done().length > 0),

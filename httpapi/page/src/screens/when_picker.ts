@@ -1,50 +1,41 @@
-// The picker for a day and a time. It needs no connection. The common days save at once, all else with the main button.
+// The When sheet, which is the page's only way to choose a day and a time. The common days save at once, all else with the main button.
 
-import {
-  addDays,
-  dayNumber,
-  dayText,
-  due,
-  mondayOf,
-  onDay,
-  reminderText,
-  timeText,
-  today,
-  weekday,
-} from "../base/dates.ts";
+import { dayNumber, dayText, due, reminderText, timeText, today, weekday } from "../base/dates.ts";
 import { t } from "../base/messages.ts";
-import type { Entry, Fields } from "../base/types.ts";
+import { repeatText } from "../base/repeat.ts";
+import type { Entry } from "../base/types.ts";
 import { h, icon, type Signal, scope, signal } from "../base/view.ts";
-import { editEntries, findEntry } from "../data/changes.ts";
 import { belowVersion } from "../data/client.ts";
+import { draftKey } from "../data/drafts.ts";
 import { displayName } from "../data/names.ts";
 import { preferences } from "../data/preferences.ts";
 import { signedInAs } from "../data/session.ts";
-import { fieldsText, setFields, skip } from "../ui/actions.ts";
+import { actual, skip } from "../ui/actions.ts";
 import { offerNotifications } from "../ui/reminders.ts";
-import { at } from "../ui/schedule.ts";
+import { saveWhens } from "../ui/schedule.ts";
 import { sheet } from "../ui/sheet.ts";
+import { commonDays, readWhens, type When } from "../ui/when_words.ts";
 import { dayGrid } from "./when_grid.ts";
+import { wordsField } from "./words_field.ts";
 import "./when_picker.css";
 
 const words = TEXTS("when");
 
-/** A When is a day and a time in the user's zone. Either may be "". */
-export interface When {
-  day: string;
-  time: string;
-  remind?: string[]; // all reminders; a result has them only with a time, and unless a default applies
-}
-
-/** A Question is what the picker starts with. */
-export interface Question extends When {
+/** A Question is what the sheet starts with. */
+export interface Question {
   title?: string;
+  starts: When[]; // the day and the time of each to-do
+  draft?: string; // the key under which typed words outlive a reload
+  remind?: string[]; // the reminders that the switch starts with
   usual?: boolean; // the reminders are not chosen yet, so a time brings a default reminder
   assignee?: string;
   repeats?: boolean; // removing the date ends a repeat
   turns?: boolean; // and its turns
   skip?: () => void; // offered instead of that
 }
+
+/** A Time is undefined while the to-dos have different times. */
+type Time = Signal<string | undefined>;
 
 const step = 15; // minutes
 const minutesADay = 1440;
@@ -60,33 +51,27 @@ function stepped(time: string, by: 1 | -1): string {
   return [Math.floor(minutes / 60), minutes % 60].map((n) => String(n).padStart(2, "0")).join(":");
 }
 
-function choice(chosen: Signal<string>, value: string, text: string): HTMLElement {
+function choice(chosen: Time, value: string, text: string): HTMLElement {
   return h("button", { "aria-pressed": () => String(chosen() === value), onclick: () => chosen.set(value) }, text);
 }
 
-function commonDays(save: (day: string) => void): HTMLElement {
-  const days = [
-    [t.Today, today()],
-    [words.tomorrow, addDays(today(), 1)],
-    [words.weekend, addDays(mondayOf(addDays(today(), 2)), 5)], // the first Saturday after today
-    [words.nextWeek, mondayOf(addDays(today(), 7))],
-  ];
-  const all = days.map(([name, date]) =>
+function commonDayButtons(save: (day: string) => void): HTMLElement {
+  const all = commonDays().map(([name, date]) =>
     h("button", { onclick: () => save(date) }, name, h("small", {}, `${weekday(date)} ${dayNumber(date)}`)),
   );
   return h("div", { class: "when-common" }, ...all);
 }
 
-function timeRows(time: Signal<string>): HTMLElement[] {
+function timeRows(time: Time): HTMLElement[] {
   const stepButton = (label: string, name: string, by: 1 | -1): HTMLElement =>
-    h("button", { class: "icon", "aria-label": label, onclick: () => time.set(stepped(time(), by)) }, icon(name));
+    h("button", { class: "icon", "aria-label": label, onclick: () => time.set(stepped(time() ?? "", by)) }, icon(name));
   const field = h("input", {
     type: "time",
     "aria-label": t.time,
     value: time,
     oninput: () => field.validity.badInput || time.set(field.value.slice(0, 5)),
   });
-  const shown = h("b", { "aria-live": "polite" }, () => timeText(time()) || "–");
+  const shown = h("b", { "aria-live": "polite" }, () => timeText(time() ?? "") || "–");
   const stepper = h(
     "div",
     { class: "when-stepper" },
@@ -136,70 +121,107 @@ function noDate(q: Question, close: () => void, remove: () => void): [warning: H
   return [warning, h("button", { class: "btn", onclick }, () => (warned() ? words.removeDate : words.noDate))];
 }
 
-/** askWhen opens the picker, and passes the choice to done. Closing it in another way discards the choice. */
-export function askWhen(q: Question, done: (when: When) => void): void {
-  const close = (): void => box.close();
-  const answer = (when: When): void => {
-    close();
-    done(when);
+/** shared returns the value that all items have, or undefined if they differ. */
+function shared<T>(all: T[], of: (item: T) => string): string | undefined {
+  return all.every((item) => of(item) === of(all[0])) ? of(all[0]) : undefined;
+}
+
+/** resultText says what the main button will do. */
+function resultText(whens: When[]): string {
+  const [{ day: first, rule, remind = [] }] = whens;
+  if (!first) return words.noDate;
+  const day = shared(whens, (when) => when.day);
+  const time = shared(whens, (when) => when.time);
+  const parts = [day && dayText(day), time && timeText(time), rule && repeatText(rule), ...remind.map(reminderText)];
+  return parts.some(Boolean) ? words.setTo(parts.filter(Boolean).join(", ")) : t.save;
+}
+
+/** choices returns the state of the sheet. Typed words build on the picks, and a later pick takes over their day and time. */
+function choices(q: Question, submit: () => void) {
+  const picks = signal<Partial<When>>({});
+  const starts = (): When[] => q.starts.map((start) => ({ ...start, ...picks() }));
+  const read = (text: string): Promise<When[]> => readWhens(text, starts());
+  const field = wordsField({ label: t.when, placeholder: words.hint, draft: q.draft, read, submit });
+  const picked = (): When[] => {
+    const day = shared(starts(), (start) => start.day) || today();
+    return starts().map(({ time }) => ({ day, time }));
   };
-  const [content, dispose] = scope(() => {
-    const day = signal(q.day || today());
-    const time = signal(q.time);
-    const [remindRow, reminders] = reminderSwitch(q, () => time() !== "");
-    const [warning, remove] = noDate(q, close, () => answer({ day: "", time: "" }));
-    const save = (chosen: string): void => {
-      const remind = time() ? reminders() : undefined;
-      answer({ day: chosen, time: time(), remind });
-      if (remind ? remind.length > (q.remind?.length ?? 0) : time() && preferences().default_remind)
-        offerNotifications();
+  const whens = (): When[] => field.reading() ?? picked();
+  const pick = (more: Partial<When>): void => {
+    const typed = field.reading() ?? [];
+    const day = typed[0] && shared(typed, (when) => when.day);
+    const time = typed[0]?.day ? shared(typed, (when) => when.time) : undefined;
+    picks.set({ ...picks(), ...(day && { day }), ...(time !== undefined && { time }), ...more });
+    field.show("");
+  };
+  const day: Signal<string> = Object.assign(() => shared(whens(), (when) => when.day) || picked()[0].day, {
+    set: (value: string) => pick({ day: value }),
+  });
+  const time: Time = Object.assign(() => shared(whens(), (when) => when.time), {
+    set: (value?: string) => pick({ time: value }),
+  });
+  return { field, picked, whens, day, time };
+}
+
+/** askWhen opens the sheet, and passes a When for each start to done. Closing it in another way discards the choice. */
+export function askWhen(q: Question, done: (whens: When[]) => void): void {
+  const close = (): void => box.close();
+  const answer = (whens: When[]): void => {
+    close();
+    done(whens);
+  };
+  const [{ field, content }, dispose] = scope(() => {
+    const submit = async (): Promise<void> => {
+      const all = field.isTyped() ? await field.accept() : picked();
+      if (all?.[0].day) save(all);
+      else if (all) remove.click();
     };
-    const result = (): string => words.setTo([dayText(day()), timeText(time())].filter(Boolean).join(", "));
-    const main = h("button", { class: "btn main grow", onclick: () => save(day()) }, result);
+    const { field, picked, whens, day, time } = choices(q, submit);
+    const [remindRow, reminders] = reminderSwitch(q, () => Boolean(time()) && !whens()[0].remind);
+    const [warning, remove] = noDate(q, close, () => answer(q.starts.map(() => ({ day: "", time: "" }))));
+    const save = (all: When[]): void => {
+      const hasTime = shared(all, (when) => when.time);
+      const remind = all[0].remind ?? (hasTime ? reminders() : undefined);
+      answer(all.map((when) => ({ ...when, remind })));
+      const remindsMore = remind ? remind.length > (q.remind?.length ?? 0) : hasTime && preferences().default_remind;
+      if (remindsMore) offerNotifications();
+    };
+    const saveDay = (chosen: string): void => {
+      day.set(chosen);
+      save(picked());
+    };
+    const result = (): string => (field.isTyped() && !field.reading() ? t.save : resultText(whens()));
+    const main = h("button", { class: "btn main grow", onclick: submit }, result);
     const foot = h("div", { class: "when-foot" }, warning, remove, main);
-    return [commonDays(save), ...dayGrid(day), ...timeRows(time), remindRow, foot];
+    const content = [field.node, commonDayButtons(saveDay), ...dayGrid(day), ...timeRows(time), remindRow, foot];
+    return { field, content };
   });
   const box = sheet({ title: t.when, note: q.title, class: "when-picker" }, ...content);
   box.addEventListener("close", dispose);
+  field.offer();
 }
 
-/** changeOf returns the fields that an answer sets in a to-do. A time that the user left alone stays that of each to-do. */
-function changeOf(e: Entry, q: Question, { day, time, remind }: When): Fields {
-  if (!day) return { date: "" };
-  const moved = time === q.time ? onDay(e, day) : time ? at(e, day, time) : { date: day, time: "", tz: "" };
-  const own = e.remind ?? [];
-  const wasShown = own.join() === (q.remind ?? []).join();
-  // The first time of a to-do brings the default reminder, unless the change names the reminders.
-  return remind && wasShown && (remind.join() !== own.join() || !e.time) ? { ...moved, remind } : moved;
-}
-
-/** store saves fields. Like a new day, another time moves only the current occurrence of a repeat. */
-function store(todos: Entry[], set: Fields): void {
-  const [e] = todos;
-  if (todos.length === 1 && e.repeat && e.repeat_from !== "done" && e.time && set.time)
-    editEntries([[findEntry(e.list, e.id) ?? e, { set }]], fieldsText(todos, set), "occurrence");
-  else setFields(todos, set);
-}
-
-/** pickWhen opens the picker for to-dos, and saves the choice. */
-export function pickWhen(todos: Entry[]): void {
+/** pickWhen opens the sheet for to-dos, and saves the choice. It starts at day, or else at the day that they share. */
+export function pickWhen(rows: Entry[], day?: string): void {
+  const todos = rows.map(actual);
   const [first] = todos;
   if (!first) return;
-  const shared = (of: (e: Entry) => string): string => (todos.every((e) => of(e) === of(first)) ? of(first) : "");
   const single = todos.length === 1;
   const q: Question = {
-    title: single ? first.title : t.selected(todos.length),
-    day: shared((e) => due(e).day),
-    time: shared((e) => due(e).time),
+    title: single ? first.title : t.several(todos.length),
+    starts: todos.map((e) => ({ ...due(e), ...(day && { day }) })),
+    draft: single ? draftKey("date", first) : undefined,
     remind: single ? first.remind : [],
-    usual: !shared((e) => due(e).time) && !(single && first.remind?.length),
-    assignee: shared((e) => e.assignee ?? ""),
+    usual: !shared(todos, (e) => due(e).time) && !(single && first.remind?.length),
+    assignee: shared(todos, (e) => e.assignee ?? ""),
     repeats: todos.some((e) => e.repeat),
     turns: todos.some((e) => e.rotation?.length),
     skip: single && !first.done && !belowVersion(3) ? () => skip(first) : undefined,
   };
-  askWhen(q, (when) => {
-    for (const [change, alike] of Map.groupBy(todos, (e) => JSON.stringify(changeOf(e, q, when))))
-      store(alike, JSON.parse(change));
+  // Several to-dos keep the reminders that the switch did not show.
+  const keepsReminders = (e: Entry, when: When): boolean => !single && !when.isRemindTyped && Boolean(e.remind?.length);
+  askWhen(q, (whens) => {
+    const own = whens.map((when, i) => (keepsReminders(todos[i], when) ? { ...when, remind: undefined } : when));
+    saveWhens(todos, own);
   });
 }

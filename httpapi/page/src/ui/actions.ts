@@ -4,7 +4,7 @@ import { computed, signal, untrack } from "../base/view.ts";
 import { type EntryEdit, editEntries, entries, findEntry, lastTick, positionOf, rowKey, undo, waitingEdit } from "../data/changes.ts";
 import { type Shown, hold, holds, isTheirTick, withHold } from "../data/holds.ts";
 import { openIn, subtasksOf } from "../data/listed.ts";
-import { dayAt, dayText, due, onDay, today } from "../base/dates.ts";
+import { dayAt, dayText, due, today } from "../base/dates.ts";
 import { listTitle } from "./list_names.ts";
 import { isShared } from "./sharing.ts";
 import { toast } from "./toast.ts";
@@ -55,7 +55,7 @@ export function actionTargets(): Entry[] {
 }
 
 /** actual returns the to-do of which a row shows an occurrence. */
-const actual = (e: Shown) => (e.copy && findEntry(e.list, e.id)) || e;
+export const actual = (e: Shown) => (e.copy && findEntry(e.list, e.id)) || e;
 
 /** withSubtasks adds the open subtasks that are completed with to-dos. Repeating to-dos and their subtasks go on by themselves. */
 function withSubtasks(todos: Entry[]): Entry[] {
@@ -125,7 +125,7 @@ export function deleteEntries(todos: Entry[]): void {
 const withoutDate = (e: Entry): Fields => ({ date: "", time: "", tz: "", repeat: "", repeat_from: "", remind: (e.remind ?? []).filter((r) => !r.includes("P")) });
 
 /** postpones reports whether fields give a repeating to-do another day and the same rule. Only one occurrence moves then. */
-const postpones = (e: Entry, { date, repeat = e.repeat }: Fields) => Boolean(e.repeat && e.repeat_from !== "done" && date && date !== e.date && repeat === e.repeat);
+export const postpones = (e: Entry, { date, repeat = e.repeat }: Fields) => Boolean(e.repeat && e.repeat_from !== "done" && date && date !== e.date && repeat === e.repeat);
 
 /** titleOrCount names to-dos in a toast. */
 export const titleOrCount = (todos: Entry[]) => (todos.length === 1 ? todos[0].title : t.several(todos.length));
@@ -154,10 +154,6 @@ export function moveToList(todos: Entry[], to: string): void {
   const says = !isShared(to) && moving.some((e) => isShared(e.list)) ? t.movedFromShared : t.movedTo;
   editEntries(moving.map((e) => [e, { op: "move", to }]), says({ what: titleOrCount(moving), list: listTitle(to) }));
   endSelection();
-}
-
-export function moveAllToToday(overdue: Entry[]): void {
-  editEntries(overdue.map((e) => [e, { set: onDay(e, today()) }]), t.movedAll(overdue.length), overdue.some((e) => e.repeat) ? "occurrence" : undefined);
 }
 
 /** moveNextTo moves a to-do before or after target, under the same parent and in the same section. */

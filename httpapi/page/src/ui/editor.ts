@@ -9,10 +9,9 @@ import { toast } from "./toast.ts";
 import "./editor.css";
 
 export interface Property {
-  name: "title" | "notes" | "tags" | "date" | "repeat";
+  name: "title" | "notes" | "tags";
   label: string;
   hint?: string;
-  suggestions?: string; // the id of a datalist
   show(e: Entry): string;
   /** save stores the text. from is the to-do as it was when editing began. It throws a sentence to refuse the text. */
   save(text: string, from: Entry): unknown;
@@ -40,7 +39,7 @@ export const leaveField = (field: HTMLElement): void => field.closest<HTMLElemen
 export function editor(entry: () => Entry, p: Property): [field: HTMLElement, problem: HTMLElement] {
   const { name } = p;
   const prose = name === "title" || name === "notes";
-  const props = { "aria-label": p.label, placeholder: p.hint, list: p.suggestions, dir: "auto", autocomplete: "off" };
+  const props = { "aria-label": p.label, placeholder: p.hint, dir: "auto", autocomplete: "off" };
   const field = h(prose ? "textarea" : "input", { ...props, class: prose && name, "aria-describedby": `why-${name}` });
   const now = (): Entry => untrack(entry);
   const key = draftKey(name, now());
@@ -94,7 +93,7 @@ export function editor(entry: () => Entry, p: Property): [field: HTMLElement, pr
     base = prose ? { ...now(), [name]: draft.base } : now();
     field.value = draft.text;
     if (prose) queueMicrotask(save);
-    else problem.set(notSaved); // half of a date would be a wrong date
+    else problem.set(notSaved); // half of a tag would be a wrong tag
   }
   effect(() => {
     entry();

@@ -1,0 +1,57 @@
+// The people whom a typed line names with @.
+
+import { folded } from "../base/words.ts";
+import { people } from "../data/accounts.ts";
+import { displayName } from "../data/names.ts";
+import { peopleOf, writersOf } from "../data/people.ts";
+import { orderedLists } from "../data/preferences.ts";
+import { signedInAs } from "../data/session.ts";
+import { listTitle } from "../ui/row.ts";
+import { isShared, mayWrite } from "../ui/sharing.ts";
+
+const words = TEXTS("adding");
+
+/** nameKey returns a name without case, accents and invisible characters, as sign-in compares it. */
+const nameKey = (name: string): string => folded(name).replace(/\p{Default_Ignorable_Code_Point}/gu, "");
+
+/** matching returns the accounts that have the name of an @ word, or else that first name. */
+function matching(accounts: string[], word: string): string[] {
+  const typed = nameKey(word.slice(1));
+  const exact = accounts.filter((name) => [name, displayName(name)].map(nameKey).includes(typed));
+  return exact.length ? exact : accounts.filter((name) => nameKey(displayName(name)).startsWith(`${typed} `));
+}
+
+/** writerNamed returns the first of some @ words that names exactly one writer of a shared list. */
+export function writerNamed(list: string, atWords: string[]): { assignee: string; word: string } | undefined {
+  for (const word of isShared(list) ? atWords : []) {
+    const found = matching(writersOf(list) ?? [], word);
+    if (found.length === 1) return { assignee: found[0], word };
+  }
+  return undefined;
+}
+
+/** An Outsider is a person whom a line names, and who cannot be assigned in its list. */
+export interface Outsider {
+  why: string; // a sentence
+  lists: string[]; // those that both the person and the user may write
+}
+
+/** outsiderNamed returns the first person whom some @ words name, and who may not write a list. */
+export function outsiderNamed(list: string, atWords: string[]): Outsider | undefined {
+  if (atWords.length === 0) return undefined;
+  const writers = isShared(list) ? writersOf(list) : [signedInAs()];
+  if (!writers) return undefined; // they are not known yet
+  const everybody = people().flatMap((p) => (p.role === "dismissed" ? [] : p.name));
+  const [person] = atWords
+    .filter((word) => matching(writers, word).length === 0)
+    .map((word) => matching(everybody, word))
+    .find((found) => found.length === 1) ?? [""];
+  if (!person) return undefined;
+
+  const reads = isShared(list) && peopleOf(list).includes(person);
+  const why = (reads ? words.onlyReads : words.doesNotSee)({ name: displayName(person), list: listTitle(list) });
+  const lists = orderedLists()
+    .filter(({ name, archived }) => !archived && isShared(name) && mayWrite(name) && writersOf(name)?.includes(person))
+    .map(({ name }) => name);
+  return { why, lists };
+}
