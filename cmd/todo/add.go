@@ -94,7 +94,7 @@ func (a *app) add(ctx context.Context, c *api.Client, cmd *cobra.Command, args [
 		_ = cmd.Flag("notes").Value.Set(*p.Notes) // offerToKeep reads the flags again, and the input is used up
 	}
 	if err == nil {
-		err = checkVersion(ctx, c, &p)
+		err = cli.NeedFields(ctx, c, &p)
 	}
 	if err != nil {
 		return err
@@ -201,7 +201,7 @@ func (a *app) newAddRequest(ctx context.Context, c *api.Client, to addition, sai
 		e.Title = strings.TrimLeft(said.Title+" "+to.rest, " ")
 	}
 	if e = apply(e, p); e.Time != "" && e.TZ == "" && r.Zone != "" {
-		l, err := readZone(ctx, c, to.list)
+		l, err := zones.ReadList(ctx, c, to.list)
 		if err != nil {
 			return r, err
 		}

@@ -77,7 +77,7 @@ There, several ids work like a filter for them.`,
 		}
 		p, err := a.patch(cmd, clear...)
 		if err == nil {
-			err = checkVersion(ctx, c, &p)
+			err = cli.NeedFields(ctx, c, &p)
 		}
 		if err != nil {
 			return err
@@ -299,7 +299,7 @@ func (a *app) editText(ctx context.Context, c *api.Client, cmd *cobra.Command, l
 		fmt.Fprintln(cmd.ErrOrStderr(), "nothing was changed")
 		return nil
 	}
-	if err := checkVersion(ctx, c, &p); err != nil {
+	if err := cli.NeedFields(ctx, c, &p); err != nil {
 		return fmt.Errorf("%w: %s", err, resendHint(list, id, file))
 	}
 	if before.Time == "" { // otherwise the text names the zone of the time

@@ -2,11 +2,9 @@ package main
 
 import (
 	"cmp"
-	"context"
 	"encoding/json"
 	"errors"
 	"os"
-	"reflect"
 	"regexp"
 	"slices"
 	"strconv"
@@ -229,16 +227,6 @@ func (a *app) patch(cmd *cobra.Command, clear ...string) (p api.EntryPatch, err 
 		_ = settable[i].set(a, &p, "") // the empty value is always valid
 	}
 	return p, nil
-}
-
-// checkVersion refuses a patch with a field that the cluster is too old for.
-func checkVersion(ctx context.Context, c *api.Client, p *api.EntryPatch) error {
-	for _, f := range slices.Backward(todo.FieldTable) { // the newest first
-		if f.Set&todo.KeptFields != 0 && !reflect.ValueOf(api.Field(p, f.Name)).Elem().IsNil() {
-			return cli.NeedVersion(ctx, c, uint64(f.Since), cli.Feature{Name: "the field " + f.Name, Exit: cli.Conflict})
-		}
-	}
-	return nil
 }
 
 // setFor is like set but uses the to-do's date to parse a repeat. "Every month" on the 31st means the last day of each month.

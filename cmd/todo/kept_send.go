@@ -153,7 +153,7 @@ func (a *app) requestFor(ctx context.Context, c *api.Client, cmd *cobra.Command,
 	}
 	p := line.Flags
 	p.UID = cmp.Or(p.UID, &line.ID)
-	if err := checkVersion(ctx, c, &line.Flags); err != nil {
+	if err := cli.NeedFields(ctx, c, &line.Flags); err != nil {
 		return addRequest{}, err
 	}
 	if isKey(line.Parent) {

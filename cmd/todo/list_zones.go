@@ -2,7 +2,6 @@ package main
 
 import (
 	"context"
-	"errors"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -53,22 +52,13 @@ func (a *app) clock() show.Options {
 	return opt
 }
 
-// readZone reads a list with its time zone. A missing list is the zero List.
-func readZone(ctx context.Context, c *api.Client, list string) (api.List, error) {
-	l, _, err := c.List(ctx, list, api.ReadOptions{ListIDs: true})
-	if errors.Is(err, api.CodeNotFound) {
-		return api.List{}, nil
-	}
-	return l, err
-}
-
 // typedFor returns a patch of a to-do whose date and time are those of the user. With id 0 it is for any to-do of the list.
 func (a *app) typedFor(ctx context.Context, c *api.Client, list string, id uint64, p api.EntryPatch) (api.EntryPatch, error) {
 	here := zone(a.now())
 	if !zones.Matters(&p, here) {
 		return p, nil
 	}
-	l, err := readZone(ctx, c, list)
+	l, err := zones.ReadList(ctx, c, list)
 	var e api.Entry
 	if err == nil && id != 0 {
 		e, _, err = c.Entry(ctx, list, id, api.ReadOptions{})
@@ -85,7 +75,7 @@ func (a *app) nameListZone(ctx context.Context, c *api.Client, e *api.Entry) err
 	if e.Time == "" || e.TZ != "" || here == "" {
 		return nil
 	}
-	l, err := readZone(ctx, c, e.List)
+	l, err := zones.ReadList(ctx, c, e.List)
 	if zones.ForTime(&l, here) != "" && zones.Of(&l) != nil {
 		e.TZ = zones.Of(&l).String()
 	}

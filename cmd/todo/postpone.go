@@ -62,7 +62,7 @@ their days. 'todo edit --date' moves the whole series. The new day is tomorrow u
 
 // postponeBy moves each to-do by the span that the WORDS name.
 func (a *app) postponeBy(ctx context.Context, c *api.Client, cmd *cobra.Command, t target, opt api.WriteOptions) error {
-	l, err := readZone(ctx, c, t.list)
+	l, err := zones.ReadList(ctx, c, t.list)
 	if err != nil {
 		return err
 	}

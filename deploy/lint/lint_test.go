@@ -114,11 +114,12 @@ var layers = map[string][]string{
 	"todod/cmd/todod/internal/logtable": {"todod/cmd/internal/cli", "todod/httpapi/api"},
 	"todod/cmd/todod/internal/bench":    {"todod/cmd/internal/cli", "todod/cmd/localnode", "todod/cmd/chart", "todod/fsm/todo", "todod/httpapi/api"},
 
-	"todod/cmd/todo":                {"todod/cmd/todo/internal/zones", "todod/cmd/todo/journal", "todod/httpapi/format", "todod/httpapi/api", "todod/fsm/todo", "todod/fsm/todo/due", "todod/fsm/todo/filter", "todod/fsm/todo/fold", "todod/cmd/internal/cli", "todod/cmd/todo/show", "todod/fsm/todo/quick", "todod/cmd/todo/ui"},
-	"todod/cmd/todo/ui":             {"todod/cmd/todo/internal/zones", "todod/cmd/todo/journal", "todod/httpapi/api", "todod/fsm/todo/fold", "todod/cmd/internal/cli", "todod/fsm/todo/quick", "todod/cmd/todo/show"},
-	"todod/cmd/todo/internal/zones": {"todod/httpapi/api", "todod/fsm/todo", "todod/fsm/todo/due"},
-	"todod/cmd/todo/journal":        {"todod/httpapi/api"},
-	"todod/cmd/todo/show":           {"todod/httpapi/api", "todod/fsm/todo", "todod/fsm/todo/due", "todod/fsm/todo/fold", "todod/fsm/todo/quick", "todod/fsm/todo/recur", "todod/cmd/internal/cli"},
+	"todod/cmd/todo":                    {"todod/cmd/todo/internal/assistant", "todod/cmd/todo/internal/zones", "todod/cmd/todo/journal", "todod/httpapi/format", "todod/httpapi/api", "todod/fsm/todo", "todod/fsm/todo/due", "todod/fsm/todo/filter", "todod/fsm/todo/fold", "todod/cmd/internal/cli", "todod/cmd/todo/show", "todod/fsm/todo/quick", "todod/cmd/todo/ui"},
+	"todod/cmd/todo/ui":                 {"todod/cmd/todo/internal/zones", "todod/cmd/todo/journal", "todod/httpapi/api", "todod/fsm/todo/fold", "todod/cmd/internal/cli", "todod/fsm/todo/quick", "todod/cmd/todo/show"},
+	"todod/cmd/todo/internal/zones":     {"todod/httpapi/api", "todod/fsm/todo", "todod/fsm/todo/due"},
+	"todod/cmd/todo/internal/assistant": {"todod/cmd/internal/cli", "todod/cmd/todo/internal/zones", "todod/cmd/todo/show", "todod/fsm/todo", "todod/fsm/todo/due", "todod/httpapi/api", "todod/httpapi/format"},
+	"todod/cmd/todo/journal":            {"todod/httpapi/api"},
+	"todod/cmd/todo/show":               {"todod/httpapi/api", "todod/fsm/todo", "todod/fsm/todo/due", "todod/fsm/todo/fold", "todod/fsm/todo/quick", "todod/fsm/todo/recur", "todod/cmd/internal/cli"},
 	// chaos reads Raft logs from disk and uses the API for everything else.
 	"todod/deploy/chaos":         {"todod/cmd/localnode", "todod/cmd/chart", "todod/fsm", "todod/fsm/boltfile", "todod/server/raftlog", "todod/server/raftlog/raftlogtest", "todod/httpapi/api", "todod/deploy/chaos/cable", "todod/deploy/chaos/history"},
 	"todod/deploy/chaos/cable":   {},

@@ -5,7 +5,10 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"reflect"
+	"slices"
 
+	"todod/fsm/todo"
 	"todod/httpapi/api"
 )
 
@@ -33,4 +36,14 @@ func NeedVersion(ctx context.Context, c *api.Client, version uint64, f Feature) 
 		text += ", or " + f.Instead
 	}
 	return &Error{cmp.Or(f.Exit, Failed), errors.New(text)}
+}
+
+// NeedFields refuses a patch with a field that the cluster is too old for.
+func NeedFields(ctx context.Context, c *api.Client, p *api.EntryPatch) error {
+	for _, f := range slices.Backward(todo.FieldTable) { // the newest first
+		if f.Set&todo.KeptFields != 0 && !reflect.ValueOf(api.Field(p, f.Name)).Elem().IsNil() {
+			return NeedVersion(ctx, c, uint64(f.Since), Feature{Name: "the field " + f.Name, Exit: Conflict})
+		}
+	}
+	return nil
 }

@@ -3,6 +3,8 @@ package zones
 
 import (
 	"cmp"
+	"context"
+	"errors"
 	"time"
 
 	"todod/fsm/todo"
@@ -61,4 +63,13 @@ func Typed(p api.EntryPatch, e *api.Entry, l *api.List, here string) api.EntryPa
 		}
 	}
 	return p
+}
+
+// ReadList reads a list with its time zone. A missing list is the zero List.
+func ReadList(ctx context.Context, c *api.Client, list string) (api.List, error) {
+	l, _, err := c.List(ctx, list, api.ReadOptions{ListIDs: true})
+	if errors.Is(err, api.CodeNotFound) {
+		return api.List{}, nil
+	}
+	return l, err
 }

@@ -1,4 +1,4 @@
-package main
+package assistant
 
 import (
 	"context"
@@ -13,7 +13,7 @@ import (
 // localize gives entries the date and the time that they have in the user's zone, in which the tools also take them.
 // A machine without a zone leaves them as they are stored.
 func (t *mcpTools) localize(ctx context.Context, entries ...*api.Entry) error {
-	here := zone(t.app.now())
+	here := t.user.Zone()
 	reader, err := due.Zone(here)
 	if err != nil {
 		return nil
@@ -27,7 +27,7 @@ func (t *mcpTools) localize(ctx context.Context, entries ...*api.Entry) error {
 		if err != nil {
 			l, known := lists[e.List]
 			if !known {
-				if l, err = readZone(ctx, t.client, e.List); err != nil {
+				if l, err = zones.ReadList(ctx, t.client, e.List); err != nil {
 					return err
 				}
 				lists[e.List] = l

@@ -1,10 +1,11 @@
-package main
+package assistant
 
 import (
 	"context"
 	"errors"
 	"fmt"
 	"maps"
+	"reflect"
 	"slices"
 	"strings"
 
@@ -116,17 +117,17 @@ func (t *mcpTools) patchEntry(ctx context.Context, in patchInput) (any, error) {
 	if in.Reopen {
 		p.Done = new(false)
 	}
-	if isEmptyPatch(p) {
+	if reflect.ValueOf(p).IsZero() {
 		return nil, errors.New("give at least one field to change, or name one in remove")
 	}
-	if err := checkVersion(ctx, t.client, &p); err != nil {
+	if err := cli.NeedFields(ctx, t.client, &p); err != nil {
 		return nil, err
 	}
 	moves, err := t.dropSameTime(ctx, &in.entryInput, &p)
 	if err != nil {
 		return nil, err
 	}
-	p, err = t.app.typedFor(ctx, t.client, in.List, in.ID, p)
+	p, err = t.user.TypedFor(ctx, t.client, in.List, in.ID, p)
 	if err != nil {
 		return nil, err
 	}

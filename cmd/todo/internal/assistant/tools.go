@@ -1,4 +1,4 @@
-package main
+package assistant
 
 import (
 	"context"
@@ -31,7 +31,7 @@ func fitting[T any](items []T) (n int) {
 
 // mcpTools has the tools of 'todo mcp'. They may run concurrently.
 type mcpTools struct {
-	app    *app
+	user   User
 	client *api.Client
 	given  givenRevs
 }
@@ -111,8 +111,8 @@ type foundEntry struct {
 }
 
 func (t *mcpTools) findEntries(ctx context.Context, in findInput) (any, error) {
-	now := t.app.now()
-	q := api.EntriesQuery{Filter: in.expression(), TZ: zone(now), Limit: mcpPage, Cursor: in.Cursor}
+	now := t.user.Now()
+	q := api.EntriesQuery{Filter: in.expression(), TZ: t.user.Zone(), Limit: mcpPage, Cursor: in.Cursor}
 	var found []foundEntry
 	for {
 		entries, next, err := t.page(ctx, in.List, q)
@@ -215,9 +215,8 @@ type addInput struct {
 }
 
 func (t *mcpTools) addEntry(ctx context.Context, in addInput) (any, error) {
-	said := t.app.readLine(ctx, t.client, in.Quick, "")
-	e, meta, err := t.app.store(ctx, t.client, in.List, in.Quick, "", said, api.EntryPatch{Notes: in.Notes, Parent: in.Parent}, api.WriteOptions{})
-	return t.written(ctx, &e, meta, said.Remarks), err
+	e, meta, remarks, err := t.user.Add(ctx, t.client, in.List, in.Quick, api.EntryPatch{Notes: in.Notes, Parent: in.Parent})
+	return t.written(ctx, &e, meta, remarks), err
 }
 
 type changeInput struct {
@@ -227,7 +226,7 @@ type changeInput struct {
 
 // options returns the options of a write that requires an etag, if one is given.
 func (t *mcpTools) options(etag string) api.WriteOptions {
-	opt := api.WriteOptions{TZ: zone(t.app.now()), DefaultReminder: true}
+	opt := api.WriteOptions{TZ: t.user.Zone(), DefaultReminder: true}
 	if etag != "" {
 		opt.IfMatch = `"` + strings.Trim(etag, `"`) + `"`
 	}

@@ -1,0 +1,73 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"todod/cmd/internal/cli"
+	"todod/cmd/todo/internal/assistant"
+	"todod/httpapi/api"
+)
+
+// signInCheck is how long the start waits for a node. Assistants give up on a server that starts slowly.
+const signInCheck = 2 * time.Second
+
+func (a *app) mcpCommand() *cobra.Command {
+	var readOnly bool
+	cmd := &cobra.Command{
+		Use: "mcp", Short: "let an assistant use your lists, by the Model Context Protocol",
+		Long: `Serves the Model Context Protocol on standard input and output. An assistant starts this command, and can then find, add,
+change, complete, comment on and delete to-dos. It cannot share lists or empty the trash.
+
+It has your rights, or those of the token in TODO_TOKEN. Other people's text in a shared list can steer an assistant, so give it
+a token for only the lists that it needs.`,
+		Example: "  TODO_TOKEN=tdd_... todo mcp\n  todo mcp --read-only",
+		Args:    cobra.NoArgs, ValidArgsFunction: cobra.NoFileCompletions,
+	}
+	cmd.Flags().BoolVar(&readOnly, "read-only", false, "offer only the tools that read")
+	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
+		if a.Token == "" && a.env(tokenVariable) != "" { // the saved session would give the assistant all lists
+			return &cli.Error{Code: cli.NotAllowed, Err: errors.New(tokenVariable + " is set but empty: put a token of 'todo token' into it, or unset it")}
+		}
+		a.NeedLeader = true
+		c, err := a.Client()
+		if err != nil {
+			return err
+		}
+		defer c.Close()
+		// A refused token fails at once. A cluster that is down may come back, so the server starts without it.
+		ctx, cancel := context.WithTimeout(cmd.Context(), signInCheck)
+		defer cancel()
+		if _, _, err := c.Lists(ctx, "", 1, "", anyNode); errors.Is(err, api.CodeSignedOut) {
+			return a.signInAdvice(err)
+		}
+		return assistant.Serve(cmd.Context(), assistedUser{a}, c, cmd.InOrStdin(), cmd.OutOrStdout(), readOnly)
+	}
+	return cmd
+}
+
+// assistedUser is the assistant.User of this command line.
+type assistedUser struct{ app *app }
+
+func (u assistedUser) Now() time.Time { return u.app.now() }
+
+func (u assistedUser) Zone() string { return zone(u.app.now()) }
+
+func (u assistedUser) SignInAdvice(err error) error { return u.app.signInAdvice(err) }
+
+func (u assistedUser) ResolveShared(ctx context.Context, c *api.Client, list string) string {
+	return u.app.resolveShared(ctx, c, list)
+}
+
+func (u assistedUser) TypedFor(ctx context.Context, c *api.Client, list string, id uint64, p api.EntryPatch) (api.EntryPatch, error) {
+	return u.app.typedFor(ctx, c, list, id, p)
+}
+
+func (u assistedUser) Add(ctx context.Context, c *api.Client, list, line string, p api.EntryPatch) (api.Entry, api.Meta, []string, error) {
+	said := u.app.readLine(ctx, c, line, "")
+	e, meta, err := u.app.store(ctx, c, list, line, "", said, p, api.WriteOptions{})
+	return e, meta, said.Remarks, err
+}
