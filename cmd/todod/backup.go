@@ -12,6 +12,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"todod/cmd/internal/cli"
+	"todod/cmd/todod/internal/operator"
 	"todod/fsm"
 	"todod/httpapi/api"
 )
@@ -68,7 +69,7 @@ The command fails if the node or the transfer is silent for 30 s.`,
 		if err != nil {
 			return err
 		}
-		return printResult(cmd, &conn, about, "%s: %s", args[0], describeBackup(about))
+		return operator.PrintResult(cmd, &conn, about, "%s: %s", args[0], describeBackup(about))
 	}
 	return cmd
 }

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"todod/cmd/internal/cli"
+	"todod/cmd/todod/internal/operator"
 	"todod/httpapi/api"
 )
 
@@ -24,13 +25,13 @@ func awaitCatchUp(ctx context.Context, to io.Writer, cluster func(context.Contex
 	var applied uint64
 	var printed time.Time
 	moved := time.Now()
-	_ = pollUntil(ctx, "", func() (bool, error) { // the join has succeeded, whatever happens here
+	_ = operator.PollUntil(ctx, "", func() (bool, error) { // the join has succeeded, whatever happens here
 		ctx, cancel := context.WithTimeout(ctx, catchUpPatience)
 		defer cancel()
 		now, err := cluster(ctx)
 		progress := progressOf(now)
 		switch {
-		case err == nil && hasCaughtUp(now):
+		case err == nil && operator.HasCaughtUp(now):
 			return true, nil
 		case progress != "" || now.Applied > applied:
 			moved, applied = time.Now(), now.Applied

@@ -9,6 +9,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"todod/cmd/internal/cli"
+	"todod/cmd/todod/internal/operator"
 	"todod/httpapi/api"
 )
 
@@ -31,7 +32,7 @@ clock asks first.`,
 	conn.AddAdminFlags(cmd)
 	cmd.Flags().BoolVar(&setBack, "set-back", false, "set the time of the cluster back to the voters' clocks")
 	cmd.Flags().BoolVarP(&yes, "yes", "y", false, "do not ask")
-	cmd.RunE = withClient(&conn, conn.Client, func(ctx context.Context, c *api.Client, cmd *cobra.Command, _ []string) error {
+	cmd.RunE = operator.WithClient(&conn, conn.Client, func(ctx context.Context, c *api.Client, cmd *cobra.Command, _ []string) error {
 		if setBack {
 			if err := cli.NeedVersion(ctx, c, 3, cli.Feature{Name: "--set-back"}); err != nil {
 				return err
@@ -53,11 +54,11 @@ clock asks first.`,
 
 func setClockBack(cmd *cobra.Command, conn *cli.Connection, c *api.Client, now api.ClusterClock, yes bool) error {
 	if now.AheadMS == 0 && !now.Clocks.IsZero() {
-		return printResult(cmd, conn, map[string]bool{"set_back": false}, "the time of the cluster is not ahead of the clocks")
+		return operator.PrintResult(cmd, conn, map[string]bool{"set_back": false}, "the time of the cluster is not ahead of the clocks")
 	}
 	from, to := now.Time.Local().Format(clockLayout), now.Clocks.Local().Format(clockLayout)
 	if now.AheadMS > 0 && !yes {
-		if err := confirm(cmd, fmt.Sprintf("The time of the cluster will go back from %s to %s. Check that this is the true time.", from, to)); err != nil {
+		if err := operator.Confirm(cmd, fmt.Sprintf("The time of the cluster will go back from %s to %s. Check that this is the true time.", from, to)); err != nil {
 			return err
 		}
 	}
@@ -66,7 +67,7 @@ func setClockBack(cmd *cobra.Command, conn *cli.Connection, c *api.Client, now a
 	if err := c.SetClockBack(ctx); err != nil {
 		return err
 	}
-	return printResult(cmd, conn, map[string]bool{"set_back": true}, "set the time of the cluster back from %s to the clocks", from)
+	return operator.PrintResult(cmd, conn, map[string]bool{"set_back": true}, "set the time of the cluster back from %s to the clocks", from)
 }
 
 func printClock(out io.Writer, now api.ClusterClock) error {

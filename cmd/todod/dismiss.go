@@ -6,6 +6,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"todod/cmd/internal/cli"
+	"todod/cmd/todod/internal/operator"
 	"todod/httpapi/api"
 )
 
@@ -33,6 +34,6 @@ func dismissCommand() *cobra.Command {
 		if err := c.DismissProblem(ctx, args[0]); err != nil {
 			return err
 		}
-		return printResult(cmd, &conn, map[string]string{"dismissed": args[0]}, "%s", done[args[0]])
+		return operator.PrintResult(cmd, &conn, map[string]string{"dismissed": args[0]}, "%s", done[args[0]])
 	})
 }

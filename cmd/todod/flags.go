@@ -11,6 +11,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"todod/cmd/internal/cli"
+	"todod/cmd/todod/internal/setup"
 	"todod/httpapi"
 	"todod/httpapi/api"
 	"todod/server"
@@ -37,9 +38,8 @@ type serveFlags struct {
 	origins    []string
 	hosts      []string
 	proxies    []string
-	given      func(name string) bool // reports whether the user set a flag
-	chosen     map[string]string      // flags that 'todod setup' chose
-	opened     func(*server.Node)     // runs beside the node once it serves; optional
+	saved      setup.Saved        // which flags 'todod setup' chose
+	opened     func(*server.Node) // runs beside the node once it serves; optional
 	logLevel   string
 	logFormat  string
 }
@@ -226,6 +226,11 @@ func (f *serveFlags) checkAddrs() error {
 		err = dial.CheckAdvertised("--advertise-raft", c.AdvertiseRaft)
 	}
 	return err
+}
+
+// forSetup returns the flags that package setup needs.
+func (f *serveFlags) forSetup() setup.ServeFlags {
+	return setup.ServeFlags{HTTP: f.http, HTTPS: f.https, Redirect: f.redirect, Cert: f.cert, Proxies: f.proxies, Saved: f.saved}
 }
 
 // logger returns a logger that writes to w.

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"todod/cmd/internal/cli"
+	"todod/cmd/todod/internal/operator"
 	"todod/httpapi/api"
 )
 
@@ -181,16 +182,13 @@ func backupText(m api.Member, version uint64) string {
 	return text
 }
 
-// alertAdvice says how an admin gets alerts.
-const alertAdvice = "an admin adds a target with 'todo remind-to --alerts ADDRESS', or under Reminders in the page"
-
 // alertsLine returns the line of status that says whether any admin would get an alert. It is no part of the verdict.
 func alertsLine(a *api.AlertTargets) string {
 	switch {
 	case a == nil:
 		return "alerts  not known"
 	case a.Targets == 0:
-		return "alerts  nobody would get one: " + alertAdvice
+		return "alerts  nobody would get one: " + operator.AlertAdvice
 	case a.Failing == a.Targets:
 		return "alerts  nobody may get one, because the last message to each target failed: see 'todo reminders'"
 	case a.Failing > 0:

@@ -12,7 +12,8 @@ import (
 	"todod/cmd/internal/cli"
 	"todod/cmd/todod/internal/bench"
 	"todod/cmd/todod/internal/demo"
-	"todod/httpapi/api"
+	"todod/cmd/todod/internal/operator"
+	"todod/cmd/todod/internal/setup"
 )
 
 func main() {
@@ -40,35 +41,18 @@ unreachable (try again later), 6 not allowed.`,
   todod demo`,
 	}
 	cli.AddGroup(root, "Every day", statusCommand(env), userCommand(), settingsCommand())
-	cli.AddGroup(root, "Set up", serveCommand(), setupCommand(env), tokenCommand(env), joinCommand(), oidcCommand())
+	cli.AddGroup(root, "Set up", serveCommand(), setup.Command(env, machineClock), tokenCommand(env), joinCommand(), oidcCommand())
 	cli.AddGroup(root, "Back up and restore", backupCommand(env), restoreCommand(), verifyCommand(), dismissCommand())
 	cli.AddGroup(root, "Change the members", membersCommand(env), removeCommand(env), leaveCommand(), promoteCommand(env), transferCommand(env), secretCommand())
 	cli.AddGroup(root, "Investigate and repair", auditCommand(), eventsCommand(), logCommand(), snapshotCommand(), clockCommand(), recoverCommand(), resetCommand())
 	cli.AddGroup(root, "Try it out", demo.Command(env), bench.Command())
-	root.AddCommand(checkAddressCommand(), labNodeCommand())
+	root.AddCommand(setup.CheckAddressCommand(), labNodeCommand())
 	return root
 }
 
-// operation is the body of a command that needs a client.
-type operation func(ctx context.Context, c *api.Client, cmd *cobra.Command, args []string) error
-
 // adminCommand gives cmd the flags of an admin's connection, and makes it run an operation at any node.
-func adminCommand(cmd *cobra.Command, conn *cli.Connection, do operation) *cobra.Command {
+func adminCommand(cmd *cobra.Command, conn *cli.Connection, do operator.Operation) *cobra.Command {
 	conn.AddAdminFlags(cmd)
-	cmd.RunE = withClient(conn, conn.Client, do)
+	cmd.RunE = operator.WithClient(conn, conn.Client, do)
 	return cmd
-}
-
-// withClient returns a RunE function that runs an operation with a client and a timeout.
-func withClient(conn *cli.Connection, client func() (*api.Client, error), do operation) func(*cobra.Command, []string) error {
-	return func(cmd *cobra.Command, args []string) error {
-		c, err := client()
-		if err != nil {
-			return err
-		}
-		defer c.Close()
-		ctx, cancel := conn.Bound(cmd.Context())
-		defer cancel()
-		return do(ctx, c, cmd, args)
-	}
 }

@@ -13,43 +13,15 @@ import (
 	"github.com/spf13/cobra"
 
 	"todod/cmd/internal/cli"
+	"todod/cmd/todod/internal/operator"
+	"todod/cmd/todod/internal/setup"
 	"todod/httpapi/api"
 	"todod/server/jointoken"
 )
 
-// pollEvery is how often a command checks whether its request has taken effect.
-const pollEvery = 50 * time.Millisecond
-
-// pollUntil polls until the condition holds or ctx ends.
-func pollUntil(ctx context.Context, what string, is func() (bool, error)) error {
-	for {
-		ok, err := is()
-		if ok || err != nil {
-			return err
-		}
-		select {
-		case <-ctx.Done():
-			if errors.Is(ctx.Err(), context.Canceled) {
-				return errors.New("interrupted")
-			}
-			return &cli.Error{Code: cli.Retry, Err: fmt.Errorf("timed out waiting for %s: see 'todod status'", what)}
-		case <-time.After(pollEvery):
-		}
-	}
-}
-
-// printResult prints a result as a sentence or as JSON.
-func printResult(cmd *cobra.Command, conn *cli.Connection, fact any, format string, args ...any) error {
-	if conn.JSON() {
-		return cli.PrintJSON(cmd.OutOrStdout(), fact)
-	}
-	_, err := fmt.Fprintln(cmd.OutOrStdout(), cli.Safe(fmt.Sprintf(format, args...)))
-	return err
-}
-
 func joinCommand() *cobra.Command {
 	var conn cli.Connection
-	var ports setupFlags
+	var ports setup.Flags
 	var nonVoter bool
 	cmd := &cobra.Command{
 		Use: "join [TOKEN | ADDR]", Short: "add the node at --server to another cluster",
@@ -66,18 +38,18 @@ A node that holds to-dos is refused. join then prints the progress while the nod
 		Args: cobra.MaximumNArgs(1), ValidArgsFunction: cobra.NoFileCompletions,
 	}
 	conn.AddAdminFlags(cmd)
-	ports.addShared(cmd)
+	ports.AddShared(cmd)
 	cmd.Flags().BoolVar(&nonVoter, "non-voter", false, "join as a full copy without a vote, whose loss stops nothing; for the second of two machines")
-	cmd.RunE = withClient(&conn, conn.One, func(ctx context.Context, c *api.Client, cmd *cobra.Command, args []string) error {
+	cmd.RunE = operator.WithClient(&conn, conn.One, func(ctx context.Context, c *api.Client, cmd *cobra.Command, args []string) error {
 		to, err := joinTarget(cmd.InOrStdin(), args)
 		if err != nil {
 			return err
 		}
 		var at api.Addresses
 		if ports.Token = to.Token; to.Token != "" && conn.ViaSocket() {
-			at, _, err = setUp(cmd.Context(), &conn, ports.Setup, cmd.ErrOrStderr())
+			at, _, err = setup.Apply(cmd.Context(), &conn, ports.Setup, cmd.ErrOrStderr())
 			if host, _ := os.Hostname(); err == nil && at.Restarts && at.Node == host { // a clone may just have taken that name
-				at, _, err = setUp(cmd.Context(), &conn, ports.Setup, cmd.ErrOrStderr())
+				at, _, err = setup.Apply(cmd.Context(), &conn, ports.Setup, cmd.ErrOrStderr())
 			}
 			if err != nil {
 				return err
@@ -105,7 +77,7 @@ A node that holds to-dos is refused. join then prints the progress while the nod
 		}
 		// The node repeats the request by itself until it gets an answer.
 		var now api.Cluster
-		err = pollUntil(ctx, "the node to join", func() (bool, error) {
+		err = operator.PollUntil(ctx, "the node to join", func() (bool, error) {
 			if now, err = c.Cluster(ctx); err != nil {
 				return false, nil // it does not answer while it joins
 			}
@@ -117,27 +89,16 @@ A node that holds to-dos is refused. join then prints the progress while the nod
 		if err != nil {
 			return err
 		}
-		defer ports.afterJoin(cmd, &conn, c, at)
+		defer ports.AfterJoin(cmd, &conn, c, at)
 		if !conn.JSON() {
 			defer explainRole(cmd.Context(), cmd.ErrOrStderr(), c, nonVoter)
 		}
 		if !conn.JSON() || at.URL != "" {
 			defer awaitCatchUp(cmd.Context(), cmd.ErrOrStderr(), c.Cluster)
 		}
-		return printResult(cmd, &conn, now, "%s joined the cluster %s", now.ID, now.Group)
+		return operator.PrintResult(cmd, &conn, now, "%s joined the cluster %s", now.ID, now.Group)
 	})
 	return cmd
-}
-
-// hasCaughtUp reports whether a new member has applied the log up to its join. Until then it may list the members without their
-// roles, and an earlier address of the cluster. Each answer of the leader to this node is newer than the join.
-func hasCaughtUp(c api.Cluster) bool {
-	var listed, level bool
-	for _, m := range c.Members {
-		listed = listed || m.ID == c.ID
-		level = level || m.ID == c.Leader && m.Applied > 0 && c.Applied >= m.Applied
-	}
-	return listed && level
 }
 
 // joinTarget reads the argument of join.
@@ -175,7 +136,7 @@ Anybody who has the token can join, and then read and change everything.`,
 	cmd.Flags().IntVar(&ask.Nodes, "nodes", 0, "how many nodes may join (default enough for a cluster of three, at least one)")
 	cmd.Flags().StringVar(&ask.Replace, "replace", "", "the new node takes the place of member `ID`, and may have the same --id")
 	_ = cmd.RegisterFlagCompletionFunc("replace", memberIDs(&conn, env))
-	cmd.RunE = withClient(&conn, conn.Client, func(ctx context.Context, c *api.Client, cmd *cobra.Command, _ []string) error {
+	cmd.RunE = operator.WithClient(&conn, conn.Client, func(ctx context.Context, c *api.Client, cmd *cobra.Command, _ []string) error {
 		t, err := c.MakeToken(ctx, ask)
 		if err != nil {
 			return err
@@ -183,7 +144,7 @@ Anybody who has the token can join, and then read and change everything.`,
 		if !conn.JSON() {
 			fmt.Fprintf(cmd.ErrOrStderr(), "run 'todod join TOKEN' on the new machine (valid until %[2]s, nodes: %[1]d)\n", t.Nodes, t.Ends.Local().Format("15:04"))
 		}
-		return printResult(cmd, &conn, t, "%s", t.Token)
+		return operator.PrintResult(cmd, &conn, t, "%s", t.Token)
 	})
 	return cmd
 }
@@ -213,7 +174,7 @@ The data folder is kept, but cannot be used to join again.`,
 		Args:    cobra.NoArgs, ValidArgsFunction: cobra.NoFileCompletions,
 	}
 	conn.AddAdminFlags(cmd)
-	cmd.RunE = withClient(&conn, conn.One, func(ctx context.Context, c *api.Client, cmd *cobra.Command, _ []string) error {
+	cmd.RunE = operator.WithClient(&conn, conn.One, func(ctx context.Context, c *api.Client, cmd *cobra.Command, _ []string) error {
 		self, err := c.Cluster(ctx)
 		if err != nil {
 			return err
@@ -221,7 +182,7 @@ The data folder is kept, but cannot be used to join again.`,
 		if err := c.RemoveMember(ctx, self.ID, false); err != nil {
 			return err
 		}
-		err = pollUntil(ctx, self.ID+" to stop", func() (bool, error) {
+		err = operator.PollUntil(ctx, self.ID+" to stop", func() (bool, error) {
 			e := api.AsError(c.Live(ctx))
 			return e != nil && e.Code == string(api.CodeUnreachable) && e.Outcome == api.NotApplied, nil
 		})
@@ -229,7 +190,7 @@ The data folder is kept, but cannot be used to join again.`,
 			return err
 		}
 		warnIfTwoVotersRemain(cmd.ErrOrStderr(), self, self.ID)
-		return printResult(cmd, &conn, map[string]string{"left": self.ID}, "%s left its cluster and stopped", self.ID)
+		return operator.PrintResult(cmd, &conn, map[string]string{"left": self.ID}, "%s left its cluster and stopped", self.ID)
 	})
 	return cmd
 }
@@ -257,7 +218,7 @@ Webhooks for changes are turned off.`,
 		Args:    cobra.ExactArgs(1), ValidArgsFunction: memberIDs(&conn, env),
 	}
 	conn.AddAdminFlags(cmd)
-	cmd.RunE = withClient(&conn, conn.Client, func(ctx context.Context, c *api.Client, cmd *cobra.Command, args []string) error {
+	cmd.RunE = operator.WithClient(&conn, conn.Client, func(ctx context.Context, c *api.Client, cmd *cobra.Command, args []string) error {
 		if args[0] == "" {
 			return cli.UsageError("the ID of the node must not be empty")
 		}
@@ -274,11 +235,11 @@ Webhooks for changes are turned off.`,
 		if stolen && !conn.JSON() {
 			fmt.Fprint(cmd.ErrOrStderr(), endedByTheft)
 		}
-		if d := dnsOf(&before); stolen && d != nil && d.HasToken {
+		if d := setup.DNSOf(&before); stolen && d != nil && d.HasToken {
 			fmt.Fprintf(cmd.ErrOrStderr(), "that disk has the DNS token of %s: revoke it at the provider, then run 'sudo todod setup --dns %s' with a new one\n", cli.Safe(d.Name), cli.Safe(d.Provider))
 		}
 		warnIfTwoVotersRemain(cmd.ErrOrStderr(), before, args[0])
-		return printResult(cmd, &conn, map[string]string{"removed": args[0]}, "%s was removed from the cluster", args[0])
+		return operator.PrintResult(cmd, &conn, map[string]string{"removed": args[0]}, "%s was removed from the cluster", args[0])
 	})
 	cmd.Flags().BoolVar(&stolen, "stolen", false, "somebody else may have the node's disk: end all sessions, tokens and secrets")
 	return cmd
@@ -304,7 +265,7 @@ func transferCommand(env func(string) string) *cobra.Command {
 			return err
 		}
 		now := before
-		err = pollUntil(ctx, "a new leader", func() (bool, error) {
+		err = operator.PollUntil(ctx, "a new leader", func() (bool, error) {
 			next, err := c.Cluster(ctx)
 			if err == nil {
 				now = next
@@ -314,7 +275,7 @@ func transferCommand(env func(string) string) *cobra.Command {
 		if err != nil {
 			return err
 		}
-		return printResult(cmd, &conn, map[string]any{"leader": now.Leader, "term": now.Term}, "%s leads now, in term %d", now.Leader, now.Term)
+		return operator.PrintResult(cmd, &conn, map[string]any{"leader": now.Leader, "term": now.Term}, "%s leads now, in term %d", now.Leader, now.Term)
 	})
 }
 

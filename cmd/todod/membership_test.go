@@ -8,6 +8,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"todod/cmd/todod/internal/operator"
 	"todod/httpapi/api"
 )
 
@@ -26,7 +27,7 @@ func TestHasCaughtUp(t *testing.T) {
 		{"level with the leader", 9, []api.Member{{ID: "n1", Applied: 9}, {ID: "n2"}, {ID: "n3", Applied: 9}}, true},
 		{"past the leader's last answer", 40, []api.Member{{ID: "n1", Applied: 9}, {ID: "n3", Applied: 40}}, true},
 	} {
-		if got := hasCaughtUp(api.Cluster{ID: "n3", Leader: "n1", Applied: c.applied, Members: c.members}); got != c.want {
+		if got := operator.HasCaughtUp(api.Cluster{ID: "n3", Leader: "n1", Applied: c.applied, Members: c.members}); got != c.want {
 			t.Errorf("%s: got %v", c.name, got)
 		}
 	}

@@ -11,6 +11,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"todod/cmd/internal/cli"
+	"todod/cmd/todod/internal/operator"
 	"todod/httpapi/api"
 )
 
@@ -34,7 +35,7 @@ gets its vote when it has returned and caught up. Promotion needs a leader: afte
 		if err := c.Promote(ctx, id); err != nil {
 			return err
 		}
-		err := pollUntil(ctx, id+" to catch up, after which it gets its vote", func() (bool, error) {
+		err := operator.PollUntil(ctx, id+" to catch up, after which it gets its vote", func() (bool, error) {
 			now, err := c.Cluster(ctx)
 			votes := err == nil && slices.ContainsFunc(now.Members, func(m api.Member) bool { return m.ID == id && m.Voter })
 			if votes && plannedVoters(now) == 2 && !conn.JSON() {
@@ -45,7 +46,7 @@ gets its vote when it has returned and caught up. Promotion needs a leader: afte
 		if err != nil {
 			return err
 		}
-		return printResult(cmd, &conn, map[string]string{"promoted": id}, "%s is a voter now", id)
+		return operator.PrintResult(cmd, &conn, map[string]string{"promoted": id}, "%s is a voter now", id)
 	})
 }
 
@@ -88,9 +89,9 @@ func explainRole(ctx context.Context, to io.Writer, c *api.Client, nonVoter bool
 	ctx, cancel := context.WithTimeout(ctx, electionPatience)
 	defer cancel()
 	voters, members := 0, api.Cluster{} // 0 for unknown
-	_ = pollUntil(ctx, "the members", func() (bool, error) {
+	_ = operator.PollUntil(ctx, "the members", func() (bool, error) {
 		now, err := c.Cluster(ctx)
-		if err == nil && hasCaughtUp(now) {
+		if err == nil && operator.HasCaughtUp(now) {
 			voters, members = plannedVoters(now), now
 		}
 		return voters > 0, nil
@@ -124,7 +125,7 @@ func warnOfPredecessor(to io.Writer, c api.Cluster) {
 
 // requireLeader fails if a node answers, knows no leader for longer than an election takes, and misses a majority of the voters.
 func requireLeader(ctx context.Context, c *api.Client) error {
-	for end := time.Now().Add(electionPatience); ; cli.Sleep(ctx, pollEvery) {
+	for end := time.Now().Add(electionPatience); ; cli.Sleep(ctx, operator.PollEvery) {
 		now, err := c.Cluster(ctx)
 		if err != nil || now.Leader != "" || !majorityDown(now) {
 			return err

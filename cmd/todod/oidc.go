@@ -12,6 +12,7 @@ import (
 	"golang.org/x/term"
 
 	"todod/cmd/internal/cli"
+	"todod/cmd/todod/internal/operator"
 	"todod/httpapi/api"
 )
 
@@ -47,7 +48,7 @@ them. People link their accounts with an invitation, or in the web page. Passwor
 				return err
 			}
 		}
-		return withClient(&conn, conn.Client, func(ctx context.Context, c *api.Client, cmd *cobra.Command, args []string) error {
+		return operator.WithClient(&conn, conn.Client, func(ctx context.Context, c *api.Client, cmd *cobra.Command, args []string) error {
 			now, err := changeProvider(ctx, c, p, len(args) == 1)
 			if err != nil {
 				return err

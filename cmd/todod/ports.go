@@ -77,8 +77,8 @@ func (p *ports) close() {
 	}
 }
 
-// closeSocket stops accepting connections on the admin socket. Open ones stay.
-func (p *ports) closeSocket() {
+// CloseSocket stops accepting connections on the admin socket. Open ones stay.
+func (p *ports) CloseSocket() {
 	if p.socket != nil {
 		_ = p.socket.Close()
 	}
@@ -89,7 +89,7 @@ func (p *ports) serve(web *http.Server) <-chan error {
 	failed := make(chan error, len(p.all))
 	for _, l := range p.all {
 		go func() {
-			if err := web.Serve(l); !errors.Is(err, net.ErrClosed) { // see closeSocket
+			if err := web.Serve(l); !errors.Is(err, net.ErrClosed) { // see CloseSocket
 				failed <- err
 			}
 		}()
@@ -109,8 +109,8 @@ func (p *ports) advertised(f *serveFlags) string {
 	return dial.HTTPS + strings.TrimSuffix(addr, ":443")
 }
 
-// local returns the address at which programs on this machine reach --http.
-func (p *ports) local() string {
+// Local returns the address at which programs on this machine reach --http.
+func (p *ports) Local() string {
 	addr := p.http.Addr().(*net.TCPAddr)
 	if addr.IP.IsUnspecified() {
 		return fmt.Sprintf("127.0.0.1:%d", addr.Port)

@@ -13,6 +13,7 @@ import (
 
 	"todod/cmd/internal/cli"
 	"todod/cmd/todod/internal/logtable"
+	"todod/cmd/todod/internal/operator"
 	"todod/httpapi/api"
 )
 
@@ -150,7 +151,7 @@ While a member catches up from this log, snapshot changes nothing and exits with
 	}
 	conn.AddAdminFlags(cmd)
 	cmd.Flag("server").Usage = "`ADDR` of the node"
-	cmd.RunE = withClient(&conn, conn.One, func(ctx context.Context, c *api.Client, cmd *cobra.Command, _ []string) error {
+	cmd.RunE = operator.WithClient(&conn, conn.One, func(ctx context.Context, c *api.Client, cmd *cobra.Command, _ []string) error {
 		s, err := c.TakeSnapshot(ctx)
 		if err != nil {
 			return explainOldNode(err)

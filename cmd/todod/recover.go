@@ -8,11 +8,11 @@ import (
 	"fmt"
 	"strings"
 	"sync"
-	"time"
 
 	"github.com/spf13/cobra"
 
 	"todod/cmd/internal/cli"
+	"todod/cmd/todod/internal/operator"
 	"todod/fsm"
 	"todod/httpapi/api"
 	"todod/server/datadir"
@@ -264,15 +264,12 @@ func (f *recoverFlags) rejoin(cmd *cobra.Command) error {
 
 func (f *recoverFlags) printResult(cmd *cobra.Command, done *offline.Recovered, format string, args ...any) error {
 	fact := map[string]string{"id": done.ID, "group": done.Group, "aside": done.Aside}
-	return printResult(cmd, &f.conn, fact, format, args...)
+	return operator.PrintResult(cmd, &f.conn, fact, format, args...)
 }
-
-// probeTimeout limits the requests to other nodes.
-const probeTimeout = 2 * time.Second
 
 // checkNoLeader fails if another member knows a leader, because then there is nothing to recover.
 func checkNoLeader(ctx context.Context, s *offline.Info) error {
-	ctx, cancel := context.WithTimeout(ctx, probeTimeout)
+	ctx, cancel := context.WithTimeout(ctx, operator.ProbeTimeout)
 	defer cancel()
 	leads := make(chan string, len(s.Members))
 	var all sync.WaitGroup
@@ -318,7 +315,7 @@ func askLeader(ctx context.Context, s *offline.Info, m fsm.Member) (group, leade
 
 // checkOtherCluster checks that a target belongs to a different cluster than this node's files.
 func checkOtherCluster(ctx context.Context, s *offline.Info, targets []string) (err error) {
-	ctx, cancel := context.WithTimeout(ctx, probeTimeout)
+	ctx, cancel := context.WithTimeout(ctx, operator.ProbeTimeout)
 	defer cancel()
 	for _, addr := range targets {
 		var who peer.Identity

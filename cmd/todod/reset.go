@@ -8,6 +8,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"todod/cmd/internal/cli"
+	"todod/cmd/todod/internal/operator"
 	"todod/server/datadir"
 )
 
@@ -68,7 +69,7 @@ reset does not remove the old node from its cluster. 'todod token --replace ID' 
 				"so do not delete it. To get them out, %s\n", datadir.LostWritesAdvice)
 		}
 		if !yes {
-			if err := confirm(cmd, fmt.Sprintf("%s will be moved aside, and this machine will start without its lists and without a cluster.", f.Dir)); err != nil {
+			if err := operator.Confirm(cmd, fmt.Sprintf("%s will be moved aside, and this machine will start without its lists and without a cluster.", f.Dir)); err != nil {
 				return err
 			}
 		}
@@ -76,7 +77,7 @@ reset does not remove the old node from its cluster. 'todod token --replace ID' 
 		if err != nil {
 			return withExitCode(err)
 		}
-		return printResult(cmd, &conn, map[string]string{"id": f.ID, "aside": aside},
+		return operator.PrintResult(cmd, &conn, map[string]string{"id": f.ID, "aside": aside},
 			"the old files are in %s: %s", aside, afterReset(&f.State))
 	}
 	return cmd

@@ -8,12 +8,12 @@ import (
 	"maps"
 	"os"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
 
 	"todod/cmd/internal/cli"
+	"todod/cmd/todod/internal/operator"
 	"todod/fsm"
 )
 
@@ -63,7 +63,7 @@ terminal, restore asks first. Without one, as in a script, it does not.`,
 			warnOfOldTrash(cmd.Context(), cmd.ErrOrStderr(), c, &about)
 		}
 		if !yes {
-			err = confirm(cmd, restoreQuestion(args[0], &about, before.ID))
+			err = operator.Confirm(cmd, restoreQuestion(args[0], &about, before.ID))
 		}
 		if err != nil {
 			return err
@@ -94,7 +94,7 @@ terminal, restore asks first. Without one, as in a script, it does not.`,
 				}
 			}
 		}
-		return printResult(cmd, &conn, res, "restored %s: the cluster is at rev %d, epoch %d", entriesOf(res.Entries, res.Lists), res.Rev, res.Epoch)
+		return operator.PrintResult(cmd, &conn, res, "restored %s: the cluster is at rev %d, epoch %d", entriesOf(res.Entries, res.Lists), res.Rev, res.Epoch)
 	}
 	return cmd
 }
@@ -133,19 +133,6 @@ func seekableBackup(cmd *cobra.Command, name string) (*os.File, error) {
 		return nil, errors.Join(err, f.Close())
 	}
 	return f, nil
-}
-
-// confirm asks for confirmation at a terminal. Without a terminal it succeeds.
-func confirm(cmd *cobra.Command, what string) error {
-	if !cli.Terminal(cmd.InOrStdin()) || !cli.Terminal(cmd.ErrOrStderr()) {
-		return nil
-	}
-	fmt.Fprintf(cmd.ErrOrStderr(), "%s\nType yes to continue: ", cli.Safe(what))
-	answer, err := bufio.NewReader(cmd.InOrStdin()).ReadString('\n')
-	if err != nil || strings.TrimSpace(answer) != "yes" {
-		return errors.New("nothing was changed")
-	}
-	return nil
 }
 
 // progressFile is a file that reports reads to a progress meter.

@@ -4,11 +4,13 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"log/slog"
 	"net/http"
 	"net/http/pprof"
 	"os"
 	"runtime"
+	"syscall"
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
@@ -16,7 +18,9 @@ import (
 	"github.com/spf13/cobra"
 
 	"todod/cmd/internal/cli"
+	"todod/cmd/todod/internal/setup"
 	"todod/httpapi"
+	"todod/httpapi/https"
 	"todod/server"
 	"todod/server/nodeerr"
 )
@@ -69,8 +73,8 @@ refused, 74 the disk failed, stalled or is full, 78 a log entry is damaged or of
 			return err
 		}
 		warnOfUnknownVariables(log, cmd.Root(), os.Environ())
-		if err := f.readSetupFile(cmd); err != nil {
-			return err
+		if err := f.saved.Read(cmd, f.cfg.Data, f.cfg.ID); err != nil {
+			return withExitCode(err)
 		}
 		if err := f.check(); err != nil {
 			return err
@@ -138,10 +142,10 @@ func serve(ctx context.Context, f *serveFlags, log *slog.Logger, terminal bool) 
 	ctx, cancel := context.WithCancel(context.Background())
 	defer cancel()
 	ports.renewCertificates(ctx, cfg.AdvertiseHTTP)
-	setup := &addressChooser{f: f, cfg: cfg, node: node, certificates: ports.certificates, ports: ports, log: log, again: make(chan func() error, 1)}
-	go setup.watchAddress(ctx)
+	addresses := setup.NewChooser(f.forSetup(), cfg, node, ports.certificates, ports)
+	go addresses.WatchAddress(ctx)
 	serveRedirect(f.redirect, node.URL, log)
-	web := newHTTPServer(node, cfg, f, log, reg, setup)
+	web := newHTTPServer(node, cfg, f, log, reg, ports.certificates, addresses)
 	failed := ports.serve(web)
 	log.Info("serving", "node", node.ID(), "http", ports.http.Addr().String(), "version", cfg.Version)
 	notifySystemd("READY=1")
@@ -155,7 +159,7 @@ func serve(ctx context.Context, f *serveFlags, log *slog.Logger, terminal bool) 
 		return cleanUpAfterExit(node, web, log)
 	case err := <-failed:
 		return errors.Join(err, node.Close())
-	case finish := <-setup.again:
+	case finish := <-addresses.Restarts():
 		log.Info("starting again with other addresses")
 		if err := stop(node, web); err != nil {
 			return withExitCode(err)
@@ -239,7 +243,8 @@ func serveProfiles(addr string, log *slog.Logger) error {
 	return nil
 }
 
-func newHTTPServer(n *server.Node, cfg server.Config, f *serveFlags, log *slog.Logger, reg *prometheus.Registry, setup *addressChooser) *http.Server {
+func newHTTPServer(n *server.Node, cfg server.Config, f *serveFlags, log *slog.Logger, reg *prometheus.Registry,
+	certificates *https.Certificates, addresses *setup.Chooser) *http.Server {
 	return httpapi.New(httpapi.Config{
 		Node:              n,
 		Now:               n.Now,
@@ -250,17 +255,26 @@ func newHTTPServer(n *server.Node, cfg server.Config, f *serveFlags, log *slog.L
 		Hosts:             f.hosts,
 		Proxies:           f.proxyNetworks(),
 		Insecure:          f.insecure,
-		Authority:         setup.certificates.Authority,
-		Names:             setup.certificates.Names,
-		Certificates:      setup.certificates.Status,
-		Address:           setup.describe,
-		IsProxy:           setup.isProxy,
+		Authority:         certificates.Authority,
+		Names:             certificates.Names,
+		Certificates:      certificates.Status,
+		Address:           addresses.Describe,
+		IsProxy:           addresses.IsProxy,
 		ShouldServe:       n.ShouldServe,
 		ShouldBePreferred: n.ShouldBePreferred,
-		RevokeAfter:       setup.certificates.RevokeAfter,
+		RevokeAfter:       certificates.RevokeAfter,
 		TryMonitor:        n.TryMonitor,
-		Pin:               setup.pin,
-		Setup:             setup.choose,
+		Pin:               addresses.Pin,
+		Setup:             addresses.Choose,
 		RequestTimeout:    cfg.RequestTimeout,
 	}).HTTPServer()
+}
+
+// reexec re-executes this program with the same flags.
+func reexec() error {
+	program, err := os.Executable()
+	if err != nil {
+		return fmt.Errorf("start again: %w", err)
+	}
+	return fmt.Errorf("start again: %w", syscall.Exec(program, os.Args, os.Environ()))
 }

@@ -11,6 +11,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"todod/cmd/internal/cli"
+	"todod/cmd/todod/internal/operator"
 	"todod/fsm/todo"
 	"todod/httpapi/api"
 )
@@ -123,7 +124,7 @@ func settingsCommand() *cobra.Command {
 		},
 	}
 	conn.AddAdminFlags(cmd)
-	run := withClient(&conn, conn.Client, func(ctx context.Context, c *api.Client, cmd *cobra.Command, args []string) error {
+	run := operator.WithClient(&conn, conn.Client, func(ctx context.Context, c *api.Client, cmd *cobra.Command, args []string) error {
 		return runSettings(ctx, c, cmd, &conn, args)
 	})
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {

@@ -12,6 +12,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"todod/cmd/internal/cli"
+	"todod/cmd/todod/internal/setup"
 	"todod/httpapi/api"
 )
 
@@ -185,7 +186,7 @@ func (v *view) print(c api.Cluster) error {
 		// A cluster that was recovered elsewhere must not be recovered again. Its problem names the ways on.
 		replaced := slices.ContainsFunc(c.Problems, func(p api.ClusterProblem) bool { return p.Kind == "cluster_replaced" })
 		if health == leaderless && majorityDown(c) && !replaced {
-			why += "\n" + movedAdvice(c.Address) + noLeaderAdvice
+			why += "\n" + setup.MovedAdvice(c.Address) + noLeaderAdvice
 		} else if health == healthy && plannedVoters(c) == 2 && len(c.Members) > 2 {
 			why += "\n" + twoVotersAdvice(c)
 		}
@@ -195,7 +196,7 @@ func (v *view) print(c api.Cluster) error {
 		fmt.Fprintf(v.out, "%s\n\n", v.paint(healthColour[health], why))
 		fmt.Fprintf(v.out, "node    %s\nleader  %s\nterm    %d\ncommit  %d, snapshot up to %d\nversion %s\n",
 			cli.Safe(c.ID+", "+c.State+", "+group), leader, c.Term, c.Commit, c.Snapshot, cli.Safe(versionOf(c)))
-		fmt.Fprint(v.out, addressText(&c))
+		fmt.Fprint(v.out, setup.AddressText(&c))
 		if c.CA != "" {
 			fmt.Fprintf(v.out, "ca      %s (SHA-256 of /ca.pem)\n", cli.Safe(c.CA))
 		}

@@ -11,6 +11,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"todod/cmd/internal/cli"
+	"todod/cmd/todod/internal/operator"
 	"todod/httpapi/api"
 )
 
@@ -33,7 +34,7 @@ func printLink(cmd *cobra.Command, conn *cli.Connection, l api.Link) error {
 	if !conn.JSON() {
 		fmt.Fprintf(cmd.ErrOrStderr(), "%s chooses a password with this link, until %s:\n", cli.Safe(l.Person), l.Ends.Local().Format("2 Jan 15:04"))
 	}
-	return printResult(cmd, conn, l, "%s", l.Link)
+	return operator.PrintResult(cmd, conn, l, "%s", l.Link)
 }
 
 func userAddCommand() *cobra.Command {
@@ -48,7 +49,7 @@ func userAddCommand() *cobra.Command {
 	cmd.Flags().BoolVar(&p.Admin, "admin", false, "they may manage people, settings, nodes and backups (the first person always may)")
 	cmd.Flags().StringVar(&p.DisplayName, "display-name", "", "the `NAME` that the web page shows, until they choose another")
 	_ = cmd.RegisterFlagCompletionFunc("display-name", cobra.NoFileCompletions)
-	cmd.RunE = withClient(&conn, conn.Client, func(ctx context.Context, c *api.Client, cmd *cobra.Command, args []string) error {
+	cmd.RunE = operator.WithClient(&conn, conn.Client, func(ctx context.Context, c *api.Client, cmd *cobra.Command, args []string) error {
 		if p.Name = args[0]; p.DisplayName != "" {
 			if err := cli.NeedVersion(ctx, c, 3, cli.Feature{Name: "--display-name", Instead: "leave it out"}); err != nil {
 				return err
@@ -104,7 +105,7 @@ The name stays taken, and the admins own the lists of that person.`,
 			fmt.Fprintf(cmd.ErrOrStderr(), "The password, sessions, tokens, links and webhooks for changes of %s have ended, and so have the rights "+
 				"to the lists of others. The admins own that person's lists.\n", cli.Safe(args[0]))
 		}
-		return printResult(cmd, &conn, map[string]string{"removed": args[0]}, "%s can no longer sign in", args[0])
+		return operator.PrintResult(cmd, &conn, map[string]string{"removed": args[0]}, "%s can no longer sign in", args[0])
 	})
 }
 

@@ -108,9 +108,11 @@ var layers = map[string][]string{
 	"todod/cmd/localnode":        {"todod/httpapi/api"},
 	"todod/cmd/chart":            {},
 	"todod/cmd/todod": {"todod/httpapi", "todod/httpapi/https", "todod/server", "todod/server/datadir", "todod/server/dial", "todod/server/joining", "todod/server/jointoken", "todod/server/peer", "todod/server/nodeerr", "todod/server/offline", "todod/fsm", "todod/fsm/todo", "todod/httpapi/api",
-		"todod/cmd/internal/cli", "todod/cmd/todod/internal/bench", "todod/cmd/todod/internal/demo", "todod/cmd/todod/internal/logtable"},
+		"todod/cmd/internal/cli", "todod/cmd/todod/internal/bench", "todod/cmd/todod/internal/demo", "todod/cmd/todod/internal/logtable", "todod/cmd/todod/internal/operator", "todod/cmd/todod/internal/setup"},
 	"todod/cmd/todod/internal/demo": {"todod/cmd/internal/cli", "todod/cmd/localnode", "todod/cmd/todod/internal/bench", "todod/cmd/todod/internal/logtable",
 		"todod/fsm/todo", "todod/httpapi/api", "todod/server", "todod/server/events"},
+	"todod/cmd/todod/internal/operator": {"todod/cmd/internal/cli", "todod/httpapi/api"},
+	"todod/cmd/todod/internal/setup":    {"todod/cmd/internal/cli", "todod/cmd/todod/internal/operator", "todod/httpapi", "todod/httpapi/api", "todod/httpapi/https", "todod/server", "todod/server/datadir", "todod/server/dial", "todod/server/joining", "todod/server/nodeerr", "todod/server/peer"},
 	"todod/cmd/todod/internal/logtable": {"todod/cmd/internal/cli", "todod/httpapi/api"},
 	"todod/cmd/todod/internal/bench":    {"todod/cmd/internal/cli", "todod/cmd/localnode", "todod/cmd/chart", "todod/fsm/todo", "todod/httpapi/api"},
 
@@ -147,6 +149,8 @@ var bannedImports = map[string][]string{
 	"todod/server":    {"github.com/gorilla/mux"},
 	"todod/httpapi":   {"github.com/hashicorp/raft", "go.etcd.io/bbolt"},
 	"todod/cmd/todod": {"github.com/hashicorp/raft", "go.etcd.io/bbolt"},
+
+	"todod/cmd/todod/internal/setup": {"github.com/hashicorp/raft", "go.etcd.io/bbolt"},
 }
 
 func goList(t *testing.T, format string, args ...string) []string {

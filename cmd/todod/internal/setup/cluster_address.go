@@ -1,4 +1,4 @@
-package main
+package setup
 
 import (
 	"cmp"
@@ -10,6 +10,7 @@ import (
 	"strconv"
 	"strings"
 
+	"todod/cmd/todod/internal/operator"
 	"todod/httpapi"
 	"todod/httpapi/api"
 	"todod/server"
@@ -93,7 +94,7 @@ func checkProxyKeepsName(old server.ClusterAddress, in api.Setup) error {
 }
 
 // checkSetup refuses a request that does not fit the cluster.
-func (c *addressChooser) checkSetup(in api.Setup, old server.ClusterAddress, cluster *server.Cluster) error {
+func (c *Chooser) checkSetup(in api.Setup, old server.ClusterAddress, cluster *server.Cluster) error {
 	known := append(c.certificates.Names(), old.Host(), old.Shared)
 	for _, name := range in.Forget {
 		if name == "" || !slices.Contains(known, name) {
@@ -131,7 +132,7 @@ func addressChanges(old, a server.ClusterAddress, forget []string) bool {
 }
 
 // storeAddress stores the cluster's address and names. dnsName is the name that is validated by DNS, or "".
-func (c *addressChooser) storeAddress(ctx context.Context, a server.ClusterAddress, dnsName string, forget []string) error {
+func (c *Chooser) storeAddress(ctx context.Context, a server.ClusterAddress, dnsName string, forget []string) error {
 	if err := c.certificates.SetNames(ctx, []string{a.Host(), a.Shared, dnsName}, forget); err != nil {
 		return err
 	}
@@ -141,8 +142,8 @@ func (c *addressChooser) storeAddress(ctx context.Context, a server.ClusterAddre
 	return c.node.SetClusterAddress(ctx, a)
 }
 
-// describe returns the cluster's address for the API, or nil if it has none.
-func (c *addressChooser) describe() *api.ClusterAddress {
+// Describe returns the cluster's address for the API, or nil if it has none.
+func (c *Chooser) Describe() *api.ClusterAddress {
 	a := c.node.ClusterAddress()
 	if a.URL == "" {
 		return nil
@@ -160,16 +161,16 @@ func (c *addressChooser) describe() *api.ClusterAddress {
 }
 
 // needsOwnCA reports whether clients must trust the cluster's CA to follow links.
-func (c *addressChooser) needsOwnCA() bool {
-	return len(c.f.proxies) == 0 && len(c.node.ClusterAddress().Proxies) == 0 && !c.certificates.TrustedAt(hostOf(c.node.URL()))
+func (c *Chooser) needsOwnCA() bool {
+	return len(c.f.Proxies) == 0 && len(c.node.ClusterAddress().Proxies) == 0 && !c.certificates.TrustedAt(hostOf(c.node.URL()))
 }
 
-// pin returns the CA fingerprint for links, or "" behind a proxy or with a trusted certificate.
-func (c *addressChooser) pin() string {
+// Pin returns the CA fingerprint for links, or "" behind a proxy or with a trusted certificate.
+func (c *Chooser) Pin() string {
 	if !c.needsOwnCA() {
 		return ""
 	}
-	ctx, cancel := context.WithTimeout(context.Background(), probeTimeout)
+	ctx, cancel := context.WithTimeout(context.Background(), operator.ProbeTimeout)
 	defer cancel()
 	if err := c.certificates.Prepare(ctx); err != nil { // the CA is missing right after 'todod remove --stolen'
 		c.log.Warn("the link omits the cluster's certificate authority, which does not exist yet", "err", err)
@@ -178,9 +179,9 @@ func (c *addressChooser) pin() string {
 	return fingerprint
 }
 
-// isProxy reports whether the cluster's address names ip as a proxy. A proxy on a member's machine reaches the other nodes from
+// IsProxy reports whether the cluster's address names ip as a proxy. A proxy on a member's machine reaches the other nodes from
 // that member's address.
-func (c *addressChooser) isProxy(ip netip.Addr) bool {
+func (c *Chooser) IsProxy(ip netip.Addr) bool {
 	proxies := c.node.ClusterAddress().Proxies
 	for _, text := range proxies {
 		if network, err := httpapi.ParseProxy(text); err == nil && network.Contains(ip) {

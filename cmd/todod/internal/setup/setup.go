@@ -1,4 +1,6 @@
-package main
+// Package setup makes a node reachable for people and for other machines. Command is 'todod setup', which runs as root and
+// configures keepalived. Chooser is its counterpart inside the node, and picks and stores the addresses.
+package setup
 
 import (
 	"cmp"
@@ -16,6 +18,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"todod/cmd/internal/cli"
+	"todod/cmd/todod/internal/operator"
 	"todod/httpapi/api"
 	"todod/httpapi/https"
 	"todod/server"
@@ -33,8 +36,8 @@ const (
 	leaderTimeout = 5 * time.Second
 )
 
-// setupFlags are the flags of todod setup. join has some of them.
-type setupFlags struct {
+// Flags are the flags of todod setup. join has some of them.
+type Flags struct {
 	api.Setup
 	name string
 	yes  bool
@@ -44,9 +47,10 @@ type setupFlags struct {
 	dnsWait   time.Duration
 }
 
-func setupCommand(env func(string) string) *cobra.Command {
+// Command returns 'todod setup'. clock is the wall clock of this machine.
+func Command(env func(string) string, clock func() time.Time) *cobra.Command {
 	var conn cli.Connection
-	var f setupFlags
+	var f Flags
 	cmd := &cobra.Command{
 		Use: "setup [NAME | ADDRESS]", Short: "let people and other machines use the node on this machine",
 		Long: `setup makes the node on this machine ready for other machines. It chooses the address at which they reach it, switches to
@@ -69,33 +73,33 @@ works without a leader.`,
 		Args: cobra.MaximumNArgs(1), ValidArgsFunction: cobra.NoFileCompletions,
 	}
 	conn.AddAdminFlags(cmd)
-	f.addShared(cmd)
+	f.AddShared(cmd)
 	cmd.Flags().StringVar(&f.Shared, "shared-address", "", "a free `IP` address of the local network, which the machines share by keepalived")
 	f.addDNS(cmd)
 	cmd.Flags().StringSliceVar(&f.Forget, "forget", nil, "stop using an earlier `NAME` or shared address")
 	cmd.Flags().StringVar(&f.name, "name", "", "`NAME` of the first person (default yours on this machine)")
 	cmd.Flags().BoolVarP(&f.yes, "yes", "y", false, "do not ask")
-	cmd.RunE = withClient(&conn, conn.Client, func(_ context.Context, c *api.Client, cmd *cobra.Command, args []string) error {
+	cmd.RunE = operator.WithClient(&conn, conn.Client, func(_ context.Context, c *api.Client, cmd *cobra.Command, args []string) error {
 		if len(args) > 0 {
 			f.Host = args[0]
 		}
 		f.name = cmp.Or(f.name, env("SUDO_USER"), env("USER"), "admin")
-		return f.run(cmd, &conn, c)
+		return f.run(cmd, &conn, c, clock)
 	})
 	return cmd
 }
 
-// addShared adds the flags that setup and join share.
-func (f *setupFlags) addShared(cmd *cobra.Command) {
+// AddShared adds the flags that setup and join share.
+func (f *Flags) AddShared(cmd *cobra.Command) {
 	cmd.Flags().StringSliceVar(&f.Proxies, "proxy", nil, "`IP[,NETWORK...]` of proxies that speak HTTPS in place of the node")
 	cmd.Flags().IntVar(&f.Port, "port", 0, "port for HTTPS (default that of the cluster's address, or 443)")
 	cmd.Flags().StringVar(&f.etc, "etc", "/etc", "write the files for keepalived below `DIR`")
 	_ = cmd.Flags().MarkHidden("etc")
 }
 
-func (f *setupFlags) run(cmd *cobra.Command, conn *cli.Connection, c *api.Client) error {
+func (f *Flags) run(cmd *cobra.Command, conn *cli.Connection, c *api.Client, clock func() time.Time) error {
 	ctx := cmd.Context() // setup may take longer than --timeout
-	if err := awaitClock(ctx, machineClock); err != nil {
+	if err := awaitClock(ctx, clock); err != nil {
 		return err
 	}
 	before, err := c.Cluster(ctx)
@@ -117,9 +121,9 @@ func (f *setupFlags) run(cmd *cobra.Command, conn *cli.Connection, c *api.Client
 	if err := f.askForDNS(cmd, &before); err != nil {
 		return err
 	}
-	at, now, err := setUp(ctx, conn, f.Setup, cmd.ErrOrStderr())
+	at, now, err := Apply(ctx, conn, f.Setup, cmd.ErrOrStderr())
 	if err == nil && at.Pending && now.Leader != "" { // the new address has brought the leader back
-		at, now, err = setUp(ctx, conn, f.Setup, cmd.ErrOrStderr())
+		at, now, err = Apply(ctx, conn, f.Setup, cmd.ErrOrStderr())
 	}
 	if err != nil {
 		return err
@@ -128,7 +132,7 @@ func (f *setupFlags) run(cmd *cobra.Command, conn *cli.Connection, c *api.Client
 		return &cli.Error{Code: cli.Retry, Err: fmt.Errorf("this node is now at %s, but the cluster's address cannot change without a leader: run this command again when there is one", at.Raft)}
 	}
 	if now.Leader == "" { // this comes first, because only a leader can replace the shared address of a former network
-		if err := printResult(cmd, conn, at, "This node is now at %s, and finds no leader yet. %s", at.Raft, server.MovedAdvice(at.Raft)); err != nil {
+		if err := operator.PrintResult(cmd, conn, at, "This node is now at %s, and finds no leader yet. %s", at.Raft, server.MovedAdvice(at.Raft)); err != nil {
 			return err
 		}
 	}
@@ -170,7 +174,7 @@ func (f *setupFlags) run(cmd *cobra.Command, conn *cli.Connection, c *api.Client
 
 // needsAccount reports whether the cluster has no account yet, as far as a leader confirms that. If other nodes joined such a
 // cluster, it asks once whether they may stay.
-func (f *setupFlags) needsAccount(cmd *cobra.Command, c *api.Client, cluster *api.Cluster) (bool, error) {
+func (f *Flags) needsAccount(cmd *cobra.Command, c *api.Client, cluster *api.Cluster) (bool, error) {
 	if cluster.Leader == "" {
 		return false, nil
 	}
@@ -180,7 +184,7 @@ func (f *setupFlags) needsAccount(cmd *cobra.Command, c *api.Client, cluster *ap
 	}
 	if len(cluster.Members) > 1 && !f.yes {
 		f.yes = true
-		err = confirm(cmd, strings.Join(memberNames(*cluster), ", ")+" joined without a token. They stay members, so all of them must be yours.")
+		err = operator.Confirm(cmd, strings.Join(memberNames(*cluster), ", ")+" joined without a token. They stay members, so all of them must be yours.")
 	}
 	return true, err
 }
@@ -202,7 +206,7 @@ func warnOfCertificates(w io.Writer, at api.Addresses, c *api.Cluster) {
 			continue
 		}
 		fmt.Fprintf(w, "browsers will warn about %s, because it has no certificate yet. The node keeps trying: see 'todod status'\n", cli.Safe(cert.Host))
-		if d := dnsOf(c); d != nil && d.Name == cert.Host {
+		if d := DNSOf(c); d != nil && d.Name == cert.Host {
 			fmt.Fprintln(w, cli.Safe(cmp.Or(cert.Error, "no running node has --dns-command, or the order is not finished")))
 		} else if port := portOf(at.HTTP); port != "443" {
 			fmt.Fprintf(w, "Let's Encrypt connects to port 443 only: forward that port to %s\n", cli.Safe(port))
@@ -229,30 +233,30 @@ func closingText(before, now *api.Cluster, first bool) string {
 	if a, b := now.Address, before.Address; a != nil && b != nil && b.Shared != "" && a.Shared != b.Shared {
 		lines = append(lines, "Phones and bookmarks that use "+cli.Safe(b.Shared)+" no longer work: change them.")
 	}
-	if a, b := dnsOf(now), dnsOf(before); a != nil && b != nil && a.Name != b.Name {
+	if a, b := DNSOf(now), DNSOf(before); a != nil && b != nil && a.Name != b.Name {
 		lines = append(lines, "Phones and bookmarks that use "+cli.Safe(b.Name)+" no longer work: change them.")
 	}
 	if first {
 		lines = append(lines, "Keep backups on another machine: 'todod status' shows scheduled ones, and 'todod backup' makes one.",
-			"To hear of a failed machine, "+alertAdvice+".")
+			"To hear of a failed machine, "+operator.AlertAdvice+".")
 	} else {
 		lines = append(lines, "For a new link to sign in, run 'sudo todod user reset NAME'.")
 	}
 	return "\n" + strings.Join(lines, "\n") + "\n"
 }
 
-// afterJoin makes the machine of a new member serve the cluster's address, and prints what is left to do. The join has succeeded
+// AfterJoin makes the machine of a new member serve the cluster's address, and prints what is left to do. The join has succeeded
 // whatever happens here.
-func (f *setupFlags) afterJoin(cmd *cobra.Command, conn *cli.Connection, c *api.Client, at api.Addresses) {
+func (f *Flags) AfterJoin(cmd *cobra.Command, conn *cli.Connection, c *api.Client, at api.Addresses) {
 	if at.URL == "" {
 		return
 	}
 	ctx, cancel := context.WithTimeout(cmd.Context(), restartTimeout)
 	defer cancel()
 	var now api.Cluster
-	err := pollUntil(ctx, "the node to catch up", func() (done bool, err error) {
+	err := operator.PollUntil(ctx, "the node to catch up", func() (done bool, err error) {
 		now, err = c.Cluster(ctx)
-		return err == nil && now.Address != nil && hasCaughtUp(now) && c.Ready(ctx) == nil, nil
+		return err == nil && now.Address != nil && operator.HasCaughtUp(now) && c.Ready(ctx) == nil, nil
 	})
 	if err == nil {
 		err = shareAddress(ctx, c, cmd.ErrOrStderr(), nil, f.etc, at.Local)
@@ -263,7 +267,7 @@ func (f *setupFlags) afterJoin(cmd *cobra.Command, conn *cli.Connection, c *api.
 	}
 	ctx, cancel = context.WithTimeout(ctx, lookupTimeout)
 	defer cancel()
-	_ = pollUntil(ctx, "", func() (bool, error) { // a member counts as down until its first answer
+	_ = operator.PollUntil(ctx, "", func() (bool, error) { // a member counts as down until its first answer
 		if later, err := c.Cluster(ctx); err == nil {
 			now = later
 		}
@@ -306,8 +310,8 @@ func memberNames(c api.Cluster) (names []string) {
 	return names
 }
 
-// setUp changes the addresses of the node, waits until it serves there, and returns the cluster. That may have no leader.
-func setUp(ctx context.Context, conn *cli.Connection, in api.Setup, progress io.Writer) (at api.Addresses, now api.Cluster, err error) {
+// Apply changes the addresses of the node, waits until it serves there, and returns the cluster. That may have no leader.
+func Apply(ctx context.Context, conn *cli.Connection, in api.Setup, progress io.Writer) (at api.Addresses, now api.Cluster, err error) {
 	c, err := conn.Client()
 	if err != nil {
 		return at, now, err
@@ -328,7 +332,7 @@ func setUp(ctx context.Context, conn *cli.Connection, in api.Setup, progress io.
 	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
 	giveUp := time.Now().Add(leaderTimeout)
-	err = pollUntil(ctx, "the node to start again: see its log", func() (bool, error) {
+	err = operator.PollUntil(ctx, "the node to start again: see its log", func() (bool, error) {
 		if now, err = localCluster(ctx, conn); err != nil {
 			giveUp = time.Now().Add(leaderTimeout)
 			return false, nil
@@ -339,7 +343,7 @@ func setUp(ctx context.Context, conn *cli.Connection, in api.Setup, progress io.
 		case now.Leader == "":
 			return time.Now().After(giveUp), nil
 		}
-		if d := dnsOf(&now); d != nil && in.Token == "" && slices.ContainsFunc(now.Certificates, func(c api.Certificate) bool { return c.Host == d.Name && certificatePending(c) }) {
+		if d := DNSOf(&now); d != nil && in.Token == "" && slices.ContainsFunc(now.Certificates, func(c api.Certificate) bool { return c.Host == d.Name && certificatePending(c) }) {
 			if len(d.Renewers) == 0 { // no certificate will come
 				return time.Now().After(giveUp), nil
 			}

@@ -1,4 +1,4 @@
-package main
+package setup
 
 import (
 	"context"
@@ -25,7 +25,7 @@ func TestDNSPrompt(t *testing.T) {
 	}
 	defer keyboard.Close()
 	defer terminal.Close()
-	cmd, f := &cobra.Command{}, setupFlags{Setup: api.Setup{Host: "smith.duckdns.org", Shared: "192.168.1.250", DNS: "duckdns"}}
+	cmd, f := &cobra.Command{}, Flags{Setup: api.Setup{Host: "smith.duckdns.org", Shared: "192.168.1.250", DNS: "duckdns"}}
 	cmd.SetIn(terminal)
 	cmd.SetErr(terminal)
 	_, _ = io.WriteString(keyboard, "no\n")

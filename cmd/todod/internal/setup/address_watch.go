@@ -1,4 +1,4 @@
-package main
+package setup
 
 import (
 	"context"
@@ -42,8 +42,8 @@ func (s sighting) successor(all []localAddr) (netip.Addr, bool) {
 	return bestAddr(candidates)
 }
 
-// watchAddress chooses again when the address that setup or join chose has left the machine.
-func (c *addressChooser) watchAddress(ctx context.Context) {
+// WatchAddress chooses again when the address that setup or join chose has left the machine.
+func (c *Chooser) WatchAddress(ctx context.Context) {
 	own, err := netip.ParseAddr(hostOf(c.f.chosen["advertise-raft"]))
 	if err != nil {
 		return
@@ -61,7 +61,7 @@ func (c *addressChooser) watchAddress(ctx context.Context) {
 	}
 }
 
-func (c *addressChooser) checkAddress(own netip.Addr, last *sighting) error {
+func (c *Chooser) checkAddress(own netip.Addr, last *sighting) error {
 	all, err := localAddrs(c.node.ClusterAddress().Shared)
 	if err != nil {
 		return err

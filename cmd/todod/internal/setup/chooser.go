@@ -1,4 +1,4 @@
-package main
+package setup
 
 import (
 	"cmp"
@@ -22,6 +22,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"todod/cmd/todod/internal/operator"
 	"todod/httpapi/api"
 	"todod/httpapi/https"
 	"todod/server"
@@ -34,10 +35,24 @@ import (
 // setupFile stores the flags that 'todod setup' and 'todod join' chose for a node. Explicit flags override them.
 const setupFile = "setup.json"
 
-// readSetupFile applies setupFile to the flags of todod serve that the user did not set.
-func (f *serveFlags) readSetupFile(cmd *cobra.Command) error {
+// ServeFlags are the flags of todod serve that a Chooser needs beside the node's server.Config.
+type ServeFlags struct {
+	HTTP, HTTPS, Redirect, Cert string
+	Proxies                     []string
+	Saved
+}
+
+// Saved tells the flags that setupFile set from those that the user set.
+type Saved struct {
+	given  func(name string) bool // reports whether the user set a flag
+	chosen map[string]string      // flags that 'todod setup' chose
+}
+
+// Read applies setupFile to the flags of todod serve that the user did not set. data and id are the values of --data and --id.
+// After a disk error it returns a *nodeerr.Exit.
+func (f *Saved) Read(cmd *cobra.Command, data, id string) error {
 	f.given = func(name string) bool { return cmd.Flags().Changed(name) && f.chosen[name] == "" }
-	dir := datadir.Find(f.cfg.Data, f.cfg.ID)
+	dir := datadir.Find(data, id)
 	if dir == "" {
 		return nil
 	}
@@ -46,8 +61,8 @@ func (f *serveFlags) readSetupFile(cmd *cobra.Command) error {
 		return nil
 	}
 	if errors.Is(err, syscall.EIO) {
-		return withExitCode(nodeerr.Exitf(nodeerr.ExitStorage, "%s in the data folder cannot be read (%v): check the disk, then start the node again. "+
-			"If the error stays, delete the file and run 'todod setup' again", setupFile, syscall.EIO))
+		return nodeerr.Exitf(nodeerr.ExitStorage, "%s in the data folder cannot be read (%v): check the disk, then start the node again. "+
+			"If the error stays, delete the file and run 'todod setup' again", setupFile, syscall.EIO)
 	}
 	if err == nil {
 		err = json.Unmarshal(text, &f.chosen)
@@ -65,23 +80,42 @@ func (f *serveFlags) readSetupFile(cmd *cobra.Command) error {
 	return nil
 }
 
-// addressChooser changes the addresses of a running node for 'todod setup' and 'todod join'.
-type addressChooser struct {
-	f            *serveFlags
+// Ports are the listeners of a running node.
+type Ports interface {
+	// Local returns the address at which programs on this machine reach --http.
+	Local() string
+	// CloseSocket stops accepting connections on the admin socket.
+	CloseSocket()
+}
+
+// Chooser changes the addresses of a running node for 'todod setup' and 'todod join'.
+type Chooser struct {
+	f            ServeFlags
 	cfg          server.Config
 	node         *server.Node
 	certificates *https.Certificates
-	ports        *ports
+	ports        Ports
 	log          *slog.Logger
 	again        chan func() error // asks for a restart, and brings the step to take while the node is closed
 	restarting   atomic.Bool
 	lost         atomic.Bool // the chosen address has left the machine
 }
 
-func (c *addressChooser) dir() string { return filepath.Join(c.cfg.Data, c.node.ID()) }
+// NewChooser returns the Chooser of a node that was opened with cfg.
+func NewChooser(f ServeFlags, cfg server.Config, node *server.Node, certificates *https.Certificates, ports Ports) *Chooser {
+	return &Chooser{
+		f: f, cfg: cfg, node: node, certificates: certificates, ports: ports, log: cfg.Logger,
+		again: make(chan func() error, 1),
+	}
+}
 
-// choose picks and stores the addresses of this node and of its cluster.
-func (c *addressChooser) choose(ctx context.Context, in api.Setup) (now api.Addresses, err error) {
+// Restarts receives a value when the node must start again. That is the step to take while the node is closed.
+func (c *Chooser) Restarts() <-chan func() error { return c.again }
+
+func (c *Chooser) dir() string { return filepath.Join(c.cfg.Data, c.node.ID()) }
+
+// Choose picks and stores the addresses of this node and of its cluster.
+func (c *Chooser) Choose(ctx context.Context, in api.Setup) (now api.Addresses, err error) {
 	if in.Token != "" {
 		return c.chooseToJoin(ctx, in)
 	}
@@ -126,7 +160,7 @@ func (c *addressChooser) choose(ctx context.Context, in api.Setup) (now api.Addr
 }
 
 // plan returns the cluster's next address as nextAddress does, and this node's IP address as ownIP does.
-func (c *addressChooser) plan(ctx context.Context, in api.Setup, old server.ClusterAddress, cluster *server.Cluster) (a server.ClusterAddress, ip, closed string, err error) {
+func (c *Chooser) plan(ctx context.Context, in api.Setup, old server.ClusterAddress, cluster *server.Cluster) (a server.ClusterAddress, ip, closed string, err error) {
 	all, listing := localAddrs(old.Shared)
 	remote := len(in.Proxies) > 0 && !slices.ContainsFunc(in.Proxies, onLoopback)
 	host := in.Host
@@ -153,7 +187,7 @@ func (c *addressChooser) plan(ctx context.Context, in api.Setup, old server.Clus
 		}
 	}
 	if len(in.Proxies) > 0 && !remote {
-		a.URL, a.Local = httpsURL(cmp.Or(a.Host(), ip), portOf(a.URL)), c.ports.local()
+		a.URL, a.Local = httpsURL(cmp.Or(a.Host(), ip), portOf(a.URL)), c.ports.Local()
 	}
 	if a.Node == c.node.ID() || a.Node != "" && !slices.ContainsFunc(cluster.Members, func(m server.Member) bool { return m.ID == a.Node }) {
 		a = server.ClusterAddress{}
@@ -162,7 +196,7 @@ func (c *addressChooser) plan(ctx context.Context, in api.Setup, old server.Clus
 }
 
 // chooseToJoin adapts this node to the cluster of a token. It takes the IP address from which the members see it.
-func (c *addressChooser) chooseToJoin(ctx context.Context, in api.Setup) (now api.Addresses, err error) {
+func (c *Chooser) chooseToJoin(ctx context.Context, in api.Setup) (now api.Addresses, err error) {
 	ip, err := c.node.SeenFrom(ctx, in.Token)
 	if err != nil {
 		return now, err
@@ -173,7 +207,7 @@ func (c *addressChooser) chooseToJoin(ctx context.Context, in api.Setup) (now ap
 	}
 	chosen, id, url := c.f.chosen, c.node.ID(), a.URL
 	// Nothing changes if the cluster is on this machine, or if the operator has made the node reachable.
-	if !dial.IsLoopback(ip) && (dial.IsLoopback(hostOf(c.f.cfg.Raft)) || chosen["raft"] != "") {
+	if !dial.IsLoopback(ip) && (dial.IsLoopback(hostOf(c.cfg.Raft)) || chosen["raft"] != "") {
 		ownProxy := len(in.Proxies) > 0 && len(a.Proxies) == 0
 		if a.Proxies = append(a.Proxies, in.Proxies...); ownProxy {
 			a.URL = httpsURL(cmp.Or(in.Host, ip), "443")
@@ -183,7 +217,7 @@ func (c *addressChooser) chooseToJoin(ctx context.Context, in api.Setup) (now ap
 		}
 	}
 	if copied := c.node.IsCopy(ctx, in.Token); taken || copied {
-		if c.f.cfg.ID != "" {
+		if c.cfg.ID != "" {
 			advice := "start this one with another --id, or set TODOD_ID in /etc/todod.env"
 			if !copied {
 				advice += "; to take that node's place, use a token from 'todod token --replace " + id + "'"
@@ -205,9 +239,9 @@ func (c *addressChooser) chooseToJoin(ctx context.Context, in api.Setup) (now ap
 }
 
 // apply restarts the node if its flags or its ID change, and returns the addresses that it will have.
-func (c *addressChooser) apply(chosen map[string]string, id string) (api.Addresses, error) {
+func (c *Chooser) apply(chosen map[string]string, id string) (api.Addresses, error) {
 	now := api.Addresses{HTTP: cmp.Or(chosen["advertise-http"], c.cfg.AdvertiseHTTP), Raft: cmp.Or(chosen["advertise-raft"], c.node.Address()),
-		Node: id, Local: c.ports.local(), Restarts: id != c.node.ID() || !maps.Equal(chosen, c.f.chosen)}
+		Node: id, Local: c.ports.Local(), Restarts: id != c.node.ID() || !maps.Equal(chosen, c.f.chosen)}
 	if !now.Restarts {
 		return now, nil
 	}
@@ -215,7 +249,7 @@ func (c *addressChooser) apply(chosen map[string]string, id string) (api.Address
 }
 
 // restartWith stores flags and asks for a restart. For another ID, the node must have been abandoned.
-func (c *addressChooser) restartWith(chosen map[string]string, id string) error {
+func (c *Chooser) restartWith(chosen map[string]string, id string) error {
 	if c.restarting.Swap(true) {
 		return nodeerr.NodeStopping()
 	}
@@ -223,7 +257,7 @@ func (c *addressChooser) restartWith(chosen map[string]string, id string) error 
 		c.restarting.Store(false)
 		return fmt.Errorf("store the addresses: %w", err)
 	}
-	c.ports.closeSocket() // so that whoever reaches the socket from now on talks to the next process
+	c.ports.CloseSocket() // so that whoever reaches the socket from now on talks to the next process
 	c.log.Info("chose addresses", "node", id, "http", chosen["advertise-http"], "raft", chosen["advertise-raft"])
 	c.again <- func() error {
 		if id == c.node.ID() {
@@ -236,7 +270,7 @@ func (c *addressChooser) restartWith(chosen map[string]string, id string) error 
 
 // replaceFolder replaces the folder of an empty, closed node by a new one with another ID. After a crash at any step, --data has
 // at most one node.
-func (c *addressChooser) replaceFolder(chosen map[string]string, id string) error {
+func (c *Chooser) replaceFolder(chosen map[string]string, id string) error {
 	aside := filepath.Join(c.cfg.Data, "."+id) // no ID begins with a dot
 	if err := os.Rename(c.dir(), aside); err != nil {
 		return err
@@ -250,22 +284,22 @@ func (c *addressChooser) replaceFolder(chosen map[string]string, id string) erro
 
 // flags returns the serve flags that make this node reachable at ip and at the cluster's address, without those that the operator
 // has set. With first, the node advertises the cluster's URL.
-func (c *addressChooser) flags(in api.Setup, a server.ClusterAddress, ip string, first bool) (map[string]string, error) {
+func (c *Chooser) flags(in api.Setup, a server.ClusterAddress, ip string, first bool) (map[string]string, error) {
 	chosen := map[string]string{"advertise-raft": net.JoinHostPort(ip, portOf(c.node.Address()))}
-	if err := c.openUp(chosen, "raft", c.f.cfg.Raft); err != nil {
+	if err := c.openUp(chosen, "raft", c.cfg.Raft); err != nil {
 		return nil, err
 	}
-	port := portOf(c.ports.local())
+	port := portOf(c.ports.Local())
 	if len(a.Proxies) > 0 {
 		chosen["proxy"], chosen["allow-host"] = strings.Join(a.Proxies, ","), a.Host()
 		if !first || !slices.ContainsFunc(a.Proxies, onLoopback) {
-			if err := c.openUp(chosen, "http", c.f.http); err != nil {
+			if err := c.openUp(chosen, "http", c.f.HTTP); err != nil {
 				return nil, err
 			}
 		}
 	} else {
 		common := a.URL != "" && a.Node == "" // then all nodes need the same port
-		if port = cmp.Or(portOf(c.f.https), "443"); in.Port != 0 {
+		if port = cmp.Or(portOf(c.f.HTTPS), "443"); in.Port != 0 {
 			port = strconv.Itoa(in.Port)
 		} else if common {
 			port = portOf(a.URL)
@@ -273,17 +307,17 @@ func (c *addressChooser) flags(in api.Setup, a server.ClusterAddress, ip string,
 		if a.Shared != "" && port != portOf(a.URL) {
 			return nil, nodeerr.Refuse(nodeerr.Conflict, "all machines that share %s must use its port: leave out --port", a.URL)
 		}
-		if port == portOf(c.f.http) && port != portOf(c.f.https) {
+		if port == portOf(c.f.HTTP) && port != portOf(c.f.HTTPS) {
 			return nil, nodeerr.Refuse(nodeerr.Conflict, "this node already uses port %s for --http: choose another port with --port 8443, "+
 				"or in a container start it with --advertise-http %s instead", port, httpsURL(cmp.Or(a.Host(), ip), port))
 		}
-		if chosen["https"] = ":" + port; port != portOf(c.f.https) {
+		if chosen["https"] = ":" + port; port != portOf(c.f.HTTPS) {
 			if err := portFree(port); err != nil {
 				return nil, err
 			}
 		}
 		// An older program refuses a file with this flag, and a cluster below addressVersion may still go back to one.
-		if common && port == "443" && c.node.Cluster().GroupVersion >= addressVersion && (c.f.redirect == ":80" || portFree("80") == nil) {
+		if common && port == "443" && c.node.Cluster().GroupVersion >= addressVersion && (c.f.Redirect == ":80" || portFree("80") == nil) {
 			chosen["redirect"] = ":80"
 		}
 	}
@@ -295,7 +329,7 @@ func (c *addressChooser) flags(in api.Setup, a server.ClusterAddress, ip string,
 }
 
 // openUp makes the node listen on all addresses of the machine in place of a loopback address.
-func (c *addressChooser) openUp(chosen map[string]string, flag, addr string) error {
+func (c *Chooser) openUp(chosen map[string]string, flag, addr string) error {
 	if c.f.given(flag) && dial.IsLoopback(hostOf(addr)) {
 		return nodeerr.Refuse(nodeerr.Conflict, "other machines cannot reach this node, because it is started with --%s %s: remove that flag, or set it to :%s", flag, addr, portOf(addr))
 	}
@@ -323,7 +357,7 @@ func isIP(host string) bool { _, err := netip.ParseAddr(host); return err == nil
 // ownIP returns the IP address at which peers reach this machine. A node with peers keeps its address while the machine has it.
 // Next comes one to which the cluster's name resolves, and then bestAddr. closed is a public address of that name whose peer port
 // is unreachable.
-func (c *addressChooser) ownIP(ctx context.Context, a server.ClusterAddress, all []localAddr, peers bool) (ip, closed string, err error) {
+func (c *Chooser) ownIP(ctx context.Context, a server.ClusterAddress, all []localAddr, peers bool) (ip, closed string, err error) {
 	isOwn := func(ip string) bool {
 		return !isFloating(all, ip) && slices.ContainsFunc(all, func(a localAddr) bool { return a.ip.String() == ip && a.ip.IsGlobalUnicast() })
 	}
@@ -361,7 +395,7 @@ func (c *addressChooser) ownIP(ctx context.Context, a server.ClusterAddress, all
 
 // reachesThisNode reports whether ip:port reaches this node even though no local interface has that address. Many cloud machines get
 // their public address through NAT.
-func (c *addressChooser) reachesThisNode(ctx context.Context, own, ip, port string) bool {
+func (c *Chooser) reachesThisNode(ctx context.Context, own, ip, port string) bool {
 	if l, err := net.Listen("tcp", net.JoinHostPort(own, port)); err == nil { // so far the node listens only on loopback
 		defer l.Close()
 		go func() {
@@ -374,17 +408,8 @@ func (c *addressChooser) reachesThisNode(ctx context.Context, own, ip, port stri
 			}
 		}()
 	}
-	ctx, cancel := context.WithTimeout(ctx, probeTimeout)
+	ctx, cancel := context.WithTimeout(ctx, operator.ProbeTimeout)
 	defer cancel()
 	who, _, err := joining.Identify(ctx, net.JoinHostPort(ip, port))
 	return err == nil && who.Folder == c.node.Cluster().Folder
-}
-
-// reexec re-executes this program with the same flags.
-func reexec() error {
-	program, err := os.Executable()
-	if err != nil {
-		return fmt.Errorf("start again: %w", err)
-	}
-	return fmt.Errorf("start again: %w", syscall.Exec(program, os.Args, os.Environ()))
 }

@@ -1,4 +1,4 @@
-package main
+package setup
 
 import (
 	"cmp"
@@ -27,8 +27,8 @@ func lookUp(ctx context.Context, host string) []string {
 	return ips
 }
 
-// addressText returns the lines of 'todod status' about the cluster's address.
-func addressText(c *api.Cluster) string {
+// AddressText returns the lines of 'todod status' about the cluster's address.
+func AddressText(c *api.Cluster) string {
 	if c.Address == nil {
 		return ""
 	}
@@ -184,8 +184,8 @@ func record(host, ip string) string {
 	return fmt.Sprintf("%s. 60 IN %s %s", host, kind, ip)
 }
 
-// movedAdvice returns a line for a node that has no leader since it got a new address, or "".
-func movedAdvice(a *api.ClusterAddress) string {
+// MovedAdvice returns a line for a node that has no leader since it got a new address, or "".
+func MovedAdvice(a *api.ClusterAddress) string {
 	if a == nil || a.MovedTo == "" {
 		return ""
 	}

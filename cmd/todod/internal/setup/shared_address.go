@@ -1,4 +1,4 @@
-package main
+package setup
 
 import (
 	"context"
@@ -19,6 +19,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"todod/cmd/internal/cli"
+	"todod/cmd/todod/internal/operator"
 	"todod/httpapi/api"
 	"todod/server/joining"
 	"todod/server/nodeerr"
@@ -164,7 +165,7 @@ func shareAddress(ctx context.Context, c *api.Client, out io.Writer, k *keepaliv
 	}
 	ctx, cancel := context.WithTimeout(ctx, standbyTimeout)
 	defer cancel()
-	err = pollUntil(ctx, "keepalived ('journalctl -u "+addressUnit+"' has its log)", func() (bool, error) {
+	err = operator.PollUntil(ctx, "keepalived ('journalctl -u "+addressUnit+"' has its log)", func() (bool, error) {
 		now, err := c.Cluster(ctx)
 		return err == nil && now.Address != nil && slices.Contains(now.Address.Standbys, now.ID), nil
 	})
@@ -173,7 +174,7 @@ func shareAddress(ctx context.Context, c *api.Client, out io.Writer, k *keepaliv
 	}
 	ctx, cancel = context.WithTimeout(ctx, holderTimeout)
 	defer cancel()
-	_ = pollUntil(ctx, "", func() (bool, error) { // the caller prints a problem that stays
+	_ = operator.PollUntil(ctx, "", func() (bool, error) { // the caller prints a problem that stays
 		now, err := c.Cluster(ctx)
 		return err == nil && now.Address != nil && sharedProblem(&now) == "" && !slices.Contains(now.Address.Outdated, now.ID), nil
 	})
@@ -189,8 +190,8 @@ func parseLoopback(text string) (netip.AddrPort, error) {
 	return addr, nil
 }
 
-// checkAddressCommand is the check in the keepalived configurations of release 0.2.0.
-func checkAddressCommand() *cobra.Command {
+// CheckAddressCommand is the check in the keepalived configurations of release 0.2.0.
+func CheckAddressCommand() *cobra.Command {
 	return &cobra.Command{
 		Use: "check-address ADDR IP", Short: "exit with 0 if the local node at ADDR should hold the shared address IP",
 		Example: "  todod check-address 127.0.0.1:5454 192.168.1.250",

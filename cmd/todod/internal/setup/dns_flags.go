@@ -1,4 +1,4 @@
-package main
+package setup
 
 import (
 	"cmp"
@@ -13,13 +13,14 @@ import (
 	"golang.org/x/term"
 
 	"todod/cmd/internal/cli"
+	"todod/cmd/todod/internal/operator"
 	"todod/httpapi/api"
 	"todod/server"
 	"todod/server/nodeerr"
 )
 
 // addDNS adds the flags of setup for the validation by DNS. No flag takes the token itself, because other users can read flags.
-func (f *setupFlags) addDNS(cmd *cobra.Command) {
+func (f *Flags) addDNS(cmd *cobra.Command) {
 	cmd.Flags().StringVar(&f.DNS, "dns", "", "get the certificate for NAME through its DNS `PROVIDER`, without an open port: duckdns, cloudflare, command or off")
 	cmd.Flags().StringVar(&f.DNSAddress, "dns-address", "", "the `IP` address that NAME points to, for one machine without a shared address")
 	cmd.Flags().StringVar(&f.tokenFile, "dns-token-file", "", "`FILE` with the provider's token, or - for standard input (default ask for it)")
@@ -28,7 +29,7 @@ func (f *setupFlags) addDNS(cmd *cobra.Command) {
 }
 
 // askForDNS checks the DNS flags, reads the token, and asks before a public record changes.
-func (f *setupFlags) askForDNS(cmd *cobra.Command, before *api.Cluster) (err error) {
+func (f *Flags) askForDNS(cmd *cobra.Command, before *api.Cluster) (err error) {
 	if cmd.Flags().Changed("dns-wait") && (f.dnsWait < minDNSWait || f.dnsWait > maxDNSWait) {
 		return cli.UsageError("--dns-wait must be from 1s to 30m")
 	}
@@ -48,7 +49,7 @@ func (f *setupFlags) askForDNS(cmd *cobra.Command, before *api.Cluster) (err err
 		return nil
 	}
 	if !f.yes {
-		if err := confirm(cmd, dnsQuestion(f.DNS, name, shared, old.DNS)); err != nil {
+		if err := operator.Confirm(cmd, dnsQuestion(f.DNS, name, shared, old.DNS)); err != nil {
 			return err
 		}
 	}
@@ -69,7 +70,7 @@ func dnsQuestion(provider, name, shared string, old *api.ClusterDNS) string {
 }
 
 // readDNSToken reads --dns-token-file, or asks at a terminal. It returns "" without either.
-func (f *setupFlags) readDNSToken(cmd *cobra.Command) (string, error) {
+func (f *Flags) readDNSToken(cmd *cobra.Command) (string, error) {
 	in := cmd.InOrStdin()
 	if terminal, ok := in.(*os.File); ok && cli.Terminal(in) && (f.tokenFile == "" || f.tokenFile == "-") {
 		question := "Token of " + f.DNS + ": "
@@ -100,8 +101,8 @@ func (f *setupFlags) readDNSToken(cmd *cobra.Command) (string, error) {
 	return token, nil
 }
 
-// dnsOf returns the DNS setting of a cluster, or nil.
-func dnsOf(c *api.Cluster) *api.ClusterDNS {
+// DNSOf returns the DNS setting of a cluster, or nil.
+func DNSOf(c *api.Cluster) *api.ClusterDNS {
 	if c.Address == nil {
 		return nil
 	}
@@ -142,7 +143,7 @@ func nameAdvice(a *api.ClusterAddress, records []string) (lines []string) {
 
 // renewerAdvice warns if only one of several nodes can renew the certificate.
 func renewerAdvice(c *api.Cluster) []string {
-	if d := dnsOf(c); d != nil && len(d.Renewers) == 1 && len(c.Members) > 1 {
+	if d := DNSOf(c); d != nil && len(d.Renewers) == 1 && len(c.Members) > 1 {
 		return []string{"Only " + d.Renewers[0] + " can renew the certificate of " + d.Name + ". Run the other nodes with --dns-command too."}
 	}
 	return nil

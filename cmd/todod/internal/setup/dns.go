@@ -1,4 +1,4 @@
-package main
+package setup
 
 import (
 	"cmp"
@@ -93,10 +93,10 @@ func nextDNS(old server.DNS, a server.ClusterAddress, in api.Setup, version uint
 
 // store stores the cluster's address and DNS setting. The provider comes first, so that a wrong token changes nothing. Without a
 // leader it only reports whether a change is pending.
-func (c *addressChooser) store(ctx context.Context, old, a server.ClusterAddress, d server.DNS, in api.Setup) (pending bool, err error) {
+func (c *Chooser) store(ctx context.Context, old, a server.ClusterAddress, d server.DNS, in api.Setup) (pending bool, err error) {
 	before, cluster := c.node.DNS(), c.node.Cluster()
 	given := in.DNS != "" && in.DNS != dnsOff
-	if given && c.f.cert != "" {
+	if given && c.f.Cert != "" {
 		return false, nodeerr.Refuse(nodeerr.Conflict, "a node with --cert orders no certificate: start it without --cert and --key, or leave out --dns")
 	}
 	if cluster.Leader == "" && len(cluster.Members) > 1 {
@@ -128,7 +128,7 @@ func (c *addressChooser) store(ctx context.Context, old, a server.ClusterAddress
 }
 
 // describeDNS returns the DNS setting for the API, or nil if there is none.
-func (c *addressChooser) describeDNS() *api.ClusterDNS {
+func (c *Chooser) describeDNS() *api.ClusterDNS {
 	d := c.node.DNS()
 	if d.Name == "" {
 		return nil
