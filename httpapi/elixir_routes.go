@@ -90,17 +90,6 @@ func (req *request) sendLines(r *server.Reading, list string, q fsm.Query) error
 	return req.send(http.StatusOK, textPlain, buf.Bytes())
 }
 
-// sendPiece sends the next part of an answer.
-func (req *request) sendPiece(kind []string, b []byte) error {
-	if !req.started() {
-		req.w.Header()["Content-Type"] = kind
-		req.w.Header()["X-Content-Type-Options"] = noSniff
-		req.w.Header()["Cache-Control"] = noCache
-	}
-	_, err := req.w.Write(b)
-	return err
-}
-
 // form adds the parameters of a form body to those of the query. Like the book's server, it ignores a body of another
 // type.
 func (req *request) form() error {

@@ -3,7 +3,6 @@ package httpapi
 import (
 	"encoding/json"
 	"reflect"
-	"strings"
 	"testing"
 
 	"todod/fsm"
@@ -94,21 +93,6 @@ func wantSame(t *testing.T, name string, want, got reflect.Value) {
 	t.Helper()
 	if !got.IsValid() || !reflect.DeepEqual(want.Interface(), got.Interface()) {
 		t.Errorf("%s: sent %v, kept %v", name, want, got)
-	}
-}
-
-func (a *answer) contains(text string) *answer {
-	a.t.Helper()
-	if !strings.Contains(a.body, text) {
-		a.t.Errorf("%s lacks %s", a.body, text)
-	}
-	return a
-}
-
-func (a *answer) omits(text string) {
-	a.t.Helper()
-	if strings.Contains(a.body, text) {
-		a.t.Errorf("%s has %s", a.body, text)
 	}
 }
 

@@ -219,3 +219,18 @@ func (w *world) wantWrites(want int64) {
 
 // one is a command of one operation.
 func one(op todo.Op) todo.Command { return todo.Command{Ops: []todo.Op{op}} }
+
+func (a *answer) contains(text string) *answer {
+	a.t.Helper()
+	if !strings.Contains(a.body, text) {
+		a.t.Errorf("%s lacks %s", a.body, text)
+	}
+	return a
+}
+
+func (a *answer) omits(text string) {
+	a.t.Helper()
+	if strings.Contains(a.body, text) {
+		a.t.Errorf("%s has %s", a.body, text)
+	}
+}

@@ -18,9 +18,6 @@ var healthRoutes = []route{
 	{http.MethodGet, "/metrics", serveMetrics, nil, about{id: "metrics", who: admin, does: "Read the metrics for Prometheus", gives: text("")}},
 }
 
-// plainOK is the plain-text body of a successful response.
-var plainOK = []byte("OK")
-
 // live serves the liveness probe.
 func live(req *request) error { return req.send(http.StatusOK, textPlain, plainOK) }
 

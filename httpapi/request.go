@@ -196,3 +196,17 @@ func (req *request) sendStatus(status int) error {
 	req.w.WriteHeader(status)
 	return nil
 }
+
+// sendPiece sends the next part of an answer.
+func (req *request) sendPiece(kind []string, b []byte) error {
+	if !req.started() {
+		req.w.Header()["Content-Type"] = kind
+		req.w.Header()["X-Content-Type-Options"] = noSniff
+		req.w.Header()["Cache-Control"] = noCache
+	}
+	_, err := req.w.Write(b)
+	return err
+}
+
+// plainOK is the plain-text body of a successful response.
+var plainOK = []byte("OK")

@@ -230,21 +230,6 @@ func (req *request) startSession(in fsm.SignIn, who fsm.Person) (out api.Session
 	return out, nil
 }
 
-// changeAccounts applies an account command and converts a refusal to an error.
-func (req *request) changeAccounts(cmd fsm.AccountCommand, principal string) (fsm.Result, error) {
-	ctx, cancel := req.bounded()
-	defer cancel()
-	if err := req.checkSignedIn(ctx); err != nil {
-		return fsm.Result{}, err
-	}
-	res, err := req.s.node.ChangeAccounts(ctx, cmd, principal)
-	if err == nil && res.Code != todo.OK {
-		return res, problem.Refused(&res, false)
-	}
-	req.applied = err == nil
-	return res, err
-}
-
 // postWelcome returns the owner of a one-time code. Given a password, it also consumes the code and signs that person in.
 func postWelcome(req *request, in *api.Welcome) (out api.Session, err error) {
 	r, err := req.readAll()

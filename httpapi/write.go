@@ -151,3 +151,18 @@ func (req *request) listHere() (l todo.List, may todo.Right, err error) {
 	}
 	return l, may, err
 }
+
+// changeAccounts applies an account command and converts a refusal to an error.
+func (req *request) changeAccounts(cmd fsm.AccountCommand, principal string) (fsm.Result, error) {
+	ctx, cancel := req.bounded()
+	defer cancel()
+	if err := req.checkSignedIn(ctx); err != nil {
+		return fsm.Result{}, err
+	}
+	res, err := req.s.node.ChangeAccounts(ctx, cmd, principal)
+	if err == nil && res.Code != todo.OK {
+		return res, problem.Refused(&res, false)
+	}
+	req.applied = err == nil
+	return res, err
+}
