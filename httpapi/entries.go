@@ -151,46 +151,58 @@ func addEntry(req *request) error {
 	return req.sendItem(http.StatusCreated, &res)
 }
 
-// onEntry returns a handler that applies one operation to the entry in the path and responds with the entry.
-func onEntry[In any](operation func(*In) (todo.Op, error)) handler {
-	return onEntryWith(unmarshal[In], operation)
+// putEntry replaces the entry in the path. A put by key creates a missing one.
+func putEntry(req *request) error {
+	var in api.EntryPatch
+	if err := decodeWith(req, &in, unmarshalEdit); err != nil {
+		return err
+	}
+	return req.changeEntry(todo.Op{Kind: todo.Put, Fields: wire.WholeOf(&in)})
 }
 
-// onEntryWith is onEntry with its own way to parse the body.
-func onEntryWith[In any](parse func([]byte, *In) error, operation func(*In) (todo.Op, error)) handler {
+// patchEntry changes some fields of the entry in the path.
+func patchEntry(req *request) error {
+	var in api.EntryPatch
+	if err := decodeWith(req, &in, unmarshalEdit); err != nil {
+		return err
+	}
+	return req.changeEntry(todo.Op{Kind: todo.Patch, Fields: wire.ChangeOf(&in)})
+}
+
+// changeEntry applies one operation to the entry in the path and responds with the entry.
+func (req *request) changeEntry(op todo.Op) error {
+	res, err := req.writeHere(op)
+	if err != nil {
+		return err
+	}
+	item := &res.Items[0]
+	if item.Kind == todo.Add { // the key was new
+		req.locate(item)
+		return req.sendItem(http.StatusCreated, &res)
+	}
+	if op.Kind == todo.Move || op.Kind == todo.Copy {
+		req.locate(item)
+	}
+	return req.sendItem(http.StatusOK, &res)
+}
+
+// onEntry returns a handler that makes an operation from the body, and passes it to changeEntry.
+func onEntry[In any](operation func(*In) (todo.Op, error)) handler {
 	return func(req *request) error {
 		var in In
-		if err := decodeWith(req, &in, parse); err != nil {
+		if err := decode(req, &in); err != nil {
 			return err
 		}
 		op, err := operation(&in)
 		if err != nil {
 			return err
 		}
-		res, err := req.writeHere(op)
-		if err != nil {
-			return err
-		}
-		item := &res.Items[0]
-		if item.Kind == todo.Add { // the key was new
-			req.locate(item)
-			return req.sendItem(http.StatusCreated, &res)
-		}
-		if op.Kind == todo.Move || op.Kind == todo.Copy {
-			req.locate(item)
-		}
-		return req.sendItem(http.StatusOK, &res)
+		return req.changeEntry(op)
 	}
 }
 
-// The handlers that change one entry.
+// The handlers that give an entry another place.
 var (
-	putEntry = onEntryWith(unmarshalEdit, func(in *api.EntryPatch) (todo.Op, error) {
-		return todo.Op{Kind: todo.Put, Fields: wire.WholeOf(in)}, nil
-	})
-	patchEntry = onEntryWith(unmarshalEdit, func(in *api.EntryPatch) (todo.Op, error) {
-		return todo.Op{Kind: todo.Patch, Fields: wire.ChangeOf(in)}, nil
-	})
 	placeEntry = onEntry(func(in *api.Place) (todo.Op, error) {
 		where, err := whereOf(in)
 		return todo.Op{Kind: todo.Arrange, Where: where}, err
