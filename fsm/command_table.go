@@ -19,7 +19,7 @@ type applyFunc func(r *Replica, c *Command, by *actor) (Result, error)
 
 // commandTable has every command that this program can apply.
 var commandTable = [...]commandSpec{
-	TypeTodo:    {1, anybody, (*Replica).applyKeyed},
+	TypeTodo:    {1, anybody, (*Replica).applyListCommand},
 	TypeMember:  {1, adminSessions, applyMemberCommand},
 	TypeVersion: {1, adminSessions, applyVersionCommand},
 	TypeRestore: {1, adminSessions, nil}, // findRestore takes every restore that is not refused

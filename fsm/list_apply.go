@@ -5,8 +5,8 @@ import (
 	"todod/fsm/todo"
 )
 
-// applyKeyed applies a command on lists. It checks the rights first, and then the idempotency key, if there is one.
-func (r *Replica) applyKeyed(c *Command, by *actor) (Result, error) {
+// applyListCommand applies a command on lists. It checks the rights first, and then the idempotency key, if there is one.
+func (r *Replica) applyListCommand(c *Command, by *actor) (Result, error) {
 	cmd, err := DecodeTodo(c.Payload)
 	if err != nil {
 		return Result{}, err
