@@ -1,5 +1,5 @@
 // Package caldav reads and writes the XML of CalDAV (RFC 4791) and WebDAV (RFC 4918), and evaluates CalDAV filters. Package
-// httpapi handles the lists and the HTTP requests.
+// httpapi/internal/dav handles the lists and the HTTP requests.
 package caldav
 
 import (
