@@ -39,7 +39,7 @@ CACHED   = $(shell go list -f '{{.ImportPath}} {{.TestImports}} {{.XTestImports}
 # It runs a command, and then lists the tests that were skipped because this machine lacks something.
 REPORT   = deploy/need/report
 # The race detector can find nothing in these: they only run programs that are built without it, or run in one goroutine.
-NORACE   = todod/(cmd/internal/calendartest|deploy|deploy/internal/typecheck|deploy/lint|deploy/planted|httpapi/page/.*|fsm/todo|fsm/todo/quick|fsm/todo/recur|httpapi/format)
+NORACE   = todod/(cmd/internal/calendartest|deploy|deploy/internal/typecheck|deploy/lint|deploy/planted|httpapi/page/.*|fsm/todo|fsm/todo/quick|fsm/todo/recur|httpapi/format|httpapi/internal/(ical|intake))
 # Programs do not sleep a second before they exit. The arithmetic of TLS handshakes and of password hashes shares no memory, so it is not instrumented.
 RACEENV  = CGO_ENABLED=1 GORACE=atexit_sleep_ms=0 \
            GOFLAGS='$(GOFLAGS) -gcflags=golang.org/x/crypto/argon2=-race=false $(foreach p,mlkem edwards25519 nistec bigmod,-gcflags=crypto/internal/fips140/$(p)/...=-race=false)'

@@ -243,7 +243,7 @@ func TestDAVTimeZoneOfAnotherNode(t *testing.T) {
 func TestDAVObjectSurvivesAPIEdit(t *testing.T) {
 	w := newWorld(t)
 	w.do("MKCALENDAR", "/dav/me/home/", "").want(201, "")
-	files, err := filepath.Glob("format/testdata/caldav/*.ics")
+	files, err := filepath.Glob("internal/ical/testdata/caldav/*.ics")
 	if err != nil || len(files) == 0 {
 		t.Fatal(err)
 	}

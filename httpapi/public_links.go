@@ -14,7 +14,7 @@ import (
 	"todod/fsm/todo/filter"
 	"todod/fsm/todo/propose"
 	"todod/httpapi/api"
-	"todod/httpapi/format"
+	"todod/httpapi/internal/ical"
 	"todod/httpapi/internal/problem"
 	"todod/httpapi/internal/sharedpage"
 	"todod/httpapi/openapi"
@@ -289,12 +289,12 @@ func getFeed(req *request) error {
 	var calendar []byte
 	err := req.readThroughLink(true, func(v *fsm.View, p *fsm.PublicLink, slot *scanSlot) error {
 		entries, err := req.s.feedEntries(v, p, slot)
-		events := make([]format.Event, len(entries))
+		events := make([]ical.Event, len(entries))
 		for i := range entries {
 			l, _ := v.List(entries[i].list)
 			events[i] = eventOf(&l, &entries[i].Entry)
 		}
-		calendar = format.AppendEvents(nil, p.Name, events)
+		calendar = ical.AppendEvents(nil, p.Name, events)
 		return err
 	})
 	if err != nil {
@@ -351,9 +351,9 @@ func (s *Server) feedEntries(v *fsm.View, p *fsm.PublicLink, slot *scanSlot) (al
 }
 
 // eventOf returns the event for a to-do. Its UID differs from the to-do's, so that a program can have both.
-func eventOf(l *todo.List, e *todo.Entry) format.Event {
+func eventOf(l *todo.List, e *todo.Entry) ical.Event {
 	more := e.More.Get()
-	out := format.Event{UID: "event-" + todo.MakeUID(l.Identity, e.ID, e.Created), Title: e.Title, Sequence: e.Rev, Changed: time.UnixMilli(e.Updated)}
+	out := ical.Event{UID: "event-" + todo.MakeUID(l.Identity, e.ID, e.Created), Title: e.Title, Sequence: e.Rev, Changed: time.UnixMilli(e.Updated)}
 	if out.AllDay = more.Time == ""; out.AllDay {
 		out.Start, _ = time.Parse(time.DateOnly, e.Date)
 		return out

@@ -10,7 +10,7 @@ import (
 	"todod/fsm/todo/propose"
 	"todod/fsm/todo/quick"
 	"todod/fsm/todo/recur"
-	"todod/httpapi/format"
+	"todod/httpapi/internal/ical"
 )
 
 // note adds a remark to the Todod-Note header.
@@ -20,7 +20,7 @@ func (req *request) note(text string) {
 
 // noteRules says in the Todod-Note header how the series that a command has moved go on. It names the first. For a bulk change, whose
 // answer has no entries, it also names a rule that skips months. items has the result of each operation.
-func (req *request) noteRules(ops []todo.Op, items []todo.Item, scope format.Scope, reader *time.Location) {
+func (req *request) noteRules(ops []todo.Op, items []todo.Item, scope ical.Scope, reader *time.Location) {
 	bulk := req.choose != nil
 	var moved []*todo.Entry
 	var skips string
@@ -29,10 +29,10 @@ func (req *request) noteRules(ops []todo.Op, items []todo.Item, scope format.Sco
 		if m := e.More.Get(); ops[i].Kind != todo.Patch || set == 0 || e.Done || m.Repeat == "" || m.RepeatFrom == todo.FromDone {
 			continue
 		}
-		if set == todo.FieldDate && (scope == format.Series || bulk && scope == "") {
+		if set == todo.FieldDate && (scope == ical.Series || bulk && scope == "") {
 			moved = append(moved, e)
 		}
-		if bulk && skips == "" && scope != format.Occurrence {
+		if bulk && skips == "" && scope != ical.Occurrence {
 			if _, _, ok := recur.FirstSkipped(e); ok {
 				skips = fmt.Sprintf("the rule of entry %d skips months that lack its day: change that entry alone", e.ID)
 			}
@@ -40,7 +40,7 @@ func (req *request) noteRules(ops []todo.Op, items []todo.Item, scope format.Sco
 	}
 	if len(moved) > 0 {
 		text := goesOn(moved[0], req.s.cfg.Now().In(cmp.Or(reader, time.UTC)))
-		if bulk && !(req.byID && scope == format.Series) {
+		if bulk && !(req.byID && scope == ical.Series) {
 			text = fmt.Sprintf("a bulk change keeps the repeat rules, here %d: %s", len(moved), text)
 		}
 		req.note(text)

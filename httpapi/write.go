@@ -10,7 +10,7 @@ import (
 	"todod/fsm/todo"
 	"todod/fsm/todo/due"
 	"todod/httpapi/api"
-	"todod/httpapi/format"
+	"todod/httpapi/internal/ical"
 	"todod/httpapi/internal/problem"
 	"todod/server"
 )
@@ -103,7 +103,7 @@ func (req *request) propose(ctx context.Context, cmd todo.Command, opt server.Wr
 	reader := req.query.zone()
 	made := req.query.made()
 	here := param(&req.query, "here", reader, due.Zone) // a late change was made in one zone, and is sent from another
-	scope := format.Scope(req.query.oneOf("scope", "must be occurrence or series", api.ScopeOccurrence, api.ScopeSeries))
+	scope := ical.Scope(req.query.oneOf("scope", "must be occurrence or series", api.ScopeOccurrence, api.ScopeSeries))
 	if err := req.query.err; err != nil {
 		return fsm.Result{}, err
 	}

@@ -10,8 +10,8 @@ import (
 	"todod/fsm/todo"
 	"todod/fsm/todo/propose"
 	"todod/httpapi/api"
-	"todod/httpapi/format"
 	"todod/httpapi/internal/dav"
+	"todod/httpapi/internal/ical"
 	"todod/httpapi/internal/problem"
 	"todod/server"
 )
@@ -26,7 +26,7 @@ type edits struct {
 	asked  todo.Command
 	opt    server.WriteOptions
 	reader *time.Location // the client's zone; nil for none
-	scope  format.Scope
+	scope  ical.Scope
 
 	last    todo.Command // of the last attempt
 	refusal *fsm.Result  // of the last attempt, if it had a plan
@@ -116,7 +116,7 @@ func (e *edits) plan(ctx context.Context, r *server.Reading) error {
 
 // movesSeries reports whether repeat rules follow new dates. A bulk change keeps the rules, because nobody has looked at them.
 func (e *edits) movesSeries() bool {
-	return e.scope == format.Series && (!e.isBulk() || e.req.byID)
+	return e.scope == ical.Series && (!e.isBulk() || e.req.byID)
 }
 
 // guess marks an attempt that was computed from a stale view as Unplanned. It fails if that view calls for a plan, or if Apply

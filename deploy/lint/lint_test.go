@@ -78,10 +78,10 @@ var layers = map[string][]string{
 	"todod/server/internal/alerts":    {"todod/server/internal/consensus", "todod/server/internal/tick", "todod/server/diskmeter", "todod/server/reminders", "todod/fsm"},
 
 	"todod/httpapi/api":    {"todod/fsm/todo", "todod/server/dial"},
-	"todod/httpapi/format": {"todod/httpapi/internal/importjob", "todod/httpapi/api", "todod/httpapi/strict", "todod/fsm/todo", "todod/fsm/todo/due", "todod/fsm/todo/fold", "todod/fsm/todo/quick", "todod/fsm/todo/recur"},
+	"todod/httpapi/format": {"todod/httpapi/internal/ical", "todod/httpapi/internal/intake", "todod/httpapi/internal/importjob", "todod/httpapi/api", "todod/httpapi/strict", "todod/fsm/todo", "todod/fsm/todo/due", "todod/fsm/todo/fold", "todod/fsm/todo/quick", "todod/fsm/todo/recur"},
 	"todod/httpapi": {"todod/httpapi/https", "todod/httpapi/page", "todod/httpapi/signin/pages", "todod/httpapi/internal/sharedpage", "todod/server/languages", "todod/server", "todod/server/attempts", "todod/server/datadir", "todod/server/dial", "todod/server/events", "todod/server/jointoken", "todod/server/pipeline", "todod/server/nodeerr", "todod/fsm", "todod/fsm/todo", "todod/fsm/todo/alarm", "todod/fsm/todo/due", "todod/fsm/todo/filter", "todod/fsm/todo/fold", "todod/fsm/todo/propose", "todod/fsm/todo/quick", "todod/fsm/todo/recur", "todod/server/reminders/deliver",
 		"todod/httpapi/api", "todod/httpapi/caldav", "todod/httpapi/format", "todod/httpapi/search", "todod/httpapi/strict", "todod/httpapi/internal/feed", "todod/httpapi/internal/importjob", "todod/httpapi/internal/wire",
-		"todod/httpapi/internal/problem", "todod/httpapi/internal/dav", "todod/httpapi/internal/importer", "todod/httpapi/internal/mention", "todod/httpapi/internal/listindex"},
+		"todod/httpapi/internal/problem", "todod/httpapi/internal/dav", "todod/httpapi/internal/ical", "todod/httpapi/internal/importer", "todod/httpapi/internal/mention", "todod/httpapi/internal/listindex"},
 
 	"todod/httpapi/page":                {"todod/httpapi/page/internal/texts", "todod/server/languages"},
 	"todod/httpapi/signin/pages":        {"todod/server/languages"},
@@ -92,10 +92,12 @@ var layers = map[string][]string{
 	"todod/httpapi/internal/feed":      {"todod/httpapi/internal/wire", "todod/fsm", "todod/fsm/todo"},
 	"todod/httpapi/internal/listindex": {"todod/fsm", "todod/fsm/todo"},
 	"todod/httpapi/internal/xlsx":      {"todod/httpapi/internal/importjob"},
+	"todod/httpapi/internal/ical":      {"todod/fsm/todo", "todod/fsm/todo/due", "todod/fsm/todo/recur", "todod/httpapi/internal/intake"},
+	"todod/httpapi/internal/intake":    {"todod/fsm/todo", "todod/fsm/todo/due", "todod/fsm/todo/fold", "todod/fsm/todo/recur", "todod/httpapi/api"},
 	"todod/httpapi/internal/mention":   {"todod/fsm/todo", "todod/fsm/todo/fold"},
 	"todod/httpapi/internal/importjob": {"todod/httpapi/api"},
 	"todod/httpapi/internal/problem":   {"todod/httpapi/api", "todod/fsm", "todod/fsm/todo", "todod/server/nodeerr"},
-	"todod/httpapi/internal/dav":       {"todod/httpapi/api", "todod/httpapi/caldav", "todod/httpapi/format", "todod/httpapi/internal/problem", "todod/httpapi/internal/wire", "todod/server", "todod/fsm", "todod/fsm/todo", "todod/fsm/todo/due", "todod/fsm/todo/propose"},
+	"todod/httpapi/internal/dav":       {"todod/httpapi/api", "todod/httpapi/caldav", "todod/httpapi/internal/ical", "todod/httpapi/internal/intake", "todod/httpapi/internal/problem", "todod/httpapi/internal/wire", "todod/server", "todod/fsm", "todod/fsm/todo", "todod/fsm/todo/due", "todod/fsm/todo/propose"},
 	"todod/httpapi/internal/importer":  {"todod/httpapi/api", "todod/httpapi/format", "todod/httpapi/internal/importjob", "todod/httpapi/internal/problem", "todod/httpapi/internal/wire", "todod/httpapi/internal/xlsx", "todod/server", "todod/server/nodeerr", "todod/fsm", "todod/fsm/todo", "todod/fsm/todo/propose", "todod/fsm/todo/recur"},
 	"todod/httpapi/internal/wire":      {"todod/httpapi/api", "todod/fsm", "todod/fsm/todo", "todod/fsm/todo/due", "todod/fsm/todo/filter"},
 

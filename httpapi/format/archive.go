@@ -12,6 +12,7 @@ import (
 
 	"todod/httpapi/api"
 	"todod/httpapi/internal/importjob"
+	"todod/httpapi/internal/intake"
 )
 
 // A ZIP archive is an Excel workbook, or holds files that are read one by one: Todoist's backup has a CSV file for each project,
@@ -71,7 +72,7 @@ func openArchive(r io.Reader, job *importjob.Job) (*Format, error) {
 	default:
 		members, err = filesOf(archive, job)
 	}
-	f.decode = func(r *source, opt Options, take yieldFunc) error {
+	f.decode = func(r *intake.Source, opt Options, take yieldFunc) error {
 		return readMembers(&input{Options: opt, src: r, take: take}, members)
 	}
 	return &f, cmp.Or(job.Err(), err) // a reader that was stopped reports damage
@@ -90,7 +91,7 @@ func filesOf(archive *zip.Reader, job *importjob.Job) (all []member, err error) 
 	}
 	has, complete := map[string]bool{}, map[string]bool{}
 	for _, f := range archive.File {
-		f.Name = strings.ReplaceAll(string((&source{}).text([]byte(f.Name))), `\`, "/")
+		f.Name = strings.ReplaceAll(string((&intake.Source{}).Text([]byte(f.Name))), `\`, "/")
 		if has[path.Base(f.Name)] = true; strings.HasSuffix(f.Name, "_all.csv") {
 			complete[listOf(f.Name)] = true
 		}
@@ -109,7 +110,7 @@ func filesOf(archive *zip.Reader, job *importjob.Job) (all []member, err error) 
 			if err := verify(f, job); err != nil {
 				return nil, err
 			}
-			m.decode = func(outer *source, opt Options, take yieldFunc) error {
+			m.decode = func(outer *intake.Source, opt Options, take yieldFunc) error {
 				return withMember(f, job, func(r io.Reader) error { return decodeMember(r, outer, opt, take) })
 			}
 		}
@@ -146,8 +147,8 @@ func withMember(f *zip.File, job *importjob.Job, read func(io.Reader) error) err
 }
 
 // decodeMember reads a file of an archive through src.
-func decodeMember(r io.Reader, src *source, opt Options, take yieldFunc) error {
-	*src = *newSource(r)
+func decodeMember(r io.Reader, src *intake.Source, opt Options, take yieldFunc) error {
+	*src = *intake.NewSource(r)
 	f, err := chooseFormat(src, nil, opt)
 	if err != nil || f.decode == nil {
 		return noTable(1, "it holds no to-dos in a known format")
@@ -186,7 +187,7 @@ func readMembers(in *input, members []member) error {
 	for _, m := range readable {
 		err := readMember(in, m)
 		if f, ok := err.(*Fault); ok {
-			f.File = excerpt(m.name)
+			f.File = intake.Excerpt(m.name)
 			faults = append(faults, f)
 		} else if err != io.EOF || in.stopped {
 			return err
@@ -222,7 +223,7 @@ func reportLeftOut(in *input, members []member, faults []*Fault) {
 	}
 	for _, m := range members {
 		if m.decode == nil {
-			foreign = append(foreign, &Fault{File: excerpt(path.Base(m.name)), Line: 1, Reason: "this file of the archive was left out", Extra: true})
+			foreign = append(foreign, &Fault{File: intake.Excerpt(path.Base(m.name)), Line: 1, Reason: "this file of the archive was left out", Extra: true})
 		}
 	}
 	if len(foreign) > maxLeftOut {
@@ -236,7 +237,7 @@ func reportLeftOut(in *input, members []member, faults []*Fault) {
 
 func readMember(in *input, m member) error {
 	opt, salt, declared, empty := in.Options, hash(m.name), len(in.Job.Lists), true
-	opt.file, opt.list = excerpt(path.Base(m.name)), m.list
+	opt.file, opt.list = intake.Excerpt(path.Base(m.name)), m.list
 	err := m.decode(in.src, opt, func(e *Entry, err error) bool {
 		if f, ok := err.(*Fault); ok {
 			f.File = opt.file

@@ -9,13 +9,14 @@ import (
 
 	"todod/fsm/todo"
 	"todod/httpapi/api"
+	"todod/httpapi/internal/intake"
 )
 
 const (
 	// maxThread limits the bytes of a to-do's comments, which must fit into one command beside other to-dos.
 	maxThread = 1 << 20
-	// maxOwnRecord replaces maxRecord in todod's own JSON. Escaping may double the length of the comments.
-	maxOwnRecord = maxRecord + todo.MaxComments*(2*todo.MaxComment+1024)
+	// maxOwnRecord replaces intake.MaxRecord in todod's own JSON. Escaping may double the length of the comments.
+	maxOwnRecord = intake.MaxRecord + todo.MaxComments*(2*todo.MaxComment+1024)
 )
 
 // comment adds a comment to a to-do, in several parts if it is long. It goes into the notes if the cluster cannot store comments,
@@ -27,7 +28,7 @@ func (in *input) comment(e *Entry, text string, about func() (author string, at 
 		return
 	}
 	author, at := about()
-	author = strings.TrimSpace(oneLine(author))
+	author = strings.TrimSpace(intake.OneLine(author))
 	author = strings.ToValidUTF8(author[:min(len(author), todo.MaxAuthor)], "")
 	text = strings.TrimSpace(strings.Map(func(r rune) rune {
 		if unicode.IsControl(r) && r != '\n' && r != '\t' && r != '\r' {
@@ -61,7 +62,7 @@ func firstPart(text string) string {
 // leaveOutFiles reports that a file names attachments. An import never fetches an address.
 func (in *input) leaveOutFiles(line int) {
 	reason := "attached files were left out: their names and addresses stay as text"
-	if in.src.own {
+	if in.src.Own {
 		reason = "attached files were left out, and their names stay as comments: import the ZIP export to get them"
 	}
 	if in.Job.Comments && !in.toldFiles {

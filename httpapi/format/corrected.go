@@ -9,6 +9,7 @@ import (
 	"todod/fsm/todo"
 	"todod/fsm/todo/fold"
 	"todod/fsm/todo/quick"
+	"todod/httpapi/internal/intake"
 )
 
 // Release 0.5.0 read some schedules differently. This file records its reading, so that a second import of the same file finds its
@@ -18,8 +19,8 @@ import (
 const wordedFields = todo.FieldDate | todo.FieldTime | todo.FieldRepeat | todo.FieldNotes
 
 // noteBareHour records the date that release 0.5.0 made of a due date such as "Jan 15 at 10".
-func (e *Entry) noteBareHour(text string, order orders) {
-	if w, _, ok := parseLeniently(text, order); ok && hasBareHour(text) {
+func (e *Entry) noteBareHour(text string, order intake.Orders) {
+	if w, _, ok := parseLeniently(text, order); ok && intake.HasBareHour(text) {
 		e.origin.Corrected |= wordedFields
 		e.origin.FormerDate = w.date
 		e.formerDays = append(e.formerDays, w.date)
@@ -77,10 +78,10 @@ func (e *Entry) MisdatedUIDs(n int) (uids []string) {
 	}
 	above := cmp.Or(e.Above, e.lineage)
 	for _, date := range e.formerDays {
-		uids = append(uids, nthUID(n, digest(e.Title, date, above)), nthUID(n, digest(e.Title, date+e.Time, above)))
+		uids = append(uids, nthUID(n, intake.Digest(e.Title, date, above)), nthUID(n, intake.Digest(e.Title, date+e.Time, above)))
 	}
 	if e.dueRead.yearless {
-		uids = append(uids, nthUID(n, digest(e.Title, yearBefore(e.Date)+e.Time, above)))
+		uids = append(uids, nthUID(n, intake.Digest(e.Title, yearBefore(e.Date)+e.Time, above)))
 	}
 	return uids
 }

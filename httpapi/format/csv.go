@@ -9,6 +9,7 @@ import (
 
 	"todod/fsm/todo"
 	"todod/fsm/todo/fold"
+	"todod/httpapi/internal/intake"
 )
 
 // CSV (RFC 4180) is for spreadsheets. An export begins with a byte order mark, without which Excel reads UTF-8 as the local code
@@ -21,7 +22,7 @@ const byteOrderMark = "\ufeff"
 
 // tododTable reads an export, or the output of `todo ls -o csv`.
 var tododTable = reader{"todod", []string{"id title done date repeatfrom uid"}, func(in *input) error {
-	in.src.own = true
+	in.src.Own = true
 	var own []*column
 	for _, c := range columns {
 		if name := foldHeading(c.name); c.out != nil && in.table.header.has(name) {
@@ -104,10 +105,10 @@ func spreadsheetConverts(cell string) bool {
 		return true
 	}
 	digits := false
-	for word := range words(folded) {
+	for word := range intake.Words(folded) {
 		digit := word[0] >= '0' && word[0] <= '9'
 		digits = digits || digit
-		if !digit && monthOf(word) == 0 && !strings.Contains(" a p am pm e h t z ", " "+word+" ") {
+		if !digit && intake.MonthOf(word) == 0 && !strings.Contains(" a p am pm e h t z ", " "+word+" ") {
 			return false
 		}
 	}

@@ -4,12 +4,14 @@ import (
 	"fmt"
 	"io"
 	"slices"
+
+	"todod/httpapi/internal/intake"
 )
 
 // csvReader reads RFC 4180 records leniently. It accepts any separator, bare LF or CR line endings, and quotes within a cell.
 // encoding/csv has no limit on the size of a record, and it changes line endings within a cell.
 type csvReader struct {
-	*source
+	*intake.Source
 	line  int
 	comma byte
 
@@ -45,8 +47,8 @@ func (c *csvReader) row() (row, error) {
 		}
 	}
 	cells, line, err := c.record()
-	if c.size > maxRecord {
-		return row{line: line, cells: cells[:min(1, len(cells))], fault: tooLong}, err
+	if c.size > intake.MaxRecord {
+		return row{line: line, cells: cells[:min(1, len(cells))], fault: intake.TooLong}, err
 	}
 	r := limitedRow(line, cells)
 	if c.stray != 0 {
@@ -72,8 +74,8 @@ func (c *csvReader) cellsOfLine() (last bool, err error) {
 		if err != nil {
 			return false, err
 		}
-		if c.size += len(c.cell); c.size <= maxRecord && (len(c.cells) < maxCells || len(c.cells) == maxCells && len(c.cell) > 0) {
-			c.cells = append(c.cells, string(c.text(c.cell)))
+		if c.size += len(c.cell); c.size <= intake.MaxRecord && (len(c.cells) < maxCells || len(c.cells) == maxCells && len(c.cell) > 0) {
+			c.cells = append(c.cells, string(c.Text(c.cell)))
 		}
 		if end != endOfCell {
 			return end == endOfFile, nil

@@ -13,6 +13,7 @@ import (
 
 	"todod/deploy/need"
 	"todod/deploy/testseed"
+	"todod/httpapi/internal/intake"
 )
 
 func TestCSVRoundTrip(t *testing.T) {
@@ -62,7 +63,7 @@ func TestCSVReaderMatchesEncodingCSV(t *testing.T) {
 		if w.UseCRLF { // in a cell, the writer converts LF to CRLF and the reader converts it back
 			text = strings.ReplaceAll(text, "\r\n", "\n")
 		}
-		r := csvReader{source: newSource(strings.NewReader(text)), line: 1, comma: ','}
+		r := csvReader{Source: intake.NewSource(strings.NewReader(text)), line: 1, comma: ','}
 		for _, cells := range want {
 			got, _, err := r.record()
 			if err != nil || !slices.Equal(got, cells) {

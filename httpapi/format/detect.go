@@ -9,6 +9,8 @@ import (
 
 	"golang.org/x/text/encoding/unicode"
 	"golang.org/x/text/transform"
+
+	"todod/httpapi/internal/intake"
 )
 
 // DetectBytes is how much of a file Detect needs.
@@ -47,7 +49,7 @@ func Detect(head []byte) (*Format, error) {
 	if decoded, _, err := transform.Bytes(unicode.BOMOverride(transform.Nop), head); err == nil {
 		head = decoded
 	}
-	text := strings.TrimSpace(string((&source{}).text(head)))
+	text := strings.TrimSpace(string((&intake.Source{}).Text(head)))
 	switch {
 	case text == "":
 		return nil, fatalFault(1, "the file is empty")

@@ -15,6 +15,7 @@ import (
 	"todod/fsm/todo"
 	"todod/httpapi/api"
 	"todod/httpapi/internal/importjob"
+	"todod/httpapi/internal/intake"
 )
 
 // The names of the formats, as in the query of an export and an import.
@@ -155,6 +156,20 @@ func skippedFault(line int, format string, args ...any) error {
 	return &Fault{Line: line, Reason: fmt.Sprintf(format, args...), Extra: true}
 }
 
+// faultOf converts an *intake.Fault, and returns other errors as they are.
+func faultOf(err error) error {
+	if f, ok := err.(*intake.Fault); ok {
+		return &Fault{Line: f.Line, Reason: f.Reason, End: f.End, Extra: f.Extra}
+	}
+	return err
+}
+
+// nextLine returns the next line, io.EOF, or a *Fault for a line that is too long.
+func nextLine(lines *intake.LineReader) ([]byte, error) {
+	line, err := lines.Next()
+	return line, faultOf(err)
+}
+
 // isFatal reports whether err stops decoding.
 func isFatal(err error) bool {
 	f, ok := err.(*Fault)
@@ -189,7 +204,7 @@ func Open(r io.Reader, f *Format, opt Options) (*Format, iter.Seq2[*Entry, error
 	if opt.Job == nil {
 		opt.Job = &importjob.Job{}
 	}
-	src := newSource(r)
+	src := intake.NewSource(r)
 	f, err := chooseFormat(src, f, opt)
 	if f == zipFormat {
 		f, err = openArchive(src, opt.Job)
@@ -203,8 +218,8 @@ func Open(r io.Reader, f *Format, opt Options) (*Format, iter.Seq2[*Entry, error
 }
 
 // chooseFormat returns the format of a file and prepares src for it. named is the caller's choice, or nil.
-func chooseFormat(src *source, named *Format, opt Options) (*Format, error) {
-	head, err := src.Peek(headBytes)
+func chooseFormat(src *intake.Source, named *Format, opt Options) (*Format, error) {
+	head, err := src.Peek(intake.HeadBytes)
 	if err != nil && err != io.EOF {
 		return nil, err
 	}
@@ -230,9 +245,9 @@ func chooseFormat(src *source, named *Format, opt Options) (*Format, error) {
 	case mapped && !opt.several:
 		return nil, errNoColumns()
 	default:
-		src.own = f.Name == ICal && bytes.Contains(head, []byte("//todod//"))
+		src.Own = f.Name == ICal && bytes.Contains(head, []byte("//todod//"))
 		if bytes.Count(head, []byte{'\r'}) > bytes.Count(head, []byte("\r\n"))+bytes.Count(head, []byte("\r\r\n")) {
-			src.acceptCR()
+			src.AcceptCR()
 		}
 	}
 	return f, nil

@@ -15,6 +15,7 @@ import (
 	"todod/fsm/todo"
 	"todod/fsm/todo/recur"
 	"todod/httpapi/internal/importjob"
+	"todod/httpapi/internal/intake"
 )
 
 // These targets put arbitrary values into a valid file, so that every input reaches the reader of one program.
@@ -186,7 +187,7 @@ func FuzzUpdatedCell(f *testing.F) {
 		f.Add(cell, int64(1804156215123))
 	}
 	f.Fuzz(func(t *testing.T, cell string, ms int64) {
-		for _, order := range []orders{dayFirst, monthFirst | evenDotted} {
+		for _, order := range []intake.Orders{intake.DayFirst, intake.MonthFirst | intake.EvenDotted} {
 			e := &Entry{updatedCell: cell}
 			e.UID = "a"
 			if at, unit := exactTime(cell, order); unit > time.Second || unit > 0 && (!e.Reflects(at) || e.Reflects(at.Add(2*time.Second))) {

@@ -1,6 +1,7 @@
 package format
 
 import (
+	"os"
 	"strings"
 	"testing"
 	"time"
@@ -9,6 +10,7 @@ import (
 	"pgregory.net/rapid"
 
 	"todod/deploy/testseed"
+	"todod/httpapi/internal/intake"
 )
 
 func TestICalRoundTrip(t *testing.T) {
@@ -207,12 +209,9 @@ func TestICalPreservedLinesMatchExport(t *testing.T) {
 // Clients cannot use x to end a to-do, begin a component or override a property that todod writes.
 func TestICalPreventsLineInjection(t *testing.T) {
 	for _, line := range []string{"END:VTODO", "begin:VEVENT", "SUMMARY:no", "LOCATION:a\r\nEND:VTODO", "no colon", "X-TODOD-X:{}", "LOCATION:\x1b[31m", "UID;A=b:c"} {
-		if safeToExport(line) {
-			t.Errorf("%q would be written", line)
-		}
 		e := &Entry{}
 		e.Title = "a"
-		e.X, _ = marshal(map[string][]string{"ical": {"LOCATION:Here", line}})
+		e.X, _ = intake.Marshal(map[string][]string{"ical": {"LOCATION:Here", line}})
 		got, faults := decode(t, Find(ICal), encode(t, Find(ICal), []*Entry{e}))
 		if len(got) != 1 || len(faults) > 0 || got[0].Title != "a" || string(got[0].X) != string(e.X) {
 			t.Errorf("%q: %+v %v", line, got, faults)
@@ -223,4 +222,24 @@ func TestICalPreventsLineInjection(t *testing.T) {
 func FuzzICal(f *testing.F) {
 	fuzz(f, Find(ICal), calendar("DUE;TZID=Europe/Berlin:20261219T093000", "RRULE:FREQ=DAILY", "CATEGORIES:a\\,b,c", "X-FOO;A=\"b\":c\r\n d"),
 		calendar("BEGIN:VALARM", "TRIGGER:-PT15M", "END:VALARM"), "BEGIN:VCALENDAR\nBEGIN:VEVENT\nEND:VEVENT\nEND:VCALENDAR\n")
+}
+
+func TestICalImportNamesRDATE(t *testing.T) {
+	checkEdgeCases(t, Find(ICal), []edgeCase{{"a rule and an extra date", calendar("DUE:20310303", "RRULE:FREQ=WEEKLY", "RDATE:20310305"),
+		`3 a 2031-03-03 FREQ=WEEKLY x {"ical":["RDATE:20310305"]} | the extra dates of RDATE are kept for other programs: todod does not follow them / 9 b`}})
+}
+
+// The override of an imported series keeps its UID, without which clients would get an invalid object.
+func TestImportWithAControlCharacterInTheUID(t *testing.T) {
+	text, err := os.ReadFile("../internal/ical/testdata/caldav/thunderbird-moved-occurrence.ics")
+	if err != nil {
+		t.Fatal(err)
+	}
+	entries, _ := decode(t, Find(ICal), strings.ReplaceAll(string(text), "UID:", "UID:\x10"))
+	if len(entries) != 1 {
+		t.Fatalf("got %d to-dos, want 1", len(entries))
+	}
+	if got := string(WriteObject(entries[0])); strings.Count(got, "\nUID:") != 2 {
+		t.Errorf("the series and its override need a UID each:\n%s", got)
+	}
 }

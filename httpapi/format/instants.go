@@ -5,16 +5,12 @@ import (
 	"time"
 
 	"todod/fsm/todo/due"
+	"todod/httpapi/internal/ical"
+	"todod/httpapi/internal/intake"
 )
 
 // wallAt returns an instant as the clocks of a zone show it.
-func wallAt(at time.Time, zone *time.Location) wallTime {
-	if at.IsZero() {
-		return wallTime{}
-	}
-	local := at.In(zone)
-	return wallTime{date: local.Format(time.DateOnly), time: local.Format("15:04"), tz: zone.String(), at: at}
-}
+func wallAt(at time.Time, zone *time.Location) wallTime { return wallOf(intake.WallAt(at, zone)) }
 
 func isMidnight(t time.Time) bool { return t.Hour() == 0 && t.Minute() == 0 }
 
@@ -78,7 +74,7 @@ func (w wallTime) written(date string) string {
 	case date == "" || date != w.date:
 		return date
 	case !w.at.IsZero():
-		return stamp(w.at.UTC())
+		return ical.Stamp(w.at.UTC())
 	}
 	return cmp.Or(w.words, date)
 }
@@ -107,4 +103,30 @@ func (e *Entry) completeAt(at time.Time) {
 }
 
 // remindAfter adds a reminder relative to the due time.
-func (e *Entry) remindAfter(d time.Duration) { e.Remind = append(e.Remind, formatDuration(d)) }
+func (e *Entry) remindAfter(d time.Duration) { e.Remind = append(e.Remind, ical.FormatDuration(d)) }
+
+// wallTime is a date with an optional wall-clock time and zone. A time without a zone is a floating time.
+type wallTime struct {
+	date, time, tz string
+	at             time.Time // the instant with its offset, if the text has one
+	words          string    // the text, if its meaning depends on the day of the import
+	yearless       bool      // the text has a day and a month, but no year
+	newWords       bool      // release 0.4.0 could not read the text
+}
+
+var orderNames = map[string]intake.Orders{DayFirst: intake.DayFirst, MonthFirst: intake.MonthFirst | intake.EvenDotted}
+
+// wallOf converts a result of package intake.
+func wallOf(w intake.Wall) wallTime { return wallTime{date: w.Date, time: w.Time, tz: w.TZ, at: w.At} }
+
+// parseWall is intake.ParseWall for a wallTime.
+func parseWall(text string, in intake.Orders) (wallTime, intake.Orders, bool) {
+	w, can, ok := intake.ParseWall(text, in)
+	return wallOf(w), can, ok
+}
+
+// parseLeniently is intake.ParseLeniently for a wallTime.
+func parseLeniently(text string, in intake.Orders) (wallTime, intake.Orders, bool) {
+	w, can, ok := intake.ParseLeniently(text, in)
+	return wallOf(w), can, ok
+}

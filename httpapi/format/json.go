@@ -10,6 +10,7 @@ import (
 
 	"todod/fsm/todo"
 	"todod/httpapi/api"
+	"todod/httpapi/internal/intake"
 )
 
 // Todod's own JSON holds every field of a to-do. A file is a single object with one line per to-do:
@@ -40,11 +41,11 @@ type jsonEncoder struct {
 }
 
 func newJSONEncoder(w io.Writer, h Head) (Encoder, error) {
-	head, _ := marshal(jsonHead{jsonName, jsonVersion, h.List, h.Rev}) // strings and numbers always encode
+	head, _ := intake.Marshal(jsonHead{jsonName, jsonVersion, h.List, h.Rev}) // strings and numbers always encode
 	head = head[:len(head)-1]
 	for _, row := range todo.ListTable {
 		if to := listProperty(&h.Properties, row.Name); to != nil {
-			if value, _ := marshal(to); !slices.Contains([]string{`""`, "false", "null", "[]"}, string(value)) {
+			if value, _ := intake.Marshal(to); !slices.Contains([]string{`""`, "false", "null", "[]"}, string(value)) {
 				head = fmt.Appendf(head, ",%q:%s", row.Name, value)
 			}
 		}
@@ -70,7 +71,7 @@ func (j *jsonEncoder) Encode(e *Entry) error {
 
 // write writes an array element on a new line.
 func (j *jsonEncoder) write(v any) error {
-	raw, err := marshal(v)
+	raw, err := intake.Marshal(v)
 	if err != nil {
 		return err
 	}

@@ -12,6 +12,8 @@ import (
 
 	"github.com/tidwall/gjson"
 	"golang.org/x/net/html"
+
+	"todod/httpapi/internal/intake"
 )
 
 // document is the JSON of another program, whose parts refer to each other. It records which values a reader has used. All others
@@ -38,7 +40,7 @@ func (in *input) document() (value, error) {
 	if err != nil {
 		return value{}, err
 	}
-	raw = in.src.text(raw)
+	raw = in.src.Text(raw)
 	if syntax := (*json.SyntaxError)(nil); !json.Valid(raw) && errors.As(json.Unmarshal(raw, new(any)), &syntax) {
 		return value{}, fatalFault(1+bytes.Count(raw[:syntax.Offset], []byte{'\n'}), "must be JSON: %s", syntax)
 	}
@@ -185,7 +187,7 @@ func (v value) time() time.Time {
 		}
 		order := orderNames[v.doc.in.DateOrder]
 		w, can, ok := parseWall(s, order)
-		return w.instant(v.doc.in.Zone), ok && (can != eitherFirst || order != 0)
+		return w.instant(v.doc.in.Zone), ok && (can != intake.EitherFirst || order != 0)
 	})
 }
 
@@ -243,7 +245,7 @@ func plainText(source string) string {
 			link = ""
 		case t.Data == "td" && t.Type == html.EndTagToken:
 			b.WriteString(" ")
-		case t.Data == "br", t.Type == html.EndTagToken && among("|p|div|li|tr|pre|h1|h2|h3|h4|", t.Data) && !strings.HasSuffix(b.String(), "\n"):
+		case t.Data == "br", t.Type == html.EndTagToken && intake.Among("|p|div|li|tr|pre|h1|h2|h3|h4|", t.Data) && !strings.HasSuffix(b.String(), "\n"):
 			b.WriteString("\n")
 		}
 		for _, attr := range t.Attr {

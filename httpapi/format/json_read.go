@@ -14,6 +14,7 @@ import (
 	"github.com/tidwall/gjson"
 
 	"todod/httpapi/api"
+	"todod/httpapi/internal/intake"
 )
 
 // jsonPaths returns the signature of a JSON file from its beginning: the paths of its keys, "[" if it is an array, and the values
@@ -44,8 +45,8 @@ func isTaskwarrior(paths map[string]bool) bool {
 			!slices.ContainsFunc([]string{".title", ".name", ".task", ".content", ".text", ".summary", ".subject", ".done", ".completed"}, has))
 }
 
-func decodeJSON(r *source, opt Options, take yieldFunc) error {
-	head, _ := r.Peek(headBytes)
+func decodeJSON(r *intake.Source, opt Options, take yieldFunc) error {
+	head, _ := r.Peek(intake.HeadBytes)
 	paths := jsonPaths(head)
 	found := recognise(func(path string) bool { return paths[path] })
 	if found != nil && len(opt.Job.Map) > 0 && !opt.several {
@@ -56,7 +57,7 @@ func decodeJSON(r *source, opt Options, take yieldFunc) error {
 
 // tododJSON reads an export of one list or of all, or a saved answer of the API.
 var tododJSON = reader{"todod", []string{".format=todod", ".list .rev .entries", ".entries.rev .entries.created", ".lists.entries.rev", ".rev .created .list .title"}, func(in *input) error {
-	in.src.own = true
+	in.src.Own = true
 	w := newJSONWalk(in)
 	w.item = func(line int, raw []byte) {
 		e := &Entry{Line: line, Names: keptKeys(raw), origin: Origin{Complete: in.Job.File == nil}}
@@ -144,11 +145,11 @@ func (t *table) jsonRow(line int, raw []byte, at map[string]int) (r row, subtask
 		return row{line: line, fault: err.Reason}, nil
 	}
 	gjson.ParseBytes(raw).ForEach(func(key, v gjson.Result) bool {
-		if v.IsArray() && v.Get("0").IsObject() && among("|entries|tasks|todos|items|cards|", foldHeading(key.Str)) {
-			r.fault = "it is a list in an unknown format, not a to-do: save the array in its key " + excerpt(key.Str) + " as a file of its own"
+		if v.IsArray() && v.Get("0").IsObject() && intake.Among("|entries|tasks|todos|items|cards|", foldHeading(key.Str)) {
+			r.fault = "it is a list in an unknown format, not a to-do: save the array in its key " + intake.Excerpt(key.Str) + " as a file of its own"
 			return false
 		}
-		if v.IsArray() && (v.Get("0").IsObject() || !v.Get("0").Exists()) && among("|subtasks|children|", foldHeading(key.Str)) {
+		if v.IsArray() && (v.Get("0").IsObject() || !v.Get("0").Exists()) && intake.Among("|subtasks|children|", foldHeading(key.Str)) {
 			subtasks = append(subtasks, v.Array()...)
 			return true
 		}
@@ -195,7 +196,7 @@ func checkObject(raw []byte) *Fault {
 		at := max(0, int(syntax.Offset)-1)
 		from := max(bytes.LastIndexAny(raw[:at], "{,")+1, at-40)
 		to := at + 1 + max(0, bytes.IndexAny(raw[at+1:], ",}"))
-		return &Fault{Reason: excerpt(strings.ToValidUTF8(string(raw[from:to]), "")) + " is not valid JSON: correct or remove it"}
+		return &Fault{Reason: intake.Excerpt(strings.ToValidUTF8(string(raw[from:to]), "")) + " is not valid JSON: correct or remove it"}
 	}
 	return nil
 }
@@ -213,7 +214,7 @@ type jsonWalk struct {
 }
 
 func newJSONWalk(in *input) *jsonWalk {
-	return &jsonWalk{jsonReader: jsonReader{source: in.src, line: 1}, in: in, refuse: func(f *Fault) { in.report(f) }}
+	return &jsonWalk{jsonReader: jsonReader{Source: in.src, line: 1}, in: in, refuse: func(f *Fault) { in.report(f) }}
 }
 
 func (w *jsonWalk) file() error {
@@ -271,8 +272,8 @@ func (w *jsonWalk) skipIf(want byte) (bool, error) {
 }
 
 func (w *jsonWalk) element() error {
-	most := maxRecord
-	if w.own && w.in.Job.Comments {
+	most := intake.MaxRecord
+	if w.Own && w.in.Job.Comments {
 		most = maxOwnRecord
 	}
 	line, raw, err := w.value(most)
@@ -296,8 +297,8 @@ func (w *jsonWalk) object() error {
 		if err != nil {
 			return err
 		}
-		lists := name == "lists" && w.own && !inner
-		if found || !lists && !among(itemKeys, foldHeading(name)) {
+		lists := name == "lists" && w.Own && !inner
+		if found || !lists && !intake.Among(itemKeys, foldHeading(name)) {
 			return w.field(name)
 		}
 		switch found, err = w.skipIf('['); {
@@ -329,7 +330,7 @@ func (w *jsonWalk) innerList() error {
 
 // field reads a value beside the to-dos.
 func (w *jsonWalk) field(name string) error {
-	line, raw, err := w.value(maxRecord)
+	line, raw, err := w.value(intake.MaxRecord)
 	if err != nil {
 		return fatal(err)
 	}
@@ -338,10 +339,10 @@ func (w *jsonWalk) field(name string) error {
 		to = &w.list.Name
 	}
 	switch v := gjson.ParseBytes(raw); {
-	case name == "version" && w.own && v.Float() != jsonVersion:
+	case name == "version" && w.Own && v.Float() != jsonVersion:
 		return fatalFault(line, "version %.20q of the format is not known to this program, which reads version %d", raw, jsonVersion)
-	case among("|format|version|rev|", name), v.String() == "", v.Raw == "{}", v.Raw == "[]":
-	case !w.own || to == nil || len(raw) > 20<<10 || json.Unmarshal(raw, to) != nil:
+	case intake.Among("|format|version|rev|", name), v.String() == "", v.Raw == "{}", v.Raw == "[]":
+	case !w.Own || to == nil || len(raw) > 20<<10 || json.Unmarshal(raw, to) != nil:
 		w.in.leaveOut(name, v.String())
 	}
 	return nil

@@ -4,12 +4,14 @@ import (
 	"bytes"
 	"encoding/json"
 	"io"
+
+	"todod/httpapi/internal/intake"
 )
 
 // jsonReader splits a JSON stream into values. Unlike json.Decoder, it limits the memory used per value. It checks only that
 // brackets balance and strings end. json.Unmarshal validates the rest.
 type jsonReader struct {
-	*source
+	*intake.Source
 	line int
 	buf  []byte
 }
@@ -99,10 +101,10 @@ func (j *jsonReader) value(most int) (line int, raw []byte, err error) {
 	switch {
 	case size > most:
 		return line, nil, fault(line, "it is longer than %d bytes", most)
-	case deepest > maxNesting:
-		return line, nil, fault(line, "it is nested deeper than %d", maxNesting)
+	case deepest > intake.MaxNesting:
+		return line, nil, fault(line, "it is nested deeper than %d", intake.MaxNesting)
 	}
-	return line, j.text(j.buf), nil
+	return line, j.Text(j.buf), nil
 }
 
 // isEnd reports whether c is a delimiter that ends a value.

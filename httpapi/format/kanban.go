@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"todod/fsm/todo"
+	"todod/httpapi/internal/intake"
 )
 
 // Obsidian's Kanban plugin writes a card as one line. The board's settings choose the form of its date:
@@ -19,14 +20,14 @@ var (
 
 // kanbanOrder returns the order of day and month that the import names, or else that the first dates of the file show. It returns 0
 // if neither decides.
-func (in *input) kanbanOrder() orders {
+func (in *input) kanbanOrder() intake.Orders {
 	if order := orderNames[in.DateOrder]; order != 0 {
 		return order
 	}
-	head, _ := in.src.Peek(headBytes)
+	head, _ := in.src.Peek(intake.HeadBytes)
 	var clues dateOrderClues
 	for _, m := range kanbanField.FindAllSubmatch(head, -1) {
-		if _, can, ok := parseWall(string(m[2])+string(m[3]), 0); ok && can != eitherFirst {
+		if _, can, ok := parseWall(string(m[2])+string(m[3]), 0); ok && can != intake.EitherFirst {
 			clues.seen |= can
 		}
 	}
@@ -35,13 +36,13 @@ func (in *input) kanbanOrder() orders {
 }
 
 // cutCard takes the date and the time out of the title of a card, and moves all lines but the first into its notes.
-func (e *Entry) cutCard(order orders) (due wallTime) {
+func (e *Entry) cutCard(order intake.Orders) (due wallTime) {
 	title := kanbanField.ReplaceAllStringFunc(e.Title, func(text string) string {
 		m := kanbanField.FindStringSubmatch(text)
 		switch w, can, ok := parseWall(m[2]+m[3], order); {
 		case due.time == "" && parseClock(m[1]) != "":
 			due.time = parseClock(m[1])
-		case due.date == "" && ok && can == eitherFirst && order == 0:
+		case due.date == "" && ok && can == intake.EitherFirst && order == 0:
 			e.remark("%.40q can be read as day/month and as month/day, and was kept as text: say which with date_order (todo import --date-order)", strings.TrimSpace(text))
 			return text
 		case due.date == "" && ok:

@@ -6,9 +6,6 @@ import "todod/fsm/todo"
 const (
 	// maxEntries limits the to-dos in a file to the capacity of a list.
 	maxEntries = todo.MaxEntries
-	// maxRecord limits the bytes of one to-do in a file. A to-do has up to 16 KiB of notes and 16 KiB of other properties.
-	// Escaping every character as \u0000 makes it six times as long.
-	maxRecord = 512 << 10
 	// maxWhole limits the bytes of a file that cannot be streamed: an archive, or the JSON of another program.
 	maxWhole = 64 << 20
 	// smallFile is the size from which such a file needs Job.Reserve.
@@ -23,8 +20,6 @@ const (
 	// maxOwnMembers and maxDirectory limit the files of todod's own archive and the bytes of their records, which stay in memory.
 	maxOwnMembers = 100_000
 	maxDirectory  = 24 << 20
-	// headBytes is how much of a file Open searches for a signature or a header.
-	headBytes = 32 << 10
 	// maxSamples is how many values of a column show whether it fits a field. As many distinct later values are added.
 	maxSamples = 50
 	// maxParents limits the ids and titles by which the rows of a table find their parents. Later rows are found by id only.
@@ -33,15 +28,11 @@ const (
 	maxColumns = 2000
 	// maxAhead limits the compressed read-ahead buffer for tables. It holds about 500,000 rows.
 	maxAhead = 16 << 20
-	// maxKept limits the bytes of other programs' data in x. JSON encoding may double them.
-	maxKept = todo.MaxX / 2
 	// maxCells and maxCell limit the cells per CSV row and the bytes per cell. No field needs more.
 	maxCells = 256
 	maxCell  = 128 << 10
 	// maxPreamble is how many rows are searched for the header row.
 	maxPreamble = 20
-	// maxNesting is the maximum nesting depth of JSON. Real values of x are shallow.
-	maxNesting = 64
 	// maxSeries limits how many series of repeating tasks are tracked per file.
 	maxSeries = 1000
 )

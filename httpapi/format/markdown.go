@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"todod/fsm/todo"
+	"todod/httpapi/internal/intake"
 )
 
 // In Markdown, a list item with a check box is a to-do, and indentation makes a subtask. Text that is indented below a to-do becomes
@@ -18,7 +19,7 @@ var (
 
 func isFence(line string) bool { return fenceLine.MatchString(line) }
 
-func decodeMarkdown(r *source, opt Options, take yieldFunc) error {
+func decodeMarkdown(r *intake.Source, opt Options, take yieldFunc) error {
 	return (&input{Options: opt, src: r, take: take}).run(&reader{read: readMarkdown})
 }
 
@@ -28,11 +29,11 @@ type checklist struct {
 	open    []indented // the last to-do and its ancestors
 	held    *Entry     // the last to-do, which notes may follow
 	section string
-	unused  int    // the line of the heading, until it has a to-do
-	begun   bool   // there was a line with text
-	code    bool   // in a code block
-	order   orders // of day and month on Kanban cards
-	closer  string // the mark that ends the open comment, "" if there is none
+	unused  int           // the line of the heading, until it has a to-do
+	begun   bool          // there was a line with text
+	code    bool          // in a code block
+	order   intake.Orders // of day and month on Kanban cards
+	closer  string        // the mark that ends the open comment, "" if there is none
 }
 
 type indented struct {
@@ -43,17 +44,17 @@ type indented struct {
 }
 
 func readMarkdown(in *input) error {
-	c, lines := &checklist{in: in, order: in.kanbanOrder()}, lineReader{source: in.src}
+	c, lines := &checklist{in: in, order: in.kanbanOrder()}, intake.LineReader{Source: in.src}
 	defer c.startSection("", 0)
 	for !in.stopped {
-		raw, err := lines.next()
+		raw, err := nextLine(&lines)
 		switch text := withoutColours(string(raw)); {
 		case err != nil && isFatal(err):
 			return err
 		case err != nil:
 			in.report(err)
 		case !isBlank(text):
-			c.line(text, lines.line)
+			c.line(text, lines.Line)
 			c.begun = true
 		}
 	}
@@ -125,13 +126,13 @@ func (c *checklist) item(mark, title string, at indented, line int) {
 		}
 	}
 	if e.Title != title || e.lineage != above.lineage {
-		e.former = digest(oneLine(strings.TrimSpace(title)), "", above.lineage)
+		e.former = intake.Digest(intake.OneLine(strings.TrimSpace(title)), "", above.lineage)
 	}
 	if e.lineage != above.lineage {
 		e.origin.Reread |= todo.FieldParent
 	}
-	at.Entry, at.lineage = e, digest(above.lineage, strings.TrimSpace(clip(title)))
-	c.open, c.held, c.unused = append(c.open[:min(len(c.open), maxNesting)], at), e, 0
+	at.Entry, at.lineage = e, intake.Digest(above.lineage, strings.TrimSpace(intake.Clip(title)))
+	c.open, c.held, c.unused = append(c.open[:min(len(c.open), intake.MaxNesting)], at), e, 0
 }
 
 func (c *checklist) startSection(name string, line int) {

@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"todod/fsm/todo/due"
+	"todod/httpapi/internal/intake"
 )
 
 func TestParentsNamedByTitle(t *testing.T) {
@@ -106,7 +107,7 @@ func TestNewlyReadValuesKeepTheUID(t *testing.T) {
 		"Task,Due\nVet,tomorrow":                {"Vet", "2026-12-26"},
 		"- [ ] Vet 📅 2031-03-04":                {"Vet 📅 2031-03-04", ""},
 	} {
-		e, want := importIn(file).entries[0], nthUID(1, digest(was[0], was[1], ""))
+		e, want := importIn(file).entries[0], nthUID(1, intake.Digest(was[0], was[1], ""))
 		if got := (&Namer{Taken: func(string) bool { return false }}).UID(e); got != want && e.FormerUID(1) != want {
 			t.Errorf("%q has the UID %s, want %s", file, got, want)
 		}

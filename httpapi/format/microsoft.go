@@ -8,6 +8,7 @@ import (
 	"todod/fsm/todo"
 	"todod/fsm/todo/due"
 	"todod/httpapi/api"
+	"todod/httpapi/internal/intake"
 )
 
 // microsoft reads tasks of Microsoft To Do as the Graph API returns them: an array, possibly named value, of tasks or of lists with
@@ -77,7 +78,7 @@ func microsoftTask(in *input, task value, list string) {
 	for item := range task.each("checklistItems") {
 		step := e.step(item.line(), item.get("displayName").text(), item.get("isChecked").truth())
 		if id := item.get("id").text(); id != "" { // the copies of a repeating task may share the ids of their steps
-			step.UID = digest(step.lineage, id) + uidSuffix
+			step.UID = intake.Digest(step.lineage, id) + intake.UIDSuffix
 		}
 		in.emit(step)
 	}
@@ -86,13 +87,13 @@ func microsoftTask(in *input, task value, list string) {
 // microsoftTime reads a dateTimeTimeZone. The result is in its zone.
 func microsoftTime(v value) time.Time {
 	zone := time.UTC
-	if own, err := due.Zone(zoneName(v.get("timeZone").peek())); err == nil {
+	if own, err := due.Zone(intake.ZoneName(v.get("timeZone").peek())); err == nil {
 		zone = own
 		v.get("timeZone").use()
 	}
 	return parsed(v.get("dateTime"), func(s string) (time.Time, bool) {
 		w, can, ok := parseWall(s, 0)
-		return w.instant(zone).In(zone), ok && can != eitherFirst && !strings.HasPrefix(s, "0001")
+		return w.instant(zone).In(zone), ok && can != intake.EitherFirst && !strings.HasPrefix(s, "0001")
 	})
 }
 

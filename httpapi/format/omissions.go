@@ -8,6 +8,7 @@ import (
 
 	"todod/fsm/todo"
 	"todod/fsm/todo/recur"
+	"todod/httpapi/internal/ical"
 )
 
 // omission is a kind of value that some formats cannot hold.
@@ -66,7 +67,7 @@ func isPostponed(e *todo.Entry) bool {
 // hasForeignData reports whether x has more than what todod keeps about a series and its projects.
 func hasForeignData(x string) (found bool) {
 	for key := range gjson.Parse(x).ForEach {
-		found = found || key.Str != "" && key.Str != seriesField && key.Str != projectsField
+		found = found || key.Str != "" && key.Str != ical.SeriesField && key.Str != projectsField
 	}
 	return found
 }

@@ -14,6 +14,7 @@ import (
 
 	"todod/fsm/todo"
 	"todod/httpapi/internal/importjob"
+	"todod/httpapi/internal/intake"
 )
 
 // Todod's own archive has the JSON export as importjob.ExportName, and the attached files in folders beside it. They are found by
@@ -67,7 +68,7 @@ func openOwnArchive(archive *zip.Reader, export *zip.File, strays []string, job 
 	}
 	job.File = files.find
 	f := *zipFormat
-	f.decode = func(src *source, opt Options, take yieldFunc) error {
+	f.decode = func(src *intake.Source, opt Options, take yieldFunc) error {
 		if strays != nil && !take(nil, skippedFault(1, "files beside %s were left out: %.200q", importjob.ExportName, strings.Join(strays, ", "))) {
 			return io.EOF
 		}

@@ -13,7 +13,7 @@ import (
 var peopleColumns = []*column{
 	{name: "assignee", other: "assignees assigneename assignedto responsible owner who zustandig verantwortlich wer responsable personneassignee personaasignada asignadoa", field: todo.FieldAssignee,
 		out: func(e *Entry) string { return guard(e.Assignee) }, in: func(r *record, e *Entry, s string) bool {
-			if r.t.in.src.own {
+			if r.t.in.src.Own {
 				return set(&e.Assignee, s)
 			}
 			e.People = strings.FieldsFunc(s, isNameSeparator)
@@ -32,7 +32,7 @@ func isNameSeparator(r rune) bool { return r == ',' || r == ';' }
 
 // keptColumns returns the kept fields that a table of todod has columns for. An empty cell clears them.
 func (t *table) keptColumns() (names todo.FieldSet) {
-	if t.in.src.own {
+	if t.in.src.Own {
 		for _, s := range t.active {
 			names |= s.column.field & todo.KeptFields
 		}

@@ -11,6 +11,7 @@ import (
 	"todod/fsm/todo"
 	"todod/httpapi/api"
 	"todod/httpapi/internal/importjob"
+	"todod/httpapi/internal/intake"
 )
 
 // reader reads the tables or the JSON of one program. To add a program, write its reader and list it in readers.
@@ -51,7 +52,7 @@ func recognise(has func(word string) bool) *reader {
 // input is a file while a reader works on it.
 type input struct {
 	Options
-	src     *source
+	src     *intake.Source
 	take    yieldFunc
 	stopped bool   // take returned false
 	serial  uint64 // the last id given by entry
@@ -92,19 +93,8 @@ func (e *Entry) step(line int, title string, done bool) *Entry {
 
 // putBelow makes the to-do a subtask of an earlier to-do of the file.
 func (e *Entry) putBelow(parent *Entry) {
-	e.Parent, e.lineage = parent.ID, digest(parent.lineage, strings.TrimSpace(clip(cmp.Or(parent.UID, parent.Title))))
+	e.Parent, e.lineage = parent.ID, intake.Digest(parent.lineage, strings.TrimSpace(intake.Clip(cmp.Or(parent.UID, parent.Title))))
 	e.heading = cmp.Or(parent.heading, parent.section)
-}
-
-// addNote appends a paragraph to the notes.
-func (e *Entry) addNote(text string) {
-	if text = strings.TrimSpace(text); text == "" || len(e.Notes) > todo.MaxNotes { // repair reports the overflow
-		return
-	}
-	if e.Notes != "" {
-		e.Notes += "\n"
-	}
-	e.Notes += text
 }
 
 // archive completes a to-do that another program has put away in the given state.
@@ -117,12 +107,12 @@ func (e *Entry) archive(state string) {
 
 // place stores the list, the section and the people of a to-do as tags and notes.
 func (e *Entry) place(job *importjob.Job) {
-	if e.From = clip(e.From); !job.Split && !e.untagged {
+	if e.From = intake.Clip(e.From); !job.Split && !e.untagged {
 		e.addTag(e.From)
 	}
 	n := len(e.Tags)
-	if e.addTag(clip(e.section)); len(e.Tags) > n {
-		_, cut, err := fitSection(e.section)
+	if e.addTag(intake.Clip(e.section)); len(e.Tags) > n {
+		_, cut, err := intake.FitSection(e.section)
 		e.origin.Tag, _ = todo.Label(e.Tags[n])
 		e.origin.TagRepeats = err == nil && !cut && !slices.Contains(e.Tags[:n], e.Tags[n]) && (e.Parent == 0 && e.Above == "" || todo.NFC(e.heading) == todo.NFC(e.section))
 	}
@@ -133,11 +123,6 @@ func (e *Entry) place(job *importjob.Job) {
 			e.People = people
 		}
 	}
-}
-
-// clip shortens a name that many to-dos refer to. It keeps more than a list name or a tag can hold.
-func clip(name string) string {
-	return strings.ToValidUTF8(name[:min(len(name), 4*todo.MaxListName)], "")
 }
 
 func isBlank(text string) bool { return strings.TrimSpace(text) == "" }
@@ -168,14 +153,14 @@ func (in *input) declare(list api.List) {
 // leaveOut counts a value that has no field. The report names each kind of value once.
 func (in *input) leaveOut(name, value string) {
 	named := func(c api.ImportColumn) bool { return c.Name == name }
-	if name = excerpt(name); len(in.unused) >= maxCells && !slices.ContainsFunc(in.unused, named) {
+	if name = intake.Excerpt(name); len(in.unused) >= maxCells && !slices.ContainsFunc(in.unused, named) {
 		name = "all further keys"
 	}
 	if i := slices.IndexFunc(in.unused, named); i >= 0 {
 		in.unused[i].Values++
 		return
 	}
-	in.unused = append(in.unused, api.ImportColumn{Name: name, Values: 1, Example: excerpt(value)})
+	in.unused = append(in.unused, api.ImportColumn{Name: name, Values: 1, Example: intake.Excerpt(value)})
 }
 
 // reportUnused reports the values counted by leaveOut.
@@ -198,15 +183,6 @@ func (in *input) describe(line int, kind string, columns []api.ImportColumn) {
 	if names != nil {
 		in.report(&Fault{Line: line, Reason: fmt.Sprintf("%s that have no place here were left out: %s", kind, strings.Join(names, ", ")), Extra: true, Values: true})
 	}
-}
-
-// excerpt shortens a text of the file for the report.
-func excerpt(text string) string {
-	const most = 120
-	if len(text) > most {
-		text = strings.ToValidUTF8(text[:most], "") + "…"
-	}
-	return strings.Clone(strings.TrimSpace(oneLine(text)))
 }
 
 // readWhole reads a file that cannot be streamed. what names it in the error for a file beyond maxWhole.

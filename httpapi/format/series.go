@@ -12,10 +12,11 @@ import (
 
 	"todod/fsm/todo"
 	"todod/fsm/todo/recur"
+	"todod/httpapi/internal/intake"
 )
 
 // decoder reads a file and passes each to-do to take. It returns io.EOF on success.
-type decoder func(r *source, opt Options, take yieldFunc) error
+type decoder func(r *intake.Source, opt Options, take yieldFunc) error
 
 // yieldFunc receives the next to-do or a non-fatal fault. It returns false to stop decoding.
 type yieldFunc func(e *Entry, err error) bool
@@ -25,7 +26,7 @@ type yieldFunc func(e *Entry, err error) bool
 // Some programs write a task for each occurrence of a series. Only the last open task keeps its repeat rule. Otherwise the
 // earlier tasks would produce duplicates.
 type decodeRun struct {
-	src     *source
+	src     *intake.Source
 	opt     Options
 	yield   yieldFunc
 	stopped bool              // yield returned false
@@ -63,24 +64,24 @@ func (r *decodeRun) take(e *Entry, err error) bool {
 		r.full = fatalFault(e.Line, "the file has more than %d to-dos, the most that a list can hold", maxEntries)
 		return false
 	}
-	if r.src.converted && !r.told {
+	if r.src.Converted && !r.told {
 		r.told = true
 		e.remark("the file is not in UTF-8 and was read as Windows-1252")
 	}
-	if e.Title, e.Notes = withoutColours(e.Title), withoutColours(e.Notes); !r.src.own && !e.exact {
+	if e.Title, e.Notes = withoutColours(e.Title), withoutColours(e.Notes); !r.src.Own && !e.exact {
 		e.Title = strings.TrimSpace(e.Title)
 	}
 	if e.Date != "" && !isDay(e.Date) { // an edited export
 		order := orderNames[r.opt.DateOrder]
 		e.noteBareHour(e.Date, order)
-		if w, can, ok := parseWall(e.Date, order); ok && (can != eitherFirst || order != 0) {
+		if w, can, ok := parseWall(e.Date, order); ok && (can != intake.EitherFirst || order != 0) {
 			w = w.local(r.opt.Zone)
 			if e.Date = w.date; e.Time == "" {
 				e.setDue(w)
 			}
 		}
 	}
-	e.origin.Own = e.origin.Own || r.src.own
+	e.origin.Own = e.origin.Own || r.src.Own
 	e.place(r.opt.Job)
 	e.repair()
 	e.noteUnread()
@@ -132,18 +133,7 @@ func (e *Entry) advance() bool {
 	if err != nil || !more {
 		return false
 	}
-	e.Start = moved(e.Start, e.Date, date)
+	e.Start = intake.Moved(e.Start, e.Date, date)
 	e.Date, e.Repeat = date, repeat
 	return true
-}
-
-// moved shifts day by the difference between from and to. It returns day unchanged if any of the three is not a date.
-func moved(day, from, to string) string {
-	at, err := time.Parse(time.DateOnly, day)
-	a, errFrom := time.Parse(time.DateOnly, from)
-	b, errTo := time.Parse(time.DateOnly, to)
-	if err != nil || errFrom != nil || errTo != nil {
-		return day
-	}
-	return at.Add(b.Sub(a)).Format(time.DateOnly)
 }

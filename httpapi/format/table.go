@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"todod/fsm/todo"
+	"todod/httpapi/internal/intake"
 )
 
 // A table is a CSV file, a sheet, or a JSON array of flat objects. It is read in three passes. The first samples the columns, which
@@ -51,8 +52,8 @@ type table struct {
 	slots   []*slot // by position
 	active  []*slot // those with a field, in the order in which they are applied
 	lacks   todo.FieldSet
-	order   orders   // of day and month, 0 if it never matters
-	parents *parents // nil if no row names one
+	order   intake.Orders // of day and month, 0 if it never matters
+	parents *parents      // nil if no row names one
 
 	json       bool // the rows are JSON objects
 	instants   bool // a time at midnight UTC is a time, not a plain date
@@ -60,10 +61,10 @@ type table struct {
 	fiveLevels bool // the program has the priorities Highest and Lowest
 }
 
-func decodeCSV(r *source, opt Options, take yieldFunc) error {
-	head, _ := r.Peek(headBytes)
+func decodeCSV(r *intake.Source, opt Options, take yieldFunc) error {
+	head, _ := r.Peek(intake.HeadBytes)
 	comma, _, _ := findSeparator(head, opt.Job.Map)
-	rows := csvReader{source: r, line: 1, comma: comma}
+	rows := csvReader{Source: r, line: 1, comma: comma}
 	return readTable(&input{Options: opt, src: r, take: take}, rows.row)
 }
 
@@ -222,7 +223,7 @@ func (t *table) addSlots() {
 // survey makes the second pass.
 func (t *table) survey() error {
 	t.order = orderNames[t.in.DateOrder]
-	if s := t.slot("parent"); s != nil && s.values > 0 && !t.in.src.own {
+	if s := t.slot("parent"); s != nil && s.values > 0 && !t.in.src.Own {
 		t.parents = &parents{byID: map[uint64]int{}, byTitle: map[uint64][]int{}}
 	}
 	var clues dateOrderClues

@@ -11,6 +11,7 @@ import (
 
 	"todod/fsm/todo"
 	"todod/httpapi/api"
+	"todod/httpapi/internal/intake"
 )
 
 // slot is a column of a file.
@@ -41,7 +42,7 @@ func (s *slot) sample(cell string) {
 	}
 	s.extremes = s.extremes || strings.EqualFold(cell, "highest") || strings.EqualFold(cell, "lowest")
 	s.fromZero = s.fromZero || strings.EqualFold(cell, "p0")
-	if n, ok := parseDecimal(cell); ok {
+	if n, ok := intake.ParseDecimal(cell); ok {
 		s.largest = max(s.largest, n)
 	}
 }
@@ -149,7 +150,7 @@ func (t *table) named(heading string) *slot {
 	for _, same := range []func(s *slot) bool{
 		func(s *slot) bool { return s.heading == heading },
 		func(s *slot) bool { return heading == "#"+strconv.Itoa(s.at+1) },
-		func(s *slot) bool { return strings.EqualFold(excerpt(s.heading), heading) },
+		func(s *slot) bool { return strings.EqualFold(intake.Excerpt(s.heading), heading) },
 	} {
 		if i := slices.IndexFunc(t.slots, same); i >= 0 {
 			return t.slots[i]
@@ -160,7 +161,7 @@ func (t *table) named(heading string) *slot {
 
 // match gives c to the free column with the best of these headings, if at least this share of its values fits.
 func (t *table) match(c *column, headings []string, share float64) {
-	if c.own && !t.in.src.own {
+	if c.own && !t.in.src.Own {
 		return
 	}
 	for _, name := range headings {
@@ -182,12 +183,12 @@ func (t *table) fit(c *column, s *slot) float64 {
 	switch {
 	case t.ahead.n == 0 || s.forms[0] == "title" && c.name == "title":
 		return 1
-	case s.values == 0 && c.name == "title", s.largest > 1 && (c.name == "done" || c.name == "status") && s.largest < minSerial:
+	case s.values == 0 && c.name == "title", s.largest > 1 && (c.name == "done" || c.name == "status") && s.largest < intake.MinSerial:
 		return 0
 	case s.values == 0: // a filled column is the better choice
 		return 0.1
 	}
-	probe, n := table{in: t.in, order: dayFirst}, 0
+	probe, n := table{in: t.in, order: intake.DayFirst}, 0
 	for _, cell := range s.samples {
 		if c.name == "title" && isText(cell) || c.name != "title" && c.in(&record{t: &probe, slot: s}, &Entry{}, unguard(cell)) {
 			n++
@@ -238,7 +239,7 @@ func (t *table) hasUnknownText() bool {
 // mayBeChoices reports whether a table looks like the values of drop-down lists. It has no dates, a column of people's names might
 // hold the titles, and no status or priority comes twice.
 func (t *table) mayBeChoices() (may bool) {
-	if title := t.slot("title"); title == nil || !among("|name|nom|nombre|", title.forms[0]) || t.slot("date") != nil {
+	if title := t.slot("title"); title == nil || !intake.Among("|name|nom|nombre|", title.forms[0]) || t.slot("date") != nil {
 		return false
 	}
 	for _, s := range []*slot{t.slot("status"), t.slot("priority")} {
@@ -253,9 +254,9 @@ func (t *table) mayBeChoices() (may bool) {
 // columns describes the columns for the report.
 func (t *table) columns() (all []api.ImportColumn) {
 	for _, s := range t.slots {
-		c := api.ImportColumn{Name: excerpt(s.heading), Position: s.at + 1, Values: s.values, Remark: s.remark}
+		c := api.ImportColumn{Name: intake.Excerpt(s.heading), Position: s.at + 1, Values: s.values, Remark: s.remark}
 		if s.values > 0 {
-			c.Example = excerpt(strings.ToValidUTF8(s.samples[0], ""))
+			c.Example = intake.Excerpt(strings.ToValidUTF8(s.samples[0], ""))
 		}
 		if s.column != nil {
 			c.Field = s.column.name

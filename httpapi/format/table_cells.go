@@ -12,6 +12,7 @@ import (
 	"todod/fsm/todo"
 	"todod/fsm/todo/fold"
 	"todod/fsm/todo/quick"
+	"todod/httpapi/internal/intake"
 )
 
 // record is a row while it becomes a to-do.
@@ -71,7 +72,7 @@ func (r *record) entry() *Entry {
 	}
 	for _, r.slot = range r.t.active {
 		c, cell := r.slot.column, r.cell(r.slot)
-		if none, ok := noDate(cell); ok && c.dated && !r.t.in.src.own {
+		if none, ok := noDate(cell); ok && c.dated && !r.t.in.src.Own {
 			if c.name == "date" {
 				e.dueText = none // earlier releases derived the UID from it
 			}
@@ -90,7 +91,7 @@ func (r *record) entry() *Entry {
 	if stray.width() > 0 {
 		e.remark("%.100q was left out: it stands in no column", stray.text())
 	}
-	if e.Date+e.UID == "" && len(e.Title) < 15 && among("|total|totals|grandtotal|sum|summe|gesamt|", foldHeading(e.Title)) {
+	if e.Date+e.UID == "" && len(e.Title) < 15 && intake.Among("|total|totals|grandtotal|sum|summe|gesamt|", foldHeading(e.Title)) {
 		e.remark("%q may be the sum of the table, not a to-do", e.Title)
 	}
 	if isBlank(e.Title + e.Date + e.Notes) {
@@ -131,7 +132,7 @@ func (r *record) leaveOutBut(fields ...string) {
 }
 
 func readNotes(r *record, e *Entry, cell string) bool {
-	if e.Notes == "" && (!isBlank(cell) || r.t.in.src.own || r.t.json) {
+	if e.Notes == "" && (!isBlank(cell) || r.t.in.src.Own || r.t.json) {
 		return set(&e.Notes, cell)
 	}
 	e.addNote(cell)
@@ -152,8 +153,8 @@ func (r *record) tags(e *Entry, cell string) bool {
 	if r.t.json && strings.Contains(cell, `":`) { // objects, not names
 		return false
 	}
-	exact := r.t.in.src.own || r.t.json
-	if r.t.in.src.own && r.t.slot("list") != nil { // todo ls separates tags with spaces
+	exact := r.t.in.src.Own || r.t.json
+	if r.t.in.src.Own && r.t.slot("list") != nil { // todo ls separates tags with spaces
 		cell = strings.ReplaceAll(cell, " ", ",")
 	}
 	if !exact && strings.HasPrefix(cell, "#") {
@@ -181,18 +182,14 @@ const (
 	droppedWords = "|cancelled|canceled|archived|wontdo|abandoned|abgebrochen|archiviert|annule|annulee|cancelado|cancelada|"
 )
 
-func among(words, word string) bool {
-	return word != "" && !strings.Contains(word, "|") && strings.Contains(words, "|"+word+"|")
-}
-
 // parseTruth reads a boolean or a check box.
 func parseTruth(cell string) (yes, ok bool) {
 	if cell = strings.TrimSpace(cell); cell == "" || len(cell) > 20 {
 		return false, false
 	}
 	word := strings.Trim(strings.ToLower(cell), "[] \ufe0f")
-	yes = among(trueWords, word) || among("|✓|✔|☑|✅|☒|", word)
-	return yes, yes || among(falseWords, word) || word == "" || among("|-|☐|⬜|❌|", word)
+	yes = intake.Among(trueWords, word) || intake.Among("|✓|✔|☑|✅|☒|", word)
+	return yes, yes || intake.Among(falseWords, word) || word == "" || intake.Among("|-|☐|⬜|❌|", word)
 }
 
 // decide sets whether the to-do is done. The first column that says so wins.
@@ -214,14 +211,14 @@ func (r *record) status(e *Entry, cell string) bool {
 		return r.percent(e, cell)
 	}
 	word := foldHeading(cell)
-	if among(doneWords, word) && strings.ContainsAny(cell, "?❌✗✘✖❎🚫⛔") { // doubted or denied
+	if intake.Among(doneWords, word) && strings.ContainsAny(cell, "?❌✗✘✖❎🚫⛔") { // doubted or denied
 		return false
 	}
-	if among(droppedWords, word) && !r.decided {
+	if intake.Among(droppedWords, word) && !r.decided {
 		e.archive(strconv.Quote(cell))
 		return r.decide(e, true, cell)
 	}
-	return (among(doneWords, word) || among(openWords, word)) && r.decide(e, among(doneWords, word), cell)
+	return (intake.Among(doneWords, word) || intake.Among(openWords, word)) && r.decide(e, intake.Among(doneWords, word), cell)
 }
 
 // done reads a status or the date of completion.
@@ -251,17 +248,8 @@ func (r *record) completed(e *Entry, cell string) bool {
 
 func (r *record) percent(e *Entry, cell string) bool {
 	text, signed := strings.CutSuffix(cell, "%")
-	n, ok := parseDecimal(strings.TrimSpace(text))
+	n, ok := intake.ParseDecimal(strings.TrimSpace(text))
 	return ok && n <= 100 && r.decide(e, n == 100 || !signed && n == r.slot.complete(), cell)
-}
-
-// parseDecimal reads a number without a sign, with a decimal point or comma.
-func parseDecimal(text string) (float64, bool) {
-	if text == "" || strings.ContainsFunc(text, func(c rune) bool { return (c < '0' || c > '9') && c != '.' && c != ',' }) {
-		return 0, false
-	}
-	n, err := strconv.ParseFloat(strings.Replace(text, ",", ".", 1), 64)
-	return n, err == nil
 }
 
 func readArchived(_ *record, e *Entry, cell string) bool {
@@ -295,7 +283,7 @@ func readPriority(r *record, e *Entry, cell string) (known bool) {
 		e.Priority = letter[0] - 'a' + 1
 		return true
 	}
-	n, ok := parseDecimal(strings.TrimPrefix(text, "p"))
+	n, ok := intake.ParseDecimal(strings.TrimPrefix(text, "p"))
 	if strings.HasPrefix(text, "p") && (r.slot.fromZero || n == 0) {
 		n++
 	}
@@ -324,15 +312,15 @@ var tickTickPart = regexp.MustCompile(`;TT_[A-Z_]+=[^;]*`)
 // repeat reads an RRULE, or words as in a typed line.
 func (r *record) repeat(e *Entry, cell string) bool {
 	if upper := strings.ToUpper(cell); strings.Contains(upper, "FREQ=") {
-		for _, part := range tickTickPart.FindAllString(upper, maxRemarks) {
+		for _, part := range tickTickPart.FindAllString(upper, intake.MaxRemarks) {
 			e.lost("repeat", part[1:], nil)
 		}
 		return set(&e.Repeat, strings.TrimPrefix(tickTickPart.ReplaceAllString(upper, ""), "RRULE:"))
 	}
-	if among("|biweekly|fortnightly|", foldHeading(cell)) {
+	if intake.Among("|biweekly|fortnightly|", foldHeading(cell)) {
 		cell = "every 2 weeks"
 	}
-	if word := foldHeading(cell); among(falseWords+"none|never|once|nie|keine|einmalig|", word) {
+	if word := foldHeading(cell); intake.Among(falseWords+"none|never|once|nie|keine|einmalig|", word) {
 		return true
 	}
 	var got quick.Result

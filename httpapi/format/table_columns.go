@@ -78,7 +78,7 @@ var columns = slices.Concat([]*column{
 		out: func(e *Entry) string { return instant(e.Updated) }, in: readUpdated, dated: true},
 	{name: "completed", other: "completedat completedon completeddate datecompleted completedtime completiondate doneat doneon erledigtam abgeschlossenam dateachevement fechadefinalizacion",
 		field: todo.FieldDone, out: func(e *Entry) string { return optionalInstant(e.Completed) }, in: (*record).completed, dated: true},
-	{name: "weekday", out: func(e *Entry) string { return weekdayOf(e.Date) }, in: func(r *record, _ *Entry, _ string) bool { return r.get("date") != "" || r.t.in.src.own }},
+	{name: "weekday", out: func(e *Entry) string { return weekdayOf(e.Date) }, in: func(r *record, _ *Entry, _ string) bool { return r.get("date") != "" || r.t.in.src.Own }},
 }, plainColumns(), peopleColumns, []*column{
 	sectionColumn,
 	{name: "status", other: "statuscategory statuskategorie categoriedetat categoriadeestado status state progress etat statut estado", field: todo.FieldDone, in: (*record).status},

@@ -12,13 +12,14 @@ import (
 	"todod/fsm/todo/due"
 	"todod/fsm/todo/fold"
 	"todod/fsm/todo/quick"
+	"todod/httpapi/internal/intake"
 )
 
 // dateOrderClues collects clues about the order of day and month in a file.
 type dateOrderClues struct {
-	seen     orders // the orders of unambiguous dates
-	weekdays orders // the orders that the weekday column confirms
-	date     string // the first ambiguous date
+	seen     intake.Orders // the orders of unambiguous dates
+	weekdays intake.Orders // the orders that the weekday column confirms
+	date     string        // the first ambiguous date
 	line     int
 }
 
@@ -33,32 +34,32 @@ func (v *dateOrderClues) add(r *record) {
 }
 
 func (v *dateOrderClues) addDate(r *record, c *column, date string) {
-	first, can, ok := parseLeniently(date, dayFirst)
+	first, can, ok := parseLeniently(date, intake.DayFirst)
 	if !ok || can == 0 {
 		return
 	}
-	if can != eitherFirst {
+	if can != intake.EitherFirst {
 		v.seen |= can
 		return
 	}
 	if v.date == "" && c.field&^todo.FieldDone != 0 {
 		v.date, v.line = date, r.line
 	}
-	second, _, _ := parseLeniently(date, monthFirst)
+	second, _, _ := parseLeniently(date, intake.MonthFirst)
 	if a, b := weekdayOf(first.date), weekdayOf(second.date); c.name == "date" && a != b {
 		switch weekday := r.get("weekday"); {
 		case strings.EqualFold(weekday, a):
-			v.weekdays |= dayFirst
+			v.weekdays |= intake.DayFirst
 		case strings.EqualFold(weekday, b):
-			v.weekdays |= monthFirst
+			v.weekdays |= intake.MonthFirst
 		}
 	}
 }
 
 // order returns the order that the clues show, or a fault if a date stays ambiguous.
-func (v *dateOrderClues) order() (orders, error) {
-	for _, found := range []orders{v.seen, v.weekdays} {
-		if found != 0 && found&eitherFirst != eitherFirst {
+func (v *dateOrderClues) order() (intake.Orders, error) {
+	for _, found := range []intake.Orders{v.seen, v.weekdays} {
+		if found != 0 && found&intake.EitherFirst != intake.EitherFirst {
 			return found, nil
 		}
 	}
@@ -96,7 +97,7 @@ func (r *record) date(e *Entry, cell string) bool {
 // start reads a start. Without a year it takes the one that is nearest to the due date.
 func (r *record) start(e *Entry, cell string) (wallTime, bool) {
 	w, ok := r.when(&Entry{}, cell)
-	if w.yearless || hasBareHour(cell) {
+	if w.yearless || intake.HasBareHour(cell) {
 		e.origin.Corrected |= todo.FieldStart
 	}
 	if !ok || !w.yearless || e.Date == "" {
@@ -120,8 +121,8 @@ func (e *Entry) remarkYear(text, date string) {
 }
 
 // moment reads a date with an optional time that is neither the due date nor the start.
-func (r *record) moment(cell string) (w wallTime, can orders, ok bool) {
-	if w, can, ok = parseWall(cell, r.t.order); !ok && hasBareHour(cell) {
+func (r *record) moment(cell string) (w wallTime, can intake.Orders, ok bool) {
+	if w, can, ok = parseWall(cell, r.t.order); !ok && intake.HasBareHour(cell) {
 		w, ok = r.relativeDate(&Entry{}, cell)
 	}
 	return w, can, ok
@@ -130,7 +131,7 @@ func (r *record) moment(cell string) (w wallTime, can orders, ok bool) {
 // zone returns the time zone of the row, or else that of the import.
 func (r *record) zone() (zone *time.Location, own bool) {
 	if name := r.get("tz"); name != "" {
-		if zone, err := due.Zone(zoneName(name)); err == nil {
+		if zone, err := due.Zone(intake.ZoneName(name)); err == nil {
 			return zone, true
 		}
 	}
@@ -143,7 +144,7 @@ func (r *record) when(e *Entry, cell string) (wallTime, bool) {
 	switch {
 	case !ok:
 		return r.relativeDate(e, cell)
-	case can == eitherFirst && r.t.order == 0:
+	case can == intake.EitherFirst && r.t.order == 0:
 		return w, false
 	case can != 0 && can&r.t.order == 0 && r.t.order != 0:
 		e.remark("the date %.40q was read as %s", cell, w.date)
@@ -166,7 +167,7 @@ var typedLanguages = []string{"de", "fr", "es"}
 // asTyped yields the ways to read a cell like a typed line: in English, translated word by word, and in each other language.
 func (r *record) asTyped(cell string) iter.Seq2[string, quick.Options] {
 	zone, _ := r.zone()
-	english := quick.Options{At: r.t.in.Now.In(zone), Past: true, Order: map[orders]string{dayFirst: DayFirst, monthFirst: MonthFirst}[r.t.order&eitherFirst]}
+	english := quick.Options{At: r.t.in.Now.In(zone), Past: true, Order: map[intake.Orders]string{intake.DayFirst: DayFirst, intake.MonthFirst: MonthFirst}[r.t.order&intake.EitherFirst]}
 	return func(yield func(string, quick.Options) bool) {
 		if len(cell) > 256 || !yield(strings.ToLower(cell), english) || !yield(inEnglish(cell), english) {
 			return
@@ -190,7 +191,7 @@ func (e *Entry) noteLanguage(typed quick.Options) (isNew bool) {
 
 // relativeDate reads a word such as tomorrow, or a date without a year such as Excel's 21-Dec.
 func (r *record) relativeDate(e *Entry, cell string) (w wallTime, ok bool) {
-	if _, isNumber := parseDecimal(cell); r.t.in.Now.IsZero() || isNumber {
+	if _, isNumber := intake.ParseDecimal(cell); r.t.in.Now.IsZero() || isNumber {
 		return w, false
 	}
 	for text, typed := range r.asTyped(cell) {
@@ -250,7 +251,7 @@ func noDate(cell string) (date string, ok bool) {
 		return "", false
 	}
 	w, _, _ := parseWall(cell, 0)
-	return w.date, among("|4501-01-01|1899-12-30|1899-12-31|", w.date)
+	return w.date, intake.Among("|4501-01-01|1899-12-30|1899-12-31|", w.date)
 }
 
 // dottedClock matches a time such as 9.30. Smaller numbers are more often hours of work.
@@ -277,7 +278,7 @@ func readLaterTime(_ *record, e *Entry, cell string) bool {
 
 // parseClock reads a time of day. It returns "" for anything else.
 func parseClock(cell string) string {
-	if before, clock, offset := cutClock(strings.TrimSpace(fold.String(cell))); before == "" && offset == "" {
+	if before, clock, offset := intake.CutClock(strings.TrimSpace(fold.String(cell))); before == "" && offset == "" {
 		return clock
 	}
 	return ""
@@ -295,7 +296,7 @@ func (r *record) remind(e *Entry, cell string) bool {
 		return true
 	}
 	w, can, ok := r.moment(cell)
-	if !ok || can == eitherFirst && r.t.order == 0 {
+	if !ok || can == intake.EitherFirst && r.t.order == 0 {
 		return false
 	}
 	if w.yearless {

@@ -9,6 +9,7 @@ import (
 	"unicode"
 
 	"todod/fsm/todo/fold"
+	"todod/httpapi/internal/intake"
 )
 
 // foldHeading reduces a heading to its letters, digits and percent signs, without case and accents.
@@ -130,7 +131,7 @@ func findSeparator(head []byte, mapped map[string]string) (comma byte, best head
 		if i > 0 && bytes.IndexByte(head, c) < 0 {
 			continue
 		}
-		r := csvReader{source: newSource(bytes.NewReader(head)), line: 1, comma: c}
+		r := csvReader{Source: intake.NewSource(bytes.NewReader(head)), line: 1, comma: c}
 		rows, _ := firstRows(r.row)
 		at, s := findHeader(rows, mapped)
 		if i == 0 || s.known > best.known || s.known == best.known && s.filled > best.filled {

@@ -5,6 +5,8 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+
+	"todod/httpapi/internal/intake"
 )
 
 // parents finds the parent that a row of a table names by an id or a title.
@@ -24,7 +26,7 @@ type rowRef struct {
 
 func (r *record) ref() rowRef {
 	list, _ := r.lists()
-	ref := rowRef{n: r.n, id: r.id(), title: hash(r.get("title")), list: strings.Clone(clip(list)), section: strings.Clone(clip(r.get("section")))}
+	ref := rowRef{n: r.n, id: r.id(), title: hash(r.get("title")), list: strings.Clone(intake.Clip(list)), section: strings.Clone(intake.Clip(r.get("section")))}
 	if cell := r.get("parent"); cell != "" {
 		ref.parentID, ref.parentTitle = idOf(cell), hash(withoutLinks(cell))
 	}
@@ -77,7 +79,7 @@ func (p *parents) of(child *rowRef) (parent *rowRef, guess bool) {
 
 // top returns the topmost ancestor of a row, or the row itself.
 func (p *parents) top(ref *rowRef) *rowRef {
-	for range maxNesting {
+	for range intake.MaxNesting {
 		parent, _ := p.of(ref)
 		if parent == nil {
 			break
@@ -102,7 +104,7 @@ func (r *record) finishParent(e *Entry) {
 	ref := r.ref()
 	parent, guess := p.of(&ref)
 	if parent == nil {
-		if _, isNumber := parseDecimal(cell); !isNumber && r.t.err != nil && len(p.rows) < maxParents {
+		if _, isNumber := intake.ParseDecimal(cell); !isNumber && r.t.err != nil && len(p.rows) < maxParents {
 			e.Parent = 0
 			e.remark("the parent %.100q is not in the file: the to-do was left without one", cell)
 		}
@@ -122,7 +124,7 @@ func (r *record) finishParent(e *Entry) {
 // lists returns the list of the row. A column with a plural heading may name more, as Asana's Projects does.
 func (r *record) lists() (first, more string) {
 	first = withoutLinks(r.get("list"))
-	if s := r.t.slot("list"); s != nil && among("|projects|projekte|projets|", s.forms[0]) {
+	if s := r.t.slot("list"); s != nil && intake.Among("|projects|projekte|projets|", s.forms[0]) {
 		first, more, _ = strings.Cut(first, ",")
 	}
 	return strings.TrimSpace(first), more
@@ -130,7 +132,7 @@ func (r *record) lists() (first, more string) {
 
 func (r *record) list(e *Entry, cell string) bool {
 	first, more := r.lists()
-	if e.From = first; r.t.in.src.own {
+	if e.From = first; r.t.in.src.Own {
 		e.List = cell
 	}
 	for name := range strings.SplitSeq(more, ",") {

@@ -8,11 +8,12 @@ import (
 	"time"
 
 	"todod/fsm/todo/fold"
+	"todod/httpapi/internal/intake"
 )
 
 // readUpdated reads the time of the last change. In todod's own table it also keeps the cell for Reflects.
 func readUpdated(r *record, e *Entry, cell string) bool {
-	if r.t.in.src.own {
+	if r.t.in.src.Own {
 		e.updatedCell = cell
 	}
 	return r.instant(&e.Updated, cell)
@@ -27,7 +28,7 @@ func (e *Entry) Reflects(updated time.Time) bool {
 	if at, err := time.Parse(time.RFC3339, e.updatedCell); err == nil && at.Nanosecond() != 0 && instant(at) == e.updatedCell {
 		return at.Equal(updated) // the cell is as it was exported, so its missing digits are zeros
 	}
-	for _, order := range []orders{dayFirst, monthFirst | evenDotted} {
+	for _, order := range []intake.Orders{intake.DayFirst, intake.MonthFirst | intake.EvenDotted} {
 		at, unit := exactTime(e.updatedCell, order)
 		if d := updated.Sub(at); unit > 0 && -unit/2 <= d && d < unit {
 			return true
@@ -40,17 +41,18 @@ func (e *Entry) Reflects(updated time.Time) bool {
 var secondsForm = regexp.MustCompile(`(?:^|[ t,])[0-9]{1,2}[:h][0-5][0-9]:([0-5][0-9])(?:[.,]([0-9]+))?`)
 
 // exactTime reads a time, in UTC unless it has an offset. unit is its precision, or 0 if that is coarser than a second.
-func exactTime(cell string, order orders) (at time.Time, unit time.Duration) {
-	if n, ok := parseDecimal(cell); ok {
+func exactTime(cell string, order intake.Orders) (at time.Time, unit time.Duration) {
+	if n, ok := intake.ParseDecimal(cell); ok {
 		const secondsADay, daysBefore1970, leastDigits = 86_400, 25_569, 5 // a second is 0.000012 days
 		switch point := strings.IndexAny(cell, ".,"); {
-		case n > minSerial && n < maxSerial && point >= 0 && len(cell)-point > leastDigits:
+		case n > intake.MinSerial && n < intake.MaxSerial && point >= 0 && len(cell)-point > leastDigits:
 			return time.Unix(int64(math.Round((n-daysBefore1970)*secondsADay)), 0), time.Second
-		case n < maxSerial:
+		case n < intake.MaxSerial:
 			return at, 0
 		}
 	}
-	if w, ok := parseTimestamp(cell); ok {
+	if stamp, ok := intake.ParseTimestamp(cell); ok {
+		w := wallOf(stamp)
 		return w.at.Truncate(time.Second), time.Second
 	}
 	w, _, ok := parseWall(cell, order)

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"todod/httpapi/api"
+	"todod/httpapi/internal/intake"
 )
 
 // tasksOrg reads the backup of the Android app Tasks.org. Times are Unix milliseconds. The file does not name the phone's time zone.
@@ -84,7 +85,7 @@ func tasksOrgTask(in *input, task value, line int) *Entry {
 // millis reads Unix milliseconds. 0 means no time, and numbers before 1973 are not milliseconds.
 func millis(v value) time.Time {
 	return parsed(v, func(s string) (time.Time, bool) {
-		n, ok := parseDecimal(s)
+		n, ok := intake.ParseDecimal(s)
 		return time.UnixMilli(int64(n)).UTC(), ok && n > 1e11 && n < 2e14
 	})
 }

@@ -17,6 +17,8 @@ import (
 	"todod/fsm/todo"
 	"todod/fsm/todo/due"
 	"todod/httpapi/api"
+	"todod/httpapi/internal/ical"
+	"todod/httpapi/internal/intake"
 )
 
 // Taskwarrior's JSON is the format of `task export` and `task import`. Notes become annotations, priorities become H, M and L,
@@ -106,12 +108,12 @@ func (t *taskEncoder) Encode(e *Entry) error {
 	as := taskOf(e, t.zone)
 	own := taskEntry{api.NewEntry{Title: e.Title, Date: e.Date, Done: e.Done, More: e.More}, e.Above}
 	own.Parent, own.UID = 0, e.UID
-	text, err := marshal(own)
+	text, err := intake.Marshal(own)
 	if err != nil {
 		return err
 	}
 	as.Own = string(text)
-	raw, err := marshal(as)
+	raw, err := intake.Marshal(as)
 	if err != nil {
 		return err
 	}
@@ -140,7 +142,7 @@ func taskOf(e *Entry, zone *time.Location) *task {
 		as.Status = "completed"
 		as.End = as.Modified
 		if e.Completed != nil {
-			as.End = stamp(*e.Completed)
+			as.End = ical.Stamp(*e.Completed)
 		}
 	}
 	switch {
@@ -162,7 +164,7 @@ func taskOf(e *Entry, zone *time.Location) *task {
 	at := e.Created
 	for line := range strings.SplitSeq(e.Notes, "\n") {
 		if line = strings.TrimSpace(line); line != "" {
-			as.Annotations = append(as.Annotations, annotation{stamp(at), line})
+			as.Annotations = append(as.Annotations, annotation{ical.Stamp(at), line})
 			at = at.Add(time.Second) // annotations need distinct timestamps
 		}
 	}
@@ -173,7 +175,7 @@ func optionalStamp(t time.Time) string {
 	if t.IsZero() {
 		return ""
 	}
-	return stamp(t)
+	return ical.Stamp(t)
 }
 
 // taskDue returns the timestamp for day at the to-do's time, or at midnight if it has none. zone is the default time zone.
@@ -189,7 +191,7 @@ func taskDue(day string, e *Entry, zone *time.Location) string {
 	if own, err := due.Zone(e.TZ); err == nil {
 		zone = own
 	}
-	return stamp(due.Instant(wall, zone))
+	return ical.Stamp(due.Instant(wall, zone))
 }
 
 var uuidForm = regexp.MustCompile(`^[0-9a-f]{8}-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{12}$`)
@@ -207,7 +209,7 @@ func uuidOf(uid string) string {
 
 type taskDecoder struct{ zone *time.Location }
 
-func decodeTask(r *source, opt Options, take yieldFunc) error {
+func decodeTask(r *intake.Source, opt Options, take yieldFunc) error {
 	return (&input{Options: opt, src: r, take: take}).run(&reader{program: "Taskwarrior", read: func(in *input) error {
 		w := newJSONWalk(in)
 		w.item = func(line int, raw []byte) {
@@ -254,7 +256,7 @@ func (t taskDecoder) entry(raw []byte) (*Entry, error) {
 	t.take(e, &as)
 	t.readSchedule(e, &as, odd)
 	keepRecurrence(&as, odd)
-	if kept, err := json.Marshal(odd); err != nil || len(kept) > maxKept {
+	if kept, err := json.Marshal(odd); err != nil || len(kept) > intake.MaxKept {
 		e.remark("the attributes that are not known are too long to be kept")
 	} else if len(odd) > 0 {
 		e.keepInX(taskField, odd)
@@ -274,12 +276,12 @@ func (t taskDecoder) take(e *Entry, as *task) {
 	if e.Priority == 0 && as.Priority != "" {
 		e.lost("priority", as.Priority, nil)
 	}
-	if as.Status != "" && !among("|pending|completed|waiting|recurring|", as.Status) {
+	if as.Status != "" && !intake.Among("|pending|completed|waiting|recurring|", as.Status) {
 		e.lost("status", as.Status, nil)
 	}
 	if at, err := time.Parse(taskTime, as.Due); err == nil {
 		t.setDue(e, at)
-	} else if w, can, ok := parseWall(as.Due, 0); ok && can != eitherFirst {
+	} else if w, can, ok := parseWall(as.Due, 0); ok && can != intake.EitherFirst {
 		e.setDue(w.local(t.zone))
 	} else if as.Due != "" {
 		e.lost("due", as.Due, nil)

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"todod/fsm/todo"
+	"todod/httpapi/internal/intake"
 )
 
 // readSchedule applies the attributes scheduled and until. They also stay in x, for an export to Taskwarrior.
@@ -28,7 +29,7 @@ func (t taskDecoder) readSchedule(e *Entry, as *task, odd map[string]json.RawMes
 		e.origin.Reread |= todo.FieldDate | todo.FieldTime
 	case e.Start == "":
 		e.setStart(wallAt(at, t.zone))
-		e.Start = moved(e.Start, e.dueRead.date, e.Date) // a template has advanced
+		e.Start = intake.Moved(e.Start, e.dueRead.date, e.Date) // a template has advanced
 		e.origin.Reread |= todo.FieldStart
 	default:
 		e.remark("scheduled %s has no effect: the to-do has a date and a start", at.Format(time.DateOnly))

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"todod/deploy/need"
+	"todod/httpapi/internal/intake"
 )
 
 func TestTaskwarriorRoundTrip(t *testing.T) {
@@ -126,7 +127,7 @@ func TestRecurrences(t *testing.T) {
 }
 
 func TestLongAttributesAreKept(t *testing.T) {
-	for size, want := range map[int]bool{maxKept - 100: true, maxKept: false} {
+	for size, want := range map[int]bool{intake.MaxKept - 100: true, intake.MaxKept: false} {
 		entries, _ := decode(t, Find(Task), `[{"description":"a","ticket":"`+strings.Repeat("x", size)+`"}]`)
 		if kept := strings.Contains(string(entries[0].X), "ticket"); kept != want {
 			t.Errorf("an attribute of %d bytes was kept: %v", size, kept)

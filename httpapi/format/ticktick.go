@@ -6,6 +6,8 @@ import (
 
 	"todod/fsm/todo"
 	"todod/fsm/todo/fold"
+	"todod/httpapi/internal/ical"
+	"todod/httpapi/internal/intake"
 )
 
 // tickTick reads TickTick's backup, a table of all lists. Times are in UTC, beside the zone in which they were entered. The
@@ -51,15 +53,15 @@ func (e *Entry) remindFromStart() {
 	}
 	lead := wallTime{date: e.Start, time: e.startRead.time}.instant(time.UTC).Sub(wallTime{date: e.Date, time: e.Time}.instant(time.UTC))
 	for i, text := range e.Remind {
-		if d, ok := parseDuration(text); ok && lead < 0 {
-			e.Remind[i] = length{int((d + lead) / day), (d + lead) % day}.String()
+		if d, ok := ical.ParseDuration(text); ok && lead < 0 {
+			e.Remind[i] = ical.FormatLength(int((d+lead)/day), (d+lead)%day)
 			e.origin.Reread |= todo.FieldRemind
 		}
 	}
 }
 
 func tickTickPriority(r *record, e *Entry, cell string) (ok bool) {
-	n, isNumber := parseDecimal(fold.String(cell))
+	n, isNumber := intake.ParseDecimal(fold.String(cell))
 	if !isNumber {
 		return readPriority(r, e, cell)
 	}

@@ -11,6 +11,7 @@ import (
 	"todod/fsm/todo"
 	"todod/fsm/todo/fold"
 	"todod/fsm/todo/quick"
+	"todod/httpapi/internal/intake"
 )
 
 var todoist = reader{"Todoist", []string{"type content"}, readTodoist}
@@ -120,7 +121,7 @@ var groupedThousands = regexp.MustCompile(`^([1-9][0-9]{0,2})[.,\p{Zs}]([0-9]{3}
 
 // parseMinutes reads an offset. Todoist writes whole minutes, so a separator before three digits is no decimal point.
 func parseMinutes(cell string) (float64, bool) {
-	return parseDecimal(groupedThousands.ReplaceAllString(cell, "$1$2"))
+	return intake.ParseDecimal(groupedThousands.ReplaceAllString(cell, "$1$2"))
 }
 
 // maxOffset is a year in minutes.
@@ -128,7 +129,7 @@ const maxOffset = 366 * 24 * 60
 
 func (t *todoistRows) startSection(name string) {
 	if t.in.emit(t.held); len(t.all) <= maxCells {
-		t.all = append(t.all, clip(name))
+		t.all = append(t.all, intake.Clip(name))
 	}
 	t.held, t.above, t.section = nil, nil, name
 }
@@ -145,11 +146,11 @@ func (t *todoistRows) task(r *record) {
 	if e.Time == "" {
 		e.TZ = ""
 	}
-	indent, ok := parseDecimal(r.get("indent"))
+	indent, ok := intake.ParseDecimal(r.get("indent"))
 	if !ok && r.get("indent") != "" {
 		e.lost("indent", r.get("indent"), nil)
 	}
-	depth := int(max(0, min(indent-1, float64(len(t.above)), maxNesting)))
+	depth := int(max(0, min(indent-1, float64(len(t.above)), intake.MaxNesting)))
 	if t.above = append(t.above[:depth], e); depth > 0 {
 		e.putBelow(t.above[depth-1])
 	}
@@ -157,7 +158,7 @@ func (t *todoistRows) task(r *record) {
 
 func todoistContent(_ *record, e *Entry, cell string) bool {
 	var words []string
-	for w := range strings.SplitSeq(oneLine(cell), " ") {
+	for w := range strings.SplitSeq(intake.OneLine(cell), " ") {
 		if isLabel(w) {
 			e.addTag(w)
 			continue
@@ -306,7 +307,7 @@ func inEnglish(text string) string {
 	words := strings.Fields(fold.String(text))
 	for i, w := range words {
 		plain := strings.TrimRight(w, ",.!")
-		if m := monthOf(plain); m != 0 {
+		if m := intake.MonthOf(plain); m != 0 {
 			words[i] = time.Month(m).String()
 		}
 		for _, pair := range foreignWords {

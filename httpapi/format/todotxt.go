@@ -11,6 +11,7 @@ import (
 
 	"todod/fsm/todo"
 	"todod/fsm/todo/due"
+	"todod/httpapi/internal/intake"
 )
 
 // A line of todo.txt is a to-do (github.com/todotxt/todo.txt):
@@ -211,19 +212,19 @@ func (e *Entry) key(w string) bool {
 	return ok && i >= 0 && value != "" && todoKeys[i].in(e, keyUnescaper.Replace(value))
 }
 
-func decodeTodo(r *source, opt Options, take yieldFunc) error {
-	lines := lineReader{source: r}
+func decodeTodo(r *intake.Source, opt Options, take yieldFunc) error {
+	lines := intake.LineReader{Source: r}
 	for more := true; more; {
-		raw, err := lines.next()
+		raw, err := nextLine(&lines)
 		if err != nil && isFatal(err) {
 			return err
 		}
 		if err != nil {
 			more = take(nil, err)
 		} else if line := strings.TrimRight(withoutColours(string(raw)), " \t\r"); isFence(line) {
-			more = take(nil, skippedFault(lines.line, "the code fence %q was left out", excerpt(line)))
+			more = take(nil, skippedFault(lines.Line, "the code fence %q was left out", intake.Excerpt(line)))
 		} else if !isBlank(line) {
-			more = take(todoEntry(line, lines.line, opt.Zone), nil)
+			more = take(todoEntry(line, lines.Line, opt.Zone), nil)
 		}
 	}
 	return io.EOF

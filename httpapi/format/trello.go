@@ -10,6 +10,7 @@ import (
 
 	"todod/fsm/todo"
 	"todod/httpapi/api"
+	"todod/httpapi/internal/intake"
 )
 
 // trello reads the JSON of a Trello board or card. The board is a list, its lists are sections, and checklists are subtasks.
@@ -85,7 +86,7 @@ func (b *trelloBoard) card(card value) {
 	e.setStart(wallAt(card.get("start").time(), b.in.Zone))
 	if before := card.get("dueReminder"); before.peek() == "-1" { // no reminder
 		before.use()
-	} else if _, ok := parseDecimal(before.peek()); ok && e.Date != "" {
+	} else if _, ok := intake.ParseDecimal(before.peek()); ok && e.Date != "" {
 		e.remindAfter(-time.Duration(before.number()) * time.Minute)
 	}
 	for label := range card.each("labels") {
@@ -115,7 +116,7 @@ func (b *trelloBoard) card(card value) {
 	for _, checklist := range inOrder(checklists, numberAt("pos")) {
 		name := ""
 		if len(checklists) > 1 {
-			name = strings.TrimSpace(clip(checklist.get("name").text()))
+			name = strings.TrimSpace(intake.Clip(checklist.get("name").text()))
 		}
 		for _, item := range inOrder(slices.Collect(checklist.each("checkItems")), numberAt("pos")) {
 			step := e.step(item.line(), item.get("name").text(), oneOf(item.get("state"), map[string]bool{"complete": true, "incomplete": false}))

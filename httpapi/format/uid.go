@@ -2,8 +2,6 @@ package format
 
 import (
 	"cmp"
-	"crypto/sha256"
-	"encoding/hex"
 	"iter"
 	"strconv"
 	"strings"
@@ -11,12 +9,8 @@ import (
 	"github.com/cespare/xxhash/v2"
 
 	"todod/fsm/todo"
+	"todod/httpapi/internal/intake"
 )
-
-// uidSuffix is the suffix of generated UIDs. An import matches to-dos by UID, which makes it idempotent, so it generates a UID for
-// each to-do without one.
-
-const uidSuffix = "@todod"
 
 // Namer assigns UIDs to the to-dos of one file. It keeps state only for duplicates.
 type Namer struct {
@@ -55,10 +49,10 @@ func (e *Entry) FormerUID(n int) string {
 		return nthUID(n, e.former)
 	}
 	if e.UID == "" && e.dueRead.newWords {
-		return nthUID(n, digest(e.Title, "", cmp.Or(e.Above, e.lineage)))
+		return nthUID(n, intake.Digest(e.Title, "", cmp.Or(e.Above, e.lineage)))
 	}
 	if e.UID == "" && e.dueRead.words != "" {
-		return nthUID(n, digest(e.Title, e.Date+e.Time, cmp.Or(e.Above, e.lineage)))
+		return nthUID(n, intake.Digest(e.Title, e.Date+e.Time, cmp.Or(e.Above, e.lineage)))
 	}
 	if e.UID != "" || e.lineage == "" {
 		return ""
@@ -109,7 +103,7 @@ type Origin struct {
 func (e *Entry) Origin() Origin {
 	o := e.origin
 	o.Updated = e.updatedCell
-	o.Section = todo.NFC(strings.TrimSpace(clip(cmp.Or(e.section, e.heading))))
+	o.Section = todo.NFC(strings.TrimSpace(intake.Clip(cmp.Or(e.section, e.heading))))
 	if o.Due, o.Parent = e.dueText, cmp.Or(e.Above, e.lineage, number(e.Parent)); o.Due == "" || isDay(o.Due[:min(len(o.Due), 10)]) {
 		o.Due = e.dueRead.written(e.Date)
 		o.Timed = o.Due != e.Date && !e.dueRead.at.IsZero() && e.dueRead.time == e.Time
@@ -133,21 +127,10 @@ func (e *Entry) Origin() Origin {
 const noDue = "\x00"
 
 func (e *Entry) identity(above string) string {
-	return digest(e.Title, strings.TrimPrefix(cmp.Or(e.dueText, e.Date+e.Time), noDue), above)
+	return intake.Digest(e.Title, strings.TrimPrefix(cmp.Or(e.dueText, e.Date+e.Time), noDue), above)
 }
 
-func nthUID(n int, sum string) string { return "c" + strconv.Itoa(n) + "-" + sum + uidSuffix }
+func nthUID(n int, sum string) string { return "c" + strconv.Itoa(n) + "-" + sum + intake.UIDSuffix }
 
 // hash returns a number other than 0 for a text. It is the same in every release.
 func hash(text string) uint64 { return max(1, xxhash.Sum64String(text)) }
-
-// digest returns a short hexadecimal hash of texts.
-func digest(texts ...string) string {
-	h := sha256.New()
-	for _, t := range texts {
-		h.Write(strconv.AppendInt(nil, int64(len(t)), 10))
-		h.Write([]byte{':'})
-		h.Write([]byte(t))
-	}
-	return hex.EncodeToString(h.Sum(nil)[:12])
-}

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"todod/httpapi/api"
+	"todod/httpapi/internal/intake"
 )
 
 // vikunja reads data.json of Vikunja's export: an array of projects with their tasks. Each project is a list, and its buckets are
@@ -42,7 +43,7 @@ func vikunjaProject(in *input, project value, depth int) {
 			e.ID, e.Parent = idOf(id), idOf(cmp.Or(parent.get("id").text(), parents[id]))
 			e.From, e.section = name, buckets[cmp.Or(placed[id].text(), task.get("bucket_id").text())].text()
 			if id != "" && !e.Created.IsZero() { // each installation counts from 1
-				e.UID = "vikunja-" + digest(id, instant(e.Created))
+				e.UID = "vikunja-" + intake.Digest(id, instant(e.Created))
 			}
 			filled[e.section] = true
 			in.emit(e)

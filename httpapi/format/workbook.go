@@ -9,17 +9,18 @@ import (
 
 	"todod/fsm/todo"
 	"todod/httpapi/internal/importjob"
+	"todod/httpapi/internal/intake"
 )
 
 // decodeSheet returns the decoder of a sheet. The comments and links of a row go into the notes of its to-do.
 func decodeSheet(sheet importjob.Sheet) decoder {
-	return func(src *source, opt Options, take yieldFunc) error {
+	return func(src *intake.Source, opt Options, take yieldFunc) error {
 		if sheet.Hidden { // such sheets hold the choices of drop-down lists
 			return noTable(1, "the sheet is hidden and was left out: show it to import it")
 		}
 		next, stop := iter.Pull2(sheet.Rows)
 		defer stop()
-		src.own = false
+		src.Own = false
 		line, notes := 0, maps.Clone(sheet.Notes)
 		in := &input{Options: opt, src: src, take: func(e *Entry, err error) bool {
 			if e != nil {

@@ -22,7 +22,7 @@ import (
 	"todod/fsm/todo"
 	"todod/httpapi/api"
 	"todod/httpapi/caldav"
-	"todod/httpapi/format"
+	"todod/httpapi/internal/intake"
 	"todod/httpapi/internal/problem"
 	"todod/httpapi/internal/wire"
 	"todod/server"
@@ -201,9 +201,9 @@ func davToken(r *server.Reading, l *todo.List) string {
 
 const tokenPrefix = "http://todod.invalid/sync/"
 
-// davEntry returns a to-do for package format.
-func davEntry(r *server.Reading, l *todo.List, e *todo.Entry) *format.Entry {
-	out := format.Entry{Entry: wire.Entry(0, l.Name, e), Above: e.More.Get().Above}
+// davEntry returns a to-do for package ical.
+func davEntry(r *server.Reading, l *todo.List, e *todo.Entry) *intake.Todo {
+	out := intake.Todo{Entry: wire.Entry(0, l.Name, e), Above: e.More.Get().Above}
 	out.UID = l.UID(e)
 	if out.Parent != 0 {
 		if p, ok := r.Entry(l.Name, out.Parent); ok {

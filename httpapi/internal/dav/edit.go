@@ -6,7 +6,8 @@ import (
 	"todod/fsm/todo"
 	"todod/fsm/todo/due"
 	"todod/fsm/todo/propose"
-	"todod/httpapi/format"
+	"todod/httpapi/internal/ical"
+	"todod/httpapi/internal/intake"
 	"todod/httpapi/internal/wire"
 	"todod/server"
 )
@@ -14,13 +15,13 @@ import (
 // Editor returns the function that keeps calendar objects in agreement with edited fields. With onlyNext it handles only
 // the step to the next occurrence. scope says what new dates of repeating to-dos move. The function is nil below version 2, whose
 // commands cannot carry the result.
-func Editor(r *server.Reading, onlyNext bool, scope format.Scope) propose.Derive {
+func Editor(r *server.Reading, onlyNext bool, scope ical.Scope) propose.Derive {
 	if r.Version() < 2 {
 		return nil
 	}
 	edit := func(list string, before, after *todo.Entry, next bool) *todo.Entry {
 		m := *after.More.Get()
-		postpones := !next && scope == format.Occurrence && m.Repeat != ""
+		postpones := !next && scope == ical.Occurrence && m.Repeat != ""
 		if !postpones && (!next && (onlyNext || m.X == "") || m.X+m.Start == "") {
 			return nil
 		}
@@ -45,18 +46,18 @@ func Editor(r *server.Reading, onlyNext bool, scope format.Scope) propose.Derive
 	}
 }
 
-func editObject(r *server.Reading, was, is *format.Entry, next bool, scope format.Scope, clock due.Clock) *format.Entry {
+func editObject(r *server.Reading, was, is *intake.Todo, next bool, scope ical.Scope, clock due.Clock) *intake.Todo {
 	switch {
 	case next:
-		return format.EditObject(was, is, true, clock)
+		return ical.EditObject(was, is, true, clock)
 	case r.Version() < viewVersion:
-		return format.EditInScope(was, is, scope, clock)
-	case is.Done && !was.Done && is.Repeat == "" && is.Date == was.Date && is.Time == was.Time && scope != format.Series:
-		if advanced := format.AdvanceHourly(is, clock); advanced != nil {
+		return ical.EditInScope(was, is, scope, clock)
+	case is.Done && !was.Done && is.Repeat == "" && is.Date == was.Date && is.Time == was.Time && scope != ical.Series:
+		if advanced := ical.AdvanceHourly(is, clock); advanced != nil {
 			return advanced
 		}
 	}
-	return format.EditAndMark(was, is, scope, clock)
+	return ical.EditAndMark(was, is, scope, clock)
 }
 
 func listClock(r *server.Reading, l *todo.List) due.Clock { return due.ClockOf(l, r.RemindAt(l.Name)) }

@@ -14,7 +14,7 @@ import (
 	"todod/fsm/todo/due"
 	"todod/httpapi/api"
 	"todod/httpapi/caldav"
-	"todod/httpapi/format"
+	"todod/httpapi/internal/ical"
 	"todod/httpapi/internal/problem"
 	"todod/server"
 )
@@ -193,7 +193,7 @@ func (s *listProps) set(p *caldav.Element) bool {
 		f.Set, f.Colour = f.Set|todo.ListColour, strings.ToLower(value)
 		return value == "" || todo.IsColour(f.Colour)
 	case davName(caldav.Cal, "calendar-timezone"): // also stored verbatim, because the client expects it back
-		if zone := format.ZoneOf([]byte(value)); zone != "" {
+		if zone := ical.ZoneOf([]byte(value)); zone != "" {
 			f.Set, f.TZ = f.Set|todo.ListTZ, zone
 		}
 	case davName(caldav.Cal, "calendar-timezone-id"):

@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"todod/fsm/todo"
-	"todod/httpapi/format"
+	"todod/httpapi/internal/ical"
 )
 
 // postponementKeys are the keys of x that hold the moved occurrences of a series. They depend on the time of its start.
@@ -19,7 +19,7 @@ func withPostponement(before, after *todo.Entry) *todo.Entry {
 	if was.X == m.X || was.Repeat != m.Repeat || before.Date != after.Date {
 		return nil
 	}
-	if was.Repeat == "" || !format.HasOverrides(was.X) {
+	if was.Repeat == "" || !ical.HasOverrides(was.X) {
 		return nil
 	}
 

@@ -11,7 +11,8 @@ import (
 	"todod/fsm/todo"
 	"todod/httpapi/api"
 	"todod/httpapi/caldav"
-	"todod/httpapi/format"
+	"todod/httpapi/internal/ical"
+	"todod/httpapi/internal/intake"
 	"todod/httpapi/internal/problem"
 	"todod/httpapi/internal/wire"
 	"todod/server"
@@ -28,15 +29,15 @@ func putDAV(d *dav) error {
 		return err
 	}
 	put := davPut{dav: d, body: body}
-	if err = format.ErrTooLarge; len(body) <= maxObjectBody {
-		put.object, err = format.ReadObject(body)
+	if err = ical.ErrTooLarge; len(body) <= maxObjectBody {
+		put.object, err = ical.ReadObject(body)
 	}
 	switch {
-	case err == format.ErrTooLarge:
+	case err == ical.ErrTooLarge:
 		put.refusal = errObjectSize
-	case err == format.ErrNoCalendar:
+	case err == ical.ErrNoCalendar:
 		put.refusal = problem.New(api.CodeInvalid, "%s", err)
-	case err == format.ErrNoTodo:
+	case err == ical.ErrNoTodo:
 		put.refusal = davFail(http.StatusForbidden, caldav.Cal, "supported-calendar-component")
 	case err != nil:
 		put.refusal = davFail(http.StatusForbidden, caldav.Cal, "valid-calendar-object-resource")
@@ -79,7 +80,7 @@ func (d *dav) calendar() (body []byte, err error) {
 // davPut builds the command for a PUT.
 type davPut struct {
 	*dav
-	object  *format.Object
+	object  *ical.Object
 	refusal error // why the body cannot be stored; it may still equal the stored object
 	body    []byte
 	made    bool
@@ -180,7 +181,7 @@ func (p *davPut) bringBack(r *server.Reading, l *todo.List) (cmd todo.Command, o
 // command builds the command that stores the object. old is nil for a new to-do. The command has no operations if nothing changes.
 func (p *davPut) command(r *server.Reading, l *todo.List, old *todo.Entry) (cmd todo.Command) {
 	op, finish := todo.Op{Kind: todo.Add, List: l.Name}, todo.Op{Kind: todo.Patch, List: l.Name, IDOf: 1}
-	var was *format.Entry
+	var was *intake.Todo
 	o := p.object
 	if old != nil {
 		op.Kind, op.ID, op.At = todo.Patch, old.ID, old.Rev
@@ -215,7 +216,7 @@ const davFields = todo.FieldTitle | todo.FieldNotes | todo.FieldDone | todo.Fiel
 	todo.FieldDate | todo.FieldTime | todo.FieldTZ | todo.FieldStart | todo.FieldRepeat | todo.FieldRepeatFrom | todo.FieldRemind
 
 // fields returns the fields of a to-do for a command. was is nil for a new to-do.
-func (p *davPut) fields(e, was *format.Entry) todo.Fields {
+func (p *davPut) fields(e, was *intake.Todo) todo.Fields {
 	in := api.NewEntry{Title: e.Title, Date: e.Date, Done: e.Done, More: e.More}
 	in.UID, in.Parent, in.Assignee, in.Rotation = p.object.UID, 0, "", nil
 	f := wire.FieldsOf(&in)

@@ -11,7 +11,7 @@ import (
 	"todod/fsm/todo"
 	"todod/fsm/todo/due"
 	"todod/httpapi/caldav"
-	"todod/httpapi/format"
+	"todod/httpapi/internal/ical"
 )
 
 // reportDAV answers a REPORT.
@@ -89,7 +89,7 @@ func (d *dav) query(l *todo.List, body *caldav.Element) error {
 		return davFail(http.StatusForbidden, caldav.Cal, string(u))
 	}
 	ask, all, zone := newPropRequest(body), filter.All(), due.ZoneOf(l)
-	name := cmp.Or(body.Child(caldav.Cal, "timezone-id").Value(), format.ZoneOf([]byte(body.Child(caldav.Cal, "timezone").Value())))
+	name := cmp.Or(body.Child(caldav.Cal, "timezone-id").Value(), ical.ZoneOf([]byte(body.Child(caldav.Cal, "timezone").Value())))
 	if own, err := due.Zone(name); err == nil {
 		zone = own
 	}

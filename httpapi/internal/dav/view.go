@@ -5,17 +5,18 @@ import (
 	"path"
 
 	"todod/fsm/todo"
-	"todod/httpapi/format"
+	"todod/httpapi/internal/ical"
+	"todod/httpapi/internal/intake"
 	"todod/server"
 )
 
-// viewVersion is the cluster version from which clients get format.ClientView. Below it all nodes must serve the same bytes as
+// viewVersion is the cluster version from which clients get ical.ClientView. Below it all nodes must serve the same bytes as
 // the older ones.
 const viewVersion = 3
 
 // clientView returns the form in which clients get the to-dos of a list. A list that keeps its zone names it, because its
 // readers may be elsewhere.
-func clientView(r *server.Reading, l *todo.List) (v format.ClientView, ok bool) {
+func clientView(r *server.Reading, l *todo.List) (v ical.ClientView, ok bool) {
 	if ok = r.Version() >= viewVersion; ok && l.Zone() != "" && l.KeepsZone(!r.FollowsCaller(l.Name)) {
 		v.Zone = l.Zone()
 	}
@@ -37,7 +38,7 @@ func entryForm(r *server.Reading, l *todo.List, e *todo.Entry) (form string) {
 		v, _ := clientView(r, l)
 		form = v.Zone
 	}
-	if r.Version() >= viewVersion && format.HasOverrides(m.X) {
+	if r.Version() >= viewVersion && ical.HasOverrides(m.X) {
 		form += " one"
 	}
 	return form
@@ -47,18 +48,18 @@ func davObject(r *server.Reading, l *todo.List, e *todo.Entry) []byte {
 	if v, ok := clientView(r, l); ok {
 		return v.Write(davEntry(r, l, e))
 	}
-	return format.WriteObject(davEntry(r, l, e))
+	return ical.WriteObject(davEntry(r, l, e))
 }
 
 // readUpdate returns the object of the request as an update of old.
-func (p *davPut) readUpdate(r *server.Reading, l *todo.List, old *todo.Entry) *format.Object {
+func (p *davPut) readUpdate(r *server.Reading, l *todo.List, old *todo.Entry) *ical.Object {
 	v, ok := clientView(r, l)
 	if !ok || entryForm(r, l, old) == "" && old.More.Get().Repeat == "" {
 		return p.object
 	}
 	earlier := earlierDates(r, l, old)
-	if p.r.Header.Get("If-Match") != "" && format.HasOverrides(old.More.Get().X) { // the client has the present postponement
-		earlier = func(func(*format.Entry) bool) {}
+	if p.r.Header.Get("If-Match") != "" && ical.HasOverrides(old.More.Get().X) { // the client has the present postponement
+		earlier = func(func(*intake.Todo) bool) {}
 	}
 	o, err := v.Read(p.body, davEntry(r, l, old), earlier, p.env.Now())
 	if err != nil {
@@ -68,8 +69,8 @@ func (p *davPut) readUpdate(r *server.Reading, l *todo.List, old *todo.Entry) *f
 }
 
 // earlierDates yields a to-do as it was before each change of its date in recent history, newest first.
-func earlierDates(r *server.Reading, l *todo.List, e *todo.Entry) iter.Seq[*format.Entry] {
-	return func(yield func(*format.Entry) bool) {
+func earlierDates(r *server.Reading, l *todo.List, e *todo.Entry) iter.Seq[*intake.Todo] {
+	return func(yield func(*intake.Todo) bool) {
 		was := *e
 		for _, t := range recentHistory(r, l, e) {
 			t.From.Set = t.Changed()

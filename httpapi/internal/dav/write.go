@@ -11,7 +11,7 @@ import (
 	"todod/fsm/todo/propose"
 	"todod/httpapi/api"
 	"todod/httpapi/caldav"
-	"todod/httpapi/format"
+	"todod/httpapi/internal/intake"
 	"todod/httpapi/internal/problem"
 	"todod/server"
 )
@@ -220,7 +220,7 @@ func moveDAV(d *dav) error {
 }
 
 // arrival returns the patch for a to-do that moved to the path of d. It has that file name, and waits for its parent.
-func (d *dav) arrival(e *format.Entry) todo.Fields {
+func (d *dav) arrival(e *intake.Todo) todo.Fields {
 	more := todo.More{Above: e.Above}
 	if d.file != e.UID+".ics" {
 		more.File = d.file

@@ -1,0 +1,237 @@
+package ical
+
+import (
+	"encoding/json"
+	"maps"
+	"slices"
+	"strings"
+
+	"todod/fsm/todo"
+	"todod/fsm/todo/recur"
+	"todod/httpapi/internal/intake"
+)
+
+// The keys in x that preserve data for CalDAV clients. See Object.
+const (
+	asField     = "ical_as"     // by group: the hash, then the lines
+	remindField = "ical_remind" // by reminder: the lines of its alarms, without the trigger
+	zonesField  = "ical_zones"  // by TZID: the VTIMEZONE of a zone that todod does not know
+	otherField  = "ical_other"  // by day: modified occurrences of a repeating to-do
+	byField     = "ical_by"     // the PRODID
+
+	// Nodes of format 1 ignore these keys.
+	triggersField = "ical_triggers" // by reminder: the trigger and the nested components of each alarm; "" for alarmsField
+	partsField    = "ical_parts"    // nested components other than alarms
+	SeriesField   = "ical_series"   // a recur.Series
+)
+
+// objectFields are the keys in x that an object replaces.
+var objectFields = []string{icalField, alarmsField, startField, asField, remindField, zonesField, otherField, byField, triggersField, partsField, SeriesField}
+
+// groups assigns a group to each property that maps to a field. The properties of a group describe the same field.
+var groups = map[string]string{"UID": "UID", "SUMMARY": "SUMMARY", "DESCRIPTION": "DESCRIPTION", "X-ALT-DESC": "DESCRIPTION", "DUE": "DUE", "DURATION": "DUE", "DTSTART": "DTSTART",
+	"RRULE": "RRULE", "STATUS": "STATUS", "PERCENT-COMPLETE": "STATUS", "COMPLETED": "COMPLETED", "CREATED": "CREATED", "PRIORITY": "PRIORITY", "CATEGORIES": "CATEGORIES", "RELATED-TO": "RELATED-TO",
+	"EXDATE": "EXDATE", "RECURRENCE-ID": "RECURRENCE-ID"}
+
+// davOnly lists properties that are preserved for CalDAV clients but dropped by an import.
+var davOnly = []string{"SEQUENCE"}
+
+// groupOf returns the group of a property, "" for none.
+func groupOf(p *prop) string {
+	if p.name == "RELATED-TO" && !isGeneratedProp(p) {
+		return ""
+	}
+	return groups[p.name]
+}
+
+// davX is the part of x that preserves data for CalDAV clients.
+type davX struct {
+	As     map[string][]string   `json:"ical_as"`
+	Remind map[string][][]string `json:"ical_remind"`
+	Zones  map[string][]string   `json:"ical_zones"`
+	Other  map[string][]string   `json:"ical_other"`
+	By     string                `json:"ical_by"`
+
+	Triggers map[string][][]string `json:"ical_triggers"`
+	Parts    []string              `json:"ical_parts"`
+	Series   recur.Series          `json:"ical_series"`
+}
+
+// davXOf parses these keys of x. Any client can set x, so it drops lines that could end the VTODO or override another field.
+func davXOf(fields map[string]json.RawMessage) (x davX) {
+	_ = json.Unmarshal(fields[asField], &x.As)
+	_ = json.Unmarshal(fields[remindField], &x.Remind)
+	_ = json.Unmarshal(fields[zonesField], &x.Zones)
+	_ = json.Unmarshal(fields[otherField], &x.Other)
+	_ = json.Unmarshal(fields[byField], &x.By)
+	_ = json.Unmarshal(fields[triggersField], &x.Triggers)
+	_ = json.Unmarshal(fields[SeriesField], &x.Series)
+	if json.Unmarshal(fields[partsField], &x.Parts) != nil || !areComponents(x.Parts) {
+		x.Parts = nil
+	}
+	maps.DeleteFunc(x.As, func(group string, lines []string) bool {
+		return len(lines) == 0 || slices.ContainsFunc(lines[1:], func(line string) bool {
+			p, err := parseProp(line)
+			return err != nil || !clean(line) || groupOf(&p) != group
+		})
+	})
+	maps.DeleteFunc(x.Remind, func(_ string, alarms [][]string) bool {
+		return slices.ContainsFunc(slices.Concat(alarms...), func(line string) bool { return !inAlarm(line) || strings.HasPrefix(strings.ToUpper(line), "TRIGGER") })
+	})
+	maps.DeleteFunc(x.Zones, func(_ string, lines []string) bool { return !isComponent(lines, "VTIMEZONE") })
+	maps.DeleteFunc(x.Other, func(_ string, lines []string) bool { return !isComponent(lines, "VTODO") })
+	if !clean(x.By) {
+		x.By = ""
+	}
+	return x
+}
+
+// isComponent reports whether lines form exactly one complete component of the given kind.
+func isComponent(lines []string, kind string) bool {
+	var open []string
+	for i, line := range lines {
+		p, err := parseProp(line)
+		if err != nil || !clean(line) || i > 0 && len(open) == 0 {
+			return false
+		}
+		switch p.name {
+		case "BEGIN":
+			open = append(open, strings.ToUpper(p.value))
+		case "END":
+			if len(open) == 0 || open[len(open)-1] != strings.ToUpper(p.value) {
+				return false
+			}
+			open = open[:len(open)-1]
+		}
+		if i == 0 && (len(open) != 1 || open[0] != kind) {
+			return false
+		}
+	}
+	return len(lines) > 0 && len(open) == 0
+}
+
+// areComponents reports whether lines form complete components, with no property between them.
+func areComponents(lines []string) bool {
+	depth, from := 0, 0
+	for i, p := range componentOf(lines).props {
+		if depth += nestingStep(p); depth == 0 {
+			if !isComponent(lines[from:i+1], strings.ToUpper(p.value)) {
+				return false
+			}
+			from = i + 1
+		}
+	}
+	return from == len(lines)
+}
+
+// nestingStep returns 1 for a line that opens a component, and -1 for one that closes it.
+func nestingStep(p *prop) int {
+	switch p.name {
+	case "BEGIN":
+		return 1
+	case "END":
+		return -1
+	}
+	return 0
+}
+
+// written returns the lines of each group of a to-do: the client's if its field is unchanged, and otherwise plain ones.
+func (x *davX) written(e *intake.Todo, plain map[string][]string) map[string][]string {
+	if len(x.As) == 0 {
+		return plain
+	}
+	stale := func(group string) bool { return x.As[group] != nil && x.As[group][0] != hashOf(plain[group]) }
+	all := map[string][]string{}
+	for group, lines := range plain {
+		all[group] = x.clientLines(group, lines)
+	}
+	if stale("DUE") || stale("DTSTART") { // the two must have one type, and a DURATION refers to the start
+		all["DUE"], all["DTSTART"] = plain["DUE"], plain["DTSTART"]
+		if e.Date == "" {
+			all["RRULE"], all["EXDATE"] = nil, nil
+		} else if len(all["RRULE"]) > 0 && len(all["DTSTART"]) == 0 {
+			all["DTSTART"] = []string{"DTSTART" + icalWhen(e, e.Date, e.Time)}
+		}
+	}
+	if stale("CATEGORIES") {
+		all["CATEGORIES"] = categoryLines(withTags(categoriesOf(componentOf(x.As["CATEGORIES"][1:])), e.Tags))
+	}
+	if stale("DESCRIPTION") {
+		all["DESCRIPTION"] = with("DESCRIPTION:", escapeText(withTail(componentOf(x.As["DESCRIPTION"][1:]).text("DESCRIPTION"), e.Notes)))
+	}
+	return all
+}
+
+func categoriesOf(c *component) (all []string) {
+	for _, p := range c.props {
+		if p.name == "CATEGORIES" {
+			all = append(all, p.texts()...)
+		}
+	}
+	return all
+}
+
+// withTags returns a client's categories after the tags changed. A category stays unless the API showed its tag and lacks it now.
+func withTags(categories, tags []string) (all []string) {
+	tagsOf := func(categories ...string) []string {
+		var e intake.Todo
+		for _, category := range categories {
+			e.AddTag(category)
+		}
+		e.RepairTags()
+		return e.Tags
+	}
+	shown, covered := tagsOf(categories...), map[string]bool{}
+	for _, category := range categories {
+		tag := category
+		if !slices.Contains(tags, tag) {
+			tag = strings.Join(tagsOf(category), "")
+		}
+		if category != "" && (slices.Contains(tags, tag) || !slices.Contains(shown, tag)) {
+			all, covered[tag] = append(all, category), true
+		}
+	}
+	return append(all, slices.DeleteFunc(slices.Clone(tags), func(tag string) bool { return covered[tag] })...)
+}
+
+// withTail returns edited notes, followed by the end of a client's description that did not fit into them. Notes that neither
+// begin nor end as before are a new text, and get no tail.
+func withTail(description, notes string) string {
+	const edge = 64
+	if len(description) <= todo.MaxNotes {
+		return notes
+	}
+	shown := strings.ToValidUTF8(description[:todo.MaxNotes], "")
+	if strings.Contains(notes, shown[len(shown)-edge:]) || strings.HasPrefix(notes, shown[:edge]) && len(notes) > len(shown)/2 {
+		return notes + description[len(shown):]
+	}
+	return notes
+}
+
+// clientLines returns the CalDAV client's version of lines, which may be empty. Without a current version it returns lines.
+func (x *davX) clientLines(group string, lines []string) []string {
+	if as := x.As[group]; len(as) > 0 && (as[0] == anyHash || as[0] == hashOf(lines)) {
+		return as[1:]
+	}
+	return lines
+}
+
+// anyHash matches all lines. It is used for times that only the client knows, such as CREATED.
+const anyHash = ""
+
+// hashOf hashes lines that todod writes. The hash is short because many to-dos store several.
+func hashOf(lines []string) string { return intake.Digest(lines...)[:12] }
+
+// all returns the lines that may name a time zone.
+func (x *icalX) all() []string {
+	all := x.Lines
+	for _, group := range []string{"DUE", "DTSTART", "EXDATE", "RECURRENCE-ID", "COMPLETED"} {
+		if as := x.As[group]; len(as) > 0 {
+			all = append(slices.Clip(all), as[1:]...)
+		}
+	}
+	for _, day := range slices.Sorted(maps.Keys(x.Other)) {
+		all = append(slices.Clip(all), x.Other[day]...)
+	}
+	return all
+}

@@ -1,0 +1,64 @@
+package ical
+
+import (
+	"cmp"
+	"regexp"
+	"strconv"
+	"time"
+
+	"todod/fsm/todo/due"
+	"todod/httpapi/internal/intake"
+)
+
+// hourlyRule matches the rules that repeat at an even distance of hours or minutes. A to-do cannot have them as its repeat.
+var hourlyRule = regexp.MustCompile(`^(?:;(?:FREQ=(HOURLY|MINUTELY)|INTERVAL=([1-9][0-9]{0,4})|COUNT=([1-9][0-9]{0,8})|UNTIL=([0-9TZ]+)|WKST=..))+$`)
+
+// AdvanceHourly returns a completed to-do as open at its first time after the completion, if a client gave it a rule in hours or
+// minutes. It returns nil for other to-dos, for a series with overrides or extra dates, and at the end of the series.
+func AdvanceHourly(done *intake.Todo, clock due.Clock) *intake.Todo {
+	open := *done
+	open.Done = false
+	o := objectOf(&open)
+	if o == nil || done.Completed == nil || len(o.todos.overrides) > 0 || o.todos.master.get("RDATE") != nil || len(o.todos.master.all("RRULE")) != 1 {
+		return nil
+	}
+	s := o.todos
+	m, from := hourlyRule.FindStringSubmatch(";"+withoutEndlessCount(s.master.word("RRULE"))), s.regular()
+	if m == nil || m[1] == "" || !from.due.timed {
+		return nil
+	}
+	interval, _ := strconv.Atoi(cmp.Or(m[2], "1"))
+	step := time.Duration(interval) * map[string]time.Duration{"HOURLY": time.Hour, "MINUTELY": time.Minute}[m[1]]
+	first, excluded := cmp.Or(from.start, from.due), map[moment]bool{}
+	for _, p := range s.values("EXDATE") {
+		excluded[s.moment(p).in(first.tz)] = true
+	}
+	completed := moment{done.Completed.UTC(), true, "UTC", true}.in(cmp.Or(from.due.tz, clock.Zone.String()))
+	steps := max(0, completed.wall.Sub(from.due.wall)/step) + 1
+	later := func(m moment) moment { // by the wall clock (RFC 5545, section 3.3.10)
+		if m.set {
+			m.wall = m.wall.Add(steps * step)
+		}
+		return m
+	}
+	for excluded[later(first)] {
+		steps++
+	}
+	count, _ := strconv.Atoi(m[3])
+	until, ends := parseMoment(m[4])
+	if !until.timed {
+		until.wall = until.wall.Add(24*time.Hour - time.Second)
+	}
+	if count > 0 && int64(steps) >= int64(count) || ends && later(first).wall.After(until.in(first.tz).wall) {
+		return nil
+	}
+	if count > 0 {
+		s.master.set("RRULE", countOfRule.ReplaceAllString(s.master.get("RRULE").raw, "COUNT="+strconv.Itoa(count-int(steps))))
+	}
+	to := span{later(from.start), later(from.due)}
+	s.shiftAlarms(to.due.instant(clock.Zone).Sub(from.due.instant(clock.Zone)))
+	s.setSpan(s.master, to)
+	s.master.setStatus("NEEDS-ACTION")
+	ed := edit{todoSet: s, before: &open, after: &open, clock: clock}
+	return ed.result(o, true)
+}

@@ -1,0 +1,60 @@
+package ical
+
+import (
+	"bytes"
+	"cmp"
+	"maps"
+	"slices"
+	"time"
+
+	"todod/fsm/todo/due"
+	"todod/httpapi/internal/intake"
+)
+
+// Line is a content line of an iCalendar object, for filters.
+type Line struct {
+	Name   string // in upper case
+	Value  string // without escapes
+	Params map[string]string
+	At     time.Time     // the value if it is a date or a time, else zero
+	Day    bool          // the value is a date, and At is its midnight
+	Length time.Duration // of a DURATION
+}
+
+// Lines parses the output of WriteObject. It interprets floating times in zone.
+func Lines(text []byte, zone *time.Location) (all []Line) {
+	r := intake.LineReader{Source: intake.NewSource(bytes.NewReader(text))}
+	for {
+		line, _, err := r.Unfolded()
+		if err != nil {
+			return all
+		}
+		p, err := parseProp(string(line))
+		if err != nil {
+			continue
+		}
+		l := Line{Name: p.name, Value: p.text(), Params: p.params}
+		if l.Name == "DURATION" {
+			l.Length, _ = ParseDuration(p.value)
+		}
+		if m, ok := parseMoment(p.value); ok {
+			in := zone
+			if tz, err := due.Zone(cmp.Or(m.tz, intake.ZoneName(p.params["TZID"]))); err == nil {
+				in = tz
+			}
+			l.At, l.Day = due.Instant(m.wall, in), !m.timed
+		}
+		all = append(all, l)
+	}
+}
+
+// ZoneOf returns the IANA name of a calendar's VTIMEZONE, or "" if the zone is missing or unknown.
+func ZoneOf(calendar []byte) string {
+	d := newICalDecoder(intake.NewSource(bytes.NewReader(calendar)))
+	d.zones = map[string][]string{}
+	_, _ = d.todo() // reads the zones on its way
+	for _, tzid := range slices.Sorted(maps.Keys(d.zones)) {
+		return cmp.Or(intake.ZoneName(tzid), d.names[tzid])
+	}
+	return ""
+}

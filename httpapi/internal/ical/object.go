@@ -1,0 +1,341 @@
+package ical
+
+import (
+	"bytes"
+	"cmp"
+	"encoding/json"
+	"errors"
+	"io"
+	"maps"
+	"reflect"
+	"slices"
+	"strings"
+	"time"
+
+	"todod/fsm/todo"
+	"todod/fsm/todo/due"
+	"todod/fsm/todo/recur"
+	"todod/httpapi/internal/intake"
+)
+
+// A CalDAV client gets back the data that it sent, even if a to-do has no field for it. If the client's lines carry more detail
+// than the field, x stores them with a hash of the lines that todod would write for that field:
+//
+//	"ical_as": {"STATUS": ["4f0c…", "STATUS:IN-PROCESS", "PERCENT-COMPLETE:40"]}
+//
+// The client's lines are written as long as the hash matches. Once the field changes, its new value is written instead. Lines
+// that map to no field are always written. They are stored in "ical", as after an import.
+//
+// Three functions keep the object and the fields in agreement. todoSet.read gives the fields of a text, whatever is stored.
+// Object.Entry adds only what the text cannot show. EditObject applies an edit from the API to the text, and reads it again.
+
+// davPriority maps a priority to the three levels of CalDAV clients: high, medium and low.
+func davPriority(p uint8) uint8 { return [...]uint8{0, 1, 5, 9, 9, 9, 9, 9, 9, 9}[min(p, 9)] }
+
+// fromDAV is the inverse of davPriority. It accepts any number.
+func fromDAV(p uint8) uint8 { return [...]uint8{0, 1, 1, 1, 1, 2, 3, 3, 3, 3}[min(p, 9)] }
+
+// Object is a to-do as a CalDAV client wrote it: a calendar object resource of RFC 4791.
+type Object struct {
+	UID   string
+	Done  bool      // the next occurrence was completed, and the series continues
+	At    time.Time // time of that completion; zero if not given
+	Ended bool      // the whole series is cancelled or over, so it must not advance
+	Clock due.Clock // of the list; the caller may set it for alarms that refer to a floating start
+	// Regular makes Entry use the dates of the series, even if its first occurrence was moved. Set it if EditObject will not be
+	// called on completion, because the series would then keep the time of that occurrence.
+	Regular bool
+
+	todos *todoSet
+	zones map[string][]string
+	by    string
+}
+
+// unclean is the placeholder for a line with control characters. No line of its group is preserved.
+const unclean = ""
+
+// dateGroups are the groups that change when a to-do moves to its next date.
+var dateGroups = []string{"DUE", "DTSTART", "RRULE", "EXDATE"}
+
+// Errors of ReadObject.
+var (
+	ErrNoCalendar = errors.New("the body must be an iCalendar object")
+	ErrNoTodo     = errors.New("the calendar must have a to-do: todod stores only to-dos")
+	ErrTooLarge   = errors.New("the to-do has more properties than todod keeps")
+	ErrTwoUIDs    = errors.New("all to-dos of the calendar must have the same UID")
+)
+
+// ReadObject parses an object from a CalDAV client. It tolerates unusual values and fails only with one of the errors above.
+func ReadObject(text []byte) (*Object, error) {
+	o, err := parseObject(text)
+	if err != nil {
+		return nil, err
+	}
+	if o.read(nil).size > intake.MaxKept { // refuse the object rather than lose the client's data
+		return nil, ErrTooLarge
+	}
+	return o.folded(), nil
+}
+
+// folded folds the finished occurrences into the series, and notes a completion.
+func (o *Object) folded() *Object {
+	s := o.todos
+	completed, ended := s.fold()
+	if o.Ended = ended || s.master.cancelled(); completed != nil && !s.master.done() {
+		o.Done, o.At = true, s.stamp(completed.get("COMPLETED"))
+	}
+	return o
+}
+
+func parseObject(text []byte) (*Object, error) {
+	d := newICalDecoder(intake.NewSource(bytes.NewReader(text)))
+	d.zones = map[string][]string{}
+	var all []*component
+	for {
+		c, err := d.todo()
+		if f, ok := err.(*intake.Fault); ok && f.Extra || err == io.EOF && len(all) == 0 {
+			return nil, ErrNoTodo
+		}
+		if err == io.EOF {
+			break
+		}
+		if err != nil {
+			return nil, ErrNoCalendar
+		}
+		all = append(all, c)
+	}
+	if full := slices.DeleteFunc(slices.Clone(all), (*component).empty); len(full) > 0 { // jtx Board has sent empty ones beside a series
+		all = full
+	}
+	s := &todoSet{zoneNames: d.names, dav: true}
+	main := max(0, slices.IndexFunc(all, func(c *component) bool { return !s.id(c).set })) // without a master, the first override
+	s.master = all[main]
+	s.overrides = slices.Delete(all, main, main+1)
+	uid := s.master.text("UID")
+	if strings.TrimSpace(uid) == "" || slices.ContainsFunc(s.overrides, func(c *component) bool { return c.text("UID") != uid || !s.id(c).set }) {
+		return nil, ErrTwoUIDs
+	}
+	for _, c := range s.overrides {
+		c.cleanOverride()
+	}
+	return &Object{UID: intake.FitUID(uid), todos: s, zones: d.zones, by: d.by}, nil
+}
+
+// objectOf returns the object that clients get for a to-do. It is nil if x makes that object invalid.
+func objectOf(e *intake.Todo) *Object {
+	o, _ := parseObject(writeObject(e, true))
+	return o
+}
+
+// read returns the fields that the object describes. A reminder of old at the due time stays an instant.
+func (o *Object) read(old *intake.Todo) *vtodo {
+	o.todos.unmoved = o.Regular
+	v := o.todos.read(o.Clock, func(instant string) bool { return old != nil && slices.Contains(old.Remind, instant) })
+	e, keep := v.e, v.e.Keep
+	e.Priority, e.Keep = fromDAV(e.Priority), nil
+	e.Repair()
+	if e.Keep = keep; old != nil {
+		v.was = icalXOf(old.X)
+	}
+	return v
+}
+
+// Entry converts the object to a to-do. old is the stored to-do, or nil for a new one. The result has the fields of a new
+// to-do, plus the details of old that the client could not see. If the client changed nothing, it equals old.
+func (o *Object) Entry(old *intake.Todo) *intake.Todo {
+	if old == nil {
+		return o.merge(nil, nil)
+	}
+	sent := objectOf(old)
+	if sent == nil {
+		return o.merge(old, nil)
+	}
+	sent.Clock, sent.Regular = o.Clock, o.Regular
+	seen := sent.read(old)
+	o.moveStart(sent.todos, old)
+	e, echo := o.merge(old, seen), sent.merge(old, seen)
+	e.Updated, e.Created = echo.Updated, echo.Created
+	if reflect.DeepEqual(e.Entry, echo.Entry) && e.Above == echo.Above && !o.Done {
+		*e = *old
+	}
+	return e
+}
+
+// moveStart moves a DTSTART that todod wrote along with DUE, if a client has changed only the latter, as Home Assistant does.
+// It does so if the start only repeated the due date, or is now after it. The rule follows, so the whole series moves.
+func (o *Object) moveStart(sent *todoSet, old *intake.Todo) {
+	_, was := sent.current()
+	is := o.todos.span(o.todos.master)
+	was.start = cmp.Or(was.start, was.due)
+	if old.Repeat == "" || icalXOf(old.X).As["CREATED"] != nil || len(o.todos.overrides) > 0 || len(sent.overrides) > 0 && !sent.postponed() ||
+		!is.start.set || !is.due.set || is.start.in(was.start.tz).date() != was.start.date() {
+		return
+	}
+	zone := was.due.tz
+	if zone == "" && o.Clock.Zone != nil {
+		zone = o.Clock.Zone.String()
+	}
+	if day := is.due.in(zone).date(); day != was.due.date() && (was.start == was.due || day < was.start.in(zone).date()) {
+		start := is.start.addDays(daysBetween(was.due.date(), day))
+		o.todos.master.set("DTSTART", o.todos.line("DTSTART", o.todos.master.get("DTSTART"), start))
+		more := &todo.More{Repeat: o.todos.rule()}
+		if old.RepeatFrom == "done" {
+			more.RepeatFrom = todo.FromDone
+		}
+		if rule := recur.Fit(&todo.Entry{Date: is.start.date(), More: more}, &todo.Entry{Date: start.date(), More: more}); rule != more.Repeat && sameRule(sent, o.todos, false) {
+			o.todos.master.set("RRULE", "RRULE:"+rule)
+		}
+	}
+}
+
+// merge builds the to-do. seen is the meaning of the object that clients get for old.
+func (o *Object) merge(old *intake.Todo, seen *vtodo) *intake.Todo {
+	v := o.read(old)
+	if seen != nil {
+		v.keepHidden(old, seen)
+	}
+	o.store(v.e, o.clientGroups(v, old), old)
+	return v.e
+}
+
+// keepHidden restores the details of old that its object does not show, unless the client changed the value that it saw.
+func (v *vtodo) keepHidden(old *intake.Todo, seen *vtodo) {
+	e, saw := v.e, seen.e
+	if e.Notes == saw.Notes && len(v.text("DESCRIPTION")) <= todo.MaxNotes { // line ends
+		e.Notes = old.Notes
+	}
+	if e.Priority == saw.Priority {
+		e.Priority = old.Priority
+	}
+	if e.Completed != nil && saw.Completed != nil && e.Completed.Equal(*saw.Completed) { // milliseconds
+		e.Completed = old.Completed
+	}
+	e.Tags = nil
+	for _, category := range categoriesOf(v.master) {
+		if slices.Contains(old.Tags, category) { // it may begin with @ or +
+			e.Tags = append(e.Tags, category)
+		} else {
+			e.AddTag(category)
+		}
+	}
+	e.RepairTags()
+	if e.Repeat != "" {
+		e.RepeatFrom = old.RepeatFrom
+	}
+	is, was := v.regular(), seen.regular()
+	hiddenStart := e.Start == "" && saw.Start == "" && old.Start != "" && is.start.set && saw.Date == old.Date
+	sameRule := countOfRule.ReplaceAllString(e.Repeat, "") == countOfRule.ReplaceAllString(saw.Repeat, "")
+	if hiddenStart && (old.Start >= old.Date || sameRule) {
+		e.Start, v.series.Anchor = intake.Moved(old.Start, old.Date, e.Date), recur.OwnRule
+	}
+	if e.Repeat == saw.Repeat && is.dates() == was.dates() {
+		e.Repeat, v.series.Anchor = old.Repeat, seriesOf(old).Anchor
+	}
+}
+
+// clientGroups returns the groups whose lines todod would not write as the client did.
+func (o *Object) clientGroups(v *vtodo, old *intake.Todo) map[string][]string {
+	v.keepSeries()
+	as := v.differing(slices.Collect(maps.Values(groups)))
+	if v.e.Done && v.master.get("COMPLETED") == nil { // the time of the upload is no fact about the to-do
+		as["COMPLETED"] = []string{anyHash}
+	}
+	v.keepCreated(as, old)
+	return as
+}
+
+// differing returns those of the named groups whose lines differ from todod's own, each after the hash of todod's.
+func (v *vtodo) differing(names []string) map[string][]string {
+	e := *v.e
+	e.X, _ = intake.MergeJSON(nil, e.Keep)
+	x := icalXOf(e.X)
+	plain, as := plainLines(&e, &x, true), map[string][]string{}
+	differs := func(group string) bool { return !slices.Equal(plain[group], v.groups[group]) }
+	for _, group := range names {
+		lines, written := plain[group]
+		pair := (group == "DUE" || group == "DTSTART") && (differs("DUE") || differs("DTSTART"))
+		if written && (differs(group) || pair) && !slices.Contains(v.groups[group], unclean) {
+			as[group] = append([]string{hashOf(lines)}, v.groups[group]...)
+		}
+	}
+	return as
+}
+
+// store sets x: the data of the object, and the other keys of old.
+func (o *Object) store(e *intake.Todo, as map[string][]string, old *intake.Todo) {
+	if len(as) > 0 {
+		e.KeepInX(asField, as)
+	}
+	o.keepZones(e, as)
+	if o.by != "" && clean(o.by) && !strings.Contains(o.by, ownProduct) {
+		e.KeepInX(byField, o.by)
+	}
+	var rest map[string]json.RawMessage
+	if old != nil {
+		_ = json.Unmarshal(old.X, &rest)
+	}
+	for key, value := range rest {
+		if !slices.Contains(objectFields, key) {
+			e.KeepInX(key, value)
+		}
+	}
+	e.X, _ = intake.MergeJSON(nil, e.Keep)
+}
+
+// keepCreated preserves the client's CREATED property, unless the client only echoes the value that it received.
+func (v *vtodo) keepCreated(as map[string][]string, old *intake.Todo) {
+	const group = "CREATED"
+	delete(as, group)
+	words := slices.DeleteFunc(slices.Clone(v.groups[group]), func(line string) bool { return line == unclean })
+	if old != nil {
+		x := &v.was
+		if slices.Equal(x.clientLines(group, []string{"CREATED:" + Stamp(old.Created)}), words) {
+			if kept := x.As[group]; kept != nil {
+				as[group] = kept
+			}
+			return
+		}
+	}
+	as[group] = append([]string{anyHash}, words...)
+}
+
+// keepZones keeps the VTIMEZONEs that the kept lines need and todod does not know.
+func (o *Object) keepZones(e *intake.Todo, as map[string][]string) {
+	lines, _ := e.Keep[icalField].([]string)
+	for _, group := range as {
+		lines = append(slices.Clip(lines), group[1:]...)
+	}
+	other, _ := e.Keep[otherField].(map[string][]string)
+	for _, component := range other {
+		lines = append(slices.Clip(lines), component...)
+	}
+	zones := map[string][]string{}
+	for _, line := range lines {
+		p, _ := parseProp(line)
+		if tzid := p.params["TZID"]; tzid != "" && intake.ZoneName(tzid) == "" && o.zones[tzid] != nil {
+			zones[tzid] = o.zones[tzid]
+		}
+	}
+	if len(zones) > 0 {
+		e.KeepInX(zonesField, zones)
+	}
+}
+
+// WriteObject encodes a to-do for CalDAV clients. They cache the output by ETag, so a release changes it only to correct it.
+func WriteObject(e *intake.Todo) []byte { return writeObject(e, false) }
+
+func writeObject(e *intake.Todo, bare bool) []byte {
+	var buf bytes.Buffer
+	x := icalXOf(e.X)
+	c := Encoder{w: &buf, zones: map[string]bool{}, dav: true, bare: bare}
+	by := x.By
+	if by == "" {
+		by = "-//todod//todod//EN"
+	}
+	for _, line := range []string{"BEGIN:VCALENDAR", "VERSION:2.0", "PRODID:" + by} {
+		c.buf = appendLine(c.buf, line)
+	}
+	c.todo(e, x)
+	_ = c.Close() // writing to a buffer cannot fail
+	return buf.Bytes()
+}

@@ -1,0 +1,232 @@
+package ical
+
+import (
+	"bytes"
+	"fmt"
+	"io"
+	"strings"
+	"time"
+
+	"todod/httpapi/internal/intake"
+)
+
+const (
+	// maxComponents is the maximum nesting depth of components. An alarm in a to-do in a calendar has depth 3.
+	maxComponents = 8
+	// maxProps limits the lines that are read per to-do of a file.
+	maxProps = 2000
+	// maxTZID limits the bytes of the name of a time zone.
+	maxTZID = 255
+	// maxZones limits the time zones that are remembered per file.
+	maxZones = 1024
+)
+
+type icalDecoder struct {
+	r     intake.LineReader
+	open  []string // stack of open components
+	names zoneNames
+	by    string // the PRODID
+
+	zones map[string][]string // the VTIMEZONEs by TZID; nil for an import
+}
+
+func newICalDecoder(r *intake.Source) *icalDecoder {
+	return &icalDecoder{r: intake.LineReader{Source: r}, names: zoneNames{}}
+}
+
+const noCalendar = "the file must begin with BEGIN:VCALENDAR"
+
+// next reads a property, and keeps track of the components that are open.
+func (d *icalDecoder) next() (prop, error) {
+	for {
+		text, line, err := d.r.Unfolded()
+		if err == io.EOF && len(d.open) > 0 {
+			return prop{}, fatalFault(line, "the file ends too early: %.64q is still open", d.open[len(d.open)-1])
+		}
+		if err == io.EOF && line == 1 {
+			return prop{}, fatalFault(1, noCalendar)
+		}
+		if err != nil {
+			return prop{}, err
+		}
+		if len(bytes.TrimSpace(text)) == 0 {
+			continue
+		}
+		p, err := parseProp(string(text))
+		p.line = line
+		if len(d.open) == 0 && p.name != "BEGIN" && p.name != "END" {
+			return p, fatalFault(line, noCalendar)
+		}
+		if err != nil {
+			return p, fault(line, "%s", err)
+		}
+		err = d.nest(&p)
+		return p, err
+	}
+}
+
+// nest opens or closes a component.
+func (d *icalDecoder) nest(p *prop) error {
+	kind := strings.ToUpper(strings.TrimSpace(p.value))
+	switch p.name {
+	case "BEGIN":
+		p.value = kind
+		if len(d.open) == maxComponents {
+			return fatalFault(p.line, "components are nested deeper than %d", maxComponents)
+		}
+		if len(d.open) == 0 && kind != "VCALENDAR" {
+			return fatalFault(p.line, noCalendar)
+		}
+		d.open = append(d.open, kind)
+	case "END":
+		p.value = kind
+		if len(d.open) == 0 || d.open[len(d.open)-1] != kind {
+			return fatalFault(p.line, "%.64q ends nothing that is open", "END:"+kind)
+		}
+		d.open = d.open[:len(d.open)-1]
+	}
+	return nil
+}
+
+// todo reads up to the end of the next VTODO. Any other component but a VTIMEZONE is a fault.
+func (d *icalDecoder) todo() (*component, error) {
+	for {
+		p, err := d.next()
+		switch {
+		case err != nil:
+		case p.name == "PRODID":
+			d.by = p.value
+		case p.name != "BEGIN" || len(d.open) == 1:
+		case p.value == "VTODO":
+			return d.component(&p)
+		case p.value == "VTIMEZONE":
+			err = d.timezone()
+		default:
+			if err = d.each(func(*prop) {}, nil); err == nil {
+				err = skippedFault(p.line, "the component %.64q is no to-do and was left out", p.value)
+			}
+		}
+		if err != nil {
+			return nil, err
+		}
+	}
+}
+
+// each calls take for every remaining line of the current component. It passes non-fatal errors to odd.
+func (d *icalDecoder) each(take func(p *prop), odd func(err error)) error {
+	for depth := len(d.open); len(d.open) >= depth; {
+		p, err := d.next()
+		switch {
+		case err == nil:
+			take(&p)
+		case isFatal(err):
+			return err
+		case odd != nil:
+			odd(err)
+		}
+	}
+	return nil
+}
+
+// timezone reads a VTIMEZONE to find the IANA name for its TZID. If no name is recognised, it matches the UTC offsets.
+func (d *icalDecoder) timezone() error {
+	var tzid, name string
+	offsets := [2]int{-1, -1} // of standard and daylight saving time, -1 where there is none
+	from := time.January
+	kind := 0
+	lines := []string{"BEGIN:VTIMEZONE"}
+	err := d.each(func(p *prop) {
+		if d.zones != nil {
+			lines = append(lines, p.raw)
+		}
+		switch p.name {
+		case "BEGIN":
+			kind = 0
+			if p.value == "DAYLIGHT" {
+				kind = 1
+			}
+		case "TZID":
+			if tzid == "" {
+				tzid = strings.Clone(p.value)
+			}
+		case "X-LIC-LOCATION":
+			name = strings.Clone(p.value)
+		case "DTSTART":
+			if at, ok := parseMoment(p.value); ok && kind == 1 {
+				from = at.wall.Month()
+			}
+		case "TZOFFSETTO":
+			if at, err := time.Parse("-0700", p.value); err == nil {
+				_, offsets[kind] = at.Zone()
+			}
+		}
+	}, nil)
+	if d.zones != nil && len(lines) <= maxProps {
+		d.zones[tzid] = lines
+	}
+	if len(d.names) == maxZones || len(tzid) > maxTZID || intake.ZoneName(tzid) != "" {
+		return err
+	}
+	if offsets[1] == -1 {
+		offsets[1] = offsets[0]
+	}
+	if from > time.July { // southern hemisphere
+		offsets[0], offsets[1] = offsets[1], offsets[0]
+	}
+	if name = intake.ZoneName(name); name == "" && offsets[0] != -1 {
+		name = intake.ZoneByOffsets(offsets[0], offsets[1])
+	}
+	d.names[tzid] = name
+	return err
+}
+
+// component reads the rest of the component that begin opened.
+func (d *icalDecoder) component(begin *prop) (*component, error) {
+	c := &component{kind: begin.value, line: begin.line}
+	remark := func(format string, args ...any) {
+		if len(c.remarks) < intake.MaxRemarks {
+			c.remarks = append(c.remarks, fmt.Sprintf(format, args...))
+		}
+	}
+	open, n := []*component{c}, 0
+	err := d.each(func(p *prop) {
+		in := open[len(open)-1]
+		switch n++; {
+		case n == maxProps && d.zones == nil:
+			remark("only the first %d lines were read", maxProps)
+		case n > maxProps && d.zones == nil:
+		case p.name == "BEGIN":
+			part := &component{kind: p.value, line: p.line}
+			in.parts, open = append(in.parts, part), append(open, part)
+			c.size += len(p.raw)
+		case p.name == "END":
+			open = open[:len(open)-1]
+		case c.size+len(p.raw) > 2*intake.MaxRecord:
+			remark("%.64s in line %d could not be kept", p.name, p.line)
+		default:
+			in.props = append(in.props, p)
+			c.size += len(p.raw)
+		}
+	}, func(err error) { remark("%s", err) })
+	return c, err
+}
+
+func fault(line int, format string, args ...any) error {
+	return &intake.Fault{Line: line, Reason: fmt.Sprintf(format, args...)}
+}
+
+// fatalFault returns a fault that stops decoding.
+func fatalFault(line int, format string, args ...any) error {
+	return &intake.Fault{Line: line, Reason: fmt.Sprintf(format, args...), End: true}
+}
+
+// skippedFault returns the notice for a skipped item that is not a to-do.
+func skippedFault(line int, format string, args ...any) error {
+	return &intake.Fault{Line: line, Reason: fmt.Sprintf(format, args...), Extra: true}
+}
+
+// isFatal reports whether err stops decoding.
+func isFatal(err error) bool {
+	f, ok := err.(*intake.Fault)
+	return !ok || f.End
+}

@@ -1,0 +1,195 @@
+package ical
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+	"strings"
+
+	"todod/fsm/todo"
+	"todod/fsm/todo/recur"
+	"todod/httpapi/internal/intake"
+)
+
+const (
+	// maxExcluded limits the excluded days that todod follows per series. It covers a year.
+	maxExcluded = 366
+	// maxSearchDays limits how far ahead a series is searched for a changed occurrence: twenty years.
+	maxSearchDays = 7305
+)
+
+// todoSet holds the VTODOs of one UID: a to-do, and the overrides that change single occurrences of it.
+type todoSet struct {
+	zoneNames
+	master    *component
+	overrides []*component // with a RECURRENCE-ID
+	anchor    recur.Anchor // of the RRULE, if it fits both dates or neither
+
+	dav     bool // it comes from a CalDAV client, not from a file
+	own     bool // todod wrote the file
+	unmoved bool // see Object.Regular
+}
+
+// regular returns the dates of the master. Some programs write DTSTART instead of DUE.
+func (s *todoSet) regular() span {
+	at := s.span(s.master)
+	if !at.due.set && (s.master.get("RRULE") != nil || !s.dav && !s.own) {
+		at.due = at.start
+	}
+	return at
+}
+
+// rule returns the RRULE as the repeat of a to-do. It is "" if todod cannot follow the series.
+func (s *todoSet) rule() string {
+	if s.master.get("RRULE") == nil || s.dav && len(s.master.all("RRULE")) > 1 || !s.regular().due.set {
+		return ""
+	}
+	var e intake.Todo
+	e.Repeat = withoutEndlessCount(s.master.word("RRULE"))
+	e.RepairRepeat()
+	return e.Repeat
+}
+
+// withoutEndlessCount removes COUNT=-1, with which old releases of Tasks.org wrote that a rule has no end.
+func withoutEndlessCount(rule string) string {
+	return strings.Join(slices.DeleteFunc(strings.Split(rule, ";"), func(part string) bool { return strings.EqualFold(part, "COUNT=-1") }), ";")
+}
+
+// series returns the series that the rule alone describes.
+func (s *todoSet) series() *recur.Series {
+	d := s.regular().dates()
+	x, _ := intake.Marshal(map[string]any{startField: d.StartTime, SeriesField: recur.Series{Anchor: cmp.Or(s.anchor, recur.StartRule), StartShift: s.startShift()}})
+	series, _ := recur.SeriesOf(&todo.Entry{Date: d.Date, More: &todo.More{Time: d.Time, TZ: d.TZ, Start: d.Start, Repeat: s.rule(), X: string(x)}})
+	return series
+}
+
+// startShift returns recur.Series.StartShift. It is 0 for a rule that names no days.
+func (s *todoSet) startShift() int {
+	at := s.regular()
+	if !at.start.set || !strings.Contains(s.master.word("RRULE"), "BY") {
+		return 0
+	}
+	return daysBetween(at.start.in(at.due.tz).date(), at.start.date())
+}
+
+// occurrences returns a function that reports whether the rule gives a due date. The master's own date counts.
+func (s *todoSet) occurrences() func(date string) bool {
+	first := s.regular().due.date()
+	last, ended := first, false
+	known := map[string]bool{last: true}
+	var series *recur.Series
+	return func(date string) bool {
+		if date <= last || ended || daysBetween(first, date) > maxSearchDays {
+			return known[date]
+		}
+		if series == nil {
+			series = s.series()
+		}
+		ended = true
+		enough := 2 * len(known) // each search starts again, so it goes at least twice as far
+		for d := range series.After(last) {
+			if last, known[d.Date] = d.Date, true; last >= date && len(known) >= enough {
+				ended = false
+				break
+			}
+		}
+		return known[date]
+	}
+}
+
+// dueDate returns the regular due date of the occurrence that an EXDATE or a RECURRENCE-ID names by its start.
+func (s span) dueDate(id moment) string {
+	start := cmp.Or(s.start, s.due)
+	return id.in(start.tz).addDays(daysBetween(start.date(), s.due.date())).date()
+}
+
+func (s *todoSet) id(override *component) moment { return s.moment(override.get("RECURRENCE-ID")) }
+
+// values returns one property for each value of the master's EXDATEs or RDATEs.
+func (s *todoSet) values(name string) (all []*prop) {
+	for _, p := range s.master.props {
+		if p.name != name {
+			continue
+		}
+		head := p.name
+		for _, param := range []string{"VALUE", "TZID"} {
+			if value := p.params[param]; value != "" && len(value) <= maxTZID {
+				head += ";" + param + "=" + quoted(value)
+			}
+		}
+		for value := range strings.SplitSeq(p.value, ",") {
+			all = append(all, &prop{line: p.line, name: name, params: p.params, value: value, raw: head + ":" + value})
+		}
+	}
+	return all
+}
+
+func quoted(param string) string {
+	if strings.ContainsAny(param, ",;:") {
+		return `"` + param + `"`
+	}
+	return param
+}
+
+// dueDates returns the due dates that the EXDATEs or RDATEs name.
+func (s *todoSet) dueDates(name string) map[string]bool {
+	dates, regular := map[string]bool{}, s.regular()
+	for _, p := range s.values(name) {
+		dates[regular.dueDate(s.moment(p))] = true
+	}
+	return dates
+}
+
+// spanOf returns the dates of an override, given those of the master.
+func (s *todoSet) spanOf(override *component, regular span) span {
+	at := s.span(override)
+	switch {
+	case at.due.set:
+		return at
+	case at.start.set:
+		return span{at.start, at.start.add(length{exact: regular.due.wall.Sub(regular.start.in(regular.due.tz).wall)})}
+	}
+	return regular.on(regular.dueDate(s.id(override)))
+}
+
+// current returns the override of the first occurrence, or nil, and the dates of that occurrence.
+func (s *todoSet) current() (*component, span) {
+	regular := s.regular()
+	if len(s.overrides) > 0 && !s.unmoved && s.rule() != "" {
+		for _, c := range s.overrides {
+			if regular.dueDate(s.id(c)) == regular.due.date() {
+				return c, s.spanOf(c, regular)
+			}
+		}
+	}
+	return nil, regular
+}
+
+// keepOccurrences stores the overrides and the excluded days in x, and fills in the moved occurrences of series.
+func (s *todoSet) keepOccurrences(e *intake.Todo, series *recur.Series) {
+	regular, excluded, occurs := s.regular(), s.dueDates("EXDATE"), s.occurrences()
+	other := map[string][]string{}
+	series.Moved = map[string]recur.Dates{}
+	for _, c := range s.overrides {
+		date := regular.dueDate(s.id(c))
+		key := max(date, e.Date) // earlier keys are not written
+		if other[key] != nil {
+			key += " " + s.id(c).wall.Format(icalTime)
+		}
+		other[key] = c.lines()
+		if at := s.spanOf(c, regular).dates(); e.Repeat != "" && at != regular.on(date).dates() && occurs(date) && !excluded[date] {
+			series.Moved[date] = cmp.Or(series.Moved[date], at)
+		}
+	}
+	if len(other) > 0 {
+		e.KeepInX(otherField, other)
+	}
+	if _, moved := series.Moved[regular.due.date()]; moved {
+		series.Regular = regular.dates()
+	}
+	later := slices.DeleteFunc(slices.Sorted(maps.Keys(excluded)), func(date string) bool { return date <= regular.due.date() })
+	if len(later) > 0 && e.Repeat != "" {
+		lines, _ := e.Keep[icalField].([]string)
+		e.KeepInX(icalField, append(lines, excludedDays+strings.ReplaceAll(strings.Join(later[:min(len(later), maxExcluded)], ","), "-", "")))
+	}
+}

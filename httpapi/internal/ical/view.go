@@ -1,0 +1,187 @@
+package ical
+
+import (
+	"bytes"
+	"iter"
+	"maps"
+	"regexp"
+	"slices"
+	"strings"
+	"time"
+
+	"todod/fsm/todo/due"
+	"todod/httpapi/internal/intake"
+)
+
+// ClientView converts between a stored object and the form that phones read rightly. A postponed to-do is one VTODO with the
+// postponed dates, because Tasks.org stops syncing a list at an object with two. A floating time gets the zone of its list.
+type ClientView struct {
+	Zone string // IANA name for floating times; "" leaves them floating
+}
+
+// HasOverrides reports whether the x of a to-do may hold changed occurrences. It does not parse x.
+func HasOverrides(x string) bool { return strings.Contains(x, `"`+otherField+`"`) }
+
+func (v ClientView) pins(e *intake.Todo) bool { return v.Zone != "" && e.Time != "" && e.TZ == "" }
+
+// open returns the stored object of a to-do with the zone of the view. It is nil if the view shows the object unchanged.
+func (v ClientView) open(e *intake.Todo) *Object {
+	if e == nil || !v.pins(e) && !HasOverrides(string(e.X)) && !mayHaveStrayStart(e) {
+		return nil
+	}
+	o, err := parseObject(WriteObject(e))
+	if err != nil {
+		return nil
+	}
+	if aligned := mayHaveStrayStart(e) && o.todos.alignStart(); !aligned && !v.pins(e) && !o.todos.postponed() {
+		return nil
+	}
+	if zone, err := due.Zone(v.Zone); err == nil && v.pins(e) {
+		o.todos.rezone("", v.Zone)
+		if o.zones[v.Zone] == nil && v.Zone != "UTC" {
+			o.zones[v.Zone] = strings.Split(strings.TrimSpace(strings.ReplaceAll(string(appendZone(nil, v.Zone, zone)), crlf+" ", "")), crlf)
+		}
+	}
+	return o
+}
+
+// mayHaveStrayStart reports whether a client may have changed the type of DUE beside a DTSTART that todod wrote. Home Assistant
+// does that, and its library python-caldav then fails on the pair. A to-do that another client created keeps that client's lines.
+func mayHaveStrayStart(e *intake.Todo) bool {
+	if !bytes.Contains(e.X, []byte(`"DTSTART"`)) {
+		return false
+	}
+	x := icalXOf(e.X)
+	return x.As["CREATED"] == nil || strings.Contains(x.By, "python-caldav")
+}
+
+// alignStart gives DTSTART the type of DUE (RFC 5545, section 3.8.2.3). It reports whether it had another.
+func (s *todoSet) alignStart() bool {
+	at := s.span(s.master)
+	if !at.start.set || !at.due.set || at.start.timed == at.due.timed && (at.start.tz == "") == (at.due.tz == "") {
+		return false
+	}
+	if at.start.timed && at.due.tz != "" {
+		s.rezone("", at.due.tz)
+	}
+	s.master.set("DTSTART", "DTSTART"+at.valid().start.String())
+	return true
+}
+
+// shown returns the object that clients get for a to-do, or nil if that is the stored one.
+func (v ClientView) shown(e *intake.Todo) *Object {
+	o := v.open(e)
+	if o != nil && o.todos.postponed() {
+		o.todos.flatten(e)
+	}
+	return o
+}
+
+// Write is WriteObject in the form of the view.
+func (v ClientView) Write(e *intake.Todo) (text []byte) {
+	o := v.shown(e)
+	if o == nil {
+		return WriteObject(e)
+	}
+	lines := []string{"BEGIN:VCALENDAR", "VERSION:2.0", "PRODID:" + o.by}
+	for _, tzid := range slices.Sorted(maps.Keys(o.zones)) {
+		lines = append(lines, o.zones[tzid]...)
+	}
+	for _, line := range slices.Concat(lines, o.todos.lines(), []string{"END:VCALENDAR"}) {
+		text = appendLine(text, line)
+	}
+	return text
+}
+
+// Read parses a client's update of old, which ReadObject has accepted, and undoes what Write did. earlier yields the to-do before
+// each change of its date, newest first. Overdue series may have been advanced to their first date after now.
+func (v ClientView) Read(text []byte, old *intake.Todo, earlier iter.Seq[*intake.Todo], now time.Time) (*Object, error) {
+	o, err := parseObject(text)
+	if err != nil {
+		return nil, err
+	}
+	shown := v.shown(old)
+	if shown != nil && slices.Equal(shown.todos.content(), o.todos.content()) {
+		return ReadObject(WriteObject(old))
+	}
+	over := v.postponement(old) == nil
+	for p := range v.postponements(old, earlier) {
+		if over && p.restoreLate(o, v.stored(old), now) || !over && p.restore(o, now) {
+			break
+		}
+	}
+	if v.pins(old) && o.todos.regular().due.tz == v.Zone {
+		o.todos.rezone(v.Zone, "")
+	}
+	return o.folded(), nil
+}
+
+// stored returns the stored VTODOs of a to-do with the zone of the view, or nil if they are invalid.
+func (v ClientView) stored(e *intake.Todo) *todoSet {
+	o := v.open(e)
+	if o == nil {
+		o = objectOf(e)
+	}
+	if o == nil {
+		return nil
+	}
+	return o.todos
+}
+
+func (s *todoSet) lines() []string {
+	lines := s.master.lines()
+	for _, c := range s.overrides {
+		lines = append(lines, c.lines()...)
+	}
+	return lines
+}
+
+// content returns the lines without the time stamps that every client sets anew.
+func (s *todoSet) content() []string {
+	return slices.DeleteFunc(s.lines(), func(line string) bool {
+		return strings.HasPrefix(line, "DTSTAMP:") || strings.HasPrefix(line, "LAST-MODIFIED:")
+	})
+}
+
+var untilTime = regexp.MustCompile(`UNTIL=[0-9]{8}T[0-9]{6}Z?`)
+
+// rezone gives the times of one zone another, with the same wall-clock time. One of the two is "", for floating times.
+func (s *todoSet) rezone(from, to string) {
+	for _, c := range append([]*component{s.master}, s.overrides...) {
+		for _, name := range []string{"DTSTART", "DUE", "RECURRENCE-ID", "EXDATE", "RDATE"} {
+			var lines []string
+			for _, p := range c.props {
+				if p.name == name {
+					lines = append(lines, s.rezoned(p, from, to)...)
+				}
+			}
+			c.set(name, lines...)
+		}
+	}
+	if p := s.master.get("RRULE"); p != nil { // UNTIL floats with DTSTART, and is otherwise in UTC (RFC 5545, section 3.3.10)
+		s.master.set("RRULE", untilTime.ReplaceAllStringFunc(p.raw, func(part string) string {
+			m, ok := parseMoment(part[len("UNTIL="):])
+			switch {
+			case ok && to == "":
+				return "UNTIL=" + m.in(from).wall.Format(icalTime)
+			case ok && m.tz == "":
+				m.tz = to
+				return "UNTIL=" + Stamp(m.instant(time.UTC))
+			}
+			return part
+		}))
+	}
+}
+
+// rezoned returns the lines for one property of rezone. A property that it cannot convert whole stays.
+func (s *todoSet) rezoned(p *prop, from, to string) (lines []string) {
+	for value := range strings.SplitSeq(p.value, ",") {
+		m := s.moment(&prop{params: p.params, value: value})
+		if !m.timed || m.tz != from || p.params["RANGE"] != "" || from == "" && p.params["TZID"] != "" {
+			return []string{p.raw}
+		}
+		m.tz = to
+		lines = append(lines, p.name+m.String())
+	}
+	return lines
+}

@@ -1,0 +1,266 @@
+package intake
+
+import (
+	"cmp"
+	"iter"
+	"regexp"
+	"strconv"
+	"strings"
+	"time"
+	"unicode"
+
+	"todod/fsm/todo"
+	"todod/fsm/todo/fold"
+)
+
+// Wall is a date with an optional wall-clock time and zone. A time without a zone is a floating time.
+type Wall struct {
+	Date, Time, TZ string
+	At             time.Time // the instant with its offset, if the text has one
+}
+
+// WallAt returns an instant as the clocks of a zone show it.
+func WallAt(at time.Time, zone *time.Location) Wall {
+	if at.IsZero() {
+		return Wall{}
+	}
+	local := at.In(zone)
+	return Wall{Date: local.Format(time.DateOnly), Time: local.Format("15:04"), TZ: zone.String(), At: at}
+}
+
+// Orders is the set of possible readings of a date such as 5/6/2026.
+type Orders uint8
+
+// The readings.
+const (
+	DayFirst Orders = 1 << iota
+	MonthFirst
+	EvenDotted  // the month is first even in 6.5.2026
+	EitherFirst = DayFirst | MonthFirst
+)
+
+// months are the folded names of the months in English, German, French and Spanish.
+var months = [12]string{
+	" jan january januar janv janvier ene enero ", " feb february februar fev fevr fevrier febrero ", " mar march marz maerz mrz mars marzo ", " apr april avr avril abr abril ", " may mai mayo ", " jun june juni juin junio ",
+	" jul july juli juil juillet julio ", " aug august aout ago agosto ", " sep sept september septembre septiembre ", " oct october okt oktober octobre octubre ", " nov november novembre noviembre ", " dec december dez dezember decembre dic diciembre ",
+}
+
+// ignoredWords lists the folded words that are ignored in a date.
+const ignoredWords = " monday tuesday wednesday thursday friday saturday sunday mon tue wed thu fri sat sun montag dienstag mittwoch donnerstag freitag samstag sonnabend sonntag " +
+	"mo di mi do fr sa so lundi mardi mercredi jeudi vendredi samedi dimanche lun mer jeu ven sam dim lunes martes miercoles jueves viernes sabado domingo " +
+	"st nd rd th er the of at um a le el de del las "
+
+// MonthOf returns the month that a folded word names, 0 for none.
+func MonthOf(word string) int {
+	for i, names := range months {
+		if strings.Contains(names, " "+word+" ") {
+			return i + 1
+		}
+	}
+	return 0
+}
+
+// Words yields the runs of letters and the runs of digits in text.
+func Words(text string) iter.Seq[string] {
+	kindOf := func(r rune) int {
+		switch {
+		case r >= '0' && r <= '9':
+			return 1
+		case unicode.IsLetter(r):
+			return 2
+		}
+		return 0
+	}
+	return func(yield func(string) bool) {
+		from, kind := 0, 0
+		for i, r := range text + " " {
+			if next := kindOf(r); next != kind {
+				if kind != 0 && !yield(text[from:i]) {
+					return
+				}
+				from, kind = i, next
+			}
+		}
+	}
+}
+
+// clockForm matches a time at the end of a text. JavaScript writes the name of the zone after the offset.
+var clockForm = regexp.MustCompile(`(?:^|[ t,])([0-9]{1,2})(?:[:h]([0-5][0-9])(?::[0-9]{2}(?:[.,][0-9]+)?)?)?(?: ?([ap])\.?m\.?)?( uhr)?` +
+	` ?\(?(z|utc|gmt|(?:utc|gmt)?[+-][0-9]{1,2}(?::?[0-9]{2})?(?: [a-z]{3,5}| \([^()]+)?)?\)?$`)
+
+var offsetForm = regexp.MustCompile(`([+-])([0-9]{1,2}?):?([0-9]{2})?(?: |$)`)
+
+// zoneOfOffset converts an offset that CutClock returned.
+func zoneOfOffset(offset string) *time.Location {
+	m := offsetForm.FindStringSubmatch(offset)
+	if m == nil {
+		return time.UTC
+	}
+	hours, _ := strconv.Atoi(m[1] + m[2])
+	minutes, _ := strconv.Atoi(m[1] + m[3])
+	return time.FixedZone("", hours*3600+minutes*60)
+}
+
+// Spreadsheets count days from 1899-12-30. Numbers in this range, the years 1954 to 2173, are taken for such days.
+const MinSerial, MaxSerial = 20_000, 100_000
+
+// ParseTimestamp reads the forms of a time that have no separators: a spreadsheet's day with a fraction, Unix seconds or
+// milliseconds, and 20310304T090000Z.
+func ParseTimestamp(text string) (Wall, bool) {
+	n, ok := ParseDecimal(text)
+	switch {
+	case ok && n > MinSerial && n < MaxSerial && len(text) > 5:
+		at := time.Date(1899, 12, 30, 0, int(n*24*60+0.5), 0, 0, time.UTC)
+		return Wall{Date: at.Format(time.DateOnly), Time: at.Format("15:04")}, true
+	case ok && n >= 1e9 && n < 4e9:
+		return WallAt(time.Unix(int64(n), 0).UTC(), time.UTC), true
+	case ok && n >= 1e12 && n < 4e12:
+		return WallAt(time.UnixMilli(int64(n)).UTC(), time.UTC), true
+	}
+	at, err := time.Parse("20060102T150405Z", text)
+	return WallAt(at, time.UTC), err == nil
+}
+
+// CutClock splits a trailing time of day off a folded text. clock is "" if there is none.
+func CutClock(text string) (before, clock, offset string) {
+	m := clockForm.FindStringSubmatch(text)
+	if m == nil || m[2]+m[3]+m[4] == "" { // a bare number is no time
+		return text, "", ""
+	}
+	hour, _ := strconv.Atoi(m[1])
+	if m[3] != "" && hour <= 12 {
+		if hour %= 12; m[3] == "p" {
+			hour += 12
+		}
+	}
+	if hour > 23 {
+		return text, "", ""
+	}
+	return strings.TrimSuffix(text, m[0]), strconv.Itoa(100 + hour)[1:] + ":" + cmp.Or(m[2], "00"), m[5]
+}
+
+// ParseWall parses a date with an optional time, as spreadsheets and people write it in the languages of months. The result
+// can holds the possible orders of day and month, or 0 if the order does not matter. If both are possible, the argument in
+// selects one.
+func ParseWall(text string, in Orders) (w Wall, can Orders, ok bool) {
+	w, can, ok = ParseLeniently(text, in)
+	if ok && HasBareHour(text) {
+		return Wall{}, 0, false
+	}
+	return w, can, ok
+}
+
+// bareHour matches a number after "at" that follows a part of the date, or that a day follows: "15 Jan at 10", "at 10, 15 Jan".
+var bareHour = regexp.MustCompile(`[0-9].*(?:@|\b(?:at|um|a|las)) ?[0-9]|(?:@|\b(?:at|um|a|las)) ?[0-9]{1,2},? (?:(?:le|el|the) )?[0-9]`)
+
+// HasBareHour reports whether the date in a text has an hour without minutes, which would pass for its year.
+func HasBareHour(text string) bool {
+	if !strings.ContainsAny(text, "@aAàÀuU") {
+		return false
+	}
+	date, _, _ := CutClock(strings.TrimSpace(fold.String(text)))
+	return bareHour.MatchString(strings.Join(strings.Fields(date), " "))
+}
+
+// ParseLeniently is ParseWall, but takes a bare hour for the year. That still tells a date from text, and the day from the month.
+func ParseLeniently(text string, in Orders) (w Wall, can Orders, ok bool) {
+	if len(text) > 100 || strings.HasPrefix(text, "0001-01-01") && len(text) > 10 { // some programs write that for no date
+		return w, 0, false
+	}
+	if todo.Date(text) == nil {
+		return Wall{Date: text}, 0, true
+	}
+	if w, ok := ParseTimestamp(text); ok {
+		return w, 0, true
+	}
+	date, clock, offset := CutClock(strings.TrimSpace(fold.String(text)))
+	var n []int
+	month := 0
+	for word := range Words(date) {
+		value, err := strconv.Atoi(word)
+		switch m := MonthOf(word); {
+		case err == nil:
+			n = append(n, value)
+		case m != 0 && month == 0:
+			month = m
+		case !strings.Contains(ignoredWords, " "+word+" "):
+			return w, 0, false
+		}
+	}
+	day, can, ok := dayOf(n, month, strings.ContainsRune(date, '.'), in)
+	w = Wall{Date: day.Format(time.DateOnly), Time: clock}
+	if offset != "" && ok {
+		at, _ := time.ParseInLocation("2006-01-02 15:04", w.Date+" "+w.Time, zoneOfOffset(offset))
+		w = WallAt(at, time.UTC)
+	}
+	return w, can, ok
+}
+
+// dayOf builds a date from its numbers. month is nonzero if the month was a word. In a dotted date the day comes first,
+// unless in has EvenDotted.
+func dayOf(n []int, month int, dots bool, in Orders) (day time.Time, can Orders, ok bool) {
+	switch {
+	case month != 0 && len(n) == 2 && n[0] <= 31:
+		day, ok = realDay(n[1], month, n[0])
+	case month != 0 && len(n) == 2:
+		day, ok = realDay(n[0], month, n[1])
+	case len(n) == 1 && n[0] > MinSerial && n[0] < MaxSerial: // the cell has lost its format
+		return time.Date(1899, 12, 30+n[0], 0, 0, 0, 0, time.UTC), 0, month == 0
+	case len(n) == 1 && n[0] > 19000000 && n[0] < 100000000 && month == 0:
+		day, ok = realDay(n[0]/10000, n[0]/100%100, n[0]%100)
+	case len(n) != 3 || month != 0:
+	case n[0] > 31:
+		day, ok = realDay(n[0], n[1], n[2])
+	case dots && n[1] > 12:
+		day, ok = realDay(n[2], n[0], n[1])
+		return day, MonthFirst | EvenDotted, ok
+	case dots && in&EvenDotted == 0:
+		day, ok = realDay(n[2], n[1], n[0])
+	default:
+		first, isFirst := realDay(n[2], n[1], n[0])
+		second, isSecond := realDay(n[2], n[0], n[1])
+		switch {
+		case isFirst && isSecond && first.Equal(second):
+			return first, 0, true
+		case isFirst && isSecond && in&MonthFirst != 0:
+			return second, EitherFirst, true
+		case isFirst && isSecond:
+			return first, EitherFirst, true
+		case isFirst:
+			return first, DayFirst, true
+		}
+		return second, MonthFirst, isSecond
+	}
+	return day, 0, ok
+}
+
+// realDay returns a date and reports whether it exists. Two-digit years map to 1970 through 2069.
+func realDay(year, month, day int) (time.Time, bool) {
+	if year < 100 {
+		if year += 1900; year < 1970 {
+			year += 100
+		}
+	}
+	t := time.Date(year, time.Month(month), day, 0, 0, 0, 0, time.UTC)
+	return t, t.Year() == year && int(t.Month()) == month && t.Day() == day && year <= 9999
+}
+
+// Moved shifts day by the difference between from and to. It returns day unchanged if any of the three is not a date.
+func Moved(day, from, to string) string {
+	at, err := time.Parse(time.DateOnly, day)
+	a, errFrom := time.Parse(time.DateOnly, from)
+	b, errTo := time.Parse(time.DateOnly, to)
+	if err != nil || errFrom != nil || errTo != nil {
+		return day
+	}
+	return at.Add(b.Sub(a)).Format(time.DateOnly)
+}
+
+// ParseDecimal reads a number without a sign, with a decimal point or comma.
+func ParseDecimal(text string) (float64, bool) {
+	if text == "" || strings.ContainsFunc(text, func(c rune) bool { return (c < '0' || c > '9') && c != '.' && c != ',' }) {
+		return 0, false
+	}
+	n, err := strconv.ParseFloat(strings.Replace(text, ",", ".", 1), 64)
+	return n, err == nil
+}
