@@ -417,13 +417,13 @@ func TestRecoverAppliesPendingRestore(t *testing.T) {
 		if err := os.Rename(staged[0], away); err != nil {
 			t.Fatal(err)
 		}
-		if _, err := offline.Recover(s.data("n1"), "n1"); err == nil || !strings.Contains(err.Error(), "restores a backup that is missing from this folder") {
+		if _, err := new(offline.Recovery).Do(s.data("n1"), "n1", nil); err == nil || !strings.Contains(err.Error(), "restores a backup that is missing from this folder") {
 			t.Errorf("without the backup: %v", err)
 		}
 		if err := os.Rename(away, staged[0]); err != nil {
 			t.Fatal(err)
 		}
-		if _, err := offline.Recover(s.data("n1"), "n1"); err != nil {
+		if _, err := new(offline.Recovery).Do(s.data("n1"), "n1", nil); err != nil {
 			t.Fatal(err)
 		}
 		s.mustStart("n1", nil)

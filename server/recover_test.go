@@ -65,7 +65,7 @@ func TestRecover(t *testing.T) {
 				t.Errorf("%s: %+v, %v; the best: %+v", id, other, err, inspected)
 			}
 		}
-		done, err := offline.Recover(s.data(best), best)
+		done, err := new(offline.Recovery).Do(s.data(best), best, nil)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -98,7 +98,7 @@ func TestRecover(t *testing.T) {
 		restartOldCluster(t, s, best, inspected.Group)
 
 		for _, id := range rest {
-			if done, err := offline.RecoverJoin(s.data(id), id, []string{best + ":80"}); err != nil || done.Aside != "before-recover-1" {
+			if done, err := new(offline.Recovery).Do(s.data(id), id, []string{best + ":80"}); err != nil || done.Aside != "before-recover-1" {
 				t.Fatalf("%+v, %v", done, err)
 			}
 			s.mustStart(id, nil)
@@ -187,7 +187,7 @@ func TestRecoverRefusals(t *testing.T) {
 			copyTree(t, dir, filepath.Join(s.data(best), best))
 			c.prepare(dir)
 			before := tree(t, dir)
-			_, err := offline.Recover(data, best)
+			_, err := new(offline.Recovery).Do(data, best, nil)
 			var e *nodeerr.Exit
 			if !errors.As(err, &e) || e.Code != c.code || !strings.Contains(e.Reason, c.says) || strings.Contains(e.Reason, data) {
 				t.Errorf("%s: %v", c.name, err)
@@ -199,8 +199,8 @@ func TestRecoverRefusals(t *testing.T) {
 		s.mustStart(best, nil)
 		for _, call := range []func() error{
 			func() error { _, err := offline.Inspect(s.data(best), best); return err },
-			func() error { _, err := offline.Recover(s.data(best), best); return err },
-			func() error { _, err := offline.RecoverJoin(s.data(best), best, []string{"n2:80"}); return err },
+			func() error { _, err := new(offline.Recovery).Do(s.data(best), best, nil); return err },
+			func() error { _, err := new(offline.Recovery).Do(s.data(best), best, []string{"n2:80"}); return err },
 		} {
 			if err := call(); err == nil || nodeerr.AsExit(err).Code != nodeerr.ExitFailed {
 				t.Errorf("on a running node: %v", err)
@@ -261,7 +261,7 @@ func TestRecoverKeepsTheOwner(t *testing.T) {
 		if err := os.Chown(dir, 65534, 65534); err != nil {
 			t.Fatal(err)
 		}
-		if _, err := offline.Recover(s.data(best), best); err != nil {
+		if _, err := new(offline.Recovery).Do(s.data(best), best, nil); err != nil {
 			t.Fatal(err)
 		}
 		err := filepath.Walk(dir, func(path string, info os.FileInfo, err error) error {

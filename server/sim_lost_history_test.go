@@ -129,7 +129,7 @@ func (w *world) wantLostWrites(err error) {
 // wantWritesRecovered recovers the fenced folder of a node, and counts the lost writes in it.
 func (w *world) wantWritesRecovered(id string) {
 	w.isolate(id)
-	if _, err := offline.Recover(w.data(id), id); err != nil {
+	if _, err := new(offline.Recovery).Do(w.data(id), id, nil); err != nil {
 		w.t.Fatal(err)
 	}
 	w.mustStart(id, nil)

@@ -57,7 +57,7 @@ func TestSoleNodeRecoversFromForeignFiles(t *testing.T) {
 						t.Fatalf("verify says %v\nthe start says %v", verified, started)
 					}
 				}
-				if _, err = offline.Recover(s.data("n1"), "n1"); err != nil {
+				if _, err = new(offline.Recovery).Do(s.data("n1"), "n1", nil); err != nil {
 					t.Fatal(err)
 				}
 				s.mustStart("n1", nil)

@@ -21,7 +21,7 @@ func TestRevokedSecretStaysRevoked(t *testing.T) {
 		"a recovery": func(s *sim, _ []byte) {
 			s.crash("n1")
 			s.crash("n2")
-			if _, err := offline.Recover(s.data("n1"), "n1"); err != nil {
+			if _, err := new(offline.Recovery).Do(s.data("n1"), "n1", nil); err != nil {
 				s.t.Fatal(err)
 			}
 			s.mustStart("n1", withSecret)

@@ -17,7 +17,7 @@ func (s *sim) recoverAs(id, host string) {
 	if host != id {
 		copyTree(s.t, s.data(host), s.data(id))
 	}
-	if _, err := offline.Recover(s.data(host), id); err != nil {
+	if _, err := new(offline.Recovery).Do(s.data(host), id, nil); err != nil {
 		s.t.Fatal(err)
 	}
 	s.mustStart(host, func(c *Config) { c.ID = id })
@@ -96,7 +96,7 @@ func TestOldVoterYieldsToItsSuccessor(t *testing.T) {
 
 		s.crash("n1")
 		s.mustStart("n2", nil)
-		if _, err := offline.RecoverJoin(s.data("n1"), "n1", []string{"n2:80"}); err != nil {
+		if _, err := new(offline.Recovery).Do(s.data("n1"), "n1", []string{"n2:80"}); err != nil {
 			s.t.Fatal(err)
 		}
 		s.mustStart("n1", nil)

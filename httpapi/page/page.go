@@ -45,9 +45,13 @@ const guard = `if(!(window.Map&&Map.groupBy&&URL.canParse&&CSS.supports("color",
 	`document.cookie.includes("` + CompleteCookie + `")&&location.reload()}},true)`
 
 // Load returns the page in English.
+//
+// Deprecated: Use LoadIn.
 func Load() (*Page, error) { return LoadIn(languages.English) }
 
 // LoadGerman returns the page in German.
+//
+// Deprecated: Use LoadIn.
 func LoadGerman() (*Page, error) { return LoadIn("de") }
 
 // LoadIn returns the page in a language of package languages.

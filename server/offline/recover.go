@@ -38,15 +38,16 @@ type Recovered struct {
 	Aside string // the folder with the old files, in the node's folder
 }
 
-// Recover turns a stopped node into a new cluster of one with all its data. An empty id means the only node in data. The error is
-// an *nodeerr.Exit. The folder is unchanged then, unless the error says that the recovery was interrupted: calling Recover again
-// continues it.
+// Recover turns a stopped node into a new cluster of one with all its data.
+//
+// Deprecated: Use Recovery.Do without targets.
 func Recover(data, id string) (*Recovered, error) {
 	return (&Recovery{}).Do(data, id, nil)
 }
 
-// RecoverJoin moves a stopped node's files aside. At its next start the node joins the cluster of targets, which are HTTP
-// addresses or a join token. Errors are those of Recover.
+// RecoverJoin makes a stopped node join the cluster of targets at its next start.
+//
+// Deprecated: Use Recovery.Do.
 func RecoverJoin(data, id string, targets []string) (*Recovered, error) {
 	return (&Recovery{}).Do(data, id, targets)
 }
@@ -78,7 +79,12 @@ func (r *Recovery) at(step string) {
 	}
 }
 
-// Do is Recover if targets is nil, else RecoverJoin.
+// Do recovers a stopped node. An empty id means the only node in data. If targets is nil, the node becomes a new cluster of one
+// with all its data. Otherwise its files are moved aside, and at its next start it joins the cluster of targets, which are HTTP
+// addresses or a join token.
+//
+// The error is an *nodeerr.Exit. The folder is unchanged then, unless the error says that the recovery was interrupted: calling Do
+// again continues it.
 func (r *Recovery) Do(data, id string, targets []string) (done *Recovered, err error) {
 	if r.f, err = openStopped(data, id, false); err != nil {
 		return nil, err

@@ -90,6 +90,8 @@ func sinceMidnight(text string) (time.Duration, bool) {
 
 // Day returns the date on which a to-do is due for a reader in the zone of its list, "" for none. It differs from the to-do's own
 // date if that instant falls on another day in the reader's zone.
+//
+// Deprecated: Use Local, which also takes the zone of the list.
 func Day(e *todo.Entry, reader *time.Location) string {
 	if e.Date == "" || e.More == nil || e.More.TZ == "" {
 		return e.Date

@@ -22,11 +22,9 @@ type View interface {
 	List(name string) (todo.List, bool)
 }
 
-// Repeats computes, in place, the next occurrence of each repeating to-do that a command completes. It records the
-// to-do's rev, and Apply refuses the command if that rev has changed. The completion day is that of the operation's
-// completion time, if that is before now. It is taken in the to-do's zone, else the reader's, else (if reader is nil)
-// the list's. A time of day in a list that keeps its zone is always in that zone. An operation that already names a different rev, or ends its series with an empty Next, is left
-// unchanged. Repeats fails with a *todo.Invalid for a rule that this program cannot parse.
+// Repeats is Edits without a Derive.
+//
+// Deprecated: Use Edits.
 func Repeats(c *todo.Command, view View, now time.Time, reader *time.Location) error {
 	return Edits(c, view, now, reader, nil)
 }
@@ -39,7 +37,13 @@ type Derive func(list string, before, after *todo.Entry, next bool) *todo.Entry
 // maxDerived limits the bytes of x that are derived for one command. Apply refuses a command that touches more.
 const maxDerived = 4 << 20
 
-// Edits is Repeats, and also stores the results of derive in Op.Derived, which needs version 2. derive may be nil.
+// Edits computes, in place, the next occurrence of each repeating to-do that a command completes. It records the
+// to-do's rev, and Apply refuses the command if that rev has changed. The completion day is that of the operation's
+// completion time, if that is before now. It is taken in the to-do's zone, else the reader's, else (if reader is nil)
+// the list's. A time of day in a list that keeps its zone is always in that zone. An operation that already names a different rev, or ends its series with an empty Next, is left
+// unchanged. Edits fails with a *todo.Invalid for a rule that this program cannot parse.
+//
+// Edits also stores the results of derive in Op.Derived, which needs version 2. derive may be nil.
 func Edits(c *todo.Command, view View, now time.Time, reader *time.Location, derive Derive) error {
 	return (&planner{derive: derive, view: view, now: now, reader: reader}).plan(c)
 }

@@ -7,11 +7,12 @@ import (
 	"github.com/evanw/esbuild/pkg/api"
 
 	"todod/httpapi/page"
+	"todod/server/languages"
 )
 
 // The script that tells of an old browser has no syntax that such a browser lacks.
 func TestGuardRunsInOldBrowsers(t *testing.T) {
-	p, err := page.Load()
+	p, err := page.LoadIn(languages.English)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -32,6 +32,8 @@ type Page struct {
 type Pages struct{ SignIn, Welcome, FirstAccount Page }
 
 // Load returns the pages in English and in German.
+//
+// Deprecated: Use LoadIn.
 func Load() (en, de Pages, err error) {
 	if en, err = LoadIn(languages.English); err != nil {
 		return en, de, err
