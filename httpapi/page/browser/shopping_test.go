@@ -248,16 +248,16 @@ func TestChangeAWholeList(t *testing.T) {
 	b.visit("/list/eve%2Fhome")
 	choose := func(item string) {
 		b.t.Helper()
-		if item == "Delete done" {
-			b.followLink(b.eval(`location.pathname`) + "?by=done")
+		if item != "Delete done" {
+			b.touchText(listMenuButton, "")
+			b.touchText(".list-menu button", item)
+			return
 		}
-		b.touchText(listMenuButton, "")
-		b.touchText(".list-menu button", item)
-		if item == "Delete done" {
-			b.waitText(".ask", "forgets their sections")
-			b.touchText(".ask button", "Delete")
-			b.wait(`!document.querySelector("dialog") && !history.state?.layers && !location.search`) // back on the list
-		}
+		b.followLink(b.eval(`location.pathname`) + "?by=done")
+		b.touchText("h2 button", item)
+		b.waitText(".ask", "forgets their sections")
+		b.touchText(".ask button", "Delete")
+		b.wait(`!document.querySelector("dialog") && !history.state?.layers && !location.search`) // back on the list
 	}
 	b.step(t, "untick all skips repeats", func(t *testing.T) {
 		b.touchText(listMenuButton, "")

@@ -23,7 +23,7 @@ export const people: Signal<Person[]> = signal<Person[]>([]);
 export const me = (): Person | undefined => people().find((p) => p.name === signedInAs());
 
 function show(all: Person[]): void {
-  const names = all.map((p) => ({ name: p.name, display: p.display_name }));
+  const names = all.map((p) => ({ name: p.name, display: p.display_name, removed: p.role === "dismissed" }));
   people.set(all);
   if (JSON.stringify(names) !== JSON.stringify(accounts())) accounts.set(names); // every row with a person depends on it
 }

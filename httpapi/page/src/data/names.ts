@@ -7,10 +7,14 @@ import { type Signal, signal } from "../base/view.ts";
 export interface Account {
   name: string;
   display?: string;
+  removed?: boolean;
 }
 
 /** The known accounts, in their order. */
 export const accounts: Signal<Account[]> = signal<Account[]>([]);
+
+/** isPresent is false for a removed person, who remains the owner of their lists in the API. */
+export const isPresent = (account: string): boolean => !accounts().find(({ name }) => name === account)?.removed;
 
 const capitalized = (text: string): string => text.replace(/^./u, (first) => first.toUpperCase());
 

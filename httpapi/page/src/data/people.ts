@@ -4,6 +4,7 @@ import { dbGet, dbPut } from "../base/storage.ts";
 import type { Entry, List } from "../base/types.ts";
 import { effect, type Signal, signal } from "../base/view.ts";
 import { get, knownVersion } from "./client.ts";
+import { isPresent } from "./names.ts";
 import { signedInAs } from "./session.ts";
 import { lists, replaceEntry, storedLists } from "./store.ts";
 
@@ -69,7 +70,7 @@ export function writersOf(name: string): string[] | undefined {
       () => (writers.rev = undefined),
     );
   }
-  return writers.names() ?? saved()[list?.id ?? ""]?.names;
+  return (writers.names() ?? saved()[list?.id ?? ""]?.names)?.filter(isPresent);
 }
 
 /** peopleOf returns the owner of a list and all who share it, as this browser last read them. */

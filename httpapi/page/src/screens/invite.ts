@@ -11,9 +11,11 @@ import { clusterURL, ownAuthority } from "../ui/cluster.ts";
 import { listTitle } from "../ui/row.ts";
 import { renderKeyed } from "../ui/screen.ts";
 import { isGuest, sharesPath } from "../ui/sharing.ts";
+import { hideWhen } from "./controls.ts";
 import { copyable, isLocal, qrCode } from "./copy.ts";
 import { requestForm } from "./forms.ts";
 import { dayAndTime } from "./settings.ts";
+import { setupStep } from "./setup_step.ts";
 import "./people.css";
 
 const t = TEXTS("people");
@@ -26,15 +28,22 @@ export interface Link {
 
 /** linkCard shows a one-time link. */
 export function linkCard({ person, link, ends }: Link): HTMLElement {
-  const caution = isLocal(link) ? t.local : ownAuthority() ? t.warns : "";
+  const caution = isLocal(link) ? setupStep(t.local) : h("p", { class: "caution" }, ownAuthority() ? t.warns : "");
   const text = h(
     "div",
     {},
     h("p", {}, h("strong", {}, t.linkFor(displayName(person))), " ", t.linkEnds(dayAndTime(ends))),
     copyable(t.link, link),
-    h("p", { class: "caution" }, caution),
+    caution,
   );
   return h("div", { class: "handover", tabindex: -1, "data-person": person }, text, qrCode(t.linkCode, link));
+}
+
+/** whileLocal returns the step that lets phones in. It is hidden once they can reach the cluster. */
+export function whileLocal(): HTMLElement {
+  const step = setupStep(t.localYet);
+  hideWhen(step, () => !isLocal(clusterURL()));
+  return step;
 }
 
 /** accountName returns the name with which somebody signs in: ann-miller for Ann Miller. */
@@ -85,8 +94,8 @@ export function inviteForm(invited: (link: Link) => void, firstList = ""): HTMLE
   const hint = h("p", { class: "soft" }, () => (account() ? t.signsInAs(account()) : ""));
   const asAdmin = h("label", { class: "check" }, admin, t.asAdmin);
   const form = requestForm(t.invite, send, name, hint, listChoice(firstList), asAdmin);
-  form.prepend(h("p", { class: "caution", hidden: () => !isLocal(clusterURL()) }, t.localYet));
   form.classList.add("invite");
   form.querySelector("button")?.classList.add("main");
+  form.prepend(whileLocal());
   return form;
 }

@@ -11,7 +11,7 @@ import { sectionTexts, sectioned } from "../ui/sections.ts";
 import { inList } from "../data/listed.ts";
 import { listPath } from "../data/route.ts";
 import { lists, mayWrite, readList, trashedLists } from "../data/store.ts";
-import { listButtons } from "../ui/list_head.ts";
+import { deleteDoneButton, listButtons } from "../ui/list_head.ts";
 import { t } from "../base/messages.ts";
 
 const texts = TEXTS("queue");
@@ -38,10 +38,11 @@ export function listScreen(list: string, asked: string): ScreenSpec {
   const placeholder = emptyState(() => shown().length > 0 || (loading() && !isTrashed()), emptyText);
   placeholder.append(restoreButton);
   const todos = sections?.node ?? rowList(shown, rows, listTitle(list));
-  rows.append(by === "done" ? h("section", {}, h("h2", {}, t.Done), todos) : todos, placeholder); // a phone has no tabs to name the view
+  const deleteDone = deleteDoneButton(list, () => counts().done);
+  rows.append(by === "done" ? h("section", {}, h("h2", {}, t.Done, deleteDone), todos) : todos, placeholder); // a phone has no tabs to name the view
   const showsDone = signal(false);
   effect(() => void (showsDone() && readList(list, true).catch(() => {})));
-  if (by === "list") rows.append(fold(rows, { label: t.doneCount, count: () => counts().done, items: done, open: showsDone }));
+  if (by === "list") rows.append(deleteDone, fold(rows, { label: t.doneCount, count: () => counts().done, items: done, open: showsDone }));
   const views = [tab(t.List, "list"), tab(sectionTexts.Board, "board"), tab(t.byDay, "day"), tab(t.Done, "done")];
   return {
     title: () => listTitle(list),

@@ -39,10 +39,12 @@ async function openDuplicate(list: string): Promise<void> {
   toast(words.duplicated(name), rememberForUndo(words.duplicated(name), { revert }));
 }
 
-async function askAndDeleteDone(list: string): Promise<void> {
-  if (!(await ask(words.deleteDone, words.forgets, t.Delete))) return;
-  navigate(listPath(list)); // the view Done will be empty
-  report(await deleteDone(list));
+/** askAndDeleteDone says what the list will forget, and deletes its done to-dos if the user agrees. */
+export async function askAndDeleteDone(list: string): Promise<void> {
+  if (!connected()) return toast(words.needsConnection);
+  if (!(await ask(TEXTS("listHead").deleteDone, words.forgets, t.Delete))) return;
+  if (route().query.get("by") === "done") navigate(listPath(list)); // that view will be empty
+  await deleteDone(list).then(report, (error) => toast(problemText(error)));
 }
 
 /** plainText returns the open to-dos of a list as Markdown, which the add field can read again. */
@@ -105,7 +107,6 @@ export function listMenu(list: string, views: View[]): void {
     isShared(list) && item("clock", words.activity, () => showActivity(list), true),
     h("hr"),
     writes && onNode("again", words.untickAll, async () => report(await untickAll(list))),
-    writes && route().query.get("by") === "done" && onNode("trash", words.deleteDone, () => askAndDeleteDone(list)),
     item("note", words.copyText, () => void copyText(list).catch(() => toast(words.notCopied))),
     onNode("addbox", words.duplicate, () => openDuplicate(list)),
     h("hr"),

@@ -7,13 +7,14 @@ import { problemText } from "../data/problems.ts";
 import { isAdmin } from "../data/role.ts";
 import { requestWithCookie, signedInAs } from "../data/session.ts";
 import { readLists } from "../data/store.ts";
-import { askFirst } from "../ui/ask.ts";
+import { ask, askFirst } from "../ui/ask.ts";
 import { avatar } from "../ui/avatar.ts";
 import type { ScreenSpec } from "../ui/screen.ts";
 import { toast } from "../ui/toast.ts";
 import { firstAccount } from "./first_account.ts";
-import { inviteForm, type Link, linkCard } from "./invite.ts";
+import { inviteForm, type Link, linkCard, whileLocal } from "./invite.ts";
 import { leftLists } from "./left_lists.ts";
+import { leftToDos, toDosNote } from "./left_todos.ts";
 import { section, settingsScreen } from "./settings.ts";
 import "./people.css";
 
@@ -31,12 +32,16 @@ function personRow(p: Person, change: Change): HTMLElement {
     h("span", { class: "who", dir: "auto" }, () => displayName(p.name)),
     h("small", {}, h("bdi", {}, p.name), ` · ${facts.filter(Boolean).join(", ")}`),
   );
-  if (p.role === "dismissed") row.append(leftLists(p.name));
+  if (p.role === "dismissed") row.append(leftToDos(p.name), leftLists(p.name));
   if (own || p.role === "dismissed") return row;
-  const button = (text: string, onclick: () => unknown): HTMLElement =>
-    h("button", { class: "link", "aria-label": `${text}: ${p.name}`, onclick }, text);
+  const button = (text: string, onclick: () => unknown, kind = ""): HTMLElement =>
+    h("button", { class: `link ${kind}`, "aria-label": `${text}: ${p.name}`, onclick }, text);
   const asking = (text: string, question: string, does: string, act: () => unknown): HTMLElement =>
     button(text, () => askFirst(question, does, text, act));
+  const remove = async (): Promise<void> => {
+    const note = `${toDosNote(p.name)}\n\n${t.removeDoes}`;
+    if (await ask(t.removeAsk(p.name), note, t.remove, "late")) await change(p, "DELETE", "");
+  };
   const actions = h(
     "div",
     {},
@@ -46,14 +51,14 @@ function personRow(p: Person, change: Change): HTMLElement {
     p.role === "admin"
       ? button(t.makeMember, () => change(p, "PATCH", "", { role: "member" }))
       : asking(t.makeAdmin, t.adminAsk(p.name), t.adminDoes, () => change(p, "PATCH", "", { role: "admin" })),
-    asking(t.remove, t.removeAsk(p.name), t.removeDoes, () => change(p, "DELETE", "")),
+    button(t.remove, remove, "late"),
   );
   row.append(actions);
   return row;
 }
 
 export function screen(): ScreenSpec {
-  if (!signedInAs()) return settingsScreen("people", t.title, firstAccount());
+  if (!signedInAs()) return settingsScreen("people", t.title, firstAccount(), whileLocal());
   if (!isAdmin()) return settingsScreen("people", t.title, h("p", {}, t.onlyAdmins));
   const links = h("div"); // each stays until it is void, because it is shown only once
   const report = (error: unknown): void => toast(problemText(error));

@@ -9,6 +9,7 @@ import { onlyReads, readCredentials } from "./credentials.ts";
 import { requestForm } from "./forms.ts";
 import { feedSection } from "./public_links.ts";
 import { section, settingsScreen } from "./settings.ts";
+import { homeSteps, setupCommand } from "./setup_step.ts";
 import "./phone.css";
 
 const t = TEXTS("phone");
@@ -17,10 +18,10 @@ const maxTokenName = 100; // bytes
 
 function pageSection(url: string): HTMLElement {
   const obstacle = isLocal(url) ? t.local : url.startsWith("http:") ? t.plain : "";
-  const caution = h("div", { class: "caution" }, h("p", {}, obstacle), copyable(t.command, "sudo todod setup"));
+  const caution = h("div", { class: "caution" }, h("p", {}, obstacle), setupCommand());
   const text = h("div", {}, h("p", {}, t.browserHelp), copyable(t.pageAddress, url));
   const card = h("div", { class: "handover" }, text, qrCode(t.pageCode, url));
-  return section(t.browser, obstacle ? caution : undefined, !isLocal(url) && card);
+  return section(t.browser, obstacle ? caution : undefined, isLocal(url) ? homeSteps() : card);
 }
 
 /** davSettings shows what to type into an app. */

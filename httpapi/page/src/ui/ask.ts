@@ -5,13 +5,13 @@ import { h } from "../base/view.ts";
 import { sheet } from "./sheet.ts";
 import "./ask.css";
 
-/** ask opens a sheet, and resolves to true if the user presses the button named yes. */
-export function ask(title: string, note: string, yes: string): Promise<boolean> {
+/** ask opens a sheet, and resolves to true if the user presses the button named yes. The kind "late" is red. */
+export function ask(title: string, note: string, yes: string, kind = "main"): Promise<boolean> {
   const buttons = h(
     "div",
     { class: "answers" },
     h("button", { class: "btn", onclick: () => box.close() }, t.cancel),
-    h("button", { class: "btn main", onclick: () => box.close("yes") }, yes),
+    h("button", { class: `btn ${kind}`, onclick: () => box.close("yes") }, yes),
   );
   const box = sheet({ title, note, class: "ask" }, buttons);
   return new Promise((resolve) => box.addEventListener("close", () => resolve(box.returnValue === "yes")));

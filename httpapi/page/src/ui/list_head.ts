@@ -1,9 +1,9 @@
-// The buttons in the head of a list: Share and the menu.
+// The buttons of a list: Share, the menu and Delete done.
 
 import { h, icon } from "../base/view.ts";
 import { peopleOf } from "../data/people.ts";
 import { signedInAs } from "../data/session.ts";
-import { lists } from "../data/store.ts";
+import { lists, mayWrite } from "../data/store.ts";
 import { avatars } from "./avatar.ts";
 import { isShared } from "./sharing.ts";
 import { toast } from "./toast.ts";
@@ -21,6 +21,13 @@ export interface View {
 /** shareList opens the dialog that says who has a list. */
 export function shareList(list: string): void {
   import("../screens/share_sheet.ts").then((m) => m.openShare(list), toast);
+}
+
+/** deleteDoneButton returns the button that stands beside the done to-dos of a list. */
+export function deleteDoneButton(list: string, count: () => number): HTMLElement {
+  const onclick = (): unknown => import("../screens/list_menu.ts").then((m) => m.askAndDeleteDone(list), toast);
+  const hidden = (): boolean => count() === 0 || !mayWrite(list);
+  return h("button", { class: "link delete-done", hidden, onclick }, words.deleteDone);
 }
 
 export function listButtons(list: string, views: View[]): HTMLElement {

@@ -1,0 +1,128 @@
+package browser_test
+
+import (
+	"os"
+	"strings"
+	"testing"
+)
+
+func TestDeleteDoneIsBesideTheDoneToDos(t *testing.T) {
+	t.Parallel()
+	node, ann, eve := sharedHome(t)
+	addItems(t, node, "home", []object{{"title": "Milk"}, {"title": "Eggs"}, {"title": "Salt"}}, 1, 2)
+	b := eve.asPhone()
+	b.visit("/list/home")
+	b.waitText(".more summary", "2 done")
+	b.wait(`((a, b) => a.right <= b.left && a.top < b.bottom && b.top < a.bottom)(
+		...[".more summary", ".delete-done"].map((s) => document.querySelector(s).getBoundingClientRect()))`)
+	b.touchText("button", "Delete done")
+	b.waitText(".ask", "no longer suggests these items, and forgets their sections")
+	b.touchText(".ask button", "Delete")
+	waitStored(t, node, "home", "title", "Salt")
+	b.wait(`!document.querySelector(".delete-done").checkVisibility()`)
+	b.touchText(".toast button", "Undo")
+	waitStored(t, node, "home", "title", "Milk|Eggs|Salt")
+
+	// Who can only read gets neither the button nor Archive.
+	eve.send("PUT", "/v1/lists/home/shares/ann", `{"may":"read"}`)
+	ann.visit("/list/eve%2Fhome")
+	ann.waitText(".more summary", "2 done")
+	ann.wait(`!document.querySelector(".delete-done").checkVisibility()`)
+	ann.click(listMenuButton)
+	ann.waitText(".list-menu", "Edit list")
+	if menu := ann.text(".list-menu"); strings.Contains(menu, "Archive") {
+		t.Errorf("a guest's menu: %s", menu)
+	}
+}
+
+// Ann removes Tom. He has to-dos in her list, in his own, in one that she can only read, and in one that she cannot see.
+func TestRemovingAPersonHandsOnTheirToDos(t *testing.T) {
+	t.Parallel()
+	node, ann, eve := sharedHome(t)
+	tom := open(t, node, "/signin")
+	tom.acceptLink(ann.post("/v1/people", `{"name":"tom"}`, "link"), "tom")
+	chore := func(owner *tab, list, fields string) {
+		owner.send("PUT", "/v1/lists/"+list+"/shares/tom", `{"may":"write"}`)
+		owner.send("POST", "/v1/lists/"+list+"/entries", `{"title":"Chore","assignee":"tom"`+fields+`}`)
+	}
+	chore(eve, "home", "")
+	chore(eve, "home", `,"date":"2086-03-04","repeat":"FREQ=WEEKLY","rotation":["tom","ann","eve"]`)
+	chore(eve, "home", `,"done":true`)
+	chore(eve, "bills", "")
+	chore(eve, "secret", "")
+	eve.send("PUT", "/v1/lists/bills/shares/ann", `{"may":"read"}`)
+	tom.send("PUT", "/v1/lists/bikes/shares/ann", `{"may":"write"}`)
+	tom.send("POST", "/v1/lists/bikes/entries", `{"title":"Oil","assignee":"tom"}`)
+	bikes := func() string {
+		return ann.eval(`fetch("/v1/lists/tom%2Fbikes/entries/1").then((r) => r.json()).then((e) => e.assignee)`)
+	}
+	const faces = `document.querySelectorAll(".list-tools .av").length`
+	ann.visit("/list/tom%2Fbikes")
+	ann.wait(faces + " === 1")
+
+	b := ann.asPhone()
+	b.visit("/settings/people")
+	b.tapOn(`[aria-label="Remove: tom"]`)
+	b.waitText(".ask", "They have 4 open to-dos in the lists that you see. Afterwards you can hand over 3 of them.")
+	b.wait(`((red) => getComputedStyle(document.querySelector(".ask .btn:last-child")).color === red)(
+		getComputedStyle(document.body.appendChild(Object.assign(document.createElement("i"), {className: "late"}))).color)`)
+	b.touchText(".ask button", "Remove")
+
+	// Eve cannot change Tom's list, so one to-do is left for Ann.
+	const handOver = `[aria-label="Hand over the to-dos of Tom"]`
+	b.waitText(".left.todos", "3 assigned to-dos")
+	b.tapOn(handOver)
+	b.touchText(".heirs button", "Eve")
+	waitStored(t, node, "home", "assignee", "eve|eve|tom")
+	b.waitText(".left.todos", "1 assigned to-do")
+	b.tapOn(handOver)
+	b.touchText(".heirs button", "Ann")
+	waitFor(t, "ann", bikes)
+	b.wait(`!document.querySelector(".left.todos").checkVisibility()`)
+	waitStored(t, node, "bills", "assignee", "tom")
+	waitStored(t, node, "secret", "assignee", "tom")
+
+	for list, want := range map[string]string{"tom%2Fbikes": "0", "eve%2Fhome": "1"} {
+		b.visit("/list/" + list)
+		b.wait(`document.querySelector(".row .av")`)
+		b.wait(faces + " === " + want)
+	}
+}
+
+func TestPeopleShowsTheSetupCommand(t *testing.T) {
+	t.Parallel()
+	readme, err := os.ReadFile("../../../README.md")
+	if err != nil {
+		t.Fatal(err)
+	}
+	nodes := start(t, 1)
+	check := func(b *tab) {
+		t.Helper()
+		b.visit("/settings/people")
+		b.waitText(".setup-step", "Phones cannot reach todod yet")
+		b.eval(`void (navigator.clipboard.writeText = async (text) => void (window.copied = text))`)
+		b.click(".setup-step button")
+		b.wait(`window.copied === "sudo todod setup"`)
+		b.click(".setup-step a")
+		b.waitText(".home-steps", "--dns duckdns")
+		commands := b.eval(`[...document.querySelectorAll(".home-steps code")].map((e) => e.textContent).join("|")`)
+		for command := range strings.SplitSeq(commands, "|") {
+			if !strings.Contains(string(readme), "$ "+command) {
+				t.Errorf("the README lacks %q", command)
+			}
+		}
+	}
+	before := open(t, nodes[0], "/")
+	check(before)
+	before.end()
+	ann := withAccounts(t, nodes)["ann"]
+	check(ann)
+
+	// The same link leaves the sheets of Share.
+	ann.send("POST", "/v1/lists", `{"name":"Yard"}`)
+	ann.visit("/list/Yard")
+	ann.click(".list-tools .chip")
+	ann.click(".share .item.link")
+	ann.click(".setup-step a")
+	ann.wait(`!document.querySelector("dialog") && document.querySelector(".home-steps")?.checkVisibility()`)
+}
