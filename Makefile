@@ -44,7 +44,7 @@ NORACE   = todod/(cmd/internal/calendartest|deploy|deploy/internal/typecheck|dep
 RACEENV  = CGO_ENABLED=1 GORACE=atexit_sleep_ms=0 \
            GOFLAGS='$(GOFLAGS) -gcflags=golang.org/x/crypto/argon2=-race=false $(foreach p,mlkem edwards25519 nistec bigmod,-gcflags=crypto/internal/fips140/$(p)/...=-race=false)'
 
-.PHONY: help run demo lab quick test slow-test browser household race fuzz golden lint cross vuln format bench chaos plug-test home-test arm-test soak versus simulate planted client compat check page pictures build install install-test dist deb man clean
+.PHONY: help run demo lab quick test slow-test browser browser-late household race fuzz golden lint cross vuln format bench chaos plug-test home-test arm-test soak versus simulate planted client compat check page pictures build install install-test dist deb man clean
 .DEFAULT_GOAL := help
 
 help: ## print this list
@@ -87,6 +87,9 @@ slow-test: ## the slowest tests
 
 browser: ## the tests of the web page, in Chromium, Firefox and WebKit
 	$(GOTEST) $(BROWSER)
+
+browser-late: ## before a release: the same with late replies, and without waiting for an idle page
+	TESTSEED=$(SEED) LATE_MS=$(or $(LATE_MS),500) $(GOTEST) -timeout 1h $(BROWSER)
 
 household: ## three people use the page's queue offline and on journeys, against a real node
 	$(GOTEST) $(HOUSEHOLD)
