@@ -70,6 +70,7 @@ func sessionCookie(a response) string {
 // on a node that missed the revocation. A reset revokes sessions and tokens everywhere. No secret appears in a file, log,
 // response or metric.
 func TestE2EAccounts_Slow(t *testing.T) {
+	t.Parallel()
 	debug := func(n *node) { n.Args = append(n.Args, "--log-level", "debug") }
 	p := &accounts{startGroup(t, 2, debug), map[string]string{}, map[string]string{"the password": testPassword}}
 	token := p.recordSecret("the join token", strings.TrimSpace(wantCommand(t, 0, "token", "--server", p.nodes[0].HTTP)))

@@ -84,6 +84,7 @@ func (d *device) editAfterComment(n *node) {
 // Real programs at different nodes share a list, and continue at another node when the leader is killed.
 func TestE2ECalDAVClients_Slow(t *testing.T) {
 	skipInShortRace(t)
+	t.Parallel()
 	g := newGroup(t, 3)
 	leader := g.leader()
 	one, two := g.others(leader)[0], g.others(leader)[1]

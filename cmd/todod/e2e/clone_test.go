@@ -11,6 +11,7 @@ import (
 
 // Three cards are copied from one on which todod has started once.
 func TestE2EClonedCards_Slow(t *testing.T) {
+	t.Parallel()
 	m := newMachines(t, 4, "10.77.0")
 	m[0].start("")
 	m[0].node.Kill()

@@ -143,6 +143,7 @@ func withNodeFields(fields map[string]any) damage {
 // either repair itself or exit with a one-sentence error and the right code. It must never start with a wrong identity.
 func TestE2EDamagedFiles_Slow(t *testing.T) {
 	skipInShortRace(t)
+	t.Parallel()
 	o := newDamageFixture(t)
 	for _, c := range []struct {
 		name string

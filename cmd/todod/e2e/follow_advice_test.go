@@ -73,6 +73,7 @@ var quickFaults = map[int][]fault{
 // A read that fails with EIO counts as damage. Other errors do not.
 func TestE2EFollowTheAdvice_Slow(t *testing.T) {
 	skipInShortRace(t)
+	t.Parallel()
 	random := testseed.Rand(t, 0)
 	runs, _ := strconv.Atoi(os.Getenv("DAMAGE_RUNS"))
 	for _, size := range []int{1, 3} {

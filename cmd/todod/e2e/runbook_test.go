@@ -82,6 +82,7 @@ func (m *machine) reinstall(id string) {
 // The commands in the manual install a cluster and recover from a dead machine, a lost password, a stolen machine, the loss
 // of the majority and the loss of all nodes.
 func TestE2ERunbook_Slow(t *testing.T) {
+	t.Parallel()
 	m := newMachines(t, 4, "10.77.0")
 	person := m[3]
 	for i, at := range m {

@@ -78,6 +78,7 @@ func (n *node) waitVersion(version uint64) {
 // the new program. After that, no node can be rolled back.
 func TestE2EUpgrade_Slow(t *testing.T) {
 	skipInShortRace(t)
+	t.Parallel()
 	next := nextTodod(t)
 	g := newGroup(t, 3)
 	l := startLoad(t, g.nodes, 6)

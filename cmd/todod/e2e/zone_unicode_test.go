@@ -47,6 +47,7 @@ func fakeZones(t *testing.T) string {
 // including to the odd node.
 func TestE2EDifferentZoneAndUnicodeData_Slow(t *testing.T) {
 	skipInShortRace(t)
+	t.Parallel()
 	next := nextTodod(t)
 	g := startGroup(t, 3, func(n *node) {
 		n.Args = append(n.Args, "--mark-interval", "1s")
