@@ -211,7 +211,10 @@ func (u *upgrade) wantKeysWork() {
 func TestRollingUpgrade(t *testing.T) {
 	t.Parallel()
 	for _, old := range releases[1:] {
-		t.Run(string(old), func(t *testing.T) { rollingUpgrade(t, old) })
+		t.Run(string(old), func(t *testing.T) {
+			t.Parallel()
+			rollingUpgrade(t, old)
+		})
 	}
 }
 

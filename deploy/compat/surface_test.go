@@ -64,6 +64,7 @@ func (n names) addFlags(p *person, r release, command ...string) names {
 }
 
 func TestFlagsStay(t *testing.T) {
+	t.Parallel()
 	p := newPerson(t)
 	flags := func(r release) names { return names{}.addFlags(p, r, "todod").addFlags(p, r, "todo") }
 	now := flags(current)
@@ -132,6 +133,7 @@ func served(t *testing.T, r release) (routes, metrics names) {
 }
 
 func TestRoutesAndMetricsStay(t *testing.T) {
+	t.Parallel()
 	routes, metrics := served(t, current)
 	for _, old := range releases {
 		t.Run(string(old), func(t *testing.T) {
@@ -231,6 +233,7 @@ func TestAliasedTypesKeepTheirFields(t *testing.T) {
 }
 
 func TestGoNamesStay(t *testing.T) {
+	t.Parallel()
 	for _, old := range releases[1:] {
 		t.Run(string(old), func(t *testing.T) { wantGoNames(t, old) })
 	}

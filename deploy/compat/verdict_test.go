@@ -10,6 +10,7 @@ import (
 
 // What an older member does not report fails nothing, whichever node leads and whichever program asks.
 func TestMixedClusterIsHealthy(t *testing.T) {
+	t.Parallel()
 	nodes := start(t, format2, 3)
 	restart(t, nodes[2], current)
 	for _, leader := range nodes[1:] {
