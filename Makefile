@@ -81,8 +81,9 @@ test: ## all tests, except those of slow-test, browser and household
 	@$(GOTEST) -tags next -run 'Golden|Next|Version|Unknown|Older|CanPropose' -skip KeepsItsHashes ./fsm
 	@$(GOTEST) -p 3 -skip '$(SLOW)' $(HEAVY) $(filter-out $(HEAVY) $(BROWSER) $(HOUSEHOLD),$(shell go list ./...))
 
+# Most of these tests wait for nodes and timers, so more of them run at a time than there are cores.
 slow-test: ## the slowest tests
-	$(GOTEST) -p 2 -run '$(SLOW)' -skip '$(TIMED)' $(SLOW_IN)
+	$(GOTEST) -p 2 -parallel 4 -run '$(SLOW)' -skip '$(TIMED)' $(SLOW_IN)
 	$(GOTEST) -run '$(TIMED)' ./cmd/todod/e2e
 
 browser: ## the tests of the web page, in Chromium, Firefox and WebKit
@@ -96,8 +97,9 @@ household: ## three people use the page's queue offline and on journeys, against
 
 # With more threads, the timers of a synctest bubble can crash the race detector (go.dev/issue/78156). It finds races on one
 # thread too, because it checks the order of accesses. The nodes that tests start use all cores.
+# Only e2e builds its programs with the detector. The others build them without cgo, so they reuse what make test compiled.
 race: ## tests under the race detector, without the longest (SHORT= for all); it needs a C compiler
-	$(RACEENV) $(GOTEST) -race $(SHORT) -cpu 1 -parallel 2 -skip '$(TIMED)' ./server ./cmd/todod/e2e ./httpapi ./fsm $$(go list ./... | grep -Evx '$(NORACE)')
+	$(RACEENV) $(GOTEST) -race $(SHORT) -p 3 -cpu 1 -parallel 2 -exec 'env CGO_ENABLED=0' -skip '$(TIMED)' ./server ./cmd/todod/e2e ./httpapi ./fsm $$(go list ./... | grep -Evx '$(NORACE)')
 	$(RACEENV) $(GOTEST) -race $(SHORT) -run '$(TIMED)' ./cmd/todod/e2e
 
 # Each package is linked once, because that takes longer than a second of fuzzing. If the time ends in the middle of an input,
@@ -198,7 +200,7 @@ planted: ## plant bugs, one at a time, and check that the tests find each
 
 # Needs the git history. The released programs stay in bin/compat.
 compat: ## run the released programs and their data against this checkout
-	$(GOTEST) -tags compat ./deploy/compat
+	$(GOTEST) -parallel 4 -tags compat ./deploy/compat
 
 # A module of its own, so that only this fetches the generator. If that fails, it says so and succeeds.
 client: build ## generate a client from /openapi.json and use it
