@@ -103,13 +103,8 @@ func TestBackAsInAnApp(t *testing.T) {
 	})
 }
 
+// noSheetJS is true once the last sheet has closed and has left the history.
 const noSheetJS = `!document.querySelector("dialog") && (history.state?.layers ?? 0) === (history.state?.under ? 1 : 0)`
-
-// waitNoSheet waits until the last sheet has closed and has left the history.
-func (b *tab) waitNoSheet() {
-	b.t.Helper()
-	b.wait(noSheetJS)
-}
 
 func TestBackFromASubtask(t *testing.T) {
 	t.Parallel()

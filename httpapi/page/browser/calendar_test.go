@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/chromedp/cdproto/input"
 	"github.com/chromedp/chromedp/kb"
@@ -112,7 +113,7 @@ func TestOpenOvernight(t *testing.T) {
 	node := start(t, 1)[0]
 	b := open(t, node, "/")
 	before := b.eval(`document.querySelector("h1").textContent`)
-	b.eval(`window.Date = class extends Date { constructor(...args) { super(...(args.length ? args : [Date.now() + 864e5])) } }`)
+	b.shiftDate(24 * time.Hour)
 	b.eval(`document.dispatchEvent(new Event("visibilitychange"))`)
 	b.wait(fmt.Sprintf(`document.querySelector("h1").textContent !== %q`, before))
 	b.goToAddField()

@@ -16,12 +16,6 @@ func (b *tab) waitDefaultReminder(want string) {
 	})
 }
 
-// waitPreferences waits until this visit has read the preferences. Until then the page follows those of its copy.
-func (b *tab) waitPreferences() {
-	b.t.Helper()
-	b.wait(`performance.getEntriesByType("resource").some((r) => r.name.includes("/v1/preferences"))`)
-}
-
 // The first to-do of a new cluster rings. Off stays off at the next visit, and for the first account.
 func TestFirstToDoRings(t *testing.T) {
 	t.Parallel()

@@ -22,7 +22,7 @@ func (b *tab) fromDetailsMenu(text string) {
 	b.t.Helper()
 	b.click(detailsMenuButton)
 	b.clickOn(withText(".details-menu .item", text))
-	b.waitNoSheet()
+	b.wait(noSheetJS)
 }
 
 // waitDetailsMenu waits until the menu of the open to-do offers an item.
@@ -31,7 +31,7 @@ func (b *tab) waitDetailsMenu(text string) {
 	b.click(detailsMenuButton)
 	b.waitText(".details-menu", text)
 	b.keys(kb.Escape)
-	b.waitNoSheet()
+	b.wait(noSheetJS)
 }
 
 // waitHistory waits until the changes of the open to-do have some texts.
@@ -85,7 +85,6 @@ func TestDetailsByFinger(t *testing.T) {
 	}
 	look := func(name string) {
 		b.t.Helper()
-		b.wait(`document.getAnimations().length === 0`)
 		b.saveScreenshot(name)
 		b.checkUncovered(name)
 		if got := b.violations(axe) + b.eval(layoutProblemsJS); got != "" {
@@ -96,7 +95,7 @@ func TestDetailsByFinger(t *testing.T) {
 	b.size(390, 844, "light")
 	devTools(b, emulation.SetTouchEmulationEnabled, emulation.SetTouchEmulationEnabledParams{Enabled: true})
 	b.visit("/list/home")
-	b.waitPreferences()
+	b.idle()
 
 	b.step(t, "day and time, offline", func(t *testing.T) {
 		waitFor(t, "true", func() string { return b.eval(savedWritersJS + `.then((all) => all.flat().includes("tom"))`) })
@@ -245,7 +244,7 @@ func TestDetailsByKeyboard(t *testing.T) {
 	b.step(t, "the menu", func(t *testing.T) {
 		b.eval(query(detailsMenuButton) + ".focus()")
 		b.keys(kb.Enter + kb.ArrowDown + kb.Escape)
-		b.waitNoSheet()
+		b.wait(noSheetJS)
 		b.waitFocusOn(detailsMenuButton)
 		b.keys(kb.Enter + kb.ArrowUp)
 		b.saveScreenshot("menu")

@@ -204,5 +204,5 @@ func (b *tab) holdReply(text string, act func()) (release func()) {
 	})(fetch))`, text))
 	act()
 	b.wait(`window.release`)
-	return func() { b.t.Helper(); b.eval(`release()`); b.nextFrame() }
+	return func() { b.t.Helper(); b.eval(`release()`); b.idle() }
 }

@@ -353,12 +353,6 @@ func (b *tab) poll(js string) string {
 	}
 }
 
-// nextFrame waits until a visible page has begun another frame, and so has seen its new size and scroll position.
-func (b *tab) nextFrame() {
-	b.t.Helper()
-	b.evalNow(`document.hidden || new Promise(requestAnimationFrame)`)
-}
-
 // waitText waits until an element contains a text.
 func (b *tab) waitText(selector, text string) {
 	b.t.Helper()
@@ -417,7 +411,7 @@ func (b *tab) size(width, height int64, colours string) {
 	b.do(chromedp.EmulateViewport(width, height))
 	devTools(b, emulation.SetEmulatedMedia, emulation.SetEmulatedMediaParams{Features: []*emulation.MediaFeature{{Name: "prefers-color-scheme", Value: colours}}})
 	b.wait(fmt.Sprint("innerWidth === ", width, " && innerHeight === ", height))
-	b.nextFrame()
+	b.evalNow(`document.hidden || new Promise(requestAnimationFrame)`) // the page sees its new size in a frame
 	b.settle()
 }
 
@@ -444,6 +438,8 @@ func (b *tab) saveScreenshot(name string) {
 	if dir == "" {
 		return
 	}
+	_, _ = b.try(`window.harness?.endAnimations()`) // fails while the page loads
+	_, _ = b.try(`window.harness?.endAnimations()`) // fails while the page loads
 	_, _ = b.try(`window.harness?.endAnimations()`) // fails while the page loads
 	ctx, cancel := context.WithTimeout(b.ctx, waitTimeout)
 	defer cancel()

@@ -91,7 +91,7 @@ func TestLanguageOfMessages(t *testing.T) {
 	call(t, node, "PATCH", "/v1/preferences", map[string]any{"language": ""})
 	title.Store("")
 	b.visit("/settings/reminders")
-	b.waitPreferences()
+	b.idle()
 	b.pick(`[name="kind"]`, "webhook")
 	b.pick(`[name="address"]`, hook.URL+"/third")
 	b.eval(`document.querySelector('[name="address"]').form.requestSubmit()`)

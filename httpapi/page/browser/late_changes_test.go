@@ -3,6 +3,7 @@ package browser_test
 import (
 	"fmt"
 	"testing"
+	"time"
 
 	"github.com/chromedp/chromedp/kb"
 
@@ -33,10 +34,10 @@ func TestLateChangesAndWrongTaps(t *testing.T) {
 	run("a tick of yesterday leaves today's chore", "cat", chore("Feed", -1), func(_ *testing.T, _, eve *tab, want func(string, string)) {
 		eve.waitRows("Feed")
 		eve.setOffline(true)
-		eve.eval(`void (window.RealDate = Date, window.Date = class extends Date { constructor(...args) { super(...(args.length ? args : [Date.now() - 864e5])) } })`)
+		eve.shiftDate(-24 * time.Hour)
 		eve.click(boxOf("Feed"))
 		eve.waitQueue(1)
-		eve.eval(`void (window.Date = RealDate)`)
+		eve.shiftDate(0)
 		eve.setOffline(false)
 		want("date", day(0))
 	})
@@ -79,7 +80,7 @@ func TestLateChangesAndWrongTaps(t *testing.T) {
 		ann.click(boxOf("Dishes"))
 		ann.waitText("dialog.ask", "Dishes was done today by Eve. Complete it for tomorrow too?")
 		ann.press("Cancel")
-		ann.waitNoSheet()
+		ann.wait(noSheetJS)
 		ann.wait(fmt.Sprintf(`!document.querySelector(%q).checked`, boxOf("Dishes")))
 		ann.click(boxOf("Dishes"))
 		ann.click("dialog.ask .main")
@@ -119,7 +120,7 @@ func TestLateChangesAndWrongTaps(t *testing.T) {
 		eve.click(`[data-field="rotation"] button`)
 		eve.waitAll("dialog .link", "Swap with Ann", "Skip this time", "Take over, this time") // Eve is next
 		eve.keys(kb.Escape)
-		eve.waitNoSheet()
+		eve.wait(noSheetJS)
 	})
 
 	run("removing the date says what else goes", "plants", chore("Water", 0), func(_ *testing.T, _, eve *tab, want func(string, string)) {

@@ -6,6 +6,8 @@ import (
 	"os"
 	"strconv"
 	"testing"
+
+	"todod/deploy/testseed"
 )
 
 // lateLimit is LATE_MS, the longest delay of a reply in milliseconds. If it is set, actions do not wait for an idle page.
@@ -40,13 +42,6 @@ func lateRepliesScript(t testing.TB) string {
 	if lateLimit == 0 {
 		return ""
 	}
-	seed := os.Getenv("TESTSEED")
-	t.Logf("replies are late: LATE_MS=%d TESTSEED=%s", lateLimit, seed)
-	return fmt.Sprintf(lateRepliesJS, crc32.ChecksumIEEE([]byte(seed+t.Name())), lateLimit)
-}
-
-// waitLoaded waits until the page has read all open to-dos.
-func (b *tab) waitLoaded() {
-	b.t.Helper()
-	b.idle()
+	stream := uint64(crc32.ChecksumIEEE([]byte(t.Name())))
+	return fmt.Sprintf(lateRepliesJS, testseed.Rand(t, stream).Uint32(), lateLimit)
 }

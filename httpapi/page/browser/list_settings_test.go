@@ -36,7 +36,7 @@ func TestListSettingsAndTrash(t *testing.T) {
 
 	// A to-do that gets its time later has the default reminder too.
 	b.visit("/list/Trip/1")
-	b.waitPreferences()
+	b.idle()
 	b.replace("date", "2086-03-04 9am")
 	waitFor(t, "[-PT1H]", func() string { return stored(t, node, "Trip", "remind") })
 

@@ -3,19 +3,16 @@ package browser_test
 import (
 	"fmt"
 	"testing"
+	"time"
 
 	"github.com/chromedp/cdproto/emulation"
 	"github.com/chromedp/cdproto/input"
 )
 
-// frozenClockJS stops the clock by which the page times a tap, so that the tap is early however slow the machine is.
-// It also lists the titles of the rows that glide.
-const frozenClockJS = `(() => {
-	const now = performance.now() + 3_600_000, animate = Element.prototype.animate;
-	window.thaw = () => (delete performance.now, delete PointerEvent.prototype.timeStamp, Element.prototype.animate = animate);
-	performance.now = () => now;
-	Object.defineProperty(PointerEvent.prototype, "timeStamp", {get: () => now + window.later, configurable: true});
-	[window.later, window.glided] = [100, []];
+// watchGlidesJS lists the titles of the rows that glide.
+const watchGlidesJS = `(() => {
+	const animate = Element.prototype.animate;
+	window.glided = [];
 	Element.prototype.animate = function (frames, options) {
 		if (frames.transform && this.matches("li")) glided.push(this.querySelector("input").ariaLabel);
 		return animate.call(this, frames, options);
@@ -25,8 +22,7 @@ const frozenClockJS = `(() => {
 // tapAt touches a point once the rows are at rest, whatever is there. It returns when the page has the click.
 func (b *tab) tapAt(x, y float64) {
 	b.t.Helper()
-	b.nextFrame()
-	b.wait(`document.getAnimations().length === 0`)
+	b.idle()
 	b.eval(`window.tapped = false, addEventListener("click", () => (tapped = true), {once: true, capture: true})`)
 	b.fingerDown(x, y)
 	b.fingerAt(input.DispatchTouchEventTypeTouchEnd)
@@ -46,6 +42,7 @@ func TestTapMissesARowThatHasJustMoved(t *testing.T) {
 		{"a ticked row leaves", "no-preference", "Yoghurt,Cheddar", func(b *tab, _ string) {
 			b.eval(query(boxOf("Butter")) + ".click()")
 			b.waitText(".toasts", "Done: Butter")
+			b.advance(5 * time.Second)
 			b.wait(`!document.querySelector(".sections .done")`)
 		}},
 		{"somebody deletes a row", "reduce", "", func(b *tab, list string) {
@@ -64,16 +61,18 @@ func TestTapMissesARowThatHasJustMoved(t *testing.T) {
 			b.visitByFinger("/list/" + list)
 			b.wait(`document.querySelector(".arrivals")`)
 			x, y := b.centre(boxOf("Yoghurt"))
-			b.eval(frozenClockJS)
+			b.advance(500 * time.Millisecond) // the rows have just appeared
+			b.stopClock()
+			b.eval(watchGlidesJS)
 			c.move(b, list)
+			b.advance(100 * time.Millisecond)
 			b.tapAt(x, y)
 			if got := b.eval(tickedJS + `+ "/" + glided`); got != "/"+c.glides {
 				t.Fatalf("ticked/glided: got %q, want %q", got, "/"+c.glides)
 			}
-			b.eval(`later = 600, new Promise((done) => setTimeout(done, 500))`) // or else the browser sees a double tap
+			b.advance(500 * time.Millisecond)
 			b.tapAt(b.centre(boxOf("Yoghurt")))
 			b.wait(tickedJS + ` === "Yoghurt"`)
-			b.eval(`thaw()`)
 		})
 	}
 }
@@ -91,7 +90,7 @@ func TestShoppingWhileSomebodyAdds(t *testing.T) {
 	addItems(t, node, "home", []object{{"title": "Wipes"}}, 42)
 	ann.asPhone().visitByFinger("/list/eve%2Fhome")
 	ann.wait(`document.querySelector(".arrivals") && document.querySelectorAll(".sections li.row").length === 41`)
-	ann.waitLoaded() // until then, the page cannot tell an item that comes back from one that it has not read yet
+	ann.idle() // until then, the page cannot tell an item that comes back from one that it has not read yet
 	const inView = `((r, view) => r.top >= view.top && r.bottom <= view.bottom)(%s.getBoundingClientRect(), document.querySelector(".rows").getBoundingClientRect())`
 
 	ann.step(t, "a new item below the screen is named, and no toast covers a box", func(t *testing.T) {
@@ -113,8 +112,9 @@ func TestShoppingWhileSomebodyAdds(t *testing.T) {
 	ann.step(t, "a change above the screen moves nothing, and her own item is not named", func(t *testing.T) {
 		ann.wait(`!document.querySelector(".sections .done")`)
 		x, y := ann.centreOf(query(boxOf("To-do 00020")), "center")
-		ann.nextFrame()
-		ann.eval(frozenClockJS)
+		ann.advance(700 * time.Millisecond) // her last tap holds back events that long
+		ann.stopClock()
+		ann.eval(watchGlidesJS)
 		call(t, node, "DELETE", "/v1/lists/home/entries/1", nil)
 		ann.send("POST", "/v1/lists/eve%2Fhome/entries", `{"title":"Tea"}`)
 		ann.wait(rowJS("Tea") + ` && !` + rowJS("Soap"))
@@ -133,7 +133,7 @@ func TestReopenedItemIsNamedByItsNewPlace(t *testing.T) {
 	addMany(t, node, "home", 40, nil)
 	ann.asPhone().visitByFinger("/list/eve%2Fhome")
 	ann.wait(`document.querySelector(".arrivals") && document.querySelectorAll(".sections li.row").length === 41`)
-	ann.waitLoaded()
+	ann.idle()
 	call(t, node, "PATCH", "/v1/lists/home/entries/1", object{"done": true})
 	ann.wait(`document.querySelectorAll(".sections li.row").length === 40`)
 
@@ -148,7 +148,7 @@ func TestOlderOrderDoesNotPlaceANewRow(t *testing.T) {
 	node := start(t, 1)[0]
 	addItems(t, node, "shop", []object{{"title": "Milk"}, {"title": "Butter"}})
 	b := open(t, node, "/list/shop")
-	b.waitLoaded()
+	b.idle()
 	release := b.holdReply("sort=order", func() {
 		call(t, node, "POST", "/v1/lists/shop/entries/2/place", object{"first": true})
 	})

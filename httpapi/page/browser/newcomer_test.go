@@ -142,7 +142,7 @@ func TestRowsAndMenusOfAPhone(t *testing.T) {
 	b.touchMiddle(".phone-menu")
 	b.waitAll(".list-menu .body :is(a, button)", "Select")
 	b.keys(kb.Escape)
-	b.waitNoSheet()
+	b.wait(noSheetJS)
 
 	b.followLink("/list/home")
 	b.eval(`navigator.share = async ({text}) => (window.sharedText = text)`)
@@ -151,13 +151,13 @@ func TestRowsAndMenusOfAPhone(t *testing.T) {
 	b.wait(`window.sharedText === "- Rent, today"`)
 
 	b.step(t, "the menu of a to-do is a sheet, which Back closes", func(t *testing.T) {
-		b.waitNoSheet()
+		b.wait(noSheetJS)
 		b.touchMiddle("li.row a")
 		b.touchMiddle(detailsMenuButton)
 		b.wait(`document.querySelector("dialog.details-menu").getBoundingClientRect().bottom === innerHeight`)
 		b.saveScreenshot("menu")
 		b.eval(`history.back()`)
-		b.waitNoSheet()
+		b.wait(noSheetJS)
 		b.fromDetailsMenu("Remind me in an hour")
 		b.waitText(".toasts", "Next reminder: ")
 	})

@@ -122,7 +122,6 @@ func (b *tab) show(s phoneScreen, language string) {
 	b.wait(`document.documentElement.lang === "` + language[:2] + `"`)
 	s.then(b)
 	b.wait(`!document.querySelector(".updating:not([hidden])")`) // it floats over the header until the event stream is open
-	b.wait(`document.getAnimations().length === 0`)
 }
 
 // brokenTextJS lists the controls and headings whose text sticks out of them or of the screen, or breaks inside a word.

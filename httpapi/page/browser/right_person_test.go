@@ -19,7 +19,7 @@ func TestAssigneesDefaultReminder(t *testing.T) {
 	}
 	show := func(id int, title string) {
 		ann.visit(fmt.Sprint("/list/eve%2Fhome/", id))
-		ann.waitPreferences()
+		ann.idle()
 		ann.waitText("li.row:has(a[href$='/"+fmt.Sprint(id)+"'])", title)
 	}
 	pickNoon := func() {

@@ -260,7 +260,6 @@ func TestChangesOfTheReleasedPage(t *testing.T) {
 	b.click(factButton("date"))
 	b.centre(".when-stepper b")
 	const reached = `(r => document.elementFromPoint(r.x + r.width / 2, r.y + r.height / 2).type)(document.querySelector(".when-stepper b").getBoundingClientRect())`
-	b.wait(`document.getAnimations().length === 0`)
 	if got := b.eval(reached); got != "time" {
 		t.Errorf("a tap on the time reaches a %s", got)
 	}

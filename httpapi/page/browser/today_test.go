@@ -63,7 +63,7 @@ func TestFirstRenderBudget(t *testing.T) {
 	least := 10.0 // best of several tries, because the machine may be busy
 	for range 5 {
 		b.visit("/")
-		b.wait(`document.querySelectorAll("li.row").length === 9`)
+		b.wait(`document.querySelectorAll("li.row:not(.done)").length === 9`)
 		least = min(least, cpu())
 	}
 	if least > 0.15 {

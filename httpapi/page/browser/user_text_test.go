@@ -16,7 +16,6 @@ func (b *tab) checkLooks(axe, name string) {
 		colours       string
 	}{{390, 844, "dark"}, {1280, 800, "light"}} {
 		b.size(look.width, look.height, look.colours)
-		b.wait(`document.getAnimations().length === 0`) // a sheet slides in
 		b.saveScreenshot(fmt.Sprint(name, "-", look.width, "-", look.colours))
 		if got := b.violations(axe); got != "" {
 			b.t.Errorf("%s, %d wide: %s", name, look.width, got)

@@ -131,7 +131,8 @@
 
   // The clock of timers, of performance.now and of input events. It runs by itself unless it is stopped.
 
-  const soon = 10; // ms; a shorter timer only yields, so it is unfinished work and fires although the clock is stopped
+  const soon = 10; // ms; a shorter timer only yields, so it is unfinished work
+  const brief = 100; // ms; a shorter timer also fires while the clock is stopped, so a broken stream opens again
   const timers = new Map();
   const stoppedBy = new Set();
   let lastId = 0;
@@ -150,7 +151,8 @@
     disarm(timer);
     const left = timer.due - now();
     if (left < soon - 1) timer.finish = begin("timer", timer.delay);
-    if (timer.finish || stoppedBy.size === 0) timer.realId = real.setTimeout(fire, Math.ceil(left), timer);
+    const runs = timer.finish || timer.delay < brief || stoppedBy.size === 0;
+    if (runs) timer.realId = real.setTimeout(fire, Math.ceil(left), timer);
   }
 
   function fire(timer) {
@@ -226,6 +228,13 @@
       construct: (target, args, kind) => Reflect.construct(target, args.length > 0 ? args : [shifted()], kind),
       get: (target, name) => (name === "now" ? shifted : target[name]),
     });
+  }
+
+  // Tests go to the API's long description to be away from the page. Its layout would only cost CPU.
+  if (location.pathname === "/docs") {
+    const style = new CSSStyleSheet();
+    style.replaceSync("body { display: none }");
+    document.adoptedStyleSheets = [style];
   }
 
   window.harness = { idle, endAnimations, advance, stop, resume, browserTimeOf, shiftDate };
