@@ -326,8 +326,10 @@ func (b *tab) evalNow(js string) string {
 }
 
 // try is evalNow for a page that may be loading, which makes the evaluation fail.
-func (b *tab) try(js string) (string, error) {
-	ctx, cancel := context.WithTimeout(b.ctx, waitTimeout)
+func (b *tab) try(js string) (string, error) { return b.tryWithin(waitTimeout, js) }
+
+func (b *tab) tryWithin(limit time.Duration, js string) (string, error) {
+	ctx, cancel := context.WithTimeout(b.ctx, limit)
 	defer cancel()
 	return chromedp.Run(ctx, chromedp.Evaluate[string]("(async () => String(await ("+js+")))()", chromedp.EvalAwaitPromise))
 }

@@ -69,7 +69,8 @@ func (b *tab) settleBeforeLeaving() {
 func (b *tab) waitIdle(withRequests bool) {
 	b.t.Helper()
 	for end := time.Now().Add(waitTimeout); ; time.Sleep(5 * time.Millisecond) {
-		work, err := b.try(fmt.Sprintf(`window.harness?.idle(%t) ?? ""`, withRequests)) // fails while the page loads
+		// The question fails while the page loads, and may get no answer if the document leaves meanwhile.
+		work, err := b.tryWithin(3*time.Second, fmt.Sprintf(`window.harness?.idle(%t) ?? ""`, withRequests))
 		if err == nil && work == "" {
 			return
 		}
