@@ -1,6 +1,7 @@
 package browser_test
 
 import (
+	"fmt"
 	"os"
 	"strings"
 	"testing"
@@ -33,6 +34,23 @@ func TestDeleteDoneIsBesideTheDoneToDos(t *testing.T) {
 	if menu := ann.text(".list-menu"); strings.Contains(menu, "Archive") {
 		t.Errorf("a guest's menu: %s", menu)
 	}
+}
+
+func TestArchiveIsOneRowWithUndo(t *testing.T) {
+	t.Parallel()
+	node := start(t, 1)[0]
+	add(t, node, "Trip", "Pack")
+	archived := func() string { return fmt.Sprint(call(t, node, "GET", "/v1/lists/Trip", nil)["archived"] == true) }
+	b := open(t, node, "/list/Trip")
+	b.holdInHand()
+	b.visit("/list/Trip")
+	b.touchText(listMenuButton, "")
+	b.touchText(".list-menu button", "Archive")
+	waitFor(t, "true", archived)
+	b.wait(`!document.querySelector("dialog")`)
+	b.waitText(".toast.on", "Archived: Trip")
+	b.touchText(".toast button", "Undo")
+	waitFor(t, "false", archived)
 }
 
 // Ann removes Tom. He has to-dos in her list, in his own, in one that she can only read, and in one that she cannot see.

@@ -4,11 +4,11 @@ import { dueText } from "../base/dates.ts";
 import { t } from "../base/messages.ts";
 import type { Entry } from "../base/types.ts";
 import { type Child, h, icon, scope } from "../base/view.ts";
-import { editList, rememberForUndo } from "../data/changes.ts";
+import { editList, pending, rememberForUndo } from "../data/changes.ts";
 import { inOrder, openIn } from "../data/listed.ts";
 import { problemText } from "../data/problems.ts";
 import { listPath, navigate, route } from "../data/route.ts";
-import { mayWrite } from "../data/store.ts";
+import { lists, mayWrite } from "../data/store.ts";
 import { connected } from "../data/stream.ts";
 import { deleteDone, duplicate, type Stored, untickAll } from "../data/whole_list.ts";
 import { isOrdered, screenEntries, selecting } from "../ui/actions.ts";
@@ -19,7 +19,7 @@ import type { View } from "../ui/list_head.ts";
 import { listTitle } from "../ui/row.ts";
 import { sectionNames } from "../ui/section_edits.ts";
 import { editSections } from "../ui/sections.ts";
-import { isShared } from "../ui/sharing.ts";
+import { isGuest, isShared } from "../ui/sharing.ts";
 import { sheet } from "../ui/sheet.ts";
 import { toast } from "../ui/toast.ts";
 import { showActivity } from "./activity.ts";
@@ -81,6 +81,17 @@ function item(symbol: string, text: string, act: () => void, needsConnection = f
   return h("button", { class: "item", disabled, onclick }, icon(symbol), h("span", { class: "grow" }, text, why));
 }
 
+/** archiveItem archives a list, or brings an archived one back. */
+function archiveItem(list: string): HTMLElement {
+  const archived = !lists().get(list)?.archived;
+  const says = (archived ? words.archived : words.unarchived)(listTitle(list));
+  const act = (): void => {
+    editList({ op: "patch", list, set: { archived } }, says);
+    toast(says, pending().at(-1)?.key);
+  };
+  return item("lists", archived ? words.archive : words.unarchive, act);
+}
+
 /** viewMenu opens a menu with the ways to show a screen, Select, and more items. */
 export function viewMenu(title: string, views: View[], more = (): Child[] => []): void {
   const [items, dispose] = scope(() => [
@@ -110,6 +121,7 @@ export function listMenu(list: string, views: View[]): void {
     item("note", words.copyText, () => void copyText(list).catch(() => toast(words.notCopied))),
     onNode("addbox", words.duplicate, () => openDuplicate(list)),
     h("hr"),
+    !isGuest(list) && archiveItem(list),
     item("knobs", t.editList, () => listDialog(list)),
   ]);
 }

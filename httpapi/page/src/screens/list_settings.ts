@@ -1,8 +1,7 @@
-// The sheet with the rarely used settings of a list: its time zone, archiving, and its files.
+// The sheet with the rarely used settings of a list: its time zone and its files.
 
 import { zone } from "../base/dates.ts";
 import { t } from "../base/messages.ts";
-import type { ListFields } from "../base/types.ts";
 import { h } from "../base/view.ts";
 import { editList } from "../data/changes.ts";
 import { knownVersion } from "../data/client.ts";
@@ -13,7 +12,7 @@ import { listTitle } from "../ui/row.ts";
 import { sheet } from "../ui/sheet.ts";
 import { toast } from "../ui/toast.ts";
 import { choice } from "./controls.ts";
-import { action, checkRow, foot } from "./list_parts.ts";
+import { action, foot } from "./list_parts.ts";
 
 const text = TEXTS("listSettings");
 
@@ -26,22 +25,17 @@ function zoneMenu(current: string, follows: boolean): HTMLSelectElement {
 
 /** listSettings opens the sheet for one of the user's own lists. */
 export function listSettings(list: string): void {
-  const { tz: stored = "", tz_chosen, shared, archived = false } = lists().get(list) ?? {};
+  const { tz: stored = "", tz_chosen, shared } = lists().get(list) ?? {};
   const follows = knownVersion >= 3 && !shared;
   const tz = follows && !tz_chosen ? "" : stored; // so that the zone that it has can be chosen
   const title = listTitle(list);
   const zones = zoneMenu(tz, follows);
-  const archive = h("input", { type: "checkbox", name: "archived", checked: archived });
   const save = (event: Event) => {
     event.preventDefault();
     box.close();
-    const set: ListFields = {
-      ...(zones.value !== tz && { tz: zones.value }),
-      ...(archive.checked !== archived && { archived: archive.checked }),
-    };
-    if (Object.keys(set).length === 0) return;
-    const says = set.archived ? text.archived(title) : t.changedList(title);
-    editList({ op: "patch", list, set }, says);
+    if (zones.value === tz) return;
+    const says = t.changedList(title);
+    editList({ op: "patch", list, set: { tz: zones.value } }, says);
     toast(says);
   };
   const files = () => {
@@ -52,7 +46,6 @@ export function listSettings(list: string): void {
     "form",
     { onsubmit: save },
     h("label", { class: "named" }, h("span", {}, t.ownZone), zones, h("small", {}, text.zoneHelp)),
-    checkRow("lists", archive, text.archive, text.archiveHelp),
     action("file", text.files, files, "files"),
     foot(t.save, () => box.close()),
   );
