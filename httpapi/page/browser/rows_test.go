@@ -274,6 +274,7 @@ func TestStripMovesNoRow(t *testing.T) {
 			b.eval(`document.querySelector(".rows").scrollTop = 0`)
 			b.keys("kx")
 			b.waitText(".toast.off.on", "2 changes wait here")
+			b.wait(`document.querySelector(".toasts").getBoundingClientRect().bottom < document.querySelector(".toast.off").getBoundingClientRect().top`)
 			call(t, node, "PATCH", "/v1/lists/"+c.name+"/entries/10", object{"notes": "Keep it"})
 			b.eval(`document.querySelector(".rows").scrollTop = 0`)
 			const top = `document.querySelector("li.row").getBoundingClientRect().top`

@@ -53,11 +53,11 @@ function keepScrollTop(rows: HTMLElement): void {
   rows.addEventListener("scroll", () => scrollTops.set(view, rows.scrollTop), { passive: true });
 }
 
-/** keepToastsAbove follows the lower edge of the rows, which the add field and the selection bar move. */
+/** keepToastsAbove follows the lower edge of the rows, which the add field, the strip and the selection bar move. */
 function keepToastsAbove(rows: HTMLElement): void {
   const bottom = (node: Element | null): number => node?.getBoundingClientRect().bottom ?? 0;
   const sizes = new ResizeObserver(() => belowRows.set(bottom(rows.closest("main")) - bottom(rows)));
-  sizes.observe(rows);
+  sizes.observe(rows, { box: "border-box" });
   onCleanup(() => sizes.disconnect());
 }
 
