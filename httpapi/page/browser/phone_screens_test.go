@@ -72,8 +72,8 @@ func touching(selectors ...string) func(*tab) {
 var phoneScreens = []phoneScreen{
 	{"today", "/", func(b *tab) {
 		b.wait(`document.querySelector(".row .unseen")`)
-		b.centreOf(rowJS("Ask if the pool is open on Sunday"), "nearest")
-		b.swipeRow("Ask if the pool", -150)
+		b.centreOf(rowJS("Water the ferns"), "nearest")
+		b.swipeRow("Water the ferns", -150)
 		b.wait(`document.querySelector(".tray button")`)
 	}},
 	{"suggestions", "/list/Shopping", func(b *tab) {
