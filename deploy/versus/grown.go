@@ -41,7 +41,8 @@ func (g grownRun) compare(ctx context.Context, openOurs, openTheirs opener, name
 	if err != nil {
 		return err
 	}
-	defer theirs.close()
+	closeTheirs := sync.OnceFunc(theirs.close)
+	defer closeTheirs()
 
 	puts := []workload{{name: "puts by key", conns: 64}, {name: "puts by key", conns: maxCallers}}
 	if err := compare(ctx, puts, g.on(ours), g.on(theirs), name, g.length, g.runs); err != nil {
@@ -52,6 +53,7 @@ func (g grownRun) compare(ctx context.Context, openOurs, openTheirs opener, name
 		return err
 	}
 
+	closeTheirs() // its compaction would take the CPU from some of the next runs
 	fmt.Println()
 	puts = []workload{{name: "aged against new", conns: maxCallers}}
 	return compare(ctx, puts, g.on(ours), g.onNew(openOurs), "NEW", g.length, g.runs)
@@ -113,13 +115,14 @@ func (g grownRun) age(ctx context.Context, s *store) error {
 // persist repeats a put for up to half a minute, because a cluster may be starting or busy.
 func persist(ctx context.Context, put func() error) error {
 	end := time.Now().Add(30 * time.Second)
-	for {
+	for ctx.Err() == nil {
 		err := put()
-		if err == nil || ctx.Err() != nil || time.Now().After(end) {
+		if err == nil || time.Now().After(end) {
 			return err
 		}
 		time.Sleep(50 * time.Millisecond)
 	}
+	return ctx.Err()
 }
 
 // newValue returns 100 bytes that differ from the stored ones. todod would store nothing for an equal value.
