@@ -12,6 +12,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -37,7 +38,11 @@ type Node struct {
 // Build builds todod and todo into dir and passes flags to go build. It omits debug symbols to speed up linking.
 func Build(dir string, flags ...string) error {
 	args := append(append([]string{"build", "-ldflags=-s", "-o", dir + "/"}, flags...), "todod/cmd/todod", "todod/cmd/todo")
-	if text, err := exec.Command("go", args...).CombinedOutput(); err != nil {
+	build := exec.Command("go", args...)
+	if slices.Contains(flags, "-race") {
+		build.Env = append(os.Environ(), "CGO_ENABLED=1") // the race detector needs cgo
+	}
+	if text, err := build.CombinedOutput(); err != nil {
 		return fmt.Errorf("go build: %w\n%s", err, text)
 	}
 	return nil

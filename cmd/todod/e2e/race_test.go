@@ -2,16 +2,10 @@
 
 package e2e_test
 
-import (
-	"os"
-	"testing"
-)
+import "testing"
 
 // With -race, the programs under test are also built with the race detector.
 const raceFlag = "-race"
-
-// The race detector needs cgo, which make race turns off for the programs that tests build.
-func init() { os.Setenv("CGO_ENABLED", "1") }
 
 // skipInShortRace skips a test in the short race run. Use it for tests with little concurrency, not for tests under load.
 // `make race SHORT=` runs all tests.
