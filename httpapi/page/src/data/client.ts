@@ -256,7 +256,9 @@ async function send(origin: string, method: string, path: string, opt: RequestOp
   const res = await fetch(origin + path, { method, headers, body, cache: "no-store", credentials: "omit", signal: anySignal(signals) });
   const text = await res.text();
   if (res.status === 401 && !isRetry && (await renewToken())) return send(origin, method, path, opt, stop, true);
-  const json = /json/.test(res.headers.get("Content-Type") ?? "");
+  const type = res.headers.get("Content-Type") ?? "";
+  if (res.ok && /html/.test(type)) throw new Unreachable(); // a proxy has answered with a page of its own, such as its sign-in
+  const json = /json/.test(type);
   raiseMinIndex(Number(res.headers.get("Todod-Index")));
   if (res.headers.has("Todod-Consistency")) knownVersion = Math.max(knownVersion, Number(res.headers.get("Todod-Cluster-Version")), 1);
   return { status: res.status, body: json && text ? JSON.parse(text) : undefined, header: (name) => res.headers.get(name) ?? "" };

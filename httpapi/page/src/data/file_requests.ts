@@ -129,6 +129,7 @@ export function upload(path: string, { key, listId, bytes, cancel, onProgress }:
         onProgress(loaded / bytes.byteLength);
       };
       request.onload = () => {
+        if (request.status < 300 && !request.response) return; // a proxy has answered with a page of its own
         raiseMinIndex(Number(request.getResponseHeader("Todod-Index")));
         resolve({ status: request.status, body: request.response });
       };
