@@ -125,3 +125,39 @@ func TestFilesOfOtherProgramsGetTheDefaultReminder(t *testing.T) {
 		}
 	}
 }
+
+// One difference from what todod writes, anywhere in the file, makes all its rows foreign.
+func TestOnlyAnExactTodoistFileIsOwn(t *testing.T) {
+	t.Parallel()
+	const own = "TYPE,CONTENT,DESCRIPTION,PRIORITY,INDENT,AUTHOR,RESPONSIBLE,DATE,DATE_LANG,TIMEZONE\r\n" +
+		"task,Vet,,4,1,,,2431-03-04 09:00,en,UTC\r\n" +
+		"task,Tax,\"a, \"\"b\"\"\nc\",1,1,,,2431-03-05,en,\r\n"
+	w := newRemindedWorld(t)
+	w.importReminding("own", "default_reminder=true", own, "2 0 0 0 0", "")
+	for i, change := range [][2]string{
+		{"\r\n", "\n"}, {"UTC\r\n", "UTC\r"}, {"UTC\r\n", "UTC\r\n\r\n"}, {"en,\r\n", "en,"}, {"en,\r\n", "en\r\n"},
+		{"TYPE", `"TYPE"`}, {"TIMEZONE", "TIMEZONE,DURATION"}, {"Tax", `"Tax"`}, {"Tax", " Tax"}, {"Tax", "Tax;"},
+		{",1,1,", ",,1,"}, {",1,1,", ",1,,"}, {",1,1,", ",1,1,Maria (12)"}, {"2431-03-05", "tomorrow"}, {"05,en", "05,"},
+	} {
+		file := strings.Replace(own, change[0], change[1], 1)
+		w.importReminding(fmt.Sprint("list", i), "default_reminder=true", file, "2 0 0 0 0", "Vet -PT5M")
+	}
+}
+
+func TestEveryTodoistExportIsOwn(t *testing.T) {
+	t.Parallel()
+	w := newRemindedWorld(t)
+	all := []string{``, `,"date":"2431-03-04"`, `,"parent":1,"priority":9,"tags":["a"]`, `,"notes":" =a;\r\n\"b\"\t\r"`}
+	for _, rule := range []string{
+		"DAILY", "DAILY;COUNT=3", "WEEKLY;INTERVAL=2;UNTIL=24320101T000000Z", "WEEKLY;BYDAY=MO,TU,WE,TH,FR",
+		"WEEKLY;BYDAY=TU,SA", "MONTHLY;BYMONTHDAY=-1", "MONTHLY;BYMONTHDAY=4,15", "MONTHLY;BYDAY=1TU", "YEARLY",
+	} {
+		all = append(all, `,"date":"2431-03-04","time":"09:00","tz":"Europe/Berlin","repeat":"FREQ=`+rule+`"`)
+	}
+	all = append(all, `,"date":"2431-03-04","repeat":"FREQ=DAILY","repeat_from":"done"`)
+	for i, fields := range all {
+		w.do("POST", "/v1/lists/a/entries", fmt.Sprintf(`{"title":"=Job %d, @x"%s}`, i, fields)).want(http.StatusCreated, "")
+	}
+	file := w.do("GET", "/v1/lists/a/export?format=todoist", "").want(http.StatusOK, "").body
+	w.importReminding("b", "default_reminder=true", file, fmt.Sprint(len(all), " 0 0 0 0"), "")
+}

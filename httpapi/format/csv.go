@@ -129,9 +129,13 @@ func GuardFormula(cell string) string {
 	return cell
 }
 
+func needsQuotes(cell string) bool {
+	return strings.ContainsAny(cell, ",;\"\r\n\t") || strings.HasPrefix(cell, " ") || strings.HasSuffix(cell, " ")
+}
+
 // appendCell appends a cell, in quotes if it needs them.
 func appendCell(b []byte, cell string) []byte {
-	if !strings.ContainsAny(cell, ",;\"\r\n\t") && !strings.HasPrefix(cell, " ") && !strings.HasSuffix(cell, " ") {
+	if !needsQuotes(cell) {
 		return append(b, cell...)
 	}
 	b = append(b, '"')

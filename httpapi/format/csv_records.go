@@ -19,6 +19,9 @@ type csvReader struct {
 	cell  []byte
 	size  int // bytes in the cells of the record
 	stray int // the line in which a quote from an earlier line ended in the middle of a cell, or 0
+
+	inQuotes bool // the cell began with a quote
+	loose    bool // a quote, a space or a line end so far is not as todod writes it
 }
 
 // record returns the cells of the next record and its first line number, or io.EOF. It skips empty lines. It truncates a cell
@@ -36,6 +39,7 @@ func (c *csvReader) record() (cells []string, line int, err error) {
 		case last:
 			return nil, line, io.EOF
 		}
+		c.loose = true
 	}
 }
 
@@ -51,6 +55,7 @@ func (c *csvReader) row() (row, error) {
 		return row{line: line, cells: cells[:min(1, len(cells))], fault: intake.TooLong}, err
 	}
 	r := limitedRow(line, cells)
+	r.exact = !c.loose && c.comma == ','
 	if c.stray != 0 {
 		r.fault = fmt.Sprintf("a quote joins the lines %d to %d, and they were left out: close it at the end of its cell, and double the quotes inside", line, c.stray)
 	}
@@ -74,6 +79,7 @@ func (c *csvReader) cellsOfLine() (last bool, err error) {
 		if err != nil {
 			return false, err
 		}
+		c.loose = c.loose || end == endOfFile || c.inQuotes != needsQuotes(string(c.cell))
 		if c.size += len(c.cell); c.size <= intake.MaxRecord && (len(c.cells) < maxCells || len(c.cells) == maxCells && len(c.cell) > 0) {
 			c.cells = append(c.cells, string(c.Text(c.cell)))
 		}
@@ -97,10 +103,11 @@ func (c *csvReader) oneCell() (cellEnd, error) {
 	c.cell = c.cell[:0]
 	b, err := c.ReadByte()
 	for b == ' ' && b != c.comma && err == nil { // people type a space after the separator
+		c.loose = true
 		b, err = c.ReadByte()
 	}
 	from, closed := c.line, -1 // closed is the length of the quoted part
-	if b == '"' && err == nil {
+	if c.inQuotes = b == '"' && err == nil; c.inQuotes {
 		if err := c.quoted(); err != nil {
 			return 0, err
 		}
@@ -113,11 +120,14 @@ func (c *csvReader) oneCell() (cellEnd, error) {
 			return endOfCell, nil
 		case '\n':
 			c.line++
+			c.loose = true
 			return endOfRecord, nil
 		case '\r':
 			c.line++
 			if next, err := c.Peek(1); err == nil && next[0] == '\n' {
 				_, _ = c.ReadByte()
+			} else {
+				c.loose = true
 			}
 			return endOfRecord, nil
 		}

@@ -22,6 +22,7 @@ type row struct {
 	cells []string
 	fault string // why the row is unreadable, if it is
 	depth int    // in nested JSON: 1 for a to-do with subtasks, 2 for those, and so on; otherwise 0
+	exact bool   // the file is CSV, and so far has the separators, quotes and line ends that todod writes
 }
 
 // width returns the number of cells up to the last one that is filled.
@@ -55,6 +56,7 @@ type table struct {
 	order   intake.Orders // of day and month, 0 if it never matters
 	parents *parents      // nil if no row names one
 
+	loose      bool // a row of the first pass is not exact
 	json       bool // the rows are JSON objects
 	instants   bool // a time at midnight UTC is a time, not a plain date
 	localTimes bool // a timestamp without an offset is in the zone of the import, not in UTC
@@ -201,6 +203,7 @@ func (t *table) prepare(own []*column) error {
 
 // sample adds a row to the first pass.
 func (t *table) sample(r row) {
+	t.loose = t.loose || !r.exact
 	if r.width() == 0 && r.fault == "" {
 		return
 	}

@@ -41,7 +41,7 @@ func (s *spool) rows(yield func(row) bool) {
 	dec := gob.NewDecoder(flate.NewReader(bytes.NewReader(s.packed.Bytes())))
 	for {
 		var r spooledRow
-		if dec.Decode(&r) != nil || !yield(row{r.Line, r.Cells, r.Fault, r.Depth}) {
+		if dec.Decode(&r) != nil || !yield(row{line: r.Line, cells: r.Cells, fault: r.Fault, depth: r.Depth}) {
 			return
 		}
 	}

@@ -56,17 +56,25 @@ func (t *todoistEncoder) Encode(e *Entry) error {
 	return err
 }
 
-// ownTodoistTime matches what todoistDate writes for a to-do with a time.
-var ownTodoistTime = regexp.MustCompile(`^\d{4}-\d\d-\d\d \d\d:\d\d$|^every.* at \d\d:\d\d starting \d{4}-`)
+// ownTodoistCells matches what the encoder writes from PRIORITY to DATE_LANG, joined by tabs.
+var ownTodoistCells = regexp.MustCompile(`^[1-4]\t[1-9]\d*\t\t\t(|\d{4}-\d\d-\d\d( \d\d:\d\d)?|` +
+	`every!? [a-z0-9, ]+( at \d\d:\d\d)? starting \d{4}-\d\d-\d\d( until \d{4}-\d\d-\d\d)?)\ten$`)
 
-// isOwnTodoistRow reports whether todod has written a row with a time. The format has no place for a mark, and Todoist once
-// had the same columns. But Todoist names the author, and keeps a date as it was typed.
-func isOwnTodoistRow(r *record) bool {
-	if !slices.Equal(r.t.header.cells, todoistColumns) {
+// isOwnTodoist reports whether todod has written a table. The format has no place for a mark, and Todoist once had the same
+// columns. So the header and every row of the first pass must be as the encoder writes them.
+func isOwnTodoist(t *table) bool {
+	if t.loose || len(t.above) > 0 || !slices.Equal(t.header.cells, todoistColumns) {
 		return false
 	}
-	author := slices.Index(todoistColumns, "AUTHOR")
-	return author < len(r.cells) && r.cells[author] == "" && ownTodoistTime.MatchString(r.get("date"))
+	for r := range t.ahead.rows {
+		if len(r.cells) != len(todoistColumns) || r.cells[0] != "task" {
+			return false
+		}
+		if !ownTodoistCells.MatchString(strings.Join(r.cells[3:9], "\t")) {
+			return false
+		}
+	}
+	return true
 }
 
 // todoistText escapes words of a title that would be read as labels, as Todoist does.

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"regexp"
 	"strings"
+	"sync"
 	"time"
 
 	"todod/fsm/todo"
@@ -30,10 +31,11 @@ type todoistRows struct {
 	section string
 	all     []string // the sections so far
 	board   bool
+	isOwn   func() bool // call it after the first pass
 }
 
 func readTodoist(in *input) error {
-	t := &todoistRows{in: in}
+	t := &todoistRows{in: in, isOwn: sync.OnceValue(func() bool { return isOwnTodoist(in.table) })}
 	for r := range in.table.records(usual("tz", "timezone"), usual("parent", ""), usual("id", ""),
 		&column{name: "type", other: "type", in: accept},
 		&column{name: "indent", other: "indent", field: todo.FieldParent, in: accept},
@@ -142,7 +144,7 @@ func (t *todoistRows) task(r *record) {
 	}
 	t.in.serial++
 	e.ID, e.section = t.in.serial, t.section
-	e.origin.Own = isOwnTodoistRow(r)
+	e.origin.Own = t.isOwn()
 	if e.Time == "" {
 		e.TZ = ""
 	}
