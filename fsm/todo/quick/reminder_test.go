@@ -92,3 +92,21 @@ func TestAfterDone(t *testing.T) {
 	}
 	checkRemarks(t, Options{At: saturday}, "Send the invoice after done")
 }
+
+func TestAfterDoneInOtherWords(t *testing.T) {
+	for lang, phrases := range map[string][]string{
+		"": {"after it was last done", "after it was done", "after it’s done", "after it has been done", "after it's been done",
+			"after I last did it", "after I finish it", "after last completion", "after the last completion"},
+		"de": {"nach dem letzten Mal", "nachdem es erledigt ist", "nachdem es zuletzt erledigt wurde",
+			"nachdem ich es gemacht habe", "nachdem ich es zuletzt gemacht habe"},
+		"fr": {"après la dernière fois", "après le dernier achèvement", "une fois que c'est fait"},
+		"es": {"tras la última vez", "después de la última vez", "después de haberlo hecho", "tras haberla completado"},
+	} {
+		every := map[string]string{"": "every two weeks", "de": "alle 2 Wochen", "fr": "toutes les 2 semaines", "es": "cada 2 semanas"}
+		o := Options{At: saturday, Lang: lang}
+		for _, words := range phrases {
+			checkRemarks(t, o, "Sheets "+every[lang]+" "+words+" => Sheets | 2026-12-26 | FREQ=WEEKLY;INTERVAL=2 from done")
+			checkRemarks(t, o, "Sheets "+words)
+		}
+	}
+}
