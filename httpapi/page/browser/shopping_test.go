@@ -355,7 +355,7 @@ func TestArrangeASharedList(t *testing.T) {
 			waitStored(t, node, "home", "title", want)
 			b.waitRows(strings.Split(want, "|")...)
 		}
-		b.touchText(".selection button", "Assignee")
+		b.touchText(".selection button", "Who")
 		b.touchText("dialog li", "Ann")
 		waitStored(t, node, "home", "assignee", "ann|ann|<nil>|<nil>")
 		choose("A", "D")

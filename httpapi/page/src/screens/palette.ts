@@ -2,7 +2,7 @@
 
 import { h, setProp } from "../base/view.ts";
 import { findList, listDialog } from "../ui/list_dialog.ts";
-import { actionTargets, deleteEntries, moveToList, toggleDone } from "../ui/actions.ts";
+import { actionTargets, deleteEntries, isSelecting, moveToList, toggleDone } from "../ui/actions.ts";
 import { editEntries } from "../data/changes.ts";
 import { orderedLists } from "../data/preferences.ts";
 import { listPath, navigate, route } from "../data/route.ts";
@@ -81,7 +81,7 @@ export function palette(): void {
   const todos = actionTargets();
   const entryCommands: Command[] = todos.length
     ? [
-        { text: t.Done, hint: "space", run: () => toggleDone(todos) },
+        { text: t.Done, hint: isSelecting() ? undefined : "space", run: () => toggleDone(todos) },
         { text: t.setWhen, hint: "t", run: () => pickWhen(todos) },
         { text: t.setList, hint: "m", run: () => chooseList(todos) },
         ...(signedInAs() ? [{ text: words.assign, hint: "@", run: () => chooseAssignee(todos) }] : []),
