@@ -9,6 +9,7 @@ import { computed, each, h, icon, type Signal, signal, stable } from "../base/vi
 import { byDay, byTime } from "../data/listed.ts";
 import { listDot, type RowItem, rowList } from "../ui/row.ts";
 import { renderKeyed } from "../ui/screen.ts";
+import { monthsText } from "./when_grid.ts";
 
 /** A Calendar is the content of a week or a month. */
 export interface Calendar {
@@ -88,8 +89,8 @@ function monthCells(month: string, chosen: Signal<string>): HTMLElement[] {
   ];
 }
 
-/** pager returns the name of the month and the buttons that turn the page. They call turn with -1, 0 for today, or 1. */
-function pager(day: () => string, turn: (by: number) => void): HTMLElement {
+/** pager returns a heading and the buttons that turn the page. They call turn with -1, 0 for today, or 1. */
+function pager(title: () => string, turn: (by: number) => void): HTMLElement {
   const nav = h(
     "nav",
     {},
@@ -97,7 +98,7 @@ function pager(day: () => string, turn: (by: number) => void): HTMLElement {
     h("button", { class: "link", onclick: () => turn(0) }, t.Today),
     h("button", { class: "icon", onclick: () => turn(1), "aria-label": t.later }, icon("right")),
   );
-  const heading = h("h2", {}, () => monthName(day()));
+  const heading = h("h2", {}, title);
   return h("div", { class: "turn" }, heading, nav);
 }
 
@@ -110,7 +111,11 @@ function withDays(scroller: HTMLElement, above: HTMLElement[], days: () => strin
 /** week shows seven days from the chosen one. Choosing "" follows today. */
 export function week(scroller: HTMLElement, chosen: Signal<string>): Calendar {
   const turn = (by: number): void => chosen.set(by ? addDays(chosen(), 7 * by) : "");
-  return withDays(scroller, [pager(chosen, turn)], () => daysFrom(chosen(), 7));
+  const title = (): string => {
+    const [first, last] = [chosen(), addDays(chosen(), 6)];
+    return last.startsWith(first.slice(0, 7)) ? monthName(first) : monthsText(first, last);
+  };
+  return withDays(scroller, [pager(title, turn)], () => daysFrom(chosen(), 7));
 }
 
 /** month shows the rows of the chosen day. Choosing a day of a neighbouring month leaves the grid in place. */
@@ -125,5 +130,5 @@ export function month(scroller: HTMLElement, chosen: Signal<string>): Calendar {
   };
   const grid = h("div", { class: "month-grid" });
   renderKeyed(grid, shown, () => monthCells(shown(), chosen));
-  return withDays(scroller, [pager(() => `${shown()}-01`, turn), grid], () => [chosen()]);
+  return withDays(scroller, [pager(() => monthName(`${shown()}-01`), turn), grid], () => [chosen()]);
 }

@@ -19,7 +19,7 @@ const steps: Record<string, number> = {
 };
 
 /** monthsText is "January and February", with the year if they are far from today. */
-function monthsText(first: string, last: string): string {
+export function monthsText(first: string, last: string): string {
   const isFar = Math.abs(daysBetween(today(), first)) > 180;
   const name = (day: string, withYear: boolean): string =>
     dateText(day, { month: "long", ...(withYear && isFar && { year: "numeric" }) });
