@@ -3,7 +3,19 @@
 import { due, today } from "../base/dates.ts";
 import { t } from "../base/messages.ts";
 import type { Entry } from "../base/types.ts";
-import { computed, each, effect, h, icon, type Row, setProp, signal, stable, untrack } from "../base/view.ts";
+import {
+  computed,
+  each,
+  effect,
+  h,
+  icon,
+  onCleanup,
+  type Row,
+  setProp,
+  signal,
+  stable,
+  untrack,
+} from "../base/view.ts";
 import { conflicts, lastAdded, pendingKeys, rowKey } from "../data/changes.ts";
 import { belowVersion } from "../data/client.ts";
 import { newComments } from "../data/comment_counts.ts";
@@ -104,8 +116,16 @@ const states = computed(() => {
   };
 });
 
+/** The height of each row's facts before it was ticked or got a note. Observing it forces no layout. */
+const factHeights = new WeakMap<Element, number>();
+const factsObserver = new ResizeObserver((all) => {
+  for (const { target, contentRect } of all) {
+    if (!target.closest(".row.done, [data-note]")) factHeights.set(target, contentRect.height);
+  }
+});
+
 /** showState marks a row that is selected, open, new, pending or in conflict. */
-function showState(row: HTMLElement, title: HTMLElement, { e, withList }: RowItem): void {
+function showState(row: HTMLElement, title: HTMLElement, meta: HTMLElement, { e, withList }: RowItem): void {
   const { open, pending, conflict } = states();
   const [key, stored] = [rowKey(e), keyOf(e.list, e.id)];
   const selects = isSelecting();
@@ -114,6 +134,8 @@ function showState(row: HTMLElement, title: HTMLElement, { e, withList }: RowIte
   setProp(title, "aria-pressed", selects && String(selectedKeys().has(key)));
   const added = newsMarks().has(stored) ? "" : addedText(e, !withList); // the mark says "from Ann"
   setProp(title.parentElement ?? row, "data-note", waits || added || undefined);
+  const kept = (e.done || waits || added) && factHeights.get(meta);
+  meta.style.setProperty("--kept", kept ? `${kept}px` : "");
   row.classList.toggle("on", selects ? selectedKeys().has(key) : key === focusedKey());
   row.classList.toggle("open", open === stored);
   row.classList.toggle("pending", waits !== "");
@@ -225,7 +247,9 @@ function makeRow(first: RowItem): Row<RowItem> {
     setProp(title, "aria-label", !hasLinks && [e.title, ...words].join(", "));
     if (tick) setProp(tick.node.children[0], "aria-description", words.join(", ") || undefined);
   });
-  if (tick) effect(() => showState(node, title, item()));
+  if (tick) effect(() => showState(node, title, meta, item()));
+  factsObserver.observe(meta);
+  onCleanup(() => factsObserver.unobserve(meta));
   const update = (next: RowItem): void => {
     const { e, depth, byTime } = item();
     if (e !== next.e || depth !== next.depth || byTime !== next.byTime) item.set(next);
