@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/chromedp/cdproto/cdp"
 	"github.com/chromedp/cdproto/heapprofiler"
@@ -29,7 +30,10 @@ func TestSearch(t *testing.T) {
 	b.wait(`document.activeElement.type === "search"`)
 	b.eval(`[..."caf"].forEach(letter => document.execCommand("insertText", false, letter))`) // without a pause
 	b.waitRows("Meet Bob")
-	if asked := b.eval(`performance.getEntriesByType("resource").filter(r => r.name.includes("/v1/search")).length`); asked != "1" {
+	const requestsJS = `performance.getEntriesByType("resource").filter(r => r.name.includes("/v1/search")).length`
+	b.wait(requestsJS) // the row came from the loaded to-dos, before the pause had ended
+	b.advance(time.Second)
+	if asked := b.eval(requestsJS); asked != "1" {
 		t.Errorf("got %s search requests, want 1", asked)
 	}
 	b.keys(kb.ArrowDown)

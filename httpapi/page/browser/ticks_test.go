@@ -66,7 +66,7 @@ func TestTicks(t *testing.T) {
 	run("postponing keeps the rhythm", "chores", []map[string]any{repeating("Recycling", -3, "WEEKLY"), repeating("Sheets", -5, "WEEKLY;INTERVAL=2")},
 		func(t *testing.T, b *tab, want func(string, string)) {
 			b.followLink("/")
-			b.click("main section h2 button")
+			b.moveAllTo("Today")
 			want("date", day(0)+"|"+day(0))
 			b.click(boxOf("Recycling"))
 			want("date", day(4)+"|"+day(0))

@@ -4,8 +4,6 @@ import (
 	"fmt"
 	"strings"
 	"testing"
-
-	"github.com/chromedp/chromedp/kb"
 )
 
 // waitToast waits for the whole text of the toast. French has no-break spaces, which it reads as plain ones.
@@ -42,8 +40,7 @@ func TestToastsAreSentences(t *testing.T) {
 		for _, action := range [][2]string{{"J", l.moved}, {"x", l.deleted}, {"t", l.postponed}, {" ", l.done}} {
 			b.keyOn("Milk", action[0])
 			if action[0] == "t" {
-				b.waitFocusOn("dialog input")
-				b.keys(kb.ArrowDown + kb.Enter)
+				b.click(".when-common button:nth-child(2)") // tomorrow
 				b.wait(noSheetJS)
 			}
 			b.waitToast(action[1])
