@@ -132,6 +132,15 @@ func TestImportGivesTheDefaultReminder(t *testing.T) {
 	finish()
 	waitStored(t, node, "Quiet", "remind", "<nil>|[-PT1H]|<nil>|<nil>|<nil>")
 
+	// todod's own export gets no reminder, so it has no box.
+	b.dropFile("Own.csv", "TYPE,CONTENT,DESCRIPTION,PRIORITY,INDENT,AUTHOR,RESPONSIBLE,DATE,DATE_LANG,TIMEZONE\r\n"+
+		"task,Vet,,4,1,,,"+day(2)+" 15:00,en,UTC\r\n")
+	b.waitText(".summary", "1 new")
+	b.wait("!" + query(box) + ".checkVisibility()")
+	b.press("Import 1 to-do")
+	b.press("Import another file")
+	waitStored(t, node, "Own", "remind", "<nil>")
+
 	call(t, node, "PATCH", "/v1/preferences", object{"default_remind": ""})
 	preview("Off.csv")
 	b.wait("!" + query(box) + ".checkVisibility()")

@@ -17,6 +17,7 @@ func TestDeleteDoneIsBesideTheDoneToDos(t *testing.T) {
 	b.wait(`((a, b) => a.right <= b.left && a.top < b.bottom && b.top < a.bottom)(
 		...[".more summary", ".delete-done"].map((s) => document.querySelector(s).getBoundingClientRect()))`)
 	b.touchText("button", "Delete done")
+	b.waitText(".ask", "Delete 2 done to-dos?")
 	b.waitText(".ask", "no longer suggests these items, and forgets their sections")
 	b.touchText(".ask button", "Delete")
 	waitStored(t, node, "home", "title", "Salt")
@@ -49,8 +50,35 @@ func TestArchiveIsOneRowWithUndo(t *testing.T) {
 	waitFor(t, "true", archived)
 	b.wait(`!document.querySelector("dialog")`)
 	b.waitText(".toast.on", "Archived: Trip")
+	b.waitAll("h1", "Trip Archived")
 	b.touchText(".toast button", "Undo")
 	waitFor(t, "false", archived)
+	b.waitAll("h1", "Trip")
+}
+
+func TestADoubleInPastedTextStartsUnticked(t *testing.T) {
+	t.Parallel()
+	node := start(t, 1)[0]
+	add(t, node, "shop", "Salt")
+	b := open(t, node, "/list/shop")
+	b.click(addInput)
+	b.paste("▢ 2 eggs\n▢ 2 Eggs\n▢ 3 eggs\nCake\n  Flour\n  Flour\nBread\n  Flour")
+	b.waitAll(".paste li small", "", "already above", "", "", "", "already above", "", "")
+	b.click(`.paste .main[aria-disabled="false"]`)
+	waitStored(t, node, "shop", "title", "Salt|2 eggs|3 eggs|Cake|Flour|Bread|Flour")
+}
+
+func TestAnAddEndsTheUndoOfTheOneBefore(t *testing.T) {
+	t.Parallel()
+	node := start(t, 1)[0]
+	add(t, node, "home", "Salt")
+	b := open(t, node, "/")
+	b.addLine("Vet tomorrow")
+	b.waitText(".toast.on", "Added: Vet")
+	b.stopClock() // the toast must not end by itself
+	b.addLine("Bank")
+	b.waitRows("Bank")
+	b.wait(`!document.querySelector(".toast.on")`)
 }
 
 // Ann removes Tom. He has to-dos in her list, in his own, in one that she can only read, and in one that she cannot see.
@@ -81,6 +109,8 @@ func TestRemovingAPersonHandsOnTheirToDos(t *testing.T) {
 	b := ann.asPhone()
 	b.visit("/settings/people")
 	b.tapOn(`[aria-label="Remove: tom"]`)
+	b.waitText(".ask", "Remove Tom?")
+	b.wait(`document.querySelector(".ask").textContent.match(/hand /g).length === 1`)
 	b.waitText(".ask", "They have 4 open to-dos in the lists that you see. Afterwards you can hand over 3 of them.")
 	b.wait(`((red) => getComputedStyle(document.querySelector(".ask .btn:last-child")).color === red)(
 		getComputedStyle(document.body.appendChild(Object.assign(document.createElement("i"), {className: "late"}))).color)`)
@@ -90,6 +120,7 @@ func TestRemovingAPersonHandsOnTheirToDos(t *testing.T) {
 	const handOver = `[aria-label="Hand over the to-dos of Tom"]`
 	b.waitText(".left.todos", "3 assigned to-dos")
 	b.tapOn(handOver)
+	b.waitAll(".heirs .item small", "Gets 3 to-dos", "Gets 2 to-dos", "Leaves 3 to-dos unassigned")
 	b.touchText(".heirs button", "Eve")
 	waitStored(t, node, "home", "assignee", "eve|eve|tom")
 	b.waitText(".left.todos", "1 assigned to-do")

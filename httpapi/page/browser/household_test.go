@@ -108,7 +108,7 @@ func TestHousehold(t *testing.T) {
 
 	ann.openSetting("/settings/people")
 	ann.click(`[aria-label="Reset password: eve"]`)
-	ann.waitText("dialog", "Reset the password of eve?")
+	ann.waitText("dialog", "Reset the password of Eve?")
 	ann.checkLook(axe, "reset")
 	ann.press("Reset password")
 	waitFor(t, "true", func() string { return fmt.Sprint(ann.text(".handover code") != link) })

@@ -51,3 +51,15 @@ export function pastedLines(
   }
   return out;
 }
+
+/** repeatedLines says of each line whether an earlier one in the same place is the same. A line with subtasks never is. */
+export function repeatedLines(lines: PastedLine[]): boolean[] {
+  const parents = new Set(lines.map((line) => line.parent));
+  const seen = new Set<string>();
+  return lines.map(({ text, done, parent, section }, i) => {
+    const key = JSON.stringify([text.toLowerCase(), done, parent, section]);
+    const isRepeated = seen.has(key) && !parents.has(i);
+    seen.add(key);
+    return isRepeated;
+  });
+}

@@ -79,12 +79,17 @@ function deletable(done: Entry[], open: Entry[]): Entry[] {
   return done.filter((e) => !needed.has(e) && !above(e).some((other) => other.repeat && !other.done));
 }
 
-/** deleteDone moves the done to-dos of a list to the trash. It deletes none if one of them changes meanwhile. */
-export async function deleteDone(list: string): Promise<Stored> {
+/** readDeletable returns the to-dos that deleteDone would delete now. */
+export async function readDeletable(list: string): Promise<ReturnType<typeof deletable>> {
   await settled();
   const done = await readAll(list, { filter: "done", fields: "id,parent,done,etag" }, words.tooMany);
   const open = await readAll(list, { filter: "open & (has:parent | has:sub)", fields: "id,parent,repeat" });
-  const going = deletable(done, open);
+  return deletable(done, open);
+}
+
+/** deleteDone moves the done to-dos of a list to the trash. It deletes none if one of them changes meanwhile. */
+export async function deleteDone(list: string): Promise<Stored> {
+  const going = await readDeletable(list);
   if (going.length === 0) return { says: words.nothingToDelete, rev: 0 };
   const ids = new Set(going.map((e) => e.id));
   const commands = going

@@ -41,7 +41,8 @@ function handOverSheet(person: string): void {
         says,
       );
     };
-    const label = h("span", { class: "grow" }, h("bdi", {}, name), h("small", {}, count));
+    const outcome = (): string => (heir ? t.gets : t.unassigns)(takenBy(heir).length);
+    const label = h("span", { class: "grow" }, h("bdi", {}, name), h("small", {}, outcome));
     return h("button", { class: "item", onclick }, heir ? avatar(heir) : icon("minus"), label);
   };
   const rows = h("div");

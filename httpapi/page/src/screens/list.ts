@@ -11,7 +11,7 @@ import { sectionTexts, sectioned } from "../ui/sections.ts";
 import { inList } from "../data/listed.ts";
 import { listPath } from "../data/route.ts";
 import { lists, mayWrite, readList, trashedLists } from "../data/store.ts";
-import { deleteDoneButton, listButtons } from "../ui/list_head.ts";
+import { archivedMark, deleteDoneButton, listButtons } from "../ui/list_head.ts";
 import { t } from "../base/messages.ts";
 
 const texts = TEXTS("queue");
@@ -46,6 +46,7 @@ export function listScreen(list: string, asked: string): ScreenSpec {
   const views = [tab(t.List, "list"), tab(sectionTexts.Board, "board"), tab(t.byDay, "day"), tab(t.Done, "done")];
   return {
     title: () => listTitle(list),
+    mark: archivedMark(list),
     note: () => t.toDo(counts().open) + (counts().done ? `, ${t.doneCount(counts().done)}` : ""),
     tabs: views,
     tools: [listButtons(list, views)],

@@ -10,7 +10,7 @@ import { problemText } from "../data/problems.ts";
 import { listPath, navigate, route } from "../data/route.ts";
 import { lists, mayWrite } from "../data/store.ts";
 import { connected } from "../data/stream.ts";
-import { deleteDone, duplicate, type Stored, untickAll } from "../data/whole_list.ts";
+import { deleteDone, duplicate, readDeletable, type Stored, untickAll } from "../data/whole_list.ts";
 import { isOrdered, screenEntries, selecting } from "../ui/actions.ts";
 import { ask } from "../ui/ask.ts";
 import { isPhone } from "../ui/dock.ts";
@@ -42,7 +42,9 @@ async function openDuplicate(list: string): Promise<void> {
 /** askAndDeleteDone says what the list will forget, and deletes its done to-dos if the user agrees. */
 export async function askAndDeleteDone(list: string): Promise<void> {
   if (!connected()) return toast(words.needsConnection);
-  if (!(await ask(TEXTS("listHead").deleteDone, words.forgets, t.Delete))) return;
+  const going = await readDeletable(list).catch(() => []); // deleteDone reports what is wrong
+  const question = going.length ? words.deleteAsk(going.length) : TEXTS("listHead").deleteDone;
+  if (!(await ask(question, words.forgets, t.Delete))) return;
   if (route().query.get("by") === "done") navigate(listPath(list)); // that view will be empty
   await deleteDone(list).then(report, (error) => toast(problemText(error)));
 }

@@ -9,7 +9,7 @@ import { addAll, editList, findEntry } from "../data/changes.ts";
 import { knownVersion } from "../data/client.ts";
 import { doneBefore } from "../data/done_titles.ts";
 import { inList } from "../data/listed.ts";
-import { type PastedLine, pastedLines } from "../data/pasted_lines.ts";
+import { type PastedLine, pastedLines, repeatedLines } from "../data/pasted_lines.ts";
 import { parseNewLine, typedReminders } from "../data/quick.ts";
 import { lists } from "../data/store.ts";
 import { indexOf, nameOf, sectionFor, sectionLike } from "../data/suggestions.ts";
@@ -57,6 +57,7 @@ function previewRow(
   parent: PreviewRow | undefined,
   readAll: () => boolean,
   isListed: (title: string) => boolean,
+  isRepeated: boolean,
 ): PreviewRow {
   const reading = signal<Quick | undefined>(undefined);
   const literal = signal(false);
@@ -75,13 +76,14 @@ function previewRow(
   const choice = signal<boolean | undefined>(undefined);
   const isDouble = computed(() => isListed(fields().title ?? ""));
   const lacksParent = (): boolean => parent?.isKept() === false;
-  const isKept = (): boolean => !lacksParent() && (choice() ?? !isDouble());
+  const isKept = (): boolean => !lacksParent() && (choice() ?? !(isRepeated || isDouble()));
   const onchange = (): void => choice.set(box.checked);
   const box = h("input", { type: "checkbox", checked: isKept, disabled: lacksParent, onchange });
 
   const title = h("bdi", {}, () => fields().title ?? "");
   const shown = (): Fields => ({ ...fields(), remind: fields().remind && typedReminders(reading()) });
-  const facts = () => [line.done && t.Done, detailsText(shown()), isDouble() && TEXTS("adding").alreadyThere];
+  const whyOut = () => (isDouble() ? TEXTS("adding").alreadyThere : isRepeated && words.alreadyAbove);
+  const facts = () => [line.done && t.Done, detailsText(shown()), whyOut()];
   const details = h("small", {}, () => facts().filter(Boolean).join(" · "));
   const label = h("label", {}, box, h("span", {}, title, " ", details));
   const node = h("li", { class: () => (isKept() ? "" : "left-out") }, label, toggle);
@@ -125,9 +127,10 @@ export async function previewLines(text: string, target: PasteTarget): Promise<v
   const isOpen = (title: string): boolean => openNames.has(nameOf(title));
   const parents = new Set(lines.map((line) => line.parent));
   const isPlain = (i: number): boolean => !parent && lines[i].parent === undefined && !parents.has(i);
+  const repeated = repeatedLines(lines);
   const rows: PreviewRow[] = [];
   for (const [i, line] of lines.entries()) {
-    rows.push(previewRow(line, rows[line.parent ?? -1], readAll, (title) => isPlain(i) && isOpen(title)));
+    rows.push(previewRow(line, rows[line.parent ?? -1], readAll, (title) => isPlain(i) && isOpen(title), repeated[i]));
   }
   const kept = computed(() => rows.filter((row) => row.isKept()));
   const sectionOf = (title = ""): string | undefined => section ?? (parent ? undefined : sectionFor(earlier, title));

@@ -38,19 +38,20 @@ function personRow(p: Person, change: Change): HTMLElement {
     h("button", { class: `link ${kind}`, "aria-label": `${text}: ${p.name}`, onclick }, text);
   const asking = (text: string, question: string, does: string, act: () => unknown): HTMLElement =>
     button(text, () => askFirst(question, does, text, act));
+  const name = displayName(p.name);
   const remove = async (): Promise<void> => {
     const note = `${toDosNote(p.name)}\n\n${t.removeDoes}`;
-    if (await ask(t.removeAsk(p.name), note, t.remove, "late")) await change(p, "DELETE", "");
+    if (await ask(t.removeAsk(name), note, t.remove, "late")) await change(p, "DELETE", "");
   };
   const actions = h(
     "div",
     {},
     p.invited
       ? button(t.newLink, () => change(p, "POST", "/reset"))
-      : asking(t.reset, t.resetAsk(p.name), t.resetDoes, () => change(p, "POST", "/reset")),
+      : asking(t.reset, t.resetAsk(name), t.resetDoes, () => change(p, "POST", "/reset")),
     p.role === "admin"
       ? button(t.makeMember, () => change(p, "PATCH", "", { role: "member" }))
-      : asking(t.makeAdmin, t.adminAsk(p.name), t.adminDoes, () => change(p, "PATCH", "", { role: "admin" })),
+      : asking(t.makeAdmin, t.adminAsk(name), t.adminDoes, () => change(p, "PATCH", "", { role: "admin" })),
     button(t.remove, remove, "late"),
   );
   row.append(actions);

@@ -30,6 +30,10 @@ export function deleteDoneButton(list: string, count: () => number): HTMLElement
   return h("button", { class: "link delete-done", hidden, onclick }, words.deleteDone);
 }
 
+/** archivedMark returns the word that follows the name of an archived list. */
+export const archivedMark = (list: string): HTMLElement =>
+  h("small", { class: "archived-mark" }, () => (lists().get(list)?.archived ? ` ${words.archived}` : ""));
+
 export function listButtons(list: string, views: View[]): HTMLElement {
   const others = (): string[] => (isShared(list) ? peopleOf(list).filter((name) => name !== signedInAs()) : []);
   const menu = (): unknown => import("../screens/list_menu.ts").then((m) => m.listMenu(list, views), toast);

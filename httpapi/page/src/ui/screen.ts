@@ -24,6 +24,7 @@ import { belowRows } from "./toast.ts";
 
 export interface ScreenSpec {
   title: () => string;
+  mark?: HTMLElement; // a quiet word after the title
   note?: () => string;
   tabs?: { text: string; href: string; on: boolean }[];
   tabsOnPhone?: boolean; // phones hide the tabs by default
@@ -86,7 +87,7 @@ export function renderScreen(spec: ScreenSpec): HTMLElement[] {
     "header",
     {},
     back && h("a", { class: "icon back", href: back, "aria-label": t.goBack }, icon("left")),
-    h("h1", { dir: "auto" }, title),
+    h("h1", { dir: "auto" }, title, spec.mark),
     h("p", {}, spec.note),
     tabs && tabs.length > 0 && h("nav", { class: spec.tabsOnPhone ? "always" : "" }, ...tabs),
     h("div", { class: "tools" }, ...(spec.tools ?? [selectButton(rows), spec.button])),

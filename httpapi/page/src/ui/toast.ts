@@ -5,7 +5,7 @@ import { get, knownVersion } from "../data/client.ts";
 import { dropped, setDropped } from "../data/dropped.ts";
 import { type Edit, hasWaited } from "../data/queue.ts";
 import { openEntry, route } from "../data/route.ts";
-import { type Change, editEntries, findEntry, outcomeHandlers, undo } from "../data/changes.ts";
+import { type Change, editEntries, findEntry, outcomeHandlers, pending, undo } from "../data/changes.ts";
 import { dayText, due, dueText, zone } from "../base/dates.ts";
 import { t } from "../base/messages.ts";
 import { repeatText } from "../base/repeat.ts";
@@ -55,7 +55,7 @@ function announce(change: Change, entry?: Entry): void {
   if (change.undo) return toast(t.undid(change.says));
   const repeats = change.edits?.length === 1 && change.edits[0].set?.done && entry?.repeat && !entry.done;
   if (repeats) return toast(t.completedNext({ title: entry.title, day: dayText(due(entry).day) }), change.key);
-  if (change.typed) return change.typed.day && entry && entry.date !== change.typed.day ? toast(`${t.added(entry.title)}, ${dueText(entry)}`, change.key) : undefined;
+  if (change.typed) return change.typed.day && entry && entry.date !== change.typed.day ? toast(`${t.added(entry.title)}, ${dueText(entry)}`, change.key) : endEarlierUndo(change);
   if (change.whole) return change.whole.op === "delete" || change.whole.op === "restore" ? toast(change.says, change.key) : undefined;
   const edits = change.edits ?? [];
   const series = entry && edits.map((e) => (e.set?.done ? findEntry(e.list, e.id) : undefined)).find(isEndedSeries);
@@ -68,6 +68,14 @@ function announce(change: Change, entry?: Entry): void {
   const obvious = edits.length < 2 && edits.every((e) => e.op === "place" || (e.op === "patch" && e.set?.done === undefined));
   const byFinger = navigator.maxTouchPoints > 0 && !route().open && edits.some((e) => e.op === "place" || e.set?.date !== undefined); // it may have slipped
   if (!obvious || byFinger) toast(change.says, change.key); // no toast if the row itself shows the change
+}
+
+/** endEarlierUndo removes a toast whose Undo is about a change before this one. */
+function endEarlierUndo(change: Change): void {
+  const shown = currentToast();
+  if (!shown?.key || shown.key === change.key) return;
+  const n = shown.change ?? pending().find((c) => c.key === shown.key)?.n ?? -1;
+  if (n < change.n) currentToast.set(undefined);
 }
 
 /** showSeries names the rule of a series that was moved. It adds the following day once a node has named it. */
