@@ -95,6 +95,20 @@
     cancel();
   });
 
+  // The page learns of a scroll only in the next frame.
+  const countNextFrame = () => window.requestAnimationFrame(() => {});
+  wrap(Element.prototype, "scrollIntoView", function (scroll) {
+    const before = this.getBoundingClientRect().top;
+    scroll();
+    if (this.getBoundingClientRect().top !== before) countNextFrame();
+  });
+  const scrollTop = Object.getOwnPropertyDescriptor(Element.prototype, "scrollTop");
+  wrap(scrollTop, "set", (scroll) => {
+    scroll();
+    countNextFrame();
+  });
+  Object.defineProperty(Element.prototype, "scrollTop", scrollTop);
+
   addEventListener("pagehide", () => unfinished.clear());
 
   /** endAnimations lets all animations jump to their end, and reports whether there were any. */
