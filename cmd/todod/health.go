@@ -29,8 +29,7 @@ const maxBehind = 5000
 // fail nothing. The page has the same rules in health.ts, and testdata/verdicts.json tests both.
 func clusterHealth(c api.Cluster, now time.Time) (health int, why string) {
 	v := countVoters(c)
-	// A follower names a dead leader until the next election begins.
-	leads := c.Leader != "" && !slices.ContainsFunc(c.Members, func(m api.Member) bool { return m.ID == c.Leader && !isUp(c, m) })
+	leads := hasLeader(c)
 	switch {
 	case !leads && len(c.Members) == 0:
 		return leaderless, "no leader"
@@ -195,4 +194,10 @@ func alertsLine(a *api.AlertTargets) string {
 		return fmt.Sprintf("alerts  go to %d targets; the last message to %d failed: see 'todo reminders'", a.Targets, a.Failing)
 	}
 	return "alerts  go to " + cli.Count(a.Targets, "target", "targets")
+}
+
+// hasLeader reports whether a node knows a leader that is up. A follower names a dead leader until the next election begins.
+func hasLeader(c api.Cluster) bool {
+	isDeadLeader := func(m api.Member) bool { return m.ID == c.Leader && !isUp(c, m) }
+	return c.Leader != "" && !slices.ContainsFunc(c.Members, isDeadLeader)
 }

@@ -127,7 +127,7 @@ func warnOfPredecessor(to io.Writer, c api.Cluster) {
 func requireLeader(ctx context.Context, c *api.Client) error {
 	for end := time.Now().Add(electionPatience); ; cli.Sleep(ctx, operator.PollEvery) {
 		now, err := c.Cluster(ctx)
-		if err != nil || now.Leader != "" || !majorityDown(now) {
+		if err != nil || hasLeader(now) || !majorityDown(now) {
 			return err
 		}
 		if time.Now().After(end) {
