@@ -86,6 +86,7 @@ export function closeDatabase(): void {
 
 Object.defineProperty(globalThis, "navigator", { value: { language: "en-GB", get onLine() { return machine.online || machine.hangs; } } });
 Object.assign(globalThis, {
+  ResizeObserver: class {}, // a module makes one when it loads
   Date: StandingDate,
   fetch: request,
   window: globalThis,
