@@ -3,6 +3,7 @@ package raftguard
 import (
 	"context"
 	"errors"
+	"fmt"
 	"io"
 	"log"
 	"log/slog"
@@ -47,6 +48,7 @@ func (l *logger) Log(level hclog.Level, msg string, args ...any) {
 func standardKeys(args []any) []any {
 	args = slices.Clone(args)
 	for i := 0; i+1 < len(args); i += 2 {
+		args[i+1] = formatted(args[i+1])
 		switch args[i] {
 		case "error":
 			args[i] = "err"
@@ -64,6 +66,15 @@ func standardKeys(args []any) []any {
 		}
 	}
 	return args
+}
+
+// formatted returns the text of a value from hclog.Fmt, which is a format and its arguments. Other values stay as they are.
+func formatted(value any) any {
+	parts, _ := value.(hclog.Format)
+	if len(parts) == 0 {
+		return value
+	}
+	return fmt.Sprintf(fmt.Sprint(parts[0]), parts[1:]...)
 }
 
 // isNothingNew reports whether a value is the error of a snapshot that was not needed.

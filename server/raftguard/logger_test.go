@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/hashicorp/go-hclog"
 	"github.com/hashicorp/raft"
 )
 
@@ -36,6 +37,7 @@ func TestLoggerUsesStandardKeys(t *testing.T) {
 		"addr=c:1":        {"from", raft.ServerAddress("c:1")},
 		"state=candidate": {"node", "candidate"},
 		"from=7 id=error": {"from", 7, "id", "error"},
+		"received=3/8":    {"received", hclog.Fmt("%d/%d", 3, 8)},
 	} {
 		var out bytes.Buffer
 		log := NewLogger(slog.New(slog.NewTextHandler(&out, nil)))
