@@ -89,8 +89,9 @@ func checkProxyKeepsName(old server.ClusterAddress, in api.Setup) error {
 	if in.Host != "" || in.Shared != "" || len(in.Proxies) > 0 {
 		return nil
 	}
-	return nodeerr.Refuse(nodeerr.Invalid, "the proxy needs a name: add --proxy %s and a new NAME, or end the proxy first with 'todod setup %s'",
-		old.Proxies[0], old.Host())
+	return nodeerr.Refuse(nodeerr.Invalid,
+		"the proxy needs a name: add --proxy %s and a new NAME, or add this machine's IP address to end the proxy too",
+		old.Proxies[0])
 }
 
 // checkSetup refuses a request that does not fit the cluster.

@@ -109,3 +109,29 @@ func TestSetupKeepsWhatItDoesNotMention(t *testing.T) {
 		t.Errorf("only %d pairs were accepted", checked)
 	}
 }
+
+// The name of a proxy cannot be forgotten alone. Each way that the refusal names takes one command.
+func TestForgettingTheNameOfAProxy(t *testing.T) {
+	old := server.ClusterAddress{URL: "https://a.example.org", Proxies: []string{"10.0.0.9"}}
+	forget := []string{"a.example.org"}
+	err := checkProxyKeepsName(old, api.Setup{Forget: forget})
+	for _, way := range []string{"add --proxy 10.0.0.9 and a new NAME", "add this machine's IP address"} {
+		if err == nil || !strings.Contains(err.Error(), way) {
+			t.Errorf("the refusal %v does not say %q", err, way)
+		}
+	}
+
+	renamed := api.Setup{Forget: forget, Host: "b.example.org", Proxies: old.Proxies}
+	a, _, ok := runSetup(old, server.DNS{}, renamed)
+	if !ok || a.Host() != "b.example.org" || len(a.Proxies) != 1 {
+		t.Errorf("with a new name: %+v, accepted %v", a, ok)
+	}
+
+	ended := api.Setup{Forget: forget, Host: "10.0.0.1"}
+	if err := checkProxyKeepsName(old, ended); err != nil {
+		t.Errorf("with an IP address: %v", err)
+	}
+	if a := nextAddress(old, ended, ""); a.URL != "" || len(a.Proxies) != 0 { // the node's own address is no host
+		t.Errorf("with an IP address: %+v", a)
+	}
+}
