@@ -61,8 +61,9 @@ func (f *Saved) Read(cmd *cobra.Command, data, id string) error {
 		return nil
 	}
 	if errors.Is(err, syscall.EIO) {
-		return nodeerr.Exitf(nodeerr.ExitStorage, "%s in the data folder cannot be read (%v): check the disk, then start the node again. "+
-			"If the error stays, delete the file and run 'todod setup' again", setupFile, syscall.EIO)
+		return nodeerr.Exitf(nodeerr.ExitStorage,
+			"%s in the data folder cannot be read (%v): check the disk, then start the node again. "+
+				"If the error stays, delete the file and run 'todod setup' again", setupFile, syscall.EIO)
 	}
 	if err == nil {
 		err = json.Unmarshal(text, &f.chosen)
@@ -308,10 +309,13 @@ func (c *Chooser) flags(in api.Setup, a server.ClusterAddress, ip string, first 
 			return nil, nodeerr.Refuse(nodeerr.Conflict, "all machines that share %s must use its port: leave out --port", a.URL)
 		}
 		if port == portOf(c.f.HTTP) && port != portOf(c.f.HTTPS) {
-			return nil, nodeerr.Refuse(nodeerr.Conflict, "this node already uses port %s for --http: choose another port with --port 8443, "+
-				"or in a container start it with --advertise-http %s instead", port, httpsURL(cmp.Or(a.Host(), ip), port))
+			return nil, nodeerr.Refuse(nodeerr.Conflict,
+				"this node already uses port %s for --http: choose another port with --port 8443, "+
+					"or in a container start it with --advertise-http %s instead",
+				port, httpsURL(cmp.Or(a.Host(), ip), port))
 		}
-		if chosen["https"] = ":" + port; port != portOf(c.f.HTTPS) {
+		chosen["https"] = ":" + port
+		if port != portOf(c.f.HTTPS) {
 			if err := portFree(port); err != nil {
 				return nil, err
 			}
@@ -346,8 +350,9 @@ func portFree(port string) error {
 	case errors.Is(err, syscall.EADDRINUSE):
 		return nodeerr.Refuse(nodeerr.Conflict, "another program uses port %s: if that is a proxy such as Caddy or nginx, add --proxy 127.0.0.1, otherwise choose another port with --port 8443", port)
 	case errors.Is(err, syscall.EACCES):
-		return nodeerr.Refuse(nodeerr.Conflict, "the node may not use port %s: start it as a service, or choose another port with --port 8443; "+
-			"in a container, start it with --advertise-http https://ADDRESS:PORT instead", port)
+		return nodeerr.Refuse(nodeerr.Conflict,
+			"the node may not use port %s: start it as a service, or choose another port with --port 8443; "+
+				"in a container, start it with --advertise-http https://ADDRESS:PORT instead", port)
 	}
 	return nodeerr.Refuse(nodeerr.Conflict, "port %s cannot be used: %v", port, nodeerr.Cause(err))
 }

@@ -46,9 +46,11 @@ func onLoopback(proxy string) bool {
 	return err == nil && network.Addr().IsLoopback()
 }
 
-// nextAddress returns the cluster's address after a setup. host is the name or address for people, if one was given. A result
-// without a URL stands for this node's own address. Whatever setup does not mention stays, with two exceptions. A proxy ends the
-// shared address, and a name or a shared address ends the proxy. The port of a proxy is not that of the nodes, so it ends with either.
+// nextAddress returns the cluster's address after a setup. host is the name or address for people, if one was given.
+// A result without a URL stands for this node's own address.
+//
+// Whatever setup does not mention stays, with two exceptions. A proxy ends the shared address, and a name or a shared
+// address ends the proxy. The port of a proxy is not that of the nodes, so it ends with either.
 func nextAddress(old server.ClusterAddress, in api.Setup, host string) server.ClusterAddress {
 	a, port := old, "443"
 	if old.URL != "" && (len(old.Proxies) > 0) == (len(in.Proxies) > 0) {

@@ -17,9 +17,9 @@ import (
 // machine without power would hang, while a new connection times out and moves to the next node.
 // nginx does not try the next node after a 503. It would count that as a failure, and block the last readable node for everybody.
 //
-// nginx never repeats a POST or a PATCH that it has begun to send, but it repeats every other method. So the other writes get a
-// location without retries. It buffers the body, which the second try needs. None of those writes has a body above 1 MiB, and the
-// node's refusal of a slightly larger one is clearer than that of nginx.
+// nginx never repeats a POST or a PATCH that it has begun to send, but it repeats every other method. So the other
+// writes get a location without retries. It buffers the body, which the second try needs. None of those writes has a
+// body above 1 MiB, and the node's refusal of a slightly larger one is clearer than that of nginx.
 const proxyTemplate = `{{if .TLS}}The proxy reaches the nodes over the internet, so it uses HTTPS. Save /ca.pem of a node as /etc/todod-ca.pem on its machine.
 
 {{end}}For Caddy, put this into the Caddyfile:

@@ -132,7 +132,8 @@ func (f *Flags) run(cmd *cobra.Command, conn *cli.Connection, c *api.Client, clo
 		return &cli.Error{Code: cli.Retry, Err: fmt.Errorf("this node is now at %s, but the cluster's address cannot change without a leader: run this command again when there is one", at.Raft)}
 	}
 	if now.Leader == "" { // this comes first, because only a leader can replace the shared address of a former network
-		if err := operator.PrintResult(cmd, conn, at, "This node is now at %s, and finds no leader yet. %s", at.Raft, server.MovedAdvice(at.Raft)); err != nil {
+		const moved = "This node is now at %s, and finds no leader yet. %s"
+		if err := operator.PrintResult(cmd, conn, at, moved, at.Raft, server.MovedAdvice(at.Raft)); err != nil {
 			return err
 		}
 	}
@@ -184,7 +185,8 @@ func (f *Flags) needsAccount(cmd *cobra.Command, c *api.Client, cluster *api.Clu
 	}
 	if len(cluster.Members) > 1 && !f.yes {
 		f.yes = true
-		err = operator.Confirm(cmd, strings.Join(memberNames(*cluster), ", ")+" joined without a token. They stay members, so all of them must be yours.")
+		names := strings.Join(memberNames(*cluster), ", ")
+		err = operator.Confirm(cmd, names+" joined without a token. They stay members, so all of them must be yours.")
 	}
 	return true, err
 }
@@ -343,7 +345,9 @@ func Apply(ctx context.Context, conn *cli.Connection, in api.Setup, progress io.
 		case now.Leader == "":
 			return time.Now().After(giveUp), nil
 		}
-		if d := DNSOf(&now); d != nil && in.Token == "" && slices.ContainsFunc(now.Certificates, func(c api.Certificate) bool { return c.Host == d.Name && certificatePending(c) }) {
+		d := DNSOf(&now)
+		awaitsDNS := func(c api.Certificate) bool { return c.Host == d.Name && certificatePending(c) }
+		if d != nil && in.Token == "" && slices.ContainsFunc(now.Certificates, awaitsDNS) {
 			if len(d.Renewers) == 0 { // no certificate will come
 				return time.Now().After(giveUp), nil
 			}
