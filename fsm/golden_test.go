@@ -21,7 +21,7 @@ import (
 //
 //	log.txt        the entries of a log, with the rev and the hashes after every tenth
 //	replica.db.gz  the file of a replica that has applied half of them
-//	lists.backup   a backup
+//	lists.backup   a backup; from version 6 it has two people whose names others have in the log
 //	restored.txt   the state after its restore
 //
 // Two releases that run side by side in a cluster must agree on all of them. A change that breaks them needs a new
@@ -160,6 +160,7 @@ func writeGolden(t *testing.T, dir string) {
 	}
 	n := newNode(t)
 	goldenHistory(n)
+	backup := goldenNamesakes(t, n)
 	replay, out := newNode(t), &strings.Builder{}
 	half := len(n.log) / 20 * 10
 	for i, log := range n.log {
@@ -176,10 +177,10 @@ func writeGolden(t *testing.T, dir string) {
 			zip(t, replay.r.Path(), filepath.Join(dir, "replica.db.gz"))
 		}
 	}
-	backup := n.backup()
 	n.stage(backup)
 	n.elapsed = 0
 	n.do(restoreCommand(backup, 9))
+	n.wantNamesakesRestored()
 	for name, text := range map[string]string{"log.txt": out.String(), "lists.backup": string(backup), "restored.txt": revAndHashes(n) + "\n"} {
 		if err := os.WriteFile(filepath.Join(dir, name), []byte(text), 0o644); err != nil {
 			t.Fatal(err)
@@ -188,11 +189,17 @@ func writeGolden(t *testing.T, dir string) {
 }
 
 // goldenSteps end goldenHistory with the features of later versions. By then ann is an admin, and nobody is signed in.
-var goldenSteps = []func(n *node){goldenBounds, goldenRoles, goldenRights, goldenCalendars, goldenNotices, goldenAlerts, goldenProbe, goldenLinks, goldenProfiles, goldenSubjects, goldenTurns, goldenSections, goldenPurges, goldenLateChanges, goldenStaleTick, goldenZones, goldenImports, goldenComments, goldenPayers, goldenImportedFiles, goldenMentions, goldenReservations, goldenDefaultReminders, goldenMovedReminders, goldenRedoneMoves, goldenKeys, goldenAnchors, goldenReplayedReminder, goldenIdleToken}
+var goldenSteps = []func(n *node){
+	goldenBounds, goldenRoles, goldenRights, goldenCalendars, goldenNotices, goldenAlerts, goldenProbe, goldenLinks,
+	goldenProfiles, goldenSubjects, goldenTurns, goldenSections, goldenPurges, goldenLateChanges, goldenStaleTick,
+	goldenZones, goldenImports, goldenComments, goldenPayers, goldenImportedFiles, goldenMentions, goldenReservations,
+	goldenDefaultReminders, goldenMovedReminders, goldenRedoneMoves, goldenKeys, goldenMissingTodos, goldenLinkedSweep,
+	goldenAnchors, goldenReplayedReminder, goldenIdleToken, goldenAuditedMembers, goldenFullHistory,
+}
 
 // goldenHistory applies a command of every type and version that this release proposes.
 func goldenHistory(n *node) {
-	n.do(versionCommand(releaseVersion))
+	goldenUpgrade(n)
 	n.do(versionCommand(releaseVersion)) // this one is stamped with the new version
 	applyWorkload(n, 0, 50)
 	n.do(markCommand())
