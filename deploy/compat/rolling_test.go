@@ -207,6 +207,21 @@ func (u *upgrade) wantKeysWork() {
 	wantIn(u.t, u.bob.call(u.nodes[0], "PATCH", oldKey+"0?create=true", `{"title":"Created"}`), `"uid":"gh/120"`)
 }
 
+// attachPhoto stores a comment and a photo, if the release has them. want checks them at every node.
+func (u *upgrade) attachPhoto(old release) (want func(after string)) {
+	if old.version() < format3.version() {
+		return func(string) {}
+	}
+	const entry = "/v1/lists/repairs/entries/1"
+	u.bob.todo(old, "add repairs Tap")
+	u.bob.addThread(u.nodes[0], entry)
+	return func(after string) {
+		for _, n := range u.nodes {
+			u.bob.wantThread(n, entry, after)
+		}
+	}
+}
+
 // The nodes compare their hashes every second, and one that differs exits.
 func TestRollingUpgrade(t *testing.T) {
 	t.Parallel()
@@ -231,6 +246,7 @@ func rollingUpgrade(t *testing.T, old release) {
 	n1, n2, n3, hold := u.nodes[0], u.nodes[1], u.nodes[2], "--hold-version"
 	u.bob.todo(old, "add home First", "share home ann")
 	u.bob.call(n1, "POST", "/v1/reminders/targets", `{"kind":"webhook","address":"`+hook.URL+`"}`)
+	wantPhoto := u.attachPhoto(old)
 	stop := u.startLoad()
 	defer stop()
 
@@ -255,6 +271,7 @@ func rollingUpgrade(t *testing.T, old release) {
 		u.settle(old.version())
 		restart(t, n, old)
 	}
+	wantPhoto("the rollback")
 
 	t.Log("the upgrade itself")
 	u.bob.call(n1, "POST", "/v1/lists/own/entries", `{"title":"Stored before","uid":"gh/12"}`)
@@ -277,6 +294,7 @@ func rollingUpgrade(t *testing.T, old release) {
 	for _, n := range u.nodes {
 		u.bob.wantThread(n, "/v1/lists/home/entries/1", "the upgrade")
 	}
+	wantPhoto("the upgrade")
 	u.wantAllWrites()
 	wantIn(t, u.ann.todo(old, "lists"), "bob/home")
 	u.ann.run(0, current, "todod", "restore", "held.backup", socket(n1))
