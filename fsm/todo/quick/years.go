@@ -78,7 +78,7 @@ func (r *reading) passedRemark(passed, coming time.Time) string {
 }
 
 // ParseStart parses a standalone date as the start of a to-do. A day without a year takes the year that is nearest to
-// Options.Date. If there is no such date, it is the coming day, unless it has just passed.
+// Options.Date, but a coming day never moves past that date. Without a date it is the coming day, unless it has just passed.
 func ParseStart(text string, o Options) (date string, ok bool) {
 	r, ok := parseDay(text, o)
 	if !ok {
@@ -89,11 +89,25 @@ func ParseStart(text string, o Options) (date string, ok bool) {
 	switch {
 	case !ok || r.weekdayToo:
 	case err == nil && r.yearless:
-		res.Date = nearest(r.day, due).Format(time.DateOnly)
+		res.Date = startFor(r.day, due).Format(time.DateOnly)
 	case err == nil && due.Sub(r.passed).Abs() < due.Sub(r.day).Abs(), err != nil && r.isRecent(r.passed):
 		res.Date = r.passed.Format(time.DateOnly)
 	}
 	return res.Date, ok
+}
+
+// startFor returns the start of a to-do with the day and month of coming, which is the next such day.
+func startFor(coming, due time.Time) time.Time {
+	start := nearest(coming, due)
+	if coming.After(due) {
+		return start
+	}
+	for year := due.Year(); start.After(due); year-- { // it ends at the year of coming at the latest
+		if t, ok := date(year, coming.Month(), coming.Day()); ok {
+			start = t
+		}
+	}
+	return start
 }
 
 // nearest returns the date with the day and month of day that is nearest to another. Of two it returns the earlier.

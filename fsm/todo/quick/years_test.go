@@ -70,6 +70,21 @@ func TestDaysWithoutAYearOverAWholeYear(t *testing.T) {
 	}
 }
 
+// A start after the due date would hide the to-do until it is overdue.
+func TestComingStartStaysBeforeItsDueDate(t *testing.T) {
+	for n := range 365 {
+		meant := time.Date(2029, 1, 1+n, 0, 0, 0, 0, time.UTC)
+		for _, lead := range []int{0, 1, 182, 183, 300, 364} {
+			for _, today := range []time.Time{meant, meant.AddDate(0, 0, -40), meant.AddDate(-2, 0, 0)} {
+				o := Options{At: today, Date: meant.AddDate(0, 0, lead).Format(time.DateOnly)}
+				if got, _ := ParseStart(meant.Format("2 Jan"), o); got != meant.Format(time.DateOnly) {
+					t.Fatalf("typed on %s for %s: got %s, want %s", today, o.Date, got, meant)
+				}
+			}
+		}
+	}
+}
+
 func TestOtherFormsWithoutAYear(t *testing.T) {
 	const nextYear = " has just passed, so it was read as %s 2027: add the year if you mean the past"
 	remark := func(day string) string { return " | ! " + day + fmt.Sprintf(nextYear, day) }
