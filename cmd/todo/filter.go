@@ -11,6 +11,7 @@ import (
 	"todod/cmd/internal/cli"
 	"todod/fsm/todo"
 	"todod/fsm/todo/filter"
+	"todod/fsm/todo/quick"
 	"todod/httpapi/api"
 )
 
@@ -64,11 +65,22 @@ func (a *app) query(cmd *cobra.Command, sel *selection) error {
 	if n, ok := priorityNamed(sel.q.Priority); ok {
 		sel.q.Priority = fmt.Sprint(n)
 	}
-	for _, day := range []*string{&sel.q.Date, &sel.q.From, &sel.q.To} {
-		*day = a.parsePastDay(*day)
-	}
+	sel.q.Date = a.parsePastDay(sel.q.Date)
+	sel.q.From = a.parsePastDay(sel.q.From)
+	sel.q.To = a.parseLastDay(sel.q.To, sel.q.From)
 	sel.q.TZ = zone(a.now())
 	return nil
+}
+
+// parseLastDay is parsePastDay for the end of a range. A day that has just passed is the coming one if it would precede first.
+func (a *app) parseLastDay(text, first string) string {
+	last := a.parsePastDay(text)
+	typed := a.quickOptions()
+	typed.Past = true
+	if coming, _, ok := quick.ParseDate(text, typed); ok && last < first {
+		return coming
+	}
+	return last
 }
 
 // narrows reports whether the user asked for certain to-dos instead of a whole list.

@@ -54,3 +54,25 @@ func TestFlagsWithoutAYearOverAWholeYear(t *testing.T) {
 		}
 	}
 }
+
+// Each range begins or ends on a day that has just passed. Its end takes the first year that is not before its beginning.
+func TestRangeWithoutAYearIsNotEmpty(t *testing.T) {
+	today := time.Date(2031, 1, 15, 12, 0, 0, 0, time.UTC)
+	for _, c := range []struct{ from, to, want string }{
+		{"today", "31 Dec", "2031-01-15 2031-12-31"},
+		{"1 Jan", "31 Dec", "2031-01-01 2031-12-31"},
+		{"1 Dec", "24 Dec", "2031-12-01 2031-12-24"},
+		{"20 Dec", "10 Jan", "2030-12-20 2031-01-10"},
+		{"20 Dec", "20 Dec", "2030-12-20 2030-12-20"},
+		{"", "10 Jan", " 2031-01-10"},
+		{"today", "", "2031-01-15 "},
+		{"today", "yesterday", "2031-01-15 2031-01-14"},
+	} {
+		a := &app{env: func(string) string { return "" }, now: func() time.Time { return today }}
+		sel := selection{q: api.EntriesQuery{From: c.from, To: c.to}}
+		must(t, a.query(&cobra.Command{}, &sel))
+		if got := sel.q.From + " " + sel.q.To; got != c.want {
+			t.Errorf("--from %q --to %q: got %q, want %q", c.from, c.to, got, c.want)
+		}
+	}
+}
