@@ -33,12 +33,12 @@ func (s *search) byTitle(which []string) (target, error) {
 				}
 			}
 			for _, list := range slices.Compact([]string{cmp.Or(s.named, s.usual), s.named}) {
-				found, n := s.longestTitle(inList(read[p], list), which, like)
+				found, n := s.bestTitle(inList(read[p], list), which, like)
 				if len(found) == 0 {
 					continue
 				}
 				question := s.question(found[0].List, which[n:], like == wordStarts || p != s.among.inOrder()[0] && !s.reads)
-				if n == len(which) && s.isOnlyOpenMatch(read[openTodos], which) {
+				if n == len(which) && s.isOnlyOpenMatch(stillOpen(read[p]), which) {
 					question = ""
 				}
 				return s.chooseTitle(found, which[n:], question)
@@ -66,6 +66,20 @@ func (s *search) chooseTitle(found []api.Entry, words []string, question string)
 		question = "Remove it?"
 	}
 	return s.choose(choices, words, question)
+}
+
+// bestTitle is longestTitle, but for 'todo reopen' a repeat comes before a to-do that is done, as in release 0.5.0.
+func (s *search) bestTitle(all []api.Entry, which []string, like likeness) ([]api.Entry, int) {
+	if s.among == tickedTodos {
+		if found, n := s.longestTitle(stillOpen(all), which, like); len(found) > 0 {
+			return found, n
+		}
+	}
+	return s.longestTitle(all, which, like)
+}
+
+func stillOpen(all []api.Entry) []api.Entry {
+	return slices.DeleteFunc(slices.Clone(all), func(e api.Entry) bool { return e.Done })
 }
 
 // longestTitle returns the to-dos that the most arguments name, and how many arguments those are. The others are WORDS.

@@ -193,6 +193,19 @@ func TestSharedListMustBeMeant(t *testing.T) {
 	eve.want("done 4", []string{"y"}, 0, "done ann/shop 4")
 }
 
+// Release 0.5.0 looked only among the open to-dos, and asked nothing.
+func TestReopenPrefersARepeat(t *testing.T) {
+	h := newHousehold(t)
+	h.invite("ann", "eve")
+	h.script("add flat take out bins every monday", "add flat bins --done", "add flat clean the bins --done", "share flat eve")
+	for _, line := range []string{"reopen bins", "TODO_LIST=home reopen flat bins"} {
+		h.script("done flat 1")
+		h.want(line, nil, 0, "reopened flat 1")
+	}
+	h.script("undone flat 3", "done flat 3")
+	h.want("reopen flat clean", nil, 0, "reopened flat 3")
+}
+
 func TestKeyNamesAToDo(t *testing.T) {
 	h := newHousehold(t, "add work crash --uid gh-12", "add work rotate key gh 13", "add work slow --uid gh-13", "add home milk",
 		"add work key:both", "add work hidden --uid both", "add work link --uid https://example.org/a/1")
