@@ -22,6 +22,9 @@ type search struct {
 	named string              // the list that the line names, or ""
 	usual string              // the default list, or ""
 	lists map[string]api.List // those in which it looks
+
+	// lostList is set if the exact reading gave ids and a list that does not exist. That list may have a new name.
+	lostList bool
 }
 
 // second reads a person's line again, after the exact reading gave first and firstErr.
@@ -41,6 +44,7 @@ func (r *resolver) second(args []string, first target, firstErr error) (target, 
 		return target{}, err
 	}
 
+	s.lostList = firstErr == nil
 	t, err := s.find(which)
 	switch {
 	case errors.Is(err, errNoMatch):

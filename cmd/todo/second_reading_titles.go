@@ -37,7 +37,9 @@ func (s *search) byTitle(which []string) (target, error) {
 				if len(found) == 0 {
 					continue
 				}
-				question := s.question(found[0].List, which[n:], like == wordStarts || p != s.among.inOrder()[0] && !s.reads)
+				changesDone := p != s.among.inOrder()[0] && !s.reads
+				idsBecomeWords := s.lostList && n < len(which)
+				question := s.question(found[0].List, which[n:], like == wordStarts || changesDone || idsBecomeWords)
 				if n == len(which) && s.isOnlyOpenMatch(stillOpen(read[p]), which) {
 					question = ""
 				}

@@ -206,6 +206,14 @@ func TestReopenPrefersARepeat(t *testing.T) {
 	h.want("reopen flat clean", nil, 0, "reopened flat 3")
 }
 
+// A list that was renamed or deleted is still typed, and its name may be a word of a title.
+func TestMissingListIsNoTitleWithoutAQuestion(t *testing.T) {
+	h := newHousehold(t, "add shop tea", "list shop --rename market", "add home walk to the shop")
+	h.want("comment shop 1", []string{"n"}, 1, "home 1: walk to the shop")
+	h.want("TODO_LIST=home comment shop 1 green or black", []string{"n"}, 1, "Do you mean this?")
+	h.want("comment shop take a bag", nil, 0, "added comment 1 to home 1")
+}
+
 func TestKeyNamesAToDo(t *testing.T) {
 	h := newHousehold(t, "add work crash --uid gh-12", "add work rotate key gh 13", "add work slow --uid gh-13", "add home milk",
 		"add work key:both", "add work hidden --uid both", "add work link --uid https://example.org/a/1")
