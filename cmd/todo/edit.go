@@ -72,8 +72,6 @@ There, several ids work like a filter for them.`,
 	return a.writeCommand(cmd, &opt, func(ctx context.Context, c *api.Client, cmd *cobra.Command, args []string) error {
 		if noDate || cmd.Flag("date").Value.String() == noDateWord {
 			noDate, clear = true, append(clear, "date", "time", "tz", "repeat")
-		} else if f.Changed("date") && !many.requested() && cmd.Flag("date").Value.String() == "" {
-			return cli.UsageError("--date must be a date like 2018-12-19; --no-date removes it")
 		}
 		p, err := a.patch(cmd, clear...)
 		if err == nil {
@@ -81,6 +79,9 @@ There, several ids work like a filter for them.`,
 		}
 		if err != nil {
 			return err
+		}
+		if f.Changed("date") && *p.Date == "" && !noDate && !many.requested() {
+			return cli.UsageError("--date must be a date like 2018-12-19; --no-date removes it")
 		}
 		do := edit{api.Bulk{Op: "patch", EntryPatch: p, AddTags: *tags(addTags), RemoveTags: *tags(removeTags)}, noDate, file}
 		if many.requested() {

@@ -132,6 +132,7 @@ func TestWordsAfterWhich(t *testing.T) {
 		{"edit dentist friday #town", "", 0, dentistIsNow + " 2131-03-09 09:00 health town", ""},
 		{"edit dentist 20 March", "", 0, "", "changed work 2"},
 		{"edit dentist --due none", "", 0, dentistIsNow + " health", ""},
+		{"edit work 2 --date friday --clear date", "", 2, "", "--no-date removes it"},
 		{"edit dentist none", "", 0, dentistIsNow + " health", ""},
 		{"postpone rent monday", "", 0, rentIsNow + "pay rent 2131-03-12", "postponed home 2: pay rent"},
 		{"postpone pay rent to friday 9am", "", 0, rentIsNow + "pay rent 2131-03-09 09:00", ""},
