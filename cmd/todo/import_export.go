@@ -204,7 +204,7 @@ JSON export, the file wins. --dry-run shows what would happen.`,
 	cmd.Flags().StringVar(&f.Order, "date-order", "", "how the file writes 5 June: `ORDER` dmy (5/6) or mdy (6/5); by default inferred from its dates")
 	cmd.Flags().BoolVarP(&f.DryRun, "dry-run", "n", false, "show what would happen, and change nothing")
 	cmd.Flags().BoolVar(&f.Overwrite, "overwrite", false, "let the file replace what was changed in todod, and bring back deleted to-dos")
-	cmd.Flags().StringVar(&f.Key, "key", "", "idempotency `KEY` of 16-128 visible characters")
+	cmd.Flags().StringVar(&f.Key, idempotencyFlag, "", "`TEXT` of 16-128 visible characters: a repeated import is done once")
 	yesFlag(cmd, &f.yes)
 	cmd.RunE = a.withWriteClient(func(ctx context.Context, c *api.Client, cmd *cobra.Command, args []string) error {
 		if err := cmp.Or(checkFormat(f.format, format.ImportNames()), f.readMap(ctx, c)); err != nil {

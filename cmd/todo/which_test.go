@@ -329,8 +329,10 @@ func TestSynonymsInScripts(t *testing.T) {
 	if out := h.script("week --json"); !strings.Contains(out, `"title":"soon"`) || strings.Contains(out, "undated") {
 		t.Errorf("got %s", out)
 	}
-	if help := h.script("add --help"); !strings.Contains(help, "--idempotency-key") || strings.Contains(help, " --key") {
-		t.Errorf("got %s", help)
+	for _, line := range []string{"add --help", "import --help"} {
+		if help := h.script(line); !strings.Contains(help, "--idempotency-key") || strings.Contains(help, " --key") {
+			t.Errorf("got %s", help)
+		}
 	}
 }
 
