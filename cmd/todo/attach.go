@@ -46,6 +46,7 @@ removes that. 'todo show' lists the files with their numbers, and 'todo comment 
 	_ = cmd.RegisterFlagCompletionFunc("get", cobra.NoFileCompletions)
 	return a.writeCommand(cmd, &opt, func(ctx context.Context, c *api.Client, cmd *cobra.Command, args []string) error {
 		gets := cli.Given(cmd.Flag("get"))
+		a.onlyShows = gets
 		number, err := strconv.ParseUint(get, 0, 64)
 		if gets && err != nil {
 			return cli.UsageError("--get takes a number, such as --get 1: 'todo show' has the numbers of the files")

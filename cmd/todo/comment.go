@@ -31,8 +31,10 @@ Without a text, it shows the comments and files with their numbers. A comment ca
 	_ = cmd.RegisterFlagCompletionFunc("rm", cobra.NoFileCompletions)
 	yesFlag(cmd, &yes)
 	return a.writeCommand(cmd, &opt, func(ctx context.Context, c *api.Client, cmd *cobra.Command, args []string) error {
+		removes := cli.Given(cmd.Flag("rm"))
+		a.onlyShows = !removes && !a.mayHaveText(cmd, args)
 		t, words, err := a.findThread(ctx, c, cmd, args)
-		switch removes := cli.Given(cmd.Flag("rm")); {
+		switch {
 		case err != nil:
 			return err
 		case removes && len(words) > 0:
@@ -57,6 +59,13 @@ Without a text, it shows the comments and files with their numbers. A comment ca
 		}
 		return a.printComment(cmd, added, fmt.Sprintf("added comment %d to %s", added.ID, t))
 	})
+}
+
+// mayHaveText reports whether the arguments of 'todo comment' can be more than WHICH.
+func (a *app) mayHaveText(cmd *cobra.Command, args []string) bool {
+	r := resolver{app: a, verb: verbs["comment"], cmd: cmd}
+	which, words := r.splitWords(args, areRefs)
+	return len(words) > 0 || !areRefs(which[1:]...)
 }
 
 // thread is the comments of one to-do.

@@ -91,7 +91,7 @@ func (a *app) withWriteClient(do command) func(*cobra.Command, []string) error {
 			stored = e == nil || !e.Retryable() || e.Outcome != api.NotApplied
 			return err
 		})(cmd, args)
-		if !stored || a.unreached {
+		if !a.onlyShows && (!stored || a.unreached) {
 			return &cli.Error{Code: cli.Retry, Err: fmt.Errorf("nothing was stored: %w", err)}
 		}
 		return err

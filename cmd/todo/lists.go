@@ -143,7 +143,8 @@ With a flag that only 'todo ls' has, it is 'todo ls' in scripts too.`,
 	f.StringVar(&name, "rename", "", "new `NAME`, never used by any list before; ids and history stay")
 	ifMatchFlag(cmd, &opt)
 	return a.writeCommand(cmd, &opt, func(ctx context.Context, c *api.Client, cmd *cobra.Command, args []string) error {
-		if !slices.ContainsFunc([]string{"title", "colour", "sort", "tz", "view", "archive", "rename"}, f.Changed) {
+		a.onlyShows = !slices.ContainsFunc([]string{"title", "colour", "sort", "tz", "view", "archive", "rename"}, f.Changed)
+		if a.onlyShows {
 			if list, filter, ok := a.viewOf(ctx, c, cmd, args); ok {
 				return a.showView(ctx, c, cmd, list, filter, api.ReadOptions{})
 			}

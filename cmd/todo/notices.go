@@ -29,6 +29,7 @@ assigned. The other two are collected for a minute. Notices go only to the place
 		return append(slices.Clone(noticeKinds), "none"), cobra.ShellCompDirectiveNoFileComp
 	}
 	cmd.RunE = a.withWriteClient(func(ctx context.Context, c *api.Client, cmd *cobra.Command, args []string) error {
+		a.onlyShows = len(args) == 1
 		on := strings.FieldsFunc(strings.Join(args[1:], ","), func(r rune) bool { return r == ',' })
 		if slices.Equal(on, []string{"none"}) {
 			on = nil
@@ -83,6 +84,7 @@ func (a *app) summaryCommand() *cobra.Command {
 without muted lists and without what is assigned to others. Nothing is sent on an empty day.`,
 		Example: "  todo reminders summary 7:00\n  todo reminders summary off", Args: cobra.MaximumNArgs(1), ValidArgsFunction: cobra.NoFileCompletions}
 	cmd.RunE = a.withWriteClient(func(ctx context.Context, c *api.Client, cmd *cobra.Command, args []string) error {
+		a.onlyShows = len(args) == 0
 		if len(args) > 0 {
 			if err := a.setSummary(ctx, c, args[0]); err != nil {
 				return err

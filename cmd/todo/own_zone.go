@@ -17,6 +17,7 @@ func (a *app) ownZoneCommand() *cobra.Command {
 If you have none yet, 'todo login' and 'todo remind-to' set it to the zone of this computer.`,
 		Example: "  todo reminders zone\n  todo reminders zone Europe/Berlin", Args: cobra.MaximumNArgs(1), ValidArgsFunction: cobra.NoFileCompletions}
 	cmd.RunE = a.withWriteClient(func(ctx context.Context, c *api.Client, cmd *cobra.Command, args []string) error {
+		a.onlyShows = len(args) == 0
 		if len(args) > 0 {
 			if err := setOwnZone(ctx, c, args[0]); err != nil {
 				return err

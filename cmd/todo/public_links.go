@@ -28,6 +28,7 @@ Without NAME it shows the links of the list. The page names no people.`,
 	cmd.Flags().BoolVar(&l.Notes, "notes", false, "the page also shows notes")
 	cmd.Flags().StringVar(&end, "end", "", "revoke the link with this `ID`")
 	cmd.RunE = a.withWriteClient(func(ctx context.Context, c *api.Client, cmd *cobra.Command, args []string) error {
+		a.onlyShows = end == "" && len(args) == 1
 		if err := checkLinkCommand(ctx, c, cmd, len(args) == 2, "days", "notes"); err != nil {
 			return err
 		}
@@ -71,6 +72,7 @@ Google Calendar and Outlook.com fetch it from the internet, up to a day late. Th
 	cmd.Flags().StringVar(&f.Filter, "filter", "", "only to-dos that match this `FILTER`")
 	cmd.Flags().StringVar(&end, "end", "", "revoke the feed with this `ID`")
 	cmd.RunE = a.withWriteClient(func(ctx context.Context, c *api.Client, cmd *cobra.Command, args []string) error {
+		a.onlyShows = end == "" && len(args) == 0
 		if err := checkLinkCommand(ctx, c, cmd, len(args) == 1, "only", "filter"); err != nil {
 			return err
 		}

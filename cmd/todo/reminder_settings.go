@@ -39,6 +39,7 @@ func (a *app) languageCommand() *cobra.Command {
 		Long:    "Sets the language of all messages to your places, by a code such as en, de, es or fr. Without a code, prints it. todo itself stays English.",
 		Example: "  todo reminders language de", Args: cobra.MaximumNArgs(1), ValidArgsFunction: cobra.NoFileCompletions}
 	cmd.RunE = a.withWriteClient(func(ctx context.Context, c *api.Client, cmd *cobra.Command, args []string) error {
+		a.onlyShows = len(args) == 0
 		if len(args) == 1 {
 			if err := cli.NeedVersion(ctx, c, 3, cli.Feature{Name: "a language for messages"}); err != nil {
 				return err

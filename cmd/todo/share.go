@@ -33,6 +33,7 @@ Without a person it shows who can use the list.`,
 	cmd.RunE = a.withWriteClient(func(ctx context.Context, c *api.Client, cmd *cobra.Command, args []string) error {
 		list := args[0]
 		if len(args) == 1 {
+			a.onlyShows = true
 			return a.printShares(ctx, c, cmd, list)
 		}
 		err, says := error(nil), ""
@@ -106,6 +107,7 @@ and tokens.`,
 			t.Name = append(args, "phone")[0]
 			return a.addPhone(ctx, c, cmd, t)
 		case len(args) == 0:
+			a.onlyShows = true
 			return a.printTokens(ctx, c, cmd)
 		}
 		t.Name = args[0]
