@@ -120,6 +120,7 @@ func (a *app) add(ctx context.Context, c *api.Client, cmd *cobra.Command, args [
 	if err != nil {
 		return err
 	}
+	a.changing = to.list
 	added, meta, err := a.store(ctx, c, to.list, to.line, to.rest, said, p, opt)
 	if err != nil {
 		return err

@@ -44,6 +44,7 @@ func (a *app) bulk(ctx context.Context, c *api.Client, cmd *cobra.Command, args 
 		return err
 	}
 	list = a.resolveShared(ctx, c, list)
+	a.changing = list
 	if do.EntryPatch, err = a.typedFor(ctx, c, list, 0, do.EntryPatch); err != nil {
 		return err
 	}

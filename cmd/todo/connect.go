@@ -89,7 +89,7 @@ func (a *app) withWriteClient(do command) func(*cobra.Command, []string) error {
 			err := do(ctx, c, cmd, args)
 			e := api.AsError(err)
 			stored = e == nil || !e.Retryable() || e.Outcome != api.NotApplied
-			return err
+			return a.withGuestAdvice(ctx, c, err)
 		})(cmd, args)
 		if !a.onlyShows && (!stored || a.unreached) {
 			return &cli.Error{Code: cli.Retry, Err: fmt.Errorf("nothing was stored: %w", err)}

@@ -50,6 +50,7 @@ type app struct {
 	everywhere bool        // the output covers all lists, so each to-do shows its list
 	unreached  bool        // the command failed because no node answered, and it sent nothing
 	onlyShows  bool        // a command that can write was asked only to show something
+	changing   string      // the list whose to-dos the command changes, once that is known
 	forPerson  bool        // see atTerminal
 	confirmed  confirmed   // the to-dos that a question has shown
 	looseNames bool        // see allowsLooseNames

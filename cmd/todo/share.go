@@ -178,6 +178,21 @@ func (a *app) resolveShared(ctx context.Context, c *api.Client, list string) str
 	return a.resolveCase(ctx, c, a.withOwner(ctx, c, list))
 }
 
+// withGuestAdvice says whom to ask if a change was refused in a list that the user may only read.
+func (a *app) withGuestAdvice(ctx context.Context, c *api.Client, err error) error {
+	if a.changing == "" || !errors.Is(err, api.CodeForbidden) {
+		return err
+	}
+	l, _, readErr := c.List(ctx, a.changing, anyNode)
+	if readErr != nil || l.Owner == "" || l.May != "read" {
+		return err
+	}
+	if a.Token != "" { // the token may be what limits the user
+		return fmt.Errorf("%w: this token can only read %s", err, l.Name)
+	}
+	return fmt.Errorf("%w: you can only read %s, so ask %s to let you change it", err, l.Name, l.Owner)
+}
+
 // withOwner expands list to OWNER/LIST if the user has no such list and exactly one other person shares one of that name.
 // Otherwise it returns list unchanged.
 func (a *app) withOwner(ctx context.Context, c *api.Client, list string) string {

@@ -119,6 +119,7 @@ func (a *app) which(ctx context.Context, c *api.Client, cmd *cobra.Command, args
 	if err == nil && len(t.ids) > 1 && !v.several {
 		err = cli.UsageError(needsOne)
 	}
+	a.changing = t.list
 	return t, err
 }
 
