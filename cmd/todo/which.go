@@ -105,7 +105,7 @@ func (a *app) which(ctx context.Context, c *api.Client, cmd *cobra.Command, args
 	}
 	r := &resolver{a, v, ctx, c, cmd}
 	t, err := r.exact(args)
-	if isUnclear(err) || err == nil && isKey(t.list) && isMissing(ctx, c, t.list) {
+	if isUnclear(err) || err == nil && isKey(t.list) && r.lacksList(t.list) {
 		if list, refs, words, ok := r.splitAtKeys(args); ok {
 			t, err = r.byRefs(a.resolveShared(ctx, c, list), refs, words)
 		} else if err != nil && r.isBareKey(args) {
@@ -113,7 +113,7 @@ func (a *app) which(ctx context.Context, c *api.Client, cmd *cobra.Command, args
 		}
 	}
 
-	if a.looseNames && !r.purges() && (isUnclear(err) || err == nil && isMissing(ctx, c, t.list)) {
+	if a.looseNames && !r.purges() && (isUnclear(err) || err == nil && r.lacksList(t.list)) {
 		t, err = r.second(args, t, err)
 	}
 	if err == nil && len(t.ids) > 1 && !v.several {
@@ -121,6 +121,12 @@ func (a *app) which(ctx context.Context, c *api.Client, cmd *cobra.Command, args
 	}
 	a.changing = t.list
 	return t, err
+}
+
+// lacksList is isMissing, but needs no leader for a list that the node has.
+func (r *resolver) lacksList(list string) bool {
+	_, _, err := r.c.List(r.ctx, list, anyNode)
+	return errors.Is(err, api.CodeNotFound) && isMissing(r.ctx, r.c, list)
 }
 
 // errSeveral marks a title that several to-dos have.

@@ -2,6 +2,10 @@ package main
 
 import (
 	"fmt"
+	"net/http"
+	"net/http/httptest"
+	"net/http/httputil"
+	"net/url"
 	"regexp"
 	"slices"
 	"strings"
@@ -213,6 +217,21 @@ func TestMissingListIsNoTitleWithoutAQuestion(t *testing.T) {
 	h.want("comment shop 1", []string{"n"}, 1, "home 1: walk to the shop")
 	h.want("TODO_LIST=home comment shop 1 green or black", []string{"n"}, 1, "Do you mean this?")
 	h.want("comment shop take a bag", nil, 0, "added comment 1 to home 1")
+}
+
+// Any other read waits for an election while there is no leader.
+func TestStaleReadOfAToDoNeedsNoLeader(t *testing.T) {
+	h := newHousehold(t, "add home milk")
+	node := &url.URL{Scheme: "http", Host: h.node.HTTP}
+	proxy := &httputil.ReverseProxy{Rewrite: func(r *httputil.ProxyRequest) { r.SetURL(node) }}
+	front := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if strings.HasPrefix(r.URL.Path, "/v1/lists/") && r.URL.Query().Get("consistency") != "stale" {
+			t.Errorf("%s needs a leader", r.URL)
+		}
+		proxy.ServeHTTP(w, r)
+	}))
+	defer front.Close()
+	h.want("show home 1 --consistency stale --server "+front.URL, nil, 0, "milk")
 }
 
 func TestKeyNamesAToDo(t *testing.T) {
