@@ -92,10 +92,9 @@ func TestTickRestylesFewElements(t *testing.T) {
 	for _, e := range b.traceUntilPainted(func() { b.eval(fmt.Sprintf(paintedJS, "li.row input", `target.closest(".done")`)) }) {
 		most = max(most, e.Args.ElementCount)
 	}
-	all := int(number(b.eval(`document.querySelectorAll("li.row *").length`)))
-	t.Logf("a tick restyled %d elements; the rows have %d", most, all)
-	if most == 0 || most > all/2 {
-		t.Error("want some, and at most half as many as the rows have")
+	t.Logf("a tick restyled %d elements", most)
+	if most == 0 || most >= 40 {
+		t.Error("want some, and fewer than the 40 rows")
 	}
 }
 

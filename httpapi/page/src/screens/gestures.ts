@@ -76,6 +76,7 @@ function swipe(row: HTMLElement, e: Entry, from: number, toRight: boolean): Gest
   row.querySelector(".tray")?.remove();
   const trayWidth = row.appendChild(toRight ? tick() : laterTray(row, Boolean(e.date))).offsetWidth;
   row.classList.add("swiped", "swiping");
+  row.classList.toggle("leftward", !toRight);
   return {
     move(x) {
       by = toRight ? Math.max(0, x - from) : Math.min(0, Math.max(x - from, -trayWidth));
