@@ -84,9 +84,12 @@ func (b *tab) cpuUntilPainted(selector, condition string, slowed float64) float6
 func TestTickRestylesFewElements(t *testing.T) {
 	node := start(t, 1)[0]
 	addMany(t, node, "home", 40, map[string]any{"date": day(0)})
-	b := open(t, node, "/")
+	b := open(t, node, "/docs")
 	b.holdInHand()
-	b.wait(`todod.modules && document.querySelectorAll("li.row").length === 40`) // with the styles of all screens
+	b.visit("/lists")
+	b.followLink("/list/home")
+	b.followLink("/")
+	b.wait(`document.querySelector("[data-gestures]") && document.querySelectorAll("li.row").length === 40`)
 	b.eval(`new Promise(done => requestAnimationFrame(() => setTimeout(done)))`)
 	most := 0
 	for _, e := range b.traceUntilPainted(func() { b.eval(fmt.Sprintf(paintedJS, "li.row input", `target.closest(".done")`)) }) {

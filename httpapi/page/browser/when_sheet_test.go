@@ -185,3 +185,26 @@ func TestRepeatSheet(t *testing.T) {
 		waitFor(t, " 2040-03-03 FREQ=DAILY;INTERVAL=3 done", schedule)
 	})
 }
+
+// At a keyboard, t and Enter move an overdue to-do to today. The arrow keys choose another day.
+func TestWhenSheetByKeys(t *testing.T) {
+	t.Parallel()
+	node := start(t, 1)[0]
+	addItems(t, node, "home", []object{
+		{"title": "Books", "date": day(-8), "time": "08:00"},
+		{"title": "Mop", "date": day(-2)},
+		{"title": "Tax", "date": day(10)},
+		{"title": "Shed"}})
+	b := open(t, node, "/list/home")
+	b.waitRows("Books", "Mop", "Tax", "Shed")
+
+	for _, arrows := range []string{"", kb.ArrowDown, kb.ArrowUp + kb.ArrowUp, kb.ArrowDown + kb.ArrowDown} {
+		b.keys("jt")
+		b.wait(`document.activeElement.matches(".when-words input")`)
+		b.keys(arrows + kb.Enter)
+		b.wait(`!document.querySelector("dialog")`)
+	}
+
+	waitStored(t, node, "home", "date", strings.Join([]string{day(0), day(1), day(8), day(2)}, "|"))
+	waitStored(t, node, "home", "time", "08:00|<nil>|<nil>|<nil>")
+}

@@ -18,7 +18,7 @@ import { offeredScreens } from "./screen_loader.ts";
 import { signedInAs } from "../data/session.ts";
 import { theme } from "../ui/theme.ts";
 import { signOut } from "./sign_out.ts";
-import { pickWhen } from "./when_picker.ts";
+import { reschedule } from "./when_picker.ts";
 import { mineTitle } from "./mine.ts";
 import { t } from "../base/messages.ts";
 import type { Entry } from "../base/types.ts";
@@ -71,7 +71,7 @@ export const chooseList = (todos: Entry[]) => commandDialog(t.setList, listComma
 export const chooseAssignee = (todos: Entry[]) => void import("./selection_actions.ts").then((m) => m.chooseAssignee(todos), toast);
 export const chooseSection = (todos: Entry[]) => void import("./selection_actions.ts").then((m) => m.chooseSection(todos), toast);
 
-export { pickWhen };
+export { reschedule };
 
 export const promptTitle = (e: Entry) => promptText(t.title, e.title, (text) => text.trim() && editEntries([[e, { set: { title: text.trim() } }]], t.changedField.title(text.trim())));
 
@@ -82,7 +82,7 @@ export function palette(): void {
   const entryCommands: Command[] = todos.length
     ? [
         { text: t.Done, hint: isSelecting() ? undefined : "space", run: () => toggleDone(todos) },
-        { text: t.setWhen, hint: "t", run: () => pickWhen(todos) },
+        { text: t.setWhen, hint: "t", run: () => reschedule(todos) },
         { text: t.setList, hint: "m", run: () => chooseList(todos) },
         ...(signedInAs() ? [{ text: words.assign, hint: "@", run: () => chooseAssignee(todos) }] : []),
         { text: words.section, run: () => chooseSection(todos) },

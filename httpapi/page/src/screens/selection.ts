@@ -64,7 +64,7 @@ type Action = (todos: Entry[]) => void;
 
 /** ask returns an action that opens a dialog of palette.ts. */
 export const ask =
-  (name: "pickWhen" | "chooseList" | "chooseAssignee" | "chooseSection"): Action =>
+  (name: "reschedule" | "chooseList" | "chooseAssignee" | "chooseSection"): Action =>
   (todos) =>
     void import("./palette.ts").then((m) => m[name](todos), toast);
 
@@ -93,7 +93,7 @@ export function selectionBar(): HTMLElement {
       "div",
       {},
       ending("tick", t.Done, toggleDone),
-      button("today", t.when, ask("pickWhen")),
+      button("today", t.when, ask("reschedule")),
       button("person", words.assignee, ask("chooseAssignee"), anyList(isShared)),
       button("section", words.section, ask("chooseSection"), anyList(hasSections)),
       button("lists", t.list, ask("chooseList")),

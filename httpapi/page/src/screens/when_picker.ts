@@ -1,6 +1,6 @@
 // The When sheet, which is the page's only way to choose a day and a time. The common days save at once, all else with the main button.
 
-import { dayNumber, dayText, due, reminderText, timeText, today, weekday } from "../base/dates.ts";
+import { addDays, dayNumber, dayText, due, reminderText, timeText, today, weekday } from "../base/dates.ts";
 import { t } from "../base/messages.ts";
 import { repeatText } from "../base/repeat.ts";
 import type { Entry } from "../base/types.ts";
@@ -160,6 +160,10 @@ function choices(q: Question, submit: () => void) {
   const time: Time = Object.assign(() => shared(whens(), (when) => when.time), {
     set: (value?: string) => pick({ time: value }),
   });
+  field.input.addEventListener("keydown", (event) => {
+    const days = { ArrowDown: 1, ArrowUp: -1 }[event.key];
+    if (days && !field.isTyped()) day.set(addDays(day(), days));
+  });
   return { field, picked, whens, day, time };
 }
 
@@ -224,4 +228,10 @@ export function pickWhen(rows: Entry[], day?: string): void {
     const own = whens.map((when, i) => (keepsReminders(todos[i], when) ? { ...when, remind: undefined } : when));
     saveWhens(todos, own);
   });
+}
+
+/** reschedule is pickWhen for the keyboard and a selection. Overdue to-dos start at today, so that Enter moves them there. */
+export function reschedule(rows: Entry[]): void {
+  const areOverdue = rows.every((e) => !e.done && due(e).day < today());
+  pickWhen(rows, areOverdue ? today() : undefined);
 }
