@@ -5,6 +5,7 @@ import (
 	"encoding/base64"
 	"net/http"
 	"strings"
+	"time"
 
 	"todod/fsm"
 	"todod/httpapi/api"
@@ -139,10 +140,14 @@ func (req *request) authorize(needs right) error {
 	case confirm:
 		r.Close()
 	}
-	if confirm {
-		if r, err = req.open(ctx, server.ReadOptions{Level: server.Linearizable}); err != nil {
-			return err
-		}
+	switch {
+	case confirm && needs == allLists:
+		r, err = req.latest()
+	case confirm:
+		r, err = req.open(ctx, server.ReadOptions{Level: server.Linearizable})
+	}
+	if err != nil {
+		return err
 	}
 	defer r.Close()
 	_, by := r.Who()
@@ -211,16 +216,30 @@ func (req *request) open(ctx context.Context, opt server.ReadOptions) (*server.R
 }
 
 // latest opens a view that has every write that was acknowledged before the request. Use it for whatever decides a write and is
-// not checked by Apply. Only its first call in a request asks the leader.
+// not checked by Apply. Only its first call in a request asks the leader. It waits for an election as long as a write does,
+// which is longer than a read.
 func (req *request) latest() (*server.Reading, error) {
-	level := server.Linearizable
 	if req.staleOK {
-		level = server.Stale
+		return req.view(server.ReadOptions{Level: server.Stale})
 	}
-	r, err := req.view(server.ReadOptions{Level: level})
-	req.staleOK = req.staleOK || err == nil
-	return r, err
+	ctx, cancel := req.bounded()
+	defer cancel()
+	for {
+		r, err := req.open(ctx, server.ReadOptions{Level: server.Linearizable})
+		req.staleOK = err == nil
+		if err == nil || nodeerr.As(err).Kind != nodeerr.NoLeader {
+			return r, err
+		}
+		select {
+		case <-ctx.Done():
+			return nil, err
+		case <-time.After(leaderPause):
+		}
+	}
 }
+
+// leaderPause is the pause between two reads that found no leader.
+const leaderPause = 20 * time.Millisecond
 
 // holds reports whether something is true in the caller's view. It asks the leader only if this replica says no.
 func (req *request) holds(is func(*server.Reading) bool) (bool, error) {

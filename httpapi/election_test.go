@@ -1,0 +1,57 @@
+package httpapi
+
+import (
+	"context"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"todod/server"
+	"todod/server/nodeerr"
+)
+
+// electingNode refuses some linearizable reads, as a node does during an election that outlasts them. Its writes wait for the leader.
+type electingNode struct {
+	*testNode
+	refusals atomic.Int64
+}
+
+func (n *electingNode) Read(ctx context.Context, opt server.ReadOptions) (*server.Reading, error) {
+	if opt.Level == server.Linearizable && n.refusals.Add(-1) >= 0 {
+		return nil, nodeerr.Refuse(nodeerr.NoLeader, "no leader was confirmed in time: try again")
+	}
+	return n.testNode.Read(ctx, opt)
+}
+
+// A write that must read first waits for an election as long as any other write.
+func TestWritesOutlastAnElection(t *testing.T) {
+	t.Parallel()
+	p := newPeople(t, "ann")
+	p.as("ann", "PUT", "/v1/lists/bob/keys/rent", `{"title":"Rent","date":"2018-12-19","repeat":"FREQ=WEEKLY"}`).want(201, "")
+	s := &scene{values: map[string]string{"$SECRET": p.secrets["ann"]}}
+	node := &electingNode{testNode: p.node}
+	patient := &judge{server: New(Config{Node: node, RequestTimeout: time.Minute})}
+	defer patient.server.stop()
+	hasty := &judge{server: New(Config{Node: node, RequestTimeout: 50 * time.Millisecond})}
+	defer hasty.server.stop()
+
+	for _, c := range []struct {
+		method, path, body string
+		status             int
+	}{
+		{"PATCH", "/v1/lists/bob/keys/rent", `{"done":true}`, 200},
+		{"POST", "/v1/lists/bob/entries", `{"quick":"Milk"}`, 201},
+		{"POST", "/v1/lists/bob/entries", `{"quick":"Call tomorrow 9am","tz":"Asia/Tokyo"}`, 201},
+		{"POST", "/v1/lists/bob/entries/1/comments", `{"text":"Paid"}`, 201},
+		{"PATCH", "/v1/preferences", `{"default_remind":"-PT15M"}`, 200},
+	} {
+		node.refusals.Store(2)
+		if w := patient.send(nil, s, ask(c.method, c.path, c.body)); w.Code != c.status {
+			t.Errorf("%s %s %s: %d %s", c.method, c.path, c.body, w.Code, w.Body)
+		}
+		node.refusals.Store(1 << 60)
+		if w := hasty.send(nil, s, ask(c.method, c.path, c.body)); w.Code != 503 {
+			t.Errorf("%s %s %s without a leader: %d %s", c.method, c.path, c.body, w.Code, w.Body)
+		}
+	}
+}
