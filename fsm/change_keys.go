@@ -7,12 +7,18 @@ import (
 )
 
 // goneKeys returns the stored keys that left a list at some revs, and that it does not have now. They are sorted.
+// As in the events, a guest gets none from a time when the list was not shared with them.
 func (v *View) goneKeys(l *todo.List, names *Names, revs []uint64) (keys []string) {
+	s := sight{v: v, past: &listEvents{}, followed: names, chosen: true}
 	for _, rev := range revs {
-		items, _ := v.rows.change(rev)
+		c := decodeChange(rev, v.rows.Get(numKey(tabChange, rev)))
+		items := c.Items
 		for i := range items {
 			from, key := leftBy(&items[i]), items[i].Entry.More.Get().UID
 			if from.ID == 0 || key == "" || !names.Has(rev, from.List) {
+				continue
+			}
+			if shared, scoped := s.access(&c, i, items[i].Kind != todo.Delete); !shared || !scoped {
 				continue
 			}
 			derived := key == todo.MakeUID(l.Identity, from.ID, items[i].Entry.Created) // a move stores that one

@@ -89,3 +89,36 @@ func TestSyncNamesOnlyItsOwnStoredKeys(t *testing.T) {
 		t.Errorf("gone are %v with the keys %q", second.Gone, second.GoneKeys)
 	}
 }
+
+// A key can tell as much as a title. So a guest gets only those that left while the list was shared, as in the events.
+func TestSyncHidesKeysThatLeftBeforeTheShare(t *testing.T) {
+	t.Parallel()
+	p := newPeople(t, "ann", "bob")
+	for _, key := range []string{"purged", "moved", "later"} {
+		p.as("ann", "PUT", workKeys+key, `{"title":"x"}`).want(201, "")
+	}
+	share := func() { p.as("ann", "PUT", "/v1/lists/work/shares/bob", `{"may":"read"}`) }
+	share()
+	paths := map[string]string{"ann": "/v1/lists/work/sync", "bob": "/v1/lists/ann%2Fwork/sync"}
+	for who, path := range paths {
+		var first api.Synced
+		p.as(who, "GET", path, "").want(200, "").decode(&first)
+		paths[who] = path + "?cursor=" + first.Cursor
+	}
+
+	p.as("ann", "DELETE", "/v1/lists/work/shares/bob", "").want(204, "")
+	p.as("ann", "PUT", workKeys+"present-for-bob", `{"title":"x"}`).want(201, "")
+	p.as("ann", "DELETE", workKeys+"present-for-bob?purge=true", "").want(204, "")
+	p.as("ann", "DELETE", workKeys+"purged?purge=true", "").want(204, "")
+	p.as("ann", "POST", "/v1/lists/work/entries/2/move", `{"to":"private"}`).want(200, "")
+	share()
+	p.as("ann", "POST", "/v1/lists/work/entries/3/move", `{"to":"private"}`).want(200, "")
+
+	for who, want := range map[string][]string{"ann": {"later", "moved", "present-for-bob", "purged"}, "bob": {"later"}} {
+		var got api.Synced
+		p.as(who, "GET", paths[who], "").want(200, "").decode(&got)
+		if len(got.Gone) != 4 || !slices.Equal(got.GoneKeys, want) {
+			t.Errorf("%s gets the ids %v and the keys %q, want four ids and %q", who, got.Gone, got.GoneKeys, want)
+		}
+	}
+}
