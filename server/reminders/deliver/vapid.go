@@ -1,6 +1,7 @@
 package deliver
 
 import (
+	"cmp"
 	"crypto/ecdsa"
 	"crypto/elliptic"
 	"crypto/rand"
@@ -33,13 +34,14 @@ const (
 
 // subjectOf returns how push services can contact the operator (RFC 8292, section 2.1). base is the cluster's address.
 func subjectOf(v *fsm.View, base string) string {
-	if contact := v.Setting(fsm.SettingPushContact); IsPublicContact(contact) { // an earlier release accepted private ones
+	contact := v.Setting(fsm.SettingPushContact)
+	if IsPublicContact(contact) {
 		return contact
 	}
 	if IsPublicContact(base) {
 		return base
 	}
-	return noSubject
+	return cmp.Or(contact, noSubject) // an earlier release accepted a private contact, and a service may too
 }
 
 // IsPublicContact reports whether a text is a mailto: or https: address in a domain that may exist on the internet.

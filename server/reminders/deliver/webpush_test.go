@@ -122,6 +122,11 @@ func TestPushSubject(t *testing.T) {
 	if err := p.send(apple, message); err != nil || *subject != p.base {
 		t.Errorf("with a private contact of an earlier release: %q, %v", *subject, err)
 	}
+	p.base = "https://nas"
+	lenient, subject := service(p.standard).listen(t, http.StatusForbidden)
+	if err := p.send(lenient, message); err != nil || *subject != "mailto:ann@nas.lan" {
+		t.Errorf("with that contact and no public address: %q, %v", *subject, err)
+	}
 }
 
 // Apple's page "Sending web push notifications in web apps and browsers" asks for at most one new token an hour.
