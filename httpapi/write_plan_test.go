@@ -307,3 +307,18 @@ func TestUnconfirmedSecretIsNotRefused(t *testing.T) {
 	}
 	p.wantWrites(0)
 }
+
+// A repeat needs its date, also in the patch that ticks it. Trying again cannot help, so that is no 503.
+func TestTickThatClearsTheDateOfARepeat(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t, withNodeClock)
+	w.do("PUT", "/v1/lists/bob/keys/rent", `{"title":"Rent","date":"2018-12-19","repeat":"FREQ=WEEKLY"}`).want(201, "")
+	w.do("PATCH", "/v1/lists/bob/keys/rent", `{"date":null}`).want(409, "")
+	w.do("PATCH", "/v1/lists/bob/keys/rent", `{"date":null,"done":true}`).want(409, "")
+	w.do("POST", "/v1/batch", batchOf(
+		`{"op":"patch","list":"bob","key":"rent","title":"Loan"}`,
+		`{"op":"patch","list":"bob","key":"rent","date":null,"done":true}`)).want(409, "")
+	if e := w.entry("/v1/lists/bob/entries/1"); e.Title != "Rent" || e.Done || e.Date != "2018-12-19" {
+		t.Errorf("the to-do has changed to %+v", e)
+	}
+}

@@ -173,7 +173,9 @@ func (p *planner) change(op *todo.Op, e *state) error {
 
 	// Completing a repeating to-do opens it again on its next date, unless the series is over.
 	completes := completesOccurrence(op, &before, &asked)
-	if completes {
+	if completes && asked.Date == "" {
+		op.Next = &todo.Next{} // Apply refuses a repeat without a date. Without a Next, it would ask for another plan
+	} else if completes {
 		done := e.Entry
 		if err := p.next(op, e); err != nil {
 			return err
@@ -198,7 +200,7 @@ func completesOccurrence(op *todo.Op, before, asked *todo.Entry) bool {
 	if op.Next != nil && *op.Next == (todo.Next{}) {
 		return false // the sender ends the series
 	}
-	return asked.More.Get().Repeat != "" && asked.Date != "" // Apply refuses a repeat without a date
+	return asked.More.Get().Repeat != ""
 }
 
 // deriveNext adapts the calendar data of e, which has advanced from the occurrence done. It returns the fields for Op.Derived,

@@ -103,7 +103,7 @@ func TestRepeatsInSingleOperation(t *testing.T) {
 		{"it does not repeat", plain, complete(1), time.UTC, 0, nil},
 		{"it is done", done, complete(1), time.UTC, 0, nil},
 		{"it repeats no longer", weekly(), patch(1, todo.Fields{Set: todo.FieldDone | todo.FieldRepeat, Done: true}), time.UTC, 0, nil},
-		{"nothing to count from", weekly(), noDate, time.UTC, 0, nil},
+		{"nothing to count from", weekly(), noDate, time.UTC, 11, &todo.Next{}},
 		{"the patch does not complete it", weekly(), patch(1, todo.Fields{Set: todo.FieldTitle, Title: "x", Done: true}), time.UTC, 0, nil},
 		{"missing entry", weekly(), complete(2), time.UTC, 0, nil},
 		{"missing list", weekly(), elsewhere, time.UTC, 0, nil},
