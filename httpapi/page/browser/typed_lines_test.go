@@ -21,8 +21,10 @@ func TestTypedReminderAndDayThatHasPassed(t *testing.T) {
 	})
 
 	b.visit("/list/home/1")
+	resume := b.stopClock() // a toast ends after six seconds, which a busy machine may need to look at it
 	b.replace("date", time.Now().In(zone).AddDate(0, 0, -5).Format("2 Jan")+" remind me a day before")
 	b.waitText(".toasts", "has just passed")
+	resume()
 	waitFor(t, "-P1D", func() string {
 		return b.eval(`fetch("/v1/lists/home/entries/1").then((r) => r.json()).then((e) => e.remind)`)
 	})
