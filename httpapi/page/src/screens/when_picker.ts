@@ -25,6 +25,7 @@ const words = TEXTS("when");
 export interface Question {
   title?: string;
   starts: When[]; // the day and the time of each to-do
+  offered?: string; // the day that is chosen at first; typed words do not build on it
   draft?: string; // the key under which typed words outlive a reload
   remind?: string[]; // the reminders that the switch starts with
   usual?: boolean; // the reminders are not chosen yet, so a time brings a default reminder
@@ -143,7 +144,7 @@ function choices(q: Question, submit: () => void) {
   const read = (text: string): Promise<When[]> => readWhens(text, starts());
   const field = wordsField({ label: t.when, placeholder: words.hint, draft: q.draft, read, submit });
   const picked = (): When[] => {
-    const day = shared(starts(), (start) => start.day) || today();
+    const day = picks().day || q.offered || shared(starts(), (start) => start.day) || today();
     return starts().map(({ time }) => ({ day, time }));
   };
   const whens = (): When[] => field.reading() ?? picked();
@@ -206,7 +207,7 @@ export function askWhen(q: Question, done: (whens: When[]) => void): void {
 }
 
 /** pickWhen opens the sheet for to-dos, and saves the choice. It starts at day, or else at the day that they share. */
-export function pickWhen(rows: Entry[], day?: string): void {
+export function pickWhen(rows: Entry[], day?: string, offered?: string): void {
   const todos = rows.map(actual);
   const [first] = todos;
   if (!first) return;
@@ -214,6 +215,7 @@ export function pickWhen(rows: Entry[], day?: string): void {
   const q: Question = {
     title: single ? first.title : t.several(todos.length),
     starts: todos.map((e) => ({ ...due(e), ...(day && { day }) })),
+    offered,
     draft: single ? draftKey("date", first) : undefined,
     remind: single ? first.remind : [],
     usual: !shared(todos, (e) => due(e).time) && !(single && first.remind?.length),
@@ -230,8 +232,8 @@ export function pickWhen(rows: Entry[], day?: string): void {
   });
 }
 
-/** reschedule is pickWhen for the keyboard and a selection. Overdue to-dos start at today, so that Enter moves them there. */
+/** reschedule is pickWhen for the keyboard and a selection. It offers today for overdue to-dos, so Enter moves them. */
 export function reschedule(rows: Entry[]): void {
   const areOverdue = rows.every((e) => !e.done && due(e).day < today());
-  pickWhen(rows, areOverdue ? today() : undefined);
+  pickWhen(rows, undefined, areOverdue ? today() : undefined);
 }
