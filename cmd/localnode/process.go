@@ -25,6 +25,7 @@ func StartProcess(cmd *exec.Cmd, onExit func(code int)) (*Process, error) {
 		cmd.SysProcAttr = &syscall.SysProcAttr{}
 	}
 	cmd.SysProcAttr.Setsid = true
+	cmd.SysProcAttr.Setpgid = false // a new session has its own process group, and its leader cannot ask for one
 	endWithParent(cmd.SysProcAttr)
 	if err := cmd.Start(); err != nil {
 		return nil, fmt.Errorf("start %s: %w", cmd.Path, err)

@@ -76,3 +76,19 @@ func must(t *testing.T, err error) {
 		t.Fatal(err)
 	}
 }
+
+// The leader of a session cannot call setpgid(2). It leads its own process group without that.
+func TestStartingACommandThatAsksForAProcessGroup(t *testing.T) {
+	cmd := exec.Command("sleep", "600")
+	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
+
+	p, err := StartProcess(cmd, nil)
+	must(t, err)
+	defer p.Kill()
+
+	group, err := syscall.Getpgid(cmd.Process.Pid)
+	must(t, err)
+	if group != cmd.Process.Pid {
+		t.Errorf("process %d is in group %d, want its own", cmd.Process.Pid, group)
+	}
+}
