@@ -68,6 +68,17 @@ func TestADoubleInPastedTextStartsUnticked(t *testing.T) {
 	waitStored(t, node, "shop", "title", "Salt|2 eggs|3 eggs|Cake|Flour|Bread|Flour")
 }
 
+func TestAPastedLineForAnotherDayIsNoDouble(t *testing.T) {
+	t.Parallel()
+	node := start(t, 1)[0]
+	addItems(t, node, "home", []object{{"title": "Dentist", "date": "2040-01-02"}})
+	b := open(t, node, "/list/home")
+	b.click(addInput)
+	b.paste("Dentist\nDentist 2040-01-02\nDentist 2040-03-05\nVet")
+	b.click(`.paste .main[aria-disabled="false"]`)
+	waitStored(t, node, "home", "date", "2040-01-02|2040-03-05|<nil>")
+}
+
 func TestAnAddEndsTheUndoOfTheOneBefore(t *testing.T) {
 	t.Parallel()
 	node := start(t, 1)[0]

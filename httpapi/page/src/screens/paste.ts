@@ -1,6 +1,6 @@
 // The preview of pasted lines. Nothing is added until the user has seen how each line was read.
 
-import { dayText, reminderText, timeText } from "../base/dates.ts";
+import { dayText, due, reminderText, timeText } from "../base/dates.ts";
 import { t } from "../base/messages.ts";
 import { repeatText } from "../base/repeat.ts";
 import type { Entry, Fields, Quick } from "../base/types.ts";
@@ -56,7 +56,7 @@ function previewRow(
   line: PastedLine,
   parent: PreviewRow | undefined,
   readAll: () => boolean,
-  isListed: (title: string) => boolean,
+  isListed: (line: Fields) => boolean,
   isRepeated: boolean,
 ): PreviewRow {
   const reading = signal<Quick | undefined>(undefined);
@@ -74,7 +74,7 @@ function previewRow(
   );
 
   const choice = signal<boolean | undefined>(undefined);
-  const isDouble = computed(() => isListed(fields().title ?? ""));
+  const isDouble = computed(() => isListed(fields()));
   const lacksParent = (): boolean => parent?.isKept() === false;
   const isKept = (): boolean => !lacksParent() && (choice() ?? !(isRepeated || isDouble()));
   const onchange = (): void => choice.set(box.checked);
@@ -106,6 +106,13 @@ function linesFor(text: string, { list, parent }: PasteTarget): PastedLine[] {
   return lines.length ? lines : pastedLines(text, depth);
 }
 
+/** openCheck returns a function that reports whether a line is open in a list already, on its day if it names one. */
+function openCheck(list: string): (line: Fields) => boolean {
+  const open = inList(list).filter((e) => !e.done);
+  const byName = Map.groupBy(open, (e) => nameOf(e.title));
+  return ({ title = "", date }) => byName.get(nameOf(title))?.some((e) => !date || due(e).day === date) ?? false;
+}
+
 /** addSections lists the sections of pasted lines, as far as there is room. */
 function addSections(list: string, lines: PastedLine[]): void {
   for (const name of new Set(lines.map((line) => line.section))) {
@@ -123,14 +130,13 @@ export async function previewLines(text: string, target: PasteTarget): Promise<v
   if (lines.length > maxLines) return toast(words.tooMany);
   const [readAll, parsing, note] = [signal(true), signal(true), signal("")];
   const earlier = indexOf([...inList(list), ...doneBefore(list)]);
-  const openNames = new Set(inList(list).flatMap((e) => (e.done ? [] : nameOf(e.title))));
-  const isOpen = (title: string): boolean => openNames.has(nameOf(title));
+  const isOpen = openCheck(list);
   const parents = new Set(lines.map((line) => line.parent));
   const isPlain = (i: number): boolean => !parent && lines[i].parent === undefined && !parents.has(i);
   const repeated = repeatedLines(lines);
   const rows: PreviewRow[] = [];
   for (const [i, line] of lines.entries()) {
-    rows.push(previewRow(line, rows[line.parent ?? -1], readAll, (title) => isPlain(i) && isOpen(title), repeated[i]));
+    rows.push(previewRow(line, rows[line.parent ?? -1], readAll, (f) => isPlain(i) && isOpen(f), repeated[i]));
   }
   const kept = computed(() => rows.filter((row) => row.isKept()));
   const sectionOf = (title = ""): string | undefined => section ?? (parent ? undefined : sectionFor(earlier, title));
