@@ -3,7 +3,7 @@ import { test } from "node:test";
 import "./american_browser.ts";
 import { filterOf } from "../src/data/filter_words.ts";
 import { pastedLines } from "../src/data/pasted_lines.ts";
-import { repeatText, simpleRepeat } from "../src/base/repeat.ts";
+import { repeatText, ruleStarting, simpleRepeat } from "../src/base/repeat.ts";
 
 test("pastedLines", () => {
   const brief = (text: string) => pastedLines(text, 2).map((l) => `${l.parent ?? "-"}${l.done ? "x" : " "}${l.text}`).join("|");
@@ -58,6 +58,6 @@ test("a repeat that the page makes skips no month", () => {
     ["every year", "2032-02-29", "FREQ=YEARLY;BYMONTH=2;BYMONTHDAY=28,29;BYSETPOS=-1"],
     ["every year", "2031-01-31", "FREQ=YEARLY"],
     ["every month after completion", "2031-01-31", "FREQ=MONTHLY"],
-  ]) assert.equal(simpleRepeat(text, date)?.repeat, want);
+  ]) assert.equal(ruleStarting(simpleRepeat(text) ?? {}, date), want);
   assert.equal(repeatText({ repeat: "FREQ=MONTHLY;INTERVAL=2;BYMONTHDAY=-1", repeat_from: "done" }), "every 2 months after completion");
 });

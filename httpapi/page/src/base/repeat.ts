@@ -59,10 +59,14 @@ export function unclamped(rule: string, date: string): string {
   return clamped(simple, date) === rule ? simple : rule;
 }
 
-/** simpleRepeat is the inverse of repeatText for simple repeats that begin on a date. The node parses all others. */
-export function simpleRepeat(text: string, date: string): Fields | undefined {
-  const found = simpleRepeats(Number(/\d+/.exec(text) ?? 1)).find((fields) => repeatText(fields).toLowerCase() === text.trim().toLowerCase());
-  return found && !found.repeat_from ? { ...found, repeat: clamped(found.repeat!, date) } : found;
+/** ruleStarting returns the rule to store for a repeat that begins on a date of the to-do's own zone. */
+export const ruleStarting = ({ repeat = "", repeat_from }: Fields, date: string): string =>
+  repeat_from ? repeat : clamped(repeat, date);
+
+/** simpleRepeat is the inverse of repeatText for simple repeats. The node parses all others. */
+export function simpleRepeat(text: string): Fields | undefined {
+  const all = simpleRepeats(Number(/\d+/.exec(text) ?? 1));
+  return all.find((fields) => repeatText(fields).toLowerCase() === text.trim().toLowerCase());
 }
 
 /** partOf returns the value of a part of a rule, such as FREQ, or "". */

@@ -3,7 +3,7 @@
 import { dueText, zone } from "../base/dates.ts";
 import { dateOrder, language } from "../base/locale.ts";
 import { t } from "../base/messages.ts";
-import { clamped } from "../base/repeat.ts";
+import { ruleStarting } from "../base/repeat.ts";
 import type { Fields } from "../base/types.ts";
 import { computed, type Signal, signal } from "../base/view.ts";
 import { lastAdded, quickAdd } from "../data/changes.ts";
@@ -107,7 +107,7 @@ export class Draft {
     const day = (typed("date") && entry?.date) || date;
     const all = {
       ...rest,
-      ...(repeat && day && !typed("repeat") && { repeat: repeat_from ? repeat : clamped(repeat, day), repeat_from }),
+      ...(repeat && day && !typed("repeat") && { repeat: ruleStarting({ repeat, repeat_from }, day), repeat_from }),
       date: !typed("date") && date,
       time: !typed("time") && time,
       remind: !typed("remind") && (time || date) && remind,

@@ -2,6 +2,7 @@
 
 import { due, onDay, zone } from "../base/dates.ts";
 import { same } from "../base/merge.ts";
+import { ruleStarting } from "../base/repeat.ts";
 import type { Entry, Fields } from "../base/types.ts";
 import { editEntries } from "../data/changes.ts";
 import { typedZone } from "../data/zones.ts";
@@ -18,11 +19,21 @@ function moved(e: Entry, { day, time, namesDays }: When): Fields {
   return { date: day, time, tz: e.tz ? zone : typedZone(e.list) };
 }
 
+/** staysPut reports whether a When only brings a rule or a typed reminder. Its day is then the one that the page shows,
+ * which after a journey is not the to-do's own. */
+function staysPut(e: Entry, when: When): boolean {
+  if (when.namesDays || !(when.rule || when.isRemindTyped)) return false;
+  return when.day === due(e).day && when.time === due(e).time;
+}
+
 function changeOf(e: Entry, when: When): Fields {
   const { remind, rule } = when;
+  const set: Fields = { ...(!staysPut(e, when) && moved(e, when)), ...rule };
+  if (rule && !when.isVerbatim) set.repeat = ruleStarting(rule, set.date ?? e.date ?? "");
+
   // The first time of a to-do brings the default reminder, unless the change names the reminders.
   const namesReminders = remind && (!same(remind, e.remind) || !e.time);
-  return { ...moved(e, when), ...rule, ...(namesReminders && { remind }) };
+  return namesReminders ? { ...set, remind } : set;
 }
 
 /** movesOccurrence reports whether fields postpone a repeat. Like a new day, another time moves only the current occurrence. */
@@ -31,21 +42,32 @@ function movesOccurrence(e: Entry, set: Fields): boolean {
   return Boolean(e.repeat && e.repeat_from !== "done" && !set.repeat && e.time && set.time);
 }
 
-/** saveWhens gives each to-do its When, in one change, so that one Undo takes all back. */
+/** changesSeries reports whether fields give all dates of a repeat a time or a rule. */
+function changesSeries(e: Entry, set: Fields): boolean {
+  if (!e.repeat || e.repeat_from === "done" || movesOccurrence(e, set)) return false;
+  return "time" in set || "repeat" in set;
+}
+
+function save(edits: [Entry, { set: Fields }][], isOneDay: boolean): void {
+  const [[, { set: first }]] = edits;
+  const todos = edits.map(([e]) => e);
+  const says = fieldsText(todos, isOneDay ? first : { ...first, date: undefined });
+  const scope = edits.some(([e, { set }]) => movesOccurrence(e, set)) ? "occurrence" : undefined;
+  editEntries(edits, says, scope);
+}
+
+/** saveWhens gives each to-do its When, in one change, so that one Undo takes all back. A change has one scope, so it
+ * takes two to postpone one repeat and to change the series of another. */
 export function saveWhens(todos: Entry[], whens: When[]): void {
   const [{ day, remark }] = whens;
   if (!day) {
     setFields(todos, { date: "" });
     return;
   }
-  const sets = todos.map((e, i) => changeOf(e, whens[i]));
+  const edits = todos.map((e, i): [Entry, { set: Fields }] => [e, { set: changeOf(e, whens[i]) }]);
   const isOneDay = whens.every((when) => when.day === day);
-  const says = fieldsText(todos, isOneDay ? sets[0] : { ...sets[0], date: undefined });
-  const scope = todos.some((e, i) => movesOccurrence(e, sets[i])) ? "occurrence" : undefined;
-  editEntries(
-    todos.map((e, i) => [e, { set: sets[i] }]),
-    says,
-    scope,
-  );
+  const postponesAny = edits.some(([e, { set }]) => movesOccurrence(e, set));
+  const changes = Map.groupBy(edits, ([e, { set }]) => postponesAny && changesSeries(e, set));
+  for (const some of changes.values()) save(some, isOneDay);
   if (remark) toast(remark);
 }

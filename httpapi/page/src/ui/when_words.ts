@@ -26,6 +26,7 @@ export interface When {
   isRemindTyped?: boolean;
   rule?: Rule;
   namesDays?: boolean; // the rule was typed, and names days of the user's calendar
+  isVerbatim?: boolean; // the rule was typed as an RRULE
   remark?: string; // of the node
 }
 
@@ -177,7 +178,7 @@ export async function readWhens(text: string, starts: When[]): Promise<When[]> {
 export const withRule = ({ day, time }: When, rule: Rule): When => ({ day: day || today(), time, rule });
 
 function simpleRule(text: string, start: When): When | undefined {
-  const { repeat, repeat_from = "" } = simpleRepeat(text, start.day || today()) ?? {};
+  const { repeat, repeat_from = "" } = simpleRepeat(text) ?? {};
   return repeat ? withRule(start, { repeat, repeat_from }) : undefined;
 }
 
@@ -187,7 +188,8 @@ const notation =
 
 /** readRepeat returns the rule of a text, with the day and time that it names. An RRULE keeps repeat_from. It throws a sentence. */
 export async function readRepeat(text: string, start: When, repeat_from: string): Promise<When> {
-  if (notation.test(text.toUpperCase())) return withRule(start, { repeat: text.toUpperCase(), repeat_from });
+  const repeat = text.toUpperCase();
+  if (notation.test(repeat)) return { ...withRule(start, { repeat, repeat_from }), isVerbatim: true };
   const when = simpleRule(text, start) ?? (await askNode(text, start).catch(() => Promise.reject(words.offlineRepeat)));
   if (!when?.rule) throw words.notARepeat(text);
   return when;
