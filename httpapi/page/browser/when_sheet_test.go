@@ -208,3 +208,42 @@ func TestWhenSheetByKeys(t *testing.T) {
 	waitStored(t, node, "home", "date", strings.Join([]string{day(0), day(1), day(8), day(2)}, "|"))
 	waitStored(t, node, "home", "time", "08:00|<nil>|<nil>|<nil>")
 }
+
+// The sheet takes typed words after t, also where a tap leaves its field alone: in a narrow window, and on a tablet.
+func TestWhenSheetByKeysOnASmallScreen(t *testing.T) {
+	t.Parallel()
+	node := start(t, 1)[0]
+	addItems(t, node, "home", []object{{"title": "Books", "date": day(-8)}})
+	b := open(t, node, "/list/home").asPhone()
+	b.visit("/list/home")
+	b.waitRows("Books")
+
+	b.keys("jt")
+	b.waitFocusOn(wordsInput)
+	b.keys("tomorrow" + kb.Enter)
+
+	waitStored(t, node, "home", "date", day(1))
+}
+
+// A repeat's first time is for all its dates, and another time only for the current one. That holds in one selection too.
+func TestATimeForTwoKindsOfRepeat(t *testing.T) {
+	t.Parallel()
+	node := start(t, 1)[0]
+	addItems(t, node, "home", []object{
+		{"title": "Bins", "date": day(2), "time": "08:00", "repeat": "FREQ=WEEKLY"},
+		{"title": "Plants", "date": day(2), "repeat": "FREQ=WEEKLY"}})
+	b := open(t, node, "/list/home")
+	b.waitRows("Bins", "Plants")
+
+	b.keys("jvjvt")
+	b.waitFocusOn(wordsInput)
+	b.enterWords("5pm")
+
+	waitStored(t, node, "home", "time", "17:00|17:00")
+	for id, want := range map[int]string{1: "08:00", 2: "17:00"} {
+		later := call(t, node, "GET", fmt.Sprint("/v1/lists/home/entries/", id, "/occurrences"), nil)["occurrences"]
+		if got := later.([]any)[0].(map[string]any)["time"]; got != want {
+			t.Errorf("the next date of to-do %d has the time %v, want %s", id, got, want)
+		}
+	}
+}

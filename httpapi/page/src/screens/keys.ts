@@ -45,7 +45,7 @@ const shortcuts: Record<string, () => void> = {
   "/": () => navigate("/search"),
   f: () => navigate("/filter"),
   "?": () => import("./key_help.ts").then((m) => m.keyHelp(), toast),
-  t: () => actionTargets().length && ask("reschedule")(actionTargets()),
+  t: () => actionTargets().length && ask("rescheduleByKeys")(actionTargets()),
   v: () => toggleSelected(focusedKey()),
   n: () => focusField("aside .notes"),
   s: () => focusField("aside .small input"),

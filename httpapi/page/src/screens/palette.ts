@@ -73,6 +73,8 @@ export const chooseSection = (todos: Entry[]) => void import("./selection_action
 
 export { reschedule };
 
+export const rescheduleByKeys = (todos: Entry[]): void => reschedule(todos, true);
+
 export const promptTitle = (e: Entry) => promptText(t.title, e.title, (text) => text.trim() && editEntries([[e, { set: { title: text.trim() } }]], t.changedField.title(text.trim())));
 
 const themes = ["", "light", "dark"];
@@ -82,7 +84,7 @@ export function palette(): void {
   const entryCommands: Command[] = todos.length
     ? [
         { text: t.Done, hint: isSelecting() ? undefined : "space", run: () => toggleDone(todos) },
-        { text: t.setWhen, hint: "t", run: () => reschedule(todos) },
+        { text: t.setWhen, hint: "t", run: () => rescheduleByKeys(todos) },
         { text: t.setList, hint: "m", run: () => chooseList(todos) },
         ...(signedInAs() ? [{ text: words.assign, hint: "@", run: () => chooseAssignee(todos) }] : []),
         { text: words.section, run: () => chooseSection(todos) },

@@ -64,7 +64,7 @@ type Action = (todos: Entry[]) => void;
 
 /** ask returns an action that opens a dialog of palette.ts. */
 export const ask =
-  (name: "reschedule" | "chooseList" | "chooseAssignee" | "chooseSection"): Action =>
+  (name: "reschedule" | "rescheduleByKeys" | "chooseList" | "chooseAssignee" | "chooseSection"): Action =>
   (todos) =>
     void import("./palette.ts").then((m) => m[name](todos), toast);
 

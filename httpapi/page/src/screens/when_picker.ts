@@ -26,6 +26,7 @@ export interface Question {
   title?: string;
   starts: When[]; // the day and the time of each to-do
   offered?: string; // the day that is chosen at first; typed words do not build on it
+  hasKeyboard?: boolean; // a key has opened the sheet
   draft?: string; // the key under which typed words outlive a reload
   remind?: string[]; // the reminders that the switch starts with
   usual?: boolean; // the reminders are not chosen yet, so a time brings a default reminder
@@ -203,11 +204,11 @@ export function askWhen(q: Question, done: (whens: When[]) => void): void {
   });
   const box = sheet({ title: t.when, note: q.title, class: "when-picker" }, ...content);
   box.addEventListener("close", dispose);
-  field.offer();
+  field.offer(q.hasKeyboard);
 }
 
 /** pickWhen opens the sheet for to-dos, and saves the choice. It starts at day, or else at the day that they share. */
-export function pickWhen(rows: Entry[], day?: string, offered?: string): void {
+export function pickWhen(rows: Entry[], day?: string, more?: Pick<Question, "offered" | "hasKeyboard">): void {
   const todos = rows.map(actual);
   const [first] = todos;
   if (!first) return;
@@ -215,7 +216,7 @@ export function pickWhen(rows: Entry[], day?: string, offered?: string): void {
   const q: Question = {
     title: single ? first.title : t.several(todos.length),
     starts: todos.map((e) => ({ ...due(e), ...(day && { day }) })),
-    offered,
+    ...more,
     draft: single ? draftKey("date", first) : undefined,
     remind: single ? first.remind : [],
     usual: !shared(todos, (e) => due(e).time) && !(single && first.remind?.length),
@@ -233,7 +234,7 @@ export function pickWhen(rows: Entry[], day?: string, offered?: string): void {
 }
 
 /** reschedule is pickWhen for the keyboard and a selection. It offers today for overdue to-dos, so Enter moves them. */
-export function reschedule(rows: Entry[]): void {
+export function reschedule(rows: Entry[], hasKeyboard?: boolean): void {
   const areOverdue = rows.every((e) => !e.done && due(e).day < today());
-  pickWhen(rows, undefined, areOverdue ? today() : undefined);
+  pickWhen(rows, undefined, { offered: areOverdue ? today() : undefined, hasKeyboard });
 }

@@ -24,8 +24,8 @@ export interface WordsField<T> {
   accept(): Promise<T | undefined>;
   /** show replaces the typed text by one of the sheet. */
   show(text: string): void;
-  /** offer gives the field the focus, unless a keyboard would then cover the sheet. */
-  offer(): void;
+  /** offer gives the field the focus, unless a keyboard on the screen would then cover the sheet. */
+  offer(hasKeyboard?: boolean): void;
 }
 
 /** wordsField returns a field that lives as long as the current scope. */
@@ -73,8 +73,9 @@ export function wordsField<T>({ label, placeholder, example, draft, read, submit
     reading.set(undefined);
     dropDraft?.();
   };
-  const offer = (): void => {
-    if (isPhone() || matchMedia("(pointer: coarse)").matches) return;
+  const offer = (hasKeyboard?: boolean): void => {
+    const mayCoverSheet = isPhone() || matchMedia("(pointer: coarse)").matches;
+    if (mayCoverSheet && !hasKeyboard) return;
     input.focus();
     if (!typed()) input.select();
   };
