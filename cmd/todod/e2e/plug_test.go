@@ -71,8 +71,6 @@ func TestPullThePlug(t *testing.T) {
 			if kind == "keepalived" {
 				h.disturbTheHolder()
 			}
-			h.nodes[0].powerOff()
-			h.nodes[1].powerOff()
 			h.wantAllTitles()
 		})
 	}
@@ -88,6 +86,12 @@ func enterPlugTest(t *testing.T) {
 	}
 	need.Programs(t, "keepalived", "caddy", "nginx", "openssl", "curl", "vdirsyncer", "chromium", "certutil")
 	runIP(t, "link set lo up")
+
+	// An interface gets its IPv6 address up to two seconds late. Chromium then aborts its requests with ERR_NETWORK_CHANGED.
+	err := os.WriteFile("/proc/sys/net/ipv6/conf/default/disable_ipv6", []byte("1"), 0)
+	if !errors.Is(err, os.ErrNotExist) {
+		must(t, err)
+	}
 }
 
 func runIP(t *testing.T, line string) {
@@ -359,8 +363,13 @@ func (h *household) disturbTheHolder() {
 	settle("moved")
 }
 
-// wantAllTitles checks that the last machine serves every to-do exactly once at the address, without a leader.
+// wantAllTitles cuts the power of two machines, and checks that the third serves every to-do exactly once at the address.
 func (h *household) wantAllTitles() {
+	// A follower learns of a commit a little later than the client. A linearizable read waits for that.
+	h.nodes[2].await("curl -sSf --oauth2-bearer "+h.token+" http://127.0.0.1:5454/v1/lists/home?consistency=linearizable", "home")
+	h.nodes[0].powerOff()
+	h.nodes[1].powerOff()
+
 	h.nodes[2].await("curl -s http://127.0.0.1:5454/readyz", "no leader")
 	var out string
 	waitFor(h.t, "a stale read", func() (err error) {
