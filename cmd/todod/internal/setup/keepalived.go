@@ -65,6 +65,8 @@ vrrp_instance todod {
     preempt_delay 2
     # After a partition, clients may have the hardware address of the wrong machine.
     garp_master_refresh 2
+    # Two machines may take the address at once. The one that yields makes the other announce it again.
+    higher_prio_send_advert true
     virtual_ipaddress {
         %[3]s/32
     }
