@@ -101,3 +101,23 @@ func TestTourNamesWhatExists(t *testing.T) {
 		}
 	}
 }
+
+// In a row of the README's table of the core, the first file has its whole path. The others are relative to its folder.
+func TestReadmeNamesTheCore(t *testing.T) {
+	rows := regexp.MustCompile("(?m)^\\|.*\\.go` \\|$").FindAllString(readFile(t, "README.md"), -1)
+	if len(rows) == 0 {
+		t.Fatal("the README has no table of the core's files")
+	}
+	for _, row := range rows {
+		folder := ""
+		for _, m := range quotedText.FindAllStringSubmatch(row, -1) {
+			path := filepath.Join(folder, m[1])
+			if _, err := os.Stat(filepath.Join(root, path)); err != nil {
+				t.Errorf("the README names %s, which does not exist", path)
+			}
+			if folder == "" {
+				folder = filepath.Dir(path)
+			}
+		}
+	}
+}
