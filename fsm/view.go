@@ -5,6 +5,8 @@ import (
 	"errors"
 	"runtime/debug"
 
+	"github.com/hashicorp/raft"
+
 	"todod/fsm/boltstore"
 	"todod/fsm/todo"
 )
@@ -330,6 +332,14 @@ func (v *View) InOrder(list string, after todo.Position, visit func(e todo.Entry
 func (v *View) Members() (members []Member) {
 	defer v.guard(debug.SetPanicOnFault(true))
 	return v.rows.members()
+}
+
+// Configuration returns the last applied configuration of Raft, which is committed. It is empty in a new replica.
+func (v *View) Configuration() raft.Configuration {
+	if len(v.meta.Conf) == 0 {
+		return raft.Configuration{}
+	}
+	return raft.DecodeConfiguration(v.meta.Conf)
 }
 
 // Member returns a member of the cluster, if the cluster knows it.

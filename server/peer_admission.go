@@ -53,7 +53,7 @@ func (n *Node) removed(folder string) bool {
 	if !removed {
 		id, removed = g.removals[folder]
 	}
-	return removed && !slices.Contains(g.MemberIDs(), id)
+	return removed && !g.IsMember(id)
 }
 
 // askRemovals asks the members at addrs, or all members, which nodes were removed, and disconnects those nodes.

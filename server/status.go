@@ -3,7 +3,10 @@ package server
 import (
 	"cmp"
 	"context"
+	"slices"
 	"time"
+
+	"github.com/hashicorp/raft"
 
 	"todod/fsm"
 	"todod/server/attempts"
@@ -123,11 +126,33 @@ func (n *Node) heldTime() time.Duration {
 }
 
 // Ready returns nil when this node can serve requests: it is in a cluster, its disk answers, it hears from a leader, and it
-// is not far behind that leader. The error is an *nodeerr.Error.
+// is not far behind that leader. A new member must also have its vote, unless it joined as a non-voter. The error is an *nodeerr.Error.
 func (n *Node) Ready() error {
 	g, err := n.requireGroup()
 	if err != nil {
 		return err
 	}
-	return cmp.Or(g.checkSuccessor(), g.Ready(), g.checkData())
+	if err := cmp.Or(g.checkSuccessor(), g.Ready(), g.checkData()); err != nil {
+		return err
+	}
+	return g.checkVote()
+}
+
+// checkVote returns nil unless this node waits for its vote. A rolling restart must not stop the next machine before that.
+// Call it after checkData, because an earlier node with this ID may be a voter in older log entries.
+func (g *group) checkVote() error {
+	id := g.node.id
+	isVoter := func(s raft.Server) bool { return string(s.ID) == id && s.Suffrage == raft.Voter }
+	waits := false
+	err := g.replica.Read(func(v *fsm.View) {
+		m, _ := v.Member(id)
+		waits = m.Status != fsm.NonVoter && !slices.ContainsFunc(v.Configuration().Servers, isVoter)
+	})
+	if err != nil {
+		return nodeerr.NodeStopping()
+	}
+	if waits {
+		return nodeerr.Refuse(nodeerr.Joining, "this node has no vote yet: try again, or ask another node")
+	}
+	return nil
 }

@@ -4,8 +4,11 @@ import (
 	"context"
 	"fmt"
 	"io"
+	"slices"
 	"strings"
 	"time"
+
+	"github.com/spf13/cobra"
 
 	"todod/cmd/internal/cli"
 	"todod/cmd/todod/internal/operator"
@@ -18,7 +21,62 @@ const (
 	catchUpPatience = 30 * time.Second
 	// progressEvery is how often join prints the progress.
 	progressEvery = 5 * time.Second
+	// votePatience is how long join waits for the vote. A small cluster needs a fraction of a second.
+	votePatience = 5 * time.Second
 )
+
+const noVoteYet = "the node has no vote yet, so it cannot stand in for another machine: " +
+	"keep the other nodes running until 'todod status' lists it as a voter"
+
+// joinWaits says what join waits for after the cluster has accepted the node.
+type joinWaits struct {
+	data bool // the whole transfer, however long it takes
+	vote bool
+}
+
+// finishJoin prints the result of a join, and waits until the cluster can rely on the node. A failed wait is only reported,
+// because the node has joined and keeps trying.
+func finishJoin(cmd *cobra.Command, conn *cli.Connection, c *api.Client, now api.Cluster, waits joinWaits) error {
+	ctx, stderr := cmd.Context(), cmd.ErrOrStderr()
+	lacksVote := waits.vote
+	if lacksVote && conn.JSON() { // the result shows the vote if that comes soon
+		lacksVote = !awaitVote(ctx, c.Cluster, &now)
+	}
+	err := operator.PrintResult(cmd, conn, now, "%s joined the cluster %s", now.ID, now.Group)
+
+	if waits.data {
+		awaitCatchUp(ctx, stderr, c.Cluster)
+		lacksVote = lacksVote && !awaitVote(ctx, c.Cluster, &now)
+	}
+	if lacksVote {
+		fmt.Fprintln(stderr, noVoteYet)
+	}
+	if !conn.JSON() {
+		explainRole(ctx, stderr, c, !waits.vote)
+	}
+	return err
+}
+
+// awaitVote waits until a new member has applied its own promotion, and reports whether that happened in time. It stores the
+// node's last answer in last.
+func awaitVote(ctx context.Context, cluster func(context.Context) (api.Cluster, error), last *api.Cluster) bool {
+	ctx, cancel := context.WithTimeout(ctx, votePatience)
+	defer cancel()
+	err := operator.PollUntil(ctx, "the vote", func() (bool, error) {
+		now, err := cluster(ctx)
+		if err != nil {
+			return false, nil
+		}
+		*last = now
+		// Until the node has caught up, the voter with its ID may be the node that it replaces.
+		return operator.HasCaughtUp(now) && isVoter(now, now.ID), nil
+	})
+	return err == nil
+}
+
+func isVoter(c api.Cluster, id string) bool {
+	return slices.ContainsFunc(c.Members, func(m api.Member) bool { return m.ID == id && m.Voter })
+}
 
 // awaitCatchUp waits for as long as a new member receives the cluster's data, and prints its progress.
 func awaitCatchUp(ctx context.Context, to io.Writer, cluster func(context.Context) (api.Cluster, error)) {

@@ -132,6 +132,8 @@ func memberProblem(m api.Member, up bool, commit uint64, now time.Time) string {
 		return "backups fail"
 	case m.Applied+maxBehind < commit:
 		return fmt.Sprintf("%d entries behind", commit-m.Applied)
+	case !m.Voter && !m.NonVoter:
+		return "has no vote yet"
 	}
 	return ""
 }

@@ -31,7 +31,8 @@ If other machines cannot reach this node yet, join first chooses its address, as
 The machine takes on the cluster's shared address or proxy. If a member has the same host name, this node adds a suffix to its ID.
 An unused node on a cloned card takes a new identity.
 Instead of a token you can give the HTTP address of a member, if this machine reaches it.
-A node that holds to-dos is refused. join then prints the progress while the node receives the data.`,
+A node that holds to-dos is refused. join then prints the progress while the node receives the data,
+and returns when the node has its vote. With --output json it waits at most 5 s for the vote.`,
 		Example: `  todod join todod1-mfrggzdfmy2tqnrz...
   todod join < token.txt
   todod join 127.0.0.1:5454 --server 127.0.0.1:5455`,
@@ -90,13 +91,7 @@ A node that holds to-dos is refused. join then prints the progress while the nod
 			return err
 		}
 		defer ports.AfterJoin(cmd, &conn, c, at)
-		if !conn.JSON() {
-			defer explainRole(cmd.Context(), cmd.ErrOrStderr(), c, nonVoter)
-		}
-		if !conn.JSON() || at.URL != "" {
-			defer awaitCatchUp(cmd.Context(), cmd.ErrOrStderr(), c.Cluster)
-		}
-		return operator.PrintResult(cmd, &conn, now, "%s joined the cluster %s", now.ID, now.Group)
+		return finishJoin(cmd, &conn, c, now, joinWaits{data: !conn.JSON() || at.URL != "", vote: !nonVoter})
 	})
 	return cmd
 }

@@ -60,3 +60,28 @@ func TestJoinShowsProgress(t *testing.T) {
 		})
 	}
 }
+
+// join waits a few seconds for the vote. The vote of the node that it replaces does not count.
+func TestJoinAwaitsVote(t *testing.T) {
+	for _, voteAfter := range []time.Duration{time.Second, time.Hour} {
+		synctest.Test(t, func(t *testing.T) {
+			began := time.Now()
+			cluster := func(context.Context) (api.Cluster, error) {
+				elapsed := time.Since(began)
+				c := api.Cluster{ID: "n3", Leader: "n1", Applied: 9}
+				self := api.Member{ID: "n3", Voter: elapsed >= voteAfter}
+				if elapsed < time.Second/2 {
+					c.Applied, self.Voter = 4, true
+				}
+				c.Members = []api.Member{{ID: "n1", Voter: true, Applied: 9}, self}
+				return c, nil
+			}
+			var last api.Cluster
+			voted := awaitVote(t.Context(), cluster, &last)
+			took := time.Since(began)
+			if voted != (voteAfter == time.Second) || voted != isVoter(last, "n3") || took != min(voteAfter, 5*time.Second) {
+				t.Errorf("a vote after %v: got %v after %v", voteAfter, voted, took)
+			}
+		})
+	}
+}

@@ -37,7 +37,7 @@ gets its vote when it has returned and caught up. Promotion needs a leader: afte
 		}
 		err := operator.PollUntil(ctx, id+" to catch up, after which it gets its vote", func() (bool, error) {
 			now, err := c.Cluster(ctx)
-			votes := err == nil && slices.ContainsFunc(now.Members, func(m api.Member) bool { return m.ID == id && m.Voter })
+			votes := err == nil && isVoter(now, id)
 			if votes && plannedVoters(now) == 2 && !conn.JSON() {
 				fmt.Fprintln(cmd.ErrOrStderr(), twoVotersAdvice(now))
 			}

@@ -22,6 +22,39 @@ func (g *Group) configuration() raft.Configuration {
 	return g.raft.GetConfiguration().Configuration()
 }
 
+// settledConfiguration returns the newest configuration without what the loss of the leader could undo. A new voter has no vote
+// until this node has applied its promotion, and a leader keeps a removed member until the removal is committed. A node without a
+// leader returns the newest configuration, because its replica may be behind after a restart.
+func (g *Group) settledConfiguration() raft.Configuration {
+	conf := g.configuration()
+	var applied raft.Configuration
+	if g.LeaderID() == "" || g.replica.Read(func(v *fsm.View) { applied = v.Configuration() }) != nil {
+		return conf
+	}
+
+	conf = conf.Clone()
+	for i, s := range conf.Servers {
+		if old, in := find(applied, string(s.ID)); !in || old.Suffrage != raft.Voter {
+			conf.Servers[i].Suffrage = raft.Nonvoter
+		}
+	}
+	if g.leadership.Load() == nil { // a removal that a follower has stored survives the leader
+		return conf
+	}
+	for _, old := range applied.Servers {
+		if _, in := find(conf, string(old.ID)); !in {
+			conf.Servers = append(conf.Servers, old)
+		}
+	}
+	return conf
+}
+
+// IsMember reports whether a node is in the newest configuration, or if this node leads, whether its removal is not committed yet.
+func (g *Group) IsMember(id string) bool {
+	_, in := find(g.settledConfiguration(), id)
+	return in
+}
+
 func voters(c raft.Configuration) (v []raft.Server) {
 	for _, s := range c.Servers {
 		if s.Suffrage == raft.Voter {
@@ -126,9 +159,9 @@ type Member struct {
 	Stuck time.Duration // how long its state machine has made no progress; 0 unless that is too long
 }
 
-// Members returns the members in the newest configuration, with what this node knows about them, sorted by ID.
+// Members returns the members of settledConfiguration, with what this node knows about them, sorted by ID.
 func (g *Group) Members() (all []Member) {
-	conf := g.configuration()
+	conf := g.settledConfiguration()
 	if err := g.replica.Read(func(view *fsm.View) {
 		for _, s := range conf.Servers {
 			m := Member{ID: string(s.ID), Voter: s.Suffrage == raft.Voter}

@@ -5,6 +5,7 @@ import type { Cluster, Member } from "../base/types.ts";
 /** NodeStatus is a member as an admin sees it. */
 export interface NodeStatus extends Member {
   raft: string;
+  non_voter?: boolean;
   applied: number;
   version: string;
   reads: number;
@@ -71,6 +72,7 @@ export function faultOf(c: ClusterStatus, m: NodeStatus): Fault | undefined {
   if (m.certificate_missing) return "noCertificate";
   if (m.backup_error) return "backup";
   if (lagOf(c, m) > maxBehind) return "behind";
+  if (!m.voter && !m.non_voter) return "notReady"; // it waits for its vote
   return c.problems?.some((p) => p.kind === notReady && p.node === m.id) ? "notReady" : undefined;
 }
 
