@@ -32,7 +32,7 @@ const (
 	tabFolder  = 'f' // ID of a data folder -> node ID
 	tabGarbage = 'g' // number of a deleted list that is still to be swept -> the last row swept
 	tabHistory = 'h' // list number, ID, complement of a count -> a change of the entry, or its rev; the newest first
-	tabTraces  = 'i' // rev, list number, ID -> that count, and from version 6 the change: see list_history_rows.go
+	tabTraces  = 'i' // rev, list number, ID -> a change of the entry, or only its count in tabHistory; see list_history_rows.go
 	tabFormer  = 'j' // former list name -> as tabList, with number 0; preserves the highest ID ever used
 	tabKey     = 'k' // hash of principal and idempotency key -> the result
 	tabList    = 'l' // name -> list number, counters and the highest ID ever used. Lists in the trash too: todo.TrashPrefix

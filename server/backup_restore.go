@@ -24,7 +24,9 @@ type Restored struct {
 	NewNames   map[string]string   // old name -> new name, for people whose name was already taken
 	Shares     []fsm.ReturnedShare // of lists that the cluster did not have
 
-	RemovedInvitations []string // the names of invited people who yielded to those of the backup
+	// RemovedInvitations names the accounts that the restore removed. Each was only invited, owned no list, and had the
+	// name of a person in the backup.
+	RemovedInvitations []string
 }
 
 // RestoreBackup reads a backup and replaces the cluster's lists with it. Nothing changes until the backup was read and checked

@@ -48,7 +48,7 @@ type Entry struct {
 	untagged   bool     // From is too general to become a tag
 	section    string   // its section, column or heading
 	heading    string   // the section of its topmost ancestor
-	origin     Origin   // see place
+	origin     Origin   // see keepContext
 	assignees  []string // the names of the people responsible for it
 	lineage    string   // identifies its ancestors, if the file has no UIDs
 	former     string   // its identity in earlier releases, if that differs

@@ -105,23 +105,51 @@ func (e *Entry) archive(state string) {
 	}
 }
 
-// place stores the list, the section and the people of a to-do as tags and notes.
-func (e *Entry) place(job *importjob.Job) {
-	if e.From = intake.Clip(e.From); !job.Split && !e.untagged {
+// keepContext stores a to-do's list and section as tags, and its assignees in its notes. It records those additions in
+// e.origin, so that the importer can remove them where it sets the real section and assignee.
+func (e *Entry) keepContext(job *importjob.Job) {
+	e.From = intake.Clip(e.From)
+	if !job.Split && !e.untagged {
 		e.addTag(e.From)
 	}
-	n := len(e.Tags)
-	if e.addTag(intake.Clip(e.section)); len(e.Tags) > n {
-		_, cut, err := intake.FitSection(e.section)
-		e.origin.Tag, _ = todo.Label(e.Tags[n])
-		e.origin.TagRepeats = err == nil && !cut && !slices.Contains(e.Tags[:n], e.Tags[n]) && (e.Parent == 0 && e.Above == "" || todo.NFC(e.heading) == todo.NFC(e.section))
+	e.tagSection()
+	e.noteAssignees()
+}
+
+// tagSection adds the to-do's section as a tag.
+func (e *Entry) tagSection() {
+	before := len(e.Tags)
+	e.addTag(intake.Clip(e.section))
+	if len(e.Tags) <= before {
+		return
 	}
-	if people := slices.DeleteFunc(e.assignees, isBlank); len(people) > 0 {
-		e.origin.Note = strings.TrimSpace("Assigned to: " + strings.Join(people, ", "))
-		e.addNote(e.origin.Note)
-		if e.People == nil {
-			e.People = people
-		}
+	tag := e.Tags[before]
+	e.origin.Tag, _ = todo.Label(tag)
+
+	hadTag := slices.Contains(e.Tags[:before], tag)
+	e.origin.TagRepeats = !hadTag && e.canKeepSection()
+}
+
+// canKeepSection reports whether todod can store the to-do's section whole. A subtask is in the section of its topmost ancestor.
+func (e *Entry) canKeepSection() bool {
+	_, cut, err := intake.FitSection(e.section)
+	if err != nil || cut {
+		return false
+	}
+	isSubtask := e.Parent != 0 || e.Above != ""
+	return !isSubtask || todo.NFC(e.heading) == todo.NFC(e.section)
+}
+
+// noteAssignees adds a line to the notes that names the to-do's assignees.
+func (e *Entry) noteAssignees() {
+	people := slices.DeleteFunc(e.assignees, isBlank)
+	if len(people) == 0 {
+		return
+	}
+	e.origin.Note = strings.TrimSpace("Assigned to: " + strings.Join(people, ", "))
+	e.addNote(e.origin.Note)
+	if e.People == nil {
+		e.People = people
 	}
 }
 

@@ -82,7 +82,7 @@ func (r *decodeRun) take(e *Entry, err error) bool {
 		}
 	}
 	e.origin.Own = e.origin.Own || r.src.Own
-	e.place(r.opt.Job)
+	e.keepContext(r.opt.Job)
 	e.repair()
 	e.noteUnread()
 	e.ownDate = cmp.Or(e.ownDate, e.Date)

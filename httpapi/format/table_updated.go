@@ -40,27 +40,46 @@ func (e *Entry) Reflects(updated time.Time) bool {
 // secondsForm matches the seconds of a time of day, with their fraction.
 var secondsForm = regexp.MustCompile(`(?:^|[ t,])[0-9]{1,2}[:h][0-5][0-9]:([0-5][0-9])(?:[.,]([0-9]+))?`)
 
-// exactTime reads a time, in UTC unless it has an offset. unit is its precision, or 0 if that is coarser than a second.
+// exactTime reads a cell as an instant, in UTC unless the cell has an offset. unit is the precision of the cell, such as a
+// second or a millisecond. It is 0 if the cell is no time, or has no seconds.
 func exactTime(cell string, order intake.Orders) (at time.Time, unit time.Duration) {
-	if n, ok := intake.ParseDecimal(cell); ok {
-		const secondsADay, daysBefore1970, leastDigits = 86_400, 25_569, 5 // a second is 0.000012 days
-		switch point := strings.IndexAny(cell, ".,"); {
-		case n > intake.MinSerial && n < intake.MaxSerial && point >= 0 && len(cell)-point > leastDigits:
-			return time.Unix(int64(math.Round((n-daysBefore1970)*secondsADay)), 0), time.Second
-		case n < intake.MaxSerial:
-			return at, 0
-		}
+	if days, ok := intake.ParseDecimal(cell); ok && days < intake.MaxSerial {
+		return exactSerial(cell, days)
 	}
 	if stamp, ok := intake.ParseTimestamp(cell); ok {
-		w := wallOf(stamp)
-		return w.at.Truncate(time.Second), time.Second
+		return wallOf(stamp).at.Truncate(time.Second), time.Second
 	}
-	w, _, ok := parseWall(cell, order)
+	return exactWall(cell, order)
+}
+
+// exactSerial is exactTime for a spreadsheet's serial number, which counts the days since 30 December 1899.
+func exactSerial(cell string, days float64) (at time.Time, unit time.Duration) {
+	const (
+		secondsADay    = 86_400
+		daysBefore1970 = 25_569
+		leastDecimals  = 5 // a second is 0.000012 days
+	)
+	point := strings.IndexAny(cell, ".,")
+	hasSeconds := point >= 0 && len(cell[point+1:]) >= leastDecimals
+	if days <= intake.MinSerial || !hasSeconds {
+		return time.Time{}, 0
+	}
+	seconds := math.Round((days - daysBefore1970) * secondsADay)
+	return time.Unix(int64(seconds), 0), time.Second
+}
+
+// exactWall is exactTime for a written date and time, such as 5/6/2026 9:30:15.25.
+func exactWall(cell string, order intake.Orders) (at time.Time, unit time.Duration) {
+	minute, _, ok := parseWall(cell, order)
 	m := secondsForm.FindStringSubmatch(fold.String(cell))
 	if !ok || m == nil {
-		return at, 0
+		return time.Time{}, 0
 	}
-	fraction := strings.TrimRight(m[2][:min(len(m[2]), 3)], "0") // a spreadsheet pads what it has cut
-	ms, _ := strconv.Atoi(m[1] + (fraction + "000")[:3])
-	return w.instant(time.UTC).Add(time.Duration(ms) * time.Millisecond), time.Second / time.Duration(math.Pow10(len(fraction)))
+
+	seconds, decimals := m[1], m[2]
+	decimals = decimals[:min(len(decimals), 3)] // todod stores milliseconds
+	decimals = strings.TrimRight(decimals, "0") // a spreadsheet replaces the digits that it drops with zeros
+	unit = time.Second / time.Duration(math.Pow10(len(decimals)))
+	units, _ := strconv.Atoi(seconds + decimals)
+	return minute.instant(time.UTC).Add(time.Duration(units) * unit), unit
 }

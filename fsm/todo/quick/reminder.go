@@ -8,8 +8,8 @@ import (
 	"strings"
 )
 
-// A reminder closes a line: "remind me a week before". It is found before the words are translated, because its span would
-// otherwise be read as a date or a time.
+// This file reads a reminder at the end of a line, such as "remind me a week before". The reminder is taken out before the
+// other words are translated, because "a week" would otherwise be read as the to-do's date.
 
 // reminderWords describes how a language asks for a reminder.
 type reminderWords struct {

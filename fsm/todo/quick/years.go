@@ -96,7 +96,8 @@ func ParseStart(text string, o Options) (date string, ok bool) {
 	return res.Date, ok
 }
 
-// startFor returns the start of a to-do with the day and month of coming, which is the next such day.
+// startFor chooses the year of a start that was typed without one, such as "6 Jan". coming is the next 6 January from today.
+// It returns the 6 January nearest to due. If coming is not after due, it returns the last one that is not after due.
 func startFor(coming, due time.Time) time.Time {
 	start := nearest(coming, due)
 	if coming.After(due) {

@@ -62,40 +62,73 @@ func (it *item) dropRepeated(r *server.Reading, f *todo.Fields, old *todo.Entry)
 // lastTickSince is the cluster version from which an Add can have the last completion of an open series.
 const lastTickSince = 4
 
-// complete finishes the operation of an item, and reports whether it is needed. old is the zero value for an Add.
-func (im *Importer) complete(r *server.Reading, it *item, op *todo.Op, old *todo.Entry, s *step) (needed bool) {
+// finishOp turns an item's draft operation into the one to propose, and records its effect in s. It reports whether the
+// operation changes anything. old is the stored to-do, or the zero value for an Add.
+func (im *Importer) finishOp(r *server.Reading, it *item, op *todo.Op, old *todo.Entry, s *step) (needed bool) {
 	it.dropRepeated(r, &op.Fields, old)
-	if p, m := it.line.Preview, op.Fields.More.Get(); p != nil {
-		p.Tags, p.Notes, p.Assignee = m.Tags, m.Notes, m.Assignee
+	if preview := it.line.Preview; preview != nil {
+		m := op.Fields.More.Get()
+		preview.Tags, preview.Notes, preview.Assignee = m.Tags, m.Notes, m.Assignee
 	}
-	s.again = old.More.Get().Imported+old.More.Get().Section != ""
-	read, late := it.hashes(it.set|op.Fields.Set), s.late
-	if s.did, needed = api.DidAdd, true; op.Kind == todo.Patch {
-		if needed = im.merge(r, it, op, old, read, s); needed {
-			s.did = api.DidChange
-		} else {
-			s.did = api.DidLeave
-		}
+	s.again = old.More.Get().Imported != "" || old.More.Get().Section != ""
+
+	// merge can change both the operation and the step.
+	read := it.hashes(it.set | op.Fields.Set)
+	parentIsLate := s.late
+	switch {
+	case op.Kind != todo.Patch:
+		s.did = api.DidAdd
+	case im.merge(r, it, op, old, read, s):
+		s.did = api.DidChange
+	default:
+		s.did = api.DidLeave
 	}
+	needed = s.did != api.DidLeave
+
 	s.reminds = op.Kind == todo.Add && im.takesDefaultReminder(it)
 	if s.reminds {
 		im.addDefaultReminder(it, &op.Fields)
 	}
-	if f := &op.Fields; f.Done && !old.Done && (op.Kind == todo.Add || op.MayComplete()) {
-		m := *f.More.Get()
-		m.Completed = completedAt(it.source, im.cfg.Options.Now).UnixMilli()
-		f.Set, f.More = f.Set|todo.FieldCompleted, &m
-	}
-	if at := it.source.Completed; op.Kind == todo.Add && !op.Fields.Done && it.source.Repeat != "" && at != nil && at.Unix() > 0 && !at.After(im.cfg.Options.Now) &&
-		r.Version() >= lastTickSince {
-		op.Derived = &todo.Fields{Set: todo.FieldCompleted, More: &todo.More{Completed: at.UnixMilli()}}
-	}
-	if op.Fields.Set&todo.FieldSection != 0 && needed {
+	im.setCompleted(r, it, op, old)
+	if needed && op.Fields.Set&todo.FieldSection != 0 {
 		s.section = op.Fields.More.Get().Section
 	}
-	if late { // its hash is stored with the parent, so that an interrupted import can still set it
+
+	if parentIsLate { // its hash is stored with the parent, so that an interrupted import can still set it
 		delete(read, parentLetter)
 	}
+	return im.recordHashes(r, it, op, old, read, s, needed)
+}
+
+// setCompleted adds the time of completion to an operation that ticks a to-do, or adds an open repeat that was ticked before.
+func (im *Importer) setCompleted(r *server.Reading, it *item, op *todo.Op, old *todo.Entry) {
+	now := im.cfg.Options.Now
+	f := &op.Fields
+	ticks := f.Done && !old.Done && (op.Kind == todo.Add || op.MayComplete())
+	if ticks {
+		m := *f.More.Get()
+		m.Completed = completedAt(it.source, now).UnixMilli()
+		f.More = &m
+		f.Set |= todo.FieldCompleted
+	}
+
+	addsOpenRepeat := op.Kind == todo.Add && !f.Done && it.source.Repeat != ""
+	lastTick := it.source.Completed
+	if addsOpenRepeat && hasHappened(lastTick, now) && r.Version() >= lastTickSince {
+		op.Derived = &todo.Fields{Set: todo.FieldCompleted, More: &todo.More{Completed: lastTick.UnixMilli()}}
+	}
+}
+
+// hasHappened reports whether a time from a file is set, and lies between 1970 and now.
+func hasHappened(at *time.Time, now time.Time) bool {
+	return at != nil && at.Unix() > 0 && !at.After(now)
+}
+
+// recordHashes adds the hashes of the file's fields to an operation, so that the next import can tell which side has
+// changed a field. It reports whether the operation is needed, which it was before or is now for its hashes.
+func (im *Importer) recordHashes(
+	r *server.Reading, it *item, op *todo.Op, old *todo.Entry, read hashes, s *step, needed bool,
+) bool {
 	if im.isArchive() && op.Kind == todo.Patch && !im.cfg.Overwrite {
 		if needed && s.again { // a field that was filled is not filled again
 			storeHashes(&op.Fields, old, read.only(op.Fields.Set&laterFilled))
@@ -117,8 +150,8 @@ func (im *Importer) complete(r *server.Reading, it *item, op *todo.Op, old *todo
 // completedAt returns when a done to-do was completed. If the file does not say, it is its date or two days ago, whichever is earlier.
 // So it does not count as done today in any zone.
 func completedAt(e *format.Entry, now time.Time) time.Time {
-	if at := e.Completed; at != nil && at.Unix() > 0 && !at.After(now) {
-		return *at
+	if hasHappened(e.Completed, now) {
+		return *e.Completed
 	}
 	latest := now.AddDate(0, 0, -2).Truncate(time.Hour)
 	if noon, err := time.ParseInLocation("2006-01-02 15", e.Date+" 12", now.Location()); err == nil && noon.Unix() > 0 && noon.Before(latest) {

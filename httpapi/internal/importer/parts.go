@@ -219,7 +219,7 @@ func (im *Importer) plan(r *server.Reading, part []*item) *plan {
 			op.Fields.Set &^= todo.FieldParent
 		}
 		it.planComments(r, &op, &old.Entry, s)
-		needed := im.complete(r, it, &op, &old.Entry, s)
+		needed := im.finishOp(r, it, &op, &old.Entry, s)
 		if im.planFiles(r, it, &old.Entry, s); !needed {
 			continue
 		}

@@ -196,8 +196,8 @@ func ParseLeniently(text string, in Orders) (w Wall, can Orders, ok bool) {
 	return w, can, ok
 }
 
-// dayOf builds a date from its numbers. month is nonzero if the month was a word. In a dotted date the day comes first,
-// unless in has EvenDotted.
+// dayOf builds a date from its numbers n, and from month if the month was a word. in is the order to assume for a date such
+// as 5/6/2026, and can returns the orders that fit it. 5.6.2026 is 5 June, unless in has both MonthFirst and EvenDotted.
 func dayOf(n []int, month int, dots bool, in Orders) (day time.Time, can Orders, ok bool) {
 	switch {
 	case month != 0 && len(n) == 2 && n[0] <= 31:
