@@ -13,6 +13,7 @@ import (
 	"strings"
 	"sync"
 	"testing"
+	"time"
 
 	"github.com/creack/pty"
 
@@ -52,11 +53,16 @@ func newHousehold(t *testing.T, lines ...string) *household {
 	must(t, err)
 	h := &household{t: t, node: node}
 	h.env = map[string]string{"HOME": t.TempDir(), "TODO_SERVER": node.HTTP, "TODO_TIMEOUT": "1m", "PAGER": "cat",
-		"TODO_NOW": "2131-03-07T12:00:00Z"}
+		"TODO_NOW": inMarch(7, 12, 0)}
 	h.start()
 	t.Cleanup(node.Kill)
 	h.script(lines...)
 	return h
+}
+
+// inMarch returns a value of TODO_NOW in March 2131. It is a time in this machine's zone, in which todo reads days.
+func inMarch(day, hour, minute int) string {
+	return time.Date(2131, time.March, day, hour, minute, 0, 0, time.Local).Format(time.RFC3339)
 }
 
 func must(t *testing.T, err error) {

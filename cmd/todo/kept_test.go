@@ -96,7 +96,7 @@ func TestAddingAwayFromHome(t *testing.T) {
 	}
 
 	h.start()
-	h.env["TODO_TIMEOUT"], h.env["TODO_NOW"] = "1m", "2131-03-20T12:00:00Z"
+	h.env["TODO_TIMEOUT"], h.env["TODO_NOW"] = "1m", inMarch(20, 12, 0)
 	h.script("add work last")
 	h.want("ls | cat", nil, 0)
 	h.wantTodos("work: last", "work: report")
@@ -199,7 +199,7 @@ func TestKeptLineArrivesOnce(t *testing.T) {
 	// Over a day later, the user decides.
 	h.keep(l, "add late")
 	h.killWhileSending(l)
-	h.env["TODO_NOW"] = "2131-03-08T12:01:00Z"
+	h.env["TODO_NOW"] = inMarch(8, 12, 1)
 	h.want("lists", []string{"n"}, 0, "It may have arrived")
 	h.want("ls", nil, 0, "you chose not to")
 	h.want("kept send", []string{"y"}, 0, "had arrived already")
