@@ -121,16 +121,17 @@ type tries struct {
 	mu       sync.Mutex
 	first    time.Time       // time of the first failed attempt
 	silent   map[string]bool // the nodes that did not answer
+	refusing map[string]bool // those to which the last connection failed without a wait
 	told     bool            // the delay has been reported
-	gaveUp   bool            // the only address refused connections, so later requests were cancelled
+	gaveUp   bool            // all addresses refused connections, so later requests were cancelled
 	answered *api.Error      // the last error response, which explains more than a timeout
 }
 
 // connect returns a client for the nodes of --server and a context for its calls. Ctrl-C cancels the context. At a terminal, it
-// is also cancelled if the only address keeps refusing connections. Scripts keep trying until --timeout.
+// is also cancelled if all addresses keep refusing connections. Scripts keep trying until --timeout.
 func (a *app) connect(cmd *cobra.Command, steady bool) (context.Context, *api.Client, *tries, error) {
 	ctx, cancel := context.WithCancel(cmd.Context())
-	t := &tries{app: a, cmd: cmd, giveUp: cancel, steady: steady, silent: map[string]bool{}}
+	t := &tries{app: a, cmd: cmd, giveUp: cancel, steady: steady, silent: map[string]bool{}, refusing: map[string]bool{}}
 	a.Moved, a.NeedLeader = t.failed, !steady
 	if name := cmd.Name(); name == "login" || name == "logout" { // these are about the saved login
 		a.Token = ""
@@ -184,10 +185,15 @@ func (t *tries) failed(node string, err error) {
 	if t.first.IsZero() {
 		t.first = time.Now()
 	}
-	alone := len(t.app.Servers) == 1 && isDialError(err)
+	delete(t.refusing, node)
+	if op, ok := errors.AsType[*net.OpError](err); ok && isDialError(err) && !op.Timeout() {
+		t.refusing[node] = true
+	}
+
+	down := t.allAreDown(err)
 	switch {
-	case t.told || t.answered != nil || len(t.silent) < len(t.app.Servers) || alone && time.Since(t.first) < dialGrace:
-	case !alone:
+	case t.told || t.answered != nil || len(t.silent) < len(t.app.Servers) || down && time.Since(t.first) < dialGrace:
+	case !down:
 		t.reportDelay(fmt.Sprintf("no answer from %s", cli.Safe(strings.Join(t.app.Servers, ", "))))
 	case interactive(t.cmd) && !t.steady:
 		t.told = true
@@ -196,6 +202,15 @@ func (t *tries) failed(node string, err error) {
 	default:
 		t.reportDelay(t.unreachableHint())
 	}
+}
+
+// allAreDown reports whether no address accepts connections. err is the latest failure. With several addresses, scripts
+// keep trying, and so does a person while one address is only slow. The caller holds mu.
+func (t *tries) allAreDown(err error) bool {
+	if len(t.app.Servers) == 1 {
+		return isDialError(err)
+	}
+	return t.app.looseNames && len(t.refusing) == len(t.app.Servers)
 }
 
 // reachedNone reports whether err means that no node answered, and that no write can have arrived.
@@ -214,8 +229,11 @@ func (t *tries) reportDelay(why string) {
 	}
 }
 
-// unreachableHint returns a message that the only address does not answer, with advice.
+// unreachableHint returns a message that no address answers, with advice.
 func (t *tries) unreachableHint() string {
+	if len(t.app.Servers) > 1 {
+		return "nothing answers at " + cli.Safe(strings.Join(t.app.Servers, ", ")) + ": check the network, and that todod runs there"
+	}
 	addr, start := t.app.Servers[0], "todod serve"
 	if host, _, err := net.SplitHostPort(addr); err != nil || host != "127.0.0.1" && host != "localhost" {
 		return "nothing answers at " + cli.Safe(addr) + ": check the address, and that todod runs there"

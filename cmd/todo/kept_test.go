@@ -106,6 +106,22 @@ func TestAddingAwayFromHome(t *testing.T) {
 		"work: plan friday", "work: report")
 }
 
+// The household's timeout is a minute, so a command that waited for it would say that it is still trying.
+func TestOfferComesAtOnceIfAllAddressesRefuse(t *testing.T) {
+	h := newHousehold(t)
+	for _, id := range []string{"n2", "n3"} {
+		stopped, err := localnode.New(h.node.Program, t.TempDir(), id)
+		must(t, err)
+		h.env["TODO_SERVER"] += "," + stopped.HTTP
+	}
+	h.want("add -l home milk", []string{"y"}, 0, "added home 1")
+	h.node.Kill()
+	h.want("add read RFC", enter, 5, "kept: read RFC", "!still trying")
+	h.want("add home tea", enter, 5, "kept: home tea", "!still trying")
+	h.want("ls", nil, 5, "nothing answers at "+h.node.HTTP+", ", "!still trying")
+	h.want("TODO_TIMEOUT=2s add home jam --yes", nil, 5, "still trying")
+}
+
 func TestKeptLineShowsItsFlags(t *testing.T) {
 	h := newHousehold(t, "add work report")
 	h.node.Kill()
