@@ -65,7 +65,7 @@ func (req *request) fail(err error) {
 			h["Retry-After"] = []string{strconv.FormatInt(int64(f.After/time.Second)+1, 10)}
 		}
 	}
-	if status == http.StatusUnauthorized && req.r.Header["Sec-Fetch-Mode"] == nil { // avoid the browser's login dialog
+	if status == http.StatusUnauthorized && req.needsChallenge() {
 		h["Www-Authenticate"] = []string{`Basic realm="todod"`}
 	}
 	if f.Allow != "" {
@@ -86,6 +86,19 @@ func (req *request) fail(err error) {
 	}
 	p.Import = f.Report
 	req.sendJSON(status, problemJSON, p)
+}
+
+// needsChallenge reports whether a 401 has the Basic challenge. A browser would show its own password box, so a request
+// with Sec-Fetch-Mode gets none. Thunderbird sends that header too, and sends its password only after a challenge. So
+// the CalDAV methods that a browser's page does not use always get one.
+func (req *request) needsChallenge() bool {
+	if req.r.Header["Sec-Fetch-Mode"] == nil {
+		return true
+	}
+	if req.r.Method == http.MethodGet || req.r.Method == http.MethodHead {
+		return false
+	}
+	return slices.ContainsFunc(davRoutes, func(r route) bool { return r.path == req.route && r.method == req.r.Method })
 }
 
 // isV1 reports whether a path is under /v1, where errors are RFC 9457 problems.

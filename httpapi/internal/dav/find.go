@@ -75,7 +75,7 @@ func (d *dav) eachChild(top *davResource, visit func(*davResource) error) (err e
 		var lists []todo.List
 		lists, more = d.view.Lists("", last, todo.DefaultPage)
 		for i := range lists {
-			if err = visit(&davResource{href: d.home + caldav.Segment(d.view.AddressOf(&lists[i])) + "/", list: &lists[i]}); err != nil {
+			if err = visit(&davResource{href: d.listHref(&lists[i]), list: &lists[i]}); err != nil {
 				break
 			}
 			last = lists[i].Name
@@ -84,9 +84,14 @@ func (d *dav) eachChild(top *davResource, visit func(*davResource) error) (err e
 	return err
 }
 
+// listHref returns the path of a list as listings spell it, with a trailing slash.
+func (d *dav) listHref(l *todo.List) string {
+	return d.home + caldav.Segment(d.view.AddressOf(l)) + "/"
+}
+
 // entries calls visit for the to-dos of a list, until it returns an error.
 func (d *dav) entries(l *todo.List, visit func(*davResource) error) (err error) {
-	base := d.home + caldav.Segment(d.view.AddressOf(l)) + "/"
+	base := d.listHref(l)
 	d.view.Scan(l.Name, &fsm.Query{}, func(e *todo.Entry) bool {
 		err = visit(&davResource{href: base + fileSegment(l.File(e)), list: l, entry: e})
 		if err == nil && d.r.Context().Err() != nil { // the client has left

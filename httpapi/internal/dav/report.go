@@ -45,9 +45,11 @@ func reportDAV(d *dav) error {
 	return davFail(http.StatusForbidden, caldav.DAV, "supported-report")
 }
 
-// multiget sends the to-dos that the client names (RFC 4791, section 7.9).
+// multiget sends the to-dos that the client names (RFC 4791, section 7.9). Each has the address of the listing, however
+// the client spelled it, because KDE drops other answers.
 func (d *dav) multiget(l *todo.List, body *caldav.Element) error {
 	ask, n := newPropRequest(body), 0
+	base := d.listHref(l)
 	out := davOutput{d: d, buf: caldav.AppendBegin(nil)}
 	for _, c := range body.Children {
 		if !c.Is(caldav.DAV, "href") {
@@ -58,7 +60,7 @@ func (d *dav) multiget(l *todo.List, body *caldav.Element) error {
 		}
 		href := c.Value()
 		if e, ok := d.view.File(l.Name, d.fileAt(href)); ok {
-			ask.answer(&out, &davResource{href: href, list: l, entry: &e})
+			ask.answer(&out, &davResource{href: base + fileSegment(l.File(&e)), list: l, entry: &e})
 		} else {
 			out.buf = caldav.AppendStatus(out.buf, href, http.StatusNotFound)
 		}
@@ -137,7 +139,7 @@ func (d *dav) changes(l *todo.List, token string, out *davOutput, answer func(*d
 	if !ok {
 		return errToken
 	}
-	base := d.home + caldav.Segment(d.address) + "/"
+	base := d.listHref(l)
 	gone, changed := map[uint64]bool{}, map[uint64]bool{}
 	for since < l.Rev {
 		delta, ok := d.view.Delta(l.Name, since, todo.MaxPage, d.env.PageBytes)
