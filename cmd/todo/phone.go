@@ -36,7 +36,7 @@ func (a *app) addPhone(ctx context.Context, c *api.Client, cmd *cobra.Command, t
 	node := addressForPhones(c, &cluster)
 	out := phoneAccount{Server: node.String() + "/dav/", User: "any name", Password: "any password"}
 	if who.Person != nil {
-		made, err := c.NewToken(ctx, t)
+		made, err := a.newToken(ctx, c, cmd, t)
 		if err != nil {
 			return err
 		}

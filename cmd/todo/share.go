@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"slices"
 	"strings"
 	"time"
 
@@ -111,7 +112,7 @@ and tokens.`,
 			return a.printTokens(ctx, c, cmd)
 		}
 		t.Name = args[0]
-		made, err := c.NewToken(ctx, t)
+		made, err := a.newToken(ctx, c, cmd, t)
 		if err != nil {
 			return err
 		}
@@ -126,6 +127,31 @@ and tokens.`,
 		return err
 	})
 	return cmd
+}
+
+// newToken makes a token. Its lists may have the short names of shared lists. A name that matches no list gets a remark,
+// and covers a later list of the user.
+func (a *app) newToken(ctx context.Context, c *api.Client, cmd *cobra.Command, t api.NewCredential) (api.Token, error) {
+	typed := t.Lists
+	t.Lists = nil
+	for _, list := range typed {
+		list = a.resolveShared(ctx, c, list)
+		if !slices.Contains(t.Lists, list) {
+			t.Lists = append(t.Lists, list)
+		}
+	}
+
+	made, err := c.NewToken(ctx, t)
+	if err != nil {
+		return made, err
+	}
+	for _, list := range t.Lists {
+		if isMissing(ctx, c, list) {
+			printHint(cmd, "you have no list %q, so the token covers only a later list of yours with that name: "+
+				"'todo lists' shows the full names", list)
+		}
+	}
+	return made, nil
 }
 
 func (a *app) printTokens(ctx context.Context, c *api.Client, cmd *cobra.Command) error {
