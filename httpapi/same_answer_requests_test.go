@@ -87,6 +87,8 @@ var ownRequests = map[string][]call{
 	},
 	"batch": {
 		inBatch(`"op":"patch","id":2,"done":true`, `"op":"patch","key":"gh-12","x":{"mine":1}`),
+		inBatch(`"op":"patch","id":3,"done":true`, `"op":"patch","key":"gh-12","x":{"mine":1}`),
+		inBatch(`"op":"patch","id":3,"done":true`, `"op":"patch","id":1,"title":"Loan"`),
 		inBatch(`"op":"restore","id":1`, `"op":"patch","key":"gh-12","done":true`),
 		inBatch(`"op":"restore","id":4`, `"op":"patch","id":4,"done":true`),
 		inBatch(`"op":"check","key":"gh-12"`, `"op":"patch","key":"gh-12","create":true,"title":"Loan","x":{"mine":1}`),

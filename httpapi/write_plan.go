@@ -20,7 +20,8 @@ import (
 // of the to-dos that it edits. Only the request has the client's time zone for that.
 //
 // Most edits need none. So the node guesses that from its own copy, and Apply refuses a wrong guess. A plan is always made from a
-// linearizable read, because it also depends on the list's zone, which Apply cannot check.
+// linearizable read, because it also depends on the list's zone, which Apply cannot check. Apply cannot check the edits
+// without a plan in such a command either, so the command names the rev of each repeat that it edits.
 type edits struct {
 	req    *request
 	asked  todo.Command
@@ -63,9 +64,13 @@ func (e *edits) propose(ctx context.Context) (fsm.Result, error) {
 	defer cancel()
 
 	level := e.firstLevel()
+	mayGuess := level == server.Stale
 	work := func(r *server.Reading) (todo.Command, server.WriteOptions, error) {
-		err := e.plan(ctx, r)
-		if err == nil && level == server.Stale && r.Level == server.Stale {
+		guesses := mayGuess && r.Level == server.Stale
+		mayGuess = false // a cluster that was replaced calls even its confirmed reads stale
+
+		err := e.plan(ctx, r, guesses)
+		if err == nil && guesses {
 			err = e.guess(r)
 		}
 		return e.last, e.opt, err
@@ -87,7 +92,7 @@ func (e *edits) firstLevel() server.Level {
 }
 
 // plan computes the next attempt from a view.
-func (e *edits) plan(ctx context.Context, r *server.Reading) error {
+func (e *edits) plan(ctx context.Context, r *server.Reading, guesses bool) error {
 	if e.scope != "" && r.Version() < 2 {
 		return problem.New(api.CodeVersion, "scope needs cluster version 2: upgrade all nodes first")
 	}
@@ -99,11 +104,14 @@ func (e *edits) plan(ctx context.Context, r *server.Reading) error {
 		}
 	}
 
-	plan := propose.Edits
-	if e.movesSeries() {
-		plan = propose.SeriesEdits
+	opt := propose.Options{
+		Now:        e.req.s.cfg.Now(),
+		Reader:     e.reader,
+		Derive:     dav.Editor(r, false, e.scope),
+		Series:     e.movesSeries(),
+		PinRepeats: !guesses,
 	}
-	if err := plan(&cmd, r, e.req.s.cfg.Now(), e.reader, dav.Editor(r, false, e.scope)); err != nil {
+	if err := propose.Plan(&cmd, r, opt); err != nil {
 		return err
 	}
 

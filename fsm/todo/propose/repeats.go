@@ -45,13 +45,31 @@ const maxDerived = 4 << 20
 //
 // Edits also stores the results of derive in Op.Derived, which needs version 2. derive may be nil.
 func Edits(c *todo.Command, view View, now time.Time, reader *time.Location, derive Derive) error {
-	return (&planner{derive: derive, view: view, now: now, reader: reader}).plan(c)
+	return Plan(c, view, Options{Now: now, Reader: reader, Derive: derive})
 }
 
 // SeriesEdits is Edits for a command that moves whole series. If a patch gives a series a new day and names no rule, the rule
 // follows the day: see recur.Fit.
 func SeriesEdits(c *todo.Command, view View, now time.Time, reader *time.Location, derive Derive) error {
-	return (&planner{derive: derive, view: view, now: now, reader: reader, fits: true}).plan(c)
+	return Plan(c, view, Options{Now: now, Reader: reader, Derive: derive, Series: true})
+}
+
+// Options are the arguments of Edits, and choose among its variants.
+type Options struct {
+	Now    time.Time
+	Reader *time.Location
+	Derive Derive
+	Series bool // as SeriesEdits does
+	// PinRepeats also records the rev of each repeating to-do whose edit needs no plan. It would need one if somebody
+	// postponed the to-do before the command is applied.
+	PinRepeats bool
+}
+
+// Plan is Edits with options.
+func Plan(c *todo.Command, view View, opt Options) error {
+	p := &planner{view: view, now: opt.Now, reader: opt.Reader, derive: opt.Derive}
+	p.fits, p.pinsRepeats = opt.Series, opt.PinRepeats
+	return p.plan(c)
 }
 
 func (p *planner) plan(c *todo.Command) error {
@@ -76,9 +94,11 @@ type planner struct {
 	now    time.Time
 	reader *time.Location
 	derive Derive
-	fits   bool // rules follow new dates
-	size   int  // bytes of x that derive returned
-	read   int  // bytes of to-dos from the view
+	size   int // bytes of x that derive returned
+	read   int // bytes of to-dos from the view
+
+	fits        bool // rules follow new dates
+	pinsRepeats bool
 
 	seen map[todo.Ref]*state // to-dos after the operations so far
 	made []*state            // the to-do that each operation creates, nil for none
@@ -188,8 +208,16 @@ func (p *planner) change(op *todo.Op, e *state) error {
 	op.Derived = onlyFields(&e.Entry, fields)
 	if derived || completes || fields != 0 || op.InvolvesCalendarData(&before, &asked) {
 		e.pin(op)
+	} else if p.pinsRepeats && op.MayNeedPlan() && isSeries(&before) {
+		e.pin(op)
 	}
 	return nil
+}
+
+// isSeries reports whether a to-do repeats, by its own rule or by one that only its calendar data has.
+func isSeries(e *todo.Entry) bool {
+	m := e.More.Get()
+	return m.Repeat != "" || todo.UnfollowedSeries(m.Repeat, m.X)
 }
 
 // completesOccurrence reports whether an operation completes a repeating to-do, and so needs its next date.

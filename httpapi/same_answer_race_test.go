@@ -1,0 +1,138 @@
+package httpapi
+
+import (
+	"context"
+	"fmt"
+	"reflect"
+	"strings"
+	"testing"
+
+	"todod/fsm"
+	"todod/fsm/todo"
+	"todod/server"
+	"todod/server/nodeerr"
+)
+
+// overtakingWrites change a stored repeat. Each is applied between the read of a request and its Apply.
+var overtakingWrites = []firstWrite{
+	{"a postponement", false, func(st *stage) {
+		st.repeat()
+		st.hold()
+		st.postpone()
+	}},
+	{"a tick", false, func(st *stage) {
+		st.repeat()
+		st.postpone()
+		st.hold()
+		st.do("PATCH", theToDo, `{"done":true}`)
+	}},
+	{"a phone's postponement", false, func(st *stage) {
+		st.repeat()
+		st.hold()
+		object := vtodo("UID:gh-12", "SUMMARY:Login", "DUE;VALUE=DATE:20181217", "RRULE:FREQ=WEEKLY", "END:VTODO",
+			"BEGIN:VTODO", "UID:gh-12", "RECURRENCE-ID;VALUE=DATE:20181217", "SUMMARY:Login", "DUE;VALUE=DATE:20181221")
+		st.do("PUT", theFile, object, calendarType)
+	}},
+}
+
+// editingRoutes are the routes that edit to-do 1 from what they have read.
+var editingRoutes = []string{"putEntry", "putKey", "patchEntry", "patchKey", "batch", "bulk", "skipEntry"}
+
+// compareOvertaken sends a request to a node that applies the first write of the scene just before the request's own.
+// The outcome must be that of the two writes in that order.
+func (j *judge) compareOvertaken(t *testing.T, s *scene, c call) {
+	single := s.replayed(t, s.log)
+	want := j.try(t, single, single, s, c)
+
+	n := s.replayed(t, s.log[:s.seen])
+	overtake := func() {
+		for _, entry := range s.log[s.seen:] {
+			n.replica.Apply(entry)
+			n.index = entry.Index
+		}
+	}
+	n.set(func(g *groupState) { g.beforeWrite = overtake })
+	got := j.try(t, n, n, s, c)
+
+	if !reflect.DeepEqual(got, want) {
+		t.Errorf("%s %s %.120q, overtaken by %s, gives\n%+v\nand after that write\n%+v",
+			c.method, s.fill(c.target), c.body, s.name, got, want)
+	}
+}
+
+// A write between the read of a request and its Apply is not lost, whether or not the request has a plan.
+func TestSameAnswerAfterAnOvertakingWrite(t *testing.T) {
+	j := newJudge(t)
+	for _, version := range []uint64{guessVersion - 1, fsm.MaxVersion} {
+		base := newScene(t, j, version)
+		for _, first := range overtakingWrites {
+			s := base.after(t, j, first)
+			for _, route := range editingRoutes {
+				t.Run(fmt.Sprint("version ", version, "/", first.name, "/", route), func(t *testing.T) {
+					for _, c := range ownRequests[route] {
+						j.compareOvertaken(t, s, c)
+					}
+				})
+			}
+		}
+	}
+}
+
+// disturbedNode edits the to-dos plain and phone before each write.
+type disturbedNode struct {
+	*testNode
+	w        *world
+	proposed int
+}
+
+func (n *disturbedNode) Write(ctx context.Context, cmd todo.Command, opt server.WriteOptions) (fsm.Result, error) {
+	n.proposed++
+	for _, key := range []string{"plain", "phone"} {
+		n.w.do("PATCH", "/v1/lists/bob/keys/"+key, fmt.Sprintf(`{"notes":"edit %d"}`, n.proposed)).want(200, "")
+	}
+	return n.testNode.Write(ctx, cmd, opt)
+}
+
+// A planned sync does not conflict with edits of its to-dos that do not repeat.
+func TestPlannedSyncIgnoresEditsOfPlainToDos(t *testing.T) {
+	t.Parallel()
+	j, w := newJudge(t), newWorld(t, withNodeClock)
+	storeEveryKind(w)
+	var commands []string
+	for _, key := range []string{"plain", "phone", "weekly", "postponed", "missing"} {
+		commands = append(commands, `{"op":"patch","list":"bob","key":"`+key+`","create":true,"title":"Loan"}`)
+	}
+
+	n := &disturbedNode{testNode: w.node, w: w}
+	got := j.send(n, &scene{}, ask("POST", "/v1/batch", batchOf(commands...)))
+	if got.Code != 200 || n.proposed != 1 {
+		t.Errorf("status %d after %d writes: %s", got.Code, n.proposed, got.Body)
+	}
+}
+
+// replacedNode calls every read stale, as the nodes of a cluster do after one of them was recovered.
+type replacedNode struct{ *testNode }
+
+func (n replacedNode) Read(ctx context.Context, opt server.ReadOptions) (*server.Reading, error) {
+	r, err := n.testNode.Read(ctx, opt)
+	if err == nil {
+		r.Level = server.Stale
+	}
+	return r, err
+}
+
+// In a replaced cluster a tick gets the refusal of any other edit, which names the way out.
+func TestTickInAReplacedCluster(t *testing.T) {
+	t.Parallel()
+	j, w := newJudge(t), newWorld(t, withNodeClock)
+	storeEveryKind(w)
+	refusal := nodeerr.Refuse(nodeerr.Joining, "node n1 was recovered as a new cluster")
+	w.node.set(func(g *groupState) { g.writeErr = refusal })
+
+	for _, body := range []string{`{"title":"Loan"}`, `{"done":true}`} {
+		got := j.send(replacedNode{w.node}, &scene{}, ask("PATCH", "/v1/lists/bob/keys/weekly", body))
+		if !strings.Contains(got.Body.String(), "n1 was recovered") {
+			t.Errorf("%s: %d %s", body, got.Code, got.Body)
+		}
+	}
+}
