@@ -3,6 +3,7 @@ package fsm
 import (
 	"errors"
 	"runtime/debug"
+	"slices"
 
 	"todod/fsm/boltstore"
 	"todod/fsm/todo"
@@ -24,6 +25,22 @@ func (v *View) PageOfKeys(list, prefix, afterKey string, limit int, visit func(e
 		return true
 	})
 	return more
+}
+
+// IDsOfKeys returns the sorted IDs of the entries of a list whose stored UIDs begin with prefix. It reads only the index.
+// ok is false if there are more than limit.
+func (v *View) IDsOfKeys(list, prefix string, limit int) (ids []uint64, ok bool) {
+	defer v.guard(debug.SetPanicOnFault(true))
+	first := uidKey(v.list(list).Num, prefix)
+	v.rows.ScanShared(first, after(first), func(_ string, id []byte) bool {
+		ids = append(ids, decodeID(id))
+		return len(ids) <= limit
+	})
+	if len(ids) > limit {
+		return nil, false
+	}
+	slices.Sort(ids)
+	return ids, true
 }
 
 // ScanKeys visits the entries of PageOfKeys without a limit, until visit returns false.

@@ -206,14 +206,17 @@ func (b *bulk) entries(ctx context.Context, r *server.Reading) ([]todo.Entry, er
 	var chosen []todo.Entry
 	slot := b.server.scanSlot(ctx, r.View)
 	defer slot.leave()
-	r.Scan(b.list, &fsm.Query{}, func(e *todo.Entry) bool {
+	visit := func(e *todo.Entry) bool {
 		if match.Match(e) {
 			m := e.More.Get() // without the texts, which may be large
 			short := todo.Entry{ID: e.ID, Rev: e.Rev, More: &todo.More{Parent: m.Parent, Tags: m.Tags}}
 			chosen = append(chosen, short.Clone())
 		}
 		return len(chosen) <= todo.MaxBatch && slot.spend(rowsOf(e)) == nil
-	})
+	}
+	if all := (&fsm.Query{Limit: todo.MaxBatch}); !scanByKey(r.View, b.list, all, match, visit) {
+		r.Scan(b.list, all, visit)
+	}
 	if ctx.Err() != nil {
 		return nil, problem.New(api.CodeOverloaded, "there was not enough time to search the whole list: narrow the filter, or allow more time")
 	}

@@ -5,7 +5,6 @@ import (
 	"context"
 	"net/http"
 	"net/url"
-	"strings"
 	"unicode/utf8"
 
 	"todod/fsm/todo"
@@ -146,20 +145,6 @@ func (req *request) chosenKeys(prefix string) error {
 		return err
 	}
 	return req.sendChoice(c, req.list, prefix)
-}
-
-// inKeys scans the entries of one list whose keys begin with prefix, in the order of the keys.
-func (f *finder) inKeys(list, prefix string) {
-	f.list = list
-	l, _ := f.view.List(list)
-	f.bind(filterZone(&l, f.zone))
-	f.view.ScanKeys(list, prefix, f.after.key, func(e *todo.Entry) bool {
-		if !f.visit(e) {
-			return false
-		}
-		f.last.key = strings.Clone(e.More.UID)
-		return true
-	})
 }
 
 // keyPrefix validates the beginning of a key. Unlike a key, it may be empty or end with a space.

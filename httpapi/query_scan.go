@@ -154,11 +154,22 @@ func (f *finder) inList(list string) bool {
 		q.After = f.last.at
 	}
 	f.date = append(f.date[:0], f.last.at.Date...)
-	if !f.byAgenda(&q) && (f.keys == nil || !f.inOrder(&q) && !f.dateScan.scanList(list)) {
+	if !f.byIndex(&q) {
 		f.view.Scan(list, &q, f.visit)
 	}
 	f.last.at.Date = string(f.date)
 	return !f.more && f.err == nil
+}
+
+// byIndex visits the entries of the current list through an index. It returns false if the query can use none.
+func (f *finder) byIndex(q *fsm.Query) bool {
+	if scanByKey(f.view, f.list, q, f.match, f.visit) || f.byAgenda(q) {
+		return true
+	}
+	if f.keys == nil {
+		return false
+	}
+	return f.inOrder(q) || f.dateScan.scanList(f.list)
 }
 
 // inOrder scans the current list in manual order until the page is full. It returns false if the query cannot use that index.

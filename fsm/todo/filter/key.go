@@ -2,6 +2,20 @@ package filter
 
 import "strings"
 
+// Key returns the key that every matching entry has or, if isPrefix is true, begins with. It returns "" if the filter
+// requires none. Of several terms it takes the narrowest.
+func (m *Matcher) Key() (text string, isPrefix bool) {
+	for _, t := range m.required() {
+		if t.kind == isKey {
+			return t.text, false
+		}
+		if t.kind == isKeyStart && len(t.text) > len(text) {
+			text = t.text
+		}
+	}
+	return text, true
+}
+
 // key reads the key after key:. A * at its end, outside the quotes, makes it a prefix.
 func (p *parser) key() *node {
 	at := p.pos
