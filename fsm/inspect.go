@@ -42,8 +42,9 @@ func checkFile(path string) (m meta, err error) {
 	return m, err
 }
 
-// Rescan is Check for a file in use, throttled to a tenth of one CPU. It reports damage to Config.Fatal. It blocks no
-// other work, and stops early when ctx ends or another replica is installed. It is safe for concurrent use.
+// Rescan is Check for a file in use, throttled to a tenth of one CPU unless much is written. It reports damage to
+// Config.Fatal. It blocks no other work, and stops early when ctx ends or another replica is installed. It is safe for
+// concurrent use.
 func (r *Replica) Rescan(ctx context.Context) error { return r.store.Rescan(ctx) }
 
 // State describes a replica that is not in use.

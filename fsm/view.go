@@ -89,8 +89,9 @@ func (v *View) guard(faults bool) {
 	}
 }
 
-// Overdue returns a context that ends when a restore or a snapshot has waited a second for this view to close. Until then the node
-// applies nothing and answers no read, so stop waiting for a client and close the view. It returns nil after Close.
+// Overdue returns a context that ends when this view has been open for too long: a restore or a snapshot has waited a
+// second for it, or it makes the file grow under many writes. Then stop waiting for a client and close the view. It
+// returns nil after Close.
 func (v *View) Overdue() context.Context { return v.store.Overdue(v.rows.Rows) }
 
 // Close ends the view. It may be called twice.

@@ -8,7 +8,7 @@ import (
 	"todod/fsm"
 )
 
-// recorder writes a response. It remembers the status for the metrics, and cuts off a slow client that holds up a restore.
+// recorder writes a response. It remembers the status for the metrics, and cuts off a slow client whose view is overdue.
 type recorder struct {
 	http.ResponseWriter
 	status  int

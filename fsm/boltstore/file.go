@@ -12,9 +12,10 @@ import (
 	berrors "go.etcd.io/bbolt/errors"
 )
 
-// openFile opens a bolt file with the package's common options.
+// openFile opens a bolt file with the package's common options. The freelist is bolt's default, which takes the lowest
+// pages that fit. Its map type cuts single pages out of long runs, so large rows would make the file grow for ever.
 func openFile(path string, opt *bolt.Options) (*bolt.DB, error) {
-	opt.Timeout, opt.FreelistType = time.Second, bolt.FreelistMapType
+	opt.Timeout = time.Second
 	opt.NoGrowSync = opt.NoSync
 	db, err := bolt.Open(path, 0o600, opt)
 	switch {

@@ -1,11 +1,9 @@
 package boltstore
 
 import (
-	"context"
 	"errors"
 	"fmt"
 	"sync"
-	"time"
 
 	bolt "go.etcd.io/bbolt"
 	berrors "go.etcd.io/bbolt/errors"
@@ -75,6 +73,7 @@ func (s *Store) View() (Rows, Meta, error) {
 		return Rows{}, nil, err
 	}
 	if f := s.readers.take(img); f != nil {
+		f.overdue = img.overdue
 		return Rows{live: img.live, frozen: img.frozen, inFile: f}, img.meta, nil
 	}
 	for {
@@ -85,7 +84,7 @@ func (s *Store) View() (Rows, Meta, error) {
 		b, flush, err := flushOf(tx)
 		if err == nil && (flush == img.base || img.frozen != nil && flush == img.base+1) {
 			f := newFileRows(b)
-			f.flush = flush
+			f.flush, f.overdue = flush, img.overdue
 			return Rows{live: img.live, frozen: img.frozen, inFile: f}, img.meta, nil
 		}
 		// Either a flush finished after the image was loaded, so a newer image exists, or the flush counter is damaged
@@ -98,17 +97,6 @@ func (s *Store) View() (Rows, Meta, error) {
 			return Rows{}, nil, s.Fail(err)
 		}
 	}
-}
-
-// viewGrace is how long Replace waits for open views before it asks them to close. Only a view that waits for a client takes longer.
-const viewGrace = time.Second
-
-// Overdue returns a context that ends when Replace has waited viewGrace for rows that View returned. It is nil for zero Rows.
-func (s *Store) Overdue(r Rows) context.Context {
-	if r.inFile == nil {
-		return nil
-	}
-	return s.views.Load()
 }
 
 // Release ends the use of rows that View returned. It does nothing for zero Rows.

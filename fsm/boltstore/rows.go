@@ -1,6 +1,7 @@
 package boltstore
 
 import (
+	"context"
 	"unsafe"
 
 	bolt "go.etcd.io/bbolt"
@@ -19,7 +20,10 @@ type fileRows struct {
 	bucket *bolt.Bucket
 	lookup *bolt.Cursor   // shared by all lookups, because bolt's Get allocates a cursor each time
 	spare  []*bolt.Cursor // cursors of finished scans, for reuse
-	flush  uint64         // the flush that wrote the rows; set only for views
+
+	// These are set only for views.
+	flush   uint64          // the flush that wrote the rows
+	overdue context.Context // see Store.Overdue
 }
 
 func newFileRows(b *bolt.Bucket) *fileRows { return &fileRows{bucket: b, lookup: b.Cursor()} }
@@ -107,17 +111,24 @@ func (r Rows) Keys(from, below string, limit int) (keys []string) {
 
 // Scan calls visit for the rows in the range [from, below), in order, until it returns false.
 func (r Rows) Scan(from, below string, visit func(key string, payload []byte) bool) {
-	r.each(from, below, false, func(b []byte) string { return string(b) }, visit)
+	r.each(from, below, scanMode{}, visit)
 }
 
 // ScanShared is like Scan, but does not copy keys. They stay valid only as long as the payloads.
 func (r Rows) ScanShared(from, below string, visit func(key string, payload []byte) bool) {
-	r.each(from, below, false, SharedString, visit)
+	r.each(from, below, scanMode{sharedKeys: true}, visit)
 }
 
 // ScanBack calls visit for the rows in the range [to, below), in reverse order, until it returns false.
 func (r Rows) ScanBack(below, to string, visit func(key string, payload []byte) bool) {
-	r.each(below, to, true, func(b []byte) string { return string(b) }, visit)
+	r.each(below, to, scanMode{back: true}, visit)
+}
+
+// ScanKeysBack is like ScanBack, but neither reads nor checks the rows, so their size does not matter. Read a row with
+// Get before you rely on its key. The keys stay valid only as long as payloads do.
+func (r Rows) ScanKeysBack(below, to string, visit func(key string) bool) {
+	mode := scanMode{back: true, sharedKeys: true, onlyKeys: true}
+	r.each(below, to, mode, func(key string, _ []byte) bool { return visit(key) })
 }
 
 // SharedString returns a string that aliases b, which must not change. A row in the file is stable while its

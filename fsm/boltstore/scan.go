@@ -54,9 +54,31 @@ func stepFile(c *bolt.Cursor, back bool) (k, v []byte) {
 	return c.Next()
 }
 
+// scanMode selects how a scan runs. The zero value runs forward, copies keys and checks each row.
+type scanMode struct {
+	back       bool
+	sharedKeys bool // keys alias the file
+	onlyKeys   bool // the payloads are nil
+}
+
+func (m scanMode) key(inFile []byte) string {
+	if m.sharedKeys {
+		return SharedString(inFile)
+	}
+	return string(inFile)
+}
+
+func (m scanMode) payload(key string, row []byte) []byte {
+	if m.onlyKeys {
+		return nil
+	}
+	return mustUnseal(key, row)
+}
+
 // each merges the three layers of rows. For equal keys, the newest layer wins. A forward scan covers [from, to), and a
 // backward scan covers [to, from).
-func (r Rows) each(from, to string, back bool, text func([]byte) string, visit func(key string, payload []byte) bool) {
+func (r Rows) each(from, to string, mode scanMode, visit func(key string, payload []byte) bool) {
+	back := mode.back
 	live, frozen := newTreeIter(r.live, from, back), newTreeIter(r.frozen, from, back)
 	file := r.file()
 	cursor := file.cursor()
@@ -71,7 +93,7 @@ func (r Rows) each(from, to string, back bool, text func([]byte) string, visit f
 		}
 		inFile := k != nil && found && string(k) == key
 		if k != nil && !inFile && (!found || before(SharedString(k), key, back)) {
-			key, row, found, inFile = text(k), v, true, true
+			key, row, found, inFile = mode.key(k), v, true, true
 		}
 		if !found || (key < to) == back {
 			break
@@ -85,7 +107,7 @@ func (r Rows) each(from, to string, back bool, text func([]byte) string, visit f
 		if inFile {
 			k, v = stepFile(cursor, back)
 		}
-		if row != nil && !visit(key, mustUnseal(key, row)) {
+		if row != nil && !visit(key, mode.payload(key, row)) {
 			break
 		}
 	}

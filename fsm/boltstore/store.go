@@ -4,6 +4,7 @@ package boltstore
 
 import (
 	"cmp"
+	"context"
 	"errors"
 	"fmt"
 	"math/bits"
@@ -65,6 +66,8 @@ type image struct {
 	base   uint64
 	meta   Meta
 	next   chan struct{} // closed when a newer image is published
+
+	overdue context.Context // of its views; see Store.Overdue
 }
 
 // Store holds the rows. One goroutine applies changes, one at a time flushes, and any number read.
@@ -78,8 +81,8 @@ type Store struct {
 	// replacing asks a rescan to stop: the file is about to be closed.
 	replacing atomic.Bool
 	streams   atomic.Pointer[streams]
-	views     atomic.Pointer[streams] // aborted viewGrace after streams
 	readers   readPool
+	written   atomic.Int64 // bytes of all pages that flushes have written
 
 	mu     sync.Mutex // guards the fields below, Meta, and publishing
 	head   *Head      // of Meta
@@ -90,6 +93,7 @@ type Store struct {
 	tx     *bolt.Tx  // of the applier, from its first read to Commit
 	inFile *fileRows // the rows that tx sees
 	saved  uint64    // the log index that the file is at
+	ages   *viewAges
 
 	flushing sync.Mutex // held during a flush; taken before mu
 	handle   *os.File   // of db
@@ -130,7 +134,7 @@ func (s *Store) open() (err error) {
 	}
 	s.Loaded(FileRows(tx))
 	s.db, s.live, s.dirty, s.saved = db, newTree(), 0, s.head.Index
-	s.views.Store(newStreams())
+	s.ages = newViewAges(s.written.Load())
 	s.publish(nil, s.head.Flush)
 	s.streams.Store(newStreams())
 	return nil
@@ -139,7 +143,8 @@ func (s *Store) open() (err error) {
 // publish makes the live rows visible. The caller holds mu or has exclusive access.
 func (s *Store) publish(frozen *tree, base uint64) {
 	old := s.image.Load()
-	s.image.Store(&image{db: s.db, live: s.live.Copy(), frozen: frozen, base: base, meta: s.Meta.Clone(), next: make(chan struct{})})
+	s.image.Store(&image{db: s.db, live: s.live.Copy(), frozen: frozen, base: base, meta: s.Meta.Clone(),
+		next: make(chan struct{}), overdue: s.ages.young})
 	if old != nil {
 		close(old.next)
 	}
@@ -249,7 +254,7 @@ func (s *Store) Replace(path string) error {
 	s.replacing.Store(true)
 	defer s.replacing.Store(false)
 	s.streams.Load().abort()
-	defer time.AfterFunc(viewGrace, s.views.Load().abort).Stop()
+	defer time.AfterFunc(viewGrace, s.ages.all.abort).Stop()
 	s.readers.keepOnly(nil, 0)
 	if err := s.db.Close(); err != nil {
 		return fmt.Errorf("close the replica: %w", err)
