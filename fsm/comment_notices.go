@@ -71,13 +71,13 @@ func (n *newsRead) addComments() {
 	me, _ := n.rows.person(n.me)
 	myMentions := n.rows.mentionsOf(me)
 	scanned, size := 0, 0
-	n.rows.ScanBack(after(string(tabTraces)), string(tabTraces), func(key string, payload []byte) bool {
+	n.rows.ScanKeysBack(after(string(tabTraces)), string(tabTraces), func(key string) bool {
 		if scanned++; scanned > maxNewsScan || len(seen) > maxNewsReads || size > maxNewsBytes {
 			n.cut = true
 			return false
 		}
 		place := placeOfTrace(key)
-		if !n.spend(0) || scanned%newsAgeEvery == 0 && n.rows.traceByRev(place, payload).decode().At < n.since {
+		if !n.spend(0) || scanned%newsAgeEvery == 0 && n.trace(place).At < n.since {
 			return false
 		}
 		at := todo.ThreadKey{Num: place.num, ID: place.id}

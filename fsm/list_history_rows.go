@@ -64,6 +64,15 @@ func isPointer(payload []byte) bool { return len(payload) <= binary.MaxVarintLen
 
 var errMissingTrace = errors.New("the history names a missing change")
 
+// scannedTrace returns the checked payload of a row of tabTraces whose key a scan has found.
+func (r rows) scannedTrace(at tracePlace) []byte {
+	payload := r.Get(at.key())
+	if payload == nil { // a damaged key is not where a search finds it
+		boltstore.PanicCorrupt(errMissingTrace)
+	}
+	return payload
+}
+
 // traceByRev returns the change of a row of tabTraces.
 func (r rows) traceByRev(at tracePlace, payload []byte) storedTrace {
 	if !isPointer(payload) {

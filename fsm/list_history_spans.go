@@ -91,18 +91,23 @@ func (r rows) firstChange(num uint64) uint64 {
 }
 
 // scanChanges visits the rows of tabTraces below a key, newest first, until visit returns false. They include all changes of
-// a list, and those of other lists that it cannot skip.
+// a list, and those of other lists that it cannot skip. The rows of other lists are not read: their payload is nil.
 func (r rows) scanChanges(num uint64, below string, visit func(at tracePlace, payload []byte) bool) {
 	end, skipTo := numKey(tabTraces, r.firstChange(num)), r.lastLinked(num)
 	for skipped := true; skipped; {
 		skipped = false
-		r.ScanBack(below, end, func(key string, payload []byte) bool {
+		r.ScanKeysBack(below, end, func(key string) bool {
 			at := placeOfTrace(key)
 			if at.num != num && skipTo != 0 && at.rev > skipTo {
 				below, skipped = numKey(tabTraces, skipTo, num+1), true
 				return false
 			}
-			if at.num == num && !isPointer(payload) {
+			if at.num != num {
+				return visit(at, nil)
+			}
+
+			payload := r.scannedTrace(at)
+			if !isPointer(payload) {
 				skipTo = cmp.Or(decodeLinked(at, payload).skipTo, skipTo)
 			}
 			return visit(at, payload)

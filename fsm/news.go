@@ -122,18 +122,23 @@ func (n *newsRead) newsList(num uint64) *newsList {
 	return found
 }
 
+// trace reads and checks the change whose key a scan has found.
+func (n *newsRead) trace(at tracePlace) todo.Trace {
+	return n.rows.traceByRev(at, n.rows.scannedTrace(at)).decode()
+}
+
 // addAssignments adds an item for each open entry of the reader, if somebody else made the change that gave it to them.
 func (n *newsRead) addAssignments() {
 	type place struct{ num, id uint64 }
 	pending := map[place]*todo.Entry{} // nil: the entry is not the reader's, or its change was found
 	scanned, reads, size, spent, found := 0, 0, 0, 0, 0
-	n.rows.ScanBack(after(string(tabTraces)), string(tabTraces), func(key string, payload []byte) bool {
+	n.rows.ScanKeysBack(after(string(tabTraces)), string(tabTraces), func(key string) bool {
 		if scanned++; scanned > maxNewsScan || reads > maxNewsReads || size > maxNewsBytes || found > MaxNews {
 			n.cut = true
 			return false
 		}
 		change := placeOfTrace(key)
-		if !n.spend(size-spent) || scanned%newsAgeEvery == 0 && n.rows.traceByRev(change, payload).decode().At < n.since {
+		if !n.spend(size-spent) || scanned%newsAgeEvery == 0 && n.trace(change).At < n.since {
 			return false
 		}
 		spent = size
@@ -153,7 +158,7 @@ func (n *newsRead) addAssignments() {
 		if e == nil {
 			return true
 		}
-		t := n.rows.traceByRev(change, payload).decode()
+		t := n.trace(change)
 		reads, size = reads+1, size+len(t.From.More.Get().Notes)+len(t.To.More.Get().Notes)
 		if what := assignmentIn(&t, e); what != "" {
 			if pending[at] = nil; t.Who != n.me && t.At >= n.since {

@@ -1,0 +1,103 @@
+package fsm
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"testing"
+
+	bolt "go.etcd.io/bbolt"
+
+	"todod/fsm/todo"
+)
+
+// newBusyFamily has three changes of Ann's to-do, which is assigned to Bob. Each is followed by some changes of a private
+// list of Eve. It returns the numbers of both lists.
+func newBusyFamily(t *testing.T) (n *node, anns, eves uint64) {
+	n = newFamily(t)
+	n.want(todo.OK, as("eve", addOp("private", "x")))
+	n.want(todo.OK, as("ann", choreOp("l", "bins", "bob")))
+	for round := range 3 {
+		n.want(todo.OK, as("ann", titleOp("l", 1, fmt.Sprint("bins ", round))))
+		var cmds []*Command
+		for i := range 20 {
+			cmds = append(cmds, as("eve", titleOp("private", 1, fmt.Sprint(round, i))))
+		}
+		n.do(cmds...)
+	}
+	n.flushAndCheck()
+	n.viewAs("ann", func(v *View) { anns = v.list("l").Num })
+	n.viewAs("eve", func(v *View) { eves = v.list("private").Num })
+	return n, anns, eves
+}
+
+// damageHistory flips a bit in each change of a list. A read that checks one of them fails.
+func (n *node) damageHistory(num uint64) {
+	v := n.view()
+	keys := v.rows.Keys(string(tabTraces), after(string(tabTraces)), 1000)
+	v.Close()
+	keys = slices.DeleteFunc(keys, func(key string) bool { return placeOfTrace(key).num != num })
+	for _, key := range keys {
+		if err := n.r.store.DB().Update(func(tx *bolt.Tx) error { return flipBit(key)(tx.Bucket(rowsBucket)) }); err != nil {
+			n.tb.Fatal(err)
+		}
+	}
+	n.do(as("eve", addOp("other", "x"))) // a flush ends the pooled transactions, which see the old rows
+	n.flush()
+}
+
+// historyReads count what Bob finds.
+var historyReads = map[string]struct {
+	read func(v *View) int
+	want int
+}{
+	"news": {func(v *View) int { return len(first(v.News())) }, 1},
+	"activity": {func(v *View) (count int) {
+		for at, more := (ActivityPlace{}), true; more; more = at.Rev != 0 {
+			var page []Activity
+			page, at = v.Activity("ann/l", "", at, 1)
+			count += len(page)
+		}
+		return count
+	}, 4},
+}
+
+// News and activity do not read the changes of other people's lists, whose size therefore costs nothing.
+func TestForeignChangesAreNotRead(t *testing.T) {
+	n, _, eves := newBusyFamily(t)
+	n.damageHistory(eves)
+	for name, c := range historyReads {
+		n.viewAs("bob", func(v *View) {
+			if got := c.read(v); got != c.want {
+				t.Errorf("%s: %d items, want %d", name, got, c.want)
+			}
+		})
+	}
+}
+
+func TestOwnChangesAreChecked(t *testing.T) {
+	for name, c := range historyReads {
+		t.Run(name, func(t *testing.T) {
+			n, anns, _ := newBusyFamily(t)
+			n.damageHistory(anns)
+			err := recoverError(func() { n.viewAs("bob", func(v *View) { c.read(v) }) })
+			if !errors.Is(err, ErrCorrupt) {
+				t.Errorf("got %v, want a damaged replica", err)
+			}
+		})
+	}
+}
+
+// A later page of activity skips the changes of other lists, as the first page does.
+func TestLaterPageOfActivitySkipsForeignChanges(t *testing.T) {
+	n, anns, _ := newBusyFamily(t)
+	n.viewAs("ann", func(v *View) {
+		_, next := v.Activity("l", "", ActivityPlace{}, 1)
+		v.rows.scanChanges(anns, numKey(tabTraces, next.Rev, next.Num, next.ID), func(at tracePlace, _ []byte) bool {
+			if at.num != anns {
+				t.Errorf("the second page passes the change %v", at)
+			}
+			return true
+		})
+	})
+}
