@@ -2,6 +2,7 @@ package e2e_test
 
 import (
 	"bufio"
+	"context"
 	"encoding/json"
 	"fmt"
 	"io"
@@ -9,6 +10,7 @@ import (
 	"net/http"
 	"os"
 	"os/exec"
+	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
@@ -31,6 +33,7 @@ type lab struct {
 // labStep is a command with its answer, and the whole logs of the running nodes after it.
 type labStep struct {
 	t               *testing.T
+	tmp             string // the lab's temporary folder
 	command, answer string
 	logs            map[string]api.RaftLog
 }
@@ -77,7 +80,7 @@ func (l *lab) do(command string) labStep {
 	_, err := fmt.Fprintln(l.in, command)
 	must(l.t, err)
 	_, answer, _ := strings.Cut(l.readAnswer(), "\n") // the lab repeats the command
-	step := labStep{t: l.t, command: command, answer: answer, logs: map[string]api.RaftLog{}}
+	step := labStep{t: l.t, tmp: l.tmp, command: command, answer: answer, logs: map[string]api.RaftLog{}}
 	for id, addr := range l.addrs {
 		res, err := http.Get("http://" + addr + "/v1/cluster/log?limit=1000")
 		if err != nil {
@@ -219,13 +222,50 @@ func checkCommit(before labStep, e exercise) {
 }
 
 func checkElection(before labStep, e exercise) {
+	cut := e.after("cut leader")
+	checkWinner(before.leader(), cut)
+	cut.want(cut.shortcut() == "", "no node of an idle cluster takes a shortcut after a cut")
+	cut.saysCause()
+
+	heal := e.after("heal")
+	heal.says("%s follows ", before.leader().ID)
 	kill := e.after("kill leader")
-	old, next := before.logs[kill.missing()], kill.leader()
-	voters := kill.with(func(log api.RaftLog) bool { return log.Term == next.Term && log.Vote == next.ID })
-	kill.want(next.Term > old.Term && len(voters) == 2, "both survivors have elected the leader in a later term")
-	kill.want(hasCommitted(lastPut(old))(next), "the new leader has the committed put")
-	kill.says("%s leads in term %d, with the votes of %s and %s.", next.ID, next.Term, voters[0], voters[1])
-	e.after("start").says("%s follows ", old.ID)
+	checkWinner(heal.leader(), kill)
+	kill.saysCause()
+	e.after("start").says("%s follows ", kill.missing())
+}
+
+// checkWinner checks the election that has replaced an old leader.
+func checkWinner(old api.RaftLog, s labStep) {
+	next := s.leader()
+	voters := s.with(func(log api.RaftLog) bool { return log.Term == next.Term && log.Vote == next.ID })
+	s.want(next.Term > old.Term && len(voters) == 2, "the other two have elected the leader in a later term")
+	s.want(hasCommitted(lastPut(old))(next), "the new leader has the committed put")
+	s.says("%s leads in term %d, with the votes of %s and %s.", next.ID, next.Term, voters[0], voters[1])
+}
+
+// shortcut returns the reason that the leader has logged for starting its election early, or "".
+func (s labStep) shortcut() string {
+	leader := s.leader()
+	files, err := filepath.Glob(filepath.Join(s.tmp, "*", leader.ID+".log"))
+	s.want(err == nil && len(files) == 1, "the leader has one log file")
+	logged, err := os.ReadFile(files[0])
+	must(s.t, err)
+	line := regexp.MustCompile(fmt.Sprintf(`starting an election.* reason="(.*)" term=%d\b`, leader.Term-1))
+	if m := line.FindSubmatch(logged); m != nil {
+		return string(m[1])
+	}
+	return ""
+}
+
+// saysCause checks the answer against the leader's log file. On a busy machine, a timeout can overtake a shortcut.
+func (s labStep) saysCause() {
+	s.t.Helper()
+	if why := s.shortcut(); why != "" {
+		s.says("%s started an election at once, because %s.", s.leader().ID, why)
+	} else {
+		s.says("%s heard no heartbeat until its random timeout ran out", s.leader().ID)
+	}
 }
 
 func checkDrop(_ labStep, e exercise) {
@@ -314,5 +354,37 @@ func TestE2ELabWithFiveNodes_Slow(t *testing.T) {
 	l.do("snapshot n4").says("took no snapshot: no leader")
 	l.do("heal").says("n1 follows")
 	l.do("get n1 a stale").says("n1 has a.")
+	l.end()
+}
+
+// The lab notices what a student does beside it: removing a node, and reading at a follower while the leader is cut off.
+func TestE2ELabWithOtherClients_Slow(t *testing.T) {
+	skipInShortRace(t)
+	t.Parallel()
+	l := startLab(t)
+	l.do("join").says("3 of 4 nodes")
+	remove := exec.Command(program(t, "todod"), "remove", "n4", "--server", l.addrs["n1"])
+	if out, err := remove.CombinedOutput(); err != nil {
+		t.Fatalf("todod remove: %v: %s", err, out)
+	}
+	l.do("put leader a").says("A majority needs 2 of the 3 nodes.")
+	l.do("start n4").says("n4 was removed")
+	l.do("log").says("removed")
+	l.do("kill follower").says("still leads")
+	l.do("put leader b").says("So it is committed")
+	start := l.do("start")
+
+	// A read that waits for the leader lets the followers skip their timeouts.
+	follower := start.with(func(log api.RaftLog) bool { return log.Role == "follower" })[0]
+	reader, err := api.NewClient([]string{l.addrs[follower]}, api.Options{})
+	must(t, err)
+	ctx, stop := context.WithCancel(t.Context())
+	go func() {
+		for ctx.Err() == nil {
+			_, _, _ = reader.GetKey(ctx, "lab", "a", api.ReadOptions{}) // it may fail during the election
+		}
+	}()
+	l.do("cut leader").saysCause()
+	stop()
 	l.end()
 }

@@ -91,4 +91,14 @@ func TestLabPage(t *testing.T) {
 
 	b.runInLab("header", "heal", "", "(put eggs), which was never committed")
 	b.wait(`!document.querySelector(".uncommitted, .apart") && !document.querySelector("#nodes").textContent.includes("eggs")`)
+
+	// On a small laptop with five nodes, the whole newest answer is in view, and so is the button that has the focus.
+	b.size(1366, 650, "light")
+	b.runInLab("header", "join", "", "3 of 4 nodes")
+	b.runInLab("header", "join", "", "3 of 5 nodes")
+	b.runInLab("#n5", "put", "tea", "tea is entry")
+	b.wait(`[document.querySelector("#answers").lastChild, window.pressed].every(element => {
+		const box = element.getBoundingClientRect();
+		return [box.top + 2, box.bottom - 2].every(y => element.contains(document.elementFromPoint(box.x + box.width / 2, y)));
+	})`)
 }

@@ -218,13 +218,30 @@ func (g *Group) ElectIfAlone() {
 	}
 }
 
-// startElection starts an election at once, without waiting for a timeout.
+// shortcut is an election that this node began without waiting for a timeout.
+type shortcut struct {
+	term uint64 // for which the node stood
+	why  string
+}
+
+// startElection starts an election at once, without waiting for a timeout. why must fit after "because", as the lab prints it.
 func (g *Group) startElection(why string) {
-	g.log.Info("starting an election", "reason", why, "term", g.raft.CurrentTerm())
+	term := g.raft.CurrentTerm()
+	g.log.Info("starting an election", "reason", why, "term", term)
 	g.metrics.elections.Inc()
+	g.shortcut.Store(&shortcut{term: term + 1, why: why})
 	if _, err := g.trans.Deliver(g.timeoutNow()); err != nil {
+		g.shortcut.Store(nil)
 		g.log.Debug("the election did not start", "err", err)
 	}
+}
+
+// shortcutTo returns why startElection began the election of a term, or "" if it did not.
+func (g *Group) shortcutTo(term uint64) string {
+	if s := g.shortcut.Load(); s != nil && s.term == term {
+		return s.why
+	}
+	return ""
 }
 
 // timeoutNow is the message with which a leader asks a node to start an election.

@@ -41,6 +41,7 @@ type Group struct {
 	raft    *raft.Raft
 
 	leadership    atomic.Pointer[Leadership] // nil unless this node leads and can accept writes
+	shortcut      atomic.Pointer[shortcut]   // the last election that startElection began
 	boot          string                     // ID of this run; each one opens its own client session
 	snapshotsSent snapshotCounter
 	logHold       raftguard.LogHold

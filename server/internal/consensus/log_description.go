@@ -24,6 +24,10 @@ type LogDescription struct {
 	Commit  uint64 // the highest index that this node knows to be committed
 	Applied uint64
 	Entries []LogEntry // by ascending index, without gaps
+
+	// Shortcut is why this node began the election of Term without waiting for a timeout, such as "the leader n1 is dead".
+	// It is "" if the node did not.
+	Shortcut string
 }
 
 // EntryKind is the kind of a log entry.
@@ -51,6 +55,7 @@ type LogEntry struct {
 func (g *Group) DescribeLog(from uint64, limit int) LogDescription {
 	d := LogDescription{Role: strings.ToLower(g.raft.State().String()), Leader: g.LeaderID()}
 	d.Term, d.Vote = g.logs.CurrentVote()
+	d.Shortcut = g.shortcutTo(d.Term)
 
 	// The commit index is read before the entries, so none that is replaced meanwhile counts as committed.
 	// Raft's own is 0 after a start, and does not rise with a snapshot.

@@ -106,6 +106,7 @@ func (l *lab) addNode(ctx context.Context, member *labNode) (*labNode, error) {
 		if !slices.ContainsFunc(c.Members, func(m api.Member) bool { return m.ID == n.ID && m.Voter }) {
 			return fmt.Errorf("%s has not become a voter", n.ID)
 		}
+		n.update(func(s *nodeStatus) { s.voter = true })
 		return nil
 	})
 }
@@ -135,7 +136,31 @@ func (l *lab) look(ctx context.Context) cluster {
 		all.Go(func() { c[i] = n.readLog(ctx) })
 	}
 	all.Wait()
+	l.noteVoters(ctx, c)
 	return c
+}
+
+// noteVoters records which nodes vote, in c and in the nodes. A student can remove a node without the lab, by todod remove.
+func (l *lab) noteVoters(ctx context.Context, c cluster) {
+	source, found := c.bestInformed()
+	if !found {
+		return
+	}
+	members := l.node(source.id).readMembers(ctx)
+	if len(members) == 0 {
+		return
+	}
+
+	for i, s := range c {
+		n := l.node(s.id)
+		at := slices.IndexFunc(members, func(m api.Member) bool { return m.ID == s.id })
+		n.update(func(now *nodeStatus) {
+			now.removed = now.removed || s.voter && at < 0
+			promoted := at >= 0 && members[at].Voter
+			now.voter = (now.voter || promoted) && !now.removed
+			c[i].voter, c[i].removed = now.voter, now.removed
+		})
+	}
 }
 
 // settle waits until Raft has nothing left to do, and opens the sessions of nodes that have started. A node's first put would

@@ -30,10 +30,25 @@ func (c cluster) names(holds func(nodeStatus) bool) (ids []string) {
 	return ids
 }
 
-// majority is how many nodes Raft needs. All nodes of the lab vote.
-func (c cluster) majority() int { return len(c)/2 + 1 }
+// voters is how many nodes have a vote, whether they run or not.
+func (c cluster) voters() int { return len(c.names(func(s nodeStatus) bool { return s.voter })) }
 
-func (c cluster) hasMajority() bool { return len(c.names(nodeStatus.connected)) >= c.majority() }
+// majority is how many voters Raft needs.
+func (c cluster) majority() int { return c.voters()/2 + 1 }
+
+func (c cluster) hasMajority() bool {
+	return len(c.names(func(s nodeStatus) bool { return s.voter && s.connected() })) >= c.majority()
+}
+
+// bestInformed returns the answering node with the highest commit index.
+func (c cluster) bestInformed() (best nodeStatus, found bool) {
+	for _, s := range c {
+		if s.running && s.answers && s.log.Commit >= best.log.Commit {
+			best, found = s, true
+		}
+	}
+	return best, found
+}
 
 // leader returns the connected node that reports to lead in the highest term.
 func (c cluster) leader() (leader nodeStatus, found bool) {
@@ -85,7 +100,7 @@ func (c cluster) unrest(goal entryID) error {
 	leader, hasLeader := c.leader()
 	for _, s := range c {
 		switch {
-		case !s.running:
+		case !s.running || s.removed:
 		case !s.answers:
 			return fmt.Errorf("%s does not answer", s.id)
 		case s.cut || !c.hasMajority():
@@ -121,6 +136,8 @@ func (c cluster) columns() []logtable.Column {
 // note says why other nodes cannot reach the node, or is "".
 func (s nodeStatus) note() string {
 	switch {
+	case s.removed:
+		return "removed"
 	case !s.running && s.cut:
 		return "killed, cut off"
 	case !s.running:

@@ -119,6 +119,8 @@ func (s *step) resolve(word string) (*labNode, error) {
 	leader, hasLeader := s.before.leader()
 	followers := s.before.names(func(n nodeStatus) bool { return n.connected() && n.id != leader.id })
 	switch {
+	case s.before.of(word).removed:
+		return nil, fmt.Errorf("%s was removed from the cluster, and cannot return: name another node", word)
 	case s.node(word) != nil:
 		return s.node(word), nil
 	case word != "leader" && word != "follower":
@@ -223,6 +225,7 @@ func (s *step) kill(args []string) error {
 
 func (s *step) start(args []string) error {
 	name := args[0]
+	s.killed = slices.DeleteFunc(s.killed, func(n *labNode) bool { return n.status().removed })
 	if name == "" && len(s.killed) == 0 {
 		return errors.New("no node was killed, so there is none to start")
 	}
@@ -292,7 +295,7 @@ func (s *step) cutAtPut(n *labNode, key string) error {
 }
 
 func (s *step) heal([]string) error {
-	cut := s.before.names(func(n nodeStatus) bool { return n.cut })
+	cut := s.before.names(func(n nodeStatus) bool { return n.cut && !n.removed })
 	if cut == nil {
 		return errors.New("no node is cut off, so there is nothing to heal")
 	}
@@ -337,10 +340,10 @@ func (s *step) snapshot(args []string) error {
 
 func (s *step) join([]string) error {
 	if len(s.before) == maxNodes {
-		return fmt.Errorf("the lab has at most %d nodes", maxNodes)
+		return fmt.Errorf("the lab starts at most %d nodes", maxNodes)
 	}
 	leader, found := s.before.leader()
-	if !found || len(s.before.names(nodeStatus.connected)) < len(s.before) {
+	if !found || len(s.before.names(nodeStatus.connected)) < s.before.voters() {
 		return errors.New("in the lab a node joins only while all others follow a leader: start or heal them first")
 	}
 	n, err := s.addNode(s.ctx, s.node(leader.id))
@@ -348,7 +351,7 @@ func (s *step) join([]string) error {
 		return err
 	}
 	s.say("%s has joined at http://%s. It got the data first, and then its vote.", n.ID, n.HTTP)
-	s.say("A majority is now %d of %d nodes.", s.after.majority(), len(s.after))
+	s.say("A majority is now %d of %d nodes.", s.after.majority(), s.after.voters())
 	s.tellChanges()
 	return nil
 }

@@ -41,12 +41,14 @@ type nodeStatus struct {
 	id      string
 	running bool
 	cut     bool
+	voter   bool
+	removed bool        // it was a voter, and todod remove has taken it out of the cluster
 	answers bool        // it has answered the last request for its log
 	log     api.RaftLog // its last answer
 }
 
-// connected reports whether other nodes can reach the node.
-func (s nodeStatus) connected() bool { return s.running && !s.cut }
+// connected reports whether the node is a member that the others can reach.
+func (s nodeStatus) connected() bool { return s.running && !s.cut && !s.removed }
 
 // newLabNode returns a node that joins the cluster of another one, or creates a cluster if that is nil.
 func newLabNode(program, dir, id string, member *labNode) (*labNode, error) {
@@ -131,6 +133,14 @@ func (n *labNode) readLog(ctx context.Context) nodeStatus {
 		n.known.log = log
 	}
 	return n.known
+}
+
+// readMembers asks a node for Raft's members. It returns nil if the node does not answer.
+func (n *labNode) readMembers(ctx context.Context) []api.Member {
+	ctx, cancel := context.WithTimeout(ctx, time.Second)
+	defer cancel()
+	c, _ := n.admin.Cluster(ctx)
+	return c.Members
 }
 
 // send gives the node an order, and waits for its reply.

@@ -21,13 +21,16 @@ const (
 	orderCutAtPut    order = "cut-at-put" // cut when the log gets its next put, before that entry leaves the node
 	orderHeal        order = "heal"
 	orderOpenSession order = "open-session"
-	orderEvents      order = "events" // reply with the events since the last such order
+	orderEvents      order = "events"   // reply with the events since the last such order
+	orderShortcut    order = "shortcut" // reply with the node's term, and why it began that term's election early
 )
 
 // reply is one line of JSON.
 type reply struct {
-	Error  string
-	Events []events.Event
+	Error    string
+	Events   []events.Event
+	Term     uint64
+	Shortcut string
 }
 
 // Obey carries out the lab's orders at a node that uses this network, until in ends.
@@ -49,6 +52,10 @@ func (n *Network) Obey(node *server.Node, in io.Reader, out io.Writer) {
 			if node.LastEvent() > reported { // else Events would wait
 				r.Events, err = node.Events(context.Background(), reported)
 			}
+		case orderShortcut:
+			var log server.LogDescription
+			log, err = node.DescribeLog(0, 0)
+			r.Term, r.Shortcut = log.Term, log.Shortcut
 		default:
 			r.Error = "unknown order"
 		}

@@ -12,7 +12,8 @@ import (
 	"todod/server/events"
 )
 
-// The sentences compare what the nodes have reported before and after a command, and add the nodes' events.
+// This file writes the lab's answers. It compares the nodes' logs and roles before and after a command, and asks the nodes
+// for what their logs do not show: dropped entries, snapshots, and the cause of an election.
 
 // tellPut says what became of a put through a node.
 func (s *step) tellPut(via, key string, res response) {
@@ -35,7 +36,7 @@ func (s *step) tellPut(via, key string, res response) {
 			s.say("%s passed the put to the leader, %s.", via, leader.id)
 		}
 		s.say("%s is entry %d of term %d. It is in the logs of %s. A majority needs %d of the %d nodes.",
-			key, id.index, id.term, and(holders), s.after.majority(), len(s.after))
+			key, id.index, id.term, and(holders), s.after.majority(), s.after.voters())
 		s.say("So it is committed, and %s answered %d.", via, res.status)
 	}
 }
@@ -85,8 +86,10 @@ func (s *step) tellLeader() {
 	changed := !slices.Equal(connected, s.before.names(nodeStatus.connected))
 	switch {
 	case !hasLeader && changed:
-		s.say("No node leads: an election needs %d of the %d nodes, and %s.", s.after.majority(), len(s.after), onlyConnected(connected))
+		s.say("No node leads: an election needs %d of the %d nodes, and %s.",
+			s.after.majority(), s.after.voters(), onlyConnected(connected))
 	case hasLeader && leader.log.Term != old.log.Term:
+		s.tellCause(leader)
 		s.tellElection(leader)
 	case hasLeader && len(connected) < len(s.before.names(nodeStatus.connected)):
 		s.say("%s still leads in term %d, because %s are a majority.", leader.id, leader.log.Term, and(connected))
@@ -101,6 +104,20 @@ func onlyConnected(ids []string) string {
 		return "only " + ids[0] + " is connected"
 	}
 	return "only " + and(ids) + " are connected"
+}
+
+// tellCause says what started the election of a new leader. Only the node knows: a cut can lead to a shortcut too, and a
+// kill to a timeout.
+func (s *step) tellCause(leader nodeStatus) {
+	r, err := s.node(leader.id).send(orderShortcut)
+	switch {
+	case err != nil || r.Term != leader.log.Term: // the node has died, or is in a later term
+	case r.Shortcut != "":
+		s.say("%s started an election at once, because %s. That is todod's shortcut: Raft would wait for a timeout.",
+			leader.id, r.Shortcut)
+	default:
+		s.say("%s heard no heartbeat until its random timeout ran out, so it started an election.", leader.id)
+	}
 }
 
 // tellElection names the votes of a new leader, and the nodes that could not have got its own.

@@ -46,7 +46,9 @@ func runLab(ctx context.Context, in io.Reader, out io.Writer, web bool) (err err
 		do = p.do
 	}
 
-	if quit := converse(ctx, in, out, do); web && !quit {
+	quit := converse(ctx, in, out, do)
+	if web && !quit && ctx.Err() == nil {
+		fmt.Fprintln(out, "The terminal takes no more commands, but the lab's page still works. Press Ctrl-C to end the lab.")
 		<-ctx.Done()
 	}
 	return nil

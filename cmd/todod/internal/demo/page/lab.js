@@ -48,7 +48,7 @@ function canPress(command, node) {
   if (command.startsWith("cut")) {
     return node.running && !node.cut && (node.role === "leader" || !command.includes("--put"));
   }
-  return node.running || command.startsWith("start");
+  return node.running || (command.startsWith("start") && node.note !== "removed");
 }
 
 function showNode(node) {
