@@ -40,7 +40,7 @@ func TestDebianPackage_Slow(t *testing.T) {
 	}
 	dpkg("-i", file)
 	wantInstalled(t, filepath.Join(root, "usr"), "1.2-rc1")
-	mustRun(t, root+"/usr/share/doc/todod", "ls", "docs/install.md", "monitoring/alerts.yml", "todod.env")
+	mustRun(t, root+"/usr/share/doc/todod", "ls", "README.md", "httpapi/README.md", "docs/install.md", "monitoring/alerts.yml", "todod.env")
 	// A new installation is enabled and keeps backups. An upgrade turns neither on.
 	units := filepath.Join(root, "etc/systemd/system")
 	mustRun(t, units, "rm", "multi-user.target.wants/todod.service", "todod.service.d/10-daily-backups.conf")

@@ -17,8 +17,8 @@ stage() {
 	compile "$1" "$2" "$work/bin"
 	deploy/release/install "$work/bin" "$3" "$work/tools"
 	rm -r "$work/bin"
-	mkdir -p "$3/share/doc/todod"
-	(cd deploy && cp -R docs monitoring CHANGELOG.md todod.env todod.service "$3/share/doc/todod/")
+	GOOS= GOARCH= go run ./deploy/release/internal/manual "$3/share/doc/todod"
+	(cd deploy && cp -R monitoring todod.env todod.service "$3/share/doc/todod/")
 }
 
 compile "" "" "$work/tools"
