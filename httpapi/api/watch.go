@@ -23,6 +23,7 @@ func (c *Client) Watch(ctx context.Context, list, since string) iter.Seq2[Change
 }
 
 // WatchKeys is Watch for the entries of one list whose keys begin with prefix. Changes of the whole list always come.
+// Such an item has no ID, and does not name the entries: read the list again. An entry whose item has another List has moved there.
 func (c *Client) WatchKeys(ctx context.Context, list, prefix, since string) iter.Seq2[Change, error] {
 	query := url.Values{}
 	set(query, "prefix", prefix)
