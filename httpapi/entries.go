@@ -96,7 +96,7 @@ var entryWords = openapi.Words{
 	"repeat_from":     {Description: "done counts the next date from the day on which it was done, due from the day on which it was due.", Enum: []any{"", "due", "done"}},
 	"remind":          {Description: "Instants, or durations before or after the due time.", MaxItems: todo.MaxReminds, Items: &openapi.Schema{Examples: []any{"-PT15M"}}},
 	"uid":             {Description: "Identifies the entry for life, also in files and in other lists. It is unique in a list, and is the key of the entry there. An entry without its own has one in exports.", MaxLength: todo.MaxUID},
-	"x":               {Type: object, Description: "An object of properties for clients, at most 96 KiB. todod keeps postponements and calendar data here, under dtstart and the keys that begin with ical. Any edit may change those keys."},
+	"x":               {Type: object, Additional: true, Description: "An object of properties for clients, at most 96 KiB. todod keeps postponements and calendar data here, under dtstart and the keys that begin with ical. Any edit may change those keys."},
 	"due":             {Description: "When it is due, made of date, time and tz: 2006-01-02, 2006-01-02T15:04:05 without a time zone, or with the offset of the zone."},
 	"completed":       {Description: "When it was done, in UTC. For an open entry that repeats, when it was last done."},
 	"To.to":           {Description: "The list that the entry goes to. It is created if it does not exist.", MinLength: 1, MaxLength: todo.MaxListName},
@@ -154,7 +154,7 @@ func addEntry(req *request) error {
 // putEntry replaces the entry in the path. A put by key creates a missing one.
 func putEntry(req *request) error {
 	var in api.EntryPatch
-	if err := decodeWith(req, &in, unmarshalEdit); err != nil {
+	if err := decodeEdit(req, &in); err != nil {
 		return err
 	}
 	return req.changeEntry(todo.Op{Kind: todo.Put, Fields: wire.WholeOf(&in)})
@@ -163,7 +163,7 @@ func putEntry(req *request) error {
 // patchEntry changes some fields of the entry in the path.
 func patchEntry(req *request) error {
 	var in api.EntryPatch
-	if err := decodeWith(req, &in, unmarshalEdit); err != nil {
+	if err := decodeEdit(req, &in); err != nil {
 		return err
 	}
 	return req.changeEntry(todo.Op{Kind: todo.Patch, Fields: wire.ChangeOf(&in)})

@@ -1,6 +1,7 @@
 package httpapi
 
 import (
+	"encoding/json"
 	"testing"
 
 	"todod/httpapi/api"
@@ -24,12 +25,39 @@ func TestUnknownParameterNamesTheKnownOnes(t *testing.T) {
 	w.do("GET", "/v1/cluster?pretty", "").problem(api.CodeInvalid, "", "this route takes none")
 }
 
-// Another Content-Type alone would not make these bodies valid.
 func TestPlainValueAsksForAnObject(t *testing.T) {
 	w := newWorld(t)
-	for _, body := range []string{"hello", "title=Milk", `[{"title":"Milk"}]`} {
-		got := w.do("PUT", "/v1/lists/bob/keys/a", body, "Content-Type: application/x-www-form-urlencoded")
+	codes := map[string]api.Code{
+		"application/x-www-form-urlencoded": api.CodeMediaType,
+		"text/plain":                        api.CodeMediaType,
+		"application/json":                  api.CodeInvalid,
+	}
+	for _, body := range []string{"hello", "title=Milk", `[{"title":"Milk"}]`, `"hello"`, "42", " 1.5", "true", "null"} {
+		for kind, code := range codes {
+			w.do("PUT", "/v1/lists/bob/keys/a", body, "Content-Type: "+kind).problem(code, "not_applied", `send {"title":"..."}`)
+		}
+		// Another Content-Type alone would not make these bodies valid, and a batch has no title.
+		got := w.do("POST", "/v1/batch", body, "Content-Type: application/x-www-form-urlencoded")
 		got.problem(api.CodeMediaType, "not_applied", "an object that begins with {")
+	}
+}
+
+// openapi-typescript takes an object without additionalProperties for an empty one.
+func TestOpenAPIAllowsAnyPropertyInX(t *testing.T) {
+	var doc struct {
+		Components struct {
+			Schemas map[string]struct {
+				Properties map[string]struct{ AdditionalProperties any }
+			}
+		}
+	}
+	if err := json.Unmarshal([]byte(newWorld(t).do("GET", "/openapi.json", "").body), &doc); err != nil {
+		t.Fatal(err)
+	}
+	for _, name := range []string{"Entry", "NewEntry", "AddEntry", "EntryPatch", "Command"} {
+		if got := doc.Components.Schemas[name].Properties["x"].AdditionalProperties; got != true {
+			t.Errorf("additionalProperties of %s.x is %v, want true", name, got)
+		}
 	}
 }
 

@@ -10,6 +10,7 @@ import (
 	"os"
 	"strings"
 
+	"todod/fsm/todo"
 	"todod/httpapi/api"
 	"todod/httpapi/internal/problem"
 	"todod/httpapi/strict"
@@ -34,12 +35,7 @@ func accept[In, Out any](do func(*request, *In) (Out, error)) handler {
 type nothing struct{}
 
 // decode reads the JSON body strictly into in.
-func decode[T any](req *request, in *T) error { return decodeWith(req, in, unmarshal[T]) }
-
-func unmarshal[T any](body []byte, in *T) error { return strict.Unmarshal(body, in) }
-
-// decodeWith reads the JSON body, and parses it into in.
-func decodeWith[T any](req *request, in *T, parse func([]byte, *T) error) error {
+func decode[T any](req *request, in *T) error {
 	if _, none := any(in).(*nothing); none {
 		return nil
 	}
@@ -48,12 +44,33 @@ func decodeWith[T any](req *request, in *T, parse func([]byte, *T) error) error 
 	if err := req.readJSON(buf); err != nil {
 		return err
 	}
-	return parse(buf.Bytes(), in)
+	return strict.Unmarshal(buf.Bytes(), in)
+}
+
+// decodeEdit reads the body of a PUT or a PATCH of a to-do. Other key-value servers take any value, so the refusal of a
+// body that is no JSON object shows one.
+func decodeEdit(req *request, in *api.EntryPatch) error {
+	buf := req.s.buffer()
+	defer req.s.release(buf)
+	switch err := req.readJSON(buf); {
+	case errors.Is(err, errNotJSON), errors.Is(err, errNotObject):
+		return errNotTodo
+	case err != nil:
+		return err
+	}
+
+	err := unmarshalEdit(buf.Bytes(), in)
+	isObject := bytes.HasPrefix(bytes.TrimSpace(buf.Bytes()), []byte("{"))
+	if err != nil && !isObject {
+		return &todo.Invalid{Field: "body", Reason: `must be a JSON object: send {"title":"..."}`}
+	}
+	return err
 }
 
 var (
 	errNotJSON   = problem.New(api.CodeMediaType, "the body must be JSON: send it with Content-Type: application/json")
 	errNotObject = problem.New(api.CodeMediaType, "the body must be JSON: send an object that begins with {, with Content-Type: application/json")
+	errNotTodo   = problem.New(api.CodeMediaType, `the body must be JSON: send {"title":"..."}, with Content-Type: application/json`)
 )
 
 // readJSON reads a body that is declared as JSON into buf. Browsers send that type to another site only after a preflight

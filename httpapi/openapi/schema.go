@@ -27,7 +27,7 @@ type Schema struct {
 	MaxItems    int          `json:"maxItems,omitempty"`
 	Properties  Map[*Schema] `json:"properties,omitempty"`
 	Required    []string     `json:"required,omitempty"`
-	Additional  any          `json:"additionalProperties,omitempty"` // false, or the schema of all others
+	Additional  any          `json:"additionalProperties,omitempty"` // true, false, or the schema of all others
 	ByPattern   Map[*Schema] `json:"patternProperties,omitempty"`
 	Deprecated  bool         `json:"deprecated,omitempty"`
 	Absent      bool         `json:"-"` // for a word: the Go type has this field, but the body must not
