@@ -268,9 +268,9 @@ func TestGoldenHistory(t *testing.T) {
 			}
 		}
 	}
-	for kind := todo.Add; kind <= todo.Check; kind++ {
+	for kind := range opGenerators {
 		if !logged[kind] {
-			t.Errorf("no operation of kind %d", kind)
+			t.Errorf("no operation of kind %d: use one in goldenSteps", kind)
 		}
 	}
 	if got := n.titles("whole"); got != "done" {

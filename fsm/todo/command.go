@@ -89,8 +89,14 @@ const (
 	Ring Kind = 30 // only in changes, never an operation: a reminder of the entry rang
 )
 
-// StandsAlone reports whether an operation of this kind must be the only one of its command.
-func (k Kind) StandsAlone() bool { return k == Undo || k >= UntrashList && k != Check }
+// StandsAlone reports whether an operation of this kind must be the only one of its command. All others may share a batch.
+func (k Kind) StandsAlone() bool {
+	switch k {
+	case Undo, UntrashList, PurgeList, Share, AddList, AddComment, DeleteComment, Ring:
+		return true
+	}
+	return false
+}
 
 // ETag is an entity tag: a rev and its epoch.
 type ETag struct{ Epoch, Rev uint64 }

@@ -157,7 +157,7 @@ func (c *Command) checkOp(op *Op) (err error) {
 		}
 		return op.Where.check()
 	default:
-		return invalid("op", "must be add, put, patch, delete, delete_list, restore or purge")
+		return invalid("op", "must be a known kind of operation, which %d is not", op.Kind)
 	}
 	if set&FieldTitle != 0 {
 		if err := Title(op.Fields.Title); err != nil {
