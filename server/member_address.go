@@ -70,6 +70,7 @@ func (g *group) learnFromLog() {
 			g.removals[m.Folder] = m.ID
 		}
 		g.node.port.Learn(m.ID, peer.Logged, m.Raft)
+		g.node.port.Learn(m.ID, peer.Unapplied, m.Raft) // the replica's older row soon replaces the other hint
 	}
 }
 

@@ -148,3 +148,34 @@ func TestJoinAtTheNewAddressOfTheLeaderIsRefused(t *testing.T) {
 		}
 	})
 }
+
+// Two nodes move, and all lose power before the replicas on disk have the new addresses. The logs have them, so the two find
+// each other without the third.
+func TestMovedMembersMeetAfterPowerCut(t *testing.T) {
+	withCluster(t, 3, func(t *testing.T, s *sim) {
+		leader, moved := s.resolve("leader"), s.followers()
+		time.Sleep(2 * time.Second) // the replicas on disk get the old addresses
+		for _, id := range moved {
+			s.crash(id)
+		}
+		s.move(map[string]string{moved[0]: "attic", moved[1]: "cellar"})
+		for _, id := range moved {
+			s.mustStart(id, nil)
+		}
+		s.await("both to have both addresses", func() bool {
+			first, _, _ := s.groupOf(moved[1]).replica.Member(moved[0])
+			second, _, _ := s.groupOf(moved[0]).replica.Member(moved[1])
+			return first.Raft == "attic:70" && second.Raft == "cellar:70"
+		})
+
+		s.crash(leader)
+		for _, id := range moved {
+			s.crash(id)
+		}
+		for _, id := range moved {
+			s.mustStart(id, nil)
+		}
+		s.awaitWrite(moved[0])
+		s.mustStart(leader, nil)
+	})
+}

@@ -16,6 +16,7 @@ const (
 	Logged                   // the log has it
 	Advertised               // the node names it in its handshakes
 	Heard                    // another node knows it
+	Unapplied                // a log entry has it, which the replica lacked at the start
 	sources
 )
 
