@@ -290,9 +290,15 @@ func foreignResponse(node string, err error) *Error {
 // problem reads the error in an answer, or makes one if the answer has none.
 func problem(node string, resp *http.Response) *Error {
 	body, _ := io.ReadAll(io.LimitReader(resp.Body, maxAnswer)) // the beginning of an error is enough
-	e := &Error{Addr: node, RetryAfter: retryAfter(resp.Header.Get("Retry-After"))}
 	kind, _, _ := mime.ParseMediaType(resp.Header.Get("Content-Type"))
-	if kind != "application/problem+json" || json.Unmarshal(body, &e.Problem) != nil {
+	isProblem := kind == "application/problem+json"
+	isAPI := resp.Request != nil && strings.HasPrefix(resp.Request.URL.Path, "/v1/")
+	if resp.StatusCode == http.StatusNotFound && isAPI && !isProblem {
+		return proxyError(node)
+	}
+
+	e := &Error{Addr: node, RetryAfter: retryAfter(resp.Header.Get("Retry-After"))}
+	if !isProblem || json.Unmarshal(body, &e.Problem) != nil {
 		e.Problem = Problem{Detail: fmt.Sprintf("the node at %s answered %d %s", node, resp.StatusCode, strings.TrimSpace(firstLine(body)))}
 	}
 	e.Status = resp.StatusCode

@@ -329,3 +329,32 @@ func TestErrorMessagesAndAddresses(t *testing.T) {
 		}
 	}
 }
+
+// A proxy answers 404 while its node restarts. The client tries again with the same key, and never reports a missing to-do.
+func TestProxy404IsNoAnswer(t *testing.T) {
+	g := &fakeGroup{stored: map[string]Entry{}}
+	stores := func(w http.ResponseWriter, r *http.Request) {
+		w.Header().Set("Content-Type", "application/json")
+		w.WriteHeader(http.StatusCreated)
+		_ = json.NewEncoder(w).Encode(g.add(r))
+	}
+	c, err := NewClient([]string{g.serve(t, http.NotFound, http.NotFound, stores)}, Options{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	if e, _, err := c.AddEntry(t.Context(), "bob", NewEntry{Title: "Milk"}, WriteOptions{}); err != nil || e.Title != "Milk" {
+		t.Errorf("after a restart: got %+v, %v", e, err)
+	}
+
+	ctx, cancel := context.WithCancel(t.Context())
+	defer cancel()
+	c, err = NewClient([]string{g.serve(t, http.NotFound)}, Options{Moved: func(string, error) { cancel() }})
+	if err != nil {
+		t.Fatal(err)
+	}
+	_, _, err = c.Entry(ctx, "bob", 1, ReadOptions{})
+	e := AsError(err)
+	if !errors.Is(err, CodeUnreachable) || !errors.Is(err, ErrProxyAnswered) || e.Status != 0 || e.Outcome != NotApplied {
+		t.Errorf("at a wrong address: got %#v", err)
+	}
+}

@@ -90,6 +90,18 @@ func transportError(addr string, err error) *Error {
 	return e
 }
 
+// ErrProxyAnswered is the cause of a CodeUnreachable if the address answered 404 without a problem document. No node does that
+// under /v1, but some proxies do while the node behind them restarts.
+var ErrProxyAnswered = errors.New("a proxy or another program answered 404 in place of a node")
+
+// proxyError returns the error of a try that a proxy has not passed on.
+func proxyError(addr string) *Error {
+	return &Error{Addr: addr, Err: ErrProxyAnswered, Problem: Problem{
+		Code: string(CodeUnreachable), Outcome: NotApplied,
+		Detail: "at " + addr + ", " + ErrProxyAnswered.Error() + ": check the address, and that todod runs behind it",
+	}}
+}
+
 // untrusted reports whether a node was refused for its certificate.
 func untrusted(err error) bool {
 	_, unknown := errors.AsType[*tls.CertificateVerificationError](err)
