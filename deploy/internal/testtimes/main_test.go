@@ -1,0 +1,30 @@
+package main
+
+import (
+	"strings"
+	"testing"
+)
+
+// The events have the form that "go doc test2json" describes.
+func TestReport(t *testing.T) {
+	const events = `{"Time":"2031-01-01T00:00:00Z","Action":"run","Package":"p","Test":"TestA"}
+{"Time":"2031-01-01T00:00:05Z","Action":"cont","Package":"p","Test":"TestA"}
+{"Time":"2031-01-01T00:00:06Z","Action":"output","Package":"p","Test":"TestA/x","Output":"a log line\n"}
+{"Time":"2031-01-01T00:00:07Z","Action":"pass","Package":"p","Test":"TestA/x"}
+{"Time":"2031-01-01T00:00:08Z","Action":"pass","Package":"p","Test":"TestA"}
+{"Time":"2031-01-01T00:00:08Z","Action":"output","Package":"p","Test":"TestB/y","Output":"got 1, want 2\n"}
+{"Time":"2031-01-01T00:00:09Z","Action":"fail","Package":"p","Test":"TestB"}
+{"Time":"2031-01-01T00:00:09Z","Action":"output","Package":"p","Test":"TestC","Output":"panic: test timed out\n"}
+{"Time":"2031-01-01T00:00:09Z","Action":"output","Package":"p","Output":"FAIL\tp\t9s\n"}
+{"Time":"2031-01-01T00:00:09Z","Action":"fail","Package":"p"}
+{"ImportPath":"q","Action":"build-output","Output":"q.go:1: undefined: x\n"}
+`
+	var out, times strings.Builder
+	report(strings.NewReader(events), &out, &times, "race")
+	if want := "got 1, want 2\nFAIL\tp\t9s\npanic: test timed out\nq.go:1: undefined: x\n"; out.String() != want {
+		t.Errorf("got the output %q, want %q", out.String(), want)
+	}
+	if want := "   3.0 s  race       p  TestA\n   1.0 s  race       p  TestB\n"; times.String() != want {
+		t.Errorf("got the times %q, want %q", times.String(), want)
+	}
+}
