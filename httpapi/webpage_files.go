@@ -77,5 +77,6 @@ func (req *request) sendScript(which func(*webApp) staticResponse) error {
 			return req.sendStatic(script, []string{"text/javascript; charset=utf-8"})
 		}
 	}
+	// The page tells this answer from a proxy's 404 by its words.
 	return problem.New(api.CodeNotFound, "this node has another release of the web page: reload the page")
 }

@@ -21,6 +21,8 @@ func TestScreensOnDemand(t *testing.T) {
 	node := start(t, 1)[0]
 	add(t, node, "home", "Milk today")
 	const (
+		otherRelease = 0 // in place of a status: the node's own answer to the script of another release
+
 		link   = "/settings/import"
 		loaded = `getComputedStyle(document.querySelector(".settings")).display === "grid"`
 	)
@@ -41,6 +43,11 @@ func TestScreensOnDemand(t *testing.T) {
 			if refusals.Add(-1) >= 0 {
 				if holdNext.Swap(false) {
 					<-held.Done()
+				}
+				if status.Load() == otherRelease {
+					r.URL.RawQuery = "v=other"
+					forward.ServeHTTP(w, r)
+					return
 				}
 				w.WriteHeader(int(status.Load()))
 				_, _ = w.Write([]byte(`document.title = "foreign script"; window.foreign = true`))
@@ -66,7 +73,7 @@ func TestScreensOnDemand(t *testing.T) {
 	}
 
 	t.Run("another release answers first", func(t *testing.T) {
-		b := openWithoutWorker(t, http.StatusNotFound, 2)
+		b := openWithoutWorker(t, otherRelease, 2)
 		b.wait(`todod.modules`) // it is loaded ahead, so that a to-do opens offline even without a worker
 		b.setOffline(true)
 		b.click("li.row .content a")
@@ -75,12 +82,17 @@ func TestScreensOnDemand(t *testing.T) {
 		b.wait(loaded)
 	})
 	t.Run("all nodes were upgraded", func(t *testing.T) {
-		b := openWithoutWorker(t, http.StatusNotFound, 1000)
+		b := openWithoutWorker(t, otherRelease, 1000)
 		b.followLink(link)
 		b.waitText("main [role=alert]", "todod was updated")
 		refusals.Store(0)
 		b.click("main [role=alert] button")
 		b.wait(loaded + ` && performance.getEntriesByType("navigation")[0].type === "reload"`)
+	})
+	t.Run("a proxy's 404 is no new release", func(t *testing.T) {
+		b := openWithoutWorker(t, http.StatusNotFound, 1000)
+		b.followLink(link)
+		b.waitText("main [role=alert]", "needs a connection")
 	})
 	t.Run("a foreign script does not run", func(t *testing.T) {
 		b := openWithoutWorker(t, http.StatusOK, 1000)

@@ -26,19 +26,26 @@ const realFetch = fetch;
 /** silentWhileHanging passes a stream on until the link hangs. */
 const silentWhileHanging = () => new TransformStream({ transform: (chunk, out) => void (machine.hangs || out.enqueue(chunk)) });
 
-/** request is fetch with the session cookie. It can lose the reply to a write that the node has applied. */
+let hasProxyAnswered = false;
+
+/** request is fetch with the session cookie. It can lose the reply to a write that the node has applied. A proxy's 404 comes before that. */
 async function request(path: string, init: RequestInit = {}): Promise<Response> {
   machine.onRequest();
   if (machine.hangs) await Promise.race([once(events, "reset"), ...(init.signal ? [once(init.signal, "abort")] : [])]).then(() => Promise.reject(new TypeError("no reply")));
   if (!machine.online) throw new TypeError("offline");
   const headers: Record<string, string> = { ...init.headers, ...(init.credentials !== "omit" && { Cookie: cookie }) };
   const isQueued = "Idempotency-Key" in headers;
+  if (isQueued && machine.losesReply && !hasProxyAnswered) {
+    hasProxyAnswered = true;
+    return new Response("404 page not found", { status: 404 });
+  }
   const stop = new AbortController();
   for (const signal of [connection.signal, init.signal]) signal?.addEventListener("abort", () => stop.abort(), { signal: stop.signal });
   const reply = await realFetch(new URL(path, origin), { ...init, headers, signal: stop.signal });
   if (path.endsWith("/v1/events") && reply.ok) return new Response(reply.body.pipeThrough(silentWhileHanging()), reply);
   if (!(isQueued && reply.ok && machine.losesReply)) return reply;
   machine.losesReply = false;
+  hasProxyAnswered = false;
   throw new TypeError("the reply was lost");
 }
 

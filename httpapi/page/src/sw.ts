@@ -1,7 +1,7 @@
 // The service worker. It starts the page from its copy, and shows Web Push messages. It never caches the API.
 
 import { instantOf } from "./base/instant.ts";
-import { cachedScript, dropCompleteCopy, dropCopy, fetchWithin, limits, offlineCopy, updateCopy } from "./base/offline_copy.ts";
+import { cachedScript, dropCompleteCopy, dropCopy, fetchWithin, isOtherRelease, limits, offlineCopy, updateCopy } from "./base/offline_copy.ts";
 
 interface WorkerEvent extends Event {
   waitUntil(work: Promise<unknown>): void;
@@ -27,7 +27,7 @@ async function openPage(event: WorkerEvent): Promise<Response> {
 /** openScript answers with the main script. If that is lost, the copy goes too, so that the page's reload reaches the node. */
 async function openScript(request: Request): Promise<Response> {
   const script = (await cachedScript(request.url).catch(() => undefined)) ?? (await fetchWithin(limits.download, request));
-  if (script.status === 404) await dropCopy();
+  if (await isOtherRelease(script)) await dropCopy();
   return script;
 }
 

@@ -23,6 +23,13 @@ export const dropCopy = (): Promise<boolean> | undefined => globalThis.caches?.d
 /** cachedScript returns a script by its URL, which has its version. */
 export const cachedScript = (url: string): Promise<Response | undefined> => caches.match(url, { ignoreVary: true });
 
+/** isOtherRelease reports whether a node has refused a script because it runs another release. A proxy's 404 says nothing about that. */
+export async function isOtherRelease(reply: Response | undefined): Promise<boolean> {
+  if (reply?.status !== 404) return false;
+  const text = await reply.clone().text().catch(() => "");
+  return text.includes("another release of the web page");
+}
+
 /** keep caches the script that a text names, and returns its path. It throws if that fails, as it does at a node of another release. */
 async function keep(script: RegExp, text: string): Promise<string> {
   const path = script.exec(text)?.[0];

@@ -232,6 +232,15 @@ export function sleep(ms: number): Promise<void> {
 /** isRetryable reports whether a request may succeed later. A 401 may, after a new token or a new sign-in. */
 const isRetryable = (status: number) => status === 401 || status === 429 || status >= 502 && status <= 504;
 
+/**
+ * isFromProxy reports whether a proxy has answered a request to the API in place of a node, so that it must be sent again.
+ * A proxy may send its sign-in page, or a 404 while the node restarts. Its other refusals, such as 413, are final.
+ */
+export function isFromProxy(status: number, type: string | null): boolean {
+  if (status === 404) return !type?.includes("problem+json");
+  return status < 300 && Boolean(type?.includes("html"));
+}
+
 /** anySignal is AbortSignal.any, which Firefox has only since version 124. */
 function anySignal(signals: AbortSignal[]): AbortSignal {
   const all = new AbortController();
@@ -257,7 +266,7 @@ async function send(origin: string, method: string, path: string, opt: RequestOp
   const text = await res.text();
   if (res.status === 401 && !isRetry && (await renewToken())) return send(origin, method, path, opt, stop, true);
   const type = res.headers.get("Content-Type") ?? "";
-  if (res.ok && /html/.test(type)) throw new Unreachable(); // a proxy has answered with a page of its own, such as its sign-in
+  if (isFromProxy(res.status, type)) throw new Unreachable();
   const json = /json/.test(type);
   raiseMinIndex(Number(res.headers.get("Todod-Index")));
   if (res.headers.has("Todod-Consistency")) knownVersion = Math.max(knownVersion, Number(res.headers.get("Todod-Cluster-Version")), 1);

@@ -4,7 +4,7 @@
 
 import type { Problem } from "../base/types.ts";
 import { effect, scope, untrack } from "../base/view.ts";
-import { askNodes, authHeader, minIndex, personHeader, raiseMinIndex, renewToken, Unreachable } from "./client.ts";
+import { askNodes, authHeader, isFromProxy, minIndex, personHeader, raiseMinIndex, renewToken, Unreachable } from "./client.ts";
 import { connected } from "./stream.ts";
 
 /** The ms that a transfer may be silent. They double with each stall, because buffers can hide the progress on a slow link. */
@@ -129,7 +129,8 @@ export function upload(path: string, { key, listId, bytes, cancel, onProgress }:
         onProgress(loaded / bytes.byteLength);
       };
       request.onload = () => {
-        if (request.status < 300 && !request.response) return; // a proxy has answered with a page of its own
+        if (isFromProxy(request.status, request.getResponseHeader("Content-Type"))) return;
+        if (request.status < 300 && !request.response) return; // it is not the stored comment
         raiseMinIndex(Number(request.getResponseHeader("Todod-Index")));
         resolve({ status: request.status, body: request.response });
       };
@@ -146,6 +147,7 @@ export async function download(path: string): Promise<ArrayBuffer> {
   const attempt: Attempt = async (url, auth, signal, alive) => {
     const headers = { ...auth, ...(minIndex > 0 && { "Todod-Min-Index": String(minIndex) }) };
     const res = await fetch(url, { headers, cache: "no-store", credentials: "omit", signal });
+    if (!res.ok && isFromProxy(res.status, res.headers.get("Content-Type"))) throw new Unreachable();
     const reader = res.ok && res.body?.getReader();
     if (!reader) return { status: res.status, body: await res.json().catch(() => ({})) };
     const parts: BlobPart[] = [];

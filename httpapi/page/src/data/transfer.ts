@@ -1,7 +1,7 @@
 // Uploads, downloads, and the undo of an import. Files can be large, so none of this goes through the queue of changes.
 
 import type { Fields } from "../base/types.ts";
-import { authHeader, clusterVersion, currentNode, newKey, renewToken, request } from "./client.ts";
+import { authHeader, clusterVersion, currentNode, isFromProxy, newKey, renewToken, request, Unreachable } from "./client.ts";
 
 export interface ImportColumn {
   file?: string;
@@ -63,8 +63,10 @@ async function fetchFile(
   const origin = (await clusterVersion()) >= since ? currentNode() : location.origin;
   const send = () =>
     fetch(origin + path, { ...init, headers: { ...authHeader(), ...headers }, cache: "no-store", credentials: "omit" });
-  const reply = await send();
-  return reply.status === 401 && (await renewToken()) ? send() : reply;
+  let reply = await send();
+  if (reply.status === 401 && (await renewToken())) reply = await send();
+  if (isFromProxy(reply.status, reply.headers.get("Content-Type"))) throw new Unreachable();
+  return reply;
 }
 
 /** problemOf returns the Problem of a reply. A proxy may answer without one. */

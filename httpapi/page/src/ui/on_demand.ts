@@ -3,6 +3,7 @@
 // The script is fetched as text and run inline. The Content-Security-Policy has its hash, so it may come from any
 // cache or node, and the script of another release never runs.
 
+import { isOtherRelease } from "../base/offline_copy.ts";
 import { candidates } from "../data/client.ts";
 
 const t = TEXTS("onDemand");
@@ -54,7 +55,7 @@ async function fetchScript(): Promise<void> {
     for (const origin of candidates()) {
       const reply = await fetch(origin + path, { signal: AbortSignal.timeout(timeout) }).catch(() => undefined);
       if (await run(reply)) return;
-      otherRelease ||= reply?.status === 404;
+      otherRelease ||= await isOtherRelease(reply);
     }
   }
   throw otherRelease ? outdated : t.offline;
