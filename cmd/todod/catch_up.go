@@ -2,6 +2,7 @@ package main
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"io"
 	"slices"
@@ -38,15 +39,16 @@ type joinWaits struct {
 // because the node has joined and keeps trying.
 func finishJoin(cmd *cobra.Command, conn *cli.Connection, c *api.Client, now api.Cluster, waits joinWaits) error {
 	ctx, stderr := cmd.Context(), cmd.ErrOrStderr()
+	cluster := func(ctx context.Context) (api.Cluster, error) { return clusterOrReady(ctx, c) }
 	lacksVote := waits.vote
 	if lacksVote && conn.JSON() { // the result shows the vote if that comes soon
-		lacksVote = !awaitVote(ctx, c.Cluster, &now)
+		lacksVote = !awaitVote(ctx, cluster, &now)
 	}
-	err := operator.PrintResult(cmd, conn, now, "%s joined the cluster %s", now.ID, now.Group)
+	err := operator.PrintResult(cmd, conn, now, "%s", strings.TrimSpace(now.ID+" joined the cluster "+now.Group))
 
 	if waits.data {
-		awaitCatchUp(ctx, stderr, c.Cluster)
-		lacksVote = lacksVote && !awaitVote(ctx, c.Cluster, &now)
+		awaitCatchUp(ctx, stderr, cluster)
+		lacksVote = lacksVote && !awaitVote(ctx, cluster, &now)
 	}
 	if lacksVote {
 		fmt.Fprintln(stderr, noVoteYet)
@@ -57,6 +59,20 @@ func finishJoin(cmd *cobra.Command, conn *cli.Connection, c *api.Client, now api
 	return err
 }
 
+// errReady says that a new member has its data and its vote, but shows its state only to admins.
+var errReady = errors.New("the node is ready")
+
+// clusterOrReady returns the state of a new member. Once the member has the cluster's accounts, a caller without an admin's rights
+// can only ask whether it is ready.
+func clusterOrReady(ctx context.Context, c *api.Client) (api.Cluster, error) {
+	now, err := c.Cluster(ctx)
+	isHidden := errors.Is(err, api.CodeSignedOut) || err == nil && now.Group == ""
+	if isHidden && c.Ready(ctx) == nil {
+		return now, errReady
+	}
+	return now, err
+}
+
 // awaitVote waits until a new member has applied its own promotion, and reports whether that happened in time. It stores the
 // node's last answer in last.
 func awaitVote(ctx context.Context, cluster func(context.Context) (api.Cluster, error), last *api.Cluster) bool {
@@ -65,7 +81,7 @@ func awaitVote(ctx context.Context, cluster func(context.Context) (api.Cluster, 
 	err := operator.PollUntil(ctx, "the vote", func() (bool, error) {
 		now, err := cluster(ctx)
 		if err != nil {
-			return false, nil
+			return errors.Is(err, errReady), nil
 		}
 		*last = now
 		// Until the node has caught up, the voter with its ID may be the node that it replaces.
@@ -89,7 +105,7 @@ func awaitCatchUp(ctx context.Context, to io.Writer, cluster func(context.Contex
 		now, err := cluster(ctx)
 		progress := progressOf(now)
 		switch {
-		case err == nil && operator.HasCaughtUp(now):
+		case errors.Is(err, errReady), err == nil && operator.HasCaughtUp(now):
 			return true, nil
 		case progress != "" || now.Applied > applied:
 			moved, applied = time.Now(), now.Applied

@@ -79,7 +79,12 @@ and returns when the node has its vote. With --output json it waits at most 5 s 
 		// The node repeats the request by itself until it gets an answer.
 		var now api.Cluster
 		err = operator.PollUntil(ctx, "the node to join", func() (bool, error) {
-			if now, err = c.Cluster(ctx); err != nil {
+			now, err = clusterOrReady(ctx, c)
+			if errors.Is(err, errReady) {
+				now.ID, now.State = before.ID, "member"
+				return true, nil
+			}
+			if err != nil {
 				return false, nil // it does not answer while it joins
 			}
 			if asked != nil && now.State == "member" && now.Group == before.Group {

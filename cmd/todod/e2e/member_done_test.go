@@ -45,6 +45,36 @@ func TestE2ELeaderDiesWhenDone_Slow(t *testing.T) {
 	}
 }
 
+// Over HTTP, a new node stops showing its state as soon as it has the accounts. join still learns of the vote.
+func TestE2EJoinWithoutAnAdminsRights(t *testing.T) {
+	n1, n2, n3 := startAlone(t, "n1"), startAlone(t, "n2"), startAlone(t, "n3")
+	wantCommand(t, 0, "user", "add", "ann", "--socket", n1.socket())
+	token := strings.TrimSpace(wantCommand(t, 0, "token", "--socket", n1.socket()))
+	for _, n := range []*node{n2, n3} {
+		if _, stderr, code := command(t, "join", token, "--server", n.HTTP, "--output", "json"); code != 0 || stderr != "" {
+			t.Fatalf("join of %s: exit code %d, %q", n.ID, code, stderr)
+		}
+	}
+	n1.Kill()
+	wantCommand(t, 0, "user", "add", "bob", "--socket", n2.socket())
+}
+
+// The lab's join says that the new node has its vote, so four nodes go on without their leader, and five without two.
+func TestE2ELabLeaderDiesAfterJoin_Slow(t *testing.T) {
+	skipInShortRace(t)
+	t.Parallel()
+	l := startLab(t)
+	l.do("join").says("and then its vote")
+	l.do("kill leader")
+	l.do("put leader a").says("So it is committed")
+	l.do("start")
+	l.do("join").says("and then its vote")
+	l.do("kill leader")
+	l.do("kill follower")
+	l.do("put leader b").says("So it is committed")
+	l.end()
+}
+
 // startAlone starts a cluster of one.
 func startAlone(t *testing.T, id string) *node {
 	n := newNode(t, id)
