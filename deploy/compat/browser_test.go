@@ -78,14 +78,20 @@ func TestWaitingBrowserChanges(t *testing.T) {
 // Two nodes stay at the old release, so the cluster keeps its version.
 func TestWaitingChangesAcrossARollback(t *testing.T) {
 	t.Parallel()
+	for _, old := range []release{format3, format6} {
+		t.Run(string(old), func(t *testing.T) { waitingChangesAcrossARollback(t, old) })
+	}
+}
+
+func waitingChangesAcrossARollback(t *testing.T, old release) {
 	tab, wait := openTab(t)
-	p, n := newPerson(t), start(t, format3, 3)[0]
+	p, n := newPerson(t), start(t, old, 3)[0]
 	waiting := func(count int) {
 		t.Helper()
 		wait(fmt.Sprintf(`new Promise(done => indexedDB.open("todod", 1).onsuccess = ({target: {result: db}}) =>
 			db.transaction("changes").objectStore("changes").count().onsuccess = e => (db.close(), done(e.target.result === %d)))`, count))
 	}
-	for _, next := range []release{current, format3} {
+	for _, next := range []release{current, old} {
 		path := "/v1/lists/" + string(next) + "/entries"
 		p.call(n, "POST", path, `{"title":"Milk"}`)
 		p.call(n, "POST", path, `{"title":"Bread","done":true}`)

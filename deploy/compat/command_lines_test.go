@@ -88,10 +88,10 @@ func (s script) run(line string) outcome {
 		varying.ReplaceAllString(stdout.String(), "*"), varying.ReplaceAllString(stderr.String(), "*")}
 }
 
-// A line that works with release 0.5.0 has the same output today. One that fails keeps its exit code, unless it has a key.
+// A line that works with release 0.6.0 has the same output today. One that fails keeps its exit code.
 func TestScriptsDoTheSame(t *testing.T) {
 	t.Parallel()
-	lines, before, now := commandLines(t), newScript(t, format5), newScript(t, current)
+	lines, before, now := commandLines(t), newScript(t, format6), newScript(t, current)
 	outcomes := make(chan outcome, len(lines))
 	var ahead sync.WaitGroup
 	t.Cleanup(ahead.Wait)
@@ -101,13 +101,9 @@ func TestScriptsDoTheSame(t *testing.T) {
 		}
 	})
 
-	compared, worked := 0, 0
+	worked := 0
 	for i, line := range lines {
 		was := <-outcomes
-		if was.code != 0 && strings.Contains(line, "key:") {
-			continue
-		}
-		compared++
 		if is := now.run(line); is.code != was.code || was.code == 0 && is != was {
 			t.Fatalf("line %d, %s:\nwas %+v\nis  %+v", i, line, was, is)
 		}
@@ -115,9 +111,8 @@ func TestScriptsDoTheSame(t *testing.T) {
 			worked++
 		}
 	}
-	t.Logf("compared %d lines, of which %d worked", compared, worked)
-	if compared < 500 || worked < compared/2 {
-		t.Error("too few lines were compared, or worked")
+	if worked < 250 {
+		t.Errorf("only %d of %d lines worked", worked, len(lines))
 	}
 }
 

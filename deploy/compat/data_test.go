@@ -114,8 +114,15 @@ func TestFolderOpens(t *testing.T) {
 		p.run(0, current, "todod", "restore", "old.backup", "--server", n.HTTP)
 		p.wantEverything(n, want, true)
 
+		if old.hasCurrentVersion() {
+			restart(t, n, old)
+			p.wantEverything(n, want, true)
+			wantIn(t, p.todo(old, "add Back", "undo", "trash flushed"), "Back") // with the files of the new client
+		}
 		check(t, n.Stop(soon(t)))
-		p.run(73, old, "todod", n.Command()...)
+		if !old.hasCurrentVersion() {
+			p.run(73, old, "todod", n.Command()...)
+		}
 		p.run(0, current, "todod", "verify", "--data", n.Data)
 		if old == format0 { // the old files are a whole data folder
 			back := t.TempDir()

@@ -32,11 +32,12 @@ const (
 	format3 release = "c61a093d"
 	format4 release = "f42f5bcc"
 	format5 release = "775bee64"
+	format6 release = "c0264993"
 	current release = "current"
 )
 
 var (
-	releases = []release{format0, format1, format2, format3, format4, format5}
+	releases = []release{format0, format1, format2, format3, format4, format5, format6}
 	root, _  = filepath.Abs("../..")
 )
 
@@ -48,6 +49,10 @@ const (
 
 // version returns the highest cluster version of a release since format 1.
 func (r release) version() uint64 { return uint64(slices.Index(releases, r)) }
+
+// hasCurrentVersion reports whether this checkout has the cluster version of a release. A node can then go back to that release
+// by changing its program alone.
+func (r release) hasCurrentVersion() bool { return r == format6 }
 
 // path returns the path of a file of the release. The files stay in bin, since a release never changes.
 func (r release) path(name string) string {

@@ -243,7 +243,8 @@ func rollingUpgrade(t *testing.T, old release) {
 	defer hook.Close()
 	u := &upgrade{t: t, nodes: start(t, old, 3, "--private-targets", "--mark-interval", "1s")}
 	u.ann, u.bob = u.addPerson("ann"), u.addPerson("bob")
-	n1, n2, n3, hold := u.nodes[0], u.nodes[1], u.nodes[2], "--hold-version"
+	n1, n2, n3 := u.nodes[0], u.nodes[1], u.nodes[2]
+	hold := fmt.Sprint("--hold-version=", !old.hasCurrentVersion())
 	u.bob.todo(old, "add home First", "share home ann")
 	u.bob.call(n1, "POST", "/v1/reminders/targets", `{"kind":"webhook","address":"`+hook.URL+`"}`)
 	wantPhoto := u.attachPhoto(old)
@@ -278,13 +279,15 @@ func rollingUpgrade(t *testing.T, old release) {
 	for _, n := range u.nodes[:2] {
 		restart(t, n, current)
 		u.settle(old.version())
-		u.wantKeysRefused(n, old)
+		if !old.hasCurrentVersion() {
+			u.wantKeysRefused(n, old)
+		}
 	}
 	u.lead(n3) // the next leader must find the reminder in its replica
 	u.bob.call(n3, "POST", "/v1/lists/own/entries", `{"title":"Dentist","remind":["`+time.Now().Add(8*time.Second).UTC().Format(time.RFC3339)+`"]}`)
 	restart(t, n3, current)
 	for _, n := range u.nodes {
-		waitFor(t, "the new version", func() bool { return u.cluster(n).GroupVersion > old.version() })
+		waitFor(t, "the new version", func() bool { return old.hasCurrentVersion() || u.cluster(n).GroupVersion > old.version() })
 	}
 	u.settle(u.cluster(n1).Reads)
 	u.wantKeysWork()
