@@ -41,15 +41,15 @@ func (d *device) run(name string, args ...string) string {
 	return string(out)
 }
 
-// pointTo makes vdirsyncer use a node.
-func (d *device) pointTo(n *node) {
+// pointTo makes vdirsyncer sync one of Eve's lists with a node. Its own copy is called home.
+func (d *device) pointTo(n *node, segment, token string) {
 	d.t.Helper()
 	config := strings.ReplaceAll(`[general]
 status_path = "DIR/status/"
 [pair todos]
 a = "local"
 b = "remote"
-collections = ["home"]
+collections = [["home", "home", "`+segment+`"]]
 [storage local]
 type = "filesystem"
 path = "DIR/lists/"
@@ -58,74 +58,77 @@ fileext = ".ics"
 type = "caldav"
 item_types = ["VTODO"]
 url = "http://`+n.HTTP+`/"
-username = "x"
-password = "y"
+username = "eve"
+password = "`+token+`"
 `, "DIR", d.dir)
 	must(d.t, os.WriteFile(filepath.Join(d.dir, "vdirsyncer"), []byte(config), 0o600))
 	d.run("vdirsyncer", "-c", "vdirsyncer", "discover") // its cache is tied to one URL
 }
 
 // editAfterComment lets todoman change Bread, and has a comment arrive before vdirsyncer uploads that.
-func (d *device) editAfterComment(n *node) {
+func (d *device) editAfterComment(h *sharedHome, n *node) {
 	d.t.Helper()
-	const bread = "/v1/lists/home/entries/2"
 	d.run("vdirsyncer", "-c", "vdirsyncer", "sync") // until it has fetched its last update, it takes that for a change by others
 	d.run("todoman", "-c", "todoman.py", "edit", "--priority", "medium", "2")
-	n.must(201, "POST", bread+"/comments", `{"text":"Rye, please."}`)
+	h.as("ann", n, 201, "POST", "/v1/lists/home/entries/2/comments", `{"text":"Rye, please."}`)
 	d.run("vdirsyncer", "-c", "vdirsyncer", "sync") // fails at a conflict or a 412
-	if got := n.must(200, "GET", bread, "").body; !strings.Contains(got, `"priority":2`) {
+	if got := h.annReads(n, "/2"); !strings.Contains(got, `"priority":2`) {
 		d.t.Errorf("after the edit, the to-do is %s", got)
 	}
-	if got := n.must(200, "GET", bread+"/comments", "").body; !strings.Contains(got, "Rye, please.") {
+	if got := h.annReads(n, "/2/comments"); !strings.Contains(got, "Rye, please.") {
 		d.t.Errorf("after the edit, the comments are %s", got)
 	}
 }
 
-// Real programs at different nodes share a list, and continue at another node when the leader is killed.
+// Real programs at different nodes sign in as Eve, and use Ann's shared list. They continue at another node when the
+// leader is killed.
 func TestE2ECalDAVClients_Slow(t *testing.T) {
 	skipInShortRace(t)
 	t.Parallel()
 	g := newGroup(t, 3)
 	leader := g.leader()
 	one, two := g.others(leader)[0], g.others(leader)[1]
-	one.add("home", "Milk")
+	h := newSharedHome(t, g)
+	h.annAdds(one, newEntry("Milk"))
+	token := h.eveTypes("token", "apps")
+	segment := h.sharedSegment(one, token)
 
 	var vdir *device
 	if need.HasPrograms(t, "vdirsyncer", "todoman") {
 		vdir = newDevice(t, map[string]string{"todoman.py": "path = 'DIR/lists/*'\ndate_format = '%Y-%m-%d'\ntime_format = '%H:%M'\ndefault_list = 'home'\n", "status/x": "", "lists/x": ""})
-		vdir.pointTo(leader)
+		vdir.pointTo(leader, segment, token)
 		vdir.run("vdirsyncer", "-c", "vdirsyncer", "sync")
 		vdir.run("todoman", "-c", "todoman.py", "new", "--due", "2026-12-31 10:00", "Bread")
 		vdir.run("vdirsyncer", "-c", "vdirsyncer", "sync")
 		vdir.run("todoman", "-c", "todoman.py", "edit", "--priority", "high", "2") // before vdirsyncer knows the upload's ETag
 		vdir.run("vdirsyncer", "-c", "vdirsyncer", "sync")
-		if got := two.must(200, "GET", "/v1/lists/home/entries?fields=title,due,priority", "").body; !strings.Contains(got, `{"title":"Bread","priority":1,"due":"2026-12-31T10:00:00Z"}`) {
+		if got := h.annReads(two, "?fields=title,due,priority"); !strings.Contains(got, `{"title":"Bread","priority":1,"due":"2026-12-31T10:00:00Z"}`) {
 			t.Errorf("todoman's to-do is %s", got)
 		}
-		vdir.editAfterComment(leader)
+		vdir.editAfterComment(h, leader)
 	} else {
-		one.add("home", "Bread")
+		h.annAdds(one, newEntry("Bread"))
 	}
 
 	leader.Kill()
-	g.leader(one, two)
+	h.waitServing(one, two)
 
 	titles := []string{"Bread"}
 	if need.HasPython(t, "caldav") {
 		titles = append(titles, "Candles")
-		if got := newDevice(t, nil).run("/usr/bin/python3", absolute(t, "testdata/caldav/client.py"), "http://"+one.HTTP+"/dav/"); got != "Bread\nCandles\n" {
+		if got := newDevice(t, nil).run("/usr/bin/python3", absolute(t, "testdata/caldav/client.py"), "http://"+one.HTTP+"/dav/", token); got != "Bread\nCandles\n" {
 			t.Errorf("python-caldav finds the open to-dos %q", got)
 		}
 	}
 	if js := tsdav(t); js != nil {
 		want := strings.Join(append(titles, "Milk"), " ") + "\n207 balloons.ics\n"
-		if got := js.run("node", "client.mjs", "http://"+one.HTTP, "http://"+two.HTTP); got != want && got != strings.Replace(want, "207", "200", 1) {
+		if got := js.run("node", "client.mjs", "http://"+one.HTTP, "http://"+two.HTTP, token); got != want && got != strings.Replace(want, "207", "200", 1) {
 			t.Errorf("tsdav finds %q, want %q", got, want)
 		}
 		titles = append(titles, "Balloons")
 	}
 	if vdir != nil {
-		vdir.pointTo(two)
+		vdir.pointTo(two, segment, token)
 		vdir.run("vdirsyncer", "-c", "vdirsyncer", "sync")
 		got := vdir.run("todoman", "-c", "todoman.py", "list")
 		for _, title := range titles {
@@ -135,8 +138,10 @@ func TestE2ECalDAVClients_Slow(t *testing.T) {
 		}
 	}
 	if need.HasPrograms(t, "calcurse", "calcurse-caldav") && need.HasPython(t, "httplib2") {
+		config := "[General]\nHostname = " + two.HTTP + "\nPath = /dav/me/" + segment + "/\nHTTPS = No\nDryRun = No\n" +
+			"SyncFilter = todo\n[Auth]\nUsername = eve\nPassword = " + token + "\n"
 		c := newDevice(t, map[string]string{
-			".config/calcurse/caldav/config": fmt.Sprintf("[General]\nHostname = %s\nPath = /dav/me/home/\nHTTPS = No\nDryRun = No\nSyncFilter = todo\n[Auth]\nUsername = x\nPassword = y\n", two.HTTP),
+			".config/calcurse/caldav/config": config,
 			".local/share/calcurse/todo":     "", ".config/calcurse/conf": "", ".local/share/calcurse/apts": "", ".config/calcurse/caldav/hooks/x": "",
 		})
 		c.run("/usr/bin/python3", "/usr/bin/calcurse-caldav", "--init", "keep-remote")
@@ -145,7 +150,7 @@ func TestE2ECalDAVClients_Slow(t *testing.T) {
 		}
 		must(t, os.WriteFile(filepath.Join(c.dir, ".local/share/calcurse/todo"), []byte("[3] Ice\n"), 0o600))
 		c.run("/usr/bin/python3", "/usr/bin/calcurse-caldav")
-		if got := two.must(200, "GET", "/v1/lists/home/entries?fields=title&done=false", "").body; !strings.Contains(got, `"entries":[{"title":"Ice"}]`) {
+		if got := h.annReads(two, "?fields=title&done=false"); !strings.Contains(got, `"entries":[{"title":"Ice"}]`) {
 			t.Errorf("after calcurse removed all and added one, there are %s", got)
 		}
 	}

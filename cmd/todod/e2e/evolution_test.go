@@ -9,7 +9,7 @@ import (
 	"todod/deploy/need"
 )
 
-// evolution-data-server lists, completes, edits, deletes and creates to-dos.
+// evolution-data-server signs in as Eve. It lists, completes, edits, deletes and creates to-dos in Ann's shared list.
 func TestE2ECalDAVEvolution(t *testing.T) {
 	t.Parallel()
 	skipInShortRace(t)
@@ -18,22 +18,23 @@ func TestE2ECalDAVEvolution(t *testing.T) {
 	if exec.Command("/usr/bin/python3", "-c", "import gi; gi.require_version('ECal', '2.0')").Run() != nil {
 		need.Skip(t, need.Package("gir1.2-ecal-2.0"))
 	}
-	n := newGroup(t, 1).leader()
-	for _, todo := range []string{
+	h := newSharedHome(t, newGroup(t, 1))
+	n := h.nodes[0]
+	h.annAdds(n,
 		`{"title":"Report","start":"2431-03-05","date":"2431-03-07","repeat":"FREQ=WEEKLY;BYDAY=FR"}`,
 		`{"title":"Plants","date":"2431-03-07","repeat":"FREQ=WEEKLY;INTERVAL=2;COUNT=9","repeat_from":"done"}`,
 		`{"title":"Link","uid":"https://example.org/t/1"}`,
-	} {
-		n.must(201, "POST", "/v1/lists/home/entries", todo)
-	}
+	)
+	token := h.eveTypes("token", "Evolution")
 	host, port, err := net.SplitHostPort(n.HTTP)
 	must(t, err)
 	d := newDevice(t, map[string]string{".config/evolution/sources/todod.source": "[Data Source]\nDisplayName=home\nEnabled=true\n[Task List]\nBackendName=caldav\n" +
-		"[Authentication]\nHost=" + host + "\nPort=" + port + "\n[Security]\nMethod=none\n[WebDAV Backend]\nResourcePath=/dav/me/home/\n"})
+		"[Authentication]\nHost=" + host + "\nPort=" + port + "\nUser=eve\nMethod=plain/password\nRememberPassword=false\n" +
+		"[Security]\nMethod=none\n[WebDAV Backend]\nResourcePath=/dav/eve/" + h.sharedSegment(n, token) + "/\n"})
 	out := d.run("env", "-i", "HOME="+d.dir, "PATH=/usr/bin:/bin", "GIO_USE_NETWORK_MONITOR=base", "GIO_USE_PROXY_RESOLVER=dummy", "GSETTINGS_BACKEND=memory",
-		"dbus-run-session", "/usr/bin/python3", absolute(t, "testdata/caldav/evolution.py"))
+		"dbus-run-session", "/usr/bin/python3", absolute(t, "testdata/caldav/evolution.py"), token)
 	want := `[{"title":"Report","date":"2431-03-14","start":"2431-03-12"},{"title":"Ferns","date":"2431-03-07","repeat_from":"done"},{"title":"Tea"}]`
-	if got := n.must(200, "GET", "/v1/lists/home/entries?fields=title,date,start,repeat_from", "").body; !strings.Contains(got, want) {
+	if got := h.annReads(n, "?fields=title,date,start,repeat_from"); !strings.Contains(got, want) {
 		t.Errorf("the list is %s after\n%s", got, out)
 	}
 }

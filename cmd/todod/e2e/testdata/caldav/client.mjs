@@ -1,10 +1,10 @@
-// Does with tsdav what a device does: client.mjs URL1 URL2 reads a list at one node, and at another what changed since then.
+// Does with tsdav what a device does: client.mjs URL1 URL2 TOKEN reads a list at one node, and at another what changed since then.
 import { createDAVClient } from 'tsdav'
 
 const connect = serverUrl => createDAVClient({
-  serverUrl, credentials: { username: 'x', password: 'y' }, authMethod: 'Basic', defaultAccountType: 'caldav',
+  serverUrl, credentials: { username: 'eve', password: process.argv[4] }, authMethod: 'Basic', defaultAccountType: 'caldav',
 })
-const named = async client => (await client.fetchCalendars()).find(c => c.displayName === 'home')
+const named = async client => (await client.fetchCalendars()).find(c => c.displayName === 'home (ann)')
 const titles = objects => objects.map(o => /SUMMARY:(.*)/.exec(o.data)[1].trim()).sort().join(' ')
 
 const [one, two] = await Promise.all(process.argv.slice(2, 4).map(connect))
@@ -20,4 +20,4 @@ if (!made.ok) throw new Error(`not created: ${made.status}`)
 const changed = await one.syncCollection({
   url: before.url, props: { 'd:getetag': {} }, syncLevel: 1, syncToken: before.syncToken,
 })
-console.log(changed.filter(r => r.href.includes('/home/')).map(r => `${r.status} ${decodeURIComponent(r.href.split('/').pop())}`).join(' '))
+console.log(changed.filter(r => r.href.startsWith(new URL(before.url).pathname)).map(r => `${r.status} ${decodeURIComponent(r.href.split('/').pop())}`).join(' '))

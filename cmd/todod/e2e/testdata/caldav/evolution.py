@@ -1,4 +1,8 @@
-"""Uses a list through evolution-data-server, the sync engine of Evolution. Run it in a D-Bus session of its own."""
+"""Uses a list through evolution-data-server, the sync engine of Evolution. Run it in a D-Bus session of its own.
+
+Its argument is the token.
+"""
+import sys
 import time
 
 import gi
@@ -7,7 +11,11 @@ gi.require_versions({"ECal": "2.0", "EDataServer": "1.2", "ICalGLib": "3.0"})
 from gi.repository import ECal, EDataServer, ICalGLib
 
 registry = EDataServer.SourceRegistry.new_sync(None)
-client = ECal.Client.connect_sync(registry.ref_source("todod"), ECal.ClientSourceType.TASKS, 1, None)
+source = registry.ref_source("todod")
+client = ECal.Client.connect_sync(source, ECal.ClientSourceType.TASKS, 1, None)
+credentials = EDataServer.NamedParameters.new()
+credentials.set("password", sys.argv[1])
+source.invoke_authenticate_sync(credentials, None)  # as Evolution's password dialog does
 client.refresh_sync(None)
 deadline = time.monotonic() + 60
 todos = {}

@@ -9,8 +9,9 @@ import zoneinfo
 import caldav
 
 ZONE = zoneinfo.ZoneInfo("Europe/Berlin")
-client = caldav.DAVClient(url=sys.argv[1], username="ann", password=sys.argv[2])
+client = caldav.DAVClient(url=sys.argv[1], username="eve", password=sys.argv[2])
 (home,) = [c for c in client.principal().calendars() if "VTODO" in c.get_supported_components()]
+print(home.name)  # the name of the entity comes from it
 
 
 def read():
