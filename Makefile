@@ -184,7 +184,7 @@ arm-test: ## run amd64, arm64 and 32-bit ARM in one cluster, and fill a 32-bit n
 	ARM_TEST=1 $(GOTEST) -v ./deploy/arm
 
 # A module of its own, so that only this fetches etcd.
-versus: build ## compare todod with etcd on this machine; VERSUS=-aged does so after 1,000,000 puts
+versus: build ## compare todod with etcd on this machine; VERSUS=-puts does so for puts on new, aged and large clusters
 	cd deploy/versus && go run . -todod ../../bin/todod $(VERSUS)
 
 # Fresh seeds. A story that fails is kept in server/testdata/stories.

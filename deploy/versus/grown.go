@@ -1,11 +1,12 @@
 package main
 
 import (
+	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"math/rand/v2"
 	"os"
+	"regexp"
 	"slices"
 	"strconv"
 	"sync"
@@ -14,102 +15,152 @@ import (
 )
 
 const (
-	// agedPuts is how many puts age a cluster. todod's history is full after less than half of them.
-	agedPuts = 1_000_000
-	// maxKeys is the size of todod's largest list.
+	// maxKeys is the size of todod's largest list. As many puts fill its history and its recent changes.
 	maxKeys = 1_000_000
 	// maxCallers is the most callers of a load.
 	maxCallers = 256
+	// batchKeys is how many keys one write of a preparation stores. A transaction of etcd allows at most 128 operations.
+	batchKeys = 100
+	// batchCallers is how many such writes run at once.
+	batchCallers = 16
 )
 
-// grownRun measures puts by key on clusters that are old or large. Growing one takes minutes, so both keep running between turns.
-type grownRun struct {
-	dir    string
-	keys   int
-	aged   bool
-	length time.Duration
-	runs   int
+// growth is what a cluster holds before it is measured.
+type growth struct {
+	keys int
+	puts int // that have replaced their values
 }
 
-func (g grownRun) compare(ctx context.Context, openOurs, openTheirs opener, name string) error {
-	ours, err := g.open(ctx, openOurs, g.aged)
-	if err != nil {
-		return err
+func putsAt(state string, conns ...int) (all []workload) {
+	for _, n := range conns {
+		all = append(all, workload{name: "puts by key, " + state, conns: n})
 	}
-	defer ours.close()
-	theirs, err := g.open(ctx, openTheirs, g.aged)
-	if err != nil {
-		return err
-	}
-	closeTheirs := sync.OnceFunc(theirs.close)
-	defer closeTheirs()
-
-	puts := []workload{{name: "puts by key", conns: 64}, {name: "puts by key", conns: maxCallers}}
-	if err := compare(ctx, puts, g.on(ours), g.on(theirs), name, g.length, g.runs); err != nil {
-		return err
-	}
-	fmt.Println()
-	if err := errors.Join(ours.printSize("TODOD"), theirs.printSize(name)); err != nil || !g.aged {
-		return err
-	}
-
-	closeTheirs() // its compaction would take the CPU from some of the next runs
-	fmt.Println()
-	puts = []workload{{name: "aged against new", conns: maxCallers}}
-	return compare(ctx, puts, g.on(ours), g.onNew(openOurs), "NEW", g.length, g.runs)
+	return all
 }
 
-// open starts a cluster, stores each key, and ages the cluster if asked.
-func (g grownRun) open(ctx context.Context, open opener, aged bool) (s *store, err error) {
+// comparePuts measures puts on new, aged and large clusters. It leaves out the rows whose names do not match.
+func (m match) comparePuts(ctx context.Context, size int, only *regexp.Regexp) error {
+	rows := []struct {
+		name    string
+		compare func(context.Context, growth, []workload) error
+		growth
+	}{
+		{"new", m.compareNew, growth{keys: keyCount}},
+		{"aged", m.compareGrown, growth{keys: keyCount, puts: size}},
+		{"large", m.compareGrown, growth{keys: size}},
+	}
+	for _, row := range rows {
+		loads := putsAt(row.name, maxCallers)
+		if !only.MatchString(loads[0].name) {
+			continue
+		}
+		began := time.Now()
+		if err := row.compare(ctx, row.growth, loads); err != nil {
+			return err
+		}
+		fmt.Printf("This row took %.0f s.\n\n", time.Since(began).Seconds())
+	}
+	return nil
+}
+
+// compareNew measures a new cluster in each run.
+func (m match) compareNew(ctx context.Context, g growth, loads []workload) error {
+	m.sides = slices.Clone(m.sides)
+	for i, side := range m.sides {
+		m.sides[i].measure = func(ctx context.Context, w workload, length time.Duration) (figures, error) {
+			s, err := g.open(ctx, m.dir, side.open)
+			if err != nil {
+				return figures{}, err
+			}
+			defer s.close()
+			return g.on(s)(ctx, w, length)
+		}
+	}
+	return m.compare(ctx, loads)
+}
+
+// compareGrown measures clusters that are old or large. Growing one takes long, so all keep running between turns.
+func (m match) compareGrown(ctx context.Context, g growth, loads []workload) error {
+	m.sides = slices.Clone(m.sides)
+	var stores []*store
+	for i, side := range m.sides {
+		began := time.Now()
+		s, err := g.open(ctx, m.dir, side.open)
+		if err != nil {
+			return fmt.Errorf("prepare %s: %w", side.name, err)
+		}
+		defer s.close()
+		fmt.Printf("%s: prepared in %.0f s\n", side.name, time.Since(began).Seconds())
+		stores = append(stores, s)
+		m.sides[i].measure = g.on(s)
+	}
+
+	if err := m.compare(ctx, loads); err != nil {
+		return err
+	}
+	for i, s := range stores {
+		if err := s.printSize(m.sides[i].name); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// open starts a cluster that has this growth, in a new folder within dir.
+func (g growth) open(ctx context.Context, dir string, open opener) (s *store, err error) {
 	s = &store{}
-	if s.dir, err = os.MkdirTemp(g.dir, "versus-"); err != nil {
+	if s.dir, err = os.MkdirTemp(dir, "versus-"); err != nil {
 		return nil, fmt.Errorf("make a folder: %w", err)
 	}
-	err = open(ctx, s)
-	if err == nil {
-		err = g.fill(ctx, s)
-	}
-	if err == nil && aged {
-		err = g.age(ctx, s)
-	}
-	if err != nil {
+	if err := open(ctx, s, g); err != nil {
 		s.close()
 		return nil, err
 	}
 	return s, nil
 }
 
-func (g grownRun) fill(ctx context.Context, s *store) error {
-	var keys []string
-	for key := range g.keys {
-		keys = append(keys, strconv.Itoa(key))
-	}
-	for some := range slices.Chunk(keys, 100) { // a transaction of etcd allows at most 128 operations
-		if err := persist(ctx, func() error { return s.putAll(ctx, some) }); err != nil {
-			return fmt.Errorf("store the keys: %w", err)
-		}
-	}
-	return nil
+// fill stores each key.
+func (g growth) fill(ctx context.Context, s *store) error {
+	return g.putInBatches(ctx, s, g.keys)
 }
 
-// age sends agedPuts single puts.
-func (g grownRun) age(ctx context.Context, s *store) error {
-	var sent atomic.Int64
-	var callers sync.WaitGroup
-	errs := make([]error, maxCallers)
-	for caller := range maxCallers {
-		callers.Go(func() {
-			for errs[caller] == nil && sent.Add(1) <= agedPuts {
-				errs[caller] = persist(ctx, func() error { return s.put(ctx, caller, strconv.Itoa(rand.IntN(g.keys)), newValue()) })
+// putInBatches sends count puts, to one key after the other.
+func (g growth) putInBatches(ctx context.Context, s *store, count int) error {
+	size := min(batchKeys, g.keys)
+	return spread(ctx, batchCallers, (count+size-1)/size, func(caller, batch int) error {
+		var keys []string
+		for n := batch * size; n < min(count, (batch+1)*size); n++ {
+			keys = append(keys, strconv.Itoa(n%g.keys))
+		}
+		return s.putAll(ctx, caller, keys)
+	})
+}
+
+// putSingly sends the puts of this growth to random keys, one in each request.
+func (g growth) putSingly(ctx context.Context, s *store) error {
+	return spread(ctx, maxCallers, g.puts, func(caller, _ int) error {
+		return s.put(ctx, caller, strconv.Itoa(rand.IntN(g.keys)), newValue())
+	})
+}
+
+// spread calls put for each n below count, from several callers at once.
+func spread(ctx context.Context, callers, count int, put func(caller, n int) error) error {
+	var taken atomic.Int64
+	var all sync.WaitGroup
+	errs := make([]error, callers)
+	for caller := range callers {
+		all.Go(func() {
+			for errs[caller] == nil {
+				n := int(taken.Add(1)) - 1
+				if n >= count {
+					return
+				}
+				errs[caller] = persist(ctx, func() error { return put(caller, n) })
 			}
 		})
 	}
-	callers.Wait()
-
-	if i := slices.IndexFunc(errs, func(err error) bool { return err != nil }); i >= 0 {
-		return fmt.Errorf("age the cluster: %w", errs[i])
-	}
-	return nil
+	all.Wait()
+	return cmp.Or(errs...)
 }
 
 // persist repeats a put for up to half a minute, because a cluster may be starting or busy.
@@ -131,23 +182,14 @@ func newValue() string {
 	return unique + title[len(unique):]
 }
 
-// on returns a program that measures a running cluster.
-func (g grownRun) on(s *store) program {
+// on returns a program that measures a running cluster, with its files in the kernel's cache.
+func (g growth) on(s *store) program {
 	return func(ctx context.Context, w workload, length time.Duration) (figures, error) {
+		if err := s.warm(); err != nil {
+			return figures{}, err
+		}
 		return s.load(ctx, w.conns, length, func(ctx context.Context, caller, _ int, r *rand.Rand) error {
 			return s.put(ctx, caller, strconv.Itoa(r.IntN(g.keys)), newValue())
 		})
-	}
-}
-
-// onNew returns a program that measures a new cluster for each run.
-func (g grownRun) onNew(open opener) program {
-	return func(ctx context.Context, w workload, length time.Duration) (figures, error) {
-		s, err := g.open(ctx, open, false)
-		if err != nil {
-			return figures{}, err
-		}
-		defer s.close()
-		return g.on(s)(ctx, w, length)
 	}
 }

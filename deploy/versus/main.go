@@ -9,9 +9,9 @@ package main
 
 import (
 	"context"
-	"errors"
 	"flag"
 	"fmt"
+	"io"
 	"os"
 	"os/signal"
 	"regexp"
@@ -74,34 +74,44 @@ func main() {
 	length := flag.Duration("time", 4*time.Second, "how long each run is measured")
 	runs := flag.Int("runs", 5, "how often each is run")
 	against := flag.String("against", "", "compare with this `PROGRAM`, another todod, instead of etcd")
-	aged := flag.Bool("aged", false, "measure only puts by key, after 1,000,000 puts; etcd compacts its history every minute")
+	also := flag.String("also", "", "compare with this `PROGRAM`, another todod, in the same turns too")
+	puts := flag.Bool("puts", false, "measure only puts by key at 256 connections, on new, aged and large clusters")
+	size := flag.Int("size", maxKeys, "an aged cluster has had `N` puts, and the large one of -puts has N keys")
+	aged := flag.Bool("aged", false, "measure only puts by key, on aged clusters; etcd compacts its history every minute")
 	keys := flag.Int("keys", keyCount, "measure only puts by key, among `N` keys (at most 1,000,000)")
-	flag.Func("only", "run the workloads whose names match this `REGEXP`", func(text string) error {
-		only, err := regexp.Compile(text)
-		if err == nil {
-			workloads = slices.DeleteFunc(workloads, func(w workload) bool { return !only.MatchString(w.name) })
-		}
+	only := regexp.MustCompile("")
+	flag.Func("only", "run the workloads whose names match this `REGEXP`", func(text string) (err error) {
+		only, err = regexp.Compile(text)
 		return err
 	})
 	flag.Parse()
-	if *keys < 1 || *keys > maxKeys {
-		fmt.Fprintln(os.Stderr, "versus: -keys must be 1 to 1000000")
+	if min(*keys, *size) < 1 || max(*keys, *size) > maxKeys {
+		fmt.Fprintln(os.Stderr, "versus: -keys and -size must be 1 to 1000000")
 		os.Exit(2)
 	}
 
-	name, other, otherStore := "ETCD", etcdIn(*dir), opener(openEtcd)
+	anyTodod := func(name, exe string) side { return side{name, tododAt(*todod, exe, *dir), openTodod(exe)} }
+	m := match{dir: *dir, length: *length, runs: *runs}
+	m.sides = []side{anyTodod("todod", *todod), {"etcd", etcdIn(*dir), openEtcd}}
 	if *against != "" {
-		name, other, otherStore = "OTHER", tododAt(*todod, *against, *dir), openTodod(*against)
+		m.sides[1] = anyTodod("other", *against)
+	}
+	if *also != "" {
+		m.sides = append(m.sides, anyTodod("also", *also))
 	}
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	defer stop()
 
 	var err error
-	if *aged || *keys != keyCount {
-		grown := grownRun{dir: *dir, keys: *keys, aged: *aged, length: *length, runs: *runs}
-		err = grown.compare(ctx, openTodod(*todod), otherStore, name)
-	} else {
-		err = compare(ctx, workloads, tododAt(*todod, *todod, *dir), other, name, *length, *runs)
+	switch {
+	case *puts:
+		err = m.comparePuts(ctx, *size, only)
+	case *aged:
+		err = m.compareGrown(ctx, growth{keys: *keys, puts: *size}, putsAt("aged", 64, maxCallers))
+	case *keys != keyCount:
+		err = m.compareGrown(ctx, growth{keys: *keys}, putsAt("large", 64, maxCallers))
+	default:
+		err = m.compare(ctx, slices.DeleteFunc(workloads, func(w workload) bool { return !only.MatchString(w.name) }))
 	}
 	if err != nil {
 		fmt.Fprintln(os.Stderr, "versus:", err)
@@ -109,32 +119,61 @@ func main() {
 	}
 }
 
-// compare runs each workload alternately on both systems and prints the median results and ratios.
-func compare(ctx context.Context, workloads []workload, todod, other program, name string, length time.Duration, runs int) error {
+// side is one of the compared systems.
+type side struct {
+	name    string
+	measure program
+	open    opener
+}
+
+// match is a comparison of todod, which is its first side, with each other side.
+type match struct {
+	sides  []side
+	dir    string
+	length time.Duration
+	runs   int
+}
+
+// compare runs each workload on all sides in turns, and prints the median results and ratios.
+func (m match) compare(ctx context.Context, workloads []workload) error {
 	t := tabwriter.NewWriter(os.Stdout, 0, 0, 2, ' ', tabwriter.AlignRight)
-	fmt.Fprintf(t, "WORK\tCONNS\tTODOD/S\t%[1]s/S\tRATIO\tTODOD P50\t%[1]s P50\tTODOD CPU\t%[1]s CPU\tRATIO\tFAILED\t\n", name)
+	fmt.Fprint(t, "WORK\tCONNS\tRIVAL\tTODOD/S\tRIVAL/S\tRATIO\t")
+	fmt.Fprint(t, "TODOD P50\tRIVAL P50\tTODOD CPU\tRIVAL CPU\tRATIO\tFAILED\t\n")
 	for _, w := range workloads {
-		var ours, theirs []figures
-		for range runs {
-			a, errA := todod(ctx, w, length)
-			b, errB := other(ctx, w, length)
-			if err := errors.Join(errA, errB); err != nil {
-				return fmt.Errorf("%s at %d: %w", w.name, w.conns, err)
+		results := make([][]figures, len(m.sides))
+		for range m.runs {
+			for i, s := range m.sides {
+				f, err := s.measure(ctx, w, m.length)
+				if err != nil {
+					return fmt.Errorf("%s at %d on %s: %w", w.name, w.conns, s.name, err)
+				}
+				results[i] = append(results[i], f)
 			}
-			ours, theirs = append(ours, a), append(theirs, b)
 		}
-		if w == silentLeader {
-			pause := func(f figures) float64 { return f.pause }
-			fmt.Fprintf(t, "\nFAULT\tTODOD PAUSE\t%s PAUSE\tRATIO\t\n", name)
-			fmt.Fprintf(t, "%s\t%.0f ms\t%.0f ms\t%.2f\t\n", w.name, median(ours, pause), median(theirs, pause), ratio(ours, theirs, pause))
-			continue
+		for i := 1; i < len(m.sides); i++ {
+			printRow(t, w, m.sides[i].name, results[0], results[i])
 		}
-		rate, p50, cpu := func(f figures) float64 { return f.rate }, func(f figures) float64 { return f.p50 }, func(f figures) float64 { return f.cpu }
-		fmt.Fprintf(t, "%s\t%d\t%.0f\t%.0f\t%.2f\t%.2f ms\t%.2f ms\t%.3f s\t%.3f s\t%.2f\t%d, %d\t\n", w.name, w.conns,
-			median(ours, rate), median(theirs, rate), ratio(ours, theirs, rate),
-			median(ours, p50), median(theirs, p50), median(ours, cpu), median(theirs, cpu), ratio(ours, theirs, cpu), failures(ours), failures(theirs))
 	}
 	return t.Flush()
+}
+
+func printRow(to io.Writer, w workload, rival string, ours, theirs []figures) {
+	if w == silentLeader {
+		pause := func(f figures) float64 { return f.pause }
+		fmt.Fprint(to, "\nFAULT\tRIVAL\tTODOD PAUSE\tRIVAL PAUSE\tRATIO\t\n")
+		fmt.Fprintf(to, "%s\t%s\t%.0f ms\t%.0f ms\t%.2f\t\n",
+			w.name, rival, median(ours, pause), median(theirs, pause), ratio(ours, theirs, pause))
+		return
+	}
+
+	rate := func(f figures) float64 { return f.rate }
+	p50 := func(f figures) float64 { return f.p50 }
+	cpu := func(f figures) float64 { return f.cpu }
+	fmt.Fprintf(to, "%s\t%d\t%s\t", w.name, w.conns, rival)
+	fmt.Fprintf(to, "%.0f\t%.0f\t%.2f\t", median(ours, rate), median(theirs, rate), ratio(ours, theirs, rate))
+	fmt.Fprintf(to, "%.2f ms\t%.2f ms\t", median(ours, p50), median(theirs, p50))
+	fmt.Fprintf(to, "%.3f s\t%.3f s\t%.2f\t", median(ours, cpu), median(theirs, cpu), ratio(ours, theirs, cpu))
+	fmt.Fprintf(to, "%d, %d\t\n", failures(ours), failures(theirs))
 }
 
 func failures(runs []figures) (sum int) {

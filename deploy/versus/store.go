@@ -3,6 +3,7 @@ package main
 import (
 	"bufio"
 	"context"
+	"encoding/json"
 	"fmt"
 	"io"
 	"net"
@@ -19,18 +20,18 @@ import (
 // store is a running cluster of todod or etcd that takes puts.
 type store struct {
 	group
-	dir  string
-	file string // the bolt file of one node
+	dir   string
+	files []string // the bolt file of each node
 
 	// put replaces the value of a key. Each of maxCallers callers may have one call running.
 	put func(ctx context.Context, caller int, key, value string) error
 	// putAll stores several keys in one write.
-	putAll func(ctx context.Context, keys []string) error
+	putAll func(ctx context.Context, caller int, keys []string) error
 	hangUp func()
 }
 
-// opener starts a cluster in s.dir, and fills in the rest of s.
-type opener func(ctx context.Context, s *store) error
+// opener starts a cluster in s.dir, fills in the rest of s, and grows the cluster.
+type opener func(ctx context.Context, s *store, g growth) error
 
 func (s *store) close() {
 	if s.hangUp != nil {
@@ -40,9 +41,25 @@ func (s *store) close() {
 	_ = os.RemoveAll(s.dir) // it is a temporary folder
 }
 
+// warm reads the bolt files. A machine may drop them from its cache while the other side has its turn.
+func (s *store) warm() error {
+	for _, path := range s.files {
+		f, err := os.Open(path)
+		if err != nil {
+			return err
+		}
+		_, err = io.Copy(io.Discard, f)
+		f.Close()
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
 // printSize prints the size of a node's bolt file, and the memory of the nodes that the kernel cannot reclaim.
 func (s *store) printSize(name string) error {
-	info, err := os.Stat(s.file)
+	info, err := os.Stat(s.files[0])
 	if err != nil {
 		return err
 	}
@@ -66,7 +83,7 @@ func (s *store) printSize(name string) error {
 	return nil
 }
 
-func openEtcd(ctx context.Context, s *store) error {
+func openEtcd(ctx context.Context, s *store, g growth) error {
 	if err := s.start(s.dir, "--auto-compaction-mode", "periodic", "--auto-compaction-retention", "1m"); err != nil {
 		return err
 	}
@@ -75,17 +92,19 @@ func openEtcd(ctx context.Context, s *store) error {
 		return err
 	}
 
-	s.file = filepath.Join(s.dir, "n0", "member", "snap", "db")
+	for i := range s.nodes {
+		s.files = append(s.files, filepath.Join(s.dir, fmt.Sprint("n", i), "member", "snap", "db"))
+	}
 	s.put = func(ctx context.Context, caller int, key, value string) error {
 		_, err := clients[caller/perClient].Put(ctx, key, value)
 		return err
 	}
-	s.putAll = func(ctx context.Context, keys []string) error {
+	s.putAll = func(ctx context.Context, caller int, keys []string) error {
 		var ops []clientv3.Op
 		for _, key := range keys {
 			ops = append(ops, clientv3.OpPut(key, title))
 		}
-		_, err := clients[0].Txn(ctx).Then(ops...).Commit()
+		_, err := clients[caller%len(clients)].Txn(ctx).Then(ops...).Commit()
 		return err
 	}
 	s.hangUp = func() {
@@ -93,48 +112,106 @@ func openEtcd(ctx context.Context, s *store) error {
 			c.Close()
 		}
 	}
-	return nil
+
+	if err := g.fill(ctx, s); err != nil || g.puts == 0 {
+		return err
+	}
+	return ageEtcd(ctx, s, g, clients[0])
 }
 
+// ageEtcd sends the puts in batches, which is quicker, and compacts them. etcd keeps nothing of them but free pages.
+func ageEtcd(ctx context.Context, s *store, g growth, c *clientv3.Client) error {
+	if err := g.putInBatches(ctx, s, g.puts); err != nil {
+		return err
+	}
+	got, err := c.Get(ctx, "0")
+	if err != nil {
+		return err
+	}
+	_, err = c.Compact(ctx, got.Header.Revision, clientv3.WithCompactPhysical())
+	return err
+}
+
+// openTodod grows one node, which is quicker than three. The other two then join, and receive its replica.
 func openTodod(exe string) opener {
-	return func(ctx context.Context, s *store) error {
+	return func(ctx context.Context, s *store, g growth) error {
 		addrs, err := freeAddrs(6)
 		if err != nil {
 			return err
 		}
 		for i := range 3 {
-			node := exec.Command(exe, "serve", "--id", fmt.Sprint("n", i), "--data", s.dir, "--http", addrs[i], "--raft", addrs[3+i])
+			id := fmt.Sprint("n", i)
+			node := exec.Command(exe, "serve", "--id", id, "--data", s.dir, "--http", addrs[i], "--raft", addrs[3+i])
 			if err := s.add(node); err != nil {
 				return err
 			}
+			s.files = append(s.files, filepath.Join(s.dir, id, "replica.db"))
 		}
+
+		s.connectTodod(addrs[:1])
+		if err := g.fill(ctx, s); err != nil {
+			return err
+		}
+		if err := g.putSingly(ctx, s); err != nil {
+			return err
+		}
+		s.hangUp()
+
 		for _, addr := range addrs[1:3] {
 			if out, err := exec.CommandContext(ctx, exe, "join", addrs[0], "--server", addr).CombinedOutput(); err != nil {
 				return fmt.Errorf("todod join: %w: %s", err, out)
 			}
 		}
+		s.connectTodod(addrs[:3])
+		return awaitVoters(ctx, addrs[0])
+	}
+}
 
-		conns := make([]connection, maxCallers)
-		for i := range conns {
-			conns[i].addr = addrs[i%3]
+// awaitVoters waits until a cluster of todod has three voters. A node gets its vote when it has caught up.
+func awaitVoters(ctx context.Context, addr string) error {
+	return persist(ctx, func() error {
+		res, err := http.Get("http://" + addr + "/v1/cluster")
+		if err != nil {
+			return err
 		}
-		s.file = filepath.Join(s.dir, "n0", "replica.db")
-		s.put = func(_ context.Context, caller int, key, value string) error {
-			return conns[caller].send("PUT /v1/lists/bench/keys/"+key, `{"title":"`+value+`"}`)
+		defer res.Body.Close()
+		var cluster struct{ Members []struct{ Voter bool } }
+		if err := json.NewDecoder(res.Body).Decode(&cluster); err != nil {
+			return err
 		}
-		s.putAll = func(_ context.Context, keys []string) error {
-			var commands []string
-			for _, key := range keys {
-				commands = append(commands, `{"op":"put","list":"bench","key":"`+key+`","title":"`+title+`"}`)
+		voters := 0
+		for _, m := range cluster.Members {
+			if m.Voter {
+				voters++
 			}
-			return conns[0].send("POST /v1/batch", `{"commands":[`+strings.Join(commands, ",")+`]}`)
 		}
-		s.hangUp = func() {
-			for i := range conns {
-				conns[i].close()
-			}
+		if voters != 3 {
+			return fmt.Errorf("the cluster has %d voters, not 3", voters)
 		}
 		return nil
+	})
+}
+
+// connectTodod spreads the callers over some nodes of todod.
+func (s *store) connectTodod(addrs []string) {
+	conns := make([]connection, maxCallers)
+	for i := range conns {
+		conns[i].addr = addrs[i%len(addrs)]
+	}
+	s.put = func(_ context.Context, caller int, key, value string) error {
+		return conns[caller].send("PUT /v1/lists/bench/keys/"+key, `{"title":"`+value+`"}`)
+	}
+	s.putAll = func(_ context.Context, caller int, keys []string) error {
+		var commands []string
+		for _, key := range keys {
+			commands = append(commands, `{"op":"put","list":"bench","key":"`+key+`","title":"`+title+`"}`)
+		}
+		return conns[caller].send("POST /v1/batch", `{"commands":[`+strings.Join(commands, ",")+`]}`)
+	}
+	s.hangUp = func() {
+		for i := range conns {
+			conns[i].close()
+		}
 	}
 }
 
