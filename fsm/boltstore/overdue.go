@@ -35,8 +35,8 @@ type viewAges struct {
 	young            context.Context // of the current period
 	endYoung, endOld context.CancelCauseFunc
 
-	began   time.Time // of the current period
-	written int64     // Store.written at that time
+	lasted  *time.Timer // fires when the current period has lasted periodTime
+	written int64       // Store.written when it began
 }
 
 func newViewAges(written int64) *viewAges {
@@ -47,15 +47,19 @@ func newViewAges(written int64) *viewAges {
 
 func (a *viewAges) beginPeriod(written int64) {
 	a.young, a.endYoung = context.WithCancelCause(a.all)
-	a.began, a.written = time.Now(), written
+	a.lasted, a.written = time.NewTimer(periodTime), written
 }
 
 // advance ends the current period if it is over. Call it after each flush.
 func (a *viewAges) advance(written int64) {
-	if written-a.written < periodBytes || time.Since(a.began) < periodTime {
+	if written-a.written < periodBytes {
 		return
 	}
-	a.endOld(errOldView)
-	a.endOld = a.endYoung
-	a.beginPeriod(written)
+	select {
+	case <-a.lasted.C:
+		a.endOld(errOldView)
+		a.endOld = a.endYoung
+		a.beginPeriod(written)
+	default:
+	}
 }
