@@ -156,9 +156,9 @@ func TestPhonesPassOneTurn(t *testing.T) {
 	}
 	put("01", "STATUS:COMPLETED").wantTurn("02 eve ann")
 	put("01", "STATUS:COMPLETED").wantTurn("02 eve ann") // the answer was lost
-	put("03").wantTurn("03 joe ann")                     // the app moves the date itself
 	var moved api.Entry
-	put("03").wantTurn("03 joe ann").decode(&moved)
+	put("03", "STATUS:NEEDS-ACTION").wantTurn("03 joe ann").decode(&moved) // the app moves the date itself
+	put("03", "STATUS:NEEDS-ACTION").wantTurn("03 joe ann")
 	p.as("ann", "POST", "/v1/undo", fmt.Sprintf(`{"rev":%d}`, moved.Rev)).want(200, "")
 	p.as("ann", "GET", binsOfAnn, "").wantTurn("02 eve ann")
 	put("09").wantTurn("09 eve ann") // postponed

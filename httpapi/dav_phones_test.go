@@ -233,14 +233,16 @@ func (p *strictPhone) tick(name string) {
 	p.edit(name, start.line("DTSTART", p.zone), due.line("DUE", p.zone), "RRULE:"+strings.Replace(rule, fmt.Sprint("COUNT=", count), fmt.Sprint("COUNT=", count-1), 1))
 }
 
-// tasksOrgNext returns the next due time, for the rules that the tests use (RepeatTaskHelper.kt computeNextDueDate).
+// tasksOrgNext returns the next due time, for the rules that the tests use (RepeatTaskHelper.kt computeNextDueDate). Daily and
+// yearly rules ignore BYDAY.
 func tasksOrgNext(rule string, due time.Time) time.Time {
 	interval, monthly := ruleNumber(rule, "INTERVAL", 1), strings.Contains(rule, "MONTHLY")
-	_, byDay, _ := strings.Cut(rule, "BYDAY=")
-	byDay, _, _ = strings.Cut(byDay, ";")
+	byDay, monthDay := rulePart(rule, "BYDAY"), ruleNumber(rule, "BYMONTHDAY", due.Day())
+	weekStart := strings.Index("SU MO TU WE TH FR SA", cmp.Or(rulePart(rule, "WKST"), "MO")) / 3
 	for days := 1; ; days++ {
 		at := due.AddDate(0, 0, days)
-		weekday, week := strings.ToUpper(at.Weekday().String()[:2]), (days+int(due.Weekday()+6)%7)/7
+		weekday, week := weekdayOf(at), (days+(int(due.Weekday())+7-weekStart)%7)/7
+		daysLeft := time.Date(at.Year(), at.Month()+1, 0, 0, 0, 0, 0, time.UTC).Day() - at.Day()
 		var fits bool
 		switch {
 		case strings.Contains(rule, "DAILY"):
@@ -250,9 +252,9 @@ func tasksOrgNext(rule string, due time.Time) time.Time {
 		case monthly && byDay != "":
 			fits = byDay == fmt.Sprint((at.Day()+6)/7, weekday)
 		case monthly && due.AddDate(0, 0, 1).Day() == 1: // handleMonthlyRepeat
-			fits = at.AddDate(0, 0, 1).Day() == 1
-		default:
-			fits = at.Day() == ruleNumber(rule, "BYMONTHDAY", due.Day()) && (monthly || at.Month() == due.Month())
+			fits = daysLeft == 0
+		case monthly || int(at.Month()) == ruleNumber(rule, "BYMONTH", int(due.Month())):
+			fits = monthDay == at.Day() || monthDay == -1-daysLeft
 		}
 		if fits {
 			return at
@@ -260,10 +262,16 @@ func tasksOrgNext(rule string, due time.Time) time.Time {
 	}
 }
 
+func weekdayOf(day time.Time) string { return strings.ToUpper(day.Weekday().String()[:2]) }
+
+func rulePart(rule, part string) string {
+	_, value, _ := strings.Cut(rule, part+"=")
+	value, _, _ = strings.Cut(value, ";")
+	return value
+}
+
 func ruleNumber(rule, part string, otherwise int) int {
-	if _, value, ok := strings.Cut(rule, part+"="); ok {
-		fmt.Sscan(strings.Split(value, ";")[0], &otherwise)
-	}
+	fmt.Sscan(rulePart(rule, part), &otherwise)
 	return otherwise
 }
 

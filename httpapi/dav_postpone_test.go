@@ -141,7 +141,7 @@ func TestDAVPhonesFollowPostponements(t *testing.T) {
 
 // Ann ticks on the page while Eve's Tasks.org is offline. Eve's tick then passes no second turn, and the rhythm stays.
 func TestDAVSecondTickOfAPostponement(t *testing.T) {
-	for how, want := range map[string]string{"tick": "10 eve ann", "complete": "08 eve eve"} {
+	for _, how := range []string{"tick", "complete"} {
 		t.Run(how, func(t *testing.T) {
 			p := newChores(t)
 			p.as("ann", "PATCH", binsOfAnn, `{"repeat":"FREQ=WEEKLY"}`).want(200, "")
@@ -152,7 +152,7 @@ func TestDAVSecondTickOfAPostponement(t *testing.T) {
 			body := phone.write(phone.items["bins.ics"])
 			p.as("ann", "PATCH", binsOfAnn, `{"done":true}`).wantTurn("08 eve ann")
 			p.as("eve", "PUT", phone.list+"bins.ics", body, calendarType).want(204, "")
-			p.as("ann", "GET", binsOfAnn, "").wantTurn(want)
+			p.as("ann", "GET", binsOfAnn, "").wantTurn("08 eve ann")
 			p.as("eve", "PATCH", binsOfEve, `{"done":true}`).wantTurn("15 joe eve")
 		})
 	}

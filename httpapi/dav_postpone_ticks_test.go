@@ -97,7 +97,7 @@ func TestDAVSeveralOfflineTicks(t *testing.T) {
 		{"and gets its usual time", daily + `,"time":"09:00"`, "16:00 sync tick tick sync", "2031-03-03 09:00 ann", "2031-03-04"},
 		{"the phone's series ends first", until, "2031-03-03 sync tick complete sync", "2031-03-15 eve", "done"},
 		{"the regular series ends first", until, "2031-02-20 sync tick tick tick sync", "2031-03-15 ann done", "done"},
-		{"sent again", weeklyChore, "2031-03-03 sync tick tick send again", "2031-03-17 ann", "2031-03-22"},
+		{"sent again", weeklyChore, "2031-03-03 sync tick tick send again", "2031-03-15 ann", "2031-03-22"},
 		{"after a tick on the page", weeklyChore, "2031-03-03 sync tick tick page send", "2031-03-17 eve", "2031-03-15"},
 		{"a move leaves COUNT", counted, "2031-03-03 sync DUE;VALUE=DATE:20310317 DTSTART;VALUE=DATE:20310317 sync", "2031-03-17 ann 5", "2031-03-24"},
 		{"a move to another day", weeklyChore, "2031-03-03 sync DUE;VALUE=DATE:20310318 DTSTART;VALUE=DATE:20310318 sync", "2031-03-18 ann", "2031-03-25"},
@@ -127,7 +127,8 @@ func TestDAVTicksOfPostponements(t *testing.T) {
 		{"earlier, and again meanwhile", weeklyChore, "page 2031-03-05 sync tick 2031-03-06 sync", "2031-03-15 joe", "2031-03-22"},
 		{"undone on the phone", weeklyChore, "2031-03-03 sync tick sync DUE;VALUE=DATE:20310303 DTSTART;VALUE=DATE:20310303 sync", "2031-03-03 eve", "2031-03-08"},
 		{"an old copy", weeklyChore, "2031-03-03 sync SUMMARY:b 2031-03-04 send", "2031-03-03 ann", "2031-03-08"},
-		{"postponed again and ticked meanwhile", weeklyChore, "2031-03-03 sync tick 2031-03-04 page send", "2031-03-10 eve", "2031-03-15"},
+		{"postponed again and ticked meanwhile", weeklyChore, "2031-03-03 sync tick 2031-03-04 page send", "2031-03-08 eve", "2031-03-15"},
+		{"the same date long after the tick", weeklyChore, "2031-03-03 sync tick LAST-MODIFIED:20181219T130000Z page send", "2031-03-10 eve", "2031-03-15"},
 		{"past the next date, sent again", weeklyChore, "2031-03-10 sync complete send again", "2031-03-08 eve", "2031-03-15"},
 		{"the next tick reaches the postponed day", daily, "2031-03-03 page sync tick sync", "2031-03-03 joe", "2031-03-04"},
 	})

@@ -5,9 +5,9 @@ import (
 	"reflect"
 	"time"
 
+	"todod/fsm/todo"
 	"todod/fsm/todo/due"
 	"todod/httpapi/internal/ical"
-	"todod/httpapi/internal/intake"
 )
 
 // The names in this file were released, so they stay. Package ical does their work, and new code in httpapi calls it directly.
@@ -107,10 +107,10 @@ func (v ClientView) Write(e *Entry) (text []byte) { return ical.ClientView(v).Wr
 // Read parses a client's update of old, which ReadObject has accepted, and undoes what Write did. earlier yields the to-do before
 // each change of its date, newest first. Overdue series may have been advanced to their first date after now.
 func (v ClientView) Read(text []byte, old *Entry, earlier iter.Seq[*Entry], now time.Time) (*Object, error) {
-	todos := func(yield func(*intake.Todo) bool) {
-		earlier(func(e *Entry) bool { return yield(todoOf(e)) })
+	changes := func(yield func(ical.Change) bool) {
+		earlier(func(e *Entry) bool { return yield(ical.Change{Before: todoOf(e)}) })
 	}
-	return objectOf(ical.ClientView(v).Read(text, todoOf(old), todos, now))
+	return objectOf(ical.ClientView(v).Read(text, ical.Target{List: &todo.List{}, Old: todoOf(old), Changes: changes, Now: now}))
 }
 
 // Line is a content line of an iCalendar object, for filters.

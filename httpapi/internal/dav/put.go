@@ -182,11 +182,11 @@ func (p *davPut) bringBack(r *server.Reading, l *todo.List) (cmd todo.Command, o
 func (p *davPut) command(r *server.Reading, l *todo.List, old *todo.Entry) (cmd todo.Command) {
 	op, finish := todo.Op{Kind: todo.Add, List: l.Name}, todo.Op{Kind: todo.Patch, List: l.Name, IDOf: 1}
 	var was *intake.Todo
-	o := p.object
+	o := p.readUpload(r, l, old)
 	if old != nil {
 		op.Kind, op.ID, op.At = todo.Patch, old.ID, old.Rev
 		finish.ID, finish.IDOf = old.ID, 0
-		was, o = davEntry(r, l, old), p.readUpdate(r, l, old)
+		was = davEntry(r, l, old)
 	}
 	o.Clock, o.Regular = listClock(r, l), r.Version() < 2
 	e := o.Entry(was)
@@ -195,15 +195,19 @@ func (p *davPut) command(r *server.Reading, l *todo.List, old *todo.Entry) (cmd 
 	stillDone := old != nil && old.Done && old.Date == e.Date && was.Repeat == e.Repeat
 	if o.Done || e.Done && e.Repeat != "" && !o.Ended && !stillDone {
 		at := todo.More{Completed: max(op.Fields.More.Get().Completed, o.At.UnixMilli())}
+		if old != nil && at.Completed != 0 && at.Completed == old.More.Get().Completed {
+			at.Completed++ // the history shows a tick only by a new time of completion
+		}
 		finish.Fields = todo.Fields{Set: todo.FieldDone | todo.FieldCompleted, Done: true, More: at.Normalized()}
 		op.Fields.Done = false
-		return todo.Command{Ops: append([]todo.Op{op, finish}, keepTurn(r, l, old, &op.Fields)...), Batch: true}
+		return todo.Command{Ops: []todo.Op{op, finish}, Batch: true}
 	}
 	if old != nil && wire.Unchanged(&op, old) {
 		return cmd
 	}
-	if old != nil && advancedByClient(l, old, &op.Fields, p.env.Now()) {
-		return completeFirst(op)
+	if o.Rescheduled {
+		finish.Fields = todo.Fields{Set: todo.FieldDone, Done: true}
+		return todo.Command{Ops: []todo.Op{finish, op}, Batch: true}
 	}
 	if old != nil && o.Ended {
 		op.Next = &todo.Next{}

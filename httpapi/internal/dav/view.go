@@ -3,10 +3,10 @@ package dav
 import (
 	"iter"
 	"path"
+	"time"
 
 	"todod/fsm/todo"
 	"todod/httpapi/internal/ical"
-	"todod/httpapi/internal/intake"
 	"todod/server"
 )
 
@@ -51,30 +51,40 @@ func davObject(r *server.Reading, l *todo.List, e *todo.Entry) []byte {
 	return ical.WriteObject(davEntry(r, l, e))
 }
 
-// readUpdate returns the object of the request as an update of old.
-func (p *davPut) readUpdate(r *server.Reading, l *todo.List, old *todo.Entry) *ical.Object {
-	v, ok := clientView(r, l)
-	if !ok || entryForm(r, l, old) == "" && old.More.Get().Repeat == "" {
+// readUpload returns the object of the request as an update of old, which is nil for a new to-do.
+func (p *davPut) readUpload(r *server.Reading, l *todo.List, old *todo.Entry) *ical.Object {
+	to := ical.Target{List: l, Now: p.env.Now(), Conditional: isTag.MatchString(p.r.Header.Get("If-Match"))}
+	if !p.object.Repeats() && (old == nil || entryForm(r, l, old) == "") {
 		return p.object
 	}
-	earlier := earlierDates(r, l, old)
-	if p.r.Header.Get("If-Match") != "" && ical.HasOverrides(old.More.Get().X) { // the client has the present postponement
-		earlier = func(func(*intake.Todo) bool) {}
+	if old != nil {
+		to.Old, to.Changes = davEntry(r, l, old), dateChanges(r, l, old)
 	}
-	o, err := v.Read(p.body, davEntry(r, l, old), earlier, p.env.Now())
+	v, _ := clientView(r, l)
+	o, err := v.Read(p.body, to)
 	if err != nil {
 		return p.object
 	}
 	return o
 }
 
-// earlierDates yields a to-do as it was before each change of its date in recent history, newest first.
-func earlierDates(r *server.Reading, l *todo.List, e *todo.Entry) iter.Seq[*intake.Todo] {
-	return func(yield func(*intake.Todo) bool) {
+// dateChanges yields the changes of the date or the last completion in the recent history of a to-do, newest first.
+func dateChanges(r *server.Reading, l *todo.List, e *todo.Entry) iter.Seq[ical.Change] {
+	return func(yield func(ical.Change) bool) {
 		was := *e
 		for _, t := range recentHistory(r, l, e) {
 			t.From.Set = t.Changed()
-			if was = was.With(&t.From); t.From.Set&todo.FieldDate != 0 && !yield(davEntry(r, l, &was)) {
+			was = was.With(&t.From)
+			from, to := t.From.More.Get().Completed, t.To.More.Get().Completed
+			if t.From.Date == t.To.Date && from == to {
+				continue
+			}
+
+			c := ical.Change{Before: davEntry(r, l, &was), At: time.UnixMilli(t.At), Completed: time.UnixMilli(to)}
+			isForward := t.To.Date > t.From.Date && t.Action != todo.Reopen && t.As == 0 // a client's clock may be behind
+			c.Ticked = t.Action == todo.Skip || to > from || to != from && isForward
+			c.TakenBack = to < from && !c.Ticked
+			if !yield(c) {
 				return
 			}
 		}

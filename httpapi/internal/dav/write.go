@@ -112,6 +112,7 @@ func (d *dav) ifMatch(r *server.Reading, l *todo.List, e *todo.Entry) bool {
 		parent, _ := withTrash{r}.Entry(l.Name, to.Parent)
 		adopted := t.Changed() == todo.FieldParent|todo.FieldAbove && from.Above == l.UID(&parent)
 		unseen := t.Changed()&^(todo.KeptFields|todo.FieldTurn|todo.FieldImported) == 0 && (t.Changed() != 0 || from.Place != to.Place)
+		unseen = unseen && from.Completed == to.Completed // a tick may lead to the same date
 		if !adopted && !unseen && !isComment(&t) {
 			return false
 		}

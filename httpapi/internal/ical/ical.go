@@ -227,13 +227,18 @@ func exdates(e *intake.Todo, x *icalX, start, clock string) (lines []string) {
 	return lines
 }
 
-// seriesOf returns the series of a to-do.
-func seriesOf(e *intake.Todo) *recur.Series {
+// entryOf returns the fields of a to-do that decide its dates.
+func entryOf(e *intake.Todo) *todo.Entry {
 	m := todo.More{Time: e.Time, TZ: e.TZ, Start: e.Start, Repeat: e.Repeat, X: string(e.X)}
 	if e.RepeatFrom == "done" {
 		m.RepeatFrom = todo.FromDone
 	}
-	s, _ := recur.SeriesOf(&todo.Entry{Date: e.Date, More: &m})
+	return &todo.Entry{Date: e.Date, More: &m}
+}
+
+// seriesOf returns the series of a to-do.
+func seriesOf(e *intake.Todo) *recur.Series {
+	s, _ := recur.SeriesOf(entryOf(e))
 	return s
 }
 

@@ -45,6 +45,8 @@ type Object struct {
 	// Regular makes Entry use the dates of the series, even if its first occurrence was moved. Set it if EditObject will not be
 	// called on completion, because the series would then keep the time of that occurrence.
 	Regular bool
+	// Rescheduled says that the to-do was completed, and then given the dates and the rule of the object.
+	Rescheduled bool
 
 	todos *todoSet
 	zones map[string][]string
@@ -76,6 +78,9 @@ func ReadObject(text []byte) (*Object, error) {
 	}
 	return o.folded(), nil
 }
+
+// Repeats reports whether the object has a rule.
+func (o *Object) Repeats() bool { return o.todos.master.get("RRULE") != nil }
 
 // folded folds the finished occurrences into the series, and notes a completion.
 func (o *Object) folded() *Object {
@@ -184,6 +189,7 @@ func (o *Object) moveStart(sent *todoSet, old *intake.Todo) {
 		}
 		if rule := recur.Fit(&todo.Entry{Date: is.start.date(), More: more}, &todo.Entry{Date: start.date(), More: more}); rule != more.Repeat && sameRule(sent, o.todos, false) {
 			o.todos.master.set("RRULE", "RRULE:"+rule)
+			o.todos.keepsRule = false
 		}
 	}
 }
@@ -194,7 +200,11 @@ func (o *Object) merge(old *intake.Todo, seen *vtodo) *intake.Todo {
 	if seen != nil {
 		v.keepHidden(old, seen)
 	}
-	o.store(v.e, o.clientGroups(v, old), old)
+	as := o.clientGroups(v, old)
+	if v.keepsRule { // the rule is rewritten anew, for the new start
+		delete(as, "RRULE")
+	}
+	o.store(v.e, as, old)
 	return v.e
 }
 
@@ -230,6 +240,9 @@ func (v *vtodo) keepHidden(old *intake.Todo, seen *vtodo) {
 	}
 	if e.Repeat == saw.Repeat && is.dates() == was.dates() {
 		e.Repeat, v.series.Anchor = old.Repeat, seriesOf(old).Anchor
+	} else if v.keepsRule {
+		e.Repeat = countOfRule.ReplaceAllString(old.Repeat, countOfRule.FindString(e.Repeat))
+		v.series.Anchor = recur.OwnRule
 	}
 }
 

@@ -81,7 +81,8 @@ func (s *todoSet) onlyPostpones(c *component) bool {
 	}
 	for _, p := range c.props {
 		same := func(q *prop) bool { return q.name == p.name && q.value == p.value }
-		if p.params["RANGE"] != "" || !slices.Contains(bookkeeping, p.name) && p.raw != "STATUS:NEEDS-ACTION" && !slices.ContainsFunc(s.master.props, same) {
+		isUnstarted := p.raw == "STATUS:NEEDS-ACTION" || p.raw == "PERCENT-COMPLETE:0"
+		if p.params["RANGE"] != "" || !slices.Contains(bookkeeping, p.name) && !isUnstarted && !slices.ContainsFunc(s.master.props, same) {
 			return false
 		}
 	}

@@ -28,6 +28,8 @@ type todoSet struct {
 	dav     bool // it comes from a CalDAV client, not from a file
 	own     bool // todod wrote the file
 	unmoved bool // see Object.Regular
+
+	keepsRule bool // a client has returned a rewritten rule, so the stored one stays
 }
 
 // regular returns the dates of the master. Some programs write DTSTART instead of DUE.

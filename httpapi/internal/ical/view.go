@@ -2,7 +2,6 @@ package ical
 
 import (
 	"bytes"
-	"iter"
 	"maps"
 	"regexp"
 	"slices"
@@ -93,39 +92,30 @@ func (v ClientView) Write(e *intake.Todo) (text []byte) {
 	return text
 }
 
-// Read parses a client's update of old, which ReadObject has accepted, and undoes what Write did. earlier yields the to-do before
-// each change of its date, newest first. Overdue series may have been advanced to their first date after now.
-func (v ClientView) Read(text []byte, old *intake.Todo, earlier iter.Seq[*intake.Todo], now time.Time) (*Object, error) {
+// Read parses a client's upload, which ReadObject has accepted. It undoes what Write did, and recognises a tick.
+func (v ClientView) Read(text []byte, to Target) (*Object, error) {
 	o, err := parseObject(text)
 	if err != nil {
 		return nil, err
 	}
-	shown := v.shown(old)
+	shown := v.shown(to.Old)
 	if shown != nil && slices.Equal(shown.todos.content(), o.todos.content()) {
-		return ReadObject(WriteObject(old))
+		return ReadObject(WriteObject(to.Old))
 	}
-	over := v.postponement(old) == nil
-	for p := range v.postponements(old, earlier) {
-		if over && p.restoreLate(o, v.stored(old), now) || !over && p.restore(o, now) {
-			break
-		}
-	}
-	if v.pins(old) && o.todos.regular().due.tz == v.Zone {
+
+	u := upload{Target: to, view: v, object: o, got: o.todos, present: v.occurrence(to.Old), zone: due.ZoneOf(to.List)}
+	o.todos.dropIdleOverrides()
+	u.recogniseTick()
+	o.todos.keepsRule = u.present != nil && isRewritten(to.Old) && u.returnsRule()
+	if to.Old != nil && v.pins(to.Old) && o.todos.regular().due.tz == v.Zone {
 		o.todos.rezone(v.Zone, "")
 	}
-	return o.folded(), nil
+	return o, nil
 }
 
-// stored returns the stored VTODOs of a to-do with the zone of the view, or nil if they are invalid.
-func (v ClientView) stored(e *intake.Todo) *todoSet {
-	o := v.open(e)
-	if o == nil {
-		o = objectOf(e)
-	}
-	if o == nil {
-		return nil
-	}
-	return o.todos
+// returnsRule reports whether the object has the rule that clients get, apart from its COUNT.
+func (u *upload) returnsRule() bool {
+	return sameRule(u.present.shown, u.got, true) || sameRule(u.present.stored, u.got, true)
 }
 
 func (s *todoSet) lines() []string {

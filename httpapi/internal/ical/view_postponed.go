@@ -2,10 +2,8 @@ package ical
 
 import (
 	"cmp"
-	"iter"
 	"maps"
 	"slices"
-	"strconv"
 	"strings"
 	"time"
 
@@ -50,38 +48,73 @@ func shownID(regular, shown span, id moment) moment {
 	return shown.start.addDays(daysBetween(shown.start.date(), id.in(regular.start.tz).date()))
 }
 
-// postponement is a postponed to-do in both its forms.
-type postponement struct {
+// occurrence is a repeating to-do at one of its dates, as it is stored and as clients get it.
+type occurrence struct {
 	entry         *intake.Todo
 	stored, shown *todoSet
 	zones         map[string][]string
 }
 
-// postponement returns nil unless the view shows e as one VTODO with postponed dates. e may be nil.
-func (v ClientView) postponement(e *intake.Todo) *postponement {
-	o := v.open(e)
-	if o == nil || !o.todos.postponed() {
+// occurrence returns nil unless e is a series that todod can follow. e may be nil.
+func (v ClientView) occurrence(e *intake.Todo) *occurrence {
+	if e == nil || e.Repeat == "" {
 		return nil
 	}
-	return &postponement{e, o.todos, v.shown(e).todos, o.zones}
+	o := v.open(e)
+	if o == nil {
+		o = objectOf(e)
+	}
+	if o == nil || o.todos.rule() == "" {
+		return nil
+	}
+	p := &occurrence{entry: e, stored: o.todos, shown: o.todos, zones: o.zones}
+	if o.todos.postponed() {
+		p.shown = v.shown(e).todos
+	}
+	return p
 }
 
-// postponements yields those of the current occurrence of old, or else of the occurrence before it, newest first. A client that
-// was offline may have any of them.
-func (v ClientView) postponements(old *intake.Todo, earlier iter.Seq[*intake.Todo]) iter.Seq[*postponement] {
-	return func(yield func(*postponement) bool) {
-		newest := v.postponement(old)
-		if newest != nil && !yield(newest) {
+// postponements yields those of the present occurrence, or else of the occurrence before it, newest first. A client that was
+// offline may have any of them.
+func (u *upload) postponements(yield func(*occurrence) bool) {
+	var newest *occurrence
+	if u.present.stored.postponed() {
+		newest = u.present
+	}
+	if newest != nil && !yield(newest) || u.Conditional && HasOverrides(string(u.Old.X)) {
+		return
+	}
+
+	date := u.Old.Date
+	for c := range u.Changes {
+		if c.Before.Date == date {
+			continue
+		}
+		date = c.Before.Date
+		p := u.view.occurrence(c.Before)
+		if p == nil || !p.stored.postponed() {
 			return
 		}
-		for e := range earlier {
-			p := v.postponement(e)
-			newest = cmp.Or(newest, p)
-			if p == nil || p.stored.regular() != newest.stored.regular() || !sameRule(p.stored, newest.stored, false) || !yield(p) {
-				return
-			}
+		newest = cmp.Or(newest, p)
+		if p.stored.regular() != newest.stored.regular() || !sameRule(p.stored, newest.stored, false) || !yield(p) {
+			return
 		}
 	}
+}
+
+// restorePostponement reports whether the object has the dates of a postponement, or dates that ticks lead to from there.
+// It then has the regular series again.
+func (u *upload) restorePostponement() bool {
+	for p := range u.postponements {
+		if !u.present.stored.postponed() {
+			if p.restoreLate(u) {
+				return true
+			}
+		} else if p.restore(u) {
+			return true
+		}
+	}
+	return false
 }
 
 // sameMoment reports whether a client has returned a time. Clients convert times to the zone of the device, and give floating
@@ -102,7 +135,7 @@ func sameRule(shown, got *todoSet, tick bool) bool {
 	return slices.Equal(parts(shown), parts(got))
 }
 
-func (p *postponement) returnedBy(got *todoSet) bool {
+func (p *occurrence) returnedBy(got *todoSet) bool {
 	return sameRule(p.shown, got, false) && sameMoment(p.shown.regular().due, got.regular().due)
 }
 
@@ -114,7 +147,7 @@ func keepsClock(from, to moment) bool {
 }
 
 // tickedBy reports whether a client has advanced the series from the dates that it got to the next ones, as Tasks.org does for a tick.
-func (p *postponement) tickedBy(got *todoSet, now time.Time) bool {
+func (p *occurrence) tickedBy(got *todoSet, now time.Time) bool {
 	if len(got.overrides) > 0 || got.master.done() || !sameRule(p.shown, got, true) {
 		return false
 	}
@@ -124,7 +157,7 @@ func (p *postponement) tickedBy(got *todoSet, now time.Time) bool {
 		return false
 	}
 	rule := p.shown.rule()
-	if to.date() == tasksOrgException(rule, from.wall) {
+	if p.leadsTo(to) {
 		return true
 	}
 	for _, lead := range []int{0, daysBetween(shown.start.in(shown.due.tz).date(), shown.due.date())} { // from the due date, or the start
@@ -142,7 +175,7 @@ func (p *postponement) tickedBy(got *todoSet, now time.Time) bool {
 const maxOfflineTicks = 31
 
 // advances returns how often Tasks.org has advanced the series to reach the client's date, or 0 if ticks do not lead there.
-func (p *postponement) advances(got *todoSet) int {
+func (p *occurrence) advances(got *todoSet) int {
 	to, rule := got.regular().due, p.shown.rule()
 	from := p.shown.regular().due.in(to.tz)
 	moved := countOfRule.MatchString(rule) && sameRule(p.shown, got, false) // ticks count down
@@ -150,8 +183,8 @@ func (p *postponement) advances(got *todoSet) int {
 		return 0
 	}
 	for n, day := 1, momentAt(from.date(), "", ""); n <= maxOfflineTicks && day.set && day.date() < to.date(); n++ {
-		next, _, _, _ := recur.Next(&todo.Entry{Date: day.date(), More: &todo.More{Repeat: rule}}, day.wall)
-		if day = momentAt(cmp.Or(tasksOrgException(rule, day.wall), next), "", ""); day.date() == to.date() {
+		day = momentAt(tasksOrgNext(rule, day), "", "")
+		if day.date() == to.date() {
 			return n
 		}
 	}
@@ -160,7 +193,7 @@ func (p *postponement) advances(got *todoSet) int {
 
 // catchUp gives a client's object the regular series, advanced by n ticks. The first tick counts from the postponed day at the
 // latest. A day of the rhythm stays unless COUNT shows the ticks, because the user may have chosen it.
-func (p *postponement) catchUp(o *Object, n int, now time.Time) {
+func (p *occurrence) catchUp(o *Object, n int, now time.Time) {
 	got, regular := o.todos, p.stored.regular()
 	after := min(now.UTC().Format(time.DateOnly), p.shown.regular().due.date())
 	if day := got.regular().due.in(regular.due.tz); !countOfRule.MatchString(got.rule()) && p.stored.occurrences()(day.date()) {
@@ -178,35 +211,17 @@ func (p *postponement) catchUp(o *Object, n int, now time.Time) {
 	got.master.setStatus("COMPLETED") // the series has ended
 }
 
-// tasksOrgException returns the date after day where Tasks.org departs from RFC 5545 (RepeatTaskHelper.kt), and otherwise "".
-// The last day of a month stays the last, and a daily rule ignores BYDAY.
-func tasksOrgException(rule string, day time.Time) string {
-	interval := 1
-	for part := range strings.SplitSeq(rule, ";") {
-		if text, ok := strings.CutPrefix(part, "INTERVAL="); ok {
-			interval, _ = strconv.Atoi(text)
-		}
-	}
-	switch byDay := strings.Contains(rule, "BYDAY"); {
-	case strings.Contains(rule, "FREQ=MONTHLY") && !byDay && day.AddDate(0, 0, 1).Day() == 1:
-		return day.AddDate(0, 0, 1).AddDate(0, interval, -1).Format(time.DateOnly)
-	case strings.Contains(rule, "FREQ=DAILY") && byDay:
-		return day.AddDate(0, 0, interval).Format(time.DateOnly)
-	}
-	return ""
-}
-
 // restore gives a client's object the regular series back, if the client has returned the postponed dates or ticked.
 // It returns false for other dates or another rule, which start a new series.
-func (p *postponement) restore(o *Object, now time.Time) bool {
-	switch got := o.todos; {
+func (p *occurrence) restore(u *upload) bool {
+	o, got, now := u.object, u.got, u.Now
+	switch {
 	case p.returnedBy(got):
 		p.unflatten(o, false)
+		u.notePostponedCompletion()
 	case p.tickedBy(got, now):
 		p.unflatten(o, true)
-		if o.Done = true; got.stamp(got.master.get("LAST-MODIFIED")).After(p.entry.Updated) {
-			o.At = got.stamp(got.master.get("LAST-MODIFIED"))
-		}
+		u.noteTickByDate()
 	case p.advances(got) > 0 && p.entry.RepeatFrom == "":
 		p.catchUp(o, p.advances(got), now)
 	default:
@@ -215,23 +230,26 @@ func (p *postponement) restore(o *Object, now time.Time) bool {
 	return true
 }
 
-// restoreLate keeps the rhythm if the postponed occurrence is over: the client sends its tick again or takes it back, or
-// somebody else was faster. It returns false if the client's dates have nothing to do with the postponement.
-// A tick by date cannot be told from a move to that date, so it postpones the occurrence that current has now.
-func (p *postponement) restoreLate(o *Object, current *todoSet, now time.Time) bool {
-	got := o.todos
-	if current == nil || len(current.overrides) > 0 || current.regular().due.date() <= p.stored.regular().due.date() || !sameRule(p.stored, current, true) {
+// restoreLate keeps the rhythm if the postponed occurrence is over: the client takes its tick back, or somebody else was faster.
+// It returns false if the client's dates are regular ones, or have nothing to do with the postponement.
+// A tick by date cannot be told from a move to that date, so it postpones the present occurrence.
+func (p *occurrence) restoreLate(u *upload) bool {
+	o, got, current, now := u.object, u.got, u.present.stored, u.Now
+	if len(current.overrides) > 0 || current.regular().due.date() <= p.stored.regular().due.date() || !sameRule(p.stored, current, true) {
 		return false
 	}
 	at, regular := got.regular(), current.regular()
 	day := at.due.in(regular.due.tz).date()
 	inRhythm := current.occurrences()(day) && keepsClock(regular.due.in(at.due.tz), at.due)
 	switch {
-	case sameMoment(regular.due, at.due):
+	case sameMoment(regular.due, at.due), u.ticksByDate(u.present) && !p.returnedBy(got):
+		return false
 	case inRhythm && !got.master.done() && !countOfRule.MatchString(got.rule()) && day == current.nextDate(): // it ticks the current occurrence
+		return false
 	case p.returnedBy(got):
 		p.unflatten(o, false)
 	case inRhythm:
+		return false
 	case p.tickedBy(got, now), p.advances(got) > 0 && !got.master.done():
 		p.takeSeries(o, current)
 		got.master.set("EXDATE", current.master.all("EXDATE")...)
@@ -256,7 +274,7 @@ func (s *todoSet) nextDate() string {
 }
 
 // takeSeries gives the client's master the dates and the rule of a stored series.
-func (p *postponement) takeSeries(o *Object, from *todoSet) {
+func (p *occurrence) takeSeries(o *Object, from *todoSet) {
 	maps.Copy(o.todos.zoneNames, p.stored.zoneNames)
 	maps.Copy(o.zones, p.zones)
 	for _, name := range []string{"DTSTART", "DUE", "DURATION", "RRULE"} {
@@ -274,7 +292,7 @@ func (s *todoSet) postpone(to span) {
 }
 
 // unflatten undoes flatten in a client's object. If it was ticked, its dates and alarms are those of the next occurrence.
-func (p *postponement) unflatten(o *Object, ticked bool) {
+func (p *occurrence) unflatten(o *Object, ticked bool) {
 	got := o.todos
 	at, shown := got.regular(), p.shown.regular()
 	_, postponed := p.stored.current()
@@ -298,25 +316,30 @@ func (p *postponement) unflatten(o *Object, ticked bool) {
 }
 
 // restoreAlarms gives the alarms at an instant their stored triggers. The client may have moved them along with a tick.
-func (p *postponement) restoreAlarms(got *todoSet, moved time.Duration) {
+func (p *occurrence) restoreAlarms(got *todoSet, moved time.Duration) {
 	stored, alarms := map[time.Time]string{}, p.stored.master.alarms()
 	for i, alarm := range p.shown.master.alarms() {
 		if at := p.shown.stamp(triggerOf(alarm)); !at.IsZero() {
 			stored[at] = triggerOf(alarms[i]).raw
 		}
 	}
+	var clockChange time.Duration // that the client's zone may have had between the two dates
+	if moved != 0 && p.shown.regular().due.tz == "" {
+		clockChange = time.Hour
+	}
 	for _, alarm := range got.master.alarms() {
 		at := got.stamp(triggerOf(alarm))
-		if line := cmp.Or(stored[at.Add(-moved)], stored[at]); line != "" {
+		was := at.Add(-moved)
+		if line := cmp.Or(stored[was], stored[at], stored[was.Add(clockChange)], stored[was.Add(-clockChange)]); line != "" {
 			alarm.set("TRIGGER", line)
 		} else if !at.IsZero() && moved != 0 {
-			alarm.set("TRIGGER", triggerAt(at.Add(-moved)))
+			alarm.set("TRIGGER", triggerAt(was))
 		}
 	}
 }
 
 // restoreExceptions lets the client's EXDATEs and overrides name occurrences of the regular series.
-func (p *postponement) restoreExceptions(got *todoSet) {
+func (p *occurrence) restoreExceptions(got *todoSet) {
 	regular, shown, occurs := p.stored.regular(), p.shown.regular(), p.stored.occurrences()
 	target := func(id moment) moment {
 		day := id.in(shown.start.tz).date()

@@ -1,0 +1,197 @@
+package httpapi
+
+import (
+	"cmp"
+	"fmt"
+	"regexp"
+	"strings"
+	"testing"
+	"time"
+)
+
+// tickStory is the to-do u.ics in a private list without accounts. It begins on Wednesday 19 December 2018, at 11:00 UTC.
+type tickStory struct {
+	davFile
+	pass func(time.Duration) time.Time
+}
+
+func newTickStory(t *testing.T, fields string) tickStory {
+	t.Parallel()
+	w := newWorld(t)
+	s := tickStory{pass: w.withRunningClock(), davFile: w.file("home")}
+	w.do("POST", "/v1/lists/home/entries?tz=UTC", `{"title":"a","uid":"u",`+fields+`}`).want(201, "")
+	return s
+}
+
+// edited returns the object a minute later, with a new LAST-MODIFIED and with replacements in shorthand.
+func (s tickStory) edited(oldAndNew ...string) string {
+	s.t.Helper()
+	text := s.text()
+	for i := 0; i < len(oldAndNew); i += 2 {
+		old := shorthand.Replace(oldAndNew[i])
+		if !strings.Contains(text, old) {
+			s.t.Fatalf("%s is not in\n%s", old, text)
+		}
+		text = strings.ReplaceAll(text, old, shorthand.Replace(oldAndNew[i+1]))
+	}
+	return strings.Replace(text, "UID:u\n", "UID:u\nLAST-MODIFIED:"+s.pass(time.Minute).Format(stampFormat)+"\n", 1)
+}
+
+// want checks a step of TestDAVStories.
+func (s tickStory) want(verb, rest string) {
+	s.t.Helper()
+	if !s.step(verb, rest) {
+		s.t.Errorf("failed at: %s %s\n%s%v", verb, rest, s.text(), s.fields())
+	}
+}
+
+func (s tickStory) etag() string { return s.do("GET", s.path(), "").header.Get("ETag") }
+
+const lateCat = `"date":"2018-12-16","repeat":"FREQ=DAILY"`
+
+// The app that has sent a tick again holds a date that is over, and fetches the to-do only if its ETag changes.
+func TestDAVTickSentAgain(t *testing.T) {
+	s := newTickStory(t, lateCat)
+	tick := s.edited("20181216", "20181217")
+	s.put(tick)
+	s.want("api", `"date":"2018-12-20","completed":"2018-12-19T11:01:00Z"`)
+
+	for range 2 {
+		before, merged := s.etag(), s.pass(2*time.Hour).Format(stampFormat)
+		s.put(strings.NewReplacer("SUMMARY:a", "SUMMARY:b", "20181219T110100Z", merged).Replace(tick))
+		s.want("api", `"title":"b","date":"2018-12-20","completed":"2018-12-19T11:01:00Z"`)
+		if s.etag() == before {
+			t.Error("the ETag has stayed")
+		}
+	}
+
+	s.want("postpone", `"date":"2018-12-22"`)
+	s.put(tick)
+	s.want("api", `"date":"2018-12-22"`)
+	s.want("done", "")
+	s.want("api", `"date":"2018-12-21"`)
+}
+
+func TestDAVMoveToTheDateOfTheLastTick(t *testing.T) {
+	s := newTickStory(t, `"date":"2018-12-16","repeat":"FREQ=DAILY;INTERVAL=10","repeat_from":"done"`)
+	tick := s.edited("20181216", "20181226")
+	s.put(tick)
+	s.put(regexp.MustCompile(`LAST-MODIFIED.*\n`).ReplaceAllString(tick, ""))
+	s.want("api", `"date":"2018-12-29"`)
+
+	// A client that names the ETag knows of the tick.
+	s.do("PUT", s.path(), s.edited("20181229", "20181226"), calendarType, "If-Match: "+s.etag()).want(204, "")
+	s.want("api", `"date":"2018-12-26"`)
+}
+
+func TestDAVMoveLongAfterTheTick(t *testing.T) {
+	s := newTickStory(t, `"date":"2018-12-16","repeat":"FREQ=DAILY;INTERVAL=10","repeat_from":"done"`)
+	s.put(s.edited("20181216", "20181226"))
+	s.pass(time.Hour)
+	s.put(s.edited("20181229", "20181226"))
+	s.want("api", `"date":"2018-12-26"`)
+}
+
+// Undo in Tasks.org uploads the old date, to which the tick before had led.
+func TestDAVTickUndoneInTheApp(t *testing.T) {
+	s := newTickStory(t, `"date":"2018-12-21","start":"2018-12-19","repeat":"FREQ=WEEKLY;BYDAY=FR"`)
+	s.put(s.edited("20181221", "20181226", "D:20181219", "D:20181224"))
+	s.want("api", `"date":"2018-12-28","start":"2018-12-26","repeat":"FREQ=WEEKLY;BYDAY=FR"`)
+	s.put(s.edited("20181228", "20190102", "20181226", "20181231"))
+	s.want("api", `"date":"2019-01-04","start":"2019-01-02"`)
+	s.put(s.edited("20190104", "20181228", "20190102", "20181226"))
+	s.want("api", `"date":"2018-12-28","repeat":"FREQ=WEEKLY;BYDAY=FR"`)
+	s.put(s.edited("20181228", "20190102", "20181226", "20181231"))
+	s.want("api", `"date":"2019-01-04"`)
+}
+
+func TestDAVTickCanBeTakenBack(t *testing.T) {
+	s := newTickStory(t, lateCat)
+	s.put(s.edited("20181216", "20181217"))
+	s.do("POST", s.api()+"/reopen", s.do("GET", s.api(), "").completion()).want(200, "")
+	s.want("api", `"date":"2018-12-16","completed":null`)
+	s.put(s.edited("20181216", "20181217"))
+	s.want("api", `"date":"2018-12-20"`)
+}
+
+func TestDAVTickWithOtherEdits(t *testing.T) {
+	s := newTickStory(t, `"date":"2018-12-05","time":"09:00","start":"2018-12-04","repeat":"FREQ=WEEKLY"`)
+	s.put(s.edited("20181205T09", "20181212T15", "20181204", "20181209", "SUMMARY:a", "SUMMARY:b|PRIORITY:1|CATEGORIES:pets",
+		"END:VTODO", "<TRIGGER;VALUE=DATE-TIME:20181212T070000Z>|END:VTODO"))
+	s.want("api", `"date":"2018-12-19","time":"15:00","start":"2018-12-16","tz":null,"remind":["2018-12-19T07:00:00Z"]`)
+	s.want("api", `"title":"b","priority":1,"tags":["pets"],"completed":"2018-12-19T11:01:00Z"`)
+}
+
+func TestDAVTickWithANewRule(t *testing.T) {
+	p := newChores(t)
+	for range 2 {
+		p.phone("ann", "PUT", "/dav/ann/home/bins.ics", vtodo("UID:bins", "RRULE:FREQ=WEEKLY", "DUE;VALUE=DATE:24310302")).want(204, "")
+		p.as("ann", "GET", binsOfAnn, "").wantTurn("02 eve ann").contains("FREQ=WEEKLY")
+	}
+}
+
+// At 11:00 UTC it is already 20 December on Kiritimati, so a move to the 19th is a move into the past.
+func TestDAVTickCountsDaysInTheZoneOfTheList(t *testing.T) {
+	s := newTickStory(t, `"date":"2018-12-18","repeat":"FREQ=DAILY"`)
+	s.put(s.edited("20181218", "20181219"))
+	s.want("api", `"date":"2018-12-19","completed":null`)
+	s.want("patch", `"date":"2018-12-18"`)
+	s.do("PATCH", "/v1/lists/home", `{"tz":"Pacific/Kiritimati"}`).want(200, "")
+	s.put(s.edited("20181218", "20181219"))
+	s.want("api", `"date":"2018-12-21"`)
+}
+
+// Tasks.org returns a time in the zone of the phone.
+func TestDAVRewrittenRuleComesBack(t *testing.T) {
+	const rule = `"repeat":"FREQ=MONTHLY;BYMONTHDAY=15"`
+	s := newTickStory(t, `"date":"2019-01-15","time":"09:00","start":"2019-01-10",`+rule)
+	s.want("has", "BYMONTHDAY=10")
+	s.put(s.edited("DUE:", "DUE;B:", "DTSTART:", "DTSTART;B:", "SUMMARY:a", "SUMMARY:b"))
+	s.want("api", `"title":"b","completed":null,`+rule)
+	s.put(s.edited("20190110", "20190112", "20190115", "20190116"))
+	s.want("api", `"date":"2019-01-16","start":"2019-01-12","completed":null,`+rule)
+	s.want("has", "BYMONTHDAY=11")
+	s.put(s.edited("BYMONTHDAY=11", "BYMONTHDAY=12"))
+	s.want("api", `"repeat":"FREQ=MONTHLY;BYMONTHDAY=12"`)
+}
+
+func TestDAVLaterOccurrences(t *testing.T) {
+	for name, c := range map[string]struct {
+		fields string
+		days   int
+		lines  string
+		want   string
+	}{
+		"today's, before its time": {`,"time":"18:00"`, 3, "", `"date":"2018-12-20","completed":"2018-12-19T11:00:00Z"`},
+		"yesterday's, sent late":   {"", 2, "COMPLETED:20181218T200000Z", `"date":"2018-12-19","completed":"2018-12-18T20:00:00Z"`},
+		"tomorrow's":               {"", 4, "", `"date":"2018-12-16","completed":null`},
+		"a cancelled one":          {"", 3, "STATUS:CANCELLED", `"date":"2018-12-16","completed":null`},
+	} {
+		t.Run(name, func(t *testing.T) {
+			s := newTickStory(t, lateCat+c.fields)
+			body := withOccurrence(s.text(), c.days, "STATUS:COMPLETED", cmp.Or(c.lines, "PERCENT-COMPLETE:100"))
+			for range 2 {
+				s.put(body)
+				s.want("api", c.want)
+				s.want("lacks", "RECURRENCE-ID")
+			}
+		})
+	}
+}
+
+// Thunderbird writes PERCENT-COMPLETE:0 into every changed occurrence.
+func TestDAVNoProgressIsNoChange(t *testing.T) {
+	s := newTickStory(t, `"date":"2018-12-19","repeat":"FREQ=WEEKLY;INTERVAL=2"`)
+	series := s.text()
+	for _, days := range []int{0, 14} {
+		s.put(withOccurrence(series, days, "PERCENT-COMPLETE:0", "STATUS:NEEDS-ACTION"))
+		s.want("lacks", "RECURRENCE-ID")
+	}
+	for _, percent := range []int{40, 0} {
+		s.put(withOccurrence(series, 0, fmt.Sprint("PERCENT-COMPLETE:", percent), "DTSTART;VALUE=DATE:20181220", "DUE;VALUE=DATE:20181220"))
+		s.want("api", `"date":"2018-12-20"`)
+		s.want(map[int]string{40: "has", 0: "lacks"}[percent], "RECURRENCE-ID")
+	}
+	s.want("done", "")
+	s.want("api", `"date":"2019-01-02"`)
+}

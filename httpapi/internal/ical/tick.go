@@ -1,0 +1,239 @@
+package ical
+
+import (
+	"cmp"
+	"iter"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"todod/fsm/todo"
+	"todod/fsm/todo/due"
+	"todod/fsm/todo/propose"
+	"todod/fsm/todo/recur"
+	"todod/httpapi/internal/intake"
+)
+
+// Clients report a tick of a series as a completed to-do, as a completed occurrence, or by uploading the next date. This file
+// recognises all three, and leaves the object at the stored dates. The caller then completes the to-do as the API does.
+// REPEATS.md has the rules.
+
+// Target is the state that an upload meets.
+type Target struct {
+	List        *todo.List
+	Old         *intake.Todo     // nil for a new to-do
+	Changes     iter.Seq[Change] // the recent ones of Old, newest first
+	Conditional bool             // the client has named an ETag, so it knows Old
+	Now         time.Time
+}
+
+// upload is a client's object that is being compared with its target.
+type upload struct {
+	Target
+	view    ClientView
+	object  *Object
+	got     *todoSet       // of object
+	present *occurrence    // of Old; nil unless that is a series
+	zone    *time.Location // of the list
+}
+
+// recogniseTick sets Done in the object if it ticks the present occurrence, and folds the object.
+func (u *upload) recogniseTick() {
+	if u.present != nil {
+		u.restoreDates()
+	}
+
+	at, completed := u.lastCompletedOccurrence()
+	u.object.folded()
+	if completed && !u.got.master.done() {
+		u.object.Done = true
+		if at.After(u.object.At) {
+			u.object.At = at
+		}
+	}
+}
+
+// restoreDates gives the object the stored dates, unless the client has moved the series.
+func (u *upload) restoreDates() {
+	if was := u.tickedBefore(); was != nil {
+		u.dropTick(was)
+		return
+	}
+	if u.restorePostponement() || u.present.stored.postponed() {
+		return
+	}
+
+	switch shown := u.present.shown; {
+	case u.got.master.done():
+		isRezoned := shown.regular().due.tz != u.got.regular().due.tz
+		if isRezoned && u.present.returnedBy(u.got) && u.present.keepsTimes(u.got) {
+			u.present.rewind(u.object)
+		}
+	case u.Old.Done || !u.ticksByDate(u.present):
+	case sameRule(shown, u.got, true):
+		u.present.rewind(u.object)
+		u.noteTickByDate()
+	default:
+		u.object.Rescheduled = true
+	}
+}
+
+// noteTickByDate marks the object as ticked. A client that was offline has left the time of the tick in LAST-MODIFIED.
+func (u *upload) noteTickByDate() {
+	u.object.Done = true
+	if at := u.modified(); at.After(u.Old.Updated) {
+		u.object.At = at
+	}
+}
+
+// notePostponedCompletion marks the object as ticked if it completes the postponed occurrence. That occurrence keeps its dates,
+// because it may be the last.
+func (u *upload) notePostponedCompletion() {
+	override, at := u.got.current()
+	if override == nil || !override.done() || override.cancelled() || u.got.master.done() {
+		return
+	}
+	u.object.Done, u.object.At = true, u.got.stamp(override.get("COMPLETED"))
+	u.got.retire([]*component{override})
+	u.got.postpone(at)
+}
+
+func (u *upload) modified() time.Time { return u.got.stamp(u.got.master.get("LAST-MODIFIED")) }
+
+// isBeforeToday reports whether a date or a time lies on an earlier day in the zone of the list.
+func (u *upload) isBeforeToday(m moment) bool {
+	return m.instant(u.zone).In(u.zone).Format(time.DateOnly) < u.Now.In(u.zone).Format(time.DateOnly)
+}
+
+// lastCompletedOccurrence reports whether the object completes an occurrence whose day has come, and when the last one was completed.
+func (u *upload) lastCompletedOccurrence() (at time.Time, found bool) {
+	if len(u.got.overrides) == 0 || u.got.rule() == "" {
+		return at, false
+	}
+	regular, excluded := u.got.regular(), u.got.dueDates("EXDATE")
+	for date, c := range u.got.finished() {
+		hasCome := u.isBeforeToday(u.got.spanOf(c, regular).due.addDays(-1))
+		if !hasCome || c.cancelled() || excluded[date] || date < regular.due.date() {
+			continue
+		}
+		found = true
+		if completed := u.got.stamp(c.get("COMPLETED")); completed.After(at) {
+			at = completed
+		}
+	}
+	return at, found
+}
+
+// ticksByDate reports whether the object has the date after an occurrence, and that move counts as a tick.
+func (u *upload) ticksByDate(p *occurrence) bool {
+	if p.stored.postponed() {
+		return p.tickedBy(u.got, u.Now)
+	}
+	to := u.got.regular().due
+	from := p.shown.regular().due
+	if len(u.got.overrides) > 0 || u.got.master.done() || u.got.rule() == "" || from.in(to.tz).date() == to.date() {
+		return false
+	}
+
+	isOwnDate := propose.IsNextDate(u.List, entryOf(p.entry), to.in(from.tz).date(), u.Now)
+	isTasksOrgDate := p.leadsTo(to)
+	switch {
+	case len(p.entry.Rotation) > 0:
+		return isOwnDate || isTasksOrgDate
+	case !sameRule(p.shown, u.got, true):
+		return false
+	case u.isBeforeToday(to):
+		return isOwnDate || isTasksOrgDate
+	}
+	dueAt, _ := due.At(entryOf(p.entry), u.zone)
+	isLateFromDone := p.entry.RepeatFrom == "done" && dueAt.Before(u.Now)
+	return isTasksOrgDate && (isLateFromDone || namesOtherDays(p.entry))
+}
+
+// leadsTo reports whether one tick in Tasks.org takes the occurrence to the day of a due time.
+func (p *occurrence) leadsTo(to moment) bool {
+	return to.date() == tasksOrgNext(p.shown.rule(), p.shown.regular().due.in(to.tz))
+}
+
+var (
+	byDayOfRule    = regexp.MustCompile(`;BYDAY=[^;]*`)
+	untilOfRule    = regexp.MustCompile(`;UNTIL=[^;]*`)
+	intervalOfRule = regexp.MustCompile(`INTERVAL=([0-9]+)`)
+)
+
+// tasksOrgNext returns the date to which a tick in Tasks.org moves a due time, or "" (RepeatTaskHelper.kt). That is the rule's first
+// date after it. But the last day of a month stays the last, and daily and yearly rules ignore BYDAY.
+func tasksOrgNext(rule string, from moment) string {
+	isMonthly := strings.Contains(rule, "FREQ=MONTHLY")
+	if !isMonthly && !strings.Contains(rule, "FREQ=WEEKLY") {
+		rule = byDayOfRule.ReplaceAllString(rule, "")
+	}
+
+	if tomorrow := from.wall.AddDate(0, 0, 1); isMonthly && tomorrow.Day() == 1 && !byDayOfRule.MatchString(rule) {
+		months := 1
+		if interval := intervalOfRule.FindStringSubmatch(rule); interval != nil {
+			months, _ = strconv.Atoi(interval[1])
+		}
+		return tomorrow.AddDate(0, months, -1).Format(time.DateOnly)
+	}
+	next, _, _, _ := recur.Next(&todo.Entry{Date: from.date(), More: &todo.More{Repeat: rule}}, from.wall)
+	return next
+}
+
+// isRewritten reports whether clients get another rule than the stored one, because the to-do has a start.
+func isRewritten(e *intake.Todo) bool {
+	rule, _ := ruleOfStart(e)
+	return rule != fitUntil(e)
+}
+
+// namesOtherDays is isRewritten, but ignores the end of the rule.
+func namesOtherDays(e *intake.Todo) bool {
+	rule, _ := ruleOfStart(e)
+	return untilOfRule.ReplaceAllString(rule, "") != untilOfRule.ReplaceAllString(e.Repeat, "")
+}
+
+// keepsTimes reports whether a client has moved the occurrence only by whole days. It may have left the start alone, and a change
+// of clocks may have moved the start by an hour.
+func (p *occurrence) keepsTimes(got *todoSet) bool {
+	was, is := p.shown.regular(), got.regular()
+	if !keepsClock(was.due.in(is.due.tz), is.due) && !keepsClock(was.due, is.due.in(was.due.tz)) {
+		return false
+	}
+	lead := func(s span) time.Duration {
+		return s.due.instant(time.UTC).Sub(cmp.Or(s.start, s.due).instant(time.UTC))
+	}
+	return sameMoment(was.start, is.start) || (lead(is)-lead(was)).Abs() <= time.Hour
+}
+
+// rewind moves a client's object back to an occurrence that is not postponed. A new time of day or a new start stays.
+func (p *occurrence) rewind(o *Object) {
+	got := o.todos
+	at, shown := got.regular(), p.shown.regular()
+	back := at.on(shown.due.in(at.due.tz).date())
+	if sameMoment(shown.start, at.start) {
+		back.start = at.start
+	}
+	isEdited := !p.keepsTimes(got)
+
+	p.takeSeries(o, p.stored)
+	if isEdited {
+		got.setSpan(got.master, back.valid())
+	}
+	p.restoreAlarms(got, at.due.instant(time.UTC).Sub(back.due.instant(time.UTC)))
+}
+
+// dropIdleOverrides removes the overrides in which Thunderbird has written nothing but PERCENT-COMPLETE:0. An override of the
+// current occurrence stays, because clients do not see it.
+func (s *todoSet) dropIdleOverrides() {
+	if len(s.overrides) == 0 || s.rule() == "" {
+		return
+	}
+	regular := s.regular()
+	s.overrides = slices.DeleteFunc(s.overrides, func(c *component) bool {
+		date := regular.dueDate(s.id(c))
+		isUnmoved := s.spanOf(c, regular).dates() == regular.on(date).dates()
+		return date != regular.due.date() && c.word("PERCENT-COMPLETE") == "0" && isUnmoved && s.onlyPostpones(c)
+	})
+}
