@@ -318,6 +318,16 @@ func (v *View) HasSubtasks(list string, id uint64) bool {
 	return num != 0 && v.rows.first(numKey(tabParent, num, id)) != ""
 }
 
+// Subtasks returns the IDs of the direct subtasks of an entry, in ascending order.
+func (v *View) Subtasks(list string, id uint64) (ids []uint64) {
+	defer v.guard(debug.SetPanicOnFault(true))
+	prefix := numKey(tabParent, v.list(list).Num, id)
+	for _, key := range v.rows.Keys(prefix, after(prefix), todo.MaxEntries) {
+		ids = append(ids, lastNum(key))
+	}
+	return ids
+}
+
 // InOrder visits the entries of a list after a position, in manual order, until visit returns false.
 func (v *View) InOrder(list string, after todo.Position, visit func(e todo.Entry) bool) {
 	defer v.guard(debug.SetPanicOnFault(true))

@@ -227,7 +227,7 @@ func TestDAVPutBringsBackSubtask(t *testing.T) {
 	stale := match("c")
 	w.do("PATCH", "/v1/lists/home/entries/2", `{"x":{"mine":1}}`).want(200, "")
 	p, c := match("p"), match("c")
-	w.do("DELETE", "/dav/me/home/p", "").want(204, "")
+	w.do("DELETE", "/v1/lists/home/entries/1", "").want(204, "")
 	w.putBelow("home", "p", "", p).want(412, "")
 	w.putBelow("home", "c", "p", c).want(412, "")
 	w.putBelow("home", "c", "", stale).want(412, "")
@@ -236,7 +236,7 @@ func TestDAVPutBringsBackSubtask(t *testing.T) {
 	if e := (davFile{w, "home", "c"}).stored(); e.ID != 2 || !strings.Contains(e.More.X, `"mine":1`) {
 		t.Errorf("it came back as %d with %s", e.ID, e.More.X)
 	}
-	w.do("DELETE", "/dav/me/home/c", "").want(204, "")
+	w.do("DELETE", "/v1/lists/home/entries/2", "").want(204, "")
 	g := davFile{w, "home", "g"}
 	if g.put(vtodo("UID:g", "DUE:20310303", "RRULE:FREQ=DAILY", "STATUS:COMPLETED")); !g.step("api", `"id":3,"date":"2031-03-04"`) {
 		t.Errorf("restored and completed: %v", g.fields())

@@ -22,6 +22,11 @@ var errNoFile = problem.New(api.CodeNotFound, "there is no to-do with this file 
 func (d *dav) proposeDAV(work func(*server.Reading) (todo.Command, error)) (fsm.Result, error) {
 	ctx, cancel := context.WithTimeout(d.r.Context(), d.env.Timeout)
 	defer cancel()
+	return d.proposeWithin(ctx, work)
+}
+
+// proposeWithin is proposeDAV with the caller's deadline.
+func (d *dav) proposeWithin(ctx context.Context, work func(*server.Reading) (todo.Command, error)) (fsm.Result, error) {
 	res, err := server.Propose(ctx, d.env.Node, server.Proposal{Level: server.Linearizable, Principal: d.env.Principal,
 		Work: func(r *server.Reading) (cmd todo.Command, opt server.WriteOptions, err error) {
 			opt.Principal = d.env.Principal
@@ -96,7 +101,8 @@ func recentHistory(r *server.Reading, l *todo.List, e *todo.Entry) (traces []tod
 }
 
 // ifMatch evaluates If-Match. An older ETag still matches if clients cannot see any change since then: the to-do was only
-// reordered, assigned, handed over, commented on or put into a section, or its parent arrived.
+// reordered, assigned, handed over, commented on or put into a section, or its parent arrived. It also matches after its parent was
+// deleted, because apps go on to delete each subtask.
 func (d *dav) ifMatch(r *server.Reading, l *todo.List, e *todo.Entry) bool {
 	match := d.r.Header.Get("If-Match")
 	if match == "" || matchesETag(match, davETag(r, l, e)) {
@@ -113,7 +119,7 @@ func (d *dav) ifMatch(r *server.Reading, l *todo.List, e *todo.Entry) bool {
 		adopted := t.Changed() == todo.FieldParent|todo.FieldAbove && from.Above == l.UID(&parent)
 		unseen := t.Changed()&^(todo.KeptFields|todo.FieldTurn|todo.FieldImported) == 0 && (t.Changed() != 0 || from.Place != to.Place)
 		unseen = unseen && from.Completed == to.Completed // a tick may lead to the same date
-		if !adopted && !unseen && !isComment(&t) {
+		if !adopted && !unseen && !isComment(&t) && !lostParent(r, l, &t) {
 			return false
 		}
 		if was.Rev, was.Updated = t.Was, e.Created; i+1 < len(traces) {
@@ -133,41 +139,6 @@ func (d *dav) uidConflict(address string, l *todo.List, other *todo.Entry) error
 }
 
 var errDAVCondition = problem.New(api.CodePrecondition, "somebody else changed the to-do: fetch it again")
-
-// deleteDAV moves a to-do or a list to the trash. For somebody else's list, it only ends the caller's share.
-func deleteDAV(d *dav) error {
-	if d.address == "" {
-		return problem.New(api.CodeForbidden, "only lists and to-dos can be deleted")
-	}
-	_, err := d.proposeDAV(func(r *server.Reading) (cmd todo.Command, err error) {
-		l, err := d.pathList(r)
-		if err != nil {
-			return cmd, err
-		}
-		if d.file == "" {
-			op := todo.Op{Kind: todo.DeleteList, List: l.Name}
-			owner, _ := todo.CutOwner(l.Name)
-			if who, _ := r.Who(); who.Name != "" && (owner != "" || r.May(l.Name) < todo.Own) { // also for an admin who inherited it
-				op.Kind, op.To = todo.Share, who.Name // with NoRight
-			}
-			cmd.Ops = []todo.Op{op}
-			return cmd, nil
-		}
-		e, ok := r.File(l.Name, d.file)
-		if !ok {
-			return cmd, errNoFile
-		}
-		if !d.ifMatch(r, &l, &e) {
-			return cmd, errDAVCondition
-		}
-		cmd.Ops = []todo.Op{{Kind: todo.Delete, List: l.Name, ID: e.ID, At: e.Rev}}
-		return cmd, nil
-	})
-	if err != nil {
-		return err
-	}
-	return d.x.SendStatus(http.StatusNoContent)
-}
 
 // moveDAV moves a to-do to another list of the home.
 func moveDAV(d *dav) error {
