@@ -58,6 +58,8 @@ var (
 	slowChaos = checker{"./deploy/chaos", "TestSlowUpload"}
 	keyChaos  = checker{"./deploy/chaos", "TestRacingKeys"}
 	layouts   = checker{"./fsm", "TestHistoryLayoutsAgree"}
+	appTicks  = checker{"./httpapi", "TestDAVTicksAgreeWithTheAPI"}
+	appMoves  = checker{"./httpapi", "TestDAVTreeMovesPieceByPiece"}
 	slowSim   = checker{"./server", "TestOnlyReceivedEntriesCommit"}
 )
 
@@ -104,6 +106,8 @@ var bugs = []struct {
 	{"assistant_reads_stored_times", ways},
 	{"export_without_zone", ways},
 	{"new_x_drops_postponement", ways},
+	{"repeated_upload_moves_date_back", appTicks},
+	{"delete_takes_open_subtasks", appMoves},
 	{"joining_node_has_no_accounts", states},
 	{"failed_read_means_no_accounts", states},
 	{"stale_plan_drops_postponement", followers},
