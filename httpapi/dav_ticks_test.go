@@ -155,6 +155,13 @@ func TestDAVRewrittenRuleComesBack(t *testing.T) {
 	s.want("api", `"repeat":"FREQ=MONTHLY;BYMONTHDAY=12"`)
 }
 
+// Home Assistant moves only DUE. That is no tick, even on the day that the rewritten rule names.
+func TestDAVPostponedToTheDayOfTheStart(t *testing.T) {
+	s := newTickStory(t, `"date":"2018-12-21","start":"2018-12-19","repeat":"FREQ=WEEKLY;BYDAY=FR"`)
+	s.put(s.edited("20181221", "20181226"))
+	s.want("api", `"date":"2018-12-26","completed":null,"repeat":"FREQ=WEEKLY;BYDAY=FR"`)
+}
+
 func TestDAVLaterOccurrences(t *testing.T) {
 	for name, c := range map[string]struct {
 		fields string

@@ -149,7 +149,8 @@ func (u *upload) ticksByDate(p *occurrence) bool {
 	}
 	dueAt, _ := due.At(entryOf(p.entry), u.zone)
 	isLateFromDone := p.entry.RepeatFrom == "done" && dueAt.Before(u.Now)
-	return isTasksOrgDate && (isLateFromDone || namesOtherDays(p.entry))
+	movesStart := !sameMoment(p.shown.regular().start, u.got.regular().start) // Home Assistant postpones without it
+	return isTasksOrgDate && (isLateFromDone || movesStart && namesOtherDays(p.entry))
 }
 
 // leadsTo reports whether one tick in Tasks.org takes the occurrence to the day of a due time.
