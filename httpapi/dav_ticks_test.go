@@ -169,7 +169,7 @@ func TestDAVLaterOccurrences(t *testing.T) {
 		lines  string
 		want   string
 	}{
-		"today's, before its time": {`,"time":"18:00"`, 3, "", `"date":"2018-12-20","completed":"2018-12-19T11:00:00Z"`},
+		"today's, before its time": {`,"time":"18:00"`, 3, "COMPLETED:20181219T110000Z", `"date":"2018-12-20","completed":"2018-12-19T11:00:00Z"`},
 		"yesterday's, sent late":   {"", 2, "COMPLETED:20181218T200000Z", `"date":"2018-12-19","completed":"2018-12-18T20:00:00Z"`},
 		"tomorrow's":               {"", 4, "", `"date":"2018-12-16","completed":null`},
 		"a cancelled one":          {"", 3, "STATUS:CANCELLED", `"date":"2018-12-16","completed":null`},
