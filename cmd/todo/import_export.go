@@ -12,6 +12,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"unicode/utf8"
 
 	"github.com/spf13/cobra"
 
@@ -143,13 +144,10 @@ func (a *app) saveExport(cmd *cobra.Command, file string, d io.Reader) error {
 	case cli.Terminal(cmd.ErrOrStderr()):
 		fmt.Fprintf(cmd.ErrOrStderr(), "writing %s\n", cli.Safe(file))
 	}
-	return cli.SaveFile(file, func(w io.Writer) error {
-		_, err := io.Copy(w, d)
-		return err
-	})
+	return cli.SaveFile(file, func(w io.Writer) error { return a.exportTo(w, d) })
 }
 
-// exportTo writes to standard output. Control characters are escaped at a terminal.
+// exportTo copies d to w. A terminal gets text with its control characters escaped, and no binary data.
 func (a *app) exportTo(w io.Writer, d io.Reader) error {
 	if !cli.Terminal(w) {
 		_, err := io.Copy(w, d)
@@ -158,6 +156,10 @@ func (a *app) exportTo(w io.Writer, d io.Reader) error {
 	all, err := io.ReadAll(d)
 	if err != nil {
 		return err
+	}
+	if !utf8.Valid(all) || bytes.IndexByte(all, 0) >= 0 {
+		return cli.UsageError("binary data cannot be written to a terminal: " +
+			"name a file or redirect the output, and leave out -t if you use docker, kubectl or ssh")
 	}
 	_, err = io.WriteString(w, cli.SafeLines(strings.ReplaceAll(string(all), "\r\n", "\n")))
 	return err

@@ -17,6 +17,14 @@ import (
 	"todod/httpapi/api"
 )
 
+// A terminal changes line ends and mixes standard error into the output, which ruins a backup.
+var (
+	errBackupToTerminal = cli.UsageError("a backup cannot be written to a terminal: " +
+		"name a file or redirect the output, and leave out -t if you use docker, kubectl or ssh")
+	errBackupFromTerminal = cli.UsageError("a backup cannot be read from a terminal: " +
+		"name a file or redirect the input, and leave out -t if you use docker, kubectl or ssh")
+)
+
 func backupCommand(env func(string) string) *cobra.Command {
 	var conn cli.Connection
 	var consistency string
@@ -24,7 +32,7 @@ func backupCommand(env func(string) string) *cobra.Command {
 		Use: "backup FILE", Short: "write all lists of the cluster to a file",
 		Long: `backup writes all lists of the cluster to FILE, or to standard output for -. The backup has every write
 that was acknowledged before it began. The cluster works meanwhile. FILE is checked, and replaces an older
-file only when it is complete. Devices and pipes are written to.
+file only when it is complete. Devices and pipes are written to, but a terminal is refused.
 
 With --consistency stale, the backup has what one node holds. Use it if the cluster lost its majority.
 --timeout limits the search for a node that answers. The node may take an hour to prepare a large backup.
@@ -40,6 +48,9 @@ The command fails if the node or the transfer is silent for 30 s.`,
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		if consistency != "linearizable" && consistency != "stale" {
 			return cli.UsageError("--consistency must be linearizable or stale, not %q", consistency)
+		}
+		if args[0] == "-" && cli.Terminal(cmd.OutOrStdout()) { // before the node prepares a backup
+			return errBackupToTerminal
 		}
 		c, err := conn.Client()
 		if err != nil {
@@ -60,6 +71,9 @@ The command fails if the node or the transfer is silent for 30 s.`,
 		}
 		var about fsm.BackupInfo
 		err = cli.SaveFile(args[0], func(to io.Writer) (err error) {
+			if cli.Terminal(to) { // such as /dev/stdout
+				return errBackupToTerminal
+			}
 			about, err = copyBackup(to, from, progress(cmd, from.Size))
 			return err
 		})
@@ -147,11 +161,17 @@ with the code that the node would exit with: 70 if its data diverged, 73 if the 
 // openBackup opens a backup and returns its size. For "-" it returns standard input and -1.
 func openBackup(cmd *cobra.Command, name string) (io.ReadCloser, int64, error) {
 	if name == "-" {
+		if cli.Terminal(cmd.InOrStdin()) {
+			return nil, 0, errBackupFromTerminal
+		}
 		return io.NopCloser(cmd.InOrStdin()), -1, nil
 	}
 	f, err := os.Open(name)
 	if err != nil {
 		return nil, 0, err
+	}
+	if cli.Terminal(f) {
+		return nil, 0, errors.Join(errBackupFromTerminal, f.Close())
 	}
 	info, err := f.Stat()
 	if err != nil || info.IsDir() {
