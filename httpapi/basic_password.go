@@ -1,13 +1,8 @@
 package httpapi
 
-import "time"
-
 // People type their password into a calendar app, which needs a token. Few apps show the answer, so the log has the refusal too.
 
 const needsToken = "an app needs a token, not your password: run 'todo token --phone', and enter that token as the password"
-
-// passwordLogEvery limits the log lines about such apps, because anybody can cause them.
-const passwordLogEvery = time.Minute
 
 // sentPassword reports whether a request has Basic authentication with something else than a token.
 func (req *request) sentPassword() bool {
@@ -17,8 +12,7 @@ func (req *request) sentPassword() bool {
 
 // logPassword logs that an app sent a password. It leaves out the user name, which may be the password in a wrong field.
 func (req *request) logPassword() {
-	now, last := req.s.cfg.Now().UnixMilli(), req.s.passwordLogged.Load()
-	if time.Duration(now-last)*time.Millisecond >= passwordLogEvery && req.s.passwordLogged.CompareAndSwap(last, now) {
+	if req.s.passwordLog.allows(req.s.cfg.Now()) {
 		req.s.log.Info("refused an app that sent a password: it needs a token from 'todo token --phone'", "client", req.s.guard.clientIP(req.r))
 	}
 }

@@ -23,6 +23,7 @@ type guard struct {
 	insecure bool
 	accounts func() (bool, error) // reports whether the cluster has accounts
 	ignored  func()               // logs once that insecure has no effect any more
+	logProxy func(netip.Addr)     // logs that an unknown proxy was refused
 }
 
 // CheckHost refuses values that are neither a host name nor an IP address.
@@ -42,6 +43,7 @@ func CheckHost(name string) error {
 func newGuard(cfg *Config, accounts func() (bool, error)) guard {
 	g := guard{origin: http.NewCrossOriginProtection(), hosts: map[string]bool{}, proxies: cfg.Proxies, shared: cfg.IsProxy, insecure: cfg.Insecure, accounts: accounts}
 	g.ignored = sync.OnceFunc(func() { cfg.Logger.Warn("ignoring --insecure: the cluster has accounts, so clients need HTTPS") })
+	g.logProxy = unknownProxyLogger(cfg)
 	for _, addr := range cfg.Advertised {
 		host := hostOf(dial.HostPort(addr))
 		g.hosts[host] = !isLocal(host)
@@ -87,6 +89,9 @@ func (g *guard) check(r *http.Request, pages *cors) error {
 // checkArrival refuses a request that came by a way that is not allowed.
 func (g *guard) checkArrival(r *http.Request, a arrival, accounts bool) error {
 	if err := a.refuse(r, accounts, g.insecure); err != nil {
+		if a.isUnknownProxy(r, accounts, g.insecure) {
+			g.logProxy(remoteIP(r))
+		}
 		return err
 	}
 	if a.loopback && !(accounts && a.proxy) {

@@ -47,24 +47,48 @@ func (g *guard) arrival(r *http.Request) arrival {
 //	another address                          HTTPS. Without accounts, only probes are answered
 //	another address, from a named proxy      HTTP too
 //	another address, --insecure, no accounts HTTP too, and everything is answered
-//
-// With accounts, a forwarded request must come from a named proxy. The clients of any other proxy would share one address, so one
-// client that guesses passwords would lock them all out.
 func (a arrival) refuse(r *http.Request, accounts, insecure bool) error {
 	insecure = insecure && !accounts
-	plain := !a.loopback && !a.secure && !a.proxy && !insecure
 	switch {
-	case a.forwarded && !a.proxy && (accounts || plain) && !isProbe(r): // the advice to use HTTPS would name the proxy's own address
+	case a.isUnknownProxy(r, accounts, insecure): // the advice to use HTTPS would name the proxy's own address
 		return problem.New(api.CodeForbidden, "a proxy that this node does not know sent the request: "+
-			"run 'todod setup --proxy %s NAME', or start the node with --proxy %[1]s", remoteIP(r))
-	case plain:
+			"run 'todod setup --proxy %s NAME', or start the node with --proxy %[1]s. %s", remoteIP(r), fixedAddressAdvice)
+	case a.needsHTTPS(insecure):
 		return problem.New(api.CodeInvalid, "this address speaks HTTPS: use https://%s", r.Host)
 	case isProbe(r):
 		return nil
 	case !a.loopback && !accounts && !insecure:
-		return problem.New(api.CodeForbidden, "this node has no accounts yet: run 'todod setup' or 'todod join' on its machine")
+		return problem.New(api.CodeForbidden, "this node has no accounts yet: run 'todod user add NAME' in its container, "+
+			"or run 'todod setup' or 'todod join' on its machine")
 	}
 	return nil
+}
+
+const fixedAddressAdvice = "A proxy in a container needs a fixed address first: see 'In containers' in install.md of the manual"
+
+// needsHTTPS reports whether the request used HTTP where only HTTPS is allowed.
+func (a arrival) needsHTTPS(insecure bool) bool {
+	return !a.loopback && !a.secure && !a.proxy && !insecure
+}
+
+// isUnknownProxy reports whether a request is refused because the operator has not named its proxy. The clients of such a proxy
+// would share one address, so one client that guesses passwords would lock them all out.
+func (a arrival) isUnknownProxy(r *http.Request, accounts, insecure bool) bool {
+	if !a.forwarded || a.proxy || isProbe(r) {
+		return false
+	}
+	return accounts || a.needsHTTPS(insecure)
+}
+
+// unknownProxyLogger returns a function that logs the refusal of a proxy, at a bounded rate.
+func unknownProxyLogger(cfg *Config) func(netip.Addr) {
+	var limit logLimit
+	return func(proxy netip.Addr) {
+		if limit.allows(cfg.Now()) {
+			cfg.Logger.Warn("refused a request from an unknown proxy: if it is yours, name it with --proxy. "+fixedAddressAdvice,
+				"proxy", proxy)
+		}
+	}
 }
 
 // remoteIP returns the address at the other end of the connection.

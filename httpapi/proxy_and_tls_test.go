@@ -7,6 +7,7 @@ import (
 	"net/netip"
 	"strings"
 	"testing"
+	"time"
 )
 
 // Each combination of address, protocol and proxy is accepted or refused as documented.
@@ -28,7 +29,7 @@ func TestTLSAndProxyRequirements(t *testing.T) {
 		{"another address, HTTP", arrival{}, false, false, https, https},
 		{"another address, accounts", arrival{secure: true}, true, false, "", ""},
 		{"another address, accounts, HTTP", arrival{}, true, false, https, https},
-		{"another address, a named proxy", arrival{proxy: true, forwarded: true}, false, false, setup, ""},
+		{"another address, a named proxy", arrival{proxy: true, forwarded: true}, false, false, "'todod user add NAME'", ""},
 		{"another address, accounts, a named proxy", arrival{proxy: true, forwarded: true}, true, false, "", ""},
 		{"another address, accounts, an unknown proxy", arrival{secure: true, forwarded: true}, true, false, proxy, ""},
 		{"another address, accounts, HTTP, an unknown proxy", arrival{forwarded: true}, true, false, "'todod setup " + proxy + " NAME'", https},
@@ -45,6 +46,36 @@ func TestTLSAndProxyRequirements(t *testing.T) {
 			if (err == nil) != (says == "") || err != nil && !strings.Contains(err.Error(), says) {
 				t.Errorf("%s, %s: %v, want %q", c.name, path, err, says)
 			}
+		}
+	}
+}
+
+// The operator learns of a refused proxy from the log too, and strangers cannot fill the log.
+func TestUnknownProxyIsLogged(t *testing.T) {
+	p := newPeople(t, "ann")
+	p.do("GET", "/readyz", "", "X-Forwarded-For: 198.51.100.1").want(200, "")
+	if log := p.logs.String(); strings.Contains(log, "proxy") {
+		t.Errorf("a probe was logged:\n%s", log)
+	}
+
+	for range 5 {
+		p.do("GET", "/v1/lists", "", "X-Forwarded-For: 198.51.100.1").want(403, "").
+			contains("--proxy 127.0.0.1").contains("fixed address").contains("'In containers' in install.md")
+	}
+	if log := p.logs.String(); strings.Count(log, "unknown proxy") != 1 || !strings.Contains(log, "proxy=127.0.0.1") {
+		t.Errorf("the log is:\n%s", log)
+	}
+}
+
+func TestLogLimit(t *testing.T) {
+	var limit logLimit
+	start := time.Date(2027, 1, 31, 12, 0, 0, 0, time.UTC)
+	for _, c := range []struct {
+		after time.Duration
+		want  bool
+	}{{0, true}, {59 * time.Second, false}, {time.Minute, true}, {90 * time.Second, false}, {-time.Hour, true}} {
+		if got := limit.allows(start.Add(c.after)); got != c.want {
+			t.Errorf("after %v: %v", c.after, got)
 		}
 	}
 }
