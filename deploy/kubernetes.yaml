@@ -65,7 +65,12 @@ spec:
     spec:
       enableServiceLinks: false # the Service would set TODOD_PORT, which todod reads as --port
       terminationGracePeriodSeconds: 20
-      securityContext: {runAsNonRoot: true, runAsUser: 65532, runAsGroup: 65532, fsGroup: 65532}
+      securityContext: # with that of the container, this meets the restricted Pod Security level
+        runAsNonRoot: true
+        runAsUser: 65532
+        runAsGroup: 65532
+        fsGroup: 65532
+        seccompProfile: {type: RuntimeDefault}
       topologySpreadConstraints: # a machine failure must not take down two nodes
         - maxSkew: 1
           topologyKey: kubernetes.io/hostname

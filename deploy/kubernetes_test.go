@@ -30,7 +30,10 @@ type object struct {
 			Metadata struct{ Labels map[string]any }
 			Spec     struct {
 				ServiceLinks *bool `yaml:"enableServiceLinks"`
-				Containers   []struct {
+				Security     struct {
+					Seccomp struct{ Type string } `yaml:"seccompProfile"`
+				} `yaml:"securityContext"`
+				Containers []struct {
 					Env       []struct{ Name, Value string }
 					Readiness struct {
 						Get struct{ Path string } `yaml:"httpGet"`
@@ -74,6 +77,9 @@ func TestKubernetesRuns(t *testing.T) {
 	}
 	if links := set.Spec.Template.Spec.ServiceLinks; links == nil || *links {
 		t.Error("service links are on, so pods get a TODOD_PORT that is no port")
+	}
+	if set.Spec.Template.Spec.Security.Seccomp.Type != "RuntimeDefault" {
+		t.Error("the restricted Pod Security level refuses pods without a seccomp profile")
 	}
 	image := strings.Fields(lastArgs(readDockerfile(t, "Dockerfile")[1], "ENV"))
 	var pods []*process

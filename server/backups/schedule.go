@@ -5,6 +5,7 @@ package backups
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"io"
 	"log/slog"
@@ -140,8 +141,14 @@ func MakeDir(dir string) error {
 	if dir == "" {
 		return nil
 	}
-	if err := os.MkdirAll(dir, 0o700); err != nil {
-		return nodeerr.Exitf(nodeerr.ExitFailed, "the folder of --backup-dir cannot be created: %v", nodeerr.Cause(err))
+	const failed = "the folder of --backup-dir cannot be created: %v"
+	err := os.MkdirAll(dir, 0o700)
+	switch {
+	case errors.Is(err, os.ErrPermission):
+		return nodeerr.Exitf(nodeerr.ExitFailed, failed+": give the folder above it to user %d, or run this as its owner",
+			err, os.Geteuid())
+	case err != nil:
+		return nodeerr.Exitf(nodeerr.ExitFailed, failed, nodeerr.Cause(err))
 	}
 	return nil
 }
