@@ -15,6 +15,9 @@ import (
 
 // proxyTemplate is the configuration for Caddy and nginx. Neither keeps idle connections to the nodes: a request on one to a
 // machine without power would hang, while a new connection times out and moves to the next node.
+// nginx keeps such connections by default from 1.29.7, so keepalive_requests ends each after one request. Older releases send
+// "Connection: close" by default. A node then closes the connection on a body that it has refused, and nginx takes the
+// reset for a dead node. So that header is removed.
 // nginx does not try the next node after a 503. It would count that as a failure, and block the last readable node for everybody.
 //
 // nginx never repeats a POST or a PATCH that it has begun to send, but it repeats every other method. So the other
@@ -53,6 +56,7 @@ For nginx, put this into /etc/nginx/conf.d/todod.conf, with the paths of your ce
 
   upstream todod {
       zone todod 64k;
+      keepalive_requests 1;
 {{- range .Upstreams}}
       server {{.}} fail_timeout=2s;
 {{- end}}
@@ -64,6 +68,7 @@ For nginx, put this into /etc/nginx/conf.d/todod.conf, with the paths of your ce
       ssl_certificate /etc/letsencrypt/live/{{.Host}}/fullchain.pem;
       ssl_certificate_key /etc/letsencrypt/live/{{.Host}}/privkey.pem;
       proxy_http_version 1.1;
+      proxy_set_header Connection "";
       proxy_set_header Host $http_host;
       proxy_set_header X-Forwarded-For $remote_addr;
       proxy_set_header X-Forwarded-Proto $scheme;

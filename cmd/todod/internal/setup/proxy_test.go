@@ -32,7 +32,9 @@ type proxyLab struct {
 	t       *testing.T
 	ctx     context.Context
 	dir     string
+	nginx   string // the program
 	node    string // address
+	second  string // address of another node
 	session string // of the admin ann
 	client  *http.Client
 
@@ -53,13 +55,21 @@ func (l *proxyLab) check(err error) {
 	}
 }
 
-func newProxyLab(t *testing.T) *proxyLab {
+// buildTodod returns the path of the program.
+func buildTodod(t *testing.T) string {
+	dir := t.TempDir()
+	if err := localnode.Build(dir); err != nil {
+		t.Fatal(err)
+	}
+	return filepath.Join(dir, "todod")
+}
+
+func newProxyLab(t *testing.T, todod string) *proxyLab {
 	ctx, cancel := context.WithTimeout(t.Context(), 5*time.Minute)
 	t.Cleanup(cancel)
 	l := &proxyLab{t: t, ctx: ctx, dir: t.TempDir()}
 
-	l.check(localnode.Build(l.dir))
-	nodes, err := localnode.StartCluster(ctx, filepath.Join(l.dir, "todod"), l.dir, 3, func(n *localnode.Node) {
+	nodes, err := localnode.StartCluster(ctx, todod, l.dir, 3, func(n *localnode.Node) {
 		n.Args = append(n.Args, "--proxy", "127.0.0.1")
 	})
 	for _, n := range nodes {
@@ -67,7 +77,7 @@ func newProxyLab(t *testing.T) *proxyLab {
 	}
 	l.check(err)
 	l.check(localnode.Until(ctx, func() error { return hasKeys(ctx, nodes[0]) }))
-	l.node = nodes[0].HTTP
+	l.node, l.second = nodes[0].HTTP, nodes[1].HTTP
 
 	link, err := nodes[0].Client().AddPerson(ctx, api.NewPerson{Name: "ann"})
 	l.check(err)
@@ -91,6 +101,7 @@ func hasKeys(ctx context.Context, n *localnode.Node) error {
 }
 
 func (l *proxyLab) makeCertificate() {
+	need.Programs(l.t, "openssl")
 	cmd := exec.Command("openssl", strings.Fields("req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes "+
 		"-keyout privkey.pem -out fullchain.pem -subj /CN=proxy -addext subjectAltName=IP:127.0.0.1")...)
 	cmd.Dir = l.dir
@@ -125,14 +136,31 @@ func (l *proxyLab) relay(losesAnswers bool) string {
 	return server.Listener.Addr().String()
 }
 
+// printedFor returns what setup prints for a proxy at addr with two upstreams.
+func printedFor(addr, first, second string) string {
+	return proxyText(&api.Cluster{
+		Address: &api.ClusterAddress{URL: "https://" + addr, Proxies: []string{"127.0.0.1"}},
+		Members: []api.Member{{HTTP: first}, {HTTP: second}},
+	})
+}
+
+// debianNginx returns an nginx from before 1.29.7, which changed the defaults for connections to upstreams.
+func debianNginx(t *testing.T) string { return need.Program(t, "nginx") }
+
+// currentNginx returns an nginx from after that change.
+func currentNginx(t *testing.T) string {
+	program := os.Getenv("CURRENT_NGINX")
+	if program == "" {
+		need.Skip(t, need.Other("nginx 1.30 or later", "install it from conda-forge, and set CURRENT_NGINX to its sbin/nginx"))
+	}
+	return program
+}
+
 // startNginx runs nginx with the printed configuration. Its first request goes to the first upstream.
 func (l *proxyLab) startNginx(first, second string) (addr string, stop func()) {
 	addr, err := localnode.FreeAddr()
 	l.check(err)
-	printed := proxyText(&api.Cluster{
-		Address: &api.ClusterAddress{URL: "https://" + addr, Proxies: []string{"127.0.0.1"}},
-		Members: []api.Member{{HTTP: first}, {HTTP: second}},
-	})
+	printed := printedFor(addr, first, second)
 	text := strings.NewReplacer(
 		"/etc/letsencrypt/live/127.0.0.1", l.dir,
 		"listen "+portOf(addr), "listen "+addr,
@@ -140,19 +168,26 @@ func (l *proxyLab) startNginx(first, second string) (addr string, stop func()) {
 	).Replace(printed[strings.Index(printed, "  upstream todod"):])
 
 	head := "daemon off; master_process off; pid nginx.pid; events {}\nhttp { access_log off;\n"
+	if os.Geteuid() == 0 { // the default group of conda-forge's build is missing on Debian
+		head = "user root; " + head
+	}
 	for _, name := range []string{"client_body", "proxy", "fastcgi", "uwsgi", "scgi"} {
 		head += name + "_temp_path " + name + ";\n"
 	}
 	l.check(os.WriteFile(filepath.Join(l.dir, "nginx.conf"), []byte(head+text+"}\n"), 0o600))
 
+	return addr, l.startProxy(addr, exec.Command(l.nginx, "-e", "stderr", "-c", "nginx.conf", "-p", l.dir))
+}
+
+// startProxy starts a program, and waits until it listens at addr.
+func (l *proxyLab) startProxy(addr string, cmd *exec.Cmd) (stop func()) {
 	var log strings.Builder
-	cmd := exec.Command("nginx", "-e", "stderr", "-c", "nginx.conf", "-p", l.dir)
 	cmd.Stderr = &log
 	p, err := localnode.StartProcess(cmd, nil)
 	l.check(err)
 	l.check(localnode.Until(l.ctx, func() error {
 		if !p.Running() {
-			l.t.Fatalf("nginx has exited: %s", &log)
+			l.t.Fatalf("the proxy has exited: %s", &log)
 		}
 		conn, err := net.Dial("tcp", addr)
 		if err != nil {
@@ -160,7 +195,7 @@ func (l *proxyLab) startNginx(first, second string) (addr string, stop func()) {
 		}
 		return conn.Close()
 	}))
-	return addr, p.Kill
+	return p.Kill
 }
 
 func (l *proxyLab) send(base string, r proxiedRequest) (status int, body []byte) {
@@ -235,8 +270,14 @@ func (l *proxyLab) writes(list, member string) []proxiedRequest {
 
 // nginx takes PUT and DELETE for safe to repeat (RFC 9110, section 9.2.2), but a second try can get another answer or another result.
 func TestNginxSendsEachWriteOnce(t *testing.T) {
-	need.Programs(t, "nginx", "openssl")
-	l := newProxyLab(t)
+	todod := buildTodod(t)
+	t.Run("Debian", func(t *testing.T) { sendsEachWriteOnce(t, todod, debianNginx(t)) })
+	t.Run("current", func(t *testing.T) { sendsEachWriteOnce(t, todod, currentNginx(t)) })
+}
+
+func sendsEachWriteOnce(t *testing.T, todod, nginx string) {
+	l := newProxyLab(t, todod)
+	l.nginx = nginx
 	dead, err := localnode.FreeAddr()
 	l.check(err)
 
