@@ -1,6 +1,8 @@
 package httpapi
 
 import (
+	"strings"
+
 	"todod/httpapi/api"
 	"todod/httpapi/openapi"
 	"todod/server/dial"
@@ -9,7 +11,7 @@ import (
 // addressWords is the part of the glossary about the cluster's address.
 var addressWords = openapi.Words{
 	"?for":                {Description: "`proxy` in the health check of a proxy or load balancer. Then a node without a leader also passes, if it can answer stale reads and reaches no ready node. keepalived names the shared address instead, or asks with `priority` whether the node is ready.", Examples: []any{"proxy"}},
-	"Cluster.address":     {Description: "The address at which people reach the cluster. Left out before `todod setup`."},
+	"Cluster.address":     {Description: "The address at which people reach the cluster. Left out before `todod setup`, unless the only node has `--advertise-http`."},
 	"ClusterAddress.url":  {Description: "The URL for links and phones. If it belongs to one node which is down, it is that of the answering node."},
 	"ClusterAddress.node": {Description: "The id of the node whose own address serves as that of the cluster."},
 	"own_ca":              {Description: "Whether devices must trust /ca.pem to use the URL."},
@@ -38,7 +40,9 @@ var addressWords = openapi.Words{
 // address returns the URL for people: that of the cluster, or else the one that the request used.
 func (req *request) address() string {
 	switch a := req.s.cfg.Address(); {
-	case a != nil && (a.Node == "" || !isProxied(req.r.Header)): // a proxy that setup never heard of beats one node's address
+	case a != nil && a.Node == "":
+		return a.URL
+	case a != nil && servesOtherDevices(a.URL) && !isProxied(req.r.Header): // a proxy beats one node's address
 		return a.URL
 	case fromAdminSocket(req.r) && len(req.s.cfg.Advertised) > 0: // requests on the socket have no usable host
 		return dial.URL(req.s.cfg.Advertised[0])
@@ -46,6 +50,11 @@ func (req *request) address() string {
 		return "https://" + req.r.Host
 	}
 	return "http://" + req.r.Host
+}
+
+// servesOtherDevices reports whether people with accounts can use a URL on another machine.
+func servesOtherDevices(url string) bool {
+	return strings.HasPrefix(url, dial.HTTPS) && !isLocal(hostOf(dial.HostPort(url)))
 }
 
 // addAddress adds what every device needs to connect. Admins also see how the address reaches the nodes.

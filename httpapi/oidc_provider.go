@@ -50,7 +50,8 @@ var providerWords = openapi.Words{
 // maxClientText limits a client ID and a client secret, in bytes.
 const maxClientText = 1024
 
-var errNoAddress = problem.New(api.CodeConflict, "the cluster has no address to which a provider could return: run 'todod setup' first")
+var errNoAddress = problem.New(api.CodeConflict, "the cluster has no address to which a provider could return: "+
+	"run 'todod setup' first, or start a single node with --advertise-http")
 
 // providerState is what a sign-in needs from the replica. It holds no view, because the provider may take long.
 type providerState struct {
@@ -73,8 +74,15 @@ func (req *request) providerState() (providerState, error) {
 	if err != nil {
 		return providerState{}, err
 	}
-	defer r.Close()
-	return providerIn(r)
+	s, err := providerIn(r)
+	r.Close() // Config.Address reads the replica too
+	if err != nil || s.address != "" {
+		return s, err
+	}
+	if a := req.s.cfg.Address(); a != nil { // the only node advertises it
+		s.address = a.URL
+	}
+	return s, nil
 }
 
 func (s *providerState) wire() api.Provider {

@@ -14,6 +14,7 @@ import (
 	"todod/httpapi/api"
 	"todod/httpapi/https"
 	"todod/server"
+	"todod/server/dial"
 )
 
 // lookupTimeout bounds a DNS query.
@@ -40,7 +41,11 @@ func addressAdvice(c *api.Cluster) (lines []string) {
 	if c.Address == nil || c.Group == "" { // only admins get the facts
 		return nil
 	}
-	for _, line := range adviceFor(c, lookUp(context.Background(), hostOf(c.Address.URL))) {
+	var records []string
+	if c.Address.Node == "" { // the advice about one node's address needs none
+		records = lookUp(context.Background(), hostOf(c.Address.URL))
+	}
+	for _, line := range adviceFor(c, records) {
 		lines = append(lines, cli.Safe(line))
 	}
 	return lines
@@ -82,6 +87,9 @@ const (
 )
 
 func nodeAdvice(c *api.Cluster) []string {
+	if len(c.Members) == 1 && dial.IsLoopback(hostOf(c.Members[0].Raft)) { // no other machine can join
+		return nil
+	}
 	a, remedy := c.Address, shareRemedy
 	if ip, err := netip.ParseAddr(hostOf(a.URL)); err != nil || (localAddr{ip: ip}).kind() != private {
 		remedy = nameRemedy

@@ -125,6 +125,9 @@ func (c *Chooser) Choose(ctx context.Context, in api.Setup) (now api.Addresses, 
 		in.Forget[i] = plainHost(name)
 	}
 	old, cluster := c.node.ClusterAddress(), c.node.Cluster()
+	if c.forgetsHidingName(in, old) {
+		return c.useAdvertised(ctx, in, old)
+	}
 	if err := c.checkSetup(in, old, &cluster); err != nil {
 		return now, err
 	}

@@ -149,7 +149,7 @@ func (c *Chooser) storeAddress(ctx context.Context, a server.ClusterAddress, dns
 func (c *Chooser) Describe() *api.ClusterAddress {
 	a := c.node.ClusterAddress()
 	if a.URL == "" {
-		return nil
+		return c.describeAdvertised()
 	}
 	out := &api.ClusterAddress{URL: c.node.URL(), OwnCA: c.needsOwnCA(), Node: a.Node, Shared: a.Shared, Proxies: a.Proxies, Local: a.Local}
 	if a.Shared != "" {

@@ -296,6 +296,9 @@ func (d *setupDone) text() string {
 	} else {
 		fmt.Fprintf(&b, "Users connect at %s\n\n", cli.Safe(d.URL))
 	}
+	if dial.IsLoopback(hostOf(d.Raft)) { // no other machine can join
+		return strings.TrimSuffix(b.String(), "\n")
+	}
 	fmt.Fprintf(&b, "Other machines reach this one at %s. To add one, install todod there and run before %s:\n\n  sudo todod join %s\n", cli.Safe(d.Raft), d.Join.Ends.Local().Format("15:04"), d.Join.Token)
 	if _, port, err := net.SplitHostPort(d.Raft); err == nil && d.Closed != "" {
 		fmt.Fprintf(&b, "\nThat works for machines in the same network. To add others, open port %s at %s for this machine, and run setup again.\n", port, cli.Safe(d.Closed))
