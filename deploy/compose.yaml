@@ -1,4 +1,5 @@
-# Three nodes on one machine, each with its own volume. From the repository root:
+# Three nodes on one machine, each with its own volume. For one node behind a proxy, see single/compose.yaml.
+# From the repository root:
 #
 #   bin/todod secret > deploy/todod.secret
 #   docker compose -f deploy/compose.yaml up --build --detach
