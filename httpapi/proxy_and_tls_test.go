@@ -1,7 +1,10 @@
 package httpapi
 
 import (
+	"bufio"
 	"crypto/tls"
+	"fmt"
+	"net"
 	"net/http"
 	"net/http/httptest"
 	"net/netip"
@@ -64,6 +67,31 @@ func TestUnknownProxyIsLogged(t *testing.T) {
 	}
 	if log := p.logs.String(); strings.Count(log, "unknown proxy") != 1 || !strings.Contains(log, "proxy=127.0.0.1") {
 		t.Errorf("the log is:\n%s", log)
+	}
+}
+
+// Caddy and older nginx ask to close the connection, and report a failed write in place of the node's answer.
+func TestRefusedBodyIsReadBeforeClosing(t *testing.T) {
+	p := newPeople(t, "ann")
+	body := strings.Repeat("Milk\n", 2_000_000) // more than the buffers of a socket hold
+	for head, status := range map[string]int{
+		"POST /v1/lists/home/import HTTP/1.1":                              401,
+		"POST /v1/nowhere HTTP/1.0":                                        404,
+		"POST /v1/lists/home/import HTTP/1.1\r\nX-Forwarded-For: 10.0.0.1": 403,
+	} {
+		conn, err := net.Dial("tcp", p.addr)
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer conn.Close()
+
+		_, err = fmt.Fprintf(conn, "%s\r\nHost: localhost\r\nConnection: close\r\nContent-Length: %d\r\n\r\n%s", head, len(body), body)
+		if err != nil {
+			t.Fatalf("%s: %v", head, err)
+		}
+		if res, err := http.ReadResponse(bufio.NewReader(conn), nil); err != nil || res.StatusCode != status {
+			t.Errorf("%s: %v, %v", head, res, err)
+		}
 	}
 }
 

@@ -33,6 +33,23 @@ func (req *request) drain() {
 	_, _ = io.Copy(io.Discard, req.r.Body)
 }
 
+// refuse answers with an error. After a request with "Connection: close", net/http would close the connection on the unread
+// body. That resets it, and a proxy that is still sending reports 502 in place of the answer. So refuse reads the body,
+// within the time that is left for it.
+func (req *request) refuse(err error) {
+	if req.unread {
+		req.failAndDrain(err)
+		return
+	}
+
+	closesEarly := req.r.Close && req.r.ContentLength != 0 && !req.started()
+	req.fail(err)
+	if closesEarly {
+		_ = req.control().Flush()
+		_, _ = io.Copy(io.Discard, req.r.Body)
+	}
+}
+
 // failAndDrain answers before it drains the body. With HTTP/2 it drains only for browsers. Other clients stop sending, and would
 // wait for the end of the stream.
 func (req *request) failAndDrain(err error) {
