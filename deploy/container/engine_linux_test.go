@@ -193,11 +193,15 @@ func (e *engine) makeBaseImages() {
 	e.run("cp", "-r", "bin", "golang/compiled")
 	e.run("cp", "--parents", "/etc/ssl/certs/ca-certificates.crt", "golang")
 	e.run("ln", "-s", "usr/bin", "golang/bin")
-
-	dockerfile, err := os.ReadFile("../Dockerfile")
-	check(e.t, err)
-	e.makeImage(regexp.MustCompile(`golang:\S+`).FindString(string(dockerfile)), "sh", "cp", "mkdir")
+	e.makeImage(goImage(e.t), "sh", "cp", "mkdir")
 	e.makeImage("caddy:2", "caddy")
+}
+
+// goImage returns the image on which the Dockerfile builds.
+func goImage(t *testing.T) string {
+	dockerfile, err := os.ReadFile("../Dockerfile")
+	check(t, err)
+	return regexp.MustCompile(`golang:\S+`).FindString(string(dockerfile))
 }
 
 // makeImage makes an image of installed programs and their libraries, beside the files in the folder of its name.

@@ -48,6 +48,7 @@ func TestSingleNode(t *testing.T) {
 		{"tick during a restart", func() { in.tickDuringRestart(502) }},
 		{"new containers and network", in.recreate},
 		{"power failure", in.reboot},
+		{"upgrade and go back", in.upgradeAndGoBack},
 		{"backup through pipes", in.backUpAndRestore},
 		{"recover and reset", in.repair},
 		{"folder of root", in.mountFolderOfRoot},
@@ -246,6 +247,24 @@ func (in *installation) reboot() {
 	in.cutPower()
 	in.boot()
 	in.wantMilk()
+}
+
+func (in *installation) upgradeAndGoBack() {
+	image := func() string { return in.run("docker", "inspect", "-f", "{{.Image}}", "todod-single-todod-1") }
+	previous := image()
+	in.run("docker", "tag", "todod-single-todod", "todod-previous")
+
+	in.write("golang/compiled/todo", "another release")
+	in.makeImage(goImage(in.t))
+	in.do("up --build --detach")
+	if in.wantMilk(); image() == previous {
+		in.t.Fatal("the container still has the previous image")
+	}
+
+	in.run("docker", "tag", "todod-previous", "todod-single-todod")
+	in.do("up --detach")
+	in.wantMilk()
+	in.want(image(), previous)
 }
 
 func (in *installation) backUpAndRestore() {
