@@ -24,7 +24,7 @@ PREFIX   ?= /usr/local
 SYSTEMS  ?= linux/amd64 linux/arm64 linux/arm darwin/amd64 darwin/arm64 freebsd/amd64 windows/amd64
 BENCH    ?= ^Benchmark(Write|Read|Apply|ApplyFullWindow|View|PostEntry|AddEntry|GetEntries|GetEntriesOfADay)$$
 # Many tests run programs that they build, whose changes the test cache does not see. `make lint` runs vet.
-GOTEST   = $(REPORT) go test -timeout 30m -count=1 -vet=off
+GOTEST   = $(REPORT) $(TIMES) go test -timeout 30m -count=1 -vet=off
 # These take longest, so they start first. Many tests wait, so three packages run at a time.
 HEAVY    = todod/cmd/todod/e2e todod/server todod/httpapi todod/deploy todod/fsm
 BROWSER  = todod/httpapi/page/browser
@@ -38,8 +38,10 @@ SLOW_IN  = ./cmd/todod/e2e ./deploy ./httpapi ./server
 CACHED   = $(shell go list -f '{{.ImportPath}} {{.TestImports}} {{.XTestImports}}' ./... | grep -Ev 'os/exec|/localnode|/clitest|/need' | cut -d' ' -f1)
 # It runs a command, and then lists the tests that were skipped because this machine lacks something.
 REPORT   = deploy/need/report
+# With TEST_TIMES=FILE, the duration of each test is appended to that file.
+TIMES    = $(if $(TEST_TIMES),go run ./deploy/internal/testtimes $(TEST_TIMES) $@)
 # The race detector can find nothing in these: they only run programs that are built without it, or run in one goroutine.
-NORACE   = todod/(cmd/internal/calendartest|deploy|deploy/internal/typecheck|deploy/lint|deploy/planted|httpapi/page/.*|fsm/todo|fsm/todo/quick|fsm/todo/recur|httpapi/format|httpapi/internal/(ical|intake))
+NORACE   = todod/(cmd/internal/calendartest|deploy|deploy/internal/.*|deploy/lint|deploy/planted|httpapi/page/.*|fsm/todo|fsm/todo/quick|fsm/todo/recur|httpapi/format|httpapi/internal/(ical|intake))
 # Programs do not sleep a second before they exit. The arithmetic of TLS handshakes and of password hashes shares no memory, so it is not instrumented.
 RACEENV  = CGO_ENABLED=1 GORACE=atexit_sleep_ms=0 \
            GOFLAGS='$(GOFLAGS) -gcflags=golang.org/x/crypto/argon2=-race=false $(foreach p,mlkem edwards25519 nistec bigmod,-gcflags=crypto/internal/fips140/$(p)/...=-race=false)'
