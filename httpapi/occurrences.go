@@ -1,10 +1,14 @@
 package httpapi
 
 import (
+	"cmp"
 	"net/http"
+	"time"
 
 	"todod/fsm/todo"
+	"todod/fsm/todo/due"
 	"todod/fsm/todo/propose"
+	"todod/fsm/todo/recur"
 	"todod/httpapi/api"
 	"todod/httpapi/internal/dav"
 	"todod/httpapi/internal/problem"
@@ -22,11 +26,26 @@ var occurrenceRoutes = []route{
 		how:  reads, gives: api.Occurrences{Rev: 42, Occurrences: []api.Occurrence{{Date: "2018-12-26", Time: "19:00"}, {Date: "2019-01-02", Time: "19:00"}}},
 		fails: []api.Code{api.CodeNotFound, api.CodeMoved},
 	}},
+	{http.MethodGet, "/v1/occurrences", view(getRuleOccurrences), ruleParams, about{
+		id: "ruleOccurrences", who: person, does: "Read the next dates of a repeat, without saving it",
+		more: "They are the dates that an entry with these fields would have after `date`.",
+		how:  reads, needs: []string{"date", "repeat"},
+		gives: api.Occurrences{Occurrences: []api.Occurrence{{Date: "2018-12-26"}, {Date: "2019-01-02"}}},
+		words: openapi.Words{
+			"date": {Description: "The day on which the repeat is first due.", Format: "date"},
+			"tz": {
+				Description: "The time zone of date and time, by its IANA name. It decides which day is today. Default: UTC.",
+				MaxLength:   64, Examples: []any{"Europe/Zurich"},
+			},
+		},
+	}},
 }
+
+var ruleParams = []string{"date", "time", "repeat", "repeat_from", "tz", "consistency"}
 
 var occurrenceWords = openapi.Words{
 	"Occurrences":             {Description: "The next dates of an entry."},
-	"Occurrences.rev":         {Description: "The revision of the entry from which they follow."},
+	"Occurrences.rev":         {Description: "The revision of the entry from which they follow, or 0 for a repeat that is not saved."},
 	"Occurrences.occurrences": {Description: "The occurrences after the current one. There are none if the entry is done or does not repeat.", MaxItems: maxOccurrences},
 	"Occurrence":              {Description: "When an entry that repeats will be due."},
 }
@@ -41,9 +60,34 @@ func getOccurrences(req *request, r *server.Reading) (out api.Occurrences, err e
 		return out, problem.Missing(r.View, req.list, req.id)
 	}
 	all, err := propose.Following(req.list, e, maxOccurrences, r, req.s.cfg.Now(), reader, dav.Editor(r, false, ""))
-	out = api.Occurrences{Rev: e.Rev, Occurrences: make([]api.Occurrence, len(all))}
+	return occurrencesOf(e.Rev, all), err
+}
+
+func getRuleOccurrences(req *request, r *server.Reading) (out api.Occurrences, err error) {
+	q := &req.query
+	q.require("date", "repeat")
+	zone := cmp.Or(q.zone(), time.UTC)
+	e := todo.Entry{Date: q.date("date"), More: &todo.More{
+		Time:   param(q, "time", "", func(text string) (string, error) { return text, due.Time(text) }),
+		Repeat: param(q, "repeat", "", recur.Check),
+	}}
+	if q.oneOf("repeat_from", "must be due or done", "", "due", "done") == "done" {
+		e.More.RepeatFrom = todo.FromDone
+	}
+	if q.err != nil {
+		return out, q.err
+	}
+	if e.More.Time != "" {
+		e.More.TZ = zone.String()
+	}
+	all, err := propose.Following("", e, maxOccurrences, r, req.s.cfg.Now(), zone, nil)
+	return occurrencesOf(0, all), err
+}
+
+func occurrencesOf(rev uint64, all []todo.Entry) api.Occurrences {
+	out := api.Occurrences{Rev: rev, Occurrences: make([]api.Occurrence, len(all))}
 	for i, next := range all {
 		out.Occurrences[i] = api.Occurrence{Date: next.Date, Time: next.More.Time, TZ: next.More.TZ}
 	}
-	return out, err
+	return out
 }

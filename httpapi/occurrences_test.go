@@ -3,6 +3,7 @@ package httpapi
 import (
 	"encoding/json"
 	"fmt"
+	"net/url"
 	"strings"
 	"testing"
 	"time"
@@ -40,9 +41,47 @@ func TestOccurrences(t *testing.T) {
 		if got := w.do("GET", fmt.Sprintf("/v1/lists/home/entries/%d/occurrences?tz=America/New_York", i+1), "").firstDates(); got != c.want {
 			t.Errorf("%s: got %s, want %s", c.fields, got, c.want)
 		}
+
+		// The same rule has the same dates before it is saved.
+		var fields map[string]string
+		if err := json.Unmarshal([]byte("{"+c.fields+"}"), &fields); err != nil {
+			t.Fatal(err)
+		}
+		if fields["repeat"] == "" {
+			continue
+		}
+		q := url.Values{"tz": {"America/New_York"}}
+		for name, value := range fields {
+			q.Set(name, value)
+		}
+		if got := w.do("GET", "/v1/occurrences?"+q.Encode(), "").firstDates(); got != c.want {
+			t.Errorf("%s, not saved: got %s, want %s", c.fields, got, c.want)
+		}
 	}
 	w.do("GET", "/v1/lists/home/entries/1/occurrences?tz=Mars", "").problem(api.CodeInvalid, "", "tz")
 	w.do("GET", "/v1/lists/home/entries/99/occurrences", "").problem(api.CodeNotFound, "", "")
+}
+
+func TestOccurrencesOfABadRule(t *testing.T) {
+	p := newChores(t)
+	const daily = "date=2431-03-01&repeat=FREQ%3DDAILY"
+	for query, field := range map[string]string{
+		"repeat=FREQ%3DDAILY":                  "date",
+		"date=2431-02-30&repeat=FREQ%3DDAILY":  "date",
+		"date=2431-03-01":                      "repeat",
+		"date=2431-03-01&repeat=":              "repeat",
+		"date=2431-03-01&repeat=FREQ%3DHOURLY": "repeat",
+		daily + "&time=25:00":                  "time",
+		daily + "&repeat_from=now":             "repeat_from",
+		daily + "&tz=Mars":                     "tz",
+
+		daily + "%3BBYMONTH%3D" + strings.Repeat("1,", 1000) + "1": "repeat",
+	} {
+		p.as("sam", "GET", "/v1/occurrences?"+query, "").problem(api.CodeInvalid, "", field)
+	}
+	const ended = "/v1/occurrences?date=2431-03-01&repeat=FREQ%3DYEARLY%3BUNTIL%3D24310401"
+	p.as("sam", "GET", ended, "").want(200, "").contains(`"occurrences":[]`)
+	p.as("", "GET", "/v1/occurrences?"+daily, "").want(401, "")
 }
 
 func TestOccurrencesAfterPostponing(t *testing.T) {

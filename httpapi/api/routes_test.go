@@ -67,6 +67,10 @@ func TestRequests(t *testing.T) {
 		{func() error { _, err := c.PurgeEntry(ctx, "b?c", 3, WriteOptions{}); return err }, `DELETE /v1/lists/b%3Fc/entries/3?purge=true`},
 		{func() error { _, err := c.PurgeTrashed(ctx, "bob", 3, WriteOptions{}); return err }, `DELETE /v1/lists/bob/trash/3`},
 		{func() error { _, _, err := c.Occurrences(ctx, "bob", 3, "UTC", ReadOptions{}); return err }, `GET /v1/lists/bob/entries/3/occurrences?tz=UTC`},
+		{func() error {
+			_, _, err := c.RuleOccurrences(ctx, Occurrence{Date: "2030-01-31", TZ: "UTC"}, "FREQ=DAILY", "done", ReadOptions{})
+			return err
+		}, `GET /v1/occurrences?date=2030-01-31&repeat=FREQ%3DDAILY&repeat_from=done&tz=UTC`},
 		{func() error { _, _, err := c.History(ctx, "bob", 3, 0, "", ReadOptions{}); return err }, `GET /v1/lists/bob/entries/3/history`},
 		{func() error { _, _, err := c.Activity(ctx, "bob", "eve", 5, "", ReadOptions{}); return err }, `GET /v1/lists/bob/activity?by=eve&limit=5`},
 		{func() error { _, _, err := c.Undo(ctx, 42, WriteOptions{}); return err }, `POST /v1/undo {"rev":42}`},

@@ -21,7 +21,7 @@ type HandOver struct {
 
 // Occurrences has the next dates of an entry that repeats.
 type Occurrences struct {
-	Rev         uint64       `json:"rev"` // of the entry
+	Rev         uint64       `json:"rev"` // of the entry; 0 for a repeat that is not saved
 	Occurrences []Occurrence `json:"occurrences"`
 }
 
@@ -40,6 +40,18 @@ func (c *Client) Occurrences(ctx context.Context, list string, id uint64, zone s
 		v.Set("tz", zone)
 	}
 	return read[Occurrences](ctx, c, entryPath(list, id)+"/occurrences", v, opt)
+}
+
+// RuleOccurrences is Occurrences for a repeat that is not saved. rule is an RRULE, and from is a value of RepeatFrom.
+// The zone of first also decides which day is today. "" means UTC.
+func (c *Client) RuleOccurrences(ctx context.Context, first Occurrence, rule, from string, opt ReadOptions) (Occurrences, Meta, error) {
+	v := url.Values{"date": {first.Date}, "repeat": {rule}}
+	for name, value := range map[string]string{"time": first.Time, "tz": first.TZ, "repeat_from": from} {
+		if value != "" {
+			v.Set(name, value)
+		}
+	}
+	return read[Occurrences](ctx, c, "/v1/occurrences", v, opt)
 }
 
 // ReopenEntry takes back the last completion of an entry that repeats, which restores its date and its turn. completed is

@@ -3,6 +3,7 @@ package e2e_test
 import (
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"todod/httpapi/api"
@@ -42,6 +43,12 @@ func (d *day) lateChanges() {
 	d.sendOK("GET", d.path("late", "/activity"), "")
 	d.sendOK("PATCH", cat, `{"time":"07:00","tz":"Europe/Berlin"}`)
 	d.read(cat + "/occurrences")
+	unsaved := d.read("/v1/occurrences",
+		"date", "2431-01-31", "time", "07:00", "tz", "Europe/Berlin", "repeat", "FREQ=MONTHLY", "repeat_from", "due")
+	if !strings.Contains(unsaved, `[{"date":"2431-03-31","time":"07:00","tz":"Europe/Berlin"}`) {
+		d.t.Errorf("a monthly repeat from 31 January has the dates %s, want 31 March first", unsaved)
+	}
+	d.sendOK("GET", "/v1/occurrences?date=2431-01-31&repeat=FREQ%3DDAILY&repeat_from=done", "")
 	d.send(409, "POST", cat+"/hand-over", `{"assignee":"ann"}`) // the cluster has no accounts
 	batch(409, "hand_over", `,"assignee":"ann"`)
 
