@@ -1,4 +1,4 @@
-// Holds: a row that was just ticked stays in place and ticked for a moment, whoever ticked it.
+// Holds: a row that was just ticked stays in place and ticked, whoever ticked it. All leave together after the last tick.
 
 import { completedAt } from "../base/completion.ts";
 import type { Entry } from "../base/types.ts";
@@ -7,6 +7,7 @@ import { keyOf } from "./queue.ts";
 import { steady } from "./steady.ts";
 
 const holdTime = { mine: 5000, theirs: 3000 }; // ms
+const maxHeld = 100; // rows; beyond that, the ticks of others delay nothing, because a program may tick without end
 
 /** The uids of the to-dos that this page added. */
 export const ownUids = new Set<string | undefined>();
@@ -39,15 +40,20 @@ export const heldTest: () => (e: Entry) => boolean = computed(() => {
   return (e) => (hasDrafts || ids.has(e.id)) && all.has(rowKey(e));
 });
 
+let timers = 0; // one for each recent tick
+
 /** hold keeps the rows of to-dos that are being completed. */
 export function hold(todos: Entry[], mine: boolean): void {
   if (todos.length === 0) return;
-  const added = new Map(todos.map((before) => [rowKey(before), { before, mine }]));
+  const added = todos.map((before): [string, Hold] => [rowKey(before), { before, mine }]);
   holds.set(new Map([...holds(), ...added]));
+  if (!mine && timers > 0 && holds().size > maxHeld) return;
   const release = async (): Promise<void> => {
     await steady();
-    holds.set(new Map([...holds()].filter(([key, one]) => added.get(key) !== one)));
+    timers--;
+    if (timers === 0) holds.set(new Map());
   };
+  timers++;
   setTimeout(release, mine ? holdTime.mine : holdTime.theirs);
 }
 
