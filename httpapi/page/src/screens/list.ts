@@ -38,7 +38,7 @@ export function listScreen(list: string, asked: string): ScreenSpec {
   const placeholder = emptyState(() => shown().length > 0 || (loading() && !isTrashed()), emptyText);
   placeholder.append(restoreButton);
   const todos = sections?.node ?? rowList(shown, rows, listTitle(list));
-  const deleteDone = deleteDoneButton(list, () => counts().done);
+  const deleteDone = deleteDoneButton(list, () => counts().deletable);
   rows.append(by === "done" ? h("section", {}, h("h2", {}, t.Done, deleteDone), todos) : todos, placeholder); // a phone has no tabs to name the view
   const showsDone = signal(false);
   effect(() => void (showsDone() && readList(list, true).catch(() => {})));

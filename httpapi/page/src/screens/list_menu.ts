@@ -42,8 +42,9 @@ async function openDuplicate(list: string): Promise<void> {
 /** askAndDeleteDone says what the list will forget, and deletes its done to-dos if the user agrees. */
 export async function askAndDeleteDone(list: string): Promise<void> {
   if (!connected()) return toast(words.needsConnection);
-  const going = await readDeletable(list).catch(() => []); // deleteDone reports what is wrong
-  const question = going.length ? words.deleteAsk(going.length) : TEXTS("listHead").deleteDone;
+  const going = await readDeletable(list).catch(() => undefined); // deleteDone reports what is wrong
+  if (going?.length === 0) return toast(words.nothingToDelete);
+  const question = going ? words.deleteAsk(going.length) : TEXTS("listHead").deleteDone;
   if (!(await ask(question, words.forgets, t.Delete))) return;
   if (route().query.get("by") === "done") navigate(listPath(list)); // that view will be empty
   await deleteDone(list).then(report, (error) => toast(problemText(error)));

@@ -51,7 +51,7 @@ function countStoredDone(list: string, open: () => number): () => number {
 export interface ListRows {
   shown(): RowItem[];
   done(): RowItem[]; // newest first
-  counts(): { open: number; done: number };
+  counts(): { open: number; done: number; deletable: number }; // past dates of repeats are done, but not deletable
 }
 
 /** listRows returns the rows of a list in the view list, board, day or done. A board has no cards for subtasks. */
@@ -70,7 +70,8 @@ export function listRows(list: string, by: string): ListRows {
   const storedDone = countStoredDone(list, open);
   const counts = computed(() => {
     const occurrences = completed().filter((e) => !e.done).length;
-    return { open: open(), done: Math.max(completed().length, storedDone() + occurrences) };
+    const deletable = Math.max(completed().length - occurrences, storedDone());
+    return { open: open(), done: deletable + occurrences, deletable };
   });
   return { shown, done, counts };
 }

@@ -109,7 +109,8 @@ export function searchScreen(text: string): ScreenSpec {
   const shown = new Map<string, Entry>(); // for the typed text, in the order of arrival, so that no row moves
   const local = computed(() => searchLocally(typed()));
   const order = computed(() => {
-    for (const e of [...local(), ...(found()?.entries ?? [])]) shown.set(rowKey(e), e);
+    for (const e of local()) shown.set(rowKey(e), e);
+    for (const e of found()?.entries ?? []) if (!shown.has(rowKey(e))) shown.set(rowKey(e), e); // it may have moved since
     return [...new Set([...shown.values()].flatMap((e) => findEntry(e.list, e.id) ?? []))];
   });
   const onlyNear = signal(false); // the note would move rows that are there already
