@@ -56,12 +56,21 @@ const shortcuts: Record<string, () => void> = {
   ...Object.fromEntries([..."0123456789"].map((n) => [n, () => actionTargets().length && setFields(actionTargets(), { priority: Number(n) })])),
 };
 
+/** isUndoKey reports whether a key is Ctrl+Z or Cmd+Z. With Shift that means redo, and with Alt it may be a letter. */
+const isUndoKey = (event: KeyboardEvent): boolean =>
+  (event.ctrlKey || event.metaKey) && !event.shiftKey && !event.altKey && event.key.toLowerCase() === "z";
+
 let previousKey = "";
 
 function onKeyDown(event: KeyboardEvent): void {
   const target = event.target as HTMLElement;
   if ((event.ctrlKey || event.metaKey) && event.key === "k") return event.preventDefault(), document.querySelector("dialog[open]") ? undefined : void import("./palette.ts").then((m) => m.palette(), toast);
   const isCheckbox = target.matches("input[type=checkbox]");
+  const isTyping = target.matches("input, textarea") && !isCheckbox;
+  if (isUndoKey(event) && !isTyping && !document.querySelector("dialog[open]")) {
+    event.preventDefault();
+    return undoLast();
+  }
   const isCommand = (event.ctrlKey || event.metaKey || event.altKey) && event.key !== "@"; // many keyboards need AltGr or Option for @
   if (isCommand || document.querySelector("dialog[open]")) return;
   if (target.matches("input, textarea, select") && !isCheckbox) return void (event.key === "Escape" && (event.preventDefault(), target.blur())); // a search field would clear itself

@@ -37,7 +37,8 @@ function settingsLink(): HTMLElement {
   const mark = h("u", { class: "gone", role: "img", "aria-label": down, title: down, hidden: () => !down() });
   const name = h("b", { class: "cut" }, () => displayName(signedInAs()));
   const views = ["settings", "account", "group"];
-  const settings = link("/settings", views, icon("knobs"), h("span", {}, t.Settings), mark, name, avatar(signedInAs));
+  const text = h("span", { class: "grow" }, t.Settings, name);
+  const settings = link("/settings", views, icon("knobs"), text, mark, avatar(signedInAs));
   return h("ul", { class: "foot" }, h("li", {}, settings));
 }
 

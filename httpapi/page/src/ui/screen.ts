@@ -83,13 +83,14 @@ export function renderScreen(spec: ScreenSpec): HTMLElement[] {
   });
   keepScrollTop(rows);
   keepToastsAbove(rows);
+  const tabsProps = { class: spec.tabsOnPhone ? "always" : "", "aria-label": () => `${t.Views}: ${title()}` };
   const header = h(
     "header",
     {},
     back && h("a", { class: "icon back", href: back, "aria-label": t.goBack }, icon("left")),
     h("h1", { dir: "auto" }, title, spec.mark),
     h("p", {}, spec.note),
-    tabs && tabs.length > 0 && h("nav", { class: spec.tabsOnPhone ? "always" : "" }, ...tabs),
+    tabs && tabs.length > 0 && h("nav", tabsProps, ...tabs),
     h("div", { class: "tools" }, ...(spec.tools ?? [selectButton(rows), spec.button])),
   );
   return [header, ...(field ? [field] : []), offlineStrip(), updatingMark(), rows];
