@@ -168,7 +168,7 @@ func TestDetailsByFinger(t *testing.T) {
 		b.touchMiddle(`aside [data-field="date"] button`)
 		b.touchMiddle(dayButton(8))
 		b.touchMiddle("dialog .main")
-		b.waitText(".toasts", "Every time")
+		b.waitText(".toasts", "moved only this time")
 		want(1, "date time", day(8)+" 19:00")
 		next := func() string {
 			first := call(t, node, "GET", "/v1/lists/home/entries/1/occurrences", nil)["occurrences"].([]any)[0].(map[string]any)
@@ -179,7 +179,9 @@ func TestDetailsByFinger(t *testing.T) {
 		b.touchMiddle("dialog .main")
 		want(1, "date time", day(8)+" 18:00")
 		waitFor(t, "map[date:"+day(14)+" time:19:00]", next)
-		b.touchMiddle(".toast button:last-of-type") // Every time
+		b.touchMiddle(`aside [data-field="date"] button`)
+		b.touchMiddle(everyTime)
+		b.touchMiddle("dialog .main")
 		waitFor(t, "map[date:"+day(15)+" time:18:00]", next)
 		b.size(320, 640, "dark")
 		b.setLanguage("de-DE")

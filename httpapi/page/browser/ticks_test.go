@@ -76,7 +76,7 @@ func TestTicks(t *testing.T) {
 			b.setDate(day(1))
 			b.waitText(".toasts", "Sheets: moved only this time")
 			b.saveScreenshot("postponed")
-			b.click(".toast button:last-of-type") // Every time
+			b.setEveryDate(day(1))
 			b.waitText(".toasts", "Sheets: every 2 weeks. After this one: ")
 			b.click(boxOf("Sheets"))
 			want("date", day(4)+"|"+day(15))
@@ -85,9 +85,7 @@ func TestTicks(t *testing.T) {
 	run("the rule follows a moved series", "flat", []map[string]any{{"title": "Rent", "date": "2431-01-01", "repeat": "FREQ=MONTHLY;BYMONTHDAY=1"},
 		{"title": "Filter", "date": "2431-01-31", "repeat": "FREQ=MONTHLY"}}, func(t *testing.T, b *tab, want func(string, string)) {
 		b.eval(fmt.Sprintf(`document.querySelector(%q).focus()`, boxOf("Rent")))
-		b.setDate("2431-01-31")
-		b.waitText(".toasts", "Rent: moved only this time")
-		b.click(".toast button:last-of-type") // Every time
+		b.setEveryDate("2431-01-31")
 		b.waitText(".toasts", "Rent: every month on the last day. After this one: ")
 		b.click(boxOf("Rent"))
 		want("date", "2431-02-28|2431-01-31")

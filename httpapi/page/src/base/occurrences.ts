@@ -18,6 +18,12 @@ export function regularDate({ date = "", x }: Entry): string {
   return typeof regular === "string" && x?.ical_series?.moved?.[regular]?.date === date ? regular : date;
 }
 
+/** isPostponed reports whether the current occurrence of a repeating to-do has another day or time than its rule gives it. */
+export function isPostponed({ date, time, repeat, done, x }: Entry): boolean {
+  const moved = x?.ical_series?.moved?.[x.ical_series.regular?.date ?? ""];
+  return Boolean(repeat && !done && moved && moved.date === date && moved.time === time);
+}
+
 /**
  * firstSkipped returns the first day of the first month that a repeat skips because the month lacks its day, or "".
  * It knows rules that name days of the month or one fifth weekday, and those that name no day.

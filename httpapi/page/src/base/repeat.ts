@@ -6,7 +6,7 @@ import type { Fields } from "./types.ts";
 
 const units = { DAILY: "day", WEEKLY: "week", MONTHLY: "month", YEARLY: "year" } as const;
 const monthEnd = /^(FREQ=MONTHLY[^B]*);BYMONTHDAY=(?:-1|28,29(?:,30)?;BYSETPOS=-1)$|^(FREQ=YEARLY[^B]*);BYMONTH=2;BYMONTHDAY=28,29;BYSETPOS=-1$/;
-const codes = ["MO", "TU", "WE", "TH", "FR", "SA", "SU"];
+export const codes = ["MO", "TU", "WE", "TH", "FR", "SA", "SU"];
 
 /** daysText words the BY parts of a rule. It returns undefined if it has no words for them. */
 function daysText({ FREQ, BYDAY = "", BYMONTHDAY = "", BYMONTH, BYSETPOS }: Record<string, string>): string | undefined {

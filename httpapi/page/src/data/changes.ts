@@ -11,7 +11,7 @@ import { type TurnEdit, isTurnEdit } from "./turns.ts";
 import { type OwnTags, ownTags, withOwnTags } from "./deletes.ts";
 import { nextSave } from "./snapshots.ts";
 import { dbCount, dbDelete, dbDeleteAfter, dbGetAll, dbPut } from "../base/storage.ts";
-import { oldValues } from "../base/merge.ts";
+import { oldValues, same } from "../base/merge.ts";
 import { adoptReminders, withDefaultReminder } from "./default_reminder.ts";
 import { preferences, renameInListOrder } from "./preferences.ts";
 import { connected } from "./stream.ts";
@@ -112,7 +112,9 @@ export function editEntries(all: EntryEdit[], says: string, scope?: Change["scop
     const losesSection = "to" in action && knownVersion >= 3 && !storedLists().get(action.to)?.sections?.includes(e.section!);
     if ("op" in action) return { ...name, ...action, ...(action.op === "delete" && { etag: (storedEntry(e.list, id) ?? e).etag ?? "" }), ...(action.op === "move" && { as: -counter++ }), ...(losesSection && { set: { section: "" } }) };
     const set = withDefaultReminder(e, action.set, preferences().default_remind);
-    return { op: "patch", ...name, set, old: scope === "series" ? undefined : oldValues(e, set), etag: e.etag, ...(isTick(set) && { seen: e.rev || 1 }), ...((set.done || scope === "occurrence") && e.repeat && { occurrence: e.completed ?? "" }) };
+    const old = oldValues(e, set);
+    const confirmsDate = scope === "series" && same(old, set); // a merge would leave nothing to send
+    return { op: "patch", ...name, set, old: confirmsDate ? undefined : old, etag: e.etag, ...(isTick(set) && { seen: e.rev || 1 }), ...((set.done || scope === "occurrence") && e.repeat && { occurrence: e.completed ?? "" }) };
   });
   if (edits.length < all.length) outcomeHandlers.failed(texts.readOnly);
   enqueueBatches(edits, says, { scope, ...more });

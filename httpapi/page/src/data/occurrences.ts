@@ -1,30 +1,50 @@
-// The next dates of a repeating to-do. Only a node can work them out.
+// The next dates of a repeat. Only a node can work them out.
 
-import { due, zone } from "../base/dates.ts";
+import { listZones, zone } from "../base/dates.ts";
 import type { Entry, Fields } from "../base/types.ts";
 import { effect, signal } from "../base/view.ts";
 import { get } from "./client.ts";
 import { storedEntry } from "./store.ts";
 import { connected } from "./stream.ts";
 
-const scheduleOf = (e: Entry): string => [e.date, e.time, e.tz, e.repeat, e.repeat_from].join();
+/** Dates are the fields that say when a to-do of a list is due. */
+export type Dates = Pick<Entry, "list" | "date" | "time" | "tz">;
 
-/** nextDays returns the user's days of the next occurrences of a to-do with turns. There are none until a node has named them. */
-export function nextDays(e: () => Entry): () => string[] {
-  const known = signal<{ schedule: string; occurrences: Fields[] } | undefined>(undefined);
+/** scheduleOf returns a text that is equal for to-dos with the same date and rule. */
+export const scheduleOf = (e: Fields): string => [e.date, e.time, e.tz, e.repeat, e.repeat_from].join();
+
+async function read(list: string, path: string, query: Record<string, string>): Promise<Dates[]> {
+  const { occurrences } = await get<{ occurrences: Fields[] }>(path, query);
+  return occurrences.map((one) => ({ ...one, list }));
+}
+
+const readStored = ({ list, id }: Entry): Promise<Dates[]> =>
+  read(list, `/v1/lists/${encodeURIComponent(list)}/entries/${id}/occurrences`, { tz: zone });
+
+/** readFollowing returns the dates that follow the first of a repeat, which need not be saved. It throws if no node has the route. */
+export function readFollowing(e: Entry): Promise<Dates[]> {
+  const stored = storedEntry(e.list, e.id);
+  if (stored && scheduleOf(stored) === scheduleOf(e)) return readStored(stored); // it may be postponed
+  const { date = "", time, repeat = "", repeat_from = "" } = e;
+  const tz = (time && (e.tz || listZones().get(e.list))) || zone;
+  return read(e.list, "/v1/occurrences", { date, ...(time && { time }), tz, repeat, repeat_from });
+}
+
+/** nextDates returns the next dates of a stored to-do that passes a test. There are none until a node has named them. */
+export function nextDates(e: () => Entry, isWanted: (stored: Entry) => unknown): () => Dates[] {
+  const known = signal<{ schedule: string; dates: Dates[] } | undefined>(undefined);
   let asked = 0; // the rev
   effect(() => {
     const stored = storedEntry(e().list, e().id);
-    if (!connected() || !stored?.rotation || stored.rev === asked) return;
+    if (!connected() || !stored || !isWanted(stored) || stored.rev === asked) return;
     asked = stored.rev;
-    const path = `/v1/lists/${encodeURIComponent(stored.list)}/entries/${stored.id}/occurrences`;
-    get<{ occurrences: Fields[] }>(path, { tz: zone }).then(
-      ({ occurrences }) => asked === stored.rev && known.set({ schedule: scheduleOf(stored), occurrences }),
+    readStored(stored).then(
+      (dates) => asked === stored.rev && known.set({ schedule: scheduleOf(stored), dates }),
       () => (asked = 0), // older nodes lack the route
     );
   });
   return () => {
     const now = known();
-    return now?.schedule === scheduleOf(e()) ? now.occurrences.map((o) => due({ ...o, list: e().list }).day) : [];
+    return now?.schedule === scheduleOf(e()) ? now.dates : [];
   };
 }

@@ -2,13 +2,15 @@
 
 import { dueText, monthName, reminderText } from "../base/dates.ts";
 import { t } from "../base/messages.ts";
-import { firstSkipped } from "../base/occurrences.ts";
+import { firstSkipped, isPostponed } from "../base/occurrences.ts";
+import { phoneNumbers } from "../base/phone_numbers.ts";
 import { repeatText } from "../base/repeat.ts";
 import type { Entry } from "../base/types.ts";
 import { each, effect, h } from "../base/view.ts";
 import { findEntry } from "../data/changes.ts";
 import { knownVersion } from "../data/client.ts";
 import { displayName } from "../data/names.ts";
+import { nextDates } from "../data/occurrences.ts";
 import { assigneeOf, writersOf } from "../data/people.ts";
 import { signedInAs } from "../data/session.ts";
 import { mayWrite } from "../data/store.ts";
@@ -100,6 +102,13 @@ function skipNote(e: Todo): HTMLElement {
   return h("p", { class: "skips", hidden: () => !month() }, () => month() && words.skips(monthName(month())));
 }
 
+/** postponedNote says that only the current date of a repeat was moved, and when the series goes on. */
+function postponedNote(e: Todo): HTMLElement {
+  const next = nextDates(e, isPostponed);
+  const text = (): string => (next().length ? words.movedThen(dueText(next()[0])) : words.moved);
+  return h("p", { class: "skips", hidden: () => !isPostponed(e()) }, text);
+}
+
 function repeat(e: Todo): HTMLElement {
   const f = factOf(e, "repeat", "again", t.repeat, () => e().repeat);
   const row = sheetFact(
@@ -107,7 +116,7 @@ function repeat(e: Todo): HTMLElement {
     () => repeatText(e()),
     () => pickRepeat(e()),
   );
-  row.append(skipNote(e));
+  row.append(postponedNote(e), skipNote(e));
   return row;
 }
 
@@ -181,11 +190,17 @@ function saveNotes(notes: string, from: Entry): void {
   setFields([from], { notes: notes.replace(/(?![\t\n\r])\p{Cc}/gu, " ") });
 }
 
+/** phoneLinks returns a link for each telephone number in a text. */
+const phoneLinks = (text: string): Node[] =>
+  phoneNumbers(text).map(([written, dialled]) => h("a", { href: `tel:${dialled}`, target: "_blank" }, written));
+
 /** links returns the links in the title and the notes, which cannot be followed in their fields. */
 function links(e: Todo): HTMLElement {
   const box = h("p", { class: "links" });
   const pieces = (): (string | Node)[] => withLinks(`${e().title}\n${e().notes ?? ""}`);
-  effect(() => box.replaceChildren(...pieces().filter((piece) => piece instanceof Node)));
+  effect(() =>
+    box.replaceChildren(...pieces().flatMap((piece) => (piece instanceof Node ? piece : phoneLinks(piece)))),
+  );
   return box;
 }
 

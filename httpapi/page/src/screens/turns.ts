@@ -8,7 +8,7 @@ import { each, effect, flush, h, icon, type Signal, scope, signal } from "../bas
 import { editEntries } from "../data/changes.ts";
 import { belowVersion } from "../data/client.ts";
 import { displayName } from "../data/names.ts";
-import { nextDays } from "../data/occurrences.ts";
+import { nextDates } from "../data/occurrences.ts";
 import { counts } from "../data/people.ts";
 import { signedInAs } from "../data/session.ts";
 import { exchanged, turnOrder } from "../data/turn_order.ts";
@@ -35,9 +35,9 @@ export interface Turns {
 }
 
 export function turnsOf(e: () => Entry, people: () => string[]): Turns {
-  const next = nextDays(e);
+  const next = nextDates(e, (stored) => stored.rotation);
   const order = (): string[] => (e().rotation?.length ? turnOrder(e(), (name) => counts(e(), name)) : []);
-  return { e, people, order, days: () => [due(e()).day, ...next()] };
+  return { e, people, order, days: () => [e(), ...next()].map((one) => due(one).day) };
 }
 
 const nameOf = (name: string): string => (!name ? words.nobody : name === signedInAs() ? words.you : displayName(name));

@@ -2,7 +2,8 @@
 
 import { addDays, dayNumber, dayText, due, reminderText, timeText, today, weekday } from "../base/dates.ts";
 import { t } from "../base/messages.ts";
-import { repeatText } from "../base/repeat.ts";
+import { regularDate } from "../base/occurrences.ts";
+import { repeatText, unclamped } from "../base/repeat.ts";
 import type { Entry } from "../base/types.ts";
 import { h, icon, type Signal, scope, signal } from "../base/view.ts";
 import { belowVersion } from "../data/client.ts";
@@ -10,6 +11,7 @@ import { draftKey } from "../data/drafts.ts";
 import { displayName } from "../data/names.ts";
 import { preferences } from "../data/preferences.ts";
 import { signedInAs } from "../data/session.ts";
+import { hasSuppliedDay } from "../data/supplied_days.ts";
 import { actual, skip } from "../ui/actions.ts";
 import { offerNotifications } from "../ui/reminders.ts";
 import { saveWhens } from "../ui/schedule.ts";
@@ -21,6 +23,8 @@ import "./when_picker.css";
 
 const words = TEXTS("when");
 
+type Scope = When["scope"];
+
 /** A Question is what the sheet starts with. */
 export interface Question {
   title?: string;
@@ -31,6 +35,7 @@ export interface Question {
   remind?: string[]; // the reminders that the switch starts with
   usual?: boolean; // the reminders are not chosen yet, so a time brings a default reminder
   assignee?: string;
+  scope?: Scope; // the choice that a single repeat starts with
   repeats?: boolean; // removing the date ends a repeat
   turns?: boolean; // and its turns
   skip?: () => void; // offered instead of that
@@ -53,8 +58,15 @@ function stepped(time: string, by: 1 | -1): string {
   return [Math.floor(minutes / 60), minutes % 60].map((n) => String(n).padStart(2, "0")).join(":");
 }
 
-function choice(chosen: Time, value: string, text: string): HTMLElement {
+function choice<T>(chosen: Signal<T>, value: T, text: string): HTMLElement {
   return h("button", { "aria-pressed": () => String(chosen() === value), onclick: () => chosen.set(value) }, text);
+}
+
+/** scopeButtons returns the choice between this date of a repeat and all its dates. A typed rule is for all of them. */
+function scopeButtons(chosen: Signal<Scope>, hasRule: () => boolean): HTMLElement {
+  const shown: Signal<Scope> = Object.assign(() => (hasRule() ? "series" : chosen()), { set: chosen.set });
+  const buttons = [choice(shown, "occurrence", words.thisTime), choice(shown, "series", words.everyTime)];
+  return h("div", { class: "when-scope", role: "group", "aria-label": words.scope }, ...buttons);
 }
 
 function commonDayButtons(save: (day: string) => void): HTMLElement {
@@ -73,7 +85,7 @@ function timeRows(time: Time): HTMLElement[] {
     value: time,
     oninput: () => field.validity.badInput || time.set(field.value.slice(0, 5)),
   });
-  const shown = h("b", { "aria-live": "polite" }, () => timeText(time() ?? "") || "–");
+  const shown = h("b", { "aria-live": "polite" }, () => timeText(time() ?? "") || "--:--");
   const stepper = h(
     "div",
     { class: "when-stepper" },
@@ -89,21 +101,28 @@ function timeRows(time: Time): HTMLElement[] {
 
 /** reminderSwitch returns the switch for the reminders that count from the due time, and a function that returns all reminders.
  * That returns undefined if the user leaves it to the default, which depends on who is assigned in the end. */
-function reminderSwitch(q: Question, shown: () => boolean): [HTMLElement, () => string[] | undefined] {
+function reminderSwitch(q: Question, applies: () => boolean): [HTMLElement, () => string[] | undefined] {
   const { remind = [], usual, assignee } = q;
   const preferred = preferences().default_remind;
   const other = usual && assignee !== signedInAs() && !belowVersion(4) && assignee;
   const own = remind.filter(isRelative);
   const offered = own.length ? own : [preferred || "PT0S"];
   const on = own.length > 0 || Boolean(other || (usual && preferred));
-  const box = h("input", { type: "checkbox", role: "switch", checked: on });
+  const isOn = signal(on);
+  const box: HTMLInputElement = h("input", {
+    type: "checkbox",
+    role: "switch",
+    checked: () => applies() && isOn(),
+    disabled: () => !applies(), // a hidden row would move the others when it appears
+    onchange: () => isOn.set(box.checked),
+  });
   const says = other ? words.defaultOf(displayName(other)) : words.remind(offered.map(reminderText).join(", "));
   const text = h("span", { class: "grow" }, says);
   const result = (): string[] | undefined => {
-    if (usual && box.checked === on) return undefined;
-    return box.checked ? [...new Set([...remind, ...offered])] : remind.filter((one) => !isRelative(one));
+    if (usual && isOn() === on) return undefined;
+    return isOn() ? [...new Set([...remind, ...offered])] : remind.filter((one) => !isRelative(one));
   };
-  return [h("label", { class: "item", hidden: () => !shown() }, icon("bell"), text, box), result];
+  return [h("label", { class: "item", "aria-disabled": () => !applies() && "true" }, icon("bell"), text, box), result];
 }
 
 /** noDate returns the warning about a repeat, and the button that removes the date. A repeat takes a second press. */
@@ -185,10 +204,11 @@ export function askWhen(q: Question, done: (whens: When[]) => void): void {
     const { field, picked, whens, day, time } = choices(q, submit);
     const [remindRow, reminders] = reminderSwitch(q, () => Boolean(time()) && !whens()[0].remind);
     const [warning, remove] = noDate(q, close, () => answer(q.starts.map(() => ({ day: "", time: "" }))));
+    const moves = signal<Scope>(q.scope);
     const save = (all: When[]): void => {
       const hasTime = shared(all, (when) => when.time);
       const remind = all[0].remind ?? (hasTime ? reminders() : undefined);
-      answer(all.map((when) => ({ ...when, remind })));
+      answer(all.map((when) => ({ ...when, remind, scope: when.rule ? undefined : moves() })));
       const remindsMore = remind ? remind.length > (q.remind?.length ?? 0) : hasTime && preferences().default_remind;
       if (remindsMore) offerNotifications();
     };
@@ -199,7 +219,9 @@ export function askWhen(q: Question, done: (whens: When[]) => void): void {
     const result = (): string => (field.isTyped() && !field.reading() ? t.save : resultText(whens()));
     const main = h("button", { class: "btn main grow", onclick: submit }, result);
     const foot = h("div", { class: "when-foot" }, warning, remove, main);
-    const content = [field.node, commonDayButtons(saveDay), ...dayGrid(day), ...timeRows(time), remindRow, foot];
+    const scopes = q.scope && scopeButtons(moves, () => Boolean(whens()[0].rule));
+    const days = [commonDayButtons(saveDay), ...dayGrid(day)];
+    const content = [field.node, scopes, ...days, ...timeRows(time), remindRow, foot];
     return { field, content };
   });
   const box = sheet({ title: t.when, note: q.title, class: "when-picker" }, ...content);
@@ -207,7 +229,21 @@ export function askWhen(q: Question, done: (whens: When[]) => void): void {
   field.offer(q.hasKeyboard);
 }
 
-/** pickWhen opens the sheet for to-dos, and saves the choice. It starts at day, or else at the day that they share. */
+/** firstScope returns the choice with which the sheet starts for a to-do, or undefined if there is none. */
+function firstScope(e: Entry): Scope {
+  if (!e.repeat || e.repeat_from === "done" || e.done || belowVersion(2)) return undefined;
+  return hasSuppliedDay(e) ? "series" : "occurrence";
+}
+
+/** withoutSuppliedEnd takes the month's end out of a rule that has it only because the supplied day was late in a month. */
+function withoutSuppliedEnd(e: Entry, when: When): When {
+  if (when.scope !== "series" || !hasSuppliedDay(e)) return when;
+  const repeat = unclamped(e.repeat ?? "", regularDate(e));
+  return repeat === e.repeat ? when : { ...when, rule: { repeat, repeat_from: "" } };
+}
+
+/** pickWhen opens the sheet for to-dos, and saves the choice. It starts at the day that they share. If it is given a day, it starts
+ * there, and moves repeats only this time. */
 export function pickWhen(rows: Entry[], day?: string, more?: Pick<Question, "offered" | "hasKeyboard">): void {
   const todos = rows.map(actual);
   const [first] = todos;
@@ -221,6 +257,7 @@ export function pickWhen(rows: Entry[], day?: string, more?: Pick<Question, "off
     remind: single ? first.remind : [],
     usual: !shared(todos, (e) => due(e).time) && !(single && first.remind?.length),
     assignee: shared(todos, (e) => e.assignee ?? ""),
+    scope: single && !day ? firstScope(first) : undefined,
     repeats: todos.some((e) => e.repeat),
     turns: todos.some((e) => e.rotation?.length),
     skip: single && !first.done && !belowVersion(3) ? () => skip(first) : undefined,
@@ -229,7 +266,7 @@ export function pickWhen(rows: Entry[], day?: string, more?: Pick<Question, "off
   const keepsReminders = (e: Entry, when: When): boolean => !single && !when.isRemindTyped && Boolean(e.remind?.length);
   askWhen(q, (whens) => {
     const own = whens.map((when, i) => (keepsReminders(todos[i], when) ? { ...when, remind: undefined } : when));
-    saveWhens(todos, own);
+    saveWhens(todos, own.with(0, withoutSuppliedEnd(first, own[0])));
   });
 }
 

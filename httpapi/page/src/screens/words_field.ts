@@ -20,6 +20,8 @@ export interface WordsField<T> {
   isTyped(): boolean;
   /** reading returns the meaning of the typed text, or of an earlier one while the node is asked. */
   reading(): T | undefined;
+  /** settled waits until reading is that of the typed text. */
+  settled(): Promise<void>;
   /** accept returns the meaning of the typed text. It returns undefined if the text is refused or was changed meanwhile. */
   accept(): Promise<T | undefined>;
   /** show replaces the typed text by one of the sheet. */
@@ -40,11 +42,8 @@ export function wordsField<T>({ label, placeholder, example, draft, read, submit
   const dropDraft = draft ? keepTyped(input, draft) : undefined;
 
   let isReading = false;
-  const follow = async (): Promise<void> => {
-    typed.set(input.value.trim());
-    problem.set("");
-    if (!typed()) reading.set(undefined);
-    if (isReading) return; // the running loop picks up the new text
+  let settled = Promise.resolve();
+  const readTyped = async (): Promise<void> => {
     isReading = true;
     for (let text = ""; typed() && typed() !== text; ) {
       text = typed();
@@ -52,6 +51,12 @@ export function wordsField<T>({ label, placeholder, example, draft, read, submit
       if (typed() === text) reading.set(meaning);
     }
     isReading = false;
+  };
+  const follow = (): void => {
+    typed.set(input.value.trim());
+    problem.set("");
+    if (!typed()) reading.set(undefined);
+    if (!isReading) settled = readTyped(); // a running loop picks up the new text
   };
   const accept = async (): Promise<T | undefined> => {
     const text = typed();
@@ -86,9 +91,9 @@ export function wordsField<T>({ label, placeholder, example, draft, read, submit
 
   input.addEventListener("input", follow);
   onCleanup(() => dropDraft?.());
-  void follow();
+  follow();
   const why = h("p", { id: "words-problem", class: "late", role: "alert" }, problem);
   const node = h("form", { class: "when-words", onsubmit }, input, why);
   node.append(h("p", { id: "words-example", class: "soft" }, example));
-  return { node, input, isTyped: () => typed() !== "", reading, accept, show, offer };
+  return { node, input, isTyped: () => typed() !== "", reading, settled: () => settled, accept, show, offer };
 }

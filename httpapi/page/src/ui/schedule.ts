@@ -4,7 +4,7 @@ import { due, onDay, zone } from "../base/dates.ts";
 import { same } from "../base/merge.ts";
 import { ruleStarting } from "../base/repeat.ts";
 import type { Entry, Fields } from "../base/types.ts";
-import { editEntries } from "../data/changes.ts";
+import { type Change, editEntries } from "../data/changes.ts";
 import { typedZone } from "../data/zones.ts";
 import { fieldsText, postpones, setFields } from "./actions.ts";
 import { toast } from "./toast.ts";
@@ -26,7 +26,8 @@ function staysPut(e: Entry, when: When): boolean {
   return when.day === due(e).day && when.time === due(e).time;
 }
 
-function changeOf(e: Entry, when: When): Fields {
+/** changeOf returns the fields that give a to-do a When. */
+export function changeOf(e: Entry, when: When): Fields {
   const { remind, rule } = when;
   const set: Fields = { ...(!staysPut(e, when) && moved(e, when)), ...rule };
   if (rule && !when.isVerbatim) set.repeat = ruleStarting(rule, set.date ?? e.date ?? "");
@@ -48,18 +49,26 @@ function changesSeries(e: Entry, set: Fields): boolean {
   return "time" in set || "repeat" in set;
 }
 
-function save(edits: [Entry, { set: Fields }][], isOneDay: boolean): void {
+/** chosenScope returns the scope of a change for which the user chose one. A reminder or a new rule has none. */
+function chosenScope(e: Entry, set: Fields, chosen: Change["scope"]): Change["scope"] {
+  if (chosen === "series") return chosen;
+  const moves = (set.date ?? e.date) !== e.date || !same(set.time ?? e.time, e.time);
+  return moves && (set.repeat ?? e.repeat) === e.repeat ? chosen : undefined;
+}
+
+function save(edits: [Entry, { set: Fields }][], isOneDay: boolean, chosen?: Change["scope"]): void {
   const [[, { set: first }]] = edits;
   const todos = edits.map(([e]) => e);
   const says = fieldsText(todos, isOneDay ? first : { ...first, date: undefined });
-  const scope = edits.some(([e, { set }]) => movesOccurrence(e, set)) ? "occurrence" : undefined;
-  editEntries(edits, says, scope);
+  const usual = edits.some(([e, { set }]) => movesOccurrence(e, set)) ? "occurrence" : undefined;
+  editEntries(edits, says, chosen ? chosenScope(todos[0], first, chosen) : usual);
 }
 
 /** saveWhens gives each to-do its When, in one change, so that one Undo takes all back. A change has one scope, so it
- * takes two to postpone one repeat and to change the series of another. */
+ * takes two to postpone one repeat and to change the series of another. A new day is for this time only, unless the
+ * When of a single to-do names a scope. */
 export function saveWhens(todos: Entry[], whens: When[]): void {
-  const [{ day, remark }] = whens;
+  const [{ day, remark, scope }] = whens;
   if (!day) {
     setFields(todos, { date: "" });
     return;
@@ -68,6 +77,6 @@ export function saveWhens(todos: Entry[], whens: When[]): void {
   const isOneDay = whens.every((when) => when.day === day);
   const postponesAny = edits.some(([e, { set }]) => movesOccurrence(e, set));
   const changes = Map.groupBy(edits, ([e, { set }]) => postponesAny && changesSeries(e, set));
-  for (const some of changes.values()) save(some, isOneDay);
+  for (const some of changes.values()) save(some, isOneDay, scope);
   if (remark) toast(remark);
 }

@@ -62,7 +62,7 @@ function announce(change: Change, entry?: Entry): void {
   if (series) return toast(t.completedSeries(series.title), change.key);
   if (change.scope === "series" && entry?.repeat) return void showSeries(entry, change.key);
   const postponed = change.scope === "occurrence" && knownVersion !== 1 && edits.length === 1 && findEntry(edits[0].list, edits[0].id);
-  if (postponed) return toast(texts.postponed(postponed.title), change.key, [texts.everyTime, () => editEntries([[postponed, { set: { date: postponed.date } }]], t.changedField.repeat(postponed.title), "series")]);
+  if (postponed) return toast(texts.postponed(postponed.title), change.key);
   const ended = edits.find(({ set, old }) => set?.repeat === "" && old?.repeat);
   if (ended) return toast(change.says, change.key, edits.length === 1 && ended.set!.date === "" && knownVersion >= 3 ? [texts.skip, () => skipInstead(change.key, ended)] : undefined);
   const obvious = edits.length < 2 && edits.every((e) => e.op === "place" || (e.op === "patch" && e.set?.done === undefined));

@@ -27,6 +27,8 @@ export interface When {
   rule?: Rule;
   namesDays?: boolean; // the rule was typed, and names days of the user's calendar
   isVerbatim?: boolean; // the rule was typed as an RRULE
+  isSupplied?: boolean; // nobody has named the day, but a repeat needs one
+  scope?: "occurrence" | "series"; // what the user chose to move of a repeat
   remark?: string; // of the node
 }
 
@@ -175,7 +177,9 @@ export async function readWhens(text: string, starts: When[]): Promise<When[]> {
 }
 
 /** withRule returns a start with a rule. A repeat needs a date, so one without begins today. */
-export const withRule = ({ day, time }: When, rule: Rule): When => ({ day: day || today(), time, rule });
+export function withRule({ day, time, isSupplied = !day }: When, rule: Rule): When {
+  return { day: day || today(), time, rule, isSupplied: isSupplied && !rule.repeat.includes("BY") };
+}
 
 function simpleRule(text: string, start: When): When | undefined {
   const { repeat, repeat_from = "" } = simpleRepeat(text) ?? {};
@@ -186,11 +190,19 @@ function simpleRule(text: string, start: When): When | undefined {
 const notation =
   /^FREQ=(DAILY|WEEKLY|MONTHLY|YEARLY)(;(INTERVAL|COUNT|UNTIL|WKST|BY(DAY|MONTH|MONTHDAY|YEARDAY|WEEKNO|SETPOS))=[\w,+-]+)*$/;
 
+/** namesNoDay reports whether a typed repeat would begin on any day. Its rule cannot tell, because on the 31st a monthly
+ * rule always names the last day. */
+async function namesNoDay(text: string): Promise<boolean> {
+  const day = addDays(`${today().slice(0, 8)}28`, 10); // early in the next month
+  const when = await askNode(text, { day, time: "" }).catch(() => undefined);
+  return when?.day === day && !when.namesDays;
+}
+
 /** readRepeat returns the rule of a text, with the day and time that it names. An RRULE keeps repeat_from. It throws a sentence. */
 export async function readRepeat(text: string, start: When, repeat_from: string): Promise<When> {
   const repeat = text.toUpperCase();
   if (notation.test(repeat)) return { ...withRule(start, { repeat, repeat_from }), isVerbatim: true };
   const when = simpleRule(text, start) ?? (await askNode(text, start).catch(() => Promise.reject(words.offlineRepeat)));
   if (!when?.rule) throw words.notARepeat(text);
-  return when;
+  return { ...when, isSupplied: when.isSupplied ?? (start.isSupplied && (await namesNoDay(text))) };
 }
