@@ -110,7 +110,7 @@ func TestDetailsByFinger(t *testing.T) {
 		b.waitQueue(0) // Back discards
 
 		b.touchMiddle(`aside [aria-label="When"]`)
-		b.wait(`document.querySelector(".when-days .busy[aria-current]") && !document.querySelector("[role=switch]").checkVisibility()`)
+		b.wait(`document.querySelector(".when-days .busy[aria-current]") && document.querySelector("[role=switch]").disabled`)
 		b.touchMiddle(".when-stepper [aria-label='15 minutes later']") // 9:00
 		b.touchMiddle(".when-stepper [aria-label='15 minutes later']")
 		b.touchMiddle(dayButton(1))
