@@ -75,8 +75,8 @@ func TestNavigationIsNamedAndWhole(t *testing.T) {
 	t.Parallel()
 	_, _, b := sharedHome(t)
 	b.setLanguage("de-DE")
-	b.visit("/upcoming?by=week")
-	b.wait(query(".turn nav"))
+	b.visit("/upcoming")
+	b.wait(query("header nav"))
 	b.expect("names", `((names) => !names.includes(null) && new Set(names).size === names.length)(
 		[...document.querySelectorAll("nav")].map((e) => e.ariaLabel))`, "true")
 
