@@ -169,7 +169,8 @@ func (x *export) Write(b []byte) (int, error) {
 	if len(x.buf) < exportBuffer {
 		return len(b), nil
 	}
-	if x.to == nil && x.spoolBuffer() {
+	inTime := time.Now().Before(x.until) // if not, flush fails, and the view is closed
+	if x.to == nil && inTime && x.spoolBuffer() {
 		return len(b), nil
 	}
 	return len(b), x.flush()

@@ -80,6 +80,6 @@ const (
 	maxTransfers = 8
 	// exportBuffer is how many bytes of an export are collected in memory. A larger export goes to a temporary file.
 	exportBuffer = 4 << 20
-	// exportTimeout is how long an export may take. It holds a temporary file meanwhile, or its view if the disk is full.
+	// exportTimeout is how long an export may take. It holds its view until all is in a temporary file.
 	exportTimeout = 10 * time.Minute
 )

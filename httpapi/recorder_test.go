@@ -5,6 +5,7 @@ import (
 	"io"
 	"net"
 	"net/http"
+	"net/http/httptest"
 	"strings"
 	"testing"
 	"time"
@@ -53,5 +54,21 @@ func TestRestoreCutsOffSlowDownloads(t *testing.T) {
 	w.do("PATCH", "/v1/lists/bob/entries/1", `{"notes":"`+strings.Repeat("n", 16_000)+`"}`).want(http.StatusOK, "")
 	if got := w.get("/entries?list=bob&date=2018-12-19") + w.get("/v1/lists/bob/entries"); !strings.Contains(got, "kept") {
 		t.Errorf("a large read after the restore gives %.100s", got)
+	}
+}
+
+// An export holds its view while it fills its temporary file, so the time limit ends that step too.
+func TestTimeLimitEndsTheSpoolingOfAnExport(t *testing.T) {
+	t.Parallel()
+	req := &request{s: newWorld(t).srv, r: httptest.NewRequest("GET", "/v1/export", nil)}
+	x := &export{req: req, until: time.Now().Add(time.Hour)}
+	defer x.dropSpool()
+	if _, err := x.Write(make([]byte, exportBuffer)); err != nil || x.spool == nil {
+		t.Fatalf("nothing was spooled: %v", err)
+	}
+
+	x.until = time.Now()
+	if _, err := x.Write(make([]byte, exportBuffer)); err == nil {
+		t.Error("the export goes on after its time limit")
 	}
 }
