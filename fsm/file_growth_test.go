@@ -133,6 +133,9 @@ func (a *ager) age(tb testing.TB, puts int, round func(*ager)) (early, late floa
 // With full pools, the file stops growing.
 func TestFileStaysNearItsRows(t *testing.T) {
 	for name, round := range agingLoads {
+		if testing.Short() && name != "mixed" {
+			continue
+		}
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			synctest.Test(t, func(t *testing.T) {
