@@ -17,7 +17,8 @@ import { preferences, renameInListOrder } from "./preferences.ts";
 import { connected } from "./stream.ts";
 import { applyEvent, epoch, holdTicked, keyOf, listChanges, mayWrite, putEntry, putList, readWholeList, readLists, setPosition, storedEntries, storedEntry, storedLists, storedPosition } from "./store.ts";
 import type { Entry, Fields, Item, List, Place, Problem, Quick } from "../base/types.ts";
-import { zone } from "../base/dates.ts";
+import { dayAt, zone } from "../base/dates.ts";
+import { timeNeedsDay } from "./quick.ts";
 import { t } from "../base/messages.ts";
 
 const texts = TEXTS("queue");
@@ -355,14 +356,22 @@ async function followRename(c: Change, reply: Reply): Promise<boolean> {
   return now !== c;
 }
 
+/** defaultDate returns the date that a line gets from the day of its screen. It is undefined if the line has its own. */
+async function defaultDate(line: object, day: string, typedOn: string): Promise<string | undefined> {
+  const parse = async (date?: string): Promise<Quick | undefined> => {
+    const reply = await request("POST", "/v1/quick", { timeout, readOnly: true, body: { ...line, date } });
+    return reply.status === 200 ? (reply.body as Quick) : undefined;
+  };
+  const quick = await parse();
+  if (!quick) return undefined;
+  if (!quick.entry.date) return day;
+  return timeNeedsDay(quick, day, typedOn) ? (await parse(day))?.entry.date : undefined;
+}
+
 async function sendQuickAdd(c: Change, typed: QuickAdd): Promise<void> {
   const line = { ...(await lineOptions()), tz: c.zone ?? zone, at: c.at, literal: typed.literal.length ? typed.literal : undefined };
   if (!c.body) {
-    let date: string | undefined;
-    if (typed.day) {
-      const parsed = await request("POST", "/v1/quick", { timeout, readOnly: true, body: { ...line, text: typed.text } });
-      if (parsed.status === 200 && !(parsed.body as Quick).entry.date) date = typed.day;
-    }
+    const date = typed.day && (await defaultDate({ ...line, text: typed.text }, typed.day, dayAt(c.at)));
     update(c, { body: { ...line, quick: typed.text, uid: uidOf(c), date, parent: typed.parent, section: typed.section, ...typed.fields } });
     if (!c.body) return;
   }

@@ -2,6 +2,7 @@
 
 import { request } from "./client.ts";
 import { lineOptions } from "./line_options.ts";
+import { today } from "../base/dates.ts";
 import { t } from "../base/messages.ts";
 import type { Quick } from "../base/types.ts";
 
@@ -25,9 +26,13 @@ export async function parseLine(text: string, literal: string[] = [], more: { da
 export const typedReminders = (quick?: Quick): string[] | undefined =>
   quick?.parts.some(({ as }) => as === "remind") ? quick.entry.remind : undefined;
 
-/** parseNewLine parses a line as it will be added. If it names no date it gets day, which a reminder in it needs. */
+/** timeNeedsDay reports whether a line has a time that may belong to the screen's day. Alone, the node reads it as the next such time. */
+export const timeNeedsDay = ({ entry, parts }: Quick, day: string, typedOn: string): boolean =>
+  day !== typedOn && Boolean(entry.time) && !parts.some(({ as }) => as === "date" || as === "repeat");
+
+/** parseNewLine parses a line as it will be added. If it names no date it gets day, which a time or a reminder in it needs. */
 export async function parseNewLine(text: string, literal: string[], day?: string): Promise<Quick> {
   const quick = await parseLine(text, literal);
-  if (!day || quick.entry.date || !quick.remarks) return quick;
-  return parseLine(text, literal, { date: day });
+  const needsDay = day && (quick.entry.date ? timeNeedsDay(quick, day, today()) : quick.remarks);
+  return needsDay ? parseLine(text, literal, { date: day }) : quick;
 }
