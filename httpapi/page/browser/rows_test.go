@@ -66,6 +66,9 @@ func TestOneRow(t *testing.T) {
 			for _, path := range []string{"/", "/list/home", "/upcoming?by=week", "/upcoming?by=month", "/search?q=tap"} {
 				b.followLink(path)
 				b.waitRows(title)
+				if width > 700 && strings.Contains(path, "by=") {
+					continue // Week and Month fill a wide window
+				}
 				got := b.eval(fmt.Sprintf(rowLookJS, rowJS(title)))
 				if first == "" {
 					first = got

@@ -7,10 +7,7 @@ import { mayWrite } from "../data/store.ts";
 import { moveNextTo, setFields } from "../ui/actions.ts";
 import type { RowItem } from "../ui/row.ts";
 import type { Sectioned } from "../ui/sections.ts";
-
-const threshold = 5; // px; a shorter move is a click
-const scrollMargin = 40; // px; dragging this close to an edge scrolls
-const scrollStep = 10; // px for each frame
+import { followDrag } from "./drag.ts";
 
 /** Drop is where a dragged to-do would land. Without a neighbour, the section has no other to-do. */
 interface Drop {
@@ -59,59 +56,30 @@ function land(e: Entry, { section, neighbour, before }: Drop): void {
   else if (e.parent || name !== (e.section ?? "")) setFields([e], { section: name, ...(e.parent && { parent: 0 }) });
 }
 
-function scrollNearEdges(scroller: HTMLElement, x: number, y: number): void {
-  const box = scroller.getBoundingClientRect();
-  const step = (at: number, from: number, to: number): number =>
-    at < from + scrollMargin ? -scrollStep : at > to - scrollMargin ? scrollStep : 0;
-  scroller.scrollBy(step(x, box.left, box.right), step(y, box.top, box.bottom));
-}
-
-/** drag follows a pointer until it is released. Escape cancels. */
+/** drag drags a row, and shows a line where it would land. */
 function drag(view: Sectioned, row: HTMLElement, start: PointerEvent): void {
   const key = row.dataset.key ?? "";
   const entry = (): Entry | undefined => subtree(itemsOf(view), key)[0]?.e;
   const line = h("div", { class: "section-drop" });
-  const ghost = h("div", { class: "section-ghost", dir: "auto" }, entry()?.title);
-  const listeners = new AbortController();
-  let { clientX: x, clientY: y } = start;
-  let frame = 0;
-  const draw = (): void => {
-    scrollNearEdges(view.scroller, x, y);
-    const drop = dropAt(view, key, x, y);
-    const box = drop?.section.getBoundingClientRect();
-    line.hidden = !drop;
-    Object.assign(line.style, { left: `${box?.left}px`, width: `${box?.width}px`, top: `${drop?.top}px` });
-    ghost.style.translate = `${Math.min(x, innerWidth - ghost.offsetWidth - 16)}px ${y}px`;
-    frame = requestAnimationFrame(draw);
-  };
-  const move = (event: PointerEvent): void => {
-    if (event.pointerId !== start.pointerId) return;
-    ({ clientX: x, clientY: y } = event);
-    const slipped = event.pointerType === "mouse" && !view.board && row.contains(event.target as Node); // it is still a click
-    if (frame || slipped || Math.hypot(x - start.clientX, y - start.clientY) < threshold) return;
-    view.scroller.setPointerCapture(event.pointerId); // the release is then no click on the to-do
-    view.scroller.classList.add("dragging");
-    row.classList.add("dragged");
-    document.body.append(line, ghost);
-    draw();
-  };
-  const end = (event: Event): void => {
-    if (event instanceof PointerEvent && event.pointerId !== start.pointerId) return;
-    const drop = frame && event.type === "pointerup" && view.node.isConnected && dropAt(view, key, x, y);
-    const e = entry();
-    listeners.abort();
-    cancelAnimationFrame(frame);
-    line.remove();
-    ghost.remove();
-    row.classList.remove("dragged");
-    view.scroller.classList.remove("dragging");
-    if (drop && e) land(e, drop);
-  };
-  const options = { signal: listeners.signal };
-  addEventListener("pointermove", move, options);
-  addEventListener("pointerup", end, options);
-  addEventListener("pointercancel", end, options);
-  addEventListener("keydown", (event) => event.key === "Escape" && end(event), options);
+  followDrag(start, {
+    scroller: view.scroller,
+    row,
+    title: entry()?.title,
+    slips: !view.board,
+    aim(x: number, y: number): void {
+      const drop = dropAt(view, key, x, y);
+      const box = drop?.section.getBoundingClientRect();
+      line.hidden = !drop;
+      Object.assign(line.style, { left: `${box?.left}px`, width: `${box?.width}px`, top: `${drop?.top}px` });
+      if (!line.isConnected) document.body.append(line);
+    },
+    clear: () => line.remove(),
+    drop(x: number, y: number): void {
+      const e = entry();
+      const drop = view.node.isConnected && dropAt(view, key, x, y);
+      if (drop && e) land(e, drop);
+    },
+  });
 }
 
 /** dragBetweenSections lets the user drag the rows of a list, with or without sections. */

@@ -1,14 +1,15 @@
-// A week as seven days of rows, and a month as a small grid above the rows of one day.
+// A week as seven days of rows, and a month as a grid above the rows of one day.
 
 import "./calendar.css";
-import { addDays, dayNumber, daysBetween, due, longDay, monthName, today, weekday, weekStart } from "../base/dates.ts";
+import { addDays, dayNumber, longDay, monthName, today, weekday } from "../base/dates.ts";
 import { t } from "../base/messages.ts";
-import { regularDate, repeatsOn } from "../base/occurrences.ts";
 import type { Entry } from "../base/types.ts";
-import { computed, each, h, icon, type Signal, signal, stable } from "../base/view.ts";
-import { byDay, byTime } from "../data/listed.ts";
-import { listDot, type RowItem, rowList } from "../ui/row.ts";
-import { renderKeyed } from "../ui/screen.ts";
+import { computed, each, effect, flush, h, icon, type Signal, signal, stable } from "../base/view.ts";
+import { byTime } from "../data/listed.ts";
+import { type RowItem, rowList } from "../ui/row.ts";
+import { daysFrom, dueOn, isWide, laterOn } from "./calendar_days.ts";
+import { dragBetweenDays } from "./calendar_drag.ts";
+import { monthGrid } from "./month_grid.ts";
 import { monthsText } from "./when_grid.ts";
 
 /** A Calendar is the content of a week or a month. */
@@ -17,83 +18,40 @@ export interface Calendar {
   order(): Entry[]; // the to-dos that have a box
 }
 
-/** The repeats whose later dates are known. One that was just ticked counts, so that its later rows stay in place. */
-const repeating = computed(() =>
-  [...byDay().values()]
-    .flat()
-    .filter((e) => e.repeat && e.repeat_from !== "done" && (!e.done || e.copy === "held"))
-    .map((e) => {
-      const first = due(e).day;
-      return { e, first, fits: repeatsOn(e.repeat ?? "", regularDate(e)), shift: daysBetween(first, e.date ?? "") };
-    }),
-);
-
-const dueOn = (day: string): Entry[] =>
-  (byDay().get(day) ?? []).filter((e) => day > today() || !e.start || e.start <= today());
-
-/** laterOn returns the later dates of repeats on a day. A repeat counts in its own zone, whose date may differ. */
-function laterOn(day: string): Entry[] {
-  if (day <= today()) return [];
-  return repeating().flatMap(({ e, first, fits, shift }) => {
-    const date = shift ? addDays(day, shift) : day;
-    if (day <= first || !fits(date)) return [];
-    const assignee = e.rotation ? undefined : e.assignee; // whose turn it will be is open
-    return { ...e, date, due: undefined, done: false, assignee };
-  });
+/** dayHeading returns "Thursday, 17 December", or "Thu 17" above a column. */
+function dayHeading(day: string, isColumn: () => boolean): HTMLElement {
+  const name = (): string => (isColumn() ? `${weekday(day)} ` : longDay(day));
+  const number = h("b", { hidden: () => !isColumn() }, () => (isColumn() ? dayNumber(day) : ""));
+  return h("h2", { "aria-label": () => longDay(day) }, name, number);
 }
 
 /** daySection returns the heading and the rows of a day. Unlike other sections, it is shown while it is empty. */
-function daySection(scroller: HTMLElement, day: string): HTMLElement {
+function daySection(scroller: HTMLElement, day: string, isColumn: () => boolean): HTMLElement {
   const items = computed((): RowItem[] => {
-    const later = new Set(laterOn(day));
-    return byTime([...dueOn(day), ...later]).map((e) => ({ e, withList: true, byTime: true, later: later.has(e) }));
+    const later = new Set(byTime(laterOn(day)));
+    const all = isWide() ? [...byTime(dueOn(day)), ...later] : byTime([...dueOn(day), ...later]);
+    return all.map((e) => ({ e, withList: true, byTime: true, later: later.has(e) }));
   });
-  const kind = (): string => (day === today() ? "now" : items().length ? "" : "free");
-  const heading = h("h2", {}, () => longDay(day));
-  return h("section", { class: kind }, heading, rowList(items, scroller, longDay(day)));
+  const section = h("section", { "data-day": day }, dayHeading(day, isColumn), rowList(items, scroller, longDay(day)));
+  effect(() => {
+    section.classList.toggle("now", day === today());
+    section.classList.toggle("free", items().length === 0);
+  });
+  return section;
 }
 
-const maxDots = 4;
-
-/** dots stands for the open to-dos of a day. Digits would read as dates. */
-function dots(todos: Entry[]): HTMLElement[] {
-  const all = todos.slice(0, todos.length > maxDots ? maxDots - 1 : maxDots).map((e) => listDot(() => e.list));
-  const props = { class: "day-dots", role: "img", "aria-label": t.toDo(todos.length) };
-  return todos.length ? [h("span", props, ...all, todos.length > maxDots && icon("plus"))] : [];
-}
-
-/** dayButton returns the cell of a month that chooses a day. */
-function dayButton(day: string, month: string, chosen: Signal<string>): HTMLElement {
-  const open = computed(() => [...dueOn(day).filter((e) => !e.done), ...laterOn(day)]);
-  const marks = h("span");
-  const listsOf = (): string => JSON.stringify(open().map((e) => e.list));
-  renderKeyed(marks, listsOf, () => dots(open()));
-  const props = {
-    class: () => (day === today() ? "now" : day.startsWith(month) ? "" : "other"),
-    "aria-label": () => (open().length ? `${longDay(day)}, ${t.toDo(open().length)}` : longDay(day)),
-    "aria-pressed": () => String(day === chosen()),
-    onclick: () => chosen.set(day),
-  };
-  return h("button", props, h("time", { datetime: day }, dayNumber(day)), marks);
-}
-
-const daysFrom = (first: string, length: number): string[] => Array.from({ length }, (_, i) => addDays(first, i));
-
-/** monthCells returns the names of the weekdays, and the days of all weeks that a month touches. */
-function monthCells(month: string, chosen: Signal<string>): HTMLElement[] {
-  const first = weekStart(`${month}-01`);
-  const weeks = [4, 5].find((n) => !addDays(first, 7 * n).startsWith(month)) ?? 6;
-  return [
-    ...daysFrom(first, 7).map((day) => h("small", { "aria-hidden": "true" }, weekday(day))),
-    ...daysFrom(first, 7 * weeks).map((day) => dayButton(day, month, chosen)),
-  ];
+/** dayList returns the sections of some days. */
+function dayList(scroller: HTMLElement, days: () => string[], inColumns: () => boolean): HTMLElement {
+  const list = h("div", { class: () => (inColumns() ? "columns" : "day-list") });
+  each(list, days, String, (day) => ({ node: daySection(scroller, day, inColumns), update() {} }));
+  return list;
 }
 
 /** pager returns a heading and the buttons that turn the page. They call turn with -1, 0 for today, or 1. */
 function pager(title: () => string, turn: (by: number) => void): HTMLElement {
   const nav = h(
     "nav",
-    {},
+    { "aria-label": title },
     h("button", { class: "icon", onclick: () => turn(-1), "aria-label": t.earlier }, icon("left")),
     h("button", { class: "link", onclick: () => turn(0) }, t.Today),
     h("button", { class: "icon", onclick: () => turn(1), "aria-label": t.later }, icon("right")),
@@ -102,10 +60,12 @@ function pager(title: () => string, turn: (by: number) => void): HTMLElement {
   return h("div", { class: "turn" }, heading, nav);
 }
 
-function withDays(scroller: HTMLElement, above: HTMLElement[], days: () => string[]): Calendar {
-  const list = h("div");
-  each(list, days, String, (day) => ({ node: daySection(scroller, day), update() {} }));
-  return { nodes: [...above, list], order: () => days().flatMap((day) => byTime(dueOn(day))) };
+/** calendarOf puts the parts of a week or a month together. days are the days that have rows. */
+function calendarOf(scroller: HTMLElement, parts: HTMLElement[], days: () => string[]): Calendar {
+  const node = h("div", { class: "calendar" }, ...parts);
+  effect(() => scroller.classList.toggle("spread", isWide()));
+  dragBetweenDays(node, scroller);
+  return { nodes: [node], order: () => days().flatMap((day) => byTime(dueOn(day))) };
 }
 
 /** week shows seven days from the chosen one. Choosing "" follows today. */
@@ -115,20 +75,27 @@ export function week(scroller: HTMLElement, chosen: Signal<string>): Calendar {
     const [first, last] = [chosen(), addDays(chosen(), 6)];
     return last.startsWith(first.slice(0, 7)) ? monthName(first) : monthsText(first, last);
   };
-  return withDays(scroller, [pager(title, turn)], () => daysFrom(chosen(), 7));
+  const days = (): string[] => daysFrom(chosen(), 7);
+  return calendarOf(scroller, [pager(title, turn), dayList(scroller, days, isWide)], days);
 }
 
 /** month shows the rows of the chosen day. Choosing a day of a neighbouring month leaves the grid in place. */
 export function month(scroller: HTMLElement, chosen: Signal<string>): Calendar {
   const turned = signal("");
-  const shown = stable(() => turned() || today().slice(0, 7));
+  const shownMonth = stable(() => turned() || today().slice(0, 7));
+  const shown = Object.assign(() => shownMonth(), { set: turned.set });
   const turn = (by: number): void => {
     const to = addDays(`${shown()}-15`, 30 * by).slice(0, 7);
     const isNow = by === 0 || today().startsWith(to);
     turned.set(isNow ? "" : to);
     chosen.set(isNow ? "" : `${to}-01`);
   };
-  const grid = h("div", { class: "month-grid" });
-  renderKeyed(grid, shown, () => monthCells(shown(), chosen));
-  return withDays(scroller, [pager(() => monthName(`${shown()}-01`), turn), grid], () => [chosen()]);
+  const days = (): string[] => [chosen()];
+  const list = dayList(scroller, days, () => false);
+  const showChosen = (): void => {
+    flush();
+    list.scrollIntoView({ block: "nearest" });
+  };
+  const grid = monthGrid({ shown, chosen, showChosen });
+  return calendarOf(scroller, [pager(() => monthName(`${shown()}-01`), turn), grid, list], days);
 }

@@ -6,7 +6,7 @@ import { lastRender } from "../data/steady.ts";
 
 const reaction = 500; // ms; a tap that begins sooner after a move was aimed before it
 const glide = { id: "glide", duration: 200, easing: "ease-out" };
-const movers = ":is(li.row, h2:has(+ .list), summary:has(+ .list)):not(.board h2, details:not([open]) li)";
+const movers = ":is(li.row, h2:has(+ .list), summary:has(+ .list)):not(.board h2, .columns h2, details:not([open]) li)";
 const reducedMotion = matchMedia("(prefers-reduced-motion: reduce)");
 
 /** A Layout is the part of a screen that scrolls, and the offset of each row and heading in it. */

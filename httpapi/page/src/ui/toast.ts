@@ -10,6 +10,7 @@ import { dayText, due, dueText, zone } from "../base/dates.ts";
 import { t } from "../base/messages.ts";
 import { repeatText } from "../base/repeat.ts";
 import type { Entry, Fields } from "../base/types.ts";
+import { isPhone } from "./dock.ts";
 
 const texts = TEXTS("queue");
 
@@ -67,7 +68,8 @@ function announce(change: Change, entry?: Entry): void {
   if (ended) return toast(change.says, change.key, edits.length === 1 && ended.set!.date === "" && knownVersion >= 3 ? [texts.skip, () => skipInstead(change.key, ended)] : undefined);
   const obvious = edits.length < 2 && edits.every((e) => e.op === "place" || (e.op === "patch" && e.set?.done === undefined));
   const byFinger = navigator.maxTouchPoints > 0 && !route().open && edits.some((e) => e.op === "place" || e.set?.date !== undefined); // it may have slipped
-  if (!obvious || byFinger) toast(change.says, change.key); // no toast if the row itself shows the change
+  const movesDay = !isPhone() && edits.some((e) => e.set?.date !== undefined); // so may a mouse that drags
+  if (!obvious || byFinger || movesDay) toast(change.says, change.key); // no toast if the row itself shows the change
 }
 
 /** endEarlierUndo removes a toast whose Undo is about a change before this one. */
