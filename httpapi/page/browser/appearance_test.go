@@ -226,12 +226,11 @@ func TestReadmePictures(t *testing.T) {
 		t.Skip("PICTURES is not set")
 	}
 	node := start(t, 1)[0]
-	addSampleData(t, node)
-	b := open(t, node, "/")
-	b.click(`a[href="/list/Home/3"]`)
-	b.wait(`document.querySelector("aside .last-done")`)
+	addOrdinaryWeek(t, node)
+	b := open(t, node, "/upcoming?by=week")
+	b.wait(`document.querySelectorAll("li.row").length === 29`)
 	b.click("main .add input")
-	b.write("Dentist tomorrow 9am #health p1 every 6 months")
+	b.write("Haircut tomorrow 9am #health p1 every 6 weeks")
 	b.wait(`document.querySelectorAll(".typed mark").length === 4`)
 	for _, colours := range []string{"light", "dark"} {
 		b.size(1280, 800, colours)

@@ -19,6 +19,7 @@ import { keepLastScreen } from "./last_screen.ts";
 import { showLostTargets } from "./lost_targets.ts";
 import { watchRows } from "./moving_rows.ts";
 import { showReminderCards } from "./reminder_card.ts";
+import { offerRowButtons } from "./row_buttons.ts";
 
 /** needsSteps reports whether the user is a newcomer, or has a default reminder that no target gets. */
 async function needsSteps(): Promise<boolean> {
@@ -42,7 +43,9 @@ async function greet(): Promise<void> {
 
 /** speakUp starts them. followers are called for each item of the stream. */
 export function speakUp(followers: ((item: Item) => void)[]): void {
-  watchRows(document.querySelector("main") as HTMLElement);
+  const main = document.querySelector("main") as HTMLElement;
+  watchRows(main);
+  offerRowButtons(main);
   announceArrivals(document.querySelector(".toasts") as HTMLElement);
   keepLastScreen();
   sendComments();

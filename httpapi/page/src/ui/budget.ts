@@ -8,6 +8,7 @@ import { isPhone } from "./dock.ts";
 
 const maxFullyRendered = 500; // rows
 const rowsPerFrame = 25;
+const leastRow = 36; // px; the height of a row without facts
 const margin = 4; // rows beyond each edge of a long screen, after its first paint
 
 /** A Range is the index of the first rendered row, and the index after the last. */
@@ -65,7 +66,7 @@ function fillByFrames(allowed: Signal<number>, wanted: () => number): void {
 
 function newBudget(scroller: HTMLElement): Budget {
   const parts = signal<Part[]>([]);
-  const screenful = Math.ceil(innerHeight / (isPhone() ? 54 : 50));
+  const screenful = Math.ceil(innerHeight / (isPhone() ? 54 : leastRow));
   const allowed = signal(screenful);
   const room = signal(screenful);
   const guess = Math.ceil(innerHeight / (isPhone() ? 72 : 50)); // rows of a long screen until it is measured, before the paint
@@ -139,7 +140,7 @@ function newBudget(scroller: HTMLElement): Budget {
     }
   };
   const scrollTo = (top: number): void => {
-    allow(isLong() ? 0 : Math.ceil((top + innerHeight) / 50));
+    allow(isLong() ? 0 : Math.ceil((top + innerHeight) / leastRow));
     scroller.scrollTop = top;
   };
   return { total, isLong, room, join, reveal, scrollTo };

@@ -229,6 +229,7 @@ function makeRow(first: RowItem): Row<RowItem> {
     const { e, byTime = false } = item();
     const [when, facts] = [whenText(e, byTime), factsOf(item(), subtasks())];
     const late = !e.done && Boolean(e.date) && due(e).day < today();
+    if (!e.done) node.classList.toggle("bare", !when && facts.every(([kind]) => kind === "unseen")); // a tick keeps it
     const name = e.done ? "" : assigneeOf(e);
     assignee.set(name);
     const words = [
