@@ -26,7 +26,10 @@ export const cachedScript = (url: string): Promise<Response | undefined> => cach
 /** isOtherRelease reports whether a node has refused a script because it runs another release. A proxy's 404 says nothing about that. */
 export async function isOtherRelease(reply: Response | undefined): Promise<boolean> {
   if (reply?.status !== 404) return false;
-  const text = await reply.clone().text().catch(() => "");
+  const text = await reply
+    .clone()
+    .text()
+    .catch(() => "");
   return text.includes("another release of the web page");
 }
 

@@ -4,7 +4,16 @@
 
 import type { Problem } from "../base/types.ts";
 import { effect, scope, untrack } from "../base/view.ts";
-import { askNodes, authHeader, isFromProxy, minIndex, personHeader, raiseMinIndex, renewToken, Unreachable } from "./client.ts";
+import {
+  askNodes,
+  authHeader,
+  isFromProxy,
+  minIndex,
+  personHeader,
+  raiseMinIndex,
+  renewToken,
+  Unreachable,
+} from "./client.ts";
 import { connected } from "./stream.ts";
 
 /** The ms that a transfer may be silent. They double with each stall, because buffers can hide the progress on a slow link. */

@@ -1,7 +1,16 @@
 // Uploads, downloads, and the undo of an import. Files can be large, so none of this goes through the queue of changes.
 
 import type { Fields } from "../base/types.ts";
-import { authHeader, clusterVersion, currentNode, isFromProxy, newKey, renewToken, request, Unreachable } from "./client.ts";
+import {
+  authHeader,
+  clusterVersion,
+  currentNode,
+  isFromProxy,
+  newKey,
+  renewToken,
+  request,
+  Unreachable,
+} from "./client.ts";
 
 export interface ImportColumn {
   file?: string;
