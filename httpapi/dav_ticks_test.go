@@ -95,7 +95,7 @@ func TestDAVMoveLongAfterTheTick(t *testing.T) {
 // Undo in Tasks.org uploads the old date, to which the tick before had led.
 func TestDAVTickUndoneInTheApp(t *testing.T) {
 	s := newTickStory(t, `"date":"2018-12-21","start":"2018-12-19","repeat":"FREQ=WEEKLY;BYDAY=FR"`)
-	s.put(s.edited("20181221", "20181226", "D:20181219", "D:20181224"))
+	s.put(s.edited("20181221", "20181226", ";D:20181219", ";D:20181224"))
 	s.want("api", `"date":"2018-12-28","start":"2018-12-26","repeat":"FREQ=WEEKLY;BYDAY=FR"`)
 	s.put(s.edited("20181228", "20190102", "20181226", "20181231"))
 	s.want("api", `"date":"2019-01-04","start":"2019-01-02"`)

@@ -5,7 +5,6 @@ import (
 	"reflect"
 	"time"
 
-	"todod/fsm/todo"
 	"todod/fsm/todo/due"
 	"todod/httpapi/internal/ical"
 )
@@ -110,7 +109,7 @@ func (v ClientView) Read(text []byte, old *Entry, earlier iter.Seq[*Entry], now 
 	changes := func(yield func(ical.Change) bool) {
 		earlier(func(e *Entry) bool { return yield(ical.Change{Before: todoOf(e)}) })
 	}
-	return objectOf(ical.ClientView(v).Read(text, ical.Target{List: &todo.List{}, Old: todoOf(old), Changes: changes, Now: now}))
+	return objectOf(ical.ClientView(v).Read(text, ical.Target{Zone: time.UTC, Old: todoOf(old), Changes: changes, Now: now}))
 }
 
 // Line is a content line of an iCalendar object, for filters.

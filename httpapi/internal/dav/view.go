@@ -6,6 +6,8 @@ import (
 	"time"
 
 	"todod/fsm/todo"
+	"todod/fsm/todo/due"
+	"todod/fsm/todo/propose"
 	"todod/httpapi/internal/ical"
 	"todod/server"
 )
@@ -53,10 +55,12 @@ func davObject(r *server.Reading, l *todo.List, e *todo.Entry) []byte {
 
 // readUpload returns the object of the request as an update of old, which is nil for a new to-do.
 func (p *davPut) readUpload(r *server.Reading, l *todo.List, old *todo.Entry) *ical.Object {
-	to := ical.Target{List: l, Now: p.env.Now(), Conditional: isTag.MatchString(p.r.Header.Get("If-Match"))}
 	if !p.object.Repeats() && (old == nil || entryForm(r, l, old) == "") {
 		return p.object
 	}
+
+	to := ical.Target{Zone: due.ZoneOf(l), Now: p.env.Now(), Conditional: isTag.MatchString(p.r.Header.Get("If-Match"))}
+	to.IsNextDate = func(e *todo.Entry, date string) bool { return propose.IsNextDate(l, e, date, to.Now) }
 	if old != nil {
 		to.Old, to.Changes = davEntry(r, l, old), dateChanges(r, l, old)
 	}

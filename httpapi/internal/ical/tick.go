@@ -11,7 +11,6 @@ import (
 
 	"todod/fsm/todo"
 	"todod/fsm/todo/due"
-	"todod/fsm/todo/propose"
 	"todod/fsm/todo/recur"
 	"todod/httpapi/internal/intake"
 )
@@ -22,11 +21,14 @@ import (
 
 // Target is the state that an upload meets.
 type Target struct {
-	List        *todo.List
+	Zone        *time.Location   // of the list
 	Old         *intake.Todo     // nil for a new to-do
 	Changes     iter.Seq[Change] // the recent ones of Old, newest first
 	Conditional bool             // the client has named an ETag, so it knows Old
 	Now         time.Time
+
+	// IsNextDate reports whether a tick in todod leads a to-do to a date. If it is nil, only the dates of Tasks.org count.
+	IsNextDate func(e *todo.Entry, date string) bool
 }
 
 // upload is a client's object that is being compared with its target.
@@ -34,9 +36,8 @@ type upload struct {
 	Target
 	view    ClientView
 	object  *Object
-	got     *todoSet       // of object
-	present *occurrence    // of Old; nil unless that is a series
-	zone    *time.Location // of the list
+	got     *todoSet    // of object
+	present *occurrence // of Old; nil unless that is a series
 }
 
 // recogniseTick sets Done in the object if it ticks the present occurrence, and folds the object.
@@ -104,7 +105,7 @@ func (u *upload) modified() time.Time { return u.got.stamp(u.got.master.get("LAS
 
 // isBeforeToday reports whether a date or a time lies on an earlier day in the zone of the list.
 func (u *upload) isBeforeToday(m moment) bool {
-	return m.instant(u.zone).In(u.zone).Format(time.DateOnly) < u.Now.In(u.zone).Format(time.DateOnly)
+	return m.instant(u.Zone).In(u.Zone).Format(time.DateOnly) < u.Now.In(u.Zone).Format(time.DateOnly)
 }
 
 // lastCompletedOccurrence reports whether the object completes an occurrence whose day has come, and when the last one was completed.
@@ -137,7 +138,7 @@ func (u *upload) ticksByDate(p *occurrence) bool {
 		return false
 	}
 
-	isOwnDate := propose.IsNextDate(u.List, entryOf(p.entry), to.in(from.tz).date(), u.Now)
+	isOwnDate := u.IsNextDate != nil && u.IsNextDate(entryOf(p.entry), to.in(from.tz).date())
 	isTasksOrgDate := p.leadsTo(to)
 	switch {
 	case len(p.entry.Rotation) > 0:
@@ -147,7 +148,7 @@ func (u *upload) ticksByDate(p *occurrence) bool {
 	case u.isBeforeToday(to):
 		return isOwnDate || isTasksOrgDate
 	}
-	dueAt, _ := due.At(entryOf(p.entry), u.zone)
+	dueAt, _ := due.At(entryOf(p.entry), u.Zone)
 	isLateFromDone := p.entry.RepeatFrom == "done" && dueAt.Before(u.Now)
 	movesStart := !sameMoment(p.shown.regular().start, u.got.regular().start) // Home Assistant postpones without it
 	return isTasksOrgDate && (isLateFromDone || movesStart && namesOtherDays(p.entry))

@@ -151,7 +151,7 @@ func (u *upload) dropTick(was *occurrence) {
 		was.rewind(u.object)
 	}
 
-	got.advance(got.regular().on(u.present.date()), u.zone)
+	got.advance(got.regular().on(u.present.date()), u.Zone)
 	u.present.takeSeries(u.object, stored)
 	for _, name := range []string{"EXDATE", "STATUS", "PERCENT-COMPLETE", "COMPLETED"} {
 		got.master.set(name, stored.master.all(name)...)

@@ -103,7 +103,7 @@ func (v ClientView) Read(text []byte, to Target) (*Object, error) {
 		return ReadObject(WriteObject(to.Old))
 	}
 
-	u := upload{Target: to, view: v, object: o, got: o.todos, present: v.occurrence(to.Old), zone: due.ZoneOf(to.List)}
+	u := upload{Target: to, view: v, object: o, got: o.todos, present: v.occurrence(to.Old)}
 	o.todos.dropIdleOverrides()
 	u.recogniseTick()
 	o.todos.keepsRule = u.present != nil && isRewritten(to.Old) && u.returnsRule()
