@@ -95,7 +95,7 @@ func (l *line) unreadDay(w []string, taken []run, all *reading) string {
 		if n > 0 && l.lang.ignoresAccents && at(m[:to], from) == "in" && weeksAhead[at(m[:to], from+1)] && at(m[:to], from+2) == "" {
 			return l.typed(from + 1) // lundi en quinze
 		}
-		if i := qualifier(m[from:to]); n > 0 && i >= 0 && (all.weekday || !all.hasDay) {
+		if i := qualifier(m[from:to]); n > 0 && i >= 0 && (all.weekday || !all.hasDay || all.yearless && namesOtherYear(m[from:to])) {
 			return l.typed(from + i)
 		}
 		if n < len(taken) {
@@ -223,7 +223,7 @@ func (l *line) isShortDay(w []string, i int, r *run) bool {
 // qualifier returns the index of the first word about the calendar, if the words after a run are only about the calendar: "of week 2",
 // "at the start". Any words may stand around the week in "in odd weeks". It returns -1 otherwise.
 func qualifier(m []string) int {
-	if i := slices.IndexFunc(m[:min(len(m), 4)], func(word string) bool { return word == "week" || word == "weeks" }); i > 0 && (m[0] == "of" || m[0] == "in") {
+	if i := slices.IndexFunc(m[:min(len(m), 4)], isWeek); i > 0 && (m[0] == "of" || m[0] == "in") {
 		return i
 	}
 	first := -1
@@ -241,6 +241,19 @@ func qualifier(m []string) int {
 		}
 	}
 	return first
+}
+
+// isWeek reports whether a word means weeks. German joins the word to others, as in "Kalenderwochen".
+func isWeek(word string) bool {
+	return word == "week" || word == "weeks" || word == "kws" || strings.HasSuffix(word, "wochen")
+}
+
+// namesOtherYear reports whether words about the calendar name another year than this one: "of next year", "del año que viene".
+func namesOtherYear(m []string) bool {
+	isOther := func(word string) bool {
+		return slices.Contains([]string{"next", "following", "previous", "last", "viene"}, word)
+	}
+	return slices.Contains(m, "year") && slices.ContainsFunc(m, isOther)
 }
 
 // unreadRemark returns the remark for a word that unreadDay or leftover found, or "" if word is "".

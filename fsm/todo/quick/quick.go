@@ -200,6 +200,9 @@ func ParseRepeat(text string, o Options) (rule, from string, ok bool) {
 	if !ok || r.hasDay || r.hasClock || r.freq == "" {
 		return "", "", false
 	}
+	if start, err := time.Parse(time.DateOnly, o.Date); err == nil {
+		r.endAfter(start)
+	}
 	rule, ok = r.rule(o.Date)
 	if r.done {
 		from = "done"

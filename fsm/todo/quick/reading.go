@@ -170,6 +170,9 @@ func (r *reading) resolve() (Result, bool) {
 		}
 	}
 	if r.freq != "" {
+		if r.hasDay || given {
+			r.endAfter(day)
+		}
 		rule, ok := r.rule(day.Format(time.DateOnly))
 		first, fits := recur.First(rule, day)
 		if !ok || !fits {

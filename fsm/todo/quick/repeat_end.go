@@ -3,6 +3,7 @@ package quick
 import (
 	"strconv"
 	"strings"
+	"time"
 )
 
 // readEnd reads the end of a preceding repeat: "until 31 Jan", "10 times", "for 3 weeks".
@@ -29,6 +30,7 @@ func (r *reading) readEnd(w []string) int {
 		}
 		r.ends = ";UNTIL=" + end.day.Format("20060102")
 		r.until, r.untilPassed = end.day, end.passed
+		r.untilYearless = end.yearless && !end.weekdayToo
 		return n + more
 	}
 	n := begins(w, "for")
@@ -46,4 +48,17 @@ func (r *reading) readEnd(w []string) int {
 	}
 	r.lasts = [2]int{c * span.months, c * span.days}
 	return n + 2
+}
+
+// endAfter moves an end without a year to the first such day that is not before the start of the repeat.
+func (r *repeat) endAfter(start time.Time) {
+	if !r.untilYearless || !r.until.Before(start) {
+		return
+	}
+	for year := start.Year(); year <= 9999; year++ {
+		if end, ok := date(year, r.until.Month(), r.until.Day()); ok && !end.Before(start) {
+			r.ends = ";UNTIL=" + end.Format("20060102")
+			return
+		}
+	}
 }

@@ -18,6 +18,7 @@ type repeat struct {
 	month              time.Month
 	ends               string    // COUNT or UNTIL, with a semicolon
 	until, untilPassed time.Time // the day of UNTIL, and the last such day before today if no year was given
+	untilYearless      bool      // nothing in the line gives the year of until
 	lasts              [2]int    // "for 3 weeks": months and days, to be counted from the first date
 	done               bool      // it counts from when it was done
 	wantsClock         bool      // it is a repeat only with a time: "mon-fri" may be a trip

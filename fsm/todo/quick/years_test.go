@@ -104,3 +104,50 @@ func TestOtherFormsWithoutAYear(t *testing.T) {
 		Fair from 12 until 14 Dec => Fair from 12 until 14 Dec | 2027-12-12`+remark("12 December")+`
 		Club every 4 weeks starting first monday of december => Club | 2026-12-07 | FREQ=WEEKLY;INTERVAL=4`)
 }
+
+// The end is the first such day from the start on, whenever the line is typed.
+func TestEndOfARepeatTakesItsYearFromTheStart(t *testing.T) {
+	for n := 0; n < 365; n += 3 {
+		o := Options{At: time.Date(2031, 1, 1+n, 10, 0, 0, 0, time.UTC)}
+		got := Parse("Swim every day from 6 Sep until 20 June", o)
+		start, err := time.Parse(time.DateOnly, got.Date)
+		if want := fmt.Sprintf("FREQ=DAILY;UNTIL=%d0620", start.Year()+1); err != nil || got.Title != "Swim" || got.Repeat != want {
+			t.Fatalf("on %s: %s, want %s", o.At, brief(got), want)
+		}
+		for line, want := range map[string]string{
+			"Swim every day from 6 Sep 2034 until 20 June":      "20350620",
+			"Swim every day from 6 Sep 2034 until 6 Sep":        "20340906",
+			"Swim every day from 6 Sep 2034 until 29 Feb":       "20360229",
+			"Swim every day from 6 Sep 2034 until 20 June 2037": "20370620",
+		} {
+			if got := Parse(line, o); got.Repeat != "FREQ=DAILY;UNTIL="+want {
+				t.Fatalf("%q on %s: %s, want the end %s", line, o.At, brief(got), want)
+			}
+		}
+
+		o.Date = "2034-09-06"
+		rule, _, _ := ParseRepeat("every day until 20 June", o)
+		if line := Parse("Swim every day until 20 June", o); rule != "FREQ=DAILY;UNTIL=20350620" || line.Repeat != rule {
+			t.Fatalf("with a given date, on %s: %s and %s", o.At, rule, brief(line))
+		}
+	}
+}
+
+func TestUnreadYearOrWeekGetsARemark(t *testing.T) {
+	for lang, lines := range map[string][]string{
+		"es": {"ITV el 15 de marzo del año que viene", "ITV el 15 de marzo del próximo año", "ITV el 15 de marzo del año pasado"},
+		"de": {"Müll montags in geraden Kalenderwochen", "Müll jeden Montag in ungeraden Kalenderwochen", "TÜV am 15. März nächsten Jahres"},
+		"fr": {"Contrôle le 15 mars de l'année prochaine"},
+		"":   {"MOT on 15 March of next year", "MOT 15 March next year"},
+	} {
+		for _, line := range lines {
+			got := Parse(line, Options{At: time.Date(2031, 1, 10, 10, 0, 0, 0, time.UTC), Lang: lang})
+			if got.Title != line || got.Date != "" || got.Remarks == nil {
+				t.Errorf("%q: %s", line, brief(got))
+			}
+		}
+	}
+	if got := Parse("Pay for the school year on 15 March", Options{At: time.Date(2031, 1, 10, 10, 0, 0, 0, time.UTC)}); got.Date != "2031-03-15" {
+		t.Errorf("a year in the title: %s", brief(got))
+	}
+}
