@@ -84,6 +84,9 @@ func (r *decodeRun) take(e *Entry, err error) bool {
 	e.origin.Own = e.origin.Own || r.src.Own
 	e.keepContext(r.opt.Job)
 	e.repair()
+	if e.origin.Unread != 0 {
+		e.origin.Notes = e.Notes
+	}
 	e.noteUnread()
 	e.ownDate = cmp.Or(e.ownDate, e.Date)
 	held := r.last[e.series]

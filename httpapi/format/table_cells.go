@@ -70,6 +70,7 @@ func (r *record) entry() *Entry {
 	if r.t.slot("parent") != nil && (r.t.parents != nil || r.get("id") != "") {
 		e.ID = r.id()
 	}
+	var unread todo.FieldSet
 	for _, r.slot = range r.t.active {
 		c, cell := r.slot.column, r.cell(r.slot)
 		if none, ok := noDate(cell); ok && c.dated && !r.t.in.src.Own {
@@ -78,9 +79,15 @@ func (r *record) entry() *Entry {
 			}
 		} else if cell != "" && !c.in(r, e, cell) {
 			e.lost(c.name, cell, nil)
+			if c.name != "completed" { // the column done decides without it
+				unread |= c.field
+			}
 		}
 	}
 	e.Lacks &^= e.sharedCells()
+	if r.t.in.src.Own {
+		e.leaveUnread(unread)
+	}
 	r.finishParent(e)
 	var stray row
 	for i, cell := range r.cells {

@@ -89,6 +89,9 @@ type Origin struct {
 	Own        bool   // todod has exported it, in any format
 	Updated    string // the time of its last change, as todod's own table has it
 
+	Unread todo.FieldSet // the fields that a row of todod's own table lacks because a cell was not understood
+	Notes  string        // the notes of such a row, without the words of those cells
+
 	Reread   todo.FieldSet // the fields that release 0.3.0 may have read differently
 	NewWords bool          // its schedule has words that release 0.4.0 left in the notes
 

@@ -22,6 +22,7 @@ type hashes map[byte]string
 const (
 	dateLetter    = 'd'
 	headingLetter = 'h' // the section under which the row stood, also for a subtask
+	notesLetter   = 'n'
 	parentLetter  = 'u'
 	repeatLetter  = 'r'
 	startLetter   = 'b'
@@ -95,7 +96,7 @@ var fields = []field{
 	{'e', "remind", todo.FieldRemind},
 	{'p', "priority", todo.FieldPriority},
 	{'g', "tags", todo.FieldTags},
-	{'n', "notes", todo.FieldNotes},
+	{notesLetter, "notes", todo.FieldNotes},
 	{parentLetter, "parent", todo.FieldParent},
 	{'s', "section", todo.FieldSection},
 	{'a', "assignee", todo.FieldAssignee},

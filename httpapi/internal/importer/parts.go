@@ -204,6 +204,9 @@ func (im *Importer) plan(r *server.Reading, part []*item) *plan {
 			*s = step{did: api.DidLeave, gone: true, kept: true, remarks: []string{fmt.Sprintf("%.60q stays %s", it.fields.Title, where)}}
 			continue
 		}
+		if old.there && it.origin.Unread != 0 {
+			s.remarks = append(s.remarks, it.keepUnread(&old.Entry))
+		}
 		op := todo.Op{Kind: todo.Add, List: it.list, Fields: im.keptFields(r, it, &old.Entry)}
 		if old.there {
 			op.Kind, op.ID, op.At, op.Fields.Set = todo.Patch, old.ID, old.Rev, it.set|op.Fields.Set
@@ -318,6 +321,7 @@ func (im *Importer) adopt() error {
 
 const (
 	noParent   = "its parent is neither in the file nor in the list: it was left without one"
+	keptParent = "its parent is neither in the file nor in the list: it keeps the parent that it had"
 	goneParent = "its parent was not imported: it was left without one"
 )
 
@@ -361,6 +365,10 @@ func (im *Importer) planParents(r *server.Reading, part []orphan) (ops []todo.Op
 		old, there := r.Entry(o.it.list, o.line.ID)
 		switch {
 		case o.it.above == 0 && o.it.of == 0 || !there && !im.cfg.DryRun: // handled before, or deleted by somebody else
+			continue
+		case t.line == 0 && old.More.Get().Parent != 0:
+			o.line.Remarks = append(o.line.Remarks, keptParent)
+			o.it.above, o.it.of = 0, 0
 			continue
 		case t.line <= 0:
 			o.line.Remarks = append(o.line.Remarks, map[bool]string{true: goneParent, false: noParent}[t.line < 0])

@@ -30,6 +30,9 @@ func (im *Importer) keptFields(r *server.Reading, it *item, old *todo.Entry) tod
 	if len(e.Rotation) > 0 {
 		f.Set &^= todo.FieldRotation
 		m.Rotation = im.rotation(r, it.list, e.Rotation, was.Rotation, m.Repeat)
+		if isOwnRow := it.origin.Own && !it.origin.Complete; isOwnRow && was.Rotation != nil && len(m.Rotation) < len(e.Rotation) {
+			m.Rotation = nil // a misspelt name must not take a person out of the rotation
+		}
 	}
 	if m.Assignee != "" {
 		f.Set |= todo.FieldAssignee
