@@ -79,64 +79,89 @@ If no node can be reached, todo offers at a terminal to keep the line and send i
 
 // add adds the to-do that the arguments and flags describe.
 func (a *app) add(ctx context.Context, c *api.Client, cmd *cobra.Command, args []string, literal, yes bool, opt api.WriteOptions) error {
-	if a.list == "" && len(args) == 1 && !yes && a.atTerminal(cmd) {
-		if err := a.offerHomeList(ctx, c, cmd, args[0]); err != nil {
-			return err
-		}
-	}
-	to, err := a.splitAddArgs(cmd, args, literal)
+	// The arguments and flags are checked before any question about a new list.
+	to, err := a.readAddArgs(ctx, c, cmd, args, literal, yes)
 	if err != nil {
 		return err
 	}
-	to.list = a.resolveShared(ctx, c, to.list)
-	p, err := a.patch(cmd)
-	if p.Notes != nil {
-		_ = cmd.Flag("notes").Value.Set(*p.Notes) // offerToKeep reads the flags again, and the input is used up
-	}
-	if err == nil {
-		err = cli.NeedFields(ctx, c, &p)
-	}
+	flags, err := a.readAddFlags(ctx, c, cmd)
 	if err != nil {
 		return err
 	}
-	beginRotation(&p, "")
 	asks := !yes && interactive(cmd)
 	if asks {
 		if to, err = a.askWhereToAdd(ctx, c, cmd, to, addWords(cmd, args, 0, literal)); err != nil {
 			return err
 		}
 	}
-	if err := withParentKey(ctx, c, to.list, cmd, &p); err != nil {
+
+	// --parent depends on the list, and --repeat on the date in the line.
+	if err := withParentKey(ctx, c, to.list, cmd, &flags); err != nil {
 		return err
 	}
-	said := a.readLine(ctx, c, to.line, "") // for the remarks
-	said.Result = a.readWithFlags(cmd, to.line, said.lang, &p)
+	said := a.readLine(ctx, c, to.line, "")
+	said.Result = a.readWithFlags(cmd, to.line, said.lang, &flags)
 	if repeat := cmd.Flag("repeat"); repeat.Changed {
-		if err := a.setRepeatFor(&p, repeat.Value.String(), said.Date); err != nil {
+		if err := a.setRepeatFor(&flags, repeat.Value.String(), said.Date); err != nil {
 			return err
 		}
 	}
-	missing, err := wouldCreate(ctx, c, to.list)
+
+	listWasMissing, err := wouldCreate(ctx, c, to.list)
 	if err != nil {
 		return err
 	}
 	a.changing = to.list
-	added, meta, err := a.store(ctx, c, to.list, to.line, to.rest, said, p, opt)
+	added, meta, err := a.store(ctx, c, to.list, to.line, to.rest, said, flags, opt)
 	if err != nil {
 		return err
 	}
 	a.recordRev(cmd, to.list, meta.Rev, "add "+added.Title)
-	created := missing && added.ID == 1
-	a.printCreated(cmd, created, added.List)
-	mayBeTitle := len(args) > 2 || !strings.Contains(to.text(), " ") // the first word may have been meant as part of it
-	if created && mayBeTitle && a.list == "" && !asks {
-		fmt.Fprintln(cmd.ErrOrStderr(), "the first word names the list; with a default list ('todo config list NAME') all words are the title")
+
+	createdList := listWasMissing && added.ID == 1
+	a.printCreated(cmd, createdList, added.List)
+	if createdList && !asks {
+		a.hintAtNewList(cmd, args, to)
 	}
 	printRemarks(cmd, said.Remarks)
 	a.hintAtFirstWord(ctx, c, cmd, args)
 	a.hintAtLine(cmd, to.line, &added)
 	a.warnAboutReminders(ctx, c, cmd, &added)
 	return a.printEntry(cmd, "added", added)
+}
+
+// readAddArgs splits the arguments into the list and the title. For a title without a list, it offers homeList.
+func (a *app) readAddArgs(ctx context.Context, c *api.Client, cmd *cobra.Command, args []string, literal, yes bool) (addition, error) {
+	onlyTitle := a.list == "" && len(args) == 1
+	if onlyTitle && !yes && a.atTerminal(cmd) {
+		if err := a.offerHomeList(ctx, c, cmd, args[0]); err != nil {
+			return addition{}, err
+		}
+	}
+	to, err := a.splitAddArgs(cmd, args, literal)
+	to.list = a.resolveShared(ctx, c, to.list)
+	return to, err
+}
+
+// readAddFlags returns the fields that the flags set. It fails if the cluster cannot store one of them.
+func (a *app) readAddFlags(ctx context.Context, c *api.Client, cmd *cobra.Command) (api.EntryPatch, error) {
+	flags, err := a.patch(cmd)
+	if flags.Notes != nil { // they may be from standard input, which offerToKeep cannot read again
+		_ = cmd.Flag("notes").Value.Set(*flags.Notes)
+	}
+	if err == nil {
+		err = cli.NeedFields(ctx, c, &flags)
+	}
+	beginRotation(&flags, "")
+	return flags, err
+}
+
+// hintAtNewList explains why the first word became a list, unless a quoted title shows that this was meant.
+func (a *app) hintAtNewList(cmd *cobra.Command, args []string, to addition) {
+	quotedTitle := len(args) <= 2 && strings.Contains(to.text(), " ")
+	if a.list == "" && !quotedTitle {
+		printHint(cmd, "the first word names the list; with a default list ('todo config list NAME') all words are the title")
+	}
 }
 
 // wouldCreate reports whether an add would create a list. It fails only if no node could answer. The write reports any refusal.
