@@ -23,7 +23,7 @@ func (a *app) commentCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "comment WHICH [TEXT...]", Short: "comment on a to-do, or show its comments",
 		Long: `Adds a comment of at most 4,096 bytes. The TEXT - reads it from standard input. @NAME tells that person, if they may read the list.
-Without a text, it shows the comments and files with their numbers. A comment cannot be edited, and 'todo undo' passes over it.`,
+Without a text, it shows the comments and files with their numbers. A comment cannot be edited, and 'todo undo' does not take it back.`,
 		Example: "  todo comment tap It still drips\n  todo comment home 5 The washer is worn, @ann\n  todo comment home 5\n  todo comment home 5 --rm 2",
 		Args:    cobra.MinimumNArgs(1), ValidArgsFunction: a.listAndIDNames,
 	}
@@ -42,6 +42,7 @@ Without a text, it shows the comments and files with their numbers. A comment ca
 		case removes:
 			return a.removeComment(ctx, cmd, t, remove, yes, opt)
 		case len(words) == 0:
+			a.onlyShows = true
 			return a.showThread(ctx, cmd, t)
 		}
 		text := strings.Join(words, " ")
@@ -140,6 +141,7 @@ func (a *app) showThread(ctx context.Context, cmd *cobra.Command, t thread) erro
 
 // printComment prints a new comment. line is its text form.
 func (a *app) printComment(cmd *cobra.Command, c api.Comment, line string) error {
+	a.outcome = madeComment
 	return a.printComments(cmd, c, []api.Comment{c}, func(w io.Writer) error {
 		_, err := fmt.Fprintln(w, line)
 		return err

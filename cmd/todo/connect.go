@@ -91,6 +91,10 @@ func (a *app) withWriteClient(do command) func(*cobra.Command, []string) error {
 			stored = e == nil || !e.Retryable() || e.Outcome != api.NotApplied
 			return a.withGuestAdvice(ctx, c, err)
 		})(cmd, args)
+		if err != nil && (a.unreached || cli.Code(err) != cli.Retry) {
+			a.outcome = cmp.Or(a.outcome, changedNothing)
+		}
+		a.noteLastLine(cmd, a.outcome)
 		if !a.onlyShows && (!stored || a.unreached) {
 			return &cli.Error{Code: cli.Retry, Err: fmt.Errorf("nothing was stored: %w", err)}
 		}

@@ -68,7 +68,7 @@ func (a *app) setDoneCommand(done bool, cmd *cobra.Command) *cobra.Command {
 			return err
 		}
 		a.recordRev(cmd, t.list, meta.Rev, what+" "+e.Title)
-		return a.printEntry(cmd, what, e)
+		return a.printEntry(cmd, a.orAlreadyDone(what, done, meta.Rev > 0), e)
 	})
 }
 

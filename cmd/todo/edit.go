@@ -238,7 +238,7 @@ func (a *app) editOne(ctx context.Context, c *api.Client, cmd *cobra.Command, li
 		printNote(cmd, meta)
 	}
 	a.recordRev(cmd, list, meta.Rev, "edit "+e.Title)
-	return a.printEntry(cmd, "changed", e)
+	return a.printEntry(cmd, a.orAlreadyDone("changed", do.Done != nil && *do.Done, meta.Rev > 0), e)
 }
 
 // retag adds and removes tags. The node computes the result, so concurrent tag changes are not lost.

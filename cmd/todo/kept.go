@@ -238,6 +238,7 @@ func (a *app) offerToKeep(cmd *cobra.Command, args []string, literal bool, faile
 	if err != nil {
 		return &cli.Error{Code: cli.Retry, Err: fmt.Errorf("nothing was stored, and the line could not be kept: %w", err)}
 	}
+	a.noteLastLine(cmd, wasKept)
 	printHint(cmd, "kept: %s", line.text())
 	return &cli.Error{Code: cli.Retry,
 		Err: errors.New("nothing was stored yet; the next command at a terminal that reaches the cluster sends the line")}

@@ -51,6 +51,8 @@ type app struct {
 	unreached  bool        // the command failed because no node answered, and it sent nothing
 	onlyShows  bool        // a command that can write was asked only to show something
 	changing   string      // the list whose to-dos the command changes, once that is known
+	recorded   bool        // the command has added a step to the journal
+	outcome    string      // what it did instead, for noteLastLine
 	forPerson  bool        // see atTerminal
 	confirmed  confirmed   // the to-dos that a question has shown
 	looseNames bool        // see allowsLooseNames

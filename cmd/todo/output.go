@@ -211,6 +211,14 @@ const (
 	didNotDone = "not done"
 )
 
+// orAlreadyDone returns "already done" in place of what, if a person has ticked a to-do that was done.
+func (a *app) orAlreadyDone(what string, ticks, changed bool) string {
+	if a.looseNames && ticks && !changed {
+		return "already done"
+	}
+	return what
+}
+
 // describeOutcome describes a change to a to-do in one line. For a completed repeating to-do, it adds the next date.
 func (a *app) describeOutcome(what string, e api.Entry) string {
 	if what != didDone && what != didNotDone {
@@ -269,7 +277,8 @@ func (a *app) printBatch(cmd *cobra.Command, what string, res api.BatchResult) e
 			lines = append(lines, fmt.Sprintf("removed %s %d", cli.Safe(r.List), r.ID))
 		default:
 			entries = append(entries, *r.Entry)
-			lines = append(lines, a.describeOutcome(what, *r.Entry))
+			changed := a.recorded && r.Entry.Rev == res.Rev // without a change, res.Rev is that of an earlier one
+			lines = append(lines, a.describeOutcome(a.orAlreadyDone(what, what == didDone, changed), *r.Entry))
 		}
 	}
 	if more := len(lines) - maxLines; more > 1 {

@@ -24,13 +24,16 @@ func (a *app) journal() journal.Journal {
 
 // recordRev records a change for 'todo undo'. It ignores rev 0, which means that nothing changed.
 func (a *app) recordRev(cmd *cobra.Command, list string, rev uint64, what string) {
-	if rev > 0 {
-		a.record(cmd, journal.Step{List: list, Revs: []uint64{rev}, What: what})
+	if rev == 0 {
+		a.outcome = changedNothing
+		return
 	}
+	a.record(cmd, journal.Step{List: list, Revs: []uint64{rev}, What: what})
 }
 
 // record adds a step to the journal. It reports a failure only with --verbose, because the change itself succeeded.
 func (a *app) record(cmd *cobra.Command, step journal.Step) {
+	a.recorded = true
 	if err := a.journal().Record(cmd.Context(), a.client, step); err != nil && a.verbose {
 		fmt.Fprintf(cmd.ErrOrStderr(), "todo: 'todo undo' will not be able to undo this change: %s\n", cli.Safe(err.Error()))
 	}
@@ -49,11 +52,14 @@ func (a *app) undoCommand() *cobra.Command {
 back, for 24 hours; 'todo redo' does a step again. An import is one step. What somebody else changed since stays as it is
 and is named; the rest is undone.
 
+If your last line changed nothing or made a comment, todo asks at a terminal before it undoes an older change.
+If that line was only kept, todo offers to drop it.
+
 --rev undoes any other change: 'todo history' shows the revs.`,
 		Example: "  todo undo\n  todo undo bob\n  todo undo --rev 42",
 	}
 	cmd.Flags().Uint64Var(&rev, "rev", 0, "undo the change with this `REV`")
-	return a.undoOrRedo(cmd, "undid", func(ctx context.Context, c *api.Client, list string, opt api.WriteOptions) (journal.Step, api.BatchResult, error) {
+	a.undoOrRedo(cmd, "undid", func(ctx context.Context, c *api.Client, list string, opt api.WriteOptions) (journal.Step, api.BatchResult, error) {
 		if rev == 0 {
 			return a.journal().Undo(ctx, c, list, opt)
 		}
@@ -63,6 +69,17 @@ and is named; the rest is undone.
 		}
 		return journal.Step{}, res, err
 	})
+
+	undo := cmd.RunE
+	cmd.RunE = func(cmd *cobra.Command, args []string) error {
+		if rev == 0 && a.allowsLooseNames(cmd) { // before undo connects, which sends the kept lines
+			if dropped, err := a.askBeforeUndo(cmd, a.namedList(cmd, args...)); dropped || err != nil {
+				return err
+			}
+		}
+		return undo(cmd, args)
+	}
+	return cmd
 }
 
 func (a *app) redoCommand() *cobra.Command {

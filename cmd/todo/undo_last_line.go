@@ -1,0 +1,130 @@
+package main
+
+import (
+	"cmp"
+	"fmt"
+	"os"
+	"slices"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"todod/cmd/internal/cli"
+	"todod/cmd/todo/journal"
+)
+
+// lastLine describes the last write command that left no step in the journal. It has a file of its own, because a step
+// would change what undo and redo do in scripts, also in an earlier release that shares the journal.
+type lastLine struct {
+	Text  string    `json:"text"` // the command and its outcome, without the arguments
+	List  string    `json:"list,omitempty"`
+	At    time.Time `json:"at"`
+	After string    `json:"after"` // the journalPosition at that time
+}
+
+// The outcomes of a write command that undo cannot take back.
+const (
+	changedNothing = "changed nothing"
+	madeComment    = "made a comment, which only 'todo comment --rm' deletes"
+	wasKept        = "only kept its line, and undo does not take back a kept line that was sent"
+)
+
+func (a *app) lastLineFile() string { return a.stateFile("last-line.json") }
+
+// nextStep returns the step that 'todo undo LIST' would take back, or the zero value. list may be "".
+func (a *app) nextStep(list string) journal.Step {
+	j := a.journal()
+	for _, s := range j.Steps() {
+		inList := list == "" || s.List == list || slices.Contains(s.Lists, list)
+		if s.Cluster == j.Cluster && inList && len(s.Undone) == 0 && !s.Passed {
+			return s
+		}
+	}
+	return journal.Step{}
+}
+
+// journalPosition identifies the cluster and its newest step that is in effect.
+func (a *app) journalPosition() string {
+	step := a.nextStep("")
+	return fmt.Sprint(a.journal().Cluster, step.At.UnixNano(), step.Revs)
+}
+
+// noteLastLine remembers a write command that recorded no step. If that fails, undo only omits its question.
+func (a *app) noteLastLine(cmd *cobra.Command, outcome string) {
+	if a.recorded || a.onlyShows || a.lastLineFile() == "" || cmd.Name() == "undo" || cmd.Name() == "redo" {
+		return
+	}
+	text := fmt.Sprintf("Your last '%s' %s.", cmd.CommandPath(), cmp.Or(outcome, "left nothing that undo can take back"))
+	_, _ = updateState(a.lastLineFile(), func(last *lastLine) error {
+		*last = lastLine{Text: text, List: a.changing, At: a.now(), After: a.journalPosition()}
+		return nil
+	})
+}
+
+// askBeforeUndo asks a person if the next step of the journal is older than their last line. It makes no request.
+// dropped reports that the last line was a kept one and has been dropped, so that nothing else is to be undone.
+func (a *app) askBeforeUndo(cmd *cobra.Command, list string) (dropped bool, _ error) {
+	kept, err := a.lastKeptLine(list)
+	if err != nil {
+		return false, err
+	}
+	last, _ := readState[lastLine](a.lastLineFile()) // a damaged file knows no line
+	inList := list == "" || last.List == "" || last.List == list
+	switch {
+	case kept != nil:
+		if dropped, err = a.offerToDrop(cmd, kept); err != nil {
+			return false, err
+		}
+	case inList && last.After == a.journalPosition() && a.now().Sub(last.At) < 24*time.Hour:
+		printHint(cmd, "%s", last.Text)
+	default:
+		return false, nil
+	}
+
+	if step := a.nextStep(list); !dropped && step.What != "" {
+		err = confirm(cmd, false, cli.Safe(fmt.Sprintf("Undo the change before it, %q?", step.What)))
+	} else if !dropped && kept != nil {
+		err = errDeclined
+	}
+	if err == nil {
+		_ = os.Remove(a.lastLineFile()) // if it stays, the next undo asks again
+	}
+	return dropped, err
+}
+
+// lastKeptLine returns the newest kept line of this cluster and person, or nil if the journal has a later step.
+func (a *app) lastKeptLine(list string) (*keptLine, error) {
+	c, err := a.Client()
+	if err != nil {
+		return nil, err
+	}
+	defer c.Close()
+	lines, _ := a.readKept() // sendWaiting reports the error
+	who, step := a.lastIdentity(c), a.nextStep(list)
+	for _, line := range slices.Backward(lines) {
+		inList := list == "" || line.List == "" || line.List == list
+		if inList && line.For.matches(who) && !line.At.Before(step.At) {
+			return &line, nil
+		}
+	}
+	return nil, nil
+}
+
+// offerToDrop asks whether to delete a kept line, and reports whether the user agreed.
+func (a *app) offerToDrop(cmd *cobra.Command, line *keptLine) (bool, error) {
+	printHint(cmd, "The line %q was only kept on this computer.", line.text())
+	if line.Unanswered > 0 {
+		printHint(cmd, "It was sent once without an answer, so it may have arrived.")
+	}
+	if confirm(cmd, false, "Drop it?") != nil {
+		return false, nil
+	}
+	removed, err := a.removeKept(func(l keptLine) bool { return l.ID == line.ID })
+	if err == nil && len(removed) == 0 {
+		return false, notFound("another terminal has sent or discarded the line: 'todo ls' shows whether it arrived")
+	}
+	if err == nil {
+		fmt.Fprintln(cmd.OutOrStdout(), "discarded: "+cli.Safe(line.text()))
+	}
+	return true, err
+}
