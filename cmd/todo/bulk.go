@@ -31,27 +31,16 @@ func (b *bulk) requested() bool { return b.filter != "" || b.dry }
 // bulk applies one atomic change to all to-dos that match a filter. At a terminal, it lists them and asks first, and
 // then changes only those.
 func (a *app) bulk(ctx context.Context, c *api.Client, cmd *cobra.Command, args []string, b bulk, do api.Bulk, what string, opt api.WriteOptions) error {
-	switch {
-	case b.filter == "":
-		return cli.UsageError("--dry-run needs --filter")
-	case opt.IfMatch != "":
-		return cli.UsageError("--if-match takes one to-do")
-	case len(args) > 1:
-		return cli.UsageError("--filter takes a list and no ids")
-	}
-	list, err := a.oneList(args, false)
+	list, err := a.bulkList(ctx, c, cmd, args, b, opt)
 	if err != nil {
 		return err
 	}
-	list = a.resolveShared(ctx, c, list)
-	a.changing = list
 	if do.EntryPatch, err = a.typedFor(ctx, c, list, 0, do.EntryPatch); err != nil {
 		return err
 	}
 	if err := withParentKey(ctx, c, list, cmd, &do.EntryPatch); err != nil {
 		return err
 	}
-	hintAtFilter(cmd, b.filter)
 	do.Filter, opt.TZ = b.filter, zone(a.now())
 	do.DryRun = b.dry || !b.yes && interactive(cmd)
 	res, meta, err := c.Bulk(ctx, list, do, opt)
@@ -69,6 +58,27 @@ func (a *app) bulk(ctx context.Context, c *api.Client, cmd *cobra.Command, args 
 		what = "would be " + what
 	}
 	return a.printBulk(cmd, list, what, res)
+}
+
+// bulkList checks the command line of a bulk change, and returns its list.
+func (a *app) bulkList(
+	ctx context.Context, c *api.Client, cmd *cobra.Command, args []string, b bulk, opt api.WriteOptions,
+) (string, error) {
+	switch {
+	case b.filter == "":
+		return "", cli.UsageError("--dry-run needs --filter")
+	case opt.IfMatch != "":
+		return "", cli.UsageError("--if-match takes one to-do")
+	case len(args) > 1:
+		return "", cli.UsageError("--filter takes a list and no ids")
+	}
+	list, err := a.oneList(args, false)
+	if err != nil {
+		return "", err
+	}
+	hintAtFilter(cmd, b.filter)
+	a.changing = a.resolveShared(ctx, c, list)
+	return a.changing, nil
 }
 
 // printBulk names the to-dos that were changed, or would be.

@@ -67,10 +67,7 @@ func (a *app) confirmBulk(
 		return a.printBulk(cmd, list, what, api.BulkResult{IDs: []uint64{}})
 	}
 
-	a.printTodos(cmd, shown)
-	question := fmt.Sprintf("%s of %s would be %s: %s. Continue?",
-		cli.Count(len(shown), "to-do", "to-dos"), cli.Safe(list), strings.TrimSuffix(what, ":"), formatRanges(idsOf(shown)))
-	if err := confirm(cmd, false, question); err != nil {
+	if err := a.confirmMatches(cmd, list, shown, what); err != nil {
 		return err
 	}
 
@@ -92,6 +89,13 @@ func (a *app) confirmBulk(
 		printHint(cmd, "todo: a bulk change keeps the repeat rules; edit a to-do alone to make its rule follow the day")
 	}
 	return a.printConfirmed(cmd, list, what, shown, res)
+}
+
+// confirmMatches shows the to-dos that a filter has found, and asks whether to change them.
+func (a *app) confirmMatches(cmd *cobra.Command, list string, shown confirmed, what string) error {
+	a.printTodos(cmd, shown)
+	return confirm(cmd, false, fmt.Sprintf("%s of %s would be %s: %s. Continue?",
+		cli.Count(len(shown), "to-do", "to-dos"), cli.Safe(list), strings.TrimSuffix(what, ":"), formatRanges(idsOf(shown))))
 }
 
 // patchRank orders the patches of a batch. Completing a repeating to-do changes its subtasks, so they must come before it.

@@ -22,7 +22,8 @@ func (a *app) postponeCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "postpone WHICH [DAY]", Short: "move to-dos to another day, and keep the rhythm of repeats",
 		Long: `Moves to-dos to another day. Of a to-do that repeats, only the current occurrence moves, and the later ones keep
-their days. 'todo edit --date' moves the whole series. The new day is tomorrow unless you give one; a script gives it with --to.
+their days. 'todo edit --date' moves the whole series. Without a day, a to-do moves to the day after its due date, or to tomorrow if that is later.
+A script gives the day with --to, and without that it gets tomorrow.
 "2 days" and "by a week" count from the due date, unless that has passed. "in 2 days" and --to count from today.`,
 		Example: "  todo postpone rent monday\n  todo postpone bob 1\n  todo postpone bob 1 3-5 --to 'friday 9am'\n  todo postpone bob --filter overdue --to today",
 		Args:    cobra.ArbitraryArgs, ValidArgsFunction: a.listAndIDNames,
@@ -42,12 +43,19 @@ their days. 'todo edit --date' moves the whole series. The new day is tomorrow u
 			return err
 		}
 		opt.Scope, opt.TZ = api.ScopeOccurrence, zone(a.now())
+		byOneDay := a.looseNames && !cmd.Flag("to").Changed // tomorrow may be earlier than the due date
+		if byOneDay && many.requested() {
+			return a.postponeMatches(ctx, c, cmd, args, many, opt)
+		}
 		if many.requested() {
 			return a.bulk(ctx, c, cmd, args, many, api.Bulk{Op: "patch", EntryPatch: patch}, "postponed", opt)
 		}
 		t, err := a.which(ctx, c, cmd, args)
 		if err != nil {
 			return err
+		}
+		if byOneDay && len(t.words) == 0 {
+			t.words = oneDay
 		}
 		if _, _, isSpan := a.spanFrom(a.now(), t.words); isSpan {
 			return a.postponeBy(ctx, c, cmd, t, opt)
@@ -58,6 +66,34 @@ their days. 'todo edit --date' moves the whole series. The new day is tomorrow u
 		}
 		return a.batch(ctx, c, cmd, t.list, t.ids, api.Command{Op: "patch", EntryPatch: patch}, "postponed", opt)
 	})
+}
+
+// oneDay is the span by which a person postpones a to-do if they give no day.
+var oneDay = []string{"1 day"}
+
+// postponeMatches shows the to-dos that match a filter, asks, and moves each by one day.
+func (a *app) postponeMatches(
+	ctx context.Context, c *api.Client, cmd *cobra.Command, args []string, many bulk, opt api.WriteOptions,
+) error {
+	list, err := a.bulkList(ctx, c, cmd, args, many, opt)
+	if err != nil {
+		return err
+	}
+	query := api.EntriesQuery{Filter: many.filter, TZ: opt.TZ, Limit: todo.MaxBatch}
+	page, _, err := c.Entries(ctx, list, query, api.ReadOptions{})
+	switch {
+	case err != nil:
+		return err
+	case page.Next != "":
+		return cli.UsageError("these are too many: at most %d to-dos at once", todo.MaxBatch)
+	case many.dry || len(page.Entries) == 0:
+		return a.printBulk(cmd, list, "would be postponed", api.BulkResult{IDs: idsOf(page.Entries)})
+	}
+	if err := a.confirmMatches(cmd, list, page.Entries, "postponed"); err != nil {
+		return err
+	}
+	a.confirmed = page.Entries
+	return a.postponeBy(ctx, c, cmd, target{list: list, ids: idsOf(page.Entries), words: oneDay}, opt)
 }
 
 // postponeBy moves each to-do by the span that the WORDS name.
