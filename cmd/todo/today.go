@@ -31,10 +31,10 @@ func (a *app) todayCommand() *cobra.Command {
 
 WHICH is an optional list, and then ids such as 2 or 3-5, keys such as key:gh-12, or words of a title. WORDS are a
 day, a priority, tags, a list or a text. If a line can mean several things, todo asks. Without a verb it shows what
-is overdue or due today in all lists. The lists are stored by a todod cluster.
+is overdue or due today in all lists, or else the first open to-dos. The lists are stored by a todod cluster.
 
 Scripts must be exact: they name the list or have a default one, give ids, keys or a whole title, and use flags in
-place of WORDS. --yes marks a script.
+place of WORDS. With --yes, todo asks nothing and looks only in the named or the default list.
 
 today, tomorrow, week and overdue show what is due then. Other words work too, such as delete for rm, complete for
 done and note for comment. priority, tag, untag and due change that field, as in 'todo tag 2 urgent'. Ids may come
@@ -72,8 +72,7 @@ Exit codes: 0 done, 1 failed, 2 usage, 3 not found, 4 conflict, 5 no leader or u
 				_, err = fmt.Fprintln(w, "Nothing to do. Add a to-do with 'todo add', see 'todo --help'.")
 				return err
 			case len(entries) == 0:
-				_, err = fmt.Fprintf(w, "Nothing is due today.\n%s\n", rest)
-				return err
+				return a.printNothingDue(ctx, c, cmd, rest, opt)
 			}
 			return a.page(cmd, func(w io.Writer) error {
 				if err := show.Days(w, entries, a.layout(cmd, entries)); err != nil || rest == "" {
@@ -84,6 +83,32 @@ Exit codes: 0 done, 1 failed, 2 usage, 3 not found, 4 conflict, 5 no leader or u
 			})
 		})
 	})
+}
+
+// printNothingDue prints that nothing is due, and the counts of the other to-dos. A person also gets the first of those.
+func (a *app) printNothingDue(ctx context.Context, c *api.Client, cmd *cobra.Command, counts string, opt api.ReadOptions) error {
+	w := cmd.OutOrStdout()
+	var first []api.Entry
+	if a.looseNames {
+		open := api.EntriesQuery{Filter: "open", TZ: zone(a.now()), Sort: []string{"due"}}
+		page, _, err := c.FindEntries(ctx, "", open, opt)
+		if err != nil {
+			return err
+		}
+		first, _ = show.Started(page.Entries, a.now())
+		first = first[:min(len(first), maxHints)]
+	}
+
+	fmt.Fprintln(w, "Nothing is due today.")
+	if len(first) > 0 {
+		fmt.Fprintln(w)
+		if err := show.Days(w, first, a.layout(cmd, first)); err != nil {
+			return err
+		}
+		counts = "\n" + counts + "; 'todo ls --all' shows them all"
+	}
+	_, err := fmt.Fprintln(w, counts)
+	return err
 }
 
 // outlook counts the open to-dos that are not due yet, and those among them that start later. If the node is too old to count, or
