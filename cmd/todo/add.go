@@ -323,7 +323,7 @@ func (a *app) askWhereToAdd(ctx context.Context, c *api.Client, cmd *cobra.Comma
 
 	whole.list = a.resolveShared(ctx, c, homeList)
 	w := cmd.ErrOrStderr()
-	fmt.Fprintf(w, "There is no list %s yet.\n", cli.Safe(to.list))
+	fmt.Fprintln(w, noSuchList(ctx, c, to.list))
 	fmt.Fprintf(w, "  1  add \"%s\" to %s\n", cli.Safe(whole.text()), cli.Safe(whole.list))
 	fmt.Fprintf(w, "  2  create the list %s, with \"%s\"\n", cli.Safe(to.list), cli.Safe(to.text()))
 	fmt.Fprintln(w, "With a default list ('todo config list NAME') all words are the title.")

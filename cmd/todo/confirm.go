@@ -74,7 +74,10 @@ func (a *app) confirmCreate(ctx context.Context, c *api.Client, cmd *cobra.Comma
 	if !errors.Is(err, api.CodeNotFound) {
 		return false, err
 	}
-	return true, confirm(cmd, yes, fmt.Sprintf("There is no list %s yet. Create it?", cli.Safe(list)))
+	if yes || !interactive(cmd) {
+		return true, nil
+	}
+	return true, confirm(cmd, false, noSuchList(ctx, c, list)+" Create it?")
 }
 
 func (a *app) printCreated(cmd *cobra.Command, created bool, list string) {

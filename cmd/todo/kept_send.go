@@ -196,8 +196,8 @@ func (a *app) whereToSend(ctx context.Context, c *api.Client, cmd *cobra.Command
 	if !errors.Is(err, api.CodeNotFound) {
 		return to, err
 	}
-	question := fmt.Sprintf("There is no list %s yet for the kept line %q. Create it?", to.list, line.text())
-	if line.ListGiven && confirm(cmd, false, cli.Safe(question)) != nil {
+	question := cli.Safe(fmt.Sprintf(" Create it for the kept line %q?", line.text()))
+	if line.ListGiven && confirm(cmd, false, noSuchList(ctx, c, to.list)+question) != nil {
 		return to, notFound("there is no list %s", to.list)
 	}
 	return to, nil

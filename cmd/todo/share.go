@@ -228,15 +228,7 @@ func (a *app) withOwner(ctx context.Context, c *api.Client, list string) string 
 	if _, _, err := c.List(ctx, list, anyNode); !errors.Is(err, api.CodeNotFound) {
 		return list
 	}
-	var found []string
-	for l, err := range c.AllLists(ctx, "", anyNode) {
-		if err != nil {
-			return list // the command will report the same error
-		}
-		if strings.HasSuffix(l.Name, "/"+list) {
-			found = append(found, l.Name)
-		}
-	}
+	found := sharedAs(ctx, c, list)
 	if len(found) != 1 {
 		return list
 	}
@@ -245,4 +237,26 @@ func (a *app) withOwner(ctx context.Context, c *api.Client, list string) string 
 		return list
 	}
 	return found[0]
+}
+
+// sharedAs returns the full names of other people's lists with this name. The command's next request reports a failure.
+func sharedAs(ctx context.Context, c *api.Client, list string) (found []string) {
+	for l, err := range c.AllLists(ctx, "", anyNode) {
+		if err != nil {
+			return nil
+		}
+		if strings.HasSuffix(l.Name, "/"+list) {
+			found = append(found, l.Name)
+		}
+	}
+	return found
+}
+
+// noSuchList returns the sentence that begins the offer to create a list. It names the shared lists of that name.
+func noSuchList(ctx context.Context, c *api.Client, list string) string {
+	if shared := sharedAs(ctx, c, list); shared != nil {
+		names := strings.Join(shared, " or ")
+		return cli.Safe(fmt.Sprintf("You can use the shared %s, but you have no list %s of your own.", names, list))
+	}
+	return cli.Safe(fmt.Sprintf("There is no list %s yet.", list))
 }
