@@ -3,16 +3,18 @@ package main
 import (
 	"cmp"
 	"context"
+	"errors"
+	"fmt"
 	"slices"
 	"strconv"
 	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
 
 	"todod/cmd/internal/cli"
 	"todod/fsm/todo"
-	"todod/fsm/todo/fold"
 	"todod/httpapi/api"
 )
 
@@ -30,12 +32,6 @@ func (a *app) namedList(cmd *cobra.Command, args ...string) string {
 		return a.list
 	}
 	return ""
-}
-
-// hasWords reports whether a title has all the words, which are folded.
-func hasWords(title string, words []string) bool {
-	has := fold.Words(title)
-	return !slices.ContainsFunc(words, func(word string) bool { return !slices.Contains(has, word) })
 }
 
 // isIDs reports whether args look like ids, valid or not.
@@ -77,6 +73,27 @@ func parseIDs(args []string) ([]uint64, error) {
 	return ids, nil
 }
 
+// withoutGoNames replaces the reason for an invalid value of a flag, which would name a function of Go.
+func withoutGoNames(_ *cobra.Command, err error) error {
+	invalid, ok := errors.AsType[*pflag.InvalidValueError](err)
+	if !ok {
+		return err
+	}
+	advice, known := valueAdvice[invalid.GetFlag().Value.Type()]
+	if !known {
+		return err
+	}
+	return fmt.Errorf("%q is not valid for --%s: %s", invalid.GetValue(), invalid.GetFlag().Name, advice)
+}
+
+// valueAdvice says which values a flag of each type takes.
+var valueAdvice = spread(map[string]string{
+	"int int64 uint uint8 uint64": "give a whole number",
+	"id":                          "give an id that 'todo ls' shows, or a key such as key:gh-12",
+	"bool":                        "use true or false",
+	"duration":                    "give a length of time such as 10s or 2h",
+})
+
 // completion asks the cluster for shell completions, with a timeout of one second.
 func (a *app) completion(cmd *cobra.Command, ask func(ctx context.Context, c *api.Client) []string) []string {
 	if (cli.Program{Root: cmd.Root(), Env: a.env}).FromEnv(cmd) != nil {
@@ -108,10 +125,10 @@ func (a *app) completeLists(cmd *cobra.Command, prefix string) []string {
 	})
 }
 
-// completeTodos returns the distinct completions that words extracts from the to-dos of a list.
-func (a *app) completeTodos(cmd *cobra.Command, list, prefix string, words func(e api.Entry) []string) []string {
+// completeTodos returns the distinct completions that words extracts from the to-dos of a list that match a filter.
+func (a *app) completeTodos(cmd *cobra.Command, list, filter, prefix string, words func(e api.Entry) []string) []string {
 	return a.completion(cmd, func(ctx context.Context, c *api.Client) (out []string) {
-		page, _, err := c.Entries(ctx, list, api.EntriesQuery{Limit: todo.MaxPage}, anyNode)
+		page, _, err := c.Entries(ctx, list, api.EntriesQuery{Filter: filter, Limit: todo.MaxPage}, anyNode)
 		if err != nil {
 			return nil
 		}
@@ -126,16 +143,17 @@ func (a *app) completeTodos(cmd *cobra.Command, list, prefix string, words func(
 	})
 }
 
-// completeIDs completes ids, with the titles as descriptions.
+// completeIDs completes the ids that the verb can change, with the titles as descriptions.
 func (a *app) completeIDs(cmd *cobra.Command, list, prefix string) []string {
-	return a.completeTodos(cmd, list, prefix, func(e api.Entry) []string {
+	v := verbs[cmd.Name()]
+	return a.completeTodos(cmd, list, strings.TrimSpace(v.among.filter()+" "+v.needs), prefix, func(e api.Entry) []string {
 		return []string{cobra.CompletionWithDesc(id(e.ID), cli.Safe(e.Title))}
 	})
 }
 
 // completeTags completes tags and prefixes each with mark.
 func (a *app) completeTags(cmd *cobra.Command, list, prefix, mark string) []string {
-	return a.completeTodos(cmd, list, mark+prefix, func(e api.Entry) (tags []string) {
+	return a.completeTodos(cmd, list, "", mark+prefix, func(e api.Entry) (tags []string) {
 		for _, tag := range e.Tags {
 			tags = append(tags, mark+cli.Safe(tag))
 		}

@@ -70,6 +70,10 @@ There, several ids work like a filter for them.`,
 		cmd.MarkFlagsMutuallyExclusive("add-note", other)
 	}
 	return a.writeCommand(cmd, &opt, func(ctx context.Context, c *api.Client, cmd *cobra.Command, args []string) error {
+		t, err := a.whichBeforeValue(ctx, c, cmd, args)
+		if err != nil {
+			return err
+		}
 		if noDate || cmd.Flag("date").Value.String() == noDateWord {
 			noDate, clear = true, append(clear, "date", "time", "tz", "repeat")
 		}
@@ -87,7 +91,12 @@ There, several ids work like a filter for them.`,
 		if many.requested() {
 			return withClearAdvice(a.editMany(ctx, c, cmd, args, many, do, opt), clear, "--no-date --clear remind")
 		}
-		return withClearAdvice(a.editNamed(ctx, c, cmd, args, many, do, opt), clear, "--no-date")
+		if t.ids == nil {
+			if t, err = a.which(ctx, c, cmd, args); err != nil {
+				return err
+			}
+		}
+		return withClearAdvice(a.editNamed(ctx, c, cmd, t, many, do, opt), clear, "--no-date")
 	})
 }
 
@@ -121,13 +130,11 @@ func (a *app) editMany(ctx context.Context, c *api.Client, cmd *cobra.Command, a
 }
 
 // editNamed applies do and the WORDS to the to-dos that WHICH names. At a terminal, several ids work like a filter for them.
-func (a *app) editNamed(ctx context.Context, c *api.Client, cmd *cobra.Command, args []string, many bulk, do edit, opt api.WriteOptions) error {
-	t, err := a.which(ctx, c, cmd, args)
-	if err == nil && len(t.words) > 0 {
-		err = a.applyWords(ctx, c, cmd, t, &do)
-	}
-	if err != nil {
-		return err
+func (a *app) editNamed(ctx context.Context, c *api.Client, cmd *cobra.Command, t target, many bulk, do edit, opt api.WriteOptions) error {
+	if len(t.words) > 0 {
+		if err := a.applyWords(ctx, c, cmd, t, &do); err != nil {
+			return err
+		}
 	}
 	if len(t.ids) == 1 {
 		opt.Scope = seriesScope(ctx, c, &do.EntryPatch)

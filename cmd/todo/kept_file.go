@@ -107,8 +107,8 @@ func readState[T any](file string) (state T, err error) {
 	if err != nil {
 		return state, err
 	}
-	if err := json.Unmarshal(content, &state); err != nil {
-		return state, fmt.Errorf("%s is damaged, so repair or remove it: %w", file, err)
+	if json.Unmarshal(content, &state) != nil {
+		return state, fmt.Errorf("%s is damaged, so repair or remove it", file)
 	}
 	return state, nil
 }

@@ -81,6 +81,7 @@ func newRoot(env func(string) string, config config) *cobra.Command {
 	_ = root.RegisterFlagCompletionFunc("list", func(cmd *cobra.Command, _ []string, prefix string) ([]string, cobra.ShellCompDirective) {
 		return a.completeLists(cmd, prefix), cobra.ShellCompDirectiveNoFileComp
 	})
+	root.SetFlagErrorFunc(withoutGoNames)
 	a.addCommands(root)
 	explainWhich(root)
 	return root

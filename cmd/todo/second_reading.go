@@ -4,8 +4,8 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
-	"strconv"
 	"strings"
 
 	"todod/cmd/internal/cli"
@@ -20,7 +20,7 @@ const maxCandidates = 5000
 type search struct {
 	*resolver
 	named string              // the list that the line names, or ""
-	usual string              // the default list, or ""
+	usual string              // the default list; "" if there is none, or if the line names a list
 	lists map[string]api.List // those in which it looks
 
 	// lostList is set if the exact reading gave ids and a list that does not exist. That list may have a new name.
@@ -29,56 +29,94 @@ type search struct {
 
 // second reads a person's line again, after the exact reading gave first and firstErr.
 func (r *resolver) second(args []string, first target, firstErr error) (target, error) {
-	which, last := args, []string(nil)
-	if r.words == lastWord {
-		which, last = r.splitWords(args, isIDs)
-		if n := len(which); n > 1 && which[n-1] == "to" {
-			which = which[:n-1]
+	if r.words == lastWord { // the command reads that word itself
+		args, _ = r.splitWords(args, isIDs)
+		if n := len(args); n > 1 && args[n-1] == "to" {
+			args = args[:n-1]
 		}
 	}
-	if len(which) == 0 {
+	if len(args) == 0 {
 		return first, firstErr
 	}
-	s, which, err := r.newSearch(which)
+	named, rest := r.splitExistingList(args)
+	s, err := r.newSearch(named)
 	if err != nil {
 		return target{}, err
 	}
+	if s.removes && len(rest) == 1 && doneWords[rest[0]] {
+		return s.allDone()
+	}
 
 	s.lostList = firstErr == nil
-	t, err := s.find(which)
-	switch {
-	case errors.Is(err, errNoMatch):
-		return first, s.noMatch(which, first, firstErr)
-	case r.words == lastWord:
-		t.words = last
+	found, err := s.find(rest)
+	if err == nil && len(rest) < len(args) {
+		found, err = s.withListAsWord(found, args)
 	}
-	return t, err
+	switch {
+	case err != nil && (r.looseNames || !isUnclear(err)):
+		return target{}, err
+	case !r.looseNames && !isOneOpenTodo(found): // the output is piped, so nobody is asked
+		return first, firstErr
+	case len(found) == 0:
+		return first, s.noMatch(rest, first, firstErr)
+	}
+	return s.choose(found, s.question(found[0]))
 }
 
-// newSearch finds the lists to look in. It returns which without the name of a list.
-func (r *resolver) newSearch(which []string) (*search, []string, error) {
-	s := &search{resolver: r, lists: map[string]api.List{}}
+func isOneOpenTodo(found []reading) bool {
+	return len(found) == 1 && !found[0].unsure && len(found[0].todos) == 1 && !found[0].todos[0].Done
+}
+
+// reconsider looks for another meaning of a person's line that the exact reading has understood as t. An id before
+// WORDS may begin a title, and the end of a title may be a day.
+func (r *resolver) reconsider(args []string, t target) (target, error) {
+	idBeforeWords := len(t.words) > 0 && r.words != lastWord && r.idCut(t.typed) > 0
+	if !idBeforeWords && r.beforeDay(t.typed) == len(t.typed) {
+		return t, nil
+	}
+	named := ""
+	if r.listGiven() || len(t.typed) < len(args) {
+		named = t.list
+	}
+	s, err := r.newSearch(named)
+	if err != nil {
+		return target{}, err
+	}
+	found, err := s.find(t.typed)
+	if err != nil || len(found) == 0 {
+		return t, err
+	}
+	return s.choose(found, s.question(found[0]))
+}
+
+// splitExistingList returns the list that --list or the first of several arguments names, or "", and the other arguments.
+func (r *resolver) splitExistingList(args []string) (named string, rest []string) {
 	if r.listGiven() {
-		s.named = r.resolveShared(r.ctx, r.c, r.list)
-	} else {
-		s.usual = r.resolveShared(r.ctx, r.c, r.list)
-		if list := r.resolveShared(r.ctx, r.c, which[0]); len(which) > 1 && r.isList(list) {
-			s.named, which = list, which[1:]
-		}
+		return r.resolveShared(r.ctx, r.c, r.list), args
 	}
-	if s.named != "" {
-		s.lists[s.named] = api.List{Name: s.named}
-		return s, which, nil
+	if list := r.resolveShared(r.ctx, r.c, args[0]); len(args) > 1 && r.isList(list) {
+		return list, args[1:]
 	}
+	return "", args
+}
+
+// newSearch returns a search in the named list, or in all lists if named is "".
+func (r *resolver) newSearch(named string) (*search, error) {
+	s := &search{resolver: r, named: named, lists: map[string]api.List{}}
+	if named != "" {
+		s.lists[named] = api.List{Name: named}
+		return s, nil
+	}
+	s.usual = r.resolveShared(r.ctx, r.c, r.list)
 	for l, err := range r.c.AllLists(r.ctx, "", api.ReadOptions{ListIDs: true}) {
 		if err != nil {
-			return nil, nil, err
+			return nil, err
 		}
 		if !l.Archived || l.Name == s.usual {
 			s.lists[l.Name] = l
 		}
 	}
-	return s, which, nil
+	return s, nil
 }
 
 // isList reports whether a word names a list. If the cluster cannot say, the next request reports that.
@@ -86,9 +124,6 @@ func (r *resolver) isList(name string) bool {
 	_, _, err := r.c.List(r.ctx, name, api.ReadOptions{})
 	return name != "" && !isUnclear(err)
 }
-
-// errNoMatch means that no to-do fits the words of a line.
-var errNoMatch = errors.New("no match")
 
 // noMatch returns the error of a line that fits no to-do.
 func (s *search) noMatch(which []string, first target, firstErr error) error {
@@ -125,125 +160,106 @@ func (p pool) String() string {
 	}[p]
 }
 
-// find reads which as ids or keys, or else as a title. Both may be followed by WORDS.
-func (s *search) find(which []string) (target, error) {
-	refs := countRefs(which)
-	switch {
-	case s.removes && len(which) == 1 && doneWords[which[0]]:
-		return s.allDone()
-	case refs == len(which) && s.words != textWords:
-		return s.byNumber(which, nil)
-	case refs == 0 || s.words == noWords || s.words == lastWord:
-		return s.byTitle(which)
+// find returns the readings of a line without its list. It begins with ids, keys or words of a title, and WORDS may follow.
+func (s *search) find(args []string) ([]reading, error) {
+	n := s.idCut(args)
+	if n == 0 {
+		return s.byTitle(args)
+	}
+	if n == len(args) || slices.ContainsFunc(args[:n], isKey) {
+		return s.byNumber(args[:n], args[n:])
+	}
+	titles, err := s.titlesWithID(args, n)
+	if err != nil {
+		return nil, err
+	}
+	found, err := s.byNumber(args[:n], args[n:])
+	if len(titles) == 0 {
+		return found, err
 	}
 
-	if s.titles && !slices.ContainsFunc(which, isKey) { // "2 eggs" may be a title
-		open, err := s.read(openTodos, titleFilter(which[0]))
-		if err != nil {
-			return target{}, err
-		}
-		if len(wholeTitle.among(inList(open, cmp.Or(s.named, s.usual)), which, true)) > 0 {
-			return s.byTitle(which)
-		}
+	if err == nil && found[0].todos == nil { // the question shows them
+		found[0].todos, err = s.todosOf(found[0].target)
 	}
-	for n := 1; n <= refs; n++ {
-		if s.areOnlyWords(which[n:]) {
-			return s.byNumber(which[:n], which[n:])
-		}
+	byTitle := s.longestTitle(titles, args, wholeWords)
+	if byTitle != nil && (cli.Code(err) == cli.NotFound || errors.Is(err, api.CodeMoved)) { // no to-do has the id
+		return byTitle, nil
 	}
-	if s.words == dayWords {
-		return s.byTitle(which)
-	}
-	return s.byNumber(which[:1], which[1:])
+	return append(doubtIf(true, found), byTitle...), err
 }
 
-// isRef reports whether an argument is a key or valid ids. A date such as 2031-05-06 is neither.
-func isRef(arg string) bool {
-	_, err := parseIDs([]string{arg})
-	return err == nil || isKey(arg)
-}
-
-// areOnlyWords reports whether the verb understands all of the arguments as its WORDS.
-func (s *search) areOnlyWords(words []string) bool {
-	switch s.words {
-	case dayWords:
-		_, _, ok := s.dayOf(words)
-		return ok && !cli.Given(s.cmd.Flag("to"))
-	case fieldWords:
-		return s.fieldsOf(words, "", "").Title == "" || saysDone(words)
-	}
-	return s.words == textWords
-}
-
-// byNumber finds the list of bare ids or keys.
-func (s *search) byNumber(refs, words []string) (target, error) {
+// byNumber returns a reading for each list that bare ids or keys may belong to.
+func (s *search) byNumber(refs, words []string) ([]reading, error) {
 	if list := cmp.Or(s.named, s.usual); list != "" {
-		return s.byRefs(list, refs, words)
+		t, err := s.byRefs(list, refs, words)
+		return []reading{{target: t}}, err
 	}
 	if slices.ContainsFunc(refs, isKey) {
 		return s.byKeyInAnyList(refs, words)
 	}
 	ids, err := parseIDs(refs)
 	if err != nil {
-		return target{}, err
+		return nil, err
 	}
 
 	for _, p := range s.among.inOrder() {
-		found, err := s.read(p, fmt.Sprintf("id>=%d id<=%d", slices.Min(ids), slices.Max(ids)))
+		todos, err := s.read(p, fmt.Sprintf("id>=%d id<=%d", slices.Min(ids), slices.Max(ids)))
 		if err != nil {
-			return target{}, err
+			return nil, err
 		}
-		found = slices.DeleteFunc(found, func(e api.Entry) bool { return !slices.Contains(ids, e.ID) })
-		choices := listsWithAll(found, ids)
-		if len(choices) == 0 {
-			continue
+		todos = slices.DeleteFunc(todos, func(e api.Entry) bool { return !slices.Contains(ids, e.ID) })
+		slices.SortFunc(todos, func(x, y api.Entry) int { return slices.Index(ids, x.ID) - slices.Index(ids, y.ID) })
+		found := slices.DeleteFunc(readingsByList(todos, words), func(r reading) bool { return len(r.ids) < len(ids) })
+		if len(found) > 0 {
+			onlyInHome := len(todos) == len(ids) && found[0].list == s.resolveShared(s.ctx, s.c, homeList)
+			return doubtIf(len(s.lists) > 1 && !onlyInHome && !s.onlyReads(words), found), nil
 		}
-		list := choices[0][0].List
-		onlyInHome := len(found) == len(ids) && list == s.resolveShared(s.ctx, s.c, homeList)
-		return s.choose(choices, words, s.question(list, words, len(s.lists) > 1 && !onlyInHome && !s.onlyReads(words)))
 	}
-	return target{}, notFound("no list has the %s %s: 'todo ls' shows the ids", s.among, formatRanges(ids))
+	return nil, notFound("no list has the %s %s: 'todo ls' shows the ids", s.among, formatRanges(ids))
 }
 
-// listsWithAll groups to-dos by list, in the order of ids. It leaves out the lists that lack one of the ids.
-func listsWithAll(found []api.Entry, ids []uint64) (groups []confirmed) {
-	slices.SortFunc(found, func(x, y api.Entry) int {
-		return cmp.Or(cmp.Compare(x.List, y.List), slices.Index(ids, x.ID)-slices.Index(ids, y.ID))
-	})
-	for len(found) > 0 {
-		group := inList(found, found[0].List)
-		if len(group) == len(ids) {
-			groups = append(groups, group)
-		}
-		found = found[len(group):]
+// readingsByList returns a reading for each list, with its to-dos in their order.
+func readingsByList(todos []api.Entry, words []string) (found []reading) {
+	slices.SortStableFunc(todos, func(x, y api.Entry) int { return cmp.Compare(x.List, y.List) })
+	for len(todos) > 0 {
+		group := inList(todos, todos[0].List)
+		found, todos = append(found, readingOf(group, words)), todos[len(group):]
 	}
-	return groups
+	return found
 }
 
-// byKeyInAnyList finds the lists that have all of the keys.
-func (s *search) byKeyInAnyList(refs, words []string) (target, error) {
-	var choices []confirmed
-	for list := range s.lists {
+// byKeyInAnyList returns a reading for each list that has all of the keys.
+func (s *search) byKeyInAnyList(refs, words []string) (found []reading, _ error) {
+	for _, list := range slices.Sorted(maps.Keys(s.lists)) {
 		t, err := s.byRefs(list, refs, words)
-		var group confirmed
-		for i := 0; err == nil && i < len(t.ids); i++ {
-			e := api.Entry{List: list, ID: t.ids[i], Title: strings.Join(refs, " ")}
-			if s.among != trashedTodos {
-				e, _, err = s.c.Entry(s.ctx, list, t.ids[i], api.ReadOptions{})
-			}
-			group = append(group, e)
+		var todos confirmed
+		if err == nil {
+			todos, err = s.todosOf(t)
 		}
 		if err == nil {
-			choices = append(choices, group)
+			found = append(found, readingOf(todos, words))
 		} else if cli.Code(err) != cli.NotFound {
-			return target{}, err
+			return nil, err
 		}
 	}
-	if len(choices) == 0 {
-		return target{}, notFound("no list has %s", strings.Join(refs, " "))
+	if len(found) == 0 {
+		return nil, notFound("no list has %s", strings.Join(refs, " "))
 	}
-	slices.SortFunc(choices, func(x, y confirmed) int { return cmp.Compare(x[0].List, y[0].List) })
-	return s.choose(choices, words, s.question(choices[0][0].List, words, false))
+	return found, nil
+}
+
+// todosOf reads the to-dos of a target. Those in the trash are not read.
+func (s *search) todosOf(t target) (todos confirmed, err error) {
+	for _, id := range t.ids {
+		e := api.Entry{List: t.list, ID: id, Title: "in the trash"}
+		if s.among != trashedTodos {
+			if e, _, err = s.c.Entry(s.ctx, t.list, id, api.ReadOptions{}); err != nil {
+				return nil, err
+			}
+		}
+		todos = append(todos, e)
+	}
+	return todos, nil
 }
 
 // inOrder returns the pools to search, one after the other.
@@ -254,16 +270,17 @@ func (p pool) inOrder() []pool {
 	return []pool{p}
 }
 
+// filter returns the filter that finds the to-dos of a pool in a list.
+func (p pool) filter() string {
+	return map[pool]string{openTodos: "open", doneTodos: "done", tickedTodos: "(done | has:completed)"}[p]
+}
+
 // read returns the to-dos of a pool that match a filter, in the lists of the search. The trash is read whole.
 func (s *search) read(p pool, filter string) ([]api.Entry, error) {
 	if p == trashedTodos {
 		return s.readTrash()
 	}
-	q := api.EntriesQuery{Filter: filter, Done: new(p == doneTodos), Limit: todo.MaxPage}
-	if p == tickedTodos {
-		q.Done = nil
-		q.Filter = "(done | has:completed) " + filter
-	}
+	q := api.EntriesQuery{Filter: strings.TrimSpace(p.filter() + " " + filter), Limit: todo.MaxPage}
 	all := s.c.AllFound(s.ctx, "", q, api.ReadOptions{})
 	if s.named != "" {
 		all = s.c.AllEntries(s.ctx, s.named, q, api.ReadOptions{})
@@ -301,63 +318,7 @@ func (s *search) readTrash() (found []api.Entry, _ error) {
 	return found, nil
 }
 
-// inList returns the to-dos of one list, or all if list is "".
+// inList returns the to-dos of one list.
 func inList(all []api.Entry, list string) []api.Entry {
-	return slices.DeleteFunc(slices.Clone(all), func(e api.Entry) bool { return list != "" && e.List != list })
-}
-
-// question returns what to ask before the verb acts on the only match, or "" if it may go ahead.
-func (s *search) question(list string, words []string, unsure bool) string {
-	l := s.lists[list]
-	shared := l.Owner != "" || l.Shared
-	switch {
-	case shared && list != s.usual && !s.onlyReads(words):
-		return cli.Safe(list) + " is a shared list. Change it there?"
-	case unsure:
-		return "Do you mean this?"
-	}
-	return ""
-}
-
-// onlyReads reports whether the verb changes nothing with these WORDS.
-func (s *search) onlyReads(words []string) bool {
-	return s.reads || s.cmd.Name() == "comment" && len(words) == 0 && !s.cmd.Flag("rm").Changed
-}
-
-// choose lets the user pick one of several choices. For a single one, it asks the question unless that is "".
-// The to-dos that the user has picked are noted as confirmed.
-func (s *search) choose(choices []confirmed, words []string, question string) (target, error) {
-	chosen := choices[0]
-	switch {
-	case len(choices) > 1:
-		shown := choices[:min(len(choices), maxHints)]
-		for i, choice := range shown {
-			for j, e := range choice[:min(len(choice), maxHints)] {
-				label := fmt.Sprint(i+1, ")")
-				if j > 0 {
-					label = ""
-				}
-				fmt.Fprintf(s.cmd.ErrOrStderr(), "%4s %s\n", label, s.describe(e))
-			}
-			if more := len(choice) - maxHints; more > 0 {
-				printHint(s.cmd, "     ... and %d more", more)
-			}
-		}
-		if more := len(choices) - len(shown); more > 0 {
-			printHint(s.cmd, "     ... and %d more; a list or more words narrow them down", more)
-		}
-		n, err := strconv.Atoi(ask(s.cmd, fmt.Sprintf("Which one? [1-%d]", len(shown))))
-		if err != nil || n < 1 || n > len(shown) {
-			return target{}, errDeclined
-		}
-		chosen = shown[n-1]
-		s.confirmed = chosen
-	case question != "":
-		s.printTodos(s.cmd, chosen)
-		if err := confirm(s.cmd, false, question); err != nil {
-			return target{}, err
-		}
-		s.confirmed = chosen
-	}
-	return target{chosen[0].List, idsOf(chosen), words}, nil
+	return slices.DeleteFunc(slices.Clone(all), func(e api.Entry) bool { return e.List != list })
 }

@@ -1,7 +1,6 @@
 package main
 
 import (
-	"cmp"
 	"slices"
 
 	"todod/cmd/internal/cli"
@@ -15,17 +14,12 @@ func (s *search) allDone() (target, error) {
 	if err != nil {
 		return target{}, err
 	}
-	var choices []confirmed
-	slices.SortStableFunc(found, func(x, y api.Entry) int { return cmp.Compare(x.List, y.List) })
-	for len(found) > 0 {
-		group := inList(found, found[0].List)
-		choices, found = append(choices, group), found[len(group):]
-	}
+	choices := readingsByList(found, nil)
 	if len(choices) == 0 {
 		return target{}, notFound("no to-do is done, so nothing was removed")
 	}
 
-	t, err := s.choose(choices, nil, "Move to the trash?")
+	t, err := s.choose(choices, "Move to the trash?")
 	if err != nil {
 		return t, err
 	}

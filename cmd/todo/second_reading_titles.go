@@ -2,6 +2,7 @@ package main
 
 import (
 	"cmp"
+	"path"
 	"slices"
 	"strings"
 
@@ -9,116 +10,28 @@ import (
 	"todod/httpapi/api"
 )
 
-// likeness says how closely a title must fit the typed words.
+// likeness says how closely a title fits the typed words. A closer fit has a lower value.
 type likeness int
 
 const (
-	wholeTitle likeness = iota // it has each word
+	wholeTitle likeness = iota // it equals them
+	wholeWords                 // it has each word
 	wordStarts                 // it has a word that begins with each; such a match is always confirmed
 )
 
-// byTitle finds the to-do whose title the first arguments name. Whole words come before beginnings, open to-dos before
-// done ones, and the default list before the others.
-func (s *search) byTitle(which []string) (target, error) {
-	if isKey(which[0]) { // a key is exact
-		return target{}, errNoMatch
-	}
-	read := map[pool][]api.Entry{}
-	for _, like := range []likeness{wholeTitle, wordStarts} {
-		for _, p := range s.among.inOrder() {
-			if like == wholeTitle {
-				var err error
-				if read[p], err = s.read(p, titleFilter(which[0])); err != nil {
-					return target{}, err
-				}
-			}
-			for _, list := range slices.Compact([]string{cmp.Or(s.named, s.usual), s.named}) {
-				found, n := s.bestTitle(inList(read[p], list), which, like)
-				if len(found) == 0 {
-					continue
-				}
-				changesDone := p != s.among.inOrder()[0] && !s.reads
-				idsBecomeWords := s.lostList && n < len(which)
-				question := s.question(found[0].List, which[n:], like == wordStarts || changesDone || idsBecomeWords)
-				if n == len(which) && s.isOnlyOpenMatch(stillOpen(read[p]), which) {
-					question = ""
-				}
-				return s.chooseTitle(found, which[n:], question)
-			}
-		}
-	}
-	return target{}, errNoMatch
-}
-
-// isOnlyOpenMatch reports whether a line consists of words that only one open to-do has, and there is no default list.
-// Since release 0.5.0 such a line works without a question, also in a shared list.
-func (s *search) isOnlyOpenMatch(open []api.Entry, which []string) bool {
-	words := fold.Words(strings.Join(which, " "))
-	others := slices.DeleteFunc(slices.Clone(open), func(e api.Entry) bool { return !hasWords(e.Title, words) })
-	return s.titles && s.list == "" && len(others) == 1 && !s.isList(which[0])
-}
-
-func (s *search) chooseTitle(found []api.Entry, words []string, question string) (target, error) {
-	slices.SortFunc(found, func(x, y api.Entry) int { return cmp.Or(cmp.Compare(x.List, y.List), cmp.Compare(x.ID, y.ID)) })
-	var choices []confirmed
-	for _, e := range found {
-		choices = append(choices, confirmed{e})
-	}
-	if s.removes {
-		question = "Remove it?"
-	}
-	return s.choose(choices, words, question)
-}
-
-// bestTitle is longestTitle, but for 'todo reopen' a repeat comes before a to-do that is done, as in release 0.5.0.
-func (s *search) bestTitle(all []api.Entry, which []string, like likeness) ([]api.Entry, int) {
-	if s.among == tickedTodos {
-		if found, n := s.longestTitle(stillOpen(all), which, like); len(found) > 0 {
-			return found, n
-		}
-	}
-	return s.longestTitle(all, which, like)
-}
-
-func stillOpen(all []api.Entry) []api.Entry {
-	return slices.DeleteFunc(slices.Clone(all), func(e api.Entry) bool { return e.Done })
-}
-
-// longestTitle returns the to-dos that the most arguments name, and how many arguments those are. The others are WORDS.
-func (s *search) longestTitle(all []api.Entry, which []string, like likeness) ([]api.Entry, int) {
-	for n := len(which); n > 0; n-- {
-		whole := n == len(which)
-		if !whole && s.words != fieldWords && !s.areOnlyWords(which[n:]) {
-			continue
-		}
-		// Before WORDS, several arguments count as the title only in its order.
-		anyOrder := n == 1 || whole && s.words != textWords
-		if found := like.among(all, which[:n], anyOrder); len(found) > 0 {
-			return found, n
-		}
-	}
-	return nil, 0
-}
-
-// among returns the to-dos whose title equals the arguments, or else those whose title has their words.
-func (like likeness) among(all []api.Entry, args []string, anyOrder bool) []api.Entry {
+// matcher returns a function that reports whether a title fits the arguments at least this closely.
+// Without anyOrder, their words must stand together in the title.
+func (like likeness) matcher(args []string, anyOrder bool) func(title string) bool {
 	text := strings.Join(args, " ")
-	title, want := fold.String(text), wordsOf(text)
+	folded, want := fold.String(text), wordsOf(text)
 	endsInWord := len(wordsOf(args[len(args)-1])) > 0
-	var equal, found []api.Entry
-	for _, e := range all {
-		switch has := wordsOf(e.Title); {
-		case fold.String(e.Title) == title:
-			equal = append(equal, e)
-		case len(want) == 0:
-		case anyOrder && like.hasAll(has, want), endsInWord && hasPhrase(has, want):
-			found = append(found, e)
+	return func(title string) bool {
+		if equal := fold.String(title) == folded; equal || like == wholeTitle || len(want) == 0 {
+			return equal
 		}
+		has := wordsOf(title)
+		return anyOrder && like.hasAll(has, want) || endsInWord && hasPhrase(has, want)
 	}
-	if len(equal) > 0 {
-		return equal
-	}
-	return found
 }
 
 func (like likeness) hasAll(has, want []string) bool {
@@ -140,6 +53,147 @@ func hasPhrase(has, want []string) bool {
 func wordsOf(text string) (words []string) {
 	fold.EachWord(fold.Append(nil, text), func(word []byte, _ int) { words = append(words, string(word)) })
 	return words
+}
+
+// among returns the to-dos whose titles fit the arguments.
+func (like likeness) among(all []api.Entry, args []string, anyOrder bool) []api.Entry {
+	fits := like.matcher(args, anyOrder)
+	return slices.DeleteFunc(slices.Clone(all), func(e api.Entry) bool { return !fits(e.Title) })
+}
+
+// byTitle returns the readings in which the first arguments are words of a title. Whole words come before beginnings,
+// and open to-dos before done ones.
+func (s *search) byTitle(args []string) ([]reading, error) {
+	if isKey(args[0]) { // a key is exact
+		return nil, nil
+	}
+	pools, read := s.among.inOrder(), map[pool][]api.Entry{}
+	for _, like := range []likeness{wholeWords, wordStarts} {
+		for _, p := range pools {
+			if like == wholeWords {
+				var err error
+				if read[p], err = s.read(p, titleFilter(args[0])); err != nil {
+					return nil, err
+				}
+			}
+			var found []reading
+			if p == tickedTodos { // 'todo reopen' prefers a repeat to a to-do that is done
+				found = s.longestTitle(stillOpen(read[p]), args, like)
+			}
+			if found == nil {
+				found = s.longestTitle(read[p], args, like)
+			}
+			if found != nil {
+				changesDone := p != pools[0] && !s.reads
+				return doubtIf(like == wordStarts || changesDone, found), nil
+			}
+		}
+	}
+	return nil, nil
+}
+
+func stillOpen(all []api.Entry) []api.Entry {
+	return slices.DeleteFunc(slices.Clone(all), func(e api.Entry) bool { return e.Done })
+}
+
+// longestTitle returns the readings in which the most arguments are words of a title. The other arguments are WORDS.
+func (s *search) longestTitle(all []api.Entry, args []string, like likeness) []reading {
+	cuts := s.titleCuts(args)
+	for i, n := range cuts {
+		// Where WORDS might begin earlier, only the order of the title shows that an argument belongs to it.
+		anyOrder := n == 1 || i == 0 && s.words != textWords
+		todos := s.closest(like.among(all, args[:n], anyOrder), args[:n])
+		if len(todos) == 0 {
+			continue
+		}
+
+		found := s.titleReadings(todos, args, n)
+		if s.beforeDay(args) < len(args) { // a whole title may end in a day
+			found = append(found, s.titleReadings(wholeTitle.among(all, args, true), args, len(args))...)
+		}
+		if len(inList(todos, s.usual)) == 0 { // the default list may have a shorter whole title
+			for _, shorter := range cuts[i+1:] {
+				own := wholeTitle.among(inList(all, s.usual), args[:shorter], true)
+				found = append(found, s.titleReadings(own, args, shorter)...)
+			}
+		}
+		return found
+	}
+	return nil
+}
+
+// closest lets a whole title hide the other matches in its list. A whole title in the default list hides all others.
+func (s *search) closest(found []api.Entry, title []string) []api.Entry {
+	whole := wholeTitle.among(found, title, true)
+	if own := inList(whole, s.usual); len(own) > 0 {
+		return own
+	}
+	others := slices.DeleteFunc(found, func(e api.Entry) bool { return len(inList(whole, e.List)) > 0 })
+	return append(others, whole...)
+}
+
+// titleReadings returns a reading for each to-do that the first n arguments name.
+func (s *search) titleReadings(todos []api.Entry, args []string, n int) (found []reading) {
+	words := args[n:]
+	isListName := s.named == "" && !s.onlyReads(words) && s.hasList(strings.Join(args[:n], " "))
+	idsBecomeWords := s.lostList && n == 1 && len(words) > 0
+	longValue := s.words == valueWords && n < beforeLastWord(args) // its first words may be meant for the title
+
+	slices.SortFunc(todos, func(x, y api.Entry) int { return cmp.Or(cmp.Compare(x.List, y.List), cmp.Compare(x.ID, y.ID)) })
+	for _, e := range todos {
+		r := readingOf(confirmed{e}, words)
+		r.byTitle = true
+		found = append(found, r)
+	}
+	return doubtIf(isListName || idsBecomeWords || longValue, found)
+}
+
+// hasList reports whether one of the searched lists has a name, with any capitals and any owner.
+func (s *search) hasList(name string) bool {
+	for list := range s.lists {
+		if strings.EqualFold(list, name) || strings.EqualFold(path.Base(list), name) {
+			return true
+		}
+	}
+	return false
+}
+
+// titlesWithID returns the open to-dos in whose titles the last of n ids and the next word stand together, or whose
+// titles have all the arguments.
+func (s *search) titlesWithID(args []string, n int) ([]api.Entry, error) {
+	pair := args[n-1 : n+1]
+	open, err := s.read(openTodos, titleFilter(pair[0])+" "+titleFilter(pair[1]))
+	if isUnclear(err) { // too many titles fit, and an id is how to name one of them
+		return nil, nil
+	}
+	together, inAnyOrder := wholeWords.matcher(pair, false), wholeWords.matcher(args, s.words == fieldWords)
+	return slices.DeleteFunc(open, func(e api.Entry) bool { return !together(e.Title) && !inAnyOrder(e.Title) }), err
+}
+
+// withListAsWord adds to the readings in a named list those in which its name, args[0], is a word of a title.
+func (s *search) withListAsWord(found []reading, args []string) ([]reading, error) {
+	if s.idCut(args[1:]) > 0 {
+		return found, nil
+	}
+	everywhere, err := s.newSearch("")
+	if err != nil {
+		return nil, err
+	}
+	others, err := everywhere.byTitle(args)
+	if len(found) == 0 || s.isDay(args[1:]) {
+		return doubtIf(len(others) > 0 && !s.onlyReads(others[0].words), others), err
+	}
+
+	for _, other := range others {
+		isKnown := func(r reading) bool { return r.list == other.list && r.ids[0] == other.ids[0] }
+		if !other.unsure && len(other.words) <= len(found[0].words) && !slices.ContainsFunc(found, isKnown) {
+			found = append(found, other)
+		}
+	}
+	if isUnclear(err) { // too many titles have the name of the list
+		err = nil
+	}
+	return found, err
 }
 
 // titleFilter returns a filter that finds at least the titles that an argument can name.

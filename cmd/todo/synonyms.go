@@ -2,12 +2,15 @@ package main
 
 import (
 	"cmp"
+	"context"
 	"regexp"
 	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
+
+	"todod/httpapi/api"
 )
 
 // Synonyms are replaced on the command line before it is parsed. So they work in scripts, and the environment cannot set them.
@@ -114,7 +117,7 @@ func replaceCommand(root *cobra.Command, line []string) []string {
 	meant, n := synonymAt(words)
 	rest := words[n:]
 	if i := slices.Index(meant, lastValue); i >= 0 {
-		return slices.Concat(meant[:i-1], withValue(rest, meant[i-1], flags))
+		return slices.Concat(meant[:i-1], withValue(root, rest, meant[i-1], flags))
 	}
 	return slices.Concat(meant, rest, flags)
 }
@@ -157,44 +160,59 @@ func verbFirst(words []string) []string {
 	return slices.Concat(words[n:n+1], words[:n], words[n+1:])
 }
 
-// countRefs returns how many of the first words are ids or keys.
-func countRefs(words []string) (n int) {
-	for n < len(words) && isRef(words[n]) {
-		n++
-	}
-	return n
-}
+// typedWords annotates the flag that a synonym such as tag stands for. It holds the words of the line, WHICH included.
+const typedWords = "typed words"
 
-// withValue splits words into WHICH and the value of a flag. It returns WHICH, the other flags and that flag.
-func withValue(words []string, flag string, others []string) []string {
+// withValue returns the arguments of 'todo edit' for a synonym: WHICH, the flag with its value, and the other flags.
+// It splits the words as a script's. For a person, whichBeforeValue splits them again.
+func withValue(root *cobra.Command, words []string, flag string, others []string) []string {
 	if len(words) < 2 {
 		return slices.Concat(words, others, []string{flag}) // the parser says that the value is missing
 	}
-	n := len(words) - 1
-	for list := range 2 { // a list may precede the ids
-		if refs := countRefs(words[list:]); refs > 0 {
-			n = min(n, list+refs)
-			break
-		}
+	if !slices.ContainsFunc(others, func(other string) bool { return strings.HasPrefix(other, flag) }) {
+		edit, _, _ := root.Find([]string{"edit"})
+		_ = edit.Flags().SetAnnotation(flag[len("--"):], typedWords, words)
 	}
-	which, values := words[:n], slices.Clone(words[n:])
-	if isFiller(values[0]) && len(values) > 1 {
-		values = values[1:]
-	} else if isFiller(which[n-1]) && n > 1 {
-		which = which[:n-1]
-	}
-
-	separator := " "
-	if strings.HasSuffix(flag, "-tag") {
-		separator = ","
-		for i := range values {
-			values[i] = strings.TrimLeft(values[i], "+@")
-		}
-	}
-	return slices.Concat(which, []string{flag + "=" + strings.Join(values, separator)}, others)
+	n := beforeExactValue(words)
+	return slices.Concat(words[:n], []string{flag + "=" + flagValue(flag, words[n:])}, others)
 }
 
-func isFiller(word string) bool { return word == "to" || word == "as" || word == "with" }
+// flagValue joins the WORDS of a synonym to the value of its flag.
+func flagValue(flag string, words []string) string {
+	if isFiller(words[0]) && len(words) > 1 {
+		words = words[1:]
+	}
+	if !strings.HasSuffix(flag, "-tag") {
+		return strings.Join(words, " ")
+	}
+	var tags []string
+	for _, word := range words {
+		tags = append(tags, strings.TrimLeft(word, "+@"))
+	}
+	return strings.Join(tags, ",")
+}
+
+// whichBeforeValue finds the to-dos of a person's line with a synonym such as tag, and sets its flag to the WORDS.
+// For any other line of 'todo edit' it returns the zero value.
+func (a *app) whichBeforeValue(ctx context.Context, c *api.Client, cmd *cobra.Command, args []string) (t target, err error) {
+	cmd.Flags().Visit(func(f *pflag.Flag) {
+		words := f.Annotations[typedWords]
+		if !a.looseNames || words == nil || len(args) != beforeExactValue(words) { // more arguments may follow the flags
+			return
+		}
+		r := &resolver{a, verbs["edit"], ctx, c, cmd}
+		r.words = valueWords
+		if t, err = r.resolve(words); err != nil {
+			return
+		}
+		if many, ok := f.Value.(pflag.SliceValue); ok {
+			_ = many.Replace(nil)
+		}
+		err = f.Value.Set(flagValue(f.Name, t.words))
+		t.words = nil
+	})
+	return t, err
+}
 
 // meansLs reports whether a line of 'todo list' has a flag that only ls has, or names no list where ls needs none.
 func meansLs(list, ls *cobra.Command, args []string, listsAll bool) bool {

@@ -11,7 +11,6 @@ import (
 
 	"todod/cmd/internal/cli"
 	"todod/fsm/todo"
-	"todod/fsm/todo/fold"
 	"todod/httpapi/api"
 )
 
@@ -23,6 +22,7 @@ type verb struct {
 	titles  bool      // scripts may give a whole title
 	several bool      // it takes several ids
 	reads   bool      // it changes nothing
+	needs   string    // a filter for what a to-do must have, so that the verb can change it
 	removes bool      // it asks before it acts on a title
 	missing string    // the refusal of a line without WHICH; needsOne by default
 }
@@ -47,6 +47,7 @@ const (
 	dayWords             // a day; only a person may give it
 	lastWord             // one argument, which is a list or a person
 	textWords            // a text or files
+	valueWords           // the value of the flag that a synonym stands for, as in 'todo tag 2 urgent'
 )
 
 const (
@@ -63,10 +64,10 @@ var verbs = map[string]verb{
 	"edit":      {among: allTodos, words: fieldWords, titles: true, several: true},
 	"postpone":  {words: dayWords, titles: true, several: true, missing: needsSome},
 	"snooze":    {titles: true},
-	"skip":      {titles: true},
+	"skip":      {titles: true, needs: "has:repeat"},
 	"reopen":    {among: tickedTodos, titles: true},
-	"hand-over": {words: lastWord, titles: true},
-	"swap":      {words: lastWord, titles: true},
+	"hand-over": {words: lastWord, titles: true, needs: "has:rotation"},
+	"swap":      {words: lastWord, titles: true, needs: "has:rotation"},
 	"comment":   {among: allTodos, words: textWords},
 	"attach":    {among: allTodos, words: textWords},
 	"mv":        {among: allTodos, words: lastWord, several: true, missing: "give ids, and then the list to move them to"},
@@ -82,6 +83,7 @@ type target struct {
 	list  string
 	ids   []uint64
 	words []string
+	typed []string // the arguments after the list; only the exact reading sets them
 }
 
 // resolver reads the arguments of one command.
@@ -94,7 +96,7 @@ type resolver struct {
 }
 
 // which finds the to-dos that the arguments of a verb name. It writes nothing. The exact reading comes first, and is all
-// that a script gets. If that selects nothing, a person's line gets a second reading, which may ask.
+// that a script gets. A person's line gets a second reading, which asks if several meanings fit.
 func (a *app) which(ctx context.Context, c *api.Client, cmd *cobra.Command, args []string) (target, error) {
 	v, known := verbs[cmd.Name()]
 	if !known {
@@ -103,23 +105,32 @@ func (a *app) which(ctx context.Context, c *api.Client, cmd *cobra.Command, args
 	if a.looseNames && len(args) == 0 && a.list == "" { // the exact reading would ask for a list
 		return target{}, cli.UsageError("say which to-do you mean, by its id or by words of its title")
 	}
-	r := &resolver{a, v, ctx, c, cmd}
+	return (&resolver{a, v, ctx, c, cmd}).resolve(args)
+}
+
+func (r *resolver) resolve(args []string) (target, error) {
 	t, err := r.exact(args)
 	if isUnclear(err) || err == nil && isKey(t.list) && r.lacksList(t.list) {
 		if list, refs, words, ok := r.splitAtKeys(args); ok {
-			t, err = r.byRefs(a.resolveShared(ctx, c, list), refs, words)
+			t, err = r.byRefs(r.resolveShared(r.ctx, r.c, list), refs, words)
 		} else if err != nil && r.isBareKey(args) {
 			err = cli.UsageError(noList)
 		}
 	}
 
-	if a.looseNames && !r.purges() && (isUnclear(err) || err == nil && r.lacksList(t.list)) {
+	switch {
+	case r.purges():
+	case r.looseNames && (isUnclear(err) || err == nil && r.lacksList(t.list)):
+		t, err = r.second(args, t, err)
+	case r.looseNames && err == nil:
+		t, err = r.reconsider(args, t)
+	case r.reads && interactive(r.cmd) && cli.Code(err) == cli.Usage: // a person has piped the output
 		t, err = r.second(args, t, err)
 	}
-	if err == nil && len(t.ids) > 1 && !v.several {
+	if err == nil && len(t.ids) > 1 && !r.several {
 		err = cli.UsageError(needsOne)
 	}
-	a.changing = t.list
+	r.changing = t.list
 	return t, err
 }
 
@@ -152,7 +163,7 @@ func (r *resolver) exact(args []string) (target, error) {
 	if err != nil {
 		return target{}, err
 	}
-	t := target{list: r.resolveShared(r.ctx, r.c, list), words: words}
+	t := target{list: r.resolveShared(r.ctx, r.c, list), words: words, typed: slices.Concat(rest, words)}
 
 	switch {
 	case len(rest) == 0 && r.missing == "":
@@ -160,28 +171,17 @@ func (r *resolver) exact(args []string) (target, error) {
 	case len(rest) == 0:
 		err = cli.UsageError("%s", r.missing)
 	case r.titles && !isIDs(rest...):
+		like := wholeTitle
+		if interactive(r.cmd) && !r.looseNames && !slices.ContainsFunc(rest, isKey) { // --yes, or a pipe for the output
+			like = wholeWords
+		}
 		var id uint64
-		id, err = r.findTitle(t.list, strings.Join(rest, " "), interactive(r.cmd) && !slices.ContainsFunc(rest, isKey))
+		id, err = r.findTitle(t.list, strings.Join(rest, " "), like)
 		t.ids = []uint64{id}
 	default:
 		t.ids, err = parseIDs(rest)
 	}
 	return t, err
-}
-
-// splitWords splits off the WORDS that scripts may give too. areIDs reports whether arguments stand for ids.
-func (r *resolver) splitWords(args []string, areIDs func(...string) bool) (which, words []string) {
-	n := len(args)
-	switch {
-	case r.words == lastWord:
-		n--
-	case r.words != textWords:
-	case r.listGiven() || len(args) == 1 || r.list != "" && areIDs(args[0]):
-		n = 1
-	default:
-		n = 2
-	}
-	return args[:n], args[n:]
 }
 
 // splitList splits WHICH into a list and the rest. --list takes precedence. The default list applies if all arguments
@@ -200,22 +200,23 @@ func (r *resolver) splitList(args []string, areIDs func(...string) bool) (string
 
 func (r *resolver) listGiven() bool { return cli.Given(r.cmd.Flag("list")) }
 
-// findTitle finds the open to-do with this title. If words is set, it falls back to titles that contain all the words.
-func (r *resolver) findTitle(list, text string, words bool) (uint64, error) {
+// findTitle finds the open to-do with this title. If there is none, it takes a title that has the given likeness.
+func (r *resolver) findTitle(list, text string, like likeness) (uint64, error) {
 	q := api.EntriesQuery{Done: new(false), Fields: []string{"id", "title"}, Limit: todo.MaxPage}
 	if strings.Contains(text, keyPrefix) {
 		q.Filter = "title:key" // programs that use keys have long lists
 	}
-	want, title := fold.Words(text), fold.String(text)
+	isEqual, fits := wholeTitle.matcher([]string{text}, true), like.matcher([]string{text}, true)
 	var equal, found []api.Entry
 	for e, err := range r.c.AllEntries(r.ctx, list, q, api.ReadOptions{}) {
 		if err != nil {
 			return 0, err
 		}
-		if fold.String(e.Title) == title {
+		switch {
+		case !fits(e.Title):
+		case isEqual(e.Title):
 			equal = append(equal, e)
-		}
-		if words && len(want) > 0 && hasWords(e.Title, want) {
+		default:
 			found = append(found, e)
 		}
 	}

@@ -54,13 +54,13 @@ func (r *resolver) byRefs(list string, refs, words []string) (target, error) {
 		numbers[i] = id(n)
 	}
 	ids, err := parseIDs(numbers)
-	return target{list, ids, words}, err
+	return target{list: list, ids: ids, words: words}, err
 }
 
 // idOfKey returns the id that an argument such as key:gh-12 names. An open to-do with that title comes first.
 func (r *resolver) idOfKey(list, arg string) (uint64, error) {
 	if r.among != trashedTodos && r.among != doneTodos {
-		if id, err := r.findTitle(list, arg, false); cli.Code(err) != cli.NotFound {
+		if id, err := r.findTitle(list, arg, wholeTitle); cli.Code(err) != cli.NotFound {
 			return id, err
 		}
 	}
@@ -101,7 +101,7 @@ type idFlag struct {
 	key string // with keyPrefix
 }
 
-func (f *idFlag) Type() string   { return "uint" }
+func (f *idFlag) Type() string   { return "id" }
 func (f *idFlag) String() string { return f.key + id(f.id) }
 
 func (f *idFlag) Set(text string) (err error) {

@@ -152,13 +152,13 @@ func TestAmbiguousLines(t *testing.T) {
 	h := newHousehold(t, append(slices.Clone(firstTodos), "add rent deposit", "add -l 2 numbered", "add work --literal buy 2 eggs",
 		"add work --literal book room 12", "add work 1984", "add old paint fence", "list old --archive")...)
 	h.check([]example{
-		{"done rent", "", 0, rentDone, ""},
+		{"done rent", "y", 0, rentDone, "Do you mean this?"},
 		{"postpone rent 1", "", 0, "-rent: deposit, +rent: deposit 2131-03-08", ""},
 		{"done 2 1", "", 0, "-2: numbered, +2: numbered done", ""},
 		{"done 1984", "", 3, "", ""},
 		{"done 4", "y", 0, "-work: 1984, +work: 1984 done", "Do you mean this?"},
 		{"done room 12", "", 0, "-work: book room 12, +work: book room 12 done", ""},
-		{"TODO_LIST=work edit 2 eggs --priority 1", "", 0, "-work: buy 2 eggs, +work: buy 2 eggs p1", ""},
+		{"TODO_LIST=work edit 2 eggs --priority 1", "y", 0, "-work: buy 2 eggs, +work: buy 2 eggs p1", ""},
 		{"done fence", "", 3, "", ""},
 		{"done old fence", "", 0, "-old: paint fence, +old: paint fence done", ""},
 	})

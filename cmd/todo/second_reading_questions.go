@@ -1,0 +1,105 @@
+package main
+
+import (
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+
+	"todod/cmd/internal/cli"
+)
+
+// reading is one meaning of a person's line.
+type reading struct {
+	target
+	todos   confirmed // those of the target; nil if they were not read
+	byTitle bool
+	unsure  bool // the user is asked even if there is no other reading
+}
+
+func readingOf(todos confirmed, words []string) reading {
+	return reading{target: target{list: todos[0].List, ids: idsOf(todos), words: words}, todos: todos}
+}
+
+// doubtIf marks the readings as unsure if doubt is set.
+func doubtIf(doubt bool, found []reading) []reading {
+	for i := range found {
+		found[i].unsure = found[i].unsure || doubt
+	}
+	return found
+}
+
+// question returns what to ask before the verb acts on the only reading, or "" if it may go ahead.
+func (s *search) question(r reading) string {
+	l := s.lists[r.list]
+	shared := l.Owner != "" || l.Shared
+	switch {
+	case s.removes && r.byTitle:
+		return "Remove it?"
+	case shared && r.list != s.usual && !s.onlyReads(r.words) && !s.isBareTitle(r):
+		return cli.Safe(r.list) + " is a shared list. Change it there?"
+	case r.unsure:
+		return "Do you mean this?"
+	}
+	return ""
+}
+
+// isBareTitle reports whether a user without a default list gave only words of an open title. Since release 0.5.0 such
+// a line works without a question, also in a shared list.
+func (s *search) isBareTitle(r reading) bool {
+	if !s.titles || s.list != "" || !r.byTitle || r.unsure || r.todos[0].Done {
+		return false
+	}
+	return len(r.words) == 0 || s.words == valueWords
+}
+
+// onlyReads reports whether the verb changes nothing with these WORDS.
+func (s *search) onlyReads(words []string) bool {
+	return s.reads || s.cmd.Name() == "comment" && len(words) == 0 && !s.cmd.Flag("rm").Changed
+}
+
+// choose lets the user pick one of several readings. For a single one, it asks the question unless that is "".
+// The to-dos that the user has picked are noted as confirmed.
+func (s *search) choose(found []reading, question string) (target, error) {
+	chosen := found[0]
+	switch {
+	case len(found) > 1:
+		shown := s.printReadings(found)
+		n, err := strconv.Atoi(ask(s.cmd, fmt.Sprintf("Which one? [1-%d]", shown)))
+		if err != nil || n < 1 || n > shown {
+			return target{}, errDeclined
+		}
+		chosen = found[n-1]
+		s.confirmed = chosen.todos
+	case question != "":
+		s.printTodos(s.cmd, chosen.todos)
+		if err := confirm(s.cmd, false, question); err != nil {
+			return target{}, err
+		}
+		s.confirmed = chosen.todos
+	}
+	return chosen.target, nil
+}
+
+// printReadings numbers the first readings, and returns how many it has shown. It adds their WORDS if those differ.
+func (s *search) printReadings(found []reading) (shown int) {
+	shown = min(len(found), maxHints)
+	differ := slices.ContainsFunc(found, func(r reading) bool { return len(r.words) != len(found[0].words) })
+	for i, r := range found[:shown] {
+		label, with := fmt.Sprint(i+1, ")"), ""
+		if differ && len(r.words) > 0 {
+			with = `, with "` + cli.Cut(cli.Safe(strings.Join(r.words, " ")), maxShownValue) + `"`
+		}
+		for _, e := range r.todos[:min(len(r.todos), maxHints)] {
+			fmt.Fprintf(s.cmd.ErrOrStderr(), "%4s %s%s\n", label, s.describe(e), with)
+			label = ""
+		}
+		if more := len(r.todos) - maxHints; more > 0 {
+			printHint(s.cmd, "     ... and %d more", more)
+		}
+	}
+	if more := len(found) - shown; more > 0 {
+		printHint(s.cmd, "     ... and %d more; a list or more words narrow them down", more)
+	}
+	return shown
+}
