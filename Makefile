@@ -46,7 +46,7 @@ NORACE   = todod/(cmd/internal/calendartest|deploy|deploy/internal/.*|deploy/lin
 RACEENV  = CGO_ENABLED=1 GORACE=atexit_sleep_ms=0 \
            GOFLAGS='$(GOFLAGS) -gcflags=golang.org/x/crypto/argon2=-race=false $(foreach p,mlkem edwards25519 nistec bigmod,-gcflags=crypto/internal/fips140/$(p)/...=-race=false)'
 
-.PHONY: help run demo lab quick test slow-test browser browser-late household race fuzz golden lint cross vuln format bench chaos plug-test home-test container-test arm-test soak versus simulate planted client compat check page pictures build install install-test dist deb man clean
+.PHONY: help run demo lab quick test slow-test browser browser-late household race fuzz golden lint cross vuln format bench chaos plug-test home-test apps-test container-test arm-test soak versus simulate planted client compat check page pictures build install install-test dist deb man clean
 .DEFAULT_GOAL := help
 
 help: ## print this list
@@ -184,6 +184,10 @@ home-test: ## get a certificate without an open port, renew it after a machine d
 # It needs root, docker.io, iptables, caddy, docker-compose and traefik. It starts an engine of its own, which has no way out.
 container-test: ## run deploy/single/compose.yaml on Docker, through restarts, forged addresses and backups
 	CONTAINER_TEST=1 $(GOTEST) -v -exec 'unshare --net --mount' ./deploy/container
+
+# It needs root, thunderbird and certutil. unshare keeps all its traffic on this machine.
+apps-test: ## let Thunderbird sign in over HTTPS, and add, tick, postpone and move to-dos in a shared list
+	APPS_TEST=1 $(GOTEST) -v -exec 'unshare --net' -run '^TestApps' ./cmd/todod/e2e
 
 # It needs qemu-user-static, and 8 GiB of free disk space.
 arm-test: ## run amd64, arm64 and 32-bit ARM in one cluster, and fill a 32-bit node

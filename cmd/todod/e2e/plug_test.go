@@ -81,9 +81,7 @@ func enterPlugTest(t *testing.T) {
 	if os.Getenv("PLUG") == "" {
 		t.Skip("run 'make plug-test'")
 	}
-	if all, _ := net.Interfaces(); slices.ContainsFunc(all, func(i net.Interface) bool { return i.Flags&(net.FlagUp|net.FlagLoopback) == net.FlagUp }) {
-		t.Fatal("this test needs an empty network namespace: run 'make plug-test'")
-	}
+	wantEmptyNetwork(t, "plug-test")
 	need.Programs(t, "keepalived", "caddy", "nginx", "openssl", "curl", "vdirsyncer", "chromium", "certutil")
 	runIP(t, "link set lo up")
 
