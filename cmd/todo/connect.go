@@ -197,6 +197,8 @@ func (t *tries) failed(node string, err error) {
 	down := t.allAreDown(err)
 	switch {
 	case t.told || t.answered != nil || len(t.silent) < len(t.app.Servers) || down && time.Since(t.first) < dialGrace:
+	case errors.Is(err, api.ErrProxyAnswered):
+		t.reportDelay("at " + cli.Safe(node) + ", " + api.ErrProxyAnswered.Error())
 	case !down:
 		t.reportDelay(fmt.Sprintf("no answer from %s", cli.Safe(strings.Join(t.app.Servers, ", "))))
 	case interactive(t.cmd) && !t.steady:

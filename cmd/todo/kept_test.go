@@ -122,6 +122,31 @@ func TestOfferComesAtOnceIfAllAddressesRefuse(t *testing.T) {
 	h.want("TODO_TIMEOUT=2s add home jam --yes", nil, 5, "still trying")
 }
 
+// Traefik answers 404 while the node's container restarts. That is neither a missing to-do nor a refusal of the line.
+func TestProxy404IsAnUnreachableNode(t *testing.T) {
+	h := newHousehold(t, "add home milk")
+	l := h.throughLink()
+	var refusals atomic.Int32
+	proxy := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if refusals.Add(-1) >= 0 {
+			http.NotFound(w, r)
+			return
+		}
+		l.ServeHTTP(w, r)
+	}))
+	defer proxy.Close()
+	h.env["TODO_SERVER"] = proxy.URL
+
+	refusals.Store(3)
+	h.want("done home 1", nil, 0, "a proxy", "still trying", "done home 1: milk")
+
+	refusals.Store(1 << 30)
+	h.want("TODO_TIMEOUT=1s show home 1", nil, 5, "a proxy", "check the address")
+	h.want("TODO_TIMEOUT=1s add home tea", enter, 5, "a proxy", "kept: home tea")
+	refusals.Store(0)
+	h.want("ls home", nil, 0, "sent a kept line")
+}
+
 func TestKeptLineShowsItsFlags(t *testing.T) {
 	h := newHousehold(t, "add work report")
 	h.node.Kill()
