@@ -78,7 +78,7 @@ and returns when the node has its vote. With --output json it waits at most 5 s 
 		}
 		// The node repeats the request by itself until it gets an answer.
 		var now api.Cluster
-		err = operator.PollUntil(ctx, "the node to join", func() (bool, error) {
+		err = operator.PollUntil(ctx, "the node to join, which keeps trying", func() (bool, error) {
 			now, err = clusterOrReady(ctx, c)
 			if errors.Is(err, errReady) {
 				now.ID, now.State = before.ID, "member"
