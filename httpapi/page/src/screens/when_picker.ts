@@ -2,7 +2,7 @@
 
 import { addDays, dayNumber, dayText, due, reminderText, timeText, today, weekday } from "../base/dates.ts";
 import { t } from "../base/messages.ts";
-import { regularDate } from "../base/occurrences.ts";
+import { isPostponed, regularDate } from "../base/occurrences.ts";
 import { repeatText, unclamped } from "../base/repeat.ts";
 import type { Entry } from "../base/types.ts";
 import { h, icon, type Signal, scope, signal } from "../base/view.ts";
@@ -35,7 +35,7 @@ export interface Question {
   remind?: string[]; // the reminders that the switch starts with
   usual?: boolean; // the reminders are not chosen yet, so a time brings a default reminder
   assignee?: string;
-  scope?: Scope; // the choice that a single repeat starts with
+  scope?: (when: When) => Scope; // what a When changes of a single repeat, unless the user chooses
   repeats?: boolean; // removing the date ends a repeat
   turns?: boolean; // and its turns
   skip?: () => void; // offered instead of that
@@ -62,9 +62,8 @@ function choice<T>(chosen: Signal<T>, value: T, text: string): HTMLElement {
   return h("button", { "aria-pressed": () => String(chosen() === value), onclick: () => chosen.set(value) }, text);
 }
 
-/** scopeButtons returns the choice between this date of a repeat and all its dates. A typed rule is for all of them. */
-function scopeButtons(chosen: Signal<Scope>, hasRule: () => boolean): HTMLElement {
-  const shown: Signal<Scope> = Object.assign(() => (hasRule() ? "series" : chosen()), { set: chosen.set });
+/** scopeButtons returns the choice between this date of a repeat and all its dates. */
+function scopeButtons(shown: Signal<Scope>): HTMLElement {
   const buttons = [choice(shown, "occurrence", words.thisTime), choice(shown, "series", words.everyTime)];
   return h("div", { class: "when-scope", role: "group", "aria-label": words.scope }, ...buttons);
 }
@@ -204,22 +203,26 @@ export function askWhen(q: Question, done: (whens: When[]) => void): void {
     const { field, picked, whens, day, time } = choices(q, submit);
     const [remindRow, reminders] = reminderSwitch(q, () => Boolean(time()) && !whens()[0].remind);
     const [warning, remove] = noDate(q, close, () => answer(q.starts.map(() => ({ day: "", time: "" }))));
-    const moves = signal<Scope>(q.scope);
+    const chosenScope = signal<Scope>(undefined);
+    const scopeOf = (when: When): Scope => chosenScope() ?? q.scope?.(when);
+    const shownScope = (): Scope => q.scope && (whens()[0].rule ? "series" : scopeOf(whens()[0]));
     const save = (all: When[]): void => {
       const hasTime = shared(all, (when) => when.time);
       const remind = all[0].remind ?? (hasTime ? reminders() : undefined);
-      answer(all.map((when) => ({ ...when, remind, scope: when.rule ? undefined : moves() })));
+      answer(all.map((when) => ({ ...when, remind, scope: when.rule ? undefined : scopeOf(when) })));
       const remindsMore = remind ? remind.length > (q.remind?.length ?? 0) : hasTime && preferences().default_remind;
       if (remindsMore) offerNotifications();
     };
     const saveDay = (chosen: string): void => {
+      const wasForSeries = !whens()[0].rule && shownScope() === "series";
       day.set(chosen);
+      if (wasForSeries && shownScope() !== "series") return; // never save another choice than the sheet has shown
       save(picked());
     };
     const result = (): string => (field.isTyped() && !field.reading() ? t.save : resultText(whens()));
     const main = h("button", { class: "btn main grow", onclick: submit }, result);
     const foot = h("div", { class: "when-foot" }, warning, remove, main);
-    const scopes = q.scope && scopeButtons(moves, () => Boolean(whens()[0].rule));
+    const scopes = q.scope && scopeButtons(Object.assign(shownScope, { set: chosenScope.set }));
     const days = [commonDayButtons(saveDay), ...dayGrid(day)];
     const content = [field.node, scopes, ...days, ...timeRows(time), remindRow, foot];
     return { field, content };
@@ -229,10 +232,15 @@ export function askWhen(q: Question, done: (whens: When[]) => void): void {
   field.offer(q.hasKeyboard);
 }
 
-/** firstScope returns the choice with which the sheet starts for a to-do, or undefined if there is none. */
-function firstScope(e: Entry): Scope {
+/** addsOrRemovesTime reports whether a When keeps the day of a to-do, and gives it a first time or removes its time. */
+const addsOrRemovesTime = (e: Entry, { day, time }: When): boolean =>
+  day === due(e).day && Boolean(time) !== Boolean(e.time);
+
+/** usualScope returns the scope of a to-do until the user chooses one, or undefined if there is no choice. */
+function usualScope(e: Entry): Question["scope"] {
   if (!e.repeat || e.repeat_from === "done" || e.done || belowVersion(2)) return undefined;
-  return hasSuppliedDay(e) ? "series" : "occurrence";
+  if (hasSuppliedDay(e)) return () => "series";
+  return (when) => (addsOrRemovesTime(e, when) && !isPostponed(e) ? "series" : "occurrence");
 }
 
 /** withoutSuppliedEnd takes the month's end out of a rule that has it only because the supplied day was late in a month. */
@@ -257,7 +265,7 @@ export function pickWhen(rows: Entry[], day?: string, more?: Pick<Question, "off
     remind: single ? first.remind : [],
     usual: !shared(todos, (e) => due(e).time) && !(single && first.remind?.length),
     assignee: shared(todos, (e) => e.assignee ?? ""),
-    scope: single && !day ? firstScope(first) : undefined,
+    scope: single && !day ? usualScope(first) : undefined,
     repeats: todos.some((e) => e.repeat),
     turns: todos.some((e) => e.rotation?.length),
     skip: single && !first.done && !belowVersion(3) ? () => skip(first) : undefined,
