@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/chromedp/cdproto/page"
 	"github.com/chromedp/chromedp/kb"
 
 	"todod/cmd/localnode"
@@ -264,4 +265,18 @@ func TestTypedRepeatSuppliesADay(t *testing.T) {
 		b.wait(query(chosen + `[aria-pressed="true"]`))
 		b.keys(kb.Escape)
 	}
+}
+
+// With large text on a narrow phone, a date takes several lines. It must not run into the next date.
+func TestRepeatDatesInLargeText(t *testing.T) {
+	t.Parallel()
+	node := start(t, 1)[0]
+	addItems(t, node, "home", []object{{"title": "Bins", "date": "2040-09-26", "time": "22:30", "repeat": "FREQ=DAILY"}})
+	b := open(t, node, "/docs").asPhone()
+	devTools(b, page.SetFontSizes, page.SetFontSizesParams{FontSizes: &page.FontSizes{Standard: 28}})
+	b.size(320, 640, "light")
+	b.show(phoneScreen{"", "/list/home/1", touching(factButton("repeat"), ".when-picker")}, "en-US")
+	b.waitText(".next-dates", "Sep 28, 2040")
+	b.expect("dates that leave their room", `[...document.querySelectorAll("`+nextDates+`")]
+		.filter((e) => e.scrollHeight > e.clientHeight + 2 || e.scrollWidth > e.clientWidth).length`, "0")
 }
