@@ -162,6 +162,18 @@ func TestDAVPostponedToTheDayOfTheStart(t *testing.T) {
 	s.want("api", `"date":"2018-12-26","completed":null,"repeat":"FREQ=WEEKLY;BYDAY=FR"`)
 }
 
+// Two days later the start lies on a Friday. The to-do must not become due on Sundays.
+func TestDAVMovePutsTheStartOnTheRule(t *testing.T) {
+	s := newTickStory(t, `"date":"2018-12-21","start":"2018-12-19","repeat":"FREQ=WEEKLY;BYDAY=FR"`)
+	move := s.edited("20181221", "20181223", ";D:20181219", ";D:20181221", "SUMMARY:a", "SUMMARY:b")
+	for range 2 {
+		s.put(move)
+		s.want("api", `"title":"b","date":"2018-12-23","start":"2018-12-21","completed":null`)
+	}
+	s.put(s.edited("20181223", "20181226", ";D:20181221", ";D:20181224"))
+	s.want("api", `"date":"2018-12-28","start":"2018-12-26","repeat":"FREQ=WEEKLY;BYDAY=FR"`)
+}
+
 func TestDAVLaterOccurrences(t *testing.T) {
 	for name, c := range map[string]struct {
 		fields string

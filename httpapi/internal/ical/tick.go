@@ -72,12 +72,30 @@ func (u *upload) restoreDates() {
 		if isRezoned && u.present.returnedBy(u.got) && u.present.keepsTimes(u.got) {
 			u.present.rewind(u.object)
 		}
-	case u.Old.Done || !u.ticksByDate(u.present):
+	case u.Old.Done:
+	case !u.ticksByDate(u.present):
+		u.postponeIfStartFitsRule()
 	case sameRule(shown, u.got, true):
 		u.present.rewind(u.object)
 		u.noteTickByDate()
 	default:
 		u.object.Rescheduled = true
+	}
+}
+
+// postponeIfStartFitsRule turns a move into a postponement if it has put the start on a day of the stored rule, which the
+// client does not know. That rule would otherwise count from the start, and the due dates would never return to its days.
+func (u *upload) postponeIfStartFitsRule() {
+	keepsSeries := len(u.got.overrides) == 0 && sameRule(u.present.shown, u.got, false)
+	if !keepsSeries || u.Old.RepeatFrom != "" || !namesOtherDays(u.Old) {
+		return
+	}
+
+	to, moved := u.got.regular(), *u.Old
+	moved.Date, moved.Start, moved.X = to.dates().Date, to.dates().Start, nil
+	if seriesOf(&moved).Anchor == recur.StartRule {
+		u.present.takeSeries(u.object, u.present.stored)
+		u.got.postpone(to)
 	}
 }
 
