@@ -174,6 +174,29 @@ func TestDAVMovePutsTheStartOnTheRule(t *testing.T) {
 	s.want("api", `"date":"2018-12-28","start":"2018-12-26","repeat":"FREQ=WEEKLY;BYDAY=FR"`)
 }
 
+// No rule gives the starts of "the second Friday", so the object of the series has none.
+func TestDAVPostponementKeepsAHiddenStart(t *testing.T) {
+	const series = `"date":"2019-01-11","start":"2019-01-06","repeat":"FREQ=MONTHLY;BYDAY=2FR"`
+	ticks := map[string]func(s tickStory){
+		"page": func(s tickStory) { s.want("done", "") },
+		"app":  func(s tickStory) { s.put(s.edited("20190112", "20190208")) },
+	}
+	for name, tick := range ticks {
+		for _, clock := range []string{"", `,"time":"09:00"`} {
+			t.Run(name+clock, func(t *testing.T) {
+				s := newTickStory(t, series+clock)
+				s.want("postpone", `"date":"2019-01-12"`)
+				s.want("patch", `"priority":1`)
+				s.put(s.edited("SUMMARY:a", "SUMMARY:b"))
+				tick(s)
+				s.want("api", `"title":"b","date":"2019-02-08","start":"2019-02-03"`)
+				s.want("done", "")
+				s.want("api", `"date":"2019-03-08","start":"2019-03-03"`)
+			})
+		}
+	}
+}
+
 func TestDAVLaterOccurrences(t *testing.T) {
 	for name, c := range map[string]struct {
 		fields string

@@ -305,10 +305,16 @@ func (ed *edit) result(o *Object, next bool) *intake.Todo {
 	}
 	e := *b
 	e.Date, e.Time, e.TZ, e.Remind, e.Keep = v.e.Date, v.e.Time, v.e.TZ, v.e.Remind, v.e.Keep
-	if wasMoved := seriesOf(ed.before).Moved != nil; v.e.Start != "" || next && wasMoved {
+	was := seriesOf(ed.before)
+	leavesMoved := next && was.Moved != nil
+	if v.e.Start != "" || leavesMoved {
 		e.Start = v.e.Start
 	}
+	if leavesMoved && e.Start == "" && hidesStart(ed.before) {
+		e.Start = intake.Moved(was.Regular.Start, was.Regular.Date, e.Date)
+	}
 	v.e, v.series.Anchor = &e, ed.anchor
+	v.keepRegularStart(ed.before)
 	as := o.clientGroups(v, b)
 	for _, group := range []string{"UID", "SUMMARY", "DESCRIPTION", "CATEGORIES", "COMPLETED"} {
 		if delete(as, group); group != "COMPLETED" || b.Done == ed.before.Done {

@@ -199,6 +199,7 @@ func (o *Object) merge(old *intake.Todo, seen *vtodo) *intake.Todo {
 	v := o.read(old)
 	if seen != nil {
 		v.keepHidden(old, seen)
+		v.keepRegularStart(old)
 	}
 	as := o.clientGroups(v, old)
 	if v.keepsRule { // the rule is rewritten anew, for the new start
@@ -244,6 +245,26 @@ func (v *vtodo) keepHidden(old *intake.Todo, seen *vtodo) {
 		e.Repeat = countOfRule.ReplaceAllString(old.Repeat, countOfRule.FindString(e.Repeat))
 		v.series.Anchor = recur.OwnRule
 	}
+}
+
+// keepRegularStart keeps a start that the master of old does not show, while the to-do has the dates of a moved occurrence.
+func (v *vtodo) keepRegularStart(old *intake.Todo) {
+	regular := &v.series.Regular
+	if regular.Date == "" || regular.Start != "" || !hidesStart(old) {
+		return
+	}
+	was := seriesOf(old).Regular
+	regular.Start, regular.StartTime = intake.Moved(was.Start, was.Date, regular.Date), was.StartTime
+	v.series.Anchor = recur.OwnRule
+}
+
+// hidesStart reports whether a series has a regular start, but no rule that gives its starts.
+func hidesStart(e *intake.Todo) bool {
+	if e.Repeat == "" || evenRule.MatchString(e.Repeat) {
+		return false
+	}
+	_, withStart := seriesOf(e).RuleOfStart()
+	return !withStart
 }
 
 // clientGroups returns the groups whose lines todod would not write as the client did.
