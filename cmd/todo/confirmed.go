@@ -59,10 +59,12 @@ func (a *app) confirmBulk(
 	ctx context.Context, c *api.Client, cmd *cobra.Command,
 	list string, ids []uint64, do api.Bulk, what string, opt api.WriteOptions,
 ) error {
-	shown, err := readMatches(ctx, c, list, ids, api.EntriesQuery{Filter: do.Filter, TZ: opt.TZ, Limit: todo.MaxPage})
+	stillMatch := api.EntriesQuery{Filter: do.Filter, TZ: opt.TZ, Limit: todo.MaxPage}
+	all, err := collect(c.AllEntries(ctx, list, stillMatch, api.ReadOptions{}))
 	if err != nil {
 		return err
 	}
+	shown := confirmed(slices.DeleteFunc(all, func(e api.Entry) bool { return !slices.Contains(ids, e.ID) }))
 	if len(shown) == 0 {
 		return a.printBulk(cmd, list, what, api.BulkResult{IDs: []uint64{}})
 	}
@@ -107,20 +109,6 @@ func patchRank(e api.Entry) int {
 		return 1
 	}
 	return 2
-}
-
-// readMatches reads the to-dos that have one of the ids and still match the query.
-func readMatches(ctx context.Context, c *api.Client, list string, ids []uint64, q api.EntriesQuery) (confirmed, error) {
-	var found confirmed
-	for e, err := range c.AllEntries(ctx, list, q, api.ReadOptions{}) {
-		if err != nil {
-			return nil, err
-		}
-		if slices.Contains(ids, e.ID) {
-			found = append(found, e)
-		}
-	}
-	return found, nil
 }
 
 // batchFor returns the batch that does to the shown to-dos what a node does for a bulk change.

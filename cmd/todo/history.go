@@ -24,13 +24,11 @@ func (a *app) historyCommand() *cobra.Command {
 			return err
 		}
 		list, entry := t.list, t.ids[0]
-		all := api.History{List: list, ID: entry, Changes: []api.EntryChange{}}
-		for change, err := range c.AllHistory(ctx, list, entry, opt) {
-			if err != nil {
-				return err
-			}
-			all.Changes = append(all.Changes, change)
+		changes, err := collect(c.AllHistory(ctx, list, entry, opt))
+		if err != nil {
+			return err
 		}
+		all := api.History{List: list, ID: entry, Changes: changes}
 		table := printable[api.EntryChange]{whole: all, rows: all.Changes, head: []string{"rev", "when", "by", "what"}, cells: func(ch api.EntryChange) []string {
 			return []string{cmp.Or(id(ch.Rev), "-"), a.local(ch.Time), cmp.Or(ch.By, "-"), show.Change(ch)}
 		}}

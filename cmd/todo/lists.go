@@ -73,19 +73,16 @@ func (a *app) listsCommand() *cobra.Command {
 	cmd.Flags().BoolVar(&archived, "archived", false, "include archived lists")
 	cmd.Flags().BoolVar(&deleted, "deleted", false, "show the lists in the trash, which 'todo lists restore' brings back")
 	a.readCommand(cmd, &opt, func(ctx context.Context, c *api.Client, cmd *cobra.Command, _ []string) error {
-		all, lists := api.Lists{Lists: []api.List{}}, c.AllLists
+		lists := c.AllLists
 		if deleted {
 			lists = c.DeletedLists
 		}
-		for l, err := range lists(ctx, prefix, opt) {
-			if err != nil {
-				return err
-			}
-			if archived || deleted || !l.Archived {
-				all.Lists = append(all.Lists, l)
-			}
+		all, err := collect(lists(ctx, prefix, opt))
+		if err != nil {
+			return err
 		}
-		return a.printLists(cmd, all, all.Lists)
+		all = slices.DeleteFunc(all, func(l api.List) bool { return l.Archived && !archived && !deleted })
+		return a.printLists(cmd, api.Lists{Lists: all}, all)
 	})
 	cmd.AddCommand(a.restoreListCommand())
 	return cmd

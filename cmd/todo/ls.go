@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"iter"
 	"slices"
 
 	"github.com/spf13/cobra"
@@ -98,17 +99,11 @@ func (a *app) viewOf(ctx context.Context, c *api.Client, cmd *cobra.Command, arg
 	}
 
 	list = a.namedList(cmd)
-	if first := a.resolveShared(ctx, c, args[0]); !isMissingOrInvalid(ctx, c, first) {
+	if first := a.resolveShared(ctx, c, args[0]); isList(ctx, c, first) {
 		list, words = first, words[1:]
 	}
 	project, filter, ok := filterOf(words)
 	return a.resolveShared(ctx, c, cmp.Or(project, list)), filter, ok && len(words) > 0
-}
-
-// isMissingOrInvalid reports whether the cluster says that no list has a name, or can have it.
-func isMissingOrInvalid(ctx context.Context, c *api.Client, name string) bool {
-	_, _, err := c.List(ctx, name, api.ReadOptions{Consistency: "auto"})
-	return isUnclear(err)
 }
 
 // showView prints what viewOf found.
@@ -215,6 +210,18 @@ func (a *app) layOut(cmd *cobra.Command, view string, entries []api.Entry, secti
 	opt := a.layout(cmd, entries)
 	opt.Done = withDone
 	return a.page(cmd, func(w io.Writer) error { return lay(w, entries, opt) })
+}
+
+// collect returns the rows of all pages. Without an error the slice is never nil, so that it is [] in JSON.
+func collect[T any](rows iter.Seq2[T, error]) ([]T, error) {
+	all := []T{}
+	for row, err := range rows {
+		if err != nil {
+			return nil, err
+		}
+		all = append(all, row)
+	}
+	return all, nil
 }
 
 // read fetches all pages of a list, or of all lists if list is "". whole is the value for --output json.

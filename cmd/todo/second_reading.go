@@ -94,7 +94,7 @@ func (r *resolver) splitExistingList(args []string) (named string, rest []string
 	if r.listGiven() {
 		return r.resolveShared(r.ctx, r.c, r.list), args
 	}
-	if list := r.resolveShared(r.ctx, r.c, args[0]); len(args) > 1 && r.isList(list) {
+	if list := r.resolveShared(r.ctx, r.c, args[0]); len(args) > 1 && isList(r.ctx, r.c, list) {
 		return list, args[1:]
 	}
 	return "", args
@@ -119,15 +119,9 @@ func (r *resolver) newSearch(named string) (*search, error) {
 	return s, nil
 }
 
-// isList reports whether a word names a list. If the cluster cannot say, the next request reports that.
-func (r *resolver) isList(name string) bool {
-	_, _, err := r.c.List(r.ctx, name, api.ReadOptions{})
-	return name != "" && !isUnclear(err)
-}
-
 // noMatch returns the error of a line that fits no to-do.
 func (s *search) noMatch(which []string, first target, firstErr error) error {
-	onlyList := len(which) == 1 && s.named == "" && s.isList(which[0])
+	onlyList := len(which) == 1 && s.named == "" && isList(s.ctx, s.c, which[0])
 	if firstErr != nil && (isIDs(which...) || onlyList) {
 		return firstErr
 	}

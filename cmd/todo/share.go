@@ -199,11 +199,6 @@ func (a *app) expiry(t api.Credential) string {
 	return "if unused for 30 days"
 }
 
-// resolveShared returns the full name of a list that the user typed. A shared list of that very name beats one with other capitals.
-func (a *app) resolveShared(ctx context.Context, c *api.Client, list string) string {
-	return a.resolveCase(ctx, c, a.withOwner(ctx, c, list))
-}
-
 // withGuestAdvice says whom to ask if a change was refused in a list that the user may only read.
 func (a *app) withGuestAdvice(ctx context.Context, c *api.Client, err error) error {
 	if a.changing == "" || !errors.Is(err, api.CodeForbidden) {
@@ -219,42 +214,9 @@ func (a *app) withGuestAdvice(ctx context.Context, c *api.Client, err error) err
 	return fmt.Errorf("%w: you can only read %s, so ask %s to let you change it", err, l.Name, l.Owner)
 }
 
-// withOwner expands list to OWNER/LIST if the user has no such list and exactly one other person shares one of that name.
-// Otherwise it returns list unchanged.
-func (a *app) withOwner(ctx context.Context, c *api.Client, list string) string {
-	if list == "" || strings.Contains(list, "/") || a.Token == "" && len(cli.LoadCredentials(a.Credentials)) == 0 {
-		return list
-	}
-	if _, _, err := c.List(ctx, list, anyNode); !errors.Is(err, api.CodeNotFound) {
-		return list
-	}
-	found := sharedAs(ctx, c, list)
-	if len(found) != 1 {
-		return list
-	}
-	// A node that lags may not know a list that the user has just created.
-	if !isMissing(ctx, c, list) {
-		return list
-	}
-	return found[0]
-}
-
-// sharedAs returns the full names of other people's lists with this name. The command's next request reports a failure.
-func sharedAs(ctx context.Context, c *api.Client, list string) (found []string) {
-	for l, err := range c.AllLists(ctx, "", anyNode) {
-		if err != nil {
-			return nil
-		}
-		if strings.HasSuffix(l.Name, "/"+list) {
-			found = append(found, l.Name)
-		}
-	}
-	return found
-}
-
 // noSuchList returns the sentence that begins the offer to create a list. It names the shared lists of that name.
 func noSuchList(ctx context.Context, c *api.Client, list string) string {
-	if shared := sharedAs(ctx, c, list); shared != nil {
+	if shared := listsThatFit(ctx, c, sharedAs(list)); shared != nil {
 		names := strings.Join(shared, " or ")
 		return cli.Safe(fmt.Sprintf("You can use the shared %s, but you have no list %s of your own.", names, list))
 	}

@@ -35,7 +35,7 @@ that names no to-do is read as 'todo ls' reads it.`,
 			if list, filter, ok := a.viewOf(ctx, c, cmd, args); ok {
 				return a.showView(ctx, c, cmd, list, filter, opt)
 			}
-			if list := a.resolveShared(ctx, c, args[0]); len(args) == 1 && !isIDs(list) && !isMissingOrInvalid(ctx, c, list) {
+			if list := a.resolveShared(ctx, c, args[0]); len(args) == 1 && !isIDs(list) && isList(ctx, c, list) {
 				return a.showView(ctx, c, cmd, list, "", opt)
 			}
 		}

@@ -7,6 +7,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"todod/cmd/internal/cli"
 	"todod/httpapi/api"
 )
 
@@ -22,26 +23,53 @@ func isMissing(ctx context.Context, c *api.Client, list string) bool {
 	return errors.Is(err, api.CodeNotFound)
 }
 
+// isList reports whether a word names a list. If the cluster cannot say, the next request reports that.
+func isList(ctx context.Context, c *api.Client, name string) bool {
+	_, _, err := c.List(ctx, name, api.ReadOptions{Consistency: "auto"})
+	return name != "" && !isUnclear(err)
+}
+
+// resolveShared returns the full name of a list that the user typed. A shared list of that very name beats one with other capitals.
+func (a *app) resolveShared(ctx context.Context, c *api.Client, list string) string {
+	if list != "" && !strings.Contains(list, "/") && (a.Token != "" || len(cli.LoadCredentials(a.Credentials)) > 0) {
+		list = onlyOtherList(ctx, c, list, sharedAs(list))
+	}
+	return a.resolveCase(ctx, c, list)
+}
+
+// sharedAs returns a test for the full names of other people's lists with this name.
+func sharedAs(list string) func(name string) bool {
+	return func(name string) bool { return strings.HasSuffix(name, "/"+list) }
+}
+
 // resolveCase returns Work for work, if there is no list work and only one list fits. Otherwise it returns list unchanged.
 // A name with capitals is taken as typed, because it may be the first word of a title.
 func (a *app) resolveCase(ctx context.Context, c *api.Client, list string) string {
 	if !a.looseNames || list == "" || list != strings.ToLower(list) {
 		return list
 	}
-	if _, _, err := c.List(ctx, list, anyNode); !errors.Is(err, api.CodeNotFound) {
-		return list
+	return onlyOtherList(ctx, c, list, func(name string) bool { return strings.ToLower(name) == list })
+}
+
+// onlyOtherList returns the only list whose name fits, if the user has no list with the typed name. Otherwise it returns typed.
+func onlyOtherList(ctx context.Context, c *api.Client, typed string, fits func(name string) bool) string {
+	if _, _, err := c.List(ctx, typed, anyNode); !errors.Is(err, api.CodeNotFound) {
+		return typed
 	}
-	var found []string
-	for l, err := range c.AllLists(ctx, "", anyNode) {
-		if err != nil {
-			return list // the command will report the same error
-		}
-		if strings.ToLower(l.Name) == list {
+	found := listsThatFit(ctx, c, fits)
+	if len(found) != 1 || !isMissing(ctx, c, typed) { // a node that lags may not know a list that the user has just created
+		return typed
+	}
+	return found[0]
+}
+
+// listsThatFit returns the names of lists that pass a test. The command's next request reports a failure.
+func listsThatFit(ctx context.Context, c *api.Client, fits func(name string) bool) (found []string) {
+	all, _ := collect(c.AllLists(ctx, "", anyNode))
+	for _, l := range all {
+		if fits(l.Name) {
 			found = append(found, l.Name)
 		}
 	}
-	if len(found) != 1 || !isMissing(ctx, c, list) {
-		return list
-	}
-	return found[0]
+	return found
 }

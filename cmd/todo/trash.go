@@ -31,13 +31,11 @@ func (a *app) trashCommand() *cobra.Command {
 		if empty {
 			return a.emptyTrash(ctx, c, cmd, list, yes)
 		}
-		all := api.Trash{List: list, Trash: []api.Trashed{}}
-		for t, err := range c.AllTrash(ctx, list, opt) {
-			if err != nil {
-				return err
-			}
-			all.Trash = append(all.Trash, t)
+		trashed, err := collect(c.AllTrash(ctx, list, opt))
+		if err != nil {
+			return err
 		}
+		all := api.Trash{List: list, Trash: trashed}
 		show := printable[api.Trashed]{whole: all, rows: all.Trash, head: []string{"id", "removed", "with", "title"}, cells: func(t api.Trashed) []string {
 			return []string{id(t.ID), a.local(t.Deleted), cmp.Or(id(t.With), "-"), t.Title}
 		}}

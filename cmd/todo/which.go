@@ -136,8 +136,8 @@ func (r *resolver) resolve(args []string) (target, error) {
 
 // lacksList is isMissing, but needs no leader for a list that the node has.
 func (r *resolver) lacksList(list string) bool {
-	_, _, err := r.c.List(r.ctx, list, anyNode)
-	return errors.Is(err, api.CodeNotFound) && isMissing(r.ctx, r.c, list)
+	missing, _ := wouldCreate(r.ctx, r.c, list) // the next request reports a failure
+	return missing
 }
 
 // errSeveral marks a title that several to-dos have.
