@@ -3,8 +3,6 @@ package main
 import (
 	"cmp"
 	"context"
-	"fmt"
-	"io"
 
 	"github.com/spf13/cobra"
 
@@ -43,16 +41,10 @@ func (a *app) activityCommand() *cobra.Command {
 			}
 		}
 		table := printable[api.ActivityChange]{whole: all, rows: all.Changes, head: []string{"rev", "when", "by", "id", "title", "what"},
+			none: "no changes", pager: a.page,
 			cells: func(ch api.ActivityChange) []string {
 				return []string{id(ch.Rev), a.local(ch.Time), cmp.Or(ch.By, "-"), id(ch.ID), ch.Title, describeActivity(&ch)}
 			}}
-		table.text = func(io.Writer) error {
-			if len(all.Changes) == 0 {
-				fmt.Fprintln(cmd.ErrOrStderr(), "no changes")
-				return nil
-			}
-			return a.page(cmd, table.columns)
-		}
 		return table.print(cmd, a.Output)
 	})
 }

@@ -2,7 +2,6 @@ package main
 
 import (
 	"context"
-	"fmt"
 
 	"github.com/spf13/cobra"
 
@@ -22,10 +21,7 @@ They get another one when that is over. Alerts are on by default for ntfy and ma
 			return cli.UsageError("give on or off, not %q", args[1])
 		}
 		err := setAlerts(ctx, c, args[0], args[1] == "on")
-		if err == nil {
-			fmt.Fprintln(cmd.OutOrStdout(), says)
-		}
-		return err
+		return printSuccess(cmd, err, says)
 	})
 	return cmd
 }

@@ -2,7 +2,6 @@ package main
 
 import (
 	"context"
-	"fmt"
 
 	"github.com/spf13/cobra"
 
@@ -21,15 +20,12 @@ func (a *app) displayNameCommand() *cobra.Command {
 		if err := cli.NeedVersion(ctx, c, 3, cli.Feature{Name: "a display name"}); err != nil {
 			return err
 		}
-		if err := c.SetDisplayName(ctx, args[0]); err != nil {
-			return err
-		}
-		text := "others now see you as " + cli.Safe(args[0])
+		text := "others now see you as " + args[0]
 		if args[0] == "" {
 			text = "removed your display name"
 		}
-		_, err := fmt.Fprintln(cmd.OutOrStdout(), text)
-		return err
+		err := c.SetDisplayName(ctx, args[0])
+		return printSuccess(cmd, err, text)
 	})
 	return cmd
 }

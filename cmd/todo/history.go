@@ -32,7 +32,6 @@ func (a *app) historyCommand() *cobra.Command {
 		table := printable[api.EntryChange]{whole: all, rows: all.Changes, head: []string{"rev", "when", "by", "what"}, cells: func(ch api.EntryChange) []string {
 			return []string{cmp.Or(id(ch.Rev), "-"), a.local(ch.Time), cmp.Or(ch.By, "-"), show.Change(ch)}
 		}}
-		table.text = table.columns
 		return table.print(cmd, a.Output)
 	})
 }

@@ -6,7 +6,6 @@ import (
 	"crypto/rand"
 	"errors"
 	"fmt"
-	"io"
 	"slices"
 	"strconv"
 	"strings"
@@ -175,12 +174,11 @@ func (a *app) keptTable(lines []keptLine, here identity) printable[keptRow] {
 		}
 		rows = append(rows, keptRow{l.Number, l.At, l.text(), state})
 	}
-	table := printable[keptRow]{
+	return printable[keptRow]{
 		whole: map[string]any{"kept": rows}, rows: rows, head: []string{"number", "typed", "line", "state"},
 		cells: func(r keptRow) []string { return []string{strconv.Itoa(r.Number), a.local(r.Typed), r.Line, r.State} },
+		none:  "no kept lines",
 	}
-	table.text = table.columns
-	return table
 }
 
 func (a *app) printKept(cmd *cobra.Command, lines []keptLine) error {
@@ -188,14 +186,7 @@ func (a *app) printKept(cmd *cobra.Command, lines []keptLine) error {
 	if err != nil {
 		return err
 	}
-	table := a.keptTable(lines, a.lastIdentity(c))
-	if len(lines) == 0 {
-		table.text = func(io.Writer) error {
-			printHint(cmd, "no kept lines")
-			return nil
-		}
-	}
-	return table.print(cmd, a.Output)
+	return a.keptTable(lines, a.lastIdentity(c)).print(cmd, a.Output)
 }
 
 // mentionKept lists the kept lines after 'todo', 'todo ls' and 'todo logout' at a terminal.

@@ -169,9 +169,7 @@ func (a *app) requestFor(ctx context.Context, c *api.Client, cmd *cobra.Command,
 			return addRequest{}, cli.UsageError("--repeat: %w", err)
 		}
 	}
-	for _, remark := range said.Remarks {
-		printHint(cmd, "%s", remark)
-	}
+	printRemarks(cmd, said.Remarks)
 	return a.newAddRequest(ctx, c, to, said, p)
 }
 

@@ -50,13 +50,7 @@ func (a *app) printLists(cmd *cobra.Command, whole any, lists []api.List) error 
 	table := func(w io.Writer) error { return listTable(w, a.now().Location(), lists) }
 	return printable[api.List]{
 		whole: whole, rows: lists, head: listHead, cells: listCells, table: table,
-		text: func(io.Writer) error {
-			if len(lists) == 0 {
-				fmt.Fprintln(cmd.ErrOrStderr(), "no lists")
-				return nil
-			}
-			return a.page(cmd, table)
-		},
+		none: "no lists", pager: a.page,
 	}.print(cmd, a.Output)
 }
 

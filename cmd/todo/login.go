@@ -208,11 +208,8 @@ func (a *app) passwordCommand() *cobra.Command {
 		if err != nil {
 			return err
 		}
-		if err := c.SetPassword(ctx, api.NewPassword{Old: old, New: password}); err != nil {
-			return err
-		}
-		_, err = fmt.Fprintln(cmd.OutOrStdout(), "changed the password")
-		return err
+		err = c.SetPassword(ctx, api.NewPassword{Old: old, New: password})
+		return printSuccess(cmd, err, "changed the password")
 	})
 	return cmd
 }
@@ -235,11 +232,8 @@ func (a *app) logoutCommand() *cobra.Command {
 			return err
 		}
 		maps.DeleteFunc(secrets, func(_, secret string) bool { return secret == ended })
-		if err := cli.SaveCredentials(a.Credentials, secrets); err != nil {
-			return err
-		}
-		_, err := fmt.Fprintln(cmd.OutOrStdout(), "signed out")
-		return err
+		err := cli.SaveCredentials(a.Credentials, secrets)
+		return printSuccess(cmd, err, "signed out")
 	})
 	return cmd
 }

@@ -3,8 +3,6 @@ package main
 import (
 	"cmp"
 	"context"
-	"fmt"
-	"io"
 	"slices"
 
 	"github.com/spf13/cobra"
@@ -32,16 +30,10 @@ func (a *app) newsCommand() *cobra.Command {
 			return err
 		}
 		table := printable[api.NewsItem]{whole: all, rows: all.News, head: []string{"new", "when", "by", "what", "list", "id", "title", "comment"},
+			none: "no news", pager: a.page,
 			cells: func(x api.NewsItem) []string {
 				return []string{map[bool]string{true: "*", false: "-"}[x.New], a.local(x.At), x.By, x.What, x.List, id(x.ID), x.Title, cmp.Or(x.Text, "-")}
 			}}
-		table.text = func(io.Writer) error {
-			if len(all.News) == 0 {
-				fmt.Fprintln(cmd.ErrOrStderr(), "no news")
-				return nil
-			}
-			return a.page(cmd, table.columns)
-		}
 		newest := slices.IndexFunc(all.News, func(x api.NewsItem) bool { return x.New })
 		if err := table.print(cmd, a.Output); err != nil || !seen || newest < 0 {
 			return err

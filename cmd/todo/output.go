@@ -27,12 +27,18 @@ type printable[T any] struct {
 	head  []string                // table and csv: the names of columns
 	cells func(row T) []string    // table and csv: the cells of a row
 	table func(w io.Writer) error // table: overrides head and cells if set
-	text  func(w io.Writer) error // text
+	text  func(w io.Writer) error // text: overrides the table if set
+
+	none  string                                                       // text: the message on standard error if there are no rows; optional
+	pager func(cmd *cobra.Command, text func(w io.Writer) error) error // text: shows a long table; optional
 }
 
 // print writes the answer in one of the formats.
 func (a printable[T]) print(cmd *cobra.Command, output string) error {
-	w := cmd.OutOrStdout()
+	w, table := cmd.OutOrStdout(), a.table
+	if table == nil {
+		table = a.columns
+	}
 	switch output {
 	case "json":
 		return cli.PrintJSON(w, a.whole)
@@ -57,12 +63,19 @@ func (a printable[T]) print(cmd *cobra.Command, output string) error {
 		}
 		return out.Flush()
 	case "table":
-		if a.table != nil {
-			return a.table(w)
-		}
-		return a.columns(w)
+		return table(w)
 	}
-	return a.text(w)
+
+	switch {
+	case len(a.rows) == 0 && a.none != "":
+		printHint(cmd, "%s", a.none)
+		return nil
+	case a.text != nil:
+		return a.text(w)
+	case a.pager != nil:
+		return a.pager(cmd, table)
+	}
+	return table(w)
 }
 
 // columns writes the rows as a table with a header.
@@ -234,6 +247,14 @@ func (a *app) describeOutcome(what string, e api.Entry) string {
 		}
 	}
 	return line
+}
+
+// printSuccess prints the answer of a command with control characters escaped, or returns err if the command has failed.
+func printSuccess(cmd *cobra.Command, err error, line string) error {
+	if err == nil {
+		_, err = fmt.Fprintln(cmd.OutOrStdout(), cli.Safe(line))
+	}
+	return err
 }
 
 // printNote prints the node's remark about a write, if it has one.

@@ -1,8 +1,8 @@
 package main
 
 import (
+	"cmp"
 	"context"
-	"fmt"
 	"os"
 
 	"github.com/spf13/cobra"
@@ -24,16 +24,10 @@ If you have none yet, 'todo login' and 'todo remind-to' set it to the zone of th
 			}
 		}
 		p, err := c.Preferences(ctx)
-		switch {
-		case err != nil:
+		if err != nil {
 			return err
-		case a.Output == "json" || a.Output == "ndjson":
-			return cli.PrintJSON(cmd.OutOrStdout(), map[string]string{"tz": p.TZ})
-		case p.TZ == "":
-			p.TZ = "UTC"
 		}
-		_, err = fmt.Fprintf(cmd.OutOrStdout(), "your lists without a time zone use %s\n", cli.Safe(p.TZ))
-		return err
+		return a.report(cmd, map[string]string{"tz": p.TZ}, "your lists without a time zone use "+cmp.Or(p.TZ, "UTC"))
 	})
 	return cmd
 }

@@ -34,7 +34,7 @@ Without NAME it shows the links of the list. The page names no people.`,
 		}
 		switch list := args[0]; {
 		case end != "":
-			return printEnded(cmd, end, c.EndLink(ctx, list, end))
+			return printSuccess(cmd, c.EndLink(ctx, list, end), "ended "+end)
 		case len(args) == 2:
 			l.Name = args[1]
 			made, err := c.MakeLink(ctx, list, l)
@@ -44,7 +44,7 @@ Without NAME it shows the links of the list. The page names no people.`,
 			if err != nil {
 				return err
 			}
-			return linkTable(all, all.Links, "the list has no links", []string{"id", "name", "notes", "ends"}, func(l api.PublicLink) []string {
+			return tableOr(all, all.Links, "the list has no links", []string{"id", "name", "notes", "ends"}, func(l api.PublicLink) []string {
 				ends := "never"
 				if !l.Ends.IsZero() {
 					ends = l.Ends.In(a.now().Location()).Format(time.DateOnly)
@@ -78,7 +78,7 @@ Google Calendar and Outlook.com fetch it from the internet, up to a day late. Th
 		}
 		switch {
 		case end != "":
-			return printEnded(cmd, end, c.EndFeed(ctx, end))
+			return printSuccess(cmd, c.EndFeed(ctx, end), "ended "+end)
 		case len(args) == 1:
 			f.Name = args[0]
 			for i, list := range f.Lists {
@@ -91,7 +91,7 @@ Google Calendar and Outlook.com fetch it from the internet, up to a day late. Th
 			if err != nil {
 				return err
 			}
-			return linkTable(all, all.Feeds, "you have no feeds", []string{"id", "name", "lists", "filter"}, func(f api.Feed) []string {
+			return tableOr(all, all.Feeds, "you have no feeds", []string{"id", "name", "lists", "filter"}, func(f api.Feed) []string {
 				lists := strings.Join(f.Lists, ",")
 				if f.Lists == nil {
 					lists = "(all)"
@@ -117,24 +117,14 @@ func checkLinkCommand(ctx context.Context, c *api.Client, cmd *cobra.Command, ma
 }
 
 func (a *app) printMadeLink(cmd *cobra.Command, made api.MadeLink, err error) error {
-	switch {
-	case err != nil:
-	case a.JSON():
-		err = cli.PrintJSON(cmd.OutOrStdout(), made)
-	default:
-		_, err = fmt.Fprintln(cmd.OutOrStdout(), cli.Safe(made.Link))
+	if err == nil && a.JSON() {
+		return cli.PrintJSON(cmd.OutOrStdout(), made)
 	}
-	return err
+	return printSuccess(cmd, err, made.Link)
 }
 
-func printEnded(cmd *cobra.Command, id string, err error) error {
-	if err == nil {
-		_, err = fmt.Fprintln(cmd.OutOrStdout(), "ended "+cli.Safe(id))
-	}
-	return err
-}
-
-func linkTable[Row any](whole any, rows []Row, none string, head []string, cells func(Row) []string) printable[Row] {
+// tableOr returns a table whose text is the sentence none if there are no rows.
+func tableOr[Row any](whole any, rows []Row, none string, head []string, cells func(Row) []string) printable[Row] {
 	p := printable[Row]{whole: whole, rows: rows, head: head, cells: cells}
 	p.text = func(w io.Writer) error {
 		if len(rows) > 0 {

@@ -26,10 +26,7 @@ func (a *app) defaultReminderCommand() *cobra.Command {
 			return err
 		}
 		err := c.SetDefaultReminder(ctx, remind)
-		if err == nil {
-			fmt.Fprintln(cmd.OutOrStdout(), says)
-		}
-		return err
+		return printSuccess(cmd, err, says)
 	})
 	return cmd
 }
@@ -49,10 +46,7 @@ func (a *app) languageCommand() *cobra.Command {
 			}
 		}
 		p, err := c.Preferences(ctx)
-		if err == nil {
-			fmt.Fprintln(cmd.OutOrStdout(), "language of your messages:", cmp.Or(p.Language, "en"))
-		}
-		return err
+		return printSuccess(cmd, err, "language of your messages: "+cmp.Or(p.Language, "en"))
 	})
 	return cmd
 }

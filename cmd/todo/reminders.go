@@ -46,7 +46,7 @@ sets another time. One that repeats reminds at each date until it is done.`,
 			return err
 		}
 		text := func(w io.Writer) error { return a.remindersText(w, &all) }
-		return printable[api.NextReminder]{whole: all, rows: all.Next, head: []string{"at", "list", "id", "title", "date"}, text: text, table: text,
+		return printable[api.NextReminder]{whole: all, rows: all.Next, head: []string{"at", "list", "id", "title", "date"}, table: text,
 			cells: func(r api.NextReminder) []string {
 				return []string{r.At.Format(time.RFC3339), r.List, fmt.Sprint(r.ID), r.Title, r.Date}
 			}}.print(cmd, a.Output)
@@ -164,7 +164,7 @@ func (a *app) failedCommand() *cobra.Command {
 			}
 			return cli.Table(w, rows)
 		}
-		return printable[api.FailedReminder]{whole: all.Failed, rows: all.Failed, head: []string{"given_up", "target", "titles", "error"}, cells: cells, table: text, text: text}.print(cmd, a.Output)
+		return printable[api.FailedReminder]{whole: all.Failed, rows: all.Failed, head: []string{"given_up", "target", "titles", "error"}, cells: cells, table: text}.print(cmd, a.Output)
 	})
 	return cmd
 }
@@ -185,17 +185,14 @@ func (a *app) retryCommand() *cobra.Command {
 }
 
 func (a *app) muteCommand(name string, off bool) *cobra.Command {
-	short, says := "get the reminders of a list again", "you get the reminders of %s\n"
+	short, says := "get the reminders of a list again", "you get the reminders of "
 	if off {
-		short, says = "get no reminders of a list", "you get no reminders of %s\n"
+		short, says = "get no reminders of a list", "you get no reminders of "
 	}
 	cmd := &cobra.Command{Use: name + " LIST", Short: short, Example: "  todo reminders " + name + " work", Args: cobra.ExactArgs(1), ValidArgsFunction: a.listNames}
 	cmd.RunE = a.withWriteClient(func(ctx context.Context, c *api.Client, cmd *cobra.Command, args []string) error {
 		err := c.Mute(ctx, a.resolveShared(ctx, c, args[0]), off)
-		if err == nil {
-			fmt.Fprintf(cmd.OutOrStdout(), says, cli.Safe(args[0]))
-		}
-		return err
+		return printSuccess(cmd, err, says+args[0])
 	})
 	return cmd
 }
@@ -209,10 +206,8 @@ func (a *app) remindAtCommand() *cobra.Command {
 		if err != nil {
 			return cli.UsageError("%q is not a time of day like 7:30", args[0])
 		}
-		if err = c.RemindAt(ctx, at.Format("15:04")); err == nil {
-			fmt.Fprintf(cmd.OutOrStdout(), "to-dos with only a date remind you at %s\n", at.Format("15:04"))
-		}
-		return err
+		err = c.RemindAt(ctx, at.Format("15:04"))
+		return printSuccess(cmd, err, "to-dos with only a date remind you at "+at.Format("15:04"))
 	})
 	return cmd
 }
@@ -221,10 +216,7 @@ func (a *app) removeTargetCommand() *cobra.Command {
 	cmd := &cobra.Command{Use: "remove ID", Short: "send no more reminders to a place", Long: "Sends no more reminders to the place with this id, which 'todo reminders' shows.", Example: "  todo reminders remove k4qz7m2p9x1c", Args: cobra.ExactArgs(1), ValidArgsFunction: cobra.NoFileCompletions}
 	cmd.RunE = a.withWriteClient(func(ctx context.Context, c *api.Client, cmd *cobra.Command, args []string) error {
 		err := c.DeleteTarget(ctx, args[0])
-		if err == nil {
-			fmt.Fprintln(cmd.OutOrStdout(), "removed")
-		}
-		return err
+		return printSuccess(cmd, err, "removed")
 	})
 	return cmd
 }

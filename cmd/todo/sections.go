@@ -5,7 +5,6 @@ import (
 	"crypto/sha256"
 	"errors"
 	"fmt"
-	"io"
 	"slices"
 	"strconv"
 	"strings"
@@ -196,8 +195,6 @@ func (a *app) printSections(ctx context.Context, c *api.Client, cmd *cobra.Comma
 	}
 	out := printable[sectionRow]{whole: map[string]any{"list": l.Name, "sections": rows}, rows: rows, head: []string{"open", "section"},
 		cells: func(r sectionRow) []string { return []string{strconv.Itoa(r.Open), r.Name} }}
-	if out.text = out.columns; len(rows) == 0 {
-		out.text = func(io.Writer) error { fmt.Fprintln(cmd.ErrOrStderr(), "no sections"); return nil }
-	}
+	out.none = "no sections"
 	return out.print(cmd, a.Output)
 }

@@ -46,11 +46,7 @@ Without a person it shows who can use the list.`,
 		default:
 			err, says = c.Share(ctx, list, who, "write"), who+" can see and change "+list
 		}
-		if err != nil {
-			return err
-		}
-		_, err = fmt.Fprintln(cmd.OutOrStdout(), cli.Safe(says))
-		return err
+		return printSuccess(cmd, err, says)
 	})
 	return cmd
 }
@@ -60,19 +56,10 @@ func (a *app) printShares(ctx context.Context, c *api.Client, cmd *cobra.Command
 	if err != nil {
 		return err
 	}
-	table := func(w io.Writer) error {
-		if len(shares.Shares) == 0 {
-			_, err := fmt.Fprintln(w, "nobody else can use "+cli.Safe(list))
-			return err
-		}
-		rows := [][]string{{"PERSON", "MAY"}}
-		for _, s := range shares.Shares {
-			rows = append(rows, []string{s.Person, s.May})
-		}
-		return cli.Table(w, rows)
-	}
-	return printable[api.Share]{whole: shares, rows: shares.Shares, head: []string{"person", "may"},
-		cells: func(s api.Share) []string { return []string{s.Person, s.May} }, table: table, text: table}.print(cmd, a.Output)
+	cells := func(s api.Share) []string { return []string{s.Person, s.May} }
+	out := tableOr(shares, shares.Shares, "nobody else can use "+cli.Safe(list), []string{"person", "may"}, cells)
+	out.table = out.text
+	return out.print(cmd, a.Output)
 }
 
 func (a *app) tokenCommand() *cobra.Command {
@@ -185,7 +172,7 @@ func (a *app) printTokens(ctx context.Context, c *api.Client, cmd *cobra.Command
 		}
 		return cli.Table(w, rows)
 	}
-	return printable[api.Credential]{whole: all, rows: all.Tokens, head: []string{"id", "name", "kind", "used"}, cells: cells, table: table, text: table}.print(cmd, a.Output)
+	return printable[api.Credential]{whole: all, rows: all.Tokens, head: []string{"id", "name", "kind", "used"}, cells: cells, table: table}.print(cmd, a.Output)
 }
 
 // expiry says when a session or token expires.

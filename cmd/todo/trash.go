@@ -3,8 +3,6 @@ package main
 import (
 	"cmp"
 	"context"
-	"fmt"
-	"io"
 
 	"github.com/spf13/cobra"
 
@@ -44,13 +42,7 @@ func (a *app) trashCommand() *cobra.Command {
 			show.head = append([]string{"list"}, show.head...)
 			show.cells = func(t api.Trashed) []string { return append([]string{typedList(list)}, cells(t)...) }
 		}
-		show.text = func(w io.Writer) error {
-			if len(all.Trash) == 0 {
-				fmt.Fprintln(cmd.ErrOrStderr(), "the trash is empty")
-				return nil
-			}
-			return a.page(cmd, show.columns)
-		}
+		show.none, show.pager = "the trash is empty", a.page
 		return show.print(cmd, a.Output)
 	})
 }

@@ -139,9 +139,7 @@ func (a *app) applyWords(ctx context.Context, c *api.Client, cmd *cobra.Command,
 		e.Date, e.Repeat = "", ""
 	}
 	said := a.fieldsOf(t.words, e.Date, e.Repeat)
-	for _, remark := range said.Remarks {
-		printHint(cmd, "%s", remark)
-	}
+	printRemarks(cmd, said.Remarks)
 	if said.Notes != "" {
 		return cli.UsageError("the new title is too long, or has several lines: put the rest into --notes")
 	}
