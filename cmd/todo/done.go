@@ -74,19 +74,14 @@ func (a *app) setDoneCommand(done bool, cmd *cobra.Command) *cobra.Command {
 
 // batch applies the same command to several to-dos atomically.
 func (a *app) batch(ctx context.Context, c *api.Client, cmd *cobra.Command, list string, ids []uint64, one api.Command, what string, opt api.WriteOptions) error {
-	res, err := a.sendBatch(ctx, c, cmd, list, ids, one, what, opt)
+	res, err := a.sendEach(ctx, c, cmd, list, ids, slices.Repeat([]api.Command{one}, len(ids)), what, opt)
 	if err != nil {
 		return err
 	}
 	return a.printBatch(cmd, what, res)
 }
 
-// sendBatch is batch without the output.
-func (a *app) sendBatch(ctx context.Context, c *api.Client, cmd *cobra.Command, list string, ids []uint64, one api.Command, what string, opt api.WriteOptions) (api.BatchResult, error) {
-	return a.sendEach(ctx, c, cmd, list, ids, slices.Repeat([]api.Command{one}, len(ids)), what, opt)
-}
-
-// sendEach is sendBatch with a command for each id.
+// sendEach applies a command to each id atomically, and prints nothing.
 func (a *app) sendEach(
 	ctx context.Context, c *api.Client, cmd *cobra.Command,
 	list string, ids []uint64, commands []api.Command, what string, opt api.WriteOptions,

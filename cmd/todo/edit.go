@@ -180,43 +180,8 @@ func (a *app) editOne(ctx context.Context, c *api.Client, cmd *cobra.Command, li
 		}
 		do.AddTags, do.RemoveTags = nil, nil
 	}
-	if note := cmd.Flag("add-note"); note.Changed {
-		e, meta, err := c.Entry(ctx, list, id, api.ReadOptions{})
-		if err != nil {
-			return err
-		}
-		if do.Notes != nil { // --clear notes
-			e.Notes = ""
-		}
-		do.Notes = new(strings.TrimPrefix(strings.TrimSuffix(e.Notes, "\n")+"\n"+note.Value.String(), "\n"))
-		opt.IfMatch = cmp.Or(opt.IfMatch, meta.ETag) // so that nobody's line is lost
-	}
-	if do.Rotation != nil {
-		e, _, err := c.Entry(ctx, list, id, api.ReadOptions{})
-		if err != nil {
-			return err
-		}
-		beginRotation(&do.EntryPatch, e.Assignee)
-	}
-	if repeat := cmd.Flag("repeat"); do.noDate || repeat.Changed && do.Date == nil {
-		e, _, err := c.Entry(ctx, list, id, api.ReadOptions{})
-		switch {
-		case err != nil:
-			return err
-		case do.noDate:
-			do.Remind = cmp.Or(do.Remind, api.WithoutDate(e).Remind)
-		default:
-			if err := a.setRepeatFor(&do.EntryPatch, repeat.Value.String(), e.Date); err != nil {
-				return err
-			}
-		}
-	}
-	if typed := scheduleFlags(cmd); a.lacksYear(typed) {
-		e, _, err := c.Entry(ctx, list, id, api.ReadOptions{})
-		if err != nil {
-			return err
-		}
-		a.settleYears(cmd, &do.EntryPatch, typed, e.Date, e.Repeat)
+	if opt, err = a.completeEdit(ctx, c, cmd, list, id, &do, opt); err != nil {
+		return err
 	}
 	if do.EntryPatch, err = a.typedFor(ctx, c, list, id, do.EntryPatch); err != nil {
 		return err
@@ -246,6 +211,39 @@ func (a *app) editOne(ctx context.Context, c *api.Client, cmd *cobra.Command, li
 	}
 	a.recordRev(cmd, list, meta.Rev, "edit "+e.Title)
 	return a.printEntry(cmd, a.orAlreadyDone("changed", do.Done != nil && *do.Done, meta.Rev > 0), e)
+}
+
+// completeEdit sets the fields of do that depend on the stored to-do. It returns the options of the write.
+func (a *app) completeEdit(
+	ctx context.Context, c *api.Client, cmd *cobra.Command, list string, id uint64, do *edit, opt api.WriteOptions,
+) (api.WriteOptions, error) {
+	note, repeat, typed := cmd.Flag("add-note"), cmd.Flag("repeat"), scheduleFlags(cmd)
+	repeatNeedsDate := repeat.Changed && do.Date == nil
+	if !note.Changed && do.Rotation == nil && !do.noDate && !repeatNeedsDate && !a.lacksYear(typed) {
+		return opt, nil
+	}
+	e, meta, err := c.Entry(ctx, list, id, api.ReadOptions{})
+	if err != nil {
+		return opt, err
+	}
+
+	if note.Changed {
+		if do.Notes != nil { // --clear notes
+			e.Notes = ""
+		}
+		do.Notes = new(strings.TrimPrefix(strings.TrimSuffix(e.Notes, "\n")+"\n"+note.Value.String(), "\n"))
+		opt.IfMatch = cmp.Or(opt.IfMatch, meta.ETag) // so that nobody's line is lost
+	}
+	beginRotation(&do.EntryPatch, e.Assignee)
+	if do.noDate {
+		do.Remind = cmp.Or(do.Remind, api.WithoutDate(e).Remind)
+	} else if repeatNeedsDate {
+		err = a.setRepeatFor(&do.EntryPatch, repeat.Value.String(), e.Date)
+	}
+	if err == nil && a.lacksYear(typed) {
+		a.settleYears(cmd, &do.EntryPatch, typed, e.Date, e.Repeat)
+	}
+	return opt, err
 }
 
 // retag adds and removes tags. The node computes the result, so concurrent tag changes are not lost.

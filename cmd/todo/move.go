@@ -107,19 +107,14 @@ func (a *app) orderCommand() *cobra.Command {
 			a.recordRev(cmd, list, meta.Rev, "order "+e.Title)
 			return a.printEntry(cmd, "placed", e)
 		}
-		var b api.Batch
-		for i, id := range ids {
-			place := p
-			if i > 0 {
-				place = api.Place{After: ids[i-1]}
-			}
-			b.Commands = append(b.Commands, api.Command{Op: "place", List: list, ID: id, Place: &place, IfMatch: a.confirmed.ifMatch(id)})
+		commands := []api.Command{{Op: "place", Place: &p}}
+		for _, previous := range ids[:len(ids)-1] {
+			commands = append(commands, api.Command{Op: "place", Place: &api.Place{After: previous}})
 		}
-		res, meta, err := c.Batch(ctx, b, opt)
+		res, err := a.sendEach(ctx, c, cmd, list, ids, commands, "order", opt)
 		if err != nil {
-			return nameTodo(a.confirmed.explain(err), list, ids)
+			return err
 		}
-		a.recordRev(cmd, list, meta.Rev, "order "+formatRanges(ids))
 		return a.printBatch(cmd, "placed", res)
 	})
 }

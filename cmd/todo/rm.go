@@ -102,7 +102,8 @@ func (a *app) removeOne(ctx context.Context, c *api.Client, cmd *cobra.Command, 
 // removeSeveral is removeOne for several to-dos, in one atomic change.
 func (a *app) removeSeveral(ctx context.Context, c *api.Client, cmd *cobra.Command, list string, ids []uint64, opt api.WriteOptions) error {
 	known := a.readForDisplay(ctx, c, cmd, list, ids)
-	res, err := a.sendBatch(ctx, c, cmd, list, ids, api.Command{Op: "delete"}, "removed", opt)
+	deletes := slices.Repeat([]api.Command{{Op: "delete"}}, len(ids))
+	res, err := a.sendEach(ctx, c, cmd, list, ids, deletes, "removed", opt)
 	if err != nil {
 		return err
 	}
