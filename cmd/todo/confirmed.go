@@ -111,6 +111,18 @@ func patchRank(e api.Entry) int {
 	return 2
 }
 
+// readTodos reads the to-dos of a target.
+func readTodos(ctx context.Context, c *api.Client, t target) (todos confirmed, _ error) {
+	for _, id := range t.ids {
+		e, _, err := c.Entry(ctx, t.list, id, api.ReadOptions{})
+		if err != nil {
+			return nil, err
+		}
+		todos = append(todos, e)
+	}
+	return todos, nil
+}
+
 // batchFor returns the batch that does to the shown to-dos what a node does for a bulk change.
 func batchFor(shown confirmed, do api.Bulk) (api.Batch, error) {
 	var batch api.Batch

@@ -74,7 +74,14 @@ func (a *app) setDoneCommand(done bool, cmd *cobra.Command) *cobra.Command {
 
 // batch applies the same command to several to-dos atomically.
 func (a *app) batch(ctx context.Context, c *api.Client, cmd *cobra.Command, list string, ids []uint64, one api.Command, what string, opt api.WriteOptions) error {
-	res, err := a.sendEach(ctx, c, cmd, list, ids, slices.Repeat([]api.Command{one}, len(ids)), what, opt)
+	commands := slices.Repeat([]api.Command{one}, len(ids))
+	for i, id := range ids {
+		var err error
+		if commands[i].EntryPatch, err = a.typedFor(ctx, c, list, id, one.EntryPatch); err != nil {
+			return err
+		}
+	}
+	res, err := a.sendEach(ctx, c, cmd, list, ids, commands, what, opt)
 	if err != nil {
 		return err
 	}
@@ -90,10 +97,6 @@ func (a *app) sendEach(
 	for i, id := range ids {
 		each := commands[i]
 		each.List, each.ID, each.IfMatch = list, id, a.confirmed.ifMatch(id)
-		var err error
-		if each.EntryPatch, err = a.typedFor(ctx, c, list, id, each.EntryPatch); err != nil {
-			return api.BatchResult{}, err
-		}
 		b.Commands = append(b.Commands, each)
 	}
 	res, meta, err := c.Batch(ctx, b, opt)

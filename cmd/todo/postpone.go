@@ -102,20 +102,24 @@ func (a *app) postponeBy(ctx context.Context, c *api.Client, cmd *cobra.Command,
 	if err != nil {
 		return err
 	}
-	var commands []api.Command
-	for _, id := range t.ids {
-		e, _, err := c.Entry(ctx, t.list, id, api.ReadOptions{})
-		if err != nil {
+	todos := a.confirmed // the write fails if one of them has changed since the question
+	if todos == nil {
+		if todos, err = readTodos(ctx, c, t); err != nil {
 			return err
 		}
+	}
+
+	var commands []api.Command
+	for _, e := range todos {
 		date, clock, ok := a.spanFrom(dueOrNow(e, zones.Of(&l), a.now()), t.words)
 		if !ok {
 			return cli.UsageError("that is too far ahead: give a date")
 		}
-		commands = append(commands, api.Command{Op: "patch", EntryPatch: dayPatch(date, clock)})
+		patch := zones.Typed(dayPatch(date, clock), &e, &l, zone(a.now()))
+		commands = append(commands, api.Command{Op: "patch", EntryPatch: patch})
 	}
 
-	res, err := a.sendEach(ctx, c, cmd, t.list, t.ids, commands, "postponed", opt)
+	res, err := a.sendEach(ctx, c, cmd, t.list, idsOf(todos), commands, "postponed", opt)
 	if err != nil {
 		return err
 	}

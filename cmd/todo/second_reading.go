@@ -244,14 +244,11 @@ func (s *search) byKeyInAnyList(refs, words []string) (found []reading, _ error)
 
 // todosOf reads the to-dos of a target. Those in the trash are not read.
 func (s *search) todosOf(t target) (todos confirmed, err error) {
+	if s.among != trashedTodos {
+		return readTodos(s.ctx, s.c, t)
+	}
 	for _, id := range t.ids {
-		e := api.Entry{List: t.list, ID: id, Title: "in the trash"}
-		if s.among != trashedTodos {
-			if e, _, err = s.c.Entry(s.ctx, t.list, id, api.ReadOptions{}); err != nil {
-				return nil, err
-			}
-		}
-		todos = append(todos, e)
+		todos = append(todos, api.Entry{List: t.list, ID: id, Title: "in the trash"})
 	}
 	return todos, nil
 }

@@ -1,7 +1,10 @@
 package main
 
 import (
+	"net/http"
+	"net/http/httptest"
 	"strings"
+	"sync/atomic"
 	"testing"
 )
 
@@ -79,6 +82,27 @@ func TestPostponeWithoutADayNeverMovesEarlier(t *testing.T) {
 		{"postpone home 1 --to tomorrow", "", 0, passportIsNow + "2131-03-08", ""},
 		{"postpone home 1 --yes", "", 0, passportIsNow + "2131-03-08", ""},
 	})
+}
+
+func TestPostponingByFilterMakesNoRequestForEachToDo(t *testing.T) {
+	h := newHousehold(t, "add one a 2131-03-01", "add four a 2131-03-01", "add four b 2131-03-02", "add four c", "add four d")
+	l := h.throughLink()
+	var reads atomic.Int32
+	proxy := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if strings.HasPrefix(r.URL.Path, "/v1/lists/") {
+			reads.Add(1)
+		}
+		l.ServeHTTP(w, r)
+	}))
+	defer proxy.Close()
+	h.env["TODO_SERVER"] = proxy.URL
+
+	h.want("postpone one --filter open", yes, 0, "postponed one 1")
+	forOne := reads.Swap(0)
+	h.want("postpone four --filter open", yes, 0, "postponed four 4")
+	if forFour := reads.Load(); forOne == 0 || forFour != forOne {
+		t.Errorf("one to-do takes %d requests, and four take %d", forOne, forFour)
+	}
 }
 
 func TestFirstToDoIsVisible(t *testing.T) {
