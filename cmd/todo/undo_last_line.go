@@ -86,7 +86,8 @@ func (a *app) askBeforeUndo(cmd *cobra.Command, list string) (dropped bool, _ er
 	} else if !dropped && kept != nil {
 		err = errDeclined
 	}
-	if err == nil {
+	earlier, _ := a.lastKeptLine(list) // once that line is sent, undo must still ask
+	if err == nil && (!dropped || earlier == nil) {
 		_ = os.Remove(a.lastLineFile()) // if it stays, the next undo asks again
 	}
 	return dropped, err

@@ -77,3 +77,15 @@ func TestUndoOffersToDropAKeptLine(t *testing.T) {
 	h.want("undo", no, 1, "only kept")
 	h.wantTodos("home: cal plumber", "home: first", "home: tea")
 }
+
+func TestUndoStillAsksAfterOneOfTwoKeptLinesWasDropped(t *testing.T) {
+	h := newHousehold(t)
+	l := h.throughLink()
+	h.script("add home first")
+	h.keep(l, "add tea", "add cofee")
+
+	h.want("undo", yes, 0, "discarded: cofee")
+	h.want("ls", nil, 0, "added home 2: tea")
+	h.want("undo", no, 1, "only kept", `"add first"`)
+	h.wantTodos("home: first", "home: tea")
+}
