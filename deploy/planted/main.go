@@ -95,6 +95,7 @@ var bugs = []struct {
 	{"shared_list_follows_owner", household},
 	{"sections_replaced_whole", household},
 	{"old_tick_counts", household},
+	{"proxy_404_drops_a_change", household},
 	{"tick_of_deleted_item_asks", household},
 	{"suggestion_of_deleted_item_asks", household},
 	{"late_tick_ignores_a_skip", ticks},
