@@ -67,7 +67,7 @@ func (r release) build() error {
 	if exec.Command("git", "cat-file", "-e", string(r)).Run() != nil {
 		return fmt.Errorf("commit %s is not in this clone: run 'git fetch --unshallow'", r)
 	}
-	const script = `src=$(mktemp -d); trap 'rm -rf "$src"' EXIT; git -C "$0" archive "$1" | tar -x -C "$src"; cd "$src"
+	const script = `src=$(mktemp -d); trap 'rm -rf "$src"' EXIT; git -C "$0" archive "$1" | tar -x -C "$src"; cd "$src"; export GOGC=400
 		go build -ldflags=-s -o "$2/" ./cmd/todod ./cmd/todo; go run "$3" -m -w api todod; mv api "$2"`
 	if out, err := exec.Command("sh", "-ec", script, root, string(r), r.path(""), apidiff).CombinedOutput(); err != nil {
 		return fmt.Errorf("build %s: %w\n%s", r, err, out)
