@@ -65,12 +65,13 @@ func (n names) addFlags(p *person, r release, command ...string) names {
 
 func TestFlagsStay(t *testing.T) {
 	t.Parallel()
-	p := newPerson(t)
-	flags := func(r release) names { return names{}.addFlags(p, r, "todod").addFlags(p, r, "todo") }
-	now := flags(current)
+	flags := func(p *person, r release) names { return names{}.addFlags(p, r, "todod").addFlags(p, r, "todo") }
+	now := flags(newPerson(t), current)
 	for _, old := range releases {
-		was := flags(old)
-		t.Run(string(old), func(t *testing.T) { now.wantAll(t, was, 300) })
+		t.Run(string(old), func(t *testing.T) {
+			t.Parallel()
+			now.wantAll(t, flags(newPerson(t), old), 300)
+		})
 	}
 }
 
