@@ -27,8 +27,10 @@ func startWithSchedule(s *sim, dir string) (*Node, func(*Config)) {
 	return n, set
 }
 
+// names lists a folder of backups. It first lets a backup finish that began at this instant of virtual time.
 func names(t *testing.T, dir string) (names []string) {
 	t.Helper()
+	synctest.Wait()
 	files, err := os.ReadDir(dir)
 	if err != nil {
 		t.Fatal(err)
