@@ -95,8 +95,11 @@ func (l *line) unreadDay(w []string, taken []run, all *reading) string {
 		if n > 0 && l.lang.ignoresAccents && at(m[:to], from) == "in" && weeksAhead[at(m[:to], from+1)] && at(m[:to], from+2) == "" {
 			return l.typed(from + 1) // lundi en quinze
 		}
-		if i := qualifier(m[from:to]); n > 0 && i >= 0 && (all.weekday || !all.hasDay || all.yearless && namesOtherYear(m[from:to])) {
-			return l.typed(from + i)
+		if i := qualifier(m[from:to]); n > 0 && i >= 0 {
+			changesYear := all.yearless && namesOtherYear(m[from:to])
+			if all.weekday || !all.hasDay || changesYear {
+				return l.typed(from + i)
+			}
 		}
 		if n < len(taken) {
 			from = taken[n].to

@@ -202,7 +202,7 @@ func (o *Object) merge(old *intake.Todo, seen *vtodo) *intake.Todo {
 		v.keepRegularStart(old)
 	}
 	as := o.clientGroups(v, old)
-	if v.keepsRule { // the rule is rewritten anew, for the new start
+	if v.keepsRule { // the rule is rewritten again for the new start
 		delete(as, "RRULE")
 	}
 	o.store(v.e, as, old)

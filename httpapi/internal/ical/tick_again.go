@@ -23,7 +23,7 @@ type Change struct {
 }
 
 // resendWindow is how long after the last tick a move to the same next date counts as that tick again. A client that merges
-// before it uploads may set LAST-MODIFIED anew, and its clock may be ahead.
+// before it uploads may update LAST-MODIFIED, and its clock may be ahead.
 const resendWindow = time.Hour
 
 // tickedBefore returns the earlier occurrence that the object ticks, or nil. It looks back until the series last moved backwards.
