@@ -5,6 +5,7 @@ import (
 	"bytes"
 	"context"
 	"encoding/json"
+	"flag"
 	"fmt"
 	"image"
 	"image/png"
@@ -49,6 +50,7 @@ var zone = localnode.Noon()
 func day(days int) string { return time.Now().In(zone).AddDate(0, 0, days).Format(time.DateOnly) }
 
 func TestMain(m *testing.M) {
+	flag.Parse()
 	os.Exit(func() int {
 		if _, err := exec.LookPath("chromium"); err != nil {
 			return m.Run() // start skips each test
@@ -78,12 +80,25 @@ func TestMain(m *testing.M) {
 const unusedFeatures = "Translate,WebUIOmniboxPopup,WebUIOmniboxAimPopup,WebUIOmniboxFullPopup,InitialWebUI,WebUIReloadButton," +
 	"PreloadTopChromeWebUI,SpareRendererForSitePerProcess"
 
+// cpuSavingFlags returns the flags that make short tests cheaper. Benchmarks get none, so they measure what users run.
+func cpuSavingFlags() []chromedp.ExecAllocatorOption {
+	if flag.Lookup("test.bench").Value.String() != "" {
+		return nil
+	}
+	return []chromedp.ExecAllocatorOption{
+		chromedp.Flag("in-process-gpu", true),
+		chromedp.Flag("enable-features", "NetworkServiceInProcess2"),
+		chromedp.Flag("js-flags", "--no-maglev --no-turbofan"), // a page closes before optimised code pays off
+	}
+}
+
 // startBrowser starts a Chromium that keeps its files in a folder.
 func startBrowser(dir string, more ...chromedp.ExecAllocatorOption) (browser context.Context, end func(), err error) {
 	options := append(chromedp.DefaultExecAllocatorOptions[:], chromedp.ExecPath("chromium"), chromedp.NoSandbox, chromedp.UserDataDir(dir),
 		chromedp.Flag("disable-dev-shm-usage", true), chromedp.Flag("accept-lang", "en-GB"), chromedp.WSURLReadTimeout(time.Minute),
 		chromedp.Flag("disable-gpu", true), chromedp.Flag("disable-software-rasterizer", true), // an emulated GPU only costs CPU
 		chromedp.Flag("disable-features", unusedFeatures), chromedp.Env("TZ="+zone.String(), "LANGUAGE=en_GB"))
+	options = append(options, cpuSavingFlags()...)
 	allocator, cancel := chromedp.NewExecAllocator(context.Background(), append(options, more...)...)
 	browser, endBrowser := chromedp.NewContext(allocator)
 	return browser, func() { endBrowser(); cancel() }, chromedp.Do(browser)
@@ -440,8 +455,6 @@ func (b *tab) saveScreenshot(name string) {
 	if dir == "" {
 		return
 	}
-	_, _ = b.try(`window.harness?.endAnimations()`) // fails while the page loads
-	_, _ = b.try(`window.harness?.endAnimations()`) // fails while the page loads
 	_, _ = b.try(`window.harness?.endAnimations()`) // fails while the page loads
 	ctx, cancel := context.WithTimeout(b.ctx, waitTimeout)
 	defer cancel()
