@@ -237,3 +237,52 @@ func TestDAVNoProgressIsNoChange(t *testing.T) {
 	s.want("done", "")
 	s.want("api", `"date":"2019-01-02"`)
 }
+
+// Tasks.org moves DTSTART along with a tick. Home Assistant postpones by moving only DUE.
+func TestDAVOverdueChoreIsPostponedByItsInterval(t *testing.T) {
+	for name, c := range map[string]struct{ fields, from, to, want string }{
+		"daily":  {`"date":"2018-12-18","repeat":"FREQ=DAILY"`, "DUE;D:20181218", "DUE;D:20181219", "2018-12-19"},
+		"weekly": {`"date":"2018-12-14","repeat":"FREQ=WEEKLY"`, "DUE;D:20181214", "DUE;D:20181221", "2018-12-21"},
+		"timed":  {`"date":"2018-12-19","time":"09:00","repeat":"FREQ=DAILY"`, "DUE:20181219", "DUE:20181220", "2018-12-20"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			s := newTickStory(t, c.fields+`,"repeat_from":"done"`)
+			s.put(s.edited(c.from, c.to))
+			s.want("api", `"completed":null,"date":"`+c.want+`"`)
+		})
+	}
+}
+
+// A later DUE alone changes neither the day nor the start of the following dates, also if it is sent again.
+func TestDAVLaterDueKeepsTheSeries(t *testing.T) {
+	for day := 22; day <= 27; day++ {
+		t.Run(fmt.Sprint(day), func(t *testing.T) {
+			s := newTickStory(t, `"date":"2018-12-21","start":"2018-12-19","repeat":"FREQ=WEEKLY;BYDAY=FR"`)
+			move := s.edited("20181221", fmt.Sprint("201812", day))
+			for range 2 {
+				s.put(move)
+				s.want("api", fmt.Sprintf(`"date":"2018-12-%d","start":"2018-12-19","completed":null`, day))
+			}
+			s.want("done", "")
+			s.want("api", `"date":"2018-12-28","start":"2018-12-26","repeat":"FREQ=WEEKLY;BYDAY=FR"`)
+		})
+	}
+}
+
+// A late tick ends a series whose last date is past. The same tick again must not reopen that series.
+func TestDAVLastTickSentAgain(t *testing.T) {
+	for _, end := range []string{"UNTIL=20181218", "COUNT=3"} {
+		for _, modified := range []string{"", "LAST-MODIFIED:20181219T110100Z\n", "LAST-MODIFIED:20181219T110500Z\n"} {
+			t.Run(end+modified, func(t *testing.T) {
+				s := newTickStory(t, `"date":"2018-12-16","repeat":"FREQ=DAILY;`+end+`"`)
+				tick := strings.Replace(s.edited("20181216", "20181217"), "COUNT=3", "COUNT=2", 1)
+				s.put(tick)
+				s.want("api", `"date":"2018-12-16","done":true`)
+
+				s.pass(5 * time.Minute)
+				s.put(regexp.MustCompile(`LAST-MODIFIED.*\n`).ReplaceAllString(tick, modified))
+				s.want("api", `"date":"2018-12-16","done":true`)
+			})
+		}
+	}
+}

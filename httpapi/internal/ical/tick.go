@@ -74,7 +74,7 @@ func (u *upload) restoreDates() {
 		}
 	case u.Old.Done:
 	case !u.ticksByDate(u.present):
-		u.postponeIfStartFitsRule()
+		u.postponeIfSeriesWouldDrift()
 	case sameRule(shown, u.got, true):
 		u.present.rewind(u.object)
 		u.noteTickByDate()
@@ -83,9 +83,10 @@ func (u *upload) restoreDates() {
 	}
 }
 
-// postponeIfStartFitsRule turns a move into a postponement if it has put the start on a day of the stored rule, which the
-// client does not know. That rule would otherwise count from the start, and the due dates would never return to its days.
-func (u *upload) postponeIfStartFitsRule() {
+// postponeIfSeriesWouldDrift turns two kinds of move into a postponement, if the client has got a rewritten rule.
+// A start on a day of the stored rule would make that rule count from the start, which shifts all later due dates.
+// A later DUE alone would shift all later starts.
+func (u *upload) postponeIfSeriesWouldDrift() {
 	keepsSeries := len(u.got.overrides) == 0 && sameRule(u.present.shown, u.got, false)
 	if !keepsSeries || u.Old.RepeatFrom != "" || !namesOtherDays(u.Old) {
 		return
@@ -93,7 +94,8 @@ func (u *upload) postponeIfStartFitsRule() {
 
 	to, moved := u.got.regular(), *u.Old
 	moved.Date, moved.Start, moved.X = to.dates().Date, to.dates().Start, nil
-	if seriesOf(&moved).Anchor == recur.StartRule {
+	shiftsStarts := u.present.movesOnlyDue(u.got) && u.present.keepsTimes(u.got)
+	if shiftsStarts || seriesOf(&moved).Anchor == recur.StartRule {
 		u.present.takeSeries(u.object, u.present.stored)
 		u.got.postpone(to)
 	}
@@ -168,8 +170,14 @@ func (u *upload) ticksByDate(p *occurrence) bool {
 	}
 	dueAt, _ := due.At(entryOf(p.entry), u.Zone)
 	isLateFromDone := p.entry.RepeatFrom == "done" && dueAt.Before(u.Now)
-	movesStart := !sameMoment(p.shown.regular().start, u.got.regular().start) // Home Assistant postpones without it
-	return isTasksOrgDate && (isLateFromDone || movesStart && namesOtherDays(p.entry))
+	return isTasksOrgDate && !p.movesOnlyDue(u.got) && (isLateFromDone || namesOtherDays(p.entry))
+}
+
+// movesOnlyDue reports whether a client has moved DUE to a later day and left DTSTART alone. Home Assistant postpones
+// in that way, whereas a tick in Tasks.org moves both.
+func (p *occurrence) movesOnlyDue(got *todoSet) bool {
+	was, is := p.shown.regular(), got.regular()
+	return was.start.set && sameMoment(was.start, is.start) && was.due.in(is.due.tz).date() < is.due.date()
 }
 
 // leadsTo reports whether one tick in Tasks.org takes the occurrence to the day of a due time.

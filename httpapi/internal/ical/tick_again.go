@@ -121,7 +121,8 @@ func (u *upload) movedTo(was, after *occurrence, ticks int) bool {
 // isSentAgain reports whether an object that repeats the effect of a change is no new move to that date.
 func (u *upload) isSentAgain(c *Change, isLast bool) bool {
 	to, modified := u.got.regular().due, u.modified()
-	if !modified.IsZero() && (u.present.leadsTo(to) || u.ticksByDate(u.present)) {
+	mayTickPresent := !u.Old.Done && (u.present.leadsTo(to) || u.ticksByDate(u.present))
+	if mayTickPresent && !modified.IsZero() {
 		return isNoNewerThan(c, modified)
 	}
 	modified = cmp.Or(modified, u.Now)
