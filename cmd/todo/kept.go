@@ -111,7 +111,7 @@ func (l *keptLine) text() string {
 // maxShownValue limits the columns that the value of a flag takes in a kept line. Notes can be long.
 const maxShownValue = 60
 
-// typedFlags returns the flags of 'todo add' that were given, for display.
+// typedFlags returns the command's own flags that were given, in the form for display.
 func typedFlags(cmd *cobra.Command) (words []string) {
 	cmd.LocalNonPersistentFlags().VisitAll(func(f *pflag.Flag) {
 		if !cli.Given(f) {

@@ -88,7 +88,7 @@ func (s *search) printReadings(found []reading) (shown int) {
 	for i, r := range found[:shown] {
 		label, with := fmt.Sprint(i+1, ")"), ""
 		if differ && len(r.words) > 0 {
-			with = `, with "` + cli.Cut(cli.Safe(strings.Join(r.words, " ")), maxShownValue) + `"`
+			with = s.describeWords(r.words)
 		}
 		for _, e := range r.todos[:min(len(r.todos), maxHints)] {
 			fmt.Fprintf(s.cmd.ErrOrStderr(), "%4s %s%s\n", label, s.describe(e), with)
@@ -102,4 +102,13 @@ func (s *search) printReadings(found []reading) (shown int) {
 		printHint(s.cmd, "     ... and %d more; a list or more words narrow them down", more)
 	}
 	return shown
+}
+
+// describeWords returns the end of a reading's line, which says what its WORDS are.
+func (s *search) describeWords(words []string) string {
+	text := cli.Cut(cli.Safe(strings.Join(words, " ")), maxShownValue)
+	if s.isDay(words) {
+		return `, with the new date "` + text + `"`
+	}
+	return `, with "` + text + `"`
 }

@@ -108,8 +108,8 @@ func (s *search) longestTitle(all []api.Entry, args []string, like likeness) []r
 		}
 
 		found := s.titleReadings(todos, args, n)
-		if s.beforeDay(args) < len(args) { // a whole title may end in a day
-			found = append(found, s.titleReadings(wholeTitle.among(all, args, true), args, len(args))...)
+		if s.beforeDay(args) < len(args) {
+			found = append(found, s.titleReadings(s.titlesWithDay(all, args), args, len(args))...)
 		}
 		if len(inList(todos, s.usual)) == 0 { // the default list may have a shorter whole title
 			for _, shorter := range cuts[i+1:] {
@@ -120,6 +120,15 @@ func (s *search) longestTitle(all []api.Entry, args []string, like likeness) []r
 		return found
 	}
 	return nil
+}
+
+// titlesWithDay returns the to-dos for which the day at the end of the arguments may be part of the title. That needs
+// the whole title, unless a flag of 'todo edit' makes the line complete without a day.
+func (s *search) titlesWithDay(all []api.Entry, args []string) []api.Entry {
+	if s.words == fieldWords && len(typedFlags(s.cmd)) > 0 {
+		return s.closest(wholeWords.among(all, args, true), args)
+	}
+	return wholeTitle.among(all, args, true)
 }
 
 // closest lets a whole title hide the other matches in its list. A whole title in the default list hides all others.
