@@ -123,6 +123,8 @@ func TestRemovingAPersonHandsOnTheirToDos(t *testing.T) {
 	b.waitText(".ask", "Remove Tom?")
 	b.wait(`document.querySelector(".ask").textContent.match(/hand /g).length === 1`)
 	b.waitText(".ask", "They have 4 open to-dos in the lists that you see. Afterwards you can hand over 3 of them.")
+	chore(eve, "bills", "")
+	b.waitText(".ask", "They have 5 open to-dos")
 	b.wait(`((red) => getComputedStyle(document.querySelector(".ask .btn:last-child")).color === red)(
 		getComputedStyle(document.body.appendChild(Object.assign(document.createElement("i"), {className: "late"}))).color)`)
 	b.touchText(".ask button", "Remove")
@@ -139,7 +141,7 @@ func TestRemovingAPersonHandsOnTheirToDos(t *testing.T) {
 	b.touchText(".heirs button", "Ann")
 	waitFor(t, "ann", bikes)
 	b.wait(`!document.querySelector(".left.todos").checkVisibility()`)
-	waitStored(t, node, "bills", "assignee", "tom")
+	waitStored(t, node, "bills", "assignee", "tom|tom")
 	waitStored(t, node, "secret", "assignee", "tom")
 
 	for list, want := range map[string]string{"tom%2Fbikes": "0", "eve%2Fhome": "1"} {

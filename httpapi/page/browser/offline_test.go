@@ -233,6 +233,33 @@ func TestUndoForgetsChangesBeforeRestore(t *testing.T) {
 	b.waitText("body", "There is nothing to undo")
 }
 
+// The reply to a change arrives after a restore has replaced that change. The page keeps the restored to-do.
+func TestReplyFromBeforeARestore(t *testing.T) {
+	t.Parallel()
+	node := start(t, 1)[0]
+	add(t, node, "home", "Milk")
+	saved := backup(t, node, "")
+	add(t, node, "home", "Bread")
+	b := open(t, node, "/list/home")
+	b.waitRows("Milk", "Bread")
+	b.eval(`((send) => window.fetch = async (url, init) => {
+		const reply = await send(url, init);
+		if (url.includes("/v1/batch")) await new Promise((done) => (window.deliver = done));
+		return reply;
+	})(fetch)`)
+	b.keys("j")
+	b.setDate("2086-03-15")
+	b.wait(`window.deliver`)
+	b.waitText("li.row", "15 Mar")
+
+	backup(t, node, saved)
+	b.waitRows("Milk")
+	b.keys("u")
+	b.waitText("body", "There is nothing to undo")
+	b.eval(`deliver()`)
+	b.wait(`!document.querySelector("li.row").innerText.includes("15 Mar")`)
+}
+
 // Hidden tabs hold no stream, so even the twelfth tab loads. A tab catches up when it becomes visible.
 func TestHiddenTabsCloseTheirStreams(t *testing.T) {
 	t.Parallel()

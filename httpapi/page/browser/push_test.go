@@ -81,7 +81,16 @@ func TestPushSubscription(t *testing.T) {
 	}
 	waitFor(t, "101 2", endpoints)
 
+	// The event stream learns that the session has ended before the reply to the sign-out arrives.
 	b.eval(`window.name = ""`)
+	b.eval(`((send) => window.fetch = async (url, init) => {
+		const reply = await send(url, init);
+		if (reply.status === 401) window.wasRefused = true;
+		if (init?.method === "DELETE") await new Promise((done) => (window.deliver = done));
+		return reply;
+	})(fetch)`)
 	command("Sign out")
+	b.wait(`window.wasRefused && window.deliver`)
+	b.eval(`deliver()`)
 	b.wait(`location.pathname === "/signin" && window.name === "unsubscribed"`)
 }

@@ -172,7 +172,7 @@ export function undo(key?: string): boolean {
     outcomeHandlers.withdrawn(waiting);
     return true;
   }
-  const sent: typeof undoStack = [...undoStack.filter((c) => !predatesRestore(c)), ...pending().filter((c) => !c.undo)];
+  const sent: typeof undoStack = [...undoStack, ...pending().filter((c) => !c.undo)].filter((c) => !predatesRestore(c));
   const target = sent.findLast((c) => (!key || c.key === key) && !queue().some((other) => other.undo === c.key));
   if (!target) return false;
   undoStack = undoStack.filter((d) => d !== target);
@@ -534,6 +534,7 @@ const tagsOfOtherTabs = new BroadcastChannel("etags");
 tagsOfOtherTabs.onmessage = ({ data }: MessageEvent<OwnTags>) => seeOwnTags(data);
 
 function handleSuccess(c: Change, reply: Reply): void {
+  if (predatesRestore(c)) return drop(c); // the restore may have replaced this result; otherwise the stream brings it
   const rev = Number(reply.header("Todod-Rev"));
   const result = reply.body as (Entry & { results?: Item[] }) | undefined;
   const list = c.whole && (reply.body as List | undefined);

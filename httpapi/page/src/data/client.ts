@@ -1,6 +1,6 @@
 // The HTTP client, with retries, hedging and failover. Any node can serve any request.
 
-import { signal } from "../base/view.ts";
+import { signal, until } from "../base/view.ts";
 import { deleteCopies, leave } from "../base/storage.ts";
 import type { Problem } from "../base/types.ts";
 
@@ -134,10 +134,13 @@ async function fetchToken(): Promise<boolean> {
   return false;
 }
 
+/** Whether this tab is signing out. A 401 may overtake that reply, and must not close the page before its clean-up. */
+export const signingOut = signal(false);
+
 /** leaveSession drops the user's token and copies, and opens another address. */
 function leaveSession(url: string): void {
   token = ""; // it may still be valid, and the page runs until the next document arrives
-  leave(url, deleteCopies());
+  void until(() => !signingOut()).then(() => leave(url, deleteCopies()));
 }
 
 /** switchToNode makes origin the current node and records the failover. */

@@ -40,7 +40,7 @@ function personRow(p: Person, change: Change): HTMLElement {
     button(text, () => askFirst(question, does, text, act));
   const name = displayName(p.name);
   const remove = async (): Promise<void> => {
-    const note = `${toDosNote(p.name)}\n\n${t.removeDoes}`;
+    const note = (): string => `${toDosNote(p.name)}\n\n${t.removeDoes}`; // to-dos may still be loading
     if (await ask(t.removeAsk(name), note, t.remove, "late")) await change(p, "DELETE", "");
   };
   const actions = h(

@@ -4,7 +4,7 @@ import { t } from "../base/messages.ts";
 import { dbGetAll, deleteDatabase, leave } from "../base/storage.ts";
 import { until } from "../base/view.ts";
 import { pending } from "../data/changes.ts";
-import { attemptTimeout, authHeader, currentNode, personHeader, request, sleep } from "../data/client.ts";
+import { attemptTimeout, authHeader, currentNode, personHeader, request, signingOut, sleep } from "../data/client.ts";
 import { unsubscribe } from "../data/push.ts";
 import { signedInAs } from "../data/session.ts";
 import { ask } from "../ui/ask.ts";
@@ -21,6 +21,14 @@ async function endSession(): Promise<string> {
   return other?.status === 204 ? currentNode() : "";
 }
 
+async function endSessionAndLeave(): Promise<void> {
+  const origin = await endSession();
+  if (!origin) return toast(TEXTS("account").stillSignedIn);
+  await Promise.race([unsubscribe(), sleep(2000)]);
+  deleteDatabase();
+  leave(`${origin}/signin`);
+}
+
 /** signOut ends the session and Web Push, and deletes the user's data from this browser and from all its tabs. */
 export async function signOut(): Promise<void> {
   const allSaved = (): boolean => pending().length === 0;
@@ -28,9 +36,7 @@ export async function signOut(): Promise<void> {
   const unsaved = Math.max(pending().length, (await dbGetAll("changes")).length) + (await dbGetAll("outbox")).length; // with those of other tabs
   const title = t.signOut(signedInAs());
   if (unsaved && !(await ask(title, t.signOutLoses(unsaved), title))) return;
-  const origin = await endSession();
-  if (!origin) return toast(TEXTS("account").stillSignedIn);
-  await Promise.race([unsubscribe(), sleep(2000)]);
-  deleteDatabase();
-  leave(`${origin}/signin`);
+
+  signingOut.set(true);
+  await endSessionAndLeave().finally(() => signingOut.set(false));
 }

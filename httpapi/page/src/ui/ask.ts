@@ -1,19 +1,20 @@
 // A question before something that cannot be undone.
 
 import { t } from "../base/messages.ts";
-import { h } from "../base/view.ts";
+import { type Child, h, scope } from "../base/view.ts";
 import { sheet } from "./sheet.ts";
 import "./ask.css";
 
 /** ask opens a sheet, and resolves to true if the user presses the button named yes. The kind "late" is red. */
-export function ask(title: string, note: string, yes: string, kind = "main"): Promise<boolean> {
+export function ask(title: string, note: Child, yes: string, kind = "main"): Promise<boolean> {
   const buttons = h(
     "div",
     { class: "answers" },
     h("button", { class: "btn", onclick: () => box.close() }, t.cancel),
     h("button", { class: `btn ${kind}`, onclick: () => box.close("yes") }, yes),
   );
-  const box = sheet({ title, note, class: "ask" }, buttons);
+  const [box, dispose] = scope(() => sheet({ title, note, class: "ask" }, buttons));
+  box.addEventListener("close", dispose);
   return new Promise((resolve) => box.addEventListener("close", () => resolve(box.returnValue === "yes")));
 }
 
