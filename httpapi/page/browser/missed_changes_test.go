@@ -37,6 +37,20 @@ func TestSharedAgainBetweenVisits(t *testing.T) {
 	ann.waitRows("Milk", "Tea")
 }
 
+// The app closes after it has learnt of a shared list, and before it has read the to-dos. The next visit reads them.
+func TestSharedJustBeforeClosing(t *testing.T) {
+	t.Parallel()
+	node, ann, eve := sharedHome(t)
+	add(t, node, "bills", "Rent today")
+	ann.idle()
+	ann.eval(`((send) => window.fetch = (url, init) =>
+		url.includes("bills/entries") ? new Promise(() => {}) : send(url, init))(fetch)`)
+	eve.send("PUT", "/v1/lists/bills/shares/ann", `{"may":"write"}`)
+	ann.wait(readStoreJS("picture") + `.then((all) => JSON.stringify(all).includes("eve/bills"))`)
+	ann.visit("/")
+	ann.waitRows("Rent")
+}
+
 // A guest misses the reply to a comment, and the list is renamed before the next attempt. The comment is stored once.
 func TestCommentWithALostReplyFollowsARename(t *testing.T) {
 	t.Parallel()

@@ -241,6 +241,7 @@ function rename(from: string, to: string): void {
   }
   storedLists.set(new Map([...storedLists().values()].map((l) => (l.name === from ? [to, { ...l, name: to }] : [l.name, l]))));
   touch();
+  if (unreadLists.delete(from)) readGainedList(to);
   listHandlers.renamed(from, to);
 }
 
@@ -261,6 +262,18 @@ export function putList(name: string, list?: List): void {
   void readLists().catch(() => {}); // replaces the reads that are under way
 }
 
+const unreadLists = new Set<string>();
+
+/** readGainedList reads a list that was shared or restored. Until that succeeds, no snapshot has the list whole. */
+function readGainedList(list: string): void {
+  unreadLists.add(list);
+  const markRead = (): void => {
+    unreadLists.delete(list);
+    touch();
+  };
+  void readList(list).then(markRead, () => {});
+}
+
 /** applyToList applies a change to a list itself. */
 function applyToList({ op, list, from, unshared }: Item, rev: number): void {
   const trashed = new Map(trashedLists());
@@ -277,8 +290,8 @@ function applyToList({ op, list, from, unshared }: Item, rev: number): void {
     trashed.set(list, Boolean(unshared));
   } else if (op === "restore_list" || (op === "share" && (trashed.has(list) || !lists().has(list)))) {
     for (const key of tombstones.keys()) if (key.startsWith(list + "/")) tombstones.delete(key);
-    void readList(list).catch(() => {});
   }
+  if (op === "restore_list" || op === "share") readGainedList(list); // readLists may have brought its name already
   if (op !== "delete_list") trashed.delete(list);
   trashedLists.set(trashed);
 }
@@ -356,7 +369,16 @@ export const setResumedLists = (names: Set<string>) => void (resumedLists = [...
 
 export function takeSnapshot(at: string): Snapshot {
   const since = new Date(Date.now() - 86_400_000).toISOString(); // for "done today"
-  return { complete: fullyLoaded(), known: fullyLoaded() ? undefined : resumedLists, last: at, lists: [...storedLists().values()], entries: [...entries.values()].filter((e) => !e.done || e.completed! > since).slice(0, maxEntries), places: [...positions] };
+  const complete = fullyLoaded() && unreadLists.size === 0;
+  const loaded = fullyLoaded() ? [...storedLists().keys()] : resumedLists;
+  return {
+    complete,
+    known: complete ? undefined : loaded?.filter((name) => !unreadLists.has(name)),
+    last: at,
+    lists: [...storedLists().values()],
+    entries: [...entries.values()].filter((e) => !e.done || e.completed! > since).slice(0, maxEntries),
+    places: [...positions],
+  };
 }
 
 /** isValidSnapshot reports whether a saved snapshot has the expected shape. */
