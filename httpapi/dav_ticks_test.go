@@ -286,3 +286,12 @@ func TestDAVLastTickSentAgain(t *testing.T) {
 		}
 	}
 }
+
+// An app may have created the series without a DTSTART, so its tick has none to move.
+func TestDAVTickWithoutAStart(t *testing.T) {
+	s := newTickStory(t, lateCat)
+	s.put(vtodo("UID:u", "SUMMARY:a", "RRULE:FREQ=WEEKLY", "DUE;VALUE=DATE:20181214"))
+	s.want("patch", `"repeat_from":"done"`)
+	s.put(vtodo("UID:u", "SUMMARY:a", "RRULE:FREQ=WEEKLY", "DUE;VALUE=DATE:20181221"))
+	s.want("api", `"date":"2018-12-26"`)
+}
