@@ -100,8 +100,10 @@ household: ## three people use the page's queue offline and on journeys, against
 # With more threads, the timers of a synctest bubble can crash the race detector (go.dev/issue/78156). It finds races on one
 # thread too, because it checks the order of accesses. The nodes that tests start use all cores.
 # Only e2e builds its programs with the detector. The others build them without cgo, so they reuse what make test compiled.
+# GOGC makes the compiler faster. The tests do not get it, because it would lift the nodes' limit on memory.
 race: ## tests under the race detector, without the longest (SHORT= for all); it needs a C compiler
-	$(RACEENV) $(GOTEST) -race $(SHORT) -p 3 -cpu 1 -parallel 2 -exec 'env CGO_ENABLED=0' -skip '$(TIMED)' ./server ./cmd/todod/e2e ./httpapi ./fsm $$(go list ./... | grep -Evx '$(NORACE)')
+	$(RACEENV) GOGC=400 $(GOTEST) -race $(SHORT) -p 3 -cpu 1 -parallel 2 -exec 'env -u GOGC CGO_ENABLED=0' \
+		-skip '$(TIMED)' ./server ./cmd/todod/e2e ./httpapi ./fsm $$(go list ./... | grep -Evx '$(NORACE)')
 	$(RACEENV) $(GOTEST) -race $(SHORT) -run '$(TIMED)' ./cmd/todod/e2e
 
 # Each package is linked once, because that takes longer than a second of fuzzing. If the time ends in the middle of an input,

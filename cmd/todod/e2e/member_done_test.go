@@ -16,6 +16,7 @@ import (
 // Each command that reports a change of the members leaves three nodes that survive the loss of their leader at that very moment.
 // MEMBER_ROUNDS sets how often each case runs.
 func TestE2ELeaderDiesWhenDone_Slow(t *testing.T) {
+	t.Parallel()
 	times, err := strconv.Atoi(cmp.Or(os.Getenv("MEMBER_ROUNDS"), fmt.Sprint(rounds(4, 1))))
 	must(t, err)
 	for name, change := range map[string]func(*testing.T) (leader, survivor *node){

@@ -68,6 +68,7 @@ func wantRunning(t *testing.T, nodes ...*node) {
 // all nodes wait.
 func TestE2EStalledDisks_Slow(t *testing.T) {
 	skipInShortRace(t)
+	t.Parallel()
 	g := newGroup(t, 3)
 	g.nodes[0].add("bob", "before")
 	leader := g.leader()
