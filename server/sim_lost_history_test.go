@@ -39,6 +39,7 @@ func (w *world) checkLostHistory(way string) bool {
 	if len(w.ids) != 3 || len(w.gone)+len(w.wiped) > 0 {
 		return false
 	}
+	w.await("all nodes to have applied the current addresses", w.addressesAreApplied)
 	intact := w.resolve("leader")
 	others := slices.DeleteFunc(w.members(), func(id string) bool { return id == intact })
 	w.loseWrites(intact, others[0], others[1])
@@ -75,6 +76,20 @@ func (w *world) checkLostHistory(way string) bool {
 	_, err := w.start(intact, nil)
 	w.wantLostWrites(err)
 	w.wantWritesRecovered(intact)
+	return true
+}
+
+// addressesAreApplied reports whether each running node has the current address of each member. Without that, two moved
+// nodes may need the third to find each other after a crash.
+func (w *world) addressesAreApplied() bool {
+	for _, at := range w.running() {
+		for _, id := range w.ids {
+			m, _, _ := w.groupOf(at).replica.Member(id)
+			if m.Raft != w.hostOf(id)+":70" {
+				return false
+			}
+		}
+	}
 	return true
 }
 
