@@ -24,6 +24,10 @@ import (
 //   - an early tick of a repeat that counts from its completion.
 //
 // There the judge checks that the app's date stands and that nothing is lost.
+//
+// An upload that is sent again cannot be told from an edit if it is open and has the present date. Its start, reminders
+// and COUNT are then stored. They can differ from todod's after a postponement, or after a second tick to the same date.
+// There the judge accepts the app's values, and checks the date and the turn.
 
 const (
 	completedTodo       = "a completed to-do"
@@ -63,9 +67,17 @@ type twins struct {
 
 func TestDAVTicksAgreeWithTheAPI(t *testing.T) {
 	t.Parallel()
+	seen := map[string]int{}
+	for seeds := range slices.Chunk(testseed.Cases(t, *davSeeds), 250) { // Ann may make only 1,000 shares a day
+		judgeTicks(t, seeds, seen)
+	}
+	t.Log(seen)
+}
+
+func judgeTicks(t *testing.T, seeds []uint64, seen map[string]int) {
 	p := newPeople(t, "ann", "eve", "joe")
-	pass, seen := p.withRunningClock(), map[string]int{}
-	for _, seed := range testseed.Cases(t, *davSeeds) {
+	pass := p.withRunningClock()
+	for _, seed := range seeds {
 		w := &twins{people: p, davDice: &davDice{Rand: rand.New(rand.NewPCG(seed, 2))}, pass: pass}
 		w.create(fmt.Sprint("seed", seed))
 		w.judge(seen)
@@ -74,7 +86,6 @@ func TestDAVTicksAgreeWithTheAPI(t *testing.T) {
 		}
 		p.as("ann", "DELETE", w.list, "").want(204, "")
 	}
-	t.Log(seen)
 }
 
 func (w *twins) today() time.Time {
@@ -171,14 +182,33 @@ func (w *twins) judge(seen map[string]int) {
 		seen[how]++
 		w.as("eve", "PATCH", "/v1/lists/ann%2F"+strings.TrimPrefix(w.list, "/v1/lists/")+"/entries/2", `{"done":true}`).want(200, "")
 		w.wantTwins("after the tick", true)
+		wasPostponed := w.postponed
 		w.postponed = false
 		uploads = append(uploads, body)
 		for i, body := range slices.Backward(uploads) {
 			w.pass(2 * time.Second)
 			w.put(body)
+			mayDiffer := wasPostponed || i < round
+			if mayDiffer && w.state(1, true) != w.state(2, true) && w.isStoredAsEdit(body) {
+				seen["an edit"]++
+				return
+			}
 			w.wantTwins(fmt.Sprint("after upload ", i+1, " was sent again"), i == round) // an older one brings its own title and alarms
 		}
 	}
+}
+
+// isStoredAsEdit reports whether both twins have the date of an open upload, and the same turn.
+func (w *twins) isStoredAsEdit(body string) bool {
+	sent := parsePhoneTodos(body)[0].when("DUE", w.berlin).at
+	for _, name := range []string{"app.ics", "api.ics"} {
+		served := parsePhoneTodos(w.as("eve", "GET", w.phone.list+name, "").body)[0]
+		if !served.when("DUE", w.berlin).at.Equal(sent) {
+			return false
+		}
+	}
+	app, twin := w.entry(1), w.entry(2)
+	return !strings.Contains(body, "COMPLETED") && app.Assignee == twin.Assignee && app.Done == twin.Done
 }
 
 func (w *twins) failf(format string, args ...any) {

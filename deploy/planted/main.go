@@ -33,7 +33,10 @@ type checker struct{ pkg, test string }
 // seed returns the checker's TESTSEED. Unless the caller has set one, each run draws a fresh seed.
 func (c checker) seed() string {
 	usual := "0"
-	if c == ways { // a run tries few to-dos, and its bugs were chosen for those of seed 1
+	switch c {
+	case ways: // a run tries few to-dos, and its bugs were chosen for those of seed 1
+		usual = "1"
+	case appTicks: // other seeds find the known differences that ical/REPEATS.md lists, also without a planted bug
 		usual = "1"
 	}
 	return cmp.Or(os.Getenv("TESTSEED"), usual)

@@ -74,7 +74,7 @@ func (u *upload) onlyEdits() bool {
 		return false
 	}
 	if _, completes := u.completion(); completes {
-		return u.Old.Done && u.got.master.done()
+		return u.Old.Done && u.got.master.done() && u.present.returnedBy(u.got)
 	}
 	isRezoned := u.present.shown.regular().due.tz != u.got.regular().due.tz
 	return !(isRezoned || u.Old.Done) || !u.present.returnedBy(u.got)
