@@ -16,7 +16,6 @@ import (
 	"os/exec"
 	"slices"
 	"strings"
-	"time"
 )
 
 func main() {
@@ -51,7 +50,7 @@ func run(args []string) error {
 
 // event is a line of go test -json.
 type event struct {
-	Time    time.Time
+	Elapsed float64 // seconds
 	Action  string
 	Package string
 	Test    string
@@ -60,12 +59,23 @@ type event struct {
 
 // runningTest is a top-level test together with its subtests.
 type runningTest struct {
-	began  time.Time
-	output strings.Builder
+	seconds  float64
+	parallel []string // the names of the tests that have called t.Parallel
+	output   strings.Builder
+}
+
+// countSubtest adds the duration of a parallel subtest, which go test leaves out of the duration of its parent.
+func (t *runningTest) countSubtest(e event) {
+	if e.Action == "pause" {
+		t.parallel = append(t.parallel, e.Test)
+	}
+	if slices.Contains(t.parallel, e.Test) {
+		t.seconds += e.Elapsed
+	}
 }
 
 // report reads the events of go test. It prints the output of packages and of failed tests, and records the durations.
-// A duration includes parallel subtests, unlike the one that go test reports.
+// A duration includes the sum of the parallel subtests, but not their wait for a turn.
 func report(events io.Reader, out, times io.Writer, label string) {
 	running := map[[2]string]*runningTest{}
 	for lines := bufio.NewReader(events); ; {
@@ -82,7 +92,7 @@ func report(events io.Reader, out, times io.Writer, label string) {
 		name, _, isSubtest := strings.Cut(e.Test, "/")
 		key := [2]string{e.Package, name}
 		if name != "" && running[key] == nil {
-			running[key] = &runningTest{began: e.Time}
+			running[key] = &runningTest{}
 		}
 		switch test := running[key]; {
 		case name == "" && e.Action == "fail": // a panic or a timeout leaves tests unfinished
@@ -97,13 +107,12 @@ func report(events io.Reader, out, times io.Writer, label string) {
 		case e.Action == "output" && !strings.HasPrefix(e.Output, "=== "):
 			test.output.WriteString(e.Output)
 		case isSubtest:
-		case e.Action == "cont":
-			test.began = e.Time
+			test.countSubtest(e)
 		case e.Action == "pass" || e.Action == "skip" || e.Action == "fail":
 			if e.Action == "fail" {
 				fmt.Fprint(out, test.output.String())
 			}
-			fmt.Fprintf(times, "%6.1f s  %-9s  %s  %s\n", e.Time.Sub(test.began).Seconds(), label, e.Package, name)
+			fmt.Fprintf(times, "%6.1f s  %-9s  %s  %s\n", test.seconds+e.Elapsed, label, e.Package, name)
 			delete(running, key)
 		}
 	}

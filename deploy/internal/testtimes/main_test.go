@@ -8,12 +8,14 @@ import (
 // The events have the form that "go doc test2json" describes.
 func TestReport(t *testing.T) {
 	const events = `{"Time":"2031-01-01T00:00:00Z","Action":"run","Package":"p","Test":"TestA"}
-{"Time":"2031-01-01T00:00:05Z","Action":"cont","Package":"p","Test":"TestA"}
+{"Time":"2031-01-01T00:00:01Z","Action":"pass","Package":"p","Test":"TestA/serial","Elapsed":1}
+{"Time":"2031-01-01T00:00:01Z","Action":"pause","Package":"p","Test":"TestA/x"}
+{"Time":"2031-01-01T00:00:05Z","Action":"cont","Package":"p","Test":"TestA/x"}
 {"Time":"2031-01-01T00:00:06Z","Action":"output","Package":"p","Test":"TestA/x","Output":"a log line\n"}
-{"Time":"2031-01-01T00:00:07Z","Action":"pass","Package":"p","Test":"TestA/x"}
-{"Time":"2031-01-01T00:00:08Z","Action":"pass","Package":"p","Test":"TestA"}
+{"Time":"2031-01-01T00:00:07Z","Action":"pass","Package":"p","Test":"TestA/x","Elapsed":2}
+{"Time":"2031-01-01T00:00:08Z","Action":"pass","Package":"p","Test":"TestA","Elapsed":1}
 {"Time":"2031-01-01T00:00:08Z","Action":"output","Package":"p","Test":"TestB/y","Output":"got 1, want 2\n"}
-{"Time":"2031-01-01T00:00:09Z","Action":"fail","Package":"p","Test":"TestB"}
+{"Time":"2031-01-01T00:00:09Z","Action":"fail","Package":"p","Test":"TestB","Elapsed":1}
 {"Time":"2031-01-01T00:00:09Z","Action":"output","Package":"p","Test":"TestC","Output":"panic: test timed out\n"}
 {"Time":"2031-01-01T00:00:09Z","Action":"output","Package":"p","Output":"FAIL\tp\t9s\n"}
 {"Time":"2031-01-01T00:00:09Z","Action":"fail","Package":"p"}
