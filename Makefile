@@ -88,8 +88,9 @@ slow-test: ## the slowest tests
 	$(GOTEST) -p 2 -parallel 4 -run '$(SLOW)' -skip '$(TIMED)' $(SLOW_IN)
 	$(GOTEST) -run '$(TIMED)' ./cmd/todod/e2e
 
+# These tests wait for a fifth of their time, so one more runs at a time than there are cores.
 browser: ## the tests of the web page, in Chromium, Firefox and WebKit
-	$(GOTEST) $(BROWSER)
+	$(GOTEST) -parallel $$(($$(getconf _NPROCESSORS_ONLN) + 1)) $(BROWSER)
 
 browser-late: ## before a release: the same with late replies, and without waiting for an idle page
 	TESTSEED=$(SEED) LATE_MS=$(or $(LATE_MS),500) $(GOTEST) -timeout 1h $(BROWSER)
