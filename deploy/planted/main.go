@@ -234,10 +234,15 @@ func (t tree) apply(name string, flags ...string) error {
 	return nil
 }
 
+// quickCompile turns off inlining and debug information for todod's own packages, which each bug compiles again.
+// It is part of GOFLAGS, so the programs that a checker builds reuse those packages.
+const quickCompile = "'-gcflags=todod/...=-l -dwarf=false'"
+
 func (t tree) command(name string, args ...string) *exec.Cmd {
 	cmd := exec.Command(name, args...)
 	cmd.Dir = t.dir
 	cmd.Env = append(os.Environ(), "GIT_CEILING_DIRECTORIES="+filepath.Dir(t.dir)) // ignore any enclosing repository
+	cmd.Env = append(cmd.Env, "GOFLAGS="+os.Getenv("GOFLAGS")+" "+quickCompile)
 	return cmd
 }
 
