@@ -24,6 +24,7 @@ import (
 // testNode is a Node that applies writes directly to a real replica, without Raft. Lists behave as on a real node. The test
 // controls the cluster state.
 type testNode struct {
+	dir     string
 	replica *fsm.Replica
 	writes  atomic.Int64 // commands that got as far as being applied
 
@@ -69,9 +70,18 @@ func newTestNode(t testing.TB) *testNode {
 // newTestNodeAt returns a node whose cluster is at a version.
 func newTestNodeAt(t testing.TB, version uint64) *testNode {
 	t.Helper()
-	n := &testNode{now: 1_545_217_200_000, events: make(chan struct{})}
+	n := openTestNode(t, t.TempDir())
+	n.apply(&fsm.Command{Type: fsm.TypeTerm, Version: 1, Payload: fsm.Term{Node: "n1", Epoch: testEpoch}.Encode()},
+		&fsm.Command{Type: fsm.TypeVersion, Version: 1, Payload: fsm.Version{Group: version}.Encode()})
+	return n
+}
+
+// openTestNode returns a node that has the replica in a folder.
+func openTestNode(t testing.TB, dir string) *testNode {
+	t.Helper()
+	n := &testNode{dir: dir, now: 1_545_217_200_000, events: make(chan struct{})}
 	n.cluster.State = server.StateMember
-	r, err := fsm.Open(fsm.Config{Dir: t.TempDir(), NoSync: true, Fatal: func(err error) { t.Errorf("fatal: %v", err) }})
+	r, err := fsm.Open(fsm.Config{Dir: dir, NoSync: true, Fatal: func(err error) { t.Errorf("fatal: %v", err) }})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -81,8 +91,6 @@ func newTestNodeAt(t testing.TB, version uint64) *testNode {
 		}
 	})
 	n.replica = r
-	n.apply(&fsm.Command{Type: fsm.TypeTerm, Version: 1, Payload: fsm.Term{Node: "n1", Epoch: testEpoch}.Encode()},
-		&fsm.Command{Type: fsm.TypeVersion, Version: 1, Payload: fsm.Version{Group: version}.Encode()})
 	return n
 }
 

@@ -148,6 +148,7 @@ func newTestCluster(t *testing.T) *testCluster {
 		}
 		t.Cleanup(func() { c.nodes[i].Close() })
 		c.servers[i] = New(Config{Node: c.nodes[i]})
+		c.servers[i].fixed = sharedDocs()
 		t.Cleanup(c.servers[i].stop)
 	}
 	for _, n := range c.nodes {

@@ -6,6 +6,7 @@ import (
 	"net"
 	"net/http"
 	"net/http/httptest"
+	"os"
 	"reflect"
 	"strings"
 	"testing"
@@ -91,6 +92,26 @@ func (s *scene) replayed(t *testing.T, log []*raft.Log) *testNode {
 	return n
 }
 
+// clone returns a node with a copy of the replica, which is cheaper than applying the log again.
+func (n *testNode) clone(t *testing.T) *testNode {
+	if err := n.replica.Flush(); err != nil {
+		t.Fatal(err)
+	}
+	dir := t.TempDir()
+	if err := os.CopyFS(dir, os.DirFS(n.dir)); err != nil {
+		t.Fatal(err)
+	}
+
+	twin := openTestNode(t, dir)
+	twin.index = n.index
+	twin.now = n.now
+	twin.stopped = n.stopped
+	if got, want := twin.Hash(), n.Hash(); got != want {
+		t.Fatalf("the copy has the hash %v, want %v", got, want)
+	}
+	return twin
+}
+
 // trial is the answer to a request, and what the request left behind.
 type trial struct {
 	status int
@@ -109,10 +130,10 @@ func (j *judge) try(t *testing.T, to Node, leader *testNode, s *scene, c call) t
 
 // compare sends a request to a single node, and to a follower that lacks the first write of the scene. It returns the status.
 func (j *judge) compare(t *testing.T, s *scene, c call) int {
-	single := s.replayed(t, s.log)
+	single := s.ahead.clone(t)
 	want := j.try(t, single, single, s, c)
 
-	f := &heldFollower{testNode: s.replayed(t, s.log), own: s.behind, began: s.ahead}
+	f := &heldFollower{testNode: s.ahead.clone(t), own: s.behind, began: s.ahead}
 	got := j.try(t, f, f.testNode, s, c)
 
 	if !reflect.DeepEqual(got, want) {
