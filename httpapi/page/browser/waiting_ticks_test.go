@@ -60,8 +60,7 @@ func TestWaitingShoppingChanges(t *testing.T) {
 			b.click(addInput) // loads the suggestions
 			b.wait(query(".add .preview"))
 			b.eval(`document.activeElement.blur()`)
-			b.setOffline(true)
-			b.waitText(".toast.off.on", "No connection")
+			b.loseConnection()
 			test(b)
 		})
 	}
