@@ -86,7 +86,12 @@ func TestNavigationIsNamedAndWhole(t *testing.T) {
 	b.size(390, 844, "light")
 	b.baseFont(28)
 	b.visit("/")
-	b.eval(query(".updating") + `.hidden = false`)
-	b.expect("updating", `((range) => (range.selectNodeContents(`+query("header p")+`), range.getBoundingClientRect().bottom <= `+
-		query(".updating span")+`.getBoundingClientRect().top + 1))(new Range())`, "true")
+	// One script shows and measures the mark, because the page hides it again when a reply arrives.
+	b.expect("updating", `(() => {
+		const mark = document.querySelector(".updating");
+		mark.hidden = false;
+		const summary = new Range();
+		summary.selectNodeContents(document.querySelector("header p"));
+		return summary.getBoundingClientRect().bottom <= mark.querySelector("span").getBoundingClientRect().top + 1;
+	})()`, "true")
 }

@@ -204,6 +204,7 @@ func TestThisTimeOrEveryTime(t *testing.T) {
 		b.click("aside .head .tick input")
 		waitFor(t, " "+day(1)+" FREQ=DAILY", schedule)
 		b.waitFact("date", "tomorrow")
+		b.waitQueue(0) // until its reply, the tick shows the to-do as done, and a done to-do has no choice
 		openWhen(thisTime)
 		b.keys(kb.Escape)
 	})
