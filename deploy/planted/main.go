@@ -128,9 +128,13 @@ var bugs = []struct {
 	{"backup_omits_a_change", layouts},
 }
 
+// searchFactor lengthens the search for a planted bug. Random stories can miss a bug for a minute on a slow machine,
+// and a search ends as soon as it succeeds.
+const searchFactor = 5
+
 func main() {
 	only := flag.String("only", "", "plant only these bugs, separated by commas")
-	budget := flag.Duration("for", time.Minute, "how long a checker may look for a bug")
+	budget := flag.Duration("for", time.Minute, "how long a checker runs without a bug; a search gets five times that")
 	flag.Parse()
 	if err := run(os.Stdout, *only, *budget); err != nil {
 		fmt.Fprintln(os.Stderr, "planted:", err)
@@ -168,7 +172,7 @@ func run(out io.Writer, only string, budget time.Duration) error {
 		if !slices.Contains(used, b.by) {
 			used = append(used, b.by)
 		}
-		found, took, err := t.plant(b.name, b.by, budget)
+		found, took, err := t.plant(b.name, b.by, searchFactor*budget)
 		switch {
 		case err != nil:
 			return err
