@@ -7,7 +7,6 @@ package compat_test
 import (
 	"context"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"io"
 	"net/http"
@@ -18,6 +17,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"golang.org/x/sync/errgroup"
 
 	"todod/cmd/localnode"
 )
@@ -59,6 +60,31 @@ func (r release) path(name string) string {
 	return filepath.Join(root, "bin", "compat", string(r), name)
 }
 
+// buildScript takes the clone, the commit, the target folder and apidiff. It compiles todod's own packages without
+// optimisation, which halves the compiler's work. apidiff reuses them, because the flags are in GOFLAGS.
+const buildScript = `
+	src=$(mktemp -d)
+	trap 'rm -rf "$src"' EXIT
+	git -C "$0" archive "$1" | tar -x -C "$src"
+	cd "$src"
+	export GOGC=400 GOFLAGS="$(go env GOFLAGS) '-gcflags=todod/...=-N -l -dwarf=false'"
+	go build -ldflags=-s -o "$2/" ./cmd/todod ./cmd/todo
+	go run "$3" -m -w api todod
+	mv api "$2"`
+
+// buildAll builds this checkout and all releases. Two releases compile at a time, because one often leaves a core idle.
+func buildAll() error {
+	if err := localnode.Build(current.path("")); err != nil {
+		return err
+	}
+	var builds errgroup.Group
+	builds.SetLimit(2)
+	for _, r := range releases {
+		builds.Go(r.build)
+	}
+	return builds.Wait()
+}
+
 // build builds the programs of a release from the history, and records its exported Go names.
 func (r release) build() error {
 	if _, err := os.Stat(r.path("api")); err == nil {
@@ -67,20 +93,15 @@ func (r release) build() error {
 	if exec.Command("git", "cat-file", "-e", string(r)).Run() != nil {
 		return fmt.Errorf("commit %s is not in this clone: run 'git fetch --unshallow'", r)
 	}
-	const script = `src=$(mktemp -d); trap 'rm -rf "$src"' EXIT; git -C "$0" archive "$1" | tar -x -C "$src"; cd "$src"; export GOGC=400
-		go build -ldflags=-s -o "$2/" ./cmd/todod ./cmd/todo; go run "$3" -m -w api todod; mv api "$2"`
-	if out, err := exec.Command("sh", "-ec", script, root, string(r), r.path(""), apidiff).CombinedOutput(); err != nil {
+	cmd := exec.Command("sh", "-ec", buildScript, root, string(r), r.path(""), apidiff)
+	if out, err := cmd.CombinedOutput(); err != nil {
 		return fmt.Errorf("build %s: %w\n%s", r, err, out)
 	}
 	return nil
 }
 
 func TestMain(m *testing.M) {
-	err := localnode.Build(current.path(""))
-	for _, r := range releases {
-		err = errors.Join(err, r.build())
-	}
-	if err != nil {
+	if err := buildAll(); err != nil {
 		fmt.Println(err)
 		os.Exit(1)
 	}

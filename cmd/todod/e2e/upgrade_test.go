@@ -14,7 +14,10 @@ import (
 const nextVersion = fsm.MaxVersion + 1
 
 // nextBinary builds a stand-in for the next release. fsm/version_next.go defines its features.
-var nextBinary = sync.OnceValues(func() (string, error) { return build("next", "-tags", "next") })
+// The tag makes nearly all of todod compile again, which takes half as long without optimisation.
+var nextBinary = sync.OnceValues(func() (string, error) {
+	return build("next", "-tags", "next", "-gcflags=todod/...=-N -l -dwarf=false")
+})
 
 func nextTodod(t *testing.T) string {
 	t.Helper()
