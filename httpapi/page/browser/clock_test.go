@@ -23,12 +23,13 @@ func (b *tab) advance(d time.Duration) {
 func (b *tab) loseConnection() {
 	b.t.Helper()
 	b.setOffline(true)
+	const step = 500 * time.Millisecond // pollCluster counts such intervals, and an advance fires an interval only once
 	const isShown = `document.querySelector(".toast.off.on")?.innerText.includes("No connection")`
-	for waited := time.Duration(0); b.eval(isShown) != "true"; waited += time.Second {
+	for waited := time.Duration(0); b.eval(isShown) != "true"; waited += step {
 		if waited >= waitTimeout {
 			b.t.Fatalf("the page has not noticed in %v that it is offline", waited)
 		}
-		b.advance(time.Second)
+		b.advance(step)
 	}
 }
 
