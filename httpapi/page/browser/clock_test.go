@@ -18,21 +18,6 @@ func (b *tab) advance(d time.Duration) {
 	b.idle()
 }
 
-// loseConnection takes the tab offline, and advances its clock until the strip says so. An idle page takes seconds to
-// notice. The clock advances by no more than a test would wait.
-func (b *tab) loseConnection() {
-	b.t.Helper()
-	b.setOffline(true)
-	const step = 500 * time.Millisecond // pollCluster counts such intervals, and an advance fires an interval only once
-	const isShown = `document.querySelector(".toast.off.on")?.innerText.includes("No connection")`
-	for waited := time.Duration(0); b.eval(isShown) != "true"; waited += step {
-		if waited >= waitTimeout {
-			b.t.Fatalf("the page has not noticed in %v that it is offline", waited)
-		}
-		b.advance(step)
-	}
-}
-
 // stopClock stops the clock of the present document. Until resume is called, only advance moves it.
 // Timers of less than 100 ms still fire.
 func (b *tab) stopClock() (resume func()) {

@@ -261,7 +261,8 @@ func TestStripMovesNoRow(t *testing.T) {
 					t.Errorf("%s:\ngot  %s\nwant %s", when, got, places)
 				}
 			}
-			b.loseConnection()
+			b.setOffline(true)
+			b.waitText(".toast.off.on", "No connection")
 			still("with the strip")
 			b.wait(`document.querySelector(".toast.off").getBoundingClientRect().top >= document.querySelector(".rows").getBoundingClientRect().bottom`)
 			b.saveScreenshot("offline")
@@ -269,7 +270,8 @@ func TestStripMovesNoRow(t *testing.T) {
 			b.wait(`!document.querySelector(".toast.off.on")`)
 			still("after the strip")
 
-			b.loseConnection()
+			b.setOffline(true)
+			b.waitText(".toast.off.on", "No connection")
 			b.do(chromedp.MouseClickXY(x, y))
 			b.wait(query(boxOf("To-do 00010") + ":checked"))
 			b.eval(`document.querySelector(".rows").scrollTop = 0`)

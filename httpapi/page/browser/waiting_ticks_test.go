@@ -60,7 +60,8 @@ func TestWaitingShoppingChanges(t *testing.T) {
 			b.click(addInput) // loads the suggestions
 			b.wait(query(".add .preview"))
 			b.eval(`document.activeElement.blur()`)
-			b.loseConnection()
+			b.setOffline(true)
+			b.waitText(".toast.off.on", "No connection")
 			test(b)
 		})
 	}
