@@ -79,7 +79,7 @@ quick: ## the API, the server, and each package that starts no program, unless i
 	@$(GOTEST) ./deploy/lint
 
 test: ## all tests, except those of slow-test, browser and household
-	@echo "The tests take about five minutes on two cores. The first run takes longer, because it compiles everything."
+	@echo "The tests take five to eight minutes on two cores. The first run takes longer, because it compiles everything."
 	@echo "The longest packages start first, so little is printed until then."
 	@$(GOTEST) -tags next -run 'Golden|Next|Version|Unknown|Older|CanPropose' -skip KeepsItsHashes ./fsm
 	@$(GOTEST) -p 3 -skip '$(SLOW)' $(HEAVY) $(filter-out $(HEAVY) $(BROWSER) $(HOUSEHOLD),$(shell go list ./...))
