@@ -84,7 +84,6 @@ func (a *ager) apply(cmds ...*Command) {
 	}
 
 	a.flush()
-	a.afterFlush()
 	a.flushes++
 	if a.flushes%a.scrubEvery == 0 {
 		a.awaitScrub()
@@ -92,6 +91,7 @@ func (a *ager) apply(cmds ...*Command) {
 		a.scrubbed = done
 		go func() { done <- a.r.Rescan(context.Background()) }()
 	}
+	a.afterFlush()
 }
 
 func (a *ager) awaitScrub() {
@@ -140,7 +140,9 @@ func TestFileStaysNearItsRows(t *testing.T) {
 			t.Parallel()
 			synctest.Test(t, func(t *testing.T) {
 				a := &ager{node: newNode(t), rnd: testseed.Rand(t, 1), keys: 300, flushAt: 300 << 10, scrubEvery: 40}
-				a.afterFlush = func() { time.Sleep(5 * time.Millisecond) }
+				// The scrub runs only during these pauses, so the scheduler cannot change the size of the file.
+				// The nanosecond keeps a pause from ending at the same instant as a rest of the scrub.
+				a.afterFlush = func() { time.Sleep(5*time.Millisecond + time.Nanosecond) }
 				a.r.limits.changeBytes, a.r.limits.changeFew = 12<<20, 10
 				a.r.limits.historyBytes, a.r.limits.keys = 12<<20, 1000
 				early, late := a.age(t, 35_000, round)
