@@ -59,6 +59,9 @@ const guardClickJS = `(() => {
 		if (!down) return;
 		const hit = document.elementFromPoint(event.clientX, event.clientY), isTap = event.pointerType === "touch";
 		if (!pressed.isConnected || !aimed.contains(hit)) return miss(hit);
+		const isGliding = document.getAnimations().some((a) =>
+			a.id === "glide" && a.playState === "running" && a.effect.target.contains(aimed));
+		if (isTap && isGliding) return (guard.missed = "a row that glides"); // the click looks for its target later
 		if (isTap && harness.browserTimeOf(event) - harness.browserTimeOf(down) > 400) return (guard.missed = "it as a long press");
 		guard.abort();
 		guard.awaitsClick = isTap;
@@ -158,10 +161,14 @@ func TestPointerHelpersAimAgain(t *testing.T) {
 	b.visitByFinger("/list/home")
 	b.eval(`addEventListener("click", (event) => (event.preventDefault(), clicks.push(event.target.tagName)))`)
 	const moves, stalls = `event.target.closest("li").style.marginTop = event.clientY + "px"`, `for (const end = Date.now() + 600; Date.now() < end; );`
+	const glides = `const row = event.target.closest("li");
+		const glide = row.animate({translate: ["0 0", "0 80px"]}, {id: "glide", duration: 1e6, fill: "forwards"});
+		document.addEventListener("pointerup", () => glide.finish(), {once: true})`
+	click := func(selector string) { b.click(selector) }
 	for _, c := range []struct {
 		press  func(selector string)
 		mishap string
-	}{{func(selector string) { b.click(selector) }, moves}, {b.touchMiddle, moves}, {b.touchMiddle, stalls}} {
+	}{{click, moves}, {b.touchMiddle, moves}, {b.touchMiddle, stalls}, {b.touchMiddle, glides}} {
 		b.eval(`window.clicks = [], document.addEventListener("pointerdown", (event) => { ` + c.mishap + ` }, {once: true})`)
 		c.press(boxOf("Milk"))
 		if got := b.eval(`clicks + " " + document.querySelector(".selecting")`); got != "INPUT null" {
