@@ -20,12 +20,19 @@ func TestTypedReminderAndDayThatHasPassed(t *testing.T) {
 		return b.eval(`fetch("/v1/lists/home/entries/2").then((r) => r.json()).then((e) => e.remind)`)
 	})
 
+	allowNotifications(t, b) // otherwise the browser refuses at once, and that toast replaces the remark
 	b.visit("/list/home/1")
 	resume := b.stopClock() // a toast ends after six seconds, which a busy machine may need to look at it
 	b.replace("date", time.Now().In(zone).AddDate(0, 0, -5).Format("2 Jan")+" remind me a day before")
-	b.waitText(".toasts", "has just passed")
-	resume()
 	waitFor(t, "-P1D", func() string {
 		return b.eval(`fetch("/v1/lists/home/entries/1").then((r) => r.json()).then((e) => e.remind)`)
+	})
+	b.waitQueue(0) // the remark must outlast the node's reply
+	b.waitText(".toasts", "has just passed")
+	b.saveScreenshot("remark")
+	b.press("Undo")
+	resume()
+	waitFor(t, "undefined", func() string {
+		return b.eval(`fetch("/v1/lists/home/entries/1").then((r) => r.json()).then((e) => typeof e.date)`)
 	})
 }

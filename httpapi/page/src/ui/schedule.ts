@@ -7,7 +7,6 @@ import type { Entry, Fields } from "../base/types.ts";
 import { type Change, editEntries } from "../data/changes.ts";
 import { typedZone } from "../data/zones.ts";
 import { fieldsText, postpones, setFields } from "./actions.ts";
-import { toast } from "./toast.ts";
 import type { When } from "./when_words.ts";
 
 /** moved returns the fields that move a to-do to a day and a time of the user. */
@@ -56,19 +55,19 @@ function chosenScope(e: Entry, set: Fields, chosen: Change["scope"]): Change["sc
   return moves && (set.repeat ?? e.repeat) === e.repeat ? chosen : undefined;
 }
 
-function save(edits: [Entry, { set: Fields }][], isOneDay: boolean, chosen?: Change["scope"]): void {
+function save(edits: [Entry, { set: Fields }][], isOneDay: boolean, { scope, remark }: When): void {
   const [[, { set: first }]] = edits;
   const todos = edits.map(([e]) => e);
   const says = fieldsText(todos, isOneDay ? first : { ...first, date: undefined });
   const usual = edits.some(([e, { set }]) => movesOccurrence(e, set)) ? "occurrence" : undefined;
-  editEntries(edits, says, chosen ? chosenScope(todos[0], first, chosen) : usual);
+  editEntries(edits, says, scope ? chosenScope(todos[0], first, scope) : usual, { remark });
 }
 
 /** saveWhens gives each to-do its When, in one change, so that one Undo takes all back. A change has one scope, so it
  * takes two to postpone one repeat and to change the series of another. A new day is for this time only, unless the
  * When of a single to-do names a scope. */
 export function saveWhens(todos: Entry[], whens: When[]): void {
-  const [{ day, remark, scope }] = whens;
+  const [{ day }] = whens;
   if (!day) {
     setFields(todos, { date: "" });
     return;
@@ -77,6 +76,5 @@ export function saveWhens(todos: Entry[], whens: When[]): void {
   const isOneDay = whens.every((when) => when.day === day);
   const postponesAny = edits.some(([e, { set }]) => movesOccurrence(e, set));
   const changes = Map.groupBy(edits, ([e, { set }]) => postponesAny && changesSeries(e, set));
-  for (const some of changes.values()) save(some, isOneDay, scope);
-  if (remark) toast(remark);
+  for (const some of changes.values()) save(some, isOneDay, whens[0]);
 }

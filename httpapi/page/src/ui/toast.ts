@@ -54,6 +54,7 @@ outcomeHandlers.made = (change, entry, wasAnnounced) => {
 /** announce shows the toast of a change, if it needs one. entry is its result, once it is stored. */
 function announce(change: Change, entry?: Entry): void {
   if (change.undo) return toast(t.undid(change.says));
+  if (change.remark) return toast(change.remark, change.key);
   const repeats = change.edits?.length === 1 && change.edits[0].set?.done && entry?.repeat && !entry.done;
   if (repeats) return toast(t.completedNext({ title: entry.title, day: dayText(due(entry).day) }), change.key);
   if (change.typed) return change.typed.day && entry && entry.date !== change.typed.day ? toast(`${t.added(entry.title)}, ${dueText(entry)}`, change.key) : endEarlierUndo(change);
