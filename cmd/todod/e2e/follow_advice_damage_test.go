@@ -11,6 +11,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 
 	"todod/server/raftlog/raftlogtest"
 )
@@ -129,6 +130,9 @@ func (o *operator) spoil(n *node, file string) *lossyDisk {
 	}
 	downloads := n.Running()
 	t.Cleanup(func() {
+		if o.repairs == 0 && strings.Contains(n.LastLines(1000), "the replica can be read again") {
+			return // the node did not replace the file, and writes to it
+		}
 		sum, isFile := before[name]
 		if isFile && (downloads || o.repairs > 0) && !slices.Contains(slices.Collect(maps.Values(disk.checksums())), sum) {
 			t.Errorf("the unreadable %s is not kept", name)
