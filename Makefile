@@ -104,7 +104,7 @@ household: ## three people use the page's queue offline and on journeys, against
 # Only e2e builds its programs with the detector. The others build them without cgo, so they reuse what make test compiled.
 # GOGC makes the compiler faster. The tests do not get it, because it would lift the nodes' limit on memory.
 race: ## tests under the race detector, without the longest (SHORT= for all); it needs a C compiler
-	$(RACEENV) GOGC=400 $(GOTEST) -race $(SHORT) -p 3 -cpu 1 -parallel 2 -exec 'env -u GOGC CGO_ENABLED=0' \
+	$(RACEENV) GOGC=400 $(GOTEST) -timeout 1h -race $(SHORT) -p 3 -cpu 1 -parallel 2 -exec 'env -u GOGC CGO_ENABLED=0' \
 		-skip '$(TIMED)' ./server ./cmd/todod/e2e ./httpapi ./fsm $$(go list ./... | grep -Evx '$(NORACE)')
 	$(RACEENV) $(GOTEST) -race $(SHORT) -run '$(TIMED)' ./cmd/todod/e2e
 
