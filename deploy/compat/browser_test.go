@@ -78,12 +78,13 @@ func TestWaitingBrowserChanges(t *testing.T) {
 // Two nodes stay at the old release, so the cluster keeps its version.
 func TestWaitingChangesAcrossARollback(t *testing.T) {
 	t.Parallel()
-	for _, old := range []release{format3, format6} {
+	for _, old := range []release{format3, format6, latest} {
 		t.Run(string(old), func(t *testing.T) { waitingChangesAcrossARollback(t, old) })
 	}
 }
 
 func waitingChangesAcrossARollback(t *testing.T, old release) {
+	skipWithout(t, old)
 	tab, wait := openTab(t)
 	p, n := newPerson(t), start(t, old, 3)[0]
 	waiting := func(count int) {

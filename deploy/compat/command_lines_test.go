@@ -88,10 +88,17 @@ func (s script) run(line string) outcome {
 		varying.ReplaceAllString(stdout.String(), "*"), varying.ReplaceAllString(stderr.String(), "*")}
 }
 
-// A line that works with release 0.6.0 has the same output today. One that fails keeps its exit code.
+// A line that works with a release since 0.6.0 has the same output today. One that fails keeps its exit code.
 func TestScriptsDoTheSame(t *testing.T) {
 	t.Parallel()
-	lines, before, now := commandLines(t), newScript(t, format6), newScript(t, current)
+	for _, old := range []release{format6, latest} {
+		t.Run(string(old), func(t *testing.T) { scriptsDoTheSame(t, old) })
+	}
+}
+
+func scriptsDoTheSame(t *testing.T, old release) {
+	skipWithout(t, old)
+	lines, before, now := commandLines(t), newScript(t, old), newScript(t, current)
 	outcomes := make(chan outcome, len(lines))
 	var ahead sync.WaitGroup
 	t.Cleanup(ahead.Wait)

@@ -192,6 +192,13 @@ func TestOldClientWorks(t *testing.T) {
 // The join command of 0.4.0 asks a node for its status while that has no data, and so refuses most requests.
 func TestOldJoinWorks(t *testing.T) {
 	t.Parallel()
+	for _, old := range []release{format4, latest} {
+		t.Run(string(old), func(t *testing.T) { oldJoinWorks(t, old) })
+	}
+}
+
+func oldJoinWorks(t *testing.T, old release) {
+	skipWithout(t, old)
 	p, member := newPerson(t), start(t, current, 1)[0]
 	p.call(member, "POST", "/v1/lists/home/entries", `{"title":"Milk"}`)
 	n, err := localnode.New(current.path("todod"), t.TempDir(), "n2")
@@ -199,9 +206,9 @@ func TestOldJoinWorks(t *testing.T) {
 	t.Cleanup(n.Kill)
 	restart(t, n, current)
 
-	token := regexp.MustCompile(`todod\d-\w+`).FindString(p.run(0, format4, "todod", "token", "--server", member.HTTP))
-	wantIn(t, p.run(0, format4, "todod", "join", token, "--server", n.HTTP), "n2 joined the cluster")
-	wantIn(t, p.todo(format4, "ls home --server "+n.HTTP), "Milk")
+	token := regexp.MustCompile(`todod\d-\w+`).FindString(p.run(0, old, "todod", "token", "--server", member.HTTP))
+	wantIn(t, p.run(0, old, "todod", "join", token, "--server", n.HTTP), "n2 joined the cluster")
+	wantIn(t, p.todo(old, "ls home --server "+n.HTTP), "Milk")
 }
 
 func TestClusterOfFormat0(t *testing.T) {

@@ -13,6 +13,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"runtime"
 	"slices"
 	"strings"
 	"testing"
@@ -34,13 +35,37 @@ const (
 	format4 release = "f42f5bcc"
 	format5 release = "775bee64"
 	format6 release = "c0264993"
+	latest  release = "6aa9681c" // 0.7.0, also with format 6
 	current release = "current"
 )
 
 var (
-	releases = []release{format0, format1, format2, format3, format4, format5, format6}
-	root, _  = filepath.Abs("../..")
+	// formats has the first release of each format, at the index of its cluster version.
+	formats  = []release{format0, format1, format2, format3, format4, format5, format6}
+	releases = selectReleases()
+	// clusterReleases can share a cluster with this checkout, which format 0 cannot.
+	clusterReleases = slices.DeleteFunc(slices.Clone(releases), func(r release) bool { return r == format0 })
+
+	root, _               = filepath.Abs("../..")
+	cacheDir, errCacheDir = os.UserCacheDir()
 )
+
+// selectReleases returns the releases of this run, oldest first. Usually they are the latest release, and the last
+// one with a lower cluster version.
+func selectReleases() []release {
+	if os.Getenv("ALL_RELEASES") == "" {
+		return []release{format5, latest}
+	}
+	return append(slices.Clone(formats), latest)
+}
+
+// skipWithout skips a test if this run leaves out its release.
+func skipWithout(t *testing.T, r release) {
+	t.Helper()
+	if r != current && !slices.Contains(releases, r) {
+		t.Skipf("run 'make compat FULL=1' to test release %s", r)
+	}
+}
 
 const (
 	apidiff  = "golang.org/x/exp/cmd/apidiff@v0.0.0-20261121134650-e1094eeca1b5"
@@ -49,15 +74,23 @@ const (
 )
 
 // version returns the highest cluster version of a release since format 1.
-func (r release) version() uint64 { return uint64(slices.Index(releases, r)) }
+func (r release) version() uint64 {
+	if r == latest {
+		return 6
+	}
+	return uint64(slices.Index(formats, r))
+}
 
 // hasCurrentVersion reports whether this checkout has the cluster version of a release. A node can then go back to that release
 // by changing its program alone.
-func (r release) hasCurrentVersion() bool { return r == format6 }
+func (r release) hasCurrentVersion() bool { return r.version() == 6 }
 
-// path returns the path of a file of the release. The files stay in bin, since a release never changes.
+// path returns the path of a file of the release. A release never changes, so all clones share its files.
 func (r release) path(name string) string {
-	return filepath.Join(root, "bin", "compat", string(r), name)
+	if r == current {
+		return filepath.Join(root, "bin", "compat", name)
+	}
+	return filepath.Join(cacheDir, "todod", "compat", string(r)+"-"+runtime.Version(), name)
 }
 
 // buildScript takes the clone, the commit, the target folder and apidiff. It compiles todod's own packages without
@@ -72,8 +105,11 @@ const buildScript = `
 	go run "$3" -m -w api todod
 	mv api "$2"`
 
-// buildAll builds this checkout and all releases. Two releases compile at a time, because one often leaves a core idle.
+// buildAll builds this checkout and the releases. Two releases compile at a time, because one often leaves a core idle.
 func buildAll() error {
+	if errCacheDir != nil {
+		return errCacheDir
+	}
 	if err := localnode.Build(current.path("")); err != nil {
 		return err
 	}
@@ -150,6 +186,7 @@ func wantIn(t *testing.T, text string, parts ...string) {
 // start starts a cluster, and waits until it has the highest version of its release.
 func start(t *testing.T, r release, size int, args ...string) []*localnode.Node {
 	t.Helper()
+	skipWithout(t, r)
 	nodes, err := localnode.StartCluster(soon(t), r.path("todod"), t.TempDir(), size, func(n *localnode.Node) {
 		if n.Args = append(n.Args, args...); size == 1 {
 			n.Args = args

@@ -104,8 +104,9 @@ func socket(n *localnode.Node) string { return "--socket=" + filepath.Join(n.Dat
 
 func (u *upgrade) addPerson(name string) *person {
 	p, n := newPerson(u.t), u.nodes[0]
-	link := regexp.MustCompile(`http\S+`).FindString(p.run(0, format1, "todod", "user", "add", name, socket(n)))
-	p.token = regexp.MustCompile(`tdd_\w+`).FindString(p.todo(format1, "config server "+n.HTTP, "login "+link, "token phone"))
+	oldest := clusterReleases[0] // its programs work with every later node
+	link := regexp.MustCompile(`http\S+`).FindString(p.run(0, oldest, "todod", "user", "add", name, socket(n)))
+	p.token = regexp.MustCompile(`tdd_\w+`).FindString(p.todo(oldest, "config server "+n.HTTP, "login "+link, "token phone"))
 	return p
 }
 
@@ -225,7 +226,7 @@ func (u *upgrade) attachPhoto(old release) (want func(after string)) {
 // The nodes compare their hashes every second, and one that differs exits.
 func TestRollingUpgrade(t *testing.T) {
 	t.Parallel()
-	for _, old := range releases[1:] {
+	for _, old := range clusterReleases {
 		t.Run(string(old), func(t *testing.T) {
 			t.Parallel()
 			rollingUpgrade(t, old)
@@ -311,7 +312,11 @@ func TestRestoreInAMixedCluster(t *testing.T) {
 		p.todo(old, "config server "+from.HTTP)
 		p.use(old, from, "home")
 		p.run(0, old, "todod", "backup", "old.backup", "--server", from.HTTP)
-		nodes := start(t, releases[max(1, old.version())], 2) // format 0 cannot run beside a later one
+		peer := old
+		if old == format0 { // it cannot run beside a later one
+			peer = format1
+		}
+		nodes := start(t, peer, 2)
 		restart(t, nodes[0], current)
 		p.run(0, current, "todod", "restore", "old.backup", "--server", nodes[0].HTTP)
 		p.wantEverything(nodes[1], p.everything(from), true)

@@ -235,7 +235,7 @@ func TestAliasedTypesKeepTheirFields(t *testing.T) {
 
 func TestGoNamesStay(t *testing.T) {
 	t.Parallel()
-	for _, old := range releases[1:] {
+	for _, old := range clusterReleases {
 		t.Run(string(old), func(t *testing.T) { wantGoNames(t, old) })
 	}
 }
