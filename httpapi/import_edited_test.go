@@ -12,11 +12,17 @@ import (
 	"todod/fsm/todo"
 )
 
+// worldAt returns a world whose next write happens at a given time. The API's clock stands at that time too.
+func worldAt(t *testing.T, now time.Time) *world {
+	w := newWorld(t, func(cfg *Config) { cfg.Now = func() time.Time { return now } })
+	w.node.now = now.UnixMilli() - 1
+	return w
+}
+
 // exportedMilk returns a list with one to-do, its CSV export with another title and without the notes, and its time of change.
 func exportedMilk(t *testing.T) (w *world, edited string, updated time.Time) {
-	w = newWorld(t)
 	updated = time.Date(2027, 3, 4, 16, 46, 16, 734e6, time.UTC)
-	w.node.now = updated.UnixMilli() - 1
+	w = worldAt(t, updated)
 	w.post("bob", `{"title":"Milk","notes":"two"}`)
 	export := w.do("GET", "/v1/lists/bob/export?format=csv", "").want(http.StatusOK, "").contains("2027-03-04T16:46:16.734Z").body
 	return w, strings.NewReplacer("Milk", "Oat milk", "two", "").Replace(export), updated
@@ -112,8 +118,7 @@ func TestEditOfAnOlderRowReplacesAnImportedField(t *testing.T) {
 
 // An export omits the last zeros of a time. They must not make its row look like one from a moment later.
 func TestUntouchedTimeOfChangeIsExact(t *testing.T) {
-	w := newWorld(t)
-	w.node.now = time.Date(2027, 3, 4, 16, 46, 16, 700e6, time.UTC).UnixMilli() - 1
+	w := worldAt(t, time.Date(2027, 3, 4, 16, 46, 16, 700e6, time.UTC))
 	w.post("bob", `{"title":"Milk"}`)
 	export := w.do("GET", "/v1/lists/bob/export?format=csv", "").contains("16:46:16.7Z").body
 	w.patchBob(1, `{"title":"Oat milk"}`)
