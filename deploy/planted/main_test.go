@@ -139,3 +139,18 @@ func TestFinding(t *testing.T) {
 		}
 	}
 }
+
+// A test that was renamed would match nothing, and so find no bug.
+func TestCheckersExist(t *testing.T) {
+	for _, b := range bugs {
+		name, _, _ := strings.Cut(b.by.test, "/")
+		files, _ := filepath.Glob(filepath.Join("../..", b.by.pkg, "*_test.go"))
+		declares := func(path string) bool {
+			source, err := os.ReadFile(path)
+			return err == nil && strings.Contains(string(source), "\nfunc "+name+"(")
+		}
+		if !slices.ContainsFunc(files, declares) {
+			t.Errorf("%s: %s has no test %s", b.name, b.by.pkg, name)
+		}
+	}
+}

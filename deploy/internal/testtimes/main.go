@@ -1,5 +1,5 @@
 // Command testtimes runs a go test command, and appends the duration of each test to a file. It prints what go test prints
-// without -v, and exits with 1 if the command fails.
+// without -v, and the number of finished tests every 30 s. It exits with 1 if the command fails.
 //
 //	go run ./deploy/internal/testtimes FILE LABEL go test ./...
 //
@@ -16,7 +16,11 @@ import (
 	"os/exec"
 	"slices"
 	"strings"
+	"sync/atomic"
+	"time"
 )
+
+const progressInterval = 30 * time.Second
 
 func main() {
 	if err := run(os.Args[1:]); err != nil {
@@ -44,8 +48,27 @@ func run(args []string) error {
 	if err := cmd.Start(); err != nil {
 		return err
 	}
-	report(events, os.Stdout, times, args[1])
+
+	var finished atomic.Int64
+	done := make(chan struct{})
+	go printProgress(os.Stdout, &finished, done)
+	report(events, os.Stdout, times, args[1], &finished)
+	close(done)
 	return cmd.Wait()
+}
+
+// printProgress prints the number of finished tests at intervals, until done is closed.
+func printProgress(out io.Writer, finished *atomic.Int64, done <-chan struct{}) {
+	began := time.Now()
+	ticks := time.Tick(progressInterval)
+	for {
+		select {
+		case <-done:
+			return
+		case <-ticks:
+			fmt.Fprintf(out, "...\ttests finished after %v: %d\n", time.Since(began).Round(time.Second), finished.Load())
+		}
+	}
 }
 
 // event is a line of go test -json.
@@ -76,7 +99,7 @@ func (t *runningTest) countSubtest(e event) {
 
 // report reads the events of go test. It prints the output of packages and of failed tests, and records the durations.
 // A duration includes the sum of the parallel subtests, but not their wait for a turn.
-func report(events io.Reader, out, times io.Writer, label string) {
+func report(events io.Reader, out, times io.Writer, label string, finished *atomic.Int64) {
 	running := map[[2]string]*runningTest{}
 	for lines := bufio.NewReader(events); ; {
 		line, err := lines.ReadBytes('\n')
@@ -113,6 +136,7 @@ func report(events io.Reader, out, times io.Writer, label string) {
 				fmt.Fprint(out, test.output.String())
 			}
 			fmt.Fprintf(times, "%6.1f s  %-9s  %s  %s\n", test.seconds+e.Elapsed, label, e.Package, name)
+			finished.Add(1)
 			delete(running, key)
 		}
 	}

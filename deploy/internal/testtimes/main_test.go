@@ -2,7 +2,10 @@ package main
 
 import (
 	"strings"
+	"sync/atomic"
 	"testing"
+	"testing/synctest"
+	"time"
 )
 
 // The events have the form that "go doc test2json" describes.
@@ -22,11 +25,30 @@ func TestReport(t *testing.T) {
 {"ImportPath":"q","Action":"build-output","Output":"q.go:1: undefined: x\n"}
 `
 	var out, times strings.Builder
-	report(strings.NewReader(events), &out, &times, "race")
+	var finished atomic.Int64
+	report(strings.NewReader(events), &out, &times, "race", &finished)
+	if finished.Load() != 2 {
+		t.Errorf("%d tests finished, want TestA and TestB", finished.Load())
+	}
 	if want := "got 1, want 2\nFAIL\tp\t9s\npanic: test timed out\nq.go:1: undefined: x\n"; out.String() != want {
 		t.Errorf("got the output %q, want %q", out.String(), want)
 	}
 	if want := "   3.0 s  race       p  TestA\n   1.0 s  race       p  TestB\n"; times.String() != want {
 		t.Errorf("got the times %q, want %q", times.String(), want)
 	}
+}
+
+func TestProgress(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var out strings.Builder
+		var finished atomic.Int64
+		done := make(chan struct{})
+		time.AfterFunc(45*time.Second, func() { finished.Add(7) })
+		time.AfterFunc(75*time.Second, func() { close(done) })
+
+		printProgress(&out, &finished, done)
+		if want := "...\ttests finished after 30s: 0\n...\ttests finished after 1m0s: 7\n"; out.String() != want {
+			t.Errorf("got %q, want %q", out.String(), want)
+		}
+	})
 }
