@@ -14,6 +14,7 @@ import (
 // A release is built, and its package is installed into a folder with dpkg. In that mode its scripts leave this machine's services
 // alone.
 func TestDebianPackage_Slow(t *testing.T) {
+	need.Target(t, "slow-test")
 	need.Programs(t, "deb-systemd-helper")
 	out, root := t.TempDir(), t.TempDir()
 	t.Setenv("DPKG_DEB_COMPRESSOR_TYPE", "none")           // xz would take most of the time

@@ -12,6 +12,8 @@ import (
 	"testing"
 
 	"go.yaml.in/yaml/v3"
+
+	"todod/deploy/need"
 )
 
 // instruction is a line of a Dockerfile.
@@ -208,6 +210,7 @@ func secretFile(t *testing.T) string {
 
 // Three nodes run with the flags and environment of the compose file and the image, and pass their health checks.
 func TestComposeRuns_Slow(t *testing.T) {
+	need.Target(t, "slow-test")
 	c := readCompose(t)
 	image := strings.Fields(lastArgs(readDockerfile(t, "Dockerfile")[1], "ENV"))
 	addrs := map[string]string{} // shared, so that all nodes resolve names alike

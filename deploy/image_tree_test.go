@@ -118,6 +118,7 @@ func (im *imageTree) trust(cert *x509.Certificate) {
 }
 
 func TestImageRuns_Slow(t *testing.T) {
+	need.Target(t, "slow-test")
 	im, addr := buildImage(t), freeAddr(t)
 	bodies := make(chan string, 10)
 	hook := httptest.NewTLSServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {

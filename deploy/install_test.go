@@ -31,6 +31,7 @@ func wantInstalled(t *testing.T, prefix, version string) {
 }
 
 func TestMakeInstall_Slow(t *testing.T) {
+	need.Target(t, "slow-test")
 	need.Programs(t, "make")
 	stage := filepath.Join(t.TempDir(), "a stage")
 	mustRun(t, "..", "make", "install", "DESTDIR="+stage, "PREFIX=/opt/todod", "SUDO_USER=")

@@ -169,6 +169,7 @@ func TestMakeRun(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+	mustRun(t, top, "make", "build") // with an empty build cache, this takes longer than waitReady waits
 	r := start(t, env, top, "make", "--no-print-directory", "run")
 	waitReady(t, addr)
 	tried := 0

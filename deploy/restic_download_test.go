@@ -12,6 +12,8 @@ import (
 	"strings"
 	"sync/atomic"
 	"testing"
+
+	"todod/deploy/need"
 )
 
 // restServer offers a repository by restic's REST protocol, and answers 403 to each GET whose path ends in refused.
@@ -89,6 +91,7 @@ const impatient = `INSTEAD="$REAL" "$@" --no-lock 2>&1 | sed -E '/^(Load|List)\(
 	echo "Fatal: repository contains errors"; exit 1`
 
 func TestResticFailedDownloadIsNoDamage_Slow(t *testing.T) {
+	need.Target(t, "slow-test")
 	s := newStorage(t)
 	rest := s.serve()
 	s.run(copyLine, 0, "^$")

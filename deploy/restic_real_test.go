@@ -83,6 +83,7 @@ func (s *storage) wantDays(want string) {
 }
 
 func TestResticRetriesExpireNoOlderDay_Slow(t *testing.T) {
+	need.Target(t, "slow-test")
 	s := newStorage(t)
 	s.run(copyLine, 0, "^$")
 	s.run(copyLine, 0, "^$", "DAY=02")
@@ -127,6 +128,7 @@ func (s *storage) checkNext(pack string) {
 }
 
 func TestResticFindsDamageAndRepairsIt_Slow(t *testing.T) {
+	need.Target(t, "slow-test")
 	s := newStorage(t)
 	s.run(copyLine, 0, "^$")
 	pack, content := s.largestPack()

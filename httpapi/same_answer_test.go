@@ -14,6 +14,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
+	"todod/deploy/need"
 	"todod/fsm"
 	"todod/httpapi/signin"
 	"todod/server"
@@ -145,6 +146,7 @@ func (j *judge) compare(t *testing.T, s *scene, c call) int {
 
 // A follower that lacks the last acknowledged write answers each request as a single node does, and stores the same rows.
 func TestSameAnswerAtEveryNode_Slow(t *testing.T) {
+	need.Target(t, "slow-test")
 	j := newJudge(t)
 	base := newScene(t, j, fsm.MaxVersion)
 	succeeded := map[string]bool{}

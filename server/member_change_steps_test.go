@@ -14,6 +14,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
+	"todod/deploy/need"
 	"todod/server/internal/tick"
 	"todod/server/nodeerr"
 )
@@ -55,6 +56,7 @@ var steps = []struct {
 // A node is killed at each step of a membership change under load. The change completes, repeated or not, and no
 // acknowledged entry is lost.
 func TestCrashDuringMembershipChange_Slow(t *testing.T) {
+	need.Target(t, "slow-test")
 	skipInShort(t)
 	for i, st := range steps {
 		t.Run(st.change+"/"+st.at, func(t *testing.T) {

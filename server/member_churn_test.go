@@ -12,6 +12,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"todod/deploy/need"
 	"todod/deploy/testseed"
 	"todod/fsm"
 	"todod/server/internal/tick"
@@ -22,6 +23,7 @@ import (
 // end the members have a working cluster, nothing is lost, and removed nodes know it. CHURN_RUNS sets the number of runs,
 // TESTSEED the first seed.
 func TestChurn_Slow(t *testing.T) {
+	need.Target(t, "slow-test")
 	usual := 4
 	if testing.Short() {
 		usual = 1

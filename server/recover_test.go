@@ -317,6 +317,7 @@ func dieAt(t *testing.T, data, id, target, step string) {
 // The process exits at each step of a recovery, and at each later step when it is repeated. Until the swap is recorded, the
 // folder belongs to the old cluster. After that it cannot start before the recovery is complete. Nothing is lost.
 func TestRecoverAtEveryStep_Slow(t *testing.T) {
+	need.Target(t, "slow-test")
 	skipInShort(t)
 	for _, target := range []string{"", "n9:80"} {
 		var from *sim

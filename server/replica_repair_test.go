@@ -11,6 +11,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"todod/deploy/need"
 	"todod/deploy/testseed"
 	"todod/server/datadir"
 	"todod/server/nodeerr"
@@ -71,6 +72,7 @@ func (s *sim) corruptTitles(id string) {
 // A node finds at the start that its replica is damaged. It downloads another one and keeps everything it had promised, even
 // if it is killed in the middle.
 func TestDamagedReplicaIsReplaced_Slow(t *testing.T) {
+	need.Target(t, "slow-test")
 	skipInShort(t)
 	seed := testseed.Get(t)
 	for run := range uint64(30) {

@@ -16,6 +16,7 @@ import (
 
 	"github.com/cespare/xxhash/v2"
 
+	"todod/deploy/need"
 	"todod/deploy/testseed"
 	"todod/fsm/boltfile"
 	"todod/fsm/todo"
@@ -114,6 +115,7 @@ func (s *sim) overwriteRow(id string, old, planted storedRow) {
 // old or a matching checksum, idle and under load. Only that node exits. After its restart it downloads another replica and
 // agrees with the others within two marks.
 func TestCorruptRowIsDetected_Slow(t *testing.T) {
+	need.Target(t, "slow-test")
 	seed := testseed.Get(t)
 	tried := map[byte]int{}
 	runs := 25 // at least one for each table

@@ -15,6 +15,7 @@ import (
 
 	"github.com/cockroachdb/datadriven"
 
+	"todod/deploy/need"
 	"todod/fsm"
 	"todod/server/internal/tick"
 	"todod/server/nodeerr"
@@ -24,6 +25,7 @@ import (
 // TestStories_Slow runs the stories in testdata/stories: failures of a cluster of real nodes in virtual time. stories.md there
 // explains the actions.
 func TestStories_Slow(t *testing.T) {
+	need.Target(t, "slow-test")
 	paths, err := filepath.Glob("testdata/stories/*.txt")
 	if err != nil || len(paths) == 0 {
 		t.Fatal("no stories", err)

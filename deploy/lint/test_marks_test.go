@@ -24,6 +24,7 @@ func TestSlowTestsHaveATarget(t *testing.T) {
 		t.Fatal("the Makefile does not set SLOW_IN")
 	}
 
+	const firstLine = `need.Target(t, "slow-test")`
 	testFunc := regexp.MustCompile(`(?m)^func (Test\w+)\(.*(?:\n(?:\t.*)?)*`)
 	var found []string
 	walkFiles(t, func(path string, content []byte) {
@@ -33,6 +34,9 @@ func TestSlowTestsHaveATarget(t *testing.T) {
 		pkg := "./" + filepath.Dir(path)
 		for _, m := range testFunc.FindAllSubmatch(content, -1) {
 			name := string(m[1])
+			if speedSuffix.MatchString(name) && !bytes.Contains(m[0], []byte("{\n\t"+firstLine)) {
+				t.Errorf("%s: %s must begin with %s, so that a plain go test skips it", path, name, firstLine)
+			}
 			switch speedSuffix.FindString(name) {
 			case "_Slow":
 				found = append(found, pkg)

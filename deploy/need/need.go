@@ -1,7 +1,7 @@
 // Package need decides what happens to a test if this machine lacks a program, a download or a privilege.
 //
 // The test is skipped, and a line is added to the file that TODOD_TEST_SKIPS names. make prints a summary of that file.
-// With TODOD_TEST_STRICT=1, a missing Debian package or a failed download fails the test instead.
+// With TODOD_TEST_STRICT=1, a missing Debian package, a failed download or too short a timeout fails the test instead.
 //
 // The tests of every top-level folder use this package, so it is not internal. The programs do not link it.
 package need
@@ -9,6 +9,7 @@ package need
 import (
 	"cmp"
 	"errors"
+	"flag"
 	"fmt"
 	"os"
 	"os/exec"
@@ -107,6 +108,21 @@ func Skip(t testing.TB, lack Lack, details ...any) {
 	t.Helper()
 	Omit(t, lack, details...)
 	t.SkipNow()
+}
+
+// Target skips a long test in a plain "go test", whose default timeout of ten minutes is too short for all of them.
+// It names the target of make that runs the test. With -run or another -timeout the test runs, and a benchmark always runs.
+func Target(t testing.TB, target string) {
+	t.Helper()
+	if _, isBenchmark := t.(*testing.B); isBenchmark {
+		return
+	}
+
+	hasDefaultTimeout := flag.Lookup("test.timeout").Value.String() == "10m0s"
+	isSelected := flag.Lookup("test.run").Value.String() != ""
+	if hasDefaultTimeout && !isSelected {
+		Skip(t, Lack{what: "a longer timeout", remedy: "run 'make " + target + "'", inCI: true})
+	}
 }
 
 // HasPrograms reports whether all programs are installed. It calls Omit for each missing one.

@@ -7,7 +7,7 @@ import (
 	"testing"
 )
 
-// TestChild runs in the child process of TestReport.
+// TestChild runs in the child processes of the other tests.
 func TestChild(t *testing.T) {
 	switch os.Getenv("NEED_CHILD") {
 	case "programs":
@@ -16,6 +16,8 @@ func TestChild(t *testing.T) {
 	case "root":
 		Skip(t, Root())
 		t.Error("the test went on")
+	case "time":
+		Target(t, "slow-test")
 	default:
 		Programs(t, "sh")
 	}
@@ -44,6 +46,27 @@ func TestReport(t *testing.T) {
 		}
 		if c.lacks == "nothing" && strings.Contains(string(out), "skipped") {
 			t.Errorf("a complete run says: %s", out)
+		}
+	}
+}
+
+// go test passes -test.timeout=10m0s unless it is given another timeout.
+func TestTarget(t *testing.T) {
+	for _, c := range []struct{ flags, strict, result string }{
+		{"-test.timeout=10m0s", "", "SKIP"},
+		{"-test.timeout=10m0s", "1", "FAIL"},
+		{"-test.timeout=10m0s -test.run=Child", "1", "PASS"},
+		{"-test.timeout=30m", "1", "PASS"},
+		{"-test.timeout=0", "1", "PASS"},
+	} {
+		cmd := exec.Command(os.Args[0], strings.Fields("-test.v -test.skip=Report|Target "+c.flags)...)
+		cmd.Env = append(os.Environ(), "NEED_CHILD=time", "TODOD_TEST_SKIPS=", "TODOD_TEST_STRICT="+c.strict)
+		out, _ := cmd.CombinedOutput()
+		if !strings.Contains(string(out), "--- "+c.result+": TestChild") {
+			t.Errorf("%+v:\n%s", c, out)
+		}
+		if c.result != "PASS" && !strings.Contains(string(out), "run 'make slow-test'") {
+			t.Errorf("%+v does not name the target:\n%s", c, out)
 		}
 	}
 }

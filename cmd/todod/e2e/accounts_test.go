@@ -13,6 +13,7 @@ import (
 	"syscall"
 	"testing"
 
+	"todod/deploy/need"
 	"todod/httpapi/api"
 )
 
@@ -70,6 +71,7 @@ func sessionCookie(a response) string {
 // on a node that missed the revocation. A reset revokes sessions and tokens everywhere. No secret appears in a file, log,
 // response or metric.
 func TestE2EAccounts_Slow(t *testing.T) {
+	need.Target(t, "slow-test")
 	t.Parallel()
 	debug := func(n *node) { n.Args = append(n.Args, "--log-level", "debug") }
 	p := &accounts{startGroup(t, 2, debug), map[string]string{}, map[string]string{"the password": testPassword}}

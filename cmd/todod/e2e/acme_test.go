@@ -72,6 +72,7 @@ func (m *machine) writeEtc(name, text string) {
 
 // Public names and addresses get certificates that clients trust without the cluster CA.
 func TestE2EPublicCertificates_Slow(t *testing.T) {
+	need.Target(t, "slow-test")
 	t.Parallel()
 	m := newMachines(t, 4, "203.0.113")
 	acme := m[3] // also serves as a user's machine

@@ -11,11 +11,13 @@ import (
 	"sync"
 	"testing"
 
+	"todod/deploy/need"
 	"todod/httpapi/api"
 )
 
 // A follower's backups fail, and later it is the only node left. Status at the leader and a webhook tell.
 func TestE2EAlerts_Slow(t *testing.T) {
+	need.Target(t, "slow-test")
 	t.Parallel()
 	skipInShortRace(t)
 	var got sync.Map

@@ -6,11 +6,14 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"todod/deploy/need"
 )
 
 // The leader of three real nodes is killed during a short load. Every acknowledged write is stored, the page shows the fault, and
 // bench cleans up.
 func TestE2EBench_Slow(t *testing.T) {
+	need.Target(t, "slow-test")
 	skipInShortRace(t)
 	dir := t.TempDir()
 	page := filepath.Join(dir, "bench.html")

@@ -83,6 +83,7 @@ func (d *device) editAfterComment(h *sharedHome, n *node) {
 // Real programs at different nodes sign in as Eve, and use Ann's shared list. They continue at another node when the
 // leader is killed.
 func TestE2ECalDAVClients_Slow(t *testing.T) {
+	need.Target(t, "slow-test")
 	skipInShortRace(t)
 	t.Parallel()
 	g := newGroup(t, 3)

@@ -7,10 +7,12 @@ import (
 	"testing"
 
 	"todod/cmd/localnode"
+	"todod/deploy/need"
 )
 
 // Three cards are copied from one on which todod has started once.
 func TestE2EClonedCards_Slow(t *testing.T) {
+	need.Target(t, "slow-test")
 	t.Parallel()
 	m := newMachines(t, 4, "10.77.0")
 	m[0].start("")

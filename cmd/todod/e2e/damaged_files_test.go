@@ -13,6 +13,7 @@ import (
 	bolt "go.etcd.io/bbolt"
 
 	"todod/cmd/localnode"
+	"todod/deploy/need"
 )
 
 // damageFixture gives each test case a copy of a stopped node's folder to damage, while the rest of the cluster runs.
@@ -142,6 +143,7 @@ func withNodeFields(fields map[string]any) damage {
 // Each file of a node is in turn missing, empty, truncated, garbage, or from another node, cluster or version. The node must
 // either repair itself or exit with a one-sentence error and the right code. It must never start with a wrong identity.
 func TestE2EDamagedFiles_Slow(t *testing.T) {
+	need.Target(t, "slow-test")
 	skipInShortRace(t)
 	t.Parallel()
 	o := newDamageFixture(t)

@@ -121,6 +121,7 @@ func (s *transcript) run(m *machine, line string, succeeds bool, says string) st
 
 // The token is mistyped, accepted, revoked at the provider, and stolen with a disk. Nobody can read it anywhere meanwhile.
 func TestE2EDNSTokenStaysSecret_Slow(t *testing.T) {
+	need.Target(t, "slow-test")
 	if testing.Short() {
 		t.Skip("it waits for a certificate to be due")
 	}
@@ -205,6 +206,7 @@ func TestE2EDNSTokenStaysSecret_Slow(t *testing.T) {
 
 // One machine has the variables of the container image, and no keepalived. Its first DNS command publishes nothing.
 func TestE2EDNSForOneMachine_Slow(t *testing.T) {
+	need.Target(t, "slow-test")
 	skipInShortRace(t)
 	need.Programs(t, "nft", "curl", "openssl")
 	t.Parallel()

@@ -15,6 +15,7 @@ import (
 	"testing"
 	"time"
 
+	"todod/deploy/need"
 	"todod/deploy/testseed"
 )
 
@@ -104,6 +105,7 @@ func maxConns(t *testing.T) int {
 // A node gets 10,000 connections that are silent, stall in mid-request or do not read their responses. The node and the cluster
 // keep working, and the node frees the resources afterwards.
 func TestE2ETenThousandConnections_Timed(t *testing.T) {
+	need.Target(t, "slow-test")
 	many := rounds(maxConns(t), 2000)
 	g := startGroup(t, 3, withForcedGC)
 	n := g.nodes[0]
@@ -143,6 +145,7 @@ func TestE2ETenThousandConnections_Timed(t *testing.T) {
 // Clients open more idle connections than a node has file descriptors. A member can still join, which requires the node to write
 // files.
 func TestE2EIdleClientsLeaveDescriptors_Timed(t *testing.T) {
+	need.Target(t, "slow-test")
 	const files = 100
 	g := startGroup(t, 2, func(n *node) {
 		script := filepath.Join(t.TempDir(), "todod")
@@ -177,6 +180,7 @@ func wantReadyWithin(t *testing.T, n *node, most time.Duration) {
 // The peer port is flooded with connections that send nothing, half a handshake, or a handshake followed by garbage. Some replay
 // a real member's opening bytes.
 func TestE2EFloodOfThePeerPort_Timed(t *testing.T) {
+	need.Target(t, "slow-test")
 	many := rounds(maxConns(t), 2000)
 	cable := newNetwork(t)
 	g := startGroup(t, 3, func(n *node) { cable.plug(n); withForcedGC(n) })

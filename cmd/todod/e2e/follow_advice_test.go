@@ -17,6 +17,7 @@ import (
 	"strings"
 	"testing"
 
+	"todod/deploy/need"
 	"todod/deploy/testseed"
 	"todod/httpapi/api"
 )
@@ -72,6 +73,7 @@ var quickFaults = map[int][]fault{
 // With DAMAGE_RUNS=n, each file gets each fault n times, at seeded places.
 // A read that fails with EIO counts as damage. Other errors do not.
 func TestE2EFollowTheAdvice_Slow(t *testing.T) {
+	need.Target(t, "slow-test")
 	skipInShortRace(t)
 	t.Parallel()
 	random := testseed.Rand(t, 0)

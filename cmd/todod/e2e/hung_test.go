@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"todod/cmd/localnode"
+	"todod/deploy/need"
 )
 
 // reportDeadline is how long todo may take to report the problem: 3 s plus a margin for busy machines.
@@ -18,6 +19,7 @@ const reportDeadline = 8 * time.Second
 
 // Two of three nodes accept connections but never answer. todo reports the problem quickly, whichever node it tries first.
 func TestE2EHungNodesAreExplained_Timed(t *testing.T) {
+	need.Target(t, "slow-test")
 	g := newGroup(t, 3)
 	leader := g.leader()
 	leader.add("bob", "Milk")

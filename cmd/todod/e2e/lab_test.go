@@ -17,6 +17,7 @@ import (
 	"testing"
 
 	"todod/cmd/localnode"
+	"todod/deploy/need"
 	"todod/httpapi/api"
 )
 
@@ -186,6 +187,7 @@ func (e exercise) after(words string) labStep {
 
 // The commands of each exercise in the manual lead to the logs that it describes. Winners, terms and indexes vary.
 func TestE2ELabExercises_Slow(t *testing.T) {
+	need.Target(t, "slow-test")
 	skipInShortRace(t)
 	t.Parallel()
 	page, err := os.ReadFile("../../../deploy/docs/lab.md")
@@ -314,6 +316,7 @@ func checkLateCommit(_ labStep, e exercise) {
 // The lab answers wrong lines with one sentence. It reports a put that a snapshot replaces, and follows five nodes through the
 // loss of their majority.
 func TestE2ELabWithFiveNodes_Slow(t *testing.T) {
+	need.Target(t, "slow-test")
 	skipInShortRace(t)
 	t.Parallel()
 	l := startLab(t)
@@ -359,6 +362,7 @@ func TestE2ELabWithFiveNodes_Slow(t *testing.T) {
 
 // The lab notices what a student does beside it: removing a node, and reading at a follower while the leader is cut off.
 func TestE2ELabWithOtherClients_Slow(t *testing.T) {
+	need.Target(t, "slow-test")
 	skipInShortRace(t)
 	t.Parallel()
 	l := startLab(t)

@@ -31,6 +31,7 @@ func withTokens(t *testing.T) (*accounts, *node) {
 
 // The official client uses every tool of 'todo mcp'. The first address is dead.
 func TestE2EMCP_Slow(t *testing.T) {
+	need.Target(t, "slow-test")
 	t.Parallel()
 	dir := t.TempDir()
 	must(t, os.CopyFS(dir, os.DirFS("testdata/mcp")))

@@ -10,12 +10,14 @@ import (
 	"strings"
 	"testing"
 
+	"todod/deploy/need"
 	"todod/httpapi/api"
 )
 
 // Each command that reports a change of the members leaves three nodes that survive the loss of their leader at that very moment.
 // MEMBER_ROUNDS sets how often each case runs.
 func TestE2ELeaderDiesWhenDone_Slow(t *testing.T) {
+	need.Target(t, "slow-test")
 	t.Parallel()
 	times, err := strconv.Atoi(cmp.Or(os.Getenv("MEMBER_ROUNDS"), fmt.Sprint(rounds(4, 1))))
 	must(t, err)
@@ -62,6 +64,7 @@ func TestE2EJoinWithoutAnAdminsRights(t *testing.T) {
 
 // The lab's join says that the new node has its vote, so four nodes go on without their leader, and five without two.
 func TestE2ELabLeaderDiesAfterJoin_Slow(t *testing.T) {
+	need.Target(t, "slow-test")
 	skipInShortRace(t)
 	t.Parallel()
 	l := startLab(t)

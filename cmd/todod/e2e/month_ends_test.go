@@ -12,6 +12,7 @@ import (
 	"github.com/modelcontextprotocol/go-sdk/mcp"
 
 	"todod/cmd/internal/calendartest"
+	"todod/deploy/need"
 	"todod/httpapi/api"
 )
 
@@ -25,6 +26,7 @@ type monthEnds struct {
 
 // The ends of months go through a real node by every way in, and get the dates of the calendar's model.
 func TestE2EMonthEnds_Slow(t *testing.T) {
+	need.Target(t, "slow-test")
 	skipInShortRace(t)
 	t.Parallel()
 	m := &monthEnds{node: newGroup(t, 1).leader(), home: t.TempDir()}

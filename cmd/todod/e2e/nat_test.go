@@ -11,6 +11,7 @@ import (
 
 // A cloud machine's public address often belongs to a NAT router. setup detects whether the peer port is open there.
 func TestE2ESetupBehindNAT_Slow(t *testing.T) {
+	need.Target(t, "slow-test")
 	t.Parallel()
 	need.Programs(t, "nft")
 	m := newMachines(t, 3, "10.77.0")

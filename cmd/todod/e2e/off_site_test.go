@@ -79,6 +79,7 @@ func (o *offSite) restartAndCopy(n *node, code int, says string, env ...string) 
 // The shipped script copies a node's backups. A new, empty node with the same name and folder copies nothing. It gets
 // the lists back by the manual.
 func TestE2EOffSiteBackups_Slow(t *testing.T) {
+	need.Target(t, "slow-test")
 	need.Programs(t, "restic")
 	t.Parallel()
 	const password, wrong = "so-sweet-and-so-cold", "plums-in-the-icebox"

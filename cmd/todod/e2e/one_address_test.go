@@ -133,6 +133,7 @@ func (m *machine) startProxy(kind, printed string) (p *localnode.Process, trust 
 }
 
 func TestE2ESharedAddress_Slow(t *testing.T) {
+	need.Target(t, "slow-test")
 	need.Programs(t, "keepalived")
 	t.Parallel()
 	m, todod := newMachines(t, 4, "10.77.0"), installed(t)
@@ -172,6 +173,7 @@ func TestE2ESharedAddress_Slow(t *testing.T) {
 
 // The printed configurations reach every node, wherever the proxy runs.
 func TestE2EPrintedProxyConfigurations_Slow(t *testing.T) {
+	need.Target(t, "slow-test")
 	need.Programs(t, "caddy", "nginx", "openssl")
 	t.Parallel()
 	for name, c := range map[string]struct {
@@ -255,6 +257,7 @@ func TestE2EClusterGrowsAndKeepsItsAddress(t *testing.T) {
 
 // Machines with one host name join. They follow new addresses while they run, and after they all moved.
 func TestE2EMachinesMove_Slow(t *testing.T) {
+	need.Target(t, "slow-test")
 	t.Parallel()
 	m := newMachines(t, 3, "10.77.0")
 	for _, at := range m {

@@ -8,6 +8,8 @@ import (
 	"sync"
 	"testing"
 	"time"
+
+	"todod/deploy/need"
 )
 
 // partitionSide records the outcomes of the adds on one side of a partition.
@@ -89,6 +91,7 @@ func (s *partitionSide) check(t *testing.T, n *node, list, prefix string) {
 
 // 1,000 adds are tried on each side of a partition. The original server lost 1,000 of the 2,000 each time.
 func TestE2EPartition_Timed(t *testing.T) {
+	need.Target(t, "slow-test")
 	skipInShortRace(t)
 	g, c := newCabledGroup(t, 3)
 	adds := rounds(1000, 200)

@@ -10,10 +10,13 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"todod/deploy/need"
 )
 
 // A voter cannot read its replica at the start, and its only peer is off. It starts by itself once the error has passed.
 func TestE2EPassingReadErrorHeals_Slow(t *testing.T) {
+	need.Target(t, "slow-test")
 	t.Parallel()
 	n, peer := newNode(t, "n1"), newNode(t, "n2")
 	for _, each := range []*node{n, peer} {

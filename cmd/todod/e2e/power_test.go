@@ -18,6 +18,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
+	"todod/deploy/need"
 	"todod/deploy/testseed"
 	"todod/httpapi/api"
 	"todod/server/raftlog/segment"
@@ -37,6 +38,7 @@ func powerCycles(t *testing.T) int {
 // One node or all nodes lose power at random: during writes, startup, cluster creation, a join, a snapshot, a restore or an upload.
 // Unsynced data is partly lost. Every node must restart, and no acknowledged write may be lost.
 func TestE2EPowerLoss_Slow(t *testing.T) {
+	need.Target(t, "slow-test")
 	skipInShortRace(t)
 	const life = 20 // power cycles per cluster
 	random := testseed.Rand(t, 0)

@@ -14,6 +14,8 @@ import (
 	"sync"
 	"testing"
 	"time"
+
+	"todod/deploy/need"
 )
 
 // rawRequest is sent on a raw TCP connection, followed by a sentinel request that gets 404 and closes the connection. The
@@ -115,6 +117,7 @@ func gzipBomb() string {
 // All raw requests go to one node of a busy cluster at once. Each gets the expected responses, no smuggled request runs, and the
 // nodes stay up and consistent.
 func TestE2ERawRequests_Slow(t *testing.T) {
+	need.Target(t, "slow-test")
 	skipInShortRace(t)
 	g := startGroup(t, 3, withForcedGC)
 	n := g.nodes[0]

@@ -8,6 +8,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"todod/deploy/need"
 )
 
 // runbook runs the lines of the manual that name a machine, such as "n1$ sudo todod setup".
@@ -82,6 +84,7 @@ func (m *machine) reinstall(id string) {
 // The commands in the manual install a cluster and recover from a dead machine, a lost password, a stolen machine, the loss
 // of the majority and the loss of all nodes.
 func TestE2ERunbook_Slow(t *testing.T) {
+	need.Target(t, "slow-test")
 	t.Parallel()
 	m := newMachines(t, 4, "10.77.0")
 	person := m[3]

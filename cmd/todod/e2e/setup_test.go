@@ -173,6 +173,7 @@ func lineWithPrefix(t *testing.T, out, begin string) string {
 
 // Three machines on a home network form a cluster with the three printed commands, and users connect over HTTPS.
 func TestE2ESetupAndJoin_Slow(t *testing.T) {
+	need.Target(t, "slow-test")
 	t.Parallel()
 	m := newMachines(t, 3, "10.77.0")
 	for i, id := range []string{"n1", "n2", "n3"} {

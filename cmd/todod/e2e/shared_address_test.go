@@ -67,6 +67,7 @@ func (m *machine) stopKeepalived() {
 }
 
 func TestE2EReadyMachineWinsTheSharedAddress_Slow(t *testing.T) {
+	need.Target(t, "slow-test")
 	m, phone := newHome(t)
 	m[0].drop("tcp dport 7454", "tcp sport 7454")
 	m[0].awaitRelease()
@@ -81,6 +82,7 @@ func TestE2EReadyMachineWinsTheSharedAddress_Slow(t *testing.T) {
 }
 
 func TestE2EStatusKnowsTheHolder_Slow(t *testing.T) {
+	need.Target(t, "slow-test")
 	m, _ := newHome(t)
 	for _, at := range m {
 		at.drop("ip protocol 112")
@@ -107,6 +109,7 @@ func TestE2EStatusKnowsTheHolder_Slow(t *testing.T) {
 
 // A new router gives all machines addresses of another network.
 func TestE2ENewRouter_Slow(t *testing.T) {
+	need.Target(t, "slow-test")
 	m, _ := newHome(t)
 	for i, at := range m {
 		at.node.Kill()
@@ -129,6 +132,7 @@ func TestE2ENewRouter_Slow(t *testing.T) {
 
 // Release 0.2.0 wrote a configuration with one check, which runs todod, and without preemption.
 func TestE2EOlderKeepalivedConfiguration_Slow(t *testing.T) {
+	need.Target(t, "slow-test")
 	need.Programs(t, "keepalived")
 	t.Parallel()
 	m := newMachines(t, 1, "10.77.0")
@@ -153,6 +157,7 @@ func TestE2EOlderKeepalivedConfiguration_Slow(t *testing.T) {
 
 // The voter of two machines returns after its copy was recovered. Clients of the shared address stay with the new cluster.
 func TestE2EOldVoterLeavesTheSharedAddress_Slow(t *testing.T) {
+	need.Target(t, "slow-test")
 	need.Programs(t, "keepalived")
 	t.Parallel()
 	m := newMachines(t, 3, "10.77.0")

@@ -67,6 +67,7 @@ func wantRunning(t *testing.T, nodes ...*node) {
 // A follower with a stalled disk reports it and waits while the others continue. If all disks stall, a handover cannot help, so
 // all nodes wait.
 func TestE2EStalledDisks_Slow(t *testing.T) {
+	need.Target(t, "slow-test")
 	skipInShortRace(t)
 	t.Parallel()
 	g := newGroup(t, 3)
@@ -105,6 +106,7 @@ func TestE2EStalledDisks_Slow(t *testing.T) {
 
 // Time spent paused does not count as a disk stall, whether the leader is paused in mid-write or all nodes are.
 func TestE2EPauseIsNotADiskStall_Slow(t *testing.T) {
+	need.Target(t, "slow-test")
 	t.Parallel()
 	skipInShortRace(t)
 	g := newGroup(t, 3)

@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"todod/deploy/need"
 	"todod/fsm"
 )
 
@@ -80,6 +81,7 @@ func (n *node) waitVersion(version uint64) {
 // Three nodes are upgraded in turn under load, with one rollback. Old and new leaders refuse new features until every node runs
 // the new program. After that, no node can be rolled back.
 func TestE2EUpgrade_Slow(t *testing.T) {
+	need.Target(t, "slow-test")
 	skipInShortRace(t)
 	t.Parallel()
 	next := nextTodod(t)

@@ -13,6 +13,7 @@ import (
 	"testing"
 	"time"
 
+	"todod/deploy/need"
 	"todod/deploy/testseed"
 	"todod/fsm/todo"
 	"todod/fsm/todo/due"
@@ -70,6 +71,7 @@ var releasedDifferences = []struct{ ways, postponed, regular string }{
 // that is shared with a person in another time zone.
 // TESTSEED chooses other to-dos, and WAYS_ROUNDS more of them.
 func TestE2EWays_Slow(t *testing.T) {
+	need.Target(t, "slow-test")
 	skipInShortRace(t)
 	t.Parallel()
 	ann, bob := newWayUsers(t)

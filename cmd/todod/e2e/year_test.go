@@ -226,6 +226,7 @@ func (y *year) snapshotDays() (days []string) {
 
 // Whenever status calls a backup good, it restores with the lists of its time. Whenever there is none, status says so.
 func TestE2EAYearOfBackups_Slow(t *testing.T) {
+	need.Target(t, "slow-test")
 	skipInShortRace(t)
 	t.Parallel()
 	y := newYear(t)

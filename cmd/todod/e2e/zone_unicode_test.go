@@ -14,6 +14,7 @@ import (
 	"testing"
 	"time"
 
+	"todod/deploy/need"
 	"todod/httpapi/api"
 )
 
@@ -46,6 +47,7 @@ func fakeZones(t *testing.T) string {
 // own tables, and all nodes store the same result. The replicas stay identical through a kill, a restore and leader changes,
 // including to the odd node.
 func TestE2EDifferentZoneAndUnicodeData_Slow(t *testing.T) {
+	need.Target(t, "slow-test")
 	skipInShortRace(t)
 	t.Parallel()
 	next := nextTodod(t)

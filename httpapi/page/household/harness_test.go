@@ -28,6 +28,7 @@ const patience = 30 * time.Second
 // build makes a todod with the test clock, and bundles device.ts with the page's source. It returns their folder.
 func build(t *testing.T) string {
 	t.Helper()
+	need.Target(t, "household")
 	need.Programs(t, "node")
 	dir := t.TempDir()
 	res := api.Build(api.BuildOptions{EntryPoints: []string{"device.ts"}, Outfile: filepath.Join(dir, "device.mjs"), Bundle: true, Write: true,
