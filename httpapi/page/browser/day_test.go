@@ -96,6 +96,7 @@ func inviteTom(t *testing.T) (node *localnode.Node, link string) {
 // Tom lives a day on a phone of 390 by 844 pixels. He opens one link, and then only touches the screen and types. Scripts only read
 // the page, and stand in for the push service.
 func TestOneDayByTouch(t *testing.T) {
+	useWholeBrowser(t)
 	t.Parallel()
 	node, link := inviteTom(t)
 	axe := axeCore(t)

@@ -65,6 +65,7 @@ func TestNewAccountsRing(t *testing.T) {
 
 // A cluster that a script has used stays silent until the user agrees. Past and untimed to-dos get no reminder then.
 func TestAllowingOffersTheDefaultReminder(t *testing.T) {
+	useWholeBrowser(t)
 	t.Parallel()
 	node := start(t, 1)[0]
 	addItems(t, node, "home", []object{{"title": "Dentist", "date": day(2), "time": "15:00"}, {"title": "Past", "date": day(-2), "time": "15:00"},
@@ -85,6 +86,7 @@ func TestAllowingOffersTheDefaultReminder(t *testing.T) {
 
 // Eve's answer leaves alone what would also ring for Ann. She is asked although it was another device that turned her default off.
 func TestOfferLeavesOthersToDos(t *testing.T) {
+	useWholeBrowser(t)
 	t.Parallel()
 	node, _, eve := sharedHome(t)
 	for _, assignee := range []string{"eve", "ann", ""} {

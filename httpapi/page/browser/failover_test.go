@@ -155,7 +155,8 @@ func browserTrustingCA(t *testing.T, node *localnode.Node) context.Context {
 	if err != nil {
 		t.Fatal(err)
 	}
-	browser, end, err := startBrowser(profile, chromedp.Flag("ignore-certificate-errors-spki-list", base64.StdEncoding.EncodeToString(key[:])))
+	browser, end, err := startBrowser(wholeChromium, profile,
+		chromedp.Flag("ignore-certificate-errors-spki-list", base64.StdEncoding.EncodeToString(key[:])))
 	t.Cleanup(end)
 	if err != nil {
 		t.Fatal(err)

@@ -66,8 +66,9 @@ func TestMain(m *testing.M) {
 		}
 		todod = filepath.Join(dir, "todod")
 		var end func()
-		browser, end, err = startBrowser(filepath.Join(dir, "profile"))
+		browser, end, err = startBrowser(usualChromium(), filepath.Join(dir, "profile"))
 		defer end()
+		defer func() { endWholeBrowser() }()
 		if err != nil {
 			fmt.Println("start chromium:", err)
 			return 1
@@ -76,37 +77,10 @@ func TestMain(m *testing.M) {
 	}())
 }
 
-// unusedFeatures are parts of Chromium's own window, and processes that it starts in advance. They cost more CPU than most tests.
-const unusedFeatures = "Translate,WebUIOmniboxPopup,WebUIOmniboxAimPopup,WebUIOmniboxFullPopup,InitialWebUI,WebUIReloadButton," +
-	"PreloadTopChromeWebUI,SpareRendererForSitePerProcess"
-
-// cpuSavingFlags returns the flags that make short tests cheaper. Benchmarks get none, so they measure what users run.
-func cpuSavingFlags() []chromedp.ExecAllocatorOption {
-	if flag.Lookup("test.bench").Value.String() != "" {
-		return nil
-	}
-	return []chromedp.ExecAllocatorOption{
-		chromedp.Flag("in-process-gpu", true),
-		chromedp.Flag("enable-features", "NetworkServiceInProcess2"),
-		chromedp.Flag("js-flags", "--no-maglev --no-turbofan"), // a page closes before optimised code pays off
-	}
-}
-
-// startBrowser starts a Chromium that keeps its files in a folder.
-func startBrowser(dir string, more ...chromedp.ExecAllocatorOption) (browser context.Context, end func(), err error) {
-	options := append(chromedp.DefaultExecAllocatorOptions[:], chromedp.ExecPath("chromium"), chromedp.NoSandbox, chromedp.UserDataDir(dir),
-		chromedp.Flag("disable-dev-shm-usage", true), chromedp.Flag("accept-lang", "en-GB"), chromedp.WSURLReadTimeout(time.Minute),
-		chromedp.Flag("disable-gpu", true), chromedp.Flag("disable-software-rasterizer", true), // an emulated GPU only costs CPU
-		chromedp.Flag("disable-features", unusedFeatures), chromedp.Env("TZ="+zone.String(), "LANGUAGE=en_GB"))
-	options = append(options, cpuSavingFlags()...)
-	allocator, cancel := chromedp.NewExecAllocator(context.Background(), append(options, more...)...)
-	browser, endBrowser := chromedp.NewContext(allocator)
-	return browser, func() { endBrowser(); cancel() }, chromedp.Do(browser)
-}
-
 // start starts a cluster that stops with the test. Each function in change may modify a node before it starts.
 func start(t testing.TB, n int, change ...func(*localnode.Node)) []*localnode.Node {
 	t.Helper()
+	need.Target(t, "browser")
 	need.Programs(t, "chromium")
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 	defer cancel()
@@ -244,7 +218,7 @@ func (b *tab) openTab(path string) *tab {
 
 func newTab(t testing.TB, parent context.Context, url string, opt ...chromedp.ContextOption) *tab {
 	t.Helper()
-	ctx, cancel := chromedp.NewContext(parent, opt...)
+	ctx, cancel := chromedp.NewContext(parentFor(t, parent), opt...)
 	b := &tab{t: t, ctx: ctx, end: cancel, url: url, shared: &tabState{}}
 	t.Cleanup(cancel)
 	if err := chromedp.Do(ctx); err != nil { // no deadline, because the tab closes with the context of its first run

@@ -18,6 +18,7 @@ import (
 
 // openLab starts todod demo --lab --web, and opens its page.
 func openLab(t *testing.T) *tab {
+	need.Target(t, "browser")
 	need.Programs(t, "chromium")
 	cmd := exec.Command(todod, "demo", "--lab", "--web")
 	cmd.Env = append(os.Environ(), "TMPDIR="+t.TempDir())

@@ -276,6 +276,7 @@ func TestOfflineStartUnderOldWorker(t *testing.T) {
 
 // Chromium accepts the manifest, and the icons have the sizes that they claim.
 func TestIcons(t *testing.T) {
+	useWholeBrowser(t)
 	t.Parallel()
 	b := open(t, start(t, 1)[0], "/")
 	if problems := devTools(b, page.GetAppManifest, page.GetAppManifestParams{}).Errors; len(problems) > 0 {

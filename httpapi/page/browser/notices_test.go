@@ -19,6 +19,7 @@ import (
 
 // Eve chooses her notices, her summary and snoozes by the page alone. The calls of the test are hers too.
 func TestNoticesAndSnoozes(t *testing.T) {
+	useWholeBrowser(t)
 	t.Parallel()
 	var last atomic.Value
 	last.Store("")

@@ -54,6 +54,7 @@ const reminderChoicesJS = `Promise.all(["preferences", "reminders"].map((path) =
 
 // Ann invites Tom from Share. He joins on his phone, is refused a name, allows reminders and finds the list.
 func TestInvitedPersonsFirstMinute(t *testing.T) {
+	useWholeBrowser(t)
 	t.Parallel()
 	nodes := start(t, 1)
 	ann, axe := withAccounts(t, nodes)["ann"], axeCore(t)
@@ -229,6 +230,7 @@ const applePushJS = `{
 
 // Safari ignores tags, so while Web Push works there the page shows only its card.
 func TestSafariRingsOnce(t *testing.T) {
+	useWholeBrowser(t)
 	t.Parallel()
 	node := start(t, 1)[0]
 	add(t, node, "home", "Milk")
@@ -325,6 +327,7 @@ const workingPushJS = `{
 
 // The switch leads through installing, and subscribes with notices. Ann has the first account, and gets the default reminder too.
 func TestSwitchForThisPhone(t *testing.T) {
+	useWholeBrowser(t)
 	t.Parallel()
 	ann := withAccounts(t, start(t, 1))["ann"].asPhone()
 	devTools(ann, page.AddScriptToEvaluateOnNewDocument, page.AddScriptToEvaluateOnNewDocumentParams{Source: pushManagerJS + workingPushJS})

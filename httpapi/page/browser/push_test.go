@@ -33,6 +33,7 @@ const pushManagerJS = `{
 }`
 
 func TestPushSubscription(t *testing.T) {
+	useWholeBrowser(t)
 	t.Parallel()
 	nodes := start(t, 1)
 	b := withAccounts(t, nodes)["eve"]

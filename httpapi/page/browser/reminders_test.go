@@ -18,6 +18,9 @@ import (
 // allowNotifications grants the notification permission and waits for the service worker.
 func allowNotifications(t *testing.T, b *tab) {
 	t.Helper()
+	if !usesWholeBrowser(t) {
+		t.Fatal("the headless shell has no notifications: begin this test with useWholeBrowser(t)")
+	}
 	about := devTools(b, target.GetTargetInfo, target.GetTargetInfoParams{})
 	devTools(b, permission.SetPermission, permission.SetPermissionParams{Permission: &permission.PermissionDescriptor{Name: "notifications"},
 		Setting: permission.PermissionSettingGranted, Origin: b.url, BrowserContextID: about.TargetInfo.BrowserContextID})
@@ -58,6 +61,7 @@ func remindSoon(t *testing.T, node *localnode.Node, lists ...string) {
 
 // A reminder appears as a notification while the page is open, even in a hidden tab, unless its list is muted.
 func TestOpenPageShowsReminders(t *testing.T) {
+	useWholeBrowser(t)
 	t.Parallel()
 	node := start(t, 1)[0]
 	add(t, node, "home", "Milk")
@@ -93,6 +97,7 @@ func TestReminderSaysWhoseTodoItIs(t *testing.T) {
 
 // The service worker shows a Web Push message while the page is closed. The test uses a message as a node sends it.
 func TestWebPushShowsReminders(t *testing.T) {
+	useWholeBrowser(t)
 	t.Parallel()
 	node := start(t, 1)[0]
 	b := open(t, node, "/")
@@ -139,6 +144,7 @@ func TestWebPushShowsReminders(t *testing.T) {
 // Clicking a notification closes it and opens its to-do in the existing tab. Headless Chromium has nothing to click, so the test
 // sends the service worker a synthetic event. Such an event cannot open a new tab.
 func TestNotificationClickOpensToDo(t *testing.T) {
+	useWholeBrowser(t)
 	t.Parallel()
 	node := start(t, 1)[0]
 	add(t, node, "home", "Milk")

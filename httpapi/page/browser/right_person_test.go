@@ -64,6 +64,7 @@ func TestAssigneesDefaultReminder(t *testing.T) {
 
 // Ann creates the first account under her full name. She signs in with it on her phone, and gets a newcomer's first steps.
 func TestFirstAccountsFirstSteps(t *testing.T) {
+	useWholeBrowser(t)
 	t.Parallel()
 	node := start(t, 1)[0]
 	desk := open(t, node, "/first-account")

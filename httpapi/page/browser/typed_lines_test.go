@@ -6,6 +6,7 @@ import (
 )
 
 func TestTypedReminderAndDayThatHasPassed(t *testing.T) {
+	useWholeBrowser(t)
 	t.Parallel()
 	node := start(t, 1)[0]
 	add(t, node, "home", "Party")
