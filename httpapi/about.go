@@ -19,7 +19,7 @@ type about struct {
 	how  trait  // behaviour shared with other routes
 
 	// Bodies are given as examples, and their schemas are made from the Go types. The types text, formats, stream,
-	// patch and form below stand for bodies that are not plain JSON.
+	// jsonOrText, patch and form below stand for bodies that are not plain JSON.
 	body   any // nil: no body
 	gives  any // nil: 204
 	status int // of a successful answer, if not 200 or 204
@@ -50,6 +50,12 @@ const (
 
 // text is a body of plain text.
 type text string
+
+// jsonOrText is a body that is JSON or plain text.
+type jsonOrText struct {
+	json any
+	text text
+}
 
 // formats are example bodies by media type.
 type formats map[string]string

@@ -220,6 +220,9 @@ func (c *contract) request(x *exchange, op *openapi.Operation, method string) er
 		}
 	}
 	kind, _, _ := mime.ParseMediaType(x.r.Header.Get("Content-Type"))
+	if query.Has("raw") && query.Get("raw") != "false" {
+		kind = "text/plain"
+	}
 	if op.Body == nil || !strings.HasSuffix(kind, "json") {
 		return nil
 	}

@@ -192,6 +192,8 @@ func (d *describer) content(like any, words openapi.Words) (out openapi.Map[*ope
 	switch like := like.(type) {
 	case text:
 		out.Put("text/plain", &openapi.MediaType{Schema: &openapi.Schema{Type: str}, Example: string(like)})
+	case jsonOrText: // JSON comes first, because some generators take the first type
+		out = append(d.content(like.json, words), d.content(like.text, words)...)
 	case formats:
 		for _, kind := range slices.Sorted(maps.Keys(like)) {
 			m := &openapi.MediaType{Schema: &openapi.Schema{Type: str}}

@@ -151,7 +151,7 @@ func addEntry(req *request) error {
 	return req.sendItem(http.StatusCreated, &res)
 }
 
-// putEntry replaces the entry in the path. A put by key creates a missing one.
+// putEntry replaces the entry in the path.
 func putEntry(req *request) error {
 	var in api.EntryPatch
 	if err := decodeEdit(req, &in); err != nil {
@@ -235,7 +235,8 @@ func (req *request) drop(ops ...todo.Op) error {
 // writeHere applies an operation to the list or entry in the path, subject to the request's preconditions.
 func (req *request) writeHere(op todo.Op, more ...todo.Op) (res fsm.Result, err error) {
 	op.List, op.ID = req.list, req.id
-	op.Key, op.Create = req.key, req.query.is("create")
+	op.Key = req.key
+	op.Create = op.Create || req.query.is("create")
 	op.DefaultReminder = leavesReminders(&op) && req.asksDefaultReminder()
 	if op.If, err = conditions(req.r.Header); err != nil {
 		return res, err

@@ -34,7 +34,9 @@ func TestPlainValueAsksForAnObject(t *testing.T) {
 	}
 	for _, body := range []string{"hello", "title=Milk", `[{"title":"Milk"}]`, `"hello"`, "42", " 1.5", "true", "null"} {
 		for kind, code := range codes {
-			w.do("PUT", "/v1/lists/bob/keys/a", body, "Content-Type: "+kind).problem(code, "not_applied", `send {"title":"..."}`)
+			for method, path := range map[string]string{"PATCH": "/v1/lists/bob/keys/a", "PUT": "/v1/lists/bob/entries/1"} {
+				w.do(method, path, body, "Content-Type: "+kind).problem(code, "not_applied", `send {"title":"..."}`)
+			}
 		}
 		// Another Content-Type alone would not make these bodies valid, and a batch has no title.
 		got := w.do("POST", "/v1/batch", body, "Content-Type: application/x-www-form-urlencoded")

@@ -47,11 +47,15 @@ func decode[T any](req *request, in *T) error {
 	return strict.Unmarshal(buf.Bytes(), in)
 }
 
-// decodeEdit reads the body of a PUT or a PATCH of a to-do. Other key-value servers take any value, so the refusal of a
-// body that is no JSON object shows one.
+// decodeEdit reads the body of a PUT or a PATCH of a to-do.
 func decodeEdit(req *request, in *api.EntryPatch) error {
 	buf := req.s.buffer()
 	defer req.s.release(buf)
+	return req.readEdit(buf, in)
+}
+
+// readEdit is decodeEdit with the caller's buffer. If it fails with errNotTodo, buf has all that was read of the body.
+func (req *request) readEdit(buf *bytes.Buffer, in *api.EntryPatch) error {
 	switch err := req.readJSON(buf); {
 	case errors.Is(err, errNotJSON), errors.Is(err, errNotObject):
 		return errNotTodo

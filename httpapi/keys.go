@@ -5,6 +5,7 @@ import (
 	"context"
 	"net/http"
 	"net/url"
+	"slices"
 	"unicode/utf8"
 
 	"todod/fsm/todo"
@@ -24,8 +25,11 @@ var (
 	keyParamWords = openapi.Words{
 		"key":    {Description: "The uid of the entry. It is the rest of the path, unescaped once, so a/b and a%2Fb are one key.", MinLength: 1, MaxLength: todo.MaxUID, Examples: []any{"gh-12"}},
 		"prefix": {Description: "Only entries whose keys begin with this.", MaxLength: todo.MaxUID},
+		"raw":    {Type: truth, Description: rawDoc},
 	}
 )
+
+const loginText = "Fix the login\nIt fails with a long password."
 
 const keyWriteDoc = "If-Match and If-None-Match compare with the entry of the key, and If-Match fails if there is none. It needs cluster version 5."
 
@@ -39,16 +43,17 @@ var keyRoutes = []route{
 			"With filter, a page looks at no more than 20,000 entries. It can be short or even empty and still have a next one.",
 		how: reads | tagged, words: keyParamWords, gives: api.Entries{List: "work", Rev: 42, Entries: []api.Entry{login}},
 	}},
-	{http.MethodGet, keyPath, getKey, readParams, about{
+	{http.MethodGet, keyPath, getKey, []string{"consistency", "raw"}, about{
 		id: "getKey", who: reader, does: "Read the entry with a key",
 		more: "The key of an entry is its uid. A deleted or moved entry is not found.",
-		how:  reads | tagged, words: keyParamWords, gives: login, fails: []api.Code{api.CodeNotFound},
+		how:  reads | tagged, words: keyParamWords, gives: jsonOrText{login, loginText}, fails: []api.Code{api.CodeNotFound},
 	}},
-	{http.MethodPut, keyPath, putEntry, doParams, about{
+	{http.MethodPut, keyPath, putKey, slices.Concat(doParams, []string{"raw"}), about{
 		id: "putKey", who: writer, does: "Replace or create the entry with a key",
-		more: "It replaces the entry as putEntry does. If there is none, it creates the entry, and its list if needed, and answers with 201. " +
-			"With If-None-Match: * it only creates.\n\n" + keyWriteDoc,
-		how: writes | tagged | upserts, words: keyParamWords, body: api.NewEntry{Title: "Fix the login"}, gives: login, fails: []api.Code{api.CodeNotFound},
+		more: "JSON replaces the entry as putEntry does. If there is none, it creates the entry, and its list if needed, and answers with 201. " +
+			"With If-None-Match: * it only creates.\n\n" + putTextDoc + "\n\n" + keyWriteDoc,
+		how: writes | tagged | upserts, words: keyParamWords,
+		body: jsonOrText{api.NewEntry{Title: "Fix the login"}, loginText}, gives: login, fails: []api.Code{api.CodeNotFound},
 	}},
 	{http.MethodPatch, keyPath, patchEntry, append([]string{"create"}, editParams...), about{
 		id: "patchKey", who: writer, does: "Change some fields of the entry with a key",
@@ -83,6 +88,7 @@ func parseKey(escaped string) (string, error) {
 
 // getKey sends the entry with the key in the path.
 func getKey(req *request) error {
+	raw := req.query.isRaw()
 	r, err := req.read(server.Linearizable)
 	if err != nil {
 		return err
@@ -95,6 +101,9 @@ func getKey(req *request) error {
 	}
 	if err := req.fresh(r, true, e.Rev); err != nil {
 		return err
+	}
+	if raw {
+		return req.sendAsText(&e)
 	}
 	return req.sendEntry(http.StatusOK, r.Epoch(), req.list, &e)
 }

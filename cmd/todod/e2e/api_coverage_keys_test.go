@@ -33,6 +33,10 @@ func (d *day) keys() {
 	d.ok(err)
 	d.read(d.path("keys", "/keys"), "cursor", page.Next)
 	d.read(d.path("keys", "/keys/other"))
+	d.sendOK("PUT", d.path("keys", "/keys/other?raw=true"), "[a]\nb", "Content-Type", "text/plain")
+	if got := d.read(d.path("keys", "/keys/other"), "raw", "true"); got != "[a]\nb" {
+		d.t.Errorf("the key has the text %q", got)
+	}
 	d.editKey()
 	d.syncKeys()
 	_, err = d.c.DeleteKey(ctx, list, "gh/12", api.WriteOptions{})

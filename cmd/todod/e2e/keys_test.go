@@ -51,3 +51,22 @@ func TestE2ERacingPutsMakeOneToDo(t *testing.T) {
 		t.Errorf("the list has %d to-dos, %v", len(all), err)
 	}
 }
+
+func TestE2ETextAtFollowersThroughAFailover(t *testing.T) {
+	t.Parallel()
+	g := newGroup(t, 3)
+	leader := g.leader()
+	followers := g.others(leader)
+	const path = "/v1/lists/home/keys/milk"
+	const curlType = "application/x-www-form-urlencoded"
+
+	followers[0].must(201, "PUT", path, "Buy milk", "Content-Type", curlType)
+	wantText(t, followers[1], "GET", path+"?raw", "Buy milk\n")
+
+	leader.Kill()
+	waitFor(t, "a put of text without the old leader", func() error {
+		return wantStatus(200)(followers[1].do("PUT", path, "Buy oat milk\nTwo", "Content-Type", curlType))
+	})
+	g.leader(followers...)
+	wantText(t, followers[0], "GET", path+"?raw", "Buy oat milk\nTwo")
+}

@@ -21,6 +21,9 @@ func main() {
 		err = smokeTest(ctx, c)
 	}
 	if err == nil {
+		err = keysTest(ctx, c)
+	}
+	if err == nil {
 		err = signInTest(ctx, os.Args[1])
 	}
 	if err != nil {
