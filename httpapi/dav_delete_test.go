@@ -67,23 +67,86 @@ func TestDAVDeletePassesOnAMissingParent(t *testing.T) {
 	w.do("DELETE", "/dav/me/home/g", "", match["g"]).want(204, "")
 }
 
-func TestDAVDeleteKeepsASubtaskOfThatMoment(t *testing.T) {
+// deleteDuring deletes a to-do of the list home. A change happens between the plan and the write.
+func (w *world) deleteDuring(name string, change func(), header ...string) *answer {
+	w.node.set(func(g *groupState) { g.beforeWrite = change })
+	return w.do("DELETE", "/dav/me/home/"+name, "", header...)
+}
+
+func TestDAVDeleteTrashesASubtaskOfThatMoment(t *testing.T) {
 	t.Parallel()
 	w := newDAVWorld(t)
 	w.file("home")
 	w.putBelow("home", "p", "").want(201, "")
-	added := 0
-	var add func()
-	add = func() {
-		added++
-		w.putBelow("home", fmt.Sprint("c", added), "p").want(201, "")
-		if added < server.MaxTries+2 {
-			w.node.set(func(g *groupState) { g.beforeWrite = add })
+	w.deleteDuring("p", func() { w.putBelow("home", "c", "p").want(201, "") }).want(204, "")
+	w.wantFiles("home", 0)
+	w.do("POST", "/v1/lists/home/trash/1/restore", "").want(200, "")
+	w.wantChain("home", "p", "c")
+}
+
+// The tree is p, c, g, from the top.
+func TestDAVDeletePlansAgain(t *testing.T) {
+	remove := func(name string) func(*world) {
+		return func(w *world) { w.do("DELETE", "/dav/me/home/"+name, "").want(204, "") }
+	}
+	move := func(name string) func(*world) {
+		return func(w *world) { w.putBelow("home", name, "other").want(204, "") }
+	}
+	for name, c := range map[string]struct {
+		deleted string
+		change  func(*world)
+		chain   []string
+		left    int
+	}{
+		"the parent is gone":    {"c", remove("p"), []string{"g"}, 2},
+		"the subtask is gone":   {"p", remove("c"), []string{"g"}, 2},
+		"the subtask has moved": {"c", move("g"), []string{"other", "g"}, 3},
+		"the to-do has moved":   {"c", move("c"), []string{"other", "g"}, 3},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			w := newDAVWorld(t)
+			w.family("home")
+			w.putBelow("home", "other", "").want(201, "")
+			w.deleteDuring(c.deleted, func() { c.change(w) }).want(204, "")
+			w.wantChain("home", c.chain...)
+			w.wantFiles("home", c.left)
+		})
+	}
+}
+
+func TestDAVDeleteSeesAnEditOfThatMoment(t *testing.T) {
+	t.Parallel()
+	w := newDAVWorld(t)
+	w.family("home")
+	edit := func() { w.do("PATCH", "/v1/lists/home/entries/2", `{"notes":"new"}`).want(200, "") }
+	w.deleteDuring("c", edit, w.conditions("home")["c"]).want(412, "")
+	w.wantChain("home", "p", "c", "g")
+}
+
+// A program changes one to-do before each attempt. That delays the DELETE of p only if it is p's direct subtask, 2.
+func TestDAVDeleteDependsOnlyOnItsTree(t *testing.T) {
+	t.Parallel()
+	const most = server.MaxTries + 2
+	for id, want := range map[string]int{"2": most, "3": 1, "4": 1} {
+		w := newDAVWorld(t)
+		w.family("home")
+		w.putBelow("home", "other", "").want(201, "")
+		edits := 0
+		var edit func()
+		edit = func() {
+			edits++
+			w.do("PATCH", "/v1/lists/home/entries/"+id, fmt.Sprintf(`{"notes":"%d"}`, edits)).want(200, "")
+			if edits < most {
+				w.node.set(func(g *groupState) { g.beforeWrite = edit })
+			}
+		}
+		w.deleteDuring("p", edit).want(204, "")
+		w.wantChain("home", "c", "g")
+		if edits != want {
+			t.Errorf("the DELETE met %d edits of to-do %s, want %d", edits, id, want)
 		}
 	}
-	w.node.set(func(g *groupState) { g.beforeWrite = add })
-	w.do("DELETE", "/dav/me/home/p", "").want(204, "")
-	w.wantFiles("home", server.MaxTries+2)
 }
 
 // Home Assistant sends the DELETEs for all done items at once.

@@ -13,7 +13,7 @@ import (
 // maxRemovalBytes limits the to-dos in one batch of a DELETE. It leaves room, because the view and the list may count differently.
 const maxRemovalBytes = todo.MaxBatchBytes / 2
 
-var errListBusy = problem.New(api.CodeOverloaded, "the list kept changing while the to-do was being deleted: try again")
+var errTreeBusy = problem.New(api.CodeOverloaded, "the to-do or its subtasks kept changing: try again")
 
 // deleteDAV moves a to-do or a list to the trash.
 func deleteDAV(d *dav) (err error) {
@@ -46,8 +46,8 @@ func (d *dav) deleteList(r *server.Reading) (cmd todo.Command, err error) {
 	return cmd, nil
 }
 
-// deleteTodo deletes only the to-do in the path. Any change of the list refuses the command, and apps send many DELETEs at once.
-// So it tries more often than server.Propose, until the time of a write is over.
+// deleteTodo deletes only the to-do in the path. An app may delete all its subtasks at the same time, and each of those
+// refuses the command. So it tries more often than server.Propose, until the time of a write is over.
 func (d *dav) deleteTodo() error {
 	ctx, cancel := context.WithTimeout(d.r.Context(), d.env.Timeout)
 	defer cancel()
@@ -68,19 +68,23 @@ func (d *dav) deleteTodo() error {
 			cmd, deletes = removal(r, &l, &e)
 			return cmd, nil
 		})
-		if err == nil && deletes || err != nil && res.Code != todo.Precondition {
+		if err == nil && deletes {
+			return nil
+		}
+		if err != nil && !isConcurrentChange(&res) {
 			return err
 		}
 	}
-	return errListBusy
+	return errTreeBusy
 }
 
-// removal returns the batch that gives the subtasks of a to-do its parent, and then deletes it. The list's ETag guards the batch,
-// so that no new subtask is deleted along. If the subtasks do not fit into one batch, it takes only some, and deletes is false.
+// removal returns the batch that gives the subtasks of a to-do its parent, and then deletes it. Each of them is guarded by its
+// revision, so a subtask that is added meanwhile goes to the trash too. If the subtasks do not fit into one batch, it takes only
+// some, and deletes is false.
 func removal(r *server.Reading, l *todo.List, e *todo.Entry) (cmd todo.Command, deletes bool) {
-	unchanged := todo.Condition{Match: []todo.ETag{{Epoch: r.Epoch(), Rev: l.Rev}}}
+	// An empty patch checks the to-do first, because its parent may be gone. todo.Check would need cluster version 6.
 	cmd.Batch = true
-	cmd.Ops = []todo.Op{{Kind: todo.PatchList, List: l.Name, If: unchanged}}
+	cmd.Ops = []todo.Op{{Kind: todo.Patch, List: l.Name, ID: e.ID, At: e.Rev}}
 
 	parent := todo.More{Parent: e.More.Get().Parent, Above: e.More.Get().Above}
 	lift := todo.Fields{Set: todo.FieldParent | todo.FieldAbove, More: parent.Normalized()}
@@ -91,7 +95,7 @@ func removal(r *server.Reading, l *todo.List, e *todo.Entry) (cmd todo.Command, 
 		if len(cmd.Ops) == todo.MaxBatch-1 || size > maxRemovalBytes {
 			return cmd, false
 		}
-		cmd.Ops = append(cmd.Ops, todo.Op{Kind: todo.Patch, List: l.Name, ID: id, Fields: lift})
+		cmd.Ops = append(cmd.Ops, todo.Op{Kind: todo.Patch, List: l.Name, ID: id, At: subtask.Rev, Fields: lift})
 	}
 	cmd.Ops = append(cmd.Ops, todo.Op{Kind: todo.Delete, List: l.Name, ID: e.ID, At: e.Rev})
 	return cmd, true

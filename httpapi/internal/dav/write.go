@@ -42,13 +42,7 @@ func (d *dav) proposeWithin(ctx context.Context, work func(*server.Reading) (tod
 			}
 			return cmd, opt, err
 		},
-		Again: func(res *fsm.Result) bool {
-			switch res.Code {
-			case todo.Outdated, todo.NoEntry, todo.NotInTrash, todo.NoList, todo.Moved, todo.UIDTaken, todo.FileTaken, todo.NameTaken, todo.AddressTaken, todo.Precondition:
-				return true
-			}
-			return false
-		}})
+		Again: isConcurrentChange})
 	if err != nil {
 		return res, err
 	}
@@ -63,6 +57,16 @@ func (d *dav) proposeWithin(ctx context.Context, work func(*server.Reading) (tod
 	}
 	d.x.MarkApplied()
 	return res, nil
+}
+
+// isConcurrentChange reports whether a command was refused because the view from which it was built is out of date.
+func isConcurrentChange(res *fsm.Result) bool {
+	switch res.Code {
+	case todo.Outdated, todo.Precondition, todo.NoEntry, todo.NotInTrash, todo.NoList, todo.Moved,
+		todo.UIDTaken, todo.FileTaken, todo.NameTaken, todo.AddressTaken:
+		return true
+	}
+	return false
 }
 
 // withTrash is a view that also finds deleted to-dos, because one command may restore and complete a to-do.
