@@ -137,7 +137,7 @@ func TestDAVTicksOfPostponements(t *testing.T) {
 // A private list has floating times, which Tasks.org returns in the zone of the phone.
 func TestDAVTicksOfAFloatingPostponement(t *testing.T) {
 	t.Parallel()
-	w := newWorld(t)
+	w := newWorld(t, withNodeClock)
 	const entry, object = "/v1/lists/home/entries/1", "/dav/me/home/a.ics"
 	w.do("POST", "/v1/lists/home/entries", `{"title":"a","uid":"a","time":"09:00",`+weeklyChore+`}`).want(201, "")
 	put := func(day string, header ...string) *answer {

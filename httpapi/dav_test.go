@@ -92,7 +92,7 @@ func (w *world) get(path string) string {
 
 // A client discovers a list from the host name.
 func TestDAVDiscovery(t *testing.T) {
-	w := newWorld(t)
+	w := newWorld(t, withNodeClock)
 	w.do("POST", "/v1/lists/home/entries", `{"title":"Milk"}`).want(201, "")
 	w.do("PROPFIND", "/.well-known/caldav", "").want(301, "").has("Location", "/dav/")
 	for _, path := range []string{"/", "/dav", "/dav/", "/dav/me/", "/dav/bob/", "/dav/me/home/", "/dav/me/home"} {
@@ -120,7 +120,7 @@ func TestDAVDiscovery(t *testing.T) {
 
 // Missing properties are reported with 404, and addresses are escaped.
 func TestDAVMissingProperties(t *testing.T) {
-	w := newWorld(t)
+	w := newWorld(t, withNodeClock)
 	w.do("POST", "/v1/lists/ann@caf%C3%A9/entries", `{"title":"Milk"}`).want(201, "")
 	names := []string{"D:add-member", "D:quota-used-bytes", "C:calendar-timezone", "CS:checksum-versions", "A:calendar-order", "CS:push-transports", "D:owner", "D:getetag"}
 	all, _ := w.do("PROPFIND", "/dav/me/", propfindBody(names...), "Depth: 1").multistatus()
@@ -140,7 +140,7 @@ func TestDAVMissingProperties(t *testing.T) {
 
 // Clients create lists, and find them where they put them.
 func TestDAVMakeLists(t *testing.T) {
-	w := newWorld(t)
+	w := newWorld(t, withNodeClock)
 	make := `<C:mkcalendar xmlns:D="DAV:" xmlns:C="urn:ietf:params:xml:ns:caldav" xmlns:A="http://apple.com/ns/ical/"><D:set><D:prop><D:displayname>Einkauf</D:displayname>` +
 		`<A:calendar-color symbolic-color="custom">#FF2968FF</A:calendar-color><A:calendar-order>7</A:calendar-order><C:supported-calendar-component-set><C:comp name="VTODO"/></C:supported-calendar-component-set></D:prop></D:set></C:mkcalendar>`
 	w.do("MKCALENDAR", "/dav/me/2F8A/", make).want(201, "")
@@ -186,7 +186,7 @@ func TestDAVMakeLists(t *testing.T) {
 
 // Conditions, file names and UIDs.
 func TestDAVPut(t *testing.T) {
-	w := newWorld(t)
+	w := newWorld(t, withNodeClock)
 	w.do("PUT", "/dav/me/home/a.ics", vtodo("UID:u1", "SUMMARY:Milk"), calendarType).want(409, "")
 	w.do("MKCALENDAR", "/dav/me/home/", "").want(201, "")
 	w.do("PUT", "/dav/me/home/a%20file", vtodo("UID:u1", "SUMMARY:Milk"), calendarType, "If-None-Match: *").want(201, "").lacks("ETag")
@@ -220,7 +220,7 @@ func TestDAVPut(t *testing.T) {
 // Nodes with different time zone data write different VTIMEZONEs. Storing another node's version changes nothing, but the client
 // learns that the text differs.
 func TestDAVTimeZoneOfAnotherNode(t *testing.T) {
-	w := newWorld(t)
+	w := newWorld(t, withNodeClock)
 	w.do("POST", "/v1/lists/home/entries", `{"title":"Dentist","date":"2030-07-01","time":"09:00","tz":"Europe/Berlin"}`).want(201, "")
 	_, _, before := w.davSync("/dav/me/home/", "")
 	e := w.do("GET", "/v1/lists/home/entries/1", "").want(200, "")
@@ -241,7 +241,7 @@ func TestDAVTimeZoneOfAnotherNode(t *testing.T) {
 
 // Editing a title elsewhere leaves the rest of the object unchanged.
 func TestDAVObjectSurvivesAPIEdit(t *testing.T) {
-	w := newWorld(t)
+	w := newWorld(t, withNodeClock)
 	w.do("MKCALENDAR", "/dav/me/home/", "").want(201, "")
 	files, err := filepath.Glob("internal/ical/testdata/caldav/*.ics")
 	if err != nil || len(files) == 0 {
@@ -277,7 +277,7 @@ func (n *testNode) entry(t *testing.T, list, file string) (todo.Entry, bool) {
 
 // Sync tokens.
 func TestDAVSync(t *testing.T) {
-	w := newWorld(t)
+	w := newWorld(t, withNodeClock)
 	const list = "/dav/me/home/"
 	w.do("MKCALENDAR", list, "").want(201, "")
 	for _, name := range []string{"a", "b", "c"} {
@@ -315,7 +315,7 @@ func TestDAVSync(t *testing.T) {
 
 // A to-do that moves to another list replaces only itself there (RFC 4791, section 5.3.2.1).
 func TestDAVMove(t *testing.T) {
-	w := newWorld(t)
+	w := newWorld(t, withNodeClock)
 	for _, list := range []string{"home", "work"} {
 		w.do("MKCALENDAR", "/dav/me/"+list+"/", "").want(201, "")
 		w.do("PUT", "/dav/me/"+list+"/a", vtodo("UID:a", "SUMMARY:"+list), calendarType).want(201, "")
@@ -377,7 +377,7 @@ func TestDAVCompletionAdvancesRepeat(t *testing.T) {
 
 // Subtasks may arrive before their parent, and a deleted list goes to the trash.
 func TestDAVTreesAndTrash(t *testing.T) {
-	w := newWorld(t)
+	w := newWorld(t, withNodeClock)
 	w.do("MKCALENDAR", "/dav/me/AB/", `<mkcalendar xmlns="urn:ietf:params:xml:ns:caldav"><set xmlns="DAV:"><prop><displayname>Home</displayname></prop></set></mkcalendar>`).want(201, "")
 	w.do("PUT", "/dav/me/AB/child", vtodo("UID:child", "SUMMARY:Candles", "RELATED-TO:top"), calendarType).want(201, "")
 	w.do("PUT", "/dav/me/AB/top", vtodo("UID:top", "SUMMARY:Party"), calendarType).want(201, "")
@@ -398,7 +398,7 @@ func TestDAVTreesAndTrash(t *testing.T) {
 
 // Without a leader, requests fail instead of returning an empty list.
 func TestDAVWithoutALeader(t *testing.T) {
-	w := newWorld(t)
+	w := newWorld(t, withNodeClock)
 	w.do("POST", "/v1/lists/home/entries", `{"title":"Milk"}`).want(201, "")
 	w.node.set(func(g *groupState) { g.readErr = &nodeerr.Error{Kind: nodeerr.NoLeader, Detail: "there is no leader"} })
 	for _, method := range []string{"PROPFIND", "GET", "DELETE"} {
@@ -409,7 +409,7 @@ func TestDAVWithoutALeader(t *testing.T) {
 
 // Bad input stores nothing, and the error names the failed precondition.
 func TestDAVBadInput(t *testing.T) {
-	w := newWorld(t)
+	w := newWorld(t, withNodeClock)
 	w.do("MKCALENDAR", "/dav/me/home/", "").want(201, "")
 	query := func(filter string) string {
 		return `<C:calendar-query xmlns:D="DAV:" xmlns:C="urn:ietf:params:xml:ns:caldav"><D:prop/><C:filter>` + filter + `</C:filter></C:calendar-query>`
@@ -456,7 +456,7 @@ func TestDAVBadInput(t *testing.T) {
 
 // Whatever is done to a list, two to-dos with the same ETag have the same bytes.
 func TestDAVETagsAreStrong(t *testing.T) {
-	w := newWorld(t)
+	w := newWorld(t, withNodeClock)
 	bodies, lists := map[string]string{}, 0
 	testseed.Check(t, func(rt *rapid.T) {
 		lists++

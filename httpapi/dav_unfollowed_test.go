@@ -8,7 +8,7 @@ import (
 // A tick advances a client's series, or the answer says that it has ended.
 func TestTickOfASeriesWithoutARepeat(t *testing.T) {
 	t.Parallel()
-	w := newWorld(t)
+	w := newWorld(t, withNodeClock)
 	const note = "the whole series of entry 1 has ended, because todod has no next date for it: set done to false to resume it"
 	for i, c := range []struct{ lines, next string }{
 		{"RRULE:FREQ=HOURLY;INTERVAL=8", "2431-03-04 17:00"},

@@ -97,13 +97,14 @@ func TestE2ECalDAVClients_Slow(t *testing.T) {
 	var vdir *device
 	if need.HasPrograms(t, "vdirsyncer", "todoman") {
 		vdir = newDevice(t, map[string]string{"todoman.py": "path = 'DIR/lists/*'\ndate_format = '%Y-%m-%d'\ntime_format = '%H:%M'\ndefault_list = 'home'\n", "status/x": "", "lists/x": ""})
+		day := comingMonday()(0)
 		vdir.pointTo(leader, segment, token)
 		vdir.run("vdirsyncer", "-c", "vdirsyncer", "sync")
-		vdir.run("todoman", "-c", "todoman.py", "new", "--due", "2026-12-31 10:00", "Bread")
+		vdir.run("todoman", "-c", "todoman.py", "new", "--due", day+" 10:00", "Bread")
 		vdir.run("vdirsyncer", "-c", "vdirsyncer", "sync")
 		vdir.run("todoman", "-c", "todoman.py", "edit", "--priority", "high", "2") // before vdirsyncer knows the upload's ETag
 		vdir.run("vdirsyncer", "-c", "vdirsyncer", "sync")
-		if got := h.annReads(two, "?fields=title,due,priority"); !strings.Contains(got, `{"title":"Bread","priority":1,"due":"2026-12-31T10:00:00Z"}`) {
+		if got := h.annReads(two, "?fields=title,due,priority"); !strings.Contains(got, `{"title":"Bread","priority":1,"due":"`+day+`T10:00:00Z"}`) {
 			t.Errorf("todoman's to-do is %s", got)
 		}
 		vdir.editAfterComment(h, leader)

@@ -20,9 +20,10 @@ func TestE2ECalDAVEvolution(t *testing.T) {
 	}
 	h := newSharedHome(t, newGroup(t, 1))
 	n := h.nodes[0]
+	day := comingMonday()
 	h.annAdds(n,
-		`{"title":"Report","start":"2431-03-05","date":"2431-03-07","repeat":"FREQ=WEEKLY;BYDAY=FR"}`,
-		`{"title":"Plants","date":"2431-03-07","repeat":"FREQ=WEEKLY;INTERVAL=2;COUNT=9","repeat_from":"done"}`,
+		`{"title":"Report","start":"`+day(2)+`","date":"`+day(4)+`","repeat":"FREQ=WEEKLY;BYDAY=FR"}`,
+		`{"title":"Plants","date":"`+day(4)+`","repeat":"FREQ=WEEKLY;INTERVAL=2;COUNT=9","repeat_from":"done"}`,
 		`{"title":"Link","uid":"https://example.org/t/1"}`,
 	)
 	token := h.eveTypes("token", "Evolution")
@@ -33,7 +34,8 @@ func TestE2ECalDAVEvolution(t *testing.T) {
 		"[Security]\nMethod=none\n[WebDAV Backend]\nResourcePath=/dav/eve/" + h.sharedSegment(n, token) + "/\n"})
 	out := d.run("env", "-i", "HOME="+d.dir, "PATH=/usr/bin:/bin", "GIO_USE_NETWORK_MONITOR=base", "GIO_USE_PROXY_RESOLVER=dummy", "GSETTINGS_BACKEND=memory",
 		"dbus-run-session", "/usr/bin/python3", absolute(t, "testdata/caldav/evolution.py"), token)
-	want := `[{"title":"Report","date":"2431-03-14","start":"2431-03-12"},{"title":"Ferns","date":"2431-03-07","repeat_from":"done"},{"title":"Tea"}]`
+	want := `[{"title":"Report","date":"` + day(11) + `","start":"` + day(9) + `"},` +
+		`{"title":"Ferns","date":"` + day(4) + `","repeat_from":"done"},{"title":"Tea"}]`
 	if got := h.annReads(n, "?fields=title,date,start,repeat_from"); !strings.Contains(got, want) {
 		t.Errorf("the list is %s after\n%s", got, out)
 	}

@@ -1,4 +1,4 @@
-"""Makes the calls to python-caldav with which Home Assistant keeps a to-do list: home_assistant.py URL TOKEN.
+"""Makes the calls to python-caldav with which Home Assistant keeps a to-do list: home_assistant.py URL TOKEN MONDAY.
 
 The calls are those of homeassistant/components/caldav/todo.py in home-assistant/core. It sends all fields in every update.
 """
@@ -12,6 +12,12 @@ ZONE = zoneinfo.ZoneInfo("Europe/Berlin")
 client = caldav.DAVClient(url=sys.argv[1], username="eve", password=sys.argv[2])
 (home,) = [c for c in client.principal().calendars() if "VTODO" in c.get_supported_components()]
 print(home.name)  # the name of the entity comes from it
+
+
+def day(after, hour=None):
+    """Returns the date that is some days after MONDAY, or an hour of that date."""
+    date = datetime.date.fromisoformat(sys.argv[3]) + datetime.timedelta(days=after)
+    return date if hour is None else datetime.datetime.combine(date, datetime.time(hour), ZONE)
 
 
 def read():
@@ -40,7 +46,7 @@ def update(title, **changes):
     todo.save(no_create=True, obj_type="todo")
 
 
-home.save_todo(summary="Milk", status="NEEDS-ACTION", due=datetime.date(2099, 3, 4), description="two litres")
+home.save_todo(summary="Milk", status="NEEDS-ACTION", due=day(2), description="two litres")
 show()
 update("Milk", summary="Oat milk", status="COMPLETED")
 update("Bins", status="COMPLETED")
@@ -48,12 +54,12 @@ update("Pills", description="the red ones")
 update("Pills", status="COMPLETED")
 show()
 update("Oat milk", status="NEEDS-ACTION")
-update("Bins", due=datetime.datetime(2099, 3, 9, 18, 0, tzinfo=ZONE))
+update("Bins", due=day(7, hour=18))
 update("Bins", status="COMPLETED")
-update("Pills", due=datetime.datetime(2099, 3, 10, 7, 0, tzinfo=ZONE))
+update("Pills", due=day(8, hour=7))
 update("Pills", status="COMPLETED")
 show()
 home.todo_by_uid(read()["Oat milk"]["uid"]).delete()
-update("Bins", due=datetime.date(2099, 3, 16))
+update("Bins", due=day(14))
 update("Bins", status="COMPLETED")
 show()
