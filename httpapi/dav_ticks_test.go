@@ -72,29 +72,34 @@ func TestDAVTickSentAgain(t *testing.T) {
 	s.want("api", `"date":"2018-12-21"`)
 }
 
+// fridayReport has a rewritten rule. A tick leads to the 26th in Tasks.org, and to the 28th in todod.
+const fridayReport = `"date":"2018-12-21","start":"2018-12-19","repeat":"FREQ=WEEKLY;BYDAY=FR"`
+
 func TestDAVMoveToTheDateOfTheLastTick(t *testing.T) {
-	s := newTickStory(t, `"date":"2018-12-16","repeat":"FREQ=DAILY;INTERVAL=10","repeat_from":"done"`)
-	tick := s.edited("20181216", "20181226")
+	s := newTickStory(t, fridayReport)
+	tick := s.edited("20181221", "20181226", ";D:20181219", ";D:20181224")
 	s.put(tick)
 	s.put(regexp.MustCompile(`LAST-MODIFIED.*\n`).ReplaceAllString(tick, ""))
-	s.want("api", `"date":"2018-12-29"`)
+	s.want("api", `"date":"2018-12-28"`)
 
 	// A client that names the ETag knows of the tick.
-	s.do("PUT", s.path(), s.edited("20181229", "20181226"), calendarType, "If-Match: "+s.etag()).want(204, "")
+	move := s.edited("20181226", "20181224", "20181228", "20181226")
+	s.do("PUT", s.path(), move, calendarType, "If-Match: "+s.etag()).want(204, "")
 	s.want("api", `"date":"2018-12-26"`)
 }
 
 func TestDAVMoveLongAfterTheTick(t *testing.T) {
-	s := newTickStory(t, `"date":"2018-12-16","repeat":"FREQ=DAILY;INTERVAL=10","repeat_from":"done"`)
-	s.put(s.edited("20181216", "20181226"))
+	s := newTickStory(t, fridayReport)
+	s.put(s.edited("20181221", "20181226", ";D:20181219", ";D:20181224"))
+	s.want("api", `"date":"2018-12-28"`)
 	s.pass(time.Hour)
-	s.put(s.edited("20181229", "20181226"))
+	s.put(s.edited("20181226", "20181224", "20181228", "20181226"))
 	s.want("api", `"date":"2018-12-26"`)
 }
 
 // Undo in Tasks.org uploads the old date, to which the tick before had led.
 func TestDAVTickUndoneInTheApp(t *testing.T) {
-	s := newTickStory(t, `"date":"2018-12-21","start":"2018-12-19","repeat":"FREQ=WEEKLY;BYDAY=FR"`)
+	s := newTickStory(t, fridayReport)
 	s.put(s.edited("20181221", "20181226", ";D:20181219", ";D:20181224"))
 	s.want("api", `"date":"2018-12-28","start":"2018-12-26","repeat":"FREQ=WEEKLY;BYDAY=FR"`)
 	s.put(s.edited("20181228", "20190102", "20181226", "20181231"))
@@ -157,14 +162,14 @@ func TestDAVRewrittenRuleComesBack(t *testing.T) {
 
 // Home Assistant moves only DUE. That is no tick, even on the day that the rewritten rule names.
 func TestDAVPostponedToTheDayOfTheStart(t *testing.T) {
-	s := newTickStory(t, `"date":"2018-12-21","start":"2018-12-19","repeat":"FREQ=WEEKLY;BYDAY=FR"`)
+	s := newTickStory(t, fridayReport)
 	s.put(s.edited("20181221", "20181226"))
 	s.want("api", `"date":"2018-12-26","completed":null,"repeat":"FREQ=WEEKLY;BYDAY=FR"`)
 }
 
 // Two days later the start lies on a Friday. The to-do must not become due on Sundays.
 func TestDAVMovePutsTheStartOnTheRule(t *testing.T) {
-	s := newTickStory(t, `"date":"2018-12-21","start":"2018-12-19","repeat":"FREQ=WEEKLY;BYDAY=FR"`)
+	s := newTickStory(t, fridayReport)
 	move := s.edited("20181221", "20181223", ";D:20181219", ";D:20181221", "SUMMARY:a", "SUMMARY:b")
 	for range 2 {
 		s.put(move)
@@ -179,7 +184,7 @@ func TestDAVPostponementKeepsAHiddenStart(t *testing.T) {
 	const series = `"date":"2019-01-11","start":"2019-01-06","repeat":"FREQ=MONTHLY;BYDAY=2FR"`
 	ticks := map[string]func(s tickStory){
 		"page": func(s tickStory) { s.want("done", "") },
-		"app":  func(s tickStory) { s.put(s.edited("20190112", "20190208")) },
+		"app":  func(s tickStory) { s.put(s.edited("20190112", "20190208", "20190106", "20190202")) },
 	}
 	for name, tick := range ticks {
 		for _, clock := range []string{"", `,"time":"09:00"`} {
@@ -253,11 +258,11 @@ func TestDAVOverdueChoreIsPostponedByItsInterval(t *testing.T) {
 	}
 }
 
-// A later DUE alone changes neither the day nor the start of the following dates, also if it is sent again.
-func TestDAVLaterDueKeepsTheSeries(t *testing.T) {
-	for day := 22; day <= 27; day++ {
+// A new DUE alone changes neither the day nor the start of the following dates, also if it is sent again.
+func TestDAVNewDueKeepsTheSeries(t *testing.T) {
+	for day := 20; day <= 28; day++ {
 		t.Run(fmt.Sprint(day), func(t *testing.T) {
-			s := newTickStory(t, `"date":"2018-12-21","start":"2018-12-19","repeat":"FREQ=WEEKLY;BYDAY=FR"`)
+			s := newTickStory(t, fridayReport)
 			move := s.edited("20181221", fmt.Sprint("201812", day))
 			for range 2 {
 				s.put(move)
@@ -290,8 +295,8 @@ func TestDAVLastTickSentAgain(t *testing.T) {
 // An app may have created the series without a DTSTART, so its tick has none to move.
 func TestDAVTickWithoutAStart(t *testing.T) {
 	s := newTickStory(t, lateCat)
-	s.put(vtodo("UID:u", "SUMMARY:a", "RRULE:FREQ=WEEKLY", "DUE;VALUE=DATE:20181214"))
+	s.put(vtodo("UID:u", "SUMMARY:a", "RRULE:FREQ=WEEKLY", "DUE;VALUE=DATE:20181207"))
 	s.want("patch", `"repeat_from":"done"`)
-	s.put(vtodo("UID:u", "SUMMARY:a", "RRULE:FREQ=WEEKLY", "DUE;VALUE=DATE:20181221"))
+	s.put(vtodo("UID:u", "SUMMARY:a", "RRULE:FREQ=WEEKLY", "DUE;VALUE=DATE:20181214"))
 	s.want("api", `"date":"2018-12-26"`)
 }

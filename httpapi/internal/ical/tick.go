@@ -10,7 +10,6 @@ import (
 	"time"
 
 	"todod/fsm/todo"
-	"todod/fsm/todo/due"
 	"todod/fsm/todo/recur"
 	"todod/httpapi/internal/intake"
 )
@@ -85,7 +84,7 @@ func (u *upload) restoreDates() {
 
 // postponeIfSeriesWouldDrift turns two kinds of move into a postponement, if the client has got a rewritten rule.
 // A start on a day of the stored rule would make that rule count from the start, which shifts all later due dates.
-// A later DUE alone would shift all later starts.
+// A new DUE alone would shift all later starts. If it lies before the start, moveStart moves the whole series.
 func (u *upload) postponeIfSeriesWouldDrift() {
 	keepsSeries := len(u.got.overrides) == 0 && sameRule(u.present.shown, u.got, false)
 	if !keepsSeries || u.Old.RepeatFrom != "" || !namesOtherDays(u.Old) {
@@ -94,7 +93,8 @@ func (u *upload) postponeIfSeriesWouldDrift() {
 
 	to, moved := u.got.regular(), *u.Old
 	moved.Date, moved.Start, moved.X = to.dates().Date, to.dates().Start, nil
-	shiftsStarts := u.present.movesOnlyDue(u.got) && u.present.keepsTimes(u.got)
+	isBeforeStart := to.due.date() < to.start.in(to.due.tz).date()
+	shiftsStarts := u.present.movesOnlyDue(u.got) && u.present.keepsTimes(u.got) && !isBeforeStart
 	if shiftsStarts || seriesOf(&moved).Anchor == recur.StartRule {
 		u.present.takeSeries(u.object, u.present.stored)
 		u.got.postpone(to)
@@ -123,10 +123,19 @@ func (u *upload) notePostponedCompletion() {
 
 func (u *upload) modified() time.Time { return u.got.stamp(u.got.master.get("LAST-MODIFIED")) }
 
-// isBeforeToday reports whether a date or a time lies on an earlier day in the zone of the list.
-func (u *upload) isBeforeToday(m moment) bool {
-	return m.instant(u.Zone).In(u.Zone).Format(time.DateOnly) < u.Now.In(u.Zone).Format(time.DateOnly)
+// madeAt returns when the user made the upload. An old LAST-MODIFIED may be todod's own, and one in the future is wrong.
+func (u *upload) madeAt() time.Time {
+	if at := u.modified(); at.After(u.Old.Updated) && at.Before(u.Now) {
+		return at
+	}
+	return u.Now
 }
+
+// day returns the date of an instant in the zone of the list.
+func (u *upload) day(at time.Time) string { return at.In(u.Zone).Format(time.DateOnly) }
+
+// isBeforeToday reports whether a date or a time lies before the day on which the upload arrives.
+func (u *upload) isBeforeToday(m moment) bool { return u.day(m.instant(u.Zone)) < u.day(u.Now) }
 
 // lastCompletedOccurrence reports whether the object completes an occurrence whose day has come, and when the last one was completed.
 func (u *upload) lastCompletedOccurrence() (at time.Time, found bool) {
@@ -148,36 +157,51 @@ func (u *upload) lastCompletedOccurrence() (at time.Time, found bool) {
 }
 
 // ticksByDate reports whether the object has the date after an occurrence, and that move counts as a tick.
+// In doubt it does not count: a missed tick leaves a chore in sight, but an invented one hides undone work.
 func (u *upload) ticksByDate(p *occurrence) bool {
+	if !u.hasNextDate(p) {
+		return false
+	}
+
+	to := u.got.regular().due
+	day, today := u.day(to.instant(u.Zone)), u.day(u.madeAt())
+	switch {
+	case p.stored.postponed():
+		return true
+	case day == today:
+		return false
+	case len(p.entry.Rotation) > 0:
+		return true
+	case !sameRule(p.shown, u.got, true):
+		return false
+	case day < today:
+		return true
+	}
+	return p.leadsTo(to) && namesOtherDays(p.entry)
+}
+
+// hasNextDate reports whether the object has the date after an occurrence, as Tasks.org or todod counts.
+func (u *upload) hasNextDate(p *occurrence) bool {
 	if p.stored.postponed() {
 		return p.tickedBy(u.got, u.Now)
 	}
-	to := u.got.regular().due
-	from := p.shown.regular().due
-	if len(u.got.overrides) > 0 || u.got.master.done() || u.got.rule() == "" || from.in(to.tz).date() == to.date() {
+	if len(u.got.overrides) > 0 || u.got.master.done() || u.got.rule() == "" || p.movesOnlyDue(u.got) {
 		return false
 	}
 
-	isOwnDate := u.IsNextDate != nil && u.IsNextDate(entryOf(p.entry), to.in(from.tz).date())
-	isTasksOrgDate := p.leadsTo(to)
-	switch {
-	case len(p.entry.Rotation) > 0:
-		return isOwnDate || isTasksOrgDate
-	case !sameRule(p.shown, u.got, true):
+	from, to := p.shown.regular().due, u.got.regular().due
+	if from.in(to.tz).date() == to.date() {
 		return false
-	case u.isBeforeToday(to):
-		return isOwnDate || isTasksOrgDate
 	}
-	dueAt, _ := due.At(entryOf(p.entry), u.Zone)
-	isLateFromDone := p.entry.RepeatFrom == "done" && dueAt.Before(u.Now)
-	return isTasksOrgDate && !p.movesOnlyDue(u.got) && (isLateFromDone || namesOtherDays(p.entry))
+	isOwnDate := u.IsNextDate != nil && u.IsNextDate(entryOf(p.entry), to.in(from.tz).date())
+	return isOwnDate || p.leadsTo(to)
 }
 
-// movesOnlyDue reports whether a client has moved DUE to a later day and left DTSTART alone. Home Assistant postpones
+// movesOnlyDue reports whether a client has moved DUE to another day and left DTSTART alone. Home Assistant postpones
 // in that way, whereas a tick in Tasks.org moves both.
 func (p *occurrence) movesOnlyDue(got *todoSet) bool {
 	was, is := p.shown.regular(), got.regular()
-	return was.start.set && sameMoment(was.start, is.start) && was.due.in(is.due.tz).date() < is.due.date()
+	return was.start.set && sameMoment(was.start, is.start) && was.due.in(is.due.tz).date() != is.due.date()
 }
 
 // leadsTo reports whether one tick in Tasks.org takes the occurrence to the day of a due time.

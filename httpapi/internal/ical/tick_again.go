@@ -48,7 +48,8 @@ func (u *upload) tickedBefore() *occurrence {
 		case ticks > 0 && u.completesAgain(was, after, &tick):
 			return was
 		case !was.keepsTimes(u.got) && !u.present.keepsTimes(u.got):
-		case ticks > 0 && u.ticksByDate(was) && u.isSentAgain(&tick, ticks == 1):
+		case !was.keepsTimes(u.got) && u.present.movesOnlyDue(u.got):
+		case ticks > 0 && u.advancesAgain(was, &tick, ticks == 1):
 			return was
 		case !c.Ticked && u.movedTo(was, after, ticks) && u.isSentAgain(&c, ticks == 0):
 			return was
@@ -107,6 +108,15 @@ func (u *upload) completesAgain(was, after *occurrence, tick *Change) bool {
 	return was.isNamedBy(u.got) && isNoNewerThan(tick, at) // the tick has led to the same date
 }
 
+// advancesAgain reports whether the object ticks, by its next date, an occurrence that a tick has ended. A move that would not
+// have counted as a tick must be older than that tick, because the user may have chosen the date since.
+func (u *upload) advancesAgain(was *occurrence, tick *Change, isLast bool) bool {
+	if u.ticksByDate(was) {
+		return u.isSentAgain(tick, isLast)
+	}
+	return u.hasNextDate(was) && isNoNewerThan(tick, u.modified())
+}
+
 // movedTo reports whether the object is one that has moved the series from was to after without a tick. ticks have followed.
 func (u *upload) movedTo(was, after *occurrence, ticks int) bool {
 	if after.date() <= was.date() || u.got.master.done() {
@@ -122,7 +132,8 @@ func (u *upload) movedTo(was, after *occurrence, ticks int) bool {
 func (u *upload) isSentAgain(c *Change, isLast bool) bool {
 	to, modified := u.got.regular().due, u.modified()
 	mayTickPresent := !u.Old.Done && (u.present.leadsTo(to) || u.ticksByDate(u.present))
-	if mayTickPresent && !modified.IsZero() {
+	mayKnowPresent := mayTickPresent || u.present.movesOnlyDue(u.got)
+	if mayKnowPresent && !modified.IsZero() {
 		return isNoNewerThan(c, modified)
 	}
 	modified = cmp.Or(modified, u.Now)

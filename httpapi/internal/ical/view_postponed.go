@@ -148,7 +148,7 @@ func keepsClock(from, to moment) bool {
 
 // tickedBy reports whether a client has advanced the series from the dates that it got to the next ones, as Tasks.org does for a tick.
 func (p *occurrence) tickedBy(got *todoSet, now time.Time) bool {
-	if len(got.overrides) > 0 || got.master.done() || !sameRule(p.shown, got, true) {
+	if len(got.overrides) > 0 || got.master.done() || !sameRule(p.shown, got, true) || p.movesOnlyDue(got) {
 		return false
 	}
 	to, shown := got.regular().due, p.shown.regular()
@@ -180,6 +180,9 @@ func (p *occurrence) advances(got *todoSet) int {
 	from := p.shown.regular().due.in(to.tz)
 	moved := countOfRule.MatchString(rule) && sameRule(p.shown, got, false) // ticks count down
 	if moved || len(got.overrides) > 0 || got.master.cancelled() || !sameRule(p.shown, got, true) || !keepsClock(from, to) {
+		return 0
+	}
+	if p.movesOnlyDue(got) {
 		return 0
 	}
 	for n, day := 1, momentAt(from.date(), "", ""); n <= maxOfflineTicks && day.set && day.date() < to.date(); n++ {
@@ -219,6 +222,8 @@ func (p *occurrence) restore(u *upload) bool {
 	case p.returnedBy(got):
 		p.unflatten(o, false)
 		u.notePostponedCompletion()
+	case u.present.movesOnlyDue(got): // p may be an earlier postponement
+		return false
 	case p.tickedBy(got, now):
 		p.unflatten(o, true)
 		u.noteTickByDate()

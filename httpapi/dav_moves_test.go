@@ -1,0 +1,111 @@
+package httpapi
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+	"time"
+)
+
+// A chore that counts from its completion is moved by its interval, with both dates.
+func TestDAVMoveOfAnOverdueChore(t *testing.T) {
+	for _, c := range []struct{ from, interval, to string }{{"18", "1", "19"}, {"17", "3", "20"}} {
+		fields := `"date":"2018-12-` + c.from + `","repeat":"FREQ=DAILY;INTERVAL=` + c.interval + `","repeat_from":"done"`
+		t.Run("to "+c.to, func(t *testing.T) {
+			s := newTickStory(t, fields)
+			s.put(s.edited(";D:201812"+c.from, ";D:201812"+c.to))
+			s.want("api", `"completed":null,"date":"2018-12-`+c.to+`"`)
+		})
+		t.Run("before and after a tick, to "+c.to, func(t *testing.T) {
+			s := newTickStory(t, fields)
+			earlier := s.edited(";D:201812"+c.from, ";D:201812"+c.to)
+			s.pass(time.Minute)
+			s.want("done", "")
+			next := s.stored().Date
+			s.put(earlier)
+			s.want("api", `"date":"`+next+`"`)
+			s.put(s.edited(strings.ReplaceAll(next, "-", ""), "201812"+c.to))
+			s.want("api", `"date":"2018-12-`+c.to+`"`)
+		})
+	}
+}
+
+// A daily chore with turns is moved by one day. It was created on the 19th at noon in Berlin, where the day ends at 23:00 UTC.
+func TestDAVTodayIsTheDayOfTheUpload(t *testing.T) {
+	for name, c := range map[string]struct {
+		due      int
+		modified string
+		hours    time.Duration // until the upload arrives
+		want     string
+	}{
+		"a move to today":                     {18, "20181219T113000Z", 1, "19 ann"},
+		"a move to today that syncs tomorrow": {18, "20181219T225900Z", 20, "19 ann"},
+		"a punctual tick":                     {19, "20181219T113000Z", 1, "20 eve eve"},
+		"a punctual tick that syncs tomorrow": {19, "20181219T225900Z", 20, "20 eve eve"},
+		"a move just after midnight":          {19, "20181219T230100Z", 20, "20 ann"},
+		"todod's own time stamp":              {19, "20181219T110000Z", 20, "20 ann"},
+		"a time stamp in the future":          {18, "20181220T113000Z", 1, "19 ann"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			p := newPeople(t, "ann", "eve")
+			pass := p.withRunningClock()
+			p.as("ann", "POST", "/v1/lists", `{"name":"home","tz":"Europe/Berlin"}`).want(201, "")
+			p.as("ann", "PUT", "/v1/lists/home/shares/eve", `{"may":"write"}`).want(204, "")
+			const cat = `"title":"Cat","uid":"cat","repeat":"FREQ=DAILY","assignee":"ann","rotation":["ann","eve"]`
+			p.as("ann", "POST", "/v1/lists/home/entries", fmt.Sprintf(`{%s,"date":"2018-12-%d"}`, cat, c.due)).want(201, "")
+
+			to := fmt.Sprint(";VALUE=DATE:201812", c.due+1)
+			body := vtodo("UID:cat", "SUMMARY:Cat", "RRULE:FREQ=DAILY", "DTSTART"+to, "DUE"+to, "LAST-MODIFIED:"+c.modified)
+			for range 2 {
+				pass(c.hours * time.Hour)
+				p.as("eve", "PUT", guestList(p.device("eve"))+"cat.ics", body, calendarType).want(204, "")
+				p.as("ann", "GET", "/v1/lists/home/entries/1", "").wantTurn(c.want)
+			}
+		})
+	}
+}
+
+// setDue chooses a day of December as Home Assistant does, which returns todod's own LAST-MODIFIED. That day must stand.
+func (s tickStory) setDue(day string) {
+	s.t.Helper()
+	s.pass(time.Minute)
+	served, completed := s.get(s.path()), s.stored().More.Get().Completed
+	s.put(strings.Replace(served, parsePhoneTodos(served)[0].line("DUE"), "DUE;VALUE=DATE:201812"+day, 1))
+	s.want("api", `"date":"2018-12-`+day+`"`)
+	if s.stored().More.Get().Completed != completed {
+		s.t.Errorf("the move to day %s has ticked the to-do", day)
+	}
+}
+
+func TestDAVDueAloneAfterATick(t *testing.T) {
+	s := newTickStory(t, `"date":"2018-12-17","repeat":"FREQ=WEEKLY","repeat_from":"done"`)
+	s.want("done", "")
+	s.setDue("24")
+}
+
+func TestDAVDueAloneOfAPostponement(t *testing.T) {
+	for _, days := range []string{"21", "23 24", "24 26 25"} {
+		t.Run(days, func(t *testing.T) {
+			s := newTickStory(t, lateCat)
+			s.want("postpone", `"date":"2018-12-20"`)
+			s.want("postpone", `"date":"2018-12-22"`)
+			for day := range strings.FieldsSeq(days) {
+				s.setDue(day)
+			}
+		})
+	}
+}
+
+// The tick of a postponement has the start of the next occurrence, and a later DUE. Only its age tells it from a move.
+func TestDAVTickSentAgainLooksLikeDueAlone(t *testing.T) {
+	s := newTickStory(t, `"date":"2018-12-20","start":"2018-12-18","repeat":"FREQ=WEEKLY"`)
+	s.want("postpone", `"date":"2018-12-22"`)
+	tick := s.edited("20181218", "20181225", "20181222", "20181229")
+	for range 2 {
+		s.pass(time.Second)
+		s.put(tick)
+		s.want("api", `"date":"2018-12-27","start":"2018-12-25"`)
+	}
+	s.setDue("29")
+}
