@@ -69,6 +69,11 @@ func (n *Node) Window(ctx context.Context, from fsm.Window) (fsm.Window, error) 
 	if err != nil {
 		return fsm.Window{}, err
 	}
+	if w, _ := g.replica.Window(); w != from {
+		return w, nil
+	}
+
+	defer g.WatchCommits()()
 	for {
 		w, next := g.replica.Window()
 		if w != from {

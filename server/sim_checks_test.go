@@ -71,6 +71,7 @@ func (w *world) check() {
 	}
 	w.checkGuest(v.View)
 	w.checkFiles()
+	w.checkStreams()
 	w.checkLogs()
 }
 

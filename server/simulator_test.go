@@ -227,6 +227,7 @@ type world struct {
 	watching   bool              // the story is between "watch" or "trap", and "disarm"
 	stateMu    sync.Mutex        // guards traps, terms, watching and trace
 	ctx        context.Context   // ends with the clients
+	streams    []*stream
 	guests     guests
 	restoring  restoring
 	album      album
@@ -316,9 +317,10 @@ func (w *world) run() {
 	w.checkFolders()
 }
 
-// startClients starts the guest and three clients of the owner. They run until w.ctx ends.
+// startClients starts the guest, the streams and three clients of the owner. They run until w.ctx ends.
 func (w *world) startClients(clients *sync.WaitGroup) {
 	clients.Go(w.runGuest)
+	w.startStreams(clients)
 	for i := range 3 {
 		clients.Go(func() {
 			for tick.Wait(w.ctx, time.Duration(w.intN(30))*time.Millisecond) {

@@ -19,6 +19,7 @@ import (
 	"todod/fsm/todo"
 	"todod/server/datadir"
 	"todod/server/events"
+	"todod/server/internal/calls"
 	"todod/server/internal/report"
 	"todod/server/joining"
 	"todod/server/nodeerr"
@@ -35,6 +36,8 @@ type sim struct {
 	mu      sync.Mutex
 	outcome map[string]nodeerr.Outcome // of each title that was sent
 	next    atomic.Int64
+
+	readIndexCalls atomic.Int64 // that any node received
 }
 
 // fakeDisk is the free space of a disk that always answers.
@@ -87,6 +90,9 @@ func (s *sim) start(id string) *Group {
 		Admit: func(context.Context, peer.Identity, bool) *peer.Refused { return nil },
 		Lost:  func(peer.Identity) {}, Refused: func(*peer.Refused) {},
 		Handle: func(from peer.Identity, kind uint8, body []byte, reply func([]byte)) {
+			if kind == calls.ReadIndex {
+				s.readIndexCalls.Add(1)
+			}
 			if g := running.Load(); g != nil {
 				g.HandleCall(from.Node, kind, body, reply)
 			} else {

@@ -51,6 +51,7 @@ type Group struct {
 	peers         *peerHealth
 	readiness     readiness
 	readIndex     *readIndex
+	commitPoll    *commitPoll
 	disk          *diskWatch
 	divergence    *divergence
 
@@ -81,6 +82,7 @@ func Open(cfg Config) (*Group, error) {
 	g.leaderChange.ctx, g.leaderChange.cancel = context.WithCancel(g.ctx)
 	g.forwarder = &forwarder{g: g, slots: make(chan struct{}, maxForwards)}
 	g.readIndex = newReadIndex(g)
+	g.commitPoll = &commitPoll{g: g, changed: make(chan struct{}, 1)}
 	g.peers = newPeerHealth(g)
 	g.readiness.g = g
 	g.divergence = &divergence{g: g, reported: map[reportKey]fsm.Hash{}, last: time.Now()}
@@ -114,6 +116,7 @@ func (g *Group) Start(found bool) error {
 	g.tasks.Go(func() { g.observe(observed) })
 	g.tasks.Go(g.truncateLog)
 	g.tasks.Go(g.peers.run)
+	g.tasks.Go(g.commitPoll.run)
 	g.tasks.Go(g.readiness.watch)
 	g.tasks.Go(g.disk.watch)
 	g.tasks.Go(g.divergence.watch)
@@ -218,7 +221,7 @@ func (g *Group) startRaft(found bool) (err error) {
 	conf.ShutdownOnRemove = false // the node shuts itself down cleanly
 	conf.Logger = raftguard.NewLogger(g.log)
 
-	g.cache = raftguard.NewLogCache(dropReporter{g.trans.LogStore(), g})
+	g.cache = raftguard.NewLogCache(polledLog{dropReporter{g.trans.LogStore(), g}, g.commitPoll})
 	snaps := g.logHold.Snapshots(g.replica.Snapshots())
 	if found {
 		has, err := raft.HasExistingState(g.cache, g.logs, snaps)

@@ -181,13 +181,17 @@ func (g *Group) askNearest(ctx context.Context) []byte {
 // askLeader gets the commit index from the leader. In a cluster of two or three voters, the leader and this voter are a majority.
 // Checking this node's term after the reply then replaces the leader's round.
 func (r *readIndex) askLeader(ctx context.Context, to route) (commitPoint, error) {
-	g := r.g
-	b, err := g.callLeader(ctx, to.id, calls.ReadIndex, nil)
+	b, err := r.g.callLeader(ctx, to.id, calls.ReadIndex, nil)
 	if err != nil {
 		return commitPoint{}, calls.Outcome(err)
 	}
+	return r.acceptReply(to, b)
+}
 
-	at, confirmed, ok := decodeCommitPoint(b)
+// acceptReply checks the leader's reply to a ReadIndex call, and advances this follower's commit index to it.
+func (r *readIndex) acceptReply(to route, reply []byte) (commitPoint, error) {
+	g := r.g
+	at, confirmed, ok := decodeCommitPoint(reply)
 	if !confirmed {
 		confirmed = g.raft.CurrentTerm() == at.term // this voter completes the majority
 	}

@@ -1,0 +1,149 @@
+package server
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"sync"
+	"testing"
+	"time"
+
+	"todod/server/events"
+)
+
+// openStreams starts a stream of the coming changes at each of some nodes.
+func (s *sim) openStreams(ids ...string) (streams []*stream) {
+	s.settle()
+	_, since := s.leader().group().replica.Applied()
+	var running sync.WaitGroup
+	for _, id := range ids {
+		st := &stream{node: id}
+		streams = append(streams, st)
+		running.Go(func() { st.run(s.t.Context(), s, since) })
+	}
+	s.t.Cleanup(running.Wait)
+	return streams
+}
+
+// wantPromptEvents adds to-dos at the leader, and checks how long after each answer the streams get its event.
+func (s *sim) wantPromptEvents(streams []*stream, within time.Duration) {
+	s.t.Helper()
+	for i := range 5 {
+		s.mustAdd(s.resolve("leader"), 1+i%2)
+		answered := time.Now()
+		_, rev := s.leader().group().replica.Applied()
+		for _, st := range streams {
+			s.await("an event at "+st.node, func() bool {
+				return slices.ContainsFunc(st.events(), func(e streamEvent) bool { return e.rev == rev })
+			})
+			got := st.events()
+			if late := got[len(got)-1].at.Sub(answered); late > within {
+				s.t.Errorf("the event came to %s %s after the answer, want at most %s", st.node, late, within)
+			}
+		}
+		time.Sleep(time.Duration(i) * 400 * time.Millisecond)
+	}
+	if err := s.compareStreams(streams); err != nil {
+		s.t.Error(err)
+	}
+}
+
+func TestEventsArePromptAtFollowers(t *testing.T) {
+	for _, size := range []int{2, 3, 5} {
+		for _, delay := range []time.Duration{0, 3 * time.Millisecond} {
+			t.Run(fmt.Sprintf("%d voters, %s apart", size, delay), func(t *testing.T) {
+				withCluster(t, size, func(t *testing.T, s *sim) {
+					s.net.slow(func() time.Duration { return delay })
+					// A question and the leader's round take four messages. The one before may just miss the commit.
+					s.wantPromptEvents(s.openStreams(s.ids...), 3*time.Millisecond+8*delay)
+				})
+			})
+		}
+	}
+}
+
+func TestEventsArePromptAfterAFailover(t *testing.T) {
+	withCluster(t, 3, func(t *testing.T, s *sim) {
+		streams := s.openStreams(s.followers()...)
+		s.crash(s.resolve("leader"))
+		s.wantPromptEvents(streams, 3*time.Millisecond)
+	})
+}
+
+// One follower has the entry at once, but the commit needs one of three slow disks.
+func TestEventsArePromptAfterASlowCommit(t *testing.T) {
+	for _, flush := range []time.Duration{10 * time.Millisecond, 40 * time.Millisecond, 120 * time.Millisecond} {
+		t.Run(flush.String(), func(t *testing.T) {
+			withCluster(t, 5, func(t *testing.T, s *sim) {
+				followers := s.followers()
+				for _, id := range followers[1:] {
+					s.crash(id)
+					s.mustStart(id, withSlowLog(flush))
+					s.settle()
+				}
+				time.Sleep(time.Second)
+				s.wantPromptEvents(s.openStreams(followers[0]), flush/4+2*time.Millisecond)
+			})
+		})
+	}
+}
+
+func withSlowLog(flush time.Duration) func(*Config) {
+	return func(c *Config) {
+		c.step = func(_ context.Context, step string) {
+			if step == "log: stored" {
+				time.Sleep(flush)
+			}
+		}
+	}
+}
+
+func TestStreamThatOpensAfterTheEntryIsPrompt(t *testing.T) {
+	withCluster(t, 3, func(t *testing.T, s *sim) {
+		s.mustAdd(s.leader().id, 1)
+		s.settle()
+		n := s.node(s.followers()[0])
+		before, _ := n.group().replica.Window()
+		s.mustAdd(s.leader().id, 1)
+		time.Sleep(2 * time.Millisecond)
+
+		began := time.Now()
+		if _, err := n.Window(t.Context(), before); err != nil || time.Since(began) > 2*time.Millisecond {
+			t.Errorf("the change came after %s: %v", time.Since(began), err)
+		}
+	})
+}
+
+// The leader and one follower of five voters store an entry, which the majority then replaces.
+func TestDroppedEntryHasNoEvent(t *testing.T) {
+	withCluster(t, 5, func(t *testing.T, s *sim) {
+		old, followers := s.leader().id, s.followers()
+		near, majority := followers[0], followers[1:]
+		s.mustAdd(old, 1)
+		streams := s.openStreams(s.ids...)
+		s.net.cutOff(old+":70", addrs(majority))
+		s.net.cutOff(near+":70", addrs(majority))
+
+		if _, err := s.add(old, "bob", WriteOptions{}); err == nil {
+			t.Fatal("a minority acknowledged a write")
+		}
+		for _, st := range streams {
+			if got := st.events(); len(got) > 0 {
+				t.Fatalf("%s sent %s without a majority", st.node, got[0].text)
+			}
+		}
+
+		s.mustAdd(majority[0], 2)
+		s.net.heal()
+		for _, st := range streams {
+			s.await("two events at "+st.node, func() bool { return len(st.events()) == 2 })
+		}
+		if err := s.compareStreams(streams); err != nil {
+			t.Error(err)
+		}
+		seen, _ := s.node(near).events.Since(0)
+		if !slices.ContainsFunc(seen, func(e events.Event) bool { return e.Type == events.EntriesDropped }) {
+			t.Errorf("%s dropped no entry", near)
+		}
+	})
+}
