@@ -183,7 +183,7 @@ func (p *Port) Only(id string, boots ...string) {
 func (p *Port) listen() {
 	for {
 		conn, err := p.cfg.Listener.Accept()
-		if errors.Is(err, net.ErrClosed) || p.ctx.Err() != nil {
+		if errors.Is(err, net.ErrClosed) {
 			return
 		}
 		if err != nil { // out of file descriptors, perhaps; others may be closed soon
