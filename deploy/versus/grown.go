@@ -7,7 +7,6 @@ import (
 	"math/rand/v2"
 	"os"
 	"regexp"
-	"slices"
 	"strconv"
 	"sync"
 	"sync/atomic"
@@ -23,7 +22,16 @@ const (
 	batchKeys = 100
 	// batchCallers is how many such writes run at once.
 	batchCallers = 16
+	// fewKeys is the number of keys for largePuts. Even in a short run, nearly every put replaces a large value.
+	fewKeys = 100
+	// largeValue is the size of todod's longest notes.
+	largeValue = 16 << 10
+	// compactEvery is how often etcd compacts its history, and how much of it etcd keeps.
+	compactEvery = time.Minute
 )
+
+// largePuts is the workload with values of largeValue bytes.
+var largePuts = workload{name: "puts of 16 KB", conns: 64}
 
 // growth is what a cluster holds before it is measured.
 type growth struct {
@@ -46,8 +54,8 @@ func (m match) comparePuts(ctx context.Context, size int, only *regexp.Regexp) e
 		growth
 	}{
 		{"new", m.compareNew, growth{keys: keyCount}},
-		{"aged", m.compareGrown, growth{keys: keyCount, puts: size}},
-		{"large", m.compareGrown, growth{keys: size}},
+		{"aged", m.compareAged, growth{keys: keyCount, puts: size}},
+		{"large", m.compareLarge, growth{keys: size}},
 	}
 	for _, row := range rows {
 		loads := putsAt(row.name, maxCallers)
@@ -65,25 +73,32 @@ func (m match) comparePuts(ctx context.Context, size int, only *regexp.Regexp) e
 
 // compareNew measures a new cluster in each run.
 func (m match) compareNew(ctx context.Context, g growth, loads []workload) error {
-	m.sides = slices.Clone(m.sides)
-	for i, side := range m.sides {
-		m.sides[i].measure = func(ctx context.Context, w workload, length time.Duration) (figures, error) {
-			s, err := g.open(ctx, m.dir, side.open)
-			if err != nil {
-				return figures{}, err
-			}
-			defer s.close()
-			return g.on(s)(ctx, w, length)
-		}
-	}
-	return m.compare(ctx, loads)
+	return m.compare(loads, func(i int, w workload) (figures, error) {
+		return m.onNew(ctx, m.sides[i], g, func(s *store) (figures, error) {
+			return m.loadPuts(ctx, s, g, w, m.length)
+		})
+	})
 }
 
-// compareGrown measures clusters that are old or large. Growing one takes long, so all keep running between turns.
-func (m match) compareGrown(ctx context.Context, g growth, loads []workload) error {
-	m.sides = slices.Clone(m.sides)
+// compareLarge measures one cluster at a time, for a whole period of etcd's compaction. So each side pays for its own
+// background work. etcd first compacts real history after two periods, and the load until then is not measured.
+func (m match) compareLarge(ctx context.Context, g growth, loads []workload) error {
+	m.runs = 1
+	return m.compare(loads, func(i int, w workload) (figures, error) {
+		steady := time.Now().Add(2 * compactEvery)
+		return m.onNew(ctx, m.sides[i], g, func(s *store) (figures, error) {
+			if _, err := m.loadPuts(ctx, s, g, w, max(time.Until(steady), time.Second)); err != nil {
+				return figures{}, err
+			}
+			return m.loadPuts(ctx, s, g, w, max(m.length, compactEvery))
+		})
+	})
+}
+
+// compareAged measures old clusters. Ageing one takes long, so all keep running between turns.
+func (m match) compareAged(ctx context.Context, g growth, loads []workload) error {
 	var stores []*store
-	for i, side := range m.sides {
+	for _, side := range m.sides {
 		began := time.Now()
 		s, err := g.open(ctx, m.dir, side.open)
 		if err != nil {
@@ -92,18 +107,20 @@ func (m match) compareGrown(ctx context.Context, g growth, loads []workload) err
 		defer s.close()
 		fmt.Printf("%s: prepared in %.0f s\n", side.name, time.Since(began).Seconds())
 		stores = append(stores, s)
-		m.sides[i].measure = g.on(s)
 	}
+	return m.compare(loads, func(i int, w workload) (figures, error) {
+		return m.loadPuts(ctx, stores[i], g, w, m.length)
+	})
+}
 
-	if err := m.compare(ctx, loads); err != nil {
-		return err
+// onNew starts a cluster, measures it, and ends it.
+func (m match) onNew(ctx context.Context, side side, g growth, measure func(*store) (figures, error)) (figures, error) {
+	s, err := g.open(ctx, m.dir, side.open)
+	if err != nil {
+		return figures{}, err
 	}
-	for i, s := range stores {
-		if err := s.printSize(m.sides[i].name); err != nil {
-			return err
-		}
-	}
-	return nil
+	defer s.close()
+	return measure(s)
 }
 
 // open starts a cluster that has this growth, in a new folder within dir.
@@ -182,14 +199,41 @@ func newValue() string {
 	return unique + title[len(unique):]
 }
 
-// on returns a program that measures a running cluster, with its files in the kernel's cache.
-func (g growth) on(s *store) program {
-	return func(ctx context.Context, w workload, length time.Duration) (figures, error) {
-		if err := s.warm(); err != nil {
-			return figures{}, err
-		}
-		return s.load(ctx, w.conns, length, func(ctx context.Context, caller, _ int, r *rand.Rand) error {
-			return s.put(ctx, caller, strconv.Itoa(r.IntN(g.keys)), newValue())
-		})
+// letters is random text, from which the large values are cut.
+var letters = sync.OnceValue(func() string {
+	b := make([]byte, 64*largeValue)
+	for i := range b {
+		b[i] = 'a' + byte(rand.IntN(26))
 	}
+	return string(b)
+})
+
+func newLargeValue() string {
+	at := rand.IntN(len(letters()) - largeValue)
+	return letters()[at : at+largeValue]
+}
+
+// loadPuts measures puts to random keys of a running cluster, with its files in the kernel's cache.
+func (m match) loadPuts(ctx context.Context, s *store, g growth, w workload, length time.Duration) (figures, error) {
+	if err := s.warm(); err != nil {
+		return figures{}, err
+	}
+	ctx, cancel := context.WithCancelCause(ctx)
+	defer cancel(nil)
+	if m.streams {
+		s.drainEvents(ctx, cancel)
+	}
+
+	value := newValue
+	if w == largePuts {
+		value = newLargeValue
+	}
+	f, err := s.load(ctx, w.conns, length, func(ctx context.Context, caller, _ int, r *rand.Rand) error {
+		return s.put(ctx, caller, strconv.Itoa(r.IntN(g.keys)), value())
+	})
+	if err := cmp.Or(context.Cause(ctx), err); err != nil {
+		return f, err
+	}
+	f.memory, f.file, err = s.sizes()
+	return f, err
 }

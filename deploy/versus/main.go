@@ -11,7 +11,6 @@ import (
 	"context"
 	"flag"
 	"fmt"
-	"io"
 	"os"
 	"os/signal"
 	"regexp"
@@ -41,8 +40,13 @@ var workloads = []workload{
 	{name: "puts by key", conns: 256, writes: 100, byKey: true},
 	{name: "linearizable gets by key", conns: 64, byKey: true},
 	{name: "linearizable gets by key", conns: 256, byKey: true},
+	largePuts,
+	eventAtLeader,
+	eventAtFollower,
 	silentLeader,
 }
+
+var title = strings.Repeat("x", 100)
 
 type workload struct {
 	name   string
@@ -59,6 +63,10 @@ type figures struct {
 	p50    float64 // ms
 	pause  float64 // ms without an acknowledged write, for silentLeader
 	failed int     // operations that got an error
+
+	p95    float64 // ms, for events
+	memory float64 // MB of RssAnon after puts to a store, the mean of its nodes
+	file   float64 // MB of one node's bolt file at that time
 }
 
 // program measures one workload on todod or etcd.
@@ -71,14 +79,15 @@ func main() {
 	}
 	todod := flag.String("todod", "../../bin/todod", "the `PROGRAM` of todod")
 	dir := flag.String("dir", "", "a folder on the disk to measure (default the system's temporary folder)")
-	length := flag.Duration("time", 4*time.Second, "how long each run is measured")
-	runs := flag.Int("runs", 5, "how often each is run")
+	length := flag.Duration("time", 4*time.Second, "how long each run is measured; at least a minute on large clusters")
+	runs := flag.Int("runs", 5, "how often each is run; large clusters run once")
 	against := flag.String("against", "", "compare with this `PROGRAM`, another todod, instead of etcd")
 	also := flag.String("also", "", "compare with this `PROGRAM`, another todod, in the same turns too")
 	puts := flag.Bool("puts", false, "measure only puts by key at 256 connections, on new, aged and large clusters")
 	size := flag.Int("size", maxKeys, "an aged cluster has had `N` puts, and the large one of -puts has N keys")
 	aged := flag.Bool("aged", false, "measure only puts by key, on aged clusters; etcd compacts its history every minute")
 	keys := flag.Int("keys", keyCount, "measure only puts by key, among `N` keys (at most 1,000,000)")
+	streams := flag.Bool("streams", false, "with -puts, -aged or -keys: read the events of all puts at each node")
 	only := regexp.MustCompile("")
 	flag.Func("only", "run the workloads whose names match this `REGEXP`", func(text string) (err error) {
 		only, err = regexp.Compile(text)
@@ -91,7 +100,7 @@ func main() {
 	}
 
 	anyTodod := func(name, exe string) side { return side{name, tododAt(*todod, exe, *dir), openTodod(exe)} }
-	m := match{dir: *dir, length: *length, runs: *runs}
+	m := match{dir: *dir, length: *length, runs: *runs, streams: *streams}
 	m.sides = []side{anyTodod("todod", *todod), {"etcd", etcdIn(*dir), openEtcd}}
 	if *against != "" {
 		m.sides[1] = anyTodod("other", *against)
@@ -107,11 +116,12 @@ func main() {
 	case *puts:
 		err = m.comparePuts(ctx, *size, only)
 	case *aged:
-		err = m.compareGrown(ctx, growth{keys: *keys, puts: *size}, putsAt("aged", 64, maxCallers))
+		err = m.compareAged(ctx, growth{keys: *keys, puts: *size}, putsAt("aged", 64, maxCallers))
 	case *keys != keyCount:
-		err = m.compareGrown(ctx, growth{keys: *keys}, putsAt("large", 64, maxCallers))
+		err = m.compareLarge(ctx, growth{keys: *keys}, putsAt("large", 64, maxCallers))
 	default:
-		err = m.compare(ctx, slices.DeleteFunc(workloads, func(w workload) bool { return !only.MatchString(w.name) }))
+		chosen := slices.DeleteFunc(workloads, func(w workload) bool { return !only.MatchString(w.name) })
+		err = m.compare(chosen, func(i int, w workload) (figures, error) { return m.measure(ctx, m.sides[i], w) })
 	}
 	if err != nil {
 		fmt.Fprintln(os.Stderr, "versus:", err)
@@ -128,82 +138,54 @@ type side struct {
 
 // match is a comparison of todod, which is its first side, with each other side.
 type match struct {
-	sides  []side
-	dir    string
-	length time.Duration
-	runs   int
+	sides   []side
+	dir     string
+	length  time.Duration
+	runs    int
+	streams bool // each node has a watcher during puts
+}
+
+// measure runs one of workloads on a new cluster.
+func (m match) measure(ctx context.Context, side side, w workload) (figures, error) {
+	if w != largePuts && !w.timesEvents() {
+		return side.measure(ctx, w, m.length)
+	}
+
+	g := growth{keys: fewKeys}
+	return m.onNew(ctx, side, g, func(s *store) (figures, error) {
+		if w.timesEvents() {
+			return s.timeEvents(ctx, w == eventAtLeader, m.length)
+		}
+		return m.loadPuts(ctx, s, g, w, m.length)
+	})
 }
 
 // compare runs each workload on all sides in turns, and prints the median results and ratios.
-func (m match) compare(ctx context.Context, workloads []workload) error {
+func (m match) compare(workloads []workload, measure func(side int, w workload) (figures, error)) error {
 	t := tabwriter.NewWriter(os.Stdout, 0, 0, 2, ' ', tabwriter.AlignRight)
-	fmt.Fprint(t, "WORK\tCONNS\tRIVAL\tTODOD/S\tRIVAL/S\tRATIO\t")
-	fmt.Fprint(t, "TODOD P50\tRIVAL P50\tTODOD CPU\tRIVAL CPU\tRATIO\tFAILED\t\n")
+	lastHead := ""
 	for _, w := range workloads {
 		results := make([][]figures, len(m.sides))
 		for range m.runs {
 			for i, s := range m.sides {
-				f, err := s.measure(ctx, w, m.length)
+				f, err := measure(i, w)
 				if err != nil {
 					return fmt.Errorf("%s at %d on %s: %w", w.name, w.conns, s.name, err)
 				}
 				results[i] = append(results[i], f)
 			}
 		}
+
+		head, printCells := columnsOf(w)
+		if head != lastHead {
+			fmt.Fprintf(t, "\nWORK\tCONNS\tRIVAL\t%s\n", head)
+			lastHead = head
+		}
 		for i := 1; i < len(m.sides); i++ {
-			printRow(t, w, m.sides[i].name, results[0], results[i])
+			fmt.Fprintf(t, "%s\t%d\t%s\t", w.name, w.conns, m.sides[i].name)
+			printCells(t, results[0], results[i])
+			fmt.Fprintln(t)
 		}
 	}
 	return t.Flush()
-}
-
-func printRow(to io.Writer, w workload, rival string, ours, theirs []figures) {
-	if w == silentLeader {
-		pause := func(f figures) float64 { return f.pause }
-		fmt.Fprint(to, "\nFAULT\tRIVAL\tTODOD PAUSE\tRIVAL PAUSE\tRATIO\t\n")
-		fmt.Fprintf(to, "%s\t%s\t%.0f ms\t%.0f ms\t%.2f\t\n",
-			w.name, rival, median(ours, pause), median(theirs, pause), ratio(ours, theirs, pause))
-		return
-	}
-
-	rate := func(f figures) float64 { return f.rate }
-	p50 := func(f figures) float64 { return f.p50 }
-	cpu := func(f figures) float64 { return f.cpu }
-	fmt.Fprintf(to, "%s\t%d\t%s\t", w.name, w.conns, rival)
-	fmt.Fprintf(to, "%.0f\t%.0f\t%.2f\t", median(ours, rate), median(theirs, rate), ratio(ours, theirs, rate))
-	fmt.Fprintf(to, "%.2f ms\t%.2f ms\t", median(ours, p50), median(theirs, p50))
-	fmt.Fprintf(to, "%.3f s\t%.3f s\t%.2f\t", median(ours, cpu), median(theirs, cpu), ratio(ours, theirs, cpu))
-	fmt.Fprintf(to, "%d, %d\t\n", failures(ours), failures(theirs))
-}
-
-func failures(runs []figures) (sum int) {
-	for _, f := range runs {
-		sum += f.failed
-	}
-	return sum
-}
-
-func median(runs []figures, of func(figures) float64) float64 {
-	var all []float64
-	for _, f := range runs {
-		all = append(all, of(f))
-	}
-	return middle(all)
-}
-
-// ratio returns the median ratio of paired runs.
-func ratio(a, b []figures, of func(figures) float64) float64 {
-	var all []float64
-	for i := range a {
-		all = append(all, of(a[i])/of(b[i]))
-	}
-	return middle(all)
-}
-
-var title = strings.Repeat("x", 100)
-
-// middle returns the median. For an even count, that is the mean of the two middle values.
-func middle(all []float64) float64 {
-	slices.Sort(all)
-	return (all[(len(all)-1)/2] + all[len(all)/2]) / 2
 }

@@ -27,6 +27,8 @@ type store struct {
 	put func(ctx context.Context, caller int, key, value string) error
 	// putAll stores several keys in one write.
 	putAll func(ctx context.Context, caller int, keys []string) error
+	// watch opens a stream of all puts at a node. It lasts until ctx ends.
+	watch  func(ctx context.Context, node int) (*watcher, error)
 	hangUp func()
 }
 
@@ -57,34 +59,32 @@ func (s *store) warm() error {
 	return nil
 }
 
-// printSize prints the size of a node's bolt file, and the memory of the nodes that the kernel cannot reclaim.
-func (s *store) printSize(name string) error {
+// sizes returns the nodes' mean memory that the kernel cannot reclaim, and the size of one bolt file, both in MB.
+func (s *store) sizes() (memory, file float64, err error) {
 	info, err := os.Stat(s.files[0])
 	if err != nil {
-		return err
+		return 0, 0, err
 	}
 
 	sum := 0
 	for _, n := range s.nodes {
 		status, err := os.ReadFile(fmt.Sprintf("/proc/%d/status", n.Process.Pid))
 		if err != nil {
-			return err
+			return 0, 0, err
 		}
 		_, rest, _ := strings.Cut(string(status), "RssAnon:")
 		var kB int
 		if _, err := fmt.Sscan(rest, &kB); err != nil {
-			return fmt.Errorf("read the memory of a node: %w", err)
+			return 0, 0, fmt.Errorf("read the memory of a node: %w", err)
 		}
 		sum += kB
 	}
-
-	fmt.Printf("%s: a node's bolt file has %d MB, and its RssAnon is %d MB on average\n",
-		name, info.Size()/1e6, sum*1024/len(s.nodes)/1e6)
-	return nil
+	return float64(sum) * 1024 / float64(len(s.nodes)) / 1e6, float64(info.Size()) / 1e6, nil
 }
 
 func openEtcd(ctx context.Context, s *store, g growth) error {
-	if err := s.start(s.dir, "--auto-compaction-mode", "periodic", "--auto-compaction-retention", "1m"); err != nil {
+	err := s.start(s.dir, "--auto-compaction-mode", "periodic", "--auto-compaction-retention", compactEvery.String())
+	if err != nil {
 		return err
 	}
 	clients, err := s.clients(ctx, workload{conns: maxCallers}, nil)
@@ -107,6 +107,7 @@ func openEtcd(ctx context.Context, s *store, g growth) error {
 		_, err := clients[caller%len(clients)].Txn(ctx).Then(ops...).Commit()
 		return err
 	}
+	s.watch = func(ctx context.Context, node int) (*watcher, error) { return watchEtcd(ctx, s.endpoints[node]) }
 	s.hangUp = func() {
 		for _, c := range clients {
 			c.Close()
@@ -167,16 +168,27 @@ func openTodod(exe string) opener {
 	}
 }
 
+// clusterView is a cluster of todod as one node sees it.
+type clusterView struct {
+	ID, Leader string
+	Members    []struct{ Voter bool }
+}
+
+func clusterAt(addr string) (view clusterView, err error) {
+	res, err := http.Get("http://" + addr + "/v1/cluster")
+	if err != nil {
+		return view, err
+	}
+	defer res.Body.Close()
+	err = json.NewDecoder(res.Body).Decode(&view)
+	return view, err
+}
+
 // awaitVoters waits until a cluster of todod has three voters. A node gets its vote when it has caught up.
 func awaitVoters(ctx context.Context, addr string) error {
 	return persist(ctx, func() error {
-		res, err := http.Get("http://" + addr + "/v1/cluster")
+		cluster, err := clusterAt(addr)
 		if err != nil {
-			return err
-		}
-		defer res.Body.Close()
-		var cluster struct{ Members []struct{ Voter bool } }
-		if err := json.NewDecoder(res.Body).Decode(&cluster); err != nil {
 			return err
 		}
 		voters := 0
@@ -199,7 +211,7 @@ func (s *store) connectTodod(addrs []string) {
 		conns[i].addr = addrs[i%len(addrs)]
 	}
 	s.put = func(_ context.Context, caller int, key, value string) error {
-		return conns[caller].send("PUT /v1/lists/bench/keys/"+key, `{"title":"`+value+`"}`)
+		return conns[caller].put(key, value)
 	}
 	s.putAll = func(_ context.Context, caller int, keys []string) error {
 		var commands []string
@@ -208,6 +220,7 @@ func (s *store) connectTodod(addrs []string) {
 		}
 		return conns[caller].send("POST /v1/batch", `{"commands":[`+strings.Join(commands, ",")+`]}`)
 	}
+	s.watch = func(ctx context.Context, node int) (*watcher, error) { return watchTodod(ctx, addrs[node]) }
 	s.hangUp = func() {
 		for i := range conns {
 			conns[i].close()
@@ -221,6 +234,15 @@ type connection struct {
 	conn net.Conn
 	in   *bufio.Reader
 	used time.Time
+}
+
+// put stores a value as the title of a to-do, or a large one as its notes.
+func (c *connection) put(key, value string) error {
+	before := `{"title":"`
+	if len(value) == largeValue {
+		before = `{"title":"large","notes":"`
+	}
+	return c.send("PUT /v1/lists/bench/keys/"+key, before+value+`"}`)
 }
 
 // send fails unless the answer has the status 200.
