@@ -34,9 +34,9 @@ var lostHistoryWays = []string{"entries", "snapshot", "read"}
 const lostWrites = 12
 
 // checkLostHistory ends a story of three voters with lost writes. The node that has them must stop, and answer no linearizable read.
-// It returns false if the story has left another cluster.
+// It returns false if the story has already failed, or has left another cluster.
 func (w *world) checkLostHistory(way string) bool {
-	if len(w.ids) != 3 || len(w.gone)+len(w.wiped) > 0 {
+	if w.t.Failed() || len(w.ids) != 3 || len(w.gone)+len(w.wiped) > 0 {
 		return false
 	}
 	w.await("all nodes to have applied the current addresses", w.addressesAreApplied)
