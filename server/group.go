@@ -27,6 +27,7 @@ type group struct {
 	hasData atomic.Bool // see checkData
 
 	logged   map[string]fsm.Member // the members in entries that the replica lacked when it was opened
+	added    map[string]fsm.Member // those of them that entered the configuration in those entries
 	removals map[string]string     // the removed nodes in those entries: data folder -> node ID
 
 	owners     owners

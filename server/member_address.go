@@ -65,9 +65,18 @@ func (n *Node) learnPeers() {
 // learnFromLog records the members in unapplied log entries, because this node may need their votes before it can apply the
 // entries. The keys are valid even in uncommitted entries, since a leader wrote them. For removals see Node.removed.
 func (g *group) learnFromLog() {
-	for _, m := range g.UnappliedMembers() {
-		if g.logged[m.ID] = m; m.Status == fsm.Removed {
+	rows, added := g.UnappliedMembers()
+	g.added = added
+	for _, m := range rows {
+		g.logged[m.ID] = m
+		if m.Folder == added[m.ID].Folder { // it may have moved or left since
+			added[m.ID] = m
+		}
+		if m.Status == fsm.Removed {
 			g.removals[m.Folder] = m.ID
+		}
+		if g.Replaying() { // node.json has newer addresses
+			continue
 		}
 		g.node.port.Learn(m.ID, peer.Logged, m.Raft)
 		g.node.port.Learn(m.ID, peer.Unapplied, m.Raft) // the replica's older row soon replaces the other hint

@@ -2,7 +2,6 @@ package server
 
 import (
 	"context"
-	"encoding/json"
 	"fmt"
 	"maps"
 	"slices"
@@ -10,7 +9,6 @@ import (
 
 	"todod/fsm"
 	"todod/server/datadir"
-	"todod/server/internal/calls"
 	"todod/server/nodeerr"
 	"todod/server/peer"
 )
@@ -29,9 +27,10 @@ func (n *Node) admit(ctx context.Context, p peer.Identity, inbound bool) *peer.R
 		return &peer.Refused{Reason: peer.UnknownKey, Detail: fmt.Sprintf("no member that answers knows node %s with this key", p.Node)}
 	case known && n.removed(p.Folder): // also if another node has taken its ID
 		return &peer.Refused{Reason: peer.Removed, Detail: fmt.Sprintf("node %s was removed from the cluster", p.Node)}
-	case known && m.Folder != p.Folder:
-		return &peer.Refused{Reason: peer.Folder,
-			Detail: fmt.Sprintf("the cluster knows node %s with another data folder: run 'todod reset' on its machine and join again", p.Node)}
+	case known && m.Folder != p.Folder && !n.confirmReplacement(ctx, p):
+		return &peer.Refused{Reason: peer.Folder, Detail: fmt.Sprintf("node %s knows node %s with another data folder, "+
+			"and no member that answers confirms a replacement: if there was one, node %[1]s is behind, "+
+			"and must reach a member that it knows and that runs todod 0.8.0 or later", n.id, p.Node)}
 	case reported: // not peer.Removed, which could stop the peer; see onRemovalReport
 		return &peer.Refused{Reason: peer.UnknownKey, Detail: fmt.Sprintf("another member says that node %s was removed", p.Node)}
 	}
@@ -53,7 +52,11 @@ func (n *Node) removed(folder string) bool {
 	if !removed {
 		id, removed = g.removals[folder]
 	}
-	return removed && !g.IsMember(id)
+	if !removed || !g.IsMember(id) {
+		return removed
+	}
+	m, known, _ := n.lookUpMember(id)
+	return known && m.Folder != folder // the member is its replacement
 }
 
 // askRemovals asks the members at addrs, or all members, which nodes were removed, and disconnects those nodes.
@@ -63,48 +66,37 @@ func (n *Node) askRemovals(addrs ...string) {
 	members := n.otherMembers()
 	members[n.id] = datadir.Peer{Folder: n.identity().Folder}
 	n.removals.Ask(ctx, n.port.Ask, n.clusterName(), members, addrs)
-	for id, m := range members {
-		if n.removals.Removed(ctx, m.Folder, n.removed) {
-			n.port.Only(id) // not Forget, because a new node may have reused the ID
-		}
-	}
+	n.port.Disconnect(func(folder string) bool { return n.removals.Removed(ctx, folder, n.removed) })
 }
 
-// lookUpMember looks up a member in the replica, then in unapplied log entries, then in node.json. A node that has just joined or
-// lost its replica only has node.json.
+// lookUpMember looks up a member in the replica and the log, and then in node.json. A node that has lost its replica only has
+// node.json. A node that replays the log prefers it, because it has the members from the answer to its join.
 func (n *Node) lookUpMember(id string) (m fsm.Member, known bool, err error) {
-	if g := n.group(); g != nil {
-		if m, known, err = g.replica.Member(id); known || err != nil {
+	p, stored := n.folder.KnownPeers()[id]
+	if g := n.group(); g != nil && (!stored || !g.Replaying()) {
+		if m, known, err = g.newestRow(id); known || err != nil {
 			return m, known, err
 		}
-		if m, known = g.logged[id]; known {
-			return m, true, nil
-		}
 	}
-	p, known := n.folder.KnownPeers()[id]
-	return fsm.Member{ID: id, Folder: p.Folder, Raft: p.Raft, Status: fsm.Known}, known, nil
+	return fsm.Member{ID: id, Folder: p.Folder, Raft: p.Raft, Status: fsm.Known}, stored, nil
 }
 
-// confirmMember asks the known members to vouch for an unknown peer. The peer may have joined while this node was down, and may
-// be the leader by now. One confirmation is enough, because any member could have let the peer join.
-func (n *Node) confirmMember(ctx context.Context, p peer.Identity) bool {
-	ctx, cancel := context.WithTimeout(ctx, confirmTimeout)
-	defer cancel()
-	peers := n.otherMembers()
-	answers := make(chan bool, len(peers))
-	for id := range peers {
-		go func() {
-			var m fsm.Member
-			body, err := n.port.Client(id).Call(ctx, calls.Member, []byte(p.Node))
-			answers <- err == nil && json.Unmarshal(body, &m) == nil && m.Folder == p.Folder && (m.Status == fsm.Known || m.Status == fsm.NonVoter)
-		}()
-	}
-	for range peers {
-		if <-answers {
-			return true
+// newestRow returns the row of a member from the replica, or from the log if the replica lacks the member or its replacement.
+func (g *group) newestRow(id string) (m fsm.Member, known bool, err error) {
+	err = g.replica.Read(func(v *fsm.View) {
+		m, known = v.Member(id)
+		added, ok := g.added[id]
+		if !ok || added.Folder == m.Folder {
+			return
 		}
+		if _, outdated := v.Removed(added.Folder); !outdated {
+			m, known = added, true
+		}
+	})
+	if !known && err == nil {
+		m, known = g.logged[id]
 	}
-	return false
+	return m, known, err
 }
 
 // onRemovalReport stops this node once a majority of the other voters report its removal. A single voter could be wrong, and

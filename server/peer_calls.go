@@ -28,7 +28,7 @@ func (n *Node) handleCall(from peer.Identity, kind uint8, body []byte, reply fun
 		g.ReplyLater(reply, func() []byte { return g.staging.Answer(kind, body) })
 	case calls.Member:
 		m, _, _ := n.lookUpMember(string(body))
-		reply(calls.JSON(m))
+		reply(calls.JSON(memberAnswer{m, g.Promoted(m)}))
 	case calls.Removed:
 		n.onRemovalReport(from.Node)
 		for _, id := range n.otherVoters() { // their refusals confirm the removal

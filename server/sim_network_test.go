@@ -230,6 +230,13 @@ func (n *simNet) refuseDials(from, to string) {
 	n.refuse[[2]string{from, to}] = true
 }
 
+// acceptDials undoes each refuseDials.
+func (n *simNet) acceptDials() {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	clear(n.refuse)
+}
+
 // slow sets the latency of all data sent from now on.
 func (n *simNet) slow(latency func() time.Duration) {
 	n.mu.Lock()

@@ -3,6 +3,7 @@ package server
 import (
 	"context"
 	"fmt"
+	"log/slog"
 	"math/rand/v2"
 	"os"
 	"path/filepath"
@@ -29,8 +30,14 @@ import (
 // delete and read. SIM_RUNS sets the number of stories, SIM_TIME the time, TESTSEED the first seed. A story that fails is
 // printed and kept in testdata/stories, where TestStories_Slow runs it again. Runs are not exactly reproducible: the seed
 // determines the story but not who wins an election.
-func TestSimulator(t *testing.T) {
-	runs, until := simBudget(t)
+func TestSimulator(t *testing.T) { simulateMany(t, simRuns, newScenario) }
+
+// simRuns is the usual number of stories.
+const simRuns = 40
+
+// simulateMany runs the stories of consecutive seeds within simBudget.
+func simulateMany(t *testing.T, usual int64, generate func(seed uint64) *scenario) {
+	runs, until := simBudget(t, usual)
 	seed := testseed.Get(t)
 	defer debug.SetGCPercent(debug.SetGCPercent(400))
 	began := time.Now()
@@ -43,7 +50,7 @@ func TestSimulator(t *testing.T) {
 				if n > runs {
 					return
 				}
-				s := newScenario(seed + uint64(n-1))
+				s := generate(seed + uint64(n-1))
 				t.Run(fmt.Sprint(s.seed), func(t *testing.T) { answered.Add(s.simulate(t)) })
 				finished.Add(1)
 			}
@@ -61,10 +68,10 @@ func TestSimulator(t *testing.T) {
 const storyTimeout = 2 * time.Minute
 
 // simBudget returns how many stories to run, and until when a new one may start.
-func simBudget(t *testing.T) (runs int64, until time.Time) {
-	runs, until = 40, time.Now().Add(time.Hour)
+func simBudget(t *testing.T, usual int64) (runs int64, until time.Time) {
+	runs, until = usual, time.Now().Add(time.Hour)
 	if testing.Short() { // the race detector takes six times as long
-		runs = 20
+		runs /= 2
 	}
 	var err error
 	if s := os.Getenv("SIM_TIME"); s != "" {
@@ -231,6 +238,8 @@ type world struct {
 	guests     guests
 	restoring  restoring
 	album      album
+	away       absence
+	warnings   lockedBuffer // logged by any node
 }
 
 // memoryDir returns a folder in memory if there is one. The nodes of a simulator do not sync anyway.
@@ -248,6 +257,8 @@ func newWorld(t *testing.T, s *scenario) *world {
 	w := &world{sim: newSim(t), lockedRand: &lockedRand{r: rand.New(rand.NewPCG(s.seed, 2))}, scenario: s,
 		lifecycle: make(chan struct{}, 1), dead: map[string]bool{}, gone: map[string]bool{}, wiped: map[string]bool{},
 		broken: map[string]bool{}, spoiled: map[string]bool{}, traps: map[string]*trap{}, terms: map[uint64]string{}}
+	warnings := slog.NewTextHandler(&w.warnings, &slog.HandlerOptions{Level: slog.LevelWarn})
+	w.log = slog.New(slog.NewMultiHandler(w.log.Handler(), warnings))
 	w.history = newHistory(w.errorf)
 	w.dir, w.markEvery, w.scrubEvery = dir, time.Second, 3*time.Second
 	w.net.beforeSend = func(addr string) { w.step(strings.TrimSuffix(addr, ":70"), "send") }
@@ -306,6 +317,7 @@ func (w *world) run() {
 	w.mustFinish("clients", clients.Wait)
 	w.check()
 	w.checkHashes()
+	w.checkAdvice()
 	if slices.Contains(w.lines, "newer") {
 		w.checkUnknownEntry()
 		return

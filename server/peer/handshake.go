@@ -205,6 +205,10 @@ func (p *Port) clientHandshake(ctx context.Context, conn secureConn, kind byte, 
 	if refused := p.authorize(ctx, conn, self, h.from, false); refused != nil {
 		return Identity{}, refused
 	}
+	if Reason(h.kind) == Folder { // releases before 0.8.0 advise a reset of this node, although they may only be behind
+		h.text = fmt.Sprintf("node %s knows node %s with another data folder: if node %[2]s is a replacement, node %[1]s is behind, "+
+			"and must reach a member that it knows, both with todod 0.8.0 or later", h.from.Node, self.Node)
+	}
 	if reason := Reason(h.kind); reason != Welcome {
 		return h.from, &Refused{Reason: reason, Detail: h.text, By: h.from}
 	}

@@ -5,6 +5,7 @@ import (
 	"crypto/tls"
 	"errors"
 	"fmt"
+	"io"
 	"log/slog"
 	"maps"
 	"net"
@@ -160,6 +161,37 @@ func (p *Port) Forget(id string) {
 	if c != nil {
 		c.close()
 	}
+}
+
+// Disconnect closes all connections with the data folders for which unwanted returns true. It returns the IDs of the nodes that
+// still have a connection.
+func (p *Port) Disconnect(unwanted func(folder string) bool) (kept map[string]bool) {
+	p.mu.Lock()
+	conns, clients := maps.Clone(p.conns), maps.Clone(p.clients)
+	p.mu.Unlock()
+
+	kept = map[string]bool{}
+	check := func(conn io.Closer, peer Identity) {
+		if peer.Folder != "" && unwanted(peer.Folder) {
+			conn.Close()
+		} else {
+			kept[peer.Node] = true
+		}
+	}
+	for conn, peer := range conns {
+		check(conn, peer)
+	}
+	for _, c := range clients {
+		for ; c != nil; c = c.bulk {
+			c.mu.Lock()
+			conn := c.conn
+			c.mu.Unlock()
+			if conn != nil && conn.alive() {
+				check(conn, conn.peer)
+			}
+		}
+	}
+	return kept
 }
 
 // Only closes all connections with a node, except those of the processes with the given boot IDs.

@@ -226,6 +226,9 @@ type shortcut struct {
 
 // startElection starts an election at once, without waiting for a timeout. why must fit after "because", as the lab prints it.
 func (g *Group) startElection(why string) {
+	if g.Replaying() {
+		return
+	}
 	term := g.raft.CurrentTerm()
 	g.log.Info("starting an election", "reason", why, "term", term)
 	g.metrics.elections.Inc()

@@ -43,6 +43,7 @@ type Group struct {
 	leadership    atomic.Pointer[Leadership] // nil unless this node leads and can accept writes
 	shortcut      atomic.Pointer[shortcut]   // the last election that startElection began
 	boot          string                     // ID of this run; each one opens its own client session
+	replaying     atomic.Bool                // see Replaying
 	snapshotsSent snapshotCounter
 	logHold       raftguard.LogHold
 	session       clientsession.Numbers
@@ -69,6 +70,7 @@ type Group struct {
 
 	transferring chan struct{} // held while leadership is being transferred
 	snapshotting chan struct{} // held while a snapshot is being taken
+	reloading    sync.Mutex    // held while the settings of Raft are being changed
 }
 
 // Open opens the log and the replica. Start or Close must follow. A *nodeerr.Exit or a LostReplica says why the files cannot be used.
@@ -89,6 +91,7 @@ func Open(cfg Config) (*Group, error) {
 	if err := g.openFiles(); err != nil {
 		return nil, err
 	}
+	g.beginReplay()
 	g.trans = raftguard.NewTransport(raftguard.Config{
 		Context: g.ctx, Stream: g.port.RaftLayer(), Timeout: transportTimeout, ElectionTimeout: ElectionTimeout,
 		SnapshotSilence: snapshotSilence, MaxEntries: maxAppendEntries, Logger: g.log, Log: g.logs, Replica: g.replica, HangUp: g.port.HangUp,
@@ -220,6 +223,9 @@ func (g *Group) startRaft(found bool) (err error) {
 	conf.NoLegacyTelemetry = true
 	conf.ShutdownOnRemove = false // the node shuts itself down cleanly
 	conf.Logger = raftguard.NewLogger(g.log)
+	if g.Replaying() {
+		conf.HeartbeatTimeout, conf.ElectionTimeout = noElection, noElection
+	}
 
 	g.cache = raftguard.NewLogCache(polledLog{dropReporter{g.trans.LogStore(), g}, g.commitPoll})
 	snaps := g.logHold.Snapshots(g.replica.Snapshots())
@@ -303,8 +309,8 @@ func (g *Group) observe(observed <-chan raft.Observation) {
 	for {
 		select {
 		case <-observed:
-			id := g.LeaderID()
-			if id != last {
+			_, leader := g.raft.LeaderWithID()
+			if id := string(leader); id != last {
 				last = id
 				g.cfg.Event(events.LeaderChanged, id, g.raft.CurrentTerm())
 			}

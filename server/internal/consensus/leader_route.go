@@ -115,6 +115,9 @@ func (g *Group) trackLeader() (route, context.Context) {
 
 // LeaderID returns the leader that Raft knows, or "".
 func (g *Group) LeaderID() string {
+	if g.replayLostLeader() {
+		return ""
+	}
 	_, id := g.raft.LeaderWithID()
 	return string(id)
 }

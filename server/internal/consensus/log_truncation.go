@@ -46,11 +46,7 @@ func (g *Group) snapshot(ctx context.Context, trailing uint64) error {
 		return ctx.Err()
 	}
 
-	conf := g.raft.ReloadableConfig()
-	conf.TrailingLogs = trailing
-	if err := g.raft.ReloadConfig(conf); err != nil {
-		g.log.Error("could not set how many log entries to keep", "err", err)
-	}
+	g.reload(func(c *raft.ReloadableConfig) { c.TrailingLogs = trailing })
 	size := g.logs.Fresh()
 	if err := g.raft.Snapshot().Error(); err != nil {
 		return err

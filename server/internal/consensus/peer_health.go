@@ -12,7 +12,6 @@ import (
 
 	"github.com/hashicorp/raft"
 
-	"todod/fsm"
 	"todod/server/diskmeter"
 	"todod/server/events"
 	"todod/server/internal/calls"
@@ -29,16 +28,10 @@ type peerHealth struct {
 
 	mu           sync.Mutex
 	nodes        map[string]*peerState
-	progress     map[string]progress
-	known        map[string]bool // the members at the last update; nil before the first
+	progress     map[string]Progress // by data folder
+	known        map[string]bool     // the members at the last update; nil before the first
 	sawLeader    bool
 	lastElection time.Time // when this node last started an election because there was no leader
-}
-
-// progress is the highest index that a member reported as applied, with the boot ID of that report.
-type progress struct {
-	boot    string
-	applied uint64
 }
 
 // peerState is another node of the cluster. peerHealth.mu guards the fields after the blank line.
@@ -55,6 +48,7 @@ type peerState struct {
 	clock        time.Time     // the node's clock at that time
 	down         bool
 	boot         string // boot ID of the process that answered last
+	folder       string // data folder of that process
 	exitedBoot   string // boot ID of the process known to have exited
 	replacedBoot string // boot ID of the last exit that onPeerExit handled
 	repair       string // its progress while it downloads a replica
@@ -82,7 +76,7 @@ type pong struct {
 }
 
 func newPeerHealth(g *Group) *peerHealth {
-	return &peerHealth{g: g, nodes: map[string]*peerState{}, progress: map[string]progress{}}
+	return &peerHealth{g: g, nodes: map[string]*peerState{}, progress: map[string]Progress{}}
 }
 
 // pong answers a ping. The request names the members that the other node does not reach, if any.
@@ -92,6 +86,7 @@ func (g *Group) pong(ping []byte) pong {
 	p.Notes = g.notes()
 	p.LastIndex, p.LastTerm = g.lastLog()
 	p.Applied, _ = g.replica.Applied()
+	g.endReplay() // this answer may lead to the promotion
 	p.Holds, p.Stuck = g.cfg.HoldVersion, g.stuck(&p.Notes)
 	var lost []string
 	if len(ping) > 0 && json.Unmarshal(ping, &lost) == nil {
@@ -131,6 +126,7 @@ func (g *Group) stuck(notes *report.Notes) time.Duration {
 // run keeps one goroutine for each other member.
 func (h *peerHealth) run() {
 	for {
+		h.g.endReplay()
 		change := h.g.leaderChanged()
 		pause := tick.Until(PingEvery)
 		if !h.g.learnAddresses(h.g.configuration()) {
@@ -169,15 +165,10 @@ func (h *peerHealth) updateMembers() {
 		if !members[id] {
 			p.cancel()
 			delete(h.nodes, id)
-			delete(h.progress, id)
 		}
 	}
 	h.mu.Unlock()
-	for _, id := range g.port.Connected() { // a node may have joined and left since the last update
-		if m, known, err := g.replica.Member(id); !members[id] && known && m.Status == fsm.Removed && err == nil {
-			g.port.Forget(id)
-		}
-	}
+	g.disconnectRemoved(members)
 	if known == nil {
 		return
 	}
@@ -255,7 +246,7 @@ func (h *peerHealth) ping(ctx context.Context, p *peerState) error {
 		h.g.port.Learn(id, peer.Heard, addr)
 	}
 	who, _ := p.client.Peer()
-	h.onPong(p, got, who.Boot, time.Since(began))
+	h.onPong(p, got, who, time.Since(began))
 	return nil
 }
 
@@ -275,11 +266,11 @@ func (h *peerHealth) lost() []byte {
 	return calls.JSON(ids)
 }
 
-func (h *peerHealth) onPong(p *peerState, got pong, boot string, took time.Duration) {
+func (h *peerHealth) onPong(p *peerState, got pong, who peer.Identity, took time.Duration) {
 	h.mu.Lock()
-	before := p.boot
+	before, boot := p.boot, who.Boot
 	restarted := before != "" && before != boot
-	h.recordProgress(p.id, boot, got.Applied)
+	h.recordProgress(who.Folder, boot, got.Applied)
 	if restarted {
 		p.exitedBoot = p.boot
 	}
@@ -288,6 +279,7 @@ func (h *peerHealth) onPong(p *peerState, got pong, boot string, took time.Durat
 		p.slowTrip = max(took, p.slowTrip-p.slowTrip/slowTripPings)
 	}
 	p.lastHeard, p.last, p.boot = time.Now(), got, boot
+	p.folder = who.Folder
 	p.roundTrip, p.clock = took, time.UnixMicro(got.Now).Add(took/2)
 	up := p.down
 	p.down = false
@@ -379,35 +371,4 @@ func (h *peerHealth) countAnswering(ctx context.Context, nodes []raft.Server) in
 	}
 	all.Wait()
 	return int(answered.Load())
-}
-
-// A copied data folder duplicates a voter. A folder restored from a copy has lost votes and acknowledged entries. Only peers can
-// detect this. They see two processes of one node, or a log that ends below the node's earlier applied index. Applied entries are
-// committed, so an intact log never ends there.
-
-// recordProgress records what a process has applied, unless an earlier one got further. A process that is admitted before its log
-// is open is thus still checked at its next connection. The caller holds mu.
-func (h *peerHealth) recordProgress(node, boot string, applied uint64) {
-	if applied >= h.progress[node].applied {
-		h.progress[node] = progress{boot, applied}
-	}
-}
-
-// AdmitProcess compares a member's process with those seen before. An inbound process may not replace a process that still answers.
-func (g *Group) AdmitProcess(p peer.Identity, inbound bool) *peer.Refused {
-	h := g.peers
-	h.mu.Lock()
-	defer h.mu.Unlock()
-	if r := h.progress[p.Node]; r.boot != "" && r.boot != p.Boot && p.Last != 0 && p.Last < r.applied {
-		return &peer.Refused{Reason: peer.Older,
-			Detail: fmt.Sprintf("node %s had applied log entry %d, but its log ends at %d: its data folder is an old copy", p.Node, r.applied, p.Last)}
-	}
-	if w := h.nodes[p.Node]; inbound && w != nil && w.alive() && w.boot != p.Boot {
-		select { // check that the old process is still alive
-		case w.wake <- struct{}{}:
-		default:
-		}
-		return &peer.Refused{Reason: peer.DuplicateFolder, Detail: fmt.Sprintf("node %s is already running in another process", p.Node)}
-	}
-	return nil
 }

@@ -238,23 +238,23 @@ func (g *Group) AnyKnowsLeader() bool {
 	return g.LeaderID() != "" || g.peers.any(func(p *peerState) bool { return p.last.Leader != "" })
 }
 
-// UnappliedMembers returns the member rows in the log entries that the replica lacks, oldest first. Call it before Start.
-func (g *Group) UnappliedMembers() (all []fsm.Member) {
-	index, term := g.replica.LastEntry()
-	_ = g.logs.Tail(index, term, func(l *raft.Log) error { // Raft reports damage
-		if l.Type != raft.LogCommand {
-			return nil
-		}
-		members, err := fsm.LoggedMembers(l.Data)
-		all = append(all, members...)
-		return err
-	})
-	return all
+// reload changes settings of the running Raft.
+func (g *Group) reload(change func(*raft.ReloadableConfig)) {
+	g.reloading.Lock()
+	defer g.reloading.Unlock()
+	conf := g.raft.ReloadableConfig()
+	change(&conf)
+	if err := g.raft.ReloadConfig(conf); err != nil {
+		g.log.Error("could not change the settings of Raft", "err", err)
+	}
 }
 
 // learnAddresses passes the members' logged addresses to the port, and stores the members in the data folder. It returns false if
 // this node has not applied the rows of all members yet.
 func (g *Group) learnAddresses(conf raft.Configuration) (complete bool) {
+	if g.Replaying() { // node.json has newer members
+		return false
+	}
 	peers := map[string]datadir.Peer{}
 	complete = len(conf.Servers) > 0
 	err := g.replica.Read(func(v *fsm.View) {

@@ -1,0 +1,79 @@
+package server
+
+import (
+	"context"
+	"encoding/json"
+	"slices"
+
+	"todod/fsm"
+	"todod/server/datadir"
+	"todod/server/internal/calls"
+	"todod/server/internal/consensus"
+	"todod/server/peer"
+)
+
+// A peer may have joined while this node was away, and may be the leader by now. The members that this node knows confirm its key.
+
+// memberAnswer is the answer to calls.Member. It is never stored.
+type memberAnswer struct {
+	fsm.Member
+	// Promoted is set if the answering node has applied this key's row and the promotion after it. Releases before 0.8.0 omit it.
+	Promoted *consensus.Progress `json:",omitempty"`
+}
+
+// confirmsMember reports whether the key of p belongs to a member, which may still be empty.
+func (a memberAnswer) confirmsMember(p peer.Identity) bool {
+	return a.Folder == p.Folder && (a.Status == fsm.Known || a.Status == fsm.NonVoter)
+}
+
+// confirmsVoter reports whether the key of p has got its vote, and p is no old copy of that voter's folder.
+func (a memberAnswer) confirmsVoter(p peer.Identity) bool {
+	return a.confirmsMember(p) && a.Promoted != nil && !a.Promoted.Exceeds(p)
+}
+
+// confirmMember reports whether a peer with an unknown ID is a member.
+func (n *Node) confirmMember(ctx context.Context, p peer.Identity) bool {
+	if g := n.group(); g != nil && slices.Contains(g.VoterIDs(), p.Node) { // its row is unapplied, and may have another key
+		return n.confirmReplacement(ctx, p)
+	}
+	return n.anyMember(ctx, p, memberAnswer.confirmsMember)
+}
+
+// confirmReplacement reports whether a peer has replaced the member with its ID. This node may count it as the old voter, so it must
+// have caught up. It then has the old voter's removal, and votes for no node that lacks it.
+func (n *Node) confirmReplacement(ctx context.Context, p peer.Identity) bool {
+	if p.Node == n.id || !n.anyMember(ctx, p, memberAnswer.confirmsVoter) {
+		return false
+	}
+
+	// The confirming member may be behind too, and another one may know that the new key was removed.
+	ctx, cancel := context.WithTimeout(ctx, confirmTimeout)
+	defer cancel()
+	members := n.otherMembers()
+	members[p.Node] = datadir.Peer{Folder: p.Folder}
+	n.removals.Ask(ctx, n.port.Ask, n.clusterName(), members, nil)
+	return !n.removals.Removed(ctx, p.Folder, n.removed)
+}
+
+// anyMember asks the other known members about a peer. One confirmation is enough, because any member could have let the peer join.
+func (n *Node) anyMember(ctx context.Context, p peer.Identity, confirms func(memberAnswer, peer.Identity) bool) bool {
+	ctx, cancel := context.WithTimeout(ctx, confirmTimeout)
+	defer cancel()
+	members := n.otherMembers()
+	delete(members, p.Node)
+
+	answers := make(chan bool, len(members))
+	for id := range members {
+		go func() {
+			var a memberAnswer
+			body, err := n.port.Client(id).Call(ctx, calls.Member, []byte(p.Node))
+			answers <- err == nil && json.Unmarshal(body, &a) == nil && confirms(a, p)
+		}()
+	}
+	for range members {
+		if <-answers {
+			return true
+		}
+	}
+	return false
+}

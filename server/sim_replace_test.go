@@ -1,0 +1,292 @@
+package server
+
+import (
+	"context"
+	"fmt"
+	"math/rand/v2"
+	"os"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/hashicorp/raft"
+
+	"todod/deploy/need"
+	"todod/server/internal/calls"
+	"todod/server/internal/consensus"
+)
+
+// TestReplacements_Slow runs random stories in which new machines take the IDs of old ones, also while a node is away, and until no
+// founder is left. It has the settings and the checks of TestSimulator, and these rules:
+//
+//   - Under any leader, a member catches up if it reaches a member whose key it knows. Otherwise it refuses, and says why.
+//   - A replacement without the data counts as the old voter neither for itself nor for a node that was away.
+//   - No node advises resetting another one.
+func TestReplacements_Slow(t *testing.T) {
+	need.Target(t, "slow-test")
+	skipInShort(t)
+	simulateMany(t, 6, newReplacements)
+}
+
+func newReplacements(seed uint64) *scenario {
+	r := rand.New(rand.NewPCG(seed, 3))
+	s := &scenario{seed: seed, size: 3 + 2*int(seed%2)}
+	pick := func(of ...string) string { return of[r.IntN(len(of))] }
+	say := func(words ...string) { s.lines = append(s.lines, strings.Join(words, " ")) }
+
+	var ids []string
+	for _, i := range r.Perm(s.size) {
+		ids = append(ids, fmt.Sprint("n", i+1))
+	}
+	ways := []string{"dead", "removed", "moved", "interrupted"}
+	if s.size == 5 { // a cluster of three cannot spare a second node
+		how := pick("down", "down", "isolated")
+		say("away", ids[0], how)
+		ids = ids[1 : 2+r.IntN(4)]
+		if how == "down" {
+			ways = append(ways, "empty", "empty")
+		}
+	}
+	ids = append(ids, pick(ids...))
+
+	for i, id := range ids {
+		say("replace", id, pick(ways...))
+		say(pick("restart", "snapshot leader", "sever leader", "slow 10ms", "pass 300ms", "pass 1ms"))
+		say("lead", pick(ids[:i+1]...))
+	}
+	if s.size == 5 {
+		say("return")
+	}
+	return s
+}
+
+// absence is a node that misses replacements.
+type absence struct {
+	id    string
+	knows map[string]bool // the other members that still have the key that it knows
+}
+
+// doForReplacements runs one line of a story. It returns false for a line that it does not know.
+func (w *world) doForReplacements(words []string) bool {
+	if !slices.Contains([]string{"away", "replace", "lead", "return"}, words[0]) {
+		return false
+	}
+	w.tracef("%s", strings.Join(words, " "))
+	switch words[0] {
+	case "away":
+		w.goAway(words[1], words[2])
+	case "replace":
+		w.replace(words[1], words[2])
+	case "lead":
+		w.lead(words[1])
+	case "return":
+		w.comeBack()
+	}
+	return true
+}
+
+func (w *world) goAway(id, how string) {
+	w.awaitCaughtUp(id)
+	w.away = absence{id: id, knows: map[string]bool{}}
+	for _, other := range w.allBut(id) {
+		w.away.knows[other] = true
+	}
+	w.lead(w.allBut(id)[0])
+	if how == "down" {
+		w.crash(id)
+	} else {
+		w.isolate(id)
+	}
+}
+
+// replace gives the ID of a member to a new machine, and waits for its vote.
+func (w *world) replace(id, way string) {
+	if way == "removed" {
+		w.atLeader("remove "+id, func(l *Node) error { return l.RemoveMember(context.Background(), id) })
+		time.Sleep(time.Duration(w.intN(1000)) * time.Millisecond)
+	}
+	token := w.discard(id)
+	delete(w.away.knows, id)
+	if way == "moved" {
+		w.move(map[string]string{id: w.hostOf(id) + "x"})
+	}
+
+	switch way {
+	case "empty":
+		w.joinUntil(id, token, "join: accepted")
+		w.checkNotCounted(id)
+	case "interrupted":
+		w.joinUntil(id, token, "log: stored")
+		if w.intN(2) == 0 {
+			w.crash(id)
+			w.mustStart(id, nil)
+		}
+		w.checkNoCandidate(id)
+	default:
+		w.mustStart(id, func(c *Config) { c.Join = []string{token} })
+	}
+	w.net.acceptDials()
+	w.awaitVoter(id)
+}
+
+// checkNotCounted starts the node that is away, and keeps the log from it. It still lists the ID of an empty replacement as a voter,
+// so it would count that node's vote if it accepted the key.
+func (w *world) checkNotCounted(empty string) {
+	w.withholdLog(w.away.id)
+	w.mustStart(w.away.id, nil)
+	for range 3 {
+		time.Sleep(pingEvery)
+		if _, err := w.node(w.away.id).port.Client(empty).Call(w.t.Context(), calls.Term, nil); err == nil {
+			w.errorf("%s takes the empty replacement of %s for the old voter", w.away.id, empty)
+		}
+	}
+	w.crash(w.away.id)
+}
+
+// comeBack ends the absence of a node. If it knows no member any more, it is replaced too.
+func (w *world) comeBack() {
+	id := w.away.id
+	missed := w.node(w.resolve("leader")).group().raft().LastIndex()
+	w.net.heal()
+	if w.node(id) == nil {
+		w.mustStart(id, nil)
+	}
+	if len(w.away.knows) > 0 {
+		w.awaitCaughtUp(id)
+		return
+	}
+
+	time.Sleep(2 * downAfter)
+	if w.groupOf(id).raft().LastIndex() >= missed {
+		w.errorf("%s follows a leader whose key nobody has confirmed", id)
+	}
+	if w.warning("node="+id, "no member that answers") == "" {
+		w.errorf("%s does not say why it refuses the others", id)
+	}
+	w.replace(id, "dead")
+}
+
+// checkAdvice looks for a refusal that advises a reset. The refusing node may be the one that is behind.
+func (w *world) checkAdvice() {
+	for _, refusal := range []string{"refused a connection", "a peer refused this node"} {
+		if line := w.warning(refusal, "todod reset"); line != "" {
+			w.errorf("a node advises resetting another one: %s", line)
+		}
+	}
+}
+
+// warning returns the first logged warning that has both texts, or "".
+func (w *world) warning(a, b string) string {
+	w.warnings.mu.Lock()
+	defer w.warnings.mu.Unlock()
+	for line := range strings.Lines(w.warnings.String()) {
+		if strings.Contains(line, a) && strings.Contains(line, b) {
+			return line
+		}
+	}
+	return ""
+}
+
+func (s *sim) allBut(id string) []string {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return slices.DeleteFunc(slices.Clone(s.ids), func(other string) bool { return other == id })
+}
+
+// atLeader repeats an operator's request until it succeeds.
+func (s *sim) atLeader(what string, request func(*Node) error) {
+	s.t.Helper()
+	var err error
+	for range 20 {
+		err = request(s.node(s.resolve("leader")))
+		if err == nil {
+			return
+		}
+		time.Sleep(pingEvery)
+	}
+	s.t.Fatalf("%s: %v\n%s", what, err, s.describe())
+}
+
+// lead makes a voter the leader.
+func (s *sim) lead(id string) {
+	s.t.Helper()
+	s.atLeader("transfer to "+id, func(l *Node) error {
+		if l.id == id {
+			return nil
+		}
+		return l.Transfer(context.Background(), id)
+	})
+}
+
+// discard destroys the machine of a node, and returns a token for its replacement.
+func (s *sim) discard(id string) string {
+	s.t.Helper()
+	s.crash(id)
+	if err := os.RemoveAll(s.data(id)); err != nil {
+		s.t.Fatal(err)
+	}
+	var token NewToken
+	s.atLeader("a token for "+id, func(l *Node) (err error) {
+		token, err = l.CreateToken(context.Background(), 1, id)
+		return err
+	})
+	return token.Token
+}
+
+// joinUntil starts a new machine, which gets no more log entries once it has reached a step.
+func (s *sim) joinUntil(id, token, step string) {
+	s.t.Helper()
+	reached, stop := context.WithCancel(context.Background())
+	defer stop()
+	s.mustStart(id, func(c *Config) {
+		c.Join = []string{token}
+		c.step = func(_ context.Context, at string) {
+			if at == step && reached.Err() == nil {
+				s.withholdLog(id)
+				stop()
+			}
+		}
+	})
+	s.await(id+" to reach "+step, func() bool { return reached.Err() != nil && s.groupOf(id) != nil })
+}
+
+// withholdLog keeps the running nodes from calling a node until simNet.acceptDials. That node can still call them.
+func (s *sim) withholdLog(id string) {
+	for _, other := range s.running() {
+		s.net.refuseDials(other+":70", id+":70")
+	}
+	s.net.sever(id+":70", "")
+}
+
+// checkNoCandidate watches a replacement that has no vote yet. The start of the log may list its ID as a voter.
+func (s *sim) checkNoCandidate(id string) {
+	s.t.Helper()
+	for range 4 {
+		time.Sleep(electionTimeout)
+		if state := s.groupOf(id).raft().State(); state != raft.Follower {
+			s.t.Fatalf("the replacement of %s takes itself for the old voter, and is a %s", id, state)
+		}
+	}
+}
+
+// awaitVoter waits until a replacement has its vote, as 'todod join' does.
+func (s *sim) awaitVoter(id string) {
+	s.t.Helper()
+	s.await("the new "+id+" to have its vote", func() bool {
+		if s.node(id).CheckData() != nil {
+			return false
+		}
+		return slices.ContainsFunc(s.groupOf(id).Members(), func(m consensus.Member) bool { return m.ID == id && m.Voter })
+	})
+}
+
+// awaitCaughtUp waits until a node has applied all that the leader has applied by now.
+func (s *sim) awaitCaughtUp(id string) {
+	s.t.Helper()
+	want, _ := s.groupOf(s.resolve("leader")).replica.Applied()
+	s.await(id+" to catch up", func() bool {
+		g := s.groupOf(id)
+		return g != nil && first(g.replica.Applied()) >= want
+	})
+}
