@@ -14,11 +14,7 @@ func TestMixedClusterIsHealthy(t *testing.T) {
 	nodes := start(t, format2, 3)
 	restart(t, nodes[2], current)
 	for _, leader := range nodes[1:] {
-		waitFor(t, leader.ID+" to lead", func() bool {
-			_ = exec.Command(leader.Program, "transfer", leader.ID, socket(leader)).Run() // an election may be under way
-			c, err := leader.Cluster(t.Context())
-			return err == nil && c.Leader == leader.ID
-		})
+		lead(t, leader)
 		for _, n := range nodes {
 			check(t, n.Ready(soon(t)))
 			for _, r := range []release{format2, current} {
