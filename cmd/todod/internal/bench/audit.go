@@ -44,7 +44,10 @@ func (l *load) audit(ctx context.Context, c *api.Client, opt api.ReadOptions) (a
 			w.ops[i].seen = 0
 		}
 	}
-	q := api.EntriesQuery{From: "2019-01-01", To: "2019-12-31", Limit: 1000, Fields: []string{"list", "id", "title"}}
+	q := api.EntriesQuery{Limit: 1000, Fields: []string{"list", "id", "title"}}
+	if !l.chores {
+		q.From, q.To = "2019-01-01", "2019-12-31" // leaves out the to-dos of readDate
+	}
 	for e, err := range c.AllFound(ctx, l.prefix, q, opt) {
 		if err != nil {
 			return a, fmt.Errorf("read what is stored: %w", err)
@@ -70,6 +73,9 @@ func (l *load) audit(ctx context.Context, c *api.Client, opt api.ReadOptions) (a
 // writerOf returns the operation that a title names, or nil.
 func (l *load) writerOf(title string) *loadOp {
 	name, _, _ := strings.Cut(title, " ")
+	if l.chores {
+		_, name, _ = strings.Cut(strings.TrimSuffix(title, ")"), "(")
+	}
 	first, second, _ := strings.Cut(name, "-")
 	worker, err1 := strconv.Atoi(first)
 	n, err2 := strconv.Atoi(second)

@@ -12,7 +12,6 @@ import (
 	"math"
 	"net/http"
 	"os"
-	"os/signal"
 	"slices"
 	"strconv"
 	"strings"
@@ -95,7 +94,7 @@ To compare two versions, run bench with the --program of each in turns, and comp
 		if err := cmp.Or(b.setMix(cmd.Flags().Changed("mix")), b.check()); err != nil {
 			return err
 		}
-		ctx, stop := signal.NotifyContext(cmd.Context(), syscall.SIGHUP, syscall.SIGPIPE)
+		ctx, _, stop := cli.WatchOutput(cmd.Context(), cmd.OutOrStdout()) // printReport returns the errors of its writes
 		defer stop()
 		b.out, b.log = cmd.OutOrStdout(), io.Discard
 		if cli.Terminal(cmd.ErrOrStderr()) {
@@ -195,8 +194,7 @@ func (b *bench) run(ctx context.Context) (err error) {
 		return fmt.Errorf("make a folder for the nodes: %w", err)
 	}
 	defer func() {
-		// Signals must not interrupt the cleanup.
-		signal.Ignore(os.Interrupt, syscall.SIGTERM, syscall.SIGHUP, syscall.SIGPIPE)
+		cli.IgnoreStopSignals()
 		if ctx.Err() != nil {
 			err = errors.New("interrupted")
 		}

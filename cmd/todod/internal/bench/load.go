@@ -47,6 +47,7 @@ type load struct {
 	keys    bool
 	book    bool   // use the book's two routes
 	byKey   bool   // put and get keyCount keys
+	chores  bool   // add to-dos that people will see, with readable titles and no date
 	level   string // ?consistency= of the reads
 
 	begin   time.Time
@@ -239,9 +240,7 @@ func (w *worker) request(op *loadOp) []byte {
 	if !op.write {
 		return fmt.Appendf(b, "GET /v1/lists/%s%d/entries?date=%s%s HTTP/1.1\r\nHost: %s\r\n\r\n", w.prefix, op.list, readDate, w.level, host)
 	}
-	title := fmt.Sprintf("%d-%d ", w.number, len(w.ops))
-	title += strings.Repeat("x", max(w.size-len(title), 1))
-	body := fmt.Sprintf(`{"title":%q,"date":%q}`, title, writeDate)
+	title, body := w.nextEntry()
 	key := ""
 	if w.keys {
 		key = fmt.Sprintf("Idempotency-Key: load-%s%05d-%09d\r\n", w.prefix, w.number, len(w.ops))
@@ -256,6 +255,18 @@ func (w *worker) request(op *loadOp) []byte {
 	}
 	return fmt.Appendf(b, "POST /v1/lists/%s%d/entries HTTP/1.1\r\nHost: %s\r\nContent-Type: application/json\r\n%sContent-Length: %d\r\n\r\n%s",
 		w.prefix, op.list, host, key, len(body), body)
+}
+
+// nextEntry returns the title and the JSON of the next to-do. The title names the worker and the operation, for writerOf.
+func (w *worker) nextEntry() (title, body string) {
+	n := len(w.ops)
+	if w.chores {
+		title = fmt.Sprintf("%s (%d-%d)", chores[(w.number+n)%len(chores)], w.number, n)
+		return title, fmt.Sprintf(`{"title":%q}`, title)
+	}
+	title = fmt.Sprintf("%d-%d ", w.number, n)
+	title += strings.Repeat("x", max(w.size-len(title), 1))
+	return title, fmt.Sprintf(`{"title":%q,"date":%q}`, title, writeDate)
 }
 
 // classify sets the outcome of op from a response. Its results are those of try.

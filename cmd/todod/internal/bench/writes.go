@@ -7,13 +7,19 @@ import (
 	"todod/httpapi/api"
 )
 
+// chores are the titles of the demo's to-dos.
+var chores = []string{
+	"Buy milk", "Water the plants", "Call the plumber", "Pay the rent", "Walk the dog", "Book the train",
+	"Return the books", "Clean the windows", "Mend the bicycle", "Bake bread", "Take out the bins",
+}
+
 // Writes is a load that adds to-dos to ten lists at a fixed rate, for the demo.
 type Writes struct{ load *load }
 
 // StartWrites adds rate to-dos a second through all nodes, over conns connections, until Stop. The names of the lists begin
 // with prefix. With keys, each write has an idempotency key and is retried. Cancelling ctx ends any retries.
 func StartWrites(ctx context.Context, nodes []string, prefix string, rate float64, conns int, keys bool) *Writes {
-	l := &load{prefix: prefix, nodes: nodes, lists: 10, percent: 100, size: 20, rate: rate, keys: keys}
+	l := &load{prefix: prefix, nodes: nodes, lists: 10, percent: 100, chores: true, rate: rate, keys: keys}
 	l.start(ctx, conns)
 	return &Writes{l}
 }

@@ -8,7 +8,6 @@ import (
 	"fmt"
 	"io"
 	"os"
-	"os/signal"
 	"slices"
 	"strings"
 	"syscall"
@@ -54,13 +53,12 @@ prints the address of a page with the logs and a button for each command.`,
 	cmd.Flags().BoolVar(&web, "web", false, "print the address of the cluster screen, and keep running until Ctrl-C")
 	cmd.Flags().BoolVar(&lab, "lab", false, "run a Raft lab that reads commands; with --web, also serve its page")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
-		// A closed terminal or pipe ends the demo as Ctrl-C does, so that it can clean up.
-		ctx, stop := signal.NotifyContext(cmd.Context(), syscall.SIGHUP, syscall.SIGPIPE)
+		ctx, out, stop := cli.WatchOutput(cmd.Context(), cmd.OutOrStdout())
 		defer stop()
 		if lab {
-			return runLab(ctx, cmd.InOrStdin(), cmd.OutOrStdout(), web)
+			return runLab(ctx, cmd.InOrStdin(), out, web)
 		}
-		d := &demo{web: web, out: cmd.OutOrStdout(), paint: cli.Paint(cmd.OutOrStdout(), env), drawn: cli.Terminal(cmd.OutOrStdout())}
+		d := &demo{web: web, out: out, paint: cli.Paint(cmd.OutOrStdout(), env), drawn: cli.Terminal(cmd.OutOrStdout())}
 		if d.drawn && !noPause && cli.Terminal(cmd.InOrStdin()) {
 			d.enter = cmd.InOrStdin()
 		}
@@ -89,8 +87,7 @@ func (d *demo) run(ctx context.Context) (err error) {
 	}
 	passed := false
 	defer func() {
-		// Signals must not interrupt the cleanup.
-		signal.Ignore(os.Interrupt, syscall.SIGTERM, syscall.SIGHUP, syscall.SIGPIPE)
+		cli.IgnoreStopSignals()
 		if ctx.Err() != nil && passed {
 			err = nil // Ctrl-C is how --web ends
 		} else if ctx.Err() != nil {
@@ -112,7 +109,8 @@ func (d *demo) run(ctx context.Context) (err error) {
 			return err
 		}
 	}
-	if passed = true; d.web {
+	passed = true
+	if d.web {
 		return d.keepRunning(ctx)
 	}
 	return nil
@@ -152,8 +150,9 @@ func (d *demo) start(ctx context.Context, dir string) error {
 // write adds a to-do through each node and reads it at the next one.
 func (d *demo) write(ctx context.Context) error {
 	d.title("A to-do through each node, read at another")
+	titles := []string{"Dentist", "Shopping", "Movies"}
 	for i, n := range d.nodes {
-		e, _, err := n.Client().AddEntry(ctx, "bob", api.NewEntry{Title: "added at " + n.ID, Date: "2018-12-19"}, api.WriteOptions{})
+		e, _, err := n.Client().AddEntry(ctx, "bob", api.NewEntry{Title: titles[i]}, api.WriteOptions{})
 		if err != nil {
 			return fmt.Errorf("add a to-do at %s: %w", n.ID, err)
 		}
@@ -162,7 +161,7 @@ func (d *demo) write(ctx context.Context) error {
 		if err != nil {
 			return fmt.Errorf("read at %s what was added at %s: %w", other.ID, n.ID, err)
 		}
-		d.linef("add at %s, read at %s: %s %d %s %q", n.ID, other.ID, got.List, got.ID, got.Date, got.Title)
+		d.linef("add at %s, read at %s: %s %d %q", n.ID, other.ID, got.List, got.ID, got.Title)
 	}
 	return nil
 }

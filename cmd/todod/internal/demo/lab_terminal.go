@@ -6,10 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"os"
-	"os/signal"
 	"strings"
-	"syscall"
 
 	"todod/cmd/internal/cli"
 )
@@ -22,8 +19,7 @@ func runLab(ctx context.Context, in io.Reader, out io.Writer, web bool) (err err
 	}
 	ctx, cancel := context.WithCancel(ctx)
 	defer func() {
-		// Signals must not interrupt the cleanup.
-		signal.Ignore(os.Interrupt, syscall.SIGTERM, syscall.SIGHUP, syscall.SIGPIPE)
+		cli.IgnoreStopSignals()
 		if ctx.Err() != nil {
 			err = nil // Ctrl-C is one way to end the lab
 		}
