@@ -68,7 +68,7 @@ func countVoters(c api.Cluster) (v voterCount) {
 		}
 		v.storing++
 		unfit := slices.ContainsFunc(c.Problems, func(p api.ClusterProblem) bool { return p.Node == m.ID && p.Unfit })
-		if !unfit && m.StuckMS == 0 && m.Applied+maxBehind >= c.Commit {
+		if !unfit && m.StuckMS == 0 && lagOf(c, m) <= maxBehind {
 			v.fit++
 		}
 	}
@@ -76,6 +76,14 @@ func countVoters(c api.Cluster) (v voterCount) {
 }
 
 func isUp(c api.Cluster, m api.Member) bool { return m.ID == c.ID || m.Alive != nil && *m.Alive }
+
+// lagOf returns how many committed log entries a follower had not applied at its last report. A leader has them all.
+func lagOf(c api.Cluster, m api.Member) uint64 {
+	if m.ID == c.Leader || m.Applied > c.Commit {
+		return 0
+	}
+	return c.Commit - m.Applied
+}
 
 // refusesWrites reports whether a cluster accepts no writes although it has a leader.
 func refusesWrites(c api.Cluster, v voterCount) bool {
@@ -87,7 +95,7 @@ func refusesWrites(c api.Cluster, v voterCount) bool {
 // problemClauses returns a short clause for each problem.
 func problemClauses(c api.Cluster, now time.Time) (wrong []string) {
 	for _, m := range c.Members {
-		if what := memberProblem(m, isUp(c, m), c.Commit, now); what != "" {
+		if what := memberProblem(m, isUp(c, m), lagOf(c, m), now); what != "" {
 			wrong = append(wrong, cli.Safe(m.ID)+" "+what)
 		}
 	}
@@ -110,7 +118,7 @@ func problemClauses(c api.Cluster, now time.Time) (wrong []string) {
 }
 
 // memberProblem describes a member's problem, or returns "" if it has none.
-func memberProblem(m api.Member, up bool, commit uint64, now time.Time) string {
+func memberProblem(m api.Member, up bool, lag uint64, now time.Time) string {
 	switch {
 	case !up && m.LastContactMS < 0:
 		return "down"
@@ -130,8 +138,8 @@ func memberProblem(m api.Member, up bool, commit uint64, now time.Time) string {
 		return "certificate missing"
 	case m.BackupError != "":
 		return "backups fail"
-	case m.Applied+maxBehind < commit:
-		return fmt.Sprintf("%d entries behind", commit-m.Applied)
+	case lag > maxBehind:
+		return fmt.Sprintf("%d entries behind", lag)
 	case !m.Voter && !m.NonVoter:
 		return "has no vote yet"
 	}

@@ -58,11 +58,36 @@ export interface Health {
 
 const notReady = "node_not_ready";
 const maxBehind = 5000; // log entries; a busy cluster commits that many between two reports of a member
+const applyTime = 500; // ms in which a sound follower learns of a commit and applies it
 
 export const isUp = (c: ClusterStatus, m: NodeStatus): boolean => m.id === c.id || m.alive === true;
 
-/** lagOf returns how many committed log entries a member has not applied. */
-export const lagOf = (c: ClusterStatus, m: NodeStatus): number => Math.max(0, c.commit - m.applied);
+/** lagOf returns how many committed log entries a follower had not applied at its last report. A leader has them all. */
+const lagOf = (c: ClusterStatus, m: NodeStatus): number => (m.id === c.leader ? 0 : Math.max(0, c.commit - m.applied));
+
+/** Reading is a status, with the times of its request and its reply in ms. */
+export interface Reading {
+  status: ClusterStatus;
+  asked: number;
+  answered: number;
+}
+
+/** commitOf returns the highest index that is known to be committed. The node that answers may lag itself. */
+const commitOf = (c: ClusterStatus): number => Math.max(c.commit, ...c.members.map((m) => m.applied));
+
+/**
+ * provenLag returns how many log entries a member lacked, although they were committed well before its report.
+ * The age of the report explains the rest of lagOf. The newest reading comes first.
+ */
+export function provenLag(readings: Reading[], m: NodeStatus): number {
+  const now = readings[0];
+  if (!now || m.id === now.status.leader) return 0;
+  if (lagOf(now.status, m) > maxBehind) return lagOf(now.status, m); // the verdict names it too
+
+  const reported = now.asked - m.last_contact_ms;
+  const before = readings.find((r) => r.answered <= reported - applyTime);
+  return before ? Math.max(0, commitOf(before.status) - m.applied) : 0;
+}
 
 export function faultOf(c: ClusterStatus, m: NodeStatus): Fault | undefined {
   if (!isUp(c, m)) return "down";

@@ -2,7 +2,7 @@
 
 import { t as common, language, secondsText } from "../base/messages.ts";
 import { computed, each, h, type Row, signal } from "../base/view.ts";
-import { type ClusterStatus, faultOf, isUp, lagOf, leaderOf, type NodeStatus } from "../data/health.ts";
+import { type ClusterStatus, faultOf, isUp, leaderOf, type NodeStatus, provenLag } from "../data/health.ts";
 import { problemText } from "../data/problems.ts";
 import { toast } from "../ui/toast.ts";
 import { command, type Watch } from "./cluster_watch.ts";
@@ -17,8 +17,8 @@ function roleOf(c: ClusterStatus, m: NodeStatus): keyof typeof t.roles {
   return m.voter ? "follower" : "nonVoter";
 }
 
-function progressOf(c: ClusterStatus, m: NodeStatus): string {
-  if (isUp(c, m)) return t.lag(lagOf(c, m));
+function progressOf(watch: Watch, c: ClusterStatus, m: NodeStatus): string {
+  if (isUp(c, m)) return t.lag(provenLag(watch.readings(), m));
   return m.last_contact_ms < 0
     ? common.noContact
     : common.noContactFor(secondsText(Math.round(m.last_contact_ms / 1000)));
@@ -77,7 +77,7 @@ function nodeCard(watch: Watch, first: Seen): Row<Seen> {
       h("span", {}, id),
       h("b", {}, () => t.roles[role()]),
     ),
-    h("p", { class: "lag" }, () => progressOf(...seen())),
+    h("p", { class: "lag" }, () => progressOf(watch, ...seen())),
     h("small", {}, () => seen()[1].http),
     h("small", {}, facts),
     processList(watch, id, () => role() === "leader"),

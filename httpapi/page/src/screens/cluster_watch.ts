@@ -2,13 +2,14 @@
 
 import { onCleanup, signal } from "../base/view.ts";
 import { request, sleep } from "../data/client.ts";
-import { type ClusterEvent, type ClusterStatus, eventsBetween } from "../data/health.ts";
+import { type ClusterEvent, type ClusterStatus, eventsBetween, type Reading } from "../data/health.ts";
 import { isAdmin } from "../data/role.ts";
 import { requestWithCookie, signedInAs } from "../data/session.ts";
 import { readCluster } from "../ui/cluster.ts";
 
 const pause = 500; // ms between two reads; nodes report to each other as often
 const maxEvents = 20;
+const maxReadings = 10; // they reach back beyond the oldest report of a node that is up
 
 export interface Registry {
   leader: string;
@@ -17,6 +18,7 @@ export interface Registry {
 
 export interface Watch {
   status(): ClusterStatus | undefined;
+  readings(): Reading[]; // newest first
   silent(): boolean; // no node answered the last read
   registry(): Registry | undefined;
   events(): (ClusterEvent & { at: Date; key: string })[]; // newest first
@@ -35,12 +37,14 @@ function repeat(read: () => Promise<void>): void {
 
 /** watchCluster reads the status and the registry independently, because only the registry needs a leader. */
 export function watchCluster(): Watch {
-  const status = signal<ClusterStatus | undefined>(undefined);
+  const readings = signal<Reading[]>([]);
+  const status = (): ClusterStatus | undefined => readings()[0]?.status;
   const silent = signal(false);
   const registry = signal<Registry | undefined>(undefined);
   const events = signal<ReturnType<Watch["events"]>>([]);
   let count = 0;
   repeat(async () => {
+    const asked = performance.now();
     const [now, before] = [(await readCluster()) as ClusterStatus | undefined, status()];
     silent.set(!now);
     if (!now) return;
@@ -50,14 +54,14 @@ export function watchCluster(): Watch {
       key: String(count++),
     }));
     events.set([...news.reverse(), ...events()].slice(0, maxEvents));
-    status.set(now);
+    readings.set([{ status: now, asked, answered: performance.now() }, ...readings()].slice(0, maxReadings));
   });
   repeat(async () => {
     const reply = await request("GET", "/v1/registry", { timeout: 1000 }).catch(() => undefined);
     if (reply?.status === 403) isAdmin.set(false);
     registry.set(reply?.status === 200 ? (reply.body as Registry) : undefined);
   });
-  return { status, silent, registry, events };
+  return { status, readings, silent, registry, events };
 }
 
 /** command changes the cluster. With accounts that needs the cookie, which only the page's own node gets. */
