@@ -78,7 +78,8 @@ terminal, restore asks first. Without one, as in a script, it does not.`,
 		}
 		if !conn.JSON() {
 			for _, was := range slices.Sorted(maps.Keys(res.NewNames)) {
-				fmt.Fprintf(cmd.ErrOrStderr(), "%s of the backup is called %s now, because this cluster has another %[1]s\n", cli.Safe(was), cli.Safe(res.NewNames[was]))
+				fmt.Fprintf(cmd.ErrOrStderr(), "%s of the backup is called %s now, because this cluster has another %[1]s: "+
+					"the restored lists are under the new name, so sign in as %[2]s to see them\n", cli.Safe(was), cli.Safe(res.NewNames[was]))
 			}
 			for _, name := range res.RemovedInvitations {
 				fmt.Fprintf(cmd.ErrOrStderr(), "the invitation for %s and its link have ended, because the backup has an account of that name: "+
