@@ -3,7 +3,7 @@ package server
 import (
 	"context"
 
-	"todod/server/nodeerr"
+	"todod/server/peer"
 )
 
 // A machine that was cloned from a card has the ID, the key and the cluster of its original. If both are clusters of one, nothing
@@ -12,23 +12,28 @@ import (
 // IsCopy reports whether this node runs on a copy of a data folder from the cluster at target, an HTTP address or a token.
 // Then it cannot join that cluster with its present key.
 func (n *Node) IsCopy(ctx context.Context, target string) bool {
-	g, self := n.group(), n.identity()
+	g := n.group()
 	if g == nil {
 		return false
 	}
 	who, err := n.identify(ctx, target)
-	if err != nil || who.Group != self.Group || who.Boot == self.Boot {
-		return false
-	}
-	members := g.MemberIDs()
-	return who.Node == n.id || len(members) == 1 && members[0] != who.Node
+	return err == nil && g.isCopyOf(who)
 }
 
-// checkJoinable is checkUnused, and tells a used copy what it is.
-func (n *Node) checkJoinable(ctx context.Context, g *group, target string) error {
-	err := g.checkUnused()
-	if err != nil && n.IsCopy(ctx, target) {
-		return nodeerr.Refuse(nodeerr.Conflict, "this node is a copy of node %s, as from a cloned card, and has been used: save what you need with 'todod backup', stop it, run 'todod reset', and join again", n.id)
+// isCopyOf is IsCopy for a node that has answered.
+func (g *group) isCopyOf(who peer.Identity) bool {
+	self := g.node.identity()
+	if who.Group != self.Group || who.Boot == self.Boot {
+		return false
 	}
-	return err
+	return who.Folder == self.Folder || g.isSole()
+}
+
+// isSole reports whether this node is a cluster of one. Only a leader can tell from Raft's configuration, because a new
+// member replays the time when its cluster had one node.
+func (g *group) isSole() bool {
+	if g.Leadership() != nil {
+		return len(g.MemberIDs()) == 1
+	}
+	return g.node.hasNoPeers()
 }

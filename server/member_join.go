@@ -228,34 +228,6 @@ func (n *Node) joinGroup(ctx context.Context, target string, nonVoter bool) erro
 	return nil
 }
 
-// checkUnused returns an error unless this is a cluster of one without data.
-func (g *group) checkUnused() error {
-	if members := g.MemberIDs(); len(members) > 1 {
-		return nodeerr.Refuse(nodeerr.Conflict, "this node is in a cluster of %d nodes: remove it there, then run 'todod reset' here and join again", len(members))
-	}
-	return g.neverWritten()
-}
-
-// mayLeave checks that there is a cluster to join before this node discards its own.
-func (n *Node) mayLeave(ctx context.Context, g *group, target string) error {
-	if err := n.checkJoinable(ctx, g, target); err != nil {
-		return err
-	}
-	who, err := n.identify(ctx, target)
-	cluster, addrs := who.Group, strings.Join(joining.Addrs(target), ", ")
-	switch {
-	case err != nil:
-		return nodeerr.Refuse(nodeerr.NoLeader, "no node answers at %s: give the HTTP address of a member of the cluster, or a new token", addrs)
-	case cluster == "":
-		return nodeerr.Refuse(nodeerr.Conflict, "the node at %s belongs to no cluster yet", addrs)
-	case cluster == n.clusterName() && n.IsCopy(ctx, target):
-		return nodeerr.Refuse(nodeerr.Conflict, "this node is a copy of node %s, as from a cloned card: run 'sudo todod join TOKEN' on its machine, which gives it a new identity", n.id)
-	case cluster == n.clusterName():
-		return nodeerr.Refuse(nodeerr.Conflict, "the node at %s is already in the same cluster as this node", addrs)
-	}
-	return nil
-}
-
 // identify returns the first node that answers at a target of JoinGroup.
 func (n *Node) identify(ctx context.Context, target string) (_ peer.Identity, err error) {
 	for _, addr := range joining.Addrs(target) {

@@ -238,7 +238,7 @@ func (a *outcomeSim) membershipErrors() {
 	release := a.holdMembers()
 	a.wantError(leader.RemoveMember(short, "n8"), nodeerr.Timeout, nodeerr.NotApplied, "are already being changed")
 	release()
-	a.wantError(leader.JoinGroup(ctx, "n2:80"), nodeerr.Conflict, nodeerr.NotApplied, "in a cluster of 3 nodes")
+	a.wantError(leader.JoinGroup(ctx, "n2:80"), nodeerr.Conflict, nodeerr.NotApplied, "nothing is left to do")
 	_, err := leader.Read(ctx, ReadOptions{Level: Stale, MinRev: 1 << 40})
 	a.wantError(err, nodeerr.Behind, nodeerr.NotApplied, "has applied rev")
 

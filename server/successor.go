@@ -60,7 +60,8 @@ func (g *group) checkSuccessor() error {
 
 // successorAdvice names the two ways on for a cluster whose member was recovered as a new one.
 func successorAdvice(member string) string {
-	return "To join the new cluster, stop each old node and run 'todod recover --join TOKEN' there, with a token from " + member +
+	return "If only a copy of its folder was recovered, stop the copy and bring " + member + " back. " +
+		"To join the new cluster, stop each old node and run 'todod recover --join TOKEN' there, with a token from " + member +
 		". To keep the old cluster instead, stop " + member + " and run 'todod remove " + member + "' here."
 }
 

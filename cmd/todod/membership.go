@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"slices"
 	"strings"
 	"time"
 
@@ -31,7 +32,8 @@ If other machines cannot reach this node yet, join first chooses its address, as
 The machine takes on the cluster's shared address or proxy. If a member has the same host name, this node adds a suffix to its ID.
 An unused node on a cloned card takes a new identity.
 Instead of a token you can give the HTTP address of a member, if this machine reaches it.
-A node that holds to-dos is refused. join then prints the progress while the node receives the data,
+A node that holds to-dos is refused. A node that is already in the cluster stays as it is, and join exits with 4.
+join prints the progress while the node receives the data,
 and returns when the node has its vote. With --output json it waits at most 5 s for the vote.`,
 		Example: `  todod join todod1-mfrggzdfmy2tqnrz...
   todod join < token.txt
@@ -65,8 +67,8 @@ and returns when the node has its vote. With --output json it waits at most 5 s 
 		}
 		before, err := c.Cluster(ctx)
 		if errors.Is(err, api.CodeUnreachable) {
-			return fmt.Errorf("%w; start todod on that machine first, and if it exits with 70, 73 or 78, "+
-				"run 'todod reset' there, unless it says to keep its folder", err)
+			return fmt.Errorf("%w; start todod on that machine first, and if it exits, check the last line of its log: "+
+				"run 'todod reset' there only if that line says so", err)
 		}
 		if err != nil {
 			return err
@@ -74,6 +76,9 @@ and returns when the node has its vote. With --output json it waits at most 5 s 
 		to.NonVoter = nonVoter
 		asked := c.JoinGroup(ctx, to)
 		if e := api.AsError(asked); e != nil && (!e.Retryable() || e.Outcome != api.Unknown) {
+			return asked
+		}
+		if errors.Is(asked, api.CodeNoLeader) { // it names the address that did not answer until the deadline
 			return asked
 		}
 		// The node repeats the request by itself until it gets an answer.
@@ -176,6 +181,10 @@ The data folder is kept, but cannot be used to join again.`,
 	conn.AddAdminFlags(cmd)
 	cmd.RunE = operator.WithClient(&conn, conn.One, func(ctx context.Context, c *api.Client, cmd *cobra.Command, _ []string) error {
 		self, err := c.Cluster(ctx)
+		if errors.Is(err, api.CodeUnreachable) {
+			return fmt.Errorf("%w; if 'todod members' on another node no longer lists it, it has already left; "+
+				"otherwise start it first", err)
+		}
 		if err != nil {
 			return err
 		}
@@ -210,7 +219,7 @@ func removeCommand(env func(string) string) *cobra.Command {
 It does not ask, and cannot be undone.
 
 With --stolen, all sessions, tokens and links of the cluster end, and so does the secret of --secret-file. The cluster
-gets a new certificate authority. None of that can be undone either.
+gets a new certificate authority. None of that can be undone either, and each run does it again.
 Whoever has the machine has all to-dos, and can try to guess passwords from their hashes: everybody should set a new one.
 A sign-in provider is removed too: make a new client secret there, and run 'todod oidc' again.
 Webhooks for changes are turned off.`,
@@ -239,7 +248,11 @@ Webhooks for changes are turned off.`,
 			fmt.Fprintf(cmd.ErrOrStderr(), "that disk has the DNS token of %s: revoke it at the provider, then run 'sudo todod setup --dns %s' with a new one\n", cli.Safe(d.Name), cli.Safe(d.Provider))
 		}
 		warnIfTwoVotersRemain(cmd.ErrOrStderr(), before, args[0])
-		return operator.PrintResult(cmd, &conn, map[string]string{"removed": args[0]}, "%s was removed from the cluster", args[0])
+		result := "%s was removed from the cluster"
+		if !slices.ContainsFunc(before.Members, func(m api.Member) bool { return m.ID == args[0] }) {
+			result += " already"
+		}
+		return operator.PrintResult(cmd, &conn, map[string]string{"removed": args[0]}, result, args[0])
 	})
 	cmd.Flags().BoolVar(&stolen, "stolen", false, "somebody else may have the node's disk: end all sessions, tokens and secrets")
 	return cmd

@@ -32,10 +32,14 @@ gets its vote when it has returned and caught up. Promotion needs a leader: afte
 		if err := requireLeader(ctx, c); err != nil {
 			return err
 		}
+		before, err := c.Cluster(ctx)
+		if err != nil {
+			return err
+		}
 		if err := c.Promote(ctx, id); err != nil {
 			return err
 		}
-		err := operator.PollUntil(ctx, id+" to catch up, after which it gets its vote", func() (bool, error) {
+		err = operator.PollUntil(ctx, id+" to catch up, after which it gets its vote", func() (bool, error) {
 			now, err := c.Cluster(ctx)
 			votes := err == nil && isVoter(now, id)
 			if votes && plannedVoters(now) == 2 && !conn.JSON() {
@@ -46,14 +50,21 @@ gets its vote when it has returned and caught up. Promotion needs a leader: afte
 		if err != nil {
 			return err
 		}
-		return operator.PrintResult(cmd, &conn, map[string]string{"promoted": id}, "%s is a voter now", id)
+		result := "%s is a voter now"
+		if isVoter(before, id) {
+			result = "%s is a voter already"
+		}
+		return operator.PrintResult(cmd, &conn, map[string]string{"promoted": id}, result, id)
 	})
 }
 
 const (
 	twoVoters = "With two voters, the loss of either machine stops all writes."
 	// noLeaderAdvice is what an operator can do without a leader.
-	noLeaderAdvice = "start the nodes that are down; if they are lost, follow the steps of 'todod recover --help'"
+	noLeaderAdvice = "run 'todod status' on the other machines, because this node may only be cut off. " +
+		"Start the nodes that are down. " +
+		"If addresses have changed, restart one node with --join and the new address of another. " +
+		"Only if the other nodes are lost, follow the steps of 'todod recover --help'"
 	// electionPatience is how long a command waits for an election, or for a new node to learn the members.
 	electionPatience = 3 * time.Second
 )
@@ -118,7 +129,8 @@ func warnOfPredecessor(to io.Writer, c api.Cluster) {
 	self := slices.IndexFunc(c.Members, func(m api.Member) bool { return m.ID == c.ID })
 	for i, m := range c.Members {
 		if self >= 0 && i != self && m.Raft == c.Members[self].Raft {
-			fmt.Fprintf(to, "Node %s had this address, and still counts as a member. If this machine replaces it, run 'sudo todod remove %[1]s'.\n", cli.Safe(m.ID))
+			fmt.Fprintf(to, "Node %s had this address, and still counts as a member. "+
+				"If 'todod status' shows it as down, and this machine replaces it, run 'sudo todod remove %[1]s'.\n", cli.Safe(m.ID))
 		}
 	}
 }

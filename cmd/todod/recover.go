@@ -37,7 +37,8 @@ func recoverCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "recover", Short: "rebuild a cluster that lost the majority of its nodes",
 		Long: `recover is for a cluster whose majority is lost or damaged. If enough nodes can be brought back, do that
-instead: only a majority is sure to have every acknowledged write.
+instead: only a majority is sure to have every acknowledged write. First run 'todod status' on each machine.
+If one of them shows a leader, there is nothing to recover.
 
 1. Stop all nodes that are left, and run recover --show on each.
 
@@ -205,6 +206,9 @@ func (f *recoverFlags) createCluster(cmd *cobra.Command) error {
 		fmt.Fprintf(cmd.ErrOrStderr(), "lost: %s\n", cli.Safe(name))
 	}
 	if s.Sole() {
+		if !s.Interrupted() && s.Damage() == "" && s.Loses() == "" && !f.conn.JSON() {
+			fmt.Fprintf(cmd.ErrOrStderr(), "%s was a cluster of one already, and keeps all its data\n", cli.Safe(s.ID))
+		}
 		return f.printResult(cmd, done, "%s is a new cluster of one, %s: start it; the old files are in %s", done.ID, done.Group, done.Aside)
 	}
 	return f.printResult(cmd, done, "%s is a new cluster of one, %s: start it, run 'todod token', then 'todod recover --join TOKEN' on each other node; the old files are in %s",
@@ -326,7 +330,9 @@ func checkOtherCluster(ctx context.Context, s *offline.Info, targets []string) (
 		case "":
 			err = &cli.Error{Code: cli.Conflict, Err: fmt.Errorf("the node at %s belongs to no cluster yet", addr)}
 		case s.Group:
-			return &cli.Error{Code: cli.Conflict, Err: fmt.Errorf("the node at %s belongs to the same cluster as %s: start this node as it is, or recover the other one first; if it exits with 73, run 'todod reset'", addr, s.ID)}
+			return &cli.Error{Code: cli.Conflict, Err: fmt.Errorf("%s is already in the same cluster as the node at %s: "+
+				"if 'todod status' there shows a leader, start this node as it is, and do what it says if it exits; "+
+				"otherwise see 'todod recover --help'", s.ID, addr)}
 		default:
 			return nil
 		}

@@ -43,6 +43,7 @@ func resetCommand() *cobra.Command {
 		Long: `reset is for a machine whose node was removed, is an old copy or has a damaged folder. It renames the node's
 folder to ID+before-reset-1 and deletes nothing. The node then starts as a new, empty one, which can join a cluster.
 To undo it, stop the node and put the old folder in the place of the new one.
+Reset a member only while 'todod status' on another node shows a leader.
 The only node of a cluster keeps its lists with 'todod recover' instead.
 
 reset does not remove the old node from its cluster. 'todod token --replace ID' on a member does that when this machine joins.`,

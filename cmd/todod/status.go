@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"io"
@@ -186,7 +187,7 @@ func (v *view) print(c api.Cluster) error {
 		// A cluster that was recovered elsewhere must not be recovered again. Its problem names the ways on.
 		replaced := slices.ContainsFunc(c.Problems, func(p api.ClusterProblem) bool { return p.Kind == "cluster_replaced" })
 		if health == leaderless && majorityDown(c) && !replaced {
-			why += "\n" + setup.MovedAdvice(c.Address) + noLeaderAdvice
+			why += "\n" + cmp.Or(setup.MovedAdvice(c.Address), "First ") + strings.ReplaceAll(noLeaderAdvice, ". ", ".\n") + "."
 		} else if health == healthy && plannedVoters(c) == 2 && len(c.Members) > 2 {
 			why += "\n" + twoVotersAdvice(c)
 		}
@@ -249,7 +250,8 @@ func divergedText(d *api.Divergence) string {
 	}
 	slices.Sort(names)
 	return "data    DIFFERS at log entry " + strconv.FormatUint(d.Index, 10) + " between " + cli.Safe(strings.Join(names, " and ")) +
-		";\n        there is no majority that agrees. Compare what the nodes hold, remove the wrong ones with\n        'todod remove ID', and join them again after 'todod reset'"
+		";\n        there is no majority that agrees. First bring back the nodes that are down, because they may decide it." +
+		"\n        If all are up, compare what they hold, remove the wrong ones with\n        'todod remove ID', and join them again after 'todod reset'"
 }
 
 func memberRows(c api.Cluster) [][]string {

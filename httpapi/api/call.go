@@ -103,7 +103,9 @@ func (c *Client) each(ctx context.Context, r call, attempt func(node string) (Me
 		}
 		unsure = unsure || r.method != http.MethodGet && err.Outcome != NotApplied
 		hopeless := try >= len(c.nodes) && (untrusted(err) || c.opt.NeedLeader && errors.Is(err, CodeNoLeader) && time.Since(began) > electionTime)
-		if hopeless || !err.Retryable() || !r.idempotent && err.Outcome != NotApplied {
+		// After the deadline nothing is sent again, and the call ends below with the last error of a node.
+		mayDouble := !r.idempotent && err.Outcome != NotApplied && ctx.Err() == nil
+		if hopeless || !err.Retryable() || mayDouble {
 			if unsure && err.Status >= 500 {
 				err.Outcome = Unknown
 			}

@@ -70,6 +70,8 @@ var quickFaults = map[int][]fault{
 // Each file of a sole node, and of one or more nodes of three, gets a fault. The test then does what the messages say, and fails if
 // they lead in a circle. In the end the cluster has all acknowledged writes, or a message has named the loss beforehand.
 //
+// Healthy nodes that lag, are cut off or are asked twice must get no advice that would harm them.
+//
 // With DAMAGE_RUNS=n, each file gets each fault n times, at seeded places.
 // A read that fails with EIO counts as damage. Other errors do not.
 func TestE2EFollowTheAdvice_Slow(t *testing.T) {
@@ -78,6 +80,7 @@ func TestE2EFollowTheAdvice_Slow(t *testing.T) {
 	t.Parallel()
 	random := testseed.Rand(t, 0)
 	runs, _ := strconv.Atoi(os.Getenv("DAMAGE_RUNS"))
+	t.Run("healthy nodes", adviseHealthyNodes)
 	for _, size := range []int{1, 3} {
 		t.Run(fmt.Sprint(size, " nodes"), func(t *testing.T) {
 			stopped := map[bool]*stoppedCluster{}

@@ -180,7 +180,8 @@ func (d *divergence) conclude(own fsm.Hash, said map[string]fsm.Hash, decided bo
 		}
 	case len(others) > 0:
 		d.g.replica.Quarantine(errUndecided)
-		g.log.Error("the nodes' data differ and no majority agrees: compare the data, remove the nodes that are wrong, and join them again after 'todod reset'",
+		g.log.Error("the nodes' data differ and no majority agrees: first bring back the nodes that 'todod status' shows as down; "+
+			"if all are up, compare the data, remove the nodes that are wrong, and join them again after 'todod reset'",
 			"index", own.Index, "last_agreed", d.agreed.Load(), "peer", strings.Join(others, ","))
 		if d.undecided.Swap(&Divergence{Index: own.Index, Agreed: d.agreed.Load(), Hashes: said}) == nil {
 			g.cfg.Event(events.Diverged, "", term)

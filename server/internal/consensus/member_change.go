@@ -332,7 +332,8 @@ func (l *Leadership) checkRemove(ctx context.Context, conf raft.Configuration, s
 		return nodeerr.Refuse(nodeerr.Conflict, "node %s is the last voter of its cluster: stop it instead", server.ID)
 	}
 	if alive := l.g.peers.countAnswering(ctx, left); alive <= len(left)/2 {
-		return nodeerr.Refuse(nodeerr.Conflict, "only %d of the %d voters that would remain are alive: start the others, or remove the dead ones first", alive, len(left))
+		return nodeerr.Refuse(nodeerr.Conflict, "only %d of the %d voters that would remain are alive: "+
+			"check the other machines and the network, and start their nodes; remove one of those first only if it is lost", alive, len(left))
 	}
 	return nil
 }
@@ -353,7 +354,8 @@ func memberError(code todo.Code, id string) error {
 	switch code {
 	case fsm.MemberKnown:
 		return nodeerr.Refuse(nodeerr.Conflict, "the cluster already knows this node ID or data folder (%s): give this node a new --id (TODOD_ID), "+
-			"or let it take the old one's place with 'todod token --replace %s' on a member; if it had such a token, run 'todod reset' first", id, id)
+			"or, if 'todod status' on a member shows that the old one is gone, let it take that place "+
+			"with 'todod token --replace %s' there; if it had such a token, run 'todod reset' first", id, id)
 	case fsm.SignedOut, fsm.Forbidden:
 		return nodeerr.Refuse(nodeerr.Conflict, "your session has ended, or you are no admin any more: sign in as an admin, and try again")
 	case fsm.TokenInvalid:

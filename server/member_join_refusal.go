@@ -1,0 +1,84 @@
+package server
+
+import (
+	"context"
+	"fmt"
+	"strings"
+
+	"todod/server/joining"
+	"todod/server/nodeerr"
+)
+
+// mayLeave checks that there is a cluster to join before this node discards its own.
+func (n *Node) mayLeave(ctx context.Context, g *group, target string) error {
+	if err := n.checkJoinable(ctx, g, target); err != nil {
+		return err
+	}
+	who, err := n.identify(ctx, target)
+	addrs := addrsText(target)
+	switch {
+	case err != nil:
+		return nodeerr.Refuse(nodeerr.NoLeader, "no node answers at %s: open that port there, "+
+			"or give the HTTP address of a member of the cluster, or a new token", addrs)
+	case who.Group == "":
+		return nodeerr.Refuse(nodeerr.Conflict, "the node at %s belongs to no cluster yet", addrs)
+	case who.Boot == n.boot:
+		return leadsToItself(target)
+	case who.Group == n.clusterName():
+		return nodeerr.Refuse(nodeerr.Conflict, "this node is a copy of node %s, as from a cloned card: "+
+			"run 'sudo todod join TOKEN' on its machine, which gives it a new identity", n.id)
+	}
+	return nil
+}
+
+// checkJoinable returns an error unless this is a cluster of one without data.
+func (n *Node) checkJoinable(ctx context.Context, g *group, target string) error {
+	if !g.isSole() {
+		return n.alreadyMember(ctx, g, target)
+	}
+	used := g.neverWritten()
+	if used == nil {
+		return nil
+	}
+
+	who, err := n.identify(ctx, target)
+	switch {
+	case err != nil:
+	case who.Boot == n.boot:
+		return leadsToItself(target)
+	case g.isCopyOf(who): // the original sees the same
+		return nodeerr.Refuse(nodeerr.Conflict, "this node or the one at %s is a copy of node %s, as from a cloned card, "+
+			"and this one has been used: compare 'todo lists' on both machines. On the one that you give up, "+
+			"save what you need with 'todod backup', stop the node, run 'todod reset', and join again", addrsText(target), n.id)
+	}
+	return used
+}
+
+// alreadyMember returns the refusal of a join by a node that has peers. A script may have run twice, and the target
+// may be off or newly installed, so the node must be assumed to be where it belongs.
+func (n *Node) alreadyMember(ctx context.Context, g *group, target string) error {
+	size := max(len(g.MemberIDs()), 1+len(n.folder.KnownPeers()))
+	member := fmt.Sprintf("this node is already in a cluster of %d nodes", size)
+	const check = "if 'todod status' here shows the cluster that you meant, nothing is left to do"
+
+	who, err := n.identify(ctx, target)
+	addrs := addrsText(target)
+	switch {
+	case err != nil:
+		return nodeerr.Refuse(nodeerr.Conflict, "%s, and no node answers at %s: %s", member, addrs, check)
+	case who.Boot == n.boot:
+		return nodeerr.Refuse(nodeerr.Conflict, "%s, and reaches itself at %s: %s", member, addrs, check)
+	case who.Group == n.clusterName():
+		return nodeerr.Refuse(nodeerr.Conflict, "this node is already in this cluster: nothing is left to do")
+	}
+	return nodeerr.Refuse(nodeerr.Conflict, "%s, and the node at %s is not in it: %s. "+
+		"To move this node instead, run 'todod leave' and 'todod reset' here, and join again", member, addrs, check)
+}
+
+// leadsToItself returns the refusal of a sole node that has reached itself, as with a token that has a loopback address.
+func leadsToItself(target string) error {
+	return nodeerr.Refuse(nodeerr.Conflict, "this node reaches itself at %s: run 'todod join' on the new machine. "+
+		"If this is the new machine, run 'sudo todod setup' on the first one, and make a new token there", addrsText(target))
+}
+
+func addrsText(target string) string { return strings.Join(joining.Addrs(target), ", ") }

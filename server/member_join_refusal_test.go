@@ -1,0 +1,54 @@
+package server
+
+import (
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"todod/server/nodeerr"
+)
+
+// A new member replays the time when its cluster had one node. A second join must not take it for a copy of that node.
+func TestSecondJoinOfALaggingMember(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := newSim(t)
+		s.startCluster(1)
+		s.mustAdd("n1", 600)
+		s.mustStart("n2", func(c *Config) { c.Join = []string{"n1:80"} })
+		s.awaitVoters(2)
+		s.narrow([]string{"n1"}, []string{"n3"}, megabit/4, 10*time.Millisecond)
+		n3 := s.startAlone("n3")
+		if err := n3.JoinGroup(t.Context(), "n2:80"); err != nil {
+			t.Fatal(err)
+		}
+
+		for _, size := range []int{1, 3} {
+			s.await("the next configuration", func() bool { return len(n3.group().MemberIDs()) == size })
+			err := n3.JoinGroup(t.Context(), "n2:80")
+			if kindOf(err) != nodeerr.Conflict || !strings.Contains(err.Error(), "already in this cluster") {
+				t.Errorf("with %d known members: %v", size, err)
+			}
+		}
+	})
+}
+
+func TestJoinRightAfterTheLastPeerWasRemoved(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := newSim(t)
+		s.startCluster(1)
+		n1 := s.node("n1")
+		s.startAlone("n3")
+		if err := s.startAlone("n2").JoinAsNonVoter(t.Context(), "n1:80"); err != nil {
+			t.Fatal(err)
+		}
+		s.await("the peer in node.json", func() bool { return len(n1.folder.KnownPeers()) == 1 })
+		s.crash("n2")
+		if err := n1.RemoveMember(t.Context(), "n2"); err != nil {
+			t.Fatal(err)
+		}
+		if err := n1.JoinGroup(t.Context(), "n3:80"); err != nil {
+			t.Error(err)
+		}
+	})
+}
