@@ -3,6 +3,7 @@ package e2e_test
 import (
 	"bufio"
 	"context"
+	"errors"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -114,6 +115,9 @@ func TestE2EDemoSurvivesItsInvitation_Slow(t *testing.T) {
 	for _, step := range []string{"A to-do through", "A load", "of the leader", "again, under load", "falls silent", "against stored"} {
 		r.press("\n")
 		r.await(step)
+		if step == "A to-do through" {
+			g.nodes[0].must(201, "POST", entriesPath("demo-0"), `{"title":"My own"}`) // the demo's count must leave it out
+		}
 	}
 	pids := map[*node]string{}
 	for _, n := range g.nodes {
@@ -128,6 +132,7 @@ func TestE2EDemoSurvivesItsInvitation_Slow(t *testing.T) {
 		r.await(n.ID + " is dead")
 		pids[n] = r.await(n.ID + ` is back; to kill it: kill -9 (\d+)`)[0]
 		waitFor(t, n.ID+" to be ready", func() error { return wantStatus(200)(n.get("/readyz")) })
+		awaitNewToDo(n)
 	}
 	for _, n := range append(g.others(), g.nodes[0]) { // the last kill uses the line that a return has printed
 		pid, err := strconv.Atoi(pids[n])
@@ -140,13 +145,23 @@ func TestE2EDemoSurvivesItsInvitation_Slow(t *testing.T) {
 	wantReturn(leader)
 
 	g.wantSameHashes(g.nodes...)
-	wantReadableToDos(leader)
 	r.press("\x03")
 	r.wantCleanEnd(0)
 }
 
-// wantReadableToDos checks that each title begins with a word, and that no to-do can become overdue.
-func wantReadableToDos(n *node) {
+// awaitNewToDo waits until the demo's load has added another to-do.
+func awaitNewToDo(n *node) {
+	before := countReadableToDos(n)
+	waitFor(n.t, "the load to go on", func() error {
+		if countReadableToDos(n) == before {
+			return errors.New("no new to-do")
+		}
+		return nil
+	})
+}
+
+// countReadableToDos fails unless each title begins with a word, and no to-do can become overdue.
+func countReadableToDos(n *node) int {
 	c := n.Client()
 	defer c.Close()
 	word := regexp.MustCompile(`^[A-Z][a-z]+`)
@@ -158,9 +173,7 @@ func wantReadableToDos(n *node) {
 		}
 		count++
 	}
-	if count <= 3 {
-		n.t.Errorf("the demo has only %d to-dos", count)
-	}
+	return count
 }
 
 // A closed output ends the demo, the lab and bench. The SIGPIPE of a dead node's socket does not.

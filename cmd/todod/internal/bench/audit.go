@@ -87,8 +87,11 @@ func (l *load) writerOf(title string) *loadOp {
 
 // found counts a stored to-do.
 func (l *load) found(a *audit, e api.Entry) {
-	a.Stored++
 	op := l.writerOf(e.Title)
+	if op == nil && l.chores { // a person has added it in the page
+		return
+	}
+	a.Stored++
 	if op == nil {
 		a.Foreign++
 		return

@@ -163,6 +163,10 @@ func (w *worker) do(ctx context.Context, due time.Duration) {
 		if why == "" {
 			break
 		}
+		if again { // also if this operation is given up, because the next one needs a live connection
+			w.closeConn()
+			w.at = (w.at + 1) % len(w.nodes)
+		}
 		unsure = unsure || op.outcome == unknown
 		if !again || op.write && !w.keys && op.outcome == unknown || time.Now().After(give) || ctx.Err() != nil {
 			w.failed[why]++
@@ -172,8 +176,6 @@ func (w *worker) do(ctx context.Context, due time.Duration) {
 			break
 		}
 		w.retried[why]++
-		w.closeConn()
-		w.at = (w.at + 1) % len(w.nodes)
 		time.Sleep(rand.N(2 * pause))
 	}
 	op.done = time.Since(w.begin)
