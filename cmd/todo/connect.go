@@ -23,6 +23,9 @@ type command func(ctx context.Context, c *api.Client, cmd *cobra.Command, args [
 // withClient returns a RunE function that connects, runs do and explains its error.
 func (a *app) withClient(do command) func(*cobra.Command, []string) error {
 	return func(cmd *cobra.Command, args []string) error {
+		if err := checkEmptyFlags(cmd); err != nil {
+			return err
+		}
 		ctx, c, tries, err := a.connect(cmd, false)
 		if err != nil {
 			return err

@@ -279,6 +279,10 @@ func (a *app) editText(ctx context.Context, c *api.Client, cmd *cobra.Command, l
 	if err != nil {
 		return err
 	}
+	if file == "" && hasIdleFieldFlag(cmd) {
+		fmt.Fprintln(cmd.ErrOrStderr(), "nothing was changed")
+		return nil
+	}
 	if opt.IfMatch == "" {
 		opt.IfMatch = meta.ETag
 	}
@@ -332,6 +336,12 @@ func (a *app) editText(ctx context.Context, c *api.Client, cmd *cobra.Command, l
 	}
 	a.recordRev(cmd, list, meta.Rev, "edit "+e.Title)
 	return a.printEntry(cmd, "changed", e)
+}
+
+// hasIdleFieldFlag reports whether the command line has one of the flags for fields that can leave a patch empty.
+func hasIdleFieldFlag(cmd *cobra.Command) bool {
+	given := func(name string) bool { return cli.Given(cmd.Flag(name)) }
+	return slices.ContainsFunc([]string{"add-tag", "remove-tag", "clear", "no-date"}, given)
 }
 
 // resendHint returns instructions for resending a text that was not stored.

@@ -108,7 +108,7 @@ var settable = slices.Concat([]field{
 			return nil
 		}},
 }, labelFields(), []field{
-	stringField("uid", "UID", "`UID` for calendars and imports", asTyped),
+	stringField("uid", "UID", "`UID`: the to-do's key, as in key:UID and the API; calendars and imports use it too", asTyped),
 	stringField("notes", "", "`TEXT`; - reads it from standard input", asTyped),
 }, plainFields(), peopleFields)
 

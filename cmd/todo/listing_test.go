@@ -55,3 +55,22 @@ func TestTerminalShowsWhatWasAskedFor(t *testing.T) {
 		}
 	}
 }
+
+func TestSortAtATerminalSortsTheWholeList(t *testing.T) {
+	h := newHousehold(t, "add work Task4 --date 2020-01-01", "add work Task3 p3 tomorrow", "add work Task1 p1 --parent 1",
+		"add work Task2 p2 --done")
+	for _, setUp := range []string{"lists", "sections add work Later"} {
+		h.script(setUp)
+		for line, want := range map[string]string{
+			"ls work --sort priority":             "Task1 Task3 Task4 1 done",
+			"ls --all --sort -title":              "Task4 Task3 Task1 1 done",
+			"filter task --sort priority":         "Task1 Task2 Task3 Task4",
+			"ls work --sort priority --view tree": "Task2 Task3 Task4 Task1",
+		} {
+			screen, _ := h.typed(line, nil)
+			if got := regexp.MustCompile(`Task\d|\d done`).FindAllString(screen, -1); strings.Join(got, " ") != want {
+				t.Errorf("%s: want %s, got\n%s", line, want, screen)
+			}
+		}
+	}
+}

@@ -33,7 +33,8 @@ func (a *app) lsCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "ls [LIST]", Short: "show the to-dos of a list",
 		Long: `Shows the to-dos of a list. At a terminal they are grouped by day: overdue, today, tomorrow, this week, later.
-A list with sections is grouped by those instead. Done to-dos are only counted, unless a flag such as --done
+A list with sections is grouped by those instead, and --sort sorts the whole list without groups.
+Done to-dos are only counted, unless a flag such as --done
 or --tag selects them. Elsewhere all are a table in the order of the list; its columns stay the same in later
 versions. At a terminal, 'todo ls' without a default list shows all lists, also if you pipe its output.
 There, words such as today, done or +shop may follow the list, or stand in its place if no list has that name.`,
@@ -152,9 +153,7 @@ func (a *app) showList(ctx context.Context, c *api.Client, cmd *cobra.Command, l
 		}
 	}
 	if view == "" && cli.Terminal(cmd.OutOrStdout()) {
-		if view = "date"; known.Sections != nil {
-			view = "sections"
-		}
+		view = terminalView(known, sel)
 	}
 	if ofOneList && view != "date" && sel.q.Sort == nil {
 		sel.q.Sort = []string{cmp.Or(known.Sort, "order")}
@@ -192,13 +191,26 @@ func (a *app) showList(ctx context.Context, c *api.Client, cmd *cobra.Command, l
 	return err
 }
 
-// layOut prints to-dos in one of the views. Without withDone, the views by day and by section only count the done ones.
+// terminalView returns the layout at a terminal if --view names none.
+func terminalView(list api.List, sel selection) string {
+	switch {
+	case len(sel.q.Sort) > 0:
+		return "flat"
+	case list.Sections != nil:
+		return "sections"
+	}
+	return "date"
+}
+
+// layOut prints to-dos in one of the views. Without withDone, only the tree and the table list the done ones.
 func (a *app) layOut(cmd *cobra.Command, view string, entries []api.Entry, sections []string, withDone bool) error {
 	if len(entries) == 0 {
 		fmt.Fprintln(cmd.ErrOrStderr(), noTodos)
 		return nil
 	}
-	lay := map[string]func(io.Writer, []api.Entry, show.Options) error{"date": show.Days, "tree": show.Tree}[view]
+	lay := map[string]func(io.Writer, []api.Entry, show.Options) error{
+		"date": show.Days, "tree": show.Tree, "flat": show.Flat,
+	}[view]
 	if view == "sections" {
 		lay = func(w io.Writer, entries []api.Entry, opt show.Options) error {
 			return show.Sections(w, entries, sections, opt)

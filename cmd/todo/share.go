@@ -17,11 +17,11 @@ import (
 )
 
 func (a *app) shareCommand() *cobra.Command {
-	var readOnly, end bool
+	var readOnly, end, yes bool
 	cmd := &cobra.Command{
 		Use: "share LIST [PERSON]", Short: "let somebody else use a list, or show who does",
-		Long: `Lets a person see and change a list of yours. They call it YOU/LIST. The list is created if it does not exist.
-Without a person it shows who can use the list.`,
+		Long: `Lets a person see and change a list of yours. They call it YOU/LIST. The list is created if it does not exist;
+at a terminal, todo asks first. Without a person it shows who can use the list.`,
 		Example: `  todo share shopping eve
   todo share shopping eve --read-only
   todo share shopping eve --end
@@ -30,6 +30,7 @@ Without a person it shows who can use the list.`,
 	}
 	cmd.Flags().BoolVar(&readOnly, "read-only", false, "they may see the list, but not change it")
 	cmd.Flags().BoolVar(&end, "end", false, "they may no longer use it")
+	yesFlag(cmd, &yes)
 	cmd.MarkFlagsMutuallyExclusive("read-only", "end")
 	cmd.RunE = a.withWriteClient(func(ctx context.Context, c *api.Client, cmd *cobra.Command, args []string) error {
 		list := args[0]
@@ -37,18 +38,33 @@ Without a person it shows who can use the list.`,
 			a.onlyShows = true
 			return a.printShares(ctx, c, cmd, list)
 		}
-		err, says := error(nil), ""
-		switch who := args[1]; {
+		who := args[1]
+		switch {
 		case end:
-			err, says = c.Unshare(ctx, list, who), who+" can no longer use "+list
+			return printSuccess(cmd, c.Unshare(ctx, list, who), who+" can no longer use "+list)
 		case readOnly:
-			err, says = c.Share(ctx, list, who, "read"), who+" can see "+list
-		default:
-			err, says = c.Share(ctx, list, who, "write"), who+" can see and change "+list
+			return printSuccess(cmd, a.share(ctx, c, cmd, list, who, "read", yes), who+" can see "+list)
 		}
-		return printSuccess(cmd, err, says)
+		return printSuccess(cmd, a.share(ctx, c, cmd, list, who, "write", yes), who+" can see and change "+list)
 	})
 	return cmd
+}
+
+// share gives a person a right to a list. It asks or tells if that creates the list, because the new list takes the short
+// name from a shared one.
+func (a *app) share(ctx context.Context, c *api.Client, cmd *cobra.Command, list, who, may string, yes bool) error {
+	creates, err := a.confirmCreate(ctx, c, cmd, list, yes)
+	if err != nil {
+		return err
+	}
+	if err := c.Share(ctx, list, who, may); err != nil || !creates {
+		return err
+	}
+	a.printCreated(cmd, true, list)
+	if shared := listsThatFit(ctx, c, sharedAs(list)); shared != nil {
+		printHint(cmd, "it is your own list, and not the shared %s", strings.Join(shared, " or "))
+	}
+	return nil
 }
 
 func (a *app) printShares(ctx context.Context, c *api.Client, cmd *cobra.Command, list string) error {

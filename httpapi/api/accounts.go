@@ -92,7 +92,7 @@ type Credential struct {
 	Name     string     `json:"name"`
 	Token    bool       `json:"token"`
 	ReadOnly bool       `json:"read_only,omitempty"`
-	Lists    []string   `json:"lists,omitempty"` // the only lists that it may use; all if absent
+	Lists    []string   `json:"lists,omitempty"` // the only lists that it may use; empty means all lists
 	Since    time.Time  `json:"since"`
 	Used     time.Time  `json:"used"` // accurate to a day
 	Ends     *time.Time `json:"ends,omitempty"`
@@ -108,8 +108,8 @@ type Credentials struct {
 type NewCredential struct {
 	Name     string   `json:"name"` // of the program or device
 	ReadOnly bool     `json:"read_only,omitempty"`
-	Lists    []string `json:"lists,omitempty"`
-	Days     int      `json:"days,omitempty"` // lifetime; with 0 it expires after 180 days without use
+	Lists    []string `json:"lists,omitempty"` // the only lists that it may use; beware that empty means all lists
+	Days     int      `json:"days,omitempty"`  // lifetime; with 0 it expires after 180 days without use
 }
 
 // Token is a new token. It is shown once.

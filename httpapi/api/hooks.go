@@ -8,7 +8,7 @@ import (
 
 // ChangeChoice is the body of PUT /v1/reminders/targets/{id}/changes.
 type ChangeChoice struct {
-	Lists []string `json:"lists"` // empty for all
+	Lists []string `json:"lists"` // beware that empty means all lists
 }
 
 // TargetChanges says which changes a webhook gets.

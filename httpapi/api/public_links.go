@@ -37,7 +37,7 @@ type PublicLinks struct {
 // NewFeed is the body of POST /v1/feeds.
 type NewFeed struct {
 	Name   string   `json:"name"`            // of the calendar
-	Lists  []string `json:"lists,omitempty"` // nil: all lists that the person can read, now or later
+	Lists  []string `json:"lists,omitempty"` // beware that empty means all lists that the person can read, now or later
 	Filter string   `json:"filter,omitempty"`
 }
 

@@ -52,11 +52,18 @@ func Days(w io.Writer, entries []api.Entry, opt Options) error {
 	}
 	if opt.Done {
 		p.group(doneGroup(entries, opt), false)
-	} else if done > 0 {
-		p.gap()
-		p.lines = append(p.lines, opt.paint(faint, fmt.Sprintf("%d done", done)))
+	} else {
+		p.countDone(done)
 	}
 	return p.flush(w)
+}
+
+// countDone adds the number of done to-dos, if there are any.
+func (p *printer) countDone(n int) {
+	if n > 0 {
+		p.gap()
+		p.lines = append(p.lines, p.opt.paint(faint, fmt.Sprintf("%d done", n)))
+	}
 }
 
 // doneGroup returns the done to-dos in their order.

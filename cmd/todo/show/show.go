@@ -35,7 +35,7 @@ type Options struct {
 	Lists bool     // name the list of each to-do
 	Words []string // search words to highlight, from fold.Words
 	Key   bool     // Whole shows the key of the to-do
-	Done  bool     // Days and Sections list done to-dos instead of counting them
+	Done  bool     // Days, Sections and Flat list done to-dos instead of counting them
 
 	// ListName returns the name of a list as a row shows it. nil stands for the name itself.
 	ListName func(list string) string
@@ -217,6 +217,21 @@ func StartLater(n int) string {
 		return ""
 	}
 	return fmt.Sprint(n, " start", map[bool]string{true: "s"}[n == 1], " later")
+}
+
+// Flat writes to-dos in their order, without groups or nesting.
+func Flat(w io.Writer, entries []api.Entry, opt Options) error {
+	p := printer{opt: opt}
+	done := 0
+	for i := range entries {
+		if entries[i].Done && !opt.Done {
+			done++
+			continue
+		}
+		p.add(opt.item(&entries[i]), 0, false)
+	}
+	p.countDone(done)
+	return p.flush(w)
 }
 
 // Tree writes to-dos in their order, each with its subtasks.

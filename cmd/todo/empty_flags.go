@@ -1,0 +1,59 @@
+package main
+
+import (
+	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
+
+	"todod/cmd/internal/cli"
+)
+
+// checkEmptyFlags keeps an unset variable of a script from widening a command unnoticed. It refuses only three flags,
+// because scripts leave the others empty on purpose.
+func checkEmptyFlags(cmd *cobra.Command) error {
+	switch {
+	case isGivenEmpty(cmd, "only"):
+		return cli.UsageError("--only is empty: name a list, or leave the flag out for all lists")
+	case isGivenEmpty(cmd, "if-match"):
+		return cli.UsageError("--if-match is empty: give the to-do's etag, or leave the flag out for no condition")
+	case isGivenEmpty(cmd, "end"):
+		return cli.UsageError("--end is empty: give an id, or leave the flag out to see the ids")
+	}
+
+	for _, name := range []string{"filter", "tag", "date", idempotencyFlag} {
+		if !isGivenEmpty(cmd, name) {
+			continue
+		}
+		if meaning := meaningOfEmpty(cmd, name); meaning != "" {
+			printHint(cmd, "todo: --%s is empty, so %s", name, meaning)
+		}
+	}
+	return nil
+}
+
+// isGivenEmpty reports whether the command line has a flag with an empty value.
+func isGivenEmpty(cmd *cobra.Command, name string) bool {
+	f := cmd.Flag(name)
+	if f == nil || !cli.Given(f) {
+		return false
+	}
+	if many, ok := f.Value.(pflag.SliceValue); ok {
+		return len(many.GetSlice()) == 0
+	}
+	return f.Value.String() == ""
+}
+
+// meaningOfEmpty returns the end of the remark about an empty flag, or "" if the command itself refuses the value.
+func meaningOfEmpty(cmd *cobra.Command, name string) string {
+	switch cmd.Name() + " " + name {
+	case "edit tag":
+		return "it removes all tags"
+	case "edit date":
+		if cmd.Flag("filter").Value.String() == "" {
+			return ""
+		}
+		return "it removes the dates"
+	case "add date":
+		return "it stands for no date"
+	}
+	return "it is ignored"
+}
