@@ -29,14 +29,20 @@ const streamDoc = "An event id is EPOCH.REV. After a lost connection continue wi
 
 const eventPrefixDoc = "Only changes of entries whose keys begin with this. Changes of the whole list always come, and the ids are the same as without it."
 
+const eventKeyDoc = "Only changes of the entry with exactly this key, which need not exist yet. " +
+	"It follows the rules of prefix, and cannot be combined with it."
+
 var changeRoutes = []route{
 	{http.MethodGet, "/v1/events", allChanges, eventParams, about{
 		id: "followAll", who: person, does: "Follow the changes of all lists", more: streamDoc, how: follows | indexed, gives: stream{added},
 	}},
-	{http.MethodGet, "/v1/lists/{list}/events", listChanges, []string{"since", "prefix"}, about{
+	{http.MethodGet, "/v1/lists/{list}/events", listChanges, []string{"since", "prefix", "key"}, about{
 		id: "followList", who: person, does: "Follow the changes of a list",
 		more: streamDoc + "\n\nAfter a rename, follow the list by its new name: the stream then includes its changes under the old one. An open stream keeps its name.", how: follows | indexed, gives: stream{added},
-		words: openapi.Words{"prefix": {Description: eventPrefixDoc, MaxLength: todo.MaxUID}},
+		words: openapi.Words{
+			"prefix": {Description: eventPrefixDoc, MaxLength: todo.MaxUID},
+			"key":    {Description: eventKeyDoc, MinLength: 1, MaxLength: todo.MaxUID},
+		},
 	}},
 }
 
@@ -57,8 +63,8 @@ func listChanges(req *request) error { return req.follow(req.list) }
 // follow sends the changes after a rev and all later ones as server-sent events. The id EPOCH.REV is the same on
 // every node, so a client can continue at any of them.
 func (req *request) follow(list string) error {
-	prefix := param(&req.query, "prefix", "", keyPrefix)
-	if err := req.query.err; err != nil {
+	keys, err := req.query.watchedKeys()
+	if err != nil {
 		return err
 	}
 	at, w, err := req.startOfStream()
@@ -70,7 +76,7 @@ func (req *request) follow(list string) error {
 		return err
 	}
 	defer leave()
-	f := follower{req: req, list: list, prefix: prefix, epoch: w.Epoch, at: at, done: req.r.Context().Done(), heartbeat: req.s.cfg.Heartbeat}
+	f := follower{req: req, list: list, keys: keys, epoch: w.Epoch, at: at, done: req.r.Context().Done(), heartbeat: req.s.cfg.Heartbeat}
 	if err := f.begin(); err != nil {
 		return err
 	}
@@ -83,6 +89,32 @@ func (req *request) follow(list string) error {
 		f.run()
 	}
 	return nil
+}
+
+// watchedKeys selects the entries of a stream by their keys. The zero value selects all entries.
+type watchedKeys struct {
+	prefix string
+	exact  bool // prefix is the whole key
+}
+
+// watchedKeys reads the parameters prefix and key.
+func (q *query) watchedKeys() (watchedKeys, error) {
+	prefix := param(q, "prefix", "", keyPrefix)
+	key, exact := q.lookup("key")
+	switch {
+	case q.err != nil, !exact:
+		return watchedKeys{prefix: prefix}, q.err
+	case prefix != "":
+		return watchedKeys{}, &todo.Invalid{Field: "key", Reason: "must not be given with prefix: choose one of them"}
+	}
+	return watchedKeys{prefix: key, exact: true}, todo.Key(key)
+}
+
+func (w watchedKeys) has(key string) bool {
+	if w.exact {
+		return key == w.prefix
+	}
+	return strings.HasPrefix(key, w.prefix)
 }
 
 // enterStream counts an event stream towards the caller's share of the node's streams.

@@ -3,7 +3,6 @@ package httpapi
 import (
 	"math"
 	"slices"
-	"strings"
 	"time"
 
 	"todod/fsm"
@@ -15,14 +14,14 @@ import (
 	"todod/server"
 )
 
-// follower writes a stream of changes to one client. Without accounts it sends the events of the feed. With accounts or a prefix,
+// follower writes a stream of changes to one client. Without accounts it sends the events of the feed. With accounts or chosen keys,
 // the feed only wakes it, and it reads the replica with the client's rights.
 type follower struct {
 	req     *request
 	feed    *feed.Feed
 	changes *fsm.Follower
 	list    string // "" for all
-	prefix  string // of the keys; "" for all entries
+	keys    watchedKeys
 	topic   string // in the feed
 	private bool   // the cluster has accounts
 	epoch   uint64
@@ -101,7 +100,7 @@ func (f *follower) run() {
 			s.log.Info("disconnected a client that reads changes too slowly", "client", f.req.r.RemoteAddr)
 			f.req.cut = true
 			return
-		case state.Behind, f.private, f.prefix != "", f.changes.Renamed(f.at), state.Events[0].Private:
+		case state.Behind, f.private, f.keys != watchedKeys{}, f.changes.Renamed(f.at), state.Events[0].Private:
 			ok = f.catchUp()
 			continue
 		default:
@@ -247,7 +246,7 @@ func (f *follower) read() error {
 	return nil
 }
 
-// skips reports whether an item is about an entry whose key lacks the prefix.
+// skips reports whether an item is about an entry whose key is not watched.
 func (f *follower) skips(it todo.Item) bool {
-	return it.Entry.ID != 0 && !strings.HasPrefix(it.Entry.More.Get().UID, f.prefix)
+	return it.Entry.ID != 0 && !f.keys.has(it.Entry.More.Get().UID)
 }

@@ -68,3 +68,15 @@ func TestFieldOfAnotherServerNamesOurs(t *testing.T) {
 	w.do("POST", "/v1/lists/bob/entries", `{"title":"a","description":"b"}`).problem(api.CodeInvalid, "not_applied", `"description" is not a known field: use notes`)
 	w.do("PUT", "/v1/lists/bob/keys/a", `{"value":"b"}`).problem(api.CodeInvalid, "not_applied", "use title")
 }
+
+func TestWrongPlaceForAKeyNamesTheRightOne(t *testing.T) {
+	w := newWorld(t)
+	const route = "/v1/lists/{list}/keys/{key}"
+	w.do("GET", "/", "").contains(route)
+	w.do("PUT", "/v1/kv/foo", "bar").problem(api.CodeNotFound, "not_applied", route)
+	for _, path := range []string{"/lists/home/keys/milk", "/lists/a%2Fb/entries/1", "/kv/foo", "/v2/keys/foo", "/v3/kv/put"} {
+		w.do("GET", path, "").line(404, route)
+		w.do("PUT", path, "bar").line(404, route)
+	}
+	w.do("GET", "/v1/lists/bob/keys?fields=title,key", "").problem(api.CodeInvalid, "", "use uid")
+}

@@ -2,7 +2,9 @@ package httpapi
 
 import (
 	"context"
+	"errors"
 	"fmt"
+	"iter"
 	"slices"
 	"strings"
 	"testing"
@@ -63,11 +65,62 @@ func TestBulkDeletesByPrefix(t *testing.T) {
 	w.do("GET", "/v1/lists/work/entries?fields=uid", "").want(200, `{"list":"work","rev":5,"entries":[{"uid":"GH-3"}]}`)
 }
 
-// eventsOfKeys returns a line for each event of the list work with the prefix gh-, until the list is deleted, and their IDs.
+func TestEventsOfOneKey(t *testing.T) {
+	t.Parallel()
+	for name, p := range map[string]*people{"": newPeople(t), "ann": newPeople(t, "ann")} {
+		c, err := api.NewClient([]string{p.addr}, api.Options{Tokens: map[string]string{p.addr: p.secrets[name]}})
+		if err != nil {
+			t.Fatal(err)
+		}
+		watch := func(since string) (lines, ids []string) {
+			ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+			defer cancel()
+			return eventLines(t, c.WatchKey(ctx, "work", "k+/1", since))
+		}
+		live := make(chan []string)
+		go func() {
+			lines, _ := watch("0")
+			live <- lines
+		}()
+		for _, key := range []string{"k+/10", "k+/", "K+/1", "k+/1"} {
+			p.as(name, "PUT", workKeys+key, "First").want(201, "")
+			p.as(name, "PUT", workKeys+key, "Second").want(200, "")
+		}
+		p.as(name, "POST", "/v1/lists/work/bulk", `{"filter":"open","op":"delete"}`).want(200, "")
+		p.as(name, "PUT", workKeys+"k+/1", "Third").want(201, "")
+		p.as(name, "POST", "/v1/lists/work/entries/5/move", `{"to":"home"}`).want(200, "")
+		p.as(name, "DELETE", "/v1/lists/work", "").want(204, "")
+
+		want := []string{"add k+/1", "patch k+/1", "delete k+/1", "add k+/1", "move k+/1", "delete_list"}
+		lines, ids := watch("0")
+		if watched := <-live; !slices.Equal(lines, want) || !slices.Equal(watched, want) {
+			t.Fatalf("as %q: got %q, and meanwhile %q, want %q", name, lines, watched, want)
+		}
+		if rest, _ := watch(ids[1]); !slices.Equal(rest, want[2:]) {
+			t.Errorf("as %q after %s: got %q, want %q", name, ids[1], rest, want[2:])
+		}
+
+		for _, path := range []string{"lists/work/events?key=%FF", "lists/work/events?key=a&prefix=a", "events?key=a"} {
+			p.as(name, "GET", "/v1/"+path, "").problem(api.CodeInvalid, "", "key")
+		}
+		for change, err := range c.WatchKey(t.Context(), "work", "", "0") {
+			if !errors.Is(err, api.CodeInvalid) {
+				t.Fatalf("an empty key gives %+v, %v", change, err)
+			}
+		}
+	}
+}
+
+// eventsOfKeys returns the eventLines of the list work with the prefix gh-.
 func eventsOfKeys(t *testing.T, c *api.Client, since string) (lines, ids []string) {
 	ctx, cancel := context.WithTimeout(t.Context(), 20*time.Second)
 	defer cancel()
-	for change, err := range c.WatchKeys(ctx, "work", "gh-", since) {
+	return eventLines(t, c.WatchKeys(ctx, "work", "gh-", since))
+}
+
+// eventLines returns a line for each event until the list is deleted, and their IDs.
+func eventLines(t *testing.T, changes iter.Seq2[api.Change, error]) (lines, ids []string) {
+	for change, err := range changes {
 		if err != nil {
 			t.Error(err)
 			break

@@ -6,6 +6,8 @@ import (
 	"fmt"
 	"html"
 	"net/http"
+	"net/url"
+	"slices"
 	"strings"
 
 	"todod/server/languages"
@@ -41,5 +43,19 @@ func (rs *routes) pathAdvice(r *http.Request) string {
 	if res, _ := rs.find(&http.Request{Method: r.Method, URL: &trimmed}); res.methods != nil {
 		return "leave out the / at its end"
 	}
-	return "to-dos are at /v1/lists/{list}/entries, and /docs describes all routes"
+	return mainRoutes
+}
+
+const mainRoutes = "keys are at " + keyPath + ", to-dos are at /v1/lists/{list}/entries, and /docs describes all routes"
+
+// notFoundText returns the answer to an unknown route outside /v1. It is that of the book's server, unless the path only
+// lacks /v1 or is like those of other key-value servers.
+func (rs *routes) notFoundText(r *http.Request) string {
+	withV1 := url.URL{Path: "/v1" + r.URL.Path, RawPath: "/v1" + r.URL.EscapedPath()}
+	res, _ := rs.find(&http.Request{Method: r.Method, URL: &withV1})
+	segments := strings.Split(r.URL.Path, "/")
+	if res.methods[r.Method] != nil || slices.Contains(segments, "kv") || slices.Contains(segments, "keys") {
+		return "not found: the paths of the API begin with /v1; " + mainRoutes
+	}
+	return "not found"
 }

@@ -138,6 +138,9 @@ func fieldNames(t reflect.Type) (names []string) {
 func parseFields(text string) ([]string, error) {
 	names := strings.SplitN(text, ",", len(entryFields)+1)
 	for i, name := range names {
+		if name == "key" {
+			return nil, &todo.Invalid{Field: "fields", Reason: "cannot name key: use uid, which is the key of an entry"}
+		}
 		if !slices.Contains(entryFields, name) {
 			return nil, &todo.Invalid{Field: "fields", Reason: "must be names of fields of an entry like id,title,date, with commas between"}
 		}

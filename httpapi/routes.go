@@ -233,7 +233,7 @@ func (rs *routes) match(r *http.Request) (*resource, vars) {
 func (rs *routes) refuse(res *resource, r *http.Request) error {
 	switch {
 	case !isV1(r.URL.Path) && res.path != davPath:
-		return problem.New(api.CodeNotFound, "not found")
+		return problem.New(api.CodeNotFound, "%s", rs.notFoundText(r))
 	case res.methods == nil:
 		return problem.New(api.CodeNotFound, "there is nothing under this path: %s", rs.pathAdvice(r))
 	}

@@ -30,6 +30,12 @@ func (c *Client) WatchKeys(ctx context.Context, list, prefix, since string) iter
 	return c.watch(ctx, listPath(list)+"/events", query, since)
 }
 
+// WatchKey is WatchKeys for exactly one key, which need not exist yet. It fails with CodeInvalid for an empty key, and at a
+// node of release 0.7.0 or earlier.
+func (c *Client) WatchKey(ctx context.Context, list, key, since string) iter.Seq2[Change, error] {
+	return c.watch(ctx, listPath(list)+"/events", url.Values{"key": {key}}, since)
+}
+
 func (c *Client) watch(ctx context.Context, path string, query url.Values, since string) iter.Seq2[Change, error] {
 	return func(yield func(Change, error) bool) {
 		if err := checkPath(path); err != nil {

@@ -87,6 +87,13 @@ func (d *day) followKeys(since uint64) {
 		}
 		break
 	}
+	for change, err := range d.c.WatchKey(ctx, list, "t-2", fmt.Sprint(since-1)) {
+		d.ok(err)
+		if change.Items[0].Entry.UID != "t-2" {
+			d.t.Errorf("the key gives %+v", change)
+		}
+		break
+	}
 
 	synced, _, err := d.c.Sync(ctx, list, "", 0, api.ReadOptions{})
 	d.ok(err)
