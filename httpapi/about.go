@@ -73,7 +73,7 @@ type patch struct {
 // form is a form body. Its parameters may be in the query as well.
 type form []string
 
-// deprecation announces the removal of a route, as httpapi/README.md promises.
+// deprecation announces the removal of a route that only refuses. A route that works in a release is never removed.
 type deprecation struct {
 	since   time.Time // when it was deprecated
 	until   time.Time // the earliest removal, at least the notice period after since
