@@ -52,8 +52,6 @@ func meaningOfEmpty(cmd *cobra.Command, name string) string {
 			return ""
 		}
 		return "it removes the dates"
-	case "add date":
-		return "it stands for no date"
 	}
 	return "it is ignored"
 }

@@ -42,7 +42,7 @@ func TestEmptyValueWorksWithARemark(t *testing.T) {
 		{"ls work --tag", all, "--tag is empty, so it is ignored"},
 		{"ls work --date", all, "--date is empty, so it is ignored"},
 		{"add work mail --key", "added work 3", "--idempotency-key is empty, so it is ignored"},
-		{"add work call --date", "added work 4", "--date is empty, so it stands for no date"},
+		{"add work call --date", "added work 4", "--date is empty, so it is ignored"},
 		{"rm work 3 4 --filter", "", "--filter is empty, so it is ignored"},
 		{"edit work 1 --tag", "changed", "--tag is empty, so it removes all tags"},
 		{"edit work --filter report --date", "changed", "--date is empty, so it removes the dates"},

@@ -1,7 +1,6 @@
 package show
 
 import (
-	"fmt"
 	"io"
 	"slices"
 
@@ -50,9 +49,6 @@ func Sections(w io.Writer, entries []api.Entry, listed []string, opt Options) er
 			p.add(opt.item(n.Entry), n.Depth, false)
 		}
 	}
-	if done := len(entries) - len(shown); done > 0 {
-		p.gap()
-		p.lines = append(p.lines, opt.paint(faint, fmt.Sprintf("%d done", done)))
-	}
+	p.countDone(len(entries) - len(shown))
 	return p.flush(w)
 }
