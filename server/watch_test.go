@@ -99,7 +99,7 @@ func withSlowLog(flush time.Duration) func(*Config) {
 }
 
 func TestStreamThatOpensAfterTheEntryIsPrompt(t *testing.T) {
-	withCluster(t, 3, func(t *testing.T, s *sim) {
+	withCluster(t, 2, func(t *testing.T, s *sim) {
 		s.mustAdd(s.leader().id, 1)
 		s.settle()
 		n := s.node(s.followers()[0])
