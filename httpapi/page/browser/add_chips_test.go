@@ -54,7 +54,7 @@ func TestChipsAndNames(t *testing.T) {
 		b.touchMiddle(".outsider button")
 		b.keys(kb.Enter)
 		waitStored(t, node, "home", "assignee", "zm|ann")
-		b.waitText(".toasts", "Gate: now in home")
+		b.waitText(".toasts", "Added to home: Gate")
 		b.write("Gloves")
 		b.keys(kb.Enter)
 		waitStored(t, node, "Mine", "title", "Scarf|Gloves")

@@ -66,6 +66,10 @@ func TestBackAsInAnApp(t *testing.T) {
 		b.touchMiddle(listMenuButton)
 		touch(`.list-menu a[href$="by=day"]`, "/ /lists /list/shop?by=day")
 		back("/ /lists", "Lists")
+		touch(`main a[href^="/list/shop"]`, "/ /lists /list/shop?by=day")
+		b.touchMiddle(listMenuButton)
+		touch(`.list-menu a[href="/list/shop"]`, "/ /lists /list/shop")
+		back("/ /lists", "Lists")
 	})
 	b.step(t, "Back ends a selection", func(t *testing.T) {
 		touch(shop, "/ /lists /list/shop")

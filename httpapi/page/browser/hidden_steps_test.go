@@ -85,7 +85,7 @@ func TestAnAddEndsTheUndoOfTheOneBefore(t *testing.T) {
 	add(t, node, "home", "Salt")
 	b := open(t, node, "/")
 	b.addLine("Vet tomorrow")
-	b.waitText(".toast.on", "Added: Vet")
+	b.waitText(".toast.on", "Added to home: Vet, tomorrow")
 	b.stopClock() // the toast must not end by itself
 	b.addLine("Bank")
 	b.waitRows("Bank")

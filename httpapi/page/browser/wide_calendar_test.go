@@ -190,7 +190,6 @@ func TestDragToAnotherDay(t *testing.T) {
 	ann.send("PUT", "/v1/lists/hers/shares/eve", `{"may":"read"}`)
 	ann.end()
 	b.visit("/upcoming?by=week")
-	column := func(days int) string { return fmt.Sprintf(`section[data-day=%q]`, day(days)) }
 	waitDates := func(t *testing.T, dates ...string) {
 		t.Helper()
 		waitStored(t, node, "home", "date", strings.Join(dates, "|"))

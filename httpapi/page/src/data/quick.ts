@@ -2,7 +2,9 @@
 
 import { request } from "./client.ts";
 import { lineOptions } from "./line_options.ts";
-import { today } from "../base/dates.ts";
+import { today, zone } from "../base/dates.ts";
+import { instantOf } from "../base/instant.ts";
+import { partOf } from "../base/repeat.ts";
 import { t } from "../base/messages.ts";
 import type { Quick } from "../base/types.ts";
 
@@ -26,13 +28,33 @@ export async function parseLine(text: string, literal: string[] = [], more: { da
 export const typedReminders = (quick?: Quick): string[] | undefined =>
   quick?.parts.some(({ as }) => as === "remind") ? quick.entry.remind : undefined;
 
-/** timeNeedsDay reports whether a line has a time that may belong to the screen's day. Alone, the node reads it as the next such time. */
-export const timeNeedsDay = ({ entry, parts }: Quick, day: string, typedOn: string): boolean =>
-  day !== typedOn && Boolean(entry.time) && !parts.some(({ as }) => as === "date" || as === "repeat");
+/** A Parser reads one line again: for a to-do that has a date, or as if it were typed at another time. */
+export type Parser = (more?: { date?: string; at?: string }) => Promise<Quick | undefined>;
 
-/** parseNewLine parses a line as it will be added. If it names no date it gets day, which a time or a reminder in it needs. */
+/**
+ * startingOn returns the reading of a line whose time or repeat begins on a chosen day, in the zone tz. A repeat that
+ * names its days begins on the first of them from then on. It returns undefined if the line's own reading stands.
+ */
+export async function startingOn(day: string, tz: string, own: Quick, parse: Parser): Promise<Quick | undefined> {
+  if (own.parts.some(({ as }) => as === "date")) return undefined;
+  const quick = await parse({ date: day });
+  if (!quick?.entry.repeat) return quick;
+
+  const { entry } = quick;
+  const rule = quick.entry.repeat;
+  if (entry.date === day && rule.includes("BY")) {
+    const dayBegins = instantOf(day, "00:00", tz) - (entry.time ? 1 : 0); // a time must lie ahead, even 0:00
+    const first = await parse({ at: new Date(dayBegins).toISOString() });
+    entry.date = first?.entry.date;
+  }
+  const end = partOf(rule, "UNTIL") || "99999999";
+  return entry.date && entry.date.replaceAll("-", "") <= end ? quick : undefined;
+}
+
+/** parseNewLine parses a line as it will be added. If it names no date it gets day, which a time, a repeat or a reminder in it needs. */
 export async function parseNewLine(text: string, literal: string[], day?: string): Promise<Quick> {
   const quick = await parseLine(text, literal);
-  const needsDay = day && (quick.entry.date ? timeNeedsDay(quick, day, today()) : quick.remarks);
-  return needsDay ? parseLine(text, literal, { date: day }) : quick;
+  if (!quick.entry.date) return day && quick.remarks ? parseLine(text, literal, { date: day }) : quick;
+  if (!day || day === today()) return quick; // a time that has passed means tomorrow
+  return (await startingOn(day, zone, quick, (more) => parseLine(text, literal, more))) ?? quick;
 }

@@ -17,6 +17,3 @@ export async function steady(): Promise<void> {
   const end = performance.now() + longest;
   while (performance.now() < Math.min(movedAt + quiet, end)) await new Promise((resolve) => setTimeout(resolve, 50));
 }
-
-/** When a list of rows was last rendered, by performance.now(). */
-export const lastRender = { at: 0 };

@@ -1,6 +1,8 @@
-// The first days that the Repeat sheet gave to to-dos without a date. Only this browser knows that nobody chose them.
+// The first days of repeats that nobody chose. Only this browser knows those that the Repeat sheet gave.
 
-import { regularDate } from "../base/occurrences.ts";
+import { dayAt, due, today } from "../base/dates.ts";
+import { isPostponed, regularDate } from "../base/occurrences.ts";
+import { partOf } from "../base/repeat.ts";
 import type { Entry } from "../base/types.ts";
 import { draftKey, readDraft, writeDraft } from "./drafts.ts";
 
@@ -11,8 +13,15 @@ export function setSuppliedDay(e: Entry, date?: string): void {
   writeDraft(keyOf(e), date ? { text: date, base: e.completed } : undefined);
 }
 
+/** isNewYearly reports whether a yearly repeat was never ticked, and still has the day of its creation. */
+function isNewYearly(e: Entry): boolean {
+  if (partOf(e.repeat ?? "", "FREQ") !== "YEARLY" || e.completed || isPostponed(e)) return false;
+  return due(e).day === (e.created ? dayAt(e.created) : today()); // it may still wait to be added
+}
+
 /** hasSuppliedDay reports whether a repeat still counts from its supplied date, and was not ticked since. */
 export function hasSuppliedDay(e: Entry): boolean {
+  if (isNewYearly(e)) return true; // a birthday is seldom on the day that Today gives it
   const supplied = readDraft(keyOf(e));
   return supplied?.text === regularDate(e) && supplied.base === e.completed;
 }

@@ -1,8 +1,7 @@
 // The to-do that the add field is about to add: the typed line, and what the user has picked beside it.
 
-import { dueText, zone } from "../base/dates.ts";
+import { zone } from "../base/dates.ts";
 import { dateOrder, language } from "../base/locale.ts";
-import { t } from "../base/messages.ts";
 import { ruleStarting } from "../base/repeat.ts";
 import type { Fields } from "../base/types.ts";
 import { computed, type Signal, signal } from "../base/view.ts";
@@ -17,7 +16,6 @@ import { typedReminders } from "../data/quick.ts";
 import { canReopen, caseless, type Earlier, type Index, indexOf, sectionFor } from "../data/suggestions.ts";
 import { withTypedZone } from "../data/zones.ts";
 import { type AddField, defaultList } from "../ui/add_field.ts";
-import { listTitle } from "../ui/row.ts";
 import { toast } from "../ui/toast.ts";
 import { type TypedLine, typedLine } from "./add_line.ts";
 import { type Outsider, outsiderNamed, writerNamed } from "./add_people.ts";
@@ -199,15 +197,9 @@ export class Draft {
 
   /** add queues a new to-do. */
   private add(text: string, literal: string[], known: Fields): void {
-    const [day, { title = text }] = [this.defaultDay(), known];
     const outsider = this.outsider();
     quickAdd(this.typed(text, literal, known));
     if (outsider) toast(`${words.notAssigned} ${outsider.why}`, lastAdded());
-    else if (this.field.list && this.field.list !== this.list()) {
-      toast(t.movedTo({ what: title, list: listTitle(this.list()) }), lastAdded());
-    } else if (this.field.day && !day && known.date !== this.field.day()) {
-      toast([t.added(title), dueText(known)].filter(Boolean).join(", "), lastAdded()); // its row is on another screen
-    }
     this.clear();
   }
 

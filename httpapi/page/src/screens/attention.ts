@@ -17,7 +17,6 @@ import { sendComments } from "./comments.ts";
 import { showFirstSteps } from "./first_steps.ts";
 import { keepLastScreen } from "./last_screen.ts";
 import { showLostTargets } from "./lost_targets.ts";
-import { watchRows } from "./moving_rows.ts";
 import { showReminderCards } from "./reminder_card.ts";
 import { offerRowButtons } from "./row_buttons.ts";
 
@@ -44,7 +43,6 @@ async function greet(): Promise<void> {
 /** speakUp starts them. followers are called for each item of the stream. */
 export function speakUp(followers: ((item: Item) => void)[]): void {
   const main = document.querySelector("main") as HTMLElement;
-  watchRows(main);
   offerRowButtons(main);
   announceArrivals(document.querySelector(".toasts") as HTMLElement);
   keepLastScreen();

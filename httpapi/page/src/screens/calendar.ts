@@ -1,12 +1,13 @@
 // A week as seven days of rows, and a month as a grid above the rows of one day.
 
 import "./calendar.css";
-import { addDays, dayNumber, longDay, monthName, today, weekday } from "../base/dates.ts";
+import { addDays, dayNumber, due, longDay, monthName, today, weekday } from "../base/dates.ts";
 import { t } from "../base/messages.ts";
 import type { Entry } from "../base/types.ts";
-import { computed, each, effect, flush, h, icon, type Signal, signal, stable } from "../base/view.ts";
-import { byTime } from "../data/listed.ts";
+import { computed, each, effect, flush, h, icon, type Signal, setProp, signal, stable } from "../base/view.ts";
+import { byTime, dueByToday } from "../data/listed.ts";
 import { type RowItem, rowList } from "../ui/row.ts";
+import { fold } from "../ui/screen.ts";
 import { daysFrom, dueOn, isWide, laterOn } from "./calendar_days.ts";
 import { dragBetweenDays } from "./calendar_drag.ts";
 import { monthGrid } from "./month_grid.ts";
@@ -18,32 +19,58 @@ export interface Calendar {
   order(): Entry[]; // the to-dos that have a box
 }
 
-/** dayHeading returns "Thursday, 17 December", or "Thu 17" above a column. */
-function dayHeading(day: string, isColumn: () => boolean): HTMLElement {
-  const name = (): string => (isColumn() ? `${weekday(day)} ` : longDay(day));
-  const number = h("b", { hidden: () => !isColumn() }, () => (isColumn() ? dayNumber(day) : ""));
-  return h("h2", { "aria-label": () => longDay(day) }, name, number);
+/** A Head returns the parts above the rows of a day. */
+type Head = (day: string) => HTMLElement[];
+
+const maxUnfolded = 3; // overdue to-dos
+
+/** weekHeading returns "Thursday, 17 December", or "Thu 17" above a column. It chooses the day of the add field. */
+function weekHeading(day: string, chosen: Signal<string>): HTMLElement {
+  const name = (): string => (isWide() ? `${weekday(day)} ` : longDay(day));
+  const number = h("b", { hidden: () => !isWide() }, () => (isWide() ? dayNumber(day) : ""));
+  const onkeydown = (event: KeyboardEvent): void => {
+    const by = { ArrowLeft: -1, ArrowRight: 1 }[event.key];
+    if (!by || event.altKey || event.ctrlKey || event.metaKey) return;
+    event.preventDefault();
+    const next = document.querySelector<HTMLElement>(`[data-day="${addDays(day, by)}"] h2 button`);
+    next?.focus();
+    next?.click();
+  };
+  const props = {
+    "aria-pressed": () => String(day === chosen()),
+    onclick: () => chosen.set(day),
+    onkeydown,
+  };
+  return h("h2", { "aria-label": () => longDay(day) }, h("button", props, name, number));
 }
 
-/** daySection returns the heading and the rows of a day. Unlike other sections, it is shown while it is empty. */
-function daySection(scroller: HTMLElement, day: string, isColumn: () => boolean): HTMLElement {
+/** overdueRows returns the first overdue to-dos, and a fold with the others. */
+function overdueRows(scroller: HTMLElement, overdue: () => Entry[], open: Signal<boolean>): HTMLElement[] {
+  const items = computed((): RowItem[] => overdue().map((e) => ({ e, withList: true })));
+  const folded = computed(() => items().slice(maxUnfolded));
+  const first = rowList(() => items().slice(0, maxUnfolded), scroller, t.Overdue);
+  effect(() => setProp(first, "hidden", items().length === 0));
+  return [first, fold(scroller, { label: t.andMore, count: () => folded().length, items: folded, open })];
+}
+
+/** daySection returns the head and the rows of a day. Unlike other sections, it is shown while it is empty. */
+function daySection(scroller: HTMLElement, day: string, head: Head): HTMLElement {
   const items = computed((): RowItem[] => {
     const later = new Set(byTime(laterOn(day)));
     const all = isWide() ? [...byTime(dueOn(day)), ...later] : byTime([...dueOn(day), ...later]);
     return all.map((e) => ({ e, withList: true, byTime: true, later: later.has(e) }));
   });
-  const section = h("section", { "data-day": day }, dayHeading(day, isColumn), rowList(items, scroller, longDay(day)));
-  effect(() => {
-    section.classList.toggle("now", day === today());
-    section.classList.toggle("free", items().length === 0);
-  });
+  const props = { class: day === today() && "now", "data-day": day };
+  const section = h("section", props, ...head(day), rowList(items, scroller, longDay(day)));
+  effect(() => section.classList.toggle("free", items().length === 0));
   return section;
 }
 
-/** dayList returns the sections of some days. */
-function dayList(scroller: HTMLElement, days: () => string[], inColumns: () => boolean): HTMLElement {
-  const list = h("div", { class: () => (inColumns() ? "columns" : "day-list") });
-  each(list, days, String, (day) => ({ node: daySection(scroller, day, inColumns), update() {} }));
+/** dayList returns the sections of some days. That of today differs, so midnight renders it again. */
+function dayList(scroller: HTMLElement, days: () => string[], head: Head, inColumns?: () => boolean): HTMLElement {
+  const list = h("div", { class: () => (inColumns?.() ? "columns" : "day-list") });
+  const keyed = (): [day: string, isToday: boolean][] => days().map((day) => [day, day === today()]);
+  each(list, keyed, String, ([day]) => ({ node: daySection(scroller, day, head), update() {} }));
   return list;
 }
 
@@ -60,23 +87,41 @@ function pager(title: () => string, turn: (by: number) => void): HTMLElement {
   return h("div", { class: "turn" }, heading, nav);
 }
 
-/** calendarOf puts the parts of a week or a month together. days are the days that have rows. */
-function calendarOf(scroller: HTMLElement, parts: HTMLElement[], days: () => string[]): Calendar {
+/** calendarOf puts the parts of a week or a month together. */
+function calendarOf(scroller: HTMLElement, parts: HTMLElement[], order: Calendar["order"]): Calendar {
   const node = h("div", { class: "calendar" }, ...parts);
   effect(() => scroller.classList.toggle("spread", isWide()));
   dragBetweenDays(node, scroller);
-  return { nodes: [node], order: () => days().flatMap((day) => byTime(dueOn(day))) };
+  return { nodes: [node], order };
 }
 
-/** week shows seven days from the chosen one. Choosing "" follows today. */
+/** week shows seven days, at first from today. One of them is chosen. Choosing "" follows today. */
 export function week(scroller: HTMLElement, chosen: Signal<string>): Calendar {
-  const turn = (by: number): void => chosen.set(by ? addDays(chosen(), 7 * by) : "");
-  const title = (): string => {
-    const [first, last] = [chosen(), addDays(chosen(), 6)];
-    return last.startsWith(first.slice(0, 7)) ? monthName(first) : monthsText(first, last);
+  const turned = signal("");
+  const first = (): string => turned() || today();
+  const days = (): string[] => daysFrom(first(), 7);
+  const turn = (by: number): void => {
+    turned.set(by ? addDays(first(), 7 * by) : "");
+    chosen.set(turned());
   };
-  const days = (): string[] => daysFrom(chosen(), 7);
-  return calendarOf(scroller, [pager(title, turn), dayList(scroller, days, isWide)], days);
+  effect(() => {
+    if (chosen() < first()) chosen.set(""); // midnight has taken the chosen day out of view
+  });
+  const title = (): string => {
+    const last = addDays(first(), 6);
+    return last.startsWith(first().slice(0, 7)) ? monthName(first()) : monthsText(first(), last);
+  };
+
+  const overdue = computed(() => byTime(dueByToday().filter((e) => due(e).day < first())));
+  const isUnfolded = signal(false);
+  const head: Head = (day) => [
+    weekHeading(day, chosen),
+    ...(day === today() ? overdueRows(scroller, overdue, isUnfolded) : []),
+  ];
+  const shownOverdue = (): Entry[] => (isUnfolded() ? overdue() : overdue().slice(0, maxUnfolded));
+  const shownOn = (day: string): Entry[] => [...(day === today() ? shownOverdue() : []), ...byTime(dueOn(day))];
+  const list = dayList(scroller, days, head, isWide);
+  return calendarOf(scroller, [pager(title, turn), list], () => days().flatMap(shownOn));
 }
 
 /** month shows the rows of the chosen day. Choosing a day of a neighbouring month leaves the grid in place. */
@@ -91,11 +136,13 @@ export function month(scroller: HTMLElement, chosen: Signal<string>): Calendar {
     chosen.set(isNow ? "" : `${to}-01`);
   };
   const days = (): string[] => [chosen()];
-  const list = dayList(scroller, days, () => false);
+  const list = dayList(scroller, days, (day) => [h("h2", {}, () => longDay(day))]);
   const showChosen = (): void => {
     flush();
     list.scrollIntoView({ block: "nearest" });
   };
   const grid = monthGrid({ shown, chosen, showChosen });
-  return calendarOf(scroller, [pager(() => monthName(`${shown()}-01`), turn), grid, list], days);
+  return calendarOf(scroller, [pager(() => monthName(`${shown()}-01`), turn), grid, list], () =>
+    byTime(dueOn(chosen())),
+  );
 }

@@ -9,8 +9,11 @@ import { rowEntries } from "../ui/row.ts";
 import { followDrag } from "./drag.ts";
 
 function dragToDay(start: PointerEvent, scroller: HTMLElement, row: HTMLElement, held: Entry): void {
-  const dayAt = (x: number, y: number): HTMLElement | undefined =>
-    document.elementFromPoint(x, y)?.closest<HTMLElement>(".days [data-day]") ?? undefined;
+  const dayAt = (x: number, y: number): HTMLElement | undefined => {
+    const under = document.elementFromPoint(x, y);
+    if (row.contains(under)) return undefined; // an overdue row stands in today's column, and may be put back
+    return under?.closest<HTMLElement>(".days [data-day]") ?? undefined;
+  };
   let marked: HTMLElement | undefined;
   const mark = (day?: HTMLElement): void => {
     if (day === marked) return;

@@ -3,13 +3,23 @@
 import { addDays, due, instantText, onDay, today } from "../base/dates.ts";
 import { t } from "../base/messages.ts";
 import type { Entry } from "../base/types.ts";
-import { h, icon, onCleanup } from "../base/view.ts";
+import { h, icon, onCleanup, scope } from "../base/view.ts";
 import { belowVersion, knownVersion } from "../data/client.ts";
 import { closeEntry } from "../data/route.ts";
 import { snoozes, snoozeTexts } from "../data/snoozes.ts";
 import { mayWrite } from "../data/store.ts";
-import { deleteEntries, indent, moveBy, outdent, setFields, skip, takeBack } from "../ui/actions.ts";
-import { sheet } from "../ui/sheet.ts";
+import {
+  deleteEntries,
+  indent,
+  isInOrder,
+  moveBy,
+  neighbour,
+  outdent,
+  setFields,
+  skip,
+  takeBack,
+} from "../ui/actions.ts";
+import { menuAt } from "./menu.ts";
 import { snooze } from "./notices.ts";
 
 const texts = TEXTS("queue");
@@ -18,6 +28,8 @@ type Item = [text: string | (() => string), act: (e: Entry) => unknown, fits: ()
 
 function itemsOf(e: () => Entry): Item[] {
   const writes = (): boolean => mayWrite(e().list);
+  const reorders = (): boolean => writes() && isInOrder(e());
+  const above = (): Entry | undefined => (reorders() ? neighbour(e(), -1) : undefined);
   const repeats = (): unknown => writes() && e().repeat && !e().done && !e().reopened && !belowVersion(3);
   const until = (): string | undefined => snoozes().find((s) => s.list === e().list && s.id === e().id)?.until;
   const snoozeText = (): string =>
@@ -32,9 +44,9 @@ function itemsOf(e: () => Entry): Item[] {
     [snoozeTexts.tomorrow, postpone, () => writes() && !e().done && due(e()).day <= today()],
     [texts.skip, skip, repeats],
     [texts.takeBack, takeBack, () => repeats() && e().completed],
-    [t.moveUp, (todo) => moveBy(todo, -1), writes],
-    [t.moveDown, (todo) => moveBy(todo, 1), writes],
-    [t.indent, indent, writes],
+    [t.moveUp, (todo) => moveBy(todo, -1), reorders],
+    [t.moveDown, (todo) => moveBy(todo, 1), reorders],
+    [() => t.indent(above()?.title ?? ""), indent, above],
     [t.outdent, outdent, () => writes() && e().parent],
     [t.Delete, remove, writes],
   ];
@@ -55,15 +67,17 @@ export function detailsMenu(e: () => Entry): HTMLElement {
   const all = itemsOf(e);
   let box: HTMLDialogElement | undefined;
   onCleanup(() => box?.close());
-  const buttons = all.map(([text, act, fits]) => {
+  const itemButton = ([text, act, fits]: Item): HTMLElement => {
     const onclick = (): void => {
       box?.close();
       act(e());
     };
-    return h("button", { class: "item", hidden: () => !fits(), onclick }, text);
-  });
-  const onclick = (): void => {
-    box = sheet({ title: e().title, class: "details-menu" }, ...buttons);
+    return h("button", { class: "item", hidden: () => !fits(), onclick }, h("span", {}, text));
+  };
+  const onclick = (click: Event): void => {
+    const [buttons, dispose] = scope(() => all.map(itemButton));
+    box = menuAt(click.currentTarget as Element, { title: e().title, class: "details-menu" }, ...buttons);
+    box.addEventListener("close", dispose);
     box.addEventListener("keydown", (event) => moveFocus(event, buttons));
   };
   const hidden = (): boolean => !all.some(([, , fits]) => fits());

@@ -2,8 +2,9 @@
 
 import { deferMenuChanges } from "../ui/menus_by_key.ts";
 import { flush } from "../base/view.ts";
+import { lastTabPath } from "../data/last_tabs.ts";
 import { singleKeys } from "../data/single_keys.ts";
-import { actionTargets, deleteEntries, endSelection, focusedKey, indent, isSelecting, moveBy, outdent, screenEntries, setFields } from "../ui/actions.ts";
+import { actionTargets, deleteEntries, endSelection, focusedKey, indent, isInOrder, isSelecting, moveBy, outdent, screenEntries, setFields } from "../ui/actions.ts";
 import { closeEntry, navigate, openEntry, route } from "../data/route.ts";
 import { focusRow, moveFocus } from "../ui/row.ts";
 import { toast, undoLast } from "../ui/toast.ts";
@@ -38,9 +39,9 @@ const shortcuts: Record<string, () => void> = {
   u: undoLast,
   m: () => actionTargets().length && ask("chooseList")(actionTargets()),
   "@": () => actionTargets().length && ask("chooseAssignee")(actionTargets()),
-  J: withSingleTarget((e) => moveBy(e, 1)),
-  K: withSingleTarget((e) => moveBy(e, -1)),
-  "]": withSingleTarget(indent),
+  J: withSingleTarget((e) => isInOrder(e) && moveBy(e, 1)),
+  K: withSingleTarget((e) => isInOrder(e) && moveBy(e, -1)),
+  "]": withSingleTarget((e) => isInOrder(e) && indent(e)),
   "[": withSingleTarget(outdent),
   "/": () => navigate("/search"),
   f: () => navigate("/filter"),
@@ -51,7 +52,7 @@ const shortcuts: Record<string, () => void> = {
   s: () => focusField("aside .small input"),
   "#": () => focusField('aside [data-field="tags"] input'),
   "g t": () => navigate("/"),
-  "g u": () => navigate("/upcoming"),
+  "g u": () => navigate(lastTabPath()),
   "g l": () => navigate("/lists"),
   ...Object.fromEntries([..."0123456789"].map((n) => [n, () => actionTargets().length && setFields(actionTargets(), { priority: Number(n) })])),
 };

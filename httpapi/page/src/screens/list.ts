@@ -4,10 +4,11 @@ import { effect, h, signal } from "../base/view.ts";
 import { addField } from "../ui/add_field.ts";
 import { editList } from "../data/changes.ts";
 import { knownVersion } from "../data/client.ts";
-import { type ScreenSpec, emptyState, fold, scroller } from "../ui/screen.ts";
+import { type ScreenSpec, type Tab, emptyState, fold, scroller } from "../ui/screen.ts";
 import { listRows } from "./list_rows.ts";
 import { listTitle, rowList } from "../ui/row.ts";
 import { sectionTexts, sectioned } from "../ui/sections.ts";
+import { lastTab } from "../data/last_tabs.ts";
 import { inList } from "../data/listed.ts";
 import { listPath } from "../data/route.ts";
 import { lists, mayWrite, readList, trashedLists } from "../data/store.ts";
@@ -25,7 +26,14 @@ export function listScreen(list: string, asked: string): ScreenSpec {
   const { shown, done, counts } = listRows(list, by);
   const path = listPath(list);
   const sections = by === "day" || by === "done" ? undefined : sectioned(list, shown, rows, by === "board");
-  const tab = (text: string, name: string) => ({ text, href: name === usual ? path : `${path}?by=${name}`, on: by === name });
+  const tab = (text: string, name: string): Tab => ({
+    text,
+    href: name === usual ? path : `${path}?by=${name}`,
+    on: by === name,
+    onclick(): void {
+      if (name !== "done") lastTab(list).set(name === "day" ? name : "");
+    },
+  });
   const field = addField({ list, section: sections?.target, isAlone: lists().get(list)?.entries === 0 && inList(list).length === 0 });
   effect(() => void (field.hidden = !mayWrite(list)));
   const isTrashed = () => trashedLists().has(list) && !lists().has(list);

@@ -5,6 +5,7 @@ import { t } from "../base/messages.ts";
 import type { Entry } from "../base/types.ts";
 import { type Child, h, icon, scope } from "../base/view.ts";
 import { editList, pending, rememberForUndo } from "../data/changes.ts";
+import { lastTabPath } from "../data/last_tabs.ts";
 import { inOrder, openIn } from "../data/listed.ts";
 import { problemText } from "../data/problems.ts";
 import { listPath, navigate, route } from "../data/route.ts";
@@ -15,14 +16,14 @@ import { isOrdered, screenEntries, selecting } from "../ui/actions.ts";
 import { ask } from "../ui/ask.ts";
 import { isPhone } from "../ui/dock.ts";
 import { listDialog } from "../ui/list_dialog.ts";
-import type { View } from "../ui/list_head.ts";
 import { listTitle } from "../ui/row.ts";
+import { type Tab, tabLink } from "../ui/screen.ts";
 import { sectionNames } from "../ui/section_edits.ts";
 import { editSections } from "../ui/sections.ts";
 import { isGuest, isShared } from "../ui/sharing.ts";
-import { sheet } from "../ui/sheet.ts";
 import { toast } from "../ui/toast.ts";
 import { showActivity } from "./activity.ts";
+import { menuAt } from "./menu.ts";
 import "./list_menu.css";
 
 const words = TEXTS("wholeList");
@@ -46,7 +47,7 @@ export async function askAndDeleteDone(list: string): Promise<void> {
   if (going?.length === 0) return toast(words.nothingToDelete);
   const question = going ? words.deleteAsk(going.length) : TEXTS("listHead").deleteDone;
   if (!(await ask(question, words.forgets, t.Delete))) return;
-  if (route().query.get("by") === "done") navigate(listPath(list)); // that view will be empty
+  if (route().query.get("by") === "done") navigate(lastTabPath(list)); // that view will be empty
   await deleteDone(list).then(report, (error) => toast(problemText(error)));
 }
 
@@ -96,27 +97,22 @@ function archiveItem(list: string): HTMLElement {
 }
 
 /** viewMenu opens a menu with the ways to show a screen, Select, and more items. */
-export function viewMenu(title: string, views: View[], more = (): Child[] => []): void {
+export function viewMenu(button: Element, title: string, views: Tab[], more = (): Child[] => []): void {
   const [items, dispose] = scope(() => [
-    views.length > 0 &&
-      h(
-        "nav",
-        { "aria-label": words.view, onclick: () => box.close() },
-        ...views.map(({ text, href, on }) => h("a", { href, "aria-current": on && "true" }, text)),
-      ),
+    views.length > 0 && h("nav", { "aria-label": words.view, onclick: () => box.close() }, ...views.map(tabLink)),
     screenEntries()().length > 0 && item("select", isOrdered() ? words.reorder : t.select, () => selecting.set(true)),
     ...more(),
   ]);
-  const box = sheet({ title, class: "list-menu" }, ...items);
+  const box = menuAt(button, { title, class: "list-menu" }, ...items);
   box.addEventListener("close", dispose);
 }
 
 /** listMenu opens the menu of a list. */
-export function listMenu(list: string, views: View[]): void {
+export function listMenu(button: Element, list: string, views: Tab[]): void {
   const onNode = (symbol: string, text: string, act: () => Promise<void>): HTMLElement =>
     item(symbol, text, () => act().catch((error) => toast(problemText(error))), true);
   const writes = mayWrite(list);
-  viewMenu(listTitle(list), views, () => [
+  viewMenu(button, listTitle(list), views, () => [
     writes && item("section", words.sections, () => editSections(list)),
     isShared(list) && item("clock", words.activity, () => showActivity(list), true),
     h("hr"),

@@ -1,7 +1,7 @@
 // The rows of one list, in each of its views.
 
 import type { Entry, List } from "../base/types.ts";
-import { computed, effect, signal, untrack } from "../base/view.ts";
+import { computed, effect, signal, stable, untrack } from "../base/view.ts";
 import { pending } from "../data/changes.ts";
 import { get } from "../data/client.ts";
 import { doneRows, heldTest, withDoneRow, withHold } from "../data/holds.ts";
@@ -27,18 +27,20 @@ function tree(all: Entry[]): RowItem[] {
   return out;
 }
 
-/** countStoredDone returns how many done to-dos the node has. If it has any, the page asks again after each tick or deletion. */
+/** countStoredDone returns how many done to-dos the node has. The page asks when the list opens and, if there are
+ * any, after each tick or deletion. */
 function countStoredDone(list: string, open: () => number): () => number {
   const doneIn = ({ entries = 0, open = 0 }: Partial<List> = {}): number => entries - open;
   const count = signal(0);
   const state = (): string => `${open()} ${lastRemoval()}`;
-  let before = untrack(state);
+  let before = "";
   let reads = 0; // only the latest counts
-  effect(() => count.set(doneIn(lists().get(list))));
+  const listed = stable(() => doneIn(lists().get(list))); // as of the last read of all lists
+  effect(() => count.set(listed()));
   effect(() => {
     if (pending().length > 0 || state() === before) return;
     before = state();
-    if (untrack(count) === 0) return;
+    if (reads > 0 && untrack(count) === 0) return;
     const read = ++reads;
     get<List>(`/v1/lists/${encodeURIComponent(list)}`).then(
       (now) => read === reads && count.set(doneIn(now)),

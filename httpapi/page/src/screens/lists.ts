@@ -4,9 +4,9 @@ import "./lists.css";
 import { due, today } from "../base/dates.ts";
 import { t } from "../base/messages.ts";
 import { computed, each, h, icon } from "../base/view.ts";
+import { lastTabPath } from "../data/last_tabs.ts";
 import { countOpen, dueByToday, inOrder, openIn } from "../data/listed.ts";
 import { orderedLists, preferences } from "../data/preferences.ts";
-import { listPath } from "../data/route.ts";
 import { signedInAs } from "../data/session.ts";
 import { isPhone } from "../ui/dock.ts";
 import { listDialog } from "../ui/list_dialog.ts";
@@ -46,7 +46,7 @@ export function listRow(list: string): HTMLElement {
   return h(
     "li",
     { "data-list": list },
-    h("a", { class: "item", href: listPath(list) }, dot, words, sharedMark(list), count),
+    h("a", { class: "item", href: () => lastTabPath(list) }, dot, words, sharedMark(list), count),
   );
 }
 

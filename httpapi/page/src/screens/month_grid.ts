@@ -15,7 +15,7 @@ import { renderKeyed } from "../ui/screen.ts";
 import { daysFrom, dueOn, isWide, laterOn } from "./calendar_days.ts";
 
 const maxDots = 4;
-const maxTitles = 3;
+const maxLines = 4; // of titles, with the line that counts the others
 const steps: Record<string, number> = { ArrowLeft: -1, ArrowRight: 1, ArrowUp: -7, ArrowDown: 7 };
 
 /** A Month is the state of a grid. */
@@ -45,7 +45,7 @@ function titleLine(e: Entry, isLater: boolean): HTMLElement {
     { ...props, "aria-description": displayName(who) || undefined },
     listDot(() => e.list),
     time && h("small", {}, time),
-    h("bdi", { class: "grow cut" }, title),
+    h("bdi", { class: () => (!e.done && due(e).day < today() ? "grow cut late" : "grow cut") }, title),
     who && avatar(who),
   );
   const line = h("li", { class: isLater ? "again" : e.done && "done" }, link);
@@ -57,13 +57,13 @@ function titleLine(e: Entry, isLater: boolean): HTMLElement {
 function titles(day: string, month: Month): HTMLElement {
   const own = computed(() => byTime(dueOn(day)));
   const all = computed(() => [...own(), ...byTime(laterOn(day))]);
-  const first = (): Entry[] => all().slice(0, maxTitles);
+  const first = (): Entry[] => all().slice(0, all().length > maxLines ? maxLines - 1 : maxLines);
   const looks = (e: Entry): unknown => [e.list, e.id, e.title, e.done, due(e).time, assigneeOf(e)];
   const key = (): string => JSON.stringify([own().length, all().length, first().map(looks)]);
   const list = h("ul", { class: "day-titles" });
   renderKeyed(list, key, () => {
     const lines = first().map((e, i) => titleLine(e, i >= own().length));
-    const others = all().length - maxTitles;
+    const others = all().length - lines.length;
     const onclick = (): void => {
       month.chosen.set(day);
       month.showChosen();

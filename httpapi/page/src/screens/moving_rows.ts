@@ -2,8 +2,6 @@
 //
 // It compares the layout before and after each change of the screen, so it need not know what moved the rows.
 
-import { lastRender } from "../data/steady.ts";
-
 const reaction = 500; // ms; a tap that begins sooner after a move was aimed before it
 const glide = { id: "glide", duration: 200, easing: "ease-out" };
 const movers = ":is(li.row, h2:has(+ .list), summary:has(+ .list)):not(.board h2, .columns h2, details:not([open]) li)";
@@ -100,8 +98,5 @@ export function watchRows(main: HTMLElement): void {
   };
   addEventListener("pointerdown", onDown, true);
   addEventListener("click", onClick, true);
-
-  // This script may arrive just after the rows have changed.
-  for (const node of main.querySelectorAll(movers)) moves.set(node, { at: lastRender.at, by: Infinity });
   measure();
 }

@@ -2,6 +2,7 @@
 
 import { t } from "../base/messages.ts";
 import { type Child, h, icon } from "../base/view.ts";
+import { lastTabPath } from "../data/last_tabs.ts";
 import { countOpen, countUpcoming } from "../data/listed.ts";
 import { displayName } from "../data/names.ts";
 import { preferences } from "../data/preferences.ts";
@@ -21,7 +22,8 @@ import { countToday } from "./today.ts";
 
 /** link returns a link that is marked as the current page in some views. */
 function link(path: string, views: string[], ...children: Child[]): HTMLElement {
-  return h("a", { href: path, "aria-current": () => views.includes(route().view) && "page" }, ...children);
+  const href = path === "/upcoming" ? lastTabPath : path;
+  return h("a", { href, "aria-current": () => views.includes(route().view) && "page" }, ...children);
 }
 
 const badge = (): HTMLElement => h("i", { class: "count" }, () => newsCount() || "");

@@ -13,9 +13,9 @@ import { avatar } from "../ui/avatar.ts";
 import { listDot, listTitle } from "../ui/row.ts";
 import { type ScreenSpec, scroller } from "../ui/screen.ts";
 import { isShared } from "../ui/sharing.ts";
-import { sheet } from "../ui/sheet.ts";
 import { plainName, thumbnail } from "./comment_files.ts";
 import { pointAt } from "./comment_marks.ts";
+import { menuAt } from "./menu.ts";
 import { notifyDialog } from "./notices.ts";
 import "./news.css";
 
@@ -76,7 +76,7 @@ function group(title: string, items: () => NewsItem[], isNew: boolean): HTMLElem
 }
 
 /** chooseNotices opens a menu that leads to the notices of each shared list. */
-function chooseNotices(): void {
+function chooseNotices(event: Event): void {
   const shared = orderedLists().filter((l) => isShared(l.name));
   const row = (list: string): HTMLElement =>
     h(
@@ -86,7 +86,8 @@ function chooseNotices(): void {
       h("span", { class: "grow", dir: "auto" }, listTitle(list)),
       icon("right"),
     );
-  sheet(
+  menuAt(
+    event.currentTarget as Element,
     { title: text.notices, note: shared.length ? text.noticesHelp : text.noShared },
     ...shared.map((l) => row(l.name)),
   );

@@ -5,7 +5,8 @@ import { findList, listDialog } from "../ui/list_dialog.ts";
 import { actionTargets, deleteEntries, isSelecting, moveToList, toggleDone } from "../ui/actions.ts";
 import { editEntries } from "../data/changes.ts";
 import { orderedLists } from "../data/preferences.ts";
-import { listPath, navigate, route } from "../data/route.ts";
+import { lastTabPath } from "../data/last_tabs.ts";
+import { navigate, route } from "../data/route.ts";
 import { listTitle } from "../ui/row.ts";
 import { allowAndTell } from "./allow_reminders.ts";
 import { mute, muted, pushEnabled } from "../ui/reminders.ts";
@@ -99,10 +100,10 @@ export function palette(): void {
     ...(view === "list" && lists().has(list) && signedInAs() ? [{ text: words.share(listTitle(list)), run: () => shareList(list) }] : []),
     { text: t.newList, run: () => listDialog() },
     { text: t.Today, hint: "g t", run: () => navigate("/") },
-    { text: t.Upcoming, hint: "g u", run: () => navigate("/upcoming") },
+    { text: t.Upcoming, hint: "g u", run: () => navigate(lastTabPath()) },
     ...(signedInAs() ? [{ text: mineTitle, run: () => navigate("/mine") }] : []),
     { text: t.AllLists, hint: "g l", run: () => navigate("/lists") },
-    ...listCommands((name) => navigate(listPath(name))),
+    ...listCommands((name) => navigate(lastTabPath(name))),
     { text: t.Search, hint: "/", run: () => navigate("/search") },
     { text: t.filter, hint: "f", run: () => navigate("/filter") },
     ...offeredScreens().map(({ path, text }) => ({ text, run: () => navigate(path) })),

@@ -18,7 +18,7 @@ import { isPhone, todayCards } from "../ui/dock.ts";
 import type { RowItem } from "../ui/row.ts";
 import { fold, type ScreenSpec, scroller, section } from "../ui/screen.ts";
 import { toast } from "../ui/toast.ts";
-import { rangeTabs } from "./upcoming.ts";
+import { calendarTabs } from "./upcoming.ts";
 
 const text = TEXTS("today");
 
@@ -43,10 +43,11 @@ function allDone(hasDone: () => boolean): HTMLElement {
     h("a", { class: "link", href: "/upcoming" }, text.seeTomorrow),
   );
   const isNew = (): boolean => lists().size === 0;
+  const mark = h("img", { src: () => isNew() && "/icon.svg", alt: "" });
   return h(
     "div",
     { class: "empty all-done", hidden: () => mine().length > 0 },
-    h("p", { hidden: () => !isNew() }, t.firstToDo),
+    h("p", { class: "first-screen", hidden: () => !isNew() }, mark, h("b", {}, "todod"), t.firstToDo),
     h("strong", { hidden: isNew }, icon("tick"), heading),
     next,
   );
@@ -92,22 +93,16 @@ export function todayScreen(): ScreenSpec {
       items: () => doneRows(done()).map((e) => ({ e, withList: true })),
     }),
   );
-  const tabs = rangeTabs(t.Day, "/", "") ?? [];
-  const openMenu = (): unknown => import("./list_menu.ts").then((m) => m.viewMenu(t.Today, []), toast);
+  const tabs = [{ text: t.Day, href: "/", on: true }, ...calendarTabs()];
+  const openMenu = (): unknown => import("./list_menu.ts").then((m) => m.viewMenu(button, t.Today, []), toast);
+  const disabled = (): boolean => mine().length + others().length === 0;
+  const props = { class: "icon phone-menu", "aria-label": text.menu, disabled, onclick: openMenu };
+  const button = h("button", props, icon("dots"));
   return {
     title: () => (isPhone() ? t.Today : longDay(today())),
     note: () => (isPhone() ? longDay(today()) : mine().length ? t.toDo(countToday()) : ""),
     tabs,
-    button: h(
-      "button",
-      {
-        class: "icon phone-menu",
-        "aria-label": text.menu,
-        disabled: () => mine().length + others().length === 0,
-        onclick: openMenu,
-      },
-      icon("dots"),
-    ),
+    button,
     field: addField({ day: today, isAlone: lastEventId !== "" && lists().size === 0 }),
     rows,
     order: () => [...sorted(), ...(open() ? byTime(others()) : [])],

@@ -4,18 +4,22 @@ import { addDays, fullDay, longDay, today, weekStart } from "../base/dates.ts";
 import { t } from "../base/messages.ts";
 import type { Entry } from "../base/types.ts";
 import { computed, each, h, signal } from "../base/view.ts";
+import { lastTab } from "../data/last_tabs.ts";
 import { byDay, byTime, countUpcoming } from "../data/listed.ts";
 import { fullyLoaded } from "../data/store.ts";
 import { addField } from "../ui/add_field.ts";
 import { budgetOf } from "../ui/budget.ts";
-import { emptyState, renderKeyed, type ScreenSpec, scroller, section } from "../ui/screen.ts";
+import { emptyState, renderKeyed, type ScreenSpec, scroller, section, type Tab } from "../ui/screen.ts";
 import { toast } from "../ui/toast.ts";
 
-/** rangeTabs returns the tabs of Today and Upcoming. */
-export const rangeTabs = (first: string, path: string, on: string): ScreenSpec["tabs"] => [
-  { text: first, href: path, on: !on },
-  { text: t.Week, href: "/upcoming?by=week", on: on === "week" },
-  { text: t.Month, href: "/upcoming?by=month", on: on === "month" },
+function upcomingTab(text: string, by: string, shown: string): Tab {
+  return { text, href: by ? `/upcoming?by=${by}` : "/upcoming", on: by === shown, onclick: () => lastTab().set(by) };
+}
+
+/** calendarTabs returns the tabs that Today and Upcoming share. */
+export const calendarTabs = (shown = ""): Tab[] => [
+  upcomingTab(t.Week, "week", shown),
+  upcomingTab(t.Month, "month", shown),
 ];
 
 /** The day from which Upcoming groups by week instead of by day. It is more than 14 days away. */
@@ -115,8 +119,8 @@ export function upcomingScreen(by: string): ScreenSpec {
   const rows = scroller();
   return {
     title: () => t.Upcoming,
-    note: () => t.toDo(countUpcoming()),
-    tabs: rangeTabs(t.List, "/upcoming", by),
+    note: () => (by ? "" : t.toDo(countUpcoming())),
+    tabs: [upcomingTab(t.List, "", by), ...calendarTabs(by)],
     tabsOnPhone: true,
     rows,
     ...(by ? calendar(rows, by) : comingDays(rows)),

@@ -31,6 +31,9 @@ export const isSelecting = () => selecting() || selectedKeys().size > 0;
 /** isOrdered reports whether the screen shows to-dos in their list's order, which the user can change. */
 export const isOrdered = (): boolean => route().view === "list" && !/day|done/.test(route().query.get("by") ?? "");
 
+/** isInOrder reports whether the screen shows the place of a to-do in that order. */
+export const isInOrder = (e: Entry): boolean => isOrdered() && route().list === e.list && !e.done;
+
 export function endSelection(): void {
   selecting.set(false);
   selectedKeys.set(new Set());
@@ -170,10 +173,15 @@ function siblings(e: Entry): Entry[] {
   return openIn(e.list).filter((o) => (o.parent ?? 0) === (e.parent ?? 0) && (e.parent || (o.section ?? "") === (e.section ?? "")) && o.id).sort((a, b) => positionOf(a) - positionOf(b));
 }
 
+/** neighbour returns the sibling above or below a to-do. */
+export function neighbour(e: Entry, by: 1 | -1): Entry | undefined {
+  const all = siblings(e);
+  return all[all.findIndex((o) => o.id === e.id) + by];
+}
+
 /** moveBy moves a to-do up or down among its siblings. */
 export function moveBy(e: Entry, by: 1 | -1): void {
-  const all = siblings(e);
-  const other = all[all.findIndex((o) => o.id === e.id) + by];
+  const other = neighbour(e, by);
   if (other) moveNextTo(e, other, by > 0 ? "after" : "before");
 }
 
@@ -188,8 +196,7 @@ const depth = computed(() => {
 
 /** indent makes a to-do a subtask of the one above it. */
 export function indent(e: Entry): void {
-  const all = siblings(e);
-  const above = all[all.findIndex((o) => o.id === e.id) - 1];
+  const above = neighbour(e, -1);
   const height = (of: Entry): number => 1 + Math.max(0, ...entries().filter((o) => o.list === of.list && o.parent === of.id).map(height));
   if (!above) return toast(t.noAbove);
   if (depth()(above) + height(e) > 5) return toast(t.tooDeep);

@@ -5,18 +5,12 @@ import { peopleOf } from "../data/people.ts";
 import { signedInAs } from "../data/session.ts";
 import { lists, mayWrite } from "../data/store.ts";
 import { avatars } from "./avatar.ts";
+import type { Tab } from "./screen.ts";
 import { isShared } from "./sharing.ts";
 import { toast } from "./toast.ts";
 import "./list_head.css";
 
 const words = TEXTS("listHead");
-
-/** A View is a way to show a list. */
-export interface View {
-  text: string;
-  href: string;
-  on: boolean;
-}
 
 /** shareList opens the dialog that says who has a list. */
 export function shareList(list: string): void {
@@ -34,15 +28,16 @@ export function deleteDoneButton(list: string, count: () => number): HTMLElement
 export const archivedMark = (list: string): HTMLElement =>
   h("small", { class: "archived-mark" }, () => (lists().get(list)?.archived ? ` ${words.archived}` : ""));
 
-export function listButtons(list: string, views: View[]): HTMLElement {
+export function listButtons(list: string, views: Tab[]): HTMLElement {
   const others = (): string[] => (isShared(list) ? peopleOf(list).filter((name) => name !== signedInAs()) : []);
-  const menu = (): unknown => import("../screens/list_menu.ts").then((m) => m.listMenu(list, views), toast);
+  const onclick = (): unknown => import("../screens/list_menu.ts").then((m) => m.listMenu(menu, list, views), toast);
+  const menu = h("button", { class: "icon", "aria-label": words.menu, title: words.menu, onclick }, icon("dots"));
   return h(
     "div",
     { class: "list-tools", hidden: () => !lists().has(list) },
     h("button", { class: "chip", onclick: () => shareList(list) }, avatars(others), () =>
       isShared(list) ? words.shared : words.share,
     ),
-    h("button", { class: "icon", "aria-label": words.menu, title: words.menu, onclick: menu }, icon("dots")),
+    menu,
   );
 }

@@ -4,11 +4,12 @@ import { zone } from "../base/dates.ts";
 import { t } from "../base/messages.ts";
 import { computed, each, effect, h, icon, onCleanup, signal, untrack } from "../base/view.ts";
 import { get } from "../data/client.ts";
+import { lastTabPath } from "../data/last_tabs.ts";
 import { openIn } from "../data/listed.ts";
 import { namesText } from "../data/names.ts";
 import { peopleOf } from "../data/people.ts";
 import { moveList, orderedLists, preferences } from "../data/preferences.ts";
-import { listPath, route } from "../data/route.ts";
+import { route } from "../data/route.ts";
 import { signedInAs } from "../data/session.ts";
 import { fullyLoaded, lists, storedEntries } from "../data/store.ts";
 import { avatars } from "./avatar.ts";
@@ -55,7 +56,7 @@ function listLink(list: string): HTMLElement {
   const current = (): string | false => route().view === "list" && route().list === list && "page";
   const link = h(
     "a",
-    { href: listPath(list), "aria-current": current },
+    { href: () => lastTabPath(list), "aria-current": current },
     listDot(() => list),
     h("span", { dir: "auto" }, () => listTitle(list)),
     sharedMark(list),

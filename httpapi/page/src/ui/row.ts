@@ -24,7 +24,6 @@ import { displayName } from "../data/names.ts";
 import { assigneeOf } from "../data/people.ts";
 import { entryPath, navigate, route } from "../data/route.ts";
 import { signedInAs } from "../data/session.ts";
-import { lastRender } from "../data/steady.ts";
 import { keyOf, lists, mayWrite } from "../data/store.ts";
 import { newsMarks } from "../data/unseen.ts";
 import { focusedKey, isSelecting, screenEntries, selectedKeys, selecting, toggleDone } from "./actions.ts";
@@ -275,7 +274,6 @@ export function rowList(
   const held = (s: RowItem): RowItem => (s.later || withHold(s.e) === s.e ? s : { ...s, e: withHold(s.e) });
   const rendered = computed(() => {
     const [first, end] = range();
-    lastRender.at = performance.now();
     return first < Math.min(end, size()) ? items().slice(first, end).map(held) : [];
   });
   each(list, rendered, (s) => rowKey(s.e) + (s.later ? "/later" : ""), makeRow);

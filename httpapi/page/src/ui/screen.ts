@@ -22,11 +22,22 @@ import { offlineStrip, updatingMark } from "./offline_strip.ts";
 import { type RowItem, rowList } from "./row.ts";
 import { belowRows } from "./toast.ts";
 
+/** A Tab is a way to show a screen. */
+export interface Tab {
+  text: string;
+  href: string;
+  on: boolean;
+  onclick?: () => void;
+}
+
+export const tabLink = ({ text, on, ...props }: Tab): HTMLElement =>
+  h("a", { ...props, "aria-current": on && "true" }, text);
+
 export interface ScreenSpec {
   title: () => string;
   mark?: HTMLElement; // a quiet word after the title
   note?: () => string;
-  tabs?: { text: string; href: string; on: boolean }[];
+  tabs?: Tab[];
   tabsOnPhone?: boolean; // phones hide the tabs by default
   button?: HTMLElement; // shown beside the tabs
   tools?: HTMLElement[]; // in place of the button Select and of button
@@ -72,7 +83,7 @@ function selectButton(rows: HTMLElement): HTMLElement {
 
 export function renderScreen(spec: ScreenSpec): HTMLElement[] {
   const { title, back, rows, field } = spec;
-  const tabs = spec.tabs?.map(({ href, on, text }) => h("a", { href, "aria-current": on && "true" }, text));
+  const tabs = spec.tabs?.map(tabLink);
   screenEntries.set(computed(spec.order));
   onCleanup(() => {
     screenEntries.set(() => []);

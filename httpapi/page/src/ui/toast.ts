@@ -3,13 +3,14 @@
 import { effect, h, signal } from "../base/view.ts";
 import { get, knownVersion } from "../data/client.ts";
 import { dropped, setDropped } from "../data/dropped.ts";
-import { type Edit, hasWaited } from "../data/queue.ts";
+import { type Edit, type QuickAdd, hasWaited, uidOf } from "../data/queue.ts";
 import { openEntry, route } from "../data/route.ts";
 import { type Change, editEntries, findEntry, outcomeHandlers, pending, undo } from "../data/changes.ts";
-import { dayText, due, dueText, zone } from "../base/dates.ts";
+import { dayText, due, zone } from "../base/dates.ts";
 import { t } from "../base/messages.ts";
 import { repeatText } from "../base/repeat.ts";
 import type { Entry, Fields } from "../base/types.ts";
+import { isInView, whereAdded } from "./added.ts";
 import { isPhone } from "./dock.ts";
 
 const texts = TEXTS("queue");
@@ -44,12 +45,23 @@ outcomeHandlers.numbered = (provisional, e) => {
 };
 outcomeHandlers.made = (change, entry, wasAnnounced) => {
   const before = currentToast();
-  // The node's answer may complete a toast that still shows. A typed line had none, because only the node reads its date.
+  // The node's answer may complete a toast that still shows. A typed line may need a new one, because only the node reads its date.
   if (wasAnnounced && !change.typed && before?.change !== change.n) return;
-  announce(change, entry);
+  if (change.typed) announceAdded(change, change.typed, entry, wasAnnounced);
+  else announce(change, entry);
   const after = currentToast();
   if (after && after !== before) after.change = change.n;
 };
+
+/** announceAdded says where a typed to-do went, if it is out of view or has another day than the screen gives. */
+function announceAdded(change: Change, typed: QuickAdd, entry?: Entry, wasAnnounced?: boolean): void {
+  const hasOtherDay = typed.day && entry && entry.date !== typed.day;
+  const needsRow = !typed.parent && !wasAnnounced && currentToast()?.key !== change.key;
+  const isMissing = needsRow && !isInView(uidOf(change));
+  const added = entry ?? { list: typed.list, title: typed.text, ...typed.shown };
+  if (hasOtherDay || isMissing) toast(whereAdded(added), change.key);
+  else endEarlierUndo(change);
+}
 
 /** announce shows the toast of a change, if it needs one. entry is its result, once it is stored. */
 function announce(change: Change, entry?: Entry): void {
@@ -57,7 +69,6 @@ function announce(change: Change, entry?: Entry): void {
   if (change.remark) return toast(change.remark, change.key);
   const repeats = change.edits?.length === 1 && change.edits[0].set?.done && entry?.repeat && !entry.done;
   if (repeats) return toast(t.completedNext({ title: entry.title, day: dayText(due(entry).day) }), change.key);
-  if (change.typed) return change.typed.day && entry && entry.date !== change.typed.day ? toast(`${t.added(entry.title)}, ${dueText(entry)}`, change.key) : endEarlierUndo(change);
   if (change.whole) return change.whole.op === "delete" || change.whole.op === "restore" ? toast(change.says, change.key) : undefined;
   const edits = change.edits ?? [];
   const series = entry && edits.map((e) => (e.set?.done ? findEntry(e.list, e.id) : undefined)).find(isEndedSeries);
