@@ -27,12 +27,12 @@ func TestChipsAndNames(t *testing.T) {
 	b.touchMiddle(addInput)
 
 	b.step(t, "a person who does not see the list, and all chips in view", func(t *testing.T) {
-		b.write("Bins 4 March 2040 8pm every 2 weeks after done remind me 1 hour before #outside @zoe")
+		b.write(far("Bins 4 March 2040 8pm every 2 weeks after done remind me 1 hour before #outside @zoe"))
 		b.waitText(".outsider", "Zoë Miller does not see Mine.")
 		b.waitAll(".outsider button", "home")
 		b.saveScreenshot("outsider")
 		b.touchMiddle(".outsider button")
-		b.waitAll(".chips .set bdi", "Sun 4 Mar 2040, 20:00", "every 2 weeks after completion", "1 hour before", "Zoë Miller")
+		b.waitAll(".chips .set bdi", far("Sun 4 Mar 2040, 20:00"), "every 2 weeks after completion", "1 hour before", "Zoë Miller")
 		b.checkLooks(axeCore(t), "chips")
 		for _, width := range []int64{320, 390} {
 			b.size(width, 844, "light")
@@ -101,33 +101,33 @@ func TestRemindersAndRepeatsOfNewToDos(t *testing.T) {
 		b.write("Tax remind me a week before")
 		b.waitText(".preview > p.remark", "a reminder needs a date")
 		b.touchText(".chip button", "When")
-		b.enterWords("4 March 2040")
-		b.waitAll(".chips .set bdi", "Sun 4 Mar 2040", "1 week before")
+		b.enterWords(far("4 March 2040"))
+		b.waitAll(".chips .set bdi", far("Sun 4 Mar 2040"), "1 week before")
 		b.touchText(".add button", "Add")
-		added(t, "Tax 2040-03-04 <nil> <nil> [-P1W]")
+		added(t, far("Tax 2040-03-04 <nil> <nil> [-P1W]"))
 	})
 	b.step(t, "a picked repeat follows a later day", func(t *testing.T) {
-		b.write("Rent 31 Jan 2040")
-		b.waitText(".chips", "31 Jan 2040")
+		b.write(far("Rent 31 Jan 2040"))
+		b.waitText(".chips", far("31 Jan 2040"))
 		b.touchText(".chip button", "Repeat")
 		b.touchText("dialog button", "Months")
 		b.touchMiddle("dialog .main")
 		b.waitText(".chips", "every month on the last day")
 		b.touchText(".chip button", "When")
-		b.enterWords("2040-02-05")
+		b.enterWords(far("2040-02-05"))
 		b.touchText(".add button", "Add")
-		added(t, "Rent 2040-02-05 FREQ=MONTHLY <nil> <nil>")
+		added(t, far("Rent 2040-02-05 FREQ=MONTHLY <nil> <nil>"))
 	})
 	b.step(t, "lines that waited offline", func(t *testing.T) {
 		b.setOffline(true)
-		for _, line := range []string{"Insurance every year on 14 March 2040 remind me a week before",
+		for _, line := range []string{far("Insurance every year on 14 March 2040 remind me a week before"),
 			"Sheets every 2 weeks after done", "Call remind me 1 hour before"} {
 			b.write(line)
 			b.keys(kb.Enter)
 		}
 		b.waitQueue(3)
 		b.setOffline(false)
-		added(t, "Insurance 2040-03-14 FREQ=YEARLY <nil> [-P1W]")
+		added(t, far("Insurance 2040-03-14 FREQ=YEARLY <nil> [-P1W]"))
 		added(t, "Sheets "+day(0)+" FREQ=WEEKLY;INTERVAL=2 done <nil>")
 		added(t, "Call "+day(0)+" <nil> <nil> [-PT1H]")
 	})

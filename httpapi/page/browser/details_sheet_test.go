@@ -202,7 +202,7 @@ func TestDetailsByFinger(t *testing.T) {
 func TestDetailsByKeyboard(t *testing.T) {
 	t.Parallel()
 	node := start(t, 1)[0]
-	call(t, node, "POST", "/v1/lists/home/entries", object{"title": "Renovate", "date": "2040-03-03", "time": "23:50", "tags": []string{"diy"}, "priority": 2,
+	call(t, node, "POST", "/v1/lists/home/entries", object{"title": "Renovate", "date": far("2040-03-03"), "time": "23:50", "tags": []string{"diy"}, "priority": 2,
 		"notes": "See https://example.org/tiles"})
 	call(t, node, "POST", "/v1/lists/home/entries", object{"title": "Tiles", "parent": 1})
 	b := open(t, node, "/list/home")
@@ -229,18 +229,18 @@ func TestDetailsByKeyboard(t *testing.T) {
 		b.keys(kb.Enter)
 		b.wait(`document.querySelector("dialog")`)
 		b.keys(strings.Repeat(kb.Tab, 7)) // after the text field, four common days, and the two arrows come first
-		b.waitFocusOn(`[data-day="2040-03-03"]`)
+		b.waitFocusOn(far(`[data-day="2040-03-03"]`))
 		b.keys(kb.ArrowUp + kb.ArrowLeft + kb.PageDown + kb.ArrowDown) // 2040 is a leap year
-		b.waitFocusOn(`[data-day="2040-03-30"][aria-pressed="true"]`)
+		b.waitFocusOn(far(`[data-day="2040-03-30"][aria-pressed="true"]`))
 		b.keys(kb.Tab + kb.Enter + kb.Enter)
-		b.waitText("dialog .main", "Set to Fri 30 Mar 2040, 23:30")
+		b.waitText("dialog .main", far("Set to Fri 30 Mar 2040, 23:30"))
 		b.saveScreenshot("picker")
 		b.waitQueue(0)
 		waitStored(t, node, "home", "time", "23:50|<nil>")
 		b.eval(`document.querySelector("dialog .main").focus()`)
 		b.keys(kb.Enter)
 		waitStored(t, node, "home", "time", "23:30|<nil>")
-		b.waitFact("date", "Fri 30 Mar 2040, 23:30")
+		b.waitFact("date", far("Fri 30 Mar 2040, 23:30"))
 		b.waitFocusOn(factButton("date"))
 	})
 	b.step(t, "the menu", func(t *testing.T) {

@@ -44,16 +44,16 @@ func (b *tab) replace(field, text string) {
 func TestEditReminders(t *testing.T) {
 	t.Parallel()
 	node := start(t, 1)[0]
-	call(t, node, "POST", "/v1/lists/home/entries", map[string]any{"title": "Dentist", "date": "2040-03-04", "time": "09:00",
-		"repeat": "FREQ=YEARLY", "repeat_from": "done", "remind": []string{"-P2DT3H", "2040-01-01T08:00:00Z"}})
+	call(t, node, "POST", "/v1/lists/home/entries", map[string]any{"title": "Dentist", "date": far("2040-03-04"), "time": "09:00",
+		"repeat": "FREQ=YEARLY", "repeat_from": "done", "remind": []string{"-P2DT3H", far("2040-01-01T08:00:00Z")}})
 	b := open(t, node, "/list/home/1")
 	b.wait(`document.querySelector('[data-field="remind"] :checked')?.text === "2 days 3 hours before"`)
 	b.eval(`(e => (e.value = "-PT1H", e.dispatchEvent(new Event("change"))))(document.querySelector('[data-field="remind"] select'))`)
 	reminders := func() string { return stored(t, node, "home", "remind") }
-	waitFor(t, "[-PT1H 2040-01-01T08:00:00Z]", reminders)
+	waitFor(t, far("[-PT1H 2040-01-01T08:00:00Z]"), reminders)
 	b.replace("date", "no date")
 	b.press("Remove the date") // it repeats
-	waitFor(t, "[2040-01-01T08:00:00Z]", reminders)
+	waitFor(t, far("[2040-01-01T08:00:00Z]"), reminders)
 }
 
 // A person can edit a date or a repeat in the words in which the page shows it.

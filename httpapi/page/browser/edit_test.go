@@ -141,9 +141,9 @@ func TestBulkEditAndUndo(t *testing.T) {
 	b.wait(`document.querySelectorAll("li.row.on").length === 3`)
 	b.keys("t")
 	b.wait(`document.querySelector("dialog input")`)
-	b.write("2030-01-07")
+	b.write(far("2040-01-07"))
 	b.keys(kb.Enter)
-	waitFor(t, "2030-01-07|2030-01-07|2030-01-07|<nil>", func() string { return stored(t, node, "home", "date") })
+	waitFor(t, far("2040-01-07|2040-01-07|2040-01-07|<nil>"), func() string { return stored(t, node, "home", "date") })
 	if revs := strings.Split(stored(t, node, "home", "rev"), "|"); revs[0] != revs[1] || revs[1] != revs[2] {
 		t.Errorf("changed in the revisions %v, want one", revs)
 	}

@@ -147,10 +147,10 @@ func TestFirefox(t *testing.T) {
 	tokens.Store(node.HTTP, f.do("ExecuteScript", object{"script": `return fetch("/v1/tokens",
 		{method: "POST", headers: {"Content-Type": "application/json"}, body: '{"name":"test"}'}).then(r => r.json()).then(r => r.token)`}))
 
-	f.write(addInput, "Piano 3/5/2040 3:30 PM"+enter+"Milk"+enter)
+	f.write(addInput, far("Piano 3/5/2040 3:30 PM")+enter+"Milk"+enter)
 	waitStored(t, node, "home", "title", "Piano|Milk")
 	f.click(`li.row a[href="/list/home/1"]`)
-	f.waitFor(factJS("date"), "Mon, Mar 5, 2040, 3:30 PM")
+	f.waitFor(factJS("date"), far("Mon, Mar 5, 2040, 3:30 PM"))
 	f.write("aside .title", " lesson"+escape)
 	waitStored(t, node, "home", "title", "Piano lesson|Milk")
 	f.click("li.row:nth-child(2) input")

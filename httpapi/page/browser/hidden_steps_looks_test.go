@@ -24,7 +24,7 @@ func TestHouseholdStepsFitLargeText(t *testing.T) {
 		{"done-view", "/list/eve%2Fhome?by=done", touching(".delete-done")},
 		{"menu", "/list/Yard", touching(".list-tools > :last-child", ".list-menu")},
 		{"import", "/settings/import", func(b *tab) {
-			b.dropFile("Trip.csv", "Task,Due\nTrain,2086-03-04 09:00\n")
+			b.dropFile("Trip.csv", far("Task,Due\nTrain,2040-03-04 09:00\n"))
 			b.wait(query("[name=default-reminder]") + "?.checkVisibility()")
 			b.centre("[name=default-reminder]")
 		}},

@@ -71,12 +71,12 @@ func TestADoubleInPastedTextStartsUnticked(t *testing.T) {
 func TestAPastedLineForAnotherDayIsNoDouble(t *testing.T) {
 	t.Parallel()
 	node := start(t, 1)[0]
-	addItems(t, node, "home", []object{{"title": "Dentist", "date": "2040-01-02"}})
+	addItems(t, node, "home", []object{{"title": "Dentist", "date": far("2040-01-02")}})
 	b := open(t, node, "/list/home")
 	b.click(addInput)
-	b.paste("Dentist\nDentist 2040-01-02\nDentist 2040-03-05\nVet")
+	b.paste(far("Dentist\nDentist 2040-01-02\nDentist 2040-03-05\nVet"))
 	b.click(`.paste .main[aria-disabled="false"]`)
-	waitStored(t, node, "home", "date", "2040-01-02|2040-03-05|<nil>")
+	waitStored(t, node, "home", "date", far("2040-01-02|2040-03-05|<nil>"))
 }
 
 func TestAnAddEndsTheUndoOfTheOneBefore(t *testing.T) {
@@ -103,7 +103,7 @@ func TestRemovingAPersonHandsOnTheirToDos(t *testing.T) {
 		owner.send("POST", "/v1/lists/"+list+"/entries", `{"title":"Chore","assignee":"tom"`+fields+`}`)
 	}
 	chore(eve, "home", "")
-	chore(eve, "home", `,"date":"2086-03-04","repeat":"FREQ=WEEKLY","rotation":["tom","ann","eve"]`)
+	chore(eve, "home", far(`,"date":"2040-03-04","repeat":"FREQ=WEEKLY","rotation":["tom","ann","eve"]`))
 	chore(eve, "home", `,"done":true`)
 	chore(eve, "bills", "")
 	chore(eve, "secret", "")

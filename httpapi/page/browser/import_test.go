@@ -151,12 +151,12 @@ func TestImportAndExport(t *testing.T) {
 	b.checkLook(axe, "start")
 
 	// A table with two lists, a column that is not recognised, and dates that can be read in two ways.
-	b.dropFile("plan.csv", "Task,Review by,Project,Colour\n<b>Paint</b> the fence,5/6/2086,Garden,green\nMow,,Garden,\nFile taxes,7/8/2086,Money,\n")
+	b.dropFile("plan.csv", far("Task,Review by,Project,Colour\n<b>Paint</b> the fence,5/6/2040,Garden,green\nMow,,Garden,\nFile taxes,7/8/2040,Money,\n"))
 	b.waitText(".summary", "3 new")
 	b.pick(`.columns [aria-label="Review by"]`, "date")
 	b.waitText(".import", "can be read in two ways")
 	b.pick(`[name="date-order"]`, "mdy")
-	b.waitText(".read", "2086")
+	b.waitText(".read", far("2040"))
 	b.waitText(".read", "<b>Paint</b> the fence")
 	b.waitText(".receiving", "2 to-dos, new list")
 	b.waitText(".receiving", "1 to-do, you have this list already")
@@ -167,8 +167,8 @@ func TestImportAndExport(t *testing.T) {
 	b.press("Import 3 to-dos")
 	b.waitText(".import", "Imported: 3 new")
 	b.checkLook(axe, "report")
-	if got := stored(t, node, "Garden", "date"); !strings.HasPrefix(got, "2086-05-06|") {
-		t.Errorf("5/6/2086 with the month first became %s", got)
+	if got := stored(t, node, "Garden", "date"); !strings.HasPrefix(got, far("2040-05-06|")) {
+		t.Errorf("5/6 with the month first became %s", got)
 	}
 
 	// The import can still be undone after a look at the list. What was there before stays.

@@ -18,8 +18,8 @@ func TestFrenchAndSpanishLines(t *testing.T) {
 	t.Parallel()
 	node := start(t, 1)[0]
 	for locale, c := range map[string][4]string{
-		"fr-FR": {"maison", "Dentiste le 3 mars 2040 à 9h", "6 mars 2040 à 14h30", "tous les mardis"},
-		"es-ES": {"casa", "Dentista el 3 de marzo de 2040 a las 9", "6 de marzo de 2040 a las 14:30", "cada martes"},
+		"fr-FR": {"maison", far("Dentiste le 3 mars 2040 à 9h"), far("6 mars 2040 à 14h30"), "tous les mardis"},
+		"es-ES": {"casa", far("Dentista el 3 de marzo de 2040 a las 9"), far("6 de marzo de 2040 a las 14:30"), "cada martes"},
 	} {
 		b := open(t, node, "/docs")
 		b.setLanguage(locale)
@@ -27,7 +27,7 @@ func TestFrenchAndSpanishLines(t *testing.T) {
 		b.click(addInput)
 		b.write(c[1])
 		b.keys(kb.Enter)
-		waitStored(t, node, c[0], "date", "2040-03-03")
+		waitStored(t, node, c[0], "date", far("2040-03-03"))
 		b.click(`li.row a[href="/list/` + c[0] + `/1"]`)
 		b.replace("date", c[2])
 		waitStored(t, node, c[0], "time", "14:30")
@@ -45,21 +45,21 @@ func TestLanguageThatTheNodeDoesNotParse(t *testing.T) {
 	b.visit("/list/maison")
 	b.wait(`document.documentElement.lang === "fr"`)
 	b.click(addInput)
-	b.write("Dentiste 3/3/2040 9:00")
+	b.write(far("Dentiste 3/3/2040 9:00"))
 	b.keys(kb.Enter)
-	waitStored(t, node, "maison", "date", "2040-03-03")
+	waitStored(t, node, "maison", "date", far("2040-03-03"))
 	b.click(`li.row a[href="/list/maison/1"]`)
-	b.waitFact("date", "sam. 3 mars 2040, 9:00")
+	b.waitFact("date", far("sam. 3 mars 2040, 9:00"))
 	for _, c := range [][2]string{
-		{"sam. 3 mars 2040, 10:00", "sam. 3 mars 2040, 10:00"},
-		{"mar. 6 mars 2040, 11:00", "mar. 6 mars 2040, 11:00"}, // the node would read "mar" as March
-		{"1 août 2040", "mer. 1 août 2040, 11:00"},
-		{"2 Aug 2040", "jeu. 2 août 2040, 11:00"},
+		{far("sam. 3 mars 2040, 10:00"), far("sam. 3 mars 2040, 10:00")},
+		{far("mar. 6 mars 2040, 11:00"), far("mar. 6 mars 2040, 11:00")}, // the node would read "mar" as March
+		{far("1 août 2040"), far("mer. 1 août 2040, 11:00")},
+		{far("2 Aug 2040"), far("jeu. 2 août 2040, 11:00")},
 	} {
 		b.replace("date", c[0])
 		b.waitFact("date", c[1])
 	}
-	waitStored(t, node, "maison", "date", "2040-08-02")
+	waitStored(t, node, "maison", "date", far("2040-08-02"))
 }
 
 // The language screen sets the language of messages. It stays when a client that does not know it writes other preferences.

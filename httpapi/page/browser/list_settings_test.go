@@ -19,7 +19,7 @@ func TestListSettingsAndTrash(t *testing.T) {
 			t.Fatalf("%s %s failed", method, path)
 		}
 	}
-	add(t, node, "Trip", "Pack 2086-03-04")
+	add(t, node, "Trip", far("Pack 2040-03-04"))
 	add(t, node, "home", "Milk")
 	call(t, node, "PATCH", "/v1/preferences", map[string]string{"default_remind": "-PT1H"})
 	settings := func() {
@@ -37,7 +37,7 @@ func TestListSettingsAndTrash(t *testing.T) {
 	// A to-do that gets its time later has the default reminder too.
 	b.visit("/list/Trip/1")
 	b.idle()
-	b.replace("date", "2086-03-04 9am")
+	b.replace("date", far("2040-03-04 9am"))
 	waitFor(t, "[-PT1H]", func() string { return stored(t, node, "Trip", "remind") })
 
 	b.visit("/list/Trip")
@@ -47,7 +47,7 @@ func TestListSettingsAndTrash(t *testing.T) {
 	save()
 	b.fromListMenu("Archive")
 	b.wait(`!document.querySelector('.side a[href="/list/Trip"]')`)
-	waitFor(t, "2086-03-03T23:00:00Z", func() string { // an hour before 9:00 in Tokyo
+	waitFor(t, far("2040-03-03T23:00:00Z"), func() string { // an hour before 9:00 in Tokyo
 		return fmt.Sprint(call(t, node, "GET", "/v1/reminders", nil)["next"].([]any)[0].(map[string]any)["at"])
 	})
 	b.visit("/lists")

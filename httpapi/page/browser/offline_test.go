@@ -135,15 +135,15 @@ func TestConflict(t *testing.T) {
 		b.setOffline(false)
 	}
 	date := func() string { return stored(t, node, "home", "date") }
-	both("2030-03-15", map[string]any{"title": "Answer Marta"})
-	waitFor(t, "2030-03-15", date)
+	both(far("2040-03-15"), map[string]any{"title": "Answer Marta"})
+	waitFor(t, far("2040-03-15"), date)
 	b.waitRows("Answer Marta")
 	if b.eval(`document.querySelector(".conflict")`) != "null" {
 		t.Error("got a conflict prompt for changes to different fields")
 	}
 	for _, try := range []struct{ mine, theirs, button, want string }{
-		{"2030-03-18", "2030-03-20", "button.main", "2030-03-20"},
-		{"2030-03-21", "2030-03-22", "button:last-of-type", "2030-03-21"},
+		{far("2040-03-18"), far("2040-03-20"), "button.main", far("2040-03-20")},
+		{far("2040-03-21"), far("2040-03-22"), "button:last-of-type", far("2040-03-21")},
 	} {
 		both(try.mine, map[string]any{"date": try.theirs})
 		b.waitText(".conflict", "Changed in two places")
@@ -163,14 +163,14 @@ func TestEditOfRemotelyDeletedToDo(t *testing.T) {
 	b.waitRows("Milk")
 	b.keys("j")
 	b.setOffline(true)
-	b.setDate("2030-03-15")
+	b.setDate(far("2040-03-15"))
 	call(t, node, "DELETE", "/v1/lists/home/entries/1", nil)
 	b.setOffline(false)
 	b.waitText(".conflict", "This was deleted elsewhere")
 	b.visit("/list/home")
 	b.waitText(".conflict", "This was deleted elsewhere")
 	b.click(".conflict button:last-of-type")
-	waitFor(t, "Milk 2030-03-15", func() string { return stored(t, node, "home", "title") + " " + stored(t, node, "home", "date") })
+	waitFor(t, far("Milk 2040-03-15"), func() string { return stored(t, node, "home", "title") + " " + stored(t, node, "home", "date") })
 	b.waitRows("Milk")
 }
 
@@ -203,7 +203,7 @@ func TestRestoreBlocksQueuedChanges(t *testing.T) {
 	b.waitRows("Milk", "Bread")
 	b.keys("j")
 	b.setOffline(true)
-	b.setDate("2030-03-15")
+	b.setDate(far("2040-03-15"))
 	backup(t, node, saved)
 	b.setOffline(false)
 	b.waitRows("Milk")
@@ -212,7 +212,7 @@ func TestRestoreBlocksQueuedChanges(t *testing.T) {
 		t.Errorf("sent without asking: %s", got)
 	}
 	b.click(".conflict button:last-of-type")
-	waitFor(t, "2030-03-15", func() string { return stored(t, node, "home", "date") })
+	waitFor(t, far("2040-03-15"), func() string { return stored(t, node, "home", "date") })
 }
 
 // A change from another epoch cannot be undone. After a recovery, its rev may be that of somebody else's change.
@@ -225,8 +225,8 @@ func TestUndoForgetsChangesBeforeRestore(t *testing.T) {
 	b := open(t, node, "/list/home")
 	b.waitRows("Milk", "Bread")
 	b.keys("j")
-	b.setDate("2030-03-15")
-	waitFor(t, "2030-03-15|<nil>", func() string { return stored(t, node, "home", "date") })
+	b.setDate(far("2040-03-15"))
+	waitFor(t, far("2040-03-15|<nil>"), func() string { return stored(t, node, "home", "date") })
 	backup(t, node, saved)
 	b.waitRows("Milk")
 	b.keys("u")
@@ -248,7 +248,7 @@ func TestReplyFromBeforeARestore(t *testing.T) {
 		return reply;
 	})(fetch)`)
 	b.keys("j")
-	b.setDate("2086-03-15")
+	b.setDate(far("2040-03-15"))
 	b.wait(`window.deliver`)
 	b.waitText("li.row", "15 Mar")
 

@@ -45,20 +45,20 @@ func TestDaysOfAnotherZone(t *testing.T) {
 		waitFor(t, on(day(1)), schedule)
 	})
 	b.step(t, "a weekday of a repeat", func(t *testing.T) {
-		schedule := scheduled(b, node, inKiritimati(t, "2040-03-03")) // a Saturday
-		clock := time.Date(2040, 3, 3, 10, 30, 0, 0, time.UTC).In(zone).Format("15:04")
+		schedule := scheduled(b, node, inKiritimati(t, far("2040-03-03"))) // a Saturday
+		clock := time.Date(farYear, 3, 3, 10, 30, 0, 0, time.UTC).In(zone).Format("15:04")
 		b.replace("repeat", "every monday")
 		here := b.eval(`Intl.DateTimeFormat().resolvedOptions().timeZone`)
-		waitFor(t, " 2040-03-05 "+clock+" "+here+" FREQ=WEEKLY;BYDAY=MO", schedule)
+		waitFor(t, far(" 2040-03-05 ")+clock+" "+here+" FREQ=WEEKLY;BYDAY=MO", schedule)
 	})
 	b.step(t, "a weekday that is not the user's names its zone", func(t *testing.T) {
-		scheduled(b, node, object{"date": "2040-03-05", "time": "00:30", "tz": "Pacific/Kiritimati", "repeat": "FREQ=WEEKLY;BYDAY=MO"})
+		scheduled(b, node, object{"date": far("2040-03-05"), "time": "00:30", "tz": "Pacific/Kiritimati", "repeat": "FREQ=WEEKLY;BYDAY=MO"})
 		b.waitFact("repeat", "every week on Mon (Pacific/Kiritimati)")
 	})
 	b.step(t, "the history has the user's clock", func(t *testing.T) {
 		b.setLanguage("en-US")
 		b.visit("/")
-		scheduled(b, node, map[string]any{"date": "2040-03-03", "time": "15:30"})
+		scheduled(b, node, map[string]any{"date": far("2040-03-03"), "time": "15:30"})
 		b.replace("date", "9:15 AM")
 		b.waitHistory("Time from 3:30 PM to 9:15 AM")
 	})

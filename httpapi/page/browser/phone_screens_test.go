@@ -86,7 +86,7 @@ var phoneScreens = []phoneScreen{
 	{"when", "/list/Chores/1", touching(`aside [data-field="date"] button`, ".when-days")},
 	{"repeat", "/list/Chores/1", touching(factButton("repeat"), ".repeat-sheet")},
 	{"chips", "/", func(b *tab) {
-		b.typeInto(addInput, "Bins 4 March 2040 8pm every 2 weeks after completion remind me 1 hour before @tom")
+		b.typeInto(addInput, far("Bins 4 March 2040 8pm every 2 weeks after completion remind me 1 hour before @tom"))
 		b.wait(`document.querySelector(".outsider button") && document.querySelectorAll(".chips .set").length === 3`)
 	}},
 	{"turns", "/list/Chores/1", touching(`aside :is([data-field="rotation"], [data-field="assignee"]):not([hidden]) button`, `dialog [data-action="swap"]`)},

@@ -55,38 +55,38 @@ func TestRepeatSheetShowsItsDates(t *testing.T) {
 	weekday := func(name string) { b.clickOn(withText(".weekdays button", name)) }
 
 	b.step(t, "the dates follow the controls", func(t *testing.T) {
-		schedule := openFor(object{"date": "2040-03-03"})
-		b.waitAll(nextDates, "Sat 3 Mar 2040", "Sat 10 Mar 2040", "Sat 17 Mar 2040")
+		schedule := openFor(object{"date": far("2040-03-03")})
+		b.waitAll(nextDates, far("Sat 3 Mar 2040"), far("Sat 10 Mar 2040"), far("Sat 17 Mar 2040"))
 		weekday("Tue")
-		b.waitAll(nextDates, "Sat 3 Mar 2040", "Tue 6 Mar 2040", "Sat 10 Mar 2040")
+		b.waitAll(nextDates, far("Sat 3 Mar 2040"), far("Tue 6 Mar 2040"), far("Sat 10 Mar 2040"))
 		weekday("Sat")
-		b.waitAll(nextDates, "Tue 6 Mar 2040", "Tue 13 Mar 2040", "Tue 20 Mar 2040")
+		b.waitAll(nextDates, far("Tue 6 Mar 2040"), far("Tue 13 Mar 2040"), far("Tue 20 Mar 2040"))
 		b.clickOn(withText("dialog button", "Months"))
-		b.waitAll(nextDates, "Sat 3 Mar 2040", "Tue 3 Apr 2040", "Thu 3 May 2040")
+		b.waitAll(nextDates, far("Sat 3 Mar 2040"), far("Tue 3 Apr 2040"), far("Thu 3 May 2040"))
 		b.clickOn(withText("dialog button", "Weeks"))
 		weekday("Mon")
 		weekday("Sat")
 		b.click("dialog .main")
-		waitFor(t, " 2040-03-05 FREQ=WEEKLY;BYDAY=MO", schedule)
+		waitFor(t, far(" 2040-03-05 FREQ=WEEKLY;BYDAY=MO"), schedule)
 	})
 	b.step(t, "a button keeps the typed day and time", func(t *testing.T) {
 		schedule := openFor(object{})
-		b.write("every Tuesday 19:00 starting 6 Mar 2040")
+		b.write(far("every Tuesday 19:00 starting 6 Mar 2040"))
 		b.click(oneMore)
-		b.waitAll(nextDates, "Tue 6 Mar 2040, 19:00", "Tue 20 Mar 2040, 19:00", "Tue 3 Apr 2040, 19:00")
+		b.waitAll(nextDates, far("Tue 6 Mar 2040, 19:00"), far("Tue 20 Mar 2040, 19:00"), far("Tue 3 Apr 2040, 19:00"))
 		b.click("dialog .main")
-		waitFor(t, " 2040-03-06 19:00 FREQ=WEEKLY;INTERVAL=2;BYDAY=TU", schedule)
+		waitFor(t, far(" 2040-03-06 19:00 FREQ=WEEKLY;INTERVAL=2;BYDAY=TU"), schedule)
 	})
 	b.step(t, "also before the node has read them", func(t *testing.T) {
-		schedule := openFor(object{"date": "2040-03-03"})
+		schedule := openFor(object{"date": far("2040-03-03")})
 		release := b.holdReply("/v1/quick", func() { b.write("every Tuesday 19:00") })
 		b.evalNow(query(oneMore) + `.click(), ` + query("dialog .main") + `.click()`)
 		release()
-		waitFor(t, " 2040-03-06 19:00 FREQ=WEEKLY;INTERVAL=2;BYDAY=TU", schedule)
+		waitFor(t, far(" 2040-03-06 19:00 FREQ=WEEKLY;INTERVAL=2;BYDAY=TU"), schedule)
 	})
 	b.step(t, "a postponed repeat shows the weekday of its series", func(t *testing.T) {
-		scheduled(b, node, object{"date": "2040-03-03", "repeat": "FREQ=WEEKLY"})
-		b.replace("date", "5 Mar 2040")
+		scheduled(b, node, object{"date": far("2040-03-03"), "repeat": "FREQ=WEEKLY"})
+		b.replace("date", far("5 Mar 2040"))
 		b.waitText(`aside [data-field="repeat"]`, "Moved this time")
 		b.click(factButton("repeat"))
 		b.waitAll(`.weekdays [aria-pressed="true"]`, "Sat")
@@ -99,12 +99,12 @@ func TestRepeatSheetShowsItsDates(t *testing.T) {
 			}
 			return false
 		})
-		schedule := openFor(object{"date": "2040-03-03"})
+		schedule := openFor(object{"date": far("2040-03-03")})
 		weekday("Sun")
 		b.idle()
 		b.waitAll(nextDates, "–", "", "")
 		b.click("dialog .main")
-		waitFor(t, " 2040-03-03 FREQ=WEEKLY;BYDAY=SU,SA", schedule)
+		waitFor(t, far(" 2040-03-03 FREQ=WEEKLY;BYDAY=SU,SA"), schedule)
 	})
 }
 
@@ -119,19 +119,19 @@ func TestThisTimeOrEveryTime(t *testing.T) {
 	}
 
 	b.step(t, "this time is the default, and the details say when the series goes on", func(t *testing.T) {
-		scheduled(b, node, object{"date": "2040-03-20", "repeat": "FREQ=MONTHLY;BYMONTHDAY=20"})
+		scheduled(b, node, object{"date": far("2040-03-20"), "repeat": "FREQ=MONTHLY;BYMONTHDAY=20"})
 		next := following(b, node)
 		openWhen(thisTime)
-		b.enterWords("25 Mar 2040")
-		b.waitText(`aside [data-field="repeat"]`, "Moved this time. Then: Fri 20 Apr 2040")
+		b.enterWords(far("25 Mar 2040"))
+		b.waitText(`aside [data-field="repeat"]`, far("Moved this time. Then: Fri 20 Apr 2040"))
 		b.click(factButton("repeat"))
-		b.waitAll(nextDates, "Sun 25 Mar 2040", "Fri 20 Apr 2040", "Sun 20 May 2040")
+		b.waitAll(nextDates, far("Sun 25 Mar 2040"), far("Fri 20 Apr 2040"), far("Sun 20 May 2040"))
 		b.keys(kb.Escape)
 
 		openWhen(thisTime)
 		b.click(everyTime)
 		b.click("dialog .main")
-		waitFor(t, "2040-04-25", next)
+		waitFor(t, far("2040-04-25"), next)
 		b.wait(`!document.querySelector("aside").innerText.includes("Moved")`)
 	})
 	b.step(t, "the day buttons obey, also offline", func(t *testing.T) {
@@ -145,19 +145,19 @@ func TestThisTimeOrEveryTime(t *testing.T) {
 		waitFor(t, day(8), next)
 	})
 	b.step(t, "a first time reaches all dates, and so does its removal", func(t *testing.T) {
-		schedule := scheduled(b, node, object{"date": "2040-03-03", "repeat": "FREQ=WEEKLY;BYDAY=MO"})
+		schedule := scheduled(b, node, object{"date": far("2040-03-03"), "repeat": "FREQ=WEEKLY;BYDAY=MO"})
 		next := following(b, node)
 		openWhen(thisTime)
 		b.enterWords("5pm")
-		waitFor(t, "2040-03-05 17:00", next)
+		waitFor(t, far("2040-03-05 17:00"), next)
 		openWhen(thisTime)
 		b.clickOn(withText(".when-common button", "18:00"))
 		b.wait(query(thisTime + `[aria-pressed="true"]`)) // another time is a postponement
 		b.clickOn(withText(".when-common button", "No time"))
 		b.wait(query(everyTime + `[aria-pressed="true"]`))
 		b.click("dialog .main")
-		waitFor(t, "2040-03-05", next)
-		waitFor(t, " 2040-03-03 FREQ=WEEKLY;BYDAY=MO", schedule)
+		waitFor(t, far("2040-03-05"), next)
+		waitFor(t, far(" 2040-03-03 FREQ=WEEKLY;BYDAY=MO"), schedule)
 	})
 	b.step(t, "a first time with another day is for this time, and the sheet shows that first", func(t *testing.T) {
 		schedule := scheduled(b, node, object{"date": day(0), "repeat": "FREQ=WEEKLY"})
@@ -171,24 +171,24 @@ func TestThisTimeOrEveryTime(t *testing.T) {
 		waitFor(t, day(7), following(b, node))
 	})
 	b.step(t, "a first time does not move the series to a postponed day", func(t *testing.T) {
-		schedule := scheduled(b, node, object{"date": "2040-03-03", "repeat": "FREQ=WEEKLY"})
-		b.replace("date", "5 Mar 2040")
+		schedule := scheduled(b, node, object{"date": far("2040-03-03"), "repeat": "FREQ=WEEKLY"})
+		b.replace("date", far("5 Mar 2040"))
 		b.waitText(`aside [data-field="repeat"]`, "Moved this time")
 		b.replace("date", "5pm")
-		waitFor(t, " 2040-03-05 17:00 FREQ=WEEKLY", schedule)
-		waitFor(t, "2040-03-10", following(b, node))
+		waitFor(t, far(" 2040-03-05 17:00 FREQ=WEEKLY"), schedule)
+		waitFor(t, far("2040-03-10"), following(b, node))
 	})
 	b.step(t, "a first time obeys a choice", func(t *testing.T) {
-		scheduled(b, node, object{"date": "2040-03-03", "repeat": "FREQ=WEEKLY"})
+		scheduled(b, node, object{"date": far("2040-03-03"), "repeat": "FREQ=WEEKLY"})
 		openWhen(thisTime)
 		b.click(thisTime)
 		b.enterWords("5pm")
-		b.waitText(`aside [data-field="repeat"]`, "Then: Sat 10 Mar 2040")
-		waitFor(t, "2040-03-10", following(b, node))
+		b.waitText(`aside [data-field="repeat"]`, far("Then: Sat 10 Mar 2040"))
+		waitFor(t, far("2040-03-10"), following(b, node))
 		openWhen(thisTime)
 		b.click(everyTime)
 		b.enterWords("6pm")
-		waitFor(t, "2040-03-10 18:00", following(b, node))
+		waitFor(t, far("2040-03-10 18:00"), following(b, node))
 	})
 	b.step(t, "a repeat from its completion has no choice", func(t *testing.T) {
 		scheduled(b, node, object{"date": day(0), "repeat": "FREQ=WEEKLY", "repeat_from": "done"})
@@ -221,15 +221,15 @@ func TestRepeatBeforeItsDate(t *testing.T) {
 	t.Parallel()
 	node := start(t, 1)[0]
 	b := open(t, node, "/")
-	b.shiftDate(time.Until(time.Date(2040, 1, 31, 12, 0, 0, 0, zone)))
+	b.shiftDate(time.Until(time.Date(farYear, 1, 31, 12, 0, 0, 0, zone)))
 	b.eval(`document.dispatchEvent(new Event("visibilitychange"))`)
 	b.waitText("main header", "31 January")
 	for _, c := range []struct{ unit, typed, when, next string }{
-		{"Years", "", "14 March 2040", "2041-03-14"},
-		{"Months", "", "30 April 2040", "2040-05-30"},
-		{"Weeks", "", "6 March 2040 18:00", "2040-03-13 18:00"},
-		{"", "every month", "14 March 2040", "2040-04-14"},
-		{"", "FREQ=MONTHLY;BYMONTHDAY=-1", "3 February 2040", "2040-02-29"}, // the user named the day
+		{"Years", "", far("14 March 2040"), far("2041-03-14")},
+		{"Months", "", far("30 April 2040"), far("2040-05-30")},
+		{"Weeks", "", far("6 March 2040 18:00"), far("2040-03-13 18:00")},
+		{"", "every month", far("14 March 2040"), far("2040-04-14")},
+		{"", "FREQ=MONTHLY;BYMONTHDAY=-1", far("3 February 2040"), far("2040-02-29")}, // the user named the day
 	} {
 		b.step(t, c.unit+c.typed, func(t *testing.T) {
 			scheduled(b, node, object{})
@@ -272,12 +272,12 @@ func TestTypedRepeatSuppliesADay(t *testing.T) {
 func TestRepeatDatesInLargeText(t *testing.T) {
 	t.Parallel()
 	node := start(t, 1)[0]
-	addItems(t, node, "home", []object{{"title": "Bins", "date": "2040-09-26", "time": "22:30", "repeat": "FREQ=DAILY"}})
+	addItems(t, node, "home", []object{{"title": "Bins", "date": far("2040-09-26"), "time": "22:30", "repeat": "FREQ=DAILY"}})
 	b := open(t, node, "/docs").asPhone()
 	devTools(b, page.SetFontSizes, page.SetFontSizesParams{FontSizes: &page.FontSizes{Standard: 28}})
 	b.size(320, 640, "light")
 	b.show(phoneScreen{"", "/list/home/1", touching(factButton("repeat"), ".when-picker")}, "en-US")
-	b.waitText(".next-dates", "Sep 28, 2040")
+	b.waitText(".next-dates", far("Sep 28, 2040"))
 	b.expect("dates that leave their room", `[...document.querySelectorAll("`+nextDates+`")]
 		.filter((e) => e.scrollHeight > e.clientHeight + 2 || e.scrollWidth > e.clientWidth).length`, "0")
 }

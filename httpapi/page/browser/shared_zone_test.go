@@ -11,8 +11,8 @@ func TestTimesOfAListInAnotherZone(t *testing.T) {
 	t.Parallel()
 	node := start(t, 1)[0]
 	call(t, node, "POST", "/v1/lists", map[string]any{"name": "home", "tz": "Asia/Kathmandu"})
-	call(t, node, "POST", "/v1/lists/home/entries", map[string]any{"title": "Bins", "date": "2040-03-02", "time": "23:45"})
-	call(t, node, "POST", "/v1/lists/own/entries?tz=Asia/Kathmandu", map[string]any{"title": "Walk", "date": "2040-03-02", "time": "07:00"})
+	call(t, node, "POST", "/v1/lists/home/entries", map[string]any{"title": "Bins", "date": far("2040-03-02"), "time": "23:45"})
+	call(t, node, "POST", "/v1/lists/own/entries?tz=Asia/Kathmandu", map[string]any{"title": "Walk", "date": far("2040-03-02"), "time": "07:00"})
 	b := open(t, node, "/")
 	devTools(b, emulation.SetTimezoneOverride, emulation.SetTimezoneOverrideParams{TimezoneID: "Asia/Tokyo"})
 	shows := func(text string) {
@@ -21,13 +21,13 @@ func TestTimesOfAListInAnotherZone(t *testing.T) {
 	}
 	b.step(t, "a time is shown when it rings, and typed in the user's zone", func(t *testing.T) {
 		b.visit("/list/home/1")
-		shows("3 Mar 2040, 3:00")
+		shows(far("3 Mar 2040, 3:00"))
 		b.replace("date", "18:00")
 		waitStored(t, node, "home", "tz", "Asia/Tokyo")
-		waitStored(t, node, "home", "date", "2040-03-03")
+		waitStored(t, node, "home", "date", far("2040-03-03"))
 		waitStored(t, node, "home", "time", "18:00")
 		b.visit("/list/home")
-		b.addLine("Call 2040-03-04 6pm")
+		b.addLine(far("Call 2040-03-04 6pm"))
 		waitStored(t, node, "home", "tz", "Asia/Tokyo|Asia/Tokyo")
 	})
 	b.step(t, "a row follows the zone of its list", func(t *testing.T) {
@@ -44,11 +44,11 @@ func TestTimesOfAListInAnotherZone(t *testing.T) {
 	})
 	b.step(t, "a private list follows its owner, also from another device", func(t *testing.T) {
 		b.visit("/list/own/1")
-		shows("2 Mar 2040, 10:15")
+		shows(far("2 Mar 2040, 10:15"))
 		call(t, node, "POST", "/v1/lists/own/entries?tz=UTC", map[string]any{"title": "Elsewhere"})
-		shows("2 Mar 2040, 16:00")
-		b.replace("date", "2040-03-05")
-		shows("5 Mar 2040, 7:00")
+		shows(far("2 Mar 2040, 16:00"))
+		b.replace("date", far("2040-03-05"))
+		shows(far("5 Mar 2040, 7:00"))
 		waitFor(t, "Asia/Tokyo", func() string { return call(t, node, "GET", "/v1/lists/own", nil)["tz"].(string) })
 	})
 }

@@ -53,7 +53,7 @@ func TestReminderSettings(t *testing.T) {
 	waitFor(t, "07:30", func() string { return fmt.Sprint(call(t, node, "GET", "/v1/preferences", nil)["remind_at"]) })
 	phone := open(t, node, "/list/home")
 	phone.click("main .add input")
-	phone.write("Dentist 2086-03-04 9am")
+	phone.write(far("Dentist 2040-03-04 9am"))
 	phone.keys(kb.Enter)
 	waitFor(t, "[-PT15M]", func() string { return stored(t, node, "home", "remind") })
 

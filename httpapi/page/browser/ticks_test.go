@@ -40,7 +40,7 @@ func TestTicks(t *testing.T) {
 		b.wait(rowJS("Rent") + `?.matches(".done:has(.by)")`)
 	})
 
-	pills := map[string]any{"title": "Pills", "date": day(0), "x": map[string]any{"ical": []string{"RDATE;VALUE=DATE:24310310"}}}
+	pills := map[string]any{"title": "Pills", "date": day(0), "x": map[string]any{"ical": []string{far("RDATE;VALUE=DATE:20410310")}}}
 	run("a series of a calendar program ends", "pills", []map[string]any{pills}, func(t *testing.T, b *tab, want func(string, string)) {
 		b.click(boxOf("Pills"))
 		b.waitText(".toasts", "Done: Pills. The whole series has ended.")
@@ -82,15 +82,15 @@ func TestTicks(t *testing.T) {
 			want("date", day(4)+"|"+day(15))
 		})
 
-	run("the rule follows a moved series", "flat", []map[string]any{{"title": "Rent", "date": "2431-01-01", "repeat": "FREQ=MONTHLY;BYMONTHDAY=1"},
-		{"title": "Filter", "date": "2431-01-31", "repeat": "FREQ=MONTHLY"}}, func(t *testing.T, b *tab, want func(string, string)) {
+	run("the rule follows a moved series", "flat", []map[string]any{{"title": "Rent", "date": far("2041-01-01"), "repeat": "FREQ=MONTHLY;BYMONTHDAY=1"},
+		{"title": "Filter", "date": far("2041-01-31"), "repeat": "FREQ=MONTHLY"}}, func(t *testing.T, b *tab, want func(string, string)) {
 		b.eval(fmt.Sprintf(`document.querySelector(%q).focus()`, boxOf("Rent")))
-		b.setEveryDate("2431-01-31")
+		b.setEveryDate(far("2041-01-31"))
 		b.waitText(".toasts", "Rent: every month on the last day. After this one: ")
 		b.click(boxOf("Rent"))
-		want("date", "2431-02-28|2431-01-31")
+		want("date", far("2041-02-28|2041-01-31"))
 		b.visit("/list/flat/2")
-		b.waitText(`aside [data-field="repeat"]`, "Skips February 2431 and other months without this day.")
+		b.waitText(`aside [data-field="repeat"]`, far("Skips February 2041 and other months without this day."))
 		b.saveScreenshot("skips")
 	})
 

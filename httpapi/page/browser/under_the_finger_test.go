@@ -17,7 +17,7 @@ const sheetControlsJS = `[...document.querySelectorAll("dialog .body :is(button,
 func TestNothingMovesUnderAFinger(t *testing.T) {
 	t.Parallel()
 	node := start(t, 1)[0]
-	addItems(t, node, "home", []object{{"title": "Bank"}, {"title": "Bins", "date": "2040-12-01", "repeat": "FREQ=WEEKLY"}})
+	addItems(t, node, "home", []object{{"title": "Bank"}, {"title": "Bins", "date": far("2040-12-01"), "repeat": "FREQ=WEEKLY"}})
 	b := open(t, node, "/docs").asPhone()
 	for _, c := range []struct {
 		language, id, field string

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/chromedp/chromedp/kb"
 )
@@ -29,15 +30,19 @@ func TestPastedLinesAndLinks(t *testing.T) {
 	axe := axeCore(t)
 	b := open(t, node, "/list/shop")
 	const confirm = `.paste .main[aria-disabled="false"]`
+	cheddar, reading := "Cheddar 3/4", "3 Apr"
+	if time.Now().Month() <= time.April { // a near day is shown without its date
+		cheddar, reading = "Cheddar 3/8", "3 Aug"
+	}
 	b.step(t, "pasted lines get a preview", func(t *testing.T) {
 		b.click(addInput)
-		b.paste("Cheddar 3/4\r\n- Milk\n- [x] Butter\n\n• Sun cream\n    Factor 50 p1\nBread tomorrow\n")
+		b.paste(cheddar + "\r\n- Milk\n- [x] Butter\n\n• Sun cream\n    Factor 50 p1\nBread tomorrow\n")
 		b.wait(fmt.Sprintf("document.querySelector(%q)", confirm))
-		b.waitText(".paste li", "3 Apr")
+		b.waitText(".paste li", reading)
 		b.checkLooks(axe, "paste")
 		b.click(".paste li button")
 		b.click(confirm)
-		waitStored(t, node, "shop", "title", "Cheddar 3/4|Milk|Butter|Sun cream|Factor 50|Bread")
+		waitStored(t, node, "shop", "title", cheddar+"|Milk|Butter|Sun cream|Factor 50|Bread")
 		waitStored(t, node, "shop", "done", "false|false|true|false|false|false")
 		waitStored(t, node, "shop", "parent", "<nil>|<nil>|<nil>|<nil>|4|<nil>")
 		waitStored(t, node, "shop", "date", strings.Repeat("<nil>|", 5)+day(1))
@@ -64,7 +69,7 @@ func TestPastedLinesAndLinks(t *testing.T) {
 	})
 	b.step(t, "only safe addresses are links", func(t *testing.T) {
 		title := "Read [the docs](" + b.url + "/docs), mailto:ann@example.org or tel:+4315550142. [x](javascript:alert(1)) file:///etc"
-		call(t, node, "POST", "/v1/lists/links/entries", object{"title": title, "date": "2040-03-03"})
+		call(t, node, "POST", "/v1/lists/links/entries", object{"title": title, "date": far("2040-03-03")})
 		b.followLink("/list/links/1")
 		b.waitRows("Read the docs, ann@example.org or +4315550142. [x](javascript:alert(1)) file:///etc")
 		for _, where := range []string{"li.row", "aside .links"} {
@@ -100,7 +105,7 @@ func TestPastedLinesAndLinks(t *testing.T) {
 	})
 	b.step(t, "a filter takes everyday words", func(t *testing.T) {
 		add(t, node, "shop", "Post office in 8 days @errand")
-		for _, c := range [][2]string{{"7+days", "Bread"}, {"@errand", "Post office"}, {"no+date+Cheddar", "Cheddar 3/4"}} {
+		for _, c := range [][2]string{{"7+days", "Bread"}, {"@errand", "Post office"}, {"no+date+Cheddar", cheddar}} {
 			b.followLink("/filter?f=" + c[0])
 			b.waitRows(c[1])
 		}

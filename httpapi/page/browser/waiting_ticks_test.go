@@ -77,7 +77,7 @@ func TestWaitingShoppingChanges(t *testing.T) {
 		b.waitText("main", "Reopened or skipped meanwhile, so not ticked: Butter")
 		b.want("done", "false|true|false")
 	})
-	bins := []object{{"title": "Bins", "date": "2431-03-03", "repeat": "FREQ=DAILY"}}
+	bins := []object{{"title": "Bins", "date": far("2041-03-03"), "repeat": "FREQ=DAILY"}}
 	run("an old tick leaves the occurrence after a skipped one", bins, func(b shopper) {
 		b.toggle("Bins", 1)
 		b.others("POST", "/1/skip", object{})

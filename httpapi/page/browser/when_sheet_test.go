@@ -99,7 +99,7 @@ func TestWhenSheetReadsOffline(t *testing.T) {
 		{"es-ES", "hoy|manana|fin de semana|próxima semana|viernes 9:00|dentro de 3 días|sin hora|sin fecha"},
 	} {
 		path := fmt.Sprint("/list/home/", i+1)
-		call(t, node, "POST", "/v1/lists/home/entries", object{"title": "Call", "date": "2040-03-03", "time": "20:00"})
+		call(t, node, "POST", "/v1/lists/home/entries", object{"title": "Call", "date": far("2040-03-03"), "time": "20:00"})
 		b := open(t, node, "/docs")
 		b.setLanguage(c.language)
 		b.visit(path)
@@ -150,22 +150,22 @@ func TestRepeatSheet(t *testing.T) {
 		waitFor(t, " "+day(0), schedule)
 	})
 	b.step(t, "a month's end is kept", func(t *testing.T) {
-		schedule := openFor(object{"date": "2040-01-31"})
+		schedule := openFor(object{"date": far("2040-01-31")})
 		b.touchText("dialog button", "Months")
 		b.touchMiddle("dialog .main")
-		waitFor(t, " 2040-01-31 FREQ=MONTHLY;BYMONTHDAY=-1", schedule)
+		waitFor(t, far(" 2040-01-31 FREQ=MONTHLY;BYMONTHDAY=-1"), schedule)
 	})
 	b.step(t, "what the controls cannot show is kept", func(t *testing.T) {
 		const rule = "COUNT=9;BYMONTHDAY=13;BYDAY=FR"
-		schedule := openFor(object{"date": "2040-01-13", "repeat": "FREQ=MONTHLY;" + rule})
+		schedule := openFor(object{"date": far("2040-01-13"), "repeat": "FREQ=MONTHLY;" + rule})
 		b.touchMiddle("dialog .main")
 		b.touchMiddle(factButton("repeat"))
 		b.waitValue(wordsInput, "FREQ=MONTHLY;"+rule)
 		b.retype(number, "3")
-		waitFor(t, " 2040-01-13 FREQ=MONTHLY;INTERVAL=3;"+rule, schedule)
+		waitFor(t, far(" 2040-01-13 FREQ=MONTHLY;INTERVAL=3;")+rule, schedule)
 	})
 	b.step(t, "an error stands beside its field until it is mended", func(t *testing.T) {
-		schedule := openFor(object{"date": "2040-03-03"})
+		schedule := openFor(object{"date": far("2040-03-03")})
 		b.waitText(".when-words", "every 2 weeks after completion")
 		b.retype(number, "0")
 		b.waitText("#number-problem", "Type a whole number")
@@ -182,7 +182,7 @@ func TestRepeatSheet(t *testing.T) {
 		b.waitValue(number, "3")
 		b.wait(query(afterDone) + ".checked")
 		b.keys(kb.Enter)
-		waitFor(t, " 2040-03-03 FREQ=DAILY;INTERVAL=3 done", schedule)
+		waitFor(t, far(" 2040-03-03 FREQ=DAILY;INTERVAL=3 done"), schedule)
 	})
 }
 
