@@ -22,6 +22,7 @@ const watchDatabasesJS = `window.connections = [];
 // A tick, a to-do and a comment that wait outlast the page, whatever the browser does to its databases.
 func TestClosedDatabase(t *testing.T) {
 	t.Parallel()
+	useWholeBrowser(t)
 	node := start(t, 1)[0]
 	nothing := func(*tab) {}
 	for _, c := range []struct {

@@ -265,6 +265,7 @@ func (b *tab) returnToView() {
 // The German page stands for a new version: it has another document and other scripts.
 func TestNewVersionLoadsByItself(t *testing.T) {
 	t.Parallel()
+	useWholeBrowser(t)
 	node := start(t, 1)[0]
 	add(t, node, "home", "Milk")
 	m := newMeter(t, node)

@@ -62,6 +62,7 @@ const draftKeysJS = `Object.keys(localStorage).filter((key) => key.startsWith("d
 // Half-typed text outlasts the app and the session. Another person does not see it, and signing out deletes it.
 func TestDraftsBelongToTheirPerson(t *testing.T) {
 	t.Parallel()
+	useWholeBrowser(t)
 	_, _, first := sharedHome(t)
 	first.visit("/docs")
 	b := first.openTab("/")

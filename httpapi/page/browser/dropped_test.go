@@ -57,6 +57,7 @@ func TestWaitingDeletes(t *testing.T) {
 // A tab sends what a closed tab has left, and not what another tab has undone.
 func TestChangesOfOtherTabs(t *testing.T) {
 	t.Parallel()
+	useWholeBrowser(t)
 	node := start(t, 1)[0]
 	add(t, node, "home", "Milk")
 	first := open(t, node, "/list/home")

@@ -168,6 +168,7 @@ func browserTrustingCA(t *testing.T, node *localnode.Node) context.Context {
 // dies, and a change waits for a majority.
 func TestFailuresOverHTTPS(t *testing.T) {
 	t.Parallel()
+	useWholeBrowser(t)
 	nodes := start(t, 3, func(n *localnode.Node) { n.Args = append(n.Args, "--advertise-http", "https://"+n.HTTP) })
 	first, others := leader(t, nodes)
 	b := signIn(t, browserTrustingCA(t, first), "https://"+first.HTTP, append([]*localnode.Node{first}, others...))["eve"]

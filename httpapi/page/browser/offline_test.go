@@ -47,6 +47,7 @@ func (b *tab) setDate(date string) {
 // Offline changes are sent once and in order when the page is reopened.
 func TestOfflineChangesSurviveClosing(t *testing.T) {
 	t.Parallel()
+	useWholeBrowser(t)
 	node := start(t, 1)[0]
 	changeOffline(t, node, open(t, node, "/"))
 }
@@ -251,6 +252,7 @@ func TestReplyFromBeforeARestore(t *testing.T) {
 	b.setDate(far("2040-03-15"))
 	b.wait(`window.deliver`)
 	b.waitText("li.row", "15 Mar")
+	b.waitToast(far("Milk: now due Thu 15 Mar 2040")) // it comes after a second, and would replace the next one
 
 	backup(t, node, saved)
 	b.waitRows("Milk")
@@ -263,6 +265,7 @@ func TestReplyFromBeforeARestore(t *testing.T) {
 // Hidden tabs hold no stream, so even the twelfth tab loads. A tab catches up when it becomes visible.
 func TestHiddenTabsCloseTheirStreams(t *testing.T) {
 	t.Parallel()
+	useWholeBrowser(t) // the headless shell hides no tab
 	node := start(t, 1)[0]
 	add(t, node, "home", "Milk")
 	first := open(t, node, "/list/home")

@@ -79,6 +79,7 @@ func (b *tab) signInAs(name string) {
 // Ann and Eve use one node. Each subtest has lists of its own.
 func TestTwoPeople(t *testing.T) {
 	t.Parallel()
+	useWholeBrowser(t)
 	people := withAccounts(t, start(t, 1))
 	// run shares a new list of Ann with Eve, and opens it for both.
 	run := func(name, list, may string, lines []string, test func(t *testing.T, ann, eve *tab)) {

@@ -130,6 +130,7 @@ func TestShoppingFromSuggestions(t *testing.T) {
 
 func TestPicksInTheAddField(t *testing.T) {
 	t.Parallel()
+	useWholeBrowser(t)
 	node, _, b := sharedHome(t)
 	call(t, node, "PATCH", "/v1/lists/home", object{"sections": []string{"Dairy", "Deep freeze", "Fruit"}})
 	id := 0

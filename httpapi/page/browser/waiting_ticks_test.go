@@ -44,6 +44,7 @@ func (b shopper) returns() {
 
 func TestWaitingShoppingChanges(t *testing.T) {
 	t.Parallel()
+	useWholeBrowser(t)
 	node := start(t, 1)[0]
 	first, lists := open(t, node, "/"), 0
 	run := func(name string, items []object, test func(b shopper)) {
