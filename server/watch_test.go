@@ -62,6 +62,24 @@ func TestEventsArePromptAtFollowers(t *testing.T) {
 	}
 }
 
+// A follower waits longer after an entry of many commands, but at most 20 ms.
+func TestEventsArePromptAfterABurst(t *testing.T) {
+	withCluster(t, 2, func(t *testing.T, s *sim) {
+		st := s.openStreams(s.followers()...)[0]
+		s.net.slow(func() time.Duration { return time.Millisecond })
+		var writers sync.WaitGroup
+		for range 100 {
+			writers.Go(func() { _, _ = s.add(s.leader().id, "bob", WriteOptions{}) }) // a failed one has no event
+		}
+		writers.Wait()
+
+		time.Sleep(25 * time.Millisecond)
+		if got := len(st.events()); got != 100 {
+			t.Errorf("%d events came, want 100", got)
+		}
+	})
+}
+
 func TestEventsArePromptAfterAFailover(t *testing.T) {
 	withCluster(t, 3, func(t *testing.T, s *sim) {
 		streams := s.openStreams(s.followers()...)

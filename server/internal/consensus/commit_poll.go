@@ -13,15 +13,14 @@ import (
 )
 
 const (
-	// minAskPause is the shortest pause before a follower asks for the commit index. A busy leader sends its next
-	// entry first, and that carries the index.
-	minAskPause = time.Millisecond
+	// pausePerCommand and maxBatchPause give the shortest pause before a follower asks about an entry. Many commands
+	// mean a busy leader, whose next entry will carry the commit index anyway.
+	pausePerCommand = time.Millisecond
+	maxBatchPause   = 20 * time.Millisecond
 	// askBackoff divides the age of an entry to give the next pause. So the delay is in proportion to the commit time.
 	askBackoff = 4
 	// maxAskAge is the age of an entry at which polling ends. By then the leader's own messages are as frequent.
 	maxAskAge = 500 * time.Millisecond
-	// maxMarkBytes exceeds the size of a log entry that holds only a mark.
-	maxMarkBytes = 128
 )
 
 // commitPoll asks the leader for its commit index while this follower has watchers and an uncommitted write. A quiet
@@ -35,8 +34,9 @@ type commitPoll struct {
 
 // storedWrite is a log entry that can cause events.
 type storedWrite struct {
-	index uint64
-	at    time.Time
+	index    uint64
+	at       time.Time
+	minPause time.Duration
 }
 
 // WatchCommits makes this node learn of commits without waiting for the leader's next message, until stop is called.
@@ -73,20 +73,20 @@ func (p *commitPoll) run() {
 		}
 
 		due = nil
-		if age, ok := p.pending(); ok {
-			due = time.After(max(minAskPause, age/askBackoff))
+		if pause, ok := p.pending(); ok {
+			due = time.After(pause)
 		}
 	}
 }
 
-// pending returns the age of the newest write, and whether to ask for its commit.
-func (p *commitPoll) pending() (age time.Duration, ok bool) {
+// pending returns the pause before the next question about the newest write, and whether to ask at all.
+func (p *commitPoll) pending() (pause time.Duration, ok bool) {
 	w := p.newest.Load()
 	if w == nil || p.watchers.Load() == 0 || p.g.raft.CommitIndex() >= w.index {
 		return 0, false
 	}
-	age = time.Since(w.at)
-	return age, age < maxAskAge
+	age := time.Since(w.at)
+	return max(w.minPause, age/askBackoff), age < maxAskAge
 }
 
 // ask makes one ReadIndex call. Unlike a read, it does not suspect a silent leader, so a watcher causes no election.
@@ -117,8 +117,9 @@ func (l polledLog) StoreLogs(entries []*raft.Log) error {
 		return err
 	}
 	for _, entry := range slices.Backward(entries) {
-		if entry.Type == raft.LogCommand && !isMark(entry.Data) {
-			l.poll.newest.Store(&storedWrite{entry.Index, time.Now()})
+		if count := countWrites(entry); count > 0 {
+			minPause := min(time.Duration(count)*pausePerCommand, maxBatchPause)
+			l.poll.newest.Store(&storedWrite{entry.Index, time.Now(), minPause})
 			l.poll.wake()
 			break
 		}
@@ -126,11 +127,17 @@ func (l polledLog) StoreLogs(entries []*raft.Log) error {
 	return nil
 }
 
-// isMark reports whether a log entry holds only a mark. An idle cluster logs those, and they cause no events.
-func isMark(data []byte) bool {
-	if len(data) > maxMarkBytes {
-		return false
+// countWrites returns the number of commands in a log entry, apart from marks. An idle cluster logs those, and they
+// cause no events.
+func countWrites(entry *raft.Log) (count int) {
+	if entry.Type != raft.LogCommand {
+		return 0
 	}
-	_, cmds, err := fsm.DecodeLogEntry(data)
-	return err == nil && len(cmds) == 1 && cmds[0].Type == fsm.TypeMark
+	_, cmds, _ := fsm.DecodeLogEntry(entry.Data) // Apply reports an error
+	for i := range cmds {
+		if cmds[i].Type != fsm.TypeMark {
+			count++
+		}
+	}
+	return count
 }

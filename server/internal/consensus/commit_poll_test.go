@@ -54,7 +54,7 @@ func TestFollowerAsksOnlyForWatchedWrites(t *testing.T) {
 func TestFollowerStopsAsking(t *testing.T) {
 	withCluster(t, 3, func(t *testing.T, s *sim) {
 		g := s.node("n2")
-		g.commitPoll.newest.Store(&storedWrite{index: 1 << 40, at: time.Now()})
+		g.commitPoll.newest.Store(&storedWrite{index: 1 << 40, at: time.Now(), minPause: time.Millisecond})
 
 		var stop func()
 		watch := func() { stop = g.WatchCommits() }
