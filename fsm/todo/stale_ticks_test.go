@@ -136,6 +136,9 @@ func (s *tickStory) deliver() {
 }
 
 // A tick that waited acts on the occurrence that its maker saw, or on nothing: see deploy/docs/offline.md.
+//
+// A rare seed, such as 260401397, fails on the exception for subtasks that offline.md describes. A correction would
+// change the result of a released command, so it needs a new cluster version.
 func TestLateTicksMatchModel(t *testing.T) {
 	seed := testseed.Get(t)
 	var adds []Op

@@ -153,7 +153,7 @@ func TestRemovingAPersonHandsOnTheirToDos(t *testing.T) {
 
 func TestPeopleShowsTheSetupCommand(t *testing.T) {
 	t.Parallel()
-	readme, err := os.ReadFile("../../../README.md")
+	manual, err := os.ReadFile("../../../deploy/docs/install.md")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -169,8 +169,8 @@ func TestPeopleShowsTheSetupCommand(t *testing.T) {
 		b.waitText(".home-steps", "--dns duckdns")
 		commands := b.eval(`[...document.querySelectorAll(".home-steps code")].map((e) => e.textContent).join("|")`)
 		for command := range strings.SplitSeq(commands, "|") {
-			if !strings.Contains(string(readme), "$ "+command) {
-				t.Errorf("the README lacks %q", command)
+			if !strings.Contains(string(manual), "$ "+command) {
+				t.Errorf("install.md lacks %q", command)
 			}
 		}
 	}

@@ -45,7 +45,7 @@ func TestCopyHasNoDeadLinks(t *testing.T) {
 	}
 	for page, want := range map[string]string{
 		"README.md":       "[Install](docs/install.md)",
-		"docs/install.md": "[README](../README.md#run-it-on-three-machines)",
+		"docs/install.md": "[README](../README.md#three-nodes-on-one-computer)",
 		"docs/tour.md":    " `Node.Write` encodes",
 	} {
 		if text, _ := os.ReadFile(filepath.Join(folder, page)); !strings.Contains(string(text), want) {
