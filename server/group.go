@@ -44,14 +44,14 @@ type group struct {
 	beat        atomic.Pointer[lastBeat] // nil unless this node leads and has tried one
 }
 
-// openGroup opens the files and starts Raft. If found is set and the files are empty, it first creates a cluster of one.
+// openGroup opens the files and starts Raft. If bootstrap is set and the files are empty, it first creates a cluster of one.
 //
 // A node that joins becomes a member once its files exist and before Raft runs. So it never votes with files that it
 // might still wipe, and a member without a log has lost it.
-func openGroup(n *Node, found bool) (_ *group, err error) {
+func openGroup(n *Node, bootstrap bool) (_ *group, err error) {
 	g := &group{node: n, logged: map[string]fsm.Member{}, removals: map[string]string{},
 		backups: make(chan struct{}, maxBackups), restoring: make(chan struct{}, 1)}
-	g.hasData.Store(found) // a new cluster has no data that its founder could lack
+	g.hasData.Store(bootstrap) // a new cluster has no data that its founder could lack
 	g.succession.asked = make(chan struct{})
 	g.copies = &replicaCopies{g: g, files: map[string]*os.File{}, idle: map[string]*time.Timer{}}
 	if g.Group, err = consensus.Open(g.engineConfig()); err != nil {
@@ -70,7 +70,7 @@ func openGroup(n *Node, found bool) (_ *group, err error) {
 		})
 	}
 	if err == nil {
-		err = g.Start(found)
+		err = g.Start(bootstrap)
 	}
 	if err != nil {
 		return nil, errors.Join(err, g.Close())

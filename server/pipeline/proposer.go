@@ -101,6 +101,7 @@ func (p *Proposer) Pause(ctx context.Context) (resume func(), err error) {
 	}), nil
 }
 
+// run proposes the waiting commands whenever a slot is free, until the proposer is closed.
 func (p *Proposer) run() {
 	for range p.wake {
 		for {

@@ -14,7 +14,7 @@ import (
 // Request is a command on its way to the log.
 type Request struct {
 	Cmd     fsm.Command
-	List    string    // the list that it changes, "" for none or several
+	List    string    // the list whose process it passes; "" for several operations, or for no list
 	Ops     int       // number of operations, each answered with an entry
 	Expires time.Time // it is not proposed after this; optional
 	// Done is called exactly once, from any goroutine, and must not block.

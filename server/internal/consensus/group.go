@@ -76,9 +76,18 @@ type Group struct {
 // Open opens the log and the replica. Start or Close must follow. A *nodeerr.Exit or a LostReplica says why the files cannot be used.
 func Open(cfg Config) (*Group, error) {
 	cfg.fill()
-	g := &Group{cfg: cfg, id: cfg.ID, log: cfg.Log, port: cfg.Port, metrics: cfg.Metrics, boot: rand.Text(),
-		opening: make(chan struct{}, 1), transferring: make(chan struct{}, 1), leadershipDone: make(chan struct{}),
-		snapshotting: make(chan struct{}, 1)}
+	g := &Group{
+		cfg:            cfg,
+		id:             cfg.ID,
+		log:            cfg.Log,
+		port:           cfg.Port,
+		metrics:        cfg.Metrics,
+		boot:           rand.Text(),
+		opening:        make(chan struct{}, 1),
+		transferring:   make(chan struct{}, 1),
+		leadershipDone: make(chan struct{}),
+		snapshotting:   make(chan struct{}, 1),
+	}
 	g.ctx, g.cancel = context.WithCancel(context.Background())
 	g.leaderChange.next = make(chan struct{})
 	g.leaderChange.ctx, g.leaderChange.cancel = context.WithCancel(g.ctx)
@@ -93,18 +102,32 @@ func Open(cfg Config) (*Group, error) {
 	}
 	g.beginReplay()
 	g.trans = raftguard.NewTransport(raftguard.Config{
-		Context: g.ctx, Stream: g.port.RaftLayer(), Timeout: transportTimeout, ElectionTimeout: ElectionTimeout,
-		SnapshotSilence: snapshotSilence, MaxEntries: maxAppendEntries, Logger: g.log, Log: g.logs, Replica: g.replica, HangUp: g.port.HangUp,
-		SnapshotSent: g.onSnapshotSent, SnapshotLost: g.countSnapshot, Behind: g.logHold.Installed, CaughtUp: g.logHold.CaughtUp,
-		SnapshotArrived: g.reportSnapshot, Restart: cfg.Restart, Contradicted: g.onContradiction, Unguarded: cfg.Simulation.Unguarded,
+		Context:         g.ctx,
+		Stream:          g.port.RaftLayer(),
+		Timeout:         transportTimeout,
+		ElectionTimeout: ElectionTimeout,
+		SnapshotSilence: snapshotSilence,
+		MaxEntries:      maxAppendEntries,
+		Logger:          g.log,
+		Log:             g.logs,
+		Replica:         g.replica,
+		HangUp:          g.port.HangUp,
+		SnapshotSent:    g.onSnapshotSent,
+		SnapshotLost:    g.countSnapshot,
+		Behind:          g.logHold.Installed,
+		CaughtUp:        g.logHold.CaughtUp,
+		SnapshotArrived: g.reportSnapshot,
+		Restart:         cfg.Restart,
+		Contradicted:    g.onContradiction,
+		Unguarded:       cfg.Simulation.Unguarded,
 	})
 	return g, nil
 }
 
-// Start starts Raft. If found is set and the files are empty, it first creates a cluster of one. Its error is a *nodeerr.Exit.
+// Start starts Raft. If bootstrap is set and the files are empty, it first creates a cluster of one. Its error is a *nodeerr.Exit.
 // Close must follow, also after an error.
-func (g *Group) Start(found bool) error {
-	if err := g.startRaft(found); err != nil {
+func (g *Group) Start(bootstrap bool) error {
+	if err := g.startRaft(bootstrap); err != nil {
 		return err
 	}
 	go func() {
@@ -137,7 +160,15 @@ func (g *Group) openFiles() (err error) {
 		}
 	}()
 	member := g.cfg.Folder.CurrentPhase() == datadir.Member
-	if g.logs, err = raftlog.Open(g.cfg.Folder.Dir, raftlog.Options{NoSync: g.cfg.Simulation.NoSync, Writes: g.disk.Writes(), Fatal: g.cfg.StorageFailed, Stored: g.disk.recordSync, Logger: g.log, Step: g.step}); err != nil {
+	g.logs, err = raftlog.Open(g.cfg.Folder.Dir, raftlog.Options{
+		NoSync: g.cfg.Simulation.NoSync,
+		Writes: g.disk.Writes(),
+		Fatal:  g.cfg.StorageFailed,
+		Stored: g.disk.recordSync,
+		Logger: g.log,
+		Step:   g.step,
+	})
+	if err != nil {
 		return raftlog.Exit(err)
 	}
 	defer func() {
@@ -185,8 +216,15 @@ func (l LostReplica) Unwrap() error { return l.Exit }
 
 // openReplica opens the replica. If it was lost, it is rebuilt from the log, provided that the log is complete.
 func (g *Group) openReplica(lost bool) (err error) {
-	g.replica, err = fsm.Open(fsm.Config{Dir: g.cfg.Folder.Dir, Group: g.cfg.Cluster, NoSync: g.cfg.Simulation.NoSync, MaxVersion: g.cfg.MaxVersion, Fatal: g.cfg.StorageFailed,
-		Fetch: g.cfg.Fetch, Step: g.step})
+	g.replica, err = fsm.Open(fsm.Config{
+		Dir:        g.cfg.Folder.Dir,
+		Group:      g.cfg.Cluster,
+		NoSync:     g.cfg.Simulation.NoSync,
+		MaxVersion: g.cfg.MaxVersion,
+		Fatal:      g.cfg.StorageFailed,
+		Fetch:      g.cfg.Fetch,
+		Step:       g.step,
+	})
 	if err != nil {
 		return err
 	}
@@ -210,37 +248,68 @@ func (g *Group) openReplica(lost bool) (err error) {
 	return nil
 }
 
-func (g *Group) startRaft(found bool) (err error) {
+// raftConfig returns the settings of hashicorp/raft.
+func (g *Group) raftConfig() *raft.Config {
 	conf := raft.DefaultConfig()
 	conf.LocalID = raft.ServerID(g.id)
-	conf.HeartbeatTimeout, conf.ElectionTimeout, conf.LeaderLeaseTimeout = ElectionTimeout, ElectionTimeout, ElectionTimeout
+	conf.HeartbeatTimeout = ElectionTimeout
+	conf.ElectionTimeout = ElectionTimeout
+	conf.LeaderLeaseTimeout = ElectionTimeout
 	conf.CommitTimeout = commitTimeout
 	conf.MaxAppendEntries = maxAppendEntries
 	conf.TrailingLogs = g.cfg.TrailingLogs
 	// truncateLog triggers snapshots, since it also counts bytes.
-	conf.SnapshotThreshold, conf.SnapshotInterval = 1<<40, 24*time.Hour
+	conf.SnapshotThreshold = 1 << 40
+	conf.SnapshotInterval = 24 * time.Hour
 	conf.NoSnapshotRestoreOnStart = true // the replica on disk is the snapshot
 	conf.NoLegacyTelemetry = true
 	conf.ShutdownOnRemove = false // the node shuts itself down cleanly
 	conf.Logger = raftguard.NewLogger(g.log)
-	if g.Replaying() {
-		conf.HeartbeatTimeout, conf.ElectionTimeout = noElection, noElection
+	if g.Replaying() { // a new node starts no election: see member_replay.go
+		conf.HeartbeatTimeout = noElection
+		conf.ElectionTimeout = noElection
 	}
+	return conf
+}
 
-	g.cache = raftguard.NewLogCache(polledLog{dropReporter{g.trans.LogStore(), g}, g.commitPoll})
+// stateMachine returns the replica as Raft sees it. installer prepares the log for an arriving snapshot, and g.applier
+// notices an Apply that hangs.
+func (g *Group) stateMachine() raft.BatchingFSM {
+	machine := raft.BatchingFSM(installer{g.replica, g.logs})
+	if g.cfg.Simulation.Machine != nil {
+		machine = g.cfg.Simulation.Machine(machine)
+	}
+	g.applier.BatchingFSM = machine
+	g.applier.took = g.metrics.applies
+	return &g.applier
+}
+
+// startRaft gives hashicorp/raft its state machine, its three stores and its transport.
+func (g *Group) startRaft(bootstrap bool) (err error) {
+	conf := g.raftConfig()
+	stateMachine := g.stateMachine()
+
+	// The two reporters only add events, for dropped entries and for votes.
+	// polledLog lets a follower with watchers ask whether a new entry is committed.
+	onDisk := dropReporter{g.trans.LogStore(), g}
+	logStore := raftguard.NewLogCache(polledLog{onDisk, g.commitPoll})
+	g.cache = logStore
+	stableStore := voteReporter{g.logs, g} // the current term and the vote
 	snaps := g.logHold.Snapshots(g.replica.Snapshots())
-	if found {
-		has, err := raft.HasExistingState(g.cache, g.logs, snaps)
+
+	if bootstrap {
+		has, err := raft.HasExistingState(logStore, g.logs, snaps)
 		if err != nil {
 			return nodeerr.StorageExit(err, "the log cannot be read")
 		}
 		if !has {
 			alone := raft.Configuration{Servers: []raft.Server{{ID: conf.LocalID, Address: raft.ServerAddress(g.id)}}}
-			if err := raft.BootstrapCluster(conf, g.cache, g.logs, snaps, g.trans, alone); err != nil {
+			if err := raft.BootstrapCluster(conf, logStore, g.logs, snaps, g.trans, alone); err != nil {
 				return nodeerr.StorageExit(err, "the cluster cannot be created")
 			}
 		}
 	}
+
 	defer func() { // Raft panics on a log entry that it cannot read
 		if p := recover(); p != nil {
 			err = nodeerr.Exitf(nodeerr.ExitStorage, "the log cannot be read: %v", p)
@@ -249,12 +318,8 @@ func (g *Group) startRaft(found bool) (err error) {
 			}
 		}
 	}()
-	machine := raft.BatchingFSM(installer{g.replica, g.logs})
-	if g.cfg.Simulation.Machine != nil {
-		machine = g.cfg.Simulation.Machine(machine)
-	}
-	g.applier.BatchingFSM, g.applier.took = machine, g.metrics.applies
-	if g.raft, err = raft.NewRaft(conf, &g.applier, g.cache, voteReporter{g.logs, g}, snaps, g.trans); err != nil {
+	g.raft, err = raft.NewRaft(conf, stateMachine, logStore, stableStore, snaps, g.trans)
+	if err != nil {
 		return nodeerr.StorageExit(err, "the log cannot be read")
 	}
 	g.cfg.Started(g.raft.LastIndex())

@@ -18,7 +18,7 @@ type route struct {
 }
 
 // send passes a write to this node's leadership or to the forwarder, and waits for the answer.
-func (l route) send(ctx context.Context, w *write) (fsm.Result, error) {
+func (to route) send(ctx context.Context, w *write) (fsm.Result, error) {
 	c := &pipeline.Request{Cmd: w.cmd, List: w.list, Ops: w.ops}
 	if end, ok := ctx.Deadline(); ok {
 		c.Expires = end
@@ -26,8 +26,8 @@ func (l route) send(ctx context.Context, w *write) (fsm.Result, error) {
 	ch := make(chan answer, 1)
 	c.Done = func(res fsm.Result, err error) { ch <- answer{res, err} }
 
-	if l.own != nil {
-		l.own.Accept(c)
+	if to.own != nil {
+		to.own.Accept(c)
 	} else {
 		w.g.forwarder.submit(c)
 	}
@@ -69,8 +69,8 @@ type answer struct {
 func (g *Group) awaitLeader(ctx context.Context, failed ...route) (route, error) {
 	for {
 		change := g.leaderChanged()
-		if l, ok := g.leader(); ok && !slices.Contains(failed, l) && g.ctx.Err() == nil {
-			return l, nil
+		if to, ok := g.leader(); ok && !slices.Contains(failed, to) && g.ctx.Err() == nil {
+			return to, nil
 		}
 		select {
 		case <-change:

@@ -98,8 +98,8 @@ func (l *Leadership) run() {
 	l.startJobs()
 }
 
-// awaitClocks waits up to a second for the first pongs, which carry the clocks of the other nodes. It returns false if the
-// leadership ends meanwhile.
+// awaitClocks waits up to a second until the other nodes have answered a ping with their clocks. It returns false if
+// the leadership ends meanwhile.
 func (l *Leadership) awaitClocks() bool {
 	for tries := 0; tries < 100 && !l.g.clock().Known; tries++ {
 		if !tick.Wait(l.ctx, 10*time.Millisecond) {

@@ -126,8 +126,8 @@ func (w *write) awaitOtherLeader(ctx context.Context, old route) bool {
 // CheckDisks returns an error if the disks of the leader or of a majority cannot take a write of to-dos.
 func (l *Leadership) CheckDisks() error { return l.g.disk.checkWrite(fsm.TypeTodo) }
 
-// Accept passes a command to its list process, or straight to the proposer if it changes several lists. It does not block.
-// c.Done gets the result.
+// Accept passes a command to its list process, or straight to the proposer if it has several operations or no list.
+// It does not block. c.Done gets the result.
 func (l *Leadership) Accept(c *pipeline.Request) {
 	if err := l.admit(&c.Cmd); err != nil {
 		c.Fail(err)
