@@ -59,7 +59,7 @@ type Person struct {
 	ID       string // see NewID
 	Name     string // unique, in the form of todo.PersonName
 	Role     Role
-	Password string // hash computed by the proposer; "" until the person has used a link
+	Password string // hash computed by the receiving node; "" until the person has used a link
 	Since    int64  // Unix ms
 	Link     string // hash of the code of their one-time link, "" for none
 	LinkEnd  int64  // Unix ms
@@ -105,7 +105,7 @@ type SetPerson struct{ Person }
 //
 //   - Link is the hash of the code in their one-time link, which is consumed. Password is the hash of their new
 //     password. Name is their new name, unless it is "".
-//   - Password is the stored hash that the proposer checked the password against. It must not have changed since.
+//   - Password is the stored hash that the receiving node checked the password against. It must not have changed since.
 //   - The principal of the command is another session of theirs.
 type SignIn struct {
 	Credential

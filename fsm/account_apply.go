@@ -184,7 +184,7 @@ func (r *Replica) applySignIn(in *SignIn, by *actor) Result {
 		c.Person = p.ID
 	case in.Password != "":
 		if p, _ := r.rows().person(c.Person); p.Password != in.Password {
-			return r.result(SignedOut) // the password changed after the proposer checked it
+			return r.result(SignedOut) // the password changed after the receiving node checked it
 		}
 	case by.cred.Hash == "":
 		return r.result(SignedOut)

@@ -56,7 +56,7 @@ func (p *PublicLink) expired(now int64) bool { return p.End != 0 && p.End <= now
 
 func (p *PublicLink) isOf(l *todo.List) bool { return !p.Feed && p.lists[0].identity == l.Identity }
 
-// MakeLink is the payload of TypeMakeLink. The proposer limits the texts and the number of lists.
+// MakeLink is the payload of TypeMakeLink. The receiving node limits the texts and the number of lists.
 type MakeLink struct {
 	Hash, Name, Filter string
 	Feed, Notes        bool

@@ -40,7 +40,8 @@ const AuditDisplayName = "set display name"
 // SetDisplayName is the payload of TypeDisplayName. An empty Name removes the display name. The sender is the person's own session
 // or an admin's. An Invited person gives the hash of their one-time link instead.
 //
-// Key is Name without case and accents, and is unique. The proposer computes it, because Apply must not use Unicode tables.
+// Key is Name without case and accents, and is unique. The receiving node computes it, because Apply must not use
+// Unicode tables.
 type SetDisplayName struct{ Person, Name, Key, Link string }
 
 // Command implements AccountCommand.

@@ -8,7 +8,8 @@ import (
 	"todod/fsm/todo"
 )
 
-// People may sign in at an OpenID Connect provider. The proposer verifies the provider's token, and the command has only its Subject.
+// People may sign in at an OpenID Connect provider. The receiving node verifies the provider's token, and the command
+// has only its Subject.
 
 // SecretProvider is the key of the secret that describes the provider.
 const SecretProvider = "oidc/provider"

@@ -96,7 +96,7 @@ func (r *Replica) applyLog(log *raft.Log) (results []Result, err error) {
 		m.Time = max(m.Time, header.Time)
 	}
 
-	marked := false
+	marked := false // a mark makes every node note its hash at this index, for comparison
 	for i := range cmds {
 		results[i], err = r.applyNumbered(&cmds[i])
 		if err != nil {
@@ -105,7 +105,7 @@ func (r *Replica) applyLog(log *raft.Log) (results []Result, err error) {
 		marked = marked || cmds[i].Type == TypeMark
 	}
 
-	r.storeMoved()
+	r.storeAdvancedSessions()
 	m.Index, m.Term = log.Index, log.Term
 	if marked {
 		r.marks.add(m.hash())
@@ -124,7 +124,7 @@ func (r *Replica) applyNumbered(c *Command) (Result, error) {
 		if ses == nil {
 			return r.result(SessionClosed), nil
 		}
-		if c.Number < ses.low {
+		if c.Number < ses.low { // the sender no longer waits for it, so its result is forgotten
 			return r.result(NumberClosed), nil
 		}
 		if res, ok := ses.replay(c.Number); ok {
@@ -137,6 +137,8 @@ func (r *Replica) applyNumbered(c *Command) (Result, error) {
 		return Result{}, err
 	}
 
+	// The nodes compare a hash chain of all commands and results, to notice a replica that diverges.
+	// The first byte of a row is its format, which is no part of the result.
 	row := AppendResult(boltstore.NewRow(64+len(c.Payload)), &res)
 	r.meta.extendChain(c.Payload, row[1:])
 	if ses != nil && r.sessions[c.Session] == ses { // unless the command closed it

@@ -71,9 +71,12 @@ func (v *View) Show(c *Change) bool {
 	return s.show(c, s.followed) && !s.doubt
 }
 
-// sight decides what the principal of a view sees of changes. Owners see everything. Guests see a change to an entry if the list
-// was shared with them then and still is. For a change to a list itself the right at that time is enough, so they learn that a
-// list was renamed and then withdrawn. A token's scope works alike. Among all lists, an admin is a guest of inherited ones.
+// sight filters changes by the rights of a view's reader:
+//   - The owner of a list sees all its changes.
+//   - A guest sees a change to an entry if the list was shared with the guest at that time, and still is.
+//   - A guest sees a change to the list itself, such as a rename, if the list was shared at that time.
+//   - The rules for guests also apply to a token that is limited to some lists.
+//   - An admin who watches all lists counts as a guest of inherited lists.
 type sight struct {
 	v        *View
 	followed *Names

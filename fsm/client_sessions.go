@@ -18,7 +18,7 @@ type session struct {
 	num, low   uint64
 	node, boot string
 	results    map[uint64]*sessionResult // by number, all at or above low
-	moved      bool                      // low is ahead of the session's row
+	advanced   bool                      // low is ahead of the session's row
 }
 
 // sessionResult is the result of a command, as a row.
@@ -119,9 +119,9 @@ func (r *Replica) closeNumbers(ses *session, low uint64) {
 	if low > ses.low {
 		r.dropResults(ses, low)
 		ses.low = low
-		if !ses.moved {
-			ses.moved = true
-			r.moved = append(r.moved, ses)
+		if !ses.advanced {
+			ses.advanced = true
+			r.advanced = append(r.advanced, ses)
 		}
 	}
 }
@@ -153,16 +153,16 @@ func (r *Replica) dropResult(ses *session, number uint64) {
 	}
 }
 
-// storeMoved writes the rows of the sessions whose low advanced. It runs once per log entry.
-func (r *Replica) storeMoved() {
-	for _, ses := range r.moved {
-		ses.moved = false
+// storeAdvancedSessions writes the rows of the sessions whose low advanced. It runs once per log entry.
+func (r *Replica) storeAdvancedSessions() {
+	for _, ses := range r.advanced {
+		ses.advanced = false
 		if r.sessions[ses.num] == ses {
 			r.storeSession(ses)
 		}
 	}
-	clear(r.moved)
-	r.moved = r.moved[:0]
+	clear(r.advanced)
+	r.advanced = r.advanced[:0]
 }
 
 func (r *Replica) storeSession(ses *session) {

@@ -8,8 +8,8 @@ import (
 	"todod/fsm/todo"
 )
 
-// From version 4 the proposer finds the mentions of a comment, because that needs Unicode tables. The row keeps the IDs.
-// An older row has only its text, which each read matches against the account names of that time.
+// From version 4 the receiving node finds the mentions of a comment, because that needs Unicode tables. The row keeps
+// the IDs. An older row has only its text, which each read matches against the account names of that time.
 
 // readers returns the owner and the guests of a stored list, unless they were removed.
 func (a *actor) readers(stored string, num uint64) (all []Person) {

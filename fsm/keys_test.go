@@ -35,7 +35,7 @@ func goldenMissingKeys(n *node) {
 	n.do(keyed(as("kay", todo.Op{Kind: todo.Check, List: "keys", Key: "d"}, create, drop), "the key of another sync"))
 }
 
-// A proposer pins the rev that it read by key. Whatever else the key names by then must not get its result.
+// A receiving node pins the rev that it read by key. Whatever else the key names by then must not get its result.
 func TestPinnedKey(t *testing.T) {
 	t.Parallel()
 	for name, c := range map[string]struct {
@@ -61,7 +61,7 @@ func TestPinnedKey(t *testing.T) {
 	}
 }
 
-// The retry reads the to-do that the first try created, so its proposer may derive something.
+// The retry reads the to-do that the first try created, so its receiving node may derive something.
 func TestReplayOfAPutThatCreated(t *testing.T) {
 	t.Parallel()
 	n := newCurrentNode(t)

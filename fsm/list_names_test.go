@@ -65,71 +65,19 @@ func TestChangesFollowRenamedLists(t *testing.T) {
 		n := newNode(t)
 		n.tb = rt
 		m := &namesModel{map[string]*namedList{}, map[string][]uint64{}, "home"}
-		pool := []string{"home", "a", "b", "c", "ho"}
 		n.do(addCommand("home", "x"))
 		m.touch(1, "home")
-		has, since := map[uint64]string{}, uint64(0)
-		one := func() {
-			list := rapid.SampledFrom(pool).Draw(rt, "list")
-			other := rapid.SampledFrom(pool).Draw(rt, "other")
-			ops := []todo.Op{addOp(list, "x")}
-			switch rapid.IntRange(0, 4).Draw(rt, "what") {
-			case 0:
-				ops = []todo.Op{{Kind: todo.Move, List: list, ID: rapid.Uint64Range(1, 4).Draw(rt, "id"), To: other}}
-			case 1, 2:
-				if list == other {
-					return
-				}
-				if ops = []todo.Op{renameOp(list, other)}; rapid.Bool().Draw(rt, "batch") {
-					ops = append(ops, addOp(other, "y"), addOp(list, "begun anew"))
-				}
-			case 3:
-				if ops = []todo.Op{{Kind: todo.DeleteList, List: list}}; list == m.home {
-					return
-				}
-			}
-			res := n.do(todoCommand(ops...))[0]
-			if res.Code != todo.OK || !res.Items[0].Changed {
-				return
-			}
-			switch ops[0].Kind {
-			case todo.PatchList:
-				m.rename(res.Rev, list, other)
-				if len(ops) > 1 {
-					m.touch(res.Rev, other, list)
-				}
-			case todo.Move:
-				m.touch(res.Rev, list, other)
-			case todo.DeleteList:
-				m.touch(res.Rev, list)
-				delete(m.lists, list)
-			default:
-				m.touch(res.Rev, list)
-			}
-		}
-		take := func() (more bool) {
-			v := n.view()
-			defer v.Close()
-			d, ok := v.Delta(m.home, since, rapid.IntRange(1, 4).Draw(rt, "limit"), 1<<20)
-			if !ok || d.Replaced {
-				rt.Fatalf("%+v, %v", d, ok)
-			}
-			for _, e := range d.Entries {
-				has[e.ID] = entryText(e)
-			}
-			for _, id := range d.Gone {
-				delete(has, id)
-			}
-			since = d.Upto
-			return since < v.Rev()
-		}
+
+		client := syncedCopy{entries: map[uint64]string{}}
 		for range rapid.IntRange(1, 60).Draw(rt, "steps") {
-			if one(); rapid.IntRange(0, 9).Draw(rt, "take") == 0 {
-				take()
+			m.writeAtRandom(rt, n)
+			if rapid.IntRange(0, 9).Draw(rt, "sync") == 0 {
+				client.syncPage(rt, n, m.home)
 			}
 		}
-		for take() {
+		for client.syncPage(rt, n, m.home) {
 		}
+
 		v := n.view()
 		defer v.Close()
 		want := map[uint64]string{}
@@ -137,26 +85,98 @@ func TestChangesFollowRenamedLists(t *testing.T) {
 		for _, e := range page {
 			want[e.ID] = entryText(e)
 		}
-		if !maps.Equal(has, want) {
-			rt.Fatalf("after all deltas: got %v, want %v", has, want)
+		if !maps.Equal(client.entries, want) {
+			rt.Fatalf("after all deltas: got %v, want %v", client.entries, want)
 		}
-		for name, l := range m.lists {
-			for since := range v.Rev() + 1 {
-				changes, _, ok := v.Changes(name, since, 1000, 1<<20)
-				want := slices.DeleteFunc(slices.Clone(l.revs), func(rev uint64) bool { return rev <= since })
-				if dropped := len(l.renamed) - maxNames; dropped > 0 && since < l.renamed[dropped-1] {
-					if ok {
-						rt.Fatalf("%s after %d: got changes from before its oldest stored name", name, since)
-					}
-					continue
-				}
-				if got := revsOf(changes); !ok || got != fmt.Sprint(want)[1:len(fmt.Sprint(want))-1] {
-					rt.Fatalf("%s after %d: got revs %s, %v, want %v", name, since, got, ok, want)
-				}
-			}
-		}
+		m.checkChanges(rt, v)
 		n.flushAndCheck()
 	})
+}
+
+// writeAtRandom applies a random command to the node, and records in the model which lists it changed.
+func (m *namesModel) writeAtRandom(rt *rapid.T, n *node) {
+	pool := []string{"home", "a", "b", "c", "ho"}
+	list := rapid.SampledFrom(pool).Draw(rt, "list")
+	other := rapid.SampledFrom(pool).Draw(rt, "other")
+	ops := []todo.Op{addOp(list, "x")}
+	switch rapid.SampledFrom([]string{"move", "rename", "rename", "delete", "add"}).Draw(rt, "what") {
+	case "move":
+		ops = []todo.Op{{Kind: todo.Move, List: list, ID: rapid.Uint64Range(1, 4).Draw(rt, "id"), To: other}}
+	case "rename":
+		if list == other {
+			return
+		}
+		if ops = []todo.Op{renameOp(list, other)}; rapid.Bool().Draw(rt, "batch") {
+			ops = append(ops, addOp(other, "y"), addOp(list, "begun anew"))
+		}
+	case "delete":
+		if ops = []todo.Op{{Kind: todo.DeleteList, List: list}}; list == m.home {
+			return
+		}
+	}
+
+	res := n.do(todoCommand(ops...))[0]
+	if res.Code != todo.OK || !res.Items[0].Changed {
+		return
+	}
+
+	switch ops[0].Kind {
+	case todo.PatchList:
+		m.rename(res.Rev, list, other)
+		if len(ops) > 1 {
+			m.touch(res.Rev, other, list)
+		}
+	case todo.Move:
+		m.touch(res.Rev, list, other)
+	case todo.DeleteList:
+		m.touch(res.Rev, list)
+		delete(m.lists, list)
+	default:
+		m.touch(res.Rev, list)
+	}
+}
+
+// syncedCopy is a client's copy of a list, which it builds from deltas.
+type syncedCopy struct {
+	entries map[uint64]string
+	since   uint64
+}
+
+// syncPage applies the next few changes, and reports whether more are left.
+func (c *syncedCopy) syncPage(rt *rapid.T, n *node, list string) (more bool) {
+	v := n.view()
+	defer v.Close()
+	d, ok := v.Delta(list, c.since, rapid.IntRange(1, 4).Draw(rt, "limit"), 1<<20)
+	if !ok || d.Replaced {
+		rt.Fatalf("%+v, %v", d, ok)
+	}
+	for _, e := range d.Entries {
+		c.entries[e.ID] = entryText(e)
+	}
+	for _, id := range d.Gone {
+		delete(c.entries, id)
+	}
+	c.since = d.Upto
+	return c.since < v.Rev()
+}
+
+// checkChanges compares the changes of each list with the model, starting from every rev.
+func (m *namesModel) checkChanges(rt *rapid.T, v *View) {
+	for name, l := range m.lists {
+		for since := range v.Rev() + 1 {
+			changes, _, ok := v.Changes(name, since, 1000, 1<<20)
+			want := slices.DeleteFunc(slices.Clone(l.revs), func(rev uint64) bool { return rev <= since })
+			if dropped := len(l.renamed) - maxNames; dropped > 0 && since < l.renamed[dropped-1] {
+				if ok {
+					rt.Fatalf("%s after %d: got changes from before its oldest stored name", name, since)
+				}
+				continue
+			}
+			if got := revsOf(changes); !ok || got != strings.Trim(fmt.Sprint(want), "[]") {
+				rt.Fatalf("%s after %d: got revs %s, %v, want %v", name, since, got, ok, want)
+			}
+		}
+	}
 }
 
 // Only the newest names of a list are kept.

@@ -52,7 +52,8 @@ func (v *applyView) count(e *todo.Entry) {
 }
 
 // Exceeds reports whether a command of the view's principal is beyond the bounds of version 2, and returns the refusal. Version 1
-// has no bounds in Apply, so a proposer asks first. A command with a known idempotency key passes: it will not run again.
+// has no bounds in Apply, so a receiving node asks first. A command with a known idempotency key passes: it will not
+// run again.
 func (v *View) Exceeds(c *Command) (refusal Result, exceeds bool) {
 	defer v.guard(debug.SetPanicOnFault(true))
 	m, by := v.meta, v.as

@@ -91,8 +91,8 @@ var namedSettings = map[string]struct {
 // maxSetting limits the value of a named setting, in bytes.
 const maxSetting = 4 << 10
 
-// SetSetting changes a named setting. An empty value removes it. The proposer validates the value. One of more than 4 KiB
-// is refused with todo.TooMany.
+// SetSetting changes a named setting. An empty value removes it. The receiving node validates the value. One of more
+// than 4 KiB is refused with todo.TooMany.
 type SetSetting struct{ Name, Value string }
 
 // Command implements AccountCommand. The command for an unknown name cannot be proposed.

@@ -93,20 +93,26 @@ func (all jumps) undone(now, to int64) int {
 	return -1
 }
 
-// without returns the jumps that remain after a step back. What the step leaves of the undone jumps becomes one jump.
+// without returns the jumps that remain after the cluster's time has stepped back. The step undoes the jumps that end
+// after the last right time. If it is shorter than their sum, the difference remains as one jump.
 func (all jumps) without(back *stepBack) jumps {
-	i := slices.IndexFunc(all, func(j jump) bool { return j.to > back.floor })
-	if i < 0 {
+	firstUndone := slices.IndexFunc(all, func(j jump) bool { return j.to > back.floor })
+	if firstUndone < 0 {
 		return all
 	}
-	rest := jump{from: all[i].from, to: all[i].from - back.by, held: all[i].held}
-	for _, j := range all[i:] {
-		rest.to += j.length()
+	kept := slices.Clip(all[:firstUndone])
+	undone := all[firstUndone:]
+
+	var skipped int64
+	for _, j := range undone {
+		skipped += j.length()
 	}
+	rest := undone[0]
+	rest.to = rest.from + skipped - back.by
 	if rest.length() <= MinJump {
-		return all[:i:i]
+		return kept
 	}
-	return append(all[:i:i], rest)
+	return append(kept, rest)
 }
 
 // ageTime returns the time by which the age of a row is judged: now, without the held jumps.

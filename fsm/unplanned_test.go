@@ -6,7 +6,7 @@ import (
 	"todod/fsm/todo"
 )
 
-// unplanned returns a command whose proposer has guessed that it needs no plan.
+// unplanned returns a command whose receiving node has guessed that it needs no plan.
 func unplanned(ops ...todo.Op) *Command {
 	return new(TodoCommand(&todo.Command{Ops: ops, Unplanned: true}))
 }

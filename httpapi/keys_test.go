@@ -193,7 +193,8 @@ func TestPutThatCreatesIsAnAdd(t *testing.T) {
 	}
 }
 
-// Each batch ends with a tick of the repeat that the key names by then. The proposer must compute its date from that to-do.
+// Each batch ends with a tick of the repeat that the key names by then. The receiving node must compute its date from
+// that to-do.
 func TestBatchFollowsItsKeys(t *testing.T) {
 	t.Parallel()
 	const (

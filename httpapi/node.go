@@ -1,5 +1,6 @@
-// Package httpapi implements the public HTTP API of a node: routes, JSON and request validation. It contains no rules about lists
-// or the cluster. It turns requests into calls to a Node, and their results into responses.
+// Package httpapi implements the public HTTP API of a node: routes, JSON and request validation. It turns
+// requests into calls to a Node, and their results into responses. The rules about lists are in package todo, except
+// for two about reminders, which DESIGN.md names.
 package httpapi
 
 import (

@@ -22,13 +22,13 @@ const (
 	// maxDirty is the default of Options.MaxDirty.
 	maxDirty = 5 << 20
 	// flushAt is the size of unflushed rows that triggers a flush. Rows with random keys, such as UIDs, each dirty a
-	// separate page, so a flush of 3 MiB may need 60 MB of memory.
+	// separate page, so a flush may need many times this much memory: see DESIGN.md of package fsm.
 	flushAt = 3 << 20
 	// mapSize is the address space mapped for the file from the start: growing a map waits for every open read
 	// transaction. A 32-bit process maps 256 MiB, because it has only 3 GiB for all files and its heap.
 	mapSize = min(16<<30, 1<<(bits.UintSize-4))
 	// degree is the B-tree degree of the in-memory rows. Nodes are small because they are copied on write after each
-	// publish. A degree of 32 instead of 8 costs 50 % more per entry.
+	// publish.
 	degree = 12
 )
 

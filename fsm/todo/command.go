@@ -21,7 +21,7 @@ const (
 	NameTaken          Code = 10 // another list has or had the name
 	TooMany            Code = 11 // more than MaxBatch entries would change
 	UndoExpired        Code = 12 // the data for the undo is no longer kept
-	Outdated           Code = 13 // the entry changed after the command was computed; the proposer must recompute it
+	Outdated           Code = 13 // the entry changed after the command was computed; the receiving node must recompute it
 	NoNeighbor         Code = 14 // the neighbor given in Where is not in the list
 	NotInTrash         Code = 15 // the trash of the list has no such entry
 	OrderFull          Code = 16 // no place is free there, even after spreading the entries around it
@@ -138,7 +138,7 @@ type Op struct {
 	IDOf, ParentOf uint64
 	At             uint64  // the rev of the entry that the operation was computed from; 0: none
 	Next           *Next   // of a Put or Patch that completes a repeating to-do
-	Derived        *Fields // of a Put or Patch: a patch that the proposer computed from its result, applied after Next; of an Add from version 4: only the last completion of a series
+	Derived        *Fields // of a Put or Patch: a patch that the receiving node computed from its result, applied after Next; of an Add from version 4: only the last completion of a series
 	Rev            uint64  // of Undo: the rev to undo
 
 	Section *SectionChange // of PatchList
@@ -180,8 +180,8 @@ type Command struct {
 	// Lists has the identities of the lists that the sender means. An operation that names another list, or a missing
 	// one, is refused with NoList. nil allows all.
 	Lists []uint64
-	// Unplanned is the proposer's guess, from a stale view, that no edit of the command involves calendar data. If one does, the
-	// command is refused with Outdated.
+	// Unplanned is the receiving node's guess, from a stale view, that no edit of the command involves calendar data. If
+	// one does, the command is refused with Outdated.
 	Unplanned bool
 
 	Accounts bool // for Check: the cluster has accounts, so names of lists may be OWNER/NAME. Not stored

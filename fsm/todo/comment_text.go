@@ -77,7 +77,7 @@ func (op *Op) checkComments() error {
 	return err
 }
 
-// requestedComments returns the comments of an AddComment without what the proposer adds.
+// requestedComments returns the comments of an AddComment without what the receiving node adds.
 func (op *Op) requestedComments() []Comment {
 	c := op.Comments[0]
 	c.Meant, c.Resolved = nil, false

@@ -32,7 +32,7 @@ type Comment struct {
 	Mentions []string // only in an operation: see Mentions. Check sets it
 
 	// These need version 4. An imported comment has none of them.
-	Meant    []Mention // the proposer sets it
+	Meant    []Mention // the receiving node sets it
 	Resolved bool      // Meant has all mentions. Otherwise the text names people by their account names
 	Untold   uint64    // its rev, if it concerned no other reader of a shared list; Apply sets it
 

@@ -89,7 +89,7 @@ func (tx *Txn) byKey(op *Op, now int64, rev uint64) (Item, Code) {
 	switch {
 	case len(op.If.Match) > 0:
 		return Item{}, Precondition
-	case op.At != 0: // the to-do that the proposer read is gone
+	case op.At != 0: // the to-do that the receiving node read is gone
 		return Item{}, Outdated
 	case op.MayCreate():
 		add := Op{Kind: Add, List: op.List, Fields: op.NewFields(), Made: op.Made}

@@ -47,8 +47,8 @@ func (tx *Txn) noteAction(num, id uint64, action Action) {
 	}
 }
 
-// checkReopened refuses a batch that reopens a to-do and names it again. The proposer cannot know the reopened state, so it would
-// compute the next date from the wrong one.
+// checkReopened refuses a batch that reopens a to-do and names it again. The receiving node cannot know the reopened
+// state, so it would compute the next date from the wrong one.
 func (c *Command) checkReopened(i int) error {
 	op := &c.Ops[i]
 	if op.Action != Reopen {

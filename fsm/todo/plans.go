@@ -5,8 +5,8 @@ import (
 	"strings"
 )
 
-// A plan is what the proposer computes for an edit from the stored to-do: the next date of a repeat, and the changes to its
-// calendar data. See package propose.
+// A plan is what the receiving node computes for an edit from the stored to-do: the next date of a repeat, and the
+// changes to its calendar data. See package propose.
 
 // MayNeedPlan reports whether anything can follow from the stored to-do for this operation. A put without a repeat and without x
 // replaces both, so nothing can.

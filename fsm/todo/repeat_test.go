@@ -142,18 +142,24 @@ func TestCompleteRepeatingInBatch(t *testing.T) {
 	}
 }
 
+// AsRequested removes what the receiving node computed, so that a retry equals the first request.
 func TestAskedStripsComputedFields(t *testing.T) {
-	asked := Command{Batch: true, Ops: []Op{complete(0, nil), patch("bob", 2, Fields{Set: FieldTitle, Title: "x"})}}
-	worked := Command{Batch: true, Ops: []Op{complete(1, &Next{Date: "2026-12-05", Repeat: ""}), patch("bob", 2, Fields{Set: FieldTitle, Title: "x"})}}
-	worked.Ops[1].At = 3
-	if got, less := worked.AsRequested(); !less || !reflect.DeepEqual(got, asked) {
-		t.Errorf("%+v, %v", got, less)
+	rename := func() Op { return patch("bob", 2, Fields{Set: FieldTitle, Title: "x"}) }
+	requested := Command{Batch: true, Ops: []Op{complete(0, nil), rename()}}
+	planned := Command{Batch: true, Ops: []Op{complete(1, &Next{Date: "2026-12-05"}), rename()}}
+	planned.Ops[1].At = 3 // the rev that the plan read
+
+	got, stripped := planned.AsRequested()
+	if !stripped || !reflect.DeepEqual(got, requested) {
+		t.Errorf("with a plan: got %+v, %v, want the request and true", got, stripped)
 	}
-	if worked.Ops[0].Next == nil {
+	if planned.Ops[0].Next == nil {
 		t.Error("the command itself was changed")
 	}
-	if got, less := asked.AsRequested(); less || !reflect.DeepEqual(got, asked) {
-		t.Errorf("%+v, %v", got, less)
+
+	got, stripped = requested.AsRequested()
+	if stripped || !reflect.DeepEqual(got, requested) {
+		t.Errorf("without a plan: got %+v, %v, want the request and false", got, stripped)
 	}
 }
 

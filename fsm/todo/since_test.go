@@ -76,15 +76,22 @@ func TestDerivedNeedsALaterVersionInAnAdd(t *testing.T) {
 	}
 }
 
+// Each field of a list that a client can set has a row in ListTable. A read-only field has none.
 func TestEveryListFieldHasARow(t *testing.T) {
+	readOnly := []string{"Address", "Deleted", "Was", "Former"}
 	var m ListMore
 	for _, field := range reflect.VisibleFields(reflect.TypeOf(m)) {
 		value := reflect.ValueOf(&m).Elem().FieldByIndex(field.Index).Addr().Interface()
 		listed := slices.ContainsFunc(ListTable, func(row ListField) bool { return row.Of(&m) == value })
-		if listed == slices.Contains([]string{"Address", "Deleted", "Was", "Former"}, field.Name) {
+		settable := !slices.Contains(readOnly, field.Name)
+		if listed != settable {
 			t.Errorf("ListMore.%s must be either read-only or in ListTable", field.Name)
 		}
 	}
+}
+
+// A patch of a list needs the cluster version that introduced its fields.
+func TestListFieldsNeedTheirVersion(t *testing.T) {
 	for want, all := range map[uint8][]ListFields{
 		1: {{Set: ListTZ | ListProps, ListMore: ListMore{TZ: "UTC"}}},
 		2: {{Set: ListView}, {ListMore: ListMore{Sections: "a"}}},

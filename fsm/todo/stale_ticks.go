@@ -14,8 +14,8 @@ type staleTicks struct {
 	read    int // bytes of history
 }
 
-// checkSeen validates Op.Seen of operation i. The proposer cannot know whether the tick will count, so no other operation may
-// name its to-do.
+// checkSeen validates Op.Seen of operation i. The receiving node cannot know whether the tick will count, so no other
+// operation may name its to-do.
 func (c *Command) checkSeen(i int) error {
 	op := &c.Ops[i]
 	if op.Seen == 0 {

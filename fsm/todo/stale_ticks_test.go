@@ -67,7 +67,7 @@ func (s *tickStory) note(what string, id uint64) {
 	s.log = append(s.log, fmt.Sprintf("at rev %d: %s %s", s.rev, what, chores[id].title))
 }
 
-// send applies an operation, with the next date that a proposer would add. Refusals are part of the story.
+// send applies an operation, with the next date that a receiving node would add. Refusals are part of the story.
 func (s *tickStory) send(what string, op Op) Decision {
 	s.note(what, op.ID)
 	if op.List = "home"; op.MayComplete() && chores[op.ID].repeats {

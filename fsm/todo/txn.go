@@ -426,7 +426,7 @@ func (tx *Txn) holds(c Condition, exists bool, rev uint64) bool {
 }
 
 // current reports whether an entry is still at the rev from which the operation was computed. Earlier operations of the
-// same command do not count: the proposer took them into account.
+// same command do not count: the receiving node took them into account.
 func (tx *Txn) current(op *Op, num uint64, e *Entry) bool {
 	if op.At == 0 && op.Next == nil {
 		return true

@@ -25,7 +25,7 @@ type ownFile struct {
 	made  int64
 	index uint64 // of the log, which orders backups even if their dates are wrong
 	epoch uint64
-	empty bool // it is from before the first write, as older releases made them
+	empty bool // made before the cluster's first write; only older releases make such backups
 }
 
 func (f ownFile) name() string { return filepath.Base(f.path) }

@@ -99,7 +99,8 @@ func (s *Schedule) watchFolder(ctx context.Context) {
 	} else if !slices.ContainsFunc(gone, exists) {
 		return
 	}
-	// A loss that is known calls for no extra backup. A --backup-command that moves the files away would cause them without end.
+	// Setting covered to 0 requests an extra backup. A loss that was noticed before requests none. Otherwise a
+	// --backup-command that moves each file away would cause backups without end.
 	if _, err := s.readFolder(ctx); err != nil || s.Gone() != (len(gone) > 0) {
 		s.covered.Store(0)
 	} else if changed && !s.Gone() && s.lastGood() != *good && s.memory.replaced != s.interval.Load() {

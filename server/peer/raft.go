@@ -67,7 +67,7 @@ func (p *Port) HangUp(id string) {
 	defer p.mu.Unlock()
 	for t := range p.streams {
 		if t.from.Node == id {
-			t.Conn.Close() // the stream counts until its reader has noticed
+			t.Conn.Close() // not t.Close: the stream stays in p.streams until Raft stops reading it
 		}
 	}
 }

@@ -24,8 +24,9 @@ type logStore struct {
 	replica Replica
 }
 
-// GetLog implements raft.LogStore. The last entry that the replica holds comes without its command: a node that needs the
-// command also needs the entries before it, which are not here.
+// GetLog implements raft.LogStore. If the log lacks the replica's last entry, it returns a no-op with that index and
+// term, for Raft's consistency check. A follower that lacks the entry gets a snapshot, because the earlier entries are
+// gone too.
 func (s *logStore) GetLog(index uint64, log *raft.Log) error {
 	err := s.Log.GetLog(index, log)
 	if errors.Is(err, raft.ErrLogNotFound) {

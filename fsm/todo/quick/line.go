@@ -114,12 +114,13 @@ func (l *line) addWord(from, to int) {
 	l.words = append(l.words, w)
 }
 
-// misspelt are the words that are understood with up to two wrong letters.
-var misspelt = []string{"tomorrow", "tuesday", "wednesday", "thursday", "saturday", "january", "february", "september", "october", "november", "december"}
+// longDateWords are the words that are understood with up to two wrong letters.
+var longDateWords = []string{"tomorrow", "tuesday", "wednesday", "thursday", "saturday",
+	"january", "february", "september", "october", "november", "december"}
 
-// short are the weekdays that tolerate only a transposed, missing or doubled letter. Other changes produce real words:
+// shortWeekdays are the weekdays that tolerate only a transposed, missing or doubled letter. Other changes produce real words:
 // sundae, sundry.
-var short = []string{"monday", "friday", "sunday"}
+var shortWeekdays = []string{"monday", "friday", "sunday"}
 
 // unsure replaces a misspelling that is equally close to two words, such as tursday.
 const unsure = "\x01"
@@ -129,23 +130,51 @@ func spelled(word string) string {
 	if full := shortened[word]; full != "" {
 		return full
 	}
-	for _, right := range short {
-		if len(word) >= 5 && len(word) <= 7 && word[0] == right[0] && word[len(word)-1] == 'y' && isTypo(word, right) {
-			return right
-		}
+	if day := mistypedShortWeekday(word); day != "" {
+		return day
 	}
-	if len(word) < 7 || len(word) > 11 || word[len(word)-1] == 's' || strings.Trim(word, "abcdefghijklmnopqrstuvwxyz") != "" {
+	if !mayBeLongDateWord(word) {
 		return word
 	}
-	best, least := word, 3
-	for _, right := range misspelt {
+	return closestLongDateWord(word)
+}
+
+// mistypedShortWeekday returns the one of shortWeekdays of which word is a typo, or "".
+func mistypedShortWeekday(word string) string {
+	if len(word) < 5 || len(word) > 7 || !strings.HasSuffix(word, "y") {
+		return ""
+	}
+	for _, day := range shortWeekdays {
+		if word[0] == day[0] && isTypo(word, day) {
+			return day
+		}
+	}
+	return ""
+}
+
+// mayBeLongDateWord reports whether a word has 7 to 11 plain letters, and is not a plural such as "tuesdays".
+func mayBeLongDateWord(word string) bool {
+	if len(word) < 7 || len(word) > 11 || strings.HasSuffix(word, "s") {
+		return false
+	}
+	return strings.Trim(word, "abcdefghijklmnopqrstuvwxyz") == ""
+}
+
+// closestLongDateWord returns the closest of longDateWords with the same first letter. It returns unsure if two are
+// equally close, and word if all are too far.
+func closestLongDateWord(word string) string {
+	const tooFar = 3 // wrong letters
+	best := word
+	least := tooFar
+	for _, right := range longDateWords {
 		if word[0] != right[0] {
 			continue
 		}
-		switch d := fold.Distance(word, right); {
-		case d < least:
-			best, least = right, d
-		case d == least && d < 3:
+		switch distance := fold.Distance(word, right); {
+		case distance < least:
+			best = right
+			least = distance
+		case distance == least && distance < tooFar:
 			best = unsure
 		}
 	}

@@ -17,7 +17,8 @@ type reminderWords struct {
 	rewrite *strings.Replacer // turns idioms into a number and a unit
 }
 
-// reminders builds the words of a language. rewrites has pairs of an idiom and its plain form.
+// reminders returns the reminderWords of a language. form is a regular expression for the whole phrase.
+// rewrites has pairs of an idiom and its replacement, such as "half an hour" and "30 minutes".
 func reminders(form string, rewrites ...string) *reminderWords {
 	return &reminderWords{regexp.MustCompile(`^(?:` + form + `)$`), strings.NewReplacer(rewrites...)}
 }

@@ -12,11 +12,34 @@ import (
 	"todod/httpapi/internal/intake"
 )
 
-// flatten gives the master the dates of its postponement, and removes that override. e is the to-do.
+// flatten shows a postponed repeat as one VTODO. The master gets the postponed dates, and the override is removed.
+// e is the to-do.
 func (s *todoSet) flatten(e *intake.Todo) {
+	from := s.regular()
 	_, to := s.current()
 	to.start = cmp.Or(to.start, to.due) // an RRULE needs a DTSTART
-	from, to := s.regular(), to.valid()
+	to = to.valid()
+
+	s.showAlarmsAt(e, to)
+	s.showExclusionsAt(from, to)
+
+	// UNTIL must have the form of DTSTART: a date, a floating time or a time in a zone.
+	wasZoned := from.start.tz != ""
+	isZoned := to.start.tz != ""
+	if to.start.timed != from.start.timed || isZoned != wasZoned {
+		var fitted intake.Todo
+		fitted.Repeat = s.master.word("RRULE")
+		fitted.Time = to.start.clock()
+		fitted.TZ = to.start.tz
+		s.master.set("RRULE", "RRULE:"+fitUntil(&fitted))
+	}
+
+	s.overrides = nil
+	s.setSpan(s.master, to)
+}
+
+// showAlarmsAt moves the alarms that name the regular due time to the postponed one.
+func (s *todoSet) showAlarmsAt(e *intake.Todo, to span) {
 	r := s.alarmReader(defaultClock(), func(instant string) bool { return slices.Contains(e.Remind, instant) })
 	for _, alarm := range s.master.alarms() {
 		switch trigger := triggerOf(alarm); {
@@ -27,6 +50,10 @@ func (s *todoSet) flatten(e *intake.Todo) {
 			alarm.set("TRIGGER", plainTrigger(atDue))
 		}
 	}
+}
+
+// showExclusionsAt gives each EXDATE the postponed time of day. It drops one that would exclude the postponed start.
+func (s *todoSet) showExclusionsAt(from, to span) {
 	var exdates []string
 	for _, p := range s.values("EXDATE") {
 		if id := shownID(from, to, s.moment(p)); id != to.start {
@@ -34,13 +61,6 @@ func (s *todoSet) flatten(e *intake.Todo) {
 		}
 	}
 	s.master.set("EXDATE", exdates...)
-	if to.start.timed != from.start.timed || (to.start.tz == "") != (from.start.tz == "") {
-		var fitted intake.Todo
-		fitted.Repeat, fitted.Time, fitted.TZ = s.master.word("RRULE"), to.start.clock(), to.start.tz
-		s.master.set("RRULE", "RRULE:"+fitUntil(&fitted))
-	}
-	s.overrides = nil
-	s.setSpan(s.master, to)
 }
 
 // shownID returns an excluded start of the regular series with the time of day of the postponed one.

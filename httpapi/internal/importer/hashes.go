@@ -223,7 +223,8 @@ func (it *item) reread(stored hashes) (set todo.FieldSet) {
 	if _, current := stored[readerLetter]; !current {
 		set = it.origin.Reread
 	}
-	if set&todo.FieldRepeat != 0 && stored[repeatLetter] == "" { // the notes may have its words
+	// If that release did not understand the repeat, it may have put the repeat's text into the notes.
+	if set&todo.FieldRepeat != 0 && stored[repeatLetter] == "" {
 		set |= todo.FieldNotes
 	}
 	if it.hasNewWords(stored) {

@@ -21,7 +21,7 @@ export function setupStep(why: string): HTMLElement {
   return h("div", { class: "caution setup-step" }, h("p", {}, why), setupCommand(), h("p", {}, link));
 }
 
-/** homeSteps returns the steps to a certificate that phones trust, as the README has them. */
+/** homeSteps returns the steps to a certificate that phones trust, as install.md has them. */
 export function homeSteps(): HTMLElement {
   const setup = "sudo todod setup --shared-address 192.168.1.250 --dns duckdns smith.duckdns.org";
   const steps = h(
