@@ -103,6 +103,7 @@ func TestTickRestylesFewElements(t *testing.T) {
 
 // BenchmarkRendering measures the CPU time of a phone's main thread from a tap until the result is painted. "ms" is the median
 // with Chromium slowed 4 times, and "ms-unslowed" the median without. Round trips take 150 ms at 1.6 Mbit/s.
+// With more than six rounds, the smaller Upcoming runs out of rows to tick.
 func BenchmarkRendering(bench *testing.B) {
 	const (
 		box     = "li.row:not(.done) input"
