@@ -119,8 +119,9 @@ func explainRole(ctx context.Context, to io.Writer, c *api.Client, nonVoter bool
 	case voters == 2 && len(members.Members) > 2:
 		fmt.Fprintln(to, twoVotersAdvice(members))
 	case voters == 2:
-		fmt.Fprintln(to, twoVotersAdvice(members)+" If two are all you have, 'todod leave', 'todod reset' and\n"+
-			"'todod join --non-voter' make this node a copy whose loss stops nothing.")
+		fmt.Fprintln(to, twoVotersAdvice(members)+" If two are all you have, make this node a copy\n"+
+			"whose loss stops nothing: run 'todod leave' and 'todod reset' here, and start the node again.\n"+
+			"Then run 'todod token --replace "+members.ID+"' on the other node, and 'todod join --non-voter TOKEN' here.")
 	}
 }
 
