@@ -106,7 +106,7 @@ func patchOfText(text string) (todo.Op, error) {
 	if inv, ok := errors.AsType[*todo.Invalid](todo.Title(title)); ok {
 		advice := ": it is the first line of the text"
 		if todo.Notes(text) == nil {
-			advice += `, so begin with a short line, or send JSON such as {"title":"...","notes":"..."}`
+			advice += `, so change that line, or send JSON such as {"title":"...","notes":"..."}`
 		}
 		return todo.Op{}, &todo.Invalid{Field: inv.Field, Reason: inv.Reason + advice}
 	}
