@@ -7,12 +7,12 @@ import (
 	"testing"
 )
 
-// TestSlowUpload is the checker of deploy/planted for a follower that never catches up. The seed gives an upload at the leader.
+// TestSlowUpload is the checker of deploy/tests/planted for a follower that never catches up. The seed gives an upload at the leader.
 func TestSlowUpload(t *testing.T) {
 	runOneFault(t, "slow-upload", plantedSeed(t), 4)
 }
 
-// TestRacingKeys is the checker of deploy/planted for a key that is resolved before Apply.
+// TestRacingKeys is the checker of deploy/tests/planted for a key that is resolved before Apply.
 func TestRacingKeys(t *testing.T) { runOneFault(t, "kill-leader", 1, 12) }
 
 func runOneFault(t *testing.T, fault string, seed uint64, clients int) {

@@ -49,7 +49,7 @@ func newYear(t *testing.T) *year {
 	must(t, err)
 	y := &year{dir: t.TempDir(), program: bin + "/todod", disks: map[*node]*smallDisk{}, began: time.Now(),
 		random: rand.NewChaCha8([32]byte{1}), then: map[int][]string{}}
-	must(t, errors.Join(os.CopyFS(y.dir+"/storage", os.DirFS("../../../deploy/testdata/restic")), os.WriteFile(y.dir+"/restic", []byte(yearRestic), 0o700),
+	must(t, errors.Join(os.CopyFS(y.dir+"/storage", os.DirFS("../../../deploy/tests/testdata/restic")), os.WriteFile(y.dir+"/restic", []byte(yearRestic), 0o700),
 		os.Symlink(real, y.dir+"/real")))
 	y.setClock(t)
 	y.group = startGroup(t, 3, func(n *node) { y.prepare(n, n.ID == "n3") })

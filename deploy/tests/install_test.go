@@ -1,0 +1,62 @@
+package deploy_test
+
+import (
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"testing"
+
+	"todod/deploy/need"
+)
+
+// wantInstalled checks the programs below a prefix, their manual pages and their completions.
+func wantInstalled(t *testing.T, prefix, version string) {
+	t.Helper()
+	mustRun(t, prefix, "test", "-x", "share/todod/restic-backup")
+	for _, name := range []string{"todod", "todo"} {
+		for _, ask := range []string{"version", "--version"} {
+			if got := mustRun(t, prefix, "bin/"+name, ask); !regexp.MustCompile("^" + name + " " + version + " go").MatchString(got) {
+				t.Errorf("%s %s: %s", name, ask, got)
+			}
+		}
+		for _, pattern := range []string{"man/man1/%s.1*", "bash-completion/completions/%s", "zsh/*/_%s", "fish/vendor_completions.d/%s.fish"} {
+			if found, _ := filepath.Glob(filepath.Join(prefix, "share", fmt.Sprintf(pattern, name))); len(found) != 1 {
+				t.Errorf(pattern+" is missing", name)
+			}
+		}
+	}
+}
+
+func TestMakeInstall_Slow(t *testing.T) {
+	need.Target(t, "slow-test")
+	need.Programs(t, "make")
+	stage := filepath.Join(t.TempDir(), "a stage")
+	mustRun(t, "../..", "make", "install", "DESTDIR="+stage, "PREFIX=/opt/todod", "SUDO_USER=")
+	wantInstalled(t, stage+"/opt/todod", `v?\d+\.\d\S*`)
+}
+
+// The manual's program builds outside the checkout, with the manual's go.mod and no other module.
+func TestGoClientOutsideCheckout(t *testing.T) {
+	page, err1 := os.ReadFile("../../httpapi/README.md")
+	top, err2 := filepath.Abs("../..")
+	dir := filepath.Join(t.TempDir(), "hello")
+	if err := errors.Join(err1, err2, os.Mkdir(dir, 0o700), os.Symlink(top, filepath.Join(dir, "../todod"))); err != nil {
+		t.Fatal(err)
+	}
+	addr := freeAddr(t)
+	for file, language := range map[string]string{"go.mod": "go.mod", "main.go": "go"} {
+		_, text, _ := strings.Cut(string(page), "```"+language+"\n")
+		text, _, _ = strings.Cut(text, "```")
+		if err := os.WriteFile(filepath.Join(dir, file), []byte(loopback.ReplaceAllString(text, addr)), 0o600); err != nil {
+			t.Fatal(err)
+		}
+	}
+	start(t, nil, dir, program(t, "todod"), "serve", "--http", addr, "--raft", freeAddr(t))
+	waitReady(t, addr)
+	if got := mustRun(t, dir, "env", "GOPROXY=off", "go", "run", "."); got != "1 Dentist\n" {
+		t.Errorf("the program printed %q", got)
+	}
+}
