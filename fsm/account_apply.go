@@ -209,7 +209,8 @@ func (r *Replica) addCredential(c *Credential, by *actor) Result {
 		c.Lists = append(c.Lists, stored)
 	}
 	now := r.meta.Time
-	if c.Since, c.Used = now, now; c.End != 0 {
+	c.Since, c.Used = now, now
+	if c.End != 0 {
 		c.End += now
 	}
 	if c.Lists != nil && r.meta.has(rule.TokenRevs) {

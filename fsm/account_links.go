@@ -160,7 +160,8 @@ func (r *Replica) makeRoomForLink(p *PublicLink) todo.Code {
 		case old.Feed:
 			feeds++
 		default:
-			if links = append(links, old); !p.Feed && old.lists[0].identity == p.lists[0].identity {
+			links = append(links, old)
+			if !p.Feed && old.lists[0].identity == p.lists[0].identity {
 				ofList++
 			}
 		}
@@ -204,7 +205,8 @@ func (r *Replica) applyEndLink(in EndLink, by *actor) Result {
 	}
 	links, lists := by.feeds(), by.managedLists(stored)
 	if in.List != "" {
-		if links = by.linksTo(lists); len(lists) == 0 {
+		links = by.linksTo(lists)
+		if len(lists) == 0 {
 			return r.result(todo.NoList)
 		}
 	}

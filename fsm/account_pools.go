@@ -130,7 +130,8 @@ func (p *pool) heaviest(total uint64, weigh func(usage) uint64) (person string) 
 	most := uint64(0)
 	for id, u := range p.held {
 		w := weigh(u)
-		if total -= w; w > most || w == most && id < person {
+		total -= w
+		if w > most || w == most && id < person {
 			person, most = id, w
 		}
 	}

@@ -161,7 +161,8 @@ func (r *Replica) storeProfile(id string, p Profile) {
 // invite records that a person who has never signed in has a link from inviter.
 func (r *Replica) invite(id, inviter string) {
 	p := r.rows().profile(id)
-	if p.Stage, p.InvitedBy = Invited, inviter; inviter == Root {
+	p.Stage, p.InvitedBy = Invited, inviter
+	if inviter == Root {
 		p.InvitedBy = ""
 	}
 	r.storeProfile(id, p)

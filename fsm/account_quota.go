@@ -139,7 +139,8 @@ func (r *Replica) overQuota(cmd *todo.Command) bool {
 	tx, growth, payers := r.txn, map[string]int{}, map[uint64]string{}
 	for i := range tx.Lists {
 		l := &tx.Lists[i]
-		if payers[l.Num] = payerOf(l.Name); l.Num >= r.meta.NextList {
+		payers[l.Num] = payerOf(l.Name)
+		if l.Num >= r.meta.NextList {
 			growth[payers[l.Num]] += rowCharge
 		}
 	}

@@ -311,7 +311,8 @@ func (a *actor) mayUndo(rev uint64) todo.Code {
 			}
 			owner, _ := a.owner(name)
 			may := a.may(owner, name)
-			if reads = reads || may >= todo.Read; may < needs {
+			reads = reads || may >= todo.Read
+			if may < needs {
 				code = Forbidden
 			}
 		}

@@ -110,7 +110,8 @@ func TestCredentialsAndLinksExpire(t *testing.T) {
 	}
 	got := ""
 	for _, at := range []int64{999, 1000, 3599_999, 3600_000, 180*dayMS - 1, 359 * dayMS, 539 * dayMS} {
-		if n.elapsed = at; at == 180*dayMS-1 {
+		n.elapsed = at
+		if at == 180*dayMS-1 {
 			n.account(hashOf("idle"), Seen{})
 		}
 		v := n.view()

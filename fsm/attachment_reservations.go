@@ -103,7 +103,8 @@ func (r rows) looseUsage(now int64, payer, request string) (u looseUsage) {
 		case request != "" && f.request == request:
 			u.earlier = strings.Clone(key[1:])
 		default:
-			if u.room += max(f.size, f.reserved); f.reserved != 0 && f.payer == payer {
+			u.room += max(f.size, f.reserved)
+			if f.reserved != 0 && f.payer == payer {
 				u.quota += rowCharge + f.reserved
 			}
 		}

@@ -74,7 +74,8 @@ func (n *node) checkThreads() (used int64) {
 		}
 		want := todo.Thread{Last: e.More.Get().Thread.Last}
 		for _, c := range v.rows.thread(num, id) {
-			if comments++; c.File == nil {
+			comments++
+			if c.File == nil {
 				want.Texts++
 			} else {
 				want.Files, used, chunks = want.Files+1, used+c.File.Size, chunks+(c.FileSize()+ChunkSize-1)/ChunkSize
@@ -266,7 +267,8 @@ func TestCommentsAgainstAModel(t *testing.T) {
 				if purges := ops[0].Kind == todo.Purge || ops[0].Kind == todo.PurgeList; len(now) != kept+max(adds, 0) || !purges && kept != len(model)+min(adds, 0) {
 					t.Fatalf("step %d, %+v: of %d comments %d stayed, and there are %d", step, ops, len(model), kept, len(now))
 				}
-				if model = now; step%50 == 49 {
+				model = now
+				if step%50 == 49 {
 					n.checkComments()
 				}
 			}

@@ -329,7 +329,8 @@ func appendBackupList(b []byte, l *todo.List) []byte {
 	b = appendBool(b, l.Num == 0)
 	b = appendUvarints(b, l.LastID, l.Entries, l.Open, l.Rev, l.Identity)
 	more := l.More.Get()
-	if more.Was = 0; more == (todo.ListMore{}) { // a restore gives lists new numbers
+	more.Was = 0 // a restore gives lists new numbers
+	if more == (todo.ListMore{}) {
 		return b
 	}
 	return appendListMore(b, &more)

@@ -224,7 +224,8 @@ func (r *backupReader) length() (size uint64, err error) {
 		if err := r.read(b[:]); err != nil {
 			return 0, err
 		}
-		if size |= uint64(b[0]&0x7f) << shift; b[0] < 0x80 {
+		size |= uint64(b[0]&0x7f) << shift
+		if b[0] < 0x80 {
 			return size, nil
 		}
 	}
@@ -286,7 +287,8 @@ func (r *backupReader) takeList(in *reader) error {
 	}
 	r.list, r.named, r.left, r.open, r.last, r.trashed, r.traced, r.shared = l, l.Name, l.Entries, l.Open, 0, 0, [2]uint64{}, ""
 	r.files = fileReader{}
-	if r.live = !deleted; deleted {
+	r.live = !deleted
+	if deleted {
 		r.list.LastID = 0 // it has no further records
 	}
 	if r.to == nil {
@@ -323,7 +325,8 @@ func (r *backupReader) takeTrash(in *reader) error {
 		return damagedBackup("an entry in the trash has an invalid field")
 	}
 	r.trashed = id
-	if r.about.Trash++; t.Kind == todo.Deleted {
+	r.about.Trash++
+	if t.Kind == todo.Deleted {
 		r.noteTrash(t.At)
 	}
 	if r.to == nil {
@@ -400,7 +403,8 @@ func (r *backupReader) end(payload []byte) error {
 	case !errors.Is(err, io.EOF):
 		return err
 	}
-	if r.about.Hash = hex.EncodeToString(sum); r.copy == nil {
+	r.about.Hash = hex.EncodeToString(sum)
+	if r.copy == nil {
 		return nil
 	}
 	err := r.copy.seal()

@@ -60,7 +60,8 @@ func (b *builder) keep() (path string, m meta) {
 
 func (b *builder) list(l todo.List, deleted bool) error {
 	b.endList()
-	if l.Num = 0; !deleted {
+	l.Num = 0
+	if !deleted {
 		l.Num = b.number(l.Name)
 		b.num = l.Num
 		delete(b.numbers, l.Name)
@@ -106,7 +107,8 @@ func (b *builder) endList() {
 }
 
 func (b *builder) entry(e todo.Entry) error {
-	if b.index = indexRows(b.index, b.num, &e); e.Rings() {
+	b.index = indexRows(b.index, b.num, &e)
+	if e.Rings() {
 		b.index = append(b.index, indexRow{key: numKey(tabWatermark, b.num, e.ID)})
 	}
 	return cmp.Or(b.Insert(numKey(tabEntry, b.num, e.ID), appendEntry(boltstore.NewRow(48+len(e.Title)), &e)), b.writeIndex(buildIndex))

@@ -26,7 +26,8 @@ func TestTargetsKeepTheirOwnersIfABackupHasAnotherFirstPerson(t *testing.T) {
 		v.As(hashOf(name), testTime)
 		var ids []string
 		for _, target := range v.Targets() {
-			if ids = append(ids, target.ID); target.Owner != v.as.settings() {
+			ids = append(ids, target.ID)
+			if target.Owner != v.as.settings() {
 				t.Errorf("the target %q has the owner %q", target.ID, target.Owner)
 			}
 		}

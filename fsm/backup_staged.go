@@ -100,7 +100,8 @@ func (s *staged) stage(from io.Reader, fresh bool) (about BackupInfo, err error)
 	if err != nil {
 		return about, fmt.Errorf("stage a backup: %w", err)
 	}
-	if about.ReplicaSize = built.Size(); !s.noSync {
+	about.ReplicaSize = built.Size()
+	if !s.noSync {
 		err = file.Sync()
 	}
 	if err == nil {

@@ -129,7 +129,8 @@ func (v *View) Delta(list string, since uint64, limit, size int) (d Delta, ok bo
 	if !ok {
 		return d, false
 	}
-	if d.Upto = max(since, v.meta.Rev); l.Num != 0 && l.Rev <= since {
+	d.Upto = max(since, v.meta.Rev)
+	if l.Num != 0 && l.Rev <= since {
 		return d, true
 	}
 	ids, seen, budget := []uint64(nil), map[uint64]bool{}, v.pages
@@ -139,7 +140,8 @@ func (v *View) Delta(list string, since uint64, limit, size int) (d Delta, ok bo
 		size -= len(payload)
 		c, concerns := changeOf(&names, rev, &reader{b: payload, buf: &entryBuffer{}}) // only IDs are needed, so no text is copied
 		if concerns {
-			if budget.size += len(payload); budget.full() && len(ids) > 0 {
+			budget.size += len(payload)
+			if budget.full() && len(ids) > 0 {
 				d.Upto = rev - 1
 				return false
 			}

@@ -95,7 +95,8 @@ func (b *audienceBuilder) addItem(it *todo.Item) {
 	readers := b.addReaders(it.List, in.list)
 	if it.Kind == todo.Share { // the only item of its command
 		guest := b.listener(&b.people, tx.Sharing.Person)
-		if guest.nums = nil; tx.Sharing.May != todo.NoRight {
+		guest.nums = nil
+		if tx.Sharing.May != todo.NoRight {
 			guest.nums = []uint64{in.list}
 		}
 		readers = append(readers, guest.id)

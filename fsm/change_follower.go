@@ -160,7 +160,8 @@ func (s *sight) inScope(c *Change, name string, num uint64) bool {
 	}
 	if s.scope == nil {
 		for _, stored := range a.cred.Lists {
-			if s.scope = append(s.scope, a.rows.list(stored).Num); a.mayUseTrashed(stored) {
+			s.scope = append(s.scope, a.rows.list(stored).Num)
+			if a.mayUseTrashed(stored) {
 				s.scope = append(s.scope, a.rows.trashedList(stored).Num)
 			}
 		}

@@ -156,7 +156,8 @@ type HookCursor struct {
 // Encode returns the payload.
 func (p HookCursor) Encode() []byte {
 	b := appendUvarints(appendBytes(appendBytes(nil, p.Owner), p.Target), p.Epoch, p.Rev)
-	if b = appendBool(appendBytes(appendBool(b, p.Tried), p.Error), p.Gone); p.Missed {
+	b = appendBool(appendBytes(appendBool(b, p.Tried), p.Error), p.Gone)
+	if p.Missed {
 		b = appendBool(b, true)
 	}
 	return b
@@ -176,11 +177,13 @@ func applyHookCursor(r *Replica, in *reader, _ *actor) Result {
 		}
 		h.epoch, h.rev, changed = p.Epoch, p.Rev, true
 	}
-	if h.missed = p.Missed; changed {
+	h.missed = p.Missed
+	if changed {
 		r.storeHook(p.HookID, &h)
 	}
 	if p.Tried && t.Off == "" {
-		if t.Tried, t.Error = r.meta.Time, p.Error; p.Gone {
+		t.Tried, t.Error = r.meta.Time, p.Error
+		if p.Gone {
 			t.Off = p.Error
 		}
 		r.storeTarget(&t)

@@ -74,7 +74,8 @@ func (m *HookMessage) fill(s *sight, c *Change, chosen func(c *Change, i int) bo
 			continue
 		}
 		one := *c
-		if one.Items = c.Items[i : i+1]; c.audience != nil {
+		one.Items = c.Items[i : i+1]
+		if c.audience != nil {
 			own := *c.audience
 			own.lists, one.audience = own.lists[i:i+1], &own
 		}
@@ -144,7 +145,8 @@ func (r rows) spans(lists []hookList) []listSpan {
 			if l.Num == 0 || l.Identity != lists[i].identity {
 				continue
 			}
-			if span.until = l.Rev; !l.InTrash() {
+			span.until = l.Rev
+			if !l.InTrash() {
 				span.until = ^uint64(0)
 			}
 		}

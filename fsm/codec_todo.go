@@ -204,7 +204,8 @@ func commandFlags(cmd *todo.Command) (f byte) {
 func DecodeTodo(b []byte) (cmd todo.Command, err error) {
 	r := &reader{b: b}
 	f := r.byte()
-	if cmd.Batch = f&batchFlag != 0; f&choiceFlag != 0 {
+	cmd.Batch = f&batchFlag != 0
+	if f&choiceFlag != 0 {
 		cmd.Choice = r.string()
 	}
 	if f&zoneFlag != 0 {
@@ -379,7 +380,8 @@ func (r *reader) operands(op *todo.Op) {
 		case opNext:
 			op.Next = &todo.Next{Date: in.string(), Repeat: in.string(), Shift: in.int()}
 		case opDerived:
-			if op.Derived = (&todo.Fields{Set: todo.FieldSet(in.uvarint()), Date: in.string()}); len(in.b) > 0 {
+			op.Derived = (&todo.Fields{Set: todo.FieldSet(in.uvarint()), Date: in.string()})
+			if len(in.b) > 0 {
 				op.Derived.More = in.more()
 			}
 		case opMay:

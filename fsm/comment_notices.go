@@ -93,10 +93,12 @@ func (n *newsRead) addComments() {
 		e, live := n.rows.entry(at.Num, at.ID)
 		follows := live && slices.Contains(n.as.followers(&l.List, &e), n.me)
 		for _, c := range thread {
-			if size += rowCharge + c.Size(); !n.spend(c.Size()) {
+			size += rowCharge + c.Size()
+			if !n.spend(c.Size()) {
 				return false
 			}
-			if follows = follows || c.By == n.me; !live || c.By == n.me || c.Imported || c.Time < n.since {
+			follows = follows || c.By == n.me
+			if !live || c.By == n.me || c.Imported || c.Time < n.since {
 				continue
 			}
 			if follows || l.assignments && c.Untold > l.sharedAt || len(myMentions(&c)) > 0 {

@@ -121,7 +121,8 @@ func applyGolden(t *testing.T, dir string, n *node, after uint64) {
 			if index < after {
 				continue
 			}
-			if states++; rest != revAndHashes(n) {
+			states++
+			if rest != revAndHashes(n) {
 				t.Fatalf("state after entry %d: got %q, want %q", index, revAndHashes(n), rest)
 			}
 			continue

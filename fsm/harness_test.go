@@ -56,7 +56,8 @@ func (n *node) open() {
 		n.tb.Fatal(err)
 	}
 	r.stopFlushLoop() // the test triggers all flushes
-	if n.r = r; n.limit != nil {
+	n.r = r
+	if n.limit != nil {
 		r.limits = *n.limit
 	}
 }

@@ -36,7 +36,8 @@ func (v *View) Address(address string) (todo.List, bool) {
 		return todo.List{}, false
 	}
 	for _, l := range v.as.others() {
-		if l.Name = v.as.displayName(l.Name); v.AddressOf(&l) == address {
+		l.Name = v.as.displayName(l.Name)
+		if v.AddressOf(&l) == address {
 			v.addOwnersZone(&l)
 			return l, true
 		}

@@ -32,7 +32,8 @@ func (v *View) newTitles(list string, id, below uint64) (titles []string) {
 		var page []Trace
 		page, more, _ = v.History(list, id, below, 50)
 		for _, t := range page {
-			if below = t.Count; t.Kind != todo.Add {
+			below = t.Count
+			if t.Kind != todo.Add {
 				titles = append(titles, t.To.Title)
 			}
 		}
@@ -199,7 +200,8 @@ func TestPutWritesABoundedNumberOfRows(t *testing.T) {
 		n.flush()
 		n.retitle("l", 1, "again", i, i)
 		rows := n.unflushedRows()
-		if total += rows; rows > anchorEvery+10 {
+		total += rows
+		if rows > anchorEvery+10 {
 			t.Fatalf("put %d wrote %d rows", i, rows)
 		}
 	}

@@ -111,7 +111,8 @@ func appendNames(b []byte, n *Names) []byte {
 // storeName records that a rev renamed a list.
 func (r *Replica) storeName(renamed *todo.Renaming, rev uint64) {
 	n := r.rows().names(renamed.Num)
-	if n.now = renamed.To; renamed.From == "" { // another list may have had the old name in the meantime
+	n.now = renamed.To
+	if renamed.From == "" { // another list may have had the old name in the meantime
 		n.since, n.was = rev-1, nil
 	} else {
 		n.was = append(n.was, formerName{renamed.From, rev})

@@ -106,11 +106,13 @@ func (m *namesModel) writeAtRandom(rt *rapid.T, n *node) {
 		if list == other {
 			return
 		}
-		if ops = []todo.Op{renameOp(list, other)}; rapid.Bool().Draw(rt, "batch") {
+		ops = []todo.Op{renameOp(list, other)}
+		if rapid.Bool().Draw(rt, "batch") {
 			ops = append(ops, addOp(other, "y"), addOp(list, "begun anew"))
 		}
 	case "delete":
-		if ops = []todo.Op{{Kind: todo.DeleteList, List: list}}; list == m.home {
+		ops = []todo.Op{{Kind: todo.DeleteList, List: list}}
+		if list == m.home {
 			return
 		}
 	}

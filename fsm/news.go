@@ -150,7 +150,8 @@ func (n *newsRead) addAssignments() {
 		e, known := pending[at]
 		if !known {
 			now, ok := n.rows.entry(at.num, at.id)
-			if reads, size = reads+1, size+now.Size(); ok && !now.Done && now.More.Get().Assignee == n.me {
+			reads, size = reads+1, size+now.Size()
+			if ok && !now.Done && now.More.Get().Assignee == n.me {
 				e = &now
 			}
 			pending[at] = e
@@ -161,7 +162,8 @@ func (n *newsRead) addAssignments() {
 		t := n.trace(change)
 		reads, size = reads+1, size+len(t.From.More.Get().Notes)+len(t.To.More.Get().Notes)
 		if what := assignmentIn(&t, e); what != "" {
-			if pending[at] = nil; t.Who != n.me && t.At >= n.since {
+			pending[at] = nil
+			if t.Who != n.me && t.At >= n.since {
 				found++
 				n.items = append(n.items, NewsItem{What: what, At: t.At, By: n.as.personName(t.Who), List: l.called, ID: e.ID, Title: e.Title, Date: e.Date})
 			}

@@ -115,7 +115,8 @@ func (r *Replica) applyChooseAlerts(p ChooseAlerts, by *actor) Result {
 	if !known {
 		return r.result(NoTarget)
 	}
-	if t.Alerts = AlertsOff; p.On {
+	t.Alerts = AlertsOff
+	if p.On {
 		t.Alerts = AlertsOn
 	}
 	r.storeTarget(&t)

@@ -142,7 +142,8 @@ func (a *actor) currentNotices(m *Message) (all []Notice, more uint64) {
 		}
 	}
 	listed := min(len(all), MaxNotices)
-	if more = uint64(len(all) - listed); allTrue {
+	more = uint64(len(all) - listed)
+	if allTrue {
 		more += unchecked
 	}
 	return all[:listed], more

@@ -149,7 +149,8 @@ func (q *noticeQueue) audience(num uint64) *listAudience {
 		if l.choice == nil {
 			l.choice = map[string]NoticeKind{}
 		}
-		if l.choice[person] = on; on&^defaultNotices != 0 {
+		l.choice[person] = on
+		if on&^defaultNotices != 0 {
 			l.extra = append(l.extra, person)
 		}
 		return true

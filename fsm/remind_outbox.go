@@ -192,7 +192,8 @@ func (r *Replica) collect(t *Target, identity uint64, reminders []Reminder) {
 // addMessage puts a message into the outbox, or marks it as failed if the outbox is full.
 func (r *Replica) addMessage(m *Message) {
 	r.meta.NextMessage++
-	if m.Number = r.meta.NextMessage; r.meta.Outbox >= maxOutbox || m.Notices != nil && r.meta.Outbox >= maxOutboxForNotices {
+	m.Number = r.meta.NextMessage
+	if r.meta.Outbox >= maxOutbox || m.Notices != nil && r.meta.Outbox >= maxOutboxForNotices {
 		m.Error = "too many messages were waiting"
 		r.giveUp(m)
 		return

@@ -114,7 +114,8 @@ func TestStaleTickOfAPastOccurrence(t *testing.T) {
 			first.Action, first.At, first.Next = c.action, seen, &todo.Next{Date: "2023-11-17", Repeat: "FREQ=DAILY"}
 			res := n.want(todo.OK, todoCommand(first))
 			late := seenTick("home", c.id, seen)
-			if late.Made = res.Time + c.made; c.id == 1 {
+			late.Made = res.Time + c.made
+			if c.id == 1 {
 				late.At, late.Next = res.Rev, &todo.Next{Date: "2023-11-18", Repeat: "FREQ=DAILY"}
 			}
 			if got := n.want(todo.OK, todoCommand(late)).Items[0]; got.Changed != c.changed {

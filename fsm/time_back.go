@@ -36,7 +36,8 @@ func (s *stepBack) deadline(at int64) int64 {
 // lifetime corrects the beginning and the end of something, and keeps its length. An end of 0 means never.
 func (s *stepBack) lifetime(begin, end *int64) {
 	was := *begin
-	if *begin = s.past(was); *end != 0 {
+	*begin = s.past(was)
+	if *end != 0 {
 		*end -= was - *begin
 	}
 }
@@ -99,7 +100,8 @@ func (r *Replica) rewindSchedules(s *stepBack) {
 	for _, p := range selectRows(r.rows(), tabSummary, func(key string, _ []byte) (SummaryPlan, bool) {
 		return r.rows().summaryPlan(key[1:]), true
 	}) {
-		if p.Since = s.past(p.Since); !s.short() {
+		p.Since = s.past(p.Since)
+		if !s.short() {
 			p.Last, p.Since = "", max(p.Since, s.floor)
 		}
 		r.storeSummaryPlan(&p)

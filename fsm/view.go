@@ -50,7 +50,8 @@ func (r *Replica) Read(f func(*View)) (err error) {
 		switch p := recover().(type) {
 		case nil:
 		case error:
-			if err = p; !errors.Is(p, ErrStorage) {
+			err = p
+			if !errors.Is(p, ErrStorage) {
 				panic(p)
 			}
 		default:

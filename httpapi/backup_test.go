@@ -63,7 +63,8 @@ func TestBackupDisconnectsStalledReader(t *testing.T) {
 	began, read := time.Now(), int64(0)
 	for time.Since(began) < 2*w.srv.cfg.StreamTimeout {
 		n, err := io.CopyN(io.Discard, resp.Body, 1<<20)
-		if read += n; err != nil {
+		read += n
+		if err != nil {
 			t.Fatalf("cut off after %d bytes: %v", read, err)
 		}
 	}

@@ -63,7 +63,8 @@ func (req *request) addAddress(to api.Cluster) api.Cluster {
 	if to.Address = req.s.cfg.Address(); to.Address == nil {
 		return to
 	}
-	if to.Address.URL = req.address(); !req.admin {
+	to.Address.URL = req.address()
+	if !req.admin {
 		to.Address = &api.ClusterAddress{URL: to.Address.URL, OwnCA: to.Address.OwnCA}
 	}
 	return to

@@ -74,7 +74,8 @@ func shownComment(c *todo.Comment) api.Comment {
 	for _, m := range c.Meant {
 		all = append(all, api.Mention{Person: m.Person, Offset: utf8.RuneCountInString(c.Text[:m.From]), Length: utf8.RuneCountInString(c.Text[m.From:m.To])})
 	}
-	if out.Protected = c.Keeper != ""; all != nil {
+	out.Protected = c.Keeper != ""
+	if all != nil {
 		out.Mentions = &all
 	}
 	return out

@@ -61,7 +61,8 @@ func (d *davDice) schedule() (lines []string, overrides string) {
 		}
 		return begin + "|" + end
 	}
-	if lines = []string{dates(start)}; !repeats {
+	lines = []string{dates(start)}
+	if !repeats {
 		return lines, ""
 	}
 	rule := d.rule(start)

@@ -91,7 +91,8 @@ func (p *strictPhone) download() {
 	hrefs, listed := "", map[string]bool{}
 	for _, m := range members {
 		name := path.Base(m.href)
-		if listed[name] = true; p.items[name] == nil || p.items[name].etag != m.props["getetag"].Value() {
+		listed[name] = true
+		if p.items[name] == nil || p.items[name].etag != m.props["getetag"].Value() {
 			hrefs += "<D:href>" + m.href + "</D:href>"
 		}
 	}
@@ -160,7 +161,8 @@ func (p *strictPhone) upload(name string, item *phoneItem) {
 	default:
 		return
 	}
-	if p.token = ""; a.status/100 != 2 && (!p.davx5 || a.status != 412) {
+	p.token = ""
+	if a.status/100 != 2 && (!p.davx5 || a.status != 412) {
 		p.t.Fatalf("%s stops at %s: %d %s", p, a.what, a.status, a.body)
 	}
 }
@@ -200,7 +202,8 @@ func (p *strictPhone) write(item *phoneItem) string {
 // edit changes lines of a to-do on the phone, or adds the to-do.
 func (p *strictPhone) edit(name string, lines ...string) {
 	item := cmp.Or(p.items[name], &phoneItem{})
-	if p.items[name] = item; item.changed == nil {
+	p.items[name] = item
+	if item.changed == nil {
 		item.changed = map[string]string{}
 	}
 	for _, line := range lines {
@@ -224,7 +227,8 @@ func (p *strictPhone) tick(name string) {
 		return
 	}
 	next := tasksOrgNext(rule, due.at.In(p.zone))
-	if item.moved = next.Sub(due.at); due.timed {
+	item.moved = next.Sub(due.at)
+	if due.timed {
 		start.at = start.at.Add(item.moved)
 	} else {
 		start.at = start.at.AddDate(0, 0, int(item.moved.Round(24*time.Hour)/(24*time.Hour)))
@@ -304,7 +308,8 @@ func (c phoneTodo) all(name string) []string {
 func (c phoneTodo) line(name string) string { return cmp.Or(c.all(name)...) }
 
 func (c *phoneTodo) set(name, line string) {
-	if c.props = slices.DeleteFunc(c.props, func(old string) bool { return propertyName(old) == name }); line != "" {
+	c.props = slices.DeleteFunc(c.props, func(old string) bool { return propertyName(old) == name })
+	if line != "" {
 		c.props = append(c.props, line)
 	}
 }

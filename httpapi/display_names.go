@@ -118,7 +118,8 @@ func (d *directory) checkAccountName(id, name string) error {
 
 // naming returns the command that gives a person a display name, or removes it if name is "".
 func (d *directory) naming(id, name string) (set fsm.SetDisplayName, err error) {
-	if set.Person = id; name != "" {
+	set.Person = id
+	if name != "" {
 		if set.Name, err = todo.DisplayName(name); err != nil {
 			return set, err
 		}

@@ -190,7 +190,8 @@ func TestListsArePaged(t *testing.T) {
 		var page api.Lists
 		w.do("GET", "/v1/lists?limit=1"+cursor, "").want(200, "").decode(&page)
 		names = append(names, page.Lists[0].Name)
-		if cursor = "&cursor=" + page.Next; page.Next == "" {
+		cursor = "&cursor=" + page.Next
+		if page.Next == "" {
 			break
 		}
 	}

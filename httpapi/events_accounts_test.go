@@ -33,7 +33,8 @@ func (h *household) wantEvents(what, text, want string) {
 	var got []string
 	items, _ := parseEvents(h.t, text)
 	for _, it := range items {
-		if got = append(got, it.Op+" "+it.List); it.Entry != nil {
+		got = append(got, it.Op+" "+it.List)
+		if it.Entry != nil {
 			got[len(got)-1] += " " + it.Entry.Title
 		}
 	}

@@ -216,7 +216,8 @@ func (l *streamReader) read(ctx context.Context, addr string, most int) error {
 				return fmt.Errorf("id %s, %v: %s", id, err, data)
 			}
 			l.revs, l.id = append(l.revs, c.Rev), id
-			if most--; c.Rev == l.last {
+			most--
+			if c.Rev == l.last {
 				most = 0
 			}
 			if l.received != nil {

@@ -194,7 +194,8 @@ func (f *follower) catchUp() bool {
 // sendRead sends what read has found.
 func (f *follower) sendRead() bool {
 	text := f.unsent
-	if f.unsent, f.at = nil, f.upto; len(text) == 0 {
+	f.unsent, f.at = nil, f.upto
+	if len(text) == 0 {
 		return true
 	}
 	f.req.s.clients.Sent(f.req.r)

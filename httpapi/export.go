@@ -214,7 +214,8 @@ func (x *export) flush() (err error) {
 	}
 	defer x.dropSpool()
 	rest := io.Reader(bytes.NewReader(x.buf))
-	if x.buf = x.buf[:0]; x.spool != nil {
+	x.buf = x.buf[:0]
+	if x.spool != nil {
 		rest = io.MultiReader(x.spool.Reader(), rest)
 	}
 	for time.Now().Before(x.until) {
@@ -323,7 +324,8 @@ func (x *export) encode(enc format.Encoder, e *todo.Entry, depth int) error {
 	if x.f.Name == format.JSON && e.More.Get().Thread.Len() > 0 {
 		all, _ := x.r.Comments(x.list.Name, e.ID)
 		for i := range all {
-			if out.Comments = append(out.Comments, wire.Comment(&all[i])); x.archive != nil {
+			out.Comments = append(out.Comments, wire.Comment(&all[i]))
+			if x.archive != nil {
 				x.archive.add(x.list.Name, e.ID, &all[i])
 			}
 		}

@@ -136,7 +136,8 @@ func TestNoGapWithoutAReset(t *testing.T) {
 				if p.to != "ann" || p.err != nil || seen[p.id] {
 					continue
 				}
-				if seen[p.id] = true; isReset(p.body) {
+				seen[p.id] = true
+				if isReset(p.body) {
 					reset, owed = true, false
 					continue
 				}

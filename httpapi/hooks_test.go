@@ -155,7 +155,8 @@ func TestHookRetries(t *testing.T) {
 		add("b")
 		posts, gaps := h.wantChanges(40*time.Minute, "ann", ""), []int(nil)
 		for i := 1; i < len(posts); i++ {
-			if gaps = append(gaps, int(posts[i].at.Sub(posts[i-1].at).Seconds())); posts[i].id != posts[0].id || posts[i].body != posts[0].body {
+			gaps = append(gaps, int(posts[i].at.Sub(posts[i-1].at).Seconds()))
+			if posts[i].id != posts[0].id || posts[i].body != posts[0].body {
 				t.Errorf("attempt %d is %+v, and the first was %+v", i, posts[i], posts[0])
 			}
 		}

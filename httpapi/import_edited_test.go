@@ -39,7 +39,8 @@ func TestEditsOfAnExportApply(t *testing.T) {
 		"2027-03-04 16:46:15": false, "2027-03-04 16:46:18": false, "2027-03-04 17:46:16": false, "2027-03-04T16:46:16.733Z": false,
 	} {
 		w, file, _ := exportedMilk(t)
-		if file = strings.ReplaceAll(file, exported, cell); applies {
+		file = strings.ReplaceAll(file, exported, cell)
+		if applies {
 			w.imports("tz=Europe/Berlin", file, "0 1 0 0 0", "Oat milk", `title (was "Milk")`)
 		} else {
 			w.imports("tz=Europe/Berlin", file, "0 0 1 0 0", "Milk (two)", "though the file differs: title, notes")
@@ -68,7 +69,8 @@ func TestEditsOfAnExportApplyFromAWorkbook(t *testing.T) {
 	for y, line := range strings.Split(strings.Trim(file, "\ufeff\r\n"), "\r\n") {
 		for x, text := range strings.Split(line, ",") {
 			cell := fmt.Sprintf("%c%d", 'A'+x, y+1)
-			if _ = book.SetCellStr("Sheet1", cell, text); strings.HasSuffix(text, "734Z") {
+			_ = book.SetCellStr("Sheet1", cell, text)
+			if strings.HasSuffix(text, "734Z") {
 				_, _ = book.SetCellValue("Sheet1", cell, updated), book.SetCellStyle("Sheet1", cell, cell, style)
 			}
 		}

@@ -304,7 +304,8 @@ func (m *isolationModel) backUpOrRestore() {
 		*l = was
 	}
 	for i, todo := range m.todos {
-		if todo.in = nil; i < len(m.backup.places) {
+		todo.in = nil
+		if i < len(m.backup.places) {
 			todo.modelPlace = m.backup.places[i]
 		}
 	}

@@ -78,7 +78,8 @@ func (m *isolationModel) checkPreview(in *modelInvitation) {
 		}
 		shared := strings.Contains(m.must(l.owner, "GET", listsPrefix+url.PathEscape(l.name)+"/shares", "").body, `"eve"`) // a restore changes shares
 		at := slices.IndexFunc(shown, func(x api.InvitedList) bool { return x.Title == l.name && x.People[0].Name == l.owner })
-		if in.shared[l] = shared; at >= 0 && shared {
+		in.shared[l] = shared
+		if at >= 0 && shared {
 			shown = slices.Delete(shown, at, at+1)
 		} else if shared && who.Invitation.Count <= previewLists {
 			m.t.Fatalf("the preview lacks %s of %s: %s", l.name, l.owner, a.body)

@@ -157,7 +157,8 @@ func wireList(v *fsm.View, l *todo.List) api.List {
 	name = (&todo.List{Name: name}).OwnName()
 	out := wire.ListOf(m)
 	out.Name, out.Entries, out.Open, out.Rev = todo.WithOwner(owner, name), l.Entries, l.Open, l.Rev
-	if out.Owner = owner; owner != "" {
+	out.Owner = owner
+	if owner != "" {
 		out.May = rightNames[v.May(out.Name)]
 	}
 	if m.Deleted != 0 {

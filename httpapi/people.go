@@ -210,7 +210,8 @@ func patchPerson(req *request, in *api.PersonPatch) (out api.Person, err error) 
 		p.Role = change.Role
 	}
 	changes := []fsm.AccountCommand{fsm.SetPerson{Person: change}}
-	if out = *d.wire(&p); in.DisplayName != nil {
+	out = *d.wire(&p)
+	if in.DisplayName != nil {
 		naming, err := d.naming(p.ID, *in.DisplayName)
 		if err != nil {
 			return out, err

@@ -253,7 +253,8 @@ func (s *Server) sharedList(v *fsm.View, name string, notes bool, slot *scanSlot
 		return out, err
 	}
 	for _, done := range []bool{false, true} {
-		if c.Query = (fsm.Query{Done: &done, Limit: maxSharedEntries - len(out.Items)}); c.Limit == 0 || done && l.Open == l.Entries {
+		c.Query = (fsm.Query{Done: &done, Limit: maxSharedEntries - len(out.Items)})
+		if c.Limit == 0 || done && l.Open == l.Entries {
 			break
 		}
 		f := newFinder(c, v, slot, &s.cfg)

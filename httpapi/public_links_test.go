@@ -59,7 +59,8 @@ func TestPublicLinks(t *testing.T) {
 		at := 0
 		for _, text := range []string{"<h1 dir=\"auto\">shop<", "&lt;script&gt;alert(1)", "4 Mar 2000 09:00", "&lt;i&gt;Dairy", "Milk", "<ul>", "Oat", "Done (1)", "Soap"} {
 			found := strings.Index(page.body[at:], text)
-			if at += found; found < 0 {
+			at += found
+			if found < 0 {
 				t.Fatalf("the page lacks %s at its place:\n%s", text, page.body)
 			}
 		}
@@ -190,7 +191,8 @@ func TestFeedAgreesWithICalJS(t *testing.T) {
 			t.Fatalf("%v\n%s", err, calendar)
 		}
 		for _, e := range events {
-			if text += e.Summary + ": " + e.When + "\n"; e.Has != "vevent dtend dtstamp dtstart sequence summary transp uid" || strings.Contains(ownUID, "UID:"+e.UID) {
+			text += e.Summary + ": " + e.When + "\n"
+			if e.Has != "vevent dtend dtstamp dtstart sequence summary transp uid" || strings.Contains(ownUID, "UID:"+e.UID) {
 				t.Errorf("%+v", e)
 			}
 		}

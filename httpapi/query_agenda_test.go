@@ -55,7 +55,8 @@ func foundPages(tb testing.TB, s *Server, target string) (all []string) {
 		for _, e := range page.Entries {
 			all = append(all, string(e))
 		}
-		if cursor = "&cursor=" + page.Next; page.Next == "" {
+		cursor = "&cursor=" + page.Next
+		if page.Next == "" {
 			return all
 		}
 	}
@@ -127,7 +128,8 @@ func TestAgendaMatchesScan(t *testing.T) {
 			lists[which] = fmt.Sprint("list", step)
 			a = w.do("PATCH", list, `{"name":"`+lists[which]+`","tz":"`+pick("Asia/Tokyo", "America/Adak")+`"}`)
 		case 11:
-			if a = w.do("GET", list, ""); rng.IntN(4) == 0 {
+			a = w.do("GET", list, "")
+			if rng.IntN(4) == 0 {
 				w.do("DELETE", list, "")
 				add(lists[which], 150)
 			}
@@ -138,7 +140,8 @@ func TestAgendaMatchesScan(t *testing.T) {
 			url.QueryEscape(pick("open due<=today", "open & due<today+1", "overdue", "open today", "due<=today", "open date<tomorrow", "open due<=today | p1", "!(open due<=today) id<9",
 				"completed>=today", "completed>yesterday", "completed=yesterday", "completed!=today id<9", "open due<=today completed>=today"))
 		got, want := foundPages(t, fast, target), foundPages(t, slow, target)
-		if found += len(want); !slices.Equal(got, want) {
+		found += len(want)
+		if !slices.Equal(got, want) {
 			t.Fatalf("step %d, after %s: %s\n got %s\nwant %s", step, a.what, target, strings.Join(got, "\n"), strings.Join(want, "\n"))
 		}
 		compareOutlooks(t, fast, slow, pick("", "?tz=Pacific/Kiritimati", "?tz=Pacific/Pago_Pago"))

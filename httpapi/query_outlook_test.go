@@ -22,7 +22,8 @@ func TestOutlook(t *testing.T) {
 	} {
 		var got api.Outlook
 		w.do("GET", "/v1/entries/outlook?tz="+zone, "").want(200, "").decode(&got)
-		if want.Rev = 12; got != want {
+		want.Rev = 12
+		if got != want {
 			t.Errorf("%s: got %+v, want %+v", zone, got, want)
 		}
 	}

@@ -140,7 +140,8 @@ func (f *finder) inList(list string) bool {
 	if !f.count(listRows, listRows) {
 		return false
 	}
-	if f.list = list; list != f.last.list {
+	f.list = list
+	if list != f.last.list {
 		f.last = place{list: list}
 	}
 	if f.expr != nil || f.order != nil {

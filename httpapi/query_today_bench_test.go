@@ -48,7 +48,8 @@ func benchmarkToday(b *testing.B, node *testNode, s *Server, target string) {
 		}
 		w, before := httptest.NewRecorder(), processCPU(b)
 		s.ServeHTTP(w, r)
-		if spent, sent = spent+processCPU(b)-before, w.Body.Len(); w.Code != 200 {
+		spent, sent = spent+processCPU(b)-before, w.Body.Len()
+		if w.Code != 200 {
 			b.Fatal(w.Body)
 		}
 	}

@@ -26,7 +26,8 @@ func (w *recorder) begin(status int) {
 	if w.status != 0 {
 		return
 	}
-	if w.status = status; w.private {
+	w.status = status
+	if w.private {
 		w.Header()["Cache-Control"] = privateNoStore
 	}
 }
@@ -54,7 +55,8 @@ func (w *recorder) writeUntil(ctx context.Context, b []byte) (n int, err error) 
 			defer close(interrupted)
 			_ = http.NewResponseController(w.ResponseWriter).SetWriteDeadline(time.Unix(1, 0))
 		})
-		if n, err = w.ResponseWriter.Write(b); stop() {
+		n, err = w.ResponseWriter.Write(b)
+		if stop() {
 			return n, err
 		}
 		<-interrupted // the ResponseWriter must not be used after the handler has returned

@@ -251,7 +251,8 @@ func postRetry(req *request, _ *nothing) (out api.Retried, err error) {
 		}
 		again := fsm.Delivery{Next: uint64(m.Next), Number: m.Number, Result: fsm.SendAgain}
 		res, err := req.changeAccounts(again, req.principal)
-		if busy[m.Target] = res.Code == fsm.TargetBusy; err == nil {
+		busy[m.Target] = res.Code == fsm.TargetBusy
+		if err == nil {
 			out.Messages++
 		} else if !busy[m.Target] {
 			return out, err

@@ -46,7 +46,8 @@ func searchEntries(req *request) error {
 	if err != nil {
 		return err
 	}
-	if at.query = hash; at.epoch != 0 {
+	at.query = hash
+	if at.epoch != 0 {
 		q.After = &search.Hit{ID: at.id}
 		if _, err := fmt.Sscanf(at.text, searchPlace, &q.After.Score, &q.After.Rev, &q.After.List); err != nil {
 			return errCursor
@@ -105,7 +106,8 @@ func (req *request) sendHits(r *server.Reading, hits []search.Hit, near bool, li
 		e, _ := r.Entry(hits[sent].List, hits[sent].ID)
 		b = wire.AppendEntry(b, r.Epoch(), hits[sent].List, &e)
 	}
-	if b = fmt.Appendf(b, `],"more":%t`, sent < len(hits)); near {
+	b = fmt.Appendf(b, `],"more":%t`, sent < len(hits))
+	if near {
 		b = append(b, `,"near":true`...)
 	}
 	if sent < len(hits) {
@@ -114,7 +116,8 @@ func (req *request) sendHits(r *server.Reading, hits []search.Hit, near bool, li
 		b = fmt.Appendf(b, `,"next":"%s"`, at)
 	}
 	r.Close()
-	if b = append(b, "}\n"...); req.started() {
+	b = append(b, "}\n"...)
+	if req.started() {
 		_ = req.sendPiece(applicationJSON, b)
 		return nil
 	}

@@ -259,7 +259,8 @@ func postWelcome(req *request, in *api.Welcome) (out api.Session, err error) {
 	}
 	if in.DisplayName != "" { // first, so that a refusal leaves the link unused
 		naming, err := d.naming(who.ID, in.DisplayName)
-		if naming.Link = link; err == nil {
+		naming.Link = link
+		if err == nil {
 			_, err = req.changeAccounts(naming, "")
 		}
 		if err != nil {

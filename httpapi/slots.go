@@ -102,7 +102,8 @@ func (s *scanSlot) take() error {
 		<-s.slots // goes to the scan that has waited longest
 	}
 	s.inLane = s.inLane || s.enter(s.lane)
-	if s.taken = s.inLane && s.enter(s.slots); s.ctx.Err() != nil {
+	s.taken = s.inLane && s.enter(s.slots)
+	if s.ctx.Err() != nil {
 		return problem.ErrTooMuch
 	}
 	s.turns++

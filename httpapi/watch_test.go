@@ -64,7 +64,8 @@ func TestWatchFailsOver(t *testing.T) {
 				t.Errorf("%+v, %v", change, err)
 				break
 			}
-			if n++; change.Rev == changes {
+			n++
+			if change.Rev == changes {
 				break
 			}
 		}

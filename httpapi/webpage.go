@@ -204,7 +204,8 @@ func appendInitialData(b []byte, r *server.Reading, list, day string) []byte {
 func firstEntries(r *server.Reading, lists []todo.List, list, day string) (first []found) {
 	looked, size := 0, 0
 	take := func(list string, e *todo.Entry) bool {
-		if looked++; !e.Done && size < firstBytes {
+		looked++
+		if !e.Done && size < firstBytes {
 			first, size = append(first, found{list, e.Clone()}), size+e.Size()
 		}
 		return looked < firstLook && size < firstBytes

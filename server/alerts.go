@@ -115,7 +115,8 @@ func (g *group) notes() report.Notes {
 	if m := n.machine.Load(); m != nil {
 		r.Machine = *m
 	}
-	if r.Targets = "public"; n.cfg.PrivateTargets {
+	r.Targets = "public"
+	if n.cfg.PrivateTargets {
 		r.Targets = "private"
 	}
 	if b := g.beat.Load(); b != nil {

@@ -14,7 +14,8 @@ func TestIdleClusterIsQuiet(t *testing.T) {
 		for range 60_000 {
 			time.Sleep(time.Millisecond)
 			quiet := follower.trans().LastContact()
-			if longest = max(longest, quiet); quiet < time.Millisecond {
+			longest = max(longest, quiet)
+			if quiet < time.Millisecond {
 				messages++
 			}
 		}

@@ -44,7 +44,8 @@ func (g *group) announceAddresses() {
 			cancel()
 		}
 		if err != nil && g.ctx.Err() == nil && !nodeerr.As(err).Retryable() {
-			if pause = downAfter; !warned { // the cause may go away, such as a process that is still stopping
+			pause = downAfter // the cause may go away, such as a process that is still stopping
+			if !warned {
 				n.log.Warn("the cluster refuses this node's addresses, trying again", "http", req.HTTP, "raft", req.Raft, "err", err)
 				warned = true
 			}

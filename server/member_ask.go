@@ -61,7 +61,8 @@ func (n *Node) answerStranger(ctx context.Context, from peer.Question) string {
 }
 
 func (n *Node) addStranger(ctx context.Context, req joining.Request, s joining.Secret) (joining.Joined, error) {
-	if req.Token = s.Token; s == n.fileSecret() {
+	req.Token = s.Token
+	if s == n.fileSecret() {
 		if err := n.recordFileSecret(ctx); err != nil {
 			return joining.Joined{}, err
 		}

@@ -54,7 +54,8 @@ func (h *homeSim) check(seconds int, priority bool, ids ...string) {
 	for range seconds {
 		time.Sleep(time.Second)
 		for _, id := range ids {
-			if _ = h.node(id).ShouldServe(h.t.Context(), testShared); priority {
+			_ = h.node(id).ShouldServe(h.t.Context(), testShared)
+			if priority {
 				_ = h.node(id).ShouldBePreferred()
 			}
 		}

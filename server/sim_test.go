@@ -169,7 +169,8 @@ const simTrailing = 128
 func (s *sim) keepShortLogs() {
 	set := s.set
 	s.set = func(c *Config) {
-		if c.TrailingLogs = simTrailing; set != nil {
+		c.TrailingLogs = simTrailing
+		if set != nil {
 			set(c)
 		}
 	}

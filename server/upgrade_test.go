@@ -39,7 +39,8 @@ func withVersions(t *testing.T, test func(v *versionSim)) {
 func (v *versionSim) run(id string, reads uint64) error {
 	v.program[id] = reads
 	_, err := v.start(id, func(c *Config) {
-		if c.reads = reads; id != "n1" {
+		c.reads = reads
+		if id != "n1" {
 			c.Join = []string{"n1:80", "n2:80"}
 		}
 	})

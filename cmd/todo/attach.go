@@ -196,7 +196,8 @@ func exportAttachments(ctx context.Context, c *api.Client, cmd *cobra.Command, l
 				return err
 			}
 			n, err := thread{client: c, list: list, id: e.ID}.saveFiles(ctx, filepath.Join(dir, localName(list), id(e.ID)), opt)
-			if count += n; err != nil {
+			count += n
+			if err != nil {
 				return err
 			}
 		}

@@ -48,7 +48,8 @@ Without a text, it shows the comments and files with their numbers. A comment ca
 		text := strings.Join(words, " ")
 		if text == "-" {
 			in, err := io.ReadAll(io.LimitReader(cmd.InOrStdin(), 2*todo.MaxComment))
-			if text = string(in); err != nil {
+			text = string(in)
+			if err != nil {
 				return err
 			} else if len(in) < 2*todo.MaxComment { // else it was cut, and must stay too long
 				text = strings.TrimRight(text, "\r\n")

@@ -318,7 +318,8 @@ func (a *app) editText(ctx context.Context, c *api.Client, cmd *cobra.Command, l
 		}
 	}
 	beginRotation(&p, before.Assignee)
-	if opt.TZ = zone(a.now()); before.Repeat != "" {
+	opt.TZ = zone(a.now())
+	if before.Repeat != "" {
 		opt.Scope = seriesScope(ctx, c, &p)
 	}
 	e, meta, err := c.PatchEntry(ctx, list, id, p, opt)

@@ -46,7 +46,8 @@ var settable = slices.Concat([]field{
 	{"done", "Done", "done", "", func(e api.Entry) string { return map[bool]string{true: "yes", false: "no"}[e.Done] },
 		func(_ *app, p *api.EntryPatch, v string) error {
 			done := v == "yes" || v == "true"
-			if p.Done = &done; !done && v != "no" && v != "false" {
+			p.Done = &done
+			if !done && v != "no" && v != "false" {
 				return errors.New("must be yes or no")
 			}
 			return nil
@@ -54,7 +55,8 @@ var settable = slices.Concat([]field{
 	{"date", "Date", "date", "`DATE` like 2018-12-19, tomorrow, \"next friday\", 3d", func(e api.Entry) string { return e.Date },
 		func(a *app, p *api.EntryPatch, v string) error {
 			if date, clock, ok := a.parseDate(v); ok { // otherwise the node reports the error
-				if v = date; clock != "" {
+				v = date
+				if clock != "" {
 					p.Time = &clock
 				}
 			}
@@ -80,7 +82,8 @@ var settable = slices.Concat([]field{
 			}
 			n, err := strconv.ParseUint(cmp.Or(v, "0"), 10, 8)
 			priority := uint8(n)
-			if p.Priority = &priority; err != nil || n > 9 {
+			p.Priority = &priority
+			if err != nil || n > 9 {
 				return errors.New("must be from 1 to 9, high, medium, low, or nothing")
 			}
 			return nil
@@ -90,7 +93,8 @@ var settable = slices.Concat([]field{
 	{"parent", "Below", "parent", "`ID` or key:KEY of the parent to-do; 0 for none", func(e api.Entry) string { return id(e.Parent) },
 		func(_ *app, p *api.EntryPatch, v string) error {
 			n, err := strconv.ParseUint(cmp.Or(v, "0"), 10, 64)
-			if p.Parent = &n; err != nil {
+			p.Parent = &n
+			if err != nil {
 				return errors.New("must be the id of a to-do, or nothing: 'todo ls' shows the ids")
 			}
 			return nil
@@ -257,7 +261,8 @@ func (a *app) setRepeat(p *api.EntryPatch, text string) error {
 		}
 	}
 	p.Repeat = &rule
-	if from = cmp.Or(from, "due"); ok || rule == "" {
+	from = cmp.Or(from, "due")
+	if ok || rule == "" {
 		p.RepeatFrom = &from
 	}
 	return nil

@@ -148,7 +148,8 @@ func (h *household) typed(line string, answer func() string) (screen string, cod
 
 	for buf := make([]byte, 4096); ; {
 		n, err := ours.Read(buf)
-		if screen += string(buf[:n]); err != nil { // the other side is closed
+		screen += string(buf[:n])
+		if err != nil { // the other side is closed
 			return strings.ReplaceAll(colour.ReplaceAllString(screen, ""), "\r", ""), <-exited
 		}
 		if prompt.MatchString(screen) {

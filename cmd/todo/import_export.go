@@ -272,7 +272,8 @@ func (a *app) importFile(ctx context.Context, c *api.Client, cmd *cobra.Command,
 	if f.all {
 		err = explainOldNode(err)
 		for _, l := range slices.Backward(report.Lists) {
-			if step.List, step.Lists = l.Name, append(step.Lists, l.Name); l.Created && !f.DryRun {
+			step.List, step.Lists = l.Name, append(step.Lists, l.Name)
+			if l.Created && !f.DryRun {
 				step.Created = append(step.Created, l.Name)
 			}
 		}

@@ -55,7 +55,8 @@ func (a printable[T]) print(cmd *cobra.Command, output string) error {
 		for _, row := range a.rows {
 			cells := a.cells(row)
 			for i := range cells {
-				if cells[i] = quoteCell(format.GuardFormula(cells[i])); cli.Terminal(w) {
+				cells[i] = quoteCell(format.GuardFormula(cells[i]))
+				if cli.Terminal(w) {
 					cells[i] = cli.SafeLines(cells[i])
 				}
 			}
@@ -241,8 +242,10 @@ func (a *app) describeOutcome(what string, e api.Entry) string {
 	if a.forPerson {
 		line = fmt.Sprintf("%s %s %d: %s", what, cli.Safe(e.List), e.ID, cli.Safe(e.Title))
 	}
-	if line += show.EndedSeries(&e); what == didDone && !e.Done {
-		if line += ". Next: " + a.clock().When(&e); e.Assignee != "" {
+	line += show.EndedSeries(&e)
+	if what == didDone && !e.Done {
+		line += ". Next: " + a.clock().When(&e)
+		if e.Assignee != "" {
 			line += ", for " + cli.Safe(e.Assignee)
 		}
 	}

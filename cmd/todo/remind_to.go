@@ -43,7 +43,8 @@ sender. Percent-encode spaces and signs in the password, as in %20.`,
 	f.BoolVar(&t.Notices, "notices", false, "also send notices of shared lists and your daily summary there")
 	_ = cmd.RegisterFlagCompletionFunc("kind", cobra.FixedCompletions([]string{"ntfy", "mail", "webhook"}, cobra.ShellCompDirectiveNoFileComp))
 	cmd.RunE = a.withWriteClient(func(ctx context.Context, c *api.Client, cmd *cobra.Command, args []string) error {
-		if t.Address = args[0]; t.Kind == "" {
+		t.Address = args[0]
+		if t.Kind == "" {
 			t.Kind = kindOf(t.Address)
 			if t.Kind == "webhook" && cli.Given(f.Lookup("ntfy-token")) {
 				t.Kind = "ntfy"
@@ -53,7 +54,8 @@ sender. Percent-encode spaces and signs in the password, as in %20.`,
 		}
 		switch t.Kind {
 		case "mail":
-			if t.Secret = smtp; smtp == "" {
+			t.Secret = smtp
+			if smtp == "" {
 				return cli.UsageError("mail needs a server: set TODO_SMTP to its URL, as in smtps://USER:PASSWORD@smtp.example.org")
 			}
 		case "ntfy":

@@ -139,7 +139,8 @@ func editSections(ctx context.Context, c *api.Client, list string, names []strin
 	}
 	for i, name := range names {
 		l, meta, err := c.AddSection(ctx, list, name, step(fmt.Sprint("add ", i)))
-		if revs = append(revs, meta.Rev); err != nil {
+		revs = append(revs, meta.Rev)
+		if err != nil {
 			return revs, err
 		}
 		var place api.SectionPlace
@@ -152,7 +153,8 @@ func editSections(ctx context.Context, c *api.Client, list string, names []strin
 			place.Before = listed[0]
 		}
 		_, meta, err = c.PlaceSection(ctx, list, name, place, step(fmt.Sprint("place ", i)))
-		if revs = append(revs, meta.Rev); err != nil {
+		revs = append(revs, meta.Rev)
+		if err != nil {
 			return revs, err
 		}
 	}

@@ -60,10 +60,12 @@ func countVoters(c api.Cluster) (v voterCount) {
 		if !m.Voter {
 			continue
 		}
-		if v.all++; !isUp(c, m) {
+		v.all++
+		if !isUp(c, m) {
 			continue
 		}
-		if v.up++; m.Disk == "low" || m.Disk == "stalled" {
+		v.up++
+		if m.Disk == "low" || m.Disk == "stalled" {
 			continue
 		}
 		v.storing++

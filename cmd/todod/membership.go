@@ -49,7 +49,8 @@ and returns when the node has its vote. With --output json it waits at most 5 s 
 			return err
 		}
 		var at api.Addresses
-		if ports.Token = to.Token; to.Token != "" && conn.ViaSocket() {
+		ports.Token = to.Token
+		if to.Token != "" && conn.ViaSocket() {
 			at, _, err = setup.Apply(cmd.Context(), &conn, ports.Setup, cmd.ErrOrStderr())
 			if host, _ := os.Hostname(); err == nil && at.Restarts && at.Node == host { // a clone may just have taken that name
 				at, _, err = setup.Apply(cmd.Context(), &conn, ports.Setup, cmd.ErrOrStderr())

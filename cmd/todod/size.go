@@ -52,7 +52,8 @@ func (r reserveFlag) String() string {
 // Set parses a size. It stores 0 (no reserve) as -1, as Config.DiskReserve expects.
 func (r reserveFlag) Set(text string) error {
 	n, err := parseBytes(text)
-	if *r.to = n; n == 0 {
+	*r.to = n
+	if n == 0 {
 		*r.to = -1
 	}
 	return err

@@ -289,7 +289,8 @@ func versionOf(c api.Cluster) string {
 		if m.HoldsVersion {
 			holding = append(holding, m.ID)
 		}
-		if most = max(most, m.Reads); m.Reads <= c.GroupVersion {
+		most = max(most, m.Reads)
+		if m.Reads <= c.GroupVersion {
 			old = append(old, m.ID)
 		}
 	}

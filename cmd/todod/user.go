@@ -50,7 +50,8 @@ func userAddCommand() *cobra.Command {
 	cmd.Flags().StringVar(&p.DisplayName, "display-name", "", "the `NAME` that the web page shows, until they choose another")
 	_ = cmd.RegisterFlagCompletionFunc("display-name", cobra.NoFileCompletions)
 	cmd.RunE = operator.WithClient(&conn, conn.Client, func(ctx context.Context, c *api.Client, cmd *cobra.Command, args []string) error {
-		if p.Name = args[0]; p.DisplayName != "" {
+		p.Name = args[0]
+		if p.DisplayName != "" {
 			if err := cli.NeedVersion(ctx, c, 3, cli.Feature{Name: "--display-name", Instead: "leave it out"}); err != nil {
 				return err
 			}

@@ -151,7 +151,8 @@ func (a *alarms) delivered() {
 	defer h.mu.Unlock()
 	again := 0
 	for title, ids := range h.ids {
-		if again += len(ids) - 1; slices.ContainsFunc(ids, func(id string) bool { return id != ids[0] }) {
+		again += len(ids) - 1
+		if slices.ContainsFunc(ids, func(id string) bool { return id != ids[0] }) {
 			r.violation("%s came with different IDs: %v", title, ids)
 		}
 	}

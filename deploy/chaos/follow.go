@@ -126,7 +126,8 @@ func (l *load) missingChange() error {
 	for _, f := range l.followers {
 		f.mu.Lock()
 		defer f.mu.Unlock()
-		if first = max(first, f.first); f.id == "" {
+		first = max(first, f.first)
+		if f.id == "" {
 			return fmt.Errorf("a follower of %s has not begun", f.person)
 		}
 	}

@@ -109,7 +109,8 @@ func (n *node) start(join ...string) {
 		n.Args = append(n.Args, "--join", strings.Join(join, ","))
 	}
 	entries := [...]int{2048, 256, 64}[n.r.opt.seed%3]
-	if n.stormy = n.storm; n.storm {
+	n.stormy = n.storm
+	if n.storm {
 		entries = 32
 	}
 	n.Env = []string{"CHAOS_CLOCK=" + n.clock, fmt.Sprintf("CHAOS_SNAPSHOT_ENTRIES=%d", entries), fmt.Sprintf("CHAOS_TRAILING_LOGS=%d", entries/4)}

@@ -192,7 +192,8 @@ type Command struct {
 func (c Command) AsRequested() (Command, bool) {
 	less := c.Choice != "" || c.Zone != "" || c.Quiet || c.Lists != nil || c.Unplanned
 	c.Unplanned = false
-	if c.Zone, c.Quiet, c.Lists = "", false, nil; c.Choice != "" {
+	c.Zone, c.Quiet, c.Lists = "", false, nil
+	if c.Choice != "" {
 		c.Ops = nil
 	}
 	computed := func(op Op) bool {

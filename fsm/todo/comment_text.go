@@ -59,7 +59,8 @@ func (op *Op) checkComments() error {
 		return invalid("text", "must not be empty")
 	case op.Kind == AddComment:
 		c := op.Comments[0]
-		if c.Mentions = nil; !c.Resolved {
+		c.Mentions = nil
+		if !c.Resolved {
 			c.Mentions = Mentions(c.Text)
 		}
 		op.Comments = []Comment{c}
@@ -81,7 +82,8 @@ func (op *Op) checkComments() error {
 func (op *Op) requestedComments() []Comment {
 	c := op.Comments[0]
 	c.Meant, c.Resolved = nil, false
-	if c.Mentions = nil; c.File != nil {
+	c.Mentions = nil
+	if c.File != nil {
 		c.File = new(*c.File)
 		c.File.ID = ""
 	}
@@ -124,7 +126,8 @@ func MentionedNames(text string) (all []Mention) {
 // Excerpt returns the beginning of a comment as one line. For an attachment it returns the name and the type of the file.
 // The name has _ for each character that sets the direction of text, so that its end cannot be disguised.
 func (c *Comment) Excerpt() (text, fileType string) {
-	if text = c.Text; c.File != nil {
+	text = c.Text
+	if c.File != nil {
 		text, fileType = strings.Map(undirected, c.File.Name), c.File.Type
 	}
 	line := []rune(strings.Join(strings.Fields(text), " "))

@@ -203,7 +203,8 @@ func (tx *Txn) importComments(num uint64, e *Entry, comments []Comment) Code {
 		}
 		tx.appendComment(ThreadKey{num, e.ID}, &thread, Comment{Time: c.Time, Text: c.Text, Imported: true, Author: c.Author})
 	}
-	if e.More = e.More.withThread(thread); len(comments) > 0 && tx.tooManyComments() {
+	e.More = e.More.withThread(thread)
+	if len(comments) > 0 && tx.tooManyComments() {
 		return TooLarge
 	}
 	return OK
@@ -256,7 +257,8 @@ func (tx *Txn) returnThreads(all []netChange, undone uint64) Code {
 			if code := tx.moveThread(&t.Entry, from, to); code != OK {
 				return code
 			}
-			if thread = t.Entry.More.Get().Thread; removed {
+			thread = t.Entry.More.Get().Thread
+			if removed {
 				t.Kind, t.List, t.ID, t.Num = MovedAway, n.list, to.ID, to.Num
 			} else {
 				t.Entry.More = t.Entry.More.withThread(Thread{Last: thread.Last})

@@ -73,7 +73,8 @@ func (m *More) withCompleted(completed int64) *More {
 		return m
 	}
 	c := *m.Get()
-	if c.Completed = completed; completed == 0 {
+	c.Completed = completed
+	if completed == 0 {
 		c.Completer = ""
 	}
 	return c.Normalized()

@@ -126,7 +126,8 @@ func (o *order) previous(at Position) Position {
 // around returns the positions after at, or before it if back is true, including the changes of this command. The
 // nearest come first, and most limits their number. The result is complete up to edge.
 func (o *order) around(at Position, back bool, most int) (found []Position, edge Position) {
-	if edge = o.end; back {
+	edge = o.end
+	if back {
 		edge = Position{}
 	}
 	for limit := most + 8; ; limit *= 4 {

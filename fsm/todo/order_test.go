@@ -115,7 +115,8 @@ func TestArrangeShiftsFewEntries(t *testing.T) {
 		if out.Code != OK {
 			t.Fatalf("command %d: code %d", i, out.Code)
 		}
-		if most = max(most, len(s.Entries)); len(s.Entries) > 1 {
+		most = max(most, len(s.Entries))
+		if len(s.Entries) > 1 {
 			spread++
 		}
 		m.do(command(arrange(id, rel, m.inOrder("bob")[0])))

@@ -70,7 +70,8 @@ func (s *tickStory) note(what string, id uint64) {
 // send applies an operation, with the next date that a receiving node would add. Refusals are part of the story.
 func (s *tickStory) send(what string, op Op) Decision {
 	s.note(what, op.ID)
-	if op.List = "home"; op.MayComplete() && chores[op.ID].repeats {
+	op.List = "home"
+	if op.MayComplete() && chores[op.ID].repeats {
 		op.At, op.Next = s.chore(op.ID).Rev, &Next{Date: addDays(firstMonday, 7*s.week(op.ID)+7), Repeat: "FREQ=WEEKLY"}
 	}
 	out := s.do(Command{Ops: []Op{op}})
@@ -144,7 +145,8 @@ func TestLateTicksMatchModel(t *testing.T) {
 	var adds []Op
 	for _, c := range chores[1:] {
 		op := add("home", c.title, "")
-		if op.ParentOf = c.parent; c.dated {
+		op.ParentOf = c.parent
+		if c.dated {
 			op.Fields.Date = firstMonday
 		}
 		if c.repeats {

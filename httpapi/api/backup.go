@@ -208,7 +208,8 @@ type upload struct {
 func (u *upload) Read(b []byte) (int, error) {
 	n, err := u.from.Read(b)
 	u.idle.reset()
-	if u.sent += int64(n); u.progress != nil && n > 0 {
+	u.sent += int64(n)
+	if u.progress != nil && n > 0 {
 		u.progress(u.sent)
 	}
 	return n, err

@@ -133,7 +133,8 @@ func (c *Client) Mute(ctx context.Context, list string, off bool) error {
 
 // toggle sends a call with PUT to turn something on, or with DELETE to turn it off.
 func (c *Client) toggle(ctx context.Context, on bool, r call) error {
-	if r.method = http.MethodDelete; on {
+	r.method = http.MethodDelete
+	if on {
 		r.method = http.MethodPut
 	}
 	_, err := c.do(ctx, r, nil)

@@ -133,7 +133,8 @@ func (c *connection) move(to *list.List) {
 	if c.in != nil {
 		c.in.Remove(c.place)
 	}
-	if c.in = to; to != nil {
+	c.in = to
+	if to != nil {
 		c.place = to.PushBack(c)
 	}
 }

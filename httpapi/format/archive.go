@@ -92,7 +92,8 @@ func filesOf(archive *zip.Reader, job *importjob.Job) (all []member, err error) 
 	has, complete := map[string]bool{}, map[string]bool{}
 	for _, f := range archive.File {
 		f.Name = strings.ReplaceAll(string((&intake.Source{}).Text([]byte(f.Name))), `\`, "/")
-		if has[path.Base(f.Name)] = true; strings.HasSuffix(f.Name, "_all.csv") {
+		has[path.Base(f.Name)] = true
+		if strings.HasSuffix(f.Name, "_all.csv") {
 			complete[listOf(f.Name)] = true
 		}
 	}

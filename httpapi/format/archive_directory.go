@@ -27,7 +27,8 @@ func holdArchive(r io.Reader, job *importjob.Job) (*io.SectionReader, error) {
 func readDirectory(file *io.SectionReader, job *importjob.Job) (*zip.Reader, error) {
 	limited := &directoryReader{file: file, job: job}
 	archive, err := zip.NewReader(limited, file.Size())
-	if limited.done = true; err != nil && !errors.Is(err, zip.ErrInsecurePath) {
+	limited.done = true
+	if err != nil && !errors.Is(err, zip.ErrInsecurePath) {
 		err = fatalFault(1, "the ZIP archive is damaged or incomplete: download it again")
 	} else {
 		err = nil

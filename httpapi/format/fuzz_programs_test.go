@@ -197,7 +197,8 @@ func FuzzUpdatedCell(f *testing.F) {
 		at := time.UnixMilli(int64(uint64(ms) % 4102444800000)).UTC()
 		for _, layout := range []string{time.RFC3339Nano, "2.1.2006 15:04:05,000", "1/2/2006 3:04:05 PM"} {
 			e := &Entry{updatedCell: at.Format(layout)}
-			if e.UID = "a"; !e.Reflects(at) {
+			e.UID = "a"
+			if !e.Reflects(at) {
 				t.Fatalf("%q does not reflect %s", e.updatedCell, at)
 			}
 		}

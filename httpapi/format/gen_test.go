@@ -61,7 +61,8 @@ func genEntry(id uint64) *rapid.Generator[*Entry] {
 			at := genTime().Draw(t, "completed")
 			e.Completed = &at
 		}
-		if e.UID = number(id) + "-ab@todod"; rapid.Bool().Draw(t, "from a client") {
+		e.UID = number(id) + "-ab@todod"
+		if rapid.Bool().Draw(t, "from a client") {
 			e.UID = rapid.SampledFrom([]string{"a1b2c3", "123e4567-e89b-12d3-a456-426614174000", "x@example.com", "AB:CD;EF,GH"}).Draw(t, "uid") + "." + number(id)
 		}
 		if id > 1 && rapid.Bool().Draw(t, "has parent") {

@@ -126,7 +126,8 @@ func googleEnd(schedule value, rule, first string, zone *time.Location) string {
 // googleWhen sets the date. A scheduled time is in the zone of its series, own.
 func googleWhen(e *Entry, task value, zone, own *time.Location) {
 	if at := task.get("due").time(); !at.IsZero() { // only the day counts
-		if e.Date = day(at); isMidnight(at.In(zone)) {
+		e.Date = day(at)
+		if isMidnight(at.In(zone)) {
 			e.Date = wallAt(at, zone).date
 		} else if !isMidnight(at) {
 			e.remark("the date %s was read as %s", at.Format(time.RFC3339), e.Date)

@@ -23,7 +23,8 @@ func jsonPaths(head []byte) map[string]bool {
 	paths := map[string]bool{"[": bytes.HasPrefix(bytes.TrimSpace(head), []byte{'['})}
 	var walk func(path string, v gjson.Result, depth int)
 	walk = func(path string, v gjson.Result, depth int) {
-		if paths[path] = true; strings.HasSuffix(path, ".kind") || path == ".format" {
+		paths[path] = true
+		if strings.HasSuffix(path, ".kind") || path == ".format" {
 			paths[path+"="+v.Str] = true
 		}
 		if v.Type == gjson.JSON && depth < 5 && len(path) < 100 {
@@ -124,7 +125,8 @@ const itemKeys = "|entries|tasks|todos|items|cards|reminders|data|results|record
 // jsonRows yields the row of an object, and then those of the subtasks in it. It returns false if yield does.
 func (t *table) jsonRows(line int, raw []byte, at map[string]int, depth int, yield func(row) bool) bool {
 	r, subtasks := t.jsonRow(line, raw, at)
-	if r.depth = depth; len(subtasks) > 0 {
+	r.depth = depth
+	if len(subtasks) > 0 {
 		r.depth = max(1, depth)
 	}
 	if !yield(r) {

@@ -58,7 +58,8 @@ func (e *Entry) cutCard(order intake.Orders) (due wallTime) {
 		return due
 	}
 	e.origin.Reread |= todo.FieldTitle | todo.FieldDate | todo.FieldTime | todo.FieldNotes
-	if e.Title = strings.TrimSpace(first); !isBlank(rest) {
+	e.Title = strings.TrimSpace(first)
+	if !isBlank(rest) {
 		e.addNote(rest)
 		e.Lacks &^= todo.FieldNotes
 	}

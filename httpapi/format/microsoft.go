@@ -154,11 +154,15 @@ var microsoftTable = reader{"Microsoft To Do", []string{"type id title status no
 			in.declare(api.List{Name: list})
 			r.leaveOutBut("type", "id", "title")
 		} else if e := r.entry(); e != nil {
-			if e.ID, e.From = r.id(), list; kind == "step" && task != nil {
+			e.ID, e.From = r.id(), list
+			if kind == "step" && task != nil {
 				e.untagged = true
 				e.putBelow(task)
-			} else if task = e; kind != "task" && kind != "" {
-				e.lost("type", r.get("type"), nil)
+			} else {
+				task = e
+				if kind != "task" && kind != "" {
+					e.lost("type", r.get("type"), nil)
+				}
 			}
 			in.emit(e)
 		}

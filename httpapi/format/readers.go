@@ -181,7 +181,8 @@ func (in *input) declare(list api.List) {
 // leaveOut counts a value that has no field. The report names each kind of value once.
 func (in *input) leaveOut(name, value string) {
 	named := func(c api.ImportColumn) bool { return c.Name == name }
-	if name = intake.Excerpt(name); len(in.unused) >= maxCells && !slices.ContainsFunc(in.unused, named) {
+	name = intake.Excerpt(name)
+	if len(in.unused) >= maxCells && !slices.ContainsFunc(in.unused, named) {
 		name = "all further keys"
 	}
 	if i := slices.IndexFunc(in.unused, named); i >= 0 {
@@ -201,7 +202,8 @@ func (in *input) reportUnused(line int, kind string) {
 func (in *input) describe(line int, kind string, columns []api.ImportColumn) {
 	var names []string
 	for _, c := range columns {
-		if c.File = in.file; len(in.Job.Columns) < maxColumns {
+		c.File = in.file
+		if len(in.Job.Columns) < maxColumns {
 			in.Job.Columns = append(in.Job.Columns, c)
 		}
 		if c.Field == "" && c.Values > 0 {

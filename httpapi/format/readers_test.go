@@ -55,7 +55,8 @@ func importIn(file string, settings ...string) (o outcome) {
 	var todos []string
 	for _, e := range o.entries {
 		plain := Entry{Entry: e.Entry, Above: titles[e.Above+number(e.Parent)]}
-		if plain.Parent = 0; o.job.Split {
+		plain.Parent = 0
+		if o.job.Split {
 			plain.Title = e.From + ": " + e.Title
 		}
 		todos = append(todos, strings.TrimPrefix(describe(&plain), "0 "))

@@ -68,7 +68,8 @@ func (r *decodeRun) take(e *Entry, err error) bool {
 		r.told = true
 		e.remark("the file is not in UTF-8 and was read as Windows-1252")
 	}
-	if e.Title, e.Notes = withoutColours(e.Title), withoutColours(e.Notes); !r.src.Own && !e.exact {
+	e.Title, e.Notes = withoutColours(e.Title), withoutColours(e.Notes)
+	if !r.src.Own && !e.exact {
 		e.Title = strings.TrimSpace(e.Title)
 	}
 	if e.Date != "" && !isDay(e.Date) { // an edited export
@@ -76,7 +77,8 @@ func (r *decodeRun) take(e *Entry, err error) bool {
 		e.noteBareHour(e.Date, order)
 		if w, can, ok := parseWall(e.Date, order); ok && (can != intake.EitherFirst || order != 0) {
 			w = w.local(r.opt.Zone)
-			if e.Date = w.date; e.Time == "" {
+			e.Date = w.date
+			if e.Time == "" {
 				e.setDue(w)
 			}
 		}
@@ -97,7 +99,8 @@ func (r *decodeRun) take(e *Entry, err error) bool {
 	if held != nil && (e.template || !held.template && e.Date < held.Date) {
 		e, held = held, e
 	}
-	if r.last[e.series] = e; held == nil {
+	r.last[e.series] = e
+	if held == nil {
 		return true
 	}
 	delete(r.number, held)

@@ -109,7 +109,8 @@ func (t *table) read(own ...*column) error {
 		t.in.emit(e)
 		for _, title := range e.steps {
 			step := e.step(r.line, title, e.Done)
-			if step.Lacks |= todo.FieldDone; e.Done { // the file does not say which items are done
+			step.Lacks |= todo.FieldDone // the file does not say which items are done
+			if e.Done {
 				step.remark("it counts as done, like its parent")
 			}
 			t.in.emit(step)

@@ -35,7 +35,8 @@ func (s *slot) sample(cell string) {
 	if cell == "" {
 		return
 	}
-	if s.values++; len(s.samples) < maxSamples {
+	s.values++
+	if len(s.samples) < maxSamples {
 		s.samples = append(s.samples, strings.Clone(cell[:min(len(cell), 200)]))
 	} else if cell = cell[:min(len(cell), 200)]; len(s.samples) < 2*maxSamples && !slices.Contains(s.samples, cell) {
 		s.samples = append(s.samples, strings.Clone(cell)) // a sorted column has other values further down
@@ -130,7 +131,8 @@ func (t *table) assignMapped(all []*column) error {
 		if s == nil {
 			return fatalFault(t.header.line, "the file has no column %.100q to map: its columns are %s", heading, t.headings())
 		}
-		if s.fixed = true; field == "" {
+		s.fixed = true
+		if field == "" {
 			continue
 		}
 		i := slices.IndexFunc(all, func(c *column) bool { return c.name == field })

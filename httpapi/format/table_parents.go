@@ -132,7 +132,8 @@ func (r *record) lists() (first, more string) {
 
 func (r *record) list(e *Entry, cell string) bool {
 	first, more := r.lists()
-	if e.From = first; r.t.in.src.Own {
+	e.From = first
+	if r.t.in.src.Own {
 		e.List = cell
 	}
 	for name := range strings.SplitSeq(more, ",") {

@@ -49,7 +49,8 @@ func (t taskDecoder) readSchedule(e *Entry, as *task, odd map[string]json.RawMes
 // setDue sets the date. Midnight means no time.
 func (t taskDecoder) setDue(e *Entry, at time.Time) {
 	at = at.In(t.zone)
-	if e.Date = at.Format(time.DateOnly); at.Format("150405") != "000000" {
+	e.Date = at.Format(time.DateOnly)
+	if at.Format("150405") != "000000" {
 		e.Time, e.TZ = at.Format("15:04"), t.zone.String()
 	}
 	e.dueRead = wallTime{date: e.Date, time: e.Time, at: at}
@@ -61,7 +62,8 @@ func keepRecurrence(as *task, odd map[string]json.RawMessage) {
 		delete(odd, "imask")
 		return
 	}
-	if odd["recur"], _ = json.Marshal(as.Recur); as.Parent != "" {
+	odd["recur"], _ = json.Marshal(as.Recur)
+	if as.Parent != "" {
 		odd["parent"], _ = json.Marshal(as.Parent)
 	}
 }

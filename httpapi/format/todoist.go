@@ -104,7 +104,8 @@ func todoistDate(e *Entry) string {
 	if phrase == "" {
 		return strings.TrimSpace(e.Date + " " + e.Time)
 	}
-	if phrase = " " + phrase; e.RepeatFrom == "done" {
+	phrase = " " + phrase
+	if e.RepeatFrom == "done" {
 		phrase = "!" + phrase
 	}
 	if e.Time != "" {

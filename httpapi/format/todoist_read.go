@@ -139,7 +139,8 @@ func (t *todoistRows) startSection(name string) {
 func (t *todoistRows) task(r *record) {
 	t.in.emit(t.held)
 	e := r.entry()
-	if t.held = e; e == nil {
+	t.held = e
+	if e == nil {
 		return
 	}
 	t.in.serial++
@@ -153,7 +154,8 @@ func (t *todoistRows) task(r *record) {
 		e.lost("indent", r.get("indent"), nil)
 	}
 	depth := int(max(0, min(indent-1, float64(len(t.above)), intake.MaxNesting)))
-	if t.above = append(t.above[:depth], e); depth > 0 {
+	t.above = append(t.above[:depth], e)
+	if depth > 0 {
 		e.putBelow(t.above[depth-1])
 	}
 }

@@ -120,7 +120,8 @@ func (e *Entry) Origin() Origin {
 	if e.startRead.yearless {
 		o.StartBefore = yearBefore(e.Start)
 	}
-	if o.Start = e.startRead.written(e.Start); e.clamps {
+	o.Start = e.startRead.written(e.Start)
+	if e.clamps {
 		o.Reread |= todo.FieldRepeat
 	}
 	return o

@@ -44,7 +44,8 @@ var wekan = reader{"Wekan", []string{"._format", ".cards.listId"}, func(in *inpu
 		in.emit(e)
 		for _, item := range inOrder(claim(items, id), numberAt("sort")) {
 			step := e.step(item.line(), item.get("title").text(), item.get("isFinished").truth())
-			if step.UID = item.get("_id").text(); away {
+			step.UID = item.get("_id").text()
+			if away {
 				step.archive("archived")
 			}
 			in.emit(step)

@@ -34,7 +34,8 @@ func decodeSheet(sheet importjob.Sheet) decoder {
 				return row{}, err
 			}
 			cells, err, more := next()
-			if line++; err != nil {
+			line++
+			if err != nil {
 				return row{}, fatalFault(line, "%s", err)
 			}
 			if !more {

@@ -97,7 +97,8 @@ func (f *fakeProviders) duckDNS(r *http.Request) string {
 	}
 	f.records = slices.DeleteFunc(f.records, func(old fakeRecord) bool { return old.Type == set.Type && old.Name == set.Name })
 	if q.Get("clear") != "true" {
-		if f.records = append(f.records, set); set.Type == "TXT" {
+		f.records = append(f.records, set)
+		if set.Type == "TXT" {
 			f.publish("_acme-challenge."+set.Name, set.Content) // it is the text of all longer names too
 		}
 	}

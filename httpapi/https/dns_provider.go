@@ -57,7 +57,8 @@ func (s *solver) records() recordChanger {
 func (s *solver) setAddress(ctx context.Context, ip netip.Addr) error {
 	ctx, cancel := context.WithTimeout(ctx, providerTimeout)
 	defer cancel()
-	if s.Zone = s.Name; s.Provider == server.DuckDNS {
+	s.Zone = s.Name
+	if s.Provider == server.DuckDNS {
 		switch _, s.Zone, _ = strings.Cut(s.Name, "."); {
 		case s.Zone != duckZone: // a longer name shares its records with the shorter one, which may be in use
 			return providerError(s.Name + " is no name of DuckDNS: give one such as smith.duckdns.org")

@@ -267,7 +267,8 @@ func (s *Schedule) makeBackup(ctx context.Context, intervalOver, extra bool) err
 	default: // a signal waits already, or nothing is copied
 	}
 	_, _ = s.readFolder(ctx) // so that the note has the new file before the old ones go
-	if s.rotationDue = !extra; s.offSite.running {
+	s.rotationDue = !extra
+	if s.offSite.running {
 		return nil
 	}
 	return s.rotate()

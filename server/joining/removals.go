@@ -44,7 +44,8 @@ func (r *Removals) Ask(ctx context.Context, ask Asker, cluster string, members m
 	var folders []string
 	one := len(addrs) > 0
 	for _, m := range members {
-		if folders = append(folders, m.Folder); !one && m.Raft != "" {
+		folders = append(folders, m.Folder)
+		if !one && m.Raft != "" {
 			addrs = append(addrs, m.Raft)
 		}
 	}

@@ -56,7 +56,8 @@ func (t *Text) form(n int) *Text {
 func (t *Text) Values() map[string]any {
 	values := map[string]any{}
 	for _, item := range t.Items {
-		if values[item.Key] = item.Value; item.Kind != Plain {
+		values[item.Key] = item.Value
+		if item.Kind != Plain {
 			values[item.Key] = item.Values()
 		}
 	}

@@ -38,7 +38,8 @@ func (r *Recovery) Migrate(data, id string) (done *Recovered, err error) {
 	if err := f.Check(); err != nil {
 		return nil, err
 	}
-	if r.single = true; f.Phase == datadir.Member {
+	r.single = true
+	if f.Phase == datadir.Member {
 		err = r.prepare()
 	} else { // it has acknowledged no write
 		err = r.prepareJoin(f.Targets)
@@ -92,7 +93,8 @@ func checkRoom(dir string) error {
 
 // migrateReplica converts the copy of the replica in dir, and gives the node a key and thereby a new folder ID.
 func (r *Recovery) migrateReplica(dir string, s *Info, c *fsm.NewCluster) (err error) {
-	if c.Conf.Servers[0].Address = raft.ServerAddress(s.ID); r.single {
+	c.Conf.Servers[0].Address = raft.ServerAddress(s.ID)
+	if r.single {
 		c.Epoch = 0
 	}
 	if err := s.old.Migrate(dir, *c, time.Now()); errors.Is(err, fsm.ErrDamaged) {

@@ -266,7 +266,8 @@ func (r *Recovery) commit(set func(*datadir.State)) error {
 func (r *Recovery) makeAside() (name string, err error) {
 	f := r.f
 	for i := 1; ; i++ {
-		if name = fmt.Sprintf(asideFormat, i); r.single {
+		name = fmt.Sprintf(asideFormat, i)
+		if r.single {
 			name = fmt.Sprintf(migratedAsideFormat, i)
 		}
 		if err = os.Mkdir(filepath.Join(f.Dir, name), 0o700); !errors.Is(err, os.ErrExist) {

@@ -23,7 +23,8 @@ func (p *Port) makeRoom(host string) bool {
 	same, stranger, from := -1, -1, 0
 	for i, g := range p.pending {
 		if g.host == host {
-			if from++; same < 0 {
+			from++
+			if same < 0 {
 				same = i
 			}
 		}

@@ -173,7 +173,8 @@ func (p *pacer) resume(now, period time.Time) {
 	if idle > p.base+queueTarget {
 		p.flight, p.unprobed = 0, 0
 	}
-	if p.active = now; !period.Equal(p.period) {
+	p.active = now
+	if !period.Equal(p.period) {
 		p.period, p.measured = period, false
 	}
 }

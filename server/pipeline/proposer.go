@@ -137,7 +137,8 @@ func (p *Proposer) take() (batch []*Request, closed bool) {
 		if n > 0 && (size > maxEntryBytes || alone) {
 			break
 		}
-		if n++; alone {
+		n++
+		if alone {
 			break
 		}
 	}

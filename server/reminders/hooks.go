@@ -88,15 +88,19 @@ func (h *hook) run(ctx context.Context) {
 		pause := time.Until(h.notUntil)
 		if pause > 0 {
 			newer = nil
-		} else if pause = clockCheck; h.step(ctx, w) {
-			pause = 0
+		} else {
+			pause = clockCheck
+			if h.step(ctx, w) {
+				pause = 0
+			}
 		}
 		every := saveIdle
 		if h.at.Tried {
 			every = saveSent
 		}
 		if left := every - time.Since(h.saved); h.at.Tried || h.at.Rev != h.savedRev {
-			if pause = min(pause, left); left <= 0 {
+			pause = min(pause, left)
+			if left <= 0 {
 				h.save(ctx)
 			}
 		}
@@ -121,7 +125,8 @@ func (h *hook) read() (p hookPost, ok bool) {
 		m = m.ResetInstead()
 	}
 	p = hookPost{target: m.Target, id: m.ID, epoch: m.Epoch, rev: m.Rev, reset: m.Reset, extra: extra}
-	if m.Short = h.short; m.ID != "" {
+	m.Short = h.short
+	if m.ID != "" {
 		p.body = h.EncodeChange(&m)
 	}
 	return p, true
@@ -174,12 +179,14 @@ func (h *hook) note(p *hookPost, err error) (passed bool) {
 	h.at.Tried, h.at.Error, h.at.Gone = true, reason, failed.Gone
 	unwanted := p.extra && h.arrived && failed.Final && failed.Status != http.StatusNotFound
 	passed = h.passes(p, failed, err == nil)
-	if h.resetFailed = p.extra && passed && err != nil; !p.extra {
+	h.resetFailed = p.extra && passed && err != nil
+	if !p.extra {
 		h.arrived = err == nil
 	}
 	if passed {
 		h.at.Missed = !unwanted && (err != nil || h.at.Missed && !p.reset)
-		if h.notUntil = time.Now().Add(hookPause); !h.resetFailed {
+		h.notUntil = time.Now().Add(hookPause)
+		if !h.resetFailed {
 			h.retry, h.short = 0, false
 		}
 		return true

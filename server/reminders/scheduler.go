@@ -104,7 +104,8 @@ func (r *scheduler) update(state *fsm.ReminderState) error {
 					r.changed(v, &changes[i].Items[j])
 				}
 			}
-			if r.rev = upto; upto >= v.Rev() {
+			r.rev = upto
+			if upto >= v.Rev() {
 				return
 			}
 		}
@@ -220,7 +221,8 @@ func (r *scheduler) fire(l *list, now time.Time) error {
 	f := fsm.Fire{List: l.name}
 	err := r.Replica.Read(func(v *fsm.View) {
 		stored, ok := v.List(l.name)
-		if f.Num = stored.Num; !ok {
+		f.Num = stored.Num
+		if !ok {
 			return
 		}
 		clock := due.ClockOf(&stored, v.RemindAt(l.name))

@@ -126,7 +126,8 @@ func unmutedLists(v *fsm.View) (all []todo.List) {
 		var page []todo.List
 		page, more = v.Lists("", last, todo.MaxPage)
 		for _, l := range page {
-			if last = l.Name; l.Open > 0 && !v.Muted(l.Name) {
+			last = l.Name
+			if l.Open > 0 && !v.Muted(l.Name) {
 				all = append(all, l)
 			}
 		}

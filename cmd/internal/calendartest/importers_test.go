@@ -52,7 +52,8 @@ func TestEveryReaderOfRepeatsHasAFile(t *testing.T) {
 	for _, path := range paths {
 		source, _ := os.ReadFile(path)
 		if m := reader.FindSubmatch(source); m != nil && setsRepeat.Match(source) {
-			if found++; !slices.ContainsFunc(files, func(f File) bool { return f.Program == string(m[1]) }) {
+			found++
+			if !slices.ContainsFunc(files, func(f File) bool { return f.Program == string(m[1]) }) {
 				t.Errorf("%s reads repeats: add a file of it to Files", m[1])
 			}
 		}

@@ -40,7 +40,8 @@ func rewrite(s string, out func(r rune) string) string {
 		if _, size := utf8.DecodeRuneInString(s[i:]); i+size < len(s) {
 			next, _ = utf8.DecodeRuneInString(s[i+size:])
 		}
-		if marks++; !unicode.IsMark(r) {
+		marks++
+		if !unicode.IsMark(r) {
 			marks = 0
 		}
 		switch {

@@ -81,7 +81,8 @@ func (p *printer) flush(w io.Writer) error {
 	for _, r := range p.rows {
 		c.list, c.id, c.when = max(c.list, cli.Width(r.list)), max(c.id, len(r.id)), max(c.when, len(r.when))
 	}
-	if c.list = min(c.list, maxList); p.narrow() {
+	c.list = min(c.list, maxList)
+	if p.narrow() {
 		c.list = min(c.list, max(p.opt.Width/5, 1))
 	}
 	for _, r := range p.rows {

@@ -109,7 +109,8 @@ func (m *model) readLists(ctx context.Context, l *loadResult, q *api.EntriesQuer
 			return err
 		}
 		if one.Name == l.list {
-			if found = true; one.Sort != "" {
+			found = true
+			if one.Sort != "" {
 				q.Sort = strings.Split(one.Sort, ",")
 			}
 		}

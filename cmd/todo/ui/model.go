@@ -190,7 +190,8 @@ func (m *model) applyLoad(l loadResult) tea.Cmd {
 	if l.number != m.loads {
 		return nil
 	}
-	if m.stale = ""; l.err != nil {
+	m.stale = ""
+	if l.err != nil {
 		m.stale = l.err.Error()
 		m.dropOtherRows()
 		if e := api.AsError(l.err); e != nil && !e.Retryable() {
@@ -211,7 +212,8 @@ func (m *model) applyLoad(l loadResult) tea.Cmd {
 			}
 		}
 	}
-	if m.later = 0; m.search == "" && m.filter == "" {
+	m.later = 0
+	if m.search == "" && m.filter == "" {
 		m.entries, m.later = show.Started(m.entries, m.now())
 	}
 	m.readFor = new(m.scope())

@@ -114,7 +114,8 @@ func (m *model) placeLine(i, width int) string {
 	name, open := map[int]string{today: "Today", upcoming: "Upcoming"}[i], ""
 	if i >= firstList {
 		l := &m.lists[i-firstList]
-		if name, open = l.Name, strconv.FormatUint(l.Open, 10); l.Title != "" {
+		name, open = l.Name, strconv.FormatUint(l.Open, 10)
+		if l.Title != "" {
 			name = l.Title
 		}
 	}

@@ -101,7 +101,8 @@ func TestE2EAccounts_Slow(t *testing.T) {
 			a, err := n.do("POST", "/v1/welcome", welcome)
 			mu.Lock()
 			defer mu.Unlock()
-			if statuses[a.status]++; err != nil {
+			statuses[a.status]++
+			if err != nil {
 				t.Error(err)
 			}
 			if a.status == 200 {

@@ -49,7 +49,8 @@ func TestE2EAlerts_Slow(t *testing.T) {
 	}
 	dir := filepath.Join(t.TempDir(), "backups")
 	g := startGroup(t, 2, func(n *node) {
-		if n.Args = append(n.Args, "--private-targets"); n.ID == "n2" {
+		n.Args = append(n.Args, "--private-targets")
+		if n.ID == "n2" {
 			n.Args = append(n.Args, "--backup-dir", dir, "--schedule", "1s")
 		}
 	})

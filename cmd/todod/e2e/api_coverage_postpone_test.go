@@ -23,7 +23,8 @@ func (d *day) postponing() {
 		for _, scope := range []string{api.ScopeOccurrence, api.ScopeSeries} {
 			body := fmt.Sprintf(route.body, fmt.Sprintf("2430-%02d-%d", month, regular+1))
 			d.sendOK(route.method, route.path+"?scope="+scope, body, "Todod-Lists", id)
-			if month++; scope == api.ScopeSeries {
+			month++
+			if scope == api.ScopeSeries {
 				regular++
 			}
 			got := decoded[api.Entry](d.walk, d.sendOK("PATCH", entry, `{"done":true}`)).Date

@@ -65,7 +65,8 @@ func (l *lab) readAnswer() string {
 	var text string
 	for !strings.HasSuffix(text, "\n> ") {
 		more, err := l.out.ReadString(' ')
-		if text += more; err != nil {
+		text += more
+		if err != nil {
 			l.t.Fatalf("the lab has ended: %s", text)
 		}
 	}

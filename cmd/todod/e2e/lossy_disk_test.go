@@ -95,7 +95,8 @@ func (d *lossyDisk) failSync(path string, nth int) {
 
 // syncFails counts a sync, and reports whether it fails. The caller holds mu.
 func (d *lossyDisk) syncFails(n *fs.Inode) bool {
-	if d.syncs++; d.failIn == 0 || n.Path(nil) != d.failing {
+	d.syncs++
+	if d.failIn == 0 || n.Path(nil) != d.failing {
 		return false
 	}
 	d.failIn--

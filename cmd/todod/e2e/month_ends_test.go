@@ -104,7 +104,8 @@ func (m *monthEnds) judge(way string, create func(list string), tick func(list s
 		tick(list, due.Add(12*time.Hour))
 		var e api.Entry
 		must(m.t, json.Unmarshal([]byte(m.must(200, "GET", entriesPath(list)+"/1", "").body), &e))
-		if due = want; e.Date != want.Format(time.DateOnly) {
+		due = want
+		if e.Date != want.Format(time.DateOnly) {
 			m.t.Errorf("%s, %s from %s: next %s with %s, want %s", way, r.Words(), first.Format(time.DateOnly), e.Date, e.Repeat, want.Format(time.DateOnly))
 			return
 		}

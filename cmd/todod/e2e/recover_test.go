@@ -65,7 +65,8 @@ func TestE2ERecover(t *testing.T) {
 	best, looks := g.nodes[0], map[*node]recoverInfo{}
 	for _, n := range g.nodes {
 		s := n.recoverInfo()
-		if looks[n] = s; s.LastTerm > looks[best].LastTerm || s.LastTerm == looks[best].LastTerm && s.LastIndex > looks[best].LastIndex {
+		looks[n] = s
+		if s.LastTerm > looks[best].LastTerm || s.LastTerm == looks[best].LastTerm && s.LastIndex > looks[best].LastIndex {
 			best = n
 		}
 		if s.ID != n.ID || len(s.Members) != 3 || s.Chain == "" || s.Group != looks[g.nodes[0]].Group {

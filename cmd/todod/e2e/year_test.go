@@ -159,7 +159,8 @@ func exists(path string) bool {
 func (y *year) restic(args ...string) string {
 	y.t.Helper()
 	cmd := exec.Command(y.dir+"/real", append([]string{"--no-cache", "--no-lock"}, args...)...)
-	if cmd.Env = y.env(); y.away() {
+	cmd.Env = y.env()
+	if y.away() {
 		cmd.Env = append(cmd.Env, "RESTIC_REPOSITORY="+y.dir+"/storage/away")
 	}
 	out, errs, code := runCommand(y.t, cmd)

@@ -141,7 +141,8 @@ func wantSameHashes(t *testing.T, nodes []*localnode.Node) {
 		seen := map[api.Hash]bool{}
 		for _, n := range nodes {
 			h, err := n.Client().Hash(t.Context())
-			if seen[h] = true; err != nil || len(seen) > 1 {
+			seen[h] = true
+			if err != nil || len(seen) > 1 {
 				return fmt.Errorf("the hashes are %v, %v", seen, err)
 			}
 		}

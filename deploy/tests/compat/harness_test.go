@@ -188,7 +188,8 @@ func start(t *testing.T, r release, size int, args ...string) []*localnode.Node 
 	t.Helper()
 	skipWithout(t, r)
 	nodes, err := localnode.StartCluster(soon(t), r.path("todod"), t.TempDir(), size, func(n *localnode.Node) {
-		if n.Args = append(n.Args, args...); size == 1 {
+		n.Args = append(n.Args, args...)
+		if size == 1 {
 			n.Args = args
 		}
 	})

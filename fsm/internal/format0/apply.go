@@ -157,7 +157,8 @@ func (r *replica) run(cmd todo.Command) (res result) {
 			r.meta = meta
 			return result{Code: code, At: uint64(i)}
 		}
-		if res.Items = append(res.Items, r.also[0]); op.Kind == todo.Undo {
+		res.Items = append(res.Items, r.also[0])
+		if op.Kind == todo.Undo {
 			res.Items = r.also
 		}
 		changes.Items = append(changes.Items, r.also...)
@@ -209,7 +210,8 @@ func (r *replica) restore(hash string, epoch uint64) error {
 		switch rec.kind {
 		case tabList:
 			rec.list.LastID = max(rec.list.LastID, r.List(rec.list.Name).LastID)
-			if num = number(rec.list.Name); !rec.deleted {
+			num = number(rec.list.Name)
+			if !rec.deleted {
 				rec.list.Num = num
 			}
 			r.putList(rec.list)

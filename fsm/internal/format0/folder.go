@@ -59,7 +59,8 @@ func Inspect(dir, id string) (*Folder, error) {
 		return nil, err
 	}
 	return f, f.tail(func(log *raft.Log) error {
-		if f.LastIndex, f.LastTerm = log.Index, log.Term; log.Type == raft.LogConfiguration {
+		f.LastIndex, f.LastTerm = log.Index, log.Term
+		if log.Type == raft.LogConfiguration {
 			f.Conf = string(log.Data)
 		}
 		cmds, _, err := commandsOf(log)

@@ -51,13 +51,15 @@ func (r *replica) write(list string, e todo.Entry, gone bool) *todo.TxnEntry {
 		for _, k := range append(indexKeys(l.Num, &old), key(tabEntry, l.Num, e.ID)) {
 			r.set(k, nil)
 		}
-		if l.Entries--; !old.Done {
+		l.Entries--
+		if !old.Done {
 			l.Open--
 		}
 	}
 	if !gone {
 		r.putEntry(l.Num, &e)
-		if l.Entries++; !e.Done {
+		l.Entries++
+		if !e.Done {
 			l.Open++
 		}
 	}
@@ -78,7 +80,8 @@ func (r *replica) toTrash(list string, t todo.Trashed) {
 
 func (r *replica) fromTrash(list string, t todo.Trashed, e todo.Entry) {
 	touched := r.write(list, e, false)
-	if touched.Back = t.Rev; t.Rev != r.rev() { // otherwise this command deleted it
+	touched.Back = t.Rev
+	if t.Rev != r.rev() { // otherwise this command deleted it
 		touched.Old = t.Entry
 	}
 	r.set(key(tabTrash, touched.Num, e.ID), nil)

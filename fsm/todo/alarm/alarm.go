@@ -103,7 +103,8 @@ func (f *finder) occurrence(d recur.Dates, remind string, trigger recur.Trigger)
 	a.Date = d.Date
 	pause := int64(min(max(trigger.Every, 60), 366*86400)) * 1000
 	for n := min(trigger.Repeat, maxRepetitions); n > 0 && f.mark.Over(a); n-- {
-		if a.At += pause; a.Wall != 0 {
+		a.At += pause
+		if a.Wall != 0 {
 			a.Wall += pause
 		}
 	}

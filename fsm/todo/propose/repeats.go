@@ -321,7 +321,8 @@ func (p *planner) next(op *todo.Op, e *state) error {
 	if err != nil {
 		return err
 	}
-	if op.Next = (&todo.Next{Date: date, Repeat: repeat}); !more {
+	op.Next = (&todo.Next{Date: date, Repeat: repeat})
+	if !more {
 		return nil
 	}
 	was, _ := due.At(&e.Entry, zone)

@@ -76,7 +76,8 @@ func (r *reading) waysToRead(s string) (ways []time.Time, sep string) {
 	case len(n) == 3 && len(parts[2]) == 4 || len(n) == 2 && sep != "-":
 		orders = []string{"dmy", "mdy"}
 	case len(n) == 3 && len(parts[0])+len(parts[1])+len(parts[2]) == 6 || len(n) == 3 && sep != "-" && len(parts[2]) == 2:
-		if orders = []string{"dmy", "mdy"}; r.in.Order == "ymd" {
+		orders = []string{"dmy", "mdy"}
+		if r.in.Order == "ymd" {
 			orders = []string{"ymd"}
 		}
 	default:

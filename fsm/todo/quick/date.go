@@ -229,7 +229,8 @@ func (r *reading) readDayOfMonth(w []string, said bool) int {
 		return 0
 	}
 	r.loose = true
-	if r.sure++; said || i > 0 && r.weekday {
+	r.sure++
+	if said || i > 0 && r.weekday {
 		r.sure++
 	}
 	return i + 1

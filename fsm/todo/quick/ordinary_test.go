@@ -16,7 +16,8 @@ func checkRemarks(t *testing.T, o Options, table string) (lines, undated int) {
 		if strings.HasPrefix(typed, "//") {
 			continue
 		}
-		if lines++; !changed {
+		lines++
+		if !changed {
 			want, undated = typed, undated+1
 		}
 		got := brief(Parse(typed, o))

@@ -94,7 +94,8 @@ func Parse(text string, o Options) Result {
 	if len(line) <= maxLine {
 		res = parseLine(line, o)
 	}
-	if res.Notes = strings.TrimSpace(notes); start > 0 {
+	res.Notes = strings.TrimSpace(notes)
+	if start > 0 {
 		res.Parts = slices.Insert(res.Parts, 0, Part{Text: text[:start]})
 	}
 	if rest := text[start+len(line):]; rest != "" {

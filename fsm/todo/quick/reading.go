@@ -181,7 +181,8 @@ func (r *reading) resolve() (Result, bool) {
 		if end, ends := strings.CutPrefix(r.ends, ";UNTIL="); ends && end < first.Format("20060102") && !given && !r.in.Past {
 			return res, false // it would end before its first date
 		}
-		if res.Repeat = rule; !given {
+		res.Repeat = rule
+		if !given {
 			day = first
 		}
 		if r.done {
@@ -251,7 +252,8 @@ func amount(w []string) (n, words int) {
 		return n, 1
 	}
 	tens, ones, joined := strings.Cut(at(w, 0), "-")
-	if words = 1; !joined {
+	words = 1
+	if !joined {
 		ones, words = at(w, 1), 2
 	}
 	switch n = large[tens]; {

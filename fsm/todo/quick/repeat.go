@@ -406,7 +406,8 @@ func (r *reading) withoutEvery(w []string) int {
 	month := strings.Join(w[max(0, n-3):n], " ")
 	switch several := len(r.monthDays) > 1 || strings.Contains(r.by, ","); {
 	case several && !strings.Contains(r.by, "BYSETPOS"):
-		if r.loose = true; r.by == "" && said == 0 {
+		r.loose = true
+		if r.by == "" && said == 0 {
 			r.sure-- // "1st and 2nd" need not be days
 		}
 	case slices.ContainsFunc(ofEachMonth, func(s string) bool { return strings.HasSuffix(month, s) }):

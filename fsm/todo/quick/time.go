@@ -116,7 +116,8 @@ func (r *reading) readTime(w []string) int {
 	r.either = !c.half && w[said][0] != '0' && 6*60 <= c.minutes && c.minutes < 11*60
 	exact := strings.ContainsAny(w[said], ":.h") && digit(w[said]) && (said == 0 || r.alone || c.minutes >= 10*60) // as a 24-hour clock shows it
 	r.spoken = !c.half && !exact && w[said][0] != '0' && 6*60 <= c.minutes && c.minutes < 12*60
-	if r.early = c.early; c.early && !c.bare && r.part == "" {
+	r.early = c.early
+	if c.early && !c.bare && r.part == "" {
 		digits := w[said]
 		if !digit(digits) || c.words > 1 { // five thirty
 			digits = fmt.Sprintf("%d:%02d", c.minutes/60, c.minutes%60)
@@ -261,7 +262,8 @@ func past(w []string, said bool) clock {
 		return clock{}
 	}
 	text, half := at(w, n), ""
-	if n++; digit(text) && len(text) > 2 && halves[text[len(text)-2:]] {
+	n++
+	if digit(text) && len(text) > 2 && halves[text[len(text)-2:]] {
 		text, half = text[:len(text)-2], text[len(text)-2:]
 	} else if next := at(w, n); next == "am" || next == "pm" || next == "uhr" {
 		half, n = next, n+1

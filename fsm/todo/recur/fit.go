@@ -155,7 +155,8 @@ func FirstSkipped(e *todo.Entry) (first time.Time, wholeYear, ok bool) {
 			break
 		}
 		found := len(r.matches(nil, period))
-		if dates += found; found == 0 && (r.freq == yearly || r.months == 0 || r.months&(1<<period.month) != 0) {
+		dates += found
+		if found == 0 && (r.freq == yearly || r.months == 0 || r.months&(1<<period.month) != 0) {
 			return first, r.freq == yearly, true
 		}
 	}

@@ -44,7 +44,8 @@ func (r *Rule) shiftWeekdays(lead int) {
 			}
 		}
 	}
-	if r.days = days; r.freq == weekly && r.interval > 1 && days != nil {
+	r.days = days
+	if r.freq == weekly && r.interval > 1 && days != nil {
 		r.weekStart = back(r.weekStart)
 	}
 }
@@ -84,7 +85,8 @@ func (r *Rule) shiftMonthDays(date day, lead int) bool {
 	if across && within && full.months != 0 || r.interval > 1 && (across && (within || r.freq == yearly) || across == (start.month == date.month)) {
 		return false
 	}
-	if r.monthDays, r.months = days, full.months; across {
+	r.monthDays, r.months = days, full.months
+	if across {
 		r.months = r.months>>1&^1 | r.months&2<<11
 	}
 	return true

@@ -75,7 +75,8 @@ func (r Rule) next(from, passed time.Time, excluded map[int]bool) (date time.Tim
 			if n <= start.n || n > lastDay {
 				continue
 			}
-			if steps++; n > after && !excluded[n] {
+			steps++
+			if n > after && !excluded[n] {
 				return time.Unix(int64(n)*secondsADay, 0).UTC(), steps, true
 			}
 		}

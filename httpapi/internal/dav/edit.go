@@ -30,7 +30,8 @@ func Editor(r *server.Reading, onlyNext bool, scope ical.Scope) propose.Derive {
 		if edited == nil {
 			return nil
 		}
-		if m.Time, m.TZ, m.Start, m.Remind = edited.Time, edited.TZ, edited.Start, edited.Remind; !wire.SameJSON(m.X, string(edited.X)) {
+		m.Time, m.TZ, m.Start, m.Remind = edited.Time, edited.TZ, edited.Start, edited.Remind
+		if !wire.SameJSON(m.X, string(edited.X)) {
 			m.X = string(edited.X)
 		}
 		e := *after

@@ -29,7 +29,8 @@ func putDAV(d *dav) error {
 		return err
 	}
 	put := davPut{dav: d, body: body}
-	if err = ical.ErrTooLarge; len(body) <= maxObjectBody {
+	err = ical.ErrTooLarge
+	if len(body) <= maxObjectBody {
 		put.object, err = ical.ReadObject(body)
 	}
 	switch {
@@ -93,7 +94,8 @@ func (p *davPut) work(r *server.Reading) (cmd todo.Command, err error) {
 		return cmd, problem.New(api.CodeConflict, "there is no list at this address: create it first")
 	}
 	old, there := r.File(l.Name, p.file)
-	if p.made = !there; !there {
+	p.made = !there
+	if !there {
 		return p.create(r, &l)
 	}
 	if none := p.r.Header.Get("If-None-Match"); none != "" && matchesETag(none, davETag(r, &l, &old)) {
@@ -229,7 +231,8 @@ func (p *davPut) fields(e, was *intake.Todo) todo.Fields {
 	if e.Done && e.Completed != nil {
 		more.Completed = max(0, e.Completed.UnixMilli())
 	}
-	if f.Set = davFields; was == nil || was.Above != e.Above {
+	f.Set = davFields
+	if was == nil || was.Above != e.Above {
 		f.Set |= todo.FieldParent | todo.FieldAbove
 	}
 	if was == nil && p.file != p.object.UID+".ics" {

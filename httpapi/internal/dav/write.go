@@ -126,7 +126,8 @@ func (d *dav) ifMatch(r *server.Reading, l *todo.List, e *todo.Entry) bool {
 		if !adopted && !unseen && !isComment(&t) && !lostParent(r, l, &t) {
 			return false
 		}
-		if was.Rev, was.Updated = t.Was, e.Created; i+1 < len(traces) {
+		was.Rev, was.Updated = t.Was, e.Created
+		if i+1 < len(traces) {
 			was.Updated = traces[i+1].At
 		}
 		if matchesETag(match, davETag(r, l, &was)) {

@@ -276,7 +276,8 @@ func (f *Feed) EndWait(w *Wake, topic string, rev uint64) uint64 {
 	}
 	if w.count--; w.count == 0 {
 		some := slices.DeleteFunc(f.wakes[topic], func(other *Wake) bool { return other == w })
-		if f.wakes[topic] = some; len(some) == 0 {
+		f.wakes[topic] = some
+		if len(some) == 0 {
 			delete(f.wakes, topic)
 		}
 	}

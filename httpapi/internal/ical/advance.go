@@ -46,7 +46,8 @@ func (s *todoSet) fold() (completed *component, ended bool) {
 	exdates := s.master.all("EXDATE")
 	var gone []*component
 	for _, day := range slices.Sorted(maps.Keys(finished)) {
-		if gone = append(gone, finished[day]); day > date && !excluded[day] {
+		gone = append(gone, finished[day])
+		if day > date && !excluded[day] {
 			exdates = append(exdates, "EXDATE"+regular.on(day).start.String())
 		}
 	}
@@ -170,7 +171,8 @@ func (s *todoSet) retarget(from span, target func(id moment, override bool) mome
 	for _, p := range s.values("EXDATE") {
 		id := s.moment(p)
 		to := target(id, false)
-		if changed = changed || to != id.in(to.tz); to.set {
+		changed = changed || to != id.in(to.tz)
+		if to.set {
 			exdates = append(exdates, s.line("EXDATE", p, to))
 		}
 	}

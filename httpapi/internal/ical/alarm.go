@@ -141,7 +141,8 @@ func (v *vtodo) alarms(r *alarmReader, series *recur.Series) {
 	for i, alarm := range alarms {
 		remind := reminds[i]
 		if !slices.Contains(e.Remind, remind) {
-			if remind = ""; !v.dav && !atPlace(alarm) {
+			remind = ""
+			if !v.dav && !atPlace(alarm) {
 				continue
 			}
 		} else if t := r.details(alarm); t != (recur.Trigger{}) {

@@ -76,7 +76,8 @@ func (ed *edit) needed(next bool) bool {
 		return false
 	}
 	was, is := icalXOf(a.X), icalXOf(b.X)
-	if was.rest, is.rest = "", ""; reflect.DeepEqual(is, icalX{}) {
+	was.rest, is.rest = "", ""
+	if reflect.DeepEqual(is, icalX{}) {
 		return next && seriesOf(a).Anchor != seriesOf(b).Anchor || ed.scopeMatters()
 	}
 	return reflect.DeepEqual(was, is) // otherwise the change brings its own object

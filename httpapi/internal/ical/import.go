@@ -56,7 +56,8 @@ func (im *icalImport) add(d *icalDecoder, c *component) {
 		s = &todoSet{zoneNames: d.names, own: strings.Contains(d.by, ownProduct)}
 		im.waiting, im.byUID[uid] = append(im.waiting, s), s
 	}
-	if im.size += c.size; override {
+	im.size += c.size
+	if override {
 		s.overrides = append(s.overrides, c)
 	} else {
 		s.master = c

@@ -86,7 +86,8 @@ func (o *Object) Repeats() bool { return o.todos.master.get("RRULE") != nil }
 func (o *Object) folded() *Object {
 	s := o.todos
 	completed, ended := s.fold()
-	if o.Ended = ended || s.master.cancelled(); completed != nil && !s.master.done() {
+	o.Ended = ended || s.master.cancelled()
+	if completed != nil && !s.master.done() {
 		o.Done, o.At = true, s.stamp(completed.get("COMPLETED"))
 	}
 	return o
@@ -139,7 +140,8 @@ func (o *Object) read(old *intake.Todo) *vtodo {
 	e, keep := v.e, v.e.Keep
 	e.Priority, e.Keep = fromDAV(e.Priority), nil
 	e.Repair()
-	if e.Keep = keep; old != nil {
+	e.Keep = keep
+	if old != nil {
 		v.was = icalXOf(old.X)
 	}
 	return v

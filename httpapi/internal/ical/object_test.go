@@ -113,7 +113,8 @@ func TestObjectWriteBackChangesNothing(t *testing.T) {
 					lines = append(lines, line)
 				}
 			}
-			if alarm, body, _ = strings.Cut(alarm, "END:VALARM\r\n"); found {
+			alarm, body, _ = strings.Cut(alarm, "END:VALARM\r\n")
+			if found {
 				alarms = append(alarms, "BEGIN:VALARM\r\n"+alarm+"END:VALARM")
 			}
 		}

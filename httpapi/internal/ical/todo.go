@@ -47,7 +47,8 @@ func (s *todoSet) read(clock due.Clock, fixed func(instant string) bool) *vtodo 
 	v.status()
 	if p := v.props["PRIORITY"]; p != nil {
 		n, err := strconv.ParseUint(strings.TrimSpace(p.value), 10, 8)
-		if e.Priority = uint8(n); err != nil {
+		e.Priority = uint8(n)
+		if err != nil {
 			v.lost(p, "it is no number")
 		}
 	}

@@ -96,7 +96,8 @@ func (im *Importer) planFiles(r *server.Reading, it *item, old *todo.Entry, s *s
 			previous = stored[at].Number
 			missing.replaces, stored = previous, slices.Delete(stored, at, at+1)
 		case gap <= old.More.Get().Thread.Last && !im.cfg.Overwrite:
-			if previous, taken[gap] = gap, true; c.Attachment != nil {
+			previous, taken[gap] = gap, true
+			if c.Attachment != nil {
 				s.kept, s.remarks = true, append(s.remarks, fmt.Sprintf("the file %.60q of %.60q stays deleted", c.Attachment.Name, old.Title))
 			}
 			continue
@@ -131,7 +132,8 @@ func (im *Importer) attachFiles(p *plan) error {
 			case why != "":
 				im.files.leaveOut(f.Comment, why)
 			default:
-				if im.files.added++; s.did == api.DidLeave {
+				im.files.added++
+				if s.did == api.DidLeave {
 					s.did = api.DidChange
 				}
 			}
@@ -160,7 +162,8 @@ func (im *Importer) attach(p *plan, list string, id uint64, f missingFile) (why 
 	}
 	cmd := todo.Command{Quiet: true, Ops: []todo.Op{{Kind: todo.AddComment, List: list, ID: id, Comment: f.replaces, Comments: []todo.Comment{c}}}}
 	res, err := im.cfg.Uploads.Attach(im.ctx, cmd, server.WriteOptions{Principal: im.cfg.Principal}, content, im.cfg.Timeout)
-	if im.saw = max(im.saw, res.Rev); err != nil || res.Code == todo.OK {
+	im.saw = max(im.saw, res.Rev)
+	if err != nil || res.Code == todo.OK {
 		return "", err
 	}
 	return problem.Refusal(res.Code).Detail + "; a second import adds the missing files", nil

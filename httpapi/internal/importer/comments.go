@@ -34,7 +34,8 @@ func (it *item) planComments(r *server.Reading, op *todo.Op, old *todo.Entry, s 
 	stored, _ := r.Comments(it.list, old.ID)
 	has, missing := map[string]bool{}, 0
 	for _, c := range stored {
-		if has[strings.TrimSpace(c.Text)] = true; c.File != nil {
+		has[strings.TrimSpace(c.Text)] = true
+		if c.File != nil {
 			has[c.File.Name] = true
 		}
 	}

@@ -143,7 +143,8 @@ func (it *item) hashes(set todo.FieldSet) hashes {
 	m := *it.fields.More.Get()
 	m.Tags, m.Notes = it.ownTags(), it.ownNotes()
 	m.Assignee, m.Rotation = e.Assignee+strings.Join(e.People, ","), e.Rotation
-	if m.Start = origin.Start; origin.Timed {
+	m.Start = origin.Start
+	if origin.Timed {
 		m.Time, m.TZ = origin.Due, ""
 	}
 	if origin.Rule != "" && m.Repeat != "" {

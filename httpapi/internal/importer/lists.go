@@ -91,7 +91,8 @@ func (im *Importer) destination(from string) (list string, refusal, err error) {
 	case l == nil:
 		return "", fmt.Errorf("the file has more than %d lists: split it", importjob.MaxLists), nil
 	}
-	if err = im.prepareList(l); l.refusal != nil {
+	err = im.prepareList(l)
+	if l.refusal != nil {
 		refusal = fmt.Errorf(mayNotWrite, l.Name)
 	}
 	return l.Name, refusal, err

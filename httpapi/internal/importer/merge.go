@@ -194,7 +194,8 @@ func (im *Importer) merge(r *server.Reading, it *item, op *todo.Op, old *todo.En
 	if _, ok := todo.Consistent(&merged); !ok && !wins {
 		keep |= schedule
 	}
-	if f.Set &^= keep; keep&todo.FieldParent != 0 {
+	f.Set &^= keep
+	if keep&todo.FieldParent != 0 {
 		op.ParentOf, s.late = 0, false
 		withParent(f, 0)
 	}

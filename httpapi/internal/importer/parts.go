@@ -78,7 +78,8 @@ func (im *Importer) item(list string, e *format.Entry) (*item, error) {
 		e.UID = todo.MakeUID(im.cfg.Identity, e.ID, e.Created.UnixMilli())
 	}
 	it := &item{list: list, source: e, uid: im.names.UID(e), parent: e.Above, set: todo.AllFields &^ e.Lacks}
-	if it.line = (api.ImportLine{File: e.File, Line: e.Line, Remarks: e.Remarks}); im.job.Split {
+	it.line = (api.ImportLine{File: e.File, Line: e.Line, Remarks: e.Remarks})
+	if im.job.Split {
 		it.line.List = list
 	}
 	it.hash = im.hash(it.uid)
@@ -272,7 +273,8 @@ func (im *Importer) recordOutcome(p *plan, res *fsm.Result) {
 	im.report.recordRev(res)
 	for i, it := range p.part {
 		s, t := &p.steps[i], im.known[it.hash]
-		if t.id = s.id; s.gone {
+		t.id = s.id
+		if s.gone {
 			t = t.refused()
 		}
 		im.known[it.hash] = t

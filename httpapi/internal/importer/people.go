@@ -74,7 +74,8 @@ func (im *Importer) firstPerson(r *server.Reading, list string, e *format.Entry)
 		case first != "":
 			im.report.remark("a to-do has one assignee: of several people, the first was assigned")
 		default:
-			if first = name; !strings.EqualFold(name, given) {
+			first = name
+			if !strings.EqualFold(name, given) {
 				im.report.remark(fmt.Sprintf("%.100q was assigned as %s", given, name))
 			}
 		}

@@ -129,7 +129,8 @@ func CutClock(text string) (before, clock, offset string) {
 	}
 	hour, _ := strconv.Atoi(m[1])
 	if m[3] != "" && hour <= 12 {
-		if hour %= 12; m[3] == "p" {
+		hour %= 12
+		if m[3] == "p" {
 			hour += 12
 		}
 	}

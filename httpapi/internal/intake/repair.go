@@ -273,7 +273,8 @@ func (e *Todo) repairSection() {
 	if text == "" && e.Parent == 0 && e.Above == "" {
 		text = e.OtherSection
 	}
-	if e.Section = ""; strings.TrimSpace(text) == "" {
+	e.Section = ""
+	if strings.TrimSpace(text) == "" {
 		return
 	}
 	name, cut, err := FitSection(text)

@@ -225,7 +225,8 @@ func (p *Provider) Verify(ctx context.Context, f *Flow, code string, now time.Ti
 	case f.Password != "" && int64(claims.AuthTime) < f.Began.Add(-freshFor).Unix():
 		return a, ErrNotFresh
 	}
-	if a.ID = token.Subject; f.Links() {
+	a.ID = token.Subject
+	if f.Links() {
 		if a.Name = nameIn(token); a.Name == "" && f.AsksForProfile() && IsSafeURL(found.UserInfoEndpoint()) {
 			if info, err := found.UserInfo(ctx, oauth2.StaticTokenSource(tokens)); err == nil && info.Subject == a.ID {
 				a.Name = nameIn(info)

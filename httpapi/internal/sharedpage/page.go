@@ -92,7 +92,8 @@ func arrange(l *List, w *languages.Text) (open []group, done []*row) {
 		case parent != nil:
 			parent.Below = append(parent.Below, rows[it.ID])
 		default:
-			if bySection[it.Section] = append(bySection[it.Section], rows[it.ID]); !slices.Contains(order, it.Section) {
+			bySection[it.Section] = append(bySection[it.Section], rows[it.ID])
+			if !slices.Contains(order, it.Section) {
 				order = append(order, it.Section)
 			}
 		}

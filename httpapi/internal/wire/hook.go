@@ -32,7 +32,8 @@ func changeBody(m *fsm.HookMessage, appendOne func(b []byte, epoch uint64, item 
 		if i > 0 {
 			b = append(b, ',')
 		}
-		if b = appendOne(b, m.Epoch, &m.Items[i]); m.Completed[i] {
+		b = appendOne(b, m.Epoch, &m.Items[i])
+		if m.Completed[i] {
 			b = append(b[:len(b)-1], `,"completed":true}`...)
 		}
 	}
@@ -43,7 +44,8 @@ func changeBody(m *fsm.HookMessage, appendOne func(b []byte, epoch uint64, item 
 func appendBareItem(b []byte, epoch uint64, item *todo.Item) []byte {
 	bare := *item
 	bare.Entry.ID = 0
-	if b = appendItem(b, epoch, &bare); item.Entry.ID == 0 {
+	b = appendItem(b, epoch, &bare)
+	if item.Entry.ID == 0 {
 		return b
 	}
 	return append(strconv.AppendUint(append(b[:len(b)-1], `,"id":`...), item.Entry.ID, 10), '}')

@@ -296,7 +296,8 @@ func (s *story) checkReminders() {
 		}
 		s.call(p, "GET", "/v1/reminders", nil, &mine)
 		for i, r := range mine.Next {
-			if planned[r.Title] = r.At; i == 19 && r.At.Before(horizon) { // the answer has at most 20
+			planned[r.Title] = r.At
+			if i == 19 && r.At.Before(horizon) { // the answer has at most 20
 				horizon = r.At
 			}
 		}
@@ -351,7 +352,8 @@ func (s *story) checkDone() {
 	}
 	for name, t := range s.todos {
 		want := t.row(time.UTC)
-		if want.When = ""; t.done && stored[name].String() != want.String() {
+		want.When = ""
+		if t.done && stored[name].String() != want.String() {
 			s.fail("the node has %s, want %s", stored[name], want)
 		}
 	}

@@ -103,7 +103,8 @@ func (m *model) differs(got screen, zone *time.Location) string {
 		if t == nil || t.done || seen[r.Name] {
 			return fmt.Sprintf("%s, which is done, double or unknown", r)
 		}
-		if seen[r.Name] = true; r.String() != t.row(zone).String() {
+		seen[r.Name] = true
+		if r.String() != t.row(zone).String() {
 			return fmt.Sprintf("%s, want %s", r, t.row(zone))
 		}
 	}

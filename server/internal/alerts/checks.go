@@ -79,7 +79,8 @@ func (d *Diagnosis) countTargets(v *fsm.View, now time.Time) {
 		return
 	}
 	for _, t := range v.AlertTargets(now) {
-		if d.AlertTargets++; t.Error != "" {
+		d.AlertTargets++
+		if t.Error != "" {
 			d.FailingTargets++
 		}
 	}

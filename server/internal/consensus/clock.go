@@ -36,7 +36,8 @@ func compareClocks(last *clockState, wall time.Time, offsets []time.Duration, vo
 	}
 	switch {
 	case c.agreed:
-		if c.best = c.Wall; c.Offset.Abs() > maxClockOffset { // else this node's clock is more exact than the estimates
+		c.best = c.Wall
+		if c.Offset.Abs() > maxClockOffset { // else this node's clock is more exact than the estimates
 			c.best = c.Wall.Add(-c.Offset)
 		}
 		if c.steady.After(c.best) {

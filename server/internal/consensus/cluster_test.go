@@ -185,7 +185,8 @@ func (s *sim) add(ctx context.Context, id string) error {
 	_, err := s.node(id).Write(ctx, fsm.TodoCommand(new(addCommand("bob", title))), "bob", 1)
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if s.outcome[title] = nodeerr.Applied; err != nil {
+	s.outcome[title] = nodeerr.Applied
+	if err != nil {
 		s.outcome[title] = nodeerr.As(err).Outcome
 	}
 	return err

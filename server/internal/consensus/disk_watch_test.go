@@ -12,7 +12,8 @@ func TestOlderPeerNeedsDiskProbes(t *testing.T) {
 	if h.needNoProbes() {
 		t.Error("probes are rare beside an older node")
 	}
-	if older.down = true; !h.needNoProbes() {
+	older.down = true
+	if !h.needNoProbes() {
 		t.Error("probes are frequent for a node that is down")
 	}
 }

@@ -41,7 +41,8 @@ func (g *Group) manageLeadership() {
 		case leads := <-g.raft.LeaderCh():
 			// Two wins in a row mean that a loss between them was missed.
 			g.endLeadership(l)
-			if l = nil; leads {
+			l = nil
+			if leads {
 				l = g.startLeadership()
 			}
 		case <-g.ctx.Done():

@@ -181,7 +181,8 @@ func (l *Log) StoreLogs(entries []*raft.Log) error {
 		b, before = appendRecord(b, e, s.salt, before, i == 0)
 		records[i] = record{end: uint32(at) + uint32(len(b)), sum: before}
 	}
-	if l.buf = b; cap(b) > 1<<20 {
+	l.buf = b
+	if cap(b) > 1<<20 {
 		l.buf = nil
 	}
 	_, err := s.file.WriteAt(b, at)

@@ -98,7 +98,8 @@ func (l *Log) openForWriting(m manifest) (err error) {
 	if l.manifest.file, err = os.OpenFile(filepath.Join(l.dir, manifestName), os.O_RDWR|os.O_CREATE, 0o600); err != nil {
 		return err
 	}
-	if l.manifest.stamp = l.opt.Stamp + 1; m.newest == 0 {
+	l.manifest.stamp = l.opt.Stamp + 1
+	if m.newest == 0 {
 		return nil
 	}
 	return l.saveManifest(m.newest, m.cut)

@@ -131,7 +131,8 @@ func intactEntry(b []byte, salt, before uint32) *raft.Log {
 // mend corrects one flipped bit in the part of a record that its check covers.
 func mend(b []byte, salt uint32) {
 	for bit := 0; bit < 25*8 && !isRecord(b, salt); bit++ {
-		if b[bit/8] ^= 1 << (bit % 8); !isRecord(b, salt) {
+		b[bit/8] ^= 1 << (bit % 8)
+		if !isRecord(b, salt) {
 			b[bit/8] ^= 1 << (bit % 8)
 		}
 	}

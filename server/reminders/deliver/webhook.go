@@ -71,7 +71,8 @@ func bodyOf(m *fsm.Message, now time.Time, base string, chat *chatFields) []byte
 		p.Type, p.Data.Alert = "alert", &alert{a.Kind, a.Node, a.Over, a.Title, a.Text, time.UnixMilli(a.Since).UTC()}
 	} else if len(m.Notices) > 0 {
 		p.Type, p.Data.Reminders, p.Data.Notices = "notice", nil, wireNotices(m.Notices, base)
-		if p.Data.Date = m.Summary; m.Summary != "" {
+		p.Data.Date = m.Summary
+		if m.Summary != "" {
 			p.Type = "summary"
 		}
 	} else if len(m.Reminders) == 0 {

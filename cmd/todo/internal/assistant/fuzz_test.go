@@ -29,7 +29,8 @@ func FuzzMCPPatch(f *testing.F) {
 		}
 		plain, _ := json.Marshal(in)
 		err := readArguments(plain, schema, &again)
-		if again.filledIn = in.filledIn; len(in.Remove) == 0 {
+		again.filledIn = in.filledIn
+		if len(in.Remove) == 0 {
 			again.Remove = in.Remove
 		}
 		if err != nil || !reflect.DeepEqual(in, again) {

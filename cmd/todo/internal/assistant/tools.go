@@ -129,9 +129,13 @@ func (t *mcpTools) findEntries(ctx context.Context, in findInput) (any, error) {
 		if err := t.localize(ctx, shown...); err != nil {
 			return nil, err
 		}
-		if n := fitting(found); n < len(found) {
+		n := fitting(found)
+		if n < len(found) {
 			q.Limit = n // a shorter page needs its own cursor
-		} else if q.Cursor = next; n > 0 || next == "" {
+			continue
+		}
+		q.Cursor = next
+		if n > 0 || next == "" {
 			break // a node scans a limited number of rows for each page, and a model would take an empty page for the end
 		}
 	}

@@ -106,7 +106,8 @@ func (a localAddr) kind() int {
 // address of the default route.
 func bestAddr(all []localAddr) (best netip.Addr, ok bool) {
 	rank := func(a localAddr) (r int) {
-		if r = 2 * a.kind(); a.usual {
+		r = 2 * a.kind()
+		if a.usual {
 			r++
 		}
 		return r

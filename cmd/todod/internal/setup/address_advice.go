@@ -57,7 +57,8 @@ func adviceFor(c *api.Cluster, records []string) (lines []string) {
 	switch {
 	case a.Shared != "":
 		lines = sharedAdvice(c)
-		if lines = append(lines, renewerAdvice(c)...); a.DNS != nil && a.DNS.Name == host {
+		lines = append(lines, renewerAdvice(c)...)
+		if a.DNS != nil && a.DNS.Name == host {
 			lines = append(lines, nameAdvice(a, records)...)
 		} else if !slices.Contains(records, a.Shared) && (len(records) == 0 || !https.IsPublic(records[0])) { // a public one is the router's
 			lines = append(lines, "Make this the only DNS record of the name: "+record(host, a.Shared))

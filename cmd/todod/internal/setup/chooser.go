@@ -213,7 +213,8 @@ func (c *Chooser) chooseToJoin(ctx context.Context, in api.Setup) (now api.Addre
 	// Nothing changes if the cluster is on this machine, or if the operator has made the node reachable.
 	if !dial.IsLoopback(ip) && (dial.IsLoopback(hostOf(c.cfg.Raft)) || chosen["raft"] != "") {
 		ownProxy := len(in.Proxies) > 0 && len(a.Proxies) == 0
-		if a.Proxies = append(a.Proxies, in.Proxies...); ownProxy {
+		a.Proxies = append(a.Proxies, in.Proxies...)
+		if ownProxy {
 			a.URL = httpsURL(cmp.Or(in.Host, ip), "443")
 		}
 		if chosen, err = c.flags(in, a, ip, ownProxy); err != nil {
@@ -303,7 +304,8 @@ func (c *Chooser) flags(in api.Setup, a server.ClusterAddress, ip string, first 
 		}
 	} else {
 		common := a.URL != "" && a.Node == "" // then all nodes need the same port
-		if port = cmp.Or(portOf(c.f.HTTPS), "443"); in.Port != 0 {
+		port = cmp.Or(portOf(c.f.HTTPS), "443")
+		if in.Port != 0 {
 			port = strconv.Itoa(in.Port)
 		} else if common {
 			port = portOf(a.URL)
@@ -328,7 +330,8 @@ func (c *Chooser) flags(in api.Setup, a server.ClusterAddress, ip string, first 
 			chosen["redirect"] = ":80"
 		}
 	}
-	if chosen["advertise-http"] = httpsURL(ip, port); first {
+	chosen["advertise-http"] = httpsURL(ip, port)
+	if first {
 		chosen["advertise-http"] = a.URL
 	}
 	maps.DeleteFunc(chosen, func(name, _ string) bool { return c.f.given(name) })

@@ -100,7 +100,8 @@ func TestSetupKeepsWhatItDoesNotMention(t *testing.T) {
 			if next.URL == "" || next.Node != "" { // the address is the node's own, and so is its port
 				got.port = want.port
 			}
-			if checked++; got != want {
+			checked++
+			if got != want {
 				t.Fatalf("setup %+v\nthen  %+v\ngives %+v\nwant  %+v", first, second, got, want)
 			}
 		}

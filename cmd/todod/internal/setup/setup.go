@@ -162,7 +162,8 @@ func (f *Flags) run(cmd *cobra.Command, conn *cli.Connection, c *api.Client, clo
 		return cli.PrintJSON(cmd.OutOrStdout(), done)
 	}
 	if a := now.Address; a != nil && len(a.Proxies) == 0 && len(f.Proxies) > 0 { // a cluster below addressVersion stores no proxies
-		if a.Proxies = f.Proxies; slices.ContainsFunc(f.Proxies, onLoopback) {
+		a.Proxies = f.Proxies
+		if slices.ContainsFunc(f.Proxies, onLoopback) {
 			a.Local = at.Local
 		}
 	}
