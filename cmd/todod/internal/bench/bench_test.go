@@ -71,7 +71,7 @@ func TestBenchAudit(t *testing.T) {
 }
 
 // A connection breaks after the write is stored. With a key, the write is retried on the next node. Without one, its outcome
-// stays unknown.
+// stays unknown, and only the next write goes to the next node.
 func TestBenchRetriesOnlyWithKey(t *testing.T) {
 	for _, keys := range []bool{true, false} {
 		var mu sync.Mutex
@@ -94,8 +94,11 @@ func TestBenchRetriesOnlyWithKey(t *testing.T) {
 		if first := w.ops[0]; keys && (first.outcome != acknowledged || first.id != 7 || len(tries) != 2 || w.retried["closed"] != 1 || len(w.failed) > 0) {
 			t.Errorf("with keys: %+v, %v, repeated %v, failed %v", first, tries, w.retried, w.failed)
 		}
-		if !keys && (w.ops[0].outcome != unknown || w.failed["closed"] != 2 || len(w.retried) > 0) {
+		if !keys && (w.ops[0].outcome != unknown || w.failed["closed"] != 1 || len(w.retried) > 0) {
 			t.Errorf("without keys: %+v, failed %v, repeated %v", w.ops, w.failed, w.retried)
+		}
+		if !keys && (w.ops[1].outcome != acknowledged || tries[""] != 1) {
+			t.Errorf("without keys, the next node got %v, want only the second write of %+v", tries, w.ops)
 		}
 	}
 }
