@@ -179,7 +179,7 @@ func TestCompose(t *testing.T) {
 		if s.Image != "" {
 			t.Errorf("%s names its image: parallel builds of one name collide", name)
 		}
-		if _, err := os.Stat(filepath.Join(s.Build.Context, s.Build.Dockerfile)); err != nil {
+		if _, err := os.Stat(filepath.Join("..", s.Build.Context, s.Build.Dockerfile)); err != nil {
 			t.Errorf("%s: %v", name, err)
 		}
 		for _, p := range s.Ports {

@@ -236,6 +236,22 @@ func TestAliasedTypesKeepTheirFields(t *testing.T) {
 // movedProgram is apidiff's report about a main package, which no program can have imported.
 const movedProgram = "- package todod/deploy/planted: removed"
 
+var removedPackage = regexp.MustCompile(`^- package todod/(.*): removed$`)
+
+// hadOnlyTests reports whether a line of apidiff is about a removed folder whose Go files were all tests. apidiff
+// takes such a folder for a package, but it has no names and cannot be imported.
+func hadOnlyTests(t *testing.T, old release, line string) bool {
+	m := removedPackage.FindStringSubmatch(line)
+	if m == nil {
+		return false
+	}
+	files, err := exec.Command("git", "-C", root, "ls-tree", "--name-only", string(old)+":"+m[1]).Output()
+	check(t, err)
+	return !slices.ContainsFunc(strings.Fields(string(files)), func(name string) bool {
+		return strings.HasSuffix(name, ".go") && !strings.HasSuffix(name, "_test.go")
+	})
+}
+
 func TestGoNamesStay(t *testing.T) {
 	t.Parallel()
 	for _, old := range clusterReleases {
@@ -254,7 +270,7 @@ func wantGoNames(t *testing.T, old release) {
 	number := func(text string) constant.Value { return constant.MakeFromLiteral(text, token.INT, 0) }
 	for line := range strings.Lines(string(out)) {
 		line = strings.TrimSpace(line)
-		if slices.Contains(aliased, line) || line == movedProgram {
+		if slices.Contains(aliased, line) || line == movedProgram || hadOnlyTests(t, old, line) {
 			continue
 		}
 		if m := raised.FindStringSubmatch(line); m == nil || constant.Compare(number(m[2]), token.LSS, number(m[1])) {
