@@ -25,6 +25,7 @@ func (b *tab) waitTrail(want string) {
 }
 
 func TestBackAsInAnApp(t *testing.T) {
+	useWholeBrowser(t)
 	t.Parallel()
 	node := start(t, 1)[0]
 	add(t, node, "shop", "Milk")

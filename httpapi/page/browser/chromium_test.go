@@ -56,6 +56,14 @@ func usesWholeBrowser(t testing.TB) bool {
 	return found
 }
 
+// requireWholeBrowser fails a test that would check less in the headless shell.
+func requireWholeBrowser(t testing.TB) {
+	t.Helper()
+	if !usesWholeBrowser(t) && !runsBenchmarks() {
+		t.Fatal("the headless shell shows no notification and hides no tab: begin this test with useWholeBrowser(t)")
+	}
+}
+
 // parentFor replaces the shared browser with the whole Chromium, if the test has asked for that.
 func parentFor(t testing.TB, parent context.Context) context.Context {
 	t.Helper()

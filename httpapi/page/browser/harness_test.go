@@ -211,6 +211,7 @@ func openIn(t testing.TB, browser context.Context, origin, path string) *tab {
 // openTab opens a tab of the same profile, in the same window: only one of them is visible. It closes with the first.
 func (b *tab) openTab(path string) *tab {
 	b.t.Helper()
+	requireWholeBrowser(b.t)
 	other := newTab(b.t, b.ctx, b.url, chromedp.WithNewWindow(false))
 	other.visit(path)
 	return other

@@ -12,6 +12,7 @@ const databasesJS = `indexedDB.databases().then((all) => all.map((db) => db.name
 
 // That release deletes only the first database when it signs out.
 func TestSignOutInAnOldTab(t *testing.T) {
+	useWholeBrowser(t)
 	t.Parallel()
 	node, _, eve := sharedHome(t)
 	add(t, node, "home", "Milk")
@@ -66,6 +67,7 @@ func TestOldTabSendsPickedFields(t *testing.T) {
 
 // That release saves a snapshot without an id, to which no later changes can be added.
 func TestOldTabReplacesALargeSnapshot(t *testing.T) {
+	useWholeBrowser(t)
 	t.Parallel()
 	node := start(t, 1)[0]
 	addMany(t, node, "big", 1100, nil)

@@ -60,6 +60,7 @@ func (b *tab) in(t *testing.T) *tab {
 // plainTab opens a tab of the same profile that has the cookie, but does not run the page and so sends no waiting changes.
 func (b *tab) plainTab() *tab {
 	b.t.Helper()
+	requireWholeBrowser(b.t)
 	other := newTab(b.t, b.ctx, b.url, chromedp.WithNewWindow(false))
 	devTools(other, page.Navigate, page.NavigateParams{URL: b.url + "/livez"})
 	other.wait(`location.pathname === "/livez"`)

@@ -18,9 +18,7 @@ import (
 // allowNotifications grants the notification permission and waits for the service worker.
 func allowNotifications(t *testing.T, b *tab) {
 	t.Helper()
-	if !usesWholeBrowser(t) {
-		t.Fatal("the headless shell has no notifications: begin this test with useWholeBrowser(t)")
-	}
+	requireWholeBrowser(t)
 	about := devTools(b, target.GetTargetInfo, target.GetTargetInfoParams{})
 	devTools(b, permission.SetPermission, permission.SetPermissionParams{Permission: &permission.PermissionDescriptor{Name: "notifications"},
 		Setting: permission.PermissionSettingGranted, Origin: b.url, BrowserContextID: about.TargetInfo.BrowserContextID})
