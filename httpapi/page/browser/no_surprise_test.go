@@ -78,7 +78,7 @@ func TestDoneCountIsReadOnOpening(t *testing.T) {
 	b.waitAll("header p", "1 to do, 1 done")
 }
 
-// The page's clock stands from the start, so the tap comes in the moment of loading.
+// The page's clock is stopped from the start, so no time passes between loading and the tap.
 func TestTapJustAfterLoadingCounts(t *testing.T) {
 	t.Parallel()
 	node := start(t, 1)[0]

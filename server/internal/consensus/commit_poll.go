@@ -89,7 +89,7 @@ func (p *commitPoll) pending() (pause time.Duration, ok bool) {
 	return max(w.minPause, age/askBackoff), age < maxAskAge
 }
 
-// ask makes one ReadIndex call. Unlike a read, it does not suspect a silent leader, so a watcher causes no election.
+// ask makes one ReadIndex call. Unlike a read, it starts no election if the leader does not respond.
 func (p *commitPoll) ask() {
 	g := p.g
 	to, ok := g.leader()
