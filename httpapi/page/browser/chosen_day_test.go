@@ -29,6 +29,8 @@ func TestRepeatStartsOnTheChosenDay(t *testing.T) {
 		{"Rent every month on the 20th", "2040-04-20", "FREQ=MONTHLY;BYMONTHDAY=20"},
 		{"Pills every day for 3 days", "2040-03-24", "FREQ=DAILY;UNTIL=20400326"},
 		{"Drops every day until tomorrow", "2040-03-01", "FREQ=DAILY;UNTIL=20400302"},
+		{"Cream every day until 10 March", "2040-03-01", "FREQ=DAILY;UNTIL=20400310"},
+		{"Name day every 12 March", "2040-03-12", "FREQ=YEARLY;BYMONTH=3;BYMONTHDAY=12"},
 		{"Wedding 12 March every year", "2040-03-12", "FREQ=YEARLY"},
 		{"Bins every Monday starting tomorrow", "2040-03-05", "FREQ=WEEKLY;BYDAY=MO"},
 	} {
@@ -45,7 +47,29 @@ func TestRepeatStartsOnTheChosenDay(t *testing.T) {
 	b.waitText(".chips", "Wed 28 Mar")
 }
 
-// A repeat that was added on Today gets another day. Only a yearly one takes its later dates along.
+// Upcoming's list has no chosen day. A past day counts only for a repeat that takes its days from it.
+func TestRepeatKeepsItsOwnStart(t *testing.T) {
+	t.Parallel()
+	node := start(t, 1)[0]
+	b := open(t, node, "/docs")
+	b.shiftDate(time.Until(time.Date(farYear, 3, 15, 12, 0, 0, 0, zone))) // a Thursday
+	b.visit("/upcoming")
+	b.addLine("Bins every Thursday 8pm")
+	b.addLine("Party 7pm")
+	b.setOffline(true)
+	b.addLine("Rent monthly")
+
+	b.followLink("/upcoming?by=month")
+	b.setOffline(false)
+	b.click(dayCell(far("2040-03-05")))
+	b.addLine("Choir every Tuesday")
+	b.addLine("Walk daily")
+	b.addLine("Birthday every year")
+	waitStored(t, node, "home", "date", far("2040-03-15|2040-03-16|2040-03-15|2040-03-20|2040-03-15|2040-03-05"))
+}
+
+// A repeat that was added on Today gets another day. Only a yearly one takes its later dates along,
+// unless it is postponed by a few days.
 func TestWhenOfANewRepeat(t *testing.T) {
 	t.Parallel()
 	node := start(t, 1)[0]
@@ -76,7 +100,11 @@ func TestWhenOfANewRepeat(t *testing.T) {
 	waitFor(t, far("2041-06-12"), following(b, node))
 	waitScope(thisTime)
 
-	for line, next := range map[string]string{"Bins weekly": day(7), "Rent monthly": inMonths(1)} {
+	for line, next := range map[string]string{
+		"Bins weekly":     day(7),
+		"Rent monthly":    inMonths(1),
+		"Call every year": inMonths(12),
+	} {
 		addAndOpen(line)
 		b.replace("date", "tomorrow")
 		b.waitText(`aside [data-field="repeat"]`, "Moved this time")

@@ -30,6 +30,22 @@ func TestOrderChangesOnlyWhereItIsShown(t *testing.T) {
 	waitStored(t, node, "home", "parent", "<nil>|<nil>|3")
 }
 
+// The details of a parent show the order of its subtasks on any screen.
+func TestSubtasksAreReorderedFromToday(t *testing.T) {
+	t.Parallel()
+	node := start(t, 1)[0]
+	add(t, node, "home", "Trip today")
+	addItems(t, node, "home", []object{{"title": "Pack", "parent": 1}, {"title": "Book", "parent": 1}})
+	b := open(t, node, "/")
+	b.keyOn("Trip", kb.Enter)
+	b.clickOn(withText("aside .sub a", "Book"))
+	b.waitValue("aside .title", "Book")
+	b.click(detailsMenuButton)
+	b.clickOn(withText(".details-menu .item", "Move up"))
+	b.click("aside .parent")
+	b.waitAll("aside .sub a", "Book", "Pack")
+}
+
 func TestSidebarRemembersTabs(t *testing.T) {
 	t.Parallel()
 	node := start(t, 1)[0]

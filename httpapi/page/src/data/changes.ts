@@ -18,7 +18,7 @@ import { connected } from "./stream.ts";
 import { applyEvent, epoch, holdTicked, keyOf, listChanges, mayWrite, putEntry, putList, readWholeList, readLists, setPosition, storedEntries, storedEntry, storedLists, storedPosition } from "./store.ts";
 import type { Entry, Fields, Item, List, Place, Problem, Quick } from "../base/types.ts";
 import { dayAt, zone } from "../base/dates.ts";
-import { type Parser, startingOn } from "./quick.ts";
+import { type Parser, type ScreenDay, startingOn } from "./quick.ts";
 import { t } from "../base/messages.ts";
 
 const texts = TEXTS("queue");
@@ -357,21 +357,22 @@ async function followRename(c: Change, reply: Reply): Promise<boolean> {
 }
 
 /** defaultDate returns the date that a line gets from the day of its screen. It is undefined if the line has its own. */
-async function defaultDate(line: { text: string; tz: string }, day: string, typedOn: string): Promise<string | undefined> {
+async function defaultDate(line: object, screen: ScreenDay): Promise<string | undefined> {
   const parse: Parser = async (more) => {
     const reply = await request("POST", "/v1/quick", { timeout, readOnly: true, body: { ...line, ...more } });
     return reply.status === 200 ? (reply.body as Quick) : undefined;
   };
   const quick = await parse();
   if (!quick) return undefined;
-  if (!quick.entry.date) return day;
-  return day === typedOn ? undefined : (await startingOn(day, line.tz, quick, parse))?.entry.date;
+  if (!quick.entry.date) return screen.day;
+  return (await startingOn(screen, quick, parse))?.entry.date;
 }
 
 async function sendQuickAdd(c: Change, typed: QuickAdd): Promise<void> {
   const line = { ...(await lineOptions()), tz: c.zone ?? zone, at: c.at, literal: typed.literal.length ? typed.literal : undefined };
   if (!c.body) {
-    const date = typed.day && (await defaultDate({ ...line, text: typed.text }, typed.day, dayAt(c.at)));
+    const screen: ScreenDay = { day: typed.day ?? "", isChosen: typed.isDayChosen, typedOn: dayAt(c.at), tz: line.tz };
+    const date = typed.day && (await defaultDate({ ...line, text: typed.text }, screen));
     update(c, { body: { ...line, quick: typed.text, uid: uidOf(c), date, parent: typed.parent, section: typed.section, ...typed.fields } });
     if (!c.body) return;
   }

@@ -30,6 +30,7 @@ export interface QuickAdd {
   literal: string[];
   shown: Fields; // displayed until the to-do is stored
   day?: string; // the default date
+  isDayChosen?: boolean; // in a calendar, so a repeat begins on it too
   parent?: number;
   section?: string;
   fields?: Fields; // picked beside the line

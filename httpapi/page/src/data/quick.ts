@@ -4,7 +4,7 @@ import { request } from "./client.ts";
 import { lineOptions } from "./line_options.ts";
 import { today, zone } from "../base/dates.ts";
 import { instantOf } from "../base/instant.ts";
-import { partOf } from "../base/repeat.ts";
+import { partOf, unclamped } from "../base/repeat.ts";
 import { t } from "../base/messages.ts";
 import type { Quick } from "../base/types.ts";
 
@@ -31,17 +31,40 @@ export const typedReminders = (quick?: Quick): string[] | undefined =>
 /** A Parser reads one line again: for a to-do that has a date, or as if it were typed at another time. */
 export type Parser = (more?: { date?: string; at?: string }) => Promise<Quick | undefined>;
 
+/** A ScreenDay is the day that a screen gives to a line. */
+export interface ScreenDay {
+  day: string;
+  isChosen?: boolean; // in a calendar
+  typedOn: string;
+  tz: string;
+}
+
+/** keepsOwnStart reports whether a repeat ignores the chosen day. rule is read from that day, and ownRule without it. */
+function keepsOwnStart({ day, typedOn }: ScreenDay, rule: string, ownRule: string): boolean {
+  const typed = unclamped(rule, day);
+  if (partOf(typed, "BYMONTH")) return true; // "every 12 January" names its date
+  if (day < typedOn && /BY|DAILY/.test(typed)) return true; // it would only be overdue
+
+  const end = partOf(rule, "UNTIL");
+  const ownEnd = partOf(ownRule, "UNTIL");
+  return end !== ownEnd && end.slice(4) === ownEnd.slice(4); // "until 10 January" would move to another year
+}
+
 /**
- * startingOn returns the reading of a line whose time or repeat begins on a chosen day, in the zone tz. A repeat that
+ * startingOn returns the reading of a line whose time or repeat begins on the day of its screen. A repeat that
  * names its days begins on the first of them from then on. It returns undefined if the line's own reading stands.
  */
-export async function startingOn(day: string, tz: string, own: Quick, parse: Parser): Promise<Quick | undefined> {
+export async function startingOn(screen: ScreenDay, own: Quick, parse: Parser): Promise<Quick | undefined> {
+  const { day, tz } = screen;
+  if (day === screen.typedOn) return undefined; // a time that has passed means tomorrow
   if (own.parts.some(({ as }) => as === "date")) return undefined;
+  if (own.entry.repeat && !screen.isChosen) return undefined;
   const quick = await parse({ date: day });
   if (!quick?.entry.repeat) return quick;
 
   const { entry } = quick;
   const rule = quick.entry.repeat;
+  if (keepsOwnStart(screen, rule, own.entry.repeat ?? "")) return undefined;
   if (entry.date === day && rule.includes("BY")) {
     const dayBegins = instantOf(day, "00:00", tz) - (entry.time ? 1 : 0); // a time must lie ahead, even 0:00
     const first = await parse({ at: new Date(dayBegins).toISOString() });
@@ -52,9 +75,10 @@ export async function startingOn(day: string, tz: string, own: Quick, parse: Par
 }
 
 /** parseNewLine parses a line as it will be added. If it names no date it gets day, which a time, a repeat or a reminder in it needs. */
-export async function parseNewLine(text: string, literal: string[], day?: string): Promise<Quick> {
+export async function parseNewLine(text: string, literal: string[], day?: string, isChosen?: boolean): Promise<Quick> {
   const quick = await parseLine(text, literal);
   if (!quick.entry.date) return day && quick.remarks ? parseLine(text, literal, { date: day }) : quick;
-  if (!day || day === today()) return quick; // a time that has passed means tomorrow
-  return (await startingOn(day, zone, quick, (more) => parseLine(text, literal, more))) ?? quick;
+  if (!day) return quick;
+  const screen: ScreenDay = { day, isChosen, typedOn: today(), tz: zone };
+  return (await startingOn(screen, quick, (more) => parseLine(text, literal, more))) ?? quick;
 }

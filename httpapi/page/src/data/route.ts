@@ -98,6 +98,9 @@ if (historyState().layers) syncHistory(); // so may a reload
 export const listPath = (list: string) => "/list/" + encodeURIComponent(list);
 export const entryPath = (list: string, id: number) => `${listPath(list)}/${id}`;
 
+/** showsCalendar reports whether the screen is Week or Month, where the user chooses the day of a new to-do. */
+export const showsCalendar = (): boolean => route().view === "upcoming" && route().query.has("by");
+
 /** trailTo returns the trail of the next screen. Today has none, and a tab has Today. No screen is in it twice. */
 function trailTo(path: string, up?: boolean): string[] {
   if (screenOf(path) === "/") return [];
@@ -134,6 +137,9 @@ export function openEntry(list: string, id: number, isSubtask = false): void {
   const parents = isSubtask ? opened : opened.slice(0, Math.max(0, opened.indexOf(path)));
   navigate(path, { under: backgroundPath(), parents, replace: true });
 }
+
+/** isOpenedFromParent reports whether the user came to the open to-do through the subtasks of its parent. */
+export const isOpenedFromParent = (): boolean => Boolean(place.parents?.length);
 
 export const closeEntry = () => navigate(backgroundPath(), { replace: true });
 

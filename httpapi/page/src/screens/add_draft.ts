@@ -13,6 +13,7 @@ import { languageSince } from "../data/line_options.ts";
 import { inList } from "../data/listed.ts";
 import type { QuickAdd } from "../data/queue.ts";
 import { typedReminders } from "../data/quick.ts";
+import { showsCalendar } from "../data/route.ts";
 import { canReopen, caseless, type Earlier, type Index, indexOf, sectionFor } from "../data/suggestions.ts";
 import { withTypedZone } from "../data/zones.ts";
 import { type AddField, defaultList } from "../ui/add_field.ts";
@@ -192,7 +193,8 @@ export class Draft {
     const section = this.section() || known.section || sectionFor(this.earlier(), title);
     const fields = { ...this.picked(), rotation: known.rotation };
     const spare = Object.values(fields).some(Boolean) ? spareLine(text, literal, known, day) : undefined;
-    return { list, text, literal, shown: withTypedZone(list, known), day, section, fields, spare };
+    const isDayChosen = showsCalendar();
+    return { list, text, literal, shown: withTypedZone(list, known), day, isDayChosen, section, fields, spare };
   }
 
   /** add queues a new to-do. */

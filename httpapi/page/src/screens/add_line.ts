@@ -4,6 +4,7 @@ import { t } from "../base/messages.ts";
 import type { Part, Quick } from "../base/types.ts";
 import { computed, effect, h, signal, untrack } from "../base/view.ts";
 import { parseNewLine } from "../data/quick.ts";
+import { showsCalendar } from "../data/route.ts";
 
 /** A TypedLine follows an input. Its functions are reactive. */
 export interface TypedLine {
@@ -75,7 +76,8 @@ export function typedLine(input: HTMLInputElement, day: () => string | undefined
     while (text().trim() && !isRead()) {
       const asked = { text: text(), literal: literal(), day: day() };
       const unread = { entry: { title: asked.text }, parts: [{ text: asked.text }], remarks: [t.offlineDates] };
-      reply.set({ ...asked, quick: await parseNewLine(asked.text, asked.literal, asked.day).catch(() => unread) });
+      const quick = await parseNewLine(asked.text, asked.literal, asked.day, showsCalendar()).catch(() => unread);
+      reply.set({ ...asked, quick });
     }
     asking = false;
   };

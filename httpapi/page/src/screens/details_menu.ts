@@ -5,7 +5,7 @@ import { t } from "../base/messages.ts";
 import type { Entry } from "../base/types.ts";
 import { h, icon, onCleanup, scope } from "../base/view.ts";
 import { belowVersion, knownVersion } from "../data/client.ts";
-import { closeEntry } from "../data/route.ts";
+import { closeEntry, isOpenedFromParent } from "../data/route.ts";
 import { snoozes, snoozeTexts } from "../data/snoozes.ts";
 import { mayWrite } from "../data/store.ts";
 import {
@@ -28,7 +28,8 @@ type Item = [text: string | (() => string), act: (e: Entry) => unknown, fits: ()
 
 function itemsOf(e: () => Entry): Item[] {
   const writes = (): boolean => mayWrite(e().list);
-  const reorders = (): boolean => writes() && isInOrder(e());
+  const parentShowsOrder = (): boolean => isOpenedFromParent() && Boolean(e().parent) && !e().done;
+  const reorders = (): boolean => writes() && (isInOrder(e()) || parentShowsOrder());
   const above = (): Entry | undefined => (reorders() ? neighbour(e(), -1) : undefined);
   const repeats = (): unknown => writes() && e().repeat && !e().done && !e().reopened && !belowVersion(3);
   const until = (): string | undefined => snoozes().find((s) => s.list === e().list && s.id === e().id)?.until;

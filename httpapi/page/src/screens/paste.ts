@@ -11,6 +11,7 @@ import { doneBefore } from "../data/done_titles.ts";
 import { inList } from "../data/listed.ts";
 import { type PastedLine, pastedLines, repeatedLines } from "../data/pasted_lines.ts";
 import { parseNewLine, typedReminders } from "../data/quick.ts";
+import { showsCalendar } from "../data/route.ts";
 import { lists } from "../data/store.ts";
 import { indexOf, nameOf, sectionFor, sectionLike } from "../data/suggestions.ts";
 import { withTypedZone } from "../data/zones.ts";
@@ -180,7 +181,8 @@ export async function previewLines(text: string, target: PasteTarget): Promise<v
   const unread = rows.values();
   const parse = async (): Promise<void> => {
     for (const { line, reading } of unread) {
-      if (box.open && !note()) reading.set(await parseNewLine(line.text, [], line.depth ? undefined : day));
+      const lineDay = line.depth ? undefined : day;
+      if (box.open && !note()) reading.set(await parseNewLine(line.text, [], lineDay, showsCalendar()));
     }
   };
   await Promise.all([1, 2, 3].map(() => parse().catch(() => note.set(words.offline)))); // three requests at a time

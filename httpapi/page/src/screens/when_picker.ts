@@ -239,8 +239,10 @@ const addsOrRemovesTime = (e: Entry, { day, time }: When): boolean =>
 /** usualScope returns the scope of a to-do until the user chooses one, or undefined if there is no choice. */
 function usualScope(e: Entry): Question["scope"] {
   if (!e.repeat || e.repeat_from === "done" || e.done || belowVersion(2)) return undefined;
-  if (hasSuppliedDay(e)) return () => "series";
-  return (when) => (addsOrRemovesTime(e, when) && !isPostponed(e) ? "series" : "occurrence");
+  return (when: When): Scope => {
+    if (hasSuppliedDay(e, when.day)) return "series";
+    return addsOrRemovesTime(e, when) && !isPostponed(e) ? "series" : "occurrence";
+  };
 }
 
 /** withoutSuppliedEnd takes the month's end out of a rule that has it only because the supplied day was late in a month. */

@@ -6,6 +6,7 @@ import { flush, h, icon, onCleanup, type Signal } from "../base/view.ts";
 import { quickAdd } from "../data/changes.ts";
 import { keepTyped } from "../data/drafts.ts";
 import { orderedLists } from "../data/preferences.ts";
+import { showsCalendar } from "../data/route.ts";
 import { isPhone } from "./dock.ts";
 import { listTitle } from "./row.ts";
 import { isShared } from "./sharing.ts";
@@ -63,7 +64,8 @@ export function addField(opt: Options = {}): HTMLElement {
     target: () => ({ list: opt.list ?? defaultList(), day: opt.day?.(), section: opt.section?.() || undefined }),
     submit(): void {
       const [text, { list, day, section }] = [input.value.trim(), field.target()];
-      if (text) quickAdd({ list, day, section, text, literal: [], shown: { title: text, date: day } });
+      const isDayChosen = showsCalendar();
+      if (text) quickAdd({ list, day, isDayChosen, section, text, literal: [], shown: { title: text, date: day } });
       input.value = "";
       dropDraft();
     },
