@@ -143,6 +143,9 @@ func (c *contract) response(x *exchange, op *openapi.Operation, method string) e
 	if err != nil {
 		return fmt.Errorf("its Content-Type: %w", err)
 	}
+	if op.ID == "getKey" && kind == "text/plain" && x.r.URL.Query().Has("raw") {
+		return nil // described in words
+	}
 	m := r.Content.Get(kind)
 	if m == nil {
 		return fmt.Errorf("its Content-Type %s is not described", kind)

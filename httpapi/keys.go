@@ -45,8 +45,8 @@ var keyRoutes = []route{
 	}},
 	{http.MethodGet, keyPath, getKey, []string{"consistency", "raw"}, about{
 		id: "getKey", who: reader, does: "Read the entry with a key",
-		more: "The key of an entry is its uid. A deleted or moved entry is not found.",
-		how:  reads | tagged, words: keyParamWords, gives: jsonOrText{login, loginText}, fails: []api.Code{api.CodeNotFound},
+		more: "The key of an entry is its uid. A deleted or moved entry is not found.\n\n" + getTextDoc,
+		how:  reads | tagged, words: keyParamWords, gives: login, fails: []api.Code{api.CodeNotFound},
 	}},
 	{http.MethodPut, keyPath, putKey, slices.Concat(doParams, []string{"raw"}), about{
 		id: "putKey", who: writer, does: "Replace or create the entry with a key",

@@ -5,6 +5,9 @@ import (
 	"errors"
 	"mime"
 	"net/http"
+	"reflect"
+	"regexp"
+	"slices"
 	"strings"
 	"unicode"
 	"unicode/utf8"
@@ -17,7 +20,11 @@ import (
 
 const putTextDoc = "The body may also be text: the first line is the title, and the rest is the notes. " +
 	"That is the same write as patchKey with create, so the other fields stay, and it needs cluster version 6. " +
-	"Text that begins with `{`, `[` or `title=`, also after white space, quotes or a byte order mark, needs `raw=true`."
+	"Text needs `raw=true` if it begins like JSON or like a form with a field of an entry, " +
+	"as `{`, `[`, `\"title\":` and `done=` do, also after white space, quotes or a byte order mark."
+
+const getTextDoc = "With `raw=true`, the answer is `text/plain`. The schema describes only the JSON answer, " +
+	"so that generated clients have a single type of result."
 
 const rawDoc = "With `raw=true`, the entry is plain text: its title, a line break, and its notes. " +
 	"A GET answers in that form, and a PUT reads its body so, whatever the Content-Type."
@@ -87,13 +94,22 @@ func looksLikeFields(body []byte) bool {
 	body = bytes.TrimLeftFunc(body, func(r rune) bool {
 		return r == '\uFEFF' || unicode.In(r, unicode.White_Space, unicode.Quotation_Mark)
 	})
-	for _, start := range []string{"{", "[", "title="} {
-		if bytes.HasPrefix(body, []byte(start)) {
-			return true
-		}
-	}
-	return false
+	return startOfFields.Match(body)
 }
+
+// entryField matches the name of a field of an entry. It leaves out x, because x=1 is ordinary text.
+var entryField = func() string {
+	names := fieldNames(reflect.TypeFor[api.EntryPatch]())
+	names = slices.DeleteFunc(names, func(name string) bool { return name == "x" })
+	return "(" + strings.Join(names, "|") + ")"
+}()
+
+var startOfFields = regexp.MustCompile("^(" + strings.Join([]string{
+	`[{[]`,                               // JSON
+	entryField + `["'”’]\s*:`,            // JSON without its first brace
+	entryField + `:\S`,                   // what bash leaves of an object without quotes around it
+	`(\w+=[^&\n]*&)*` + entryField + `=`, // a form
+}, "|") + ")")
 
 // patchOfText returns the patch that stores the first line of a text as the title, and the rest as the notes.
 func patchOfText(text string) (todo.Op, error) {

@@ -1,6 +1,7 @@
 package httpapi
 
 import (
+	"encoding/json"
 	"fmt"
 	"regexp"
 	"strings"
@@ -128,6 +129,29 @@ func TestTextThatLooksLikeFieldsNeedsRaw(t *testing.T) {
 	}
 }
 
+// Stored as text, such a mistake would replace the title and clear the notes.
+func TestFormsAndBrokenJSONAreNotText(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t)
+	w.do("PUT", workKeys+"a", "Milk\n2 litres").want(201, "")
+
+	for _, body := range []string{
+		"done=true", "date=2018-12-19&title=Dentist", "list=bob&title=Buy milk", "repeat_from=done",
+		`"title":"a"}`, ` "done" : true`, `'notes': 'a'`, `“title”: “a”`, "title:Milk",
+	} {
+		w.do("PUT", workKeys+"a", body, curlType).problem(api.CodeMediaType, "not_applied", "?raw")
+	}
+	w.wantText("a", "Milk\n2 litres")
+
+	for _, text := range []string{
+		"port=5432", "a=1&b=2", "subtitle=on", "done", "notes: ask Ann", "Title=Milk", `"Dune": read it`,
+		"https://example.org/?a=1&title=b", "Set done=true", "dGl0bGU=", "x=1", "x:1",
+	} {
+		w.do("PUT", workKeys+"a", text, curlType).want(200, "")
+		w.wantText("a", text+"\n")
+	}
+}
+
 func TestTextRefusalNamesTheLimit(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
@@ -179,5 +203,24 @@ func TestTextComesBackByteForByte(t *testing.T) {
 			stored = parts[1] + "\n" + parts[2]
 		}
 		w.wantText("a", stored)
+	}
+}
+
+// With a second type, openapi-fetch types the result as Entry | string, and released programs no longer compile.
+func TestGetKeyIsDescribedWithOneType(t *testing.T) {
+	t.Parallel()
+	var doc struct {
+		Paths map[string]struct {
+			Get struct {
+				Responses map[string]struct{ Content map[string]any }
+			}
+		}
+	}
+	if err := json.Unmarshal([]byte(newWorld(t).do("GET", "/openapi.json", "").body), &doc); err != nil {
+		t.Fatal(err)
+	}
+	content := doc.Paths["/v1/lists/{list}/keys/{key}"].Get.Responses["200"].Content
+	if len(content) != 1 || content["application/json"] == nil {
+		t.Errorf("the answer is described as %v", content)
 	}
 }
