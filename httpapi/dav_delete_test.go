@@ -244,3 +244,33 @@ func TestDAVDeleteWithMoreSubtasksThanABatch(t *testing.T) {
 		w.do("GET", "/v1/lists/"+list, "").contains(fmt.Sprintf(`"open":%d`, c.subtasks))
 	}
 }
+
+// The tree is p, c and many large subtasks of c. The first batch of c's DELETE comes between the plan and the write of p's.
+func TestDAVDeleteSeesAHalfDeletedSubtask(t *testing.T) {
+	t.Parallel()
+	w := newDAVWorld(t)
+	w.file("home")
+	w.putBelow("home", "p", "").want(201, "")
+	w.putBelow("home", "c", "p").want(201, "")
+	add := fmt.Sprintf(`{"op":"add","list":"home","title":"g","parent":2,"notes":%q}`, strings.Repeat("n", todo.MaxNotes))
+	for range 2 {
+		w.do("POST", "/v1/batch", `{"commands":[`+strings.Repeat(","+add, 40)[1:]+`]}`).want(200, "")
+	}
+
+	halfDone, goOn := make(chan struct{}), make(chan struct{})
+	pause := func() {
+		close(halfDone)
+		<-goOn
+	}
+	pauseNextBatch := func() { w.node.set(func(g *groupState) { g.beforeWrite = pause }) }
+	second := make(chan *answer)
+	first := w.deleteDuring("p", func() {
+		go func() { second <- w.deleteDuring("c", pauseNextBatch) }()
+		<-halfDone
+	})
+	close(goOn)
+
+	(<-second).want(204, "")
+	first.want(204, "")
+	w.wantFiles("home", 80)
+}

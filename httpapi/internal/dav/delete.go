@@ -92,10 +92,19 @@ func removal(r *server.Reading, l *todo.List, e *todo.Entry) (cmd todo.Command, 
 	for _, id := range r.Subtasks(l.Name, e.ID) {
 		subtask, _ := r.Entry(l.Name, id)
 		size += subtask.Size() + len(parent.Above)
-		if len(cmd.Ops) == todo.MaxBatch-1 || size > maxRemovalBytes {
+		ops := []todo.Op{{Kind: todo.Patch, List: l.Name, ID: id, At: subtask.Rev, Fields: lift}}
+
+		// The first batch of the subtask's own DELETE would put to-dos below e, without changing the subtask's revision.
+		if _, fits := removal(r, l, &subtask); !fits {
+			first, _ := r.Entry(l.Name, r.Subtasks(l.Name, id)[0])
+			size += first.Size()
+			ops = append(ops, todo.Op{Kind: todo.Patch, List: l.Name, ID: first.ID, At: first.Rev})
+		}
+
+		if len(cmd.Ops)+len(ops) >= todo.MaxBatch || size > maxRemovalBytes {
 			return cmd, false
 		}
-		cmd.Ops = append(cmd.Ops, todo.Op{Kind: todo.Patch, List: l.Name, ID: id, At: subtask.Rev, Fields: lift})
+		cmd.Ops = append(cmd.Ops, ops...)
 	}
 	cmd.Ops = append(cmd.Ops, todo.Op{Kind: todo.Delete, List: l.Name, ID: e.ID, At: e.Rev})
 	return cmd, true
