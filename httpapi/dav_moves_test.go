@@ -109,3 +109,14 @@ func TestDAVTickSentAgainLooksLikeDueAlone(t *testing.T) {
 	}
 	s.setDue("29")
 }
+
+func TestDAVTickOfAPostponementAfterAnotherTick(t *testing.T) {
+	s := newTickStory(t, `"date":"2018-12-20","start":"2018-12-18","repeat":"FREQ=WEEKLY"`)
+	s.want("postpone", `"date":"2018-12-22"`)
+	tick := s.edited("20181218", "20181225", "20181222", "20181229")
+	s.want("done", "")
+
+	before, after := s.pass(0).Format(stampFormat), s.pass(time.Minute).Format(stampFormat)
+	s.put(strings.Replace(tick, "LAST-MODIFIED:"+before, "LAST-MODIFIED:"+after, 1))
+	s.want("api", `"date":"2018-12-27","start":"2018-12-25"`)
+}

@@ -51,7 +51,7 @@ func (u *upload) tickedBefore() *occurrence {
 		case !was.keepsTimes(u.got) && u.present.movesOnlyDue(u.got):
 		case ticks > 0 && u.advancesAgain(was, &tick, ticks == 1):
 			return was
-		case !c.Ticked && u.movedTo(was, after, ticks) && u.isSentAgain(&c, ticks == 0):
+		case !c.Ticked && u.movedTo(was, after, ticks) && u.isSentAgain(was, &c, ticks == 0):
 			return was
 		}
 		after = was
@@ -112,7 +112,7 @@ func (u *upload) completesAgain(was, after *occurrence, tick *Change) bool {
 // have counted as a tick must be older than that tick, because the user may have chosen the date since.
 func (u *upload) advancesAgain(was *occurrence, tick *Change, isLast bool) bool {
 	if u.ticksByDate(was) {
-		return u.isSentAgain(tick, isLast)
+		return u.isSentAgain(was, tick, isLast)
 	}
 	return u.hasNextDate(was) && isNoNewerThan(tick, u.modified())
 }
@@ -129,10 +129,12 @@ func (u *upload) movedTo(was, after *occurrence, ticks int) bool {
 }
 
 // isSentAgain reports whether an object that repeats the effect of a change is no new move to that date.
-func (u *upload) isSentAgain(c *Change, isLast bool) bool {
+func (u *upload) isSentAgain(was *occurrence, c *Change, isLast bool) bool {
 	to, modified := u.got.regular().due, u.modified()
 	mayTickPresent := !u.Old.Done && (u.present.leadsTo(to) || u.ticksByDate(u.present))
-	mayKnowPresent := mayTickPresent || u.present.movesOnlyDue(u.got)
+	// The tick of a postponement can have the present start too. Unlike Home Assistant's move, it has a time stamp of its own.
+	mayTickPostponed := was.stored.postponed() && was.entry.Start != "" && modified.After(u.Old.Updated)
+	mayKnowPresent := mayTickPresent || u.present.movesOnlyDue(u.got) && !mayTickPostponed
 	if mayKnowPresent && !modified.IsZero() {
 		return isNoNewerThan(c, modified)
 	}
