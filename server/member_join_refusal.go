@@ -3,6 +3,7 @@ package server
 import (
 	"context"
 	"fmt"
+	"slices"
 	"strings"
 
 	"todod/server/joining"
@@ -60,6 +61,8 @@ func (n *Node) alreadyMember(ctx context.Context, g *group, target string) error
 	size := max(len(g.MemberIDs()), 1+len(n.folder.KnownPeers()))
 	member := fmt.Sprintf("this node is already in a cluster of %d nodes", size)
 	const check = "if 'todod status' here shows the cluster that you meant, nothing is left to do"
+	const joined = "this node is already in this cluster: nothing is left to do"
+	isNonVoter := slices.Contains(g.MemberIDs(), n.id) && !slices.Contains(g.VoterIDs(), n.id)
 
 	who, err := n.identify(ctx, target)
 	addrs := addrsText(target)
@@ -68,8 +71,10 @@ func (n *Node) alreadyMember(ctx context.Context, g *group, target string) error
 		return nodeerr.Refuse(nodeerr.Conflict, "%s, and no node answers at %s: %s", member, addrs, check)
 	case who.Boot == n.boot:
 		return nodeerr.Refuse(nodeerr.Conflict, "%s, and reaches itself at %s: %s", member, addrs, check)
+	case who.Group == n.clusterName() && isNonVoter:
+		return nodeerr.Refuse(nodeerr.Conflict, "%s. To give it a vote, run 'todod promote %s'", joined, n.id)
 	case who.Group == n.clusterName():
-		return nodeerr.Refuse(nodeerr.Conflict, "this node is already in this cluster: nothing is left to do")
+		return nodeerr.Refuse(nodeerr.Conflict, joined)
 	}
 	return nodeerr.Refuse(nodeerr.Conflict, "%s, and the node at %s is not in it: %s. "+
 		"To move this node instead, run 'todod leave' and 'todod reset' here, and join again", member, addrs, check)

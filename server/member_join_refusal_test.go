@@ -33,6 +33,27 @@ func TestSecondJoinOfALaggingMember(t *testing.T) {
 	})
 }
 
+func TestSecondJoinOfANonVoterNamesPromote(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := newSim(t)
+		s.startCluster(1)
+		n2 := s.startAlone("n2")
+		if err := n2.JoinAsNonVoter(t.Context(), "n1:80"); err != nil {
+			t.Fatal(err)
+		}
+		s.await("the new configuration", func() bool { return len(n2.group().MemberIDs()) == 2 })
+
+		err := n2.JoinGroup(t.Context(), "n1:80")
+		if kindOf(err) != nodeerr.Conflict || !strings.Contains(err.Error(), "'todod promote n2'") {
+			t.Errorf("the non-voter says: %v", err)
+		}
+		err = s.node("n1").JoinGroup(t.Context(), "n2:80")
+		if kindOf(err) != nodeerr.Conflict || strings.Contains(err.Error(), "promote") {
+			t.Errorf("the voter says: %v", err)
+		}
+	})
+}
+
 func TestJoinRightAfterTheLastPeerWasRemoved(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newSim(t)
