@@ -35,15 +35,21 @@ type Node struct {
 	process atomic.Pointer[Process]
 }
 
-// Build builds todod and todo into dir and passes flags to go build. It omits debug symbols to speed up linking.
+// Build builds todod and todo into dir with these flags of go build. It omits debug symbols to speed up linking.
 func Build(dir string, flags ...string) error {
-	args := append(append([]string{"build", "-ldflags=-s", "-o", dir + "/"}, flags...), "todod/cmd/todod", "todod/cmd/todo")
-	build := exec.Command("go", args...)
-	if slices.Contains(flags, "-race") {
-		build.Env = append(os.Environ(), "CGO_ENABLED=1") // the race detector needs cgo
+	if err := os.MkdirAll(dir, 0o777); err != nil {
+		return err
 	}
-	if text, err := build.CombinedOutput(); err != nil {
-		return fmt.Errorf("go build: %w\n%s", err, text)
+	for _, program := range []string{"todod/cmd/todod", "todod/cmd/todo"} {
+		// Go caches a linked program for go run, but not for go build. So cp takes the place of the run.
+		args := slices.Concat([]string{"run", "-exec", "cp -f", "-ldflags=-s"}, flags, []string{program, dir})
+		build := exec.Command("go", args...)
+		if slices.Contains(flags, "-race") {
+			build.Env = append(os.Environ(), "CGO_ENABLED=1") // the race detector needs cgo
+		}
+		if text, err := build.CombinedOutput(); err != nil {
+			return fmt.Errorf("build %s: %w\n%s", program, err, text)
+		}
 	}
 	return nil
 }

@@ -4,7 +4,6 @@ import (
 	"context"
 	"log"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"sync"
 	"testing"
@@ -32,11 +31,10 @@ func TestMain(m *testing.M) {
 
 // program builds todod and returns its path.
 var program = sync.OnceValue(func() string {
-	path := filepath.Join(scratch, "todod")
-	if out, err := exec.Command("go", "build", "-ldflags=-s", "-o", path, "todod/cmd/todod").CombinedOutput(); err != nil {
-		log.Fatalf("build todod: %v\n%s", err, out)
+	if err := localnode.Build(scratch); err != nil {
+		log.Fatal(err)
 	}
-	return path
+	return filepath.Join(scratch, "todod")
 })
 
 // connect starts an empty node and returns a client of it.
