@@ -97,9 +97,19 @@ func TestReadmes(t *testing.T) {
 	}
 }
 
+// yearLike2031 returns a year with the calendar of 2031, which the examples use. It is at least two years ahead.
+func yearLike2031() string {
+	begins := func(year int) time.Weekday { return time.Date(year, 1, 1, 0, 0, 0, 0, time.UTC).Weekday() }
+	year := time.Now().Year() + 2
+	for begins(year) != begins(2031) || begins(year+1) != begins(2032) {
+		year++
+	}
+	return fmt.Sprint(year)
+}
+
 // unattended replaces the parts of examples that need a person or the internet. A node refuses to send reminders to loopback.
 var unattended = strings.NewReplacer(
-	" 2031", " 2087", "2031-", "2087-", // the same calendar, and still the future
+	" 2031", " "+yearLike2031(), "2031-", yearLike2031()+"-",
 	"bin/todod user add ann ", "bin/todod user add ann >link ",
 	"'http://.../welcome#...'", `"$(cat link)" <<<'plums in the icebox'`,
 	"remind-to https://ntfy.sh/", "remind-to --kind ntfy https://127.0.0.1:443/",
