@@ -8,6 +8,7 @@ import (
 	"strings"
 	"testing"
 
+	"todod/deploy/need"
 	"todod/httpapi/api"
 )
 
@@ -91,8 +92,15 @@ func (h *household) outcome(line string, before map[string]string) (outcome, scr
 	return strings.Join(changed, ", "), screen
 }
 
-func TestAwkwardLinesWithoutADefaultList(t *testing.T) { checkAwkwardLines(t, "", 0) }
-func TestAwkwardLinesWithADefaultList(t *testing.T)    { checkAwkwardLines(t, "TODO_LIST=home ", 1) }
+func TestAwkwardLinesWithoutADefaultList_Slow(t *testing.T) {
+	need.Target(t, "slow-test")
+	checkAwkwardLines(t, "", 0)
+}
+
+func TestAwkwardLinesWithADefaultList_Slow(t *testing.T) {
+	need.Target(t, "slow-test")
+	checkAwkwardLines(t, "TODO_LIST=home ", 1)
+}
 
 // checkAwkwardLines checks that no line changes another to-do than the meant one without a question.
 func checkAwkwardLines(t *testing.T, prefix string, column int) {

@@ -4,6 +4,10 @@ import (
 	"testing"
 
 	"todod/cmd/internal/clitest"
+	"todod/deploy/need"
 )
 
-func TestSessions(t *testing.T) { clitest.Run(t, "testdata") }
+func TestSessions_Slow(t *testing.T) {
+	need.Target(t, "slow-test")
+	clitest.Run(t, "testdata")
+}

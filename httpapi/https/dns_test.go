@@ -217,7 +217,8 @@ func (s *acmeServer) useDNS() (publish func(name, text string)) {
 }
 
 // Pebble validates the records that the providers get. The names have no address, so it cannot connect to a node.
-func TestOrdersByDNS(t *testing.T) {
+func TestOrdersByDNS_Slow(t *testing.T) {
+	need.Target(t, "slow-test")
 	n, skip := startNodeWithClock(t)
 	ctx, pebble := t.Context(), newACMEServer(t, 90*24*time.Hour)
 	publish := pebble.useDNS()

@@ -97,7 +97,8 @@ func (s *acmeServer) stop() {
 
 // While the ACME server is down, the old certificate is used until it expires, and the status and the log give the reason. When
 // the server is back, the next attempt succeeds.
-func TestRenewalWithoutTheACMEServer(t *testing.T) {
+func TestRenewalWithoutTheACMEServer_Slow(t *testing.T) {
+	need.Target(t, "slow-test")
 	n, server := startNode(t), newACMEServer(t, 12*time.Second)
 	var log bytes.Buffer
 	_, c := serve(t, Config{ACME: "https://" + server.addr + "/dir", ACMERoots: filepath.Join(server.dir, "cert.pem")})

@@ -12,6 +12,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
+	"todod/deploy/need"
 	"todod/deploy/testseed"
 	"todod/fsm"
 	"todod/fsm/todo"
@@ -173,7 +174,8 @@ func wantCurrentBlocks(t *testing.T, v *fsm.View, cache *Cache, name string) {
 
 // A search with a cache gives the hits of a scan, in the same order, while the lists change in random ways. One cache holds only a
 // part of the lists, one serves a follower that catches up by snapshots, and old views use the same caches.
-func TestCacheEqualsScan(t *testing.T) {
+func TestCacheEqualsScan_Slow(t *testing.T) {
+	need.Target(t, "slow-test")
 	leader, follower, r := newStore(t), newStore(t), testseed.Rand(t, 2)
 	whole, small, behind := &Cache{}, &Cache{limit: 150_000}, &Cache{}
 	leader.addRandom(r, "a", 400)

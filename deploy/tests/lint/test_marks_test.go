@@ -19,6 +19,7 @@ func TestSlowTestsHaveATarget(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+	makefile = bytes.ReplaceAll(makefile, []byte("\\\n"), nil)
 	slowIn := regexp.MustCompile(`(?m)^SLOW_IN += (.*)$`).FindSubmatch(makefile)
 	if slowIn == nil {
 		t.Fatal("the Makefile does not set SLOW_IN")

@@ -21,7 +21,8 @@ import (
 )
 
 // Every patch still applies, and the result has no type error. Checking types is much cheaper than a build.
-func TestPatchesApply(t *testing.T) {
+func TestPatchesApply_Slow(t *testing.T) {
+	need.Target(t, "slow-test")
 	need.Programs(t, "git")
 	files, err := filepath.Glob("testdata/*.patch")
 	if err != nil || len(files) != len(bugs) {

@@ -5,6 +5,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"todod/deploy/need"
 )
 
 // yearlessForms has, for each language, a way to write a day without a year, and repeats that begin on it.
@@ -21,7 +23,8 @@ var yearlessForms = []struct {
 }
 
 // The year has a 29 February, and its days meet those of the years before and after it.
-func TestDaysWithoutAYearOverAWholeYear(t *testing.T) {
+func TestDaysWithoutAYearOverAWholeYear_Slow(t *testing.T) {
+	need.Target(t, "slow-test")
 	for n := range 366 {
 		today := time.Date(2028, 1, 1+n, 0, 0, 0, 0, time.UTC)
 		for i, ahead := range []int{-170, -32, -31, -8, -1, 0, 1, 170} {

@@ -11,6 +11,7 @@ import (
 
 	"pgregory.net/rapid"
 
+	"todod/deploy/need"
 	"todod/deploy/testseed"
 	"todod/httpapi/internal/intake"
 )
@@ -73,7 +74,8 @@ func checkWriteBack(t interface{ Fatalf(string, ...any) }, e *intake.Todo) {
 }
 
 // A line with a control character is not kept. Whichever line has one, writing back the fetched object changes nothing.
-func TestObjectWithAControlCharacter(t *testing.T) {
+func TestObjectWithAControlCharacter_Slow(t *testing.T) {
+	need.Target(t, "slow-test")
 	files, err := filepath.Glob("testdata/caldav/*.ics")
 	if err != nil || len(files) == 0 {
 		t.Fatalf("%d files, %v", len(files), err)

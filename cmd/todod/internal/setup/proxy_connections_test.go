@@ -34,7 +34,8 @@ func (l *proxyLab) startCaddy(first, second string) (addr string, stop func()) {
 	return addr, l.startProxy(addr, cmd)
 }
 
-func TestProxyConnections(t *testing.T) {
+func TestProxyConnections_Slow(t *testing.T) {
+	need.Target(t, "slow-test")
 	l := newProxyLab(t, buildTodod(t))
 	browser := l.client.Transport.(*http.Transport)
 	browser.DisableKeepAlives, browser.ForceAttemptHTTP2 = false, true

@@ -269,7 +269,8 @@ func (l *proxyLab) writes(list, member string) []proxiedRequest {
 }
 
 // nginx takes PUT and DELETE for safe to repeat (RFC 9110, section 9.2.2), but a second try can get another answer or another result.
-func TestNginxSendsEachWriteOnce(t *testing.T) {
+func TestNginxSendsEachWriteOnce_Slow(t *testing.T) {
+	need.Target(t, "slow-test")
 	todod := buildTodod(t)
 	t.Run("Debian", func(t *testing.T) { sendsEachWriteOnce(t, todod, debianNginx(t)) })
 	t.Run("current", func(t *testing.T) { sendsEachWriteOnce(t, todod, currentNginx(t)) })
