@@ -179,8 +179,12 @@ func TestMakeRun(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	mustRun(t, top, "make", "build") // with an empty build cache, this takes longer than waitReady waits
-	r := start(t, env, top, "make", "--no-print-directory", "run")
+
+	// Under make test, these are the Makefile's own settings. Under a plain go test, they save compiling everything again.
+	cgo := "CGO_ENABLED=" + strings.TrimSpace(mustRun(t, top, "go", "env", "CGO_ENABLED"))
+	flags := "GOFLAGS=" + strings.TrimSpace(mustRun(t, top, "go", "env", "GOFLAGS"))
+	mustRun(t, top, "make", "build", cgo, flags) // with an empty build cache, this takes longer than waitReady waits
+	r := start(t, env, top, "make", "--no-print-directory", "run", cgo, flags)
 	waitReady(t, addr)
 	tried := 0
 	for line := range strings.Lines(r.output()) {
