@@ -264,6 +264,9 @@ func (s *sim) checkNoCandidate(id string) {
 	s.t.Helper()
 	for range 4 {
 		time.Sleep(electionTimeout)
+		if l := s.leader(); l != nil && l.id != id && slices.Contains(l.group().VoterIDs(), id) {
+			return // a snapshot gave it all the data, so it was promoted before its first log entry
+		}
 		if state := s.groupOf(id).raft().State(); state != raft.Follower {
 			s.t.Fatalf("the replacement of %s takes itself for the old voter, and is a %s", id, state)
 		}
