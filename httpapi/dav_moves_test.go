@@ -120,3 +120,38 @@ func TestDAVTickOfAPostponementAfterAnotherTick(t *testing.T) {
 	s.put(strings.Replace(tick, "LAST-MODIFIED:"+before, "LAST-MODIFIED:"+after, 1))
 	s.want("api", `"date":"2018-12-27","start":"2018-12-25"`)
 }
+
+// An app moves DUE alone to the next date, and syncs only after somebody has done the chore.
+func TestDAVDueAloneFromBeforeATick(t *testing.T) {
+	const daily, weekly = `,"repeat":"FREQ=DAILY"`, `,"repeat":"FREQ=WEEKLY"`
+	for name, c := range map[string]struct{ fields, postponed, from, to, want string }{
+		"to today":      {`"date":"2018-12-18"` + daily, "", "18", "19", `"date":"2018-12-20","start":null`},
+		"to a past day": {`"date":"2018-12-16"` + daily, "", "16", "17", `"date":"2018-12-20","start":null`},
+		"postponed":     {`"date":"2018-12-19"` + weekly, "20", "20", "27", `"date":"2018-12-26","start":null`},
+		"with a start": {
+			`"date":"2018-12-12","start":"2018-12-10"` + weekly, "", "12", "19", `"date":"2018-12-26","start":"2018-12-24"`,
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			s := newTickStory(t, c.fields)
+			if c.postponed != "" {
+				s.want("postpone", `"date":"2018-12-`+c.postponed+`"`)
+			}
+			move := s.edited("DUE;D:201812"+c.from, "DUE;D:201812"+c.to, "SUMMARY:a", "SUMMARY:b")
+			s.pass(time.Minute)
+			s.want("done", "")
+
+			s.put(move)
+			s.want("api", `"title":"b",`+c.want)
+			s.setDue(c.to) // the same move stands if the app knows of the tick
+		})
+	}
+}
+
+// The early tick leads to the same date, so DTSTART does not show whether the app knows of it.
+func TestDAVDueAloneAfterATickThatKeepsTheDate(t *testing.T) {
+	s := newTickStory(t, `"date":"2018-12-20","repeat":"FREQ=DAILY","repeat_from":"done"`)
+	s.want("done", "")
+	s.want("api", `"date":"2018-12-20"`)
+	s.setDue("21")
+}

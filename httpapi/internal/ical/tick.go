@@ -159,7 +159,7 @@ func (u *upload) lastCompletedOccurrence() (at time.Time, found bool) {
 // ticksByDate reports whether the object has the date after an occurrence, and that move counts as a tick.
 // In doubt it does not count: a missed tick leaves a chore in sight, but an invented one hides undone work.
 func (u *upload) ticksByDate(p *occurrence) bool {
-	if !u.hasNextDate(p) {
+	if !u.hasNextDate(p) || p.movesOnlyDue(u.got) {
 		return false
 	}
 
@@ -183,9 +183,9 @@ func (u *upload) ticksByDate(p *occurrence) bool {
 // hasNextDate reports whether the object has the date after an occurrence, as Tasks.org or todod counts.
 func (u *upload) hasNextDate(p *occurrence) bool {
 	if p.stored.postponed() {
-		return p.tickedBy(u.got, u.Now)
+		return p.followedBy(u.got, u.Now)
 	}
-	if len(u.got.overrides) > 0 || u.got.master.done() || u.got.rule() == "" || p.movesOnlyDue(u.got) {
+	if len(u.got.overrides) > 0 || u.got.master.done() || u.got.rule() == "" {
 		return false
 	}
 

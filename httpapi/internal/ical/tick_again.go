@@ -114,6 +114,9 @@ func (u *upload) advancesAgain(was *occurrence, tick *Change, isLast bool) bool 
 	if u.ticksByDate(was) {
 		return u.isSentAgain(was, tick, isLast)
 	}
+	if was.movesOnlyDue(u.got) && u.present.movesOnlyDue(u.got) { // the tick has kept DTSTART, so the move may be new
+		return false
+	}
 	return u.hasNextDate(was) && isNoNewerThan(tick, u.modified())
 }
 

@@ -168,7 +168,12 @@ func keepsClock(from, to moment) bool {
 
 // tickedBy reports whether a client has advanced the series from the dates that it got to the next ones, as Tasks.org does for a tick.
 func (p *occurrence) tickedBy(got *todoSet, now time.Time) bool {
-	if len(got.overrides) > 0 || got.master.done() || !sameRule(p.shown, got, true) || p.movesOnlyDue(got) {
+	return p.followedBy(got, now) && !p.movesOnlyDue(got)
+}
+
+// followedBy reports whether a client's series has the next due date after the postponed one.
+func (p *occurrence) followedBy(got *todoSet, now time.Time) bool {
+	if len(got.overrides) > 0 || got.master.done() || !sameRule(p.shown, got, true) {
 		return false
 	}
 	to, shown := got.regular().due, p.shown.regular()
