@@ -104,11 +104,14 @@ var entryField = func() string {
 	return "(" + strings.Join(names, "|") + ")"
 }()
 
+// listIndex matches the brackets with which forms send a list, as in tags[]=a.
+const listIndex = `(\[\d*\]|%5[Bb]\d*%5[Dd])?`
+
 var startOfFields = regexp.MustCompile("^(" + strings.Join([]string{
-	`[{[]`,                               // JSON
-	entryField + `["'”’]\s*:`,            // JSON without its first brace
-	entryField + `:\S`,                   // what bash leaves of an object without quotes around it
-	`(\w+=[^&\n]*&)*` + entryField + `=`, // a form
+	`[{[]`,                    // JSON
+	entryField + `["'”’]\s*:`, // JSON without its first brace
+	entryField + `:\S`,        // what bash leaves of an object without quotes around it
+	`(\w+=[^&\n]*&)*` + entryField + listIndex + `=`, // a form
 }, "|") + ")")
 
 // patchOfText returns the patch that stores the first line of a text as the title, and the rest as the notes.

@@ -137,6 +137,7 @@ func TestFormsAndBrokenJSONAreNotText(t *testing.T) {
 
 	for _, body := range []string{
 		"done=true", "date=2018-12-19&title=Dentist", "list=bob&title=Buy milk", "repeat_from=done",
+		"tags[]=a", "tags[0]=a&tags[1]=b", "tags%5B%5D=a",
 		`"title":"a"}`, ` "done" : true`, `'notes': 'a'`, `“title”: “a”`, "title:Milk",
 	} {
 		w.do("PUT", workKeys+"a", body, curlType).problem(api.CodeMediaType, "not_applied", "?raw")
@@ -145,7 +146,7 @@ func TestFormsAndBrokenJSONAreNotText(t *testing.T) {
 
 	for _, text := range []string{
 		"port=5432", "a=1&b=2", "subtitle=on", "done", "notes: ask Ann", "Title=Milk", `"Dune": read it`,
-		"https://example.org/?a=1&title=b", "Set done=true", "dGl0bGU=", "x=1", "x:1",
+		"https://example.org/?a=1&title=b", "Set done=true", "dGl0bGU=", "x=1", "x:1", "ports[0]=80",
 	} {
 		w.do("PUT", workKeys+"a", text, curlType).want(200, "")
 		w.wantText("a", text+"\n")
