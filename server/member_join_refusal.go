@@ -61,8 +61,6 @@ func (n *Node) alreadyMember(ctx context.Context, g *group, target string) error
 	size := max(len(g.MemberIDs()), 1+len(n.folder.KnownPeers()))
 	member := fmt.Sprintf("this node is already in a cluster of %d nodes", size)
 	const check = "if 'todod status' here shows the cluster that you meant, nothing is left to do"
-	const joined = "this node is already in this cluster: nothing is left to do"
-	isNonVoter := slices.Contains(g.MemberIDs(), n.id) && !slices.Contains(g.VoterIDs(), n.id)
 
 	who, err := n.identify(ctx, target)
 	addrs := addrsText(target)
@@ -71,13 +69,24 @@ func (n *Node) alreadyMember(ctx context.Context, g *group, target string) error
 		return nodeerr.Refuse(nodeerr.Conflict, "%s, and no node answers at %s: %s", member, addrs, check)
 	case who.Boot == n.boot:
 		return nodeerr.Refuse(nodeerr.Conflict, "%s, and reaches itself at %s: %s", member, addrs, check)
-	case who.Group == n.clusterName() && isNonVoter:
-		return nodeerr.Refuse(nodeerr.Conflict, "%s. To give it a vote, run 'todod promote %s'", joined, n.id)
 	case who.Group == n.clusterName():
-		return nodeerr.Refuse(nodeerr.Conflict, joined)
+		return n.alreadyJoined(g)
 	}
 	return nodeerr.Refuse(nodeerr.Conflict, "%s, and the node at %s is not in it: %s. "+
 		"To move this node instead, run 'todod leave' and 'todod reset' here, and join again", member, addrs, check)
+}
+
+// alreadyJoined returns the refusal of a join to the node's own cluster. It names the node's role, because the user
+// may have asked for the other role. A node that lags may not know its role yet.
+func (n *Node) alreadyJoined(g *group) error {
+	text := "this node is already in this cluster: nothing is left to do"
+	switch {
+	case slices.Contains(g.VoterIDs(), n.id):
+		text += " if it should stay a voter. Otherwise see 'todod join --help'"
+	case slices.Contains(g.MemberIDs(), n.id):
+		text += " if it should stay a non-voter. Otherwise run 'todod promote " + n.id + "'"
+	}
+	return nodeerr.Refuse(nodeerr.Conflict, "%s", text)
 }
 
 // leadsToItself returns the refusal of a sole node that has reached itself, as with a token that has a loopback address.

@@ -34,7 +34,12 @@ An unused node on a cloned card takes a new identity.
 Instead of a token you can give the HTTP address of a member, if this machine reaches it.
 A node that holds to-dos is refused. A node that is already in the cluster stays as it is, and join exits with 4.
 join prints the progress while the node receives the data,
-and returns when the node has its vote. With --output json it waits at most 5 s for the vote.`,
+and returns when the node has its vote. With --output json it waits at most 5 s for the vote.
+
+A second join does not change a member's role. 'todod promote' gives a vote to a non-voter.
+To make a voter a non-voter, first check that 'todod status' says healthy. Run 'todod leave' and 'todod reset' on the
+voter's machine, and start its node again. Then run 'todod token --replace ID' on another member, and join with that
+token and --non-voter.`,
 		Example: `  todod join todod1-mfrggzdfmy2tqnrz...
   todod join < token.txt
   todod join 127.0.0.1:5454 --server 127.0.0.1:5455`,
