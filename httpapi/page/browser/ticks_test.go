@@ -162,8 +162,35 @@ func TestTicks(t *testing.T) {
 		want("notes", "Dear Max")
 	})
 
-	run("ticked rows keep their places in a new order", "order", []object{{"title": "A"}, {"title": "B"}, {"title": "C"}, {"title": "D"}}, func(t *testing.T, b *tab, want func(string, string)) {
-		b.eval(`((later) => window.setTimeout = (f, ms, ...rest) => later(f, ms === 5000 ? 600000 : ms, ...rest))(setTimeout)`) // the rows stay held
+	const keepHeld = `((later) => window.setTimeout = (f, ms, ...rest) =>
+		later(f, ms === 5000 ? 600000 : ms, ...rest))(setTimeout)`
+	four := []object{{"title": "A"}, {"title": "B"}, {"title": "C"}, {"title": "D"}}
+
+	// The late order still has the ticked to-dos, so the page reads the whole list.
+	run("ticks overtake the reply with a new order", "late", four, func(t *testing.T, b *tab, want func(string, string)) {
+		b.waitRows("A", "B", "C", "D")
+		b.eval(keepHeld)
+		b.eval(`((send, gate) => window.fetch = async (url, init) => {
+			const reply = await send(url, init);
+			if (String(url).includes("fields=id") && (await reply.clone().json()).entries[2]?.id === 4) {
+				window.release = gate.resolve;
+				await gate.promise;
+			}
+			return reply;
+		})(fetch, Promise.withResolvers())`)
+		place := object{"op": "place", "list": "late", "id": 4, "place": object{"before": 3}}
+		call(t, node, "POST", "/v1/batch", object{"commands": []object{place}})
+		b.wait(`"release" in window`)
+
+		b.click(boxOf("A"))
+		b.click(boxOf("B"))
+		want("done", "true|true|false|false")
+		b.eval(`release()`)
+		b.waitRows("A", "B", "D", "C")
+	})
+
+	run("ticked rows keep their places in a new order", "order", four, func(t *testing.T, b *tab, want func(string, string)) {
+		b.eval(keepHeld)
 		b.click(boxOf("A"))
 		b.click(boxOf("B"))
 		want("done", "true|true|false|false")

@@ -178,12 +178,16 @@ export async function readWholeList(list: string, done = false): Promise<void> {
   await checked;
   const read = Symbol();
   newestRead.set(list, read);
-  let from = 0;
+  const ids: number[] = [];
+  let placed = 0;
   for await (const batch of pages(`/v1/lists/${encodeURIComponent(list)}/entries`, { sort: "order", ...(!done && { done: "false" }) })) {
     batch.forEach(putEntry);
-    if (newestRead.get(list) === read) setOrder(list, batch.map((e) => e.id), from);
-    from += batch.length;
+    ids.push(...batch.map((e) => e.id));
+    if (newestRead.get(list) !== read || holds().size > 0) continue; // withHeld needs the old positions, and all ids
+    setOrder(list, ids.slice(placed), placed);
+    placed = ids.length;
   }
+  if (newestRead.get(list) === read && holds().size > 0) setOrder(list, withHeld(list, ids));
 }
 
 /** readDone reads the to-dos completed since a day. */
