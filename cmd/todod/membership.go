@@ -20,13 +20,7 @@ import (
 	"todod/server/jointoken"
 )
 
-func joinCommand() *cobra.Command {
-	var conn cli.Connection
-	var ports setup.Flags
-	var nonVoter bool
-	cmd := &cobra.Command{
-		Use: "join [TOKEN | ADDR]", Short: "add the node at --server to another cluster",
-		Long: `join adds the running node at --server to another cluster. 'todod token' prints a token on any node of
+const joinHelp = `join adds the running node at --server to another cluster. 'todod token' prints a token on any node of
 that cluster. Without an argument, join reads it from standard input, so that it stays out of the shell's history.
 If other machines cannot reach this node yet, join first chooses its address, as 'todod setup' does: the one from which the cluster sees it.
 The machine takes on the cluster's shared address or proxy. If a member has the same host name, this node adds a suffix to its ID.
@@ -39,7 +33,15 @@ and returns when the node has its vote. With --output json it waits at most 5 s 
 A second join does not change a member's role. 'todod promote' gives a vote to a non-voter.
 To make a voter a non-voter, first check that 'todod status' says healthy. Run 'todod leave' and 'todod reset' on the
 voter's machine, and start its node again. Then run 'todod token --replace ID' on another member, and join with that
-token and --non-voter.`,
+token and --non-voter.`
+
+func joinCommand() *cobra.Command {
+	var conn cli.Connection
+	var ports setup.Flags
+	var nonVoter bool
+	cmd := &cobra.Command{
+		Use: "join [TOKEN | ADDR]", Short: "add the node at --server to another cluster",
+		Long: joinHelp,
 		Example: `  todod join todod1-mfrggzdfmy2tqnrz...
   todod join < token.txt
   todod join 127.0.0.1:5454 --server 127.0.0.1:5455`,
