@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"net/http"
 	"net/http/httptest"
+	"net/http/httputil"
+	"net/url"
 	"sync/atomic"
 	"testing"
 
@@ -96,4 +98,39 @@ func TestLanguageOfMessages(t *testing.T) {
 	b.pick(`[name="address"]`, hook.URL+"/third")
 	b.eval(`document.querySelector('[name="address"]').form.requestSubmit()`)
 	waitFor(t, "Erinnerungen von todod", func() string { return fmt.Sprint(title.Load()) })
+}
+
+// On a slow link, the service worker is still copying the English page when the user chooses German.
+func TestLateCopyKeepsTheNewLanguage(t *testing.T) {
+	t.Parallel()
+	var isHeld atomic.Bool
+	release := make(chan struct{})
+	node := &url.URL{Scheme: "http", Host: start(t, 1)[0].HTTP}
+	proxy := &httputil.ReverseProxy{Rewrite: func(r *httputil.ProxyRequest) {
+		r.SetURL(node)
+		r.Out.Host = r.In.Host
+	}}
+	proxy.ModifyResponse = func(reply *http.Response) error {
+		if reply.Request.URL.Path == "/shell" && isHeld.CompareAndSwap(false, true) {
+			select {
+			case <-release:
+			case <-t.Context().Done():
+			}
+		}
+		return nil
+	}
+	link := httptest.NewServer(proxy)
+	t.Cleanup(link.Close)
+	t.Cleanup(link.CloseClientConnections)
+
+	b := openIn(t, browser, link.URL, "/settings/language")
+	waitFor(t, "true", func() string { return fmt.Sprint(isHeld.Load()) })
+	b.pick(`[name="language"]`, "de")
+	b.click(".language .main")
+	b.waitText(".language", "sind auf Deutsch")
+	close(release)
+	b.waitSaved(0)
+
+	b.visit("/settings/language")
+	b.waitText(".language", "sind auf Deutsch")
 }

@@ -60,13 +60,25 @@ export const isSignedOut = (html: string): boolean => html.includes('"members":[
 /** updateCopy replaces the document, but only once it has every file of the same release. It returns its text, or throws. */
 export async function updateCopy(): Promise<string> {
   const page = await caches.open("page"); // first, so that a sign-in meanwhile discards the result too
-  const known = await offlineCopy();
+  return updateIn(page);
+}
+
+/** isReplaced reports whether the cache has a document other than the expected ones. */
+async function isReplaced(page: Cache, expected: (Response | undefined)[]): Promise<boolean> {
+  const stored = await page.match(shell, { ignoreVary: true });
+  return !!stored && expected.every((one) => one?.headers.get("ETag") !== stored.headers.get("ETag"));
+}
+
+async function updateIn(page: Cache): Promise<string> {
+  const known = await page.match(shell, { ignoreVary: true });
   const reply = await readShell(known);
   const html = await reply.clone().text();
   if (isSignedOut(html)) return page.delete(shell, { ignoreVary: true }).then(() => html);
   if (reply === known) return html;
   const main = await keep(mainScript, html);
   const screens = await keep(screensScript, (await (await cachedScript(main))?.text()) ?? "");
+  // Another update was faster, perhaps in a new language. Only the node knows which document is current.
+  if (await isReplaced(page, [known, reply])) return updateIn(page);
   await page.put(shell, reply);
 
   const scripts = await caches.open("screens");
