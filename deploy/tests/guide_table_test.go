@@ -9,11 +9,11 @@ import (
 	"time"
 )
 
-// TestGuideTableForEtcd runs the lines of the table "Coming from etcd or Consul" in their order, on the guide's node.
+// TestGuideTableForEtcd runs the lines of the table "Coming from etcd or Consul" in their order, on the node of key-value.md.
 func TestGuideTableForEtcd(t *testing.T) {
 	needCurl(t)
 	t.Parallel()
-	const guide = "../../httpapi/README.md"
+	const guide = "../docs/key-value.md"
 	text, err := os.ReadFile(guide)
 	if err != nil {
 		t.Fatal(err)
