@@ -6,6 +6,7 @@ import (
 	"log/slog"
 	"os"
 	"os/exec"
+	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -234,12 +235,18 @@ func (f *serveFlags) forSetup() setup.ServeFlags {
 }
 
 // logger returns a logger that writes to w.
-func (f *serveFlags) logger(w io.Writer) (*slog.Logger, error) {
+func (f *serveFlags) logger(w io.Writer, advice *strings.Replacer) (*slog.Logger, error) {
 	var level slog.Level
 	if level.UnmarshalText([]byte(f.logLevel)) != nil {
 		return nil, cli.UsageError("--log-level must be debug, info, warn or error, not %q", f.logLevel)
 	}
 	opt := &slog.HandlerOptions{Level: level}
+	opt.ReplaceAttr = func(_ []string, a slog.Attr) slog.Attr {
+		if a.Key == "reason" && a.Value.Kind() == slog.KindString { // why the node stops
+			return slog.String(a.Key, advice.Replace(a.Value.String()))
+		}
+		return a
+	}
 	switch f.logFormat {
 	case "text":
 		return slog.New(slog.NewTextHandler(w, opt)), nil

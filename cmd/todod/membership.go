@@ -32,8 +32,8 @@ and returns when the node has its vote. With --output json it waits at most 5 s 
 
 A second join does not change a member's role. 'todod promote' gives a vote to a non-voter.
 To make a voter a non-voter, first check that 'todod status' says healthy. Run 'todod leave' and 'todod reset' on the
-voter's machine, and start its node again. Then run 'todod token --replace ID' on another member, and join with that
-token and --non-voter.`
+voter's machine, with its --server and --data if it has its own, and start its node again.
+Then run 'todod token --replace ID' on another member, and join with that token and --non-voter.`
 
 func joinCommand() *cobra.Command {
 	var conn cli.Connection
@@ -63,7 +63,7 @@ func joinCommand() *cobra.Command {
 				at, _, err = setup.Apply(cmd.Context(), &conn, ports.Setup, cmd.ErrOrStderr())
 			}
 			if err != nil {
-				return err
+				return reword(err, nodeAdvice(&conn))
 			}
 			if c, err = conn.One(); err != nil { // the socket may have moved
 				return err
@@ -84,7 +84,7 @@ func joinCommand() *cobra.Command {
 		to.NonVoter = nonVoter
 		asked := c.JoinGroup(ctx, to)
 		if e := api.AsError(asked); e != nil && (!e.Retryable() || e.Outcome != api.Unknown) {
-			return asked
+			return reword(asked, nodeAdvice(&conn))
 		}
 		if errors.Is(asked, api.CodeNoLeader) { // it names the address that did not answer until the deadline
 			return asked
@@ -139,7 +139,10 @@ func tokenCommand(env func(string) string) *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "token", Short: "print a token with which new nodes join the cluster",
 		Long: `token prints a token with which new nodes join the cluster. Run 'todod join TOKEN' on the new machine within an hour.
-Anybody who has the token can join, and then read and change everything.`,
+Anybody who has the token can join, and then read and change everything.
+
+To replace a member, first check that 'todod status' shows it as down: the join removes it even if it runs.
+If its own machine is to join again, stop the node there, run 'todod reset', and start the node before you join.`,
 		Example: `  todod token
   todod token --nodes 2
   todod token --replace n3      # for a new machine in place of n3, which is removed then`,

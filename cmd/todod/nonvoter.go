@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -62,6 +63,7 @@ const (
 	twoVoters = "With two voters, the loss of either machine stops all writes."
 	// noLeaderAdvice is what an operator can do without a leader.
 	noLeaderAdvice = "run 'todod status' on the other machines, because this node may only be cut off. " +
+		"If they have a leader, read the log of this node. " +
 		"Start the nodes that are down. " +
 		"If addresses have changed, restart one node with --join and the new address of another. " +
 		"Only if the other nodes are lost, follow the steps of 'todod recover --help'"
@@ -96,7 +98,7 @@ func warnIfTwoVotersRemain(to io.Writer, c api.Cluster, removed string) {
 }
 
 // explainRole tells the operator of a node that has just joined what a small cluster survives.
-func explainRole(ctx context.Context, to io.Writer, c *api.Client, nonVoter bool) {
+func explainRole(ctx context.Context, to io.Writer, c *api.Client, nonVoter bool, advice *strings.Replacer) {
 	ctx, cancel := context.WithTimeout(ctx, electionPatience)
 	defer cancel()
 	voters, members := 0, api.Cluster{} // 0 for unknown
@@ -119,9 +121,10 @@ func explainRole(ctx context.Context, to io.Writer, c *api.Client, nonVoter bool
 	case voters == 2 && len(members.Members) > 2:
 		fmt.Fprintln(to, twoVotersAdvice(members))
 	case voters == 2:
-		fmt.Fprintln(to, twoVotersAdvice(members)+" If two are all you have, make this node a copy\n"+
+		fmt.Fprintln(to, twoVotersAdvice(members)+advice.Replace(" If two are all you have, make this node a copy\n"+
 			"whose loss stops nothing: run 'todod leave' and 'todod reset' here, and start the node again.\n"+
-			"Then run 'todod token --replace "+members.ID+"' on the other node, and 'todod join --non-voter TOKEN' here.")
+			"When 'todod status' on the other node no longer lists "+members.ID+",\n"+
+			"run 'todod token --replace "+members.ID+"' there, and 'todod join --non-voter TOKEN' here."))
 	}
 }
 

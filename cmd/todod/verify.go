@@ -27,7 +27,7 @@ type folderReport struct {
 func verifyFolder(cmd *cobra.Command, conn *cli.Connection, data, id string) error {
 	v, err := offline.Verify(data, id)
 	if err != nil {
-		return withExitCode(err)
+		return reword(withExitCode(err), folderAdvice(cmd))
 	}
 	r := folderReport{ID: v.ID, Group: v.Group, State: v.Phase, Term: v.Term, First: v.FirstIndex, Last: v.LastIndex,
 		Applied: v.Replica.Index, Rev: v.Replica.Rev, Chain: v.Replica.Chain, Set: v.Replica.Set}

@@ -15,7 +15,7 @@ import (
 
 var (
 	drasticStep = regexp.MustCompile(`'(sudo )?todod (reset|remove|recover|leave|token --replace)|\b(remove|recover|delete) (it|one|the|this)\b`)
-	namedCheck  = regexp.MustCompile(`'todod (status|members)'|check the`)
+	namedCheck  = regexp.MustCompile(`'todod (status|members)[' ]|check the`)
 )
 
 // wantSafeAdvice runs a command about healthy nodes. Its output must have a text, and name a check before any drastic step.
@@ -111,10 +111,13 @@ func adviseRecoveredTwice(t *testing.T) {
 	n2.wantTitles("home", []string{"Milk", "Bread"})
 }
 
+// isolated matches the status of a voter or a non-voter that sees no other voter.
+var isolated = regexp.MustCompile(`^no leader: [01] of`)
+
 // awaitIsolation waits until a node sees no leader and no other node.
 func awaitIsolation(n *node) {
 	waitFor(n.t, n.ID+" to miss the others", func() error {
-		if out, _, _ := command(n.t, "status", "--server", n.HTTP); !strings.HasPrefix(out, "no leader: 1 of") {
+		if out, _, _ := command(n.t, "status", "--server", n.HTTP); !isolated.MatchString(out) {
 			return errors.New(out)
 		}
 		return nil

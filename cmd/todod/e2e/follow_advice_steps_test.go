@@ -98,8 +98,8 @@ func (o *operator) follow(n *node, said string) {
 		o.recover(n)
 	case strings.Contains(said, ifNoLeader) && !o.canElect(o.others(n)):
 		o.recoverCluster()
-	case strings.Contains(said, "'todod reset'") && strings.Contains(said, "join again"):
-		o.joinAgain(n, strings.Contains(said, "remove this node"))
+	case strings.Contains(said, "'todod reset") && strings.Contains(said, "join again"):
+		o.joinAgain(n, said)
 	case strings.Contains(said, recoverSteps):
 		o.recoverCluster()
 	case strings.Contains(said, "start it with the token in --join"):
@@ -201,13 +201,10 @@ func (o *operator) startWithToken(n *node, said string) {
 	n.start()
 }
 
-func (o *operator) joinAgain(n *node, remove bool) {
+func (o *operator) joinAgain(n *node, advice string) {
 	t := o.t
 	o.repairs++
-	if remove {
-		wantCommand(t, 0, "remove", n.ID, "--server", o.member(n).HTTP)
-	}
-	said := wantCommand(t, 0, "reset", "--yes", "--data", n.Data)
+	said := wantCommand(t, 0, append(advisedLine(t, advice, "reset"), "--yes")...)
 	if !resetAdvice.MatchString(said) {
 		t.Fatalf("reset says: %s", said)
 	}

@@ -81,6 +81,7 @@ func TestE2EFollowTheAdvice_Slow(t *testing.T) {
 	random := testseed.Rand(t, 0)
 	runs, _ := strconv.Atoi(os.Getenv("DAMAGE_RUNS"))
 	t.Run("healthy nodes", adviseHealthyNodes)
+	t.Run("the right node", adviseTheRightNode)
 	for _, size := range []int{1, 3} {
 		t.Run(fmt.Sprint(size, " nodes"), func(t *testing.T) {
 			stopped := map[bool]*stoppedCluster{}
