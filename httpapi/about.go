@@ -45,6 +45,7 @@ const (
 	fixed                       // does not depend on to-dos: sends an ETag and checks If-None-Match
 	follows                     // a stream of changes that can start after an event id
 	exports                     // sends a file, and says what it leaves out
+	warns                       // a read that may send a Todod-Note, as all writes may
 	webDAV                      // a WebDAV route, omitted from the OpenAPI description
 )
 

@@ -156,7 +156,7 @@ func (w *world) streamOf(path, lastID string, header ...string) *bufio.Scanner {
 		w.t.Fatal(err)
 	}
 	w.t.Cleanup(func() { resp.Body.Close() })
-	if kind := resp.Header.Get("Content-Type"); resp.StatusCode != 200 || kind != "text/event-stream" {
+	if kind := resp.Header.Get("Content-Type"); resp.StatusCode != 200 || kind != "text/event-stream; charset=utf-8" {
 		w.t.Fatalf("status %d, %s", resp.StatusCode, kind)
 	}
 	return bufio.NewScanner(resp.Body)

@@ -223,7 +223,7 @@ func (c *contract) request(x *exchange, op *openapi.Operation, method string) er
 		}
 	}
 	kind, _, _ := mime.ParseMediaType(x.r.Header.Get("Content-Type"))
-	if query.Has("raw") && query.Get("raw") != "false" {
+	if query.Has("raw") && query.Get("raw") != "false" || op.ID == "putValue" {
 		kind = "text/plain"
 	}
 	if op.Body == nil || !strings.HasSuffix(kind, "json") {

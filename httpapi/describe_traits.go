@@ -95,7 +95,10 @@ func (r *route) headers() (names []string) {
 		names = append(names, "Todod-Consistency", "Todod-Last-Contact", "Todod-Cluster-Version")
 	}
 	if r.how&writes != 0 {
-		names = append(names, "Todod-Rev", "Idempotency-Replayed", "Todod-Note")
+		names = append(names, "Todod-Rev", "Idempotency-Replayed")
+	}
+	if r.how&(writes|warns) != 0 {
+		names = append(names, "Todod-Note")
 	}
 	return names
 }
@@ -111,6 +114,8 @@ func (r *route) chapter() string {
 		return "entries"
 	case strings.Contains(r.path, "{list}/keys"):
 		return "keys"
+	case strings.HasPrefix(r.path, valuesPath):
+		return "values"
 	case first == "events", strings.HasSuffix(r.path, "{list}/events"), strings.HasSuffix(r.path, "{list}/sync"):
 		return "changes"
 	case first == "session", first == "welcome", first == "tokens", first == "people", first == "audit":
@@ -124,6 +129,7 @@ func (r *route) chapter() string {
 var chapters = []openapi.Tag{
 	{Name: "entries", Description: "To-dos of a list."},
 	{Name: "keys", Description: "To-dos under keys that you choose."},
+	{Name: "values", Description: "Texts under keys that you choose. They come back exactly as they were put."},
 	{Name: "lists", Description: "Lists. A list is created with its first entry."},
 	{Name: "changes", Description: "Follow changes."},
 	{Name: "accounts", Description: "People, sessions, tokens and rights. A cluster has accounts from the first `todod user add` on. Until then everybody may do everything."},
@@ -154,7 +160,7 @@ var responseHeaders = []openapi.Parameter{
 	{Name: "Location", Schema: &openapi.Schema{Type: openapi.Types{"string"}, Examples: []any{"/v1/lists/bob/entries/1"}}, Description: "The path of the new entry."},
 	{Name: "Todod-Index", Schema: &openapi.Schema{Type: openapi.Types{"integer"}, Format: "uint64", Minimum: openapi.Int(0)}, Description: "The revision that the answer reflects."},
 	{Name: "Todod-Rev", Schema: &openapi.Schema{Type: openapi.Types{"integer"}, Format: "uint64", Minimum: openapi.Int(1)}, Description: "The revision that the write made. It can be undone. Absent if nothing changed."},
-	{Name: "Todod-Note", Schema: str(), Description: "A warning, and what to do: reminders ring in UTC because the list has no time zone, or a completion has ended the whole series of a CalDAV client. After a series was moved, it names the rule and the next date."},
+	{Name: "Todod-Note", Schema: str(), Description: "A warning, and what to do: reminders ring in UTC because the list has no time zone, or a completion has ended the whole series of a CalDAV client. After a series was moved, it names the rule and the next date. A read of a value has one if the title of the entry is not the key."},
 	{Name: "Todod-Left-Out", Schema: str(), Description: "What the file leaves out, with counts, such as `attachments=2, comments=3`. A key is a field of an entry, `postponement`, `zone` for times in the zone of the list, `sections` for their order, or `shared_lists`. Absent if there is nothing."},
 	{Name: "Todod-Consistency", Schema: &openapi.Schema{Type: openapi.Types{"string"}, Enum: []any{"linearizable", "stale"}}, Description: "The consistency of the answer."},
 	{Name: "Todod-Last-Contact", Schema: &openapi.Schema{Type: openapi.Types{"integer"}, Format: "int64", Minimum: openapi.Int(-1)}, Description: "For a stale read: milliseconds since the node heard from a leader. 0 on the leader, -1 for never."},

@@ -94,7 +94,7 @@ func TestStreamStartPosition(t *testing.T) {
 		}
 	}
 	for _, path := range []string{"/v1/events", "/v1/lists/bob/events"} {
-		w.do("HEAD", path, "").want(200, "").has("Content-Type", "text/event-stream").has("Todod-Index", "3")
+		w.do("HEAD", path, "").want(200, "").has("Content-Type", "text/event-stream; charset=utf-8").has("Todod-Index", "3")
 		for _, since := range []string{"x", "", "-1", "7.", ".1", "7.1.1", "07.1", "7.01", "+1", "7.x", "18446744073709551616", "1%00", "0.1"} {
 			w.do("GET", path+"?since="+since, "").problem(api.CodeInvalid, "", "since must be")
 		}

@@ -16,8 +16,11 @@ import (
 	"todod/server"
 )
 
-// keyPath is the path of a to-do by its key. The key is the rest of the path, and may have slashes.
-const keyPath = "/v1/lists/{list}/keys/{key}"
+// The paths of the to-dos that have keys, and of one of them. The key is the rest of the path, and may have slashes.
+const (
+	keysPath = "/v1/lists/{list}/keys"
+	keyPath  = keysPath + "/{key}"
+)
 
 var (
 	login = api.Entry{List: "work", ID: 1, Title: "Fix the login", Rev: 42, Created: then, Updated: then, More: api.More{UID: "gh-12"}}
@@ -37,7 +40,7 @@ const createDoc = "For a patch by key: create the entry, and its list, if the ke
 	"Without a title, a missing key gets 404. Needs cluster version 6."
 
 var keyRoutes = []route{
-	{http.MethodGet, "/v1/lists/{list}/keys", getKeys, append([]string{"prefix", "filter", "fields", "tz"}, pageParams...), about{
+	{http.MethodGet, keysPath, getKeys, append([]string{"prefix", "filter", "fields", "tz"}, pageParams...), about{
 		id: "listKeys", who: reader, does: "Read a page of the entries that have keys",
 		more: "They come in the byte order of their keys. An entry without a uid of its own is left out.\n\n" +
 			"With filter, a page looks at no more than 20,000 entries. It can be short or even empty and still have a next one.",
@@ -89,6 +92,16 @@ func parseKey(escaped string) (string, error) {
 // getKey sends the entry with the key in the path.
 func getKey(req *request) error {
 	raw := req.query.isRaw()
+	return req.withKey(func(r *server.Reading, e *todo.Entry) error {
+		if raw {
+			return req.sendAsText(e)
+		}
+		return req.sendEntry(http.StatusOK, r.Epoch(), req.list, e)
+	})
+}
+
+// withKey reads the entry with the key in the path, checks the conditions of the request, and calls send.
+func (req *request) withKey(send func(*server.Reading, *todo.Entry) error) error {
 	r, err := req.read(server.Linearizable)
 	if err != nil {
 		return err
@@ -102,10 +115,7 @@ func getKey(req *request) error {
 	if err := req.fresh(r, true, e.Rev); err != nil {
 		return err
 	}
-	if raw {
-		return req.sendAsText(&e)
-	}
-	return req.sendEntry(http.StatusOK, r.Epoch(), req.list, &e)
+	return send(r, &e)
 }
 
 // missingKey returns the error for a read of a key that names no to-do.

@@ -2,6 +2,7 @@ package httpapi
 
 import (
 	"time"
+	"unicode/utf8"
 
 	"todod/fsm/todo"
 )
@@ -10,6 +11,8 @@ import (
 const (
 	// maxBody is the largest body in bytes. A batch of a thousand long titles fits.
 	maxBody = 1 << 20
+	// maxText is the longest text in bytes that a PUT by key can store: a title, a line end and notes.
+	maxText = utf8.UTFMax*todo.MaxTitle + len("\r\n") + todo.MaxNotes
 	// maxHeader is the largest header of a request. net/http answers 431 beyond it. Cookies of browsers are the
 	// largest headers in practice.
 	maxHeader = 64 << 10
@@ -52,6 +55,9 @@ const (
 	// holds a goroutine.
 	headerTimeout = 5 * time.Second
 	bodyTimeout   = 10 * time.Second
+	// streamStartTimeout is how long a new stream of changes waits for a leader to confirm its start. It outlasts most
+	// elections, and is short enough that a stream without a leader still opens promptly.
+	streamStartTimeout = 500 * time.Millisecond
 	// idleTimeout is how long a connection may be idle. It is longer than the pause of most pollers, so that they
 	// need not reconnect.
 	idleTimeout = 2 * time.Minute

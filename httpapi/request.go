@@ -21,7 +21,7 @@ var (
 	textPlain       = []string{"text/plain; charset=utf-8"}
 	textHTML        = []string{"text/html; charset=utf-8"}
 	octets          = []string{"application/octet-stream"}
-	eventStream     = []string{"text/event-stream"}
+	eventStream     = []string{"text/event-stream; charset=utf-8"}
 	noReferrer      = []string{"no-referrer"}
 	noCache         = []string{"no-cache"} // clients revalidate each time, because a read promises freshness
 	noStore         = []string{"no-store"}
@@ -89,7 +89,7 @@ func (req *request) readPath(res *resource) (err error) {
 			return err
 		}
 	}
-	if res.path == keyPath {
+	if res.path == keyPath || res.path == valuePath {
 		req.key, err = parseKey(req.vars.id)
 		return err
 	}

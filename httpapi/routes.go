@@ -34,6 +34,7 @@ type feature struct {
 var features = []feature{
 	{entryRoutes, entryWords},
 	{keyRoutes, keyWords},
+	{valueRoutes, valueWords},
 	{quickRoutes, quickWords},
 	{bookRoutes, nil},
 	{queryRoutes, queryWords},
@@ -238,6 +239,9 @@ func (rs *routes) refuse(res *resource, r *http.Request) error {
 		return problem.New(api.CodeNotFound, "there is nothing under this path: %s", rs.pathAdvice(r))
 	}
 	f := problem.New(api.CodeMethod, "this path has other methods: %s", res.allow)
+	if res.path == keysPath && r.Method == http.MethodDelete {
+		f.Detail += "; to delete all keys with a prefix, send DELETE " + valuesPath + "?prefix=..."
+	}
 	f.Allow = res.allow
 	return f
 }

@@ -64,6 +64,7 @@ func (d *day) remainingSteps() {
 	d.listSettings()
 	d.sections()
 	d.keys()
+	d.values()
 	d.assignees()
 	d.comments()
 	d.lateChanges()

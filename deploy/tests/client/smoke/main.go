@@ -24,6 +24,9 @@ func main() {
 		err = keysTest(ctx, c)
 	}
 	if err == nil {
+		err = valuesTest(ctx, c)
+	}
+	if err == nil {
 		err = signInTest(ctx, os.Args[1])
 	}
 	if err != nil {
