@@ -50,6 +50,13 @@ func (e *edits) mayNeedPlan() bool {
 	return e.isBulk()
 }
 
+// isTextPut reports whether the command only puts a text or a value under a key. That needs a plan only for a series whose
+// occurrences have texts of their own, so the node guesses without a read. Op.Create needs guessVersion in any case.
+func (e *edits) isTextPut() bool {
+	ops := e.asked.Ops
+	return len(ops) == 1 && ops[0].Create && ops[0].Fields.Set == textFields && e.scope == ""
+}
+
 // isBulk reports whether the node chooses the operations.
 func (e *edits) isBulk() bool { return e.req.choose != nil }
 
