@@ -1,6 +1,7 @@
 package httpapi
 
 import (
+	"context"
 	"net/http"
 	"strconv"
 	"strings"
@@ -51,7 +52,7 @@ var changeWords = openapi.Words{
 	"Change":      {Description: "What one command changed. The kind of the event is the op of its only item, or batch."},
 	"Change.time": {Description: "When it was changed, in UTC."},
 	"items":       {Description: "The changes, in order. The stream of a list has only the items of that list."},
-	"?since":      {Description: "Start after this event, given by its id or by a revision as in Todod-Index. Default: start with the next change. Last-Event-ID takes precedence."},
+	"?since":      {Description: "Start after this event, given by its id or by a revision as in Todod-Index. Default: start after all acknowledged writes or, if no leader confirms them within 500 ms, after the last one that the node had. Last-Event-ID takes precedence."},
 }
 
 // allChanges streams the changes of all lists.
@@ -162,9 +163,15 @@ func (req *request) startOfStream() (at uint64, w fsm.Window, err error) {
 			return 0, w, err
 		}
 	}
-	if w, err = req.s.node.Window(req.r.Context(), fsm.Window{}); err != nil || !given {
-		return w.Rev, w, err
+
+	if w, err = req.s.node.Window(req.r.Context(), fsm.Window{}); err != nil {
+		return 0, w, err
 	}
+	if !given {
+		w = req.newestWindow(w)
+		return w.Rev, w, nil
+	}
+
 	if at > w.Rev || epoch != 0 && epoch != w.Epoch {
 		if w, err = req.confirmedWindow(); err != nil { // this node may be behind the one that sent the id
 			return 0, w, err
@@ -179,6 +186,20 @@ func (req *request) startOfStream() (at uint64, w fsm.Window, err error) {
 		err = problem.New(api.CodeGone, "the changes after rev %d are no longer kept: read the lists again, then follow from the Todod-Index of that answer", at)
 	}
 	return at, w, err
+}
+
+// newestWindow returns a window with every write that was acknowledged before, which a follower may not have applied yet.
+// If no leader confirms that in time, it returns the window at the request's arrival, so that no later write is skipped.
+func (req *request) newestWindow(atArrival fsm.Window) fsm.Window {
+	ctx, cancel := context.WithTimeout(req.r.Context(), streamStartTimeout)
+	defer cancel()
+
+	r, err := req.open(ctx, server.ReadOptions{Level: server.Linearizable})
+	if err != nil {
+		return atArrival
+	}
+	defer r.Close()
+	return r.Window()
 }
 
 // confirmedWindow waits until this node has applied everything that was acknowledged before.

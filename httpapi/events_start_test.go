@@ -1,0 +1,51 @@
+package httpapi
+
+import (
+	"context"
+	"testing"
+
+	"todod/server"
+	"todod/server/nodeerr"
+)
+
+// catchingUpNode applies a write while a linearizable read waits for the leader.
+type catchingUpNode struct {
+	*testNode
+	write     func()
+	hasLeader bool
+}
+
+func (n *catchingUpNode) Read(ctx context.Context, opt server.ReadOptions) (*server.Reading, error) {
+	if opt.Level != server.Linearizable {
+		return n.testNode.Read(ctx, opt)
+	}
+	n.write()
+	if n.hasLeader {
+		return n.testNode.Read(ctx, opt)
+	}
+	<-ctx.Done()
+	return nil, nodeerr.Refuse(nodeerr.NoLeader, "no leader was confirmed in time: try again")
+}
+
+// A stream without since starts after what the leader confirms. Without a leader, it skips nothing that the node gets meanwhile.
+func TestStreamStartsAfterAcknowledgedWrites(t *testing.T) {
+	t.Parallel()
+	for _, c := range []struct {
+		hasLeader bool
+		want      string
+	}{{true, "id: 7.3"}, {false, "id: 7.2"}} {
+		node := &catchingUpNode{hasLeader: c.hasLeader}
+		w := newWorld(t, func(cfg *Config) {
+			node.testNode = cfg.Node.(*testNode)
+			cfg.Node = node
+		})
+		node.write = func() { w.do("PUT", valueAt("job"), "asked").want(204, "") }
+		w.do("PUT", valueAt("job"), "old").want(201, "")
+
+		next := w.events("/v1/lists/app/events?key=job", "")
+		w.do("PUT", valueAt("job"), "answered").want(204, "")
+		if got := next()[0]; got != c.want {
+			t.Errorf("with a leader %t, the first event has %q, want %q", c.hasLeader, got, c.want)
+		}
+	}
+}
