@@ -30,7 +30,7 @@ type feature struct {
 	words  openapi.Words // its part of the glossary
 }
 
-// features lists the whole API. The busiest routes come first, because mux tries them in order.
+// features lists the whole API.
 var features = []feature{
 	{entryRoutes, entryWords},
 	{keyRoutes, keyWords},
@@ -135,29 +135,36 @@ type routes struct {
 	router *mux.Router
 	table  []route
 	byPath map[string]*resource
-	plain  map[string]*resource // paths without a variable, which need no mux
-	ofList map[string]*resource // paths with {list} as their only variable, by what follows it
-	none   *resource            // for unknown paths
+	none   *resource // for unknown paths
+}
+
+// busiestPaths are registered first, because mux tries one regular expression after the other.
+var busiestPaths = []string{
+	keyPath, valuePath, "/v1/lists/{list}/entries", "/v1/lists/{list}/entries/{id}", keysPath, valuesPath,
+	"/add_entry", "/entries", "/v1/batch", "/readyz", "/livez",
 }
 
 func newRoutes(table []route, m *metrics) *routes {
-	rs := &routes{router: mux.NewRouter().UseEncodedPath(), table: table, byPath: map[string]*resource{},
-		plain: map[string]*resource{}, ofList: map[string]*resource{}}
-	for _, res := range resources(rs.table) {
-		res.prepare(m)
-		rs.byPath[res.path] = res
-		if !strings.Contains(res.path, "{") {
-			rs.plain[res.path] = res
-			continue
-		}
-		if rest, ok := strings.CutPrefix(res.path, listsPrefix+"{list}/"); ok && !strings.ContainsAny(rest, "{/") {
-			rs.ofList[rest] = res
-		}
-		rs.router.Path(res.pattern()).Name(res.path)
-	}
+	rs := &routes{router: mux.NewRouter().UseEncodedPath(), table: table, byPath: map[string]*resource{}}
 	rs.none = &resource{path: "other"}
 	rs.none.prepare(m)
+
+	all := resources(table)
+	slices.SortStableFunc(all, func(a, b *resource) int { return a.rank() - b.rank() })
+	for _, res := range all {
+		res.prepare(m)
+		rs.byPath[res.path] = res
+		rs.router.Path(res.pattern()).Name(res.path)
+	}
 	return rs
+}
+
+// rank returns the place of a resource in the router. All but the busiest share the last one.
+func (res *resource) rank() int {
+	if i := slices.Index(busiestPaths, res.path); i >= 0 {
+		return i
+	}
+	return len(busiestPaths)
 }
 
 // pattern returns the mux pattern. It matches an empty list name, so that the client gets a validation error. The slash after
@@ -192,35 +199,11 @@ type vars struct{ list, id, comment string }
 
 // find returns the resource and the variables of a path.
 func (rs *routes) find(r *http.Request) (*resource, vars) {
-	path := r.URL.EscapedPath()
-	if res := rs.plain[path]; res != nil {
-		return res, vars{}
-	}
-	if res, v := rs.findOfList(path); res != nil {
-		return res, v
-	}
-	return rs.match(r)
-}
-
-// findOfList handles the most common paths without mux, which would try a regular expression for each route.
-func (rs *routes) findOfList(path string) (*resource, vars) {
-	path, ok := strings.CutPrefix(path, listsPrefix)
-	list, rest, slash := strings.Cut(path, "/")
-	if !ok || !slash {
-		return nil, vars{}
-	}
-	if key, ok := strings.CutPrefix(rest, "keys/"); ok {
-		return rs.byPath[keyPath], vars{list: list, id: key}
-	}
-	return rs.ofList[rest], vars{list: list}
-}
-
-// match finds any path with mux.
-func (rs *routes) match(r *http.Request) (*resource, vars) {
 	var match mux.RouteMatch
 	if !rs.router.Match(r, &match) {
 		return rs.none, vars{}
 	}
+
 	v := vars{list: match.Vars["list"], comment: match.Vars["comment"]}
 	for name, value := range match.Vars {
 		if name != "list" && name != "comment" {
