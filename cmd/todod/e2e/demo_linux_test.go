@@ -54,11 +54,23 @@ func startTryout(t *testing.T, args string, terminal bool) *tryout {
 	r.process, err = localnode.StartProcess(cmd, nil)
 	must(t, err)
 	r.screen, r.lines = screen, bufio.NewScanner(screen)
+	r.lines.Split(linesAndPrompts)
 	t.Cleanup(func() {
 		r.process.Kill()
 		_ = screen.Close()
 	})
 	return r
+}
+
+// demoPrompt is what the demo prints at a pause. No line feed follows it.
+const demoPrompt = "Enter to continue, Ctrl-C to end "
+
+// linesAndPrompts splits like bufio.ScanLines, and also ends a line after demoPrompt.
+func linesAndPrompts(data []byte, atEOF bool) (advance int, token []byte, err error) {
+	if strings.HasPrefix(string(data), demoPrompt) {
+		return len(demoPrompt), data[:len(demoPrompt)], nil
+	}
+	return bufio.ScanLines(data, atEOF)
 }
 
 // await reads up to a line that matches, and returns the submatches.

@@ -9,10 +9,8 @@ import (
 	"todod/cmd/todod/internal/bench"
 )
 
-const (
-	webRate    = 50              // writes per second with --web; the browser receives each of them
-	webDownFor = 8 * time.Second // how long a dead node stays down, so that the screen shows it
-)
+// webRate is the writes per second with --web. The browser receives each of them.
+const webRate = 50
 
 // printScreen prints the address of the cluster screen. It chooses a follower, because the leader dies first.
 func (d *demo) printScreen(ctx context.Context) error {
@@ -28,21 +26,25 @@ func (d *demo) printScreen(ctx context.Context) error {
 	return nil
 }
 
-// keepRunning runs the cluster under a light load until ctx ends. It starts dead nodes again, and kills the leader on Enter.
-func (d *demo) keepRunning(ctx context.Context) error {
+// invite says how to kill each node, and where to watch that.
+func (d *demo) invite(ctx context.Context) error {
 	d.title("The cluster keeps running until Ctrl-C")
 	for _, n := range d.nodes {
 		d.linef("to kill %s: kill -9 %d", n.ID, n.PID())
 	}
-	if err := d.printScreen(ctx); err != nil {
+	return d.printScreen(ctx)
+}
+
+// keepRunning runs the cluster under a light load until ctx ends. It starts dead nodes again, and kills the leader on Enter.
+func (d *demo) keepRunning(ctx context.Context) error {
+	if err := d.play(ctx, d.invite); err != nil {
 		return err
 	}
 	light := bench.StartWrites(ctx, d.all.Addrs(), demoPrefix, 2, 1, false)
 	defer light.Stop()
 	enter := d.enterKeys(ctx)
-	tick := time.NewTicker(100 * time.Millisecond)
+	tick := time.NewTicker(watchEvery)
 	defer tick.Stop()
-	died := map[*localnode.Node]time.Time{}
 	for {
 		select {
 		case <-ctx.Done():
@@ -50,7 +52,7 @@ func (d *demo) keepRunning(ctx context.Context) error {
 		case <-enter:
 			d.killCurrentLeader(ctx)
 		case <-tick.C:
-			if err := d.revive(died); err != nil {
+			if err := d.revive(d.out, downFor); err != nil {
 				return err
 			}
 		}
@@ -84,23 +86,4 @@ func (d *demo) killCurrentLeader(ctx context.Context) {
 	} else {
 		d.linef("no node leads now")
 	}
-}
-
-// revive notes when nodes die, and starts them again after webDownFor.
-func (d *demo) revive(died map[*localnode.Node]time.Time) error {
-	for _, n := range d.nodes {
-		switch {
-		case n.Running():
-		case died[n].IsZero():
-			died[n] = time.Now()
-			d.linef("%s is dead, and starts again in %v", n.ID, webDownFor)
-		case time.Since(died[n]) >= webDownFor:
-			delete(died, n)
-			if err := n.Start(); err != nil {
-				return err
-			}
-			d.linef("%s is back; to kill it: kill -9 %d", n.ID, n.PID())
-		}
-	}
-	return nil
 }
