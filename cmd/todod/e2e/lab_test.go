@@ -29,6 +29,7 @@ type lab struct {
 	in      io.WriteCloser
 	out     *bufio.Reader
 	addrs   map[string]string // by node
+	frozen  map[string]bool
 }
 
 // labStep is a command with its answer, and the whole logs of the running nodes after it.
@@ -40,7 +41,7 @@ type labStep struct {
 }
 
 func startLab(t *testing.T) *lab {
-	l := &lab{t: t, tmp: t.TempDir(), addrs: map[string]string{}}
+	l := &lab{t: t, tmp: t.TempDir(), addrs: map[string]string{}, frozen: map[string]bool{}}
 	cmd := exec.Command(program(t, "todod"), "demo", "--lab")
 	cmd.Env = append(os.Environ(), "TMPDIR="+l.tmp)
 	out, stdout, err := os.Pipe()
@@ -83,7 +84,13 @@ func (l *lab) do(command string) labStep {
 	must(l.t, err)
 	_, answer, _ := strings.Cut(l.readAnswer(), "\n") // the lab repeats the command
 	step := labStep{t: l.t, tmp: l.tmp, command: command, answer: answer, logs: map[string]api.RaftLog{}}
+	for _, m := range regexp.MustCompile(`(n\d) (is frozen,|runs again|is killed)`).FindAllStringSubmatch(answer, -1) {
+		l.frozen[m[1]] = m[2] == "is frozen,"
+	}
 	for id, addr := range l.addrs {
+		if l.frozen[id] {
+			continue
+		}
 		res, err := http.Get("http://" + addr + "/v1/cluster/log?limit=1000")
 		if err != nil {
 			continue // it was killed
@@ -194,7 +201,7 @@ func TestE2ELabExercises_Slow(t *testing.T) {
 	page, err := os.ReadFile("../../../deploy/docs/lab.md")
 	must(t, err)
 	sections := regexp.MustCompile(`(?m)^## \d\. `).Split(string(page), -1)[1:]
-	checks := []func(before labStep, e exercise){checkCommit, checkElection, checkDrop, checkSnapshot, checkLateCommit}
+	checks := []func(before labStep, e exercise){checkCommit, checkElection, checkDrop, checkSnapshot, checkLateCommit, checkTwoLeaders}
 	if len(sections) != len(checks) {
 		t.Fatalf("the page has %d exercises, want %d", len(sections), len(checks))
 	}
@@ -222,6 +229,7 @@ func checkCommit(before labStep, e exercise) {
 	put.want(entry.Index > before.leader().LastIndex && len(put.with(hasCommitted(entry))) == 3, "all have committed a new put")
 	put.says("milk is entry %d of term %d", entry.Index, entry.Term)
 	e.after("get").says("has milk")
+	e.after("log").says("List processes at the leader %s: lab (handled 1).", put.leader().ID)
 }
 
 func checkElection(before labStep, e exercise) {
@@ -229,6 +237,7 @@ func checkElection(before labStep, e exercise) {
 	checkWinner(before.leader(), cut)
 	cut.want(cut.shortcut() == "", "no node of an idle cluster takes a shortcut after a cut")
 	cut.saysCause()
+	e.after("log").says("List processes at the leader %s: none.", cut.leader().ID)
 
 	heal := e.after("heal")
 	heal.says("%s follows ", before.leader().ID)
@@ -312,6 +321,70 @@ func checkLateCommit(_ labStep, e exercise) {
 	heal.want(len(heal.with(hasCommitted(late))) == 2 && heal.leader().Term > late.Term, "both nodes have committed it in a later term")
 	heal.says("Entry %d (put jam) is committed now", late.Index)
 	e.after("get follower jam").says("has jam")
+}
+
+func checkTwoLeaders(before labStep, e exercise) {
+	old := before.leader()
+	freeze := e.after("freeze leader")
+	freeze.says("%s is frozen, as leader in term %d.", old.ID, old.Term)
+	checkWinner(old, freeze)
+
+	put := e.after("put leader")
+	entry := lastPut(put.leader())
+	put.want(entry.Term > old.Term && len(put.with(hasCommitted(entry))) == 2, "the other two have committed a put of a later term")
+
+	log := e.after("log")
+	column := slices.Index([]string{"n1", "n2", "n3"}, old.ID)
+	log.want(log.row("role")[column] == "leader" && log.row("term")[column] == fmt.Sprint(old.Term), "the frozen node keeps its role and term")
+	log.want(slices.Equal(log.row("note"), []string{"frozen"}), "one node is marked as frozen")
+	log.says("List processes at the leader %s: lab (handled 1).", put.leader().ID)
+
+	thaw := e.after("thaw")
+	thaw.want(thaw.leader().ID != old.ID && hasCommitted(entry)(thaw.logs[old.ID]), "the old leader follows, and has the put")
+	thaw.says("still took itself for the leader of term %d", old.Term)
+	thaw.says("%s stepped down, because ", old.ID)
+}
+
+// row returns the cells of a row of the table in the answer, apart from empty ones.
+func (s labStep) row(name string) []string {
+	s.t.Helper()
+	found := regexp.MustCompile(`(?m)^` + name + ` +(.*)$`).FindStringSubmatch(s.answer)
+	s.want(found != nil, "the table has the row "+name)
+	return strings.Fields(found[1])
+}
+
+// A frozen node can be healed and killed, and ends with the lab. A put survives the death of all nodes.
+func TestE2ELabFreezesAndKillsAll_Slow(t *testing.T) {
+	need.Target(t, "slow-test")
+	skipInShortRace(t)
+	t.Parallel()
+	l := startLab(t)
+	comment := l.do("# " + strings.Repeat("kill all ", 30))
+	comment.want(comment.answer == "" && len(comment.logs) == 3, "a comment does nothing")
+	l.do("thaw all").says("none to thaw")
+	l.do("thaw n1").says("n1 is not frozen")
+	l.do("start all").says("none to start")
+
+	l.do("cut n3")
+	l.do("freeze n3")
+	for _, line := range []string{"put n3 a", "get n3 a", "snapshot n3", "cut n3", "freeze n3", "start n3"} {
+		l.do(line).says("n3 is frozen: type thaw n3")
+	}
+	l.do("put leader milk")
+	l.do("heal")
+	l.do("thaw n3").says("n3 follows")
+
+	l.do("freeze n2")
+	kill := l.do("kill all")
+	kill.want(len(kill.logs) == 0, "no node runs")
+	l.do("kill all").says("No node runs")
+	start := l.do("start all")
+	start.want(len(start.with(hasCommitted(lastPut(start.leader())))) == 3, "all three nodes have the put")
+	l.do("get n2 milk").says("n2 has milk")
+
+	l.do("freeze leader")
+	l.do("freeze leader").says("No node leads")
+	l.end()
 }
 
 // The lab answers wrong lines with one sentence. It reports a put that a snapshot replaces, and follows five nodes through the

@@ -71,7 +71,9 @@ func TestLabPage(t *testing.T) {
 	b := openLab(t)
 	b.size(1280, 744, "light")
 	b.runInLab(".card", "put", "milk", "milk is entry")
+	b.wait(`document.querySelector(".leader .processes").textContent === "list processes: lab (handled 1)"`)
 	b.runInLab(".leader", "cut --put", "eggs", "answered 504")
+	b.wait(`[...document.querySelectorAll(".processes")].map(chip => chip.textContent).join("") === "list processes: none"`)
 	b.runInLab(".leader", "put", "bread", "bread is entry")
 
 	// The cut-off node has a dashed entry, exactly above or below one of another colour.
@@ -92,6 +94,12 @@ func TestLabPage(t *testing.T) {
 
 	b.runInLab("header", "heal", "", "(put eggs), which was never committed")
 	b.wait(`!document.querySelector(".uncommitted, .apart") && !document.querySelector("#nodes").textContent.includes("eggs")`)
+
+	// Two nodes take themselves for the leader, and one of them is frozen.
+	b.runInLab(".leader", "freeze", "", "is frozen, as leader")
+	b.wait(`[".frozen .role", ".frozen .note", ".leader .role"].map(s => document.querySelector(s)?.textContent).join() === "leader,frozen,leader"`)
+	b.runInLab(".frozen", "thaw", "", "stepped down, because")
+	b.wait(`!document.querySelector(".frozen, .apart")`)
 
 	// On a small laptop with five nodes, the whole newest answer is in view, and so is the button that has the focus.
 	b.size(1366, 650, "light")

@@ -22,7 +22,7 @@ const (
 	settlePause  = 25 * time.Millisecond // between two looks at the nodes
 )
 
-// lab is a cluster of real nodes that a student can kill and cut off. It runs one command at a time.
+// lab is a cluster of real nodes that a student can kill, freeze and cut off. It runs one command at a time.
 type lab struct {
 	program, dir string
 

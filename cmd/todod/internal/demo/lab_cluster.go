@@ -43,7 +43,7 @@ func (c cluster) hasMajority() bool {
 // bestInformed returns the answering node with the highest commit index.
 func (c cluster) bestInformed() (best nodeStatus, found bool) {
 	for _, s := range c {
-		if s.running && s.answers && s.log.Commit >= best.log.Commit {
+		if s.awake() && s.answers && s.log.Commit >= best.log.Commit {
 			best, found = s, true
 		}
 	}
@@ -100,7 +100,7 @@ func (c cluster) unrest(goal entryID) error {
 	leader, hasLeader := c.leader()
 	for _, s := range c {
 		switch {
-		case !s.running || s.removed:
+		case !s.awake() || s.removed:
 		case !s.answers:
 			return fmt.Errorf("%s does not answer", s.id)
 		case s.cut || !c.hasMajority():
@@ -118,7 +118,7 @@ func (c cluster) unrest(goal entryID) error {
 	return nil
 }
 
-// columns returns the logs for a table. A node that was killed keeps the log that it last reported.
+// columns returns the logs for a table. A killed node keeps the log that it last reported, and a frozen one also its role.
 func (c cluster) columns() []logtable.Column {
 	columns := make([]logtable.Column, len(c))
 	for i, s := range c {
@@ -142,6 +142,10 @@ func (s nodeStatus) note() string {
 		return "killed, cut off"
 	case !s.running:
 		return "killed"
+	case s.frozen && s.cut:
+		return "frozen, cut off"
+	case s.frozen:
+		return "frozen"
 	case s.cut:
 		return "cut off"
 	case !s.answers:

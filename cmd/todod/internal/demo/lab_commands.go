@@ -28,16 +28,18 @@ const holdWait = 3 * time.Second
 
 const labHelp = `put NODE KEY          write a key through a node
 get NODE KEY [stale]  read a key; with stale, the node reads its own copy and asks nobody
-log                   print the last entries of all logs
+log                   print the last entries of all logs, and the list processes at the leader
 kill NODE             kill a node, as kill -9 does
 start [NODE]          start a node again; by default the one that was killed last
+freeze NODE           suspend a node, as kill -STOP does
+thaw NODE             let a frozen node run again
 cut NODE [--put KEY]  cut a node off from the others; with --put, just after the leader has stored a put
 heal                  connect all nodes again
 snapshot NODE         make a node take a snapshot, and cut its log to one entry
 join                  add a fourth or a fifth node
 help                  print this list
 quit                  stop the nodes, and delete their files
-NODE is a name such as n2, or leader, or follower.`
+NODE is a name such as n2, or leader, or follower. kill, start and thaw also take all.`
 
 // labCommand is a command of the lab.
 type labCommand struct {
@@ -53,8 +55,10 @@ var labCommands = map[string]labCommand{
 	"put":      {"put NODE KEY, with one word as the key", takes(`(\S+) (\S+)`), (*step).put},
 	"get":      {"get NODE KEY, or get NODE KEY stale", takes(`(\S+) (\S+)( stale)?`), (*step).get},
 	"log":      {"log", takes(``), (*step).log},
-	"kill":     {"kill NODE", takes(`(\S+)`), (*step).kill},
-	"start":    {"start, or start NODE", takes(`(\S*)`), (*step).start},
+	"kill":     {"kill NODE, or kill all", takes(`(\S+)`), (*step).kill},
+	"start":    {"start, start NODE, or start all", takes(`(\S*)`), (*step).start},
+	"freeze":   {"freeze NODE", takes(`(\S+)`), (*step).freeze},
+	"thaw":     {"thaw NODE, or thaw all", takes(`(\S+)`), (*step).thaw},
 	"cut":      {"cut NODE, or cut leader --put KEY", takes(`(\S+)(?: --put (\S+))?`), (*step).cut},
 	"heal":     {"heal", takes(``), (*step).heal},
 	"snapshot": {"snapshot NODE", takes(`(\S+)`), (*step).snapshot},
@@ -74,6 +78,9 @@ type step struct {
 // do runs a command line, and returns the answer once the nodes have settled. It may be called concurrently.
 func (l *lab) do(ctx context.Context, line string) string {
 	words := strings.Fields(line)
+	if len(words) > 0 && strings.HasPrefix(words[0], "#") { // a comment
+		return ""
+	}
 	if len(line) > maxLine {
 		return fmt.Sprintf("A command has at most %d characters: type help to see them all.", maxLine)
 	}
@@ -130,18 +137,23 @@ func (s *step) resolve(word string) (*labNode, error) {
 	case word == "leader":
 		return s.node(leader.id), nil
 	case followers == nil:
-		return nil, errors.New("the leader has no follower now: start a node, or type heal")
+		return nil, errors.New("the leader has no follower now: start or thaw a node, or type heal")
 	}
 	return s.node(followers[len(followers)-1]), nil
 }
 
-// running is resolve for a node that must run.
+// running is resolve for a node that must run, and must not be frozen.
 func (s *step) running(word string) (*labNode, error) {
 	n, err := s.resolve(word)
-	if err == nil && !n.status().running {
-		return nil, fmt.Errorf("%s does not run: type start %s first", n.ID, n.ID)
+	switch {
+	case err != nil:
+		return nil, err
+	case !n.status().running:
+		return nil, fmt.Errorf("%s does not run: type start %[1]s first", n.ID)
+	case n.status().frozen:
+		return nil, fmt.Errorf("%s is frozen: type thaw %[1]s first", n.ID)
 	}
-	return n, err
+	return n, nil
 }
 
 var validKey = regexp.MustCompile(`^[\pL\d][\pL\d_-]{0,19}$`)
@@ -163,6 +175,9 @@ func (s *step) log([]string) error {
 	columns := s.before.columns()
 	err := logtable.Print(&table, columns, logtable.Indexes(columns, 0, logRows), s.kind)
 	s.say("%s", strings.TrimSuffix(table.String(), "\n"))
+	if registry, found := s.registry(s.ctx, s.before); found {
+		s.say("List processes at the leader %s: %s.", registry.Leader, processesText(registry))
+	}
 	return err
 }
 
@@ -210,46 +225,6 @@ func (s *step) get(args []string) error {
 		s.say("%s A majority confirmed the leader first, so the answer is current.", found)
 	}
 	return nil
-}
-
-func (s *step) kill(args []string) error {
-	n, err := s.running(args[0])
-	if err != nil {
-		return err
-	}
-	n.kill()
-	s.killed = append(s.killed, n)
-	s.say("%s is killed. Its log ends at entry %d.", n.ID, n.status().log.LastIndex)
-	return s.finishAndTell()
-}
-
-func (s *step) start(args []string) error {
-	name := args[0]
-	s.killed = slices.DeleteFunc(s.killed, func(n *labNode) bool { return n.status().removed })
-	if name == "" && len(s.killed) == 0 {
-		return errors.New("no node was killed, so there is none to start")
-	}
-	if name == "" {
-		name = s.killed[len(s.killed)-1].ID
-	}
-	n, err := s.resolve(name)
-	if err != nil {
-		return err
-	}
-	if n.status().running {
-		return fmt.Errorf("%s runs already", n.ID)
-	}
-
-	if err := n.start(); err != nil {
-		return err
-	}
-	s.killed = slices.DeleteFunc(s.killed, func(other *labNode) bool { return other == n })
-	if n.status().cut {
-		s.say("%s runs again, and is still cut off.", n.ID)
-	} else {
-		s.say("%s runs again.", n.ID)
-	}
-	return s.finishAndTell()
 }
 
 func (s *step) cut(args []string) error {
@@ -302,7 +277,7 @@ func (s *step) heal([]string) error {
 	for _, id := range cut {
 		n := s.node(id)
 		n.update(func(status *nodeStatus) { status.cut = false })
-		if !n.status().running {
+		if !n.status().awake() { // start and thaw connect it
 			continue
 		}
 		if _, err := n.send(orderHeal); err != nil {
@@ -344,7 +319,7 @@ func (s *step) join([]string) error {
 	}
 	leader, found := s.before.leader()
 	if !found || len(s.before.names(nodeStatus.connected)) < s.before.voters() {
-		return errors.New("in the lab a node joins only while all others follow a leader: start or heal them first")
+		return errors.New("in the lab a node joins only while all others follow a leader: start, thaw or heal them first")
 	}
 	n, err := s.addNode(s.ctx, s.node(leader.id))
 	if err = cmp.Or(err, s.finish()); err != nil {

@@ -31,6 +31,7 @@ type labNode struct {
 	orders     io.Writer
 	replies    *os.File
 	hasSession bool
+	frozenAt   int // the size of its log file when it was last frozen
 
 	mu    sync.Mutex
 	known nodeStatus
@@ -41,6 +42,7 @@ type nodeStatus struct {
 	id      string
 	running bool
 	cut     bool
+	frozen  bool // it is suspended, so the lab asks it nothing
 	voter   bool
 	removed bool        // it was a voter, and todod remove has taken it out of the cluster
 	answers bool        // it has answered the last request for its log
@@ -48,12 +50,15 @@ type nodeStatus struct {
 }
 
 // connected reports whether the node is a member that the others can reach.
-func (s nodeStatus) connected() bool { return s.running && !s.cut && !s.removed }
+func (s nodeStatus) connected() bool { return s.awake() && !s.cut && !s.removed }
+
+// awake reports whether the node has a process that can answer.
+func (s nodeStatus) awake() bool { return s.running && !s.frozen }
 
 // newLabNode returns a node that joins the cluster of another one, or creates a cluster if that is nil.
 func newLabNode(program, dir, id string, member *labNode) (*labNode, error) {
-	// Marks would add entries that no command has asked for.
-	node, err := localnode.New(program, dir, id, "--mark-interval", "8760h")
+	// Marks would add entries that no command has asked for. A list process must not end while the student reads.
+	node, err := localnode.New(program, dir, id, "--mark-interval", "8760h", "--expiry", "8760h")
 	if err != nil {
 		return nil, err
 	}
@@ -90,7 +95,7 @@ func (n *labNode) start() error {
 	}
 
 	ended := func(int) {
-		n.update(func(s *nodeStatus) { s.running, s.answers = false, false })
+		n.update(func(s *nodeStatus) { s.running, s.frozen, s.answers = false, false, false })
 		_ = replies.Close() // a dead node sends no reply
 	}
 	n.update(func(s *nodeStatus) { s.running = true })
@@ -102,7 +107,7 @@ func (n *labNode) start() error {
 	return nil
 }
 
-// kill sends SIGKILL, and waits for the process to exit.
+// kill sends SIGKILL, which also ends a frozen process, and waits for the exit.
 func (n *labNode) kill() { n.process.Kill() }
 
 func (n *labNode) status() nodeStatus {
@@ -117,9 +122,9 @@ func (n *labNode) update(change func(*nodeStatus)) {
 	change(&n.known)
 }
 
-// readLog asks a running node for its log, and returns its status.
+// readLog asks a node for its log if it is awake, and returns its status.
 func (n *labNode) readLog(ctx context.Context) nodeStatus {
-	if !n.status().running {
+	if !n.status().awake() {
 		return n.status()
 	}
 	ctx, cancel := context.WithTimeout(ctx, time.Second)

@@ -49,12 +49,15 @@ type card struct {
 	ID      string `json:"id"`
 	Running bool   `json:"running"`
 	Cut     bool   `json:"cut"`
+	Frozen  bool   `json:"frozen"`
 	Note    string `json:"note"`
 	Role    string `json:"role"`
 	Term    uint64 `json:"term"`
 	Vote    string `json:"vote"`
 	Commit  uint64 `json:"commit"`
 	Cells   []cell `json:"cells"` // for the same indexes in all cards
+
+	Processes string `json:"processes"` // the list processes; "" unless the node leads
 }
 
 // cell is one index of a node's log.
@@ -137,12 +140,16 @@ func (p *page) sendState(w http.ResponseWriter, r *http.Request) {
 	p.mu.Unlock()
 
 	now := p.lab.look(context.WithoutCancel(r.Context())) // a cancelled look would mark the nodes as silent
+	registry, hasRegistry := p.lab.registry(r.Context(), now)
 	columns := now.columns()
 	indexes := logtable.Indexes(columns, 0, shownEntries)
 	for i, s := range now {
 		c := card{
-			ID: s.id, Running: s.running, Cut: s.cut, Note: s.note(),
+			ID: s.id, Running: s.running, Cut: s.cut, Frozen: s.frozen, Note: s.note(),
 			Role: s.log.Role, Term: s.log.Term, Vote: s.log.Vote, Commit: s.log.Commit,
+		}
+		if hasRegistry && registry.Leader == s.id {
+			c.Processes = processesText(registry)
 		}
 		for _, index := range indexes {
 			c.Cells = append(c.Cells, p.cellOf(columns[i], index))

@@ -50,6 +50,9 @@ func (s *step) tellRefusal(node string, res response) {
 
 // tellChanges says what Raft has done during the command.
 func (s *step) tellChanges() {
+	for _, now := range s.after {
+		s.tellThawedLeader(now)
+	}
 	s.tellLeader()
 	for _, now := range s.after {
 		s.tellFollower(now, s.newEvents(now))
@@ -64,7 +67,7 @@ func (s *step) newEvents(now nodeStatus) (all []events.Event) {
 	installs := len(now.log.Entries) == 0 && now.log.FirstIndex > was.log.FirstIndex
 	isInstall := func(e events.Event) bool { return e.Type == events.SnapshotInstalled }
 
-	for n := s.node(now.id); n.status().running; cli.Sleep(s.ctx, settlePause) {
+	for n := s.node(now.id); n.status().awake(); cli.Sleep(s.ctx, settlePause) {
 		r, _ := n.send(orderEvents) // a node that fails shows as killed
 		all = append(all, r.Events...)
 		if !installs || slices.ContainsFunc(all, isInstall) || s.ctx.Err() != nil {

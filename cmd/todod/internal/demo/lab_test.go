@@ -109,6 +109,25 @@ func TestOtherSitesCannotPressButtons(t *testing.T) {
 	}
 }
 
+// The lines are those of hashicorp/raft 1.7.3.
+func TestStepDownReasonIsTheFirstOfTheTerm(t *testing.T) {
+	const (
+		lease   = `msg="failed to contact quorum of nodes, stepping down"` + "\n"
+		refused = `msg="peer has newer term, stopping replication" peer=n2` + "\n"
+		elected = `msg="became leader" term=4` + "\n"
+	)
+	for _, c := range []struct{ logged, want string }{
+		{lease + refused, "not heard from a majority"},
+		{refused + lease, "named a higher term"},
+		{elected + lease, ""},
+	} {
+		got := stepDownReason([]byte(c.logged))
+		if !strings.Contains(got, c.want) || c.want == "" && got != "" {
+			t.Errorf("the log %q gave the reason %q, want %q in it", c.logged, got, c.want)
+		}
+	}
+}
+
 func TestHelpNamesEveryCommand(t *testing.T) {
 	for name := range labCommands {
 		if !strings.Contains("\n"+labHelp, "\n"+name+" ") {

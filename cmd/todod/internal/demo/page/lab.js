@@ -45,6 +45,9 @@ function cellOf(cell) {
 
 // canPress reports whether a command can work at a node.
 function canPress(command, node) {
+  if (node.frozen) {
+    return command.startsWith("thaw") || command.startsWith("kill");
+  }
   if (command.startsWith("cut")) {
     return node.running && !node.cut && (node.role === "leader" || !command.includes("--put"));
   }
@@ -57,18 +60,23 @@ function showNode(node) {
   if (card.shown === text) return;
   card.shown = text;
 
-  card.classList.toggle("leader", node.running && node.role === "leader");
+  card.classList.toggle("leader", node.running && !node.frozen && node.role === "leader");
   card.classList.toggle("apart", node.note !== "");
   card.classList.toggle("killed", !node.running);
+  card.classList.toggle("frozen", node.frozen);
   card.querySelector(".role").textContent = node.running ? node.role : "";
   card.querySelector(".note").textContent = node.note;
   const vote = node.vote ? `voted for ${node.vote}` : "no vote in this term";
   card.querySelector(".facts").textContent = `term ${node.term}, ${vote}, committed up to ${node.commit}`;
+  card.querySelector(".processes").textContent = node.processes && `list processes: ${node.processes}`;
   card.querySelector(".strip").replaceChildren(...(node.cells ?? []).map(cellOf));
 
   const power = card.querySelector(".power");
   power.textContent = node.running ? "kill" : "start";
   power.dataset.command = `${power.textContent} NODE`;
+  const frost = card.querySelector(".frost");
+  frost.textContent = node.frozen ? "thaw" : "freeze";
+  frost.dataset.command = `${frost.textContent} NODE`;
   for (const button of card.querySelectorAll("button")) {
     button.ariaDisabled = String(!canPress(button.dataset.command, node));
   }
