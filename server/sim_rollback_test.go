@@ -1,0 +1,411 @@
+package server
+
+import (
+	"context"
+	"fmt"
+	"math/rand/v2"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"todod/deploy/need"
+	"todod/deploy/testseed"
+	"todod/fsm/todo"
+	"todod/server/datadir"
+	"todod/server/nodeerr"
+)
+
+// The stages of a node's life at which a story copies its folder.
+const (
+	stageUnused     = "unused"
+	stageAsking     = "asking"
+	stageAccepted   = "accepted"
+	stageCatchingUp = "catching up"
+	stageVoting     = "voting"
+	stageRepairing  = "repairing"
+)
+
+var rollbackStages = []string{stageUnused, stageAsking, stageAccepted, stageCatchingUp, stageVoting, stageRepairing}
+
+// stageSteps has the steps at which a running node reaches a stage.
+var stageSteps = map[string][]string{
+	stageAsking:     {"join: started", "join: accepted"},
+	stageAccepted:   {"join: member"},
+	stageCatchingUp: {"log: stored"},
+	stageRepairing:  {"repair: the old file is aside", "repair: the new file is in place"},
+}
+
+// rollback is a story in which a copy of a member's folder is started later, and the leader then dies while others lag.
+type rollback struct {
+	size   int    // of the cluster, with the copied member
+	stage  string // at which the folder is copied
+	step   string // of that stage, if it has steps
+	byFlag bool   // the original joins by --join, and not by the command
+	before int    // the writes before the original joins
+
+	beside  bool   // the copy runs on another machine, while the original keeps running
+	rejoins string // the token with which the copy joins again: "none", "plain" or "replace"
+	lag     string // how the lagging members miss writes: "down", "cut off", or down and then on a "slow link"
+	starves string // the step from which the copy gets no more of the log, "start", or "never"
+	pause   time.Duration
+}
+
+// newRollback draws a story. 36 consecutive seeds have each stage in each place with each token.
+func newRollback(seed uint64) rollback {
+	r := rand.New(rand.NewPCG(seed, 4))
+	pick := func(of ...string) string { return of[r.IntN(len(of))] }
+
+	story := rollback{
+		size:    []int{3, 3, 3, 5}[r.IntN(4)],
+		stage:   rollbackStages[seed%6],
+		before:  []int{1, 10, 150}[r.IntN(3)],
+		beside:  seed/6%2 == 1,
+		rejoins: []string{"none", "plain", "replace"}[(seed+seed/12)%3],
+		lag:     pick("down", "cut off", "slow link"),
+		starves: pick("start", "join: accepted", "log: stored", "never"),
+		pause:   time.Second + time.Duration(r.IntN(2000))*time.Millisecond,
+	}
+	if steps := stageSteps[story.stage]; steps != nil {
+		story.step = pick(steps...)
+	}
+	story.byFlag = story.stage != stageUnused && r.IntN(2) == 0
+	return story
+}
+
+// TestRollbacks_Slow runs random stories with copies of a folder. It takes the settings of TestSimulator, and checks these rules:
+//
+//   - No two machines share a member.
+//   - No acknowledged write is lost. In each story, a running member has seen the original go further than the copy.
+//   - Only the copy exits, and the advice that it gets leads to a healthy cluster.
+func TestRollbacks_Slow(t *testing.T) {
+	need.Target(t, "slow-test")
+	skipInShort(t)
+	runs, until := simBudget(t, 12)
+	seed := testseed.Get(t)
+
+	for n := range uint64(runs) {
+		if t.Failed() || time.Now().After(until) {
+			t.Logf("stopped after %d stories", n)
+			return
+		}
+		t.Run(fmt.Sprint(seed+n), newRollback(seed+n).run)
+	}
+}
+
+func TestRolledBackMachineDoesNotVote(t *testing.T) {
+	for name, story := range map[string]rollback{
+		"the image from before the join": {stage: stageUnused, rejoins: "replace", starves: "join: accepted"},
+		"a second clone of a card":       {stage: stageUnused, rejoins: "plain", beside: true},
+		"an image that was asking":       {stage: stageAsking, step: "join: started", starves: "join: accepted"},
+		"an image with an empty log":     {stage: stageAccepted, step: "join: member", starves: "start"},
+	} {
+		story.size, story.before, story.lag, story.pause = 3, 1, "slow link", time.Second
+		t.Run(name, story.run)
+	}
+}
+
+// rollbackRun is the cluster of a rollback.
+type rollbackRun struct {
+	*sim
+	rollback
+	id      string   // of the copied member
+	key     string   // the folder ID of that member
+	machine string   // on which the copy runs
+	image   string   // the copied folder
+	lagging []string // so many members that the copy's vote would make a majority with them
+	starve  sync.Once
+}
+
+func (story rollback) run(t *testing.T) {
+	t.Logf("the story: %+v", story)
+	synctest.Test(t, func(t *testing.T) {
+		dir := memoryDir(t)
+		r := &rollbackRun{sim: newSim(t), rollback: story, id: fmt.Sprint("n", story.size)}
+		r.dir, r.image = dir, filepath.Join(dir, "image")
+
+		r.startCluster(r.size - 1)
+		r.mustAdd("n1", r.before)
+		r.liveOriginal()
+		r.letMembersLag()
+
+		stopWatching := r.watchAddress()
+		r.startImage()
+		time.Sleep(r.pause)
+		stopWatching()
+		r.checkJoin()
+
+		r.loseLeader()
+		r.followAdvice()
+		r.check()
+	})
+}
+
+// liveOriginal lets the original join and work, and copies its folder on the way.
+func (r *rollbackRun) liveOriginal() {
+	var once sync.Once
+	takeImage := func() {
+		once.Do(func() {
+			if err := copyRunningFolder(r.image, filepath.Join(r.data(r.id), r.id)); err != nil {
+				r.t.Errorf("copy the folder of %s: %v", r.id, err)
+			}
+		})
+	}
+	var joining atomic.Bool // the cluster of one passes some of the steps too
+	watch := func(c *Config) {
+		c.step = func(_ context.Context, at string) {
+			joining.CompareAndSwap(false, at == "join: started")
+			if at == r.step && joining.Load() {
+				takeImage()
+			}
+		}
+	}
+
+	token := r.token("n1", 1, "")
+	if r.byFlag {
+		r.mustStart(r.id, func(c *Config) {
+			watch(c)
+			c.Join = []string{token}
+		})
+	} else {
+		r.mustStart(r.id, watch)
+		r.await(r.id+" to lead itself", func() bool { return r.groupOf(r.id).Leadership() != nil })
+		if r.stage == stageUnused {
+			takeImage()
+		}
+		if err := r.node(r.id).JoinGroup(r.t.Context(), token); err != nil {
+			r.t.Fatalf("the first join of %s: %v", r.id, err)
+		}
+	}
+	r.awaitVoter(r.id)
+	r.key = r.node(r.id).identity().Folder
+	r.lead("n1")
+
+	switch r.stage {
+	case stageVoting:
+		takeImage()
+	case stageRepairing:
+		r.crash(r.id)
+		if err := os.WriteFile(r.replicaPath(r.id), []byte("no bolt file"), 0o600); err != nil {
+			r.t.Fatal(err)
+		}
+		r.mustStart(r.id, watch)
+	}
+	r.mustAdd("n1", 3)
+	r.settle()
+	time.Sleep(2 * pingEvery) // all members see the original go further
+}
+
+// letMembersLag acknowledges writes with the smallest majority that includes the original.
+func (r *rollbackRun) letMembersLag() {
+	for i := range r.size / 2 {
+		id := fmt.Sprint("n", 2+i)
+		r.lagging = append(r.lagging, id)
+		if r.lag == "cut off" {
+			r.isolate(id)
+		} else {
+			r.crash(id)
+		}
+	}
+
+	if r.lag == "slow link" {
+		r.addBacklog()
+	}
+	r.mustAdd("n1", 3)
+
+	if r.lag == "slow link" { // the leader keeps its majority without the original
+		r.narrow([]string{"n1"}, r.lagging, megabit, time.Millisecond)
+		for _, id := range r.lagging {
+			r.mustStart(id, nil)
+		}
+	}
+	time.Sleep(2 * pingEvery)
+}
+
+// addBacklog writes 1.5 MB, for which a link of 1 Mbit/s needs 12 s.
+func (r *rollbackRun) addBacklog() {
+	for i := range 96 {
+		title := fmt.Sprint("large ", i)
+		cmd := addCommand("bob", title)
+		cmd.Ops[0].Fields.More = &todo.More{Notes: strings.Repeat("x", todo.MaxNotes)}
+		r.mustWrite("n1", cmd.Ops[0])
+		r.acked = append(r.acked, title)
+	}
+}
+
+// watchAddress checks that the copy does not take over the member of a running original, until stop is called.
+func (r *rollbackRun) watchAddress() (stop func()) {
+	leader := r.groupOf("n1")
+	ctx, cancel := context.WithCancel(r.t.Context())
+	var watcher sync.WaitGroup
+
+	watcher.Go(func() {
+		for ; ctx.Err() == nil; time.Sleep(10 * time.Millisecond) {
+			if m, _, _ := leader.replica.Member(r.id); m.Folder == r.key && m.Raft != r.id+":70" {
+				r.t.Errorf("two machines share the member %s: its address has changed to %s", r.id, m.Raft)
+				return
+			}
+		}
+	})
+	return func() {
+		cancel()
+		watcher.Wait()
+	}
+}
+
+// startImage starts the copy, and lets it join again if the story says so.
+func (r *rollbackRun) startImage() {
+	token := ""
+	switch r.rejoins {
+	case "plain":
+		token = r.token("n1", 1, "")
+	case "replace":
+		token = r.token("n1", 1, r.id)
+	}
+
+	r.machine = r.id + "b"
+	if !r.beside {
+		r.machine = r.id
+		r.crash(r.id)
+	}
+	r.emptyMachine()
+	if err := os.Rename(r.image, filepath.Join(r.data(r.machine), r.id)); err != nil {
+		r.t.Fatal(err)
+	}
+
+	if r.starves == "start" {
+		r.withholdLog(r.machine)
+	}
+	r.mustStart(r.machine, func(c *Config) {
+		c.ID = r.id
+		if r.byFlag && token != "" {
+			c.Join = []string{token}
+		}
+		c.step = func(_ context.Context, at string) {
+			if at == r.starves {
+				r.starve.Do(func() { r.withholdLog(r.machine) })
+			}
+		}
+	})
+	copied := r.node(r.machine)
+	go func() { // a real process ends when its node exits
+		select {
+		case <-copied.Done():
+			r.net.kill(r.machine + ":70")
+		case <-copied.ctx.Done():
+		}
+	}()
+	if r.byFlag || token == "" {
+		return
+	}
+
+	time.Sleep(downAfter) // a copy that was asking to join has its answer by now
+	ctx, cancel := context.WithTimeout(r.t.Context(), 3*downAfter)
+	defer cancel()
+	_ = copied.JoinGroup(ctx, token) // a refusal is as safe as a new key
+}
+
+// checkJoin checks that a copy from before the join was not accepted with the key of the member.
+func (r *rollbackRun) checkJoin() {
+	if r.stage != stageUnused && r.stage != stageAsking {
+		return
+	}
+	copied := r.node(r.machine)
+	if copied.clusterName() == r.node("n1").clusterName() && copied.identity().Folder == r.key {
+		r.t.Errorf("the copy has joined as the member that %s was", r.id)
+	}
+}
+
+func (r *rollbackRun) emptyMachine() {
+	if err := os.RemoveAll(r.data(r.machine)); err != nil {
+		r.t.Fatal(err)
+	}
+	if err := os.MkdirAll(r.data(r.machine), 0o700); err != nil {
+		r.t.Fatal(err)
+	}
+}
+
+// loseLeader leaves only the copy and the lagging members. Whoever they elect must have all acknowledged writes.
+func (r *rollbackRun) loseLeader() {
+	var dead []string
+	for _, id := range r.running() {
+		isRemoved := r.node(id).folder.CurrentPhase() == datadir.Removed
+		if id != r.machine && !isRemoved && !slices.Contains(r.lagging, id) {
+			r.crash(id)
+			dead = append(dead, id)
+		}
+	}
+	r.starve.Do(func() {})
+	r.net.heal()
+	for _, id := range r.lagging {
+		if r.node(id) == nil {
+			r.mustStart(id, nil)
+		}
+	}
+	time.Sleep(2 * downAfter)
+
+	for _, id := range r.lagging {
+		if r.groupOf(id).Leadership() != nil {
+			r.wantAcknowledged(id)
+		}
+	}
+	for _, id := range dead {
+		r.mustStart(id, nil)
+	}
+	time.Sleep(3 * duplicateFor)
+}
+
+func (r *rollbackRun) wantAcknowledged(leader string) {
+	titles, err := r.titles(leader, Stale)
+	if err != nil {
+		r.t.Fatalf("read at the new leader %s: %v", leader, err)
+	}
+	for _, title := range r.acked {
+		if !slices.Contains(titles, title) {
+			r.t.Fatalf("the new leader %s lacks %s, which was acknowledged\n%s", leader, title, r.describe())
+		}
+	}
+}
+
+// followAdvice checks who has exited. It then resets the machine of the member if need be, and lets it replace the member.
+func (r *rollbackRun) followAdvice() {
+	for _, id := range r.running() {
+		if why := r.node(id).Err(); why != nil && !r.mayExit(id, why) {
+			r.t.Fatalf("%s exited with %d, but only the copy may be refused: %v", id, why.Code, why)
+		}
+	}
+
+	if r.beside {
+		if r.isMember(r.id) && r.isMember(r.machine) {
+			r.t.Fatalf("both machines run as the member %s\n%s", r.id, r.describe())
+		}
+		r.crash(r.machine)
+	}
+	if !r.isMember(r.id) {
+		token := r.discard(r.id)
+		r.mustStart(r.id, func(c *Config) { c.Join = []string{token} })
+	}
+
+	r.awaitVoter(r.id)
+	r.awaitVoters(r.size)
+	r.mustAdd(r.id, 1)
+}
+
+// mayExit reports whether the node on a machine has a reason to exit.
+func (r *rollbackRun) mayExit(machine string, why *nodeerr.Exit) bool {
+	if machine == r.machine {
+		return why.Code == nodeerr.ExitFolderRefused
+	}
+	return machine == r.id && r.rejoins == "replace" && r.node(machine).folder.CurrentPhase() == datadir.Removed
+}
+
+// isMember reports whether the node on a machine runs as a member of the story's cluster.
+func (r *rollbackRun) isMember(machine string) bool {
+	n := r.node(machine)
+	return n.Err() == nil && n.folder.CurrentPhase() == datadir.Member && n.clusterName() == r.node("n1").clusterName()
+}
