@@ -3,6 +3,7 @@ package server
 import (
 	"context"
 	"encoding/json"
+	"slices"
 
 	"todod/server/attempts"
 	"todod/server/internal/calls"
@@ -28,7 +29,7 @@ func (n *Node) handleCall(from peer.Identity, kind uint8, body []byte, reply fun
 		g.ReplyLater(reply, func() []byte { return g.staging.Answer(kind, body) })
 	case calls.Member:
 		m, _, _ := n.lookUpMember(string(body))
-		reply(calls.JSON(memberAnswer{m, g.Promoted(m)}))
+		reply(calls.JSON(memberAnswer{Member: m, Promoted: g.Promoted(m), Votes: slices.Contains(g.VoterIDs(), m.ID)}))
 	case calls.Removed:
 		n.onRemovalReport(from.Node)
 		for _, id := range n.otherVoters() { // their refusals confirm the removal

@@ -19,6 +19,8 @@ type memberAnswer struct {
 	fsm.Member
 	// Promoted is set if the answering node has applied this key's row and the promotion after it. Releases before 0.8.0 omit it.
 	Promoted *consensus.Progress `json:",omitempty"`
+	// Votes is set if the answering node's newest configuration lists the member as a voter. Releases before 0.9.0 omit it.
+	Votes bool `json:",omitempty"`
 }
 
 // confirmsMember reports whether the key of p belongs to a member, which may still be empty.

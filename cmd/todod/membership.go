@@ -24,7 +24,7 @@ const joinHelp = `join adds the running node at --server to another cluster. 'to
 that cluster. Without an argument, join reads it from standard input, so that it stays out of the shell's history.
 If other machines cannot reach this node yet, join first chooses its address, as 'todod setup' does: the one from which the cluster sees it.
 The machine takes on the cluster's shared address or proxy. If a member has the same host name, this node adds a suffix to its ID.
-An unused node on a cloned card takes a new identity.
+A node makes a new key when it joins. So an unused node on a cloned card or in a restored image becomes a new member.
 Instead of a token you can give the HTTP address of a member, if this machine reaches it.
 A node that holds to-dos is refused. A node that is already in the cluster stays as it is, and join exits with 4.
 join prints the progress while the node receives the data,
@@ -56,8 +56,10 @@ func joinCommand() *cobra.Command {
 			return err
 		}
 		var at api.Addresses
+		var first api.Cluster // before the node has chosen its ID
 		ports.Token = to.Token
 		if to.Token != "" && conn.ViaSocket() {
+			first, _ = c.Cluster(ctx) // Apply reports an error
 			at, _, err = setup.Apply(cmd.Context(), &conn, ports.Setup, cmd.ErrOrStderr())
 			if host, _ := os.Hostname(); err == nil && at.Restarts && at.Node == host { // a clone may just have taken that name
 				at, _, err = setup.Apply(cmd.Context(), &conn, ports.Setup, cmd.ErrOrStderr())
@@ -109,7 +111,7 @@ func joinCommand() *cobra.Command {
 			return err
 		}
 		defer ports.AfterJoin(cmd, &conn, c, at)
-		return finishJoin(cmd, &conn, c, now, joinWaits{data: !conn.JSON() || at.URL != "", vote: !nonVoter})
+		return finishJoin(cmd, &conn, c, now, first.ID, joinWaits{data: !conn.JSON() || at.URL != "", vote: !nonVoter})
 	})
 	return cmd
 }

@@ -98,7 +98,7 @@ func warnIfTwoVotersRemain(to io.Writer, c api.Cluster, removed string) {
 }
 
 // explainRole tells the operator of a node that has just joined what a small cluster survives.
-func explainRole(ctx context.Context, to io.Writer, c *api.Client, nonVoter bool, advice *strings.Replacer) {
+func explainRole(ctx context.Context, to io.Writer, c *api.Client, formerID string, nonVoter bool, advice *strings.Replacer) {
 	ctx, cancel := context.WithTimeout(ctx, electionPatience)
 	defer cancel()
 	voters, members := 0, api.Cluster{} // 0 for unknown
@@ -109,7 +109,7 @@ func explainRole(ctx context.Context, to io.Writer, c *api.Client, nonVoter bool
 		}
 		return voters > 0, nil
 	})
-	warnOfPredecessor(to, members)
+	warnOfPredecessor(to, members, formerID)
 	switch {
 	case nonVoter:
 		lost := "a majority of the voters"
@@ -128,13 +128,22 @@ func explainRole(ctx context.Context, to io.Writer, c *api.Client, nonVoter bool
 	}
 }
 
-// warnOfPredecessor names a member whose address a new node has. It is the machine's earlier node, and still counts as a voter.
-func warnOfPredecessor(to io.Writer, c api.Cluster) {
+// warnOfPredecessor names a member whose address a new node has, or whose ID it had. That member may be the machine's earlier
+// node, and still counts as a voter.
+func warnOfPredecessor(to io.Writer, c api.Cluster, formerID string) {
+	const advice = "If 'todod status' shows it as down, and this machine replaces it, run 'sudo todod remove %[1]s'.\n"
 	self := slices.IndexFunc(c.Members, func(m api.Member) bool { return m.ID == c.ID })
-	for i, m := range c.Members {
-		if self >= 0 && i != self && m.Raft == c.Members[self].Raft {
-			fmt.Fprintf(to, "Node %s had this address, and still counts as a member. "+
-				"If 'todod status' shows it as down, and this machine replaces it, run 'sudo todod remove %[1]s'.\n", cli.Safe(m.ID))
+	if self < 0 {
+		return
+	}
+
+	for _, m := range c.Members {
+		switch {
+		case m.ID == c.ID:
+		case m.Raft == c.Members[self].Raft:
+			fmt.Fprintf(to, "Node %s had this address, and still counts as a member. "+advice, cli.Safe(m.ID))
+		case m.ID == formerID:
+			fmt.Fprintf(to, "The member %s remains, so this node has taken another ID. "+advice, cli.Safe(m.ID))
 		}
 	}
 }

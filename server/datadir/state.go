@@ -39,6 +39,8 @@ type State struct {
 	Aside   string   `json:"aside,omitempty"`   // while recovering: the folder for the old files
 	// NonVoter is set while the node joins without a vote. Afterwards its row has the role.
 	NonVoter bool `json:"non_voter,omitempty"`
+	// NeedsKey is set from when a cluster of one begins to join until it has a new key. See Folder.RenewKey.
+	NeedsKey bool `json:"needs_key,omitempty"`
 	// KeepTargets is set from 'todod recover --join' until the cluster answers. A token in --join does not replace Targets meanwhile,
 	// because it may be left from the old cluster.
 	KeepTargets bool `json:"keep_targets,omitempty"`

@@ -23,7 +23,9 @@ const maxAnswer = 1<<16 - 1
 // question returns the node's identity, with the caller's IP address as the answer. Only the node's key is authenticated. The
 // rest of the identity and the answer are not.
 func (p *Port) Ask(ctx context.Context, addr string, question func(binding []byte) string) (who Identity, answer string, binding []byte, err error) {
-	return Ask(ctx, &p.cfg, addr, question)
+	cfg := p.cfg
+	cfg.Key = p.TLS().Certificates[0]
+	return Ask(ctx, &cfg, addr, question)
 }
 
 // Ask is Port.Ask without a port. It needs Lookup, Dial, Self and Key.

@@ -11,6 +11,7 @@ import (
 	"net"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"todod/server/dial"
@@ -27,6 +28,8 @@ type Config struct {
 	// Admit authorizes a peer of this node's cluster; nil accepts it. The peer has proved that it has the key of its folder, but
 	// anybody can make a key and claim an ID. inbound is set if the peer opened the connection.
 	Admit func(ctx context.Context, peer Identity, inbound bool) *Refused
+	// AdmitRaft authorizes a Raft stream that an admitted peer has opened; nil accepts it. It may be nil.
+	AdmitRaft func(ctx context.Context, peer Identity) *Refused
 	// Answer answers the question of a node that is not admitted.
 	Answer func(ctx context.Context, q Question) string
 	// Handle handles a call of a peer. It must not block, because the peer's next call waits for it. It calls reply
@@ -44,7 +47,7 @@ type Config struct {
 // Port accepts connections from peers and opens connections to them.
 type Port struct {
 	cfg    Config
-	tls    *tls.Config
+	tls    atomic.Pointer[tls.Config]
 	hints  hints
 	ctx    context.Context
 	cancel context.CancelFunc
@@ -70,8 +73,9 @@ const (
 
 // NewPort starts listening.
 func NewPort(cfg Config) *Port {
-	p := &Port{cfg: cfg, tls: tlsConfig(cfg.Key), hints: hints{nodes: map[string]*[sources]string{}}, clients: map[string]*Client{},
+	p := &Port{cfg: cfg, hints: hints{nodes: map[string]*[sources]string{}}, clients: map[string]*Client{},
 		conns: map[net.Conn]Identity{}, streams: map[*tracked]bool{}, hosts: map[string]string{}, logged: map[string]time.Time{}}
+	p.SetKey(cfg.Key)
 	p.ctx, p.cancel = context.WithCancel(context.Background())
 	p.done.Go(p.listen)
 	return p
@@ -226,7 +230,7 @@ func (p *Port) listen() {
 			}
 			continue
 		}
-		p.admit(secureConn{tls.Server(conn, p.tls)})
+		p.admit(secureConn{tls.Server(conn, p.TLS())})
 	}
 }
 
@@ -318,7 +322,7 @@ func (p *Port) reach(ctx context.Context, kind byte, id, addr string) (*stream, 
 	if err != nil {
 		return nil, err
 	}
-	conn := secureConn{tls.Client(raw, p.tls)}
+	conn := secureConn{tls.Client(raw, p.TLS())}
 	peer, err := p.clientHandshake(ctx, conn, kind, id)
 	if err == nil {
 		err = watchPath(conn)

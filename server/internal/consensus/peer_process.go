@@ -1,11 +1,16 @@
 package consensus
 
 import (
+	"context"
 	"fmt"
+	"slices"
 
 	"github.com/hashicorp/raft"
 
 	"todod/fsm"
+	"todod/server/internal/calls"
+	"todod/server/joining"
+	"todod/server/nodeerr"
 	"todod/server/peer"
 )
 
@@ -47,6 +52,56 @@ func (g *Group) AdmitProcess(p peer.Identity, inbound bool) *peer.Refused {
 		return &peer.Refused{Reason: peer.DuplicateFolder, Detail: fmt.Sprintf("node %s is already running in another process", p.Node)}
 	}
 	return nil
+}
+
+// checkRetry refuses a request to join that has the key of a member, but comes from a copy of that member's folder. It accepts a
+// true retry, whose first answer was lost.
+func (l *Leadership) checkRetry(ctx context.Context, req joining.Request) error {
+	old, _, err := l.knownMember(req.ID)
+	if err != nil || old.Folder != req.Folder || old.Status == fsm.Removed || req.Boot != "" {
+		return err
+	}
+
+	if addr := l.otherProcess(ctx, old, req); addr != "" {
+		return nodeerr.Refuse(nodeerr.Conflict, "node %s is already running at %s with a copy of this data folder: "+
+			"run 'todod reset' on this machine, give its node another --id (TODOD_ID), and join again", req.ID, addr)
+	}
+
+	// A node names no cluster until it has the answer, and runs Raft only afterwards.
+	if req.Group == "" && l.hasRunRaft(old) {
+		return nodeerr.Refuse(nodeerr.Conflict, "node %s has joined already, and this data folder is a copy from before that: "+
+			"run 'todod reset' on this machine. If 'todod status' on a member shows %[1]s as down, "+
+			"join with a token from 'todod token --replace %[1]s'. Otherwise give this node another --id (TODOD_ID)", req.ID)
+	}
+	return nil
+}
+
+// otherProcess returns the address of a process that has a member's key and did not send req, or "". The process answers even
+// while it joins.
+func (l *Leadership) otherProcess(ctx context.Context, m fsm.Member, req joining.Request) string {
+	if m.Raft == req.Raft {
+		return ""
+	}
+
+	ctx, cancel := context.WithTimeout(ctx, calls.Timeout)
+	defer cancel()
+	who, _, _, err := l.g.port.Ask(ctx, m.Raft, func([]byte) string { return "" })
+	if err != nil || who.Folder != m.Folder || who.Addr == req.Raft {
+		return ""
+	}
+	return who.Addr
+}
+
+// hasRunRaft reports whether a member votes, or has reported an applied entry to this node.
+func (l *Leadership) hasRunRaft(m fsm.Member) bool {
+	if slices.Contains(l.g.VoterIDs(), m.ID) {
+		return true
+	}
+
+	h := l.g.peers
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	return h.progress[m.Folder].Applied > 0
 }
 
 // Promoted returns the progress of a member if this node has applied the row with its key and the promotion after it, and else nil.

@@ -1,0 +1,97 @@
+package e2e_test
+
+import (
+	"fmt"
+	"net/http"
+	"os"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"testing"
+
+	"todod/cmd/localnode"
+	"todod/deploy/chaos/cable"
+	"todod/deploy/need"
+)
+
+// A voter is rolled back to its image from before the join, and joins again while another voter lags. Then the leader dies.
+func TestE2ERolledBackVoterLosesNoWrite_Slow(t *testing.T) {
+	need.Target(t, "slow-test")
+	t.Parallel()
+	g, links := newCabledGroup(t, 2)
+	leader := g.leader()
+	lagging := g.others(leader)[0]
+
+	n3, image := newNode(t, "n3"), t.TempDir()
+	links.plug(n3)
+	n3.start()
+	waitReady(t, n3)
+	n3.terminate()
+	n3.copyTo(image)
+	n3.start()
+	waitReady(t, n3)
+	wantCommand(t, 0, "join", leader.HTTP, "--server", n3.HTTP)
+	g.nodes = append(g.nodes, n3)
+	g.waitVoters(3)
+	memberKey := n3.key()
+
+	lagging.terminate()
+	large := fmt.Sprintf(`{"title":"large","notes":%q}`, strings.Repeat("x", 16_000))
+	for range 128 {
+		leader.must(http.StatusCreated, "POST", entriesPath("bob"), large)
+	}
+	const last = "/v1/lists/bob/keys/last"
+	leader.must(http.StatusCreated, "PUT", last, `{"title":"acknowledged"}`)
+	wantCommand(t, 0, "transfer", leader.ID, "--server", leader.HTTP)
+	token := strings.TrimSpace(wantCommand(t, 0, "token", "--replace", "n3", "--server", leader.HTTP))
+
+	for _, to := range g.others(leader) {
+		links.Set(leader.ID, to.ID, cable.Link{Rate: 1_000_000 / 8})
+	}
+	lagging.start()
+	n3.Kill()
+	must(t, os.RemoveAll(filepath.Join(n3.Data, "n3")))
+	must(t, localnode.CopyFolder(filepath.Join(n3.Data, "n3"), filepath.Join(image, "n3")))
+	n3.start()
+	waitReady(t, n3)
+	command(t, "join", token, "--server", n3.HTTP, "--output", "json", "--timeout", "3s") // the node keeps asking afterwards
+
+	leader.Kill()
+	links.Heal()
+	if answer, err := lagging.get(last + "?consistency=linearizable"); err == nil && answer.status == http.StatusNotFound {
+		t.Fatalf("the acknowledged key is lost after the leader's death: %s", answer.body)
+	}
+
+	leader.start()
+	g.waitReady(g.nodes...)
+	g.waitVoters(3)
+	n3.must(http.StatusOK, "GET", last, "")
+	if n3.key() == memberKey {
+		t.Error("the image has joined with the key of the old member, want a new key")
+	}
+}
+
+// key returns the content of the node's key file.
+func (n *node) key() string {
+	key, err := os.ReadFile(filepath.Join(n.Data, n.ID, "node.key"))
+	must(n.t, err)
+	return string(key)
+}
+
+// One unused card is copied for two machines, which join a cluster that was not made from that card.
+func TestE2EClonesBecomeTwoMembers_Slow(t *testing.T) {
+	need.Target(t, "slow-test")
+	t.Parallel()
+	m := newMachines(t, 3, "10.77.0")
+	m[0].start("n1")
+	m[1].start("pi")
+	m[1].node.Kill()
+	must(t, localnode.CopyFolder(filepath.Join(m[2].dir, "data"), filepath.Join(m[1].dir, "data")))
+	m[1].start("")
+	m[2].start("")
+
+	token := regexp.MustCompile(`todod1-\w+`).FindString(m[0].run("todod setup --name ann", "todod1-"))
+	m[1].run("todod join "+token, "pi joined the cluster")
+	m[2].run("todod join "+token, "The member pi remains")
+	m[0].run("todod status", "3 of 3 nodes")
+}
