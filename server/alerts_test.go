@@ -20,7 +20,8 @@ import (
 // alertSim is a cluster with one target, and an alert_after of 8 s.
 type alertSim struct {
 	*sim
-	offline atomic.Bool // the target cannot be reached
+	offline atomic.Bool  // the target cannot be reached
+	delay   atomic.Int64 // how long it takes to answer an alert
 	mu      sync.Mutex
 	got     []string // "SENDER: TITLE. TEXT"
 }
@@ -30,7 +31,15 @@ func withAlerts(t *testing.T, size int, set func(*Config), test func(*alertSim))
 		s := &alertSim{sim: newSim(t)}
 		s.set = func(c *Config) {
 			set(c)
-			c.send = func(_ context.Context, _ *fsm.Target, m *fsm.Message) error {
+			c.send = func(ctx context.Context, _ *fsm.Target, m *fsm.Message) error {
+				if delay := time.Duration(s.delay.Load()); delay > 0 && m.Alert != nil {
+					select {
+					case <-time.After(delay):
+					case <-ctx.Done():
+						return ctx.Err()
+					}
+				}
+
 				s.mu.Lock()
 				defer s.mu.Unlock()
 				if m.Alert != nil && s.offline.Load() {
@@ -106,6 +115,15 @@ func TestAlertWithoutALeader(t *testing.T) {
 			s.mustStart(id, nil)
 		}
 		s.within(10, "the cluster has a leader again")
+	})
+}
+
+func TestAlertWithoutALeaderWaitsForASlowTarget(t *testing.T) {
+	withAlerts(t, 3, func(*Config) {}, func(s *alertSim) {
+		s.delay.Store(int64(25 * time.Second))
+		s.crash("n1")
+		s.crash("n3")
+		s.within(45, "n2: todod: the cluster has no leader")
 	})
 }
 

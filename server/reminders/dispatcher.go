@@ -9,8 +9,16 @@ import (
 	"todod/fsm"
 )
 
-// Sender delivers a message to a target. The context ends after maxDelivery.
+// Sender delivers a message to a target. It must return when the context ends, which is after Timeout at the latest.
 type Sender func(context.Context, *fsm.Target, *fsm.Message) error
+
+// Timeout returns how long one attempt to reach a target may take.
+func Timeout(t *fsm.Target) time.Duration {
+	if t.Kind == "mail" {
+		return mailTimeout
+	}
+	return postTimeout
+}
 
 // Failed is a Sender error that controls whether and when the delivery is retried.
 type Failed struct {
@@ -24,8 +32,11 @@ type Failed struct {
 func (f *Failed) Error() string { return f.Reason }
 
 const (
-	// maxDelivery is how long one attempt may take.
-	maxDelivery = 10 * time.Second
+	// mailTimeout limits an attempt by SMTP. Servers delay their greeting and their confirmation to check for spam, and a
+	// client that gives up before the confirmation sends the mail twice (RFC 5321, section 4.5.3.2).
+	mailTimeout = time.Minute
+	// postTimeout limits an attempt by HTTP. Standard Webhooks recommends 15 to 30 s.
+	postTimeout = 30 * time.Second
 	// maxSends is how many messages are sent at a time, until people have to share: see mayStart.
 	maxSends = 16
 	// maxAfter is the longest wait that a target may ask for.
@@ -131,7 +142,7 @@ func (p *dispatcher) attempt(ctx context.Context, d *delivery) {
 	}()
 	var err error
 	if d.target.Kind != "" && d.target.Off == "" {
-		sending, cancel := context.WithTimeout(ctx, maxDelivery)
+		sending, cancel := context.WithTimeout(ctx, Timeout(&d.target))
 		err = p.Send(sending, &d.target, &d.send)
 		cancel()
 	}

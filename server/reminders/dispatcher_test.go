@@ -205,7 +205,7 @@ func TestHungTargetsDelayNoOtherPerson(t *testing.T) {
 				return nil
 			}
 			c.mu.Unlock()
-			time.Sleep(maxDelivery - time.Second)
+			time.Sleep(postTimeout - time.Second)
 			c.mu.Lock()
 			return errors.New("no answer")
 		})

@@ -4,11 +4,11 @@ import (
 	"cmp"
 	"context"
 	"crypto/tls"
+	"crypto/x509"
 	"errors"
-	"fmt"
 	"math"
 	"net"
-	"net/textproto"
+	netmail "net/mail"
 	"net/url"
 	"slices"
 	"strconv"
@@ -16,6 +16,7 @@ import (
 
 	"github.com/wneessen/go-mail"
 	"github.com/wneessen/go-mail/smtp"
+	"golang.org/x/net/idna"
 
 	"todod/fsm"
 	"todod/server/reminders"
@@ -34,7 +35,7 @@ func parseMailServer(secret string) (s mailServer, ok bool) {
 	if err != nil || u.Scheme != "smtp" && u.Scheme != "smtps" || u.Hostname() == "" || strings.Contains(u.Path+u.Fragment, "@") {
 		return s, false
 	}
-	s = mailServer{host: u.Hostname(), port: 587, tls: u.Scheme == "smtps", user: u.User.Username(), from: u.Query().Get("from")}
+	s = mailServer{host: u.Hostname(), port: 587, tls: u.Scheme == "smtps", user: u.User.Username(), from: senderIn(u)}
 	s.password, _ = u.User.Password()
 	if s.tls {
 		s.port = 465
@@ -45,6 +46,17 @@ func parseMailServer(secret string) (s mailServer, ok bool) {
 		}
 	}
 	return s, true
+}
+
+// senderIn returns the parameter from. A plus stands for a space, unless that gives no mail address, as in ann+todo@example.org.
+func senderIn(u *url.URL) string {
+	from := u.Query().Get("from")
+	if _, err := netmail.ParseAddress(from); err == nil {
+		return from
+	}
+
+	literal := url.URL{RawQuery: strings.ReplaceAll(u.RawQuery, "+", "%2B")}
+	return literal.Query().Get("from")
 }
 
 // sender returns the address in From. A login that is no mail address belongs to the recipient's own mailbox.
@@ -61,12 +73,16 @@ func (c *Client) mail(ctx context.Context, t *fsm.Target, m *fsm.Message) error 
 	if !ok {
 		return final("the address of the mail server cannot be read")
 	}
+	if server.port < 1 || server.port > math.MaxUint16 {
+		return final("the address of the mail server cannot be used")
+	}
+
 	n := noticeOf(m, c.address())
 	msg := mail.NewMsg()
-	if err := msg.From(server.sender(t.Address)); err != nil {
+	if err := msg.From(asciiDomain(server.sender(t.Address))); err != nil {
 		return final("the sender is not a mail address: add ?from=ADDRESS to the address of the mail server")
 	}
-	if err := msg.To(t.Address); err != nil {
+	if err := msg.To(asciiDomain(t.Address)); err != nil {
 		return final("%s is not a mail address", t.Address)
 	}
 	msg.Subject(encodeHeader(n.title))
@@ -74,43 +90,78 @@ func (c *Client) mail(ctx context.Context, t *fsm.Target, m *fsm.Message) error 
 	msg.SetDateWithValue(c.Now())
 	msg.SetGenHeader("Auto-Submitted", "auto-generated")
 	msg.SetBodyString(mail.TypeTextPlain, n.body(math.MaxInt, verbatim)+"\n")
-	var conn net.Conn
-	client, err := mail.NewClient(server.host, server.options(c, &conn)...)
+
+	conn, err := c.dial(ctx, "tcp", net.JoinHostPort(server.host, strconv.Itoa(server.port)))
+	if err != nil {
+		return unreachable(err)
+	}
+	defer conn.Close() // go-mail leaves it open after some errors
+
+	stop := context.AfterFunc(ctx, func() { conn.Close() }) // go-mail heeds a context only while it dials
+	defer stop()
+
+	session := &mailConn{Conn: conn}
+	options := append(server.options(session, c.roots), mail.WithTimeout(reminders.Timeout(t)))
+	client, err := mail.NewClient(server.host, options...)
 	if err != nil {
 		return final("the address of the mail server cannot be used")
 	}
-	defer func() {
-		if conn != nil {
-			conn.Close() // go-mail leaves it open after some errors
-		}
-	}()
-	if err := client.DialAndSendWithContext(ctx, msg); !msg.IsDelivered() { // a later error must not send it twice
-		return server.explain(err, t.Address)
+
+	err = client.DialAndSendWithContext(ctx, msg)
+	if msg.IsDelivered() { // a later error must not send it twice
+		return nil
 	}
-	return nil
+	if reply := replyIn(err); reply != nil {
+		return server.refusal(reply, t.Address)
+	}
+	return server.explain(cmp.Or(ctx.Err(), err), session.heard)
 }
 
-// options returns how to connect to the server. The connection is stored in opened.
-func (s *mailServer) options(c *Client, opened *net.Conn) []mail.Option {
-	config, policy := &tls.Config{ServerName: s.host, RootCAs: c.roots}, mail.TLSMandatory
+// asciiDomain returns a mail address with its domain in ASCII (RFC 5890), because only a server with SMTPUTF8 takes another
+// form (RFC 6531, section 3.2). An invalid domain is left for the server to refuse.
+func asciiDomain(address string) string {
+	parsed, err := netmail.ParseAddress(address)
+	if err != nil {
+		return address
+	}
+
+	at := strings.LastIndex(parsed.Address, "@")
+	local, domain := parsed.Address[:at+1], parsed.Address[at+1:]
+	ascii, err := idna.Lookup.ToASCII(domain)
+	if err != nil || strings.EqualFold(ascii, domain) {
+		return address
+	}
+
+	parsed.Address = local + ascii
+	return parsed.String()
+}
+
+// mailConn is a connection that notes whether the server has sent anything.
+type mailConn struct {
+	net.Conn
+	heard bool
+}
+
+func (c *mailConn) Read(b []byte) (int, error) {
+	n, err := c.Conn.Read(b)
+	c.heard = c.heard || n > 0
+	return n, err
+}
+
+// options returns how to talk to the server over an open connection.
+func (s *mailServer) options(conn net.Conn, roots *x509.CertPool) []mail.Option {
+	config, policy := &tls.Config{ServerName: s.host, RootCAs: roots}, mail.TLSMandatory
 	if s.tls {
+		conn = tls.Client(conn, config)
 		policy = mail.TLSOpportunistic // the connection is encrypted already
 	}
-	dial := func(ctx context.Context, network, _ string) (net.Conn, error) { // go-mail puts no brackets around an IPv6 address
-		conn, err := c.dial(ctx, network, net.JoinHostPort(s.host, strconv.Itoa(s.port)))
-		if err != nil {
-			return nil, err
-		}
-		if end, ok := ctx.Deadline(); ok {
-			_ = conn.SetDeadline(end)
-		}
-		if s.tls {
-			conn = tls.Client(conn, config)
-		}
-		*opened = conn
-		return conn, nil
+
+	options := []mail.Option{
+		mail.WithTLSPolicy(policy),
+		mail.WithTLSConfig(config),
+		mail.WithDialContextFunc(func(context.Context, string, string) (net.Conn, error) { return conn, nil }),
+		mail.WithHELO("todod.invalid"),
 	}
-	options := []mail.Option{mail.WithPort(s.port), mail.WithTLSPolicy(policy), mail.WithTLSConfig(config), mail.WithDialContextFunc(dial), mail.WithHELO("todod.invalid")}
 	if s.user != "" {
 		options = append(options, mail.WithSMTPAuthCustom(&mailLogin{server: s}))
 	}
@@ -141,23 +192,4 @@ func (l *mailLogin) Start(info *smtp.ServerInfo) (string, []byte, error) {
 		return "", nil, errors.New("the mail server offers no login with a password")
 	}
 	return l.Auth.Start(info)
-}
-
-// explain returns the delivery error for an error of SMTP. A reply of 5xx is final (RFC 5321, section 4.2.1).
-func (s *mailServer) explain(err error, recipient string) error {
-	var sending *mail.SendError
-	var reply *textproto.Error
-	switch {
-	case errors.As(err, &sending) && sending.ErrorCode() != 0: // it has the reply only as text
-		_, text, _ := strings.Cut(sending.Error(), strconv.Itoa(sending.ErrorCode()))
-		text, _, _ = strings.Cut(text, ", affected ")
-		reply = &textproto.Error{Code: sending.ErrorCode(), Msg: strings.Trim(text, ` "`)}
-	case !errors.As(err, &reply):
-		return unreachable(err)
-	}
-	reason := fmt.Sprintf("the mail server answered %d: %s", reply.Code, shortReason(reply.Msg, recipient, s.password))
-	if reply.Code == 535 { // RFC 4954, section 6
-		reason += ": check the name and the password"
-	}
-	return &reminders.Failed{Reason: reason, Final: reply.Code >= 500}
 }

@@ -24,7 +24,7 @@ import (
 type mailbox struct {
 	*Client // trusts the server
 	dir     string
-	hosts   *strings.Replacer // replaces IMPLICIT and STARTTLS with addresses
+	hosts   *strings.Replacer // replaces IMPLICIT, STARTTLS, PLAIN and LATE with addresses
 }
 
 func newMailbox(t *testing.T) *mailbox {
@@ -44,16 +44,20 @@ func newMailbox(t *testing.T) *mailbox {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { _ = server.Wait() })
-	var implicit, starttls string
-	if _, err := fmt.Fscan(out, &implicit, &starttls); err != nil {
+	var implicit, starttls, plain, late string
+	if _, err := fmt.Fscan(out, &implicit, &starttls, &plain, &late); err != nil {
 		t.Fatal(err)
 	}
-	box.hosts = strings.NewReplacer("IMPLICIT", implicit, "STARTTLS", starttls)
+	box.hosts = strings.NewReplacer("IMPLICIT", implicit, "STARTTLS", starttls, "PLAIN", plain, "LATE", late)
 	return box
 }
 
 func TestMail(t *testing.T) {
 	box := newMailbox(t)
+	t.Run("international domains", box.checkInternationalDomains)
+	t.Run("the wrong kind of TLS", box.checkWrongKindOfTLS)
+	t.Run("the end of the context", box.checkCancellation)
+
 	box.Address = func() string { return "https://todo.example.org" }
 	for _, c := range []struct {
 		to, server   string
@@ -64,6 +68,8 @@ func TestMail(t *testing.T) {
 		{to: "b", server: "smtp://ann@example.org:two%20words@STARTTLS", from: "ann"},
 		{to: "c", server: "smtps://ann:two%20words@IMPLICIT", from: "c"},
 		{to: "d", server: "smtp://ann:two%20words@STARTTLS?from=todo@example.org", from: "todo"},
+		{to: "plus", server: "smtps://ann:two%20words@IMPLICIT?from=ann+todo@example.org", from: "ann+todo"},
+		{to: "name", server: "smtps://ann:two%20words@IMPLICIT?from=Ann+Lee+%3Cann%2Btodo@example.org%3E", from: "ann+todo"},
 		{to: "hangup", server: "smtps://ann:two%20words@IMPLICIT", from: "hangup"},
 		{to: "e", server: "smtps://ann:guess@IMPLICIT", reason: "535: 5.7.8 Authentication credentials invalid: check", final: true},
 		{to: "f", server: "smtp://STARTTLS", reason: "530: 5.7.0 Authentication required", final: true},

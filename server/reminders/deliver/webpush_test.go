@@ -191,3 +191,20 @@ func TestPushSubscriptionEnds(t *testing.T) {
 		}
 	}
 }
+
+// Microsoft's service for Edge throttles with 406 and Retry-After: github.com/microsoft/WindowsAppSDK/issues/3501.
+func TestThrottledPushIsTriedAgain(t *testing.T) {
+	p := newPusher(t)
+	edge, _ := target(t, http.StatusNotAcceptable, "Retry-After", "900")
+
+	failed, ok := p.send(edge.URL, message).(*reminders.Failed)
+	if !ok || failed.Final || failed.Gone || failed.After != 15*time.Minute {
+		t.Errorf("a push that got 406 gave %#v, want another attempt after 15 minutes", failed)
+	}
+
+	hook := &fsm.Target{Kind: Webhook, Address: edge.URL, Secret: NewSecret()}
+	failed, ok = p.Send(t.Context(), hook, message).(*reminders.Failed)
+	if !ok || !failed.Final {
+		t.Errorf("a webhook that got 406 gave %#v, want no other attempt", failed)
+	}
+}

@@ -1,6 +1,7 @@
-"""smtpd.py DIR runs aiosmtpd with DIR/tls.pem, and prints its addresses for implicit TLS and STARTTLS.
+"""smtpd.py DIR runs aiosmtpd with DIR/tls.pem, and prints its addresses: for implicit TLS, for STARTTLS, without TLS, and
+for STARTTLS with a greeting after 30 s.
 
-It decodes each mail into DIR/RECIPIENT. Some recipients make it fail.
+It decodes each mail into DIR/RECIPIENT. Some recipients make it fail, or delay its confirmation.
 """
 import asyncio
 import email.policy
@@ -24,18 +25,26 @@ class Handler:
         mail = email.message_from_bytes(envelope.content, policy=email.policy.strict)
         with open(envelope.rcpt_tos[0], "a", encoding="utf-8") as out:
             print(envelope.mail_from, mail["Message-ID"], mail["Subject"], *mail.get_content().splitlines(), sep="\n", file=out)
+        await asyncio.sleep({"slow": 30, "stuck": 600}.get(envelope.rcpt_tos[0].split("@")[0], 0))
         if envelope.rcpt_tos[0].startswith("hangup"):
             server.loop.call_soon(server.transport.close)
         return "250 OK"
+
+
+class LateSMTP(SMTP):
+    async def push(self, status):
+        if status.startswith("220 localhost"):
+            await asyncio.sleep(30)
+        await super().push(status)
 
 
 def login(server, session, envelope, mechanism, data):
     return AuthResult(success=data.login in (b"ann", b"ann@example.org") and data.password == b"two words", handled=False)
 
 
-async def listen(implicit, **options):
+async def listen(implicit, kind=SMTP, **options):
     def session():
-        return SMTP(Handler(), hostname="localhost", authenticator=login, auth_required=True, **options)
+        return kind(Handler(), hostname="localhost", authenticator=login, auth_required=True, **options)
 
     server = await asyncio.get_running_loop().create_server(session, "127.0.0.1", 0, ssl=implicit)
     print("%s:%d" % server.sockets[0].getsockname(), flush=True)
@@ -47,6 +56,8 @@ async def main():
     tls.load_cert_chain("tls.pem")
     await listen(tls, auth_require_tls=False)
     await listen(None, tls_context=tls, require_starttls=True, auth_exclude_mechanism=["PLAIN"])
+    await listen(None, auth_require_tls=False)
+    await listen(None, LateSMTP, tls_context=tls, require_starttls=True)
     await asyncio.sleep(600)  # ends even if the test was killed
 
 
