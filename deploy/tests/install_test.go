@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"regexp"
 	"strings"
@@ -27,6 +28,19 @@ func wantInstalled(t *testing.T, prefix, version string) {
 				t.Errorf(pattern+" is missing", name)
 			}
 		}
+	}
+}
+
+// Under sudo, make installs the programs that the user has built, and root's PATH often lacks Go.
+func TestMakeInstallNeedsNoGo(t *testing.T) {
+	install := exec.Command(need.Program(t, "make"), "--dry-run", "install", "SUDO_USER=ann")
+	install.Dir = "../.."
+	install.Env = []string{"PATH=" + t.TempDir()}
+	var complaints strings.Builder
+	install.Stderr = &complaints
+
+	if err := install.Run(); err != nil || complaints.Len() > 0 {
+		t.Errorf("make install without Go printed %q and gave the error %v, want neither", &complaints, err)
 	}
 }
 
