@@ -87,7 +87,9 @@ type Status struct {
 	Host  string
 	Ends  time.Time // zero without a publicly trusted certificate
 	Error string    // why the last order failed
-	due   bool
+
+	due       bool // it is missing, or has less than a third of its lifetime left
+	unrenewed bool // it needs an order, and the last one failed; that can happen before it is due
 }
 
 func (o *orders) status() (all []Status) {
@@ -99,6 +101,7 @@ func (o *orders) status() (all []Status) {
 		}
 		if plan.needsOrder(leaf) {
 			s.Error = plan.Error
+			s.unrenewed = plan.Error != ""
 		}
 		all = append(all, s)
 	}

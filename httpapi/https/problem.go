@@ -15,6 +15,24 @@ func (c *Certificates) Problem() (text string, expired bool) {
 	return problemOf(c.Status(), c.cfg.CertFile != "", time.Now())
 }
 
+// Late counts the certificates that should have been replaced by now. One from a file is late in its last week. Any other is
+// late if it is due, or if an earlier renewal has failed.
+func (c *Certificates) Late() (n int) {
+	for _, s := range c.Status() {
+		if s.late(c.cfg.CertFile != "") {
+			n++
+		}
+	}
+	return n
+}
+
+func (s Status) late(fromFile bool) bool {
+	if fromFile {
+		return s.due && time.Until(s.Ends) < fileWarning
+	}
+	return s.due || s.unrenewed
+}
+
 // Missing reports whether a name of this node has no certificate, although it was ordered.
 func (c *Certificates) Missing() bool { return slices.ContainsFunc(c.Status(), Status.missing) }
 
@@ -28,7 +46,7 @@ func problemOf(all []Status, fromFile bool, now time.Time) (text string, expired
 			why = ": " + s.Error
 		}
 		switch {
-		case !s.due: // another node may have renewed it since this one failed
+		case !s.due && !s.unrenewed: // another node may have renewed it since this one failed
 		case s.missing():
 			missing = s.Host + " has no certificate" + why
 		case s.Ends.IsZero(): // the first order is under way

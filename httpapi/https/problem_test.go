@@ -1,8 +1,15 @@
 package https
 
 import (
+	"crypto/x509"
+	"encoding/json"
+	"encoding/pem"
+	"errors"
+	"strings"
 	"testing"
 	"time"
+
+	"github.com/caddyserver/certmagic"
 )
 
 func TestCertificateProblem(t *testing.T) {
@@ -39,4 +46,53 @@ func TestMissingCertificate(t *testing.T) {
 	if got, _ := problemOf([]Status{failed, unrenewed}, false, now); got != "a.example has no certificate: refused" {
 		t.Errorf("got %q", got)
 	}
+}
+
+// An authority asks for an early renewal before it revokes a certificate (RFC 9773). So a failure must not wait for the last third.
+func TestFailedEarlyRenewalIsAProblem(t *testing.T) {
+	const name = "todo.example.org"
+	c, o := withStoredCertificate(t, name, 45*24*time.Hour)
+	check := func(when string, plan schedule, late int) {
+		t.Helper()
+		text, err := json.Marshal(plan)
+		must(t, err)
+		must(t, o.storage.Store(t.Context(), schedules+"/"+name, text))
+
+		problem, expired := c.Problem()
+		if strings.HasSuffix(problem, ": refused") != (late > 0) || expired || c.Late() != late || c.Due() != 0 {
+			t.Errorf("%s: got the problem %q, %d late and %d due, want %d late and none due", when, problem, c.Late(), c.Due(), late)
+		}
+	}
+
+	plan := schedule{Advised: time.Now().Add(-time.Hour)}
+	check("before the attempt", plan, 0)
+	plan.after(errors.New("refused"))
+	check("after a failure", plan, 1)
+	check("with the error of an order that is no longer needed", schedule{Error: "refused"}, 0)
+	plan.after(nil)
+	check("after a success", plan, 0)
+}
+
+// withStoredCertificate returns the certificates of a node that has just got one by ACME.
+func withStoredCertificate(t *testing.T, name string, lasts time.Duration) (*Certificates, *orders) {
+	t.Helper()
+	n := startNode(t)
+	_, c := serve(t, Config{ACME: "https://127.0.0.1:1/dir"})
+	c.Use(n)
+	c.setHost(name, 443)
+	must(t, c.AddName(t.Context(), name))
+
+	_, key, cert, err := sign(&x509.Certificate{DNSNames: []string{name}, NotBefore: time.Now(), NotAfter: time.Now().Add(lasts)}, nil)
+	must(t, err)
+	der, err := x509.MarshalECPrivateKey(key)
+	must(t, err)
+
+	o := c.orders.Load()
+	for path, block := range map[string]*pem.Block{
+		certmagic.StorageKeys.SiteCert(o.issuer, name):       {Type: "CERTIFICATE", Bytes: cert},
+		certmagic.StorageKeys.SitePrivateKey(o.issuer, name): {Type: "EC PRIVATE KEY", Bytes: der},
+	} {
+		must(t, o.storage.Store(t.Context(), path, pem.EncodeToMemory(block)))
+	}
+	return c, o
 }
