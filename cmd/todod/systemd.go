@@ -21,15 +21,33 @@ func notifySystemd(state string) {
 	}
 }
 
-// feedWatchdog pings systemd twice per WatchdogSec= interval. It first reads the node's state, which takes the Raft and replica
-// locks, so systemd restarts a deadlocked node. A node without a leader still counts as alive.
-func feedWatchdog(node *server.Node) {
-	us, err := strconv.Atoi(os.Getenv("WATCHDOG_USEC"))
+// watchdogInterval returns the unit's WatchdogSec=, or 0 if there is no watchdog.
+func watchdogInterval() time.Duration {
+	us, err := strconv.ParseInt(os.Getenv("WATCHDOG_USEC"), 10, 64)
 	if err != nil || us <= 0 {
+		return 0
+	}
+	return time.Duration(us) * time.Microsecond
+}
+
+func pingWatchdog() {
+	if watchdogInterval() > 0 {
+		notifySystemd("WATCHDOG=1")
+	}
+}
+
+// feedWatchdog pings systemd at once, and then twice per interval. It first reads the node's state, which takes the Raft and
+// replica locks, so systemd restarts a deadlocked node. A node without a leader still counts as alive.
+func feedWatchdog(node *server.Node) {
+	interval := watchdogInterval()
+	if interval == 0 {
 		return
 	}
-	for range time.Tick(time.Duration(us) * time.Microsecond / 2) {
+
+	ticks := time.Tick(interval / 2)
+	for {
 		node.Cluster()
-		notifySystemd("WATCHDOG=1")
+		pingWatchdog()
+		<-ticks
 	}
 }

@@ -2,6 +2,7 @@ package deploy_test
 
 import (
 	"context"
+	"os"
 	"os/exec"
 	"path/filepath"
 	"runtime"
@@ -39,8 +40,8 @@ func restrictFamilies(t *testing.T, names []string) {
 }
 
 // setupRestricted runs 'todod setup' for a node that may use the named socket families. The node has a network namespace of its
-// own, with the address 10.77.0.1.
-func setupRestricted(t *testing.T, families []string) (string, error) {
+// own, with the address 10.77.0.1, and the variables env.
+func setupRestricted(t *testing.T, families []string, env ...string) (string, error) {
 	todod, dir := program(t, "todod"), t.TempDir()
 	need.Programs(t, "ip")
 	runtime.LockOSThread() // never unlocked: the thread ends with the test, and so do its namespace and filter
@@ -55,6 +56,7 @@ func setupRestricted(t *testing.T, families []string) (string, error) {
 	restrictFamilies(t, families)
 	socket := filepath.Join(dir, "todod.sock")
 	node := exec.CommandContext(t.Context(), todod, "serve", "--data", dir, "--socket", socket)
+	node.Env = append(os.Environ(), env...)
 	node.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL}
 	if err := node.Start(); err != nil {
 		t.Fatal(err)
@@ -72,8 +74,18 @@ func setupRestricted(t *testing.T, families []string) (string, error) {
 func TestSetupUnderTheUnitsAddressFamilies(t *testing.T) {
 	families := strings.Fields(readUnit(t, "../todod.service")["Service"]["RestrictAddressFamilies"][0])
 	t.Run("as shipped", func(t *testing.T) {
-		if out, err := setupRestricted(t, families); err != nil || !strings.Contains(out, "https://10.77.0.1/welcome#") {
-			t.Errorf("setup printed no link to the machine's address: %v\n%s", err, out)
+		socket, notified := listenAsSystemd(t)
+		out, err := setupRestricted(t, families, "NOTIFY_SOCKET="+socket, "WATCHDOG_USEC=3600000000")
+		if err != nil || !strings.Contains(out, "https://10.77.0.1/welcome#") {
+			t.Fatalf("setup printed no link to the machine's address: %v\n%s", err, out)
+		}
+
+		// Setup restarts the node, as join does. By sd_notify(3), READY=1 does not feed the watchdog, so both sides of the restart
+		// must. No regular ping is due in this test.
+		for i, want := range []string{"READY=1", "WATCHDOG=1", "WATCHDOG=1", "READY=1", "WATCHDOG=1"} {
+			if got := notified(); got != want {
+				t.Fatalf("message %d to systemd is %s, want %s", i+1, got, want)
+			}
 		}
 	})
 	t.Run("without AF_NETLINK", func(t *testing.T) {

@@ -87,15 +87,22 @@ func startUnit(t *testing.T, data string) (r *process, notified func() string) {
 			exec[i] = filepath.Join(t.TempDir(), "todod.sock")
 		}
 	}
-	socket := filepath.Join(t.TempDir(), "notify")
+	socket, notified := listenAsSystemd(t)
+	env := append(service["Environment"], "NOTIFY_SOCKET="+socket, "WATCHDOG_USEC=200000",
+		"TODOD_HTTP="+freeAddr(t), "TODOD_RAFT="+freeAddr(t)) // normally set in /etc/todod.env
+	return start(t, env, "", program(t, filepath.Base(exec[0])), exec[1:]...), notified
+}
+
+// listenAsSystemd returns a value for NOTIFY_SOCKET, and a function that returns the next state that arrives there.
+func listenAsSystemd(t *testing.T) (socket string, notified func() string) {
+	socket = filepath.Join(t.TempDir(), "notify")
 	systemd, err := net.ListenUnixgram("unixgram", &net.UnixAddr{Name: socket, Net: "unixgram"})
 	if err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { systemd.Close() })
-	env := append(service["Environment"], "NOTIFY_SOCKET="+socket, "WATCHDOG_USEC=200000",
-		"TODOD_HTTP="+freeAddr(t), "TODOD_RAFT="+freeAddr(t)) // normally set in /etc/todod.env
-	return start(t, env, "", program(t, filepath.Base(exec[0])), exec[1:]...), func() string {
+
+	return socket, func() string {
 		b := make([]byte, 100)
 		_ = systemd.SetReadDeadline(time.Now().Add(waitTimeout))
 		n, err := systemd.Read(b)
