@@ -79,16 +79,23 @@ groups:
         labels: {severity: warning}
         annotations: {summary: "{{ $value | humanize }} sign-ins failed in an hour: see Somebody guesses passwords."}
       - alert: TododCertificate
-        expr: todod_certificates_due > 0
+        expr: todod_certificates_late > 0
         for: 1h
         labels: {severity: warning}
         annotations: {summary: "{{ $labels.instance }} gets no new certificate, and browsers will warn once the old one ends: see todod status."}
       - alert: TododReminders
-        expr: max(todod_reminder_outbox) > 100 or max(delta(todod_reminder_failed[1h])) > 0
+        # A push subscription that ends is no fault: browsers end theirs all the time.
+        expr: >-
+          max(todod_reminder_outbox) > 100
+          or sum(increase(todod_reminder_deliveries_total{result="given_up"}[1h])) > 0
+          or sum(increase(todod_reminder_deliveries_total{result="target_off", kind!="push"}[1h])) > 0
         for: 5m
         labels: {severity: warning}
         annotations: {summary: "Reminders do not arrive: the log of the leader says which target does not answer."}
       - alert: TododBackup
-        expr: increase(todod_backup_failures_total[1h]) > 0 or (todod_backup_last_timestamp_seconds > 0) < time() - 2 * 86400
+        # A backup is overdue a day after its time, and never before the last one is two days old.
+        expr: >-
+          increase(todod_backup_failures_total[1h]) > 0
+          or (todod_backup_last_timestamp_seconds > 0) < time() - clamp_min(todod_backup_interval_seconds, 86400) - 86400
         labels: {severity: warning}
-        annotations: {summary: "The last scheduled backup of {{ $labels.instance }} failed or is over two days old: read the log of that node."}
+        annotations: {summary: "The last scheduled backup of {{ $labels.instance }} failed or is overdue: read the log of that node."}

@@ -38,6 +38,7 @@ var debianPackages = map[string]string{
 	"nft":                "nftables",
 	"nginx":              "nginx-light",
 	"node":               "nodejs",
+	"promtool":           "prometheus",
 	"sh":                 "dash",
 	"ss":                 "iproute2",
 	"systemd-analyze":    "systemd",
