@@ -137,6 +137,25 @@ func expand(t *testing.T, first time.Time, rule string) (walls []time.Time) {
 	return walls
 }
 
+// Every object with a time has its zone, so a list of them must not compute that each time.
+func TestZoneIsComputedOnce(t *testing.T) {
+	zone, err := due.Zone("Europe/Berlin")
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	allocations := testing.AllocsPerRun(3, func() { appendZone(nil, "Europe/Berlin", zone) })
+	if allocations > 20 {
+		t.Errorf("writing a known zone takes %.0f allocations, want at most 20", allocations)
+	}
+
+	const name = "W. Europe Standard Time"
+	want := "BEGIN:VTIMEZONE\r\nTZID:" + name + "\r\n" + string(observances(zone)) + "END:VTIMEZONE\r\n"
+	if got := string(appendZone(nil, name, zone)); got != want {
+		t.Errorf("under another TZID the zone is\n%s\nwant\n%s", got, want)
+	}
+}
+
 // Machines without zone data use the embedded data, which has a rule instead of a transition for each year.
 func TestZoneWithoutTransitions(t *testing.T) {
 	const head, counts, berlin = "TZif2" + "\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00", "\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00\x04", "\x00\x00\x0e\x10\x00\x00CET\x00"
