@@ -115,9 +115,9 @@ func spreadsheetConverts(cell string) bool {
 	return digits
 }
 
-// looksLikeFormula reports whether a cell begins like a formula or a guard. Spreadsheets may trim the spaces before it.
+// looksLikeFormula reports whether a cell begins like a formula or a guard. Spreadsheets may trim the spaces and line feeds before it.
 func looksLikeFormula(cell string) bool {
-	first, _ := utf8.DecodeRuneInString(strings.TrimLeft(cell, " \u3000"))
+	first, _ := utf8.DecodeRuneInString(strings.TrimLeft(cell, " \u3000\n"))
 	return strings.ContainsRune("=+-@＝＋－＠'\t\r", first)
 }
 
