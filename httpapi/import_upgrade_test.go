@@ -73,3 +73,13 @@ func TestNewReadingOfAFileReplacesNoEdit(t *testing.T) {
 		}
 	}
 }
+
+// Release 0.8.0 left out a check box without a dash, so it read the second file as the first.
+func TestSubtasksOfABareCheckBoxAreNotAddedAgain(t *testing.T) {
+	const subtasks = "  - [ ] Screws\n    - [x] Size\n"
+	w := newWorld(t)
+	w.do("POST", "/v1/lists/bob/import?tz=UTC", "# House\n"+subtasks).contains(`"added":2`)
+
+	w.do("POST", "/v1/lists/bob/import?tz=UTC", "# House\n[ ] Door\n"+subtasks).contains(`"added":1`)
+	w.do("POST", "/v1/lists/bob/import?tz=UTC", "# House\n[ ] Door\n"+subtasks).contains(`"added":0`)
+}
