@@ -113,6 +113,9 @@ func (a *app) add(ctx context.Context, c *api.Client, cmd *cobra.Command, args [
 	}
 	a.changing = to.list
 	added, meta, err := a.store(ctx, c, to.list, to.line, to.rest, said, flags, opt)
+	if listWasMissing && hasParent(cmd) && errors.Is(err, api.CodeConflict) { // the new to-do would have had the parent's id
+		return &cli.Error{Code: cli.Conflict, Err: errParentsList(to.list)}
+	}
 	if err != nil {
 		return err
 	}
@@ -296,9 +299,14 @@ const homeList = "home"
 // offerHomeList asks whether a title without a list goes to homeList. If so, that is the default list for this command.
 func (a *app) offerHomeList(ctx context.Context, c *api.Client, cmd *cobra.Command, title string) error {
 	list := a.resolveShared(ctx, c, homeList)
-	if _, err := wouldCreate(ctx, c, list); err != nil { // the question is of no use without a node
+	missing, err := wouldCreate(ctx, c, list)
+	if err != nil { // the question is of no use without a node
 		return err
 	}
+	if missing && hasParent(cmd) {
+		return cli.UsageError("--parent needs the parent's list: %s", nameParentsList)
+	}
+
 	a.list = list
 	printHint(cmd, "No list is named, and there is no default list ('todo config list NAME').")
 	if !offer(cmd, cli.Safe(fmt.Sprintf("Add %q to %s?", title, a.list))) {
@@ -310,6 +318,9 @@ func (a *app) offerHomeList(ctx context.Context, c *api.Client, cmd *cobra.Comma
 // askWhereToAdd asks before a list is created, unless that is the default list. If the first word names the missing list, it also
 // offers to add whole, which has all words as its title.
 func (a *app) askWhereToAdd(ctx context.Context, c *api.Client, cmd *cobra.Command, to, whole addition) (addition, error) {
+	if hasParent(cmd) {
+		return a.askWhereToAddSubtask(ctx, c, cmd, to, whole)
+	}
 	if a.list != "" && !cli.Given(cmd.Flag("list")) {
 		return to, nil
 	}
