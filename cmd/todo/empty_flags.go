@@ -1,6 +1,8 @@
 package main
 
 import (
+	"os"
+
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
@@ -19,6 +21,9 @@ func checkEmptyFlags(cmd *cobra.Command) error {
 		return cli.UsageError("--end is empty: give an id, or leave the flag out to see the ids")
 	}
 
+	if hasEmptyIfMatchVariable(cmd) {
+		printHint(cmd, "todo: TODO_IF_MATCH is empty, so the change has no condition")
+	}
 	for _, name := range []string{"filter", "tag", "date", idempotencyFlag} {
 		if !isGivenEmpty(cmd, name) {
 			continue
@@ -28,6 +33,13 @@ func checkEmptyFlags(cmd *cobra.Command) error {
 		}
 	}
 	return nil
+}
+
+// hasEmptyIfMatchVariable reports whether a command would take --if-match from a variable that is set but empty.
+func hasEmptyIfMatchVariable(cmd *cobra.Command) bool {
+	f := cmd.Flag("if-match")
+	value, set := os.LookupEnv("TODO_IF_MATCH")
+	return f != nil && !f.Changed && set && value == ""
 }
 
 // isGivenEmpty reports whether the command line has a flag with an empty value.

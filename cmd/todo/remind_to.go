@@ -78,7 +78,8 @@ sender. Percent-encode spaces and signs in the password, as in %20.`,
 				fmt.Fprintln(cmd.ErrOrStderr(), "only admins get alerts, so none go there until you are one")
 			}
 		}
-		made.Target = awaitFirstResult(ctx, c, made.Target)
+		remarkOnTwin(ctx, c, cmd, &made.Target)
+		made.Target = awaitFirstResult(ctx, c, cmd, made.Target, smtp)
 		return cmp.Or(a.reportTarget(cmd, &made), alertsErr) // the target exists, and its secret is shown only once
 	})
 	return cmd
@@ -95,16 +96,35 @@ func kindOf(address string) string {
 	return "mail"
 }
 
-// firstResultWait is how long remind-to waits for the first message. The server ends an attempt after 10 seconds.
+// remarkOnTwin says so if another working target has the same address.
+func remarkOnTwin(ctx context.Context, c *api.Client, cmd *cobra.Command, added *api.Target) {
+	all, err := c.Reminders(ctx)
+	if err != nil {
+		return
+	}
+
+	for _, t := range all.Targets {
+		if t.ID != added.ID && t.Address == added.Address && t.Off == "" {
+			printHint(cmd, "this address was a target already, so it now gets each message twice: "+
+				"'todo reminders remove %s' removes the earlier target", t.ID)
+			return
+		}
+	}
+}
+
+// firstResultWait is how long a command waits for a test message. The node itself waits longer.
 const firstResultWait = 12 * time.Second
 
 // awaitFirstResult returns the target once its first message was tried. If that is not known in time, it returns it unchanged.
-func awaitFirstResult(ctx context.Context, c *api.Client, added api.Target) api.Target {
-	ctx, cancel := context.WithTimeout(ctx, firstResultWait)
+// smtp is the URL of its mail server, or "" if that is unknown.
+func awaitFirstResult(ctx context.Context, c *api.Client, cmd *cobra.Command, added api.Target, smtp string) api.Target {
+	end := time.Now().Add(firstResultWait)
+	ctx, cancel := context.WithDeadline(ctx, end.Add(2*time.Second)) // the last read begins at the end
 	defer cancel()
 	if !cli.AtVersion(ctx, c, 2) {
 		return added
 	}
+
 	for pause := 20 * time.Millisecond; ; pause = min(2*pause, time.Second) {
 		all, err := c.Reminders(ctx)
 		i := slices.IndexFunc(all.Targets, func(t api.Target) bool { return t.ID == added.ID })
@@ -114,10 +134,27 @@ func awaitFirstResult(ctx context.Context, c *api.Client, added api.Target) api.
 		if !all.Targets[i].LastTried.IsZero() {
 			return all.Targets[i]
 		}
-		if !cli.Sleep(ctx, pause) {
+
+		left := time.Until(end)
+		if left <= 0 {
+			printHint(cmd, "%s", silenceRemark(all.Targets[i].Kind, smtp))
+			return added
+		}
+		if !cli.Sleep(ctx, min(pause, left)) {
 			return added
 		}
 	}
+}
+
+// silenceRemark describes a target that has not answered. A mail server that begins with TLS never answers smtp://.
+func silenceRemark(kind, smtp string) string {
+	switch {
+	case kind != "mail":
+		return "the server is silent so far"
+	case strings.HasPrefix(strings.ToLower(smtp), "smtps:"):
+		return "the mail server is silent so far"
+	}
+	return "the mail server is silent so far: if it begins with TLS, as on port 465, it needs smtps:// in place of smtp://"
 }
 
 func (a *app) reportTarget(cmd *cobra.Command, made *api.MadeTarget) error {

@@ -62,7 +62,8 @@ func (a *app) testTargetCommand() *cobra.Command {
 		if err := c.TestTarget(ctx, args[0]); err != nil {
 			return err
 		}
-		switch t := awaitFirstResult(ctx, c, api.Target{ID: args[0]}); {
+		t := awaitFirstResult(ctx, c, cmd, api.Target{ID: args[0]}, "")
+		switch {
 		case t.LastError != "":
 			return &cli.Error{Code: cli.Failed, Err: fmt.Errorf("the test message failed: %s", t.LastError)}
 		case t.LastTried.IsZero():
