@@ -3,6 +3,7 @@ package browser_test
 import (
 	"encoding/json"
 	"fmt"
+	"net"
 	"net/http"
 	"net/http/httptest"
 	"strings"
@@ -92,4 +93,25 @@ func TestReminderSettings(t *testing.T) {
 	if got := fmt.Sprint(call(t, node, "GET", "/v1/reminders", nil)["targets"]); got != "[]" {
 		t.Errorf("targets after the removal: %s", got)
 	}
+}
+
+// A mail server that begins with TLS never answers a client that waits for its greeting.
+func TestSilentMailServerIsNamed(t *testing.T) {
+	t.Parallel()
+	node := start(t, 1, func(n *localnode.Node) { n.Args = append(n.Args, "--private-targets") })[0]
+	silent, err := net.Listen("tcp", "127.0.0.1:0") // the kernel accepts connections
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer silent.Close()
+
+	b := open(t, node, "/settings/reminders")
+	b.waitText(".settings", "No reminder is set")
+	b.pick(`[name="kind"]`, "mail")
+	b.pick(`[name="address"]`, "ann@example.org")
+	b.pick(`[name="server"]`, silent.Addr().String())
+	b.pick(`[name="scheme"]`, "smtp")
+	b.press("Add and send a test")
+
+	b.waitText(".targets", "is silent so far. If you chose STARTTLS (smtp://), it may need TLS (smtps://).")
 }

@@ -64,8 +64,8 @@ function targetOf(kind: Kind, form: HTMLFormElement): { kind: Kind; address: str
   return { kind, address: value("address"), secret: secret || undefined };
 }
 
-/** targetForm returns the form. onAdded is called once the cluster has stored a target. A first target gets notices. */
-export function targetForm(onAdded: () => Promise<unknown>, isFirst: () => boolean): HTMLElement {
+/** targetForm returns the form. onAdded is called with the ID of each stored target. A first target gets notices. */
+export function targetForm(onAdded: (id: string) => Promise<unknown>, isFirst: () => boolean): HTMLElement {
   const [kind, added, secret] = [signal<Kind>("ntfy"), signal(0), signal("")];
   const job = task((error) =>
     (error as Problem | undefined)?.code === "invalid" ? text.invalid[kind()] : problemText(error),
@@ -74,9 +74,10 @@ export function targetForm(onAdded: () => Promise<unknown>, isFirst: () => boole
     secret.set("");
     if (!preferences().language) await setMessageLanguage(LANGUAGE); // before the target, for its test message
     const target = { ...targetOf(kind(), form), ...(isFirst() && { notices: true }) };
-    secret.set((await send<{ secret?: string }>("POST", "/v1/reminders/targets", target)).secret ?? "");
+    const made = await send<{ id: string; secret?: string }>("POST", "/v1/reminders/targets", target);
+    secret.set(made.secret ?? "");
     added.set(added() + 1);
-    await onAdded();
+    await onAdded(made.id);
   };
   const fields = h("div", { class: "stack" });
   renderKeyed(
