@@ -21,7 +21,7 @@ func TestCheckBoxesWithoutADash(t *testing.T) {
 
 		// Every other line is named.
 		{bareBoxes + "Call Ann\n", "", read, `line 3: the text "Call Ann" is no to-do`},
-		{"Tasks\n" + bareBoxes, "", read, `line 1: the text "Tasks" is no to-do`},
+		{"Garden\n" + bareBoxes, "", read, `line 1: the text "Garden" is no to-do`},
 		{bareBoxes + "[x](https://example.org)\n", "", read, "line 3: .* is no to-do"},
 		{bareBoxes + "[x]: https://example.org\n", "", read, "line 3: .* is no to-do"},
 		{bareBoxes + "[1] Knuth\n", "", read, "line 3: .* is no to-do"},
@@ -32,6 +32,7 @@ func TestBareCheckBoxesLeaveOtherFilesAlone(t *testing.T) {
 	checkExamples(t, []example{
 		{bareBoxes + "Call Ann\nPay the rent\n", "", "", "plain text"},
 		{bareBoxes, Todo, "[ ] Oil the hinge / [x] Buy screws", ""},
+		{"Title\n" + bareBoxes, "", "[ ] Oil the hinge / [x] Buy screws", ""},
 		{"Title\n" + bareBoxes, CSV, "[ ] Oil the hinge / [x] Buy screws", ""},
 		{"Sache\n" + bareBoxes, "Sache=title", "[ ] Oil the hinge / [x] Buy screws", ""},
 		{"Title,Priority\n[ ] Oil,1\n[x] Buy,2\n", "", "[ ] Oil (1) / [x] Buy (2)", ""},
