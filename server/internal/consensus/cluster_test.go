@@ -38,6 +38,7 @@ type sim struct {
 	next    atomic.Int64
 
 	readIndexCalls atomic.Int64 // that any node received
+	ignoreNames    atomic.Bool  // the nodes ignore the entry that such a call names, as 0.8.0 does
 }
 
 // fakeDisk is the free space of a disk that always answers.
@@ -54,6 +55,7 @@ func withCluster(t *testing.T, size int, test func(*testing.T, *sim)) {
 	synctest.Test(t, func(t *testing.T) {
 		s := &sim{t: t, net: newPipes(), groups: map[string]*Group{}, outcome: map[string]nodeerr.Outcome{}}
 		defer s.net.heal()
+		t.Cleanup(s.net.waitForData) // after the nodes are closed
 		s.free.Store(plenty)
 		for i := range size {
 			s.ids = append(s.ids, fmt.Sprint("n", i+1))
@@ -92,6 +94,9 @@ func (s *sim) start(id string) *Group {
 		Handle: func(from peer.Identity, kind uint8, body []byte, reply func([]byte)) {
 			if kind == calls.ReadIndex {
 				s.readIndexCalls.Add(1)
+				if s.ignoreNames.Load() {
+					body = nil
+				}
 			}
 			if g := running.Load(); g != nil {
 				g.HandleCall(from.Node, kind, body, reply)

@@ -2,6 +2,7 @@ package consensus
 
 import (
 	"context"
+	"encoding/binary"
 	"slices"
 	"sync/atomic"
 	"time"
@@ -17,6 +18,10 @@ const (
 	// mean a busy leader, whose next entry will carry the commit index anyway.
 	pausePerCommand = time.Millisecond
 	maxBatchPause   = 20 * time.Millisecond
+	// quietGap is the time without writes after which a follower expects no next entry, and so asks at once.
+	quietGap = 5 * time.Millisecond
+	// maxHold is the longest time that a leader holds such a question. The follower asks nothing else meanwhile.
+	maxHold = 20 * time.Millisecond
 	// askBackoff divides the age of an entry to give the next pause. So the delay is in proportion to the commit time.
 	askBackoff = 4
 	// maxAskAge is the age of an entry at which polling ends. By then the leader's own messages are as frequent.
@@ -37,6 +42,7 @@ type storedWrite struct {
 	index    uint64
 	at       time.Time
 	minPause time.Duration
+	eager    atomic.Bool // it came after quietGap, and the leader has not been asked about it yet
 }
 
 // WatchCommits makes this node learn of commits without waiting for the leader's next message, until stop is called.
@@ -64,9 +70,10 @@ func (p *commitPoll) run() {
 	for {
 		select {
 		case <-p.changed:
+			p.askEagerly()
 		case <-due:
 			if _, ok := p.pending(); ok {
-				p.ask()
+				p.ask(nil)
 			}
 		case <-p.g.ctx.Done():
 			return
@@ -89,8 +96,22 @@ func (p *commitPoll) pending() (pause time.Duration, ok bool) {
 	return max(w.minPause, age/askBackoff), age < maxAskAge
 }
 
-// ask makes one ReadIndex call. Unlike a read, it starts no election if the leader does not respond.
-func (p *commitPoll) ask() {
+// askEagerly asks about the newest write without a pause, if it is the first after quietGap. The question names the
+// entry, because it may reach the leader before the commit.
+func (p *commitPoll) askEagerly() {
+	if _, ok := p.pending(); !ok {
+		return
+	}
+
+	w := p.newest.Load()
+	if w.eager.Swap(false) {
+		p.ask(binary.BigEndian.AppendUint64(nil, w.index))
+	}
+}
+
+// ask makes one ReadIndex call. Unlike a read, it starts no election if the leader does not respond. body is nil, or
+// the index of an entry that the leader should wait for. Releases up to 0.8 ignore it.
+func (p *commitPoll) ask(body []byte) {
 	g := p.g
 	to, ok := g.leader()
 	if !ok || to.own != nil {
@@ -100,9 +121,34 @@ func (p *commitPoll) ask() {
 	defer cancel()
 	defer g.afterLeader(to, cancel)()
 
-	if reply, err := g.port.Client(to.id).Call(ctx, calls.ReadIndex, nil); err == nil {
+	if reply, err := g.port.Client(to.id).Call(ctx, calls.ReadIndex, body); err == nil {
 		_, _ = g.readIndex.acceptReply(to, reply) // run asks again
 	}
+}
+
+// holdReadIndex answers a ReadIndex call once the entry that it names is applied, or after maxHold. Leadership is
+// checked after the wait, so a node that has stepped down meanwhile sends no commit index.
+func (g *Group) holdReadIndex(from string, index uint64, reply func([]byte)) {
+	started := g.tasks.Go(func() {
+		ctx, cancel := context.WithTimeout(g.ctx, maxHold)
+		defer cancel()
+
+		_ = g.replica.WaitIndex(ctx, index) // the follower asks again if the commit index is too low
+		g.handleReadIndex(from, reply)
+	})
+	if !started {
+		reply(nil)
+	}
+}
+
+// noteWrite records a stored entry with count commands as the newest write.
+func (p *commitPoll) noteWrite(index uint64, count int) {
+	w := &storedWrite{index: index, at: time.Now(), minPause: min(time.Duration(count)*pausePerCommand, maxBatchPause)}
+	before := p.newest.Load()
+	w.eager.Store(before == nil || w.at.Sub(before.at) >= quietGap)
+
+	p.newest.Store(w)
+	p.wake()
 }
 
 // polledLog is Raft's log. It tells a commitPoll about new entries.
@@ -118,9 +164,7 @@ func (l polledLog) StoreLogs(entries []*raft.Log) error {
 	}
 	for _, entry := range slices.Backward(entries) {
 		if count := countWrites(entry); count > 0 {
-			minPause := min(time.Duration(count)*pausePerCommand, maxBatchPause)
-			l.poll.newest.Store(&storedWrite{entry.Index, time.Now(), minPause})
-			l.poll.wake()
+			l.poll.noteWrite(entry.Index, count)
 			break
 		}
 	}

@@ -25,7 +25,7 @@ func TestFollowerAsksOnlyForWatchedWrites(t *testing.T) {
 		}
 		watchedWrite := func() {
 			write()
-			time.Sleep(2 * time.Millisecond)
+			time.Sleep(pausePerCommand / 2)
 			if s.node("n2").raft.CommitIndex() < s.node("n1").raft.CommitIndex() {
 				t.Error("a follower with a watcher has not learned of the commit")
 			}
@@ -42,7 +42,7 @@ func TestFollowerAsksOnlyForWatchedWrites(t *testing.T) {
 		stopSecond := s.node("n2").WatchCommits()
 		atMost("an idle cluster's mark", mark, 0)
 		atMost("a write with two watchers", watchedWrite, 1)
-		atMost("twenty writes in a row", func() { s.mustAdd("n1", 20) }, 1)
+		atMost("twenty writes in a row", func() { s.mustAdd("n1", 20) }, 2) // about the first and the last
 		stopFirst()
 		atMost("a write with one watcher", watchedWrite, 1)
 		stopSecond()

@@ -5,7 +5,9 @@ import (
 	"net"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"syscall"
+	"time"
 )
 
 // pipes is a network in memory. The data of an address that is cut off waits until the network heals.
@@ -14,7 +16,16 @@ type pipes struct {
 	healed    *sync.Cond
 	cut       map[string]bool
 	listeners map[string]*listener
+	delay     atomic.Int64 // of all data, in nanoseconds
 }
+
+// packet is data on its way.
+type packet struct {
+	data    []byte
+	arrives time.Time // in virtual time
+}
+
+func (p packet) waitForArrival() { time.Sleep(time.Until(p.arrives)) }
 
 func newPipes() *pipes {
 	p := &pipes{cut: map[string]bool{}, listeners: map[string]*listener{}}
@@ -70,7 +81,7 @@ func (p *pipes) dialFrom(from string) func(context.Context, string) (net.Conn, e
 // relay carries one direction of a connection between two addresses. It buffers, so that a sender never blocks.
 func (p *pipes) relay(in, out net.Conn, addr1, addr2 string) {
 	defer out.Close()
-	queue := make(chan []byte, 4096)
+	queue := make(chan packet, 4096)
 	go func() {
 		defer close(queue)
 		for b := make([]byte, 32<<10); ; {
@@ -78,18 +89,22 @@ func (p *pipes) relay(in, out net.Conn, addr1, addr2 string) {
 			if err != nil {
 				return
 			}
-			queue <- slices.Clone(b[:n])
+			queue <- packet{slices.Clone(b[:n]), time.Now().Add(time.Duration(p.delay.Load()))}
 		}
 	}()
-	for b := range queue {
+	for next := range queue {
+		next.waitForArrival()
 		p.mu.Lock()
 		for p.cut[addr1] || p.cut[addr2] {
 			p.healed.Wait()
 		}
 		p.mu.Unlock()
-		_, _ = out.Write(b) // the other direction reports a closed end
+		_, _ = out.Write(next.data) // the other direction reports a closed end
 	}
 }
+
+// waitForData waits until the data on its way has arrived.
+func (p *pipes) waitForData() { time.Sleep(time.Duration(p.delay.Load())) }
 
 func (p *pipes) cutOff(addr string) {
 	p.mu.Lock()

@@ -1,0 +1,155 @@
+package consensus
+
+import (
+	"encoding/binary"
+	"fmt"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"todod/server/internal/calls"
+)
+
+// farIndex is the index of an entry that no test commits.
+const farIndex = 1 << 40
+
+// wantPromptCommits writes at the leader of a quiet cluster, and checks how long after each answer a watched follower
+// has applied the write.
+func (s *sim) wantPromptCommits(follower string, within time.Duration) {
+	s.t.Helper()
+	defer s.node(follower).WatchCommits()()
+	s.mustAdd(s.leader().id, 1) // the first write follows the entry that opens a client session
+
+	for range 5 {
+		time.Sleep(time.Second)
+		leader := s.leader()
+		s.mustAdd(leader.id, 1)
+		answered := time.Now()
+
+		index, _ := leader.replica.Applied()
+		if err := s.node(follower).replica.WaitIndex(s.t.Context(), index); err != nil {
+			s.t.Fatal(err)
+		}
+		if late := time.Since(answered); late > within {
+			s.t.Errorf("%s applied a write %s after its answer, want at most %s", follower, late, within)
+		}
+	}
+}
+
+func TestHeldQuestionIsAnsweredAtTheCommit(t *testing.T) {
+	const slack = pausePerCommand / 2 // for minCatchUpPause, and too short for a poll
+	cases := []struct {
+		voters   int
+		delay    time.Duration
+		messages time.Duration // in a row, from the commit on
+	}{
+		{3, 0, 1},
+		{3, 15 * time.Millisecond, 1},
+		{5, 0, 3}, // a majority confirms the leader before it answers
+		{5, 15 * time.Millisecond, 3},
+	}
+
+	for _, c := range cases {
+		t.Run(fmt.Sprintf("%d voters, %s apart", c.voters, c.delay), func(t *testing.T) {
+			withCluster(t, c.voters, func(_ *testing.T, s *sim) {
+				s.net.delay.Store(int64(c.delay))
+				s.wantPromptCommits("n2", c.messages*c.delay+slack)
+			})
+		})
+	}
+}
+
+// A leader of 0.8.0 answers at once, perhaps just before the commit. The follower then pauses and asks again.
+func TestFollowerPollsLeaderThatIgnoresTheEntry(t *testing.T) {
+	withCluster(t, 3, func(_ *testing.T, s *sim) {
+		const delay = time.Millisecond
+		s.ignoreNames.Store(true)
+		s.net.delay.Store(int64(delay))
+
+		s.wantPromptCommits("n2", 3*delay+pausePerCommand)
+	})
+}
+
+// askAbout sends a question about an entry from n2 to n1. The channel gets the reply.
+func (s *sim) askAbout(index uint64) <-chan []byte {
+	replies := make(chan []byte, 1)
+	go func() {
+		body := binary.BigEndian.AppendUint64(nil, index)
+		reply, err := s.node("n2").port.Client("n1").Call(s.t.Context(), calls.ReadIndex, body)
+		if err != nil {
+			s.t.Errorf("ask about entry %d: %v", index, err)
+		}
+		replies <- reply
+	}()
+
+	synctest.Wait()
+	return replies
+}
+
+func TestLeaderHoldsQuestionForLimitedTime(t *testing.T) {
+	withCluster(t, 3, func(t *testing.T, s *sim) {
+		began := time.Now()
+		at, _, ok := decodeCommitPoint(<-s.askAbout(farIndex))
+
+		if took := time.Since(began); took != maxHold {
+			t.Errorf("the answer took %s, want %s", took, maxHold)
+		}
+		if want := s.node("n1").raft.CommitIndex(); !ok || at.index != want {
+			t.Errorf("the answer has the commit index %d, want %d", at.index, want)
+		}
+	})
+}
+
+func TestLeaderStepsDownWhileItHoldsQuestion(t *testing.T) {
+	withCluster(t, 3, func(t *testing.T, s *sim) {
+		replies := s.askAbout(farIndex)
+		if err := s.node("n1").raft.LeadershipTransferToServer("n3", "n3").Error(); err != nil {
+			t.Fatal(err)
+		}
+		if len(replies) > 0 {
+			t.Fatal("the question was answered before the leader stepped down")
+		}
+
+		if reply := <-replies; len(reply) > 0 {
+			t.Errorf("the former leader answered %x, want an empty reply", reply)
+		}
+		s.wantPromptCommits("n2", pausePerCommand/2)
+	})
+}
+
+func TestHeldQuestionDelaysNoRead(t *testing.T) {
+	for _, voters := range []int{3, 5} {
+		withCluster(t, voters, func(t *testing.T, s *sim) {
+			defer s.node("n2").WatchCommits()()
+			before := s.readIndexCalls.Load()
+			s.node("n2").commitPoll.noteWrite(farIndex, 1)
+			synctest.Wait()
+			if got := s.readIndexCalls.Load() - before; got != 1 {
+				t.Fatalf("the leader holds %d questions, want 1", got)
+			}
+
+			for _, id := range s.ids {
+				began := time.Now()
+				err := s.node(id).AwaitReadIndex(t.Context())
+				if took := time.Since(began); err != nil || took > 0 {
+					t.Errorf("a read at %s of %d voters took %s and gave %v, want no wait", id, voters, took, err)
+				}
+			}
+		})
+	}
+}
+
+func TestIdleClusterWithWatchersAsksNothing(t *testing.T) {
+	withCluster(t, 3, func(t *testing.T, s *sim) {
+		for _, id := range s.ids {
+			defer s.node(id).WatchCommits()()
+		}
+		s.mustAdd("n1", 1)
+		time.Sleep(commitTimeout)
+
+		idle := func() { time.Sleep(10 * time.Second) }
+		if got := s.questionsAfter(idle); got != 0 {
+			t.Errorf("an idle cluster asked %d questions, want 0", got)
+		}
+	})
+}
