@@ -278,6 +278,11 @@ func (req *request) sendEntry(status int, epoch uint64, list string, e *todo.Ent
 	buf := req.s.buffer()
 	defer req.s.release(buf)
 	buf.Write(append(wire.AppendEntry(buf.AvailableBuffer(), epoch, list, e), '\n'))
+
+	// Compression is not worth its CPU time if the link has just carried most of the answer uncompressed.
+	if int64(buf.Len()) < 2*req.r.ContentLength {
+		return req.sendBytes(status, applicationJSON, buf.Bytes())
+	}
 	return req.send(status, applicationJSON, buf.Bytes())
 }
 
