@@ -22,7 +22,7 @@ const (
 	batchKeys = 100
 	// batchCallers is how many such writes run at once.
 	batchCallers = 16
-	// fewKeys is the number of keys for largePuts. Even in a short run, nearly every put replaces a large value.
+	// fewKeys is the number of keys for largePuts and valueLoads. Even in a short run, nearly every put replaces a large value.
 	fewKeys = 100
 	// largeValue is the size of todod's longest notes.
 	largeValue = 16 << 10
@@ -208,10 +208,13 @@ var letters = sync.OnceValue(func() string {
 	return string(b)
 })
 
-func newLargeValue() string {
-	at := rand.IntN(len(letters()) - largeValue)
-	return letters()[at : at+largeValue]
+// randomText returns size letters, at most largeValue.
+func randomText(size int) string {
+	at := rand.IntN(len(letters()) - size)
+	return letters()[at : at+size]
 }
+
+func newLargeValue() string { return randomText(largeValue) }
 
 // loadPuts measures puts to random keys of a running cluster, with its files in the kernel's cache.
 func (m match) loadPuts(ctx context.Context, s *store, g growth, w workload, length time.Duration) (figures, error) {
