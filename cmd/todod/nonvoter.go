@@ -109,7 +109,8 @@ func explainRole(ctx context.Context, to io.Writer, c *api.Client, formerID stri
 		}
 		return voters > 0, nil
 	})
-	warnOfPredecessor(to, members, formerID)
+	gone := warnOfPredecessor(to, members, formerID)
+	members.Members = slices.DeleteFunc(members.Members, func(m api.Member) bool { return m.NonVoter && m.ID == gone })
 	switch {
 	case nonVoter:
 		lost := "a majority of the voters"
@@ -129,12 +130,12 @@ func explainRole(ctx context.Context, to io.Writer, c *api.Client, formerID stri
 }
 
 // warnOfPredecessor names a member whose address a new node has, or whose ID it had. That member may be the machine's earlier
-// node, and still counts as a voter.
-func warnOfPredecessor(to io.Writer, c api.Cluster, formerID string) {
+// node, and still counts as a voter. It returns the ID of the member that had the address, or "".
+func warnOfPredecessor(to io.Writer, c api.Cluster, formerID string) (gone string) {
 	const advice = "If 'todod status' shows it as down, and this machine replaces it, run 'sudo todod remove %[1]s'.\n"
 	self := slices.IndexFunc(c.Members, func(m api.Member) bool { return m.ID == c.ID })
 	if self < 0 {
-		return
+		return ""
 	}
 
 	for _, m := range c.Members {
@@ -142,10 +143,12 @@ func warnOfPredecessor(to io.Writer, c api.Cluster, formerID string) {
 		case m.ID == c.ID:
 		case m.Raft == c.Members[self].Raft:
 			fmt.Fprintf(to, "Node %s had this address, and still counts as a member. "+advice, cli.Safe(m.ID))
+			gone = m.ID
 		case m.ID == formerID:
 			fmt.Fprintf(to, "The member %s remains, so this node has taken another ID. "+advice, cli.Safe(m.ID))
 		}
 	}
+	return gone
 }
 
 // requireLeader fails if a node answers, knows no leader for longer than an election takes, and misses a majority of the voters.

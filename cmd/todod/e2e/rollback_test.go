@@ -49,11 +49,7 @@ func TestE2ERolledBackVoterLosesNoWrite_Slow(t *testing.T) {
 		links.Set(leader.ID, to.ID, cable.Link{Rate: 1_000_000 / 8})
 	}
 	lagging.start()
-	n3.Kill()
-	must(t, os.RemoveAll(filepath.Join(n3.Data, "n3")))
-	must(t, localnode.CopyFolder(filepath.Join(n3.Data, "n3"), filepath.Join(image, "n3")))
-	n3.start()
-	waitReady(t, n3)
+	n3.rollBack(image)
 	command(t, "join", token, "--server", n3.HTTP, "--output", "json", "--timeout", "3s") // the node keeps asking afterwards
 
 	leader.Kill()
@@ -92,6 +88,41 @@ func TestE2EClonesBecomeTwoMembers_Slow(t *testing.T) {
 
 	token := regexp.MustCompile(`todod1-\w+`).FindString(m[0].run("todod setup --name ann", "todod1-"))
 	m[1].run("todod join "+token, "pi joined the cluster")
-	m[2].run("todod join "+token, "The member pi remains")
+	m[2].run("todod join --socket data/pi/admin.sock "+token, "The member pi remains")
 	m[0].run("todod status", "3 of 3 nodes")
+}
+
+// The first node of a cluster is rolled back to its unused image, which has the cluster's ID too.
+func TestE2ERolledBackFounderReplacesItself_Slow(t *testing.T) {
+	need.Target(t, "slow-test")
+	t.Parallel()
+	g := newGroup(t, 1)
+	n1, image := g.nodes[0], t.TempDir()
+	n1.terminate()
+	n1.copyTo(image)
+	n1.start()
+	for _, id := range []string{"n2", "n3"} {
+		n := newNode(t, id, "--join", n1.HTTP)
+		n.start()
+		g.nodes = append(g.nodes, n)
+	}
+	g.waitReady(g.nodes...)
+	g.waitVoters(3)
+	n1.add("bob", "kept")
+
+	n1.rollBack(image)
+	token := repeatCommand(t, "token", "--replace", "n1", "--server", g.nodes[1].HTTP)
+	wantCommand(t, 0, "join", strings.TrimSpace(token), "--socket", n1.socket())
+
+	g.waitVoters(3)
+	n1.wantTitles("bob", []string{"kept"})
+}
+
+// rollBack kills a node, and starts it with an image of its unused folder.
+func (n *node) rollBack(image string) {
+	n.Kill()
+	must(n.t, os.RemoveAll(filepath.Join(n.Data, n.ID)))
+	must(n.t, localnode.CopyFolder(filepath.Join(n.Data, n.ID), filepath.Join(image, n.ID)))
+	n.start()
+	waitReady(n.t, n)
 }

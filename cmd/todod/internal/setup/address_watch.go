@@ -90,7 +90,7 @@ func (c *Chooser) checkAddress(own netip.Addr, last *sighting) error {
 	if url := chosen["advertise-http"]; hostOf(url) == own.String() {
 		chosen["advertise-http"] = httpsURL(next.String(), portOf(url))
 	}
-	return c.restartWith(chosen, c.node.ID())
+	return c.restartWith(chosen, "")
 }
 
 func writeJSON(dir, name string, value any) error {
