@@ -59,7 +59,7 @@ func TestTakeTurns(t *testing.T) {
 	ann.click("main .row input")
 	waitStored("assignee", "eve")
 	waitNames(eve, "eve", "ann")
-	ann.keys("u")
+	ann.undoByKeys()
 	waitStored("assignee", "ann")
 	waitStored("date", day(0))
 

@@ -37,7 +37,7 @@ func TestAdminScreens(t *testing.T) {
 
 	add(t, first, "shopping", "Milk")
 	b.openSetting("/settings/cluster")
-	b.waitText(".verdict", "3 of 3 voting nodes up. Changes go on if 1 more fails.")
+	b.waitText(".verdict", "3 of 3 voting nodes up. Changes go on if 1 node fails.")
 	b.waitText(role(first, "leader")+" .processes", "eve/shopping")
 	b.waitText(role(third, "follower"), "up to date")
 	b.waitText(".cluster-screen", fingerprint)

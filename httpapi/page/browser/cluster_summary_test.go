@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"strings"
 	"testing"
+
+	"github.com/chromedp/chromedp/kb"
 )
 
 // Settings has a mark while a node is down. Without a connection the page claims nothing about the nodes.
@@ -20,7 +22,7 @@ func TestSidebarMarksANodeThatIsDown(t *testing.T) {
 	const mark = `document.querySelector('.side a[href="/settings"] u')`
 	b.wait(mark + `.checkVisibility() && ` + mark + `.ariaLabel.includes("is down")`)
 	b.setOffline(true)
-	b.keys("j ")
+	b.keys(kb.ArrowDown + " ")
 	b.waitText(".toast.off.on", "No connection")
 	b.wait(`!` + mark + `.checkVisibility()`)
 }

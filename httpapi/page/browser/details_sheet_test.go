@@ -208,7 +208,7 @@ func TestDetailsByKeyboard(t *testing.T) {
 	b := open(t, node, "/list/home")
 	b.waitRows("Renovate", "Tiles")
 	b.step(t, "Escape leaves the notes, and then returns to the row", func(t *testing.T) {
-		b.keys("jj" + kb.Enter)
+		b.keys(kb.ArrowDown + "j" + kb.Enter)
 		b.waitText("aside .parent", "Renovate")
 		b.keys("nBlue" + kb.Escape)
 		waitStored(t, node, "home", "notes", "See https://example.org/tiles|Blue")

@@ -75,7 +75,7 @@ func TestChangesOfOtherTabs(t *testing.T) {
 	devTools(first, page.BringToFront, cdp.Empty{})
 	first.waitRows("Milk", "Bread", "Jam", "Slip")
 	devTools(second, page.BringToFront, cdp.Empty{})
-	second.keys("u")
+	second.undoByKeys()
 	second.waitQueue(2)
 	second.end()
 	first.setOffline(false)

@@ -19,7 +19,7 @@ func TestRemoteChangesKeepFocus(t *testing.T) {
 	for _, b := range pages {
 		b.waitRows("Milk")
 		b.waitSaved(1) // a to-do that the first reads bring is not marked as added
-		b.keys("j")
+		b.keys(kb.ArrowDown)
 		b.wait(`document.activeElement.ariaLabel === "Milk"`)
 	}
 	add(t, node, "home", "Bread")
@@ -113,7 +113,7 @@ func TestSubtasks(t *testing.T) {
 	b := open(t, node, "/list/home")
 	b.waitRows("A", "B", "C", "D", "E", "F")
 	parents := func() string { return stored(t, node, "home", "parent") }
-	b.keys("jj")
+	b.keys(kb.ArrowDown + "j")
 	for i, want := range []string{"<nil>|1|<nil>|<nil>|<nil>|<nil>", "<nil>|1|2|<nil>|<nil>|<nil>", "<nil>|1|2|3|<nil>|<nil>", "<nil>|1|2|3|4|<nil>"} {
 		for range i + 1 { // each is one level deeper than the one before
 			b.keys("]")
@@ -136,7 +136,7 @@ func TestBulkEditAndUndo(t *testing.T) {
 	}
 	b := open(t, node, "/list/home")
 	b.waitRows("A", "B", "C", "D")
-	b.keys("jv")
+	b.keys(kb.ArrowDown + "v")
 	b.keysWith(chromedp.ModifierShift, kb.ArrowDown+kb.ArrowDown)
 	b.wait(`document.querySelectorAll("li.row.on").length === 3`)
 	b.keys("t")
@@ -187,7 +187,7 @@ func TestKeyboardOnly(t *testing.T) {
 		t.Helper()
 		b.wait(`document.activeElement.matches(":focus-visible")`)
 	}
-	b.keys("j")
+	b.keys(kb.ArrowDown)
 	visible()
 	b.keys("2")
 	waitFor(t, "2", func() string { return stored(t, node, "home", "priority") })
@@ -200,13 +200,13 @@ func TestKeyboardOnly(t *testing.T) {
 	visible()
 	b.keys(" ")
 	waitFor(t, "true", func() string { return stored(t, node, "home", "done") })
-	b.keys("u")
+	b.undoByKeys()
 	waitFor(t, "false", func() string { return stored(t, node, "home", "done") })
-	b.keys("jx")
+	b.keys(kb.ArrowDown + "x")
 	waitFor(t, "", func() string { return stored(t, node, "home", "title") })
-	b.keys("u")
+	b.undoByKeys()
 	b.waitRows("Oat milk")
-	b.keys("jm")
+	b.keys(kb.ArrowDown + "m")
 	b.wait(`document.querySelector("dialog input")`)
 	b.write("work")
 	b.keys(kb.Enter)

@@ -20,8 +20,26 @@ func TestCtrlZUndoesOutsideTextFields(t *testing.T) {
 	b.keysWith(chromedp.ModifierCtrl, "z")
 	waitStored(t, node, "home", "done", "true|false")
 
+	// The add field first undoes its own typing, also if that has left it empty.
 	b.click(addInput)
-	b.keysWith(chromedp.ModifierCtrl, "z")
+	b.keys("J")
+	b.undoByKeys()
+	b.waitValue(addInput, "")
+	b.keys("T" + kb.Backspace)
+	b.undoByKeys()
+	b.waitQueue(0)
+	waitStored(t, node, "home", "done", "true|false")
+
+	b.eval(query(addInput) + ".select()")
+	b.keys("Jam" + kb.Enter)
+	waitStored(t, node, "home", "title", "Milk|Tea|Jam")
+	b.waitQueue(0)
+	b.undoByKeys()
+	waitStored(t, node, "home", "title", "Milk|Tea")
+
+	b.followLink("/search")
+	b.waitFocusOn(addInput)
+	b.undoByKeys()
 	b.waitQueue(0)
 	waitStored(t, node, "home", "done", "true|false")
 }

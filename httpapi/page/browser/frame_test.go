@@ -44,11 +44,12 @@ func TestTodayIsMineFirst(t *testing.T) {
 	ann.waitText(`.side a[href="/upcoming"] b`, "1")
 	ann.wait(`document.querySelector('.side .lists small').ariaLabel === "shared with Eve"`)
 	ann.size(390, 844, "light")
-	const mine = "Water bill, Yesterday, home, from Eve, Ann|Bins, 19:00, home, your turn, from Eve|Ferns, home, 1/2, #garden"
+	const mine = "Water bill, Yesterday, home, from Eve, Ann, Priority 1|" +
+		"Bins, 19:00, home, your turn, from Eve, every day|Ferns, home, 1/2, #garden"
 	ann.waitLabels(mine)
 	ann.waitText("main .more summary", "2 for Eve")
 	ann.click("main .more summary")
-	const all = mine + "|Kettle, Yesterday, home, Eve|Dishes, home, Eve's turn"
+	const all = mine + "|Kettle, Yesterday, home, Eve|Dishes, home, Eve's turn, every day"
 	ann.waitLabels(all)
 	ann.wait(`Object.keys(localStorage).some(key => key.startsWith("others ") && localStorage[key])`) // the toggle event comes later
 	ann.visit("/")

@@ -104,6 +104,11 @@ var phoneScreens = []phoneScreen{
 		b.pick(`aside [data-field="remind"] select`, "other")
 		b.wait(query(".reminder-time"))
 	}},
+	{"remind-at", "/list/Chores/1", func(b *tab) {
+		b.pick(`aside [data-field="remind"] select`, "other")
+		touching(".reminder-time .when-scope :last-child", ".when-days")(b)
+	}},
+	{"by-day", "/list/Shopping?by=day", touching(".by-day a")},
 	{"selection", "/", touching(".phone-menu", ".list-menu .item", "li.row .content > a", ".selection")},
 	{"upcoming", "/upcoming", touching("li.row")},
 	{"board", "/list/Chores?by=board", touching(".board li.row")},

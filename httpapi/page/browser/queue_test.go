@@ -168,7 +168,7 @@ func TestTwoPeople(t *testing.T) {
 	run("a tick of a postponed occurrence counts", "Garden", "write", []string{"Mow today every week"}, func(t *testing.T, ann, eve *tab) {
 		eve.setOffline(true)
 		eve.click(boxOf("Mow"))
-		ann.keys("j")
+		ann.keys(kb.ArrowDown)
 		ann.setDate(day(1))
 		ann.waitStored("Garden", "date", day(1))
 		eve.setOffline(false)
@@ -217,7 +217,7 @@ func TestTwoPeople(t *testing.T) {
 		old.visit("/list/home")
 		old.waitRows("Dentist")
 		old.setOffline(true)
-		old.keys("jx")
+		old.keys(kb.ArrowDown + "x")
 		old.waitQueue(1)
 
 		// Ann's session ends, and Eve signs in.

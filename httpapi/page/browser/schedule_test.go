@@ -76,8 +76,10 @@ func TestScheduleKeepsItsOtherParts(t *testing.T) {
 		b.keys(kb.End + kb.Backspace + "5" + kb.Enter)
 		b.waitValue(`[data-field="remind"] select`, "-PT35M")
 		choose("add")
-		b.click(`.reminder-time div + div [type="radio"]`)
-		b.eval(`document.querySelector('.reminder-time [type="time"]').value = "06:45"`)
+		b.press("On a day, at a time")
+		for range 9 { // quarters of an hour before 9:00
+			b.click(".reminder-time .at .when-stepper button")
+		}
 		b.click(".reminder-time .main")
 		want := fmt.Sprintf("[-PT35M %s]", time.Date(farYear, 3, 3, 6, 45, 0, 0, zone).UTC().Format(time.RFC3339))
 		path := "/v1/lists/home/entries/" + b.eval(`location.pathname.split("/")[3]`)

@@ -191,7 +191,7 @@ func TestSections(t *testing.T) {
 		waitFor(t, "board[Next Doing Waiting] Paint:Waiting Sand:Waiting Tape: Wire:Doing Roof:<b>Some day", stored)
 		b.waitSections("Next: Doing:Wire Waiting:Paint,Sand <b>Some day:Roof")
 		b.wait(`!document.querySelector("aside")`)
-		b.keys("u") // one drag is one change
+		b.undoByKeys() // one drag is one change
 		waitFor(t, "board[Next Doing Waiting] Sand:Next Paint:Waiting Tape: Wire:Doing Roof:<b>Some day", stored)
 		call(t, node, "PATCH", "/v1/lists/mouse/sections/Doing", map[string]string{"name": "Now"})
 		b.waitSections("Next:Sand Now:Wire Waiting:Paint <b>Some day:Roof")
@@ -204,7 +204,7 @@ func TestSections(t *testing.T) {
 
 	step("a board by keyboard", func(t *testing.T) {
 		stored := newBoard(t, "keys", "board")
-		b.keys("jL")
+		b.keys(kb.ArrowDown + "L")
 		b.waitSections("Next:Paint Doing:Sand,Wire Waiting: <b>Some day:Roof")
 		b.keys("JJ" + kb.ArrowLeft)
 		b.wait(`document.activeElement.ariaLabel === "Paint"`)
@@ -245,7 +245,7 @@ func TestSections(t *testing.T) {
 		ann.visit("/list/eve%2Fkeys")
 		const want = ":Paint Next: Doing:Wire,Sand Waiting: <b>Some day:Roof"
 		ann.waitSections(want)
-		ann.keys("jL")
+		ann.keys(kb.ArrowDown + "L")
 		ann.waitSections(want)
 		ann.wait(`![...document.querySelectorAll('.rows button')].some(e => e.checkVisibility())`)
 		ann.click(listMenuButton)

@@ -32,7 +32,7 @@ func TestToastsAreSentences(t *testing.T) {
 		undo := func(action string) {
 			t.Helper()
 			b.waitQueue(0)
-			b.keys("u")
+			b.undoByKeys()
 			b.waitToast(fmt.Sprintf(l.undid, action))
 			b.waitQueue(0)
 			b.waitRows("Milk", "Tea")

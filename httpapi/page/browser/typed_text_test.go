@@ -108,7 +108,7 @@ func TestTypedTextIsKept(t *testing.T) {
 	b.step(t, "the Enter of an input method runs no command", func(t *testing.T) {
 		b.visit("/list/home")
 		b.waitRows("Milk", "Half a line")
-		b.keys("jm")
+		b.keys(kb.ArrowDown + "m")
 		b.wait(`document.querySelector("dialog input")`)
 		devTools(b, input.ImeSetComposition, input.ImeSetCompositionParams{Text: "かいもの", SelectionStart: 4, SelectionEnd: 4})
 		devTools(b, input.DispatchKeyEvent, input.DispatchKeyEventParams{Type: "rawKeyDown", Key: "Enter", WindowsVirtualKeyCode: 229})
@@ -119,7 +119,7 @@ func TestTypedTextIsKept(t *testing.T) {
 	})
 	b.step(t, "a refused date stays in its dialog", func(t *testing.T) {
 		b.waitRows("Half a line")
-		b.keys("jt")
+		b.keys(kb.ArrowDown + "t")
 		b.wait(`document.querySelector("dialog input")`)
 		b.write("some day")
 		b.keys(kb.Enter)

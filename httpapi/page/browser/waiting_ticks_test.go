@@ -95,7 +95,7 @@ func TestWaitingShoppingChanges(t *testing.T) {
 	run("nor does the undo of a tick that was under way", []object{{"title": "Butter"}}, func(b shopper) {
 		b.toggle("Butter", 1)
 		b.wait(readStoreJS("changes") + `.then(([c]) => c.body)`)
-		b.keys("u")
+		b.undoByKeys()
 		b.waitQueue(2)
 		b.toggle("Butter", 3)
 		b.returns()
@@ -151,7 +151,7 @@ func TestWaitingShoppingChanges(t *testing.T) {
 		}
 		b.returns()
 		b.waitText("main", `Already on the list: jam "x" & (y)`)
-		b.keys("u")
+		b.undoByKeys()
 		b.addLine("Last")
 		b.want("title", `Salt|Tea|Rice|Soap|🥛|jam "x" & (y)|Salt|Tea|Rice|Soap|Last`)
 	})

@@ -199,7 +199,7 @@ func TestWhenSheetByKeys(t *testing.T) {
 	b.waitRows("Books", "Mop", "Tax", "Shed")
 
 	for _, arrows := range []string{"", kb.ArrowDown, kb.ArrowUp + kb.ArrowUp, kb.ArrowDown + kb.ArrowDown} {
-		b.keys("jt")
+		b.keys(kb.ArrowDown + "t")
 		b.wait(`document.activeElement.matches(".when-words input")`)
 		b.keys(arrows + kb.Enter)
 		b.wait(`!document.querySelector("dialog")`)
@@ -218,7 +218,7 @@ func TestWhenSheetByKeysOnASmallScreen(t *testing.T) {
 	b.visit("/list/home")
 	b.waitRows("Books")
 
-	b.keys("jt")
+	b.keys(kb.ArrowDown + "t")
 	b.waitFocusOn(wordsInput)
 	b.keys("tomorrow" + kb.Enter)
 
@@ -235,7 +235,7 @@ func TestATimeForTwoKindsOfRepeat(t *testing.T) {
 	b := open(t, node, "/list/home")
 	b.waitRows("Bins", "Plants")
 
-	b.keys("jvjvt")
+	b.keys(kb.ArrowDown + "vjvt")
 	b.waitFocusOn(wordsInput)
 	b.enterWords("5pm")
 

@@ -133,7 +133,7 @@ func TestMonthNamesItsToDos(t *testing.T) {
 	})
 	b.step(t, "one tab stop, with arrow keys", func(t *testing.T) {
 		b.expect("stops", `[...document.querySelectorAll(".month-grid *")].filter((e) => e.tabIndex >= 0).length`, "1")
-		b.click(dayCell(on(10)))
+		b.eval(query(dayCell(on(10))) + ".focus()")
 		for _, c := range []struct {
 			keys string
 			want int

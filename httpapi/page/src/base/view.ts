@@ -221,6 +221,8 @@ interface MountedRow<T> {
 function reconcile<T>(parent: HTMLElement, rows: Map<string, MountedRow<T>>, list: T[], key: (item: T) => string, make: (item: T) => Row<T>): void {
   const focused = document.activeElement;
   const focusIndex = focused && parent.contains(focused) ? [...parent.children].findIndex((child) => child.contains(focused)) : -1;
+  // A clicked button passes its focus to no neighbour, which a typed space would press.
+  const wasClicked = focusIndex >= 0 && focused!.matches("main button:not(:focus-visible)");
   const keep = new Set(list.map(key));
   for (const [k, { row, dispose }] of rows) {
     if (keep.has(k)) continue;
@@ -242,6 +244,8 @@ function reconcile<T>(parent: HTMLElement, rows: Map<string, MountedRow<T>>, lis
     else parent.insertBefore(mounted.row.node, at);
   }
   if (focusIndex < 0 || document.activeElement === focused) return;
-  const next = focused?.isConnected ? focused : parent.children[Math.min(focusIndex, parent.children.length - 1)]?.querySelector("input, button, a");
+  const successor = parent.children[Math.min(focusIndex, parent.children.length - 1)];
+  const neighbour = wasClicked ? null : successor?.querySelector("input, button, a");
+  const next = focused?.isConnected ? focused : (neighbour ?? parent.closest('[tabindex="-1"]'));
   (next as HTMLElement | undefined)?.focus({ preventScroll: next !== focused });
 }

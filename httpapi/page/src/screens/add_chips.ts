@@ -8,13 +8,14 @@ import { displayName } from "../data/names.ts";
 import { orderedLists } from "../data/preferences.ts";
 import { typedReminders } from "../data/quick.ts";
 import { lists, mayWrite } from "../data/store.ts";
+import { setUsualList, usualList } from "../data/usual_list.ts";
 import { listDot, listTitle } from "../ui/row.ts";
 import { sectionNames } from "../ui/section_edits.ts";
 import { isShared } from "../ui/sharing.ts";
 import type { When } from "../ui/when_words.ts";
 import type { Draft } from "./add_draft.ts";
 import { peopleFor } from "./add_options.ts";
-import { capitalized } from "./fact.ts";
+import { capitalized, passedOption } from "./fact.ts";
 import { askRepeat } from "./repeat_sheet.ts";
 import { askWhen } from "./when_picker.ts";
 
@@ -38,7 +39,7 @@ function chip({ name, symbol, value, offered, expanded, choose, remove }: Chip):
   };
   return h(
     "span",
-    { class: () => (value() ? "chip set" : "chip"), hidden: () => !value() && !offered?.() },
+    { class: () => (value() ? "chip set" : "chip"), "data-symbol": symbol, hidden: () => !value() && !offered?.() },
     choose ? h("button", { type: "button", ...states, onclick: choose }, ...content) : h("span", {}, ...content),
     h(
       "button",
@@ -137,24 +138,52 @@ function sectionChip(draft: Draft): HTMLElement {
   return chip({ name, symbol: "section", value: draft.section, offered, remove, ...asks(draft, "section") });
 }
 
-/** listChip returns the menu for the list, on screens that show several, and where another list was chosen. */
-function listChip(draft: Draft): HTMLElement {
-  const onchange = (): void => draft.chooseList(select.value);
-  const select = h("select", { "aria-label": t.list, onchange });
-  const isPrivate = (): boolean => !isShared(draft.list()) && orderedLists().some((l) => isShared(l.name));
+const always = "/"; // the value of the last option; no list has this name
+
+/** toggleUsualList makes the list of the draft the default, or ends that. The draft stays in its list. */
+function toggleUsualList(draft: Draft): void {
+  const list = draft.list();
+  setUsualList(usualList() === list ? undefined : list);
+  if (draft.list() !== list) draft.chooseList(list);
+}
+
+/** listMenu returns the lists that can be written. Outside the screen of a list, it ends with "Always add to this list". */
+function listMenu(draft: Draft): HTMLSelectElement {
+  const onchange = (): void => {
+    if (select.value === always) toggleUsualList(draft);
+    else draft.chooseList(select.value);
+    select.value = draft.list();
+  };
+  const select = h("select", { "aria-label": t.list, "data-stores": true, onchange });
+  const option = (name: string): HTMLElement =>
+    h("option", { value: name }, listTitle(name), isShared(name) && ` (${t.shared})`);
+
   effect(() => {
     const names = new Set([...orderedLists().flatMap((l) => (mayWrite(l.name) ? l.name : [])), draft.list()]);
-    const option = (name: string): HTMLElement =>
-      h("option", { value: name }, listTitle(name), isShared(name) && ` (${t.shared})`);
     select.replaceChildren(...[...names].map(option));
+
+    const { id, archived } = lists().get(draft.list()) ?? {};
+    const last = h("option", { value: always }, usualList() === draft.list() && "✓ ", words.always);
+    if (id && !archived && !draft.field.list) select.append(last);
     setProp(select, "value", draft.list());
   });
+  return select;
+}
+
+/** listChip returns the menu for the list, on screens that show several, and where another list was chosen. */
+function listChip(draft: Draft): HTMLElement {
+  const select = listMenu(draft);
+  const passed = passedOption(select, () => draft.list());
+  const readers = (): string => {
+    if (isShared(draft.list())) return t.shared;
+    return orderedLists().some((l) => isShared(l.name)) ? words.onlyYou : "";
+  };
   return h(
     "span",
-    { class: "chip to", hidden: () => draft.list() === draft.field.list },
+    { class: () => (readers() ? "chip to wide" : "chip to"), hidden: () => draft.list() === draft.field.list },
     listDot(() => draft.list()),
-    h("bdi", { "aria-hidden": "true" }, () => listTitle(draft.list())),
-    h("small", { hidden: () => !isPrivate() }, `· ${words.onlyYou}`),
+    h("bdi", { "aria-hidden": "true" }, () => passed() || listTitle(draft.list())),
+    h("small", { hidden: () => !readers() || passed() !== "" }, () => `· ${readers()}`),
     select,
   );
 }

@@ -6,7 +6,7 @@ import { flush, h } from "../base/view.ts";
 import { rowKey } from "../data/changes.ts";
 import { singleKeys } from "../data/single_keys.ts";
 import { mayWrite } from "../data/store.ts";
-import { actionTargets, focusedKey, setFields } from "../ui/actions.ts";
+import { actionTargets, focusedKey, keysReachToDos, setFields } from "../ui/actions.ts";
 import { focusRow } from "../ui/row.ts";
 import { editSections, type Sectioned, sectionTexts } from "../ui/sections.ts";
 import { dragBetweenSections } from "./board_drag.ts";
@@ -47,7 +47,7 @@ function focusColumn({ groups }: Sectioned, by: 1 | -1): void {
 }
 
 function actionFor(key: string, view: Sectioned): (() => void) | undefined {
-  if (key.length === 1 && !singleKeys()) return undefined;
+  if (key.length === 1 && !(singleKeys() && keysReachToDos())) return undefined;
   if (key === "H" || key === "L") return () => shiftSection(view, key === "H" ? -1 : 1);
   if (view.board && (key === "h" || key === "ArrowLeft")) return () => focusColumn(view, -1);
   if (view.board && (key === "l" || key === "ArrowRight")) return () => focusColumn(view, 1);

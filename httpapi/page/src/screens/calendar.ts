@@ -36,11 +36,7 @@ function weekHeading(day: string, chosen: Signal<string>): HTMLElement {
     next?.focus();
     next?.click();
   };
-  const props = {
-    "aria-pressed": () => String(day === chosen()),
-    onclick: () => chosen.set(day),
-    onkeydown,
-  };
+  const props = { "aria-pressed": () => String(day === chosen()), onkeydown };
   return h("h2", { "aria-label": () => longDay(day) }, h("button", props, name, number));
 }
 
@@ -87,9 +83,32 @@ function pager(title: () => string, turn: (by: number) => void): HTMLElement {
   return h("div", { class: "turn" }, heading, nav);
 }
 
+/** chooseByClicks lets a click beside the to-dos of a day choose that day. After a mouse click, typing goes to the add field. */
+function chooseByClicks(calendar: HTMLElement, chosen: Signal<string>): void {
+  let isMouse = false; // Safari's click does not tell a finger from a mouse
+  calendar.addEventListener("pointerdown", (event) => {
+    isMouse = event.pointerType === "mouse";
+  });
+  calendar.addEventListener("click", (event) => {
+    const target = event.target as Element;
+    const day = target.closest<HTMLElement>("[data-day]")?.dataset.day;
+    if (!day || target.closest("li.row, a, summary")) return;
+
+    chosen.set(day);
+    const isKey = event.detail === 0;
+    if (isMouse && !isKey) document.querySelector<HTMLElement>("main .add .draft")?.focus();
+  });
+}
+
 /** calendarOf puts the parts of a week or a month together. */
-function calendarOf(scroller: HTMLElement, parts: HTMLElement[], order: Calendar["order"]): Calendar {
+function calendarOf(
+  scroller: HTMLElement,
+  chosen: Signal<string>,
+  parts: HTMLElement[],
+  order: Calendar["order"],
+): Calendar {
   const node = h("div", { class: "calendar" }, ...parts);
+  chooseByClicks(node, chosen);
   effect(() => scroller.classList.toggle("spread", isWide()));
   dragBetweenDays(node, scroller);
   return { nodes: [node], order };
@@ -121,7 +140,7 @@ export function week(scroller: HTMLElement, chosen: Signal<string>): Calendar {
   const shownOverdue = (): Entry[] => (isUnfolded() ? overdue() : overdue().slice(0, maxUnfolded));
   const shownOn = (day: string): Entry[] => [...(day === today() ? shownOverdue() : []), ...byTime(dueOn(day))];
   const list = dayList(scroller, days, head, isWide);
-  return calendarOf(scroller, [pager(title, turn), list], () => days().flatMap(shownOn));
+  return calendarOf(scroller, chosen, [pager(title, turn), list], () => days().flatMap(shownOn));
 }
 
 /** month shows the rows of the chosen day. Choosing a day of a neighbouring month leaves the grid in place. */
@@ -142,7 +161,7 @@ export function month(scroller: HTMLElement, chosen: Signal<string>): Calendar {
     list.scrollIntoView({ block: "nearest" });
   };
   const grid = monthGrid({ shown, chosen, showChosen });
-  return calendarOf(scroller, [pager(() => monthName(`${shown()}-01`), turn), grid, list], () =>
+  return calendarOf(scroller, chosen, [pager(() => monthName(`${shown()}-01`), turn), grid, list], () =>
     byTime(dueOn(chosen())),
   );
 }

@@ -19,7 +19,8 @@ const t = TEXTS("cluster");
 function explain(c: ClusterStatus): string {
   const { verdict, alive, voters, canLose, refusesWrites, faults, problems } = healthOf(c);
   const majority = Math.floor(voters / 2) + 1;
-  const led = refusesWrites ? t.refusesWrites : t.canLose(canLose);
+  const reserve = alive < voters ? t.canLose : t.canLoseOfAll;
+  const led = refusesWrites ? t.refusesWrites : reserve(canLose);
   const outlook = verdict !== "leaderless" ? led : alive < majority ? t.minority(majority) : t.electing;
   const wrong = faults.map(({ node, fault }) => `${node} ${t.faults[fault]}.`);
   if (isAddressDown(c)) wrong.push(t.addressDown);

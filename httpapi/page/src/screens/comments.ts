@@ -9,11 +9,13 @@ import { outage, Unreachable } from "../data/client.ts";
 import { displayName } from "../data/names.ts";
 import {
   discard,
+  hasSameContent,
   isSameTarget,
   outbox,
   retry,
   sending,
   startOutbox,
+  type Target,
   targetOf,
   uploaded,
   uploading,
@@ -152,11 +154,26 @@ function followThread(e: () => Entry, at: () => Address): { comments(): Comment[
   return { comments, problem: () => (comments().length === commentCount(e()) ? "" : reason()) };
 }
 
+/** stillWaiting returns the waiting comments of a to-do. It leaves out one that the thread shows before its sending has ended. */
+function stillWaiting(at: () => Target, comments: () => Comment[]): () => Waiting[] {
+  const lastBefore = new Map<string, number>(); // by key, the id of the thread's last comment before the first attempt
+  const isShown = (w: Waiting): boolean => {
+    const { key, tried, stuck } = w;
+    if (!tried) lastBefore.set(key, comments().at(-1)?.id ?? 0);
+    if (!tried || stuck) return false;
+
+    const last = lastBefore.get(key);
+    const isLater = (c: Comment): boolean => (last === undefined ? Date.parse(c.time) >= tried : c.id > last);
+    return comments().some((c) => isLater(c) && hasSameContent(w, c));
+  };
+  return computed(() => outbox().filter((w) => isSameTarget(w.to, at()) && !isShown(w)));
+}
+
 /** commentList returns the thread of a to-do, and the line that says why a part of it is missing. */
 export function commentList(e: () => Entry): HTMLElement[] {
   const at = computed(() => targetOf(e()));
   const { comments, problem } = followThread(e, at);
-  const waiting = computed(() => outbox().filter((w) => isSameTarget(w.to, at())));
+  const waiting = stillWaiting(at, comments);
   const joined = computed(() => {
     const follows = (c: Comment, before?: Comment): boolean =>
       before !== undefined &&

@@ -5,7 +5,7 @@ import type { Entry } from "../base/types.ts";
 import { computed, effect, h, icon, onCleanup, setProp, signal } from "../base/view.ts";
 import { findEntry, rowKey } from "../data/changes.ts";
 import { get } from "../data/client.ts";
-import { closeEntry, route } from "../data/route.ts";
+import { backgroundPath, closeEntry, route } from "../data/route.ts";
 import { lists, mayWrite, putEntry, whenChecked } from "../data/store.ts";
 import { focusedKey, moveToList, setFields, toggleDone } from "../ui/actions.ts";
 import { conflictPrompts } from "../ui/conflicts.ts";
@@ -75,20 +75,28 @@ function details(e: () => Entry, conflicts: HTMLElement): HTMLElement[] {
   ];
 }
 
-/** asSheet makes the panel modal on a phone. When it closes, the focus returns to the row of the to-do. */
+/** The places from which the panel takes the focus on a desktop. A mouse click on a row leaves the focus in that row. */
+const openers = "li.row input, li.again a, .day-titles a, aside.details, aside.details *";
+
+/** asSheet makes the panel modal on a phone, and gives it the focus. When it closes, the focus returns to the row of the to-do. */
 function asSheet(panel: HTMLElement, shown: () => Entry | undefined): HTMLElement {
   const cover = (on: boolean): void => {
     for (const part of document.querySelectorAll<HTMLElement>(covered)) part.inert = on;
   };
+  const takeFocus = (): void =>
+    queueMicrotask(() => panel.contains(document.activeElement) || panel.focus({ preventScroll: true }));
+  if (document.activeElement?.matches(openers)) takeFocus();
   effect(() => {
     cover(isPhone());
-    if (isPhone()) queueMicrotask(() => panel.contains(document.activeElement) || panel.focus({ preventScroll: true }));
+    if (isPhone()) takeFocus();
   });
+  const screen = backgroundPath(); // another screen keeps the focus out of its rows, because the user may go on typing
   onCleanup(() => {
     cover(false);
     queueMicrotask(() => {
       const e = shown();
-      if (e && !route().open && document.activeElement === document.body) focusRow(e);
+      const isClosed = !route().open && backgroundPath() === screen;
+      if (e && isClosed && document.activeElement === document.body) focusRow(e);
     });
   });
   pullToClose(panel, closeEntry);
@@ -120,7 +128,12 @@ export function entryPanel(list: string, id: number): HTMLElement {
   const aimKeys = (e = known()): void => focusedKey.set(e ? rowKey(e) : ""); // shortcuts act on the to-do that the panel shows
   aimKeys();
   const props = { class: "details", tabindex: -1, "aria-label": t.todo };
-  const panel = h("aside", { ...props, onpointerdown: () => aimKeys(), onkeydown: onEscape });
+  const panel = h("aside", {
+    ...props,
+    onpointerdown: () => aimKeys(),
+    onfocusin: () => aimKeys(),
+    onkeydown: onEscape,
+  });
   let last: Entry | undefined; // the last known state, in case the to-do is deleted
   const state = (): string => {
     last = known() ?? last;

@@ -5,7 +5,7 @@ import { h } from "../base/view.ts";
 import { setSingleKeys, singleKeys } from "../data/single_keys.ts";
 import { sheet } from "../ui/sheet.ts";
 
-const shortcuts = TEXTS("keyHelp").shortcuts;
+const { shortcuts, where } = TEXTS("keyHelp");
 
 export function keyHelp(): void {
   const box = h("input", { type: "checkbox", checked: singleKeys(), onchange: () => setSingleKeys(box.checked) });
@@ -13,6 +13,6 @@ export function keyHelp(): void {
   const single = h("label", { class: "check" }, box, ` ${t.singleKeys}`);
   const docs = h("p", { class: "buttons" }, h("a", { class: "link", href: "/docs", target: "_blank" }, t.apiDocs));
   const keys = h("dl", { class: "keys", tabindex: -1 }, ...rows);
-  sheet({ title: t.keys, class: "form" }, keys, single, docs);
+  sheet({ title: t.keys, class: "form" }, h("p", { class: "soft" }, where), keys, single, docs);
   keys.focus({ preventScroll: true }); // so that the arrow keys scroll
 }

@@ -96,10 +96,12 @@ function archiveItem(list: string): HTMLElement {
   return item("lists", archived ? words.archive : words.unarchive, act);
 }
 
-/** viewMenu opens a menu with the ways to show a screen, Select, and more items. */
+/** viewMenu opens a menu with Select and more items. On a phone, which has no tabs, it begins with the views. */
 export function viewMenu(button: Element, title: string, views: Tab[], more = (): Child[] => []): void {
   const [items, dispose] = scope(() => [
-    views.length > 0 && h("nav", { "aria-label": words.view, onclick: () => box.close() }, ...views.map(tabLink)),
+    isPhone() &&
+      views.length > 0 &&
+      h("nav", { "aria-label": words.view, onclick: () => box.close() }, ...views.map(tabLink)),
     screenEntries()().length > 0 && item("select", isOrdered() ? words.reorder : t.select, () => selecting.set(true)),
     ...more(),
   ]);

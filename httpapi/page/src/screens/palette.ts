@@ -107,7 +107,7 @@ export function palette(): void {
     { text: t.Search, hint: "/", run: () => navigate("/search") },
     { text: t.filter, hint: "f", run: () => navigate("/filter") },
     ...offeredScreens().map(({ path, text }) => ({ text, run: () => navigate(path) })),
-    { text: t.Undo, hint: "u", run: undoLast },
+    { text: t.Undo, hint: todos.length ? "u" : undefined, run: undoLast },
     ...(pushEnabled() || !globalThis.Notification ? [] : [{ text: t.remindHere, run: () => void allowAndTell() }]),
     { text: t.print, run: () => print() },
     { text: t.help, hint: "?", run: help },

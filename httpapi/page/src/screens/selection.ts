@@ -2,7 +2,7 @@
 
 import { t } from "../base/messages.ts";
 import type { Entry } from "../base/types.ts";
-import { computed, h, icon } from "../base/view.ts";
+import { computed, effect, h, icon } from "../base/view.ts";
 import { rowKey } from "../data/changes.ts";
 import { route } from "../data/route.ts";
 import { lists, mayWrite } from "../data/store.ts";
@@ -72,6 +72,13 @@ export function selectionBar(): HTMLElement {
   const selected = computed(() =>
     selectedKeys().size ? screenEntries()().filter((e) => selectedKeys().has(rowKey(e))) : [],
   );
+  effect(() => {
+    if (selectedKeys().size > 0 && selected().length === 0) endSelection(); // all its rows have left the screen
+  });
+  effect(() => {
+    const losesFocus = !isSelecting() && document.activeElement?.closest(".selection");
+    if (losesFocus) document.querySelector<HTMLElement>("main .rows")?.focus({ preventScroll: true });
+  });
   const disabled = (): boolean => !selected().some((e) => mayWrite(e.list));
   const button = (symbol: string, text: string, act: Action, fits = (): unknown => true): HTMLElement =>
     h("button", { disabled, hidden: () => !fits(), onclick: () => act(actionTargets()) }, icon(symbol), text);

@@ -28,6 +28,10 @@ export const screenEntries = signal<() => Entry[]>(() => []);
 
 export const isSelecting = () => selecting() || selectedKeys().size > 0;
 
+/** keysReachToDos reports whether a single key may act on to-dos. Elsewhere it may be a letter of a word that missed its field. */
+export const keysReachToDos = (): boolean =>
+  selectedKeys().size > 0 || Boolean(document.activeElement?.closest("li.row, aside.details"));
+
 /** isOrdered reports whether the screen shows to-dos in their list's order, which the user can change. */
 export const isOrdered = (): boolean => route().view === "list" && !/day|done/.test(route().query.get("by") ?? "");
 

@@ -7,6 +7,7 @@ import { quickAdd } from "../data/changes.ts";
 import { keepTyped } from "../data/drafts.ts";
 import { orderedLists } from "../data/preferences.ts";
 import { showsCalendar } from "../data/route.ts";
+import { usualList } from "../data/usual_list.ts";
 import { isPhone } from "./dock.ts";
 import { listTitle } from "./row.ts";
 import { isShared } from "./sharing.ts";
@@ -37,12 +38,12 @@ export interface AddField extends Options {
   submit(): void;
 }
 
-/** defaultList returns the user's first private list, or a name for a new one that no visible list has. */
+/** defaultList returns the list that the user always adds to, else the first private one, else a name that no visible list has. */
 export function defaultList(): string {
   const taken = orderedLists().flatMap((l) => [l.name.replace(/.*\//, "").toLowerCase(), l.title?.toLowerCase()]);
   let unused = "home";
   for (let n = 1; taken.includes(unused.toLowerCase()); n++) unused = t.privateList + (n > 1 ? ` ${n}` : "");
-  return orderedLists().find((l) => !l.archived && !isShared(l.name))?.name ?? unused;
+  return usualList() ?? orderedLists().find((l) => !l.archived && !isShared(l.name))?.name ?? unused;
 }
 
 /** addField returns the form. */

@@ -1,10 +1,12 @@
 // The buttons of a list: Share, the menu and Delete done.
 
+import { t } from "../base/messages.ts";
 import { h, icon } from "../base/view.ts";
 import { peopleOf } from "../data/people.ts";
 import { signedInAs } from "../data/session.ts";
 import { lists, mayWrite } from "../data/store.ts";
 import { avatars } from "./avatar.ts";
+import { isPhone } from "./dock.ts";
 import type { Tab } from "./screen.ts";
 import { isShared } from "./sharing.ts";
 import { toast } from "./toast.ts";
@@ -23,6 +25,15 @@ export function deleteDoneButton(list: string, count: () => number): HTMLElement
   const hidden = (): boolean => count() === 0 || !mayWrite(list);
   return h("button", { class: "link delete-done", hidden, onclick }, words.deleteDone);
 }
+
+/** byDayHeading names the view By day on a phone, which has no tabs. It links to the list's usual view. */
+export const byDayHeading = ({ text, href, onclick }: Tab): HTMLElement =>
+  h(
+    "h2",
+    { class: "by-day", hidden: () => !isPhone() },
+    t.byDay,
+    h("a", { class: "link", href, onclick }, words.showAs(text)),
+  );
 
 /** archivedMark returns the word that follows the name of an archived list. */
 export const archivedMark = (list: string): HTMLElement =>

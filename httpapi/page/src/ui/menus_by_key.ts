@@ -2,7 +2,7 @@
 
 /**
  * deferMenuChanges holds back the change event of a select while keys move through it. Enter or leaving it sends the event, and
- * Escape returns to the old option. A select in a form is left alone, because it stores nothing by itself.
+ * Escape returns to the old option. A select in a form is left alone, unless data-stores says that it stores by itself.
  */
 export function deferMenuChanges(): void {
   let beforeKey: string | undefined; // the value, while a key press is being handled
@@ -16,7 +16,7 @@ export function deferMenuChanges(): void {
   };
   const onKey = (event: KeyboardEvent): void => {
     const menu = event.target;
-    if (!(menu instanceof HTMLSelectElement) || menu.form) return;
+    if (!(menu instanceof HTMLSelectElement) || (menu.form && !menu.hasAttribute("data-stores"))) return;
     if (waiting && (event.key === "Enter" || event.key === "Escape")) {
       event.preventDefault();
       event.stopPropagation();

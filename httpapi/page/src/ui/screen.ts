@@ -31,7 +31,7 @@ export interface Tab {
 }
 
 export const tabLink = ({ text, on, ...props }: Tab): HTMLElement =>
-  h("a", { ...props, "aria-current": on && "true" }, text);
+  h("a", { ...props, "aria-current": on && "true", "data-text": text }, text);
 
 export interface ScreenSpec {
   title: () => string;
@@ -73,6 +73,15 @@ function keepToastsAbove(rows: HTMLElement): void {
   onCleanup(() => sizes.disconnect());
 }
 
+/** keepFocus gives a new screen the focus of the screen that it replaces, unless one of its fields takes it. */
+function keepFocus(rows: HTMLElement, currentTab?: HTMLElement): void {
+  const from = document.activeElement;
+  if (!from?.closest("main > .sheet")) return;
+
+  const to = (from.closest("header nav") && currentTab) || rows;
+  queueMicrotask(() => document.activeElement === document.body && to.focus({ preventScroll: true }));
+}
+
 function selectButton(rows: HTMLElement): HTMLElement {
   const onclick = (): void => (isSelecting() ? endSelection() : selecting.set(true));
   const disabled = (): boolean => budgetOf(rows).total() < 2;
@@ -94,6 +103,8 @@ export function renderScreen(spec: ScreenSpec): HTMLElement[] {
   });
   keepScrollTop(rows);
   keepToastsAbove(rows);
+  const currentTab = tabs?.find((tab) => tab.hasAttribute("aria-current"));
+  keepFocus(rows, currentTab);
   const tabsProps = { class: spec.tabsOnPhone ? "always" : "", "aria-label": () => `${t.Views}: ${title()}` };
   const header = h(
     "header",
