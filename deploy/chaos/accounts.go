@@ -50,31 +50,37 @@ func (l *load) beGreedy() {
 		members := l.r.members()
 		return members[random.IntN(len(members))].HTTP
 	}
+
 	send := func(addr, method, path, body string, header ...string) (ok bool) {
 		l.hushed.RLock()
 		defer l.hushed.RUnlock()
 		ctx, cancel := context.WithTimeout(context.Background(), tryTimeout)
 		defer cancel()
+
 		a, _ := l.web.do(ctx, addr, method, path, body, append(header, "Authorization", l.r.authorization(greedy), "Prefer", "wait=1")...)
 		if a.status == http.StatusBadRequest || a.status == http.StatusInternalServerError || len(a.body) > largestPage && strings.Contains(path, "limit=") {
 			l.r.violation("%s %.100s by %s: %d with %d bytes: %.200s", method, path, greedy, a.status, len(a.body), a.body)
 		}
+
 		ok = a.status/100 == 2
 		l.r.count(map[bool]string{true: "greedy requests served", false: "greedy requests refused"}[ok], 1)
 		return ok
 	}
+
 	notes, words := strings.Repeat("слово ", 1400), "y"
 	for i := range 50 {
 		words += fmt.Sprint("%7C%D1%81", i)
 	}
 	add, duplicate := `{"op":"add","list":"`+list+`","title":"x"`, `{"op":"copy","list":"`+list+`","id":1,"to":"`+list+`"}`
 	wordy := add + `,"notes":"` + notes + `"}`
+
 	// To-do 1 gets 999 subtasks, and 250 others get long notes.
 	for i, body := 0, batchOf(add+"}", add+`,"parent_of":0}`, 999); i < 6; i, body = i+1, batchOf(wordy, wordy, 49) {
 		for key := rand.Text(); l.ctx.Err() == nil && !send(anyNode(), "POST", "/v1/batch", body, "Idempotency-Key", key); {
 			l.r.sleep(greedyPause)
 		}
 	}
+
 	for ; l.ctx.Err() == nil; l.r.sleep(greedyPause) {
 		switch addr := anyNode(); random.IntN(6) {
 		case 0:

@@ -109,6 +109,7 @@ func (a *alarms) check(followers []*follower) {
 				}
 			}
 		}
+
 		for title, at := range a.set {
 			if rang[title] == 0 {
 				return fmt.Errorf("%s was due at %s and did not ring", title, at)
@@ -116,15 +117,18 @@ func (a *alarms) check(followers []*follower) {
 		}
 		return nil
 	})
+
 	for title, n := range rang {
 		if n > 1 {
 			r.violation("%s rang %d times", title, n)
 		}
 	}
+
 	r.count("reminders", len(a.set))
 	if slices.Sort(a.late); len(a.late) > 0 {
 		r.logf("%d reminders rang once each, half of them within %v and all within %v", len(a.set), a.late[len(a.late)/2], a.late[len(a.late)-1])
 	}
+
 	a.delivered()
 }
 
@@ -135,6 +139,7 @@ func (a *alarms) delivered() {
 		r.await("all reminders to arrive", func() error {
 			h.mu.Lock()
 			defer h.mu.Unlock()
+
 			missing := 0
 			for title := range a.set {
 				if len(h.ids[title]) == 0 {
@@ -147,8 +152,10 @@ func (a *alarms) delivered() {
 			return nil
 		})
 	}
+
 	h.mu.Lock()
 	defer h.mu.Unlock()
+
 	again := 0
 	for title, ids := range h.ids {
 		again += len(ids) - 1
@@ -156,5 +163,6 @@ func (a *alarms) delivered() {
 			r.violation("%s came with different IDs: %v", title, ids)
 		}
 	}
+
 	r.logf("%d reminders arrived, %d of them again with the same ID", len(h.ids), again)
 }

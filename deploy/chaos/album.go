@@ -75,10 +75,12 @@ func (a *album) nextWrite() albumWrite {
 			return err
 		}
 	}
+
 	data := make([]byte, 1+a.random.IntN(albumChunks*fsm.ChunkSize))
 	for i := range data {
 		data[i] = byte(a.random.Uint32())
 	}
+
 	return func(ctx context.Context, c *api.Client) error {
 		added, _, err := c.Attach(ctx, a.list, 1, "photo", bytes.NewReader(data), opt)
 		if err == nil {

@@ -61,10 +61,12 @@ func (a *audit) note(n *node, l *raft.Log) {
 		}
 		return
 	}
+
 	a.entries[l.Index] = now
 	if l.Type != raft.LogCommand {
 		return
 	}
+
 	stamp, commands, err := fsm.DecodeLogEntry(l.Data)
 	if err != nil || stamp.Term > l.Term {
 		a.r.violation("index %d at %s is of term %d and says that it was proposed in term %d: %v", l.Index, n.ID, l.Term, stamp.Term, err)
@@ -72,10 +74,12 @@ func (a *audit) note(n *node, l *raft.Log) {
 	if stamp.Term != 0 && stamp.Term < l.Term {
 		a.refused++
 	}
+
 	for _, c := range commands {
 		if c.Type != fsm.TypeTerm || stamp.Term != l.Term || len(c.Payload) == 0 {
 			continue
 		}
+
 		// The same leader may propose it again.
 		by := string(c.Payload[:min(len(c.Payload), 1+int(c.Payload[0]))])
 		if other, known := a.opened[l.Term]; known && other != by {

@@ -23,11 +23,13 @@ func (r *run) check() {
 	l.caldav.check()
 	l.guests.check()
 	l.album.check()
+
 	r.sameHashes()
 	for _, b := range l.all {
 		r.checkBook(b)
 	}
 	r.checkMover(l.mover)
+
 	if err := l.regs.Check(history.Registers, checkTime, filepath.Join(r.dir, "registers.html")); err != nil {
 		r.violation("registers: %v", err)
 	}
@@ -37,6 +39,7 @@ func (r *run) check() {
 	if err := l.lists.Check(history.Lists, checkTime, filepath.Join(r.dir, "lists.html")); err != nil {
 		r.violation("lists: %v", err)
 	}
+
 	l.checkFollowers()
 	r.watch.checkLeaders()
 	for _, n := range r.all {
@@ -57,6 +60,7 @@ func (r *run) sameHashes() {
 			if i == 0 {
 				first = h
 			}
+
 			if h.Chain == "" || h.Set == "" {
 				return fmt.Errorf("%s has an empty hash", n.ID)
 			}
@@ -67,6 +71,7 @@ func (r *run) sameHashes() {
 				return fmt.Errorf("%s is at %d, %s at %d", nodes[0].ID, first.Index, n.ID, h.Index)
 			}
 		}
+
 		return nil
 	})
 }
@@ -134,6 +139,7 @@ func (r *run) deleteLists() {
 			r.must(err)
 		}
 	}
+
 	r.delete(probeList)
 	r.delete(r.load.keyList())
 	for _, list := range r.load.mover.lists {
@@ -142,6 +148,7 @@ func (r *run) deleteLists() {
 	for _, s := range r.load.guests.all {
 		r.delete(s.name)
 	}
+
 	for i, b := range r.load.all {
 		for list := range 2 {
 			name, ids := b.listName(list), b.ids[list]

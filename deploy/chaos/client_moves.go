@@ -227,6 +227,7 @@ func nextDay(date string) string {
 func (r *run) checkMover(k *mover) {
 	ctx, cancel := r.timeoutContext()
 	defer cancel()
+
 	for _, n := range r.members() {
 		c, found, stale := r.client(n), map[string][]place{}, api.ReadOptions{Consistency: "stale"}
 		for _, list := range k.lists {
@@ -242,6 +243,7 @@ func (r *run) checkMover(k *mover) {
 				found[e.Title] = append(found[e.Title], place{e.List, e.ID, true, e.Date})
 			}
 		}
+
 		for _, e := range k.all {
 			if text := e.mismatch(found[e.title]); text != "" {
 				r.violation("at %s %s", n.ID, text)

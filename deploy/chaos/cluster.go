@@ -170,6 +170,7 @@ func (r *run) join(f fault, victim *node) {
 	since := time.Now()
 	r.watch.follow(n)
 	n.start(addrs(old)...)
+
 	if victim != nil {
 		r.detail("kill %s", victim.ID)
 		r.sleep(f.between(0, 300*time.Millisecond))
@@ -177,12 +178,14 @@ func (r *run) join(f fault, victim *node) {
 		r.sleep(f.between(0, 300*time.Millisecond))
 		r.startAgain(victim)
 	}
+
 	r.awaitReady(n)
 	if len(old) == 0 {
 		r.signUp(n)
 		r.trust(n)
 	}
 	r.saveSession(n)
+
 	r.setMembers(append(old, n))
 	r.awaitVoters()
 	if len(old) > 0 {

@@ -30,6 +30,7 @@ func (r *run) move(f fault) {
 		ports = append(ports, n.peer)
 		n.kill()
 	}
+
 	if f.Part < 0.5 || len(moved) == 1 {
 		for i := range ports {
 			addr, err := localnode.FreeAddr()
@@ -41,10 +42,12 @@ func (r *run) move(f fault) {
 		ports = append(ports[1:], ports[0])
 		r.detail("%v to each other's addresses", names(moved...))
 	}
+
 	for i, n := range moved {
 		n.peer = ports[i]
 		r.net.Move(n.ID, n.peer)
 	}
+
 	for _, n := range moved {
 		r.audit.read(n)
 		n.start(addrs(all)...)

@@ -51,6 +51,7 @@ func (r *run) flippedWhileRunning(f fault) {
 		r.transferTo(n)
 		r.detail("it leads")
 	}
+
 	n.allowExit(exitStorage)
 	random := rand.New(rand.NewPCG(f.Pick, 1))
 	var flipped time.Time
@@ -68,6 +69,7 @@ func (r *run) flippedWhileRunning(f fault) {
 		}
 		return errors.New("it runs")
 	})
+
 	if said := n.exitMessage(); n.Process().Code != exitStorage || !strings.Contains(said, "replica is damaged") {
 		r.fatal("%s ended with %d: %s", n.ID, n.Process().Code, said)
 	}

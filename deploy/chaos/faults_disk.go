@@ -119,12 +119,14 @@ func (r *run) diskLow(f fault) {
 		r.transferTo(n)
 	}
 	r.detail("%s", n.ID)
+
 	since := time.Now()
 	n.allowExit(exitStorage) // writes may fill the disk before the node notices
 	r.await("another leader, an event about the disk, and a true verdict", func() error {
 		if !n.Running() { // it received a snapshot that is larger than the free space
 			return nil
 		}
+
 		r.fill(n, 8<<20) // again, since a new snapshot may replace a larger one
 		if c, err := r.cluster(n); err != nil || c.Leader == n.ID {
 			return fmt.Errorf("%s leads", n.ID)
@@ -137,6 +139,7 @@ func (r *run) diskLow(f fault) {
 		}
 		return nil
 	})
+
 	r.must(os.Remove(ballast(n)))
 	r.awaitDiskOK(n)
 }

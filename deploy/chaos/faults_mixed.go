@@ -14,6 +14,7 @@ func (r *run) mayhem(f fault) {
 	random := rand.New(rand.NewPCG(f.Pick, 0))
 	all := r.members()
 	asked := map[*localnode.Process]bool{} // processes that were sent SIGTERM
+
 	for range 5 + random.IntN(12) {
 		n, other := all[random.IntN(len(all))], all[random.IntN(len(all))]
 		if which := random.IntN(12); which > 0 {
@@ -26,6 +27,7 @@ func (r *run) mayhem(f fault) {
 		}
 		r.sleep(time.Duration(random.IntN(400)) * time.Millisecond)
 	}
+
 	r.net.Heal()
 	for _, n := range all {
 		n.Signal(syscall.SIGCONT)

@@ -118,6 +118,7 @@ func (r *run) background(kind string, f fault) (end func()) {
 	case "slow-links":
 		link = slowLink(f, megabit+int(f.Part*15*megabit))
 	}
+
 	all := names(r.members()...)
 	for i, a := range all {
 		for j, b := range all {
@@ -126,6 +127,7 @@ func (r *run) background(kind string, f fault) (end func()) {
 			}
 		}
 	}
+
 	// A replica of 100 MB does not pass such a link within waitTimeout. No fault that cuts links lasts this long.
 	timer := time.AfterFunc(waitTimeout/3, r.net.Heal)
 	return func() {

@@ -86,11 +86,13 @@ func (r *run) slowUpload(f fault) {
 	if r.skipped = f.With != "" || !r.keepsLongLogs(); r.skipped { // a background fault changes the same links
 		return
 	}
+
 	r.endStorm()
 	defer r.load.hush()()
 	entry, rev := r.add(photoList, "Holiday")
 	n, at := r.follower(f), r.leader()
 	r.awaitRev(n, rev, waitTimeout)
+
 	forwards, rate := f.forwardsPhoto(), megabit+int(f.Part*megabit)
 	r.slowDown(n.ID, slowLink(f, rate), forwards || f.Pick/8%2 == 0)
 	needs := photoBytes * time.Second / time.Duration(rate)
@@ -99,6 +101,7 @@ func (r *run) slowUpload(f fault) {
 		r.detail("which forwards it")
 		at, limit = n, limit+needs
 	}
+
 	ctx, cancel := context.WithTimeout(r.ctx, limit)
 	defer cancel()
 	photo := make([]byte, photoBytes)
@@ -106,13 +109,16 @@ func (r *run) slowUpload(f fault) {
 	if !forwards {                                             // as in a quiet household, no other entries come between the chunks
 		r.load.web.held.Lock()
 	}
+
 	_, meta, err := r.client(at).Attach(ctx, photoList, entry.ID, "photo", bytes.NewReader(photo), api.WriteOptions{})
 	if !forwards {
 		r.load.web.held.Unlock()
 	}
 	r.must(err)
+
 	end, _ := ctx.Deadline()
 	r.awaitRev(n, meta.Index, time.Until(end))
+
 	r.net.Heal()
 	ctx, cancel = r.timeoutContext()
 	defer cancel()

@@ -123,6 +123,7 @@ func (l *load) missingChange() error {
 	for rev := range l.revs {
 		newest = max(newest, rev)
 	}
+
 	for _, f := range l.followers {
 		f.mu.Lock()
 		defer f.mu.Unlock()
@@ -131,6 +132,7 @@ func (l *load) missingChange() error {
 			return fmt.Errorf("a follower of %s has not begun", f.person)
 		}
 	}
+
 	for rev := first + 1; rev <= newest; rev++ {
 		got := slices.IndexFunc(l.followers, func(f *follower) bool { return f.told[rev].Rev == rev })
 		if got < 0 {
@@ -142,6 +144,7 @@ func (l *load) missingChange() error {
 			}
 		}
 	}
+
 	return nil
 }
 

@@ -171,12 +171,14 @@ func (l *load) invite() *guests {
 				g.renew(renewing, name)
 			}
 		})
+
 		c := l.client(first, true)
 		l.done.Go(func() {
 			for n := 0; l.ctx.Err() == nil; n++ {
 				g.share(c, &sharedList{name: fmt.Sprintf("shared-%d-%s-%d", l.part, name, n), with: name})
 			}
 		})
+
 		for device := range devices {
 			c := l.client(first+1+device, false)
 			c.guest = true
@@ -187,6 +189,7 @@ func (l *load) invite() *guests {
 			})
 		}
 	}
+
 	return g
 }
 
@@ -198,18 +201,22 @@ func (g *guests) renew(c *client, guest string) {
 		members := g.l.r.members()
 		return g.l.web.do(ctx, httpsPrefix+members[c.random.IntN(len(members))].HTTP, method, path, body, "Authorization", secret)
 	}
+
 	a, err := send(http.MethodPost, "/v1/tokens", `{"name":"program"}`, g.l.r.authorization(guest))
 	if err != nil || a.status != http.StatusOK {
 		c.pause()
 		return
 	}
+
 	t := &token{secret: "Bearer " + decode[api.Token](g.l.r, a).Token}
 	t.at.Store(int32(open))
 	g.mu.Lock()
 	g.now[guest] = append(g.now[guest], t)
 	g.mu.Unlock()
+
 	g.l.r.sleep(time.Duration(c.random.Int64N(int64(tokenLasts))))
 	t.at.Store(int32(closing))
+
 	for g.l.ctx.Err() == nil {
 		a, err := send(http.MethodDelete, "/v1/session", "", t.secret) // a token can revoke itself
 		if err == nil && (a.status == http.StatusNoContent || a.status == http.StatusUnauthorized) {
@@ -279,15 +286,18 @@ func (g *guests) visit(c *client, guest, title string) {
 		c.pause()
 		return
 	}
+
 	method, path, body := http.MethodPost, entriesPath(owner+"/"+s.name), newEntry(title)
 	if c.random.IntN(2) == 0 {
 		method, path, body = http.MethodGet, path+"/1", ""
 	}
+
 	before, valid := s.stage(guest), stage(t.at.Load())
 	a, outcome := c.try(g.l.rev.Load(), method, path, body, "Authorization", t.secret)
 	if outcome != history.Done {
 		return
 	}
+
 	if wrong := accessViolation(valid, stage(t.at.Load()), a.status != http.StatusUnauthorized); wrong != "" {
 		g.l.r.violation("%s %s by %s was answered %d, though their token %s", method, path, guest, a.status, wrong)
 	}
@@ -296,11 +306,13 @@ func (g *guests) visit(c *client, guest, title string) {
 		c.pause()
 		return
 	}
+
 	allowed := a.status < 300
 	if wrong := accessViolation(before, s.stage(guest), allowed); wrong != "" {
 		g.l.r.violation("%s %s by %s was answered %d, though their right to the list %s", method, path, guest, a.status, wrong)
 	}
 	g.l.r.count(map[bool]string{true: "guests admitted", false: "guests refused"}[allowed], 1)
+
 	if allowed && method == http.MethodPost {
 		s.mu.Lock()
 		defer s.mu.Unlock()

@@ -61,11 +61,13 @@ type load struct {
 func newLoad(r *run, part int) *load {
 	l := &load{r: r, part: part, web: newHTTPClient(r), revs: map[uint64]string{}, refused: map[string]bool{}}
 	l.ctx, l.stop = context.WithCancel(r.ctx)
+
 	for _, person := range listOwners {
 		l.follow(person, 600*time.Millisecond)
 	}
 	l.follow(owner, 20*time.Second)
 	l.follow(greedy, 5*time.Second)
+
 	l.done.Go(l.beGreedy)
 	l.mover = l.startMover()
 	l.alarms = l.remind()
@@ -73,6 +75,7 @@ func newLoad(r *run, part int) *load {
 	l.caldav = l.phone()
 	l.guests = l.invite()
 	l.album = l.fillAlbum()
+
 	for i := range r.opt.clients {
 		c := l.client(i, i%2 == 0)
 		l.done.Go(func() {
@@ -81,6 +84,7 @@ func newLoad(r *run, part int) *load {
 			}
 		})
 	}
+
 	return l
 }
 
@@ -135,6 +139,7 @@ func (c *client) classify(a response, floor uint64, what string) string {
 	if c.guest && a.status == http.StatusUnauthorized {
 		return history.Done
 	}
+
 	switch a.status {
 	case 200, 201, 204, 404, 412:
 		if a.status < 300 || a.header.Get("Todod-Index") != "" {
@@ -158,6 +163,7 @@ func (c *client) classify(a response, floor uint64, what string) string {
 			}
 		}
 	}
+
 	c.l.r.violation("%s: %d %s", what, a.status, a.body)
 	return history.Unknown
 }

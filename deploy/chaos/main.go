@@ -60,12 +60,14 @@ func main() {
 	flag.StringVar(&opt.bin, "bin", "", "a todod built with -tags chaos (default: build it)")
 	flag.StringVar(&opt.page, "page", "", "write a page with charts to this file")
 	flag.Parse()
+
 	if *list {
 		for _, k := range kinds() {
 			fmt.Printf("%-19s  %s\n", k.name, k.does)
 		}
 		return
 	}
+
 	if opt.seed == 0 {
 		opt.seed = rand.Uint64N(1_000_000)
 	}
@@ -83,6 +85,7 @@ func chaos(ctx context.Context, opt options, out io.Writer) error {
 	if count == 0 {
 		count = int(opt.most/time.Second) + opt.part // a fault takes a second or more
 	}
+
 	faults, err := schedule(opt.seed, opt.only, count)
 	if err != nil {
 		return err
@@ -91,21 +94,25 @@ func chaos(ctx context.Context, opt options, out io.Writer) error {
 	if err != nil {
 		return err
 	}
+
 	fmt.Fprintf(out, "chaos: seed %d, %d nodes, %d clients, %v at most\n", opt.seed, opt.nodes, opt.clients, opt.most)
 	defer context.AfterFunc(ctx, r.stop)()
 	var ended sync.WaitGroup
 	ended.Go(func() { r.parts(faults) }) // fatal ends this goroutine
 	ended.Wait()
 	r.close()
+
 	if ctx.Err() != nil && r.numFindings() == 0 {
 		return errors.New("stopped before its end")
 	}
+
 	if opt.page != "" {
 		if err := r.writePage(opt.page); err != nil {
 			return err
 		}
 		fmt.Fprintf(out, "the page is %s\n", opt.page)
 	}
+
 	r.summary()
 	if n := r.numFindings(); n > 0 {
 		return fmt.Errorf("%d findings with seed %d; the folders and logs of the nodes are kept in %s", n, opt.seed, r.dir)
@@ -154,12 +161,14 @@ func (r *run) inject(f fault) {
 	if r.without[k.needs] {
 		return
 	}
+
 	began := time.Now()
 	r.skipped = false
 	r.begin(f.Kind)
 	if f.With != "" {
 		r.detail("with %s", f.With)
 	}
+
 	end := r.background(f.With, f)
 	k.do(r, f)
 	end()
@@ -167,12 +176,15 @@ func (r *run) inject(f fault) {
 	if r.skipped {
 		return
 	}
+
 	took := time.Since(began)
 	r.awaitHealthy()
 	r.awaitWrites(20)
+
 	r.faults[f.Kind]++
 	r.logf("%5.1fs, recovered after %4.1fs: %s", took.Seconds(), (time.Since(began) - took).Seconds(), r.doing)
 	r.mark(began, r.doing)
+
 	r.judgeVerdict()
 	r.load.album.readEverywhere()
 }

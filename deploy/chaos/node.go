@@ -98,6 +98,7 @@ func (n *node) start(join ...string) {
 		_, port, _ := net.SplitHostPort(n.peer)
 		told = n.ID + ".chaos.test:" + port
 	}
+
 	n.Args = []string{"--advertise-raft", told, "--advertise-http", httpsPrefix + n.HTTP, "--expiry", "2s", "--mark-interval", "1s", "--private-targets", "--secret-file", n.r.secretFile()}
 	if n.small {
 		n.Args = append(n.Args, "--disk-reserve", smallReserve)
@@ -108,12 +109,14 @@ func (n *node) start(join ...string) {
 	if len(join) > 0 {
 		n.Args = append(n.Args, "--join", strings.Join(join, ","))
 	}
+
 	entries := [...]int{2048, 256, 64}[n.r.opt.seed%3]
 	n.stormy = n.storm
 	if n.storm {
 		entries = 32
 	}
 	n.Env = []string{"CHAOS_CLOCK=" + n.clock, fmt.Sprintf("CHAOS_SNAPSHOT_ENTRIES=%d", entries), fmt.Sprintf("CHAOS_TRAILING_LOGS=%d", entries/4)}
+
 	n.allowExit()
 	n.r.must(n.r.net.Push(n.ID))
 	n.r.must(n.Start())

@@ -70,6 +70,7 @@ func (c *client) register(title string, k int) {
 		e.uses++
 	}
 	c.l.mu.Unlock()
+
 	if unusable {
 		path := entriesPath(fmt.Sprintf("registers-%d", c.l.part))
 		if a, outcome := c.write(http.MethodPost, path, newEntry(history.Start)); outcome == history.Done {
@@ -79,6 +80,7 @@ func (c *client) register(title string, k int) {
 		}
 		return
 	}
+
 	in := history.RegisterOp{Entry: e.path}
 	var header []string
 	if k >= 15 {
@@ -88,6 +90,7 @@ func (c *client) register(title string, k int) {
 		in.Match = c.etags[e.path]
 		header = []string{"If-Match", in.Match}
 	}
+
 	c.l.regs.Record(c.id, in, func() (any, string) {
 		var a response
 		var outcome string
@@ -96,6 +99,7 @@ func (c *client) register(title string, k int) {
 		} else {
 			a, outcome = c.write(http.MethodPut, e.path, newEntry(title), header...)
 		}
+
 		c.l.countUnknown(&e.usage, outcome)
 		out := history.RegisterResult{Unknown: outcome == history.Unknown, Failed: a.status == http.StatusPreconditionFailed}
 		if outcome == history.Done && !out.Failed {
@@ -130,6 +134,7 @@ func (c *client) list(title string, k int) {
 			return
 		}
 	}
+
 	c.l.lists.Record(c.id, in, func() (any, string) {
 		out, outcome := do(b, in)
 		out.Unknown = outcome == history.Unknown

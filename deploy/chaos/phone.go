@@ -73,10 +73,12 @@ func (p *phone) write(title string) {
 		a, err = p.do("PUT", p.list+file, "BEGIN:VCALENDAR\r\nVERSION:2.0\r\nPRODID:-//chaos//phone//EN\r\nBEGIN:VTODO\r\nUID:"+file+"\r\nDTSTAMP:20261224T100000Z\r\nSUMMARY:"+title+
 			"\r\nEND:VTODO\r\nEND:VCALENDAR\r\n", "Content-Type", "text/calendar")
 	}
+
 	known := p.may[file]
 	if known == nil {
 		known = []string{gone}
 	}
+
 	switch {
 	case err != nil && isDialError(err), err == nil && a.status == http.StatusServiceUnavailable, err == nil && a.status == http.StatusTooManyRequests:
 		return // it was not applied
@@ -104,6 +106,7 @@ func (p *phone) sync() bool {
 		p.token, p.copy = "", map[string]string{}
 		return false
 	}
+
 	var all struct {
 		Token     string `xml:"sync-token"`
 		Responses []struct {
@@ -116,6 +119,7 @@ func (p *phone) sync() bool {
 		p.l.r.violation("%s with the token %q was answered %d: %s", p.list, token, a.status, a.body)
 		return false
 	}
+
 	for _, r := range all.Responses {
 		file := path.Base(r.Href)
 		if !strings.Contains(r.Status, "404") {
@@ -127,6 +131,7 @@ func (p *phone) sync() bool {
 			p.l.r.violation("%s%s is reported as deleted, though it was acknowledged as %q", p.list, file, may)
 		}
 	}
+
 	p.token = all.Token
 	p.synced++
 	return true
@@ -138,6 +143,7 @@ func (p *phone) check() {
 	if !p.made {
 		return
 	}
+
 	r.await("the phone to synchronise", func() error { return untilTrue(p.sync()) })
 	kept := p.copy
 	p.token, p.copy = "", map[string]string{}
@@ -145,6 +151,7 @@ func (p *phone) check() {
 	if !maps.Equal(kept, p.copy) {
 		r.violation("the phone has %v by its tokens, and the list %v", kept, p.copy)
 	}
+
 	for file, may := range p.may {
 		title := gone
 		if p.copy[file] != "" {
@@ -158,10 +165,12 @@ func (p *phone) check() {
 				return err
 			})
 		}
+
 		if !slices.Contains(may, title) {
 			r.violation("%s%s is %q, though %q was acknowledged", p.list, file, title, may)
 		}
 	}
+
 	r.logf("a phone synchronised %d times and has all %d to-dos of its list", p.synced, len(p.copy))
 }
 

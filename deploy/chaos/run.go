@@ -66,17 +66,20 @@ func newRun(opt options, out io.Writer) (*run, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	r := &run{opt: opt, dir: dir, bin: opt.bin, out: out, net: cable.New(),
 		random: rand.New(rand.NewPCG(opt.seed, 1)), faults: map[string]int{}, without: map[string]bool{}, counts: map[string]int{}}
 	r.http = ownerTransport{&http.Transport{}, r, ""}
 	r.ctx, r.stop = context.WithCancel(context.Background())
 	r.watch = &watch{r: r, leaders: map[uint64]string{}, claims: map[string]uint64{}, commits: map[string]uint64{}, last: map[string]uint64{}, down: map[[2]string]bool{}}
 	r.audit, r.tape.Step = &audit{r: r, entries: map[uint64]entry{}, opened: map[uint64]string{}}, time.Second
+
 	if r.bin == "" {
 		r.bin = filepath.Join(dir, "todod")
 		err = localnode.Build(dir, "-tags", "chaos")
 	}
 	r.began = time.Now()
+
 	if _, err := exec.LookPath("strace"); err != nil {
 		r.unsupported("strace", "there is no strace to make a disk fail or stall")
 	}
@@ -84,6 +87,7 @@ func newRun(opt options, out io.Writer) (*run, error) {
 	if r.names, lack = newResolver(dir, r.bin); lack != nil {
 		r.unsupported("dns", "the nodes cannot have a resolver of their own: %v", lack)
 	}
+
 	return r, err
 }
 

@@ -55,12 +55,14 @@ func schedule(seed uint64, only []string, count int) ([]fault, error) {
 			return nil, fmt.Errorf("there is no fault %q: see -list", name)
 		}
 	}
+
 	var bag []string
 	for _, k := range kinds() {
 		if len(only) == 0 || slices.Contains(only, k.name) {
 			bag = append(bag, slices.Repeat([]string{k.name}, k.weight)...)
 		}
 	}
+
 	random := rand.New(rand.NewPCG(seed, 0))
 	var all []fault
 	for len(all) < count {
@@ -74,5 +76,6 @@ func schedule(seed uint64, only []string, count int) ([]fault, error) {
 			all = append(all, f)
 		}
 	}
+
 	return all[:count], nil
 }

@@ -99,6 +99,7 @@ func falseVerdict(views []nodeView, full int) error {
 			fit++
 		}
 	}
+
 	well, spare := fit == len(views), max(0, fit-len(views)/2-1)
 	for _, v := range views {
 		says := strings.HasPrefix(v.verdict, "healthy")
@@ -115,5 +116,6 @@ func falseVerdict(views []nodeView, full int) error {
 			return fmt.Errorf("%s says %q, but the cluster can lose %d", v.id, v.verdict, spare)
 		}
 	}
+
 	return nil
 }

@@ -47,6 +47,7 @@ func (c *Net) pump(src, dst net.Conn, from, to string) {
 	gone := make(chan struct{}) // closed when dst accepts no more data
 	go c.read(src, from, to, pieces, gone)
 	defer close(gone)
+
 	for p := range pieces {
 		if wait := time.Until(p.due); wait > 0 {
 			time.Sleep(wait)
@@ -54,6 +55,7 @@ func (c *Net) pump(src, dst net.Conn, from, to string) {
 		if !c.awaitOpen(from, to, len(p.data)) {
 			return
 		}
+
 		switch {
 		case p.end == nil:
 			if _, err := dst.Write(p.data); err != nil {
@@ -72,25 +74,30 @@ func (c *Net) pump(src, dst net.Conn, from, to string) {
 func (c *Net) read(src net.Conn, from, to string, pieces chan<- piece, gone <-chan struct{}) {
 	defer close(pieces)
 	var due time.Time
+
 	send := func(data []byte, end error) (rest []byte, ok bool) {
 		link, n, leaves := c.enqueue(from, to, len(data))
 		if at := leaves.Add(link.nextDelay()); at.After(due) { // a piece never overtakes an earlier one
 			due = at
 		}
+
 		select {
 		case pieces <- piece{slices.Clone(data[:n]), due, end}:
 		case <-gone:
 			return nil, false
 		}
+
 		time.Sleep(time.Until(leaves) - maxQueue)
 		return data[n:], true
 	}
+
 	buf := make([]byte, 64<<10)
 	for {
 		n, err := src.Read(buf)
 		if n > 0 {
 			c.note(buf[:n])
 		}
+
 		for rest, ok := buf[:n], true; len(rest) > 0; {
 			if rest, ok = send(rest, nil); !ok {
 				return

@@ -77,10 +77,12 @@ func (s book) step(in ListOp, out ListResult) (bool, book) {
 		}
 		return s.add(1, in.Title, out.IDs[1])
 	}
+
 	from, to, there := find(s.rows[in.List], in.ID)
 	if out.Missing || !there {
 		return out.Unknown || out.Missing && !there, s
 	}
+
 	rows := s.rows[in.List]
 	row := ""
 	if in.Kind == Tick {
@@ -116,8 +118,10 @@ func (h *History) Settle(name string, rows [2]string) {
 	for list := range rows {
 		h.Record(0, ListOp{Kind: Read, Book: name, List: list}, func() (any, string) { return ListResult{Rows: rows[list]}, Done })
 	}
+
 	h.mu.Lock()
 	defer h.mu.Unlock()
+
 	seen := h.seen(name)
 	h.ops[name] = slices.DeleteFunc(h.ops[name], func(op porcupine.Operation) bool {
 		in, out := op.Input.(ListOp), op.Output.(ListResult)
@@ -133,6 +137,7 @@ func (h *History) Settle(name string, rows [2]string) {
 		from, to, there := find(rows[in.List], in.ID)
 		return there && (in.Kind == Delete || !strings.HasSuffix(rows[in.List][from:to], "+\n"))
 	})
+
 	for i := range h.ops[name] {
 		in, out := h.ops[name][i].Input.(ListOp), h.ops[name][i].Output.(ListResult)
 		if !out.Unknown {

@@ -56,15 +56,18 @@ func run(ctx context.Context, todod, keep string) error {
 		return err
 	}
 	defer os.RemoveAll(dir)
+
 	addr, stop, err := start(ctx, todod, dir)
 	if err != nil {
 		return err
 	}
 	defer stop()
+
 	description := filepath.Join(dir, "openapi.json")
 	if err := fetch(ctx, "http://"+addr+"/openapi.json", description); err != nil {
 		return err
 	}
+
 	client := filepath.Join(dir, "client.go")
 	if keep != "" {
 		client = keep
@@ -74,6 +77,7 @@ func run(ctx context.Context, todod, keep string) error {
 		return fmt.Errorf("generate a client: %w", err)
 	}
 	generated := time.Since(begin)
+
 	// The overlay compiles the client as part of this module without writing it there.
 	over, err := overlay(dir, client)
 	if err != nil {
@@ -82,6 +86,7 @@ func run(ctx context.Context, todod, keep string) error {
 	if err := tool(ctx, "run", "-overlay", over, "./smoke", "http://"+addr); err != nil {
 		return fmt.Errorf("work with the client: %w", err)
 	}
+
 	fmt.Printf("client: generated in %.1f s, compiled and tried in %.1f s\n", generated.Seconds(), (time.Since(begin) - generated).Seconds())
 	return nil
 }

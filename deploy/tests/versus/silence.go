@@ -35,16 +35,19 @@ func (g *group) silence(ctx context.Context, all *clientv3.Client) (f figures, e
 	if leader < 0 {
 		return f, errors.New("etcd has no leader")
 	}
+
 	c, err := clientv3.New(clientv3.Config{Endpoints: followers, DialTimeout: 5 * time.Second, Logger: zap.NewNop()})
 	if err != nil {
 		return f, fmt.Errorf("connect with etcd: %w", err)
 	}
 	defer c.Close()
+
 	if err := g.nodes[leader].Process.Signal(syscall.SIGSTOP); err != nil {
 		return f, fmt.Errorf("stop the leader of etcd: %w", err)
 	}
 	began := time.Now()
 	time.Sleep(100 * time.Millisecond) // until all its threads have stopped
+
 	ctx, acknowledged := context.WithTimeout(ctx, 30*time.Second)
 	defer acknowledged()
 	var writers sync.WaitGroup
@@ -56,6 +59,7 @@ func (g *group) silence(ctx context.Context, all *clientv3.Client) (f figures, e
 			}
 		})
 	}
+
 	if errors.Is(ctx.Err(), context.DeadlineExceeded) {
 		return f, errors.New("etcd acknowledged no write for 30 s")
 	}

@@ -22,10 +22,12 @@ func tododAt(exe, nodes, dir string) program {
 		if w == silentLeader { // the leader is silent for a quarter of the duration
 			args = append(args, "--faults", "pause", "--rate", strconv.Itoa(silenceRate), "--lists", "10", "--duration", "8s")
 		}
+
 		text, err := exec.CommandContext(ctx, exe, args...).Output()
 		if err != nil {
 			return figures{}, fmt.Errorf("todod bench: %w", err)
 		}
+
 		var r struct {
 			All struct {
 				Rate float64 `json:"ops_per_s"`
@@ -40,6 +42,7 @@ func tododAt(exe, nodes, dir string) program {
 		if err := json.Unmarshal(text, &r); err != nil {
 			return figures{}, fmt.Errorf("read the output of todod bench: %w", err)
 		}
+
 		f := figures{rate: r.All.Rate, cpu: r.CPU, p50: r.All.P50}
 		for _, n := range r.Failed {
 			f.failed += n

@@ -51,6 +51,7 @@ func smokeTest(ctx context.Context, c *generated.ClientWithResponses) error {
 		}
 		tag = added.HTTPResponse.Header.Get("ETag")
 	}
+
 	done := true
 	patched, err := c.PatchEntryWithResponse(ctx, "bob & co", 1, &generated.PatchEntryParams{IfMatch: &tag}, generated.EntryPatch{Done: &done})
 	if err != nil {
@@ -59,12 +60,14 @@ func smokeTest(ctx context.Context, c *generated.ClientWithResponses) error {
 	if e := patched.JSON200; e == nil || !e.Done || e.Completed == nil {
 		return unexpected("patch", patched.HTTPResponse, patched.Body)
 	}
+
 	if patched, err = c.PatchEntryWithResponse(ctx, "bob & co", 1, &generated.PatchEntryParams{IfMatch: &tag}, generated.EntryPatch{Done: &done}); err != nil {
 		return err
 	}
 	if p := patched.ApplicationproblemJSON412; p == nil || p.Code != "precondition" || p.Outcome == nil || *p.Outcome != "not_applied" {
 		return unexpected("patch of what was changed since", patched.HTTPResponse, patched.Body)
 	}
+
 	page, err := c.ListEntriesWithResponse(ctx, "bob & co", &generated.ListEntriesParams{Date: &date, Done: &done})
 	if err != nil {
 		return err
@@ -72,6 +75,7 @@ func smokeTest(ctx context.Context, c *generated.ClientWithResponses) error {
 	if p := page.JSON200; p == nil || len(p.Entries) != 1 || p.Next != nil {
 		return unexpected("list", page.HTTPResponse, page.Body)
 	}
+
 	deleted, err := c.DeleteListWithResponse(ctx, "bob & co", nil)
 	if err != nil {
 		return err
@@ -79,6 +83,7 @@ func smokeTest(ctx context.Context, c *generated.ClientWithResponses) error {
 	if deleted.StatusCode() != http.StatusNoContent {
 		return unexpected("delete", deleted.HTTPResponse, deleted.Body)
 	}
+
 	gone, err := c.GetListWithResponse(ctx, "bob & co", nil)
 	if err != nil {
 		return err
@@ -86,6 +91,7 @@ func smokeTest(ctx context.Context, c *generated.ClientWithResponses) error {
 	if p := gone.ApplicationproblemJSON404; p == nil || p.Code != "not_found" {
 		return unexpected("get of what was deleted", gone.HTTPResponse, gone.Body)
 	}
+
 	group, err := c.GetClusterWithResponse(ctx)
 	if err != nil {
 		return err
@@ -93,6 +99,7 @@ func smokeTest(ctx context.Context, c *generated.ClientWithResponses) error {
 	if g := group.JSON200; g == nil || g.Leader != g.Id || len(g.Members) != 1 || g.State != "member" {
 		return unexpected("the group", group.HTTPResponse, group.Body)
 	}
+
 	return nil
 }
 

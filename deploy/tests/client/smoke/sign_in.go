@@ -25,10 +25,12 @@ func signInTest(ctx context.Context, server string) error {
 	if err != nil {
 		return err
 	}
+
 	c, err := generated.NewClientWithResponses(server)
 	if err != nil {
 		return err
 	}
+
 	refused, err := c.GetSessionWithResponse(ctx)
 	if err != nil {
 		return err
@@ -36,6 +38,7 @@ func signInTest(ctx context.Context, server string) error {
 	if refused.ApplicationproblemJSON401 == nil {
 		return unexpected("a request without a token", refused.HTTPResponse, refused.Body)
 	}
+
 	for scheme, add := range map[string]generated.RequestEditorFn{"bearer": bearer.Intercept, "basic": basic.Intercept} {
 		session, err := c.GetSessionWithResponse(ctx, add)
 		if err != nil {
@@ -45,6 +48,7 @@ func signInTest(ctx context.Context, server string) error {
 			return unexpected("sign in with "+scheme, session.HTTPResponse, session.Body)
 		}
 	}
+
 	return nil
 }
 
@@ -55,6 +59,7 @@ func newToken(ctx context.Context, server string) (string, error) {
 	if err != nil {
 		return "", err
 	}
+
 	added, err := c.AddPersonWithResponse(ctx, nil, generated.NewPerson{Name: "ann"})
 	if err != nil {
 		return "", err
@@ -62,6 +67,7 @@ func newToken(ctx context.Context, server string) (string, error) {
 	if added.JSON200 == nil {
 		return "", unexpected("add a person", added.HTTPResponse, added.Body)
 	}
+
 	link, password := added.JSON200.Link, "correct horse battery staple"
 	welcomed, err := c.UseLinkWithResponse(ctx, nil, generated.Welcome{Code: link[strings.LastIndexAny(link, "#/=")+1:], Password: &password})
 	if err != nil {
@@ -70,6 +76,7 @@ func newToken(ctx context.Context, server string) (string, error) {
 	if welcomed.JSON200 == nil {
 		return "", unexpected("use the link", welcomed.HTTPResponse, welcomed.Body)
 	}
+
 	made, err := c.NewTokenWithResponse(ctx, nil, generated.NewCredential{Name: "generated client"})
 	if err != nil {
 		return "", err
@@ -77,5 +84,6 @@ func newToken(ctx context.Context, server string) (string, error) {
 	if made.JSON200 == nil {
 		return "", unexpected("make a token", made.HTTPResponse, made.Body)
 	}
+
 	return made.JSON200.Token, nil
 }
