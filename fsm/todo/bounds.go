@@ -53,10 +53,12 @@ func (tx *Txn) checkBounds(item *Item) Code {
 	if !c.batch {
 		return OK
 	}
+
 	c.count(item)
 	for i := range tx.also {
 		c.count(&tx.also[i])
 	}
+
 	for ; c.seen < len(tx.Entries); c.seen++ {
 		switch e := &tx.Entries[c.seen]; {
 		case !e.Existed || e.Gone:
@@ -67,6 +69,7 @@ func (tx *Txn) checkBounds(item *Item) Code {
 			c.changed += max(0, e.Old.Size()-e.Entry.Size())
 		}
 	}
+
 	switch {
 	case len(tx.Entries)-c.extra > MaxBatch, len(tx.Trash) > MaxBatch:
 		return TooMany
@@ -95,6 +98,7 @@ func (tx *Txn) checkUndoBounds(all []netChange, rev uint64) Code {
 	case len(all) > 2*MaxBatch:
 		return TooMany
 	}
+
 	size, oneTree, tops := 0, true, map[uint64]uint64{} // the top-level entry in each list
 	for i := range all {
 		num, id := tx.list(all[i].list).Num, all[i].id
@@ -102,6 +106,7 @@ func (tx *Txn) checkUndoBounds(all []netChange, rev uint64) Code {
 		t, _ := tx.view.Trace(num, id, rev)
 		was := t.revert(e)
 		size += max(e.Size(), was.Size())
+
 		for depth := 1; oneTree && e.More.Get().Parent != 0 && depth < MaxDepth; depth++ {
 			e = tx.lastState(num, e.More.Parent)
 		}
@@ -109,6 +114,7 @@ func (tx *Txn) checkUndoBounds(all []netChange, rev uint64) Code {
 			tops[num] = e.ID
 			oneTree = oneTree && (!ok || top == e.ID) && len(tops) <= 2
 		}
+
 		if !oneTree && size > 2*MaxBatchBytes {
 			return TooLarge
 		}

@@ -147,12 +147,14 @@ func (tx *Txn) comment(op *Op, list List, old Entry, now int64, rev uint64) (Ite
 		tx.appendComment(at, &thread, c)
 		is.Comment = thread.Last
 	}
+
 	e := old
 	e.Rev, e.Updated, e.More, list.Rev = rev, now, old.More.withThread(thread), rev
 	tx.setEntry(list.Num, e, old, true)
 	if tx.setList(list); imported { // the import that added the entry can still be undone
 		tx.staged(list.Num, e.ID).As = old.Rev
 	}
+
 	is.Entry, is.Changed = e, true
 	return is, OK
 }
@@ -249,6 +251,7 @@ func (tx *Txn) returnThreads(all []netChange, undone uint64) Code {
 		if n.change < 0 || n.trashed.Kind != MovedAway || n.trashed.Entry.More.Get().Thread.Len() == 0 {
 			continue
 		}
+
 		last, thread := tx.lastMove(n.trashed), Thread{Last: n.trashed.Entry.More.Thread.Last}
 		from, to := ThreadKey{last.Num, last.ID}, ThreadKey{tx.list(n.list).Num, n.id}
 		t, trashed := tx.trashed(from.Num, from.ID)
@@ -267,6 +270,7 @@ func (tx *Txn) returnThreads(all []netChange, undone uint64) Code {
 		} else if tx.follows(rule.UndoKeepsComments) {
 			return UndoConflict
 		}
+
 		e := &tx.staged(to.Num, to.ID).Entry
 		e.More = e.More.withThread(thread)
 		tx.also[n.change].Entry = *e

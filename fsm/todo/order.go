@@ -61,12 +61,14 @@ func (tx *Txn) arrange(op *Op, list List, old Entry, now int64, rev uint64) (Ite
 	if at := old.Position(); left.Compare(at) < 0 && at.Compare(right) < 0 {
 		return is, OK // it is there already
 	}
+
 	place, ok := middle(left.Place, right.Place)
 	if !ok {
 		if place, ok = o.spread(left, right); !ok {
 			return is, OrderFull
 		}
 	}
+
 	e := old
 	more := *old.More.Get()
 	more.Place = place
@@ -74,6 +76,7 @@ func (tx *Txn) arrange(op *Op, list List, old Entry, now int64, rev uint64) (Ite
 	list.Rev = rev
 	tx.setList(list)
 	tx.setEntry(list.Num, e, old, true)
+
 	is.Entry, is.Changed = e, true
 	return is, OK
 }
@@ -149,12 +152,14 @@ func (o *order) around(at Position, back bool, most int) (found []Position, edge
 			break
 		}
 	}
+
 	for i := range o.tx.Entries {
 		e := &o.tx.Entries[i]
 		if p := e.Entry.Position(); e.Num == o.num && !e.Gone && p.ID != o.self && beyond(at, p, back) && beyond(p, edge, back) {
 			found = append(found, p)
 		}
 	}
+
 	slices.SortFunc(found, func(a, b Position) int {
 		if back {
 			a, b = b, a
@@ -185,6 +190,7 @@ func (o *order) spread(left, right Position) (Place, bool) {
 		behind, high := o.around(left, false, size)
 		before = slices.DeleteFunc(before, func(p Position) bool { return p.Compare(left) > 0 })
 		behind = slices.DeleteFunc(behind, func(p Position) bool { return p.Compare(right) < 0 })
+
 		step := divide(minus(high.Place, low.Place), uint64(len(before)+len(behind)+2))
 		last := size == maxSpread/2
 		if step.Hi == 0 && (step.Lo == 0 || step.Lo < minGap && !last) {
@@ -193,6 +199,7 @@ func (o *order) spread(left, right Position) (Place, bool) {
 			}
 			continue
 		}
+
 		at := low.Place
 		for i := range before {
 			at = plus(at, step)

@@ -49,9 +49,11 @@ func (tx *Txn) changeSections(op *Op, m ListMore) (ListMore, Code) {
 		m.Former = c.addTo(m.Former)
 	}
 	m = c.apply(m)
+
 	if op.Listing == nil {
 		return m, OK
 	}
+
 	names := m.SectionNames()
 	name, neighbor := op.Listing.Name, cmp.Or(op.Listing.Before, op.Listing.After)
 	switch {
@@ -74,6 +76,7 @@ func (tx *Txn) changeSections(op *Op, m ListMore) (ListMore, Code) {
 	default:
 		names = append(names, name)
 	}
+
 	m.Sections = strings.Join(names, "\n")
 	return m, OK
 }

@@ -23,6 +23,7 @@ func (tx *Txn) checkParent(num uint64, e *Entry, parent uint64, existed bool) Co
 		}
 		id = above.More.Get().Parent
 	}
+
 	size := 1
 	if existed {
 		found, height, code := tx.below(num, e.ID)
@@ -34,6 +35,7 @@ func (tx *Txn) checkParent(num uint64, e *Entry, parent uint64, existed bool) Co
 		}
 		size += len(found)
 	}
+
 	was, live := tx.entry(num, e.ID)
 	if tx.follows(rule.UndoCountsOnce) {
 		existed = live // an undo has put the entry back already, so it must not be counted twice
@@ -46,6 +48,7 @@ func (tx *Txn) checkParent(num uint64, e *Entry, parent uint64, existed bool) Co
 	if count+size > MaxDescendants {
 		return TooManyDescendants
 	}
+
 	if elsewhere {
 		clear(tx.belowTop)
 	} else {

@@ -91,6 +91,7 @@ func (tx *Txn) untrash(op *Op, now int64, rev uint64) (Item, Code) {
 	if code != OK {
 		return is, code
 	}
+
 	with := tx.deletedWith(list.Num, &t)
 	if tx.tooMany(len(with)) {
 		return is, TooMany
@@ -98,6 +99,7 @@ func (tx *Txn) untrash(op *Op, now int64, rev uint64) (Item, Code) {
 	if list.Entries+uint64(1+len(with)) > MaxEntries {
 		return is, ListFull
 	}
+
 	list.Rev = rev
 	for _, id := range append([]uint64{op.ID}, with...) {
 		t, _ := tx.trashed(list.Num, id)
@@ -109,6 +111,7 @@ func (tx *Txn) untrash(op *Op, now int64, rev uint64) (Item, Code) {
 		tx.also = append(tx.also, item)
 		tx.adopt(&list, &item.Entry, now, rev)
 	}
+
 	tx.setList(list)
 	is, tx.also = tx.also[0], tx.also[1:]
 	return is, OK

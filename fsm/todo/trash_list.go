@@ -55,14 +55,17 @@ func (tx *Txn) untrashList(op *Op, rev uint64) (Item, Code) {
 	if !tx.holds(op.If, true, list.Rev) {
 		return Item{}, Precondition
 	}
+
 	to := tx.list(cmp.Or(op.To, op.List))
 	if to.Num != 0 || to.LastID != 0 && to.Name != op.List && to.More.Get().Was != list.Num {
 		return Item{}, NameTaken
 	}
+
 	tx.setList(List{Name: list.Name})
 	if to.Name != op.List {
 		tx.Renamed = append(tx.Renamed, Renaming{Num: list.Num, To: to.Name})
 	}
+
 	more := list.More.Get()
 	more.Deleted = 0
 	if address := list.Address(); tx.hasAddress(address) {
@@ -70,6 +73,7 @@ func (tx *Txn) untrashList(op *Op, rev uint64) (Item, Code) {
 	} else if address != to.Name {
 		more.Address = address
 	}
+
 	list.Name, list.LastID, list.Rev, list.More = to.Name, max(list.LastID, to.LastID), rev, more.orNil()
 	tx.setList(list)
 	return Item{Kind: UntrashList, List: list.Name, Entry: Entry{Rev: rev}, Changed: true}, OK

@@ -75,9 +75,11 @@ func (tx *Txn) checkUnique(list *List, e, old *Entry) Code {
 	if now.UID != "" && now.UID != was.UID && tx.uid(list, now.UID, e.ID) != 0 {
 		return UIDTaken
 	}
+
 	if now.UID == "" && now.File == "" {
 		return OK
 	}
+
 	file := list.File(e)
 	if id := tx.file(list, file); id != 0 && id != e.ID {
 		return FileTaken

@@ -68,15 +68,18 @@ func (f *finder) reminder(e *todo.Entry, remind string) {
 	if own, _ := due.At(e, f.by.Zone); !relative && at.Equal(own) && strings.Contains(e.More.X, `"ical_`) {
 		remind, relative = "PT0S", true // format 1 stored a calendar program's alarm at the due time as an instant
 	}
+
 	last, ok := f.occurrence(s.Current(), remind, trigger)
 	if !ok || !relative || e.More.Repeat == "" || e.More.RepeatFrom != todo.FromDue || !f.mark.Over(last) && len(s.Moved) == 0 {
 		return
 	}
+
 	for regular, dates := range s.Moved {
 		if regular > s.Regular.Date {
 			f.occurrence(dates, remind, trigger)
 		}
 	}
+
 	// Skip ahead to the occurrence near the watermark, using the offset between this due date and its alarm. A margin of three
 	// days covers clock changes and time zones.
 	own, _ := due.At(e, f.by.Zone)

@@ -91,6 +91,7 @@ func parseDuration(text string) (d duration, ok bool) {
 	if !ok {
 		return d, false
 	}
+
 	date, clock, timed := strings.Cut(rest, "T")
 	if weeks, ok := strings.CutSuffix(date, "W"); ok {
 		n, ok := number(weeks)
@@ -105,6 +106,7 @@ func parseDuration(text string) (d duration, ok bool) {
 	if timed && clock == "" || date == "" && !timed {
 		return d, false
 	}
+
 	for _, unit := range []struct {
 		name    string
 		seconds int
@@ -120,6 +122,7 @@ func parseDuration(text string) (d duration, ok bool) {
 		d.seconds += n * unit.seconds
 		clock = after
 	}
+
 	d.before = minus
 	return d.signed(), clock == ""
 }
@@ -155,6 +158,7 @@ func (d duration) String() string {
 			return b.String()
 		}
 	}
+
 	b.WriteByte('T')
 	hours, minutes, seconds := d.seconds/3600, d.seconds/60%60, d.seconds%60
 	if hours > 0 {

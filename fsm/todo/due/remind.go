@@ -28,11 +28,13 @@ func Reminder(e *todo.Entry, remind string, by Clock) (a todo.Alarm, ok bool) {
 	if at, err := time.Parse(time.RFC3339, remind); err == nil {
 		return todo.Alarm{At: at.UnixMilli(), Date: e.Date}, true
 	}
+
 	d, ok := parseDuration(remind)
 	day, err := time.Parse(time.DateOnly, e.Date)
 	if !ok || err != nil {
 		return a, false
 	}
+
 	wall, zone, floats := day, by.Zone, true
 	if m := e.More.Get(); m.Time != "" {
 		clock, ok := sinceMidnight(m.Time)
@@ -46,6 +48,7 @@ func Reminder(e *todo.Entry, remind string, by Clock) (a todo.Alarm, ok bool) {
 	} else if d.seconds == 0 {
 		wall = wall.Add(by.Morning)
 	}
+
 	days, exact := d.days, time.Duration(d.seconds)*time.Second
 	if d.before {
 		days, exact = -days, -exact

@@ -76,6 +76,7 @@ func (p *parser) day() day {
 	} else {
 		d, ok = dayNamed(p.run(func(r rune) bool { return isName(string(r)) }))
 	}
+
 	after := p.pos
 	p.space()
 	sign := 0
@@ -87,6 +88,7 @@ func (p *parser) day() day {
 	default:
 		p.pos = after
 	}
+
 	if !ok || sign == 0 && p.run(isWord) != "" {
 		p.fail(at, "expected a day like 2026-11-28, today, friday or today+7, found %s", p.tokenAt(at))
 	}

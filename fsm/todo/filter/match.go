@@ -155,6 +155,7 @@ func (m *Matcher) match(t *test, e *todo.Entry) bool {
 	case isOverdue:
 		return m.overdue(e)
 	}
+
 	more := e.More.Get()
 	switch t.kind {
 	case isTag:
@@ -274,6 +275,7 @@ func (m *Matcher) day(t *test, e *todo.Entry, more *todo.More) bool {
 	default:
 		date = t.field.row().Text(more)
 	}
+
 	switch {
 	case date != "":
 		return t.op.holds(strings.Compare(date, t.date))

@@ -142,6 +142,7 @@ func (s *Sorter) append(b []byte, f field, e *todo.Entry) []byte {
 	if row := f.row(); row != nil {
 		return append(b, row.Text(more)...)
 	}
+
 	switch f {
 	case fieldID:
 		return binary.BigEndian.AppendUint64(b, e.ID)

@@ -12,6 +12,7 @@ func Param(name, value string) (_ *Expr, err error) {
 	p := &parser{text: value, name: name}
 	defer p.failed(&err)
 	p.check()
+
 	switch name {
 	case "q":
 		return p.whole(isText)
@@ -24,10 +25,12 @@ func Param(name, value string) (_ *Expr, err error) {
 	case "has":
 		return p.names(), nil
 	}
+
 	f, ok := fieldNamed(name)
 	if !ok {
 		p.fail(0, "is not a field")
 	}
+
 	o, _ := p.operator() // equal by default
 	n := p.value(f, o)
 	if p.space(); !p.end() {

@@ -227,6 +227,7 @@ func (p *parser) value(f field, o op) *node {
 	if f.isDay() {
 		return leaf(node{kind: isDay, field: f, op: o, day: p.day()})
 	}
+
 	switch f {
 	case fieldPriority:
 		return leaf(node{kind: isNumber, field: f, op: o, num: p.number(9)})
@@ -243,6 +244,7 @@ func (p *parser) value(f field, o op) *node {
 	if o != equal && o != unequal {
 		p.fail(at, "%s has no order: only = and != can come after it", f)
 	}
+
 	n := p.exactly(f)
 	if o == unequal {
 		return not(n)
@@ -255,6 +257,7 @@ func (p *parser) exactly(f field) *node {
 	if f.isLabel() {
 		return p.textOf(node{kind: isLabel, field: f})
 	}
+
 	switch f {
 	case fieldHas:
 		return p.hasName()

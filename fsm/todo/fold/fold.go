@@ -27,6 +27,7 @@ func Append(dst []byte, s string) []byte {
 			i += len(dst) - before
 			continue
 		}
+
 		p := norm.NFKD.PropertiesString(s[i:])
 		size := max(p.Size(), 1) // Size is 0 for invalid UTF-8
 		apart := p.Decomposition()
@@ -37,6 +38,7 @@ func Append(dst []byte, s string) []byte {
 			}
 			dst = appendRune(dst, r)
 		}
+
 		for len(apart) > 0 {
 			r, n := utf8.DecodeRune(apart)
 			if norm.NFKD.Properties(apart).CCC() != 0 && !isAccent(r) {

@@ -86,6 +86,7 @@ func Marks(text string, words []string) (marks [][2]int) {
 		}
 		i = end
 	}
+
 	EachWord(folded, func(word []byte, at int) {
 		n := 0
 		for _, w := range words {
@@ -96,6 +97,7 @@ func Marks(text string, words []string) (marks [][2]int) {
 		if n == 0 {
 			return
 		}
+
 		mark := [2]int{of[at][0], of[at+n-1][1]}
 		if last := len(marks) - 1; last >= 0 && mark[0] < marks[last][1] { // one character that folds to two words
 			marks[last][1] = max(marks[last][1], mark[1])
@@ -103,6 +105,7 @@ func Marks(text string, words []string) (marks [][2]int) {
 		}
 		marks = append(marks, mark)
 	})
+
 	return marks
 }
 

@@ -27,6 +27,7 @@ func checkTimes(op *todo.Op) error {
 			return err
 		}
 	}
+
 	m := op.Fields.More
 	if m == nil {
 		return nil
@@ -42,6 +43,7 @@ func checkTimes(op *todo.Op) error {
 			return err
 		}
 	}
+
 	var err error
 	if c.Repeat != "" {
 		if c.Repeat, err = recur.Check(c.Repeat); err != nil {
@@ -51,6 +53,7 @@ func checkTimes(op *todo.Op) error {
 	if c.Remind, err = due.Reminds(c.Remind); err != nil {
 		return err
 	}
+
 	op.Fields.More = &c
 	return nil
 }

@@ -50,6 +50,7 @@ func (l *line) markPrices() {
 		if !strings.ContainsAny(word, "0123456789") {
 			continue
 		}
+
 		first, last := i, i
 		currency := func(j int) bool { // "Fr." is Friday too
 			return l.bare(j) != "" && l.words[j].core != aside && (isCurrency(l.bare(j)) || l.bare(j) == "fr" && onlyAmount(word) && (!dottedDay(word) || strings.HasSuffix(word, "-")))
@@ -65,6 +66,7 @@ func (l *line) markPrices() {
 		default:
 			continue
 		}
+
 		for i = first; i <= last; i++ {
 			l.words[i].core = aside
 		}

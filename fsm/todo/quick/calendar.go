@@ -23,9 +23,11 @@ func (r *reading) readDigits(w []string, said bool) int {
 		r.clock, r.hasClock, r.sure = t.Hour()*60+t.Minute(), true, r.sure+2
 		return 1
 	}
+
 	if !digit(w[0]) {
 		return 0
 	}
+
 	ways, sep := r.waysToRead(w[0])
 	short := sep != "-" && strings.Count(strings.TrimSuffix(w[0], "."), sep) == 1
 	switch {
@@ -37,6 +39,7 @@ func (r *reading) readDigits(w []string, said bool) int {
 	if !r.setDay(ways[0], false) {
 		return 0
 	}
+
 	r.sure += 2
 	if short {
 		r.withoutYear()
@@ -60,6 +63,7 @@ func (r *reading) waysToRead(s string) (ways []time.Time, sep string) {
 	if i < 0 {
 		return nil, ""
 	}
+
 	sep = s[i : i+1]
 	parts := strings.Split(strings.TrimSuffix(s, "."), sep)
 	n := make([]int, len(parts))
@@ -69,6 +73,7 @@ func (r *reading) waysToRead(s string) (ways []time.Time, sep string) {
 			return nil, ""
 		}
 	}
+
 	var orders []string
 	switch {
 	case len(n) == 3 && len(parts[0]) == 4:
@@ -86,6 +91,7 @@ func (r *reading) waysToRead(s string) (ways []time.Time, sep string) {
 	if sep == "." && orders[0] == "dmy" {
 		orders = orders[:1] // with dots, the day always comes first
 	}
+
 	for _, order := range orders {
 		day, ok := r.inOrder(n, order)
 		known := order == r.in.Order || len(n) == 2 && order == "mdy" && r.in.Order == "ymd"
@@ -155,10 +161,12 @@ func (r *reading) readMonthDay(w []string, _ bool) int {
 			return 1
 		}
 	}
+
 	day, month, n, isRange := monthDay(w)
 	if n == 0 {
 		return 0
 	}
+
 	t, ok := nextOn(r.today(), month, day)
 	year := r.year(at(w, n))
 	if year != 0 {
@@ -168,6 +176,7 @@ func (r *reading) readMonthDay(w []string, _ bool) int {
 	if !ok || !r.setDay(t, false) {
 		return 0
 	}
+
 	r.sure += 2
 	if year == 0 {
 		r.withoutYear()

@@ -62,6 +62,7 @@ func (r *reading) readDate(w []string) int {
 			return n
 		}
 	}
+
 	said := begins(w, "due on", "due by", "due", "on", "by", "starting on", "starting from", "starting", "beginning", "am", "bis", "le")
 	if r.freq != "" && said == 0 {
 		said = begins(w, "from")
@@ -69,6 +70,7 @@ func (r *reading) readDate(w []string) int {
 	if said == len(w) {
 		return 0
 	}
+
 	var next reading
 	for _, form := range dateForms {
 		next = *r
@@ -100,11 +102,13 @@ func (r *reading) readName(w []string, _ bool) int {
 		r.sure += 2
 		return 1
 	}
+
 	if n := begins(w, "next week on", "next week"); n > 0 {
 		if _, ok := weekdays[at(w, n)]; ok {
 			return 0 // readWeekday reads it
 		}
 	}
+
 	the := begins(w, "the end") / 2
 	for _, name := range names {
 		if n := begins(w[the:], name.texts...); n > 0 && r.setDay(r.notPassed(name.day(r.today())), false) {
@@ -113,6 +117,7 @@ func (r *reading) readName(w []string, _ bool) int {
 			return the + n
 		}
 	}
+
 	n := begins(w, "end of", "the end of")
 	if month := months[at(w, n)]; n > 0 && month != 0 {
 		first := firstOf(r.today(), (int(month-r.today().Month())+12)%12)
@@ -143,10 +148,12 @@ func (r *reading) readWeekday(w []string, said bool) int {
 		n += begins(w[n:], "coming")
 		weeks = -1
 	}
+
 	wd, ok := weekdays[at(w, n)]
 	if !ok {
 		return 0
 	}
+
 	today := r.today()
 	ahead := (int(wd) - int(today.Weekday()) + 7) % 7
 	if (n == 0 || w[0] == "upcoming") && ahead == 0 {
@@ -160,6 +167,7 @@ func (r *reading) readWeekday(w []string, said bool) int {
 			n, weeks, r.loose = m, 0, false
 		}
 	}
+
 	later := 0
 	if weeks < 0 {
 		if later = begins(w[n+1:], "week", "fortnight"); later > 0 { // British usage
@@ -173,6 +181,7 @@ func (r *reading) readWeekday(w []string, said bool) int {
 	if ahead < 0 && !r.in.Past { // that day of this week has passed, or the writer's week begins on Sunday
 		ahead += 7
 	}
+
 	if r.hasDay && said || !r.setDay(today.AddDate(0, 0, ahead), weeks < 0) {
 		return 0
 	}
@@ -196,6 +205,7 @@ func (r *reading) readDayOfMonth(w []string, said bool) int {
 		} else if month == 0 {
 			return 0
 		}
+
 		year := r.year(at(w, n))
 		if year != 0 && month != 0 {
 			first, n = time.Date(year, month, 1, 0, 0, 0, 0, time.UTC), n+1
@@ -208,6 +218,7 @@ func (r *reading) readDayOfMonth(w []string, said bool) int {
 			first = first.AddDate(1, 0, 0)
 			day = nthOf(first, place, wd)
 		}
+
 		if day.Month() != first.Month() || !r.setDay(day, false) {
 			return 0
 		}
@@ -220,6 +231,7 @@ func (r *reading) readDayOfMonth(w []string, said bool) int {
 		r.sure += 2
 		return n
 	}
+
 	day, ok := ordinal(at(w, i))
 	if !ok {
 		return 0
@@ -228,6 +240,7 @@ func (r *reading) readDayOfMonth(w []string, said bool) int {
 	if !ok || !r.setDay(next, false) {
 		return 0
 	}
+
 	r.loose = true
 	r.sure++
 	if said || i > 0 && r.weekday {
@@ -271,6 +284,7 @@ func (r *reading) readSpan(w []string, said bool) int {
 	if n := begins(w, "in half an hour"); n > 0 {
 		return r.setFromNow(30*time.Minute, n)
 	}
+
 	i := begins(w, "in")
 	n, words := amount(w[i:])
 	unit, next, ok := at(w, i+words), i+words+1, words > 0
@@ -282,6 +296,7 @@ func (r *reading) readSpan(w []string, said bool) int {
 	if !ok || !known || n == 0 {
 		return 0
 	}
+
 	from := r.today()
 	switch m := begins(w[next:], "from now", "from today", "today", "from tomorrow", "tomorrow"); {
 	case i > 0:
@@ -295,10 +310,12 @@ func (r *reading) readSpan(w []string, said bool) int {
 	default:
 		return 0
 	}
+
 	if span.minutes > 0 {
 		more, words := minutes(w[next:])
 		return r.setFromNow(time.Duration(n*span.minutes+more)*time.Minute, next+words)
 	}
+
 	last := firstOf(from, n*span.months+1).AddDate(0, 0, -1) // a month after 31 January is the last of February
 	day := firstOf(from, n*span.months).AddDate(0, 0, min(from.Day(), last.Day())-1+n*span.days)
 	if !r.setDay(day, false) {

@@ -9,12 +9,14 @@ func (r *reading) readRange(w []string, said bool) int {
 	if said || r.hasDay || r.freq != "" || !digit(at(w, from)) {
 		return 0
 	}
+
 	if _, _, _, isRange := monthDay(w[from:]); isRange && from > 0 && at(w, 2) != "to" {
 		if n := r.readMonthDay(w[from:], false); n < 0 {
 			return n - from
 		}
 		return 0
 	}
+
 	first, n := r.calendarDay(w[from:])
 	day, month := first.day.Day(), first.day.Month()
 	if n == 0 {
@@ -26,9 +28,11 @@ func (r *reading) readRange(w []string, said bool) int {
 		day, month, n = number, 0, 1
 	}
 	n += from
+
 	if begins(w[n:], "bis", "till", "until", "through") == 0 || !digit(at(w, n+1)) {
 		return 0
 	}
+
 	last, more := r.calendarDay(w[n+1:])
 	const longest = 366 // days
 	for back := 1; more > 0 && back < longest; back++ {

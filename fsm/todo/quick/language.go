@@ -196,12 +196,14 @@ func (g *language) idiom(w []string, i int, tables ...[]idiom) (string, int) {
 	if i > 0 {
 		before = w[i-1]
 	}
+
 	for _, table := range tables {
 		for _, m := range table {
 			end := i + len(m.pattern)
 			if end > len(w) || !slices.EqualFunc(w[i:end], m.pattern, g.matches) || !g.matches(before, m.before) || !g.matches(at(w, end), m.after) {
 				continue
 			}
+
 			return reference.ReplaceAllStringFunc(m.english, func(ref string) string {
 				word := w[i+int(ref[1]-'1')]
 				if ref[0] == '#' {

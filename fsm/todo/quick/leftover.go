@@ -77,18 +77,21 @@ func (l *line) unreadDay(w []string, taken []run, all *reading) string {
 	for i, word := range w {
 		m[i] = meaning(word)
 	}
+
 	from := 0
 	for n := 0; n <= len(taken); n++ { // each stretch of title before, between and after the runs
 		to := len(w)
 		if n < len(taken) {
 			to = taken[n].from
 		}
+
 		for i := from; i < to; i++ {
 			before := n < len(taken) && onlyGlue(m[i+1:to])
 			if l.namesDay(w, m[:to], i, before || n > 0 && onlyGlue(m[from:i]), all) || before && l.leadsRun(w, m, i, &taken[n], all) {
 				return l.typed(i)
 			}
 		}
+
 		if i := l.occasion(from, to, n > 0, n < len(taken), all); i >= 0 {
 			return l.typed(i)
 		}
@@ -101,6 +104,7 @@ func (l *line) unreadDay(w []string, taken []run, all *reading) string {
 				return l.typed(from + i)
 			}
 		}
+
 		if n < len(taken) {
 			from = taken[n].to
 		}
@@ -144,12 +148,14 @@ func (l *line) namesDay(w, m []string, i int, beside bool, all *reading) bool {
 	if foreign && namedDays[m[i]] {
 		return !all.hasDay || beside
 	}
+
 	if all.hasDay && !all.weekday {
 		return false
 	}
 	if _, numbered := number(at(m, i+1)); isWeekNumber(w[i]) || numbered && (m[i] == "week" || m[i] == "cw" || m[i] == "wk") {
 		return beside
 	}
+
 	day := i - 1
 	if day > 0 && m[day] == "of" {
 		day--

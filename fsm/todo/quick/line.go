@@ -89,18 +89,21 @@ func (l *line) addWord(from, to int) {
 		l.addWord(from, from+1)
 		from, text = from+1, text[1:]
 	}
+
 	w := word{from: from, to: to, first: from, last: to}
 	if !strings.ContainsFunc(text, func(r rune) bool { return unicode.IsLetter(r) || unicode.IsDigit(r) }) {
 		w.core = symbols[text]
 		l.words = append(l.words, w)
 		return
 	}
+
 	if trimmed := strings.TrimLeft(text, opening); trimmed != text {
 		w.first = to - len(trimmed)
 		if text[w.first-from-1] == '\'' && len(trimmed) == 2 && digit(trimmed) { // '26
 			w.first--
 		}
 	}
+
 	w.last = from + len(strings.TrimRight(text, closing))
 	core := strings.ToLower(l.text[w.first:w.last])
 	if w.last < to && l.text[w.last] == '.' && (strings.HasSuffix(core, ".m") || dottedDay(core)) { // 5 p.m., 21.12.
@@ -110,6 +113,7 @@ func (l *line) addWord(from, to int) {
 		w.last++
 		core += "!"
 	}
+
 	w.core = spelled(strings.ReplaceAll(strings.Replace(core, ".m.", "m", 1), "’", "'"))
 	l.words = append(l.words, w)
 }
@@ -267,11 +271,13 @@ func (l *line) takeTags(o Options) {
 		}
 	}
 	l.rest = slices.DeleteFunc(l.rest, func(i int) bool { return l.words[i].as == Tag })
+
 	for n := len(l.rest) - 1; n >= max(0, len(l.rest)-maxTail); n-- {
 		i := l.rest[n]
 		if c := l.text[l.words[i].from]; c != '@' && c != '+' || l.words[i].core == "at" {
 			continue
 		}
+
 		var behind []string
 		for j, core := range l.cores()[n+1:] {
 			if core != aside || l.words[l.rest[n+1+j]].attribute == "" {
@@ -283,6 +289,7 @@ func (l *line) takeTags(o Options) {
 				return
 			}
 		}
+
 		if l.takeTag(i) {
 			l.rest = slices.Delete(l.rest, n, n+1)
 		}
@@ -342,6 +349,7 @@ func (l *line) title() string {
 	if !slices.ContainsFunc(l.words, func(w word) bool { return w.as != Plain }) {
 		return clean(l.text)
 	}
+
 	var out []string
 	bracket, comma := "", false
 	for i, w := range l.words {
@@ -362,6 +370,7 @@ func (l *line) title() string {
 			bracket, comma = "", false
 			continue
 		}
+
 		if open := strings.Trim(l.text[w.from:w.first], `"'~`); open != "" {
 			bracket = open
 		}
@@ -371,6 +380,7 @@ func (l *line) title() string {
 		if last < 0 {
 			continue
 		}
+
 		if !l.words[i-1].literal || !strings.HasSuffix(out[last], `"`) {
 			out[last] = strings.TrimRight(out[last], ",;:")
 		}
@@ -385,6 +395,7 @@ func (l *line) title() string {
 			}
 		}
 	}
+
 	return clean(strings.TrimSpace(strings.Join(out, " ")))
 }
 

@@ -67,6 +67,7 @@ func (r reading) longest(w []string) (reading, int) {
 	if len(w) == skip || w[skip] == "" || r.phrases == len(r.marks) {
 		return best, 0
 	}
+
 	var next reading
 	for i := range kinds {
 		next = r
@@ -74,6 +75,7 @@ func (r reading) longest(w []string) (reading, int) {
 		if n == 0 {
 			continue
 		}
+
 		m := mark{uint8(i), n < 0, uint16(len(w) - skip), uint16(max(n, -n))}
 		next.marks[r.phrases] = m
 		next.phrases++
@@ -83,6 +85,7 @@ func (r reading) longest(w []string) (reading, int) {
 			best, most = next, skip+int(m.words)
 		}
 	}
+
 	return best, most
 }
 
@@ -105,6 +108,7 @@ func (r *reading) merge(o *reading) bool {
 		r.freq != "" && o.freq != "" || r.priority != 0 && o.priority != 0 || r.part != "" && o.part != "" {
 		return false
 	}
+
 	r.in, r.sure, r.unclear = o.in, r.sure+o.sure, r.unclear+o.unclear
 	r.phrases += copy(r.marks[r.phrases:], o.marks[:o.phrases])
 	if o.hasDay {
@@ -123,6 +127,7 @@ func (r *reading) merge(o *reading) bool {
 	if o.freq != "" {
 		r.repeat = o.repeat
 	}
+
 	return true
 }
 
@@ -149,6 +154,7 @@ func (r *reading) resolve() (Result, bool) {
 	if !r.partOfDay() {
 		return res, false
 	}
+
 	if remark := r.chooseYear(); remark != "" {
 		res.Remarks = []string{remark}
 	}
@@ -157,6 +163,7 @@ func (r *reading) resolve() (Result, bool) {
 	if r.yearless && r.freq == "YEARLY" && r.interval == 1 && r.month == 0 && r.day.Format("01-02") == "02-29" {
 		r.day, r.month, r.monthDays = r.today(), time.February, []int{29} // as "every 29 Feb", which does not wait for a leap year
 	}
+
 	day, given := r.day, false
 	if at, err := time.Parse(time.DateOnly, r.in.Date); err == nil && !r.hasDay {
 		day, given = at, true
@@ -169,6 +176,7 @@ func (r *reading) resolve() (Result, bool) {
 			}
 		}
 	}
+
 	if r.freq != "" {
 		if r.hasDay || given {
 			r.endAfter(day)
@@ -189,6 +197,7 @@ func (r *reading) resolve() (Result, bool) {
 			res.RepeatFrom = "done"
 		}
 	}
+
 	if r.midnight {
 		day = day.AddDate(0, 0, 1) // midnight at the end of the day
 	}

@@ -27,18 +27,22 @@ func (r *reading) readRepeat(w []string) int {
 		return 0
 	}
 	r.interval, r.sure = 1, r.sure+2
+
 	if u, ok := units[w[0]]; ok && strings.HasSuffix(w[0], "ly") {
 		r.freq, r.interval, r.loose = u.freq, u.interval, true
 		return 1 + r.readOn(w[1:])
 	}
+
 	if n := tooOften(w); n > 0 {
 		r.freq, r.unclear = "DAILY", fmt.Sprintf("%q is no repeat that a to-do can have: it needs days, such as \"every day\" or \"every 1st and 15th\"", strings.Join(w[:n], " "))
 		return n
 	}
+
 	if n := begins(w, "at the end of every month", "at the end of each month", "end of every month", "end of each month", "every end of month"); n > 0 {
 		r.freq, r.monthDays = "MONTHLY", []int{-1}
 		return n
 	}
+
 	every := begins(w, "every alternate", "alternate")
 	if every > 0 && every < len(w) {
 		w = append([]string{"other"}, w[every:]...)
@@ -47,6 +51,7 @@ func (r *reading) readRepeat(w []string) int {
 		}
 		return 0
 	}
+
 	every = begins(w, "once every", "once a", "on every", "every", "every!", "ev", "ev!", "each", "once per")
 	if every == 0 {
 		return r.withoutEvery(w)
@@ -54,6 +59,7 @@ func (r *reading) readRepeat(w []string) int {
 	if every == len(w) {
 		return 0
 	}
+
 	r.done = strings.HasSuffix(w[0], "!")
 	for _, form := range []func(*reading, []string) int{
 		(*reading).everyUnit, (*reading).everyWeekday, (*reading).everyPlace, (*reading).everyDate, (*reading).everyMonth,
@@ -143,9 +149,11 @@ func (r *reading) readOn(w []string) int {
 			on = 1
 		}
 	}
+
 	if on == len(w) {
 		return 0
 	}
+
 	next := *r
 	n := 0
 	switch r.freq {
@@ -169,6 +177,7 @@ func (r *reading) readOn(w []string) int {
 		next.month = months[w[on+n+1]]
 		n += 2
 	}
+
 	if n == 0 {
 		return 0 // "on" introduces the start date
 	}
@@ -233,6 +242,7 @@ func weekdayList(w []string) (list []time.Weekday, n int) {
 		}
 		return []time.Weekday{1, 2, 3, 4, 5}, 1
 	}
+
 	through := false
 	for i, word := range w {
 		if n > 0 && (word == "and" || word == "&") {
@@ -242,6 +252,7 @@ func weekdayList(w []string) (list []time.Weekday, n int) {
 			through = true
 			continue
 		}
+
 		got, isRange := weekdaysOf(word)
 		if got == nil || isRange && len(list) > 0 {
 			break
@@ -257,6 +268,7 @@ func weekdayList(w []string) (list []time.Weekday, n int) {
 			}
 			got, through = append(got, last), false
 		}
+
 		list, n = append(list, got...), i+1
 	}
 	return list, n
@@ -335,9 +347,11 @@ func (r *reading) onPlaces(w []string) int {
 		}
 		break
 	}
+
 	if end == 0 || days != nil && nths != nil {
 		return 0
 	}
+
 	needsNoun := r.freq == "" || !slices.Contains(w[:end], "the") || end < len(w) && begins(w[end:], "at", "starting", "until", "for") == 0
 	for i, nth := range nths {
 		if nth < -31 {
@@ -346,6 +360,7 @@ func (r *reading) onPlaces(w []string) int {
 			return 0
 		}
 	}
+
 	r.monthDays = nths
 	if days != nil {
 		r.by = ";BYDAY=" + strings.Join(days, ",")
@@ -386,6 +401,7 @@ func (r *reading) withoutEvery(w []string) int {
 		return 0
 	}
 	w = w[said:]
+
 	if list, n := weekdayList(w); n > 0 {
 		plural := strings.HasSuffix(w[n-1], "days") || strings.HasSuffix(w[n-1], "ends")
 		slices.SortFunc(list, func(a, b time.Weekday) int { return sinceMonday(a) - sinceMonday(b) })
@@ -397,11 +413,13 @@ func (r *reading) withoutEvery(w []string) int {
 		r.freq, r.loose, r.wantsClock = "WEEKLY", true, inRow && !plural
 		return said + r.onWeekdays(w[:n])
 	}
+
 	begun := *r
 	n := r.onPlaces(w)
 	if n == 0 {
 		return 0
 	}
+
 	r.freq = "MONTHLY"
 	month := strings.Join(w[max(0, n-3):n], " ")
 	switch several := len(r.monthDays) > 1 || strings.Contains(r.by, ","); {

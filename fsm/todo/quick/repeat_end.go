@@ -12,9 +12,11 @@ func (r *reading) readEnd(w []string) int {
 		r.done = true
 		return n
 	}
+
 	if r.freq == "" || r.ends != "" || r.lasts != [2]int{} {
 		return 0
 	}
+
 	if n := begins(w, "until", "till", "bis", "ending on", "ending", "through"); n > 0 && n < len(w) {
 		end := reading{in: r.in}
 		more := end.readDate(w[n:])
@@ -33,6 +35,7 @@ func (r *reading) readEnd(w []string) int {
 		r.untilYearless = end.yearless && !end.weekdayToo
 		return n + more
 	}
+
 	n := begins(w, "for")
 	c, ok := count(at(w, n))
 	if !ok || c == 0 {
@@ -42,6 +45,7 @@ func (r *reading) readEnd(w []string) int {
 		r.ends = ";COUNT=" + strconv.Itoa(c)
 		return n + 2
 	}
+
 	span, ok := spans[strings.TrimSuffix(at(w, n+1), "s")]
 	if !ok || span.minutes > 0 || n == 0 {
 		return 0

@@ -46,10 +46,12 @@ func (r *repeat) rule(date string) (string, bool) {
 		text += ";BYMONTH=" + strconv.Itoa(int(r.month))
 	}
 	text += r.by + r.ends + onMonthDays(r.monthDays, r.month)
+
 	if date == "" {
 		rule, err := recur.Check(text)
 		return rule, err == nil && r.lasts == [2]int{}
 	}
+
 	if r.lasts != [2]int{} {
 		start, _ := time.Parse(time.DateOnly, date)
 		first, ok := recur.First(text, start)
@@ -58,6 +60,7 @@ func (r *repeat) rule(date string) (string, bool) {
 		}
 		text += ";UNTIL=" + first.AddDate(0, r.lasts[0], r.lasts[1]-1).Format("20060102")
 	}
+
 	if !r.done {
 		text = recur.Clamp(text, date)
 	}
@@ -70,9 +73,11 @@ func onMonthDays(days []int, month time.Month) string {
 	if len(days) == 0 {
 		return ""
 	}
+
 	days = slices.Clone(days)
 	slices.Sort(days)
 	days = slices.Compact(days)
+
 	last, places := days[len(days)-1], ""
 	switch {
 	case month != 0 && month != time.February:
@@ -89,6 +94,7 @@ func onMonthDays(days []int, month time.Month) string {
 		}
 		days = slices.Compact(days)
 	}
+
 	texts := make([]string, len(days))
 	for i, d := range days {
 		texts[i] = strconv.Itoa(d)

@@ -48,11 +48,13 @@ func inWords(rule string) string {
 		name, value, _ := strings.Cut(part, "=")
 		parts[name] = value
 	}
+
 	unit := map[string]string{"DAILY": "day", "WEEKLY": "week", "MONTHLY": "month", "YEARLY": "year"}[parts["FREQ"]]
 	text := "every " + unit
 	if n := parts["INTERVAL"]; n != "" {
 		text = "every " + n + " " + unit + "s"
 	}
+
 	days, short := onDays(parts)
 	month, _ := strconv.Atoi(parts["BYMONTH"])
 	switch {
@@ -67,6 +69,7 @@ func inWords(rule string) string {
 	case days != "":
 		text += " on " + days
 	}
+
 	if until := parts["UNTIL"]; len(until) >= 8 {
 		text += " until " + until[:4] + "-" + until[4:6] + "-" + until[6:8]
 	}
@@ -105,6 +108,7 @@ func onDays(parts map[string]string) (days, short string) {
 		}
 		return "the " + and(list), last
 	}
+
 	by := parts["BYDAY"]
 	switch n, _ := strconv.Atoi(places); {
 	case by == workdays && places == "":
@@ -116,6 +120,7 @@ func onDays(parts map[string]string) (days, short string) {
 	case by == "":
 		return "", ""
 	}
+
 	var ordinals, names []string
 	for text := range strings.SplitSeq(by, ",") {
 		place, name := text[:max(0, len(text)-2)], text[max(0, len(text)-2):]
@@ -129,6 +134,7 @@ func onDays(parts map[string]string) (days, short string) {
 		}
 		ordinals = append(ordinals, place)
 	}
+
 	switch same := len(slices.Compact(slices.Clone(names))) == 1; {
 	case ordinals[0] == "":
 		return and(names), ""

@@ -107,6 +107,7 @@ func (r *Rule) moveTo(d day) bool {
 	if r.weeks != nil || r.yearDays != nil || len(r.places) > 1 || r.freq == yearly && months != 1 {
 		return false
 	}
+
 	if r.freq == yearly {
 		r.months = 1 << d.month
 	}

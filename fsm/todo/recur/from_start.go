@@ -15,6 +15,7 @@ func (s *Series) RuleOfStart() (rule string, ok bool) {
 	if s.Anchor != OwnRule || lead == 0 {
 		return r.String(), true
 	}
+
 	if r.until.form != "" {
 		last := r.until.at.Truncate(24*time.Hour).AddDate(0, 0, 1)
 		for last.Year() > lastYear || !r.until.allows(last, d.Time, d.TZ) {
@@ -22,6 +23,7 @@ func (s *Series) RuleOfStart() (rule string, ok bool) {
 		}
 		r.until = until{last.AddDate(0, 0, -lead), untilDate}
 	}
+
 	switch {
 	case r.weeks != nil || r.yearDays != nil || r.places != nil:
 	case r.freq <= weekly && r.months == 0 && r.monthDays == [2]uint32{}:
@@ -61,6 +63,7 @@ func (r *Rule) shiftMonthDays(date day, lead int) bool {
 			return true
 		}
 	}
+
 	var days [2]uint32
 	var within, across bool // a start is in the month of its due date, or in the month before
 	for _, n := range setBits(full.monthDays[0]) {
@@ -73,18 +76,21 @@ func (r *Rule) shiftMonthDays(date day, lead int) bool {
 			days[1], across = days[1]|1<<(lead-n+1), true
 		}
 	}
+
 	for _, n := range setBits(full.monthDays[1]) {
 		if n+lead > shortestMonth {
 			return false
 		}
 		days[1], within = days[1]|1<<(n+lead), true
 	}
+
 	if plain && within {
 		return true
 	}
 	if across && within && full.months != 0 || r.interval > 1 && (across && (within || r.freq == yearly) || across == (start.month == date.month)) {
 		return false
 	}
+
 	r.monthDays, r.months = days, full.months
 	if across {
 		r.months = r.months>>1&^1 | r.months&2<<11

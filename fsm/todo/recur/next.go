@@ -165,6 +165,7 @@ func (r *Rule) matches(found []int, first day) []int {
 	case yearly:
 		length = first.yearLen
 	}
+
 	d := first
 	for range length {
 		if r.match(&d) {
@@ -172,9 +173,11 @@ func (r *Rule) matches(found []int, first day) []int {
 		}
 		d.advance()
 	}
+
 	if r.places == nil {
 		return found
 	}
+
 	var taken []int
 	for _, place := range r.places {
 		if place < 0 {

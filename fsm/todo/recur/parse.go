@@ -79,6 +79,7 @@ func (p *parser) part(name, value string) (err error) {
 		return invalid("must have %.20s once", name)
 	}
 	p.seen[name] = true
+
 	r := &p.rule
 	switch name {
 	case "FREQ":

@@ -81,15 +81,18 @@ func (r Rule) String() string {
 	if r.until.form != "" {
 		b.WriteString(";UNTIL=" + r.until.at.Format(r.until.form))
 	}
+
 	writeList(&b, "BYMONTH", setBits(uint32(r.months)))
 	writeList(&b, "BYWEEKNO", r.weeks)
 	writeList(&b, "BYYEARDAY", r.yearDays)
+
 	fromEnd := setBits(r.monthDays[1])
 	slices.Reverse(fromEnd)
 	for i := range fromEnd {
 		fromEnd[i] = -fromEnd[i]
 	}
 	writeList(&b, "BYMONTHDAY", append(fromEnd, setBits(r.monthDays[0])...))
+
 	writeList(&b, "BYDAY", r.days)
 	writeList(&b, "BYSETPOS", r.places)
 	if r.weekStart != time.Monday {

@@ -75,6 +75,7 @@ func SeriesOf(e *todo.Entry) (*Series, error) {
 	if e.Date != "" && cmp.Or(own.Start, own.Date)+own.StartTime > own.Date+own.Time {
 		own.Start, own.StartTime = "", own.Time
 	}
+
 	if at, moved := s.Moved[s.Regular.Date]; !moved || at.Date != e.Date || at.Time != m.Time || m.Repeat == "" {
 		s.Regular = own
 		delete(s.Moved, e.Date)
@@ -83,12 +84,14 @@ func SeriesOf(e *todo.Entry) (*Series, error) {
 		s.Anchor, s.Moved = OwnRule, nil
 		return s, nil
 	}
+
 	rule, err := Parse(m.Repeat)
 	if err = cmp.Or(err, todo.Date(s.Regular.Date)); err != nil {
 		return s, err
 	}
 	s.rule = &rule
 	s.Anchor = s.anchor(byClient, m.RepeatFrom)
+
 	if lead := s.Regular.lead(); s.StartShift < -maxZoneDays || s.StartShift > maxZoneDays || m.RepeatFrom == todo.FromDone ||
 		lead > 0 && s.Anchor == OwnRule || s.StartShift != 0 && !rule.fits(dayNumber(s.Regular.Date)-lead+s.StartShift) {
 		s.StartShift = 0
@@ -105,6 +108,7 @@ func storedSeries(text string) (s *Series, startTime *string, byClient bool) {
 		Other     *struct{}                  `json:"ical_other"`
 		As        struct{ Created []string } `json:"ical_as"`
 	}
+
 	s = &x.Series
 	if !strings.Contains(text, `"ical`) && !strings.Contains(text, `"dtstart"`) {
 		return s, nil, false
@@ -113,6 +117,7 @@ func storedSeries(text string) (s *Series, startTime *string, byClient bool) {
 	if x.Other == nil { // a node of format 1 removes occurrences, but not the series
 		s.Moved = nil
 	}
+
 	s.excluded = map[string]bool{}
 	for _, line := range x.Lines {
 		if list, ok := strings.CutPrefix(line, excludedDays); ok {
