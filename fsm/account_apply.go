@@ -29,6 +29,7 @@ func (r *Replica) applyAccounts(t Type, in *reader, by *actor) (Result, error) {
 			return r.result(todo.OK)
 		}
 	}
+
 	if in.end() != nil {
 		return Result{}, ErrDamaged
 	}
@@ -55,11 +56,13 @@ func (r *Replica) applyPerson(to *Person, by *actor) Result {
 	case !r.rename(&p, to.Name, by):
 		return r.result(PersonKnown)
 	}
+
 	if to.Password != "" {
 		p.Password = to.Password
 		r.endCredentials(p.ID, func(c *Credential) bool { return !c.Token && c.Hash != by.cred.Hash })
 		r.audit(by.id, AuditPassword, p.ID, "")
 	}
+
 	if to.Link != "" {
 		r.reset(&p, to)
 		r.endHooks(p.ID)
@@ -68,9 +71,11 @@ func (r *Replica) applyPerson(to *Person, by *actor) Result {
 			r.invite(p.ID, by.id)
 		}
 	}
+
 	if to.Role != 0 && to.Role != p.Role {
 		r.changeRole(&p, to.Role, by)
 	}
+
 	r.storePerson(&p)
 	return r.result(todo.OK)
 }
@@ -89,6 +94,7 @@ func (r *Replica) addPerson(to *Person, by *actor) Result {
 	case !r.rename(&p, to.Name, by):
 		return r.result(PersonKnown)
 	}
+
 	if !by.hasAccounts() {
 		r.meta.First = p.ID
 		if r.follows(rule.FirstPersonIsNewcomer) && r.rows().preference(p.ID, p.ID, DefaultRemind) == "" {
@@ -97,9 +103,11 @@ func (r *Replica) addPerson(to *Person, by *actor) Result {
 	} else if r.meta.has(rule.Invitations) && p.Password == "" {
 		r.invite(p.ID, by.id)
 	}
+
 	if to.Link != "" {
 		r.reset(&p, to)
 	}
+
 	r.storePerson(&p)
 	r.audit(by.id, AuditAdd, p.ID, "")
 	return r.result(todo.OK)
@@ -191,6 +199,7 @@ func (r *Replica) applySignIn(in *SignIn, by *actor) Result {
 	case by.cred.Token || by.id != c.Person:
 		return r.result(Forbidden)
 	}
+
 	if c.Token && !r.takeGrant(by) {
 		return r.result(TooManyGrants)
 	}
@@ -208,6 +217,7 @@ func (r *Replica) addCredential(c *Credential, by *actor) Result {
 		}
 		c.Lists = append(c.Lists, stored)
 	}
+
 	now := r.meta.Time
 	c.Since, c.Used = now, now
 	if c.End != 0 {
@@ -216,9 +226,11 @@ func (r *Replica) addCredential(c *Credential, by *actor) Result {
 	if c.Lists != nil && r.meta.has(rule.TokenRevs) {
 		c.firstRev = r.meta.Rev + 1
 	}
+
 	if !r.makeRoomFor(c) {
 		return r.result(TokensFull)
 	}
+
 	r.storeCredential(c)
 	if c.Token {
 		r.audit(c.Person, AuditToken, c.Person, c.Name)
@@ -253,6 +265,7 @@ func (r *Replica) applySignOut(out *SignOut, by *actor) Result {
 		person = c.Person
 	}
 	own := by.id == person && (!by.cred.Token || by.cred.Hash == out.Hash) && person != ""
+
 	switch {
 	case out.Hash != "" && !known:
 		return r.result(todo.OK) // already revoked
@@ -265,6 +278,7 @@ func (r *Replica) applySignOut(out *SignOut, by *actor) Result {
 		}
 		return r.result(todo.OK)
 	}
+
 	people := r.rows().people()
 	if person == "" {
 		for _, t := range r.rows().joinTokens() {
@@ -279,6 +293,7 @@ func (r *Replica) applySignOut(out *SignOut, by *actor) Result {
 	} else {
 		people = slices.DeleteFunc(people, func(p Person) bool { return p.ID != person })
 	}
+
 	for _, p := range people {
 		r.endCredentials(p.ID, func(*Credential) bool { return true })
 		if p.Link != "" {
@@ -286,6 +301,7 @@ func (r *Replica) applySignOut(out *SignOut, by *actor) Result {
 			r.storePerson(&p)
 		}
 	}
+
 	r.endLinks(person)
 	r.endHooks(person)
 	r.audit(by.id, AuditEndAll, person, "")

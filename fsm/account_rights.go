@@ -239,6 +239,7 @@ func (a *actor) authorizeOp(op *todo.Op) (code todo.Code) {
 	if code != todo.OK {
 		return code
 	}
+
 	switch op.Kind {
 	case todo.Add, todo.Put, todo.Patch:
 		a.storePeople(op)
@@ -276,6 +277,7 @@ func (a *actor) authorizeOp(op *todo.Op) (code todo.Code) {
 		}
 		op.To = person.ID
 	}
+
 	return code
 }
 
@@ -302,6 +304,7 @@ func (a *actor) mayUndo(rev uint64) todo.Code {
 		if c := it.ListChange; a.follows(rule.OwnerSetsZone) && c != nil && (c.From.TZ != c.To.TZ || c.From.TZChosen != c.To.TZChosen) {
 			needs = todo.Own
 		}
+
 		if a.follows(rule.WholeListRights) && it.Kind == todo.DeleteList && !a.mayUseTrashed(it.List) {
 			return todo.NoRev
 		}
@@ -317,6 +320,7 @@ func (a *actor) mayUndo(rev uint64) todo.Code {
 			}
 		}
 	}
+
 	if code == Forbidden && !reads {
 		return todo.NoRev
 	}

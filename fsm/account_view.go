@@ -135,11 +135,13 @@ func (a *actor) lists(prefix, afterName string, limit int) (lists []todo.List, m
 	if !a.hasAccounts() {
 		return a.rows.lists(prefix, afterName, limit, todo.TrashPrefix)
 	}
+
 	owner, name := todo.CutOwner(prefix)
 	last, id := listPlace(afterName), a.self()
 	if owner != "" {
 		id = a.rows.personNamed(owner)
 	}
+
 	owns := a.cred.Lists == nil && (id == a.self() || a.inherits(id))
 	if owns {
 		from := ""
@@ -151,6 +153,7 @@ func (a *actor) lists(prefix, afterName string, limit int) (lists []todo.List, m
 	for i := range lists {
 		lists[i].Name = a.displayName(lists[i].Name)
 	}
+
 	for _, l := range a.others() {
 		if of, _ := a.owner(l.Name); owns && of == id {
 			continue // an inherited list that was shared before
@@ -160,6 +163,7 @@ func (a *actor) lists(prefix, afterName string, limit int) (lists []todo.List, m
 			lists = append(lists, l)
 		}
 	}
+
 	slices.SortFunc(lists, func(x, y todo.List) int { return listPlace(x.Name).compare(listPlace(y.Name)) })
 	if len(lists) > limit {
 		return lists[:limit], true

@@ -34,6 +34,7 @@ func (p *listEvents) read(v *View, from uint64) {
 	if p.upto >= v.meta.Rev {
 		return
 	}
+
 	v.scanChanges("", p.upto, func(rev uint64, payload []byte) bool {
 		for i, it := range decodeChange(rev, payload).Items {
 			owner, _ := v.as.owner(it.List)
@@ -51,6 +52,7 @@ func (p *listEvents) read(v *View, from uint64) {
 		}
 		return true
 	})
+
 	p.upto = v.meta.Rev
 }
 

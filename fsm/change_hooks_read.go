@@ -34,6 +34,7 @@ func (m *HookMessage) ResetInstead() HookMessage {
 // nothing at now (Unix ms).
 func (v *View) NextForHook(id HookID, epoch, since uint64, now int64) (m HookMessage, ok bool) {
 	defer v.guard(debug.SetPanicOnFault(true))
+
 	h, on := v.rows.hook(id)
 	t, known := v.rows.target(id.Owner, id.Target)
 	to, _ := v.rows.recipient(id.Owner, v.meta.First)
@@ -41,6 +42,7 @@ func (v *View) NextForHook(id HookID, epoch, since uint64, now int64) (m HookMes
 	if !on || !known || t.Off != "" || to.id != "" && !exists || p.Role == Dismissed || v.rows.makerEnded(&t, v.meta, now) {
 		return m, false
 	}
+
 	if epoch != h.epoch || since < h.rev {
 		since = h.rev
 	}
@@ -50,6 +52,7 @@ func (v *View) NextForHook(id HookID, epoch, since uint64, now int64) (m HookMes
 		m.Reset, m.ID = true, messageID(t.ID, appendUvarints([]byte("reset"), m.Epoch, m.Rev))
 		return m, true
 	}
+
 	to.rules = v.meta.Version
 	s := sight{v: &View{rows: v.rows, meta: v.meta, store: v.store, as: to, now: now}, past: &listEvents{}, followed: &Names{}, chosen: len(h.lists) > 0}
 	chosen, left := v.rows.chooser(h.lists), hookRead
@@ -63,6 +66,7 @@ func (v *View) NextForHook(id HookID, epoch, since uint64, now int64) (m HookMes
 		}
 		return left > 0
 	})
+
 	return m, true
 }
 

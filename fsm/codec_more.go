@@ -18,6 +18,7 @@ func appendMore(b []byte, m *todo.More) []byte {
 	if m == nil {
 		return b
 	}
+
 	for i := range todo.FieldTable {
 		number := byte(moreFirst + i)
 		switch v := todo.FieldTable[i].Of(m).(type) {
@@ -33,6 +34,7 @@ func appendMore(b []byte, m *todo.More) []byte {
 			b = appendNumber(b, number, uint64(*v))
 		}
 	}
+
 	b = appendNumber(b, moreCompleted, uint64(m.Completed))
 	if m.Place != (todo.Place{}) {
 		b = appendText(b, morePlace, string(appendUvarints(nil, m.Place.Hi, m.Place.Lo)))
@@ -43,6 +45,7 @@ func appendMore(b []byte, m *todo.More) []byte {
 	if t := m.Thread; t != (todo.Thread{}) {
 		b = appendText(b, moreThread, string(appendUvarints(nil, uint64(t.Texts), uint64(t.Files), t.Last)))
 	}
+
 	return append(b, 0)
 }
 
@@ -55,6 +58,7 @@ func (r *reader) more() *todo.More {
 		m = new(todo.More)
 	}
 	r.bad = r.bad || len(r.b) > 0 && r.b[0] == 0 // an empty todo.More is not stored
+
 	r.fields(func(number byte, in *reader) {
 		switch i := int(number) - moreFirst; {
 		case i < len(todo.FieldTable):
@@ -77,6 +81,7 @@ func (r *reader) more() *todo.More {
 			in.b = nil
 		}
 	})
+
 	return m
 }
 

@@ -70,6 +70,7 @@ func (n *newsRead) addComments() {
 	seen := map[todo.ThreadKey]bool{}
 	me, _ := n.rows.person(n.me)
 	myMentions := n.rows.mentionsOf(me)
+
 	scanned, size := 0, 0
 	n.rows.ScanKeysBack(after(string(tabTraces)), string(tabTraces), func(key string) bool {
 		if scanned++; scanned > maxNewsScan || len(seen) > maxNewsReads || size > maxNewsBytes {
@@ -80,16 +81,19 @@ func (n *newsRead) addComments() {
 		if !n.spend(0) || scanned%newsAgeEvery == 0 && n.trace(place).At < n.since {
 			return false
 		}
+
 		at := todo.ThreadKey{Num: place.num, ID: place.id}
 		l := n.newsList(at.Num)
 		if l == nil || !l.comments || seen[at] {
 			return true
 		}
 		seen[at] = true
+
 		thread := n.rows.thread(at.Num, at.ID)
 		if thread == nil {
 			return true
 		}
+
 		e, live := n.rows.entry(at.Num, at.ID)
 		follows := live && slices.Contains(n.as.followers(&l.List, &e), n.me)
 		for _, c := range thread {

@@ -132,21 +132,25 @@ func (n *newsRead) addAssignments() {
 	type place struct{ num, id uint64 }
 	pending := map[place]*todo.Entry{} // nil: the entry is not the reader's, or its change was found
 	scanned, reads, size, spent, found := 0, 0, 0, 0, 0
+
 	n.rows.ScanKeysBack(after(string(tabTraces)), string(tabTraces), func(key string) bool {
 		if scanned++; scanned > maxNewsScan || reads > maxNewsReads || size > maxNewsBytes || found > MaxNews {
 			n.cut = true
 			return false
 		}
+
 		change := placeOfTrace(key)
 		if !n.spend(size-spent) || scanned%newsAgeEvery == 0 && n.trace(change).At < n.since {
 			return false
 		}
 		spent = size
+
 		at := place{change.num, change.id}
 		l := n.newsList(at.num)
 		if l == nil || !l.assignments {
 			return true
 		}
+
 		e, known := pending[at]
 		if !known {
 			now, ok := n.rows.entry(at.num, at.id)
@@ -159,6 +163,7 @@ func (n *newsRead) addAssignments() {
 		if e == nil {
 			return true
 		}
+
 		t := n.trace(change)
 		reads, size = reads+1, size+len(t.From.More.Get().Notes)+len(t.To.More.Get().Notes)
 		if what := assignmentIn(&t, e); what != "" {

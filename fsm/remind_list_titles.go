@@ -14,16 +14,19 @@ import (
 func (a *actor) listTitles(m *Message) map[string]string {
 	titles := map[string]string{}
 	lists := sync.OnceValues(func() ([]todo.List, bool) { return a.lists("", "", todo.MaxPage) })
+
 	add := func(called string, num uint64) {
 		if titles[called] != "" {
 			return
 		}
+
 		l, live := a.currentList(num, called)
 		if !live {
 			l = todo.List{}
 		}
 		l.Name = called
 		title := titleOfList(&l)
+
 		if owner, _ := todo.CutOwner(called); owner != "" {
 			all, more := lists()
 			if more || slices.ContainsFunc(all, func(o todo.List) bool { return o.Name != called && strings.EqualFold(titleOfList(&o), title) }) {
@@ -32,6 +35,7 @@ func (a *actor) listTitles(m *Message) map[string]string {
 		}
 		titles[called] = title
 	}
+
 	for i := range m.Reminders {
 		add(m.Reminders[i].List, m.Reminders[i].num)
 	}

@@ -136,10 +136,12 @@ func (q *noticeQueue) audience(num uint64) *listAudience {
 	if i := slices.IndexFunc(q.lists, func(l *listAudience) bool { return l.list.Num == num }); i >= 0 {
 		return q.lists[i]
 	}
+
 	l, lists := &listAudience{list: &todo.List{Num: num}}, q.r.txn.Lists
 	if i := slices.IndexFunc(lists, func(l todo.List) bool { return l.Num == num }); i >= 0 {
 		l.list = &lists[i]
 	}
+
 	prefix := notifyKey(num, "")
 	q.r.rows().Scan(prefix, after(prefix), func(key string, payload []byte) bool {
 		person, on := key[len(prefix):], decodeNotify(payload)
@@ -155,6 +157,7 @@ func (q *noticeQueue) audience(num uint64) *listAudience {
 		}
 		return true
 	})
+
 	q.lists = append(q.lists, l)
 	return l
 }
@@ -181,6 +184,7 @@ func (q *noticeQueue) tell(person string, l *listAudience, e *todo.Entry, kind N
 	if name == "" {
 		return
 	}
+
 	owner := (&actor{first: q.r.meta.First, id: person}).settings()
 	n := q.byOwner[owner]
 	if n == nil {
@@ -190,10 +194,12 @@ func (q *noticeQueue) tell(person string, l *listAudience, e *todo.Entry, kind N
 		n = &news{owner: owner}
 		q.byOwner[owner], q.news = n, append(q.news, n)
 	}
+
 	if n.notices == nil {
 		author, _ := q.r.rows().person(q.r.by.id)
 		q.author = author.Name
 	}
+
 	n.urgent = n.urgent || kind == NoticeAssigned || kind == NoticeComment
 	x := Notice{What: kind, List: name, ID: e.ID, Title: truncateTitle(e.Title), By: q.author, num: l.list.Num}
 	if kind == NoticeDone {

@@ -91,6 +91,7 @@ func (r *Replica) queueMessages(list *todo.List, rang []todo.Item) {
 	if len(all) == 0 {
 		return
 	}
+
 	for _, person := range r.readers(list) {
 		var reminders []Reminder
 		for i := range all {
@@ -101,6 +102,7 @@ func (r *Replica) queueMessages(list *todo.List, rang []todo.Item) {
 		if len(reminders) == 0 || r.rows().muted(list.Num, person.settings()) {
 			continue
 		}
+
 		targets := r.rows().targets(person.settings())
 		for i := range reminders {
 			reminders[i].List = person.displayName(list.Name)
@@ -108,6 +110,7 @@ func (r *Replica) queueMessages(list *todo.List, rang []todo.Item) {
 				reminders[i].num = list.Num
 			}
 		}
+
 		for i := range targets {
 			if t := &targets[i]; t.Off == "" {
 				r.sendTo(t, list.Identity, reminders)
@@ -282,6 +285,7 @@ func (r *Replica) applyDelivery(d Delivery, by *actor) Result {
 	if again {
 		table = tabFailed
 	}
+
 	m, ok := r.rows().message(table, int64(d.Next), d.Number)
 	switch {
 	case again && by.checkOwnSettings() != todo.OK:
@@ -291,12 +295,14 @@ func (r *Replica) applyDelivery(d Delivery, by *actor) Result {
 	case !ok || again && m.Owner != by.settings():
 		return r.result(NoMessage)
 	}
+
 	if t, known := r.rows().target(m.Owner, m.Target); again && known && r.follows(rule.ResendRate) {
 		if !t.takeMessage(r.meta.Time) {
 			return r.result(TargetBusy)
 		}
 		r.storeTarget(&t)
 	}
+
 	r.store.Delete(messageKey(table, &m))
 	if again {
 		r.meta.Failed--
@@ -304,6 +310,7 @@ func (r *Replica) applyDelivery(d Delivery, by *actor) Result {
 		r.addMessage(&m)
 		return r.result(todo.OK)
 	}
+
 	r.meta.Outbox--
 	m.Tries++
 	m.Error = d.Error
@@ -322,6 +329,7 @@ func (r *Replica) applyDelivery(d Delivery, by *actor) Result {
 	default:
 		r.giveUp(&m)
 	}
+
 	r.recordAttempt(&m, &d)
 	return r.result(todo.OK)
 }

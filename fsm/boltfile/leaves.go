@@ -55,6 +55,7 @@ func (w *walker) readLeaves() error {
 		}
 		near = append(near, w.leaves[from:to])
 	}
+
 	var next atomic.Int64
 	errs := make([]error, len(w.visits))
 	read := func(i int) {
@@ -68,12 +69,14 @@ func (w *walker) readLeaves() error {
 		}
 		next.Store(int64(len(near))) // the others need not continue
 	}
+
 	var all sync.WaitGroup
 	for i := range w.visits[1:] {
 		all.Go(func() { read(i + 1) })
 	}
 	read(0)
 	all.Wait()
+
 	w.leaves = w.leaves[:0]
 	for _, err := range errs {
 		if err != nil {

@@ -72,21 +72,25 @@ func (s *Store) View() (Rows, Meta, error) {
 	if err != nil {
 		return Rows{}, nil, err
 	}
+
 	if f := s.readers.take(img); f != nil {
 		f.overdue = img.overdue
 		return Rows{live: img.live, frozen: img.frozen, inFile: f}, img.meta, nil
 	}
+
 	for {
 		tx, img, err := s.beginRead()
 		if err != nil {
 			return Rows{}, nil, err
 		}
+
 		b, flush, err := flushOf(tx)
 		if err == nil && (flush == img.base || img.frozen != nil && flush == img.base+1) {
 			f := newFileRows(b)
 			f.flush, f.overdue = flush, img.overdue
 			return Rows{live: img.live, frozen: img.frozen, inFile: f}, img.meta, nil
 		}
+
 		// Either a flush finished after the image was loaded, so a newer image exists, or the flush counter is damaged
 		// and no image will ever match.
 		if err == nil {

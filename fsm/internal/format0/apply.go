@@ -47,6 +47,7 @@ func (r *replica) apply(log *raft.Log) error {
 	cmds, time, err := commandsOf(log)
 	m := &r.meta
 	m.Index, m.Time = log.Index, max(m.Time, time)
+
 	for _, c := range cmds {
 		if c.Session != 0 && !r.firstTime(&c) {
 			continue
@@ -76,6 +77,7 @@ func (r *replica) apply(log *raft.Log) error {
 			r.applyKeyed(&c, cmd)
 		}
 	}
+
 	return err
 }
 
@@ -141,6 +143,7 @@ func (r *replica) run(cmd todo.Command) (res result) {
 	r.before, r.touched = map[string][]byte{}, map[[2]uint64]*todo.TxnEntry{}
 	defer func() { r.before = nil }()
 	changes, meta := change{Time: r.meta.Time}, r.meta
+
 	for i, op := range cmd.Ops {
 		if op.IDOf-1 < uint64(i) {
 			op.ID = res.Items[op.IDOf-1].Entry.ID
@@ -149,6 +152,7 @@ func (r *replica) run(cmd todo.Command) (res result) {
 			op.Fields.More, op.Fields.Set = new(*op.Fields.More.Get()), op.Fields.Set|todo.FieldParent
 			op.Fields.More.Parent = res.Items[op.ParentOf-1].Entry.ID
 		}
+
 		r.also = nil
 		if code := r.op(&op); code != todo.OK {
 			for k, row := range r.before {
@@ -157,17 +161,21 @@ func (r *replica) run(cmd todo.Command) (res result) {
 			r.meta = meta
 			return result{Code: code, At: uint64(i)}
 		}
+
 		res.Items = append(res.Items, r.also[0])
 		if op.Kind == todo.Undo {
 			res.Items = r.also
 		}
 		changes.Items = append(changes.Items, r.also...)
 	}
+
 	if changes.Items = slices.DeleteFunc(changes.Items, func(it todo.Item) bool { return !it.Changed }); len(changes.Items) == 0 {
 		return res
 	}
+
 	r.meta.Rev++
 	r.put(key(tabChange, r.meta.Rev), &changes)
+
 	for _, e := range r.touched {
 		if !e.Gone {
 			r.indexUID(e.Num, &e.Entry)
@@ -178,6 +186,7 @@ func (r *replica) run(cmd todo.Command) (res result) {
 			r.put(key(tabHistory, e.Num, e.Entry.ID, ^(count+1)), &t)
 		}
 	}
+
 	return res
 }
 
@@ -188,6 +197,7 @@ func (r *replica) restore(hash string, epoch uint64) error {
 		return fmt.Errorf("it restores a backup that is not in this folder: %w", ErrDamaged)
 	}
 	defer file.Close()
+
 	for _, table := range []byte{tabList, tabKey, tabOrder, tabSession} {
 		for _, k := range r.store.Rows().Keys(key(table), key(table+1), math.MaxInt) {
 			if table == tabList {
@@ -197,6 +207,7 @@ func (r *replica) restore(hash string, epoch uint64) error {
 			}
 		}
 	}
+
 	numbers := map[string]uint64{}
 	number := func(list string) uint64 {
 		if numbers[list] == 0 {
@@ -205,6 +216,7 @@ func (r *replica) restore(hash string, epoch uint64) error {
 		}
 		return numbers[list]
 	}
+
 	b, num := NewBackup(bufio.NewReaderSize(file, PeekSize)), uint64(0)
 	for rec := b.next(); b.err == nil && rec.kind != recordEnd; rec = b.next() {
 		switch rec.kind {
@@ -230,6 +242,7 @@ func (r *replica) restore(hash string, epoch uint64) error {
 	if b.err != nil || b.Hash != hash {
 		return fmt.Errorf("the backup that it restores is %w", ErrDamaged)
 	}
+
 	m := &r.meta
 	m.Rev, m.Time, m.Epoch = max(m.Rev, b.about.Rev)+1, max(m.Time, b.about.Time), epoch
 	m.firstChange = m.Rev + 1

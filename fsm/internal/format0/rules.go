@@ -56,6 +56,7 @@ func (r *replica) write(list string, e todo.Entry, gone bool) *todo.TxnEntry {
 			l.Open--
 		}
 	}
+
 	if !gone {
 		r.putEntry(l.Num, &e)
 		l.Entries++
@@ -63,8 +64,10 @@ func (r *replica) write(list string, e todo.Entry, gone bool) *todo.TxnEntry {
 			l.Open++
 		}
 	}
+
 	l.LastID, l.Rev = max(l.LastID, e.ID), r.rev()
 	r.putList(l)
+
 	at := [2]uint64{l.Num, e.ID}
 	t := cmp.Or(r.touched[at], &todo.TxnEntry{Num: l.Num, Old: old, Existed: existed})
 	t.Entry, t.Gone, r.touched[at] = e, gone, t
@@ -128,6 +131,7 @@ func (r *replica) op(op *todo.Op) todo.Code {
 	case l.Entries >= maxEntries:
 		return todo.ListFull
 	}
+
 	e := todo.Added(r.stamped(todo.Entry{ID: l.LastID + 1, Done: op.Fields.Done, Created: r.meta.Time}), &op.Fields)
 	return r.save(op.Kind, r.create(l.Name), e, nil)
 }
@@ -149,6 +153,7 @@ func (r *replica) entryOp(op *todo.Op, l todo.List) todo.Code {
 	if t := r.touched[[2]uint64{l.Num, op.ID}]; t != nil {
 		computedFrom = t.Old.Rev
 	}
+
 	switch {
 	case !ok:
 		return todo.NoEntry
@@ -164,6 +169,7 @@ func (r *replica) entryOp(op *todo.Op, l todo.List) todo.Code {
 		r.also = append(r.also, todo.Item{Kind: op.Kind, List: l.Name, Entry: old, Origin: todo.Ref{List: l.Name, ID: old.ID}})
 		return todo.OK
 	}
+
 	ids, _ := r.subtree(l.Num, old.ID)
 	switch {
 	case len(ids) > maxBatch, op.Kind == todo.Delete && r.tooMany(len(ids)):
@@ -171,6 +177,7 @@ func (r *replica) entryOp(op *todo.Op, l todo.List) todo.Code {
 	case op.Kind != todo.Delete:
 		return r.move(op, l, ids)
 	}
+
 	t := todo.Trashed{Kind: todo.Deleted, With: ids[1:]}
 	for _, id := range ids {
 		t.Entry, _ = r.Entry(l.Num, id)
@@ -252,6 +259,7 @@ func (r *replica) trashOp(op *todo.Op, l todo.List) todo.Code {
 			all = append(all, t)
 		}
 	}
+
 	switch {
 	case root.Kind != todo.Deleted:
 		return todo.NotInTrash
@@ -268,6 +276,7 @@ func (r *replica) trashOp(op *todo.Op, l todo.List) todo.Code {
 	case l.Entries+uint64(len(all)) > maxEntries:
 		return todo.ListFull
 	}
+
 	for _, t := range all {
 		e := r.stamped(t.Entry)
 		if code := r.settle(l.Num, &e); code != todo.OK {
@@ -299,6 +308,7 @@ func (r *replica) fits(num uint64, e *todo.Entry, old *todo.More) todo.Code {
 	case m.Parent == 0 || m.Parent == old.Get().Parent:
 		return todo.OK
 	}
+
 	depth := 1
 	for id := m.Parent; id != 0; depth++ {
 		above, ok := r.Entry(num, id)
@@ -312,6 +322,7 @@ func (r *replica) fits(num uint64, e *todo.Entry, old *todo.More) todo.Code {
 		}
 		id = above.More.Get().Parent
 	}
+
 	switch ids, height := r.subtree(num, e.ID); {
 	case old != nil && len(ids) > maxBatch:
 		return todo.TooMany

@@ -28,10 +28,12 @@ func (r *replica) undo(rev uint64) todo.Code {
 	case slices.ContainsFunc(c.Items, func(it todo.Item) bool { return it.Kind == todo.PatchList && it.Origin.List != it.List }):
 		return todo.Renames
 	}
+
 	all, code := r.netChanges(c.Items)
 	if code != todo.OK {
 		return code
 	}
+
 	for _, n := range all {
 		n.num = r.List(n.List).Num
 		n.entry, _ = r.Entry(n.num, n.ID)
@@ -44,11 +46,13 @@ func (r *replica) undo(rev uint64) todo.Code {
 			return todo.UndoExpired
 		}
 	}
+
 	for _, it := range slices.Backward(c.Items) {
 		if it.Kind == todo.PatchList && !r.undoList(r.List(r.currentName(it.List)), it.ListChange) {
 			return todo.UndoConflict
 		}
 	}
+
 	if code := r.undoEntries(all); code != todo.OK {
 		return code
 	}
@@ -66,6 +70,7 @@ func (r *replica) netChanges(items []todo.Item) (all []*netChange, code todo.Cod
 		known[at].is = is
 		return known[at]
 	}
+
 	for _, it := range items {
 		switch it.Kind {
 		case todo.Add, todo.Copy, todo.Untrash:
@@ -81,6 +86,7 @@ func (r *replica) netChanges(items []todo.Item) (all []*netChange, code todo.Cod
 			return nil, todo.Final
 		}
 	}
+
 	return all, todo.OK
 }
 
@@ -112,11 +118,13 @@ func (r *replica) undoEntries(all []*netChange) todo.Code {
 			r.fromTrash(n.List, n.trashed, r.stamped(revert(n.trashed.Entry, n.trace)))
 		}
 	}
+
 	for _, n := range slices.Backward(all) {
 		if e := revert(n.entry, n.trace); n.was && n.is && !e.Same(&n.entry) {
 			r.report(todo.Patch, n.List, r.write(n.List, r.stamped(e), false).Entry)
 		}
 	}
+
 	for _, n := range slices.Backward(all) {
 		if t := (todo.Trashed{Kind: todo.Deleted, Entry: n.entry}); !n.was && n.is {
 			if n.origin.ID != 0 {
@@ -126,6 +134,7 @@ func (r *replica) undoEntries(all []*netChange) todo.Code {
 			r.report(todo.Delete, n.List, n.entry)
 		}
 	}
+
 	for _, n := range all {
 		if ids, _ := r.subtree(n.num, n.ID); !n.was && n.is && len(ids) > 1 {
 			return todo.UndoConflict
