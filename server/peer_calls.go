@@ -17,11 +17,13 @@ func (n *Node) handleCall(from peer.Identity, kind uint8, body []byte, reply fun
 		reply([]byte(n.repairState()))
 		return
 	}
+
 	g := n.group()
 	if g == nil || n.exit.Load() != nil { // not in a cluster, or about to stop
 		reply(nil)
 		return
 	}
+
 	switch kind {
 	case calls.Replica, calls.ReplicaPart:
 		g.ReplyLater(reply, func() []byte { return g.copies.handle(from.Node, kind, body) })

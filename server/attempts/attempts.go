@@ -47,17 +47,20 @@ type row struct {
 func (t *Table) Count(now time.Time, a Attempt) (pause time.Duration) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
+
 	who := t.row(a.person())
 	if a.Right {
 		t.recordSuccess(who, a)
 		return 0
 	}
+
 	if now.Sub(who.last) > resetAfter {
 		who.failed = 0
 	}
 	if pause = who.until.Sub(now); pause > 0 {
 		return pause
 	}
+
 	if a.Browser == "" {
 		from := t.row("network " + a.Network)
 		if from.spent.Before(now) {
@@ -69,6 +72,7 @@ func (t *Table) Count(now time.Time, a Attempt) (pause time.Duration) {
 		}
 		from.spent = spent
 	}
+
 	who.last = now
 	if who.failed++; who.failed >= freeAttempts {
 		who.until = now.Add(min(firstPause<<min(who.failed-freeAttempts, 10), maxPause))

@@ -53,6 +53,7 @@ func Command(program, dir, node string) func(ctx context.Context, cluster string
 		cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
 		cmd.Cancel = func() error { return syscall.Kill(-cmd.Process.Pid, syscall.SIGINT) }
 		cmd.WaitDelay = stopGrace
+
 		if err := cmd.Start(); err != nil {
 			return fmt.Errorf("%s cannot be started: %w", program, nodeerr.Cause(err))
 		}
@@ -60,6 +61,7 @@ func Command(program, dir, node string) func(ctx context.Context, cluster string
 		if ctx.Err() != nil {
 			_ = syscall.Kill(-cmd.Process.Pid, syscall.SIGKILL) // fails if all have exited
 		}
+
 		line := lastLine(withoutSecrets(string(out), os.Environ()))
 		if err == nil || errors.Is(err, exec.ErrWaitDelay) { // a child, such as a shared ssh connection, keeps the output open
 			if text, marked := strings.CutPrefix(line, warningMark); marked {

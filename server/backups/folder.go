@@ -36,6 +36,7 @@ func (s *Schedule) ownBackups() (own []ownFile, unfinished []string, err error) 
 	if err != nil {
 		return nil, nil, fmt.Errorf("the backups cannot be listed: %w", nodeerr.Cause(err))
 	}
+
 	foreign := int64(0)
 	for _, f := range files {
 		bare, half := strings.CutPrefix(strings.TrimSuffix(f.Name(), ".tmp"), ".")
@@ -43,6 +44,7 @@ func (s *Schedule) ownBackups() (own []ownFile, unfinished []string, err error) 
 		if !f.Type().IsRegular() || !strings.HasPrefix(bare, "todod-") {
 			continue
 		}
+
 		path := filepath.Join(s.Dir, f.Name())
 		about, err := headOf(path)
 		mine := err == nil && about.Scheduled && about.Node == s.Node && about.Group == s.Cluster()
@@ -55,6 +57,7 @@ func (s *Schedule) ownBackups() (own []ownFile, unfinished []string, err error) 
 			foreign++
 		}
 	}
+
 	s.foreign.Store(foreign)
 	slices.SortFunc(own, func(a, b ownFile) int { return cmp.Or(cmp.Compare(a.index, b.index), cmp.Compare(a.made, b.made)) })
 	return own, unfinished, nil
@@ -100,6 +103,7 @@ func (s *Schedule) rotate() error {
 	if !s.rotationDue {
 		return nil
 	}
+
 	own, _, err := s.ownBackups()
 	if err != nil {
 		return err
@@ -108,6 +112,7 @@ func (s *Schedule) rotate() error {
 		_, damaged := s.memory.damaged.Load(f.path)
 		return damaged
 	})
+
 	if len(counted) > s.Keep {
 		kept := len(own)
 		if s.Keep > 0 {
@@ -119,6 +124,7 @@ func (s *Schedule) rotate() error {
 			}
 		}
 	}
+
 	s.rotationDue = false
 	return nil
 }

@@ -60,11 +60,13 @@ func (s *Schedule) runOffSite(ctx context.Context) {
 				return
 			}
 		}
+
 		s.offSite.idle.Store(false)
 		err := s.copyOffSite(ctx)
 		if ctx.Err() != nil {
 			return
 		}
+
 		var retry <-chan time.Time
 		why := ""
 		if err != nil {
@@ -75,6 +77,7 @@ func (s *Schedule) runOffSite(ctx context.Context) {
 		if was, _ := s.offSite.failure.Swap(why).(string); was == "" && err != nil {
 			s.Event(false)
 		}
+
 		s.offSite.idle.Store(true)
 		select {
 		case <-s.offSite.made:
@@ -94,10 +97,12 @@ func (s *Schedule) copyOffSite(ctx context.Context) error {
 		last = offSiteRecord{} // the next copy replaces the file
 	}
 	s.offSite.publish(last)
+
 	newest := s.newestToCopy()
 	if newest == "" || newest == last.Backup {
 		return nil
 	}
+
 	last = offSiteRecord{Cluster: cluster, Backup: newest}
 	if err := s.copyWithoutRotation(ctx, cluster); err != nil {
 		w, ok := errors.AsType[warning](err)
@@ -107,9 +112,11 @@ func (s *Schedule) copyOffSite(ctx context.Context) error {
 		last.Warning = string(w)
 		s.Log.Warn("the off-site copy has a warning", "dir", s.Dir, "err", w)
 	}
+
 	last.Time = s.Now().UnixMilli()
 	s.offSite.publish(last)
 	s.Log.Info("copied the backups off site", "dir", s.Dir, "file", newest)
+
 	text, _ := json.Marshal(last) // strings and numbers always have a JSON form
 	if err := os.WriteFile(path, text, 0o600); err != nil {
 		return fmt.Errorf("its time cannot be written: %w", nodeerr.Cause(err))

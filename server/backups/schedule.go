@@ -160,6 +160,7 @@ func (s *Schedule) Run(ctx context.Context) {
 			return
 		}
 	}
+
 	s.awake.Store(new(time.Now()))
 	s.resume(ctx)
 	if s.Copy != nil {
@@ -168,6 +169,7 @@ func (s *Schedule) Run(ctx context.Context) {
 		s.offSite.made = make(chan struct{}, 1)
 		copies.Go(func() { s.runOffSite(ctx) })
 	}
+
 	var last failedAttempt
 	// Sleep in short steps, since the clock may jump and the machine may be suspended.
 	for ok := true; ok; ok = tick.Wait(ctx, min(s.Every, checkEvery)) {
@@ -177,6 +179,7 @@ func (s *Schedule) Run(ctx context.Context) {
 		if !regular && !extra || s.paused() || last.pauses(s) || extra && !s.Ready() { // a new member catches up first
 			continue
 		}
+
 		epoch := s.epoch()
 		err := s.makeBackup(ctx, regular, extra)
 		if ctx.Err() != nil {
@@ -247,11 +250,13 @@ func (s *Schedule) report(err error) {
 func (s *Schedule) makeBackup(ctx context.Context, intervalOver, extra bool) error {
 	s.offSite.folder.Lock()
 	defer s.offSite.folder.Unlock()
+
 	s.removeUnfinished()
 	about, path, err := s.write(ctx)
 	if err != nil {
 		return err
 	}
+
 	s.memory.damaged.Delete(path) // two of the same second may have one name
 	s.good.Store(&goodBackup{path, about.Group, about.Made, about.Epoch, about.Entries})
 	if s.Epoch != nil {
@@ -261,11 +266,13 @@ func (s *Schedule) makeBackup(ctx context.Context, intervalOver, extra bool) err
 	if intervalOver {
 		s.interval.Store(s.beginSpan(time.UnixMilli(about.Made)))
 	}
+
 	s.Log.Info("made scheduled backup", "dir", s.Dir, "file", fileName(&about), "entries", about.Entries, "bytes", about.Size)
 	select {
 	case s.offSite.made <- struct{}{}:
 	default: // a signal waits already, or nothing is copied
 	}
+
 	_, _ = s.readFolder(ctx) // so that the note has the new file before the old ones go
 	s.rotationDue = !extra
 	if s.offSite.running {

@@ -85,6 +85,7 @@ func (s *Schedule) watchFolder(ctx context.Context) {
 		s.resume(ctx)
 		return
 	}
+
 	s.memory.mu.Lock()
 	gone := s.memory.note.Gone
 	s.memory.mu.Unlock()
@@ -92,6 +93,7 @@ func (s *Schedule) watchFolder(ctx context.Context) {
 		_, err := os.Stat(filepath.Join(s.Dir, f.Name))
 		return err == nil
 	}
+
 	good := s.good.Load()
 	changed := good != nil && !unchanged(good.path, s.memory.verified)
 	if changed {
@@ -99,6 +101,7 @@ func (s *Schedule) watchFolder(ctx context.Context) {
 	} else if !slices.ContainsFunc(gone, exists) {
 		return
 	}
+
 	// Setting covered to 0 requests an extra backup. A loss that was noticed before requests none. Otherwise a
 	// --backup-command that moves each file away would cause backups without end.
 	if _, err := s.readFolder(ctx); err != nil || s.Gone() != (len(gone) > 0) {

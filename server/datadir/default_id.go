@@ -65,11 +65,13 @@ func nodesIn(data string) ([]string, error) {
 	if err != nil && !errors.Is(err, os.ErrNotExist) {
 		return nil, fmt.Errorf("the data folder cannot be read: %w", nodeerr.Cause(err))
 	}
+
 	var found []string
 	for _, dir := range dirs {
 		if CheckID(dir.Name()) != nil { // lost+found belongs to root
 			continue
 		}
+
 		err := holdsNode(filepath.Join(data, dir.Name()))
 		switch {
 		case err == nil:

@@ -28,6 +28,7 @@ func OpenToReset(data, id string) (_ *Folder, err error) {
 	if err != nil {
 		return nil, nodeerr.Exitf(nodeerr.ExitFailed, "%v", err)
 	}
+
 	f := &Folder{Dir: filepath.Join(data, id), State: State{ID: id}}
 	if !slices.ContainsFunc([]string{StateFile, KeyFile, HardStateFile, ReplicaFile}, f.Has) {
 		if aside := findAside(data, given); aside != "" {
@@ -35,11 +36,13 @@ func OpenToReset(data, id string) (_ *Folder, err error) {
 		}
 		return nil, nodeerr.Exitf(nodeerr.ExitFailed, "node %s has no folder in %s: give the --data and --id that the node is started with", id, data)
 	}
+
 	if err := f.acquire(); err == errInUse {
 		return nil, nodeerr.Exitf(nodeerr.ExitFailed, "node %s is running: stop it first, for example with 'systemctl stop todod'", id)
 	} else if err != nil {
 		return nil, err
 	}
+
 	if f.readState(id) != nil {
 		f.State = State{ID: id}
 	}

@@ -118,6 +118,7 @@ func (f *Folder) readState(id string) error {
 	case err != nil:
 		return nodeerr.StorageExit(err, "the data folder cannot be read")
 	}
+
 	s := &f.State
 	err = json.Unmarshal(b, s)
 	old := s.Format == 0 && s.Version > 0
@@ -127,6 +128,7 @@ func (f *Folder) readState(id string) error {
 	if err != nil || s.Folder == "" || s.Format == 0 && !old {
 		return errStateDamaged
 	}
+
 	switch {
 	case s.Format != format && !old:
 		return nodeerr.Exitf(nodeerr.ExitFolderRefused, "the data folder has format %d, but this todod reads format %d: run the todod that wrote it, or 'todod reset'", s.Format, format)

@@ -24,15 +24,18 @@ func First[C io.Closer](ctx context.Context, addrs []string, try func(context.Co
 	case 1:
 		return try(ctx, addrs[0])
 	}
+
 	type result struct {
 		conn C
 		err  error
 	}
+
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	results := make(chan result)
 	next := time.NewTimer(0)
 	defer next.Stop()
+
 	found, running := false, 0
 	for !found && len(addrs) > 0 || running > 0 {
 		select {
@@ -65,6 +68,7 @@ func First[C io.Closer](ctx context.Context, addrs []string, try func(context.Co
 			}
 		}
 	}
+
 	if found {
 		err = nil
 	}

@@ -31,11 +31,13 @@ func ListenSocket(path string) (net.Listener, error) {
 			return nil, err
 		}
 	}
+
 	short, done, err := shorten(path)
 	if err != nil {
 		return nil, err
 	}
 	defer done()
+
 	l, err := listenPrivately(short)
 	if err != nil {
 		return nil, err

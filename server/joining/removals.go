@@ -49,6 +49,7 @@ func (r *Removals) Ask(ctx context.Context, ask Asker, cluster string, members m
 			addrs = append(addrs, m.Raft)
 		}
 	}
+
 	var all sync.WaitGroup
 	for _, addr := range addrs {
 		all.Go(func() {
@@ -59,6 +60,7 @@ func (r *Removals) Ask(ctx context.Context, ask Asker, cluster string, members m
 		})
 	}
 	all.Wait()
+
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	select {

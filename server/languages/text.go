@@ -90,12 +90,14 @@ func parseValue(d *json.Decoder, key string) (*Text, error) {
 	if value, ok := token.(string); ok {
 		return &Text{Key: key, Value: value}, nil
 	}
+
 	t := &Text{Key: key, Kind: Group}
 	if token == json.Delim('[') {
 		t.Kind = List
 	} else if token != json.Delim('{') {
 		return nil, fmt.Errorf("%v is not a text", token)
 	}
+
 	for d.More() {
 		name := strconv.Itoa(len(t.Items))
 		if t.Kind == Group {
@@ -113,6 +115,7 @@ func parseValue(d *json.Decoder, key string) (*Text, error) {
 		}
 		t.Items = append(t.Items, item)
 	}
+
 	notAForm := func(item *Text) bool { return item.Kind != Plain || !pluralForm.MatchString(item.Key) }
 	if t.Get("other") != nil && !slices.ContainsFunc(t.Items, notAForm) {
 		t.Kind = Plural

@@ -89,11 +89,13 @@ func inspect(f stoppedNode) (s *Info, err error) {
 	if f.Format == 0 {
 		return inspectFormat0(f.Folder, s)
 	}
+
 	if err := s.readReplica(f); err != nil {
 		return nil, datadir.ReplicaExit(err)
 	}
 	s.LastIndex, s.LastTerm, s.Servers = s.Replica.Index, s.Replica.Term, s.Replica.Servers
 	s.learn(s.Replica.Members)
+
 	if f.Phase != datadir.Member && !f.Has(datadir.HardStateFile) {
 		return s, nil
 	}
@@ -101,6 +103,7 @@ func inspect(f stoppedNode) (s *Info, err error) {
 	if err != nil {
 		return nil, logExit(err)
 	}
+
 	s.Term, s.entries, s.Lost = log.Term, log.Entries, Loss{log.Lost, log.LostTo}
 	s.logError = log.Damage
 	if s.Lost.From != 0 && s.damage != errForeignReplica { // the log explains the loss
@@ -110,6 +113,7 @@ func inspect(f stoppedNode) (s *Info, err error) {
 	if badblock.Is(log.Damage) {
 		s.unreadable = errUnreadableLog
 	}
+
 	for _, l := range s.entries {
 		s.LastIndex, s.LastTerm = l.Index, l.Term
 		switch l.Type {
@@ -123,6 +127,7 @@ func inspect(f stoppedNode) (s *Info, err error) {
 			s.learn(known)
 		}
 	}
+
 	if _, in := s.Server(s.ID); f.stateLost && !in && len(s.Servers) > 0 {
 		return nil, nodeerr.Exitf(nodeerr.ExitFolderRefused, "the folder %s holds the files of another node: give it the name of that node", s.ID)
 	}

@@ -28,6 +28,7 @@ func (r *Recovery) Migrate(data, id string) (done *Recovered, err error) {
 		return nil, nil // datadir.Open reports what is wrong
 	}
 	defer func() { err = errors.Join(err, r.f.Close()) }()
+
 	f := r.f
 	switch {
 	case f.Format != 0:
@@ -38,6 +39,7 @@ func (r *Recovery) Migrate(data, id string) (done *Recovered, err error) {
 	if err := f.Check(); err != nil {
 		return nil, err
 	}
+
 	r.single = true
 	if f.Phase == datadir.Member {
 		err = r.prepare()
@@ -47,6 +49,7 @@ func (r *Recovery) Migrate(data, id string) (done *Recovered, err error) {
 	if err != nil {
 		return nil, err
 	}
+
 	return r.exchange()
 }
 

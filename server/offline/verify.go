@@ -31,6 +31,7 @@ func verify(data, id string) (*Verified, error) {
 	if err := f.Check(); err != nil {
 		return nil, err
 	}
+
 	v := &Verified{}
 	if f.Format == 0 {
 		if v.Info, err = inspect(stoppedNode{Folder: f}); err != nil {
@@ -40,6 +41,7 @@ func verify(data, id string) (*Verified, error) {
 		}
 		return v, nil
 	}
+
 	if v.FirstIndex, err = verifyLog(f); err != nil {
 		return nil, err
 	}
@@ -48,6 +50,7 @@ func verify(data, id string) (*Verified, error) {
 			return nil, datadir.ReplicaExit(err)
 		}
 	}
+
 	if v.Info, err = inspect(stoppedNode{Folder: f}); err != nil {
 		return nil, err
 	}

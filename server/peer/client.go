@@ -143,6 +143,7 @@ func (c *Client) connect(ctx context.Context) (*callConn, error) {
 		c.mu.Unlock()
 		return nil, net.ErrClosed
 	}
+
 	d := c.dialing
 	if d == nil {
 		d = &dialing{done: make(chan struct{})}
@@ -154,6 +155,7 @@ func (c *Client) connect(ctx context.Context) (*callConn, error) {
 		}
 	}
 	c.mu.Unlock()
+
 	select {
 	case <-d.done:
 		return d.conn, d.err

@@ -32,6 +32,7 @@ func (p *Port) makeRoom(host string) bool {
 			stranger = i
 		}
 	}
+
 	replace := -1
 	member := p.hosts[host] != ""
 	switch {
@@ -46,6 +47,7 @@ func (p *Port) makeRoom(host string) bool {
 	default:
 		return false
 	}
+
 	p.pending[replace].Close()
 	p.pending = slices.Delete(p.pending, replace, replace+1)
 	return true

@@ -34,6 +34,7 @@ func Ask(ctx context.Context, cfg *Config, addr string, question func(binding []
 	if err != nil {
 		return who, "", nil, err
 	}
+
 	conn, err := dial.First(ctx, resolved, func(ctx context.Context, addr string) (secureConn, error) {
 		raw, err := cfg.Dial(ctx, addr)
 		if err != nil {
@@ -52,12 +53,14 @@ func Ask(ctx context.Context, cfg *Config, addr string, question func(binding []
 	defer conn.Close()
 	stop := context.AfterFunc(ctx, func() { conn.Close() })
 	defer stop()
+
 	if binding, err = conn.binding(); err != nil {
 		return who, "", nil, err
 	}
 	if _, err = conn.Write((&hello{kind: streamJoin, from: cfg.Self(), text: question(binding)}).encode()); err != nil {
 		return who, "", nil, err
 	}
+
 	h, err := readHello(conn, maxAnswer)
 	switch {
 	case err != nil:

@@ -242,6 +242,7 @@ func (p *Port) admit(conn secureConn) {
 		conn.Close()
 		return
 	}
+
 	host, _, _ := net.SplitHostPort(conn.RemoteAddr().String())
 	if !p.makeRoom(host) {
 		conn.Close()
@@ -249,6 +250,7 @@ func (p *Port) admit(conn secureConn) {
 	}
 	p.pending = append(p.pending, pendingConn{conn, host})
 	p.conns[conn] = Identity{}
+
 	p.done.Go(func() {
 		h, err := p.serverHandshake(conn)
 		member := ""
@@ -262,6 +264,7 @@ func (p *Port) admit(conn secureConn) {
 			p.drop(conn)
 			return
 		}
+
 		switch h.kind {
 		case streamRaft:
 			p.toRaft(conn, h.from)
@@ -322,6 +325,7 @@ func (p *Port) reach(ctx context.Context, kind byte, id, addr string) (*stream, 
 	if err != nil {
 		return nil, err
 	}
+
 	conn := secureConn{tls.Client(raw, p.TLS())}
 	peer, err := p.clientHandshake(ctx, conn, kind, id)
 	if err == nil {
@@ -330,10 +334,12 @@ func (p *Port) reach(ctx context.Context, kind byte, id, addr string) (*stream, 
 	if err == nil {
 		return &stream{conn, peer}, nil
 	}
+
 	conn.Close()
 	if peer.Node != "" && peer.Node != id {
 		p.hints.reassign(id, addr, peer.Node)
 	}
+
 	var refused *Refused
 	if !errors.As(err, &refused) {
 		return nil, fmt.Errorf("handshake with %s: %w", addr, err)

@@ -40,6 +40,7 @@ func check(path string) (txID uint64, err error) {
 	case info.Size() < 2*4096:
 		return 0, fmt.Errorf("its meta pages are missing: %w", fsm.ErrDamaged)
 	}
+
 	if err := readThrough(path); err != nil { // bolt would report a bad block as a wrong page
 		return 0, err
 	}
@@ -54,6 +55,7 @@ func check(path string) (txID uint64, err error) {
 		}
 		return db.View(func(tx *bolt.Tx) error { txID = uint64(tx.ID()); return nil })
 	})
+
 	if errors.Is(err, berrors.ErrInvalid) || errors.Is(err, berrors.ErrChecksum) || errors.Is(err, berrors.ErrVersionMismatch) || errors.Is(err, errPages) {
 		return 0, fmt.Errorf("%w: %w", err, fsm.ErrDamaged)
 	}

@@ -90,6 +90,7 @@ func (p *dispatcher) deliver(ctx context.Context) time.Duration {
 	if err != nil {
 		return retryPause
 	}
+
 	pause, starts := clockCheck, []delivery(nil)
 	// Lock before opening the view. An attempt that finished in between would still be in the view, but no longer busy.
 	p.mu.Lock()
@@ -112,6 +113,7 @@ func (p *dispatcher) deliver(ctx context.Context) time.Duration {
 	if err != nil {
 		return retryPause
 	}
+
 	for i := range starts {
 		p.done.Go(func() { p.attempt(ctx, &starts[i]) })
 	}
@@ -140,6 +142,7 @@ func (p *dispatcher) attempt(ctx context.Context, d *delivery) {
 		default:
 		}
 	}()
+
 	var err error
 	if d.target.Kind != "" && d.target.Off == "" {
 		sending, cancel := context.WithTimeout(ctx, Timeout(&d.target))
@@ -149,6 +152,7 @@ func (p *dispatcher) attempt(ctx context.Context, d *delivery) {
 	if ctx.Err() != nil {
 		return // the next leader tries again
 	}
+
 	now, _ := p.Now()
 	out := outcome(&d.message, err, now)
 	if d.target.Kind == "" {
@@ -160,6 +164,7 @@ func (p *dispatcher) attempt(ctx context.Context, d *delivery) {
 	if err != nil {
 		p.Log.Warn("a reminder was not delivered", "kind", d.target.Kind, "target", d.target.ID, "tries", d.message.Tries+1, "err", out.Error)
 	}
+
 	p.record(ctx, out)
 }
 

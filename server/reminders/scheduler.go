@@ -89,11 +89,13 @@ func (r *scheduler) update(state *fsm.ReminderState) error {
 		r.rev = max(r.rev, state.Rev)
 		return nil
 	}
+
 	return r.Replica.Read(func(v *fsm.View) {
 		moved, known := v.ListsWithNewClocks(clocks)
 		for _, name := range moved {
 			r.readList(v, name, 0)
 		}
+
 		for incremental := r.epoch == v.Epoch() && known; incremental; {
 			changes, upto, ok := v.Changes("", r.rev, maxChanges, maxChangeBytes)
 			if !ok {
@@ -153,10 +155,12 @@ func (r *scheduler) readList(v *fsm.View, name string, id uint64) {
 	if !ok {
 		return // a scheduled check finds nothing to fire
 	}
+
 	clock := due.ClockOf(&stored, v.RemindAt(name))
 	if l != nil && l.zone != stored.More.Get().TZ {
 		id = 0
 	}
+
 	next := never
 	v.Ringing(name, id, func(e *todo.Entry, m todo.Watermark) bool {
 		if id != 0 && e.ID != id {
@@ -167,6 +171,7 @@ func (r *scheduler) readList(v *fsm.View, name string, id uint64) {
 		}
 		return id == 0
 	})
+
 	if l == nil && next == never {
 		return
 	}
@@ -241,6 +246,7 @@ func (r *scheduler) fire(l *list, now time.Time) error {
 	if err != nil {
 		return err
 	}
+
 	if len(f.Alarms) == 0 {
 		r.schedule(l, out.next)
 		return nil
@@ -248,6 +254,7 @@ func (r *scheduler) fire(l *list, now time.Time) error {
 	if len(f.Alarms) >= maxFire {
 		out.next = l.next // there may be more
 	}
+
 	l.firing = true
 	r.fires++
 	r.schedule(l, never)
@@ -272,6 +279,7 @@ func (r *scheduler) handleResults() {
 	results := r.results
 	r.results = nil
 	r.mu.Unlock()
+
 	now, _ := r.Now()
 	for i := range results {
 		out := &results[i]
@@ -285,12 +293,14 @@ func (r *scheduler) handleResults() {
 		case out.res.Value < uint64(len(out.sent)):
 			next = min(next, now.Add(pollPause).UnixMilli())
 		}
+
 		if r.Metrics != nil && out.err == nil {
 			r.Metrics.Rang.Add(float64(out.res.Value))
 			for _, a := range out.sent[:min(out.res.Value, uint64(len(out.sent)))] {
 				r.Metrics.Late.Observe(now.Sub(time.UnixMilli(a.At)).Seconds())
 			}
 		}
+
 		r.schedule(out.list, next)
 	}
 }

@@ -13,6 +13,7 @@ func (l *Leader) endSnoozes(ctx context.Context) {
 	for ctx.Err() == nil {
 		_, newer := l.Replica.Reminders()
 		now, pause := l.trustedNow(&jumps)
+
 		next := never
 		if err := l.Replica.Read(func(v *fsm.View) {
 			if at, ok := v.NextWake(); ok {
@@ -21,6 +22,7 @@ func (l *Leader) endSnoozes(ctx context.Context) {
 		}); err != nil {
 			return // the replica is damaged, and the node stops
 		}
+
 		switch {
 		case pause > 0:
 		case next > now.UnixMilli():

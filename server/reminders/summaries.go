@@ -46,6 +46,7 @@ func (l *Leader) sendDueSummaries(ctx context.Context, now time.Time) (next int6
 	if err := l.Replica.Read(func(v *fsm.View) { plans = v.SummaryPlans() }); err != nil {
 		return 0, err
 	}
+
 	next = never
 	for i := 0; i < len(plans) && ctx.Err() == nil; i++ {
 		p := &plans[i]
@@ -56,6 +57,7 @@ func (l *Leader) sendDueSummaries(ctx context.Context, now time.Time) (next int6
 		year, month, day := now.In(zone).Date()
 		today, morning := time.Date(year, month, day, 0, 0, 0, 0, time.UTC), due.ClockOf(&todo.List{}, p.At).Morning
 		at := due.Instant(today.Add(morning), zone)
+
 		if at.After(now) {
 			next = min(next, at.UnixMilli())
 			continue
@@ -64,6 +66,7 @@ func (l *Leader) sendDueSummaries(ctx context.Context, now time.Time) (next int6
 		if today.Format(time.DateOnly) <= p.Last || at.UnixMilli() <= p.Since {
 			continue
 		}
+
 		var payload []byte
 		if err := l.Replica.Read(func(v *fsm.View) { payload = summarize(v, p, today, zone).Encode() }); err != nil {
 			return 0, err
@@ -88,6 +91,7 @@ func summarize(v *fsm.View, p *fsm.SummaryPlan, today time.Time, zone *time.Loca
 	v.AsRecipient(p)
 	s := fsm.Summary{Owner: p.Owner, Date: today.Format(time.DateOnly)}
 	day := func(offset int) string { return today.AddDate(0, 0, offset).Format(time.DateOnly) }
+
 	var found []dueEntry
 	lists := unmutedLists(v)
 	me, _ := v.Who()
@@ -104,6 +108,7 @@ func summarize(v *fsm.View, p *fsm.SummaryPlan, today time.Time, zone *time.Loca
 			})
 		}
 	}
+
 	const allDay = "24:00"
 	slices.SortStableFunc(found, func(a, b dueEntry) int {
 		return cmp.Or(cmp.Compare(b.date, a.date), cmp.Compare(cmp.Or(a.clock, allDay), cmp.Or(b.clock, allDay)))

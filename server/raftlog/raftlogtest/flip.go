@@ -26,6 +26,7 @@ func FlipEntry(dir string, r *rand.Rand, want func(index uint64) bool) error {
 		return err
 	}
 	defer log.Close()
+
 	last, _ := log.LastIndex()
 	var found []*raft.Log
 	for i := last; i > 0 && len(found) < 8; i-- {
@@ -40,6 +41,7 @@ func FlipEntry(dir string, r *rand.Rand, want func(index uint64) bool) error {
 	if len(found) == 0 {
 		return ErrNoEntry
 	}
+
 	l := found[r.IntN(len(found))]
 	// A record holds index, term, type and checksum before the data.
 	place := binary.BigEndian.AppendUint64(binary.BigEndian.AppendUint64(nil, l.Index), l.Term)
@@ -47,6 +49,7 @@ func FlipEntry(dir string, r *rand.Rand, want func(index uint64) bool) error {
 	if err != nil {
 		return err
 	}
+
 	for _, path := range files {
 		b, err := os.ReadFile(path)
 		if err != nil {
@@ -79,6 +82,7 @@ func FlipRow(path string, r *rand.Rand, want func(bucket string, key []byte) boo
 	if err != nil {
 		return err
 	}
+
 	var row []byte
 	keySize, seen := 0, 0
 	if _, err := boltfile.Walk(bytes.NewReader(b), int64(len(b)), 0, func(bucket string, one []byte, size int) error {
@@ -94,6 +98,7 @@ func FlipRow(path string, r *rand.Rand, want func(bucket string, key []byte) boo
 	if row == nil {
 		return errors.New("the file has no such row")
 	}
+
 	in, bit := keySize+r.IntN(len(row)-keySize), byte(1)<<r.IntN(8)
 	for at := 0; bytes.Contains(b[at:], row); at++ { // pages of earlier transactions hold the row too
 		at += bytes.Index(b[at:], row)

@@ -44,6 +44,7 @@ func (l *Log) open() error {
 	if len(numbers) == 0 && !l.opt.Create {
 		return fmt.Errorf("the log holds no segment: %w", fsm.ErrDamaged)
 	}
+
 	m, err := readManifest(l.dir)
 	if err != nil {
 		return err
@@ -52,6 +53,7 @@ func (l *Log) open() error {
 		m = manifest{} // an earlier release ran last
 	}
 	l.manifest.attached = m.attached
+
 	if !l.opt.ReadOnly {
 		if err := l.openForWriting(m); err != nil {
 			return err
@@ -61,12 +63,14 @@ func (l *Log) open() error {
 		l.makeSpare()
 		return l.addSegment(0, 0, 0)
 	}
+
 	if l.number = numbers[len(numbers)-1]; l.number < m.newest {
 		return fmt.Errorf("%s is missing: %w", fileName(m.newest), fsm.ErrDamaged)
 	}
 	if l.number > m.newest {
 		m.cut = 0 // it had not begun
 	}
+
 	if err := l.openSegments(numbers); err != nil {
 		return err
 	}
@@ -77,6 +81,7 @@ func (l *Log) open() error {
 		}
 	}
 	l.first = l.segments[0].first
+
 	if end := l.End(); l.opt.End != nil && *l.opt.End != end {
 		return fmt.Errorf("the log ends at entry %d, and ended at %d when the node stopped: %w", end.Index, l.opt.End.Index, fsm.ErrDamaged)
 	}
@@ -156,21 +161,25 @@ func (l *Log) load(i int, m manifest) (tail, error) {
 	if err != nil {
 		return tail{}, err
 	}
+
 	if i > 0 {
 		if p := l.segments[i-1]; p.next() != s.first || p.sumBefore(len(p.records)) != s.before {
 			return tail{}, fmt.Errorf("log entry %d: %w", p.next(), fsm.ErrDamaged)
 		}
 	}
+
 	end, newest := s.start(len(s.records)), i == len(l.segments)-1
 	if newest && m.cut != 0 && end >= m.cut {
 		return tail{last, true}, nil
 	}
+
 	// An earlier release may have crashed in a cut. That leaves a file which ends at a record, or has the default size.
 	length := end + int64(len(rest))
 	short := length < s.size
 	if short && (m.newest != 0 || len(rest) > 0 && length != defaultSize) {
 		return tail{}, fmt.Errorf("%s has only %d of its %d bytes: %w", filepath.Base(s.path), length, s.size, fsm.ErrDamaged)
 	}
+
 	switch {
 	case !newest && short && !l.opt.ReadOnly:
 		return tail{}, errors.Join(s.file.Truncate(s.size), l.sync(s.file))
@@ -179,12 +188,14 @@ func (l *Log) load(i int, m manifest) (tail, error) {
 	case l.opt.End != nil || !torn(rest, end, s.salt) || writeFollows(rest, s.salt, s.next()):
 		return tail{}, fmt.Errorf("log entry %d: %w", s.next(), fsm.ErrDamaged)
 	}
+
 	if m.attached && s.next() == 0 { // a log is attached only after its first write
 		return tail{}, fmt.Errorf("the first entry of the log is incomplete: %w", fsm.ErrDamaged)
 	}
 	if index := tornIndex(rest, s.salt, s.next()); index != 0 && l.opt.Applied != nil && index <= l.opt.Applied.Index() {
 		return tail{}, fmt.Errorf("log entry %d was applied, but is incomplete: %w", index, fsm.ErrDamaged)
 	}
+
 	l.dropped = len(bytes.TrimRight(rest, "\x00"))
 	return tail{last, true}, nil
 }

@@ -30,6 +30,7 @@ func Salvage(dir string, after uint64, opt Options) (Remains, error) {
 	if err != nil && !badblock.Is(err) {
 		return Remains{}, err
 	}
+
 	r, sum := Remains{Open: true}, uint32(0)
 	for i, n := range numbers {
 		b, bad, err := badblock.ReadFile((&Log{dir: dir}).path(n))
@@ -51,6 +52,7 @@ func Salvage(dir string, after uint64, opt Options) (Remains, error) {
 		mayBeTorn := opt.End == nil && i == len(numbers)-1 && !bad // a bad block may hide later writes
 		sum = r.scan(s, b, after, mayBeTorn)
 	}
+
 	if m.stamp != opt.Stamp && opt.Stamp != 0 {
 		m = manifest{} // an earlier release ran last
 	}
@@ -75,11 +77,13 @@ func (r *Remains) scan(s *segment, b []byte, after uint64, mayBeTorn bool) uint3
 		if from == at {
 			mend(rest, s.salt)
 		}
+
 		isNext := isRecord(rest, s.salt) && binary.BigEndian.Uint64(rest[8:]) > r.Last
 		var e *raft.Log
 		if isNext {
 			e = intactEntry(rest, s.salt, before)
 		}
+
 		if e == nil && from == at && mayBeTorn && torn(rest, int64(at), s.salt) && !writeFollows(rest, s.salt, r.Last+1) {
 			r.Open = len(b) < int(s.size) && (isNext || len(rest) < sector) || s.size == 0 && at == headerSize
 			if index := tornIndex(rest, s.salt, r.next()); index != 0 && index <= after {
@@ -87,6 +91,7 @@ func (r *Remains) scan(s *segment, b []byte, after uint64, mayBeTorn bool) uint3
 			}
 			return before
 		}
+
 		if !isNext {
 			from++
 			continue
@@ -98,6 +103,7 @@ func (r *Remains) scan(s *segment, b []byte, after uint64, mayBeTorn bool) uint3
 		at = from + recordSize + int(binary.BigEndian.Uint32(rest[4:]))
 		from = at
 	}
+
 	r.Open = at+recordSize > len(b) && len(b) != int(s.size) || at < used && len(bytes.TrimLeft(b[at:used], "\x00")) > 1
 	return before
 }

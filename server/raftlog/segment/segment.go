@@ -106,10 +106,12 @@ func openSegment(path, owner string, readOnly bool) (*segment, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	b := make([]byte, headerSize)
 	if _, err = file.ReadAt(b, 0); err != nil && !errors.Is(err, io.EOF) {
 		return nil, errors.Join(err, file.Close())
 	}
+
 	s, has, ok := parseHeader(b)
 	switch {
 	case !ok:
@@ -193,12 +195,14 @@ func (s *segment) load() (last, rest []byte, err error) {
 	if _, err := io.ReadFull(io.NewSectionReader(s.file, 0, info.Size()), b); err != nil {
 		return nil, nil, err
 	}
+
 	rest = b[headerSize:]
 	last = rest
 	anyFirst := s.first == 0
 	if anyFirst && isRecord(rest, s.salt) {
 		s.first = binary.BigEndian.Uint64(rest[8:])
 	}
+
 	for {
 		var l raft.Log
 		size, sum, ok := parseRecord(rest, s.salt, s.sumBefore(len(s.records)), s.next(), &l)
@@ -208,6 +212,7 @@ func (s *segment) load() (last, rest []byte, err error) {
 			}
 			return last[:len(last)-len(rest)], rest, nil
 		}
+
 		if rest[24]&startsWrite != 0 {
 			last = rest
 		}

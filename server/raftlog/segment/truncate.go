@@ -88,6 +88,7 @@ func (l *Log) cut(i, n int) error {
 	if err := l.saveManifest(l.number, s.start(n)); err != nil {
 		return err
 	}
+
 	for _, gone := range slices.Backward(later) {
 		if err := os.Remove(gone.path); err != nil {
 			return err
@@ -100,6 +101,7 @@ func (l *Log) cut(i, n int) error {
 		}
 		l.step("segment: removed")
 	}
+
 	l.mu.Lock()
 	s.records = s.records[:n]
 	l.mu.Unlock()
@@ -107,6 +109,7 @@ func (l *Log) cut(i, n int) error {
 		return err
 	}
 	l.step("segment: cut")
+
 	if err := errors.Join(allocate(s.file, s.size), l.sync(s.file)); err != nil {
 		return err
 	}

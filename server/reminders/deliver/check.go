@@ -24,6 +24,7 @@ func Check(t *fsm.Target) error {
 	case len(t.Secret) > maxAddress:
 		return invalid("secret", "must be at most 2048 bytes long")
 	}
+
 	if t.Kind == Mail {
 		if at, err := mail.ParseAddress(t.Address); err != nil || at.Address != t.Address {
 			return invalid("address", "must be a mail address like ann@example.org")
@@ -37,6 +38,7 @@ func Check(t *fsm.Target) error {
 		}
 		return nil
 	}
+
 	u, err := url.Parse(t.Address)
 	switch {
 	case err != nil || u.Host == "" || u.Scheme != "https" && (u.Scheme != "http" || t.Kind == Push):
@@ -44,6 +46,7 @@ func Check(t *fsm.Target) error {
 	case u.User != nil:
 		return invalid("address", "must not have a name or password")
 	}
+
 	if t.Kind == Webhook {
 		if _, err := sign(t.Secret, "", "", nil); err != nil || !strings.HasPrefix(t.Secret, secretPrefix) {
 			return invalid("secret", "must begin with whsec_ and continue in base64")

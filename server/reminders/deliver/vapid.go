@@ -97,12 +97,14 @@ func (c *Client) vapid(endpoint, base string) (header, subject string, err error
 	if err != nil {
 		return "", "", err
 	}
+
 	c.tokens.Lock()
 	defer c.tokens.Unlock()
 	claims, now := tokenClaims{at.Scheme + "://" + at.Host, subject, publicText(key)}, c.Now().Round(0) // wall time also passes in suspend
 	if t, ok := c.tokens.signed[claims]; ok && now.Sub(t.made).Abs() < tokenLasts/2 {
 		return t.header, subject, nil
 	}
+
 	if header, err = claims.sign(key, now); err != nil {
 		return "", "", err
 	}
