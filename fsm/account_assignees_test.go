@@ -140,7 +140,8 @@ func TestRemindersGoToAssignee(t *testing.T) {
 			got = append(got, m.Target+":"+send.Reminders[0].Title)
 			v.Close()
 		}
-		if slices.Sort(got); strings.Join(got, " ") != want {
+		slices.Sort(got)
+		if strings.Join(got, " ") != want {
 			t.Errorf("%s: got %v, want %s", what, got, want)
 		}
 		v := n.view()

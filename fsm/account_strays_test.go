@@ -86,7 +86,8 @@ func TestStagingDropsStrayShares(t *testing.T) {
 	if staged, _ := io.ReadAll(file); !bytes.Equal(staged, clean) {
 		t.Errorf("staged %q, want %q", staged, clean)
 	}
-	if n.want(todo.OK, restoreCommand(clean, 9)); n.titles("home") != "bins" || n.shareRows() != nil {
+	n.want(todo.OK, restoreCommand(clean, 9))
+	if n.titles("home") != "bins" || n.shareRows() != nil {
 		t.Errorf("restored %q and the rows %q", n.titles("home"), n.shareRows())
 	}
 	if _, err := CheckBackup(bytes.NewReader(withShare("BOB"))); err == nil {

@@ -273,14 +273,16 @@ func TestCommentsAgainstAModel(t *testing.T) {
 				}
 			}
 			for i, log := range n.log {
-				if twin.r.Apply(log); i%101 == 0 {
+				twin.r.Apply(log)
+				if i%101 == 0 {
 					twin.flush()
 					twin.crash()
 				}
 			}
 			wantSameState(t, n, twin)
 			n.restoreFrom(n.backup())
-			if n.checkComments(); !maps.Equal(n.readableComments(), model) || len(model) == 0 {
+			n.checkComments()
+			if !maps.Equal(n.readableComments(), model) || len(model) == 0 {
 				t.Errorf("the restore changed the %d comments", len(model))
 			}
 		})

@@ -47,7 +47,8 @@ func TestInvitationYieldsToTheBackup(t *testing.T) {
 			}
 			removed := v.RemovedInvitations()
 			v.Close()
-			if slices.Sort(people); strings.Join(people, " ") != c.people || strings.Join(removed, " ") != c.removed {
+			slices.Sort(people)
+			if strings.Join(people, " ") != c.people || strings.Join(removed, " ") != c.removed {
 				t.Fatalf("people are %q, and the invitations of %q were removed", people, removed)
 			}
 

@@ -185,7 +185,8 @@ func TestDeltas(t *testing.T) {
 			return ids, since < v.Rev()
 		}
 		for range rapid.IntRange(1, 40).Draw(rt, "steps") {
-			if write(); rapid.Bool().Draw(rt, "take") {
+			write()
+			if rapid.Bool().Draw(rt, "take") {
 				take()
 			}
 		}

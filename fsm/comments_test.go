@@ -105,7 +105,8 @@ func TestCommentsStayWithTheirToDo(t *testing.T) {
 	n.wantThread("eve", "ann/l", 3, both+", 4 bob fourth")
 	n.want(todo.OK, as("ann", deleteOp("l", 3), todo.Op{Kind: todo.Purge, List: "l", ID: 3}))
 	n.wantThread("ann", "l", 3, "-")
-	if n.finishSweeps(); n.keysOf(string(tabComment)) != nil {
+	n.finishSweeps()
+	if n.keysOf(string(tabComment)) != nil {
 		t.Error("comments outlive the purge")
 	}
 }

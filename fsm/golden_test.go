@@ -170,7 +170,8 @@ func writeGolden(t *testing.T, dir string) {
 			kind = "conf"
 		}
 		fmt.Fprintln(out, kind, hex.EncodeToString(log.Data))
-		if replay.r.Apply(log); i%10 == 9 || i == len(n.log)-1 {
+		replay.r.Apply(log)
+		if i%10 == 9 || i == len(n.log)-1 {
 			fmt.Fprintln(out, "state", revAndHashes(replay))
 		}
 		if i+1 == half {

@@ -31,7 +31,8 @@ func TestImportedFiles(t *testing.T) {
 	v := n.view()
 	v.As(hashOf("ann"), testTime+n.elapsed)
 	all, _ := v.Comments("l", 1)
-	if v.Close(); all[0].Author != "Tom" || all[0].Time != 5 || all[2].Author != "Sue" || all[2].Time != 9 || !all[2].Imported {
+	v.Close()
+	if all[0].Author != "Tom" || all[0].Time != 5 || all[2].Author != "Sue" || all[2].Time != 9 || !all[2].Imported {
 		t.Errorf("got %+v", all)
 	}
 	n.want(todo.OK, as("ann", todo.Op{Kind: todo.Undo, Rev: added.Rev}))

@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"todod/fsm/internal/rule"
 	"todod/fsm/todo"
 )
 
@@ -55,7 +56,8 @@ func (n *node) activityTitles(name, list string) string {
 // sweepSlowly deletes one row with each command, and restarts in between.
 func (n *node) sweepSlowly() {
 	for i := 0; n.r.NeedsSweep(); i++ {
-		if n.do(sweepCommand(1)); i%3 == 0 {
+		n.do(sweepCommand(1))
+		if i%3 == 0 {
 			n.flushAndCheck()
 			n.crash()
 		}
@@ -164,7 +166,11 @@ func TestGuestSeesNothingOfATodoThatLeftBeforeTheShare(t *testing.T) {
 		}
 		n.do(as("ann", movedOp("a", 2, "c")))
 		n.restoreFrom(n.backup())
-		if got, want := n.activityTitles("bob", "ann/a"), map[bool]string{true: "stayed stayed"}[version > 2]; got != want {
+		want := ""
+		if n.r.meta.has(rule.MovedIndex) {
+			want = "stayed stayed"
+		}
+		if got := n.activityTitles("bob", "ann/a"); got != want {
 			t.Errorf("version %d: after a later move the guest sees %q, want %q", version, got, want)
 		}
 	}
@@ -214,7 +220,8 @@ func TestUndoOfAMoveAfterAnotherStep(t *testing.T) {
 	if backup := n.backup(); bytes.Contains(backup, []byte("secret")) {
 		t.Error("a backup before the sweep has the text")
 	}
-	if n.finishSweeps(); nonEmptyTables(n, tabTrash, tabHistory, tabComment) != "" {
+	n.finishSweeps()
+	if nonEmptyTables(n, tabTrash, tabHistory, tabComment) != "" {
 		t.Errorf("the tables %q have rows", nonEmptyTables(n, tabTrash, tabHistory, tabComment))
 	}
 }

@@ -21,7 +21,9 @@ func moveToWaitingSubtask(n *node) {
 
 // Only under the rules of version 2 does a moved entry keep its file name and get its waiting subtasks.
 func TestMovedFile(t *testing.T) {
-	for current, n := range map[bool]*node{false: newNode(t), true: newCurrentNode(t)} {
+	old := newNode(t)
+	for _, n := range []*node{old, newCurrentNode(t)} {
+		current := n != old
 		moveToWaitingSubtask(n)
 		v := n.view()
 		child, _ := v.Entry("dav to", 1)

@@ -37,7 +37,8 @@ func TestWhoGetsAlerts(t *testing.T) {
 				got = append(got, to.ID)
 			}
 		}
-		if slices.Sort(got); strings.Join(got, " ") != targets {
+		slices.Sort(got)
+		if strings.Join(got, " ") != targets {
 			t.Errorf("the alert goes to %q, want %s", got, targets)
 		}
 	}

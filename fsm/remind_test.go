@@ -241,7 +241,8 @@ func TestDeliveries(t *testing.T) {
 	greeting := n.outbox()[0]
 	n.elapsed = 10
 	n.fire(10, "bob", 1, 2)
-	if n.do(deliveryCommand(&greeting, Delivered, 0)); describeMessages(n.outbox()) != "10:a 10:b" {
+	n.do(deliveryCommand(&greeting, Delivered, 0))
+	if describeMessages(n.outbox()) != "10:a 10:b" {
 		t.Errorf("delivered: %s", describeMessages(n.outbox()))
 	}
 	a := n.outbox()[0]
@@ -356,7 +357,8 @@ func TestRemindersReachReadersOfList(t *testing.T) {
 		t.Errorf("after a mute and a revoked share: got recipients %q, want only eve", got)
 	}
 	withdrawn := n.view()
-	if withdrawn.As(hashOf("joe"), testTime); len(withdrawn.Undelivered()) > 0 {
+	withdrawn.As(hashOf("joe"), testTime)
+	if len(withdrawn.Undelivered()) > 0 {
 		t.Error("joe sees a failed reminder of a list that is no longer shared")
 	}
 	withdrawn.Close()

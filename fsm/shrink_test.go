@@ -21,7 +21,8 @@ func TestShrink(t *testing.T) {
 	}
 	n.want(todo.OK, as("ann", purgeOps("l", 2)...))
 	n.finishSweeps()
-	if n.flush(); n.r.Space().Reclaimable() < 6<<20 {
+	n.flush()
+	if n.r.Space().Reclaimable() < 6<<20 {
 		t.Fatalf("after the purge: %+v", n.r.Space())
 	}
 	hash := n.r.Hash()

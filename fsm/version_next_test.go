@@ -23,7 +23,8 @@ func TestNextFormat(t *testing.T) {
 	if err := n.r.CanPropose(&add); err != nil {
 		t.Error(err)
 	}
-	if n.do(&add); n.titles("bob") != "next: x" {
+	n.do(&add)
+	if n.titles("bob") != "next: x" {
 		t.Error(n.titles("bob"))
 	}
 	n.flushAndCheck()

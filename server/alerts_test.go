@@ -144,7 +144,12 @@ func TestAlertsForUpkeep(t *testing.T) {
 	dir := filepath.Join(t.TempDir(), "backups")
 	var refused atomic.Bool
 	withAlerts(t, 3, func(c *Config) {
-		c.Certificates = func() (string, bool) { return map[bool]string{true: "the CA refuses"}[refused.Load()], false }
+		c.Certificates = func() (string, bool) {
+			if refused.Load() {
+				return "the CA refuses", false
+			}
+			return "", false
+		}
 		if c.ID == "n2" {
 			c.BackupDir, c.BackupEvery = dir, 4*time.Second
 		}

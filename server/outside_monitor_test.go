@@ -45,7 +45,8 @@ func withBeats(t *testing.T, size int, test func(*beatSim)) {
 		s.set = func(c *Config) {
 			c.Logger = slog.New(slog.NewTextHandler(s, nil))
 			c.beat = func(ctx context.Context, to string) error {
-				if s.record(c.ID + " " + to); !s.hangs.Load() {
+				s.record(c.ID + " " + to)
+				if !s.hangs.Load() {
 					return nil
 				}
 				<-ctx.Done()

@@ -46,7 +46,8 @@ func TestRevokedSecretStaysRevoked(t *testing.T) {
 				if err != nil {
 					t.Fatal(err)
 				}
-				if s.awaitRefusal(thief, 10*time.Second); !strings.Contains(thief.Err().Reason, "secret has ended") {
+				s.awaitRefusal(thief, 10*time.Second)
+				if !strings.Contains(thief.Err().Reason, "secret has ended") {
 					t.Errorf("refused with %v", thief.Err())
 				}
 			})

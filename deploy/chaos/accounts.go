@@ -62,9 +62,12 @@ func (l *load) beGreedy() {
 			l.r.violation("%s %.100s by %s: %d with %d bytes: %.200s", method, path, greedy, a.status, len(a.body), a.body)
 		}
 
-		ok = a.status/100 == 2
-		l.r.count(map[bool]string{true: "greedy requests served", false: "greedy requests refused"}[ok], 1)
-		return ok
+		if a.status/100 != 2 {
+			l.r.count("greedy requests refused", 1)
+			return false
+		}
+		l.r.count("greedy requests served", 1)
+		return true
 	}
 
 	notes, words := strings.Repeat("слово ", 1400), "y"

@@ -125,7 +125,8 @@ func (a *alarms) check(followers []*follower) {
 	}
 
 	r.count("reminders", len(a.set))
-	if slices.Sort(a.late); len(a.late) > 0 {
+	slices.Sort(a.late)
+	if len(a.late) > 0 {
 		r.logf("%d reminders rang once each, half of them within %v and all within %v", len(a.set), a.late[len(a.late)/2], a.late[len(a.late)-1])
 	}
 

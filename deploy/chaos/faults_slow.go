@@ -42,7 +42,8 @@ func slowLink(f fault, rate int) cable.Link {
 func (r *run) slowDown(id string, link cable.Link, both bool) {
 	r.detail("%s at %.1f Mbit/s and %v, both ways: %v", id, float64(link.Rate)/megabit, link.Delay, both)
 	for _, other := range names(r.members()...) {
-		if r.net.Set(other, id, link); both {
+		r.net.Set(other, id, link)
+		if both {
 			r.net.Set(id, other, link)
 		}
 	}

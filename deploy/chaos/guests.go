@@ -311,7 +311,11 @@ func (g *guests) visit(c *client, guest, title string) {
 	if wrong := accessViolation(before, s.stage(guest), allowed); wrong != "" {
 		g.l.r.violation("%s %s by %s was answered %d, though their right to the list %s", method, path, guest, a.status, wrong)
 	}
-	g.l.r.count(map[bool]string{true: "guests admitted", false: "guests refused"}[allowed], 1)
+	if allowed {
+		g.l.r.count("guests admitted", 1)
+	} else {
+		g.l.r.count("guests refused", 1)
+	}
 
 	if allowed && method == http.MethodPost {
 		s.mu.Lock()

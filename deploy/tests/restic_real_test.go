@@ -77,7 +77,8 @@ func (s *storage) wantDays(want string) {
 	for _, one := range snapshots {
 		days = append(days, one.Time[8:10])
 	}
-	if slices.Sort(days); strings.Join(days, " ") != want {
+	slices.Sort(days)
+	if strings.Join(days, " ") != want {
 		s.t.Errorf("there are snapshots of the days %q, want %s", days, want)
 	}
 }

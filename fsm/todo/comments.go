@@ -151,7 +151,8 @@ func (tx *Txn) comment(op *Op, list List, old Entry, now int64, rev uint64) (Ite
 	e := old
 	e.Rev, e.Updated, e.More, list.Rev = rev, now, old.More.withThread(thread), rev
 	tx.setEntry(list.Num, e, old, true)
-	if tx.setList(list); imported { // the import that added the entry can still be undone
+	tx.setList(list)
+	if imported { // the import that added the entry can still be undone
 		tx.staged(list.Num, e.ID).As = old.Rev
 	}
 

@@ -118,7 +118,8 @@ func TestPausedScheduleRetriesNoCopy(t *testing.T) {
 		time.Sleep(3 * time.Hour)
 		during := calls.Load()
 		paused.Store(false)
-		if time.Sleep(time.Minute); during != 1 || calls.Load() != 2 {
+		time.Sleep(time.Minute)
+		if during != 1 || calls.Load() != 2 {
 			t.Errorf("%d copies until the end of the pause, and %d after it", during, calls.Load())
 		}
 	})

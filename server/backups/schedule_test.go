@@ -84,7 +84,8 @@ func (m *machine) backup(ctx context.Context, to io.Writer) (fsm.BackupInfo, err
 	if m.hangs.Load() {
 		<-ctx.Done()
 	}
-	if m.writes.Add(1); m.full.Load() {
+	m.writes.Add(1)
+	if m.full.Load() {
 		return fsm.BackupInfo{}, errors.New("no room")
 	}
 	return m.replica.Backup(to, fsm.BackupInfo{Group: "c1", Node: "n1", Made: m.Now().UnixMilli(), Scheduled: true})
@@ -148,7 +149,8 @@ func (m *machine) want(when string, files int, entries uint64, gone bool) {
 func TestBackupFollowsTheFirstWriteARestoreAndAJoin(t *testing.T) {
 	withMachine(t, func(m *machine) {
 		m.pass(3 * day)
-		if m.want("before the first write", 0, 0, false); m.Due() {
+		m.want("before the first write", 0, 0, false)
+		if m.Due() {
 			t.Error("a backup is due")
 		}
 		m.add()
@@ -166,14 +168,16 @@ func TestBackupFollowsTheFirstWriteARestoreAndAJoin(t *testing.T) {
 			m.want("while backups are tried in turn", 3+i, uint64(1+i%2), false)
 		}
 		m.pass(day - 3*time.Hour)
-		if m.want("at the next regular one", 5, 1, false); m.files()[0] != older[1] {
+		m.want("at the next regular one", 5, 1, false)
+		if m.files()[0] != older[1] {
 			t.Errorf("the extra ones have pushed out %s", older[1])
 		}
 		m.pass(day)
 		m.want("another day later", 2, 1, false)
 		m.joined.Store(true)
 		m.restart()
-		if m.want("after a join", 3, 1, false); m.spooled.Load() != 0 {
+		m.want("after a join", 3, 1, false)
+		if m.spooled.Load() != 0 {
 			t.Error("a backup on the data disk was spooled")
 		}
 	})
@@ -188,7 +192,8 @@ func TestDamagedAndEmptyBackupsAreNotGood(t *testing.T) {
 		m.must(err, os.WriteFile(filepath.Join(m.dir, fileName(&about)), empty.Bytes(), 0o600), os.WriteFile(m.dir+"/.off-site-n1.json", []byte(record), 0o600))
 		m.copyTo = func(context.Context, string) error { return nil }
 		m.restart()
-		if m.want("with an empty one", 1, 0, false); m.LastOffSite() != 0 {
+		m.want("with an empty one", 1, 0, false)
+		if m.LastOffSite() != 0 {
 			t.Error("it counts as copied")
 		}
 		m.add()
@@ -238,7 +243,8 @@ func TestLostNewestBackupIsReplacedOnceAnInterval(t *testing.T) {
 				loseNewest()
 				m.want("after the second loss", 1+2*c.left, 1, false)
 				m.pass(day)
-				if loseNewest(); m.LastEntries() != 5 {
+				loseNewest()
+				if m.LastEntries() != 5 {
 					t.Errorf("after a loss on the next day, the last good one has %d to-dos", m.LastEntries())
 				}
 			})
@@ -258,7 +264,8 @@ func TestDamagedBackupPushesOutNoGoodOne(t *testing.T) {
 		m.must(os.Truncate(before[2], 400))
 		m.pass(0)
 		m.pass(day)
-		if m.want("a day after the damage", 4, 4, false); m.files()[0] != before[1] {
+		m.want("a day after the damage", 4, 4, false)
+		if m.files()[0] != before[1] {
 			t.Errorf("%s is gone, the third newest good one", before[1])
 		}
 		m.pass(day)
@@ -274,7 +281,8 @@ func TestPauseGrowsAfterFailures(t *testing.T) {
 		m.pass(day)
 		var at []int
 		for minute, seen := 1, m.writes.Load(); minute <= 200; minute++ {
-			if m.pass(time.Minute - 2*time.Second); m.writes.Swap(seen) != seen {
+			m.pass(time.Minute - 2*time.Second)
+			if m.writes.Swap(seen) != seen {
 				at = append(at, minute)
 			}
 		}
@@ -283,7 +291,8 @@ func TestPauseGrowsAfterFailures(t *testing.T) {
 		}
 		m.want("meanwhile", 1, 1, false)
 		m.full.Store(false)
-		if m.pass(time.Hour); m.Failure() != "" {
+		m.pass(time.Hour)
+		if m.Failure() != "" {
 			t.Error(m.Failure())
 		}
 	})
@@ -303,12 +312,14 @@ func TestAnotherDiskIsCheckedFirstAndGetsASpooledBackup(t *testing.T) {
 		m.restart()
 		m.full.Store(true)
 		m.add()
-		if m.pass(0); m.spooled.Load() != 0 || !strings.Contains(m.Failure(), "the backup disk does not have enough free space for a backup of 1099511627776 MiB") {
+		m.pass(0)
+		if m.spooled.Load() != 0 || !strings.Contains(m.Failure(), "the backup disk does not have enough free space for a backup of 1099511627776 MiB") {
 			t.Errorf("%d were spooled: %q", m.spooled.Load(), m.Failure())
 		}
 		m.full.Store(false)
 		m.pass(time.Minute)
-		if m.want("with room", 1, 1, false); m.spooled.Load() != 1 {
+		m.want("with room", 1, 1, false)
+		if m.spooled.Load() != 1 {
 			t.Error("it was not spooled")
 		}
 	})
@@ -318,10 +329,12 @@ func TestBackupThatHangsIsAFailure(t *testing.T) {
 	withMachine(t, func(m *machine) {
 		m.hangs.Store(true)
 		m.add()
-		if time.Sleep(5 * time.Hour); m.Failure() != "" {
+		time.Sleep(5 * time.Hour)
+		if m.Failure() != "" {
 			t.Errorf("a slow backup: %s", m.Failure())
 		}
-		if time.Sleep(2 * time.Hour); !strings.Contains(m.Failure(), "has not responded for 6 hours") {
+		time.Sleep(2 * time.Hour)
+		if !strings.Contains(m.Failure(), "has not responded for 6 hours") {
 			t.Errorf("the failure is %q", m.Failure())
 		}
 	})
@@ -399,11 +412,13 @@ func TestWarningOfACopyIsNoFailure(t *testing.T) {
 		m.add()
 		for range 2 {
 			m.restart()
-			if time.Sleep(61 * time.Minute); calls.Load() != 1 || m.Failure() != "" || m.LastOffSite() == 0 || m.OffSiteWarning() != "old snapshots stay" {
+			time.Sleep(61 * time.Minute)
+			if calls.Load() != 1 || m.Failure() != "" || m.LastOffSite() == 0 || m.OffSiteWarning() != "old snapshots stay" {
 				t.Fatalf("%d calls, failure %q, warning %q", calls.Load(), m.Failure(), m.OffSiteWarning())
 			}
 		}
-		if m.pass(day); m.OffSiteWarning() != "" {
+		m.pass(day)
+		if m.OffSiteWarning() != "" {
 			t.Error("the warning outlasts a copy without one")
 		}
 	})

@@ -124,7 +124,8 @@ func (s *Schedule) readFolder(ctx context.Context) ([]ownFile, error) {
 	own = slices.DeleteFunc(own, func(f ownFile) bool { return f.empty })
 	noneKnown := s.good.Load() == nil
 	good := s.newestGood(ctx, own)
-	if s.good.Store(good); good != nil {
+	s.good.Store(good)
+	if good != nil {
 		s.memory.verified, _ = os.Stat(good.path) // without it, the next step verifies the file again
 	}
 	if err == nil && s.Cluster() != "" {

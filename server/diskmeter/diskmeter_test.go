@@ -9,12 +9,14 @@ func TestReserve(t *testing.T) {
 		free int64
 		low  bool
 	}{{80, false}, {79, true}, {80, true}, {89, true}, {90, false}, {80, false}, {0, true}} {
-		if d.setFree(c.free); d.low.Load() != c.low {
+		d.setFree(c.free)
+		if d.low.Load() != c.low {
 			t.Errorf("at %d: low is %v", c.free, !c.low)
 		}
 	}
 	none := &Meter{cfg: Config{Reserve: -1}}
-	if none.setFree(0); none.low.Load() {
+	none.setFree(0)
+	if none.low.Load() {
 		t.Error("without a reserve the disk is never low")
 	}
 }

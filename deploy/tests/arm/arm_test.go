@@ -71,7 +71,8 @@ func start(t *testing.T, archs ...string) []*localnode.Node {
 	nodes, err := localnode.StartCluster(soon(t), "", t.TempDir(), len(archs), func(n *localnode.Node) { n.Program, programs = programs[0], programs[1:] })
 	t.Cleanup(func() {
 		for _, n := range nodes {
-			if n.Kill(); n.Crashed() != nil || t.Failed() {
+			n.Kill()
+			if n.Crashed() != nil || t.Failed() {
 				t.Errorf("%s: %v\n%s", n.ID, n.Crashed(), n.LastLines(8))
 			}
 		}

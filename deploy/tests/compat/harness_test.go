@@ -195,7 +195,8 @@ func start(t *testing.T, r release, size int, args ...string) []*localnode.Node 
 	})
 	t.Cleanup(func() {
 		for _, n := range nodes {
-			if n.Kill(); n.Crashed() != nil || t.Failed() {
+			n.Kill()
+			if n.Crashed() != nil || t.Failed() {
 				t.Errorf("%s: %v\n%s", n.ID, n.Crashed(), n.LastLines(8))
 			}
 		}

@@ -32,7 +32,8 @@ func TestBackupWithAShareFromBeforeAccounts(t *testing.T) {
 			restart(t, upgraded, current)
 			want(upgraded)
 			status, refusal := p.try(upgraded, "PUT", "/v1/lists/home/shares/eve", `{"may":"read"}`)
-			if wantIn(t, refusal, "no accounts"); status != 409 {
+			wantIn(t, refusal, "no accounts")
+			if status != 409 {
 				t.Errorf("a new share got %d", status)
 			}
 			p.run(0, current, "todod", "backup", "new.backup", "--server", upgraded.HTTP)

@@ -64,7 +64,8 @@ func TestFieldsOfVersion2(t *testing.T) {
 			ann.call(upgraded, "PUT", "/dav/ann/home/Bins.ics", calendar("Bins", "PRIORITY:1\r\n"), "Content-Type", "text/calendar")
 		},
 	} {
-		if write(); !strings.Contains(ann.call(old, "GET", bins, ""), kept) {
+		write()
+		if !strings.Contains(ann.call(old, "GET", bins, ""), kept) {
 			t.Errorf("the %s lost fields", what)
 		}
 	}

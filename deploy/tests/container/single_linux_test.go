@@ -174,7 +174,8 @@ func (in *installation) signIn() {
 	in.want(in.do("exec -T todod /todod oidc"), site+"/v1/session/oidc/return")
 	phone, err := output(in.todo("token --phone"))
 	check(in.t, err)
-	if in.want(phone, site+"/dav/"); strings.Contains(phone, "ca.pem") {
+	in.want(phone, site+"/dav/")
+	if strings.Contains(phone, "ca.pem") {
 		in.t.Errorf("phones are told to trust the cluster's authority, which the proxy does not use:\n%s", phone)
 	}
 }
@@ -216,7 +217,8 @@ func (in *installation) tickDuringRestart(status int) {
 	})
 
 	in.do("start todod")
-	if <-ticking.Ended; ticking.Code != 0 {
+	<-ticking.Ended
+	if ticking.Code != 0 {
 		in.t.Fatalf("todo exited with %d: %s", ticking.Code, &said)
 	}
 	shown, err := output(in.todo("show home " + id + " --output json"))
@@ -257,7 +259,8 @@ func (in *installation) upgradeAndGoBack() {
 	in.write("golang/compiled/todo", "another release")
 	in.makeImage(goImage(in.t))
 	in.do("up --build --detach")
-	if in.wantMilk(); image() == previous {
+	in.wantMilk()
+	if image() == previous {
 		in.t.Fatal("the container still has the previous image")
 	}
 
@@ -290,7 +293,8 @@ func (in *installation) backUpAndRestore() {
 	in.restore()
 	out, err := output(in.todo("ls home"))
 	check(in.t, err)
-	if in.want(out, "Milk"); strings.Contains(out, "Later") {
+	in.want(out, "Milk")
+	if strings.Contains(out, "Later") {
 		in.t.Errorf("after the restore:\n%s", out)
 	}
 }

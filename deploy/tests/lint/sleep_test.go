@@ -48,7 +48,8 @@ func TestSleepRule(t *testing.T) {
 	for _, at := range sleeps(set, files) {
 		got = append(got, at.Filename)
 	}
-	if slices.Sort(got); !slices.Equal(got, []string{"after_test.go", "sleep_test.go"}) {
+	slices.Sort(got)
+	if !slices.Equal(got, []string{"after_test.go", "sleep_test.go"}) {
 		t.Errorf("the rule refuses %v", got)
 	}
 }

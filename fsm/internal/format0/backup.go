@@ -153,7 +153,8 @@ func (b *Backup) Read(p []byte) (int, error) {
 		c := codec{writing: true, v1: true}
 		c.record(r)
 		b.write(binary.AppendUvarint([]byte{r.kind, 1}, uint64(len(c.b))))
-		if b.write(c.b); r.kind == recordEnd {
+		b.write(c.b)
+		if r.kind == recordEnd {
 			b.write(b.outSum.Sum(nil))
 		}
 	}

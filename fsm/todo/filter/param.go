@@ -33,7 +33,8 @@ func Param(name, value string) (_ *Expr, err error) {
 
 	o, _ := p.operator() // equal by default
 	n := p.value(f, o)
-	if p.space(); !p.end() {
+	p.space()
+	if !p.end() {
 		p.fail(p.pos, "%s comes after the value", p.tokenAt(p.pos))
 	}
 	return &Expr{n}, nil

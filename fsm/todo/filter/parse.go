@@ -20,7 +20,8 @@ func Parse(text string) (_ *Expr, err error) {
 	p := &parser{text: text, name: "filter"}
 	defer p.failed(&err)
 	p.check()
-	if p.space(); p.end() {
+	p.space()
+	if p.end() {
 		p.fail(0, "there is nothing to look for: give something like due<today+7 & #home")
 	}
 	root := p.or()
