@@ -17,8 +17,11 @@ const (
 	maxDepth   = 5
 )
 
+// trashVersion is the cluster version of format 0 that brought the trash. Format 1 counts its versions anew.
+const trashVersion = 2
+
 // hasTrash reports whether the cluster had trash, history and completion times.
-func (r *replica) hasTrash() bool { return r.meta.version >= 2 }
+func (r *replica) hasTrash() bool { return r.meta.version >= trashVersion }
 
 // rev is the rev that the current command takes if it changes something.
 func (r *replica) rev() uint64 { return r.meta.Rev + 1 }
