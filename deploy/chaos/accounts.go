@@ -58,7 +58,9 @@ func (l *load) beGreedy() {
 		defer cancel()
 
 		a, _ := l.web.do(ctx, addr, method, path, body, append(header, "Authorization", l.r.authorization(greedy), "Prefer", "wait=1")...)
-		if a.status == http.StatusBadRequest || a.status == http.StatusInternalServerError || len(a.body) > largestPage && strings.Contains(path, "limit=") {
+		if a.status == http.StatusBadRequest ||
+			a.status == http.StatusInternalServerError ||
+			len(a.body) > largestPage && strings.Contains(path, "limit=") {
 			l.r.violation("%s %.100s by %s: %d with %d bytes: %.200s", method, path, greedy, a.status, len(a.body), a.body)
 		}
 
@@ -91,7 +93,8 @@ func (l *load) beGreedy() {
 				l.r.violation("%s copied a million to-dos in one batch", greedy)
 			}
 		case 1:
-			send(addr, "POST", "/v1/lists/"+list+"/bulk", `{"op":"patch","filter":"id>1240","notes":"`+rand.Text()+notes+`"}`, "Idempotency-Key", rand.Text())
+			send(addr, "POST", "/v1/lists/"+list+"/bulk", `{"op":"patch","filter":"id>1240","notes":"`+rand.Text()+notes+`"}`,
+				"Idempotency-Key", rand.Text())
 		case 2:
 			send(addr, "GET", "/v1/entries?filter="+words+"&sort=title", "")
 		case 3:

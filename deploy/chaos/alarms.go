@@ -41,7 +41,10 @@ func (r *run) listenForReminders() {
 	go func() { _ = s.Serve(l) }() // until the run ends
 	context.AfterFunc(r.ctx, func() { s.Close() })
 	for _, person := range listOwners {
-		_, err = r.http.client(person, r.members()...).AddTarget(r.ctx, api.NewTarget{Kind: "webhook", Address: "http://" + l.Addr().String() + "/" + person})
+		_, err = r.http.client(person, r.members()...).AddTarget(r.ctx, api.NewTarget{
+			Kind:    "webhook",
+			Address: "http://" + l.Addr().String() + "/" + person,
+		})
 		r.must(err)
 	}
 }
@@ -87,7 +90,10 @@ func (l *load) remind() *alarms {
 func (a *alarms) add(title string, in time.Duration) {
 	at := time.Now().Add(in).UTC().Truncate(time.Second)
 	c := a.l.r.client(a.l.r.members()...)
-	e, _, err := c.AddEntry(a.l.ctx, listOf(ownerIn(title), "alarms"), api.NewEntry{Title: title, More: api.More{Remind: []string{at.Format(time.RFC3339)}}}, api.WriteOptions{})
+	e, _, err := c.AddEntry(a.l.ctx, listOf(ownerIn(title), "alarms"), api.NewEntry{
+		Title: title,
+		More:  api.More{Remind: []string{at.Format(time.RFC3339)}},
+	}, api.WriteOptions{})
 	if err == nil && e.Created.Before(at) {
 		a.mu.Lock()
 		defer a.mu.Unlock()
@@ -127,7 +133,8 @@ func (a *alarms) check(followers []*follower) {
 	r.count("reminders", len(a.set))
 	slices.Sort(a.late)
 	if len(a.late) > 0 {
-		r.logf("%d reminders rang once each, half of them within %v and all within %v", len(a.set), a.late[len(a.late)/2], a.late[len(a.late)-1])
+		r.logf("%d reminders rang once each, half of them within %v and all within %v",
+			len(a.set), a.late[len(a.late)/2], a.late[len(a.late)-1])
 	}
 
 	a.delivered()

@@ -36,7 +36,12 @@ type albumWrite func(ctx context.Context, c *api.Client) error
 
 // fillAlbum writes and reads an album until the load ends.
 func (l *load) fillAlbum() *album {
-	a := &album{l: l, list: fmt.Sprint("album.", l.part), random: rand.New(rand.NewPCG(l.r.opt.seed, 1<<37+uint64(l.part))), files: map[uint64][]byte{}}
+	a := &album{
+		l:      l,
+		list:   fmt.Sprint("album.", l.part),
+		random: rand.New(rand.NewPCG(l.r.opt.seed, 1<<37+uint64(l.part))),
+		files:  map[uint64][]byte{},
+	}
 	key := api.NewKey()
 	a.pending = func(ctx context.Context, c *api.Client) error {
 		_, _, err := c.AddEntry(ctx, a.list, api.NewEntry{Title: "Photos"}, api.WriteOptions{Key: key})
@@ -131,7 +136,8 @@ func (a *album) judge(node string, id uint64, got response, err error) error {
 	case got.status > http.StatusInternalServerError || got.status == http.StatusTooManyRequests:
 		return fmt.Errorf("file %d at %s: %d %s", id, node, got.status, got.body)
 	case got.status != http.StatusOK || !bytes.Equal(got.body, want):
-		a.l.r.violation("file %d of %s was acknowledged with %d bytes, and %s answers %d with %d other bytes", id, a.list, len(want), node, got.status, len(got.body))
+		a.l.r.violation("file %d of %s was acknowledged with %d bytes, and %s answers %d with %d other bytes",
+			id, a.list, len(want), node, got.status, len(got.body))
 	default:
 		a.l.r.count("files read back", 1)
 	}

@@ -68,7 +68,8 @@ func (c *chores) complete(name string) {
 	r := c.l.r
 	ctx, cancel := context.WithTimeout(r.ctx, insistTimeout)
 	defer cancel()
-	e, _, err := r.http.client(name, r.members()...).PatchEntry(ctx, owner+"/"+c.list, 1, api.EntryPatch{Done: new(true)}, api.WriteOptions{})
+	e, _, err := r.http.client(name, r.members()...).PatchEntry(
+		ctx, owner+"/"+c.list, 1, api.EntryPatch{Done: new(true)}, api.WriteOptions{})
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if err != nil {

@@ -70,7 +70,11 @@ func (k *mover) step(title string) {
 		k.all, k.work = append(k.all, e), append(k.work, e)
 		list := k.lists[k.random.IntN(len(k.lists))]
 		k.send("add", e, place{List: list, Date: firstDate}, func(ctx context.Context, c *api.Client) (uint64, api.Meta, error) {
-			added, meta, err := c.AddEntry(ctx, list, api.NewEntry{Title: e.title, Date: firstDate, More: api.More{Repeat: "FREQ=DAILY"}}, api.WriteOptions{})
+			added, meta, err := c.AddEntry(ctx, list, api.NewEntry{
+				Title: e.title,
+				Date:  firstDate,
+				More:  api.More{Repeat: "FREQ=DAILY"},
+			}, api.WriteOptions{})
 			return added.ID, meta, err
 		})
 	} else {
@@ -182,7 +186,8 @@ func (k *mover) send(what string, e *trackedEntry, next place, do func(context.C
 			outcome = history.NotApplied
 		}
 		switch fail.Status {
-		case http.StatusBadRequest, http.StatusUnauthorized, http.StatusForbidden, http.StatusNotFound, http.StatusUnprocessableEntity, http.StatusInternalServerError:
+		case http.StatusBadRequest, http.StatusUnauthorized, http.StatusForbidden,
+			http.StatusNotFound, http.StatusUnprocessableEntity, http.StatusInternalServerError:
 			k.l.r.violation("%s of %s, which is at %+v: %d %v", what, e.title, e.may, fail.Status, err)
 		}
 	}

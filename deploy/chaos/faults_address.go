@@ -86,7 +86,8 @@ func newResolver(dir, todod string) (s *resolver, err error) {
 	}
 	host, _, _ := net.SplitHostPort(s.conn.LocalAddr().String())
 	conf := filepath.Join(dir, "resolv.conf")
-	script := fmt.Sprintf("#!/bin/sh\nexec unshare --mount --propagation private sh -c 'mount --bind %s /etc/resolv.conf && exec %s \"$@\"' todod \"$@\"\n", conf, todod)
+	script := fmt.Sprintf("#!/bin/sh\nexec unshare --mount --propagation private sh -c 'mount --bind %s /etc/resolv.conf && exec %s \"$@\"' todod \"$@\"\n",
+		conf, todod)
 	if err := os.WriteFile(conf, []byte("nameserver "+host+"\n"), 0o644); err != nil {
 		return nil, err
 	}

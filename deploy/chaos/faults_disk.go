@@ -19,7 +19,9 @@ func diskFaults() []kind {
 		{"stall-leader", 1, "strace", "the leader's disk does not answer: it ends, or leads on after a short stall", func(r *run, f fault) {
 			r.stall(f, r.leader())
 		}},
-		{"stall-follower", 1, "strace", "a follower's disk does not answer for a while", func(r *run, f fault) { r.stall(f, r.follower(f)) }},
+		{"stall-follower", 1, "strace", "a follower's disk does not answer for a while", func(r *run, f fault) {
+			r.stall(f, r.follower(f))
+		}},
 		{"slow-disk", 1, "strace", "each sync of the leader takes longer", func(r *run, f fault) {
 			defer r.tamper(r.leader(), fmt.Sprintf("delay_enter=%d", f.between(5*time.Millisecond, 60*time.Millisecond).Microseconds()))()
 			r.sleep(f.between(300*time.Millisecond, 2*time.Second))
@@ -29,9 +31,11 @@ func diskFaults() []kind {
 		{"disk-low", 1, "disk", "a disk has less room than the reserve: a leader hands over", (*run).diskLow},
 		{"disk-full", 1, "disk", "a disk has no room at all", (*run).diskFull},
 		{"flipped-bit", 1, "", "a bit of a stopped node's replica is flipped: it gets a new replica", (*run).flippedReplica},
-		{"flipped-bit-running", 1, "", "a bit of a running node's replica is flipped: it ends, and gets a new replica", (*run).flippedWhileRunning},
+		{"flipped-bit-running", 1, "", "a bit of a running node's replica is flipped: it ends, and gets a new replica",
+			(*run).flippedWhileRunning},
 		{"flipped-log", 1, "", "a bit of a stopped node's log is flipped: it does not start, and is replaced", (*run).flippedLog},
-		{"flipped-log-running", 1, "", "a bit of a running node's log is flipped: it does not start again, and is replaced", (*run).flippedLogWhileRunning},
+		{"flipped-log-running", 1, "", "a bit of a running node's log is flipped: it does not start again, and is replaced",
+			(*run).flippedLogWhileRunning},
 		{"deleted-folder", 1, "", "the folder of a running node is deleted: it ends, and is replaced", (*run).deletedFolder},
 		{"wiped-disk", 1, "", "a node comes back with an empty folder: refused, and replaced", (*run).wipedDisk},
 	}

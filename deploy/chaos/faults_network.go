@@ -103,7 +103,10 @@ func (r *run) backgroundOnly(f fault) {
 
 // background begins a fault that lasts until end is called.
 func (r *run) background(kind string, f fault) (end func()) {
-	link := cable.Link{Delay: f.between(5*time.Millisecond, 50*time.Millisecond), Jitter: f.between(5*time.Millisecond, 40*time.Millisecond)}
+	link := cable.Link{
+		Delay:  f.between(5*time.Millisecond, 50*time.Millisecond),
+		Jitter: f.between(5*time.Millisecond, 40*time.Millisecond),
+	}
 	switch kind {
 	case "":
 		return func() {}

@@ -139,7 +139,8 @@ func (r *run) awaitRev(n *node, rev uint64, limit time.Duration) {
 			return
 		}
 		if time.Now().After(end) || r.ctx.Err() != nil {
-			r.fatal("%s has not caught up after %v: it is at rev %s of %d (%v)", n.ID, limit.Round(time.Second), a.header.Get("Todod-Index"), rev, err)
+			r.fatal("%s has not caught up after %v: it is at rev %s of %d (%v)",
+				n.ID, limit.Round(time.Second), a.header.Get("Todod-Index"), rev, err)
 		}
 	}
 }

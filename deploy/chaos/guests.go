@@ -21,8 +21,9 @@ import (
 	"todod/httpapi/api"
 )
 
-// The test cluster has accounts. owner owns the lists that listOf does not name, and is the default sender of requests. The owner briefly shares some lists
-// with one guest each. Guests read and write them over HTTPS with short-lived tokens.
+// The test cluster has accounts. owner owns the lists that listOf does not name, and is the default sender of requests.
+// The owner briefly shares some lists with one guest each. Guests read and write them over HTTPS with short-lived
+// tokens.
 
 const owner = "ann"
 
@@ -351,7 +352,8 @@ func (g *guests) check() {
 func (s *sharedList) violations(all []api.Entry) (findings []string) {
 	for _, e := range all {
 		if s.ended != 0 && e.Rev > s.ended {
-			findings = append(findings, fmt.Sprintf("%s was written to %s at rev %d, and the right to do so was withdrawn at rev %d", e.Title, s.name, e.Rev, s.ended))
+			findings = append(findings, fmt.Sprintf("%s was written to %s at rev %d, and the right to do so was withdrawn at rev %d",
+				e.Title, s.name, e.Rev, s.ended))
 		}
 	}
 	for _, title := range s.wrote {

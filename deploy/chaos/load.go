@@ -260,7 +260,8 @@ func (c *client) replay(first response, floor uint64, method, path, body string,
 	}
 	c.l.r.count("replays", 1)
 	if a.status != first.status || string(a.body) != string(first.body) || a.header.Get("ETag") != first.header.Get("ETag") {
-		c.l.r.violation("%s %s was answered %d %s, and with the same key later %d %s", method, path, first.status, first.body, a.status, a.body)
+		c.l.r.violation("%s %s was answered %d %s, and with the same key later %d %s",
+			method, path, first.status, first.body, a.status, a.body)
 	}
 	if a.header.Get("Idempotency-Replayed") != "true" {
 		c.l.r.violation("%s %s with a key that was answered already is not marked as replayed: %d %s", method, path, a.status, a.body)

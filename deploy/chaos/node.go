@@ -99,7 +99,14 @@ func (n *node) start(join ...string) {
 		told = n.ID + ".chaos.test:" + port
 	}
 
-	n.Args = []string{"--advertise-raft", told, "--advertise-http", httpsPrefix + n.HTTP, "--expiry", "2s", "--mark-interval", "1s", "--private-targets", "--secret-file", n.r.secretFile()}
+	n.Args = []string{
+		"--advertise-raft", told,
+		"--advertise-http", httpsPrefix + n.HTTP,
+		"--expiry", "2s",
+		"--mark-interval", "1s",
+		"--private-targets",
+		"--secret-file", n.r.secretFile(),
+	}
 	if n.small {
 		n.Args = append(n.Args, "--disk-reserve", smallReserve)
 	}
@@ -115,7 +122,11 @@ func (n *node) start(join ...string) {
 	if n.storm {
 		entries = 32
 	}
-	n.Env = []string{"CHAOS_CLOCK=" + n.clock, fmt.Sprintf("CHAOS_SNAPSHOT_ENTRIES=%d", entries), fmt.Sprintf("CHAOS_TRAILING_LOGS=%d", entries/4)}
+	n.Env = []string{
+		"CHAOS_CLOCK=" + n.clock,
+		fmt.Sprintf("CHAOS_SNAPSHOT_ENTRIES=%d", entries),
+		fmt.Sprintf("CHAOS_TRAILING_LOGS=%d", entries/4),
+	}
 
 	n.allowExit()
 	n.r.must(n.r.net.Push(n.ID))

@@ -148,7 +148,10 @@ func (l *load) book(i int) *book {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if l.books[i] == nil || l.books[i].spent() {
-		l.books[i] = &book{name: listOf(listOwners[i%len(listOwners)], fmt.Sprintf("book-%d-%d-", l.part, len(l.all))), deleted: [2]map[uint64]bool{{}, {}}}
+		l.books[i] = &book{
+			name:    listOf(listOwners[i%len(listOwners)], fmt.Sprintf("book-%d-%d-", l.part, len(l.all))),
+			deleted: [2]map[uint64]bool{{}, {}},
+		}
 		l.all = append(l.all, l.books[i])
 	}
 	l.books[i].uses++

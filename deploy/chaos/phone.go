@@ -36,7 +36,13 @@ const (
 
 // phone starts a phone that writes until the load ends.
 func (l *load) phone() *phone {
-	p := &phone{l: l, random: rand.New(rand.NewPCG(l.r.opt.seed, 1<<35+uint64(l.part))), list: fmt.Sprintf("/dav/me/phone.%d/", l.part), copy: map[string]string{}, may: map[string][]string{}}
+	p := &phone{
+		l:      l,
+		random: rand.New(rand.NewPCG(l.r.opt.seed, 1<<35+uint64(l.part))),
+		list:   fmt.Sprintf("/dav/me/phone.%d/", l.part),
+		copy:   map[string]string{},
+		may:    map[string][]string{},
+	}
 	l.done.Go(func() {
 		for n := 0; l.ctx.Err() == nil; n++ {
 			switch {
@@ -70,7 +76,8 @@ func (p *phone) write(title string) {
 		title = gone
 		a, err = p.do("DELETE", p.list+file, "")
 	} else {
-		a, err = p.do("PUT", p.list+file, "BEGIN:VCALENDAR\r\nVERSION:2.0\r\nPRODID:-//chaos//phone//EN\r\nBEGIN:VTODO\r\nUID:"+file+"\r\nDTSTAMP:20261224T100000Z\r\nSUMMARY:"+title+
+		a, err = p.do("PUT", p.list+file, "BEGIN:VCALENDAR\r\nVERSION:2.0\r\nPRODID:-//chaos//phone//EN\r\nBEGIN:VTODO\r\nUID:"+file+
+			"\r\nDTSTAMP:20261224T100000Z\r\nSUMMARY:"+title+
 			"\r\nEND:VTODO\r\nEND:VCALENDAR\r\n", "Content-Type", "text/calendar")
 	}
 
@@ -80,7 +87,9 @@ func (p *phone) write(title string) {
 	}
 
 	switch {
-	case err != nil && isDialError(err), err == nil && a.status == http.StatusServiceUnavailable, err == nil && a.status == http.StatusTooManyRequests:
+	case err != nil && isDialError(err),
+		err == nil && a.status == http.StatusServiceUnavailable,
+		err == nil && a.status == http.StatusTooManyRequests:
 		return // it was not applied
 	case err == nil && a.status == http.StatusNotFound && title == gone:
 		if !slices.Contains(known, gone) {
@@ -98,7 +107,9 @@ func (p *phone) write(title string) {
 // sync brings the copy up to date. It returns false if no answer came.
 func (p *phone) sync() bool {
 	token := p.token
-	a, err := p.do("REPORT", p.list, `<sync-collection xmlns="DAV:"><sync-token>`+token+`</sync-token><sync-level>1</sync-level><prop><getetag/></prop></sync-collection>`)
+	a, err := p.do("REPORT", p.list,
+		`<sync-collection xmlns="DAV:"><sync-token>`+token+
+			`</sync-token><sync-level>1</sync-level><prop><getetag/></prop></sync-collection>`)
 	if err != nil || a.status >= 500 {
 		return false
 	}

@@ -71,7 +71,14 @@ func newRun(opt options, out io.Writer) (*run, error) {
 		random: rand.New(rand.NewPCG(opt.seed, 1)), faults: map[string]int{}, without: map[string]bool{}, counts: map[string]int{}}
 	r.http = ownerTransport{&http.Transport{}, r, ""}
 	r.ctx, r.stop = context.WithCancel(context.Background())
-	r.watch = &watch{r: r, leaders: map[uint64]string{}, claims: map[string]uint64{}, commits: map[string]uint64{}, last: map[string]uint64{}, down: map[[2]string]bool{}}
+	r.watch = &watch{
+		r:       r,
+		leaders: map[uint64]string{},
+		claims:  map[string]uint64{},
+		commits: map[string]uint64{},
+		last:    map[string]uint64{},
+		down:    map[[2]string]bool{},
+	}
 	r.audit, r.tape.Step = &audit{r: r, entries: map[uint64]entry{}, opened: map[uint64]string{}}, time.Second
 
 	if r.bin == "" {

@@ -58,8 +58,8 @@ func (w *watch) sample(n *node) {
 	}
 }
 
-// checkOneLeader checks that no term has two leaders. A node does not read its leader and its term atomically, so a claim counts only if the
-// node makes it twice in the same term.
+// checkOneLeader checks that no term has two leaders. A node does not read its leader and its term atomically, so a
+// claim counts only if the node makes it twice in the same term.
 func (w *watch) checkOneLeader(c api.Cluster) {
 	w.mu.Lock()
 	defer w.mu.Unlock()

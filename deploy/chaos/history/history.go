@@ -51,7 +51,13 @@ func (h *History) Record(client int, input Input, do func() (output any, outcome
 	if h.ops == nil {
 		h.ops = map[string][]porcupine.Operation{}
 	}
-	h.ops[input.key()] = append(h.ops[input.key()], porcupine.Operation{ClientId: client, Input: input, Call: call, Output: output, Return: end})
+	h.ops[input.key()] = append(h.ops[input.key()], porcupine.Operation{
+		ClientId: client,
+		Input:    input,
+		Call:     call,
+		Output:   output,
+		Return:   end,
+	})
 }
 
 // Len returns the number of operations and the number with an unknown outcome.

@@ -87,7 +87,8 @@ func run(ctx context.Context, todod, keep string) error {
 		return fmt.Errorf("work with the client: %w", err)
 	}
 
-	fmt.Printf("client: generated in %.1f s, compiled and tried in %.1f s\n", generated.Seconds(), (time.Since(begin) - generated).Seconds())
+	fmt.Printf("client: generated in %.1f s, compiled and tried in %.1f s\n",
+		generated.Seconds(), (time.Since(begin) - generated).Seconds())
 	return nil
 }
 

@@ -12,7 +12,10 @@ import (
 // tododAt measures with todod bench, which starts three nodes of the program nodes.
 func tododAt(exe, nodes, dir string) program {
 	return func(ctx context.Context, w workload, length time.Duration) (figures, error) {
-		args := []string{"bench", "--program", nodes, "--output", "json", "--keys=false", "--mix", strconv.Itoa(w.writes), "--conns", strconv.Itoa(w.conns), "--duration", length.String(), "--data", dir}
+		args := []string{
+			"bench", "--program", nodes, "--output", "json", "--keys=false",
+			"--mix", strconv.Itoa(w.writes), "--conns", strconv.Itoa(w.conns), "--duration", length.String(), "--data", dir,
+		}
 		if w.byKey {
 			args = append(args, "--by-key", "--lists", "1")
 		}

@@ -46,14 +46,16 @@ func smokeTest(ctx context.Context, c *generated.ClientWithResponses) error {
 		if err != nil {
 			return err
 		}
-		if e := added.JSON201; e == nil || e.Id != 1 || e.Title != "Dentist" || e.Date == nil || !e.Date.Equal(date.Time) || e.Tags == nil || (*e.Tags)[0] != "health" {
+		if e := added.JSON201; e == nil || e.Id != 1 || e.Title != "Dentist" || e.Date == nil ||
+			!e.Date.Equal(date.Time) || e.Tags == nil || (*e.Tags)[0] != "health" {
 			return unexpected("add", added.HTTPResponse, added.Body)
 		}
 		tag = added.HTTPResponse.Header.Get("ETag")
 	}
 
 	done := true
-	patched, err := c.PatchEntryWithResponse(ctx, "bob & co", 1, &generated.PatchEntryParams{IfMatch: &tag}, generated.EntryPatch{Done: &done})
+	patched, err := c.PatchEntryWithResponse(ctx, "bob & co", 1,
+		&generated.PatchEntryParams{IfMatch: &tag}, generated.EntryPatch{Done: &done})
 	if err != nil {
 		return err
 	}
@@ -61,7 +63,8 @@ func smokeTest(ctx context.Context, c *generated.ClientWithResponses) error {
 		return unexpected("patch", patched.HTTPResponse, patched.Body)
 	}
 
-	if patched, err = c.PatchEntryWithResponse(ctx, "bob & co", 1, &generated.PatchEntryParams{IfMatch: &tag}, generated.EntryPatch{Done: &done}); err != nil {
+	if patched, err = c.PatchEntryWithResponse(ctx, "bob & co", 1,
+		&generated.PatchEntryParams{IfMatch: &tag}, generated.EntryPatch{Done: &done}); err != nil {
 		return err
 	}
 	if p := patched.ApplicationproblemJSON412; p == nil || p.Code != "precondition" || p.Outcome == nil || *p.Outcome != "not_applied" {

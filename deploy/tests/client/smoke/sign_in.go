@@ -69,7 +69,10 @@ func newToken(ctx context.Context, server string) (string, error) {
 	}
 
 	link, password := added.JSON200.Link, "correct horse battery staple"
-	welcomed, err := c.UseLinkWithResponse(ctx, nil, generated.Welcome{Code: link[strings.LastIndexAny(link, "#/=")+1:], Password: &password})
+	welcomed, err := c.UseLinkWithResponse(ctx, nil, generated.Welcome{
+		Code:     link[strings.LastIndexAny(link, "#/=")+1:],
+		Password: &password,
+	})
 	if err != nil {
 		return "", err
 	}
