@@ -419,5 +419,6 @@ func (a *actor) reads(stored string) bool {
 // isListed reports whether a stored list is among those that the actor's views show. An inherited one is only if it is shared with them.
 func (a *actor) isListed(stored string) bool {
 	owner, _ := a.owner(stored)
-	return a.reads(stored) && (owner == a.id || a.id == Root || a.cred.Lists != nil || a.rows.shared(a.rows.listNum(stored), a.id) != todo.NoRight)
+	return a.reads(stored) &&
+		(owner == a.id || a.id == Root || a.cred.Lists != nil || a.rows.shared(a.rows.listNum(stored), a.id) != todo.NoRight)
 }

@@ -54,7 +54,12 @@ func (v *View) NextForHook(id HookID, epoch, since uint64, now int64) (m HookMes
 	}
 
 	to.rules = v.meta.Version
-	s := sight{v: &View{rows: v.rows, meta: v.meta, store: v.store, as: to, now: now}, past: &listEvents{}, followed: &Names{}, chosen: len(h.lists) > 0}
+	s := sight{
+		v:        &View{rows: v.rows, meta: v.meta, store: v.store, as: to, now: now},
+		past:     &listEvents{},
+		followed: &Names{},
+		chosen:   len(h.lists) > 0,
+	}
 	chosen, left := v.rows.chooser(h.lists), hookRead
 	v.scanChanges(to.id, since, func(rev uint64, payload []byte) bool {
 		if c := decodeChange(rev, payload); m.fill(&s, &c, chosen) {

@@ -44,7 +44,9 @@ func (r rows) mentionsOf(people ...Person) func(*todo.Comment) []todo.Mention {
 	return func(c *todo.Comment) (found []todo.Mention) {
 		all, is := c.Meant, func(p Person, id string) bool { return p.ID == id }
 		if !c.Resolved && !c.Imported {
-			all, is = todo.MentionedNames(c.Text), func(p Person, name string) bool { return p.Since <= c.Time && nameAt(p, c.Time) == name }
+			all, is = todo.MentionedNames(c.Text), func(p Person, name string) bool {
+				return p.Since <= c.Time && nameAt(p, c.Time) == name
+			}
 		}
 		for _, m := range all {
 			if i := slices.IndexFunc(people, func(p Person) bool { return is(p, m.Person) }); i >= 0 {

@@ -106,7 +106,16 @@ func (n *newsRead) addComments() {
 				continue
 			}
 			if follows || l.assignments && c.Untold > l.sharedAt || len(myMentions(&c)) > 0 {
-				x := NewsItem{What: NewsComment, At: c.Time, By: n.as.personName(c.By), List: l.called, ID: e.ID, Title: e.Title, Date: e.Date, Comment: c.Number}
+				x := NewsItem{
+					What:    NewsComment,
+					At:      c.Time,
+					By:      n.as.personName(c.By),
+					List:    l.called,
+					ID:      e.ID,
+					Title:   e.Title,
+					Date:    e.Date,
+					Comment: c.Number,
+				}
 				x.Text, x.FileType = c.Excerpt()
 				n.items = append(n.items, x)
 			}

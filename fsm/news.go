@@ -170,7 +170,15 @@ func (n *newsRead) addAssignments() {
 			pending[at] = nil
 			if t.Who != n.me && t.At >= n.since {
 				found++
-				n.items = append(n.items, NewsItem{What: what, At: t.At, By: n.as.personName(t.Who), List: l.called, ID: e.ID, Title: e.Title, Date: e.Date})
+				n.items = append(n.items, NewsItem{
+					What:  what,
+					At:    t.At,
+					By:    n.as.personName(t.Who),
+					List:  l.called,
+					ID:    e.ID,
+					Title: e.Title,
+					Date:  e.Date,
+				})
 			}
 		}
 		return true

@@ -43,7 +43,8 @@ type listAudience struct {
 // queueNotices tells people about the changes in r.txn. A command on lists that only its author reads costs no lookup, and any other
 // list without subscribers costs one.
 func (r *Replica) queueNotices(cmd *todo.Command, changed []todo.Item, to *audience) {
-	if to == nil || len(to.people) == 1 && to.people[0].id == r.by.id || cmd.Quiet || cmd.Ops[0].Kind == todo.Undo || !r.follows(rule.Notices) {
+	if to == nil || len(to.people) == 1 && to.people[0].id == r.by.id ||
+		cmd.Quiet || cmd.Ops[0].Kind == todo.Undo || !r.follows(rule.Notices) {
 		return
 	}
 	q := noticeQueue{r: r, moved: movedAssignees(changed)}
@@ -108,7 +109,8 @@ func noticeKindOf(e *todo.TxnEntry) NoticeKind {
 // newAssignee returns the ID of the person to whom the command assigned an open entry, or "". A move assigns nothing.
 func (q *noticeQueue) newAssignee(e *todo.TxnEntry) string {
 	now := e.Entry.More.Get().Assignee
-	again := q.r.follows(rule.RepeatedTurnNotice) && e.Entry.More.Get().Rotation != nil && noticeKindOf(e) == NoticeDone // nobody else can take the turn
+	// A turn comes to the same person again if nobody else can take it.
+	again := q.r.follows(rule.RepeatedTurnNotice) && e.Entry.More.Get().Rotation != nil && noticeKindOf(e) == NoticeDone
 	if now == "" || e.Entry.Done || e.Existed && e.Old.More.Get().Assignee == now && !again {
 		return ""
 	}
@@ -169,7 +171,8 @@ func (q *noticeQueue) nameFor(person string, l *listAudience) string {
 		return name
 	}
 	to, active := q.r.rows().recipient(person, q.r.meta.First)
-	if active && person != q.r.by.id && l.list.Name != "" && !l.list.InTrash() && to.reads(l.list.Name) && !to.rows.muted(l.list.Num, to.settings()) {
+	if active && person != q.r.by.id && l.list.Name != "" && !l.list.InTrash() &&
+		to.reads(l.list.Name) && !to.rows.muted(l.list.Num, to.settings()) {
 		name = to.displayName(l.list.Name)
 	}
 	if l.told == nil {
@@ -221,7 +224,8 @@ func (r *Replica) addNotice(all *[]Notice, more *uint64, x Notice) {
 	last := &(*all)[n-1]
 	switch x.Title = ""; {
 	case !r.follows(rule.NoticeRuns):
-	case last.Title == "" && last.ID+last.following+1 == x.ID && last.num == x.num && last.What == x.What && last.By == x.By && last.completed == x.completed &&
+	case last.Title == "" && last.ID+last.following+1 == x.ID && last.num == x.num &&
+		last.What == x.What && last.By == x.By && last.completed == x.completed &&
 		last.comment == x.comment:
 		last.following += 1 + x.following
 		return

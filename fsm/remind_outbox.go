@@ -274,7 +274,14 @@ func (d Delivery) Command(principal string) Command {
 }
 
 func (r *reader) delivery() Delivery {
-	d := Delivery{Next: r.uvarint(), Number: r.uvarint(), Result: DeliveryResult(r.byte()), Named: r.uvarint(), Again: r.int(), Error: r.string()}
+	d := Delivery{
+		Next:   r.uvarint(),
+		Number: r.uvarint(),
+		Result: DeliveryResult(r.byte()),
+		Named:  r.uvarint(),
+		Again:  r.int(),
+		Error:  r.string(),
+	}
 	r.bad = r.bad || d.Result < Delivered || d.Result > SendAgain
 	return d
 }
@@ -317,10 +324,24 @@ func (r *Replica) applyDelivery(d Delivery, by *actor) Result {
 	switch d.Result {
 	case Delivered:
 		if rest := m.Reminders[min(d.Named, uint64(len(m.Reminders))):]; len(rest) > 0 { // added after sending
-			r.addMessage(&Message{ID: messageID(m.Target, []byte(m.ID)), Owner: m.Owner, Target: m.Target, Next: r.meta.Time, Reminders: rest, More: m.More})
+			r.addMessage(&Message{
+				ID:        messageID(m.Target, []byte(m.ID)),
+				Owner:     m.Owner,
+				Target:    m.Target,
+				Next:      r.meta.Time,
+				Reminders: rest,
+				More:      m.More,
+			})
 		}
 		if rest := m.Notices[min(d.Named, uint64(len(m.Notices))):]; len(rest) > 0 {
-			r.addMessage(&Message{ID: messageID(m.Target, []byte(m.ID)), Owner: m.Owner, Target: m.Target, Next: r.meta.Time, Notices: rest, More: m.More})
+			r.addMessage(&Message{
+				ID:      messageID(m.Target, []byte(m.ID)),
+				Owner:   m.Owner,
+				Target:  m.Target,
+				Next:    r.meta.Time,
+				Notices: rest,
+				More:    m.More,
+			})
 		}
 	case Postponed:
 		m.Next = d.Again
@@ -371,7 +392,16 @@ func (m *Message) append(b []byte) []byte {
 
 func decodeMessage(b []byte) Message {
 	in := &reader{b: b}
-	m := Message{Number: in.uvarint(), ID: in.string(), Owner: in.string(), Target: in.string(), Next: in.int(), Tries: in.uvarint(), Error: in.string(), More: in.uvarint()}
+	m := Message{
+		Number: in.uvarint(),
+		ID:     in.string(),
+		Owner:  in.string(),
+		Target: in.string(),
+		Next:   in.int(),
+		Tries:  in.uvarint(),
+		Error:  in.string(),
+		More:   in.uvarint(),
+	}
 	m.Reminders = make([]Reminder, in.count(7))
 	if len(m.Reminders) == 0 && len(in.b) > 0 {
 		switch in.byte() {
@@ -382,7 +412,15 @@ func decodeMessage(b []byte) Message {
 		}
 	}
 	for i := range m.Reminders {
-		m.Reminders[i] = Reminder{List: in.string(), ID: in.uvarint(), Title: in.string(), Date: in.string(), Time: in.string(), TZ: in.string(), At: in.int()}
+		m.Reminders[i] = Reminder{
+			List:  in.string(),
+			ID:    in.uvarint(),
+			Title: in.string(),
+			Date:  in.string(),
+			Time:  in.string(),
+			TZ:    in.string(),
+			At:    in.int(),
+		}
 	}
 	if len(in.b) > 0 {
 		for i := range m.Reminders {

@@ -14,7 +14,14 @@ import (
 //
 // expendable reports whether the row with a key may be lost. So may all rows between two such keys. Salvage fails with ErrCorrupt
 // if any other row is lost, and otherwise as Check does.
-func Salvage(file io.ReaderAt, size int64, m Meta, to *Builder, expendable func(key []byte) bool, visit func(key string, payload []byte)) (cluster string, err error) {
+func Salvage(
+	file io.ReaderAt,
+	size int64,
+	m Meta,
+	to *Builder,
+	expendable func(key []byte) bool,
+	visit func(key string, payload []byte),
+) (cluster string, err error) {
 	s := salvager{meta: m, to: to, expendable: expendable, visit: visit}
 	err = s.read(file, size)
 	return s.cluster, err

@@ -32,5 +32,7 @@ func CheckDisplayName(name string) error {
 
 // disturbsLine reports whether r is a control character, a line or paragraph separator, or has the Unicode property Bidi_Control.
 func disturbsLine(r rune) bool {
-	return r < 0x20 || r >= 0x7f && r <= 0x9f || r == 0x061c || r == 0x200e || r == 0x200f || r >= 0x2028 && r <= 0x202e || r >= 0x2066 && r <= 0x2069
+	return r < 0x20 || r >= 0x7f && r <= 0x9f ||
+		r == 0x061c || r == 0x200e || r == 0x200f ||
+		r >= 0x2028 && r <= 0x202e || r >= 0x2066 && r <= 0x2069
 }

@@ -217,7 +217,8 @@ func (f field) String() string {
 // has reports whether has: and no: accept the field.
 func (f field) has() bool {
 	switch f {
-	case fieldDate, fieldDue, fieldTime, fieldTag, fieldPriority, fieldNotes, fieldRepeat, fieldRemind, fieldParent, fieldSub, fieldCompleted, fieldUID,
+	case fieldDate, fieldDue, fieldTime, fieldTag, fieldPriority, fieldNotes,
+		fieldRepeat, fieldRemind, fieldParent, fieldSub, fieldCompleted, fieldUID,
 		fieldAssignee, fieldRotation, fieldComments, fieldAttachments:
 		return true
 	}
@@ -394,5 +395,6 @@ func appendText(b []byte, s string, value bool) []byte {
 
 // isPlain reports whether r never needs quoting in a filter.
 func isPlain(r rune) bool {
-	return r >= '0' && r <= '9' || r >= 'a' && r <= 'z' || r >= 'A' && r <= 'Z' || r == '_' || r >= 0xa1 && !isSpace(r) && r != utf8.RuneError
+	return r >= '0' && r <= '9' || r >= 'a' && r <= 'z' || r >= 'A' && r <= 'Z' ||
+		r == '_' || r >= 0xa1 && !isSpace(r) && r != utf8.RuneError
 }

@@ -24,7 +24,8 @@ const (
 var (
 	isFigure   = regexp.MustCompile(`^` + amountForm + perForm + `$`).MatchString
 	isCurrency = regexp.MustCompile(`^` + currencyForm + perForm + `$`).MatchString
-	isPrice    = regexp.MustCompile(`^[-=]?(?:` + currencyForm + amountForm + `|` + amountForm + currencyForm + `)` + perForm + `$`).MatchString
+	isPrice    = regexp.MustCompile(`^[-=]?(?:` + currencyForm + amountForm + `|` + amountForm + currencyForm + `)` +
+		perForm + `$`).MatchString
 
 	// roughly are the words that may stand between a schedule and its price.
 	roughly = set("ca circa approx approximately around roughly etwa je max each")
@@ -53,7 +54,10 @@ func (l *line) markPrices() {
 
 		first, last := i, i
 		currency := func(j int) bool { // "Fr." is Friday too
-			return l.bare(j) != "" && l.words[j].core != aside && (isCurrency(l.bare(j)) || l.bare(j) == "fr" && onlyAmount(word) && (!dottedDay(word) || strings.HasSuffix(word, "-")))
+			return l.bare(j) != "" &&
+				l.words[j].core != aside &&
+				(isCurrency(l.bare(j)) ||
+					l.bare(j) == "fr" && onlyAmount(word) && (!dottedDay(word) || strings.HasSuffix(word, "-")))
 		}
 		switch {
 		case isPrice(word):
@@ -132,7 +136,8 @@ func numberRemark(w []string, runs []run) string {
 // a measure. Halves, thirds, quarters and eighths are one at the beginning of a line too, unless a time or a separator follows.
 func (l *line) isQuantity(w []string, i int) bool {
 	next := at(w, i+1)
-	if !digit(w[i]) || w[i][0] == '0' || strings.HasSuffix(w[i], ".") || strings.Count(w[i], "/")+strings.Count(w[i], ".") != 1 || l.comma(i) {
+	if !digit(w[i]) || w[i][0] == '0' || strings.HasSuffix(w[i], ".") ||
+		strings.Count(w[i], "/")+strings.Count(w[i], ".") != 1 || l.comma(i) {
 		return false
 	}
 	if measures[strings.TrimSuffix(next, "s")] {

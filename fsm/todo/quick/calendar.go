@@ -8,12 +8,16 @@ import (
 )
 
 var months = map[string]time.Month{
-	"january": 1, "jan": 1, "february": 2, "feb": 2, "march": 3, "mar": 3, "april": 4, "apr": 4, "may": 5, "june": 6, "jun": 6, "july": 7, "jul": 7,
-	"august": 8, "aug": 8, "september": 9, "sep": 9, "sept": 9, "october": 10, "oct": 10, "november": 11, "nov": 11, "december": 12, "dec": 12,
+	"january": 1, "jan": 1, "february": 2, "feb": 2, "march": 3, "mar": 3, "april": 4, "apr": 4,
+	"may": 5, "june": 6, "jun": 6, "july": 7, "jul": 7,
+	"august": 8, "aug": 8, "september": 9, "sep": 9, "sept": 9,
+	"october": 10, "oct": 10, "november": 11, "nov": 11, "december": 12, "dec": 12,
 
 	// German and French, except mars, which is also a planet and a chocolate bar.
-	"januar": 1, "jänner": 1, "februar": 2, "märz": 3, "mär": 3, "mai": 5, "juni": 6, "juli": 7, "oktober": 10, "okt": 10, "dezember": 12, "dez": 12,
-	"janvier": 1, "janv": 1, "février": 2, "févr": 2, "avril": 4, "avr": 4, "juin": 6, "juillet": 7, "juil": 7, "août": 8, "septembre": 9, "octobre": 10, "novembre": 11,
+	"januar": 1, "jänner": 1, "februar": 2, "märz": 3, "mär": 3, "mai": 5,
+	"juni": 6, "juli": 7, "oktober": 10, "okt": 10, "dezember": 12, "dez": 12,
+	"janvier": 1, "janv": 1, "février": 2, "févr": 2, "avril": 4, "avr": 4, "juin": 6,
+	"juillet": 7, "juil": 7, "août": 8, "septembre": 9, "octobre": 10, "novembre": 11,
 	"décembre": 12, "déc": 12,
 }
 
@@ -34,7 +38,8 @@ func (r *reading) readDigits(w []string, said bool) int {
 	case len(ways) == 0 || w[0] == "24/7" && !said:
 		return 0
 	case len(ways) == 2:
-		r.unclear = fmt.Sprintf("%s can be %s or %s: set the order with `todo config date-order`", w[0], ways[0].Format("2 January"), ways[1].Format("2 January"))
+		r.unclear = fmt.Sprintf("%s can be %s or %s: set the order with `todo config date-order`",
+			w[0], ways[0].Format("2 January"), ways[1].Format("2 January"))
 	}
 	if !r.setDay(ways[0], false) {
 		return 0
@@ -47,7 +52,8 @@ func (r *reading) readDigits(w []string, said bool) int {
 	if !short && sep == "." && len(w[0]) == len("15.1.27") && !said {
 		r.sure-- // probably a version number, unless next to a time
 	}
-	if short && sep == "." && !said && (w[0][len(w[0])-1] != '.' || ways[0].Day() <= 12 && r.in.Order != "dmy" && languages[r.in.Lang] == nil) {
+	if short && sep == "." && !said &&
+		(w[0][len(w[0])-1] != '.' || ways[0].Day() <= 12 && r.in.Order != "dmy" && languages[r.in.Lang] == nil) {
 		r.sure-- // it may be a price or a version too
 		if ways[0].Day() <= 12 {
 			r.unclear = fmt.Sprintf("%s can be a date or a number: for the date write %s", w[0], ways[0].Format("2 Jan"))

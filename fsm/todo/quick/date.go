@@ -6,7 +6,8 @@ import (
 )
 
 var weekdays = map[string]time.Weekday{
-	"monday": 1, "mon": 1, "tuesday": 2, "tue": 2, "tues": 2, "wednesday": 3, "wed": 3, "weds": 3, "thursday": 4, "thu": 4, "thur": 4, "thurs": 4,
+	"monday": 1, "mon": 1, "tuesday": 2, "tue": 2, "tues": 2,
+	"wednesday": 3, "wed": 3, "weds": 3, "thursday": 4, "thu": 4, "thur": 4, "thurs": 4,
 	"friday": 5, "fri": 5, "saturday": 6, "sat": 6, "sunday": 0, "sun": 0,
 }
 
@@ -27,10 +28,13 @@ var names = []struct {
 	{[]string{"next week", "start of next week", "beginning of next week"}, inWeek(1, 0)},
 	{[]string{"end of next week"}, inWeek(1, 6)},
 	{[]string{"next month", "start of next month", "beginning of next month"}, func(t time.Time) time.Time { return firstOf(t, 1) }},
-	{[]string{"end of month", "end of the month", "at the end of the month", "end of this month", "eom"}, func(t time.Time) time.Time { return firstOf(t, 1).AddDate(0, 0, -1) }},
+	{[]string{"end of month", "end of the month", "at the end of the month", "end of this month", "eom"},
+		func(t time.Time) time.Time { return firstOf(t, 1).AddDate(0, 0, -1) }},
 	{[]string{"end of next month"}, func(t time.Time) time.Time { return firstOf(t, 2).AddDate(0, 0, -1) }},
 	{[]string{"next year"}, func(t time.Time) time.Time { return firstOf(t, 13-int(t.Month())) }},
-	{[]string{"end of year", "end of the year", "end of this year", "eoy"}, func(t time.Time) time.Time { return firstOf(t, 13-int(t.Month())).AddDate(0, 0, -1) }},
+	{[]string{"end of year", "end of the year", "end of this year", "eoy"}, func(t time.Time) time.Time {
+		return firstOf(t, 13-int(t.Month())).AddDate(0, 0, -1)
+	}},
 }
 
 func days(n int) func(time.Time) time.Time {
@@ -51,7 +55,8 @@ func firstOf(day time.Time, months int) time.Time {
 
 // dateForms are the parsers for dates. said is true if a word such as "on" or "due" introduced the date.
 var dateForms = []func(r *reading, w []string, said bool) int{
-	(*reading).readRange, (*reading).readName, (*reading).readWeekday, (*reading).readDigits, (*reading).readMonthDay, (*reading).readDayOfMonth, (*reading).readSpan,
+	(*reading).readRange, (*reading).readName, (*reading).readWeekday, (*reading).readDigits,
+	(*reading).readMonthDay, (*reading).readDayOfMonth, (*reading).readSpan,
 }
 
 // readDate reads a date with an optional introductory word such as "on" or "due".
@@ -271,7 +276,8 @@ func nthOf(first time.Time, n int, wd time.Weekday) time.Time {
 
 // spans are the units of "in 3 days", each given in months, days or minutes.
 var spans = map[string]struct{ months, days, minutes int }{
-	"day": {days: 1}, "week": {days: 7}, "wk": {days: 7}, "fortnight": {days: 14}, "month": {months: 1}, "year": {months: 12}, "yr": {months: 12},
+	"day": {days: 1}, "week": {days: 7}, "wk": {days: 7}, "fortnight": {days: 14},
+	"month": {months: 1}, "year": {months: 12}, "yr": {months: 12},
 	"hour": {minutes: 60}, "hr": {minutes: 60}, "h": {minutes: 60}, "minute": {minutes: 1}, "min": {minutes: 1},
 }
 

@@ -200,7 +200,8 @@ func (g *language) idiom(w []string, i int, tables ...[]idiom) (string, int) {
 	for _, table := range tables {
 		for _, m := range table {
 			end := i + len(m.pattern)
-			if end > len(w) || !slices.EqualFunc(w[i:end], m.pattern, g.matches) || !g.matches(before, m.before) || !g.matches(at(w, end), m.after) {
+			if end > len(w) || !slices.EqualFunc(w[i:end], m.pattern, g.matches) ||
+				!g.matches(before, m.before) || !g.matches(at(w, end), m.after) {
 				continue
 			}
 
@@ -270,5 +271,7 @@ func (l *line) finalVerb(i int) bool {
 	first, _ := utf8.DecodeRuneInString(l.text[w.first:])
 	rest := l.cores()[i+1:]
 	last := len(rest) == 0 || len(rest) == 1 && new(reading).readPriority(rest) == 1
-	return last && unicode.IsLower(first) && slices.ContainsFunc(l.lang.verbEndings, func(end string) bool { return strings.HasSuffix(w.core, end) })
+	return last &&
+		unicode.IsLower(first) &&
+		slices.ContainsFunc(l.lang.verbEndings, func(end string) bool { return strings.HasSuffix(w.core, end) })
 }

@@ -132,7 +132,8 @@ func (l *line) occasion(from, to int, follows, leads bool, all *reading) int {
 
 // onlyGlue reports whether the words are a few prepositions, articles and numbers.
 func onlyGlue(m []string) bool {
-	return len(m) <= 4 && !slices.ContainsFunc(m, func(word string) bool { _, ok := dayNumber(word); return !ok && !glue[word] && word != "" })
+	return len(m) <= 4 &&
+		!slices.ContainsFunc(m, func(word string) bool { _, ok := dayNumber(word); return !ok && !glue[word] && word != "" })
 }
 
 // namesDay reports whether word i is a foreign day, the month of a date, or the number of a week. m holds the meanings of the words, and
@@ -226,7 +227,10 @@ func (l *line) isShortDay(w []string, i int, r *run) bool {
 	case unicode.IsUpper(rune(l.text[word.first])) && !digit(clock) && (namesToo[short] || short == "mar"):
 		return false
 	}
-	return !namesToo[short] || l.lang.ignoresAccents || strings.HasSuffix(strings.TrimRight(clock, "0123456789"), "h") || strings.HasPrefix(clock, "à")
+	return !namesToo[short] ||
+		l.lang.ignoresAccents ||
+		strings.HasSuffix(strings.TrimRight(clock, "0123456789"), "h") ||
+		strings.HasPrefix(clock, "à")
 }
 
 // qualifier returns the index of the first word about the calendar, if the words after a run are only about the calendar: "of week 2",
@@ -240,7 +244,8 @@ func qualifier(m []string) int {
 		_, isOrdinal := ordinal(word)
 		_, isNumber := count(word)
 		switch {
-		case isOrdinal, places[word] != 0, edges[word], holidays[word], months[word] != 0, units[strings.TrimSuffix(word, "s")].freq != "", isWeekday(word),
+		case isOrdinal, places[word] != 0, edges[word], holidays[word], months[word] != 0,
+			units[strings.TrimSuffix(word, "s")].freq != "", isWeekday(word),
 			isNumber && i > 0 && m[i-1] == "the":
 			if first < 0 {
 				first = i

@@ -227,7 +227,11 @@ func (l *line) quoted() {
 			open = i
 		}
 		text = strings.TrimRight(text, ",;.")
-		if open >= 0 && (strings.HasSuffix(text, `"`) || strings.HasSuffix(text, "”") || len(text) > len("“") && strings.HasSuffix(text, "“")) && (open < i || len(text) > 1) {
+		if open >= 0 &&
+			(strings.HasSuffix(text, `"`) ||
+				strings.HasSuffix(text, "”") ||
+				len(text) > len("“") && strings.HasSuffix(text, "“")) &&
+			(open < i || len(text) > 1) {
 			for ; open <= i; open++ {
 				l.words[open].literal = true
 			}

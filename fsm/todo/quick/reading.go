@@ -54,7 +54,8 @@ var kinds = [...]struct {
 	Kind
 	read func(r *reading, w []string) int
 }{
-	{Repeat, (*reading).readRepeat}, {Repeat, (*reading).readEnd}, {Date, (*reading).readDate}, {Time, (*reading).readPart}, {Time, (*reading).readTime},
+	{Repeat, (*reading).readRepeat}, {Repeat, (*reading).readEnd}, {Date, (*reading).readDate},
+	{Time, (*reading).readPart}, {Time, (*reading).readTime},
 	{Priority, (*reading).readPriority},
 }
 
@@ -239,7 +240,8 @@ func number(s string) (int, bool) {
 }
 
 var small = map[string]int{
-	"one": 1, "two": 2, "three": 3, "four": 4, "five": 5, "six": 6, "seven": 7, "eight": 8, "nine": 9, "ten": 10, "eleven": 11, "twelve": 12,
+	"one": 1, "two": 2, "three": 3, "four": 4, "five": 5, "six": 6,
+	"seven": 7, "eight": 8, "nine": 9, "ten": 10, "eleven": 11, "twelve": 12,
 }
 
 // count parses a number in digits or as a word.

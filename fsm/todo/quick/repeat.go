@@ -13,12 +13,15 @@ var units = map[string]struct {
 	freq     string
 	interval int
 }{
-	"day": {"DAILY", 1}, "week": {"WEEKLY", 1}, "wk": {"WEEKLY", 1}, "fortnight": {"WEEKLY", 2}, "month": {"MONTHLY", 1}, "quarter": {"MONTHLY", 3},
+	"day": {"DAILY", 1}, "week": {"WEEKLY", 1}, "wk": {"WEEKLY", 1}, "fortnight": {"WEEKLY", 2},
+	"month": {"MONTHLY", 1}, "quarter": {"MONTHLY", 3},
 	"year": {"YEARLY", 1}, "yr": {"YEARLY", 1},
-	"daily": {"DAILY", 1}, "weekly": {"WEEKLY", 1}, "fortnightly": {"WEEKLY", 2}, "monthly": {"MONTHLY", 1}, "quarterly": {"MONTHLY", 3}, "yearly": {"YEARLY", 1}, "annually": {"YEARLY", 1},
+	"daily": {"DAILY", 1}, "weekly": {"WEEKLY", 1}, "fortnightly": {"WEEKLY", 2},
+	"monthly": {"MONTHLY", 1}, "quarterly": {"MONTHLY", 3}, "yearly": {"YEARLY", 1}, "annually": {"YEARLY", 1},
 }
 
-var places = map[string]int{"first": 1, "second": 2, "third": 3, "fourth": 4, "fifth": 5, "last": -1, "1st": 1, "2nd": 2, "3rd": 3, "4th": 4, "5th": 5,
+var places = map[string]int{"first": 1, "second": 2, "third": 3, "fourth": 4, "fifth": 5, "last": -1,
+	"1st": 1, "2nd": 2, "3rd": 3, "4th": 4, "5th": 5,
 	"2nd-last": -2, "3rd-last": -3, "4th-last": -4}
 
 // readRepeat reads a repeat phrase.
@@ -34,11 +37,13 @@ func (r *reading) readRepeat(w []string) int {
 	}
 
 	if n := tooOften(w); n > 0 {
-		r.freq, r.unclear = "DAILY", fmt.Sprintf("%q is no repeat that a to-do can have: it needs days, such as \"every day\" or \"every 1st and 15th\"", strings.Join(w[:n], " "))
+		r.freq, r.unclear = "DAILY", fmt.Sprintf("%q is no repeat that a to-do can have: it needs days, such as \"every day\" or \"every 1st and 15th\"",
+			strings.Join(w[:n], " "))
 		return n
 	}
 
-	if n := begins(w, "at the end of every month", "at the end of each month", "end of every month", "end of each month", "every end of month"); n > 0 {
+	if n := begins(w, "at the end of every month", "at the end of each month",
+		"end of every month", "end of each month", "every end of month"); n > 0 {
 		r.freq, r.monthDays = "MONTHLY", []int{-1}
 		return n
 	}
@@ -132,7 +137,8 @@ func (r *reading) everyCount(s string) (int, bool) {
 }
 
 // monthEnds are the words for the last day after "monthly".
-var monthEnds = []string{"at the end of the month", "at end of month", "the end of the month", "end of the month", "end of month", "at month end", "at month-end", "month end", "month-end"}
+var monthEnds = []string{"at the end of the month", "at end of month", "the end of the month",
+	"end of the month", "end of month", "at month end", "at month-end", "month end", "month-end"}
 
 // readOn reads the days after a unit: "on mon and wed", "on the 15th", "on the last friday".
 func (r *reading) readOn(w []string) int {
@@ -145,7 +151,8 @@ func (r *reading) readOn(w []string) int {
 		if _, _, n, _ := monthDay(append(w[min(1, len(w)):len(w):len(w)], "")); n > 0 && (on > 0 || w[0] == "bis") {
 			return 0 // the first or the last date
 		}
-		if _, ok := ordinal(at(w, 1)); ok && w[0] == "bis" || begins(w, "by the last") > 0 { // "monatlich bis zum 3." names the day, not the end
+		// "monatlich bis zum 3." names the day, not the end.
+		if _, ok := ordinal(at(w, 1)); ok && w[0] == "bis" || begins(w, "by the last") > 0 {
 			on = 1
 		}
 	}

@@ -87,7 +87,8 @@ func (r *Rule) shiftMonthDays(date day, lead int) bool {
 	if plain && within {
 		return true
 	}
-	if across && within && full.months != 0 || r.interval > 1 && (across && (within || r.freq == yearly) || across == (start.month == date.month)) {
+	if across && within && full.months != 0 ||
+		r.interval > 1 && (across && (within || r.freq == yearly) || across == (start.month == date.month)) {
 		return false
 	}
 
