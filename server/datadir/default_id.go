@@ -77,7 +77,8 @@ func nodesIn(data string) ([]string, error) {
 		case err == nil:
 			found = append(found, dir.Name())
 		case errors.Is(err, os.ErrPermission):
-			return nil, fmt.Errorf("the folder %s in the data folder%s cannot be read: start the node as that user, or choose a node with --id", dir.Name(), ownedBy(dir))
+			return nil, fmt.Errorf("the folder %s in the data folder%s cannot be read: start the node as that user, or choose a node with --id",
+				dir.Name(), ownedBy(dir))
 		case !errors.Is(err, os.ErrNotExist) && !errors.Is(err, syscall.ENOTDIR):
 			return nil, fmt.Errorf("the folder %s in the data folder cannot be read: %w", dir.Name(), nodeerr.Cause(err))
 		}

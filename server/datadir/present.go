@@ -12,7 +12,9 @@ import (
 // main files. Writes to open files would still succeed, and be gone at the next start. It ignores other errors.
 func (f *Folder) CheckPresent() error {
 	gone := func(what string) error {
-		return nodeerr.Exitf(nodeerr.ExitStorage, "%s was deleted or moved while the node ran: put it back and start the node again, or replace the node", what)
+		return nodeerr.Exitf(nodeerr.ExitStorage,
+			"%s was deleted or moved while the node ran: put it back and start the node again, or replace the node",
+			what)
 	}
 	if named, err := os.Stat(f.Dir); errors.Is(err, os.ErrNotExist) || err == nil && f.locked != nil && !os.SameFile(f.locked, named) {
 		return gone("the data folder")

@@ -22,7 +22,8 @@ func ReplicaExit(err error) *nodeerr.Exit {
 	case errors.Is(err, fsm.ErrForeign):
 		return nodeerr.Exitf(nodeerr.ExitFolderRefused, "the replica (replica.db) belongs to another cluster: put the right file back, or run 'todod reset' here and join again")
 	case errors.Is(err, fsm.ErrCorrupt):
-		return nodeerr.Exitf(nodeerr.ExitStorage, "the replica is damaged: start the node again, and it downloads a new one from another node; if it is the only node, run 'todod recover'")
+		return nodeerr.Exitf(nodeerr.ExitStorage,
+			"the replica is damaged: start the node again, and it downloads a new one from another node; if it is the only node, run 'todod recover'")
 	}
 	return nodeerr.StorageExit(err, "the replica cannot be opened")
 }

@@ -32,9 +32,11 @@ func OpenToReset(data, id string) (_ *Folder, err error) {
 	f := &Folder{Dir: filepath.Join(data, id), State: State{ID: id}}
 	if !slices.ContainsFunc([]string{StateFile, KeyFile, HardStateFile, ReplicaFile}, f.Has) {
 		if aside := findAside(data, given); aside != "" {
-			return nil, nodeerr.Exitf(nodeerr.ExitFailed, "the node was reset already, and has not run since: start it; old files are in %s", aside)
+			return nil, nodeerr.Exitf(nodeerr.ExitFailed,
+				"the node was reset already, and has not run since: start it; old files are in %s", aside)
 		}
-		return nil, nodeerr.Exitf(nodeerr.ExitFailed, "node %s has no folder in %s: give the --data and --id that the node is started with", id, data)
+		return nil, nodeerr.Exitf(nodeerr.ExitFailed,
+			"node %s has no folder in %s: give the --data and --id that the node is started with", id, data)
 	}
 
 	if err := f.acquire(); err == errInUse {

@@ -100,9 +100,11 @@ func (s *State) valid() bool {
 }
 
 var (
-	errStateDamaged    = nodeerr.Exitf(nodeerr.ExitFolderRefused, "the data folder's node.json is damaged: restore it, or run 'todod reset' and join again")
+	errStateDamaged = nodeerr.Exitf(nodeerr.ExitFolderRefused,
+		"the data folder's node.json is damaged: restore it, or run 'todod reset' and join again")
 	errStateUnreadable = nodeerr.StorageExit(syscall.EIO, "the data folder's node.json cannot be read")
-	errStateMissing    = nodeerr.Exitf(nodeerr.ExitFolderRefused, "node.json is missing from the data folder: restore it, or run 'todod reset' and join again")
+	errStateMissing    = nodeerr.Exitf(nodeerr.ExitFolderRefused,
+		"node.json is missing from the data folder: restore it, or run 'todod reset' and join again")
 )
 
 // readState reads node.json, which must name the node id.
@@ -131,11 +133,15 @@ func (f *Folder) readState(id string) error {
 
 	switch {
 	case s.Format != format && !old:
-		return nodeerr.Exitf(nodeerr.ExitFolderRefused, "the data folder has format %d, but this todod reads format %d: run the todod that wrote it, or 'todod reset'", s.Format, format)
+		return nodeerr.Exitf(nodeerr.ExitFolderRefused,
+			"the data folder has format %d, but this todod reads format %d: run the todod that wrote it, or 'todod reset'",
+			s.Format, format)
 	case !s.valid():
 		return errStateDamaged
 	case s.ID != id:
-		return nodeerr.Exitf(nodeerr.ExitFolderRefused, "the data folder belongs to node %s, not to %s: if it was renamed, rename it back and give --id %s; otherwise run 'todod reset' and join again", s.ID, id, s.ID)
+		return nodeerr.Exitf(nodeerr.ExitFolderRefused,
+			"the data folder belongs to node %s, not to %s: if it was renamed, rename it back and give --id %s; otherwise run 'todod reset' and join again",
+			s.ID, id, s.ID)
 	}
 	return nil
 }

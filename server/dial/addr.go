@@ -51,7 +51,8 @@ func URL(addr string) string {
 func CheckAdvertised(flag, addr string) error {
 	host, port, err := splitAddr(HostPort(addr))
 	if err != nil || port == 0 || isWildcard(host) {
-		return fmt.Errorf("%s %q is not an address that others can dial: give a host name or an IP address, and a port from 1 to 65535", flag, addr)
+		return fmt.Errorf("%s %q is not an address that others can dial: give a host name or an IP address, and a port from 1 to 65535",
+			flag, addr)
 	}
 	return nil
 }

@@ -129,7 +129,8 @@ func inspect(f stoppedNode) (s *Info, err error) {
 	}
 
 	if _, in := s.Server(s.ID); f.stateLost && !in && len(s.Servers) > 0 {
-		return nil, nodeerr.Exitf(nodeerr.ExitFolderRefused, "the folder %s holds the files of another node: give it the name of that node", s.ID)
+		return nil, nodeerr.Exitf(nodeerr.ExitFolderRefused,
+			"the folder %s holds the files of another node: give it the name of that node", s.ID)
 	}
 	return s, nil
 }

@@ -29,7 +29,12 @@ func (p *Port) Ask(ctx context.Context, addr string, question func(binding []byt
 }
 
 // Ask is Port.Ask without a port. It needs Lookup, Dial, Self and Key.
-func Ask(ctx context.Context, cfg *Config, addr string, question func(binding []byte) string) (who Identity, answer string, binding []byte, err error) {
+func Ask(
+	ctx context.Context,
+	cfg *Config,
+	addr string,
+	question func(binding []byte) string,
+) (who Identity, answer string, binding []byte, err error) {
 	resolved, err := cfg.Lookup(ctx, addr)
 	if err != nil {
 		return who, "", nil, err

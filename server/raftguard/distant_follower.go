@@ -26,7 +26,13 @@ type earlyHeartbeat struct {
 }
 
 // sendHeartbeat sends a heartbeat, or waits for the one that was sent early.
-func (t *Transport) sendHeartbeat(p *pace, id raft.ServerID, to raft.ServerAddress, req *raft.AppendEntriesRequest, resp *raft.AppendEntriesResponse) (err error) {
+func (t *Transport) sendHeartbeat(
+	p *pace,
+	id raft.ServerID,
+	to raft.ServerAddress,
+	req *raft.AppendEntriesRequest,
+	resp *raft.AppendEntriesResponse,
+) (err error) {
 	var trip time.Duration
 	if h := p.early.Swap(nil); h != nil && h.req.Term == req.Term && time.Since(h.sent) < t.cfg.ElectionTimeout {
 		<-h.done

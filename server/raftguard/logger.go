@@ -90,7 +90,8 @@ func repeated(msg string) bool {
 	for _, known := range []string{"failed to heartbeat to", "failed to appendEntries to", "failed to contact",
 		"failed to make requestVote RPC", "failed to make requestPreVote RPC", "failed to get previous log",
 		"failed to pipeline appendEntries", "aborting pipeline replication", "previous log term mis-match",
-		"appendEntries rejected, sending older logs", "clearing log suffix", "failed to decode incoming command", "failed to flush response",
+		"appendEntries rejected, sending older logs", "clearing log suffix",
+		"failed to decode incoming command", "failed to flush response",
 		"rejecting vote request", "rejecting pre-vote request", "failed to get log", "Election timeout reached"} {
 		if strings.HasPrefix(msg, known) {
 			return true

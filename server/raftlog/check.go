@@ -56,7 +56,10 @@ func check(path string) (txID uint64, err error) {
 		return db.View(func(tx *bolt.Tx) error { txID = uint64(tx.ID()); return nil })
 	})
 
-	if errors.Is(err, berrors.ErrInvalid) || errors.Is(err, berrors.ErrChecksum) || errors.Is(err, berrors.ErrVersionMismatch) || errors.Is(err, errPages) {
+	if errors.Is(err, berrors.ErrInvalid) ||
+		errors.Is(err, berrors.ErrChecksum) ||
+		errors.Is(err, berrors.ErrVersionMismatch) ||
+		errors.Is(err, errPages) {
 		return 0, fmt.Errorf("%w: %w", err, fsm.ErrDamaged)
 	}
 	return txID, err

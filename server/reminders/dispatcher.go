@@ -46,7 +46,9 @@ const (
 )
 
 // retryDelays is the retry schedule. A message is abandoned if the last retry fails.
-var retryDelays = []time.Duration{10 * time.Second, time.Minute, 5 * time.Minute, 30 * time.Minute, 2 * time.Hour, 6 * time.Hour, 12 * time.Hour}
+var retryDelays = []time.Duration{
+	10 * time.Second, time.Minute, 5 * time.Minute, 30 * time.Minute, 2 * time.Hour, 6 * time.Hour, 12 * time.Hour,
+}
 
 // dispatcher delivers the messages in the outbox. Each attempt ends with a command that removes the message or schedules a retry.
 // Until that is applied, the message is not touched.
@@ -162,7 +164,8 @@ func (p *dispatcher) attempt(ctx context.Context, d *delivery) {
 		p.Metrics.Deliveries.WithLabelValues(d.target.Kind, resultNames[out.Result]).Inc()
 	}
 	if err != nil {
-		p.Log.Warn("a reminder was not delivered", "kind", d.target.Kind, "target", d.target.ID, "tries", d.message.Tries+1, "err", out.Error)
+		p.Log.Warn("a reminder was not delivered",
+			"kind", d.target.Kind, "target", d.target.ID, "tries", d.message.Tries+1, "err", out.Error)
 	}
 
 	p.record(ctx, out)

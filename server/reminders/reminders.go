@@ -41,11 +41,24 @@ type Metrics struct {
 
 // NewMetrics registers the metrics.
 func NewMetrics(reg prometheus.Registerer) *Metrics {
-	late := prometheus.NewHistogram(prometheus.HistogramOpts{Namespace: "todod", Name: "reminder_late_seconds", Help: "Time from when a reminder was due until it rang; on the leader only.", Buckets: prometheus.ExponentialBuckets(.001, 4, 10)})
+	late := prometheus.NewHistogram(prometheus.HistogramOpts{
+		Namespace: "todod",
+		Name:      "reminder_late_seconds",
+		Help:      "Time from when a reminder was due until it rang; on the leader only.",
+		Buckets:   prometheus.ExponentialBuckets(.001, 4, 10),
+	})
 	m := &Metrics{
-		Rang:       prometheus.NewCounter(prometheus.CounterOpts{Namespace: "todod", Name: "reminders_total", Help: "Reminders that rang while this node led."}),
-		Late:       late,
-		Deliveries: prometheus.NewCounterVec(prometheus.CounterOpts{Namespace: "todod", Name: "reminder_deliveries_total", Help: "Attempts to deliver messages with reminders, by kind of target and result: delivered, postponed, given_up or target_off."}, []string{"kind", "result"}),
+		Rang: prometheus.NewCounter(prometheus.CounterOpts{
+			Namespace: "todod",
+			Name:      "reminders_total",
+			Help:      "Reminders that rang while this node led.",
+		}),
+		Late: late,
+		Deliveries: prometheus.NewCounterVec(prometheus.CounterOpts{
+			Namespace: "todod",
+			Name:      "reminder_deliveries_total",
+			Help:      "Attempts to deliver messages with reminders, by kind of target and result: delivered, postponed, given_up or target_off.",
+		}, []string{"kind", "result"}),
 	}
 	reg.MustRegister(m.Rang, late, m.Deliveries)
 	return m

@@ -42,7 +42,8 @@ func (g *Group) AdmitProcess(p peer.Identity, inbound bool) *peer.Refused {
 	defer h.mu.Unlock()
 	if r := h.progress[p.Folder]; p.Last != 0 && r.Exceeds(p) {
 		return &peer.Refused{Reason: peer.Older,
-			Detail: fmt.Sprintf("node %s had applied log entry %d, but its log ends at %d: its data folder is an old copy", p.Node, r.Applied, p.Last)}
+			Detail: fmt.Sprintf("node %s had applied log entry %d, but its log ends at %d: its data folder is an old copy",
+				p.Node, r.Applied, p.Last)}
 	}
 	if w := h.nodes[p.Node]; inbound && w != nil && w.alive() && w.folder == p.Folder && w.boot != p.Boot {
 		select { // check that the old process is still alive

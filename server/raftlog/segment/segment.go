@@ -127,7 +127,9 @@ func openSegment(path, owner string, readOnly bool) (*segment, error) {
 
 // parseHeader is the reverse of header.
 func parseHeader(b []byte) (s *segment, owner string, ok bool) {
-	if len(b) < headerSize || string(b[:len(magic)]) != magic || crc32.Checksum(b[:headerSize-4], castagnoli) != binary.BigEndian.Uint32(b[headerSize-4:]) {
+	if len(b) < headerSize ||
+		string(b[:len(magic)]) != magic ||
+		crc32.Checksum(b[:headerSize-4], castagnoli) != binary.BigEndian.Uint32(b[headerSize-4:]) {
 		return nil, "", false
 	}
 	n := min(int(binary.BigEndian.Uint16(b[32:])), headerSize-38)

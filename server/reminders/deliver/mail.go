@@ -162,6 +162,7 @@ func (s *mailServer) options(conn net.Conn, roots *x509.CertPool) []mail.Option 
 		mail.WithDialContextFunc(func(context.Context, string, string) (net.Conn, error) { return conn, nil }),
 		mail.WithHELO("todod.invalid"),
 	}
+
 	if s.user != "" {
 		options = append(options, mail.WithSMTPAuthCustom(&mailLogin{server: s}))
 	}

@@ -31,7 +31,8 @@ func wireNotices(all []fsm.Notice, base string) (out []wireNotice) {
 		if x.What == fsm.NoticeAssigned {
 			date, clock, _ = localDue(&x.Due)
 		}
-		out = append(out, wireNotice{x.List, x.ID, x.Title, x.What.String(), x.By, date, clock, x.Turn, linkToNotice(x, base), x.Text, x.FileType})
+		out = append(out, wireNotice{x.List, x.ID, x.Title, x.What.String(),
+			x.By, date, clock, x.Turn, linkToNotice(x, base), x.Text, x.FileType})
 	}
 	return out
 }
@@ -44,7 +45,11 @@ func linkToNotice(x *fsm.Notice, base string) string {
 func wordNotices(m *fsm.Message, base string, w *languages.Text) notice {
 	count := uint64(len(m.Notices)) + m.More
 	if x := &m.Notices[0]; count == 1 && m.Summary == "" {
-		return notice{title: x.Title, link: linkToNotice(x, base), lines: []line{{aboutNotice(x, titleOf(m, x.List), w), linkToNotice(x, base)}}}
+		return notice{
+			title: x.Title,
+			link:  linkToNotice(x, base),
+			lines: []line{{aboutNotice(x, titleOf(m, x.List), w), linkToNotice(x, base)}},
+		}
 	}
 	n := notice{title: w.Say("changes", "n", int(count)), link: base, more: m.More}
 	if day, err := time.Parse(time.DateOnly, m.Summary); err == nil {
@@ -52,7 +57,8 @@ func wordNotices(m *fsm.Message, base string, w *languages.Text) notice {
 	}
 	for i := range m.Notices {
 		x := &m.Notices[i]
-		n.lines = append(n.lines, line{text: x.Title + " (" + aboutNotice(x, titleOf(m, x.List), w) + ")"}) // a link for each would hide the list
+		// A link for each notice would hide the list.
+		n.lines = append(n.lines, line{text: x.Title + " (" + aboutNotice(x, titleOf(m, x.List), w) + ")"})
 	}
 	if base != "" {
 		n.lines[len(n.lines)-1].link = base

@@ -29,7 +29,9 @@ func reasonIn(body []byte, req *http.Request) string {
 		_ = json.Unmarshal(body, &in)                                    // fields of other types stay empty
 		text = cmp.Or(in.Reason, in.ErrorDescription, in.Message, in.Error)
 	}
-	secrets := strings.FieldsFunc(req.URL.RequestURI()+" "+req.Header.Get("Authorization"), func(r rune) bool { return strings.ContainsRune("/?&= ", r) })
+	secrets := strings.FieldsFunc(req.URL.RequestURI()+" "+req.Header.Get("Authorization"), func(r rune) bool {
+		return strings.ContainsRune("/?&= ", r)
+	})
 	return shortReason(text, slices.DeleteFunc(secrets, func(s string) bool { return len(s) < minSecret })...)
 }
 

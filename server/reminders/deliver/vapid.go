@@ -54,13 +54,16 @@ func IsPublicContact(contact string) bool {
 }
 
 // privateDomains do not exist on the internet.
-var privateDomains = []string{".lan", ".local", ".localdomain", ".localhost", ".home", ".home.arpa", ".internal", ".fritz.box", ".invalid", ".test"}
+var privateDomains = []string{
+	".lan", ".local", ".localdomain", ".localhost", ".home", ".home.arpa", ".internal", ".fritz.box", ".invalid", ".test",
+}
 
 func publicHost(host string) bool {
 	if ip, err := netip.ParseAddr(host); err == nil {
 		return public(ip)
 	}
-	return strings.Contains(host, ".") && !slices.ContainsFunc(privateDomains, func(d string) bool { return strings.HasSuffix("."+strings.ToLower(host), d) })
+	return strings.Contains(host, ".") &&
+		!slices.ContainsFunc(privateDomains, func(d string) bool { return strings.HasSuffix("."+strings.ToLower(host), d) })
 }
 
 // PushWarning says which devices get no Web Push from a cluster at this address, and what to do. It returns "" if all do.
