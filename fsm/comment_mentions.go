@@ -44,7 +44,8 @@ func (r rows) mentionsOf(people ...Person) func(*todo.Comment) []todo.Mention {
 	return func(c *todo.Comment) (found []todo.Mention) {
 		all, is := c.Meant, func(p Person, id string) bool { return p.ID == id }
 		if !c.Resolved && !c.Imported {
-			all, is = todo.MentionedNames(c.Text), func(p Person, name string) bool {
+			all = todo.MentionedNames(c.Text)
+			is = func(p Person, name string) bool {
 				return p.Since <= c.Time && nameAt(p, c.Time) == name
 			}
 		}

@@ -29,10 +29,8 @@ func (a *actor) listTitles(m *Message) map[string]string {
 
 		if owner, _ := todo.CutOwner(called); owner != "" {
 			all, more := lists()
-			if more ||
-				slices.ContainsFunc(all, func(o todo.List) bool {
-					return o.Name != called && strings.EqualFold(titleOfList(&o), title)
-				}) {
+			sameTitle := func(o todo.List) bool { return o.Name != called && strings.EqualFold(titleOfList(&o), title) }
+			if more || slices.ContainsFunc(all, sameTitle) {
 				title += " (" + cmp.Or(m.DisplayNames[owner], owner) + ")"
 			}
 		}

@@ -33,14 +33,19 @@ type response struct {
 
 func newHTTPClient(r *run) *httpClient {
 	w := &httpClient{}
-	w.client = &http.Client{Transport: ownerTransport{&http.Transport{MaxIdleConnsPerHost: 64, DisableCompression: true, TLSClientConfig: &tls.Config{RootCAs: r.roots},
+	transport := &http.Transport{
+		MaxIdleConnsPerHost: 64,
+		DisableCompression:  true,
+		TLSClientConfig:     &tls.Config{RootCAs: r.roots},
 		DialContext: func(ctx context.Context, network, addr string) (net.Conn, error) {
 			conn, err := (&net.Dialer{Timeout: time.Second}).DialContext(ctx, network, addr)
 			if err != nil {
 				return nil, err
 			}
 			return &lossyConn{conn, addr, w}, nil
-		}}, r, ""}}
+		},
+	}
+	w.client = &http.Client{Transport: ownerTransport{transport, r, ""}}
 	return w
 }
 

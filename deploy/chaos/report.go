@@ -48,9 +48,9 @@ func (r *run) writePage(path string) error {
 		r.opt.seed, r.began.Format(time.RFC3339), r.opt.nodes, r.opt.clients, r.totals())}
 	page := chart.Page{Title: fmt.Sprintf("todod chaos: %d findings", len(r.findings)), About: append(about, r.findings...),
 		Points: r.tape.Points(), Marks: r.marks, Seconds: time.Since(r.began).Seconds()}
-	faults, held, story := chart.Table{Title: "Kinds of fault"}, chart.Table{
-		Title: "What each process held when idle, and after a restart",
-	}, chart.Table{Title: "What happened when"}
+	faults := chart.Table{Title: "Kinds of fault"}
+	held := chart.Table{Title: "What each process held when idle, and after a restart"}
+	story := chart.Table{Title: "What happened when"}
 	for _, kind := range slices.Sorted(maps.Keys(r.faults)) {
 		k, _ := kindOf(kind)
 		faults.Rows = append(faults.Rows, []string{fmt.Sprint(r.faults[kind]), kind, k.does})

@@ -70,8 +70,8 @@ func schedule(seed uint64, only []string, count int) ([]fault, error) {
 		random.Shuffle(len(bag), func(i, j int) { bag[i], bag[j] = bag[j], bag[i] })
 		for _, name := range bag {
 			f := fault{Kind: name, Pick: random.Uint64(), Part: random.Float64()}
-			if with := inBackground[random.IntN(len(inBackground))]; random.IntN(4) == 0 &&
-				len(only) == 0 && !slices.Contains(inBackground, name) {
+			with := inBackground[random.IntN(len(inBackground))]
+			if random.IntN(4) == 0 && len(only) == 0 && !slices.Contains(inBackground, name) {
 				f.With = with
 			}
 			all = append(all, f)

@@ -75,8 +75,8 @@ func (m ListMore) SectionNames() []string {
 func (m ListMore) ListedSection(name string) string { return spelledAsIn(m.SectionNames(), name) }
 
 func spelledAsIn(names []string, name string) string {
-	if at := slices.IndexFunc(names,
-		func(other string) bool { return sameButCase(other, name) }); at >= 0 && !slices.Contains(names, name) {
+	at := slices.IndexFunc(names, func(other string) bool { return sameButCase(other, name) })
+	if at >= 0 && !slices.Contains(names, name) {
 		return names[at]
 	}
 	return name

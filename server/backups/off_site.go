@@ -93,8 +93,8 @@ func (s *Schedule) runOffSite(ctx context.Context) {
 func (s *Schedule) copyOffSite(ctx context.Context) error {
 	cluster, path := s.Cluster(), filepath.Join(s.Dir, ".off-site-"+s.Node+".json")
 	var last offSiteRecord
-	if text, err := os.ReadFile(path); err != nil || json.Unmarshal(text, &last) != nil ||
-		last.Cluster != cluster || s.wasEmpty(last.Backup) {
+	stored, err := os.ReadFile(path)
+	if err != nil || json.Unmarshal(stored, &last) != nil || last.Cluster != cluster || s.wasEmpty(last.Backup) {
 		last = offSiteRecord{} // the next copy replaces the file
 	}
 	s.offSite.publish(last)

@@ -27,7 +27,8 @@ func watchPath(conn net.Conn) error {
 	if !ok {
 		return nil
 	}
-	if err := c.SetKeepAliveConfig(net.KeepAliveConfig{Enable: true, Idle: probeEvery, Interval: probeEvery, Count: int(pathTimeout / probeEvery)}); err != nil {
+	probes := net.KeepAliveConfig{Enable: true, Idle: probeEvery, Interval: probeEvery, Count: int(pathTimeout / probeEvery)}
+	if err := c.SetKeepAliveConfig(probes); err != nil {
 		return err
 	}
 	if raw, ok := conn.(syscall.Conn); ok {

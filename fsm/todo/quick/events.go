@@ -36,8 +36,9 @@ func (r *reading) readRange(w []string, said bool) int {
 	last, more := r.calendarDay(w[n+1:])
 	const longest = 366 // days
 	for back := 1; more > 0 && back < longest; back++ {
-		if t := last.day.AddDate(0, 0, -back); t.Day() == day &&
-			(t.Month() == month || month == 0 && (from > 0 || t.Month() == last.day.Month()) && back < 31) {
+		t := last.day.AddDate(0, 0, -back)
+		inMonth := t.Month() == month || month == 0 && (from > 0 || t.Month() == last.day.Month()) && back < 31
+		if t.Day() == day && inMonth {
 			r.sure += 2
 			if r.setDay(t, false) {
 				if last.yearless && !t.Before(r.today()) {

@@ -37,7 +37,8 @@ func (r *reading) readRepeat(w []string) int {
 	}
 
 	if n := tooOften(w); n > 0 {
-		r.freq, r.unclear = "DAILY", fmt.Sprintf("%q is no repeat that a to-do can have: it needs days, such as \"every day\" or \"every 1st and 15th\"",
+		r.freq = "DAILY"
+		r.unclear = fmt.Sprintf("%q is no repeat that a to-do can have: it needs days, such as \"every day\" or \"every 1st and 15th\"",
 			strings.Join(w[:n], " "))
 		return n
 	}

@@ -22,8 +22,8 @@ func Words(rule, from string) string {
 	if from == "done" {
 		text = strings.Replace(text, "every", "every!", 1)
 	}
-	if back, backFrom, ok := ParseRepeat(text, Options{At: time.Unix(0, 0).UTC()}); !ok ||
-		back != untilDay(canonical) || (backFrom == "done") != (from == "done") {
+	back, backFrom, ok := ParseRepeat(text, Options{At: time.Unix(0, 0).UTC()})
+	if !ok || back != untilDay(canonical) || (backFrom == "done") != (from == "done") {
 		return rule
 	}
 	return text

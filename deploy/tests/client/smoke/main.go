@@ -63,8 +63,9 @@ func smokeTest(ctx context.Context, c *generated.ClientWithResponses) error {
 		return unexpected("patch", patched.HTTPResponse, patched.Body)
 	}
 
-	if patched, err = c.PatchEntryWithResponse(ctx, "bob & co", 1,
-		&generated.PatchEntryParams{IfMatch: &tag}, generated.EntryPatch{Done: &done}); err != nil {
+	patched, err = c.PatchEntryWithResponse(ctx, "bob & co", 1,
+		&generated.PatchEntryParams{IfMatch: &tag}, generated.EntryPatch{Done: &done})
+	if err != nil {
 		return err
 	}
 	if p := patched.ApplicationproblemJSON412; p == nil || p.Code != "precondition" || p.Outcome == nil || *p.Outcome != "not_applied" {
