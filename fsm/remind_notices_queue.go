@@ -8,7 +8,8 @@ import (
 )
 
 const (
-	// MaxNotices limits the notices in one message. The rest are only counted. Each write rewrites the message that collects them.
+	// MaxNotices is how many notices one message lists by title. It only counts further ones. The limit keeps writes
+	// cheap, because each write that adds a notice stores the whole waiting message again.
 	MaxNotices = 50
 	// maxNoticeRuns limits the runs that a waiting message keeps beyond MaxNotices, from version 3.
 	maxNoticeRuns = 200
@@ -38,6 +39,12 @@ type listAudience struct {
 	choice map[string]NoticeKind // by person; people with the default are absent
 	told   map[string]string     // by person: their name for the list, or "" if they get nothing of it
 	extra  []string              // people who chose more than the default, in the order of the rows
+}
+
+// wantsAssignments reports whether a person gets a notice when a to-do of the list is assigned to them. That is the default.
+func (l *listAudience) wantsAssignments(person string) bool {
+	on, chosen := l.choice[person]
+	return !chosen || on&NoticeAssigned != 0
 }
 
 // queueNotices tells people about the changes in r.txn. A command on lists that only its author reads costs no lookup, and any other
@@ -82,14 +89,16 @@ func (q *noticeQueue) addEntry(e *todo.TxnEntry) {
 	if kind == 0 && assignee == "" {
 		return
 	}
+
 	l := q.audience(e.Num)
-	if on, chosen := l.choice[assignee]; assignee == "" || chosen && on&NoticeAssigned == 0 {
-		assignee = ""
-	} else {
+	told := ""
+	if assignee != "" && l.wantsAssignments(assignee) {
 		q.tell(assignee, l, &e.Entry, NoticeAssigned)
+		told = assignee
 	}
+
 	for _, person := range l.extra {
-		if l.choice[person]&kind != 0 && person != assignee {
+		if l.choice[person]&kind != 0 && person != told {
 			q.tell(person, l, &e.Entry, kind)
 		}
 	}
@@ -134,6 +143,7 @@ func movedAssignees(changed []todo.Item) (moved map[todo.Ref]string) {
 	return moved
 }
 
+// audience returns the audience of a list, which it reads once for each command.
 func (q *noticeQueue) audience(num uint64) *listAudience {
 	if i := slices.IndexFunc(q.lists, func(l *listAudience) bool { return l.list.Num == num }); i >= 0 {
 		return q.lists[i]

@@ -12,10 +12,13 @@ import (
 	"todod/server/raftlog/raftlogtest"
 )
 
-// The files involved in bit flips. A node with a damaged replica moves the file aside, gets a new one and stays a member. A node
-// with a damaged log refuses to start, because no other node knows which votes and entries it acknowledged.
-
-const replicaFile, asideFile, logFile = "replica.db", "replica.db.bad", "raft.db"
+// The files in which bits are flipped. A node with a damaged replica moves the file aside, gets a new one and stays a member.
+// A node with a damaged log or hard state refuses to start, because no other node knows which entries and votes it acknowledged.
+const (
+	replicaFile   = "replica.db"
+	asideFile     = "replica.db.bad"
+	hardStateFile = "raft.db" // holds the term and the vote
+)
 
 func (n *node) file(name string) string { return filepath.Join(n.Data, n.ID, name) }
 
@@ -104,7 +107,7 @@ func (r *run) flippedLog(f fault) {
 	n.kill()
 	if f.Pick/8%2 == 0 {
 		r.await("an entry in the log of "+n.ID, func() error {
-			err := raftlogtest.FlipEntry(filepath.Dir(n.file(logFile)), rand.New(rand.NewPCG(f.Pick, 1)), func(uint64) bool { return true })
+			err := raftlogtest.FlipEntry(filepath.Dir(n.file(hardStateFile)), rand.New(rand.NewPCG(f.Pick, 1)), func(uint64) bool { return true })
 			if errors.Is(err, raftlogtest.ErrNoEntry) { // the log is empty right after the node has received a replica
 				n.start()
 				r.awaitReady(n)
@@ -115,7 +118,7 @@ func (r *run) flippedLog(f fault) {
 		})
 		r.expectRefusal(n, r.verify(n))
 	} else {
-		r.expectRefusal(n, r.flipUntilDetected(n, logFile, f))
+		r.expectRefusal(n, r.flipUntilDetected(n, hardStateFile, f))
 	}
 }
 
@@ -126,9 +129,9 @@ func (r *run) flippedLogWhileRunning(f fault) {
 	random := rand.New(rand.NewPCG(f.Pick, 1))
 	r.await("a bit to be flipped", func() error {
 		if f.Pick/8%2 == 0 {
-			return raftlogtest.FlipEntry(filepath.Dir(n.file(logFile)), random, func(uint64) bool { return true })
+			return raftlogtest.FlipEntry(filepath.Dir(n.file(hardStateFile)), random, func(uint64) bool { return true })
 		}
-		return raftlogtest.FlipHardState(filepath.Dir(n.file(logFile)), random)
+		return raftlogtest.FlipHardState(filepath.Dir(n.file(hardStateFile)), random)
 	})
 	r.sleep(f.between(0, 300*time.Millisecond))
 	n.kill()

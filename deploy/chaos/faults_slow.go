@@ -38,12 +38,12 @@ func slowLink(f fault, rate int) cable.Link {
 	return cable.Link{Rate: rate, Delay: time.Duration(f.Pick/16%3) * 50 * time.Millisecond}
 }
 
-// slowDown sets the links from all other members to a node, and with both also those back.
-func (r *run) slowDown(id string, link cable.Link, both bool) {
-	r.detail("%s at %.1f Mbit/s and %v, both ways: %v", id, float64(link.Rate)/megabit, link.Delay, both)
+// slowDown sets the links from all other members to a node. With bothWays, it also sets the links back.
+func (r *run) slowDown(id string, link cable.Link, bothWays bool) {
+	r.detail("%s at %.1f Mbit/s and %v, both ways: %v", id, float64(link.Rate)/megabit, link.Delay, bothWays)
 	for _, other := range names(r.members()...) {
 		r.net.Set(other, id, link)
-		if both {
+		if bothWays {
 			r.net.Set(id, other, link)
 		}
 	}
