@@ -39,7 +39,7 @@ func TestInheritedListsStayOutOfAnAdminsViews(t *testing.T) {
 	for what, got := range map[string]string{"bob": n.followedTitles("bob", "", since), "the list's events": n.followedTitles("ann", "eve/mine", since),
 		"a token for it": n.followedTitles("token", "", since), "a webhook for it": n.hookTitles(HookID{Target: "chosen"})} {
 		if got != "bb" {
-			t.Errorf("%s: %q", what, got)
+			t.Errorf("the titles for %s are %q, want \"bb\"", what, got)
 		}
 	}
 	n.want(todo.OK, as("ann", shareOp("eve/mine", "ann", todo.Read)))

@@ -196,7 +196,7 @@ func TestChangesHideUnreadableLists(t *testing.T) {
 	n.do(as("ann", shareOp("open", "bob", todo.Write)), as("ann", addOp("open", "a"), addOp("diary", "secret")), as("ann", todo.Op{Kind: todo.Move, List: "open", ID: 1, To: "diary"}),
 		as("ann", todo.Op{Kind: todo.Copy, List: "diary", ID: 2, To: "open"}), as("bob", patchDone("ann/open", 2)), as("ann", shareOp("open", "bob", todo.Read)))
 	if res := n.do(as("bob", patchDone("ann/open", 1)))[0]; res.Code != Forbidden {
-		t.Errorf("%+v", res)
+		t.Errorf("a patch by a reader gave %+v, want Forbidden", res)
 	}
 	n.do(as("ann", shareOp("open", "bob", todo.Write)))
 	if res := n.do(as("bob", patchDone("ann/open", 1)))[0]; res.Code != todo.NoEntry || len(res.Items) > 0 {
@@ -251,7 +251,7 @@ func TestHistoryRecordsCreator(t *testing.T) {
 		as("bob", addOp("ann/a", "5"), move(todo.Move, "ann/a", 5, "b")), as("bob", move(todo.Copy, "b", 2, "ann/a")), as("bob", deleteOp("b", 1)),
 	} {
 		if res := n.do(c)[0]; res.Code != todo.OK {
-			t.Fatalf("%+v", res)
+			t.Fatalf("a command of the story gave %+v, want OK", res)
 		}
 	}
 	n.crash()

@@ -215,7 +215,7 @@ func TestFirstPersonInheritsPreferences(t *testing.T) {
 	n.account("", Preference{"lists", "a"})
 	n.addPeople("ann", "eve")
 	if code := n.account(hashOf("eve"), Preference{"lists", "b"}); code != todo.OK {
-		t.Fatal(code)
+		t.Fatalf("setting eve's preference gave code %d, want OK", code)
 	}
 	for who, want := range map[string]string{"ann": "a", "eve": "b"} {
 		v := n.view()

@@ -62,7 +62,7 @@ func TestRestoreAccountsInNewCluster(t *testing.T) {
 	}
 	n := newNode(t)
 	if code := n.restore("", file); code != todo.OK {
-		t.Fatal(code)
+		t.Fatalf("the restore in a new cluster gave code %d, want OK", code)
 	}
 	if got, want := n.describePeople(), "ann:admin:password of ann bob:member:password of bob eve:member:password of eve "; got != want {
 		t.Errorf("people are %q", got)
@@ -127,7 +127,7 @@ func TestRestoreRenamesPeople(t *testing.T) {
 	n.account("", add, SignIn{Credential: Credential{Hash: hashOf("other ann")}, Link: add.Link, Password: "of the other ann"})
 	n.do(as("other ann", addOp("mine", "x")))
 	if code := n.restore(hashOf("other ann"), file); code != todo.OK {
-		t.Fatal(code)
+		t.Fatalf("the restore by the other ann gave code %d, want OK", code)
 	}
 	if got, want := n.describePeople(), "ann:admin:of the other ann ann-2:admin:password of ann bob:member:password of bob eve:member:password of eve "; got != want {
 		t.Errorf("people are %q", got)

@@ -38,7 +38,7 @@ func TestInvitationYieldsToTheBackup(t *testing.T) {
 			n.do(versionCommand(c.version))
 			c.prepare(n)
 			if code := n.restore(Root, file); code != todo.OK {
-				t.Fatal(code)
+				t.Fatalf("the restore gave code %d, want OK", code)
 			}
 			v := n.view()
 			var people []string

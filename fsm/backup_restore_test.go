@@ -367,7 +367,7 @@ func TestInvalidBackupOrRestoreIsRefused(t *testing.T) {
 	odd[len(odd)-1] ^= 1
 	for what, bad := range map[string][]byte{"a wrong hash": odd, "half": b[:len(b)/2], "something else": []byte("{}")} {
 		if _, err := n.r.StageBackup(bytes.NewReader(bad), true); !isBackupError(err) {
-			t.Errorf("%s: %v", what, err)
+			t.Errorf("staging a backup with %s gave %v, want an error about the backup", what, err)
 		}
 	}
 	left, err := filepath.Glob(filepath.Join(n.dir, "re*-*"))

@@ -59,7 +59,8 @@ func TestBackupOfTrashAndHistory(t *testing.T) {
 			t.Errorf("undo of a rev before the backup: got code %d, want UndoExpired", res.Code)
 		}
 		if res := n.do(todoCommand(restoreOp("bob", 1)))[0]; res.Code != todo.OK || n.titles("bob") != "a b c3" {
-			t.Errorf("%d, %s", res.Code, n.titles("bob"))
+			t.Errorf("restoring entry 1 from the trash gave code %d and the titles %q, want OK and \"a b c3\"",
+				res.Code, n.titles("bob"))
 		}
 		purgeLists(n, "bob", "eve", "gone")
 		n.sweepAll(2)
@@ -130,7 +131,7 @@ func TestInconsistentTrashInBackupIsRefused(t *testing.T) {
 		"a wrong count":           made(func(w *backupWriter) { w.about.Trash++ }),
 	} {
 		if _, err := n.r.StageBackup(bytes.NewReader(b), true); !errors.Is(err, ErrDamaged) && !errors.Is(err, ErrUnknown) {
-			t.Errorf("%s: %v", what, err)
+			t.Errorf("staging a backup with %s gave %v, want ErrDamaged or ErrUnknown", what, err)
 		}
 	}
 }

@@ -126,7 +126,7 @@ func (l *load) run(b *testing.B, logs []*raft.Log) {
 	for _, log := range logs {
 		for _, res := range l.r.ApplyBatch([]*raft.Log{log})[0].([]Result) {
 			if res.Code != todo.OK {
-				b.Fatal(res)
+				b.Fatalf("a command gave %+v, want OK", res)
 			}
 		}
 	}
@@ -183,7 +183,7 @@ func BenchmarkView(b *testing.B) {
 		}
 		defer v.Close()
 		if page, _ := v.Entries(fmt.Sprintf("list-%d", i%1000), Query{Date: "2018-12-19", Limit: 5}); len(page) > 5 {
-			b.Fatal(len(page))
+			b.Fatalf("the page has %d entries, want at most 5", len(page))
 		}
 	}
 	b.Run("one", func(b *testing.B) {

@@ -141,7 +141,7 @@ func TestEventsMiB(t *testing.T) {
 	v := n.view()
 	defer v.Close()
 	if got := v.Settings(); got != (Settings{TrashDays: todo.TrashDays, EventsMiB: todo.MaxEventsMiB}) {
-		t.Errorf("%+v", got)
+		t.Errorf("the settings are %+v, want the default days of the trash and MaxEventsMiB", got)
 	}
 }
 
@@ -172,7 +172,7 @@ func TestDeltas(t *testing.T) {
 			defer v.Close()
 			d, ok := v.Delta("bob", since, rapid.IntRange(1, 4).Draw(rt, "limit"), rapid.SampledFrom([]int{1, 100, 1 << 20}).Draw(rt, "size"))
 			if !ok || d.Replaced || d.Upto < since || d.Upto == since && len(d.Entries)+len(d.Gone) > 0 {
-				rt.Fatalf("%+v, %v", d, ok)
+				rt.Fatalf("Delta gave %+v, %v, want one that continues the list from rev %d", d, ok, since)
 			}
 			for _, e := range d.Entries {
 				has[e.ID], ids = entryText(e), append(ids, e.ID)
@@ -224,7 +224,7 @@ func TestDeltaOfRecreatedList(t *testing.T) {
 	n.do(addCommand("bob", "b"))
 	v := n.view()
 	if d, ok := v.Delta("bob", 1, 10, 1<<20); !ok || !d.Replaced || d.Upto != 2 {
-		t.Errorf("%+v, %v", d, ok)
+		t.Errorf("Delta gave %+v, %v, want a replaced list up to rev 2", d, ok)
 	}
 	v.Close()
 	for range 20 {

@@ -107,7 +107,7 @@ func TestEntryWithAllFieldsIsStored(t *testing.T) {
 	add := todo.Op{Kind: todo.Add, List: "bob", Fields: todo.Fields{Title: "Dentist", Date: "2018-12-19", More: &more}}
 	res := n.do(todoCommand(add))[0]
 	if res.Code != todo.OK {
-		t.Fatal(res.Code)
+		t.Fatalf("adding an entry with all fields gave code %d, want OK", res.Code)
 	}
 	n.flush()
 	if res := n.do(todoCommand(add))[0]; res.Code != todo.UIDTaken {

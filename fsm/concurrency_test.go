@@ -166,7 +166,7 @@ func TestViewIsFrozen(t *testing.T) {
 	n.r.store.Step = func(step string) {
 		if v := n.view(); step == "flush: the rows are frozen" || step == "flush: the rows are in the file" {
 			if page, _ := v.Entries("bob", Query{Limit: 9}); len(page) != 2 || page[0].Title != "uno" {
-				t.Errorf("%s: %+v", step, page)
+				t.Errorf("at %q the view has %+v, want two entries that begin with uno", step, page)
 			}
 			v.Close()
 		}

@@ -57,7 +57,7 @@ func TestQuarantine(t *testing.T) {
 		n.r.Quarantine(nil)
 	}
 	if err := installSnapshot(a, b); err != nil || a.r.Quarantined() != nil {
-		t.Error(err)
+		t.Errorf("installing the snapshot gave %v and the quarantine %v, want neither", err, a.r.Quarantined())
 	}
 	wantSameState(t, a, b)
 }

@@ -15,7 +15,7 @@ func TestDescriptorExhaustionIsNotFatal(t *testing.T) {
 	n.stage(b)
 	hash := n.r.StagedBackups()[0].Hash
 	if _, _, ok, err := n.r.staged.take(hash); !ok || err != nil {
-		t.Fatal(ok, err)
+		t.Fatalf("taking the staged backup gave %v, %v, want true and no error", ok, err)
 	}
 	_, rc, err := n.r.Snapshots().Open(replicaID)
 	if err != nil {
@@ -56,7 +56,7 @@ func TestDescriptorExhaustionIsNotFatal(t *testing.T) {
 			t.Fatal(err)
 		}
 		if !Exhausted(err) {
-			t.Errorf("%s: %v", what, err)
+			t.Errorf("%s gave %v, want an error for exhausted file descriptors", what, err)
 		}
 	}
 	for what, f := range tasks {

@@ -184,10 +184,10 @@ func TestFormat0Backups(t *testing.T) {
 		b := format0File(t, dir, "lists.backup")
 		about, err := CheckBackup(bytes.NewReader(b))
 		if err != nil || about.Size != int64(len(b)) || about.Hash != hex.EncodeToString(b[len(b)-32:]) || about.Needs != 0 || about.Entries == 0 {
-			t.Fatalf("%+v, %v", about, err)
+			t.Fatalf("CheckBackup gave %+v, %v, want the file's size and hash, some entries and no needed version", about, err)
 		}
 		if head, err := BackupHead(bytes.NewReader(b)); err != nil || head.Rev != about.Rev {
-			t.Errorf("%+v, %v", head, err)
+			t.Errorf("BackupHead gave %+v, %v, want rev %d", head, err, about.Rev)
 		}
 		for i := len("todod backup 1"); i < len(b) && len(b) < 10_000; i += 3 {
 			flipped := bytes.Clone(b)

@@ -157,6 +157,7 @@ func TestIdempotencyKeyModel(t *testing.T) {
 // The limits are those of the contract.
 func TestKeyLimits(t *testing.T) {
 	if l := defaultLimits; l.keys != 1_000_000 || l.keyBytes != 128<<20 || l.keyLife != 24*3600_000 || l.keyMinLife != 60_000 || l.keyBody != 4096 {
-		t.Errorf("%+v", l)
+		t.Errorf("the default limits are %+v, want 1,000,000 keys of 128 MiB, kept from a minute to a day, with bodies of 4096 bytes",
+			l)
 	}
 }

@@ -176,7 +176,7 @@ func TestKeysOfComputedCommands(t *testing.T) {
 	}
 	first := n.do(doing(1, &todo.Next{Date: "2026-12-05", Repeat: "FREQ=WEEKLY"}))[0]
 	if first.Code != todo.OK || first.Items[0].Entry.Date != "2026-12-05" {
-		t.Fatalf("%+v", first)
+		t.Fatalf("the first completion gave %+v, want OK and the date 2026-12-05", first)
 	}
 	first.Replayed = true
 	for _, c := range []*Command{doing(0, nil), doing(2, &todo.Next{Date: "2026-12-12", Repeat: "FREQ=WEEKLY"}), doing(1, &todo.Next{})} {

@@ -55,7 +55,7 @@ func TestJoinTokens(t *testing.T) {
 	}
 	v := n.view()
 	if m, _ := v.Member("n3"); m.Folder != "f5" || m.Token != "t2" {
-		t.Errorf("%+v", m)
+		t.Errorf("member n3 is %+v, want the folder f5 and the token t2", m)
 	}
 	v.Close()
 	for i := range maxTokens + 5 {

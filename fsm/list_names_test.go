@@ -150,7 +150,7 @@ func (c *syncedCopy) syncPage(rt *rapid.T, n *node, list string) (more bool) {
 	defer v.Close()
 	d, ok := v.Delta(list, c.since, rapid.IntRange(1, 4).Draw(rt, "limit"), 1<<20)
 	if !ok || d.Replaced {
-		rt.Fatalf("%+v, %v", d, ok)
+		rt.Fatalf("Delta gave %+v, %v, want one that does not replace the list", d, ok)
 	}
 	for _, e := range d.Entries {
 		c.entries[e.ID] = entryText(e)
@@ -250,7 +250,7 @@ func TestMovedEntriesAreFoundAfterRestore(t *testing.T) {
 			{addOp("gone", "of another list"), "tom 3 a true, tom 2 b true, gone 1 c true"},
 		} {
 			if res := n.do(todoCommand(c.do))[0]; res.Code != todo.OK {
-				t.Fatal(res)
+				t.Fatalf("the operation %+v gave %+v, want OK", c.do, res)
 			}
 			if got := where(1) + ", " + where(2) + ", " + where(3); got != c.want {
 				t.Errorf("after %+v: %s, want %s", c.do, got, c.want)

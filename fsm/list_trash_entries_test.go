@@ -154,7 +154,7 @@ func TestPurgeLeavesNothing(t *testing.T) {
 		t.Errorf("the history of %d entries is to be swept", n.r.Garbage())
 	}
 	if got := historyOf(n, "bob", 1); got != "none" {
-		t.Error(got)
+		t.Errorf("the history of the purged entry is %q, want none", got)
 	}
 	n.flushAndCheck()
 	n.sweepAll(1)
@@ -232,7 +232,7 @@ func TestTrashDays(t *testing.T) {
 	v := n.view()
 	defer v.Close()
 	if v.Settings().TrashDays != 7 {
-		t.Errorf("%+v", v.Settings())
+		t.Errorf("the settings are %+v, want 7 days of trash", v.Settings())
 	}
 }
 

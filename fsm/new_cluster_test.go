@@ -92,7 +92,7 @@ func TestInspect(t *testing.T) {
 	before := fmt.Sprint(listing(t, n.dir))
 	st, err := Inspect(n.dir)
 	if err != nil || st.Index != 22 || st.Chain == "" {
-		t.Errorf("%+v, %v", st, err)
+		t.Errorf("Inspect gave %+v, %v, want index 22 and a hash chain", st, err)
 	}
 	if after := fmt.Sprint(listing(t, n.dir)); after != before {
 		t.Errorf("before %s, after %s", before, after)

@@ -21,7 +21,7 @@ func TestProbeTarget(t *testing.T) {
 	}
 	for range maxMinute {
 		if code := probe("eve"); code != todo.OK {
-			t.Fatal(code)
+			t.Fatalf("a probe within the rate gave code %d, want OK", code)
 		}
 	}
 	if code := probe("eve"); code != TargetBusy {

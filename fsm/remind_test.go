@@ -71,13 +71,13 @@ func TestAlarmsRingOnce(t *testing.T) {
 	rev, list := before.Rev(), first(before.List("bob"))
 	before.Close()
 	if res := n.fire(1000, "bob", 1, 2, 4); res.Code != todo.OK || res.Value != 2 || res.Rev != rev+1 {
-		t.Fatalf("%+v", res)
+		t.Fatalf("firing the alarms gave %+v, want two that ring at rev %d", res, rev+1)
 	}
 	v := n.view()
 	defer v.Close()
 	changes, _, ok := v.Changes("bob", rev, 10, 1<<20)
 	if !ok || len(changes) != 1 || len(changes[0].Items) != 2 || changes[0].Items[1].Kind != todo.Ring || changes[0].Items[1].Alarm.At != testTime+1000 {
-		t.Fatalf("%+v", changes)
+		t.Fatalf("the changes are %+v, want one with two items that ring at the alarm's time", changes)
 	}
 	if e, _ := v.Entry("bob", 1); e.Rev != rev || first(v.List("bob")).Rev != list.Rev {
 		t.Error("the entry or its list has another rev")
@@ -92,7 +92,7 @@ func TestAlarmsRingOnce(t *testing.T) {
 	stale := Fire{List: "bob", Num: list.Num, Alarms: []EntryAlarm{{3, rev - 1, todo.Alarm{At: testTime + 1000}}, {99, rev, todo.Alarm{At: testTime + 1000}}}}
 	for what, res := range map[string]Result{"again": n.fire(1000, "bob", 1), "early": n.fire(1001, "bob", 3), "stale": n.do(fireCommand(stale))[0]} {
 		if res.Code != todo.OK || res.Value != 0 || res.Rev != rev+1 {
-			t.Errorf("%s: %+v", what, res)
+			t.Errorf("firing %s gave %+v, want OK, no alarm and no new rev", what, res)
 		}
 	}
 	n.do(todoCommand(patchDone("bob", 3)))
@@ -112,7 +112,7 @@ func TestPastAlarmsStaySilent(t *testing.T) {
 		t.Helper()
 		n.elapsed += 10
 		if res := n.do(todoCommand(ops...))[0]; res.Code != todo.OK {
-			t.Fatalf("%+v", res)
+			t.Fatalf("changing the to-dos gave %+v, want OK", res)
 		}
 		if got := n.marks("bob"); got != want {
 			t.Errorf("%+v: %q, want %q", ops, got, want)
@@ -170,7 +170,7 @@ func TestRestoreSilencesEarlierAlarms(t *testing.T) {
 	v := n.view()
 	defer v.Close()
 	if waits, targets := n.outbox(), v.Targets(); len(waits) != 0 || len(targets) != 1 || targets[0].Secret != "hidden" {
-		t.Errorf("%+v, %+v", waits, targets)
+		t.Errorf("the outbox is %+v and the targets are %+v, want no message and one target with its secret", waits, targets)
 	}
 	n.flushAndCheck()
 }
@@ -263,7 +263,8 @@ func TestDeliveries(t *testing.T) {
 	defer v.Close()
 	failed := v.Undelivered()
 	if len(failed) != 1 || failed[0].ID != b.ID || v.Targets()[0].Off != "no answer" {
-		t.Fatalf("%+v, %+v", failed, v.Targets())
+		t.Fatalf("the undelivered messages are %+v and the targets %+v, want message b and a target that is off",
+			failed, v.Targets())
 	}
 	n.elapsed = 2000
 	n.do(deliveryCommand(&failed[0], SendAgain, 0))
@@ -290,7 +291,7 @@ func TestReminderAddedDuringDeliveryGetsNewMessage(t *testing.T) {
 	n.fire(10, "bob", 7)
 	n.do(deliveryCommand(&last, Delivered, 0))
 	if all := n.outbox(); len(all) != 7 || describeMessages(all[6:]) != "10:7" || all[6].ID == last.ID {
-		t.Errorf("%s", describeMessages(all))
+		t.Errorf("the outbox is %s, want a seventh message 10:7 with a new ID", describeMessages(all))
 	}
 }
 
@@ -301,7 +302,7 @@ func TestTargetsAreLimited(t *testing.T) {
 		codes = append(codes, n.do(targetCommand(Target{ID: fmt.Sprint(i), Kind: "ntfy", Address: "https://example.org"}))[0].Code)
 	}
 	if i := slices.Index(codes, TargetsFull); i != MaxTargets {
-		t.Errorf("%v", codes)
+		t.Errorf("adding targets gave the codes %v, want the first TargetsFull after %d", codes, MaxTargets)
 	}
 	if res := n.do(targetCommand(Target{ID: "3"}), targetCommand(Target{ID: "3"})); res[0].Code != todo.OK || res[1].Code != NoTarget {
 		t.Errorf("deleted twice: %+v", res)
@@ -326,7 +327,7 @@ func TestRemindersReachReadersOfList(t *testing.T) {
 	n.addPeople("ann", "eve", "joe", "may")
 	for _, name := range []string{"eve", "joe", "may"} {
 		if code := n.account(hashOf(name), Target{ID: "t of " + name, Kind: "ntfy", Address: "https://example.org"}); code != todo.OK {
-			t.Fatalf("%s: %d", name, code)
+			t.Fatalf("adding the target of %s gave code %d, want OK", name, code)
 		}
 	}
 	for _, m := range n.outbox() {
@@ -345,7 +346,7 @@ func TestRemindersReachReadersOfList(t *testing.T) {
 	n.elapsed = 10
 	n.fire(10, stored, 1)
 	if got := recipients(); !slices.Equal(got, []string{"t of ann eve/home", "t of eve home", "t of joe eve/home"}) {
-		t.Errorf("%q", got)
+		t.Errorf("the recipients are %q, want ann, eve and joe, each with their name for the list", got)
 	}
 	if code := n.account(hashOf("ann"), Mute{List: "eve/home", On: true}); code != todo.OK {
 		t.Errorf("muted: %d", code)

@@ -69,7 +69,7 @@ func TestSecretsAreNotBackedUp(t *testing.T) {
 	v := n.view()
 	defer v.Close()
 	if got := v.SecretKeys("ca/"); !slices.Equal(got, []string{"ca/key", "ca/old"}) {
-		t.Errorf("%q", got)
+		t.Errorf("the keys below ca/ are %q, want ca/key and ca/old", got)
 	}
 }
 
@@ -81,7 +81,7 @@ func TestGlobalSignOutDeletesSecrets(t *testing.T) {
 		n.setSecret(SetSecret{Key: key, Value: "x"})
 	}
 	if code := n.account(Root, SignOut{}); code != todo.OK {
-		t.Fatal(code)
+		t.Fatalf("signing everybody out gave code %d, want OK", code)
 	}
 	v := n.view()
 	defer v.Close()

@@ -17,7 +17,7 @@ func TestNextFormat(t *testing.T) {
 		t.Fatalf("versions %d and %d", plain.Version, add.Version)
 	}
 	if err := n.r.CanPropose(&add); err == nil || !strings.Contains(err.Error(), "of the cluster, which is at 1") {
-		t.Error(err)
+		t.Errorf("CanPropose gave %v, want a refusal that names version 1 of the cluster", err)
 	}
 	n.do(versionCommand(MaxVersion))
 	if err := n.r.CanPropose(&add); err != nil {

@@ -122,7 +122,7 @@ func TestScheduledBackupsRotate(t *testing.T) {
 			about, err := fsm.CheckBackup(b)
 			b.Close()
 			if err == nil && strings.HasSuffix(name, "-3.backup") && (about.Entries != 3 || about.Node != "n1") {
-				t.Errorf("%s: %+v, %v", name, about, err)
+				t.Errorf("the backup %s holds %+v, %v, want 3 entries of n1", name, about, err)
 			}
 		}
 		if made := n.countEvents(events.BackupMade); made != 6 || n.countEvents(events.BackupFailed) != 0 {

@@ -42,7 +42,7 @@ func TestUnreachableMemberIsLogged(t *testing.T) {
 		time.Sleep(2 * time.Minute)
 		synctest.Wait()
 		if strings.Count(log.String(), "nat:70") != 1 || !strings.Contains(log.String(), "connection refused") {
-			t.Errorf("%s", &log)
+			t.Errorf("the log does not name nat:70 once, with its refused connection:\n%s", &log)
 		}
 	})
 }

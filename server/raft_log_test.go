@@ -190,7 +190,7 @@ func TestLogDescriptionIsBounded(t *testing.T) {
 		}
 		for range 6 {
 			if res, err := s.node(id).Write(t.Context(), large, WriteOptions{}); err != nil || res.Code != todo.OK {
-				t.Fatal(res.Code, err)
+				t.Fatalf("the large write gave code %d, %v, want OK", res.Code, err)
 			}
 		}
 

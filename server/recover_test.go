@@ -70,7 +70,7 @@ func TestRecover(t *testing.T) {
 			t.Fatal(err)
 		}
 		if done.Group == inspected.Group || done.Group == "" || done.Aside != "before-recover-1" {
-			t.Errorf("%+v", done)
+			t.Errorf("the recovery gave %+v, want a new cluster and the old files in before-recover-1", done)
 		}
 		for _, name := range []string{datadir.HardStateFile, datadir.LogFolder, datadir.ReplicaFile, datadir.StateFile} {
 			if _, err := os.Stat(filepath.Join(s.data(best), best, done.Aside, name)); err != nil {
@@ -99,7 +99,7 @@ func TestRecover(t *testing.T) {
 
 		for _, id := range rest {
 			if done, err := new(offline.Recovery).Do(s.data(id), id, []string{best + ":80"}); err != nil || done.Aside != "before-recover-1" {
-				t.Fatalf("%+v, %v", done, err)
+				t.Fatalf("the recovery to join gave %+v, %v, want the old files in before-recover-1", done, err)
 			}
 			s.mustStart(id, nil)
 		}
@@ -190,7 +190,7 @@ func TestRecoverRefusals(t *testing.T) {
 			_, err := new(offline.Recovery).Do(data, best, nil)
 			var e *nodeerr.Exit
 			if !errors.As(err, &e) || e.Code != c.code || !strings.Contains(e.Reason, c.says) || strings.Contains(e.Reason, data) {
-				t.Errorf("%s: %v", c.name, err)
+				t.Errorf("%s: the recovery gave %v, want exit code %d and %q without the path", c.name, err, c.code, c.says)
 			}
 			if after := tree(t, dir); after != before {
 				t.Errorf("%s: before\n%s\nafter\n%s", c.name, before, after)
@@ -374,7 +374,7 @@ func checkStart(t *testing.T, data, id string, untouched, done bool) {
 	if err == nil {
 		err = f.Close()
 	} else if nodeerr.AsExit(err).Code != nodeerr.ExitFolderRefused || !strings.Contains(err.Error(), "todod recover") {
-		t.Fatal(err)
+		t.Fatalf("the error is %v, want ExitFolderRefused with the advice to run todod recover", err)
 	}
 	if (err == nil) != (untouched || done) {
 		t.Errorf("started: %v; untouched %v, done %v", err, untouched, done)

@@ -289,7 +289,7 @@ func (w *world) checkLinearizable(t *testing.T) {
 		default:
 			what := fmt.Sprintf("the %d operations on %s are not linearizable: %s", len(ops), list, got)
 			w.findings = append(w.findings, what)
-			t.Error(what)
+			t.Errorf("the clients' history has a finding: %s", what)
 		}
 	}
 }

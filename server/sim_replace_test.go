@@ -205,7 +205,7 @@ func (s *sim) atLeader(what string, request func(*Node) error) {
 		}
 		time.Sleep(pingEvery)
 	}
-	s.t.Fatalf("%s: %v\n%s", what, err, s.describe())
+	s.t.Fatalf("%s failed 20 times at the leader, last with %v\n%s", what, err, s.describe())
 }
 
 // lead makes a voter the leader.

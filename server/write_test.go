@@ -15,7 +15,7 @@ func TestOneNode(t *testing.T) {
 		t.Log("up and written after", time.Since(began))
 		titles, err := s.titles("n1", Linearizable)
 		if err != nil || len(titles) != 10 {
-			t.Fatal(titles, err)
+			t.Fatalf("the node has the titles %v, %v, want 10", titles, err)
 		}
 		s.check()
 	})
@@ -31,7 +31,7 @@ func TestThreeNodes(t *testing.T) {
 			s.mustAdd(id, 10)
 			titles, err := s.titles(id, Linearizable)
 			if err != nil || len(titles) != len(s.acked) {
-				t.Fatal(titles, err)
+				t.Fatalf("the titles are %v, %v, want the %d that were acknowledged", titles, err, len(s.acked))
 			}
 		}
 		s.crash("n1")

@@ -203,7 +203,7 @@ func TestTrackedEntry(t *testing.T) {
 		c.do(e)
 		for _, found := range c.right {
 			if text := e.mismatch(found); text != "" {
-				t.Errorf("%s: %s", name, text)
+				t.Errorf("%s: a place that is allowed was reported as wrong: %s", name, text)
 			}
 		}
 		for _, found := range c.wrong {
@@ -232,7 +232,7 @@ func TestAccessViolation(t *testing.T) {
 		{withdrawn, withdrawn, true, "withdrawn before"},
 	} {
 		if got := accessViolation(c.before, c.after, c.allowed); c.want == "" && got != "" || !strings.Contains(got, c.want) {
-			t.Errorf("%+v: %q", c, got)
+			t.Errorf("accessViolation of %+v = %q, want it to say %q", c, got, c.want)
 		}
 	}
 }
@@ -299,7 +299,7 @@ func TestResolver(t *testing.T) {
 		return net.Dial("udp", conn.LocalAddr().String())
 	}}
 	if got, err := dns.LookupHost(t.Context(), "n1.chaos.test"); err != nil || len(got) != 1 || got[0] != "127.0.0.1" {
-		t.Errorf("%v, %v", got, err)
+		t.Errorf("looking up n1.chaos.test gave %v, %v, want 127.0.0.1", got, err)
 	}
 }
 

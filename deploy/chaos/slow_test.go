@@ -22,9 +22,9 @@ func runOneFault(t *testing.T, fault string, seed uint64, clients int) {
 	var out strings.Builder
 	err := chaos(t.Context(), options{seed: seed, faults: 1, most: waitTimeout, part: 1, nodes: 3, clients: clients, alarms: 60, only: []string{fault}}, &out)
 	if _, finding, found := strings.Cut(out.String(), "FINDING: "); found {
-		t.Fatalf("%s\n%v", finding, err)
+		t.Fatalf("the run has a finding, want none: %s\n%v", finding, err)
 	} else if err != nil || !regexp.MustCompile(fault+` \[?n`).MatchString(out.String()) { // the fault must have hit a node
-		t.Fatalf("%v\n%s", err, &out)
+		t.Fatalf("the run ended with %v, want no error and a fault that hit a node:\n%s", err, &out)
 	}
 }
 

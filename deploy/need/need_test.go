@@ -42,7 +42,7 @@ func TestReport(t *testing.T) {
 		cmd.Env = append(os.Environ(), "CI=true", "NEED_CHILD="+c.lacks, "TODOD_TEST_STRICT="+c.strict)
 		out, err := cmd.CombinedOutput()
 		if (err == nil) != c.passes || !strings.Contains(string(out), c.says) {
-			t.Errorf("%+v: %v\n%s", c, err, out)
+			t.Errorf("the child test ended with %[2]v, want the outcome and the text of %+[1]v:\n%[3]s", c, err, out)
 		}
 		if c.lacks == "nothing" && strings.Contains(string(out), "skipped") {
 			t.Errorf("a complete run says: %s", out)
@@ -63,7 +63,7 @@ func TestTarget(t *testing.T) {
 		cmd.Env = append(os.Environ(), "NEED_CHILD=time", "TODOD_TEST_SKIPS=", "TODOD_TEST_STRICT="+c.strict)
 		out, _ := cmd.CombinedOutput()
 		if !strings.Contains(string(out), "--- "+c.result+": TestChild") {
-			t.Errorf("%+v:\n%s", c, out)
+			t.Errorf("the child test of %+v did not end with %s:\n%s", c, c.result, out)
 		}
 		if c.result != "PASS" && !strings.Contains(string(out), "run 'make slow-test'") {
 			t.Errorf("%+v does not name the target:\n%s", c, out)

@@ -23,7 +23,7 @@ func TestDebianPackage_Slow(t *testing.T) {
 	archive := "todod_1.2-rc1_linux_" + runtime.GOARCH
 	file := "todod_1.2~rc1_" + strings.TrimSpace(mustRun(t, out, "dpkg", "--print-architecture")) + ".deb"
 	if sums := mustRun(t, out, "sha256sum", "--check", "SHA256SUMS"); !strings.Contains(sums, archive) || !strings.Contains(sums, file) {
-		t.Error(sums)
+		t.Errorf("the checksums are %q, want those of %s and %s", sums, archive, file)
 	}
 	mustRun(t, out, "tar", "-xf", archive+".tar.gz")
 	wantInstalled(t, filepath.Join(out, archive), "1.2-rc1")

@@ -180,7 +180,7 @@ func TestCompose(t *testing.T) {
 			t.Errorf("%s names its image: parallel builds of one name collide", name)
 		}
 		if _, err := os.Stat(filepath.Join("..", s.Build.Context, s.Build.Dockerfile)); err != nil {
-			t.Errorf("%s: %v", name, err)
+			t.Errorf("the Dockerfile of %s is missing: %v", name, err)
 		}
 		for _, p := range s.Ports {
 			if host, _, _ := net.SplitHostPort(p[:strings.LastIndex(p, ":")]); host != "127.0.0.1" {

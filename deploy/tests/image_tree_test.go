@@ -38,7 +38,7 @@ func mustRun(t *testing.T, dir, name string, args ...string) string {
 	cmd.Dir = dir
 	text, err := cmd.CombinedOutput()
 	if err != nil {
-		t.Fatalf("%s %s: %v\n%s", name, strings.Join(args, " "), err, text)
+		t.Fatalf("%s %s failed: %v\n%s", name, strings.Join(args, " "), err, text)
 	}
 	return string(text)
 }
@@ -100,7 +100,7 @@ func (im *imageTree) exec(input string, args ...string) string {
 	cmd.Stdin, cmd.Stderr = strings.NewReader(input), &stderr
 	out, err := cmd.Output()
 	if err != nil {
-		im.t.Fatalf("%v: %v\n%s%s", args, err, out, &stderr)
+		im.t.Fatalf("%v failed in the image: %v\n%s%s", args, err, out, &stderr)
 	}
 	return string(out)
 }
@@ -138,7 +138,7 @@ func TestImageRuns_Slow(t *testing.T) {
 	waitReady(t, addr)
 
 	if out := im.exec("", "/todo", "remind-to", hook.URL); !strings.Contains(out, "a first message arrived") {
-		t.Fatal(out)
+		t.Fatalf("remind-to printed %q, want it to say that a first message arrived", out)
 	}
 	// A reminder whose time has passed when it is stored never rings, so a slow machine needs another try.
 	for ahead, rang := 2*time.Second, false; !rang; ahead *= 2 {

@@ -20,7 +20,7 @@ func wantInstalled(t *testing.T, prefix, version string) {
 	for _, name := range []string{"todod", "todo"} {
 		for _, ask := range []string{"version", "--version"} {
 			if got := mustRun(t, prefix, "bin/"+name, ask); !regexp.MustCompile("^" + name + " " + version + " go").MatchString(got) {
-				t.Errorf("%s %s: %s", name, ask, got)
+				t.Errorf("%s %s printed %q, want the program's name and the version %s", name, ask, got, version)
 			}
 		}
 		for _, pattern := range []string{"man/man1/%s.1*", "bash-completion/completions/%s", "zsh/*/_%s", "fish/vendor_completions.d/%s.fish"} {

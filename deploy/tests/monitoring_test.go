@@ -36,7 +36,7 @@ func queries(t *testing.T) (all []string) {
 			err = read(text)
 		}
 		if err != nil {
-			t.Fatalf("%s: %v", path, err)
+			t.Fatalf("the queries of %s cannot be read: %v", path, err)
 		}
 	}
 	var manual []byte
@@ -73,7 +73,7 @@ func TestMonitoredMetricsExist(t *testing.T) {
 	start(t, nil, t.TempDir(), program(t, "todod"), "serve", "--id", "n1", "--http", addr, "--raft", freeAddr(t))
 	waitReady(t, addr)
 	if resp, err := http.Post("http://"+addr+"/add_entry?list=bob&date=2018-12-19&title=Dentist", "", nil); err != nil || resp.StatusCode != http.StatusOK {
-		t.Fatal(resp, err)
+		t.Fatalf("adding an entry gave %v, %v, want status 200", resp, err)
 	}
 	resp, err := http.Get("http://" + addr + "/metrics")
 	if err != nil {

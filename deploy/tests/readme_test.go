@@ -196,7 +196,7 @@ func TestMakeRun(t *testing.T) {
 		cmd.Dir = top
 		out, err := cmd.CombinedOutput()
 		if err != nil || len(out) == 0 {
-			t.Errorf("%s: %v\n%s", line, err, out)
+			t.Errorf("%s ended with %v, want success and some output:\n%s", line, err, out)
 		}
 		if strings.Contains(line, "/add_entry?") && !strings.HasSuffix(string(out), "OK") {
 			t.Errorf("%s printed %q", line, out)

@@ -70,7 +70,7 @@ func TestAddresses(t *testing.T) {
 func TestAddList(t *testing.T) {
 	m := newMemory()
 	if out := m.do(command(addList("home", ""))); out.Code != OK || !out.Changed() || m.List("home").More.Get().Colour != "#3366cc" {
-		t.Fatalf("%+v, %+v", out, m.List("home"))
+		t.Fatalf("adding a list gave %+v and stored %+v, want a change and the colour #3366cc", out, m.List("home"))
 	}
 	if out := m.do(command(undo(1))); out.Code != OK || m.List("home").Num != 0 || m.TrashedList("home").Num == 0 {
 		t.Errorf("undone: %+v, %+v", out, m.List("home"))

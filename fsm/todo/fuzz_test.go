@@ -19,9 +19,9 @@ func FuzzListName(f *testing.F) {
 		if err != nil {
 			var inv *Invalid
 			if e, ok := err.(*Invalid); !ok {
-				t.Fatalf("%q: %v", name, err)
+				t.Fatalf("ListName(%q) gave %v, want an *Invalid", name, err)
 			} else if inv = e; inv.Field != "list" || inv.Reason == "" || !utf8.ValidString(inv.Error()) {
-				t.Fatalf("%q: %+v", name, inv)
+				t.Fatalf("ListName(%q) gave %+v, want the field list and a reason in valid UTF-8", name, inv)
 			}
 			return
 		}

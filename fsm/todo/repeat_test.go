@@ -12,7 +12,7 @@ func listWithRepeat(t *testing.T) *memory {
 	op := add("bob", "Bins", "2026-11-28")
 	op.Fields.More = &More{Time: "07:00", Repeat: "FREQ=WEEKLY;COUNT=2"}
 	if out := m.do(Command{Ops: []Op{op}}); out.Code != OK {
-		t.Fatal(out.Code)
+		t.Fatalf("adding the repeating to-do gave code %d, want OK", out.Code)
 	}
 	return m
 }
@@ -63,7 +63,7 @@ func TestOutdatedCompletionIsRefused(t *testing.T) {
 		m := listWithRepeat(t)
 		out := m.do(Command{Ops: []Op{op}})
 		if out.Code != Outdated || len(out.Items) != 1 || out.Items[0].Entry.Rev != 1 || out.Items[0].Changed {
-			t.Errorf("%s: %d, %+v", name, out.Code, out.Items)
+			t.Errorf("%s: the completion gave code %d and %+v, want Outdated and the unchanged to-do", name, out.Code, out.Items)
 		}
 		put := op
 		put.Kind, put.Fields = Put, Fields{Title: "Bins", Date: "2026-11-28", Done: true, More: &More{Repeat: "FREQ=DAILY"}}
@@ -93,7 +93,8 @@ func TestDependentFields(t *testing.T) {
 		m.do(Command{Ops: []Op{op}})
 		out := m.do(Command{Ops: []Op{patch("bob", 1, Fields{Set: c.set, More: &c.f})}})
 		if out.Code != c.code || c.code == OK && !reflect.DeepEqual(*out.Items[0].Entry.More, c.want) {
-			t.Errorf("%s: %d, %+v", name, out.Code, out.Items[0].Entry.More)
+			t.Errorf("%s: the patch gave code %d and %+v, want %d and %+v",
+				name, out.Code, out.Items[0].Entry.More, c.code, c.want)
 		}
 	}
 }
@@ -103,7 +104,7 @@ func TestCompleteAndRemoveRepeat(t *testing.T) {
 	m := listWithRepeat(t)
 	out := m.do(Command{Ops: []Op{patch("bob", 1, Fields{Set: FieldDone | FieldRepeat, Done: true})}})
 	if e := out.Items[0].Entry; out.Code != OK || !e.Done || e.Date != "2026-11-28" || e.More.Repeat != "" {
-		t.Errorf("%d, %+v, %+v", out.Code, e, e.More)
+		t.Errorf("completing without the repeat gave code %d, %+v, %+v, want a done to-do at its old date", out.Code, e, e.More)
 	}
 }
 
@@ -113,11 +114,11 @@ func TestRemoveRepeat(t *testing.T) {
 	m.do(Command{Ops: []Op{complete(1, &Next{Date: "2026-12-05", Repeat: "FREQ=WEEKLY;COUNT=1"})}})
 	out := m.do(Command{Ops: []Op{patch("bob", 1, Fields{Set: FieldTitle, Title: "Bin"})}})
 	if e := out.Items[0].Entry; e.More.Completed != 1001 {
-		t.Errorf("%+v", e.More)
+		t.Errorf("after a new title the fields are %+v, want the completion time 1001 kept", e.More)
 	}
 	out = m.do(Command{Ops: []Op{patch("bob", 1, Fields{Set: FieldRepeat})}})
 	if e := out.Items[0].Entry; e.Done || e.More.Completed != 0 {
-		t.Errorf("%+v, %+v", e, e.More)
+		t.Errorf("without its repeat the to-do is %+v, %+v, want it open and without a completion time", e, e.More)
 	}
 }
 
@@ -134,7 +135,8 @@ func TestCompleteRepeatingInBatch(t *testing.T) {
 		t.Fatalf("refused at %d with %d", out.At, out.Code)
 	}
 	if e := out.Items[3].Entry; e.Done || e.Date != "2026-12-08" || e.More.Repeat != "FREQ=WEEKLY;COUNT=1" || e.More.Completed != 0 {
-		t.Errorf("%+v, %+v", e, e.More)
+		t.Errorf("after the batch the to-do is %+v, %+v, want it open on 2026-12-08 with a count of 1 and no completion time",
+			e, e.More)
 	}
 	out = m.do(Command{Batch: true, Ops: []Op{patch("bob", 1, Fields{Set: FieldTitle, Title: "x"}), complete(1, &Next{})}})
 	if out.Code != Outdated || out.At != 1 {
@@ -177,14 +179,14 @@ func TestSubtasksOfRepeating(t *testing.T) {
 	for _, op := range []Op{bag, below(1, "Socks", "", true, More{}), below(1, "Shoes", "2030-01-06", true, More{Remind: []string{"2030-01-06T08:00:00Z"}}),
 		below(3, "Polish", "2030-01-05", false, More{}), below(1, "Water", "2030-01-06", false, More{Repeat: "FREQ=DAILY"}), add("bob", "Other", "2030-01-06")} {
 		if out := m.do(Command{Ops: []Op{op}}); out.Code != OK {
-			t.Fatal(out.Code)
+			t.Fatalf("adding %s gave code %d, want OK", op.Fields.Title, out.Code)
 		}
 	}
 	// Daylight saving time begins in that week, so absolute reminders move by an hour less than the dates.
 	out := m.do(Command{Batch: true, Ops: []Op{complete(1, &Next{Date: "2030-01-14", Repeat: "FREQ=WEEKLY", Shift: 7*86400 - 3600}),
 		patch("bob", 2, Fields{Set: FieldDone, Done: true})}})
 	if out.Code != OK || len(out.Changes) != 5 {
-		t.Fatalf("%d, %+v", out.Code, out.Changes)
+		t.Fatalf("completing the parent gave code %d and %+v, want OK and 5 changes", out.Code, out.Changes)
 	}
 	for id, want := range map[uint64]Entry{
 		1: {Date: "2030-01-14", More: &More{Remind: []string{"-PT1H", "2030-01-14T07:00:00Z"}}},
@@ -196,7 +198,8 @@ func TestSubtasksOfRepeating(t *testing.T) {
 	} {
 		e, _ := m.Entry(1, id)
 		if e.Done || e.Date != want.Date || !reflect.DeepEqual(e.More.Get().Remind, want.More.Get().Remind) {
-			t.Errorf("%s: %+v, %+v", e.Title, e, e.More)
+			t.Errorf("%s is %+v, %+v, want it open with the date %q and the reminders %q",
+				e.Title, e, e.More, want.Date, want.More.Get().Remind)
 		}
 	}
 	if l := m.List("bob"); l.Open != 6 {
@@ -229,7 +232,7 @@ func TestSubtaskLimit(t *testing.T) {
 	}
 	for name, op := range map[string]Op{"another": under(1), "below one of them": under(3), "an existing entry": patch("bob", 2, Fields{Set: FieldParent, More: &More{Parent: 1}})} {
 		if out := m.do(Command{Ops: []Op{op}}); out.Code != TooManyDescendants {
-			t.Errorf("%s: %d", name, out.Code)
+			t.Errorf("%s beyond the limit gave code %d, want TooManyDescendants", name, out.Code)
 		}
 	}
 	if out := m.do(Command{Ops: []Op{patch("bob", 4, Fields{Set: FieldParent, More: &More{Parent: 3}})}}); out.Code != OK {

@@ -130,11 +130,11 @@ func TestUntrashTakenUID(t *testing.T) {
 	m.do(command(remove("bob", 1)))
 	m.do(command(withUID("a")))
 	if out := m.do(command(restore(1))); out.Code != UIDTaken || len(out.Items) != 1 || out.Items[0].Entry.ID != 2 {
-		t.Errorf("%+v", out)
+		t.Errorf("restoring with a taken UID gave %+v, want UIDTaken and entry 2", out)
 	}
 	m.do(command(remove("bob", 2)))
 	if out := m.do(command(restore(1))); out.Code != OK || m.shape() != "1|2" {
-		t.Errorf("%+v, %s", out, m.shape())
+		t.Errorf("restoring with a free UID gave %+v and the list %s, want OK and 1|2", out, m.shape())
 	}
 }
 
@@ -172,7 +172,7 @@ func TestFindMovedEntry(t *testing.T) {
 	for _, op := range []Op{remove("bob", 1), patch("bob", 1, Fields{Set: FieldDone, Done: true})} {
 		out := m.do(command(op))
 		if out.Code != Moved || out.Items[0].List != "ann" || out.Items[0].Entry.ID != 1 || out.Items[0].Entry.Title != "x" {
-			t.Errorf("%+v", out)
+			t.Errorf("changing a moved entry gave %+v, want Moved with entry 1 of ann", out)
 		}
 	}
 	if out := m.do(command(restore(1))); out.Code != NotInTrash {
@@ -191,7 +191,7 @@ func TestFollowMoves(t *testing.T) {
 		t.Helper()
 		out := m.do(command(op))
 		if out.Code != Moved {
-			t.Fatalf("%+v", out)
+			t.Fatalf("changing a moved entry gave %+v, want Moved", out)
 		}
 		return fmt.Sprint(out.Items[0].List, " ", out.Items[0].Entry.ID, " ", out.Items[0].Entry.Title)
 	}
@@ -212,7 +212,7 @@ func TestFollowMoves(t *testing.T) {
 	} {
 		if c.do != nil {
 			if out := m.do(command(c.do...)); out.Code != OK {
-				t.Fatalf("%+v: %+v", c.do, out)
+				t.Fatalf("the operations %+v gave %+v, want OK", c.do, out)
 			}
 		}
 		list := "ann"
@@ -230,7 +230,7 @@ func TestFollowMoves(t *testing.T) {
 	// A batch sees its own changes.
 	out := m.do(command(add("eve", "w", ""), move("eve", 2, "fay"), rename("fay", "gus"), remove("eve", 2)))
 	if out.Code != Moved || out.At != 3 || out.Items[0].List != "gus" || out.Items[0].Entry.Title != "w" {
-		t.Errorf("%+v", out)
+		t.Errorf("the batch gave %+v, want Moved at operation 3 with w in the list gus", out)
 	}
 }
 

@@ -81,7 +81,7 @@ func TestZoneOfAList(t *testing.T) {
 		cmd := command(ops...)
 		cmd.Zone = zone
 		if out := m.do(cmd); out.Code != OK {
-			t.Fatal(out.Code)
+			t.Fatalf("the command in the zone %q gave code %d, want OK", zone, out.Code)
 		}
 	}
 	for i, c := range []struct {

@@ -293,7 +293,7 @@ func TestPauseGrowsAfterFailures(t *testing.T) {
 		m.full.Store(false)
 		m.pass(time.Hour)
 		if m.Failure() != "" {
-			t.Error(m.Failure())
+			t.Errorf("an hour after the disk has room again the failure is %q, want none", m.Failure())
 		}
 	})
 }
@@ -346,7 +346,7 @@ func TestRoomLeavesTheReserve(t *testing.T) {
 		t.Error(err)
 	}
 	if err := CheckRoom("a disk", 24*mib+1, 20*mib, 2*mib); err == nil || !strings.HasSuffix(err.Error(), "a backup of 25 MiB: free 7 MiB more") {
-		t.Error(err)
+		t.Errorf("CheckRoom gave %v, want it to ask for 7 MiB more for a backup of 25 MiB", err)
 	}
 }
 

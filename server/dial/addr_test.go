@@ -17,7 +17,7 @@ func TestCheckAdvertised(t *testing.T) {
 	}
 	for _, addr := range []string{"0.0.0.0:7454", "[::]:7454", "[::ffff:0.0.0.0]:7454", ":7454", "n1", "n1:", "n1:0", "n1:65536", "n1:-1", "n1:x", "n1:80/x", "http://n1:80", "a/b:80", ""} {
 		if err := CheckAdvertised("--advertise-raft", addr); err == nil || !strings.Contains(err.Error(), "--advertise-raft") {
-			t.Errorf("%q: %v", addr, err)
+			t.Errorf("CheckAdvertised(%q) gave %v, want an error that names the flag", addr, err)
 		}
 	}
 }
@@ -62,7 +62,7 @@ func TestWarnLoopback(t *testing.T) {
 		var log bytes.Buffer
 		WarnLoopback(slog.New(slog.NewTextHandler(&log, nil)), "--http", given, &net.TCPAddr{IP: net.IPv4(127, 0, 1, 1), Port: 5454})
 		if warned := strings.Contains(log.String(), "127.0.1.1"); warned != warns {
-			t.Errorf("%s: %s", given, &log)
+			t.Errorf("the log for %s is %q, want a warning: %v", given, &log, warns)
 		}
 	}
 }

@@ -60,12 +60,12 @@ func TestFirst(t *testing.T) {
 				}
 				if c.want == "" {
 					if err == nil || strings.Count(err.Error(), refused.Error()) == 1 {
-						t.Errorf("%v", err)
+						t.Errorf("First gave %v, want an error that does not name just one refused address", err)
 					}
 					return
 				}
 				if err != nil || got != c.addrs[c.want] || got.closed {
-					t.Errorf("%+v, %v", got, err)
+					t.Errorf("First gave %+v, %v, want the open connection to %s", got, err, c.want)
 				}
 			})
 		})
@@ -91,7 +91,7 @@ func TestLateConnectionsAreClosed(t *testing.T) {
 
 func TestLookup(t *testing.T) {
 	if got, err := Lookup(t.Context(), "[fe80::1%eth0]:80"); err != nil || len(got) != 1 || got[0] != "[fe80::1%eth0]:80" {
-		t.Errorf("%q, %v", got, err)
+		t.Errorf("looking up an address with a zone gave %q, %v, want it unchanged", got, err)
 	}
 	if _, err := Lookup(t.Context(), "n1"); err == nil {
 		t.Error("an address without a port")

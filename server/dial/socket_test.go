@@ -20,7 +20,7 @@ func TestSocket(t *testing.T) {
 			t.Fatal(err)
 		}
 		if info, err := os.Lstat(path); err != nil || info.Mode() != fs.ModeSocket|0o600 {
-			t.Errorf("%v, %v", info.Mode(), err)
+			t.Errorf("the socket has the mode %v, %v, want a socket with 0600", info.Mode(), err)
 		}
 		if _, err := ListenSocket(path); err == nil || !Answers(path) {
 			t.Errorf("a second process takes the socket: %v", err)

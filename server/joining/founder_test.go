@@ -28,6 +28,6 @@ func TestObstacle(t *testing.T) {
 		}
 	}
 	if got := (Founder{Identity: n2, Answer: good}).Obstacle("n1", 3, append(ids, "n4"), nil); !strings.Contains(got, "more nodes") {
-		t.Error(got)
+		t.Errorf("the obstacle for a fourth node is %q, want it to say \"more nodes\"", got)
 	}
 }

@@ -37,7 +37,7 @@ func TestSecret(t *testing.T) {
 	text := NewSecret()
 	hash, err := ParseSecret("\n" + text + "\n")
 	if err != nil || len(hash) != 64 {
-		t.Errorf("%q, %v", hash, err)
+		t.Errorf("ParseSecret gave %q, %v, want a hash of 64 characters", hash, err)
 	}
 	if other, _ := ParseSecret(NewSecret()); other == hash {
 		t.Error("two secrets are equal")

@@ -42,7 +42,7 @@ func TestInterruptedMigrationResumes(t *testing.T) {
 		data, files := oldFolder(t)
 		before, err := Verify(data, "")
 		if err != nil || before.Replica.Rev != 1 {
-			t.Fatalf("%+v, %v", before, err)
+			t.Fatalf("verifying the old folder gave %+v, %v, want rev 1", before, err)
 		}
 		func() {
 			defer func() { stopped = recover() }()
@@ -89,7 +89,7 @@ func TestOldFolderWithoutClusterKeepsItsPhase(t *testing.T) {
 		_, err := new(Recovery).Migrate(data, "")
 		v, unsound := Verify(data, "")
 		if err := errors.Join(written, err, unsound); err != nil || v.Phase != phase || v.Folder == "F" {
-			t.Errorf("%s: %+v, %v", phase, v, err)
+			t.Errorf("the migrated folder in phase %s is %+v, %v, want the same phase and a new key", phase, v, err)
 		}
 	}
 }

@@ -28,7 +28,7 @@ func dropPackets(t *testing.T, conn net.Conn) {
 	}); errors.Is(failed, unix.EPERM) {
 		need.Skip(t, need.Root())
 	} else if err != nil || failed != nil {
-		t.Fatal(err, failed)
+		t.Fatalf("attaching the filter that drops packets failed: %v, %v", err, failed)
 	}
 }
 

@@ -98,7 +98,7 @@ func TestHandshake(t *testing.T) {
 			got, err := client(a, c.want, b).Call(t.Context(), 7, []byte("x"))
 			if c.reason == Welcome {
 				if err != nil || string(got) != "\x07x" {
-					t.Fatalf("%q, %v", got, err)
+					t.Fatalf("the call gave %q, %v, want its kind and body echoed", got, err)
 				}
 				return
 			}
@@ -167,7 +167,7 @@ func TestHandshakeAnswers(t *testing.T) {
 			_, err = a.Client("b").Call(t.Context(), 1, nil)
 			var refused *Refused
 			if err == nil || errors.As(err, &refused) != (c.reason != 0) || refused != nil && refused.Reason != c.reason {
-				t.Errorf("%v", err)
+				t.Errorf("the call gave %v, want an error with the refusal %v", err, c.reason)
 			}
 		})
 	}
@@ -217,7 +217,7 @@ func TestMalformedHelloIsRejected(t *testing.T) {
 			}
 			if c.answered {
 				if h, err := readHello(bytes.NewReader(got), maxHello); err != nil || Reason(h.kind) == Welcome || h.text == "" {
-					t.Errorf("%+v, %v", h, err)
+					t.Errorf("the answer is %+v, %v, want a refusal with a text", h, err)
 				}
 			}
 		})

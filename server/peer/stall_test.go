@@ -106,7 +106,7 @@ func TestShortDeadlineKeepsStreamOpen(t *testing.T) {
 		for range 100 {
 			ctx, cancel := context.WithTimeout(context.Background(), stallTimeout/2)
 			if _, err := c.Call(ctx, 1, nil); !errors.Is(err, context.DeadlineExceeded) {
-				t.Fatal(err)
+				t.Fatalf("the call gave %v, want DeadlineExceeded", err)
 			}
 			cancel()
 		}

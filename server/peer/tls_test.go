@@ -59,7 +59,7 @@ func TestRemovedDuringTheHandshake(t *testing.T) {
 	a.Learn("b", Logged, b.cfg.Self().Addr)
 	var refused *Refused
 	if _, err := a.RaftLayer().Dial("b", time.Minute); !errors.As(err, &refused) || refused.Reason != Removed {
-		t.Errorf("%v", err)
+		t.Errorf("dialling gave %v, want the refusal Removed", err)
 	}
 }
 
@@ -87,7 +87,7 @@ func TestKeysDoNotExpire(t *testing.T) {
 		}()
 		conn, err := tls.Dial("tcp", l.Addr().String(), at(years[1]))
 		if err := errors.Join(err, <-called); err != nil {
-			t.Errorf("%d: %v", years, err)
+			t.Errorf("the handshake between the years %d failed: %v", years, err)
 			continue
 		}
 		conn.Close()

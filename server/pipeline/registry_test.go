@@ -124,7 +124,7 @@ func TestProcessCap(t *testing.T) {
 			time.Sleep(time.Second)
 		}
 		if err := d.put("d", "d"); err != nil || !slices.Equal(d.lists(), []string{"a", "c", "d"}) {
-			t.Errorf("%v: %v", err, d.lists())
+			t.Errorf("a fourth list gave %v and the processes %v, want a, c and d", err, d.lists())
 		}
 		synctest.Wait()
 		d.hold = make(chan struct{})
@@ -146,7 +146,7 @@ func TestMailboxFull(t *testing.T) {
 		synctest.Wait()
 		for i := range MaxMailbox {
 			if err := d.put("bob", fmt.Sprint(i)); err != nil {
-				t.Fatal(i, err)
+				t.Fatalf("request %d was refused, though the mailbox has room: %v", i, err)
 			}
 		}
 		if err := d.put("bob", "x"); kindOf(err) != nodeerr.MailboxFull {

@@ -24,7 +24,7 @@ func TestRepeatedRaftMessagesAreSuppressed(t *testing.T) {
 	log.Error("failed to take snapshot")
 	log.Error("failed to take snapshot", "error", raft.ErrNothingNewToSnapshot)
 	if got := out.String(); strings.Count(got, "\n") != 3 || !strings.Contains(got, "starting election") || !strings.Contains(got, "quorum") || !strings.Contains(got, "level=ERROR msg=\"failed to take snapshot\"") {
-		t.Error(got)
+		t.Errorf("the log is %q, want one line each for the election, the quorum and the failed snapshot", got)
 	}
 }
 

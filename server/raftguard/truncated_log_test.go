@@ -56,7 +56,8 @@ func TestFitEntries(t *testing.T) {
 			left = got.Entries[0].Index
 		}
 		if got.PrevLogEntry != c.wantPrev || got.PrevLogTerm != c.wantTerm || left != c.wantFirst || got.LeaderCommitIndex != c.wantCommitted {
-			t.Errorf("%s: %+v", c.name, got)
+			t.Errorf("%s: the fitted request is %+v, want previous entry %d of term %d, first entry %d and commit index %d",
+				c.name, got, c.wantPrev, c.wantTerm, c.wantFirst, c.wantCommitted)
 		}
 	}
 }

@@ -44,7 +44,7 @@ func TestRepeatedVoteRequest(t *testing.T) {
 			t.Errorf("%s: refused %v, with %d answers", c.name, refused, len(answer))
 		} else if refused {
 			if resp := (<-answer).Response.(*raft.RequestVoteResponse); resp.Granted || resp.Term != voted {
-				t.Errorf("%s: %+v", c.name, resp)
+				t.Errorf("%s: the answer is %+v, want no vote in term %d", c.name, resp, voted)
 			}
 		}
 		if !log.VotedIn(voted) {

@@ -27,7 +27,7 @@ func (c *cluster) doAs(name string, op todo.Op) {
 	cmd := fsm.TodoCommand(&todo.Command{Ops: []todo.Op{op}})
 	cmd.Principal = fsm.HashSecret(name)
 	if res := c.apply(cmd); res.Code != todo.OK {
-		c.t.Fatalf("%s: %+v", name, res)
+		c.t.Fatalf("the command of %s gave %+v, want OK", name, res)
 	}
 }
 

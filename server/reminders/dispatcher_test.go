@@ -51,7 +51,7 @@ func TestFailedDeliveryIsRetried(t *testing.T) {
 			t.Errorf("%d IDs", len(ids))
 		}
 		if state, _ := c.replica.Reminders(); state.Outbox != 0 || state.Failed != 1 {
-			t.Errorf("%+v", state)
+			t.Errorf("the state is %+v, want an empty outbox and one failed message", state)
 		}
 	})
 }
@@ -110,7 +110,7 @@ func TestHungTargetDoesNotDelayOthers(t *testing.T) {
 			counts[strings.Fields(line)[1]]++
 		}
 		if counts["good"] != 3 || counts["hangs"] != 1 {
-			t.Errorf("%v", counts)
+			t.Errorf("the attempts by target are %v, want 3 for good and 1 for hangs", counts)
 		}
 	})
 }
@@ -131,7 +131,7 @@ func TestNextLeaderSendsAgain(t *testing.T) {
 		time.Sleep(time.Minute)
 		all := c.attempts()
 		if len(all) != 2 || strings.Fields(all[0])[2] != strings.Fields(all[1])[2] {
-			t.Errorf("%v", all)
+			t.Errorf("the attempts are %v, want two with the same ID", all)
 		}
 		expect(t, "it rang", c.rang(), "01T08:00 a")
 	})

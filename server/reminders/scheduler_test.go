@@ -43,7 +43,7 @@ func TestAlarmsFollowEdits(t *testing.T) {
 		c.do(patch(2, todo.Fields{Set: todo.FieldDate, Date: "2000-01-02"}))
 		time.Sleep(72 * time.Hour)
 		if got := c.rang(); got != "01T08:00 moves, 01T08:00 renamed, 02T08:00 moves" && got != "01T08:00 moves, 01T08:00 title, 02T08:00 moves" {
-			t.Error(got)
+			t.Errorf("the alarms %q rang, want the moved to-do on both days and the renamed one on the first", got)
 		}
 	})
 }

@@ -197,7 +197,7 @@ func start(t *testing.T, r release, size int, args ...string) []*localnode.Node 
 		for _, n := range nodes {
 			n.Kill()
 			if n.Crashed() != nil || t.Failed() {
-				t.Errorf("%s: %v\n%s", n.ID, n.Crashed(), n.LastLines(8))
+				t.Errorf("%s crashed (%v), or the test failed; its log ends with:\n%s", n.ID, n.Crashed(), n.LastLines(8))
 			}
 		}
 	})

@@ -184,7 +184,7 @@ func TestFieldsOfVersion3(t *testing.T) {
 	}
 	for line, want := range newAnswers {
 		if status, answer := ann.ask(upgraded, fill(line)); status != want || strings.Contains(answer, `"code":"version"`) {
-			t.Errorf("%.80s: %d %s", line, status, answer)
+			t.Errorf("%.80s was answered %d %s, want %d and no refusal for the version", line, status, answer, want)
 		}
 		lines = append(lines, fill(line))
 	}

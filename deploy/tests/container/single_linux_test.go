@@ -62,7 +62,7 @@ func TestSingleNode(t *testing.T) {
 		if !passed {
 			logs, _ := output(in.compose("logs", "--tail", "30", "todod")) // whatever there is
 			proxy, _ := in.command("docker", "logs", "--tail", "30", in.proxy).CombinedOutput()
-			t.Fatalf("%s%s", logs, proxy)
+			t.Fatalf("a step failed; the logs of todod and the proxy end with:\n%s%s", logs, proxy)
 		}
 	}
 }

@@ -125,7 +125,7 @@ func TestStalePatchError(t *testing.T) {
 		t.Fatal(err)
 	}
 	if err := dir.apply("clock_in_apply"); err == nil || !strings.Contains(err.Error(), "no longer fits the tree: make it again") {
-		t.Error(err)
+		t.Errorf("a stale patch gave %v, want the advice to make it again", err)
 	}
 }
 

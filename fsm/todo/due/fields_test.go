@@ -12,12 +12,12 @@ import (
 func TestTime(t *testing.T) {
 	for _, ok := range []string{"00:00", "09:30", "23:59"} {
 		if err := Time(ok); err != nil {
-			t.Errorf("%s: %v", ok, err)
+			t.Errorf("Time(%q) gave %v, want no error", ok, err)
 		}
 	}
 	for _, bad := range []string{"", "9:30", "24:00", "12:60", "12:30:00", "1230", "12.30", "-1:30", "12:3a", "\u0661\u0662:30", "+1:30"} {
 		if err := Time(bad); err == nil || err.Error() != "time must be a time of day like 09:30" {
-			t.Errorf("%q: %v", bad, err)
+			t.Errorf("Time(%q) gave %v, want it refused as no time of day", bad, err)
 		}
 	}
 }
@@ -46,7 +46,7 @@ func TestReminds(t *testing.T) {
 	} {
 		got, err := Reminds(strings.Fields(c.in))
 		if err != nil || strings.Join(got, " ") != c.want {
-			t.Errorf("%s: %q, %v", c.in, got, err)
+			t.Errorf("Reminds(%s) = %q, %v, want %q", c.in, got, err, c.want)
 		}
 		if again, err := Reminds(got); err != nil || !slices.Equal(again, got) {
 			t.Errorf("%s became %q and then %q, %v", c.in, got, again, err)
@@ -91,11 +91,11 @@ func TestBadReminds(t *testing.T) {
 	} {
 		_, err := Reminds([]string{in})
 		if inv, ok := err.(*todo.Invalid); !ok || inv.Field != "remind" || inv.Reason != reason {
-			t.Errorf("%.40q: %v", in, err)
+			t.Errorf("Reminds(%.40q) gave %v, want an invalid remind that %s", in, err, reason)
 		}
 	}
 	if _, err := Reminds(make([]string, todo.MaxReminds+1)); err == nil || err.Error() != "remind must be at most 8" {
-		t.Error(err)
+		t.Errorf("too many reminders gave %v, want a refusal that names the limit of 8", err)
 	}
 }
 
@@ -108,7 +108,7 @@ func FuzzReminds(f *testing.F) {
 		got, err := Reminds([]string{in})
 		if err != nil {
 			if inv, ok := err.(*todo.Invalid); !ok || inv.Field != "remind" {
-				t.Fatalf("%q: %v", in, err)
+				t.Fatalf("Reminds(%q) gave %v, want an invalid remind", in, err)
 			}
 			return
 		}

@@ -163,7 +163,7 @@ func TestFilters(t *testing.T) {
 	} {
 		e, err := Parse(try.filter)
 		if err != nil {
-			t.Errorf("%s: %v", try.filter, err)
+			t.Errorf("Parse(%q) gave %v, want no error", try.filter, err)
 			continue
 		}
 		if got := e.String(); got != try.canonical {
@@ -251,13 +251,13 @@ func TestErrorsPointAtTheColumn(t *testing.T) {
 		_, err := Parse(try.filter)
 		if try.says == "" {
 			if err != nil {
-				t.Errorf("%.60q: %v", try.filter, err)
+				t.Errorf("Parse(%.60q) gave %v, want no error", try.filter, err)
 			}
 			continue
 		}
 		var wrong *Error
 		if !errors.As(err, &wrong) {
-			t.Errorf("%.60q: %v", try.filter, err)
+			t.Errorf("Parse(%.60q) gave %v, want an error with a column", try.filter, err)
 			continue
 		}
 		if wrong.Column != try.column || !strings.Contains(wrong.Reason, try.says) {
@@ -316,14 +316,14 @@ func TestAll(t *testing.T) {
 		return e
 	}
 	if e, err := All(nil, parse("p1 | p2"), nil, parse("done & #a")); err != nil || e.String() != "(p1 | p2) & done & #a" {
-		t.Errorf("%s, %v", e, err)
+		t.Errorf("All of two filters = %s, %v, want (p1 | p2) & done & #a", e, err)
 	}
 	if e, err := All(nil, nil); e != nil || err != nil || e.String() != "" || e.Timed() {
-		t.Errorf("%s, %v", e, err)
+		t.Errorf("All of no filters = %s, %v, want nil", e, err)
 	}
 	many := parse(strings.Repeat("a ", MaxTerms))
 	if e, err := All(many, parse("b")); err == nil {
-		t.Errorf("%s", e)
+		t.Errorf("All accepted %s, want an error for more than MaxTerms terms", e)
 	}
 }
 

@@ -29,7 +29,7 @@ func TestKeysAreComparedByteForByte(t *testing.T) {
 	} {
 		expr, err := Parse(text)
 		if err != nil {
-			t.Fatalf("%s: %v", text, err)
+			t.Fatalf("Parse(%q) gave %v, want no error", text, err)
 		}
 		spelled, err := Parse(expr.String())
 		if err != nil {

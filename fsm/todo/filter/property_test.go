@@ -85,7 +85,7 @@ func TestCanonicalFormAndBooleanLogic(t *testing.T) {
 		parse := func(text string) *Expr {
 			e, err := Parse(text)
 			if err != nil {
-				t.Fatalf("%s: %v", text, err)
+				t.Fatalf("Parse(%q) gave %v, want no error", text, err)
 			}
 			return e
 		}
@@ -183,7 +183,7 @@ func TestSortKeysMatchEntryOrder(t *testing.T) {
 		}
 		o, err := ParseOrder(strings.Join(names, ","))
 		if err != nil || o.String() != strings.Join(names, ",") {
-			t.Fatalf("%s: %s, %v", names, o, err)
+			t.Fatalf("ParseOrder(%s) = %s, %v, want the same fields back", names, o, err)
 		}
 		s := o.Bind(drawContext(t))
 		a, b := genEntry().Draw(t, "a"), genEntry().Draw(t, "b")
@@ -205,7 +205,7 @@ func TestInvalidSortOrders(t *testing.T) {
 		"due,-due": "must name due once", "id,due,date,title,created": "at most 4", strings.Repeat("id,", 100_000): "at most 4", "due\x00": "comma-separated",
 	} {
 		if _, err := ParseOrder(text); err == nil || !strings.Contains(err.Error(), says) {
-			t.Errorf("%.40q: %v", text, err)
+			t.Errorf("ParseOrder(%.40q) gave %v, want an error with %q", text, err, says)
 		}
 	}
 }
@@ -242,7 +242,7 @@ func FuzzParse(f *testing.F) {
 			if e, err := Param(name, text); err == nil {
 				e.Bind(c).Match(&list[3])
 			} else if strings.ContainsAny(err.Error(), "\n\x00\x1b") {
-				t.Fatalf("%s=%q: %q", name, text, err)
+				t.Fatalf("the error for %s=%q is %q, want one without control characters", name, text, err)
 			}
 		}
 		e, err := Parse(text)
@@ -250,7 +250,7 @@ func FuzzParse(f *testing.F) {
 			var wrong *Error
 			if !errors.As(err, &wrong) || wrong.Column < 1 || wrong.Column > utf8.RuneCountInString(text)+1 || !utf8.ValidString(err.Error()) ||
 				strings.ContainsFunc(wrong.Reason, func(r rune) bool { return unicode.IsControl(r) || r == '\u202e' }) {
-				t.Fatalf("%q: %+v", text, err)
+				t.Fatalf("Parse(%q) gave %+v, want a column within the text and a printable reason", text, err)
 			}
 			return
 		}

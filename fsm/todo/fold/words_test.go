@@ -12,7 +12,7 @@ func TestWords(t *testing.T) {
 		"": nil, "  -- !": nil, "Oat-Milk, oat": {"oat", "milk"}, strings.Repeat("é", 100): {strings.Repeat("e", MaxWord)},
 	} {
 		if got := Words(query); !slices.Equal(got, want) {
-			t.Errorf("%q: %q", query, got)
+			t.Errorf("Words(%q) = %q, want %q", query, got, want)
 		}
 	}
 }
@@ -60,11 +60,11 @@ func FuzzWords(f *testing.F) {
 	f.Fuzz(func(t *testing.T, text, query string) {
 		words := Words(query)
 		if len(words) > MaxWords {
-			t.Fatal(len(words))
+			t.Fatalf("the query has %d words, want at most %d", len(words), MaxWords)
 		}
 		for _, w := range words {
 			if w == "" || len(w) > MaxWord {
-				t.Fatalf("%q", w)
+				t.Fatalf("the query has the word %q, want 1 to %d bytes", w, MaxWord)
 			}
 		}
 		at := 0

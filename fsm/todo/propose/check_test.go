@@ -17,7 +17,7 @@ func TestCheckNormalisesFields(t *testing.T) {
 	}
 	got, want := cmd.Ops[0].Fields.More, todo.More{Time: "09:30", TZ: "Europe/Berlin", Repeat: "FREQ=WEEKLY;BYDAY=MO,TH", Remind: []string{"-PT1H30M", "PT0S"}}
 	if !reflect.DeepEqual(*got, want) {
-		t.Errorf("%+v", *got)
+		t.Errorf("the checked fields are %+v, want %+v", *got, want)
 	}
 	if !reflect.DeepEqual(*shared, before) {
 		t.Errorf("Check modified its input: %+v", *shared)

@@ -113,7 +113,7 @@ func TestWordsThatSayWhichDay(t *testing.T) {
 			Fair every May on the last Friday => Fair | 2027-05-28 | FREQ=YEARLY;BYMONTH=5;BYDAY=-1FR`)
 	}
 	if got := Words("FREQ=MONTHLY;BYDAY=-2FR", ""); got != "every month on the 2nd last Friday" {
-		t.Error(got)
+		t.Errorf("the rule in words is %q, want \"every month on the 2nd last Friday\"", got)
 	}
 }
 

@@ -146,11 +146,11 @@ func FuzzParse(f *testing.F) {
 		}
 		blank := func(r rune) bool { return unicode.IsSpace(r) || unicode.IsControl(r) }
 		if err := todo.Title(e.Title); err != nil && utf8.ValidString(line) && strings.TrimFunc(line, blank) != "" {
-			t.Errorf("%q: %v", line, err)
+			t.Errorf("the title of %q is invalid: %v", line, err)
 		}
 		if e.Date != "" {
 			if _, err := time.Parse(time.DateOnly, e.Date); err != nil {
-				t.Errorf("%q: %v", line, err)
+				t.Errorf("the date of %q is invalid: %v", line, err)
 			}
 		}
 		if e.Time != "" {
@@ -162,7 +162,8 @@ func FuzzParse(f *testing.F) {
 			t.Errorf("%q: a node refuses %s: %v", line, e.Repeat, err)
 		}
 		if e.Repeat != "" && e.Date == "" || e.RepeatFrom != "" && e.Repeat == "" || !slices.IsSorted(e.Tags) || len(e.Tags) > todo.MaxEntryTags {
-			t.Errorf("%q: %+v", line, e)
+			t.Errorf("Parse(%q) = %+v, want a date for a repeat, a repeat for RepeatFrom, and sorted tags within their limit",
+				line, e)
 		}
 		// The title contains only typed words, in their original order. Punctuation may move from a phrase to its neighbour.
 		other := func(r rune) bool { return !unicode.IsLetter(r) && !unicode.IsDigit(r) }
@@ -257,7 +258,7 @@ func TestOptions(t *testing.T) {
 		}
 	}
 	if rule, _, _ := ParseRepeat("every month", Options{At: now, Date: "2031-01-30"}); rule != "FREQ=MONTHLY;BYMONTHDAY=28,29,30;BYSETPOS=-1" {
-		t.Error(rule)
+		t.Errorf("a monthly repeat from 30 January is %q, want the last of the days 28, 29 and 30", rule)
 	}
 	long := strings.Repeat("word ", 500)
 	if r := Parse(long, Options{At: now}); todo.Title(r.Title) != nil || r.Notes != strings.TrimSpace(long) {

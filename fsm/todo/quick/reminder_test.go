@@ -69,7 +69,7 @@ func TestWordsThatAreNoReminder(t *testing.T) {
 	} {
 		got := Parse(line, Options{At: saturday})
 		if got.Remind != "" || !strings.Contains(got.Title, line[strings.Index(line, "remind"):]) {
-			t.Errorf("%s: %+v", line, got)
+			t.Errorf("Parse(%q) = %+v, want no reminder and its words in the title", line, got)
 		}
 	}
 	checkRemarks(t, Options{At: saturday}, "Vet remind me a day before => !")

@@ -45,7 +45,7 @@ func TestWords(t *testing.T) {
 		}
 	}
 	if got := Words("FREQ=DAILY;INTERVAL=3", "done"); got != "every! 3 days" {
-		t.Error(got)
+		t.Errorf("the rule in words is %q, want \"every! 3 days\"", got)
 	}
 }
 

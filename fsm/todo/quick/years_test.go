@@ -146,7 +146,7 @@ func TestUnreadYearOrWeekGetsARemark(t *testing.T) {
 		for _, line := range lines {
 			got := Parse(line, Options{At: time.Date(2031, 1, 10, 10, 0, 0, 0, time.UTC), Lang: lang})
 			if got.Title != line || got.Date != "" || got.Remarks == nil {
-				t.Errorf("%q: %s", line, brief(got))
+				t.Errorf("Parse(%q) = %s, want the whole line as the title, no date and a remark", line, brief(got))
 			}
 		}
 	}

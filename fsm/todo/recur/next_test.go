@@ -106,7 +106,7 @@ func TestNext(t *testing.T) {
 		}
 		date, repeat, ok, err := Next(e, moment(t, strings.TrimPrefix(c.done, "!"), c.tz))
 		if err != nil || date != c.wantDate || repeat != c.wantRepeat || ok != (c.wantDate != "") {
-			t.Errorf("%s: %q, %q, %v, %v", c.name, date, repeat, ok, err)
+			t.Errorf("%s: Next = %q, %q, %v, %v, want %q, %q", c.name, date, repeat, ok, err, c.wantDate, c.wantRepeat)
 		}
 	}
 }
@@ -135,7 +135,7 @@ func TestNextWithInvalidInput(t *testing.T) {
 	for field, e := range map[string]*todo.Entry{"date": repeating("", "FREQ=DAILY"), "repeat": repeating("2026-11-28", "FREQ=HOURLY")} {
 		_, _, ok, err := Next(e, early)
 		if inv, is := err.(*todo.Invalid); !is || ok || inv.Field != field {
-			t.Errorf("%s: %v, %v", field, ok, err)
+			t.Errorf("Next with a wrong %s gave %v, %v, want that field to be invalid", field, ok, err)
 		}
 	}
 }
@@ -213,10 +213,10 @@ func TestExcludedDays(t *testing.T) {
 	e := &todo.Entry{Date: "2030-01-07", More: &todo.More{Repeat: "FREQ=DAILY;COUNT=5", X: `{"ical":["LOCATION:Here","EXDATE;VALUE=DATE:20300109,20300108"],"n":1}`}}
 	date, repeat, ok, err := Next(e, early)
 	if date != "2030-01-10" || repeat != "FREQ=DAILY;COUNT=2" || !ok || err != nil {
-		t.Errorf("%s %s %v %v", date, repeat, ok, err)
+		t.Errorf("Next over two excluded days = %s, %s, %v, %v, want 2030-01-10 and a count of 2", date, repeat, ok, err)
 	}
 	e.More.X = `{"ical":"EXDATE;VALUE=DATE:20300108"}` // clients may send any shape
 	if date, _, _, err := Next(e, early); date != "2030-01-08" || err != nil {
-		t.Errorf("%s %v", date, err)
+		t.Errorf("Next with malformed excluded days = %s, %v, want 2030-01-08", date, err)
 	}
 }

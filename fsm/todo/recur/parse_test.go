@@ -33,7 +33,7 @@ func TestCanonicalForm(t *testing.T) {
 	} {
 		got, err := Check(in)
 		if err != nil || got != want {
-			t.Errorf("%s: %q, %v", in, got, err)
+			t.Errorf("Check(%q) = %q, %v, want %q", in, got, err, want)
 		}
 		if again, err := Check(got); err != nil || again != got {
 			t.Errorf("%s became %q and then %q, %v", in, got, again, err)
@@ -112,7 +112,7 @@ func TestBadRules(t *testing.T) {
 	} {
 		_, err := Check(in)
 		if inv, ok := err.(*todo.Invalid); !ok || inv.Field != "repeat" || inv.Reason != reason {
-			t.Errorf("%.60q: %v", in, err)
+			t.Errorf("Check(%.60q) gave %v, want an invalid repeat that %s", in, err, reason)
 		}
 	}
 }

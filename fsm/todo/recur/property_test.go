@@ -144,7 +144,7 @@ func FuzzRule(f *testing.F) {
 		spelling, err := Check(text)
 		if err != nil {
 			if inv, ok := err.(*todo.Invalid); !ok || inv.Field != "repeat" {
-				t.Fatalf("%q: %v", text, err)
+				t.Fatalf("Check(%q) gave %v, want an invalid repeat", text, err)
 			}
 			return
 		}

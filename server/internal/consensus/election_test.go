@@ -30,7 +30,7 @@ func TestFailoverGuards(t *testing.T) {
 		}
 		for _, c := range cases {
 			if got := c.h.mayReplaceLeader(c.leader, c.term); got != c.want {
-				t.Errorf("%s: %v", c.name, got)
+				t.Errorf("%s: mayReplaceLeader = %v, want %v", c.name, got, c.want)
 			}
 		}
 		// There is one attempt for each process of a peer.

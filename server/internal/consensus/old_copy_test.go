@@ -30,6 +30,6 @@ func TestReplacementIsNoCopy(t *testing.T) {
 	g := &Group{peers: &peerHealth{progress: map[string]Progress{}, nodes: map[string]*peerState{"n2": old}}}
 	g.peers.recordProgress("old key", "first", 900)
 	if r := g.AdmitProcess(peer.Identity{Node: "n2", Folder: "new key", Boot: "second", Last: 64}, true); r != nil {
-		t.Error(r)
+		t.Errorf("a replacement with a new folder was refused: %v", r)
 	}
 }

@@ -112,7 +112,7 @@ func FuzzManifest(f *testing.F) {
 		}
 		l, err := tryOpen(dir, Options{Stamp: 1})
 		if missing := m.stamp == 1 && m.newest > uint64(file); missing != errors.Is(err, fsm.ErrDamaged) || !missing && err != nil {
-			t.Fatalf("%+v: %v", m, err)
+			t.Fatalf("opening with the manifest %+v gave %v, want ErrDamaged only if it names a missing segment", m, err)
 		} else if missing {
 			return
 		}

@@ -375,7 +375,7 @@ func TestReadWhileTruncating(t *testing.T) {
 				index := 1 + r.Uint64N(600)
 				e := new(raft.Log)
 				if err := l.GetLog(index, e); err != nil && !errors.Is(err, raft.ErrLogNotFound) {
-					t.Error(err)
+					t.Errorf("GetLog(%d) gave %v, want the entry or ErrLogNotFound", index, err)
 					return
 				} else if err == nil && (e.Index != index || !bytes.Equal(e.Data, entries(index, 1, 1)[0].Data)) {
 					t.Errorf("entry %d is wrong", index)
@@ -415,7 +415,7 @@ func FuzzOpen(f *testing.F) {
 		l, err := tryOpen(dir, Options{})
 		if err != nil {
 			if !errors.Is(err, fsm.ErrDamaged) {
-				t.Fatal(err)
+				t.Fatalf("the error is %v, want ErrDamaged", err)
 			}
 			return
 		}

@@ -16,7 +16,8 @@ func TestBeatToAnUnknownCheckFails(t *testing.T) {
 		err := New(true, time.Now, nil).Beat(t.Context(), monitor.URL+"/the-key")
 		monitor.Close()
 		if (err != nil) != fails || fails && (!strings.Contains(err.Error(), "not found") || strings.Contains(err.Error(), "the-key")) {
-			t.Errorf("%q: %v", answer, err)
+			t.Errorf("a beat that is answered %q gave %v, want an error only for an unknown check, and without the key",
+				answer, err)
 		}
 	}
 }

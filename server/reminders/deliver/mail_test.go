@@ -80,7 +80,7 @@ func TestMail(t *testing.T) {
 		err := cmp.Or(Check(to), box.Send(t.Context(), to, message))
 		if c.reason != "" {
 			if failed, ok := err.(*reminders.Failed); !ok || failed.Final != c.final || !strings.Contains(failed.Reason, c.reason) {
-				t.Errorf("%s: %#v", c.to, err)
+				t.Errorf("the mail to %s gave %#v, want a failure with %q that is final: %v", c.to, err, c.reason, c.final)
 			}
 			continue
 		}
@@ -101,7 +101,7 @@ func TestMailServerIsChecked(t *testing.T) {
 		"smtps://ann%40:pw@localhost":       "?from=",
 	} {
 		if err := Check(&fsm.Target{Kind: Mail, Address: "ann@example.org", Secret: server}); err == nil || !strings.Contains(err.Error(), want) {
-			t.Errorf("%s: %v", server, err)
+			t.Errorf("the mail server %s gave %v, want an error with %q", server, err, want)
 		}
 	}
 }

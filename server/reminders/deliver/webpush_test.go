@@ -187,7 +187,7 @@ func TestPushSubscriptionEnds(t *testing.T) {
 	for _, status := range []int{http.StatusNotFound, http.StatusGone} {
 		gone, _ := target(t, status)
 		if failed, ok := p.send(gone.URL, message).(*reminders.Failed); !ok || !failed.Gone {
-			t.Errorf("%d: %+v", status, failed)
+			t.Errorf("status %d gave %+v, want a subscription that is gone", status, failed)
 		}
 	}
 }
