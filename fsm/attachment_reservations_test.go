@@ -25,7 +25,7 @@ func (n *node) sendChunks(file string, data []byte) {
 
 // goldenReservations leaves a reservation, a comment with a keeper, and the rev of a renaming.
 func goldenReservations(n *node) {
-	if n.r.GroupVersion() < 4 {
+	if n.r.GroupVersion() < reservationsVersion {
 		return
 	}
 	data := []byte("a reserved file")

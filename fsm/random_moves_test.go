@@ -27,7 +27,7 @@ func (g *randomLog) watchMove(ops []todo.Op) (check func(Result)) {
 	})
 	return func(res Result) {
 		was := old.More.Get()
-		if res.Code != todo.OK || g.history[len(g.history)-1].Version < 4 || !keeps || was.Time == "" {
+		if res.Code != todo.OK || g.history[len(g.history)-1].Version < movedInstantsVersion || !keeps || was.Time == "" {
 			return
 		}
 		g.read(func(v *View) {
