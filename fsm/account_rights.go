@@ -402,7 +402,8 @@ func (a *actor) restrictItem(it *todo.Item, readsList, readsOrigin bool) bool {
 // nameItem replaces the stored names and IDs in an item by the names that the actor uses.
 func (a *actor) nameItem(it *todo.Item) {
 	a.nameEntry(it.List, &it.Entry, nil)
-	switch it.List = a.displayName(it.List); {
+	it.List = a.displayName(it.List)
+	switch {
 	case !a.hasAccounts() || it.Origin.List == "":
 	case it.Kind == todo.Share:
 		it.Origin.List = a.rows.nameOf(it.Origin.List)

@@ -232,7 +232,8 @@ func (r *Replica) addNotice(all *[]Notice, more *uint64, x Notice) {
 		return
 	}
 	last := &(*all)[n-1]
-	switch x.Title = ""; {
+	x.Title = ""
+	switch {
 	case !r.follows(rule.NoticeRuns):
 	case last.Title == "" && last.ID+last.following+1 == x.ID && last.num == x.num &&
 		last.What == x.What && last.By == x.By && last.completed == x.completed &&
