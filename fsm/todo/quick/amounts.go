@@ -30,9 +30,11 @@ var (
 	// roughly are the words that may stand between a schedule and its price.
 	roughly = set("ca circa approx approximately around roughly etwa je max each")
 	// measures are the words that make the number before them a quantity.
-	measures = set(`cup tsp tbsp teaspoon tablespoon oz ounce lb pound g gram kg kilo mg ml cl dl l liter litre pint quart gallon gal inch inche ft foot mile
-		mm cm m km meter metre stick can jar bottle bunch pack packet bag loaf clove slice dozen
-		el tl esslöffel teelöffel tasse tassen becher bund dose dosen päckchen packung pck pfund gramm glas flasche würfel zoll litro taza cucharada cuillère cuillere`)
+	measures = set(`
+		cup tsp tbsp teaspoon tablespoon oz ounce lb pound g gram kg kilo mg ml cl dl l liter litre pint quart
+		gallon gal inch inche ft foot mile mm cm m km meter metre stick can jar bottle bunch pack packet bag loaf
+		clove slice dozen el tl esslöffel teelöffel tasse tassen becher bund dose dosen päckchen packung pck pfund
+		gramm glas flasche würfel zoll litro taza cucharada cuillère cuillere`)
 )
 
 // bare returns word i in lower case and without the punctuation around it, or "" if there is none or it is literal.

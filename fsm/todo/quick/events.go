@@ -63,11 +63,17 @@ func (r *reading) calendarDay(w []string) (reading, int) {
 
 var (
 	// evenings are the events for which "at 7" means 19:00.
-	evenings = set("dinner supper drinks party cinema movie movies concert theatre theater opera pub abendessen abendbrot kino konzert oper kneipe stammtisch elternabend")
+	evenings = set(`
+		dinner supper drinks party cinema movie movies concert theatre theater opera pub abendessen abendbrot kino
+		konzert oper kneipe stammtisch elternabend`)
 	// mornings are the words in a line for which "at 6" does not mean this evening.
-	mornings = set("wake alarm breakfast aufstehen wecken wecker frühstück lever reveiller petit-dejeuner levantarse levantarme despertar desayuno")
+	mornings = set(`
+		wake alarm breakfast aufstehen wecken wecker frühstück lever reveiller petit-dejeuner levantarse levantarme
+		despertar desayuno`)
 	// errands are the verbs that prepare such an event, at any time of the day.
-	errands = set("book buy plan order reserve prep prepare cancel confirm call return clean download pay organise organize schedule defrost")
+	errands = set(`
+		book buy plan order reserve prep prepare cancel confirm call return clean download pay organise organize
+		schedule defrost`)
 )
 
 // namesEvening reports whether the line begins with an evening event: "Dinner friday", "Team dinner with Bob". It does not in

@@ -18,7 +18,9 @@ var (
 	// glue are the words that may stand between a phrase and the rest of its date.
 	glue = set("the of on in at to by bis a à am um le this each every que viene -")
 	// edges are the words for a place in a week, month or year.
-	edges = set("end start beginning mid middle next following previous weekend weekends weekday weekdays workday month-end even odd pair paire paires impaire impaires")
+	edges = set(`
+		end start beginning mid middle next following previous weekend weekends weekday weekdays workday month-end
+		even odd pair paire paires impaire impaires`)
 	// namedDays are the meanings of foreign words that name a day or a repeat wherever they stand.
 	namedDays = set("today tomorrow yesterday ago daily weekly fortnightly monthly quarterly yearly weekdays")
 	// shortDays are the foreign abbreviations of weekdays. The ones in namesToo are also names or English words.
@@ -30,8 +32,10 @@ var (
 	// weeksAhead are the numbers that move a French or Spanish day by one or two weeks.
 	weeksAhead = set("eight 8 15")
 	// occasions name a day that only the person knows, if they follow one of onOccasions.
-	occasions = set(`day payday birthday anniversary spring summer autumn fall winter zahltag geburtstag hochzeitstag fruhling fruhjahr sommer herbst
-		paie paye anniversaire printemps ete automne hiver cobrar cumpleanos aniversario puente primavera verano otono invierno`)
+	occasions = set(`
+		day payday birthday anniversary spring summer autumn fall winter zahltag geburtstag hochzeitstag fruhling
+		fruhjahr sommer herbst paie paye anniversaire printemps ete automne hiver cobrar cumpleanos aniversario
+		puente primavera verano otono invierno`)
 	onOccasions = set("on in am zum im à au en al")
 
 	// areInitials matches the Spanish initials of weekdays: L-X-V.

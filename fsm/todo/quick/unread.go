@@ -15,10 +15,13 @@ var (
 	regions = set("eastern central mountain pacific")
 	owners  = set("local my your his her our their meiner deiner ihrer unserer eurer deutscher")
 
-	holidays = set(`christmas xmas easter thanksgiving halloween year's year’s valentine's valentine’s heiligabend weihnachten weihnachtstag silvester neujahr
-		ostern karfreitag ostersonntag ostermontag himmelfahrt pfingsten pfingstsonntag pfingstmontag rosenmontag nikolaus muttertag vatertag valentinstag
-		nye noël noel pâques paques toussaint pentecôte pentecote l'ascension réveillon reveillon saint-sylvestre saint-valentin
-		navidad nochebuena nochevieja reyes pascua ramos rameaux boxing rentrée rentree gründonnerstag aschermittwoch advent feast-day`)
+	holidays = set(`
+		christmas xmas easter thanksgiving halloween year's year’s valentine's valentine’s heiligabend weihnachten
+		weihnachtstag silvester neujahr ostern karfreitag ostersonntag ostermontag himmelfahrt pfingsten
+		pfingstsonntag pfingstmontag rosenmontag nikolaus muttertag vatertag valentinstag nye noël noel pâques
+		paques toussaint pentecôte pentecote l'ascension réveillon reveillon saint-sylvestre saint-valentin navidad
+		nochebuena nochevieja reyes pascua ramos rameaux boxing rentrée rentree gründonnerstag aschermittwoch advent
+		feast-day`)
 	partsOfHolidays = set("eve day morning afternoon evening night")
 )
 
