@@ -41,6 +41,7 @@ func (r rows) mentionsOf(people ...Person) func(*todo.Comment) []todo.Mention {
 		}
 		return p.Name
 	}
+
 	return func(c *todo.Comment) (found []todo.Mention) {
 		all, is := c.Meant, func(p Person, id string) bool { return p.ID == id }
 		if !c.Resolved && !c.Imported {
@@ -49,6 +50,7 @@ func (r rows) mentionsOf(people ...Person) func(*todo.Comment) []todo.Mention {
 				return p.Since <= c.Time && nameAt(p, c.Time) == name
 			}
 		}
+
 		for _, m := range all {
 			if i := slices.IndexFunc(people, func(p Person) bool { return is(p, m.Person) }); i >= 0 {
 				m.Person = people[i].ID

@@ -402,6 +402,7 @@ func decodeMessage(b []byte) Message {
 		Error:  in.string(),
 		More:   in.uvarint(),
 	}
+
 	m.Reminders = make([]Reminder, in.count(7))
 	if len(m.Reminders) == 0 && len(in.b) > 0 {
 		switch in.byte() {
@@ -422,11 +423,13 @@ func decodeMessage(b []byte) Message {
 			At:    in.int(),
 		}
 	}
+
 	if len(in.b) > 0 {
 		for i := range m.Reminders {
 			m.Reminders[i].num = in.uvarint()
 		}
 	}
+
 	in.must()
 	return m
 }

@@ -42,11 +42,13 @@ func (l *load) fillAlbum() *album {
 		random: rand.New(rand.NewPCG(l.r.opt.seed, 1<<37+uint64(l.part))),
 		files:  map[uint64][]byte{},
 	}
+
 	key := api.NewKey()
 	a.pending = func(ctx context.Context, c *api.Client) error {
 		_, _, err := c.AddEntry(ctx, a.list, api.NewEntry{Title: "Photos"}, api.WriteOptions{Key: key})
 		return err
 	}
+
 	l.done.Go(func() {
 		for ; l.ctx.Err() == nil; l.r.sleep(albumPause) {
 			if a.pending == nil {
@@ -58,6 +60,7 @@ func (l *load) fillAlbum() *album {
 			}
 		}
 	})
+
 	return a
 }
 

@@ -84,6 +84,7 @@ func newResolver(dir, todod string) (s *resolver, err error) {
 	if err != nil {
 		return nil, err
 	}
+
 	host, _, _ := net.SplitHostPort(s.conn.LocalAddr().String())
 	conf := filepath.Join(dir, "resolv.conf")
 	script := fmt.Sprintf("#!/bin/sh\nexec unshare --mount --propagation private sh -c 'mount --bind %s /etc/resolv.conf && exec %s \"$@\"' todod \"$@\"\n",
@@ -94,6 +95,7 @@ func newResolver(dir, todod string) (s *resolver, err error) {
 	if err := os.WriteFile(s.todod, []byte(script), 0o755); err != nil {
 		return nil, err
 	}
+
 	go s.serve()
 	if out, err := exec.Command(s.todod, "version").CombinedOutput(); err != nil {
 		s.conn.Close()

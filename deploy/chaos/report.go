@@ -48,6 +48,7 @@ func (r *run) writePage(path string) error {
 		r.opt.seed, r.began.Format(time.RFC3339), r.opt.nodes, r.opt.clients, r.totals())}
 	page := chart.Page{Title: fmt.Sprintf("todod chaos: %d findings", len(r.findings)), About: append(about, r.findings...),
 		Points: r.tape.Points(), Marks: r.marks, Seconds: time.Since(r.began).Seconds()}
+
 	faults := chart.Table{Title: "Kinds of fault"}
 	held := chart.Table{Title: "What each process held when idle, and after a restart"}
 	story := chart.Table{Title: "What happened when"}
@@ -62,6 +63,7 @@ func (r *run) writePage(path string) error {
 		story.Rows = append(story.Rows, []string{fmt.Sprintf("%.1f s", m.At), fmt.Sprintf("%.1f s", m.For), m.Text})
 	}
 	page.Tables = []chart.Table{faults, held, story}
+
 	file, err := os.Create(path)
 	if err != nil {
 		return fmt.Errorf("write the page: %w", err)

@@ -78,11 +78,13 @@ func bodyOf(m *fsm.Message, now time.Time, base string, chat *chatFields) []byte
 	} else if len(m.Reminders) == 0 {
 		p.Type = "test"
 	}
+
 	for i := range m.Reminders {
 		r := &m.Reminders[i]
 		p.Data.Reminders[i] = reminder{r.List, r.ID, r.Title, r.Date, r.Time,
 			r.TZ, dueAt(r), time.UnixMilli(r.At).UTC(), linkTo(r, base), r.Assignee}
 	}
+
 	var b bytes.Buffer
 	out := json.NewEncoder(&b)
 	out.SetEscapeHTML(false) // escaped, one reminder could exceed maxPush
