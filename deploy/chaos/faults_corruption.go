@@ -107,7 +107,8 @@ func (r *run) flippedLog(f fault) {
 	n.kill()
 	if f.Pick/8%2 == 0 {
 		r.await("an entry in the log of "+n.ID, func() error {
-			err := raftlogtest.FlipEntry(filepath.Dir(n.file(hardStateFile)), rand.New(rand.NewPCG(f.Pick, 1)), func(uint64) bool { return true })
+			err := raftlogtest.FlipEntry(filepath.Dir(n.file(hardStateFile)),
+				rand.New(rand.NewPCG(f.Pick, 1)), func(uint64) bool { return true })
 			if errors.Is(err, raftlogtest.ErrNoEntry) { // the log is empty right after the node has received a replica
 				n.start()
 				r.awaitReady(n)

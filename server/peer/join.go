@@ -22,7 +22,11 @@ const maxAnswer = 1<<16 - 1
 // Ask sends a question to the node at a peer or client address. question receives the connection's TLS channel binding. An empty
 // question returns the node's identity, with the caller's IP address as the answer. Only the node's key is authenticated. The
 // rest of the identity and the answer are not.
-func (p *Port) Ask(ctx context.Context, addr string, question func(binding []byte) string) (who Identity, answer string, binding []byte, err error) {
+func (p *Port) Ask(
+	ctx context.Context,
+	addr string,
+	question func(binding []byte) string,
+) (who Identity, answer string, binding []byte, err error) {
 	cfg := p.cfg
 	cfg.Key = p.TLS().Certificates[0]
 	return Ask(ctx, &cfg, addr, question)
