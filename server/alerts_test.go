@@ -62,9 +62,9 @@ func withAlerts(t *testing.T, size int, set func(*Config), test func(*alertSim))
 }
 
 // within waits, and expects exactly one new alert for each text.
-func (s *alertSim) within(seconds time.Duration, want ...string) {
+func (s *alertSim) within(wait time.Duration, want ...string) {
 	s.t.Helper()
-	time.Sleep(seconds * time.Second)
+	time.Sleep(wait)
 	synctest.Wait() // a tick may fall on this instant
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -77,23 +77,23 @@ func (s *alertSim) within(seconds time.Duration, want ...string) {
 func TestAlertForANodeThatIsDown(t *testing.T) {
 	withAlerts(t, 3, func(*Config) {}, func(s *alertSim) {
 		s.crash("n3")
-		s.within(6)
+		s.within(6 * time.Second)
 		s.mustStart("n3", nil) // a reboot
-		s.within(4)
+		s.within(4 * time.Second)
 		s.crash("n1")
-		s.within(11, "node n1 is down")
+		s.within(11*time.Second, "node n1 is down")
 		old := s.resolve("leader")
 		s.crash(old)
 		s.mustStart(old, nil)
-		s.within(13)
+		s.within(13 * time.Second)
 		s.mustStart("n1", nil)
-		s.within(11, "node n1 is back")
+		s.within(11*time.Second, "node n1 is back")
 		s.crash("n1")
-		s.within(11, "node n1 is down")
+		s.within(11*time.Second, "node n1 is down")
 		if err := s.node("n2").RemoveMember(context.Background(), "n1"); err != nil {
 			s.t.Fatal(err)
 		}
-		s.within(3, "node n1 is no longer a member")
+		s.within(3*time.Second, "node n1 is no longer a member")
 	})
 }
 
@@ -103,18 +103,18 @@ func TestAlertWithoutALeader(t *testing.T) {
 		for _, id := range []string{"n4", "n5", "n1"} {
 			s.crash(id)
 		}
-		s.within(14)
+		s.within(14 * time.Second)
 		s.offline.Store(false)
-		s.within(10, "n2: todod: the cluster has no leader. Node n2 finds 2 of 5 voters up.")
+		s.within(10*time.Second, "n2: todod: the cluster has no leader. Node n2 finds 2 of 5 voters up.")
 		s.crash("n3")
 		s.crash("n2") // neither a restart nor a node with a lower ID repeats it
 		s.mustStart("n2", nil)
 		s.mustStart("n1", nil)
-		s.within(13)
+		s.within(13 * time.Second)
 		for _, id := range []string{"n3", "n4", "n5"} {
 			s.mustStart(id, nil)
 		}
-		s.within(10, "the cluster has a leader again")
+		s.within(10*time.Second, "the cluster has a leader again")
 	})
 }
 
@@ -123,7 +123,7 @@ func TestAlertWithoutALeaderWaitsForASlowTarget(t *testing.T) {
 		s.delay.Store(int64(25 * time.Second))
 		s.crash("n1")
 		s.crash("n3")
-		s.within(45, "n2: todod: the cluster has no leader")
+		s.within(45*time.Second, "n2: todod: the cluster has no leader")
 	})
 }
 
@@ -132,11 +132,11 @@ func TestLateAlertIsDropped(t *testing.T) {
 	withAlerts(t, 3, func(*Config) {}, func(s *alertSim) {
 		s.offline.Store(true)
 		s.isolate("n3")
-		s.within(24) // the third attempt comes a minute after the second
+		s.within(24 * time.Second) // the third attempt comes a minute after the second
 		s.net.heal()
-		s.within(5)
+		s.within(5 * time.Second)
 		s.offline.Store(false)
-		s.within(60, "node n3 is back")
+		s.within(60*time.Second, "node n3 is back")
 	})
 }
 
@@ -156,21 +156,21 @@ func TestAlertsForUpkeep(t *testing.T) {
 	}, func(s *alertSim) {
 		s.mustAdd("n1", 1)
 		s.disks["n3"].free.Store(0)
-		s.within(12, "the disk of node n3 is almost full")
+		s.within(12*time.Second, "the disk of node n3 is almost full")
 		s.disks["n3"].free.Store(plenty)
-		s.within(12, "the disk of node n3 has room again")
+		s.within(12*time.Second, "the disk of node n3 has room again")
 		refused.Store(true)
-		s.within(12, "the CA refuses")
+		s.within(12*time.Second, "the CA refuses")
 		refused.Store(false)
-		s.within(12, "the certificates are in order again")
+		s.within(12*time.Second, "the certificates are in order again")
 		if err := os.Rename(dir, dir+".away"); err != nil {
 			s.t.Fatal(err)
 		}
-		s.within(16, "backups fail on node n2. Error: the backup cannot be written")
+		s.within(16*time.Second, "backups fail on node n2. Error: the backup cannot be written")
 		if err := os.Rename(dir+".away", dir); err != nil {
 			s.t.Fatal(err)
 		}
-		s.within(8, "backups no longer fail on node n2")
+		s.within(8*time.Second, "backups no longer fail on node n2")
 	})
 }
 
@@ -187,11 +187,11 @@ func TestAlertForANodeThatKeepsCrashing(t *testing.T) {
 		}
 		s.disks[id].free.Store(plenty)
 		s.within(0, "node "+id+" is down")
-		s.within(11, "node "+id+" is back")
+		s.within(11*time.Second, "node "+id+" is back")
 
 		s.crash(id) // the old problem has ended, so this one begins at zero
-		s.within(4)
+		s.within(4 * time.Second)
 		s.mustStart(id, nil)
-		s.within(12)
+		s.within(12 * time.Second)
 	})
 }

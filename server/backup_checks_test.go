@@ -21,18 +21,18 @@ func TestAlertForBackupsThatAreGone(t *testing.T) {
 		}
 	}, func(s *alertSim) {
 		s.mustAdd("n1", 1)
-		s.within(2)
+		s.within(2 * time.Second)
 		if err := os.Remove(filepath.Join(dir, names(t, dir)[0])); err != nil {
 			s.t.Fatal(err)
 		}
-		s.within(12, "the backups of node n2 are gone")
+		s.within(12*time.Second, "the backups of node n2 are gone")
 		if err := s.node("n1").Dismiss(s.t.Context(), "backups_gone", fsm.Root); err == nil || !strings.Contains(err.Error(), "run this on node n2") {
 			s.t.Errorf("at another node: %v", err)
 		}
 		if err := s.node("n2").Dismiss(s.t.Context(), "backups_gone", fsm.Root); err != nil {
 			s.t.Fatal(err)
 		}
-		s.within(4, "no longer missed")
+		s.within(4*time.Second, "no longer missed")
 	})
 }
 
@@ -46,18 +46,18 @@ func TestAlertsForOffSiteCopies(t *testing.T) {
 			c.BackupDir, c.BackupEvery, c.BackupCommand = dir, 10*time.Second, program
 		}
 	}, func(s *alertSim) {
-		s.within(40) // an empty cluster makes no copy, and misses none
+		s.within(40 * time.Second) // an empty cluster makes no copy, and misses none
 		s.mustAdd("n1", 1)
-		s.within(12, "n3 has a warning. Its program says: old snapshots stay")
+		s.within(12*time.Second, "n3 has a warning. Its program says: old snapshots stay")
 		program = "" // as on a new machine without the old one's settings
 		s.crash("n3")
 		s.mustStart("n3", nil)
-		s.within(20, "no warning any more")
-		s.within(25, "off-site copies are overdue")
+		s.within(20*time.Second, "no warning any more")
+		s.within(25*time.Second, "off-site copies are overdue")
 		if err := s.node("n3").Dismiss(s.t.Context(), "off_site_overdue", fsm.Root); err != nil {
 			s.t.Fatal(err)
 		}
-		s.within(45, "no longer overdue")
+		s.within(45*time.Second, "no longer overdue")
 	})
 }
 

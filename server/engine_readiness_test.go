@@ -64,7 +64,7 @@ func (s *sim) wantProblems(at string, nodes ...string) {
 func TestMemberWithoutProgressIsAProblem(t *testing.T) {
 	var link narrowLink
 	withAlerts(t, 3, link.configure, func(s *alertSim) {
-		s.within(20) // an idle member makes no progress either
+		s.within(20 * time.Second) // an idle member makes no progress either
 		s.wantProblems("n1")
 		link.mtu.Store(2000)
 		long := addCommand("bob", strings.Repeat("x", 500))
@@ -78,10 +78,10 @@ func TestMemberWithoutProgressIsAProblem(t *testing.T) {
 		}
 		s.wantProblems("n1", "n3")
 		s.wantProblems("n2", "n3")
-		s.within(10, "node n3 is not ready")
+		s.within(10*time.Second, "node n3 is not ready")
 		link.mtu.Store(0)
 		s.await("n3 to be ready", func() bool { return s.node("n3").Ready() == nil })
-		s.within(12, "node n3 is ready again")
+		s.within(12*time.Second, "node n3 is ready again")
 		s.wantProblems("n1")
 	})
 }
@@ -155,12 +155,12 @@ func TestDiagnosisCountsAlertTargets(t *testing.T) {
 		want(1, 0)
 		s.offline.Store(true)
 		s.crash("n3")
-		s.within(12)
+		s.within(12 * time.Second)
 		want(1, 1)
 		if err := adminError(s.node("n1").ChangeAccounts(s.t.Context(), fsm.ChooseAlerts{Target: "t"}, fsm.Root)); err != nil {
 			s.t.Fatal(err)
 		}
-		s.within(1)
+		s.within(time.Second)
 		want(0, 0)
 	})
 }

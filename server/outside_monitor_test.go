@@ -54,7 +54,7 @@ func withBeats(t *testing.T, size int, test func(*beatSim)) {
 			}
 		}
 		s.startCluster(size)
-		s.within(3)
+		s.within(3 * time.Second)
 		test(s)
 	})
 }
@@ -67,9 +67,9 @@ func (s *beatSim) setURL(url string) {
 }
 
 // within waits, and expects exactly these new records.
-func (s *beatSim) within(seconds time.Duration, want ...string) {
+func (s *beatSim) within(wait time.Duration, want ...string) {
 	s.t.Helper()
-	time.Sleep(seconds * time.Second)
+	time.Sleep(wait)
 	synctest.Wait() // a tick may fall on this instant
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -83,36 +83,36 @@ func TestBeatsComeFromALeaderWithAMajority(t *testing.T) {
 	withBeats(t, 3, func(s *beatSim) {
 		old := s.leader().id
 		s.setURL("a")
-		s.within(3, old+" a")
+		s.within(3*time.Second, old+" a")
 		s.isolate(old)
 		s.await("a new leader", func() bool { l := s.leader(); return l != nil && l.id != old })
 		heir := s.leader().id
-		s.within(3, heir+" a")
-		s.within(60, heir+" a") // a degraded cluster still beats
+		s.within(3*time.Second, heir+" a")
+		s.within(60*time.Second, heir+" a") // a degraded cluster still beats
 		s.isolate(heir)
-		s.within(62)
+		s.within(62 * time.Second)
 	})
 }
 
 func TestBeatsFollowTheSettingAndTheDisks(t *testing.T) {
 	withBeats(t, 1, func(s *beatSim) {
 		s.setURL("a")
-		s.within(3, "n1 a")
+		s.within(3*time.Second, "n1 a")
 		s.hangs.Store(true)
 		s.setURL("b")
-		s.within(3, "n1 b")
+		s.within(3*time.Second, "n1 b")
 		s.mustAdd("n1", 1)
-		s.within(10, "heartbeat failed, check")
-		s.within(43) // no retry
-		s.within(20, "n1 b")
+		s.within(10*time.Second, "heartbeat failed, check")
+		s.within(43 * time.Second) // no retry
+		s.within(20*time.Second, "n1 b")
 		s.hangs.Store(false)
-		s.within(50, "n1 b", "heartbeat works again")
+		s.within(50*time.Second, "n1 b", "heartbeat works again")
 
 		s.fillDisks(1 << 20)
-		s.within(70)
+		s.within(70 * time.Second)
 		s.fillDisks(plenty)
-		s.within(15, "n1 b")
+		s.within(15*time.Second, "n1 b")
 		s.setURL("")
-		s.within(70)
+		s.within(70 * time.Second)
 	})
 }

@@ -78,17 +78,17 @@ func TestAlertsForTheSharedAddress(t *testing.T) {
 		h.within(0, "no machine holds the shared address")
 
 		h.addrs.Store("n3", "10.0.0.3/24 10.0.0.250/32")
-		h.within(12, "the cluster's address works again")
+		h.within(12*time.Second, "the cluster's address works again")
 		h.want(SharedAddress{Holders: []string{"n3"}})
 
 		h.addrs.Store("n1", "10.0.0.1/24 10.0.0.250/32") // a firewall drops VRRP
-		h.within(12, "several machines hold the shared address. It is on n1, n3,")
+		h.within(12*time.Second, "several machines hold the shared address. It is on n1, n3,")
 		h.want(SharedAddress{Holders: []string{"n1", "n3"}, Problem: AddressConflict})
 		h.addrs.Store("n1", "10.0.0.1/24")
-		h.within(12, "one machine holds the shared address again")
+		h.within(12*time.Second, "one machine holds the shared address again")
 
 		h.addrs.Store("n3", "127.0.0.1/8 192.168.0.3/24 10.0.0.250/32") // a new router
-		h.within(12, "the shared address is outside the network")
+		h.within(12*time.Second, "the shared address is outside the network")
 		h.want(SharedAddress{Holders: []string{"n3"}, Problem: AddressOutside})
 
 		h.share("192.168.0.250")
@@ -96,7 +96,7 @@ func TestAlertsForTheSharedAddress(t *testing.T) {
 			h.t.Errorf("%v hold the new address by a report on the old one", got.Holders)
 		}
 		h.addrs.Store("n3", "192.168.0.3/24 192.168.0.250/32")
-		h.within(12, "the shared address is in the network again")
+		h.within(12*time.Second, "the shared address is in the network again")
 		h.crash("n3")
 		time.Sleep(3 * time.Second)
 		h.want(SharedAddress{Problem: AddressDown})
@@ -131,6 +131,6 @@ func TestAlertAfterAllMachinesMoved(t *testing.T) {
 		s.crash("n2")
 		s.move(map[string]string{"n1": "new1", "n2": "new2"})
 		s.mustStart("n1", nil)
-		s.within(14, "voters up. This machine has a new address. If all machines have moved, add TODOD_JOIN=new1:70")
+		s.within(14*time.Second, "voters up. This machine has a new address. If all machines have moved, add TODOD_JOIN=new1:70")
 	})
 }
