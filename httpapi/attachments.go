@@ -71,6 +71,7 @@ func addAttachment(req *request) (err error) {
 			req.drain()
 		}
 	}()
+
 	req.query.require("name")
 	name := req.query.text("name")
 	if err := req.checkUpload(name); err != nil {
@@ -83,21 +84,25 @@ func addAttachment(req *request) (err error) {
 	if err := req.checkRoom(); err != nil {
 		return err
 	}
+
 	end, err := req.beginTransfer()
 	if err != nil {
 		return err
 	}
 	defer end()
+
 	spool, err := req.s.spool()
 	if err != nil {
 		return err
 	}
 	defer spool.Close()
+
 	req.noTimeLimit()
 	file, err := req.receiveFile(spool)
 	if err != nil {
 		return err
 	}
+
 	file.Name, req.upload = name, spool.Reader()
 	return req.sendNewComment(todo.Comment{File: file}, by)
 }
@@ -159,11 +164,13 @@ func (req *request) receiveFile(to *server.Spool) (*todo.Attachment, error) {
 	case size == 0:
 		return nil, problem.New(api.CodeInvalid, "the file is empty: choose another one")
 	}
+
 	_ = req.control().SetReadDeadline(time.Time{})
 	head := make([]byte, min(size, 512)) // DetectContentType looks no further
 	if _, err := to.Reader().ReadAt(head, 0); err != nil {
 		return nil, err
 	}
+
 	file := &todo.Attachment{Type: http.DetectContentType(head), Size: size, SHA256: [sha256.Size]byte(sum.Sum(nil))}
 	if !slices.Contains(todo.AttachmentTypes(), file.Type) {
 		file.Type = octets[0]

@@ -145,6 +145,7 @@ func getCluster(req *request, _ *nothing) (api.Cluster, error) {
 	if !req.admin {
 		return req.addAddress(clusterForNonAdmins(&c)), nil
 	}
+
 	out := api.Cluster{ID: c.ID, Leader: c.Leader, Term: c.Term, Commit: c.Commit, Applied: c.Applied, Snapshot: c.Snapshot,
 		State: string(c.State), Group: c.Group, Folder: c.Folder, Version: c.Version, Reads: c.Reads, GroupVersion: c.GroupVersion,
 		Expect: c.Expect, Sees: c.Sees, Members: make([]api.Member, len(c.Members))}
@@ -153,9 +154,11 @@ func getCluster(req *request, _ *nothing) (api.Cluster, error) {
 	if c.GroupVersion >= 3 {
 		out.Attachments = req.attachmentUsage()
 	}
+
 	for _, s := range req.s.cfg.Certificates() {
 		out.Certificates = append(out.Certificates, api.Certificate{Host: s.Host, Ends: s.Ends.UTC(), Error: s.Error})
 	}
+
 	for i, m := range c.Members {
 		out.Members[i] = api.Member{ID: m.ID, HTTP: m.HTTP, Raft: m.Raft, Voter: m.Voter, NonVoter: m.NonVoter, Alive: m.Alive,
 			LastContactMS: millis(m.Contact), Applied: m.Applied, Version: m.Version, Reads: m.Reads, Disk: string(m.Disk), DiskFree: m.Free}
@@ -166,6 +169,7 @@ func getCluster(req *request, _ *nothing) (api.Cluster, error) {
 			out.Members[i].PrivateTargets = new(reach == "private")
 		}
 	}
+
 	if d := c.Diverged; d != nil {
 		out.Diverged = &api.Divergence{Index: d.Index, Agreed: d.Agreed, Hashes: map[string]api.Hash{}}
 		for id, h := range d.Hashes {
@@ -260,6 +264,7 @@ func postSetup(req *request, in *api.Setup) (out api.Addresses, err error) {
 	if !fromAdminSocket(req.r) || req.s.cfg.Setup == nil {
 		return out, problem.New(api.CodeForbidden, "this works only on the node's own machine: run 'todod setup' there, as root")
 	}
+
 	for _, p := range in.Proxies {
 		if _, err := ParseProxy(p); err != nil {
 			return out, &todo.Invalid{Field: "proxies", Reason: err.Error()}
@@ -271,6 +276,7 @@ func postSetup(req *request, in *api.Setup) (out api.Addresses, err error) {
 	if in.Host != "" && CheckHost(in.Host) != nil {
 		return out, &todo.Invalid{Field: "host", Reason: CheckHost(in.Host).Error()}
 	}
+
 	ctx, cancel := req.bounded()
 	defer cancel()
 	if in.Token == "" { // a DNS provider may take longer than a request

@@ -62,6 +62,7 @@ func (g *guard) check(r *http.Request, pages *cors) error {
 	if fromAdminSocket(r) {
 		return nil // no web page and no proxy can open it
 	}
+
 	a := g.arrival(r)
 	var accounts bool
 	var noData error
@@ -71,6 +72,7 @@ func (g *guard) check(r *http.Request, pages *cors) error {
 	if g.insecure && accounts {
 		g.ignored()
 	}
+
 	if noData != nil && !isProbe(r) && r.URL.Path != statusPath {
 		return noData
 	}
@@ -80,6 +82,7 @@ func (g *guard) check(r *http.Request, pages *cors) error {
 		}
 		return err
 	}
+
 	if g.origin.Check(r) != nil && !pages.allows(r.Header.Get("Origin")) {
 		return problem.New(api.CodeForbidden, "a web page of another site must not change anything here")
 	}

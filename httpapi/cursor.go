@@ -62,16 +62,19 @@ func parseCursor(text string, query uint64) (c cursor, err error) {
 		return c, errCursor
 	}
 	b = b[1:]
+
 	var n int
 	if c.epoch, n = binary.Uvarint(b); n <= 0 || c.epoch == 0 || len(b) < n+8 {
 		return c, errCursor
 	}
 	c.query = binary.BigEndian.Uint64(b[n:])
 	b = b[n+8:]
+
 	if c.list, n = binary.Uvarint(b); n <= 0 || c.query != query {
 		return c, errCursor
 	}
 	b = b[n:]
+
 	if c.id, n = binary.Uvarint(b); n <= 0 {
 		return c, errCursor
 	}

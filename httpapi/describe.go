@@ -80,6 +80,7 @@ func (d *describer) components() {
 	for _, h := range responseHeaders {
 		c.Headers.Put(h.Name, &openapi.Header{Description: h.Description, Schema: h.Schema})
 	}
+
 	d.schemas.Part(reflect.TypeFor[api.Entry](), "EntryPart") // the glossary refers to it
 	problem := d.schemas.Of(reflect.TypeFor[api.Problem]())
 	for _, status := range slices.Sorted(maps.Values(api.Statuses)) {
@@ -89,16 +90,19 @@ func (d *describer) components() {
 				says = append(says, "`"+string(code)+"`: "+codeDescriptions[code])
 			}
 		}
+
 		r := &openapi.Response{Description: strings.Join(says, "\n\n"), Status: status}
 		if status == http.StatusTooManyRequests || status == http.StatusServiceUnavailable {
 			r.Headers = headerRefs("Retry-After")
 		}
+
 		plain := *r
 		r.Content.Put("application/problem+json", &openapi.MediaType{Schema: problem})
 		plain.Content.Put("text/plain", &openapi.MediaType{Schema: &openapi.Schema{Type: openapi.Types{"string"}}})
 		c.Responses.Put(failureName(status, true), r)
 		c.Responses.Put(failureName(status, false), &plain)
 	}
+
 	for _, code := range slices.Sorted(maps.Keys(api.Statuses)) {
 		if codeDescriptions[code] == "" {
 			d.noteMissing("codeDescriptions has no sentence for the error code %s", code)
@@ -124,6 +128,7 @@ func (d *describer) route(r *route) {
 	if r.how&webDAV != 0 {
 		return
 	}
+
 	op := &openapi.Operation{ID: r.id, Tags: []string{r.chapter()}, Summary: r.does, Description: r.more, Parameters: d.parameters(r, where), Security: r.security()}
 	if r.ends != nil {
 		op.Deprecated, op.Description = true, strings.TrimSpace(r.ends.text()+"\n\n"+r.more)
@@ -131,6 +136,7 @@ func (d *describer) route(r *route) {
 			d.noteMissing("%s ends sooner than a year after it was deprecated", where)
 		}
 	}
+
 	if r.body != nil {
 		op.Body = &openapi.Body{Required: isV1(r.path), Content: d.content(r.body, r.words)}
 		if r.method != http.MethodPatch {
@@ -140,6 +146,7 @@ func (d *describer) route(r *route) {
 			d.asked = append(d.asked, m.Value.Schema)
 		}
 	}
+
 	op.Responses.Put(strconv.Itoa(r.answers()), d.answer(r))
 	if r.how&upserts != 0 {
 		creates := *r
@@ -150,6 +157,7 @@ func (d *describer) route(r *route) {
 	if r.how&(tagged|fixed) != 0 && r.method == http.MethodGet {
 		op.Responses.Put("304", &openapi.Response{Description: "The current state has one of the tags of If-None-Match.", Headers: headerRefs("ETag")})
 	}
+
 	codes := r.codes()
 	statuses := map[int]bool{}
 	for _, code := range codes {
@@ -159,6 +167,7 @@ func (d *describer) route(r *route) {
 	for _, status := range slices.Sorted(maps.Keys(statuses)) {
 		op.Responses.Put(strconv.Itoa(status), &openapi.Response{Ref: "#/components/responses/" + failureName(status, isV1(r.path))})
 	}
+
 	item := d.doc.Paths.Get(r.path)
 	if item == nil {
 		item = &openapi.PathItem{}

@@ -34,6 +34,7 @@ func (r *route) codes() []api.Code {
 	if slices.Contains(r.params, "cursor") {
 		codes = append(codes, api.CodeGone)
 	}
+
 	for _, t := range []struct {
 		has   trait
 		codes []api.Code
@@ -42,6 +43,7 @@ func (r *route) codes() []api.Code {
 			codes = append(codes, t.codes...)
 		}
 	}
+
 	codes = append(codes, r.fails...)
 	slices.Sort(codes)
 	return slices.Compact(codes)
@@ -82,6 +84,7 @@ func (r *route) headers() (names []string) {
 	if r.how&(tagged|fixed) != 0 {
 		names = append(names, "ETag")
 	}
+
 	if r.how&(reads|writes|indexed) != 0 {
 		names = append(names, "Todod-Index")
 	}
@@ -91,6 +94,7 @@ func (r *route) headers() (names []string) {
 	if r.how&follows != 0 {
 		names = append(names, "Preference-Applied")
 	}
+
 	if r.how&reads != 0 {
 		names = append(names, "Todod-Consistency", "Todod-Last-Contact", "Todod-Cluster-Version")
 	}

@@ -65,6 +65,7 @@ func elixirEntries(req *request) error {
 func (req *request) sendLines(r *server.Reading, list string, q fsm.Query) error {
 	buf := req.s.buffer()
 	defer req.s.release(buf)
+
 	first, gone := true, false
 	r.Scan(list, &q, func(e *todo.Entry) bool {
 		if !first {
@@ -74,12 +75,14 @@ func (req *request) sendLines(r *server.Reading, list string, q fsm.Query) error
 		buf.WriteString(e.Date)
 		buf.WriteByte(' ')
 		buf.WriteString(e.Title)
+
 		if buf.Len() >= flushText {
 			gone = req.sendPiece(textPlain, buf.Bytes()) != nil
 			buf.Reset()
 		}
 		return !gone
 	})
+
 	if gone { // the client closed the connection
 		return nil
 	}

@@ -128,6 +128,7 @@ func addEntry(req *request) error {
 	if err := decode(req, &body); err != nil {
 		return explainField(err)
 	}
+
 	in := api.AddEntry{NewEntry: wire.NewEntryOf(&body.EntryPatch), Quick: body.Quick, Typed: body.Typed}
 	cmd, err := req.readQuick(&in)
 	asks := in.Remind == nil && req.asksDefaultReminder()
@@ -137,12 +138,14 @@ func addEntry(req *request) error {
 	if err != nil {
 		return err
 	}
+
 	cmd.Ops = []todo.Op{{Kind: todo.Add, List: req.list, DefaultReminder: asks}}
 	op := &cmd.Ops[0] // filled in place, because an operation is large
 	op.Fields = wire.FieldsOf(&in.NewEntry)
 	if op.If, err = conditions(req.r.Header); err != nil {
 		return err
 	}
+
 	res, err := req.write(cmd)
 	if err != nil {
 		return err
@@ -335,6 +338,7 @@ func (req *request) readPage(buf *bytes.Buffer, q fsm.Query, at cursor) error {
 		return err
 	}
 	defer r.Close()
+
 	l, exists := r.List(req.list)
 	if at.stale(r.Epoch(), l.Num) {
 		return errStale
@@ -342,6 +346,7 @@ func (req *request) readPage(buf *bytes.Buffer, q fsm.Query, at cursor) error {
 	if err := req.fresh(r, exists, l.Rev); err != nil {
 		return err
 	}
+
 	ctx := context.Background()
 	if q.Done != nil { // only then may it skip many rows
 		bounded, cancel := req.bounded()
@@ -349,6 +354,7 @@ func (req *request) readPage(buf *bytes.Buffer, q fsm.Query, at cursor) error {
 		ctx = bounded
 	}
 	r.LimitPages(ctx, pageBytes)
+
 	b, last := wire.BeginEntries(buf.AvailableBuffer(), req.list, l.Rev), fsm.Position{}
 	more := r.Page(req.list, &q, func(e *todo.Entry) {
 		b = wire.AppendNext(b, r.Epoch(), req.list, e)
@@ -357,6 +363,7 @@ func (req *request) readPage(buf *bytes.Buffer, q fsm.Query, at cursor) error {
 	if ctx.Err() != nil {
 		return problem.ErrTooMuch
 	}
+
 	next := ""
 	if more {
 		next = cursor{epoch: r.Epoch(), query: hashEntries(&q), list: l.Num, id: last.ID, text: last.Date}.String()

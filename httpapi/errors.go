@@ -39,6 +39,7 @@ func (req *request) fail(err error) {
 		}
 		f.AlignWithOutcome()
 	}
+
 	if f.Code == api.CodeInternal {
 		req.s.log.Error("request failed", "method", req.r.Method, "route", req.route, "err", f.Cause)
 		f.Detail = "something went wrong in the node: see its log"
@@ -46,6 +47,7 @@ func (req *request) fail(err error) {
 	if req.started() {
 		return // the status was sent already
 	}
+
 	if f.Code == api.CodeNoLeader && slices.Contains(req.query.known, "consistency") {
 		copied := *f
 		f = &copied
@@ -57,6 +59,7 @@ func (req *request) fail(err error) {
 		f.Detail = needsToken
 		req.logPassword()
 	}
+
 	status := api.Statuses[f.Code]
 	h := req.w.Header()
 	if status == http.StatusTooManyRequests || status == http.StatusServiceUnavailable {
@@ -71,10 +74,12 @@ func (req *request) fail(err error) {
 	if f.Allow != "" {
 		h["Allow"] = []string{f.Allow}
 	}
+
 	if !isV1(req.r.URL.Path) {
 		req.send(status, textPlain, []byte(oneLine(f.Detail)))
 		return
 	}
+
 	p := api.Problem{Type: "about:blank", Title: http.StatusText(status), Status: status,
 		Detail: f.Detail, Code: string(f.Code), Leader: f.Leader, Reason: f.Reason, Field: f.Field, Command: f.Command}
 	if write {

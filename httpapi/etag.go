@@ -68,6 +68,7 @@ func eachETag(field, text string, do func(opaque string, weak bool)) error {
 			text = trim(text[1:])
 			continue
 		}
+
 		opaque, rest, ok := cutETag(text)
 		if !ok {
 			return bad
@@ -76,10 +77,12 @@ func eachETag(field, text string, do func(opaque string, weak bool)) error {
 		if n++; n > todo.MaxETags {
 			return &todo.Invalid{Field: field, Reason: "must name at most " + strconv.Itoa(todo.MaxETags) + " tags"}
 		}
+
 		if text = trim(rest); text != "" && text[0] != ',' {
 			return bad
 		}
 	}
+
 	if n == 0 {
 		return bad
 	}

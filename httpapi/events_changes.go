@@ -72,20 +72,24 @@ func (req *request) follow(list string) error {
 	if err != nil {
 		return err
 	}
+
 	leave, err := req.enterStream()
 	if err != nil {
 		return err
 	}
 	defer leave()
+
 	f := follower{req: req, list: list, keys: keys, epoch: w.Epoch, at: at, done: req.r.Context().Done(), heartbeat: req.s.cfg.Heartbeat}
 	if err := f.begin(); err != nil {
 		return err
 	}
+
 	req.w.Header()["Todod-Index"] = []string{strconv.FormatUint(w.Rev, 10)}
 	if every := preferredTime(req.r.Header["Prefer"], "heartbeat"); every > 0 && every <= f.heartbeat {
 		f.heartbeat = every
 		req.w.Header().Set("Preference-Applied", "heartbeat="+strconv.Itoa(int(every.Seconds())))
 	}
+
 	if req.beginStream(); req.r.Method != http.MethodHead {
 		f.run()
 	}
@@ -157,6 +161,7 @@ func (req *request) startOfStream() (at uint64, w fsm.Window, err error) {
 	if req.r.Header.Get("Last-Event-ID") != "" {
 		field = "Last-Event-ID"
 	}
+
 	text, given := req.lastEvent()
 	if given {
 		if epoch, at, err = parseSince(field, text); err != nil {
@@ -177,6 +182,7 @@ func (req *request) startOfStream() (at uint64, w fsm.Window, err error) {
 			return 0, w, err
 		}
 	}
+
 	switch {
 	case epoch != 0 && epoch != w.Epoch:
 		err = problem.New(api.CodeGone, "the id is from before a restore: read the lists again, then follow from the Todod-Index of that answer")

@@ -30,6 +30,7 @@ func (x *export) reportOmissions(list string) (err error) {
 			return nil
 		})
 	}
+
 	if list != "" {
 		err = count()
 	} else {
@@ -41,6 +42,7 @@ func (x *export) reportOmissions(list string) (err error) {
 			return nil
 		})
 	}
+
 	var all []string
 	for _, name := range slices.Sorted(maps.Keys(counts)) {
 		all = append(all, fmt.Sprintf("%s=%d", name, counts[name]))

@@ -127,6 +127,7 @@ func putProvider(req *request, in *api.NewProvider) (out api.Provider, err error
 	if err != nil {
 		return out, err
 	}
+
 	s, err := req.providerState()
 	switch {
 	case err != nil:
@@ -136,6 +137,7 @@ func putProvider(req *request, in *api.NewProvider) (out api.Provider, err error
 	case s.address == "":
 		return out, errNoAddress
 	}
+
 	ctx, cancel := req.providerContext()
 	defer cancel()
 	if err := p.Check(ctx, s.address+returnPath); err != nil {
@@ -145,6 +147,7 @@ func putProvider(req *request, in *api.NewProvider) (out api.Provider, err error
 		}
 		return out, refusal
 	}
+
 	value, err := json.Marshal(p)
 	if err == nil {
 		_, err = req.changeAccounts(fsm.SetProvider{Issuer: p.Issuer, Value: string(value)}, req.principal)

@@ -98,20 +98,24 @@ func (req *request) finishFlow() (f *provider.Flow, err error) {
 	if err != nil {
 		return nil, err
 	}
+
 	f, answer := req.flowIn(&s), req.r.URL.Query()
 	if f == nil || answer.Get("state") != f.State { // the cookie stays, because it may be that of a later attempt
 		return nil, outcomeExpired
 	}
+
 	if !req.hasExpired(f, &s) && answer.Get("error") == "invalid_scope" && f.AsksForProfile() {
 		f.NoProfile = true
 		to, err := req.beginFlow(&s.Provider, f)
 		return f, cmp.Or[error](err, detour(to.Link))
 	}
+
 	account, err := req.verifyAnswer(&s, f, answer)
 	if err == nil && f.Links() { // somebody else may be signed in, and some providers call any sign-in fresh
 		f.Pending = account
 		return f, cmp.Or[error](req.keepFlow(&s.Provider, f), detour(questionPage))
 	}
+
 	if req.setCookie(flowCookie, "", 0); err != nil {
 		return f, err
 	}

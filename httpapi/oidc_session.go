@@ -128,6 +128,7 @@ func postProviderSignIn(req *request, in *api.ProviderSignIn) (out api.ProviderL
 	case in.DisplayName != "" && in.Code == "":
 		return out, &todo.Invalid{Field: "display_name", Reason: "needs the code of an invitation"}
 	}
+
 	s, err := req.providerState()
 	switch {
 	case err != nil:
@@ -137,6 +138,7 @@ func postProviderSignIn(req *request, in *api.ProviderSignIn) (out api.ProviderL
 	case s.address == "":
 		return out, errNoAddress
 	}
+
 	f := provider.NewFlow(s.now, s.address+returnPath, in.Next)
 	if in.Code != "" {
 		f.Code, f.DisplayName = in.Code, in.DisplayName
@@ -147,6 +149,7 @@ func postProviderSignIn(req *request, in *api.ProviderSignIn) (out api.ProviderL
 	if err != nil {
 		return out, err
 	}
+
 	if !req.isAt(s.address) { // the cookie would not reach the redirect URI
 		return api.ProviderLink{Link: s.address + pageOf(f, outcomeMoved)}, nil
 	}

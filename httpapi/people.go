@@ -188,6 +188,7 @@ func patchPerson(req *request, in *api.PersonPatch) (out api.Person, err error) 
 	if err != nil {
 		return out, err
 	}
+
 	change := fsm.Person{ID: p.ID}
 	if in.Name != nil {
 		if change.Name, err = todo.PersonName(*in.Name); err != nil {
@@ -198,6 +199,7 @@ func patchPerson(req *request, in *api.PersonPatch) (out api.Person, err error) 
 		}
 		p.Name = change.Name
 	}
+
 	if in.Role != nil {
 		switch *in.Role {
 		case fsm.Plain.String():
@@ -209,6 +211,7 @@ func patchPerson(req *request, in *api.PersonPatch) (out api.Person, err error) 
 		}
 		p.Role = change.Role
 	}
+
 	changes := []fsm.AccountCommand{fsm.SetPerson{Person: change}}
 	out = *d.wire(&p)
 	if in.DisplayName != nil {
@@ -218,6 +221,7 @@ func patchPerson(req *request, in *api.PersonPatch) (out api.Person, err error) 
 		}
 		changes, out.DisplayName = append(changes, naming), naming.Name
 	}
+
 	for _, change := range changes {
 		if _, err := req.changeAccounts(change, req.principal); err != nil {
 			return out, err

@@ -131,6 +131,7 @@ func patchPreferences(req *request, in *api.PreferencesPatch) (out api.Preferenc
 		}
 		changes = append(changes, fsm.Preference{Name: fsm.RemindAt, Value: *at})
 	}
+
 	for _, change := range changes {
 		if len(change.Value) > fsm.MaxPreference {
 			return out, &todo.Invalid{Field: change.Name, Reason: "must be shorter"}
@@ -139,6 +140,7 @@ func patchPreferences(req *request, in *api.PreferencesPatch) (out api.Preferenc
 			return out, err
 		}
 	}
+
 	ctx, cancel := req.bounded()
 	defer cancel()
 	// Preferences have no rev to wait for, so only a linearizable read is sure to have them.

@@ -29,10 +29,12 @@ func postQR(req *request) error {
 	if text.Len() == 0 || text.Len() > maxQRText {
 		return &todo.Invalid{Field: "body", Reason: "must have 1 to 500 bytes"}
 	}
+
 	code, err := qr.EncodeBinary(text.Bytes(), qr.Medium)
 	if err != nil {
 		return err
 	}
+
 	var rows []byte
 	for y := range code.Size() {
 		for x := range code.Size() {
@@ -44,6 +46,7 @@ func postQR(req *request) error {
 		}
 		rows = append(rows, '\n')
 	}
+
 	req.w.Header()["Cache-Control"] = noStore
 	return req.send(http.StatusOK, textPlain, rows)
 }

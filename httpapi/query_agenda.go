@@ -91,8 +91,10 @@ func (s *agendas) of(epoch uint64, l *todo.List, now time.Time) *agenda {
 	if s == nil || l.Entries < minAgenda || l.Entries > maxAgenda {
 		return nil
 	}
+
 	s.mu.Lock()
 	defer s.mu.Unlock()
+
 	key := listindex.Key{Epoch: epoch, Num: l.Num}
 	a := s.drop(key)
 	if s.size+int(l.Entries) > agendaRows {
@@ -105,6 +107,7 @@ func (s *agendas) of(epoch uint64, l *todo.List, now time.Time) *agenda {
 			return nil
 		}
 	}
+
 	if a == nil {
 		a = &agenda{}
 	}
@@ -199,6 +202,7 @@ func (f *finder) byAgenda(q *fsm.Query) bool {
 	if f.agendas == nil || f.match == nil || q.Date != "" || q.From != "" || q.To != "" { // the index by date has another order
 		return false
 	}
+
 	wanted := agendaQuery{after: q.After.ID, since: f.match.CompletedSince()}
 	if f.match.OnlyOpen() || f.Done != nil && !*f.Done {
 		_, to := f.match.Dates()
@@ -207,11 +211,13 @@ func (f *finder) byAgenda(q *fsm.Query) bool {
 	if wanted.last == 0 && wanted.since == 0 {
 		return false
 	}
+
 	l, _ := f.view.List(f.list)
 	a := f.agendas.of(f.view.Epoch(), &l, time.Now())
 	if a == nil {
 		return false
 	}
+
 	ids, read, ok := a.find(f.view, f.list, wanted)
 	if !f.count(0, read) {
 		return true

@@ -33,6 +33,7 @@ func (a *dateScan) scanList(list string) bool {
 	if a.rows == 0 {
 		return false
 	}
+
 	f, q := a.f, a.f.Query
 	q.From = max(q.From, f.first, "0001-01-01") // never "", so that the index is used
 	if date, ok := filter.KeyDate(f.after.key); ok {
@@ -41,9 +42,11 @@ func (a *dateScan) scanList(list string) bool {
 	if f.final != "" && (q.To == "" || f.final < q.To) {
 		q.To = f.final
 	}
+
 	if l, ok := f.view.List(list); ok {
 		a.rows += int(l.Entries / dateScanShare)
 	}
+
 	scanned := f.scanned
 	f.view.Scan(list, &q, func(e *todo.Entry) bool {
 		if a.beyond(e.Date) {
@@ -55,10 +58,12 @@ func (a *dateScan) scanList(list string) bool {
 	if f.err != nil {
 		return true // the page has failed
 	}
+
 	undated := q.Date == "" && f.From == "" && f.To == "" && f.first == "" && f.final == ""
 	if a.rows > 0 && (!undated || a.full()) {
 		return true
 	}
+
 	f.scanned = scanned
 	f.heads = slices.DeleteFunc(f.heads, func(h *head) bool { return h.list == list })
 	heap.Init(&f.heads)

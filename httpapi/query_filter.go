@@ -226,11 +226,13 @@ func (req *request) sendChoice(c *choice, list, prefix string) error {
 func (req *request) readChoice(buf *bytes.Buffer, c *choice, list, prefix string) error {
 	ctx, cancel := req.bounded()
 	defer cancel()
+
 	r, err := req.read(server.Linearizable)
 	if err != nil {
 		return err
 	}
 	defer r.Close()
+
 	rev, exists, num := r.Rev(), true, uint64(0)
 	if list != "" {
 		l, ok := r.List(list)
@@ -244,6 +246,7 @@ func (req *request) readChoice(buf *bytes.Buffer, c *choice, list, prefix string
 			return err
 		}
 	}
+
 	s := req.s.scanSlot(ctx, r.View)
 	defer s.leave()
 	f := newFinder(c, r.View, s, &req.s.cfg)
@@ -260,6 +263,7 @@ func (req *request) readChoice(buf *bytes.Buffer, c *choice, list, prefix string
 	if err != nil {
 		return err
 	}
+
 	next := ""
 	if at != nil {
 		next = c.cursor(r.Epoch(), num, at).String()

@@ -41,11 +41,13 @@ func countOutlook(out *api.Outlook, v *fsm.View, slot *scanSlot, index *agendas,
 	if err != nil || l.Open == 0 {
 		return err
 	}
+
 	listZone := filterZone(l, zone)
 	zone = cmp.Or(zone, listZone)
 	now = now.In(zone)
 	today := now.Format(time.DateOnly)
 	tomorrow, monday := days(today, 1), days(today, 7-int(now.Weekday()+6)%7)
+
 	type subtask struct {
 		parent uint64
 		count  *int
@@ -55,6 +57,7 @@ func countOutlook(out *api.Outlook, v *fsm.View, slot *scanSlot, index *agendas,
 		if err = slot.spend(rowsOf(e)); err != nil || e.Done {
 			return err == nil
 		}
+
 		more, day := e.More.Get(), e.Date
 		if more.Time != "" {
 			day, _ = due.Local(e, listZone, zone)
@@ -70,6 +73,7 @@ func countOutlook(out *api.Outlook, v *fsm.View, slot *scanSlot, index *agendas,
 		case day < monday:
 			count = &out.ThisWeek
 		}
+
 		switch {
 		case more.Start > today:
 			waiting[e.ID] = true
@@ -81,6 +85,7 @@ func countOutlook(out *api.Outlook, v *fsm.View, slot *scanSlot, index *agendas,
 		}
 		return true
 	}
+
 	ids, read, indexed := index.of(v.Epoch(), l, time.Now()).outlook(out, v, l.Name, today, monday)
 	if err = slot.spend(read); err != nil {
 		return err
@@ -93,6 +98,7 @@ func countOutlook(out *api.Outlook, v *fsm.View, slot *scanSlot, index *agendas,
 			break
 		}
 	}
+
 	for _, s := range subtasks {
 		top := s.parent
 		for subtasks[top].parent != 0 { // Apply refuses cycles
@@ -111,11 +117,13 @@ func (a *agenda) outlook(out *api.Outlook, v *fsm.View, list, today, monday stri
 	if a == nil {
 		return nil, 0, false
 	}
+
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	if read, ok = a.catchUp(v, list); !ok {
 		return nil, 0, false
 	}
+
 	sum, tomorrow, nextWeek := *out, dateNumber(days(today, 1)), dateNumber(monday)
 	first, last := dateNumber(days(today, -2)), dateNumber(days(monday, 2)) // another zone moves a time by up to two days
 	for i := range a.rows {
@@ -135,6 +143,7 @@ func (a *agenda) outlook(out *api.Outlook, v *fsm.View, list, today, monday stri
 			sum.ThisWeek++
 		}
 	}
+
 	*out = sum
 	return ids, read, true
 }

@@ -50,6 +50,7 @@ func postQuick(req *request, in *api.Quick) (out api.QuickResult, err error) {
 	if in.Text == "" {
 		return out, &todo.Invalid{Field: "text", Reason: "must not be empty"}
 	}
+
 	zone := time.UTC
 	if in.TZ != "" {
 		if zone, err = due.Zone(in.TZ); err != nil {
@@ -61,10 +62,12 @@ func postQuick(req *request, in *api.Quick) (out api.QuickResult, err error) {
 			return out, err
 		}
 	}
+
 	res, err := req.readLine(in.Text, zone, in.Date, "", &in.Typed)
 	if err != nil {
 		return out, err
 	}
+
 	out = api.QuickResult{Entry: entryOf(&res), Parts: make([]api.QuickPart, len(res.Parts)), Remarks: res.Remarks}
 	for i, p := range res.Parts {
 		out.Parts[i] = api.QuickPart{Text: p.Text, As: string(p.As)}
@@ -81,12 +84,14 @@ func (req *request) readQuick(in *api.AddEntry) (cmd todo.Command, err error) {
 		}
 		return cmd, nil
 	}
+
 	if in.Title != "" {
 		return cmd, &todo.Invalid{Field: "title", Reason: "must not be given with quick, which has the title"}
 	}
 	if cmd.Choice, err = fingerprint(req.list, in); err != nil {
 		return cmd, err
 	}
+
 	zone := req.query.zone()
 	if err = req.query.err; err == nil && zone == nil && in.TZ != "" {
 		zone, err = due.Zone(in.TZ)
@@ -101,10 +106,12 @@ func (req *request) readQuick(in *api.AddEntry) (cmd todo.Command, err error) {
 	if err != nil {
 		return cmd, err
 	}
+
 	res, err := req.readLine(in.Quick, zone, in.Date, in.Repeat, &in.Typed)
 	if err != nil {
 		return cmd, err
 	}
+
 	said := entryOf(&res)
 	in.Title, in.Notes = said.Title, cmp.Or(in.Notes, said.Notes)
 	in.Date, in.Time, in.Priority = cmp.Or(in.Date, said.Date), cmp.Or(in.Time, said.Time), cmp.Or(in.Priority, said.Priority)
@@ -114,11 +121,13 @@ func (req *request) readQuick(in *api.AddEntry) (cmd todo.Command, err error) {
 	if in.Remind == nil {
 		in.Remind = said.Remind
 	}
+
 	if typedIn != nil && in.Time != "" && in.TZ == "" {
 		if in.TZ, err = req.typedZone(typedIn); err != nil {
 			return cmd, err
 		}
 	}
+
 	in.Tags = append(in.Tags, said.Tags...)
 	slices.Sort(in.Tags)
 	in.Tags = slices.Compact(in.Tags)

@@ -244,11 +244,13 @@ func postRetry(req *request, _ *nothing) (out api.Retried, err error) {
 	}
 	failed := r.Undelivered()
 	r.Close()
+
 	busy := map[string]bool{}
 	for _, m := range failed {
 		if busy[m.Target] {
 			continue
 		}
+
 		again := fsm.Delivery{Next: uint64(m.Next), Number: m.Number, Result: fsm.SendAgain}
 		res, err := req.changeAccounts(again, req.principal)
 		busy[m.Target] = res.Code == fsm.TargetBusy
@@ -258,6 +260,7 @@ func postRetry(req *request, _ *nothing) (out api.Retried, err error) {
 			return out, err
 		}
 	}
+
 	if out.Left = len(failed) - out.Messages; out.Messages == 0 && out.Left > 0 {
 		return out, problem.Refusal(fsm.TargetBusy)
 	}

@@ -29,6 +29,7 @@ func (req *request) noteRules(ops []todo.Op, items []todo.Item, scope ical.Scope
 		if m := e.More.Get(); ops[i].Kind != todo.Patch || set == 0 || e.Done || m.Repeat == "" || m.RepeatFrom == todo.FromDone {
 			continue
 		}
+
 		if set == todo.FieldDate && (scope == ical.Series || bulk && scope == "") {
 			moved = append(moved, e)
 		}
@@ -38,6 +39,7 @@ func (req *request) noteRules(ops []todo.Op, items []todo.Item, scope ical.Scope
 			}
 		}
 	}
+
 	if len(moved) > 0 {
 		text := goesOn(moved[0], req.s.cfg.Now().In(cmp.Or(reader, time.UTC)))
 		if bulk && !(req.byID && scope == ical.Series) {

@@ -89,10 +89,12 @@ func (req *request) readPath(res *resource) (err error) {
 			return err
 		}
 	}
+
 	if res.path == keyPath || res.path == valuePath {
 		req.key, err = parseKey(req.vars.id)
 		return err
 	}
+
 	provisional := strings.HasPrefix(req.vars.id, "-") && strings.HasPrefix(res.path, "/list/") // only the page knows such a to-do
 	if res.hasEntry && !provisional {
 		if req.id, err = strict.Number(req.vars.id); err != nil {

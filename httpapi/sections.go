@@ -144,6 +144,7 @@ func (s *sectionRename) choose(ctx context.Context, r *server.Reading, cmd *todo
 	if r.May(name) < todo.Write { // Apply refuses it
 		return nil
 	}
+
 	fields := todo.Fields{Set: todo.FieldSection, More: (&todo.More{Section: change.To}).Normalized()}
 	slot := s.server.scanSlot(ctx, r.View)
 	defer slot.leave()
@@ -153,6 +154,7 @@ func (s *sectionRename) choose(ctx context.Context, r *server.Reading, cmd *todo
 		}
 		return len(cmd.Ops) <= todo.MaxBatch && slot.spend(rowsOf(e)) == nil
 	})
+
 	list, _ := r.List(name)
 	s.found = len(cmd.Ops) > 1 || slices.Contains(list.More.Get().SectionNames(), change.From)
 	switch {

@@ -236,27 +236,32 @@ func postWelcome(req *request, in *api.Welcome) (out api.Session, err error) {
 	if err != nil {
 		return out, err
 	}
+
 	link := fsm.HashSecret(in.Code)
 	who, ok := r.Linked(link)
 	if !ok {
 		r.Close()
 		return out, problem.Refusal(fsm.LinkInvalid)
 	}
+
 	d := readDirectory(r.View)
 	out = api.Session{Person: d.wire(&who), Invitation: d.invitation(r.View, who.ID)}
 	r.Close()
+
 	if in.Password == "" {
 		if out.Invitation == nil {
 			out.Person.DisplayName = ""
 		}
 		return out, nil
 	}
+
 	ctx, cancel := req.bounded()
 	defer cancel()
 	hash, err := req.hashPassword(ctx, in.Password)
 	if err != nil {
 		return out, err
 	}
+
 	if in.DisplayName != "" { // first, so that a refusal leaves the link unused
 		naming, err := d.naming(who.ID, in.DisplayName)
 		naming.Link = link

@@ -100,6 +100,7 @@ func namedChanges(in *api.Settings) (changes []fsm.SetSetting, err error) {
 		}
 		changes = append(changes, fsm.SetSetting{Name: fsm.SettingAttachments, Value: strconv.FormatUint(*mib, 10)})
 	}
+
 	switch quota := in.QuotaMiB; {
 	case quota == nil:
 	case *quota == 0:
@@ -109,6 +110,7 @@ func namedChanges(in *api.Settings) (changes []fsm.SetSetting, err error) {
 	default:
 		changes = append(changes, fsm.SetSetting{Name: fsm.SettingQuota, Value: strconv.FormatUint(*quota, 10)})
 	}
+
 	for _, s := range textSettings {
 		if value := *s.in(in); value != nil {
 			if *value != "" && !s.valid(*value) {
@@ -117,6 +119,7 @@ func namedChanges(in *api.Settings) (changes []fsm.SetSetting, err error) {
 			changes = append(changes, fsm.SetSetting{Name: s.name, Value: *value})
 		}
 	}
+
 	// The newest first, so that an older cluster refuses the patch before any part is applied.
 	slices.SortStableFunc(changes, func(a, b fsm.SetSetting) int { return int(b.Command("").Version) - int(a.Command("").Version) })
 	return changes, nil
@@ -153,6 +156,7 @@ func patchSettings(req *request, in *api.Settings) (out api.Settings, err error)
 	if err != nil {
 		return out, err
 	}
+
 	if err := req.tryMonitor(in.HeartbeatURL); err != nil {
 		return out, err
 	}
@@ -161,12 +165,14 @@ func patchSettings(req *request, in *api.Settings) (out api.Settings, err error)
 			return out, err
 		}
 	}
+
 	ctx, cancel := req.bounded()
 	defer cancel()
 	if err := req.s.node.SetSettings(ctx, numbers, req.principal); err != nil {
 		return out, err
 	}
 	req.applied = true
+
 	// Settings have no rev to wait for, so only a linearizable read is sure to have them.
 	r, err := req.open(ctx, server.ReadOptions{Level: server.Linearizable})
 	if err != nil {

@@ -104,9 +104,11 @@ func (req *request) readSync(buf *bytes.Buffer, opt server.ReadOptions, list str
 		return err
 	}
 	defer r.Close()
+
 	if epoch != 0 && (epoch != r.Epoch() || !r.Window().Has(from.rev)) {
 		return errSync
 	}
+
 	r.LimitPages(req.r.Context(), pageBytes)
 	l, _ := r.List(list)
 	out := synced{epoch: r.Epoch(), list: list, rev: l.Rev}
@@ -133,6 +135,7 @@ func (req *request) readSync(buf *bytes.Buffer, opt server.ReadOptions, list str
 			}
 		}
 	}
+
 	out.more = next.id > 0 || l.Rev > next.rev
 	out.cursor = next.cursor(r.Epoch())
 	buf.Write(append(out.append(buf.AvailableBuffer()), '\n'))
@@ -167,11 +170,13 @@ func (s *synced) append(b []byte) []byte {
 	if s.reset {
 		b = append(b, `,"reset":true`...)
 	}
+
 	b = append(b, `,"entries":[`...)
 	for i := range s.entries {
 		b = wire.AppendNext(b, s.epoch, s.list, &s.entries[i])
 	}
 	b = append(b, ']')
+
 	for i, id := range s.gone {
 		if i == 0 {
 			b = append(b, `,"gone":[`...)
@@ -183,6 +188,7 @@ func (s *synced) append(b []byte) []byte {
 	if len(s.gone) > 0 {
 		b = append(b, ']')
 	}
+
 	b = wire.AppendString(append(b, `,"cursor":`...), s.cursor)
 	if s.more {
 		b = append(b, `,"more":true`...)

@@ -87,6 +87,7 @@ func postCredential(req *request, in *api.NewCredential) (out api.Token, err err
 	if err != nil {
 		return out, err
 	}
+
 	switch {
 	case who.ID == "":
 		return out, problem.New(api.CodeForbidden, "a token belongs to a person: sign in as one")
@@ -99,6 +100,7 @@ func postCredential(req *request, in *api.NewCredential) (out api.Token, err err
 	case len(in.Lists) > maxOfLists:
 		return out, &todo.Invalid{Field: "lists", Reason: "must be at most 100"}
 	}
+
 	token := signin.NewToken()
 	c := fsm.Credential{Hash: fsm.HashSecret(token), Person: who.ID, Name: in.Name, Token: true, ReadOnly: in.ReadOnly, Lists: in.Lists, End: (time.Duration(in.Days) * 24 * time.Hour).Milliseconds()}
 	if in.Days == 0 {

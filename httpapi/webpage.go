@@ -152,6 +152,7 @@ func (req *request) document(about pageData, members, linked bool) ([]byte, erro
 	if err != nil {
 		return nil, err
 	}
+
 	c := req.s.node.Cluster()
 	about.Node, about.Members = c.ID, []map[string]string{}
 	var origins []string
@@ -165,10 +166,12 @@ func (req *request) document(about pageData, members, linked bool) ([]byte, erro
 	if err != nil {
 		return nil, err
 	}
+
 	h := req.w.Header()
 	h["Cache-Control"] = noStore
 	h["Content-Security-Policy"] = []string{app.Policy(origins)}
 	h["Referrer-Policy"] = noReferrer
+
 	data = append(append(bytes.TrimSuffix(data, []byte("}")), about.rows...), '}')
 	if linked {
 		return app.LinkedDocument(data), nil

@@ -28,6 +28,7 @@ type nodeResponse struct {
 func (c *Client) hedged(ctx context.Context, r call, out any) func(node string) (Meta, *Error) {
 	answers := make(chan nodeResponse, len(c.nodes))
 	asked, patience := map[string]bool{}, firstSilence
+
 	return func(node string) (Meta, *Error) {
 		var silent <-chan time.Time
 		if !asked[node] {
@@ -43,6 +44,7 @@ func (c *Client) hedged(ctx context.Context, r call, out any) func(node string) 
 			silent = time.After(patience)
 			patience = nextSilence
 		}
+
 		select {
 		case a := <-answers:
 			delete(asked, a.node)

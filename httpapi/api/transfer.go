@@ -108,6 +108,7 @@ func (c *Client) importFile(ctx context.Context, path string, q url.Values, form
 	if err != nil {
 		return out, Meta{}, err
 	}
+
 	r := call{method: http.MethodPost, path: path, query: q, idempotent: true,
 		header: http.Header{"Content-Type": {"application/octet-stream"}, "Idempotency-Key": {key}}}
 	set(r.query, "format", format)
@@ -125,6 +126,7 @@ func (c *Client) importFile(ctx context.Context, path string, q url.Values, form
 	for heading, field := range opt.Map {
 		r.query.Add("map", heading+"="+field)
 	}
+
 	if opt.Imported != nil {
 		polling, stop := context.WithCancel(ctx)
 		var poller sync.WaitGroup
@@ -132,6 +134,7 @@ func (c *Client) importFile(ctx context.Context, path string, q url.Values, form
 		defer stop()
 		poller.Go(func() { c.pollImport(polling, key, opt.Imported) })
 	}
+
 	meta, err := c.upload(ctx, r, upload{from: from, progress: opt.Progress}, size, &out)
 	return out, meta, err
 }

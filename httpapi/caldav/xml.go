@@ -37,6 +37,7 @@ func Parse(body []byte) (*Element, error) {
 	if len(bytes.TrimSpace(body)) == 0 {
 		return nil, nil
 	}
+
 	dec := xml.NewDecoder(bytes.NewReader(body))
 	var root *Element
 	var open []*Element
@@ -48,6 +49,7 @@ func Parse(body []byte) (*Element, error) {
 		if err != nil {
 			return nil, ErrXML
 		}
+
 		switch token := token.(type) {
 		case xml.Directive:
 			return nil, ErrXML

@@ -102,6 +102,7 @@ func (l *Limiter) Sent(r *http.Request) {
 func (l *Limiter) changed(conn net.Conn, state http.ConnState) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
+
 	switch state {
 	case http.StateNew:
 		if conn.LocalAddr().Network() == "unix" {
@@ -113,6 +114,7 @@ func (l *Limiter) changed(conn net.Conn, state http.ConnState) {
 			c.move(&l.idle)
 			return
 		}
+
 		l.closed.WithLabelValues("new").Inc()
 		conn.Close()
 	case http.StateActive:

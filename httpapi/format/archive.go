@@ -40,6 +40,7 @@ func openArchive(r io.Reader, job *importjob.Job) (*Format, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	switch export, strays := ownExport(archive); {
 	case export != nil:
 		f, err := openOwnArchive(archive, export, strays, job)
@@ -49,6 +50,7 @@ func openArchive(r io.Reader, job *importjob.Job) (*Format, error) {
 	case len(archive.File) > maxMembers:
 		return nil, fatalFault(1, "the archive has more than %d files: unpack it and import the files with to-dos", maxMembers)
 	}
+
 	size, names := uint64(0), map[string]bool{}
 	for _, f := range archive.File {
 		if size += min(f.UncompressedSize64, maxUnpacked+1); size > maxUnpacked {
@@ -61,6 +63,7 @@ func openArchive(r io.Reader, job *importjob.Job) (*Format, error) {
 			return nil, err
 		}
 	}
+
 	f := *zipFormat
 	var members []member
 	switch {
@@ -72,6 +75,7 @@ func openArchive(r io.Reader, job *importjob.Job) (*Format, error) {
 	default:
 		members, err = filesOf(archive, job)
 	}
+
 	f.decode = func(r *intake.Source, opt Options, take yieldFunc) error {
 		return readMembers(&input{Options: opt, src: r, take: take}, members)
 	}
@@ -89,6 +93,7 @@ func filesOf(archive *zip.Reader, job *importjob.Job) (all []member, err error) 
 	listOf := func(name string) string {
 		return nameSuffix.ReplaceAllString(strings.TrimSuffix(path.Base(name), path.Ext(name)), "")
 	}
+
 	has, complete := map[string]bool{}, map[string]bool{}
 	for _, f := range archive.File {
 		f.Name = strings.ReplaceAll(string((&intake.Source{}).Text([]byte(f.Name))), `\`, "/")
@@ -97,6 +102,7 @@ func filesOf(archive *zip.Reader, job *importjob.Job) (all []member, err error) 
 			complete[listOf(f.Name)] = true
 		}
 	}
+
 	for _, f := range archive.File {
 		base, ext := path.Base(f.Name), strings.ToLower(path.Ext(f.Name))
 		m := member{name: f.Name, list: listOf(f.Name)}
@@ -184,6 +190,7 @@ var firstSheet = regexp.MustCompile(`^(Sheet|Tabelle|Tabellenblatt|Feuil|Feuille
 func readMembers(in *input, members []member) error {
 	readable := slices.DeleteFunc(slices.Clone(members), func(m member) bool { return m.decode == nil })
 	in.several = len(readable) > 1
+
 	var faults []*Fault
 	for _, m := range readable {
 		err := readMember(in, m)
@@ -194,12 +201,14 @@ func readMembers(in *input, members []member) error {
 			return err
 		}
 	}
+
 	if len(readable) == 0 {
 		return fatalFault(1, "the archive has no CSV, JSON, iCalendar or Markdown file: unpack it and import the file with the to-dos")
 	}
 	if len(faults) == len(readable) {
 		return faults[max(0, slices.IndexFunc(faults, func(f *Fault) bool { return !f.foreign }))]
 	}
+
 	reportLeftOut(in, members, faults)
 	for heading := range in.Job.Map {
 		if !strings.HasPrefix(heading, "#") && !slices.ContainsFunc(in.Job.Columns, func(c api.ImportColumn) bool { return strings.EqualFold(c.Name, heading) }) {

@@ -231,6 +231,7 @@ func plainText(source string) string {
 	if !strings.HasPrefix(strings.TrimSpace(source), "<") {
 		return source
 	}
+
 	var b strings.Builder
 	link, hidden := "", false
 	for z := html.NewTokenizer(strings.NewReader(source)); z.Next() != html.ErrorToken; {
@@ -248,6 +249,7 @@ func plainText(source string) string {
 		case t.Data == "br", t.Type == html.EndTagToken && intake.Among("|p|div|li|tr|pre|h1|h2|h3|h4|", t.Data) && !strings.HasSuffix(b.String(), "\n"):
 			b.WriteString("\n")
 		}
+
 		for _, attr := range t.Attr {
 			switch attr.Key {
 			case "href":

@@ -64,6 +64,7 @@ func (j *jsonReader) value(most int) (line int, raw []byte, err error) {
 	if isEnd(c) {
 		return j.line, nil, fatalFault(j.line, "must be JSON: %q stands where a value belongs", c)
 	}
+
 	line, j.buf = j.line, j.buf[:0]
 	size, depth, deepest := 0, 0, 0
 	inString, escaped := false, false
@@ -71,6 +72,7 @@ func (j *jsonReader) value(most int) (line int, raw []byte, err error) {
 		if size++; size <= most {
 			j.buf = append(j.buf, c)
 		}
+
 		switch {
 		case escaped:
 			escaped = false
@@ -84,11 +86,13 @@ func (j *jsonReader) value(most int) (line int, raw []byte, err error) {
 		case c == '}' || c == ']':
 			depth--
 		}
+
 		if depth == 0 && !inString {
 			if b, err := j.Peek(1); err == io.EOF || err == nil && isEnd(b[0]) {
 				break
 			}
 		}
+
 		if c, err = j.ReadByte(); err == io.EOF {
 			return line, nil, fatalFault(j.line, "must be JSON: it ends too early")
 		} else if err != nil {
@@ -98,6 +102,7 @@ func (j *jsonReader) value(most int) (line int, raw []byte, err error) {
 			j.line++
 		}
 	}
+
 	switch {
 	case size > most:
 		return line, nil, fault(line, "it is longer than %d bytes", most)

@@ -35,6 +35,7 @@ func ownExport(archive *zip.Reader) (export *zip.File, strays []string) {
 			top = append(top, f)
 		}
 	}
+
 	for _, f := range top {
 		switch base := path.Base(strings.ReplaceAll(f.Name, `\`, "/")); {
 		case base == importjob.ExportName && export == nil:
@@ -53,6 +54,7 @@ func openOwnArchive(archive *zip.Reader, export *zip.File, strays []string, job 
 	if export.UncompressedSize64 > maxUnpacked {
 		return nil, fatalFault(1, "%s has more than %d MiB: export fewer lists at a time", importjob.ExportName, maxUnpacked>>20)
 	}
+
 	files := &archivedFiles{job: job, unread: map[int64][]*zip.File{}, read: map[string]archivedFile{}}
 	room := job.FileRoom + maxUnpacked
 	for _, f := range archive.File {
@@ -63,9 +65,11 @@ func openOwnArchive(archive *zip.Reader, export *zip.File, strays []string, job 
 	if room < 0 {
 		return nil, fatalFault(1, "the archive unpacks to more than %d MiB: ask an admin to raise attachments_mib", (job.FileRoom+maxUnpacked)>>20)
 	}
+
 	if err := verify(export, job); err != nil {
 		return nil, err
 	}
+
 	job.File = files.find
 	f := *zipFormat
 	f.decode = func(src *intake.Source, opt Options, take yieldFunc) error {

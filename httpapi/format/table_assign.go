@@ -64,9 +64,11 @@ func (t *table) assign(own []*column) error {
 	for _, s := range t.slots {
 		s.forms = headingForms(s.heading)
 	}
+
 	if err := t.assignMapped(slices.Concat(own, columns)); err != nil {
 		return err
 	}
+
 	for _, c := range own {
 		t.match(c, strings.Fields(c.other), 0)
 	}
@@ -80,6 +82,7 @@ func (t *table) assign(own []*column) error {
 			}
 		}
 	}
+
 	if t.slot("date") != nil && t.slot("start") == nil {
 		t.match(&startTime, startTime.headings(), 0.5)
 	}
@@ -88,9 +91,11 @@ func (t *table) assign(own []*column) error {
 			t.match(c, []string{foldHeading(c.name)}, 0)
 		}
 	}
+
 	if t.slot("title") == nil && len(t.slots) > 0 {
 		return needing("map", noTable(t.header.line, "no column clearly holds the titles: name one of %s with map=COLUMN=title (todo import --map)", t.headings()))
 	}
+
 	t.lacks = todo.AllFields
 	for _, s := range t.slots {
 		if s.column != nil {
@@ -98,6 +103,7 @@ func (t *table) assign(own []*column) error {
 			t.active = append(t.active, s)
 		}
 	}
+
 	slices.SortStableFunc(t.active, func(a, b *slot) int {
 		return cmp.Compare(slices.Index(applyLast, a.column.name), slices.Index(applyLast, b.column.name))
 	})
@@ -131,10 +137,12 @@ func (t *table) assignMapped(all []*column) error {
 		if s == nil {
 			return fatalFault(t.header.line, "the file has no column %.100q to map: its columns are %s", heading, t.headings())
 		}
+
 		s.fixed = true
 		if field == "" {
 			continue
 		}
+
 		i := slices.IndexFunc(all, func(c *column) bool { return c.name == field })
 		if i < 0 {
 			return fatalFault(t.header.line, "%.40q is no field: map a column to one of %s", field, strings.Join(Fields(), ", "))

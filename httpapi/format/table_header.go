@@ -65,6 +65,7 @@ func scoreHeader(r row, mapped map[string]string) (s headerScore) {
 		if isBlank(cell) {
 			continue
 		}
+
 		s.filled++
 		forms, known := headingForms(cell), false
 		for _, form := range forms {
@@ -76,11 +77,13 @@ func scoreHeader(r row, mapped map[string]string) (s headerScore) {
 				known, s.title = true, s.title || field == "title"
 			}
 		}
+
 		if known && !names[forms[0]] {
 			s.known++
 		}
 		names[forms[0]] = true
 	}
+
 	s.reader = recognise(func(word string) bool { return names[word] })
 	return s
 }

@@ -31,6 +31,7 @@ func (e *Entry) invalidFields() (invalid todo.FieldSet) {
 		repair(&trial)
 		return trial.Remarks == nil
 	}
+
 	if !isValid((*intake.Todo).RepairTags) {
 		invalid |= todo.FieldTags
 	}

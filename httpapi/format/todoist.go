@@ -31,12 +31,14 @@ func (t *todoistEncoder) Encode(e *Entry) error {
 	if e.Done {
 		return nil
 	}
+
 	indent := 0
 	for _, written := range t.open {
 		if written {
 			indent++
 		}
 	}
+
 	content := todoistText(e.Title)
 	for _, tag := range e.Tags {
 		content += " @" + tag
@@ -45,6 +47,7 @@ func (t *todoistEncoder) Encode(e *Entry) error {
 	if e.Priority > 0 {
 		priority = strconv.Itoa(int(min(e.Priority, 3)))
 	}
+
 	var row []byte
 	for i, cell := range []string{"task", content, e.Notes, priority, strconv.Itoa(indent), "", "", todoistDate(e), "en", e.TZ} {
 		if i > 0 {
@@ -134,6 +137,7 @@ func todoistEvery(parts map[string]string, date string) string {
 	if monthDays == "-1" && interval != "" && at.Day() == 31 { // Todoist has no words for that, but the date implies it
 		monthDays = "31"
 	}
+
 	by := parts["BYMONTH"] + "/" + monthDays + "/" + days + place
 	implied := map[string]string{"week": "//" + strings.ToUpper(at.Format("Mon"))[:2], "month": at.Format("/2/"), "year": at.Format("1/2/")}
 	monthly := unit == "month" && interval == "" && parts["BYMONTH"] == ""

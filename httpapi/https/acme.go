@@ -117,17 +117,20 @@ func (o *orders) find(host string) *tls.Certificate {
 		return o.found[host].cert
 	}
 	defer r.Close()
+
 	chain, ok1 := r.Secret(acmePrefix+certmagic.StorageKeys.SiteCert(o.issuer, host), 0)
 	key, ok2 := r.Secret(acmePrefix+certmagic.StorageKeys.SitePrivateKey(o.issuer, host), 0)
 	if !ok1 || !ok2 {
 		return nil
 	}
+
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	old := o.found[host]
 	if old.chain == chain.Value {
 		return old.cert
 	}
+
 	pair, err := tls.X509KeyPair([]byte(chain.Value), []byte(key.Value))
 	if err != nil { // only one of chain and key has been updated so far
 		return old.cert

@@ -160,19 +160,23 @@ func (c *Certificates) shared() (s shared) {
 	if node == nil {
 		return s
 	}
+
 	r, err := (*node).Read(context.Background(), server.ReadOptions{Level: server.Stale, Principal: fsm.Root})
 	if err != nil {
 		return s
 	}
 	defer r.Close()
+
 	s.address, s.read = r.ClusterAddress(), true
 	if names, ok := r.Secret(fsm.SecretNames, 0); ok {
 		s.names = strings.Split(strings.Clone(names.Value), ",")
 	}
+
 	stored, ok := r.Secret(caKey, 0)
 	if !ok {
 		return s
 	}
+
 	if s.authority = c.signer.Load(); s.authority != nil && s.pem == stored.Value {
 		return s
 	}
@@ -234,8 +238,10 @@ func (c *Certificates) fromClusterCA(hello *tls.ClientHelloInfo) (*tls.Certifica
 	if s.authority == nil {
 		return c.selfSigned()
 	}
+
 	host := c.requestedHost(s, hello)
 	outside := !s.permits(host)
+
 	var names []string
 	var ips []net.IP // also the local addresses that clients have connected to before
 	old := c.issued[outside]
@@ -251,6 +257,7 @@ func (c *Certificates) fromClusterCA(hello *tls.ClientHelloInfo) (*tls.Certifica
 			ips = append(ips, ip)
 		}
 	}
+
 	if old != nil && s.signed(old) && isFresh(old.Leaf, now) && slices.Equal(old.Leaf.DNSNames, names) && len(old.Leaf.IPAddresses) == len(ips) {
 		return old, nil
 	}

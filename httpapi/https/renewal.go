@@ -88,17 +88,20 @@ func (o *orders) renew(ctx context.Context) {
 	if len(o.c.shared().names) == 0 { // nobody ran 'todod setup': this node is about to join a cluster
 		return
 	}
+
 	for _, host := range o.c.publicHosts() {
 		s, leaf := o.state(host)
 		if !s.hasWork(leaf) || s.Error != "" && time.Since(o.tried[host]) < minRetry {
 			continue
 		}
+
 		dns := o.c.solverFor(host)
 		attempt := func() {
 			if err := o.attempt(ctx, host, dns); err != nil {
 				o.c.cfg.Logger.Debug("the renewal could not be recorded", "name", host, "err", err)
 			}
 		}
+
 		if dns == nil {
 			o.tried[host] = time.Now()
 			attempt()

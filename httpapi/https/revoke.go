@@ -72,11 +72,13 @@ func (o *orders) revokeExposed(ctx context.Context) {
 			exposed[key] = secret(r, key)
 		}
 	})
+
 	for key, value := range exposed {
 		if time.Since(o.tried[key]) < minRetry {
 			continue
 		}
 		o.tried[key] = time.Now()
+
 		err := o.revoke(ctx, value)
 		var refused acme.Problem
 		switch {

@@ -39,10 +39,12 @@ func Page(doc *Document) (page []byte, policy string, err error) {
 	if err != nil {
 		return nil, "", err
 	}
+
 	var b bytes.Buffer
 	if err := t.Execute(&b, doc); err != nil {
 		return nil, "", err
 	}
+
 	sum := sha256.Sum256([]byte(pageCSS))
 	policy = "default-src 'none'; style-src 'sha256-" + base64.StdEncoding.EncodeToString(sum[:]) +
 		"'; base-uri 'none'; form-action 'none'; frame-ancestors 'none'"
@@ -142,6 +144,7 @@ func failures(doc *Document) (all []answer) {
 func curl(path, method string, op *Operation) string {
 	var b strings.Builder
 	b.WriteString("curl")
+
 	var query []string
 	for _, p := range op.Parameters {
 		switch {
@@ -151,6 +154,7 @@ func curl(path, method string, op *Operation) string {
 			query = append(query, p.Name+"="+exampleValue(p))
 		}
 	}
+
 	body := ""
 	if op.Body != nil {
 		for _, m := range op.Body.Content {
@@ -160,6 +164,7 @@ func curl(path, method string, op *Operation) string {
 			}
 		}
 	}
+
 	if usual := body != "" && method == "post" || body == "" && method == "get"; !usual {
 		b.WriteString(" -X " + strings.ToUpper(method))
 	}
@@ -222,6 +227,7 @@ func limits(s *Schema) string {
 	case s.Minimum != nil && *s.Minimum > 0:
 		says = append(says, "from "+count(*s.Minimum))
 	}
+
 	if s.Default != nil {
 		says = append(says, fmt.Sprintf("%v if not given", s.Default))
 	}
@@ -234,6 +240,7 @@ func limits(s *Schema) string {
 			says = append(says, "each of at most "+count(int64(s.Items.MaxLength))+" characters")
 		}
 	}
+
 	for _, of := range []*Schema{s, s.Items} {
 		if of != nil && len(of.Examples) > 0 {
 			says = append(says, fmt.Sprintf("such as %v", of.Examples[0]))

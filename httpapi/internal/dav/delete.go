@@ -51,6 +51,7 @@ func (d *dav) deleteList(r *server.Reading) (cmd todo.Command, err error) {
 func (d *dav) deleteTodo() error {
 	ctx, cancel := context.WithTimeout(d.r.Context(), d.env.Timeout)
 	defer cancel()
+
 	for ctx.Err() == nil {
 		var deletes bool
 		res, err := d.proposeWithin(ctx, func(r *server.Reading) (cmd todo.Command, err error) {
@@ -68,6 +69,7 @@ func (d *dav) deleteTodo() error {
 			cmd, deletes = removal(r, &l, &e)
 			return cmd, nil
 		})
+
 		if err == nil && deletes {
 			return nil
 		}

@@ -29,6 +29,7 @@ func (s *todoSet) fold() (completed *component, ended bool) {
 	if len(s.overrides) == 0 && s.master.get("EXDATE") == nil || s.master.cancelled() {
 		return nil, false
 	}
+
 	regular, excluded, finished := s.regular(), s.dueDates("EXDATE"), s.finished()
 	stops := func(date string) bool {
 		return !excluded[date] && (finished[date] == nil || s.dav && !finished[date].cancelled())
@@ -43,6 +44,7 @@ func (s *todoSet) fold() (completed *component, ended bool) {
 	if ended = !stops(date); ended && s.master.get("RDATE") != nil {
 		return nil, false
 	}
+
 	exdates := s.master.all("EXDATE")
 	var gone []*component
 	for _, day := range slices.Sorted(maps.Keys(finished)) {
@@ -53,10 +55,12 @@ func (s *todoSet) fold() (completed *component, ended bool) {
 	}
 	s.master.set("EXDATE", exdates...)
 	s.retire(gone)
+
 	if date != regular.due.date() {
 		s.setRule(rule)
 		s.advance(regular.on(date), time.UTC)
 	}
+
 	if !ended {
 		return finished[date], false
 	}
@@ -99,6 +103,7 @@ func (s *todoSet) retire(overrides []*component) {
 	for _, p := range s.master.props {
 		known[p.name+p.text()] = true
 	}
+
 	for _, c := range overrides {
 		gone[c] = true
 		for _, p := range c.props {
@@ -109,10 +114,12 @@ func (s *todoSet) retire(overrides []*component) {
 			}
 		}
 	}
+
 	s.overrides = slices.DeleteFunc(s.overrides, func(c *component) bool { return gone[c] })
 	if len(comments) == had {
 		return
 	}
+
 	n, size := 0, 0
 	for i, line := range slices.Backward(comments) {
 		if strings.HasPrefix(line, pastComment) {
@@ -179,6 +186,7 @@ func (s *todoSet) retarget(from span, target func(id moment, override bool) mome
 	if changed {
 		s.master.set("EXDATE", exdates...)
 	}
+
 	var gone []*component
 	regular, taken := s.regular(), map[moment]bool{}
 	for _, c := range s.overrides {
@@ -188,6 +196,7 @@ func (s *todoSet) retarget(from span, target func(id moment, override bool) mome
 			gone = append(gone, c)
 			continue
 		}
+
 		taken[to] = true
 		if at := regular.on(regular.dueDate(to)); s.span(c) == from.on(from.dueDate(id)) && at.start == to {
 			s.setSpan(c, at)
@@ -195,6 +204,7 @@ func (s *todoSet) retarget(from span, target func(id moment, override bool) mome
 			own.due = own.due.add(length{exact: to.wall.Sub(id.wall)})
 			s.setSpan(c, span{to, own.due}.valid())
 		}
+
 		if own := s.span(c); own.start.set && !own.due.set && from.start == from.due && regular.start != regular.due { // the series got a DUE
 			s.setSpan(c, s.spanOf(c, regular))
 		}
@@ -202,5 +212,6 @@ func (s *todoSet) retarget(from span, target func(id moment, override bool) mome
 			c.set("RECURRENCE-ID", s.line("RECURRENCE-ID", c.get("RECURRENCE-ID"), to))
 		}
 	}
+
 	s.retire(gone)
 }

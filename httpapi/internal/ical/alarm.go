@@ -136,6 +136,7 @@ func (v *vtodo) alarms(r *alarmReader, series *recur.Series) {
 		}
 	}
 	e.RepairReminders()
+
 	lines, more := map[string][][]string{}, map[string][][]string{}
 	series.Triggers = map[string]recur.Trigger{}
 	for i, alarm := range alarms {
@@ -151,6 +152,7 @@ func (v *vtodo) alarms(r *alarmReader, series *recur.Series) {
 		own, extra := v.alarmLines(alarm, remind, r.regular)
 		lines[remind], more[remind] = append(lines[remind], own), append(more[remind], extra)
 	}
+
 	if others := lines[""]; others != nil {
 		e.KeepInX(alarmsField, others)
 	}
@@ -198,6 +200,7 @@ func (c *Encoder) alarms(e *intake.Todo, dates []string) {
 			at.due.tz = e.TZ // only a VTIMEZONE names the zone
 		}
 	}
+
 	was := c.x.formerInstants(e.Remind)
 	for _, remind := range e.Remind {
 		key := cmp.Or(was[remind], remind)
@@ -213,6 +216,7 @@ func (c *Encoder) alarms(e *intake.Todo, dates []string) {
 			c.alarm(slices.Concat(lines, []string{triggerLine(e, remind, kept, at)}, nested))
 		}
 	}
+
 	for i, lines := range c.x.Alarms {
 		_, nested := c.x.extra("", i, len(c.x.Alarms))
 		c.alarm(slices.Concat(lines, nested))

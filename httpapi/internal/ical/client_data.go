@@ -66,9 +66,11 @@ func davXOf(fields map[string]json.RawMessage) (x davX) {
 	_ = json.Unmarshal(fields[byField], &x.By)
 	_ = json.Unmarshal(fields[triggersField], &x.Triggers)
 	_ = json.Unmarshal(fields[SeriesField], &x.Series)
+
 	if json.Unmarshal(fields[partsField], &x.Parts) != nil || !areComponents(x.Parts) {
 		x.Parts = nil
 	}
+
 	maps.DeleteFunc(x.As, func(group string, lines []string) bool {
 		return len(lines) == 0 || slices.ContainsFunc(lines[1:], func(line string) bool {
 			p, err := parseProp(line)
@@ -141,10 +143,12 @@ func (x *davX) written(e *intake.Todo, plain map[string][]string) map[string][]s
 		return plain
 	}
 	stale := func(group string) bool { return x.As[group] != nil && x.As[group][0] != hashOf(plain[group]) }
+
 	all := map[string][]string{}
 	for group, lines := range plain {
 		all[group] = x.clientLines(group, lines)
 	}
+
 	if stale("DUE") || stale("DTSTART") { // the two must have one type, and a DURATION refers to the start
 		all["DUE"], all["DTSTART"] = plain["DUE"], plain["DTSTART"]
 		if e.Date == "" {

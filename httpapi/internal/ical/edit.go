@@ -25,6 +25,7 @@ func (ed *edit) apply(next bool) *intake.Todo {
 	if !ed.needed(next) {
 		return nil
 	}
+
 	was := *after // only the dates and the status are those of before, because WriteObject follows the other fields
 	was.Date, was.Time, was.TZ, was.Start, was.Repeat = before.Date, before.Time, before.TZ, before.Start, before.Repeat
 	was.Done, was.Completed = before.Done, before.Completed
@@ -32,6 +33,7 @@ func (ed *edit) apply(next bool) *intake.Todo {
 	if o == nil {
 		return nil
 	}
+
 	ed.todoSet, ed.anchor = o.todos, seriesOf(&was).Anchor
 	if after.Repeat != before.Repeat && !next {
 		ed.anchor = recur.OwnRule
@@ -39,6 +41,7 @@ func (ed *edit) apply(next bool) *intake.Todo {
 	if ed.anchor == recur.DueRule {
 		ed.todoSet.anchor = ed.anchor
 	}
+
 	if after.Done != before.Done {
 		ed.status(next)
 	}
@@ -158,6 +161,7 @@ func (ed *edit) dates() {
 	if sameDates(a, b) && a.Repeat == b.Repeat && !ed.scopeMatters() {
 		return
 	}
+
 	from, followed := ed.regular(), ed.rule() != ""
 	override, current := ed.current()
 	to := ed.edited(current)
@@ -168,16 +172,19 @@ func (ed *edit) dates() {
 		ed.setSpan(override, to)
 		return
 	}
+
 	postponed := override != nil && ed.onlyPostpones(override)
 	ends := b.Repeat == "" && (a.Repeat != "" || a.Date != "" && b.Date == "")
 	if ends || b.Repeat != "" && (a.Time != b.Time || a.Repeat == "") { // a rule may have the time of day
 		ed.master.set("RRULE")
 		ed.master.set("RECURRENCE-ID")
 	}
+
 	if b.Repeat != "" {
 		to.start = cmp.Or(to.start, to.due)
 		to = ed.fitRule(to)
 	}
+
 	ed.moveAlarms(from, current, to)
 	ed.setSpan(ed.master, to)
 	switch {
@@ -204,6 +211,7 @@ func (ed *edit) edited(old span) span {
 	if at := momentAt(b.Date, b.Time, b.TZ); at != momentAt(old.due.date(), old.due.clock(), old.due.tz) {
 		to.due = at
 	}
+
 	day := b.Start
 	if day == "" && old.start.set && (a.Start == "" || ed.master.get("RRULE") != nil) {
 		day = b.Date
@@ -247,6 +255,7 @@ func (ed *edit) moveAlarms(from, current, to span) {
 func (ed *edit) byRule(from, to span, followed bool) func(moment, bool) moment {
 	occurs, extra := ed.occurrences(), ed.dueDates("RDATE")
 	startMoved, dueMoved := daysBetween(from.start.date(), to.start.date()), daysBetween(from.due.date(), to.due.date())
+
 	return func(id moment, override bool) moment {
 		was := from.dueDate(id)
 		if extra[to.dueDate(id)] {
@@ -258,6 +267,7 @@ func (ed *edit) byRule(from, to span, followed bool) func(moment, bool) moment {
 		if was == from.due.date() {
 			return to.start
 		}
+
 		dates := []string{to.dueDate(momentAt(from.on(was).start.date(), "", "")), was}
 		if dueMoved == 0 && ed.anchor != recur.StartRule {
 			slices.Reverse(dates)
@@ -299,11 +309,13 @@ func (ed *edit) result(o *Object, next bool) *intake.Todo {
 	if len(b.Remind) == 0 && len(ed.before.Remind) > 0 { // also remove the alarms beyond the limit of reminders
 		ed.master.parts = slices.DeleteFunc(ed.master.parts, func(c *component) bool { return triggerOf(c) != nil })
 	}
+
 	o.Clock = ed.clock
 	v := o.read(b)
 	if v.e.Date == "" && len(v.e.Remind) < len(b.Remind) {
 		return nil // the list refuses a reminder that needs a date
 	}
+
 	e := *b
 	e.Date, e.Time, e.TZ, e.Remind, e.Keep = v.e.Date, v.e.Time, v.e.TZ, v.e.Remind, v.e.Keep
 	was := seriesOf(ed.before)
@@ -314,8 +326,10 @@ func (ed *edit) result(o *Object, next bool) *intake.Todo {
 	if leavesMoved && e.Start == "" && hidesStart(ed.before) {
 		e.Start = intake.Moved(was.Regular.Start, was.Regular.Date, e.Date)
 	}
+
 	v.e, v.series.Anchor = &e, ed.anchor
 	v.keepRegularStart(ed.before)
+
 	as := o.clientGroups(v, b)
 	for _, group := range []string{"UID", "SUMMARY", "DESCRIPTION", "CATEGORIES", "COMPLETED"} {
 		if delete(as, group); group != "COMPLETED" || b.Done == ed.before.Done {

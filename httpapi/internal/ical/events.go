@@ -26,9 +26,11 @@ func AppendEvents(b []byte, name string, events []Event) []byte {
 			b = appendLine(b, line)
 		}
 	}
+
 	const instant, date = "20060102T150405Z", "20060102"
 	add("BEGIN:VCALENDAR", "VERSION:2.0", "PRODID:-//todod//feed//EN", "NAME:"+escapeText(name), "X-WR-CALNAME:"+escapeText(name),
 		"REFRESH-INTERVAL;VALUE=DURATION:PT1H", "X-PUBLISHED-TTL:PT1H")
+
 	for _, e := range events {
 		add("BEGIN:VEVENT", "UID:"+escapeText(e.UID), "DTSTAMP:"+e.Changed.UTC().Format(instant),
 			"SEQUENCE:"+strconv.FormatUint(min(e.Sequence, math.MaxInt32), 10), "SUMMARY:"+escapeText(e.Title))
@@ -39,6 +41,7 @@ func AppendEvents(b []byte, name string, events []Event) []byte {
 		}
 		add("TRANSP:TRANSPARENT", "END:VEVENT")
 	}
+
 	if len(events) == 0 { // a calendar must have a component (section 3.6)
 		b = appendZone(b, "UTC", time.UTC)
 	}

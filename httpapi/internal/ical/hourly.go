@@ -22,17 +22,20 @@ func AdvanceHourly(done *intake.Todo, clock due.Clock) *intake.Todo {
 	if o == nil || done.Completed == nil || len(o.todos.overrides) > 0 || o.todos.master.get("RDATE") != nil || len(o.todos.master.all("RRULE")) != 1 {
 		return nil
 	}
+
 	s := o.todos
 	m, from := hourlyRule.FindStringSubmatch(";"+withoutEndlessCount(s.master.word("RRULE"))), s.regular()
 	if m == nil || m[1] == "" || !from.due.timed {
 		return nil
 	}
+
 	interval, _ := strconv.Atoi(cmp.Or(m[2], "1"))
 	step := time.Duration(interval) * map[string]time.Duration{"HOURLY": time.Hour, "MINUTELY": time.Minute}[m[1]]
 	first, excluded := cmp.Or(from.start, from.due), map[moment]bool{}
 	for _, p := range s.values("EXDATE") {
 		excluded[s.moment(p).in(first.tz)] = true
 	}
+
 	completed := moment{done.Completed.UTC(), true, "UTC", true}.in(cmp.Or(from.due.tz, clock.Zone.String()))
 	steps := max(0, completed.wall.Sub(from.due.wall)/step) + 1
 	later := func(m moment) moment { // by the wall clock (RFC 5545, section 3.3.10)
@@ -44,6 +47,7 @@ func AdvanceHourly(done *intake.Todo, clock due.Clock) *intake.Todo {
 	for excluded[later(first)] {
 		steps++
 	}
+
 	count, _ := strconv.Atoi(m[3])
 	until, ends := parseMoment(m[4])
 	if !until.timed {
@@ -52,9 +56,11 @@ func AdvanceHourly(done *intake.Todo, clock due.Clock) *intake.Todo {
 	if count > 0 && int64(steps) >= int64(count) || ends && later(first).wall.After(until.in(first.tz).wall) {
 		return nil
 	}
+
 	if count > 0 {
 		s.master.set("RRULE", countOfRule.ReplaceAllString(s.master.get("RRULE").raw, "COUNT="+strconv.Itoa(count-int(steps))))
 	}
+
 	to := span{later(from.start), later(from.due)}
 	s.shiftAlarms(to.due.instant(clock.Zone).Sub(from.due.instant(clock.Zone)))
 	s.setSpan(s.master, to)

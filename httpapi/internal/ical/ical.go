@@ -112,6 +112,7 @@ func (c *Encoder) todo(e *intake.Todo, x icalX) {
 	for _, p := range componentOf(x.all()).props {
 		c.zone(p.params["TZID"])
 	}
+
 	plain := plainLines(e, &x, c.dav)
 	all := x.written(e, plain)
 	add := func(groups ...string) {
@@ -119,6 +120,7 @@ func (c *Encoder) todo(e *intake.Todo, x icalX) {
 			c.lines(all[group])
 		}
 	}
+
 	c.line("BEGIN:", "VTODO")
 	add("UID")
 	c.line("DTSTAMP:", Stamp(e.Updated))
@@ -126,6 +128,7 @@ func (c *Encoder) todo(e *intake.Todo, x icalX) {
 	if !e.Updated.IsZero() {
 		c.line("LAST-MODIFIED:", Stamp(e.Updated))
 	}
+
 	add("SUMMARY", "DESCRIPTION", "DUE", "DTSTART")
 	if e.Date != "" && (e.Start >= e.Date || slices.Equal(plain["DTSTART"], with("DTSTART", icalWhen(e, e.Date, e.Time)))) {
 		c.addTododProp("START", e.Start) // DTSTART does not express it
@@ -134,11 +137,13 @@ func (c *Encoder) todo(e *intake.Todo, x icalX) {
 		c.addTododProp("REPEAT", e.Repeat)
 	}
 	c.addTododProp("REPEAT-FROM", e.RepeatFrom)
+
 	add("STATUS", "COMPLETED", "PRIORITY", "CATEGORIES", "RELATED-TO")
 	c.lines(slices.DeleteFunc(slices.Clone(x.Lines), func(line string) bool { return strings.HasPrefix(line, excludedDays) }))
 	if add("EXDATE"); c.dav {
 		add("RECURRENCE-ID")
 	}
+
 	c.addTododProp("X", x.rest)
 	c.alarms(e, slices.Concat(all["DTSTART"], all["DUE"]))
 	c.lines(x.Parts)
@@ -171,11 +176,13 @@ func plainLines(e *intake.Todo, x *icalX, dav bool) map[string][]string {
 	if dav {
 		priority = davPriority(priority)
 	}
+
 	rule, withStart := ruleOfStart(e)
 	start, clock := startOf(e, x.Start)
 	if !withStart {
 		start, clock = e.Date, e.Time
 	}
+
 	all := map[string][]string{
 		"UID":           with("UID:", escapeText(e.UID)),
 		"SUMMARY":       with("SUMMARY:", escapeText(e.Title)),
@@ -190,6 +197,7 @@ func plainLines(e *intake.Todo, x *icalX, dav bool) map[string][]string {
 		"CATEGORIES":    categoryLines(e.Tags),
 		"RELATED-TO":    with("RELATED-TO:", escapeText(e.Above)),
 	}
+
 	if priority != 0 {
 		all["PRIORITY"] = with("PRIORITY:", strconv.Itoa(int(priority)))
 	}
@@ -304,10 +312,12 @@ func fitUntil(e *intake.Todo) string {
 	if !found {
 		return e.Repeat
 	}
+
 	until, after, more := strings.Cut(until, ";")
 	if more {
 		after = ";" + after
 	}
+
 	switch {
 	case e.Time == "":
 		until = until[:min(len(until), len(icalDate))]
@@ -350,6 +360,7 @@ func icalXOf(raw json.RawMessage) (x icalX) {
 	if len(raw) == 0 || json.Unmarshal(raw, &fields) != nil {
 		return x
 	}
+
 	odd := func(l string) bool { return !safeToExport(l) }
 	if json.Unmarshal(fields[icalField], &x.Lines) != nil || len(x.Lines) == 0 || slices.ContainsFunc(x.Lines, odd) {
 		x.Lines = nil
@@ -364,6 +375,7 @@ func icalXOf(raw json.RawMessage) (x icalX) {
 	if json.Unmarshal(fields[startField], &x.Start) != nil || x.Start != nil && *x.Start != "" && due.Time(*x.Start) != nil {
 		x.Start = nil
 	}
+
 	x.davX = davXOf(fields)
 	if len(fields) > 0 || len(x.Lines)+len(x.Alarms) == 0 {
 		text, _ := intake.Marshal(fields)

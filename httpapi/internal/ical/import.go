@@ -115,18 +115,21 @@ func (s *todoSet) imported(clock due.Clock) *intake.Todo {
 	was := icalXOf(x)
 	v := s.read(clock, func(string) bool { return s.own && was.Triggers[atDue] == nil })
 	e := v.e
+
 	if len(x) > 0 {
 		e.X = x
 	}
 	if s.master.get("RDATE") != nil {
 		e.Remark("the extra dates of RDATE are kept for other programs: todod does not follow them")
 	}
+
 	if s.own {
 		v.series.Anchor = was.Series.Anchor
 		v.ownRule()
 	} else {
 		v.noteHiddenLines()
 	}
+
 	v.keepSeries()
 	if v.series.Regular.Date != "" { // the master has other dates than the to-do
 		e.KeepInX(asField, v.differing(dateGroups))

@@ -52,6 +52,7 @@ func (d *icalDecoder) next() (prop, error) {
 		if len(bytes.TrimSpace(text)) == 0 {
 			continue
 		}
+
 		p, err := parseProp(string(text))
 		p.line = line
 		if len(d.open) == 0 && p.name != "BEGIN" && p.name != "END" {
@@ -135,6 +136,7 @@ func (d *icalDecoder) timezone() error {
 	from := time.January
 	kind := 0
 	lines := []string{"BEGIN:VTIMEZONE"}
+
 	err := d.each(func(p *prop) {
 		if d.zones != nil {
 			lines = append(lines, p.raw)
@@ -161,12 +163,14 @@ func (d *icalDecoder) timezone() error {
 			}
 		}
 	}, nil)
+
 	if d.zones != nil && len(lines) <= maxProps {
 		d.zones[tzid] = lines
 	}
 	if len(d.names) == maxZones || len(tzid) > maxTZID || intake.ZoneName(tzid) != "" {
 		return err
 	}
+
 	if offsets[1] == -1 {
 		offsets[1] = offsets[0]
 	}
@@ -188,6 +192,7 @@ func (d *icalDecoder) component(begin *prop) (*component, error) {
 			c.remarks = append(c.remarks, fmt.Sprintf(format, args...))
 		}
 	}
+
 	open, n := []*component{c}, 0
 	err := d.each(func(p *prop) {
 		in := open[len(open)-1]

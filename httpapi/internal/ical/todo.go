@@ -32,9 +32,11 @@ func (s *todoSet) read(clock due.Clock, fixed func(instant string) bool) *vtodo 
 	for _, text := range s.master.remarks {
 		e.Remark("%s", text)
 	}
+
 	for _, p := range s.master.props {
 		v.take(p)
 	}
+
 	if len(v.foreign) > 0 {
 		e.KeepInX(icalField, v.foreign)
 	}
@@ -42,6 +44,7 @@ func (s *todoSet) read(clock due.Clock, fixed func(instant string) bool) *vtodo 
 	if lines := v.keptParts(nil, parts); len(lines) > 0 {
 		e.KeepInX(partsField, lines)
 	}
+
 	e.UID, e.Title, e.Notes = v.text("UID"), v.text("SUMMARY"), v.text("DESCRIPTION")
 	e.Created, e.Updated = s.stamp(v.props["CREATED"]), s.stamp(v.props["LAST-MODIFIED"])
 	v.status()
@@ -52,6 +55,7 @@ func (s *todoSet) read(clock due.Clock, fixed func(instant string) bool) *vtodo 
 			v.lost(p, "it is no number")
 		}
 	}
+
 	v.checkDates()
 	v.when()
 	if len(s.overrides) > 0 || s.master.get("EXDATE") != nil {
@@ -212,6 +216,7 @@ func (v *vtodo) when() {
 	if at.due.wall.Second() != 0 {
 		e.Remark("the seconds of the time were left out")
 	}
+
 	if p := v.props["RRULE"]; p != nil && (!v.dav || v.rule() != "") {
 		e.Repeat, e.RepeatFrom = withoutEndlessCount(p.value), v.text(ownPrefix+"REPEAT-FROM")
 		e.RepairRepeat()
@@ -220,6 +225,7 @@ func (v *vtodo) when() {
 			v.series.Anchor = v.todoSet.series().Anchor
 		}
 	}
+
 	switch start := at.start.in(d.TZ); {
 	case !start.set || !at.due.set:
 	case d.Start != "":

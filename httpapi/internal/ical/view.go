@@ -148,6 +148,7 @@ func (s *todoSet) rezone(from, to string) {
 			c.set(name, lines...)
 		}
 	}
+
 	if p := s.master.get("RRULE"); p != nil { // UNTIL floats with DTSTART, and is otherwise in UTC (RFC 5545, section 3.3.10)
 		s.master.set("RRULE", untilTime.ReplaceAllStringFunc(p.raw, func(part string) string {
 			m, ok := parseMoment(part[len("UNTIL="):])

@@ -28,9 +28,11 @@ func (it *item) planComments(r *server.Reading, op *todo.Op, old *todo.Entry, s 
 		}
 		return
 	}
+
 	if len(it.source.Comments) == 0 {
 		return
 	}
+
 	stored, _ := r.Comments(it.list, old.ID)
 	has, missing := map[string]bool{}, 0
 	for _, c := range stored {
@@ -39,6 +41,7 @@ func (it *item) planComments(r *server.Reading, op *todo.Op, old *todo.Entry, s 
 			has[c.File.Name] = true
 		}
 	}
+
 	for _, c := range it.source.Comments {
 		switch {
 		case has[c.Text], c.Attachment != nil:
@@ -48,6 +51,7 @@ func (it *item) planComments(r *server.Reading, op *todo.Op, old *todo.Entry, s 
 			op.Fields.Set &^= todo.FieldNotes
 		}
 	}
+
 	if missing > 0 {
 		s.remarks = append(s.remarks, fmt.Sprintf("%d of the comments of %.60q were left out: only a new to-do gets comments", missing, old.Title))
 	}

@@ -94,11 +94,13 @@ func (im *Importer) findOriginal(r *server.Reading, it *item) []version {
 		}
 		return nil
 	}
+
 	if im.originals != "" {
 		if versions := in(im.originals); versions != nil {
 			return versions
 		}
 	}
+
 	if im.searches++; im.searches > maxOriginalSearches {
 		return nil
 	}

@@ -174,6 +174,7 @@ func ParseLeniently(text string, in Orders) (w Wall, can Orders, ok bool) {
 	if w, ok := ParseTimestamp(text); ok {
 		return w, 0, true
 	}
+
 	date, clock, offset := CutClock(strings.TrimSpace(fold.String(text)))
 	var n []int
 	month := 0
@@ -188,6 +189,7 @@ func ParseLeniently(text string, in Orders) (w Wall, can Orders, ok bool) {
 			return w, 0, false
 		}
 	}
+
 	day, can, ok := dayOf(n, month, strings.ContainsRune(date, '.'), in)
 	w = Wall{Date: day.Format(time.DateOnly), Time: clock}
 	if offset != "" && ok {

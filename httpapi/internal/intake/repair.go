@@ -65,6 +65,7 @@ func (e *Todo) Repair() {
 	e.repairTexts()
 	e.repairTime()
 	e.RepairRepeat()
+
 	if e.Date == "" {
 		if e.Time != "" || e.Repeat != "" {
 			words := strings.TrimSpace(e.Time + " " + e.Repeat)
@@ -79,13 +80,16 @@ func (e *Todo) Repair() {
 	if e.Repeat == "" || e.RepeatFrom != "done" {
 		e.RepeatFrom = ""
 	}
+
 	if e.Priority > 9 {
 		e.Remark("the priority %d became 9, the lowest", e.Priority)
 		e.Priority = 9
 	}
+
 	e.RepairTags()
 	e.repairSection()
 	e.RepairReminders()
+
 	e.UID, e.Above = FitUID(e.UID), FitUID(e.Above)
 	x, ok := MergeJSON(e.X, e.Keep)
 	if !ok || len(x) > todo.MaxX {
@@ -108,6 +112,7 @@ func (e *Todo) repairTime() {
 			e.Time, e.TZ = w.Time, w.TZ
 		}
 	}
+
 	if err := todo.Date(e.Start); e.Start != "" && err != nil {
 		w, can, ok := ParseWall(e.Start, 0)
 		if !ok || can != 0 {
@@ -116,6 +121,7 @@ func (e *Todo) repairTime() {
 		}
 		e.Start = w.Date
 	}
+
 	if err := due.Time(e.Time); e.Time != "" && err != nil {
 		before, clock, _ := CutClock(strings.TrimSpace(fold.String(e.Time)))
 		if before != "" || clock == "" {
@@ -124,6 +130,7 @@ func (e *Todo) repairTime() {
 		}
 		e.Time = clock
 	}
+
 	if zone := ZoneName(e.TZ); e.TZ != "" {
 		if zone == "" {
 			e.Remark("the time zone %.64q is not known: the time was kept without it", e.TZ)
@@ -140,6 +147,7 @@ func (e *Todo) repairTexts() {
 		}
 		return r
 	}, e.Notes)
+
 	e.Title = OneLine(e.Title)
 	if strings.TrimSpace(e.Title) == "" {
 		first, rest, _ := strings.Cut(strings.TrimSpace(e.Notes), "\n")
@@ -150,6 +158,7 @@ func (e *Todo) repairTexts() {
 			e.Notes = strings.TrimSpace(rest)
 		}
 	}
+
 	if utf8.RuneCountInString(e.Title) > todo.MaxTitle {
 		e.Remark("the title was cut after %d characters: the notes have all of it", todo.MaxTitle)
 		e.Notes = strings.TrimSpace(e.Title + "\n" + e.Notes)

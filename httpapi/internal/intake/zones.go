@@ -41,10 +41,12 @@ func ZoneName(name string) string {
 	if len(name) > 255 {
 		return ""
 	}
+
 	names := []string{name, otherNames()[name]}
 	if parts := strings.Split(name, "/"); len(parts) > 2 {
 		names = append(names, strings.Join(parts[len(parts)-2:], "/"), strings.Join(parts[len(parts)-3:], "/"))
 	}
+
 	_, place, described := strings.Cut(name, ") ")
 	if !described {
 		place = name
@@ -54,6 +56,7 @@ func ZoneName(name string) string {
 	for city := range strings.SplitSeq(place, ", ") {
 		names = append(names, otherNames()[city])
 	}
+
 	for _, name := range names {
 		if name == "" {
 			continue
@@ -62,6 +65,7 @@ func ZoneName(name string) string {
 			return name
 		}
 	}
+
 	if m := zoneOffsetForm.FindStringSubmatch(name); m != nil { // fall back to a fixed offset
 		if at, err := time.Parse("-0700", m[1]+m[2]); err == nil {
 			_, offset := at.Zone()

@@ -53,6 +53,7 @@ func (u usableKeys) filter(body []byte) []byte {
 	if json.Unmarshal(body, &set) != nil {
 		return body
 	}
+
 	all := set.Keys
 	set.Keys = nil
 	for i, key := range all {
@@ -61,6 +62,7 @@ func (u usableKeys) filter(body []byte) []byte {
 			set.Keys = append(set.Keys, key)
 			continue
 		}
+
 		if skipped := i - len(set.Keys); skipped < maxLoggedKeys {
 			var named struct {
 				ID string `json:"kid"`
@@ -70,6 +72,7 @@ func (u usableKeys) filter(body []byte) []byte {
 				"kid", visible(named.ID), "position", i+1, "err", fmt.Sprintf("%.200s", err))
 		}
 	}
+
 	filtered, err := json.Marshal(set)
 	if err != nil {
 		return body

@@ -120,15 +120,18 @@ func (p *Provider) discover(ctx context.Context, redirect string) (*oidc.Provide
 	if err != nil { // it may quote a whole web page
 		return nil, nil, errors.New("the issuer has no valid /.well-known/openid-configuration: copy the issuer from the provider's settings")
 	}
+
 	if e := found.Endpoint(); !IsSafeURL(e.AuthURL) || !IsSafeURL(e.TokenURL) {
 		return nil, nil, errors.New("the provider names endpoints without HTTPS: correct its public address")
 	}
+
 	var signs struct {
 		With []string `json:"id_token_signing_alg_values_supported"`
 	}
 	if found.Claims(&signs) == nil && len(signs.With) > 0 && !slices.ContainsFunc(signs.With, publicKeyAlgorithm.MatchString) {
 		return nil, nil, fmt.Errorf("the provider signs only with %.40q, which todod cannot verify: choose a signing key at the provider, such as one for RS256", strings.Join(signs.With, ", "))
 	}
+
 	return found, &oauth2.Config{ClientID: p.ClientID, ClientSecret: p.ClientSecret, Endpoint: found.Endpoint(), RedirectURL: redirect,
 		Scopes: []string{oidc.ScopeOpenID}}, nil
 }
@@ -203,16 +206,19 @@ func (p *Provider) Verify(ctx context.Context, f *Flow, code string, now time.Ti
 	if err != nil {
 		return a, err
 	}
+
 	tokens, err := config.Exchange(ctx, code, oauth2.VerifierOption(f.Verifier))
 	if err != nil {
 		return a, p.exchangeError(err)
 	}
+
 	raw, _ := tokens.Extra("id_token").(string)
 	checks := &oidc.Config{ClientID: p.ClientID, Now: func() time.Time { return now }}
 	token, err := found.VerifierContext(withUsableKeys(ctx, log), checks).Verify(ctx, raw)
 	if err != nil {
 		return a, fmt.Errorf("verify the ID token: %.300s", strings.ReplaceAll(err.Error(), p.ClientSecret, "..."))
 	}
+
 	var claims struct {
 		AuthTime float64 `json:"auth_time"`
 		Party    string  `json:"azp"`
@@ -225,6 +231,7 @@ func (p *Provider) Verify(ctx context.Context, f *Flow, code string, now time.Ti
 	case f.Password != "" && int64(claims.AuthTime) < f.Began.Add(-freshFor).Unix():
 		return a, ErrNotFresh
 	}
+
 	a.ID = token.Subject
 	if f.Links() {
 		if a.Name = nameIn(token); a.Name == "" && f.AsksForProfile() && IsSafeURL(found.UserInfoEndpoint()) {

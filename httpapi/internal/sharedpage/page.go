@@ -85,6 +85,7 @@ func arrange(l *List, w *languages.Text) (open []group, done []*row) {
 			rows[it.ID] = r
 		}
 	}
+
 	order := append([]string{""}, l.Sections...)
 	for _, it := range l.Items {
 		switch parent := rows[it.Parent]; {
@@ -98,6 +99,7 @@ func arrange(l *List, w *languages.Text) (open []group, done []*row) {
 			}
 		}
 	}
+
 	for _, name := range order {
 		if len(bySection[name]) > 0 {
 			open = append(open, group{name, bySection[name]})

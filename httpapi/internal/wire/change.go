@@ -35,6 +35,7 @@ func appendItem(b []byte, epoch uint64, item *todo.Item) []byte {
 	b = append(append(b, `{"op":"`...), OpName(item.Kind)...)
 	b = append(b, `","list":`...)
 	b = AppendString(b, item.List)
+
 	if item.Entry.ID != 0 {
 		b = append(b, `,"id":`...)
 		b = strconv.AppendUint(b, item.Entry.ID, 10)
@@ -46,6 +47,7 @@ func appendItem(b []byte, epoch uint64, item *todo.Item) []byte {
 	if item.Kind == todo.Delete {
 		b = appendField(b, `,"uid":`, item.Entry.More.Get().UID)
 	}
+
 	if item.Origin.ID != 0 || item.Left().List != "" {
 		b = append(b, `,"from":{"list":`...)
 		b = AppendString(b, item.Origin.List)
@@ -54,9 +56,11 @@ func appendItem(b []byte, epoch uint64, item *todo.Item) []byte {
 		}
 		b = append(b, '}')
 	}
+
 	if item.Unshared {
 		b = append(b, `,"unshared":true`...)
 	}
+
 	if a := item.Alarm; a != nil {
 		b = appendTime(append(b, `,"reminder":{"at":`...), a.At)
 		if a.Date != "" {

@@ -74,6 +74,7 @@ func (b *workbook) extrasOf(sheet, part string) (extras, error) {
 			b.text += len(text)
 		}
 	}
+
 	comments, err := b.file.GetComments(sheet)
 	if err != nil {
 		return more, errDamaged
@@ -82,6 +83,7 @@ func (b *workbook) extrasOf(sheet, part string) (extras, error) {
 		_, row, _ := excelize.CellNameToCoordinates(c.Cell)
 		note(row, commentText(c))
 	}
+
 	raw, links := b.part(part), b.targets(part)
 	eachElement(raw[max(0, bytes.LastIndex(raw, []byte("sheetData>"))):], func(name string, attr func(string) string) {
 		first, last, _ := strings.Cut(attr("ref"), ":")
@@ -95,6 +97,7 @@ func (b *workbook) extrasOf(sheet, part string) (extras, error) {
 		}
 		b.extras++
 	})
+
 	if b.extras += len(comments) + len(links); b.extras > maxElements { // several sheets may name one part
 		return more, errComplex
 	}

@@ -65,10 +65,12 @@ func checkPart(job *importjob.Job, part *zip.File, elements *int) error {
 		return errDamaged
 	}
 	defer r.Close()
+
 	isXML := strings.HasPrefix(part.Name, "xl/") && strings.HasSuffix(part.Name, ".xml")
 	limited := &io.LimitedReader{R: job.Reader(r)}
 	dec := xml.NewDecoder(limited)
 	dec.CharsetReader = func(_ string, r io.Reader) (io.Reader, error) { return r, nil }
+
 	for depth, inRow, inData := 0, 0, false; ; {
 		limited.N = maxToken
 		token, err := dec.Token()
@@ -82,6 +84,7 @@ func checkPart(job *importjob.Job, part *zip.File, elements *int) error {
 		case err != nil: // a picture or a drawing
 			return nil
 		}
+
 		switch token := token.(type) {
 		case xml.EndElement:
 			depth--

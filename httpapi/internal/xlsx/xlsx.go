@@ -19,17 +19,20 @@ func Sheets(job *importjob.Job, file []byte) (sheets []importjob.Sheet, err erro
 	if err := checkLimits(job, file); err != nil {
 		return nil, err
 	}
+
 	defer recoverDamage(&err)
 	// With equal limits excelize makes no temporary files, so the workbook needs no Close.
 	f, err := excelize.OpenReader(bytes.NewReader(file), excelize.Options{UnzipSizeLimit: maxUnpacked, UnzipXMLSizeLimit: maxUnpacked, ShortDatePattern: "yyyy-mm-dd"})
 	if err != nil {
 		return nil, errDamaged
 	}
+
 	normaliseFormats(f)
 	book := &workbook{file: f}
 	if len(f.GetSheetList()) > maxSheets {
 		return nil, fmt.Errorf("the workbook has more than %d sheets: save the sheet with the to-dos as CSV", maxSheets)
 	}
+
 	parts := book.targets("xl/workbook.xml")
 	for _, s := range f.WorkBook.Sheets.Sheet {
 		if err := job.Err(); err != nil {

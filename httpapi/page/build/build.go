@@ -66,6 +66,7 @@ func build(src string) (map[string][]byte, error) {
 	if err := checkLayers(os.DirFS(src)); err != nil {
 		return nil, err
 	}
+
 	out := map[string][]byte{}
 	for _, name := range []string{"page.html", "icon.svg", "icon-180.png", "icon-192.png", "icon-512.png", "manifest.webmanifest"} {
 		content, err := os.ReadFile(filepath.Join(src, name))
@@ -74,6 +75,7 @@ func build(src string) (map[string][]byte, error) {
 		}
 		out[name] = content
 	}
+
 	src, err := filepath.Abs(src)
 	if err != nil {
 		return nil, err
@@ -84,6 +86,7 @@ func build(src string) (map[string][]byte, error) {
 	if err := errors.Join(scriptErr, styleErr, workerErr); err != nil {
 		return nil, err
 	}
+
 	out["main.js"] = fmt.Appendf(nil, withStyle, jsString(sheet.style+code.style), code.main)
 	out["sw.js"] = []byte(worker.script)
 	out["screens.js"] = []byte(code.screens)

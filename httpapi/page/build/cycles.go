@@ -15,6 +15,7 @@ func checkCycles(text string) error {
 	if err := json.Unmarshal([]byte(text), &meta); err != nil {
 		return fmt.Errorf("read esbuild's metafile: %w", err)
 	}
+
 	seen := map[string]bool{}
 	var visit func(module string, importers []string) error
 	visit = func(module string, importers []string) error {
@@ -24,6 +25,7 @@ func checkCycles(text string) error {
 		if seen[module] {
 			return nil
 		}
+
 		seen[module] = true
 		for _, imported := range meta.Inputs[module].Imports {
 			if imported.Kind == "dynamic-import" {
@@ -35,6 +37,7 @@ func checkCycles(text string) error {
 		}
 		return nil
 	}
+
 	for _, module := range slices.Sorted(maps.Keys(meta.Inputs)) {
 		if err := visit(module, nil); err != nil {
 			return err
