@@ -23,6 +23,7 @@ func Tamper(ctx context.Context, n *Node, inject string) (undo func(), err error
 	if err != nil {
 		return nil, err
 	}
+
 	ctx, cancel := context.WithTimeout(ctx, 30*time.Second)
 	defer cancel()
 	err = Until(ctx, func() error {
@@ -38,6 +39,7 @@ func Tamper(ctx context.Context, n *Node, inject string) (undo func(), err error
 		trace.Kill()
 		return nil, err
 	}
+
 	// SIGKILL releases delayed calls immediately. strace would handle any other signal only after the delay.
 	return trace.Kill, nil
 }

@@ -21,22 +21,26 @@ func (a *app) activityCommand() *cobra.Command {
 		Example: "  todo activity home\n  todo activity home --by eve --limit 10",
 		Args:    cobra.MaximumNArgs(1), ValidArgsFunction: a.listNames,
 	}
+
 	cmd.Flags().StringVar(&by, "by", "", "only the changes of the person `NAME`")
 	cmd.Flags().UintVar(&limit, "limit", 50, "show at most `N`; 0 for all")
 	for _, name := range []string{"by", "limit"} {
 		_ = cmd.RegisterFlagCompletionFunc(name, cobra.NoFileCompletions)
 	}
+
 	return a.readCommand(cmd, &opt, func(ctx context.Context, c *api.Client, cmd *cobra.Command, args []string) error {
 		list, err := a.oneList(args, false)
 		if err != nil {
 			return err
 		}
+
 		all := api.Activity{Changes: []api.ActivityChange{}}
 		for change, err := range c.AllActivity(ctx, a.resolveShared(ctx, c, list), by, opt) {
 			if err != nil {
 				return err
 			}
 			if all.Changes = append(all.Changes, change); len(all.Changes) == int(limit) {
+
 				break
 			}
 		}

@@ -56,12 +56,14 @@ func parseIDs(args []string) ([]uint64, error) {
 			if err == nil && ranged {
 				last, err = strconv.ParseUint(to, 10, 64)
 			}
+
 			if err != nil || first == 0 || last < first {
 				return nil, cli.UsageError("%q is not an id or a range like 3-5: 'todo ls' shows the ids", arg)
 			}
 			if last-first >= todo.MaxBatch || uint64(len(ids))+last-first >= todo.MaxBatch {
 				return nil, cli.UsageError("%q is too many: at most %d to-dos at once", arg, todo.MaxBatch)
 			}
+
 			for n := range last - first + 1 {
 				if id := first + n; !seen[id] {
 					seen[id] = true

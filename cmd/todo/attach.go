@@ -81,6 +81,7 @@ func (a *app) attachAll(ctx context.Context, cmd *cobra.Command, t thread, paths
 			return cli.UsageError("%s: %w: rename the file", path, err)
 		}
 	}
+
 	for i, path := range paths {
 		content, err := os.ReadFile(path) // a retry must send the same bytes
 		var added api.Comment
@@ -93,6 +94,7 @@ func (a *app) attachAll(ctx context.Context, cmd *cobra.Command, t thread, paths
 			}
 			return err
 		}
+
 		if err := a.printComment(cmd, added, fmt.Sprintf("attached %s to %s as number %d", cli.Safe(added.Attachment.Name), t, added.ID)); err != nil {
 			return err
 		}
@@ -178,6 +180,7 @@ func exportAttachments(ctx context.Context, c *api.Client, cmd *cobra.Command, l
 	if version, err := c.ClusterVersion(ctx); err != nil || version < 3 { // such a cluster has no files
 		return err
 	}
+
 	lists, count := []string{list}, 0
 	if list == "" {
 		lists = nil
@@ -190,6 +193,7 @@ func exportAttachments(ctx context.Context, c *api.Client, cmd *cobra.Command, l
 			}
 		}
 	}
+
 	for _, list := range lists {
 		for e, err := range c.AllEntries(ctx, list, api.EntriesQuery{Filter: "has:attachments", Fields: []string{"id"}}, opt) {
 			if err != nil {
@@ -202,6 +206,7 @@ func exportAttachments(ctx context.Context, c *api.Client, cmd *cobra.Command, l
 			}
 		}
 	}
+
 	fmt.Fprintf(cmd.ErrOrStderr(), "%s in %s\n", cli.Count(count, "attachment", "attachments"), cli.Safe(dir))
 	return nil
 }

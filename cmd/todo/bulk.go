@@ -41,6 +41,7 @@ func (a *app) bulk(ctx context.Context, c *api.Client, cmd *cobra.Command, args 
 	if err := withParentKey(ctx, c, list, cmd, &do.EntryPatch); err != nil {
 		return err
 	}
+
 	do.Filter, opt.TZ = b.filter, zone(a.now())
 	do.DryRun = b.dry || !b.yes && interactive(cmd)
 	res, meta, err := c.Bulk(ctx, list, do, opt)
@@ -50,6 +51,7 @@ func (a *app) bulk(ctx context.Context, c *api.Client, cmd *cobra.Command, args 
 	if do.DryRun && !b.dry && len(res.IDs) > 0 {
 		return a.confirmBulk(ctx, c, cmd, list, res.IDs, do, what, opt)
 	}
+
 	if !do.DryRun {
 		a.recordRev(cmd, list, meta.Rev, fmt.Sprint(what, " ", b.filter))
 	}

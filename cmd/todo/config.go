@@ -109,6 +109,7 @@ func (a *app) configCommand() *cobra.Command {
 	for _, name := range names {
 		long += fmt.Sprintf("\n  %-12s %s", name, settings[name].what)
 	}
+
 	cmd := &cobra.Command{
 		Use: "config [NAME [VALUE]]", Short: "show or change the settings, such as the default list", Long: long,
 		Example: "  todo config\n  todo config list bob\n  todo config server 10.0.0.1:5454,10.0.0.2:5454\n  todo config list --unset",
@@ -131,6 +132,7 @@ func (a *app) configCommand() *cobra.Command {
 			return nil, cobra.ShellCompDirectiveNoFileComp
 		},
 	}
+
 	cmd.Flags().BoolVar(&unset, "unset", false, "remove the setting")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		if err := a.Check(); err != nil {
@@ -141,6 +143,7 @@ func (a *app) configCommand() *cobra.Command {
 				return cli.UsageError("%q is not a setting; the settings are %s", args[0], strings.Join(names, ", "))
 			}
 		}
+
 		switch {
 		case unset && len(args) == 1:
 			return a.config.set(args[0], "", true)

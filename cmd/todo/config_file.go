@@ -102,10 +102,12 @@ func (c config) set(name, value string, drop bool) error {
 	if c.file == "" {
 		return errors.New("no folder for the config file is known: set HOME or TODO_CONFIG")
 	}
+
 	all, err := readStatements(c.file)
 	if err != nil {
 		return err
 	}
+
 	var line, out []byte
 	if !drop {
 		if line, err = toml.Marshal(map[string]string{name: value}); err != nil {
@@ -119,6 +121,7 @@ func (c config) set(name, value string, drop bool) error {
 			out = append(out, strings.TrimSuffix(s.text, "\n")+"\n"...)
 		}
 	}
+
 	if err := os.MkdirAll(filepath.Dir(c.file), 0o700); err != nil {
 		return err
 	}

@@ -37,13 +37,16 @@ func (a *app) setDoneCommand(done bool, cmd *cobra.Command) *cobra.Command {
 		cmd.Flags().StringVar(&at, "at", "", "the `DATE` on which it was done, if that was earlier; a repeat goes on from there")
 		_ = cmd.RegisterFlagCompletionFunc("at", cobra.NoFileCompletions)
 	}
+
 	cmd.Args, cmd.ValidArgsFunction = cobra.ArbitraryArgs, a.listAndIDNames
 	many.flags(cmd)
+
 	return a.writeCommand(cmd, &opt, func(ctx context.Context, c *api.Client, cmd *cobra.Command, args []string) error {
 		what := didNotDone
 		if done {
 			what, opt.TZ = didDone, zone(a.now()) // the next date may be counted from today
 		}
+
 		patch := api.EntryPatch{Done: &done}
 		var err error
 		if at != "" && many.requested() {
@@ -53,9 +56,11 @@ func (a *app) setDoneCommand(done bool, cmd *cobra.Command) *cobra.Command {
 				return err
 			}
 		}
+
 		if many.requested() {
 			return a.bulk(ctx, c, cmd, args, many, api.Bulk{Op: "patch", EntryPatch: patch}, what, opt)
 		}
+
 		t, err := a.which(ctx, c, cmd, args)
 		if err != nil {
 			return err
@@ -63,6 +68,7 @@ func (a *app) setDoneCommand(done bool, cmd *cobra.Command) *cobra.Command {
 		if len(t.ids) > 1 {
 			return a.batch(ctx, c, cmd, t.list, t.ids, api.Command{Op: "patch", EntryPatch: patch}, what, opt)
 		}
+
 		e, meta, err := c.PatchEntry(ctx, t.list, t.ids[0], patch, a.confirmed.guard(opt, t.ids[0]))
 		if err != nil {
 			return err

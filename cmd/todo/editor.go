@@ -35,11 +35,13 @@ func (a *app) readEntry(before api.Entry, text string, typed typedSchedule) (p a
 		if strings.TrimSpace(row) == "" || strings.HasPrefix(row, "#") {
 			continue
 		}
+
 		name, value, ok := strings.Cut(row, ":")
 		i := slices.IndexFunc(settable, func(f field) bool { return ok && f.label != "" && strings.EqualFold(strings.TrimSpace(name), f.label) })
 		if i < 0 {
 			return p, fmt.Errorf("line %d is not a field like \"Title: Milk\"; notes go below the line of dashes", n)
 		}
+
 		f := settable[i]
 		if value = strings.TrimSpace(value); value == strings.TrimSpace(f.have(before)) {
 			continue
@@ -49,6 +51,7 @@ func (a *app) readEntry(before api.Entry, text string, typed typedSchedule) (p a
 			return p, fmt.Errorf("line %d: %s: %w", n, strings.ToLower(f.label), err)
 		}
 	}
+
 	if notes = strings.TrimRight(notes, "\n"); hasNotes && notes != strings.TrimRight(before.Notes, "\n") {
 		p.Notes = &notes
 	}

@@ -56,6 +56,7 @@ func commandHint(root *cobra.Command, args []string) string {
 	} else if _, err := fmt.Sscanf(err.Error(), "unknown command %q", &first); err != nil || first == "" {
 		return ""
 	}
+
 	var ids, terms []string
 	command := ""
 	for _, word := range args[max(0, slices.Index(args, first)):] {
@@ -76,6 +77,7 @@ func commandHint(root *cobra.Command, args []string) string {
 			return ""
 		}
 	}
+
 	if len(terms) > 0 {
 		text, _, _ := translateFilter(strings.Join(terms, " "))
 		switch name, _, _ := strings.Cut(command, " "); {
@@ -153,6 +155,7 @@ func translateAttribute(word, name, modifier, value string) (term string, known 
 	} else if field != "title" && field != "tag" {
 		value = cmp.Or(map[string]string{"now": "today", "eod": "today", "eow": "sunday"}[value], dayOffset.ReplaceAllString(value, "today+$1"))
 	}
+
 	switch operator := map[string]string{"": ":", "is": ":", "has": ":", "contains": ":", "before": "<", "by": "<=", "after": ">", "not": "!=", "isnt": "!=", "hasnt": "!="}[modifier]; {
 	case name == "status":
 		term = virtualTags[strings.ToUpper(value)]

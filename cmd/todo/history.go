@@ -18,16 +18,19 @@ func (a *app) historyCommand() *cobra.Command {
 		Example: "  todo history bob 1\n  todo undo --rev 42      # undo one of these changes",
 		Args:    cobra.MinimumNArgs(1), ValidArgsFunction: a.listAndIDNames,
 	}
+
 	return a.readCommand(cmd, &opt, func(ctx context.Context, c *api.Client, cmd *cobra.Command, args []string) error {
 		t, err := a.which(ctx, c, cmd, args)
 		if err != nil {
 			return err
 		}
 		list, entry := t.list, t.ids[0]
+
 		changes, err := collect(c.AllHistory(ctx, list, entry, opt))
 		if err != nil {
 			return err
 		}
+
 		all := api.History{List: list, ID: entry, Changes: changes}
 		table := printable[api.EntryChange]{whole: all, rows: all.Changes, head: []string{"rev", "when", "by", "what"}, cells: func(ch api.EntryChange) []string {
 			return []string{cmp.Or(id(ch.Rev), "-"), a.local(ch.Time), cmp.Or(ch.By, "-"), show.Change(ch)}

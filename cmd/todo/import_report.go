@@ -71,6 +71,7 @@ func remarkLines(lines []api.ImportLine) (all []string) {
 			places[key] = append(places[key], l.Line)
 		}
 	}
+
 	for _, l := range lines {
 		start := fmt.Sprintf("%s %d: %s: ", strings.TrimPrefix(l.File+", line", ", "), l.Line, l.Did)
 		var single []string
@@ -106,6 +107,7 @@ func writeReport(to io.Writer, r *api.ImportReport, all bool) error {
 	if r.Program != "" && r.Program != "todod" {
 		say("read as an export of %s", r.Program)
 	}
+
 	var mapped, remarks []string
 	for _, c := range r.Columns {
 		if pair := c.Name + "=" + c.Field; c.Field != "" && c.Field != c.Name && !slices.Contains(mapped, pair) {
@@ -118,12 +120,14 @@ func writeReport(to io.Writer, r *api.ImportReport, all bool) error {
 	if mapped != nil {
 		say("columns: %s (--map changes them)", strings.Join(mapped, ", "))
 	}
+
 	for _, remark := range append(remarks, r.Remarks...) {
 		say("%s", remark)
 	}
 	for _, line := range remarkLines(r.Lines) {
 		say("%s", line)
 	}
+
 	subject, would := r.List, ""
 	if all {
 		subject = cli.Count(len(r.Lists), "list", "lists")
@@ -133,6 +137,7 @@ func writeReport(to io.Writer, r *api.ImportReport, all bool) error {
 	} else if len(r.Lists) > 1 {
 		say("the file has %d lists: 'todo import --all FILE' keeps them apart", len(r.Lists))
 	}
+
 	if r.Kept > 0 {
 		say("%s from the file: --overwrite lets the file win", cli.Count(r.Kept, "to-do still differs", "to-dos still differ"))
 	}

@@ -46,6 +46,7 @@ func (a *app) discardKeptCommand() *cobra.Command {
 		Use: "discard NUMBER... | discard --all", Short: "delete kept lines without sending them",
 		Example: "  todo kept discard 2\n  todo kept discard --all", ValidArgsFunction: cobra.NoFileCompletions,
 	}
+
 	cmd.Flags().BoolVar(&all, "all", false, "all kept lines")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		numbers, err := parseIDs(args)
@@ -53,6 +54,7 @@ func (a *app) discardKeptCommand() *cobra.Command {
 		if err != nil || everything == (len(args) > 0) {
 			return cli.UsageError("give the numbers that 'todo kept' shows, or --all")
 		}
+
 		lines, err := a.readKept()
 		if err != nil {
 			return err
@@ -62,12 +64,14 @@ func (a *app) discardKeptCommand() *cobra.Command {
 				return notFound("there is no kept line %d: 'todo kept' shows them", n)
 			}
 		}
+
 		if len(lines) > 0 {
 			lines, err = a.removeKept(func(l keptLine) bool { return everything || slices.Contains(numbers, uint64(l.Number)) })
 		}
 		if err != nil {
 			return err
 		}
+
 		for _, l := range lines {
 			fmt.Fprintln(cmd.OutOrStdout(), "discarded: "+cli.Safe(l.text()))
 		}

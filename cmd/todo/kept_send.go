@@ -151,11 +151,13 @@ func (a *app) requestFor(ctx context.Context, c *api.Client, cmd *cobra.Command,
 	if err != nil {
 		return addRequest{}, err
 	}
+
 	p := line.Flags
 	p.UID = cmp.Or(p.UID, &line.ID)
 	if err := cli.NeedFields(ctx, c, &line.Flags); err != nil {
 		return addRequest{}, err
 	}
+
 	if isKey(line.Parent) {
 		parent, err := findKey(ctx, c, to.list, line.Parent)
 		if err != nil {
@@ -163,12 +165,14 @@ func (a *app) requestFor(ctx context.Context, c *api.Client, cmd *cobra.Command,
 		}
 		p.Parent = &parent
 	}
+
 	said := a.readLine(ctx, c, to.line, apply(api.NewEntry{}, p).Date)
 	if line.Repeat != nil {
 		if err := a.setRepeatFor(&p, *line.Repeat, said.Date); err != nil {
 			return addRequest{}, cli.UsageError("--repeat: %w", err)
 		}
 	}
+
 	printRemarks(cmd, said.Remarks)
 	return a.newAddRequest(ctx, c, to, said, p)
 }

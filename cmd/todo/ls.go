@@ -48,11 +48,13 @@ There, words such as today, done or +shop may follow the list, or stand in its p
   todo ls bob --consistency stale        # works without a leader`,
 		Args: cobra.ArbitraryArgs, ValidArgsFunction: a.listNames,
 	}
+
 	f := cmd.Flags()
 	a.selectFlags(cmd, &sel)
 	f.StringVarP(&sel.q.Filter, "filter", "f", "", "that match `FILTER`, see 'todo filter --help'")
 	f.BoolVarP(&all, "all", "a", false, "all lists")
 	viewFlag(cmd, &view)
+
 	return a.readCommand(cmd, &opt, func(ctx context.Context, c *api.Client, cmd *cobra.Command, args []string) error {
 		if err := a.query(cmd, &sel); err != nil {
 			return err
@@ -60,6 +62,7 @@ There, words such as today, done or +shop may follow the list, or stand in its p
 		if err := oneOf(views...)(cmp.Or(view, "date")); err != nil {
 			return cli.UsageError("--view %w", err)
 		}
+
 		if !all && sel.q.Filter == "" {
 			if list, filter, ok := a.viewOf(ctx, c, cmd, args); ok {
 				sel.q.Filter = filter
@@ -69,12 +72,14 @@ There, words such as today, done or +shop may follow the list, or stand in its p
 		if err := oneListArg(cmd, args); err != nil {
 			return err
 		}
+
 		if !all && len(args) == 0 && a.list == "" {
 			if !interactive(cmd) {
 				return cli.UsageError(noListOrAll)
 			}
 			all = true
 		}
+
 		list, err := a.oneList(args, all)
 		if err != nil {
 			return err
@@ -144,6 +149,7 @@ func (a *app) showList(ctx context.Context, c *api.Client, cmd *cobra.Command, l
 		}
 		sel.q.Parent = &parent
 	}
+
 	var known api.List
 	ofOneList := (a.Output == "text" || a.Output == "table") && list != ""
 	if ofOneList && view != "date" {
@@ -158,6 +164,7 @@ func (a *app) showList(ctx context.Context, c *api.Client, cmd *cobra.Command, l
 	if ofOneList && view != "date" && sel.q.Sort == nil {
 		sel.q.Sort = []string{cmp.Or(known.Sort, "order")}
 	}
+
 	whole, found, err := a.read(ctx, c, list, sel, opt)
 	if page, ok := whole.(api.Entries); ok && page.Rev == 0 && len(found) == 0 { // there is no such list
 		hintAtList(cmd, list)
@@ -165,12 +172,14 @@ func (a *app) showList(ctx context.Context, c *api.Client, cmd *cobra.Command, l
 	if err != nil {
 		return err
 	}
+
 	if len(found) == 0 && tagTerm.MatchString(sel.q.Tag) {
 		fmt.Fprintf(cmd.ErrOrStderr(), "todo: the sign is not part of a tag: write --tag %s\n", cli.Safe(sel.q.Tag[1:]))
 	}
 	if len(found) == 0 {
 		a.hintAtText(cmd, sel.q.Filter)
 	}
+
 	later := 0
 	if people := a.Output == "text" || a.Output == "table"; people && sel.q.Filter == "" {
 		found, later = show.Started(found, a.now())
@@ -185,6 +194,7 @@ func (a *app) showList(ctx context.Context, c *api.Client, cmd *cobra.Command, l
 		}
 		return a.layOut(cmd, view, found, known.SectionNames(), sel.narrows())
 	})
+
 	if later > 0 && err == nil {
 		fmt.Fprintln(cmd.ErrOrStderr(), show.StartLater(later))
 	}
@@ -254,6 +264,7 @@ func (a *app) read(ctx context.Context, c *api.Client, list string, sel selectio
 		if err != nil {
 			return nil, nil, err
 		}
+
 		if q.Cursor == "" {
 			first = page
 		}
@@ -262,6 +273,7 @@ func (a *app) read(ctx context.Context, c *api.Client, list string, sel selectio
 			break
 		}
 	}
+
 	if a.everywhere {
 		return api.FoundEntries{Rev: first.Rev, Entries: all}, all, nil
 	}

@@ -27,14 +27,17 @@ there; a command that uses an old id says where the to-do went.`,
 			return a.listAndIDNames(cmd, args, prefix)
 		},
 	}
+
 	cmd.Flags().BoolVar(&copies, "copy", false, "copy them instead")
 	many.flags(cmd)
+
 	return a.writeCommand(cmd, &opt, func(ctx context.Context, c *api.Client, cmd *cobra.Command, args []string) error {
 		to := a.resolveCase(ctx, c, args[len(args)-1])
 		op, what, one := "move", "moved to", c.MoveEntry
 		if copies {
 			op, what, one = "copy", "copied to", c.CopyEntry
 		}
+
 		if many.requested() {
 			if !many.dry {
 				if _, err := a.confirmCreate(ctx, c, cmd, to, many.yes); err != nil {
@@ -43,6 +46,7 @@ there; a command that uses an old id says where the to-do went.`,
 			}
 			return a.bulk(ctx, c, cmd, args[:len(args)-1], many, api.Bulk{Op: op, To: to}, what+" "+cli.Safe(to)+":", opt)
 		}
+
 		t, err := a.which(ctx, c, cmd, args)
 		if err != nil {
 			return err
@@ -52,6 +56,7 @@ there; a command that uses an old id says where the to-do went.`,
 		if err != nil {
 			return err
 		}
+
 		if len(ids) == 1 {
 			e, meta, err := one(ctx, list, ids[0], to, a.confirmed.guard(opt, ids[0]))
 			if err != nil {
@@ -61,6 +66,7 @@ there; a command that uses an old id says where the to-do went.`,
 			a.printCreated(cmd, created, e.List)
 			return a.printEntry(cmd, what, e)
 		}
+
 		err = a.batch(ctx, c, cmd, list, ids, api.Command{Op: op, To: to}, what, opt)
 		a.printCreated(cmd, created && err == nil, to)
 		return err
@@ -77,6 +83,7 @@ func (a *app) orderCommand() *cobra.Command {
 		Example: "  todo order bob 7 --first\n  todo order bob 3-5 --after 1\n  todo order bob 2 --before 7",
 		Args:    cobra.MinimumNArgs(1), ValidArgsFunction: a.listAndIDNames,
 	}
+
 	f := cmd.Flags()
 	f.BoolVar(&p.First, "first", false, "move them to the top")
 	f.BoolVar(&p.Last, "last", false, "move them to the bottom")
@@ -84,12 +91,14 @@ func (a *app) orderCommand() *cobra.Command {
 	f.Var(&after, "after", "move them after `ID`")
 	cmd.MarkFlagsMutuallyExclusive("first", "last", "before", "after")
 	cmd.MarkFlagsOneRequired("first", "last", "before", "after")
+
 	return a.writeCommand(cmd, &opt, func(ctx context.Context, c *api.Client, cmd *cobra.Command, args []string) error {
 		t, err := a.which(ctx, c, cmd, args)
 		if err != nil {
 			return err
 		}
 		list, ids := t.list, t.ids
+
 		if p.Before, err = before.in(ctx, c, list); err != nil {
 			return err
 		}
@@ -99,6 +108,7 @@ func (a *app) orderCommand() *cobra.Command {
 		if slices.Contains(ids, p.Before+p.After) {
 			return cli.UsageError("a to-do cannot be moved before or after itself")
 		}
+
 		if len(ids) == 1 {
 			e, meta, err := c.PlaceEntry(ctx, list, ids[0], p, a.confirmed.guard(opt, ids[0]))
 			if err != nil {
@@ -107,6 +117,7 @@ func (a *app) orderCommand() *cobra.Command {
 			a.recordRev(cmd, list, meta.Rev, "order "+e.Title)
 			return a.printEntry(cmd, "placed", e)
 		}
+
 		commands := []api.Command{{Op: "place", Place: &p}}
 		for _, previous := range ids[:len(ids)-1] {
 			commands = append(commands, api.Command{Op: "place", Place: &api.Place{After: previous}})

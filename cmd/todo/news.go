@@ -20,15 +20,18 @@ func (a *app) newsCommand() *cobra.Command {
 		Example: "  todo news\n  todo news --seen",
 		Args:    cobra.NoArgs, ValidArgsFunction: cobra.NoFileCompletions,
 	}
+
 	cmd.Flags().BoolVar(&seen, "seen", false, "then mark them as seen, also in the web page")
 	return a.readCommand(cmd, &opt, func(ctx context.Context, c *api.Client, cmd *cobra.Command, _ []string) error {
 		if err := cli.NeedVersion(ctx, c, 3, cli.Feature{Name: "'todo news'", Instead: "use 'todo mine'"}); err != nil {
 			return err
 		}
+
 		all, _, err := c.News(ctx, opt)
 		if err != nil {
 			return err
 		}
+
 		table := printable[api.NewsItem]{whole: all, rows: all.News, head: []string{"new", "when", "by", "what", "list", "id", "title", "comment"},
 			none: "no news", pager: a.page,
 			cells: func(x api.NewsItem) []string {

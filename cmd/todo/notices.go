@@ -28,6 +28,7 @@ assigned. The other two are collected for a minute. Notices go only to the place
 		}
 		return append(slices.Clone(noticeKinds), "none"), cobra.ShellCompDirectiveNoFileComp
 	}
+
 	cmd.RunE = a.withWriteClient(func(ctx context.Context, c *api.Client, cmd *cobra.Command, args []string) error {
 		a.onlyShows = len(args) == 1
 		on := strings.FieldsFunc(strings.Join(args[1:], ","), func(r rune) bool { return r == ',' })
@@ -37,15 +38,18 @@ assigned. The other two are collected for a minute. Notices go only to the place
 		if i := slices.IndexFunc(on, func(kind string) bool { return !slices.Contains(noticeKinds, kind) }); i >= 0 {
 			return cli.UsageError("give any of assigned, added and done, or only none, not %q", on[i])
 		}
+
 		if err := cli.NeedVersion(ctx, c, 2, cli.Feature{Name: "getting notices", Exit: cli.Conflict}); err != nil {
 			return err
 		}
+
 		list := a.resolveShared(ctx, c, args[0])
 		if len(args) > 1 {
 			if err := c.SetNotify(ctx, list, on...); err != nil {
 				return err
 			}
 		}
+
 		now, err := c.Notify(ctx, list)
 		if err != nil {
 			return err
@@ -83,6 +87,7 @@ func (a *app) summaryCommand() *cobra.Command {
 		Long: `Shows or sets the time of your daily summary, in the zone that 'todo reminders zone' shows. It lists what is due today or overdue,
 without muted lists and without what is assigned to others. Nothing is sent on an empty day.`,
 		Example: "  todo reminders summary 7:00\n  todo reminders summary off", Args: cobra.MaximumNArgs(1), ValidArgsFunction: cobra.NoFileCompletions}
+
 	cmd.RunE = a.withWriteClient(func(ctx context.Context, c *api.Client, cmd *cobra.Command, args []string) error {
 		a.onlyShows = len(args) == 0
 		if len(args) > 0 {
@@ -90,10 +95,12 @@ without muted lists and without what is assigned to others. Nothing is sent on a
 				return err
 			}
 		}
+
 		p, err := c.Preferences(ctx)
 		if err != nil {
 			return err
 		}
+
 		says := "you get no daily summary"
 		if p.SummaryAt != "" {
 			says = fmt.Sprintf("you get a daily summary at %s (%s)", p.SummaryAt, cmp.Or(p.TZ, "UTC"))

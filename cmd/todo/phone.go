@@ -33,6 +33,7 @@ func (a *app) addPhone(ctx context.Context, c *api.Client, cmd *cobra.Command, t
 	if err != nil {
 		return err
 	}
+
 	node := addressForPhones(c, &cluster)
 	out := phoneAccount{Server: node.String() + "/dav/", User: "any name", Password: "any password"}
 	if who.Person != nil {
@@ -42,6 +43,7 @@ func (a *app) addPhone(ctx context.Context, c *api.Client, cmd *cobra.Command, t
 		}
 		out.User, out.Password = who.Person.Name, made.Token
 	}
+
 	public := slices.ContainsFunc(cluster.Certificates, func(s api.Certificate) bool { return s.Host == node.Hostname() && !s.Ends.IsZero() })
 	if cluster.Address != nil {
 		public = !cluster.Address.OwnCA
@@ -49,9 +51,11 @@ func (a *app) addPhone(ctx context.Context, c *api.Client, cmd *cobra.Command, t
 	if node.Scheme == "https" && cluster.CA != "" && !public {
 		out.Trust = node.String() + "/ca.pem"
 	}
+
 	if a.JSON() {
 		return cli.PrintJSON(cmd.OutOrStdout(), out)
 	}
+
 	if !reachable(node) {
 		fmt.Fprintln(cmd.ErrOrStderr(), "phones cannot use this address: they need one with HTTPS, which 'todod setup' sets up on a node")
 	}
@@ -129,9 +133,11 @@ func addressForPhones(c *api.Client, cluster *api.Cluster) *url.URL {
 			all = slices.DeleteFunc(all, func(node string) bool { return node == at.Addrs()[0] })
 		}
 	}
+
 	if cluster.Address != nil {
 		all = append([]string{cluster.Address.URL}, all...)
 	}
+
 	var first *url.URL
 	for _, node := range all {
 		if !strings.Contains(node, "://") {
@@ -141,6 +147,7 @@ func addressForPhones(c *api.Client, cluster *api.Cluster) *url.URL {
 		if err != nil {
 			continue
 		}
+
 		if reachable(u) {
 			return u
 		}

@@ -28,9 +28,11 @@ A script gives the day with --to, and without that it gets tomorrow.
 		Example: "  todo postpone rent monday\n  todo postpone bob 1\n  todo postpone bob 1 3-5 --to 'friday 9am'\n  todo postpone bob --filter overdue --to today",
 		Args:    cobra.ArbitraryArgs, ValidArgsFunction: a.listAndIDNames,
 	}
+
 	cmd.Flags().StringVar(&to, "to", "tomorrow", "the new `DATE`, with or without a time")
 	_ = cmd.RegisterFlagCompletionFunc("to", cobra.NoFileCompletions)
 	many.flags(cmd)
+
 	return a.writeCommand(cmd, &opt, func(ctx context.Context, c *api.Client, cmd *cobra.Command, args []string) error {
 		day, ok := quick.ParseDue(to, a.quickOptions())
 		if !ok {
@@ -38,10 +40,12 @@ A script gives the day with --to, and without that it gets tomorrow.
 		}
 		printRemarks(cmd, day.Remarks)
 		patch := dayPatch(day.Date, day.Time)
+
 		if err := cli.NeedVersion(ctx, c, 2, cli.Feature{Name: "postponing", Exit: cli.Conflict,
 			Instead: "use 'todo edit --date', which moves a whole series"}); err != nil {
 			return err
 		}
+
 		opt.Scope, opt.TZ = api.ScopeOccurrence, zone(a.now())
 		byOneDay := a.looseNames && !cmd.Flag("to").Changed // tomorrow may be earlier than the due date
 		if byOneDay && many.requested() {
@@ -50,6 +54,7 @@ A script gives the day with --to, and without that it gets tomorrow.
 		if many.requested() {
 			return a.bulk(ctx, c, cmd, args, many, api.Bulk{Op: "patch", EntryPatch: patch}, "postponed", opt)
 		}
+
 		t, err := a.which(ctx, c, cmd, args)
 		if err != nil {
 			return err
@@ -60,6 +65,7 @@ A script gives the day with --to, and without that it gets tomorrow.
 		if _, _, isSpan := a.spanFrom(a.now(), t.words); isSpan {
 			return a.postponeBy(ctx, c, cmd, t, opt)
 		}
+
 		if date, clock, ok := a.dayOf(t.words); ok {
 			printRemarks(cmd, a.fieldsOf(t.words, "", "").Remarks)
 			patch = dayPatch(date, clock)

@@ -70,6 +70,7 @@ func (a *app) remindersText(w io.Writer, all *api.Reminders) error {
 		fmt.Fprintln(w, "no reminder is set: 'todo add --remind' or 'todo edit --remind' sets one")
 	}
 	fmt.Fprintln(w)
+
 	rows = nil
 	for _, t := range all.Targets {
 		off := ""
@@ -89,12 +90,14 @@ func (a *app) remindersText(w io.Writer, all *api.Reminders) error {
 		}
 		rows = append(rows, []string{t.ID, t.Kind, t.Address, off})
 	}
+
 	if len(rows) == 0 {
 		fmt.Fprintln(w, noTargetHint)
 	}
 	if err := cli.Table(w, rows); err != nil {
 		return err
 	}
+
 	if len(all.Muted) > 0 {
 		fmt.Fprintln(w, "muted: "+cli.Safe(strings.Join(all.Muted, ", ")))
 	}
@@ -115,10 +118,12 @@ func (a *app) warnAboutReminders(ctx context.Context, c *api.Client, cmd *cobra.
 	if len(e.Remind) == 0 {
 		return
 	}
+
 	all, err := c.Reminders(ctx)
 	if err != nil {
 		return // the to-do is stored, and this is only advice
 	}
+
 	if slices.Contains(all.UTC, e.List) {
 		fmt.Fprintf(cmd.ErrOrStderr(), "%s has no time zone, so its reminders ring in UTC: 'todo list %s --tz Europe/Berlin' sets one\n", cli.Safe(e.List), cli.Safe(e.List))
 	}
@@ -128,6 +133,7 @@ func (a *app) warnAboutReminders(ctx context.Context, c *api.Client, cmd *cobra.
 			return
 		}
 	}
+
 	for _, t := range all.Targets {
 		if t.Off == "" && t.LastError == "" {
 			return
@@ -147,6 +153,7 @@ func (a *app) failedCommand() *cobra.Command {
 		if err != nil {
 			return err
 		}
+
 		cells := func(f api.FailedReminder) []string {
 			return []string{f.GivenUp.In(a.now().Location()).Format("2 Jan 2006 15:04"), f.Target, strings.Join(f.Titles, ", "), f.Error}
 		}
@@ -164,6 +171,7 @@ func (a *app) failedCommand() *cobra.Command {
 			}
 			return cli.Table(w, rows)
 		}
+
 		return printable[api.FailedReminder]{whole: all.Failed, rows: all.Failed, head: []string{"given_up", "target", "titles", "error"}, cells: cells, table: text}.print(cmd, a.Output)
 	})
 	return cmd

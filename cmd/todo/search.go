@@ -26,20 +26,24 @@ enough; case and accents do not matter. --list searches one list only.`,
 		Example: "  todo search milk\n  todo search oat mi -l shopping --done=false\n  todo search dentist --limit 1 -o json",
 		Args:    cobra.MinimumNArgs(1), ValidArgsFunction: cobra.NoFileCompletions,
 	}
+
 	f := cmd.Flags()
 	f.BoolVar(&done, "done", false, "done; --done=false: still open")
 	f.IntVar(&q.Limit, "limit", 100, "show at most `N`, up to 1,000")
 	_ = cmd.RegisterFlagCompletionFunc("limit", cobra.NoFileCompletions)
+
 	return a.readCommand(cmd, &opt, func(ctx context.Context, c *api.Client, cmd *cobra.Command, args []string) error {
 		if q.Limit < 1 || q.Limit > todo.MaxPage {
 			return cli.UsageError("--limit must be from 1 to %d", todo.MaxPage)
 		}
+
 		q.Text = strings.Join(args, " ")
 		if f.Changed("done") {
 			q.Done = &done
 		}
 		q.List = a.resolveShared(ctx, c, a.namedList(cmd))
 		a.everywhere = q.List == ""
+
 		found, _, err := c.Search(ctx, q, opt)
 		if err != nil {
 			return err

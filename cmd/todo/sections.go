@@ -37,6 +37,7 @@ the web page. 'todo add' and 'todo edit' put a to-do into a section with --secti
   todo list shopping --view board        # on the web page`,
 		Args: cobra.MaximumNArgs(1), ValidArgsFunction: a.listNames,
 	}
+
 	a.readCommand(cmd, &opt, func(ctx context.Context, c *api.Client, cmd *cobra.Command, args []string) error {
 		list, err := a.oneList(args, false)
 		if err != nil {
@@ -44,6 +45,7 @@ the web page. 'todo add' and 'todo edit' put a to-do into a section with --secti
 		}
 		return a.printSections(ctx, c, cmd, a.resolveShared(ctx, c, list), opt)
 	})
+
 	cmd.AddCommand(
 		a.sectionChange("add LIST NAME...", "add sections at the end", cobra.MinimumNArgs(2), orderSections(false)),
 		a.sectionChange("order LIST NAME...", "put sections first, in this order", cobra.MinimumNArgs(2), orderSections(true)),
@@ -62,6 +64,7 @@ func (a *app) sectionChange(use, short string, count cobra.PositionalArgs, edit 
 	cmd := &cobra.Command{Use: use, Short: short, Args: count, ValidArgsFunction: a.listNames}
 	cmd.Example = map[string]string{"add": "  todo sections add shopping Fruit Dairy", "order": "  todo sections order shopping Dairy Fruit",
 		"rename": "  todo sections rename shopping Dairy Fridge", "rm": "  todo sections rm shopping Dairy"}[cmd.Name()]
+
 	return a.writeCommand(cmd, &opt, func(ctx context.Context, c *api.Client, cmd *cobra.Command, args []string) (err error) {
 		names := slices.Clone(args[1:])
 		for i := range names {
@@ -69,9 +72,11 @@ func (a *app) sectionChange(use, short string, count cobra.PositionalArgs, edit 
 				return cli.UsageError("%w", err)
 			}
 		}
+
 		if err := needSections(ctx, c); err != nil {
 			return err
 		}
+
 		list := a.resolveShared(ctx, c, args[0])
 		revs, err := edit(ctx, c, list, names, opt)
 		if revs = slices.DeleteFunc(revs, func(rev uint64) bool { return rev == 0 }); len(revs) > 0 {
@@ -82,6 +87,7 @@ func (a *app) sectionChange(use, short string, count cobra.PositionalArgs, edit 
 		} else if err != nil {
 			return err
 		}
+
 		if err := a.printSections(ctx, c, cmd, list, api.ReadOptions{}); err != nil { // the change is stored, so this is no failure
 			fmt.Fprintln(cmd.ErrOrStderr(), "todo: the change is stored, but the sections could not be read: "+cli.Safe(err.Error()))
 		}
@@ -137,12 +143,14 @@ func editSections(ctx context.Context, c *api.Client, list string, names []strin
 		}
 		return own
 	}
+
 	for i, name := range names {
 		l, meta, err := c.AddSection(ctx, list, name, step(fmt.Sprint("add ", i)))
 		revs = append(revs, meta.Rev)
 		if err != nil {
 			return revs, err
 		}
+
 		var place api.SectionPlace
 		switch listed := l.SectionNames(); {
 		case !first, len(listed) > i && slices.Equal(listed[:i+1], names[:i+1]):
@@ -152,6 +160,7 @@ func editSections(ctx context.Context, c *api.Client, list string, names []strin
 		case len(listed) > 0:
 			place.Before = listed[0]
 		}
+
 		_, meta, err = c.PlaceSection(ctx, list, name, place, step(fmt.Sprint("place ", i)))
 		revs = append(revs, meta.Rev)
 		if err != nil {

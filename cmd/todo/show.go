@@ -23,6 +23,7 @@ that names no to-do is read as 'todo ls' reads it.`,
 		Example: "  todo show dentist\n  todo show 5\n  todo show bob 5\n  todo show work key:gh-12",
 		Args:    cobra.ArbitraryArgs, ValidArgsFunction: a.listAndIDNames,
 	}
+
 	return a.readCommand(cmd, &opt, func(ctx context.Context, c *api.Client, cmd *cobra.Command, args []string) error {
 		if len(args) == 0 && a.looseNames {
 			return a.showView(ctx, c, cmd, a.resolveShared(ctx, c, a.list), "", opt)
@@ -30,6 +31,7 @@ that names no to-do is read as 'todo ls' reads it.`,
 		if err := cobra.MinimumNArgs(1)(cmd, args); err != nil {
 			return cli.UsageError("%w", err)
 		}
+
 		t, err := a.which(ctx, c, cmd, args)
 		if a.looseNames && isUnclear(err) {
 			if list, filter, ok := a.viewOf(ctx, c, cmd, args); ok {
@@ -42,6 +44,7 @@ that names no to-do is read as 'todo ls' reads it.`,
 		if err != nil {
 			return err
 		}
+
 		e, _, err := c.Entry(ctx, t.list, t.ids[0], opt)
 		if err != nil {
 			return err

@@ -23,9 +23,11 @@ func (a *app) snoozeCommand() *cobra.Command {
 and the to-do keeps its date. Completing or deleting the to-do, or a new date, ends the snooze. 'todo reminders' shows your snoozes.`,
 		Example: "  todo snooze bob 1\n  todo snooze bob 1 --for 20m\n  todo snooze bob 1 --until 18:30\n  todo snooze bob 1 --end",
 		Args:    cobra.MinimumNArgs(1), ValidArgsFunction: a.listAndIDNames}
+
 	cmd.Flags().StringVar(&wait, "for", "1h", "how `LONG` to wait: minutes, hours, days or weeks, as in 20m or 2d")
 	cmd.Flags().StringVar(&until, "until", "", "the `TIME` of the reminder, as in 18:30 or '2031-03-04 09:00'")
 	cmd.Flags().BoolVar(&end, "end", false, "end the snooze without a reminder")
+
 	cmd.RunE = a.withWriteClient(func(ctx context.Context, c *api.Client, cmd *cobra.Command, args []string) error {
 		if waits, untils := cli.Given(cmd.Flag("for")), cli.Given(cmd.Flag("until")); waits && untils || end && (waits || untils) {
 			return cli.UsageError("give only one of --for, --until and --end")
@@ -34,6 +36,7 @@ and the to-do keeps its date. Completing or deleting the to-do, or a new date, e
 		if err != nil {
 			return err
 		}
+
 		t, err := a.which(ctx, c, cmd, args)
 		if err != nil {
 			return err
@@ -41,6 +44,7 @@ and the to-do keeps its date. Completing or deleting the to-do, or a new date, e
 		if err := cli.NeedVersion(ctx, c, 2, cli.Feature{Name: "snoozing", Exit: cli.Conflict}); err != nil {
 			return err
 		}
+
 		list, id := t.list, t.ids[0]
 		name := a.nameOf(ctx, c, cmd, list, id)
 		if end {
@@ -49,6 +53,7 @@ and the to-do keeps its date. Completing or deleting the to-do, or a new date, e
 			}
 			return a.report(cmd, map[string]any{"list": list, "id": id}, "not snoozed: "+name)
 		}
+
 		if err := c.Snooze(ctx, list, id, at); err != nil {
 			return err
 		}
@@ -72,6 +77,7 @@ func snoozeEnd(now time.Time, wait, until string) (time.Time, error) {
 		return map[string]time.Time{"m": now.Add(time.Duration(n) * time.Minute), "h": now.Add(time.Duration(n) * time.Hour),
 			"d": now.AddDate(0, 0, n), "w": now.AddDate(0, 0, 7*n)}[found[2]], nil
 	}
+
 	if clock, err := time.Parse("15:04", until); err == nil {
 		at := time.Date(now.Year(), now.Month(), now.Day(), clock.Hour(), clock.Minute(), 0, 0, now.Location())
 		if !at.After(now) {
@@ -79,6 +85,7 @@ func snoozeEnd(now time.Time, wait, until string) (time.Time, error) {
 		}
 		return at, nil
 	}
+
 	for _, layout := range []string{"2006-01-02 15:04", "2006-01-02T15:04", time.RFC3339} {
 		if at, err := time.ParseInLocation(layout, until, now.Location()); err == nil {
 			return at.In(now.Location()), nil

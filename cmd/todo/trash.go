@@ -18,8 +18,10 @@ func (a *app) trashCommand() *cobra.Command {
 		Example: "  todo trash bob\n  todo restore bob 3\n  todo rm bob 3 --purge\n  todo trash bob --empty",
 		Args:    cobra.MaximumNArgs(1), ValidArgsFunction: a.listNames,
 	}
+
 	cmd.Flags().BoolVar(&empty, "empty", false, "delete all to-dos in the list's trash permanently")
 	yesFlag(cmd, &yes)
+
 	return a.readCommand(cmd, &opt, func(ctx context.Context, c *api.Client, cmd *cobra.Command, args []string) error {
 		list, err := a.oneList(args, false)
 		if err != nil {
@@ -29,10 +31,12 @@ func (a *app) trashCommand() *cobra.Command {
 		if empty {
 			return a.emptyTrash(ctx, c, cmd, list, yes)
 		}
+
 		trashed, err := collect(c.AllTrash(ctx, list, opt))
 		if err != nil {
 			return err
 		}
+
 		all := api.Trash{List: list, Trash: trashed}
 		show := printable[api.Trashed]{whole: all, rows: all.Trash, head: []string{"id", "removed", "with", "title"}, cells: func(t api.Trashed) []string {
 			return []string{id(t.ID), a.local(t.Deleted), cmp.Or(id(t.With), "-"), t.Title}
@@ -55,12 +59,14 @@ func (a *app) restoreCommand() *cobra.Command {
 		Example: "  todo restore bread\n  todo restore bob 3-5",
 		Args:    cobra.MinimumNArgs(1), ValidArgsFunction: a.listNames,
 	}
+
 	return a.writeCommand(cmd, &opt, func(ctx context.Context, c *api.Client, cmd *cobra.Command, args []string) error {
 		t, err := a.which(ctx, c, cmd, args)
 		if err != nil {
 			return err
 		}
 		list, ids := t.list, t.ids
+
 		if len(ids) == 1 {
 			e, meta, err := c.RestoreEntry(ctx, list, ids[0], opt)
 			if err != nil {
@@ -69,6 +75,7 @@ func (a *app) restoreCommand() *cobra.Command {
 			a.recordRev(cmd, list, meta.Rev, "restore "+e.Title)
 			return a.printEntry(cmd, "restored", e)
 		}
+
 		return a.batch(ctx, c, cmd, list, ids, api.Command{Op: "restore"}, "restored", opt)
 	})
 }

@@ -24,14 +24,17 @@ func (a *app) emptyTrash(ctx context.Context, c *api.Client, cmd *cobra.Command,
 		}
 		with[t.ID] = t.With
 	}
+
 	if len(with) == 0 {
 		fmt.Fprintln(cmd.ErrOrStderr(), "the trash is empty")
 		return eraseMoved(ctx, c, list)
 	}
+
 	what := fmt.Sprintf("%s in the trash of %s", cli.Count(len(with), "to-do", "to-dos"), cli.Safe(list))
 	if err := confirmPurge(cmd, yes, "Delete "+what+" permanently?"); err != nil {
 		return err
 	}
+
 	var commands []api.Command
 	for id, parent := range with {
 		if _, goesWithParent := with[parent]; !goesWithParent {
@@ -43,9 +46,11 @@ func (a *app) emptyTrash(ctx context.Context, c *api.Client, cmd *cobra.Command,
 			return err
 		}
 	}
+
 	if err := eraseMoved(ctx, c, list); err != nil {
 		return err
 	}
+
 	a.recordIrreversible(cmd, list, "trash --empty")
 	return a.printGone(cmd, "deleted "+what+" permanently", affected{List: list})
 }

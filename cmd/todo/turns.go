@@ -48,6 +48,7 @@ func (a *app) turnCommands() []*cobra.Command {
 func (a *app) turnCommand(what string, version uint64, change turnChange, cmd *cobra.Command) *cobra.Command {
 	var opt api.WriteOptions
 	cmd.Args, cmd.ValidArgsFunction = cobra.MinimumNArgs(1), a.listAndIDNames
+
 	return a.writeCommand(cmd, &opt, func(ctx context.Context, c *api.Client, cmd *cobra.Command, args []string) (err error) {
 		var person string
 		if last := len(args) - 1; strings.HasSuffix(cmd.Use, " NAME") {
@@ -55,9 +56,11 @@ func (a *app) turnCommand(what string, version uint64, change turnChange, cmd *c
 				return cli.UsageError("give the id of a to-do, and then the name of a person")
 			}
 		}
+
 		if err := cli.NeedVersion(ctx, c, version, cli.Feature{Name: "'todo " + cmd.Name() + "'", Exit: cli.Conflict}); err != nil {
 			return err
 		}
+
 		t, err := a.which(ctx, c, cmd, args)
 		if err != nil {
 			return err
@@ -66,10 +69,12 @@ func (a *app) turnCommand(what string, version uint64, change turnChange, cmd *c
 		if err != nil {
 			return err
 		}
+
 		e, meta, err := change(ctx, c, e, person, a.confirmed.guard(opt, e.ID))
 		if err != nil {
 			return err
 		}
+
 		a.recordRev(cmd, t.list, meta.Rev, what+" "+e.Title)
 		return a.printEntry(cmd, what, e)
 	})

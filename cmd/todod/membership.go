@@ -47,14 +47,17 @@ func joinCommand() *cobra.Command {
   todod join 127.0.0.1:5454 --server 127.0.0.1:5455`,
 		Args: cobra.MaximumNArgs(1), ValidArgsFunction: cobra.NoFileCompletions,
 	}
+
 	conn.AddAdminFlags(cmd)
 	ports.AddShared(cmd)
 	cmd.Flags().BoolVar(&nonVoter, "non-voter", false, "join as a full copy without a vote, whose loss stops nothing; for the second of two machines")
+
 	cmd.RunE = operator.WithClient(&conn, conn.One, func(ctx context.Context, c *api.Client, cmd *cobra.Command, args []string) error {
 		to, err := joinTarget(cmd.InOrStdin(), args)
 		if err != nil {
 			return err
 		}
+
 		var at api.Addresses
 		var first api.Cluster // before the node has chosen its ID
 		ports.Token = to.Token
@@ -75,6 +78,7 @@ func joinCommand() *cobra.Command {
 			ctx, cancel = conn.Bound(cmd.Context())
 			defer cancel()
 		}
+
 		before, err := c.Cluster(ctx)
 		if errors.Is(err, api.CodeUnreachable) {
 			return fmt.Errorf("%w; start todod on that machine first, and if it exits, check the last line of its log: "+
@@ -83,6 +87,7 @@ func joinCommand() *cobra.Command {
 		if err != nil {
 			return err
 		}
+
 		to.NonVoter = nonVoter
 		asked := c.JoinGroup(ctx, to)
 		if e := api.AsError(asked); e != nil && (!e.Retryable() || e.Outcome != api.Unknown) {
@@ -91,6 +96,7 @@ func joinCommand() *cobra.Command {
 		if errors.Is(asked, api.CodeNoLeader) { // it names the address that did not answer until the deadline
 			return asked
 		}
+
 		// The node repeats the request by itself until it gets an answer.
 		var now api.Cluster
 		err = operator.PollUntil(ctx, "the node to join, which keeps trying", func() (bool, error) {
@@ -110,6 +116,7 @@ func joinCommand() *cobra.Command {
 		if err != nil {
 			return err
 		}
+
 		defer ports.AfterJoin(cmd, &conn, c, at)
 		return finishJoin(cmd, &conn, c, now, first.ID, joinWaits{data: !conn.JSON() || at.URL != "", vote: !nonVoter})
 	})
@@ -150,10 +157,12 @@ If its own machine is to join again, stop the node there, run 'todod reset', and
   todod token --replace n3      # for a new machine in place of n3, which is removed then`,
 		Args: cobra.NoArgs, ValidArgsFunction: cobra.NoFileCompletions,
 	}
+
 	conn.AddAdminFlags(cmd)
 	cmd.Flags().IntVar(&ask.Nodes, "nodes", 0, "how many nodes may join (default enough for a cluster of three, at least one)")
 	cmd.Flags().StringVar(&ask.Replace, "replace", "", "the new node takes the place of member `ID`, and may have the same --id")
 	_ = cmd.RegisterFlagCompletionFunc("replace", memberIDs(&conn, env))
+
 	cmd.RunE = operator.WithClient(&conn, conn.Client, func(ctx context.Context, c *api.Client, cmd *cobra.Command, _ []string) error {
 		t, err := c.MakeToken(ctx, ask)
 		if err != nil {
@@ -191,6 +200,7 @@ The data folder is kept, but cannot be used to join again.`,
 		Example: "  todod leave --server 127.0.0.1:5455",
 		Args:    cobra.NoArgs, ValidArgsFunction: cobra.NoFileCompletions,
 	}
+
 	conn.AddAdminFlags(cmd)
 	cmd.RunE = operator.WithClient(&conn, conn.One, func(ctx context.Context, c *api.Client, cmd *cobra.Command, _ []string) error {
 		self, err := c.Cluster(ctx)
@@ -201,9 +211,11 @@ The data folder is kept, but cannot be used to join again.`,
 		if err != nil {
 			return err
 		}
+
 		if err := c.RemoveMember(ctx, self.ID, false); err != nil {
 			return err
 		}
+
 		err = operator.PollUntil(ctx, self.ID+" to stop", func() (bool, error) {
 			e := api.AsError(c.Live(ctx))
 			return e != nil && e.Code == string(api.CodeUnreachable) && e.Outcome == api.NotApplied, nil
@@ -211,6 +223,7 @@ The data folder is kept, but cannot be used to join again.`,
 		if err != nil {
 			return err
 		}
+
 		warnIfTwoVotersRemain(cmd.ErrOrStderr(), self, self.ID)
 		return operator.PrintResult(cmd, &conn, map[string]string{"left": self.ID}, "%s left its cluster and stopped", self.ID)
 	})
@@ -278,11 +291,13 @@ func transferCommand(env func(string) string) *cobra.Command {
 		Example: "  todod transfer\n  todod transfer n2",
 		Args:    cobra.MaximumNArgs(1), ValidArgsFunction: memberIDs(&conn, env),
 	}
+
 	return adminCommand(cmd, &conn, func(ctx context.Context, c *api.Client, cmd *cobra.Command, args []string) error {
 		before, err := c.Cluster(ctx)
 		if err != nil {
 			return err
 		}
+
 		to := ""
 		if len(args) > 0 {
 			to = args[0]
@@ -290,6 +305,7 @@ func transferCommand(env func(string) string) *cobra.Command {
 		if err := c.Transfer(ctx, to); err != nil {
 			return err
 		}
+
 		now := before
 		err = operator.PollUntil(ctx, "a new leader", func() (bool, error) {
 			next, err := c.Cluster(ctx)
@@ -301,6 +317,7 @@ func transferCommand(env func(string) string) *cobra.Command {
 		if err != nil {
 			return err
 		}
+
 		return operator.PrintResult(cmd, &conn, map[string]any{"leader": now.Leader, "term": now.Term}, "%s leads now, in term %d", now.Leader, now.Term)
 	})
 }

@@ -25,6 +25,7 @@ gets its vote when it has returned and caught up. Promotion needs a leader: afte
 		Example: "  todod promote n2",
 		Args:    cobra.ExactArgs(1), ValidArgsFunction: memberIDs(&conn, env),
 	}
+
 	return adminCommand(cmd, &conn, func(ctx context.Context, c *api.Client, cmd *cobra.Command, args []string) error {
 		id := args[0]
 		if id == "" {
@@ -33,6 +34,7 @@ gets its vote when it has returned and caught up. Promotion needs a leader: afte
 		if err := requireLeader(ctx, c); err != nil {
 			return err
 		}
+
 		before, err := c.Cluster(ctx)
 		if err != nil {
 			return err
@@ -40,6 +42,7 @@ gets its vote when it has returned and caught up. Promotion needs a leader: afte
 		if err := c.Promote(ctx, id); err != nil {
 			return err
 		}
+
 		err = operator.PollUntil(ctx, id+" to catch up, after which it gets its vote", func() (bool, error) {
 			now, err := c.Cluster(ctx)
 			votes := err == nil && isVoter(now, id)
@@ -51,6 +54,7 @@ gets its vote when it has returned and caught up. Promotion needs a leader: afte
 		if err != nil {
 			return err
 		}
+
 		result := "%s is a voter now"
 		if isVoter(before, id) {
 			result = "%s is a voter already"
@@ -101,6 +105,7 @@ func warnIfTwoVotersRemain(to io.Writer, c api.Cluster, removed string) {
 func explainRole(ctx context.Context, to io.Writer, c *api.Client, formerID string, nonVoter bool, advice *strings.Replacer) {
 	ctx, cancel := context.WithTimeout(ctx, electionPatience)
 	defer cancel()
+
 	voters, members := 0, api.Cluster{} // 0 for unknown
 	_ = operator.PollUntil(ctx, "the members", func() (bool, error) {
 		now, err := c.Cluster(ctx)
@@ -109,6 +114,7 @@ func explainRole(ctx context.Context, to io.Writer, c *api.Client, formerID stri
 		}
 		return voters > 0, nil
 	})
+
 	gone := warnOfPredecessor(to, members, formerID)
 	members.Members = slices.DeleteFunc(members.Members, func(m api.Member) bool { return m.NonVoter && m.ID == gone })
 	switch {

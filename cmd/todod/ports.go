@@ -41,6 +41,7 @@ func openPorts(f *serveFlags, log *slog.Logger) (*ports, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	p := &ports{certificates: certificates}
 	for _, port := range []struct {
 		flag, addr string
@@ -49,11 +50,13 @@ func openPorts(f *serveFlags, log *slog.Logger) (*ports, error) {
 		if port.addr == "" {
 			continue
 		}
+
 		l, err := listen(port.flag, port.addr)
 		if err != nil {
 			p.close()
 			return nil, err
 		}
+
 		dial.WarnLoopback(log, port.flag, port.addr, l.Addr())
 		*port.to = https.Listen(l, certificates.TLS(), p.joinProtocol())
 		p.all = append(p.all, *port.to)

@@ -21,9 +21,11 @@ func stopSignals(ctx context.Context, log *slog.Logger, terminal bool) <-chan os
 	if terminal && !signal.Ignored(syscall.SIGHUP) { // nohup ignores it
 		stop = append(stop, syscall.SIGHUP)
 	}
+
 	signal.Ignore(syscall.SIGPIPE) // the reader of the log may end before the node
 	in, out := make(chan os.Signal, 8), make(chan os.Signal, 2)
 	signal.Notify(in, append(stop, syscall.SIGHUP, syscall.SIGUSR1, syscall.SIGUSR2)...)
+
 	go func() {
 		var first time.Time
 		for early := ctx.Done(); ; {
@@ -35,6 +37,7 @@ func stopSignals(ctx context.Context, log *slog.Logger, terminal bool) <-chan os
 					continue
 				}
 			}
+
 			switch {
 			case !slices.Contains(stop, sig):
 				log.Info("ignored a signal: there is nothing to reload", "signal", sig.String())

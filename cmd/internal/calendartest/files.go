@@ -23,6 +23,7 @@ func Files(r Repeat, due time.Time) (all []File) {
 		return map[bool]string{false: fromDue, true: afterDone}[r.AfterDone]
 	}
 	plain := Repeat{N: r.N, Unit: r.Unit}.Words()
+
 	add("todo.txt", "Rent due:%s rec:%s%d%s\n", day, either("+", ""), r.N, r.Unit[:1])
 	add("a table", "title,repeat,date\nRent,%s,%s\n", r.Words(), day)
 	add("Todoist", "TYPE,CONTENT,PRIORITY,INDENT,DATE,DATE_LANG\ntask,Rent,4,1,%s starting %s,en\n", r.Words(), day)
@@ -34,6 +35,7 @@ func Files(r Repeat, due time.Time) (all []File) {
 	if r.AfterDone {
 		return all
 	}
+
 	add("Taskwarrior", `[{"uuid":"11111111-1111-4111-8111-111111111111","description":"Rent","status":"pending","due":"%sT000000Z","recur":"%d%ss"}]`,
 		due.Format("20060102"), r.N, r.Unit)
 	add("Google Tasks", `{"kind":"tasks#taskLists","items":[{"kind":"tasks#tasks","title":"Home","recurrences":[{"id":"r","schedule":{"interval":{%q:{},"interval_multiplier":%d}}}],`+

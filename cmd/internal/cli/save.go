@@ -16,16 +16,19 @@ func SaveFile(path string, write func(io.Writer) error) (err error) {
 	if err != nil {
 		return err
 	}
+
 	mode := os.FileMode(0o600)
 	if info, err := os.Stat(path); err == nil {
 		if mode = info.Mode(); !mode.IsRegular() || isProcPath(path) {
 			return writeInto(path, write)
 		}
 	}
+
 	tmp, err := os.CreateTemp(filepath.Dir(path), "."+filepath.Base(path)+"-*.tmp")
 	if err != nil {
 		return fmt.Errorf("create %s: %w", path, errors.Unwrap(err))
 	}
+
 	err = write(tmp)
 	if err == nil {
 		err = errors.Join(tmp.Chmod(mode.Perm()), tmp.Sync())
@@ -36,6 +39,7 @@ func SaveFile(path string, write func(io.Writer) error) (err error) {
 	if err != nil {
 		return errors.Join(err, os.Remove(tmp.Name()))
 	}
+
 	if dir, err := os.Open(filepath.Dir(path)); err == nil { // best effort: some file systems cannot sync a folder
 		_ = dir.Sync()
 		_ = dir.Close()

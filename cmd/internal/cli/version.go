@@ -50,6 +50,7 @@ func addVersion(root *cobra.Command) {
 	root.Version = fmt.Sprintln(v.Program, v.Version, v.Go, v.System)
 	root.SetVersionTemplate("{{.Version}}")
 	root.Flags().Bool("version", false, "print the version")
+
 	var c Connection
 	cmd := &cobra.Command{
 		Use: "version", Short: "print the version", Args: cobra.NoArgs,

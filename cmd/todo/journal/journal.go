@@ -104,11 +104,13 @@ func (j Journal) Undo(ctx context.Context, c *api.Client, list string, opt api.W
 		if len(s.Revs)+len(s.Created) == 0 {
 			return s, api.BatchResult{}, errors.Join(fmt.Errorf("%q cannot be undone", s.What), j.skip(s))
 		}
+
 		res, made, left, err := undoRevs(ctx, c, s.Revs, opt)
 		made = append(slices.Clone(s.Made), made...)
 		if len(left) == 0 {
 			made = append(made, deleteEmpty(ctx, c, s.Created)...)
 		}
+
 		switch {
 		case len(left) > 0: // interrupted; the next undo resumes
 			return s, res, cmp.Or(j.replace(s, func(s *Step) { s.Revs, s.Made = left, made }), err)

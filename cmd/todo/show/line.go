@@ -138,6 +138,7 @@ func (p *printer) line(r row, c columns) string {
 	if e.Priority > 0 {
 		priority = "p" + strconv.Itoa(int(e.Priority))
 	}
+
 	var parts []part
 	if c.list > 0 {
 		parts = append(parts, part{sgr: faint, text: cli.Pad(r.list, c.list)})
@@ -150,11 +151,13 @@ func (p *printer) line(r row, c columns) string {
 	case !p.narrow() && c.when > 0:
 		parts = append(parts, part{sgr: r.whenSGR, text: cli.Pad(r.when, c.when)})
 	}
+
 	indent := strings.Repeat("  ", r.depth)
 	parts = append(parts, part{sgr, indent + cli.Safe(e.Title), true, false})
 	if r.below {
 		parts = append(parts, part{sgr: faint, text: "(below " + strconv.FormatUint(e.Parent, 10) + ")", more: true})
 	}
+
 	if e.Assignee != "" {
 		parts = append(parts, part{sgr: faint, text: "[" + cli.Safe(e.Assignee) + "]", more: true})
 	}
@@ -170,6 +173,7 @@ func (p *printer) line(r row, c columns) string {
 	if n := e.CommentCount + e.AttachmentCount; n > 0 {
 		parts = append(parts, part{sgr: faint, text: "+" + cli.Count(n, "comment", "comments"), more: true})
 	}
+
 	return p.fit(parts)
 }
 

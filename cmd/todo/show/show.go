@@ -86,6 +86,7 @@ func (o Options) item(e *api.Entry) item {
 		it.day = time.Time{}
 		return it
 	}
+
 	it.at, _ = due.Of(of, list, o.Now.Location())
 	now := o.today()
 	switch monday := now.AddDate(0, 0, 7-int(now.Weekday()+6)%7); {
@@ -110,6 +111,7 @@ func Table(w io.Writer, entries []api.Entry, opt Options) error {
 		first = append([]string{"LIST"}, first...)
 	}
 	rows := [][]string{first}
+
 	for i := range entries {
 		e := &entries[i]
 		row := []string{strconv.FormatUint(e.ID, 10), "-", "-", cmp.Or(strings.TrimSpace(e.Date+" "+e.Time), "-"), e.Title}
@@ -125,6 +127,7 @@ func Table(w io.Writer, entries []api.Entry, opt Options) error {
 		if opt.Lists {
 			row = append([]string{opt.listName(e.List)}, row...)
 		}
+
 		rows = append(rows, row)
 	}
 	return cli.Table(w, rows)
@@ -161,6 +164,7 @@ func Nest(entries []api.Entry) []Node {
 	for _, e := range entries {
 		known[key{e.List, e.ID}] = true
 	}
+
 	below := map[key][]*api.Entry{}
 	var roots []*api.Entry
 	for i := range entries {
@@ -171,6 +175,7 @@ func Nest(entries []api.Entry) []Node {
 			roots = append(roots, e)
 		}
 	}
+
 	var nodes []Node
 	var add func(of []*api.Entry, depth int)
 	add = func(of []*api.Entry, depth int) {
@@ -184,6 +189,7 @@ func Nest(entries []api.Entry) []Node {
 			add(below[at], depth+1)
 		}
 	}
+
 	add(roots, 0)
 	for i := range entries { // cycles, which no node sends
 		add([]*api.Entry{&entries[i]}, 0)

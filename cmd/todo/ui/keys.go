@@ -46,6 +46,7 @@ func (m *model) key(k tea.KeyPressMsg) tea.Cmd {
 	if m.asks != nothing {
 		return m.promptKey(k)
 	}
+
 	m.message, m.bad = "", false
 	if m.help {
 		m.help = false
@@ -54,6 +55,7 @@ func (m *model) key(k tea.KeyPressMsg) tea.Cmd {
 	if m.prefix != "" {
 		name, m.prefix = m.prefix+name, ""
 	}
+
 	switch name {
 	case "q":
 		return tea.Quit
@@ -244,12 +246,14 @@ func (m *model) mouse(msg tea.MouseMsg) tea.Cmd {
 	if m.asks != nothing || m.help {
 		return nil
 	}
+
 	e, in := msg.Mouse(), todoPane
 	if e.X < m.placeWidth() {
 		in = placePane
 	}
 	_, click := msg.(tea.MouseClickMsg)
 	line := e.Y - headRows
+
 	switch {
 	case e.Button == tea.MouseWheelUp:
 		m.pane = in

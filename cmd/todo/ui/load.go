@@ -53,12 +53,14 @@ func (m *model) load() tea.Cmd {
 	l, place := loadResult{number: m.loads, list: m.list, of: m.open}, m.place
 	q := api.EntriesQuery{TZ: m.TZ, Limit: maxRows, Filter: m.filter, Sort: []string{"order"}}
 	search := m.search
+
 	return func() tea.Msg {
 		ctx, cancel := context.WithTimeout(m.ctx, patience)
 		defer cancel()
 		if l.err = m.readLists(ctx, &l, &q); l.err != nil {
 			return l
 		}
+
 		switch {
 		case search != "":
 			var found api.Search
@@ -70,6 +72,7 @@ func (m *model) load() tea.Cmd {
 			q.Filter, q.Sort = viewFilter(place, q.Filter), []string{"due"}
 			l.entries, l.more, l.err = firstRows(m.client.AllFound(ctx, "", q, anyNode))
 		}
+
 		if l.err == nil && l.of != nil {
 			l.open = m.reread(ctx, l.of.Entry)
 		}

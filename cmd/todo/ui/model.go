@@ -190,6 +190,7 @@ func (m *model) applyLoad(l loadResult) tea.Cmd {
 	if l.number != m.loads {
 		return nil
 	}
+
 	m.stale = ""
 	if l.err != nil {
 		m.stale = l.err.Error()
@@ -199,11 +200,13 @@ func (m *model) applyLoad(l loadResult) tea.Cmd {
 		}
 		return tea.Tick(pause, func(time.Time) tea.Msg { return retryMsg{l.number} })
 	}
+
 	m.byName = l.byName
 	m.lists, m.entries, m.more, m.list = l.lists, l.entries, l.more, l.list
 	if m.open != nil && l.of != nil && m.open.ID == l.of.ID && m.open.List == l.of.List { // it may have been closed since
 		m.open = l.open
 	}
+
 	if m.list != "" || m.place >= firstList {
 		m.place = today
 		for i := range m.lists {
@@ -212,10 +215,12 @@ func (m *model) applyLoad(l loadResult) tea.Cmd {
 			}
 		}
 	}
+
 	m.later = 0
 	if m.search == "" && m.filter == "" {
 		m.entries, m.later = show.Started(m.entries, m.now())
 	}
+
 	m.readFor = new(m.scope())
 	m.buildRows()
 	return nil
@@ -261,6 +266,7 @@ func (m *model) buildRows() {
 	default:
 		m.fold()
 	}
+
 	if at < len(was) && was[at].Entry != nil {
 		for i, r := range m.rows {
 			if r.Entry != nil && r.ID == was[at].ID && r.List == was[at].List {

@@ -58,10 +58,12 @@ func (m *model) screen() string {
 	if m.help {
 		return m.helpPage()
 	}
+
 	left, right := m.placeWidth(), m.todoWidth()
 	var b strings.Builder
 	b.WriteString(m.paint(bold, cli.Pad("todo", left)) + " │ " + m.paint(bold, cli.Cut(m.heading(), right)) + "\n")
 	b.WriteString(strings.Repeat("─", left) + "─┼─" + strings.Repeat("─", right) + "\n")
+
 	line := m.rowLine
 	at := m.scrollOffset(m.row, len(m.rows))
 	if m.open != nil {
@@ -74,10 +76,12 @@ func (m *model) screen() string {
 			return ""
 		}
 	}
+
 	places := m.scrollOffset(m.place, firstList+len(m.lists))
 	for i := range m.lines() {
 		b.WriteString(m.placeLine(places+i, left) + " │ " + line(at+i, right) + "\n")
 	}
+
 	if m.failed.why != "" { // the field needs the bottom line
 		b.WriteString(m.paint(red, cli.Cut(cli.Safe(m.failed.why), m.width)) + "\n")
 	} else {
@@ -136,6 +140,7 @@ func (m *model) rowLine(i, width int) string {
 		}
 		return ""
 	}
+
 	r := m.rows[i]
 	here := i == m.row && m.pane == todoPane
 	if r.Entry == nil {
@@ -148,6 +153,7 @@ func (m *model) rowLine(i, width int) string {
 		}
 		return m.paint(strings.TrimSuffix(bold+";"+r.colour, ";"), text)
 	}
+
 	text := strings.Repeat("  ", r.depth) + map[bool]string{true: "☑ ", false: "☐ "}[r.Done] + cli.Safe(r.Title)
 	after := m.details(r.Entry, width/2)
 	room := width
@@ -155,6 +161,7 @@ func (m *model) rowLine(i, width int) string {
 		room -= cli.Width(after) + 1
 	}
 	text = cli.Pad(cli.Cut(text, room), room)
+
 	if here {
 		return m.paint(reverse, cli.Pad(text+" "+after, width))
 	}
@@ -237,6 +244,7 @@ func (m *model) footer() string {
 	case m.message != "":
 		return m.paint(green, cli.Cut(cli.Safe(m.message), m.width))
 	}
+
 	state := "a add · space done · Enter open · ? help"
 	if m.open != nil {
 		state = "Esc back · e title · t when · 1-9 priority · # tags · n notes · s subtask"

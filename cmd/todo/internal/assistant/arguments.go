@@ -32,6 +32,7 @@ func readArguments(raw json.RawMessage, schema *jsonschema.Resolved, in any) err
 			return fmt.Errorf("the arguments must be a JSON object: %w", err)
 		}
 	}
+
 	given := map[string]any{}
 	for name, value := range sent {
 		if text, ok := value.(string); ok && schema.Schema().Properties[name] != nil {
@@ -41,9 +42,11 @@ func readArguments(raw json.RawMessage, schema *jsonschema.Resolved, in any) err
 			given[name] = value
 		}
 	}
+
 	if err := schema.Validate(given); err != nil {
 		return fmt.Errorf(`validating "arguments": %w`, err)
 	}
+
 	if listener, ok := in.(interface{ sent(map[string]any) }); ok {
 		listener.sent(sent)
 	}

@@ -65,6 +65,7 @@ func addTool[In any](s *mcp.Server, t *mcpTools, hints mcp.ToolAnnotations, name
 	if err != nil {
 		panic(err) // the input types are fixed
 	}
+
 	tool := &mcp.Tool{Name: name, Description: does, Annotations: &hints, InputSchema: schema.Schema()}
 	s.AddTool(tool, func(ctx context.Context, req *mcp.CallToolRequest) (*mcp.CallToolResult, error) {
 		var in In
@@ -76,11 +77,13 @@ func addTool[In any](s *mcp.Server, t *mcpTools, hints mcp.ToolAnnotations, name
 		if err == nil {
 			out, err = do(ctx, in)
 		}
+
 		if err != nil {
 			var refusal mcp.CallToolResult
 			refusal.SetError(t.advise(err))
 			return &refusal, nil
 		}
+
 		text, err := json.Marshal(out)
 		return &mcp.CallToolResult{Content: []mcp.Content{&mcp.TextContent{Text: string(text)}}, StructuredContent: json.RawMessage(text)}, err
 	})

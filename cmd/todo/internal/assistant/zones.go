@@ -18,11 +18,13 @@ func (t *mcpTools) localize(ctx context.Context, entries ...*api.Entry) error {
 	if err != nil {
 		return nil
 	}
+
 	lists := map[string]api.List{}
 	for _, e := range entries {
 		if e.Time == "" {
 			continue
 		}
+
 		stored, err := due.Zone(e.TZ)
 		if err != nil {
 			l, known := lists[e.List]
@@ -40,6 +42,7 @@ func (t *mcpTools) localize(ctx context.Context, entries ...*api.Entry) error {
 		if stored == nil || stored.String() == here {
 			continue
 		}
+
 		if at, ok := due.At(&todo.Entry{Date: e.Date, More: &todo.More{Time: e.Time}}, stored); ok {
 			at = at.In(reader)
 			e.Date, e.Time = at.Format(time.DateOnly), at.Format("15:04")

@@ -39,11 +39,13 @@ func (l *load) audit(ctx context.Context, c *api.Client, opt api.ReadOptions) (a
 	if l.byKey {
 		return l.auditKeys(ctx, c, opt)
 	}
+
 	for _, w := range l.workers {
 		for i := range w.ops {
 			w.ops[i].seen = 0
 		}
 	}
+
 	q := api.EntriesQuery{Limit: 1000, Fields: []string{"list", "id", "title"}}
 	if !l.chores {
 		q.From, q.To = "2019-01-01", "2019-12-31" // leaves out the to-dos of readDate
@@ -54,6 +56,7 @@ func (l *load) audit(ctx context.Context, c *api.Client, opt api.ReadOptions) (a
 		}
 		l.found(&a, e)
 	}
+
 	for _, w := range l.workers {
 		for _, op := range w.ops {
 			switch {

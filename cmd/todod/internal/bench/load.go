@@ -155,6 +155,7 @@ func (w *worker) do(ctx context.Context, due time.Duration) {
 		op.key = uint16(w.random.IntN(keyCount))
 		op.list = int32(int(op.key) % w.lists)
 	}
+
 	unsure := false // an earlier try may have been applied
 	give := time.Now().Add(loadPatience)
 	for pause := loadPause; ; pause = min(pause+loadPause, loadPauseMax) {
@@ -163,10 +164,12 @@ func (w *worker) do(ctx context.Context, due time.Duration) {
 		if why == "" {
 			break
 		}
+
 		if again { // also if this operation is given up, because the next one needs a live connection
 			w.closeConn()
 			w.at = (w.at + 1) % len(w.nodes)
 		}
+
 		unsure = unsure || op.outcome == unknown
 		if !again || op.write && !w.keys && op.outcome == unknown || time.Now().After(give) || ctx.Err() != nil {
 			w.failed[why]++
@@ -175,9 +178,11 @@ func (w *worker) do(ctx context.Context, due time.Duration) {
 			}
 			break
 		}
+
 		w.retried[why]++
 		time.Sleep(rand.N(2 * pause))
 	}
+
 	op.done = time.Since(w.begin)
 	w.ops = append(w.ops, op)
 	w.tape.Note(op.done, op.done-op.due, op.outcome == acknowledged)
@@ -206,6 +211,7 @@ func (w *worker) try(op *loadOp) (why string, again bool) {
 		}
 		w.conn, w.in = conn, bufio.NewReader(conn)
 	}
+
 	op.outcome = unknown
 	err := w.conn.SetDeadline(time.Now().Add(loadTry))
 	if err == nil {
@@ -219,6 +225,7 @@ func (w *worker) try(op *loadOp) (why string, again bool) {
 		w.buf.Reset()
 		_, err = w.buf.ReadFrom(res.Body)
 	}
+
 	switch {
 	case errors.Is(err, os.ErrDeadlineExceeded):
 		return "timeout", true
@@ -242,11 +249,13 @@ func (w *worker) request(op *loadOp) []byte {
 	if !op.write {
 		return fmt.Appendf(b, "GET /v1/lists/%s%d/entries?date=%s%s HTTP/1.1\r\nHost: %s\r\n\r\n", w.prefix, op.list, readDate, w.level, host)
 	}
+
 	title, body := w.nextEntry()
 	key := ""
 	if w.keys {
 		key = fmt.Sprintf("Idempotency-Key: load-%s%05d-%09d\r\n", w.prefix, w.number, len(w.ops))
 	}
+
 	if w.byKey {
 		return fmt.Appendf(b, "PUT /v1/lists/%s%d/keys/%d HTTP/1.1\r\nHost: %s\r\nContent-Type: application/json\r\n%sContent-Length: %d\r\n\r\n{\"title\":%q}",
 			w.prefix, op.list, op.key, host, key, len(`{"title":""}`)+len(title), title)
@@ -299,6 +308,7 @@ func (w *worker) classify(op *loadOp, status int, body []byte) (why string, agai
 		op.outcome = acknowledged
 		return "", false
 	}
+
 	var p api.Problem
 	if json.Unmarshal(body, &p) != nil || p.Code == "" {
 		return fmt.Sprintf("http_%d", status), status > http.StatusInternalServerError

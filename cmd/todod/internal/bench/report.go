@@ -58,6 +58,7 @@ func opStatsOf(took []time.Duration, seconds float64) opStats {
 func (r *benchReport) count(l *load, from, to time.Duration) {
 	r.Seconds = (to - from).Seconds()
 	r.Retried, r.Failed = map[string]int{}, map[string]int{}
+
 	var writes, reads, accepted []time.Duration
 	for _, w := range l.workers {
 		for why, n := range w.retried {
@@ -66,6 +67,7 @@ func (r *benchReport) count(l *load, from, to time.Duration) {
 		for why, n := range w.failed {
 			r.Failed[why] += n
 		}
+
 		for _, op := range w.ops {
 			if op.outcome != acknowledged || op.done < from || op.done > to {
 				continue
@@ -78,6 +80,7 @@ func (r *benchReport) count(l *load, from, to time.Duration) {
 			}
 		}
 	}
+
 	r.Writes, r.Reads, r.Accepted = opStatsOf(writes, r.Seconds), opStatsOf(reads, r.Seconds), opStatsOf(accepted, r.Seconds)
 	r.All = opStatsOf(append(writes, reads...), r.Seconds)
 	r.Per1000 = r.NodesCPU / max(float64(r.All.Ops), 1) * 1000

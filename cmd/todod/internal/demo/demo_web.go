@@ -40,8 +40,10 @@ func (d *demo) keepRunning(ctx context.Context) error {
 	if err := d.play(ctx, d.invite); err != nil {
 		return err
 	}
+
 	light := bench.StartWrites(ctx, d.all.Addrs(), demoPrefix, 2, 1, false)
 	defer light.Stop()
+
 	enter := d.enterKeys(ctx)
 	tick := time.NewTicker(watchEvery)
 	defer tick.Stop()

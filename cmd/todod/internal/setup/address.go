@@ -33,11 +33,13 @@ func localAddrs(shared string) (all []localAddr, err error) {
 			conn.Close()
 		}
 	}
+
 	temporary := temporaryAddrs()
 	interfaces, err := net.Interfaces()
 	if err != nil {
 		return nil, nodeerr.Refuse(nodeerr.Conflict, "the node cannot list the addresses of this machine (%v): add AF_NETLINK to RestrictAddressFamilies in its systemd unit, or give an address", nodeerr.Cause(err))
 	}
+
 	for _, i := range interfaces {
 		addrs, err := i.Addrs()
 		if err != nil || i.Flags&net.FlagUp == 0 {

@@ -74,6 +74,7 @@ func adviceFor(c *api.Cluster, records []string) (lines []string) {
 	default:
 		lines = dnsAdvice(c, host, records)
 	}
+
 	if a.Lost != "" {
 		lines = append(lines, "This machine no longer has the address "+a.Lost+" of "+c.ID+": connect it again, or run 'sudo todod setup'.")
 	}
@@ -134,6 +135,7 @@ func sharedAdvice(c *api.Cluster) (lines []string) {
 	default:
 		lines = []string{a.Shared + " is shared by " + strings.Join(a.Standbys, ", ") + "."}
 	}
+
 	if len(a.Outdated) > 0 {
 		lines = append(lines, "Run 'sudo todod setup' again on "+strings.Join(a.Outdated, ", ")+", so that a machine that is cut off gives up the address.")
 	}
@@ -160,6 +162,7 @@ func dnsAdvice(c *api.Cluster, host string, records []string) []string {
 			changes = append(changes, "Add this DNS record for "+m.ID+": "+record(host, ip))
 		}
 	}
+
 	switch {
 	case strings.HasSuffix(host, ".local") || strings.HasSuffix(host, ".ts.net"):
 		return []string{host + " leads only to the machine of that name, so phones and bookmarks fail with it.", shareRemedy}
@@ -169,11 +172,13 @@ func dnsAdvice(c *api.Cluster, host string, records []string) []string {
 	case len(records) > 0 && len(others) == len(records):
 		return append([]string{host + " leads to " + strings.Join(others, ", ") + ", which is no node. A router or load balancer there is fine. Otherwise remove its record, and:"}, changes...)
 	}
+
 	for _, ip := range others {
 		if !strings.Contains(ip, ":") { // an IPv6 address may be the second one of a node
 			changes = append(changes, "No node has the address "+ip+". If its machine is gone, remove this DNS record: "+record(host, ip))
 		}
 	}
+
 	verdict := " leads to " + strings.Join(reached, ", ") + "."
 	switch len(reached) {
 	case 0:

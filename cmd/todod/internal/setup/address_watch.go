@@ -66,6 +66,7 @@ func (c *Chooser) checkAddress(own netip.Addr, last *sighting) error {
 	if err != nil {
 		return err
 	}
+
 	if i := slices.IndexFunc(all, func(a localAddr) bool { return a.ip == own }); i >= 0 {
 		c.lost.Store(false)
 		now := sighting{own, all[i].device, all[i].usual || last.IP == own && last.Usual}
@@ -75,16 +76,19 @@ func (c *Chooser) checkAddress(own netip.Addr, last *sighting) error {
 		*last = now
 		return writeJSON(c.dir(), sightingFile, now)
 	}
+
 	if last.IP != own {
 		return nil
 	}
 	if !c.lost.Swap(true) {
 		c.log.Warn("this machine no longer has the node's address: it waits for another one, or for 'todod setup'", "addr", own)
 	}
+
 	next, ok := last.successor(all)
 	if !ok {
 		return nil
 	}
+
 	chosen := maps.Clone(c.f.chosen)
 	chosen["advertise-raft"] = net.JoinHostPort(next.String(), portOf(chosen["advertise-raft"]))
 	if url := chosen["advertise-http"]; hostOf(url) == own.String() {

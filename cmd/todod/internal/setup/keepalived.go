@@ -156,11 +156,13 @@ func (k *keepalived) install(out io.Writer) (started bool, err error) {
 			return false, fmt.Errorf("write %s: %w", path, nodeerr.Cause(err))
 		}
 	}
+
 	// The check runs as nobody, and root's umask may be strict.
 	check := filepath.Join(k.etc, keepalivedCheck)
 	if err := cmp.Or(os.Chmod(filepath.Dir(check), 0o755), os.Chmod(check, 0o644)); err != nil {
 		return false, fmt.Errorf("make %s readable: %w", check, nodeerr.Cause(err))
 	}
+
 	fmt.Fprint(out, selinuxAdvice(selinuxMode))
 	if !hasSystemd(k.etc) {
 		_, err := fmt.Fprintf(out, "systemd does not run here. Start this command as root, now and at every boot:\n\n  %s\n\n", k.command())

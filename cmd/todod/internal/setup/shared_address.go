@@ -63,6 +63,7 @@ func planKeepalived(ctx context.Context, etc, shared string, cluster *api.Cluste
 	if err != nil {
 		return nil, errors.New(nodeerr.As(err).Detail)
 	}
+
 	k := &keepalived{shared: ip, device: own.device, etc: etc}
 	if k.daemon, err = findKeepalived(); err != nil {
 		return nil, err
@@ -81,6 +82,7 @@ func planKeepalived(ctx context.Context, etc, shared string, cluster *api.Cluste
 			return nil, fmt.Errorf("keepalived cannot be configured with %q: use only letters, digits and _ . / + - in that name", word)
 		}
 	}
+
 	old, _ := os.ReadFile(filepath.Join(etc, keepalivedConfig))
 	switch used, who := whoHas(ctx, ip, cluster); {
 	case isOtherCopy(who, ip, all, cluster):
@@ -146,12 +148,14 @@ func shareAddress(ctx context.Context, c *api.Client, out io.Writer, k *keepaliv
 	if err != nil || cluster.Address == nil {
 		return err
 	}
+
 	if cluster.Address.Shared == "" {
 		if old, _ := os.ReadFile(filepath.Join(etc, keepalivedConfig)); !strings.Contains(string(old), "check-address "+local+" ") {
 			return nil // there is none, or it belongs to another node of this machine
 		}
 		return removeKeepalived(etc)
 	}
+
 	if k == nil {
 		if k, err = planKeepalived(ctx, etc, cluster.Address.Shared, &cluster); err != nil {
 			return err
@@ -163,6 +167,7 @@ func shareAddress(ctx context.Context, c *api.Client, out io.Writer, k *keepaliv
 	if started, err := k.install(out); !started || err != nil {
 		return err
 	}
+
 	ctx, cancel := context.WithTimeout(ctx, standbyTimeout)
 	defer cancel()
 	err = operator.PollUntil(ctx, "keepalived ('journalctl -u "+addressUnit+"' has its log)", func() (bool, error) {
@@ -172,6 +177,7 @@ func shareAddress(ctx context.Context, c *api.Client, out io.Writer, k *keepaliv
 	if err != nil {
 		return err
 	}
+
 	ctx, cancel = context.WithTimeout(ctx, holderTimeout)
 	defer cancel()
 	_ = operator.PollUntil(ctx, "", func() (bool, error) { // the caller prints a problem that stays
