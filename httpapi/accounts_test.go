@@ -78,7 +78,8 @@ func TestTargetsEndWithTheirMaker(t *testing.T) {
 		h.must("ann", "POST", "/v1/lists/l/entries", remindIn("c", time.Minute))
 		h.wantSent(2*time.Minute, "idle c", "laptop c", "old c")
 		var left api.Reminders
-		if h.must("ann", "GET", "/v1/reminders", "").decode(&left); len(left.Targets) != 3 {
+		h.must("ann", "GET", "/v1/reminders", "").decode(&left)
+		if len(left.Targets) != 3 {
 			h.t.Errorf("the targets are %+v, want those of idle, laptop and old", left.Targets)
 		}
 	})

@@ -226,7 +226,8 @@ func TestWhoDidWhat(t *testing.T) {
 		}
 	}
 	var history api.History
-	if p.as("bob", "GET", binsOfEve+"/history", "").decode(&history); len(history.Changes) != 2 || history.Changes[1].Rev != 0 {
+	p.as("bob", "GET", binsOfEve+"/history", "").decode(&history)
+	if len(history.Changes) != 2 || history.Changes[1].Rev != 0 {
 		t.Errorf("the history must have the completion and one add: %+v", history.Changes)
 	}
 	p.as("sam", "GET", "/v1/lists/ann%2Fhome/activity", "").want(404, "")

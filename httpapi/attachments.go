@@ -134,7 +134,8 @@ func (req *request) checkRoom() error {
 			return nil
 		}
 		code = r.CheckUpload(upload)
-		if r.Close(); code != fsm.AttachmentsFull && code != fsm.OverQuota {
+		r.Close()
+		if code != fsm.AttachmentsFull && code != fsm.OverQuota {
 			return nil
 		}
 	}
@@ -207,7 +208,8 @@ func (req *request) copyAttachment(to io.Writer, file *todo.Attachment) error {
 			return err
 		}
 		chunk = r.AppendChunk(chunk[:0], file, offset)
-		if r.Close(); len(chunk) == 0 {
+		r.Close()
+		if len(chunk) == 0 {
 			return errors.New("an attached file was deleted meanwhile")
 		}
 		if _, err := to.Write(chunk); err != nil {

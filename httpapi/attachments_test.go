@@ -78,7 +78,8 @@ func (w *world) wantStored(bytes int, header ...string) {
 	w.t.Helper()
 	w.node.set(func(g *groupState) { g.cluster.GroupVersion = 3 })
 	var c api.Cluster
-	if w.do("GET", "/v1/cluster", "", header...).decode(&c); c.Attachments == nil || c.Attachments.UsedBytes != int64(bytes) {
+	w.do("GET", "/v1/cluster", "", header...).decode(&c)
+	if c.Attachments == nil || c.Attachments.UsedBytes != int64(bytes) {
 		w.t.Errorf("attachments take %+v, want %d bytes", c.Attachments, bytes)
 	}
 }

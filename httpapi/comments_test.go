@@ -49,7 +49,8 @@ func TestComments(t *testing.T) {
 	p.as("ann", "POST", "/v1/lists/home/entries/2/attachments?name=Invoice.pdf", "%PDF-1.7").asComment()
 	for path, id := range map[string]int{"search?q=washer": 1, "search?q=secret+invoice": 2, "entries?filter=has:comments": 1, "entries?has=attachments": 2} {
 		var found api.FoundEntries
-		if p.as("bob", "GET", "/v1/"+path, "").decode(&found); len(found.Entries) != 1 || found.Entries[0].ID != uint64(id) || found.Entries[0].Notes != "" {
+		p.as("bob", "GET", "/v1/"+path, "").decode(&found)
+		if len(found.Entries) != 1 || found.Entries[0].ID != uint64(id) || found.Entries[0].Notes != "" {
 			t.Errorf("%s finds %+v", path, found.Entries)
 		}
 	}

@@ -26,7 +26,8 @@ func eachSeed(t *testing.T, check func(d *davDice, f davFile)) {
 	t.Parallel()
 	w := newDAVWorld(t)
 	for _, seed := range testseed.Cases(t, *davSeeds) {
-		if check(&davDice{Rand: rand.New(rand.NewPCG(seed, 0)), seed: int(seed)}, w.file(fmt.Sprint("seed", seed))); t.Failed() {
+		check(&davDice{Rand: rand.New(rand.NewPCG(seed, 0)), seed: int(seed)}, w.file(fmt.Sprint("seed", seed)))
+		if t.Failed() {
 			t.Fatalf("with seed %d", seed)
 		}
 	}

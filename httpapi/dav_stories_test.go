@@ -147,11 +147,13 @@ func TestDAVLongDescription(t *testing.T) {
 	f.put(shortObject("DESCRIPTION:" + long))
 	for cut := 1; cut <= 2; cut++ {
 		f.step("patch", fmt.Sprintf(`"notes":%q,"date":"2031-03-0%d"`, f.stored().More.Notes[1:], cut))
-		if f.step("edit", "SUMMARY:a -- SUMMARY:aa"); !strings.Contains(f.text(), "DESCRIPTION:"+long[cut:]+"\n") {
+		f.step("edit", "SUMMARY:a -- SUMMARY:aa")
+		if !strings.Contains(f.text(), "DESCRIPTION:"+long[cut:]+"\n") {
 			t.Fatalf("after correction %d the object has %d bytes", cut, len(f.text()))
 		}
 	}
-	if f.step("patch", `"notes":"new"`); !strings.Contains(f.text(), "DESCRIPTION:new\n") {
+	f.step("patch", `"notes":"new"`)
+	if !strings.Contains(f.text(), "DESCRIPTION:new\n") {
 		t.Error("replaced notes kept the old end")
 	}
 }
@@ -164,7 +166,8 @@ func TestDAVAcceptsItsStatedSize(t *testing.T) {
 	fmt.Sscan(all[0].props["max-resource-size"].Value(), &size)
 	for head, unit := range map[string]string{"ATTACH;ENCODING=BASE64;VALUE=BINARY:": "QUJD", "DESCRIPTION:": `"`, "X-A:": "1\nX-A:"} {
 		lines := head + strings.Repeat(unit, (size-len(shortObject(head)))/len(unit))
-		if f.put(shortObject(lines)); size < 48<<10 || !strings.Contains(f.text(), lines) {
+		f.put(shortObject(lines))
+		if size < 48<<10 || !strings.Contains(f.text(), lines) {
 			t.Errorf("%s of %d bytes did not come back", head, size)
 		}
 	}
@@ -238,7 +241,8 @@ func TestDAVPutBringsBackSubtask(t *testing.T) {
 	}
 	w.do("DELETE", "/v1/lists/home/entries/2", "").want(204, "")
 	g := davFile{w, "home", "g"}
-	if g.put(vtodo("UID:g", "DUE:20310303", "RRULE:FREQ=DAILY", "STATUS:COMPLETED")); !g.step("api", `"id":3,"date":"2031-03-04"`) {
+	g.put(vtodo("UID:g", "DUE:20310303", "RRULE:FREQ=DAILY", "STATUS:COMPLETED"))
+	if !g.step("api", `"id":3,"date":"2031-03-04"`) {
 		t.Errorf("restored and completed: %v", g.fields())
 	}
 }

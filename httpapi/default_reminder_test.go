@@ -112,7 +112,8 @@ func TestAssigneesDefaultReminder(t *testing.T) {
 		patch(`"assignee":"ada"`, "", asks)
 		add(timed+`,"assignee":"bob"`, "-PT5M", asks, "Idempotency-Key: the-key-of-a-parcel")
 		first := id
-		if add(timed+`,"assignee":"bob"`, "-PT5M", "Idempotency-Key: the-key-of-a-parcel"); id != first {
+		add(timed+`,"assignee":"bob"`, "-PT5M", "Idempotency-Key: the-key-of-a-parcel")
+		if id != first {
 			t.Errorf("the retry added entry %d after %d", id, first)
 		}
 	})

@@ -188,7 +188,8 @@ func BenchmarkStream(b *testing.B) {
 					req.RemoteAddr = "127.0.0.1:9"
 					req.Header.Set("Authorization", "Bearer "+p.secrets["bob"])
 					w := endAt{httptest.NewRecorder(), c.until, end}
-					if p.srv.ServeHTTP(w, req); ctx.Err() == nil {
+					p.srv.ServeHTTP(w, req)
+					if ctx.Err() == nil {
 						b.Fatal(w.Body)
 					}
 				}

@@ -90,7 +90,8 @@ func (req *request) follow(list string) error {
 		req.w.Header().Set("Preference-Applied", "heartbeat="+strconv.Itoa(int(every.Seconds())))
 	}
 
-	if req.beginStream(); req.r.Method != http.MethodHead {
+	req.beginStream()
+	if req.r.Method != http.MethodHead {
 		f.run()
 	}
 	return nil

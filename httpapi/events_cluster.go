@@ -49,7 +49,8 @@ func clusterEvents(req *request) error {
 	defer context.AfterFunc(req.s.ctx, cancel)()
 
 	ctl := req.control()
-	if req.beginStream(); req.r.Method == http.MethodHead {
+	req.beginStream()
+	if req.r.Method == http.MethodHead {
 		return nil
 	}
 	b := []byte("retry: 1000\n\n")

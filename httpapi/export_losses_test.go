@@ -86,7 +86,8 @@ func TestManualNamesWhatExportsLose(t *testing.T) {
 			named = append(named, string(m[1]))
 		}
 		slices.Sort(lost)
-		if slices.Sort(named); !slices.Equal(lost, named) {
+		slices.Sort(named)
+		if !slices.Equal(lost, named) {
 			t.Errorf("%s loses %v, but deploy/docs/import-export.md names %v: %v", name, lost, named, back)
 		}
 		if said := regexp.MustCompile("[a-z]+").FindAllString(headers[name], -1); !slices.Equal(lost, said) {

@@ -19,7 +19,8 @@ func sample(t *testing.T, name string, v reflect.Value) {
 		v.Set(reflect.New(v.Type().Elem()))
 		sample(t, name, v.Elem())
 	case reflect.String:
-		if v.SetString("a " + name); name == "RepeatFrom" {
+		v.SetString("a " + name)
+		if name == "RepeatFrom" {
 			v.SetString("done")
 		}
 	case reflect.Bool:

@@ -176,7 +176,8 @@ func TestImportedToDosWereNotDoneToday(t *testing.T) {
 	w.do("GET", "/v1/lists/bob/entries/1", "").contains(`"completed":"2020-01-05T10:00:00`)
 	w.do("GET", "/v1/lists/bob/entries/2", "").contains(`"completed":"2020-02-01T12:00:00`)
 	var e api.Entry
-	if w.do("GET", "/v1/lists/bob/entries/3", "").decode(&e); e.Completed == nil || w.srv.cfg.Now().Sub(*e.Completed).Hours() < 47 {
+	w.do("GET", "/v1/lists/bob/entries/3", "").decode(&e)
+	if e.Completed == nil || w.srv.cfg.Now().Sub(*e.Completed).Hours() < 47 {
 		t.Errorf("completed at %v", e.Completed)
 	}
 }

@@ -59,7 +59,8 @@ func TestNewReadingOfAFileReplacesNoEdit(t *testing.T) {
 			t.Run(name, func(t *testing.T) {
 				w := newWorld(t)
 				w.do("POST", "/v1/lists/bob/import?tz=UTC", c.former).want(http.StatusOK, "")
-				if w.ageHashes(c.id); edited {
+				w.ageHashes(c.id)
+				if edited {
 					w.patchBob(int(c.id), "{"+c.edit+"}")
 				}
 				for range 2 {

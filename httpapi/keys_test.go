@@ -27,7 +27,8 @@ func (a *answer) entry(status int) (e api.Entry) {
 func (a *answer) current() api.Entry {
 	a.t.Helper()
 	var p api.Problem
-	if a.decode(&p); p.Current == nil {
+	a.decode(&p)
+	if p.Current == nil {
 		a.t.Fatalf("%s: no current in %s", a.what, a.body)
 	}
 	return *p.Current

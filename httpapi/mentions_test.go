@@ -27,7 +27,8 @@ func mentionsIn(all ...api.Comment) string {
 func (h *household) wantMentions(entry, want string) {
 	h.t.Helper()
 	var all api.Comments
-	if h.must("ann", "GET", entry+"/comments", "").decode(&all); mentionsIn(all.Comments...) != want {
+	h.must("ann", "GET", entry+"/comments", "").decode(&all)
+	if mentionsIn(all.Comments...) != want {
 		h.t.Errorf("%s has the mentions %q, want %q", entry, mentionsIn(all.Comments...), want)
 	}
 }
@@ -157,7 +158,8 @@ func TestLongNewsTakeTurns(t *testing.T) {
 		for range slotRows*rowBytes/size + 1 {
 			h.say("ann", tapPath, strings.Repeat("@a  ", size/4)+".")
 		}
-		if h.wantNews("bob"); len(h.srv.slots) != 0 {
+		h.wantNews("bob")
+		if len(h.srv.slots) != 0 {
 			t.Error("the read has kept its slot")
 		}
 		for range cap(h.srv.slots) {
@@ -165,13 +167,15 @@ func TestLongNewsTakeTurns(t *testing.T) {
 		}
 		h.wantNews("ada")
 		late := h.open("bob", "GET", "/v1/news", "", "Prefer: wait=1")
-		if h.pass(time.Second); !strings.Contains(late.body.String(), string(api.CodeOverloaded)) {
+		h.pass(time.Second)
+		if !strings.Contains(late.body.String(), string(api.CodeOverloaded)) {
 			t.Errorf("after its deadline the read has answered %q", late.news())
 		}
 
 		left := h.open("bob", "GET", "/v1/news", "")
 		left.end()
-		if synctest.Wait(); left.Code != http.StatusServiceUnavailable {
+		synctest.Wait()
+		if left.Code != http.StatusServiceUnavailable {
 			t.Error("the read goes on after its client has left")
 		}
 	})

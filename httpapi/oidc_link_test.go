@@ -40,7 +40,8 @@ func TestLinkAlwaysAsks(t *testing.T) {
 		f.do("POST", "/v1/session/oidc", `{"confirm":false}`, asked).want(200, `{"link":"/welcome?oidc=notMine#`+code+`"}`)
 	}
 	v := f.begin(`{}`)
-	if v.finish(v.token(nil), "/signin?oidc=unknown"); v.query.Get("scope") != "openid" {
+	v.finish(v.token(nil), "/signin?oidc=unknown")
+	if v.query.Get("scope") != "openid" {
 		t.Errorf("a sign-in asks for %v", v.query)
 	}
 

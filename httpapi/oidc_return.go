@@ -116,7 +116,8 @@ func (req *request) finishFlow() (f *provider.Flow, err error) {
 		return f, cmp.Or[error](req.keepFlow(&s.Provider, f), detour(questionPage))
 	}
 
-	if req.setCookie(flowCookie, "", 0); err != nil {
+	req.setCookie(flowCookie, "", 0)
+	if err != nil {
 		return f, err
 	}
 	return f, req.applyFlow(&s, f, account)
@@ -146,7 +147,8 @@ func (req *request) answerQuestion(yes bool) (*provider.Flow, error) {
 	if f == nil || f.Pending.ID == "" {
 		return nil, outcomeExpired
 	}
-	switch req.setCookie(flowCookie, "", 0); {
+	req.setCookie(flowCookie, "", 0)
+	switch {
 	case !yes:
 		return f, outcomeNotMine
 	case req.hasExpired(f, &s):

@@ -163,7 +163,8 @@ func TestWrongProviderChangesNothing(t *testing.T) {
 	} {
 		a := f.put(c[0], c[1]).want(400, "")
 		var p api.Problem
-		if a.decode(&p); !strings.Contains(p.Detail, c[2]) || strings.Contains(a.body, testClientSecret) {
+		a.decode(&p)
+		if !strings.Contains(p.Detail, c[2]) || strings.Contains(a.body, testClientSecret) {
 			t.Errorf("%q: got %s, want it to say %q without the secret", c[0], a.body, c[2])
 		}
 	}

@@ -17,7 +17,8 @@ func TestProviderBelowVersion3(t *testing.T) {
 		h.as("ann", "DELETE", "/v1/session/oidc", "").problem(api.CodeVersion, "not_applied")
 		for _, who := range []string{"", "ann"} {
 			var ways api.SignInWays
-			if h.must(who, "GET", "/v1/session/oidc", "").decode(&ways); ways != (api.SignInWays{}) {
+			h.must(who, "GET", "/v1/session/oidc", "").decode(&ways)
+			if ways != (api.SignInWays{}) {
 				t.Errorf("%q is offered %+v", who, ways)
 			}
 		}

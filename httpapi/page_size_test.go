@@ -80,7 +80,8 @@ func TestPagesEndByBytes(t *testing.T) {
 	}
 	cursor = w.wantPages(sync, cursor, largeCount)
 	var page api.Entries
-	if w.do("GET", list+"entries?fields=id", "").decode(&page); len(page.Entries) != largeCount {
+	w.do("GET", list+"entries?fields=id", "").decode(&page)
+	if len(page.Entries) != largeCount {
 		t.Errorf("a page of ids has %d", len(page.Entries))
 	}
 
@@ -99,7 +100,8 @@ func TestSearchPages(t *testing.T) {
 	w := newWorld(t, withoutHostCheck)
 	w.addLarge(`a "b"`)
 	var whole, first api.Search
-	if w.do("GET", "/v1/search?q=large", "").decode(&whole); len(whole.Entries) != largeCount || whole.More || whole.Next != "" {
+	w.do("GET", "/v1/search?q=large", "").decode(&whole)
+	if len(whole.Entries) != largeCount || whole.More || whole.Next != "" {
 		t.Errorf("a client without cursors gets %d to-dos", len(whole.Entries))
 	}
 	for _, word := range []string{"large", "lagre"} {
@@ -120,7 +122,8 @@ func TestScansEndWithTheClient(t *testing.T) {
 	leave()
 	for _, path := range []string{"/v1/entries?q=none", "/v1/entries?sort=title", "/v1/search?q=none", "/v1/lists/a/entries?done=true"} {
 		rec := httptest.NewRecorder()
-		if w.srv.ServeHTTP(rec, httptest.NewRequestWithContext(gone, "GET", path, nil)); !strings.Contains(rec.Body.String(), problem.ErrTooMuch.Detail) {
+		w.srv.ServeHTTP(rec, httptest.NewRequestWithContext(gone, "GET", path, nil))
+		if !strings.Contains(rec.Body.String(), problem.ErrTooMuch.Detail) {
 			t.Errorf("%s: %d %.100s", path, rec.Code, rec.Body)
 		}
 	}

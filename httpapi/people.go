@@ -323,7 +323,8 @@ func (req *request) lacksAccounts() bool {
 			return false // the write reports it
 		}
 		has := r.HasAccounts()
-		if r.Close(); has {
+		r.Close()
+		if has {
 			return false
 		}
 	}

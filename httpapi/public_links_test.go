@@ -97,7 +97,8 @@ func TestPublicLinks(t *testing.T) {
 		h.pass(2 * time.Hour)
 		h.as("", "GET", plain, "").want(404, "")
 		var left api.PublicLinks
-		if h.must("ann", "GET", "/v1/lists/shop/links", "").decode(&left); len(left.Links) != 1 || left.Links[0].Name != "Cook" {
+		h.must("ann", "GET", "/v1/lists/shop/links", "").decode(&left)
+		if len(left.Links) != 1 || left.Links[0].Name != "Cook" {
 			t.Fatalf("the links after two days: %+v", left)
 		}
 		h.must("ann", "DELETE", "/v1/lists/shop/links/"+left.Links[0].ID, "")

@@ -35,7 +35,8 @@ func TestOutlookCountsOnlyOwnLists(t *testing.T) {
 	p.as("ann", "POST", "/v1/lists/home/entries", `{"title":"a"}`).want(201, "")
 	for name, want := range map[string]int{"ann": 1, "eve": 0} {
 		var got api.Outlook
-		if p.as(name, "GET", "/v1/entries/outlook", "").want(200, "").decode(&got); got.NoDate != want {
+		p.as(name, "GET", "/v1/entries/outlook", "").want(200, "").decode(&got)
+		if got.NoDate != want {
 			t.Errorf("%s: got %+v, want %d without a date", name, got, want)
 		}
 	}

@@ -89,7 +89,8 @@ func benchmarkPage(b *testing.B, s *Server, target string) string {
 	b.ReportAllocs()
 	for b.Loop() {
 		w := httptest.NewRecorder()
-		if s.ServeHTTP(w, r); w.Code != 200 {
+		s.ServeHTTP(w, r)
+		if w.Code != 200 {
 			b.Fatal(w.Body)
 		}
 	}
@@ -125,7 +126,8 @@ func BenchmarkFindInManyLists(b *testing.B) {
 	}
 	for b.Loop() {
 		w := httptest.NewRecorder()
-		if s.ServeHTTP(w, httptest.NewRequest("GET", "/v1/entries?sort=title&q=nowhere", nil)); w.Code != 200 {
+		s.ServeHTTP(w, httptest.NewRequest("GET", "/v1/entries?sort=title&q=nowhere", nil))
+		if w.Code != 200 {
 			b.Fatal(w.Body)
 		}
 	}

@@ -179,7 +179,8 @@ func (req *request) checkLanguage(lang string) error {
 			return err
 		}
 		version := r.Version()
-		if r.Close(); version >= 4 {
+		r.Close()
+		if version >= 4 {
 			return nil
 		}
 	}

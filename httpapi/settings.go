@@ -136,7 +136,8 @@ func (req *request) tryMonitor(to *string) error {
 		return err
 	}
 	version := r.Version()
-	if r.Close(); version < 3 { // the command is refused, so the monitor must get no beat
+	r.Close()
+	if version < 3 { // the command is refused, so the monitor must get no beat
 		return nil
 	}
 	ctx, cancel := context.WithTimeout(req.r.Context(), req.s.cfg.RequestTimeout)

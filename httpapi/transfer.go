@@ -57,7 +57,8 @@ func (req *request) failAndDrain(err error) {
 		_ = req.control().EnableFullDuplex() // else net/http reads the body first
 		req.w.Header()["Connection"] = closes
 	}
-	if req.fail(err); req.r.ProtoMajor == 1 || req.r.Header["Sec-Fetch-Mode"] != nil {
+	req.fail(err)
+	if req.r.ProtoMajor == 1 || req.r.Header["Sec-Fetch-Mode"] != nil {
 		_ = req.control().Flush()
 		req.drain()
 	}

@@ -16,7 +16,8 @@ func TestRestoreList(t *testing.T) {
 	w.do("POST", "/v1/lists/bob/restore", "", `If-Match: "7.1"`).problem(api.CodePrecondition, "not_applied", "")
 	w.do("POST", "/v1/lists/bob/restore", "").want(200, `{"name":"bob","entries":1,"open":1,"rev":3}`).has("ETag", `"7.3"`)
 	var found api.Search
-	if w.do("GET", "/v1/search?q=milk", "").want(200, "").decode(&found); len(found.Entries) != 1 {
+	w.do("GET", "/v1/search?q=milk", "").want(200, "").decode(&found)
+	if len(found.Entries) != 1 {
 		t.Errorf("the search finds %+v", found)
 	}
 

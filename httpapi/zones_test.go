@@ -78,7 +78,8 @@ func TestTypedTimeIsThatOfTheTypist(t *testing.T) {
 			{"bob", "own/entries" + fromNewYork, `{"quick":"It follows today 6pm"}`, ""},
 		} {
 			var e api.Entry
-			if h.must(c.person, "POST", listsPrefix+c.path, c.body).decode(&e); e.TZ != c.tz {
+			h.must(c.person, "POST", listsPrefix+c.path, c.body).decode(&e)
+			if e.TZ != c.tz {
 				h.t.Errorf("%s is stored with the zone %q, want %q", c.body, e.TZ, c.tz)
 			}
 		}
@@ -113,7 +114,8 @@ func TestGuestInAnotherZoneGoesByTheInstant(t *testing.T) {
 		want("filter=overdue&sort=due", "all day, early, late")
 
 		var next api.Entry // it is still 31 December in New York, so no evening is skipped
-		if h.must("bob", "PATCH", "/v1/lists/ann%2Fl/entries/1"+fromBerlin, `{"done":true}`).decode(&next); next.Date != "2000-01-01" || next.Time != "23:45" || next.TZ != "" {
+		h.must("bob", "PATCH", "/v1/lists/ann%2Fl/entries/1"+fromBerlin, `{"done":true}`).decode(&next)
+		if next.Date != "2000-01-01" || next.Time != "23:45" || next.TZ != "" {
 			h.t.Errorf("the next occurrence is on %s at %s %s, want 2000-01-01 at 23:45", next.Date, next.Time, next.TZ)
 		}
 	})

@@ -39,7 +39,8 @@ func TestProcess(t *testing.T) {
 	if !p.Running() {
 		t.Error("the process is not running")
 	}
-	if p.Kill(); p.Running() || p.Code != -1 {
+	p.Kill()
+	if p.Running() || p.Code != -1 {
 		t.Errorf("after SIGKILL: got exit code %d, want -1", p.Code)
 	}
 }

@@ -134,7 +134,8 @@ func (t thread) download(ctx context.Context, c api.Comment, opt api.ReadOptions
 			return nil, err
 		}
 		content, _ := io.ReadAll(io.LimitReader(d, todo.MaxAttachment)) // the hash shows a failure
-		if d.Close(); hasHash(content, c.Attachment) {
+		d.Close()
+		if hasHash(content, c.Attachment) {
 			return content, nil
 		}
 	}

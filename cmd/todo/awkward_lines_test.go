@@ -131,7 +131,8 @@ func checkAwkwardLines(t *testing.T, prefix string, column int) {
 			t.Errorf("todo %s: got %s, want %s:\n%s", line, got, atLeast, screen)
 		}
 	}
-	if t.Logf("these lines ask: %q", newQuestions); len(newQuestions) > maxNewQuestions {
+	t.Logf("these lines ask: %q", newQuestions)
+	if len(newQuestions) > maxNewQuestions {
 		t.Errorf("more than %d lines ask that need no question", maxNewQuestions)
 	}
 }

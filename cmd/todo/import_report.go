@@ -78,7 +78,8 @@ func remarkLines(lines []api.ImportLine) (all []string) {
 		for _, text := range l.Remarks {
 			key := remark{l.File, l.Did, text}
 			at := places[key]
-			if delete(places, key); len(at) == 1 {
+			delete(places, key)
+			if len(at) == 1 {
 				single = append(single, text)
 			} else if len(at) > 1 {
 				all = append(all, fmt.Sprintf("%s%s (%d times%s)", start, text, len(at), furtherLines(slices.Compact(at)[1:])))

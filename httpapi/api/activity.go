@@ -35,7 +35,8 @@ func (c *EntryChange) Completes() bool {
 // person with that name. A limit of 0 means 100.
 func (c *Client) Activity(ctx context.Context, list, by string, limit int, cursor string, opt ReadOptions) (Activity, Meta, error) {
 	v := url.Values{}
-	if page(v, limit, cursor); by != "" {
+	page(v, limit, cursor)
+	if by != "" {
 		v.Set("by", by)
 	}
 	return read[Activity](ctx, c, listPath(list)+"/activity", v, opt)

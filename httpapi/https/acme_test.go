@@ -32,7 +32,8 @@ func TestRetry(t *testing.T) {
 		if n := refusalsIn(72 * time.Hour); n != 3 {
 			t.Errorf("%d refusals in three later days", n)
 		}
-		if s.after(nil); s.Pause != 0 || s.Error != "" {
+		s.after(nil)
+		if s.Pause != 0 || s.Error != "" {
 			t.Errorf("after a success: %+v", s)
 		}
 	})

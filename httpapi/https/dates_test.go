@@ -126,7 +126,8 @@ func TestAuthorityWithWrongDates(t *testing.T) {
 				t.Fatal(err)
 			}
 			for _, offset := range []time.Duration{c.offset, c.offset, 0} {
-				if n.offset.Store(int64(offset)); certs.Prepare(t.Context()) != nil {
+				n.offset.Store(int64(offset))
+				if certs.Prepare(t.Context()) != nil {
 					t.Fatal("Prepare failed")
 				}
 			}

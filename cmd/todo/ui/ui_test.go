@@ -431,10 +431,12 @@ func TestUndoWaitsForPendingWrites(t *testing.T) {
 	m := newModel(t.Context(), config())
 	m.list, m.rows = "bob", []row{{Entry: &api.Entry{List: "bob", ID: 1, Title: "x"}}}
 	m.Update(press(' '))
-	if m.Update(press('u')); len(m.pendingUndos) != 1 || m.writing != 1 {
+	m.Update(press('u'))
+	if len(m.pendingUndos) != 1 || m.writing != 1 {
 		t.Errorf("%d undos wait for %d changes", len(m.pendingUndos), m.writing)
 	}
-	if m.Update(writeResult{message: "done: x"}); len(m.pendingUndos) != 0 || m.writing != 1 {
+	m.Update(writeResult{message: "done: x"})
+	if len(m.pendingUndos) != 0 || m.writing != 1 {
 		t.Errorf("then %d undos wait for %d changes", len(m.pendingUndos), m.writing)
 	}
 	m.Update(writeResult{err: errors.New("nothing to undo")})
@@ -469,7 +471,8 @@ func TestUnreachableNode(t *testing.T) {
 // The row that unfolds the done to-dos stays selected when the list is loaded again.
 func TestFoldStaysSelected(t *testing.T) {
 	m := &model{list: "bob", entries: []api.Entry{{ID: 1}, {ID: 2, Done: true}}, row: 1}
-	if m.buildRows(); m.row != 1 {
+	m.buildRows()
+	if m.row != 1 {
 		t.Errorf("row %d of %d is selected", m.row, len(m.rows))
 	}
 }

@@ -25,7 +25,8 @@ func (d *day) keys() {
 	d.sendOK("POST", "/v1/batch", `{"commands":[{"op":"put","list":"`+list+`","key":"gh/13","title":"x","if_none_match":"*"},`+
 		`{"op":"put","list":"`+list+`","key":"other","title":"x"},{"op":"delete","list":"`+list+`","key":"gh/13"}]}`)
 	for e, err := range d.c.AllKeys(ctx, list, "gh/", api.ReadOptions{}) {
-		if d.ok(err); e.UID != "gh/12" {
+		d.ok(err)
+		if e.UID != "gh/12" {
 			d.t.Errorf("the prefix gives %+v", e)
 		}
 	}
@@ -77,12 +78,14 @@ func (d *day) followKeys(since uint64) {
 	ctx, list := d.t.Context(), d.list("keys")
 	q := api.KeysQuery{Filter: "key:t-* & !overdue", TZ: "Europe/Berlin", Fields: []string{"uid"}}
 	page, _, err := d.c.FindKeys(ctx, list, q, api.ReadOptions{})
-	if d.ok(err); len(page.Entries) != 2 {
+	d.ok(err)
+	if len(page.Entries) != 2 {
 		d.t.Errorf("the filter finds %+v", page)
 	}
 
 	for change, err := range d.c.WatchKeys(ctx, list, "t-2", fmt.Sprint(since-1)) {
-		if d.ok(err); change.Items[0].Entry.UID != "t-2" {
+		d.ok(err)
+		if change.Items[0].Entry.UID != "t-2" {
 			d.t.Errorf("the prefix gives %+v", change)
 		}
 		break
@@ -100,7 +103,8 @@ func (d *day) followKeys(since uint64) {
 	_, err = d.c.DeleteKey(ctx, list, "t-1", api.WriteOptions{})
 	d.ok(err)
 	synced, _, err = d.c.Sync(ctx, list, synced.Cursor, 0, api.ReadOptions{})
-	if d.ok(err); !slices.Equal(synced.GoneKeys, []string{"t-1"}) {
+	d.ok(err)
+	if !slices.Equal(synced.GoneKeys, []string{"t-1"}) {
 		d.t.Errorf("after a delete, sync gives %+v", synced)
 	}
 }

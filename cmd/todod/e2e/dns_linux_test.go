@@ -113,7 +113,8 @@ func (s *transcript) await(t *testing.T, source, says string) {
 func (s *transcript) run(m *machine, line string, succeeds bool, says string) string {
 	m.t.Helper()
 	out, err := m.command(line).CombinedOutput()
-	if s.add(line, string(out)); (err == nil) != succeeds || !strings.Contains(string(out), says) {
+	s.add(line, string(out))
+	if (err == nil) != succeeds || !strings.Contains(string(out), says) {
 		m.t.Fatalf("%s: %v, want %q in\n%s", line, err, says, out)
 	}
 	return string(out)

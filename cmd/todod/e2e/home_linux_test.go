@@ -249,7 +249,8 @@ func outliveTheOrderer(t *testing.T, nodes []*machine, device, internet *machine
 		return err
 	}))
 	renewer := lastToOrder(nodes, internet)
-	if t.Logf("n%d ordered the certificate and died, and n%d renewed it", dead+1, renewer+1); renewer == dead {
+	t.Logf("n%d ordered the certificate and died, and n%d renewed it", dead+1, renewer+1)
+	if renewer == dead {
 		t.Error("no other node has answered a challenge")
 	}
 	return slices.Delete(slices.Clone(nodes), dead, dead+1)

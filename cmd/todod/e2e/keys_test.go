@@ -29,7 +29,8 @@ func TestE2ERacingPutsMakeOneToDo(t *testing.T) {
 		}
 		racers.Wait()
 		statuses := []int{answers[key][0].status, answers[key][1].status, answers[key][2].status}
-		if slices.Sort(statuses); !slices.Equal(statuses, []int{200, 200, 201}) {
+		slices.Sort(statuses)
+		if !slices.Equal(statuses, []int{200, 200, 201}) {
 			t.Fatalf("key %d was answered with %v", key, statuses)
 		}
 	}

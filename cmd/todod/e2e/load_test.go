@@ -38,7 +38,8 @@ func startLoad(t *testing.T, nodes []*node, workers int) *load {
 		l.done.Go(func() {
 			for i := 0; ctx.Err() == nil; i++ {
 				title := fmt.Sprintf("w%d-%d", w, i)
-				if l.gate.RLock(); w%2 == 0 {
+				l.gate.RLock()
+				if w%2 == 0 {
 					l.retryWithKey(w, i, title)
 				} else {
 					l.once(w, i, title)

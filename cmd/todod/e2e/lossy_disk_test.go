@@ -416,7 +416,8 @@ func (n *fileNode) Fsync(ctx context.Context, _ fs.FileHandle, _ uint32) syscall
 		clear(n.f.dirty)
 		return syscall.EIO
 	}
-	if n.f.sync(); n.d.harsh { // so a flush of the replica never gets ahead of a log that is not synced
+	n.f.sync()
+	if n.d.harsh { // so a flush of the replica never gets ahead of a log that is not synced
 		n.d.root.syncAll()
 	}
 	return 0

@@ -142,7 +142,8 @@ func (m *monthEnds) run(args ...string) {
 
 func (m *monthEnds) call(tool string, args map[string]any) {
 	res, err := m.assistant.CallTool(m.t.Context(), &mcp.CallToolParams{Name: tool, Arguments: args})
-	if must(m.t, err); res.IsError {
+	must(m.t, err)
+	if res.IsError {
 		m.t.Fatalf("%s %v: %v", tool, args, res.Content[0])
 	}
 }

@@ -111,7 +111,8 @@ func (m *machine) powerOn(id string) {
 		m.run("ip addr del "+sharedIP+"/32 dev eth0", "")
 	}
 	runIP(m.t, "link set "+m.port+" master "+m.bridge)
-	if m.start(id); m.keepalived != nil {
+	m.start(id)
+	if m.keepalived != nil {
 		m.startKeepalived()
 	}
 }

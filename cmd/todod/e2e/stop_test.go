@@ -110,7 +110,8 @@ func TestE2ELogReaderHangsAndEnds(t *testing.T) {
 	}
 	waitFor(t, "the node, while nobody reads its log", ready)
 	second := serve(freeAddr(t)) // the data folder is locked
-	if <-second.Ended; second.Code != 1 {
+	<-second.Ended
+	if second.Code != 1 {
 		t.Errorf("a second process ended with %d", second.Code)
 	}
 	log.Close()
@@ -118,7 +119,8 @@ func TestE2ELogReaderHangsAndEnds(t *testing.T) {
 	p.Signal(syscall.SIGHUP) // which is logged
 	waitFor(t, "the node, without a reader of its log", ready)
 	p.Signal(syscall.SIGTERM)
-	if <-p.Ended; p.Code != 0 {
+	<-p.Ended
+	if p.Code != 0 {
 		t.Errorf("the node ended with %d", p.Code)
 	}
 }

@@ -92,7 +92,8 @@ func (ed *edit) status(next bool) {
 		ed.master.setStatus("COMPLETED")
 		return
 	}
-	if ed.master.setStatus("NEEDS-ACTION"); next || ed.rule() == "" {
+	ed.master.setStatus("NEEDS-ACTION")
+	if next || ed.rule() == "" {
 		return
 	}
 	if override, _ := ed.current(); override != nil {
@@ -332,7 +333,8 @@ func (ed *edit) result(o *Object, next bool) *intake.Todo {
 
 	as := o.clientGroups(v, b)
 	for _, group := range []string{"UID", "SUMMARY", "DESCRIPTION", "CATEGORIES", "COMPLETED"} {
-		if delete(as, group); group != "COMPLETED" || b.Done == ed.before.Done {
+		delete(as, group)
+		if group != "COMPLETED" || b.Done == ed.before.Done {
 			if kept := v.was.As[group]; kept != nil {
 				as[group] = kept
 			}

@@ -133,14 +133,16 @@ func (c *Encoder) todo(e *intake.Todo, x icalX) {
 	if e.Date != "" && (e.Start >= e.Date || slices.Equal(plain["DTSTART"], with("DTSTART", icalWhen(e, e.Date, e.Time)))) {
 		c.addTododProp("START", e.Start) // DTSTART does not express it
 	}
-	if add("RRULE"); !slices.Equal(plain["RRULE"], with("RRULE:", e.Repeat)) {
+	add("RRULE")
+	if !slices.Equal(plain["RRULE"], with("RRULE:", e.Repeat)) {
 		c.addTododProp("REPEAT", e.Repeat)
 	}
 	c.addTododProp("REPEAT-FROM", e.RepeatFrom)
 
 	add("STATUS", "COMPLETED", "PRIORITY", "CATEGORIES", "RELATED-TO")
 	c.lines(slices.DeleteFunc(slices.Clone(x.Lines), func(line string) bool { return strings.HasPrefix(line, excludedDays) }))
-	if add("EXDATE"); c.dav {
+	add("EXDATE")
+	if c.dav {
 		add("RECURRENCE-ID")
 	}
 

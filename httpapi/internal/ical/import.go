@@ -93,7 +93,8 @@ func (im *icalImport) pass(s *todoSet) bool {
 	why, room := "its series is not in the file, or too far from it", 0
 	if s.master != nil {
 		why = "todod cannot follow its series"
-		if s.fold(); s.rule() != "" {
+		s.fold()
+		if s.rule() != "" {
 			why, room = "its series has too many", intake.MaxKept-s.master.size
 		}
 	}

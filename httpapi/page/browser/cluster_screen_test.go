@@ -100,7 +100,8 @@ func connectPhone(t *testing.T, b *tab, node *localnode.Node, axe, fingerprint s
 	if err != nil {
 		t.Fatal(err)
 	}
-	if res.Body.Close(); res.StatusCode != http.StatusMultiStatus {
+	res.Body.Close()
+	if res.StatusCode != http.StatusMultiStatus {
 		t.Errorf("the copied name and password got %s", res.Status)
 	}
 	b.waitText(".phone", "Only this computer reaches todod")

@@ -112,7 +112,8 @@ func (h *providerHome) admin(succeeds bool, input string, args ...string) string
 	cmd := exec.Command(todod, append(args, "--socket", filepath.Join(h.nodes[0].Data, "n1", "admin.sock"))...)
 	cmd.Stdin = strings.NewReader(input)
 	out, err := cmd.CombinedOutput()
-	if h.printed.Write(out); (err == nil) != succeeds {
+	h.printed.Write(out)
+	if (err == nil) != succeeds {
 		h.t.Fatalf("todod %q: %v\n%s", args, err, out)
 	}
 	return string(out)

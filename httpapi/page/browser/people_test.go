@@ -204,7 +204,8 @@ func TestReminderStaysUntilAnswered(t *testing.T) {
 	})
 	b.visit("/")
 	last := shown()
-	if b.wait(`!document.querySelector(".ring-next").checkVisibility()`); last == dismissed || last == snoozed {
+	b.wait(`!document.querySelector(".ring-next").checkVisibility()`)
+	if last == dismissed || last == snoozed {
 		t.Fatalf("the answered reminder of %s is back", last)
 	}
 	node.Kill()

@@ -34,7 +34,8 @@ func upload(t testing.TB, node *localnode.Node, entry, name, content string) {
 	}
 	res, err := http.DefaultClient.Do(req)
 	must(t, err)
-	if res.Body.Close(); res.StatusCode != http.StatusCreated {
+	res.Body.Close()
+	if res.StatusCode != http.StatusCreated {
 		t.Fatalf("upload %s: %s", name, res.Status)
 	}
 }

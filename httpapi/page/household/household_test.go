@@ -255,7 +255,8 @@ func (s *story) deliver(p *person) {
 	a := &answer{questions: sees.Questions}
 	for _, c := range p.queue {
 		a.told, a.confirmed = sees.Told[c.n], sees.Confirmed[c.n]
-		if c.arrive(a); a.told != "" {
+		c.arrive(a)
+		if a.told != "" {
 			s.fail("a change of %s was refused without need: %s", p.name, a.told)
 		}
 	}
@@ -277,7 +278,8 @@ func (s *story) deliver(p *person) {
 	for _, c := range a.asked {
 		decision := pick(s, []string{"keepTheirs", "useMine"})
 		s.note("%s: %s for the %s of %s", p.name, decision, c.Field, c.Todo)
-		if s.do(p, decision, object{"n": c.N}); decision == "useMine" {
+		s.do(p, decision, object{"n": c.N})
+		if decision == "useMine" {
 			c.useMine()
 		}
 		s.sent(p)

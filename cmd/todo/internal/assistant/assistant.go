@@ -43,7 +43,8 @@ type User interface {
 func Serve(ctx context.Context, user User, c *api.Client, in io.Reader, out io.Writer, readOnly bool) error {
 	server := mcp.NewServer(&mcp.Implementation{Name: "todo", Version: cli.Version()}, &mcp.ServerOptions{Instructions: mcpInstructions})
 	tools := &mcpTools{user: user, client: c}
-	if tools.addReading(server); !readOnly {
+	tools.addReading(server)
+	if !readOnly {
 		tools.addWriting(server)
 	}
 	stdio := &mcp.IOTransport{Reader: io.NopCloser(in), Writer: keptOpen{out}, MaxLineLength: maxMCPMessage}
