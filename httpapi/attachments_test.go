@@ -44,7 +44,7 @@ func TestAttachmentsRunNoScript(t *testing.T) {
 			has("Content-Type", f.kind).has("Content-Length", fmt.Sprint(len(f.data))).has("X-Content-Type-Options", "nosniff").
 			has("Content-Security-Policy", "default-src 'none'; sandbox").has("Cache-Control", "no-store")
 		if shown, params, _ := mime.ParseMediaType(a.header.Get("Content-Disposition")); shown != f.shown || params["filename"] != f.name {
-			t.Errorf("%s: %s", f.name, a.header.Get("Content-Disposition"))
+			t.Errorf("%s has the disposition %q, want %s with its name", f.name, a.header.Get("Content-Disposition"), f.shown)
 		}
 	}
 	w.do("POST", "/v1/lists/l/entries/1/comments", commentBody("no file")).asComment()
@@ -152,7 +152,7 @@ func TestAnnouncedSizeIsCheckedAtOnce(t *testing.T) {
 		}
 	}
 	if resp := announce(1<<20, "Expect: 100-continue\r\n"); resp.StatusCode != http.StatusContinue {
-		t.Fatal(resp.Status)
+		t.Fatalf("an announced upload of 1 MiB got %v, want 100 Continue", resp.Status)
 	}
 	p.as("ann", "POST", path, strings.Repeat("x", 1<<20)).asComment()
 	p.as("ann", "PATCH", "/v1/cluster/settings", `{"attachments_mib":-1}`).problem(api.CodeInvalid, "not_applied", "attachments_mib", "from 0")

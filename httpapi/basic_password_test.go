@@ -12,7 +12,7 @@ func TestAppWithAPasswordIsToldToUseAToken(t *testing.T) {
 	basic := "Authorization: Basic " + base64.StdEncoding.EncodeToString([]byte("plums:in the icebox"))
 	for _, call := range [][2]string{{"PROPFIND", "/dav/"}, {"GET", "/v1/lists"}} {
 		if a := p.do(call[0], call[1], "", basic).want(401, ""); !strings.Contains(a.body, "needs a token") {
-			t.Errorf("%s: %s", call, a.body)
+			t.Errorf("%s answered %s, want it to ask for a token", call, a.body)
 		}
 		if a := p.do(call[0], call[1], "").want(401, ""); strings.Contains(a.body, "needs a token") {
 			t.Errorf("%s without credentials: %s", call, a.body)

@@ -68,7 +68,7 @@ func TestBulk(t *testing.T) {
 	var l api.List
 	w.do("GET", "/v1/lists/eve", "").want(200, "").decode(&l)
 	if l.Entries != 9 {
-		t.Errorf("%+v", l)
+		t.Errorf("the list eve is %+v, want 9 entries", l)
 	}
 	for body, says := range map[string]string{
 		`{"filter":"done &","op":"delete"}`:                                       "filter, column 7",

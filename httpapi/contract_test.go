@@ -276,7 +276,7 @@ func validatingHandler(of *world) http.Handler {
 		mu.Lock()
 		defer mu.Unlock()
 		for _, w := range wrong {
-			t.Error(w)
+			t.Errorf("the API breaks its description: %v", w)
 		}
 	})
 	return http.HandlerFunc(func(rw http.ResponseWriter, r *http.Request) {

@@ -34,13 +34,13 @@ func TestDAVWithAccounts(t *testing.T) {
 	}
 	p.do("PROPFIND", "/.well-known/caldav", "").want(301, "")
 	if all := home("eve", "/dav/"); all[0].props["current-user-principal"].Children[0].Value() != "/dav/eve/" || all[1].href != "/dav/eve/" {
-		t.Errorf("%+v", all)
+		t.Errorf("eve's discovery gave %+v, want her home /dav/eve/", all)
 	}
 	phone("eve", "PROPFIND", "/dav/ann/", "").want(403, "")
 	phone("eve", "DELETE", "/dav/ann/shopping/", "").want(403, "")
 	own, shared := home("ann", "/dav/ann/"), home("eve", "/dav/eve/")
 	if len(own) != 2 || len(shared) != 2 || own[1].href != "/dav/ann/shopping/" || !strings.HasPrefix(shared[1].href, "/dav/eve/~") || shared[1].props["displayname"].Value() != "shopping (ann)" {
-		t.Fatalf("%+v, %+v", own, shared)
+		t.Fatalf("ann's home is %+v and eve's %+v, want the list shopping in both, for eve with its owner's name", own, shared)
 	}
 	list := shared[1].href
 	phone("eve", "MKCALENDAR", "/dav/eve/shopping/", "").want(201, "") // her own list
@@ -49,7 +49,7 @@ func TestDAVWithAccounts(t *testing.T) {
 	phone("bob", "GET", strings.Replace(list, "/eve/", "/bob/", 1)+"milk", "").want(200, "")
 	phone("bob", "PUT", strings.Replace(list, "/eve/", "/bob/", 1)+"milk", vtodo("UID:milk", "SUMMARY:Beer"), calendarType).want(403, "")
 	if all := home("bob", "/dav/bob/"); len(all[1].props["current-user-privilege-set"].Children) >= len(shared[1].props["current-user-privilege-set"].Children) {
-		t.Errorf("%+v", all)
+		t.Errorf("bob's home is %+v, want fewer privileges than eve has", all)
 	}
 	p.as("ann", "PATCH", "/v1/lists/shopping", `{"name":"food"}`).want(200, "")
 	phone("eve", "GET", list+"milk", "").want(200, "")
@@ -58,7 +58,7 @@ func TestDAVWithAccounts(t *testing.T) {
 	token := home("ann", "/dav/ann/")[1].props["sync-token"].Value()
 	phone("eve", "DELETE", list, "").want(204, "")
 	if all := home("eve", "/dav/eve/"); len(all) != 2 || all[1].href != "/dav/eve/shopping/" {
-		t.Errorf("%+v", all)
+		t.Errorf("after eve left the shared list her home is %+v, want only her own list", all)
 	}
 	changes, next := phone("ann", "REPORT", "/dav/ann/shopping/", `<sync-collection xmlns="DAV:"><sync-token>`+token+`</sync-token><prop/></sync-collection>`).multistatus()
 	if all := home("ann", "/dav/ann/"); len(all) != 2 || len(changes) > 0 || next == token || next != all[1].props["sync-token"].Value() {
@@ -66,7 +66,7 @@ func TestDAVWithAccounts(t *testing.T) {
 	}
 	phone("ann", "DELETE", "/dav/ann/shopping/", "").want(204, "")
 	if all := home("bob", "/dav/bob/"); len(all) != 1 {
-		t.Errorf("%+v", all)
+		t.Errorf("after ann deleted the list bob's home is %+v, want no list", all)
 	}
 }
 
@@ -82,7 +82,7 @@ func TestDAVOverQuota(t *testing.T) {
 	}
 	p.change(fsm.SetSetting{Name: fsm.SettingQuota, Value: "1"}, fsm.Root)
 	if a := put("y", "").want(507, ""); !strings.Contains(a.body, "<D:quota-not-exceeded/>") {
-		t.Error(a.body)
+		t.Errorf("a write over the quota got %v, want the condition quota-not-exceeded", a.body)
 	}
 	put("a", "STATUS:COMPLETED").want(204, "")
 }

@@ -84,8 +84,9 @@ func TestDAVDeleteTrashesASubtaskOfThatMoment(t *testing.T) {
 	w.wantChain("home", "p", "c")
 }
 
-// The tree is p, c, g, from the top.
+// A delete moves the subtasks up. If the tree changes between its plan and its write, it plans again.
 func TestDAVDeletePlansAgain(t *testing.T) {
+	const parent, child, grandchild = "p", "c", "g" // the files that family makes
 	remove := func(name string) func(*world) {
 		return func(w *world) { w.do("DELETE", "/dav/me/home/"+name, "").want(204, "") }
 	}
@@ -94,14 +95,14 @@ func TestDAVDeletePlansAgain(t *testing.T) {
 	}
 	for name, c := range map[string]struct {
 		deleted string
-		change  func(*world)
-		chain   []string
-		left    int
+		change  func(*world) // between the plan and the write
+		chain   []string     // the grandchild with its ancestors afterwards, from the top
+		left    int          // to-dos in the list
 	}{
-		"the parent is gone":    {"c", remove("p"), []string{"g"}, 2},
-		"the subtask is gone":   {"p", remove("c"), []string{"g"}, 2},
-		"the subtask has moved": {"c", move("g"), []string{"other", "g"}, 3},
-		"the to-do has moved":   {"c", move("c"), []string{"other", "g"}, 3},
+		"the parent is gone":    {child, remove(parent), []string{grandchild}, 2},
+		"the subtask is gone":   {parent, remove(child), []string{grandchild}, 2},
+		"the subtask has moved": {child, move(grandchild), []string{"other", grandchild}, 3},
+		"the to-do has moved":   {child, move(child), []string{"other", grandchild}, 3},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -161,7 +162,7 @@ func TestDAVDeletesAtOnce(t *testing.T) {
 	for name, match := range w.conditions("home") {
 		all.Go(func() {
 			if a := w.do("DELETE", "/dav/me/home/"+name, "", match); a.status != 204 {
-				t.Errorf("%s: %d %s", a.what, a.status, a.body)
+				t.Errorf("%s: %d %s; want status 204", a.what, a.status, a.body)
 			}
 		})
 	}

@@ -113,7 +113,7 @@ func (d *davDice) create(f davFile) string {
 	fields := fmt.Sprintf(`"date":%q,"start":%q,"repeat":%q,"remind":["-PT20M"],"priority":7,"tags":["@home"],"notes":"a\r\nb","x":{"mine":1}`,
 		day.Format(time.DateOnly), day.AddDate(0, 0, 1-d.IntN(9)).Format(time.DateOnly), d.rule(day)+d.pick("", ";COUNT=3", ";UNTIL=20310420", ";UNTIL=20310420T080000Z"))
 	if !f.step("add", fields+d.pick("", `,"time":"09:30"`, `,"time":"09:30","tz":"Europe/Berlin"`)) {
-		f.t.Fatal(fields)
+		f.t.Fatalf("a to-do with the fields %v was refused", fields)
 	}
 	return ""
 }

@@ -117,7 +117,8 @@ func (p *strictPhone) read(text string) phoneTodo {
 	refuse := func(broken bool, effect string) {
 		p.t.Helper()
 		if broken {
-			p.t.Errorf("%s %s:\n%s", p, effect, zonesAndStamps.ReplaceAllString(strings.ReplaceAll(text, "\r", ""), ""))
+			p.t.Errorf("the phone cannot use this object: %s %s:\n%s",
+				p, effect, zonesAndStamps.ReplaceAllString(strings.ReplaceAll(text, "\r", ""), ""))
 		}
 	}
 	main := todos[0]

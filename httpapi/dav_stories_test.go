@@ -267,6 +267,6 @@ func TestDAVEditOfObjectIsIdempotent(t *testing.T) {
 		f.do("PATCH", f.api(), `{"date":"2031-03-10"}`, "Idempotency-Key: 0123456789abcdef").want(200, "")
 	}
 	if !f.step("api", `"remind":["-P9D"],"rev":3`) {
-		t.Error(f.fields())
+		t.Errorf("the to-do has %v, want the reminder -P9D at rev 3", f.fields())
 	}
 }

@@ -99,7 +99,7 @@ func TestDAVDiscovery(t *testing.T) {
 		all, _ := w.do("PROPFIND", path, propfindBody("D:resourcetype", "D:current-user-principal"), "Depth: 1").multistatus()
 		for i, r := range all {
 			if r.props["resourcetype"] == nil || i == 0 && r.href != path {
-				t.Errorf("%s: %+v", path, r)
+				t.Errorf("PROPFIND %s gave %+v, want a resourcetype, and that path first", path, r)
 			}
 		}
 		a := w.do("OPTIONS", path, "").want(200, "")
@@ -111,7 +111,7 @@ func TestDAVDiscovery(t *testing.T) {
 		"Authorization: Basic eDp5").multistatus() // without accounts any name and password will do
 	if len(all) != 2 || all[1].href != "/dav/me/home/" || all[1].props["displayname"].Value() != "home" || all[1].props["sync-token"].Value() != all[1].props["getctag"].Value() ||
 		all[1].props["supported-calendar-component-set"].Children[0].Attribute("name") != "VTODO" {
-		t.Errorf("%+v", all)
+		t.Errorf("the home is %+v, want a list for VTODOs in it", all)
 	}
 	w.do("PROPFIND", "/dav/me/", "", "Depth: infinity").want(403, "")
 	w.do("PROPFIND", "/dav/me/nothing/", "").want(404, "")
@@ -125,16 +125,16 @@ func TestDAVMissingProperties(t *testing.T) {
 	names := []string{"D:add-member", "D:quota-used-bytes", "C:calendar-timezone", "CS:checksum-versions", "A:calendar-order", "CS:push-transports", "D:owner", "D:getetag"}
 	all, _ := w.do("PROPFIND", "/dav/me/", propfindBody(names...), "Depth: 1").multistatus()
 	if len(all) != 2 || all[1].href != "/dav/me/ann%40caf%C3%A9/" || len(all[1].lacks)+len(all[1].props) != len(names) || all[1].props["owner"] == nil {
-		t.Errorf("%+v", all)
+		t.Errorf("the home is %+v, want one list that gives or denies each property, with an owner", all)
 	}
 	// Without property names, clients get the basic WebDAV properties but no large or expensive ones.
 	all, _ = w.do("PROPFIND", "/dav/me/ann@caf%C3%A9/", "").multistatus()
 	if all[0].props["displayname"] == nil || all[0].props["resourcetype"] == nil || all[0].props["sync-token"] != nil || len(all[0].lacks) > 0 {
-		t.Errorf("%+v", all)
+		t.Errorf("PROPFIND without a body gave %+v, want the name and the type, and no sync token", all)
 	}
 	all, _ = w.do("PROPFIND", "/dav/me/ann@caf%C3%A9/", `<propfind xmlns="DAV:"><propname/></propfind>`).multistatus()
 	if all[0].props["sync-token"] == nil || all[0].props["sync-token"].Value() != "" {
-		t.Errorf("%+v", all)
+		t.Errorf("PROPFIND of the names gave %+v, want an empty sync token", all)
 	}
 }
 
@@ -164,7 +164,7 @@ func TestDAVMakeLists(t *testing.T) {
 	}
 	for list, zone := range map[string]string{"calendar-timezone-id": "Asia/Tokyo", "calendar-timezone": "Europe/Berlin"} {
 		if a := w.do("GET", "/v1/lists/"+list, ""); !strings.Contains(a.body, `"tz":"`+zone+`"`) {
-			t.Error(a.body)
+			t.Errorf("the list is %v, want the zone %s", a.body, zone)
 		}
 	}
 
@@ -180,7 +180,7 @@ func TestDAVMakeLists(t *testing.T) {
 	w.do("GET", "/v1/lists/Food", "").want(200, "")
 	all, _ = w.do("PROPFIND", "/dav/me/2F8A/", propfindBody("D:displayname", "A:calendar-order")).multistatus()
 	if all[0].props["displayname"].Value() != "Food" || all[0].props["calendar-order"].Value() != "7" {
-		t.Errorf("%+v", all)
+		t.Errorf("the list has %+v, want the name Food and the order 7", all)
 	}
 }
 
@@ -201,14 +201,14 @@ func TestDAVPut(t *testing.T) {
 
 	a = w.do("PUT", "/dav/me/home/other.ics", vtodo("UID:u1", "SUMMARY:Twice"), calendarType).want(409, "")
 	if !strings.Contains(a.body, "<C:no-uid-conflict><D:href>/dav/me/home/a%20file</D:href></C:no-uid-conflict>") {
-		t.Error(a.body)
+		t.Errorf("a second file with the UID got %v, want no-uid-conflict with the first file", a.body)
 	}
 	w.do("PUT", "/dav/me/home/a%20file", vtodo("UID:u2", "SUMMARY:Another"), calendarType).want(409, "")
 
 	get := `<C:calendar-multiget xmlns:D="DAV:" xmlns:C="urn:ietf:params:xml:ns:caldav"><D:prop><D:getetag/><C:calendar-data/></D:prop><D:href>/dav/me/home/a%20file</D:href><D:href>/dav/me/home/no.ics</D:href><D:href>/dav/me/eve/a%20file</D:href></C:calendar-multiget>`
 	all, _ := w.do("REPORT", "/dav/me/home/", get).multistatus()
 	if len(all) != 3 || !strings.Contains(all[0].props["calendar-data"].Text, "SUMMARY:Bread") || all[1].status != 404 || all[2].status != 404 {
-		t.Errorf("%+v", all)
+		t.Errorf("the multiget gave %+v, want Bread and twice 404", all)
 	}
 	w.do("DELETE", "/dav/me/home/a%20file", "", `If-Match: "x"`).want(412, "")
 	w.do("DELETE", "/dav/me/home/a%20file", "").want(204, "")
@@ -285,7 +285,7 @@ func TestDAVSync(t *testing.T) {
 	}
 	all, _, first := w.davSync(list, "")
 	if len(all) != 3 || first == "" {
-		t.Fatalf("%v", all)
+		t.Fatalf("the first sync gave %v, want 3 to-dos and a token", all)
 	}
 	w.do("POST", "/v1/lists/eve/entries", `{"title":"x"}`).want(201, "")
 	if changed, gone, token := w.davSync(list, first); len(changed)+len(gone) != 0 || token != first {
@@ -308,7 +308,7 @@ func TestDAVSync(t *testing.T) {
 	for _, token := range []string{"x", "http://todod.invalid/sync/1.1.1", strings.Replace(first, ".1.", ".2.", 1), first + "0000"} {
 		a := w.do("REPORT", list, `<D:sync-collection xmlns:D="DAV:"><D:sync-token>`+token+`</D:sync-token><D:prop/></D:sync-collection>`).want(403, "")
 		if !strings.Contains(a.body, "<D:valid-sync-token/>") {
-			t.Errorf("%s: %s", token, a.body)
+			t.Errorf("the token %s got %s, want the condition valid-sync-token", token, a.body)
 		}
 	}
 }
@@ -330,7 +330,7 @@ func TestDAVMove(t *testing.T) {
 	w.do("MOVE", "/dav/me/home/a", "", "Destination: /dav/me/work/a", "Overwrite: F").want(412, "")
 	w.do("MOVE", "/dav/me/home/a", "", "Destination: /dav/me/work/a").want(204, "")
 	if text := w.get("/dav/me/work/a"); !strings.Contains(text, "SUMMARY:home\n") {
-		t.Error(text)
+		t.Errorf("the moved to-do must replace the one in work:\n%v", text)
 	}
 }
 
@@ -356,7 +356,7 @@ func TestDAVCompletionAdvancesRepeat(t *testing.T) {
 	w.do("PUT", "/dav/me/home/s", vtodo(append(series, done+"20270104")...), calendarType).want(204, "").lacks("ETag") // as Thunderbird
 	is("/dav/me/home/s", "20270111")
 	if a := w.do("GET", "/v1/lists/home/entries/2/history", "").want(200, ""); !strings.Contains(a.body, `"completed"`) && !strings.Contains(a.body, "2027-01-11") {
-		t.Error(a.body)
+		t.Errorf("the history is %v, want the completion in it", a.body)
 	}
 	w.do("GET", "/v1/lists/home/entries/2", "").want(200, "")
 	next := slices.Clone(series)
@@ -384,7 +384,7 @@ func TestDAVTreesAndTrash(t *testing.T) {
 	w.do("GET", "/v1/lists/Home/entries?fields=title,parent", "").want(200, `{"list":"Home","rev":3,"entries":[{"title":"Candles","parent":2},{"title":"Party"}]}`)
 	w.do("PUT", "/dav/me/AB/top", vtodo("UID:top", "SUMMARY:Party", "RELATED-TO:child"), calendarType).want(204, "")
 	if text := w.get("/dav/me/AB/top"); !strings.Contains(text, "RELATED-TO:child\n") {
-		t.Error(text)
+		t.Errorf("the to-do must keep its RELATED-TO:\n%v", text)
 	}
 	before, _, _ := w.davSync("/dav/me/AB/", "")
 	w.do("DELETE", "/dav/me/AB/", "").want(204, "")

@@ -74,7 +74,7 @@ func TestListNamesInPaths(t *testing.T) {
 		var page api.Entries
 		w.do("GET", "/v1/lists/"+url.PathEscape(name)+"/entries", "").want(200, "").decode(&page)
 		if page.List != name || len(page.Entries) != 1 || page.Entries[0].List != name {
-			t.Errorf("%q: %+v", name, page)
+			t.Errorf("the list %q gave %+v, want one entry under that name", name, page)
 		}
 	}
 	before := w.node.writes.Load()

@@ -65,7 +65,7 @@ func (w *readerWorld) try(r entryReader, fields string, before ...string) (out r
 	list := fmt.Sprint("list", w.lists)
 	for _, old := range before {
 		if a := w.send(creatingReaders[0], list, old); a.Code != http.StatusCreated {
-			w.t.Fatalf("%s: %s", old, a.Body)
+			w.t.Fatalf("adding %s answered %s, want status 201", old, a.Body)
 		}
 	}
 	if strings.Contains(fields, `"rotation":["ann"`) {

@@ -190,7 +190,7 @@ func BenchmarkStream(b *testing.B) {
 					w := endAt{httptest.NewRecorder(), c.until, end}
 					p.srv.ServeHTTP(w, req)
 					if ctx.Err() == nil {
-						b.Fatal(w.Body)
+						b.Fatalf("the stream ended before its last event:\n%v", w.Body)
 					}
 				}
 				b.ReportMetric(float64(loopbackCPU()-before)/float64(b.N), "cpu-ns/op")

@@ -123,7 +123,7 @@ func TestRestoreEndsStreams(t *testing.T) {
 	nextEvent(t, all)
 	nextEvent(t, bob)
 	if got := nextEvent(t, all); got[0] != "id: 7.1" {
-		t.Error(got)
+		t.Errorf("the event is %q, want the id 7.1", got)
 	}
 	w.do("POST", "/v1/restore?foreign=true", backup, "Content-Type: application/octet-stream").want(200, "")
 	for _, s := range []*bufio.Scanner{all, bob} {
@@ -136,7 +136,7 @@ func TestRestoreEndsStreams(t *testing.T) {
 	rev := w.do("GET", "/v1/lists/bob", "").want(200, "").header.Get("Todod-Index")
 	s := w.streamOf("/v1/events?since="+rev, "")
 	if got := nextEvent(t, s); got[1] != "id: 8."+rev {
-		t.Error(got)
+		t.Errorf("the stream begins with %q, want the id 8.%s", got, rev)
 	}
 }
 
@@ -147,7 +147,7 @@ func TestHeartbeatCarriesPosition(t *testing.T) {
 	w.add("ann", "x", "")
 	for got := bob(); got[1] != "id: 7.1"; got = bob() {
 		if len(got) != 2 || got[0] != ": still here" || got[1] != "id: 7.0" {
-			t.Fatalf("%q", got)
+			t.Fatalf("the frame is %q, want a heartbeat with the id 7.0 or 7.1", got)
 		}
 	}
 	w.add("bob", "y", "")
@@ -156,7 +156,7 @@ func TestHeartbeatCarriesPosition(t *testing.T) {
 		got = bob()
 	}
 	if got[0] != "id: 7.2" || got[1] != "event: add" {
-		t.Errorf("%q", got)
+		t.Errorf("the frame is %q, want an add with the id 7.2", got)
 	}
 }
 
@@ -179,7 +179,7 @@ func TestPreferredHeartbeat(t *testing.T) {
 	s := w.streamOf("/v1/events", "", "Prefer: heartbeat=1") // it ends long before a minute has passed
 	nextEvent(t, s)
 	if got := nextEvent(t, s); got[0] != ": still here" {
-		t.Errorf("%q", got)
+		t.Errorf("the frame is %q, want a heartbeat", got)
 	}
 }
 
@@ -324,7 +324,7 @@ func TestFeedsEndWithTheirFollowers(t *testing.T) {
 		l := &streamReader{path: "/v1/events?since=0"}
 		w.add("bob", "x", "")
 		if err := l.read(ctx, w.addr, round); err != nil || len(l.revs) != round {
-			t.Fatalf("%v: %v", l.revs, err)
+			t.Fatalf("the stream gave the revs %v, %v; want %d of them", l.revs, err, round)
 		}
 		cancel()
 		waitUntil(t, "the feed to end", func() bool { return w.srv.feeds.Followers() == 0 })

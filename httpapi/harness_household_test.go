@@ -188,7 +188,7 @@ func (h *household) must(who, method, target, body string) *answer {
 	h.t.Helper()
 	a := h.as(who, method, target, body)
 	if a.status >= 300 {
-		h.t.Fatalf("%s: %d %s", a.what, a.status, a.body)
+		h.t.Fatalf("%s answered %d %s, want a success", a.what, a.status, a.body)
 	}
 	return a
 }

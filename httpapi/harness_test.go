@@ -120,12 +120,12 @@ func (w *world) do(method, path, body string, header ...string) *answer {
 	defer cancel()
 	resp, err := rawTransport.RoundTrip(req.WithContext(ctx))
 	if err != nil {
-		w.t.Fatalf("%s %s: %v", method, path, err)
+		w.t.Fatalf("send %s %s: %v", method, path, err)
 	}
 	defer resp.Body.Close()
 	b, err := io.ReadAll(resp.Body)
 	if err != nil {
-		w.t.Fatalf("%s %s: %v", method, path, err)
+		w.t.Fatalf("read the answer to %s %s: %v", method, path, err)
 	}
 	return &answer{t: w.t, what: method + " " + path, status: resp.StatusCode, header: resp.Header, body: string(b)}
 }

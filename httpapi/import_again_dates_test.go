@@ -35,7 +35,7 @@ func TestSecondImportFromAnotherZoneTakesNothingBack(t *testing.T) {
 		w.do("POST", list+"/import?tz=Europe/Berlin", file).want(http.StatusOK, "")
 		w.do("PATCH", list+"/entries/1", `{"date":"2431-08-08","time":"10:00"}`).want(http.StatusOK, "")
 		if r := w.do("POST", list+"/import?tz=America/Los_Angeles", file).want(http.StatusOK, "").report(); r.Added+r.Changed != 0 {
-			t.Errorf("%s: %+v", name, r.Lines)
+			t.Errorf("the second import of %s gave %+v, want nothing added or changed", name, r.Lines)
 		}
 	}
 }

@@ -57,7 +57,7 @@ func TestSecondImportReplacesOnlyWhatTheFileChanged(t *testing.T) {
 	w.patchBob(3, `{"done":true}`)
 	const worked = "x Oat milk (oat) / Vet 2431-04-01 / Bins 2431-03-05"
 	if r := w.imports("", file, "0 0 3 0 0", worked, `kept in "Oat milk", though the file differs: title, done`, "differs: date, notes"); r.Rev != 0 || r.Kept != 3 {
-		t.Errorf("%+v", r)
+		t.Errorf("the second import gave %+v, want no write and 3 kept", r)
 	}
 	changed := strings.Replace(file, "oat", "soy", 1)
 	w.imports("dry_run=true", changed, "0 1 2 0 0", worked, `replaced in "Oat milk": notes (was "oat")`)

@@ -39,12 +39,12 @@ func TestImportAndExport(t *testing.T) {
 	const file = "title,date,tags,parent,id\nDentist,2018-12-19,health,,7\n=ring,,,7,8\nSon of a later one,,,10,9\nLater,,,,10\n"
 	dry := w.importFile("csv&dry_run=true", file)
 	if tally(dry) != "4 0 0 0 0" || !dry.DryRun || dry.Rev != 0 || len(dry.Lines) != 4 {
-		t.Errorf("%+v", dry)
+		t.Errorf("the dry run gave %+v, want 4 added and no write", dry)
 	}
 	w.do("GET", "/v1/lists/bob", "").problem(api.CodeNotFound, "")
 	first := w.importFile("csv", file)
 	if tally(first) != "4 0 0 0 0" || first.Lines[1].Line != 3 || first.Lines[1].ID != 2 || first.Rev == 0 {
-		t.Errorf("%+v", first)
+		t.Errorf("the import gave %+v, want 4 added, with line 3 as entry 2", first)
 	}
 	for id, parent := range map[int]uint64{1: 0, 2: 1, 3: 4, 4: 0} {
 		var e api.Entry
@@ -114,7 +114,7 @@ func TestTodoistHierarchyAndTaskwarriorZone(t *testing.T) {
 	w.importFile("json", `[{"id":1,"title":"a"},{"id":2,"title":"c"},{"id":3,"title":"b","parent":1},{"id":4,"title":"d","parent":2}]`)
 	file := w.do("GET", "/v1/lists/bob/export?format=todoist", "").want(http.StatusOK, "").body
 	if r := w.do("POST", "/v1/lists/t/import?format=todoist", file).want(http.StatusOK, "").report(); tally(r) != "4 0 0 0 0" {
-		t.Errorf("%+v", r)
+		t.Errorf("importing the export gave %+v, want 4 added", r)
 	}
 	var page api.Entries
 	w.do("GET", "/v1/lists/t/entries", "").want(http.StatusOK, "").decode(&page)
@@ -130,10 +130,10 @@ func TestTodoistHierarchyAndTaskwarriorZone(t *testing.T) {
 	w.do("POST", "/v1/lists/w/import?format=taskwarrior&tz=Europe/Berlin", `[{"uuid":"u","description":"a","due":"20261218T230000Z"}]`).want(http.StatusOK, "")
 	w.do("GET", "/v1/lists/w/entries", "").want(http.StatusOK, "").decode(&page)
 	if e := page.Entries[0]; e.Date != "2026-12-19" || e.Time != "" {
-		t.Errorf("%+v", e)
+		t.Errorf("the task became %+v, want 2026-12-19 without a time", e)
 	}
 	if out := w.do("GET", "/v1/lists/w/export?format=taskwarrior&tz=Europe/Berlin", "").want(http.StatusOK, "").body; !strings.Contains(out, `"due":"20261218T230000Z"`) {
-		t.Errorf("%s", out)
+		t.Errorf("the export is %s, want the due time that was imported", out)
 	}
 	w.do("POST", "/v1/lists/w/import?format=taskwarrior&tz=Mars", "[]").problem(api.CodeInvalid, "not_applied", "tz")
 }
@@ -170,7 +170,7 @@ func TestImportReports(t *testing.T) {
 	w := newWorld(t)
 	r := w.importFile("csv", "title,date,time,uid,cost,parent\nGood,,,a,p,\n,2030-01-07,,b,,\nBad date,2026-02-30,,c,,\nNo date,,09:30,d,,\nGood,,,a,,\nCopied,,,a,,\nOrphan,,,e,,99\n")
 	if tally(r) != "6 0 0 1 0" || fmt.Sprint(r.Remarks) != `[columns that have no place here were left out: "cost"]` {
-		t.Errorf("%+v", r)
+		t.Errorf("the import gave %+v, want 6 added, 1 refused and a remark on the column cost", r)
 	}
 	want := []string{"2 added", "3 added it has no title", `4 added date "2026-02-30" was left out: it was not understood; the notes have these words`,
 		`5 added "09:30" was left out: it needs a date; the notes have these words`, "6 refused the file has this to-do twice: line 2 is the same", "7 added it got a new uid: line 2 has the same", "8 added " + "its parent is neither in the file nor in the list: it was left without one"}
@@ -183,18 +183,18 @@ func TestImportReports(t *testing.T) {
 	// Fields that the file lacks stay unchanged.
 	w.do("PATCH", "/v1/lists/bob/entries/1", `{"notes":"mine","date":"2026-12-19"}`).want(http.StatusOK, "")
 	if r := w.importFile("csv", "uid,title\na,Better\n"); tally(r) != "0 1 0 0 0" {
-		t.Errorf("%+v", r)
+		t.Errorf("a file with a new title gave %+v, want 1 changed", r)
 	}
 	var e api.Entry
 	w.do("GET", "/v1/lists/bob/entries/1", "").want(http.StatusOK, "").decode(&e)
 	if e.Title != "Better" || e.Notes != "mine" || e.Date != "2026-12-19" {
-		t.Errorf("%+v", e)
+		t.Errorf("the entry is %+v, want the title Better with its notes and date kept", e)
 	}
 	// The list refuses excessive depth and cycles.
 	w.importFile("json", `[{"id":1,"uid":"1","title":"1"},{"id":2,"uid":"2","title":"2","parent":1},{"id":3,"uid":"3","title":"3","parent":2},{"id":4,"uid":"4","title":"4","parent":3},
 		{"id":5,"uid":"5","title":"5","parent":4}]`)
 	if r := w.importFile("json", `[{"id":1,"uid":"1","title":"1","parent":3},{"id":3,"uid":"3","title":"3","parent":1},{"id":6,"uid":"6","title":"6","parent":7},{"id":7,"uid":"7","title":"7"}]`); r.Refused+r.Added+r.Changed+r.Left != 4 || len(r.Lines) != 4 {
-		t.Errorf("%+v", r)
+		t.Errorf("a file with a cycle gave %+v, want each of its 4 lines counted and reported", r)
 	}
 }
 
@@ -205,7 +205,7 @@ func TestImportFatalErrors(t *testing.T) {
 	var p api.Problem
 	a.decode(&p)
 	if p.Import == nil || tally(*p.Import) != "2 0 0 0 0" || !strings.Contains(p.Detail, "2 entries were added") {
-		t.Errorf("%+v", p)
+		t.Errorf("the problem is %+v, want it to report the 2 entries that were added", p)
 	}
 	w.do("POST", importPath+"json", "hello").problem(api.CodeInvalid, "not_applied", "line 1: the file must be JSON")
 	w.do("POST", "/v1/lists/bob/import", "Bread\nMilk\n").problem(api.CodeInvalid, "not_applied", "plain text", "todotxt")
@@ -232,7 +232,7 @@ func TestImportInParts(t *testing.T) {
 	var p api.Problem
 	w.do("POST", importPath+"todotxt", file.String(), key).problem(api.CodeNoLeader, "applied").decode(&p)
 	if p.Import == nil || p.Import.Added != 1000 {
-		t.Errorf("%+v", p.Import)
+		t.Errorf("the interrupted import reports %+v, want 1000 added", p.Import)
 	}
 	w.node.set(func(g *groupState) { g.failAfter = 0 })
 	if r := w.importFile("todotxt", file.String(), key); tally(r) != "1500 0 1000 0 0" || r.Rev != 3 || len(r.Lines) != 2500 {
@@ -256,12 +256,12 @@ func TestImportDuringConcurrentWrites(t *testing.T) {
 		}
 	})
 	if r := w.importFile("csv", "uid,title\na,Mine\nb,B\nc,C\n"); tally(r) != "1 1 1 0 0" {
-		t.Errorf("%+v", r)
+		t.Errorf("the import gave %+v, want 1 added, 1 changed and 1 left", r)
 	}
 	var page api.Entries
 	w.do("GET", "/v1/lists/bob/entries", "").want(http.StatusOK, "").decode(&page)
 	if len(page.Entries) != 3 || page.Entries[0].Title != "Mine" || page.Entries[0].Notes != "theirs" {
-		t.Errorf("%+v", page.Entries)
+		t.Errorf("the list has %+v, want 3 entries, the first with the file's title and the other writer's notes", page.Entries)
 	}
 	w.node.set(func(g *groupState) {
 		g.beforeWrite = func() { w.do("DELETE", "/v1/lists/bob", "").want(http.StatusNoContent, "") }

@@ -16,11 +16,11 @@ func TestImportOfSeveralLists(t *testing.T) {
 	const file = "Task,Project\nCall,Work\nCall,Home/Garden\nLoose,\n"
 	const lists = "[{Work 1 false} {Home-Garden 1 true} {rest 1 true}]"
 	if r := w.do("POST", "/v1/import?list=rest&dry_run=true", file).want(http.StatusOK, "").report(); fmt.Sprint(r.Lists) != lists || r.Lines[2].Preview.Title != "Loose" {
-		t.Errorf("%+v", r)
+		t.Errorf("the dry run gave %+v, want the lists %s and a preview of Loose", r, lists)
 	}
 	w.do("GET", "/v1/lists/rest", "").problem(api.CodeNotFound, "")
 	if r := w.do("POST", "/v1/import?list=rest", file).want(http.StatusOK, "").report(); fmt.Sprint(r.Lists) != lists || len(r.Revs) != 1 || r.Lines[1].List != "Home-Garden" {
-		t.Errorf("%+v", r)
+		t.Errorf("the import gave %+v, want the lists %s in one write", r, lists)
 	}
 	if r := w.do("POST", "/v1/import?list=rest", file).want(http.StatusOK, "").report(); tally(r) != "0 0 3 0 0" {
 		t.Errorf("again: %+v", r)
@@ -40,7 +40,7 @@ func TestExportOfAllListsImportsAgain(t *testing.T) {
 	file := p.as("ann", "GET", "/v1/export", "").want(http.StatusOK, "").body
 	for person, want := range map[string]string{"ann": "0 0 4 0 0", "bob": "4 0 0 0 0"} {
 		if r := p.as(person, "POST", "/v1/import", file).want(http.StatusOK, "").report(); tally(r) != want || len(r.Lists) != 3 {
-			t.Errorf("%s: %+v", person, r)
+			t.Errorf("the import by %s gave %+v, want the tally %s in 3 lists", person, r, want)
 		}
 	}
 	var l api.List
@@ -48,7 +48,7 @@ func TestExportOfAllListsImportsAgain(t *testing.T) {
 	p.as("bob", "GET", "/v1/lists/empty", "").want(http.StatusOK, "").decode(&l)
 	p.as("bob", "GET", "/v1/lists/b/entries/1", "").want(http.StatusOK, "").decode(&e)
 	if l.Title != "Later" || l.Colour != "#3366cc" || !l.Archived || e.Parent != 2 || e.Tags != nil {
-		t.Errorf("%+v\n%+v", l, e)
+		t.Errorf("want the list's title, colour and archiving, and the entry's parent without tags; got\n%+v\n%+v", l, e)
 	}
 	if r := p.as("ann", "POST", "/v1/import", "title,list\nx,bob/his").want(http.StatusOK, "").report(); r.Lines[0].List != "bob-his" {
 		t.Errorf("a file must not name the list of another person: %+v", r)
@@ -69,13 +69,13 @@ func TestImportColumnsCanBeCorrected(t *testing.T) {
 	var p api.Problem
 	w.do("POST", "/v1/import", file).problem(api.CodeInvalid, "not_applied", "titles").decode(&p)
 	if len(p.Import.Columns) != 3 || p.Import.Columns[0] != (api.ImportColumn{Name: "Thing", Position: 1, Values: 1, Example: "Logo"}) {
-		t.Errorf("%+v", p.Import)
+		t.Errorf("the refusal reports %+v, want 3 columns, the first with its name and example", p.Import)
 	}
 	w.do("GET", "/v1/lists/inbox", "").problem(api.CodeNotFound, "")
 	w.do("POST", importPath+"csv&map=Thing", file).problem(api.CodeInvalid, "not_applied", "COLUMN=FIELD")
 	r := w.importFile("csv&map=Thing=title&map=%232=date", file)
 	if tally(r) != "1 0 0 0 0" || r.Columns[1].Field != "date" || !strings.Contains(fmt.Sprint(r.Remarks), "times of creation") {
-		t.Errorf("%+v", r)
+		t.Errorf("the import with a map gave %+v, want 1 added, the second column as the date, and a remark on times", r)
 	}
 }
 
@@ -87,7 +87,7 @@ func TestSubtasksOfDifferentParentsStayApart(t *testing.T) {
 	w.do("PATCH", "/v1/lists/bob/entries/2", `{"parent":1}`).want(http.StatusOK, "")
 	for _, step := range [][2]string{{"Oslo", "2 0 0 0 0"}, {"Bern", "2 0 0 0 0"}, {"Rome", "0 0 2 0 0"}, {"Oslo", "0 0 2 0 0"}} {
 		if r := w.importFile("todoist", trip(step[0])); tally(r) != step[1] {
-			t.Errorf("%s: %+v", step[0], r)
+			t.Errorf("the import of %s gave %+v, want the tally %s", step[0], r, step[1])
 		}
 	}
 }
@@ -101,7 +101,7 @@ func TestImportProgress(t *testing.T) {
 	})
 	w.importFile("csv", "title\n"+strings.Repeat("a\n", 1200), "Idempotency-Key: "+key)
 	if during != (api.ImportProgress{Running: true, Handled: 1000, Total: 1200}) {
-		t.Errorf("%+v", during)
+		t.Errorf("the progress was %+v, want 1000 of 1200 while it runs", during)
 	}
 	w.do("GET", "/v1/import?key="+key, "").want(http.StatusOK, `{"running":false,"handled":0}`)
 }

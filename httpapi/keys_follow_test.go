@@ -34,7 +34,7 @@ func TestKeysTakeAFilterAndFields(t *testing.T) {
 			q := api.KeysQuery{Prefix: query[0], Filter: query[1], Fields: []string{"uid"}, TZ: "Asia/Tokyo", Limit: limit}
 			for e, err := range c.AllFoundKeys(t.Context(), "work", q, api.ReadOptions{}) {
 				if err != nil || e.Title != "" {
-					t.Fatalf("%+v: %+v, %v", q, e, err)
+					t.Fatalf("the query %+v gave %+v, %v; want entries without a title", q, e, err)
 				}
 				got = append(got, e.UID)
 			}
@@ -150,7 +150,7 @@ func TestEventsOfAPrefix(t *testing.T) {
 		send := func(line string) {
 			request := strings.SplitN(line+" ", " ", 3)
 			if a := p.as(name, request[0], request[1], request[2]); a.status >= 300 {
-				t.Fatalf("%s: %s", line, a.body)
+				t.Fatalf("%s answered %s, want a success", line, a.body)
 			}
 		}
 		live := make(chan []string)

@@ -92,7 +92,7 @@ func TestKeyIsTheRestOfThePath(t *testing.T) {
 	keys := []string{"a/b", "a//b", "a/b/", "/a", "a/../b", ".", "..", "a%2Fb", "a b+c?d#e&f", "Zo\u00eb", "Zoe\u0308", "7", "entries", strings.Repeat("k", todo.MaxUID)}
 	for _, key := range keys {
 		if e, _, err := c.PutKey(ctx, "work", key, api.NewEntry{Title: key}, api.WriteOptions{IfNoneMatch: "*"}); err != nil || e.UID != key {
-			t.Fatalf("%q: %+v, %v", key, e, err)
+			t.Fatalf("a put of the key %q gave %+v, %v; want that key as its UID", key, e, err)
 		}
 	}
 	for _, key := range keys {
@@ -280,7 +280,7 @@ func TestPagesOfKeys(t *testing.T) {
 			for page := (api.Entries{}); ; {
 				var err error
 				if page, _, err = c.Keys(ctx, "work", prefix, limit, page.Next, api.ReadOptions{}); err != nil || len(page.Entries) > limit {
-					t.Fatalf("%+v, %v", page, err)
+					t.Fatalf("the page is %+v, %v; want at most %d entries", page, err, limit)
 				}
 				for _, e := range page.Entries {
 					got = append(got, e.UID)

@@ -79,7 +79,7 @@ func TestCursorsOfOtherReleases(t *testing.T) {
 		w.do("GET", path, "").want(http.StatusOK, "").decode(&page)
 		given, err := base64.RawURLEncoding.DecodeString(page.Next + page.Cursor)
 		if err != nil || len(given) == 0 {
-			t.Fatal(path, page, err)
+			t.Fatalf("%s gave %v, %v; want a cursor in base64", path, page, err)
 		}
 		ask := func(version byte) *answer {
 			of := append([]byte{version}, given[1:]...)

@@ -18,11 +18,11 @@ func TestMoveCopyAndPlace(t *testing.T) {
 	var e api.Entry
 	w.do("GET", "/v1/lists/bob/entries/2", "").want(200, "").decode(&e)
 	if e.Parent != 1 || e.Notes != "n" {
-		t.Errorf("%+v", e)
+		t.Errorf("bob's entry 2 is %+v, want its parent and its notes", e)
 	}
 	w.do("GET", "/v1/lists/eve/entries/1", "").want(200, "").decode(&e)
 	if e.Title != "a again" {
-		t.Errorf("%+v", e)
+		t.Errorf("eve's entry 1 is %+v, want the title 'a again'", e)
 	}
 	e = api.Entry{}
 	w.do("POST", "/v1/lists/bob/entries/1/move", `{"to":"Zoe\u0308"}`).want(200, "").has("Location", "/v1/lists/Zo%C3%AB/entries/1").has("ETag", `"7.2"`).decode(&e)

@@ -124,7 +124,7 @@ func TestScansEndWithTheClient(t *testing.T) {
 		rec := httptest.NewRecorder()
 		w.srv.ServeHTTP(rec, httptest.NewRequestWithContext(gone, "GET", path, nil))
 		if !strings.Contains(rec.Body.String(), problem.ErrTooMuch.Detail) {
-			t.Errorf("%s: %d %.100s", path, rec.Code, rec.Body)
+			t.Errorf("%s answered %d %.100s, want the scan given up", path, rec.Code, rec.Body)
 		}
 	}
 	if len(w.srv.slots) != 0 {

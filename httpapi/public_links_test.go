@@ -189,12 +189,12 @@ func TestFeedAgreesWithICalJS(t *testing.T) {
 		run.Dir, run.Stdin, run.Stderr = node.Dir, strings.NewReader(calendar), os.Stderr
 		out, err := run.Output()
 		if err := cmp.Or(err, json.Unmarshal(out, &events)); err != nil {
-			t.Fatalf("%v\n%s", err, calendar)
+			t.Fatalf("ical.js cannot read the feed: %v\n%s", err, calendar)
 		}
 		for _, e := range events {
 			text += e.Summary + ": " + e.When + "\n"
 			if e.Has != "vevent dtend dtstamp dtstart sequence summary transp uid" || strings.Contains(ownUID, "UID:"+e.UID) {
-				t.Errorf("%+v", e)
+				t.Errorf("the event is %+v, want only the usual properties and not the to-do's own UID", e)
 			}
 		}
 		return events, strings.ReplaceAll(text, " TRANSPARENT\n", "|")

@@ -24,7 +24,7 @@ func TestNoAnswerShowsAMovedAndPurgedTodo(t *testing.T) {
 				h.as(who, "GET", list+"/activity", "").want(http.StatusOK, `{"changes":[]}`)
 				for _, r := range [][3]string{{"GET", "", ""}, {"GET", "/history", ""}, {"PATCH", "", `{"done":true}`}, {"DELETE", "?purge=true", ""}} {
 					if a := h.as(who, r[0], list+"/entries/1"+r[1], r[2]); a.status != http.StatusNotFound || strings.Contains(a.body, "Gift") {
-						h.t.Errorf("%s: %d %s", a.what, a.status, a.body)
+						h.t.Errorf("%s answered %d %s, want 404 without the title", a.what, a.status, a.body)
 					}
 				}
 			}

@@ -50,7 +50,7 @@ func foundPages(tb testing.TB, s *Server, target string) (all []string) {
 			Next    string
 		}
 		if err := json.Unmarshal(w.Body.Bytes(), &page); err != nil || w.Code != 200 {
-			tb.Fatalf("%s: %d %s, %v", target, w.Code, w.Body, err)
+			tb.Fatalf("%s answered %d %s, %v; want a page", target, w.Code, w.Body, err)
 		}
 		for _, e := range page.Entries {
 			all = append(all, string(e))
@@ -87,7 +87,7 @@ func TestAgendaMatchesScan(t *testing.T) {
 			cmd.Ops = append(cmd.Ops, todo.Op{Kind: todo.Add, List: list, Fields: agendaEntry(rng, now)})
 		}
 		if res, err := w.node.Write(t.Context(), cmd, server.WriteOptions{}); err != nil || res.Code != todo.OK {
-			t.Fatalf("%v, %v", res.Code, err)
+			t.Fatalf("a batch of adds gave %v, %v; want OK", res.Code, err)
 		}
 	}
 	lists, found, applied := []string{"a", "b"}, 0, map[int]bool{}
@@ -223,7 +223,7 @@ func (n *testNode) fillHousehold(tb testing.TB, size int) {
 			}
 			if cmd.Ops = append(cmd.Ops, todo.Op{Kind: todo.Add, List: fmt.Sprint("list", list), Fields: f}); len(cmd.Ops) == 100 {
 				if res, err := n.Write(tb.Context(), cmd, server.WriteOptions{}); err != nil || res.Code != todo.OK {
-					tb.Fatalf("%v, %v", res.Code, err)
+					tb.Fatalf("a batch of adds gave %v, %v; want OK", res.Code, err)
 				}
 				cmd.Ops = nil
 			}

@@ -45,7 +45,7 @@ func TestDateIndexMatchesFullScan(t *testing.T) {
 			cmd.Ops = append(cmd.Ops, todo.Op{Kind: todo.Add, List: prefix + rapid.SampledFrom([]string{"a", "b"}).Draw(t, "list"), Fields: f})
 		}
 		if res, err := node.Write(context.Background(), cmd, server.WriteOptions{}); err != nil || res.Code != todo.OK {
-			t.Fatalf("%v, %v", res.Code, err)
+			t.Fatalf("a batch of adds gave %v, %v; want OK", res.Code, err)
 		}
 		sort := rapid.SampledFrom([]string{"due", "date", "due,-title", "date,title", "-due", "title,due"}).Draw(t, "sort")
 		text := rapid.SampledFrom([]string{"!done", "!done & due<=today", "overdue", "due>=2018-12-22 & !done", "date=2018-12-23", "id>0"}).Draw(t, "filter")
@@ -59,7 +59,7 @@ func TestDateIndexMatchesFullScan(t *testing.T) {
 			s.ServeHTTP(w, httptest.NewRequest("GET", "/v1/entries?"+q+cursor, nil))
 			var page api.FoundEntries
 			if err := json.Unmarshal(w.Body.Bytes(), &page); err != nil || w.Code != 200 {
-				t.Fatalf("%d %s, %v", w.Code, w.Body, err)
+				t.Fatalf("the query answered %d %s, %v; want a page", w.Code, w.Body, err)
 			}
 			for _, e := range page.Entries {
 				got = append(got, fmt.Sprint(e.List, e.ID))

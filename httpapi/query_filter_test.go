@@ -192,7 +192,7 @@ func TestAllPagesHaveTheSameToday(t *testing.T) {
 			page = api.Entries{}
 			w.do("GET", "/v1/lists/bob/entries?filter=today&limit=1"+sort+"&cursor="+next, "").want(200, "").decode(&page)
 			if len(page.Entries) != 1 || page.Entries[0].Title != "a" {
-				t.Errorf("%s: %+v", sort, page)
+				t.Errorf("with %q the next page is %+v, want only the entry a", sort, page)
 			}
 		}
 		if page.Next != "" {
@@ -259,14 +259,14 @@ func TestPagingDuringWrites(t *testing.T) {
 		w := httptest.NewRecorder()
 		s.ServeHTTP(w, httptest.NewRequest("GET", path, nil))
 		if err := json.Unmarshal(w.Body.Bytes(), &page); err != nil || w.Code != 200 {
-			t.Fatalf("%s: %d %s, %v", path, w.Code, w.Body, err)
+			t.Fatalf("%s answered %d %s, %v; want a page", path, w.Code, w.Body, err)
 		}
 		return page
 	}
 	write := func(t *rapid.T, op todo.Op) todo.Entry {
 		res, err := node.Write(context.Background(), one(op), server.WriteOptions{})
 		if err != nil || res.Code != todo.OK {
-			t.Fatalf("%+v: %v, %v", op, res.Code, err)
+			t.Fatalf("the write %+v gave %v, %v; want OK", op, res.Code, err)
 		}
 		return res.Items[0].Entry
 	}

@@ -30,7 +30,7 @@ func (n *testNode) fill(tb testing.TB, list string, size int) {
 			cmd.Ops = append(cmd.Ops, todo.Op{Kind: todo.Add, List: list, Fields: f})
 		}
 		if res, err := n.Write(context.Background(), cmd, server.WriteOptions{}); err != nil || res.Code != todo.OK {
-			tb.Fatalf("%v, %v", res.Code, err)
+			tb.Fatalf("a batch of adds gave %v, %v; want OK", res.Code, err)
 		}
 		size -= len(cmd.Ops)
 	}
@@ -91,7 +91,7 @@ func benchmarkPage(b *testing.B, s *Server, target string) string {
 		w := httptest.NewRecorder()
 		s.ServeHTTP(w, r)
 		if w.Code != 200 {
-			b.Fatal(w.Body)
+			b.Fatalf("the query answered %v, want status 200", w.Body)
 		}
 	}
 	return nextOf(b, s, target)
@@ -103,7 +103,7 @@ func nextOf(b *testing.B, s *Server, target string) string {
 	s.ServeHTTP(w, httptest.NewRequest("GET", target, nil))
 	var page struct{ Next string }
 	if err := json.Unmarshal(w.Body.Bytes(), &page); err != nil || w.Code != 200 {
-		b.Fatalf("%d %s, %v", w.Code, w.Body, err)
+		b.Fatalf("the query answered %d %s, %v; want a page", w.Code, w.Body, err)
 	}
 	return page.Next
 }
@@ -118,7 +118,7 @@ func BenchmarkFindInManyLists(b *testing.B) {
 			cmd.Ops = append(cmd.Ops, todo.Op{Kind: todo.Add, List: fmt.Sprintf("list-%d-%d", at, i), Fields: todo.Fields{Title: "a"}})
 		}
 		if res, err := node.Write(context.Background(), cmd, server.WriteOptions{}); err != nil || res.Code != todo.OK {
-			b.Fatalf("%v, %v", res.Code, err)
+			b.Fatalf("a batch of adds gave %v, %v; want OK", res.Code, err)
 		}
 	}
 	if err := node.replica.Flush(); err != nil {
@@ -128,7 +128,7 @@ func BenchmarkFindInManyLists(b *testing.B) {
 		w := httptest.NewRecorder()
 		s.ServeHTTP(w, httptest.NewRequest("GET", "/v1/entries?sort=title&q=nowhere", nil))
 		if w.Code != 200 {
-			b.Fatal(w.Body)
+			b.Fatalf("the query answered %v, want status 200", w.Body)
 		}
 	}
 	b.ReportMetric(float64(b.Elapsed().Nanoseconds())/float64(b.N)/10_000, "ns/list")

@@ -44,13 +44,13 @@ func benchmarkToday(b *testing.B, node *testNode, s *Server, target string) {
 		changes++
 		op := todo.Op{Kind: todo.Patch, List: fmt.Sprint("list", changes%10), ID: 7, Fields: todo.Fields{Set: todo.FieldTitle, Title: fmt.Sprint("Milk ", changes)}}
 		if res, err := node.Write(b.Context(), one(op), server.WriteOptions{}); err != nil || res.Code != todo.OK {
-			b.Fatalf("%v, %v", res.Code, err)
+			b.Fatalf("the patch gave %v, %v; want OK", res.Code, err)
 		}
 		w, before := httptest.NewRecorder(), processCPU(b)
 		s.ServeHTTP(w, r)
 		spent, sent = spent+processCPU(b)-before, w.Body.Len()
 		if w.Code != 200 {
-			b.Fatal(w.Body)
+			b.Fatalf("the query answered %v, want status 200", w.Body)
 		}
 	}
 	b.ReportMetric(float64(spent.Microseconds())/float64(b.N), "cpu-us/op")

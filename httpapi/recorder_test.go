@@ -38,7 +38,7 @@ func TestRestoreCutsOffSlowDownloads(t *testing.T) {
 	for _, path := range []string{"/v1/export", "/v1/lists/large/export?format=ical"} {
 		resp, err := client.Get("http://" + w.addr + path)
 		if err != nil || resp.StatusCode != http.StatusOK {
-			t.Fatal(path, resp, err)
+			t.Fatalf("%s answered %v, %v; want status 200", path, resp, err)
 		}
 		defer resp.Body.Close()
 		downloads = append(downloads, resp)

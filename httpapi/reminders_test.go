@@ -19,7 +19,7 @@ func TestReminders(t *testing.T) {
 	var hook api.MadeTarget
 	w.do("POST", "/v1/reminders/targets", `{"kind":"webhook","address":"https://example.org/hook"}`).want(200, "").decode(&hook)
 	if !strings.HasPrefix(hook.Secret, "whsec_") || hook.ID == "" {
-		t.Fatalf("%+v", hook)
+		t.Fatalf("the new webhook is %+v, want an ID and a secret", hook)
 	}
 	w.do("POST", "/v1/reminders/targets", `{"kind":"mail","address":"ann@example.org","secret":"smtps://ann:hidden@smtp.example.org"}`).want(200, "")
 	for body, want := range map[string]string{
@@ -43,12 +43,12 @@ func TestReminders(t *testing.T) {
 		t.Errorf("the answer has a secret: %s", a.body)
 	}
 	if len(all.Targets) != 2 || len(all.Muted) != 1 || len(all.Next) != 1 || all.Next[0].At.Format("2006-01-02T15:04") != "2086-12-19T07:45" {
-		t.Errorf("%+v", all)
+		t.Errorf("the reminders are %+v, want 2 targets, 1 muted list and one reminder at 2086-12-19T07:45", all)
 	}
 	w.do("DELETE", "/v1/lists/eve/mute", "").want(204, "")
 	w.do("GET", "/v1/reminders", "").want(200, "").decode(&all)
 	if len(all.Next) != 2 || all.Next[0].Title != "Pill" || all.Next[0].At.Format("2006-01-02T15:04") != "2086-01-01T09:00" || !slices.Equal(all.UTC, []string{"eve"}) {
-		t.Errorf("%+v", all)
+		t.Errorf("without the mute the reminders are %+v, want Pill first at 09:00, and the list eve in UTC", all)
 	}
 	w.do("PATCH", "/v1/lists/eve", `{"tz":"Europe/Berlin"}`).want(200, "")
 	w.do("PATCH", "/v1/preferences", `{"remind_at":"07:30"}`).want(200, "")
@@ -56,7 +56,7 @@ func TestReminders(t *testing.T) {
 	all = api.Reminders{}
 	w.do("GET", "/v1/reminders", "").want(200, "").decode(&all)
 	if all.Next[0].At.Format("2006-01-02T15:04") != "2086-01-01T06:30" || all.UTC != nil {
-		t.Errorf("%+v", all)
+		t.Errorf("the reminders are %+v, want the first at 06:30 and no list in UTC", all)
 	}
 	w.do("DELETE", "/v1/reminders/targets/"+hook.ID, "").want(204, "")
 	w.do("DELETE", "/v1/reminders/targets/"+hook.ID, "").problem(api.CodeNotFound, "not_applied", "todo reminders")

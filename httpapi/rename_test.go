@@ -25,7 +25,7 @@ func (w *world) batch(ops ...todo.Op) {
 	w.t.Helper()
 	res, err := w.node.Write(context.Background(), todo.Command{Batch: true, Ops: ops}, server.WriteOptions{})
 	if err != nil || res.Code != todo.OK {
-		w.t.Fatal(res, err)
+		w.t.Fatalf("the batch gave %v, %v; want OK", res, err)
 	}
 }
 
@@ -119,7 +119,7 @@ func TestSyncContinuesAfterRename(t *testing.T) {
 	list = "rob2"
 	got := sync(10)
 	if got.Reset || len(got.Entries) != 2 || got.Entries[0].ID != 2 || got.Entries[1].Title != "z" || len(got.Gone) != 1 || got.Gone[0] != 1 || got.More {
-		t.Errorf("%+v", got)
+		t.Errorf("the sync after the rename gave %+v, want entry 2, the entry z and entry 1 as gone, without a reset", got)
 	}
 	if got := sync(10); got.Reset || len(got.Entries)+len(got.Gone) != 0 {
 		t.Errorf("repeated sync: got %+v, want no changes", got)
@@ -136,7 +136,7 @@ func TestEventsContinueAfterRename(t *testing.T) {
 	w.add("bob", "rev 1", "")
 	next := w.events("/v1/lists/bob/events", "7.0")
 	if got := next(); got[0] != "id: 7.1" {
-		t.Errorf("%q", got)
+		t.Errorf("the event is %q, want the id 7.1", got)
 	}
 	w.add("bob", "rev 2", "")
 	w.rename("bob", "rob") // rev 3 and, in the other list, 4
@@ -178,7 +178,7 @@ func TestEventsOfUnknownListNames(t *testing.T) {
 	}
 	w.do("GET", "/v1/lists/a/events?since=1", "").problem(api.CodeGone, "", "no longer known", "Todod-Index")
 	if got := w.events("/v1/lists/a/events?since=20", "")(); got[0] != "id: 7.21" {
-		t.Errorf("%q", got)
+		t.Errorf("the event is %q, want the id 7.21", got)
 	}
 	w.do("HEAD", "/v1/lists/nobody/events", "").want(200, "")
 	w.node.set(func(g *groupState) { g.readErr = &nodeerr.Error{Kind: nodeerr.NoLeader, Detail: "no leader"} })
@@ -242,7 +242,7 @@ func TestOldListNameReportsNewName(t *testing.T) {
 	w.do("DELETE", "/v1/lists/bob", "").want(204, "")
 	for _, old := range []string{"bob", "rob", "nobody"} {
 		if got := w.do("GET", "/v1/lists/"+old, "").problem(api.CodeNotFound, ""); strings.Contains(got.body, "called") {
-			t.Errorf("%s: %s", old, got.body)
+			t.Errorf("the name %s got %s, want no new name in it", old, got.body)
 		}
 	}
 	w.add("rob", "of another list", "")

@@ -86,10 +86,10 @@ func TestBatchAndPutAdvanceRepeat(t *testing.T) {
 		`{"op":"patch","list":"`+list+`","id":1,"done":true},{"op":"add","list":"`+list+`","title":"Water","date":"2026-11-28","repeat":"FREQ=DAILY"},`+
 		`{"op":"patch","list":"`+list+`","id_of":3,"done":true}]}`).want(200, "")
 	if e := w.entry("/v1/lists/caf%C3%A9/entries/1"); e.Done || e.Date != "2026-12-12" || e.Title != "Bin" || e.Rev != 2 {
-		t.Errorf("%+v", e)
+		t.Errorf("the first entry is %+v, want Bin open on 2026-12-12 at rev 2", e)
 	}
 	if e := w.entry("/v1/lists/caf%C3%A9/entries/2"); e.Done || e.Date != "2026-11-29" {
-		t.Errorf("%+v", e)
+		t.Errorf("the added entry is %+v, want it open on 2026-11-29", e)
 	}
 	w.do("PUT", "/v1/lists/caf%C3%A9/entries/1", `{"title":"Bins","date":"2026-12-12","repeat":"FREQ=WEEKLY;COUNT=2","done":true}`).want(200, "")
 	if e := w.entry("/v1/lists/caf%C3%A9/entries/1"); e.Done || e.Date != "2026-12-19" || e.Repeat != "FREQ=WEEKLY;COUNT=1" {
@@ -107,7 +107,7 @@ func TestRetriedCompletionAdvancesOnce(t *testing.T) {
 	w.do("PATCH", path, `{"done":true}`, key).want(200, strings.TrimSuffix(first.body, "\n")).has("Idempotency-Replayed", "true")
 	w.do("PATCH", path, `{"done":true,"title":"x"}`, key).problem(api.CodeKeyReused, "not_applied")
 	if e := w.entry(path); e.Date != "2026-12-05" {
-		t.Errorf("%+v", e)
+		t.Errorf("after a repeated request the entry is %+v, want it advanced once, to 2026-12-05", e)
 	}
 }
 
@@ -168,7 +168,7 @@ func TestCompletionSeesConcurrentlyAddedRepeat(t *testing.T) {
 	w.do("POST", "/v1/lists/bob/entries", `{"title":"Bins","date":"2026-11-28"}`).want(201, "")
 	w.do("PATCH", "/v1/lists/bob/entries/1", `{"done":true}`).want(200, "")
 	if e := w.entry("/v1/lists/bob/entries/1"); e.Done || e.Date != "2026-11-29" {
-		t.Errorf("%+v", e)
+		t.Errorf("the entry is %+v, want it open on 2026-11-29", e)
 	}
 }
 
@@ -231,7 +231,7 @@ func TestImportDoesNotAdvanceRepeat(t *testing.T) {
 			t.Errorf("answered %s, want %s", got.body, want)
 		}
 		if e := w.entry(list + "/entries/1"); !e.Done || e.Date != "2026-11-28" || e.Repeat != "FREQ=DAILY" || e.Rev != 2 {
-			t.Errorf("%+v", e)
+			t.Errorf("the imported entry is %+v, want it done on 2026-11-28 with its rule, at rev 2", e)
 		}
 	}
 }
@@ -244,7 +244,7 @@ func TestBulkCompletionAdvancesRepeats(t *testing.T) {
 	w.do("POST", "/v1/lists/bob/bulk", `{"filter":"#x & overdue","op":"patch","done":true}`).want(200, `{"rev":4,"ids":[1,2,3]}`)
 	w.do("GET", "/v1/lists/bob", "").want(200, `{"name":"bob","entries":3,"open":1,"rev":4}`)
 	if e := w.entry("/v1/lists/bob/entries/1"); e.Done || e.Date != "2026-12-04" || e.Repeat != "FREQ=WEEKLY;COUNT=1" {
-		t.Errorf("%+v", e)
+		t.Errorf("after the bulk change the entry is %+v, want it open on 2026-12-04 with COUNT=1", e)
 	}
 }
 
@@ -256,12 +256,12 @@ func TestUndoRestoresRepeat(t *testing.T) {
 	w.do("PATCH", path, `{"done":true}`).want(200, "")
 	w.do("POST", "/v1/undo", `{"rev":2}`).want(200, "")
 	if e := w.entry(path); e.Done || e.Date != "2026-11-28" || e.Repeat != "FREQ=WEEKLY;COUNT=2" || e.Completed != nil || e.Rev != 3 {
-		t.Errorf("%+v", e)
+		t.Errorf("after the undo the entry is %+v, want it open on 2026-11-28 with COUNT=2 and no completion, at rev 3", e)
 	}
 	w.do("PATCH", path, `{"done":true}`).want(200, "")
 	w.do("PATCH", path, `{"done":true}`).want(200, "") // permanently
 	w.do("POST", "/v1/undo", `{"rev":5}`).want(200, "")
 	if e := w.entry(path); e.Done || e.Date != "2026-12-05" || e.Repeat != "FREQ=WEEKLY;COUNT=1" || e.Completed == nil {
-		t.Errorf("%+v", e)
+		t.Errorf("after the second undo the entry is %+v, want it open on 2026-12-05 with COUNT=1 and its earlier completion", e)
 	}
 }

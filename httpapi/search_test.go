@@ -14,7 +14,7 @@ func TestSearch(t *testing.T) {
 		var got api.Search
 		w.do("GET", "/v1/search"+path, "").want(200, "").has("Todod-Index", "2").decode(&got)
 		if len(got.Entries) != want || got.More != (path == "?q=milk&limit=1") || got.Rev != 2 {
-			t.Errorf("%s: %+v", path, got)
+			t.Errorf("the search %s gave %+v, want %d entries at rev 2, and more only with a limit", path, got, want)
 		}
 	}
 	w.do("PATCH", "/v1/lists/bob/entries/1", `{"title":"Buy bread"}`).want(200, "")

@@ -225,7 +225,7 @@ func TestImportsFillSections(t *testing.T) {
 	}
 	r := w.do("POST", "/v1/lists/many/import", many).report()
 	if got := w.layout("many"); !strings.Contains(got, ",S49] x:S0") || !strings.HasSuffix(got, "x:S54") || !strings.Contains(fmt.Sprint(r.Remarks), "50 sections") {
-		t.Errorf("%s\n%q", got, r.Remarks)
+		t.Errorf("want 50 listed sections, all to-dos in theirs, and a remark; got\n%s\n%q", got, r.Remarks)
 	}
 }
 

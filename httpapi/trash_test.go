@@ -174,7 +174,7 @@ func TestMovedEntryReportsLocation(t *testing.T) {
 		var p api.Problem
 		w.do(method, "/v1/lists/bob/entries/1", "").want(410, "").decode(&p)
 		if p.Code != string(api.CodeMoved) || p.Current == nil || p.Current.List != "eve" || p.Current.ID != 1 || p.Current.Title != "b" {
-			t.Errorf("%s: %+v, %+v", method, p, p.Current)
+			t.Errorf("%s gave %+v with %+v, want the code moved and entry 1 of eve", method, p, p.Current)
 		}
 	}
 	w.do("POST", "/v1/lists/bob/trash/1/restore", "").problem(api.CodeNotFound, "not_applied", "the trash")

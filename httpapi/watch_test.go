@@ -61,7 +61,7 @@ func TestWatchFailsOver(t *testing.T) {
 		n := 0
 		for change, err := range c.Watch(ctx, "bob", "0") {
 			if err != nil || change.Items[0].List != "bob" || change.Rev%3 == 1 {
-				t.Errorf("%+v, %v", change, err)
+				t.Errorf("the watch gave %+v, %v; want only changes of the list bob", change, err)
 				break
 			}
 			n++

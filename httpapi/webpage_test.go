@@ -64,7 +64,7 @@ func TestPageEmbedsInitialRows(t *testing.T) {
 			t.Errorf("%s: got %q, want %q", path, got, want)
 		}
 		if (data.Last != "7.6" || len(data.Lists) != 2) != (path == "/shell") {
-			t.Errorf("%s: %+v", path, data)
+			t.Errorf("%s embeds %+v, want the position 7.6 and two lists only in /shell", path, data)
 		}
 	}
 	w.do("GET", "/list/a%2Fb", "").line(400, "list")

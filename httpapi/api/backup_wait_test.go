@@ -56,7 +56,7 @@ func TestBackupWaitsWhileTheNodePreparesIt(t *testing.T) {
 				}
 				defer d.Close()
 				if got, err := io.ReadAll(d); string(got) != "backup" || err != nil {
-					t.Errorf("%q, %v", got, err)
+					t.Errorf("the download gave %q, %v; want the text backup", got, err)
 				}
 			})
 		})

@@ -325,7 +325,7 @@ func TestErrorMessagesAndAddresses(t *testing.T) {
 	for addr, want := range map[string]string{"http://h:1/": "h:1", ":80": "127.0.0.1:80", "[::1]:5": "[::1]:5",
 		"https://Todo.Example:443/": "https://todo.example", "https://[::1]:8443": "https://[::1]:8443"} {
 		if got, err := nodeAddr(addr); got != want || err != nil {
-			t.Errorf("%q: %q, %v", addr, got, err)
+			t.Errorf("nodeAddr(%q) = %q, %v; want %q", addr, got, err, want)
 		}
 	}
 }
@@ -356,5 +356,28 @@ func TestProxy404IsNoAnswer(t *testing.T) {
 	e := AsError(err)
 	if !errors.Is(err, CodeUnreachable) || !errors.Is(err, ErrProxyAnswered) || e.Status != 0 || e.Outcome != NotApplied {
 		t.Errorf("at a wrong address: got %#v", err)
+	}
+}
+
+func TestNotModified(t *testing.T) {
+	const current = `"7.42"`
+	node := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if r.Header.Get("If-None-Match") == current {
+			w.WriteHeader(http.StatusNotModified)
+			return
+		}
+		w.WriteHeader(http.StatusNotFound)
+	}))
+	defer node.Close()
+	c := client(t, Options{}, node.Listener.Addr().String())
+
+	for tag, want := range map[string]bool{current: true, `"7.41"`: false} {
+		_, _, err := c.Entry(t.Context(), "bob", 1, ReadOptions{IfNoneMatch: tag})
+		if got := NotModified(err); got != want {
+			t.Errorf("a read with the ETag %s gave %v: NotModified = %v, want %v", tag, err, got, want)
+		}
+	}
+	if NotModified(nil) {
+		t.Error("NotModified(nil) = true, want false")
 	}
 }

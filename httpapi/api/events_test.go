@@ -87,7 +87,7 @@ func TestQuietStreamFailsOver(t *testing.T) {
 	opt := Options{Patience: patience, Moved: func(node string, err error) { moved = append(moved, node) }}
 	for c, err := range client(t, opt, first, second).Watch(t.Context(), "", "") {
 		if err != nil || c.Rev != 5 {
-			t.Fatalf("%+v, %v", c, err)
+			t.Fatalf("the watch gave %+v, %v; want the change with rev 5", c, err)
 		}
 		break
 	}
@@ -123,7 +123,7 @@ func TestFailedReadIsNotApplied(t *testing.T) {
 	}
 	for _, err := range []error{err, followed} {
 		if e := AsError(err); e == nil || e.Outcome != NotApplied || strings.Contains(err.Error(), "change") {
-			t.Errorf("%v", err)
+			t.Errorf("a failed read gave %v, want the outcome not applied and no word about a change", err)
 		}
 	}
 }

@@ -138,7 +138,7 @@ func TestDotSegmentNamesAreRefused(t *testing.T) {
 	c := client(t, Options{}, refusingAddr)
 	for _, list := range []string{"", ".", ".."} {
 		if _, _, err := c.Entry(t.Context(), list, 1, ReadOptions{}); !errors.Is(err, CodeInvalid) {
-			t.Errorf("%q: %v", list, err)
+			t.Errorf("a read in the list %q gave %v, want the code invalid", list, err)
 		}
 		if _, err := c.DeleteList(t.Context(), list, WriteOptions{}); !errors.Is(err, CodeInvalid) {
 			t.Errorf("delete %q: %v", list, err)

@@ -37,7 +37,7 @@ func TestImportFailsOver(t *testing.T) {
 		t.Errorf("%+v %+v %v, %d sent", r, meta, err, sent)
 	}
 	if len(keys) != 2 || keys[0] != keys[1] || len(keys[0]) < 16 || files[1] != "POST /v1/lists/a%20b/import?dry_run=true&format=csv title\na\n" {
-		t.Errorf("%q %q", keys, files)
+		t.Errorf("the nodes got the keys %q and the files %q, want the same key twice and the whole file", keys, files)
 	}
 }
 
@@ -76,7 +76,7 @@ func TestExport(t *testing.T) {
 	}
 	defer d.Close()
 	if b, err := io.ReadAll(d); err != nil || string(b) != "/v1/lists/a%2Fb/export?consistency=stale&format=ical&tz=Asia%2FTokyo 4" || d.Index != 9 {
-		t.Errorf("%q %v %+v", b, err, d.Meta)
+		t.Errorf("the export gave %q, %v with %+v; want the echo of its request, and the index 9", b, err, d.Meta)
 	}
 	half, err := c.Export(t.Context(), "bob", "csv", "", ReadOptions{})
 	if err != nil {
@@ -134,7 +134,7 @@ func TestTransfersPassOverHungNode(t *testing.T) {
 		},
 	} {
 		if err := transfer(client(t, Options{PerTry: 50 * time.Millisecond}, hung.Addr().String(), works)); err != nil {
-			t.Errorf("%s: %v", name, err)
+			t.Errorf("the %s did not pass over the hung node: %v", name, err)
 		}
 		err := transfer(client(t, Options{Patience: 50 * time.Millisecond}, hung.Addr().String()))
 		if e := AsError(err); e == nil || e.Outcome != NotApplied || !e.Retryable() {

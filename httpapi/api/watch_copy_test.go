@@ -102,7 +102,7 @@ func TestWatchersCopyEqualsTheList(t *testing.T) {
 			if err == nil {
 				made = append(made, name)
 			} else if p, refused := errors.AsType[*api.Error](err); !refused || p.Status >= 500 {
-				t.Fatalf("%s: %v", name, err)
+				t.Fatalf("%s failed with %v, want a success or a refusal below 500", name, err)
 			}
 		}
 

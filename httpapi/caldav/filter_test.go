@@ -60,7 +60,7 @@ func TestTimeRange(t *testing.T) {
 		}
 		f, err := filter(t, "<time-range"+limits+"/>")
 		if err != nil {
-			t.Fatalf("%s: %v", limits, err)
+			t.Fatalf("the time range %s was refused: %v", limits, err)
 		}
 		if got := f.Matches(calendar(time.UTC, strings.Fields(at.Replace(c.todo))...)); got != (c.want == "yes") {
 			t.Errorf("%s between %s and %s: %v", c.todo, c.from, c.to, got)
@@ -104,10 +104,10 @@ func TestPropertiesAndParameters(t *testing.T) {
 	} {
 		f, err := filter(t, inner)
 		if err != nil {
-			t.Fatalf("%s: %v", inner, err)
+			t.Fatalf("the filter %s was refused: %v", inner, err)
 		}
 		if got := f.Matches(todo); got != want {
-			t.Errorf("%s: %v", inner, got)
+			t.Errorf("the filter %s matches: %v, want %v", inner, got, want)
 		}
 	}
 	for inner, want := range map[string]error{

@@ -30,7 +30,7 @@ func BenchmarkFormats(b *testing.B) {
 			b.SetBytes(int64(len(file)))
 			for b.Loop() {
 				if got, faults := read(b, f, strings.NewReader(file)); len(got) != len(entries) || len(faults) > 0 {
-					b.Fatal(len(got), faults)
+					b.Fatalf("read %d entries with the faults %v, want %d and none", len(got), faults, len(entries))
 				}
 			}
 		})

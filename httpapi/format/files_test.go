@@ -17,7 +17,7 @@ var update = flag.Bool("update", false, "write the .want files of testdata/files
 func TestFilesOfOtherPrograms(t *testing.T) {
 	files, err := filepath.Glob("testdata/files/*")
 	if err != nil || len(files) == 0 {
-		t.Fatal(files, err)
+		t.Fatalf("testdata/files has %v, %v; want at least one file", files, err)
 	}
 	for _, name := range files {
 		if filepath.Ext(name) == ".want" {

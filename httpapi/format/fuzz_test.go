@@ -64,7 +64,8 @@ func TestOneByteReads(t *testing.T) {
 		whole, _ := decode(t, f, file)
 		pieces, faults := read(t, f, iotest.OneByteReader(strings.NewReader(file)))
 		if len(whole) != 2 || len(pieces) != 2 || len(faults) > 0 || whole[1].Title != pieces[1].Title || whole[1].Line != pieces[1].Line {
-			t.Errorf("%s: %v %v %v", f.Name, whole, pieces, faults)
+			t.Errorf("%s gave %v at once, and byte by byte %v with the faults %v; want the same two entries",
+				f.Name, whole, pieces, faults)
 		}
 	}
 }

@@ -157,7 +157,7 @@ func TestReportOmitsValuesThatLoseNothing(t *testing.T) {
 		`[{"title":"A","dueDateTime":{"dateTime":"2031-03-04T00:00:00"},"recurrence":{"pattern":{"type":"daily","firstDayOfWeek":"sunday"}}}]`: "firstDayOfWeek",
 	} {
 		if got := importIn(file); len(got.entries) == 0 || strings.Contains(got.report, key) {
-			t.Errorf("%s: %s | %s", key, got.todos, got.report)
+			t.Errorf("want to-dos, and no remark on %s: %s | %s", key, got.todos, got.report)
 		}
 	}
 }

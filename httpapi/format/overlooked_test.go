@@ -50,7 +50,8 @@ func TestTodoistRepeatWithoutADay(t *testing.T) {
 	} {
 		got := importIn("TYPE,CONTENT,DATE\ntask,Boiler," + words + "\n")
 		if strings.Contains(got.report, "has no date and begins on") != guessed || !strings.Contains(got.todos, "FREQ") {
-			t.Errorf("%s: %s | %s", words, got.todos, got.report)
+			t.Errorf("%s gave %s with the report %q; want a rule, and a remark on a guessed date: %v",
+				words, got.todos, got.report, guessed)
 		}
 	}
 }
@@ -71,7 +72,7 @@ func TestKanbanCards(t *testing.T) {
 func TestObsidianRepeatsAtTheEndOfAMonthAndInOneMonth(t *testing.T) {
 	for words, want := range map[string]string{"every month on the last": "BYMONTHDAY=-1", "every January on the 15th": "FREQ=YEARLY", "every month on the 2nd last Friday": "BYDAY=-2FR"} {
 		if got := importIn("- [ ] Rent 🔁 " + words + " 📅 2027-01-15"); !strings.Contains(got.todos, want) || got.report != "" {
-			t.Errorf("%s: %s | %s", words, got.todos, got.report)
+			t.Errorf("%s gave %s with the report %q; want %s and no remark", words, got.todos, got.report, want)
 		}
 	}
 }

@@ -55,9 +55,13 @@ func TestReleasedNamesPostpone(t *testing.T) {
 
 func TestReleasedNamesAdvanceHourly(t *testing.T) {
 	done := released(t, "FREQ=HOURLY;INTERVAL=2")
-	done.Done, done.Completed = true, new(time.Date(2031, 3, 3, 9, 30, 0, 0, time.UTC))
-	if e := AdvanceHourly(done, due.Clock{Zone: time.UTC}); e == nil || e.Done || e.Time != "11:00" || e.Depth != 2 {
-		t.Errorf("got %+v", e)
+	halfAnHourLate := time.Date(2031, 3, 3, 9, 30, 0, 0, time.UTC)
+	done.Done, done.Completed = true, &halfAnHourLate
+
+	const nextTime = "11:00" // two hours after the due time, not after the completion
+	e := AdvanceHourly(done, due.Clock{Zone: time.UTC})
+	if e == nil || e.Done || e.Time != nextTime || e.Depth != done.Depth {
+		t.Errorf("AdvanceHourly gave %+v, want an open to-do at %s with the depth %d", e, nextTime, done.Depth)
 	}
 }
 

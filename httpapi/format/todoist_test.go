@@ -38,7 +38,7 @@ func TestTodoistOmitsCompleted(t *testing.T) {
 	}
 	got, _ := decode(t, Find(Todoist), encode(t, Find(Todoist), entries))
 	if len(got) != 3 || got[1].Title != "c" || got[1].Parent != got[0].ID || got[2].Parent != 0 {
-		t.Errorf("%+v", got)
+		t.Errorf("the export came back as %+v, want three open to-dos, with c below the first", got)
 	}
 }
 
@@ -92,10 +92,10 @@ task,Shop,,,,,,,
 reminder,Shop,,,,location,,,
 `)
 	if len(got) != 2 || strings.Join(got[0].Remind, " ") != "-PT30M 2027-05-19T09:00:00Z" || got[0].Lacks&todo.FieldRemind != 0 {
-		t.Fatalf("%+v", got[0])
+		t.Fatalf("the first to-do is %+v, want a relative and a fixed reminder", got[0])
 	}
 	if !strings.Contains(got[1].Notes, "location") || len(got[1].Remind) > 0 {
-		t.Errorf("%+v", got[1])
+		t.Errorf("the second to-do is %+v, want the location in its notes and no reminder", got[1])
 	}
 }
 
@@ -104,7 +104,7 @@ func TestTodoistOffsetFromASpreadsheet(t *testing.T) {
 	for _, oneDay := range []string{"1440", "1440.00", "1,440", "1.440", "1 440", "1\u202f440"} {
 		got, _ := decode(t, Find(Todoist), head+`reminder,Dentist,,,"`+oneDay+`"`)
 		if len(got) != 1 || strings.Join(got[0].Remind, " ") != "-PT24H" {
-			t.Errorf("%q: %+v", oneDay, got)
+			t.Errorf("the offset %q gave %+v, want the reminder -PT24H", oneDay, got)
 		}
 	}
 }

@@ -16,7 +16,7 @@ func TestIsPublic(t *testing.T) {
 		"fritz.box": false, "notlocal": false, "not.mylocal": true, "8.8.8.8": true, "10.1.2.3": false, "192.168.1.1": false, "172.31.0.1": false, "172.32.0.1": true, "100.100.1.1": false,
 		"169.254.1.1": false, "127.0.0.1": false, "::1": false, "fd00::1": false, "fe80::1": false, "2606:4700::1": true, "::ffff:10.0.0.1": false, "0.0.0.0": false, "224.0.0.1": false} {
 		if got := IsPublic(host); got != want {
-			t.Errorf("%s: %v", host, got)
+			t.Errorf("IsPublic(%s) = %v, want %v", host, got, want)
 		}
 	}
 }
@@ -49,7 +49,7 @@ func TestAuthority(t *testing.T) {
 	}
 	text, fingerprint := c.Authority()
 	if len(fingerprint) != 64 || strings.Contains(text, "KEY") {
-		t.Errorf("%s\n%s", fingerprint, text)
+		t.Errorf("want a fingerprint of 64 digits and a certificate without its key, got %s\n%s", fingerprint, text)
 	}
 	if err := c.Prepare(t.Context()); err != nil {
 		t.Fatal(err)
@@ -66,7 +66,7 @@ func TestAuthority(t *testing.T) {
 			resp.Body.Close()
 		}
 		if (err == nil) != want {
-			t.Errorf("%q: %v", name, err)
+			t.Errorf("a request to %q gave %v, want trusted = %v", name, err, want)
 		}
 	}
 	// Server names that clients invent do not trigger new certificates.

@@ -98,7 +98,7 @@ func TestOtherProtocol(t *testing.T) {
 	}
 	defer conn.Close()
 	if got, err := io.ReadAll(conn); string(got) != "other" || err != nil {
-		t.Errorf("%q, %v", got, err)
+		t.Errorf("the other protocol answered %q, %v; want the text other", got, err)
 	}
 }
 

@@ -48,7 +48,7 @@ func wantClusterCA(t *testing.T, c *Certificates, host, local string) {
 	roots := x509.NewCertPool()
 	roots.AddCert(c.shared().cert)
 	if _, err := cert.Leaf.Verify(x509.VerifyOptions{Roots: roots, DNSName: host}); err != nil {
-		t.Errorf("%s: %v", host, err)
+		t.Errorf("the cluster's authority has not signed for %s: %v", host, err)
 	}
 }
 

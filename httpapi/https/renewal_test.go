@@ -130,7 +130,7 @@ func TestRenewalWithoutTheACMEServer_Slow(t *testing.T) {
 
 	server.start()
 	if s := attempt(); s.Error != "" || s.due || !c.Trusted() {
-		t.Fatalf("%+v\n%s", s, &log)
+		t.Fatalf("want a trusted certificate that is not due, got %+v\n%s", s, &log)
 	}
 	first := shows()
 	server.stop()
@@ -140,7 +140,7 @@ func TestRenewalWithoutTheACMEServer_Slow(t *testing.T) {
 	waitUntil(t, "the renewal to be due", func() bool { return due(first) })
 	for range 2 {
 		if s := attempt(); !strings.HasPrefix(s.Error, "the ACME server does not answer: ") || !s.Ends.Equal(first.NotAfter) || c.Due() != 1 {
-			t.Errorf("%+v", s)
+			t.Errorf("the status is %+v, want that the ACME server does not answer, and the first certificate still due", s)
 		}
 	}
 	if why := "got no certificate, trying again"; strings.Count(log.String(), why) != 1 {

@@ -21,7 +21,7 @@ func TestStorage(t *testing.T) {
 		}
 	}
 	if got, err := other.Load(ctx, "a/c"); string(got) != "value of a/c" || err != nil {
-		t.Errorf("%q, %v", got, err)
+		t.Errorf("another node loads a/c as %q, %v; want its value", got, err)
 	}
 	for _, key := range []string{"a/b", "a/x", "a/"} {
 		if _, err := s.Load(ctx, key); !errors.Is(err, fs.ErrNotExist) {
@@ -30,7 +30,7 @@ func TestStorage(t *testing.T) {
 	}
 	for key, want := range map[string]int64{"a/b": 0, "a/b/one": 16, "a": 0} {
 		if info, err := s.Stat(ctx, key); err != nil || info.Size != want || info.IsTerminal != (want > 0) || info.IsTerminal && time.Since(info.Modified) > time.Minute {
-			t.Errorf("%s: %+v, %v", key, info, err)
+			t.Errorf("Stat(%s) = %+v, %v; want the size %d, and a recent time for a file", key, info, err, want)
 		}
 	}
 	for _, c := range []struct {

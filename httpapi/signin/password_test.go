@@ -34,7 +34,7 @@ func TestPasswords(t *testing.T) {
 	}
 	for _, bad := range []string{"", "1234567", strings.Repeat("x", 257), "12345678\xff"} {
 		if _, err := p.Hash(ctx, bad); err == nil || bad != "" && strings.Contains(err.Error(), bad) {
-			t.Errorf("%.20q: %v", bad, err)
+			t.Errorf("the password %.20q gave %v, want a refusal that does not quote it", bad, err)
 		}
 	}
 }

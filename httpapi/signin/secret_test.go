@@ -9,7 +9,7 @@ import (
 func TestToken(t *testing.T) {
 	token := NewToken()
 	if err := CheckToken(token); err != nil || len(token) != len(TokenPrefix)+secretLen+sumLen || token == NewToken() {
-		t.Fatalf("%s: %v", token, err)
+		t.Fatalf("the token %s gave %v, want a valid and unique token of the usual length", token, err)
 	}
 	for i := range token { // each typing error is noticed
 		changed := []byte(token)

@@ -63,7 +63,7 @@ func checkWriteBack(t interface{ Fatalf(string, ...any) }, e *intake.Todo) {
 	text := WriteObject(e)
 	o, err := ReadObject(text)
 	if err != nil {
-		t.Fatalf("%v\n%s", err, text)
+		t.Fatalf("a written object cannot be read: %v\n%s", err, text)
 	}
 	again := o.stored(e)
 	was, _ := json.Marshal(&e.Entry)
@@ -128,7 +128,7 @@ func TestObjectWriteBackChangesNothing(t *testing.T) {
 		text := "BEGIN:VCALENDAR\r\nVERSION:2.0\r\nBEGIN:VTODO\r\nUID:u\r\n" + strings.Join(append(some, "END:VTODO", "END:VCALENDAR"), "\r\n") + "\r\n"
 		o, err := ReadObject([]byte(text))
 		if err != nil {
-			rt.Fatalf("%v: %s", err, text)
+			rt.Fatalf("the object was refused: %v: %s", err, text)
 		}
 		checkWriteBack(rt, o.stored(nil))
 	})

@@ -44,7 +44,7 @@ func TestZonesAreShort(t *testing.T) {
 	}
 	text := string(appendZone(nil, "America/New_York", zone))
 	if !strings.Contains(text, "RRULE:FREQ=YEARLY;BYMONTH=3;BYDAY=2SU") || !strings.Contains(text, "DTSTART:20070311T020000") {
-		t.Errorf("%s", text)
+		t.Errorf("New York must have its yearly rule from 2007 on:\n%s", text)
 	}
 }
 

@@ -106,7 +106,7 @@ func TestOneDayByTouch(t *testing.T) {
 		t.Helper()
 		tom.saveScreenshot(name)
 		if got := tom.violations(axe) + tom.eval(layoutProblemsJS); got != "" {
-			t.Errorf("%s: %s", name, got)
+			t.Errorf("the screen %s has faults of access or layout: %s", name, got)
 		}
 	}
 	const colours = `[...document.querySelectorAll(%q)].map((dot) => getComputedStyle(dot).backgroundColor).join("|")`

@@ -88,7 +88,7 @@ func TestDetailsByFinger(t *testing.T) {
 		b.saveScreenshot(name)
 		b.checkUncovered(name)
 		if got := b.violations(axe) + b.eval(layoutProblemsJS); got != "" {
-			b.t.Errorf("%s: %s", name, got)
+			b.t.Errorf("the screen %s has faults of access or layout: %s", name, got)
 		}
 	}
 	date := func(days int) string { return time.Now().In(zone).AddDate(0, 0, days).Format("2 January") }

@@ -97,7 +97,7 @@ func (f *firefox) do(command string, params object) any {
 	f.t.Helper()
 	value, failure := f.try(command, params)
 	if failure != nil {
-		f.t.Fatalf("%s %v: %v", command, params, failure)
+		f.t.Fatalf("Firefox refused %s %v: %v", command, params, failure)
 	}
 	return value
 }

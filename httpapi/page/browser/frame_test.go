@@ -104,7 +104,7 @@ func TestTodayIsMineFirst(t *testing.T) {
 			ann.followLink(path)
 			ann.saveScreenshot(fmt.Sprint(i))
 			if got := ann.eval(layoutProblemsJS); got != "" {
-				t.Errorf("%s: %s", path, got)
+				t.Errorf("the screen %s has faults of layout: %s", path, got)
 			}
 		}
 		ann.setLanguage("en-GB")

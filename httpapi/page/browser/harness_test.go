@@ -268,7 +268,7 @@ func devTools[P, R any](b *tab, cmd cdp.Command[P, R], params P) R {
 	defer cancel()
 	res, err := chromedp.Call(ctx, cmd, params)
 	if err != nil {
-		b.t.Fatalf("%s: %v", cmd.Method, err)
+		b.t.Fatalf("the browser refused %s: %v", cmd.Method, err)
 	}
 	return res
 }
@@ -294,7 +294,7 @@ func (b *tab) navigate(path string) {
 		res = devTools(b, page.Navigate, page.NavigateParams{URL: b.url + path})
 	}
 	if res.ErrorText != "" {
-		b.t.Fatalf("%s: %s", path, res.ErrorText)
+		b.t.Fatalf("navigate to %s: %s", path, res.ErrorText)
 	}
 }
 
@@ -310,7 +310,7 @@ func (b *tab) evalNow(js string) string {
 	b.t.Helper()
 	out, err := b.try(js)
 	if err != nil {
-		b.t.Fatalf("%s: %v", js, err)
+		b.t.Fatalf("evaluate %s: %v", js, err)
 	}
 	return out
 }

@@ -57,7 +57,7 @@ func TestHouseholdStepsFitLargeText(t *testing.T) {
 				continue
 			}
 			if got := b.eval(layoutProblemsJS) + b.eval(brokenTextJS); got != "" {
-				t.Errorf("%s: %s", name, got)
+				t.Errorf("the screen %s does not fit large text: %s", name, got)
 			}
 		}
 	}

@@ -68,7 +68,7 @@ func TestLargeText(t *testing.T) {
 				b.wait(`getComputedStyle(document.documentElement).fontSize === "28px"`)
 				b.saveScreenshot(look[1])
 				if got := b.eval(layoutProblemsJS) + b.eval(brokenTextJS) + b.eval(largeTextJS); got != "" {
-					t.Error(got)
+					t.Errorf("the screen does not fit large text: %v", got)
 				}
 			})
 		}

@@ -188,7 +188,7 @@ func backup(t testing.TB, node *localnode.Node, restore string) string {
 	defer res.Body.Close()
 	body, err := io.ReadAll(res.Body)
 	if err != nil || res.StatusCode != 200 {
-		t.Fatalf("%d %s %v", res.StatusCode, body, err)
+		t.Fatalf("the backup answered %d %s %v; want status 200", res.StatusCode, body, err)
 	}
 	return string(body)
 }

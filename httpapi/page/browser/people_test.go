@@ -29,7 +29,7 @@ func (b *tab) checkPhone(axe, name, part string) {
 	b.t.Helper()
 	const small = `[...document.querySelectorAll(":is(%s) :is(a, button, select, input)")].filter((e) => e.checkVisibility() && e.offsetHeight < 44).map((e) => e.outerHTML.slice(0, 90))`
 	if got := b.violations(axe) + b.eval(fmt.Sprintf(small, part)); got != "" {
-		b.t.Errorf("%s: %s", name, got)
+		b.t.Errorf("the screen %s has faults of access or small targets: %s", name, got)
 	}
 	if os.Getenv("PICTURES") == "" {
 		return

@@ -181,7 +181,7 @@ func TestLongTextsFitASmallPhone(t *testing.T) {
 				b.show(s, l.language)
 				b.saveScreenshot(l.colours)
 				if got := b.eval(layoutProblemsJS) + b.eval(brokenTextJS) + b.eval(smallTargetsJS) + b.eval(floatingJS); got != "" {
-					t.Error(got)
+					t.Errorf("the screen does not fit a small phone: %v", got)
 				}
 			})
 		}

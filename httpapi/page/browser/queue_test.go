@@ -33,7 +33,7 @@ func (b *tab) send(method, path, body string) {
 	b.t.Helper()
 	js := `fetch(%q, {method: %q, headers: {"Content-Type": "application/json"}, body: %q || undefined}).then(r => r.ok ? "" : r.text())`
 	if problem := b.eval(fmt.Sprintf(js, path, method, body)); problem != "" {
-		b.t.Fatalf("%s %s: %s", method, path, problem)
+		b.t.Fatalf("%s %s was refused: %s", method, path, problem)
 	}
 }
 

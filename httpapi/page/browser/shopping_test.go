@@ -301,7 +301,7 @@ func TestChangeAWholeList(t *testing.T) {
 			b.wait(`document.getAnimations().length === 0`)
 			b.saveScreenshot(name)
 			if got := b.eval(layoutProblemsJS) + b.violations(axe); got != "" {
-				t.Errorf("%s: %s", name, got)
+				t.Errorf("the screen %s has faults of access or layout: %s", name, got)
 			}
 		}
 		b.touchText(addInput, "")

@@ -114,7 +114,7 @@ func (w *webKit) post(path string, params object) any {
 	w.t.Helper()
 	value, err := w.try("POST", path, params)
 	if err != nil {
-		w.t.Fatalf("%s %v: %v", path, params, err)
+		w.t.Fatalf("WebKit refused %s %v: %v", path, params, err)
 	}
 	return value
 }

@@ -23,7 +23,7 @@ func TestImportCycleFailsTheBuild(t *testing.T) {
 		}
 		_, err := bundle(dir, `import "./a.ts"`, api.FormatIIFE)
 		if cycle != (err != nil) || cycle && !strings.Contains(err.Error(), "b.ts -> ") {
-			t.Errorf("%s: %v", second, err)
+			t.Errorf("the build with %q gave %v, want a cycle through b.ts: %v", second, err, cycle)
 		}
 	}
 }

@@ -35,7 +35,7 @@ func build(t *testing.T) string {
 		Platform: api.PlatformNode, Format: api.FormatESModule, Banner: map[string]string{"js": texts.Globals("en")},
 		Loader: map[string]api.Loader{".css": api.LoaderEmpty}})
 	for _, m := range res.Errors {
-		t.Fatal(m.Text)
+		t.Fatalf("the build failed: %v", m.Text)
 	}
 	if out, err := exec.Command("go", "build", "-tags", "chaos", "-ldflags=-s", "-o", dir, "todod/cmd/todod").CombinedOutput(); err != nil {
 		t.Fatalf("go build: %v\n%s", err, out)

@@ -88,7 +88,7 @@ func (s *story) note(format string, args ...any) {
 
 func (s *story) fail(format string, args ...any) {
 	s.t.Helper()
-	s.t.Fatalf("%s\n%s", fmt.Sprintf(format, args...), strings.Join(s.log, "\n"))
+	s.t.Fatalf("%s\nthe story so far:\n%s", fmt.Sprintf(format, args...), strings.Join(s.log, "\n"))
 }
 
 func (s *story) must(err error) {

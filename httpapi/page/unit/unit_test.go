@@ -29,12 +29,12 @@ func TestModules(t *testing.T) {
 			res := api.Build(api.BuildOptions{EntryPoints: []string{file}, Outfile: script, Bundle: true, Write: true,
 				Platform: api.PlatformNode, Format: api.FormatESModule, Sourcemap: api.SourceMapInline, Banner: map[string]string{"js": texts.Globals("en")}})
 			for _, m := range res.Errors {
-				t.Fatal(m.Text)
+				t.Fatalf("the build failed: %v", m.Text)
 			}
 			cmd := exec.CommandContext(t.Context(), node, "--enable-source-maps", script)
 			cmd.Env = env
 			if out, err := cmd.CombinedOutput(); err != nil {
-				t.Errorf("%v\n%s", err, out)
+				t.Errorf("the module's tests failed: %v\n%s", err, out)
 			}
 		})
 	}
