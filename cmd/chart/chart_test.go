@@ -19,7 +19,8 @@ func TestPage(t *testing.T) {
 	}
 	points := tape.Points()
 	if len(points) != 10 || points[0].Good != 90 || points[0].Failed != 10 || points[5].Good != 0 || points[9].P99 < points[9].P50 {
-		t.Fatalf("%+v", points)
+		t.Fatalf("the tape has the points %+v, want 10: the first with 90 good and 10 failed requests, the sixth with no good one",
+			points)
 	}
 	var page bytes.Buffer
 	if err := (Page{Title: "a <b>", Seconds: 10, Points: points, Marks: []Mark{{4, 2, "kill n1"}}, Tables: []Table{{"t", [][]string{{"x", "y&z"}}}}}).Write(&page); err != nil {
@@ -32,7 +33,7 @@ func TestPage(t *testing.T) {
 			break
 		}
 		if err != nil {
-			t.Fatalf("%v\n%s", err, &page)
+			t.Fatalf("the page cannot be parsed: %v\n%s", err, &page)
 		}
 		el, _ := tok.(xml.StartElement)
 		if el.Name.Local == "svg" {
@@ -40,7 +41,7 @@ func TestPage(t *testing.T) {
 		}
 		for _, a := range el.Attr {
 			if a.Name.Local == "src" || a.Name.Local == "href" || strings.Contains(a.Value, "NaN") || strings.Contains(a.Value, "Inf") || strings.Contains(a.Value, "Zgotmpl") {
-				t.Errorf("<%s %s=%q>", el.Name.Local, a.Name.Local, a.Value)
+				t.Errorf("the page has <%s %s=%q>, want no link and no broken number", el.Name.Local, a.Name.Local, a.Value)
 			}
 		}
 	}

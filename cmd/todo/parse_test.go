@@ -64,7 +64,7 @@ func TestConfigFile(t *testing.T) {
 	} {
 		env := map[string]string{"TODO_CONFIG": try.config, "XDG_CONFIG_HOME": try.xdg, "HOME": try.home}
 		if got := configFile(func(name string) string { return env[name] }); got != try.want {
-			t.Errorf("%+v: %s", try, got)
+			t.Errorf("the config file for %+v is %q, want %q", try, got, try.want)
 		}
 	}
 }
@@ -88,7 +88,7 @@ func FuzzSetting(f *testing.F) {
 		}
 		back, err := loadConfig(c.file)
 		if err != nil || back.values[name] != value || len(back.values) != 1 {
-			t.Errorf("%q: %v, %v", line, back.values, err)
+			t.Errorf("the line %q was loaded as %v, %v; want only %s = %q", line, back.values, err, name, value)
 		}
 	})
 }
@@ -166,7 +166,7 @@ func TestDateOrder(t *testing.T) {
 	} {
 		env := map[string]string{"TODO_DATE_ORDER": try.set, "LC_ALL": try.all, "LC_TIME": try.time, "LANG": try.lang}
 		if got := dateOrder(func(name string) string { return env[name] }); got != try.want {
-			t.Errorf("%+v: %q", try, got)
+			t.Errorf("the date order for %+v is %q, want %q", try, got, try.want)
 		}
 	}
 }

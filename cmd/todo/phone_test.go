@@ -28,6 +28,6 @@ func TestQRCodeDecodes(t *testing.T) {
 		}
 	}
 	if got, err := qr.Decode(seen); err != nil || got != server {
-		t.Errorf("%q, %v", got, err)
+		t.Errorf("the QR code decodes as %q, %v; want %q", got, err, server)
 	}
 }

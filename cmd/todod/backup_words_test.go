@@ -17,7 +17,7 @@ func TestRestoreQuestionGivesDateAndSize(t *testing.T) {
 	b.Entries, b.Lists = 12, 1
 	const want = "a.backup was made on 31 Jan 2027 04:10, and has 12 to-dos in 1 list (3MiB). It will replace all lists of the cluster of node n1."
 	if got := restoreQuestion("a.backup", &b, "n1"); got != want {
-		t.Error(got)
+		t.Errorf("the question is %q, want %q", got, want)
 	}
 }
 

@@ -37,7 +37,7 @@ func TestFindData(t *testing.T) {
 func TestResetAfterARecoveryNamesAPlainToken(t *testing.T) {
 	s := datadir.State{ID: "n3", Phase: datadir.Member, Peers: map[string]datadir.Peer{"n1": {}}, Successors: []datadir.Successor{{Node: "n1"}}}
 	if got := afterReset(&s); !strings.Contains(got, "'todod token' on n1") || strings.Contains(got, "--replace") {
-		t.Error(got)
+		t.Errorf("the advice is %q, want a token from n1 without --replace", got)
 	}
 }
 

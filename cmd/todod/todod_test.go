@@ -28,7 +28,7 @@ func TestBenchUsage(t *testing.T) {
 func TestSizes(t *testing.T) {
 	for text, want := range map[string]int64{"0": 0, "512": 512, "512B": 512, "64MiB": 64 << 20, "1.5KiB": 1536, "2GiB": 2 << 30} {
 		if got, err := parseBytes(text); err != nil || got != want {
-			t.Errorf("%q: %d, %v", text, got, err)
+			t.Errorf("parseBytes(%q) = %d, %v; want %d", text, got, err, want)
 		}
 	}
 	for _, text := range []string{"", "-1", "MiB", "64MB", "64 MiB", "NaN", "Inf", "9e30", "9000000TiB"} {
@@ -47,7 +47,7 @@ func TestReserveFlag(t *testing.T) {
 	for text, want := range map[string]int64{"0": -1, "64MiB": 64 << 20} {
 		var to int64
 		if err := (reserveFlag{&to}).Set(text); err != nil || to != want {
-			t.Errorf("%s: %d, %v", text, to, err)
+			t.Errorf("the reserve %s gave %d, %v; want %d", text, to, err, want)
 		}
 	}
 	var to int64
@@ -62,7 +62,7 @@ func TestProgressMeter(t *testing.T) {
 	m := &progressMeter{out: &out, size: 3 << 20}
 	for range 3 {
 		if n, err := m.Write(make([]byte, 1<<20)); n != 1<<20 || err != nil {
-			t.Fatal(n, err)
+			t.Fatalf("a write of 1 MiB gave %v, %v; want all of it written", n, err)
 		}
 	}
 	if got := out.String(); !strings.HasPrefix(got, "\r\x1b[K1MiB of 3MiB, 33 %") || !strings.HasSuffix(got, "3MiB of 3MiB, 100 %\r\x1b[K") {

@@ -45,6 +45,6 @@ func TestRefusedConnectionNamesTheService(t *testing.T) {
 
 func TestInvalidSwitchNamesItsValues(t *testing.T) {
 	if said := runRefused(t, map[string]string{"TODOD_CHECK": "on"}, "status"); !strings.Contains(said, "--check: use true or false") {
-		t.Error(said)
+		t.Errorf("the refusal is %q, want it to say that --check takes true or false", said)
 	}
 }

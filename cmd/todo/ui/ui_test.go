@@ -460,7 +460,7 @@ func TestUnreachableNode(t *testing.T) {
 	m := newModel(t.Context(), config())
 	m.Update(loadResult{number: m.loads, err: fmt.Errorf("no node answers\x1b[2J")})
 	if view := m.screen(); !strings.Contains(view, "no node answers") || strings.Contains(view, "\x1b[2J") {
-		t.Errorf("%q", view)
+		t.Errorf("the screen is %q, want the error without its control sequence", view)
 	}
 	m.Update(loadResult{number: m.loads})
 	if view := m.screen(); strings.Contains(view, "no node answers") {

@@ -34,11 +34,11 @@ func TestE2EBench_Slow(t *testing.T) {
 		Per1000 float64 `json:"nodes_cpu_s_per_1000"`
 	}
 	if err := json.Unmarshal([]byte(out), &report); err != nil {
-		t.Fatalf("%v: %s", err, out)
+		t.Fatalf("the report is no JSON: %v: %s", err, out)
 	}
 	a := report.Audit
 	if report.All.Ops < 100 || a.Acknowledged < 100 || a.Stored < a.Acknowledged || a.Lost+a.Doubled != 0 {
-		t.Errorf("%+v", report)
+		t.Errorf("the report is %+v, want at least 100 acknowledged writes, none lost or doubled", report)
 	}
 	if len(report.Faults) != 1 || report.Faults[0].Kind != "kill" || report.Faults[0].Back == 0 || report.Faults[0].Pause == 0 {
 		t.Errorf("faults %+v", report.Faults)

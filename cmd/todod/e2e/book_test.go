@@ -90,7 +90,7 @@ func TestE2ETwoNodesLoseOne(t *testing.T) {
 	for _, n := range g.nodes {
 		body := n.must(200, "GET", "/entries?list=bob&date=2018-12-19", "").body
 		if !strings.HasPrefix(body, "2018-12-19 Dentist") || !strings.HasSuffix(body, "2018-12-19 Back") {
-			t.Errorf("%s: %q", n.ID, body)
+			t.Errorf("node %s: %q; want Dentist first and Back last", n.ID, body)
 		}
 		if strings.Contains(body, refused) {
 			t.Errorf("%s has the write that got 503: %q", n.ID, body)

@@ -34,7 +34,7 @@ func TestE2ECalDAVDeletesAtOnce(t *testing.T) {
 
 	send := func(n *node, status int, method, path, body string) {
 		if a, err := n.do(method, path, body); err != nil || a.status != status {
-			t.Errorf("%s %s: %d %s, %v", method, path, a.status, a.body, err)
+			t.Errorf("%s %s answered %d %s, %v; want status %d", method, path, a.status, a.body, err, status)
 		}
 	}
 	var writer, deletes sync.WaitGroup

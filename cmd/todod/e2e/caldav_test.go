@@ -36,7 +36,7 @@ func (d *device) run(name string, args ...string) string {
 	cmd.Stdin = strings.NewReader(strings.Repeat("y\n", 20))
 	out, err := cmd.CombinedOutput()
 	if err != nil {
-		d.t.Fatalf("%s %s: %v\n%s", name, strings.Join(args, " "), err, out)
+		d.t.Fatalf("%s %s failed: %v\n%s", name, strings.Join(args, " "), err, out)
 	}
 	return string(out)
 }
@@ -221,7 +221,7 @@ func TestE2ECalDAVAcrossNodes(t *testing.T) {
 
 	all, token := one.davSync("")
 	if strings.Count(all, "<D:getetag>") != 5 {
-		t.Fatal(all)
+		t.Fatalf("the first sync must list 5 to-dos:\n%v", all)
 	}
 	two.must(204, "DELETE", "/dav/me/home/0.ics", "")
 	tag := two.must(200, "GET", "/dav/me/home/1.ics", "").header.Get("ETag")
@@ -243,7 +243,7 @@ func TestE2ECalDAVAcrossNodes(t *testing.T) {
 	must(t, err)
 	one.must(200, "POST", "/v1/restore", string(backup), kind, "application/octet-stream")
 	if a := two.must(403, "REPORT", "/dav/me/home/", `<D:sync-collection xmlns:D="DAV:"><D:sync-token>`+next+`</D:sync-token>`+davProps+`</D:sync-collection>`); !strings.Contains(a.body, "valid-sync-token") {
-		t.Error(a.body)
+		t.Errorf("a sync token from before the restore got %v, want the condition valid-sync-token", a.body)
 	}
 	two.must(204, "PUT", "/dav/me/home/1.ics", davTodo("1", "made offline"), kind, calendar, "If-Match", tag)
 

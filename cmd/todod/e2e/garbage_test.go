@@ -113,7 +113,7 @@ func TestE2EGarbageOnTheHTTPPort(t *testing.T) {
 	} {
 		c := dial(t, n.HTTP)
 		if _, err := io.WriteString(c, raw); err != nil {
-			t.Errorf("%s: %v", name, err)
+			t.Errorf("send %s: %v", name, err)
 		}
 		c.Close()
 	}

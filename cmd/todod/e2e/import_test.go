@@ -59,12 +59,12 @@ func (d *day) importsOfOtherFiles() {
 // allLists checks that importing an export of all lists changes nothing.
 func (d *day) allLists() {
 	if r := d.importFile("/v1/import?format=json", d.read("/v1/export")); r.Left == 0 || r.Added+r.Changed+r.Refused != 0 {
-		d.t.Errorf("%+v", r)
+		d.t.Errorf("importing an export of all lists gave %+v, want every to-do left as it is", r)
 	}
 	for _, format := range []string{"csv", "todotxt", "ical", "taskwarrior", "todoist"} {
 		file := d.read(d.path("from zip", "/export"), "format", format)
 		if r := d.importFile("/v1/import?dry_run=true&format="+format, file); r.Added != 1 {
-			d.t.Errorf("%s: %+v", format, r)
+			d.t.Errorf("a dry run of the export as %s gave %+v, want 1 added", format, r)
 		}
 	}
 	if decoded[api.ImportProgress](d.walk, d.sendOK("GET", "/v1/import?key="+api.NewKey(), "")).Running {

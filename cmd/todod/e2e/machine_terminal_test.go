@@ -17,7 +17,7 @@ func (m *machine) runAtTerminal(line string) string {
 	defer terminal.Close()
 	screen, _ := io.ReadAll(terminal) // ends with an error when the program exits
 	if err := cmd.Wait(); err != nil {
-		m.t.Fatalf("%s: %v\n%s", line, err, screen)
+		m.t.Fatalf("%s failed: %v\n%s", line, err, screen)
 	}
 	return string(screen)
 }

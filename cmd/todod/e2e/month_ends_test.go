@@ -144,6 +144,6 @@ func (m *monthEnds) call(tool string, args map[string]any) {
 	res, err := m.assistant.CallTool(m.t.Context(), &mcp.CallToolParams{Name: tool, Arguments: args})
 	must(m.t, err)
 	if res.IsError {
-		m.t.Fatalf("%s %v: %v", tool, args, res.Content[0])
+		m.t.Fatalf("the tool %s refused %v: %v", tool, args, res.Content[0])
 	}
 }

@@ -43,7 +43,7 @@ table ip nat {
 	cloud.start("n1")
 	out := cloud.run("sudo todod setup todo.example.org", "To add others, open port 7454 at 203.0.113.9 for this machine, and run setup again.")
 	if !strings.Contains(out, "Other machines reach this one at 10.77.0.1:7454") {
-		t.Error(out)
+		t.Errorf("setup must name the private address while the port is closed:\n%v", out)
 	}
 	cloud.run("todod status", "todo.example.org, no certificate yet; the last attempt failed: the ACME server does not answer: dial tcp 127.0.0.1:1: ")
 	translate("443, 7454")
@@ -52,6 +52,6 @@ table ip nat {
 	elsewhere.run(lineWithPrefix(t, out, "sudo todod join "), "n2 joined the cluster")
 	elsewhere.run("todod status", "n1")
 	if out := cloud.run("sudo todod setup todo.example.org", "Other machines reach this one at 203.0.113.9:7454"); strings.Contains(out, "open port") {
-		t.Error(out)
+		t.Errorf("setup must not ask to open a port that is open:\n%v", out)
 	}
 }

@@ -322,7 +322,7 @@ func (h *household) writeAll(round string) map[string]time.Duration {
 				err = add(name + "-" + round)
 			}
 			if err != nil {
-				h.t.Errorf("%s, %s: %v", name, round, err)
+				h.t.Errorf("the write of %s in the round %s failed: %v", name, round, err)
 			}
 			mu.Lock()
 			defer mu.Unlock()

@@ -30,7 +30,7 @@ func (n *node) recoverInfo() (s recoverInfo) {
 	n.t.Helper()
 	out := wantCommand(n.t, 0, "recover", "--show", "--data", n.Data, "--id", n.ID, "--output", "json")
 	if err := json.Unmarshal([]byte(out), &s); err != nil {
-		n.t.Fatalf("%v: %s", err, out)
+		n.t.Fatalf("the output of recover --show is no JSON: %v: %s", err, out)
 	}
 	return s
 }

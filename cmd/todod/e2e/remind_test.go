@@ -31,7 +31,7 @@ func newWebhook(t *testing.T) *webhook {
 		}
 		b, _ := io.ReadAll(r.Body)
 		if err := json.Unmarshal(b, &in); err != nil {
-			t.Errorf("%s: %v", b, err)
+			t.Errorf("the webhook got %s, which is no JSON: %v", b, err)
 		}
 		for _, one := range in.Data.Reminders {
 			h.mu.Lock()
@@ -96,7 +96,7 @@ func TestE2ERemindersThroughFailovers(t *testing.T) {
 	g := startGroup(t, 3, func(n *node) { n.Args = append(n.Args, "--private-targets") })
 	h := newWebhook(t)
 	if a, err := g.nodes[1].request(t.Context(), "POST", "/v1/reminders/targets", `{"kind":"webhook","address":"`+h.URL+`"}`); err != nil || a.status != 200 {
-		t.Fatal(a, err)
+		t.Fatalf("adding the webhook gave %v, %v; want status 200", a, err)
 	}
 	// remind adds a to-do whose alarm is still ahead once the write is acknowledged. On a slow machine it tries again, further ahead.
 	remind := func(name string) (title string, at time.Time) {
@@ -105,7 +105,7 @@ func TestE2ERemindersThroughFailovers(t *testing.T) {
 			title, at = fmt.Sprint(name, " ", ahead), time.Now().Add(ahead).UTC().Truncate(time.Second)
 			body := fmt.Sprintf(`{"title":%q,"remind":[%q]}`, title, at.Format(time.RFC3339))
 			if a, err := g.leader().request(t.Context(), "POST", "/v1/lists/bob/entries", body); err != nil || a.status != 201 {
-				t.Fatal(a, err)
+				t.Fatalf("adding the to-do gave %v, %v; want status 201", a, err)
 			}
 			if time.Now().Before(at) {
 				return title, at

@@ -97,7 +97,7 @@ func (b *thunderbird) call(command string, params map[string]any) json.RawMessag
 	var answer [4]json.RawMessage // type, ID, error, result
 	must(b.t, json.Unmarshal(b.read(), &answer))
 	if string(answer[2]) != "null" {
-		b.t.Fatalf("%s: %s", command, answer[2])
+		b.t.Fatalf("Thunderbird refused %s: %s", command, answer[2])
 	}
 	return answer[3]
 }

@@ -65,7 +65,7 @@ func TestBenchAudit(t *testing.T) {
 		s.Close()
 		if err != nil || got.Acknowledged != 3 || got.Stored != len(test.stored) || got.equal() != test.want.equal() ||
 			got.Lost != test.want.Lost || got.Doubled != test.want.Doubled || got.Refused != test.want.Refused || got.Foreign != test.want.Foreign {
-			t.Errorf("%s: %+v, %v", name, got, err)
+			t.Errorf("%s: the audit gave %+v, %v; want %+v", name, got, err, test.want)
 		}
 	}
 }

@@ -40,7 +40,7 @@ func fillWithLargest(b *testing.B, n *localnode.Node) (cursor string) {
 	do := func(format string, args ...any) string {
 		var out strings.Builder
 		if status, err := sendTo(n, fmt.Sprintf(format, args...), &out); status/100 != 2 {
-			b.Fatal(format, status, err, &out)
+			b.Fatalf("the request %q got status %d, %v, want a success: %s", format, status, err, &out)
 		}
 		return out.String()
 	}
@@ -118,7 +118,7 @@ func measureReads(b *testing.B, n *localnode.Node, request string) {
 				if status, err := sendTo(n, request, io.Discard); err == nil && status/100 == 2 {
 					served.Add(1)
 				} else if status != http.StatusServiceUnavailable {
-					b.Error(status, err)
+					b.Errorf("a read got status %d, %v; want a success or 503", status, err)
 				}
 			})
 		}

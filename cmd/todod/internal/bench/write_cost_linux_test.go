@@ -132,7 +132,8 @@ func (w costlyWrite) send(b *testing.B, n *localnode.Node, client int, rev strin
 	}
 	defer res.Body.Close()
 	if body, err := io.ReadAll(res.Body); err != nil || res.StatusCode != status && (status != 0 || res.StatusCode >= 300) {
-		b.Errorf("%s %s: %d %.300s %v", w.method, w.path, res.StatusCode, body, err)
+		b.Errorf("%s %s answered %d %.300s, %v; want status %d (0 for any success)",
+			w.method, w.path, res.StatusCode, body, err, status)
 	}
 	return res.Header.Get("Todod-Rev")
 }

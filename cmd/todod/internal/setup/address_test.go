@@ -38,7 +38,7 @@ func TestBestAddr(t *testing.T) {
 	}
 	for _, a := range all {
 		if !a.ip.IsValid() {
-			t.Errorf("%+v", a)
+			t.Errorf("the local address %+v has no valid IP address", a)
 		}
 	}
 }

@@ -49,7 +49,7 @@ func TestNextAddress(t *testing.T) {
 func TestValuesFromTheNodeAreValidated(t *testing.T) {
 	all := []localAddr{onDevice("lo", "127.0.0.1/8"), onDevice("eth0", "10.0.0.1/24"), onDevice("eth0", "10.0.0.250/32")}
 	if _, own, err := sharedNetwork("10.0.0.250", all); err != nil || own != all[1] {
-		t.Errorf("%+v, %v", own, err)
+		t.Errorf("the own address in the shared network is %+v, %v; want %+v", own, err, all[1])
 	}
 	for _, bad := range []string{"", "10.0.0.1", "10.0.0.0", "10.0.0.255", "10.0.1.5", "127.0.0.5", "fd00::5", "10.0.0.5/24", "10.0.0.5\n}"} {
 		if _, _, err := sharedNetwork(bad, all); err == nil {
@@ -67,7 +67,7 @@ func TestIsFloating(t *testing.T) {
 	all := []localAddr{onDevice("eth0", "10.0.0.250/32"), onDevice("eth0", "10.0.0.1/24"), onDevice("eth0", "10.0.0.251/24"), onDevice("wlan0", "10.0.0.2/24"), onDevice("tailscale0", "100.64.0.1/32")}
 	for ip, want := range map[string]bool{"10.0.0.250": true, "10.0.0.251": true, "10.0.0.252": true, "10.0.0.1": false, "10.0.0.2": false, "100.64.0.1": false, "203.0.113.1": false} {
 		if got := isFloating(all, ip); got != want {
-			t.Errorf("%s: %v", ip, got)
+			t.Errorf("isFloating(%s) = %v, want %v", ip, got, want)
 		}
 	}
 }
@@ -78,7 +78,7 @@ func TestSuccessorOfALostAddress(t *testing.T) {
 	all, lost := []localAddr{onDevice("eth0", "169.254.3.4/16"), onDevice("eth0", "fd00::1/64"), wifi}, netip.MustParseAddr("10.8.0.1")
 	for s, want := range map[sighting]bool{{lost, "wlan0", false}: true, {lost, "eth0", true}: true, {lost, "eth0", false}: false, {lost, "wg0", false}: false} {
 		if got, ok := s.successor(all); ok != want || ok && got != wifi.ip {
-			t.Errorf("%+v: %s, %v", s, got, ok)
+			t.Errorf("the successor of %+v is %s, %v; want %v, and only the Wi-Fi address", s, got, ok, want)
 		}
 	}
 }
@@ -97,7 +97,7 @@ func TestAddressAdvice(t *testing.T) {
 	} {
 		cluster := api.Cluster{Members: members, Address: &api.ClusterAddress{URL: "https://a.example", Node: c.node}}
 		if got := strings.Join(adviceFor(&cluster, strings.Fields(c.records)), "\n"); !strings.Contains(got, c.says) {
-			t.Errorf("%+v:\n%s", c, got)
+			t.Errorf("the advice for %+v lacks what it should say:\n%s", c, got)
 		}
 	}
 }

@@ -22,7 +22,7 @@ func TestTrustAdvice(t *testing.T) {
 		"a pending order":  trustAdvice(api.Addresses{}, &api.Cluster{Address: private, Certificates: []api.Certificate{{Host: "todo.example"}}}),
 	} {
 		if got != "" {
-			t.Errorf("%s: %q", name, got)
+			t.Errorf("with %s the advice is %q, want none", name, got)
 		}
 	}
 }
