@@ -210,7 +210,11 @@ func TestWhoDidWhat(t *testing.T) {
 			var page api.Activity
 			p.as("bob", "GET", "/v1/lists/ann%2Fhome/activity?limit=2"+query+cursor, "").want(200, "").decode(&page)
 			for _, c := range page.Changes {
-				lines = append(lines, fmt.Sprint(c.By, " ", c.Op, " ", c.Title, string(c.Fields["assignee"].To), map[bool]string{true: " done"}[c.Completes()]))
+				line := fmt.Sprint(c.By, " ", c.Op, " ", c.Title, string(c.Fields["assignee"].To))
+				if c.Completes() {
+					line += " done"
+				}
+				lines = append(lines, line)
 			}
 			cursor, more = "&cursor="+page.Next, page.Next != ""
 		}

@@ -61,13 +61,18 @@ func (s postponedStory) play(t *testing.T, p *people, list string) {
 	}
 	e := p.as("ann", "GET", entry, "").asEntry()
 	_, count, _ := strings.Cut(e.Repeat, "COUNT=")
-	done := map[bool]string{true: "done"}
-	if got := strings.Join(strings.Fields(fmt.Sprintln(e.Date, e.Time, e.TZ, e.Start, e.Remind, e.Assignee, count, done[e.Done])), " "); strings.Replace(got, " []", "", 1) != s.want {
+	state := func() string {
+		if e.Done {
+			return "done"
+		}
+		return ""
+	}
+	if got := strings.Join(strings.Fields(fmt.Sprintln(e.Date, e.Time, e.TZ, e.Start, e.Remind, e.Assignee, count, state())), " "); strings.Replace(got, " []", "", 1) != s.want {
 		t.Errorf("%s: got %q, want %q", s.name, got, s.want)
 	}
 	phone.sync()
-	if e = p.as("ann", "PATCH", entry, `{"done":true}`).asEntry(); cmp.Or(done[e.Done], e.Date) != s.then {
-		t.Errorf("%s: the next tick gives %s %s, want %s", s.name, e.Date, done[e.Done], s.then)
+	if e = p.as("ann", "PATCH", entry, `{"done":true}`).asEntry(); cmp.Or(state(), e.Date) != s.then {
+		t.Errorf("%s: the next tick gives %s %s, want %s", s.name, e.Date, state(), s.then)
 	}
 }
 

@@ -93,7 +93,12 @@ func TestRefusedResetBlocksNothing(t *testing.T) {
 
 func TestHookSendsTheShortFormAfterA413(t *testing.T) {
 	withHooks(t, func(h *household) {
-		h.answerBy(func(body string) int { return map[bool]int{true: 413, false: 200}[len(body) > 1000] })
+		h.answerBy(func(body string) int {
+			if len(body) > 1000 {
+				return 413
+			}
+			return 200
+		})
 		h.addTitle(strings.Repeat("long ", 190) + "title")
 		h.addTitle("a")
 		posts := h.wantChanges(time.Minute, "ann", "ann add l, ann add l a")

@@ -18,7 +18,11 @@ func brief(a *answer) string {
 	a.want(http.StatusOK, "").decode(&page)
 	var all []string
 	for _, e := range page.Entries {
-		text := fmt.Sprintf("%s %s %s @%s #%s (%s) >%s ^%d", map[bool]string{true: "x"}[e.Done], e.Title, e.Date, e.Section, strings.Join(e.Tags, "#"), e.Notes, e.Assignee, e.Parent)
+		mark := ""
+		if e.Done {
+			mark = "x"
+		}
+		text := fmt.Sprintf("%s %s %s @%s #%s (%s) >%s ^%d", mark, e.Title, e.Date, e.Section, strings.Join(e.Tags, "#"), e.Notes, e.Assignee, e.Parent)
 		text = strings.NewReplacer(" @ ", " ", " ^0", "").Replace(text)
 		for _, empty := range []string{" # ", " () ", " > "} {
 			text = strings.Replace(text+" ", empty, " ", 1)

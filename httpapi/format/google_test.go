@@ -10,8 +10,12 @@ import (
 func takeout(recurrence string, tasks ...string) string {
 	for i, task := range tasks {
 		day, done := strings.CutPrefix(task, "x ")
+		status := "needsAction"
+		if done {
+			status = "completed"
+		}
 		tasks[i] = fmt.Sprintf(`{"kind":"tasks#task","id":"t%d","title":"Bins","status":%q,"due":"%sT00:00:00Z","task_recurrence_id":"r"}`,
-			i, map[bool]string{false: "needsAction", true: "completed"}[done], day)
+			i, status, day)
 	}
 	return `{"kind":"tasks#tasks","recurrences":[{"id":"r",` + recurrence + `}],"items":[` + strings.Join(tasks, ",") + `]}`
 }

@@ -257,7 +257,11 @@ func plainText(source string) string {
 			case "src":
 				b.WriteString(attr.Val)
 			case "data-checked":
-				b.WriteString(map[bool]string{true: "[x] ", false: "[ ] "}[attr.Val == "true"])
+				box := "[ ] "
+				if attr.Val == "true" {
+					box = "[x] "
+				}
+				b.WriteString(box)
 			}
 		}
 	}

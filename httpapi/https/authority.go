@@ -244,7 +244,11 @@ func (c *Certificates) fromClusterCA(hello *tls.ClientHelloInfo) (*tls.Certifica
 
 	var names []string
 	var ips []net.IP // also the local addresses that clients have connected to before
-	old := c.issued[outside]
+	issued := &c.inside
+	if outside {
+		issued = &c.outside
+	}
+	old := *issued
 	if old != nil {
 		ips = slices.Clip(old.Leaf.IPAddresses)
 	}
@@ -263,7 +267,7 @@ func (c *Certificates) fromClusterCA(hello *tls.ClientHelloInfo) (*tls.Certifica
 	}
 	cert, err := s.issue(names, ips, now)
 	if err == nil {
-		c.issued[outside] = cert
+		*issued = cert
 	}
 	return cert, err
 }

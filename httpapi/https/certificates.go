@@ -40,8 +40,9 @@ type Certificates struct {
 	fromFile *tls.Certificate
 	changed  [2]time.Time // modification times of the files at the last load
 	looked   time.Time
-	first    *tls.Certificate          // until the cluster has an authority
-	issued   map[bool]*tls.Certificate // by the authority, for names outside its constraints (true) and inside
+	first    *tls.Certificate // until the cluster has an authority
+	inside   *tls.Certificate // from the authority, for the names inside its constraints
+	outside  *tls.Certificate // from the authority, for the other names
 
 	roots  *x509.CertPool
 	client *acme.Client           // for the requests that certmagic does not make
@@ -57,7 +58,7 @@ const reloadInterval = time.Second
 
 // New returns the certificates of a node. It fails if a configured file is unreadable or the key does not match.
 func New(cfg Config) (*Certificates, error) {
-	c := &Certificates{cfg: cfg, issued: map[bool]*tls.Certificate{}}
+	c := &Certificates{cfg: cfg}
 	if cfg.ACMERoots != "" {
 		var err error
 		if c.roots, err = readRoots(cfg.ACMERoots); err != nil {

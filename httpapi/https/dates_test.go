@@ -133,7 +133,11 @@ func TestAuthorityWithWrongDates(t *testing.T) {
 			}
 			served, _ := certs.Authority()
 			chain, err := handshake(addr, served, 0)
-			if want := map[bool]int{false: 2, true: 3}[c.repaired]; err != nil || len(chain) != want || (served != old) != c.repaired {
+			want := 2
+			if c.repaired {
+				want = 3
+			}
+			if err != nil || len(chain) != want || (served != old) != c.repaired {
 				t.Fatalf("%d certificates, want %d; /ca.pem changed: %v; %v", len(chain), want, served != old, err)
 			}
 			if _, err := handshake(addr, old, 0); (err == nil) != c.trusted {

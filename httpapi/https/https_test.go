@@ -29,7 +29,11 @@ func serve(t *testing.T, cfg Config) (addr string, c *Certificates) {
 		t.Fatal(err)
 	}
 	s := &http.Server{ErrorLog: slog.NewLogLogger(slog.DiscardHandler, 0), Handler: http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		io.WriteString(w, map[bool]string{true: "secure ", false: "plain "}[r.TLS != nil]+r.Proto)
+		kind := "plain "
+		if r.TLS != nil {
+			kind = "secure "
+		}
+		io.WriteString(w, kind+r.Proto)
 	})}
 	l := Listen(raw, c.TLS(), Protocol{Name: "other", TLS: func() *tls.Config {
 		config := c.TLS()
