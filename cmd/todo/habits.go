@@ -132,7 +132,10 @@ func translateTerm(word string) (term string, known bool) {
 		return operator, true
 	}
 	if tagTerm.MatchString(word) {
-		name, not := word[1:], map[bool]string{true: "!"}[word[0] == '-']
+		name, not := word[1:], ""
+		if word[0] == '-' {
+			not = "!"
+		}
 		return not + cmp.Or(virtualTags[name], "#"+name), !slices.Contains([]string{"ACTIVE", "BLOCKED", "UNBLOCKED", "BLOCKING", "DELETED", "LATEST", "MONTH", "YEAR"}, name)
 	}
 	if len(word) > 2 && word[0] == '/' && word[len(word)-1] == '/' {
@@ -156,7 +159,12 @@ func translateAttribute(word, name, modifier, value string) (term string, known 
 		value = cmp.Or(map[string]string{"now": "today", "eod": "today", "eow": "sunday"}[value], dayOffset.ReplaceAllString(value, "today+$1"))
 	}
 
-	switch operator := map[string]string{"": ":", "is": ":", "has": ":", "contains": ":", "before": "<", "by": "<=", "after": ">", "not": "!=", "isnt": "!=", "hasnt": "!="}[modifier]; {
+	operator := map[string]string{
+		"": ":", "is": ":", "has": ":", "contains": ":",
+		"before": "<", "by": "<=", "after": ">",
+		"not": "!=", "isnt": "!=", "hasnt": "!=",
+	}[modifier]
+	switch {
 	case name == "status":
 		term = virtualTags[strings.ToUpper(value)]
 		return term, term != ""

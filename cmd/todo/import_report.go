@@ -97,7 +97,11 @@ func furtherLines(numbers []int) (text string) {
 		if i == maxPlaces {
 			return text + ", …"
 		}
-		text += map[bool]string{true: ", also in line ", false: ", "}[i == 0] + strconv.Itoa(n)
+		separator := ", "
+		if i == 0 {
+			separator = ", also in line "
+		}
+		text += separator + strconv.Itoa(n)
 	}
 	return text
 }
@@ -133,7 +137,11 @@ func writeReport(to io.Writer, r *api.ImportReport, all bool) error {
 	if all {
 		subject = cli.Count(len(r.Lists), "list", "lists")
 		for _, l := range r.Lists {
-			say("%s%s: %s", l.Name, map[bool]string{true: " (new)"}[l.Created], cli.Count(l.Entries, "to-do", "to-dos"))
+			name := l.Name
+			if l.Created {
+				name += " (new)"
+			}
+			say("%s: %s", name, cli.Count(l.Entries, "to-do", "to-dos"))
 		}
 	} else if len(r.Lists) > 1 {
 		say("the file has %d lists: 'todo import --all FILE' keeps them apart", len(r.Lists))

@@ -35,7 +35,11 @@ func (a *app) newsCommand() *cobra.Command {
 		table := printable[api.NewsItem]{whole: all, rows: all.News, head: []string{"new", "when", "by", "what", "list", "id", "title", "comment"},
 			none: "no news", pager: a.page,
 			cells: func(x api.NewsItem) []string {
-				return []string{map[bool]string{true: "*", false: "-"}[x.New], a.local(x.At), x.By, x.What, x.List, id(x.ID), x.Title, cmp.Or(x.Text, "-")}
+				mark := "-"
+				if x.New {
+					mark = "*"
+				}
+				return []string{mark, a.local(x.At), x.By, x.What, x.List, id(x.ID), x.Title, cmp.Or(x.Text, "-")}
 			}}
 		newest := slices.IndexFunc(all.News, func(x api.NewsItem) bool { return x.New })
 		if err := table.print(cmd, a.Output); err != nil || !seen || newest < 0 {

@@ -20,7 +20,10 @@ func Files(r Repeat, due time.Time) (all []File) {
 		all = append(all, File{program, fmt.Sprintf(layout, args...), map[string]string{"todo.txt": "todotxt"}[program], strings.HasPrefix(program, "RRULE")})
 	}
 	either := func(fromDue, afterDone string) string {
-		return map[bool]string{false: fromDue, true: afterDone}[r.AfterDone]
+		if r.AfterDone {
+			return afterDone
+		}
+		return fromDue
 	}
 	plain := Repeat{N: r.N, Unit: r.Unit}.Words()
 

@@ -222,7 +222,10 @@ func StartLater(n int) string {
 	if n == 0 {
 		return ""
 	}
-	return fmt.Sprint(n, " start", map[bool]string{true: "s"}[n == 1], " later")
+	if n == 1 {
+		return "1 starts later"
+	}
+	return fmt.Sprint(n, " start later")
 }
 
 // Flat writes to-dos in their order, without groups or nesting.

@@ -288,7 +288,11 @@ func (m *model) fold() {
 		}
 	}
 	if len(done) > 0 {
-		m.rows = append(m.rows, row{fold: true, heading: strings.TrimSpace(map[bool]string{true: "▾ ", false: "▸ "}[m.unfolded] + strconv.Itoa(len(done)) + " done")})
+		arrow := "▸ "
+		if m.unfolded {
+			arrow = "▾ "
+		}
+		m.rows = append(m.rows, row{fold: true, heading: strings.TrimSpace(arrow + strconv.Itoa(len(done)) + " done")})
 	}
 	if m.unfolded {
 		m.rows = append(m.rows, done...)

@@ -154,7 +154,11 @@ func (m *model) rowLine(i, width int) string {
 		return m.paint(strings.TrimSuffix(bold+";"+r.colour, ";"), text)
 	}
 
-	text := strings.Repeat("  ", r.depth) + map[bool]string{true: "☑ ", false: "☐ "}[r.Done] + cli.Safe(r.Title)
+	box := "☐ "
+	if r.Done {
+		box = "☑ "
+	}
+	text := strings.Repeat("  ", r.depth) + box + cli.Safe(r.Title)
 	after := m.details(r.Entry, width/2)
 	room := width
 	if after != "" {

@@ -413,7 +413,11 @@ func (d *day) quickAdd() {
 		}
 	}
 	for order, date := range map[string]string{"dmy": "2030-06-05", "mdy": "2030-05-06", "ymd": "2030-05-06"} {
-		typed := fmt.Sprintf(`"literal":["tonight"],"date_order":%q,"at":"2030-01-01T09:00:00Z","tz":"Europe/Berlin","lang":%q`, order, map[bool]string{true: "de", false: "en"}[order == "dmy"])
+		lang := "en"
+		if order == "dmy" {
+			lang = "de"
+		}
+		typed := fmt.Sprintf(`"literal":["tonight"],"date_order":%q,"at":"2030-01-01T09:00:00Z","tz":"Europe/Berlin","lang":%q`, order, lang)
 		line := "Read tonight 5/6"
 		if order == "ymd" {
 			line = "Read tonight 2030/5/6"

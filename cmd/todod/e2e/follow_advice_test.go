@@ -84,17 +84,20 @@ func TestE2EFollowTheAdvice_Slow(t *testing.T) {
 	t.Run("the right node", adviseTheRightNode)
 	for _, size := range []int{1, 3} {
 		t.Run(fmt.Sprint(size, " nodes"), func(t *testing.T) {
-			stopped := map[bool]*stoppedCluster{}
-			stopped[false], stopped[true] = stopCluster(t, size, random)
+			orderly, crashed := stopCluster(t, size, random)
 			faults := quickFaults[size]
 			if runs > 0 {
-				faults = slices.Repeat(allFaults(t, stopped[true]), runs)
+				faults = slices.Repeat(allFaults(t, crashed), runs)
 			}
 			for _, f := range faults {
 				seed := random.Uint64()
 				name := fmt.Sprintf("%s %s crashed=%v %s", f.how, strings.ReplaceAll(f.files, "log/", ""), f.crashed, f.manifest)
 				t.Run(strings.TrimSpace(name), func(t *testing.T) {
-					newOperator(t, stopped[f.crashed], rand.New(rand.NewPCG(seed, 0))).run(f)
+					stopped := orderly
+					if f.crashed {
+						stopped = crashed
+					}
+					newOperator(t, stopped, rand.New(rand.NewPCG(seed, 0))).run(f)
 				})
 			}
 		})
