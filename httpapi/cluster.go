@@ -151,7 +151,7 @@ func getCluster(req *request, _ *nothing) (api.Cluster, error) {
 		Expect: c.Expect, Sees: c.Sees, Members: make([]api.Member, len(c.Members))}
 	out = req.addAddress(out)
 	addDiagnosis(&out, req.s.node)
-	if c.GroupVersion >= 3 {
+	if c.GroupVersion >= commentsVersion {
 		out.Attachments = req.attachmentUsage()
 	}
 

@@ -105,7 +105,7 @@ func (req *request) commenter() (name string, err error) {
 		return "", problem.NoList(r.View, req.list)
 	case may < todo.Write:
 		return "", problem.Refusal(fsm.Forbidden)
-	case r.Version() < 3:
+	case r.Version() < commentsVersion:
 		return "", problem.New(api.CodeVersion, "comments and attachments need cluster version 3: upgrade all nodes first")
 	}
 	return r.CommentAuthor(), nil
@@ -136,7 +136,7 @@ func (req *request) sendNewComment(c todo.Comment, by string) error {
 
 // findMentions records whom a new comment names. An older cluster cannot store that.
 func findMentions(v *fsm.View, list string, c *todo.Comment) {
-	if v.Version() < 4 {
+	if v.Version() < mentionsVersion {
 		return
 	}
 	var names mention.Names

@@ -51,7 +51,7 @@ func (req *request) asksDefaultReminder() bool {
 	if !req.prefers("default-reminder") {
 		return false
 	}
-	supported, _ := req.holds(func(r *server.Reading) bool { return r.Version() >= 4 }) // the write reports an error
+	supported, _ := req.holds(func(r *server.Reading) bool { return r.Version() >= applyReminderVersion }) // the write reports an error
 	return supported
 }
 

@@ -131,7 +131,7 @@ func (d *directory) naming(id, name string) (set fsm.SetDisplayName, err error) 
 		return p.ID != id && (nameKey(p.Name) == set.Key || nameKey(d.profiles[p.ID].DisplayName) == set.Key)
 	}
 	switch {
-	case d.version < 3:
+	case d.version < displayNamesVersion:
 		return set, problem.New(api.CodeVersion, "display names need version 3 of the cluster, which is at %d: upgrade every node first", d.version)
 	case name != "" && (set.Key == fsm.Root || slices.ContainsFunc(d.people, taken)):
 		return set, problem.Refusal(fsm.DisplayNameKnown)

@@ -132,7 +132,7 @@ func putProvider(req *request, in *api.NewProvider) (out api.Provider, err error
 	switch {
 	case err != nil:
 		return out, err
-	case s.version < 3:
+	case s.version < oidcVersion:
 		return out, problem.New(api.CodeVersion, "OpenID Connect needs version 3 of the cluster, which is at %d: upgrade every node first", s.version)
 	case s.address == "":
 		return out, errNoAddress

@@ -159,7 +159,7 @@ func (req *request) answerQuestion(yes bool) (*provider.Flow, error) {
 
 // applyFlow signs in, links or sets a first password, with a verified account.
 func (req *request) applyFlow(s *providerState, f *provider.Flow, a provider.Account) error {
-	if s.version < 4 {
+	if s.version < providerNameVersion {
 		a.Name = ""
 	}
 	subject := fsm.Subject{Issuer: s.Issuer, ID: a.ID}

@@ -180,7 +180,7 @@ func (req *request) checkLanguage(lang string) error {
 		}
 		version := r.Version()
 		r.Close()
-		if version >= 4 {
+		if version >= spanishFrenchVersion {
 			return nil
 		}
 	}

@@ -116,7 +116,7 @@ var getReminders = view(func(req *request, r *server.Reading) (api.Reminders, er
 	out := api.Reminders{Targets: []api.Target{}, Next: []api.NextReminder{}, Failed: []api.FailedReminder{}, Muted: []string{}, PushKey: deliver.PublicPushKey(r.View, req.s.cfg.Now())}
 	for _, t := range r.Targets() {
 		one := wireTarget(&t)
-		one.Alerts = r.Version() >= 2 && r.GetsAlerts(&t)
+		one.Alerts = r.Version() >= alertsVersion && r.GetsAlerts(&t)
 		one.Changes = wireChanges(r.View, &t)
 		out.Targets = append(out.Targets, one)
 	}

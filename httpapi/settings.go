@@ -137,7 +137,7 @@ func (req *request) tryMonitor(to *string) error {
 	}
 	version := r.Version()
 	r.Close()
-	if version < 3 { // the command is refused, so the monitor must get no beat
+	if version < heartbeatVersion { // the command is refused, so the monitor must get no beat
 		return nil
 	}
 	ctx, cancel := context.WithTimeout(req.r.Context(), req.s.cfg.RequestTimeout)

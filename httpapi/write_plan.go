@@ -100,7 +100,7 @@ func (e *edits) firstLevel() server.Level {
 
 // plan computes the next attempt from a view.
 func (e *edits) plan(ctx context.Context, r *server.Reading, guesses bool) error {
-	if e.scope != "" && r.Version() < 2 {
+	if e.scope != "" && r.Version() < scopeVersion {
 		return problem.New(api.CodeVersion, "scope needs cluster version 2: upgrade all nodes first")
 	}
 	cmd := e.asked
