@@ -189,7 +189,7 @@ type typedLine struct {
 func (a *app) readLine(ctx context.Context, c *api.Client, line, date string) typedLine {
 	o := a.quickOptions()
 	o.Date = date
-	if o.Lang != "" && o.Lang != "de" && !cli.AtVersion(ctx, c, 4) {
+	if o.Lang != "" && o.Lang != "de" && !cli.AtVersion(ctx, c, cli.SpanishFrenchVersion) {
 		o.Lang = ""
 	}
 	return typedLine{quick.Parse(line, o), o.Lang}
@@ -218,7 +218,7 @@ type addRequest struct {
 func (a *app) newAddRequest(ctx context.Context, c *api.Client, to addition, said typedLine, p api.EntryPatch) (addRequest, error) {
 	r := addRequest{List: to.list, Zone: zone(a.now()), DefaultReminder: p.Remind == nil}
 	// The API does not accept both a quick-add line and a title, and older nodes read no German.
-	r.Parsed = to.rest != "" || said.lang == "de" && !cli.AtVersion(ctx, c, 2)
+	r.Parsed = to.rest != "" || said.lang == "de" && !cli.AtVersion(ctx, c, cli.GermanVersion)
 	if !r.Parsed {
 		typed := api.Typed{DateOrder: a.quickOptions().Order, At: a.at, Lang: said.lang}
 		r.Body = api.AddEntry{NewEntry: apply(api.NewEntry{}, p), Quick: to.line, Typed: typed}

@@ -38,7 +38,7 @@ func (a *app) mineCommand() *cobra.Command {
 	}
 	viewFlag(cmd, &layout)
 	return a.readCommand(cmd, &opt, func(ctx context.Context, c *api.Client, cmd *cobra.Command, _ []string) error {
-		if err := cli.NeedVersion(ctx, c, 2, cli.Feature{Name: "assigning", Exit: cli.Conflict}); err != nil {
+		if err := cli.NeedVersion(ctx, c, cli.AssigneesVersion, cli.Feature{Name: "assigning", Exit: cli.Conflict}); err != nil {
 			return err
 		}
 		sel := selection{q: api.EntriesQuery{Filter: "open & assignee:me", TZ: zone(a.now())}}

@@ -178,7 +178,7 @@ func createFile(path string, content []byte) error {
 
 // exportAttachments saves the files of a list as DIR/LIST/ID/NUMBER-NAME. The list "" stands for all that the user owns.
 func exportAttachments(ctx context.Context, c *api.Client, cmd *cobra.Command, list, dir string, opt api.ReadOptions) error {
-	if version, err := c.ClusterVersion(ctx); err != nil || version < 3 { // such a cluster has no files
+	if version, err := c.ClusterVersion(ctx); err != nil || version < cli.CommentsVersion { // such a cluster has no files
 		return err
 	}
 

@@ -17,7 +17,7 @@ func (a *app) displayNameCommand() *cobra.Command {
 		Args:    cobra.ExactArgs(1), ValidArgsFunction: cobra.NoFileCompletions,
 	}
 	cmd.RunE = a.withWriteClient(func(ctx context.Context, c *api.Client, cmd *cobra.Command, args []string) error {
-		if err := cli.NeedVersion(ctx, c, 3, cli.Feature{Name: "a display name"}); err != nil {
+		if err := cli.NeedVersion(ctx, c, cli.DisplayNamesVersion, cli.Feature{Name: "a display name"}); err != nil {
 			return err
 		}
 		text := "others now see you as " + args[0]

@@ -23,7 +23,7 @@ func (a *app) newsCommand() *cobra.Command {
 
 	cmd.Flags().BoolVar(&seen, "seen", false, "then mark them as seen, also in the web page")
 	return a.readCommand(cmd, &opt, func(ctx context.Context, c *api.Client, cmd *cobra.Command, _ []string) error {
-		if err := cli.NeedVersion(ctx, c, 3, cli.Feature{Name: "'todo news'", Instead: "use 'todo mine'"}); err != nil {
+		if err := cli.NeedVersion(ctx, c, cli.NewsVersion, cli.Feature{Name: "'todo news'", Instead: "use 'todo mine'"}); err != nil {
 			return err
 		}
 

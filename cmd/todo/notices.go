@@ -39,7 +39,7 @@ assigned. The other two are collected for a minute. Notices go only to the place
 			return cli.UsageError("give any of assigned, added and done, or only none, not %q", on[i])
 		}
 
-		if err := cli.NeedVersion(ctx, c, 2, cli.Feature{Name: "getting notices", Exit: cli.Conflict}); err != nil {
+		if err := cli.NeedVersion(ctx, c, cli.NoticesVersion, cli.Feature{Name: "getting notices", Exit: cli.Conflict}); err != nil {
 			return err
 		}
 
@@ -71,7 +71,7 @@ func (a *app) noticesCommand() *cobra.Command {
 		if !ok {
 			return cli.UsageError("give on or off, not %q", args[1])
 		}
-		if err := cli.NeedVersion(ctx, c, 2, cli.Feature{Name: "getting notices", Exit: cli.Conflict}); err != nil {
+		if err := cli.NeedVersion(ctx, c, cli.NoticesVersion, cli.Feature{Name: "getting notices", Exit: cli.Conflict}); err != nil {
 			return err
 		}
 		if err := c.SetNotices(ctx, args[0], args[1] == "on"); err != nil {
@@ -118,7 +118,7 @@ func (a *app) setSummary(ctx context.Context, c *api.Client, text string) error 
 	} else if text != "off" {
 		return cli.UsageError("give a time of day like 7:00, or off, not %q", text)
 	}
-	if err := cli.NeedVersion(ctx, c, 2, cli.Feature{Name: "a daily summary", Exit: cli.Conflict}); err != nil {
+	if err := cli.NeedVersion(ctx, c, cli.NoticesVersion, cli.Feature{Name: "a daily summary", Exit: cli.Conflict}); err != nil {
 		return err
 	}
 	if at != "" {

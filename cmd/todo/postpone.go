@@ -41,7 +41,7 @@ A script gives the day with --to, and without that it gets tomorrow.
 		printRemarks(cmd, day.Remarks)
 		patch := dayPatch(day.Date, day.Time)
 
-		if err := cli.NeedVersion(ctx, c, 2, cli.Feature{Name: "postponing", Exit: cli.Conflict,
+		if err := cli.NeedVersion(ctx, c, cli.ScopeVersion, cli.Feature{Name: "postponing", Exit: cli.Conflict,
 			Instead: "use 'todo edit --date', which moves a whole series"}); err != nil {
 			return err
 		}

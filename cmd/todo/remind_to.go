@@ -62,7 +62,7 @@ sender. Percent-encode spaces and signs in the password, as in %20.`,
 			t.Secret = token
 		}
 		if t.Notices {
-			if err := cli.NeedVersion(ctx, c, 2, cli.Feature{Name: "getting notices", Exit: cli.Conflict}); err != nil {
+			if err := cli.NeedVersion(ctx, c, cli.NoticesVersion, cli.Feature{Name: "getting notices", Exit: cli.Conflict}); err != nil {
 				return err
 			}
 		}
@@ -121,7 +121,7 @@ func awaitFirstResult(ctx context.Context, c *api.Client, cmd *cobra.Command, ad
 	end := time.Now().Add(firstResultWait)
 	ctx, cancel := context.WithDeadline(ctx, end.Add(2*time.Second)) // the last read begins at the end
 	defer cancel()
-	if !cli.AtVersion(ctx, c, 2) {
+	if !cli.AtVersion(ctx, c, cli.TestMessageVersion) {
 		return added
 	}
 

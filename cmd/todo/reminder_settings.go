@@ -22,7 +22,7 @@ func (a *app) defaultReminderCommand() *cobra.Command {
 		} else if args[0] != "0" && !reminderOffset.MatchString(args[0]) {
 			return cli.UsageError("give a time such as 15m, 1h or 0, or none, not %q", args[0])
 		}
-		if err := cli.NeedVersion(ctx, c, 2, cli.Feature{Name: "a default reminder"}); err != nil {
+		if err := cli.NeedVersion(ctx, c, cli.DefaultReminderVersion, cli.Feature{Name: "a default reminder"}); err != nil {
 			return err
 		}
 		err := c.SetDefaultReminder(ctx, remind)
@@ -38,7 +38,7 @@ func (a *app) languageCommand() *cobra.Command {
 	cmd.RunE = a.withWriteClient(func(ctx context.Context, c *api.Client, cmd *cobra.Command, args []string) error {
 		a.onlyShows = len(args) == 0
 		if len(args) == 1 {
-			if err := cli.NeedVersion(ctx, c, 3, cli.Feature{Name: "a language for messages"}); err != nil {
+			if err := cli.NeedVersion(ctx, c, cli.LanguageVersion, cli.Feature{Name: "a language for messages"}); err != nil {
 				return err
 			}
 			if err := c.SetLanguage(ctx, args[0]); err != nil {
@@ -56,7 +56,7 @@ func (a *app) testTargetCommand() *cobra.Command {
 		Long:    "Sends a test message to the place with this id, which 'todo reminders' shows, and prints the result. A place that was turned off is turned on again.",
 		Example: "  todo reminders test k4qz7m2p9x1c", Args: cobra.ExactArgs(1), ValidArgsFunction: cobra.NoFileCompletions}
 	cmd.RunE = a.withWriteClient(func(ctx context.Context, c *api.Client, cmd *cobra.Command, args []string) error {
-		if err := cli.NeedVersion(ctx, c, 2, cli.Feature{Name: "a test message"}); err != nil {
+		if err := cli.NeedVersion(ctx, c, cli.TestMessageVersion, cli.Feature{Name: "a test message"}); err != nil {
 			return err
 		}
 		if err := c.TestTarget(ctx, args[0]); err != nil {

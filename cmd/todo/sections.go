@@ -97,7 +97,7 @@ func (a *app) sectionChange(use, short string, count cobra.PositionalArgs, edit 
 
 // needSections fails below cluster version 2.
 func needSections(ctx context.Context, c *api.Client) error {
-	return cli.NeedVersion(ctx, c, 2, cli.Feature{Name: "a list with sections", Exit: cli.Conflict})
+	return cli.NeedVersion(ctx, c, cli.SectionsVersion, cli.Feature{Name: "a list with sections", Exit: cli.Conflict})
 }
 
 func renameSection(ctx context.Context, c *api.Client, list string, names []string, opt api.WriteOptions) ([]uint64, error) {
@@ -122,7 +122,7 @@ func orderSections(first bool) sectionEdit {
 			change = c.AddList
 		case err != nil:
 			return nil, err
-		case cli.AtVersion(ctx, c, 3):
+		case cli.AtVersion(ctx, c, cli.SectionChangesVersion):
 			return editSections(ctx, c, list, names, first, opt)
 		}
 		order := appendMissing(nil, slices.Concat(l.SectionNames(), names)...)

@@ -41,7 +41,7 @@ and the to-do keeps its date. Completing or deleting the to-do, or a new date, e
 		if err != nil {
 			return err
 		}
-		if err := cli.NeedVersion(ctx, c, 2, cli.Feature{Name: "snoozing", Exit: cli.Conflict}); err != nil {
+		if err := cli.NeedVersion(ctx, c, cli.SnoozeVersion, cli.Feature{Name: "snoozing", Exit: cli.Conflict}); err != nil {
 			return err
 		}
 

@@ -58,7 +58,7 @@ func (a *app) emptyTrash(ctx context.Context, c *api.Client, cmd *cobra.Command,
 // eraseMoved erases the copies that moved to-dos left in a list. An older cluster cannot, and a reader may not.
 func eraseMoved(ctx context.Context, c *api.Client, list string) error {
 	version, err := c.ClusterVersion(ctx)
-	if err != nil || version < 3 {
+	if err != nil || version < cli.EraseMovedVersion {
 		return err
 	}
 	if err := c.EraseMoved(ctx, list); !errors.Is(err, api.CodeNotFound) && !errors.Is(err, api.CodeForbidden) {

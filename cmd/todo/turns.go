@@ -21,22 +21,22 @@ type turnChange func(ctx context.Context, c *api.Client, e api.Entry, person str
 // turnCommands returns the commands that change the current occurrence of a to-do that repeats.
 func (a *app) turnCommands() []*cobra.Command {
 	return []*cobra.Command{
-		a.turnCommand("reopened", 3, reopen, &cobra.Command{
+		a.turnCommand("reopened", cli.TurnsVersion, reopen, &cobra.Command{
 			Use: "reopen WHICH", Short: "take back the last completion of a to-do that repeats",
 			Long:    "Takes back the last completion of a to-do that repeats, whoever made it. The to-do gets back its date and its turn.",
 			Example: "  todo reopen home 1",
 		}),
-		a.turnCommand("skipped", 3, a.skip, &cobra.Command{
+		a.turnCommand("skipped", cli.TurnsVersion, a.skip, &cobra.Command{
 			Use: "skip WHICH", Short: "move a to-do that repeats to its next date, without completing it",
 			Long:    "Moves a to-do that repeats to its next date. It is not completed, and the turn stays with the same person.",
 			Example: "  todo skip home 1",
 		}),
-		a.turnCommand("handed over", 3, handOver, &cobra.Command{
+		a.turnCommand("handed over", cli.TurnsVersion, handOver, &cobra.Command{
 			Use: "hand-over WHICH NAME", Short: "give the current turn to another person, once",
 			Long:    "Gives the current turn to another person, or to me. Afterwards the turns go on as if nothing had been handed over.",
 			Example: "  todo hand-over home 1 eve",
 		}),
-		a.turnCommand("swapped", 2, swap, &cobra.Command{
+		a.turnCommand("swapped", cli.AssigneesVersion, swap, &cobra.Command{
 			Use: "swap WHICH NAME", Short: "swap the current turn with another person, permanently",
 			Long:    "Exchanges the person whose turn it is with another person of the rotation. The new order stays.",
 			Example: "  todo swap home 1 eve",
@@ -112,7 +112,7 @@ func (a *app) doneAt(ctx context.Context, c *api.Client, text string) (time.Time
 	if err != nil {
 		return at, err
 	}
-	return at, cli.NeedVersion(ctx, c, 3, cli.Feature{Name: "--at", Exit: cli.Conflict})
+	return at, cli.NeedVersion(ctx, c, cli.DoneAtVersion, cli.Feature{Name: "--at", Exit: cli.Conflict})
 }
 
 // parseDoneAt parses a typed moment that is not after today. A day without a time stands for its end.
