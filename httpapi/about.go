@@ -102,5 +102,5 @@ var (
 	pageParams = []string{"limit", "cursor", "consistency"}
 )
 
-// then is the time in examples.
-var then = time.Date(2018, 12, 18, 9, 0, 0, 0, time.UTC)
+// exampleTime is the time in examples.
+var exampleTime = time.Date(2018, 12, 18, 9, 0, 0, 0, time.UTC)

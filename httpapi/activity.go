@@ -20,7 +20,7 @@ var activityRoutes = []route{
 		id: "activity", who: reader, does: "Read a page of who changed what in a list, newest first",
 		more: "It has the histories of the entries, and their limits. New entries appear if the list was shared at that time and one command added at most 100. " +
 			"A page may be short or empty and still have a `next`.",
-		how: reads, gives: api.Activity{Changes: []api.ActivityChange{{ID: 1, Title: "Dentist", EntryChange: api.EntryChange{Rev: 43, Time: then, By: "eve", Op: "patch",
+		how: reads, gives: api.Activity{Changes: []api.ActivityChange{{ID: 1, Title: "Dentist", EntryChange: api.EntryChange{Rev: 43, Time: exampleTime, By: "eve", Op: "patch",
 			Fields: map[string]api.FieldChange{"done": {From: json.RawMessage("false"), To: json.RawMessage("true")}}}}}},
 		fails: []api.Code{api.CodeNotFound},
 		words: openapi.Words{"by": {Description: "Only the changes of this person.", MaxLength: todo.MaxPersonName, Examples: []any{"eve"}}},

@@ -67,7 +67,7 @@ func filterPeople(v *fsm.View, list *string) filter.People {
 }
 
 // bins is the example of a chore with turns.
-var bins = api.Entry{List: "bob", ID: 2, Title: "Bins", Date: "2018-12-19", Rev: 42, Created: then, Updated: then,
+var bins = api.Entry{List: "bob", ID: 2, Title: "Bins", Date: "2018-12-19", Rev: 42, Created: exampleTime, Updated: exampleTime,
 	More: api.More{Repeat: "FREQ=WEEKLY", Assignee: "eve", Rotation: []string{"ann", "eve"}}}
 
 var turnRoutes = []route{
@@ -75,7 +75,7 @@ var turnRoutes = []route{
 		id: "reopenEntry", who: writer, does: "Take back the last completion of an entry that repeats",
 		more: "The entry gets back its date, its turn and its previous completion, and its subtasks their states. Every writer of the list may do this, while the completion is among " +
 			"the last 100 changes in the history of the entry. 409 means that it is no longer the last completion, or that the date or the assignee was changed since. It needs cluster version 3.",
-		how: writes | tagged, body: api.Reopen{Completed: then}, gives: bins, fails: []api.Code{api.CodeNotFound, api.CodeMoved, api.CodeGone, api.CodeVersion},
+		how: writes | tagged, body: api.Reopen{Completed: exampleTime}, gives: bins, fails: []api.Code{api.CodeNotFound, api.CodeMoved, api.CodeGone, api.CodeVersion},
 	}},
 	{http.MethodPost, "/v1/lists/{list}/entries/{id}/skip", skipEntry, doParams, about{
 		id: "skipEntry", who: writer, does: "Move an entry that repeats to its next date, without completing it",

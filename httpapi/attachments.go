@@ -27,7 +27,7 @@ var attachmentRoutes = []route{
 		more: "The body is the file, of 1 byte to 10 MiB. It becomes a comment, which the routes of comments list and delete. " +
 			"The request has no time limit as a whole. It needs cluster version 3.",
 		how: writes | matches, body: formats{octets[0]: "The bytes of the file."}, status: http.StatusCreated, needs: []string{"name"},
-		gives: api.Comment{ID: 2, By: "eve", Time: then, Attachment: &api.Attachment{Name: "tap.jpg", Type: "image/jpeg", Size: 84_000, SHA256: strings.Repeat("9f86d081", 8)}},
+		gives: api.Comment{ID: 2, By: "eve", Time: exampleTime, Attachment: &api.Attachment{Name: "tap.jpg", Type: "image/jpeg", Size: 84_000, SHA256: strings.Repeat("9f86d081", 8)}},
 		fails: []api.Code{api.CodeNotFound, api.CodeMoved},
 		words: openapi.Words{"name": {Description: "The name of the file, without slashes or control characters.", MinLength: 1, MaxLength: todo.MaxFile, Examples: []any{"tap.jpg"}}},
 	}},

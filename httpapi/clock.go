@@ -15,7 +15,7 @@ const firstYear = 2026
 var clockRoutes = []route{
 	{http.MethodGet, "/v1/cluster/clock", accept(getClock), nil, about{
 		id: "getClock", who: admin, does: "Read the time of the cluster as this node sees it",
-		gives: api.ClusterClock{Time: then, Clocks: then},
+		gives: api.ClusterClock{Time: exampleTime, Clocks: exampleTime},
 	}},
 	{http.MethodPost, "/v1/cluster/clock/set-back", accept(setClockBack), nil, about{
 		id: "setClockBack", who: admin, does: "Set the time of the cluster back to the clocks of the voters",

@@ -56,7 +56,7 @@ var clusterRoutes = []route{
 	}},
 	{http.MethodGet, "/v1/registry", accept(getRegistry), nil, about{
 		id: "getRegistry", who: admin, does: "Read the list processes that run on the leader",
-		how: forwarded, gives: api.Registry{Leader: "n1", Processes: []api.Process{{List: "bob", Started: then, Handled: 12}}},
+		how: forwarded, gives: api.Registry{Leader: "n1", Processes: []api.Process{{List: "bob", Started: exampleTime, Handled: 12}}},
 	}},
 	{http.MethodGet, "/v1/registry/{list}", accept(getWhere), nil, about{
 		id: "whereIs", who: admin, does: "Find the node on which the process of a list runs", more: "The answer is what this node knows, without asking another.",

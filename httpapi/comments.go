@@ -16,7 +16,7 @@ import (
 	"todod/server"
 )
 
-var remark = api.Comment{ID: 1, By: "eve", Time: then, Text: "Bring the card."}
+var remark = api.Comment{ID: 1, By: "eve", Time: exampleTime, Text: "Bring the card."}
 
 var commentRoutes = []route{
 	{http.MethodGet, "/v1/lists/{list}/entries/{id}/comments", view(getComments), readParams, about{

@@ -17,7 +17,7 @@ import (
 
 var (
 	eventParams = []string{"since"}
-	added       = api.Change{Rev: 42, Time: then, Items: []api.BatchChange{{Op: "add", List: "bob", ID: 1, Entry: &dentist}}}
+	added       = api.Change{Rev: 42, Time: exampleTime, Items: []api.BatchChange{{Op: "add", List: "bob", ID: 1, Entry: &dentist}}}
 )
 
 // streamDoc describes every stream of changes.

@@ -20,7 +20,7 @@ func (x *export) reportOmissions(list string) (err error) {
 		if x.f.Name != format.JSON && len(x.list.More.Get().SectionNames()) > 0 {
 			counts["sections"] = len(x.list.More.Get().SectionNames())
 		}
-		// The times of a list that follows its owner are meant to be local anywhere.
+		// Only JSON keeps the zone of a list. That is no loss if the zone just follows the owner, whose times are local anywhere.
 		losesZone := x.f.Name != format.JSON && x.list.More.Get().TZ != "" && !x.r.FollowsCaller(x.list.Name)
 		return x.each(func(e *todo.Entry) error {
 			x.f.CountOmitted(e, counts)

@@ -23,7 +23,7 @@ const (
 )
 
 var (
-	login = api.Entry{List: "work", ID: 1, Title: "Fix the login", Rev: 42, Created: then, Updated: then, More: api.More{UID: "gh-12"}}
+	login = api.Entry{List: "work", ID: 1, Title: "Fix the login", Rev: 42, Created: exampleTime, Updated: exampleTime, More: api.More{UID: "gh-12"}}
 
 	keyParamWords = openapi.Words{
 		"key":    {Description: "The uid of the entry. It is the rest of the path, unescaped once, so a/b and a%2Fb are one key.", MinLength: 1, MaxLength: todo.MaxUID, Examples: []any{"gh-12"}},

@@ -21,26 +21,26 @@ import (
 var (
 	listsParams = []string{"prefix", "deleted", "limit", "cursor", "consistency"}
 	asParams    = []string{"as"}
-	bobs        = api.List{Name: "bob", Entries: 1, Open: 1, Rev: 42}
+	exampleList = api.List{Name: "bob", Entries: 1, Open: 1, Rev: 42}
 )
 
 var listRoutes = []route{
 	{http.MethodGet, "/v1/lists", getLists, listsParams, about{
 		id: "listLists", who: lists, does: "Read a page of all lists, ordered by name",
 		more: "The ETag changes with every change of any list, and differs from person to person.\n\nWith deleted you get the lists in the trash, which can be restored.\n\nThe prefix `OWNER/` selects the lists of one person. Only with it do admins get the lists that they inherit from a removed person.",
-		how:  reads | tagged, gives: api.Lists{Lists: []api.List{bobs}},
+		how:  reads | tagged, gives: api.Lists{Lists: []api.List{exampleList}},
 	}},
 	{http.MethodPost, "/v1/lists", postList, nil, about{
 		id: "addList", who: lists, does: "Create an empty list", more: "That is not necessary: adding an entry creates the list too. The name is required.",
-		how: writes | tagged | located, body: patch{"ListPatch", api.ListPatch{}, map[string]any{"name": "bob", "colour": "#3366cc"}}, gives: bobs, status: http.StatusCreated,
+		how: writes | tagged | located, body: patch{"ListPatch", api.ListPatch{}, map[string]any{"name": "bob", "colour": "#3366cc"}}, gives: exampleList, status: http.StatusCreated,
 	}},
 	{http.MethodGet, "/v1/lists/{list}", getList, readParams, about{
-		id: "getList", who: reader, does: "Read the properties of a list", how: reads | tagged, gives: bobs, fails: []api.Code{api.CodeNotFound},
+		id: "getList", who: reader, does: "Read the properties of a list", how: reads | tagged, gives: exampleList, fails: []api.Code{api.CodeNotFound},
 	}},
 	{http.MethodPatch, "/v1/lists/{list}", patchList, nil, about{
 		id: "patchList", who: writer, does: "Change the properties of a list, including its name",
 		more: "A renamed list keeps its entries with their ids, its trash and its history. Cursors and event ids stay valid under the new name.\n\nA name that another list has or had is refused with 409. The old name becomes free for a new list, or for this one to return to.",
-		how:  writes | tagged, body: patch{"ListPatch", api.ListPatch{}, map[string]any{"title": "Bob's", "colour": "#3366cc"}}, gives: bobs,
+		how:  writes | tagged, body: patch{"ListPatch", api.ListPatch{}, map[string]any{"title": "Bob's", "colour": "#3366cc"}}, gives: exampleList,
 		fails: []api.Code{api.CodeNotFound},
 	}},
 	{http.MethodDelete, "/v1/lists/{list}", deleteList, dropParams, about{
@@ -51,7 +51,7 @@ var listRoutes = []route{
 	{http.MethodPost, "/v1/lists/{list}/restore", restoreList, asParams, about{
 		id: "restoreList", who: owner, does: "Restore a deleted list",
 		more: "It comes back with its entries, their ids, its trash, its history and its settings. If several lists had the name, the one that was deleted last comes back. 409 means that another list has the name: give a new one with `as`. Send no body.",
-		how:  writes | tagged, gives: bobs, fails: []api.Code{api.CodeNotFound},
+		how:  writes | tagged, gives: exampleList, fails: []api.Code{api.CodeNotFound},
 	}},
 }
 

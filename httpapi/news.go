@@ -18,7 +18,7 @@ var newsRoutes = []route{
 			"It also has comments on entries that are assigned to you, that you added or commented on before, or that name you. " +
 			"A comment that concerns nobody else is news for all who may write its list. It needs no target. " +
 			"Muted lists and lists without the notice `assigned` are left out. Set the preference `news_seen` to mark items as seen.",
-		how: reads, gives: api.News{News: []api.NewsItem{{What: "assigned", At: then, By: "eve", New: true, List: "bob", ID: 1, Title: "Dentist", Date: "2018-12-19"}}},
+		how: reads, gives: api.News{News: []api.NewsItem{{What: "assigned", At: exampleTime, By: "eve", New: true, List: "bob", ID: 1, Title: "Dentist", Date: "2018-12-19"}}},
 	}},
 	{http.MethodGet, "/news", getPage, nil, about{id: "getNewsPage", who: anyone, does: "The web page: news", gives: webPage}},
 	{http.MethodGet, "/settings", getPage, nil, about{id: "getAllSettingsPage", who: anyone, does: "The web page: all settings", gives: webPage}},

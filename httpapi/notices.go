@@ -34,7 +34,7 @@ var noticeRoutes = []route{
 	{http.MethodPut, "/v1/lists/{list}/entries/{id}/snooze", accept(putSnooze), nil, about{
 		id: "snoozeEntry", who: reader, does: "Get one reminder of an entry later",
 		more: "Only you get it, and the entry does not change. Completing or deleting the entry, or a new date, ends the snooze. A move carries it. You can have 100 snoozes.",
-		how:  forwarded, body: api.Snooze{Until: then.Add(time.Hour)}, fails: []api.Code{api.CodeNotFound, api.CodeConflict, api.CodeVersion},
+		how:  forwarded, body: api.Snooze{Until: exampleTime.Add(time.Hour)}, fails: []api.Code{api.CodeNotFound, api.CodeConflict, api.CodeVersion},
 	}},
 	{http.MethodDelete, "/v1/lists/{list}/entries/{id}/snooze", accept(deleteSnooze), nil, about{
 		id: "endSnooze", who: reader, does: "End your snooze of an entry", how: forwarded, fails: []api.Code{api.CodeNotFound, api.CodeVersion},

@@ -118,15 +118,13 @@ func (req *request) isAt(origin string) bool {
 
 // postProviderSignIn begins a flow. It writes nothing to the log.
 func postProviderSignIn(req *request, in *api.ProviderSignIn) (out api.ProviderLink, err error) {
-	switch in.Next = cmp.Or(in.Next, "/"); {
-	case in.Confirm != nil:
+	if in.Confirm != nil {
 		return api.ProviderLink{Link: req.placeAfter(req.answerQuestion(*in.Confirm))}, nil
-	case !isLocalPath(in.Next):
-		return out, &todo.Invalid{Field: "next", Reason: "must be an escaped path on this site of at most 1,000 characters, such as /upcoming"}
-	case in.Code != "" && in.Password+in.NewPassword != "", in.Password != "" && in.NewPassword != "":
-		return out, problem.New(api.CodeInvalid, "give only one of code, password and new_password")
-	case in.DisplayName != "" && in.Code == "":
-		return out, &todo.Invalid{Field: "display_name", Reason: "needs the code of an invitation"}
+	}
+
+	in.Next = cmp.Or(in.Next, "/")
+	if err := checkProviderSignIn(in); err != nil {
+		return out, err
 	}
 
 	s, err := req.providerState()
@@ -143,7 +141,7 @@ func postProviderSignIn(req *request, in *api.ProviderSignIn) (out api.ProviderL
 	if in.Code != "" {
 		f.Code, f.DisplayName = in.Code, in.DisplayName
 		_, err = req.namingOf(f)
-	} else if in.Password+in.NewPassword != "" {
+	} else if givesPassword(in) {
 		err = req.bindToSession(f, in)
 	}
 	if err != nil {
@@ -155,6 +153,23 @@ func postProviderSignIn(req *request, in *api.ProviderSignIn) (out api.ProviderL
 	}
 	return req.beginFlow(&s.Provider, f)
 }
+
+// checkProviderSignIn refuses a request that is wrong in itself.
+func checkProviderSignIn(in *api.ProviderSignIn) error {
+	givesBothPasswords := in.Password != "" && in.NewPassword != ""
+	switch {
+	case !isLocalPath(in.Next):
+		return &todo.Invalid{Field: "next", Reason: "must be an escaped path on this site of at most 1,000 characters, such as /upcoming"}
+	case in.Code != "" && givesPassword(in), givesBothPasswords:
+		return problem.New(api.CodeInvalid, "give only one of code, password and new_password")
+	case in.DisplayName != "" && in.Code == "":
+		return &todo.Invalid{Field: "display_name", Reason: "needs the code of an invitation"}
+	}
+	return nil
+}
+
+// givesPassword reports whether the request has the current password or a new one.
+func givesPassword(in *api.ProviderSignIn) bool { return in.Password != "" || in.NewPassword != "" }
 
 func (req *request) beginFlow(p *provider.Provider, f *provider.Flow) (out api.ProviderLink, err error) {
 	ctx, cancel := req.providerContext()

@@ -17,8 +17,8 @@ import (
 )
 
 var (
-	ann          = api.Person{Name: "ann", Role: "admin", Since: then}
-	annLink      = api.Link{Person: "eve", Link: "https://todo.example/welcome#mfrggzdfmy2tqnrzgezdgnbvgy", Ends: then}
+	ann          = api.Person{Name: "ann", Role: "admin", Since: exampleTime}
+	annLink      = api.Link{Person: "eve", Link: "https://todo.example/welcome#mfrggzdfmy2tqnrzgezdgnbvgy", Ends: exampleTime}
 	personInPath = openapi.Words{"id": {Description: "The name of a person.", MinLength: 1, MaxLength: todo.MaxPersonName, Examples: []any{"eve"}}}
 )
 
@@ -45,7 +45,7 @@ var peopleRoutes = []route{
 	}},
 	{http.MethodGet, "/v1/audit", getAudit, pageParams, about{
 		id: "audit", who: admin, does: "Read who changed people, rights and nodes, newest first", more: "The newest 10,000 records are kept.",
-		how: reads, gives: api.Audit{Records: []api.AuditRecord{{ID: 7, Time: then, Who: "ann", Action: "add person", Person: "eve"}}},
+		how: reads, gives: api.Audit{Records: []api.AuditRecord{{ID: 7, Time: exampleTime, Who: "ann", Action: "add person", Person: "eve"}}},
 	}},
 	{http.MethodGet, "/v1/lists/{list}/shares", getShares, readParams, about{
 		id: "listShares", who: reader, does: "Read with whom a list is shared", how: reads, gives: api.Shares{Shares: []api.Share{{Person: "eve", May: "read"}}}, fails: []api.Code{api.CodeNotFound},

@@ -20,15 +20,15 @@ import (
 )
 
 var (
-	topic        = api.Target{ID: "k4qz7m2p9x1c", Kind: "ntfy", Address: "https://ntfy.sh/todos-of-ann", Since: then}
+	topic        = api.Target{ID: "k4qz7m2p9x1c", Kind: "ntfy", Address: "https://ntfy.sh/todos-of-ann", Since: exampleTime}
 	targetInPath = openapi.Words{"id": {Description: "The id of a target.", MinLength: 1, MaxLength: 12, Examples: []any{topic.ID}}}
 )
 
 var reminderRoutes = []route{
 	{http.MethodGet, "/v1/reminders", getReminders, readParams, about{
 		id: "getReminders", who: person, does: "Read where you get reminders, and which come next",
-		how: reads, gives: api.Reminders{Targets: []api.Target{topic}, Next: []api.NextReminder{{List: "bob", ID: 1, Title: "Dentist", At: then, Date: "2018-12-19"}},
-			Failed: []api.FailedReminder{{Target: topic.ID, Titles: []string{"Dentist"}, Error: "it answered 500", GivenUp: then}}, Muted: []string{"work"}},
+		how: reads, gives: api.Reminders{Targets: []api.Target{topic}, Next: []api.NextReminder{{List: "bob", ID: 1, Title: "Dentist", At: exampleTime, Date: "2018-12-19"}},
+			Failed: []api.FailedReminder{{Target: topic.ID, Titles: []string{"Dentist"}, Error: "it answered 500", GivenUp: exampleTime}}, Muted: []string{"work"}},
 	}},
 	{http.MethodPost, "/v1/reminders/targets", accept(postTarget), nil, about{
 		id: "addTarget", who: allLists, does: "Get reminders at one more place",

@@ -39,7 +39,7 @@ func TestClientChangesSections(t *testing.T) {
 	}
 	_, _, added := c.AddSection(t.Context(), "shop", "Tea/Coffee", api.WriteOptions{})
 	w.do("PATCH", "/v1/lists/shop/sections/Dairy", `{"name":"Fridge"}`).want(200, "")
-	late := api.WriteOptions{At: then.In(time.FixedZone("", 3600))}
+	late := api.WriteOptions{At: exampleTime.In(time.FixedZone("", 3600))}
 	l, _, placed := c.PlaceSection(t.Context(), "shop", "Tea/Coffee", api.SectionPlace{Before: "Dairy"}, late)
 	if err := errors.Join(added, placed); err != nil || fmt.Sprint(l.SectionNames()) != "[Fruit Tea/Coffee Fridge]" {
 		t.Errorf("the sections are %v: %v", l.SectionNames(), err)

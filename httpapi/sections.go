@@ -18,17 +18,17 @@ var sectionRoutes = []route{
 	{http.MethodPost, "/v1/lists/{list}/sections", postSection, nil, about{
 		id: "addSection", who: writer, does: "Add a section after the others",
 		more: "If the list has the section already, also in another case, nothing changes. It needs cluster version 3.",
-		how:  writes | tagged, body: api.NewSection{Name: "Dairy"}, gives: bobs, fails: []api.Code{api.CodeNotFound, api.CodeVersion},
+		how:  writes | tagged, body: api.NewSection{Name: "Dairy"}, gives: exampleList, fails: []api.Code{api.CodeNotFound, api.CodeVersion},
 	}},
 	{http.MethodPost, "/v1/lists/{list}/sections/{name}/place", placeSection, []string{"at"}, about{
 		id: "placeSection", who: writer, does: "Move a section next to another",
 		more: "The other sections keep their order. 409 means that the list lacks one of the two. It needs cluster version 3.",
-		how:  writes | tagged, body: api.SectionPlace{Before: "Fruit"}, gives: bobs, words: sectionInPath, fails: []api.Code{api.CodeNotFound, api.CodeVersion},
+		how:  writes | tagged, body: api.SectionPlace{Before: "Fruit"}, gives: exampleList, words: sectionInPath, fails: []api.Code{api.CodeNotFound, api.CodeVersion},
 	}},
 	{http.MethodPatch, "/v1/lists/{list}/sections/{name}", patchSection, nil, about{
 		id: "renameSection", who: writer, does: "Rename a section",
 		more: "The list and its entries, open or done, get the new name in one change that can be undone. A section with more than 999 entries is refused with 409. If the list has a section with the new name, the two merge. Entries in the trash keep the old name.",
-		how:  writes | tagged, body: api.SectionPatch{Name: "Cheese"}, gives: bobs, words: sectionInPath,
+		how:  writes | tagged, body: api.SectionPatch{Name: "Cheese"}, gives: exampleList, words: sectionInPath,
 		fails: []api.Code{api.CodeNotFound, api.CodeVersion},
 	}},
 	{http.MethodDelete, "/v1/lists/{list}/sections/{name}", deleteSection, nil, about{

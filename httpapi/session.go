@@ -38,7 +38,7 @@ var sessionRoutes = []route{
 	{http.MethodPost, "/v1/session/token", accept(postPageToken), nil, about{
 		id: "makePageToken", who: session, does: "Make a token with which the web page continues at another node",
 		more:  "It lasts 15 minutes and ends with the session. Send it as `Authorization: Bearer`; with it you can also get the next one.",
-		gives: api.PageToken{Token: "tdp_4QK7_1798106400_9f86d081884c7d65", Ends: then},
+		gives: api.PageToken{Token: "tdp_4QK7_1798106400_9f86d081884c7d65", Ends: exampleTime},
 	}},
 	{http.MethodPost, "/v1/welcome", accept(postWelcome), nil, about{
 		id: "useLink", who: anyone, does: "Choose a password with a one-time link, and sign in",

@@ -15,7 +15,7 @@ import (
 )
 
 var (
-	phone       = api.Credential{ID: "3f2a9c1d5b7e8f60", Name: "phone", Token: true, Since: then, Used: then}
+	phone       = api.Credential{ID: "3f2a9c1d5b7e8f60", Name: "phone", Token: true, Since: exampleTime, Used: exampleTime}
 	tokenInPath = openapi.Words{"id": {Description: "The id of a session or token.", MinLength: 1, MaxLength: 16, Examples: []any{"3f2a9c1d5b7e8f60"}}}
 )
 

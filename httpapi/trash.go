@@ -17,11 +17,11 @@ var trashRoutes = []route{
 	{http.MethodGet, "/v1/lists/{list}/trash", getTrash, pageParams, about{
 		id: "listTrash", who: reader, does: "Read a page of the deleted entries of a list",
 		more: "Entries stay for 30 days, unless the cluster has another setting, and at most 100,000 of each list. The oldest are deleted first.",
-		how:  reads, gives: api.Trash{List: "bob", Trash: []api.Trashed{{Entry: dentist, Deleted: then, DeletedRev: 43}}},
+		how:  reads, gives: api.Trash{List: "bob", Trash: []api.Trashed{{Entry: dentist, Deleted: exampleTime, DeletedRev: 43}}},
 	}},
 	{http.MethodGet, "/v1/trash", getAllTrash, pageParams, about{
 		id: "allTrash", who: lists, does: "Read a page of the deleted entries of all lists, newest first", more: "Deleted lists are in `/v1/lists?deleted=true`.",
-		how: reads, gives: api.FoundTrash{Trash: []api.Trashed{{Entry: dentist, Deleted: then, DeletedRev: 43}}},
+		how: reads, gives: api.FoundTrash{Trash: []api.Trashed{{Entry: dentist, Deleted: exampleTime, DeletedRev: 43}}},
 	}},
 	{http.MethodPost, "/v1/lists/{list}/trash/{id}/restore", restoreEntry, nil, about{
 		id: "restoreEntry", who: writer, does: "Restore an entry from the trash",
@@ -35,7 +35,7 @@ var trashRoutes = []route{
 	{http.MethodGet, "/v1/lists/{list}/entries/{id}/history", getHistory, pageParams, about{
 		id: "entryHistory", who: reader, does: "Read a page of the changes of an entry, newest first",
 		more: "Changes are kept for 90 days, at most 1,000 of each entry and 128 MiB in all. Deleted entries in the trash have a history too.",
-		how:  reads, gives: api.History{List: "bob", ID: 1, Changes: []api.EntryChange{{Rev: 43, Time: then, Op: "patch", Fields: map[string]api.FieldChange{"done": {From: json.RawMessage("false"), To: json.RawMessage("true")}}}}},
+		how:  reads, gives: api.History{List: "bob", ID: 1, Changes: []api.EntryChange{{Rev: 43, Time: exampleTime, Op: "patch", Fields: map[string]api.FieldChange{"done": {From: json.RawMessage("false"), To: json.RawMessage("true")}}}}},
 		fails: []api.Code{api.CodeNotFound, api.CodeMoved},
 	}},
 	{http.MethodPost, "/v1/undo", postUndo, nil, about{

@@ -297,7 +297,7 @@ func TestUnconfirmedSecretIsNotRefused(t *testing.T) {
 	cfg := Config{Node: leaderlessNode{p.node}, RequestTimeout: 50 * time.Millisecond}
 	j := &judge{server: New(cfg)}
 	defer j.server.stop()
-	for _, secret := range []string{signin.NewToken(), signin.NewSecret(), signin.NewPageToken(p.ids["ann"], "new", then.AddDate(1, 0, 0))} {
+	for _, secret := range []string{signin.NewToken(), signin.NewSecret(), signin.NewPageToken(p.ids["ann"], "new", exampleTime.AddDate(1, 0, 0))} {
 		s := &scene{values: map[string]string{"$SECRET": secret}}
 		for _, method := range []string{"PUT", "PATCH"} {
 			if w := j.send(nil, s, ask(method, "/v1/lists/bob/keys/a", `{"title":"Rent"}`)); w.Code != 503 {

@@ -51,10 +51,14 @@ func objectOf(o *ical.Object, err error) (*Object, error) {
 }
 
 // ReadObject parses an object from a CalDAV client. It tolerates unusual values and fails only with one of the errors above.
+//
+// Deprecated: todod no longer calls it. It stays for programs that do.
 func ReadObject(text []byte) (*Object, error) { return objectOf(ical.ReadObject(text)) }
 
 // Entry converts the object to a to-do. old is the stored to-do, or nil for a new one. The result has the fields of a new
 // to-do, plus the details of old that the client could not see. If the client changed nothing, it equals old.
+//
+// Deprecated: todod no longer calls it. It stays for programs that do.
 func (o *Object) Entry(old *Entry) *Entry {
 	parsed := o.parsed
 	parsed.Done, parsed.Clock, parsed.Regular = o.Done, o.Clock, o.Regular
@@ -66,27 +70,37 @@ func (o *Object) Entry(old *Entry) *Entry {
 }
 
 // WriteObject encodes a to-do for CalDAV clients. They cache the output by ETag, so a release changes it only to correct it.
+//
+// Deprecated: todod no longer calls it. It stays for programs that do.
 func WriteObject(e *Entry) []byte { return ical.WriteObject(todoOf(e)) }
 
 // EditObject applies a change of a to-do to its calendar object, and returns the to-do that the changed object describes. It
 // may differ from after in its dates, its reminders and x. If next is true, before was completed and after has the next date
 // and rule of its series. clock is that of the list. The result is nil if the change needs nothing more.
+//
+// Deprecated: todod no longer calls it. It stays for programs that do.
 func EditObject(before, after *Entry, next bool, clock due.Clock) *Entry {
 	return after.with(ical.EditObject(todoOf(before), todoOf(after), next, clock))
 }
 
 // EditInScope is EditObject for a change that does not complete the to-do.
+//
+// Deprecated: todod no longer calls it. It stays for programs that do.
 func EditInScope(before, after *Entry, scope Scope, clock due.Clock) *Entry {
 	return after.with(ical.EditInScope(todoOf(before), todoOf(after), ical.Scope(scope), clock))
 }
 
 // EditAndMark is EditInScope, and marks a postponement for ClientView.
+//
+// Deprecated: todod no longer calls it. It stays for programs that do.
 func EditAndMark(before, after *Entry, scope Scope, clock due.Clock) *Entry {
 	return after.with(ical.EditAndMark(todoOf(before), todoOf(after), ical.Scope(scope), clock))
 }
 
 // AdvanceHourly returns a completed to-do as open at its first time after the completion, if a client gave it a rule in hours or
 // minutes. It returns nil for other to-dos, for a series with overrides or extra dates, and at the end of the series.
+//
+// Deprecated: todod no longer calls it. It stays for programs that do.
 func AdvanceHourly(done *Entry, clock due.Clock) *Entry {
 	return done.with(ical.AdvanceHourly(todoOf(done), clock))
 }
@@ -101,10 +115,14 @@ type ClientView struct {
 }
 
 // Write is WriteObject in the form of the view.
+//
+// Deprecated: todod no longer calls it. It stays for programs that do.
 func (v ClientView) Write(e *Entry) (text []byte) { return ical.ClientView(v).Write(todoOf(e)) }
 
 // Read parses a client's update of old, which ReadObject has accepted, and undoes what Write did. earlier yields the to-do before
 // each change of its date, newest first. Overdue series may have been advanced to their first date after now.
+//
+// Deprecated: todod no longer calls it. It stays for programs that do.
 func (v ClientView) Read(text []byte, old *Entry, earlier iter.Seq[*Entry], now time.Time) (*Object, error) {
 	changes := func(yield func(ical.Change) bool) {
 		earlier(func(e *Entry) bool { return yield(ical.Change{Before: todoOf(e)}) })
@@ -131,6 +149,8 @@ func Lines(text []byte, zone *time.Location) (all []Line) {
 }
 
 // ZoneOf returns the IANA name of a calendar's VTIMEZONE, or "" if the zone is missing or unknown.
+//
+// Deprecated: todod no longer calls it. It stays for programs that do.
 func ZoneOf(calendar []byte) string { return ical.ZoneOf(calendar) }
 
 // Event is a to-do as a calendar shows it.
@@ -144,6 +164,8 @@ type Event struct {
 
 // AppendEvents appends an iCalendar object (RFC 5545) to which calendars can subscribe. Times are in UTC, so it needs no VTIMEZONE.
 // The events leave their time free.
+//
+// Deprecated: todod no longer calls it. It stays for programs that do.
 func AppendEvents(b []byte, name string, events []Event) []byte {
 	all := make([]ical.Event, len(events))
 	for i, e := range events {

@@ -1,5 +1,7 @@
 // Package ical reads and writes to-dos as iCalendar. Encoder and Decode serve exports and imports. Object, ClientView and the edits
 // serve CalDAV, whose clients get back what they stored.
+//
+// It does not use go-ical, whose decoder stops at the first bad line and keeps neither the order nor the text of the lines.
 package ical
 
 import (
