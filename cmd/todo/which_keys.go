@@ -101,8 +101,15 @@ type idFlag struct {
 	key string // with keyPrefix
 }
 
-func (f *idFlag) Type() string   { return "id" }
-func (f *idFlag) String() string { return f.key + id(f.id) }
+func (f *idFlag) Type() string { return "id" }
+
+// String returns the key or the id, whichever was given, or "" for neither.
+func (f *idFlag) String() string {
+	if f.key != "" {
+		return f.key
+	}
+	return id(f.id)
+}
 
 func (f *idFlag) Set(text string) (err error) {
 	*f = idFlag{}
