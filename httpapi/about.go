@@ -93,7 +93,8 @@ func (e *deprecation) setHeaders(h http.Header) {
 
 // text returns the deprecation notice for the documentation.
 func (e *deprecation) text() string {
-	return "Deprecated since " + e.since.Format(time.DateOnly) + ", and removed no earlier than " + e.until.Format(time.DateOnly) + ": use `" + e.instead + "` instead."
+	return "Deprecated since " + e.since.Format(time.DateOnly) +
+		", and removed no earlier than " + e.until.Format(time.DateOnly) + ": use `" + e.instead + "` instead."
 }
 
 // The parameters of reads, and of reads in pages.

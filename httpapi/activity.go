@@ -17,13 +17,25 @@ import (
 
 var activityRoutes = []route{
 	{http.MethodGet, "/v1/lists/{list}/activity", getActivity, append([]string{"by"}, pageParams...), about{
-		id: "activity", who: reader, does: "Read a page of who changed what in a list, newest first",
-		more: "It has the histories of the entries, and their limits. New entries appear if the list was shared at that time and one command added at most 100. " +
+		id:   "activity",
+		who:  reader,
+		does: "Read a page of who changed what in a list, newest first",
+		more: "It has the histories of the entries, and their limits. " +
+			"New entries appear if the list was shared at that time and one command added at most 100. " +
 			"A page may be short or empty and still have a `next`.",
-		how: reads, gives: api.Activity{Changes: []api.ActivityChange{{ID: 1, Title: "Dentist", EntryChange: api.EntryChange{Rev: 43, Time: exampleTime, By: "eve", Op: "patch",
-			Fields: map[string]api.FieldChange{"done": {From: json.RawMessage("false"), To: json.RawMessage("true")}}}}}},
+		how: reads,
+		gives: api.Activity{Changes: []api.ActivityChange{{
+			ID:    1,
+			Title: "Dentist",
+			EntryChange: api.EntryChange{Rev: 43, Time: exampleTime, By: "eve", Op: "patch",
+				Fields: map[string]api.FieldChange{"done": {From: json.RawMessage("false"), To: json.RawMessage("true")}}},
+		}}},
 		fails: []api.Code{api.CodeNotFound},
-		words: openapi.Words{"by": {Description: "Only the changes of this person.", MaxLength: todo.MaxPersonName, Examples: []any{"eve"}}},
+		words: openapi.Words{"by": {
+			Description: "Only the changes of this person.",
+			MaxLength:   todo.MaxPersonName,
+			Examples:    []any{"eve"},
+		}},
 	}},
 }
 
@@ -53,10 +65,22 @@ var getActivity = paged(
 		for i := range changes {
 			c := &changes[i]
 			page.Changes[i] = api.ActivityChange{ID: c.ID, Title: c.Title, EntryChange: api.EntryChange{
-				Rev: c.Rev, Time: time.UnixMilli(c.At).UTC(), By: c.Who, Op: wire.OpName(c.Kind), Action: actionName(c.Action), Fields: fieldChanges(&c.Trace)}}
+				Rev:    c.Rev,
+				Time:   time.UnixMilli(c.At).UTC(),
+				By:     c.Who,
+				Op:     wire.OpName(c.Kind),
+				Action: actionName(c.Action),
+				Fields: fieldChanges(&c.Trace),
+			}}
 		}
 		if next.Rev != 0 {
-			page.Next = cursor{epoch: r.Epoch(), query: at.query, list: l.Num, id: next.ID, text: fmt.Sprintf(activityPlace, next.Rev, next.Num)}.String()
+			page.Next = cursor{
+				epoch: r.Epoch(),
+				query: at.query,
+				list:  l.Num,
+				id:    next.ID,
+				text:  fmt.Sprintf(activityPlace, next.Rev, next.Num),
+			}.String()
 		}
 		return page, nil
 	})

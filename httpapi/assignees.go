@@ -13,34 +13,54 @@ import (
 
 var assigneeWords = clearedByNull(openapi.Words{
 	"section": {Description: "The heading under which it is shown. It needs cluster version 2.", MaxLength: todo.MaxSection},
-	"assignee": {Description: "The person who is to do it, or me. They must have the right to write the list. " +
-		"Somebody who loses that right stays here and counts as nobody. It needs accounts and cluster version 2.", MaxLength: todo.MaxPersonName},
-	"rotation": {Description: "2 to 16 people who take turns. It needs a repeat. Each completion assigns the entry to the next of them who may write the list, " +
+	"assignee": {
+		Description: "The person who is to do it, or me. They must have the right to write the list. " +
+			"Somebody who loses that right stays here and counts as nobody. It needs accounts and cluster version 2.",
+		MaxLength: todo.MaxPersonName,
+	},
+	"rotation": {Description: "2 to 16 people who take turns. " +
+		"It needs a repeat. " +
+		"Each completion assigns the entry to the next of them who may write the list, " +
 		"or to the first if the assignee is not among them.", MaxItems: todo.MaxRotation},
 	"added_by":     {Description: "Who added it. Absent for the owner of a list that is not shared, and if that is unknown."},
 	"completed_by": {Description: "Who completed it last. Absent if that is unknown."},
 	"Change.by":    {Description: "Who made the change. Absent for reminders, without accounts, and below cluster version 2."},
 
-	"Activity":             {Description: "A page of the changes to the entries of a list."},
-	"Activity.changes":     {Description: "Changes, newest first."},
-	"ActivityChange":       {Description: "What one command changed in one entry."},
-	"ActivityChange.time":  {Description: "When it was changed, in UTC.", Format: "date-time"},
-	"ActivityChange.op":    {Description: "add, patch for any change of fields, delete, restore, comment, delete_comment, or move if the entry left the list."},
+	"Activity":            {Description: "A page of the changes to the entries of a list."},
+	"Activity.changes":    {Description: "Changes, newest first."},
+	"ActivityChange":      {Description: "What one command changed in one entry."},
+	"ActivityChange.time": {Description: "When it was changed, in UTC.", Format: "date-time"},
+	"ActivityChange.op": {
+		Description: "add, patch for any change of fields, delete, restore, comment, delete_comment, or move if the entry left the list.",
+	},
 	"ActivityChange.title": {Description: "The present title of the entry, or its last one in this list."},
 
-	"?at": {Description: "When the user made the change, if it is sent later. A completion counts from then, but from no earlier than the previous one and no later than now. " +
-		"A section that was renamed or deleted is followed. It needs cluster version 3.", Format: "date-time", Examples: []any{"2018-12-18T23:49:00-05:00"}},
-	"?here": {Description: "The sender's time zone now, if the change was made in another. Private lists take this zone, and tz only decides which day was meant. " +
+	"?at": {
+		Description: "When the user made the change, if it is sent later. " +
+			"A completion counts from then, but from no earlier than the previous one and no later than now. " +
+			"A section that was renamed or deleted is followed. It needs cluster version 3.",
+		Format:   "date-time",
+		Examples: []any{"2018-12-18T23:49:00-05:00"},
+	},
+	"?here": {Description: "The sender's time zone now, if the change was made in another. " +
+		"Private lists take this zone, and tz only decides which day was meant. " +
 		"Older nodes refuse it, so send it from cluster version 4 on.", MaxLength: 64, Examples: []any{"Europe/Berlin"}},
-	"Reopen.completed":      {Description: "The field completed of the entry. It names the completion that is taken back."},
-	"Command.completed":     {Description: "For reopen: the field completed of the entry."},
-	"HandOver.assignee":     {Description: "The person who takes this turn, or me. They must have the right to write the list.", MinLength: 1, MaxLength: todo.MaxPersonName},
+	"Reopen.completed":  {Description: "The field completed of the entry. It names the completion that is taken back."},
+	"Command.completed": {Description: "For reopen: the field completed of the entry."},
+	"HandOver.assignee": {
+		Description: "The person who takes this turn, or me. They must have the right to write the list.",
+		MinLength:   1,
+		MaxLength:   todo.MaxPersonName,
+	},
 	"EntryChange.action":    actionWord,
 	"ActivityChange.action": actionWord,
 	"instead_of":            {Description: "The person whose turn it is, if the turn was handed over to the assignee."},
 })
 
-var actionWord = openapi.Schema{Description: "Set if the patch took back a completion, skipped a date or handed over a turn.", Enum: []any{"reopen", "skip", "hand_over"}}
+var actionWord = openapi.Schema{
+	Description: "Set if the patch took back a completion, skipped a date or handed over a turn.",
+	Enum:        []any{"reopen", "skip", "hand_over"},
+}
 
 // clearedByNull describes that a PUT may have null in the kept fields.
 func clearedByNull(words openapi.Words) openapi.Words {
@@ -72,10 +92,18 @@ var bins = api.Entry{List: "bob", ID: 2, Title: "Bins", Date: "2018-12-19", Rev:
 
 var turnRoutes = []route{
 	{http.MethodPost, "/v1/lists/{list}/entries/{id}/reopen", reopenEntry, nil, about{
-		id: "reopenEntry", who: writer, does: "Take back the last completion of an entry that repeats",
-		more: "The entry gets back its date, its turn and its previous completion, and its subtasks their states. Every writer of the list may do this, while the completion is among " +
-			"the last 100 changes in the history of the entry. 409 means that it is no longer the last completion, or that the date or the assignee was changed since. It needs cluster version 3.",
-		how: writes | tagged, body: api.Reopen{Completed: exampleTime}, gives: bins, fails: []api.Code{api.CodeNotFound, api.CodeMoved, api.CodeGone, api.CodeVersion},
+		id:   "reopenEntry",
+		who:  writer,
+		does: "Take back the last completion of an entry that repeats",
+		more: "The entry gets back its date, its turn and its previous completion, and its subtasks their states. " +
+			"Every writer of the list may do this, while the completion is among " +
+			"the last 100 changes in the history of the entry. " +
+			"409 means that it is no longer the last completion, or that the date or the assignee was changed since. " +
+			"It needs cluster version 3.",
+		how:   writes | tagged,
+		body:  api.Reopen{Completed: exampleTime},
+		gives: bins,
+		fails: []api.Code{api.CodeNotFound, api.CodeMoved, api.CodeGone, api.CodeVersion},
 	}},
 	{http.MethodPost, "/v1/lists/{list}/entries/{id}/skip", skipEntry, doParams, about{
 		id: "skipEntry", who: writer, does: "Move an entry that repeats to its next date, without completing it",
@@ -83,9 +111,16 @@ var turnRoutes = []route{
 		how:  writes | tagged, gives: bins, fails: []api.Code{api.CodeNotFound, api.CodeMoved, api.CodeVersion},
 	}},
 	{http.MethodPost, "/v1/lists/{list}/entries/{id}/hand-over", handOverEntry, nil, about{
-		id: "handOverEntry", who: writer, does: "Give the current turn to another person, once",
-		more: "The rotation stays, and goes on after the person whose turn it was. To swap two people permanently, patch `rotation` and `assignee`. It needs cluster version 3.",
-		how:  writes | tagged, body: api.HandOver{Assignee: "eve"}, gives: bins, fails: []api.Code{api.CodeNotFound, api.CodeMoved, api.CodeVersion},
+		id:   "handOverEntry",
+		who:  writer,
+		does: "Give the current turn to another person, once",
+		more: "The rotation stays, and goes on after the person whose turn it was. " +
+			"To swap two people permanently, patch `rotation` and `assignee`. " +
+			"It needs cluster version 3.",
+		how:   writes | tagged,
+		body:  api.HandOver{Assignee: "eve"},
+		gives: bins,
+		fails: []api.Code{api.CodeNotFound, api.CodeMoved, api.CodeVersion},
 	}},
 }
 

@@ -27,26 +27,45 @@ var attachmentRoutes = []route{
 		more: "The body is the file, of 1 byte to 10 MiB. It becomes a comment, which the routes of comments list and delete. " +
 			"The request has no time limit as a whole. It needs cluster version 3.",
 		how: writes | matches, body: formats{octets[0]: "The bytes of the file."}, status: http.StatusCreated, needs: []string{"name"},
-		gives: api.Comment{ID: 2, By: "eve", Time: exampleTime, Attachment: &api.Attachment{Name: "tap.jpg", Type: "image/jpeg", Size: 84_000, SHA256: strings.Repeat("9f86d081", 8)}},
+		gives: api.Comment{
+			ID:         2,
+			By:         "eve",
+			Time:       exampleTime,
+			Attachment: &api.Attachment{Name: "tap.jpg", Type: "image/jpeg", Size: 84_000, SHA256: strings.Repeat("9f86d081", 8)},
+		},
 		fails: []api.Code{api.CodeNotFound, api.CodeMoved},
-		words: openapi.Words{"name": {Description: "The name of the file, without slashes or control characters.", MinLength: 1, MaxLength: todo.MaxFile, Examples: []any{"tap.jpg"}}},
+		words: openapi.Words{"name": {
+			Description: "The name of the file, without slashes or control characters.",
+			MinLength:   1,
+			MaxLength:   todo.MaxFile,
+			Examples:    []any{"tap.jpg"},
+		}},
 	}},
 	{http.MethodGet, "/v1/lists/{list}/entries/{id}/attachments/{comment}", getAttachment, readParams, about{
-		id: "getAttachment", who: reader, does: "Download the file of an attachment", more: "Browsers show the four kinds of picture, and save all other files.",
-		how: reads, gives: attachmentFormats(), fails: []api.Code{api.CodeNotFound, api.CodeMoved},
+		id:    "getAttachment",
+		who:   reader,
+		does:  "Download the file of an attachment",
+		more:  "Browsers show the four kinds of picture, and save all other files.",
+		how:   reads,
+		gives: attachmentFormats(),
+		fails: []api.Code{api.CodeNotFound, api.CodeMoved},
 	}},
 }
 
 var attachmentWords = openapi.Words{
-	"attachment":                 {Description: "The file of a comment."},
-	"Attachment.name":            {Description: "Its name, as sent."},
-	"Attachment.type":            {Description: "Its media type. The bytes decide it.", Enum: enumOf(todo.AttachmentTypes())},
-	"Attachment.size":            {Description: "Its size in bytes.", Minimum: openapi.Int(1), Maximum: openapi.Int(todo.MaxAttachment)},
-	"Attachment.sha256":          {Description: "The hash of its bytes, in hex."},
-	"attachments":                {Description: "How much room the attachments of all lists take. Only admins get it, from cluster version 3 on."},
+	"attachment":        {Description: "The file of a comment."},
+	"Attachment.name":   {Description: "Its name, as sent."},
+	"Attachment.type":   {Description: "Its media type. The bytes decide it.", Enum: enumOf(todo.AttachmentTypes())},
+	"Attachment.size":   {Description: "Its size in bytes.", Minimum: openapi.Int(1), Maximum: openapi.Int(todo.MaxAttachment)},
+	"Attachment.sha256": {Description: "The hash of its bytes, in hex."},
+	"attachments": {Description: "How much room the attachments of all lists take. " +
+		"Only admins get it, from cluster version 3 on."},
 	"AttachmentUsage.used_bytes": {Description: "The bytes of all attachments. Uploads and deleted files count until they are swept."},
 	"limit_bytes":                {Description: "The setting attachments_mib, in bytes."},
-	"attachments_mib": {Description: "How many MiB all attachments may take. Absent: 256. 0 refuses uploads. A lower value deletes nothing. It needs cluster version 3.",
+	"attachments_mib": {Description: "How many MiB all attachments may take. " +
+		"Absent: 256. 0 refuses uploads. " +
+		"A lower value deletes nothing. " +
+		"It needs cluster version 3.",
 		Maximum: openapi.Int(todo.MaxAttachmentsMiB)},
 }
 
@@ -58,7 +77,8 @@ func attachmentFormats() formats {
 	return all
 }
 
-var errFileTooLarge = problem.New(api.CodeTooLarge, "a file may have at most %d MiB: shrink it, or put a link to it into a comment", todo.MaxAttachment>>20)
+var errFileTooLarge = problem.New(api.CodeTooLarge,
+	"a file may have at most %d MiB: shrink it, or put a link to it into a comment", todo.MaxAttachment>>20)
 
 // addAttachment reads the whole file first, so that a slow or cut upload never reaches the log.
 func addAttachment(req *request) (err error) {

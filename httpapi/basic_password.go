@@ -13,6 +13,10 @@ func (req *request) sentPassword() bool {
 // logPassword logs that an app sent a password. It leaves out the user name, which may be the password in a wrong field.
 func (req *request) logPassword() {
 	if req.s.passwordLog.allows(req.s.cfg.Now()) {
-		req.s.log.Info("refused an app that sent a password: it needs a token from 'todo token --phone'", "client", req.s.guard.clientIP(req.r))
+		req.s.log.Info(
+			"refused an app that sent a password: it needs a token from 'todo token --phone'",
+			"client",
+			req.s.guard.clientIP(req.r),
+		)
 	}
 }

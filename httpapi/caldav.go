@@ -14,18 +14,53 @@ const davPath = "/dav/{path}"
 
 // davRoutes are the routes of the CalDAV server. OpenAPI cannot describe WebDAV, so deploy/docs/caldav.md does.
 var davRoutes = []route{
-	{"OPTIONS", davPath, serveDAV, nil, about{id: "davOptions", who: anyone, does: "Tell a CalDAV client what the server can do", how: webDAV}},
-	{"PROPFIND", davPath, serveDAV, nil, about{id: "davFind", who: lists, does: "Read properties of the home, of lists and of to-dos", how: webDAV}},
-	{"PROPPATCH", davPath, serveDAV, nil, about{id: "davPatch", who: lists, does: "Change properties of a list, such as its name and colour", how: webDAV}},
-	{"REPORT", davPath, serveDAV, nil, about{id: "davReport", who: lists, does: "Query, fetch and synchronise the to-dos of a list", how: webDAV}},
+	{"OPTIONS", davPath, serveDAV, nil, about{
+		id:   "davOptions",
+		who:  anyone,
+		does: "Tell a CalDAV client what the server can do",
+		how:  webDAV,
+	}},
+	{"PROPFIND", davPath, serveDAV, nil, about{
+		id:   "davFind",
+		who:  lists,
+		does: "Read properties of the home, of lists and of to-dos",
+		how:  webDAV,
+	}},
+	{"PROPPATCH", davPath, serveDAV, nil, about{
+		id:   "davPatch",
+		who:  lists,
+		does: "Change properties of a list, such as its name and colour",
+		how:  webDAV,
+	}},
+	{"REPORT", davPath, serveDAV, nil, about{
+		id:   "davReport",
+		who:  lists,
+		does: "Query, fetch and synchronise the to-dos of a list",
+		how:  webDAV,
+	}},
 	{"MKCALENDAR", davPath, serveDAV, nil, about{id: "davMakeList", who: lists, does: "Create an empty list", how: webDAV}},
-	{"MKCOL", davPath, serveDAV, nil, about{id: "davMakeCollection", who: lists, does: "Create an empty list, as some clients do it", how: webDAV}},
+	{"MKCOL", davPath, serveDAV, nil, about{
+		id:   "davMakeCollection",
+		who:  lists,
+		does: "Create an empty list, as some clients do it",
+		how:  webDAV,
+	}},
 	{http.MethodGet, davPath, serveDAV, nil, about{id: "davGet", who: lists, does: "Read a to-do as iCalendar", how: webDAV}},
 	{http.MethodPut, davPath, serveDAV, nil, about{id: "davPut", who: lists, does: "Store a to-do", how: webDAV}},
-	{http.MethodDelete, davPath, serveDAV, nil, about{id: "davDelete", who: lists, does: "Move a to-do or a list to the trash", how: webDAV}},
+	{http.MethodDelete, davPath, serveDAV, nil, about{
+		id:   "davDelete",
+		who:  lists,
+		does: "Move a to-do or a list to the trash",
+		how:  webDAV,
+	}},
 	{"MOVE", davPath, serveDAV, nil, about{id: "davMove", who: lists, does: "Move a to-do to another list", how: webDAV}},
 
-	{"OPTIONS", "/", serveDAV, nil, about{id: "rootOptions", who: anyone, does: "Tell a CalDAV client what the server can do", how: webDAV}},
+	{"OPTIONS", "/", serveDAV, nil, about{
+		id:   "rootOptions",
+		who:  anyone,
+		does: "Tell a CalDAV client what the server can do",
+		how:  webDAV,
+	}},
 	{"PROPFIND", "/", serveDAV, nil, about{id: "rootFind", who: lists, does: "Tell a CalDAV client where the lists are", how: webDAV}},
 
 	{http.MethodGet, wellKnown, findDAV, nil, about{id: "findGet", who: anyone, does: "Lead to the CalDAV server", how: webDAV}},
@@ -43,8 +78,16 @@ func findDAV(req *request) error {
 }
 
 func serveDAV(req *request) error {
-	return dav.Serve(davExchange{req}, dav.Env{Node: req.s.node, Principal: req.principal, Now: req.s.cfg.Now, Timeout: req.s.cfg.RequestTimeout,
-		MaxBody: maxBody, PageBytes: pageBytes, Buffer: exportBuffer, Prefer: req.prefer}, req.r)
+	return dav.Serve(davExchange{req}, dav.Env{
+		Node:      req.s.node,
+		Principal: req.principal,
+		Now:       req.s.cfg.Now,
+		Timeout:   req.s.cfg.RequestTimeout,
+		MaxBody:   maxBody,
+		PageBytes: pageBytes,
+		Buffer:    exportBuffer,
+		Prefer:    req.prefer,
+	}, req.r)
 }
 
 func (req *request) prefer(p fsm.Preference) error {

@@ -19,16 +19,20 @@ var clockRoutes = []route{
 	}},
 	{http.MethodPost, "/v1/cluster/clock/set-back", accept(setClockBack), nil, about{
 		id: "setClockBack", who: admin, does: "Set the time of the cluster back to the clocks of the voters",
-		more: "Use it only if those clocks are right. Nothing changes unless the cluster is ahead of them. 409 means that they disagree or are not set. It needs cluster version 3.",
-		how:  forwarded, fails: []api.Code{api.CodeConflict, api.CodeVersion},
+		more: "Use it only if those clocks are right. " +
+			"Nothing changes unless the cluster is ahead of them. " +
+			"409 means that they disagree or are not set. " +
+			"It needs cluster version 3.",
+		how: forwarded, fails: []api.Code{api.CodeConflict, api.CodeVersion},
 	}},
 }
 
 var clockWords = openapi.Words{
 	"ClusterClock.time":   {Description: "The time that writes and reminders go by, in UTC."},
 	"ClusterClock.clocks": {Description: "The time on which a majority of the voters' clocks agree, in UTC. Absent if there is none."},
-	"ahead_ms":            {Description: "How many milliseconds the cluster is ahead of those clocks. 0 unless that is more than five minutes."},
-	"held_ms":             {Description: "How many milliseconds of jumps do not count for deletion by age yet."},
+	"ahead_ms": {Description: "How many milliseconds the cluster is ahead of those clocks. " +
+		"0 unless that is more than five minutes."},
+	"held_ms": {Description: "How many milliseconds of jumps do not count for deletion by age yet."},
 }
 
 func getClock(req *request, _ *nothing) (api.ClusterClock, error) {
@@ -42,7 +46,8 @@ func setClockBack(req *request, _ *nothing) (_ nothing, err error) {
 		err = problem.New(api.CodeConflict, "no majority of the voters' clocks agrees: start the machines and correct their clocks first")
 	case t.Ahead == 0:
 	case t.Agreed.Year() < firstYear:
-		err = problem.New(api.CodeConflict, "the voters' clocks are not set: let the machines reach a time server, which also ends the problem")
+		err = problem.New(api.CodeConflict,
+			"the voters' clocks are not set: let the machines reach a time server, which also ends the problem")
 	default:
 		_, err = req.changeAccounts(fsm.SetTime{Why: fsm.TimeForced, To: t.Agreed.UnixMilli()}, req.principal)
 	}

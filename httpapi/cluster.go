@@ -23,43 +23,102 @@ var membersDeprecated = time.Date(2026, 12, 25, 0, 0, 0, 0, time.UTC)
 var hash = api.Hash{Index: 105, Chain: "9f86d081884c7d65", Set: "2c26b46b68ffc68f"}
 
 // nodeID describes {id} in paths of the cluster.
-var nodeID = openapi.Words{"id": {Description: "The id of a node: 1 to 64 of A-Za-z0-9._-, not starting with a dot.", MinLength: 1, MaxLength: 64, Examples: []any{"n2"}}}
+var nodeID = openapi.Words{"id": {
+	Description: "The id of a node: 1 to 64 of A-Za-z0-9._-, not starting with a dot.",
+	MinLength:   1,
+	MaxLength:   64,
+	Examples:    []any{"n2"},
+}}
 
-var n1 = api.Member{ID: "n1", HTTP: "10.0.0.1:5454", Raft: "10.0.0.1:7454", Voter: true, Applied: 105, Version: "1.0.0", Reads: 2, Disk: "ok", DiskFree: 20 << 30}
+var n1 = api.Member{
+	ID:       "n1",
+	HTTP:     "10.0.0.1:5454",
+	Raft:     "10.0.0.1:7454",
+	Voter:    true,
+	Applied:  105,
+	Version:  "1.0.0",
+	Reads:    2,
+	Disk:     "ok",
+	DiskFree: 20 << 30,
+}
 
 var clusterRoutes = []route{
 	{http.MethodGet, "/v1/cluster", accept(getCluster), nil, about{
 		id: "getCluster", who: person, does: "Read the state of the cluster as this node sees it",
-		gives: api.Cluster{ID: "n1", Leader: "n1", Term: 3, Commit: 105, Applied: 105, State: "member", Group: "k4x7", Folder: "42955d5f", Version: "1.0.0", Reads: 2, GroupVersion: 2, Members: []api.Member{n1}},
+		gives: api.Cluster{
+			ID:           "n1",
+			Leader:       "n1",
+			Term:         3,
+			Commit:       105,
+			Applied:      105,
+			State:        "member",
+			Group:        "k4x7",
+			Folder:       "42955d5f",
+			Version:      "1.0.0",
+			Reads:        2,
+			GroupVersion: 2,
+			Members:      []api.Member{n1},
+		},
 	}},
 	{http.MethodDelete, "/v1/cluster/members/{id}", accept(deleteMember), []string{"stolen"}, about{
-		id: "removeMember", who: admin, does: "Remove a node from the cluster permanently", how: forwarded, words: nodeID, fails: []api.Code{api.CodeConflict, api.CodeNotFound},
+		id:    "removeMember",
+		who:   admin,
+		does:  "Remove a node from the cluster permanently",
+		how:   forwarded,
+		words: nodeID,
+		fails: []api.Code{api.CodeConflict, api.CodeNotFound},
 	}},
 	{http.MethodPost, "/v1/cluster/members/{id}/promote", accept(promoteMember), nil, about{
-		id: "promoteMember", who: admin, does: "Give a vote to a node that joined as a non-voter", more: "The node gets its vote once it is up and has caught up.",
-		how: forwarded, words: nodeID, fails: []api.Code{api.CodeNotFound, api.CodeVersion},
+		id:    "promoteMember",
+		who:   admin,
+		does:  "Give a vote to a node that joined as a non-voter",
+		more:  "The node gets its vote once it is up and has caught up.",
+		how:   forwarded,
+		words: nodeID,
+		fails: []api.Code{api.CodeNotFound, api.CodeVersion},
 	}},
 	{http.MethodPost, "/v1/cluster/join", accept(postJoin), nil, about{
 		id: "joinGroup", who: admin, does: "Make this node, which must be empty, join another cluster",
 		how: forwarded, body: api.JoinAddr{Addr: "10.0.0.1:5454"}, fails: []api.Code{api.CodeConflict},
 	}},
 	{http.MethodPost, "/v1/cluster/setup", accept(postSetup), nil, about{
-		id: "setup", who: admin, does: "Let other machines use this node", more: "`todod setup` and `todod join` call this. It works through the node's admin socket alone. The node starts again if its addresses change.",
-		body: api.Setup{Host: "todo.example"}, gives: api.Addresses{HTTP: "https://todo.example", Raft: "203.0.113.7:7454", Restarts: true}, fails: []api.Code{api.CodeConflict},
+		id:   "setup",
+		who:  admin,
+		does: "Let other machines use this node",
+		more: "`todod setup` and `todod join` call this. " +
+			"It works through the node's admin socket alone. " +
+			"The node starts again if its addresses change.",
+		body:  api.Setup{Host: "todo.example"},
+		gives: api.Addresses{HTTP: "https://todo.example", Raft: "203.0.113.7:7454", Restarts: true},
+		fails: []api.Code{api.CodeConflict},
 	}},
 	{http.MethodPost, "/v1/cluster/tokens", accept(postToken), nil, about{
-		id: "makeToken", who: admin, does: "Make a token with which new nodes join the cluster", more: "It ends after an hour. The secret in it is shown only once.",
-		how: forwarded, body: api.MakeToken{Nodes: 2}, gives: api.JoinToken{Token: "todod1-mfrggzdfmy2tqnrz", Nodes: 2, Ends: time.Date(2026, 12, 18, 10, 0, 0, 0, time.UTC)}, fails: []api.Code{api.CodeNotFound, api.CodeConflict},
+		id:    "makeToken",
+		who:   admin,
+		does:  "Make a token with which new nodes join the cluster",
+		more:  "It ends after an hour. The secret in it is shown only once.",
+		how:   forwarded,
+		body:  api.MakeToken{Nodes: 2},
+		gives: api.JoinToken{Token: "todod1-mfrggzdfmy2tqnrz", Nodes: 2, Ends: time.Date(2026, 12, 18, 10, 0, 0, 0, time.UTC)},
+		fails: []api.Code{api.CodeNotFound, api.CodeConflict},
 	}},
 	{http.MethodPost, "/v1/cluster/transfer", accept(postTransfer), nil, about{
-		id: "transferLeadership", who: admin, does: "Transfer leadership to another node", how: forwarded, body: api.Transfer{To: "n2"}, fails: []api.Code{api.CodeConflict, api.CodeNotFound},
+		id:    "transferLeadership",
+		who:   admin,
+		does:  "Transfer leadership to another node",
+		how:   forwarded,
+		body:  api.Transfer{To: "n2"},
+		fails: []api.Code{api.CodeConflict, api.CodeNotFound},
 	}},
 	{http.MethodGet, "/v1/registry", accept(getRegistry), nil, about{
 		id: "getRegistry", who: admin, does: "Read the list processes that run on the leader",
 		how: forwarded, gives: api.Registry{Leader: "n1", Processes: []api.Process{{List: "bob", Started: exampleTime, Handled: 12}}},
 	}},
 	{http.MethodGet, "/v1/registry/{list}", accept(getWhere), nil, about{
-		id: "whereIs", who: admin, does: "Find the node on which the process of a list runs", more: "The answer is what this node knows, without asking another.",
+		id:    "whereIs",
+		who:   admin,
+		does:  "Find the node on which the process of a list runs",
+		more:  "The answer is what this node knows, without asking another.",
 		gives: api.Where{List: "bob", Node: "n1"},
 	}},
 	{http.MethodGet, "/v1/hash", accept(getHash), nil, about{
@@ -74,22 +133,29 @@ var clusterRoutes = []route{
 }
 
 var clusterWords = openapi.Words{
-	"holds_version":       {Description: "The member runs with --hold-version, so the version of the cluster does not rise."},
-	"stuck_ms":            {Description: "For how many milliseconds the member has made no progress applying the log. Absent below 5 seconds."},
-	"Cluster.id":          {Description: "The id of the node that answers."},
-	"Member.id":           {Description: "The id of the node."},
-	"Join.id":             {Description: "The id of the node: 1 to 64 of A-Za-z0-9._-, not starting with a dot.", MinLength: 1, MaxLength: 64},
-	"leader":              {Description: "The id of the leader, or \"\" if none is known."},
-	"term":                {Description: "The Raft term."},
-	"commit":              {Description: "The index of the last committed log entry that this node knows of."},
-	"applied":             {Description: "The index of the last log entry that the node applied."},
-	"snapshot":            {Description: "The index of the last log entry in the newest snapshot of the node."},
-	"state":               {Description: "Whether the node belongs to a cluster.", Enum: []any{"empty", "joining", "member", "repairing"}},
-	"host":                {Description: "The host name or IP address that people use for the cluster. By default the node chooses an address."},
-	"port":                {Description: "The port for HTTPS, 443 by default."},
-	"proxies":             {Description: "IP addresses or networks of proxies that speak HTTPS in place of the node."},
-	"restarts":            {Description: "Whether the node starts again with these addresses."},
-	"closed":              {Description: "A public address to which the host name leads, if other nodes cannot reach this one there. Left out if there is none."},
+	"holds_version": {Description: "The member runs with --hold-version, so the version of the cluster does not rise."},
+	"stuck_ms": {Description: "For how many milliseconds the member has made no progress applying the log. " +
+		"Absent below 5 seconds."},
+	"Cluster.id": {Description: "The id of the node that answers."},
+	"Member.id":  {Description: "The id of the node."},
+	"Join.id": {
+		Description: "The id of the node: 1 to 64 of A-Za-z0-9._-, not starting with a dot.",
+		MinLength:   1,
+		MaxLength:   64,
+	},
+	"leader":   {Description: "The id of the leader, or \"\" if none is known."},
+	"term":     {Description: "The Raft term."},
+	"commit":   {Description: "The index of the last committed log entry that this node knows of."},
+	"applied":  {Description: "The index of the last log entry that the node applied."},
+	"snapshot": {Description: "The index of the last log entry in the newest snapshot of the node."},
+	"state":    {Description: "Whether the node belongs to a cluster.", Enum: []any{"empty", "joining", "member", "repairing"}},
+	"host": {Description: "The host name or IP address that people use for the cluster. " +
+		"By default the node chooses an address."},
+	"port":     {Description: "The port for HTTPS, 443 by default."},
+	"proxies":  {Description: "IP addresses or networks of proxies that speak HTTPS in place of the node."},
+	"restarts": {Description: "Whether the node starts again with these addresses."},
+	"closed": {Description: "A public address to which the host name leads, if other nodes cannot reach this one there. " +
+		"Left out if there is none."},
 	"certificates":        {Description: "The certificates that this node gets by ACME for public names and addresses."},
 	"error":               {Description: "Why the last attempt failed."},
 	"ca":                  {Description: "The SHA-256 fingerprint of the certificate at /ca.pem, in hex. Left out if there is none."},
@@ -112,7 +178,9 @@ var clusterWords = openapi.Words{
 	"last_backup_entries": {Description: "How many entries that backup has. Absent for none, and from older members."},
 	"private_targets":     {Description: "Whether the member runs with --private-targets. Absent if that is not known."},
 	"last_off_site":       {Description: "When its --backup-command last succeeded, in UTC."},
-	"foreign_backups":     {Description: "How many scheduled backups of other clusters are in its backup folder. todod never deletes them."},
+	"foreign_backups": {
+		Description: "How many scheduled backups of other clusters are in its backup folder. todod never deletes them.",
+	},
 	"backup_error":        {Description: "Why its last scheduled backup or off-site copy failed. Absent after a good one."},
 	"certificate_error":   {Description: "Which of its certificates has expired or is not being renewed, and why."},
 	"certificate_expired": {Description: "One of its certificates has expired."},
@@ -121,23 +189,29 @@ var clusterWords = openapi.Words{
 	"voter":               {Description: "Whether the node votes."},
 	"alive":               {Description: "Whether the node responds. null if not known."},
 	"last_contact_ms":     {Description: "Milliseconds since the last contact, or -1 for never."},
-	"disk":                {Description: "The state of its disk: ok, slow, low or stalled. \"\" if not known, as for a member that is down."},
-	"reclaimable_bytes":   {Description: "About how many bytes a restart of the member would free, because its data file is mostly empty. Absent below 16 MiB."},
-	"disk_free_bytes":     {Description: "Free bytes on its disk, or 0 if not known."},
-	"addr":                {Description: "The HTTP address of a member of the cluster to join, as HOST:PORT."},
-	"token":               {Description: "A join token from `todod token`."},
-	"nodes":               {Description: "How many nodes the token admits. Default: enough for a cluster of three, at least one."},
-	"replace":             {Description: "The id of a member that the new node replaces. It is removed, and the new node may take its id."},
-	"ends":                {Description: "When the token ends, in UTC."},
-	"to":                  {Description: "The id of the new leader, or \"\" for any voter."},
-	"processes":           {Description: "The running list processes."},
-	"started":             {Description: "When it started, in UTC."},
-	"handled":             {Description: "How many commands it has handled."},
-	"waiting":             {Description: "How many commands wait in its mailbox."},
-	"node":                {Description: "The id of a node."},
-	"chain":               {Description: "The hash of everything that was applied."},
-	"set":                 {Description: "The hash of everything that is stored."},
-	"?stolen":             {Type: truth, Description: "Somebody else may have the node's disk: end all sessions, tokens and links, and the secret of --secret-file."},
+	"disk": {
+		Description: "The state of its disk: ok, slow, low or stalled. \"\" if not known, as for a member that is down.",
+	},
+	"reclaimable_bytes": {Description: "About how many bytes a restart of the member would free, because its data file is mostly empty. " +
+		"Absent below 16 MiB."},
+	"disk_free_bytes": {Description: "Free bytes on its disk, or 0 if not known."},
+	"addr":            {Description: "The HTTP address of a member of the cluster to join, as HOST:PORT."},
+	"token":           {Description: "A join token from `todod token`."},
+	"nodes":           {Description: "How many nodes the token admits. Default: enough for a cluster of three, at least one."},
+	"replace":         {Description: "The id of a member that the new node replaces. It is removed, and the new node may take its id."},
+	"ends":            {Description: "When the token ends, in UTC."},
+	"to":              {Description: "The id of the new leader, or \"\" for any voter."},
+	"processes":       {Description: "The running list processes."},
+	"started":         {Description: "When it started, in UTC."},
+	"handled":         {Description: "How many commands it has handled."},
+	"waiting":         {Description: "How many commands wait in its mailbox."},
+	"node":            {Description: "The id of a node."},
+	"chain":           {Description: "The hash of everything that was applied."},
+	"set":             {Description: "The hash of everything that is stored."},
+	"?stolen": {
+		Type:        truth,
+		Description: "Somebody else may have the node's disk: end all sessions, tokens and links, and the secret of --secret-file.",
+	},
 }
 
 func getCluster(req *request, _ *nothing) (api.Cluster, error) {
@@ -160,8 +234,20 @@ func getCluster(req *request, _ *nothing) (api.Cluster, error) {
 	}
 
 	for i, m := range c.Members {
-		out.Members[i] = api.Member{ID: m.ID, HTTP: m.HTTP, Raft: m.Raft, Voter: m.Voter, NonVoter: m.NonVoter, Alive: m.Alive,
-			LastContactMS: millis(m.Contact), Applied: m.Applied, Version: m.Version, Reads: m.Reads, Disk: string(m.Disk), DiskFree: m.Free}
+		out.Members[i] = api.Member{
+			ID:            m.ID,
+			HTTP:          m.HTTP,
+			Raft:          m.Raft,
+			Voter:         m.Voter,
+			NonVoter:      m.NonVoter,
+			Alive:         m.Alive,
+			LastContactMS: millis(m.Contact),
+			Applied:       m.Applied,
+			Version:       m.Version,
+			Reads:         m.Reads,
+			Disk:          string(m.Disk),
+			DiskFree:      m.Free,
+		}
 		out.Members[i].HoldsVersion, out.Members[i].StuckMS = m.Holds, m.Stuck.Milliseconds()
 		out.Members[i].Reclaimable = m.Report.Reclaimable
 		setUpkeep(&out.Members[i], m.Upkeep)
@@ -234,13 +320,19 @@ func postJoin(req *request, in *api.JoinAddr) (nothing, error) {
 	switch {
 	case in.Token != "":
 		if _, err := jointoken.Parse(in.Token); err != nil {
-			return nothing{}, &todo.Invalid{Field: "token", Reason: "is incomplete or has a typing error: copy all of what 'todod token' printed"}
+			return nothing{}, &todo.Invalid{
+				Field:  "token",
+				Reason: "is incomplete or has a typing error: copy all of what 'todod token' printed",
+			}
 		}
 		if in.Addr != "" {
 			return nothing{}, &todo.Invalid{Field: "addr", Reason: "must not be given with a token"}
 		}
 	case in.Addr == "":
-		return nothing{}, &todo.Invalid{Field: "addr", Reason: "must not be empty: give the address of a member of the cluster to join, or a token"}
+		return nothing{}, &todo.Invalid{
+			Field:  "addr",
+			Reason: "must not be empty: give the address of a member of the cluster to join, or a token",
+		}
 	}
 	ctx, cancel := req.bounded()
 	defer cancel()

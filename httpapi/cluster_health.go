@@ -14,7 +14,8 @@ import (
 var problemRoutes = []route{
 	{http.MethodDelete, "/v1/cluster/problems/{id}", accept(dismissProblem), nil, about{
 		id: "dismissProblem", who: admin, does: "Dismiss a problem that needs no repair",
-		more: "With `backups_gone`, the node that answers forgets the backups that are gone. 409 means that only other nodes report them. " +
+		more: "With `backups_gone`, the node that answers forgets the backups that are gone. " +
+			"409 means that only other nodes report them. " +
 			"With `off_site_overdue`, the cluster expects no off-site copies until the next one succeeds. That needs cluster version 4.",
 		how: forwarded, fails: []api.Code{api.CodeNotFound, api.CodeConflict, api.CodeVersion},
 		words: openapi.Words{"id": {Description: "The kind of problem.", MinLength: 1, MaxLength: 64, Examples: []any{"off_site_overdue"}}},
@@ -22,8 +23,11 @@ var problemRoutes = []route{
 }
 
 var healthWords = openapi.Words{
-	"Cluster.problems":      {Description: "Reasons why the cluster is not healthy, beside those in the other fields. Left out if there are none."},
-	"ClusterProblem.kind":   {Description: "The kind of problem, such as `node_not_ready`. Its alert has the same kind. Later releases add kinds."},
+	"Cluster.problems": {Description: "Reasons why the cluster is not healthy, beside those in the other fields. " +
+		"Left out if there are none."},
+	"ClusterProblem.kind": {Description: "The kind of problem, such as `node_not_ready`. " +
+		"Its alert has the same kind. " +
+		"Later releases add kinds."},
 	"ClusterProblem.node":   {Description: "The id of the node that has the problem. Left out for the whole cluster."},
 	"ClusterProblem.text":   {Description: "A short clause in English."},
 	"ClusterProblem.detail": {Description: "Sentences in English, with what to do."},

@@ -24,34 +24,63 @@ var commentRoutes = []route{
 		how: reads, gives: api.Comments{Comments: []api.Comment{remark}}, fails: []api.Code{api.CodeNotFound, api.CodeMoved},
 	}},
 	{http.MethodPost, "/v1/lists/{list}/entries/{id}/comments", addComment, nil, about{
-		id: "addComment", who: writer, does: "Add a comment to an entry",
-		more: "The entry gets a new rev. It can have 500 comments, attachments included. A comment cannot be edited or undone. It needs cluster version 3.",
-		how:  writes | matches, body: api.NewComment{Text: remark.Text}, gives: remark, status: http.StatusCreated, fails: []api.Code{api.CodeNotFound, api.CodeMoved},
+		id:   "addComment",
+		who:  writer,
+		does: "Add a comment to an entry",
+		more: "The entry gets a new rev. " +
+			"It can have 500 comments, attachments included. " +
+			"A comment cannot be edited or undone. " +
+			"It needs cluster version 3.",
+		how:    writes | matches,
+		body:   api.NewComment{Text: remark.Text},
+		gives:  remark,
+		status: http.StatusCreated,
+		fails:  []api.Code{api.CodeNotFound, api.CodeMoved},
 	}},
 	{http.MethodDelete, "/v1/lists/{list}/entries/{id}/comments/{comment}", deleteComment, nil, about{
-		id: "deleteComment", who: writer, does: "Delete a comment or an attachment permanently", more: "Only its sender and the owner of the list may. A guest who moves the entry into a list of their own does not gain that right.",
-		how: writes | matches, fails: []api.Code{api.CodeNotFound, api.CodeMoved},
+		id:   "deleteComment",
+		who:  writer,
+		does: "Delete a comment or an attachment permanently",
+		more: "Only its sender and the owner of the list may. " +
+			"A guest who moves the entry into a list of their own does not gain that right.",
+		how:   writes | matches,
+		fails: []api.Code{api.CodeNotFound, api.CodeMoved},
 	}},
 }
 
 var commentWords = openapi.Words{
-	"comment":          {Type: number, Description: "The id of a comment or an attachment of the entry.", Minimum: openapi.Int(1), Format: "uint64", Examples: []any{1}},
+	"comment": {
+		Type:        number,
+		Description: "The id of a comment or an attachment of the entry.",
+		Minimum:     openapi.Int(1),
+		Format:      "uint64",
+		Examples:    []any{1},
+	},
 	"comments":         {Description: "The comments and attachments, oldest first.", MaxItems: todo.MaxComments},
 	"comment_count":    {Description: "How many comments with a text it has."},
 	"attachment_count": {Description: "How many attachments it has."},
 	"Comment":          {Description: "A remark or a file on an entry. It has either text or attachment."},
-	"Comment.id":       {Description: "Counts up from 1 in each entry, and stays when the entry moves. An id is never used again.", Minimum: openapi.Int(1)},
-	"Comment.by":       {Description: "Who sent or imported it. Absent if there were no accounts."},
-	"Comment.author":   {Description: "Who wrote an imported comment, as its file says. It is plain text and names no account."},
-	"Comment.time":     {Description: "When it was written, in UTC."},
-	"Comment.text":     {Description: "Plain text."},
-	"mentions":         {Description: "The names in the text that mean present readers of the list, in order. Exports omit it."},
-	"protected":        {Description: "A guest moved it out of another person's list, so owning this list gives you no right to delete it."},
-	"Mention":          {Description: "A name after an @."},
-	"Mention.person":   {Description: "The present account name of the person who was meant."},
-	"Mention.offset":   {Description: "How many Unicode code points of the text come before the @."},
-	"Mention.length":   {Description: "The code points of the @ and the name."},
-	"NewComment.text":  {Description: "Plain text of at most 4,096 bytes. @name tells a reader of the list. From cluster version 4 that may also be a display name, or a first name that only one reader has.", MinLength: 1, MaxLength: todo.MaxComment},
+	"Comment.id": {
+		Description: "Counts up from 1 in each entry, and stays when the entry moves. An id is never used again.",
+		Minimum:     openapi.Int(1),
+	},
+	"Comment.by":     {Description: "Who sent or imported it. Absent if there were no accounts."},
+	"Comment.author": {Description: "Who wrote an imported comment, as its file says. It is plain text and names no account."},
+	"Comment.time":   {Description: "When it was written, in UTC."},
+	"Comment.text":   {Description: "Plain text."},
+	"mentions":       {Description: "The names in the text that mean present readers of the list, in order. Exports omit it."},
+	"protected":      {Description: "A guest moved it out of another person's list, so owning this list gives you no right to delete it."},
+	"Mention":        {Description: "A name after an @."},
+	"Mention.person": {Description: "The present account name of the person who was meant."},
+	"Mention.offset": {Description: "How many Unicode code points of the text come before the @."},
+	"Mention.length": {Description: "The code points of the @ and the name."},
+	"NewComment.text": {
+		Description: "Plain text of at most 4,096 bytes. " +
+			"@name tells a reader of the list. " +
+			"From cluster version 4 that may also be a display name, or a first name that only one reader has.",
+		MinLength: 1,
+		MaxLength: todo.MaxComment,
+	},
 }
 
 func getComments(req *request, r *server.Reading) (api.Comments, error) {
@@ -72,7 +101,11 @@ func shownComment(c *todo.Comment) api.Comment {
 	out := wire.Comment(c)
 	var all []api.Mention
 	for _, m := range c.Meant {
-		all = append(all, api.Mention{Person: m.Person, Offset: utf8.RuneCountInString(c.Text[:m.From]), Length: utf8.RuneCountInString(c.Text[m.From:m.To])})
+		all = append(all, api.Mention{
+			Person: m.Person,
+			Offset: utf8.RuneCountInString(c.Text[:m.From]),
+			Length: utf8.RuneCountInString(c.Text[m.From:m.To]),
+		})
 	}
 	out.Protected = c.Keeper != ""
 	if all != nil {

@@ -23,7 +23,8 @@ type cors struct {
 
 // allows reports whether a page of an origin may use the API. It reads the members each time, because they change.
 func (c *cors) allows(origin string) bool {
-	if slices.Contains(c.named, origin) || slices.Contains(memberOrigins(c.node), strings.Replace(origin, "//localhost:", "//127.0.0.1:", 1)) {
+	if slices.Contains(c.named, origin) ||
+		slices.Contains(memberOrigins(c.node), strings.Replace(origin, "//localhost:", "//127.0.0.1:", 1)) {
 		return true
 	}
 	host, secure := strings.CutPrefix(origin, dial.HTTPS)
@@ -44,7 +45,8 @@ func memberOrigins(node Node) (origins []string) {
 	return origins
 }
 
-var errOrigin = errors.New("must be an origin as browsers send it: SCHEME://HOST or SCHEME://HOST:PORT in lower case, without the port that is usual and without a path")
+var errOrigin = errors.New(
+	"must be an origin as browsers send it: SCHEME://HOST or SCHEME://HOST:PORT in lower case, without the port that is usual and without a path")
 
 // CheckOrigin refuses values that no browser sends as an origin. It also refuses *, because without accounts any web page could
 // then change the lists through a visitor's browser.
@@ -53,7 +55,8 @@ func CheckOrigin(origin string) error {
 		return errors.New("must name an origin: * would let every web page that a visitor opens read and change all lists")
 	}
 	u, err := url.Parse(origin)
-	if err != nil || u.Scheme == "" || u.Host == "" || u.Scheme+"://"+u.Host != origin || origin != strings.ToLower(origin) || strings.HasSuffix(origin, ":") {
+	if err != nil || u.Scheme == "" || u.Host == "" || u.Scheme+"://"+u.Host != origin ||
+		origin != strings.ToLower(origin) || strings.HasSuffix(origin, ":") {
 		return errOrigin
 	}
 	if strings.ContainsFunc(origin, func(r rune) bool { return r <= ' ' || r >= 0x7f || strings.ContainsRune(`,"'<>*`, r) }) {

@@ -34,14 +34,22 @@ func CheckHost(name string) error {
 	if _, err := netip.ParseAddr(name); err == nil {
 		return nil
 	}
-	if name == "" || strings.ContainsFunc(name, func(r rune) bool { return r <= ' ' || r >= 0x7f || strings.ContainsRune(`:/\@?#*,"'<>[]`, r) }) {
+	if name == "" ||
+		strings.ContainsFunc(name, func(r rune) bool { return r <= ' ' || r >= 0x7f || strings.ContainsRune(`:/\@?#*,"'<>[]`, r) }) {
 		return errors.New("must be a host name such as todo.example, without scheme and port")
 	}
 	return nil
 }
 
 func newGuard(cfg *Config, accounts func() (bool, error)) guard {
-	g := guard{origin: http.NewCrossOriginProtection(), hosts: map[string]bool{}, proxies: cfg.Proxies, shared: cfg.IsProxy, insecure: cfg.Insecure, accounts: accounts}
+	g := guard{
+		origin:   http.NewCrossOriginProtection(),
+		hosts:    map[string]bool{},
+		proxies:  cfg.Proxies,
+		shared:   cfg.IsProxy,
+		insecure: cfg.Insecure,
+		accounts: accounts,
+	}
 	g.ignored = sync.OnceFunc(func() { cfg.Logger.Warn("ignoring --insecure: the cluster has accounts, so clients need HTTPS") })
 	g.logProxy = unknownProxyLogger(cfg)
 	for _, addr := range cfg.Advertised {
@@ -114,9 +122,11 @@ func (g *guard) checkHost(r *http.Request) error {
 	case g.hosts[host], isProbe(r): // probes send any Host
 		return nil
 	case isProxied(r.Header):
-		return problem.New(api.CodeMisdirected, "a proxy sent this request with the Host %q: let it pass on the Host of its client, and name that with 'todod serve --allow-host'", r.Host)
+		return problem.New(api.CodeMisdirected,
+			"a proxy sent this request with the Host %q: let it pass on the Host of its client, and name that with 'todod serve --allow-host'", r.Host)
 	case host != "" && !isLocal(host):
-		return problem.New(api.CodeMisdirected, "the Host header names neither this machine nor this node: if %q is a name of this node, start it with --allow-host", r.Host)
+		return problem.New(api.CodeMisdirected,
+			"the Host header names neither this machine nor this node: if %q is a name of this node, start it with --allow-host", r.Host)
 	}
 	return nil
 }

@@ -129,7 +129,14 @@ func (d *describer) route(r *route) {
 		return
 	}
 
-	op := &openapi.Operation{ID: r.id, Tags: []string{r.chapter()}, Summary: r.does, Description: r.more, Parameters: d.parameters(r, where), Security: r.security()}
+	op := &openapi.Operation{
+		ID:          r.id,
+		Tags:        []string{r.chapter()},
+		Summary:     r.does,
+		Description: r.more,
+		Parameters:  d.parameters(r, where),
+		Security:    r.security(),
+	}
 	if r.ends != nil {
 		op.Deprecated, op.Description = true, strings.TrimSpace(r.ends.text()+"\n\n"+r.more)
 		if r.ends.until.Sub(r.ends.since) < noticePeriod {
@@ -140,7 +147,9 @@ func (d *describer) route(r *route) {
 	if r.body != nil {
 		op.Body = &openapi.Body{Required: isV1(r.path), Content: d.content(r.body, r.words)}
 		if r.method != http.MethodPatch {
-			op.Body.Content = slices.DeleteFunc(op.Body.Content, func(m openapi.Member[*openapi.MediaType]) bool { return m.Name == "application/merge-patch+json" })
+			op.Body.Content = slices.DeleteFunc(op.Body.Content, func(m openapi.Member[*openapi.MediaType]) bool {
+				return m.Name == "application/merge-patch+json"
+			})
 		}
 		for _, m := range op.Body.Content {
 			d.asked = append(d.asked, m.Value.Schema)
@@ -155,7 +164,10 @@ func (d *describer) route(r *route) {
 		op.Responses.Put("201", d.answer(&creates))
 	}
 	if r.how&(tagged|fixed) != 0 && r.method == http.MethodGet {
-		op.Responses.Put("304", &openapi.Response{Description: "The current state has one of the tags of If-None-Match.", Headers: headerRefs("ETag")})
+		op.Responses.Put("304", &openapi.Response{
+			Description: "The current state has one of the tags of If-None-Match.",
+			Headers:     headerRefs("ETag"),
+		})
 	}
 
 	codes := r.codes()

@@ -10,9 +10,31 @@ import (
 
 // The error codes of every read, of every write and of every request to another node.
 var (
-	readCodes  = []api.Code{api.CodeNoLeader, api.CodeBehind, api.CodeOverloaded, api.CodeJoining, api.CodeStopping, api.CodeStalled, api.CodeTimeout}
-	writeCodes = []api.Code{api.CodeNoLeader, api.CodeOverloaded, api.CodeJoining, api.CodeStopping, api.CodeStalled, api.CodeClock, api.CodeTimeout,
-		api.CodeConflict, api.CodeVersion, api.CodeKeyReused, api.CodeKeysFull, api.CodeMailboxFull, api.CodeStorage, api.CodeBehind}
+	readCodes = []api.Code{
+		api.CodeNoLeader,
+		api.CodeBehind,
+		api.CodeOverloaded,
+		api.CodeJoining,
+		api.CodeStopping,
+		api.CodeStalled,
+		api.CodeTimeout,
+	}
+	writeCodes = []api.Code{
+		api.CodeNoLeader,
+		api.CodeOverloaded,
+		api.CodeJoining,
+		api.CodeStopping,
+		api.CodeStalled,
+		api.CodeClock,
+		api.CodeTimeout,
+		api.CodeConflict,
+		api.CodeVersion,
+		api.CodeKeyReused,
+		api.CodeKeysFull,
+		api.CodeMailboxFull,
+		api.CodeStorage,
+		api.CodeBehind,
+	}
 	askCodes = []api.Code{api.CodeNoLeader, api.CodeOverloaded, api.CodeJoining, api.CodeStopping, api.CodeStalled, api.CodeTimeout}
 )
 
@@ -38,7 +60,13 @@ func (r *route) codes() []api.Code {
 	for _, t := range []struct {
 		has   trait
 		codes []api.Code
-	}{{reads, readCodes}, {writes, writeCodes}, {forwarded | follows, askCodes}, {follows, []api.Code{api.CodeGone}}, {matches | tagged, []api.Code{api.CodePrecondition}}} {
+	}{
+		{reads, readCodes},
+		{writes, writeCodes},
+		{forwarded | follows, askCodes},
+		{follows, []api.Code{api.CodeGone}},
+		{matches | tagged, []api.Code{api.CodePrecondition}},
+	} {
 		if r.how&t.has != 0 {
 			codes = append(codes, t.codes...)
 		}
@@ -114,7 +142,8 @@ func (r *route) chapter() string {
 		return "book"
 	case !isV1(r.path):
 		return "node"
-	case strings.Contains(r.path, "{list}/entries"), strings.Contains(r.path, "{list}/trash"), first == "batch", first == "undo", first == "entries", first == "search", first == "quick":
+	case strings.Contains(r.path, "{list}/entries"), strings.Contains(r.path, "{list}/trash"),
+		first == "batch", first == "undo", first == "entries", first == "search", first == "quick":
 		return "entries"
 	case strings.Contains(r.path, "{list}/keys"):
 		return "keys"
@@ -136,26 +165,72 @@ var chapters = []openapi.Tag{
 	{Name: "values", Description: "Texts under keys that you choose. They come back exactly as they were put."},
 	{Name: "lists", Description: "Lists. A list is created with its first entry."},
 	{Name: "changes", Description: "Follow changes."},
-	{Name: "accounts", Description: "People, sessions, tokens and rights. A cluster has accounts from the first `todod user add` on. Until then everybody may do everything."},
+	{
+		Name: "accounts",
+		Description: "People, sessions, tokens and rights. " +
+			"A cluster has accounts from the first `todod user add` on. " +
+			"Until then everybody may do everything.",
+	},
 	{Name: "group", Description: "Nodes, list processes and backups."},
 	{Name: "node", Description: "Health checks, metrics and documentation."},
-	{Name: "book", Description: "The two routes of the book Elixir in Action. Parameters are in the query or a form, and errors are one line of text."},
+	{
+		Name:        "book",
+		Description: "The two routes of the book Elixir in Action. Parameters are in the query or a form, and errors are one line of text.",
+	},
 }
 
 // requestHeaders describes the request headers that the API reads.
 var requestHeaders = []openapi.Parameter{
-	{Name: "If-Match", In: "header", Schema: str(), Description: "Entity tags, or `*` for any. If none matches, the answer is 412. They are compared with the entry or, for requests about a list, with the list."},
-	{Name: "If-None-Match", In: "header", Schema: str(), Description: "Entity tags, or `*`. If one matches, a read is answered with 304 and a write with 412."},
-	{Name: "Idempotency-Key", In: "header", Schema: &openapi.Schema{Type: openapi.Types{"string"}, MinLength: minKey, MaxLength: maxKey, Pattern: "^[!-~]*$"},
-		Description: "Makes retries safe: requests with the same key are applied once and get the same answer, on any node. Keys are kept for 24 hours, under heavy load at least 60 s."},
-	{Name: "Todod-Min-Index", In: "header", Schema: &openapi.Schema{Type: openapi.Types{"integer"}, Format: "uint64", Minimum: openapi.Int(0)},
-		Description: "Wait until the node has this revision, or fail with 503 and code `behind`. With `consistency=stale` this is a cheap way to read your own writes."},
+	{
+		Name:   "If-Match",
+		In:     "header",
+		Schema: str(),
+		Description: "Entity tags, or `*` for any. " +
+			"If none matches, the answer is 412. " +
+			"They are compared with the entry or, for requests about a list, with the list.",
+	},
+	{
+		Name:        "If-None-Match",
+		In:          "header",
+		Schema:      str(),
+		Description: "Entity tags, or `*`. If one matches, a read is answered with 304 and a write with 412.",
+	},
+	{
+		Name:   "Idempotency-Key",
+		In:     "header",
+		Schema: &openapi.Schema{Type: openapi.Types{"string"}, MinLength: minKey, MaxLength: maxKey, Pattern: "^[!-~]*$"},
+		Description: "Makes retries safe: requests with the same key are applied once and get the same answer, on any node. " +
+			"Keys are kept for 24 hours, under heavy load at least 60 s.",
+	},
+	{
+		Name:   "Todod-Min-Index",
+		In:     "header",
+		Schema: &openapi.Schema{Type: openapi.Types{"integer"}, Format: "uint64", Minimum: openapi.Int(0)},
+		Description: "Wait until the node has this revision, or fail with 503 and code `behind`. " +
+			"With `consistency=stale` this is a cheap way to read your own writes.",
+	},
 	{Name: "Prefer", In: "header", Schema: &openapi.Schema{Type: openapi.Types{"string"}, Examples: []any{"wait=2"}},
-		Description: "`wait=N`: answer within N seconds (RFC 7240). The limit of the node, 5 s by default, also applies. `list-ids`: give each list its `id`. `default-reminder`: see the preference `default_remind`. `heartbeat=N`: a quiet stream of changes sends a comment every N seconds, from 1 to 10."},
-	{Name: "Todod-Person", In: "header", Schema: str(), Description: "The id of the person for whom the request is meant. If somebody else is signed in, the answer is 401."},
+		Description: "`wait=N`: answer within N seconds (RFC 7240). " +
+			"The limit of the node, 5 s by default, also applies. " +
+			"`list-ids`: give each list its `id`. " +
+			"`default-reminder`: see the preference `default_remind`. " +
+			"`heartbeat=N`: a quiet stream of changes sends a comment every N seconds, from 1 to 10."},
+	{
+		Name:        "Todod-Person",
+		In:          "header",
+		Schema:      str(),
+		Description: "The id of the person for whom the request is meant. If somebody else is signed in, the answer is 401.",
+	},
 	{Name: "Todod-Lists", In: "header", Schema: str(),
-		Description: "The ids of up to 100 lists, with commas between them. If the write names any other list, or one that does not exist, the answer is 404 and nothing changes. It needs cluster version 2."},
-	{Name: "Last-Event-ID", In: "header", Schema: str(), Description: "The id of the last event that you received. The stream continues after it."},
+		Description: "The ids of up to 100 lists, with commas between them. " +
+			"If the write names any other list, or one that does not exist, the answer is 404 and nothing changes. " +
+			"It needs cluster version 2."},
+	{
+		Name:        "Last-Event-ID",
+		In:          "header",
+		Schema:      str(),
+		Description: "The id of the last event that you received. The stream continues after it.",
+	},
 }
 
 // responseHeaders describes the headers that the API sends.
@@ -170,7 +245,11 @@ var responseHeaders = []openapi.Parameter{
 	{Name: "Todod-Last-Contact", Schema: &openapi.Schema{Type: openapi.Types{"integer"}, Format: "int64", Minimum: openapi.Int(-1)}, Description: "For a stale read: milliseconds since the node heard from a leader. 0 on the leader, -1 for never."},
 	{Name: "Todod-Cluster-Version", Schema: &openapi.Schema{Type: openapi.Types{"integer"}, Format: "uint64", Minimum: openapi.Int(1)},
 		Description: "The version of the cluster. Nodes that know only version 1 omit it, and refuse request fields of later versions."},
-	{Name: "Idempotency-Replayed", Schema: &openapi.Schema{Type: openapi.Types{"string"}, Enum: []any{"true"}}, Description: "The request was applied before. This is its answer again, without the body if that was large."},
+	{
+		Name:        "Idempotency-Replayed",
+		Schema:      &openapi.Schema{Type: openapi.Types{"string"}, Enum: []any{"true"}},
+		Description: "The request was applied before. This is its answer again, without the body if that was large.",
+	},
 	{Name: "Preference-Applied", Schema: str(), Description: "`heartbeat=N`, if the stream does as `Prefer` asked."},
 	{Name: "Deprecation", Schema: str(), Description: "Since when the route is deprecated (RFC 9745)."},
 	{Name: "Sunset", Schema: str(), Description: "The earliest date at which the route is removed (RFC 8594)."},

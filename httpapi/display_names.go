@@ -18,18 +18,30 @@ import (
 
 var displayNameRoutes = []route{
 	{http.MethodPut, "/v1/session/name", accept(putDisplayName), nil, about{
-		id: "setDisplayName", who: self, does: "Choose the name that others see", more: "You can also sign in with it. It needs cluster version 3.",
-		how: forwarded, body: api.DisplayName{DisplayName: "Ann Miller"}, fails: []api.Code{api.CodeConflict, api.CodeVersion},
+		id:    "setDisplayName",
+		who:   self,
+		does:  "Choose the name that others see",
+		more:  "You can also sign in with it. It needs cluster version 3.",
+		how:   forwarded,
+		body:  api.DisplayName{DisplayName: "Ann Miller"},
+		fails: []api.Code{api.CodeConflict, api.CodeVersion},
 	}},
 }
 
 var displayNameWords = openapi.Words{
-	"display_name": {Description: "The name that the page shows: 1 to 40 characters without control characters or direction marks, or empty for none. " +
-		"It differs from everybody else's display name and account name, ignoring case and accents. `by`, `assignee` and `rotation` have the account name. " +
-		"Setting it needs cluster version 3."},
-	"invited":            {Description: "They were invited and have never signed in. Absent below cluster version 3."},
-	"newcomer":           {Description: "You have used your invitation or have the first account, and your first push target will set `default_remind`. Only you get this field."},
-	"invitation":         {Description: "Who invites, and to which lists. Only the one-time link of a person who has never signed in has it."},
+	"display_name": {
+		Description: "The name that the page shows: 1 to 40 characters without control characters or direction marks, or empty for none. " +
+			"It differs from everybody else's display name and account name, ignoring case and accents. " +
+			"`by`, `assignee` and `rotation` have the account name. " +
+			"Setting it needs cluster version 3.",
+	},
+	"invited": {Description: "They were invited and have never signed in. Absent below cluster version 3."},
+	"newcomer": {
+		Description: "You have used your invitation or have the first account, and your first push target will set `default_remind`. " +
+			"Only you get this field.",
+	},
+	"invitation": {Description: "Who invites, and to which lists. " +
+		"Only the one-time link of a person who has never signed in has it."},
 	"Invitation.by":      {Description: "Who made the link. Absent if that was the administrator of a machine."},
 	"Invitation.lists":   {Description: "The lists that are shared with the invited person, by title.", MaxItems: previewLists},
 	"Invitation.count":   {Description: "How many such lists there are in all."},
@@ -132,7 +144,8 @@ func (d *directory) naming(id, name string) (set fsm.SetDisplayName, err error) 
 	}
 	switch {
 	case d.version < displayNamesVersion:
-		return set, problem.New(api.CodeVersion, "display names need version 3 of the cluster, which is at %d: upgrade every node first", d.version)
+		return set, problem.New(api.CodeVersion,
+			"display names need version 3 of the cluster, which is at %d: upgrade every node first", d.version)
 	case name != "" && (set.Key == fsm.Root || slices.ContainsFunc(d.people, taken)):
 		return set, problem.Refusal(fsm.DisplayNameKnown)
 	}

@@ -21,8 +21,13 @@ var bookRoutes = []route{
 		how: writes | matches, body: form{"list", "date", "title"}, gives: text("OK"),
 	}},
 	{http.MethodGet, "/entries", elixirEntries, bookReading, about{
-		id: "bookEntries", who: reader, does: "Read the entries of a day, as in the book: one a line, in the order in which they were added",
-		how: reads, gives: text("2018-12-19 Dentist\n2018-12-19 Shopping"), needs: []string{"list", "date"}, fails: []api.Code{api.CodeTooLarge},
+		id:    "bookEntries",
+		who:   reader,
+		does:  "Read the entries of a day, as in the book: one a line, in the order in which they were added",
+		how:   reads,
+		gives: text("2018-12-19 Dentist\n2018-12-19 Shopping"),
+		needs: []string{"list", "date"},
+		fails: []api.Code{api.CodeTooLarge},
 	}},
 }
 

@@ -41,22 +41,49 @@ var entryRoutes = []route{
 		how:  reads | tagged, gives: api.Entries{List: "bob", Rev: 42, Entries: []api.Entry{dentist}},
 	}},
 	{http.MethodPost, "/v1/lists/{list}/entries", addEntry, doParams, about{
-		id: "addEntry", who: writer, does: "Add an entry to a list",
-		how: writes | tagged | located, body: api.AddEntry{NewEntry: api.NewEntry{Title: "Dentist", Date: "2018-12-19"}}, gives: dentist, status: http.StatusCreated,
-		more: "The list is created with its first entry. Give the entry by its fields, or in `quick` as a line such as \"Dentist tomorrow 9am #health\". Fields beside the line win over it.",
+		id:     "addEntry",
+		who:    writer,
+		does:   "Add an entry to a list",
+		how:    writes | tagged | located,
+		body:   api.AddEntry{NewEntry: api.NewEntry{Title: "Dentist", Date: "2018-12-19"}},
+		gives:  dentist,
+		status: http.StatusCreated,
+		more: "The list is created with its first entry. " +
+			"Give the entry by its fields, or in `quick` as a line such as \"Dentist tomorrow 9am #health\". " +
+			"Fields beside the line win over it.",
 	}},
 	{http.MethodGet, "/v1/lists/{list}/entries/{id}", getEntry, readParams, about{
-		id: "getEntry", who: reader, does: "Read one entry", how: reads | tagged, gives: dentist, fails: []api.Code{api.CodeNotFound, api.CodeMoved},
+		id:    "getEntry",
+		who:   reader,
+		does:  "Read one entry",
+		how:   reads | tagged,
+		gives: dentist,
+		fails: []api.Code{api.CodeNotFound, api.CodeMoved},
 	}},
 	{http.MethodPut, "/v1/lists/{list}/entries/{id}", putEntry, doParams, about{
-		id: "putEntry", who: writer, does: "Replace all fields of an entry", more: "It never creates an entry, and the uid stays unless you give another one. If the entry repeats, done moves it to its next date, as in a patch. " +
+		id:   "putEntry",
+		who:  writer,
+		does: "Replace all fields of an entry",
+		more: "It never creates an entry, and the uid stays unless you give another one. " +
+			"If the entry repeats, done moves it to its next date, as in a patch. " +
 			"A field that is newer than cluster version 1 stays unless you give it.\n\n" + readOnlyDoc,
-		how: writes | tagged, body: api.NewEntry{Title: "Dentist", Date: "2018-12-20"}, gives: dentist, fails: []api.Code{api.CodeNotFound, api.CodeMoved},
+		how:   writes | tagged,
+		body:  api.NewEntry{Title: "Dentist", Date: "2018-12-20"},
+		gives: dentist,
+		fails: []api.Code{api.CodeNotFound, api.CodeMoved},
 	}},
 	{http.MethodPatch, "/v1/lists/{list}/entries/{id}", patchEntry, editParams, about{
-		id: "patchEntry", who: writer, does: "Change some fields of an entry",
-		more: "The body is a JSON merge patch (RFC 7396), except that x is replaced as a whole. Patches of different fields never conflict; for the same field the later one wins.\n\nIf the entry repeats, done moves it to its next date and leaves it open. Send repeat null as well to finish it.\n\n" + readOnlyDoc,
-		how:  writes | tagged, body: patch{"EntryPatch", api.NewEntry{}, map[string]any{"done": true}}, gives: dentist, fails: []api.Code{api.CodeNotFound, api.CodeMoved},
+		id:   "patchEntry",
+		who:  writer,
+		does: "Change some fields of an entry",
+		more: "The body is a JSON merge patch (RFC 7396), except that x is replaced as a whole. " +
+			"Patches of different fields never conflict; for the same field the later one wins.\n\n" +
+			"If the entry repeats, done moves it to its next date and leaves it open. " +
+			"Send repeat null as well to finish it.\n\n" + readOnlyDoc,
+		how:   writes | tagged,
+		body:  patch{"EntryPatch", api.NewEntry{}, map[string]any{"done": true}},
+		gives: dentist,
+		fails: []api.Code{api.CodeNotFound, api.CodeMoved},
 	}},
 	{http.MethodDelete, "/v1/lists/{list}/entries/{id}", deleteEntry, dropParams, about{
 		id: "deleteEntry", who: writer, does: "Delete an entry",
@@ -70,48 +97,112 @@ var entryRoutes = []route{
 	}},
 	{http.MethodPost, "/v1/lists/{list}/entries/{id}/move", moveEntry, nil, about{
 		id: "moveEntry", who: writer, does: "Move an entry to another list",
-		more: "Its subtasks go with it, at most 1,000 entries. It keeps its uid and gets a new id, which the answer and Location have. From cluster version 3 on, it loses a section that the other list lacks.",
-		how:  writes | tagged | located, body: api.To{To: "eve"}, gives: dentist, fails: []api.Code{api.CodeNotFound, api.CodeMoved},
+		more: "Its subtasks go with it, at most 1,000 entries. " +
+			"It keeps its uid and gets a new id, which the answer and Location have. " +
+			"From cluster version 3 on, it loses a section that the other list lacks.",
+		how: writes | tagged | located, body: api.To{To: "eve"}, gives: dentist, fails: []api.Code{api.CodeNotFound, api.CodeMoved},
 	}},
 	{http.MethodPost, "/v1/lists/{list}/entries/{id}/copy", copyEntry, nil, about{
-		id: "copyEntry", who: reader, does: "Copy an entry to a list", more: "With its subtasks. The copy has a new uid. A section is treated as in a move.",
-		how: writes | tagged | located, body: api.To{To: "eve"}, gives: dentist, fails: []api.Code{api.CodeNotFound, api.CodeMoved},
+		id:    "copyEntry",
+		who:   reader,
+		does:  "Copy an entry to a list",
+		more:  "With its subtasks. The copy has a new uid. A section is treated as in a move.",
+		how:   writes | tagged | located,
+		body:  api.To{To: "eve"},
+		gives: dentist,
+		fails: []api.Code{api.CodeNotFound, api.CodeMoved},
 	}},
 }
 
 var entryWords = openapi.Words{
-	"title":           {Description: "No control characters, and at least one character that is not a space. Kept as sent.", MinLength: 1, MaxLength: todo.MaxTitle},
-	"date":            {Description: "A day, as 2006-01-02.", Format: "date"},
-	"done":            {Type: truth, Description: "Whether it is done."},
-	"etag":            {Description: "The entity tag of the entry. Send it as If-Match, with or without quotes, and the change is refused if somebody else changed the entry.", Examples: []any{"7.42"}},
-	"created":         {Description: "When it was added, in UTC."},
-	"updated":         {Description: "When it was last changed, in UTC."},
-	"time":            {Description: "A time of day, as 15:04. It needs a date.", Pattern: `^([01][0-9]|2[0-3]):[0-5][0-9]$`},
-	"tz":              {Description: "The time zone of date and time, by its IANA name. Without one they mean that time wherever the reader is.", MaxLength: 64, Examples: []any{"Europe/Zurich"}},
-	"priority":        {Description: "1 is the highest and 9 the lowest, as in iCalendar. 0 is none.", Minimum: openapi.Int(0), Maximum: openapi.Int(9)},
-	"tags":            {Description: "A set of tags, without the #.", MaxItems: todo.MaxEntryTags, Items: &openapi.Schema{MinLength: 1, MaxLength: todo.MaxTag}},
-	"notes":           {Description: "Text of at most 16 KiB.", MaxLength: todo.MaxNotes},
-	"parent":          {Description: "The id of the entry that this one is a subtask of, in the same list and at most 5 levels deep. 0 is none."},
-	"repeat":          {Description: "An RRULE of RFC 5545 without its name. Parts smaller than a day are refused.", MaxLength: todo.MaxRepeat, Examples: []any{"FREQ=WEEKLY;BYDAY=MO"}},
-	"repeat_from":     {Description: "done counts the next date from the day on which it was done, due from the day on which it was due.", Enum: []any{"", "due", "done"}},
-	"remind":          {Description: "Instants, or durations before or after the due time.", MaxItems: todo.MaxReminds, Items: &openapi.Schema{Examples: []any{"-PT15M"}}},
-	"uid":             {Description: "Identifies the entry for life, also in files and in other lists. It is unique in a list, and is the key of the entry there. An entry without its own has one in exports.", MaxLength: todo.MaxUID},
-	"x":               {Type: object, Additional: true, Description: "An object of properties for clients, at most 96 KiB. todod keeps postponements and calendar data here, under dtstart and the keys that begin with ical. Any edit may change those keys."},
-	"due":             {Description: "When it is due, made of date, time and tz: 2006-01-02, 2006-01-02T15:04:05 without a time zone, or with the offset of the zone."},
-	"completed":       {Description: "When it was done, in UTC. For an open entry that repeats, when it was last done."},
-	"To.to":           {Description: "The list that the entry goes to. It is created if it does not exist.", MinLength: 1, MaxLength: todo.MaxListName},
-	"place":           {Description: "The new place of the entry."},
-	"first":           {Description: "Before all other entries."},
-	"last":            {Description: "After all other entries."},
-	"before":          {Type: number, Description: "Directly before this entry of the list.", Format: "uint64"},
-	"after":           {Type: number, Description: "Directly after this entry of the list.", Format: "uint64"},
-	"?scope":          {Description: "What a new date of a repeating entry moves. occurrence: only the current one, so the rhythm stays. series: all, and a rule that names one day gets the new one, except in a bulk change whose filter is not id=N. Default: the series, unless its current occurrence was moved before. It needs cluster version 2.", Enum: []any{"occurrence", "series"}},
+	"title": {
+		Description: "No control characters, and at least one character that is not a space. Kept as sent.",
+		MinLength:   1,
+		MaxLength:   todo.MaxTitle,
+	},
+	"date": {Description: "A day, as 2006-01-02.", Format: "date"},
+	"done": {Type: truth, Description: "Whether it is done."},
+	"etag": {
+		Description: "The entity tag of the entry. " +
+			"Send it as If-Match, with or without quotes, and the change is refused if somebody else changed the entry.",
+		Examples: []any{"7.42"},
+	},
+	"created": {Description: "When it was added, in UTC."},
+	"updated": {Description: "When it was last changed, in UTC."},
+	"time":    {Description: "A time of day, as 15:04. It needs a date.", Pattern: `^([01][0-9]|2[0-3]):[0-5][0-9]$`},
+	"tz": {
+		Description: "The time zone of date and time, by its IANA name. Without one they mean that time wherever the reader is.",
+		MaxLength:   64,
+		Examples:    []any{"Europe/Zurich"},
+	},
+	"priority": {
+		Description: "1 is the highest and 9 the lowest, as in iCalendar. 0 is none.",
+		Minimum:     openapi.Int(0),
+		Maximum:     openapi.Int(9),
+	},
+	"tags": {
+		Description: "A set of tags, without the #.",
+		MaxItems:    todo.MaxEntryTags,
+		Items:       &openapi.Schema{MinLength: 1, MaxLength: todo.MaxTag},
+	},
+	"notes": {Description: "Text of at most 16 KiB.", MaxLength: todo.MaxNotes},
+	"parent": {Description: "The id of the entry that this one is a subtask of, in the same list and at most 5 levels deep. " +
+		"0 is none."},
+	"repeat": {
+		Description: "An RRULE of RFC 5545 without its name. Parts smaller than a day are refused.",
+		MaxLength:   todo.MaxRepeat,
+		Examples:    []any{"FREQ=WEEKLY;BYDAY=MO"},
+	},
+	"repeat_from": {
+		Description: "done counts the next date from the day on which it was done, due from the day on which it was due.",
+		Enum:        []any{"", "due", "done"},
+	},
+	"remind": {
+		Description: "Instants, or durations before or after the due time.",
+		MaxItems:    todo.MaxReminds,
+		Items:       &openapi.Schema{Examples: []any{"-PT15M"}},
+	},
+	"uid": {
+		Description: "Identifies the entry for life, also in files and in other lists. " +
+			"It is unique in a list, and is the key of the entry there. " +
+			"An entry without its own has one in exports.",
+		MaxLength: todo.MaxUID,
+	},
+	"x": {
+		Type:       object,
+		Additional: true,
+		Description: "An object of properties for clients, at most 96 KiB. todod keeps postponements and calendar data here, " +
+			"under dtstart and the keys that begin with ical. " +
+			"Any edit may change those keys.",
+	},
+	"due": {Description: "When it is due, made of date, time and tz: " +
+		"2006-01-02, 2006-01-02T15:04:05 without a time zone, or with the offset of the zone."},
+	"completed": {Description: "When it was done, in UTC. For an open entry that repeats, when it was last done."},
+	"To.to": {
+		Description: "The list that the entry goes to. It is created if it does not exist.",
+		MinLength:   1,
+		MaxLength:   todo.MaxListName,
+	},
+	"place":  {Description: "The new place of the entry."},
+	"first":  {Description: "Before all other entries."},
+	"last":   {Description: "After all other entries."},
+	"before": {Type: number, Description: "Directly before this entry of the list.", Format: "uint64"},
+	"after":  {Type: number, Description: "Directly after this entry of the list.", Format: "uint64"},
+	"?scope": {
+		Description: "What a new date of a repeating entry moves. occurrence: only the current one, so the rhythm stays. series: " +
+			"all, and a rule that names one day gets the new one, except in a bulk change whose filter is not id=N. " +
+			"Default: the series, unless its current occurrence was moved before. " +
+			"It needs cluster version 2.",
+		Enum: []any{"occurrence", "series"},
+	},
 	"Entry":           {Description: "One to-do. Fields without a value are absent."},
 	"AddEntry":        {Description: "A new to-do, by its fields or as a typed line in quick."},
 	"NewEntry":        {Description: "The fields of an entry that can be set. null is an empty value."},
 	"EntryPatch":      {Description: "The fields to change. null removes a value."},
 	"Entries.entries": {Description: "A page of entries.", Items: &openapi.Schema{Ref: partialEntry}},
-	"EntryPart":       {Description: "One to-do. Fields without a value are absent, and so are those that the parameter fields does not name."},
+	"EntryPart": {
+		Description: "One to-do. Fields without a value are absent, and so are those that the parameter fields does not name.",
+	},
 }
 
 // addBody is an api.AddEntry as it is read. Every request reads the fields of an entry into an api.EntryPatch, so all accept the

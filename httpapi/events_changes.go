@@ -21,25 +21,40 @@ var (
 )
 
 // streamDoc describes every stream of changes.
-const streamDoc = "An event id is EPOCH.REV. After a lost connection continue with it at any node: you get every later change exactly once.\n\n" +
-	"Changes are kept for 24 hours and up to 128 MiB (the setting `events_mib`), but always the last 1,000. An older id, or one from before a restore, is answered with 410: " +
+const streamDoc = "An event id is EPOCH.REV. " +
+	"After a lost connection continue with it at any node: you get every later change exactly once.\n\n" +
+	"Changes are kept for 24 hours and up to 128 MiB (the setting `events_mib`), but always the last 1,000. " +
+	"An older id, or one from before a restore, is answered with 410: " +
 	"read the lists again, and follow from the Todod-Index of that answer.\n\n" +
-	"The events of a shared list begin at the share, and end with `delete_list`. Changes from cluster version 1 are answered with 410 if your right to them is in doubt.\n\n" +
-	"If a node has not reached an id yet, it waits until a leader confirms how far the cluster is. Then an id that does not exist is answered with 400, and a missing leader with 503. " +
+	"The events of a shared list begin at the share, and end with `delete_list`. " +
+	"Changes from cluster version 1 are answered with 410 if your right to them is in doubt.\n\n" +
+	"If a node has not reached an id yet, it waits until a leader confirms how far the cluster is. " +
+	"Then an id that does not exist is answered with 400, and a missing leader with 503. " +
 	"A quiet stream sends a comment every 10 s, or as `Prefer: heartbeat=N` asks. A client that reads too slowly is disconnected."
 
-const eventPrefixDoc = "Only changes of entries whose keys begin with this. Changes of the whole list always come, and the ids are the same as without it."
+const eventPrefixDoc = "Only changes of entries whose keys begin with this. " +
+	"Changes of the whole list always come, and the ids are the same as without it."
 
 const eventKeyDoc = "Only changes of the entry with exactly this key, which need not exist yet. " +
 	"It follows the rules of prefix, and cannot be combined with it."
 
 var changeRoutes = []route{
 	{http.MethodGet, "/v1/events", allChanges, eventParams, about{
-		id: "followAll", who: person, does: "Follow the changes of all lists", more: streamDoc, how: follows | indexed, gives: stream{added},
+		id:    "followAll",
+		who:   person,
+		does:  "Follow the changes of all lists",
+		more:  streamDoc,
+		how:   follows | indexed,
+		gives: stream{added},
 	}},
 	{http.MethodGet, "/v1/lists/{list}/events", listChanges, []string{"since", "prefix", "key"}, about{
-		id: "followList", who: person, does: "Follow the changes of a list",
-		more: streamDoc + "\n\nAfter a rename, follow the list by its new name: the stream then includes its changes under the old one. An open stream keeps its name.", how: follows | indexed, gives: stream{added},
+		id:   "followList",
+		who:  person,
+		does: "Follow the changes of a list",
+		more: streamDoc + "\n\nAfter a rename, follow the list by its new name: the stream then includes its changes under the old one. " +
+			"An open stream keeps its name.",
+		how:   follows | indexed,
+		gives: stream{added},
 		words: openapi.Words{
 			"prefix": {Description: eventPrefixDoc, MaxLength: todo.MaxUID},
 			"key":    {Description: eventKeyDoc, MinLength: 1, MaxLength: todo.MaxUID},
@@ -130,7 +145,8 @@ func (req *request) enterStream() (leave func(), err error) {
 	}
 	leave, ok := req.s.streams.enter(req.person)
 	if !ok {
-		return nil, problem.New(api.CodeOverloaded, "this node has too many open event streams, and you have your share of them: close some, or use another node")
+		return nil, problem.New(api.CodeOverloaded,
+			"this node has too many open event streams, and you have your share of them: close some, or use another node")
 	}
 	return leave, nil
 }
@@ -186,11 +202,13 @@ func (req *request) startOfStream() (at uint64, w fsm.Window, err error) {
 
 	switch {
 	case epoch != 0 && epoch != w.Epoch:
-		err = problem.New(api.CodeGone, "the id is from before a restore: read the lists again, then follow from the Todod-Index of that answer")
+		err = problem.New(api.CodeGone,
+			"the id is from before a restore: read the lists again, then follow from the Todod-Index of that answer")
 	case at > w.Rev:
 		err = &todo.Invalid{Field: field, Reason: "must not be above " + strconv.FormatUint(w.Rev, 10) + ", the newest rev of the cluster"}
 	case !w.Has(at):
-		err = problem.New(api.CodeGone, "the changes after rev %d are no longer kept: read the lists again, then follow from the Todod-Index of that answer", at)
+		err = problem.New(api.CodeGone,
+			"the changes after rev %d are no longer kept: read the lists again, then follow from the Todod-Index of that answer", at)
 	}
 	return at, w, err
 }

@@ -18,7 +18,9 @@ import (
 var clusterEventRoutes = []route{
 	{http.MethodGet, "/v1/cluster/events", clusterEvents, nil, about{
 		id: "clusterEvents", who: person, does: "Follow what happens in the cluster, as this node sees it",
-		more:  "Kinds include node_down, node_up, leader_changed, member_added, member_removed, vote_granted, entries_dropped, snapshot_sent and snapshot_installed. New kinds may be added.",
+		more: "Kinds include node_down, node_up, leader_changed, " +
+			"member_added, member_removed, vote_granted, entries_dropped, snapshot_sent and snapshot_installed. " +
+			"New kinds may be added.",
 		gives: stream{api.Event{Type: "node_down", Node: "n2", Term: 3, Time: exampleTime}}, fails: []api.Code{api.CodeOverloaded},
 	}},
 }

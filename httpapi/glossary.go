@@ -20,27 +20,58 @@ var (
 
 // commonWords are the words that belong to no single feature.
 var commonWords = openapi.Words{
-	"list":         {Description: "The name of a list: 1 to 128 bytes of UTF-8, normalised to NFC. No control characters, no /, not . or .., no space at either end.", MinLength: 1, MaxLength: todo.MaxListName, Examples: []any{"bob"}},
-	"id":           {Type: number, Description: "Counts up from 1 in each list. An id is never used again.", Minimum: openapi.Int(1), Format: "uint64", Examples: []any{1}},
-	"rev":          {Description: "The revision of the last change. Revisions count the changes of all lists, and are the same on every node."},
-	"next":         {Description: "The cursor of the next page. Absent on the last page. A page ends before its limit once it holds about 2 MiB."},
-	"?limit":       {Type: number, Description: "The most rows on a page.", Minimum: openapi.Int(1), Maximum: openapi.Int(todo.MaxPage), Default: todo.DefaultPage},
-	"?cursor":      {Description: "The next of the previous page. It is opaque, and only valid for the same query."},
-	"?tz":          {Description: "The time zone that decides which day is today, by its IANA name. Default: that of the list.", MaxLength: 64, Examples: []any{"Europe/Zurich"}},
-	"?prefix":      {Description: "Only lists whose names begin with this.", MaxLength: todo.MaxListName},
-	"?consistency": {Description: "How fresh the answer must be. linearizable sees every write that was acknowledged before the read began. stale is the node's own copy, always available. auto is linearizable while there is a leader, else stale.", Enum: []any{"linearizable", "stale", "auto"}},
-	"name":         {Description: "The name of the list.", MinLength: 1, MaxLength: todo.MaxListName},
+	"list": {
+		Description: "The name of a list: 1 to 128 bytes of UTF-8, normalised to NFC. " +
+			"No control characters, no /, not . or .., no space at either end.",
+		MinLength: 1,
+		MaxLength: todo.MaxListName,
+		Examples:  []any{"bob"},
+	},
+	"id": {
+		Type:        number,
+		Description: "Counts up from 1 in each list. An id is never used again.",
+		Minimum:     openapi.Int(1),
+		Format:      "uint64",
+		Examples:    []any{1},
+	},
+	"rev": {Description: "The revision of the last change. " +
+		"Revisions count the changes of all lists, and are the same on every node."},
+	"next": {Description: "The cursor of the next page. " +
+		"Absent on the last page. " +
+		"A page ends before its limit once it holds about 2 MiB."},
+	"?limit": {
+		Type:        number,
+		Description: "The most rows on a page.",
+		Minimum:     openapi.Int(1),
+		Maximum:     openapi.Int(todo.MaxPage),
+		Default:     todo.DefaultPage,
+	},
+	"?cursor": {Description: "The next of the previous page. It is opaque, and only valid for the same query."},
+	"?tz": {
+		Description: "The time zone that decides which day is today, by its IANA name. Default: that of the list.",
+		MaxLength:   64,
+		Examples:    []any{"Europe/Zurich"},
+	},
+	"?prefix": {Description: "Only lists whose names begin with this.", MaxLength: todo.MaxListName},
+	"?consistency": {
+		Description: "How fresh the answer must be. linearizable sees every write that was acknowledged before the read began. stale is the node's own copy, " +
+			"always available. auto is linearizable while there is a leader, else stale.",
+		Enum: []any{"linearizable", "stale", "auto"},
+	},
+	"name": {Description: "The name of the list.", MinLength: 1, MaxLength: todo.MaxListName},
 
 	// Errors.
-	"Problem":         {Description: "An error (RFC 9457)."},
-	"status":          {Description: "The HTTP status."},
-	"detail":          {Description: "One sentence for a person."},
-	"code":            {Description: "The kind of error. It is stable, so programs should act on it."},
-	"outcome":         {Description: "Whether a write took effect.", Enum: []any{"not_applied", "applied", "unknown"}},
-	"current":         {Description: "With 409, 410 and 412: the current entry, in the list where it is now."},
-	"Problem.type":    {Description: "Always about:blank. code tells errors apart."},
-	"Problem.title":   {Description: "The name of the status."},
-	"Problem.reason":  {Description: "Tells refusals with the same code apart, such as no_list, no_entry, uid_taken or over_quota. It is stable. New ones may be added."},
+	"Problem":       {Description: "An error (RFC 9457)."},
+	"status":        {Description: "The HTTP status."},
+	"detail":        {Description: "One sentence for a person."},
+	"code":          {Description: "The kind of error. It is stable, so programs should act on it."},
+	"outcome":       {Description: "Whether a write took effect.", Enum: []any{"not_applied", "applied", "unknown"}},
+	"current":       {Description: "With 409, 410 and 412: the current entry, in the list where it is now."},
+	"Problem.type":  {Description: "Always about:blank. code tells errors apart."},
+	"Problem.title": {Description: "The name of the status."},
+	"Problem.reason": {Description: "Tells refusals with the same code apart, such as no_list, no_entry, uid_taken or over_quota. " +
+		"It is stable. " +
+		"New ones may be added."},
 	"Problem.field":   {Description: "The field or parameter whose value is wrong: with 400, and with 409 for an assignee or a rotation."},
 	"Problem.command": {Description: "The index of the refused command of a batch, from 0."},
 }
@@ -82,14 +113,15 @@ var codeDescriptions = map[api.Code]string{
 	api.CodeNoLeader:     "the cluster has no leader, or none that a majority confirms.",
 	api.CodeOverloaded:   "this node or the leader has too much to do.",
 	api.CodeBehind:       "the node did not reach Todod-Min-Index in time.",
-	api.CodeClock:        "the leader has not compared its clock with the other nodes yet. Before 0.3.0, also that its clock is too far off.",
-	api.CodeJoining:      "the node is joining a cluster.",
-	api.CodeStopping:     "the node is stopping.",
-	api.CodeStalled:      "a disk does not respond.",
-	api.CodeTimeout:      "time ran out; the write may have been applied.",
-	api.CodeStorage:      "the disks are full.",
-	api.CodeVersion:      "not every node of the cluster can read this change yet.",
-	api.CodeInternal:     "a bug, or a failure of the machine.",
+	api.CodeClock: "the leader has not compared its clock with the other nodes yet. " +
+		"Before 0.3.0, also that its clock is too far off.",
+	api.CodeJoining:  "the node is joining a cluster.",
+	api.CodeStopping: "the node is stopping.",
+	api.CodeStalled:  "a disk does not respond.",
+	api.CodeTimeout:  "time ran out; the write may have been applied.",
+	api.CodeStorage:  "the disks are full.",
+	api.CodeVersion:  "not every node of the cluster can read this change yet.",
+	api.CodeInternal: "a bug, or a failure of the machine.",
 }
 
 var info = openapi.Info{

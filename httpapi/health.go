@@ -10,12 +10,28 @@ import (
 
 var healthRoutes = []route{
 	{http.MethodGet, "/livez", live, nil, about{id: "live", who: anyone, does: "Check that the process responds", gives: text("OK")}},
-	{http.MethodGet, "/readyz", ready, []string{"for"}, about{id: "ready", who: anyone, does: "Check that the node can serve requests", how: forwarded, gives: text("OK")}},
-	{http.MethodGet, "/ca.pem", getAuthority, nil, about{
-		id: "getAuthority", who: anyone, does: "Read the certificate of the cluster's own authority", more: "Devices that trust it trust this cluster at its private names and addresses. Its name constraints forbid all others, but some clients ignore them.",
-		gives: formats{"application/x-x509-ca-cert": ""}, fails: []api.Code{api.CodeNotFound},
+	{http.MethodGet, "/readyz", ready, []string{"for"}, about{
+		id:    "ready",
+		who:   anyone,
+		does:  "Check that the node can serve requests",
+		how:   forwarded,
+		gives: text("OK"),
 	}},
-	{http.MethodGet, "/metrics", serveMetrics, nil, about{id: "metrics", who: admin, does: "Read the metrics for Prometheus", gives: text("")}},
+	{http.MethodGet, "/ca.pem", getAuthority, nil, about{
+		id:   "getAuthority",
+		who:  anyone,
+		does: "Read the certificate of the cluster's own authority",
+		more: "Devices that trust it trust this cluster at its private names and addresses. " +
+			"Its name constraints forbid all others, but some clients ignore them.",
+		gives: formats{"application/x-x509-ca-cert": ""},
+		fails: []api.Code{api.CodeNotFound},
+	}},
+	{http.MethodGet, "/metrics", serveMetrics, nil, about{
+		id:    "metrics",
+		who:   admin,
+		does:  "Read the metrics for Prometheus",
+		gives: text(""),
+	}},
 }
 
 // live serves the liveness probe.

@@ -12,10 +12,17 @@ import (
 
 var hookRoutes = []route{
 	{http.MethodPut, "/v1/reminders/targets/{id}/changes", accept(putChanges), nil, about{
-		id: "startChanges", who: allLists, does: "Send your changes to a webhook",
-		more: "The webhook gets each later change that you may see, in order and at least once, with `data` as in `/v1/events`. That includes your own changes. Other kinds of target get 409. " +
+		id:   "startChanges",
+		who:  allLists,
+		does: "Send your changes to a webhook",
+		more: "The webhook gets each later change that you may see, in order and at least once, with `data` as in `/v1/events`. " +
+			"That includes your own changes. " +
+			"Other kinds of target get 409. " +
 			"A reset of your account and signing out everywhere turn it off.",
-		how: forwarded, words: targetInPath, body: api.ChangeChoice{Lists: []string{}}, fails: []api.Code{api.CodeNotFound, api.CodeConflict, api.CodeVersion},
+		how:   forwarded,
+		words: targetInPath,
+		body:  api.ChangeChoice{Lists: []string{}},
+		fails: []api.Code{api.CodeNotFound, api.CodeConflict, api.CodeVersion},
 	}},
 	{http.MethodDelete, "/v1/reminders/targets/{id}/changes", accept(deleteChanges), nil, about{
 		id: "stopChanges", who: allLists, does: "Send no more changes to a webhook", more: "Changes that still wait are dropped.",
@@ -24,7 +31,10 @@ var hookRoutes = []route{
 }
 
 var hookWords = openapi.Words{
-	"ChangeChoice.lists":  {Description: "The lists whose changes are sent, also after a rename. Empty for all that you can read, now or later.", MaxItems: maxOfLists},
+	"ChangeChoice.lists": {
+		Description: "The lists whose changes are sent, also after a rename. Empty for all that you can read, now or later.",
+		MaxItems:    maxOfLists,
+	},
 	"Target.changes":      {Description: "The webhook also gets changes. Only `GET /v1/reminders` reports this."},
 	"MadeTarget.changes":  {Description: "Absent, because a new target gets no changes."},
 	"TargetChanges.all":   {Description: "It gets the changes of all lists that you can read."},

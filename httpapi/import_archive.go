@@ -14,7 +14,9 @@ import (
 const spoolChunk = 1 << 20
 
 func errArchive(limit int64) error {
-	return problem.New(api.CodeTooLarge, "a file may have 256 MiB, and a ZIP export with attached files %d MiB: split it, or ask an admin to raise attachments_mib", limit>>20)
+	return problem.New(api.CodeTooLarge,
+		"a file may have 256 MiB, and a ZIP export with attached files %d MiB: split it, or ask an admin to raise attachments_mib",
+		limit>>20)
 }
 
 // checkLength refuses a body that is known to be too long, before any of it is stored.

@@ -73,8 +73,9 @@ func (req *request) readEdit(buf *bytes.Buffer, in *api.EntryPatch) error {
 
 var (
 	errNotJSON   = problem.New(api.CodeMediaType, "the body must be JSON: send it with Content-Type: application/json")
-	errNotObject = problem.New(api.CodeMediaType, "the body must be JSON: send an object that begins with {, with Content-Type: application/json")
-	errNotTodo   = problem.New(api.CodeMediaType, `the body must be JSON: send {"title":"..."}, with Content-Type: application/json`)
+	errNotObject = problem.New(api.CodeMediaType,
+		"the body must be JSON: send an object that begins with {, with Content-Type: application/json")
+	errNotTodo = problem.New(api.CodeMediaType, `the body must be JSON: send {"title":"..."}, with Content-Type: application/json`)
 )
 
 // readJSON reads a body that is declared as JSON into buf. Browsers send that type to another site only after a preflight

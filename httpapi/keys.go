@@ -23,10 +23,23 @@ const (
 )
 
 var (
-	login = api.Entry{List: "work", ID: 1, Title: "Fix the login", Rev: 42, Created: exampleTime, Updated: exampleTime, More: api.More{UID: "gh-12"}}
+	login = api.Entry{
+		List:    "work",
+		ID:      1,
+		Title:   "Fix the login",
+		Rev:     42,
+		Created: exampleTime,
+		Updated: exampleTime,
+		More:    api.More{UID: "gh-12"},
+	}
 
 	keyParamWords = openapi.Words{
-		"key":    {Description: "The uid of the entry. It is the rest of the path, unescaped once, so a/b and a%2Fb are one key.", MinLength: 1, MaxLength: todo.MaxUID, Examples: []any{"gh-12"}},
+		"key": {
+			Description: "The uid of the entry. It is the rest of the path, unescaped once, so a/b and a%2Fb are one key.",
+			MinLength:   1,
+			MaxLength:   todo.MaxUID,
+			Examples:    []any{"gh-12"},
+		},
 		"prefix": {Description: "Only entries whose keys begin with this.", MaxLength: todo.MaxUID},
 		"raw":    {Type: truth, Description: rawDoc},
 	}
@@ -34,7 +47,8 @@ var (
 
 const loginText = "Fix the login\nIt fails with a long password."
 
-const keyWriteDoc = "If-Match and If-None-Match compare with the entry of the key, and If-Match fails if there is none. It needs cluster version 5."
+const keyWriteDoc = "If-Match and If-None-Match compare with the entry of the key, and If-Match fails if there is none. " +
+	"It needs cluster version 5."
 
 const createDoc = "For a patch by key: create the entry, and its list, if the key is missing. Otherwise only the given fields change. " +
 	"Without a title, a missing key gets 404. Needs cluster version 6."
@@ -53,15 +67,22 @@ var keyRoutes = []route{
 	}},
 	{http.MethodPut, keyPath, putKey, slices.Concat(doParams, []string{"raw"}), about{
 		id: "putKey", who: writer, does: "Replace or create the entry with a key",
-		more: "JSON replaces the entry as putEntry does. If there is none, it creates the entry, and its list if needed, and answers with 201. " +
+		more: "JSON replaces the entry as putEntry does. " +
+			"If there is none, it creates the entry, and its list if needed, and answers with 201. " +
 			"With If-None-Match: * it only creates.\n\n" + putTextDoc + "\n\n" + keyWriteDoc,
 		how: writes | tagged | upserts, words: keyParamWords,
 		body: jsonOrText{api.NewEntry{Title: "Fix the login"}, loginText}, gives: login, fails: []api.Code{api.CodeNotFound},
 	}},
 	{http.MethodPatch, keyPath, patchEntry, append([]string{"create"}, editParams...), about{
-		id: "patchKey", who: writer, does: "Change some fields of the entry with a key",
-		more: "It changes the entry as patchEntry does. With create, it creates a missing entry, and answers with 201.\n\n" + keyWriteDoc,
-		how:  writes | tagged | upserts, words: keyParamWords, body: patch{"EntryPatch", api.NewEntry{}, map[string]any{"done": true}}, gives: login, fails: []api.Code{api.CodeNotFound},
+		id:    "patchKey",
+		who:   writer,
+		does:  "Change some fields of the entry with a key",
+		more:  "It changes the entry as patchEntry does. With create, it creates a missing entry, and answers with 201.\n\n" + keyWriteDoc,
+		how:   writes | tagged | upserts,
+		words: keyParamWords,
+		body:  patch{"EntryPatch", api.NewEntry{}, map[string]any{"done": true}},
+		gives: login,
+		fails: []api.Code{api.CodeNotFound},
 	}},
 	{http.MethodDelete, keyPath, deleteEntry, dropParams, about{
 		id: "deleteKey", who: writer, does: "Delete the entry with a key",
@@ -71,8 +92,15 @@ var keyRoutes = []route{
 }
 
 var keyWords = openapi.Words{
-	"Command.key":     {Description: "In place of id, for put, patch, delete and check: the uid of the entry. Such a put creates the entry if there is none. Needs cluster version 5.", MinLength: 1, MaxLength: todo.MaxUID},
-	"if_none_match":   {Description: "Entity tags as in If-None-Match, for a command with key and for a check. With *, the whole batch is refused if the key exists."},
+	"Command.key": {
+		Description: "In place of id, for put, patch, delete and check: the uid of the entry. " +
+			"Such a put creates the entry if there is none. " +
+			"Needs cluster version 5.",
+		MinLength: 1,
+		MaxLength: todo.MaxUID,
+	},
+	"if_none_match": {Description: "Entity tags as in If-None-Match, for a command with key and for a check. " +
+		"With *, the whole batch is refused if the key exists."},
 	"create":          {Type: truth, Description: createDoc},
 	"BatchChange.uid": {Description: "Of a delete: the uid that the entry had, if it had its own.", MaxLength: todo.MaxUID},
 }

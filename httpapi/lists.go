@@ -27,31 +27,59 @@ var (
 var listRoutes = []route{
 	{http.MethodGet, "/v1/lists", getLists, listsParams, about{
 		id: "listLists", who: lists, does: "Read a page of all lists, ordered by name",
-		more: "The ETag changes with every change of any list, and differs from person to person.\n\nWith deleted you get the lists in the trash, which can be restored.\n\nThe prefix `OWNER/` selects the lists of one person. Only with it do admins get the lists that they inherit from a removed person.",
-		how:  reads | tagged, gives: api.Lists{Lists: []api.List{exampleList}},
+		more: "The ETag changes with every change of any list, and differs from person to person.\n\n" +
+			"With deleted you get the lists in the trash, which can be restored.\n\n" +
+			"The prefix `OWNER/` selects the lists of one person. " +
+			"Only with it do admins get the lists that they inherit from a removed person.",
+		how: reads | tagged, gives: api.Lists{Lists: []api.List{exampleList}},
 	}},
 	{http.MethodPost, "/v1/lists", postList, nil, about{
-		id: "addList", who: lists, does: "Create an empty list", more: "That is not necessary: adding an entry creates the list too. The name is required.",
-		how: writes | tagged | located, body: patch{"ListPatch", api.ListPatch{}, map[string]any{"name": "bob", "colour": "#3366cc"}}, gives: exampleList, status: http.StatusCreated,
+		id:     "addList",
+		who:    lists,
+		does:   "Create an empty list",
+		more:   "That is not necessary: adding an entry creates the list too. The name is required.",
+		how:    writes | tagged | located,
+		body:   patch{"ListPatch", api.ListPatch{}, map[string]any{"name": "bob", "colour": "#3366cc"}},
+		gives:  exampleList,
+		status: http.StatusCreated,
 	}},
 	{http.MethodGet, "/v1/lists/{list}", getList, readParams, about{
-		id: "getList", who: reader, does: "Read the properties of a list", how: reads | tagged, gives: exampleList, fails: []api.Code{api.CodeNotFound},
+		id:    "getList",
+		who:   reader,
+		does:  "Read the properties of a list",
+		how:   reads | tagged,
+		gives: exampleList,
+		fails: []api.Code{api.CodeNotFound},
 	}},
 	{http.MethodPatch, "/v1/lists/{list}", patchList, nil, about{
-		id: "patchList", who: writer, does: "Change the properties of a list, including its name",
-		more: "A renamed list keeps its entries with their ids, its trash and its history. Cursors and event ids stay valid under the new name.\n\nA name that another list has or had is refused with 409. The old name becomes free for a new list, or for this one to return to.",
-		how:  writes | tagged, body: patch{"ListPatch", api.ListPatch{}, map[string]any{"title": "Bob's", "colour": "#3366cc"}}, gives: exampleList,
+		id:   "patchList",
+		who:  writer,
+		does: "Change the properties of a list, including its name",
+		more: "A renamed list keeps its entries with their ids, its trash and its history. " +
+			"Cursors and event ids stay valid under the new name.\n\n" +
+			"A name that another list has or had is refused with 409. " +
+			"The old name becomes free for a new list, or for this one to return to.",
+		how:   writes | tagged,
+		body:  patch{"ListPatch", api.ListPatch{}, map[string]any{"title": "Bob's", "colour": "#3366cc"}},
+		gives: exampleList,
 		fails: []api.Code{api.CodeNotFound},
 	}},
 	{http.MethodDelete, "/v1/lists/{list}", deleteList, dropParams, about{
 		id: "deleteList", who: owner, does: "Delete a list with all its entries",
-		more: "It stays in the trash as long as deleted entries do. A new list of the same name does not use the old ids again.\n\nWith purge the list is deleted permanently. If no list has the name, that deletes the one in the trash that had it last. To name a list in the trash exactly, use `DELETE /v1/lists/{list}/deleted/{rev}`.",
-		how:  writes | matches, fails: []api.Code{api.CodeNotFound},
+		more: "It stays in the trash as long as deleted entries do. " +
+			"A new list of the same name does not use the old ids again.\n\n" +
+			"With purge the list is deleted permanently. " +
+			"If no list has the name, that deletes the one in the trash that had it last. " +
+			"To name a list in the trash exactly, use `DELETE /v1/lists/{list}/deleted/{rev}`.",
+		how: writes | matches, fails: []api.Code{api.CodeNotFound},
 	}},
 	{http.MethodPost, "/v1/lists/{list}/restore", restoreList, asParams, about{
 		id: "restoreList", who: owner, does: "Restore a deleted list",
-		more: "It comes back with its entries, their ids, its trash, its history and its settings. If several lists had the name, the one that was deleted last comes back. 409 means that another list has the name: give a new one with `as`. Send no body.",
-		how:  writes | tagged, gives: exampleList, fails: []api.Code{api.CodeNotFound},
+		more: "It comes back with its entries, their ids, its trash, its history and its settings. " +
+			"If several lists had the name, the one that was deleted last comes back. " +
+			"409 means that another list has the name: give a new one with `as`. " +
+			"Send no body.",
+		how: writes | tagged, gives: exampleList, fails: []api.Code{api.CodeNotFound},
 	}},
 }
 
@@ -64,19 +92,45 @@ var listWords = openapi.Words{
 	"List.title":      {Description: "Shown in place of the name."},
 	"ListPatch.title": {Description: "Shown in place of the name.", MaxLength: todo.MaxTitle},
 	"List.deleted":    {Description: "When it was deleted, in UTC. Only lists in the trash have it."},
-	"List.tz":         {Description: "The time zone in which its days begin and its times without a zone are meant: a private list takes the one that its owner sends with a change. A shared list, and one with tz_chosen, keeps its zone. Without one, the owner's preference tz applies.", Examples: []any{"Europe/Zurich"}},
-	"ListPatch.tz":    {Description: "The time zone of its days and of times without a zone, by its IANA name. Only the owner may change it.", MaxLength: 64, Examples: []any{"Europe/Zurich"}},
-	"List.zone":       {Description: "The time zone that applies: tz, or else the owner's preference tz, or else UTC. It is sent only with Prefer: list-ids.", Examples: []any{"Europe/Zurich"}},
-	"tz_chosen":       {Type: truth, Description: "The owner chose tz, so the list keeps it when the owner sends another with a change. Setting tz sets it too, unless you send false. It needs cluster version 3."},
-	"ListPatch.name":  {Description: "The new name. No other list may have or have had it.", MinLength: 1, MaxLength: todo.MaxListName},
-	"List.id":         {Description: "Stays the same when the list is renamed or restored, and is the same for everybody. It is sent only if the request has `Prefer: list-ids`."},
-	"List.entries":    {Description: "How many entries it has."},
-	"open":            {Description: "How many of them are open."},
-	"lists":           {Description: "Lists in the byte order of their names."},
-	"?owner":          {Description: "In a cluster with accounts: the name of the person who owns the list. Default: you. The list has that name and a / before its own in answers, and you can use that name in place of the parameter.", MaxLength: todo.MaxPersonName, Examples: []any{"ann"}},
-	"List.shared":     {Description: "You share this list of yours with somebody. It is sent only with Prefer: list-ids."},
-	"owner":           {Description: "The person who shares the list with you. Absent for your own lists."},
-	"List.may":        {Description: "What you may do with a list of somebody else.", Enum: []any{"read", "write", "own"}},
+	"List.tz": {
+		Description: "The time zone in which its days begin and its times without a zone are meant: " +
+			"a private list takes the one that its owner sends with a change. " +
+			"A shared list, and one with tz_chosen, keeps its zone. " +
+			"Without one, the owner's preference tz applies.",
+		Examples: []any{"Europe/Zurich"},
+	},
+	"ListPatch.tz": {
+		Description: "The time zone of its days and of times without a zone, by its IANA name. Only the owner may change it.",
+		MaxLength:   64,
+		Examples:    []any{"Europe/Zurich"},
+	},
+	"List.zone": {
+		Description: "The time zone that applies: tz, or else the owner's preference tz, or else UTC. " +
+			"It is sent only with Prefer: list-ids.",
+		Examples: []any{"Europe/Zurich"},
+	},
+	"tz_chosen": {
+		Type: truth,
+		Description: "The owner chose tz, so the list keeps it when the owner sends another with a change. " +
+			"Setting tz sets it too, unless you send false. " +
+			"It needs cluster version 3.",
+	},
+	"ListPatch.name": {Description: "The new name. No other list may have or have had it.", MinLength: 1, MaxLength: todo.MaxListName},
+	"List.id": {Description: "Stays the same when the list is renamed or restored, and is the same for everybody. " +
+		"It is sent only if the request has `Prefer: list-ids`."},
+	"List.entries": {Description: "How many entries it has."},
+	"open":         {Description: "How many of them are open."},
+	"lists":        {Description: "Lists in the byte order of their names."},
+	"?owner": {
+		Description: "In a cluster with accounts: the name of the person who owns the list. " +
+			"Default: you. " +
+			"The list has that name and a / before its own in answers, and you can use that name in place of the parameter.",
+		MaxLength: todo.MaxPersonName,
+		Examples:  []any{"ann"},
+	},
+	"List.shared": {Description: "You share this list of yours with somebody. It is sent only with Prefer: list-ids."},
+	"owner":       {Description: "The person who shares the list with you. Absent for your own lists."},
+	"List.may":    {Description: "What you may do with a list of somebody else.", Enum: []any{"read", "write", "own"}},
 }
 
 // getLists sends a page of lists in the byte order of their names. The ETag uses the global rev, because the set of lists has no

@@ -36,7 +36,9 @@ func newMetrics(reg *prometheus.Registry) *metrics {
 			Buckets: []float64{.0005, .001, .0025, .005, .01, .025, .05, .1, .25, .5, 1, 2.5, 5, 10}},
 			[]string{"route"}),
 		signIns: prometheus.NewCounterVec(prometheus.CounterOpts{
-			Name: "todod_sign_ins_total", Help: "Sign-ins with a password at this node, by result: right, wrong, or paused after too many wrong ones."},
+			Name: "todod_sign_ins_total",
+			Help: "Sign-ins with a password at this node, by result: right, wrong, or paused after too many wrong ones.",
+		},
 			[]string{"result"}),
 		handler: promhttp.HandlerFor(reg, promhttp.HandlerOpts{}),
 	}

@@ -31,8 +31,10 @@ func (req *request) sendNotFoundPage() error {
 	sum := sha256.Sum256([]byte(notFoundStyle))
 	h := req.w.Header()
 	h["Cache-Control"] = noStore
-	h.Set("Content-Security-Policy", "default-src 'none'; frame-ancestors 'none'; style-src 'sha256-"+base64.StdEncoding.EncodeToString(sum[:])+"'")
-	return req.send(http.StatusNotFound, textHTML, fmt.Appendf(nil, notFoundPage, language, notFoundStyle, say("title"), say("help"), say("home")))
+	h.Set("Content-Security-Policy",
+		"default-src 'none'; frame-ancestors 'none'; style-src 'sha256-"+base64.StdEncoding.EncodeToString(sum[:])+"'")
+	return req.send(http.StatusNotFound, textHTML,
+		fmt.Appendf(nil, notFoundPage, language, notFoundStyle, say("title"), say("help"), say("home")))
 }
 
 // pathAdvice returns the next step for a program that asked for a path which the API does not have.

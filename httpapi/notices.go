@@ -16,12 +16,19 @@ import (
 
 var noticeRoutes = []route{
 	{http.MethodGet, "/v1/lists/{list}/notify", getNotify, readParams, about{
-		id: "getNotify", who: reader, does: "Read which notices of a list you get", how: reads, gives: api.Notify{On: []string{"assigned"}}, fails: []api.Code{api.CodeNotFound},
+		id:    "getNotify",
+		who:   reader,
+		does:  "Read which notices of a list you get",
+		how:   reads,
+		gives: api.Notify{On: []string{"assigned"}},
+		fails: []api.Code{api.CodeNotFound},
 	}},
 	{http.MethodPut, "/v1/lists/{list}/notify", accept(putNotify), nil, about{
 		id: "setNotify", who: reader, does: "Choose which notices of a list you get",
-		more: "Notices go to your targets with `notices`. You get none of your own changes, of an undo, of an import or of a muted list. `added` and `done` are collected for a minute.",
-		how:  forwarded, body: api.Notify{On: []string{"assigned", "added"}}, fails: []api.Code{api.CodeNotFound, api.CodeVersion},
+		more: "Notices go to your targets with `notices`. " +
+			"You get none of your own changes, of an undo, of an import or of a muted list. " +
+			"`added` and `done` are collected for a minute.",
+		how: forwarded, body: api.Notify{On: []string{"assigned", "added"}}, fails: []api.Code{api.CodeNotFound, api.CodeVersion},
 	}},
 	{http.MethodPut, "/v1/reminders/targets/{id}/notices", chooseNotices(true), nil, about{
 		id: "startNotices", who: allLists, does: "Get notices and the daily summary at a place",
@@ -32,20 +39,40 @@ var noticeRoutes = []route{
 		how: forwarded, words: targetInPath, fails: []api.Code{api.CodeNotFound, api.CodeVersion},
 	}},
 	{http.MethodPut, "/v1/lists/{list}/entries/{id}/snooze", accept(putSnooze), nil, about{
-		id: "snoozeEntry", who: reader, does: "Get one reminder of an entry later",
-		more: "Only you get it, and the entry does not change. Completing or deleting the entry, or a new date, ends the snooze. A move carries it. You can have 100 snoozes.",
-		how:  forwarded, body: api.Snooze{Until: exampleTime.Add(time.Hour)}, fails: []api.Code{api.CodeNotFound, api.CodeConflict, api.CodeVersion},
+		id:   "snoozeEntry",
+		who:  reader,
+		does: "Get one reminder of an entry later",
+		more: "Only you get it, and the entry does not change. " +
+			"Completing or deleting the entry, or a new date, ends the snooze. " +
+			"A move carries it. " +
+			"You can have 100 snoozes.",
+		how:   forwarded,
+		body:  api.Snooze{Until: exampleTime.Add(time.Hour)},
+		fails: []api.Code{api.CodeNotFound, api.CodeConflict, api.CodeVersion},
 	}},
 	{http.MethodDelete, "/v1/lists/{list}/entries/{id}/snooze", accept(deleteSnooze), nil, about{
-		id: "endSnooze", who: reader, does: "End your snooze of an entry", how: forwarded, fails: []api.Code{api.CodeNotFound, api.CodeVersion},
+		id:    "endSnooze",
+		who:   reader,
+		does:  "End your snooze of an entry",
+		how:   forwarded,
+		fails: []api.Code{api.CodeNotFound, api.CodeVersion},
 	}},
 }
 
 // noticeWords is the part of the glossary about notices, summaries and snoozes.
 var noticeWords = openapi.Words{
-	"Notify.on":     {Description: "The notices that you get. The default is `assigned`.", Items: &openapi.Schema{Enum: []any{"assigned", "added", "done"}}},
-	"notices":       {Description: "The target also gets notices and the daily summary. It needs cluster version 2."},
-	"summary_at":    {Description: "The time of day of your daily summary, in your `tz`. It goes to your targets with `notices`. Empty for none. It needs cluster version 2.", Examples: []any{"07:00"}},
+	"Notify.on": {
+		Description: "The notices that you get. The default is `assigned`.",
+		Items:       &openapi.Schema{Enum: []any{"assigned", "added", "done"}},
+	},
+	"notices": {Description: "The target also gets notices and the daily summary. It needs cluster version 2."},
+	"summary_at": {
+		Description: "The time of day of your daily summary, in your `tz`. " +
+			"It goes to your targets with `notices`. " +
+			"Empty for none. " +
+			"It needs cluster version 2.",
+		Examples: []any{"07:00"},
+	},
 	"snoozed":       {Description: "Your snoozes, the earliest first.", MaxItems: fsm.MaxSnoozes},
 	"Snooze.until":  {Description: "When you are reminded: in the future, and at most 30 days from now."},
 	"Snoozed.until": {Description: "When you are reminded, in UTC."},

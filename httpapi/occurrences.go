@@ -21,9 +21,16 @@ const maxOccurrences = todo.MaxRotation
 
 var occurrenceRoutes = []route{
 	{http.MethodGet, "/v1/lists/{list}/entries/{id}/occurrences", view(getOccurrences), []string{"tz", "consistency"}, about{
-		id: "entryOccurrences", who: reader, does: "Read the next dates of an entry that repeats",
-		more: "They are the dates that completions lead to, if each is made when the entry is due. An overdue entry counts as completed now.",
-		how:  reads, gives: api.Occurrences{Rev: 42, Occurrences: []api.Occurrence{{Date: "2018-12-26", Time: "19:00"}, {Date: "2019-01-02", Time: "19:00"}}},
+		id:   "entryOccurrences",
+		who:  reader,
+		does: "Read the next dates of an entry that repeats",
+		more: "They are the dates that completions lead to, if each is made when the entry is due. " +
+			"An overdue entry counts as completed now.",
+		how: reads,
+		gives: api.Occurrences{
+			Rev:         42,
+			Occurrences: []api.Occurrence{{Date: "2018-12-26", Time: "19:00"}, {Date: "2019-01-02", Time: "19:00"}},
+		},
 		fails: []api.Code{api.CodeNotFound, api.CodeMoved},
 	}},
 	{http.MethodGet, "/v1/occurrences", view(getRuleOccurrences), ruleParams, about{
@@ -44,10 +51,13 @@ var occurrenceRoutes = []route{
 var ruleParams = []string{"date", "time", "repeat", "repeat_from", "tz", "consistency"}
 
 var occurrenceWords = openapi.Words{
-	"Occurrences":             {Description: "The next dates of an entry."},
-	"Occurrences.rev":         {Description: "The revision of the entry from which they follow, or 0 for a repeat that is not saved."},
-	"Occurrences.occurrences": {Description: "The occurrences after the current one. There are none if the entry is done or does not repeat.", MaxItems: maxOccurrences},
-	"Occurrence":              {Description: "When an entry that repeats will be due."},
+	"Occurrences":     {Description: "The next dates of an entry."},
+	"Occurrences.rev": {Description: "The revision of the entry from which they follow, or 0 for a repeat that is not saved."},
+	"Occurrences.occurrences": {
+		Description: "The occurrences after the current one. There are none if the entry is done or does not repeat.",
+		MaxItems:    maxOccurrences,
+	},
+	"Occurrence": {Description: "When an entry that repeats will be due."},
 }
 
 func getOccurrences(req *request, r *server.Reading) (out api.Occurrences, err error) {

@@ -20,26 +20,47 @@ import (
 	"todod/server"
 )
 
-var exampleProvider = api.Provider{Issuer: "https://id.example", ClientID: "todod", Label: "Home ID", Redirect: "https://todo.example" + returnPath}
+var exampleProvider = api.Provider{
+	Issuer:   "https://id.example",
+	ClientID: "todod",
+	Label:    "Home ID",
+	Redirect: "https://todo.example" + returnPath,
+}
 
 var providerRoutes = []route{
 	{http.MethodGet, "/v1/cluster/oidc", accept(getProvider), nil, about{
-		id: "getProvider", who: admin, does: "Read the OpenID Connect provider", more: "The answer never has the client secret.", how: forwarded, gives: exampleProvider,
+		id:    "getProvider",
+		who:   admin,
+		does:  "Read the OpenID Connect provider",
+		more:  "The answer never has the client secret.",
+		how:   forwarded,
+		gives: exampleProvider,
 	}},
 	{http.MethodPut, "/v1/cluster/oidc", accept(putProvider), nil, about{
-		id: "setProvider", who: admin, does: "Let people sign in through an OpenID Connect provider",
-		more: "The node first checks the issuer and the credentials at the provider. The cluster needs an address and version 3.",
-		how:  forwarded, body: api.NewProvider{Issuer: "https://id.example", ClientID: "todod", ClientSecret: "from the provider", Label: "Home ID"},
-		gives: exampleProvider, fails: []api.Code{api.CodeConflict, api.CodeVersion},
+		id:    "setProvider",
+		who:   admin,
+		does:  "Let people sign in through an OpenID Connect provider",
+		more:  "The node first checks the issuer and the credentials at the provider. The cluster needs an address and version 3.",
+		how:   forwarded,
+		body:  api.NewProvider{Issuer: "https://id.example", ClientID: "todod", ClientSecret: "from the provider", Label: "Home ID"},
+		gives: exampleProvider,
+		fails: []api.Code{api.CodeConflict, api.CodeVersion},
 	}},
 	{http.MethodDelete, "/v1/cluster/oidc", accept(deleteProvider), nil, about{
-		id: "removeProvider", who: admin, does: "End sign-in through the provider", more: "Sessions stay. People's links work again with the same issuer.",
-		how: forwarded, fails: []api.Code{api.CodeVersion},
+		id:    "removeProvider",
+		who:   admin,
+		does:  "End sign-in through the provider",
+		more:  "Sessions stay. People's links work again with the same issuer.",
+		how:   forwarded,
+		fails: []api.Code{api.CodeVersion},
 	}},
 }
 
 var providerWords = openapi.Words{
-	"issuer":            {Description: "The provider's issuer URL, exactly as it names itself. It uses HTTPS, except on a loopback address.", MaxLength: fsm.MaxIssuer},
+	"issuer": {
+		Description: "The provider's issuer URL, exactly as it names itself. It uses HTTPS, except on a loopback address.",
+		MaxLength:   fsm.MaxIssuer,
+	},
 	"client_id":         {Description: "The ID of todod at the provider.", MaxLength: maxClientText},
 	"client_secret":     {Description: "The secret for that ID. No answer and no backup has it.", MaxLength: maxClientText},
 	"NewProvider.label": {Description: "The provider's name on the sign-in page, up to 40 characters. Default: the host of the issuer."},
@@ -106,7 +127,10 @@ func getProvider(req *request, _ *nothing) (api.Provider, error) {
 // newProvider validates a provider. Its errors do not repeat the input, which may be the secret in a wrong field.
 func newProvider(in *api.NewProvider) (p provider.Provider, err error) {
 	if len(in.Issuer) > fsm.MaxIssuer || !provider.IsSafeURL(in.Issuer) || strings.ContainsAny(in.Issuer, "?#") {
-		return p, &todo.Invalid{Field: "issuer", Reason: "must be an https address of at most 512 characters without a query, such as https://id.example"}
+		return p, &todo.Invalid{
+			Field:  "issuer",
+			Reason: "must be an https address of at most 512 characters without a query, such as https://id.example",
+		}
 	}
 	for _, f := range [][2]string{{"client_id", in.ClientID}, {"client_secret", in.ClientSecret}} {
 		if f[1] == "" || len(f[1]) > maxClientText || strings.ContainsFunc(f[1], unicode.IsControl) {
@@ -119,7 +143,13 @@ func newProvider(in *api.NewProvider) (p provider.Provider, err error) {
 		}
 	}
 	issuer, _ := url.Parse(in.Issuer) // IsSafeURL has parsed it
-	return provider.Provider{Issuer: in.Issuer, ClientID: in.ClientID, ClientSecret: in.ClientSecret, Label: cmp.Or(in.Label, issuer.Hostname()), Key: provider.NewKey()}, nil
+	return provider.Provider{
+		Issuer:       in.Issuer,
+		ClientID:     in.ClientID,
+		ClientSecret: in.ClientSecret,
+		Label:        cmp.Or(in.Label, issuer.Hostname()),
+		Key:          provider.NewKey(),
+	}, nil
 }
 
 func putProvider(req *request, in *api.NewProvider) (out api.Provider, err error) {
@@ -133,7 +163,8 @@ func putProvider(req *request, in *api.NewProvider) (out api.Provider, err error
 	case err != nil:
 		return out, err
 	case s.version < oidcVersion:
-		return out, problem.New(api.CodeVersion, "OpenID Connect needs version 3 of the cluster, which is at %d: upgrade every node first", s.version)
+		return out, problem.New(api.CodeVersion,
+			"OpenID Connect needs version 3 of the cluster, which is at %d: upgrade every node first", s.version)
 	case s.address == "":
 		return out, errNoAddress
 	}

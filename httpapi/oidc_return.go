@@ -174,7 +174,11 @@ func (req *request) applyFlow(s *providerState, f *provider.Flow, a provider.Acc
 // the one-time link unused.
 func (req *request) signInAs(subject fsm.Subject, name string, f *provider.Flow) error {
 	secret := signin.NewSecret()
-	in := fsm.SubjectSignIn{Subject: subject, Name: name, Session: fsm.Credential{Hash: fsm.HashSecret(secret), Idle: sessionIdle.Milliseconds(), Name: device(req.r.UserAgent())}}
+	in := fsm.SubjectSignIn{
+		Subject: subject,
+		Name:    name,
+		Session: fsm.Credential{Hash: fsm.HashSecret(secret), Idle: sessionIdle.Milliseconds(), Name: device(req.r.UserAgent())},
+	}
 	if f.Code != "" {
 		in.Link = fsm.HashSecret(f.Code)
 	}

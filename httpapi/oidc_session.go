@@ -22,31 +22,51 @@ const (
 
 var oidcRoutes = []route{
 	{http.MethodGet, "/v1/session/oidc", accept(getSignInWays), nil, about{
-		id: "getSignInWays", who: anyone, does: "Read whether there is a provider to sign in with", how: forwarded, gives: api.SignInWays{Label: "Home ID"},
+		id:    "getSignInWays",
+		who:   anyone,
+		does:  "Read whether there is a provider to sign in with",
+		how:   forwarded,
+		gives: api.SignInWays{Label: "Home ID"},
 	}},
 	{http.MethodPost, "/v1/session/oidc", accept(postProviderSignIn), nil, about{
-		id: "beginProviderSignIn", who: anyone, does: "Begin to sign in at the OpenID Connect provider",
-		more: "The answer has a cookie for 10 minutes, and the link for the browser. At another origin than the cluster's address, the link leads to that address.",
-		how:  forwarded, body: api.ProviderSignIn{Next: "/upcoming"}, gives: api.ProviderLink{Link: "https://id.example/auth?client_id=todod"},
+		id:   "beginProviderSignIn",
+		who:  anyone,
+		does: "Begin to sign in at the OpenID Connect provider",
+		more: "The answer has a cookie for 10 minutes, and the link for the browser. " +
+			"At another origin than the cluster's address, the link leads to that address.",
+		how:   forwarded,
+		body:  api.ProviderSignIn{Next: "/upcoming"},
+		gives: api.ProviderLink{Link: "https://id.example/auth?client_id=todod"},
 		fails: []api.Code{api.CodeSignedOut, api.CodeLocked, api.CodeConflict, api.CodeGone},
 	}},
 	{http.MethodDelete, "/v1/session/oidc", accept(deleteSubject), nil, about{
-		id: "unlinkProvider", who: self, does: "Unlink your account from the provider", more: "You need a password first. Your sessions stay.",
-		how: forwarded, fails: []api.Code{api.CodeConflict, api.CodeVersion},
+		id:    "unlinkProvider",
+		who:   self,
+		does:  "Unlink your account from the provider",
+		more:  "You need a password first. Your sessions stay.",
+		how:   forwarded,
+		fails: []api.Code{api.CodeConflict, api.CodeVersion},
 	}},
 	{http.MethodGet, returnPath, getProviderReturn, nil, about{
-		id: "finishProviderSignIn", who: anyone, does: "The redirect URI, to which the provider sends the browser", status: http.StatusSeeOther,
-		more: "It reads the provider's `code` and `state`, and ignores other parameters. It leads to `next`, or to the page that began, with the reason in `?oidc=`.",
+		id:     "finishProviderSignIn",
+		who:    anyone,
+		does:   "The redirect URI, to which the provider sends the browser",
+		status: http.StatusSeeOther,
+		more: "It reads the provider's `code` and `state`, and ignores other parameters. " +
+			"It leads to `next`, or to the page that began, with the reason in `?oidc=`.",
 	}},
 }
 
 var oidcWords = openapi.Words{
-	"SignInWays.label":        {Description: "The name of the provider. Absent if there is none."},
-	"SignInWays.linked":       {Description: "You are signed in, and your account is linked to the provider."},
-	"SignInWays.no_password":  {Description: "You are signed in, and have no password."},
-	"SignInWays.account":      {Description: "The name that your account at the provider had when you linked it. Absent if that is unknown."},
-	"SignInWays.pending":      {Description: "The name of an account at the provider that this browser may link. It is linked only after `confirm`."},
-	"ProviderSignIn.confirm":  {Description: "Your answer to `pending`: true links that account, and false ends the attempt. Other fields are then ignored."},
+	"SignInWays.label":       {Description: "The name of the provider. Absent if there is none."},
+	"SignInWays.linked":      {Description: "You are signed in, and your account is linked to the provider."},
+	"SignInWays.no_password": {Description: "You are signed in, and have no password."},
+	"SignInWays.account": {Description: "The name that your account at the provider had when you linked it. " +
+		"Absent if that is unknown."},
+	"SignInWays.pending": {Description: "The name of an account at the provider that this browser may link. " +
+		"It is linked only after `confirm`."},
+	"ProviderSignIn.confirm": {Description: "Your answer to `pending`: true links that account, and false ends the attempt. " +
+		"Other fields are then ignored."},
 	"ProviderSignIn.next":     {Description: "The local path to show afterwards. Default: /.", MaxLength: maxNext},
 	"ProviderSignIn.code":     {Description: "The code of a one-time link. The sign-in uses it up, and links that person's account."},
 	"ProviderSignIn.password": {Description: "Your password, to link your account. It needs your session."},
@@ -75,7 +95,12 @@ const (
 func (o outcome) Error() string { return string(o) }
 
 // reasonOutcomes maps the reasons of refusals.
-var reasonOutcomes = map[string]outcome{"not_linked": outcomeUnknown, "linked_to_other": outcomeTaken, "link_invalid": outcomeGone, "display_name_known": outcomeName}
+var reasonOutcomes = map[string]outcome{
+	"not_linked":         outcomeUnknown,
+	"linked_to_other":    outcomeTaken,
+	"link_invalid":       outcomeGone,
+	"display_name_known": outcomeName,
+}
 
 // getSignInWays needs neither a leader nor the provider.
 func getSignInWays(req *request, _ *nothing) (out api.SignInWays, err error) {
@@ -91,7 +116,11 @@ func getSignInWays(req *request, _ *nothing) (out api.SignInWays, err error) {
 	defer r.Close()
 	s, err := providerIn(r)
 	who, _ := r.Who()
-	out = api.SignInWays{Label: s.Label, Linked: s.Issuer != "" && r.Subject(who.ID).Issuer == s.Issuer, NoPassword: who.ID != "" && who.Password == ""}
+	out = api.SignInWays{
+		Label:      s.Label,
+		Linked:     s.Issuer != "" && r.Subject(who.ID).Issuer == s.Issuer,
+		NoPassword: who.ID != "" && who.Password == "",
+	}
 	if out.Linked {
 		out.Account = r.SubjectName(who.ID)
 	}
@@ -104,7 +133,8 @@ func getSignInWays(req *request, _ *nothing) (out api.SignInWays, err error) {
 // isLocalPath reports whether a browser stays on this site when it is sent to path.
 func isLocalPath(path string) bool {
 	odd := func(r rune) bool { return r <= ' ' || r >= 0x7f }
-	return len(path) <= maxNext && strings.HasPrefix(path, "/") && !strings.HasPrefix(path, "//") && !strings.HasPrefix(path, `/\`) && !strings.ContainsFunc(path, odd)
+	return len(path) <= maxNext && strings.HasPrefix(path, "/") && !strings.HasPrefix(path, "//") &&
+		!strings.HasPrefix(path, `/\`) && !strings.ContainsFunc(path, odd)
 }
 
 // isAt reports whether the browser shows a page of an origin.
@@ -132,7 +162,11 @@ func postProviderSignIn(req *request, in *api.ProviderSignIn) (out api.ProviderL
 	case err != nil:
 		return out, err
 	case s.Issuer == "":
-		return out, &problem.Error{Code: api.CodeConflict, Reason: "no_provider", Detail: "this cluster has no sign-in provider: use your password"}
+		return out, &problem.Error{
+			Code:   api.CodeConflict,
+			Reason: "no_provider",
+			Detail: "this cluster has no sign-in provider: use your password",
+		}
 	case s.address == "":
 		return out, errNoAddress
 	}
@@ -176,7 +210,11 @@ func (req *request) beginFlow(p *provider.Provider, f *provider.Flow) (out api.P
 	defer cancel()
 	if out.Link, err = p.Link(ctx, f); err != nil {
 		req.s.log.Warn("could not begin a sign-in at the provider", "err", err)
-		return out, &problem.Error{Code: api.CodeConflict, Reason: "provider_down", Detail: "the sign-in provider does not answer: try again later, or use your password"}
+		return out, &problem.Error{
+			Code:   api.CodeConflict,
+			Reason: "provider_down",
+			Detail: "the sign-in provider does not answer: try again later, or use your password",
+		}
 	}
 	return out, req.keepFlow(p, f)
 }
@@ -224,7 +262,12 @@ func (req *request) bindToSession(f *provider.Flow, in *api.ProviderSignIn) erro
 		return err
 	case in.Password != "":
 		if err = req.checkPassword(who.Name, &who, in.Password); err == errBadCredentials {
-			return &problem.Error{Code: api.CodeInvalid, Reason: "wrong_password", Field: "password", Detail: "that is not your password: type it again"}
+			return &problem.Error{
+				Code:   api.CodeInvalid,
+				Reason: "wrong_password",
+				Field:  "password",
+				Detail: "that is not your password: type it again",
+			}
 		}
 		return err
 	case who.Password != "":

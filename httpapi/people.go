@@ -19,7 +19,12 @@ import (
 var (
 	ann          = api.Person{Name: "ann", Role: "admin", Since: exampleTime}
 	annLink      = api.Link{Person: "eve", Link: "https://todo.example/welcome#mfrggzdfmy2tqnrzgezdgnbvgy", Ends: exampleTime}
-	personInPath = openapi.Words{"id": {Description: "The name of a person.", MinLength: 1, MaxLength: todo.MaxPersonName, Examples: []any{"eve"}}}
+	personInPath = openapi.Words{"id": {
+		Description: "The name of a person.",
+		MinLength:   1,
+		MaxLength:   todo.MaxPersonName,
+		Examples:    []any{"eve"},
+	}}
 )
 
 var peopleRoutes = []route{
@@ -28,27 +33,55 @@ var peopleRoutes = []route{
 	}},
 	{http.MethodPost, "/v1/people", accept(postPerson), nil, about{
 		id: "addPerson", who: admin, does: "Make an account",
-		more: "The answer has a one-time link, with which that person chooses a password. The first account of a cluster turns accounts on: that person is an admin and gets all lists, and from then on everybody has to sign in.",
-		how:  forwarded, body: api.NewPerson{Name: "eve"}, gives: annLink, fails: []api.Code{api.CodeConflict, api.CodeVersion},
+		more: "The answer has a one-time link, with which that person chooses a password. " +
+			"The first account of a cluster turns accounts on: " +
+			"that person is an admin and gets all lists, and from then on everybody has to sign in.",
+		how: forwarded, body: api.NewPerson{Name: "eve"}, gives: annLink, fails: []api.Code{api.CodeConflict, api.CodeVersion},
 	}},
 	{http.MethodPatch, "/v1/people/{id}", accept(patchPerson), nil, about{
-		id: "patchPerson", who: admin, does: "Change the name, display name or role of a person", how: forwarded, words: personInPath,
-		body: patch{"PersonPatch", api.PersonPatch{}, map[string]any{"role": "admin"}}, gives: ann, fails: []api.Code{api.CodeNotFound, api.CodeConflict, api.CodeVersion},
+		id:    "patchPerson",
+		who:   admin,
+		does:  "Change the name, display name or role of a person",
+		how:   forwarded,
+		words: personInPath,
+		body:  patch{"PersonPatch", api.PersonPatch{}, map[string]any{"role": "admin"}},
+		gives: ann,
+		fails: []api.Code{api.CodeNotFound, api.CodeConflict, api.CodeVersion},
 	}},
 	{http.MethodDelete, "/v1/people/{id}", accept(deletePerson), nil, about{
-		id: "dismissPerson", who: admin, does: "End an account", more: "The name stays taken. Admins own the lists of that person from then on.",
-		how: forwarded, words: personInPath, fails: []api.Code{api.CodeNotFound, api.CodeConflict},
+		id:    "dismissPerson",
+		who:   admin,
+		does:  "End an account",
+		more:  "The name stays taken. Admins own the lists of that person from then on.",
+		how:   forwarded,
+		words: personInPath,
+		fails: []api.Code{api.CodeNotFound, api.CodeConflict},
 	}},
 	{http.MethodPost, "/v1/people/{id}/reset", accept(resetPerson), nil, about{
-		id: "resetPerson", who: admin, does: "Make a new one-time link for a person who lost the password", more: "The old password, all sessions and all tokens of that person end at once.",
-		how: forwarded, words: personInPath, gives: annLink, fails: []api.Code{api.CodeNotFound},
+		id:    "resetPerson",
+		who:   admin,
+		does:  "Make a new one-time link for a person who lost the password",
+		more:  "The old password, all sessions and all tokens of that person end at once.",
+		how:   forwarded,
+		words: personInPath,
+		gives: annLink,
+		fails: []api.Code{api.CodeNotFound},
 	}},
 	{http.MethodGet, "/v1/audit", getAudit, pageParams, about{
-		id: "audit", who: admin, does: "Read who changed people, rights and nodes, newest first", more: "The newest 10,000 records are kept.",
-		how: reads, gives: api.Audit{Records: []api.AuditRecord{{ID: 7, Time: exampleTime, Who: "ann", Action: "add person", Person: "eve"}}},
+		id:    "audit",
+		who:   admin,
+		does:  "Read who changed people, rights and nodes, newest first",
+		more:  "The newest 10,000 records are kept.",
+		how:   reads,
+		gives: api.Audit{Records: []api.AuditRecord{{ID: 7, Time: exampleTime, Who: "ann", Action: "add person", Person: "eve"}}},
 	}},
 	{http.MethodGet, "/v1/lists/{list}/shares", getShares, readParams, about{
-		id: "listShares", who: reader, does: "Read with whom a list is shared", how: reads, gives: api.Shares{Shares: []api.Share{{Person: "eve", May: "read"}}}, fails: []api.Code{api.CodeNotFound},
+		id:    "listShares",
+		who:   reader,
+		does:  "Read with whom a list is shared",
+		how:   reads,
+		gives: api.Shares{Shares: []api.Share{{Person: "eve", May: "read"}}},
+		fails: []api.Code{api.CodeNotFound},
 	}},
 	{http.MethodPut, "/v1/lists/{list}/shares/{who}", putShare, nil, about{
 		id: "share", who: self, does: "Let a person read or write a list", more: "The list is created if it does not exist.",
@@ -60,11 +93,14 @@ var peopleRoutes = []route{
 }
 
 var peopleWords = openapi.Words{
-	"used_bytes":       {Description: "The bytes that count towards the storage quota of the person. Only admins and that person get it."},
-	"who":              {Description: "The name of a person.", MinLength: 1, MaxLength: todo.MaxPersonName, Examples: []any{"eve"}},
-	"Person":           {Description: "Somebody with an account."},
-	"Person.name":      {Description: "The name with which they sign in."},
-	"role":             {Description: "An admin manages people, settings, nodes and backups. A dismissed person can no longer sign in.", Enum: []any{"member", "admin", "dismissed"}},
+	"used_bytes":  {Description: "The bytes that count towards the storage quota of the person. Only admins and that person get it."},
+	"who":         {Description: "The name of a person.", MinLength: 1, MaxLength: todo.MaxPersonName, Examples: []any{"eve"}},
+	"Person":      {Description: "Somebody with an account."},
+	"Person.name": {Description: "The name with which they sign in."},
+	"role": {
+		Description: "An admin manages people, settings, nodes and backups. A dismissed person can no longer sign in.",
+		Enum:        []any{"member", "admin", "dismissed"},
+	},
 	"PersonPatch.role": {Description: "The new role.", Enum: []any{"member", "admin"}},
 	"PersonPatch.name": {Description: "The new name.", MinLength: 1, MaxLength: todo.MaxPersonName},
 	"NewPerson.name":   {Description: "One word without / and :. Case does not matter.", MinLength: 1, MaxLength: todo.MaxPersonName},
@@ -121,7 +157,8 @@ func postPerson(req *request, in *api.NewPerson) (out api.Link, err error) {
 		return req.addPerson(p, in.DisplayName, inviteFor)
 	case errNoAccounts: // the creator of the first account uses the link at once
 		if a := req.s.guard.arrival(req.r); !fromAdminSocket(req.r) && (!a.loopback || a.forwarded) {
-			return out, problem.New(api.CodeForbidden, "the first account gets all lists: make it on a machine of the cluster, with 'todod user add'")
+			return out, problem.New(api.CodeForbidden,
+				"the first account gets all lists: make it on a machine of the cluster, with 'todod user add'")
 		}
 		return req.addPerson(p, in.DisplayName, resetFor)
 	default:
@@ -265,7 +302,14 @@ var getAudit = paged(
 		records, more := r.Audit(at.id, limit)
 		page.Records = make([]api.AuditRecord, len(records))
 		for i, a := range records {
-			page.Records[i] = api.AuditRecord{ID: a.Seq, Time: time.UnixMilli(a.Time).UTC(), Who: a.Who, Action: a.Action, Person: a.Person, Of: a.Of}
+			page.Records[i] = api.AuditRecord{
+				ID:     a.Seq,
+				Time:   time.UnixMilli(a.Time).UTC(),
+				Who:    a.Who,
+				Action: a.Action,
+				Person: a.Person,
+				Of:     a.Of,
+			}
 		}
 		if more {
 			page.Next = cursor{epoch: r.Epoch(), query: at.query, id: records[limit-1].Seq}.String()

@@ -24,8 +24,14 @@ var preferenceRoutes = []route{
 		id: "getPreferences", who: person, does: "Read what you have set for all your devices", how: reads, gives: preferences,
 	}},
 	{http.MethodPatch, "/v1/preferences", accept(patchPreferences), nil, about{
-		id: "patchPreferences", who: allLists, does: "Change what you have set for all your devices", more: "A field that you give replaces the whole old one. Fields that you leave out stay as they are.",
-		how: forwarded, body: patch{"PreferencesPatch", api.PreferencesPatch{}, map[string]any{"lists": []string{"bob", "eve"}}}, gives: preferences, fails: []api.Code{api.CodeVersion},
+		id:    "patchPreferences",
+		who:   allLists,
+		does:  "Change what you have set for all your devices",
+		more:  "A field that you give replaces the whole old one. Fields that you leave out stay as they are.",
+		how:   forwarded,
+		body:  patch{"PreferencesPatch", api.PreferencesPatch{}, map[string]any{"lists": []string{"bob", "eve"}}},
+		gives: preferences,
+		fails: []api.Code{api.CodeVersion},
 	}},
 }
 
@@ -33,15 +39,24 @@ var preferenceWords = openapi.Words{
 	"Preferences":            {Description: "What a person has set for all devices."},
 	"Preferences.lists":      {Description: "Lists in the order in which you want to see them. Others follow by name."},
 	"PreferencesPatch.lists": {Description: "Lists in the order in which you want to see them. Others follow by name."},
-	"remind_at":              {Description: "The time of day at which to-dos with only a date remind you, 09:00 if it is not set. It applies to your own lists, for everybody who sees them.", Examples: []any{"08:30"}},
-	"language":               {Description: "The language of messages to your targets, English if it is not set. Setting it needs cluster version 3.", Examples: []any{"de"}},
-	"targets_lost":           {Description: "The cluster has restored the backup of another, and you have no reminder target. Backups do not carry them. Set it to false once you know."},
-	"filters":                {Description: "Filters that you want to keep.", MaxItems: maxFilters},
-	"NamedFilter":            {Description: "A filter with a name."},
-	"NamedFilter.name":       {Description: "What you call it.", MinLength: 1, MaxLength: todo.MaxTitle},
-	"NamedFilter.filter":     {Description: "The filter, in the language of the parameter filter.", MinLength: 1, MaxLength: filter.MaxBytes},
-	"Preferences.tz":         {Description: "Your time zone, by its IANA name. It applies to your lists that have none.", MaxLength: 64},
-	"PreferencesPatch.tz":    {Description: "Your time zone, by its IANA name. Setting it needs cluster version 2.", MaxLength: 64},
+	"remind_at": {
+		Description: "The time of day at which to-dos with only a date remind you, 09:00 if it is not set. " +
+			"It applies to your own lists, for everybody who sees them.",
+		Examples: []any{"08:30"},
+	},
+	"language": {
+		Description: "The language of messages to your targets, English if it is not set. Setting it needs cluster version 3.",
+		Examples:    []any{"de"},
+	},
+	"targets_lost": {Description: "The cluster has restored the backup of another, and you have no reminder target. " +
+		"Backups do not carry them. " +
+		"Set it to false once you know."},
+	"filters":             {Description: "Filters that you want to keep.", MaxItems: maxFilters},
+	"NamedFilter":         {Description: "A filter with a name."},
+	"NamedFilter.name":    {Description: "What you call it.", MinLength: 1, MaxLength: todo.MaxTitle},
+	"NamedFilter.filter":  {Description: "The filter, in the language of the parameter filter.", MinLength: 1, MaxLength: filter.MaxBytes},
+	"Preferences.tz":      {Description: "Your time zone, by its IANA name. It applies to your lists that have none.", MaxLength: 64},
+	"PreferencesPatch.tz": {Description: "Your time zone, by its IANA name. Setting it needs cluster version 2.", MaxLength: 64},
 }
 
 // The names under which the replica keeps preferences, each as JSON.
@@ -57,7 +72,12 @@ var getPreferences = view(func(_ *request, r *server.Reading) (api.Preferences, 
 })
 
 func wirePreferences(v *fsm.View) api.Preferences {
-	out := api.Preferences{Lists: []string{}, Filters: []api.NamedFilter{}, RemindAt: v.Preference(fsm.RemindAt), TZ: v.Preference(fsm.TimeZone)}
+	out := api.Preferences{
+		Lists:    []string{},
+		Filters:  []api.NamedFilter{},
+		RemindAt: v.Preference(fsm.RemindAt),
+		TZ:       v.Preference(fsm.TimeZone),
+	}
 	out.DefaultRemind = v.Preference(fsm.DefaultRemind)
 	out.Language = v.Preference(fsm.Language)
 	out.NewsSeen = v.Preference(fsm.NewsSeen)
@@ -86,7 +106,10 @@ func patchPreferences(req *request, in *api.PreferencesPatch) (out api.Preferenc
 	}
 	if code := in.Language; code != nil {
 		if *code != "" && !slices.Contains(languages.Codes(), *code) {
-			return out, &todo.Invalid{Field: fsm.Language, Reason: "must be one of " + strings.Join(languages.Codes(), ", ") + ", or empty for English"}
+			return out, &todo.Invalid{
+				Field:  fsm.Language,
+				Reason: "must be one of " + strings.Join(languages.Codes(), ", ") + ", or empty for English",
+			}
 		}
 		changes = append(changes, fsm.Preference{Name: fsm.Language, Value: *code})
 	}

@@ -15,14 +15,23 @@ import (
 var purgeRoutes = []route{
 	{http.MethodDelete, "/v1/lists/{list}/moved", accept(eraseMoved), nil, about{
 		id: "eraseMoved", who: writer, does: "Erase the copies that moved entries left in a list",
-		more: "A copy has the text and the history of the entry as it left the list. It serves the activity and an undo of the move, and counts towards the quota. " +
+		more: "A copy has the text and the history of the entry as it left the list. " +
+			"It serves the activity and an undo of the move, and counts towards the quota. " +
 			"Requests for the old id still learn where the entry is. Send this when you empty the trash.",
 		how: forwarded, fails: []api.Code{api.CodeNotFound, api.CodeVersion},
 	}},
 	{http.MethodDelete, "/v1/lists/{list}/deleted/{rev}", accept(purgeDeletedList), nil, about{
-		id: "purgeDeletedList", who: owner, does: "Delete a list in the trash permanently", more: "A live list of the same name stays as it is.",
-		how: forwarded, fails: []api.Code{api.CodeNotFound, api.CodeVersion},
-		words: openapi.Words{"rev": {Description: "The rev that the list has in `/v1/lists?deleted=true`.", Minimum: openapi.Int(1), Examples: []any{42}}},
+		id:    "purgeDeletedList",
+		who:   owner,
+		does:  "Delete a list in the trash permanently",
+		more:  "A live list of the same name stays as it is.",
+		how:   forwarded,
+		fails: []api.Code{api.CodeNotFound, api.CodeVersion},
+		words: openapi.Words{"rev": {
+			Description: "The rev that the list has in `/v1/lists?deleted=true`.",
+			Minimum:     openapi.Int(1),
+			Examples:    []any{42},
+		}},
 	}},
 }
 

@@ -35,20 +35,47 @@ var queryRoutes = []route{
 }
 
 var queryWords = openapi.Words{
-	"?from":     {Description: "Only entries from this day on.", Format: "date"},
-	"?to":       {Description: "Only entries up to this day.", Format: "date"},
-	"?done":     {Type: truth, Description: "Only entries that are done (true) or open (false)."},
-	"?date":     {Description: "Only entries of this day.", Format: "date"},
-	"?overdue":  {Type: truth, Description: "Only entries that are open and were due before now (true), or only the others (false)."},
-	"?due":      {Description: "Only entries due on a day. <, <=, =, !=, >= and > compare. A day is a date, today, tomorrow, yesterday or a weekday, and can have days (+7) or weeks (+1w) added.", Examples: []any{"<=today+7"}},
-	"?tag":      {Description: "Only entries with this tag. Case and accents do not matter.", Examples: []any{"home"}},
-	"?priority": {Description: "Only entries of this priority. <, <=, =, !=, >= and > compare. 0 finds those without one.", Examples: []any{"<=3"}},
-	"?q":        {Description: "Only entries with this text in title, notes or tags. Case and accents do not matter.", Examples: []any{"oat milk"}},
-	"?has":      {Description: "Only entries with all of these, separated by commas: " + strings.Join(filter.HasNames(), ", ") + ". sub means subtasks.", Examples: []any{"notes,date"}},
-	"?parent":   {Description: "Only subtasks of this entry. 0 finds entries that are not subtasks.", Examples: []any{"0"}},
-	"?filter": {Description: "Only entries that match this expression. Combine terms with ! (not), & or a space (and), | (or) and parentheses. Terms are done, open, overdue, today, due<today+7, date>=2026-11-28, " +
-		"p1, p<=3, #home, has:notes, no:date, parent:7, id<=20, key:gh-12, key:gh-* for a prefix, words and \"texts\". These fields can be compared with a day: " + strings.Join(filter.DayNames(), ", ") + ". An error names the column.", MaxLength: filter.MaxBytes, Examples: []any{"due<today+7 & #home & !done | p1"}},
-	"?sort":                {Description: "Up to four of " + strings.Join(filter.SortNames(), ", ") + ", separated by commas. A - reverses one. Entries without a value come last. Titles are compared by their first 128 bytes.", Examples: []any{"due,-priority"}},
+	"?from":    {Description: "Only entries from this day on.", Format: "date"},
+	"?to":      {Description: "Only entries up to this day.", Format: "date"},
+	"?done":    {Type: truth, Description: "Only entries that are done (true) or open (false)."},
+	"?date":    {Description: "Only entries of this day.", Format: "date"},
+	"?overdue": {Type: truth, Description: "Only entries that are open and were due before now (true), or only the others (false)."},
+	"?due": {
+		Description: "Only entries due on a day. <, <=, =, !=, >= and > compare. " +
+			"A day is a date, today, tomorrow, yesterday or a weekday, and can have days (+7) or weeks (+1w) added.",
+		Examples: []any{"<=today+7"},
+	},
+	"?tag": {Description: "Only entries with this tag. Case and accents do not matter.", Examples: []any{"home"}},
+	"?priority": {
+		Description: "Only entries of this priority. <, <=, =, !=, >= and > compare. 0 finds those without one.",
+		Examples:    []any{"<=3"},
+	},
+	"?q": {
+		Description: "Only entries with this text in title, notes or tags. Case and accents do not matter.",
+		Examples:    []any{"oat milk"},
+	},
+	"?has": {
+		Description: "Only entries with all of these, separated by commas: " + strings.Join(filter.HasNames(), ", ") +
+			". sub means subtasks.",
+		Examples: []any{"notes,date"},
+	},
+	"?parent": {Description: "Only subtasks of this entry. 0 finds entries that are not subtasks.", Examples: []any{"0"}},
+	"?filter": {
+		Description: "Only entries that match this expression. " +
+			"Combine terms with ! (not), & or a space (and), | (or) and parentheses. " +
+			"Terms are done, open, overdue, today, due<today+7, date>=2026-11-28, " +
+			"p1, p<=3, #home, has:notes, no:date, parent:7, id<=20, key:gh-12, key:gh-* for a prefix, words and \"texts\". " +
+			"These fields can be compared with a day: " + strings.Join(filter.DayNames(), ", ") + ". An error names the column.",
+		MaxLength: filter.MaxBytes,
+		Examples:  []any{"due<today+7 & #home & !done | p1"},
+	},
+	"?sort": {
+		Description: "Up to four of " + strings.Join(filter.SortNames(), ", ") + ", separated by commas. " +
+			"A - reverses one. " +
+			"Entries without a value come last. " +
+			"Titles are compared by their first 128 bytes.",
+		Examples: []any{"due,-priority"},
+	},
 	"?fields":              {Description: "The fields to send, separated by commas. Default: all.", Examples: []any{"id,title"}},
 	"Outlook.tomorrow":     {Description: "How many are due tomorrow."},
 	"Outlook.this_week":    {Description: "How many are due after tomorrow, up to Sunday."},
@@ -96,7 +123,14 @@ func (req *request) choiceOf(where string, byKey bool) (*choice, error) {
 	if err != nil {
 		return nil, err
 	}
-	c := &choice{Query: plain, expr: q.expr(), order: param(q, "sort", nil, filter.ParseOrder), fields: param(q, "fields", nil, parseFields), zone: q.zone(), now: req.s.cfg.Now()}
+	c := &choice{
+		Query:  plain,
+		expr:   q.expr(),
+		order:  param(q, "sort", nil, filter.ParseOrder),
+		fields: param(q, "fields", nil, parseFields),
+		zone:   q.zone(),
+		now:    req.s.cfg.Now(),
+	}
 	if q.err != nil {
 		return nil, q.err
 	}
@@ -142,7 +176,10 @@ func parseFields(text string) ([]string, error) {
 			return nil, &todo.Invalid{Field: "fields", Reason: "cannot name key: use uid, which is the key of an entry"}
 		}
 		if !slices.Contains(entryFields, name) {
-			return nil, &todo.Invalid{Field: "fields", Reason: "must be names of fields of an entry like id,title,date, with commas between"}
+			return nil, &todo.Invalid{
+				Field:  "fields",
+				Reason: "must be names of fields of an entry like id,title,date, with commas between",
+			}
 		}
 		if slices.Contains(names[:i], name) {
 			return nil, &todo.Invalid{Field: "fields", Reason: "must name " + name + " once"}

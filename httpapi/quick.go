@@ -20,9 +20,13 @@ import (
 
 var quickRoutes = []route{
 	{http.MethodPost, "/v1/quick", accept(postQuick), nil, about{
-		id: "quick", who: person, does: "Read a to-do that was typed as one line, without adding it",
-		more: "No text is refused: what is not understood stays in the title, and `remarks` say why. Add the to-do by sending the same line as `quick`.",
-		body: api.Quick{Text: "Dentist 21/12 9am", TZ: "Europe/Berlin", Typed: api.Typed{DateOrder: "dmy"}}, fails: []api.Code{api.CodeVersion},
+		id:   "quick",
+		who:  person,
+		does: "Read a to-do that was typed as one line, without adding it",
+		more: "No text is refused: what is not understood stays in the title, and `remarks` say why. " +
+			"Add the to-do by sending the same line as `quick`.",
+		body:  api.Quick{Text: "Dentist 21/12 9am", TZ: "Europe/Berlin", Typed: api.Typed{DateOrder: "dmy"}},
+		fails: []api.Code{api.CodeVersion},
 		gives: api.QuickResult{Entry: api.NewEntry{Title: "Dentist", Date: "2018-12-21", More: api.More{Time: "09:00"}},
 			Parts: []api.QuickPart{{Text: "Dentist "}, {Text: "21/12", As: "date"}, {Text: " "}, {Text: "9am", As: "time"}}},
 	}},
@@ -31,17 +35,28 @@ var quickRoutes = []route{
 var quickWords = openapi.Words{
 	"Quick":       {Description: "A typed line."},
 	"QuickResult": {Description: "What a typed line means."},
-	"quick":       {Description: "The to-do as a person types it: title, date, time, repeat, reminder, #tags and p1 to p9 in one line. With it, tz in the body is that person's time zone, unless the query names one."},
-	"text":        {Description: "The line, or a part of it."},
-	"literal":     {Description: "Parts of the line that belong to the title, whatever they look like.", Items: &openapi.Schema{}},
-	"lang":        {Description: "The language of dates and repeats in the line. English is always read. es and fr need cluster version 4.", Enum: []any{"en", "de", "es", "fr"}},
-	"date_order":  {Description: "How the person writes 5/6. Without it such a date stays in the title.", Enum: []any{"dmy", "mdy", "ymd"}},
-	"at":          {Description: "When the line was typed; now if left out. Today and tomorrow are counted from it."},
-	"Quick.date":  {Description: "The date of the to-do, if it has one already. A repeat in the line begins there.", Format: "date"},
-	"Quick.tz":    {Description: "The time zone of the person who typed the line, by its IANA name; UTC if left out.", MaxLength: 64, Examples: []any{"Europe/Berlin"}},
-	"parts":       {Description: "The line in pieces. Joined, their texts are the line."},
-	"QuickPart":   {Description: "A piece of the line."},
-	"as":          {Description: "What the piece was read as; absent for title.", Enum: []any{"", "date", "time", "repeat", "tag", "priority", "remind"}},
+	"quick": {Description: "The to-do as a person types it: title, date, time, repeat, reminder, #tags and p1 to p9 in one line. " +
+		"With it, tz in the body is that person's time zone, unless the query names one."},
+	"text":    {Description: "The line, or a part of it."},
+	"literal": {Description: "Parts of the line that belong to the title, whatever they look like.", Items: &openapi.Schema{}},
+	"lang": {
+		Description: "The language of dates and repeats in the line. English is always read. es and fr need cluster version 4.",
+		Enum:        []any{"en", "de", "es", "fr"},
+	},
+	"date_order": {Description: "How the person writes 5/6. Without it such a date stays in the title.", Enum: []any{"dmy", "mdy", "ymd"}},
+	"at":         {Description: "When the line was typed; now if left out. Today and tomorrow are counted from it."},
+	"Quick.date": {Description: "The date of the to-do, if it has one already. A repeat in the line begins there.", Format: "date"},
+	"Quick.tz": {
+		Description: "The time zone of the person who typed the line, by its IANA name; UTC if left out.",
+		MaxLength:   64,
+		Examples:    []any{"Europe/Berlin"},
+	},
+	"parts":     {Description: "The line in pieces. Joined, their texts are the line."},
+	"QuickPart": {Description: "A piece of the line."},
+	"as": {
+		Description: "What the piece was read as; absent for title.",
+		Enum:        []any{"", "date", "time", "repeat", "tag", "priority", "remind"},
+	},
 }
 
 // postQuick parses a typed line without adding a to-do.

@@ -26,36 +26,80 @@ var (
 
 var reminderRoutes = []route{
 	{http.MethodGet, "/v1/reminders", getReminders, readParams, about{
-		id: "getReminders", who: person, does: "Read where you get reminders, and which come next",
-		how: reads, gives: api.Reminders{Targets: []api.Target{topic}, Next: []api.NextReminder{{List: "bob", ID: 1, Title: "Dentist", At: exampleTime, Date: "2018-12-19"}},
-			Failed: []api.FailedReminder{{Target: topic.ID, Titles: []string{"Dentist"}, Error: "it answered 500", GivenUp: exampleTime}}, Muted: []string{"work"}},
+		id:   "getReminders",
+		who:  person,
+		does: "Read where you get reminders, and which come next",
+		how:  reads,
+		gives: api.Reminders{
+			Targets: []api.Target{topic},
+			Next:    []api.NextReminder{{List: "bob", ID: 1, Title: "Dentist", At: exampleTime, Date: "2018-12-19"}},
+			Failed:  []api.FailedReminder{{Target: topic.ID, Titles: []string{"Dentist"}, Error: "it answered 500", GivenUp: exampleTime}},
+			Muted:   []string{"work"},
+		},
 	}},
 	{http.MethodPost, "/v1/reminders/targets", accept(postTarget), nil, about{
-		id: "addTarget", who: allLists, does: "Get reminders at one more place",
-		more: "A first message goes there at once, and `last_tried` and `last_error` of the target tell its result. A webhook may be an address of Slack, Discord or Gotify. A target that a token adds ends with that token. Reminders come from all lists that you see and have not muted. Each message has an ID that stays the same if it is sent again: `webhook-id`, `X-Sequence-ID` of ntfy, or `Message-ID`.",
-		how:  forwarded, body: api.NewTarget{Kind: "ntfy", Address: topic.Address}, gives: api.MadeTarget{Target: topic}, fails: []api.Code{api.CodeConflict},
+		id:   "addTarget",
+		who:  allLists,
+		does: "Get reminders at one more place",
+		more: "A first message goes there at once, and `last_tried` and `last_error` of the target tell its result. " +
+			"A webhook may be an address of Slack, Discord or Gotify. " +
+			"A target that a token adds ends with that token. " +
+			"Reminders come from all lists that you see and have not muted. " +
+			"Each message has an ID that stays the same if it is sent again: `webhook-id`, `X-Sequence-ID` of ntfy, or `Message-ID`.",
+		how:   forwarded,
+		body:  api.NewTarget{Kind: "ntfy", Address: topic.Address},
+		gives: api.MadeTarget{Target: topic},
+		fails: []api.Code{api.CodeConflict},
 	}},
 	{http.MethodDelete, "/v1/reminders/targets/{id}", accept(deleteTarget), nil, about{
-		id: "deleteTarget", who: allLists, does: "Get no more reminders at a place", how: forwarded, words: targetInPath, fails: []api.Code{api.CodeNotFound},
+		id:    "deleteTarget",
+		who:   allLists,
+		does:  "Get no more reminders at a place",
+		how:   forwarded,
+		words: targetInPath,
+		fails: []api.Code{api.CodeNotFound},
 	}},
 	{http.MethodPost, "/v1/reminders/targets/{id}/test", accept(testTarget), nil, about{
 		id: "testTarget", who: allLists, does: "Send a test message to a place",
-		more: "`last_tried` of the target is absent until the message was tried. A target that was turned off is turned on again. A target gets at most five messages a minute. Send no body.",
-		how:  forwarded, words: targetInPath, fails: []api.Code{api.CodeNotFound, api.CodeConflict, api.CodeVersion},
+		more: "`last_tried` of the target is absent until the message was tried. " +
+			"A target that was turned off is turned on again. " +
+			"A target gets at most five messages a minute. " +
+			"Send no body.",
+		how: forwarded, words: targetInPath, fails: []api.Code{api.CodeNotFound, api.CodeConflict, api.CodeVersion},
 	}},
 	{http.MethodPut, "/v1/reminders/targets/{id}/alerts", chooseAlerts(true), nil, about{
-		id: "startAlerts", who: allLists, does: "Get alerts about the cluster at a place", more: "Only admins get them. They are on by default for ntfy and mail.",
-		how: forwarded, words: targetInPath, fails: []api.Code{api.CodeNotFound, api.CodeVersion},
+		id:    "startAlerts",
+		who:   allLists,
+		does:  "Get alerts about the cluster at a place",
+		more:  "Only admins get them. They are on by default for ntfy and mail.",
+		how:   forwarded,
+		words: targetInPath,
+		fails: []api.Code{api.CodeNotFound, api.CodeVersion},
 	}},
 	{http.MethodDelete, "/v1/reminders/targets/{id}/alerts", chooseAlerts(false), nil, about{
-		id: "stopAlerts", who: allLists, does: "Get no alerts about the cluster at a place", how: forwarded, words: targetInPath, fails: []api.Code{api.CodeNotFound, api.CodeVersion},
+		id:    "stopAlerts",
+		who:   allLists,
+		does:  "Get no alerts about the cluster at a place",
+		how:   forwarded,
+		words: targetInPath,
+		fails: []api.Code{api.CodeNotFound, api.CodeVersion},
 	}},
 	{http.MethodPost, "/v1/reminders/retry", accept(postRetry), nil, about{
-		id: "retryReminders", who: allLists, does: "Send failed reminders again",
-		more: "A message is tried for a day, and then kept for 30 days.", how: forwarded, gives: api.Retried{Messages: 1}, fails: []api.Code{api.CodeNotFound, api.CodeConflict},
+		id:    "retryReminders",
+		who:   allLists,
+		does:  "Send failed reminders again",
+		more:  "A message is tried for a day, and then kept for 30 days.",
+		how:   forwarded,
+		gives: api.Retried{Messages: 1},
+		fails: []api.Code{api.CodeNotFound, api.CodeConflict},
 	}},
 	{http.MethodPut, "/v1/lists/{list}/mute", muteList(true), nil, about{
-		id: "muteList", who: reader, does: "Get no reminders of a list", more: "Others who see the list still get theirs.", how: forwarded, fails: []api.Code{api.CodeNotFound},
+		id:    "muteList",
+		who:   reader,
+		does:  "Get no reminders of a list",
+		more:  "Others who see the list still get theirs.",
+		how:   forwarded,
+		fails: []api.Code{api.CodeNotFound},
 	}},
 	{http.MethodDelete, "/v1/lists/{list}/mute", muteList(false), nil, about{
 		id: "unmuteList", who: reader, does: "Get the reminders of a list again", how: forwarded, fails: []api.Code{api.CodeNotFound},
@@ -63,23 +107,29 @@ var reminderRoutes = []route{
 }
 
 var reminderWords = openapi.Words{
-	"BatchChange.reminder":  {Description: "Of the op reminder: when it rang, and the date that it reminds of."},
-	"Alarm.at":              {Description: "When the reminder was due, in UTC. It rings later if the cluster had no leader then."},
-	"Alarm.date":            {Description: "The date of the entry that it reminds of. A repeating entry also rings at its later dates."},
-	"targets":               {Description: "The places at which you get reminders.", MaxItems: fsm.MaxTargets},
-	"Reminders.next":        {Description: "The next reminders, at most 20.", MaxItems: nextReminders},
-	"Reminders.failed":      {Description: "Messages that did not arrive within a day, the oldest first. The newest 1,000 of all people are kept, for 30 days."},
-	"muted":                 {Description: "The lists of which you get no reminders."},
-	"utc":                   {Description: "Lists without a time zone. Their reminders ring in UTC until the owner sets `tz` of the list or of their preferences."},
-	"push_key":              {Description: "The public key with which a browser subscribes to Web Push."},
-	"Target":                {Description: "A place at which somebody gets reminders."},
-	"Target.id":             {Type: openapi.Types{"string"}, Description: "Identifies the target."},
-	"MadeTarget.id":         {Type: openapi.Types{"string"}, Description: "Identifies the target."},
-	"kind":                  {Description: "How messages are sent there.", Enum: []any{"webhook", "ntfy", "mail", "push"}},
-	"address":               {Description: "A URL or a mail address."},
-	"alerts":                {Description: "The target gets alerts about the cluster. Only `GET /v1/reminders` reports this."},
-	"off":                   {Description: "Why nothing is sent there any more. Absent while the target is on."},
-	"NewTarget.secret":      {Description: "For mail the server, as in smtps://USER:PASSWORD@smtp.example.org. For ntfy an access token, if the topic needs one. For a webhook the key that signs it (Standard Webhooks); by default a new one. For push the keys p256dh and auth, with a space between them. No answer ever has it."},
+	"BatchChange.reminder": {Description: "Of the op reminder: when it rang, and the date that it reminds of."},
+	"Alarm.at":             {Description: "When the reminder was due, in UTC. It rings later if the cluster had no leader then."},
+	"Alarm.date":           {Description: "The date of the entry that it reminds of. A repeating entry also rings at its later dates."},
+	"targets":              {Description: "The places at which you get reminders.", MaxItems: fsm.MaxTargets},
+	"Reminders.next":       {Description: "The next reminders, at most 20.", MaxItems: nextReminders},
+	"Reminders.failed": {Description: "Messages that did not arrive within a day, the oldest first. " +
+		"The newest 1,000 of all people are kept, for 30 days."},
+	"muted": {Description: "The lists of which you get no reminders."},
+	"utc": {Description: "Lists without a time zone. " +
+		"Their reminders ring in UTC until the owner sets `tz` of the list or of their preferences."},
+	"push_key":      {Description: "The public key with which a browser subscribes to Web Push."},
+	"Target":        {Description: "A place at which somebody gets reminders."},
+	"Target.id":     {Type: openapi.Types{"string"}, Description: "Identifies the target."},
+	"MadeTarget.id": {Type: openapi.Types{"string"}, Description: "Identifies the target."},
+	"kind":          {Description: "How messages are sent there.", Enum: []any{"webhook", "ntfy", "mail", "push"}},
+	"address":       {Description: "A URL or a mail address."},
+	"alerts":        {Description: "The target gets alerts about the cluster. Only `GET /v1/reminders` reports this."},
+	"off":           {Description: "Why nothing is sent there any more. Absent while the target is on."},
+	"NewTarget.secret": {Description: "For mail the server, as in smtps://USER:PASSWORD@smtp.example.org. " +
+		"For ntfy an access token, if the topic needs one. " +
+		"For a webhook the key that signs it (Standard Webhooks); by default a new one. " +
+		"For push the keys p256dh and auth, with a space between them. " +
+		"No answer ever has it."},
 	"MadeTarget.secret":     {Description: "The new key that signs the webhooks. It is shown only once."},
 	"NextReminder.at":       {Description: "When it rings, in UTC."},
 	"NextReminder.date":     {Description: "The date of the entry that it reminds of."},
@@ -87,11 +137,18 @@ var reminderWords = openapi.Words{
 	"titles":                {Description: "The titles of the entries in the message."},
 	"FailedReminder.error":  {Description: "What went wrong at the last attempt."},
 	"given_up":              {Description: "When the message was given up, in UTC."},
-	"Retried.left":          {Description: "How many stay, because their targets have had five messages in this minute. Ask again in a minute."},
-	"messages":              {Description: "How many messages are sent again."},
-	"default_remind": {Description: "Your reminder for to-dos with a time, as a duration. It applies to a `quick` line without `remind`. It needs cluster version 2. " +
-		"From version 4, an add or a patch without `remind` can send `Prefer: default-reminder`. An open entry without reminders then gets its assignee's default " +
-		"when its time or its assignee is new, also by a turn. A new time falls back to the sender's default.", Examples: []any{"-PT15M"}},
+	"Retried.left": {Description: "How many stay, because their targets have had five messages in this minute. " +
+		"Ask again in a minute."},
+	"messages": {Description: "How many messages are sent again."},
+	"default_remind": {
+		Description: "Your reminder for to-dos with a time, as a duration. " +
+			"It applies to a `quick` line without `remind`. " +
+			"It needs cluster version 2. " +
+			"From version 4, an add or a patch without `remind` can send `Prefer: default-reminder`. " +
+			"An open entry without reminders then gets its assignee's default " +
+			"when its time or its assignee is new, also by a turn. A new time falls back to the sender's default.",
+		Examples: []any{"-PT15M"},
+	},
 	"keep_days":              {Description: "How many days deleted entries and lists stay in the trash."},
 	"last_tried":             {Description: "When a message was last sent there, in UTC. Absent before the first attempt has ended."},
 	"last_error":             {Description: "Why that message did not arrive. Absent if it did."},
@@ -113,7 +170,13 @@ const (
 
 // getReminders sends the caller's targets and their upcoming and failed reminders.
 var getReminders = view(func(req *request, r *server.Reading) (api.Reminders, error) {
-	out := api.Reminders{Targets: []api.Target{}, Next: []api.NextReminder{}, Failed: []api.FailedReminder{}, Muted: []string{}, PushKey: deliver.PublicPushKey(r.View, req.s.cfg.Now())}
+	out := api.Reminders{
+		Targets: []api.Target{},
+		Next:    []api.NextReminder{},
+		Failed:  []api.FailedReminder{},
+		Muted:   []string{},
+		PushKey: deliver.PublicPushKey(r.View, req.s.cfg.Now()),
+	}
 	for _, t := range r.Targets() {
 		one := wireTarget(&t)
 		one.Alerts = r.Version() >= alertsVersion && r.GetsAlerts(&t)
@@ -121,10 +184,20 @@ var getReminders = view(func(req *request, r *server.Reading) (api.Reminders, er
 		out.Targets = append(out.Targets, one)
 	}
 	for _, m := range r.Undelivered() {
-		out.Failed = append(out.Failed, api.FailedReminder{Target: m.Target, Titles: titlesIn(&m), Error: m.Error, GivenUp: time.UnixMilli(m.Next).UTC()})
+		out.Failed = append(out.Failed, api.FailedReminder{
+			Target:  m.Target,
+			Titles:  titlesIn(&m),
+			Error:   m.Error,
+			GivenUp: time.UnixMilli(m.Next).UTC(),
+		})
 	}
 	for _, m := range r.Postponed(waitingReminders) {
-		out.Waiting = append(out.Waiting, api.WaitingReminder{Target: m.Target, Titles: titlesIn(&m), Error: m.Error, NextTry: time.UnixMilli(m.Next).UTC()})
+		out.Waiting = append(out.Waiting, api.WaitingReminder{
+			Target:  m.Target,
+			Titles:  titlesIn(&m),
+			Error:   m.Error,
+			NextTry: time.UnixMilli(m.Next).UTC(),
+		})
 	}
 	if out.PushKey != "" {
 		address := r.ClusterAddress().URL
@@ -172,7 +245,13 @@ func addNext(out *api.Reminders, r *server.Reading, l *todo.List, left *int) {
 			return *left > 0
 		}
 		if a, ok := alarm.Next(e, m, clock); ok {
-			next = append(next, api.NextReminder{List: l.Name, ID: e.ID, Title: strings.Clone(e.Title), At: time.UnixMilli(a.At).UTC(), Date: strings.Clone(a.Date)})
+			next = append(next, api.NextReminder{
+				List:  l.Name,
+				ID:    e.ID,
+				Title: strings.Clone(e.Title),
+				At:    time.UnixMilli(a.At).UTC(),
+				Date:  strings.Clone(a.Date),
+			})
 			floats = floats || a.Wall != 0
 		}
 		if len(next) >= 2*nextReminders {
@@ -195,7 +274,15 @@ func earliest(next []api.NextReminder) []api.NextReminder {
 }
 
 func wireTarget(t *fsm.Target) api.Target {
-	out := api.Target{ID: t.ID, Kind: t.Kind, Address: t.Address, Since: time.UnixMilli(t.Made).UTC(), Off: t.Off, LastError: t.Error, Notices: t.Notices}
+	out := api.Target{
+		ID:        t.ID,
+		Kind:      t.Kind,
+		Address:   t.Address,
+		Since:     time.UnixMilli(t.Made).UTC(),
+		Off:       t.Off,
+		LastError: t.Error,
+		Notices:   t.Notices,
+	}
 	if t.Tried != 0 {
 		out.LastTried = time.UnixMilli(t.Tried).UTC()
 	}

@@ -16,19 +16,33 @@ import (
 
 var sectionRoutes = []route{
 	{http.MethodPost, "/v1/lists/{list}/sections", postSection, nil, about{
-		id: "addSection", who: writer, does: "Add a section after the others",
-		more: "If the list has the section already, also in another case, nothing changes. It needs cluster version 3.",
-		how:  writes | tagged, body: api.NewSection{Name: "Dairy"}, gives: exampleList, fails: []api.Code{api.CodeNotFound, api.CodeVersion},
+		id:    "addSection",
+		who:   writer,
+		does:  "Add a section after the others",
+		more:  "If the list has the section already, also in another case, nothing changes. It needs cluster version 3.",
+		how:   writes | tagged,
+		body:  api.NewSection{Name: "Dairy"},
+		gives: exampleList,
+		fails: []api.Code{api.CodeNotFound, api.CodeVersion},
 	}},
 	{http.MethodPost, "/v1/lists/{list}/sections/{name}/place", placeSection, []string{"at"}, about{
-		id: "placeSection", who: writer, does: "Move a section next to another",
-		more: "The other sections keep their order. 409 means that the list lacks one of the two. It needs cluster version 3.",
-		how:  writes | tagged, body: api.SectionPlace{Before: "Fruit"}, gives: exampleList, words: sectionInPath, fails: []api.Code{api.CodeNotFound, api.CodeVersion},
+		id:    "placeSection",
+		who:   writer,
+		does:  "Move a section next to another",
+		more:  "The other sections keep their order. 409 means that the list lacks one of the two. It needs cluster version 3.",
+		how:   writes | tagged,
+		body:  api.SectionPlace{Before: "Fruit"},
+		gives: exampleList,
+		words: sectionInPath,
+		fails: []api.Code{api.CodeNotFound, api.CodeVersion},
 	}},
 	{http.MethodPatch, "/v1/lists/{list}/sections/{name}", patchSection, nil, about{
 		id: "renameSection", who: writer, does: "Rename a section",
-		more: "The list and its entries, open or done, get the new name in one change that can be undone. A section with more than 999 entries is refused with 409. If the list has a section with the new name, the two merge. Entries in the trash keep the old name.",
-		how:  writes | tagged, body: api.SectionPatch{Name: "Cheese"}, gives: exampleList, words: sectionInPath,
+		more: "The list and its entries, open or done, get the new name in one change that can be undone. " +
+			"A section with more than 999 entries is refused with 409. " +
+			"If the list has a section with the new name, the two merge. " +
+			"Entries in the trash keep the old name.",
+		how: writes | tagged, body: api.SectionPatch{Name: "Cheese"}, gives: exampleList, words: sectionInPath,
 		fails: []api.Code{api.CodeNotFound, api.CodeVersion},
 	}},
 	{http.MethodDelete, "/v1/lists/{list}/sections/{name}", deleteSection, nil, about{
@@ -38,18 +52,36 @@ var sectionRoutes = []route{
 	}},
 }
 
-var sectionInPath = openapi.Words{"name": {Description: "The name of a section.", MinLength: 1, MaxLength: todo.MaxSection, Examples: []any{"Dairy"}}}
+var sectionInPath = openapi.Words{"name": {
+	Description: "The name of a section.",
+	MinLength:   1,
+	MaxLength:   todo.MaxSection,
+	Examples:    []any{"Dairy"},
+}}
 
 // sectionWords is the part of the glossary about the sections of a list.
 var sectionWords = openapi.Words{
-	"sections": {Description: "The names of its sections, in order. Entries may name other sections too: clients show those last. It needs cluster version 2.",
+	"sections": {Description: "The names of its sections, in order. " +
+		"Entries may name other sections too: clients show those last. " +
+		"It needs cluster version 2.",
 		MaxItems: todo.MaxSections, Items: &openapi.Schema{MinLength: 1, MaxLength: todo.MaxSection}},
-	"List.view":           {Description: "board if clients show the sections as columns by default. Absent for a plain list."},
-	"ListPatch.view":      {Description: "How clients show the list by default. It needs cluster version 2.", Enum: []any{api.ViewList, api.ViewBoard}},
-	"NewSection.name":     {Description: "No control characters, not . or .., no space at either end.", MinLength: 1, MaxLength: todo.MaxSection},
+	"List.view": {Description: "board if clients show the sections as columns by default. Absent for a plain list."},
+	"ListPatch.view": {
+		Description: "How clients show the list by default. It needs cluster version 2.",
+		Enum:        []any{api.ViewList, api.ViewBoard},
+	},
+	"NewSection.name": {
+		Description: "No control characters, not . or .., no space at either end.",
+		MinLength:   1,
+		MaxLength:   todo.MaxSection,
+	},
 	"SectionPlace.before": {Description: "Directly before this section.", MaxLength: todo.MaxSection},
 	"SectionPlace.after":  {Description: "Directly after this section.", MaxLength: todo.MaxSection},
-	"SectionPatch.name":   {Description: "The new name. No control characters, not . or .., no space at either end.", MinLength: 1, MaxLength: todo.MaxSection},
+	"SectionPatch.name": {
+		Description: "The new name. No control characters, not . or .., no space at either end.",
+		MinLength:   1,
+		MaxLength:   todo.MaxSection,
+	},
 }
 
 func postSection(req *request) error {
@@ -72,7 +104,10 @@ func placeSection(req *request) error {
 	if err != nil {
 		return err
 	}
-	return req.changeList(http.StatusOK, todo.Op{Kind: todo.PatchList, Listing: &todo.SectionPlace{Name: name, Before: in.Before, After: in.After}})
+	return req.changeList(http.StatusOK, todo.Op{
+		Kind:    todo.PatchList,
+		Listing: &todo.SectionPlace{Name: name, Before: in.Before, After: in.After},
+	})
 }
 
 // sectionInPath returns the name of the section in the path, in its stored form.
@@ -120,7 +155,10 @@ func (req *request) renameSection(to string) (res fsm.Result, err error) {
 	if err != nil {
 		return res, err
 	}
-	s := &sectionRename{server: req.s, list: todo.Op{Kind: todo.PatchList, List: req.list, Section: &todo.SectionChange{From: from, To: to}}}
+	s := &sectionRename{
+		server: req.s,
+		list:   todo.Op{Kind: todo.PatchList, List: req.list, Section: &todo.SectionChange{From: from, To: to}},
+	}
 	if s.list.If, err = conditions(req.r.Header); err != nil {
 		return res, err
 	}
@@ -130,7 +168,8 @@ func (req *request) renameSection(to string) (res fsm.Result, err error) {
 	}
 	req.choose = s.choose
 	// A missing section is reported last: a retry finds none either, and must get the result under its idempotency key.
-	if res, err = req.write(todo.Command{Choice: choice}); err == nil && !s.found && !res.Elided && !(todo.Decision{Items: res.Items}).Changed() {
+	if res, err = req.write(todo.Command{Choice: choice}); err == nil && !s.found && !res.Elided &&
+		!(todo.Decision{Items: res.Items}).Changed() {
 		req.applied = false
 		return res, problem.New(api.CodeNotFound, "the list has no section %q", from)
 	}
@@ -161,7 +200,8 @@ func (s *sectionRename) choose(ctx context.Context, r *server.Reading, cmd *todo
 	case ctx.Err() != nil:
 		return problem.New(api.CodeOverloaded, "there was not enough time to search the whole list: try again, or allow more time")
 	case len(cmd.Ops) > todo.MaxBatch:
-		return problem.New(api.CodeConflict, "the section has more than %d to-dos, open and done: delete some, or move them to another section first", todo.MaxBatch-1)
+		return problem.New(api.CodeConflict,
+			"the section has more than %d to-dos, open and done: delete some, or move them to another section first", todo.MaxBatch-1)
 	}
 	return nil
 }

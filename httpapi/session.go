@@ -32,8 +32,13 @@ var sessionRoutes = []route{
 		id: "signOut", who: person, does: "End the session or token of this request", how: forwarded,
 	}},
 	{http.MethodPut, "/v1/session/password", accept(putPassword), nil, about{
-		id: "changePassword", who: self, does: "Change your password", more: "Your other sessions end. Tokens stay valid.",
-		how: forwarded, body: api.NewPassword{Old: "correct horse battery staple", New: "four other words here"}, fails: []api.Code{api.CodeLocked, api.CodeConflict},
+		id:    "changePassword",
+		who:   self,
+		does:  "Change your password",
+		more:  "Your other sessions end. Tokens stay valid.",
+		how:   forwarded,
+		body:  api.NewPassword{Old: "correct horse battery staple", New: "four other words here"},
+		fails: []api.Code{api.CodeLocked, api.CodeConflict},
 	}},
 	{http.MethodPost, "/v1/session/token", accept(postPageToken), nil, about{
 		id: "makePageToken", who: session, does: "Make a token with which the web page continues at another node",
@@ -41,9 +46,15 @@ var sessionRoutes = []route{
 		gives: api.PageToken{Token: "tdp_4QK7_1798106400_9f86d081884c7d65", Ends: exampleTime},
 	}},
 	{http.MethodPost, "/v1/welcome", accept(postWelcome), nil, about{
-		id: "useLink", who: anyone, does: "Choose a password with a one-time link, and sign in",
-		more: "Without a password the answer says whose link it is, and the link stays unused. A person who has never signed in also gets the `invitation`, and may choose a `display_name`.",
-		how:  forwarded, body: api.Welcome{Code: "mfrggzdfmy2tqnrzgezdgnbvgy", Password: "correct horse battery staple"}, gives: api.Session{Person: &ann}, fails: []api.Code{api.CodeGone, api.CodeConflict, api.CodeForbidden, api.CodeVersion},
+		id:   "useLink",
+		who:  anyone,
+		does: "Choose a password with a one-time link, and sign in",
+		more: "Without a password the answer says whose link it is, and the link stays unused. " +
+			"A person who has never signed in also gets the `invitation`, and may choose a `display_name`.",
+		how:   forwarded,
+		body:  api.Welcome{Code: "mfrggzdfmy2tqnrzgezdgnbvgy", Password: "correct horse battery staple"},
+		gives: api.Session{Person: &ann},
+		fails: []api.Code{api.CodeGone, api.CodeConflict, api.CodeForbidden, api.CodeVersion},
 	}},
 }
 
@@ -89,7 +100,15 @@ func (req *request) isSecure() bool {
 }
 
 func (req *request) setCookie(suffix, value string, lasts time.Duration) {
-	c := http.Cookie{Name: req.cookieName(suffix), Value: value, Path: "/", MaxAge: int(lasts.Seconds()), HttpOnly: true, Secure: req.isSecure(), SameSite: http.SameSiteLaxMode}
+	c := http.Cookie{
+		Name:     req.cookieName(suffix),
+		Value:    value,
+		Path:     "/",
+		MaxAge:   int(lasts.Seconds()),
+		HttpOnly: true,
+		Secure:   req.isSecure(),
+		SameSite: http.SameSiteLaxMode,
+	}
 	if lasts == 0 {
 		c.MaxAge = -1 // deletes it
 	}
@@ -131,7 +150,8 @@ func (req *request) checkPassword(name string, who *fsm.Person, password string)
 	}
 	if !right {
 		req.s.metrics.signIns.WithLabelValues("wrong").Inc()
-		req.s.log.Warn("refused a wrong name or password", "client", attempt.Network) // the name may be a password typed into the wrong field
+		// the name may be a password typed into the wrong field
+		req.s.log.Warn("refused a wrong name or password", "client", attempt.Network)
 		return errBadCredentials
 	}
 	attempt.Right = true
@@ -180,7 +200,10 @@ func (req *request) hashPassword(ctx context.Context, password string) (string, 
 	case ctx.Err() != nil:
 		return "", errSignIns
 	case err != nil:
-		return "", &todo.Invalid{Field: "password", Reason: "must have 8 to 256 characters: several words are easy to remember and hard to guess"}
+		return "", &todo.Invalid{
+			Field:  "password",
+			Reason: "must have 8 to 256 characters: several words are easy to remember and hard to guess",
+		}
 	}
 	return hash, nil
 }
@@ -332,5 +355,6 @@ func device(agent string) string {
 		}
 		return usual
 	}
-	return find("browser", "Firefox/", "Edg/", "Chrome/", "Safari/") + " on " + find("another system", "Android", "iPhone", "iPad", "Windows", "Mac", "Linux")
+	return find("browser", "Firefox/", "Edg/", "Chrome/", "Safari/") + " on " +
+		find("another system", "Android", "iPhone", "iPad", "Windows", "Mac", "Linux")
 }

@@ -20,21 +20,49 @@ import (
 
 var settingRoutes = []route{
 	{http.MethodGet, "/v1/cluster/settings", getSettings, readParams, about{
-		id: "getSettings", who: admin, does: "Read the settings of the cluster", how: reads, gives: api.Settings{TrashDays: 30, EventsMiB: 128},
+		id:    "getSettings",
+		who:   admin,
+		does:  "Read the settings of the cluster",
+		how:   reads,
+		gives: api.Settings{TrashDays: 30, EventsMiB: 128},
 	}},
 	{http.MethodPatch, "/v1/cluster/settings", accept(patchSettings), nil, about{
-		id: "patchSettings", who: admin, does: "Change the settings of the cluster", more: "Settings that you leave out stay as they are.",
-		how: forwarded, body: patch{"SettingsPatch", api.Settings{}, map[string]any{"trash_days": 90}}, gives: api.Settings{TrashDays: 90, EventsMiB: 128}, fails: []api.Code{api.CodeVersion, api.CodeClock, api.CodeStorage},
+		id:    "patchSettings",
+		who:   admin,
+		does:  "Change the settings of the cluster",
+		more:  "Settings that you leave out stay as they are.",
+		how:   forwarded,
+		body:  patch{"SettingsPatch", api.Settings{}, map[string]any{"trash_days": 90}},
+		gives: api.Settings{TrashDays: 90, EventsMiB: 128},
+		fails: []api.Code{api.CodeVersion, api.CodeClock, api.CodeStorage},
 	}},
 }
 
 var settingWords = openapi.Words{
-	"trash_days":    {Description: "How many days deleted entries and lists stay in the trash.", Minimum: openapi.Int(1), Maximum: openapi.Int(todo.MaxTrashDays)},
-	"quota_mib":     {Description: "How many MiB the lists of each person may hold, with their trash. Absent or 0: no quota. It applies only with accounts.", Maximum: openapi.Int(todo.MaxQuotaMiB)},
-	"alert_after":   {Description: "How long a node is down before admins get an alert, from 1s to 168h. Absent or empty: 5m."},
-	"push_contact":  {Description: "A mailto: or https: address at which push services can reach the operator. Absent or empty: none."},
-	"heartbeat_url": {Description: "An http or https address of an outside monitor, of at most 2048 bytes. The leader sends GET to it each minute while the cluster accepts writes. A first GET must succeed before it is stored. Absent or empty: none."},
-	"events_mib":    {Description: "How many MiB of changes are kept for clients that follow them. The last 1,000 changes are always kept, and none longer than 24 hours. A lower value takes effect with the next changes.", Minimum: openapi.Int(1), Maximum: openapi.Int(todo.MaxEventsMiB)},
+	"trash_days": {
+		Description: "How many days deleted entries and lists stay in the trash.",
+		Minimum:     openapi.Int(1),
+		Maximum:     openapi.Int(todo.MaxTrashDays),
+	},
+	"quota_mib": {
+		Description: "How many MiB the lists of each person may hold, with their trash. " +
+			"Absent or 0: no quota. " +
+			"It applies only with accounts.",
+		Maximum: openapi.Int(todo.MaxQuotaMiB),
+	},
+	"alert_after":  {Description: "How long a node is down before admins get an alert, from 1s to 168h. Absent or empty: 5m."},
+	"push_contact": {Description: "A mailto: or https: address at which push services can reach the operator. Absent or empty: none."},
+	"heartbeat_url": {Description: "An http or https address of an outside monitor, of at most 2048 bytes. " +
+		"The leader sends GET to it each minute while the cluster accepts writes. " +
+		"A first GET must succeed before it is stored. " +
+		"Absent or empty: none."},
+	"events_mib": {
+		Description: "How many MiB of changes are kept for clients that follow them. " +
+			"The last 1,000 changes are always kept, and none longer than 24 hours. " +
+			"A lower value takes effect with the next changes.",
+		Minimum: openapi.Int(1),
+		Maximum: openapi.Int(todo.MaxEventsMiB),
+	},
 }
 
 // textSettings are the named settings of the cluster that the API has as text.
@@ -44,7 +72,8 @@ var textSettings = []struct {
 	valid func(string) bool
 	must  string
 }{
-	{fsm.SettingAlertAfter, func(s *api.Settings) **string { return &s.AlertAfter }, validAlertDelay, "must be a duration from 1s to 168h, such as 5m"},
+	{fsm.SettingAlertAfter, func(s *api.Settings) **string { return &s.AlertAfter }, validAlertDelay,
+		"must be a duration from 1s to 168h, such as 5m"},
 	{fsm.SettingPushContact, func(s *api.Settings) **string { return &s.PushContact }, validPushContact,
 		"must be a mailto: or https: address in a public domain, of at most 255 bytes, such as mailto:ann@example.org"},
 	{fsm.SettingHeartbeatURL, func(s *api.Settings) **string { return &s.HeartbeatURL }, validHeartbeatURL,
@@ -58,7 +87,8 @@ func validAlertDelay(text string) bool {
 
 func validHeartbeatURL(text string) bool {
 	u, err := url.Parse(text)
-	return err == nil && len(text) <= 2048 && !strings.Contains(text, " ") && (u.Scheme == "http" || u.Scheme == "https") && u.Hostname() != ""
+	return err == nil && len(text) <= 2048 && !strings.Contains(text, " ") &&
+		(u.Scheme == "http" || u.Scheme == "https") && u.Hostname() != ""
 }
 
 // validPushContact checks the subject of a VAPID token (RFC 8292, section 2.1).
@@ -96,7 +126,10 @@ func settingsOf(v *fsm.View) api.Settings {
 func namedChanges(in *api.Settings) (changes []fsm.SetSetting, err error) {
 	if mib := in.AttachmentsMiB; mib != nil {
 		if *mib > todo.MaxAttachmentsMiB {
-			return nil, &todo.Invalid{Field: fsm.SettingAttachments, Reason: "must be a whole number up to " + strconv.Itoa(todo.MaxAttachmentsMiB) + ", or 0 to refuse uploads"}
+			return nil, &todo.Invalid{
+				Field:  fsm.SettingAttachments,
+				Reason: "must be a whole number up to " + strconv.Itoa(todo.MaxAttachmentsMiB) + ", or 0 to refuse uploads",
+			}
 		}
 		changes = append(changes, fsm.SetSetting{Name: fsm.SettingAttachments, Value: strconv.FormatUint(*mib, 10)})
 	}
@@ -106,7 +139,10 @@ func namedChanges(in *api.Settings) (changes []fsm.SetSetting, err error) {
 	case *quota == 0:
 		changes = append(changes, fsm.SetSetting{Name: fsm.SettingQuota})
 	case *quota > todo.MaxQuotaMiB:
-		return nil, &todo.Invalid{Field: fsm.SettingQuota, Reason: "must be a whole number up to " + strconv.Itoa(todo.MaxQuotaMiB) + ", or 0 for no quota"}
+		return nil, &todo.Invalid{
+			Field:  fsm.SettingQuota,
+			Reason: "must be a whole number up to " + strconv.Itoa(todo.MaxQuotaMiB) + ", or 0 for no quota",
+		}
 	default:
 		changes = append(changes, fsm.SetSetting{Name: fsm.SettingQuota, Value: strconv.FormatUint(*quota, 10)})
 	}
@@ -143,7 +179,10 @@ func (req *request) tryMonitor(to *string) error {
 	ctx, cancel := context.WithTimeout(req.r.Context(), req.s.cfg.RequestTimeout)
 	defer cancel()
 	if err := req.s.cfg.TryMonitor(ctx, *to); err != nil {
-		return &todo.Invalid{Field: fsm.SettingHeartbeatURL, Reason: "must be the address of a monitor that takes a first beat, but this one failed: " + err.Error()}
+		return &todo.Invalid{
+			Field:  fsm.SettingHeartbeatURL,
+			Reason: "must be the address of a monitor that takes a first beat, but this one failed: " + err.Error(),
+		}
 	}
 	return nil
 }

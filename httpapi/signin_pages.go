@@ -12,8 +12,18 @@ import (
 
 var signInPageRoutes = []route{
 	{http.MethodGet, "/signin", getSignIn, nil, about{id: "getSignInPage", who: anyone, does: "The page to sign in", gives: webPage}},
-	{http.MethodGet, "/welcome", getWelcome, nil, about{id: "getWelcomePage", who: anyone, does: "The page of a one-time link", gives: webPage}},
-	{http.MethodGet, "/first-account", getFirstAccount, nil, about{id: "getFirstAccountPage", who: anyone, does: "The page that creates the first account", gives: webPage}},
+	{http.MethodGet, "/welcome", getWelcome, nil, about{
+		id:    "getWelcomePage",
+		who:   anyone,
+		does:  "The page of a one-time link",
+		gives: webPage,
+	}},
+	{http.MethodGet, "/first-account", getFirstAccount, nil, about{
+		id:    "getFirstAccountPage",
+		who:   anyone,
+		does:  "The page that creates the first account",
+		gives: webPage,
+	}},
 }
 
 // signInPages has the pages for people who are not signed in yet.

@@ -19,9 +19,17 @@ var syncParams = []string{"cursor", "limit", "consistency"}
 
 var syncRoutes = []route{
 	{http.MethodGet, "/v1/lists/{list}/sync", syncList, syncParams, about{
-		id: "syncList", who: reader, does: "Read what changed in a list since the last call",
-		more: "Without a cursor the answer has all entries, in pages. Every answer has the cursor for the next call. An entry is sent as it is now, however often it changed.\n\nA page ends with the change that reaches `limit`, so it can be longer. A cursor that is too old, or from before a restore, is answered with 410: start again without one. Renaming the list does not matter.",
-		how:  reads, gives: api.Synced{List: "bob", Rev: 42, Entries: []api.Entry{dentist}, Gone: []uint64{2}, Cursor: "AQfKc0mDPWpc3gAzLjQy"},
+		id:   "syncList",
+		who:  reader,
+		does: "Read what changed in a list since the last call",
+		more: "Without a cursor the answer has all entries, in pages. " +
+			"Every answer has the cursor for the next call. " +
+			"An entry is sent as it is now, however often it changed.\n\n" +
+			"A page ends with the change that reaches `limit`, so it can be longer. " +
+			"A cursor that is too old, or from before a restore, is answered with 410: start again without one. " +
+			"Renaming the list does not matter.",
+		how:   reads,
+		gives: api.Synced{List: "bob", Rev: 42, Entries: []api.Entry{dentist}, Gone: []uint64{2}, Cursor: "AQfKc0mDPWpc3gAzLjQy"},
 		words: openapi.Words{"?cursor": {Description: "The cursor of the previous answer."}},
 	}},
 }
@@ -31,8 +39,11 @@ var syncWords = openapi.Words{
 	"Synced.entries": {Description: "Entries that changed since the cursor, as they are now. With reset, all entries."},
 	"reset":          {Description: "Drop what you have of the list: this answer starts again from the beginning."},
 	"gone":           {Description: "The ids of entries that no longer exist."},
-	"gone_keys":      {Description: "The keys of deleted and moved entries. A key that the list has again is left out.", Items: &openapi.Schema{}},
-	"cursor":         {Description: "Send it with the next call. It is opaque."},
+	"gone_keys": {
+		Description: "The keys of deleted and moved entries. A key that the list has again is left out.",
+		Items:       &openapi.Schema{},
+	},
+	"cursor": {Description: "Send it with the next call. It is opaque."},
 }
 
 // syncPoint is a client's sync position: the list with internal number num, as of rev. A nonzero id means that the initial

@@ -16,23 +16,43 @@ import (
 
 var (
 	phone       = api.Credential{ID: "3f2a9c1d5b7e8f60", Name: "phone", Token: true, Since: exampleTime, Used: exampleTime}
-	tokenInPath = openapi.Words{"id": {Description: "The id of a session or token.", MinLength: 1, MaxLength: 16, Examples: []any{"3f2a9c1d5b7e8f60"}}}
+	tokenInPath = openapi.Words{"id": {
+		Description: "The id of a session or token.",
+		MinLength:   1,
+		MaxLength:   16,
+		Examples:    []any{"3f2a9c1d5b7e8f60"},
+	}}
 )
 
 var tokenRoutes = []route{
 	{http.MethodGet, "/v1/tokens", getTokens, readParams, about{
-		id: "listTokens", who: self, does: "Read your sessions and tokens", how: reads, gives: api.Credentials{Tokens: []api.Credential{phone}},
+		id:    "listTokens",
+		who:   self,
+		does:  "Read your sessions and tokens",
+		how:   reads,
+		gives: api.Credentials{Tokens: []api.Credential{phone}},
 	}},
 	{http.MethodPost, "/v1/tokens", accept(postCredential), nil, about{
-		id: "newToken", who: self, does: "Make a token for a program",
-		more: "Programs send it as `Authorization: Bearer`, or as the password if they only know names and passwords. It is shown once. A token cannot make tokens, people or shares.\n\n" +
+		id:   "newToken",
+		who:  self,
+		does: "Make a token for a program",
+		more: "Programs send it as `Authorization: Bearer`, or as the password if they only know names and passwords. " +
+			"It is shown once. " +
+			"A token cannot make tokens, people or shares.\n\n" +
 			"A person has at most 100 tokens; a further one is refused. Of more than 100 sessions, the least recently used ends.\n\n" +
 			"A token with `lists` can neither see nor change targets, failed reminders and saved filters, and changes no preferences.",
-		how: forwarded, body: api.NewCredential{Name: "phone", ReadOnly: true, Lists: []string{"bob"}, Days: 90}, gives: api.Token{Token: "tdd_mfrggzdfmy2tqnrzgezdgnbvgyqk4x7a", ID: phone.ID},
+		how:   forwarded,
+		body:  api.NewCredential{Name: "phone", ReadOnly: true, Lists: []string{"bob"}, Days: 90},
+		gives: api.Token{Token: "tdd_mfrggzdfmy2tqnrzgezdgnbvgyqk4x7a", ID: phone.ID},
 		fails: []api.Code{api.CodeConflict, api.CodeConflict, api.CodeNotFound},
 	}},
 	{http.MethodDelete, "/v1/tokens/{id}", accept(deleteCredential), nil, about{
-		id: "endToken", who: self, does: "End one of your sessions or tokens", how: forwarded, words: tokenInPath, fails: []api.Code{api.CodeNotFound},
+		id:    "endToken",
+		who:   self,
+		does:  "End one of your sessions or tokens",
+		how:   forwarded,
+		words: tokenInPath,
+		fails: []api.Code{api.CodeNotFound},
 	}},
 }
 
@@ -48,9 +68,13 @@ var tokenWords = openapi.Words{
 	"tokens":              {Description: "Sessions and tokens, the one that was used last first."},
 	"NewCredential.name":  {Description: "The program or device.", MinLength: 1, MaxLength: maxTokenName},
 	"NewCredential.lists": {Description: "The only lists that it may use. Default: all.", MaxItems: maxOfLists},
-	"days":                {Description: "How many days it lasts. Default: until it was not used for 180 days.", Minimum: openapi.Int(0), Maximum: openapi.Int(maxTokenDays)},
-	"Token.id":            {Type: openapi.Types{"string"}, Description: "Identifies the token, in the list of tokens and to end it."},
-	"Token.token":         {Description: "The token. It is shown only once."},
+	"days": {
+		Description: "How many days it lasts. Default: until it was not used for 180 days.",
+		Minimum:     openapi.Int(0),
+		Maximum:     openapi.Int(maxTokenDays),
+	},
+	"Token.id":    {Type: openapi.Types{"string"}, Description: "Identifies the token, in the list of tokens and to end it."},
+	"Token.token": {Description: "The token. It is shown only once."},
 }
 
 const (
@@ -102,7 +126,15 @@ func postCredential(req *request, in *api.NewCredential) (out api.Token, err err
 	}
 
 	token := signin.NewToken()
-	c := fsm.Credential{Hash: fsm.HashSecret(token), Person: who.ID, Name: in.Name, Token: true, ReadOnly: in.ReadOnly, Lists: in.Lists, End: (time.Duration(in.Days) * 24 * time.Hour).Milliseconds()}
+	c := fsm.Credential{
+		Hash:     fsm.HashSecret(token),
+		Person:   who.ID,
+		Name:     in.Name,
+		Token:    true,
+		ReadOnly: in.ReadOnly,
+		Lists:    in.Lists,
+		End:      (time.Duration(in.Days) * 24 * time.Hour).Milliseconds(),
+	}
 	if in.Days == 0 {
 		c.Idle = tokenIdle.Milliseconds()
 	}

@@ -16,12 +16,17 @@ import (
 var trashRoutes = []route{
 	{http.MethodGet, "/v1/lists/{list}/trash", getTrash, pageParams, about{
 		id: "listTrash", who: reader, does: "Read a page of the deleted entries of a list",
-		more: "Entries stay for 30 days, unless the cluster has another setting, and at most 100,000 of each list. The oldest are deleted first.",
-		how:  reads, gives: api.Trash{List: "bob", Trash: []api.Trashed{{Entry: dentist, Deleted: exampleTime, DeletedRev: 43}}},
+		more: "Entries stay for 30 days, unless the cluster has another setting, and at most 100,000 of each list. " +
+			"The oldest are deleted first.",
+		how: reads, gives: api.Trash{List: "bob", Trash: []api.Trashed{{Entry: dentist, Deleted: exampleTime, DeletedRev: 43}}},
 	}},
 	{http.MethodGet, "/v1/trash", getAllTrash, pageParams, about{
-		id: "allTrash", who: lists, does: "Read a page of the deleted entries of all lists, newest first", more: "Deleted lists are in `/v1/lists?deleted=true`.",
-		how: reads, gives: api.FoundTrash{Trash: []api.Trashed{{Entry: dentist, Deleted: exampleTime, DeletedRev: 43}}},
+		id:    "allTrash",
+		who:   lists,
+		does:  "Read a page of the deleted entries of all lists, newest first",
+		more:  "Deleted lists are in `/v1/lists?deleted=true`.",
+		how:   reads,
+		gives: api.FoundTrash{Trash: []api.Trashed{{Entry: dentist, Deleted: exampleTime, DeletedRev: 43}}},
 	}},
 	{http.MethodPost, "/v1/lists/{list}/trash/{id}/restore", restoreEntry, nil, about{
 		id: "restoreEntry", who: writer, does: "Restore an entry from the trash",
@@ -29,19 +34,45 @@ var trashRoutes = []route{
 		how:  writes | tagged, gives: dentist, fails: []api.Code{api.CodeNotFound},
 	}},
 	{http.MethodDelete, "/v1/lists/{list}/trash/{id}", purgeTrashed, nil, about{
-		id: "purgeTrashed", who: writer, does: "Delete an entry from the trash permanently", more: "Its subtasks and its history are deleted too.",
-		how: writes | matches, fails: []api.Code{api.CodeNotFound},
+		id:    "purgeTrashed",
+		who:   writer,
+		does:  "Delete an entry from the trash permanently",
+		more:  "Its subtasks and its history are deleted too.",
+		how:   writes | matches,
+		fails: []api.Code{api.CodeNotFound},
 	}},
 	{http.MethodGet, "/v1/lists/{list}/entries/{id}/history", getHistory, pageParams, about{
-		id: "entryHistory", who: reader, does: "Read a page of the changes of an entry, newest first",
-		more: "Changes are kept for 90 days, at most 1,000 of each entry and 128 MiB in all. Deleted entries in the trash have a history too.",
-		how:  reads, gives: api.History{List: "bob", ID: 1, Changes: []api.EntryChange{{Rev: 43, Time: exampleTime, Op: "patch", Fields: map[string]api.FieldChange{"done": {From: json.RawMessage("false"), To: json.RawMessage("true")}}}}},
+		id:   "entryHistory",
+		who:  reader,
+		does: "Read a page of the changes of an entry, newest first",
+		more: "Changes are kept for 90 days, at most 1,000 of each entry and 128 MiB in all. " +
+			"Deleted entries in the trash have a history too.",
+		how: reads,
+		gives: api.History{
+			List: "bob",
+			ID:   1,
+			Changes: []api.EntryChange{{
+				Rev:    43,
+				Time:   exampleTime,
+				Op:     "patch",
+				Fields: map[string]api.FieldChange{"done": {From: json.RawMessage("false"), To: json.RawMessage("true")}},
+			}},
+		},
 		fails: []api.Code{api.CodeNotFound, api.CodeMoved},
 	}},
 	{http.MethodPost, "/v1/undo", postUndo, nil, about{
-		id: "undo", who: writer, does: "Undo what a revision changed",
-		more: "An entry stays as it is if it was deleted since, or if the same fields were changed again. The results name it with the op `keep`. The rest is undone, all at once. 409 means that everything stays, 410 that the change is too old. A renamed list keeps its new name. An undo can itself be undone.",
-		how:  writes, body: api.Undo{Rev: 42}, gives: api.BatchResult{Rev: 43, Results: []api.BatchChange{{Op: "delete", List: "bob", ID: 1}}},
+		id:   "undo",
+		who:  writer,
+		does: "Undo what a revision changed",
+		more: "An entry stays as it is if it was deleted since, or if the same fields were changed again. " +
+			"The results name it with the op `keep`. " +
+			"The rest is undone, all at once. " +
+			"409 means that everything stays, 410 that the change is too old. " +
+			"A renamed list keeps its new name. " +
+			"An undo can itself be undone.",
+		how:   writes,
+		body:  api.Undo{Rev: 42},
+		gives: api.BatchResult{Rev: 43, Results: []api.BatchChange{{Op: "delete", List: "bob", ID: 1}}},
 		fails: []api.Code{api.CodeNotFound, api.CodeGone},
 	}},
 }
@@ -56,7 +87,8 @@ var trashWords = openapi.Words{
 	"with":             {Description: "The entry with which this one was deleted, as its subtask. Absent if it was deleted by itself."},
 	"EntryChange":      {Description: "What one command changed in an entry."},
 	"EntryChange.time": {Description: "When it was changed, in UTC."},
-	"EntryChange.op":   {Description: "add, patch for any change of fields, delete, restore, comment or delete_comment. An add has no rev."},
+	"EntryChange.op": {Description: "add, patch for any change of fields, delete, restore, comment or delete_comment. " +
+		"An add has no rev."},
 	"by":               {Description: "Who changed it. Absent while there are no accounts."},
 	"fields":           {Description: "The fields that changed, by name."},
 	"FieldChange.from": {Description: "The value before, or null."},

@@ -26,27 +26,64 @@ var webPage = formats{"text/html": ""}
 
 var pageRoutes = []route{
 	{http.MethodGet, "/", getHome, nil, about{
-		id: "getHome", who: anyone, does: "The web page: what is due today", more: "Clients that do not ask for text/html get a short text.", gives: formats{"text/html": "", "text/plain": homeText},
+		id:    "getHome",
+		who:   anyone,
+		does:  "The web page: what is due today",
+		more:  "Clients that do not ask for text/html get a short text.",
+		gives: formats{"text/html": "", "text/plain": homeText},
 	}},
-	{http.MethodGet, "/upcoming", getPage, nil, about{id: "getUpcomingPage", who: anyone, does: "The web page: what is due later", gives: webPage}},
-	{http.MethodGet, "/mine", getPage, nil, about{id: "getMinePage", who: anyone, does: "The web page: what is assigned to you", gives: webPage}},
+	{http.MethodGet, "/upcoming", getPage, nil, about{
+		id:    "getUpcomingPage",
+		who:   anyone,
+		does:  "The web page: what is due later",
+		gives: webPage,
+	}},
+	{http.MethodGet, "/mine", getPage, nil, about{
+		id:    "getMinePage",
+		who:   anyone,
+		does:  "The web page: what is assigned to you",
+		gives: webPage,
+	}},
 	{http.MethodGet, "/lists", getPage, nil, about{id: "getListsPage", who: anyone, does: "The web page: all lists", gives: webPage}},
 	{http.MethodGet, "/list/{list}", getPage, nil, about{id: "getListPage", who: anyone, does: "The web page: a list", gives: webPage}},
-	{http.MethodGet, "/list/{list}/{id}", getPage, nil, about{id: "getEntryPage", who: anyone, does: "The web page: a to-do beside its list", gives: webPage}},
+	{http.MethodGet, "/list/{list}/{id}", getPage, nil, about{
+		id:    "getEntryPage",
+		who:   anyone,
+		does:  "The web page: a to-do beside its list",
+		gives: webPage,
+	}},
 	{http.MethodGet, "/search", getPage, nil, about{id: "getSearchPage", who: anyone, does: "The web page: search", gives: webPage}},
 	{http.MethodGet, "/filter", getPage, nil, about{id: "getFilterPage", who: anyone, does: "The web page: filters", gives: webPage}},
-	{http.MethodGet, "/trash", getPage, nil, about{id: "getTrashPage", who: anyone, does: "The web page: what was deleted", gives: webPage}},
+	{http.MethodGet, "/trash", getPage, nil, about{
+		id:    "getTrashPage",
+		who:   anyone,
+		does:  "The web page: what was deleted",
+		gives: webPage,
+	}},
 	{http.MethodGet, "/group", getPage, nil, about{id: "getGroupPage", who: anyone, does: "The web page: the nodes", gives: webPage}},
-	{http.MethodGet, "/account", getPage, nil, about{id: "getAccountPage", who: anyone, does: "The web page: your account", gives: webPage}},
+	{http.MethodGet, "/account", getPage, nil, about{
+		id:    "getAccountPage",
+		who:   anyone,
+		does:  "The web page: your account",
+		gives: webPage,
+	}},
 	{http.MethodGet, "/settings/{screen}", getPage, nil, about{
 		id: "getSettingsPage", who: anyone, does: "The web page: a screen for settings", gives: webPage,
 		words: openapi.Words{"screen": {Description: "The name of the screen.", MinLength: 1, Examples: []any{"reminders"}}},
 	}},
-	{http.MethodGet, "/phone.svg", getPhoneCode, nil, about{id: "getPhoneCode", who: anyone, does: "The address at which phones find your to-dos, as a QR code", gives: formats{"image/svg+xml": ""}}},
+	{http.MethodGet, "/phone.svg", getPhoneCode, nil, about{
+		id:    "getPhoneCode",
+		who:   anyone,
+		does:  "The address at which phones find your to-dos, as a QR code",
+		gives: formats{"image/svg+xml": ""},
+	}},
 	{http.MethodGet, "/shell", getShell, []string{"script"}, about{
 		id: "getShell", who: anyone, does: "The web page without data, for a start without a connection", how: fixed, gives: webPage,
-		more:  "Its ETag changes with the node, its release, the person, the language and the members of the cluster.",
-		words: openapi.Words{"script": {Description: "With `linked`, the document names its script instead of containing it.", Examples: []any{"linked"}}},
+		more: "Its ETag changes with the node, its release, the person, the language and the members of the cluster.",
+		words: openapi.Words{"script": {
+			Description: "With `linked`, the document names its script instead of containing it.",
+			Examples:    []any{"linked"},
+		}},
 	}},
 }
 
@@ -220,7 +257,9 @@ func firstEntries(r *server.Reading, lists []todo.List, list, day string) (first
 	open := false
 	for i := range lists {
 		// A lower bound makes the replica use its index by date.
-		r.Scan(lists[i].Name, &fsm.Query{From: "0001-01-01", To: day, Done: &open}, func(e *todo.Entry) bool { return take(lists[i].Name, e) })
+		r.Scan(lists[i].Name, &fsm.Query{From: "0001-01-01", To: day, Done: &open}, func(e *todo.Entry) bool {
+			return take(lists[i].Name, e)
+		})
 	}
 	slices.SortStableFunc(first, func(a, b found) int { return strings.Compare(a.Date, b.Date) })
 	return first[:min(len(first), firstRows)]

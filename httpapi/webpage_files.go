@@ -13,9 +13,17 @@ import (
 
 // pageFileRoutes serve the files of the web page. Each file is compressed once, on first use.
 var pageFileRoutes = []route{
-	scriptRoute("/main.js", "getMainScript", "The script of the web page, with its styles", func(a *webApp) staticResponse { return a.script() }),
-	scriptRoute("/screens.js", "getScreens", "The script with the rarely used screens of the web page", func(a *webApp) staticResponse { return a.screens() }),
-	{http.MethodGet, "/sw.js", getWorker, nil, about{id: "getServiceWorker", who: anyone, does: "The service worker of the web page", how: fixed, gives: formats{"text/javascript": ""}}},
+	scriptRoute("/main.js", "getMainScript", "The script of the web page, with its styles",
+		func(a *webApp) staticResponse { return a.script() }),
+	scriptRoute("/screens.js", "getScreens", "The script with the rarely used screens of the web page",
+		func(a *webApp) staticResponse { return a.screens() }),
+	{http.MethodGet, "/sw.js", getWorker, nil, about{
+		id:    "getServiceWorker",
+		who:   anyone,
+		does:  "The service worker of the web page",
+		how:   fixed,
+		gives: formats{"text/javascript": ""},
+	}},
 	fileRoute("icon.svg", "image/svg+xml", "getIcon", "The icon of the web page"),
 	fileRoute("icon-180.png", "image/png", "getIcon180", "The icon for the home screen of an iPhone or iPad"),
 	fileRoute("icon-192.png", "image/png", "getIcon192", "The icon for notifications and for the installed page"),

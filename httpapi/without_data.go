@@ -46,8 +46,18 @@ func (req *request) serveWithoutData(me *method, why error) error {
 // getOwnState returns the state and the progress of this node, and nothing about the other members.
 func getOwnState(req *request, _ *nothing) (api.Cluster, error) {
 	c := req.s.node.Cluster()
-	out := api.Cluster{ID: c.ID, State: string(c.State), Group: c.Group, Applied: c.Applied, Folder: c.Folder, Version: c.Version, Reads: c.Reads,
-		Expect: c.Expect, Sees: c.Sees, Members: []api.Member{}}
+	out := api.Cluster{
+		ID:      c.ID,
+		State:   string(c.State),
+		Group:   c.Group,
+		Applied: c.Applied,
+		Folder:  c.Folder,
+		Version: c.Version,
+		Reads:   c.Reads,
+		Expect:  c.Expect,
+		Sees:    c.Sees,
+		Members: []api.Member{},
+	}
 
 	var all api.Cluster
 	addDiagnosis(&all, req.s.node)

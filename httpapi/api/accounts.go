@@ -243,7 +243,12 @@ func (c *Client) Shares(ctx context.Context, list string) (Shares, error) {
 
 // Share lets a person read or write a list. It creates the list if it does not exist.
 func (c *Client) Share(ctx context.Context, list, person, may string) error {
-	_, err := c.do(ctx, call{method: http.MethodPut, path: listPath(list) + "/shares/" + url.PathEscape(person), in: May{may}, idempotent: true}, nil)
+	_, err := c.do(ctx, call{
+		method:     http.MethodPut,
+		path:       listPath(list) + "/shares/" + url.PathEscape(person),
+		in:         May{may},
+		idempotent: true,
+	}, nil)
 	return err
 }
 

@@ -73,7 +73,9 @@ func (c *Client) DeleteComment(ctx context.Context, list string, id, comment uin
 
 // Attach adds a file of 1 byte to 10 MiB to an entry, unchanged. If a node fails, the client sends the file to the next one, and it
 // is added once. Options.Patience applies only to finding a node; ctx can cancel the upload at any time. It needs cluster version 3.
-func (c *Client) Attach(ctx context.Context, list string, id uint64, name string, from io.ReadSeeker, opt WriteOptions) (Comment, Meta, error) {
+func (c *Client) Attach(
+	ctx context.Context, list string, id uint64, name string, from io.ReadSeeker, opt WriteOptions,
+) (Comment, Meta, error) {
 	var out Comment
 	size, err := from.Seek(0, io.SeekEnd)
 	if err != nil {

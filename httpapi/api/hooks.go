@@ -20,7 +20,12 @@ type TargetChanges struct {
 // StartChanges sends the later changes of up to 100 lists to a webhook, or without lists those of all that the caller may read.
 // It needs cluster version 3.
 func (c *Client) StartChanges(ctx context.Context, id string, lists ...string) error {
-	_, err := c.do(ctx, call{method: http.MethodPut, path: changesPath(id), in: ChangeChoice{append([]string{}, lists...)}, idempotent: true}, nil)
+	_, err := c.do(ctx, call{
+		method:     http.MethodPut,
+		path:       changesPath(id),
+		in:         ChangeChoice{append([]string{}, lists...)},
+		idempotent: true,
+	}, nil)
 	return err
 }
 

@@ -32,7 +32,12 @@ func (c *Client) Notify(ctx context.Context, list string) (Notify, error) {
 
 // SetNotify chooses which notices of a list the caller gets. It needs cluster version 2.
 func (c *Client) SetNotify(ctx context.Context, list string, on ...string) error {
-	_, err := c.do(ctx, call{method: http.MethodPut, path: listPath(list) + "/notify", in: Notify{append([]string{}, on...)}, idempotent: true}, nil)
+	_, err := c.do(ctx, call{
+		method:     http.MethodPut,
+		path:       listPath(list) + "/notify",
+		in:         Notify{append([]string{}, on...)},
+		idempotent: true,
+	}, nil)
 	return err
 }
 

@@ -101,7 +101,9 @@ func (c *Client) ImportAll(ctx context.Context, list, format string, from io.Rea
 	return c.importFile(ctx, "/v1/import", q, format, from, opt)
 }
 
-func (c *Client) importFile(ctx context.Context, path string, q url.Values, format string, from io.ReadSeeker, opt ImportOptions) (ImportReport, Meta, error) {
+func (c *Client) importFile(
+	ctx context.Context, path string, q url.Values, format string, from io.ReadSeeker, opt ImportOptions,
+) (ImportReport, Meta, error) {
 	var out ImportReport
 	key := cmp.Or(opt.Key, NewKey())
 	size, err := from.Seek(0, io.SeekEnd)

@@ -34,7 +34,8 @@ func secure(ctx context.Context, conn net.Conn, addr, authority string) (net.Con
 }
 
 // errOtherAuthority indicates a different cluster or a man in the middle.
-var errOtherAuthority = errors.New("its certificate is not the one that you trusted when you signed in: if the cluster was set up again, sign in with a new link")
+var errOtherAuthority = errors.New(
+	"its certificate is not the one that you trusted when you signed in: if the cluster was set up again, sign in with a new link")
 
 // checkChain accepts a certificate for host that the pinned CA signed. It also accepts the system roots, because the node may
 // have obtained a public certificate since. It ignores the CA's name constraints, because the pin covers only this node.
@@ -45,7 +46,8 @@ func checkChain(chain []*x509.Certificate, host, authority string) error {
 		between.AddCert(c)
 		sum := sha256.Sum256(c.Raw)
 		now := time.Now()
-		if hex.EncodeToString(sum[:]) == authority && leaf.CheckSignatureFrom(c) == nil && now.After(leaf.NotBefore) && now.Before(leaf.NotAfter) {
+		if hex.EncodeToString(sum[:]) == authority && leaf.CheckSignatureFrom(c) == nil && now.After(leaf.NotBefore) &&
+			now.Before(leaf.NotAfter) {
 			return leaf.VerifyHostname(host)
 		}
 	}

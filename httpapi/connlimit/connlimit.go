@@ -61,7 +61,9 @@ type connection struct {
 // New returns a Limiter for max connections, with metrics.
 func New(max int, reg prometheus.Registerer, log *slog.Logger) *Limiter {
 	l := &Limiter{max: max, log: log, open: map[net.Conn]*connection{}, closed: prometheus.NewCounterVec(prometheus.CounterOpts{
-		Name: "todod_http_connections_closed_total", Help: "Client connections closed because of todod_http_connections_max: idle ones, event streams, and new ones that found no room."},
+		Name: "todod_http_connections_closed_total",
+		Help: "Client connections closed because of todod_http_connections_max: idle ones, event streams, and new ones that found no room.",
+	},
 		[]string{"kind"})}
 	for _, kind := range []string{"idle", "stream", "new"} {
 		l.closed.WithLabelValues(kind)
@@ -72,7 +74,11 @@ func New(max int, reg prometheus.Registerer, log *slog.Logger) *Limiter {
 			defer l.mu.Unlock()
 			return float64(len(l.open))
 		}),
-		prometheus.NewGaugeFunc(prometheus.GaugeOpts{Name: "todod_http_connections_max", Help: "The most connections that clients may open."}, func() float64 { return float64(max) }))
+		prometheus.NewGaugeFunc(prometheus.GaugeOpts{
+			Name: "todod_http_connections_max",
+			Help: "The most connections that clients may open.",
+		},
+			func() float64 { return float64(max) }))
 	return l
 }
 

@@ -54,7 +54,8 @@ func openArchive(r io.Reader, job *importjob.Job) (*Format, error) {
 	size, names := uint64(0), map[string]bool{}
 	for _, f := range archive.File {
 		if size += min(f.UncompressedSize64, maxUnpacked+1); size > maxUnpacked {
-			return nil, fatalFault(1, "the archive unpacks to more than %d MiB: unpack it and import the files with to-dos", maxUnpacked>>20)
+			return nil, fatalFault(1, "the archive unpacks to more than %d MiB: unpack it and import the files with to-dos",
+				maxUnpacked>>20)
 		}
 		names[f.Name] = true
 	}
@@ -111,7 +112,8 @@ func filesOf(archive *zip.Reader, job *importjob.Job) (all []member, err error) 
 			continue
 		case !mayHoldToDos(base), strings.HasPrefix(f.Name, "attachments/"):
 		case has["data.json"] && has["VERSION"] && base != "data.json": // Vikunja's filters and attachments
-		case notionFile.MatchString(base) && !strings.HasSuffix(base, "_all.csv") && (complete[m.list] || ext == ".md" && len(complete) > 0):
+		case notionFile.MatchString(base) && !strings.HasSuffix(base, "_all.csv") &&
+			(complete[m.list] || ext == ".md" && len(complete) > 0):
 			// Notion repeats the rows of a database in its views and pages.
 		default:
 			if err := verify(f, job); err != nil {
@@ -211,7 +213,8 @@ func readMembers(in *input, members []member) error {
 
 	reportLeftOut(in, members, faults)
 	for heading := range in.Job.Map {
-		if !strings.HasPrefix(heading, "#") && !slices.ContainsFunc(in.Job.Columns, func(c api.ImportColumn) bool { return strings.EqualFold(c.Name, heading) }) {
+		if !strings.HasPrefix(heading, "#") &&
+			!slices.ContainsFunc(in.Job.Columns, func(c api.ImportColumn) bool { return strings.EqualFold(c.Name, heading) }) {
 			in.skip(1, "no table of the file has the column %.100q to map", heading)
 		}
 	}
@@ -233,7 +236,12 @@ func reportLeftOut(in *input, members []member, faults []*Fault) {
 	}
 	for _, m := range members {
 		if m.decode == nil {
-			foreign = append(foreign, &Fault{File: intake.Excerpt(path.Base(m.name)), Line: 1, Reason: "this file of the archive was left out", Extra: true})
+			foreign = append(foreign, &Fault{
+				File:   intake.Excerpt(path.Base(m.name)),
+				Line:   1,
+				Reason: "this file of the archive was left out",
+				Extra:  true,
+			})
 		}
 	}
 	if len(foreign) > maxLeftOut {

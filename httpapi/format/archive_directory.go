@@ -59,7 +59,8 @@ func (d *directoryReader) ReadAt(p []byte, offset int64) (int, error) {
 	switch {
 	case d.err != nil:
 	case d.size > maxDirectory || d.records > maxOwnMembers+readTwice || declared > maxOwnMembers:
-		d.err = fatalFault(1, "the archive has more than %d files, or %d MiB of names: export fewer lists at a time", maxOwnMembers, maxDirectory>>20)
+		d.err = fatalFault(1, "the archive has more than %d files, or %d MiB of names: export fewer lists at a time",
+			maxOwnMembers, maxDirectory>>20)
 	case d.size >= smallFile:
 		d.err = reserve(d.job)
 	}

@@ -28,7 +28,8 @@ func (e *Entry) noteBareHour(text string, order intake.Orders) {
 }
 
 // afterCompletion matches the folded words with which release 0.5.0 let a repeat count from its completion.
-var afterCompletion = regexp.MustCompile(`!|after completion|nach erledigung|apres achevement|une fois fait|tras (completar|completarla|hacerla)\b`)
+var afterCompletion = regexp.MustCompile(
+	`!|after completion|nach erledigung|apres achevement|une fois fait|tras (completar|completarla|hacerla)\b`)
 
 // noteRepeat records how the repeat in a typed line differs from the reading of release 0.5.0, and reports whether that could not
 // read it. givesDate says that the date of the to-do is from the line too.

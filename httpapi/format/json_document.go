@@ -246,7 +246,8 @@ func plainText(source string) string {
 			link = ""
 		case t.Data == "td" && t.Type == html.EndTagToken:
 			b.WriteString(" ")
-		case t.Data == "br", t.Type == html.EndTagToken && intake.Among("|p|div|li|tr|pre|h1|h2|h3|h4|", t.Data) && !strings.HasSuffix(b.String(), "\n"):
+		case t.Data == "br", t.Type == html.EndTagToken && intake.Among("|p|div|li|tr|pre|h1|h2|h3|h4|", t.Data) &&
+			!strings.HasSuffix(b.String(), "\n"):
 			b.WriteString("\n")
 		}
 

@@ -63,7 +63,8 @@ func openOwnArchive(archive *zip.Reader, export *zip.File, strays []string, job 
 		}
 	}
 	if room < 0 {
-		return nil, fatalFault(1, "the archive unpacks to more than %d MiB: ask an admin to raise attachments_mib", (job.FileRoom+maxUnpacked)>>20)
+		return nil, fatalFault(1, "the archive unpacks to more than %d MiB: ask an admin to raise attachments_mib",
+			(job.FileRoom+maxUnpacked)>>20)
 	}
 
 	if err := verify(export, job); err != nil {
@@ -73,7 +74,8 @@ func openOwnArchive(archive *zip.Reader, export *zip.File, strays []string, job 
 	job.File = files.find
 	f := *zipFormat
 	f.decode = func(src *intake.Source, opt Options, take yieldFunc) error {
-		if strays != nil && !take(nil, skippedFault(1, "files beside %s were left out: %.200q", importjob.ExportName, strings.Join(strays, ", "))) {
+		if strays != nil &&
+			!take(nil, skippedFault(1, "files beside %s were left out: %.200q", importjob.ExportName, strings.Join(strays, ", "))) {
 			return io.EOF
 		}
 		return withMember(export, job, func(r io.Reader) error { return decodeMember(r, src, opt, take) })

@@ -11,15 +11,20 @@ import (
 
 // peopleColumns are the columns about people. Only todod's own tables are read as names of accounts.
 var peopleColumns = []*column{
-	{name: "assignee", other: "assignees assigneename assignedto responsible owner who zustandig verantwortlich wer responsable personneassignee personaasignada asignadoa", field: todo.FieldAssignee,
-		out: func(e *Entry) string { return guard(e.Assignee) }, in: func(r *record, e *Entry, s string) bool {
+	{
+		name:  "assignee",
+		other: "assignees assigneename assignedto responsible owner who zustandig verantwortlich wer responsable personneassignee personaasignada asignadoa",
+		field: todo.FieldAssignee,
+		out:   func(e *Entry) string { return guard(e.Assignee) },
+		in: func(r *record, e *Entry, s string) bool {
 			if r.t.in.src.Own {
 				return set(&e.Assignee, s)
 			}
 			e.People = strings.FieldsFunc(s, isNameSeparator)
 			e.assignees = []string{s}
 			return true
-		}},
+		},
+	},
 	{name: "rotation", field: todo.FieldRotation, own: true, out: func(e *Entry) string { return guard(strings.Join(e.Rotation, " ")) },
 		in: func(_ *record, e *Entry, s string) bool { e.Rotation = strings.Fields(s); return true }},
 	{name: "added_by", out: func(e *Entry) string { return guard(e.AddedBy) }, own: true,

@@ -93,7 +93,8 @@ func (t *table) assign(own []*column) error {
 	}
 
 	if t.slot("title") == nil && len(t.slots) > 0 {
-		return needing("map", noTable(t.header.line, "no column clearly holds the titles: name one of %s with map=COLUMN=title (todo import --map)", t.headings()))
+		return needing("map", noTable(t.header.line,
+			"no column clearly holds the titles: name one of %s with map=COLUMN=title (todo import --map)", t.headings()))
 	}
 
 	t.lacks = todo.AllFields
@@ -209,12 +210,14 @@ func (t *table) fit(c *column, s *slot) float64 {
 
 // isText reports whether a cell holds more than a number, a date, a truth value or links to pages of Notion.
 func isText(cell string) bool {
-	if _, link, _ := strings.Cut(cell, " ("); strings.Contains(link, "%20") && !strings.HasPrefix(link, "http") || withoutLinks(cell) != cell {
+	if _, link, _ := strings.Cut(cell, " ("); strings.Contains(link, "%20") && !strings.HasPrefix(link, "http") ||
+		withoutLinks(cell) != cell {
 		return false
 	}
 	_, _, isDate := parseLeniently(cell, 0)
 	_, err := strconv.ParseBool(cell)
-	return !isDate && (err != nil || len(cell) == 1) && strings.ContainsFunc(cell, func(r rune) bool { return unicode.IsLetter(r) || unicode.IsSymbol(r) })
+	return !isDate && (err != nil || len(cell) == 1) &&
+		strings.ContainsFunc(cell, func(r rune) bool { return unicode.IsLetter(r) || unicode.IsSymbol(r) })
 }
 
 // vagueTitles returns the headings that may name the titles if no column has a clear heading.
@@ -272,7 +275,8 @@ func (t *table) columns() (all []api.ImportColumn) {
 			c.Field = s.column.name
 		}
 		if c.Field == "percent" {
-			c.Remark = fmt.Sprintf("%g%s means done; less progress is not kept", s.complete(), map[float64]string{1: " or 100%"}[s.complete()])
+			c.Remark = fmt.Sprintf("%g%s means done; less progress is not kept",
+				s.complete(), map[float64]string{1: " or 100%"}[s.complete()])
 		}
 		if s.values > 0 || !isBlank(t.header.cells[s.at]) {
 			all = append(all, c)

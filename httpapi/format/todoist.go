@@ -12,7 +12,10 @@ import (
 // Todoist's CSV is a project template. It has a row for each open task, section and note, and it indents subtasks. Dates and
 // repeats are in natural language. It cannot hold completed tasks.
 
-var todoistColumns = []string{"TYPE", "CONTENT", "DESCRIPTION", "PRIORITY", "INDENT", "AUTHOR", "RESPONSIBLE", "DATE", "DATE_LANG", "TIMEZONE"}
+var todoistColumns = []string{
+	"TYPE", "CONTENT", "DESCRIPTION", "PRIORITY", "INDENT", "AUTHOR", "RESPONSIBLE", "DATE", "DATE_LANG",
+	"TIMEZONE",
+}
 
 type todoistEncoder struct {
 	w    io.Writer
@@ -122,7 +125,8 @@ func todoistDate(e *Entry) string {
 }
 
 var (
-	weekdayWords = strings.NewReplacer("MO,TU,WE,TH,FR,", "monday, tuesday, wednesday, thursday, friday, ", "MO,TU,WE,TH,FR", "weekday", ",", ", ",
+	weekdayWords = strings.NewReplacer("MO,TU,WE,TH,FR,",
+		"monday, tuesday, wednesday, thursday, friday, ", "MO,TU,WE,TH,FR", "weekday", ",", ", ",
 		"MO", "monday", "TU", "tuesday", "WE", "wednesday", "TH", "thursday", "FR", "friday", "SA", "saturday", "SU", "sunday")
 	ordinals = map[string]string{"1": "1st", "2": "2nd", "3": "3rd", "4": "4th", "5": "5th", "-1": "last"}
 )

@@ -77,7 +77,11 @@ func (o *orders) config(host string, dns *solver) *certmagic.Config {
 	if dns != nil {
 		template.DNS01Solver = dns
 	}
-	cfg := certmagic.New(o.cache, certmagic.Config{Storage: o.storage.withLongerLocks(dns.extraTime()), Logger: zap.NewNop(), OCSP: certmagic.OCSPConfig{DisableStapling: true}})
+	cfg := certmagic.New(o.cache, certmagic.Config{
+		Storage: o.storage.withLongerLocks(dns.extraTime()),
+		Logger:  zap.NewNop(),
+		OCSP:    certmagic.OCSPConfig{DisableStapling: true},
+	})
 	cfg.Issuers = []certmagic.Issuer{certmagic.NewACMEIssuer(cfg, template)}
 	return cfg
 }

@@ -36,14 +36,25 @@ const caKey = "ca"
 // device would have to install a new one.
 var (
 	privateDomains  = []string{"lan", "local", "home", "home.arpa", "internal", "fritz.box", "localhost", "ts.net"}
-	privateNetworks = []string{"10.0.0.0/8", "172.16.0.0/12", "192.168.0.0/16", "169.254.0.0/16", "100.64.0.0/10", "127.0.0.0/8", "fc00::/7", "fe80::/10", "::1/128"}
+	privateNetworks = []string{
+		"10.0.0.0/8",
+		"172.16.0.0/12",
+		"192.168.0.0/16",
+		"169.254.0.0/16",
+		"100.64.0.0/10",
+		"127.0.0.0/8",
+		"fc00::/7",
+		"fe80::/10",
+		"::1/128",
+	}
 )
 
 // IsPublic reports whether a host name or IP address can get a publicly trusted certificate. Names without a domain cannot.
 func IsPublic(host string) bool {
 	host = strings.ToLower(strings.TrimSuffix(host, "."))
 	if ip, err := netip.ParseAddr(host); err == nil {
-		return ip.IsGlobalUnicast() && !slices.ContainsFunc(privateNetworks, func(n string) bool { return netip.MustParsePrefix(n).Contains(ip.Unmap()) })
+		return ip.IsGlobalUnicast() &&
+			!slices.ContainsFunc(privateNetworks, func(n string) bool { return netip.MustParsePrefix(n).Contains(ip.Unmap()) })
 	}
 	return strings.Contains(host, ".") && !inDomains(host, privateDomains)
 }
@@ -80,7 +91,8 @@ func newAuthority() (string, error) {
 	if err != nil {
 		return "", err
 	}
-	return string(append(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: der}), pem.EncodeToMemory(&pem.Block{Type: "EC PRIVATE KEY", Bytes: secret})...)), nil
+	return string(append(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: der}),
+		pem.EncodeToMemory(&pem.Block{Type: "EC PRIVATE KEY", Bytes: secret})...)), nil
 }
 
 func parseAuthority(text string) (*authority, error) {
@@ -188,7 +200,8 @@ func (c *Certificates) shared() (s shared) {
 	return s
 }
 
-// Prepare creates the cluster's CA if there is none, and repairs the dates that a wrong clock gave it. On success, the local replica has the CA.
+// Prepare creates the cluster's CA if there is none, and repairs the dates that a wrong clock gave it.
+// On success, the local replica has the CA.
 func (c *Certificates) Prepare(ctx context.Context) error {
 	for c.shared().authority == nil {
 		node := *c.node.Load()
@@ -205,7 +218,11 @@ func (c *Certificates) Prepare(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
-		if _, err = node.SetSecret(ctx, fsm.SetSecret{Key: caKey, Value: text, Compare: true}); err != nil { // another node may have been faster
+		if _, err = node.SetSecret(ctx, fsm.SetSecret{
+			Key:     caKey,
+			Value:   text,
+			Compare: true,
+		}); err != nil { // another node may have been faster
 			return err
 		}
 	}
@@ -262,7 +279,8 @@ func (c *Certificates) fromClusterCA(hello *tls.ClientHelloInfo) (*tls.Certifica
 		}
 	}
 
-	if old != nil && s.signed(old) && isFresh(old.Leaf, now) && slices.Equal(old.Leaf.DNSNames, names) && len(old.Leaf.IPAddresses) == len(ips) {
+	if old != nil && s.signed(old) && isFresh(old.Leaf, now) && slices.Equal(old.Leaf.DNSNames, names) &&
+		len(old.Leaf.IPAddresses) == len(ips) {
 		return old, nil
 	}
 	cert, err := s.issue(names, ips, now)

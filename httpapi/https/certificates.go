@@ -66,7 +66,11 @@ func New(cfg Config) (*Certificates, error) {
 		}
 	}
 	c.client = &acme.Client{Directory: cmp.Or(cfg.ACME, certmagic.LetsEncryptProductionCA), UserAgent: "todod",
-		HTTPClient: &http.Client{Transport: &http.Transport{Proxy: http.ProxyFromEnvironment, DisableKeepAlives: true, TLSClientConfig: &tls.Config{RootCAs: c.roots}}}}
+		HTTPClient: &http.Client{Transport: &http.Transport{
+			Proxy:             http.ProxyFromEnvironment,
+			DisableKeepAlives: true,
+			TLSClientConfig:   &tls.Config{RootCAs: c.roots},
+		}}}
 	if cfg.CertFile == "" {
 		return c, nil
 	}

@@ -52,7 +52,8 @@ func (s *solver) runsHere() bool { return s.Provider != server.DNSCommand || s.p
 // checkToken fails if the cluster has lost the token.
 func (s *solver) checkToken() error {
 	if s.HasToken && s.token == "" {
-		return providerError("the DNS token was deleted after a theft: revoke it at the provider, then run 'sudo todod setup --dns " + s.Provider + "'")
+		return providerError(
+			"the DNS token was deleted after a theft: revoke it at the provider, then run 'sudo todod setup --dns " + s.Provider + "'")
 	}
 	return nil
 }

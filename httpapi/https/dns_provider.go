@@ -67,12 +67,17 @@ func (s *solver) setAddress(ctx context.Context, ip netip.Addr) error {
 		}
 	}
 	for ; strings.Contains(s.Zone, "."); _, s.Zone, _ = strings.Cut(s.Zone, ".") {
-		_, err := s.records().SetRecords(ctx, s.Zone, []libdns.Record{libdns.Address{Name: libdns.RelativeName(s.Name, s.Zone), TTL: recordTTL, IP: ip}})
+		_, err := s.records().SetRecords(ctx, s.Zone, []libdns.Record{libdns.Address{
+			Name: libdns.RelativeName(s.Name, s.Zone),
+			TTL:  recordTTL,
+			IP:   ip,
+		}})
 		if !isUnknownZone(err) {
 			return s.explain(err)
 		}
 	}
-	return providerError("Cloudflare shows this token no zone for " + s.Name + ": check the name, and let the token read that zone and edit its DNS records")
+	return providerError("Cloudflare shows this token no zone for " + s.Name +
+		": check the name, and let the token read that zone and edit its DNS records")
 }
 
 func isUnknownZone(err error) bool {
@@ -96,7 +101,11 @@ func (s *solver) changeText(ctx context.Context, verb, value string) error {
 	if verb == cleanup {
 		change = s.records().DeleteRecords
 	}
-	_, err := change(ctx, s.Zone, []libdns.Record{libdns.TXT{Name: libdns.RelativeName(challengeLabel+s.Name, s.Zone), TTL: recordTTL, Text: value}})
+	_, err := change(ctx, s.Zone, []libdns.Record{libdns.TXT{
+		Name: libdns.RelativeName(challengeLabel+s.Name, s.Zone),
+		TTL:  recordTTL,
+		Text: value,
+	}})
 	if verb == present && isKnownRecord(err) {
 		return nil
 	}
@@ -111,13 +120,17 @@ func (s *solver) explain(err error) error {
 	case err == nil:
 		return nil
 	case errors.As(err, &lost):
-		return providerError(provider + " does not answer (" + s.quote(lost.Err.Error()) + "): check this machine's internet connection, and run setup again")
+		return providerError(provider + " does not answer (" + s.quote(lost.Err.Error()) +
+			"): check this machine's internet connection, and run setup again")
 	case strings.Contains(err.Error(), "{Code:9003 "):
-		return providerError("Cloudflare proxies " + s.Name + ", which allows no private address: turn the record's proxy off (DNS only), and run setup again")
+		return providerError("Cloudflare proxies " + s.Name +
+			", which allows no private address: turn the record's proxy off (DNS only), and run setup again")
 	case s.Provider == server.Cloudflare:
-		return providerError("Cloudflare did not change the record (" + s.quote(err.Error()) + "): check the token and its right to edit the zone's DNS records, and run setup again")
+		return providerError("Cloudflare did not change the record (" + s.quote(err.Error()) +
+			"): check the token and its right to edit the zone's DNS records, and run setup again")
 	case strings.Contains(err.Error(), "got (KO)"):
-		return providerError("DuckDNS refused the token for " + s.Name + ": compare both with your page at duckdns.org, and run setup again")
+		return providerError("DuckDNS refused the token for " + s.Name +
+			": compare both with your page at duckdns.org, and run setup again")
 	}
 	return providerError("DuckDNS gave an answer that is neither OK nor KO: run setup again later")
 }

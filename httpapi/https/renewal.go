@@ -59,7 +59,8 @@ func (s schedule) needsOrder(leaf *x509.Certificate) bool {
 		return true
 	}
 	lifetime := leaf.NotAfter.Sub(leaf.NotBefore)
-	return due(leaf) || lifetime < shortLived && time.Until(leaf.NotAfter) < lifetime/2 || !s.Advised.IsZero() && time.Now().After(s.Advised)
+	return due(leaf) || lifetime < shortLived && time.Until(leaf.NotAfter) < lifetime/2 ||
+		!s.Advised.IsZero() && time.Now().After(s.Advised)
 }
 
 // hasWork reports whether it is time to order or to ask for advice. It ignores times that a clock recorded while it was ahead.
@@ -186,7 +187,8 @@ func reason(err error) string {
 	case errors.As(err, &provider):
 		return string(provider)
 	case errors.As(err, &refused) && strings.Contains(refused.Detail, "TXT"):
-		return "the ACME server did not find the DNS record, so give the provider more time with 'sudo todod setup --dns-wait DURATION': " + refused.Detail
+		return "the ACME server did not find the DNS record, so give the provider more time with 'sudo todod setup --dns-wait DURATION': " +
+			refused.Detail
 	case errors.As(err, &refused):
 		return "the ACME server refused it: " + refused.Detail
 	case errors.As(err, &lost):

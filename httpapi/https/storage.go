@@ -161,7 +161,12 @@ func (s *storage) Lock(ctx context.Context, name string) error {
 }
 
 func (s *storage) tryLock(ctx context.Context, name string) (locked bool, err error) {
-	return s.node.SetSecret(ctx, fsm.SetSecret{Key: acmePrefix + "locks/" + name, Value: s.owner, Lasts: (lockTTL + s.extra).Milliseconds(), Compare: true})
+	return s.node.SetSecret(ctx, fsm.SetSecret{
+		Key:     acmePrefix + "locks/" + name,
+		Value:   s.owner,
+		Lasts:   (lockTTL + s.extra).Milliseconds(),
+		Compare: true,
+	})
 }
 
 // Unlock releases a lock. It does nothing if the lock has expired.

@@ -70,7 +70,8 @@ func readItem(dec *jsontext.Decoder, v any) error {
 		return errors.ErrUnsupported
 	}
 	to := reflect.ValueOf(v).Elem()
-	if to.Kind() != reflect.Pointer && to.Type() != reflect.TypeFor[stdjson.RawMessage]() || slices.Contains(notNull, dec.StackPointer().LastToken()) {
+	if to.Kind() != reflect.Pointer && to.Type() != reflect.TypeFor[stdjson.RawMessage]() ||
+		slices.Contains(notNull, dec.StackPointer().LastToken()) {
 		return must(to.Type())
 	}
 	if to.Kind() == reflect.Pointer {
@@ -186,7 +187,10 @@ func invalid(err error) *todo.Invalid {
 	case errors.Is(e, io.ErrUnexpectedEOF):
 		return &todo.Invalid{Field: "body", Reason: "must be JSON: it ends too early"}
 	}
-	return &todo.Invalid{Field: "body", Reason: fmt.Sprintf("must be JSON in valid UTF-8: check the quotes, commas and characters at byte %d", e.ByteOffset)}
+	return &todo.Invalid{
+		Field:  "body",
+		Reason: fmt.Sprintf("must be JSON in valid UTF-8: check the quotes, commas and characters at byte %d", e.ByteOffset),
+	}
 }
 
 // must describes the JSON that a type requires.

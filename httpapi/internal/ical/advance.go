@@ -205,7 +205,8 @@ func (s *todoSet) retarget(from span, target func(id moment, override bool) mome
 			s.setSpan(c, span{to, own.due}.valid())
 		}
 
-		if own := s.span(c); own.start.set && !own.due.set && from.start == from.due && regular.start != regular.due { // the series got a DUE
+		if own := s.span(c); own.start.set && !own.due.set && from.start == from.due && regular.start != regular.due {
+			// the series got a DUE
 			s.setSpan(c, s.spanOf(c, regular))
 		}
 		if to != id.in(to.tz) {

@@ -109,7 +109,8 @@ func (r *alarmReader) afterStart(l length) string {
 // details returns the facts of an alarm that its reminder lacks.
 func (r *alarmReader) details(alarm *component) (t recur.Trigger) {
 	start, end := r.regular.start, r.regular.due
-	if trigger := triggerOf(alarm); fromStart(trigger) && start.set && (start != end || r.current.start != r.current.due) && (end.timed || !start.timed) {
+	if trigger := triggerOf(alarm); fromStart(trigger) && start.set &&
+		(start != end || r.current.start != r.current.due) && (end.timed || !start.timed) {
 		l, _ := parseLength(trigger.value)
 		t.Start = l.String()
 	}
@@ -254,7 +255,9 @@ func (x *davX) formerInstants(reminds []string) map[string]string {
 	if len(x.Remind) == 0 {
 		return nil
 	}
-	gone := slices.DeleteFunc(slices.Sorted(maps.Keys(x.Remind)), func(r string) bool { return !isInstant(r) || slices.Contains(reminds, r) })
+	gone := slices.DeleteFunc(slices.Sorted(maps.Keys(x.Remind)), func(r string) bool {
+		return !isInstant(r) || slices.Contains(reminds, r)
+	})
 	added := slices.DeleteFunc(slices.Clone(reminds), func(r string) bool { return !isInstant(r) || x.Remind[r] != nil })
 	if len(gone) != len(added) {
 		return nil

@@ -26,12 +26,31 @@ const (
 )
 
 // objectFields are the keys in x that an object replaces.
-var objectFields = []string{icalField, alarmsField, startField, asField, remindField, zonesField, otherField, byField, triggersField, partsField, SeriesField}
+var objectFields = []string{
+	icalField, alarmsField, startField, asField, remindField, zonesField, otherField, byField, triggersField,
+	partsField, SeriesField,
+}
 
 // groups assigns a group to each property that maps to a field. The properties of a group describe the same field.
-var groups = map[string]string{"UID": "UID", "SUMMARY": "SUMMARY", "DESCRIPTION": "DESCRIPTION", "X-ALT-DESC": "DESCRIPTION", "DUE": "DUE", "DURATION": "DUE", "DTSTART": "DTSTART",
-	"RRULE": "RRULE", "STATUS": "STATUS", "PERCENT-COMPLETE": "STATUS", "COMPLETED": "COMPLETED", "CREATED": "CREATED", "PRIORITY": "PRIORITY", "CATEGORIES": "CATEGORIES", "RELATED-TO": "RELATED-TO",
-	"EXDATE": "EXDATE", "RECURRENCE-ID": "RECURRENCE-ID"}
+var groups = map[string]string{
+	"UID":              "UID",
+	"SUMMARY":          "SUMMARY",
+	"DESCRIPTION":      "DESCRIPTION",
+	"X-ALT-DESC":       "DESCRIPTION",
+	"DUE":              "DUE",
+	"DURATION":         "DUE",
+	"DTSTART":          "DTSTART",
+	"RRULE":            "RRULE",
+	"STATUS":           "STATUS",
+	"PERCENT-COMPLETE": "STATUS",
+	"COMPLETED":        "COMPLETED",
+	"CREATED":          "CREATED",
+	"PRIORITY":         "PRIORITY",
+	"CATEGORIES":       "CATEGORIES",
+	"RELATED-TO":       "RELATED-TO",
+	"EXDATE":           "EXDATE",
+	"RECURRENCE-ID":    "RECURRENCE-ID",
+}
 
 // davOnly lists properties that are preserved for CalDAV clients but dropped by an import.
 var davOnly = []string{"SEQUENCE"}
@@ -78,7 +97,9 @@ func davXOf(fields map[string]json.RawMessage) (x davX) {
 		})
 	})
 	maps.DeleteFunc(x.Remind, func(_ string, alarms [][]string) bool {
-		return slices.ContainsFunc(slices.Concat(alarms...), func(line string) bool { return !inAlarm(line) || strings.HasPrefix(strings.ToUpper(line), "TRIGGER") })
+		return slices.ContainsFunc(slices.Concat(alarms...), func(line string) bool {
+			return !inAlarm(line) || strings.HasPrefix(strings.ToUpper(line), "TRIGGER")
+		})
 	})
 	maps.DeleteFunc(x.Zones, func(_ string, lines []string) bool { return !isComponent(lines, "VTIMEZONE") })
 	maps.DeleteFunc(x.Other, func(_ string, lines []string) bool { return !isComponent(lines, "VTODO") })

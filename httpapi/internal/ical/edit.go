@@ -75,7 +75,8 @@ func (ed *edit) needed(next bool) bool {
 	if b.Date == "" && b.Time+b.Repeat != "" || b.Time == "" && b.TZ != "" { // the list refuses these
 		return false
 	}
-	if sameDates(a, b) && a.Repeat == b.Repeat && a.Done == b.Done && slices.Equal(a.Remind, b.Remind) && !bytes.Contains(b.X, []byte(otherField)) {
+	if sameDates(a, b) && a.Repeat == b.Repeat && a.Done == b.Done && slices.Equal(a.Remind, b.Remind) &&
+		!bytes.Contains(b.X, []byte(otherField)) {
 		return false
 	}
 	was, is := icalXOf(a.X), icalXOf(b.X)
@@ -227,7 +228,8 @@ func (ed *edit) edited(old span) span {
 	case old.due.tz == to.due.tz:
 		to.start = old.start.addDays(daysBetween(start.date(), day))
 	default:
-		if to.start = start.addDays(daysBetween(start.date(), day)); to.start.timed && to.due.set && (old.due.timed || to.start.in(to.due.tz).date() != day) {
+		if to.start = start.addDays(daysBetween(start.date(), day)); to.start.timed && to.due.set &&
+			(old.due.timed || to.start.in(to.due.tz).date() != day) {
 			to.start.tz = to.due.tz
 		}
 	}

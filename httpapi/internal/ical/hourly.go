@@ -11,7 +11,8 @@ import (
 )
 
 // hourlyRule matches the rules that repeat at an even distance of hours or minutes. A to-do cannot have them as its repeat.
-var hourlyRule = regexp.MustCompile(`^(?:;(?:FREQ=(HOURLY|MINUTELY)|INTERVAL=([1-9][0-9]{0,4})|COUNT=([1-9][0-9]{0,8})|UNTIL=([0-9TZ]+)|WKST=..))+$`)
+var hourlyRule = regexp.MustCompile(
+	`^(?:;(?:FREQ=(HOURLY|MINUTELY)|INTERVAL=([1-9][0-9]{0,4})|COUNT=([1-9][0-9]{0,8})|UNTIL=([0-9TZ]+)|WKST=..))+$`)
 
 // AdvanceHourly returns a completed to-do as open at its first time after the completion, if a client gave it a rule in hours or
 // minutes. It returns nil for other to-dos, for a series with overrides or extra dates, and at the end of the series.
@@ -19,7 +20,8 @@ func AdvanceHourly(done *intake.Todo, clock due.Clock) *intake.Todo {
 	open := *done
 	open.Done = false
 	o := objectOf(&open)
-	if o == nil || done.Completed == nil || len(o.todos.overrides) > 0 || o.todos.master.get("RDATE") != nil || len(o.todos.master.all("RRULE")) != 1 {
+	if o == nil || done.Completed == nil || len(o.todos.overrides) > 0 || o.todos.master.get("RDATE") != nil ||
+		len(o.todos.master.all("RRULE")) != 1 {
 		return nil
 	}
 

@@ -371,7 +371,8 @@ func icalXOf(raw json.RawMessage) (x icalX) {
 	} else {
 		delete(fields, icalField)
 	}
-	if json.Unmarshal(fields[alarmsField], &x.Alarms) != nil || len(x.Alarms) == 0 || slices.ContainsFunc(slices.Concat(x.Alarms...), func(l string) bool { return !inAlarm(l) }) {
+	if json.Unmarshal(fields[alarmsField], &x.Alarms) != nil || len(x.Alarms) == 0 ||
+		slices.ContainsFunc(slices.Concat(x.Alarms...), func(l string) bool { return !inAlarm(l) }) {
 		x.Alarms = nil
 	} else {
 		delete(fields, alarmsField)

@@ -68,8 +68,11 @@ func (s *todoSet) read(clock due.Clock, fixed func(instant string) bool) *vtodo 
 }
 
 // icalOnce are the properties that an export writes once and an import understands.
-var icalOnce = []string{"UID", "CREATED", "LAST-MODIFIED", "COMPLETED", "SUMMARY", "DESCRIPTION", "DTSTART", "DUE", "DURATION", "STATUS", "PRIORITY", "RRULE", "RECURRENCE-ID", "DTSTAMP",
-	"SEQUENCE", ownPrefix + "START", ownPrefix + "REPEAT", ownPrefix + "REPEAT-FROM", ownPrefix + "X"}
+var icalOnce = []string{
+	"UID", "CREATED", "LAST-MODIFIED", "COMPLETED", "SUMMARY", "DESCRIPTION", "DTSTART", "DUE", "DURATION",
+	"STATUS", "PRIORITY", "RRULE", "RECURRENCE-ID", "DTSTAMP",
+	"SEQUENCE", ownPrefix + "START", ownPrefix + "REPEAT", ownPrefix + "REPEAT-FROM", ownPrefix + "X",
+}
 
 // isGeneratedProp reports whether todod generates a property itself. Other properties are preserved verbatim.
 func isGeneratedProp(p *prop) bool {

@@ -38,7 +38,10 @@ func (v ClientView) open(e *intake.Todo) *Object {
 	if zone, err := due.Zone(v.Zone); err == nil && v.pins(e) {
 		o.todos.rezone("", v.Zone)
 		if o.zones[v.Zone] == nil && v.Zone != "UTC" {
-			o.zones[v.Zone] = strings.Split(strings.TrimSpace(strings.ReplaceAll(string(appendZone(nil, v.Zone, zone)), crlf+" ", "")), crlf)
+			o.zones[v.Zone] = strings.Split(
+				strings.TrimSpace(strings.ReplaceAll(string(appendZone(nil, v.Zone, zone)), crlf+" ", "")),
+				crlf,
+			)
 		}
 	}
 	return o

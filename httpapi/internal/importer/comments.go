@@ -53,6 +53,7 @@ func (it *item) planComments(r *server.Reading, op *todo.Op, old *todo.Entry, s 
 	}
 
 	if missing > 0 {
-		s.remarks = append(s.remarks, fmt.Sprintf("%d of the comments of %.60q were left out: only a new to-do gets comments", missing, old.Title))
+		s.remarks = append(s.remarks, fmt.Sprintf("%d of the comments of %.60q were left out: only a new to-do gets comments",
+			missing, old.Title))
 	}
 }

@@ -76,8 +76,21 @@ func (r *report) api() api.ImportReport {
 	if lines == nil {
 		lines = []api.ImportLine{}
 	}
-	return api.ImportReport{List: r.list, Format: r.format, DryRun: r.dry, Added: r.added, Changed: r.changed, Left: r.left, Refused: r.refused,
-		Skipped: r.skipped, Kept: r.kept, Rev: r.rev(), Revs: r.revs, Lines: lines, Omitted: r.n - len(lines)}
+	return api.ImportReport{
+		List:    r.list,
+		Format:  r.format,
+		DryRun:  r.dry,
+		Added:   r.added,
+		Changed: r.changed,
+		Left:    r.left,
+		Refused: r.refused,
+		Skipped: r.skipped,
+		Kept:    r.kept,
+		Rev:     r.rev(),
+		Revs:    r.revs,
+		Lines:   lines,
+		Omitted: r.n - len(lines),
+	}
 }
 
 // remark adds a remark about the whole file.

@@ -41,8 +41,18 @@ const (
 
 // months are the folded names of the months in English, German, French and Spanish.
 var months = [12]string{
-	" jan january januar janv janvier ene enero ", " feb february februar fev fevr fevrier febrero ", " mar march marz maerz mrz mars marzo ", " apr april avr avril abr abril ", " may mai mayo ", " jun june juni juin junio ",
-	" jul july juli juil juillet julio ", " aug august aout ago agosto ", " sep sept september septembre septiembre ", " oct october okt oktober octobre octubre ", " nov november novembre noviembre ", " dec december dez dezember decembre dic diciembre ",
+	" jan january januar janv janvier ene enero ",
+	" feb february februar fev fevr fevrier febrero ",
+	" mar march marz maerz mrz mars marzo ",
+	" apr april avr avril abr abril ",
+	" may mai mayo ",
+	" jun june juni juin junio ",
+	" jul july juli juil juillet julio ",
+	" aug august aout ago agosto ",
+	" sep sept september septembre septiembre ",
+	" oct october okt oktober octobre octubre ",
+	" nov november novembre noviembre ",
+	" dec december dez dezember decembre dic diciembre ",
 }
 
 // ignoredWords lists the folded words that are ignored in a date.

@@ -78,8 +78,23 @@ func ZoneName(name string) string {
 var zoneOffsetForm = regexp.MustCompile(`^\(?(?:UTC|GMT) ?([+-][0-9]{2}):?([0-9]{2})(?:\)|$)`)
 
 // common lists one representative zone for each common pair of UTC offsets.
-var common = []string{"Europe/London", "Europe/Berlin", "Europe/Helsinki", "America/St_Johns", "America/Halifax", "America/New_York", "America/Chicago", "America/Denver",
-	"America/Los_Angeles", "America/Anchorage", "Australia/Adelaide", "Australia/Sydney", "Pacific/Auckland", "America/Santiago", "Asia/Kolkata"}
+var common = []string{
+	"Europe/London",
+	"Europe/Berlin",
+	"Europe/Helsinki",
+	"America/St_Johns",
+	"America/Halifax",
+	"America/New_York",
+	"America/Chicago",
+	"America/Denver",
+	"America/Los_Angeles",
+	"America/Anchorage",
+	"Australia/Adelaide",
+	"Australia/Sydney",
+	"Pacific/Auckland",
+	"America/Santiago",
+	"Asia/Kolkata",
+}
 
 // ZoneByOffsets returns a zone with the given offsets in January and July, in seconds east of UTC, or "" if none is known.
 func ZoneByOffsets(january, july int) string {

@@ -117,7 +117,11 @@ func (f *Error) AlignWithOutcome() {
 }
 
 // ErrTooMuch ends a request that has scanned for too long.
-var ErrTooMuch = New(api.CodeOverloaded, "this node is searching too many entries: narrow the request to a date or a list, or try again later")
+var ErrTooMuch = New(api.CodeOverloaded,
+	"this node is searching too many entries: narrow the request to a date or a list, or try again later")
 
 // ErrSnoozeTime refuses the end of a snooze.
-var ErrSnoozeTime = &todo.Invalid{Field: "until", Reason: fmt.Sprintf("must be in the future, and at most %d days from now", fsm.SnoozeDays)}
+var ErrSnoozeTime = &todo.Invalid{
+	Field:  "until",
+	Reason: fmt.Sprintf("must be in the future, and at most %d days from now", fsm.SnoozeDays),
+}

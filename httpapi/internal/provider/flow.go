@@ -39,7 +39,14 @@ func (f *Flow) AsksForProfile() bool { return f.Links() && !f.NoProfile }
 
 // NewFlow returns a flow with new random values.
 func NewFlow(now time.Time, redirect, next string) *Flow {
-	return &Flow{State: rand.Text(), Nonce: rand.Text(), Verifier: oauth2.GenerateVerifier(), Began: now, Redirect: redirect, Next: []byte(next)}
+	return &Flow{
+		State:    rand.Text(),
+		Nonce:    rand.Text(),
+		Verifier: oauth2.GenerateVerifier(),
+		Began:    now,
+		Redirect: redirect,
+		Next:     []byte(next),
+	}
 }
 
 // NewKey returns a key for Provider.Key.

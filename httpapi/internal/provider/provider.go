@@ -38,7 +38,8 @@ var (
 	ErrClient      = errors.New("the provider refuses the client ID or the client secret")
 	ErrNotFresh    = errors.New("the provider did not confirm a new sign-in")
 	ErrNoAuthTime  = errors.New("the provider does not report the time of a sign-in")
-	errRedirect    = errors.New("the issuer redirects to another origin, or too often: enter the address that the provider calls its issuer")
+	errRedirect    = errors.New(
+		"the issuer redirects to another origin, or too often: enter the address that the provider calls its issuer")
 )
 
 // Provider is the configuration that the cluster stores as a secret.
@@ -52,8 +53,14 @@ type Provider struct {
 
 // transport uses HTTP/1, so that its limit of connections is one of requests too.
 var transport = func() http.RoundTripper {
-	t := &http.Transport{Proxy: http.ProxyFromEnvironment, MaxConnsPerHost: maxConnections, IdleConnTimeout: time.Minute,
-		DialContext: (&net.Dialer{Timeout: 10 * time.Second}).DialContext, TLSHandshakeTimeout: 10 * time.Second, Protocols: new(http.Protocols)}
+	t := &http.Transport{
+		Proxy:               http.ProxyFromEnvironment,
+		MaxConnsPerHost:     maxConnections,
+		IdleConnTimeout:     time.Minute,
+		DialContext:         (&net.Dialer{Timeout: 10 * time.Second}).DialContext,
+		TLSHandshakeTimeout: 10 * time.Second,
+		Protocols:           new(http.Protocols),
+	}
 	t.Protocols.SetHTTP1(true)
 	return limited{t}
 }()
@@ -118,7 +125,8 @@ func (p *Provider) discover(ctx context.Context, redirect string) (*oidc.Provide
 		return nil, nil, fmt.Errorf("%w (%v): check the issuer, and that the node reaches it", ErrUnreachable, failed.Err)
 	}
 	if err != nil { // it may quote a whole web page
-		return nil, nil, errors.New("the issuer has no valid /.well-known/openid-configuration: copy the issuer from the provider's settings")
+		return nil, nil, errors.New(
+			"the issuer has no valid /.well-known/openid-configuration: copy the issuer from the provider's settings")
 	}
 
 	if e := found.Endpoint(); !IsSafeURL(e.AuthURL) || !IsSafeURL(e.TokenURL) {
@@ -129,7 +137,10 @@ func (p *Provider) discover(ctx context.Context, redirect string) (*oidc.Provide
 		With []string `json:"id_token_signing_alg_values_supported"`
 	}
 	if found.Claims(&signs) == nil && len(signs.With) > 0 && !slices.ContainsFunc(signs.With, publicKeyAlgorithm.MatchString) {
-		return nil, nil, fmt.Errorf("the provider signs only with %.40q, which todod cannot verify: choose a signing key at the provider, such as one for RS256", strings.Join(signs.With, ", "))
+		return nil, nil, fmt.Errorf(
+			"the provider signs only with %.40q, which todod cannot verify: choose a signing key at the provider, such as one for RS256",
+			strings.Join(signs.With, ", "),
+		)
 	}
 
 	return found, &oauth2.Config{ClientID: p.ClientID, ClientSecret: p.ClientSecret, Endpoint: found.Endpoint(), RedirectURL: redirect,
@@ -168,7 +179,8 @@ func (p *Provider) exchangeError(err error) error {
 		return ErrUnreachable
 	case !ok:
 		return errors.New("the provider's token endpoint sent no valid answer")
-	case refused.ErrorCode == "invalid_client" || refused.Response.StatusCode == http.StatusUnauthorized && refused.ErrorCode != "invalid_grant":
+	case refused.ErrorCode == "invalid_client" ||
+		refused.Response.StatusCode == http.StatusUnauthorized && refused.ErrorCode != "invalid_grant":
 		return ErrClient
 	case errorCode.MatchString(refused.ErrorCode) && !strings.Contains(refused.ErrorCode, p.ClientSecret):
 		return fmt.Errorf("the provider refused the code with %s", refused.ErrorCode)

@@ -43,7 +43,8 @@ type Item struct {
 // Policy is the Content-Security-Policy of the page.
 var Policy = func() string {
 	sum := sha256.Sum256([]byte(style))
-	return "default-src 'none'; style-src 'sha256-" + base64.StdEncoding.EncodeToString(sum[:]) + "'; img-src 'self'; base-uri 'none'; form-action 'none'; frame-ancestors 'none'"
+	return "default-src 'none'; style-src 'sha256-" + base64.StdEncoding.EncodeToString(sum[:]) +
+		"'; img-src 'self'; base-uri 'none'; form-action 'none'; frame-ancestors 'none'"
 }()
 
 var parsed = sync.OnceValues(func() (*template.Template, error) { return template.New("page").Parse(document) })
@@ -66,7 +67,10 @@ func Render(l *List, language string) ([]byte, error) {
 	var b bytes.Buffer
 	t, err := parsed()
 	if err == nil {
-		err = t.Execute(&b, map[string]any{"Lang": language, "Words": w.Values(), "Style": template.CSS(style), "Title": l.Title, "More": l.More, "Open": open, "Done": done})
+		err = t.Execute(&b, map[string]any{
+			"Lang": language, "Words": w.Values(), "Style": template.CSS(style), "Title": l.Title, "More": l.More,
+			"Open": open, "Done": done,
+		})
 	}
 	if err != nil {
 		return nil, fmt.Errorf("render a shared list: %w", err)

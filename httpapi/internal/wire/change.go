@@ -72,10 +72,28 @@ func appendItem(b []byte, epoch uint64, item *todo.Item) []byte {
 }
 
 // opNames maps kinds to op names. "keep" marks an item that an undo left unchanged.
-var opNames = [...]string{todo.Add: "add", todo.Put: "put", todo.Patch: "patch", todo.Delete: "delete", todo.DeleteList: "delete_list",
-	todo.Move: "move", todo.Copy: "copy", todo.Arrange: "place", todo.Untrash: "restore", todo.Purge: "purge", todo.Undo: "keep", todo.PatchList: "patch_list",
-	todo.UntrashList: "restore_list", todo.PurgeList: "purge_list", todo.Share: "share", todo.AddList: "add_list", todo.Ring: "reminder",
-	todo.AddComment: "comment", todo.DeleteComment: "delete_comment", todo.Check: "check"}
+var opNames = [...]string{
+	todo.Add:           "add",
+	todo.Put:           "put",
+	todo.Patch:         "patch",
+	todo.Delete:        "delete",
+	todo.DeleteList:    "delete_list",
+	todo.Move:          "move",
+	todo.Copy:          "copy",
+	todo.Arrange:       "place",
+	todo.Untrash:       "restore",
+	todo.Purge:         "purge",
+	todo.Undo:          "keep",
+	todo.PatchList:     "patch_list",
+	todo.UntrashList:   "restore_list",
+	todo.PurgeList:     "purge_list",
+	todo.Share:         "share",
+	todo.AddList:       "add_list",
+	todo.Ring:          "reminder",
+	todo.AddComment:    "comment",
+	todo.DeleteComment: "delete_comment",
+	todo.Check:         "check",
+}
 
 // OpName returns the name of a kind in the API.
 func OpName(k todo.Kind) string {

@@ -22,7 +22,11 @@ func Sheets(job *importjob.Job, file []byte) (sheets []importjob.Sheet, err erro
 
 	defer recoverDamage(&err)
 	// With equal limits excelize makes no temporary files, so the workbook needs no Close.
-	f, err := excelize.OpenReader(bytes.NewReader(file), excelize.Options{UnzipSizeLimit: maxUnpacked, UnzipXMLSizeLimit: maxUnpacked, ShortDatePattern: "yyyy-mm-dd"})
+	f, err := excelize.OpenReader(bytes.NewReader(file), excelize.Options{
+		UnzipSizeLimit:    maxUnpacked,
+		UnzipXMLSizeLimit: maxUnpacked,
+		ShortDatePattern:  "yyyy-mm-dd",
+	})
 	if err != nil {
 		return nil, errDamaged
 	}
@@ -42,7 +46,12 @@ func Sheets(job *importjob.Job, file []byte) (sheets []importjob.Sheet, err erro
 		if err != nil {
 			return nil, err
 		}
-		sheets = append(sheets, importjob.Sheet{Name: s.Name, Hidden: s.State != "" && s.State != "visible", Notes: more.notes, Rows: book.rows(s.Name, more.merged)})
+		sheets = append(sheets, importjob.Sheet{
+			Name:   s.Name,
+			Hidden: s.State != "" && s.State != "visible",
+			Notes:  more.notes,
+			Rows:   book.rows(s.Name, more.merged),
+		})
 	}
 	return sheets, nil
 }

@@ -107,7 +107,11 @@ func bundle(src, entry string, format api.Format, plugins ...api.Plugin) (out bu
 		Stdin: &api.StdinOptions{Contents: entry, ResolveDir: src}, AbsWorkingDir: src, Outfile: "out.js", Plugins: plugins,
 		Bundle: true, Format: format, Charset: api.CharsetUTF8, LegalComments: api.LegalCommentsNone,
 		MinifyWhitespace: true, MinifyIdentifiers: true, MinifySyntax: true, Metafile: true,
-		Engines: []api.Engine{{Name: api.EngineChrome, Version: "123"}, {Name: api.EngineFirefox, Version: "121"}, {Name: api.EngineSafari, Version: "17.5"}},
+		Engines: []api.Engine{
+			{Name: api.EngineChrome, Version: "123"},
+			{Name: api.EngineFirefox, Version: "121"},
+			{Name: api.EngineSafari, Version: "17.5"},
+		},
 	})
 	if problems := append(res.Errors, res.Warnings...); len(problems) > 0 {
 		return out, errors.New(strings.Join(api.FormatMessages(problems, api.FormatMessagesOptions{}), ""))

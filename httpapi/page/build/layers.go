@@ -33,7 +33,8 @@ func checkLayers(src fs.FS) error {
 		text, err := fs.ReadFile(src, module)
 		for _, found := range staticImport.FindAllSubmatch(text, -1) {
 			if imported := path.Join(path.Dir(module), string(found[1])); layerOf(imported) > layerOf(module) {
-				problems = append(problems, fmt.Errorf("%s imports %s, which is above it: move what both need into the lower layer", module, imported))
+				problems = append(problems, fmt.Errorf("%s imports %s, which is above it: move what both need into the lower layer",
+					module, imported))
 			}
 		}
 		return err

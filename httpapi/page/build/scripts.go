@@ -49,7 +49,8 @@ func bundleScripts(src string) (out scripts, err error) {
 	if err != nil {
 		return out, err
 	}
-	out.screens = fmt.Sprintf("(require=>{\"use strict\";%s\ntodod.style=%s})(name=>todod.shared[name])\n", strings.ReplaceAll(screens.script, `("`+shared, `("`), jsString(screens.style))
+	out.screens = fmt.Sprintf("(require=>{\"use strict\";%s\ntodod.style=%s})(name=>todod.shared[name])\n",
+		strings.ReplaceAll(screens.script, `("`+shared, `("`), jsString(screens.style))
 
 	exports, err := exportShared(named.script)
 	if err != nil {
