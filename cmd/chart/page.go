@@ -67,7 +67,9 @@ func (p Page) Plots() []plot {
 	}
 	rate := func(v float64) float64 { return top + height*(1-v/most) }
 	ops := plot{Title: "Operations a second: answered (blue), failed (red)", Page: p, Lines: []line{
-		p.line("failed", rate, func(at Point) float64 { return at.Failed }), p.line("good", rate, func(at Point) float64 { return at.Good })}}
+		p.line("failed", rate, func(at Point) float64 { return at.Failed }), p.line("good", rate, func(at Point) float64 {
+			return at.Good
+		})}}
 	for i := range 5 {
 		v := most * float64(i) / 4
 		ops.Grid = append(ops.Grid, label{left, rate(v), fmt.Sprintf("%.0f", v)})

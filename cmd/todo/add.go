@@ -196,7 +196,9 @@ func (a *app) readLine(ctx context.Context, c *api.Client, line, date string) ty
 }
 
 // store adds a to-do.
-func (a *app) store(ctx context.Context, c *api.Client, list, line, rest string, said typedLine, p api.EntryPatch, opt api.WriteOptions) (api.Entry, api.Meta, error) {
+func (a *app) store(
+	ctx context.Context, c *api.Client, list, line, rest string, said typedLine, p api.EntryPatch, opt api.WriteOptions,
+) (api.Entry, api.Meta, error) {
 	request, err := a.newAddRequest(ctx, c, addition{list, line, rest}, said, p)
 	if err != nil {
 		return api.Entry{}, api.Meta{}, err

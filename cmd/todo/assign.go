@@ -13,7 +13,9 @@ import (
 // peopleFields are the fields that name people.
 var peopleFields = []field{
 	stringField("assignee", "Assignee", "`NAME` of the person who is to do it, or me", asTyped),
-	{"rotation", "Rotation", "rotation", "`NAME,NAME...` take turns at a to-do that repeats", func(e api.Entry) string { return strings.Join(e.Rotation, ", ") },
+	{"rotation", "Rotation", "rotation", "`NAME,NAME...` take turns at a to-do that repeats", func(e api.Entry) string {
+		return strings.Join(e.Rotation, ", ")
+	},
 		func(_ *app, p *api.EntryPatch, v string) error {
 			names := append([]string{}, strings.Fields(strings.ReplaceAll(v, ",", " "))...)
 			p.Rotation = &names

@@ -95,7 +95,8 @@ func (a *app) attachAll(ctx context.Context, cmd *cobra.Command, t thread, paths
 			return err
 		}
 
-		if err := a.printComment(cmd, added, fmt.Sprintf("attached %s to %s as number %d", cli.Safe(added.Attachment.Name), t, added.ID)); err != nil {
+		if err := a.printComment(cmd, added, fmt.Sprintf("attached %s to %s as number %d",
+			cli.Safe(added.Attachment.Name), t, added.ID)); err != nil {
 			return err
 		}
 	}

@@ -20,7 +20,8 @@ type bulk struct {
 }
 
 func (b *bulk) flags(cmd *cobra.Command) {
-	cmd.Flags().StringVarP(&b.filter, "filter", "f", "", "all to-dos of the list that match `FILTER`, 1,000 at most; see 'todo filter --help'")
+	cmd.Flags().StringVarP(&b.filter, "filter", "f", "",
+		"all to-dos of the list that match `FILTER`, 1,000 at most; see 'todo filter --help'")
 	cmd.Flags().BoolVarP(&b.dry, "dry-run", "n", false, "with --filter: show what would change, and change nothing")
 	yesFlag(cmd, &b.yes)
 }
@@ -30,7 +31,9 @@ func (b *bulk) requested() bool { return b.filter != "" || b.dry }
 
 // bulk applies one atomic change to all to-dos that match a filter. At a terminal, it lists them and asks first, and
 // then changes only those.
-func (a *app) bulk(ctx context.Context, c *api.Client, cmd *cobra.Command, args []string, b bulk, do api.Bulk, what string, opt api.WriteOptions) error {
+func (a *app) bulk(
+	ctx context.Context, c *api.Client, cmd *cobra.Command, args []string, b bulk, do api.Bulk, what string, opt api.WriteOptions,
+) error {
 	list, err := a.bulkList(ctx, c, cmd, args, b, opt)
 	if err != nil {
 		return err

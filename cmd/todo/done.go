@@ -79,7 +79,9 @@ func (a *app) setDoneCommand(done bool, cmd *cobra.Command) *cobra.Command {
 }
 
 // batch applies the same command to several to-dos atomically.
-func (a *app) batch(ctx context.Context, c *api.Client, cmd *cobra.Command, list string, ids []uint64, one api.Command, what string, opt api.WriteOptions) error {
+func (a *app) batch(
+	ctx context.Context, c *api.Client, cmd *cobra.Command, list string, ids []uint64, one api.Command, what string, opt api.WriteOptions,
+) error {
 	commands := slices.Repeat([]api.Command{one}, len(ids))
 	for i, id := range ids {
 		var err error

@@ -37,7 +37,9 @@ func (a *app) readEntry(before api.Entry, text string, typed typedSchedule) (p a
 		}
 
 		name, value, ok := strings.Cut(row, ":")
-		i := slices.IndexFunc(settable, func(f field) bool { return ok && f.label != "" && strings.EqualFold(strings.TrimSpace(name), f.label) })
+		i := slices.IndexFunc(settable, func(f field) bool {
+			return ok && f.label != "" && strings.EqualFold(strings.TrimSpace(name), f.label)
+		})
 		if i < 0 {
 			return p, fmt.Errorf("line %d is not a field like \"Title: Milk\"; notes go below the line of dashes", n)
 		}

@@ -43,7 +43,8 @@ func (a *app) selectFlags(cmd *cobra.Command, sel *selection) {
 	}
 	a.tagNames(cmd, "tag")
 	_ = cmd.RegisterFlagCompletionFunc("has", cobra.FixedCompletions(filter.HasNames(), cobra.ShellCompDirectiveNoFileComp))
-	_ = cmd.RegisterFlagCompletionFunc("sort", cobra.FixedCompletions(append(filter.SortNames(), "-due"), cobra.ShellCompDirectiveNoFileComp))
+	_ = cmd.RegisterFlagCompletionFunc("sort",
+		cobra.FixedCompletions(append(filter.SortNames(), "-due"), cobra.ShellCompDirectiveNoFileComp))
 }
 
 // query fills in sel.q from the parsed flags.

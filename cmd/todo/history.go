@@ -32,9 +32,14 @@ func (a *app) historyCommand() *cobra.Command {
 		}
 
 		all := api.History{List: list, ID: entry, Changes: changes}
-		table := printable[api.EntryChange]{whole: all, rows: all.Changes, head: []string{"rev", "when", "by", "what"}, cells: func(ch api.EntryChange) []string {
-			return []string{cmp.Or(id(ch.Rev), "-"), a.local(ch.Time), cmp.Or(ch.By, "-"), show.Change(ch)}
-		}}
+		table := printable[api.EntryChange]{
+			whole: all,
+			rows:  all.Changes,
+			head:  []string{"rev", "when", "by", "what"},
+			cells: func(ch api.EntryChange) []string {
+				return []string{cmp.Or(id(ch.Rev), "-"), a.local(ch.Time), cmp.Or(ch.By, "-"), show.Change(ch)}
+			},
+		}
 		return table.print(cmd, a.Output)
 	})
 }

@@ -42,9 +42,15 @@ func (a *app) printReport(cmd *cobra.Command, r api.ImportReport, all bool) erro
 	cells := func(l api.ImportLine) []string {
 		return []string{strconv.Itoa(l.Line), l.Did, id(l.ID), strings.Join(l.Remarks, "; ")}
 	}
-	err := printable[api.ImportLine]{whole: r, rows: r.Lines, head: []string{"line", "did", "id", "remarks"}, cells: cells, text: func(w io.Writer) error {
-		return writeReport(w, &r, all)
-	}}.print(cmd, a.Output)
+	err := printable[api.ImportLine]{
+		whole: r,
+		rows:  r.Lines,
+		head:  []string{"line", "did", "id", "remarks"},
+		cells: cells,
+		text: func(w io.Writer) error {
+			return writeReport(w, &r, all)
+		},
+	}.print(cmd, a.Output)
 	if err == nil && r.Refused > 0 {
 		err = fmt.Errorf("%s refused, the others were imported", cli.Count(r.Refused, "to-do was", "to-dos were"))
 		if r.DryRun {
@@ -53,7 +59,10 @@ func (a *app) printReport(cmd *cobra.Command, r api.ImportReport, all bool) erro
 		return &cli.Error{Code: cli.Failed, Err: err}
 	}
 	if err == nil && r.RefusedFiles > 0 {
-		return &cli.Error{Code: cli.Failed, Err: fmt.Errorf("%s cannot be imported", cli.Count(r.RefusedFiles, "attached file", "attached files"))}
+		return &cli.Error{
+			Code: cli.Failed,
+			Err:  fmt.Errorf("%s cannot be imported", cli.Count(r.RefusedFiles, "attached file", "attached files")),
+		}
 	}
 	return err
 }

@@ -15,7 +15,8 @@ func tellOfLostTargets(ctx context.Context, c *api.Client, cmd *cobra.Command) {
 	ctx, cancel := context.WithTimeout(ctx, 2*time.Second)
 	defer cancel()
 	if p, err := c.Preferences(ctx); err == nil && p.TargetsLost {
-		fmt.Fprintln(cmd.ErrOrStderr(), "The lists were restored from a backup, which has no reminder targets. Add yours again with 'todo remind-to ADDRESS'.")
+		fmt.Fprintln(cmd.ErrOrStderr(), "The lists were restored from a backup, which has no reminder targets. "+
+			"Add yours again with 'todo remind-to ADDRESS'.")
 		_ = c.AcknowledgeLostTargets(ctx) // else the next command says it again
 	}
 }

@@ -140,7 +140,9 @@ func (a *app) oneList(args []string, all bool) (string, error) {
 }
 
 // showList reads and prints the to-dos of a list, or of all lists if list is "".
-func (a *app) showList(ctx context.Context, c *api.Client, cmd *cobra.Command, list string, sel selection, opt api.ReadOptions, view string) error {
+func (a *app) showList(
+	ctx context.Context, c *api.Client, cmd *cobra.Command, list string, sel selection, opt api.ReadOptions, view string,
+) error {
 	hintAtFilter(cmd, sel.q.Filter)
 	if sel.q.Parent != nil {
 		parent, err := sel.parent.in(ctx, c, list)
@@ -247,7 +249,9 @@ func collect[T any](rows iter.Seq2[T, error]) ([]T, error) {
 }
 
 // read fetches all pages of a list, or of all lists if list is "". whole is the value for --output json.
-func (a *app) read(ctx context.Context, c *api.Client, list string, sel selection, opt api.ReadOptions) (whole any, all []api.Entry, err error) {
+func (a *app) read(
+	ctx context.Context, c *api.Client, list string, sel selection, opt api.ReadOptions,
+) (whole any, all []api.Entry, err error) {
 	a.everywhere = list == ""
 	all = []api.Entry{}
 	var first api.Entries

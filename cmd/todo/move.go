@@ -18,8 +18,12 @@ func (a *app) mvCommand() *cobra.Command {
 		Use: "mv WHICH LIST", Short: "move to-dos to another list",
 		Long: `Moves to-dos to another list, with their subtasks: either all of them or none. They get new ids
 there; a command that uses an old id says where the to-do went.`,
-		Example: "  todo mv bread work\n  todo mv bob 1 3-5 alice\n  todo mv 2 alice\n  todo mv bob 1 alice --copy\n  todo mv bob alice --filter '#alice'",
-		Args:    cobra.MinimumNArgs(1),
+		Example: "  todo mv bread work\n" +
+			"  todo mv bob 1 3-5 alice\n" +
+			"  todo mv 2 alice\n" +
+			"  todo mv bob 1 alice --copy\n" +
+			"  todo mv bob alice --filter '#alice'",
+		Args: cobra.MinimumNArgs(1),
 		ValidArgsFunction: func(cmd *cobra.Command, args []string, prefix string) ([]string, cobra.ShellCompDirective) {
 			if len(args) > 0 && isIDs(args[len(args)-1]) && !(prefix != "" && isIDs(prefix)) {
 				return a.completeLists(cmd, prefix), cobra.ShellCompDirectiveNoFileComp

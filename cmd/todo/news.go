@@ -16,7 +16,8 @@ func (a *app) newsCommand() *cobra.Command {
 	var seen bool
 	cmd := &cobra.Command{
 		Use: "news", Short: "show what others assigned to you and their comments, newest first",
-		Long:    "Shows the open to-dos that somebody else gave you in the last 30 days, in all lists, and the comments that concern you.\nA * marks what you have not seen.",
+		Long: "Shows the open to-dos that somebody else gave you in the last 30 days, in all lists, and the comments that concern you.\n" +
+			"A * marks what you have not seen.",
 		Example: "  todo news\n  todo news --seen",
 		Args:    cobra.NoArgs, ValidArgsFunction: cobra.NoFileCompletions,
 	}
@@ -32,15 +33,20 @@ func (a *app) newsCommand() *cobra.Command {
 			return err
 		}
 
-		table := printable[api.NewsItem]{whole: all, rows: all.News, head: []string{"new", "when", "by", "what", "list", "id", "title", "comment"},
-			none: "no news", pager: a.page,
+		table := printable[api.NewsItem]{
+			whole: all,
+			rows:  all.News,
+			head:  []string{"new", "when", "by", "what", "list", "id", "title", "comment"},
+			none:  "no news",
+			pager: a.page,
 			cells: func(x api.NewsItem) []string {
 				mark := "-"
 				if x.New {
 					mark = "*"
 				}
 				return []string{mark, a.local(x.At), x.By, x.What, x.List, id(x.ID), x.Title, cmp.Or(x.Text, "-")}
-			}}
+			},
+		}
 		newest := slices.IndexFunc(all.News, func(x api.NewsItem) bool { return x.New })
 		if err := table.print(cmd, a.Output); err != nil || !seen || newest < 0 {
 			return err

@@ -17,11 +17,15 @@ import (
 var noticeKinds = []string{"assigned", "added", "done"}
 
 func (a *app) notifyCommand() *cobra.Command {
-	cmd := &cobra.Command{Use: "notify LIST [assigned] [added] [done] | notify LIST none", Short: "show or choose what you are told about a shared list",
+	cmd := &cobra.Command{
+		Use:   "notify LIST [assigned] [added] [done] | notify LIST none",
+		Short: "show or choose what you are told about a shared list",
 		Long: `Shows or chooses which changes of other people you are told about: a to-do was assigned to you, added, or done. The default is
 assigned. The other two are collected for a minute. Notices go only to the places for which you turned them on, with
 'todo remind-to --notices' or 'todo reminders notices'.`,
-		Example: "  todo notify shopping\n  todo notify shopping assigned added\n  todo notify shopping none", Args: cobra.MinimumNArgs(1)}
+		Example: "  todo notify shopping\n  todo notify shopping assigned added\n  todo notify shopping none",
+		Args:    cobra.MinimumNArgs(1),
+	}
 	cmd.ValidArgsFunction = func(cmd *cobra.Command, args []string, prefix string) ([]string, cobra.ShellCompDirective) {
 		if len(args) == 0 {
 			return a.listNames(cmd, args, prefix)
@@ -64,10 +68,14 @@ assigned. The other two are collected for a minute. Notices go only to the place
 
 func (a *app) noticesCommand() *cobra.Command {
 	cmd := &cobra.Command{Use: "notices ID on|off", Short: "choose where notices and the daily summary go",
-		Long:    "Turns notices and the daily summary on or off for the place with this id, which 'todo reminders' shows. They are off by default.",
+		Long: "Turns notices and the daily summary on or off for the place with this id, which 'todo reminders' shows. " +
+			"They are off by default.",
 		Example: "  todo reminders notices k4qz7m2p9x1c on", Args: cobra.ExactArgs(2), ValidArgsFunction: cobra.NoFileCompletions}
 	cmd.RunE = a.withWriteClient(func(ctx context.Context, c *api.Client, cmd *cobra.Command, args []string) error {
-		says, ok := map[string]string{"on": "notices and your daily summary go there", "off": "no notices and no daily summary go there"}[args[1]]
+		says, ok := map[string]string{
+			"on":  "notices and your daily summary go there",
+			"off": "no notices and no daily summary go there",
+		}[args[1]]
 		if !ok {
 			return cli.UsageError("give on or off, not %q", args[1])
 		}
@@ -83,10 +91,15 @@ func (a *app) noticesCommand() *cobra.Command {
 }
 
 func (a *app) summaryCommand() *cobra.Command {
-	cmd := &cobra.Command{Use: "summary [TIME|off]", Short: "show or choose when you get the to-dos of the day",
+	cmd := &cobra.Command{
+		Use:   "summary [TIME|off]",
+		Short: "show or choose when you get the to-dos of the day",
 		Long: `Shows or sets the time of your daily summary, in the zone that 'todo reminders zone' shows. It lists what is due today or overdue,
 without muted lists and without what is assigned to others. Nothing is sent on an empty day.`,
-		Example: "  todo reminders summary 7:00\n  todo reminders summary off", Args: cobra.MaximumNArgs(1), ValidArgsFunction: cobra.NoFileCompletions}
+		Example:           "  todo reminders summary 7:00\n  todo reminders summary off",
+		Args:              cobra.MaximumNArgs(1),
+		ValidArgsFunction: cobra.NoFileCompletions,
+	}
 
 	cmd.RunE = a.withWriteClient(func(ctx context.Context, c *api.Client, cmd *cobra.Command, args []string) error {
 		a.onlyShows = len(args) == 0
@@ -132,9 +145,11 @@ func warnAboutNotices(ctx context.Context, c *api.Client, cmd *cobra.Command, li
 	switch all, err := c.Reminders(ctx); {
 	case err != nil: // this is only advice
 	case slices.Contains(all.Muted, list):
-		fmt.Fprintf(cmd.ErrOrStderr(), "you muted %s, so you get no notices of it: 'todo reminders unmute %[1]s' turns them on\n", cli.Safe(list))
+		fmt.Fprintf(cmd.ErrOrStderr(),
+			"you muted %s, so you get no notices of it: 'todo reminders unmute %[1]s' turns them on\n", cli.Safe(list))
 	case !slices.ContainsFunc(all.Targets, func(t api.Target) bool { return t.Notices && t.Off == "" }):
-		fmt.Fprintln(cmd.ErrOrStderr(), "nothing is sent yet: add a place with 'todo remind-to --notices ADDRESS', or choose one with 'todo reminders notices ID on'")
+		fmt.Fprintln(cmd.ErrOrStderr(),
+			"nothing is sent yet: add a place with 'todo remind-to --notices ADDRESS', or choose one with 'todo reminders notices ID on'")
 	}
 }
 

@@ -12,10 +12,15 @@ import (
 )
 
 func (a *app) ownZoneCommand() *cobra.Command {
-	cmd := &cobra.Command{Use: "zone [ZONE]", Short: "show or choose the time zone of your lists that have none",
+	cmd := &cobra.Command{
+		Use:   "zone [ZONE]",
+		Short: "show or choose the time zone of your lists that have none",
 		Long: `Shows or sets your time zone. It applies to your lists that have no zone of their own, such as those made on a phone.
 If you have none yet, 'todo login' and 'todo remind-to' set it to the zone of this computer.`,
-		Example: "  todo reminders zone\n  todo reminders zone Europe/Berlin", Args: cobra.MaximumNArgs(1), ValidArgsFunction: cobra.NoFileCompletions}
+		Example:           "  todo reminders zone\n  todo reminders zone Europe/Berlin",
+		Args:              cobra.MaximumNArgs(1),
+		ValidArgsFunction: cobra.NoFileCompletions,
+	}
 	cmd.RunE = a.withWriteClient(func(ctx context.Context, c *api.Client, cmd *cobra.Command, args []string) error {
 		a.onlyShows = len(args) == 0
 		if len(args) > 0 {
@@ -36,7 +41,10 @@ func setOwnZone(ctx context.Context, c *api.Client, name string) error {
 	if err := checkZone(name, os.DirFS(zoneFolder)); err != nil {
 		return err
 	}
-	if err := cli.NeedVersion(ctx, c, cli.OwnZoneVersion, cli.Feature{Name: "your own time zone", Instead: "use 'todo list LIST --tz ZONE'"}); err != nil {
+	if err := cli.NeedVersion(ctx, c, cli.OwnZoneVersion, cli.Feature{
+		Name:    "your own time zone",
+		Instead: "use 'todo list LIST --tz ZONE'",
+	}); err != nil {
 		return err
 	}
 	return c.SetTimeZone(ctx, name)

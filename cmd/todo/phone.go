@@ -44,7 +44,9 @@ func (a *app) addPhone(ctx context.Context, c *api.Client, cmd *cobra.Command, t
 		out.User, out.Password = who.Person.Name, made.Token
 	}
 
-	public := slices.ContainsFunc(cluster.Certificates, func(s api.Certificate) bool { return s.Host == node.Hostname() && !s.Ends.IsZero() })
+	public := slices.ContainsFunc(cluster.Certificates, func(s api.Certificate) bool {
+		return s.Host == node.Hostname() && !s.Ends.IsZero()
+	})
 	if cluster.Address != nil {
 		public = !cluster.Address.OwnCA
 	}

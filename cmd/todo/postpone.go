@@ -25,8 +25,11 @@ func (a *app) postponeCommand() *cobra.Command {
 their days. 'todo edit --date' moves the whole series. Without a day, a to-do moves to the day after its due date, or to tomorrow if that is later.
 A script gives the day with --to, and without that it gets tomorrow.
 "2 days" and "by a week" count from the due date, unless that has passed. "in 2 days" and --to count from today.`,
-		Example: "  todo postpone rent monday\n  todo postpone bob 1\n  todo postpone bob 1 3-5 --to 'friday 9am'\n  todo postpone bob --filter overdue --to today",
-		Args:    cobra.ArbitraryArgs, ValidArgsFunction: a.listAndIDNames,
+		Example: "  todo postpone rent monday\n" +
+			"  todo postpone bob 1\n" +
+			"  todo postpone bob 1 3-5 --to 'friday 9am'\n" +
+			"  todo postpone bob --filter overdue --to today",
+		Args: cobra.ArbitraryArgs, ValidArgsFunction: a.listAndIDNames,
 	}
 
 	cmd.Flags().StringVar(&to, "to", "tomorrow", "the new `DATE`, with or without a time")

@@ -37,11 +37,13 @@ sender. Percent-encode spaces and signs in the password, as in %20.`,
 	}
 	f := cmd.Flags()
 	f.StringVar(&t.Kind, "kind", "", "`KIND`: ntfy, mail or webhook (default by the address)")
-	f.StringVar(&smtp, "smtp", "", "`URL` of the mail server, smtps://USER:PASSWORD@HOST or smtp://... for STARTTLS; better given in TODO_SMTP")
+	f.StringVar(&smtp, "smtp", "",
+		"`URL` of the mail server, smtps://USER:PASSWORD@HOST or smtp://... for STARTTLS; better given in TODO_SMTP")
 	f.StringVar(&token, "ntfy-token", "", "access `TOKEN` for a protected topic of ntfy; better given in TODO_NTFY_TOKEN")
 	f.BoolVar(&alerts, "alerts", false, "also send an admin's alerts about the cluster to a webhook; ntfy and mail get them by default")
 	f.BoolVar(&t.Notices, "notices", false, "also send notices of shared lists and your daily summary there")
-	_ = cmd.RegisterFlagCompletionFunc("kind", cobra.FixedCompletions([]string{"ntfy", "mail", "webhook"}, cobra.ShellCompDirectiveNoFileComp))
+	_ = cmd.RegisterFlagCompletionFunc("kind",
+		cobra.FixedCompletions([]string{"ntfy", "mail", "webhook"}, cobra.ShellCompDirectiveNoFileComp))
 	cmd.RunE = a.withWriteClient(func(ctx context.Context, c *api.Client, cmd *cobra.Command, args []string) error {
 		t.Address = args[0]
 		if t.Kind == "" {

@@ -12,9 +12,15 @@ import (
 )
 
 func (a *app) defaultReminderCommand() *cobra.Command {
-	cmd := &cobra.Command{Use: "default BEFORE|none", Short: "choose the reminder that typed to-dos with a time get",
-		Long:    "Sets the reminder of each to-do with a time that you type from now on, or that is assigned to you. 0 rings when it is due.",
-		Example: "  todo reminders default 15m\n  todo reminders default none", Args: cobra.ExactArgs(1), ValidArgsFunction: cobra.NoFileCompletions}
+	cmd := &cobra.Command{
+		Use:   "default BEFORE|none",
+		Short: "choose the reminder that typed to-dos with a time get",
+		Long: "Sets the reminder of each to-do with a time that you type from now on, or that is assigned to you. " +
+			"0 rings when it is due.",
+		Example:           "  todo reminders default 15m\n  todo reminders default none",
+		Args:              cobra.ExactArgs(1),
+		ValidArgsFunction: cobra.NoFileCompletions,
+	}
 	cmd.RunE = a.withWriteClient(func(ctx context.Context, c *api.Client, cmd *cobra.Command, args []string) error {
 		remind, says := reminderOf(args[0]), "to-dos that you type with a time get this reminder"
 		if args[0] == "none" {
@@ -33,7 +39,8 @@ func (a *app) defaultReminderCommand() *cobra.Command {
 
 func (a *app) languageCommand() *cobra.Command {
 	cmd := &cobra.Command{Use: "language [CODE]", Short: "show or choose the language of your reminders and notices",
-		Long:    "Sets the language of all messages to your places, by a code such as en, de, es or fr. Without a code, prints it. todo itself stays English.",
+		Long: "Sets the language of all messages to your places, by a code such as en, de, es or fr. " +
+			"Without a code, prints it. todo itself stays English.",
 		Example: "  todo reminders language de", Args: cobra.MaximumNArgs(1), ValidArgsFunction: cobra.NoFileCompletions}
 	cmd.RunE = a.withWriteClient(func(ctx context.Context, c *api.Client, cmd *cobra.Command, args []string) error {
 		a.onlyShows = len(args) == 0
@@ -53,7 +60,8 @@ func (a *app) languageCommand() *cobra.Command {
 
 func (a *app) testTargetCommand() *cobra.Command {
 	cmd := &cobra.Command{Use: "test ID", Short: "send a test message to a place",
-		Long:    "Sends a test message to the place with this id, which 'todo reminders' shows, and prints the result. A place that was turned off is turned on again.",
+		Long: "Sends a test message to the place with this id, which 'todo reminders' shows, and prints the result. " +
+			"A place that was turned off is turned on again.",
 		Example: "  todo reminders test k4qz7m2p9x1c", Args: cobra.ExactArgs(1), ValidArgsFunction: cobra.NoFileCompletions}
 	cmd.RunE = a.withWriteClient(func(ctx context.Context, c *api.Client, cmd *cobra.Command, args []string) error {
 		if err := cli.NeedVersion(ctx, c, cli.TestMessageVersion, cli.Feature{Name: "a test message"}); err != nil {

@@ -51,7 +51,22 @@ sets another time. One that repeats reminds at each date until it is done.`,
 				return []string{r.At.Format(time.RFC3339), r.List, fmt.Sprint(r.ID), r.Title, r.Date}
 			}}.print(cmd, a.Output)
 	})
-	cmd.AddCommand(a.remindAtCommand(), a.defaultReminderCommand(), a.languageCommand(), a.testTargetCommand(), a.ownZoneCommand(), a.failedCommand(), a.retryCommand(), a.muteCommand("mute", true), a.muteCommand("unmute", false), a.removeTargetCommand(), a.alertsCommand(), a.noticesCommand(), a.changesCommand(), a.summaryCommand())
+	cmd.AddCommand(
+		a.remindAtCommand(),
+		a.defaultReminderCommand(),
+		a.languageCommand(),
+		a.testTargetCommand(),
+		a.ownZoneCommand(),
+		a.failedCommand(),
+		a.retryCommand(),
+		a.muteCommand("mute", true),
+		a.muteCommand("unmute", false),
+		a.removeTargetCommand(),
+		a.alertsCommand(),
+		a.noticesCommand(),
+		a.changesCommand(),
+		a.summaryCommand(),
+	)
 	return cmd
 }
 
@@ -125,11 +140,13 @@ func (a *app) warnAboutReminders(ctx context.Context, c *api.Client, cmd *cobra.
 	}
 
 	if slices.Contains(all.UTC, e.List) {
-		fmt.Fprintf(cmd.ErrOrStderr(), "%s has no time zone, so its reminders ring in UTC: 'todo list %s --tz Europe/Berlin' sets one\n", cli.Safe(e.List), cli.Safe(e.List))
+		fmt.Fprintf(cmd.ErrOrStderr(), "%s has no time zone, so its reminders ring in UTC: 'todo list %s --tz Europe/Berlin' sets one\n",
+			cli.Safe(e.List), cli.Safe(e.List))
 	}
 	for _, list := range all.Muted {
 		if list == e.List {
-			fmt.Fprintf(cmd.ErrOrStderr(), "you muted the reminders of %s: 'todo reminders unmute %s' turns them on\n", cli.Safe(list), cli.Safe(list))
+			fmt.Fprintf(cmd.ErrOrStderr(), "you muted the reminders of %s: 'todo reminders unmute %s' turns them on\n",
+				cli.Safe(list), cli.Safe(list))
 			return
 		}
 	}
@@ -147,7 +164,13 @@ func (a *app) warnAboutReminders(ctx context.Context, c *api.Client, cmd *cobra.
 }
 
 func (a *app) failedCommand() *cobra.Command {
-	cmd := &cobra.Command{Use: "failed", Short: "show the reminders that did not arrive", Example: "  todo reminders failed", Args: cobra.NoArgs, ValidArgsFunction: cobra.NoFileCompletions}
+	cmd := &cobra.Command{
+		Use:               "failed",
+		Short:             "show the reminders that did not arrive",
+		Example:           "  todo reminders failed",
+		Args:              cobra.NoArgs,
+		ValidArgsFunction: cobra.NoFileCompletions,
+	}
 	cmd.RunE = a.withClient(func(ctx context.Context, c *api.Client, cmd *cobra.Command, _ []string) error {
 		all, err := c.Reminders(ctx)
 		if err != nil {
@@ -167,25 +190,43 @@ func (a *app) failedCommand() *cobra.Command {
 				rows = append(rows, cells(f))
 			}
 			for _, m := range all.Waiting {
-				rows = append(rows, []string{m.NextTry.In(a.now().Location()).Format("no, next try 15:04"), m.Target, strings.Join(m.Titles, ", "), m.Error})
+				rows = append(rows, []string{
+					m.NextTry.In(a.now().Location()).Format("no, next try 15:04"),
+					m.Target,
+					strings.Join(m.Titles, ", "),
+					m.Error,
+				})
 			}
 			return cli.Table(w, rows)
 		}
 
-		return printable[api.FailedReminder]{whole: all.Failed, rows: all.Failed, head: []string{"given_up", "target", "titles", "error"}, cells: cells, table: text}.print(cmd, a.Output)
+		return printable[api.FailedReminder]{
+			whole: all.Failed,
+			rows:  all.Failed,
+			head:  []string{"given_up", "target", "titles", "error"},
+			cells: cells,
+			table: text,
+		}.print(cmd, a.Output)
 	})
 	return cmd
 }
 
 func (a *app) retryCommand() *cobra.Command {
-	cmd := &cobra.Command{Use: "retry", Short: "send failed reminders again", Example: "  todo reminders retry", Args: cobra.NoArgs, ValidArgsFunction: cobra.NoFileCompletions}
+	cmd := &cobra.Command{
+		Use:               "retry",
+		Short:             "send failed reminders again",
+		Example:           "  todo reminders retry",
+		Args:              cobra.NoArgs,
+		ValidArgsFunction: cobra.NoFileCompletions,
+	}
 	cmd.RunE = a.withWriteClient(func(ctx context.Context, c *api.Client, cmd *cobra.Command, _ []string) error {
 		out, err := c.RetryReminders(ctx)
 		if err == nil {
 			fmt.Fprintf(cmd.OutOrStdout(), "sending %d again\n", out.Messages)
 		}
 		if out.Left > 0 {
-			fmt.Fprintf(cmd.ErrOrStderr(), "%d more must wait, because a target gets five messages a minute: run this again in a minute\n", out.Left)
+			fmt.Fprintf(cmd.ErrOrStderr(),
+				"%d more must wait, because a target gets five messages a minute: run this again in a minute\n", out.Left)
 		}
 		return err
 	})
@@ -197,7 +238,13 @@ func (a *app) muteCommand(name string, off bool) *cobra.Command {
 	if off {
 		short, says = "get no reminders of a list", "you get no reminders of "
 	}
-	cmd := &cobra.Command{Use: name + " LIST", Short: short, Example: "  todo reminders " + name + " work", Args: cobra.ExactArgs(1), ValidArgsFunction: a.listNames}
+	cmd := &cobra.Command{
+		Use:               name + " LIST",
+		Short:             short,
+		Example:           "  todo reminders " + name + " work",
+		Args:              cobra.ExactArgs(1),
+		ValidArgsFunction: a.listNames,
+	}
 	cmd.RunE = a.withWriteClient(func(ctx context.Context, c *api.Client, cmd *cobra.Command, args []string) error {
 		err := c.Mute(ctx, a.resolveShared(ctx, c, args[0]), off)
 		return printSuccess(cmd, err, says+args[0])
@@ -207,7 +254,8 @@ func (a *app) muteCommand(name string, off bool) *cobra.Command {
 
 func (a *app) remindAtCommand() *cobra.Command {
 	cmd := &cobra.Command{Use: "at TIME", Short: "choose when to-dos with only a date remind you",
-		Long:    "Sets the time of day at which to-dos with only a date remind you. It applies to your own lists, also for others who see them.",
+		Long: "Sets the time of day at which to-dos with only a date remind you. " +
+			"It applies to your own lists, also for others who see them.",
 		Example: "  todo reminders at 7:30", Args: cobra.ExactArgs(1), ValidArgsFunction: cobra.NoFileCompletions}
 	cmd.RunE = a.withWriteClient(func(ctx context.Context, c *api.Client, cmd *cobra.Command, args []string) error {
 		at, err := time.Parse("15:04", args[0])
@@ -221,7 +269,14 @@ func (a *app) remindAtCommand() *cobra.Command {
 }
 
 func (a *app) removeTargetCommand() *cobra.Command {
-	cmd := &cobra.Command{Use: "remove ID", Short: "send no more reminders to a place", Long: "Sends no more reminders to the place with this id, which 'todo reminders' shows.", Example: "  todo reminders remove k4qz7m2p9x1c", Args: cobra.ExactArgs(1), ValidArgsFunction: cobra.NoFileCompletions}
+	cmd := &cobra.Command{
+		Use:               "remove ID",
+		Short:             "send no more reminders to a place",
+		Long:              "Sends no more reminders to the place with this id, which 'todo reminders' shows.",
+		Example:           "  todo reminders remove k4qz7m2p9x1c",
+		Args:              cobra.ExactArgs(1),
+		ValidArgsFunction: cobra.NoFileCompletions,
+	}
 	cmd.RunE = a.withWriteClient(func(ctx context.Context, c *api.Client, cmd *cobra.Command, args []string) error {
 		err := c.DeleteTarget(ctx, args[0])
 		return printSuccess(cmd, err, "removed")

@@ -62,8 +62,12 @@ type sectionEdit func(ctx context.Context, c *api.Client, list string, names []s
 func (a *app) sectionChange(use, short string, count cobra.PositionalArgs, edit sectionEdit) *cobra.Command {
 	var opt api.WriteOptions
 	cmd := &cobra.Command{Use: use, Short: short, Args: count, ValidArgsFunction: a.listNames}
-	cmd.Example = map[string]string{"add": "  todo sections add shopping Fruit Dairy", "order": "  todo sections order shopping Dairy Fruit",
-		"rename": "  todo sections rename shopping Dairy Fridge", "rm": "  todo sections rm shopping Dairy"}[cmd.Name()]
+	cmd.Example = map[string]string{
+		"add":    "  todo sections add shopping Fruit Dairy",
+		"order":  "  todo sections order shopping Dairy Fruit",
+		"rename": "  todo sections rename shopping Dairy Fridge",
+		"rm":     "  todo sections rm shopping Dairy",
+	}[cmd.Name()]
 
 	return a.writeCommand(cmd, &opt, func(ctx context.Context, c *api.Client, cmd *cobra.Command, args []string) (err error) {
 		names := slices.Clone(args[1:])
@@ -83,7 +87,10 @@ func (a *app) sectionChange(use, short string, count cobra.PositionalArgs, edit 
 			a.record(cmd, journal.Step{List: list, Revs: revs, What: "sections " + cmd.Name() + " " + list})
 		}
 		if err != nil && len(revs) > 0 {
-			return &cli.Error{Code: cli.Code(err), Err: fmt.Errorf("only a part of the change is stored, which 'todo sections' shows: %v", err)}
+			return &cli.Error{
+				Code: cli.Code(err),
+				Err:  fmt.Errorf("only a part of the change is stored, which 'todo sections' shows: %v", err),
+			}
 		} else if err != nil {
 			return err
 		}
@@ -135,7 +142,9 @@ func orderSections(first bool) sectionEdit {
 }
 
 // editSections adds or moves one section at a time, so that it keeps what others change meanwhile.
-func editSections(ctx context.Context, c *api.Client, list string, names []string, first bool, opt api.WriteOptions) (revs []uint64, err error) {
+func editSections(
+	ctx context.Context, c *api.Client, list string, names []string, first bool, opt api.WriteOptions,
+) (revs []uint64, err error) {
 	step := func(what string) api.WriteOptions { // each request needs its own key
 		own := opt
 		if opt.Key != "" {

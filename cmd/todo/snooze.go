@@ -60,7 +60,8 @@ and the to-do keeps its date. Completing or deleting the to-do, or a new date, e
 		if all, err := c.Reminders(ctx); err == nil && len(all.Targets) == 0 {
 			fmt.Fprintln(cmd.ErrOrStderr(), noTargetHint)
 		}
-		return a.report(cmd, map[string]any{"list": list, "id": id, "until": at.UTC()}, fmt.Sprintf("snoozed %s until %s", name, at.Format(snoozeLayout)))
+		return a.report(cmd, map[string]any{"list": list, "id": id, "until": at.UTC()},
+			fmt.Sprintf("snoozed %s until %s", name, at.Format(snoozeLayout)))
 	})
 	return cmd
 }
@@ -98,7 +99,11 @@ func snoozeEnd(now time.Time, wait, until string) (time.Time, error) {
 func (a *app) snoozesText(w io.Writer, all []api.Snoozed) error {
 	var rows [][]string
 	for _, s := range all {
-		rows = append(rows, []string{s.Until.In(a.now().Location()).Format(snoozeLayout), fmt.Sprint(s.List, " ", s.ID), s.Title + " (snoozed)"})
+		rows = append(rows, []string{
+			s.Until.In(a.now().Location()).Format(snoozeLayout),
+			fmt.Sprint(s.List, " ", s.ID),
+			s.Title + " (snoozed)",
+		})
 	}
 	return cli.Table(w, rows)
 }

@@ -76,7 +76,8 @@ func (a *app) hintAtFirstWord(ctx context.Context, c *api.Client, cmd *cobra.Com
 	}
 	for _, l := range page.Lists {
 		if path.Base(l.Name) == args[0] || l.Name == args[0] || strings.ToLower(l.Name) == args[0] {
-			printHint(cmd, "%q stays in the title; if you meant the list, run 'todo undo' and add it with -l %s", args[0], shellWord(l.Name))
+			printHint(cmd, "%q stays in the title; if you meant the list, run 'todo undo' and add it with -l %s",
+				args[0], shellWord(l.Name))
 			return
 		}
 	}
@@ -89,7 +90,8 @@ func (a *app) hintAtLine(cmd *cobra.Command, line string, added *api.Entry) {
 	}
 	list := shellWord(added.List)
 	if line == "-" {
-		printHint(cmd, `"-" became the title; to add each line of the input, run 'todo undo' and use: todo import %s - --format todotxt`, list)
+		printHint(cmd, `"-" became the title; to add each line of the input, run 'todo undo' and use: todo import %s - --format todotxt`,
+			list)
 	}
 
 	edit := fmt.Sprintf("todo edit %s %d", list, added.ID)
@@ -100,7 +102,8 @@ func (a *app) hintAtLine(cmd *cobra.Command, line string, added *api.Entry) {
 	for _, tag := range added.Tags {
 		name := strings.ToLower(tag)
 		if added.Assignee == "" && slices.Contains(words, "@"+name) {
-			printHint(cmd, "@%s became a tag; if you meant a person: %s --assignee %s --remove-tag %s", tag, edit, shellWord(name), shellWord(tag))
+			printHint(cmd, "@%s became a tag; if you meant a person: %s --assignee %s --remove-tag %s",
+				tag, edit, shellWord(name), shellWord(tag))
 			return
 		}
 	}
@@ -158,7 +161,8 @@ func (a *app) hintAtSuffix(cmd *cobra.Command, file, written string) {
 	if !a.atTerminal(cmd) || cmd.Flag("format").Changed || written != format.JSON || suffix == "" || suffix == ".json" {
 		return
 	}
-	printHint(cmd, "the file holds JSON, because todo cannot write %s: use .csv for a spreadsheet, or 'todo ls LIST > FILE' to print", suffix)
+	printHint(cmd, "the file holds JSON, because todo cannot write %s: use .csv for a spreadsheet, or 'todo ls LIST > FILE' to print",
+		suffix)
 }
 
 // flagWording turns the advice of a node, which names parameters of the API, into advice about flags.

@@ -121,7 +121,11 @@ func (a *app) outlook(ctx context.Context, c *api.Client, opt api.ReadOptions) (
 			return show.Stats{Tomorrow: o.Tomorrow, ThisWeek: o.ThisWeek, Later: o.Later, NoDate: o.NoDate}, o.StartLater, err
 		}
 	}
-	open := selection{q: api.EntriesQuery{Filter: "open & !due<today+1", TZ: tz, Fields: []string{"id", "list", "done", "date", "time", "tz", "start", "parent"}}}
+	open := selection{q: api.EntriesQuery{
+		Filter: "open & !due<today+1",
+		TZ:     tz,
+		Fields: []string{"id", "list", "done", "date", "time", "tz", "start", "parent"},
+	}}
 	_, others, err := a.read(ctx, c, "", open, opt)
 	others, later = show.Started(others, a.now())
 	return show.Count(others, a.clock()), later, err

@@ -14,7 +14,9 @@ func (a *app) trashCommand() *cobra.Command {
 	var empty, yes bool
 	cmd := &cobra.Command{
 		Use: "trash [LIST]", Short: "show the to-dos that were removed from a list",
-		Long:    "Shows the to-dos that were removed from a list. They are kept for 30 days unless the cluster is set otherwise. 'todo restore' brings them back, 'todo rm --purge' deletes some permanently, and --empty all of them.",
+		Long: "Shows the to-dos that were removed from a list. " +
+			"They are kept for 30 days unless the cluster is set otherwise. " +
+			"'todo restore' brings them back, 'todo rm --purge' deletes some permanently, and --empty all of them.",
 		Example: "  todo trash bob\n  todo restore bob 3\n  todo rm bob 3 --purge\n  todo trash bob --empty",
 		Args:    cobra.MaximumNArgs(1), ValidArgsFunction: a.listNames,
 	}
@@ -38,9 +40,14 @@ func (a *app) trashCommand() *cobra.Command {
 		}
 
 		all := api.Trash{List: list, Trash: trashed}
-		show := printable[api.Trashed]{whole: all, rows: all.Trash, head: []string{"id", "removed", "with", "title"}, cells: func(t api.Trashed) []string {
-			return []string{id(t.ID), a.local(t.Deleted), cmp.Or(id(t.With), "-"), t.Title}
-		}}
+		show := printable[api.Trashed]{
+			whole: all,
+			rows:  all.Trash,
+			head:  []string{"id", "removed", "with", "title"},
+			cells: func(t api.Trashed) []string {
+				return []string{id(t.ID), a.local(t.Deleted), cmp.Or(id(t.With), "-"), t.Title}
+			},
+		}
 		if a.needsListName(cmd, list) {
 			cells := show.cells
 			show.head = append([]string{"list"}, show.head...)

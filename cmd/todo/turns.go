@@ -100,7 +100,8 @@ func swap(ctx context.Context, c *api.Client, e api.Entry, person string, opt ap
 	p, ok := api.Swapped(e, person)
 	if !ok {
 		return e, api.Meta{}, &cli.Error{Code: cli.Conflict,
-			Err: fmt.Errorf("a swap needs the person whose turn it is and another of the rotation: 'todo show' lists the turns of %s", cli.Safe(e.Title))}
+			Err: fmt.Errorf("a swap needs the person whose turn it is and another of the rotation: 'todo show' lists the turns of %s",
+				cli.Safe(e.Title))}
 	}
 	opt.IfMatch = cmp.Or(opt.IfMatch, `"`+e.ETag+`"`)
 	return c.PatchEntry(ctx, e.List, e.ID, p, opt)

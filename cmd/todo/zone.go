@@ -52,7 +52,8 @@ func similarZones(name string, folder fs.FS) (names []string) {
 	city := func(s string) string { return plain(s[strings.LastIndexByte(s, '/')+1:]) }
 	best := 3 // names this far apart are not similar
 	_ = fs.WalkDir(folder, ".", func(path string, d fs.DirEntry, err error) error {
-		if err != nil || d.IsDir() || !strings.Contains(path, "/") || strings.HasPrefix(path, "posix/") || strings.HasPrefix(path, "right/") {
+		if err != nil || d.IsDir() || !strings.Contains(path, "/") || strings.HasPrefix(path, "posix/") ||
+			strings.HasPrefix(path, "right/") {
 			return nil
 		}
 		n := min(fold.Distance(plain(name), plain(path)), fold.Distance(city(name), city(path)))

@@ -47,40 +47,53 @@ type serveFlags struct {
 
 func (f *serveFlags) add(cmd *cobra.Command) {
 	c, fs := &f.cfg, cmd.Flags()
-	fs.StringVar(&c.ID, "id", "", "the node's `NAME`, unique in the cluster: 1-64 of A-Z a-z 0-9 . _ - (default the only node in --data, else the host name)")
+	fs.StringVar(&c.ID, "id", "",
+		"the node's `NAME`, unique in the cluster: 1-64 of A-Z a-z 0-9 . _ - (default the only node in --data, else the host name)")
 	fs.StringVar(&c.Data, "data", "./data", "the node's files are in `DIR`/ID")
-	fs.StringVar(&f.http, "http", "127.0.0.1:5454", "`ADDR` for clients. Only loopback addresses speak HTTP; all others need HTTPS and accounts")
+	fs.StringVar(&f.http, "http", "127.0.0.1:5454", "`ADDR` for clients. "+
+		"Only loopback addresses speak HTTP; all others need HTTPS and accounts")
 	fs.StringVar(&f.https, "https", "", "`ADDR` for clients that use HTTPS (default none)")
 	fs.StringVar(&f.redirect, "redirect", "", "`ADDR` at which browsers are redirected to the cluster's address, or off (default none)")
 	fs.StringVar(&f.cert, "cert", "", "`FILE` with the certificate for HTTPS and those that signed it, in PEM; read again when it changes")
 	fs.StringVar(&f.key, "key", "", "`FILE` with the key of --cert, in PEM")
-	fs.StringVar(&f.acmeURL, "acme-url", "", "`URL` of the ACME directory that signs certificates for public names and addresses (default Let's Encrypt)")
+	fs.StringVar(&f.acmeURL, "acme-url", "",
+		"`URL` of the ACME directory that signs certificates for public names and addresses (default Let's Encrypt)")
 	fs.StringVar(&f.acmeCA, "acme-ca", "", "`FILE` with the CA certificate of the ACME server, in PEM (default those of the system)")
-	fs.StringVar(&f.dnsCommand, "dns-command", "", "`PROGRAM` that adds and deletes DNS records for 'todod setup --dns command' (default none)")
-	fs.StringVar(&f.socket, "socket", "", "`FILE` for the socket through which the machine's administrator operates this node (default admin.sock in the node's folder)")
-	fs.StringSliceVar(&f.origins, "cors-origin", nil, "let web pages of `ORIGIN[,ORIGIN...]` (https://todo.example) use the API (default none)")
-	fs.StringSliceVar(&f.hosts, "allow-host", nil, "`NAME[,NAME...]` under which clients reach a proxy on this machine; those of --cors-origin count too")
-	fs.StringSliceVar(&f.proxies, "proxy", nil, "`IP[,NETWORK...]` of proxies: they may use HTTP, and their X-Forwarded-For names the client")
+	fs.StringVar(&f.dnsCommand, "dns-command", "",
+		"`PROGRAM` that adds and deletes DNS records for 'todod setup --dns command' (default none)")
+	fs.StringVar(&f.socket, "socket", "",
+		"`FILE` for the socket through which the machine's administrator operates this node (default admin.sock in the node's folder)")
+	fs.StringSliceVar(&f.origins, "cors-origin", nil,
+		"let web pages of `ORIGIN[,ORIGIN...]` (https://todo.example) use the API (default none)")
+	fs.StringSliceVar(&f.hosts, "allow-host", nil,
+		"`NAME[,NAME...]` under which clients reach a proxy on this machine; those of --cors-origin count too")
+	fs.StringSliceVar(&f.proxies, "proxy", nil,
+		"`IP[,NETWORK...]` of proxies: they may use HTTP, and their X-Forwarded-For names the client")
 
 	fs.StringVar(&c.Raft, "raft", "127.0.0.1:7454", "`ADDR` for other nodes")
-	fs.StringVar(&c.AdvertiseHTTP, "advertise-http", "", "`ADDR` at which clients and other nodes reach --http (default the same, with the host name for 0.0.0.0)")
-	fs.StringVar(&c.AdvertiseRaft, "advertise-raft", "", "`ADDR` at which other nodes reach --raft (default the same, with the host name for 0.0.0.0)")
+	fs.StringVar(&c.AdvertiseHTTP, "advertise-http", "",
+		"`ADDR` at which clients and other nodes reach --http (default the same, with the host name for 0.0.0.0)")
+	fs.StringVar(&c.AdvertiseRaft, "advertise-raft", "",
+		"`ADDR` at which other nodes reach --raft (default the same, with the host name for 0.0.0.0)")
 	fs.StringSliceVar(&c.Join, "join", nil, "join a cluster through its nodes' --http addresses, `ADDR[,ADDR...]`, or with a token")
 	fs.StringVar(&f.secretFile, "secret-file", "", "`FILE` with the secret by which nodes join this cluster, from 'todod secret'")
 	fs.IntVar(&c.BootstrapExpect, "bootstrap-expect", 0, "create a cluster of `N` nodes with those of --join, which have the same flags")
 
 	fs.DurationVar(&c.Expiry, "expiry", time.Minute, "stop a list process that is idle for this long")
 	fs.DurationVar(&c.RequestTimeout, "request-timeout", 5*time.Second, "time limit for a request")
-	fs.Var(reserveFlag{&c.DiskReserve}, "disk-reserve", "with less than `SIZE` free on the disk, a leader hands over (default 64MiB, or 2 % of a small disk; 0 for never)")
+	fs.Var(reserveFlag{&c.DiskReserve}, "disk-reserve",
+		"with less than `SIZE` free on the disk, a leader hands over (default 64MiB, or 2 % of a small disk; 0 for never)")
 	fs.DurationVar(&c.MarkInterval, "mark-interval", time.Minute, "how often the nodes compare their data")
 
 	fs.StringVar(&c.BackupDir, "backup-dir", "", "`DIR` on another disk where this node keeps scheduled backups (default no backups)")
 	fs.DurationVar(&c.BackupEvery, "schedule", 0, "time from one scheduled backup to the next (default 24h)")
 	fs.IntVar(&c.BackupKeep, "keep", 0, "keep the newest `N` scheduled backups (default 7)")
-	fs.StringVar(&c.BackupCommand, "backup-command", "", "`PROGRAM` that copies --backup-dir off site after each scheduled backup, such as /usr/share/todod/restic-backup (default none)")
+	fs.StringVar(&c.BackupCommand, "backup-command", "",
+		"`PROGRAM` that copies --backup-dir off site after each scheduled backup, such as /usr/share/todod/restic-backup (default none)")
 
 	fs.DurationVar(&c.ScrubInterval, "scrub-interval", 10*time.Minute, "how often a node reads all its data, to find damage")
-	fs.DurationVar(&c.RemoveDeadAfter, "remove-dead-after", 0, "the leader removes a node that has been dead for `DURATION` (30s or more; default never)")
+	fs.DurationVar(&c.RemoveDeadAfter, "remove-dead-after", 0,
+		"the leader removes a node that has been dead for `DURATION` (30s or more; default never)")
 	fs.BoolVar(&c.HoldVersion, "hold-version", false, "keep the version of the cluster, so that you can go back to the older todod")
 	fs.BoolVar(&c.PrivateTargets, "private-targets", false, "send reminders to private networks and to this machine too")
 	fs.BoolVar(&f.insecure, "insecure", false, "while the cluster has no accounts, let everybody use it without HTTPS")
@@ -91,8 +104,10 @@ func (f *serveFlags) add(cmd *cobra.Command) {
 
 	cli.GroupFlags(cmd, "The node", "id", "data", "http", "raft", "socket", "log-level", "log-format")
 	cli.GroupFlags(cmd, "Backups", "backup-dir", "schedule", "keep", "backup-command")
-	cli.GroupFlags(cmd, "The cluster", "join", "secret-file", "bootstrap-expect", "advertise-http", "advertise-raft", "hold-version", "remove-dead-after")
-	cli.GroupFlags(cmd, "HTTPS, where 'todod setup' is not enough", "https", "redirect", "cert", "key", "acme-url", "acme-ca", "dns-command")
+	cli.GroupFlags(cmd, "The cluster", "join",
+		"secret-file", "bootstrap-expect", "advertise-http", "advertise-raft", "hold-version", "remove-dead-after")
+	cli.GroupFlags(cmd,
+		"HTTPS, where 'todod setup' is not enough", "https", "redirect", "cert", "key", "acme-url", "acme-ca", "dns-command")
 	cli.GroupFlags(cmd, "Proxies and access", "proxy", "allow-host", "cors-origin", "private-targets", "insecure")
 	cli.GroupFlags(cmd, "Tuning", "disk-reserve", "request-timeout", "expiry", "mark-interval", "scrub-interval", "pprof")
 

@@ -50,7 +50,8 @@ func joinCommand() *cobra.Command {
 
 	conn.AddAdminFlags(cmd)
 	ports.AddShared(cmd)
-	cmd.Flags().BoolVar(&nonVoter, "non-voter", false, "join as a full copy without a vote, whose loss stops nothing; for the second of two machines")
+	cmd.Flags().BoolVar(&nonVoter, "non-voter", false,
+		"join as a full copy without a vote, whose loss stops nothing; for the second of two machines")
 
 	cmd.RunE = operator.WithClient(&conn, conn.One, func(ctx context.Context, c *api.Client, cmd *cobra.Command, args []string) error {
 		to, err := joinTarget(cmd.InOrStdin(), args)
@@ -169,7 +170,8 @@ If its own machine is to join again, stop the node there, run 'todod reset', and
 			return err
 		}
 		if !conn.JSON() {
-			fmt.Fprintf(cmd.ErrOrStderr(), "run 'todod join TOKEN' on the new machine (valid until %[2]s, nodes: %[1]d)\n", t.Nodes, t.Ends.Local().Format("15:04"))
+			fmt.Fprintf(cmd.ErrOrStderr(), "run 'todod join TOKEN' on the new machine (valid until %[2]s, nodes: %[1]d)\n",
+				t.Nodes, t.Ends.Local().Format("15:04"))
 		}
 		return operator.PrintResult(cmd, &conn, t, "%s", t.Token)
 	})
@@ -271,7 +273,9 @@ Webhooks for changes are turned off.`,
 			fmt.Fprint(cmd.ErrOrStderr(), endedByTheft)
 		}
 		if d := setup.DNSOf(&before); stolen && d != nil && d.HasToken {
-			fmt.Fprintf(cmd.ErrOrStderr(), "that disk has the DNS token of %s: revoke it at the provider, then run 'sudo todod setup --dns %s' with a new one\n", cli.Safe(d.Name), cli.Safe(d.Provider))
+			fmt.Fprintf(cmd.ErrOrStderr(),
+				"that disk has the DNS token of %s: revoke it at the provider, then run 'sudo todod setup --dns %s' with a new one\n",
+				cli.Safe(d.Name), cli.Safe(d.Provider))
 		}
 		warnIfTwoVotersRemain(cmd.ErrOrStderr(), before, args[0])
 		result := "%s was removed from the cluster"
@@ -318,7 +322,8 @@ func transferCommand(env func(string) string) *cobra.Command {
 			return err
 		}
 
-		return operator.PrintResult(cmd, &conn, map[string]any{"leader": now.Leader, "term": now.Term}, "%s leads now, in term %d", now.Leader, now.Term)
+		return operator.PrintResult(cmd, &conn, map[string]any{"leader": now.Leader, "term": now.Term},
+			"%s leads now, in term %d", now.Leader, now.Term)
 	})
 }
 

@@ -36,8 +36,15 @@ type ports struct {
 
 // openPorts listens on --http and --https. Both accept HTTP and HTTPS. Package httpapi decides which a client may use.
 func openPorts(f *serveFlags, log *slog.Logger) (*ports, error) {
-	certificates, err := https.New(https.Config{CertFile: f.cert, KeyFile: f.key, ACME: f.acmeURL, ACMERoots: f.acmeCA, DNSCommand: f.dnsCommand,
-		Logger: log, Clock: wallClock{}})
+	certificates, err := https.New(https.Config{
+		CertFile:   f.cert,
+		KeyFile:    f.key,
+		ACME:       f.acmeURL,
+		ACMERoots:  f.acmeCA,
+		DNSCommand: f.dnsCommand,
+		Logger:     log,
+		Clock:      wallClock{},
+	})
 	if err != nil {
 		return nil, err
 	}
@@ -174,7 +181,11 @@ func (p *ports) openSocket(f *serveFlags, id string, log *slog.Logger) error {
 	case f.socket != "":
 		return fmt.Errorf("--socket %s cannot be listened on: %w", path, nodeerr.Cause(err))
 	default:
-		log.Warn("there is no admin socket, because the data folder cannot hold one: name another place with --socket", "err", nodeerr.Cause(err))
+		log.Warn(
+			"there is no admin socket, because the data folder cannot hold one: name another place with --socket",
+			"err",
+			nodeerr.Cause(err),
+		)
 	}
 	return nil
 }

@@ -27,7 +27,8 @@ func serveRedirect(addr string, url func() string, log *slog.Logger) {
 	}
 	s := &http.Server{ReadTimeout: redirectTimeout, WriteTimeout: redirectTimeout, MaxHeaderBytes: 16 << 10,
 		Handler: http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-			if r.Method != http.MethodGet && r.Method != http.MethodHead || r.Header["Authorization"] != nil { // a program would keep sending secrets in the clear
+			if r.Method != http.MethodGet && r.Method != http.MethodHead || r.Header["Authorization"] != nil {
+				// a program would keep sending secrets in the clear
 				http.Error(w, "use "+url(), http.StatusBadRequest)
 				return
 			}

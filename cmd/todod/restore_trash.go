@@ -26,6 +26,7 @@ func warnOfOldTrash(ctx context.Context, out io.Writer, c *api.Client, b *fsm.Ba
 		return
 	}
 	fmt.Fprintf(out, "warning: the oldest item in the backup's trash was deleted %d days ago, and this cluster has trash_days %d. "+
-		"It deletes older items permanently, soon after a restore. To keep them, run 'todod settings trash_days %d', and restore after that.\n",
+		"It deletes older items permanently, soon after a restore. "+
+		"To keep them, run 'todod settings trash_days %d', and restore after that.\n",
 		age, s.TrashDays, min(max(b.TrashDays, age+todo.TrashDays), todo.MaxTrashDays))
 }

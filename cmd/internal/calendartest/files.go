@@ -17,7 +17,12 @@ type File struct {
 func Files(r Repeat, due time.Time) (all []File) {
 	day, freq := due.Format(time.DateOnly), strings.ToLower(r.Rule()[len("FREQ="):strings.Index(r.Rule(), ";")])
 	add := func(program, layout string, args ...any) {
-		all = append(all, File{program, fmt.Sprintf(layout, args...), map[string]string{"todo.txt": "todotxt"}[program], strings.HasPrefix(program, "RRULE")})
+		all = append(all, File{
+			program,
+			fmt.Sprintf(layout, args...),
+			map[string]string{"todo.txt": "todotxt"}[program],
+			strings.HasPrefix(program, "RRULE"),
+		})
 	}
 	either := func(fromDue, afterDone string) string {
 		if r.AfterDone {
@@ -31,7 +36,8 @@ func Files(r Repeat, due time.Time) (all []File) {
 	add("a table", "title,repeat,date\nRent,%s,%s\n", r.Words(), day)
 	add("Todoist", "TYPE,CONTENT,PRIORITY,INDENT,DATE,DATE_LANG\ntask,Rent,4,1,%s starting %s,en\n", r.Words(), day)
 	add("Obsidian", "- [ ] Rent 🔁 %s%s 📅 %s\n", plain, either("", " when done"), day)
-	add("Tasks.org", `{"version":140000,"timestamp":1,"data":{"tasks":[{"task":{"title":"Rent","dueDate":%d,"recurrence":%q,"repeatFrom":%s}}]}}`,
+	add("Tasks.org",
+		`{"version":140000,"timestamp":1,"data":{"tasks":[{"task":{"title":"Rent","dueDate":%d,"recurrence":%q,"repeatFrom":%s}}]}}`,
 		due.Add(12*time.Hour).UnixMilli(), r.Rule(), either("0", "1"))
 	add("RRULE in a table", "title,date,repeat,repeat_from\nRent,%s,%s,%s\n", day, r.Rule(), either("due", "done"))
 	add("RRULE in iCalendar", "%s", Object("rent", due, r.Rule()+either("", "\r\nX-TODOD-REPEAT-FROM:done")))
@@ -39,16 +45,22 @@ func Files(r Repeat, due time.Time) (all []File) {
 		return all
 	}
 
-	add("Taskwarrior", `[{"uuid":"11111111-1111-4111-8111-111111111111","description":"Rent","status":"pending","due":"%sT000000Z","recur":"%d%ss"}]`,
+	add("Taskwarrior",
+		`[{"uuid":"11111111-1111-4111-8111-111111111111","description":"Rent","status":"pending","due":"%sT000000Z","recur":"%d%ss"}]`,
 		due.Format("20060102"), r.N, r.Unit)
 	add("Google Tasks", `{"kind":"tasks#taskLists","items":[{"kind":"tasks#tasks","title":"Home","recurrences":[{"id":"r","schedule":{"interval":{%q:{},"interval_multiplier":%d}}}],`+
-		`"items":[{"kind":"tasks#task","id":"a","title":"Rent","status":"needsAction","due":"%sT00:00:00Z","task_recurrence_id":"r"}]}]}`, freq, r.N, day)
+		`"items":[{"kind":"tasks#task","id":"a","title":"Rent","status":"needsAction","due":"%sT00:00:00Z","task_recurrence_id":"r"}]}]}`,
+		freq, r.N, day)
 	if r.Unit == "month" || r.Unit == "year" {
-		add("Microsoft To Do", `{"value":[{"id":"A","title":"Rent","status":"notStarted","importance":"normal","dueDateTime":{"dateTime":"%sT00:00:00.0000000","timeZone":"UTC"},`+
-			`"recurrence":{"pattern":{"type":"absolute%s","interval":%d,"month":%d,"dayOfMonth":%d},"range":{"type":"noEnd"}}}]}`, day, freq, r.N, due.Month(), due.Day())
+		add("Microsoft To Do",
+			`{"value":[{"id":"A","title":"Rent","status":"notStarted","importance":"normal","dueDateTime":{"dateTime":"%sT00:00:00.0000000","timeZone":"UTC"},`+
+				`"recurrence":{"pattern":{"type":"absolute%s","interval":%d,"month":%d,"dayOfMonth":%d},"range":{"type":"noEnd"}}}]}`,
+			day, freq, r.N, due.Month(), due.Day())
 	}
 	if r.Unit == "month" && r.N == 1 {
-		add("Vikunja", `[{"title":"Home","tasks":[{"id":1,"title":"Rent","done":false,"due_date":"%sT09:00:00Z","repeat_after":0,"repeat_mode":1}]}]`, day)
+		add("Vikunja",
+			`[{"title":"Home","tasks":[{"id":1,"title":"Rent","done":false,"due_date":"%sT09:00:00Z","repeat_after":0,"repeat_mode":1}]}]`,
+			day)
 	}
 	return all
 }
@@ -56,6 +68,19 @@ func Files(r Repeat, due time.Time) (all []File) {
 // Object returns a calendar object with one to-do.
 func Object(uid string, due time.Time, rule string) string {
 	day := due.Format("20060102")
-	return strings.Join([]string{"BEGIN:VCALENDAR", "VERSION:2.0", "PRODID:test", "BEGIN:VTODO", "UID:" + uid, "DTSTAMP:20181219T100000Z", "SUMMARY:Rent",
-		"DTSTART;VALUE=DATE:" + day, "DUE;VALUE=DATE:" + day, "RRULE:" + rule, "END:VTODO", "END:VCALENDAR", ""}, "\r\n")
+	return strings.Join([]string{
+		"BEGIN:VCALENDAR",
+		"VERSION:2.0",
+		"PRODID:test",
+		"BEGIN:VTODO",
+		"UID:" + uid,
+		"DTSTAMP:20181219T100000Z",
+		"SUMMARY:Rent",
+		"DTSTART;VALUE=DATE:" + day,
+		"DUE;VALUE=DATE:" + day,
+		"RRULE:" + rule,
+		"END:VTODO",
+		"END:VCALENDAR",
+		"",
+	}, "\r\n")
 }

@@ -55,7 +55,8 @@ func joinOr(words []string) string {
 // AddFlags adds the flags to cmd and its subcommands.
 func (c *Connection) AddFlags(cmd *cobra.Command) {
 	f := cmd.PersistentFlags()
-	f.StringSliceVar(&c.Servers, "server", []string{DefaultServer}, "`ADDR[,ADDR...]` of the cluster's nodes; if one does not answer, the next is tried")
+	f.StringSliceVar(&c.Servers, "server", []string{DefaultServer},
+		"`ADDR[,ADDR...]` of the cluster's nodes; if one does not answer, the next is tried")
 	f.DurationVar(&c.Timeout, "timeout", 10*time.Second, "how long a request may take")
 	f.StringVar(&c.Credentials, credentialsFlag, "", "`FILE` with the sessions of 'todo login'")
 	_ = f.MarkHidden(credentialsFlag)
@@ -96,7 +97,15 @@ func (c *Connection) Client() (*api.Client, error) {
 		}
 		secrets = c.tokenByNode()
 	}
-	client, err := api.NewClient(c.Servers, api.Options{Authorities: authorities, Socket: c.admin.choose(), UserAgent: "todo/" + Version(), Patience: c.Timeout, NeedLeader: c.NeedLeader, Moved: c.Moved, Tokens: secrets})
+	client, err := api.NewClient(c.Servers, api.Options{
+		Authorities: authorities,
+		Socket:      c.admin.choose(),
+		UserAgent:   "todo/" + Version(),
+		Patience:    c.Timeout,
+		NeedLeader:  c.NeedLeader,
+		Moved:       c.Moved,
+		Tokens:      secrets,
+	})
 	if err != nil {
 		return nil, UsageError("--server: %w", err)
 	}

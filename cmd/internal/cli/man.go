@@ -27,7 +27,13 @@ func manCommand() *cobra.Command {
 				cmd.Long = strings.ReplaceAll("\n"+cmp.Or(cmd.Long, cmd.Short+"."), "\n  ", "\n      ")[1:]
 			})
 			name := root.Name()
-			return doc.GenManTree(root, &doc.GenManHeader{Title: strings.ToUpper(name), Section: "1", Source: name + " " + Version(), Manual: name, Date: commitTime()}, args[0])
+			return doc.GenManTree(root, &doc.GenManHeader{
+				Title:   strings.ToUpper(name),
+				Section: "1",
+				Source:  name + " " + Version(),
+				Manual:  name,
+				Date:    commitTime(),
+			}, args[0])
 		},
 	}
 }

@@ -179,7 +179,9 @@ func (j Journal) steps(ctx context.Context, c *api.Client, list string) ([]Step,
 
 // undoRevs undoes revs in reverse order and returns the new revs in made. It skips a rev that conflicts or has expired, and
 // reports the reason in err. On any other error it stops and returns the remaining revs in left.
-func undoRevs(ctx context.Context, c *api.Client, revs []uint64, opt api.WriteOptions) (all api.BatchResult, made, left []uint64, err error) {
+func undoRevs(
+	ctx context.Context, c *api.Client, revs []uint64, opt api.WriteOptions,
+) (all api.BatchResult, made, left []uint64, err error) {
 	for i, rev := range slices.Backward(revs) {
 		res, meta, why := c.Undo(ctx, rev, opt)
 		opt.Key = "" // an idempotency key is valid for one request only

@@ -26,7 +26,14 @@ func (g Group) Entries() []*api.Entry {
 
 // Groups groups open to-dos by due day, and counts those that are done.
 func Groups(entries []api.Entry, opt Options) (groups []Group, done int) {
-	groups = []Group{{Title: "Overdue", Colour: late}, {Title: "Today", Colour: soon}, {Title: "Tomorrow"}, {Title: "This week"}, {Title: "Later"}, {Title: "No date"}}
+	groups = []Group{
+		{Title: "Overdue", Colour: late},
+		{Title: "Today", Colour: soon},
+		{Title: "Tomorrow"},
+		{Title: "This week"},
+		{Title: "Later"},
+		{Title: "No date"},
+	}
 	for i := range entries {
 		if entries[i].Done {
 			done++

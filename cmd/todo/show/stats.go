@@ -30,7 +30,14 @@ type Stats struct {
 // Count counts to-dos as of opt.Now.
 func Count(entries []api.Entry, opt Options) Stats {
 	s := Stats{Entries: len(entries), Priority: map[string]int{}, Tags: map[string]int{}}
-	places := [...]*int{overdue: &s.Overdue, today: &s.Today, tomorrow: &s.Tomorrow, thisWeek: &s.ThisWeek, later: &s.Later, noDate: &s.NoDate}
+	places := [...]*int{
+		overdue:  &s.Overdue,
+		today:    &s.Today,
+		tomorrow: &s.Tomorrow,
+		thisWeek: &s.ThisWeek,
+		later:    &s.Later,
+		noDate:   &s.NoDate,
+	}
 	for i := range entries {
 		e := &entries[i]
 		if e.Done {

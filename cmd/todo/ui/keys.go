@@ -11,11 +11,26 @@ import (
 
 // keys are the keys and their help. The web page has the same ones.
 var keys = []struct{ key, does string }{
-	{"j k ↑ ↓", "choose"}, {"tab ← →", "lists or to-dos"}, {"Enter Esc", "open, close a to-do"}, {"g t g u g l", "Today, Upcoming, lists"},
-	{"a", "add: \"Dentist tomorrow 9am #health p1\""}, {"s", "add a subtask"}, {"space", "done, or not"}, {"e", "edit the title"},
-	{"t", "when: \"friday 9am\"; empty removes it"}, {"1-9 0", "priority, none"}, {"#", "tags"}, {"n", "notes, in your editor"},
-	{"] [", "make it a subtask of the one above, or not"}, {"J K", "move down, up"}, {"m", "move to another list"}, {"x", "move to the trash"},
-	{"u ctrl+r", "undo, redo"}, {"/", "search"}, {"f", "filter: due<today+7 & #home"}, {"q", "quit"},
+	{"j k ↑ ↓", "choose"},
+	{"tab ← →", "lists or to-dos"},
+	{"Enter Esc", "open, close a to-do"},
+	{"g t g u g l", "Today, Upcoming, lists"},
+	{"a", "add: \"Dentist tomorrow 9am #health p1\""},
+	{"s", "add a subtask"},
+	{"space", "done, or not"},
+	{"e", "edit the title"},
+	{"t", "when: \"friday 9am\"; empty removes it"},
+	{"1-9 0", "priority, none"},
+	{"#", "tags"},
+	{"n", "notes, in your editor"},
+	{"] [", "make it a subtask of the one above, or not"},
+	{"J K", "move down, up"},
+	{"m", "move to another list"},
+	{"x", "move to the trash"},
+	{"u ctrl+r", "undo, redo"},
+	{"/", "search"},
+	{"f", "filter: due<today+7 & #home"},
+	{"q", "quit"},
 }
 
 // question identifies the prompt on the bottom line.
@@ -34,8 +49,16 @@ const (
 )
 
 func (m *model) question() string {
-	return map[question]string{newTodo: "add to " + m.target() + ": ", newSubtask: "subtask: ", title: "title: ", when: "when: ", tags: "tags: ",
-		moveTo: "move to list: ", searchFor: "search: ", filterBy: "filter: "}[m.asks]
+	return map[question]string{
+		newTodo:    "add to " + m.target() + ": ",
+		newSubtask: "subtask: ",
+		title:      "title: ",
+		when:       "when: ",
+		tags:       "tags: ",
+		moveTo:     "move to list: ",
+		searchFor:  "search: ",
+		filterBy:   "filter: ",
+	}[m.asks]
 }
 
 func (m *model) key(k tea.KeyPressMsg) tea.Cmd {
@@ -86,7 +109,10 @@ func (m *model) key(k tea.KeyPressMsg) tea.Cmd {
 	case "u", "ctrl+r":
 		return m.undoOrRedo(name != "u")
 	default:
-		if by, ok := map[string]int{"up": -1, "k": -1, "down": 1, "j": 1, "pgup": -m.height, "pgdown": m.height, "home": -1 << 20, "gg": -1 << 20, "end": 1 << 20, "G": 1 << 20}[name]; ok {
+		if by, ok := map[string]int{
+			"up": -1, "k": -1, "down": 1, "j": 1, "pgup": -m.height, "pgdown": m.height, "home": -1 << 20,
+			"gg": -1 << 20, "end": 1 << 20, "G": 1 << 20,
+		}[name]; ok {
 			return m.step(by)
 		}
 		if e := m.selected(); e != nil && m.pane == todoPane {

@@ -86,7 +86,10 @@ func addTool[In any](s *mcp.Server, t *mcpTools, hints mcp.ToolAnnotations, name
 		}
 
 		text, err := json.Marshal(out)
-		return &mcp.CallToolResult{Content: []mcp.Content{&mcp.TextContent{Text: string(text)}}, StructuredContent: json.RawMessage(text)}, err
+		return &mcp.CallToolResult{
+			Content:           []mcp.Content{&mcp.TextContent{Text: string(text)}},
+			StructuredContent: json.RawMessage(text),
+		}, err
 	})
 }
 

@@ -65,7 +65,8 @@ func (t *mcpTools) checkEpoch(ctx context.Context, rev uint64) error {
 	}
 	now, err := t.epoch(ctx, api.ReadOptions{})
 	if err == nil && now != then {
-		return fmt.Errorf("rev %d is from before a recovery or a restore, and cannot be undone: read the entry, and change it back if needed", rev)
+		return fmt.Errorf(
+			"rev %d is from before a recovery or a restore, and cannot be undone: read the entry, and change it back if needed", rev)
 	}
 	return err
 }

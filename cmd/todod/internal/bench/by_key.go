@@ -21,7 +21,12 @@ func (b *bench) prepareKeys(ctx context.Context) (lists int, err error) {
 		var batch api.Batch
 		for key := from; key < from+batchSize; key++ {
 			list := b.load.prefix + strconv.Itoa(key%b.lists)
-			batch.Commands = append(batch.Commands, api.Command{Op: "put", List: list, Key: strconv.Itoa(key), EntryPatch: api.EntryPatch{Title: &title}})
+			batch.Commands = append(batch.Commands, api.Command{
+				Op:         "put",
+				List:       list,
+				Key:        strconv.Itoa(key),
+				EntryPatch: api.EntryPatch{Title: &title},
+			})
 		}
 		if _, _, err := b.all.Batch(ctx, batch, api.WriteOptions{}); err != nil {
 			return lists, fmt.Errorf("put the keys: %w", err)

@@ -244,10 +244,12 @@ func (w *worker) request(op *loadOp) []byte {
 		return fmt.Appendf(b, "GET /entries?list=%s%d&date=%s%s HTTP/1.1\r\nHost: %s\r\n\r\n", w.prefix, op.list, op.date(), w.level, host)
 	}
 	if w.byKey && !op.write {
-		return fmt.Appendf(b, "GET /v1/lists/%s%d/keys/%d?%s HTTP/1.1\r\nHost: %s\r\n\r\n", w.prefix, op.list, op.key, strings.TrimPrefix(w.level, "&"), host)
+		return fmt.Appendf(b, "GET /v1/lists/%s%d/keys/%d?%s HTTP/1.1\r\n"+
+			"Host: %s\r\n\r\n", w.prefix, op.list, op.key, strings.TrimPrefix(w.level, "&"), host)
 	}
 	if !op.write {
-		return fmt.Appendf(b, "GET /v1/lists/%s%d/entries?date=%s%s HTTP/1.1\r\nHost: %s\r\n\r\n", w.prefix, op.list, readDate, w.level, host)
+		return fmt.Appendf(b, "GET /v1/lists/%s%d/entries?date=%s%s HTTP/1.1\r\n"+
+			"Host: %s\r\n\r\n", w.prefix, op.list, readDate, w.level, host)
 	}
 
 	title, body := w.nextEntry()
@@ -257,14 +259,21 @@ func (w *worker) request(op *loadOp) []byte {
 	}
 
 	if w.byKey {
-		return fmt.Appendf(b, "PUT /v1/lists/%s%d/keys/%d HTTP/1.1\r\nHost: %s\r\nContent-Type: application/json\r\n%sContent-Length: %d\r\n\r\n{\"title\":%q}",
+		return fmt.Appendf(b, "PUT /v1/lists/%s%d/keys/%d HTTP/1.1\r\n"+
+			"Host: %s\r\n"+
+			"Content-Type: application/json\r\n"+
+			"%sContent-Length: %d\r\n"+
+			"\r\n{\"title\":%q}",
 			w.prefix, op.list, op.key, host, key, len(`{"title":""}`)+len(title), title)
 	}
 	if w.book {
 		return fmt.Appendf(b, "POST /add_entry?list=%s%d&date=%s&title=%s HTTP/1.1\r\nHost: %s\r\n%sContent-Length: 0\r\n\r\n",
 			w.prefix, op.list, op.date(), url.QueryEscape(title), host, key)
 	}
-	return fmt.Appendf(b, "POST /v1/lists/%s%d/entries HTTP/1.1\r\nHost: %s\r\nContent-Type: application/json\r\n%sContent-Length: %d\r\n\r\n%s",
+	return fmt.Appendf(b, "POST /v1/lists/%s%d/entries HTTP/1.1\r\n"+
+		"Host: %s\r\n"+
+		"Content-Type: application/json\r\n"+
+		"%sContent-Length: %d\r\n\r\n%s",
 		w.prefix, op.list, host, key, len(body), body)
 }
 

@@ -91,7 +91,9 @@ func (r *benchReport) count(l *load, from, to time.Duration) {
 func (r *benchReport) table() [][]string {
 	rows := [][]string{{"", "OPS/S", "P50", "P90", "P99", "P99.9", "MAX", "OPS"}}
 	add := func(name string, f opStats) {
-		rows = append(rows, []string{name, thousands(int(f.PerS)), ms(f.P50), ms(f.P90), ms(f.P99), ms(f.P999), ms(f.Max), thousands(f.Ops)})
+		rows = append(rows, []string{
+			name, thousands(int(f.PerS)), ms(f.P50), ms(f.P90), ms(f.P99), ms(f.P999), ms(f.Max), thousands(f.Ops),
+		})
 	}
 	if r.Writes.Ops > 0 {
 		add("writes", r.Writes)
@@ -109,11 +111,17 @@ func (r *benchReport) table() [][]string {
 func (r *benchReport) summaryLines() [][]string {
 	facts := [][]string{{"failed", countText(r.Failed)}, {"repeated", countText(r.Retried)}}
 	if r.NodesCPU > 0 {
-		facts = append(facts, []string{"CPU of nodes", fmt.Sprintf("%.2f cores, %.3f s per 1,000 operations", r.NodesCPU/r.Seconds, r.Per1000)})
+		facts = append(facts, []string{
+			"CPU of nodes",
+			fmt.Sprintf("%.2f cores, %.3f s per 1,000 operations", r.NodesCPU/r.Seconds, r.Per1000),
+		})
 	}
 	facts = append(facts, []string{"CPU of load", fmt.Sprintf("%.2f cores", r.LoadCPU/r.Seconds)})
 	for _, f := range r.Faults {
-		facts = append(facts, []string{f.Kind + " " + f.Node, fmt.Sprintf("at %.1f s, ready again at %.1f s, longest pause %s", f.At, f.Back, ms(f.Pause))})
+		facts = append(facts, []string{
+			f.Kind + " " + f.Node,
+			fmt.Sprintf("at %.1f s, ready again at %.1f s, longest pause %s", f.At, f.Back, ms(f.Pause)),
+		})
 	}
 	return append(facts, []string{"audit", r.Audit.String()})
 }
@@ -124,8 +132,13 @@ func (r *benchReport) writePage(path string) error {
 		return fmt.Errorf("write the page: %w", err)
 	}
 	defer file.Close()
-	page := chart.Page{Title: "todod bench", About: []string{r.What, strings.Join(r.Nodes, " "), r.When.Format(time.RFC3339)}, Points: r.Series,
-		Seconds: float64(len(r.Series)) / 10, Tables: []chart.Table{{Title: "Latency", Rows: r.table()}, {Title: "Result", Rows: r.summaryLines()}}}
+	page := chart.Page{
+		Title:   "todod bench",
+		About:   []string{r.What, strings.Join(r.Nodes, " "), r.When.Format(time.RFC3339)},
+		Points:  r.Series,
+		Seconds: float64(len(r.Series)) / 10,
+		Tables:  []chart.Table{{Title: "Latency", Rows: r.table()}, {Title: "Result", Rows: r.summaryLines()}},
+	}
 	for _, f := range r.Faults {
 		page.Marks = append(page.Marks, chart.Mark{At: f.At, For: f.Back - f.At, Text: f.Kind + " " + f.Node})
 	}

@@ -37,7 +37,9 @@ func localAddrs(shared string) (all []localAddr, err error) {
 	temporary := temporaryAddrs()
 	interfaces, err := net.Interfaces()
 	if err != nil {
-		return nil, nodeerr.Refuse(nodeerr.Conflict, "the node cannot list the addresses of this machine (%v): add AF_NETLINK to RestrictAddressFamilies in its systemd unit, or give an address", nodeerr.Cause(err))
+		return nil, nodeerr.Refuse(nodeerr.Conflict,
+			"the node cannot list the addresses of this machine (%v): add AF_NETLINK to RestrictAddressFamilies in its systemd unit, or give an address",
+			nodeerr.Cause(err))
 	}
 
 	for _, i := range interfaces {

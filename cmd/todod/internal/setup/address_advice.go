@@ -60,17 +60,23 @@ func adviceFor(c *api.Cluster, records []string) (lines []string) {
 		lines = append(lines, renewerAdvice(c)...)
 		if a.DNS != nil && a.DNS.Name == host {
 			lines = append(lines, nameAdvice(a, records)...)
-		} else if !slices.Contains(records, a.Shared) && (len(records) == 0 || !https.IsPublic(records[0])) { // a public one is the router's
+		} else if !slices.Contains(records, a.Shared) && (len(records) == 0 || !https.IsPublic(records[0])) {
+			// a public one is the router's
 			lines = append(lines, "Make this the only DNS record of the name: "+record(host, a.Shared))
 		}
 	case a.DNS != nil && a.DNS.Name == host && a.DNS.Address != "":
-		lines = append(nameAdvice(a, records), "The address leads only to "+a.DNS.Address+", so phones and bookmarks fail with that machine.")
+		lines = append(nameAdvice(a, records),
+			"The address leads only to "+a.DNS.Address+", so phones and bookmarks fail with that machine.")
 	case a.Node != "":
 		lines = nodeAdvice(c)
 	case a.Local != "":
-		lines = []string{"The address leads only to the machine with the proxy, and fails with it.", "To survive that, use a load balancer: sudo todod setup --proxy ITS-IP " + host}
+		lines = []string{
+			"The address leads only to the machine with the proxy, and fails with it.",
+			"To survive that, use a load balancer: sudo todod setup --proxy ITS-IP " + host,
+		}
 	case len(a.Proxies) > 0:
-		lines = []string{"The address works while the proxy at " + strings.Join(a.Proxies, " or ") + " runs and has all nodes as upstreams."}
+		lines = []string{"The address works while the proxy at " + strings.Join(a.Proxies, " or ") +
+			" runs and has all nodes as upstreams."}
 	default:
 		lines = dnsAdvice(c, host, records)
 	}
@@ -98,7 +104,8 @@ func nodeAdvice(c *api.Cluster) []string {
 	}
 	switch i := slices.IndexFunc(c.Members, func(m api.Member) bool { return m.ID == a.Node }); {
 	case i < 0:
-		return []string{"Older phones and bookmarks lead to " + a.Node + ", which was removed. Change them, and run 'sudo todod setup'.", remedy}
+		return []string{"Older phones and bookmarks lead to " + a.Node + ", which was removed. " +
+			"Change them, and run 'sudo todod setup'.", remedy}
 	case isDown(c.Members[i]):
 		return []string{"Phones and bookmarks that use " + c.Members[i].HTTP + " fail, because " + a.Node + " is down.", remedy}
 	}
@@ -129,7 +136,8 @@ func sharedAdvice(c *api.Cluster) (lines []string) {
 	case kind == server.AddressDown:
 		lines = []string{"No machine holds " + a.Shared + ", so phones and bookmarks fail."}
 	case len(a.Standbys) < 2 && (holders == "" || len(a.Standbys) == 0 || holders == a.Standbys[0]):
-		lines = []string{a.Shared + " leads only to " + cmp.Or(holders, strings.Join(a.Standbys, "")) + " for now. No other machine can take it over."}
+		lines = []string{a.Shared + " leads only to " + cmp.Or(holders, strings.Join(a.Standbys, "")) +
+			" for now. No other machine can take it over."}
 	case holders != "":
 		lines = []string{a.Shared + " is shared by " + strings.Join(a.Standbys, ", ") + ". " + holders + " holds it."}
 	default:
@@ -137,7 +145,8 @@ func sharedAdvice(c *api.Cluster) (lines []string) {
 	}
 
 	if len(a.Outdated) > 0 {
-		lines = append(lines, "Run 'sudo todod setup' again on "+strings.Join(a.Outdated, ", ")+", so that a machine that is cut off gives up the address.")
+		lines = append(lines, "Run 'sudo todod setup' again on "+strings.Join(a.Outdated, ", ")+
+			", so that a machine that is cut off gives up the address.")
 	}
 	for _, m := range c.Members {
 		if !isDown(m) && !slices.Contains(c.Address.Standbys, m.ID) {
@@ -167,10 +176,13 @@ func dnsAdvice(c *api.Cluster, host string, records []string) []string {
 	case strings.HasSuffix(host, ".local") || strings.HasSuffix(host, ".ts.net"):
 		return []string{host + " leads only to the machine of that name, so phones and bookmarks fail with it.", shareRemedy}
 	case isIP(host):
-		return []string{"todod does not move " + host + " between the machines. Unless another program does, it leads only to one.", shareRemedy,
+		return []string{"todod does not move " + host + " between the machines. " +
+			"Unless another program does, it leads only to one.", shareRemedy,
 			"To stop using it: sudo todod setup --forget " + host}
 	case len(records) > 0 && len(others) == len(records):
-		return append([]string{host + " leads to " + strings.Join(others, ", ") + ", which is no node. A router or load balancer there is fine. Otherwise remove its record, and:"}, changes...)
+		return append([]string{host + " leads to " + strings.Join(others, ", ") + ", which is no node. " +
+			"A router or load balancer there is fine. " +
+			"Otherwise remove its record, and:"}, changes...)
 	}
 
 	for _, ip := range others {

@@ -129,7 +129,8 @@ func findKeepalived() (string, error) {
 			return path, nil
 		}
 	}
-	return "", errors.New("a shared address needs keepalived: install it with 'sudo apt install keepalived', then run 'sudo todod setup' again")
+	return "", errors.New(
+		"a shared address needs keepalived: install it with 'sudo apt install keepalived', then run 'sudo todod setup' again")
 }
 
 // command returns the command line of keepalived. It shares no file with another keepalived on this machine.
@@ -143,9 +144,10 @@ func (k *keepalived) install(out io.Writer) (started bool, err error) {
 	router := max(1, k.shared.As4()[3]) // clusters on one network have different addresses
 	action := "start"
 	for name, text := range map[string][]byte{
-		keepalivedConfig: fmt.Appendf(nil, keepalivedConfigText, k.bash+" "+filepath.Join(k.etc, keepalivedCheck), k.node, k.shared, k.device, router),
-		keepalivedCheck:  []byte(keepalivedCheckText),
-		keepalivedUnit:   fmt.Appendf(nil, keepalivedUnitText, k.todod, k.command()),
+		keepalivedConfig: fmt.Appendf(nil, keepalivedConfigText, k.bash+" "+filepath.Join(k.etc, keepalivedCheck),
+			k.node, k.shared, k.device, router),
+		keepalivedCheck: []byte(keepalivedCheckText),
+		keepalivedUnit:  fmt.Appendf(nil, keepalivedUnitText, k.todod, k.command()),
 	} {
 		path := filepath.Join(k.etc, name)
 		if old, _ := os.ReadFile(path); bytes.Equal(old, text) {
@@ -216,7 +218,8 @@ func removeKeepalived(etc string) error {
 			return err
 		}
 	}
-	return errors.Join(os.Remove(unit), os.RemoveAll(filepath.Join(etc, keepalivedConfig)), os.RemoveAll(filepath.Join(etc, keepalivedCheck)))
+	return errors.Join(os.Remove(unit), os.RemoveAll(filepath.Join(etc, keepalivedConfig)),
+		os.RemoveAll(filepath.Join(etc, keepalivedCheck)))
 }
 
 // hasSystemd reports whether a running systemd reads the units below etc, as sd_booted(3) does.

@@ -37,7 +37,8 @@ const (
 func sharedNetwork(text string, all []localAddr) (shared netip.Addr, own localAddr, err error) {
 	shared, err = netip.ParseAddr(text)
 	if err != nil || !shared.Is4() || !shared.IsGlobalUnicast() {
-		return shared, own, nodeerr.Refuse(nodeerr.Invalid, "the shared address must be a free IPv4 address of this network, such as 192.168.1.250, not %q", text)
+		return shared, own, nodeerr.Refuse(nodeerr.Invalid,
+			"the shared address must be a free IPv4 address of this network, such as 192.168.1.250, not %q", text)
 	}
 	for _, a := range all {
 		if a.ip == shared && (a.usual || !a.network.IsSingleIP()) { // keepalived adds it as a /32
@@ -48,7 +49,8 @@ func sharedNetwork(text string, all []localAddr) (shared netip.Addr, own localAd
 		}
 	}
 	if !own.ip.IsValid() {
-		return shared, own, nodeerr.Refuse(nodeerr.Conflict, "%s is no host address in a network of this machine: choose a free address of the network that all machines are in, with --shared-address", shared)
+		return shared, own, nodeerr.Refuse(nodeerr.Conflict,
+			"%s is no host address in a network of this machine: choose a free address of the network that all machines are in, with --shared-address", shared)
 	}
 	return shared, own, nil
 }
@@ -86,7 +88,8 @@ func planKeepalived(ctx context.Context, etc, shared string, cluster *api.Cluste
 	old, _ := os.ReadFile(filepath.Join(etc, keepalivedConfig))
 	switch used, who := whoHas(ctx, ip, cluster); {
 	case isOtherCopy(who, ip, all, cluster):
-		return nil, fmt.Errorf("node %s already shares %s, and this node is a copy from its cluster, as from a cloned card: run 'todod token' there and 'todod join' here", cli.Safe(who.Node), ip)
+		return nil, fmt.Errorf("node %s already shares %s, and this node is a copy from its cluster, as from a cloned card: run 'todod token' there and 'todod join' here",
+			cli.Safe(who.Node), ip)
 	case used && who.Group != cluster.Group && !strings.Contains(string(old), " "+ip.String()+"/32"):
 		return nil, fmt.Errorf("another device already uses %s: choose a free address that your router does not hand out", ip)
 	}
@@ -191,7 +194,8 @@ func shareAddress(ctx context.Context, c *api.Client, out io.Writer, k *keepaliv
 func parseLoopback(text string) (netip.AddrPort, error) {
 	addr, err := netip.ParseAddrPort(text)
 	if err != nil || !addr.Addr().IsLoopback() || addr.Addr().Zone() != "" {
-		return addr, fmt.Errorf("keepalived must reach the node on a loopback address, not at %q: start the node with --http %s", text, cli.DefaultServer)
+		return addr, fmt.Errorf("keepalived must reach the node on a loopback address, not at %q: start the node with --http %s",
+			text, cli.DefaultServer)
 	}
 	return addr, nil
 }
