@@ -266,7 +266,8 @@ func getCluster(req *request, _ *nothing) (api.Cluster, error) {
 }
 
 func setUpkeep(m *api.Member, u server.Upkeep) {
-	m.BackupsScheduled, m.BackupError, m.CertificateError, m.CertificateExpired = u.Backups, u.BackupError, u.CertificateError, u.CertificateExpired
+	m.BackupsScheduled, m.BackupError = u.Backups, u.BackupError
+	m.CertificateError, m.CertificateExpired = u.CertificateError, u.CertificateExpired
 	m.CertificateMissing = u.CertificateMissing
 	m.ForeignBackups, m.LastBackupEntries = u.ForeignBackups, u.LastEntries
 	if u.LastBackup != 0 {

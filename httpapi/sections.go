@@ -168,8 +168,8 @@ func (req *request) renameSection(to string) (res fsm.Result, err error) {
 	}
 	req.choose = s.choose
 	// A missing section is reported last: a retry finds none either, and must get the result under its idempotency key.
-	if res, err = req.write(todo.Command{Choice: choice}); err == nil && !s.found && !res.Elided &&
-		!(todo.Decision{Items: res.Items}).Changed() {
+	res, err = req.write(todo.Command{Choice: choice})
+	if err == nil && !s.found && !res.Elided && !(todo.Decision{Items: res.Items}).Changed() {
 		req.applied = false
 		return res, problem.New(api.CodeNotFound, "the list has no section %q", from)
 	}

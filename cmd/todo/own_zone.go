@@ -41,10 +41,8 @@ func setOwnZone(ctx context.Context, c *api.Client, name string) error {
 	if err := checkZone(name, os.DirFS(zoneFolder)); err != nil {
 		return err
 	}
-	if err := cli.NeedVersion(ctx, c, cli.OwnZoneVersion, cli.Feature{
-		Name:    "your own time zone",
-		Instead: "use 'todo list LIST --tz ZONE'",
-	}); err != nil {
+	feature := cli.Feature{Name: "your own time zone", Instead: "use 'todo list LIST --tz ZONE'"}
+	if err := cli.NeedVersion(ctx, c, cli.OwnZoneVersion, feature); err != nil {
 		return err
 	}
 	return c.SetTimeZone(ctx, name)

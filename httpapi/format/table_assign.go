@@ -210,8 +210,8 @@ func (t *table) fit(c *column, s *slot) float64 {
 
 // isText reports whether a cell holds more than a number, a date, a truth value or links to pages of Notion.
 func isText(cell string) bool {
-	if _, link, _ := strings.Cut(cell, " ("); strings.Contains(link, "%20") && !strings.HasPrefix(link, "http") ||
-		withoutLinks(cell) != cell {
+	_, link, _ := strings.Cut(cell, " (")
+	if strings.Contains(link, "%20") && !strings.HasPrefix(link, "http") || withoutLinks(cell) != cell {
 		return false
 	}
 	_, _, isDate := parseLeniently(cell, 0)

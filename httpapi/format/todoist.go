@@ -134,7 +134,8 @@ var (
 // todoistEvery returns the words after "every" for the parts of an RRULE, or "" if Todoist has none.
 func todoistEvery(parts map[string]string, date string) string {
 	at, _ := time.Parse(time.DateOnly, date)
-	unit, interval, days, monthDays, place := everyUnits[parts["FREQ"]], parts["INTERVAL"], parts["BYDAY"], parts["BYMONTHDAY"], parts["BYSETPOS"]
+	unit, interval := everyUnits[parts["FREQ"]], parts["INTERVAL"]
+	days, monthDays, place := parts["BYDAY"], parts["BYMONTHDAY"], parts["BYSETPOS"]
 	if place == "-1" && strings.HasPrefix(monthDays, "28,29") { // that day, or the last of a shorter month
 		monthDays, place = monthDays[len(monthDays)-2:], ""
 	}

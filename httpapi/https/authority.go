@@ -218,11 +218,8 @@ func (c *Certificates) Prepare(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
-		if _, err = node.SetSecret(ctx, fsm.SetSecret{
-			Key:     caKey,
-			Value:   text,
-			Compare: true,
-		}); err != nil { // another node may have been faster
+		create := fsm.SetSecret{Key: caKey, Value: text, Compare: true} // another node may have been faster
+		if _, err = node.SetSecret(ctx, create); err != nil {
 			return err
 		}
 	}

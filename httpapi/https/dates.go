@@ -70,9 +70,9 @@ func (c *Certificates) repairDates(ctx context.Context) error {
 	done, err := (*c.node.Load()).SetSecret(ctx, fsm.SetSecret{
 		Key:     caKey,
 		Value:   text,
-		Compare: true,
+		Compare: true, // another node may have been faster
 		Old:     a.pem,
-	}) // another node may have been faster
+	})
 	if done {
 		c.cfg.Logger.Warn("corrected the dates of the cluster's certificate authority: install /ca.pem again on devices that refuse it",
 			"began", a.cert.NotBefore, "ended", a.cert.NotAfter)

@@ -21,10 +21,8 @@ func Skipped(e *api.Entry) string {
 	if e.Done || e.RepeatFrom == "done" {
 		return ""
 	}
-	switch first, wholeYear, ok := recur.FirstSkipped(&todo.Entry{
-		Date: e.Date,
-		More: &todo.More{Time: e.Time, Start: e.Start, Repeat: e.Repeat, X: string(e.X)},
-	}); {
+	more := &todo.More{Time: e.Time, Start: e.Start, Repeat: e.Repeat, X: string(e.X)}
+	switch first, wholeYear, ok := recur.FirstSkipped(&todo.Entry{Date: e.Date, More: more}); {
 	case !ok:
 		return ""
 	case wholeYear:

@@ -109,10 +109,12 @@ func (m *model) key(k tea.KeyPressMsg) tea.Cmd {
 	case "u", "ctrl+r":
 		return m.undoOrRedo(name != "u")
 	default:
-		if by, ok := map[string]int{
-			"up": -1, "k": -1, "down": 1, "j": 1, "pgup": -m.height, "pgdown": m.height, "home": -1 << 20,
-			"gg": -1 << 20, "end": 1 << 20, "G": 1 << 20,
-		}[name]; ok {
+		steps := map[string]int{
+			"up": -1, "k": -1, "down": 1, "j": 1,
+			"pgup": -m.height, "pgdown": m.height,
+			"home": -1 << 20, "gg": -1 << 20, "end": 1 << 20, "G": 1 << 20,
+		}
+		if by, ok := steps[name]; ok {
 			return m.step(by)
 		}
 		if e := m.selected(); e != nil && m.pane == todoPane {

@@ -109,8 +109,8 @@ func (r *alarmReader) afterStart(l length) string {
 // details returns the facts of an alarm that its reminder lacks.
 func (r *alarmReader) details(alarm *component) (t recur.Trigger) {
 	start, end := r.regular.start, r.regular.due
-	if trigger := triggerOf(alarm); fromStart(trigger) && start.set &&
-		(start != end || r.current.start != r.current.due) && (end.timed || !start.timed) {
+	trigger := triggerOf(alarm)
+	if fromStart(trigger) && start.set && (start != end || r.current.start != r.current.due) && (end.timed || !start.timed) {
 		l, _ := parseLength(trigger.value)
 		t.Start = l.String()
 	}

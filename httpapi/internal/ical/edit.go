@@ -228,8 +228,8 @@ func (ed *edit) edited(old span) span {
 	case old.due.tz == to.due.tz:
 		to.start = old.start.addDays(daysBetween(start.date(), day))
 	default:
-		if to.start = start.addDays(daysBetween(start.date(), day)); to.start.timed && to.due.set &&
-			(old.due.timed || to.start.in(to.due.tz).date() != day) {
+		to.start = start.addDays(daysBetween(start.date(), day))
+		if to.start.timed && to.due.set && (old.due.timed || to.start.in(to.due.tz).date() != day) {
 			to.start.tz = to.due.tz
 		}
 	}
