@@ -335,6 +335,7 @@ func postJoin(req *request, in *api.JoinAddr) (nothing, error) {
 			Reason: "must not be empty: give the address of a member of the cluster to join, or a token",
 		}
 	}
+
 	ctx, cancel := req.bounded()
 	defer cancel()
 	if !in.NonVoter {

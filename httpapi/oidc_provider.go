@@ -142,6 +142,7 @@ func newProvider(in *api.NewProvider) (p provider.Provider, err error) {
 			return p, &todo.Invalid{Field: "label", Reason: "must have 1 to 40 visible characters"}
 		}
 	}
+
 	issuer, _ := url.Parse(in.Issuer) // IsSafeURL has parsed it
 	return provider.Provider{
 		Issuer:       in.Issuer,

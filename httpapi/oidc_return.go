@@ -182,6 +182,7 @@ func (req *request) signInAs(subject fsm.Subject, name string, f *provider.Flow)
 	if f.Code != "" {
 		in.Link = fsm.HashSecret(f.Code)
 	}
+
 	if f.DisplayName != "" {
 		naming, err := req.namingOf(f)
 		if err == nil {
@@ -191,6 +192,7 @@ func (req *request) signInAs(subject fsm.Subject, name string, f *provider.Flow)
 			return err
 		}
 	}
+
 	if _, err := req.changeAccounts(in, ""); err != nil {
 		return err
 	}

@@ -114,6 +114,7 @@ func getSignInWays(req *request, _ *nothing) (out api.SignInWays, err error) {
 		return out, err
 	}
 	defer r.Close()
+
 	s, err := providerIn(r)
 	who, _ := r.Who()
 	out = api.SignInWays{
@@ -256,6 +257,7 @@ func (req *request) bindToSession(f *provider.Flow, in *api.ProviderSignIn) erro
 	if err := cmp.Or(req.checkPerson(), req.authorize(self)); err != nil {
 		return err
 	}
+
 	who, err := req.caller()
 	switch f.Session = req.principal; {
 	case err != nil:
@@ -273,6 +275,7 @@ func (req *request) bindToSession(f *provider.Flow, in *api.ProviderSignIn) erro
 	case who.Password != "":
 		return problem.New(api.CodeConflict, "you have a password already: change it with the old one")
 	}
+
 	ctx, cancel := req.bounded()
 	defer cancel()
 	f.Password, err = req.hashPassword(ctx, in.NewPassword)

@@ -123,6 +123,7 @@ func (req *request) choiceOf(where string, byKey bool) (*choice, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	c := &choice{
 		Query:  plain,
 		expr:   q.expr(),
@@ -134,6 +135,7 @@ func (req *request) choiceOf(where string, byKey bool) (*choice, error) {
 	if q.err != nil {
 		return nil, q.err
 	}
+
 	c.byKey = byKey
 	c.hash = hashQuery("choice", where, c.Date, c.From, c.To, flagText(c.Done), c.expr.String(), c.order.String(), q.text("tz"))
 	at, err := q.cursor(c.hash)

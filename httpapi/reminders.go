@@ -260,6 +260,7 @@ func addNext(out *api.Reminders, r *server.Reading, l *todo.List, left *int) {
 		*left--
 		return *left > 0
 	})
+
 	if floats && l.Zone() == "" {
 		out.UTC = append(out.UTC, l.Name)
 	}

@@ -155,6 +155,7 @@ func (req *request) renameSection(to string) (res fsm.Result, err error) {
 	if err != nil {
 		return res, err
 	}
+
 	s := &sectionRename{
 		server: req.s,
 		list:   todo.Op{Kind: todo.PatchList, List: req.list, Section: &todo.SectionChange{From: from, To: to}},
@@ -162,11 +163,13 @@ func (req *request) renameSection(to string) (res fsm.Result, err error) {
 	if s.list.If, err = conditions(req.r.Header); err != nil {
 		return res, err
 	}
+
 	choice, err := fingerprint(req.list, s.list.Section, s.list.If)
 	if err != nil {
 		return res, err
 	}
 	req.choose = s.choose
+
 	// A missing section is reported last: a retry finds none either, and must get the result under its idempotency key.
 	res, err = req.write(todo.Command{Choice: choice})
 	if err == nil && !s.found && !res.Elided && !(todo.Decision{Items: res.Items}).Changed() {

@@ -244,6 +244,7 @@ func reportLeftOut(in *input, members []member, faults []*Fault) {
 			})
 		}
 	}
+
 	if len(foreign) > maxLeftOut {
 		in.skip(1, "%d files or sheets were left out, such as %q and %q", len(foreign), foreign[0].File, foreign[len(foreign)-1].File)
 		return

@@ -78,6 +78,7 @@ func newAuthority() (string, error) {
 		}
 		networks = append(networks, network)
 	}
+
 	_, key, der, err := sign(&x509.Certificate{
 		Subject: pkix.Name{CommonName: "todod " + rand.Text()[:6]}, // distinguishes the CAs of different clusters
 		IsCA:    true, BasicConstraintsValid: true, MaxPathLenZero: true, KeyUsage: x509.KeyUsageCertSign,
@@ -87,6 +88,7 @@ func newAuthority() (string, error) {
 	if err != nil {
 		return "", err
 	}
+
 	secret, err := x509.MarshalECPrivateKey(key)
 	if err != nil {
 		return "", err

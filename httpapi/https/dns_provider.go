@@ -57,6 +57,7 @@ func (s *solver) records() recordChanger {
 func (s *solver) setAddress(ctx context.Context, ip netip.Addr) error {
 	ctx, cancel := context.WithTimeout(ctx, providerTimeout)
 	defer cancel()
+
 	s.Zone = s.Name
 	if s.Provider == server.DuckDNS {
 		switch _, s.Zone, _ = strings.Cut(s.Name, "."); {
@@ -66,6 +67,7 @@ func (s *solver) setAddress(ctx context.Context, ip netip.Addr) error {
 			return providerError("a token of DuckDNS has 36 characters: copy all of it from your page at duckdns.org")
 		}
 	}
+
 	for ; strings.Contains(s.Zone, "."); _, s.Zone, _ = strings.Cut(s.Zone, ".") {
 		_, err := s.records().SetRecords(ctx, s.Zone, []libdns.Record{libdns.Address{
 			Name: libdns.RelativeName(s.Name, s.Zone),

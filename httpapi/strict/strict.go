@@ -178,6 +178,7 @@ func invalid(err error) *todo.Invalid {
 		}
 		return &todo.Invalid{Field: path(e.JSONPointer), Reason: string(why)}
 	}
+
 	e, ok := errors.AsType[*jsontext.SyntacticError](err)
 	switch {
 	case !ok:

@@ -76,6 +76,7 @@ func (r *report) api() api.ImportReport {
 	if lines == nil {
 		lines = []api.ImportLine{}
 	}
+
 	return api.ImportReport{
 		List:    r.list,
 		Format:  r.format,

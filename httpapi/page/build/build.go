@@ -116,6 +116,7 @@ func bundle(src, entry string, format api.Format, plugins ...api.Plugin) (out bu
 	if problems := append(res.Errors, res.Warnings...); len(problems) > 0 {
 		return out, errors.New(strings.Join(api.FormatMessages(problems, api.FormatMessagesOptions{}), ""))
 	}
+
 	for _, file := range res.OutputFiles {
 		if text := strings.TrimSpace(string(file.Contents)); filepath.Ext(file.Path) == ".css" {
 			out.style = text
@@ -123,6 +124,7 @@ func bundle(src, entry string, format api.Format, plugins ...api.Plugin) (out bu
 			out.script = text
 		}
 	}
+
 	if err := json.Unmarshal([]byte(res.Metafile), &out.meta); err != nil {
 		return out, fmt.Errorf("read esbuild's metafile: %w", err)
 	}
