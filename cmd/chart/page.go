@@ -65,6 +65,7 @@ func (p Page) Plots() []plot {
 	for _, at := range p.Points {
 		most = max(most, at.Good, at.Failed)
 	}
+
 	rate := func(v float64) float64 { return top + height*(1-v/most) }
 	ops := plot{Title: "Operations a second: answered (blue), failed (red)", Page: p, Lines: []line{
 		p.line("failed", rate, func(at Point) float64 { return at.Failed }), p.line("good", rate, func(at Point) float64 {
@@ -74,6 +75,7 @@ func (p Page) Plots() []plot {
 		v := most * float64(i) / 4
 		ops.Grid = append(ops.Grid, label{left, rate(v), fmt.Sprintf("%.0f", v)})
 	}
+
 	const from, to = -1.0, 4.0 // 0.1 ms to 10 s, as powers of ten
 	log := func(ms float64) float64 {
 		return top + height*(1-(min(max(math.Log10(max(ms, 1e-3)), from), to)-from)/(to-from))

@@ -51,6 +51,7 @@ func (a *app) printReport(cmd *cobra.Command, r api.ImportReport, all bool) erro
 			return writeReport(w, &r, all)
 		},
 	}.print(cmd, a.Output)
+
 	if err == nil && r.Refused > 0 {
 		err = fmt.Errorf("%s refused, the others were imported", cli.Count(r.Refused, "to-do was", "to-dos were"))
 		if r.DryRun {

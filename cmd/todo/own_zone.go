@@ -21,6 +21,7 @@ If you have none yet, 'todo login' and 'todo remind-to' set it to the zone of th
 		Args:              cobra.MaximumNArgs(1),
 		ValidArgsFunction: cobra.NoFileCompletions,
 	}
+
 	cmd.RunE = a.withWriteClient(func(ctx context.Context, c *api.Client, cmd *cobra.Command, args []string) error {
 		a.onlyShows = len(args) == 0
 		if len(args) > 0 {
@@ -28,6 +29,7 @@ If you have none yet, 'todo login' and 'todo remind-to' set it to the zone of th
 				return err
 			}
 		}
+
 		p, err := c.Preferences(ctx)
 		if err != nil {
 			return err

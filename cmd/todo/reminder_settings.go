@@ -21,6 +21,7 @@ func (a *app) defaultReminderCommand() *cobra.Command {
 		Args:              cobra.ExactArgs(1),
 		ValidArgsFunction: cobra.NoFileCompletions,
 	}
+
 	cmd.RunE = a.withWriteClient(func(ctx context.Context, c *api.Client, cmd *cobra.Command, args []string) error {
 		remind, says := reminderOf(args[0]), "to-dos that you type with a time get this reminder"
 		if args[0] == "none" {
@@ -28,6 +29,7 @@ func (a *app) defaultReminderCommand() *cobra.Command {
 		} else if args[0] != "0" && !reminderOffset.MatchString(args[0]) {
 			return cli.UsageError("give a time such as 15m, 1h or 0, or none, not %q", args[0])
 		}
+
 		if err := cli.NeedVersion(ctx, c, cli.DefaultReminderVersion, cli.Feature{Name: "a default reminder"}); err != nil {
 			return err
 		}

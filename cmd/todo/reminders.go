@@ -40,6 +40,7 @@ sets another time. One that repeats reminds at each date until it is done.`,
 		Example: "  todo reminders\n  todo reminders at 7:30\n  todo reminders failed\n  todo reminders retry\n  todo reminders mute work",
 		Args:    cobra.NoArgs, ValidArgsFunction: cobra.NoFileCompletions,
 	}
+
 	cmd.RunE = a.withClient(func(ctx context.Context, c *api.Client, cmd *cobra.Command, _ []string) error {
 		all, err := c.Reminders(ctx)
 		if err != nil {
@@ -51,6 +52,7 @@ sets another time. One that repeats reminds at each date until it is done.`,
 				return []string{r.At.Format(time.RFC3339), r.List, fmt.Sprint(r.ID), r.Title, r.Date}
 			}}.print(cmd, a.Output)
 	})
+
 	cmd.AddCommand(
 		a.remindAtCommand(),
 		a.defaultReminderCommand(),

@@ -89,6 +89,7 @@ func (c *Connection) Client() (*api.Client, error) {
 	if err := c.Check(); err != nil {
 		return nil, err
 	}
+
 	secrets := LoadCredentials(c.Credentials)
 	authorities := c.authorities(secrets)
 	if c.Token != "" {
@@ -97,6 +98,7 @@ func (c *Connection) Client() (*api.Client, error) {
 		}
 		secrets = c.tokenByNode()
 	}
+
 	client, err := api.NewClient(c.Servers, api.Options{
 		Authorities: authorities,
 		Socket:      c.admin.choose(),

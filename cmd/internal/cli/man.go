@@ -26,6 +26,7 @@ func manCommand() *cobra.Command {
 				// Markdown needs four more spaces for a block.
 				cmd.Long = strings.ReplaceAll("\n"+cmp.Or(cmd.Long, cmd.Short+"."), "\n  ", "\n      ")[1:]
 			})
+
 			name := root.Name()
 			return doc.GenManTree(root, &doc.GenManHeader{
 				Title:   strings.ToUpper(name),

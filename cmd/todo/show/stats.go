@@ -38,6 +38,7 @@ func Count(entries []api.Entry, opt Options) Stats {
 		later:    &s.Later,
 		noDate:   &s.NoDate,
 	}
+
 	for i := range entries {
 		e := &entries[i]
 		if e.Done {
@@ -47,6 +48,7 @@ func Count(entries []api.Entry, opt Options) Stats {
 			}
 			continue
 		}
+
 		s.Open++
 		*places[opt.item(e).place]++
 		if e.Priority > 0 {
