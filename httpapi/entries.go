@@ -27,9 +27,10 @@ var (
 var dentist = api.Entry{List: "bob", ID: 1, Title: "Dentist", Date: "2018-12-19", Rev: 42, Created: exampleTime, Updated: exampleTime}
 
 // pagingDoc describes pages of entries.
-const pagingDoc = `A page looks at no more than 20,000 entries. It can be short or even empty and still have a next one. A page with sort looks at all entries that the dates allow, at most 1,000,000.
-
-An answer that depends on the clock, such as one with overdue or today, has no ETag.`
+const pagingDoc = "A page looks at no more than 20,000 entries. " +
+	"It can be short or even empty and still have a next one. " +
+	"A page with sort looks at all entries that the dates allow, at most 1,000,000.\n\n" +
+	"An answer that depends on the clock, such as one with overdue or today, has no ETag."
 
 // partialEntry is the schema of an entry from which fields may be missing.
 const partialEntry = "#/components/schemas/EntryPart"

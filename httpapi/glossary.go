@@ -54,8 +54,10 @@ var commonWords = openapi.Words{
 	},
 	"?prefix": {Description: "Only lists whose names begin with this.", MaxLength: todo.MaxListName},
 	"?consistency": {
-		Description: "How fresh the answer must be. linearizable sees every write that was acknowledged before the read began. stale is the node's own copy, " +
-			"always available. auto is linearizable while there is a leader, else stale.",
+		Description: "How fresh the answer must be. " +
+			"linearizable sees every write that was acknowledged before the read began. " +
+			"stale is the node's own copy, always available. " +
+			"auto is linearizable while there is a leader, else stale.",
 		Enum: []any{"linearizable", "stale", "auto"},
 	},
 	"name": {Description: "The name of the list.", MinLength: 1, MaxLength: todo.MaxListName},
@@ -128,9 +130,14 @@ var info = openapi.Info{
 	Title:   "todod",
 	Summary: "To-do lists that survive the loss of a machine.",
 	Version: "1",
-	Description: `Any node of a cluster answers any request. Bodies are JSON in UTF-8, at most 1 MiB. Unknown fields, unknown parameters and duplicate names are refused.
-
-A write is acknowledged when a majority of the nodes has it on disk. After that it is never lost. Errors are problems (RFC 9457) with a code for programs. For a write they also have an outcome: not_applied, applied or unknown. HEAD works wherever GET does.
-
-Entity tags, cursors and event ids are opaque. New fields, parameters, codes and kinds of events may be added within /v1, so ignore what you do not know.`,
+	Description: "Any node of a cluster answers any request. " +
+		"Bodies are JSON in UTF-8, at most 1 MiB. " +
+		"Unknown fields, unknown parameters and duplicate names are refused.\n\n" +
+		"A write is acknowledged when a majority of the nodes has it on disk. " +
+		"After that it is never lost. " +
+		"Errors are problems (RFC 9457) with a code for programs. " +
+		"For a write they also have an outcome: not_applied, applied or unknown. " +
+		"HEAD works wherever GET does.\n\n" +
+		"Entity tags, cursors and event ids are opaque. " +
+		"New fields, parameters, codes and kinds of events may be added within /v1, so ignore what you do not know.",
 }
