@@ -244,12 +244,12 @@ func (w *worker) request(op *loadOp) []byte {
 		return fmt.Appendf(b, "GET /entries?list=%s%d&date=%s%s HTTP/1.1\r\nHost: %s\r\n\r\n", w.prefix, op.list, op.date(), w.level, host)
 	}
 	if w.byKey && !op.write {
-		return fmt.Appendf(b, "GET /v1/lists/%s%d/keys/%d?%s HTTP/1.1\r\n"+
-			"Host: %s\r\n\r\n", w.prefix, op.list, op.key, strings.TrimPrefix(w.level, "&"), host)
+		return fmt.Appendf(b, "GET /v1/lists/%s%d/keys/%d?%s HTTP/1.1\r\nHost: %s\r\n\r\n",
+			w.prefix, op.list, op.key, strings.TrimPrefix(w.level, "&"), host)
 	}
 	if !op.write {
-		return fmt.Appendf(b, "GET /v1/lists/%s%d/entries?date=%s%s HTTP/1.1\r\n"+
-			"Host: %s\r\n\r\n", w.prefix, op.list, readDate, w.level, host)
+		return fmt.Appendf(b, "GET /v1/lists/%s%d/entries?date=%s%s HTTP/1.1\r\nHost: %s\r\n\r\n",
+			w.prefix, op.list, readDate, w.level, host)
 	}
 
 	title, body := w.nextEntry()
