@@ -235,14 +235,52 @@ var requestHeaders = []openapi.Parameter{
 
 // responseHeaders describes the headers that the API sends.
 var responseHeaders = []openapi.Parameter{
-	{Name: "ETag", Schema: &openapi.Schema{Type: openapi.Types{"string"}, Examples: []any{`"7.42"`}}, Description: "The entity tag of what was read or written. It is opaque."},
-	{Name: "Location", Schema: &openapi.Schema{Type: openapi.Types{"string"}, Examples: []any{"/v1/lists/bob/entries/1"}}, Description: "The path of the new entry."},
-	{Name: "Todod-Index", Schema: &openapi.Schema{Type: openapi.Types{"integer"}, Format: "uint64", Minimum: openapi.Int(0)}, Description: "The revision that the answer reflects."},
-	{Name: "Todod-Rev", Schema: &openapi.Schema{Type: openapi.Types{"integer"}, Format: "uint64", Minimum: openapi.Int(1)}, Description: "The revision that the write made. It can be undone. Absent if nothing changed."},
-	{Name: "Todod-Note", Schema: str(), Description: "A warning, and what to do: reminders ring in UTC because the list has no time zone, or a completion has ended the whole series of a CalDAV client. After a series was moved, it names the rule and the next date. A read of a value has one if the title of the entry is not the key."},
-	{Name: "Todod-Left-Out", Schema: str(), Description: "What the file leaves out, with counts, such as `attachments=2, comments=3`. A key is a field of an entry, `postponement`, `zone` for times in the zone of the list, `sections` for their order, or `shared_lists`. Absent if there is nothing."},
-	{Name: "Todod-Consistency", Schema: &openapi.Schema{Type: openapi.Types{"string"}, Enum: []any{"linearizable", "stale"}}, Description: "The consistency of the answer."},
-	{Name: "Todod-Last-Contact", Schema: &openapi.Schema{Type: openapi.Types{"integer"}, Format: "int64", Minimum: openapi.Int(-1)}, Description: "For a stale read: milliseconds since the node heard from a leader. 0 on the leader, -1 for never."},
+	{
+		Name:        "ETag",
+		Schema:      &openapi.Schema{Type: openapi.Types{"string"}, Examples: []any{`"7.42"`}},
+		Description: "The entity tag of what was read or written. It is opaque.",
+	},
+	{
+		Name:        "Location",
+		Schema:      &openapi.Schema{Type: openapi.Types{"string"}, Examples: []any{"/v1/lists/bob/entries/1"}},
+		Description: "The path of the new entry.",
+	},
+	{
+		Name:        "Todod-Index",
+		Schema:      &openapi.Schema{Type: openapi.Types{"integer"}, Format: "uint64", Minimum: openapi.Int(0)},
+		Description: "The revision that the answer reflects.",
+	},
+	{
+		Name:        "Todod-Rev",
+		Schema:      &openapi.Schema{Type: openapi.Types{"integer"}, Format: "uint64", Minimum: openapi.Int(1)},
+		Description: "The revision that the write made. It can be undone. Absent if nothing changed.",
+	},
+	{
+		Name:   "Todod-Note",
+		Schema: str(),
+		Description: "A warning, and what to do: reminders ring in UTC because the list has no time zone, " +
+			"or a completion has ended the whole series of a CalDAV client. " +
+			"After a series was moved, it names the rule and the next date. " +
+			"A read of a value has one if the title of the entry is not the key.",
+	},
+	{
+		Name:   "Todod-Left-Out",
+		Schema: str(),
+		Description: "What the file leaves out, with counts, such as `attachments=2, comments=3`. " +
+			"A key is a field of an entry, `postponement`, " +
+			"`zone` for times in the zone of the list, `sections` for their order, or `shared_lists`. " +
+			"Absent if there is nothing.",
+	},
+	{
+		Name:        "Todod-Consistency",
+		Schema:      &openapi.Schema{Type: openapi.Types{"string"}, Enum: []any{"linearizable", "stale"}},
+		Description: "The consistency of the answer.",
+	},
+	{
+		Name:        "Todod-Last-Contact",
+		Schema:      &openapi.Schema{Type: openapi.Types{"integer"}, Format: "int64", Minimum: openapi.Int(-1)},
+		Description: "For a stale read: milliseconds since the node heard from a leader. 0 on the leader, -1 for never.",
+	},
 	{Name: "Todod-Cluster-Version", Schema: &openapi.Schema{Type: openapi.Types{"integer"}, Format: "uint64", Minimum: openapi.Int(1)},
 		Description: "The version of the cluster. Nodes that know only version 1 omit it, and refuse request fields of later versions."},
 	{

@@ -67,7 +67,10 @@ var changeWords = openapi.Words{
 	"Change":      {Description: "What one command changed. The kind of the event is the op of its only item, or batch."},
 	"Change.time": {Description: "When it was changed, in UTC."},
 	"items":       {Description: "The changes, in order. The stream of a list has only the items of that list."},
-	"?since":      {Description: "Start after this event, given by its id or by a revision as in Todod-Index. Default: start after all acknowledged writes or, if no leader confirms them within 500 ms, after the last one that the node had. Last-Event-ID takes precedence."},
+	"?since": {Description: "Start after this event, given by its id or by a revision as in Todod-Index. " +
+		"Default: start after all acknowledged writes or, " +
+		"if no leader confirms them within 500 ms, after the last one that the node had. " +
+		"Last-Event-ID takes precedence."},
 }
 
 // allChanges streams the changes of all lists.

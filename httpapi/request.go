@@ -51,12 +51,13 @@ type request struct {
 	query     query
 	cut       bool                                                        // truncated response: abort the connection
 	choose    func(context.Context, *server.Reading, *todo.Command) error // sets the operations of a bulk change; nil for other requests
-	byID      bool                                                        // the filter of its bulk change is id=N, so it moves a series as a patch does
-	upload    io.ReaderAt                                                 // the file of an attachment; nil for other requests
-	unread    bool                                                        // the client may still be sending the body of a refused request
-	applied   bool                                                        // its command took effect, even if the request fails after that
-	values    []string                                                    // backs the headers of the answer
-	few       [6]string                                                   // backs values
+	// the filter of its bulk change is id=N, so it moves a series as a patch does
+	byID    bool
+	upload  io.ReaderAt // the file of an attachment; nil for other requests
+	unread  bool        // the client may still be sending the body of a refused request
+	applied bool        // its command took effect, even if the request fails after that
+	values  []string    // backs the headers of the answer
+	few     [6]string   // backs values
 }
 
 // header sets a header of the answer. All values share one slice, which saves an allocation each.
