@@ -51,8 +51,8 @@ type request struct {
 	query     query
 	cut       bool                                                        // truncated response: abort the connection
 	choose    func(context.Context, *server.Reading, *todo.Command) error // sets the operations of a bulk change; nil for other requests
-	// the filter of its bulk change is id=N, so it moves a series as a patch does
-	byID    bool
+
+	byID    bool        // the filter of its bulk change is id=N, so it moves a series as a patch does
 	upload  io.ReaderAt // the file of an attachment; nil for other requests
 	unread  bool        // the client may still be sending the body of a refused request
 	applied bool        // its command took effect, even if the request fails after that
