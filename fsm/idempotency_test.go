@@ -137,7 +137,7 @@ func TestKeysFull(t *testing.T) {
 	n.flushAndCheck()
 }
 
-// Large results under idempotency keys lose their texts.
+// Writes with idempotency keys are refused once their stored results reach the limit in bytes.
 func TestKeyResultBytesAreBounded(t *testing.T) {
 	n := newNode(t)
 	limitKeys(n, 1000, 2000)

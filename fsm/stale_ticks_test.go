@@ -125,7 +125,7 @@ func TestStaleTickOfAPastOccurrence(t *testing.T) {
 	}
 }
 
-// A move starts a new history.
+// A move starts a new history. Butter was reopened after the move, so an older tick leaves it open. Jam takes that tick.
 func TestStaleTickAfterAMove(t *testing.T) {
 	n := newCurrentNode(t)
 	seen := n.want(todo.OK, todoCommand(addOp("shop", "Butter"), addOp("shop", "Jam"))).Rev

@@ -102,14 +102,15 @@ func (a *app) sendLine(ctx context.Context, c *api.Client, cmd *cobra.Command, l
 	arrivedEarlier := e != nil && e.Reason == "uid_taken" && (line.Flags.UID == nil || line.Unanswered > 1)
 	if err != nil && !arrivedEarlier {
 		if e != nil && e.Outcome != api.Unknown {
-			_, _, _ = a.changeKept(line.ID, func(l *keptLine) { l.Unanswered-- }) // a count that is too high only asks
+			// This attempt got an answer. If the count cannot be lowered, the user only gets a needless question later.
+			_, _, _ = a.changeKept(line.ID, func(l *keptLine) { l.Unanswered-- })
 		}
 		return err
 	}
 
 	removed, err := a.removeKept(func(l keptLine) bool { return l.ID == line.ID })
 	switch {
-	case len(removed) == 0: // the other terminal says so
+	case len(removed) == 0: // another terminal has removed the line, and reports it
 	case arrivedEarlier:
 		printHint(cmd, "the kept line %q had arrived already", line.text())
 	default:

@@ -87,7 +87,8 @@ type sentCall struct {
 	began  time.Time
 }
 
-// start sends a request, at the pace of a client's link unless that is nil.
+// start sends a request. A long request is sent in pieces, at the rate that paced has measured for the link. paced is nil
+// for a short request.
 func (c *Client) start(ctx context.Context, paced *Client, kind uint8, body []byte) (sentCall, error) {
 	conn, err := c.connect(ctx)
 	if err != nil {
