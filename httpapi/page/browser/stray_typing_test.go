@@ -93,6 +93,24 @@ func TestStrayTypingChangesNothing(t *testing.T) {
 	}
 }
 
+func TestTypingAfterClosingTheDetailsChangesNothing(t *testing.T) {
+	t.Parallel()
+	node := start(t, 1)[0]
+	addItems(t, node, "home", []object{{"title": "Dentist", "date": day(0)}, {"title": "Parcel", "date": day(0)}}, 2)
+	revs := stored(t, node, "home", "rev")
+	b := open(t, node, "/")
+
+	b.click("li.row a")
+	b.click(`aside button[aria-label="Close"]`)
+	b.wait("!" + query("aside .title"))
+	b.typeFast("Fix tap")
+	b.waitQueue(0)
+
+	if got := stored(t, node, "home", "rev"); got != revs {
+		t.Errorf("typing after a click on Close changed the revisions from %s to %s", revs, got)
+	}
+}
+
 // A mouse click on a day leads to the add field. A key or a finger only chooses the day.
 func TestClickOnADayLeadsToTheAddField(t *testing.T) {
 	t.Parallel()

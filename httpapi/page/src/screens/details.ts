@@ -52,12 +52,20 @@ function listChooser(e: () => Entry): HTMLElement {
   return h("div", { class: "in-list", tabindex: -1 }, listDot(menu.value), name, arrow, select);
 }
 
+/** Whether a mouse has closed the panel. The focus then stays out of the rows, where typed words would change to-dos. */
+let isClosedByMouse = false;
+
+function onClose(event: MouseEvent): void {
+  isClosedByMouse = event.detail > 0 && !isPhone();
+  closeEntry();
+}
+
 const top = (...parts: HTMLElement[]): HTMLElement =>
   h(
     "div",
     { class: "top" },
     ...parts,
-    h("button", { class: "icon", "aria-label": t.Close, onclick: closeEntry }, icon("close")),
+    h("button", { class: "icon", "aria-label": t.Close, onclick: onClose }, icon("close")),
   );
 
 function details(e: () => Entry, conflicts: HTMLElement): HTMLElement[] {
@@ -90,13 +98,14 @@ function asSheet(panel: HTMLElement, shown: () => Entry | undefined): HTMLElemen
     cover(isPhone());
     if (isPhone()) takeFocus();
   });
+  isClosedByMouse = false;
   const screen = backgroundPath(); // another screen keeps the focus out of its rows, because the user may go on typing
   onCleanup(() => {
     cover(false);
     queueMicrotask(() => {
       const e = shown();
       const isClosed = !route().open && backgroundPath() === screen;
-      if (e && isClosed && document.activeElement === document.body) focusRow(e);
+      if (e && isClosed && !isClosedByMouse && document.activeElement === document.body) focusRow(e);
     });
   });
   pullToClose(panel, closeEntry);
