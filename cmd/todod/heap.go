@@ -13,9 +13,9 @@ import (
 )
 
 const (
-	// gcPercent lets the heap grow to five times the live memory: 20 MB in an idle node, 40 to 90 MB in a loaded one. With
-	// Go's default of 100, collecting took a tenth of the CPU.
-	gcPercent = 400
+	// gcPercent lets the heap grow to three times the live memory. Go's default of 100 costs a sixth of the puts, and 400
+	// costs half as much memory again without a gain. See "Memory" in deploy/docs/performance.md.
+	gcPercent = 200
 	// heapBound is the size in bytes above which the heap may grow only to twice the live memory. The kernel frees a killed
 	// process's memory, at 0.1 to 0.2 ms per MB, before it closes its connections. Until then, peers do not notice that a leader
 	// is dead. With 450 MB, this delay was most of a failover.

@@ -46,7 +46,7 @@ func (n *node) usage() (u resourceUsage) {
 }
 
 // withForcedGC makes usage force a garbage collection on the node. Otherwise the node collects only every two minutes, or when its
-// heap reaches five times the live size.
+// heap reaches three times the live size.
 func withForcedGC(n *node) {
 	n.pprof = freeAddr(n.t)
 	n.Args = append(n.Args, "--pprof", n.pprof)
