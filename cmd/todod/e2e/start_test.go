@@ -11,10 +11,12 @@ import (
 	"testing"
 )
 
-// wantSentence checks that a node that cannot start prints one sentence without internal details. It ignores log lines.
+// wantSentence checks that a node that cannot start prints one sentence without internal details. It ignores log lines,
+// and the user's own flags in the advice to reset.
 func wantSentence(t *testing.T, stderr, says string, never ...string) {
 	t.Helper()
 	line := strings.TrimSpace(logLine.ReplaceAllString(stderr, ""))
+	line = resetFlags.ReplaceAllString(line, "'todod reset'")
 	if line == "" || strings.Contains(line, "\n") || len(line) > 400 {
 		t.Errorf("stderr should be one sentence:\n%s", stderr)
 	}
@@ -28,7 +30,10 @@ func wantSentence(t *testing.T, stderr, says string, never ...string) {
 	}
 }
 
-var logLine = regexp.MustCompile(`(?m)^time=\S+ level=.*\n`)
+var (
+	logLine    = regexp.MustCompile(`(?m)^time=\S+ level=.*\n`)
+	resetFlags = regexp.MustCompile(`'todod reset --data \S+ --id \w+'`)
+)
 
 func TestE2ECannotStart(t *testing.T) {
 	skipInShortRace(t)
@@ -83,6 +88,9 @@ func TestE2ECannotStart(t *testing.T) {
 			_, stderr, code := command(t, append(args, c.args...)...)
 			if code != c.code {
 				t.Errorf("exit code %d, want %d", code, c.code)
+			}
+			if c.code == 73 && !strings.Contains(stderr, "'todod reset --data "+c.args[1]+" --id n1'") {
+				t.Errorf("%q should advise a reset with the same --data and --id", stderr)
 			}
 			wantSentence(t, stderr, c.says, dir)
 		})
