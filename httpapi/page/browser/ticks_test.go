@@ -276,6 +276,7 @@ func TestChangesOfTheReleasedPage(t *testing.T) {
 
 	b.visit("/list/home/2")
 	b.wait(`document.querySelector("aside .title")`)
+	b.eval(query("aside.details") + ".focus()") // the key for the date works only there or in a row
 	b.setDate(day(3))
 	waitFor(t, "<nil>|"+day(3)+"|<nil>", func() string { return stored(t, node, "home", "date") })
 	if got := b.eval(`sent`); strings.Contains(got, "scope") || strings.Contains(got, "Todod-Lists") {
