@@ -16,6 +16,8 @@ func TestCheckBoxesWithoutADash(t *testing.T) {
 		{"- [ ] Oil the hinge\n[x] Buy screws\n", "", read, ""},
 		{"[ ] Milk, bread\n[x] Tea, jam\n", "", "Milk, bread / x Tea, jam", ""},
 		{"[ ] Oil\n[ ] Milk, bread\n[x] Tea, jam\n", "", "Oil / Milk, bread / x Tea, jam", ""},
+		{"[ ] Name, logo\n[x] Tea, jam\n", "", "Name, logo / x Tea, jam", ""},
+		{"[ ] Fill in age, name\n[x] Tea\n", "", "Fill in age, name / x Tea", ""},
 		{"[ ]\tOil the hinge\n[x]\tBuy screws\n", "", read, ""},
 		{"# Door\n" + bareBoxes, "", "Oil the hinge #Door / x Buy screws #Door", ""},
 
@@ -36,6 +38,8 @@ func TestBareCheckBoxesLeaveOtherFilesAlone(t *testing.T) {
 		{"Title\n" + bareBoxes, CSV, "[ ] Oil the hinge / [x] Buy screws", ""},
 		{"Sache\n" + bareBoxes, "Sache=title", "[ ] Oil the hinge / [x] Buy screws", ""},
 		{"Title,Priority\n[ ] Oil,1\n[x] Buy,2\n", "", "[ ] Oil (1) / [x] Buy (2)", ""},
+		{"[ ]\tTitle\n[ ]\tOil\n[ ]\tBuy\n", "", "Oil / Buy", "line 1: columns .* left out"},
+		{"[x] Paid | Task\n[ ] | Oil\n[ ] | Buy\n", "", "Oil / Buy", "line 1: columns .* left out"},
 	})
 }
 
