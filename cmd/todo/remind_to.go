@@ -81,7 +81,12 @@ sender. Percent-encode spaces and signs in the password, as in %20.`,
 			}
 		}
 		remarkOnTwin(ctx, c, cmd, &made.Target)
-		made.Target = awaitFirstResult(ctx, c, cmd, made.Target, smtp)
+		target, silent := awaitFirstResult(ctx, c, made.Target)
+		if silent {
+			printHint(cmd, "%s", silenceRemark(target.Kind, smtp))
+		}
+
+		made.Target = target
 		return cmp.Or(a.reportTarget(cmd, &made), alertsErr) // the target exists, and its secret is shown only once
 	})
 	return cmd
@@ -117,38 +122,38 @@ func remarkOnTwin(ctx context.Context, c *api.Client, cmd *cobra.Command, added 
 // firstResultWait is how long a command waits for a test message. The node itself waits longer.
 const firstResultWait = 12 * time.Second
 
-// awaitFirstResult returns the target once its first message was tried. If that is not known in time, it returns it unchanged.
-// smtp is the URL of its mail server, or "" if that is unknown.
-func awaitFirstResult(ctx context.Context, c *api.Client, cmd *cobra.Command, added api.Target, smtp string) api.Target {
+// awaitFirstResult returns the target once its first message was tried. silent is true if the node has no result
+// after firstResultWait. If the node cannot be asked, it returns the target unchanged.
+func awaitFirstResult(ctx context.Context, c *api.Client, added api.Target) (target api.Target, silent bool) {
 	end := time.Now().Add(firstResultWait)
 	ctx, cancel := context.WithDeadline(ctx, end.Add(2*time.Second)) // the last read begins at the end
 	defer cancel()
 	if !cli.AtVersion(ctx, c, cli.TestMessageVersion) {
-		return added
+		return added, false
 	}
 
 	for pause := 20 * time.Millisecond; ; pause = min(2*pause, time.Second) {
 		all, err := c.Reminders(ctx)
 		i := slices.IndexFunc(all.Targets, func(t api.Target) bool { return t.ID == added.ID })
 		if err != nil || i < 0 {
-			return added
+			return added, false
 		}
 		if !all.Targets[i].LastTried.IsZero() {
-			return all.Targets[i]
+			return all.Targets[i], false
 		}
 
 		left := time.Until(end)
 		if left <= 0 {
-			printHint(cmd, "%s", silenceRemark(all.Targets[i].Kind, smtp))
-			return added
+			return all.Targets[i], true
 		}
 		if !cli.Sleep(ctx, min(pause, left)) {
-			return added
+			return added, false
 		}
 	}
 }
 
 // silenceRemark describes a target that has not answered. A mail server that begins with TLS never answers smtp://.
+// smtp is the URL of its mail server, or "" if that is unknown.
 func silenceRemark(kind, smtp string) string {
 	switch {
 	case kind != "mail":

@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"todod/deploy/need"
+	"todod/httpapi/api"
 )
 
 func TestSecondTargetWithTheSameAddressGetsARemark(t *testing.T) {
@@ -50,5 +51,16 @@ func TestSilentMailServerIsNamed_Slow(t *testing.T) {
 			}
 		})
 	}
-	commands.Wait()
+	defer commands.Wait()
+
+	client := h.node.Client()
+	defer client.Close()
+	target := api.NewTarget{Kind: "mail", Address: "test@example.org", Secret: "smtp://" + silent.Addr().String()}
+	made, err := client.AddTarget(t.Context(), target)
+	must(t, err)
+
+	stdout, stderr, code := h.streams("reminders test " + made.ID)
+	if code != 1 || stdout != "" || !strings.Contains(stderr, "the mail server is silent") {
+		t.Errorf("a test of the silent server: got %d, %q and %q, want 1 and an error that calls it silent", code, stdout, stderr)
+	}
 }

@@ -3,6 +3,7 @@ package main
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 
 	"github.com/spf13/cobra"
@@ -72,8 +73,13 @@ func (a *app) testTargetCommand() *cobra.Command {
 		if err := c.TestTarget(ctx, args[0]); err != nil {
 			return err
 		}
-		t := awaitFirstResult(ctx, c, cmd, api.Target{ID: args[0]}, "")
+
+		t, silent := awaitFirstResult(ctx, c, api.Target{ID: args[0]})
 		switch {
+		case silent: // a script must not take a dead server for a working one
+			printHint(cmd, "%s", silenceRemark(t.Kind, ""))
+			err := errors.New("the test message has not arrived yet: 'todo reminders' shows if it fails")
+			return &cli.Error{Code: cli.Failed, Err: err}
 		case t.LastError != "":
 			return &cli.Error{Code: cli.Failed, Err: fmt.Errorf("the test message failed: %s", t.LastError)}
 		case t.LastTried.IsZero():
