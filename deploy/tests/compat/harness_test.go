@@ -35,8 +35,11 @@ const (
 	format4 release = "f42f5bcc"
 	format5 release = "775bee64"
 	format6 release = "c0264993"
-	latest  release = "6aa9681c" // 0.7.0, also with format 6
 	current release = "current"
+
+	// These releases have format 6 too.
+	release070 release = "6aa9681c"
+	latest     release = "83b66288" // 0.8.0
 )
 
 var (
@@ -56,7 +59,7 @@ func selectReleases() []release {
 	if os.Getenv("ALL_RELEASES") == "" {
 		return []release{format5, latest}
 	}
-	return append(slices.Clone(formats), latest)
+	return append(slices.Clone(formats), release070, latest)
 }
 
 // skipWithout skips a test if this run leaves out its release.
@@ -75,15 +78,15 @@ const (
 
 // version returns the highest cluster version of a release since format 1.
 func (r release) version() uint64 {
-	if r == latest {
-		return 6
+	if r == release070 || r == latest {
+		return format6.version()
 	}
 	return uint64(slices.Index(formats, r))
 }
 
 // hasCurrentVersion reports whether this checkout has the cluster version of a release. A node can then go back to that release
 // by changing its program alone.
-func (r release) hasCurrentVersion() bool { return r.version() == 6 }
+func (r release) hasCurrentVersion() bool { return r.version() == latest.version() }
 
 // path returns the path of a file of the release. A release never changes, so all clones share its files.
 func (r release) path(name string) string {

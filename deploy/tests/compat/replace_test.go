@@ -24,7 +24,7 @@ func lead(t *testing.T, n *localnode.Node) {
 // A node was away while the leader replaced a machine. Release 0.7.0 confirms no replacement, so that node catches up once it and
 // one member that it knows are upgraded. Until then, no upgraded node advises a reset.
 func TestReplacementInAMixedCluster(t *testing.T) {
-	p, nodes := newPerson(t), start(t, latest, 5) // not in parallel: an election would end the refusals
+	p, nodes := newPerson(t), start(t, release070, 5) // not in parallel: an election would end the refusals
 	known, old, away := nodes[0], nodes[2], nodes[4]
 	lead(t, known)
 	check(t, away.Stop(soon(t)))
@@ -33,7 +33,7 @@ func TestReplacementInAMixedCluster(t *testing.T) {
 	fresh, err := localnode.New(current.path("todod"), t.TempDir(), old.ID)
 	check(t, err)
 	t.Cleanup(fresh.Kill)
-	token := regexp.MustCompile(`todod\d-\w+`).FindString(p.run(0, latest, "todod", "token", "--replace", old.ID, socket(known)))
+	token := regexp.MustCompile(`todod\d-\w+`).FindString(p.run(0, release070, "todod", "token", "--replace", old.ID, socket(known)))
 	restart(t, fresh, current, "--join", token)
 	lead(t, fresh)
 	p.call(fresh, "POST", "/v1/lists/home/entries", `{"title":"Milk"}`)
@@ -52,6 +52,6 @@ func TestReplacementInAMixedCluster(t *testing.T) {
 		t.Errorf("the leader advises a reset:\n%s", fresh.LastLines(40))
 	}
 
-	restart(t, fresh, latest)
+	restart(t, fresh, release070)
 	wantIn(t, p.call(fresh, "GET", "/v1/lists/home/entries?consistency=linearizable", ""), "Milk")
 }
