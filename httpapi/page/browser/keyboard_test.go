@@ -159,6 +159,9 @@ func TestSymbolsAndColoursHaveAlternatives(t *testing.T) {
 	forced := []*emulation.MediaFeature{{Name: "forced-colors", Value: "active"}, {Name: "prefers-color-scheme", Value: "dark"}}
 	devTools(b, emulation.SetEmulatedMedia, emulation.SetEmulatedMediaParams{Features: forced})
 	outline := func(selector string) string { return "getComputedStyle(" + query(selector) + ").outlineStyle" }
+	b.keyOn("Pills", kb.Enter)
+	b.waitFocusOn("aside.details")
+	b.expect("focused details", outline("aside > .top"), "solid")
 	b.keys("aTea tomorrow 5pm")
 	b.wait(query(".marks mark"))
 	b.expect("marks", query(".marks")+".checkVisibility()", "false")

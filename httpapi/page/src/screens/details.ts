@@ -11,6 +11,7 @@ import { focusedKey, moveToList, setFields, toggleDone } from "../ui/actions.ts"
 import { conflictPrompts } from "../ui/conflicts.ts";
 import { isPhone } from "../ui/dock.ts";
 import { editor, leaveField } from "../ui/editor.ts";
+import { entryAtPlace } from "../ui/place.ts";
 import { checkbox, focusRow, listDot, listTitle } from "../ui/row.ts";
 import { renderKeyed } from "../ui/screen.ts";
 import { pullToClose } from "../ui/sheet.ts";
@@ -86,7 +87,7 @@ function details(e: () => Entry, conflicts: HTMLElement): HTMLElement[] {
 /** The places from which the panel takes the focus on a desktop. A mouse click on a row leaves the focus in that row. */
 const openers = "li.row input, li.again a, .day-titles a, aside.details, aside.details *";
 
-/** asSheet makes the panel modal on a phone, and gives it the focus. When it closes, the focus returns to the row of the to-do. */
+/** asSheet makes the panel modal on a phone, and gives it the focus. When it closes, the focus returns to the to-do's place. */
 function asSheet(panel: HTMLElement, shown: () => Entry | undefined): HTMLElement {
   const cover = (on: boolean): void => {
     for (const part of document.querySelectorAll<HTMLElement>(covered)) part.inert = on;
@@ -102,8 +103,9 @@ function asSheet(panel: HTMLElement, shown: () => Entry | undefined): HTMLElemen
   const screen = backgroundPath(); // another screen keeps the focus out of its rows, because the user may go on typing
   onCleanup(() => {
     cover(false);
+    const isByKey = panel.matches(":focus-visible, :has(:focus-visible)");
     queueMicrotask(() => {
-      const e = shown();
+      const e = (isByKey && entryAtPlace()) || shown();
       const isClosed = !route().open && backgroundPath() === screen;
       if (e && isClosed && !isClosedByMouse && document.activeElement === document.body) focusRow(e);
     });

@@ -1,11 +1,19 @@
-// The dialog that lists the keyboard shortcuts.
+// The dialog that lists the keyboard shortcuts, and the hint for a key that works only in a row.
 
 import { t } from "../base/messages.ts";
 import { h } from "../base/view.ts";
 import { setSingleKeys, singleKeys } from "../data/single_keys.ts";
+import { screenEntries } from "../ui/actions.ts";
 import { sheet } from "../ui/sheet.ts";
+import { currentToast, toast } from "../ui/toast.ts";
 
-const { shortcuts, where } = TEXTS("keyHelp");
+const { shortcuts, undoOutside, where } = TEXTS("keyHelp");
+
+/** explainKey says why a key does nothing outside the rows. Only the hint for undo replaces a message. Undo stays. */
+export function explainKey(key: string): void {
+  if (key === "u") toast(undoOutside, currentToast()?.key);
+  else if (!currentToast() && screenEntries()().length > 0) toast(where);
+}
 
 export function keyHelp(): void {
   const box = h("input", { type: "checkbox", checked: singleKeys(), onchange: () => setSingleKeys(box.checked) });
