@@ -126,6 +126,7 @@ var newRequests = []string{
 	`PUT /v1/lists/home/keys/k {"title":"New"}`, `PATCH /v1/lists/home/keys/k {"done":true}`, `DELETE /v1/lists/home/keys/k`,
 	`PATCH /v1/lists/home/keys/k?create=true {"title":"New"}`, `POST /v1/batch {"commands":[{"op":"check","list":"home","id":1}]}`,
 	`POST /v1/batch {"commands":[{"op":"delete","list":"home","id":99,"missing_ok":true}]}`,
+	`PUT /v1/lists/home/values/k on`, `DELETE /v1/lists/home/values/k`,
 }
 
 // newAnswers are new requests that store nothing of version 3, with their status.
@@ -134,6 +135,7 @@ var newAnswers = map[string]int{
 	`GET /v1/news`: 200, `GET /v1/entries/outlook`: 200, `GET /v1/cluster/clock`: 200, `GET /v1/cluster/oidc`: 200, `GET /v1/session/oidc`: 200,
 	`POST /v1/cluster/clock/set-back`:          204, // the time is right
 	`POST /v1/cluster/snapshot`:                200, // only the node does that
+	`DELETE /v1/lists/app/values?prefix=db/`:   200, // it deletes by ID, as a bulk change does
 	`GET /v1/cluster/log`:                      200,
 	`DELETE /v1/cluster/problems/backups_gone`: 204, // only the node stores that
 	`POST /v1/session/oidc {}`:                 409, // there is no provider
@@ -162,6 +164,7 @@ func TestFieldsOfVersion3(t *testing.T) {
 	ann.call(old, "PATCH", "/v1/lists/home", `{"sections":["Inside","Outside"]}`)
 	ann.call(old, "PATCH", annsBins, `{"assignee":"ann","rotation":["ann","bob"]}`)
 	ann.todo(format2, "add home Moved", "mv home 2 other")
+	ann.call(old, "POST", "/v1/lists/app/entries", `{"title":"Port","uid":"db/port"}`)
 	var target struct{ ID json.RawMessage }
 	check(t, json.Unmarshal([]byte(ann.call(old, "POST", "/v1/reminders/targets", `{"kind":"webhook","address":"http://`+old.HTTP+`/hook"}`)), &target))
 	restart(t, upgraded, current)
@@ -189,6 +192,7 @@ func TestFieldsOfVersion3(t *testing.T) {
 		lines = append(lines, fill(line))
 	}
 	wantNewWrites(ann, upgraded, old, lines)
+	wantIn(t, ann.call(old, "GET", "/v1/lists/app/trash", ""), "db/port")
 	ann.call(upgraded, "POST", "/v1/lists/todoist/import?format=todoist", "TYPE,CONTENT,PRIORITY,INDENT\ntask,Tap,4,1\nnote,"+remark+",,\n", "Content-Type", "text/csv")
 	wantIn(t, get[api.Entry](ann, old, "/v1/lists/todoist/entries/1").Notes, remark) // the comment of a file goes into the notes
 
