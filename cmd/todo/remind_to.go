@@ -81,8 +81,8 @@ sender. Percent-encode spaces and signs in the password, as in %20.`,
 			}
 		}
 		remarkOnTwin(ctx, c, cmd, &made.Target)
-		target, silent := awaitFirstResult(ctx, c, made.Target)
-		if silent {
+		target, timedOut := awaitFirstResult(ctx, c, made.Target)
+		if timedOut {
 			printHint(cmd, "%s", silenceRemark(target.Kind, smtp))
 		}
 
@@ -122,9 +122,9 @@ func remarkOnTwin(ctx context.Context, c *api.Client, cmd *cobra.Command, added 
 // firstResultWait is how long a command waits for a test message. The node itself waits longer.
 const firstResultWait = 12 * time.Second
 
-// awaitFirstResult returns the target once its first message was tried. silent is true if the node has no result
+// awaitFirstResult returns the target once its first message was tried. timedOut is true if the node has no result
 // after firstResultWait. If the node cannot be asked, it returns the target unchanged.
-func awaitFirstResult(ctx context.Context, c *api.Client, added api.Target) (target api.Target, silent bool) {
+func awaitFirstResult(ctx context.Context, c *api.Client, added api.Target) (target api.Target, timedOut bool) {
 	end := time.Now().Add(firstResultWait)
 	ctx, cancel := context.WithDeadline(ctx, end.Add(2*time.Second)) // the last read begins at the end
 	defer cancel()

@@ -74,9 +74,9 @@ func (a *app) testTargetCommand() *cobra.Command {
 			return err
 		}
 
-		t, silent := awaitFirstResult(ctx, c, api.Target{ID: args[0]})
+		t, timedOut := awaitFirstResult(ctx, c, api.Target{ID: args[0]})
 		switch {
-		case silent: // a script must not take a dead server for a working one
+		case timedOut: // a script must not take a dead server for a working one
 			printHint(cmd, "%s", silenceRemark(t.Kind, ""))
 			err := errors.New("the test message has not arrived yet: 'todo reminders' shows if it fails")
 			return &cli.Error{Code: cli.Failed, Err: err}
