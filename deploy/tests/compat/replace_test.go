@@ -30,9 +30,7 @@ func TestReplacementInAMixedCluster(t *testing.T) {
 	check(t, away.Stop(soon(t)))
 	old.Kill()
 
-	fresh, err := localnode.New(current.path("todod"), t.TempDir(), old.ID)
-	check(t, err)
-	t.Cleanup(fresh.Kill)
+	fresh := newNode(t, current, old.ID)
 	token := regexp.MustCompile(`todod\d-\w+`).FindString(p.run(0, release070, "todod", "token", "--replace", old.ID, socket(known)))
 	restart(t, fresh, current, "--join", token)
 	lead(t, fresh)
