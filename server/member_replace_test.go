@@ -2,6 +2,7 @@ package server
 
 import (
 	"crypto/tls"
+	"os"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -25,6 +26,27 @@ func startWithoutN5(t *testing.T, size int) *sim {
 	time.Sleep(2 * time.Second)
 	s.crash("n5")
 	return s
+}
+
+// keepReplica flushes a node's replica and keeps the file. Once the node is down, undoFlushes puts the file back.
+// A crash alone does not leave later entries unapplied, because a background flush may come just before it.
+func (s *sim) keepReplica(id string) (undoFlushes func()) {
+	s.t.Helper()
+	synctest.Wait() // no flush may change the file while it is read
+	if err := s.groupOf(id).replica.Flush(); err != nil {
+		s.t.Fatal(err)
+	}
+
+	file, err := os.ReadFile(s.replicaPath(id))
+	if err != nil {
+		s.t.Fatal(err)
+	}
+
+	return func() {
+		if err := os.WriteFile(s.replicaPath(id), file, 0o600); err != nil {
+			s.t.Fatal(err)
+		}
+	}
 }
 
 // The first log entries name the founder as the only voter. Its replacement must not lead a cluster of its own with them.
@@ -124,14 +146,14 @@ func TestUnappliedReplacementIsAdmitted(t *testing.T) {
 		s := newSim(t)
 		s.startCluster(3)
 		s.settle()
-		if err := s.groupOf("n2").replica.Flush(); err != nil {
-			t.Fatal(err)
-		}
+		undoFlushes := s.keepReplica("n2")
+
 		old := s.node("n3")
 		s.replaceDead("n3")
 		for _, id := range s.running() {
 			s.crash(id)
 		}
+		undoFlushes()
 
 		s.mustStart("n2", nil)
 		if m, _, err := s.groupOf("n2").replica.Member("n3"); err != nil || m.Folder != old.identity().Folder {
