@@ -233,9 +233,7 @@ func TestRevokedLinkAtEveryNode(t *testing.T) {
 		return r.Version() >= 2
 	})
 	add := todo.Op{Kind: todo.Add, List: "shop", Fields: todo.Fields{Title: "Milk", Date: time.Now().Format(time.DateOnly)}}
-	if _, err := c.nodes[0].Write(t.Context(), one(add), server.WriteOptions{}); err != nil {
-		t.Fatal(err)
-	}
+	c.write(one(add), "")
 	page, feed := fsm.PublicLink{Hash: fsm.HashSecret("page")}, fsm.PublicLink{Hash: fsm.HashSecret("feed")}
 	c.change(fsm.MakeLink{Hash: page.Hash, Lists: []string{"shop"}}, "")
 	c.change(fsm.MakeLink{Hash: feed.Hash, Feed: true}, "")
