@@ -44,6 +44,7 @@ type request struct {
 	key       string // the key in the path, in place of id
 	principal string // identifies the caller; see server.ReadOptions
 	page      bool   // it has a page token
+	lookupErr error  // why its page token could be neither confirmed nor refuted
 	admin     bool   // the principal is an admin; known for routes that need a person
 	person    string // ID of the caller, on routes for a person or above
 	needs     right  // of its route
