@@ -11,6 +11,9 @@ const (
 	PingEvery = 500 * time.Millisecond
 	// DownAfter is how long a node may be silent before it counts as down.
 	DownAfter = 2 * time.Second
+	// lateElection is how much longer than ElectionTimeout a requested transfer waits for its result. Writes go on meanwhile.
+	// The sum is below the default timeout of a request.
+	lateElection = 3 * time.Second
 )
 
 // The limits of a group, each with its reason.

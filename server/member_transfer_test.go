@@ -1,0 +1,121 @@
+package server
+
+import (
+	"sync"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/hashicorp/raft"
+
+	"todod/server/nodeerr"
+)
+
+// slowStep is longer than a leader pauses its writes for a transfer.
+const slowStep = electionTimeout + 200*time.Millisecond
+
+// onCandidacy calls do in Raft's main goroutine when a node next becomes a candidate.
+func (s *sim) onCandidacy(id string, do func()) {
+	var once sync.Once
+	s.groupOf(id).raft().RegisterObserver(raft.NewObserver(nil, false, func(o *raft.Observation) bool {
+		if o.Data == raft.Candidate {
+			once.Do(do)
+		}
+		return false
+	}))
+}
+
+// startForTransfer starts three nodes that have pinged each other, and returns the leader and a follower.
+func (s *sim) startForTransfer() (leader, next string) {
+	s.startCluster(3)
+	time.Sleep(2 * pingEvery)
+	return s.resolve("leader"), s.resolve("follower")
+}
+
+// An election stores terms and votes, so it takes long on slow disks. The transfer has still succeeded.
+func TestSlowElectionEndsTransfer(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := newSim(t)
+		leader, next := s.startForTransfer()
+		s.onCandidacy(next, func() { time.Sleep(slowStep) })
+
+		if err := s.node(leader).Transfer(t.Context(), next); err != nil {
+			t.Errorf("the transfer to %s failed: %v", next, err)
+		}
+		if got := s.groupOf(leader).LeaderID(); got != next {
+			t.Errorf("after the transfer, %s knows the leader %q, want %s", leader, got, next)
+		}
+	})
+}
+
+// A leader transfers leadership before it is removed, and the removal goes on after a slow election.
+func TestSlowElectionEndsRemoval(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := newSim(t)
+		leader, asked := s.startForTransfer()
+		for _, id := range s.followers() {
+			s.onCandidacy(id, func() { time.Sleep(slowStep) })
+		}
+
+		if err := s.node(asked).RemoveMember(t.Context(), leader); err != nil {
+			t.Fatalf("the removal of the leader failed: %v", err)
+		}
+		s.await("two members", func() bool { return len(s.groupOf(asked).configuration().Servers) == 2 })
+	})
+}
+
+// If the chosen node is cut off as its election begins, the transfer fails. Writes do not wait for that answer.
+func TestLostCandidateFailsTransfer(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := newSim(t)
+		leader, next := s.startForTransfer()
+		lost := make(chan struct{})
+		s.onCandidacy(next, func() {
+			s.isolate(next)
+			close(lost)
+		})
+
+		answer := make(chan error, 1)
+		go func() { answer <- s.node(leader).Transfer(t.Context(), next) }()
+		<-lost
+
+		began := time.Now()
+		if _, err := s.add(leader, "bob", WriteOptions{}); err != nil {
+			t.Errorf("a write during the transfer failed: %v", err)
+		}
+		if took := time.Since(began); took > slowStep {
+			t.Errorf("a write during the transfer took %s, want at most %s", took, slowStep)
+		}
+
+		err := <-answer
+		if err == nil || nodeerr.As(err).Kind != nodeerr.Conflict || nodeerr.As(err).Outcome != nodeerr.Unknown {
+			t.Errorf("the transfer to a lost node returned %v, want a conflict with an unknown outcome", err)
+		}
+	})
+}
+
+// If a third node wins while the chosen node is cut off, the transfer has failed.
+func TestOtherWinnerFailsTransfer(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := newSim(t)
+		leader, next := s.startForTransfer()
+		other := s.other(leader, next)
+		s.onCandidacy(next, func() { s.isolate(next) })
+
+		answer := make(chan error, 1)
+		go func() { answer <- s.node(leader).Transfer(t.Context(), next) }()
+		time.Sleep(slowStep)
+
+		stand := &raft.TimeoutNowRequest{RPCHeader: raft.RPCHeader{ProtocolVersion: raft.ProtocolVersionMax}}
+		transport := s.groupOf(leader).trans()
+		err := transport.TimeoutNow(raft.ServerID(other), raft.ServerAddress(other), stand, &raft.TimeoutNowResponse{})
+		if err != nil {
+			t.Fatalf("%s was not told to start an election: %v", other, err)
+		}
+
+		if err := <-answer; err == nil {
+			t.Errorf("the transfer to %s succeeded, although %s has won", next, other)
+		}
+		s.await(other+" to lead", func() bool { return s.groupOf(leader).LeaderID() == other })
+	})
+}
