@@ -32,7 +32,7 @@ func newDamageFixture(t *testing.T) *damageFixture {
 	l := startLoad(t, g.nodes, 4)
 	l.waitAcks(50)
 	l.end()
-	wantCommand(t, 0, "transfer", "n1", "--server", g.nodes[0].HTTP)
+	repeatCommand(t, "transfer", "n1", "--server", g.nodes[0].HTTP)
 	g.wantSameHashes(g.nodes...)
 	o := &damageFixture{t: t, g: g, n: g.nodes[1], other: filepath.Join(t.TempDir(), "other"), foreign: filepath.Join(t.TempDir(), "alien")}
 	o.intact = filepath.Join(t.TempDir(), "whole")

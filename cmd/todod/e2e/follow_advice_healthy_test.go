@@ -77,7 +77,7 @@ func adviseTwice(t *testing.T) {
 	wantSafeAdvice(t, 5, "start todod", "join", n1.HTTP, "--server", fresh.HTTP, "--timeout", "1s")
 	g.waitVoters(3)
 
-	sameTerm := wantCommand(t, 0, "transfer", "n2", "--server", n1.HTTP)
+	sameTerm := repeatCommand(t, "transfer", "n2", "--server", n1.HTTP)
 	wantSafeAdvice(t, 0, sameTerm, "transfer", "n2", "--server", n1.HTTP)
 	wantCommand(t, 0, "leave", "--server", n3.HTTP)
 	wantSafeAdvice(t, 5, "has already left", "leave", "--server", n3.HTTP, "--timeout", "1s")

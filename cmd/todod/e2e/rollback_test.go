@@ -42,7 +42,7 @@ func TestE2ERolledBackVoterLosesNoWrite_Slow(t *testing.T) {
 	}
 	const last = "/v1/lists/bob/keys/last"
 	leader.must(http.StatusCreated, "PUT", last, `{"title":"acknowledged"}`)
-	wantCommand(t, 0, "transfer", leader.ID, "--server", leader.HTTP)
+	repeatCommand(t, "transfer", leader.ID, "--server", leader.HTTP)
 	token := strings.TrimSpace(wantCommand(t, 0, "token", "--replace", "n3", "--server", leader.HTTP))
 
 	for _, to := range g.others(leader) {

@@ -263,7 +263,7 @@ func TestE2EFollowerExitsOnFullDisk(t *testing.T) {
 		}
 	})
 	if g.leader() == small {
-		wantCommand(t, 0, "transfer", "n1", "--server", small.HTTP)
+		repeatCommand(t, "transfer", "n1", "--server", small.HTTP)
 		waitFor(t, "another leader", func() error {
 			if g.leader() == small {
 				return fmt.Errorf("%s still leads", small.ID)
