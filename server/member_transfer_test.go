@@ -1,6 +1,7 @@
 package server
 
 import (
+	"strings"
 	"sync"
 	"testing"
 	"testing/synctest"
@@ -14,15 +15,47 @@ import (
 // slowStep is longer than a leader pauses its writes for a transfer.
 const slowStep = electionTimeout + 200*time.Millisecond
 
-// onCandidacy calls do in Raft's main goroutine when a node next becomes a candidate.
-func (s *sim) onCandidacy(id string, do func()) {
-	var once sync.Once
+// observe calls do in Raft's main goroutine with each observation of a node.
+func (s *sim) observe(id string, do func(data any)) {
 	s.groupOf(id).raft().RegisterObserver(raft.NewObserver(nil, false, func(o *raft.Observation) bool {
-		if o.Data == raft.Candidate {
-			once.Do(do)
-		}
+		do(o.Data)
 		return false
 	}))
+}
+
+// onCandidacy calls do when a node next becomes a candidate.
+func (s *sim) onCandidacy(id string, do func()) {
+	var once sync.Once
+	s.observe(id, func(data any) {
+		if data == raft.Candidate {
+			once.Do(do)
+		}
+	})
+}
+
+// loseNextCandidate cuts off the next candidate when the leader gets its vote request. The other nodes
+// cannot answer the candidate before that.
+func (s *sim) loseNextCandidate() {
+	leader := s.resolve("leader")
+	lost := make(chan struct{})
+	var once sync.Once
+
+	for _, id := range s.running() {
+		s.observe(id, func(data any) {
+			request, isRequest := data.(raft.RequestVoteRequest)
+			if !isRequest {
+				return
+			}
+
+			if id == leader {
+				once.Do(func() {
+					s.isolate(string(request.ID))
+					close(lost)
+				})
+			}
+			<-lost
+		})
+	}
 }
 
 // startForTransfer starts three nodes that have pinged each other, and returns the leader and a follower.
@@ -117,5 +150,34 @@ func TestOtherWinnerFailsTransfer(t *testing.T) {
 			t.Errorf("the transfer to %s succeeded, although %s has won", next, other)
 		}
 		s.await(other+" to lead", func() bool { return s.groupOf(leader).LeaderID() == other })
+	})
+}
+
+// If the chosen node is cut off after it has ended the leader's term, the transfer has failed too.
+func TestLostTermAloneFailsTransfer(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := newSim(t)
+		leader, next := s.startForTransfer()
+		s.loseNextCandidate()
+
+		err := s.node(leader).Transfer(t.Context(), next)
+		if err == nil || !strings.Contains(err.Error(), next+" did not win") {
+			t.Errorf("the transfer returned %v, want that %s did not win", err, next)
+		}
+	})
+}
+
+// A refusal names the node that is down, because other voters may be alive.
+func TestTransferNamesDeadVoter(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := newSim(t)
+		leader, next := s.startForTransfer()
+		s.crash(next)
+		time.Sleep(2 * downAfter)
+
+		err := s.node(leader).Transfer(t.Context(), next)
+		if err == nil || !strings.Contains(err.Error(), next+" is not alive") {
+			t.Errorf("the transfer returned %v, want that %s is not alive", err, next)
+		}
 	})
 }
