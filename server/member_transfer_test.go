@@ -33,9 +33,19 @@ func (s *sim) onCandidacy(id string, do func()) {
 	})
 }
 
-// loseNextCandidate cuts off the next candidate when the leader gets its vote request. The other nodes
-// cannot answer the candidate before that.
-func (s *sim) loseNextCandidate() {
+// isolateOnCandidacy cuts off a node when it next becomes a candidate, and then closes the channel.
+func (s *sim) isolateOnCandidacy(id string) <-chan struct{} {
+	lost := make(chan struct{})
+	s.onCandidacy(id, func() {
+		s.isolate(id)
+		close(lost)
+	})
+	return lost
+}
+
+// isolateOnVoteRequest cuts off the next candidate when the leader gets its vote request. The other nodes
+// cannot answer the candidate earlier.
+func (s *sim) isolateOnVoteRequest() {
 	leader := s.resolve("leader")
 	lost := make(chan struct{})
 	var once sync.Once
@@ -58,11 +68,15 @@ func (s *sim) loseNextCandidate() {
 	}
 }
 
-// startForTransfer starts three nodes that have pinged each other, and returns the leader and a follower.
+// startForTransfer starts three nodes. It returns the leader and a follower once both followers count as alive.
 func (s *sim) startForTransfer() (leader, next string) {
 	s.startCluster(3)
-	time.Sleep(2 * pingEvery)
-	return s.resolve("leader"), s.resolve("follower")
+	leader = s.resolve("leader")
+
+	for _, id := range s.followers() {
+		s.await(id+" to be alive", func() bool { return s.groupOf(leader).Alive(id) })
+	}
+	return leader, s.resolve("follower")
 }
 
 // An election stores terms and votes, so it takes long on slow disks. The transfer has still succeeded.
@@ -102,11 +116,7 @@ func TestLostCandidateFailsTransfer(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newSim(t)
 		leader, next := s.startForTransfer()
-		lost := make(chan struct{})
-		s.onCandidacy(next, func() {
-			s.isolate(next)
-			close(lost)
-		})
+		lost := s.isolateOnCandidacy(next)
 
 		answer := make(chan error, 1)
 		go func() { answer <- s.node(leader).Transfer(t.Context(), next) }()
@@ -133,11 +143,12 @@ func TestOtherWinnerFailsTransfer(t *testing.T) {
 		s := newSim(t)
 		leader, next := s.startForTransfer()
 		other := s.other(leader, next)
-		s.onCandidacy(next, func() { s.isolate(next) })
+		lost := s.isolateOnCandidacy(next)
 
 		answer := make(chan error, 1)
 		go func() { answer <- s.node(leader).Transfer(t.Context(), next) }()
-		time.Sleep(slowStep)
+		<-lost
+		s.mustAdd(leader, 1) // returns once the leader has resumed its writes
 
 		stand := &raft.TimeoutNowRequest{RPCHeader: raft.RPCHeader{ProtocolVersion: raft.ProtocolVersionMax}}
 		transport := s.groupOf(leader).trans()
@@ -154,11 +165,11 @@ func TestOtherWinnerFailsTransfer(t *testing.T) {
 }
 
 // If the chosen node is cut off after it has ended the leader's term, the transfer has failed too.
-func TestLostTermAloneFailsTransfer(t *testing.T) {
+func TestCandidateLostDuringVoteFailsTransfer(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newSim(t)
 		leader, next := s.startForTransfer()
-		s.loseNextCandidate()
+		s.isolateOnVoteRequest()
 
 		err := s.node(leader).Transfer(t.Context(), next)
 		if err == nil || !strings.Contains(err.Error(), next+" did not win") {
@@ -173,7 +184,7 @@ func TestTransferNamesDeadVoter(t *testing.T) {
 		s := newSim(t)
 		leader, next := s.startForTransfer()
 		s.crash(next)
-		time.Sleep(2 * downAfter)
+		s.await(next+" to be down", func() bool { return !s.groupOf(leader).Alive(next) })
 
 		err := s.node(leader).Transfer(t.Context(), next)
 		if err == nil || !strings.Contains(err.Error(), next+" is not alive") {
