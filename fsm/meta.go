@@ -17,7 +17,7 @@ type meta struct {
 	Conf      []byte // that configuration, as Raft encodes it
 
 	Version    uint64 // of the cluster
-	Rev, Epoch uint64
+	Rev, Epoch uint64 // of the last change; a restore or a recovery draws a new random epoch
 	Time       int64  // the highest leader time seen since the last step back, Unix ms
 	Chain      uint64 // hash over the history
 
