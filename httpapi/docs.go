@@ -12,6 +12,7 @@ import (
 	"sync"
 
 	"todod/httpapi/api"
+	"todod/httpapi/internal/etag"
 	"todod/httpapi/internal/problem"
 	"todod/httpapi/openapi"
 )
@@ -100,15 +101,21 @@ func (req *request) checkTag(tag string) error {
 		return nil
 	}
 	text := strings.Join(values, ",")
-	has := trim(text) == "*"
-	if !has {
-		err := eachETag("If-None-Match", text, func(opaque string, _ bool) { has = has || strings.TrimSuffix(opaque, gzipSuffix) == tag })
-		if err != nil {
-			return err
-		}
+	if trim(text) == "*" {
+		return req.notModified(tag)
 	}
-	if has {
-		return req.notModified()
+
+	cached := "" // the client's form of the tag
+	err := eachETag("If-None-Match", text, func(opaque string) {
+		if etag.TrimCoding(opaque) == tag {
+			cached = opaque
+		}
+	})
+	if err != nil {
+		return err
+	}
+	if cached != "" {
+		return req.notModified(cached)
 	}
 	return nil
 }

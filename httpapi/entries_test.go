@@ -119,7 +119,7 @@ func TestConditions(t *testing.T) {
 	w.do("GET", entry, "", `If-Match: "7.2"`).problem(api.CodePrecondition, "")
 	w.do("GET", "/v1/lists/bob/entries/99", "", `If-None-Match: *`).problem(api.CodeNotFound, "")
 
-	for _, tag := range []string{`"7.2"`, `W/"7.1"`, `"8.1"`, `"0.0"`, `"0.1"`, `"7.01"`, `"mine"`, `""`, `"7.2","7.3"`} {
+	for _, tag := range []string{`"7.2"`, `W/"7.2"`, `"8.1"`, `"0.0"`, `"0.1"`, `"7.01"`, `"mine"`, `""`, `"7.2","7.3"`} {
 		w.do("PATCH", entry, `{"title":"b"}`, "If-Match: "+tag).problem(api.CodePrecondition, "not_applied")
 		w.do("PUT", entry, `{"title":"b"}`, "If-Match: "+tag).problem(api.CodePrecondition, "not_applied")
 		w.do("DELETE", entry, "", "If-Match: "+tag).problem(api.CodePrecondition, "not_applied")

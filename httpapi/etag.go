@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"todod/fsm/todo"
+	"todod/httpapi/internal/etag"
 	"todod/httpapi/internal/wire"
 )
 
@@ -34,33 +35,27 @@ func appendETag(b []byte, epoch, rev uint64) []byte {
 // conditions reads If-Match and If-None-Match (RFC 9110, section 13.1).
 func conditions(h http.Header) (c todo.Condition, err error) {
 	if values := h["If-Match"]; values != nil {
-		if c.Match, err = parseETags("If-Match", strings.Join(values, ","), false); err != nil {
+		if c.Match, err = parseETags("If-Match", strings.Join(values, ",")); err != nil {
 			return c, err
 		}
 	}
 	if values := h["If-None-Match"]; values != nil {
-		c.NoneMatch, err = parseETags("If-None-Match", strings.Join(values, ","), true)
+		c.NoneMatch, err = parseETags("If-None-Match", strings.Join(values, ","))
 	}
 	return c, err
 }
 
-// parseETags reads a list of entity tags or a *. A weak tag counts only in a weak comparison.
-func parseETags(field, text string, weak bool) (tags []todo.ETag, err error) {
+// parseETags reads a list of entity tags or a *. A weak tag counts as the strong one: see package etag.
+func parseETags(field, text string) (tags []todo.ETag, err error) {
 	if trim(text) == "*" {
 		return []todo.ETag{todo.AnyETag}, nil
 	}
-	err = eachETag(field, text, func(opaque string, isWeak bool) {
-		tag := parseETag(opaque)
-		if isWeak && !weak {
-			tag = foreignETag
-		}
-		tags = append(tags, tag)
-	})
+	err = eachETag(field, text, func(opaque string) { tags = append(tags, parseETag(opaque)) })
 	return tags, err
 }
 
 // eachETag calls do with the text of each tag, without its quotes.
-func eachETag(field, text string, do func(opaque string, weak bool)) error {
+func eachETag(field, text string, do func(opaque string)) error {
 	bad := &todo.Invalid{Field: field, Reason: `must be * or a list of entity tags such as "1.42"; only todod's own work without quotes`}
 	n := 0
 	for text = trim(text); text != ""; {
@@ -73,7 +68,7 @@ func eachETag(field, text string, do func(opaque string, weak bool)) error {
 		if !ok {
 			return bad
 		}
-		do(opaque, strings.HasPrefix(text, `W/`))
+		do(opaque)
 		if n++; n > todo.MaxETags {
 			return &todo.Invalid{Field: field, Reason: "must name at most " + strconv.Itoa(todo.MaxETags) + " tags"}
 		}
@@ -103,7 +98,7 @@ func cutETag(text string) (opaque, rest string, ok bool) {
 
 // isOwnETag reports whether a text has the form of our tags.
 func isOwnETag(text string) bool {
-	_, suffix, _ := strings.Cut(strings.TrimSuffix(text, gzipSuffix), "-")
+	_, suffix, _ := strings.Cut(etag.TrimCoding(text), "-")
 	return parseETag(text) != foreignETag && strings.Trim(suffix, "0123456789abcdef") == ""
 }
 
@@ -127,7 +122,7 @@ func quoted(text string) int {
 
 // parseETag parses the text between the quotes. Anything but the canonical form yields foreignETag.
 func parseETag(text string) todo.ETag {
-	text = withoutViewer(strings.TrimSuffix(text, gzipSuffix))
+	text = withoutViewer(etag.TrimCoding(text))
 	left, right, _ := strings.Cut(text, ".")
 	epoch, err1 := strconv.ParseUint(left, 10, 64)
 	rev, err2 := strconv.ParseUint(right, 10, 64)

@@ -25,7 +25,7 @@ func (l *proxyLab) startCaddy(first, second string) (addr string, stop func()) {
 	l.check(err)
 	_, site, _ := strings.Cut(printedFor(addr, first, second), "Caddyfile:")
 	site, _, _ = strings.Cut(site, "For nginx")
-	site = strings.Replace(site, "{\n", "{\nbind 127.0.0.1\ntls fullchain.pem privkey.pem\n", 1)
+	site = strings.Replace(site, "{\n", "{\nbind 127.0.0.1\ntls fullchain.pem privkey.pem\n"+caddyCompression, 1)
 	const options = "{\nadmin off\nauto_https off\nservers {\nprotocols h1 h2\n}\n}\n" // FreeAddr holds the UDP port of HTTP/3
 	l.check(os.WriteFile(filepath.Join(l.dir, "Caddyfile"), []byte(options+site), 0o600))
 
@@ -44,6 +44,7 @@ func TestProxyConnections_Slow(t *testing.T) {
 		l.t = t
 		l.checkRefusedUploads(start)
 		l.checkNewConnections(start)
+		l.checkConditionalWrites(start)
 	}
 	t.Run("Debian's nginx", func(t *testing.T) {
 		l.nginx = debianNginx(t)

@@ -167,7 +167,7 @@ func (l *proxyLab) startNginx(first, second string) (addr string, stop func()) {
 		"listen [::]", "# listen [::]",
 	).Replace(printed[strings.Index(printed, "  upstream todod"):])
 
-	head := "daemon off; master_process off; pid nginx.pid; events {}\nhttp { access_log off;\n"
+	head := "daemon off; master_process off; pid nginx.pid; events {}\nhttp { access_log off;\n" + nginxCompression
 	if os.Geteuid() == 0 { // the default group of conda-forge's build is missing on Debian
 		head = "user root; " + head
 	}
