@@ -72,7 +72,7 @@ func purgeAll(ctx context.Context, c *api.Client, commands []api.Command) error 
 	_, _, err := c.Batch(ctx, api.Batch{Commands: commands}, api.WriteOptions{})
 	gone := errors.Is(err, api.CodeNotFound)
 	switch {
-	case len(commands) == 1 && gone:
+	case errors.Is(err, api.CodeAnswerLost), len(commands) == 1 && gone:
 		return nil
 	case len(commands) == 1, !gone && !errors.Is(err, api.CodeConflict):
 		return err

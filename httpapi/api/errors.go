@@ -14,6 +14,11 @@ import (
 // CodeUnreachable means that no node answered. Only the client uses it; its status is 0.
 const CodeUnreachable Code = "unreachable"
 
+// CodeAnswerLost means that a write was applied, but its result is missing: the first answer was lost, and nodes keep
+// no result over 4 KiB for a retry. The outcome is Applied, so do not repeat the write. The call returns its Meta,
+// whose Rev is 0 if the write was about several entries. Only the client uses this code.
+const CodeAnswerLost Code = "answer_lost"
+
 // Values of Problem.Outcome, for a write that failed.
 const (
 	NotApplied = "not_applied" // it was not applied and never will be
@@ -28,6 +33,7 @@ type Error struct {
 	Addr       string        // the node, or "" if none was asked
 	RetryAfter time.Duration // how long to wait, or 0 if the node does not say
 	Err        error         // the underlying error, if no node answered or the context ended
+	Rev        uint64        // with CodeAnswerLost: Meta.Rev of the write
 }
 
 // Error is one sentence for a person.
@@ -99,6 +105,16 @@ func proxyError(addr string) *Error {
 	return &Error{Addr: addr, Err: ErrProxyAnswered, Problem: Problem{
 		Code: string(CodeUnreachable), Outcome: NotApplied,
 		Detail: "at " + addr + ", " + ErrProxyAnswered.Error() + ": check the address, and that todod runs behind it",
+	}}
+}
+
+// answerLostError returns the error of a write whose answer was replayed without its body.
+func answerLostError(status int, meta Meta) *Error {
+	return &Error{Addr: meta.Addr, Rev: meta.Rev, Problem: Problem{
+		Status:  status,
+		Code:    string(CodeAnswerLost),
+		Outcome: Applied,
+		Detail:  "the change was made, but its answer was lost: read the to-dos again to see the result",
 	}}
 }
 

@@ -184,7 +184,11 @@ func undoRevs(
 ) (all api.BatchResult, made, left []uint64, err error) {
 	for i, rev := range slices.Backward(revs) {
 		res, meta, why := c.Undo(ctx, rev, opt)
-		opt.Key = "" // an idempotency key is valid for one request only
+		opt.Key = ""                            // an idempotency key is valid for one request only
+		if errors.Is(why, api.CodeAnswerLost) { // the undo has succeeded
+			res = api.BatchResult{Rev: meta.Rev}
+			why = nil
+		}
 		switch stays := errors.Is(why, api.CodeConflict) || errors.Is(why, api.CodeGone); {
 		case why != nil && !stays:
 			return all, made, revs[:i+1], why

@@ -78,6 +78,10 @@ func addTool[In any](s *mcp.Server, t *mcpTools, hints mcp.ToolAnnotations, name
 		if err == nil {
 			out, err = do(ctx, in)
 		}
+		if errors.Is(err, api.CodeAnswerLost) { // the write has succeeded, and a model would repeat it after an error
+			out = writeOutput{Rev: api.AsError(err).Rev, Remarks: []string{err.Error()}}
+			err = nil
+		}
 
 		if err != nil {
 			var refusal mcp.CallToolResult
