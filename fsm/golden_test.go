@@ -196,7 +196,7 @@ var goldenSteps = []func(n *node){
 	goldenProfiles, goldenSubjects, goldenTurns, goldenSections, goldenPurges, goldenLateChanges, goldenStaleTick,
 	goldenZones, goldenImports, goldenComments, goldenPayers, goldenImportedFiles, goldenMentions, goldenReservations,
 	goldenDefaultReminders, goldenMovedReminders, goldenRedoneMoves, goldenKeys, goldenMissingTodos, goldenLinkedSweep,
-	goldenAnchors, goldenReplayedReminder, goldenIdleToken, goldenAuditedMembers, goldenFullHistory,
+	goldenAnchors, goldenReplayedReminder, goldenIdleToken, goldenAuditedMembers, goldenFullHistory, goldenLifetimes,
 }
 
 // goldenHistory applies a command of every type and version that this release proposes.

@@ -38,6 +38,9 @@ const (
 	MaxReminds = 8
 	// MaxUID limits a UID, in bytes. Calendar programs use 36 to 80.
 	MaxUID = 255
+	// MaxTTL limits the lifetime of a value, in seconds. A new leader starts each lifetime again, so a longer one might
+	// never end.
+	MaxTTL = 24 * 60 * 60
 	// MaxImported limits the hashes of the imported fields of an entry, in bytes. Each field takes at most seven.
 	MaxImported = 256
 	// MaxTrash limits the rows in the trash of one list. Beyond it, the oldest are deleted permanently, so that a list

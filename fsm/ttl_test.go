@@ -1,0 +1,137 @@
+package fsm
+
+import (
+	"io"
+	"slices"
+	"testing"
+
+	"todod/fsm/todo"
+)
+
+// valueOp returns the put of a value. A ttl of 0 makes it permanent.
+func valueOp(list, key, value string, ttl uint64) todo.Op {
+	more := todo.More{Notes: value, TTL: ttl}
+	fields := todo.Fields{Set: todo.FieldTitle | todo.FieldNotes, Title: key, More: more.Normalized()}
+	if ttl != 0 {
+		fields.Set |= todo.FieldTTL
+	}
+	return todo.Op{Kind: todo.Patch, List: list, Key: key, Create: true, Fields: fields}
+}
+
+// expireOp returns the operation that ends the entry which a result shows.
+func expireOp(put Result) todo.Op {
+	item := put.Items[0]
+	op := todo.Op{Kind: todo.Expire, List: item.List, ID: item.Entry.ID}
+	op.If.Match = []todo.ETag{{Epoch: put.Epoch, Rev: item.Entry.Rev}}
+	return op
+}
+
+// wantExpiring checks which of Val's keys in a list have a TTL.
+func (n *node) wantExpiring(list string, want ...string) {
+	n.tb.Helper()
+	v := n.view()
+	defer v.Close()
+	v.As(hashOf("val"), testTime+n.elapsed)
+
+	var got []string
+	v.Expiring(list, func(e *todo.Entry) { got = append(got, first(v.Entry(list, e.ID)).Title) })
+	if !slices.Equal(got, want) {
+		n.tb.Fatalf("the keys %q of %s have a TTL, want %q", got, list, want)
+	}
+}
+
+// goldenLifetimes has each outcome of a put with a TTL and of an Expire. It leaves values with a TTL for the backup.
+func goldenLifetimes(n *node) {
+	n.addPeople("val")
+	goldenRenewals(n)
+	goldenToDosNeverExpire(n)
+	goldenTravellingValues(n)
+}
+
+func goldenRenewals(n *node) {
+	put := valueOp("renewed", "k", "up", 30)
+	created := n.want(todo.OK, as("val", put))
+	renewed := n.want(todo.OK, keyed(as("val", put), "the key of a renewal"))
+	n.want(todo.Precondition, as("val", expireOp(created)))
+
+	// Neither a retry nor an undo of the renewal changes the rev.
+	n.want(todo.OK, keyed(as("val", put), "the key of a renewal"))
+	n.want(todo.OK, as("val", todo.Op{Kind: todo.Undo, Rev: renewed.Rev}))
+	expired := n.want(todo.OK, as("val", expireOp(renewed)))
+
+	n.wantExpiring("renewed")
+	n.want(todo.NoEntry, as("val", expireOp(renewed)))
+	n.want(todo.NotInTrash, as("val", todo.Op{Kind: todo.Untrash, List: "renewed", ID: 1}))
+	n.want(todo.UndoExpired, as("val", todo.Op{Kind: todo.Undo, Rev: expired.Rev}))
+}
+
+// goldenToDosNeverExpire turns a value into a to-do in each possible way.
+func goldenToDosNeverExpire(n *node) {
+	for _, change := range []todo.Op{
+		titleOp("titled", 1, "Milk"),
+		{Kind: todo.Patch, List: "dated", ID: 1, Fields: todo.Fields{Set: todo.FieldDate, Date: "2023-11-20"}},
+		commentOp("commented", 1, "Keep this"),
+		{Kind: todo.Add, List: "parent", Fields: todo.Fields{Title: "Subtask", More: &todo.More{Parent: 1}}},
+	} {
+		put := valueOp(change.List, "k", "up", 30)
+		check := todo.Op{Kind: todo.Check, List: change.List, Key: "k"}
+		n.want(todo.OK, as("val", put))
+		n.want(todo.OK, as("val", change))
+		n.want(todo.NotAValue, as("val", put))
+
+		changed := n.want(todo.OK, as("val", check))
+		n.want(todo.OK, as("val", expireOp(changed)))
+		n.want(todo.OK, as("val", check))
+		n.wantExpiring(change.List)
+	}
+}
+
+// goldenTravellingValues follows a TTL through an undo, the trash, a copy and a move.
+func goldenTravellingValues(n *node) {
+	n.want(todo.OK, as("val", valueOp("here", "k", "up", todo.MaxTTL)))
+	for _, change := range []todo.Op{valueOp("here", "k", "up", 0), patchDone("here", 1), deleteOp("here", 1)} {
+		changed := n.want(todo.OK, as("val", change))
+		n.wantExpiring("here")
+		n.want(todo.OK, as("val", todo.Op{Kind: todo.Undo, Rev: changed.Rev}))
+		n.wantExpiring("here", "k")
+	}
+
+	n.want(todo.OK, as("val", todo.Op{Kind: todo.Copy, List: "here", ID: 1, To: "copied"}))
+	n.wantExpiring("copied")
+	n.want(todo.OK, as("val", movedOp("here", 1, "there")))
+	n.wantExpiring("here")
+	n.wantExpiring("there", "k")
+}
+
+func TestBackupNeedsVersion7OnlyAfterATTL(t *testing.T) {
+	n := newNode(t)
+	n.do(versionCommand(ttlVersion))
+	wantNeeds := func(when string, want uint64) {
+		t.Helper()
+		about, err := n.r.Backup(io.Discard, BackupInfo{})
+		if err != nil || about.Needs != want {
+			t.Fatalf("%s, a backup needs version %d (%v), want %d", when, about.Needs, err, want)
+		}
+	}
+	restore := func(file []byte, epoch uint64) {
+		n.stage(file)
+		n.want(todo.OK, restoreCommand(file, epoch))
+		n.flushAndCheck()
+	}
+
+	n.want(todo.OK, todoCommand(valueOp("app", "k", "up", 0)))
+	wantNeeds("before any TTL", 5)
+	unused := n.backup()
+
+	n.want(todo.OK, todoCommand(valueOp("app", "k", "up", 30)))
+	used := n.backup()
+	n.want(todo.OK, todoCommand(valueOp("app", "k", "up", 0)))
+	wantNeeds("with a TTL in the history", 7)
+
+	restore(unused, 9)
+	wantNeeds("after a restore without a TTL", 5)
+
+	restore(used, 10)
+	wantNeeds("after a restore with a TTL", 7)
+	n.wantExpiring("app", "k")
+}
