@@ -306,6 +306,8 @@ func (w *world) run() {
 		switch line {
 		case "clients":
 			w.startClients(&clients)
+		case "lifetimes":
+			w.startHolders(&clients)
 		case "newer", "lost " + w.lostHistoryWay(): // checked last
 		default:
 			w.do(strings.Fields(line))
@@ -315,6 +317,9 @@ func (w *world) run() {
 	w.repairAll()
 	cancel()
 	w.mustFinish("clients", clients.Wait)
+	if slices.Contains(w.lines, "lifetimes") {
+		w.checkKeysEnd()
+	}
 	w.check()
 	w.checkHashes()
 	w.checkAdvice()
