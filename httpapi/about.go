@@ -46,6 +46,7 @@ const (
 	follows                     // a stream of changes that can start after an event id
 	exports                     // sends a file, and says what it leaves out
 	warns                       // a read that may send a Todod-Note, as all writes may
+	sendsTTL                    // sends a Todod-TTL for a value with a lifetime
 	webDAV                      // a WebDAV route, omitted from the OpenAPI description
 )
 

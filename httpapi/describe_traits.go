@@ -132,6 +132,9 @@ func (r *route) headers() (names []string) {
 	if r.how&(writes|warns) != 0 {
 		names = append(names, "Todod-Note")
 	}
+	if r.how&sendsTTL != 0 {
+		names = append(names, "Todod-TTL")
+	}
 	return names
 }
 
@@ -262,6 +265,11 @@ var responseHeaders = []openapi.Parameter{
 			"or a completion has ended the whole series of a CalDAV client. " +
 			"After a series was moved, it names the rule and the next date. " +
 			"A read of a value has one if the title of the entry is not the key.",
+	},
+	{
+		Name:        "Todod-TTL",
+		Schema:      &openapi.Schema{Type: openapi.Types{"integer"}, Format: "uint64", Minimum: openapi.Int(1)},
+		Description: "The lifetime of the value in seconds, as it was put. Absent if the value is permanent.",
 	},
 	{
 		Name:   "Todod-Left-Out",

@@ -66,7 +66,7 @@ func TestOpenAPIAllowsAnyPropertyInX(t *testing.T) {
 func TestFieldOfAnotherServerNamesOurs(t *testing.T) {
 	w := newWorld(t)
 	w.do("POST", "/v1/lists/bob/entries", `{"title":"a","description":"b"}`).problem(api.CodeInvalid, "not_applied", `"description" is not a known field: use notes`)
-	w.do("PUT", "/v1/lists/bob/keys/a", `{"value":"b"}`).problem(api.CodeInvalid, "not_applied", "use title")
+	w.do("PUT", "/v1/lists/bob/keys/a", `{"value":"b"}`).problem(api.CodeInvalid, "not_applied", "/values/{key}")
 }
 
 func TestWrongPlaceForAKeyNamesTheRightOne(t *testing.T) {

@@ -131,7 +131,7 @@ func TestValuesOfTheGoClient(t *testing.T) {
 		listed = append(listed, v)
 	}
 	if want := w.allValues(""); !slices.Equal(listed, want) {
-		t.Errorf("the client lists %q, want %q", listed, want)
+		t.Errorf("the client lists %#v, want %#v", listed, want)
 	}
 
 	retry := api.WriteOptions{Key: api.NewKey()}

@@ -70,11 +70,13 @@ func (c *Client) AllFoundKeys(ctx context.Context, list string, q KeysQuery, opt
 	})
 }
 
-// keyPath returns the path of a key. It also escapes the keys . and .., which a proxy would resolve.
-func keyPath(list, key string) string {
+func keyPath(list, key string) string { return listPath(list) + "/keys/" + escapeKey(key) }
+
+// escapeKey returns a key as a segment of a path. It also escapes the keys . and .., which a proxy would resolve.
+func escapeKey(key string) string {
 	escaped := url.PathEscape(key)
 	if key == "." || key == ".." {
 		escaped = strings.Repeat("%2E", len(key))
 	}
-	return listPath(list) + "/keys/" + escaped
+	return escaped
 }
