@@ -16,7 +16,7 @@ func TestClockCommand(t *testing.T) {
 		code                        int
 		setsBack                    bool
 	}{
-		{"--yes", "3", ahead, "run 'todod clock --set-back'.\nThe time jumped by 2h0m0s.", 0, false},
+		{"--yes", "3", ahead, "run 'todod clock --set-back --server ADDR'.\nThe time jumped by 2h0m0s.", 0, false},
 		{"--yes", "3", `{"time":"2027-02-10T12:00:00Z"}`, "clocks   no majority agrees", 0, false},
 		{"--set-back", "3", ahead, "set the time of the cluster back", 0, true},
 		{"--set-back", "3", `{"time":"2027-02-10T12:00:00Z","clocks":"2027-02-10T12:00:00Z"}`, "is not ahead", 0, false},
@@ -34,7 +34,8 @@ func TestClockCommand(t *testing.T) {
 		var out strings.Builder
 		code := run(t.Context(), []string{"clock", c.flag, "--server", node.Listener.Addr().String()}, strings.NewReader(""), &out, &out, func(string) string { return "" })
 		node.Close()
-		if code != c.code || !strings.Contains(out.String(), c.says) || setBack.Load() != c.setsBack {
+		says := strings.ReplaceAll(c.says, "ADDR", node.Listener.Addr().String())
+		if code != c.code || !strings.Contains(out.String(), says) || setBack.Load() != c.setsBack {
 			t.Errorf("%s with %s: exit code %d, set back: %v, output %q", c.flag, c.answer, code, setBack.Load(), out.String())
 		}
 	}

@@ -6,7 +6,6 @@ import (
 	"log/slog"
 	"os"
 	"os/exec"
-	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -261,7 +260,7 @@ func (f *serveFlags) forSetup() setup.ServeFlags {
 }
 
 // logger returns a logger that writes to w.
-func (f *serveFlags) logger(w io.Writer, advice *strings.Replacer) (*slog.Logger, error) {
+func (f *serveFlags) logger(w io.Writer, advice func(reason string) string) (*slog.Logger, error) {
 	var level slog.Level
 	if level.UnmarshalText([]byte(f.logLevel)) != nil {
 		return nil, cli.UsageError("--log-level must be debug, info, warn or error, not %q", f.logLevel)
@@ -269,7 +268,7 @@ func (f *serveFlags) logger(w io.Writer, advice *strings.Replacer) (*slog.Logger
 	opt := &slog.HandlerOptions{Level: level}
 	opt.ReplaceAttr = func(_ []string, a slog.Attr) slog.Attr {
 		if a.Key == "reason" && a.Value.Kind() == slog.KindString { // why the node stops
-			return slog.String(a.Key, advice.Replace(a.Value.String()))
+			return slog.String(a.Key, advice(a.Value.String()))
 		}
 		return a
 	}

@@ -55,7 +55,7 @@ func (w *logWriter) Write(line []byte) (int, error) {
 }
 
 // logExitReason logs the reason why the node exits.
-func (w *logWriter) logExitReason(why error) { fmt.Fprintf(w, "todod: %s\n", cli.Safe(why.Error())) }
+func (w *logWriter) logExitReason(why string) { fmt.Fprintf(w, "todod: %s\n", cli.Safe(why)) }
 
 // flush ends the log. It waits for the reader for up to logFlushTimeout.
 func (w *logWriter) flush() {

@@ -30,10 +30,14 @@ A node that holds to-dos is refused. A node that is already in the cluster stays
 join prints the progress while the node receives the data,
 and returns when the node has its vote. With --output json it waits at most 5 s for the vote.
 
+With two voters, the loss of either machine stops all writes. A third node settles that. If two machines are all you
+have, make the second a non-voter, which is a full copy whose loss stops nothing.
+
 A second join does not change a member's role. 'todod promote' gives a vote to a non-voter.
 To make a voter a non-voter, first check that 'todod status' says healthy. Run 'todod leave' and 'todod reset' on the
 voter's machine, with its --server and --data if it has its own, and start its node again.
-Then run 'todod token --replace ID' on another member, and join with that token and --non-voter.`
+When 'todod status' on another member no longer lists the node, run 'todod token --replace ID' there.
+Then run 'todod join --non-voter TOKEN' for the node.`
 
 func joinCommand() *cobra.Command {
 	var conn cli.Connection
@@ -69,7 +73,7 @@ func joinCommand() *cobra.Command {
 				at, _, err = setup.Apply(cmd.Context(), &conn, ports.Setup, cmd.ErrOrStderr())
 			}
 			if err != nil {
-				return reword(err, nodeAdvice(&conn))
+				return err
 			}
 			if c, err = conn.One(); err != nil { // the socket may have moved
 				return err
@@ -92,7 +96,7 @@ func joinCommand() *cobra.Command {
 		to.NonVoter = nonVoter
 		asked := c.JoinGroup(ctx, to)
 		if e := api.AsError(asked); e != nil && (!e.Retryable() || e.Outcome != api.Unknown) {
-			return reword(asked, nodeAdvice(&conn))
+			return asked
 		}
 		if errors.Is(asked, api.CodeNoLeader) { // it names the address that did not answer until the deadline
 			return asked
@@ -100,7 +104,7 @@ func joinCommand() *cobra.Command {
 
 		// The node repeats the request by itself until it gets an answer.
 		var now api.Cluster
-		err = operator.PollUntil(ctx, "the node to join, which keeps trying", func() (bool, error) {
+		err = operator.PollUntil(ctx, "the node to join", func() (bool, error) {
 			now, err = clusterOrReady(ctx, c)
 			if errors.Is(err, errReady) {
 				now.ID, now.State = before.ID, "member"
@@ -114,6 +118,9 @@ func joinCommand() *cobra.Command {
 			}
 			return now.State == "member" && now.Group != before.Group, nil
 		})
+		if err != nil && errors.Is(ctx.Err(), context.DeadlineExceeded) {
+			return stillJoining(cmd, conn.Timeout)
+		}
 		if err != nil {
 			return err
 		}
@@ -122,6 +129,13 @@ func joinCommand() *cobra.Command {
 		return finishJoin(cmd, &conn, c, now, first.ID, joinWaits{data: !conn.JSON() || at.URL != "", vote: !nonVoter})
 	})
 	return cmd
+}
+
+// stillJoining returns the error of a join that takes longer than --timeout, as it can on a slow disk.
+func stillJoining(cmd *cobra.Command, waited time.Duration) error {
+	text := cli.Hintf(cmd, "this command timed out after %s, but the node goes on joining by itself: "+
+		"'todod status' shows when it is a member", waited)
+	return &cli.Error{Code: cli.Retry, Err: errors.New(text)}
 }
 
 // joinTarget reads the argument of join.
@@ -226,7 +240,7 @@ The data folder is kept, but cannot be used to join again.`,
 			return err
 		}
 
-		warnIfTwoVotersRemain(cmd.ErrOrStderr(), self, self.ID)
+		warnIfTwoVotersRemain(cmd, self, self.ID)
 		return operator.PrintResult(cmd, &conn, map[string]string{"left": self.ID}, "%s left its cluster and stopped", self.ID)
 	})
 	return cmd
@@ -270,14 +284,14 @@ Webhooks for changes are turned off.`,
 			return err
 		}
 		if stolen && !conn.JSON() {
-			fmt.Fprint(cmd.ErrOrStderr(), endedByTheft)
+			fmt.Fprint(cmd.ErrOrStderr(), cli.Hint(cmd, endedByTheft))
 		}
 		if d := setup.DNSOf(&before); stolen && d != nil && d.HasToken {
-			fmt.Fprintf(cmd.ErrOrStderr(),
+			fmt.Fprint(cmd.ErrOrStderr(), cli.Hintf(cmd,
 				"that disk has the DNS token of %s: revoke it at the provider, then run 'sudo todod setup --dns %s' with a new one\n",
-				cli.Safe(d.Name), cli.Safe(d.Provider))
+				cli.Safe(d.Name), cli.Safe(d.Provider)))
 		}
-		warnIfTwoVotersRemain(cmd.ErrOrStderr(), before, args[0])
+		warnIfTwoVotersRemain(cmd, before, args[0])
 		result := "%s was removed from the cluster"
 		if !slices.ContainsFunc(before.Members, func(m api.Member) bool { return m.ID == args[0] }) {
 			result += " already"

@@ -3,6 +3,8 @@ package main
 import (
 	"context"
 	"fmt"
+	"net/http"
+	"net/http/httptest"
 	"strings"
 	"testing"
 	"testing/synctest"
@@ -39,7 +41,9 @@ func TestJoinShowsProgress(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			var out strings.Builder
 			began := time.Now()
-			awaitCatchUp(t.Context(), &out, func(context.Context) (api.Cluster, error) {
+			cmd := joinCommand()
+			cmd.SetErr(&out)
+			awaitCatchUp(t.Context(), cmd, func(context.Context) (api.Cluster, error) {
 				c, text := api.Cluster{ID: "n3", Leader: "n1"}, "n3 not ready"
 				if done := time.Since(began) / time.Second; done < 266 {
 					text = fmt.Sprintf("n3 receives the data: %d of 266 MiB", done)
@@ -83,5 +87,27 @@ func TestJoinAwaitsVote(t *testing.T) {
 				t.Errorf("a vote after %v: got %v after %v", voteAfter, voted, took)
 			}
 		})
+	}
+}
+
+// The node accepts the request, and is still joining when --timeout ends.
+func TestJoinThatTimesOutSaysThatTheNodeGoesOn(t *testing.T) {
+	t.Parallel()
+	node := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		w.Header().Set("Content-Type", "application/json")
+		if r.URL.Path == "/readyz" {
+			w.WriteHeader(http.StatusServiceUnavailable)
+		}
+		fmt.Fprint(w, `{"id":"n2","state":"joining"}`)
+	}))
+	defer node.Close()
+	addr := node.Listener.Addr().String()
+
+	var out strings.Builder
+	args := []string{"join", addr, "--server", addr, "--timeout", "2s"}
+	code := run(t.Context(), args, strings.NewReader(""), &out, &out, func(string) string { return "" })
+	want := "the node goes on joining by itself: 'todod status --server " + addr + "'"
+	if code != 5 || !strings.Contains(out.String(), want) {
+		t.Errorf("join exits with %d and says %q, want 5 and %q", code, &out, want)
 	}
 }

@@ -4,9 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -47,7 +45,7 @@ gets its vote when it has returned and caught up. Promotion needs a leader: afte
 			now, err := c.Cluster(ctx)
 			votes := err == nil && isVoter(now, id)
 			if votes && plannedVoters(now) == 2 && !conn.JSON() {
-				fmt.Fprintln(cmd.ErrOrStderr(), twoVotersAdvice(now))
+				fmt.Fprintln(cmd.ErrOrStderr(), twoVotersAdvice(cmd, now))
 			}
 			return votes, nil
 		})
@@ -65,6 +63,9 @@ gets its vote when it has returned and caught up. Promotion needs a leader: afte
 
 const (
 	twoVoters = "With two voters, the loss of either machine stops all writes."
+	// joinedAsSecondVoter is short, because most clusters have two voters only until the next join.
+	joinedAsSecondVoter = "With two voters, the loss of either machine stops all writes: a third node settles that, " +
+		"or see 'todod join --help'."
 	// noLeaderAdvice is what an operator can do without a leader.
 	noLeaderAdvice = "run 'todod status' on the other machines, because this node may only be cut off. " +
 		"If they have a leader, read the log of this node. " +
@@ -86,23 +87,24 @@ func plannedVoters(c api.Cluster) (n int) {
 }
 
 // twoVotersAdvice returns the warning for a cluster with two voters, and the way to a third.
-func twoVotersAdvice(c api.Cluster) string {
+func twoVotersAdvice(cmd *cobra.Command, c api.Cluster) string {
 	if i := slices.IndexFunc(c.Members, func(m api.Member) bool { return m.NonVoter }); i >= 0 {
-		return twoVoters + " 'todod promote " + cli.Safe(c.Members[i].ID) + "' makes a third."
+		return twoVoters + cli.Hintf(cmd, " 'todod promote %s' makes a third.", cli.Safe(c.Members[i].ID))
 	}
 	return twoVoters + " Add a third."
 }
 
 // warnIfTwoVotersRemain warns a person at a terminal if c has two voters without the removed member.
-func warnIfTwoVotersRemain(to io.Writer, c api.Cluster, removed string) {
+func warnIfTwoVotersRemain(cmd *cobra.Command, c api.Cluster, removed string) {
 	c.Members = slices.DeleteFunc(slices.Clone(c.Members), func(m api.Member) bool { return m.ID == removed })
+	to := cmd.ErrOrStderr()
 	if cli.Terminal(to) && plannedVoters(c) == 2 {
-		fmt.Fprintln(to, twoVotersAdvice(c))
+		fmt.Fprintln(to, twoVotersAdvice(cmd, c))
 	}
 }
 
 // explainRole tells the operator of a node that has just joined what a small cluster survives.
-func explainRole(ctx context.Context, to io.Writer, c *api.Client, formerID string, nonVoter bool, advice *strings.Replacer) {
+func explainRole(ctx context.Context, cmd *cobra.Command, c *api.Client, formerID string, nonVoter bool) {
 	ctx, cancel := context.WithTimeout(ctx, electionPatience)
 	defer cancel()
 
@@ -115,7 +117,8 @@ func explainRole(ctx context.Context, to io.Writer, c *api.Client, formerID stri
 		return voters > 0, nil
 	})
 
-	gone := warnOfPredecessor(to, members, formerID)
+	to := cmd.ErrOrStderr()
+	gone := warnOfPredecessor(cmd, members, formerID)
 	members.Members = slices.DeleteFunc(members.Members, func(m api.Member) bool { return m.NonVoter && m.ID == gone })
 	switch {
 	case nonVoter:
@@ -123,35 +126,34 @@ func explainRole(ctx context.Context, to io.Writer, c *api.Client, formerID stri
 		if voters == 1 {
 			lost = "the voter"
 		}
-		fmt.Fprintf(to, "This node is a full copy without a vote, so its loss stops nothing. Losing %s stops writes.\n"+
-			"'todod recover' here then continues from this copy, which may lack the last acknowledged writes.\n", lost)
+		fmt.Fprintf(to, "This node is a full copy without a vote, so its loss stops nothing. Losing %s stops writes.\n", lost)
+		fmt.Fprintln(to, cli.CloseAdvice(cmd,
+			"'todod recover' here then continues from this copy, which may lack the last acknowledged writes."))
 	case voters == 2 && len(members.Members) > 2:
-		fmt.Fprintln(to, twoVotersAdvice(members))
+		fmt.Fprintln(to, twoVotersAdvice(cmd, members))
 	case voters == 2:
-		fmt.Fprintln(to, twoVotersAdvice(members)+advice.Replace(" If two are all you have, make this node a copy\n"+
-			"whose loss stops nothing: run 'todod leave' and 'todod reset' here, and start the node again.\n"+
-			"When 'todod status' on the other node no longer lists "+members.ID+",\n"+
-			"run 'todod token --replace "+members.ID+"' there, and 'todod join --non-voter TOKEN' here."))
+		fmt.Fprintln(to, joinedAsSecondVoter)
 	}
 }
 
 // warnOfPredecessor names a member whose address a new node has, or whose ID it had. That member may be the machine's earlier
 // node, and still counts as a voter. It returns the ID of the member that had the address, or "".
-func warnOfPredecessor(to io.Writer, c api.Cluster, formerID string) (gone string) {
+func warnOfPredecessor(cmd *cobra.Command, c api.Cluster, formerID string) (gone string) {
 	const advice = "If 'todod status' shows it as down, and this machine replaces it, run 'sudo todod remove %[1]s'.\n"
 	self := slices.IndexFunc(c.Members, func(m api.Member) bool { return m.ID == c.ID })
 	if self < 0 {
 		return ""
 	}
 
+	to := cmd.ErrOrStderr()
 	for _, m := range c.Members {
 		switch {
 		case m.ID == c.ID:
 		case m.Raft == c.Members[self].Raft:
-			fmt.Fprintf(to, "Node %s had this address, and still counts as a member. "+advice, cli.Safe(m.ID))
+			fmt.Fprint(to, cli.Hintf(cmd, "Node %s had this address, and still counts as a member. "+advice, cli.Safe(m.ID)))
 			gone = m.ID
 		case m.ID == formerID:
-			fmt.Fprintf(to, "The member %s remains, so this node has taken another ID. "+advice, cli.Safe(m.ID))
+			fmt.Fprint(to, cli.Hintf(cmd, "The member %s remains, so this node has taken another ID. "+advice, cli.Safe(m.ID)))
 		}
 	}
 	return gone

@@ -3,9 +3,11 @@ package main
 import (
 	"context"
 	"fmt"
-	"io"
 	"time"
 
+	"github.com/spf13/cobra"
+
+	"todod/cmd/internal/cli"
 	"todod/fsm"
 	"todod/fsm/todo"
 	"todod/httpapi/api"
@@ -16,7 +18,7 @@ func carriesSettings(b *fsm.BackupInfo) bool { return b.Needs >= 4 }
 
 // warnOfOldTrash warns if the cluster's trash_days would delete a part of the trash that the backup's own cluster may have kept.
 // Call it before the restore of a backup without settings, and after that of any other.
-func warnOfOldTrash(ctx context.Context, out io.Writer, c *api.Client, b *fsm.BackupInfo) {
+func warnOfOldTrash(ctx context.Context, cmd *cobra.Command, c *api.Client, b *fsm.BackupInfo) {
 	if b.OldestTrash == 0 {
 		return
 	}
@@ -25,8 +27,9 @@ func warnOfOldTrash(ctx context.Context, out io.Writer, c *api.Client, b *fsm.Ba
 	if err != nil || age < s.TrashDays || carriesSettings(b) && b.TrashDays <= s.TrashDays {
 		return
 	}
-	fmt.Fprintf(out, "warning: the oldest item in the backup's trash was deleted %d days ago, and this cluster has trash_days %d. "+
+	fmt.Fprint(cmd.ErrOrStderr(), cli.Hintf(cmd, "warning: the oldest item in the backup's trash was deleted %d days ago, "+
+		"and this cluster has trash_days %d. "+
 		"It deletes older items permanently, soon after a restore. "+
 		"To keep them, run 'todod settings trash_days %d', and restore after that.\n",
-		age, s.TrashDays, min(max(b.TrashDays, age+todo.TrashDays), todo.MaxTrashDays))
+		age, s.TrashDays, min(max(b.TrashDays, age+todo.TrashDays), todo.MaxTrashDays)))
 }

@@ -3,9 +3,10 @@ package main
 import (
 	"context"
 	"fmt"
-	"io"
 	"slices"
 	"sync"
+
+	"github.com/spf13/cobra"
 
 	"todod/cmd/internal/cli"
 	"todod/httpapi/api"
@@ -35,11 +36,11 @@ func askOtherNodes(ctx context.Context, client *api.Client, answer api.Cluster) 
 }
 
 // printRepairs prints the problems of nodes that run without the cluster's data. The table of members shows them only as down.
-func printRepairs(w io.Writer, c api.Cluster) {
+func printRepairs(cmd *cobra.Command, c api.Cluster) {
 	for _, p := range c.Problems {
 		serves := slices.ContainsFunc(c.Members, func(m api.Member) bool { return m.ID == p.Node && isUp(c, m) })
 		if p.Unfit && !serves {
-			fmt.Fprintln(w, cli.Safe(p.Text+": "+p.Detail))
+			fmt.Fprintln(cmd.ErrOrStderr(), cli.Safe(p.Text+": "+cli.CloseAdvice(cmd, p.Detail)))
 		}
 	}
 }

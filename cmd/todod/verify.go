@@ -25,9 +25,10 @@ type folderReport struct {
 
 // verifyFolder checks the folder of a stopped node.
 func verifyFolder(cmd *cobra.Command, conn *cli.Connection, data, id string) error {
+	noteFolderSocket(cmd, data, id)
 	v, err := offline.Verify(data, id)
 	if err != nil {
-		return reword(withExitCode(err), folderAdvice(cmd))
+		return withExitCode(err)
 	}
 	r := folderReport{ID: v.ID, Group: v.Group, State: v.Phase, Term: v.Term, First: v.FirstIndex, Last: v.LastIndex,
 		Applied: v.Replica.Index, Rev: v.Replica.Rev, Chain: v.Replica.Chain, Set: v.Replica.Set}

@@ -131,18 +131,17 @@ func adviseTwoVoters(t *testing.T) {
 	n2 := startSole(t, "n2")
 	_, said, _ := command(t, "join", n1.HTTP, "--server", n2.HTTP)
 
-	leave := advisedLine(t, said, "leave")
-	if want := []string{"leave", "--server", n2.HTTP}; !slices.Equal(leave, want) {
-		t.Fatalf("join advises %q, want %q", leave, want)
-	}
-	wantCommand(t, 0, leave...)
+	help := strings.Join(strings.Fields(wantCommand(t, 0, advisedLine(t, said, "join")...)), " ")
+	wantCommand(t, 0, append(advisedLine(t, help, "leave"), "--server", n2.HTTP)...)
 	n2.wantExit(0)
 	wantCommand(t, 0, append(advisedLine(t, n2.LastLines(10), "reset"), "--yes")...)
 	n2.start()
 	waitReady(t, n2)
 
-	token := repeatCommand(t, append(advisedLine(t, said, "token"), "--server", n1.HTTP)...)
-	wantCommand(t, 0, withToken(advisedLine(t, said, "join"), token)...)
+	replace := advisedLine(t, help, "token --replace")
+	replace[slices.Index(replace, "ID")] = n2.ID
+	token := repeatCommand(t, append(replace, "--server", n1.HTTP)...)
+	wantCommand(t, 0, append(withToken(advisedLine(t, help, "join"), token), "--server", n2.HTTP)...)
 	wantAlive(n1, n1, n2)
 }
 

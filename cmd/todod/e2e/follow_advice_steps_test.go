@@ -19,7 +19,7 @@ import (
 var (
 	startAgain   = regexp.MustCompile(`start (the|this) node again`)
 	namedLoss    = regexp.MustCompile(`loses (?:any )?log entr(?:y|ies) (?:from )?(\d+).*--accept-loss`)
-	resetAdvice  = regexp.MustCompile(`start the node, run 'todod token[^']*' on a member, then 'todod join TOKEN' here`)
+	resetAdvice  = regexp.MustCompile(`start the node, run 'todod token[^']*' on a member, then 'todod join TOKEN --socket \S+' here`)
 	tokenCommand = regexp.MustCompile(`'todod (token[^']*)'`)
 )
 

@@ -69,7 +69,8 @@ func TestE2ERestoreAfterTheFirstInvitation(t *testing.T) {
 	}
 	backup := filepath.Join(t.TempDir(), "backup")
 	old.asRoot("backup", backup)
-	wantSaid(t, fresh.asRoot("restore", backup, "--yes"), "the invitation for ann and its link have ended", "'todod user reset ann'")
+	wantSaid(t, fresh.asRoot("restore", backup, "--yes"), "the invitation for ann and its link have ended",
+		"'todod user reset ann --socket "+fresh.socket()+"'")
 	if people := fresh.asRoot("user", "list"); strings.Count(people, "ann") != 1 {
 		t.Errorf("the people are:\n%s", people)
 	}

@@ -12,11 +12,12 @@ import (
 )
 
 // wantSentence checks that a node that cannot start prints one sentence without internal details. It ignores log lines,
-// and the user's own flags in the advice to reset.
+// and the user's own flags in the advice.
 func wantSentence(t *testing.T, stderr, says string, never ...string) {
 	t.Helper()
 	line := strings.TrimSpace(logLine.ReplaceAllString(stderr, ""))
 	line = resetFlags.ReplaceAllString(line, "'todod reset'")
+	line = closingFlags.ReplaceAllString(line, "")
 	if line == "" || strings.Contains(line, "\n") || len(line) > 400 {
 		t.Errorf("stderr should be one sentence:\n%s", stderr)
 	}
@@ -31,8 +32,9 @@ func wantSentence(t *testing.T, stderr, says string, never ...string) {
 }
 
 var (
-	logLine    = regexp.MustCompile(`(?m)^time=\S+ level=.*\n`)
-	resetFlags = regexp.MustCompile(`'todod reset --data \S+ --id \w+'`)
+	logLine      = regexp.MustCompile(`(?m)^time=\S+ level=.*\n`)
+	closingFlags = regexp.MustCompile(`\. For this node, add --.*'\.$`)
+	resetFlags   = regexp.MustCompile(`'todod reset --data \S+ --id \w+'`)
 )
 
 func TestE2ECannotStart(t *testing.T) {
