@@ -48,7 +48,7 @@ func (a *app) printReport(cmd *cobra.Command, r api.ImportReport, all bool) erro
 		head:  []string{"line", "did", "id", "remarks"},
 		cells: cells,
 		text: func(w io.Writer) error {
-			return writeReport(w, &r, all)
+			return writeReport(cmd, w, &r, all)
 		},
 	}.print(cmd, a.Output)
 
@@ -116,9 +116,9 @@ func furtherLines(numbers []int) (text string) {
 	return text
 }
 
-func writeReport(to io.Writer, r *api.ImportReport, all bool) error {
+func writeReport(cmd *cobra.Command, to io.Writer, r *api.ImportReport, all bool) error {
 	w := bufio.NewWriter(to)
-	say := func(format string, args ...any) { fmt.Fprintln(w, cli.Safe(fmt.Sprintf(format, args...))) }
+	say := func(format string, args ...any) { fmt.Fprintln(w, cli.Safe(cli.Hintf(cmd, format, args...))) }
 	if r.Program != "" && r.Program != "todod" {
 		say("read as an export of %s", r.Program)
 	}

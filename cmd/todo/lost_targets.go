@@ -2,7 +2,6 @@ package main
 
 import (
 	"context"
-	"fmt"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -15,7 +14,7 @@ func tellOfLostTargets(ctx context.Context, c *api.Client, cmd *cobra.Command) {
 	ctx, cancel := context.WithTimeout(ctx, 2*time.Second)
 	defer cancel()
 	if p, err := c.Preferences(ctx); err == nil && p.TargetsLost {
-		fmt.Fprintln(cmd.ErrOrStderr(), "The lists were restored from a backup, which has no reminder targets. "+
+		printHint(cmd, "The lists were restored from a backup, which has no reminder targets. "+
 			"Add yours again with 'todo remind-to ADDRESS'.")
 		_ = c.AcknowledgeLostTargets(ctx) // else the next command says it again
 	}

@@ -145,10 +145,10 @@ func warnAboutNotices(ctx context.Context, c *api.Client, cmd *cobra.Command, li
 	switch all, err := c.Reminders(ctx); {
 	case err != nil: // this is only advice
 	case slices.Contains(all.Muted, list):
-		fmt.Fprintf(cmd.ErrOrStderr(),
-			"you muted %s, so you get no notices of it: 'todo reminders unmute %[1]s' turns them on\n", cli.Safe(list))
+		printHint(cmd,
+			"you muted %s, so you get no notices of it: 'todo reminders unmute %s' turns them on", list, cli.ShellWord(list))
 	case !slices.ContainsFunc(all.Targets, func(t api.Target) bool { return t.Notices && t.Off == "" }):
-		fmt.Fprintln(cmd.ErrOrStderr(),
+		printHint(cmd,
 			"nothing is sent yet: add a place with 'todo remind-to --notices ADDRESS', or choose one with 'todo reminders notices ID on'")
 	}
 }

@@ -66,7 +66,8 @@ func (a *app) addPhone(ctx context.Context, c *api.Client, cmd *cobra.Command, t
 		fmt.Fprint(cmd.OutOrStdout(), "\nScan this code for the server address:\n\n"+renderQR(code, cli.Paint(cmd.OutOrStdout(), a.env)))
 	}
 	if who.Person != nil {
-		fmt.Fprintf(cmd.OutOrStdout(), "\nThe password is shown only now. It ends %s, or with 'todo token --end ID'.\n", lifetime(t.Days))
+		fmt.Fprint(cmd.OutOrStdout(),
+			cli.Hintf(cmd, "\nThe password is shown only now. It ends %s, or with 'todo token --end ID'.\n", lifetime(t.Days)))
 	}
 	return nil
 }

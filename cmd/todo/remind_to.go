@@ -171,9 +171,10 @@ func (a *app) reportTarget(cmd *cobra.Command, made *api.MadeTarget) error {
 	result := "arrived"
 	switch {
 	case made.LastTried.IsZero():
-		result = "is on its way: 'todo reminders' shows if it fails"
+		result = cli.Hint(cmd, "is on its way: 'todo reminders' shows if it fails")
 	case made.LastError != "":
-		result = fmt.Sprintf("failed: %s\n'todo reminders remove %s' removes this target", cli.Safe(made.LastError), cli.Safe(made.ID))
+		result = cli.Hintf(cmd, "failed: %s\n'todo reminders remove %s' removes this target",
+			cli.Safe(made.LastError), cli.Safe(made.ID))
 	}
 	fmt.Fprintf(cmd.OutOrStdout(), "reminders go to %s (%s); a first message %s\n", cli.Safe(made.Address), made.Kind, result)
 	if made.Secret != "" {

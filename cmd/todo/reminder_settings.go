@@ -83,7 +83,7 @@ func (a *app) testTargetCommand() *cobra.Command {
 		case t.LastError != "":
 			return &cli.Error{Code: cli.Failed, Err: fmt.Errorf("the test message failed: %s", t.LastError)}
 		case t.LastTried.IsZero():
-			fmt.Fprintln(cmd.OutOrStdout(), "the test message is on its way: 'todo reminders' shows if it fails")
+			fmt.Fprintln(cmd.OutOrStdout(), cli.Hint(cmd, "the test message is on its way: 'todo reminders' shows if it fails"))
 		default:
 			fmt.Fprintln(cmd.OutOrStdout(), "the test message arrived")
 		}

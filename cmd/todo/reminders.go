@@ -46,7 +46,7 @@ sets another time. One that repeats reminds at each date until it is done.`,
 		if err != nil {
 			return err
 		}
-		text := func(w io.Writer) error { return a.remindersText(w, &all) }
+		text := func(w io.Writer) error { return a.remindersText(cmd, w, &all) }
 		return printable[api.NextReminder]{whole: all, rows: all.Next, head: []string{"at", "list", "id", "title", "date"}, table: text,
 			cells: func(r api.NextReminder) []string {
 				return []string{r.At.Format(time.RFC3339), r.List, fmt.Sprint(r.ID), r.Title, r.Date}
@@ -72,7 +72,7 @@ sets another time. One that repeats reminds at each date until it is done.`,
 	return cmd
 }
 
-func (a *app) remindersText(w io.Writer, all *api.Reminders) error {
+func (a *app) remindersText(cmd *cobra.Command, w io.Writer, all *api.Reminders) error {
 	rows := make([][]string, 0, len(all.Next))
 	for _, r := range all.Next {
 		rows = append(rows, []string{r.At.In(a.now().Location()).Format("Mon 2 Jan 2006 15:04"), fmt.Sprint(r.List, " ", r.ID), r.Title})
@@ -84,7 +84,7 @@ func (a *app) remindersText(w io.Writer, all *api.Reminders) error {
 		return err
 	}
 	if len(rows)+len(all.Snoozed) == 0 {
-		fmt.Fprintln(w, "no reminder is set: 'todo add --remind' or 'todo edit --remind' sets one")
+		fmt.Fprintln(w, cli.Hint(cmd, "no reminder is set: 'todo add --remind' or 'todo edit --remind' sets one"))
 	}
 	fmt.Fprintln(w)
 
@@ -109,7 +109,7 @@ func (a *app) remindersText(w io.Writer, all *api.Reminders) error {
 	}
 
 	if len(rows) == 0 {
-		fmt.Fprintln(w, noTargetHint)
+		fmt.Fprintln(w, cli.Hint(cmd, noTargetHint))
 	}
 	if err := cli.Table(w, rows); err != nil {
 		return err
@@ -119,10 +119,10 @@ func (a *app) remindersText(w io.Writer, all *api.Reminders) error {
 		fmt.Fprintln(w, "muted: "+cli.Safe(strings.Join(all.Muted, ", ")))
 	}
 	if all.PushWarning != "" {
-		fmt.Fprintln(w, cli.Safe(all.PushWarning))
+		fmt.Fprintln(w, cli.Safe(cli.CloseAdvice(cmd, all.PushWarning)))
 	}
 	if n := len(all.Failed) + len(all.Waiting); n > 0 {
-		fmt.Fprintf(w, "%d did not arrive: 'todo reminders failed' shows them\n", n)
+		fmt.Fprintln(w, cli.Hintf(cmd, "%d did not arrive: 'todo reminders failed' shows them", n))
 	}
 	return nil
 }
@@ -142,13 +142,13 @@ func (a *app) warnAboutReminders(ctx context.Context, c *api.Client, cmd *cobra.
 	}
 
 	if slices.Contains(all.UTC, e.List) {
-		fmt.Fprintf(cmd.ErrOrStderr(), "%s has no time zone, so its reminders ring in UTC: 'todo list %s --tz Europe/Berlin' sets one\n",
-			cli.Safe(e.List), cli.Safe(e.List))
+		printHint(cmd, "%s has no time zone, so its reminders ring in UTC: 'todo list %s --tz Europe/Berlin' sets one",
+			e.List, cli.ShellWord(e.List))
 	}
 	for _, list := range all.Muted {
 		if list == e.List {
-			fmt.Fprintf(cmd.ErrOrStderr(), "you muted the reminders of %s: 'todo reminders unmute %s' turns them on\n",
-				cli.Safe(list), cli.Safe(list))
+			printHint(cmd, "you muted the reminders of %s: 'todo reminders unmute %s' turns them on",
+				list, cli.ShellWord(list))
 			return
 		}
 	}
@@ -159,10 +159,10 @@ func (a *app) warnAboutReminders(ctx context.Context, c *api.Client, cmd *cobra.
 		}
 	}
 	if len(all.Targets) > 0 {
-		fmt.Fprintln(cmd.ErrOrStderr(), "your reminders do not arrive: 'todo reminders' says why")
+		printHint(cmd, "your reminders do not arrive: 'todo reminders' says why")
 		return
 	}
-	fmt.Fprintln(cmd.ErrOrStderr(), noTargetHint)
+	printHint(cmd, noTargetHint)
 }
 
 func (a *app) failedCommand() *cobra.Command {

@@ -141,7 +141,11 @@ func (s *search) noMatch(which []string, first target, firstErr error) error {
 	if s.among == trashedTodos {
 		return notFound("%s: 'todo trash LIST' shows them", text)
 	}
-	return notFound("%s: 'todo ls --all' shows the open ones", text)
+	advice := "'todo ls --all' shows the open ones"
+	if s.removes {
+		advice += ", and " + removeByKey
+	}
+	return notFound("%s: %s", text, cli.Hint(s.cmd, advice))
 }
 
 func (p pool) String() string {

@@ -33,9 +33,10 @@ func (a *app) onScreen(cmd *cobra.Command) bool {
 	return cli.Terminal(cmd.OutOrStdout()) && cli.Terminal(cmd.ErrOrStderr()) && a.Output == "text"
 }
 
-// printHint prints one line to standard error, with control characters escaped.
+// printHint prints one line to standard error, with control characters escaped. The commands in layout get
+// the user's --server.
 func printHint(cmd *cobra.Command, layout string, args ...any) {
-	fmt.Fprintln(cmd.ErrOrStderr(), cli.Safe(fmt.Sprintf(layout, args...)))
+	fmt.Fprintln(cmd.ErrOrStderr(), cli.Safe(cli.Hintf(cmd, layout, args...)))
 }
 
 // shellWord quotes a name if a shell needs that.
@@ -60,7 +61,7 @@ func (a *app) hintAtLists(ctx context.Context, c *api.Client, cmd *cobra.Command
 		names = append(names, l.Name)
 	}
 	if page.Next != "" {
-		names = append(names, "and more in 'todo lists'")
+		names = append(names, cli.Hint(cmd, "and more in 'todo lists'"))
 	}
 	printHint(cmd, "your lists: %s", strings.Join(names, ", "))
 }
@@ -94,16 +95,15 @@ func (a *app) hintAtLine(cmd *cobra.Command, line string, added *api.Entry) {
 			list)
 	}
 
-	edit := fmt.Sprintf("todo edit %s %d", list, added.ID)
 	words := strings.Fields(strings.ToLower(line))
 	if added.Date == "" && slices.Contains(words, "yesterday") {
-		printHint(cmd, `"yesterday" stays in the title; to make it the date: %s --date yesterday`, edit)
+		printHint(cmd, `"yesterday" stays in the title; to make it the date: todo edit %s %d --date yesterday`, list, added.ID)
 	}
 	for _, tag := range added.Tags {
 		name := strings.ToLower(tag)
 		if added.Assignee == "" && slices.Contains(words, "@"+name) {
-			printHint(cmd, "@%s became a tag; if you meant a person: %s --assignee %s --remove-tag %s",
-				tag, edit, shellWord(name), shellWord(tag))
+			printHint(cmd, "@%s became a tag; if you meant a person: todo edit %s %d --assignee %s --remove-tag %s",
+				tag, list, added.ID, shellWord(name), shellWord(tag))
 			return
 		}
 	}

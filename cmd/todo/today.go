@@ -9,6 +9,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"todod/cmd/internal/cli"
 	"todod/cmd/todo/show"
 	"todod/httpapi/api"
 )
@@ -69,7 +70,7 @@ Exit codes: 0 done, 1 failed, 2 usage, 3 not found, 4 conflict, 5 no leader or u
 			rest := strings.Trim(counts.Rest()+", "+show.StartLater(late+later), ", ")
 			switch {
 			case len(entries) == 0 && rest == "":
-				_, err = fmt.Fprintln(w, "Nothing to do. Add a to-do with 'todo add', see 'todo --help'.")
+				_, err = fmt.Fprintln(w, cli.Hint(cmd, "Nothing to do. Add a to-do with 'todo add', see 'todo --help'."))
 				return err
 			case len(entries) == 0:
 				return a.printNothingDue(ctx, c, cmd, rest, opt)
@@ -105,7 +106,7 @@ func (a *app) printNothingDue(ctx context.Context, c *api.Client, cmd *cobra.Com
 		if err := show.Days(w, first, a.layout(cmd, first)); err != nil {
 			return err
 		}
-		counts = "\n" + counts + "; 'todo ls --all' shows them all"
+		counts = "\n" + counts + cli.Hint(cmd, "; 'todo ls --all' shows them all")
 	}
 	_, err := fmt.Fprintln(w, counts)
 	return err
