@@ -25,6 +25,9 @@ type fakeDisk struct {
 	hung   chan struct{} // closed when the disk answers again; nil while it does
 	slow   time.Duration // duration of each write
 	err    error
+
+	syncTime  atomic.Int64 // of probes and of the log, in ns
+	nextStall atomic.Int64 // added once to the next sync, in ns
 }
 
 const plenty = 1 << 40
@@ -44,6 +47,7 @@ func (d *fakeDisk) Probe() error {
 	hung, slow, err := d.hung, d.slow, d.err
 	d.mu.Unlock()
 	time.Sleep(slow)
+	d.awaitSyncs(1)
 	if hung != nil {
 		<-hung
 	}

@@ -10,6 +10,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"syscall"
 	"time"
 )
@@ -29,6 +30,7 @@ type simNet struct {
 	conns      map[*simConn]bool
 	healed     int                  // number of heals
 	latency    func() time.Duration // the current latency; nil for none
+	trip       atomic.Int64         // the round trip in ns, which heal keeps
 	beforeSend func(addr string)    // called before an address sends; optional
 }
 
@@ -119,6 +121,7 @@ func (n *simNet) dial(ctx context.Context, from, addr string) (net.Conn, error) 
 		n.changed.Broadcast()
 	})
 	defer stop()
+	time.Sleep(n.roundTrip()) // TCP's handshake
 	n.mu.Lock()
 	if link := n.narrow[[2]string{from, addr}]; link != nil { // TCP's handshake
 		trip := 2*link.delay + max(time.Until(link.empty), 0)
@@ -324,6 +327,7 @@ func (c *simConn) deliver() {
 
 // receive is called when the other end sends data. The caller holds net.mu.
 func (c *simConn) receive(b []byte, latency time.Duration) {
+	latency += c.net.roundTrip() / 2
 	if c.net.latency != nil {
 		latency += c.net.latency()
 	}

@@ -55,6 +55,7 @@ func newSim(t *testing.T) *sim {
 
 func (s *sim) close() {
 	s.net.heal()
+	s.endDelays()
 	for _, id := range s.running() {
 		if err := s.node(id).Close(); err != nil {
 			s.t.Errorf("close %s: %v", id, err)
@@ -129,6 +130,7 @@ func (s *sim) start(id string, set func(*Config)) (*Node, error) {
 		ID: id, Data: filepath.Join(s.dir, id), AdvertiseHTTP: at + ":80", AdvertiseRaft: at + ":70",
 		Insecure: true, Logger: s.log, NoSync: true, Version: "test", MarkInterval: s.markEvery, ScrubInterval: s.scrubEvery,
 		disk:     disk,
+		delay:    disk.awaitSyncs,
 		Listener: s.net.listen(id + ":70"),
 		Lookup:   s.net.lookup,
 		Dial:     s.dialFrom(id + ":70"),

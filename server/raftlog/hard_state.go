@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"hash/crc32"
 	"sync"
-	"sync/atomic"
 
 	raftboltdb "github.com/hashicorp/raft-boltdb/v2"
 
@@ -35,15 +34,6 @@ type hardState struct {
 	values map[string][]byte
 	held   []byte // the term of a vote whose candidate is not stored yet
 }
-
-// TermLock holds a term, and keeps it from changing while locked.
-type TermLock struct {
-	sync.Mutex
-	now atomic.Uint64
-}
-
-// Load returns the term.
-func (t *TermLock) Load() uint64 { return t.now.Load() }
 
 // seal appends a checksum to a value. It covers the key too, so that no value is mistaken for another.
 func seal(key, value []byte) []byte {
@@ -101,13 +91,19 @@ func (l *Log) Set(key, value []byte) error {
 	return l.store(voteTermKey, term)
 }
 
+// syncsPerTransaction is the number of syncs in a transaction of bolt: one for the data, and one for the meta page.
+const syncsPerTransaction = 2
+
 // store writes one value in a transaction of its own.
 func (l *Log) store(key, value []byte) error {
 	doing := "write the vote"
 	if bytes.Equal(key, termKey) {
 		doing = "write the term"
 	}
-	err := l.write(doing, func() error { return l.put(key, seal(key, value)) })
+	err := l.write(doing, func() error {
+		l.opt.Delay(syncsPerTransaction)
+		return l.put(key, seal(key, value))
+	})
 	if err != nil {
 		return err
 	}

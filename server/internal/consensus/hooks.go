@@ -25,6 +25,7 @@ type Simulation struct {
 	Disk      datadir.Disk                            // replaces the disk below the folder
 	Machine   func(raft.BatchingFSM) raft.BatchingFSM // wraps the state machine
 	Step      func(at string)                         // called wherever a node may crash
+	Delay     func(syncs int)                         // called inside each write of entries, a term or a vote
 	Unguarded bool                                    // turns off some workarounds of package raftguard
 }
 

@@ -1,0 +1,138 @@
+package server
+
+import (
+	"fmt"
+	"math/rand/v2"
+	"slices"
+	"strings"
+	"time"
+)
+
+// Some stories run on slow disks and distant nodes. Their delays are no fault, so no repair ends them.
+
+const (
+	maxStorySync = 400 * time.Millisecond
+	maxStoryTrip = 200 * time.Millisecond
+
+	// The bound of such a story grows by this many of its slowest syncs and of its round trips. An election takes
+	// up to 12 syncs and 5 round trips. But each split vote costs a candidate's timeout, which is up to 32 syncs
+	// and 8 round trips at first, and up to four times as long after failed elections.
+	syncsInBound = 300
+	tripsInBound = 100
+)
+
+// failoverWays are the ways in which the line "failover" ends a leadership.
+var failoverWays = []string{"crash", "freeze", "restart", "transfer"}
+
+// newDelayedScenario returns a story with a sync time for each node, a round trip, a failover and random faults.
+func newDelayedScenario(seed uint64) *scenario {
+	r := rand.New(rand.NewPCG(seed, 3))
+	draw := func(limit time.Duration) string {
+		if r.IntN(4) == 0 {
+			return "0s"
+		}
+		return fmt.Sprintf("%dms", 1+r.Int64N(limit.Milliseconds()))
+	}
+
+	s := newScenario(seed)
+	syncs := []string{"syncs"}
+	for range s.size {
+		syncs = append(syncs, draw(maxStorySync))
+	}
+	s.lines = slices.Insert(s.lines, 0,
+		strings.Join(syncs, " "),
+		"trip "+draw(maxStoryTrip),
+		fmt.Sprintf("pass %dms", r.IntN(3000)), // the nodes may not have measured the delays yet
+		"failover "+failoverWays[r.IntN(len(failoverWays))])
+	return s
+}
+
+// doForDelays runs a line such as "syncs 0s 150ms 400ms", "trip 200ms" or "failover crash". It returns false for others.
+func (w *world) doForDelays(words []string) bool {
+	switch words[0] {
+	case "syncs":
+		for i, word := range words[1:] {
+			w.setSyncTime(w.duration(word), w.ids[i])
+		}
+	case "trip":
+		w.net.setRoundTrip(w.duration(words[1]))
+	case "failover":
+		w.failover(words[1])
+	default:
+		return false
+	}
+	w.tracef("%s", strings.Join(words, " "))
+	return true
+}
+
+func (w *world) duration(word string) time.Duration {
+	d, err := time.ParseDuration(word)
+	if err != nil {
+		w.t.Fatal(err)
+	}
+	return d
+}
+
+// failover ends the leadership, checks that the other nodes acknowledge writes in time, and brings the leader back.
+func (w *world) failover(way string) {
+	leader := w.resolve("leader")
+	others := w.followers()
+	switch way {
+	case "crash":
+		w.kill(leader, "")
+	case "freeze":
+		w.isolate(leader)
+	case "restart":
+		w.do([]string{"restart"})
+	case "transfer":
+		w.tracef("transfer: %s", errorDetail(w.node(leader).Transfer(w.ctx, w.pick(others))))
+	}
+
+	if wrong := w.checkLiveness(len(others), others); wrong != "" {
+		w.errorf("after the %s of %s: %s", way, leader, wrong)
+		w.describe()
+	}
+	w.net.heal()
+	w.revive()
+}
+
+// livenessBound returns the time in which a connected majority must acknowledge a write, with the present delays.
+func (s *sim) livenessBound() time.Duration {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	var slowestSync time.Duration
+	for _, disk := range s.disks {
+		slowestSync = max(slowestSync, time.Duration(disk.syncTime.Load()))
+	}
+	return livenessTimeout + syncsInBound*slowestSync + tripsInBound*s.net.roundTrip()
+}
+
+// endDelays makes all disks and links fast, and waits for the delayed writes and messages.
+func (s *sim) endDelays() {
+	if s.livenessBound() == livenessTimeout {
+		return
+	}
+	s.setSyncTime(0, s.ids...)
+	s.net.setRoundTrip(0)
+	time.Sleep(2*maxStorySync + maxStoryTrip)
+}
+
+// setSyncTime sets how long each sync of some nodes takes, also after their restart.
+func (s *sim) setSyncTime(d time.Duration, ids ...string) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for _, id := range ids {
+		s.disks[id].syncTime.Store(int64(d))
+	}
+}
+
+// awaitSyncs takes as long as a number of syncs on this disk.
+func (d *fakeDisk) awaitSyncs(count int) {
+	time.Sleep(time.Duration(d.nextStall.Swap(0)))
+	time.Sleep(time.Duration(count) * time.Duration(d.syncTime.Load()))
+}
+
+// setRoundTrip sets the round trip between any two nodes.
+func (n *simNet) setRoundTrip(d time.Duration) { n.trip.Store(int64(d)) }
+
+func (n *simNet) roundTrip() time.Duration { return time.Duration(n.trip.Load()) }
