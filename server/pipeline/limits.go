@@ -18,6 +18,7 @@ const (
 	// maxProposals is the number of log entries that wait for their commit at a time. With more of them batches are smaller
 	// and throughput is lower, because a commit costs the same whatever it carries.
 	maxProposals = 2
-	// proposeTimeout is how long Raft may take to accept a proposal.
-	proposeTimeout = 500 * time.Millisecond
+	// proposeTimeout is how long Raft may take to accept a proposal. Raft accepts none during a sync, so this is
+	// longer than a disk may stall.
+	proposeTimeout = 5 * time.Second
 )
