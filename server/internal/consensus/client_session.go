@@ -8,21 +8,58 @@ import (
 	"todod/server/nodeerr"
 )
 
-// openSession opens the session of this process. Asking twice returns the same session.
+// openSession opens the session of this process, and waits for it until ctx ends.
+//
+// The attempt has a deadline of its own. Callers take turns, oldest first, so after an outage each caller would have
+// too little time left for a commit.
 func (g *Group) openSession(ctx context.Context) error {
 	select {
 	case g.opening <- struct{}{}:
-		defer func() { <-g.opening }()
 	case <-ctx.Done():
+		return g.sessionTimedOut()
+	}
+
+	opened := make(chan error, 1)
+	started := g.tasks.Go(func() {
+		defer func() { <-g.opening }()
+		opened <- g.requestSession()
+	})
+	if !started {
+		<-g.opening
+		return nodeerr.NodeStopping()
+	}
+
+	select {
+	case err := <-opened:
+		return err
+	case <-ctx.Done():
+		return g.sessionTimedOut()
+	}
+}
+
+// sessionTimedOut returns the error of a write whose time ended before the session was open.
+func (g *Group) sessionTimedOut() error {
+	if g.LeaderID() == "" {
 		return nodeerr.Refuse(nodeerr.NoLeader, "the cluster has no leader: try again")
 	}
+	return leaderDidNotAnswer()
+}
+
+// requestSession asks the leader for the session. Asking twice returns the same session.
+func (g *Group) requestSession() error {
 	if session, number, ok := g.session.Next(); ok { // another caller opened it meanwhile
 		g.session.Done(session, number)
 		return nil
 	}
+
+	ctx, cancel := g.deadline(g.ctx)
+	defer cancel()
 	w := write{g: g, cmd: fsm.Command{Type: fsm.TypeSession, Version: 1,
 		Payload: fsm.Session{Node: g.id, Boot: g.boot}.Encode()}}
 	res, err := w.try(ctx)
+	if g.ctx.Err() != nil {
+		return nodeerr.NodeStopping()
+	}
 	if err != nil {
 		return neverSent(err)
 	}
@@ -39,6 +76,10 @@ func neverSent(err error) error {
 	if failed := nodeerr.As(err); failed.Outcome == nodeerr.NotApplied {
 		return failed
 	}
+	return leaderDidNotAnswer()
+}
+
+func leaderDidNotAnswer() error {
 	return nodeerr.Refuse(nodeerr.NoLeader, "no leader with a majority answered in time, so the write was not sent: try again")
 }
 
