@@ -192,3 +192,17 @@ func TestTransferNamesDeadVoter(t *testing.T) {
 		}
 	})
 }
+
+// The chosen node dies before it answers the request to stand. The refusal quotes no error of the transport.
+func TestTransferToDyingVoter(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := newSim(t)
+		leader, next := s.startForTransfer()
+		s.onCandidacy(next, func() { s.net.kill(next + ":70") })
+
+		err := s.node(leader).Transfer(t.Context(), next)
+		if err == nil || !strings.HasSuffix(err.Error(), next+" does not answer") {
+			t.Errorf("the transfer returned %v, want that %s does not answer", err, next)
+		}
+	})
+}

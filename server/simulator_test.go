@@ -30,7 +30,17 @@ import (
 // delete and read. SIM_RUNS sets the number of stories, SIM_TIME the time, TESTSEED the first seed. A story that fails is
 // printed and kept in testdata/stories, where TestStories_Slow runs it again. Runs are not exactly reproducible: the seed
 // determines the story but not who wins an election.
-func TestSimulator(t *testing.T) { simulateMany(t, simRuns, newScenario) }
+func TestSimulator(t *testing.T) {
+	simulateMany(t, simRuns, func(seed uint64) *scenario {
+		if seed%delayedEvery == 0 || os.Getenv("SIM_DELAYS") != "" {
+			return newDelayedScenario(seed)
+		}
+		return newScenario(seed)
+	})
+}
+
+// One of delayedEvery stories has slow disks and links. With SIM_DELAYS=1, all stories have them.
+const delayedEvery = 5
 
 // simRuns is the usual number of stories.
 const simRuns = 40
@@ -315,6 +325,7 @@ func (w *world) run() {
 	}
 	w.disarmTraps()
 	w.repairAll()
+	w.endDelays()
 	cancel()
 	w.mustFinish("clients", clients.Wait)
 	if slices.Contains(w.lines, "lifetimes") {

@@ -7,6 +7,8 @@ import (
 	"fmt"
 	"hash/crc32"
 	"sync"
+	"sync/atomic"
+	"time"
 
 	raftboltdb "github.com/hashicorp/raft-boltdb/v2"
 
@@ -33,6 +35,8 @@ type hardState struct {
 	mu     sync.Mutex
 	values map[string][]byte
 	held   []byte // the term of a vote whose candidate is not stored yet
+
+	storing atomic.Bool // a value is being written
 }
 
 // seal appends a checksum to a value. It covers the key too, so that no value is mistaken for another.
@@ -96,10 +100,14 @@ const syncsPerTransaction = 2
 
 // store writes one value in a transaction of its own.
 func (l *Log) store(key, value []byte) error {
+	l.hard.storing.Store(true)
+	defer l.hard.storing.Store(false)
+
 	doing := "write the vote"
 	if bytes.Equal(key, termKey) {
 		doing = "write the term"
 	}
+	began := time.Now()
 	err := l.write(doing, func() error {
 		l.opt.Delay(syncsPerTransaction)
 		return l.put(key, seal(key, value))
@@ -107,6 +115,8 @@ func (l *Log) store(key, value []byte) error {
 	if err != nil {
 		return err
 	}
+	l.opt.Voted(time.Since(began) / syncsPerTransaction)
+
 	l.hard.mu.Lock()
 	l.hard.values[string(key)] = bytes.Clone(value)
 	l.hard.mu.Unlock()
@@ -146,6 +156,9 @@ func (l *Log) SetUint64(key []byte, value uint64) error {
 	l.Term.now.Store(value)
 	return nil
 }
+
+// Voting reports whether a term or a vote is being stored.
+func (l *Log) Voting() bool { return l.hard.storing.Load() }
 
 // VotedIn reports whether the stored vote has this term.
 func (l *Log) VotedIn(term uint64) bool {

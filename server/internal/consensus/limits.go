@@ -4,15 +4,16 @@ import "time"
 
 // The timing of a cluster.
 const (
-	// ElectionTimeout is also the heartbeat and lease timeout. Shorter values cause needless elections on small, busy machines.
+	// ElectionTimeout is the heartbeat and lease timeout, and the shortest timeout of a candidate (election_time.go).
+	// Shorter values cause needless elections on small, busy machines.
 	ElectionTimeout = 500 * time.Millisecond
 	// PingEvery is how often a node pings each other one. Twice as often costs an idle cluster a fifth more CPU, and a
 	// dead node is noticed by its streams anyway.
 	PingEvery = 500 * time.Millisecond
 	// DownAfter is how long a node may be silent before it counts as down.
 	DownAfter = 2 * time.Second
-	// lateElection is how much longer than ElectionTimeout a requested transfer waits for its result. Writes go on meanwhile.
-	// The sum is below the default timeout of a request.
+	// lateElection is how long a requested transfer waits for its result after it has resumed the writes.
+	// On fast disks, the whole wait is below the default timeout of a request.
 	lateElection = 3 * time.Second
 )
 

@@ -22,6 +22,9 @@ func (v voteReporter) Set(key, value []byte) error {
 	if err := v.StableStore.Set(key, value); err != nil {
 		return err
 	}
+	if v.g.started.Load() { // without a leader, the vote may be the only measurement of the disk
+		v.g.fitElectionTimeout()
+	}
 	if term, candidate := v.g.logs.CurrentVote(); candidate != "" {
 		v.g.cfg.RaftEvent(events.Event{Type: events.VoteGranted, Term: term, Peer: candidate})
 	}

@@ -13,6 +13,8 @@ import (
 type Report struct {
 	// NotReady says why the member has not been ready for a while, although the cluster has a leader.
 	NotReady string `json:"unready,omitempty"`
+	// Unreached has the IDs of the members that only other nodes reach, with spaces between them.
+	Unreached string `json:"unreached,omitempty"`
 	// Bits is the word size of the member's program. Reclaimable is the room that its restart would free, in bytes, if that is much.
 	Bits        int   `json:"bits,omitempty"`
 	Reclaimable int64 `json:"reclaim,omitempty"`

@@ -1,0 +1,179 @@
+package server
+
+import (
+	"context"
+	"fmt"
+	"log/slog"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/hashicorp/raft"
+
+	"todod/server/internal/tick"
+)
+
+// An election takes 12 syncs at most, and the first write a few more. A second election would exceed the limit.
+func TestElectionOnSlowDisks(t *testing.T) {
+	const syncTime, limit = 400 * time.Millisecond, 9 * time.Second
+	for _, slow := range []string{"n2", "n3", "n1 n2 n3"} {
+		t.Run(slow, func(t *testing.T) {
+			withCluster(t, 3, func(t *testing.T, s *sim) {
+				s.setSyncTime(syncTime, strings.Fields(slow)...)
+				for range 3 { // each node measures its disk, and tells the others
+					s.mustAdd("n2", 1)
+					time.Sleep(2 * pingEvery)
+				}
+
+				s.crash("n1")
+				if took := s.awaitWrite("n2"); took > limit {
+					t.Errorf("the first write took %s, want at most %s", took, limit)
+				}
+			})
+		})
+	}
+}
+
+// One long stall says nothing about the next write, so it must leave the timers of a fast disk as they are.
+func TestOneStallKeepsFailoverFast(t *testing.T) {
+	const stall = 2500 * time.Millisecond
+	for _, after := range []string{"log: stored", "hard state: stored CurrentTerm", "hard state: stored LastVoteCand"} {
+		for way, limit := range map[string]time.Duration{"crash": 50 * time.Millisecond, "freeze": 400 * time.Millisecond} {
+			t.Run(after+", "+way, func(t *testing.T) {
+				synctest.Test(t, func(t *testing.T) {
+					s := newSim(t)
+					var armed atomic.Bool
+					var longestTimeout atomic.Int64
+					s.set = func(c *Config) {
+						c.step = func(_ context.Context, step string) {
+							g := s.groupOf("n3")
+							if c.ID != "n3" || g == nil || g.Replaying() {
+								return
+							}
+							if timeout := g.raft().ReloadableConfig().ElectionTimeout; timeout > electionTimeout {
+								longestTimeout.Store(int64(timeout))
+							}
+							if step == after && armed.Swap(false) {
+								s.disks["n3"].nextStall.Store(int64(stall))
+							}
+						}
+					}
+					s.startForTransfer()
+
+					armed.Store(true)
+					s.lead("n2")
+					s.mustAdd("n1", 2)
+					time.Sleep(stall + 2*pingEvery)
+					if armed.Load() || s.disks["n3"].nextStall.Load() != 0 {
+						t.Fatal("setup: the disk has not stalled")
+					}
+
+					if way == "crash" {
+						s.crash("n2")
+					} else {
+						s.isolate("n2")
+					}
+					if took := s.awaitWrite("n1"); took > limit {
+						t.Errorf("the first write took %s, want at most %s", took, limit)
+					}
+					if timeout := time.Duration(longestTimeout.Load()); timeout != 0 {
+						t.Errorf("the election timeout rose to %s", timeout)
+					}
+				})
+			})
+		}
+	}
+}
+
+// Raft accepts no proposal during a sync. The writes wait for it, because a request has 5 s.
+func TestWritesWaitForOneSlowSync(t *testing.T) {
+	withCluster(t, 3, func(t *testing.T, s *sim) {
+		s.mustAdd("n1", 1)
+		s.disks["n1"].nextStall.Store(int64(2500 * time.Millisecond))
+
+		var writers sync.WaitGroup
+		for i := range 4 {
+			writers.Go(func() {
+				if _, err := s.add("n1", fmt.Sprint("list", i), WriteOptions{}); err != nil {
+					t.Errorf("write %d during the stall failed: %v", i, err)
+				}
+			})
+			time.Sleep(100 * time.Millisecond)
+		}
+		writers.Wait()
+	})
+}
+
+// After an outage, the oldest waiting request always has less time left than a commit takes.
+func TestSteadyRequestsLetANodeWrite(t *testing.T) {
+	withCluster(t, 3, func(t *testing.T, s *sim) {
+		for _, id := range s.ids {
+			s.crash(id)
+		}
+		s.setSyncTime(40*time.Millisecond, s.ids...)
+		s.mustStart("n3", nil)
+
+		ctx, stop := context.WithTimeout(t.Context(), 20*time.Second)
+		defer stop()
+		var acknowledged atomic.Bool
+		var writers sync.WaitGroup
+		writers.Go(func() {
+			for tick.Wait(ctx, 50*time.Millisecond) {
+				writers.Go(func() {
+					if _, err := s.add("n3", "bob", WriteOptions{}); err == nil && ctx.Err() == nil {
+						acknowledged.Store(true)
+						stop()
+					}
+				})
+			}
+		})
+
+		time.Sleep(6 * time.Second)
+		s.mustStart("n1", nil)
+		s.mustStart("n2", nil)
+		writers.Wait()
+		if !acknowledged.Load() {
+			t.Error("the node acknowledged no write while the requests kept coming")
+		}
+	})
+}
+
+func TestFailedElectionsWarnOnce(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := newSim(t)
+		var logged lockedBuffer
+		s.log = slog.New(slog.NewTextHandler(&logged, &slog.HandlerOptions{Level: slog.LevelWarn}))
+		s.startCluster(3)
+		s.setSyncTime(30*time.Millisecond, s.ids...)
+		s.net.setRoundTrip(20 * time.Millisecond)
+		s.mustAdd("n2", 3)
+		time.Sleep(3 * pingEvery)
+
+		s.isolate("n2")
+		for failed, want := range []int{0, 0, 0, 1, 1, 1} {
+			s.groupOf("n2").startElection("the test says so")
+			time.Sleep(200 * time.Millisecond)
+			s.endCandidacy("n2")
+			if got := strings.Count(logged.String(), "elections fail"); got != want {
+				t.Fatalf("after %d failed elections the log has %d warnings, want %d:\n%s", failed, got, want, &logged)
+			}
+		}
+		if !strings.Contains(logged.String(), "sync=30ms peer_sync=30ms round_trip=20ms") {
+			t.Errorf("the warning lacks the measurements:\n%s", &logged)
+		}
+	})
+}
+
+// endCandidacy makes a candidate a follower without a leader, by a heartbeat that names no sender.
+func (s *sim) endCandidacy(id string) {
+	s.t.Helper()
+	g := s.groupOf(id)
+	header := raft.RPCHeader{ProtocolVersion: raft.ProtocolVersionMax}
+	s.await(id+" to give up", func() bool {
+		_, err := g.trans().Deliver(&raft.AppendEntriesRequest{RPCHeader: header, Term: g.raft().CurrentTerm()})
+		return err == nil && g.raft().State() == raft.Follower
+	})
+}
