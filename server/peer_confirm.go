@@ -54,6 +54,9 @@ func (n *Node) confirmReplacement(ctx context.Context, p peer.Identity) bool {
 	members := n.otherMembers()
 	members[p.Node] = datadir.Peer{Folder: p.Folder}
 	n.removals.Ask(ctx, n.port.Ask, n.clusterName(), members, nil)
+	if ctx.Err() != nil { // a late report still disconnects the peer
+		n.tasks.Go(func() { n.askRemovalsAmong(members, nil) })
+	}
 	return !n.removals.Removed(ctx, p.Folder, n.removed)
 }
 

@@ -60,7 +60,11 @@ func (r *Removals) Ask(ctx context.Context, ask Asker, cluster string, members m
 		})
 	}
 	all.Wait()
+	r.EndWait()
+}
 
+// EndWait lets Removed answer before the first Ask has returned. Later answers of the members still count.
+func (r *Removals) EndWait() {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	select {

@@ -1,6 +1,7 @@
 package peer
 
 import (
+	"cmp"
 	"context"
 	"crypto/tls"
 	"errors"
@@ -73,7 +74,7 @@ func Ask(
 	h, err := readHello(conn, maxAnswer)
 	switch {
 	case err != nil:
-		return who, "", nil, err
+		return who, "", nil, cmp.Or(ctx.Err(), err) // the end of ctx closes the connection
 	case h.from.Folder != conn.key():
 		return who, "", nil, errors.New("another node answers in its place")
 	}

@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"errors"
 	"io"
+	"os"
 	"time"
 
 	"todod/server/nodeerr"
@@ -111,4 +112,13 @@ func JSON(v any) []byte {
 		panic(err) // plain structs of strings and numbers always encode
 	}
 	return b
+}
+
+// DistanceAdvice returns a sentence to append to the error of a connection that timed out, and "" for other errors.
+// A new connection takes three round trips, and gets Timeout.
+func DistanceAdvice(err error) string {
+	if !errors.Is(err, context.DeadlineExceeded) && !errors.Is(err, os.ErrDeadlineExceeded) {
+		return ""
+	}
+	return ". If the port is open, check that a round trip between the nodes takes at most 300 ms"
 }

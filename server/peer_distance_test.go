@@ -1,0 +1,130 @@
+package server
+
+import (
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"todod/server/peer"
+)
+
+// longestTrip is the longest supported round trip. A question over a new connection takes three of them.
+const longestTrip = 300 * time.Millisecond
+
+func TestDistantNodesJoinAndFailOver(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := newSim(t)
+		s.net.setRoundTrip(longestTrip)
+		s.startCluster(2)
+		if err := s.startAlone("n3").JoinGroup(t.Context(), "n1:80"); err != nil {
+			t.Fatalf("the join failed: %v", err)
+		}
+		s.awaitVoters(3)
+
+		s.crash("n1")
+		s.awaitWrite("n2")
+		s.move(map[string]string{"n1": "elsewhere"})
+		s.mustStart("n1", nil)
+		s.await("the new address of n1", func() bool { return s.node("n2").Cluster().Members[0].Raft == "elsewhere:70" })
+		s.check()
+	})
+}
+
+func TestTooDistantJoinNamesTheLimit(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := newSim(t)
+		s.startCluster(1)
+		newcomer := s.startAlone("n2")
+		if err := newcomer.JoinGroup(t.Context(), "nobody:80"); err == nil || strings.Contains(err.Error(), "300 ms") {
+			t.Errorf("a refused connection gave %v, want no word about the round trip", err)
+		}
+
+		s.net.setRoundTrip(400 * time.Millisecond)
+		if err := newcomer.JoinGroup(t.Context(), "n1:80"); err == nil || !strings.Contains(err.Error(), "300 ms") {
+			t.Errorf("a connection that timed out gave %v, want the limit of 300 ms", err)
+		}
+	})
+}
+
+func TestDistantSuccessorIsFound(t *testing.T) {
+	withRecoveredCopy(t, func(s *alertSim) {
+		s.net.setRoundTrip(longestTrip)
+		began := time.Now()
+		s.mustStart("n1", nil)
+		s.groupOf("n1").awaitFirstSearch(s.t.Context())
+		if took := time.Since(began); took > 500*time.Millisecond {
+			s.t.Errorf("the start waited for %s, want at most 500 ms", took)
+		}
+
+		time.Sleep(3*longestTrip - time.Since(began) + time.Millisecond)
+		s.wantYields("n1", "n2")
+	})
+}
+
+func TestDistantMembersReportARemoval(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := startWithoutN5(t, 5)
+		removed := s.node("n3")
+		s.atLeader("remove n3", func(l *Node) error { return l.RemoveMember(t.Context(), "n3") })
+		s.crash("n3")
+
+		s.withholdLog("n5")
+		s.net.setRoundTrip(longestTrip)
+		began := time.Now()
+		s.mustStart("n5", nil)
+		s.node("n5").admit(t.Context(), s.node("n2").identity(), true)
+		if took := time.Since(began); took > 500*time.Millisecond {
+			t.Errorf("the first admission waited for %s, want at most 500 ms", took)
+		}
+		if s.pingAs("n5", removed.folder.Key, removed.identity()) == peer.Welcome {
+			t.Error("a removed node was admitted")
+		}
+	})
+}
+
+// One member has missed the removal of the replacement, and confirms its key. The reports of the others come late.
+func TestDistantMembersJudgeAReplacement(t *testing.T) {
+	for _, isRemoved := range []bool{false, true} {
+		synctest.Test(t, func(t *testing.T) {
+			s := startWithoutN5(t, 6)
+			s.replaceDead("n3")
+			s.settle()
+
+			replacement := s.node("n3")
+			if isRemoved {
+				s.net.cutOff("n4:70", addrs([]string{"n1", "n2", "n3", "n6"}))
+				s.atLeader("remove n3", func(l *Node) error { return l.RemoveMember(t.Context(), "n3") })
+			}
+			s.withholdLog("n5")
+			s.net.setRoundTrip(longestTrip)
+			s.mustStart("n5", nil)
+			time.Sleep(5 * longestTrip) // until it has connections to the members
+
+			admits := func() bool { return s.node("n5").admit(t.Context(), replacement.identity(), true) == nil }
+			admits()
+			time.Sleep(4 * longestTrip)
+			if admitted := admits(); admitted == isRemoved {
+				t.Errorf("the replacement was removed: %t, and admitted: %t", isRemoved, admitted)
+			}
+		})
+	}
+}
+
+// The leader needs a new connection to find out that the original still runs.
+func TestDistantOriginalKeepsItsAddress(t *testing.T) {
+	withCluster(t, 3, func(t *testing.T, s *sim) {
+		s.net.setRoundTrip(longestTrip)
+		time.Sleep(4 * pingEvery)
+
+		fromCopy := s.node("n3").joinRequest()
+		fromCopy.Raft = "copy:70"
+		fromCopy.Boot = "another process"
+		s.net.sever("n1:70", "n3:70")
+		synctest.Wait()
+		err := s.groupOf("n1").AddMember(t.Context(), fromCopy)
+		if err == nil || !strings.Contains(err.Error(), "already running") {
+			t.Errorf("the move of a copy gave %v, want that n3 is already running", err)
+		}
+	})
+}
