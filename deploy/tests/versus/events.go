@@ -34,6 +34,9 @@ type watcher struct {
 	atLeader bool
 	put      func(key, value string) error
 	next     func() ([]byte, error) // waits for the next part of the stream; an event's part contains its value
+
+	// putConcurrently is put for any number of callers at a time.
+	putConcurrently func(key, value string) error
 }
 
 // timeEvents measures single puts until their events arrive, at the leader or at a follower.
@@ -125,6 +128,11 @@ func watchTodod(ctx context.Context, addr string) (*watcher, error) {
 	return &watcher{
 		atLeader: cluster.ID == cluster.Leader,
 		put:      conn.put,
+		putConcurrently: func(key, value string) error {
+			own := connection{addr: addr}
+			defer own.close()
+			return own.put(key, value)
+		},
 		next: func() ([]byte, error) {
 			if !lines.Scan() {
 				return nil, cmp.Or(lines.Err(), errStreamEnded)
@@ -145,13 +153,15 @@ func watchEtcd(ctx context.Context, endpoint string) (*watcher, error) {
 		return nil, fmt.Errorf("find the leader of etcd: %w", err)
 	}
 
+	put := func(key, value string) error {
+		_, err := c.Put(ctx, key, value)
+		return err
+	}
 	responses := c.Watch(ctx, "", clientv3.WithPrefix()) // it returns once the node has the watch
 	return &watcher{
-		atLeader: status.Leader == status.Header.MemberId,
-		put: func(key, value string) error {
-			_, err := c.Put(ctx, key, value)
-			return err
-		},
+		atLeader:        status.Leader == status.Header.MemberId,
+		put:             put,
+		putConcurrently: put,
 		next: func() ([]byte, error) {
 			res := <-responses
 			if len(res.Events) == 0 {

@@ -9,7 +9,7 @@ import (
 // columnsOf returns the headings of a workload's figures, and the function that prints them.
 func columnsOf(w workload) (head string, printCells func(to io.Writer, ours, theirs []figures)) {
 	switch {
-	case w == silentLeader:
+	case w == silentLeader, w.kills:
 		return "TODOD PAUSE\tRIVAL PAUSE\tRATIO\t", printPause
 	case w.timesEvents():
 		return "TODOD P50\tRIVAL P50\tRATIO\tTODOD P95\tRIVAL P95\tRATIO\t", printDelay
