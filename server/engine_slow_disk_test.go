@@ -64,6 +64,7 @@ func TestOneStallKeepsFailoverFast(t *testing.T) {
 					s.startForTransfer()
 
 					armed.Store(true)
+					s.disks["n1"].nextStall.Store(int64(10 * time.Millisecond)) // so that n3 votes before n2 wins
 					s.lead("n2")
 					s.mustAdd("n1", 2)
 					time.Sleep(stall + 2*pingEvery)

@@ -13,10 +13,11 @@ import (
 // The attempt has a deadline of its own. Callers take turns, oldest first, so after an outage each caller would have
 // too little time left for a commit.
 func (g *Group) openSession(ctx context.Context) error {
+	hadLeader := g.LeaderID() != ""
 	select {
 	case g.opening <- struct{}{}:
 	case <-ctx.Done():
-		return g.sessionTimedOut()
+		return g.sessionTimedOut(hadLeader)
 	}
 
 	opened := make(chan error, 1)
@@ -33,13 +34,13 @@ func (g *Group) openSession(ctx context.Context) error {
 	case err := <-opened:
 		return err
 	case <-ctx.Done():
-		return g.sessionTimedOut()
+		return g.sessionTimedOut(hadLeader)
 	}
 }
 
 // sessionTimedOut returns the error of a write whose time ended before the session was open.
-func (g *Group) sessionTimedOut() error {
-	if g.LeaderID() == "" {
+func (g *Group) sessionTimedOut(hadLeader bool) error {
+	if !hadLeader && g.LeaderID() == "" {
 		return nodeerr.Refuse(nodeerr.NoLeader, "the cluster has no leader: try again")
 	}
 	return leaderDidNotAnswer()
