@@ -221,6 +221,8 @@ func TestE2ESetupErrorsAndProxy(t *testing.T) {
 	})
 	for line, says := range map[string]string{
 		"todod setup":                            "another program uses port 443: if that is a proxy such as Caddy or nginx, add --proxy 127.0.0.1, otherwise choose another port with --port 8443",
+		"todod setup --port 8443 --name root":    "--name must not be",
+		"todod setup --port 8443 --name a/b":     "--name must be one word",
 		"todod setup raspberrypi":                "try raspberrypi.local",
 		"todod setup --port 5454":                "start it with --advertise-http https://",
 		"todod setup 10.77.0.311":                "neither an IP address nor a host name",
@@ -236,11 +238,15 @@ func TestE2ESetupErrorsAndProxy(t *testing.T) {
 	if _, err := os.Stat(filepath.Join(m.dir, "data/n1/setup.json")); !os.IsNotExist(err) {
 		t.Errorf("something was stored: %v", err)
 	}
+
+	m.env = []string{"SUDO_USER=", "USER=root"}
 	out := m.run("todod setup --proxy 127.0.0.1 todo.example.org", "reverse_proxy 127.0.0.1:5454")
+	lineWithPrefix(t, out, "admin, open this link")
 	link := lineWithPrefix(t, out, "https://todo.example.org/welcome#")
 	if _, code, _ := strings.Cut(link, "#"); strings.Contains(code, ".") {
 		t.Errorf("the link names an authority, but the proxy has a certificate: %s", link)
 	}
 	m.run("curl -s -H X-Forwarded-For:203.0.113.5 -H Host:todo.example.org http://127.0.0.1:5454/v1/lists", "sign in first")
+	m.run("todod setup --name root", "Users connect at") // the name is unused once there is an account
 	m.run("todod setup --port 8443 10.78.0.1", "this machine does not have the address 10.78.0.1")
 }

@@ -47,3 +47,19 @@ func TestAwaitClock(t *testing.T) {
 		}
 	})
 }
+
+func TestDefaultName(t *testing.T) {
+	for _, c := range []struct{ sudoUser, user, want string }{
+		{"ann", "root", "ann"},
+		{"", "tom", "tom"},
+		{"", "root", "admin"},
+		{"root", "root", "admin"},
+		{"Ann Smith", "root", "admin"},
+		{"", "", "admin"},
+	} {
+		env := map[string]string{"SUDO_USER": c.sudoUser, "USER": c.user}
+		if got := defaultName(func(name string) string { return env[name] }); got != c.want {
+			t.Errorf("with %v the first account is %q, want %q", env, got, c.want)
+		}
+	}
+}
