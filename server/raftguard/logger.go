@@ -35,6 +35,8 @@ func (l *logger) Log(level hclog.Level, msg string, args ...any) {
 	switch {
 	case msg == lostMajority: // also when the whole cluster is stopped
 		to = slog.LevelInfo
+	case msg == newerTerm: // also after a clean handover
+		to = slog.LevelInfo
 	case repeated(msg), slices.ContainsFunc(args, isNothingNew):
 	case level >= hclog.Error:
 		to = slog.LevelError
@@ -83,15 +85,18 @@ func isNothingNew(value any) bool {
 	return errors.Is(err, raft.ErrNothingNewToSnapshot)
 }
 
-// lostMajority is Raft's message when a leader steps down.
-const lostMajority = "failed to contact quorum of nodes, stepping down"
+// Raft's messages when a leader steps down. The lab reads them from the log.
+const (
+	lostMajority = "failed to contact quorum of nodes, stepping down"
+	newerTerm    = "peer has newer term, stopping replication"
+)
 
 func repeated(msg string) bool {
 	for _, known := range []string{"failed to heartbeat to", "failed to appendEntries to", "failed to contact",
 		"failed to make requestVote RPC", "failed to make requestPreVote RPC", "failed to get previous log",
 		"failed to pipeline appendEntries", "aborting pipeline replication", "previous log term mis-match",
 		"appendEntries rejected, sending older logs", "clearing log suffix",
-		"failed to decode incoming command", "failed to flush response",
+		"failed to decode incoming command", "failed to flush response", "skipping application of old log",
 		"rejecting vote request", "rejecting pre-vote request", "failed to get log", "Election timeout reached"} {
 		if strings.HasPrefix(msg, known) {
 			return true

@@ -28,6 +28,16 @@ func TestRepeatedRaftMessagesAreSuppressed(t *testing.T) {
 	}
 }
 
+func TestHandoverAndRestartLogNoWarning(t *testing.T) {
+	var out bytes.Buffer
+	log := NewLogger(slog.New(slog.NewTextHandler(&out, nil)))
+	log.Error("peer has newer term, stopping replication", "peer", "n2")
+	log.Warn("skipping application of old log", "index", 7)
+	if got := out.String(); strings.Count(got, "\n") != 1 || !strings.Contains(got, `level=INFO msg="peer has newer term`) {
+		t.Errorf("the log is %q, want only the newer term, at the level INFO", got)
+	}
+}
+
 func TestLoggerUsesStandardKeys(t *testing.T) {
 	for want, args := range map[string][]any{
 		"peer=n2 err=EOF": {"peer", raft.Server{ID: "n2", Address: "b:1"}, "error", "EOF"},
