@@ -15,6 +15,7 @@ func TestWrongPathSaysWhatToDo(t *testing.T) {
 	for _, path := range []string{"/v1/lists/", "/v1/lists/bob/entries/", "/v1/lists/a%20b/entries/1/", "/v1/cluster/"} {
 		w.do("GET", path, "").problem(api.CodeNotFound, "", "leave out the / at its end")
 	}
+	w.do("GET", "/v1/leader", "").problem(api.CodeNotFound, "", "/v1/cluster")
 	w.do("PUT", "/v1/lists/bob/entries/gh-12", `{"title":"a"}`).problem(api.CodeInvalid, "not_applied", "/v1/lists/{list}/keys/{key}")
 }
 

@@ -49,7 +49,7 @@ func (rs *routes) pathAdvice(r *http.Request) string {
 }
 
 const mainRoutes = "values are at " + valuePath + ", keys are at " + keyPath +
-	", to-dos are at /v1/lists/{list}/entries, and /docs describes all routes"
+	", to-dos are at /v1/lists/{list}/entries, /v1/cluster names the leader, and /docs describes all routes"
 
 // notFoundText returns the answer to an unknown route outside /v1. It is that of the book's server, unless the path only
 // lacks /v1 or is like those of other key-value servers.

@@ -96,7 +96,9 @@ const (
 
 const homeText = "todod keeps to-do lists on several machines. Open this address in a browser to see yours.\n\n" +
 	"Documentation of the API: /docs\nThe same for programs: /openapi.json\nYour lists: /v1/lists\n" +
-	"A to-do by its key, with PUT and GET: " + keyPath + "\n"
+	"A to-do by its key, with PUT and GET: " + keyPath + "\n" +
+	"A value by its key, with PUT and GET: " + valuePath + "\n" +
+	"The leader and the other nodes: /v1/cluster\n"
 
 // getHome sends the web page to browsers, which ask for text/html, and text to all other clients.
 func getHome(req *request) error {

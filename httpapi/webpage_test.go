@@ -35,6 +35,7 @@ func TestHome(t *testing.T) {
 	for _, accept := range []string{"Accept: */*", "Accept: application/json"} {
 		w.do("GET", "/", "", accept).want(200, strings.TrimSuffix(homeText, "\n")).has("Content-Type", "text/plain; charset=utf-8").has("Vary", "Accept")
 	}
+	w.do("GET", "/", "").contains("/v1/lists/{list}/values/{key}").contains("/v1/cluster")
 	w.do("HEAD", "/", "").want(200, "")
 	w.do("POST", "/", "").line(404, "not found")
 	w.do("GET", "/index.html", "").line(404, "not found")

@@ -100,6 +100,9 @@ func TestE2ECannotStart(t *testing.T) {
 	if _, _, code := command(t, "frobnicate"); code != 2 {
 		t.Errorf("an unknown command: exit code %d, want 2", code)
 	}
+	if _, stderr, _ := command(t, "leader"); !strings.Contains(stderr, "did you mean status?") {
+		t.Errorf("todod leader printed %q, want it to suggest only status", stderr)
+	}
 	if _, _, code := command(t, "status", "--server", freeAddr(t), "--timeout", "1s"); code != 5 {
 		t.Errorf("an unreachable node: exit code %d, want 5", code)
 	}
