@@ -169,12 +169,36 @@ func checkLine(t *testing.T, out string, i int, line, want string) {
 	}
 }
 
-// make run works, and so does each command that it prints.
+// A flag would override the address in the environment, or the one that todod setup has stored.
+func TestMakeRunPassesNoDefaultAddress(t *testing.T) {
+	need.Programs(t, "make")
+	commands := mustRun(t, "../..", "env", "TODOD_HTTP=127.0.0.1:5555", "make", "--dry-run", "run")
+	if strings.Contains(commands, "--http") || !strings.Contains(commands, "http://127.0.0.1:5555/") {
+		t.Errorf("want make run to print the address of TODOD_HTTP, and to pass no --http:\n%s", commands)
+	}
+}
+
+func TestMakeFormatFormatsGo(t *testing.T) {
+	need.Programs(t, "make")
+	makefile, err := filepath.Abs("../../Makefile")
+	if err != nil {
+		t.Fatal(err)
+	}
+	dir := t.TempDir()
+	mustRun(t, dir, "sh", "-c", "mkdir -p cmd deploy fsm httpapi/page server && echo 'package   fsm' >fsm/a.go")
+
+	mustRun(t, dir, "make", "-f", makefile, "format", "BIOME=true")
+	if got := mustRun(t, dir, "cat", "fsm/a.go"); got != "package fsm\n" {
+		t.Errorf("make format left %q, want one space", got)
+	}
+}
+
+// make run serves at the address in HTTP, and each command that it prints works.
 func TestMakeRun(t *testing.T) {
 	needCurl(t)
 	need.Programs(t, "make")
 	addr := freeAddr(t)
-	env := []string{"TODOD_HTTP=" + addr, "TODOD_RAFT=" + freeAddr(t), "TODOD_DATA=" + filepath.Join(t.TempDir(), "data")}
+	env := []string{"TODOD_HTTP=" + freeAddr(t), "TODOD_RAFT=" + freeAddr(t), "TODOD_DATA=" + filepath.Join(t.TempDir(), "data")}
 	top, err := filepath.Abs("../..")
 	if err != nil {
 		t.Fatal(err)
@@ -184,7 +208,7 @@ func TestMakeRun(t *testing.T) {
 	cgo := "CGO_ENABLED=" + strings.TrimSpace(mustRun(t, top, "go", "env", "CGO_ENABLED"))
 	flags := "GOFLAGS=" + strings.TrimSpace(mustRun(t, top, "go", "env", "GOFLAGS"))
 	mustRun(t, top, "make", "build", cgo, flags) // with an empty build cache, this takes longer than waitReady waits
-	r := start(t, env, top, "make", "--no-print-directory", "run", cgo, flags)
+	r := start(t, env, top, "make", "--no-print-directory", "run", "HTTP="+addr, cgo, flags)
 	waitReady(t, addr)
 	tried := 0
 	for line := range strings.Lines(r.output()) {

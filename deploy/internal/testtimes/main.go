@@ -1,7 +1,8 @@
 // Command testtimes runs a go test command, and appends the duration of each test to a file. It prints what go test prints
-// without -v, and the number of finished tests every 30 s. It exits with 1 if the command fails.
+// without -v, and the number of finished tests every 30 s. Its last line counts the passed, failed and skipped tests.
+// It exits with 1 if the command fails.
 //
-//	go run ./deploy/internal/testtimes FILE LABEL go test ./...
+//	go run ./deploy/internal/testtimes FILE LABEL [WRAPPER] go test ./...
 //
 // Each line of the file has the seconds, the label, the package and the name of a test.
 package main
@@ -30,7 +31,8 @@ func main() {
 }
 
 func run(args []string) error {
-	if len(args) < 4 {
+	goAt := slices.Index(args, "go")
+	if goAt < 2 || goAt == len(args)-1 {
 		return errors.New("give a file, a label and a go test command")
 	}
 	times, err := os.OpenFile(args[0], os.O_WRONLY|os.O_APPEND|os.O_CREATE, 0o644)
@@ -39,7 +41,8 @@ func run(args []string) error {
 	}
 	defer times.Close()
 
-	cmd := exec.Command(args[2], slices.Insert(args[3:], 1, "-json")...)
+	args = slices.Insert(args, goAt+2, "-json") // after "go test"
+	cmd := exec.Command(args[2], args[3:]...)
 	cmd.Stderr = os.Stderr
 	events, err := cmd.StdoutPipe()
 	if err != nil {
@@ -52,8 +55,9 @@ func run(args []string) error {
 	var finished atomic.Int64
 	done := make(chan struct{})
 	go printProgress(os.Stdout, &finished, done)
-	report(events, os.Stdout, times, args[1], &finished)
+	total := report(events, os.Stdout, times, args[1], &finished)
 	close(done)
+	fmt.Printf("\n%d passed, %d failed, %d skipped\n", total.passed, total.failed, total.skipped)
 	return cmd.Wait()
 }
 
@@ -80,6 +84,36 @@ type event struct {
 	Output  string
 }
 
+// tally counts the results of top-level tests.
+type tally struct {
+	passed, failed, skipped int
+	failedPackages          []string // those with a failure that was counted
+}
+
+// count adds the result that an event reports, if any. A package that fails without a failed test counts as one failure,
+// so that a build error or a timeout never gives "0 failed".
+func (t *tally) count(e event) {
+	switch {
+	case strings.Contains(e.Test, "/"): // a subtest
+	case e.Test == "": // a package
+		if e.Action == "fail" && !slices.Contains(t.failedPackages, e.Package) {
+			t.failed++
+		}
+	case e.Action == "pass":
+		t.passed++
+	case e.Action == "skip":
+		t.skipped++
+	case e.Action == "fail":
+		t.failed++
+		t.failedPackages = append(t.failedPackages, e.Package)
+	}
+}
+
+// isNoise reports whether a line of a package's output tells the reader nothing.
+func isNoise(line string) bool {
+	return line == "PASS\n" || strings.HasSuffix(line, "[no test files]\n")
+}
+
 // runningTest is a top-level test together with its subtests.
 type runningTest struct {
 	seconds  float64
@@ -97,20 +131,22 @@ func (t *runningTest) countSubtest(e event) {
 	}
 }
 
-// report reads the events of go test. It prints the output of packages and of failed tests, and records the durations.
-// A duration includes the sum of the parallel subtests, but not their wait for a turn.
-func report(events io.Reader, out, times io.Writer, label string, finished *atomic.Int64) {
+// report reads the events of go test. It prints the output of packages and of failed tests, records the durations,
+// and returns the count of results. A duration includes the sum of the parallel subtests, but not their wait for a turn.
+func report(events io.Reader, out, times io.Writer, label string, finished *atomic.Int64) tally {
+	var total tally
 	running := map[[2]string]*runningTest{}
 	for lines := bufio.NewReader(events); ; {
 		line, err := lines.ReadBytes('\n')
 		if err != nil {
-			return
+			return total
 		}
 		var e event
 		if json.Unmarshal(line, &e) != nil {
 			fmt.Fprint(out, string(line))
 			continue
 		}
+		total.count(e)
 
 		name, _, isSubtest := strings.Cut(e.Test, "/")
 		key := [2]string{e.Package, name}
@@ -124,7 +160,7 @@ func report(events io.Reader, out, times io.Writer, label string, finished *atom
 					fmt.Fprint(out, test.output.String())
 				}
 			}
-		case name == "" && e.Output != "PASS\n":
+		case name == "" && !isNoise(e.Output):
 			fmt.Fprint(out, e.Output)
 		case name == "":
 		case e.Action == "output" && !strings.HasPrefix(e.Output, "=== "):

@@ -52,3 +52,28 @@ func TestProgress(t *testing.T) {
 		}
 	})
 }
+
+func TestTally(t *testing.T) {
+	const events = `{"Action":"output","Package":"empty","Output":"?   \tempty\t[no test files]\n"}
+{"Action":"skip","Package":"empty"}
+{"Action":"pass","Package":"good","Test":"TestA/x"}
+{"Action":"pass","Package":"good","Test":"TestA"}
+{"Action":"pass","Package":"good","Test":"TestB"}
+{"Action":"skip","Package":"good","Test":"TestC"}
+{"Action":"pass","Package":"good"}
+{"Action":"fail","Package":"bad","Test":"TestA/x"}
+{"Action":"fail","Package":"bad","Test":"TestA"}
+{"Action":"fail","Package":"bad","Test":"TestB"}
+{"Action":"fail","Package":"bad"}
+{"Action":"fail","Package":"unbuilt","FailedBuild":"unbuilt"}
+   1 without root
+`
+	var out, times strings.Builder
+	got := report(strings.NewReader(events), &out, &times, "test", new(atomic.Int64))
+	if got.passed != 2 || got.failed != 3 || got.skipped != 1 {
+		t.Errorf("got %+v, want 2 passed, 3 failed and 1 skipped", got)
+	}
+	if want := "   1 without root\n"; out.String() != want {
+		t.Errorf("got the output %q, want %q", out.String(), want)
+	}
+}
