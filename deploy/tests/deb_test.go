@@ -27,6 +27,7 @@ func TestDebianPackage_Slow(t *testing.T) {
 	}
 	mustRun(t, out, "tar", "-xf", archive+".tar.gz")
 	wantInstalled(t, filepath.Join(out, archive), "1.2-rc1")
+	wantUninstalled(t, filepath.Join(out, archive))
 	for _, dir := range []string{"updates", "info"} {
 		if err := os.MkdirAll(filepath.Join(root, "var/lib/dpkg", dir), 0o755); err != nil {
 			t.Fatal(err)

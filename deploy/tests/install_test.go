@@ -31,6 +31,25 @@ func wantInstalled(t *testing.T, prefix, version string) {
 	}
 }
 
+// wantUninstalled runs the manual's lines that remove todod from /usr/local on another prefix. No file may be left there.
+func wantUninstalled(t *testing.T, prefix string) {
+	t.Helper()
+	manual, err := os.ReadFile("../docs/install.md")
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	// The pattern admits no other absolute path, so nothing outside the prefix is removed.
+	removal := regexp.MustCompile(`(?m)^    sudo (rm (?:-rf? )?)/usr/local/(\S+)$`)
+	for _, match := range removal.FindAllStringSubmatch(string(manual), -1) {
+		command, paths := match[1], match[2]
+		mustRun(t, prefix, "bash", "-c", command+"./"+paths)
+	}
+	if left := mustRun(t, prefix, "find", ".", "-type", "f"); left != "" {
+		t.Errorf("uninstalling as the manual says leaves these files:\n%s", left)
+	}
+}
+
 // Under sudo, make installs the programs that the user has built, and root's PATH often lacks Go.
 func TestMakeInstallNeedsNoGo(t *testing.T) {
 	install := exec.Command(need.Program(t, "make"), "--dry-run", "install", "SUDO_USER=ann")
