@@ -84,6 +84,9 @@ type ImportOptions struct {
 	// DefaultReminder gives the caller's default reminder to added entries that have a coming time and no reminder, unless the
 	// file is an export of todod. Nodes before release 0.6.0 refuse it.
 	DefaultReminder bool
+	// MediaType is the file's Content-Type, or "". With text/csv, check boxes below a heading such as "Title" are read as a
+	// table of one column, and not as a checklist.
+	MediaType string
 }
 
 // Import imports a file into a list. If format is "", the node detects it. If a node fails, the client resends the file to the
@@ -112,7 +115,7 @@ func (c *Client) importFile(
 	}
 
 	r := call{method: http.MethodPost, path: path, query: q, idempotent: true,
-		header: http.Header{"Content-Type": {"application/octet-stream"}, "Idempotency-Key": {key}}}
+		header: http.Header{"Content-Type": {cmp.Or(opt.MediaType, "application/octet-stream")}, "Idempotency-Key": {key}}}
 	set(r.query, "format", format)
 	set(r.query, "date_order", opt.Order)
 	set(r.query, "tz", opt.TZ)

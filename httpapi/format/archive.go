@@ -120,6 +120,7 @@ func filesOf(archive *zip.Reader, job *importjob.Job) (all []member, err error) 
 				return nil, err
 			}
 			m.decode = func(outer *intake.Source, opt Options, take yieldFunc) error {
+				opt.LabelledCSV = ext == ".csv"
 				return withMember(f, job, func(r io.Reader) error { return decodeMember(r, outer, opt, take) })
 			}
 		}

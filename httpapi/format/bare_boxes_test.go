@@ -4,6 +4,8 @@ import "testing"
 
 const bareBoxes = "[ ] Oil the hinge\n[x] Buy screws\n"
 
+const boxRemark = "its check box stays in the title.*--format markdown"
+
 func TestCheckBoxesWithoutADash(t *testing.T) {
 	const read = "Oil the hinge / x Buy screws"
 	checkExamples(t, []example{
@@ -33,11 +35,17 @@ func TestCheckBoxesWithoutADash(t *testing.T) {
 func TestBareCheckBoxesLeaveOtherFilesAlone(t *testing.T) {
 	checkExamples(t, []example{
 		{bareBoxes + "Call Ann\nPay the rent\n", "", "", "plain text"},
-		{bareBoxes, Todo, "[ ] Oil the hinge / [x] Buy screws", ""},
-		{"Title\n" + bareBoxes, "", "[ ] Oil the hinge / [x] Buy screws", ""},
-		{"Title\n" + bareBoxes, CSV, "[ ] Oil the hinge / [x] Buy screws", ""},
-		{"Sache\n" + bareBoxes, "Sache=title", "[ ] Oil the hinge / [x] Buy screws", ""},
-		{"Title,Priority\n[ ] Oil,1\n[x] Buy,2\n", "", "[ ] Oil (1) / [x] Buy (2)", ""},
+		{"(A) Call Ann\n[x] Buy screws\n", "", "", "plain text"},
+		{"Mend the door +house\n  [ ] Oil\n  [x] Buy\n", "", "", "plain text"},
+		{"Door\n  [ ] Oil\n  [x] Buy\n  [x] Paint\nCall Ann\nPay the rent\n", "", "", "plain text"},
+		{"Title\nCall Ann\n[x] Buy\n", "", "Call Ann / [x] Buy", boxRemark},
+		{"Title,Priority\n[ ] Oil,1\n[x] Buy\n", "", "[ ] Oil (1) / [x] Buy", boxRemark},
+		{"Title, Priority\n[ ] Oil, 1\n[x] Buy\n", "", "[ ] Oil (1) / [x] Buy", boxRemark},
+		{zipOf("a.CSV", "Title\n"+bareBoxes), "", "[ ] Oil the hinge / [x] Buy screws", boxRemark},
+		{bareBoxes, Todo, "[ ] Oil the hinge / [x] Buy screws", boxRemark},
+		{"Title\n" + bareBoxes, CSV, "[ ] Oil the hinge / [x] Buy screws", boxRemark},
+		{"Sache\n" + bareBoxes, "Sache=title", "[ ] Oil the hinge / [x] Buy screws", boxRemark},
+		{"Title,Priority\n[ ] Oil,1\n[x] Buy,2\n", "", "[ ] Oil (1) / [x] Buy (2)", boxRemark},
 		{"[ ]\tTitle\n[ ]\tOil\n[ ]\tBuy\n", "", "Oil / Buy", "line 1: columns .* left out"},
 		{"[x] Paid | Task\n[ ] | Oil\n[ ] | Buy\n", "", "Oil / Buy", "line 1: columns .* left out"},
 	})
@@ -49,5 +57,46 @@ func TestBareCheckBoxBelowATodoIsANote(t *testing.T) {
 		if len(got.entries) != 1 || got.entries[0].Notes != "[x] Buy screws" {
 			t.Errorf("below %q: got the to-dos %q, want one with the box in its notes", parent, got.todos)
 		}
+	}
+}
+
+func TestCheckBoxesBelowAnyHeading(t *testing.T) {
+	const named = "^line 1: the text .* is no to-do and was left out\n$"
+	headings := []string{"TODO", "To do:", "Tasks", "Chores", "Title", "Aufgaben", "Shopping", "Tasks, Monday", "2031-01-06 Monday"}
+	for _, heading := range headings {
+		checkExamples(t, []example{
+			{heading + "\n[ ] Buy milk, eggs and rice\n[x] Call the bank\n", "", "Buy milk, eggs and rice / x Call the bank", named},
+			{heading + "\r\n\r\n[x] Call the bank", "", "x Call the bank", named},
+			{heading + "\n\t[ ] Oil\n\t[x] Buy\n", "", "Oil / x Buy", named},
+		})
+	}
+	checkExamples(t, []example{
+		{"# TODO\n" + bareBoxes, "", "Oil the hinge #TODO / x Buy screws #TODO", ""},
+		{"Tasks, notes\n" + bareBoxes, "", "Oil the hinge / x Buy screws", named},
+		{"TODO\n[ ] Milk, eggs\n[x] Tea, jam\n", "", "Milk, eggs / x Tea, jam", named},
+		{"Kitchen\n  [x] Mop\nGarden\n  [ ] Mow\n", "", "x Mop / Mow", `"Kitchen" is no to-do.*"Garden" is no to-do`},
+		{"TODO\nKitchen\n  [x] Mop\n", "", "x Mop", `"TODO" is no to-do.*"Kitchen" is no to-do`},
+		{zipOf("a.md", "TODO\n[x] Mop\n"), "", "x Mop", `"TODO" is no to-do`},
+	})
+}
+
+func TestCheckBoxesWithoutASpace(t *testing.T) {
+	const boxes = "[x]Wash\n[ ]Dry\n[]2 towels\n- [X]Ölen\n"
+	checkExamples(t, []example{
+		{boxes, "markdown", "x Wash / Dry / 2 towels / x Ölen", ""},
+		{boxes, "", "", "plain text with check boxes.*--format markdown"},
+		{boxes, CSV, "", "no column clearly holds the titles.*--format markdown"},
+		{"[x]Wash\n", Todo, "[x]Wash", boxRemark},
+		{"- [x] Wash\n", Todo, "- [x] Wash", boxRemark},
+		{"TODO\n[x]Wash\n", "", "[x]Wash", boxRemark},
+	})
+}
+
+func TestLinksAreNoCheckBoxes(t *testing.T) {
+	for _, link := range []string{"[x](a.html)", "- [X](a.html)", "[](a.html)", "[x][1]", "[x]:a.html", "[X]'s site", "[X], a site"} {
+		checkExamples(t, []example{
+			{link, "markdown", "", "is no to-do"},
+			{link, Todo, link, ""},
+		})
 	}
 }

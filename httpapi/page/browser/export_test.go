@@ -47,4 +47,12 @@ func TestListMovesWithItsPhotos(t *testing.T) {
 	b.waitText(".import", "Choose a file")
 	b.dropFile("old.md", "- [-] Paint\n- [-] Mow\n- [-] Sweep\n")
 	b.waitText(".summary", "line 1 · line 2 · line 3 (3 times)")
+
+	// The name of the file tells a checklist from a table of one column.
+	for name, remark := range map[string]string{"typed.txt": "is no to-do", "typed.csv": "its check box stays in the title"} {
+		b.visit("/settings/import")
+		b.waitText(".import", "Choose a file")
+		b.dropFile(name, "TODO\n[x] Call the bank\n")
+		b.waitText(".summary", remark)
+	}
 }

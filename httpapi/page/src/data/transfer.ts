@@ -89,6 +89,7 @@ export async function upload(
   onProgress?: (p: ImportProgress) => void,
 ): Promise<ImportResult> {
   const key = newKey();
+  const mediaType = /\.csv$/i.test(file.name) ? "text/csv" : "application/octet-stream";
   let running = true;
   const poll = async () => {
     if (!running) return;
@@ -102,7 +103,7 @@ export async function upload(
     const reply = await fetchFile(
       path,
       { method: "POST", body: file, signal },
-      { "Content-Type": "application/octet-stream", "Idempotency-Key": key },
+      { "Content-Type": mediaType, "Idempotency-Key": key },
     );
     if (reply.ok) return { report: await reply.json() };
     const problem = await problemOf(reply);
