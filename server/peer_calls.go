@@ -32,6 +32,9 @@ func (n *Node) handleCall(from peer.Identity, kind uint8, body []byte, reply fun
 	case calls.Member:
 		m, _, _ := n.lookUpMember(string(body))
 		reply(calls.JSON(memberAnswer{Member: m, Promoted: g.Promoted(m), Votes: slices.Contains(g.VoterIDs(), m.ID)}))
+	case calls.OldCopy:
+		g.oldCopies.note(from)
+		reply(nil)
 	case calls.Removed:
 		n.onRemovalReport(from.Node)
 		for _, id := range n.otherVoters() { // their refusals confirm the removal

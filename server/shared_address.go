@@ -46,7 +46,7 @@ func (n *Node) ShouldServe(ctx context.Context, shared string) error {
 	if !g.awaitFirstSearch(ctx) {
 		return nodeerr.As(ctx.Err())
 	}
-	if err := n.Ready(); err != nil && (g.CheckDisk() != nil || g.successor() != nil || g.othersAreReady(ctx)) {
+	if err := n.Ready(); err != nil && (g.CheckDisk() != nil || g.yields() || g.othersAreReady(ctx)) {
 		return err
 	}
 	return nil

@@ -78,7 +78,8 @@ func newRollback(seed uint64) rollback {
 	return story
 }
 
-// TestRollbacks_Slow runs random stories with copies of a folder. It takes the settings of TestSimulator, and checks these rules:
+// TestRollbacks_Slow runs random stories with copies of a folder: a rollback and a growth for each seed.
+// It takes the settings of TestSimulator, and checks these rules:
 //
 //   - No two machines share a member.
 //   - No acknowledged write is lost. In each story, a running member has seen the original go further than the copy.
@@ -95,6 +96,7 @@ func TestRollbacks_Slow(t *testing.T) {
 			return
 		}
 		t.Run(fmt.Sprint(seed+n), newRollback(seed+n).run)
+		t.Run(fmt.Sprint(seed+n, " growth"), newGrowth(seed+n).run)
 	}
 }
 

@@ -53,6 +53,9 @@ type State struct {
 	Predecessors []Predecessor `json:"predecessors,omitempty"`
 	// Successors are the members that this node has met as recovered clusters.
 	Successors []Successor `json:"successors,omitempty"`
+	// OlderThan is set once a sole voter has found that this folder is an old copy. It is the ID of a member with more log entries.
+	// The node does not start until a recovery clears it.
+	OlderThan string `json:"older_than,omitempty"`
 }
 
 // Predecessor is a cluster that this node left by a recovery.
@@ -75,6 +78,7 @@ const maxPredecessors = 8
 // and Peers change.
 func (s *State) LeaveCluster() {
 	s.Successors = nil
+	s.OlderThan = ""
 	if s.Next == "" {
 		s.Predecessors = nil
 	} else if s.Next != s.Group && s.Group != "" {

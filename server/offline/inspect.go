@@ -29,6 +29,7 @@ type Info struct {
 	Lost              Loss
 	LostFiles         []string // describes each attached file that a recovery gives up
 	HoldsLostWrites   bool     // the folder is fenced, because it has writes that its cluster has lost
+	OlderThan         string   // see datadir.State
 
 	old             *fsm.Format0 // nil for later formats
 	entries         []*raft.Log  // those after the replica's last one
@@ -83,6 +84,7 @@ func inspect(f stoppedNode) (s *Info, err error) {
 	s = &Info{ID: f.ID, Group: f.Group, Folder: f.State.Folder, Phase: f.Phase, NonVoter: f.NonVoter,
 		damage: f.identityDamage(), unreadable: f.unreadable, knowsPeers: len(f.Peers)+len(f.Targets) > 0}
 	s.HoldsLostWrites = f.HoldsLostWrites()
+	s.OlderThan = f.OlderThan
 	if s.Interrupted() {
 		return s, nil
 	}

@@ -35,6 +35,8 @@ const (
 	SignIn      = 17 // counts a sign-in with a password; for the leader
 	Silent      = 18 // asks whether the peer finds the leader silent
 	Repair      = 19 // returns the progress of a peer that downloads a replica, as text
+	EntryHash   = 20 // returns the hash of an entry of the peer's log
+	OldCopy     = 21 // tells the peer that this node stops as an old copy
 )
 
 const (

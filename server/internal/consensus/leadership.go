@@ -81,7 +81,7 @@ func (g *Group) endLeadership(l *Leadership) {
 // that command reaches every state machine, so reads can wait for the commit index to be applied.
 func (l *Leadership) run() {
 	g := l.g
-	if !l.awaitClocks() {
+	if !l.awaitClocks() || !g.mayTakeOffice(l.ctx) {
 		return
 	}
 	g.cfg.BeforeLeading(l.ctx)

@@ -27,6 +27,8 @@ type Report struct {
 	// member, with spaces between them. A slice would keep programs from comparing two Members.
 	Successor *datadir.Successor `json:"successor,omitempty"`
 	OldNodes  string             `json:"old,omitempty"`
+	// OldCopies are the IDs of the members that the member has found to run on an old copy, with spaces between them.
+	OldCopies string `json:"copies,omitempty"`
 	// DNSCommand says that the member runs with --dns-command.
 	DNSCommand bool `json:"dns,omitempty"`
 	// Targets is "private" if the member runs with --private-targets, and else "public".

@@ -1,0 +1,133 @@
+package server
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+	"sync"
+
+	"todod/server/datadir"
+	"todod/server/internal/tick"
+	"todod/server/joining"
+	"todod/server/peer"
+)
+
+// problemOldCopy is the kind of the problem of an old copy. It has no alert of its own, because the node counts as down.
+const problemOldCopy = "old_copy"
+
+// oldCopies is what a member knows about the old copies of other members. It is never stored.
+type oldCopies struct {
+	found    sync.Map // node ID -> the peer.Identity of the copy's process
+	claiming sync.Map // has the IDs of the nodes to which a claim is under way
+}
+
+// note records that a process runs on an old copy.
+func (o *oldCopies) note(process peer.Identity) { o.found.Store(process.Node, process) }
+
+// heard forgets the old copy of a member once another process answers as that member.
+func (o *oldCopies) heard(process peer.Identity) {
+	value, found := o.found.Load(process.Node)
+	if !found {
+		return
+	}
+	if copied := value.(peer.Identity); copied.Boot != process.Boot || copied.Folder != process.Folder {
+		o.found.Delete(process.Node)
+	}
+}
+
+// ids returns the sorted IDs of the members that have last run on an old copy.
+func (o *oldCopies) ids() (ids []string) {
+	for id := range o.found.Range {
+		ids = append(ids, id.(string))
+	}
+	slices.Sort(ids)
+	return ids
+}
+
+// admitOrClaim is admit, and follows up on the refusal of a peer that may be an old copy.
+func (n *Node) admitOrClaim(ctx context.Context, p peer.Identity, inbound bool) *peer.Refused {
+	refused := n.admit(ctx, p, inbound)
+	g := n.group()
+	if refused == nil || g == nil {
+		return refused
+	}
+
+	if refused.Reason == peer.Older {
+		g.oldCopies.note(p)
+	}
+	// An image has a removed key if its node was replaced since. A peer that calls learns of the refusal by itself.
+	mayBeImage := refused.Reason == peer.Older || refused.Reason == peer.Removed
+	if mayBeImage && !inbound {
+		n.sendClaim(p)
+	}
+	return refused
+}
+
+// sendClaim tells a process that has answered in place of a member that this node belongs to its cluster. It does not block, and
+// sends each member at most one claim in pingEvery.
+func (n *Node) sendClaim(to peer.Identity) {
+	g := n.group()
+	member, known := n.otherMembers()[to.Node]
+	if g == nil || !known {
+		return
+	}
+	if _, busy := g.oldCopies.claiming.LoadOrStore(to.Node, true); busy {
+		return
+	}
+
+	g.Go(func() {
+		defer g.oldCopies.claiming.Delete(to.Node)
+		ctx, cancel := context.WithTimeout(g.ctx, downAfter)
+		defer cancel()
+		if joining.Asker(n.port.Ask).Claim(ctx, member.Raft, to, g.claimSecret(), g.majorityNeeds(to.Node)) {
+			g.oldCopies.note(to)
+		}
+		tick.Wait(g.ctx, pingEvery)
+	})
+}
+
+// majorityNeeds reports whether a member is one of at most two voters.
+func (g *group) majorityNeeds(id string) bool {
+	voters := g.VoterIDs()
+	return len(voters) <= 2 && slices.Contains(voters, id)
+}
+
+// oldCopyProblems describes this node if it yields as an old copy, and else the silent members that any member has found to be one.
+func (g *group) oldCopyProblems() (problems []Problem) {
+	self := g.node.id
+	if claim := g.currentClaim(); claim != nil {
+		problem := oldCopyProblem(self, claim.explain(self))
+		problem.StopsWrites = true
+		return []Problem{problem}
+	}
+
+	found := g.oldCopies.ids()
+	for _, notes := range g.LiveNotes() {
+		found = append(found, strings.Fields(notes.Report.OldCopies)...)
+	}
+	for _, id := range g.MemberIDs() {
+		if id != self && !g.Alive(id) && slices.Contains(found, id) {
+			advice := oldCopyAdvice(id, "on "+id, self, g.majorityNeeds(id))
+			problems = append(problems, oldCopyProblem(id, "The data folder of its last start lacks writes of the cluster. "+advice))
+		}
+	}
+	return problems
+}
+
+func oldCopyProblem(id, detail string) Problem {
+	return Problem{Kind: problemOldCopy, Node: id, Text: id + " runs on an old copy", Detail: detail, Unfit: true}
+}
+
+// oldCopyAdvice returns the steps that bring back the node old, given the member good. atOld is "here" or such as "on n1".
+// A copy may have acknowledged writes before it was noticed, so the steps begin with a backup.
+func oldCopyAdvice(old, atOld, good string, noMajority bool) string {
+	first := fmt.Sprintf("If %[1]s still runs, save any writes that only it has with 'todod backup FILE' %[2]s. "+
+		"Then start %[1]s from its newest folder, if that still exists. ", old, atOld)
+	if noMajority {
+		return first + "Otherwise no leader can be elected, so " + datadir.RecoverFromAdvice(good, atOld) + "."
+	}
+	return first + fmt.Sprintf("Otherwise run 'todod token --replace %[1]s' on %[3]s. Once you have the token, stop %[1]s, "+
+		"run 'todod reset' %[2]s, start it, and run 'todod join TOKEN' %[2]s. "+
+		"If the other nodes cannot elect a leader, see 'todod recover --help' instead.", old, atOld, good)
+}

@@ -1,0 +1,291 @@
+package server
+
+import (
+	"context"
+	"crypto/tls"
+	"os"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"todod/fsm"
+	"todod/server/joining"
+	"todod/server/nodeerr"
+	"todod/server/nodekey"
+	"todod/server/peer"
+)
+
+// claimant is a caller that claims to be n2 in the cluster of n1.
+type claimant struct {
+	key            tls.Certificate
+	folder, secret string
+	binding        []byte // of another connection, if the proof is replayed
+}
+
+// claimantOf returns what the disk of a node holds.
+func (s *sim) claimantOf(id string) claimant {
+	s.await("the key for Web Push", func() bool { return s.groupOf(id).claimSecret() != "" })
+	n := s.node(id)
+	return claimant{key: n.folder.Key, folder: n.identity().Folder, secret: n.group().claimSecret()}
+}
+
+// newClaimant returns a caller with a key that no cluster knows.
+func (s *sim) newClaimant(secret string) claimant {
+	file, err := nodekey.New()
+	if err != nil {
+		s.t.Fatal(err)
+	}
+	key, folder, err := nodekey.Parse(file)
+	if err != nil {
+		s.t.Fatal(err)
+	}
+	return claimant{key: key, folder: folder, secret: secret}
+}
+
+// claim sends a claim to n1, and reports whether n1 yields to it.
+func (s *sim) claim(c claimant) bool {
+	called := s.node("n1").identity()
+	cfg := peer.Config{Key: c.key, Lookup: s.net.lookup, Dial: s.dialFrom("caller:70"),
+		Self: func() peer.Identity { return peer.Identity{Group: called.Group, Node: "n2", Folder: c.folder} }}
+
+	ask := func(ctx context.Context, addr string, question func([]byte) string) (peer.Identity, string, []byte, error) {
+		who, answer, binding, err := peer.Ask(ctx, &cfg, addr, func(binding []byte) string {
+			if c.binding != nil {
+				return question(c.binding)
+			}
+			return question(binding)
+		})
+		if err != nil {
+			s.t.Fatalf("the claim did not arrive: %v", err)
+		}
+		return who, answer, binding, nil
+	}
+	return joining.Asker(ask).Claim(s.t.Context(), "n1:70", called, c.secret, false)
+}
+
+// withPair runs a test on the voter n1 and the non-voter n2.
+func withPair(t *testing.T, test func(*sim)) {
+	withCluster(t, 1, func(_ *testing.T, s *sim) {
+		s.mustAdd("n1", 1)
+		s.joinByToken("n2", true)
+		time.Sleep(2 * pingEvery)
+		test(s)
+	})
+}
+
+// wantKeepsWriting checks that a node takes writes while its callers have time for several attempts.
+func (s *sim) wantKeepsWriting(id string) {
+	s.t.Helper()
+	for range 6 {
+		s.mustAdd(id, 1)
+		time.Sleep(pingEvery)
+	}
+}
+
+func (s *sim) wantNoError(err error) {
+	s.t.Helper()
+	if err != nil {
+		s.t.Fatal(err)
+	}
+}
+
+// Each case leaves n1 as a healthy single node while n2 is off. Then n2 returns, and another caller claims with what n2 holds.
+func TestNoCallerStopsAHealthySingleNode(t *testing.T) {
+	remove := func(s *sim) { s.wantNoError(s.node("n1").RemoveMember(s.t.Context(), "n2")) }
+	for name, prepare := range map[string]func(s *sim, n2 claimant) claimant{
+		"a stranger": func(s *sim, _ claimant) claimant {
+			remove(s)
+			return s.newClaimant("")
+		},
+		"a proof from another connection": func(s *sim, n2 claimant) claimant {
+			remove(s)
+			caller := s.newClaimant(n2.secret)
+			caller.binding = make([]byte, 32)
+			return caller
+		},
+		"a removed member, also after a restore": func(s *sim, n2 claimant) claimant {
+			backup := s.backup("n1")
+			remove(s)
+			_, err := s.restore("n1", backup, false)
+			s.wantNoError(err)
+			return n2
+		},
+		"a stolen member with a new key": func(s *sim, n2 claimant) claimant {
+			s.wantNoError(s.node("n1").RemoveStolen(s.t.Context(), "n2", fsm.Root))
+			if s.claim(s.newClaimant("")) {
+				s.t.Error("n1 yields to an empty secret before it has made a new one")
+			}
+			time.Sleep(pushKeyCheck)
+			return s.newClaimant(n2.secret)
+		},
+		"a member from before a recovery": func(s *sim, n2 claimant) claimant {
+			s.crash("n1")
+			s.recoverAs("n1", "n1")
+			return n2
+		},
+		"the cluster whose backup was restored": func(s *sim, n2 claimant) claimant {
+			backup := s.backup("n1")
+			s.crash("n1")
+			s.wantNoError(os.RemoveAll(s.data("n1")))
+			s.startAlone("n1")
+			_, err := s.restore("n1", backup, true)
+			s.wantNoError(err)
+			return n2
+		},
+		"a clone": func(s *sim, _ claimant) claimant {
+			remove(s)
+			return s.claimantOf("n1")
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			withPair(t, func(s *sim) {
+				n2 := s.claimantOf("n2")
+				s.crash("n2")
+				caller := prepare(s, n2)
+				s.mustStart("n2", nil)
+				s.wantKeepsWriting("n1")
+
+				if s.claim(caller) {
+					s.t.Error("n1 yields to the caller")
+				}
+				s.mustAdd("n1", 1)
+				if !s.claim(s.newClaimant(s.claimantOf("n1").secret)) {
+					s.t.Error("n1 ignores a true claim too, so this case shows nothing")
+				}
+			})
+		})
+	}
+}
+
+// A clone of a single node founds a cluster at another address, and is then switched off.
+func TestClusterOfACloneStopsNoOriginal(t *testing.T) {
+	withCluster(t, 1, func(t *testing.T, s *sim) {
+		s.wantKeepsWriting("n1")
+		copyTree(t, s.data("clone"), s.takeImage("n1"))
+		s.mustStart("clone", func(c *Config) { c.ID = "n1" })
+		s.awaitReady("clone")
+		s.wantNoError(s.startAlone("n2").JoinAsNonVoter(t.Context(), "clone:80"))
+		s.wantKeepsWriting("n1")
+		s.crash("clone")
+		s.wantKeepsWriting("n1")
+	})
+}
+
+func TestYieldingEndsWithTheCalls(t *testing.T) {
+	withCluster(t, 1, func(t *testing.T, s *sim) {
+		member := s.newClaimant(s.claimantOf("n1").secret)
+		s.claim(member)
+		s.wantYieldsAsOldCopy("n1")
+		time.Sleep(claimLasts + time.Millisecond)
+		s.mustAdd("n1", 1)
+
+		s.claim(member)
+		s.crash("n1")
+		s.mustStart("n1", nil)
+		if took := s.awaitWrite("n1"); took > 50*time.Millisecond {
+			t.Errorf("a single node took %v of virtual time for its first write, want no wait for a caller", took)
+		}
+	})
+}
+
+// The image returns after its node was replaced. A new node asks it to join, which would give it a peer.
+func TestImageOfAReplacedFounderYields(t *testing.T) {
+	withCluster(t, 1, func(_ *testing.T, s *sim) {
+		s.wantKeepsWriting("n1")
+		image := s.takeImage("n1")
+		s.joinByToken("n2", false)
+		s.joinByToken("n3", false)
+		token := s.discard("n1")
+		s.mustStart("n1", func(c *Config) { c.Join = []string{token} })
+		s.awaitVoter("n1")
+
+		s.crash("n1")
+		s.restoreImage("n1", image)
+		time.Sleep(downAfter)
+		s.mustStart("n4", func(c *Config) { c.Join = []string{"n1:80"} })
+		time.Sleep(2 * claimLasts)
+		s.wantYieldsAsOldCopy("n1")
+		s.crash("n1")
+	})
+}
+
+func TestIntactSoleVoterKeepsRunning(t *testing.T) {
+	withPair(t, func(s *sim) {
+		for _, id := range []string{"n1", "n2", "n1"} {
+			stop := s.load(2)
+			time.Sleep(20 * time.Millisecond)
+			s.crash(id)
+			stop()
+			s.mustStart(id, nil)
+			s.wantKeepsWriting("n1")
+		}
+
+		for _, id := range []string{"n2", "n1"} { // a repair brings a replica that is ahead of the node's own
+			s.crash(id)
+			s.wantNoError(os.WriteFile(s.replicaPath(id), []byte("no bolt file"), 0o600))
+			s.mustStart(id, nil)
+			s.awaitReady(id)
+			s.wantKeepsWriting("n1")
+		}
+
+		s.joinByToken("n3", false) // n2 gets entries of another leader
+		s.lead("n3")
+		s.mustAdd("n3", 3)
+		s.wantNoError(s.node("n1").RemoveMember(s.t.Context(), "n3"))
+		s.wantKeepsWriting("n1")
+	})
+}
+
+// Somebody wants the old state, and recovers the refused copy itself.
+func TestRecoveryLiftsTheVerdict(t *testing.T) {
+	withPair(t, func(s *sim) {
+		image := s.takeImage("n1")
+		inImage := s.acked
+		s.wantKeepsWriting("n1")
+		s.acked = inImage // the later writes are given up
+		s.crash("n1")
+		s.restoreImage("n1", image)
+		s.awaitRefusal(s.node("n1"), time.Second)
+		s.crash("n1")
+		s.crash("n2")
+		if _, err := s.start("n1", nil); err == nil || !strings.Contains(err.Error(), "'todod recover' on n2") {
+			s.t.Fatalf("a start without the member gave %v, want the advice to recover it", err)
+		}
+
+		s.recoverAs("n1", "n1")
+		s.mustStart("n2", nil)
+		s.wantKeepsWriting("n1")
+	})
+}
+
+// The copy overtakes the non-voter in the same term, and restarts before they meet. Only the hashes show the difference then.
+func TestOvertakenNonVoterKeepsItsFolder(t *testing.T) {
+	withPair(t, func(s *sim) {
+		s.markEvery = 10 * time.Second
+		image := s.takeImage("n1")
+		s.wantKeepsWriting("n1")
+		s.crash("n1")
+		s.crash("n2")
+		s.restoreImage("n1", image)
+		beforeRollback := s.acked
+		s.mustAdd("n1", 20)
+		s.crash("n1")
+		s.mustStart("n1", nil)
+		s.mustStart("n2", nil)
+
+		s.await("n2 to stop", func() bool { return s.node("n2").Err() != nil })
+		if why := s.node("n2").Err(); why.Code != nodeerr.ExitFenced || strings.Contains(why.Reason, "reset") {
+			s.t.Errorf("n2 exited with %d and %q, want 70 without the advice to reset it", why.Code, why)
+		}
+		s.crash("n2")
+		s.crash("n1")
+		s.recoverAs("n2", "n2")
+		titles, err := s.titles("n2", Linearizable)
+		s.wantNoError(err)
+		if len(titles) < len(beforeRollback) || !slices.Equal(titles[:len(beforeRollback)], beforeRollback) {
+			s.t.Errorf("the recovered n2 has %q, want %q first", titles, beforeRollback)
+		}
+		s.acked = titles // n2 has only some writes of the copy
+	})
+}

@@ -1,0 +1,106 @@
+package server
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"todod/fsm"
+	"todod/server/datadir"
+	"todod/server/joining"
+	"todod/server/nodeerr"
+	"todod/server/peer"
+)
+
+// An image from the time when a cluster had one node knows no peer that could refuse it. So the members call it with a
+// joining.Claim, and it yields as to a successor while they keep calling. It stores nothing, so a mistake ends with the calls.
+
+// claimLasts is how long a node yields after a claim. A member repeats its claim about every second.
+const claimLasts = 5 * time.Second
+
+// acceptedClaim is the last valid claim of a member that this node does not know.
+type acceptedClaim struct {
+	member     string
+	noMajority bool // see joining.Claim
+	at         time.Time
+}
+
+// acceptClaim makes a node without peers yield if an unknown member has proved its claim. It reports whether it has.
+func (g *group) acceptClaim(claim *joining.Claim, call peer.Question) bool {
+	n, caller := g.node, call.From
+	if g.Leadership() == nil || !n.hasNoPeers() {
+		return false
+	}
+	if caller.Group != n.clusterName() || datadir.CheckID(caller.Node) != nil || g.hasKnownKey(caller) {
+		return false
+	}
+	if !claim.Proves(g.claimSecret(), n.identity(), call.Binding) {
+		return false
+	}
+
+	accepted := &acceptedClaim{member: caller.Node, noMajority: claim.NoMajority, at: time.Now()}
+	if g.currentClaim() == nil {
+		n.log.Error("this node runs on an old copy of its data folder, so it refuses writes",
+			"peer", caller.Node, "next", accepted.explain(n.id))
+	}
+	g.claim.Store(accepted)
+	return true
+}
+
+// hasKnownKey reports whether a caller has this node's own key, or that of a present or former member.
+func (g *group) hasKnownKey(caller peer.Identity) bool {
+	state := g.node.folder.Current()
+	leftByRecovery := slices.ContainsFunc(state.Predecessors, func(p datadir.Predecessor) bool {
+		return p.Members[caller.Node].Folder == caller.Folder
+	})
+	if leftByRecovery || caller.Folder == state.Folder {
+		return true
+	}
+
+	id, removed := "", false
+	err := g.replica.Read(func(v *fsm.View) { id, removed = v.Removed(caller.Folder) })
+	return err != nil || removed || id != ""
+}
+
+// claimSecret returns the secret that proves a claim, or "". It is the key for Web Push, which every cluster makes at its first
+// start. Backups omit it, and 'todod remove --stolen' replaces it.
+func (g *group) claimSecret() string {
+	var secret fsm.Secret
+	_ = g.replica.Read(func(v *fsm.View) { secret, _ = v.Secret(fsm.SecretPushKey, 0) }) // an error has already stopped the node
+	return secret.Value
+}
+
+// currentClaim returns the claim to which this node yields, or nil.
+func (g *group) currentClaim() *acceptedClaim {
+	claim := g.claim.Load()
+	if claim == nil || time.Since(claim.at) > claimLasts {
+		return nil
+	}
+	return claim
+}
+
+// explain says why the node with an ID yields, and what to do.
+func (c *acceptedClaim) explain(id string) string {
+	return fmt.Sprintf("Its data folder is from before %s joined. %s", c.member, oldCopyAdvice(id, "here", c.member, c.noMajority))
+}
+
+// checkClaim returns an error while this node yields as an old copy.
+func (g *group) checkClaim() error {
+	claim := g.currentClaim()
+	if claim == nil {
+		return nil
+	}
+	id := g.node.id
+	return nodeerr.Refuse(nodeerr.Joining, "node %s runs on an old copy, so ask %s instead. %s", id, claim.member, claim.explain(id))
+}
+
+// checkYield returns an error while this node yields, as an old copy or to a successor.
+func (g *group) checkYield() error {
+	if err := g.checkClaim(); err != nil {
+		return err
+	}
+	return g.checkSuccessor()
+}
+
+// yields reports whether another cluster may have acknowledged writes that this one lacks.
+func (g *group) yields() bool { return g.checkYield() != nil }

@@ -1,0 +1,288 @@
+package server
+
+import (
+	"fmt"
+	"math/rand/v2"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"todod/fsm"
+	"todod/fsm/todo"
+	"todod/server/nodeerr"
+	"todod/server/offline"
+)
+
+// growth is a story in which a cluster grows from one node. Any member is copied at any size, and rolled back in the end.
+type growth struct {
+	size     int  // of the cluster in the end
+	copiedAt int  // the size at which the folder is copied
+	copied   int  // the number of that member; the founder is 1
+	nonVoter bool // n2 has no vote while there are two machines
+	accounts bool
+	missing  int // the writes that the copy lacks
+
+	powerCut  bool // the other members restart too, and so forget how far the original got
+	copyFirst bool // after a power cut, the copy starts before them
+}
+
+// newGrowth draws a story. An even seed copies a founder that is the sole voter.
+func newGrowth(seed uint64) growth {
+	r := rand.New(rand.NewPCG(seed, 5))
+	story := growth{size: 2 + r.IntN(4), nonVoter: r.IntN(2) == 0, accounts: r.IntN(2) == 0, missing: 1 + r.IntN(12)}
+	story.copiedAt = 1 + r.IntN(story.size)
+	story.copied = 1 + r.IntN(story.copiedAt)
+	if seed%2 == 0 {
+		story.copied = 1
+		story.copiedAt = 1 + r.IntN(2)
+		story.nonVoter = story.nonVoter || story.copiedAt == 2
+	}
+
+	story.powerCut = story.copyLeads() && r.IntN(2) == 0 // only the members' memory notices other copies
+	story.copyFirst = story.powerCut && r.IntN(2) == 0
+	return story
+}
+
+// copyLeads reports whether the copy is a majority by itself.
+func (story growth) copyLeads() bool { return story.copiedAt == 1 || story.copiesVoterOfPair() }
+
+func (story growth) copiesVoterOfPair() bool {
+	return story.copied == 1 && story.copiedAt == 2 && story.nonVoter
+}
+
+// needsRecovery reports whether the other members have no majority without the copied one.
+func (story growth) needsRecovery() bool {
+	copiesNonVoter := story.copied == 2 && story.nonVoter
+	return story.size == 2 && !copiesNonVoter
+}
+
+func TestOldFounderIsNoSecondCluster(t *testing.T) {
+	for name, story := range map[string]growth{
+		"alone, and then three":      {size: 3, copiedAt: 1, missing: 1, accounts: true},
+		"alone, and then a pair":     {size: 2, copiedAt: 1, missing: 1, powerCut: true},
+		"the voter of a pair":        {size: 2, copiedAt: 2, missing: 11},
+		"a pair after a power cut":   {size: 2, copiedAt: 2, missing: 31, powerCut: true},
+		"the copy overtakes by then": {size: 2, copiedAt: 2, missing: 1, powerCut: true, copyFirst: true},
+	} {
+		story.copied = 1
+		story.nonVoter = true
+		t.Run(name, story.run)
+	}
+}
+
+// growthRun is the cluster of a growth.
+type growthRun struct {
+	*sim
+	growth
+	id, good string // the copied member, and another one
+	image    string
+	writer   WriteOptions
+}
+
+func (story growth) run(t *testing.T) {
+	t.Logf("the story: %+v", story)
+	synctest.Test(t, func(t *testing.T) {
+		dir := memoryDir(t)
+		r := &growthRun{sim: newSim(t), growth: story, id: fmt.Sprint("n", story.copied)}
+		r.dir = dir
+
+		r.grow()
+		r.good = r.allBut(r.id)[0]
+		r.write("n1", r.missing)
+		r.rollBack()
+		if r.copiedAt == 1 {
+			time.Sleep(2 * claimLasts)
+			r.wantYieldsAsOldCopy(r.id)
+		} else {
+			r.wantRefusedStarts()
+		}
+
+		r.followAdvice(r.adviceOfMembers())
+		r.write(r.id, 1)
+		r.check()
+		if problems := r.node(r.good).Diagnose().Problems; len(problems) > 0 {
+			t.Errorf("%s reports %+v in the end, want no problem", r.good, problems)
+		}
+	})
+}
+
+// write adds to-dos, and waits until all members know that the others have them.
+func (r *growthRun) write(at string, times int) {
+	for range times {
+		if res, err := r.add(at, "bob", r.writer); err != nil || res.Code != todo.OK {
+			r.t.Fatalf("a write at %s gave code %d, %v, want OK", at, res.Code, err)
+		}
+	}
+	r.settle()
+	time.Sleep(2 * pingEvery)
+}
+
+// grow adds one member after the other, and copies the folder on the way.
+func (r *growthRun) grow() {
+	r.startCluster(1)
+	if r.accounts {
+		r.signIn("n1", "ann")
+		r.writer.Principal = fsm.HashSecret("ann")
+	}
+
+	for size := 1; size <= r.size; size++ {
+		if size > 1 {
+			r.joinByToken(fmt.Sprint("n", size), size == 2 && r.nonVoter)
+		}
+		if size == 3 && r.nonVoter {
+			if err := adminError(r.node("n1").ChangeAccounts(r.t.Context(), fsm.Promote{ID: "n2"}, fsm.Root)); err != nil {
+				r.t.Fatal(err)
+			}
+			r.awaitVoter("n2")
+		}
+		r.write("n1", 1)
+
+		if size == r.copiedAt {
+			r.image = r.takeImage(r.id)
+		}
+	}
+}
+
+// joinByToken lets a new node join the cluster of n1.
+func (s *sim) joinByToken(id string, nonVoter bool) {
+	token := s.token("n1", 1, "")
+	if err := s.startAlone(id).joinGroup(s.t.Context(), token, nonVoter); err != nil {
+		s.t.Fatalf("the join of %s: %v", id, err)
+	}
+	s.awaitReady(id)
+}
+
+func (s *sim) awaitReady(id string) {
+	s.t.Helper()
+	s.await(id+" to be ready", func() bool { return s.node(id).Ready() == nil })
+}
+
+// takeImage stops a node, copies its folder, and starts it again. So the copy of a sole voter leads the same term as its original.
+func (s *sim) takeImage(id string) (image string) {
+	s.crash(id)
+	image = filepath.Join(s.dir, "image")
+	copyTree(s.t, image, s.data(id))
+	s.mustStart(id, nil)
+	time.Sleep(downAfter)
+	s.awaitReady(id)
+	return image
+}
+
+// restoreImage puts an image in the place of a stopped node's folder, and starts the node.
+func (s *sim) restoreImage(id, image string) {
+	if err := os.RemoveAll(s.data(id)); err != nil {
+		s.t.Fatal(err)
+	}
+	copyTree(s.t, s.data(id), image)
+	s.mustStart(id, nil)
+}
+
+func (r *growthRun) rollBack() {
+	r.crash(r.id)
+	var restarted []string
+	if r.powerCut {
+		restarted = r.running()
+	}
+	for _, id := range restarted {
+		r.crash(id)
+	}
+
+	if r.copyFirst {
+		r.restoreImage(r.id, r.image)
+		r.awaitReady(r.id)
+		for range 4 { // these entries hold no write, and may make the copy's log the longer one
+			r.groupOf(r.id).raft().Barrier(time.Second)
+		}
+	}
+	for _, id := range restarted {
+		r.mustStart(id, nil)
+	}
+	if !r.copyFirst {
+		r.restoreImage(r.id, r.image)
+	}
+}
+
+// wantYieldsAsOldCopy checks that a node refuses writes and strict reads, invites no clients, and says why.
+func (s *sim) wantYieldsAsOldCopy(id string) {
+	s.t.Helper()
+	n, ctx := s.node(id), s.t.Context()
+	_, writeErr := n.Write(ctx, addCommand("bob", "refused"), WriteOptions{Principal: fsm.Root})
+	reading, readErr := n.Read(ctx, ReadOptions{Level: Linearizable, Strict: true, Principal: fsm.Root})
+	if readErr == nil {
+		reading.Close()
+	}
+
+	for what, err := range map[string]error{"a write": writeErr, "a read": readErr, "the health check": n.ShouldServe(ctx, "")} {
+		if err == nil || !strings.Contains(err.Error(), "runs on an old copy") {
+			s.t.Fatalf("%s at %s gave %v, want a refusal as an old copy", what, id, err)
+		}
+	}
+	s.wantDiagnosis(id, id+" runs on an old copy")
+}
+
+// wantRefusedStarts checks that the copy exits with 73 at each of twenty starts, and acknowledges nothing.
+func (r *growthRun) wantRefusedStarts() {
+	if r.copyLeads() && !r.copyFirst {
+		if _, err := r.add(r.id, "bob", r.writer); err == nil {
+			r.t.Error("the copy has acknowledged a write, although it reaches a member")
+		}
+	}
+	r.awaitRefusal(r.node(r.id), duplicateFor)
+	r.crash(r.id)
+
+	for range 19 {
+		n, err := r.start(r.id, nil)
+		if err == nil {
+			r.awaitRefusal(n, duplicateFor)
+			r.crash(r.id)
+		} else if !r.copyLeads() || nodeerr.AsExit(err).Code != nodeerr.ExitFolderRefused {
+			r.t.Fatalf("a start gave %v, want a stored verdict with 73 only for a sole voter", err)
+		}
+	}
+}
+
+// adviceOfMembers checks that the other members run and name the old copy. It returns their advice.
+func (r *growthRun) adviceOfMembers() (advice string) {
+	time.Sleep(2 * downAfter)
+	for _, id := range r.allBut(r.id) {
+		problems := r.node(id).Diagnose().Problems
+		i := slices.IndexFunc(problems, func(p Problem) bool { return p.Text == r.id+" runs on an old copy" })
+		if i < 0 || r.node(id).Err() != nil {
+			r.t.Fatalf("%s reports %+v, want it to run and to name the old copy\n%s", id, problems, r.describe())
+		}
+		advice = problems[i].Detail
+	}
+	return advice
+}
+
+func (r *growthRun) followAdvice(advice string) {
+	recovers := strings.Contains(advice, "'todod recover' on "+r.good)
+	resets := strings.Contains(advice, "'todod reset'")
+	if recovers != r.needsRecovery() || resets == recovers {
+		r.t.Fatalf("the advice is %q, want a recovery if no leader can exist, and else a reset", advice)
+	}
+	if r.node(r.id) != nil {
+		r.crash(r.id)
+	}
+
+	if recovers {
+		r.crash(r.good)
+		r.recoverAs(r.good, r.good)
+		recovery := offline.Recovery{NonVoter: true}
+		if _, err := recovery.Do(r.data(r.id), r.id, []string{r.token(r.good, 1, "")}); err != nil {
+			r.t.Fatal(err)
+		}
+		r.mustStart(r.id, nil)
+	} else {
+		if err := os.RemoveAll(r.data(r.id)); err != nil {
+			r.t.Fatal(err)
+		}
+		token := r.token(r.good, 1, r.id)
+		r.mustStart(r.id, func(c *Config) { c.Join = []string{token} })
+	}
+	r.awaitReady(r.id)
+}
