@@ -50,6 +50,7 @@ func TestE2ERolledBackVoterLosesNoWrite_Slow(t *testing.T) {
 	}
 	lagging.start()
 	n3.rollBack(image)
+	waitReady(t, n3)
 	command(t, "join", token, "--server", n3.HTTP, "--output", "json", "--timeout", "3s") // the node keeps asking afterwards
 
 	leader.Kill()
@@ -111,6 +112,7 @@ func TestE2ERolledBackFounderReplacesItself_Slow(t *testing.T) {
 	n1.add("bob", "kept")
 
 	n1.rollBack(image)
+	n1.awaitOldCopy("n1")
 	token := repeatCommand(t, "token", "--replace", "n1", "--server", g.nodes[1].HTTP)
 	wantCommand(t, 0, "join", strings.TrimSpace(token), "--socket", n1.socket())
 
@@ -118,11 +120,10 @@ func TestE2ERolledBackFounderReplacesItself_Slow(t *testing.T) {
 	n1.wantTitles("bob", []string{"kept"})
 }
 
-// rollBack kills a node, and starts it with an image of its unused folder.
+// rollBack kills a node, and starts it with an image of its folder.
 func (n *node) rollBack(image string) {
 	n.Kill()
 	must(n.t, os.RemoveAll(filepath.Join(n.Data, n.ID)))
 	must(n.t, localnode.CopyFolder(filepath.Join(n.Data, n.ID), filepath.Join(image, n.ID)))
 	n.start()
-	waitReady(n.t, n)
 }
