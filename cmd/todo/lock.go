@@ -1,0 +1,200 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"math"
+	"os"
+	"os/exec"
+	"os/signal"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"todod/cmd/internal/cli"
+	"todod/cmd/todo/internal/job"
+	"todod/fsm/todo"
+	"todod/httpapi/api"
+)
+
+// cannotRun is the exit code for a command that cannot be started. Shells use it for a missing one.
+const cannotRun = 127
+
+func (a *app) lockCommand() *cobra.Command {
+	cmd := &cobra.Command{
+		Use: "lock LIST KEY -- COMMAND...", Short: "run a command while holding a lock",
+		Long: `Waits until the key is missing, creates it, runs the command, and deletes the key.
+It exits with the command's exit code. The command runs without a shell, and gets the id of the key in TODO_LOCK_ID.
+
+todo renews the key until the command has ended, and forwards signals. If todo dies, the key expires after --ttl.
+If the lock is lost, todo ends the command and exits with 4.`,
+		Example: "  todo lock app nightly -- ./backup.sh\n  todo lock app deploy --wait 0 -- sh -c 'make && make install'",
+		Args:    checkLockWords, ValidArgsFunction: a.listNames,
+		DisableFlagsInUseLine: true, // they would seem to follow the command
+	}
+	ttl := cmd.Flags().String("ttl", "15", "the lock outlasts a dead holder by this `DURATION`, in seconds or as in 2m")
+	cmd.Flags().String("wait", "", "exit with 4 if the lock is still held after `DURATION`; 0 tries once (default: no limit)")
+	_ = cmd.RegisterFlagCompletionFunc("ttl", cobra.NoFileCompletions)
+	_ = cmd.RegisterFlagCompletionFunc("wait", cobra.NoFileCompletions)
+	cmd.SetFlagErrorFunc(func(cmd *cobra.Command, err error) error {
+		return fmt.Errorf("%w: write 'todo %s'", withoutGoNames(cmd, err), cmd.Use)
+	})
+
+	cmd.RunE = func(cmd *cobra.Command, args []string) (err error) {
+		r := &lockedRun{cmd: cmd, list: args[0], key: args[1], argv: args[2:]}
+		if r.ttl, err = todo.ParseTTL(*ttl); err != nil {
+			return cli.UsageError("--%w", err)
+		}
+		if r.wait, err = waitLimit(cmd); err != nil {
+			return err
+		}
+		if _, err := exec.LookPath(r.argv[0]); err != nil { // a typing error shows before the wait
+			return r.startError(err)
+		}
+		return a.runLocked(r)
+	}
+	return cmd
+}
+
+// checkLockWords accepts two words before --, and a command after it.
+func checkLockWords(cmd *cobra.Command, args []string) error {
+	switch {
+	case cli.Given(cmd.Flag("list")):
+		return cli.UsageError("write 'todo %s', without --list", cmd.Use)
+	case cmd.ArgsLenAtDash() != 2 || len(args) == 2:
+		return cli.UsageError("write 'todo %s', with -- before the command", cmd.Use)
+	}
+	return nil
+}
+
+// waitLimit returns the value of --wait, which is seconds or a duration. Without the flag there is no limit.
+func waitLimit(cmd *cobra.Command) (time.Duration, error) {
+	if !cmd.Flags().Changed("wait") {
+		return math.MaxInt64, nil
+	}
+	text := cmd.Flag("wait").Value.String()
+	if _, err := strconv.Atoi(text); err == nil {
+		text += "s"
+	}
+	wait, err := time.ParseDuration(text)
+	if err != nil || wait < 0 {
+		return 0, cli.UsageError("--wait must be seconds or a duration: write it as 0, 30 or 15m")
+	}
+	return wait, nil
+}
+
+// lockedRun is one run of 'todo lock'.
+type lockedRun struct {
+	cmd       *cobra.Command
+	list, key string
+	ttl, wait time.Duration
+	argv      []string // the command with its arguments
+
+	signals chan os.Signal // for the command
+	started bool           // the lock was taken, and the command's turn has come
+}
+
+// runLocked takes the lock and runs the command. Its error has the exit code.
+func (a *app) runLocked(r *lockedRun) error {
+	connected, c, tries, err := a.connect(r.cmd, false)
+	if err != nil {
+		return err
+	}
+	defer c.Close()
+	defer tries.giveUp()
+
+	r.signals = make(chan os.Signal, 8) // os/signal drops what does not fit
+	signal.Notify(r.signals, job.SignalsToCatch()...)
+	defer signal.Stop(r.signals)
+
+	// A signal ends the wait. Once the command runs, only a loss of the lock ends ctx.
+	untilSignal, stop := signal.NotifyContext(connected, job.SignalsToCatch()...)
+	defer stop()
+	ctx, cancel := context.WithCancel(context.WithoutCancel(connected))
+	defer cancel()
+	detach := context.AfterFunc(untilSignal, cancel)
+
+	err = r.withLock(ctx, c, tries, func(held context.Context, id uint64) error {
+		r.started = detach()
+		if !r.started {
+			return context.Canceled
+		}
+		tries.stopReporting()
+		return r.runCommand(held, id)
+	})
+	return r.explain(tries.explain(c, err))
+}
+
+// withLock calls work under the lock. The first try stands alone: it fails for a wrong address as any command does,
+// and tells a person why todo waits.
+func (r *lockedRun) withLock(
+	ctx context.Context, c *api.Client, tries *tries, work func(context.Context, uint64) error,
+) error {
+	began := time.Now()
+	err := c.TryWithLock(ctx, r.list, r.key, r.ttl, 0, work)
+	remaining := r.wait - time.Since(began)
+	if r.started || remaining <= 0 || ctx.Err() != nil {
+		return err
+	}
+	clusterIsBusy := cli.Code(err) == cli.Retry && !tries.reachedNone(err)
+	if !clusterIsBusy && !errors.Is(err, api.ErrLockHeld) {
+		return err
+	}
+
+	tries.stopReporting()
+	if clusterIsBusy || cli.Terminal(r.cmd.ErrOrStderr()) {
+		printHint(r.cmd, "todo: waiting for %s: %v", r.key, err)
+	}
+	return c.TryWithLock(ctx, r.list, r.key, r.ttl, remaining, work)
+}
+
+// runCommand runs the command for as long as held lasts. If the command fails, the error has its exit code.
+func (r *lockedRun) runCommand(held context.Context, lockID uint64) error {
+	child := exec.Command(r.argv[0], r.argv[1:]...)
+	child.Env = append(os.Environ(), fmt.Sprint("TODO_LOCK_ID=", lockID))
+	child.Stdin, child.Stdout, child.Stderr = os.Stdin, os.Stdout, os.Stderr
+
+	// held ends a third of ttl before the key can expire. Half of that is the margin.
+	code, err := job.Job{Cmd: child, Signals: r.signals, Grace: r.ttl / 6}.Run(held)
+	switch {
+	case err != nil:
+		return r.startError(err)
+	case code != 0:
+		return &cli.Error{Code: code}
+	}
+	return nil
+}
+
+// startError returns the error for a command that could not be started.
+func (r *lockedRun) startError(err error) error {
+	for errors.Unwrap(err) != nil { // the outer errors only repeat the name
+		err = errors.Unwrap(err)
+	}
+	return &cli.Error{
+		Code: cannotRun,
+		Err:  fmt.Errorf("cannot run %q: %w; name a program, or use sh -c for a shell's line", r.argv[0], err),
+	}
+}
+
+// explain gives the errors of a lock their advice and their exit code.
+func (r *lockedRun) explain(err error) error {
+	switch {
+	case !r.started && len(r.signals) > 0:
+		return errors.New("interrupted, so the command was not run")
+	case errors.Is(err, api.ErrLockLost):
+		reason, _, _ := strings.Cut(err.Error(), "\n") // the command's error follows
+		err = fmt.Errorf("%s; check whether the command has finished its work", reason)
+	case errors.Is(err, api.ErrLockHeld):
+		err = fmt.Errorf("%w, so the command was not run: try again later, or give a longer --wait", err)
+	case errors.Is(err, api.ErrLockPermanent):
+		advice := cli.Hintf(r.cmd, "use another key, or delete it with 'todo rm %s key:%s'",
+			cli.ShellWord(r.list), cli.ShellWord(r.key))
+		err = fmt.Errorf("%w: %s", api.ErrLockPermanent, advice)
+	default:
+		return err
+	}
+	return &cli.Error{Code: cli.Conflict, Err: err}
+}
