@@ -59,7 +59,7 @@ func (r reason) Error() string { return string(r) }
 var tooDeep = reason(fmt.Sprintf("must be nested at most %d deep", maxDepth))
 
 // notNull are the fields of a patch that null cannot remove.
-var notNull = []string{"name", "place", "id_of", "parent_of"}
+var notNull = []string{"name", "place", "id_of", "parent_of", "value"}
 
 // readItem handles null and bounds arrays. It leaves all other values to the functions after it.
 func readItem(dec *jsontext.Decoder, v any) error {
