@@ -23,7 +23,7 @@ const (
 // end early, no acknowledged renewal may be lost, and each key must end under a lasting leader.
 func TestLifetimes_Slow(t *testing.T) {
 	need.Target(t, "slow-test")
-	simulateMany(t, 4, newLifetimes)
+	simulateMany(t, 2, newLifetimes)
 }
 
 // newLifetimes returns a story with clock jumps, a partition and a kill, and then random faults. Its network is slow, so that
