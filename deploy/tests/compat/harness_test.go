@@ -22,6 +22,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"todod/cmd/localnode"
+	"todod/fsm"
 )
 
 // release names the programs of a commit.
@@ -39,7 +40,8 @@ const (
 
 	// These releases have format 6 too.
 	release070 release = "6aa9681c"
-	latest     release = "83b66288" // 0.8.0
+	release080 release = "83b66288"
+	latest     release = "82b9d151" // 0.9.0
 )
 
 var (
@@ -59,7 +61,7 @@ func selectReleases() []release {
 	if os.Getenv("ALL_RELEASES") == "" {
 		return []release{format5, latest}
 	}
-	return append(slices.Clone(formats), release070, latest)
+	return append(slices.Clone(formats), release070, release080, latest)
 }
 
 // skipWithout skips a test if this run leaves out its release.
@@ -78,7 +80,7 @@ const (
 
 // version returns the highest cluster version of a release since format 1.
 func (r release) version() uint64 {
-	if r == release070 || r == latest {
+	if r == release070 || r == release080 || r == latest {
 		return format6.version()
 	}
 	return uint64(slices.Index(formats, r))
@@ -86,7 +88,7 @@ func (r release) version() uint64 {
 
 // hasCurrentVersion reports whether this checkout has the cluster version of a release. A node can then go back to that release
 // by changing its program alone.
-func (r release) hasCurrentVersion() bool { return r.version() == latest.version() }
+func (r release) hasCurrentVersion() bool { return r.version() == fsm.MaxVersion }
 
 // path returns the path of a file of the release. A release never changes, so all clones share its files.
 func (r release) path(name string) string {

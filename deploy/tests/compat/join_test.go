@@ -30,7 +30,10 @@ func TestJoinIsRepeatedInAMixedCluster(t *testing.T) {
 		{current, latest, current},
 	} {
 		t.Run(fmt.Sprintf("leader %s, node %s and then %s", c.leader, c.before, c.after), func(t *testing.T) {
-			p, leader := newPerson(t), start(t, c.leader, 1)[0]
+			p, leader := newPerson(t), start(t, latest, 1)[0]
+			if c.leader == current { // an older node can join only while the cluster keeps its version
+				restart(t, leader, current, "--hold-version")
+			}
 			p.call(leader, "POST", "/v1/lists/home/entries", `{"title":"Milk"}`)
 
 			var losing, lost atomic.Bool
@@ -54,7 +57,7 @@ func TestJoinIsRepeatedInAMixedCluster(t *testing.T) {
 
 			losing.Store(false)
 			restart(t, n, c.after)
-			waitVersion(t, leader, 2)
+			waitVoters(t, leader, 2)
 			wantIn(t, p.call(n, "GET", "/v1/lists/home/entries?consistency=linearizable", ""), "Milk")
 		})
 	}
@@ -63,35 +66,47 @@ func TestJoinIsRepeatedInAMixedCluster(t *testing.T) {
 // A leader of 0.8.0 takes every request with a member's key for a retry. So the image of an unused machine must bring a new key.
 func TestUnusedImageReplacesItsMemberUnderAnOlderLeader(t *testing.T) {
 	t.Parallel()
-	p, leader := newPerson(t), start(t, latest, 2)[0]
+	for _, old := range []release{release080, latest} {
+		t.Run(string(old), func(t *testing.T) { unusedImageReplacesItsMember(t, old) })
+	}
+}
+
+func unusedImageReplacesItsMember(t *testing.T, old release) {
+	p, leader := newPerson(t), start(t, old, 2)[0]
 	lead(t, leader)
 	p.call(leader, "POST", "/v1/lists/home/entries", `{"title":"Milk"}`)
 
-	n := newNode(t, latest, "n3")
-	restart(t, n, latest)
+	n := newNode(t, old, "n3")
+	restart(t, n, old)
 	rollBack := takeImage(t, n)
-	restart(t, n, latest)
-	p.run(0, latest, "todod", "join", leader.HTTP, "--server", n.HTTP)
+	restart(t, n, old)
+	p.run(0, old, "todod", "join", leader.HTTP, "--server", n.HTTP)
 	waitVersion(t, leader, 3)
 	memberKey := readFile(t, n, "node.key")
 
 	rollBack()
 	restart(t, n, current)
-	printed := p.run(0, latest, "todod", "token", "--replace", n.ID, socket(leader))
+	printed := p.run(0, old, "todod", "token", "--replace", n.ID, socket(leader))
 	p.run(0, current, "todod", "join", regexp.MustCompile(`todod\d-\w+`).FindString(printed), "--server", n.HTTP)
 	waitVersion(t, leader, 3)
 	if readFile(t, n, "node.key") == memberKey {
 		t.Error("the image has joined with the key of the old member, want a new key")
 	}
 
-	restart(t, n, latest)
+	restart(t, n, old)
 	wantIn(t, p.call(n, "GET", "/v1/lists/home/entries?consistency=linearizable", ""), "Milk")
 }
 
 // The image has the answer to its join and no log. It must not vote as the member that the original became.
 func TestImageWithoutALogExitsUnderAnOlderLeader(t *testing.T) {
 	t.Parallel()
-	leader := start(t, latest, 2)[0]
+	for _, old := range []release{release080, latest} {
+		t.Run(string(old), func(t *testing.T) { imageWithoutALogExits(t, old) })
+	}
+}
+
+func imageWithoutALogExits(t *testing.T, old release) {
+	leader := start(t, old, 2)[0]
 	lead(t, leader)
 
 	n := newNode(t, current, "n3")
@@ -109,6 +124,16 @@ func TestImageWithoutALogExitsUnderAnOlderLeader(t *testing.T) {
 	if err != nil || code != 73 {
 		t.Errorf("the image has ended with %d and %v, want exit code 73:\n%s", code, err, n.LastLines(8))
 	}
+}
+
+// waitVoters waits until a node sees a number of voters, whatever the version of its cluster.
+func waitVoters(t *testing.T, n *localnode.Node, voters int) {
+	t.Helper()
+	waitFor(t, "the voters", func() bool {
+		c, err := n.Cluster(t.Context())
+		voting := slices.DeleteFunc(c.Members, func(m api.Member) bool { return !m.Voter })
+		return err == nil && len(voting) == voters
+	})
 }
 
 // newNode returns a node of a release that has not started yet.

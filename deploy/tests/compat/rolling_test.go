@@ -181,8 +181,11 @@ const oldKey = "/v1/lists/own/keys/gh/12"
 func (u *upgrade) wantKeysRefused(n *localnode.Node, old release) {
 	u.t.Helper()
 	method, path := "PUT", oldKey
-	if old.version() >= format5.version() {
+	switch old.version() {
+	case format5.version():
 		method, path = "PATCH", oldKey+"?create=true"
+	case format6.version():
+		path = "/v1/lists/own/values/lock?ttl=60"
 	}
 
 	wantIn(u.t, u.bob.call(n, "GET", oldKey, ""), "Stored before")
