@@ -1,4 +1,4 @@
-// The list that the user has chosen with "Always add to this list". The device keeps it for each person.
+// The list that the user has chosen with "Always add to LIST". The device keeps it for each person.
 
 import { setting } from "../base/storage.ts";
 import type { Signal } from "../base/view.ts";

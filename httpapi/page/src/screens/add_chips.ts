@@ -147,7 +147,7 @@ function toggleUsualList(draft: Draft): void {
   if (draft.list() !== list) draft.chooseList(list);
 }
 
-/** listMenu returns the lists that can be written. Outside the screen of a list, it ends with "Always add to this list". */
+/** listMenu returns the lists that can be written. Outside the screen of a list, it ends with "Always add to LIST". */
 function listMenu(draft: Draft): HTMLSelectElement {
   const onchange = (): void => {
     if (select.value === always) toggleUsualList(draft);
@@ -163,7 +163,12 @@ function listMenu(draft: Draft): HTMLSelectElement {
     select.replaceChildren(...[...names].map(option));
 
     const { id, archived } = lists().get(draft.list()) ?? {};
-    const last = h("option", { value: always }, usualList() === draft.list() && "✓ ", words.always);
+    const last = h(
+      "option",
+      { value: always },
+      usualList() === draft.list() && "✓ ",
+      words.always(listTitle(draft.list())),
+    );
     if (id && !archived && !draft.field.list) select.append(last);
     setProp(select, "value", draft.list());
   });

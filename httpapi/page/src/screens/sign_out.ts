@@ -35,7 +35,7 @@ export async function signOut(): Promise<void> {
   if (!allSaved()) await Promise.race([until(allSaved), sleep(2000)]); // let requests in flight finish
   const unsaved = Math.max(pending().length, (await dbGetAll("changes")).length) + (await dbGetAll("outbox")).length; // with those of other tabs
   const title = t.signOut(signedInAs());
-  if (unsaved && !(await ask(title, t.signOutLoses(unsaved), title))) return;
+  if (unsaved && !(await ask(title, TEXTS("account").signOutLoses(unsaved), title))) return;
 
   signingOut.set(true);
   await endSessionAndLeave().finally(() => signingOut.set(false));
