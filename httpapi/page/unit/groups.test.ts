@@ -1,12 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import "./group_by.ts";
 import { grouper } from "../src/base/groups.ts";
-
-Map.groupBy ??= (items, keyOf) => { // Node.js has it since version 21
-  const groups = new Map();
-  for (const item of items) groups.set(keyOf(item), [...(groups.get(keyOf(item)) ?? []), item]);
-  return groups;
-};
 
 interface Item {
   id: number;

@@ -9,7 +9,7 @@ export async function getUpTo<Field extends string, Row>(
   path: string,
   query: Record<string, string> = {},
   options?: Parameters<typeof get>[2],
-): Promise<Record<Field, Row[]>> {
+): Promise<Record<Field, Row[]> & { next?: string }> {
   type Page = Record<Field, Row[]> & { next?: string };
   const rows: Row[] = [];
   for (let cursor = ""; ; ) {

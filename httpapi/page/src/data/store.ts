@@ -5,10 +5,9 @@ import { computed, signal } from "../base/view.ts";
 import { Unreachable, get, request, resetMinIndex } from "./client.ts";
 import { hold, holds, rowKey, waitingTicks } from "./holds.ts";
 import { type Change, keyOf, overlayLists } from "./queue.ts";
+import { type Gaps, maxEntries, noGaps, partlyRead, queriesFor, withinLimit } from "./row_limit.ts";
 import type { ChangeEvent } from "./stream.ts";
 import type { Entry, InitialData, Item, List, Preferences } from "../base/types.ts";
-
-const maxEntries = 20_000; // to-dos loaded in advance; beyond that, a list is loaded when it is opened
 
 export { keyOf };
 
@@ -28,8 +27,17 @@ export const lists = computed(() => overlayLists(storedLists(), listChanges()));
 export const mayWrite = (list: string) => (lists().get(list)?.may ?? (list.includes("/") && !lists().has(list) && fullyLoaded() ? "read" : "")) !== "read";
 /** Lists that disappeared while this page was open. The value is true if the user only lost access. */
 export const trashedLists = signal<ReadonlyMap<string, boolean>>(new Map());
-/** Whether all open to-dos have been read. */
+/** Whether all open to-dos have been read, except for the gaps. */
 export const fullyLoaded = signal(false);
+const gaps = signal(noGaps);
+/** hasGap reports whether open to-dos of a list were left out, because there are too many. */
+export const hasGap = (list: string): boolean => gaps().lists.includes(list) && storedLists().has(list);
+/** hasGaps reports whether any list has a gap. */
+export const hasGaps = (): boolean => gaps().lists.some(hasGap);
+/** lacksPlanned reports whether to-dos with a date or an assignee may have been left out. */
+export const lacksPlanned = (): boolean => gaps().planned && hasGaps();
+/** hasAllOf reports whether all open to-dos of a list have been read. */
+export const hasAllOf = (list: string): boolean => fullyLoaded() && !hasGap(list);
 /** The keys of to-dos that another client added in the last minute. */
 export const addedRemotely = signal<Set<string>>(new Set());
 /** The rev of the last change that deleted a to-do or moved it away, even one that is not loaded. */
@@ -111,16 +119,37 @@ async function* pages(path: string, query: Record<string, string>): AsyncGenerat
   }
 }
 
-/** readAll reads all lists and open to-dos. It yields between pages to keep the UI responsive. */
+/** readOpen passes up to maxEntries open to-dos to put, and returns the gaps that remain. */
+async function readOpen(put: (e: Entry) => unknown): Promise<Gaps> {
+  const allLists = [...storedLists().values()];
+  const read = new Map<string, Entry>();
+  let hasPlanned = false; // the first query finds them all
+  for (const { path, params } of queriesFor(allLists)) {
+    for await (const batch of pages(path, { ...params, done: "false" })) {
+      for (const e of batch) {
+        const key = keyOf(e.list, e.id);
+        if (read.has(key)) continue;
+        if (read.size === maxEntries) return { lists: partlyRead(allLists, read.values()), planned: !hasPlanned };
+        read.set(key, e);
+        put(e);
+      }
+      await new Promise((resolve) => setTimeout(resolve)); // keeps the UI responsive
+    }
+    hasPlanned = true;
+  }
+  return noGaps;
+}
+
+/** readAll reads all lists, and as many open to-dos as the limit allows. */
 export async function readAll(put: (e: Entry) => unknown = putEntry): Promise<void> {
   await readLists();
-  let count = 0;
-  for await (const batch of pages("/v1/entries", { done: "false" })) {
-    batch.forEach(put);
-    if ((count += batch.length) >= maxEntries) return;
-    await new Promise((resolve) => setTimeout(resolve));
-  }
+  gaps.set(await readOpen(put));
   fullyLoaded.set(true);
+}
+
+/** closeGap records that a list was read whole. */
+function closeGap(list: string): void {
+  if (hasGap(list)) gaps.set({ ...gaps(), lists: gaps().lists.filter((name) => name !== list) });
 }
 
 let listReads = 0;
@@ -156,6 +185,7 @@ export async function readList(list: string, done = false): Promise<void> {
     await resumed;
     if (batch.some((e) => !storedEntry(list, e.id) || storedEntry(list, e.id)!.done)) return readWholeList(list);
   }
+  closeGap(list);
   if (newestRead.get(list) === read) setOrder(list, withHeld(list, ids));
 }
 
@@ -187,6 +217,7 @@ export async function readWholeList(list: string, done = false): Promise<void> {
     setOrder(list, ids.slice(placed), placed);
     placed = ids.length;
   }
+  closeGap(list);
   if (newestRead.get(list) === read && holds().size > 0) setOrder(list, withHeld(list, ids));
 }
 
@@ -245,6 +276,7 @@ function rename(from: string, to: string): void {
   }
   storedLists.set(new Map([...storedLists().values()].map((l) => (l.name === from ? [to, { ...l, name: to }] : [l.name, l]))));
   touch();
+  gaps.set({ ...gaps(), lists: gaps().lists.map((name) => (name === from ? to : name)) });
   if (unreadLists.delete(from)) readGainedList(to);
   listHandlers.renamed(from, to);
 }
@@ -358,6 +390,7 @@ function applyToEntry(item: Item, isOwnUid: (uid?: string) => boolean): void {
 export interface Snapshot {
   complete?: boolean; // it has all open to-dos
   known?: string[]; // of one that was saved during a catch-up: the lists whose open to-dos it has
+  gaps?: Gaps; // releases up to 0.9.0 write none
   at?: number; // when it was last current, in ms since 1970
   preferences?: Preferences;
   last: string;
@@ -373,16 +406,14 @@ export const setResumedLists = (names: Set<string>) => void (resumedLists = [...
 
 export function takeSnapshot(at: string): Snapshot {
   const since = new Date(Date.now() - 86_400_000).toISOString(); // for "done today"
+  const wanted = [...entries.values()].filter((e) => !e.done || e.completed! > since);
+  const kept = withinLimit(wanted, hasGaps() ? gaps() : noGaps);
+  const snap = { ...kept, last: at, lists: [...storedLists().values()], places: [...positions] };
+  if (kept.gaps.lists.length > 0) return snap; // the next visit chooses its to-dos anew
+
   const complete = fullyLoaded() && unreadLists.size === 0;
   const loaded = fullyLoaded() ? [...storedLists().keys()] : resumedLists;
-  return {
-    complete,
-    known: complete ? undefined : loaded?.filter((name) => !unreadLists.has(name)),
-    last: at,
-    lists: [...storedLists().values()],
-    entries: [...entries.values()].filter((e) => !e.done || e.completed! > since).slice(0, maxEntries),
-    places: [...positions],
-  };
+  return { ...snap, complete, known: complete ? undefined : loaded?.filter((name) => !unreadLists.has(name)) };
 }
 
 /** isValidSnapshot reports whether a saved snapshot has the expected shape. */
@@ -395,6 +426,7 @@ const maxMissed = 1000; // changes since the last visit; with more of them it is
 
 /** canResumeFrom reports whether the stream can bring a snapshot up to date. It may miss events of a renamed list. */
 export function canResumeFrom(snap: Snapshot, position = lastEventId): boolean {
+  if (snap.entries.length >= maxEntries) return false; // release 0.9.0 may have cut it, and still called it complete
   const [[epochNow, now], [epochThen, then]] = [position.split("."), snap.last.split(".")];
   const names = new Map([...storedLists().values()].map((l) => [l.id, l.name]));
   const keptItsName = ({ id, name }: List) => (storedLists().has(name) ? storedLists().get(name)!.id === id : id && !names.has(id));
@@ -432,6 +464,7 @@ export async function readNewLists(snap: Snapshot, known: Set<string>): Promise<
 
 export function loadSnapshot(snap: Snapshot): void {
   initStore(snap);
+  gaps.set(snap.gaps ?? noGaps);
   for (const [key, position] of snap.places) if (!positions.has(key)) positions.set(key, position); // an order that was just read is newer
   touch();
 }

@@ -8,7 +8,7 @@ import { isOwnUid, rowKey } from "../data/changes.ts";
 import { displayName } from "../data/names.ts";
 import { route } from "../data/route.ts";
 import { signedInAs } from "../data/session.ts";
-import { fullyLoaded, listHandlers, storedEntry } from "../data/store.ts";
+import { hasAllOf, listHandlers, storedEntry } from "../data/store.ts";
 import { screenEntries } from "../ui/actions.ts";
 import { focusRow } from "../ui/row.ts";
 
@@ -37,7 +37,7 @@ function isInView(key: string): boolean {
 function note({ op, entry }: Item, by = ""): void {
   if (!entry || entry.done || entry.list !== openList()) return;
   const known = storedEntry(entry.list, entry.id);
-  const isNew = known ? known.done && known.rev < entry.rev : op === "add" || fullyLoaded();
+  const isNew = known ? known.done && known.rev < entry.rev : op === "add" || hasAllOf(entry.list);
   const isTheirs = signedInAs() ? by !== "" && by !== signedInAs() : op === "add" && !isOwnUid(entry.uid);
   if (!isNew || !isTheirs) return;
   if (op === "add") announceUnlessInView(rowKey(entry), by);

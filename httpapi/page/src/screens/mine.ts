@@ -7,6 +7,7 @@ import { computed } from "../base/view.ts";
 import { assignedTo, beforeTick, byTime } from "../data/listed.ts";
 import { assigneeOf } from "../data/people.ts";
 import { signedInAs } from "../data/session.ts";
+import { lacksPlanned } from "../data/store.ts";
 import type { RowItem } from "../ui/row.ts";
 import { emptyState, type ScreenSpec, scroller, section } from "../ui/screen.ts";
 
@@ -33,9 +34,16 @@ export function mineScreen(): ScreenSpec {
     return section(rows, title, { items, count: () => own().length });
   });
   const nothing = emptyState(
-    () => mine().length > 0,
+    () => mine().length > 0 || lacksPlanned(),
     () => text.nothing,
   );
   rows.append(...sections, nothing);
-  return { title: () => mineTitle, note: () => t.toDo(countMine()), back: "/lists", rows, order: () => byTime(mine()) };
+  return {
+    title: () => mineTitle,
+    note: () => t.toDo(countMine()),
+    back: "/lists",
+    rows,
+    lacksRows: lacksPlanned,
+    order: () => byTime(mine()),
+  };
 }

@@ -1,7 +1,7 @@
 // The search and filter screens. The node runs the queries. Search shows the loaded to-dos at once, and adds the node's below them.
 
 import { computed, effect, h, icon, onCleanup, signal } from "../base/view.ts";
-import { get } from "../data/client.ts";
+import { get, outage } from "../data/client.ts";
 import { defaultList } from "../ui/add_field.ts";
 import { entries, findEntry, quickAdd, rowKey } from "../data/changes.ts";
 import { zone } from "../base/dates.ts";
@@ -10,7 +10,7 @@ import { navigate, route } from "../data/route.ts";
 import { focusRow, rowList } from "../ui/row.ts";
 import { toast } from "../ui/toast.ts";
 import { type ScreenSpec, scroller } from "../ui/screen.ts";
-import { putEntry, storedEntries } from "../data/store.ts";
+import { hasGaps, putEntry, storedEntries } from "../data/store.ts";
 import { getUpTo } from "../data/pages.ts";
 import { filterOf } from "../data/filter_words.ts";
 import { problemText } from "../data/problems.ts";
@@ -24,6 +24,7 @@ const maxHits = 50; // of the loaded to-dos, and of the node
 interface SearchResult {
   entries: Entry[];
   near?: boolean;
+  next?: string;
 }
 
 /** debouncedSearch runs a query after a pause in typing, and aborts the previous one. */
@@ -136,7 +137,8 @@ export function searchScreen(text: string): ScreenSpec {
   });
   ask(true);
   queueMicrotask(() => input.focus());
-  return { title: () => t.Search, note: () => (found() || order().length ? String(order().length) : ""), tabs: searchTabs("words"), tabsOnPhone: true, field: form, rows, order };
+  const lacksRows = (): boolean => hasGaps() && Boolean(outage()); // otherwise the node finds the rest
+  return { title: () => t.Search, note: () => (found() || order().length ? String(order().length) : ""), tabs: searchTabs("words"), tabsOnPhone: true, field: form, rows, lacksRows, order };
 }
 
 const isSaved = (text: string) => preferences().filters.some((f) => f.filter === text);
@@ -166,5 +168,6 @@ export function filterScreen(): ScreenSpec {
     search(trimmed());
   });
   if (!trimmed()) queueMicrotask(() => input.focus()); // a phone's keyboard would cover the results of a saved filter
-  return { title: () => t.Filters, note: () => (found() ? String(order().length) : ""), tabs: searchTabs("filter"), tabsOnPhone: true, field: form, rows, order };
+  const count = (): string => order().length + (found()?.next ? "+" : "");
+  return { title: () => t.Filters, note: () => (found() ? count() : ""), tabs: searchTabs("filter"), tabsOnPhone: true, field: form, rows, order };
 }

@@ -11,7 +11,7 @@ import { beforeTick, byDay, byTime, completedOn, dueByToday } from "../data/list
 import { accountNumber, namesText } from "../data/names.ts";
 import { assigneeOf, isMineOrNobodys } from "../data/people.ts";
 import { signedInAs } from "../data/session.ts";
-import { lastEventId, lists, mayWrite } from "../data/store.ts";
+import { lacksPlanned, lastEventId, lists, mayWrite } from "../data/store.ts";
 import { addField } from "../ui/add_field.ts";
 import { avatars } from "../ui/avatar.ts";
 import { isPhone, todayCards } from "../ui/dock.ts";
@@ -46,7 +46,7 @@ function allDone(hasDone: () => boolean): HTMLElement {
   const mark = h("img", { src: () => isNew() && "/icon.svg", alt: "" });
   return h(
     "div",
-    { class: "empty all-done", hidden: () => mine().length > 0 },
+    { class: "empty all-done", hidden: () => mine().length > 0 || lacksPlanned() },
     h("p", { class: "first-screen", hidden: () => !isNew() }, mark, h("b", {}, "todod"), t.firstToDo),
     h("strong", { hidden: isNew }, icon("tick"), heading),
     next,
@@ -105,6 +105,7 @@ export function todayScreen(): ScreenSpec {
     button,
     field: addField({ day: today, isAlone: lastEventId !== "" && lists().size === 0 }),
     rows,
+    lacksRows: lacksPlanned,
     order: () => [...sorted(), ...(open() ? byTime(others()) : [])],
   };
 }

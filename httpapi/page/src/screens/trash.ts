@@ -23,6 +23,8 @@ interface Trashed extends Entry {
 
 const text = TEXTS("trash");
 
+const rowsAtOnce = 1000;
+
 /** goneRow returns the row of a deleted to-do or list. It has a button in place of a box. */
 function goneRow(title: string, deleted: string, button: HTMLElement, ...facts: Child[]): HTMLElement {
   const meta = h("div", { class: "meta" }, h("time", {}, instantText(deleted)), ...facts);
@@ -35,7 +37,10 @@ export function screen(): ScreenSpec {
   const list = h("ul", { class: "list" });
   const deleted = signal<List[]>([]);
   const days = signal(0); // older nodes do not say
+  const hasOlder = signal(false);
+  let wantedRows = rowsAtOnce;
   let [loads, shownLoad] = [0, 0];
+  let shownRowsLoad = 0;
   const load = async () => {
     const number = ++loads;
     const page = await getUpTo<"lists", List>(1000, "lists", "/v1/lists", { deleted: "true" }).catch(() => undefined);
@@ -43,10 +48,16 @@ export function screen(): ScreenSpec {
     shownLoad = number;
     const newest = new Map(page.lists.sort((a, b) => a.deleted!.localeCompare(b.deleted!)).map((l) => [l.name, l])); // a restore picks the newest list of a name
     deleted.set([...newest.values()].reverse());
-    const all = await getUpTo<"trash", Trashed>(1000, "trash", "/v1/trash").catch(() => undefined);
-    if (!all || (number < shownLoad && trash())) return;
+    const all = await getUpTo<"trash", Trashed>(wantedRows, "trash", "/v1/trash").catch(() => undefined);
+    if (!all || number < shownRowsLoad) return;
+    shownRowsLoad = number;
     days.set((all as { keep_days?: number }).keep_days ?? days());
     trash.set(all.trash.filter((e) => !e.with));
+    hasOlder.set(Boolean(all.next));
+  };
+  const loadOlder = (): void => {
+    wantedRows += rowsAtOnce;
+    void load();
   };
   let timer = 0;
   effect(() => {
@@ -71,7 +82,11 @@ export function screen(): ScreenSpec {
   });
   const empty = () => import("./empty_trash.ts").then((m) => m.emptyTrash(load)).catch((error) => toast(String(error)));
   rows.append(h("p", { class: "more trash-tools", hidden: () => deleted().length === 0 && !trash()?.length }, h("button", { class: "link", onclick: empty }, text.empty)));
-  rows.append(listRows, list, emptyState(() => deleted().length > 0 || !trash() || shown().length > 0, () => text.none));
-  rows.append(emptyState(() => trash() !== undefined || outage() !== "offline", () => queueTexts.trashOffline));
+  rows.append(listRows, list, emptyState(() => deleted().length > 0 || !trash() || shown().length > 0 || hasOlder(), () => text.none));
+  const isOffline = (): boolean => outage() === "offline";
+  const older = h("button", { class: "link", onclick: loadOlder }, text.older);
+  rows.append(h("p", { class: "trash-older", hidden: () => !hasOlder() || isOffline() }, older));
+  const hasAll = (): boolean => trash() !== undefined && !hasOlder();
+  rows.append(emptyState(() => hasAll() || !isOffline(), () => queueTexts.trashOffline));
   return { title: () => t.Trash, note: () => (days() ? text.kept(days()) : ""), back: "/lists", rows, order: () => [] };
 }

@@ -6,7 +6,7 @@ import type { Entry } from "../base/types.ts";
 import { computed, each, h, signal } from "../base/view.ts";
 import { lastTab } from "../data/last_tabs.ts";
 import { byDay, byTime, countUpcoming } from "../data/listed.ts";
-import { fullyLoaded } from "../data/store.ts";
+import { fullyLoaded, lacksPlanned } from "../data/store.ts";
 import { addField } from "../ui/add_field.ts";
 import { budgetOf } from "../ui/budget.ts";
 import { emptyState, renderKeyed, type ScreenSpec, scroller, section, type Tab } from "../ui/screen.ts";
@@ -104,7 +104,7 @@ function calendar(rows: HTMLElement, by: string): Pick<ScreenSpec, "field" | "or
 
 /** comingDays returns the parts of the list of all coming days. */
 function comingDays(rows: HTMLElement): Pick<ScreenSpec, "field" | "order"> {
-  const hasDays = (): boolean => sections().size > 0 || !fullyLoaded();
+  const hasDays = (): boolean => sections().size > 0 || !fullyLoaded() || lacksPlanned();
   rows.append(
     dayList(rows),
     emptyState(hasDays, () => t.nothingDated),
@@ -122,6 +122,7 @@ export function upcomingScreen(by: string): ScreenSpec {
     note: () => (by ? "" : t.toDo(countUpcoming())),
     tabs: [upcomingTab(t.List, "", by), ...calendarTabs(by)],
     tabsOnPhone: true,
+    lacksRows: lacksPlanned,
     rows,
     ...(by ? calendar(rows, by) : comingDays(rows)),
   };

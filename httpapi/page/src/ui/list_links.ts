@@ -11,7 +11,7 @@ import { peopleOf } from "../data/people.ts";
 import { moveList, orderedLists, preferences } from "../data/preferences.ts";
 import { route } from "../data/route.ts";
 import { signedInAs } from "../data/session.ts";
-import { fullyLoaded, lists, storedEntries } from "../data/store.ts";
+import { fullyLoaded, hasAllOf, lists, storedEntries } from "../data/store.ts";
 import { avatars } from "./avatar.ts";
 import { listDot, listTitle } from "./row.ts";
 import { isShared } from "./sharing.ts";
@@ -20,7 +20,8 @@ import { toast } from "./toast.ts";
 const maxCount = 1000; // larger counts of filters are shown as "1000+"
 
 /** countIn returns how many open to-dos a list has. */
-export const countIn = (list: string): number => (fullyLoaded() ? openIn(list).length : (lists().get(list)?.open ?? 0));
+export const countIn = (list: string): number =>
+  hasAllOf(list) ? openIn(list).length : (lists().get(list)?.open ?? 0);
 
 /** sharedMark returns the avatars of the others who see a list. It is hidden for a private list. */
 export function sharedMark(list: string): HTMLElement {

@@ -1,4 +1,4 @@
-// The strip below the rows that explains why changes wait, and the mark on rows that may be out of date.
+// The strip below the rows that explains why changes wait or rows are missing, and the mark on outdated rows.
 
 import { dayAt, dayText, timeOf } from "../base/dates.ts";
 import { t } from "../base/messages.ts";
@@ -7,6 +7,7 @@ import { h, icon } from "../base/view.ts";
 import { pending } from "../data/changes.ts";
 import { nodeName, outage, signInAt } from "../data/client.ts";
 import { unsentComments } from "../data/comment_counts.ts";
+import { maxEntries } from "../data/row_limit.ts";
 import { currentAt } from "../data/snapshots.ts";
 import { connected } from "../data/stream.ts";
 import { isCatchingUp } from "../data/sync.ts";
@@ -27,11 +28,12 @@ function warning(): string {
   return outage() === "offline" ? t.offline(waiting + unsentComments()) + age() : "";
 }
 
-export function offlineStrip(): HTMLElement {
+export function offlineStrip(lacksRows?: () => boolean): HTMLElement {
+  const text = (): string => (lacksRows?.() ? `${warning()} ${t.rowsMissing(maxEntries)}` : warning());
   const where = (): string => t.signInAt(nodeName(signInAt()));
   const signIn = h("a", { href: signInAt, target: "_blank", hidden: () => !signInAt() }, where);
-  const kind = (): string => (warning() ? "toast off on" : "toast off");
-  return h("div", { class: kind, role: "status" }, icon("off"), h("span", {}, warning, " ", signIn));
+  const kind = (): string => (text() ? "toast off on" : "toast off");
+  return h("div", { class: kind, role: "status" }, icon("off"), h("span", {}, text, " ", signIn));
 }
 
 /** updatingMark says that the rows are not current yet, unless the strip says why. */

@@ -44,6 +44,7 @@ export interface ScreenSpec {
   back?: string; // the address of the arrow that phones show before the title
   field?: HTMLElement;
   rows: HTMLElement; // the part that scrolls
+  lacksRows?: () => boolean; // whether the limit of loaded to-dos may hide some
   order: () => Entry[]; // the to-dos in display order, for keyboard navigation
 }
 
@@ -115,7 +116,7 @@ export function renderScreen(spec: ScreenSpec): HTMLElement[] {
     tabs && tabs.length > 0 && h("nav", tabsProps, ...tabs),
     h("div", { class: "tools" }, ...(spec.tools ?? [selectButton(rows), spec.button])),
   );
-  return [header, ...(field ? [field] : []), offlineStrip(), updatingMark(), rows];
+  return [header, ...(field ? [field] : []), offlineStrip(spec.lacksRows), updatingMark(), rows];
 }
 
 /** Rows are the rows of a section. With count, items is read only while some of them are rendered. */
