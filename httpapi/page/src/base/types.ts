@@ -28,6 +28,7 @@ export interface Entry extends Fields {
   rev: number;
   etag?: string;
   uid?: string;
+  ttl?: number; // the lifetime of a value in seconds, as it was put
   due?: string;
   completed?: string;
   completed_by?: string;

@@ -17,11 +17,12 @@ import { mayWrite } from "../data/store.ts";
 import { setFields } from "../ui/actions.ts";
 import { peopleTexts } from "../ui/assignee.ts";
 import { avatar } from "../ui/avatar.ts";
-import { editor, type Property } from "../ui/editor.ts";
+import { editor } from "../ui/editor.ts";
 import { withLinks } from "../ui/links.ts";
 import { offerNotifications } from "../ui/reminders.ts";
 import { listedSections, sectionTexts } from "../ui/sections.ts";
 import { toast } from "../ui/toast.ts";
+import { notesFact } from "./details_notes.ts";
 import { buttonFact, capitalized, type Fact, type Menu, menuFact, textFact } from "./fact.ts";
 import { askReminder } from "./reminder_time.ts";
 import { pickRepeat } from "./repeat_sheet.ts";
@@ -38,12 +39,6 @@ type Todo = () => Entry;
 /** factOf describes a property of a to-do. */
 export function factOf(e: Todo, name: string, icon: string, chip: string, isSet: () => unknown): Fact {
   return { name, icon, chip, isSet, isLocked: () => !mayWrite(e().list) };
-}
-
-function typed(e: Todo, iconName: string, p: Property): HTMLElement {
-  const [field, problem] = editor(e, p);
-  const f = factOf(e, p.name, iconName, p.label, () => p.show(e()));
-  return textFact(f, field, field, problem);
 }
 
 /** sheetFact returns a fact that shows a text, and opens a sheet. */
@@ -185,9 +180,19 @@ function saveTags(text: string, from: Entry): void {
   setFields([from], { tags });
 }
 
-function saveNotes(notes: string, from: Entry): void {
-  if (new Blob([notes]).size > 16 << 10) throw words.notesTooLong;
-  setFields([from], { notes: notes.replace(/(?![\t\n\r])\p{Cc}/gu, " ") });
+function tags(e: Todo): HTMLElement {
+  const show = ({ tags = [] }: Entry): string => tags.map((tag) => `#${tag}`).join(" ");
+  const mustBeFinished = (): boolean => true; // half of a tag would be a wrong tag
+  const [field, problem] = editor(e, {
+    name: "tags",
+    label: t.tags,
+    hint: t.tags,
+    show,
+    save: saveTags,
+    mustBeFinished,
+  });
+  const f = factOf(e, "tags", "tag", t.tags, () => show(e()));
+  return textFact(f, field, field, problem);
 }
 
 /** phoneLinks returns a link for each telephone number in a text. */
@@ -206,22 +211,5 @@ function links(e: Todo): HTMLElement {
 
 /** facts returns all properties but the subtasks. */
 export function facts(e: Todo): HTMLElement[] {
-  const tagsText = ({ tags = [] }: Entry): string => tags.map((tag) => `#${tag}`).join(" ");
-  return [
-    when(e),
-    reminders(e),
-    repeat(e),
-    ...who(e),
-    section(e),
-    priority(e),
-    typed(e, "tag", { name: "tags", label: t.tags, hint: t.tags, show: tagsText, save: saveTags }),
-    typed(e, "note", {
-      name: "notes",
-      label: t.notes,
-      hint: words.addNotes,
-      show: (e) => e.notes ?? "",
-      save: saveNotes,
-    }),
-    links(e),
-  ];
+  return [when(e), reminders(e), repeat(e), ...who(e), section(e), priority(e), tags(e), notesFact(e), links(e)];
 }

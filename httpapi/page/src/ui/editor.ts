@@ -15,6 +15,8 @@ export interface Property {
   show(e: Entry): string;
   /** save stores the text. from is the to-do as it was when editing began. It throws a sentence to refuse the text. */
   save(text: string, from: Entry): unknown;
+  /** mustBeFinished reports whether half of the text would be wrong. Only the user then decides when it is saved. */
+  mustBeFinished?(e: Entry): boolean;
 }
 
 const saveAfter = 2000; // ms without typing, after which notes are saved
@@ -42,6 +44,7 @@ export function editor(entry: () => Entry, p: Property): [field: HTMLElement, pr
   const props = { "aria-label": p.label, placeholder: p.hint, dir: "auto", autocomplete: "off" };
   const field = h(prose ? "textarea" : "input", { ...props, class: prose && name, "aria-describedby": `why-${name}` });
   const now = (): Entry => untrack(entry);
+  const savesEarly = (): boolean => !p.mustBeFinished?.(now());
   const key = draftKey(name, now());
   const problem = signal("");
   let base: Entry | undefined; // set while there is a draft; conflicts are detected against it
@@ -83,7 +86,7 @@ export function editor(entry: () => Entry, p: Property): [field: HTMLElement, pr
   };
   // A save while typing waits for the one before it, and leaves a conflict to the last one. So nothing piles up.
   const saveNotes = (): void => {
-    if (!base || p.show(now()) !== p.show(base)) return;
+    if (!base || !savesEarly() || p.show(now()) !== p.show(base)) return;
     if (untrack(pendingKeys).has(rowKey(now()))) timer = window.setTimeout(saveNotes, saveAfter);
     else void save();
   };
@@ -92,8 +95,8 @@ export function editor(entry: () => Entry, p: Property): [field: HTMLElement, pr
   if (draft) {
     base = prose ? { ...now(), [name]: draft.base } : now();
     field.value = draft.text;
-    if (prose) queueMicrotask(save);
-    else problem.set(notSaved); // half of a tag would be a wrong tag
+    if (savesEarly()) queueMicrotask(save);
+    else problem.set(notSaved);
   }
   effect(() => {
     entry();
@@ -114,7 +117,7 @@ export function editor(entry: () => Entry, p: Property): [field: HTMLElement, pr
     else if (!untrack(problem)) void save();
   };
   // A field that keeps the focus while the window loses it is still being edited.
-  field.addEventListener("blur", () => (prose || document.activeElement !== field) && leave());
+  field.addEventListener("blur", () => (savesEarly() || document.activeElement !== field) && leave());
   onCleanup(leave); // not every browser sends blur when the panel closes
   field.addEventListener("keydown", (event) => {
     const { key, ctrlKey, metaKey } = event as KeyboardEvent;
@@ -126,6 +129,7 @@ export function editor(entry: () => Entry, p: Property): [field: HTMLElement, pr
     leaveField(field);
   });
   const discard = h("button", { class: "link", onclick: dropDraft }, t.discard);
+  const keep = h("button", { class: "link", hidden: () => problem() !== notSaved, onclick: save }, t.save);
   const why = h("span", { id: `why-${name}`, role: "alert" }, problem);
-  return [field, h("p", { class: "unsaved", hidden: () => !problem() }, why, " ", discard)];
+  return [field, h("p", { class: "unsaved", hidden: () => !problem() }, why, " ", discard, keep)];
 }
