@@ -85,6 +85,32 @@ func TestScheduleKeepsItsOtherParts(t *testing.T) {
 		path := "/v1/lists/home/entries/" + b.eval(`location.pathname.split("/")[3]`)
 		waitFor(t, want, func() string { return fmt.Sprint(call(t, node, "GET", path, nil)["remind"]) })
 	})
+	b.step(t, "a reminder's day can be typed", func(t *testing.T) {
+		scheduled(b, node, fields{})
+		b.pick(`[data-field="remind"] select`, "other")
+		b.waitFocusOn(wordsInput)
+		b.enterWords("soon")
+		b.waitText(".when-words .late", "is not a date")
+		b.enterWords("every monday")
+		b.waitText(".reminder-time", "Choose a day and a time in the future.")
+		b.enterWords(far("11 November 2040 5pm"))
+		want := time.Date(farYear, 11, 11, 17, 0, 0, 0, zone).UTC().Format(time.RFC3339)
+		b.waitValue(`[data-field="remind"] select`, want)
+	})
+	b.step(t, "a long unit starts at 1, and a typed number stays", func(t *testing.T) {
+		scheduled(b, node, fields{"date": far("2040-03-03")})
+		b.pick(`[data-field="remind"] select`, "other")
+		const amount = ".reminder-time .before input"
+		for _, c := range [][2]string{{"hours", "1"}, {"days", "1"}, {"weeks", "1"}, {"minutes", "30"}} {
+			b.press(c[0])
+			b.waitValue(amount, c[1])
+		}
+		b.eval(query(amount) + ".focus()")
+		b.keys("2")
+		b.press("days")
+		b.click(".reminder-time .main")
+		b.waitValue(`[data-field="remind"] select`, "-P2D")
+	})
 	b.step(t, "simple days need no connection", func(t *testing.T) {
 		schedule := scheduled(b, node, fields{"date": far("2040-03-03"), "time": "08:00"})
 		b.setOffline(true)

@@ -61,7 +61,7 @@ func TestAlwaysAddToAList(t *testing.T) {
 	ann.pick(menu, "eve/home")
 	ann.eval(query(menu) + ".focus()")
 	ann.keys(kb.End)
-	ann.waitText(".chip.to > bdi", "Always add to this list")
+	ann.waitText(".chip.to > bdi", "Always add to home")
 	ann.keys(kb.Escape)
 	waitChip("/", private)
 
@@ -118,20 +118,21 @@ func TestSentCommentShowsOnce(t *testing.T) {
 	b.expect("before the answer", rows, "stored,stored")
 }
 
-// The tabs keep their places in each view, and a message in a sheet covers nothing.
+// The header and the add field span the grid of Week and Month, and a message in a sheet covers nothing.
 func TestHeaderAndSheetsStayClear(t *testing.T) {
 	t.Parallel()
 	node := start(t, 1)[0]
 	add(t, node, "home", "Milk today")
 	b := open(t, node, "/upcoming")
-	const tabs = `[...document.querySelectorAll("header nav a")].map((e) => Math.round(e.getBoundingClientRect().x)).join()`
+	const spans = `["main header", "main .add"].map((selector) => {
+		const [part, grid] = [selector, ".spread"].map((s) => document.querySelector(s).getBoundingClientRect());
+		return Math.abs(part.left - grid.left) < 30 && Math.abs(part.right - grid.right) < 30;
+	})`
 	for _, width := range []int64{1920, 1280} {
 		b.size(width, 800, "light")
-		b.followLink("/upcoming")
-		want := b.eval(tabs)
 		for _, view := range []string{"week", "month"} {
 			b.followLink("/upcoming?by=" + view)
-			b.expect(view, tabs, want)
+			b.expect(view, spans, "true,true")
 		}
 	}
 

@@ -6,8 +6,10 @@ import type { Entry } from "../base/types.ts";
 import { effect, h, icon, type Signal, scope, signal } from "../base/view.ts";
 import { isPhone } from "../ui/dock.ts";
 import { sheet } from "../ui/sheet.ts";
+import type { When } from "../ui/when_words.ts";
 import { dayGrid } from "./when_grid.ts";
-import { choice, timeRows } from "./when_picker.ts";
+import { choice, choices, timeRows } from "./when_picker.ts";
+import type { WordsField } from "./words_field.ts";
 import "./reminder_time.css";
 
 const words = TEXTS("reminderTime");
@@ -26,8 +28,14 @@ interface Part {
 function spanPart(current = ""): Part {
   const number = /[1-9]\d*/.exec(current)?.[0] ?? "";
   const span = spans.find((one) => one.replace("#", number) === current);
-  const [amount, unit] = [signal(span ? number : "30"), signal(span ?? spans[0])];
-  const oninput = (): void => amount.set(input.value);
+  const unit = signal(span ?? spans[0]);
+  const firstAmount = (): string => {
+    if (unit() === span) return number;
+    return unit() === spans[0] ? "30" : "1";
+  };
+  const chosenAmount = signal<string | undefined>(undefined); // it stays when the unit changes
+  const amount = (): string => chosenAmount() ?? firstAmount();
+  const oninput = (): void => chosenAmount.set(input.value);
   const onfocus = (): void => input.select();
   const input = h("input", { inputmode: "numeric", "aria-label": words.amount, value: amount, oninput, onfocus });
 
@@ -35,7 +43,7 @@ function spanPart(current = ""): Part {
     const onclick = (): void => {
       const step = unit() === spans[0] ? minuteStep : 1;
       const steps = (by > 0 ? Math.floor : Math.ceil)((Number(amount()) || 0) / step) + by;
-      amount.set(String(Math.min(maxAmount, Math.max(1, steps * step))));
+      chosenAmount.set(String(Math.min(maxAmount, Math.max(1, steps * step))));
     };
     return h("button", { class: "icon", "aria-label": label, onclick }, icon(name));
   };
@@ -57,16 +65,23 @@ function spanPart(current = ""): Part {
   return { node, result };
 }
 
-/** instantPart returns the days and the time. Without an instant it starts at 9:00 on the due day, or else tomorrow. */
-function instantPart(e: Entry, instant?: string): Part {
+/** instantPart returns the text field, the days and the time.
+ * Without an instant it starts at 9:00 on the due day, or else tomorrow. */
+function instantPart(e: Entry, instant: string | undefined, submit: () => void): Part & { field: WordsField<When[]> } {
   const usualDay = due(e).day > today() ? due(e).day : addDays(today(), 1);
-  const day = signal(instant ? dayAt(instant) : usualDay);
-  const time = signal<string | undefined>(instant ? new Date(instant).toTimeString().slice(0, 5) : "09:00");
+  const start = {
+    day: instant ? dayAt(instant) : usualDay,
+    time: instant ? new Date(instant).toTimeString().slice(0, 5) : "09:00",
+  };
+  const { field, whens, day, time } = choices({ starts: [start] }, submit);
+
   const result = (): string | undefined => {
-    const at = new Date(`${day()}T${time()}`);
+    const [when] = field.isTyped() ? (field.reading() ?? []) : whens();
+    if (!when || when.rule) return undefined; // a reminder has no repeat of its own
+    const at = new Date(`${when.day}T${when.time}`);
     return at.getTime() > Date.now() ? at.toISOString().replace(".000", "") : undefined;
   };
-  return { node: h("div", { class: "at" }, ...dayGrid(day), ...timeRows(time, false)), result };
+  return { node: h("div", { class: "at" }, field.node, ...dayGrid(day), ...timeRows(time, false)), result, field };
 }
 
 function kindButtons(isRelative: Signal<boolean>): HTMLElement {
@@ -81,14 +96,21 @@ export function askReminder(e: Entry, current: string | undefined, done: (remind
   const problem = signal("");
 
   const [{ content, submit }, dispose] = scope(() => {
-    const [before, at] = [spanPart(current), instantPart(e, instant)];
+    const [before, at] = [spanPart(current), instantPart(e, instant, () => submit())];
     const result = (): string | undefined => (isRelative() ? before : at).result();
     effect(() => {
       before.node.hidden = !isRelative();
       at.node.hidden = isRelative();
       if (result()) problem.set("");
     });
-    const submit = (): void => {
+    effect(() => {
+      if (!isRelative()) queueMicrotask(at.field.offer); // the field shows by then
+    });
+    const submit = async (): Promise<void> => {
+      if (!isRelative() && at.field.isTyped()) {
+        await at.field.settled();
+        if (!(await at.field.accept())) return; // the field says why
+      }
       const remind = result();
       if (remind) {
         box.close();
@@ -109,7 +131,7 @@ export function askReminder(e: Entry, current: string | undefined, done: (remind
   box.addEventListener("keydown", (event) => {
     if (event.key !== "Enter" || !(event.target instanceof HTMLInputElement)) return;
     event.preventDefault();
-    submit();
+    void submit();
   });
   const mayCoverSheet = isPhone() || matchMedia("(pointer: coarse)").matches; // with its keyboard
   if (isRelative() && !mayCoverSheet) box.querySelector("input")?.focus();
