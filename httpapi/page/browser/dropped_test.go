@@ -8,6 +8,7 @@ import (
 
 	"github.com/chromedp/cdproto/cdp"
 	"github.com/chromedp/cdproto/page"
+	"github.com/chromedp/chromedp/kb"
 )
 
 // keyOn presses keys on the row with a title.
@@ -27,11 +28,11 @@ func TestWaitingDeletes(t *testing.T) {
 	b := open(t, node, "/list/shop")
 	b.waitSaved(6)
 	b.setOffline(true)
-	b.keyOn("Bread", "vjvx")
-	b.keyOn("Own", "1x")
-	b.keyOn("Both", "1x")
+	b.keyOn("Bread", "vjv"+kb.Delete)
+	b.keyOn("Own", "1"+kb.Delete)
+	b.keyOn("Both", "1"+kb.Delete)
 	b.addLine("New")
-	b.keyOn("New", "x")
+	b.keyOn("New", kb.Delete)
 	b.keyOn("Bins", "")
 	b.setDate(day(2))
 	b.keyOn("Cat", " ")

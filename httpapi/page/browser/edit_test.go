@@ -89,10 +89,10 @@ func TestReorder(t *testing.T) {
 	devTools(b, input.DispatchMouseEvent, input.DispatchMouseEventParams{Type: input.DispatchMouseEventTypeMouseReleased, X: x, Y: top - 12, Button: input.MouseButtonLeft, ClickCount: 1})
 	waitFor(t, "Three|One|Two", order)
 	b.waitRows("Three", "One", "Two")
-	b.keys("u")
+	b.undoByKeys()
 	waitFor(t, "One|Two|Three", order)
 	b.waitRows("One", "Two", "Three")
-	b.keys("KK") // the dragged row has the focus
+	b.keys(kb.ArrowDown + "KK") // the arrow goes on from the dragged row, which is the last
 	waitFor(t, "Three|One|Two", order)
 	b.waitRows("Three", "One", "Two")
 
@@ -202,7 +202,7 @@ func TestKeyboardOnly(t *testing.T) {
 	waitFor(t, "true", func() string { return stored(t, node, "home", "done") })
 	b.undoByKeys()
 	waitFor(t, "false", func() string { return stored(t, node, "home", "done") })
-	b.keys(kb.ArrowDown + "x")
+	b.keys(kb.ArrowDown + kb.Delete)
 	waitFor(t, "", func() string { return stored(t, node, "home", "title") })
 	b.undoByKeys()
 	b.waitRows("Oat milk")
@@ -224,10 +224,10 @@ func TestKeyboardOnly(t *testing.T) {
 	b.click("dialog .check input")
 	b.keys(kb.Escape)
 	b.wait(`!document.querySelector("dialog")`)
-	b.keys(kb.ArrowDown + "x")
+	b.keys(kb.ArrowDown + kb.Delete)
 	b.waitQueue(0)
 	if got := stored(t, node, "work", "title"); got != "Report|Oat milk" {
-		t.Errorf("x deleted something with single keys off: %s", got)
+		t.Errorf("Delete deleted something with single keys off: %s", got)
 	}
 }
 

@@ -74,7 +74,7 @@ func TestKeyOutsideTheRowsGivesAHint(t *testing.T) {
 	b.keys("j")
 	b.waitText(".toasts .toast.on", "The arrow keys lead to the rows.")
 
-	b.keys(kb.ArrowDown + "x")
+	b.keys(kb.ArrowDown + kb.Delete)
 	b.waitRows()
 	b.waitQueue(0)
 	b.stopClock()

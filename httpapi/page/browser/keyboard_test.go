@@ -42,12 +42,12 @@ func TestDailyTasksByKeyboard(t *testing.T) {
 	b.keys("u")
 	want("done", "false|false")
 
-	// The details take the focus. The arrows still lead to the rows, and Space still ticks.
+	// The details take the focus. Space still ticks and moves on.
 	b.keys(kb.Home + kb.Enter)
 	b.waitFocusOn("aside.details")
 	b.keys(" ")
 	want("done", "true|false")
-	b.keys("u" + kb.ArrowDown)
+	b.keys("u")
 	b.waitFocusOn(boxOf("Tea"))
 	b.keys(kb.ArrowUp + kb.Enter)
 	b.waitFocusOn("aside.details")
@@ -67,13 +67,13 @@ func TestDailyTasksByKeyboard(t *testing.T) {
 	// Search, delete the last row, undo, and put back.
 	b.keys("/Tea")
 	b.waitRows("Tea")
-	b.keys(kb.Enter + "x")
+	b.keys(kb.Enter + kb.Delete)
 	want("title", "Milk")
 	b.waitFocusOn("main .rows")
 	b.undoByKeys()
 	want("title", "Milk|Tea")
 	b.waitRows("Tea")
-	b.keys(kb.ArrowDown + "x")
+	b.keys(kb.ArrowDown + kb.Delete)
 	want("title", "Milk")
 	b.keysWith(chromedp.ModifierCtrl, "k")
 	b.waitFocusOn("dialog input")

@@ -178,7 +178,7 @@ func TestTwoPeople(t *testing.T) {
 	run("a reader cannot change anything", "Plans", "read", []string{"Roof"}, func(t *testing.T, ann, eve *tab) {
 		eve.click(boxOf("Roof"))
 		eve.wait(rowJS("Roof") + `.querySelector("input[aria-disabled]:not(:checked)")`)
-		eve.keys("x")
+		eve.keys(kb.ArrowDown + kb.Delete)
 		eve.waitText(".toasts", "You may only read this list.")
 		eve.click("main li.row a")
 		eve.wait(`document.querySelector("aside .notes")?.readOnly && document.querySelector("aside .title").readOnly`)
@@ -217,7 +217,7 @@ func TestTwoPeople(t *testing.T) {
 		old.visit("/list/home")
 		old.waitRows("Dentist")
 		old.setOffline(true)
-		old.keys(kb.ArrowDown + "x")
+		old.keys(kb.ArrowDown + kb.Delete)
 		old.waitQueue(1)
 
 		// Ann's session ends, and Eve signs in.

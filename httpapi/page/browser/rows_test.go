@@ -275,7 +275,7 @@ func TestStripMovesNoRow(t *testing.T) {
 			b.do(chromedp.MouseClickXY(x, y))
 			b.wait(query(boxOf("To-do 00010") + ":checked"))
 			b.eval(`document.querySelector(".rows").scrollTop = 0`)
-			b.keys("kx")
+			b.keys(kb.ArrowUp + kb.Delete)
 			b.waitText(".toast.off.on", "2 changes wait here")
 			b.wait(`document.querySelector(".toasts").getBoundingClientRect().bottom < document.querySelector(".toast.off").getBoundingClientRect().top`)
 			call(t, node, "PATCH", "/v1/lists/"+c.name+"/entries/10", object{"notes": "Keep it"})

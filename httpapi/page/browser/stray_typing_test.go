@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"strconv"
 	"testing"
+	"time"
 
 	"github.com/chromedp/cdproto/input"
 	"github.com/chromedp/chromedp"
@@ -90,6 +91,52 @@ func TestStrayTypingChangesNothing(t *testing.T) {
 	}
 	if n, _ := strconv.Atoi(b.eval(`tried.size`)); n < 20 {
 		t.Errorf("tried %d kinds of controls, want at least 20: %s", n, b.eval(`[...tried].join(" ")`))
+	}
+}
+
+func TestTypingAfterATickOrADragChangesNothing(t *testing.T) {
+	t.Parallel()
+	node := start(t, 1)[0]
+	for _, title := range []string{"Dentist", "Parcel", "Bins", "Milk", "Tea"} {
+		add(t, node, "home", title+" today")
+	}
+	b := open(t, node, "/")
+	titleOf := func(id int) string { return cardOf("home", id) + " a" }
+
+	for _, c := range []struct {
+		name, path string
+		act        func()
+	}{
+		{"a tick whose row has left", "/", func() {
+			b.click(boxOf("Dentist"))
+			b.waitQueue(0)
+			b.advance(5 * time.Second)
+			b.wait(rowsJS + `.startsWith("Parcel")`)
+		}},
+		{"a drag in a list", "/list/home", func() {
+			b.carry(titleOf(2), titleOf(5))()
+			b.wait(rowsJS + `.startsWith("Bins")`)
+		}},
+		{"a drag to another day", "/upcoming?by=week", func() {
+			b.carry(titleOf(3), column(2))()
+			b.waitText(column(2), "Bins")
+		}},
+		{"a tick whose row is still there", "/", func() {
+			b.stopClock()
+			b.click(boxOf("Milk"))
+			b.wait(query(boxOf("Milk") + ":checked"))
+		}},
+	} {
+		b.followLink(c.path)
+		c.act()
+		b.waitQueue(0)
+		revs := stored(t, node, "home", "rev")
+
+		b.typeFast(straySentence)
+		b.waitQueue(0)
+		if got := stored(t, node, "home", "rev"); got != revs {
+			t.Fatalf("typing after %s changed the revisions from %s to %s", c.name, revs, got)
+		}
 	}
 }
 

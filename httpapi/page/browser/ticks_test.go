@@ -98,7 +98,7 @@ func TestTicks(t *testing.T) {
 		func(t *testing.T, b *tab, want func(string, string)) {
 			b.click(boxOf("Move"))
 			want("done", "true|true|true|false")
-			b.keys("u")
+			b.undoByKeys()
 			want("done", "false|false|false|false")
 		})
 
@@ -124,7 +124,7 @@ func TestTicks(t *testing.T) {
 		b.waitRows("Old", "Tiles", "Grout")
 
 		b.eval(fmt.Sprintf(`document.querySelector(%q).focus()`, boxOf("Old")))
-		b.keys("x")
+		b.keys(kb.Delete)
 		b.wait(`/Deleted: Old\s+Undo/.test(document.querySelector(".toasts").innerText)`)
 		b.followLink("/trash")
 		b.waitRows("Old")
@@ -158,7 +158,7 @@ func TestTicks(t *testing.T) {
 		b.write("Dear ")
 		b.setOffline(false)
 		want("title", "Letter")
-		b.keys("Max" + kb.Escape) // outside of a field, x deletes
+		b.keys("Max" + kb.Escape) // outside of a field, these are shortcuts
 		want("notes", "Dear Max")
 	})
 

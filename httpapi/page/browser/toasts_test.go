@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"strings"
 	"testing"
+
+	"github.com/chromedp/chromedp/kb"
 )
 
 // waitToast waits for the whole text of the toast. French has no-break spaces, which it reads as plain ones.
@@ -37,7 +39,7 @@ func TestToastsAreSentences(t *testing.T) {
 			b.waitQueue(0)
 			b.waitRows("Milk", "Tea")
 		}
-		for _, action := range [][2]string{{"J", l.moved}, {"x", l.deleted}, {"t", l.postponed}, {" ", l.done}} {
+		for _, action := range [][2]string{{"J", l.moved}, {kb.Delete, l.deleted}, {"t", l.postponed}, {" ", l.done}} {
 			b.keyOn("Milk", action[0])
 			if action[0] == "t" {
 				b.click(".when-common button:nth-child(2)") // tomorrow
@@ -56,7 +58,7 @@ func TestToastsAreSentences(t *testing.T) {
 
 	// A change that waited is not announced again when it is stored.
 	b.setOffline(true)
-	b.keyOn("Milk", "x")
+	b.keyOn("Milk", kb.Delete)
 	b.waitToast("Eliminada: Milk")
 	b.keyOn("Tea", "]")
 	const later = "No hay ninguna tarea encima"

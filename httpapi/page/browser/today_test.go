@@ -157,7 +157,7 @@ func TestDoneAndUndo(t *testing.T) {
 	b := open(t, node, "/")
 	b.waitRows("Milk", "Bread")
 	done := func() string { return stored(t, node, "home", "done") }
-	for _, undo := range []func(){func() { b.click(".toast button") }, func() { b.keys("u") }} {
+	for _, undo := range []func(){func() { b.click(".toast button") }, b.undoByKeys, func() { b.keys(kb.ArrowDown + "u") }} {
 		b.click("li.row input")
 		b.wait(`document.querySelector("li.row.done")?.innerText.includes("Milk")`)
 		waitFor(t, "true|false", done)

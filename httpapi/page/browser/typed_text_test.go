@@ -172,12 +172,12 @@ func TestBackAndShortcuts(t *testing.T) {
 		b.eval(`history.back()`)
 		at("/trash", "00")
 	})
-	b.step(t, "x deletes the subtask that the panel shows", func(t *testing.T) {
+	b.step(t, "Delete deletes the subtask that the panel shows", func(t *testing.T) {
 		b.click(`.side a[href="/list/home"]`)
 		b.click(`li.row .tick + .content a[href="/list/home/1"]`)
 		b.click(`aside .sub a`)
 		b.waitValue("aside .title", "Tiles")
-		b.keys("x")
+		b.keys(kb.Delete)
 		waitStored(t, node, "home", "title", "Renovate|Milk")
 	})
 }

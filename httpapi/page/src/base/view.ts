@@ -221,8 +221,8 @@ interface MountedRow<T> {
 function reconcile<T>(parent: HTMLElement, rows: Map<string, MountedRow<T>>, list: T[], key: (item: T) => string, make: (item: T) => Row<T>): void {
   const focused = document.activeElement;
   const focusIndex = focused && parent.contains(focused) ? [...parent.children].findIndex((child) => child.contains(focused)) : -1;
-  // A clicked button passes its focus to no neighbour, which a typed space would press.
-  const wasClicked = focusIndex >= 0 && focused!.matches("main button:not(:focus-visible)");
+  // A clicked control passes its focus to no neighbour, which a typed space would press.
+  const wasClicked = focusIndex >= 0 && focused!.matches("main :not(:focus-visible)");
   const keep = new Set(list.map(key));
   for (const [k, { row, dispose }] of rows) {
     if (keep.has(k)) continue;

@@ -84,8 +84,12 @@ function details(e: () => Entry, conflicts: HTMLElement): HTMLElement[] {
   ];
 }
 
-/** The places from which the panel takes the focus on a desktop. A mouse click on a row leaves the focus in that row. */
-const openers = "li.row input, li.again a, .day-titles a, aside.details, aside.details *";
+/** takesFocus reports whether a new panel takes the focus on a desktop. After a click on a row, the row keeps it. */
+function takesFocus(): boolean {
+  const focused = document.activeElement;
+  if (focused?.matches("li.row input")) return !document.querySelector("aside.details"); // open details only follow
+  return Boolean(focused?.closest("li.again a, .day-titles a, aside.details"));
+}
 
 /** asSheet makes the panel modal on a phone, and gives it the focus. When it closes, the focus returns to the to-do's place. */
 function asSheet(panel: HTMLElement, shown: () => Entry | undefined): HTMLElement {
@@ -94,7 +98,7 @@ function asSheet(panel: HTMLElement, shown: () => Entry | undefined): HTMLElemen
   };
   const takeFocus = (): void =>
     queueMicrotask(() => panel.contains(document.activeElement) || panel.focus({ preventScroll: true }));
-  if (document.activeElement?.matches(openers)) takeFocus();
+  if (takesFocus()) takeFocus();
   effect(() => {
     cover(isPhone());
     if (isPhone()) takeFocus();

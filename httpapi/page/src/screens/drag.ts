@@ -2,6 +2,7 @@
 
 import "./drag.css";
 import { h } from "../base/view.ts";
+import { leaveRow } from "../ui/current.ts";
 
 const threshold = 5; // px; a shorter move is a click
 const scrollMargin = 40; // px; dragging this close to an edge scrolls
@@ -46,6 +47,7 @@ export function followDrag(start: PointerEvent, drag: Drag): void {
     const slipped = drag.slips && event.pointerType === "mouse" && row.contains(event.target as Node);
     if (frame || slipped || Math.hypot(x - start.clientX, y - start.clientY) < threshold) return;
     scroller.setPointerCapture(event.pointerId); // the release is then no click on the to-do
+    if (event.pointerType === "mouse") leaveRow(row);
     scroller.classList.add("dragging");
     row.classList.add("dragged");
     document.body.append(ghost);

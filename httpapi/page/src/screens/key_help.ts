@@ -3,16 +3,17 @@
 import { t } from "../base/messages.ts";
 import { h } from "../base/view.ts";
 import { setSingleKeys, singleKeys } from "../data/single_keys.ts";
-import { screenEntries } from "../ui/actions.ts";
+import { keysReachToDos, screenEntries } from "../ui/actions.ts";
 import { sheet } from "../ui/sheet.ts";
 import { currentToast, toast } from "../ui/toast.ts";
 
-const { shortcuts, undoOutside, where } = TEXTS("keyHelp");
+const { howToDelete, shortcuts, undoOutside, where } = TEXTS("keyHelp");
 
-/** explainKey says why a key does nothing outside the rows. Only the hint for undo replaces a message. Undo stays. */
+/** explainKey says why a key does nothing. A hint that replaces a message keeps its Undo. */
 export function explainKey(key: string): void {
   if (key === "u") toast(undoOutside, currentToast()?.key);
-  else if (!currentToast() && screenEntries()().length > 0) toast(where);
+  else if (key === "x" && keysReachToDos()) toast(howToDelete, currentToast()?.key);
+  else if (!currentToast() && screenEntries()().length > 0) toast(key === "x" ? howToDelete : where);
 }
 
 export function keyHelp(): void {

@@ -89,7 +89,7 @@ export function palette(): void {
         { text: t.setList, hint: "m", run: () => chooseList(todos) },
         ...(signedInAs() ? [{ text: words.assign, hint: "@", run: () => chooseAssignee(todos) }] : []),
         { text: words.section, run: () => chooseSection(todos) },
-        { text: t.Delete, hint: "x", run: () => deleteEntries(todos) },
+        { text: t.Delete, hint: TEXTS("keyHelp").deleteKey, run: () => deleteEntries(todos) },
       ]
     : [];
   const { view, list } = route();

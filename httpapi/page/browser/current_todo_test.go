@@ -1,0 +1,86 @@
+package browser_test
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/chromedp/chromedp"
+	"github.com/chromedp/chromedp/kb"
+)
+
+func TestNoLetterDeletes(t *testing.T) {
+	t.Parallel()
+	node := start(t, 1)[0]
+	addItems(t, node, "home", []object{{"title": "Milk"}, {"title": "Tea"}, {"title": "Jam"}, {"title": "Rice"}})
+	b := open(t, node, "/list/home")
+
+	// Nothing is deleted by x, by Backspace alone, in a text field, or outside the rows.
+	b.keyOn("Milk", kb.Backspace+"x")
+	b.waitToast("To delete a to-do, press Delete, or Ctrl or Cmd and Backspace.")
+	b.keys(kb.Enter + "n" + kb.Delete)
+	b.keysWith(chromedp.ModifierCtrl, kb.Backspace)
+	b.click("h1")
+	b.keys(kb.Delete)
+	b.waitQueue(0)
+	waitStored(t, node, "home", "title", "Milk|Tea|Jam|Rice")
+
+	b.keyOn("Milk", kb.Delete)
+	b.keysWith(chromedp.ModifierCtrl, kb.Backspace)
+	b.keysWith(chromedp.ModifierMeta, kb.Backspace)
+	waitStored(t, node, "home", "title", "Rice")
+	b.waitCurrent("Rice")
+}
+
+// waitCurrent waits until the details show a to-do, and only its row is marked.
+func (b *tab) waitCurrent(title string) {
+	b.t.Helper()
+	b.waitValue("aside .title", title)
+	b.waitAll("li.row:is(.on, .open) .content > a", title)
+}
+
+func TestDetailsShowTheCurrentToDo(t *testing.T) {
+	t.Parallel()
+	node := start(t, 1)[0]
+	addItems(t, node, "home", []object{
+		{"title": "Dentist", "date": day(0)},
+		{"title": "Parcel", "date": day(0)},
+		{"title": "Soup", "date": day(0), "notes": strings.Repeat("Stir.\n", 200)},
+		{"title": "Bins", "date": day(0)},
+	})
+	b := open(t, node, "/list/home")
+
+	b.step(t, "they follow the arrows, and leave the focus in the rows", func(t *testing.T) {
+		b.keyOn("Dentist", kb.Enter)
+		b.waitFocusOn("aside.details")
+		for _, step := range [][2]string{{kb.ArrowDown, "Parcel"}, {kb.End, "Bins"}, {"k", "Soup"}} {
+			b.keys(step[0])
+			b.waitCurrent(step[1])
+			b.waitFocusOn(boxOf(step[1]))
+		}
+	})
+	b.step(t, "a key acts on the row that Tab has reached", func(t *testing.T) {
+		b.keys(kb.Tab + "#out" + kb.Enter)
+		waitStored(t, node, "home", "tags", "<nil>|<nil>|<nil>|[out]")
+		b.eval(`history.back()`)
+		b.wait("!" + query("aside.details"))
+	})
+	b.step(t, "they follow when the row leaves the screen", func(t *testing.T) {
+		b.followLink("/")
+		b.keyOn("Soup", kb.Enter+kb.ArrowDown+"t")
+		b.enterWords("tomorrow")
+		b.waitCurrent("Soup")
+	})
+	b.step(t, "Space scrolls after a click", func(t *testing.T) {
+		b.click("aside .top")
+		b.waitFocusOn("aside.details")
+		b.keys("Will do")
+		b.wait(query("aside.details") + ".scrollTop > 0")
+		b.waitQueue(0)
+		waitStored(t, node, "home", "done", "false|false|false|false")
+	})
+	b.step(t, "Space ticks and moves on after Enter", func(t *testing.T) {
+		b.keyOn("Dentist", kb.Enter+"  ")
+		waitStored(t, node, "home", "done", "true|true|false|false")
+		b.waitCurrent("Soup")
+	})
+}
