@@ -98,8 +98,13 @@ func joinCommand() *cobra.Command {
 		if e := api.AsError(asked); e != nil && (!e.Retryable() || e.Outcome != api.Unknown) {
 			return asked
 		}
-		if errors.Is(asked, api.CodeNoLeader) { // it names the address that did not answer until the deadline
-			return asked
+		if errors.Is(asked, api.CodeNoLeader) && !hasLeftCluster(cmd.Context(), c, before.Group) {
+			return asked // it names the address that did not answer until the deadline
+		}
+		if !cmd.Flags().Changed("timeout") { // on a slow disk, the node's start and the request can use up the default
+			var cancel context.CancelFunc
+			ctx, cancel = conn.Bound(cmd.Context())
+			defer cancel()
 		}
 
 		// The node repeats the request by itself until it gets an answer.
@@ -119,7 +124,7 @@ func joinCommand() *cobra.Command {
 			return now.State == "member" && now.Group != before.Group, nil
 		})
 		if err != nil && errors.Is(ctx.Err(), context.DeadlineExceeded) {
-			return stillJoining(cmd, conn.Timeout)
+			return stillJoining(cmd)
 		}
 		if err != nil {
 			return err
@@ -131,10 +136,18 @@ func joinCommand() *cobra.Command {
 	return cmd
 }
 
+// hasLeftCluster reports whether the node says within a second that it is no longer in the cluster with this ID.
+func hasLeftCluster(ctx context.Context, c *api.Client, clusterID string) bool {
+	ctx, cancel := context.WithTimeout(ctx, time.Second)
+	defer cancel()
+	now, err := c.Cluster(ctx)
+	return err == nil && now.Group != clusterID
+}
+
 // stillJoining returns the error of a join that takes longer than --timeout, as it can on a slow disk.
-func stillJoining(cmd *cobra.Command, waited time.Duration) error {
-	text := cli.Hintf(cmd, "this command timed out after %s, but the node goes on joining by itself: "+
-		"'todod status' shows when it is a member", waited)
+func stillJoining(cmd *cobra.Command) error {
+	text := cli.Hintf(cmd, "this command timed out, but the node goes on joining by itself: "+
+		"'todod status' shows when it is a member")
 	return &cli.Error{Code: cli.Retry, Err: errors.New(text)}
 }
 

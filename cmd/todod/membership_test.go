@@ -3,9 +3,11 @@ package main
 import (
 	"context"
 	"fmt"
+	"io"
 	"net/http"
 	"net/http/httptest"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -109,5 +111,36 @@ func TestJoinThatTimesOutSaysThatTheNodeGoesOn(t *testing.T) {
 	want := "the node goes on joining by itself: 'todod status --server " + addr + "'"
 	if code != 5 || !strings.Contains(out.String(), want) {
 		t.Errorf("join exits with %d and says %q, want 5 and %q", code, &out, want)
+	}
+}
+
+// The node refuses the first request because it is still starting, and is busy with the second when --timeout ends.
+func TestJoinForgetsAnEarlierRefusal(t *testing.T) {
+	t.Parallel()
+	var requests atomic.Int64
+	node := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		w.Header().Set("Content-Type", "application/json")
+		switch {
+		case r.Method == http.MethodGet && requests.Load() < 2:
+			fmt.Fprint(w, `{"id":"n2","state":"member","group":"OWN"}`)
+		case r.Method == http.MethodGet:
+			fmt.Fprint(w, `{"id":"n2","state":"joining"}`)
+		case requests.Add(1) == 1:
+			w.Header().Set("Content-Type", "application/problem+json")
+			w.WriteHeader(http.StatusServiceUnavailable)
+			fmt.Fprint(w, `{"status":503,"code":"no_leader","outcome":"not_applied","detail":"still starting"}`)
+		default:
+			_, _ = io.Copy(io.Discard, r.Body)
+			<-r.Context().Done()
+		}
+	}))
+	defer node.Close()
+	addr := node.Listener.Addr().String()
+
+	var out strings.Builder
+	args := []string{"join", addr, "--server", addr, "--timeout", "2s"}
+	code := run(t.Context(), args, strings.NewReader(""), &out, &out, func(string) string { return "" })
+	if code != 5 || !strings.Contains(out.String(), "goes on joining") {
+		t.Errorf("join exits with %d and says %q, want 5 and that the node goes on joining", code, &out)
 	}
 }

@@ -31,7 +31,7 @@ func commandOf(line string) (program, name string) {
 }
 
 // remoteAdminCommands are the commands of todod that a node advises to users of todo, and that work with --server.
-var remoteAdminCommands = []string{"members", "remove", "settings", "status", "user"}
+var remoteAdminCommands = []string{"backup", "join", "members", "remove", "settings", "status", "user"}
 
 // acceptedFlags returns the names of the flags that choose the node of a line. root is the running program.
 func acceptedFlags(root *cobra.Command, line string) []string {
