@@ -39,11 +39,11 @@ func BenchmarkRenewal(b *testing.B) {
 		_, err := n.Write(b.Context(), putCommand("app", "k", time.Hour), WriteOptions{})
 		return err
 	})
-	b.ReportMetric(settledHeapMB(), "heap-MB")
+	b.ReportMetric(benchHeapMB(), "heap-MB")
 }
 
-// settledHeapMB returns the live heap after the replica has written its rows.
-func settledHeapMB() float64 {
+// benchHeapMB returns the live heap after the replica has written its rows.
+func benchHeapMB() float64 {
 	time.Sleep(3 * time.Second)
 	heap() // a pool keeps its buffers for one more collection
 	return float64(heap()) / 1e6
@@ -71,9 +71,9 @@ func BenchmarkExpiry(b *testing.B) {
 	}
 
 	putAll(0)
-	permanent := settledHeapMB()
+	permanent := benchHeapMB()
 	putAll(20 * time.Second)
-	b.ReportMetric(settledHeapMB()-permanent, "more-MB")
+	b.ReportMetric(benchHeapMB()-permanent, "more-MB")
 	for keysLeft() == keys {
 		time.Sleep(time.Millisecond)
 	}

@@ -17,10 +17,10 @@ import (
 // Retry is the time after which a value is due again if its command had no effect, as with full disks.
 const Retry = time.Second
 
-// Changes and lists are read in pages of these sizes.
+// Changes and lists are read in pages of these sizes. A decoded change is many times larger than its row.
 const (
 	pageRows  = 1000
-	pageBytes = 4 << 20
+	pageBytes = 32 << 10
 )
 
 // Timers has one timer for each value with a TTL. The zero value is ready for use, by one goroutine.
