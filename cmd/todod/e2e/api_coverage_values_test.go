@@ -17,7 +17,7 @@ func (d *day) values() {
 		d.t.Errorf("db/a has the value %q, want %q", got, value)
 	}
 
-	d.send(204, "PUT", path+"/db/a?ttl=1h", value, "Content-Type", "text/plain")
+	d.send(204, "PUT", path+"/db%2Fa?ttl=1h", value, "Content-Type", "text/plain")
 	d.read(path + "/db/a")
 	d.sendOK("POST", "/v1/batch", `{"commands":[{"op":"put","list":"`+d.list("values")+`","key":"db/b","value":"b","ttl":3600}]}`)
 

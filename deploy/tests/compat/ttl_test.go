@@ -72,6 +72,6 @@ func TestOlderReleaseRestoresABackupUntilALifetimeIsUsed(t *testing.T) {
 
 	p.todo(current, "put app token brief --ttl 1h")
 	p.run(0, current, "todod", "backup", "used.backup", "--server", from.HTTP)
-	wantIn(t, p.run(2, latest, "todod", "restore", "used.backup", "--server", to.HTTP), "version 7")
+	wantIn(t, p.run(1, latest, "todod", "restore", "used.backup", "--server", to.HTTP), "version 7")
 	p.wantEverything(to, want, true)
 }
