@@ -46,36 +46,36 @@ func (w *walker) queueLeaf(id uint64, bucket *string, first, below []byte) error
 	return w.readLeaves()
 }
 
-// readLeaves reads the queued leaves, with a goroutine for each visit.
+// readLeaves walks the queued leaves in file order and empties the queue. Each callback in w.visits gets a goroutine.
 func (w *walker) readLeaves() error {
 	slices.SortFunc(w.leaves, func(a, b leaf) int { return int(int64(a.id) - int64(b.id)) })
-	var near [][]leaf // groups of leaves that fit in one chunk
+	var groups [][]leaf // groups of leaves that fit in one chunk
 	for from, to := 0, 0; from < len(w.leaves); from = to {
 		for to = from + 1; to < len(w.leaves) && w.leaves[to].id < min(w.leaves[from].id+chunkPages, w.leaves[to-1].id+maxGap); to++ {
 		}
-		near = append(near, w.leaves[from:to])
+		groups = append(groups, w.leaves[from:to])
 	}
 
-	var next atomic.Int64
+	var nextGroup atomic.Int64
 	errs := make([]error, len(w.visits))
 	read := func(i int) {
-		one := &walker{r: w.r, meta: w.meta, used: w.used, visit: w.visits[i]}
+		worker := &walker{r: w.r, meta: w.meta, used: w.used, visit: w.visits[i]}
 		for errs[i] == nil {
-			at := int(next.Add(1)) - 1
-			if at >= len(near) {
+			group := int(nextGroup.Add(1)) - 1
+			if group >= len(groups) {
 				return
 			}
-			errs[i] = one.near(near[at])
+			errs[i] = worker.walkLeafGroup(groups[group])
 		}
-		next.Store(int64(len(near))) // the others need not continue
+		nextGroup.Store(int64(len(groups))) // the others need not continue
 	}
 
-	var all sync.WaitGroup
+	var workers sync.WaitGroup
 	for i := range w.visits[1:] {
-		all.Go(func() { read(i + 1) })
+		workers.Go(func() { read(i + 1) })
 	}
 	read(0)
-	all.Wait()
+	workers.Wait()
 
 	w.leaves = w.leaves[:0]
 	for _, err := range errs {
@@ -86,8 +86,8 @@ func (w *walker) readLeaves() error {
 	return nil
 }
 
-// near reads a group of leaves that fit in one chunk.
-func (w *walker) near(leaves []leaf) error {
+// walkLeafGroup fetches neighbouring leaves, which are sorted by ID, with one read of the file, and walks each.
+func (w *walker) walkLeafGroup(leaves []leaf) error {
 	first, last := leaves[0].id, leaves[len(leaves)-1].id
 	size := int64(last-first+1) * w.pageSize
 	w.chunk = chunk{first, slices.Grow(w.chunk.data[:0], int(size))[:size]}
@@ -95,7 +95,7 @@ func (w *walker) near(leaves []leaf) error {
 		return fmt.Errorf("read page %d: %w", first, err)
 	}
 	for _, l := range leaves {
-		if _, err := w.page(l.id, 0, l.bucket, l.first, l.below); err != nil {
+		if _, err := w.walkPage(l.id, 0, l.bucket, l.first, l.below); err != nil {
 			return err
 		}
 	}

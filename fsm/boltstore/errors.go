@@ -93,18 +93,19 @@ func AsError(p any) error {
 	panic(p)
 }
 
-// inBolt reports whether the panic being recovered began in bolt.
+// inBolt reports whether the panic being recovered began in bolt. Its origin is the first frame below runtime.gopanic
+// that is not part of the runtime.
 func inBolt() bool {
 	var pcs [32]uintptr
 	frames := runtime.CallersFrames(pcs[:runtime.Callers(1, pcs[:])])
-	panicked := false
+	belowPanic := false
 	for {
-		f, more := frames.Next()
+		frame, more := frames.Next()
 		switch {
-		case f.Function == "runtime.gopanic":
-			panicked = true
-		case panicked && !strings.HasPrefix(f.Function, "runtime."):
-			return strings.HasPrefix(f.Function, "go.etcd.io/bbolt")
+		case frame.Function == "runtime.gopanic":
+			belowPanic = true
+		case belowPanic && !strings.HasPrefix(frame.Function, "runtime."):
+			return strings.HasPrefix(frame.Function, "go.etcd.io/bbolt")
 		}
 		if !more {
 			return false

@@ -104,7 +104,7 @@ func Amend(path string, noSync bool, m Meta, cluster string) (err error) {
 	if err := claim(db, cluster); err != nil {
 		return err
 	}
-	m.head().Flush++
+	m.head().Flush++ // this write counts as a flush
 	return db.Update(func(tx *bolt.Tx) error { return tx.Bucket(rowsBucket).Put(metaKey, encodeMeta(m)) })
 }
 
@@ -118,17 +118,19 @@ var (
 // accepts any file.
 func (s *Store) Claim(cluster string) error { return claim(s.db, cluster) }
 
+// claim writes the ID of a cluster into a file that has none, and fails with ErrForeign if the file has another ID.
+// An empty ID accepts any file.
 func claim(db *bolt.DB, cluster string) (err error) {
 	if cluster == "" {
 		return nil
 	}
 	defer Guard(&err, debug.SetPanicOnFault(true))
-	has, err := clusterOf(db)
+	fileCluster, err := clusterOf(db)
 	switch {
-	case err != nil, has == cluster:
+	case err != nil, fileCluster == cluster:
 		return err
-	case has != "":
-		return fmt.Errorf("the replica is of cluster %s, this node of %s: %w", has, cluster, ErrForeign)
+	case fileCluster != "":
+		return fmt.Errorf("the replica is of cluster %s, this node of %s: %w", fileCluster, cluster, ErrForeign)
 	}
 	return setCluster(db, cluster)
 }

@@ -28,7 +28,7 @@ func (p *readPool) take(img *image) *fileRows {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	last := len(p.free) - 1
-	if last < 0 || p.db != img.db || p.flush != img.base {
+	if last < 0 || p.db != img.db || p.flush != img.baseFlush {
 		return nil
 	}
 	f := p.free[last]
@@ -73,7 +73,7 @@ func (s *Store) View() (Rows, Meta, error) {
 		return Rows{}, nil, err
 	}
 
-	if f := s.readers.take(img); f != nil {
+	if f := s.readers.take(img); f != nil { // reuse a pooled transaction
 		f.overdue = img.overdue
 		return Rows{live: img.live, frozen: img.frozen, inFile: f}, img.meta, nil
 	}
@@ -84,10 +84,10 @@ func (s *Store) View() (Rows, Meta, error) {
 			return Rows{}, nil, err
 		}
 
-		b, flush, err := flushOf(tx)
-		if err == nil && (flush == img.base || img.frozen != nil && flush == img.base+1) {
-			f := newFileRows(b)
-			f.flush, f.overdue = flush, img.overdue
+		bucket, fileFlush, err := flushOf(tx)
+		if err == nil && (fileFlush == img.baseFlush || img.frozen != nil && fileFlush == img.baseFlush+1) {
+			f := newFileRows(bucket)
+			f.flush, f.overdue = fileFlush, img.overdue
 			return Rows{live: img.live, frozen: img.frozen, inFile: f}, img.meta, nil
 		}
 
@@ -118,7 +118,8 @@ func (s *Store) newest() (*image, error) {
 	return s.image.Load(), nil
 }
 
-// beginRead opens a transaction on the file of the newest image. If Replace is running, it waits for the new file.
+// beginRead opens a read transaction on the file of the newest published state, and returns that state too.
+// If Replace has closed the file, it waits for the new one.
 func (s *Store) beginRead() (*bolt.Tx, *image, error) {
 	for {
 		img, err := s.newest()
@@ -126,7 +127,7 @@ func (s *Store) beginRead() (*bolt.Tx, *image, error) {
 			return nil, nil, err
 		}
 		tx, err := img.db.Begin(false)
-		if errors.Is(err, berrors.ErrDatabaseNotOpen) && s.replaced(img) {
+		if errors.Is(err, berrors.ErrDatabaseNotOpen) && s.awaitReplacement(img) {
 			continue
 		}
 		if err != nil {
@@ -136,8 +137,8 @@ func (s *Store) beginRead() (*bolt.Tx, *image, error) {
 	}
 }
 
-// replaced waits for the Replace that closed the image's file. It returns false if the store was closed.
-func (s *Store) replaced(img *image) bool {
+// awaitReplacement waits for the Replace that closed the image's file. It returns false if the store was closed.
+func (s *Store) awaitReplacement(img *image) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.image.Load().db != img.db

@@ -63,11 +63,11 @@ func (r Rows) Raw(key string) []byte {
 	if row, ok := r.live.Get(key); ok {
 		return row
 	}
-	return r.below(key)
+	return r.rawBelowLive(key)
 }
 
-// below is Raw without the live rows.
-func (r Rows) below(key string) []byte {
+// rawBelowLive is Raw without the live rows.
+func (r Rows) rawBelowLive(key string) []byte {
 	if r.frozen != nil {
 		if row, ok := r.frozen.Get(key); ok {
 			return row
@@ -83,16 +83,16 @@ func (r Rows) Get(key string) []byte {
 
 // Next is Get for a key that probably follows the previous lookup. A cursor step costs a fifth of a seek.
 func (r Rows) Next(key string) []byte {
-	row, ok := r.live.Get(key)
-	if !ok && r.frozen != nil {
-		row, ok = r.frozen.Get(key)
+	row, inMemory := r.live.Get(key)
+	if !inMemory && r.frozen != nil {
+		row, inMemory = r.frozen.Get(key)
 	}
-	if !ok {
-		k, v := r.file().lookup.Next()
-		if string(k) != key {
+	if !inMemory {
+		nextKey, nextRow := r.file().lookup.Next()
+		if string(nextKey) != key { // the guess was wrong, so seek
 			return r.Get(key)
 		}
-		row = v
+		row = nextRow
 	}
 	return mustUnseal(key, row)
 }
@@ -111,24 +111,24 @@ func (r Rows) Keys(from, below string, limit int) (keys []string) {
 
 // Scan calls visit for the rows in the range [from, below), in order, until it returns false.
 func (r Rows) Scan(from, below string, visit func(key string, payload []byte) bool) {
-	r.each(from, below, scanMode{}, visit)
+	r.mergeScan(from, below, scanMode{}, visit)
 }
 
 // ScanShared is like Scan, but does not copy keys. They stay valid only as long as the payloads.
 func (r Rows) ScanShared(from, below string, visit func(key string, payload []byte) bool) {
-	r.each(from, below, scanMode{sharedKeys: true}, visit)
+	r.mergeScan(from, below, scanMode{sharedKeys: true}, visit)
 }
 
 // ScanBack calls visit for the rows in the range [to, below), in reverse order, until it returns false.
 func (r Rows) ScanBack(below, to string, visit func(key string, payload []byte) bool) {
-	r.each(below, to, scanMode{back: true}, visit)
+	r.mergeScan(below, to, scanMode{backward: true}, visit)
 }
 
 // ScanKeysBack is like ScanBack, but neither reads nor checks the rows, so their size does not matter. Read a row with
 // Get before you rely on its key. The keys stay valid only as long as payloads do.
 func (r Rows) ScanKeysBack(below, to string, visit func(key string) bool) {
-	mode := scanMode{back: true, sharedKeys: true, onlyKeys: true}
-	r.each(below, to, mode, func(key string, _ []byte) bool { return visit(key) })
+	mode := scanMode{backward: true, sharedKeys: true, onlyKeys: true}
+	r.mergeScan(below, to, mode, func(key string, _ []byte) bool { return visit(key) })
 }
 
 // SharedString returns a string that aliases b, which must not change. A row in the file is stable while its

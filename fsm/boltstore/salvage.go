@@ -22,7 +22,7 @@ func Salvage(
 	expendable func(key []byte) bool,
 	visit func(key string, payload []byte),
 ) (cluster string, err error) {
-	s := salvager{meta: m, to: to, expendable: expendable, visit: visit}
+	s := salvager{meta: m, builder: to, expendable: expendable, visit: visit}
 	err = s.read(file, size)
 	return s.cluster, err
 }
@@ -30,19 +30,21 @@ func Salvage(
 // salvager holds the arguments and the progress of Salvage.
 type salvager struct {
 	meta       Meta
-	to         *Builder
+	builder    *Builder
 	expendable func(key []byte) bool
 	visit      func(key string, payload []byte)
 
-	cluster string
-	hasMeta bool
-	lost    bool
-	set     uint64
+	cluster  string
+	hasMeta  bool
+	lostRows bool
+	hashSum  uint64
 }
 
+// read salvages all rows of the file, and then writes the meta row of the copy, if one is being built. A damaged page
+// is skipped if the keys at both ends of its range may be lost.
 func (s *salvager) read(file io.ReaderAt, size int64) (err error) {
 	defer Guard(&err, debug.SetPanicOnFault(true))
-	err = boltfile.Salvage(file, size, s.row, func(first, below []byte) bool { return s.mayLose(first) && s.mayLose(below) })
+	err = boltfile.Salvage(file, size, s.salvageRow, func(first, below []byte) bool { return s.mayLose(first) && s.mayLose(below) })
 	switch {
 	case errors.Is(err, boltfile.ErrDamaged), errors.Is(err, io.EOF):
 		return fmt.Errorf("%v: %w", err, ErrCorrupt)
@@ -50,22 +52,24 @@ func (s *salvager) read(file io.ReaderAt, size int64) (err error) {
 		return err
 	case !s.hasMeta:
 		return fmt.Errorf("a file without rows: %w", ErrCorrupt)
-	case !s.lost && s.set != s.meta.head().Set:
+	case !s.lostRows && s.hashSum != s.meta.head().Set:
 		return fmt.Errorf("the rows do not add up to their hash: %w", ErrCorrupt)
-	case s.to == nil:
+	case s.builder == nil:
 		return nil
 	}
-	s.meta.head().Set = s.set
-	return s.to.SetMeta(s.meta, s.cluster)
+	s.meta.head().Set = s.hashSum
+	return s.builder.SetMeta(s.meta, s.cluster)
 }
 
 // mayLose reports whether a row is expendable, and notes its loss.
 func (s *salvager) mayLose(key []byte) bool {
-	s.lost = true
+	s.lostRows = true
 	return s.expendable(key)
 }
 
-func (s *salvager) row(bucket string, row []byte, keySize int) error {
+// salvageRow checks one row of a damaged file. It records the cluster ID and the meta row. Any other intact row is
+// visited, and copied if there is a builder. A damaged row is an error unless it may be lost.
+func (s *salvager) salvageRow(bucket string, row []byte, keySize int) error {
 	key, sealed := string(row[:keySize]), row[keySize:]
 	payload, err := Unseal(key, sealed)
 	switch {
@@ -82,10 +86,10 @@ func (s *salvager) row(bucket string, row []byte, keySize int) error {
 	case err != nil:
 		return err
 	}
-	s.set += Hash(key, sealed)
+	s.hashSum += Hash(key, sealed)
 	s.visit(key, payload)
-	if s.to == nil {
+	if s.builder == nil {
 		return nil
 	}
-	return s.to.write([]byte(key), copied(sealed)) // bolt keeps the slices until it commits
+	return s.builder.write([]byte(key), copied(sealed)) // bolt keeps the slices until it commits
 }

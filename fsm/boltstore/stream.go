@@ -14,24 +14,25 @@ import (
 // Stream returns a reader of the whole file as a transaction sees it. Closing the reader ends the transaction. A disk
 // error other than a bad block fails the store.
 func (s *Store) Stream(tx *bolt.Tx) io.ReadCloser {
-	pr, pw := io.Pipe()
-	f := &stream{pr, make(chan struct{})}
-	stop := context.AfterFunc(s.streams.Load(), func() { f.CloseWithError(errReplacing) })
+	pipeReader, pipeWriter := io.Pipe()
+	reader := &stream{pipeReader, make(chan struct{})}
+	// Replace waits for all transactions, so it aborts the stream.
+	stopWatching := context.AfterFunc(s.streams.Load(), func() { reader.CloseWithError(errReplacing) })
 	go func() {
-		defer close(f.done)
-		written, err := tx.WriteTo(pw)
+		defer close(reader.done)
+		written, err := tx.WriteTo(pipeWriter)
 		if errors.Is(err, syscall.EIO) {
-			err = copyAroundBadPages(pw, tx, written)
+			err = copyAroundBadPages(pipeWriter, tx, written)
 		}
 		tx.Rollback()
-		stop()
+		stopWatching()
 		var errno syscall.Errno
 		if errors.As(err, &errno) && !Exhausted(err) { // any other error comes from the reader
 			err = s.Fail(fmt.Errorf("send the replica: %w: %w", err, ErrStorage))
 		}
-		pw.CloseWithError(err)
+		pipeWriter.CloseWithError(err)
 	}()
-	return f
+	return reader
 }
 
 // copyAroundBadPages copies the file from an offset on, with zeros for each page that cannot be read. Such a page is free, or the
@@ -45,7 +46,7 @@ func copyAroundBadPages(to io.Writer, tx *bolt.Tx, offset int64) error {
 	const blockSize = 4096 // a page consists of whole blocks
 	block := make([]byte, blockSize)
 	for offset < tx.Size() {
-		part := block[offset%blockSize:]
+		part := block[offset%blockSize:] // up to the next block boundary
 		if _, err := f.ReadAt(part, offset); errors.Is(err, syscall.EIO) {
 			clear(part)
 		} else if err != nil {

@@ -25,7 +25,7 @@ func (s *Store) Put(key string, row []byte) {
 	row = Seal(key, row)
 	old, replaced := s.set(key, row)
 	if !replaced { // otherwise the hash of the row in the lower layers was already subtracted
-		old = s.Rows().below(key)
+		old = s.Rows().rawBelowLive(key)
 		mustUnseal(key, old) // subtracting a damaged row would look like a difference between nodes
 	}
 	if old != nil {
@@ -51,11 +51,11 @@ func (s *Store) Insert(key string, row []byte) {
 func (s *Store) set(key string, row []byte) (old []byte, replaced bool) {
 	s.head.Set += Hash(key, row)
 	old, replaced = s.live.Set(key, row)
-	s.dirty += len(row)
+	s.dirtyBytes += len(row)
 	if replaced {
-		s.dirty -= len(old)
+		s.dirtyBytes -= len(old)
 	} else {
-		s.dirty += len(key)
+		s.dirtyBytes += len(key)
 	}
 	return old, replaced
 }
@@ -75,9 +75,9 @@ func (s *Store) Delete(key string) {
 // DeleteCounted deletes a row whose hash the caller has subtracted from Head.Set.
 func (s *Store) DeleteCounted(key string) {
 	old, replaced := s.live.Set(key, nil)
-	s.dirty -= len(old)
+	s.dirtyBytes -= len(old)
 	if !replaced {
-		s.dirty += len(key)
+		s.dirtyBytes += len(key)
 	}
 }
 
@@ -90,5 +90,5 @@ func (s *Store) Waiting(visit func(key string, row []byte) bool) int {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.live.Scan(visit)
-	return s.dirty
+	return s.dirtyBytes
 }
