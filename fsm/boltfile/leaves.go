@@ -50,10 +50,10 @@ func (w *walker) queueLeaf(id uint64, bucket *string, first, below []byte) error
 func (w *walker) readLeaves() error {
 	slices.SortFunc(w.leaves, func(a, b leaf) int { return int(int64(a.id) - int64(b.id)) })
 	var groups [][]leaf // groups of leaves that fit in one chunk
-	for from, to := 0, 0; from < len(w.leaves); from = to {
-		for to = from + 1; to < len(w.leaves) && w.leaves[to].id < min(w.leaves[from].id+chunkPages, w.leaves[to-1].id+maxGap); to++ {
-		}
-		groups = append(groups, w.leaves[from:to])
+	for rest := w.leaves; len(rest) > 0; {
+		n := groupLen(rest)
+		groups = append(groups, rest[:n])
+		rest = rest[n:]
 	}
 
 	var nextGroup atomic.Int64
@@ -84,6 +84,15 @@ func (w *walker) readLeaves() error {
 		}
 	}
 	return nil
+}
+
+// groupLen returns how many of the first leaves lie close enough together for one read. The leaves are sorted by ID.
+func groupLen(leaves []leaf) int {
+	n := 1
+	for n < len(leaves) && leaves[n].id < min(leaves[0].id+chunkPages, leaves[n-1].id+maxGap) {
+		n++
+	}
+	return n
 }
 
 // walkLeafGroup fetches neighbouring leaves, which are sorted by ID, with one read of the file, and walks each.

@@ -42,7 +42,8 @@ func (b *Builder) begin() (err error) {
 	if b.rows, err = b.tx.CreateBucketIfNotExists(rowsBucket); err != nil {
 		return fmt.Errorf("build a replica: %w", err)
 	}
-	b.rows.FillPercent, b.count, b.size = fillPercent, 0, 0
+	b.rows.FillPercent = fillPercent
+	b.count, b.size = 0, 0
 	return nil
 }
 
@@ -97,7 +98,9 @@ func (b *Builder) write(key, row []byte) error {
 	if err := b.rows.Put(key, row); err != nil {
 		return fmt.Errorf("build a replica: %w", err)
 	}
-	if b.count, b.size = b.count+1, b.size+len(row); b.count < buildRows && b.size < buildBytes {
+	b.count++
+	b.size += len(row)
+	if b.count < buildRows && b.size < buildBytes {
 		return nil
 	}
 	if err := b.commit(); err != nil {

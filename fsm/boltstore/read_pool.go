@@ -85,9 +85,13 @@ func (s *Store) View() (Rows, Meta, error) {
 		}
 
 		bucket, fileFlush, err := flushOf(tx)
-		if err == nil && (fileFlush == img.baseFlush || img.frozen != nil && fileFlush == img.baseFlush+1) {
+		// The file must match the rows in memory. It may be one flush ahead, which only duplicates the frozen rows.
+		hasFrozenRows := img.frozen != nil && fileFlush == img.baseFlush+1
+		matches := fileFlush == img.baseFlush || hasFrozenRows
+		if err == nil && matches {
 			f := newFileRows(bucket)
-			f.flush, f.overdue = fileFlush, img.overdue
+			f.flush = fileFlush
+			f.overdue = img.overdue
 			return Rows{live: img.live, frozen: img.frozen, inFile: f}, img.meta, nil
 		}
 
