@@ -18,29 +18,29 @@ const TooLate = 24 * time.Hour
 
 // Due returns a to-do's pending alarms that are due by now, in order, and the next future alarm. ok is false if there
 // is no future alarm.
-func Due(e *todo.Entry, m todo.Watermark, now time.Time, by due.Clock) (rings []todo.Alarm, next todo.Alarm, ok bool) {
-	late := now.Add(-TooLate).UnixMilli()
+func Due(e *todo.Entry, watermark todo.Watermark, now time.Time, clock due.Clock) (rings []todo.Alarm, next todo.Alarm, ok bool) {
+	tooLateBefore := now.Add(-TooLate).UnixMilli()
 	for {
-		a, ok := Next(e, m, by)
-		if !ok || a.At > now.UnixMilli() {
-			return rings, a, ok
+		alarm, ok := Next(e, watermark, clock)
+		if !ok || alarm.At > now.UnixMilli() {
+			return rings, alarm, ok
 		}
-		if n := len(rings); n > 0 && a.At < late {
-			rings[n-1] = a
+		if n := len(rings); n > 0 && alarm.At < tooLateBefore {
+			rings[n-1] = alarm // of the alarms that are too late, keep only the newest
 		} else {
-			rings = append(rings, a)
+			rings = append(rings, alarm)
 		}
-		m = m.Rang(a)
+		watermark = watermark.Rang(alarm)
 	}
 }
 
 // Next returns the first alarm of a to-do that is not over. ok is false if there is none.
-func Next(e *todo.Entry, m todo.Watermark, by due.Clock) (first todo.Alarm, ok bool) {
+func Next(e *todo.Entry, watermark todo.Watermark, clock due.Clock) (first todo.Alarm, ok bool) {
 	if !e.Rings() {
 		return first, false
 	}
 	series, _ := recur.SeriesOf(e) // with an invalid rule it rings once
-	f := finder{series: series, mark: m, by: by}
+	f := finder{series: series, watermark: watermark, clock: clock}
 	for _, remind := range e.More.Remind {
 		f.reminder(e, remind)
 	}
@@ -52,67 +52,70 @@ const maxRepetitions = 10
 
 // finder finds the earliest alarm that is not over.
 type finder struct {
-	series *recur.Series
-	mark   todo.Watermark
-	by     due.Clock
-	first  todo.Alarm
-	found  bool
+	series    *recur.Series
+	watermark todo.Watermark
+	clock     due.Clock
+	first     todo.Alarm
+	found     bool
 }
 
-// reminder considers the alarms of one reminder. A repeating to-do also rings at its later dates while it is open, unless
-// it repeats from its completion date.
+// reminder searches the alarms of one reminder for the earliest that is not over, and records it in f. remind is an
+// instant, or a duration from the due time such as -PT15M. With a duration, a repeating to-do also rings at its later
+// dates while it is open, unless it repeats from its completion date.
 func (f *finder) reminder(e *todo.Entry, remind string) {
-	s, trigger := f.series, f.series.Triggers[remind]
-	at, err := time.Parse(time.RFC3339, remind)
+	series, trigger := f.series, f.series.Triggers[remind]
+	instant, err := time.Parse(time.RFC3339, remind)
 	relative := err != nil
-	if own, _ := due.At(e, f.by.Zone); !relative && at.Equal(own) && strings.Contains(e.More.X, `"ical_`) {
+	if dueAt, _ := due.At(e, f.clock.Zone); !relative && instant.Equal(dueAt) && strings.Contains(e.More.X, `"ical_`) {
 		remind, relative = "PT0S", true // format 1 stored a calendar program's alarm at the due time as an instant
 	}
 
-	last, ok := f.occurrence(s.Current(), remind, trigger)
-	if !ok || !relative || e.More.Repeat == "" || e.More.RepeatFrom != todo.FromDue || !f.mark.Over(last) && len(s.Moved) == 0 {
+	lastAlarm, ok := f.occurrence(series.Current(), remind, trigger)
+	if !ok || !relative || e.More.Repeat == "" || e.More.RepeatFrom != todo.FromDue || !f.watermark.Over(lastAlarm) && len(series.Moved) == 0 {
 		return
 	}
 
-	for regular, dates := range s.Moved {
-		if regular > s.Regular.Date {
+	// A later occurrence may have been moved to any date, so try each.
+	for regularDate, dates := range series.Moved {
+		if regularDate > series.Regular.Date {
 			f.occurrence(dates, remind, trigger)
 		}
 	}
 
 	// Skip ahead to the occurrence near the watermark, using the offset between this due date and its alarm. A margin of three
 	// days covers clock changes and time zones.
-	own, _ := due.At(e, f.by.Zone)
-	passed := time.UnixMilli(f.mark.At).Add(own.Sub(time.UnixMilli(last.At))).AddDate(0, 0, -3)
-	for dates := range s.After(passed.UTC().Format(time.DateOnly)) {
-		if _, moved := s.Moved[dates.Date]; moved {
+	dueAt, _ := due.At(e, f.clock.Zone)
+	skipTo := time.UnixMilli(f.watermark.At).Add(dueAt.Sub(time.UnixMilli(lastAlarm.At))).AddDate(0, 0, -3)
+	for dates := range series.After(skipTo.UTC().Format(time.DateOnly)) {
+		if _, moved := series.Moved[dates.Date]; moved {
 			continue
 		}
-		if last, ok = f.occurrence(dates, remind, trigger); !ok || !f.mark.Over(last) {
+		if lastAlarm, ok = f.occurrence(dates, remind, trigger); !ok || !f.watermark.Over(lastAlarm) {
 			return
 		}
 	}
 }
 
-// occurrence considers the alarm of one occurrence and its repetitions, and returns the last that it considered.
-func (f *finder) occurrence(d recur.Dates, remind string, trigger recur.Trigger) (a todo.Alarm, ok bool) {
-	anchor := todo.Entry{Date: d.Date, More: &todo.More{Time: d.Time, TZ: d.TZ}}
-	if trigger.Start != "" {
-		anchor.Date, anchor.More.Time, remind = cmp.Or(d.Start, d.Date), d.StartTime, trigger.Start
+// occurrence computes a reminder's alarm for one occurrence of a to-do. If the trigger rings repeatedly, it returns the
+// first ring that is not over, or else the last. It records the alarm in f if it is the earliest pending one so far.
+func (f *finder) occurrence(dates recur.Dates, remind string, trigger recur.Trigger) (alarm todo.Alarm, ok bool) {
+	anchor := todo.Entry{Date: dates.Date, More: &todo.More{Time: dates.Time, TZ: dates.TZ}}
+	if trigger.Start != "" { // the alarm counts from the start, not from the due time
+		anchor.Date, anchor.More.Time, remind = cmp.Or(dates.Start, dates.Date), dates.StartTime, trigger.Start
 	}
-	if a, ok = due.Reminder(&anchor, remind, f.by); !ok {
-		return a, false
+	if alarm, ok = due.Reminder(&anchor, remind, f.clock); !ok {
+		return alarm, false
 	}
-	a.Date = d.Date
-	pause := int64(min(max(trigger.Every, 60), 366*86400)) * 1000
-	for n := min(trigger.Repeat, maxRepetitions); n > 0 && f.mark.Over(a); n-- {
-		a.At += pause
-		if a.Wall != 0 {
-			a.Wall += pause
+	alarm.Date = dates.Date
+	pauseMillis := int64(min(max(trigger.Every, 60), 366*86400)) * 1000
+	for remaining := min(trigger.Repeat, maxRepetitions); remaining > 0 && f.watermark.Over(alarm); remaining-- {
+		alarm.At += pauseMillis
+		if alarm.Wall != 0 { // a floating alarm also has a wall-clock time
+			alarm.Wall += pauseMillis
 		}
 	}
-	if !f.mark.Over(a) && (!f.found || a.At < f.first.At) {
-		f.first, f.found = a, true
+	if !f.watermark.Over(alarm) && (!f.found || alarm.At < f.first.At) {
+		f.first, f.found = alarm, true
 	}
-	return a, true
+	return alarm, true
 }

@@ -10,8 +10,8 @@ import (
 
 // The formats that Text uses for a time: floating, or with an offset (RFC 3339).
 const (
-	floating = "2006-01-02T15:04:05"
-	offset   = time.RFC3339
+	floating     = "2006-01-02T15:04:05"
+	offsetFormat = time.RFC3339
 )
 
 // Text returns when a to-do is due: its date, with the time if it has one, and with the offset if it has a time zone.
@@ -23,7 +23,8 @@ func Text(e *todo.Entry) string {
 	return string(Append(make([]byte, 0, 32), e))
 }
 
-// Append appends the Text of a to-do to b.
+// Append appends when a to-do is due, as Text returns it: 2026-11-28 for a date, 2026-11-28T09:30:00 with a time,
+// and 2026-11-28T09:30:00+01:00 with a time in a known zone.
 func Append(b []byte, e *todo.Entry) []byte {
 	b = append(b, e.Date...)
 	if e.Date == "" || e.More == nil || e.More.Time == "" {
@@ -33,11 +34,11 @@ func Append(b []byte, e *todo.Entry) []byte {
 		wall, err := time.Parse("2006-01-02 15:04", e.Date+" "+e.More.Time)
 		zone, zoneErr := Zone(e.More.TZ)
 		if err == nil && zoneErr == nil {
-			at := Instant(wall, zone)
-			if _, off := at.Zone(); off%60 != 0 { // historic local mean time has seconds, which RFC 3339 cannot write
-				at = at.UTC()
+			instant := Instant(wall, zone)
+			if _, offsetSeconds := instant.Zone(); offsetSeconds%60 != 0 { // historic local mean time has seconds, which RFC 3339 cannot write
+				instant = instant.UTC()
 			}
-			return at.AppendFormat(b[:len(b)-len(e.Date)], offset)
+			return instant.AppendFormat(b[:len(b)-len(e.Date)], offsetFormat) // overwrites the date from above
 		}
 	}
 	b = append(b, 'T')
@@ -109,31 +110,33 @@ func Day(e *todo.Entry, reader *time.Location) string {
 func Instant(wall time.Time, zone *time.Location) time.Time {
 	year, month, day := wall.Date()
 	hour, minute, second := wall.Clock()
-	near := time.Date(year, month, day, hour, minute, second, wall.Nanosecond(), zone)
-	as := time.Date(year, month, day, hour, minute, second, wall.Nanosecond(), time.UTC)
+	guess := time.Date(year, month, day, hour, minute, second, wall.Nanosecond(), zone)
+	wallAsUTC := time.Date(year, month, day, hour, minute, second, wall.Nanosecond(), time.UTC)
 
 	// Try the offsets of three periods: the one that time.Date chose and its neighbours.
 	periods := make([]period, 0, 3)
-	from, to := near.ZoneBounds()
+	from, to := guess.ZoneBounds()
 	if !from.IsZero() {
 		periods = append(periods, periodOf(from.Add(-1)))
 	}
-	periods = append(periods, periodOf(near))
+	periods = append(periods, periodOf(guess))
 	if !to.IsZero() {
 		periods = append(periods, periodOf(to))
 	}
 	for _, p := range periods {
-		if at := as.Add(-p.offset); p.has(at) {
+		if at := wallAsUTC.Add(-p.offset); p.contains(at) {
 			return at.In(zone)
 		}
 	}
+
+	// The local time lies in the gap between two periods. Use the offset before the gap.
 	for i, p := range periods[:len(periods)-1] {
 		next := periods[i+1]
-		if at := as.Add(-p.offset); !at.Before(p.to) && as.Add(-next.offset).Before(next.from) {
+		if at := wallAsUTC.Add(-p.offset); !at.Before(p.to) && wallAsUTC.Add(-next.offset).Before(next.from) {
 			return at.In(zone)
 		}
 	}
-	return near
+	return guess
 }
 
 // period is an interval in which a zone has one offset. from and to are zero where it has no limit.
@@ -149,6 +152,6 @@ func periodOf(t time.Time) period {
 	return p
 }
 
-func (p period) has(t time.Time) bool {
+func (p period) contains(t time.Time) bool {
 	return (p.from.IsZero() || !t.Before(p.from)) && (p.to.IsZero() || t.Before(p.to))
 }

@@ -36,7 +36,7 @@ func Reminds(in []string) ([]string, error) {
 	out := make([]string, len(in))
 	for i, text := range in {
 		var err error
-		if out[i], err = remind(text); err != nil {
+		if out[i], err = canonicalRemind(text); err != nil {
 			return nil, err
 		}
 	}
@@ -44,15 +44,17 @@ func Reminds(in []string) ([]string, error) {
 	return slices.Compact(out), nil
 }
 
-// maxAhead is how many days a reminder may be away from the due date: ten years.
-const maxAhead = 3660
+// maxRemindDays is how many days a reminder may be away from the due date: ten years.
+const maxRemindDays = 3660
 
 func badRemind() error {
 	return invalid("remind", "must hold durations like -PT15M or instants like 2018-12-19T08:00:00Z")
 }
 
-func remind(text string) (string, error) {
-	if text != "" && text[0] >= '0' && text[0] <= '9' {
+// canonicalRemind checks one reminder and returns its canonical form. An instant is converted to UTC, and a duration
+// such as -PT90M becomes -PT1H30M.
+func canonicalRemind(text string) (string, error) {
+	if text != "" && text[0] >= '0' && text[0] <= '9' { // an instant begins with its year
 		t, err := time.Parse(time.RFC3339, text)
 		t = t.UTC()
 		switch {
@@ -69,7 +71,7 @@ func remind(text string) (string, error) {
 	if !ok {
 		return "", badRemind()
 	}
-	if d.days+d.seconds/86400 > maxAhead {
+	if d.days+d.seconds/86400 > maxRemindDays {
 		return "", invalid("remind", "must hold durations of at most ten years")
 	}
 	return d.String(), nil
@@ -77,11 +79,12 @@ func remind(text string) (string, error) {
 
 // duration is a duration of RFC 5545. Days are calendar days, which are not 24 hours long when clocks change.
 type duration struct {
-	before        bool
+	negative      bool
 	days, seconds int
 }
 
-// parseDuration also accepts hours and seconds without minutes, which the RFC does not.
+// parseDuration parses a duration of RFC 5545, such as P2W, or -P1DT2H for minus 1 day and 7200 seconds.
+// It also accepts hours and seconds without minutes, which the RFC does not.
 func parseDuration(text string) (d duration, ok bool) {
 	rest, minus := strings.CutPrefix(text, "-")
 	if !minus {
@@ -92,18 +95,18 @@ func parseDuration(text string) (d duration, ok bool) {
 		return d, false
 	}
 
-	date, clock, timed := strings.Cut(rest, "T")
-	if weeks, ok := strings.CutSuffix(date, "W"); ok {
-		n, ok := number(weeks)
-		return duration{minus, 7 * n, 0}.signed(), ok && !timed
+	datePart, timePart, hasT := strings.Cut(rest, "T")
+	if weeks, ok := strings.CutSuffix(datePart, "W"); ok {
+		n, ok := parseDigits(weeks)
+		return duration{minus, 7 * n, 0}.withoutNegativeZero(), ok && !hasT // weeks cannot be combined with a time
 	}
-	if date != "" {
-		n, fits := strings.CutSuffix(date, "D")
-		if d.days, ok = number(n); !ok || !fits {
+	if datePart != "" {
+		n, hasD := strings.CutSuffix(datePart, "D")
+		if d.days, ok = parseDigits(n); !ok || !hasD {
 			return d, false
 		}
 	}
-	if timed && clock == "" || date == "" && !timed {
+	if hasT && timePart == "" || datePart == "" && !hasT {
 		return d, false
 	}
 
@@ -111,29 +114,29 @@ func parseDuration(text string) (d duration, ok bool) {
 		name    string
 		seconds int
 	}{{"H", 3600}, {"M", 60}, {"S", 1}} {
-		text, after, found := strings.Cut(clock, unit.name)
+		text, after, found := strings.Cut(timePart, unit.name)
 		if !found {
 			continue
 		}
-		n, ok := number(text)
+		n, ok := parseDigits(text)
 		if !ok {
 			return d, false
 		}
 		d.seconds += n * unit.seconds
-		clock = after
+		timePart = after
 	}
 
-	d.before = minus
-	return d.signed(), clock == ""
+	d.negative = minus
+	return d.withoutNegativeZero(), timePart == ""
 }
 
-// signed returns d without a sign if it is zero.
-func (d duration) signed() duration {
-	d.before = d.before && d.days+d.seconds > 0
+// withoutNegativeZero returns d without a sign if it is zero.
+func (d duration) withoutNegativeZero() duration {
+	d.negative = d.negative && d.days+d.seconds > 0
 	return d
 }
 
-func number(text string) (int, bool) {
+func parseDigits(text string) (int, bool) {
 	if text == "" || len(text) > 9 || strings.Trim(text, "0123456789") != "" {
 		return 0, false
 	}
@@ -141,10 +144,10 @@ func number(text string) (int, bool) {
 	return n, err == nil
 }
 
-// String returns the canonical form.
+// String returns the canonical form in the syntax of RFC 5545, such as P2W, -P1DT2H30M or PT0S.
 func (d duration) String() string {
 	var b strings.Builder
-	if d.before {
+	if d.negative {
 		b.WriteByte('-')
 	}
 	b.WriteByte('P')

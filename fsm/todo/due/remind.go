@@ -24,39 +24,39 @@ func ClockOf(l *todo.List, remindAt string) Clock {
 // Reminder returns the alarm for a reminder in the canonical form of Reminds. Days are calendar days, and hours and
 // minutes are exact. For a to-do without a time, whole days count from Clock.Morning and other durations from midnight.
 // ok is false if the reminder is invalid or needs a date that the to-do lacks.
-func Reminder(e *todo.Entry, remind string, by Clock) (a todo.Alarm, ok bool) {
+func Reminder(e *todo.Entry, remind string, listClock Clock) (alarm todo.Alarm, ok bool) {
 	if at, err := time.Parse(time.RFC3339, remind); err == nil {
 		return todo.Alarm{At: at.UnixMilli(), Date: e.Date}, true
 	}
 
-	d, ok := parseDuration(remind)
+	offset, ok := parseDuration(remind)
 	day, err := time.Parse(time.DateOnly, e.Date)
 	if !ok || err != nil {
-		return a, false
+		return alarm, false
 	}
 
-	wall, zone, floats := day, by.Zone, true
+	wall, zone, floats := day, listClock.Zone, true
 	if m := e.More.Get(); m.Time != "" {
-		clock, ok := sinceMidnight(m.Time)
+		timeOfDay, ok := sinceMidnight(m.Time)
 		if !ok {
-			return a, false
+			return alarm, false
 		}
-		wall = wall.Add(clock)
-		if own, err := Zone(m.TZ); err == nil {
-			zone, floats = own, false
+		wall = wall.Add(timeOfDay)
+		if ownZone, err := Zone(m.TZ); err == nil {
+			zone, floats = ownZone, false
 		}
-	} else if d.seconds == 0 {
-		wall = wall.Add(by.Morning)
+	} else if offset.seconds == 0 {
+		wall = wall.Add(listClock.Morning)
 	}
 
-	days, exact := d.days, time.Duration(d.seconds)*time.Second
-	if d.before {
+	days, exact := offset.days, time.Duration(offset.seconds)*time.Second
+	if offset.negative {
 		days, exact = -days, -exact
 	}
 	wall = wall.AddDate(0, 0, days)
-	a = todo.Alarm{At: Instant(wall, zone).Add(exact).UnixMilli(), Date: e.Date}
-	if floats {
-		a.Wall = wall.Add(exact).UnixMilli()
+	alarm = todo.Alarm{At: Instant(wall, zone).Add(exact).UnixMilli(), Date: e.Date}
+	if floats { // a time without a zone of its own also keeps its wall-clock time
+		alarm.Wall = wall.Add(exact).UnixMilli()
 	}
-	return a, true
+	return alarm, true
 }

@@ -10,10 +10,10 @@ type People struct {
 	MayBeAssigned func(name string) bool // an assignee who may not counts as nobody; nil means that all may
 }
 
-// assignee reads the name after assignee:.
-func (p *parser) assignee() *node {
+// parseAssignee reads the name after assignee:.
+func (p *parser) parseAssignee() *node {
 	at := p.pos
-	n := p.textOf(node{kind: isAssignee})
+	n := p.parseText(node{kind: isAssignee})
 	name, err := todo.PersonName(n.text)
 	if err != nil {
 		p.fail(at, "expected me or the name of a person, found %s", p.tokenAt(at))

@@ -7,24 +7,24 @@ import (
 	"time"
 )
 
-// maxPlus bounds the days that can be added: a hundred years.
-const maxPlus = 36_525
+// maxOffsetDays bounds the days that can be added: a hundred years.
+const maxOffsetDays = 36_525
 
 // day is a date in a filter, possibly relative, that is resolved by Bind. Equal days have the same canonical form.
 type day struct {
-	base dayBase
-	date string // of aDate
-	plus int    // days
+	base       dayBase
+	date       string // of fixedDate
+	offsetDays int    // days
 }
 
 // dayBase is the origin of a day's offset: today, the next given weekday, or a date.
 type dayBase uint8
 
 const (
-	sunday   dayBase = iota // weekdays are numbered as in package time
-	saturday         = sunday + 6
-	today            = saturday + 1
-	aDate            = today + 1
+	sunday    dayBase = iota // weekdays are numbered as in package time
+	saturday          = sunday + 6
+	today             = saturday + 1
+	fixedDate         = today + 1
 )
 
 var dayNames = [...]string{"sunday", "monday", "tuesday", "wednesday", "thursday", "friday", "saturday", "today"}
@@ -34,12 +34,12 @@ func dayNamed(name string) (day, bool) {
 	name = strings.ToLower(name)
 	switch name {
 	case "tomorrow":
-		return day{base: today, plus: 1}, true
+		return day{base: today, offsetDays: 1}, true
 	case "yesterday":
-		return day{base: today, plus: -1}, true
+		return day{base: today, offsetDays: -1}, true
 	}
-	for i, n := range dayNames {
-		if name == n || dayBase(i) <= saturday && name == n[:3] {
+	for i, fullName := range dayNames {
+		if name == fullName || dayBase(i) <= saturday && name == fullName[:3] {
 			return day{base: dayBase(i)}, true
 		}
 	}
@@ -47,77 +47,77 @@ func dayNamed(name string) (day, bool) {
 }
 
 // relative reports whether the day depends on the clock.
-func (d day) relative() bool { return d.base != aDate }
+func (d day) relative() bool { return d.base != fixedDate }
 
 func (d day) append(b []byte) []byte {
-	if d.base == aDate {
+	if d.base == fixedDate {
 		return append(b, d.date...)
 	}
 	b = append(b, dayNames[d.base]...)
-	if d.plus > 0 {
+	if d.offsetDays > 0 {
 		b = append(b, '+')
 	}
-	if d.plus != 0 {
-		b = strconv.AppendInt(b, int64(d.plus), 10)
+	if d.offsetDays != 0 {
+		b = strconv.AppendInt(b, int64(d.offsetDays), 10)
 	}
 	return b
 }
 
-// day parses a day with an optional offset. A following + or - always starts the offset, even after a space. "today 7"
-// also means today+7, because a + in a URL decodes to a space.
-func (p *parser) day() day {
-	at := p.pos
+// parseDay parses a day with an optional offset, such as 2026-11-28, friday or today+7. A following + or - always starts
+// the offset, even after a space. "today 7" also means today+7, because a + in a URL decodes to a space.
+func (p *parser) parseDay() day {
+	start := p.pos
 	d, ok := day{}, false
-	if n := len(time.DateOnly); len(p.text)-at >= n && p.text[at] >= '0' && p.text[at] <= '9' {
-		if _, ok = parseDate(p.text[at : at+n]); ok {
-			d = day{base: aDate, date: p.text[at : at+n]}
+	if n := len(time.DateOnly); len(p.text)-start >= n && p.text[start] >= '0' && p.text[start] <= '9' {
+		if _, ok = parseDate(p.text[start : start+n]); ok {
+			d = day{base: fixedDate, date: p.text[start : start+n]}
 			p.pos += n
 		}
 	} else {
-		d, ok = dayNamed(p.run(func(r rune) bool { return isName(string(r)) }))
+		d, ok = dayNamed(p.readWhile(func(r rune) bool { return isName(string(r)) }))
 	}
 
-	after := p.pos
-	p.space()
+	dayEnd := p.pos
+	p.skipSpace()
 	sign := 0
 	switch {
-	case p.accept("+"), p.pos > after && !p.end() && p.text[p.pos] >= '0' && p.text[p.pos] <= '9':
+	case p.accept("+"), p.pos > dayEnd && !p.atEnd() && p.text[p.pos] >= '0' && p.text[p.pos] <= '9':
 		sign = 1
 	case p.accept("-"):
 		sign = -1
 	default:
-		p.pos = after
+		p.pos = dayEnd
 	}
 
-	if !ok || sign == 0 && p.run(isWord) != "" {
-		p.fail(at, "expected a day like 2026-11-28, today, friday or today+7, found %s", p.tokenAt(at))
+	if !ok || sign == 0 && p.readWhile(isWordChar) != "" {
+		p.fail(start, "expected a day like 2026-11-28, today, friday or today+7, found %s", p.tokenAt(start))
 	}
 	if sign == 0 {
 		return d
 	}
-	return p.days(d, sign)
+	return p.parseOffset(d, sign)
 }
 
-// days parses an offset in days or weeks and applies it to d.
-func (p *parser) days(d day, sign int) day {
-	p.space()
-	at := p.pos
-	word := p.run(isWord)
-	digits, unit := strings.TrimRight(word, "dwDW"), 1
+// parseOffset parses a number of days or weeks, such as 7, 7d or 1w, and moves d by it. sign is 1 or -1.
+func (p *parser) parseOffset(d day, sign int) day {
+	p.skipSpace()
+	start := p.pos
+	word := p.readWhile(isWordChar)
+	digits, daysPerUnit := strings.TrimRight(word, "dwDW"), 1
 	switch strings.ToLower(word[len(digits):]) {
 	case "", "d":
 	case "w":
-		unit = 7
+		daysPerUnit = 7
 	default:
-		digits = ""
+		digits = "" // an unknown unit: fail below
 	}
 	n, err := strconv.ParseUint(digits, 10, 32)
-	if d.plus += sign * int(n) * unit; err != nil || d.plus > maxPlus || d.plus < -maxPlus {
-		p.fail(at, "expected a number of days like 7, or of weeks like 1w, found %s", p.tokenAt(at))
+	if d.offsetDays += sign * int(n) * daysPerUnit; err != nil || d.offsetDays > maxOffsetDays || d.offsetDays < -maxOffsetDays {
+		p.fail(start, "expected a number of days like 7, or of weeks like 1w, found %s", p.tokenAt(start))
 	}
-	if d.base == aDate {
+	if d.base == fixedDate { // the canonical form of a date has no offset
 		from, _ := parseDate(d.date)
-		d.date, d.plus = dateOf(from.AddDate(0, 0, d.plus)), 0
+		d.date, d.offsetDays = dateOf(from.AddDate(0, 0, d.offsetDays)), 0
 	}
 	return d
 }
@@ -138,12 +138,12 @@ func dateOf(t time.Time) string {
 	return t.Format(time.DateOnly)
 }
 
-// on resolves the day to a date, relative to now and in its time zone.
-func (d day) on(now time.Time) string {
-	if d.base == aDate {
+// resolve resolves the day to a date, relative to now and in its time zone.
+func (d day) resolve(now time.Time) string {
+	if d.base == fixedDate {
 		return d.date
 	}
-	plus := d.plus
+	plus := d.offsetDays
 	if d.base <= saturday {
 		plus += (int(d.base) - int(now.Weekday()) + 7) % 7
 	}
@@ -151,12 +151,12 @@ func (d day) on(now time.Time) string {
 	return dateOf(time.Date(y, m, dd+plus, 0, 0, 0, 0, time.UTC))
 }
 
-// last resolves a weekday to a date as on does, but counts from the last such weekday, or from today if it is one.
-func (d day) last(now time.Time) string {
+// resolveInPast is like resolve for a weekday, but counts from the last such weekday, or from today if it is one.
+func (d day) resolveInPast(now time.Time) string {
 	if int(d.base) != int(now.Weekday()) {
-		d.plus -= 7
+		d.offsetDays -= 7
 	}
-	return d.on(now)
+	return d.resolve(now)
 }
 
 // asksPastByWeekday reports whether a term compares the time of a past event with a weekday.
@@ -170,21 +170,21 @@ func (n *node) asksPastByWeekday() bool {
 // countsBack reports whether a filter subtracts days from such a weekday, as in completed>=monday-7 & completed<monday.
 // That filter counts from the coming weekdays, as released scripts expect.
 func (n *node) countsBack() bool {
-	if n.asksPastByWeekday() && n.day.plus < 0 {
+	if n.asksPastByWeekday() && n.day.offsetDays < 0 {
 		return true
 	}
-	return slices.ContainsFunc(n.kids, (*node).countsBack)
+	return slices.ContainsFunc(n.children, (*node).countsBack)
 }
 
 // startOfDay returns the first instant of a date in a zone, in Unix ms. It uses binary search, because a clock change can
 // skip midnight or even an entire date.
 func startOfDay(date string, zone *time.Location) int64 {
-	t, _ := parseDate(date)
-	before, from := t.Unix()-26*60*60, t.Unix()+26*60*60
+	utcMidnight, _ := parseDate(date)
+	before, from := utcMidnight.Unix()-26*60*60, utcMidnight.Unix()+26*60*60
 	for from-before > 1 {
 		middle := before + (from-before)/2
 		y, m, d := time.Unix(middle, 0).In(zone).Date()
-		if time.Date(y, m, d, 0, 0, 0, 0, time.UTC).Before(t) {
+		if time.Date(y, m, d, 0, 0, 0, 0, time.UTC).Before(utcMidnight) {
 			before = middle
 		} else {
 			from = middle

@@ -81,15 +81,15 @@ const (
 // node is a node of the syntax tree: an operator or a term. AND and OR nodes are flattened, so they have at least two
 // children and none of the same kind.
 type node struct {
-	kind  kind
-	field field
-	op    op
-	kids  []*node
-	depth int
-	terms int
-	text  string
-	num   uint64
-	day   day
+	kind     kind
+	field    field
+	op       op
+	children []*node
+	depth    int
+	terms    int
+	text     string
+	num      uint64
+	day      day
 }
 
 // field identifies the entry field that a term tests.
@@ -152,8 +152,8 @@ func tableNames() (names []fieldName) {
 	return names
 }
 
-// row returns the row of a label or a plain field, nil for the others.
-func (f field) row() *todo.Field {
+// tableRow returns the row of a label or a plain field, nil for the others.
+func (f field) tableRow() *todo.Field {
 	if f < tableField {
 		return nil
 	}
@@ -161,7 +161,7 @@ func (f field) row() *todo.Field {
 }
 
 // isLabel reports whether the field is compared with a text as a whole.
-func (f field) isLabel() bool { return f >= tableField && f.row().Label != "" }
+func (f field) isLabel() bool { return f >= tableField && f.tableRow().Label != "" }
 
 // isDay reports whether the field is compared with a day.
 func (f field) isDay() bool {
@@ -169,7 +169,7 @@ func (f field) isDay() bool {
 	case fieldDate, fieldDue, fieldCreated, fieldUpdated, fieldCompleted:
 		return true
 	}
-	return f >= tableField && f.row().Day
+	return f >= tableField && f.tableRow().Day
 }
 
 // HasNames returns the fields that has: and no: accept.
@@ -276,7 +276,7 @@ func leaf(n node) *node {
 }
 
 func not(n *node) *node {
-	return &node{kind: isNot, kids: []*node{n}, depth: n.depth + 1, terms: n.terms}
+	return &node{kind: isNot, children: []*node{n}, depth: n.depth + 1, terms: n.terms}
 }
 
 // join combines nodes with AND or OR. It flattens children of the same kind.
@@ -287,13 +287,13 @@ func join(k kind, parts []*node) *node {
 	out := &node{kind: k}
 	for _, n := range parts {
 		if n.kind == k {
-			out.kids = append(out.kids, n.kids...)
+			out.children = append(out.children, n.children...)
 		} else {
-			out.kids = append(out.kids, n)
+			out.children = append(out.children, n)
 		}
 		out.terms += n.terms
 	}
-	for _, n := range out.kids {
+	for _, n := range out.children {
 		out.depth = max(out.depth, n.depth+1)
 	}
 	return out
@@ -326,17 +326,18 @@ func (e *Expr) String() string {
 	return string(e.root.append(nil))
 }
 
+// append appends the canonical text of a syntax tree, such as "due<today+7 & #home".
 func (n *node) append(b []byte) []byte {
 	switch n.kind {
 	case isAnd, isOr:
-		for i, kid := range n.kids {
+		for i, child := range n.children {
 			if i > 0 {
 				b = append(b, map[kind]string{isAnd: " & ", isOr: " | "}[n.kind]...)
 			}
-			b = kid.appendWithin(b, n.kind)
+			b = child.appendWithin(b, n.kind)
 		}
 	case isNot:
-		return n.kids[0].appendWithin(append(b, '!'), isNot)
+		return n.children[0].appendWithin(append(b, '!'), isNot)
 	case isDone:
 		return append(b, "done"...)
 	case isOverdue:

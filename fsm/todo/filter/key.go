@@ -5,7 +5,7 @@ import "strings"
 // Key returns the key that every matching entry has or, if isPrefix is true, begins with. It returns "" if the filter
 // requires none. Of several terms it takes the narrowest.
 func (m *Matcher) Key() (text string, isPrefix bool) {
-	for _, t := range m.required() {
+	for _, t := range m.requiredTerms() {
 		if t.kind == isKey {
 			return t.text, false
 		}
@@ -16,23 +16,23 @@ func (m *Matcher) Key() (text string, isPrefix bool) {
 	return text, true
 }
 
-// key reads the key after key:. A * at its end, outside the quotes, makes it a prefix.
-func (p *parser) key() *node {
-	at := p.pos
+// parseKey parses the value after "key:", such as gh-12. A final * outside the quotes, as in gh-*, makes it a prefix.
+func (p *parser) parseKey() *node {
+	start := p.pos
 	var text string
 	var isPrefix bool
 	if p.accept(`"`) {
-		text = p.quoted(at)
+		text = p.parseQuoted(start)
 		isPrefix = p.accept("*")
 	} else {
-		text, isPrefix = strings.CutSuffix(p.run(isWord), "*")
+		text, isPrefix = strings.CutSuffix(p.readWhile(isWordChar), "*")
 	}
 
 	if isPrefix {
 		return leaf(node{kind: isKeyStart, text: text})
 	}
 	if text == "" {
-		p.fail(at, "expected a key like gh-12 or a prefix like gh-*, found %s", p.tokenAt(at))
+		p.fail(start, "expected a key like gh-12 or a prefix like gh-*, found %s", p.tokenAt(start))
 	}
 	return leaf(node{kind: isKey, text: text})
 }

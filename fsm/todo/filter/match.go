@@ -101,10 +101,10 @@ type folded struct {
 // test is a node with its entry-independent values precomputed.
 type test struct {
 	*node
-	kids     []*test
-	date     string // the resolved day
-	from, to int64  // start and end of that day, Unix ms
-	needle   []byte // the text, folded
+	children         []*test
+	date             string // the resolved day
+	dayStart, dayEnd int64  // start and end of that day, Unix ms
+	needle           []byte // the text, folded
 }
 
 // Bind prepares the filter for matching entries in a context.
@@ -115,23 +115,25 @@ func (e *Expr) Bind(c Context) *Matcher {
 	return m
 }
 
+// bind turns a syntax tree into a tree of tests. It computes once what is the same for all entries: search texts
+// without case and accents, and the date and the bounds of a day such as today+7.
 func (m *Matcher) bind(n *node) *test {
 	t := &test{node: n}
-	for _, kid := range n.kids {
-		t.kids = append(t.kids, m.bind(kid))
+	for _, child := range n.children {
+		t.children = append(t.children, m.bind(child))
 	}
 	switch n.kind {
 	case isTag, isText, isLabel:
 		t.needle = fold.Append(nil, n.text)
 	case isDay:
-		t.date = n.day.on(m.now)
-		if m.looksBack && n.asksPastByWeekday() {
-			t.date = n.day.last(m.now)
+		t.date = n.day.resolve(m.now)
+		if m.looksBack && n.asksPastByWeekday() { // in completed>=monday, the last Monday is meant
+			t.date = n.day.resolveInPast(m.now)
 		}
-		t.from = startOfDay(t.date, m.Zone)
-		t.to = 1<<63 - 1
+		t.dayStart = startOfDay(t.date, m.Zone)
+		t.dayEnd = 1<<63 - 1
 		if next, _ := parseDate(t.date); next.AddDate(0, 0, 1).Year() <= 9999 {
-			t.to = startOfDay(dateOf(next.AddDate(0, 0, 1)), m.Zone)
+			t.dayEnd = startOfDay(dateOf(next.AddDate(0, 0, 1)), m.Zone)
 		}
 	}
 	return t
@@ -143,13 +145,14 @@ func (m *Matcher) Match(e *todo.Entry) bool {
 	return m.match(m.root, e)
 }
 
+// match evaluates one node of the filter, an operator or a term, for an entry.
 func (m *Matcher) match(t *test, e *todo.Entry) bool {
 	switch t.kind {
 	case isAnd, isOr: // short-circuit evaluation
 		or := t.kind == isOr
-		return slices.ContainsFunc(t.kids, func(kid *test) bool { return m.match(kid, e) == or }) == or
+		return slices.ContainsFunc(t.children, func(child *test) bool { return m.match(child, e) == or }) == or
 	case isNot:
-		return !m.match(t.kids[0], e)
+		return !m.match(t.children[0], e)
 	case isDone:
 		return e.Done
 	case isOverdue:
@@ -163,9 +166,9 @@ func (m *Matcher) match(t *test, e *todo.Entry) bool {
 	case isText:
 		return m.contains(t, e, more)
 	case isHas:
-		return m.has(t.field, e, more)
-	case isLabel:
-		return bytes.Equal(m.fold(&m.labels[t.field-tableField], t.field.row().Text(more)), t.needle)
+		return m.hasField(t.field, e, more)
+	case isLabel: // a field such as section, which is compared as a whole
+		return bytes.Equal(m.fold(&m.labels[t.field-tableField], t.field.tableRow().Text(more)), t.needle)
 	case isAssignee:
 		return m.People.assigned(more, t.text)
 	case isKey:
@@ -175,9 +178,9 @@ func (m *Matcher) match(t *test, e *todo.Entry) bool {
 	case isParent:
 		return more.Parent == t.num
 	case isNumber:
-		return t.number(e, more)
-	default:
-		return m.day(t, e, more)
+		return t.matchNumber(e, more)
+	default: // isDay
+		return m.matchDay(t, e, more)
 	}
 }
 
@@ -211,8 +214,9 @@ func (m *Matcher) contains(t *test, e *todo.Entry, more *todo.More) bool {
 	return t.field == anywhere && m.inTags(more.Tags, t.needle, bytes.Contains)
 }
 
-func (m *Matcher) has(f field, e *todo.Entry, more *todo.More) bool {
-	if row := f.row(); row != nil {
+// hasField evaluates a term such as has:notes. It reports whether the entry has a value in the field.
+func (m *Matcher) hasField(f field, e *todo.Entry, more *todo.More) bool {
+	if row := f.tableRow(); row != nil { // a text field that todo.FieldTable defines
 		return row.Text(more) != ""
 	}
 	switch f {
@@ -244,12 +248,12 @@ func (m *Matcher) has(f field, e *todo.Entry, more *todo.More) bool {
 		return m.HasSub != nil && m.HasSub(e.ID)
 	case fieldCompleted:
 		return more.Completed != 0
-	default:
+	default: // fieldUID
 		return more.UID != ""
 	}
 }
 
-func (t *test) number(e *todo.Entry, more *todo.More) bool {
+func (t *test) matchNumber(e *todo.Entry, more *todo.More) bool {
 	if t.node.field == fieldID {
 		return t.op.holds(cmp.Compare(e.ID, t.num))
 	}
@@ -259,31 +263,33 @@ func (t *test) number(e *todo.Entry, more *todo.More) bool {
 	return t.op.holds(cmp.Compare(uint64(more.Priority), t.num))
 }
 
-func (m *Matcher) day(t *test, e *todo.Entry, more *todo.More) bool {
-	date, at := "", int64(0)
+// matchDay evaluates a term that compares a field with a day, such as due<today. The field holds either a date or an
+// instant in Unix ms.
+func (m *Matcher) matchDay(t *test, e *todo.Entry, more *todo.More) bool {
+	date, instant := "", int64(0)
 	switch t.field {
 	case fieldDate:
 		date = e.Date
 	case fieldDue:
 		date, _ = m.due(e)
 	case fieldCreated:
-		at = e.Created
+		instant = e.Created
 	case fieldUpdated:
-		at = e.Updated
+		instant = e.Updated
 	case fieldCompleted:
-		at = more.Completed
-	default:
-		date = t.field.row().Text(more)
+		instant = more.Completed
+	default: // a date that todo.FieldTable defines, such as start
+		date = t.field.tableRow().Text(more)
 	}
 
 	switch {
 	case date != "":
 		return t.op.holds(strings.Compare(date, t.date))
-	case at == 0:
+	case instant == 0: // the field is unset
 		return t.op == unequal
-	case at < t.from:
+	case instant < t.dayStart: // before the day
 		return t.op.holds(-1)
-	case at >= t.to:
+	case instant >= t.dayEnd: // after the day
 		return t.op.holds(1)
 	}
 	return t.op.holds(0)
@@ -293,7 +299,7 @@ func (m *Matcher) day(t *test, e *todo.Entry, more *todo.More) bool {
 func (e *Expr) Timed() bool { return e != nil && e.root.timed() }
 
 func (n *node) timed() bool {
-	return n.kind == isOverdue || n.kind == isDay && n.day.relative() || slices.ContainsFunc(n.kids, (*node).timed)
+	return n.kind == isOverdue || n.kind == isDay && n.day.relative() || slices.ContainsFunc(n.children, (*node).timed)
 }
 
 // ZoneDays is the most days by which the dates of one instant differ between time zones, which span 26 hours.
@@ -302,8 +308,8 @@ const ZoneDays = 2
 // Dates returns the range of dates (2006-01-02) that matching entries can have, with "" for an open end. Entries
 // without a date can match only if both ends are open.
 func (m *Matcher) Dates() (from, to string) {
-	for _, t := range m.required() {
-		first, last := m.dates(t)
+	for _, t := range m.requiredTerms() {
+		first, last := m.dateRange(t)
 		from = max(from, first)
 		if last != "" && (to == "" || last < to) {
 			to = last
@@ -312,49 +318,51 @@ func (m *Matcher) Dates() (from, to string) {
 	return from, to
 }
 
-func (m *Matcher) dates(t *test) (from, to string) {
-	wide := 0
+// dateRange returns the range of stored dates that an entry can have if it passes one test, with "" for an open end.
+// The due day depends on the caller's time zone, so its range is wider by ZoneDays.
+func (m *Matcher) dateRange(t *test) (from, to string) {
+	marginDays := 0
 	op, date := t.op, t.date
 	switch {
 	case t.kind == isOverdue:
-		op, date, wide = lessEqual, m.today, ZoneDays
+		op, date, marginDays = lessEqual, m.today, ZoneDays
 	case t.kind == isDay && t.field == fieldDue:
-		wide = ZoneDays
+		marginDays = ZoneDays
 	case t.kind != isDay || t.field != fieldDate:
 		return "", ""
 	}
 	day, _ := parseDate(date)
-	before, after := dateOf(day.AddDate(0, 0, -wide)), dateOf(day.AddDate(0, 0, wide))
+	earliest, latest := dateOf(day.AddDate(0, 0, -marginDays)), dateOf(day.AddDate(0, 0, marginDays))
 	switch op {
 	case equal:
-		return before, after
+		return earliest, latest
 	case less, lessEqual:
-		return "", after
+		return "", latest
 	case greater, greaterEqual:
-		return before, ""
+		return earliest, ""
 	}
 	return "", ""
 }
 
-// required returns the tests that every matching entry passes.
-func (m *Matcher) required() []*test {
+// requiredTerms returns the tests that every matching entry passes.
+func (m *Matcher) requiredTerms() []*test {
 	if m.root.kind == isAnd {
-		return m.root.kids
+		return m.root.children
 	}
 	return []*test{m.root}
 }
 
 // OnlyOpen reports whether the filter requires that an entry is open.
 func (m *Matcher) OnlyOpen() bool {
-	return slices.ContainsFunc(m.required(), func(t *test) bool {
-		return t.kind == isOverdue || t.kind == isNot && t.kids[0].kind == isDone
+	return slices.ContainsFunc(m.requiredTerms(), func(t *test) bool {
+		return t.kind == isOverdue || t.kind == isNot && t.children[0].kind == isDone
 	})
 }
 
-// LastWithoutTime returns the last date that a matching entry without a time can have, or "" for no limit. It is closer than the end
-// of Dates, because such an entry is due on the same day in every zone.
+// LastWithoutTime returns the last date that a matching all-day entry can have, or "" for no limit. Unlike the end of
+// Dates it has no margin for time zones, because such an entry is due on the same day in every zone.
 func (m *Matcher) LastWithoutTime() (last string) {
-	for _, t := range m.required() {
+	for _, t := range m.requiredTerms() {
 		date := t.date
 		switch {
 		case t.kind == isOverdue:
@@ -364,7 +372,7 @@ func (m *Matcher) LastWithoutTime() (last string) {
 		case t.op == less:
 			day, _ := parseDate(date)
 			date = dateOf(day.AddDate(0, 0, -1))
-		case t.op != equal && t.op != lessEqual:
+		case t.op != equal && t.op != lessEqual: // sets no upper limit
 			continue
 		}
 		last = min(cmp.Or(last, date), date)
@@ -374,9 +382,9 @@ func (m *Matcher) LastWithoutTime() (last string) {
 
 // CompletedSince returns a time in Unix ms before which no matching entry was completed, or 0 if the filter sets none.
 func (m *Matcher) CompletedSince() (since int64) {
-	for _, t := range m.required() {
+	for _, t := range m.requiredTerms() {
 		if t.kind == isDay && t.field == fieldCompleted && (t.op == equal || t.op == greater || t.op == greaterEqual) {
-			since = max(since, t.from)
+			since = max(since, t.dayStart)
 		}
 	}
 	return since

@@ -25,8 +25,8 @@ const MaxKey = 2 + maxTitleKey + (maxKeys-1)*(2+16) + todo.MaxListName + 1 + 8
 type Order []orderKey
 
 type orderKey struct {
-	field field
-	down  bool
+	field      field
+	descending bool
 }
 
 // sortable has the fields that entries can be sorted by.
@@ -49,20 +49,20 @@ func ParseOrder(text string) (Order, error) {
 	if len(names) > maxKeys {
 		return nil, &todo.Invalid{Field: "sort", Reason: "must name at most 4 fields"}
 	}
-	var o Order
+	var order Order
 	for _, name := range names {
-		name, down := strings.CutPrefix(name, "-")
+		name, descending := strings.CutPrefix(name, "-")
 		f, ok := sortable[name]
 		if !ok {
 			return nil, &todo.Invalid{Field: "sort", Reason: "must be a comma-separated list of " + strings.Join(SortNames(), ", ") +
 				"; put - before a field for descending order"}
 		}
-		if slices.ContainsFunc(o, func(k orderKey) bool { return k.field == f }) {
+		if slices.ContainsFunc(order, func(k orderKey) bool { return k.field == f }) {
 			return nil, &todo.Invalid{Field: "sort", Reason: "must name " + name + " once"}
 		}
-		o = append(o, orderKey{f, down})
+		order = append(order, orderKey{f, descending})
 	}
-	return o, nil
+	return order, nil
 }
 
 // String returns the order in the syntax of ParseOrder.
@@ -70,7 +70,7 @@ func (o Order) String() string {
 	var parts []string
 	for _, k := range o {
 		for name, f := range sortable {
-			if f == k.field && k.down {
+			if f == k.field && k.descending {
 				name = "-" + name
 			}
 			if f == k.field {
@@ -83,7 +83,7 @@ func (o Order) String() string {
 
 // ByDate reports whether the earliest date comes first.
 func (o Order) ByDate() bool {
-	return len(o) > 0 && !o[0].down && (o[0].field == fieldDate || o[0].field == fieldDue)
+	return len(o) > 0 && !o[0].descending && (o[0].field == fieldDate || o[0].field == fieldDue)
 }
 
 // KeyDate returns the date, if any, at the start of a sort key of a ByDate order. For an order by due, the date is in
@@ -122,12 +122,12 @@ func (o Order) Bind(c Context) *Sorter { return &Sorter{clock: newClock(c), orde
 func (s *Sorter) Append(b []byte, list string, e *todo.Entry) []byte {
 	for _, k := range s.order {
 		b = append(b, 0) // 0: the field is set; 1: unset
-		at := len(b)
-		if b = s.append(b, k.field, e); len(b) == at {
-			b[at-1] = 1
+		valueStart := len(b)
+		if b = s.appendField(b, k.field, e); len(b) == valueStart {
+			b[valueStart-1] = 1
 		}
-		if k.down {
-			for i := at; i < len(b); i++ {
+		if k.descending { // inverted bytes sort in reverse
+			for i := valueStart; i < len(b); i++ {
 				b[i] = ^b[i]
 			}
 		}
@@ -136,10 +136,11 @@ func (s *Sorter) Append(b []byte, list string, e *todo.Entry) []byte {
 	return binary.BigEndian.AppendUint64(b, e.ID)
 }
 
-// append appends a prefix-free encoding of a field, or nothing if the field is unset.
-func (s *Sorter) append(b []byte, f field, e *todo.Entry) []byte {
+// appendField appends one field of a sort key, or nothing if the field is unset. The encoding is prefix-free, and its
+// byte order is the ascending order of the values.
+func (s *Sorter) appendField(b []byte, f field, e *todo.Entry) []byte {
 	more := e.More.Get()
-	if row := f.row(); row != nil {
+	if row := f.tableRow(); row != nil { // a date that todo.FieldTable defines, such as start
 		return append(b, row.Text(more)...)
 	}
 
@@ -171,9 +172,9 @@ func (s *Sorter) append(b []byte, f field, e *todo.Entry) []byte {
 			return b
 		}
 		return binary.BigEndian.AppendUint64(b, uint64(more.Completed))
-	default:
+	default: // fieldOrder, the manual order
 		place := more.Place
-		if place == (todo.Place{}) {
+		if place == (todo.Place{}) { // an entry without a place of its own sorts by its ID
 			place.Hi = e.ID
 		}
 		return binary.BigEndian.AppendUint64(binary.BigEndian.AppendUint64(b, place.Hi), place.Lo)

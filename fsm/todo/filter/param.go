@@ -10,20 +10,20 @@ import (
 // the error has no position.
 func Param(name, value string) (_ *Expr, err error) {
 	p := &parser{text: value, name: name}
-	defer p.failed(&err)
-	p.check()
+	defer p.recoverError(&err)
+	p.checkInput()
 
 	switch name {
 	case "q":
-		return p.whole(isText)
+		return p.wholeTextTerm(isText)
 	case "tag":
-		return p.whole(isTag)
+		return p.wholeTextTerm(isTag)
 	case "overdue":
-		return p.flag(isOverdue)
+		return p.parseBool(isOverdue)
 	case "done":
-		return p.flag(isDone)
+		return p.parseBool(isDone)
 	case "has":
-		return p.names(), nil
+		return p.parseHasNames(), nil
 	}
 
 	f, ok := fieldNamed(name)
@@ -31,23 +31,23 @@ func Param(name, value string) (_ *Expr, err error) {
 		p.fail(0, "is not a field")
 	}
 
-	o, _ := p.operator() // equal by default
-	n := p.value(f, o)
-	p.space()
-	if !p.end() {
+	comparison, _ := p.operator() // equal by default
+	term := p.parseValue(f, comparison)
+	p.skipSpace()
+	if !p.atEnd() {
 		p.fail(p.pos, "%s comes after the value", p.tokenAt(p.pos))
 	}
-	return &Expr{n}, nil
+	return &Expr{term}, nil
 }
 
-func (p *parser) whole(k kind) (*Expr, error) {
+func (p *parser) wholeTextTerm(k kind) (*Expr, error) {
 	if fold.String(p.text) == "" {
 		return nil, &todo.Invalid{Field: p.name, Reason: "must not be empty"}
 	}
 	return &Expr{leaf(node{kind: k, text: p.text})}, nil
 }
 
-func (p *parser) flag(k kind) (*Expr, error) {
+func (p *parser) parseBool(k kind) (*Expr, error) {
 	switch p.text {
 	case "true":
 		return &Expr{leaf(node{kind: k})}, nil
@@ -57,13 +57,13 @@ func (p *parser) flag(k kind) (*Expr, error) {
 	return nil, &todo.Invalid{Field: p.name, Reason: "must be true or false"}
 }
 
-func (p *parser) names() *Expr {
-	parts := []*node{p.hasName()}
-	for !p.end() {
+func (p *parser) parseHasNames() *Expr {
+	parts := []*node{p.parseHasName()}
+	for !p.atEnd() {
 		if !p.accept(",") {
 			p.fail(p.pos, "expected a comma between two names")
 		}
-		if parts = append(parts, p.hasName()); len(parts) > len(fieldNames) {
+		if parts = append(parts, p.parseHasName()); len(parts) > len(fieldNames) {
 			p.fail(p.pos, "there are no more than %d names", len(fieldNames))
 		}
 	}

@@ -18,14 +18,14 @@ const maxNested = 4 * MaxDepth
 // Parse parses a filter. It fails with an *Error.
 func Parse(text string) (_ *Expr, err error) {
 	p := &parser{text: text, name: "filter"}
-	defer p.failed(&err)
-	p.check()
-	p.space()
-	if p.end() {
+	defer p.recoverError(&err)
+	p.checkInput()
+	p.skipSpace()
+	if p.atEnd() {
 		p.fail(0, "there is nothing to look for: give something like due<today+7 & #home")
 	}
-	root := p.or()
-	if !p.end() { // p.or stops early only at a )
+	root := p.parseOr()
+	if !p.atEnd() { // parseOr stops early only at a )
 		p.fail(p.pos, "this ) closes nothing")
 	}
 	e := &Expr{root}
@@ -49,7 +49,7 @@ func (p *parser) fail(at int, format string, args ...any) {
 	panic(&Error{Field: p.name, Column: utf8.RuneCountInString(p.text[:at]) + 1, Reason: fmt.Sprintf(format, args...)})
 }
 
-func (p *parser) failed(err *error) {
+func (p *parser) recoverError(err *error) {
 	switch e := recover().(type) {
 	case nil:
 	case *Error:
@@ -59,8 +59,8 @@ func (p *parser) failed(err *error) {
 	}
 }
 
-// check rejects input that is too long, is not valid UTF-8, or contains control characters.
-func (p *parser) check() {
+// checkInput rejects input that is too long, is not valid UTF-8, or contains control characters.
+func (p *parser) checkInput() {
 	if len(p.text) > MaxBytes {
 		panic(&Error{Field: p.name, Column: MaxBytes + 1, Reason: fmt.Sprintf("it must be at most %d bytes long", MaxBytes)})
 	}
@@ -76,15 +76,15 @@ func (p *parser) check() {
 
 func isSpace(r rune) bool { return unicode.IsSpace(r) }
 
-// isWord reports whether r can be part of an unquoted word.
-func isWord(r rune) bool { return !isSpace(r) && !strings.ContainsRune(`()&|!<>="`, r) }
+// isWordChar reports whether r can be part of an unquoted word.
+func isWordChar(r rune) bool { return !isSpace(r) && !strings.ContainsRune(`()&|!<>="`, r) }
 
-func (p *parser) end() bool { return p.pos == len(p.text) }
+func (p *parser) atEnd() bool { return p.pos == len(p.text) }
 
-func (p *parser) space() { p.run(isSpace) }
+func (p *parser) skipSpace() { p.readWhile(isSpace) }
 
-// run consumes and returns the longest run of characters that match the predicate.
-func (p *parser) run(of func(rune) bool) string {
+// readWhile consumes and returns the longest run of characters that match the predicate.
+func (p *parser) readWhile(of func(rune) bool) string {
 	n := strings.IndexFunc(p.text[p.pos:], func(r rune) bool { return !of(r) })
 	if n < 0 {
 		n = len(p.text) - p.pos
@@ -103,14 +103,14 @@ func (p *parser) accept(s string) bool {
 }
 
 // tokenAt returns the token at an offset for an error message, quoted and with non-graphic characters escaped.
-func (p *parser) tokenAt(at int) string {
-	if at == len(p.text) {
+func (p *parser) tokenAt(offset int) string {
+	if offset == len(p.text) {
 		return "the end"
 	}
-	word := p.text[at:]
-	if n := strings.IndexFunc(word, func(r rune) bool { return !isWord(r) }); n > 0 {
-		word = word[:n]
-	} else if n == 0 {
+	word := p.text[offset:]
+	if wordLen := strings.IndexFunc(word, func(r rune) bool { return !isWordChar(r) }); wordLen > 0 {
+		word = word[:wordLen]
+	} else if wordLen == 0 { // an operator or another single character
 		_, size := utf8.DecodeRuneInString(word)
 		word = word[:size]
 	}
@@ -120,84 +120,85 @@ func (p *parser) tokenAt(at int) string {
 	return strconv.QuoteToGraphic(word)
 }
 
-// or reads parts joined by |, up to a ) or the end.
-func (p *parser) or() *node {
-	parts := []*node{p.and()}
+// parseOr reads parts joined by |, up to a ) or the end.
+func (p *parser) parseOr() *node {
+	parts := []*node{p.parseAnd()}
 	for p.accept("|") {
 		p.accept("|")
-		parts = append(parts, p.and())
+		parts = append(parts, p.parseAnd())
 	}
-	return p.bounded(join(isOr, parts))
+	return p.checkDepth(join(isOr, parts))
 }
 
-// and reads parts joined by & or by juxtaposition.
-func (p *parser) and() *node {
-	parts := []*node{p.part()}
-	for p.space(); !p.end() && p.text[p.pos] != '|' && p.text[p.pos] != ')'; p.space() {
+// parseAnd reads parts joined by & or by juxtaposition.
+func (p *parser) parseAnd() *node {
+	parts := []*node{p.parseOperand()}
+	for p.skipSpace(); !p.atEnd() && p.text[p.pos] != '|' && p.text[p.pos] != ')'; p.skipSpace() {
 		if p.accept("&") {
 			p.accept("&")
 		}
-		parts = append(parts, p.part())
+		parts = append(parts, p.parseOperand())
 	}
-	return p.bounded(join(isAnd, parts))
+	return p.checkDepth(join(isAnd, parts))
 }
 
-func (p *parser) bounded(n *node) *node {
+func (p *parser) checkDepth(n *node) *node {
 	if n.depth > MaxDepth {
 		p.fail(p.pos, "a filter must be at most %d operators deep", MaxDepth)
 	}
 	return n
 }
 
-// part reads a term, a negation, or a parenthesised expression.
-func (p *parser) part() *node {
-	p.space()
-	at := p.pos
+// parseOperand reads a term, a negation, or a parenthesised expression.
+func (p *parser) parseOperand() *node {
+	p.skipSpace()
+	start := p.pos
 	if p.nested++; p.nested > maxNested {
-		p.fail(at, "a filter must be at most %d operators deep", MaxDepth)
+		p.fail(start, "a filter must be at most %d operators deep", MaxDepth)
 	}
 	defer func() { p.nested-- }()
 	switch {
-	case strings.HasPrefix(p.text[at:], "!="):
-		p.fail(at, "expected a field like due before !=")
+	case strings.HasPrefix(p.text[start:], "!="):
+		p.fail(start, "expected a field like due before !=")
 	case p.accept("!"):
-		return p.bounded(not(p.part()))
+		return p.checkDepth(not(p.parseOperand()))
 	case p.accept("("):
-		n := p.or()
+		n := p.parseOr()
 		if !p.accept(")") {
-			p.fail(at, "this ( is never closed")
+			p.fail(start, "this ( is never closed")
 		}
 		return n
 	}
 	if p.terms++; p.terms > MaxTerms {
-		p.fail(at, "a filter must have at most %d terms", MaxTerms)
+		p.fail(start, "a filter must have at most %d terms", MaxTerms)
 	}
-	return p.term()
+	return p.parseTerm()
 }
 
-func (p *parser) term() *node {
-	at := p.pos
+// parseTerm parses one term: #home, "oat milk", title:milk, due<today, or a bare word such as done.
+func (p *parser) parseTerm() *node {
+	start := p.pos
 	switch {
 	case p.accept("#"):
-		return p.textOf(node{kind: isTag})
-	case strings.HasPrefix(p.text[at:], `"`):
-		return p.textOf(node{kind: isText})
+		return p.parseText(node{kind: isTag})
+	case strings.HasPrefix(p.text[start:], `"`):
+		return p.parseText(node{kind: isText})
 	}
-	word := p.run(isWord)
+	word := p.readWhile(isWordChar)
 	if word == "" {
-		p.fail(at, "expected a term like done, #home or due<today, found %s", p.tokenAt(at))
+		p.fail(start, "expected a term like done, #home or due<today, found %s", p.tokenAt(start))
 	}
 	if name, _, ok := strings.Cut(word, ":"); ok && isName(name) {
-		p.pos = at + len(name) + 1
-		return p.fieldTerm(at, name, equal)
+		p.pos = start + len(name) + 1
+		return p.fieldTerm(start, name, equal)
 	}
-	after := p.pos
-	p.space()
-	if o, ok := p.operator(); ok {
-		return p.fieldTerm(at, word, o)
+	wordEnd := p.pos
+	p.skipSpace()
+	if comparison, ok := p.operator(); ok {
+		return p.fieldTerm(start, word, comparison)
 	}
-	p.pos = after
-	return p.word(at, word)
+	p.pos = wordEnd // no comparison follows
+	return p.bareWordTerm(start, word)
 }
 
 func isName(s string) bool {
@@ -218,81 +219,82 @@ func (p *parser) fieldTerm(at int, name string, o op) *node {
 	if !ok {
 		p.fail(at, "%s is not a field; use quotes to search for it as text", p.tokenAt(at))
 	}
-	return p.value(f, o)
+	return p.parseValue(f, o)
 }
 
-// value reads the right-hand side of a comparison.
-func (p *parser) value(f field, o op) *node {
-	p.space()
-	at := p.pos
+// parseValue parses the right-hand side of a comparison, such as "today" in due<today, and returns the whole term.
+func (p *parser) parseValue(f field, comparison op) *node {
+	p.skipSpace()
+	start := p.pos
 	if f.isDay() {
-		return leaf(node{kind: isDay, field: f, op: o, day: p.day()})
+		return leaf(node{kind: isDay, field: f, op: comparison, day: p.parseDay()})
 	}
 
 	switch f {
 	case fieldPriority:
-		return leaf(node{kind: isNumber, field: f, op: o, num: p.number(9)})
+		return leaf(node{kind: isNumber, field: f, op: comparison, num: p.parseNumber(9)})
 	case fieldID:
-		return leaf(node{kind: isNumber, field: f, op: o, num: p.number(anyNumber)})
+		return leaf(node{kind: isNumber, field: f, op: comparison, num: p.parseNumber(anyNumber)})
 	case fieldHas, fieldNo, fieldTag, fieldTitle, fieldNotes, fieldParent, fieldDone, fieldAssignee, fieldKey:
+		// These support only = and !=, and are parsed below.
 	case fieldUID:
-		p.fail(at, "uid cannot be compared: give key:gh-12, key:gh-*, has:uid or no:uid")
+		p.fail(start, "uid cannot be compared: give key:gh-12, key:gh-*, has:uid or no:uid")
 	default:
-		if !f.isLabel() {
-			p.fail(at, "%s cannot be compared: give has:%s or no:%s", f, f, f)
+		if !f.isLabel() { // a label, such as section, is also parsed below
+			p.fail(start, "%s cannot be compared: give has:%s or no:%s", f, f, f)
 		}
 	}
-	if o != equal && o != unequal {
-		p.fail(at, "%s has no order: only = and != can come after it", f)
+	if comparison != equal && comparison != unequal {
+		p.fail(start, "%s has no order: only = and != can come after it", f)
 	}
 
-	n := p.exactly(f)
-	if o == unequal {
-		return not(n)
+	term := p.parseEqualTo(f)
+	if comparison == unequal {
+		return not(term)
 	}
-	return n
+	return term
 }
 
-// exactly reads the value of a field that supports only equality.
-func (p *parser) exactly(f field) *node {
+// parseEqualTo parses the value of a field that supports only equality, such as "home" in tag:home, and returns the term.
+func (p *parser) parseEqualTo(f field) *node {
 	if f.isLabel() {
-		return p.textOf(node{kind: isLabel, field: f})
+		return p.parseText(node{kind: isLabel, field: f})
 	}
 
 	switch f {
 	case fieldHas:
-		return p.hasName()
+		return p.parseHasName()
 	case fieldNo:
-		return not(p.hasName())
+		return not(p.parseHasName())
 	case fieldTag:
-		p.accept("#")
-		return p.textOf(node{kind: isTag})
+		p.accept("#") // optional
+		return p.parseText(node{kind: isTag})
 	case fieldAssignee:
-		return p.assignee()
+		return p.parseAssignee()
 	case fieldKey:
-		return p.key()
+		return p.parseKey()
 	case fieldParent:
-		return leaf(node{kind: isParent, num: p.number(anyNumber)})
+		return leaf(node{kind: isParent, num: p.parseNumber(anyNumber)})
 	case fieldDone:
-		at := p.pos
-		switch strings.ToLower(p.run(isWord)) {
+		start := p.pos
+		switch strings.ToLower(p.readWhile(isWordChar)) {
 		case "true":
 			return leaf(node{kind: isDone})
 		case "false":
 			return not(leaf(node{kind: isDone}))
 		}
-		p.fail(at, "expected true or false, found %s", p.tokenAt(at))
+		p.fail(start, "expected true or false, found %s", p.tokenAt(start))
 	}
-	return p.textOf(node{kind: isText, field: f})
+	return p.parseText(node{kind: isText, field: f})
 }
 
-// textOf reads a word or a text in quotes into a node.
-func (p *parser) textOf(n node) *node {
+// parseText reads a word or a text in quotes into a node.
+func (p *parser) parseText(n node) *node {
 	at := p.pos
 	if p.accept(`"`) {
-		n.text = p.quoted(at)
+		n.text = p.parseQuoted(at)
 	} else {
-		n.text = p.run(isWord)
+		n.text = p.readWhile(isWordChar)
 	}
 	if fold.String(n.text) == "" {
 		p.fail(at, "there is nothing to look for here")
@@ -300,52 +302,53 @@ func (p *parser) textOf(n node) *node {
 	return leaf(n)
 }
 
-// quoted reads up to the closing quote. A backslash escapes the next character.
-func (p *parser) quoted(open int) string {
+// parseQuoted reads up to the closing quote. A backslash escapes the next character.
+func (p *parser) parseQuoted(openingQuote int) string {
 	var b strings.Builder
-	for !p.end() {
+	for !p.atEnd() {
 		if p.accept(`"`) {
 			return b.String()
 		}
 		p.accept(`\`)
-		if p.end() {
+		if p.atEnd() {
 			break
 		}
 		_, size := utf8.DecodeRuneInString(p.text[p.pos:])
 		b.WriteString(p.text[p.pos : p.pos+size])
 		p.pos += size
 	}
-	p.fail(open, "this quote is never closed")
+	p.fail(openingQuote, "this quote is never closed")
 	return ""
 }
 
 // anyNumber is an upper bound for IDs.
 const anyNumber = 1 << 63
 
-func (p *parser) number(most uint64) uint64 {
-	at := p.pos
-	n, err := strconv.ParseUint(p.run(isWord), 10, 64)
+func (p *parser) parseNumber(limit uint64) uint64 {
+	start := p.pos
+	n, err := strconv.ParseUint(p.readWhile(isWordChar), 10, 64)
 	switch {
-	case err == nil && n <= most:
-	case most == anyNumber:
-		p.fail(at, "expected a whole number, found %s", p.tokenAt(at))
+	case err == nil && n <= limit:
+	case limit == anyNumber:
+		p.fail(start, "expected a whole number, found %s", p.tokenAt(start))
 	default:
-		p.fail(at, "expected a whole number from 0 to %d, found %s", most, p.tokenAt(at))
+		p.fail(start, "expected a whole number from 0 to %d, found %s", limit, p.tokenAt(start))
 	}
 	return n
 }
 
-func (p *parser) hasName() *node {
+func (p *parser) parseHasName() *node {
 	at := p.pos
-	f, ok := fieldNamed(p.run(func(r rune) bool { return isWord(r) && r != ',' }))
+	f, ok := fieldNamed(p.readWhile(func(r rune) bool { return isWordChar(r) && r != ',' }))
 	if !ok || !f.has() {
 		p.fail(at, "expected a field (%s), found %s", strings.Join(HasNames(), ", "), p.tokenAt(at))
 	}
 	return leaf(node{kind: isHas, field: f})
 }
 
-// word turns a bare word into a keyword term or a text search.
-func (p *parser) word(at int, word string) *node {
+// bareWordTerm returns the term for an unquoted word that began at the offset start. The word is a keyword such as
+// done, p1 or today+7, or else a text to search for.
+func (p *parser) bareWordTerm(start int, word string) *node {
 	switch name := strings.ToLower(word); {
 	case name == "done":
 		return leaf(node{kind: isDone})
@@ -356,11 +359,11 @@ func (p *parser) word(at int, word string) *node {
 	case isPriority(name):
 		return leaf(node{kind: isNumber, field: fieldPriority, op: equal, num: uint64(name[1] - '0')})
 	case startsWithDay(name):
-		p.pos = at
-		return leaf(node{kind: isDay, field: fieldDue, op: equal, day: p.day()})
+		p.pos = start // read the word again, as a day
+		return leaf(node{kind: isDay, field: fieldDue, op: equal, day: p.parseDay()})
 	}
-	if fold.String(word) == "" {
-		p.fail(at, "there is nothing to look for here")
+	if fold.String(word) == "" { // nothing but accents
+		p.fail(start, "there is nothing to look for here")
 	}
 	return leaf(node{kind: isText, text: word})
 }

@@ -124,7 +124,7 @@ func compare(s *Sorter, a, b *todo.Entry) int {
 			return 1
 		case vb == nil:
 			return -1
-		case k.down:
+		case k.descending:
 			c = -c
 		}
 		if c != 0 {

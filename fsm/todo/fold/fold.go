@@ -13,13 +13,14 @@ import (
 // String returns s folded. Folding is idempotent.
 func String(s string) string { return string(Append(nil, s)) }
 
-// Append appends s, folded. ASCII is folded eight bytes at a time. Other European characters cost about 15 ns each.
+// Append appends s without case and accents, so "Café" becomes "cafe". ASCII is folded eight bytes at a time. Other
+// European characters cost about 15 ns each.
 //
 // Characters are first decomposed (NFKD). That unifies equivalent spellings, including full-width forms and ligatures,
 // and separates the accents, which are then dropped.
 func Append(dst []byte, s string) []byte {
 	begin := len(dst)
-	s = known(s)
+	s = known(s) // changes s only in builds that simulate a later Unicode version
 	for i := 0; i < len(s); {
 		if s[i] < utf8.RuneSelf {
 			before := len(dst)
@@ -28,24 +29,24 @@ func Append(dst []byte, s string) []byte {
 			continue
 		}
 
-		p := norm.NFKD.PropertiesString(s[i:])
-		size := max(p.Size(), 1) // Size is 0 for invalid UTF-8
-		apart := p.Decomposition()
-		if apart == nil {
+		props := norm.NFKD.PropertiesString(s[i:])
+		size := max(props.Size(), 1) // Size is 0 for invalid UTF-8
+		decomposed := props.Decomposition()
+		if decomposed == nil {
 			r, _ := utf8.DecodeRuneInString(s[i:])
-			if p.CCC() != 0 && !isAccent(r) || isHangul(r) {
+			if props.CCC() != 0 && !isAccent(r) || isHangul(r) {
 				return appendOrdered(dst[:begin], s)
 			}
 			dst = appendRune(dst, r)
 		}
 
-		for len(apart) > 0 {
-			r, n := utf8.DecodeRune(apart)
-			if norm.NFKD.Properties(apart).CCC() != 0 && !isAccent(r) {
+		for len(decomposed) > 0 {
+			r, n := utf8.DecodeRune(decomposed)
+			if norm.NFKD.Properties(decomposed).CCC() != 0 && !isAccent(r) {
 				return appendOrdered(dst[:begin], s)
 			}
 			dst = appendRune(dst, r)
-			apart = apart[n:]
+			decomposed = decomposed[n:]
 		}
 		i += size
 	}
@@ -54,15 +55,15 @@ func Append(dst []byte, s string) []byte {
 
 // appendASCII appends the ASCII characters at the start of s, in lower case.
 func appendASCII(dst []byte, s string) []byte {
-	const each, high = 0x0101010101010101, 0x8080808080808080
+	const eachByte, highBits = 0x0101010101010101, 0x8080808080808080
 	for ; len(s) >= 8; s = s[8:] {
 		word := binary.LittleEndian.Uint64([]byte(s[:8]))
-		if word&high != 0 {
+		if word&highBits != 0 { // one of the eight bytes is not ASCII
 			break
 		}
 		// The first sum sets the high bit of each byte from 'A' on, and the second that of each byte after 'Z'.
-		upper := (word + (0x80-'A')*each) &^ (word + (0x7f-'Z')*each) & high
-		dst = binary.LittleEndian.AppendUint64(dst, word|upper>>2)
+		upper := (word + (0x80-'A')*eachByte) &^ (word + (0x7f-'Z')*eachByte) & highBits
+		dst = binary.LittleEndian.AppendUint64(dst, word|upper>>2) // 0x80>>2 is the bit of lower case
 	}
 	for i := 0; i < len(s) && s[i] < utf8.RuneSelf; i++ {
 		c := s[i]

@@ -19,23 +19,23 @@ const (
 // EachWord calls visit with each word of a folded text and its byte offset. A word is a run of letters, digits and
 // marks.
 func EachWord(folded []byte, visit func(word []byte, at int)) {
-	begin := -1
+	wordStart := -1 // -1 between words
 	for i := 0; i < len(folded); {
 		c, size := rune(folded[i]), 1
 		if c >= utf8.RuneSelf {
 			c, size = utf8.DecodeRune(folded[i:])
 		}
-		switch in := InWord(c); {
-		case in && begin < 0:
-			begin = i
-		case !in && begin >= 0:
-			visit(truncate(folded[begin:i]), begin)
-			begin = -1
+		switch inWord := InWord(c); {
+		case inWord && wordStart < 0:
+			wordStart = i
+		case !inWord && wordStart >= 0:
+			visit(truncate(folded[wordStart:i]), wordStart)
+			wordStart = -1
 		}
 		i += size
 	}
-	if begin >= 0 {
-		visit(truncate(folded[begin:]), begin)
+	if wordStart >= 0 {
+		visit(truncate(folded[wordStart:]), wordStart)
 	}
 }
 
@@ -73,32 +73,33 @@ func Words(query string) (words []string) {
 // Marks returns the byte ranges of text where a word starts with one of the given folded words. The ranges are sorted
 // and aligned to characters.
 func Marks(text string, words []string) (marks [][2]int) {
+	// Fold the text one character at a time, to learn where each folded byte comes from.
 	var folded []byte
-	var of [][2]int // for each byte of folded, its source range in text
+	var sourceOf [][2]int // for each byte of folded, its source range in text
 	for i := 0; i < len(text); {
 		end := i + max(1, norm.NFKD.NextBoundaryInString(text[i:], true))
 		for r, size := utf8.DecodeRuneInString(text[end:]); unicode.IsMark(r); r, size = utf8.DecodeRuneInString(text[end:]) {
 			end += size // vowels and accents stay with their letter
 		}
 		folded = Append(folded, text[i:end])
-		for len(of) < len(folded) {
-			of = append(of, [2]int{i, end})
+		for len(sourceOf) < len(folded) {
+			sourceOf = append(sourceOf, [2]int{i, end})
 		}
 		i = end
 	}
 
-	EachWord(folded, func(word []byte, at int) {
-		n := 0
-		for _, w := range words {
-			if len(w) > n && strings.HasPrefix(string(word), w) {
-				n = len(w)
+	EachWord(folded, func(word []byte, offset int) {
+		matchLen := 0 // of the longest matching prefix
+		for _, prefix := range words {
+			if len(prefix) > matchLen && strings.HasPrefix(string(word), prefix) {
+				matchLen = len(prefix)
 			}
 		}
-		if n == 0 {
+		if matchLen == 0 {
 			return
 		}
 
-		mark := [2]int{of[at][0], of[at+n-1][1]}
+		mark := [2]int{sourceOf[offset][0], sourceOf[offset+matchLen-1][1]}
 		if last := len(marks) - 1; last >= 0 && mark[0] < marks[last][1] { // one character that folds to two words
 			marks[last][1] = max(marks[last][1], mark[1])
 			return
@@ -111,7 +112,7 @@ func Marks(text string, words []string) (marks [][2]int) {
 
 // Distance returns the edit distance of a and b in bytes. It counts insertions, deletions, substitutions and transpositions.
 func Distance(a, b string) int {
-	var rows [3][]int
+	var rows [3][]int // the last three rows of the table, in which [i][j] is the distance of a[:i] and b[:j]
 	for i := range rows {
 		rows[i] = make([]int, len(b)+1)
 	}
@@ -119,16 +120,16 @@ func Distance(a, b string) int {
 		rows[0][j] = j
 	}
 	for i := 1; i <= len(a); i++ {
-		row, above, second := rows[i%3], rows[(i+2)%3], rows[(i+1)%3]
+		row, above, twoAbove := rows[i%3], rows[(i+2)%3], rows[(i+1)%3]
 		row[0] = i
 		for j := 1; j <= len(b); j++ {
-			change := above[j-1]
+			substitution := above[j-1]
 			if a[i-1] != b[j-1] {
-				change++
+				substitution++
 			}
-			row[j] = min(change, above[j]+1, row[j-1]+1)
-			if i > 1 && j > 1 && a[i-1] == b[j-2] && a[i-2] == b[j-1] {
-				row[j] = min(row[j], second[j-2]+1)
+			row[j] = min(substitution, above[j]+1, row[j-1]+1)
+			if i > 1 && j > 1 && a[i-1] == b[j-2] && a[i-2] == b[j-1] { // a transposition
+				row[j] = min(row[j], twoAbove[j-2]+1)
 			}
 		}
 	}

@@ -20,7 +20,8 @@ func Check(c *todo.Command) error {
 	return c.Check(checkTimes)
 }
 
-// checkTimes validates the time-related fields. Fields that a patch does not name are "", which is valid.
+// checkTimes validates the zones, the time, the repeat rule and the reminders of an operation, and makes the last two
+// canonical. Fields that a patch does not name are "", which is valid.
 func checkTimes(op *todo.Op) error {
 	if f := op.ListFields; f != nil && f.TZ != "" {
 		if _, err := due.Zone(f.TZ); err != nil {
@@ -28,32 +29,32 @@ func checkTimes(op *todo.Op) error {
 		}
 	}
 
-	m := op.Fields.More
-	if m == nil {
+	original := op.Fields.More
+	if original == nil {
 		return nil
 	}
-	c := *m // it may be shared
-	if c.Time != "" {
-		if err := due.Time(c.Time); err != nil {
+	more := *original // it may be shared
+	if more.Time != "" {
+		if err := due.Time(more.Time); err != nil {
 			return err
 		}
 	}
-	if c.TZ != "" {
-		if _, err := due.Zone(c.TZ); err != nil {
+	if more.TZ != "" {
+		if _, err := due.Zone(more.TZ); err != nil {
 			return err
 		}
 	}
 
 	var err error
-	if c.Repeat != "" {
-		if c.Repeat, err = recur.Check(c.Repeat); err != nil {
+	if more.Repeat != "" {
+		if more.Repeat, err = recur.Check(more.Repeat); err != nil {
 			return err
 		}
 	}
-	if c.Remind, err = due.Reminds(c.Remind); err != nil {
+	if more.Remind, err = due.Reminds(more.Remind); err != nil {
 		return err
 	}
 
-	op.Fields.More = &c
+	op.Fields.More = &more
 	return nil
 }

@@ -14,7 +14,7 @@ type keyView interface {
 // keys follows which to-do each key names in the course of a command. The planner reads by key only to compute dates. It leaves
 // the key in the operation, and Apply resolves it again.
 type keys struct {
-	given        map[listKey]*state // to-dos that the command created, or gave a key
+	assigned     map[listKey]*state // to-dos that the command created, or gave a key
 	removed      map[*state]bool    // to-dos that it deleted or moved away
 	deletedLists []string
 }
@@ -29,16 +29,18 @@ func newKeys(c *todo.Command) *keys {
 	if len(c.Ops) == 1 {
 		return &keys{} // no later operation needs to follow it
 	}
-	return &keys{given: map[listKey]*state{}, removed: map[*state]bool{}}
+	return &keys{assigned: map[listKey]*state{}, removed: map[*state]bool{}}
 }
 
-// byKey returns the to-do that a key names after the operations so far, nil if there is none.
+// byKey returns the to-do that a key names after the command's operations so far, nil if there is none. A key that
+// the command has assigned comes before the stored keys.
 func (p *planner) byKey(list, key string) *state {
-	if e := p.keys.given[listKey{list, key}]; e != nil && !p.isRemoved(list, e) {
+	if e := p.keys.assigned[listKey{list, key}]; e != nil && !p.isRemoved(list, e) {
 		return e
 	}
 	view, ok := p.view.(keyView)
-	if !ok || p.read > todo.MaxBatchBytes || slices.Contains(p.keys.deletedLists, list) {
+	// Apply refuses a batch that reads too much, and a list that the command has deleted has no stored keys.
+	if !ok || p.readBytes > todo.MaxBatchBytes || slices.Contains(p.keys.deletedLists, list) {
 		return nil
 	}
 	stored, ok := view.UID(list, key)
@@ -51,7 +53,7 @@ func (p *planner) byKey(list, key string) *state {
 	return nil
 }
 
-// isRemoved reports whether the command has removed a to-do, or one above it.
+// isRemoved reports whether the command has deleted or moved away a to-do or one of its ancestors.
 func (p *planner) isRemoved(list string, e *state) bool {
 	if len(p.keys.removed) == 0 {
 		return false
@@ -68,23 +70,24 @@ func (p *planner) isRemoved(list string, e *state) bool {
 	return false
 }
 
-// followKeys records what operation i does to the keys that later operations may name.
+// followKeys records which keys operation i of the command assigns or removes, so that later operations can find
+// their to-dos by key.
 func (p *planner) followKeys(i int) {
-	if p.keys == nil || i == len(p.c.Ops)-1 {
+	if p.keys == nil || i == len(p.command.Ops)-1 { // the command uses no keys, or no operation follows
 		return
 	}
-	op, made := &p.c.Ops[i], p.made[i]
+	op, entry := &p.command.Ops[i], p.createdBy[i]
 	switch op.Kind {
 	case todo.Add:
-		p.keys.give(op.List, made)
+		p.keys.assign(op.List, entry)
 	case todo.Put, todo.Patch:
-		if made == nil {
-			made = p.target(op)
+		if entry == nil {
+			entry = p.target(op)
 		}
-		p.keys.give(op.List, made)
+		p.keys.assign(op.List, entry)
 	case todo.Move:
 		p.keys.remove(p.target(op))
-		p.keys.give(op.To, made)
+		p.keys.assign(op.To, entry)
 	case todo.Delete:
 		p.keys.remove(p.target(op))
 	case todo.DeleteList:
@@ -92,9 +95,9 @@ func (p *planner) followKeys(i int) {
 	}
 }
 
-func (k *keys) give(list string, e *state) {
+func (k *keys) assign(list string, e *state) {
 	if e != nil && e.More.Get().UID != "" {
-		k.given[listKey{list, e.More.UID}] = e
+		k.assigned[listKey{list, e.More.UID}] = e
 	}
 }
 
@@ -106,9 +109,9 @@ func (k *keys) remove(e *state) {
 
 func (k *keys) deleteList(list string) {
 	k.deletedLists = append(k.deletedLists, list)
-	for name := range k.given {
+	for name := range k.assigned {
 		if name.list == list {
-			delete(k.given, name)
+			delete(k.assigned, name)
 		}
 	}
 }

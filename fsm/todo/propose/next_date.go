@@ -8,39 +8,39 @@ import (
 	"todod/fsm/todo/recur"
 )
 
-// Following returns a repeating to-do as each of its next n completions leaves it, if each is made when it is due, or now if that has
-// passed. The result ends with the series. The other arguments and the error are those of Edits.
+// Following predicts the next n occurrences of a repeating to-do, or fewer if the series ends. It simulates completing
+// each occurrence when it is due, or now if it is overdue. The other arguments and the error are those of Edits.
 func Following(list string, e todo.Entry, n int, view View, now time.Time, reader *time.Location, derive Derive) ([]todo.Entry, error) {
-	p, s := planner{view: view, now: now, reader: reader, derive: derive}, state{Entry: e}
-	var all []todo.Entry
-	for len(all) < n && !s.Done && s.More.Get().Repeat != "" {
-		if at, ok := due.At(&s.Entry, p.zone(list, &s.Entry)); ok && at.After(p.now) {
-			p.now = at
+	p, current := planner{view: view, now: now, reader: reader, derive: derive}, state{Entry: e}
+	var occurrences []todo.Entry
+	for len(occurrences) < n && !current.Done && current.More.Get().Repeat != "" {
+		if dueAt, ok := due.At(&current.Entry, p.zone(list, &current.Entry)); ok && dueAt.After(p.now) {
+			p.now = dueAt
 		}
 		op := todo.Op{Kind: todo.Patch, List: list, Fields: todo.Fields{Set: todo.FieldDone, Done: true}}
-		if err := p.change(&op, &s); err != nil {
+		if err := p.planChange(&op, &current); err != nil {
 			return nil, err
 		}
-		if !s.Done {
-			all = append(all, s.Entry)
+		if !current.Done {
+			occurrences = append(occurrences, current.Entry)
 		}
 	}
-	return all, nil
+	return occurrences, nil
 }
 
 // IsNextDate reports whether completing a repeating to-do of a list leads to a date. For an overdue to-do it accepts both the next
 // date after now and the next after the due date, because programs differ in that.
 func IsNextDate(l *todo.List, e *todo.Entry, date string, now time.Time) bool {
 	zone, err := due.Zone(e.More.Get().TZ)
-	if err != nil {
+	if err != nil { // the to-do has no known zone of its own
 		zone = due.ZoneOf(l)
 	}
-	times := []time.Time{now}
-	if at, ok := due.At(e, zone); ok && at.Before(now) && e.More.Get().RepeatFrom == todo.FromDue {
-		times = append(times, at)
+	completionTimes := []time.Time{now}
+	if dueAt, ok := due.At(e, zone); ok && dueAt.Before(now) && e.More.Get().RepeatFrom == todo.FromDue {
+		completionTimes = append(completionTimes, dueAt)
 	}
-	for _, done := range times {
-		if next, _, ok, _ := recur.Next(e, done.In(zone)); ok && next == date {
+	for _, completedAt := range completionTimes {
+		if next, _, ok, _ := recur.Next(e, completedAt.In(zone)); ok && next == date {
 			return true
 		}
 	}

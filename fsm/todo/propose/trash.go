@@ -23,12 +23,12 @@ func (p *planner) restore(op *todo.Op) {
 	}
 
 	p.keys.restore(op.List, p.remember(op.List, root.Entry))
-	for _, id := range root.With {
-		if p.read > todo.MaxBatchBytes {
+	for _, id := range root.With { // the subtasks that were deleted with it
+		if p.readBytes > todo.MaxBatchBytes {
 			return // Apply refuses the batch
 		}
-		if t, ok := view.Trashed(op.List, id); ok && t.Root == op.ID && t.Rev == root.Rev {
-			p.keys.restore(op.List, p.remember(op.List, t.Entry))
+		if subtask, ok := view.Trashed(op.List, id); ok && subtask.Root == op.ID && subtask.Rev == root.Rev {
+			p.keys.restore(op.List, p.remember(op.List, subtask.Entry))
 		}
 	}
 }
@@ -37,6 +37,6 @@ func (p *planner) restore(op *todo.Op) {
 func (k *keys) restore(list string, e *state) {
 	if k != nil {
 		delete(k.removed, e)
-		k.give(list, e)
+		k.assign(list, e)
 	}
 }

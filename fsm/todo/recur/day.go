@@ -2,9 +2,9 @@ package recur
 
 import "time"
 
-// day is a date with its position in the month, the year and the week. n counts days from 1970-01-01.
+// day is a date with its position in the month, the year and the week. epochDay counts days from 1970-01-01.
 type day struct {
-	n                 int
+	epochDay          int
 	year, month       int
 	monthDay, yearDay int
 	monthLen, yearLen int
@@ -13,17 +13,17 @@ type day struct {
 
 func dayOf(n int) day {
 	t := time.Unix(int64(n)*secondsADay, 0).UTC()
-	d := day{n: n, year: t.Year(), month: int(t.Month()), monthDay: t.Day(), yearDay: t.YearDay(), weekday: t.Weekday()}
-	d.measure()
+	d := day{epochDay: n, year: t.Year(), month: int(t.Month()), monthDay: t.Day(), yearDay: t.YearDay(), weekday: t.Weekday()}
+	d.setLengths()
 	return d
 }
 
-// number returns the first of a month in days since 1970. A month beyond December is in a later year.
-func number(year, month int) int {
+// firstOfMonth returns the first of a month in days since 1970. A month beyond December is in a later year.
+func firstOfMonth(year, month int) int {
 	return int(time.Date(year, time.Month(month), 1, 0, 0, 0, 0, time.UTC).Unix() / secondsADay)
 }
 
-func (d *day) measure() {
+func (d *day) setLengths() {
 	d.yearLen = yearLen(d.year)
 	switch d.month {
 	case 2:
@@ -37,7 +37,7 @@ func (d *day) measure() {
 
 // advance moves to the next day. That costs a tenth of dayOf.
 func (d *day) advance() {
-	d.n++
+	d.epochDay++
 	d.weekday = (d.weekday + 1) % 7
 	d.monthDay++
 	d.yearDay++
@@ -50,24 +50,24 @@ func (d *day) advance() {
 		d.month, d.yearDay = 1, 1
 		d.year++
 	}
-	d.measure()
+	d.setLengths()
 }
 
 // week returns the number of the week that holds the day, and how many weeks the year of that week has. A week
 // belongs to the year that has at least four of its days, as in ISO 8601, but may begin on any weekday.
-func (d *day) week(starts time.Weekday) (number, of int) {
-	fourth := d.yearDay - int(d.weekday-starts+7)%7 + 3 // day of the year; below 1 or above yearLen in the adjacent years
-	length := d.yearLen
+func (d *day) week(weekStart time.Weekday) (number, weeksInYear int) {
+	fourthDay := d.yearDay - int(d.weekday-weekStart+7)%7 + 3 // day of the year; below 1 or above yearLen in the adjacent years
+	daysInYear := d.yearLen
 	switch {
-	case fourth < 1:
-		length = yearLen(d.year - 1)
-		fourth += length
-	case fourth > length:
-		fourth -= length
-		length = yearLen(d.year + 1)
+	case fourthDay < 1:
+		daysInYear = yearLen(d.year - 1)
+		fourthDay += daysInYear
+	case fourthDay > daysInYear:
+		fourthDay -= daysInYear
+		daysInYear = yearLen(d.year + 1)
 	}
-	number = (fourth-1)/7 + 1
-	return number, number + (length-fourth)/7
+	number = (fourthDay-1)/7 + 1
+	return number, number + (daysInYear-fourthDay)/7
 }
 
 func yearLen(year int) int {

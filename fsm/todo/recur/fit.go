@@ -12,10 +12,10 @@ import (
 // RFC 5545 would skip that month. Any other rule, and one that skips nothing, is returned unchanged.
 func Clamp(rule, date string) string {
 	r, err := Parse(rule)
-	if err != nil || !r.plain() {
+	if err != nil || !r.hasNoByParts() {
 		return rule
 	}
-	if r = r.clampedTo(dayOf(dayNumber(date))); r.plain() {
+	if r = r.clampedTo(dayOf(dayNumber(date))); r.hasNoByParts() {
 		return rule
 	}
 	return r.String()
@@ -29,9 +29,9 @@ func Unclamp(rule string) string {
 	return rule
 }
 
-// plain reports whether the rule has no BY part, so that it takes its days from its first date.
-func (r Rule) plain() bool {
-	return r.months == 0 && r.weeks == nil && r.yearDays == nil && r.monthDays == [2]uint32{} && r.days == nil
+// hasNoByParts reports whether the rule has no BY part, so that it takes its days from its first date.
+func (r Rule) hasNoByParts() bool {
+	return r.months == 0 && r.weeks == nil && r.yearDays == nil && r.monthDays == [2]uint32{} && r.weekdays == nil
 }
 
 // clampedTo is Clamp for a plain rule.
@@ -50,13 +50,13 @@ func (r Rule) clampedTo(d day) Rule {
 // setMonthDay makes the rule match one day of the month, or the last day of a shorter month. For the 30th that is the last of
 // the days 28, 29 and 30.
 func (r *Rule) setMonthDay(n int) {
-	r.monthDays, r.places = [2]uint32{1 << n}, nil
+	r.monthDays, r.setPositions = [2]uint32{1 << n}, nil
 	switch {
 	case n <= shortestMonth || r.freq == yearly && r.months != 1<<2:
 	case n == 31:
 		r.monthDays = [2]uint32{0, 1 << 1}
 	default:
-		r.monthDays[0], r.places = 1<<(n+1)-1<<shortestMonth, []int{-1}
+		r.monthDays[0], r.setPositions = 1<<(n+1)-1<<shortestMonth, []int{-1}
 	}
 }
 
@@ -67,44 +67,45 @@ func (r Rule) isClamped() bool {
 	}
 	for _, date := range []string{"2000-01-30", "2000-01-31", "2000-02-29"} {
 		c := r.unclamped().clampedTo(dayOf(dayNumber(date)))
-		if c.months == r.months && c.monthDays == r.monthDays && slices.Equal(c.places, r.places) {
-			return r.unclamped().plain()
+		if c.months == r.months && c.monthDays == r.monthDays && slices.Equal(c.setPositions, r.setPositions) {
+			return r.unclamped().hasNoByParts()
 		}
 	}
 	return false
 }
 
 func (r Rule) unclamped() Rule {
-	r.months, r.monthDays, r.places = 0, [2]uint32{}, nil
+	r.months, r.monthDays, r.setPositions = 0, [2]uint32{}, nil
 	return r
 }
 
-// Fit returns the rule for a series that moves from the dates of before to those of after. A rule that names one day gets the new
-// day. The rule stays if it already gives that day, or if it names several.
+// Fit returns the repeat rule for a series that moves from the dates of before to those of after. A rule that names one
+// day gets the new day, so BYDAY=MO may become BYDAY=TU. The rule stays if it already gives that day, or names several.
 func Fit(before, after *todo.Entry) string {
-	m := after.More.Get()
-	s, err := SeriesOf(before)
-	if err != nil || s.rule == nil || todo.Date(after.Date) != nil {
-		return m.Repeat
+	more := after.More.Get()
+	series, err := SeriesOf(before)
+	if err != nil || series.rule == nil || todo.Date(after.Date) != nil {
+		return more.Repeat
 	}
-	r, to, lead := *s.rule, dayOf(dayNumber(after.Date)), Dates{Date: after.Date, Start: m.Start}.lead()
+	rule, newDay, lead := *series.rule, dayOf(dayNumber(after.Date)), Dates{Date: after.Date, Start: more.Start}.leadDays()
 	switch {
-	case m.RepeatFrom == todo.FromDone && (r.plain() || r.isClamped()):
-		return Unclamp(m.Repeat)
-	case s.Anchor == StartRule && lead > 0 && r.fits(to.n-lead+s.StartShift): // a calendar program's rule names the starts
-	case r.plain() && after.Date != s.Regular.Date:
-		return Clamp(m.Repeat, after.Date)
-	case r.fits(to.n + s.StartShift):
-	case r.moveTo(to) && r.fits(to.n):
-		return r.String()
+	case more.RepeatFrom == todo.FromDone && (rule.hasNoByParts() || rule.isClamped()):
+		return Unclamp(more.Repeat)
+	case series.Anchor == StartRule && lead > 0 && rule.matchesOwnStart(newDay.epochDay-lead+series.StartShift): // a calendar program's rule names the starts
+	case rule.hasNoByParts() && after.Date != series.Regular.Date:
+		return Clamp(more.Repeat, after.Date)
+	case rule.matchesOwnStart(newDay.epochDay + series.StartShift):
+	case rule.moveTo(newDay) && rule.matchesOwnStart(newDay.epochDay):
+		return rule.String()
 	}
-	return m.Repeat
+	return more.Repeat
 }
 
-// moveTo replaces the one day that the rule names in each period. It reports false for any other rule.
+// moveTo makes a rule that names one day in each period name the day d instead. For example, "the first Monday of the
+// month" may become "the second Friday". It reports false for any other rule, which it may have changed in part.
 func (r *Rule) moveTo(d day) bool {
-	monthDays, months := bits.OnesCount32(r.monthDays[0])+bits.OnesCount32(r.monthDays[1]), bits.OnesCount16(r.months)
-	if r.weeks != nil || r.yearDays != nil || len(r.places) > 1 || r.freq == yearly && months != 1 {
+	monthDayCount, monthCount := bits.OnesCount32(r.monthDays[0])+bits.OnesCount32(r.monthDays[1]), bits.OnesCount16(r.months)
+	if r.weeks != nil || r.yearDays != nil || len(r.setPositions) > 1 || r.freq == yearly && monthCount != 1 {
 		return false
 	}
 
@@ -112,21 +113,21 @@ func (r *Rule) moveTo(d day) bool {
 		r.months = 1 << d.month
 	}
 	switch {
-	case r.days == nil && r.freq >= monthly && (monthDays <= 1 || r.places != nil && r.monthDays[0]&(1<<shortestMonth-1) == 0):
+	case r.weekdays == nil && r.freq >= monthly && (monthDayCount <= 1 || r.setPositions != nil && r.monthDays[0]&(1<<shortestMonth-1) == 0):
 		r.setMonthDay(d.monthDay)
-	case len(r.days) == 1 && monthDays == 0:
-		n := r.days[0].n
-		if r.places != nil && r.freq >= monthly {
-			n = r.places[0]
+	case len(r.weekdays) == 1 && monthDayCount == 0:
+		nth := r.weekdays[0].nth
+		if r.setPositions != nil && r.freq >= monthly {
+			nth = r.setPositions[0]
 		}
 		switch week := (d.monthDay + 6) / 7; {
-		case n == 0:
-		case week == 5 || n < 0 && d.monthLen-d.monthDay < 7: // not every month has a fifth
-			n = -1
+		case nth == 0:
+		case week == 5 || nth < 0 && d.monthLen-d.monthDay < 7: // not every month has a fifth
+			nth = -1
 		default:
-			n = week
+			nth = week
 		}
-		r.days, r.places = []nthDay{{n, d.weekday}}, nil
+		r.weekdays, r.setPositions = []nthDay{{nth, d.weekday}}, nil
 	default:
 		return false
 	}
@@ -140,25 +141,25 @@ const skipSearch = 48
 // FREQ=MONTHLY does in February if it begins on the 31st. ok is false if there is none before the series ends. Months that
 // INTERVAL or BYMONTH leave out do not count, and a repeat that counts from its completion skips nothing.
 func FirstSkipped(e *todo.Entry) (first time.Time, wholeYear, ok bool) {
-	s, err := SeriesOf(e)
-	if err != nil || s.rule == nil || s.rule.freq < monthly || e.More.RepeatFrom == todo.FromDone {
+	series, err := SeriesOf(e)
+	if err != nil || series.rule == nil || series.rule.freq < monthly || e.More.RepeatFrom == todo.FromDone {
 		return first, false, false
 	}
-	start := dayOf(dayNumber(s.Regular.Date))
-	if s.Anchor == StartRule {
-		start = dayOf(start.n - s.Regular.lead())
+	start := dayOf(dayNumber(series.Regular.Date))
+	if series.Anchor == StartRule {
+		start = dayOf(start.epochDay - series.Regular.leadDays())
 	}
-	r := s.rule.implied(start)
-	period, dates := r.periodOf(start), 1
+	rule := series.rule.withImpliedParts(start)
+	period, occurrences := rule.periodStart(start), 1
 	for range skipSearch {
-		period = r.nextPeriod(period)
-		if first = midnight(period.n); period.year > lastYear || r.count > 0 && dates >= r.count || !r.until.allows(first, "", "") {
+		period = rule.nextPeriod(period)
+		if first = midnight(period.epochDay); period.year > lastYear || rule.count > 0 && occurrences >= rule.count || !rule.until.allows(first, "", "") {
 			break
 		}
-		found := len(r.matches(nil, period))
-		dates += found
-		if found == 0 && (r.freq == yearly || r.months == 0 || r.months&(1<<period.month) != 0) {
-			return first, r.freq == yearly, true
+		found := len(rule.appendMatches(nil, period))
+		occurrences += found
+		if found == 0 && (rule.freq == yearly || rule.months == 0 || rule.months&(1<<period.month) != 0) {
+			return first, rule.freq == yearly, true
 		}
 	}
 	return time.Time{}, false, false

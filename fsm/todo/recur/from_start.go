@@ -11,89 +11,92 @@ func (s *Series) RuleOfStart() (rule string, ok bool) {
 	if s.rule == nil {
 		return "", false
 	}
-	r, d, lead := *s.rule, s.Regular, s.Regular.lead()
+	shifted, dates, lead := *s.rule, s.Regular, s.Regular.leadDays()
 	if s.Anchor != OwnRule || lead == 0 {
-		return r.String(), true
+		return shifted.String(), true
 	}
 
-	if r.until.form != "" {
-		last := r.until.at.Truncate(24*time.Hour).AddDate(0, 0, 1)
-		for last.Year() > lastYear || !r.until.allows(last, d.Time, d.TZ) {
-			last = last.AddDate(0, 0, -1)
+	if shifted.until.form != "" { // UNTIL becomes the start that belongs to the last allowed due date
+		lastDue := shifted.until.at.Truncate(24*time.Hour).AddDate(0, 0, 1)
+		for lastDue.Year() > lastYear || !shifted.until.allows(lastDue, dates.Time, dates.TZ) {
+			lastDue = lastDue.AddDate(0, 0, -1)
 		}
-		r.until = until{last.AddDate(0, 0, -lead), untilDate}
+		shifted.until = until{lastDue.AddDate(0, 0, -lead), untilDate}
 	}
 
 	switch {
-	case r.weeks != nil || r.yearDays != nil || r.places != nil:
-	case r.freq <= weekly && r.months == 0 && r.monthDays == [2]uint32{}:
-		r.shiftWeekdays(lead)
+	// BYWEEKNO, BYYEARDAY and BYSETPOS cannot be shifted.
+	case shifted.weeks != nil || shifted.yearDays != nil || shifted.setPositions != nil:
+	case shifted.freq <= weekly && shifted.months == 0 && shifted.monthDays == [2]uint32{}:
+		shifted.shiftWeekdays(lead)
 		ok = true
-	case r.freq >= monthly && r.days == nil:
-		ok = r.shiftMonthDays(dayOf(dayNumber(d.Date)), lead)
+	case shifted.freq >= monthly && shifted.weekdays == nil:
+		ok = shifted.shiftMonthDays(dayOf(dayNumber(dates.Date)), lead)
 	}
-	return r.String(), ok
+	return shifted.String(), ok
 }
 
-// shiftWeekdays makes a daily or weekly rule match some days earlier.
+// shiftWeekdays makes a daily or weekly rule match lead days earlier. With a lead of 2, BYDAY=FR becomes BYDAY=WE.
 func (r *Rule) shiftWeekdays(lead int) {
-	back := func(d time.Weekday) time.Weekday { return (d + 7 - time.Weekday(lead%7)) % 7 }
+	earlier := func(d time.Weekday) time.Weekday { return (d + 7 - time.Weekday(lead%7)) % 7 }
 	var days []nthDay
 	for day := range time.Weekday(7) {
-		for _, d := range r.days {
-			if back(d.day) == day {
-				days = append(days, nthDay{day: day})
+		for _, d := range r.weekdays {
+			if earlier(d.weekday) == day {
+				days = append(days, nthDay{weekday: day})
 			}
 		}
 	}
-	r.days = days
+	r.weekdays = days
 	if r.freq == weekly && r.interval > 1 && days != nil {
-		r.weekStart = back(r.weekStart)
+		r.weekStart = earlier(r.weekStart) // so that the same days share a week
 	}
 }
 
-// shiftMonthDays makes a monthly or yearly rule match some days earlier. It reports false if the lengths of months prevent that.
-func (r *Rule) shiftMonthDays(date day, lead int) bool {
-	start, full := dayOf(date.n-lead), r.implied(date)
-	plain := r.monthDays == [2]uint32{}
-	if plain && r.freq == yearly && r.months == 0 { // only a leap day between the two dates changes their distance
-		leap := func(d day) bool { return d.month == 2 && d.monthDay == 29 }
-		marches := func(d day) int { return (d.year*12 + d.month - 3) / 12 }
-		if marches(start) == marches(date) && !leap(date) {
+// shiftMonthDays makes a monthly or yearly rule match lead days earlier, so that it gives starts instead of due dates.
+// With a lead of 3, BYMONTHDAY=10 becomes 7, and BYMONTHDAY=2 becomes -2 in the month before. It reports false if no
+// rule gives those days, usually because months differ in length. Days and months are bit sets, with bit n for number n.
+func (r *Rule) shiftMonthDays(dueDay day, lead int) bool {
+	start, explicit := dayOf(dueDay.epochDay-lead), r.withImpliedParts(dueDay)
+	dayIsImplied := r.monthDays == [2]uint32{}
+	if dayIsImplied && r.freq == yearly && r.months == 0 { // only a leap day between the two dates changes their distance
+		isLeapDay := func(d day) bool { return d.month == 2 && d.monthDay == 29 }
+		yearFromMarch := func(d day) int { return (d.year*12 + d.month - 3) / 12 }
+		if yearFromMarch(start) == yearFromMarch(dueDay) && !isLeapDay(dueDay) {
 			return true
 		}
 	}
 
 	var days [2]uint32
-	var within, across bool // a start is in the month of its due date, or in the month before
-	for _, n := range setBits(full.monthDays[0]) {
+	var inSameMonth, inPrevMonth bool // a start is in the month of its due date, or in the month before
+	for _, n := range setBits(explicit.monthDays[0]) {
 		switch {
 		case n > shortestMonth || lead-n >= shortestMonth:
 			return false
 		case n > lead:
-			days[0], within = days[0]|1<<(n-lead), true
+			days[0], inSameMonth = days[0]|1<<(n-lead), true
 		default:
-			days[1], across = days[1]|1<<(lead-n+1), true
+			days[1], inPrevMonth = days[1]|1<<(lead-n+1), true
 		}
 	}
 
-	for _, n := range setBits(full.monthDays[1]) {
+	for _, n := range setBits(explicit.monthDays[1]) {
 		if n+lead > shortestMonth {
 			return false
 		}
-		days[1], within = days[1]|1<<(n+lead), true
+		days[1], inSameMonth = days[1]|1<<(n+lead), true
 	}
 
-	if plain && within {
+	if dayIsImplied && inSameMonth { // the unchanged rule takes its day from the start
 		return true
 	}
-	if across && within && full.months != 0 ||
-		r.interval > 1 && (across && (within || r.freq == yearly) || across == (start.month == date.month)) {
+	if inPrevMonth && inSameMonth && explicit.months != 0 ||
+		r.interval > 1 && (inPrevMonth && (inSameMonth || r.freq == yearly) || inPrevMonth == (start.month == dueDay.month)) {
 		return false
 	}
 
-	r.monthDays, r.months = days, full.months
-	if across {
+	r.monthDays, r.months = days, explicit.months
+	if inPrevMonth {
 		r.months = r.months>>1&^1 | r.months&2<<11
 	}
 	return true

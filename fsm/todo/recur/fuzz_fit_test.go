@@ -36,13 +36,13 @@ func FuzzFit(f *testing.F) {
 		if err != nil || r.String() != got || r.freq != old.freq || r.interval != old.interval || r.count != old.count || r.until != old.until {
 			t.Fatalf("%s moved to %s is %s, %v", old, after.Date, got, err)
 		}
-		if got != old.String() && !r.fits(dayNumber(after.Date)) {
+		if got != old.String() && !r.matchesOwnStart(dayNumber(after.Date)) {
 			t.Fatalf("%s moved to %s is %s, which lacks that day", old, after.Date, got)
 		}
 		if again := Fit(entry(got, to), entry(got, to)); again != got && (!fromDone || again != Unclamp(got)) {
 			t.Fatalf("%s on %s became %s without a move", got, after.Date, again)
 		}
-		if !old.plain() {
+		if !old.hasNoByParts() {
 			return
 		}
 		clamped := Clamp(old.String(), after.Date)

@@ -8,9 +8,9 @@ import (
 	"todod/fsm/todo/due"
 )
 
-// horizon is how many days ahead an occurrence is searched for: 400 years, after which the calendar repeats itself.
+// horizonDays is how many days ahead an occurrence is searched for: 400 years, after which the calendar repeats itself.
 // So a rule without another match costs milliseconds.
-const horizon = 146_097
+const horizonDays = 146_097
 
 // lastYear is the highest year in a to-do's date.
 const lastYear = 9999
@@ -31,16 +31,16 @@ func Next(e *todo.Entry, done time.Time) (date, repeat string, ok bool, err erro
 	if e.More.RepeatFrom == todo.FromDone {
 		s.restart(done.Format(time.DateOnly))
 	}
-	for next, rule := range s.After(s.passed(done)) {
+	for next, rule := range s.After(s.lastPassedDay(done)) { // only the first is needed
 		return next.Date, rule.String(), true, nil
 	}
 	return "", "", false, nil
 }
 
-// fits reports whether a rule that begins on a day matches that day.
-func (r Rule) fits(n int) bool {
-	r = r.implied(dayOf(n))
-	return slices.Contains(r.matches(nil, r.periodOf(dayOf(n))), n)
+// matchesOwnStart reports whether a rule that begins on a day matches that day.
+func (r Rule) matchesOwnStart(n int) bool {
+	r = r.withImpliedParts(dayOf(n))
+	return slices.Contains(r.appendMatches(nil, r.periodStart(dayOf(n))), n)
 }
 
 // allows reports whether an occurrence is not after UNTIL. If the to-do or UNTIL has no time, only the dates are
@@ -62,22 +62,22 @@ func (u until) allows(date time.Time, timeOfDay, tz string) bool {
 	return !wall.After(u.at)
 }
 
-// next returns the first match after both from, where the rule begins, and passed. Steps is the number of matches after
-// from up to that one, including excluded days.
+// next returns the first day that matches the rule, lies after both from and passed, and is not excluded. The rule begins
+// at from. steps counts the matches after from up to that day, including skipped ones, because each uses up COUNT.
 func (r Rule) next(from, passed time.Time, excluded map[int]bool) (date time.Time, steps int, ok bool) {
 	start := dayOf(int(from.Unix() / secondsADay))
-	after := max(start.n, int(passed.Unix()/secondsADay))
-	r = r.implied(start)
+	after := max(start.epochDay, int(passed.Unix()/secondsADay))
+	r = r.withImpliedParts(start)
 	var found []int
-	for first := r.periodOf(start); first.n <= after+horizon && first.year <= lastYear; first = r.nextPeriod(first) {
-		found = r.matches(found[:0], first)
-		for _, n := range found {
-			if n <= start.n || n > lastDay {
+	for period := r.periodStart(start); period.epochDay <= after+horizonDays && period.year <= lastYear; period = r.nextPeriod(period) {
+		found = r.appendMatches(found[:0], period)
+		for _, match := range found {
+			if match <= start.epochDay || match > lastDay {
 				continue
 			}
 			steps++
-			if n > after && !excluded[n] {
-				return time.Unix(int64(n)*secondsADay, 0).UTC(), steps, true
+			if match > after && !excluded[match] {
+				return time.Unix(int64(match)*secondsADay, 0).UTC(), steps, true
 			}
 		}
 	}
@@ -92,27 +92,28 @@ const (
 // everMatches reports whether the rule matches any day, wherever it begins.
 func (r Rule) everMatches() bool {
 	r.interval = 1
-	if r.places == nil && r.freq < monthly {
+	if r.setPositions == nil && r.freq < monthly {
 		r.freq = yearly // the same days match, and years are faster to search
 	}
 	start := dayOf(10957) // 2000-01-01; any 400 years will do
 	var found []int
-	for first := r.periodOf(start); first.n <= start.n+horizon; first = r.nextPeriod(first) {
-		if found = r.matches(found[:0], first); len(found) > 0 {
+	for period := r.periodStart(start); period.epochDay <= start.epochDay+horizonDays; period = r.nextPeriod(period) {
+		if found = r.appendMatches(found[:0], period); len(found) > 0 {
 			return true
 		}
 	}
 	return false
 }
 
-// implied returns the rule with the BY parts that its start date implies.
-func (r Rule) implied(start day) Rule {
-	if r.yearDays != nil || r.monthDays != [2]uint32{} || r.days != nil {
+// withImpliedParts completes a rule that names no days with those of its start date, as RFC 5545 does. For example,
+// FREQ=WEEKLY that starts on a Monday gets BYDAY=MO.
+func (r Rule) withImpliedParts(start day) Rule {
+	if r.yearDays != nil || r.monthDays != [2]uint32{} || r.weekdays != nil {
 		return r
 	}
 	switch {
 	case r.freq == weekly || r.weeks != nil:
-		r.days = []nthDay{{day: start.weekday}}
+		r.weekdays = []nthDay{{weekday: start.weekday}}
 	case r.freq == yearly && r.months == 0:
 		r.months = 1 << start.month
 		r.monthDays[0] = 1 << start.monthDay
@@ -122,15 +123,15 @@ func (r Rule) implied(start day) Rule {
 	return r
 }
 
-// periodOf returns the first day of the period that holds a day.
-func (r *Rule) periodOf(d day) day {
+// periodStart returns the first day of the period that holds a day.
+func (r *Rule) periodStart(d day) day {
 	switch r.freq {
 	case weekly:
-		return dayOf(d.n - int(d.weekday-r.weekStart+7)%7)
+		return dayOf(d.epochDay - int(d.weekday-r.weekStart+7)%7)
 	case monthly:
-		return dayOf(d.n - d.monthDay + 1)
+		return dayOf(d.epochDay - d.monthDay + 1)
 	case yearly:
-		return dayOf(d.n - d.yearDay + 1)
+		return dayOf(d.epochDay - d.yearDay + 1)
 	}
 	return d
 }
@@ -139,14 +140,14 @@ func (r *Rule) periodOf(d day) day {
 func (r *Rule) nextPeriod(first day) day {
 	switch r.freq {
 	case weekly:
-		return dayOf(first.n + 7*r.interval)
+		return dayOf(first.epochDay + 7*r.interval)
 	case monthly:
-		return dayOf(number(first.year, first.month+r.interval))
+		return dayOf(firstOfMonth(first.year, first.month+r.interval))
 	case yearly:
-		return dayOf(number(first.year+r.interval, 1))
+		return dayOf(firstOfMonth(first.year+r.interval, 1))
 	}
-	if r.interval > 31 {
-		return dayOf(first.n + r.interval)
+	if r.interval > 31 { // the rule is daily; advancing day by day is cheaper only for short intervals
+		return dayOf(first.epochDay + r.interval)
 	}
 	for range r.interval {
 		first.advance()
@@ -154,8 +155,9 @@ func (r *Rule) nextPeriod(first day) day {
 	return first
 }
 
-// matches appends the matching days of the period that begins at first.
-func (r *Rule) matches(found []int, first day) []int {
+// appendMatches returns the matching days, counted from 1970, of the day, week, month or year that begins at first.
+// found is an empty buffer for them.
+func (r *Rule) appendMatches(found []int, first day) []int {
 	length := 1
 	switch r.freq {
 	case weekly:
@@ -169,29 +171,31 @@ func (r *Rule) matches(found []int, first day) []int {
 	d := first
 	for range length {
 		if r.match(&d) {
-			found = append(found, d.n)
+			found = append(found, d.epochDay)
 		}
 		d.advance()
 	}
 
-	if r.places == nil {
+	if r.setPositions == nil {
 		return found
 	}
 
-	var taken []int
-	for _, place := range r.places {
-		if place < 0 {
-			place += len(found) + 1
+	// BYSETPOS selects among the matches: 1 is the first, and -1 the last.
+	var selected []int
+	for _, position := range r.setPositions {
+		if position < 0 {
+			position += len(found) + 1
 		}
-		if place >= 1 && place <= len(found) {
-			taken = append(taken, found[place-1])
+		if position >= 1 && position <= len(found) {
+			selected = append(selected, found[position-1])
 		}
 	}
-	slices.Sort(taken)
-	return taken
+	slices.Sort(selected)
+	return selected
 }
 
-// match reports whether a day satisfies every BY part but BYSETPOS.
+// match reports whether a day satisfies every BY part of the rule but BYSETPOS. An absent part allows every day.
+// Negative numbers in a part count from the end, so -1 is the last day or week of the year.
 func (r *Rule) match(d *day) bool {
 	if r.months != 0 && r.months&(1<<d.month) == 0 {
 		return false
@@ -202,7 +206,7 @@ func (r *Rule) match(d *day) bool {
 	if r.yearDays != nil && !slices.Contains(r.yearDays, d.yearDay) && !slices.Contains(r.yearDays, d.yearDay-d.yearLen-1) {
 		return false
 	}
-	if r.days != nil && !slices.ContainsFunc(r.days, func(want nthDay) bool { return r.matchDay(d, want) }) {
+	if r.weekdays != nil && !slices.ContainsFunc(r.weekdays, func(want nthDay) bool { return r.matchDay(d, want) }) {
 		return false
 	}
 	if r.weeks != nil {
@@ -220,13 +224,13 @@ func (r *Rule) matchMonthDay(d *day) bool {
 
 // matchDay reports whether a day is the nth weekday of its month; of its year in a yearly rule without BYMONTH.
 func (r *Rule) matchDay(d *day, want nthDay) bool {
-	at, length := d.monthDay, d.monthLen
+	position, length := d.monthDay, d.monthLen
 	if r.freq == yearly && r.months == 0 {
-		at, length = d.yearDay, d.yearLen
-	} else if r.lenient && want.n == 5 {
-		want.n = -1
+		position, length = d.yearDay, d.yearLen
+	} else if r.lenient && want.nth == 5 {
+		want.nth = -1
 	}
-	return d.weekday == want.day && (want.n == 0 || want.n == (at-1)/7+1 || want.n == -((length-at)/7+1))
+	return d.weekday == want.weekday && (want.nth == 0 || want.nth == (position-1)/7+1 || want.nth == -((length-position)/7+1))
 }
 
 // First returns the first match of a rule on or after from. It fails if the rule is invalid or has no match.
@@ -235,7 +239,7 @@ func First(rule string, from time.Time) (time.Time, bool) {
 	if err != nil {
 		return time.Time{}, false
 	}
-	r = r.implied(dayOf(int(from.Unix() / secondsADay)))
+	r = r.withImpliedParts(dayOf(int(from.Unix() / secondsADay)))
 	r.interval = 1 // the interval counts from that date on
 	date, _, ok := r.next(from.AddDate(0, 0, -1), time.Time{}, nil)
 	return date, ok

@@ -153,14 +153,14 @@ func mustParseDate(t testing.TB, text string) time.Time {
 func TestWeeks(t *testing.T) {
 	d := dayOf(int(mustParseDate(t, "1895-01-01").Unix() / secondsADay))
 	for range 366 * 250 {
-		at := time.Unix(int64(d.n)*secondsADay, 0).UTC()
+		at := time.Unix(int64(d.epochDay)*secondsADay, 0).UTC()
 		_, want := at.ISOWeek()
 		_, last := time.Date(yearOfWeek(at), 12, 28, 0, 0, 0, 0, time.UTC).ISOWeek()
 		if week, of := d.week(time.Monday); week != want || of != last {
 			t.Fatalf("%s is in week %d of %d, want %d of %d", at.Format(time.DateOnly), week, of, want, last)
 		}
 		d.advance()
-		if d != dayOf(d.n) {
+		if d != dayOf(d.epochDay) {
 			t.Fatalf("the day after %s is %+v", at.Format(time.DateOnly), d)
 		}
 	}

@@ -45,7 +45,7 @@ func Parse(text string) (Rule, error) {
 		if !ok {
 			return Rule{}, invalid("must be an RRULE like FREQ=WEEKLY;BYDAY=MO,TH")
 		}
-		if err := p.part(name, value); err != nil {
+		if err := p.parsePart(name, value); err != nil {
 			return Rule{}, err
 		}
 	}
@@ -74,7 +74,8 @@ type parser struct {
 	seen map[string]bool
 }
 
-func (p *parser) part(name, value string) (err error) {
+// parsePart parses one NAME=VALUE part of an RRULE, such as BYDAY=MO,TH, into p.rule.
+func (p *parser) parsePart(name, value string) (err error) {
 	if p.seen[name] {
 		return invalid("must have %.20s once", name)
 	}
@@ -89,28 +90,28 @@ func (p *parser) part(name, value string) (err error) {
 		}
 		r.freq = freq(i)
 	case "INTERVAL":
-		r.interval, err = one(name, value, maxInterval)
+		r.interval, err = parsePositive(name, value, maxInterval)
 	case "COUNT":
-		r.count, err = one(name, value, maxCount)
+		r.count, err = parsePositive(name, value, maxCount)
 	case "UNTIL":
 		r.until, err = parseUntil(value)
 	case "BYMONTH":
 		var months []int
-		if months, err = numbers(name, value, 1, 12); err == nil {
+		if months, err = parseNumbers(name, value, 1, 12); err == nil {
 			for _, m := range months {
 				r.months |= 1 << m
 			}
 		}
 	case "BYWEEKNO":
-		r.weeks, err = numbers(name, value, -53, 53)
+		r.weeks, err = parseNumbers(name, value, -53, 53)
 	case "BYYEARDAY":
-		r.yearDays, err = numbers(name, value, -366, 366)
+		r.yearDays, err = parseNumbers(name, value, -366, 366)
 	case "BYSETPOS":
-		r.places, err = numbers(name, value, -366, 366)
+		r.setPositions, err = parseNumbers(name, value, -366, 366)
 	case "BYMONTHDAY":
 		err = p.monthDays(value)
 	case "BYDAY":
-		r.days, err = weekdays(value)
+		r.weekdays, err = parseByDay(value)
 	case "WKST":
 		i := slices.Index(dayNames[:], value)
 		if i < 0 {
@@ -126,7 +127,7 @@ func (p *parser) part(name, value string) (err error) {
 }
 
 func (p *parser) monthDays(value string) error {
-	days, err := numbers("BYMONTHDAY", value, -31, 31)
+	days, err := parseNumbers("BYMONTHDAY", value, -31, 31)
 	for _, d := range days {
 		if d < 0 {
 			p.rule.monthDays[1] |= 1 << -d
@@ -141,7 +142,7 @@ func (p *parser) monthDays(value string) error {
 func (p *parser) checkCombination() error {
 	r := &p.rule
 	name := freqNames[r.freq]
-	ordinal := slices.ContainsFunc(r.days, func(d nthDay) bool { return d.n != 0 })
+	ordinal := slices.ContainsFunc(r.weekdays, func(d nthDay) bool { return d.nth != 0 })
 	switch {
 	case !p.seen["FREQ"]:
 		return invalid("must have a FREQ")
@@ -157,14 +158,14 @@ func (p *parser) checkCombination() error {
 		return invalid("must not have numbers in BYDAY with FREQ=%s", name)
 	case ordinal && p.seen["BYWEEKNO"]:
 		return invalid("must not have numbers in BYDAY with BYWEEKNO")
-	case p.seen["BYSETPOS"] && r.months == 0 && r.weeks == nil && r.yearDays == nil && r.monthDays == [2]uint32{} && r.days == nil:
+	case p.seen["BYSETPOS"] && r.months == 0 && r.weeks == nil && r.yearDays == nil && r.monthDays == [2]uint32{} && r.weekdays == nil:
 		return invalid("must not have BYSETPOS without another part that begins with BY")
 	}
 	return nil
 }
 
-// one reads a number from 1 to most.
-func one(name, value string, most int) (int, error) {
+// parsePositive reads a number from 1 to most.
+func parsePositive(name, value string, most int) (int, error) {
 	n, err := strconv.ParseUint(value, 10, 31)
 	if err != nil || n < 1 || n > uint64(most) {
 		return 0, invalid("must have %s from 1 to %d", name, most)
@@ -172,16 +173,17 @@ func one(name, value string, most int) (int, error) {
 	return int(n), nil
 }
 
-// numbers reads a list of numbers other than 0 and returns them sorted, without duplicates.
-func numbers(name, value string, least, most int) ([]int, error) {
+// parseNumbers parses the value of the rule part name as a list of numbers other than 0, and returns them sorted and
+// without duplicates. "15,-1,15" gives [-1 15].
+func parseNumbers(name, value string, lowest, highest int) ([]int, error) {
 	var out []int
 	for text := range strings.SplitSeq(value, ",") {
 		n, err := strconv.ParseInt(text, 10, 16)
-		if err != nil || n == 0 || int(n) < least || int(n) > most {
-			if least > 0 {
-				return nil, invalid("must have %s of numbers from %d to %d", name, least, most)
+		if err != nil || n == 0 || int(n) < lowest || int(n) > highest {
+			if lowest > 0 {
+				return nil, invalid("must have %s of numbers from %d to %d", name, lowest, highest)
 			}
-			return nil, invalid("must have %s of numbers from 1 to %d or -1 to %d", name, most, least)
+			return nil, invalid("must have %s of numbers from 1 to %d or -1 to %d", name, highest, lowest)
 		}
 		out = append(out, int(n))
 	}
@@ -189,26 +191,27 @@ func numbers(name, value string, least, most int) ([]int, error) {
 	return slices.Compact(out), nil
 }
 
-// weekdays reads BYDAY.
-func weekdays(value string) ([]nthDay, error) {
+// parseByDay parses the value of BYDAY, such as "MO,-1FR" for every Monday and the last Friday. The result is sorted
+// and has no duplicates.
+func parseByDay(value string) ([]nthDay, error) {
 	var out []nthDay
 	for text := range strings.SplitSeq(value, ",") {
-		number, name := text[:max(0, len(text)-2)], text[max(0, len(text)-2):]
+		ordinal, name := text[:max(0, len(text)-2)], text[max(0, len(text)-2):]
 		i := slices.Index(dayNames[:], name)
 		if i < 0 {
 			return nil, invalid("must have a BYDAY of days like MO, 1MO or -1MO")
 		}
-		d := nthDay{day: time.Weekday(i)}
-		if number != "" {
-			n, err := numbers("BYDAY", number, -53, 53)
+		d := nthDay{weekday: time.Weekday(i)}
+		if ordinal != "" {
+			n, err := parseNumbers("BYDAY", ordinal, -53, 53)
 			if err != nil {
 				return nil, err
 			}
-			d.n = n[0]
+			d.nth = n[0]
 		}
 		out = append(out, d)
 	}
-	slices.SortFunc(out, func(a, b nthDay) int { return cmp.Or(cmp.Compare(a.n, b.n), cmp.Compare(a.day, b.day)) })
+	slices.SortFunc(out, func(a, b nthDay) int { return cmp.Or(cmp.Compare(a.nth, b.nth), cmp.Compare(a.weekday, b.weekday)) })
 	return slices.Compact(out), nil
 }
 

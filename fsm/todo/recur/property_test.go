@@ -73,15 +73,15 @@ func TestNextIsTheFirstMatch(t *testing.T) {
 		if !next.After(from) {
 			t.Fatalf("%s: %s comes after %s", r, next, from)
 		}
-		whole := r.implied(dayOf(int(from.Unix() / secondsADay)))
+		whole := r.withImpliedParts(dayOf(int(from.Unix() / secondsADay)))
 		d := dayOf(int(next.Unix() / secondsADay))
 		if !whole.match(&d) {
 			t.Fatalf("%s: %s does not match", r, next)
 		}
-		if r.interval > 1 || r.places != nil {
+		if r.interval > 1 || r.setPositions != nil {
 			return
 		}
-		for n := int(from.Unix()/secondsADay) + 1; n < d.n; n++ {
+		for n := int(from.Unix()/secondsADay) + 1; n < d.epochDay; n++ {
 			if between := dayOf(n); whole.match(&between) {
 				t.Fatalf("%s from %s: %s was left out", r, from.Format(time.DateOnly), time.Unix(int64(n)*secondsADay, 0).UTC())
 			}
@@ -97,7 +97,7 @@ func TestNextIsMonotone(t *testing.T) {
 			t.SkipNow()
 		}
 		r.interval = 1
-		r = r.implied(dayOf(rapid.IntRange(-30_000, 50_000).Draw(t, "start")))
+		r = r.withImpliedParts(dayOf(rapid.IntRange(-30_000, 50_000).Draw(t, "start")))
 		a, b := dates(t, "a"), dates(t, "b")
 		if a.After(b) {
 			a, b = b, a

@@ -33,25 +33,25 @@ var dayNames = [...]string{"SU", "MO", "TU", "WE", "TH", "FR", "SA"}
 
 // Rule is a parsed RRULE. The zero value is not a valid rule.
 type Rule struct {
-	freq      freq
-	interval  int
-	count     int // occurrences left, including the current one; 0: no limit
-	until     until
-	months    uint16    // BYMONTH: bit n for month n
-	weeks     []int     // BYWEEKNO
-	yearDays  []int     // BYYEARDAY
-	monthDays [2]uint32 // BYMONTHDAY: bit n for day n; [1] from the end of the month
-	days      []nthDay  // BYDAY
-	places    []int     // BYSETPOS
-	weekStart time.Weekday
+	freq         freq
+	interval     int
+	count        int // occurrences left, including the current one; 0: no limit
+	until        until
+	months       uint16    // BYMONTH: bit n for month n
+	weeks        []int     // BYWEEKNO
+	yearDays     []int     // BYYEARDAY
+	monthDays    [2]uint32 // BYMONTHDAY: bit n for day n; [1] from the end of the month
+	weekdays     []nthDay  // BYDAY
+	setPositions []int     // BYSETPOS
+	weekStart    time.Weekday
 
 	lenient bool // a month that lacks the day uses its last one; String does not write this
 }
 
-// nthDay is a weekday, or with n the nth one of the month or year. A negative n counts from the end.
+// nthDay is a weekday, or, unless nth is 0, the nth one of the month or year. A negative nth counts from the end.
 type nthDay struct {
-	n   int
-	day time.Weekday
+	nth     int
+	weekday time.Weekday
 }
 
 // until is the UNTIL of a rule.
@@ -86,15 +86,15 @@ func (r Rule) String() string {
 	writeList(&b, "BYWEEKNO", r.weeks)
 	writeList(&b, "BYYEARDAY", r.yearDays)
 
-	fromEnd := setBits(r.monthDays[1])
-	slices.Reverse(fromEnd)
-	for i := range fromEnd {
-		fromEnd[i] = -fromEnd[i]
+	negativeDays := setBits(r.monthDays[1])
+	slices.Reverse(negativeDays)
+	for i := range negativeDays {
+		negativeDays[i] = -negativeDays[i]
 	}
-	writeList(&b, "BYMONTHDAY", append(fromEnd, setBits(r.monthDays[0])...))
+	writeList(&b, "BYMONTHDAY", append(negativeDays, setBits(r.monthDays[0])...))
 
-	writeList(&b, "BYDAY", r.days)
-	writeList(&b, "BYSETPOS", r.places)
+	writeList(&b, "BYDAY", r.weekdays)
+	writeList(&b, "BYSETPOS", r.setPositions)
 	if r.weekStart != time.Monday {
 		b.WriteString(";WKST=" + dayNames[r.weekStart])
 	}
@@ -102,10 +102,10 @@ func (r Rule) String() string {
 }
 
 func (d nthDay) String() string {
-	if d.n == 0 {
-		return dayNames[d.day]
+	if d.nth == 0 {
+		return dayNames[d.weekday]
 	}
-	return strconv.Itoa(d.n) + dayNames[d.day]
+	return strconv.Itoa(d.nth) + dayNames[d.weekday]
 }
 
 // setBits returns the positions of the bits that are set.

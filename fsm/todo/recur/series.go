@@ -63,43 +63,44 @@ const maxZoneDays = 2
 // SeriesOf returns the series of a to-do, with Anchor and Regular set. A rule that fits only one of the start and the due
 // date applies to that one. If the rule is invalid or lacks a date, SeriesOf returns an error and a series without a rule.
 func SeriesOf(e *todo.Entry) (*Series, error) {
-	m := e.More.Get()
-	s, startTime, byClient := storedSeries(m.X)
-	own := Dates{e.Date, m.Time, m.TZ, m.Start, m.Time}
+	more := e.More.Get()
+	s, startTime, byClient := storedSeries(more.X)
+	current := Dates{e.Date, more.Time, more.TZ, more.Start, more.Time}
 	switch {
-	case m.Time != "" && startTime != nil:
-		own.StartTime = cmp.Or(*startTime, "00:00")
-	case m.Time != "" && m.Start != "":
-		own.StartTime = "00:00"
+	case more.Time != "" && startTime != nil:
+		current.StartTime = cmp.Or(*startTime, "00:00")
+	case more.Time != "" && more.Start != "":
+		current.StartTime = "00:00"
 	}
-	if e.Date != "" && cmp.Or(own.Start, own.Date)+own.StartTime > own.Date+own.Time {
-		own.Start, own.StartTime = "", own.Time
+	if e.Date != "" && cmp.Or(current.Start, current.Date)+current.StartTime > current.Date+current.Time {
+		current.Start, current.StartTime = "", current.Time
 	}
 
-	if at, moved := s.Moved[s.Regular.Date]; !moved || at.Date != e.Date || at.Time != m.Time || m.Repeat == "" {
-		s.Regular = own
+	if movedTo, moved := s.Moved[s.Regular.Date]; !moved || movedTo.Date != e.Date || movedTo.Time != more.Time || more.Repeat == "" {
+		s.Regular = current
 		delete(s.Moved, e.Date)
 	}
-	if m.Repeat == "" {
+	if more.Repeat == "" {
 		s.Anchor, s.Moved = OwnRule, nil
 		return s, nil
 	}
 
-	rule, err := Parse(m.Repeat)
+	rule, err := Parse(more.Repeat)
 	if err = cmp.Or(err, todo.Date(s.Regular.Date)); err != nil {
 		return s, err
 	}
 	s.rule = &rule
-	s.Anchor = s.anchor(byClient, m.RepeatFrom)
+	s.Anchor = s.chooseAnchor(byClient, more.RepeatFrom)
 
-	if lead := s.Regular.lead(); s.StartShift < -maxZoneDays || s.StartShift > maxZoneDays || m.RepeatFrom == todo.FromDone ||
-		lead > 0 && s.Anchor == OwnRule || s.StartShift != 0 && !rule.fits(dayNumber(s.Regular.Date)-lead+s.StartShift) {
+	if lead := s.Regular.leadDays(); s.StartShift < -maxZoneDays || s.StartShift > maxZoneDays || more.RepeatFrom == todo.FromDone ||
+		lead > 0 && s.Anchor == OwnRule || s.StartShift != 0 && !rule.matchesOwnStart(dayNumber(s.Regular.Date)-lead+s.StartShift) {
 		s.StartShift = 0
 	}
 	return s, nil
 }
 
-// storedSeries reads x, which comes from clients and may hold anything. byClient is true if a CalDAV client created the to-do.
+// storedSeries reads the series, its excluded dates and the start's time of day from the JSON in a to-do's field x. That
+// comes from clients and may hold anything, so errors are ignored. byClient is true if a CalDAV client created the to-do.
 func storedSeries(text string) (s *Series, startTime *string, byClient bool) {
 	var x struct {
 		Series    Series                     `json:"ical_series"`
@@ -110,7 +111,7 @@ func storedSeries(text string) (s *Series, startTime *string, byClient bool) {
 	}
 
 	s = &x.Series
-	if !strings.Contains(text, `"ical`) && !strings.Contains(text, `"dtstart"`) {
+	if !strings.Contains(text, `"ical`) && !strings.Contains(text, `"dtstart"`) { // saves parsing
 		return s, nil, false
 	}
 	_ = json.Unmarshal([]byte(text), &x)
@@ -131,14 +132,16 @@ func storedSeries(text string) (s *Series, startTime *string, byClient bool) {
 	return s, x.StartTime, x.As.Created != nil
 }
 
-// anchor decides to which date the rule applies. The stored anchor decides if the rule fits both dates or neither.
-func (s *Series) anchor(byClient bool, from todo.From) Anchor {
-	lead := s.Regular.lead()
-	if lead == 0 {
+// chooseAnchor decides whether the repeat rule applies to the start (StartRule) or to the due date. The latter is OwnRule
+// for a rule from the API, and DueRule for a calendar program's. The stored anchor decides if the rule fits both dates or
+// neither. byClient is true if a CalDAV client created the to-do.
+func (s *Series) chooseAnchor(byClient bool, from todo.From) Anchor {
+	lead := s.Regular.leadDays()
+	if lead == 0 { // the start is on the due date
 		return OwnRule
 	}
-	date := dayNumber(s.Regular.Date)
-	fitsStart, fitsDue := s.rule.fits(date-lead), s.rule.fits(date)
+	dueDay := dayNumber(s.Regular.Date)
+	fitsStart, fitsDue := s.rule.matchesOwnStart(dueDay-lead), s.rule.matchesOwnStart(dueDay)
 	switch {
 	case fitsStart && !fitsDue:
 		return StartRule
@@ -150,8 +153,8 @@ func (s *Series) anchor(byClient bool, from todo.From) Anchor {
 	return StartRule
 }
 
-// lead returns the days from the start to the due date.
-func (d Dates) lead() int {
+// leadDays returns the days from the start to the due date.
+func (d Dates) leadDays() int {
 	if d.Start == "" || todo.Date(d.Start) != nil {
 		return 0
 	}
@@ -170,7 +173,7 @@ func (s *Series) After(day string) iter.Seq2[Dates, Rule] {
 		}
 		rule := *s.rule
 		dates := s.Regular
-		lead := dates.lead()
+		lead := dates.leadDays()
 
 		// The rule counts in its own days, which may lie before the due dates.
 		daysEarlier, clock := s.ruleTime(lead)
@@ -187,10 +190,10 @@ func (s *Series) After(day string) iter.Seq2[Dates, Rule] {
 			if !ok || dueDate.Year() > lastYear {
 				return
 			}
-			if rule.count > 0 && steps >= rule.count {
+			if rule.count > 0 && steps >= rule.count { // COUNT is used up
 				return
 			}
-			if !rule.until.allows(next.AddDate(0, 0, -s.StartShift), clock, dates.TZ) {
+			if !rule.until.allows(next.AddDate(0, 0, -s.StartShift), clock, dates.TZ) { // past UNTIL
 				return
 			}
 
@@ -216,17 +219,18 @@ func (s *Series) ruleTime(lead int) (daysEarlier int, clock string) {
 	return 0, s.Regular.Time
 }
 
-// passed returns the last day whose occurrence is over at an instant. An occurrence that was moved past that day is not over.
-func (s *Series) passed(now time.Time) string {
-	day := now.Format(time.DateOnly)
-	at, ok := due.At(&todo.Entry{Date: day, More: &todo.More{Time: s.Regular.Time, TZ: s.Regular.TZ}}, now.Location())
-	last := dayNumber(day)
-	if ok && s.Regular.Time != "" && at.After(now) {
+// lastPassedDay returns the last day whose occurrence counts as over at now. That is today, or yesterday if today's due
+// time is still ahead. The result stays before the regular date of any later occurrence that was moved past now.
+func (s *Series) lastPassedDay(now time.Time) string {
+	today := now.Format(time.DateOnly)
+	dueToday, ok := due.At(&todo.Entry{Date: today, More: &todo.More{Time: s.Regular.Time, TZ: s.Regular.TZ}}, now.Location())
+	last := dayNumber(today)
+	if ok && s.Regular.Time != "" && dueToday.After(now) {
 		last--
 	}
-	for regular, d := range s.Moved {
-		if regular > s.Regular.Date && d.Date+d.Time > day+now.Format("15:04") {
-			last = min(last, dayNumber(regular)-1)
+	for regularDate, movedTo := range s.Moved {
+		if regularDate > s.Regular.Date && movedTo.Date+movedTo.Time > today+now.Format("15:04") {
+			last = min(last, dayNumber(regularDate)-1)
 		}
 	}
 	return midnight(last).Format(time.DateOnly)
@@ -238,7 +242,7 @@ func (s *Series) restart(day string) {
 		*s.rule = s.rule.unclamped()
 	}
 	s.rule.lenient = true
-	date, lead := dayNumber(day), s.Regular.lead()
+	date, lead := dayNumber(day), s.Regular.leadDays()
 	if s.Anchor == StartRule {
 		date += lead
 	}
