@@ -63,16 +63,26 @@ type finder struct {
 // instant, or a duration from the due time such as -PT15M. With a duration, a repeating to-do also rings at its later
 // dates while it is open, unless it repeats from its completion date.
 func (f *finder) reminder(e *todo.Entry, remind string) {
-	series, trigger := f.series, f.series.Triggers[remind]
+	series := f.series
+	trigger := series.Triggers[remind]
 	instant, err := time.Parse(time.RFC3339, remind)
 	relative := err != nil
-	if dueAt, _ := due.At(e, f.clock.Zone); !relative && instant.Equal(dueAt) && strings.Contains(e.More.X, `"ical_`) {
-		remind, relative = "PT0S", true // format 1 stored a calendar program's alarm at the due time as an instant
+	dueAt, _ := due.At(e, f.clock.Zone)
+	if !relative && instant.Equal(dueAt) && strings.Contains(e.More.X, `"ical_`) {
+		// Data format 1 stored a calendar program's alarm at the due time as an instant.
+		remind = "PT0S"
+		relative = true
 	}
 
 	lastAlarm, ok := f.occurrence(series.Current(), remind, trigger)
-	if !ok || !relative || e.More.Repeat == "" || e.More.RepeatFrom != todo.FromDue || !f.watermark.Over(lastAlarm) && len(series.Moved) == 0 {
+	repeatsFromDue := e.More.Repeat != "" && e.More.RepeatFrom == todo.FromDue
+	if !ok || !relative || !repeatsFromDue {
 		return
+	}
+	currentIsPending := !f.watermark.Over(lastAlarm)
+	noneMoved := len(series.Moved) == 0
+	if currentIsPending && noneMoved {
+		return // no later occurrence can ring earlier
 	}
 
 	// A later occurrence may have been moved to any date, so try each.
@@ -82,15 +92,16 @@ func (f *finder) reminder(e *todo.Entry, remind string) {
 		}
 	}
 
-	// Skip ahead to the occurrence near the watermark, using the offset between this due date and its alarm. A margin of three
-	// days covers clock changes and time zones.
-	dueAt, _ := due.At(e, f.clock.Zone)
-	skipTo := time.UnixMilli(f.watermark.At).Add(dueAt.Sub(time.UnixMilli(lastAlarm.At))).AddDate(0, 0, -3)
+	// Alarms up to the watermark are over, so skip ahead to the occurrence that rings near it.
+	const marginDays = 3 // covers clock changes and time zones
+	alarmToDue := dueAt.Sub(time.UnixMilli(lastAlarm.At))
+	skipTo := time.UnixMilli(f.watermark.At).Add(alarmToDue).AddDate(0, 0, -marginDays)
 	for dates := range series.After(skipTo.UTC().Format(time.DateOnly)) {
 		if _, moved := series.Moved[dates.Date]; moved {
 			continue
 		}
-		if lastAlarm, ok = f.occurrence(dates, remind, trigger); !ok || !f.watermark.Over(lastAlarm) {
+		lastAlarm, ok = f.occurrence(dates, remind, trigger)
+		if !ok || !f.watermark.Over(lastAlarm) {
 			return
 		}
 	}
@@ -101,20 +112,27 @@ func (f *finder) reminder(e *todo.Entry, remind string) {
 func (f *finder) occurrence(dates recur.Dates, remind string, trigger recur.Trigger) (alarm todo.Alarm, ok bool) {
 	anchor := todo.Entry{Date: dates.Date, More: &todo.More{Time: dates.Time, TZ: dates.TZ}}
 	if trigger.Start != "" { // the alarm counts from the start, not from the due time
-		anchor.Date, anchor.More.Time, remind = cmp.Or(dates.Start, dates.Date), dates.StartTime, trigger.Start
+		anchor.Date = cmp.Or(dates.Start, dates.Date)
+		anchor.More.Time = dates.StartTime
+		remind = trigger.Start
 	}
-	if alarm, ok = due.Reminder(&anchor, remind, f.clock); !ok {
+	alarm, ok = due.Reminder(&anchor, remind, f.clock)
+	if !ok {
 		return alarm, false
 	}
 	alarm.Date = dates.Date
-	pauseMillis := int64(min(max(trigger.Every, 60), 366*86400)) * 1000
+
+	const minPause, maxPause = 60, 366 * 86400 // seconds
+	pauseMillis := int64(min(max(trigger.Every, minPause), maxPause)) * 1000
 	for remaining := min(trigger.Repeat, maxRepetitions); remaining > 0 && f.watermark.Over(alarm); remaining-- {
 		alarm.At += pauseMillis
 		if alarm.Wall != 0 { // a floating alarm also has a wall-clock time
 			alarm.Wall += pauseMillis
 		}
 	}
-	if !f.watermark.Over(alarm) && (!f.found || alarm.At < f.first.At) {
+
+	isEarliest := !f.found || alarm.At < f.first.At
+	if !f.watermark.Over(alarm) && isEarliest {
 		f.first, f.found = alarm, true
 	}
 	return alarm, true

@@ -132,7 +132,10 @@ func Instant(wall time.Time, zone *time.Location) time.Time {
 	// The local time lies in the gap between two periods. Use the offset before the gap.
 	for i, p := range periods[:len(periods)-1] {
 		next := periods[i+1]
-		if at := wallAsUTC.Add(-p.offset); !at.Before(p.to) && wallAsUTC.Add(-next.offset).Before(next.from) {
+		at := wallAsUTC.Add(-p.offset)
+		afterPeriod := !at.Before(p.to)
+		beforeNext := wallAsUTC.Add(-next.offset).Before(next.from)
+		if afterPeriod && beforeNext {
 			return at.In(zone)
 		}
 	}

@@ -98,15 +98,18 @@ func parseDuration(text string) (d duration, ok bool) {
 	datePart, timePart, hasT := strings.Cut(rest, "T")
 	if weeks, ok := strings.CutSuffix(datePart, "W"); ok {
 		n, ok := parseDigits(weeks)
-		return duration{minus, 7 * n, 0}.withoutNegativeZero(), ok && !hasT // weeks cannot be combined with a time
+		return duration{negative: minus, days: 7 * n}.withoutNegativeZero(), ok && !hasT // weeks cannot be combined with a time
 	}
 	if datePart != "" {
 		n, hasD := strings.CutSuffix(datePart, "D")
-		if d.days, ok = parseDigits(n); !ok || !hasD {
+		d.days, ok = parseDigits(n)
+		if !ok || !hasD {
 			return d, false
 		}
 	}
-	if hasT && timePart == "" || datePart == "" && !hasT {
+	endsAfterT := hasT && timePart == ""
+	endsAfterP := !hasT && datePart == ""
+	if endsAfterT || endsAfterP {
 		return d, false
 	}
 
@@ -167,7 +170,8 @@ func (d duration) String() string {
 	if hours > 0 {
 		fmt.Fprintf(&b, "%dH", hours)
 	}
-	if minutes > 0 || hours > 0 && seconds > 0 {
+	needsMinutes := hours > 0 && seconds > 0 // the grammar allows no gap between the two
+	if minutes > 0 || needsMinutes {
 		fmt.Fprintf(&b, "%dM", minutes)
 	}
 	if seconds > 0 || d.seconds == 0 {

@@ -35,7 +35,9 @@ func Reminder(e *todo.Entry, remind string, listClock Clock) (alarm todo.Alarm, 
 		return alarm, false
 	}
 
-	wall, zone, floats := day, listClock.Zone, true
+	wall := day
+	zone := listClock.Zone
+	floats := true
 	if m := e.More.Get(); m.Time != "" {
 		timeOfDay, ok := sinceMidnight(m.Time)
 		if !ok {
@@ -43,13 +45,15 @@ func Reminder(e *todo.Entry, remind string, listClock Clock) (alarm todo.Alarm, 
 		}
 		wall = wall.Add(timeOfDay)
 		if ownZone, err := Zone(m.TZ); err == nil {
-			zone, floats = ownZone, false
+			zone = ownZone
+			floats = false
 		}
 	} else if offset.seconds == 0 {
 		wall = wall.Add(listClock.Morning)
 	}
 
-	days, exact := offset.days, time.Duration(offset.seconds)*time.Second
+	days := offset.days
+	exact := time.Duration(offset.seconds) * time.Second
 	if offset.negative {
 		days, exact = -days, -exact
 	}

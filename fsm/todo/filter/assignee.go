@@ -25,9 +25,14 @@ func (p *parser) parseAssignee() *node {
 // assigned reports whether an entry is assigned to the person with a name, or to anybody for "".
 func (p *People) assigned(more *todo.More, name string) bool {
 	if name == "me" {
-		if name = p.Me; name == "" {
+		name = p.Me
+		if name == "" {
 			return false
 		}
 	}
-	return more.Assignee != "" && (name == "" || name == more.Assignee) && (p.MayBeAssigned == nil || p.MayBeAssigned(more.Assignee))
+	matches := name == "" || name == more.Assignee
+	if more.Assignee == "" || !matches {
+		return false
+	}
+	return p.MayBeAssigned == nil || p.MayBeAssigned(more.Assignee)
 }

@@ -39,7 +39,8 @@ func dayNamed(name string) (day, bool) {
 		return day{base: today, offsetDays: -1}, true
 	}
 	for i, fullName := range dayNames {
-		if name == fullName || dayBase(i) <= saturday && name == fullName[:3] {
+		isShortWeekday := dayBase(i) <= saturday && name == fullName[:3]
+		if name == fullName || isShortWeekday {
 			return day{base: dayBase(i)}, true
 		}
 	}
@@ -67,11 +68,15 @@ func (d day) append(b []byte) []byte {
 // the offset, even after a space. "today 7" also means today+7, because a + in a URL decodes to a space.
 func (p *parser) parseDay() day {
 	start := p.pos
-	d, ok := day{}, false
-	if n := len(time.DateOnly); len(p.text)-start >= n && p.text[start] >= '0' && p.text[start] <= '9' {
-		if _, ok = parseDate(p.text[start : start+n]); ok {
-			d = day{base: fixedDate, date: p.text[start : start+n]}
-			p.pos += n
+	var d day
+	var ok bool
+	const dateLen = len(time.DateOnly)
+	if len(p.text)-start >= dateLen && p.atDigit() {
+		date := p.text[start : start+dateLen]
+		_, ok = parseDate(date)
+		if ok {
+			d = day{base: fixedDate, date: date}
+			p.pos += dateLen
 		}
 	} else {
 		d, ok = dayNamed(p.readWhile(func(r rune) bool { return isName(string(r)) }))
@@ -79,9 +84,10 @@ func (p *parser) parseDay() day {
 
 	dayEnd := p.pos
 	p.skipSpace()
-	sign := 0
+	spaceAsPlus := p.pos > dayEnd && p.atDigit()
+	sign := 0 // no offset
 	switch {
-	case p.accept("+"), p.pos > dayEnd && !p.atEnd() && p.text[p.pos] >= '0' && p.text[p.pos] <= '9':
+	case p.accept("+"), spaceAsPlus:
 		sign = 1
 	case p.accept("-"):
 		sign = -1
@@ -89,7 +95,10 @@ func (p *parser) parseDay() day {
 		p.pos = dayEnd
 	}
 
-	if !ok || sign == 0 && p.readWhile(isWordChar) != "" {
+	if ok && sign == 0 {
+		ok = p.readWhile(isWordChar) == "" // the word must end here, unlike "today7"
+	}
+	if !ok {
 		p.fail(start, "expected a day like 2026-11-28, today, friday or today+7, found %s", p.tokenAt(start))
 	}
 	if sign == 0 {
@@ -103,7 +112,8 @@ func (p *parser) parseOffset(d day, sign int) day {
 	p.skipSpace()
 	start := p.pos
 	word := p.readWhile(isWordChar)
-	digits, daysPerUnit := strings.TrimRight(word, "dwDW"), 1
+	digits := strings.TrimRight(word, "dwDW")
+	daysPerUnit := 1
 	switch strings.ToLower(word[len(digits):]) {
 	case "", "d":
 	case "w":
@@ -112,12 +122,14 @@ func (p *parser) parseOffset(d day, sign int) day {
 		digits = "" // an unknown unit: fail below
 	}
 	n, err := strconv.ParseUint(digits, 10, 32)
-	if d.offsetDays += sign * int(n) * daysPerUnit; err != nil || d.offsetDays > maxOffsetDays || d.offsetDays < -maxOffsetDays {
+	d.offsetDays += sign * int(n) * daysPerUnit
+	if err != nil || d.offsetDays > maxOffsetDays || d.offsetDays < -maxOffsetDays {
 		p.fail(start, "expected a number of days like 7, or of weeks like 1w, found %s", p.tokenAt(start))
 	}
 	if d.base == fixedDate { // the canonical form of a date has no offset
 		from, _ := parseDate(d.date)
-		d.date, d.offsetDays = dateOf(from.AddDate(0, 0, d.offsetDays)), 0
+		d.date = dateOf(from.AddDate(0, 0, d.offsetDays))
+		d.offsetDays = 0
 	}
 	return d
 }
@@ -180,7 +192,9 @@ func (n *node) countsBack() bool {
 // skip midnight or even an entire date.
 func startOfDay(date string, zone *time.Location) int64 {
 	utcMidnight, _ := parseDate(date)
-	before, from := utcMidnight.Unix()-26*60*60, utcMidnight.Unix()+26*60*60
+	const zoneSpan = 26 * 60 * 60           // seconds; no zone is that far from UTC
+	before := utcMidnight.Unix() - zoneSpan // always on an earlier date
+	from := utcMidnight.Unix() + zoneSpan   // always on the date or later
 	for from-before > 1 {
 		middle := before + (from-before)/2
 		y, m, d := time.Unix(middle, 0).In(zone).Date()

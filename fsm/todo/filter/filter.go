@@ -343,18 +343,21 @@ func (n *node) append(b []byte) []byte {
 	case isOverdue:
 		return append(b, "overdue"...)
 	case isTag:
-		return appendText(append(b, '#'), n.text, true)
+		return appendText(append(b, '#'), n.text)
 	case isText, isLabel:
 		if n.field == anywhere {
-			return appendText(b, n.text, false)
+			if reserved(n.text) { // without quotes it would be a keyword
+				return appendQuoted(b, n.text)
+			}
+			return appendText(b, n.text)
 		}
-		return appendText(fmt.Appendf(b, "%s:", n.field), n.text, true)
+		return appendText(fmt.Appendf(b, "%s:", n.field), n.text)
 	case isAssignee:
-		return appendText(append(b, "assignee:"...), n.text, true)
+		return appendText(append(b, "assignee:"...), n.text)
 	case isKey:
-		return appendText(append(b, "key:"...), n.text, true)
+		return appendText(append(b, "key:"...), n.text)
 	case isKeyStart:
-		return append(appendText(append(b, "key:"...), n.text, true), '*')
+		return append(appendText(append(b, "key:"...), n.text), '*')
 	case isHas:
 		return fmt.Appendf(b, "has:%s", n.field)
 	case isParent:
@@ -378,12 +381,16 @@ func (n *node) appendWithin(b []byte, outer kind) []byte {
 	return n.append(b)
 }
 
-// appendText appends s, quoted if it would otherwise parse differently.
-func appendText(b []byte, s string, value bool) []byte {
-	plain := strings.IndexFunc(s, func(r rune) bool { return !isPlain(r) }) < 0
-	if plain && (value || !reserved(s)) {
-		return append(b, s...)
+// appendText appends s, quoted if any of its characters needs that.
+func appendText(b []byte, s string) []byte {
+	if strings.ContainsFunc(s, func(r rune) bool { return !isPlain(r) }) {
+		return appendQuoted(b, s)
 	}
+	return append(b, s...)
+}
+
+// appendQuoted appends s in quotes, with a backslash before each quote and backslash.
+func appendQuoted(b []byte, s string) []byte {
 	b = append(b, '"')
 	for i := range len(s) {
 		if s[i] == '"' || s[i] == '\\' {

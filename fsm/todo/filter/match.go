@@ -3,6 +3,7 @@ package filter
 import (
 	"bytes"
 	"cmp"
+	"math"
 	"slices"
 	"strings"
 	"time"
@@ -131,9 +132,11 @@ func (m *Matcher) bind(n *node) *test {
 			t.date = n.day.resolveInPast(m.now)
 		}
 		t.dayStart = startOfDay(t.date, m.Zone)
-		t.dayEnd = 1<<63 - 1
-		if next, _ := parseDate(t.date); next.AddDate(0, 0, 1).Year() <= 9999 {
-			t.dayEnd = startOfDay(dateOf(next.AddDate(0, 0, 1)), m.Zone)
+		t.dayEnd = math.MaxInt64 // for the last day of the year 9999
+		date, _ := parseDate(t.date)
+		nextDay := date.AddDate(0, 0, 1)
+		if nextDay.Year() <= 9999 {
+			t.dayEnd = startOfDay(dateOf(nextDay), m.Zone)
 		}
 	}
 	return t
@@ -148,9 +151,10 @@ func (m *Matcher) Match(e *todo.Entry) bool {
 // match evaluates one node of the filter, an operator or a term, for an entry.
 func (m *Matcher) match(t *test, e *todo.Entry) bool {
 	switch t.kind {
-	case isAnd, isOr: // short-circuit evaluation
-		or := t.kind == isOr
-		return slices.ContainsFunc(t.children, func(child *test) bool { return m.match(child, e) == or }) == or
+	case isAnd:
+		return !slices.ContainsFunc(t.children, func(child *test) bool { return !m.match(child, e) })
+	case isOr:
+		return slices.ContainsFunc(t.children, func(child *test) bool { return m.match(child, e) })
 	case isNot:
 		return !m.match(t.children[0], e)
 	case isDone:
@@ -168,7 +172,9 @@ func (m *Matcher) match(t *test, e *todo.Entry) bool {
 	case isHas:
 		return m.hasField(t.field, e, more)
 	case isLabel: // a field such as section, which is compared as a whole
-		return bytes.Equal(m.fold(&m.labels[t.field-tableField], t.field.tableRow().Text(more)), t.needle)
+		cache := &m.labels[t.field-tableField]
+		label := t.field.tableRow().Text(more)
+		return bytes.Equal(m.fold(cache, label), t.needle)
 	case isAssignee:
 		return m.People.assigned(more, t.text)
 	case isKey:
@@ -266,7 +272,8 @@ func (t *test) matchNumber(e *todo.Entry, more *todo.More) bool {
 // matchDay evaluates a term that compares a field with a day, such as due<today. The field holds either a date or an
 // instant in Unix ms.
 func (m *Matcher) matchDay(t *test, e *todo.Entry, more *todo.More) bool {
-	date, instant := "", int64(0)
+	var date string
+	var instant int64
 	switch t.field {
 	case fieldDate:
 		date = e.Date
@@ -325,14 +332,16 @@ func (m *Matcher) dateRange(t *test) (from, to string) {
 	op, date := t.op, t.date
 	switch {
 	case t.kind == isOverdue:
-		op, date, marginDays = lessEqual, m.today, ZoneDays
+		op, date = lessEqual, m.today
+		marginDays = ZoneDays
 	case t.kind == isDay && t.field == fieldDue:
 		marginDays = ZoneDays
 	case t.kind != isDay || t.field != fieldDate:
 		return "", ""
 	}
 	day, _ := parseDate(date)
-	earliest, latest := dateOf(day.AddDate(0, 0, -marginDays)), dateOf(day.AddDate(0, 0, marginDays))
+	earliest := dateOf(day.AddDate(0, 0, -marginDays))
+	latest := dateOf(day.AddDate(0, 0, marginDays))
 	switch op {
 	case equal:
 		return earliest, latest
@@ -364,10 +373,11 @@ func (m *Matcher) OnlyOpen() bool {
 func (m *Matcher) LastWithoutTime() (last string) {
 	for _, t := range m.requiredTerms() {
 		date := t.date
+		testsDueDate := t.field == fieldDue || t.field == fieldDate
 		switch {
 		case t.kind == isOverdue:
 			date = m.today
-		case t.kind != isDay || t.field != fieldDue && t.field != fieldDate:
+		case t.kind != isDay || !testsDueDate:
 			continue
 		case t.op == less:
 			day, _ := parseDate(date)

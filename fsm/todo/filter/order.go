@@ -70,12 +70,13 @@ func (o Order) String() string {
 	var parts []string
 	for _, k := range o {
 		for name, f := range sortable {
-			if f == k.field && k.descending {
+			if f != k.field {
+				continue
+			}
+			if k.descending {
 				name = "-" + name
 			}
-			if f == k.field {
-				parts = append(parts, name)
-			}
+			parts = append(parts, name)
 		}
 	}
 	return strings.Join(parts, ",")
@@ -105,7 +106,9 @@ func KeyPosition(key string) (p todo.Position) {
 		return p
 	}
 	b := []byte(key)
-	p.Hi, p.Lo, p.ID = binary.BigEndian.Uint64(b[1:]), binary.BigEndian.Uint64(b[1+8:]), binary.BigEndian.Uint64(b[len(b)-8:])
+	p.Hi = binary.BigEndian.Uint64(b[1:]) // after the byte that marks the field as set
+	p.Lo = binary.BigEndian.Uint64(b[1+8:])
+	p.ID = binary.BigEndian.Uint64(b[len(b)-8:])
 	return p
 }
 
@@ -123,7 +126,8 @@ func (s *Sorter) Append(b []byte, list string, e *todo.Entry) []byte {
 	for _, k := range s.order {
 		b = append(b, 0) // 0: the field is set; 1: unset
 		valueStart := len(b)
-		if b = s.appendField(b, k.field, e); len(b) == valueStart {
+		b = s.appendField(b, k.field, e)
+		if len(b) == valueStart {
 			b[valueStart-1] = 1
 		}
 		if k.descending { // inverted bytes sort in reverse

@@ -63,7 +63,8 @@ func (p *parser) parseHasNames() *Expr {
 		if !p.accept(",") {
 			p.fail(p.pos, "expected a comma between two names")
 		}
-		if parts = append(parts, p.parseHasName()); len(parts) > len(fieldNames) {
+		parts = append(parts, p.parseHasName())
+		if len(parts) > len(fieldNames) {
 			p.fail(p.pos, "there are no more than %d names", len(fieldNames))
 		}
 	}

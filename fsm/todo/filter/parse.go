@@ -81,6 +81,8 @@ func isWordChar(r rune) bool { return !isSpace(r) && !strings.ContainsRune(`()&|
 
 func (p *parser) atEnd() bool { return p.pos == len(p.text) }
 
+func (p *parser) atDigit() bool { return !p.atEnd() && p.text[p.pos] >= '0' && p.text[p.pos] <= '9' }
+
 func (p *parser) skipSpace() { p.readWhile(isSpace) }
 
 // readWhile consumes and returns the longest run of characters that match the predicate.
@@ -153,7 +155,8 @@ func (p *parser) checkDepth(n *node) *node {
 func (p *parser) parseOperand() *node {
 	p.skipSpace()
 	start := p.pos
-	if p.nested++; p.nested > maxNested {
+	p.nested++
+	if p.nested > maxNested {
 		p.fail(start, "a filter must be at most %d operators deep", MaxDepth)
 	}
 	defer func() { p.nested-- }()
@@ -169,7 +172,9 @@ func (p *parser) parseOperand() *node {
 		}
 		return n
 	}
-	if p.terms++; p.terms > MaxTerms {
+
+	p.terms++
+	if p.terms > MaxTerms {
 		p.fail(start, "a filter must have at most %d terms", MaxTerms)
 	}
 	return p.parseTerm()

@@ -34,15 +34,17 @@ func Append(dst []byte, s string) []byte {
 		decomposed := props.Decomposition()
 		if decomposed == nil {
 			r, _ := utf8.DecodeRuneInString(s[i:])
-			if props.CCC() != 0 && !isAccent(r) || isHangul(r) {
-				return appendOrdered(dst[:begin], s)
+			needsReordering := props.CCC() != 0 && !isAccent(r) // a combining mark that is kept
+			if needsReordering || isHangul(r) {
+				return appendOrdered(dst[:begin], s) // start again on the slow path
 			}
 			dst = appendRune(dst, r)
 		}
 
 		for len(decomposed) > 0 {
 			r, n := utf8.DecodeRune(decomposed)
-			if norm.NFKD.Properties(decomposed).CCC() != 0 && !isAccent(r) {
+			needsReordering := norm.NFKD.Properties(decomposed).CCC() != 0 && !isAccent(r)
+			if needsReordering {
 				return appendOrdered(dst[:begin], s)
 			}
 			dst = appendRune(dst, r)

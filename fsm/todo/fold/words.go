@@ -77,10 +77,7 @@ func Marks(text string, words []string) (marks [][2]int) {
 	var folded []byte
 	var sourceOf [][2]int // for each byte of folded, its source range in text
 	for i := 0; i < len(text); {
-		end := i + max(1, norm.NFKD.NextBoundaryInString(text[i:], true))
-		for r, size := utf8.DecodeRuneInString(text[end:]); unicode.IsMark(r); r, size = utf8.DecodeRuneInString(text[end:]) {
-			end += size // vowels and accents stay with their letter
-		}
+		end := characterEnd(text, i)
 		folded = Append(folded, text[i:end])
 		for len(sourceOf) < len(folded) {
 			sourceOf = append(sourceOf, [2]int{i, end})
@@ -99,7 +96,8 @@ func Marks(text string, words []string) (marks [][2]int) {
 			return
 		}
 
-		mark := [2]int{sourceOf[offset][0], sourceOf[offset+matchLen-1][1]}
+		firstChar, lastChar := sourceOf[offset], sourceOf[offset+matchLen-1]
+		mark := [2]int{firstChar[0], lastChar[1]}
 		if last := len(marks) - 1; last >= 0 && mark[0] < marks[last][1] { // one character that folds to two words
 			marks[last][1] = max(marks[last][1], mark[1])
 			return
@@ -108,6 +106,18 @@ func Marks(text string, words []string) (marks [][2]int) {
 	})
 
 	return marks
+}
+
+// characterEnd returns where the character at the offset start ends. Vowel signs and accents stay with their letter.
+func characterEnd(text string, start int) int {
+	end := start + max(1, norm.NFKD.NextBoundaryInString(text[start:], true))
+	for {
+		r, size := utf8.DecodeRuneInString(text[end:])
+		if !unicode.IsMark(r) {
+			return end
+		}
+		end += size
+	}
 }
 
 // Distance returns the edit distance of a and b in bytes. It counts insertions, deletions, substitutions and transpositions.

@@ -76,7 +76,8 @@ func (p *planner) followKeys(i int) {
 	if p.keys == nil || i == len(p.command.Ops)-1 { // the command uses no keys, or no operation follows
 		return
 	}
-	op, entry := &p.command.Ops[i], p.createdBy[i]
+	op := &p.command.Ops[i]
+	entry := p.createdBy[i] // nil if the operation creates no to-do
 	switch op.Kind {
 	case todo.Add:
 		p.keys.assign(op.List, entry)

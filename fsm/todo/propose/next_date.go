@@ -11,7 +11,8 @@ import (
 // Following predicts the next n occurrences of a repeating to-do, or fewer if the series ends. It simulates completing
 // each occurrence when it is due, or now if it is overdue. The other arguments and the error are those of Edits.
 func Following(list string, e todo.Entry, n int, view View, now time.Time, reader *time.Location, derive Derive) ([]todo.Entry, error) {
-	p, current := planner{view: view, now: now, reader: reader, derive: derive}, state{Entry: e}
+	p := planner{view: view, now: now, reader: reader, derive: derive}
+	current := state{Entry: e}
 	var occurrences []todo.Entry
 	for len(occurrences) < n && !current.Done && current.More.Get().Repeat != "" {
 		if dueAt, ok := due.At(&current.Entry, p.zone(list, &current.Entry)); ok && dueAt.After(p.now) {
@@ -21,7 +22,7 @@ func Following(list string, e todo.Entry, n int, view View, now time.Time, reade
 		if err := p.planChange(&op, &current); err != nil {
 			return nil, err
 		}
-		if !current.Done {
+		if !current.Done { // it was reopened on its next date
 			occurrences = append(occurrences, current.Entry)
 		}
 	}

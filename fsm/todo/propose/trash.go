@@ -27,7 +27,9 @@ func (p *planner) restore(op *todo.Op) {
 		if p.readBytes > todo.MaxBatchBytes {
 			return // Apply refuses the batch
 		}
-		if subtask, ok := view.Trashed(op.List, id); ok && subtask.Root == op.ID && subtask.Rev == root.Rev {
+		subtask, ok := view.Trashed(op.List, id)
+		sameDeletion := ok && subtask.Root == op.ID && subtask.Rev == root.Rev
+		if sameDeletion {
 			p.keys.restore(op.List, p.remember(op.List, subtask.Entry))
 		}
 	}

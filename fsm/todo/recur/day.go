@@ -27,7 +27,7 @@ func (d *day) setLengths() {
 	d.yearLen = yearLen(d.year)
 	switch d.month {
 	case 2:
-		d.monthLen = d.yearLen - 337
+		d.monthLen = d.yearLen - 337 // the other months have 337 days
 	case 4, 6, 9, 11:
 		d.monthLen = 30
 	default:
@@ -56,13 +56,14 @@ func (d *day) advance() {
 // week returns the number of the week that holds the day, and how many weeks the year of that week has. A week
 // belongs to the year that has at least four of its days, as in ISO 8601, but may begin on any weekday.
 func (d *day) week(weekStart time.Weekday) (number, weeksInYear int) {
-	fourthDay := d.yearDay - int(d.weekday-weekStart+7)%7 + 3 // day of the year; below 1 or above yearLen in the adjacent years
+	daysIntoWeek := int(d.weekday-weekStart+7) % 7
+	fourthDay := d.yearDay - daysIntoWeek + 3 // the week's fourth day, as a day of the year
 	daysInYear := d.yearLen
 	switch {
-	case fourthDay < 1:
+	case fourthDay < 1: // the week belongs to the previous year
 		daysInYear = yearLen(d.year - 1)
 		fourthDay += daysInYear
-	case fourthDay > daysInYear:
+	case fourthDay > daysInYear: // the week belongs to the next year
 		fourthDay -= daysInYear
 		daysInYear = yearLen(d.year + 1)
 	}

@@ -15,7 +15,8 @@ func Clamp(rule, date string) string {
 	if err != nil || !r.hasNoByParts() {
 		return rule
 	}
-	if r = r.clampedTo(dayOf(dayNumber(date))); r.hasNoByParts() {
+	r = r.clampedTo(dayOf(dayNumber(date)))
+	if r.hasNoByParts() {
 		return rule
 	}
 	return r.String()
@@ -31,7 +32,7 @@ func Unclamp(rule string) string {
 
 // hasNoByParts reports whether the rule has no BY part, so that it takes its days from its first date.
 func (r Rule) hasNoByParts() bool {
-	return r.months == 0 && r.weeks == nil && r.yearDays == nil && r.monthDays == [2]uint32{} && r.weekdays == nil
+	return r.months == 0 && r.weeks == nil && r.yearDays == nil && !r.hasMonthDays() && r.weekdays == nil
 }
 
 // clampedTo is Clamp for a plain rule.
@@ -50,19 +51,22 @@ func (r Rule) clampedTo(d day) Rule {
 // setMonthDay makes the rule match one day of the month, or the last day of a shorter month. For the 30th that is the last of
 // the days 28, 29 and 30.
 func (r *Rule) setMonthDay(n int) {
-	r.monthDays, r.setPositions = [2]uint32{1 << n}, nil
+	r.monthDays = [2]uint32{fromStart: 1 << n}
+	r.setPositions = nil
+	fixedMonthLength := r.freq == yearly && r.months != 1<<time.February
 	switch {
-	case n <= shortestMonth || r.freq == yearly && r.months != 1<<2:
-	case n == 31:
-		r.monthDays = [2]uint32{0, 1 << 1}
-	default:
-		r.monthDays[0], r.setPositions = 1<<(n+1)-1<<shortestMonth, []int{-1}
+	case n <= shortestMonth || fixedMonthLength: // the day always exists
+	case n == 31: // BYMONTHDAY=-1
+		r.monthDays = [2]uint32{fromEnd: 1 << 1}
+	default: // BYMONTHDAY=28,...,n;BYSETPOS=-1
+		r.monthDays[fromStart] = 1<<(n+1) - 1<<shortestMonth
+		r.setPositions = []int{-1}
 	}
 }
 
 // isClamped reports whether the rule is a result of clampedTo.
 func (r Rule) isClamped() bool {
-	if r.freq < monthly || r.monthDays == [2]uint32{} {
+	if r.freq < monthly || !r.hasMonthDays() {
 		return false
 	}
 	for _, date := range []string{"2000-01-30", "2000-01-31", "2000-02-29"} {
@@ -87,15 +91,29 @@ func Fit(before, after *todo.Entry) string {
 	if err != nil || series.rule == nil || todo.Date(after.Date) != nil {
 		return more.Repeat
 	}
-	rule, newDay, lead := *series.rule, dayOf(dayNumber(after.Date)), Dates{Date: after.Date, Start: more.Start}.leadDays()
+
+	rule := *series.rule
+	newDay := dayOf(dayNumber(after.Date))
+	lead := Dates{Date: after.Date, Start: more.Start}.leadDays() // from the start to the due date
+	namesStarts := series.Anchor == StartRule && lead > 0         // as a calendar program's rule does
+	if more.RepeatFrom == todo.FromDone {
+		if rule.hasNoByParts() || rule.isClamped() { // the day of completion decides, so name no day
+			return Unclamp(more.Repeat)
+		}
+	}
+
+	// StartShift converts a day to the time zone in which the rule counts.
 	switch {
-	case more.RepeatFrom == todo.FromDone && (rule.hasNoByParts() || rule.isClamped()):
-		return Unclamp(more.Repeat)
-	case series.Anchor == StartRule && lead > 0 && rule.matchesOwnStart(newDay.epochDay-lead+series.StartShift): // a calendar program's rule names the starts
+	case namesStarts && rule.matchesOwnStart(newDay.epochDay-lead+series.StartShift):
+		return more.Repeat // it already gives the new start
 	case rule.hasNoByParts() && after.Date != series.Regular.Date:
-		return Clamp(more.Repeat, after.Date)
+		return Clamp(more.Repeat, after.Date) // it follows the date by itself, but must not skip short months
 	case rule.matchesOwnStart(newDay.epochDay + series.StartShift):
-	case rule.moveTo(newDay) && rule.matchesOwnStart(newDay.epochDay):
+		return more.Repeat // it already gives the new day
+	}
+
+	moved := rule.moveTo(newDay)
+	if moved && rule.matchesOwnStart(newDay.epochDay) {
 		return rule.String()
 	}
 	return more.Repeat
@@ -104,30 +122,39 @@ func Fit(before, after *todo.Entry) string {
 // moveTo makes a rule that names one day in each period name the day d instead. For example, "the first Monday of the
 // month" may become "the second Friday". It reports false for any other rule, which it may have changed in part.
 func (r *Rule) moveTo(d day) bool {
-	monthDayCount, monthCount := bits.OnesCount32(r.monthDays[0])+bits.OnesCount32(r.monthDays[1]), bits.OnesCount16(r.months)
-	if r.weeks != nil || r.yearDays != nil || len(r.setPositions) > 1 || r.freq == yearly && monthCount != 1 {
+	monthDayCount := bits.OnesCount32(r.monthDays[fromStart]) + bits.OnesCount32(r.monthDays[fromEnd])
+	lacksSingleMonth := r.freq == yearly && bits.OnesCount16(r.months) != 1
+	if r.weeks != nil || r.yearDays != nil || len(r.setPositions) > 1 || lacksSingleMonth {
 		return false
 	}
 
 	if r.freq == yearly {
 		r.months = 1 << d.month
 	}
+
+	// BYMONTHDAY=28,29,30;BYSETPOS=-1 also names one day: the 30th, or the last day of a shorter month.
+	const daysBefore28th = 1<<shortestMonth - 1
+	picksMonthEnd := r.setPositions != nil && r.monthDays[fromStart]&daysBefore28th == 0
+	namesOneMonthDay := monthDayCount <= 1 || picksMonthEnd
 	switch {
-	case r.weekdays == nil && r.freq >= monthly && (monthDayCount <= 1 || r.setPositions != nil && r.monthDays[0]&(1<<shortestMonth-1) == 0):
+	case r.weekdays == nil && r.freq >= monthly && namesOneMonthDay:
 		r.setMonthDay(d.monthDay)
 	case len(r.weekdays) == 1 && monthDayCount == 0:
 		nth := r.weekdays[0].nth
 		if r.setPositions != nil && r.freq >= monthly {
-			nth = r.setPositions[0]
+			nth = r.setPositions[0] // BYDAY=MO;BYSETPOS=2 means BYDAY=2MO
 		}
-		switch week := (d.monthDay + 6) / 7; {
-		case nth == 0:
-		case week == 5 || nth < 0 && d.monthLen-d.monthDay < 7: // not every month has a fifth
+		week := (d.monthDay + 6) / 7
+		staysLast := nth < 0 && d.monthLen-d.monthDay < 7
+		switch {
+		case nth == 0: // every such weekday
+		case week == 5 || staysLast: // not every month has a fifth, so name the last
 			nth = -1
 		default:
 			nth = week
 		}
-		r.weekdays, r.setPositions = []nthDay{{nth, d.weekday}}, nil
+		r.weekdays = []nthDay{{nth, d.weekday}}
+		r.setPositions = nil
 	default:
 		return false
 	}
@@ -146,19 +173,24 @@ func FirstSkipped(e *todo.Entry) (first time.Time, wholeYear, ok bool) {
 		return first, false, false
 	}
 	start := dayOf(dayNumber(series.Regular.Date))
-	if series.Anchor == StartRule {
+	if series.Anchor == StartRule { // the rule gives the starts, not the due dates
 		start = dayOf(start.epochDay - series.Regular.leadDays())
 	}
 	rule := series.rule.withImpliedParts(start)
-	period, occurrences := rule.periodStart(start), 1
+
+	period := rule.periodStart(start)
+	occurrences := 1
 	for range skipSearch {
 		period = rule.nextPeriod(period)
-		if first = midnight(period.epochDay); period.year > lastYear || rule.count > 0 && occurrences >= rule.count || !rule.until.allows(first, "", "") {
+		first = midnight(period.epochDay)
+		countUsedUp := rule.count > 0 && occurrences >= rule.count
+		if period.year > lastYear || countUsedUp || !rule.until.allows(first, "", "") {
 			break
 		}
 		found := len(rule.appendMatches(nil, period))
 		occurrences += found
-		if found == 0 && (rule.freq == yearly || rule.months == 0 || rule.months&(1<<period.month) != 0) {
+		expectsDate := rule.freq == yearly || rule.months == 0 || rule.months&(1<<period.month) != 0
+		if found == 0 && expectsDate {
 			return first, rule.freq == yearly, true
 		}
 	}

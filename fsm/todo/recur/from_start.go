@@ -11,7 +11,9 @@ func (s *Series) RuleOfStart() (rule string, ok bool) {
 	if s.rule == nil {
 		return "", false
 	}
-	shifted, dates, lead := *s.rule, s.Regular, s.Regular.leadDays()
+	shifted := *s.rule
+	dates := s.Regular
+	lead := dates.leadDays() // from the start to the due date
 	if s.Anchor != OwnRule || lead == 0 {
 		return shifted.String(), true
 	}
@@ -27,7 +29,7 @@ func (s *Series) RuleOfStart() (rule string, ok bool) {
 	switch {
 	// BYWEEKNO, BYYEARDAY and BYSETPOS cannot be shifted.
 	case shifted.weeks != nil || shifted.yearDays != nil || shifted.setPositions != nil:
-	case shifted.freq <= weekly && shifted.months == 0 && shifted.monthDays == [2]uint32{}:
+	case shifted.freq <= weekly && shifted.months == 0 && !shifted.hasMonthDays():
 		shifted.shiftWeekdays(lead)
 		ok = true
 	case shifted.freq >= monthly && shifted.weekdays == nil:
@@ -57,8 +59,9 @@ func (r *Rule) shiftWeekdays(lead int) {
 // With a lead of 3, BYMONTHDAY=10 becomes 7, and BYMONTHDAY=2 becomes -2 in the month before. It reports false if no
 // rule gives those days, usually because months differ in length. Days and months are bit sets, with bit n for number n.
 func (r *Rule) shiftMonthDays(dueDay day, lead int) bool {
-	start, explicit := dayOf(dueDay.epochDay-lead), r.withImpliedParts(dueDay)
-	dayIsImplied := r.monthDays == [2]uint32{}
+	start := dayOf(dueDay.epochDay - lead)
+	explicit := r.withImpliedParts(dueDay)
+	dayIsImplied := !r.hasMonthDays()
 	if dayIsImplied && r.freq == yearly && r.months == 0 { // only a leap day between the two dates changes their distance
 		isLeapDay := func(d day) bool { return d.month == 2 && d.monthDay == 29 }
 		yearFromMarch := func(d day) int { return (d.year*12 + d.month - 3) / 12 }
@@ -69,35 +72,47 @@ func (r *Rule) shiftMonthDays(dueDay day, lead int) bool {
 
 	var days [2]uint32
 	var inSameMonth, inPrevMonth bool // a start is in the month of its due date, or in the month before
-	for _, n := range setBits(explicit.monthDays[0]) {
+	for _, n := range setBits(explicit.monthDays[fromStart]) {
 		switch {
 		case n > shortestMonth || lead-n >= shortestMonth:
 			return false
 		case n > lead:
-			days[0], inSameMonth = days[0]|1<<(n-lead), true
+			days[fromStart] |= 1 << (n - lead)
+			inSameMonth = true
 		default:
-			days[1], inPrevMonth = days[1]|1<<(lead-n+1), true
+			days[fromEnd] |= 1 << (lead - n + 1)
+			inPrevMonth = true
 		}
 	}
 
-	for _, n := range setBits(explicit.monthDays[1]) {
+	for _, n := range setBits(explicit.monthDays[fromEnd]) {
 		if n+lead > shortestMonth {
 			return false
 		}
-		days[1], inSameMonth = days[1]|1<<(n+lead), true
+		days[fromEnd] |= 1 << (n + lead)
+		inSameMonth = true
 	}
 
 	if dayIsImplied && inSameMonth { // the unchanged rule takes its day from the start
 		return true
 	}
-	if inPrevMonth && inSameMonth && explicit.months != 0 ||
-		r.interval > 1 && (inPrevMonth && (inSameMonth || r.freq == yearly) || inPrevMonth == (start.month == dueDay.month)) {
-		return false
+	inBothMonths := inPrevMonth && inSameMonth
+	if inBothMonths && explicit.months != 0 {
+		return false // BYMONTH cannot move for only some of the days
+	}
+	if r.interval > 1 { // INTERVAL counts from the period of the current start, so all starts must move alike
+		mayChangeYear := inPrevMonth && r.freq == yearly
+		currentChangesMonth := start.month != dueDay.month
+		if inBothMonths || mayChangeYear || inPrevMonth != currentChangesMonth {
+			return false
+		}
 	}
 
-	r.monthDays, r.months = days, explicit.months
-	if inPrevMonth {
-		r.months = r.months>>1&^1 | r.months&2<<11
+	r.monthDays = days
+	r.months = explicit.months
+	if inPrevMonth { // each month becomes the one before
+		januaryAsDecember := (r.months & (1 << time.January)) << 11
+		r.months = (r.months>>1)&^1 | januaryAsDecember
 	}
 	return true
 }

@@ -69,7 +69,8 @@ func (r Rule) next(from, passed time.Time, excluded map[int]bool) (date time.Tim
 	after := max(start.epochDay, int(passed.Unix()/secondsADay))
 	r = r.withImpliedParts(start)
 	var found []int
-	for period := r.periodStart(start); period.epochDay <= after+horizonDays && period.year <= lastYear; period = r.nextPeriod(period) {
+	limit := after + horizonDays
+	for period := r.periodStart(start); period.epochDay <= limit && period.year <= lastYear; period = r.nextPeriod(period) {
 		found = r.appendMatches(found[:0], period)
 		for _, match := range found {
 			if match <= start.epochDay || match > lastDay {
@@ -98,7 +99,8 @@ func (r Rule) everMatches() bool {
 	start := dayOf(10957) // 2000-01-01; any 400 years will do
 	var found []int
 	for period := r.periodStart(start); period.epochDay <= start.epochDay+horizonDays; period = r.nextPeriod(period) {
-		if found = r.appendMatches(found[:0], period); len(found) > 0 {
+		found = r.appendMatches(found[:0], period)
+		if len(found) > 0 {
 			return true
 		}
 	}
@@ -108,7 +110,7 @@ func (r Rule) everMatches() bool {
 // withImpliedParts completes a rule that names no days with those of its start date, as RFC 5545 does. For example,
 // FREQ=WEEKLY that starts on a Monday gets BYDAY=MO.
 func (r Rule) withImpliedParts(start day) Rule {
-	if r.yearDays != nil || r.monthDays != [2]uint32{} || r.weekdays != nil {
+	if r.yearDays != nil || r.hasMonthDays() || r.weekdays != nil {
 		return r
 	}
 	switch {
@@ -116,9 +118,9 @@ func (r Rule) withImpliedParts(start day) Rule {
 		r.weekdays = []nthDay{{weekday: start.weekday}}
 	case r.freq == yearly && r.months == 0:
 		r.months = 1 << start.month
-		r.monthDays[0] = 1 << start.monthDay
+		r.monthDays[fromStart] = 1 << start.monthDay
 	case r.freq == yearly || r.freq == monthly:
-		r.monthDays[0] = 1 << start.monthDay
+		r.monthDays[fromStart] = 1 << start.monthDay
 	}
 	return r
 }
@@ -200,7 +202,7 @@ func (r *Rule) match(d *day) bool {
 	if r.months != 0 && r.months&(1<<d.month) == 0 {
 		return false
 	}
-	if r.monthDays != [2]uint32{} && !r.matchMonthDay(d) {
+	if r.hasMonthDays() && !r.matchMonthDay(d) {
 		return false
 	}
 	if r.yearDays != nil && !slices.Contains(r.yearDays, d.yearDay) && !slices.Contains(r.yearDays, d.yearDay-d.yearLen-1) {
@@ -218,8 +220,11 @@ func (r *Rule) match(d *day) bool {
 
 // matchMonthDay reports whether a day satisfies BYMONTHDAY.
 func (r *Rule) matchMonthDay(d *day) bool {
-	return r.monthDays[0]&(1<<d.monthDay) != 0 || r.monthDays[1]&(1<<(d.monthLen-d.monthDay+1)) != 0 ||
-		r.lenient && d.monthDay == d.monthLen && r.monthDays[0]>>d.monthLen != 0
+	if r.monthDays[fromStart]&(1<<d.monthDay) != 0 || r.monthDays[fromEnd]&(1<<(d.monthLen-d.monthDay+1)) != 0 {
+		return true
+	}
+	// In a lenient rule, the last day of the month stands in for the days that the month lacks.
+	return r.lenient && d.monthDay == d.monthLen && r.monthDays[fromStart]>>d.monthLen != 0
 }
 
 // matchDay reports whether a day is the nth weekday of its month; of its year in a yearly rule without BYMONTH.

@@ -130,9 +130,9 @@ func (p *parser) monthDays(value string) error {
 	days, err := parseNumbers("BYMONTHDAY", value, -31, 31)
 	for _, d := range days {
 		if d < 0 {
-			p.rule.monthDays[1] |= 1 << -d
+			p.rule.monthDays[fromEnd] |= 1 << -d
 		} else {
-			p.rule.monthDays[0] |= 1 << d
+			p.rule.monthDays[fromStart] |= 1 << d
 		}
 	}
 	return err
@@ -158,7 +158,7 @@ func (p *parser) checkCombination() error {
 		return invalid("must not have numbers in BYDAY with FREQ=%s", name)
 	case ordinal && p.seen["BYWEEKNO"]:
 		return invalid("must not have numbers in BYDAY with BYWEEKNO")
-	case p.seen["BYSETPOS"] && r.months == 0 && r.weeks == nil && r.yearDays == nil && r.monthDays == [2]uint32{} && r.weekdays == nil:
+	case p.seen["BYSETPOS"] && r.hasNoByParts():
 		return invalid("must not have BYSETPOS without another part that begins with BY")
 	}
 	return nil
@@ -196,7 +196,8 @@ func parseNumbers(name, value string, lowest, highest int) ([]int, error) {
 func parseByDay(value string) ([]nthDay, error) {
 	var out []nthDay
 	for text := range strings.SplitSeq(value, ",") {
-		ordinal, name := text[:max(0, len(text)-2)], text[max(0, len(text)-2):]
+		nameStart := max(0, len(text)-len("MO"))
+		ordinal, name := text[:nameStart], text[nameStart:]
 		i := slices.Index(dayNames[:], name)
 		if i < 0 {
 			return nil, invalid("must have a BYDAY of days like MO, 1MO or -1MO")

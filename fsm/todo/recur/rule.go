@@ -40,13 +40,22 @@ type Rule struct {
 	months       uint16    // BYMONTH: bit n for month n
 	weeks        []int     // BYWEEKNO
 	yearDays     []int     // BYYEARDAY
-	monthDays    [2]uint32 // BYMONTHDAY: bit n for day n; [1] from the end of the month
+	monthDays    [2]uint32 // BYMONTHDAY: bit n for day n, counted fromStart or fromEnd
 	weekdays     []nthDay  // BYDAY
 	setPositions []int     // BYSETPOS
 	weekStart    time.Weekday
 
 	lenient bool // a month that lacks the day uses its last one; String does not write this
 }
+
+// The indexes of Rule.monthDays. A day counts from the start of its month, or from the end.
+const (
+	fromStart = 0
+	fromEnd   = 1
+)
+
+// hasMonthDays reports whether the rule has a BYMONTHDAY part.
+func (r *Rule) hasMonthDays() bool { return r.monthDays != [2]uint32{} }
 
 // nthDay is a weekday, or, unless nth is 0, the nth one of the month or year. A negative nth counts from the end.
 type nthDay struct {
@@ -86,12 +95,12 @@ func (r Rule) String() string {
 	writeList(&b, "BYWEEKNO", r.weeks)
 	writeList(&b, "BYYEARDAY", r.yearDays)
 
-	negativeDays := setBits(r.monthDays[1])
+	negativeDays := setBits(r.monthDays[fromEnd])
 	slices.Reverse(negativeDays)
 	for i := range negativeDays {
 		negativeDays[i] = -negativeDays[i]
 	}
-	writeList(&b, "BYMONTHDAY", append(negativeDays, setBits(r.monthDays[0])...))
+	writeList(&b, "BYMONTHDAY", append(negativeDays, setBits(r.monthDays[fromStart])...))
 
 	writeList(&b, "BYDAY", r.weekdays)
 	writeList(&b, "BYSETPOS", r.setPositions)

@@ -65,38 +65,64 @@ const maxZoneDays = 2
 func SeriesOf(e *todo.Entry) (*Series, error) {
 	more := e.More.Get()
 	s, startTime, byClient := storedSeries(more.X)
-	current := Dates{e.Date, more.Time, more.TZ, more.Start, more.Time}
-	switch {
-	case more.Time != "" && startTime != nil:
-		current.StartTime = cmp.Or(*startTime, "00:00")
-	case more.Time != "" && more.Start != "":
-		current.StartTime = "00:00"
-	}
-	if e.Date != "" && cmp.Or(current.Start, current.Date)+current.StartTime > current.Date+current.Time {
-		current.Start, current.StartTime = "", current.Time
-	}
+	current := datesOf(e, startTime)
 
-	if movedTo, moved := s.Moved[s.Regular.Date]; !moved || movedTo.Date != e.Date || movedTo.Time != more.Time || more.Repeat == "" {
+	// The stored regular dates hold only while the to-do is where its occurrence was moved to.
+	movedTo, moved := s.Moved[s.Regular.Date]
+	stillMoved := moved && movedTo.Date == e.Date && movedTo.Time == more.Time
+	if !stillMoved || more.Repeat == "" {
 		s.Regular = current
 		delete(s.Moved, e.Date)
 	}
 	if more.Repeat == "" {
-		s.Anchor, s.Moved = OwnRule, nil
+		s.Anchor = OwnRule
+		s.Moved = nil
 		return s, nil
 	}
 
 	rule, err := Parse(more.Repeat)
-	if err = cmp.Or(err, todo.Date(s.Regular.Date)); err != nil {
+	err = cmp.Or(err, todo.Date(s.Regular.Date)) // todo.Date validates the date
+	if err != nil {
 		return s, err
 	}
 	s.rule = &rule
 	s.Anchor = s.chooseAnchor(byClient, more.RepeatFrom)
 
-	if lead := s.Regular.leadDays(); s.StartShift < -maxZoneDays || s.StartShift > maxZoneDays || more.RepeatFrom == todo.FromDone ||
-		lead > 0 && s.Anchor == OwnRule || s.StartShift != 0 && !rule.matchesOwnStart(dayNumber(s.Regular.Date)-lead+s.StartShift) {
+	if s.StartShift != 0 && !s.startShiftApplies(more.RepeatFrom) {
 		s.StartShift = 0
 	}
 	return s, nil
+}
+
+// datesOf returns the due date and the start of a to-do. startTime is the start's stored time of day, nil for none.
+// A start after the due time is dropped.
+func datesOf(e *todo.Entry, startTime *string) Dates {
+	more := e.More.Get()
+	d := Dates{Date: e.Date, Time: more.Time, TZ: more.TZ, Start: more.Start, StartTime: more.Time}
+	switch { // only a to-do with a due time has a start time
+	case more.Time != "" && startTime != nil:
+		d.StartTime = cmp.Or(*startTime, "00:00")
+	case more.Time != "" && more.Start != "":
+		d.StartTime = "00:00"
+	}
+
+	startsAfterDue := e.Date != "" && cmp.Or(d.Start, d.Date)+d.StartTime > d.Date+d.Time
+	if startsAfterDue {
+		d.Start = ""
+		d.StartTime = d.Time
+	}
+	return d
+}
+
+// startShiftApplies reports whether the stored StartShift is possible, and leads to a start that the rule gives.
+func (s *Series) startShiftApplies(from todo.From) bool {
+	lead := s.Regular.leadDays()
+	inRange := -maxZoneDays <= s.StartShift && s.StartShift <= maxZoneDays
+	ignoresStart := lead > 0 && s.Anchor == OwnRule
+	if !inRange || from == todo.FromDone || ignoresStart {
+		return false
+	}
+	return s.rule.matchesOwnStart(dayNumber(s.Regular.Date) - lead + s.StartShift)
 }
 
 // storedSeries reads the series, its excluded dates and the start's time of day from the JSON in a to-do's field x. That
@@ -141,13 +167,16 @@ func (s *Series) chooseAnchor(byClient bool, from todo.From) Anchor {
 		return OwnRule
 	}
 	dueDay := dayNumber(s.Regular.Date)
-	fitsStart, fitsDue := s.rule.matchesOwnStart(dueDay-lead), s.rule.matchesOwnStart(dueDay)
+	fitsStart := s.rule.matchesOwnStart(dueDay - lead)
+	fitsDue := s.rule.matchesOwnStart(dueDay)
 	switch {
 	case fitsStart && !fitsDue:
 		return StartRule
 	case s.Anchor == OwnRule, s.Anchor == "" && !byClient:
 		return OwnRule
-	case s.Anchor == DueRule, fitsDue && (!fitsStart || from == todo.FromDone):
+	case s.Anchor == DueRule, fitsDue && !fitsStart:
+		return DueRule
+	case fitsDue && from == todo.FromDone: // a repeat from completion prefers the due date
 		return DueRule
 	}
 	return StartRule
@@ -223,7 +252,8 @@ func (s *Series) ruleTime(lead int) (daysEarlier int, clock string) {
 // time is still ahead. The result stays before the regular date of any later occurrence that was moved past now.
 func (s *Series) lastPassedDay(now time.Time) string {
 	today := now.Format(time.DateOnly)
-	dueToday, ok := due.At(&todo.Entry{Date: today, More: &todo.More{Time: s.Regular.Time, TZ: s.Regular.TZ}}, now.Location())
+	todays := todo.Entry{Date: today, More: &todo.More{Time: s.Regular.Time, TZ: s.Regular.TZ}}
+	dueToday, ok := due.At(&todays, now.Location())
 	last := dayNumber(today)
 	if ok && s.Regular.Time != "" && dueToday.After(now) {
 		last--
