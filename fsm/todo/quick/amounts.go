@@ -9,8 +9,8 @@ import (
 
 // Prices and quantities stay in the title. The parser recognises them so that their digits are never a date or a time.
 
-// aside is the core of a word that stays in the title and may follow a schedule: a price, or an attribute such as project:home.
-const aside = "\x02"
+// asideCore is the core of a word that stays in the title and may follow a schedule: a price, or an attribute such as project:home.
+const asideCore = "\x02"
 
 const (
 	// amountForm matches 12, 12,50, 1.200,-, 1'200.00, 1.2k and 10-20.
@@ -27,8 +27,8 @@ var (
 	isPrice    = regexp.MustCompile(`^[-=]?(?:` + currencyForm + amountForm + `|` + amountForm + currencyForm + `)` +
 		perForm + `$`).MatchString
 
-	// roughly are the words that may stand between a schedule and its price.
-	roughly = set("ca circa approx approximately around roughly etwa je max each")
+	// approximations are the words that may stand between a schedule and its price.
+	approximations = set("ca circa approx approximately around roughly etwa je max each")
 	// measures are the words that make the number before them a quantity.
 	measures = set(`
 		cup tsp tbsp teaspoon tablespoon oz ounce lb pound g gram kg kilo mg ml cl dl l liter litre pint quart
@@ -37,8 +37,8 @@ var (
 		gramm glas flasche würfel zoll litro taza cucharada cuillère cuillere`)
 )
 
-// bare returns word i in lower case and without the punctuation around it, or "" if there is none or it is literal.
-func (l *line) bare(i int) string {
+// bareWord returns word i in lower case and without the punctuation around it, or "" if there is none or it is literal.
+func (l *line) bareWord(i int) string {
 	if i < 0 || i >= len(l.words) || l.words[i].literal {
 		return ""
 	}
@@ -46,35 +46,36 @@ func (l *line) bare(i int) string {
 	return strings.ToLower(strings.TrimRight(strings.TrimLeft(l.text[w.from:w.to], opening), closing))
 }
 
-// markPrices gives the words of each price the core aside.
+// markPrices finds prices such as "$12", "EUR 12" and "12 euros". It replaces the normalised form of their words with
+// asideCore, so that their digits are never read as a date or a time.
 func (l *line) markPrices() {
 	for i := 0; i < len(l.words); i++ {
-		word := l.bare(i)
+		word := l.bareWord(i)
 		if !strings.ContainsAny(word, "0123456789") {
 			continue
 		}
 
 		first, last := i, i
-		currency := func(j int) bool { // "Fr." is Friday too
-			return l.bare(j) != "" &&
-				l.words[j].core != aside &&
-				(isCurrency(l.bare(j)) ||
-					l.bare(j) == "fr" && onlyAmount(word) && (!dottedDay(word) || strings.HasSuffix(word, "-")))
+		isCurrencyAt := func(j int) bool { // "Fr." is Friday too
+			return l.bareWord(j) != "" &&
+				l.words[j].core != asideCore &&
+				(isCurrency(l.bareWord(j)) ||
+					l.bareWord(j) == "fr" && onlyAmount(word) && (!dottedDay(word) || strings.HasSuffix(word, "-")))
 		}
 		switch {
 		case isPrice(word):
 		case !isFigure(word):
 			continue
-		case currency(i-1) && l.standsAlone(i):
+		case isCurrencyAt(i-1) && l.standsAlone(i):
 			first--
-		case currency(i+1) && !l.endsPhrase(i) && !(isFigure(l.bare(i+2)) && l.standsAlone(i+2)):
+		case isCurrencyAt(i+1) && !l.endsPhrase(i) && !(isFigure(l.bareWord(i+2)) && l.standsAlone(i+2)):
 			last++
 		default:
 			continue
 		}
 
 		for i = first; i <= last; i++ {
-			l.words[i].core = aside
+			l.words[i].core = asideCore
 		}
 		i = last
 	}
@@ -82,72 +83,73 @@ func (l *line) markPrices() {
 
 // standsAlone reports whether the number at word i begins no date or time, as it does in "Buy USD 15 March".
 func (l *line) standsAlone(i int) bool {
-	core, next := l.words[i].core, l.bare(i+1)
-	_, span := spans[strings.TrimSuffix(next, "s")]
+	core, next := l.words[i].core, l.bareWord(i+1)
+	_, span := spanUnits[strings.TrimSuffix(next, "s")]
 	return !strings.HasSuffix(core, ".") && !(strings.Count(core, ".") == 2 && len(core) != len("1.200.000")) &&
-		months[next] == 0 && !halves[next] && next != "uhr" && !span
+		months[next] == 0 && !amOrPM[next] && next != "uhr" && !span
 }
 
 // endsPhrase reports whether the number at word i belongs to the words before it, as in "at 9 Euro Disney" and "Dec 19 Euro trip".
 func (l *line) endsPhrase(i int) bool {
-	before := l.bare(i - 1)
-	_, isDay := dayNumber(l.words[i].core)
-	return before == "at" || before == "um" || isDay && months[before] != 0 && !digit(l.bare(i-2))
+	before := l.bareWord(i - 1)
+	_, isDay := parseDayNumber(l.words[i].core)
+	return before == "at" || before == "um" || isDay && months[before] != 0 && !startsWithDigit(l.bareWord(i-2))
 }
 
 // onlyAmount reports whether a word is a number that cannot be a time or a date: 49.99 or 1,200, but not 12, 8.30 or 1200.
 func onlyAmount(word string) bool {
-	_, _, clock := parse(word, "am")
+	_, _, clock := parseClockDigits(word, "am")
 	digits := strings.TrimRight(word, ".,-–")
-	return len(word) > 2 && isFigure(word) && !clock && !unreadDate(digits) && !strings.ContainsAny(digits, "-–")
+	return len(word) > 2 && isFigure(word) && !clock && !looksLikeDate(digits) && !strings.ContainsAny(digits, "-–")
 }
 
-// beforePrice reports whether a price or an attribute separates a run from the rest of the line, which begins at word i.
-// After a repeat, an amount needs no currency.
-func (l *line) beforePrice(w []string, r *run, i int) bool {
-	if roughly[w[i]] {
+// beforePrice reports whether the date phrases r are followed, at word i, by a price or an attribute that ends the
+// clause, as in "Rent monthly $900". After a repeat, an amount needs no currency.
+func (l *line) beforePrice(words []string, r *run, i int) bool {
+	if approximations[words[i]] {
 		i++
 	}
 	start := i
-	for i < len(w) && (w[i] == aside || w[i] == "" || i == start && r.freq != "" && !r.loose && onlyAmount(w[i])) {
+	for i < len(words) && (words[i] == asideCore || words[i] == "" || i == start && r.freq != "" && !r.mayBeTitle && onlyAmount(words[i])) {
 		i++
 	}
 	if i == start {
 		return false
 	}
-	if i == len(w) || follows[w[i]] || w[i] == "-" || l.comma(i-1) || l.finalVerb(i) {
+	if i == len(words) || clauseStarters[words[i]] || words[i] == "-" || l.commaAfter(i-1) || l.isFinalVerb(i) {
 		return true
 	}
-	_, n := reading{in: r.in}.longest(w[i:])
-	return i+n == len(w)
+	_, phraseLen := reading{opts: r.opts}.readLongest(words[i:])
+	return i+phraseLen == len(words)
 }
 
 // numberRemark returns a remark if the line ends with a repeat and a number that may be an amount or a time.
-func numberRemark(w []string, runs []run) string {
+func numberRemark(words []string, runs []run) string {
 	if len(runs) == 0 {
 		return ""
 	}
-	r, last := &runs[len(runs)-1], w[len(w)-1]
-	if r.freq == "" || r.loose || r.to != len(w)-1 || !isFigure(last) {
+	r, last := &runs[len(runs)-1], words[len(words)-1]
+	if r.freq == "" || r.mayBeTitle || r.to != len(words)-1 || !isFigure(last) {
 		return ""
 	}
 	return fmt.Sprintf("%s can be an amount or a time, so the text was kept as typed: add a currency, or write \"at\" before a time", last)
 }
 
-// isQuantity reports whether word i is a fraction or a decimal number, although it has the form of a date. Any such number is one before
-// a measure. Halves, thirds, quarters and eighths are one at the beginning of a line too, unless a time or a separator follows.
-func (l *line) isQuantity(w []string, i int) bool {
-	next := at(w, i+1)
-	if !digit(w[i]) || w[i][0] == '0' || strings.HasSuffix(w[i], ".") ||
-		strings.Count(w[i], "/")+strings.Count(w[i], ".") != 1 || l.comma(i) {
+// isQuantity reports whether word i is a fraction or a decimal number, although it has the form of a date. That is so
+// before a measure, as in "1/2 cup". Halves, thirds, quarters and eighths also count at the beginning of a line, unless
+// a time or a separator follows.
+func (l *line) isQuantity(words []string, i int) bool {
+	next := wordAt(words, i+1)
+	if !startsWithDigit(words[i]) || words[i][0] == '0' || strings.HasSuffix(words[i], ".") ||
+		strings.Count(words[i], "/")+strings.Count(words[i], ".") != 1 || l.commaAfter(i) {
 		return false
 	}
 	if measures[strings.TrimSuffix(next, "s")] {
 		return true
 	}
-	above, below, _ := strings.Cut(w[i], "/")
-	a, _ := strconv.Atoi(above)
-	b := map[string]int{"2": 2, "3": 3, "4": 4, "8": 8}[below]
-	leading := !strings.ContainsFunc(strings.Join(w[:i], ""), func(c rune) bool { return c != '-' })
-	return leading && next != "-" && a < b && (b == 3 || a%2 == 1)
+	above, below, _ := strings.Cut(words[i], "/")
+	numerator, _ := strconv.Atoi(above)
+	denominator := map[string]int{"2": 2, "3": 3, "4": 4, "8": 8}[below]
+	startsLine := !strings.ContainsFunc(strings.Join(words[:i], ""), func(c rune) bool { return c != '-' })
+	return startsLine && next != "-" && numerator < denominator && (denominator == 3 || numerator%2 == 1)
 }

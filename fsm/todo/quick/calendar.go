@@ -21,50 +21,51 @@ var months = map[string]time.Month{
 	"décembre": 12, "déc": 12,
 }
 
-// readDigits reads numeric dates: 2018-12-19, 2018-12-19T09:00, 19.12.2018, 19/12, 21.12.
-func (r *reading) readDigits(w []string, said bool) int {
-	if t, err := time.Parse("2006-01-02t15:04", w[0]); err == nil && !r.hasClock && r.setDay(t.Truncate(24*time.Hour), false) {
-		r.clock, r.hasClock, r.sure = t.Hour()*60+t.Minute(), true, r.sure+2
+// readDigits reads a numeric date into r: 2018-12-19, 2018-12-19T09:00, 19.12.2018, 19/12, 21.12. It returns the
+// number of words read, 1 or 0. introduced is true after a word such as "on" or "due".
+func (r *reading) readDigits(words []string, introduced bool) int {
+	if t, err := time.Parse("2006-01-02t15:04", words[0]); err == nil && !r.hasClock && r.setDay(t.Truncate(24*time.Hour), false) {
+		r.clock, r.hasClock, r.confidence = t.Hour()*60+t.Minute(), true, r.confidence+2
 		return 1
 	}
 
-	if !digit(w[0]) {
+	if !startsWithDigit(words[0]) {
 		return 0
 	}
 
-	ways, sep := r.waysToRead(w[0])
-	short := sep != "-" && strings.Count(strings.TrimSuffix(w[0], "."), sep) == 1
+	dates, sep := r.waysToRead(words[0])
+	noYear := sep != "-" && strings.Count(strings.TrimSuffix(words[0], "."), sep) == 1
 	switch {
-	case len(ways) == 0 || w[0] == "24/7" && !said:
+	case len(dates) == 0 || words[0] == "24/7" && !introduced:
 		return 0
-	case len(ways) == 2:
-		r.unclear = fmt.Sprintf("%s can be %s or %s: set the order with `todo config date-order`",
-			w[0], ways[0].Format("2 January"), ways[1].Format("2 January"))
+	case len(dates) == 2:
+		r.ambiguity = fmt.Sprintf("%s can be %s or %s: set the order with `todo config date-order`",
+			words[0], dates[0].Format("2 January"), dates[1].Format("2 January"))
 	}
-	if !r.setDay(ways[0], false) {
+	if !r.setDay(dates[0], false) {
 		return 0
 	}
 
-	r.sure += 2
-	if short {
-		r.withoutYear()
+	r.confidence += 2
+	if noYear {
+		r.markYearless()
 	}
-	if !short && sep == "." && len(w[0]) == len("15.1.27") && !said {
-		r.sure-- // probably a version number, unless next to a time
+	if !noYear && sep == "." && len(words[0]) == len("15.1.27") && !introduced {
+		r.confidence-- // probably a version number, unless next to a time
 	}
-	if short && sep == "." && !said &&
-		(w[0][len(w[0])-1] != '.' || ways[0].Day() <= 12 && r.in.Order != "dmy" && languages[r.in.Lang] == nil) {
-		r.sure-- // it may be a price or a version too
-		if ways[0].Day() <= 12 {
-			r.unclear = fmt.Sprintf("%s can be a date or a number: for the date write %s", w[0], ways[0].Format("2 Jan"))
+	if noYear && sep == "." && !introduced &&
+		(words[0][len(words[0])-1] != '.' || dates[0].Day() <= 12 && r.opts.Order != "dmy" && languages[r.opts.Lang] == nil) {
+		r.confidence-- // it may be a price or a version too
+		if dates[0].Day() <= 12 {
+			r.ambiguity = fmt.Sprintf("%s can be a date or a number: for the date write %s", words[0], dates[0].Format("2 Jan"))
 		}
 	}
 	return 1
 }
 
-// waysToRead returns the possible dates for numbers separated by slashes, dots or dashes. It prefers the user's date
-// order if that is known.
-func (r *reading) waysToRead(s string) (ways []time.Time, sep string) {
+// waysToRead returns the dates that numbers with slashes, dots or dashes can mean, and the separator. "5/6" gives
+// 5 June and 6 May, or only one of the two if the user's date order is known.
+func (r *reading) waysToRead(s string) (dates []time.Time, sep string) {
 	i := strings.IndexAny(s, "/.-")
 	if i < 0 {
 		return nil, ""
@@ -72,23 +73,23 @@ func (r *reading) waysToRead(s string) (ways []time.Time, sep string) {
 
 	sep = s[i : i+1]
 	parts := strings.Split(strings.TrimSuffix(s, "."), sep)
-	n := make([]int, len(parts))
+	numbers := make([]int, len(parts))
 	for i, part := range parts {
 		var ok bool
-		if n[i], ok = number(part); !ok || len(part) == 3 || len(part) == 4 && len(parts) == 2 {
+		if numbers[i], ok = parseNumber(part); !ok || len(part) == 3 || len(part) == 4 && len(parts) == 2 {
 			return nil, ""
 		}
 	}
 
 	var orders []string
 	switch {
-	case len(n) == 3 && len(parts[0]) == 4:
+	case len(numbers) == 3 && len(parts[0]) == 4:
 		orders = []string{"ymd"}
-	case len(n) == 3 && len(parts[2]) == 4 || len(n) == 2 && sep != "-":
+	case len(numbers) == 3 && len(parts[2]) == 4 || len(numbers) == 2 && sep != "-":
 		orders = []string{"dmy", "mdy"}
-	case len(n) == 3 && len(parts[0])+len(parts[1])+len(parts[2]) == 6 || len(n) == 3 && sep != "-" && len(parts[2]) == 2:
+	case len(numbers) == 3 && len(parts[0])+len(parts[1])+len(parts[2]) == 6 || len(numbers) == 3 && sep != "-" && len(parts[2]) == 2:
 		orders = []string{"dmy", "mdy"}
-		if r.in.Order == "ymd" {
+		if r.opts.Order == "ymd" {
 			orders = []string{"ymd"}
 		}
 	default:
@@ -99,35 +100,36 @@ func (r *reading) waysToRead(s string) (ways []time.Time, sep string) {
 	}
 
 	for _, order := range orders {
-		day, ok := r.inOrder(n, order)
-		known := order == r.in.Order || len(n) == 2 && order == "mdy" && r.in.Order == "ymd"
+		day, ok := r.inOrder(numbers, order)
+		known := order == r.opts.Order || len(numbers) == 2 && order == "mdy" && r.opts.Order == "ymd"
 		if ok && known {
 			return []time.Time{day}, sep
 		}
-		if ok && (len(ways) == 0 || !ways[0].Equal(day)) {
-			ways = append(ways, day)
+		if ok && (len(dates) == 0 || !dates[0].Equal(day)) {
+			dates = append(dates, day)
 		}
 	}
-	return ways[:min(len(ways), 2)], sep
+	return dates[:min(len(dates), 2)], sep
 }
 
-// inOrder interprets two or three numbers as a date in the given order, and reports whether the date is valid.
-func (r *reading) inOrder(n []int, order string) (time.Time, bool) {
-	day, month, year := n[0], n[1], 0
+// inOrder interprets two or three numbers as a date in the order "dmy", "mdy" or "ymd", and reports whether the date is
+// valid. Without a year it is the next such date.
+func (r *reading) inOrder(numbers []int, order string) (time.Time, bool) {
+	day, month, year := numbers[0], numbers[1], 0
 	switch order {
 	case "mdy":
 		day, month = month, day
 	case "ymd":
-		year, month, day = n[0], n[1], n[2]
+		year, month, day = numbers[0], numbers[1], numbers[2]
 	}
 	if month < 1 || month > 12 {
 		return time.Time{}, false
 	}
-	if len(n) == 2 {
+	if len(numbers) == 2 {
 		return nextOn(r.today(), time.Month(month), day)
 	}
 	if order != "ymd" {
-		year = n[2]
+		year = numbers[2]
 	}
 	return date(r.fullYear(year), time.Month(month), day)
 }
@@ -137,7 +139,7 @@ func (r *reading) fullYear(year int) int {
 	if year >= 100 {
 		return year
 	}
-	if year += r.in.At.Year() / 100 * 100; year > r.in.At.Year()+50 {
+	if year += r.opts.At.Year() / 100 * 100; year > r.opts.At.Year()+50 {
 		year -= 100
 	}
 	return year
@@ -159,22 +161,23 @@ func nextOn(today time.Time, month time.Month, day int) (time.Time, bool) {
 	return time.Time{}, false
 }
 
-// readMonthDay reads 19 Dec, Dec 19th, the 19th of December 2018, 19-Dec-2018 and 21-23 Dec.
-func (r *reading) readMonthDay(w []string, _ bool) int {
-	if pieces := splitDigits(w[0]); len(pieces) == 2 || len(pieces) == 3 {
-		if next := *r; next.readMonthDay(pieces, false) == len(pieces) {
-			*r = next
+// readMonthDay reads a date into r: 19 Dec, Dec 19th, the 19th of December 2018, 19-Dec-2018 or 21-23 Dec. It returns
+// the number of words read, 0 for none. A range sets its first day, and its words also stay in the title.
+func (r *reading) readMonthDay(words []string, _ bool) int {
+	if pieces := splitDigits(words[0]); len(pieces) == 2 || len(pieces) == 3 { // one word, as in 19-Dec-2018
+		if trial := *r; trial.readMonthDay(pieces, false) == len(pieces) {
+			*r = trial
 			return 1
 		}
 	}
 
-	day, month, n, isRange := monthDay(w)
+	day, month, n, isRange := monthDay(words)
 	if n == 0 {
 		return 0
 	}
 
 	t, ok := nextOn(r.today(), month, day)
-	year := r.year(at(w, n))
+	year := r.parseYear(wordAt(words, n))
 	if year != 0 {
 		n++
 		t, ok = date(year, month, day)
@@ -183,9 +186,9 @@ func (r *reading) readMonthDay(w []string, _ bool) int {
 		return 0
 	}
 
-	r.sure += 2
+	r.confidence += 2
 	if year == 0 {
-		r.withoutYear()
+		r.markYearless()
 	}
 	if isRange {
 		return -n
@@ -193,14 +196,14 @@ func (r *reading) readMonthDay(w []string, _ bool) int {
 	return n
 }
 
-// year reads a year after a month: 2018, '18, or 18 if it cannot be an hour. It returns 0 for none.
-func (r *reading) year(s string) int {
+// parseYear reads a year after a month: 2018, '18, or 18 if it cannot be an hour. It returns 0 for none.
+func (r *reading) parseYear(s string) int {
 	short := strings.TrimPrefix(s, "'")
-	n, ok := number(short)
+	n, ok := parseNumber(short)
 	switch {
 	case !ok:
 		return 0
-	case len(short) == 4 && n >= r.in.At.Year()-20 && n <= r.in.At.Year()+100: // 1930 is a time
+	case len(short) == 4 && n >= r.opts.At.Year()-20 && n <= r.opts.At.Year()+100: // 1930 is a time
 		return n
 	case len(short) == 2 && (n > 24 || len(s) == 3):
 		return r.fullYear(n)
@@ -208,79 +211,82 @@ func (r *reading) year(s string) int {
 	return 0
 }
 
-// splitDigits splits words like 21dec2018 and 21-dec-2018 into numbers and letters.
+// splitDigits splits a word such as 21dec2018 or 21-dec-2018 into "21", "dec" and "2018". It returns nil for an ordinal,
+// a very long word, or one that does not mix digits and letters.
 func splitDigits(s string) []string {
 	if !strings.ContainsFunc(s, unicode.IsDigit) || !strings.ContainsFunc(s, unicode.IsLetter) || len(s) > 20 {
 		return nil
 	}
 	var b strings.Builder
-	was := false
+	wasDigit := false
 	for i, c := range s {
-		is := unicode.IsDigit(c)
-		if i > 0 && is != was {
+		isDigit := unicode.IsDigit(c)
+		if i > 0 && isDigit != wasDigit {
 			b.WriteByte(' ')
 		}
-		was = is
+		wasDigit = isDigit
 		b.WriteRune(c)
 	}
 	pieces := strings.FieldsFunc(b.String(), func(c rune) bool { return strings.ContainsRune(" -/.", c) })
-	if len(pieces) > 1 && len(pieces[1]) == 2 && !digit(pieces[1]) { // 19th
+	if len(pieces) > 1 && len(pieces[1]) == 2 && !startsWithDigit(pieces[1]) { // 19th
 		return nil
 	}
 	return pieces
 }
 
-// monthDay reads a month and a day, in either order. For a range of days it returns the first.
-func monthDay(w []string) (day int, month time.Month, n int, isRange bool) {
-	i := begins(w, "the")
-	if d, more, isRange := dayNumbers(w[i:]); more > 0 {
-		j := i + more
-		j += begins(w[min(j, len(w)):], "of")
-		if m, ok := months[at(w, j)]; ok {
+// monthDay reads a day and a month in either order, such as "the 19th of dec" or "dec 19". n is the number of words
+// read, 0 for none. For a range of days it returns the first.
+func monthDay(words []string) (day int, month time.Month, n int, isRange bool) {
+	i := prefixLen(words, "the")
+	if d, dayLen, isRange := dayNumbers(words[i:]); dayLen > 0 {
+		j := i + dayLen
+		j += prefixLen(words[min(j, len(words)):], "of")
+		if m, ok := months[wordAt(words, j)]; ok {
 			return d, m, j + 1, isRange
 		}
 	}
-	if m, ok := months[w[0]]; ok && len(w) > 1 {
-		j := 1 + begins(w[1:], "the")
-		if d, more, isRange := dayNumbers(w[j:]); more > 0 && !halves[at(w, j+more)] {
-			return d, m, j + more, isRange
+	if m, ok := months[words[0]]; ok && len(words) > 1 {
+		j := 1 + prefixLen(words[1:], "the")
+		if d, dayLen, isRange := dayNumbers(words[j:]); dayLen > 0 && !amOrPM[wordAt(words, j+dayLen)] {
+			return d, m, j + dayLen, isRange
 		}
 	}
 	return 0, 0, 0, false
 }
 
-// dayNumbers reads 19, 19th, 21-23, 21 - 23 and 21 to 23.
-func dayNumbers(w []string) (day, n int, isRange bool) {
-	if day, ok := dayNumber(at(w, 0)); ok {
-		if end, ok := dayNumber(at(w, 2)); ok && end > day && (w[1] == "-" || w[1] == "to") {
+// dayNumbers reads a day of the month, as in 19 or 19th, or the first day of a range, as in 21-23, "21 - 23" or
+// "21 to 23". n is the number of words read, 0 for none.
+func dayNumbers(words []string) (day, n int, isRange bool) {
+	if day, ok := parseDayNumber(wordAt(words, 0)); ok {
+		if end, ok := parseDayNumber(wordAt(words, 2)); ok && end > day && (words[1] == "-" || words[1] == "to") {
 			return day, 3, true
 		}
 		return day, 1, false
 	}
-	from, to, ok := strings.Cut(strings.ReplaceAll(at(w, 0), "–", "-"), "-")
-	first, isFirst := dayNumber(strings.TrimSuffix(from, "."))
-	last, isLast := dayNumber(to)
+	from, to, ok := strings.Cut(strings.ReplaceAll(wordAt(words, 0), "–", "-"), "-")
+	first, isFirst := parseDayNumber(strings.TrimSuffix(from, "."))
+	last, isLast := parseDayNumber(to)
 	if ok && isFirst && isLast && first < last {
 		return first, 1, true
 	}
 	return 0, 0, false
 }
 
-// dayNumber parses 19 or 19th.
-func dayNumber(s string) (int, bool) {
-	if d, ok := ordinal(s); ok {
+// parseDayNumber parses 19 or 19th.
+func parseDayNumber(s string) (int, bool) {
+	if d, ok := parseOrdinal(s); ok {
 		return d, true
 	}
-	d, ok := number(s)
+	d, ok := parseNumber(s)
 	return d, ok && len(s) <= 2 && 1 <= d && d <= 31
 }
 
-// ordinal parses 1st to 31st.
-func ordinal(s string) (int, bool) {
+// parseOrdinal parses 1st to 31st.
+func parseOrdinal(s string) (int, bool) {
 	if len(s) < 3 {
 		return 0, false
 	}
-	d, ok := number(s[:len(s)-2])
+	d, ok := parseNumber(s[:len(s)-2])
 	if !ok || d < 1 || d > 31 {
 		return 0, false
 	}

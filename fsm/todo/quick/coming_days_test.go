@@ -9,7 +9,7 @@ import (
 // comingPhrases returns the fixed phrases and those with a weekday. For another language it adds every word and idiom of its table.
 func comingPhrases(lang string) (phrases []string) {
 	if lang == "" {
-		for _, name := range names {
+		for _, name := range relativeDays {
 			phrases = append(phrases, name.texts...)
 		}
 		for day := range weekdays {

@@ -2,49 +2,51 @@ package quick
 
 import "strings"
 
-// readRange reads the days of an event: "vom 12. bis 14. Juni", "from 28 May until 2 June", "from 12-14 June". It sets the first day,
-// and the words stay in the title. "from 12 June to 14 June" is not read, because it may say where something moves to.
-func (r *reading) readRange(w []string, said bool) int {
-	from := begins(w, "from")
-	if said || r.hasDay || r.freq != "" || !digit(at(w, from)) {
+// readRange reads the days of an event: "vom 12. bis 14. Juni", "from 28 May until 2 June", "from 12-14 June". It sets
+// the first day, and returns the number of words, negated because they stay in the title, or 0 for no range.
+// "from 12 June to 14 June" is not read, because it may say where something moves to.
+func (r *reading) readRange(words []string, introduced bool) int {
+	fromLen := prefixLen(words, "from")
+	if introduced || r.hasDay || r.freq != "" || !startsWithDigit(wordAt(words, fromLen)) {
 		return 0
 	}
 
-	if _, _, _, isRange := monthDay(w[from:]); isRange && from > 0 && at(w, 2) != "to" {
-		if n := r.readMonthDay(w[from:], false); n < 0 {
-			return n - from
+	// "from 12-14 June" has both days before one month.
+	if _, _, _, isRange := monthDay(words[fromLen:]); isRange && fromLen > 0 && wordAt(words, 2) != "to" {
+		if n := r.readMonthDay(words[fromLen:], false); n < 0 {
+			return n - fromLen
 		}
 		return 0
 	}
 
-	first, n := r.calendarDay(w[from:])
+	first, n := r.calendarDay(words[fromLen:])
 	day, month := first.day.Day(), first.day.Month()
-	if n == 0 {
-		_, isOrdinal := ordinal(w[from])
-		number, isDay := dayNumber(w[from])
-		if !isDay || !isOrdinal && from == 0 { // "Aufgabe 3 bis 14. Juni" is due on the 14th
+	if n == 0 { // the first day has no month of its own
+		_, isOrdinal := parseOrdinal(words[fromLen])
+		number, isDay := parseDayNumber(words[fromLen])
+		if !isDay || !isOrdinal && fromLen == 0 { // "Aufgabe 3 bis 14. Juni" is due on the 14th
 			return 0
 		}
 		day, month, n = number, 0, 1
 	}
-	n += from
+	n += fromLen
 
-	if begins(w[n:], "bis", "till", "until", "through") == 0 || !digit(at(w, n+1)) {
+	if prefixLen(words[n:], "bis", "till", "until", "through") == 0 || !startsWithDigit(wordAt(words, n+1)) {
 		return 0
 	}
 
-	last, more := r.calendarDay(w[n+1:])
+	last, lastLen := r.calendarDay(words[n+1:])
 	const longest = 366 // days
-	for back := 1; more > 0 && back < longest; back++ {
-		t := last.day.AddDate(0, 0, -back)
-		inMonth := t.Month() == month || month == 0 && (from > 0 || t.Month() == last.day.Month()) && back < 31
+	for daysBack := 1; lastLen > 0 && daysBack < longest; daysBack++ {
+		t := last.day.AddDate(0, 0, -daysBack)
+		inMonth := t.Month() == month || month == 0 && (fromLen > 0 || t.Month() == last.day.Month()) && daysBack < 31
 		if t.Day() == day && inMonth {
-			r.sure += 2
+			r.confidence += 2
 			if r.setDay(t, false) {
 				if last.yearless && !t.Before(r.today()) {
-					r.withoutYear()
+					r.markYearless()
 				}
-				return -(n + 1 + more)
+				return -(n + 1 + lastLen)
 			}
 		}
 	}
@@ -52,11 +54,11 @@ func (r *reading) readRange(w []string, said bool) int {
 }
 
 // calendarDay reads a day with its month, such as "14 June" or "14.6.", and returns how many words it has.
-func (r *reading) calendarDay(w []string) (reading, int) {
-	alone := reading{in: r.in}
-	n := alone.readMonthDay(w, true)
-	if n == 0 && strings.Count(w[0], ".") == 2 {
-		n = alone.readDigits(w, true)
+func (r *reading) calendarDay(words []string) (reading, int) {
+	alone := reading{opts: r.opts}
+	n := alone.readMonthDay(words, true)
+	if n == 0 && strings.Count(words[0], ".") == 2 {
+		n = alone.readDigits(words, true)
 	}
 	return alone, max(n, 0)
 }
@@ -78,17 +80,17 @@ var (
 
 // namesEvening reports whether the line begins with an evening event: "Dinner friday", "Team dinner with Bob". It does not in
 // "Book dinner" and "Party supplies".
-func (l *line) namesEvening(w []string, runs []run) bool {
-	if len(runs) == 0 || l.finalVerb(len(w)-1) && runs[len(runs)-1].to < len(w) {
+func (l *line) namesEvening(words []string, runs []run) bool {
+	if len(runs) == 0 || l.isFinalVerb(len(words)-1) && runs[len(runs)-1].to < len(words) {
 		return false
 	}
 	start := 0
-	if runs[0].from == 0 {
+	if runs[0].from == 0 { // skip a date at the beginning
 		start, runs = runs[0].to, runs[1:]
 	}
-	for i := start; i < min(start+2, len(w)) && !errands[w[i]]; i++ {
-		if evenings[w[i]] {
-			return i+1 == len(w) || len(runs) > 0 && runs[0].from == i+1 || begins(w[i+1:], "with", "at", "in", "near", "-") > 0
+	for i := start; i < min(start+2, len(words)) && !errands[words[i]]; i++ {
+		if evenings[words[i]] {
+			return i+1 == len(words) || len(runs) > 0 && runs[0].from == i+1 || prefixLen(words[i+1:], "with", "at", "in", "near", "-") > 0
 		}
 	}
 	return false

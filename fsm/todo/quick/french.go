@@ -3,7 +3,7 @@ package quick
 // french is the table for Options.Lang "fr". It is written without accents.
 var french = language{
 	ignoresAccents: true,
-	follows:        set("the a my"),
+	clauseStarters: set("the a my"),
 	shortDays:      dictionary(`mar=tuesday, mer=wednesday, jeu=thursday, sam=saturday`),
 	reminders: reminders(
 		`(?:et )?(?:(?:rappelle|rappelez|previens|prevenez)(?:[- ]le)?[- ](?:moi|nous)|(?:me|nous) (?:le )?(?:rappeler|prevenir)|`+
@@ -111,7 +111,7 @@ var french = language{
 		du mois prochain = of next month
 		(DAY|jour|weekday) du mois = of the month
 		(DAY) semaine = wk
-		le jour (de|du|des) = ` + unsure + `
+		le jour (de|du|des) = ` + unclearCore + `
 		l'annee|l'an prochaine|prochain = next year
 		a la fin de chaque mois = end of every month
 		chaque fin de|du mois = end of every month

@@ -103,7 +103,7 @@ var german = language{
 		(und|EDGE) DAY (EDGE) = $1`),
 }
 
-// declined replaces each stem that ends in ~ with all forms of its adjective.
+// declined replaces each stem that ends in ~ with all forms of the German adjective: "erst~" gives erste, ersten and so on.
 func declined(words map[string]string) map[string]string {
 	all := map[string]string{}
 	for word, english := range words {

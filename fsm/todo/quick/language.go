@@ -18,7 +18,7 @@ type language struct {
 	shortDays      map[string]string // weekdays that are also ordinary words; only an idiom translates them
 	idioms         []idiom           // the first match wins, and comes before words
 	spellings      []idiom           // apply before all else, and join the words that idioms treat as one: "9 h 30"
-	follows        map[string]bool   // more words that start a new part of the title after a phrase
+	clauseStarters map[string]bool   // more words that start a new part of the title after a phrase
 	reminders      *reminderWords
 	ignoresAccents bool
 	dotOrdinals    bool     // "3." means 3rd
@@ -70,25 +70,26 @@ var spacedAMPM = idioms(`
 	(DIGITS|NUMBER|media|cuarto) a m = am
 	(DIGITS|NUMBER|media|cuarto) p m = pm`)
 
-// idioms parses lines of the form "pattern = english". In a pattern, | separates alternatives, and a first or last word in
-// parentheses is a neighbour. The classes are those of language.matches. $2 is the translation of the pattern's second word,
-// and #2 its form in a date: see language.inDate.
+// idioms parses a table with lines such as "(every|each) working day = weekday". On the left, | separates alternatives,
+// and a first or last word in parentheses must stand beside the idiom but is not replaced. Words in capitals are the
+// classes of language.matches. On the right, $2 is the translation of the pattern's second word, and #2 its form in a
+// date: see language.inDate.
 func idioms(table string) []idiom {
 	var all []idiom
 	for line := range strings.Lines(strings.TrimSpace(table)) {
 		pattern, english, _ := strings.Cut(line, " = ")
-		m := idiom{english: strings.TrimSpace(english)}
+		parsed := idiom{english: strings.TrimSpace(english)}
 		for i, word := range strings.Fields(pattern) {
-			switch options := strings.Split(strings.Trim(word, "()"), "|"); {
+			switch alternatives := strings.Split(strings.Trim(word, "()"), "|"); {
 			case word[0] != '(':
-				m.pattern = append(m.pattern, options)
+				parsed.pattern = append(parsed.pattern, alternatives)
 			case i == 0:
-				m.before = options
+				parsed.before = alternatives
 			default:
-				m.after = options
+				parsed.after = alternatives
 			}
 		}
-		all = append(all, m)
+		all = append(all, parsed)
 	}
 	return all
 }
@@ -105,11 +106,11 @@ func dictionary(table string) map[string]string {
 	return all
 }
 
-// days translates a word that consists of weekdays, such as "mo/mi" or "montag-freitag". It returns "" for other words.
-func (g *language) days(word string) string {
+// translateDays translates a word that consists of weekdays, such as "mo/mi" or "montag-freitag". It returns "" for other words.
+func (g *language) translateDays(word string) string {
 	first, rest := word, ""
 	if i := strings.IndexAny(word, ",/-+&"); i > 0 && len(word) <= 80 {
-		if first, rest = word[:i], g.days(word[i+1:]); rest == "" {
+		if first, rest = word[:i], g.translateDays(word[i+1:]); rest == "" {
 			return ""
 		}
 		rest = word[i:i+1] + rest
@@ -121,12 +122,12 @@ func (g *language) days(word string) string {
 	return day + rest
 }
 
-// word translates one word. Short weekdays count only inside an idiom.
-func (g *language) word(word string, inIdiom bool) string {
+// translateWord translates one word. Short weekdays count only inside an idiom.
+func (g *language) translateWord(word string, inIdiom bool) string {
 	if english := g.words[word]; english != "" {
 		return english
 	}
-	if days := g.days(word); days != "" && (inIdiom || g.shortDays[word] == "") {
+	if days := g.translateDays(word); days != "" && (inIdiom || g.shortDays[word] == "") {
 		return days
 	}
 	return word
@@ -140,8 +141,8 @@ func (g *language) inDate(word string) string {
 	if word == "1er" {
 		return "1st"
 	}
-	english := g.word(word, true)
-	if n, ok := count(english); ok {
+	english := g.translateWord(word, true)
+	if n, ok := parseCount(english); ok {
 		return nth(n)
 	}
 	switch m := clockForm.FindStringSubmatch(word); {
@@ -154,32 +155,33 @@ func (g *language) inDate(word string) string {
 	}
 }
 
-// matches reports whether a word is one of the options. An option in capitals is a class of words.
+// matches reports whether a word is one of the options of an idiom's pattern. An option in capitals stands for a class of
+// words. Without options, any word matches.
 func (g *language) matches(word string, options []string) bool {
 	return options == nil || slices.ContainsFunc(options, func(option string) bool {
 		switch option {
 		case "NUMBER":
-			_, ok := count(g.word(word, false))
+			_, ok := parseCount(g.translateWord(word, false))
 			return ok
 		case "DIGITS":
-			return digit(word)
+			return startsWithDigit(word)
 		case "ORDINAL":
-			_, ok := ordinal(word)
-			return ok || places[cmp.Or(g.words[word], word)] != 0
+			_, ok := parseOrdinal(word)
+			return ok || positionWords[cmp.Or(g.words[word], word)] != 0
 		case "DAY":
-			return g.days(word) != ""
+			return g.translateDays(word) != ""
 		case "MONTH":
 			return months[cmp.Or(g.words[word], word)] != 0
 		case "DATE": // 21/12
-			return digit(word) && strings.ContainsAny(word, "/.-") && !strings.ContainsAny(word, "h:")
+			return startsWithDigit(word) && strings.ContainsAny(word, "/.-") && !strings.ContainsAny(word, "h:")
 		case "YEAR":
-			return digit(word) && len(word) == len("2031") && !strings.ContainsAny(word, "h:")
+			return startsWithDigit(word) && len(word) == len("2031") && !strings.ContainsAny(word, "h:")
 		case "MINUTES":
-			return len(word) == 2 && word[0] <= '5' && digit(word) && (word[1] == '0' || word[1] == '5')
+			return len(word) == 2 && word[0] <= '5' && startsWithDigit(word) && (word[1] == '0' || word[1] == '5')
 		case "CLOCK":
-			return digit(word) && clockForm.MatchString(word)
+			return startsWithDigit(word) && clockForm.MatchString(word)
 		case "DAYTIME": // 9h, but not 2h, which is a duration
-			return digit(word) && clockForm.MatchString(word) && strings.Contains(word, "h") && (word[1] != 'h' || word[0] > '5')
+			return startsWithDigit(word) && clockForm.MatchString(word) && strings.Contains(word, "h") && (word[1] != 'h' || word[0] > '5')
 		case "EDGE": // of the line
 			return word == ""
 		}
@@ -190,31 +192,32 @@ func (g *language) matches(word string, options []string) bool {
 // reference matches $2 and #2 in an idiom.
 var reference = regexp.MustCompile(`[$#][1-9]`)
 
-// idiom translates the first idiom of the tables that begins at w[i], and returns how many words it covers, 0 for none.
-func (g *language) idiom(w []string, i int, tables ...[]idiom) (string, int) {
+// translateIdiom returns the English for the first idiom of the tables that begins at words[i], and how many words it
+// covers, 0 for none. With the idiom "halb NUMBER = 30 minutes to $2", "halb neun" gives "30 minutes to 9" and 2.
+func (g *language) translateIdiom(words []string, i int, tables ...[]idiom) (string, int) {
 	before := ""
 	if i > 0 {
-		before = w[i-1]
+		before = words[i-1]
 	}
 
 	for _, table := range tables {
-		for _, m := range table {
-			end := i + len(m.pattern)
-			if end > len(w) || !slices.EqualFunc(w[i:end], m.pattern, g.matches) ||
-				!g.matches(before, m.before) || !g.matches(at(w, end), m.after) {
+		for _, candidate := range table {
+			end := i + len(candidate.pattern)
+			if end > len(words) || !slices.EqualFunc(words[i:end], candidate.pattern, g.matches) ||
+				!g.matches(before, candidate.before) || !g.matches(wordAt(words, end), candidate.after) {
 				continue
 			}
 
-			return reference.ReplaceAllStringFunc(m.english, func(ref string) string {
-				word := w[i+int(ref[1]-'1')]
+			return reference.ReplaceAllStringFunc(candidate.english, func(ref string) string {
+				word := words[i+int(ref[1]-'1')]
 				if ref[0] == '#' {
 					return g.inDate(word)
 				}
-				if word = g.word(word, true); small[word] > 0 {
-					return strconv.Itoa(small[word])
+				if word = g.translateWord(word, true); smallNumbers[word] > 0 {
+					return strconv.Itoa(smallNumbers[word])
 				}
 				return word
-			}), len(m.pattern)
+			}), len(candidate.pattern)
 		}
 	}
 	return "", 0
@@ -228,47 +231,48 @@ func withoutAccents(word string) string {
 	return strings.ReplaceAll(fold.String(word), " ", "")
 }
 
-// translate replaces the cores of the words. An idiom becomes one word, whose core may have spaces.
+// translate replaces each word's core, its normalised form, with English. An idiom becomes one word, whose core may have spaces.
 func (l *line) translate() {
-	g := l.lang
+	lang := l.lang
 	for i := range l.words {
 		w := &l.words[i]
-		if g.ignoresAccents && months[w.core] == 0 {
+		if lang.ignoresAccents && months[w.core] == 0 { // the table of months has accents
 			w.core = withoutAccents(w.core)
 		}
-		behind := l.text[w.last:w.to]
-		if n, ok := number(w.core); ok && g.dotOrdinals && 1 <= n && n <= 31 && strings.HasPrefix(behind, ".") {
-			w.core, w.last = nth(n), w.last+1
-		} else if behind != "" && g.words[w.core+behind[:1]] != "" && (behind[0] == '!' || i+1 < len(l.words)) { // jeden!, jeu.
-			w.core, w.last = w.core+behind[:1], w.last+1
+		punctuation := l.text[w.coreTo:w.to]
+		if n, ok := parseNumber(w.core); ok && lang.dotOrdinals && 1 <= n && n <= 31 && strings.HasPrefix(punctuation, ".") {
+			w.core, w.coreTo = nth(n), w.coreTo+1
+		} else if punctuation != "" && lang.words[w.core+punctuation[:1]] != "" && (punctuation[0] == '!' || i+1 < len(l.words)) { // jeden!, jeu.
+			w.core, w.coreTo = w.core+punctuation[:1], w.coreTo+1
 		}
 	}
-	l.replace(func(word string) string { return word }, g.spellings, spacedAMPM)
-	l.replace(func(word string) string { return g.word(word, false) }, g.idioms, english)
+	l.replace(func(word string) string { return word }, lang.spellings, spacedAMPM)
+	l.replace(func(word string) string { return lang.translateWord(word, false) }, lang.idioms, english)
 }
 
-// replace merges the words of each idiom, and passes the other words to single.
-func (l *line) replace(single func(string) string, tables ...[]idiom) {
-	typed := make([]string, len(l.words))
+// replace merges the words of each idiom of the tables into one word, whose core (normalised form) is the translation.
+// The cores of all other words go through translateSingle.
+func (l *line) replace(translateSingle func(string) string, tables ...[]idiom) {
+	cores := make([]string, len(l.words))
 	for i, w := range l.words {
-		typed[i] = w.core
+		cores[i] = w.core
 	}
 	merged := l.words[:0]
-	for i, n := 0, 0; i < len(typed); i += n {
+	for i, n := 0, 0; i < len(cores); i += n {
 		w := l.words[i]
-		if w.core, n = l.lang.idiom(typed, i, tables...); n == 0 {
-			w.core, n = single(typed[i]), 1
+		if w.core, n = l.lang.translateIdiom(cores, i, tables...); n == 0 {
+			w.core, n = translateSingle(cores[i]), 1
 		}
-		w.last, w.to = l.words[i+n-1].last, l.words[i+n-1].to
+		w.coreTo, w.to = l.words[i+n-1].coreTo, l.words[i+n-1].to
 		merged = append(merged, w)
 	}
 	l.words = merged
 }
 
-// finalVerb reports whether word i ends the line and looks like a verb: "Mama morgen anrufen".
-func (l *line) finalVerb(i int) bool {
-	w := l.words[l.rest[i]]
-	first, _ := utf8.DecodeRuneInString(l.text[w.first:])
+// isFinalVerb reports whether word i ends the line and looks like a verb: "Mama morgen anrufen".
+func (l *line) isFinalVerb(i int) bool {
+	w := l.words[l.searched[i]]
+	first, _ := utf8.DecodeRuneInString(l.text[w.coreFrom:])
 	rest := l.cores()[i+1:]
 	last := len(rest) == 0 || len(rest) == 1 && new(reading).readPriority(rest) == 1
 	return last &&

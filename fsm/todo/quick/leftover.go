@@ -17,8 +17,8 @@ import (
 var (
 	// glue are the words that may stand between a phrase and the rest of its date.
 	glue = set("the of on in at to by bis a à am um le this each every que viene -")
-	// edges are the words for a place in a week, month or year.
-	edges = set(`
+	// periodParts are the words for a place in a week, month or year.
+	periodParts = set(`
 		end start beginning mid middle next following previous weekend weekends weekday weekdays workday month-end
 		even odd pair paire paires impaire impaires`)
 	// namedDays are the meanings of foreign words that name a day or a repeat wherever they stand.
@@ -43,10 +43,10 @@ var (
 	isWeekNumber = regexp.MustCompile(`^(kw|cw|wk|sem)\.?[0-9]{1,2}$`).MatchString
 )
 
-// typed returns word i as it was typed, without its punctuation.
-func (l *line) typed(i int) string {
-	w := l.words[l.rest[i]]
-	return l.text[w.first:w.last]
+// typedWord returns word i as it was typed, without its punctuation.
+func (l *line) typedWord(i int) string {
+	w := l.words[l.searched[i]]
+	return l.text[w.coreFrom:w.coreTo]
 }
 
 // meanings maps the words of all tables, without accents, to one English word: the weekday of "Freitagabend", or else the last one.
@@ -58,7 +58,7 @@ var meanings = func() map[string]string {
 			if len(english) > 0 && !isWeekday(english[0]) {
 				english = english[len(english)-1:]
 			}
-			all[withoutAccents(word)] = at(english, 0)
+			all[withoutAccents(word)] = wordAt(english, 0)
 		}
 	}
 	return all
@@ -75,37 +75,38 @@ func isWeekday(word string) bool {
 	return list != nil
 }
 
-// unreadDay returns a word that may say which day the taken runs mean, or "" if there is none. all is their merged reading.
-func (l *line) unreadDay(w []string, taken []run, all *reading) string {
-	m := make([]string, len(w))
-	for i, word := range w {
-		m[i] = meaning(word)
+// unreadDay returns a word of the title that was not understood but may say which day is meant, such as "payday" in
+// "at 9 on payday", or "" if there is none. taken are the runs of phrases that were read, and merged is their meaning.
+func (l *line) unreadDay(words []string, taken []run, merged *reading) string {
+	english := make([]string, len(words))
+	for i, word := range words {
+		english[i] = meaning(word)
 	}
 
 	from := 0
 	for n := 0; n <= len(taken); n++ { // each stretch of title before, between and after the runs
-		to := len(w)
+		to := len(words)
 		if n < len(taken) {
 			to = taken[n].from
 		}
 
 		for i := from; i < to; i++ {
-			before := n < len(taken) && onlyGlue(m[i+1:to])
-			if l.namesDay(w, m[:to], i, before || n > 0 && onlyGlue(m[from:i]), all) || before && l.leadsRun(w, m, i, &taken[n], all) {
-				return l.typed(i)
+			before := n < len(taken) && onlyGlue(english[i+1:to])
+			if l.namesDay(words, english[:to], i, before || n > 0 && onlyGlue(english[from:i]), merged) || before && l.leadsRun(words, english, i, &taken[n], merged) {
+				return l.typedWord(i)
 			}
 		}
 
-		if i := l.occasion(from, to, n > 0, n < len(taken), all); i >= 0 {
-			return l.typed(i)
+		if i := l.occasion(from, to, n > 0, n < len(taken), merged); i >= 0 {
+			return l.typedWord(i)
 		}
-		if n > 0 && l.lang.ignoresAccents && at(m[:to], from) == "in" && weeksAhead[at(m[:to], from+1)] && at(m[:to], from+2) == "" {
-			return l.typed(from + 1) // lundi en quinze
+		if n > 0 && l.lang.ignoresAccents && wordAt(english[:to], from) == "in" && weeksAhead[wordAt(english[:to], from+1)] && wordAt(english[:to], from+2) == "" {
+			return l.typedWord(from + 1) // lundi en quinze
 		}
-		if i := qualifier(m[from:to]); n > 0 && i >= 0 {
-			changesYear := all.yearless && namesOtherYear(m[from:to])
-			if all.weekday || !all.hasDay || changesYear {
-				return l.typed(from + i)
+		if i := qualifier(english[from:to]); n > 0 && i >= 0 {
+			changesYear := merged.yearless && namesOtherYear(english[from:to])
+			if merged.weekdayOnly || !merged.hasDay || changesYear {
+				return l.typedWord(from + i)
 			}
 		}
 
@@ -116,17 +117,18 @@ func (l *line) unreadDay(w []string, taken []run, all *reading) string {
 	return ""
 }
 
-// occasion returns the index of a word in [from, to) that names the day of a time or a repeat: "on payday", "in the spring".
-// The phrase must follow or lead a run. The result is -1 if there is none, or if the runs have their day.
-func (l *line) occasion(from, to int, follows, leads bool, all *reading) int {
-	if all.hasDay || all.freq == "DAILY" || all.by != "" || all.monthDays != nil {
+// occasion returns the index of a word in [from, to) that names the day of a time or a repeat: "on payday", "in the
+// spring". The phrase must touch a run of date phrases. afterRun says that a run ends at from, and beforeRun that one
+// begins at to. The result is -1 if there is no such word, or if the merged runs have their day.
+func (l *line) occasion(from, to int, afterRun, beforeRun bool, merged *reading) int {
+	if merged.hasDay || merged.freq == "DAILY" || merged.byParts != "" || merged.monthDays != nil {
 		return -1
 	}
-	const longest = 4 // on my mother's birthday
-	for on := from; on < to; on++ {
-		for i := on + 1; i < min(to, on+longest) && onOccasions[l.bare(l.rest[on])]; i++ {
-			word := withoutAccents(l.bare(l.rest[i]))
-			if (occasions[word] || word == "date" && all.freq != "") && (follows && on == from || leads && i == to-1) {
+	const longest = 4 // preposition my mother's birthday
+	for preposition := from; preposition < to; preposition++ {
+		for i := preposition + 1; i < min(to, preposition+longest) && onOccasions[l.bareWord(l.searched[preposition])]; i++ {
+			word := withoutAccents(l.bareWord(l.searched[i]))
+			if (occasions[word] || word == "date" && merged.freq != "") && (afterRun && preposition == from || beforeRun && i == to-1) {
 				return i
 			}
 		}
@@ -137,42 +139,43 @@ func (l *line) occasion(from, to int, follows, leads bool, all *reading) int {
 // onlyGlue reports whether the words are a few prepositions, articles and numbers.
 func onlyGlue(m []string) bool {
 	return len(m) <= 4 &&
-		!slices.ContainsFunc(m, func(word string) bool { _, ok := dayNumber(word); return !ok && !glue[word] && word != "" })
+		!slices.ContainsFunc(m, func(word string) bool { _, ok := parseDayNumber(word); return !ok && !glue[word] && word != "" })
 }
 
-// namesDay reports whether word i is a foreign day, the month of a date, or the number of a week. m holds the meanings of the words, and
-// beside says that only glue separates the word from a run.
-func (l *line) namesDay(w, m []string, i int, beside bool, all *reading) bool {
-	foreign := m[i] != w[i]
-	if list, _ := weekdaysOf(m[i]); foreign && list != nil && len(w[i]) > len("mier") {
-		return !all.hasDay || beside && list[0] != all.day.Weekday()
+// namesDay reports whether the unread word i may change the day of the reading merged: it is a foreign day, the month of
+// a date, or the number of a week. english holds the translated words. besideRun says that only prepositions, articles
+// and numbers separate the word from a phrase that was read.
+func (l *line) namesDay(words, english []string, i int, besideRun bool, merged *reading) bool {
+	foreign := english[i] != words[i]
+	if list, _ := weekdaysOf(english[i]); foreign && list != nil && len(words[i]) > len("mier") {
+		return !merged.hasDay || besideRun && list[0] != merged.day.Weekday()
 	}
-	if beside && !all.hasDay && l.lang.misspells(w[i]) {
+	if besideRun && !merged.hasDay && l.lang.misspells(words[i]) { // a mistyped day
 		return true
 	}
-	if foreign && namedDays[m[i]] {
-		return !all.hasDay || beside
+	if foreign && namedDays[english[i]] { // demain
+		return !merged.hasDay || besideRun
 	}
 
-	if all.hasDay && !all.weekday {
+	if merged.hasDay && !merged.weekdayOnly { // a month or a week cannot change a full date
 		return false
 	}
-	if _, numbered := number(at(m, i+1)); isWeekNumber(w[i]) || numbered && (m[i] == "week" || m[i] == "cw" || m[i] == "wk") {
-		return beside
+	if _, numbered := parseNumber(wordAt(english, i+1)); isWeekNumber(words[i]) || numbered && (english[i] == "week" || english[i] == "cw" || english[i] == "wk") {
+		return besideRun
 	}
 
 	day := i - 1
-	if day > 0 && m[day] == "of" {
+	if day > 0 && english[day] == "of" {
 		day--
 	}
-	if day > 0 && day == i-2 && beside && digit(m[day]) && m[day-1] == "the" {
+	if day > 0 && day == i-2 && besideRun && startsWithDigit(english[day]) && english[day-1] == "the" {
 		return true // el 5 de enro
 	}
-	if day < 0 || months[m[i]] == 0 && w[i] != "julio" && w[i] != "ago" {
+	if day < 0 || months[english[i]] == 0 && words[i] != "julio" && words[i] != "ago" {
 		return false
 	}
-	_, ok := dayNumber(m[day])
-	return ok && (beside || foreign && w[i] != "mars" && w[i] != "mayo")
+	_, ok := parseDayNumber(english[day])
+	return ok && (besideRun || foreign && words[i] != "mars" && words[i] != "mayo")
 }
 
 // misspells reports whether an unknown word is one letter away from a long word of the language for a day.
@@ -189,68 +192,69 @@ func (g *language) misspells(word string) bool {
 	return false
 }
 
-// leadsRun reports whether word i, which only glue separates from the run after it, says on which day that run is.
-func (l *line) leadsRun(w, m []string, i int, r *run, all *reading) bool {
+// leadsRun reports whether the unread word i, which stands shortly before the date phrases r, says on which day they
+// are, as "christmas" does in "christmas at 9". english holds the translated words, and merged all that was read.
+func (l *line) leadsRun(words, english []string, i int, r *run, merged *reading) bool {
 	before := ""
 	if i > 0 {
-		before = m[i-1]
+		before = english[i-1]
 	}
-	_, isOrdinal := ordinal(m[i])
-	_, isDay := dayNumber(w[i])
+	_, isOrdinal := parseOrdinal(english[i])
+	_, isDay := parseDayNumber(words[i])
 	switch {
-	case all.hasDay:
-		return all.weekday && isDay && i > 0 && articles[l.bare(l.rest[i-1])]
-	case isDay && i > 0 && articles[l.bare(l.rest[i-1])], months[m[i]] != 0 && (before == "in" || edges[before]):
+	case merged.hasDay:
+		return merged.weekdayOnly && isDay && i > 0 && articles[l.bareWord(l.searched[i-1])]
+	case isDay && i > 0 && articles[l.bareWord(l.searched[i-1])], months[english[i]] != 0 && (before == "in" || periodParts[before]):
 		return true
-	case all.freq != "":
-		open := all.by == "" && all.monthDays == nil && all.freq != "DAILY"
-		return open && (isOrdinal && all.freq != "WEEKLY" || edges[m[i]] || all.freq == "YEARLY" && (holidays[w[i]] || months[m[i]] != 0))
-	case m[i] != w[i] && m[i] != "day" && units[strings.TrimSuffix(m[i], "s")].freq != "", m[i] == "weekend", m[i] == "weekday":
+	case merged.freq != "":
+		open := merged.byParts == "" && merged.monthDays == nil && merged.freq != "DAILY"
+		return open && (isOrdinal && merged.freq != "WEEKLY" || periodParts[english[i]] || merged.freq == "YEARLY" && (holidays[words[i]] || months[english[i]] != 0))
+	case english[i] != words[i] && english[i] != "day" && repeatUnits[strings.TrimSuffix(english[i], "s")].freq != "", english[i] == "weekend", english[i] == "weekday":
 		return true
-	case m[i] == "next" && i > 0, holidays[w[i]]:
+	case english[i] == "next" && i > 0, holidays[words[i]]:
 		return true
 	}
-	return !nounMarks[before] && l.isShortDay(w, i, r)
+	return !nounMarks[before] && l.isShortDay(words, i, r)
 }
 
 // isShortDay reports whether word i is an abbreviated foreign weekday before the time in r. A name such as Sam is one only with a dot,
 // or before a time in a foreign form. With a capital letter it is a name before a preposition: "Sam à 10h".
-func (l *line) isShortDay(w []string, i int, r *run) bool {
-	short, _, list := strings.Cut(withoutAccents(w[i]), "/")
-	word := l.words[l.rest[i]]
-	clock := strings.ToLower(l.text[l.words[l.rest[r.from]].first:l.words[l.rest[r.to-1]].last])
+func (l *line) isShortDay(words []string, i int, r *run) bool {
+	short, _, isList := strings.Cut(withoutAccents(words[i]), "/")
+	word := l.words[l.searched[i]]
+	timeText := strings.ToLower(l.text[l.words[l.searched[r.from]].coreFrom:l.words[l.searched[r.to-1]].coreTo])
 	switch {
-	case areInitials(w[i]) && l.lang == &spanish:
+	case areInitials(words[i]) && l.lang == &spanish: // L-X-V
 		return true
-	case !shortDays[short] || strings.HasPrefix(clock, "at "):
+	case !shortDays[short] || strings.HasPrefix(timeText, "at "):
 		return false
-	case list || strings.HasPrefix(l.text[word.last:word.to], "."):
+	case isList || strings.HasPrefix(l.text[word.coreTo:word.to], "."): // "lun/mer" or "sam."
 		return true
-	case len(short) == 2:
-		return strings.HasSuffix(clock, "uhr")
-	case unicode.IsUpper(rune(l.text[word.first])) && !digit(clock) && (namesToo[short] || short == "mar"):
+	case len(short) == 2: // German, as in "Mo 9 Uhr"
+		return strings.HasSuffix(timeText, "uhr")
+	case unicode.IsUpper(rune(l.text[word.coreFrom])) && !startsWithDigit(timeText) && (namesToo[short] || short == "mar"):
 		return false
 	}
 	return !namesToo[short] ||
 		l.lang.ignoresAccents ||
-		strings.HasSuffix(strings.TrimRight(clock, "0123456789"), "h") ||
-		strings.HasPrefix(clock, "à")
+		strings.HasSuffix(strings.TrimRight(timeText, "0123456789"), "h") ||
+		strings.HasPrefix(timeText, "à")
 }
 
 // qualifier returns the index of the first word about the calendar, if the words after a run are only about the calendar: "of week 2",
 // "at the start". Any words may stand around the week in "in odd weeks". It returns -1 otherwise.
-func qualifier(m []string) int {
-	if i := slices.IndexFunc(m[:min(len(m), 4)], isWeek); i > 0 && (m[0] == "of" || m[0] == "in") {
+func qualifier(english []string) int {
+	if i := slices.IndexFunc(english[:min(len(english), 4)], isWeek); i > 0 && (english[0] == "of" || english[0] == "in") {
 		return i
 	}
 	first := -1
-	for i, word := range m {
-		_, isOrdinal := ordinal(word)
-		_, isNumber := count(word)
+	for i, word := range english {
+		_, isOrdinal := parseOrdinal(word)
+		_, isNumber := parseCount(word)
 		switch {
-		case isOrdinal, places[word] != 0, edges[word], holidays[word], months[word] != 0,
-			units[strings.TrimSuffix(word, "s")].freq != "", isWeekday(word),
-			isNumber && i > 0 && m[i-1] == "the":
+		case isOrdinal, positionWords[word] != 0, periodParts[word], holidays[word], months[word] != 0,
+			repeatUnits[strings.TrimSuffix(word, "s")].freq != "", isWeekday(word),
+			isNumber && i > 0 && english[i-1] == "the":
 			if first < 0 {
 				first = i
 			}
@@ -283,10 +287,10 @@ func unreadRemark(word string) string {
 }
 
 // keptRemark returns the remark for a line from which no date is taken, if it has a time or a repeat beside an unread day.
-func (l *line) keptRemark(w []string, runs []run) string {
-	timed := slices.DeleteFunc(slices.Clone(runs), func(r run) bool { return r.hasDay || !r.dated() || r.loose && r.from == 0 })
+func (l *line) keptRemark(words []string, runs []run) string {
+	timed := slices.DeleteFunc(slices.Clone(runs), func(r run) bool { return r.hasDay || !r.dated() || r.mayBeTitle && r.from == 0 })
 	if len(timed) == 0 {
 		return ""
 	}
-	return unreadRemark(l.unreadDay(w, timed, &timed[0].reading))
+	return unreadRemark(l.unreadDay(words, timed, &timed[0].reading))
 }

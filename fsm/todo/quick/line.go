@@ -13,25 +13,26 @@ import (
 
 // line is an input line, split into classified words.
 type line struct {
-	text  string
-	words []word
-	rest  []int // indexes of the words that are not tags, once for each English word of their cores
-	lang  *language
-	tags  []string
+	text     string
+	words    []word
+	searched []int // indexes of the words that are not tags, once for each English word of their cores
+	lang     *language
+	tags     []string
 
 	remind       string // the duration of the word that is marked as the reminder
 	remindsApart bool   // the reminder names the writer, or begins with a dash or a bracket
 }
 
-// word is text[from:to]. text[first:last] excludes the surrounding punctuation, and core is its normalised lower-case form.
+// word is text[from:to]. text[coreFrom:coreTo] excludes the surrounding punctuation.
+// core is its normalised lower-case form.
 type word struct {
-	from, first, last, to int
-	core                  string
-	literal               bool
-	attribute             string // as typed, if the word is one or begins one: due:friday
-	as                    Kind
-	phrase                int  // words with the same number are one part
-	stays                 bool // it is in the title too
+	from, coreFrom, coreTo, to int
+	core                       string
+	literal                    bool
+	attribute                  string // kind typed, if the word is one or begins one: due:friday
+	kind                       Kind
+	phrase                     int  // words with the same number are one part
+	staysInTitle               bool // it is in the title too
 }
 
 // The punctuation that a word may have around it.
@@ -42,8 +43,9 @@ const (
 
 func isBlank(c rune) bool { return unicode.IsSpace(c) || unicode.IsControl(c) }
 
-// split splits a line at spaces and control characters, and marks the literal words.
-func split(text string, literal []string, lang string) *line {
+// split splits a line into words at spaces and control characters. Words in quotes or in literals are marked as literal,
+// which keeps them in the title.
+func split(text string, literals []string, lang string) *line {
 	l := &line{text: text, lang: cmp.Or(languages[lang], &language{})}
 	for from := 0; from < len(text); {
 		size := strings.IndexFunc(text[from:], isBlank)
@@ -53,12 +55,12 @@ func split(text string, literal []string, lang string) *line {
 		if size > 0 && !l.addAttribute(from, from+size) {
 			l.addWord(from, from+size)
 		}
-		_, space := utf8.DecodeRuneInString(text[from+size:])
-		from += size + space
+		_, blankSize := utf8.DecodeRuneInString(text[from+size:])
+		from += size + blankSize
 	}
-	l.quoted()
-	for _, piece := range literal[:min(len(literal), todo.MaxEntryTags)] {
-		l.literally(piece)
+	l.markQuoted()
+	for _, piece := range literals[:min(len(literals), todo.MaxEntryTags)] {
+		l.markLiteral(piece)
 	}
 	for i := range l.words {
 		if l.words[i].literal {
@@ -73,48 +75,49 @@ func (l *line) prepare() {
 	l.markPrices()
 	l.translate()
 	for i, w := range l.words {
-		if w.as == Reminder {
+		if w.kind == Reminder {
 			continue
 		}
 		for range strings.SplitSeq(w.core, " ") {
-			l.rest = append(l.rest, i)
+			l.searched = append(l.searched, i)
 		}
 	}
 }
 
-// addWord appends the word text[from:to]. "@9am" is two words.
+// addWord appends the word l.text[from:to] and computes its core: the word in lower case, without the punctuation around
+// it and with typos corrected. "(Tomorow)" has the core "tomorrow". "@9am" becomes two words.
 func (l *line) addWord(from, to int) {
 	text := l.text[from:to]
-	if len(text) > 1 && text[0] == '@' && digit(text[1:]) {
+	if len(text) > 1 && text[0] == '@' && startsWithDigit(text[1:]) {
 		l.addWord(from, from+1)
 		from, text = from+1, text[1:]
 	}
 
-	w := word{from: from, to: to, first: from, last: to}
+	w := word{from: from, to: to, coreFrom: from, coreTo: to}
 	if !strings.ContainsFunc(text, func(r rune) bool { return unicode.IsLetter(r) || unicode.IsDigit(r) }) {
-		w.core = symbols[text]
+		w.core = symbols[text] // "@" means "at"; most symbols mean nothing
 		l.words = append(l.words, w)
 		return
 	}
 
 	if trimmed := strings.TrimLeft(text, opening); trimmed != text {
-		w.first = to - len(trimmed)
-		if text[w.first-from-1] == '\'' && len(trimmed) == 2 && digit(trimmed) { // '26
-			w.first--
+		w.coreFrom = to - len(trimmed)
+		if text[w.coreFrom-from-1] == '\'' && len(trimmed) == 2 && startsWithDigit(trimmed) { // '26
+			w.coreFrom--
 		}
 	}
 
-	w.last = from + len(strings.TrimRight(text, closing))
-	core := strings.ToLower(l.text[w.first:w.last])
-	if w.last < to && l.text[w.last] == '.' && (strings.HasSuffix(core, ".m") || dottedDay(core)) { // 5 p.m., 21.12.
-		w.last++
+	w.coreTo = from + len(strings.TrimRight(text, closing))
+	core := strings.ToLower(l.text[w.coreFrom:w.coreTo])
+	if w.coreTo < to && l.text[w.coreTo] == '.' && (strings.HasSuffix(core, ".m") || dottedDay(core)) { // 5 p.m., 21.12.
+		w.coreTo++
 		core += "."
-	} else if (core == "every" || core == "ev") && strings.HasPrefix(l.text[w.last:to], "!") {
-		w.last++
+	} else if (core == "every" || core == "ev") && strings.HasPrefix(l.text[w.coreTo:to], "!") {
+		w.coreTo++
 		core += "!"
 	}
 
-	w.core = spelled(strings.ReplaceAll(strings.Replace(core, ".m.", "m", 1), "’", "'"))
+	w.core = correctSpelling(strings.ReplaceAll(strings.Replace(core, ".m.", "m", 1), "’", "'"))
 	l.words = append(l.words, w)
 }
 
@@ -126,11 +129,11 @@ var longDateWords = []string{"tomorrow", "tuesday", "wednesday", "thursday", "sa
 // sundae, sundry.
 var shortWeekdays = []string{"monday", "friday", "sunday"}
 
-// unsure replaces a misspelling that is equally close to two words, such as tursday.
-const unsure = "\x01"
+// unclearCore replaces a misspelling that is equally close to two words, such as tursday.
+const unclearCore = "\x01"
 
-// spelled expands abbreviations and corrects misspelt day and month names. It returns other words unchanged.
-func spelled(word string) string {
+// correctSpelling expands abbreviations and corrects misspelt day and month names. It returns other words unchanged.
+func correctSpelling(word string) string {
 	if full := shortened[word]; full != "" {
 		return full
 	}
@@ -164,7 +167,7 @@ func mayBeLongDateWord(word string) bool {
 	return strings.Trim(word, "abcdefghijklmnopqrstuvwxyz") == ""
 }
 
-// closestLongDateWord returns the closest of longDateWords with the same first letter. It returns unsure if two are
+// closestLongDateWord returns the closest of longDateWords with the same first letter. It returns unclearCore if two are
 // equally close, and word if all are too far.
 func closestLongDateWord(word string) string {
 	const tooFar = 3 // wrong letters
@@ -179,7 +182,7 @@ func closestLongDateWord(word string) string {
 			best = right
 			least = distance
 		case distance == least && distance < tooFar:
-			best = unsure
+			best = unclearCore
 		}
 	}
 	return best
@@ -197,11 +200,11 @@ func isTypo(word, right string) bool {
 	}
 	a, b := word[i:], right[i:]
 	switch len(a) - len(b) {
-	case 0:
+	case 0: // transposed
 		return len(a) > 1 && a[0] == b[1] && a[1] == b[0] && a[2:] == b[2:]
-	case -1:
+	case -1: // missing
 		return a == b[1:]
-	case 1:
+	case 1: // doubled
 		return a[1:] == b && i > 0 && a[0] == word[i-1]
 	}
 	return false
@@ -213,35 +216,35 @@ var symbols = map[string]string{"&": "&", "+": "&", "@": "at", "-": "-", "–": 
 // dottedDay reports whether s has the form "21.12".
 func dottedDay(s string) bool {
 	day, month, ok := strings.Cut(s, ".")
-	return ok && len(day) <= 2 && len(month) <= 2 && digit(day) && digit(month)
+	return ok && len(day) <= 2 && len(month) <= 2 && startsWithDigit(day) && startsWithDigit(month)
 }
 
-func digit(s string) bool { return s != "" && s[0] >= '0' && s[0] <= '9' }
+func startsWithDigit(s string) bool { return s != "" && s[0] >= '0' && s[0] <= '9' }
 
-// quoted marks the words between double quotes as literal.
-func (l *line) quoted() {
-	open := -1
+// markQuoted marks the words between double quotes as literal.
+func (l *line) markQuoted() {
+	quoteStart := -1
 	for i, w := range l.words {
 		text := l.text[w.from:w.to]
-		if open < 0 && (strings.HasPrefix(text, `"`) || strings.HasPrefix(text, "“") || strings.HasPrefix(text, "„")) {
-			open = i
+		if quoteStart < 0 && (strings.HasPrefix(text, `"`) || strings.HasPrefix(text, "“") || strings.HasPrefix(text, "„")) {
+			quoteStart = i
 		}
 		text = strings.TrimRight(text, ",;.")
-		if open >= 0 &&
+		if quoteStart >= 0 &&
 			(strings.HasSuffix(text, `"`) ||
 				strings.HasSuffix(text, "”") ||
 				len(text) > len("“") && strings.HasSuffix(text, "“")) &&
-			(open < i || len(text) > 1) {
-			for ; open <= i; open++ {
-				l.words[open].literal = true
+			(quoteStart < i || len(text) > 1) {
+			for ; quoteStart <= i; quoteStart++ {
+				l.words[quoteStart].literal = true
 			}
-			open = -1
+			quoteStart = -1
 		}
 	}
 }
 
-// literally marks the words that overlap an occurrence of piece as literal.
-func (l *line) literally(piece string) {
+// markLiteral marks the words that overlap an occurrence of piece as literal.
+func (l *line) markLiteral(piece string) {
 	piece = strings.TrimSpace(piece)
 	for from := 0; piece != ""; {
 		i := strings.Index(l.text[from:], piece)
@@ -260,42 +263,44 @@ func (l *line) literally(piece string) {
 
 // cores returns the normalised words, excluding tags, in which to search for phrases.
 func (l *line) cores() []string {
-	out := make([]string, 0, len(l.rest))
-	for len(out) < len(l.rest) {
-		out = slices.AppendSeq(out, strings.SplitSeq(l.words[l.rest[len(out)]].core, " "))
+	out := make([]string, 0, len(l.searched))
+	for len(out) < len(l.searched) {
+		out = slices.AppendSeq(out, strings.SplitSeq(l.words[l.searched[len(out)]].core, " "))
 	}
 	return out
 }
 
-// takeTags extracts #tags anywhere, and @tags and +tags if only phrases and attributes follow them.
-func (l *line) takeTags(o Options) {
+// takeTags collects the line's tags, and removes them from the words that are searched for dates. A #tag counts anywhere.
+// An @tag or a +tag counts only if nothing but date phrases, priorities and attributes follows it.
+func (l *line) takeTags(opts Options) {
 	for i := range l.words {
-		if l.text[l.words[i].from] == '#' && (i == 0 || !counts[l.words[i-1].core]) {
+		// "issue #a12" is a number, not a tag.
+		if l.text[l.words[i].from] == '#' && (i == 0 || !numberLabels[l.words[i-1].core]) {
 			l.takeTag(i)
 		}
 	}
-	l.rest = slices.DeleteFunc(l.rest, func(i int) bool { return l.words[i].as == Tag })
+	l.searched = slices.DeleteFunc(l.searched, func(i int) bool { return l.words[i].kind == Tag })
 
-	for n := len(l.rest) - 1; n >= max(0, len(l.rest)-maxTail); n-- {
-		i := l.rest[n]
+	for n := len(l.searched) - 1; n >= max(0, len(l.searched)-maxTail); n-- {
+		i := l.searched[n]
 		if c := l.text[l.words[i].from]; c != '@' && c != '+' || l.words[i].core == "at" {
 			continue
 		}
 
-		var behind []string
+		var following []string
 		for j, core := range l.cores()[n+1:] {
-			if core != aside || l.words[l.rest[n+1+j]].attribute == "" {
-				behind = append(behind, core)
+			if core != asideCore || l.words[l.searched[n+1+j]].attribute == "" {
+				following = append(following, core)
 			}
 		}
-		if len(behind) > 0 {
-			if _, read := (reading{in: &o}).longest(behind); read < len(behind) {
+		if len(following) > 0 {
+			if _, phraseLen := (reading{opts: &opts}).readLongest(following); phraseLen < len(following) {
 				return
 			}
 		}
 
 		if l.takeTag(i) {
-			l.rest = slices.Delete(l.rest, n, n+1)
+			l.searched = slices.Delete(l.searched, n, n+1)
 		}
 	}
 }
@@ -303,6 +308,8 @@ func (l *line) takeTags(o Options) {
 // maxTail is how many of the last words are searched for @tags.
 const maxTail = 24
 
+// takeTag records word i, such as "#home", as a tag. It reports false if the word is literal, is no valid tag, or would
+// exceed the limit of tags.
 func (l *line) takeTag(i int) bool {
 	w := &l.words[i]
 	text := strings.TrimRight(l.text[w.from:w.to], ",;.!?:")
@@ -313,7 +320,7 @@ func (l *line) takeTag(i int) bool {
 	if !isTag(tag) || len(l.tags) == todo.MaxEntryTags && !slices.Contains(l.tags, tag) {
 		return false
 	}
-	w.as, w.phrase, w.first, w.last = Tag, -1-i, w.from, w.from+len(text)
+	w.kind, w.phrase, w.coreFrom, w.coreTo = Tag, -1-i, w.from, w.from+len(text)
 	if !slices.Contains(l.tags, tag) {
 		l.tags = append(l.tags, tag)
 		slices.Sort(l.tags)
@@ -324,63 +331,64 @@ func (l *line) takeTag(i int) bool {
 // isTag reports whether the word after #, @ or + is a tag. A tag has a letter, and is neither a number like 4B nor a
 // colour like ff8800.
 func isTag(s string) bool {
-	odd := func(r rune) bool {
+	isForbidden := func(r rune) bool {
 		return !unicode.IsLetter(r) && !unicode.IsMark(r) && !unicode.IsDigit(r) && !strings.ContainsRune("-_/.:", r)
 	}
-	behind := strings.TrimLeft(s, "0123456789")
+	afterDigits := strings.TrimLeft(s, "0123456789")
 	hex := strings.Trim(s, "0123456789abcdefABCDEF") == "" && (len(s) == 3 || len(s) == 6 || len(s) == 8)
 	switch {
-	case !utf8.ValidString(s) || utf8.RuneCountInString(s) > todo.MaxTag || strings.ContainsFunc(s, odd):
+	case !utf8.ValidString(s) || utf8.RuneCountInString(s) > todo.MaxTag || strings.ContainsFunc(s, isForbidden):
 		return false
-	case !strings.ContainsFunc(s, unicode.IsLetter), len(behind) < len(s) && len(behind) <= 1:
+	case !strings.ContainsFunc(s, unicode.IsLetter), len(afterDigits) < len(s) && len(afterDigits) <= 1:
 		return false
 	}
 	return !hex || !strings.ContainsAny(s, "0123456789") && strings.Trim(s, s[:1]) != ""
 }
 
-// take labels the words of each recognised phrase with its kind.
-func (l *line) take(marks []mark) {
+// labelPhrases labels the words of each recognised phrase with its kind.
+func (l *line) labelPhrases(marks []mark) {
 	for n, m := range marks {
 		for i := range m.words {
-			w := &l.words[l.rest[len(l.rest)-int(m.left)+int(i)]]
-			w.as, w.phrase, w.stays = kinds[m.kind].Kind, n+1, m.stays
+			w := &l.words[l.searched[len(l.searched)-int(m.fromEnd)+int(i)]]
+			w.kind, w.phrase, w.staysInTitle = kinds[m.kind].Kind, n+1, m.stays
 		}
 	}
 }
 
-// title returns the line without its recognised phrases and tags. If there are none, it returns the line as typed.
+// title returns the line without its recognised phrases and tags, and mends the punctuation around the gaps. "Call Bob
+// (tomorrow)" gives "Call Bob". If nothing was recognised, it returns the line as typed.
 func (l *line) title() string {
-	if !slices.ContainsFunc(l.words, func(w word) bool { return w.as != Plain }) {
+	if !slices.ContainsFunc(l.words, func(w word) bool { return w.kind != Plain }) {
 		return clean(l.text)
 	}
 
 	var out []string
-	bracket, comma := "", false
+	pendingBracket, pendingComma := "", false
 	for i, w := range l.words {
 		text := l.text[w.from:w.to]
 		last := len(out) - 1
-		if w.as == Plain || w.stays {
-			if w.core == "-" && (last < 0 || i+1 < len(l.words) && l.words[i+1].gone()) {
+		if w.kind == Plain || w.staysInTitle {
+			if w.core == "-" && (last < 0 || i+1 < len(l.words) && l.words[i+1].leavesTitle()) {
 				continue
 			}
-			if last >= 0 && !l.words[i-1].gone() && !strings.ContainsFunc(l.text[l.words[i-1].to:w.from], isBlank) {
+			if last >= 0 && !l.words[i-1].leavesTitle() && !strings.ContainsFunc(l.text[l.words[i-1].to:w.from], isBlank) {
 				out[last] += l.text[l.words[i-1].to:w.to] // split has cut this word in two
 				continue
 			}
-			if comma && last >= 0 && bracket == "" {
+			if pendingComma && last >= 0 && pendingBracket == "" {
 				out[last] += ","
 			}
-			out = append(out, bracket+text)
-			bracket, comma = "", false
+			out = append(out, pendingBracket+text)
+			pendingBracket, pendingComma = "", false
 			continue
 		}
 
-		if open := strings.Trim(l.text[w.from:w.first], `"'~`); open != "" {
-			bracket = open
+		if open := strings.Trim(l.text[w.from:w.coreFrom], `"'~`); open != "" {
+			pendingBracket = open
 		}
-		behind := l.text[w.last:w.to]
-		comma = strings.Contains(behind, ",")
-		closed := strings.ContainsAny(behind, ")]}")
+		trailing := l.text[w.coreTo:w.to]
+		pendingComma = strings.Contains(trailing, ",")
+		closed := strings.ContainsAny(trailing, ")]}")
 		if last < 0 {
 			continue
 		}
@@ -389,12 +397,12 @@ func (l *line) title() string {
 			out[last] = strings.TrimRight(out[last], ",;:")
 		}
 		switch {
-		case closed && bracket != "":
-			bracket = ""
+		case closed && pendingBracket != "":
+			pendingBracket = ""
 		case closed:
-			out[last] += behind
+			out[last] += trailing
 		default:
-			if mark := strings.Trim(behind, `,;.'"`); !strings.HasSuffix(out[last], mark) {
+			if mark := strings.Trim(trailing, `,;.'"`); !strings.HasSuffix(out[last], mark) {
 				out[last] += mark
 			}
 		}
@@ -403,29 +411,29 @@ func (l *line) title() string {
 	return clean(strings.TrimSpace(strings.Join(out, " ")))
 }
 
-// gone reports whether a word is not in the title.
-func (w *word) gone() bool { return w.as != Plain && !w.stays }
+// leavesTitle reports whether a word is not in the title.
+func (w *word) leavesTitle() bool { return w.kind != Plain && !w.staysInTitle }
 
 // parts splits the line into recognised phrases and the plain text between them.
 func (l *line) parts() []Part {
 	var parts []Part
-	done := 0
+	offset := 0
 	for i := 0; i < len(l.words); i++ {
 		w := l.words[i]
-		if w.as == Plain {
+		if w.kind == Plain {
 			continue
 		}
 		for i+1 < len(l.words) && l.words[i+1].phrase == w.phrase {
 			i++
 		}
-		if w.first > done {
-			parts = append(parts, Part{Text: l.text[done:w.first]})
+		if w.coreFrom > offset {
+			parts = append(parts, Part{Text: l.text[offset:w.coreFrom]})
 		}
-		done = l.words[i].last
-		parts = append(parts, Part{Text: l.text[w.first:done], As: w.as})
+		offset = l.words[i].coreTo
+		parts = append(parts, Part{Text: l.text[w.coreFrom:offset], As: w.kind})
 	}
-	if done < len(l.text) {
-		parts = append(parts, Part{Text: l.text[done:]})
+	if offset < len(l.text) {
+		parts = append(parts, Part{Text: l.text[offset:]})
 	}
 	return parts
 }

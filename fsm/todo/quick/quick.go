@@ -86,16 +86,16 @@ const (
 
 // Parse parses the first line of text as a to-do and treats the other lines as notes. It never fails. Unrecognised text
 // stays in the title. An overlong title is truncated and copied in full to the notes.
-func Parse(text string, o Options) Result {
-	blank := len(text) - len(strings.TrimLeftFunc(text, isBlank))
-	start := strings.LastIndexByte(text[:blank], '\n') + 1
+func Parse(text string, opts Options) Result {
+	leadingBlanks := len(text) - len(strings.TrimLeftFunc(text, isBlank))
+	start := strings.LastIndexByte(text[:leadingBlanks], '\n') + 1 // skips empty lines
 	line, notes, _ := strings.Cut(text[start:], "\n")
 	res := asTyped(line)
 	if len(line) <= maxLine {
-		res = parseLine(line, o)
+		res = parseLine(line, opts)
 	}
 	res.Notes = strings.TrimSpace(notes)
-	if start > 0 {
+	if start > 0 { // the parts must add up to the whole text
 		res.Parts = slices.Insert(res.Parts, 0, Part{Text: text[:start]})
 	}
 	if rest := text[start+len(line):]; rest != "" {
@@ -119,36 +119,38 @@ func clean(text string) string {
 	return strings.Join(strings.FieldsFunc(text, isBlank), " ")
 }
 
-func parseLine(line string, o Options) Result {
-	l := split(line, o.Literal, o.Lang)
+// parseLine parses one line. A closing reminder such as "remind me a day before" counts only if it stands apart from the
+// title, and the to-do has a date and a title. Otherwise the line is parsed again with those words as ordinary text.
+func parseLine(line string, opts Options) Result {
+	l := split(line, opts.Literal, opts.Lang)
 	l.markReminder()
-	res := l.parse(o)
+	res := l.parse(opts)
 	if l.remind == "" {
 		return res
 	}
-	apart := l.reminderStandsApart()
-	if apart && cmp.Or(res.Date, o.Date) != "" && l.title() != "" {
+	apartFromTitle := l.reminderStandsApart()
+	if apartFromTitle && cmp.Or(res.Date, opts.Date) != "" && l.title() != "" {
 		res.Remind = l.remind
 		return res
 	}
 
-	res = split(line, o.Literal, o.Lang).parse(o)
-	if apart && res.Date == "" && res.Remarks == nil {
+	res = split(line, opts.Literal, opts.Lang).parse(opts)
+	if apartFromTitle && res.Date == "" && res.Remarks == nil {
 		res.Remarks = []string{l.undatedRemark()}
 	}
 	return res
 }
 
-// parse reads all of a line but its reminder.
-func (l *line) parse(o Options) Result {
+// parse extracts the title, tags, date, time, repeat and priority of a line. It leaves the reminder to its caller.
+func (l *line) parse(opts Options) Result {
 	l.prepare()
-	l.takeTags(o)
-	found, remark := l.choose(l.find(o))
+	l.takeTags(opts)
+	found, remark := l.mergeRuns(l.findRuns(opts))
 	res, ok := found.resolve()
-	if !ok {
+	if !ok { // the phrases contradict each other, so they stay in the title
 		found, res = reading{}, Result{}
 	}
-	l.take(found.marks[:found.phrases])
+	l.labelPhrases(found.marks[:found.phrases])
 	if remark != "" {
 		res.Remarks = []string{remark}
 	}
@@ -194,18 +196,18 @@ func ParseTime(text string, o Options) (clock string, ok bool) {
 	return res.Time, ok
 }
 
-// ParseRepeat parses a standalone repeat: "every 2 weeks". from is "done" for "every! 2 weeks", which counts from
-// completion, and otherwise "".
-func ParseRepeat(text string, o Options) (rule, from string, ok bool) {
-	r, ok := parsePhrases(text, o)
+// ParseRepeat parses a standalone repeat into an RRULE: "every 2 weeks" gives FREQ=WEEKLY;INTERVAL=2. from is "done" for
+// "every! 2 weeks", which counts from completion, and otherwise "".
+func ParseRepeat(text string, opts Options) (rule, from string, ok bool) {
+	r, ok := parsePhrases(text, opts)
 	if !ok || r.hasDay || r.hasClock || r.freq == "" {
 		return "", "", false
 	}
-	if start, err := time.Parse(time.DateOnly, o.Date); err == nil {
-		r.endAfter(start)
+	if start, err := time.Parse(time.DateOnly, opts.Date); err == nil {
+		r.endAfter(start) // chooses the year of an end such as "until 31 Jan"
 	}
-	rule, ok = r.rule(o.Date)
-	if r.done {
+	rule, ok = r.rule(opts.Date)
+	if r.fromCompletion {
 		from = "done"
 	}
 	return rule, from, ok
@@ -218,9 +220,9 @@ func parsePhrases(text string, o Options) (reading, bool) {
 	}
 	l := split(text, nil, o.Lang)
 	l.prepare()
-	w := l.cores()
-	r, n := reading{in: &o, alone: true}.longest(w)
-	return r, n > 0 && n == len(w) && r.unclear == "" && r.priority == 0
+	words := l.cores()
+	r, n := reading{opts: &o, standalone: true}.readLongest(words)
+	return r, n > 0 && n == len(words) && r.ambiguity == "" && r.priority == 0
 }
 
 // set builds a set from space-separated words.
@@ -232,21 +234,22 @@ func set(words string) map[string]bool {
 	return m
 }
 
-// at returns w[i], or "" if i is past the end.
-func at(w []string, i int) string {
-	if i < len(w) {
-		return w[i]
+// wordAt returns words[i], or "" if i is past the end.
+func wordAt(words []string, i int) string {
+	if i < len(words) {
+		return words[i]
 	}
 	return ""
 }
 
-// begins returns the word count of the first of texts that is a prefix of w, or 0 if none is.
-func begins(w []string, texts ...string) int {
+// prefixLen returns the word count of the first of texts with which words begins, or 0 if there is none.
+// For the words of "due on friday" and the text "due on" it returns 2.
+func prefixLen(words []string, texts ...string) int {
 next:
 	for _, text := range texts {
 		n := 0
 		for word := ""; text != ""; n++ {
-			if word, text, _ = strings.Cut(text, " "); at(w, n) != word {
+			if word, text, _ = strings.Cut(text, " "); wordAt(words, n) != word {
 				continue next
 			}
 		}

@@ -68,7 +68,7 @@ func TestPhrases(t *testing.T) {
 			}
 		}
 		fresh.WriteString("\t" + got + "\n")
-		if want := strings.TrimPrefix(at(lines, i+1), "\t"); got != want && os.Getenv("QUICK") != "update" {
+		if want := strings.TrimPrefix(wordAt(lines, i+1), "\t"); got != want && os.Getenv("QUICK") != "update" {
 			t.Errorf("%s\n got %s\nwant %s", line, got, want)
 		}
 	}

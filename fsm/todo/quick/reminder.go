@@ -45,18 +45,19 @@ const (
 	maxReminderDays = 3660
 )
 
-// markReminder joins the words of a closing reminder into one, and stores its duration. Only tags and a priority may follow it.
+// markReminder finds a closing reminder such as "remind me a day before", joins its words into one, and stores its
+// duration in l.remind. Only tags and a priority may follow the reminder.
 func (l *line) markReminder() {
 	end := len(l.words)
-	for end > 0 && isTagOrPriority(l.bare(end-1)) {
+	for end > 0 && isTagOrPriority(l.bareWord(end-1)) {
 		end--
 	}
-	var tail []string
-	for i := end - 1; i > 0 && len(tail) < maxReminderWords && l.bare(i) != ""; i-- {
-		tail = slices.Insert(tail, 0, strings.ReplaceAll(l.bare(i), "’", "'"))
+	var tail []string // the last words, but never the first of the line or a literal one
+	for i := end - 1; i > 0 && len(tail) < maxReminderWords && l.bareWord(i) != ""; i-- {
+		tail = slices.Insert(tail, 0, strings.ReplaceAll(l.bareWord(i), "’", "'"))
 	}
 
-	for i := range tail {
+	for i := range tail { // the longest candidate first
 		text := strings.Join(tail[i:], " ")
 		if l.lang.ignoresAccents {
 			text = withoutAccentsInWords(tail[i:])
@@ -66,13 +67,13 @@ func (l *line) markReminder() {
 			continue
 		}
 		start := end - len(tail) + i
-		if start > 1 && l.words[start-1].core == "-" {
+		if start > 1 && l.words[start-1].core == "-" { // a dash before the reminder belongs to it
 			start--
 		}
 		first, last := l.words[start], l.words[end-1]
-		joined := word{from: first.from, first: first.first, last: last.last, to: last.to, as: Reminder, phrase: -1 - len(l.words)}
+		joined := word{from: first.from, coreFrom: first.coreFrom, coreTo: last.coreTo, to: last.to, kind: Reminder, phrase: -1 - len(l.words)}
 		l.words = slices.Replace(l.words, start, end, joined)
-		l.remindsApart = namesWriter(text) || first.core == "-" || first.from < first.first
+		l.remindsApart = namesWriter(text) || first.core == "-" || first.from < first.coreFrom
 		return
 	}
 }
@@ -103,7 +104,7 @@ func (r *reminderWords) read(text string, g *language) string {
 	}
 	words := spanWord.FindAllString(cmp.Or(groups[1:]...), -1)
 	for i, word := range words {
-		words[i] = g.word(word, false)
+		words[i] = g.translateWord(word, false)
 	}
 	return durationBefore(words)
 }
@@ -111,27 +112,28 @@ func (r *reminderWords) read(text string, g *language) string {
 // shortUnits are the units that only a reminder has.
 var shortUnits = dictionary(`m=minute, d|j=day, w=week`)
 
-// durationBefore converts a span such as "a week" or "1 h 30" to a duration of RFC 5545. It returns "" for other words.
-func durationBefore(w []string) string {
-	n, words := amount(w)
-	unit := at(w, words)
-	span, known := spans[cmp.Or(shortUnits[unit], strings.TrimSuffix(unit, "s"))]
-	if words == 0 || !known {
+// durationBefore converts a span to a negative duration of RFC 5545: "a week" gives -P1W, and "1 h 30" gives -PT1H30M.
+// It returns "" for other words.
+func durationBefore(words []string) string {
+	n, amountLen := readAmount(words)
+	unit := wordAt(words, amountLen)
+	span, known := spanUnits[cmp.Or(shortUnits[unit], strings.TrimSuffix(unit, "s"))]
+	if amountLen == 0 || !known {
 		return ""
 	}
 
-	rest := w[words+1:]
+	rest := words[amountLen+1:]
 	if span.minutes == 0 && len(rest) == 0 {
 		return daysBefore(n * (span.days + span.months%12*daysOfAMonth + span.months/12*365))
 	}
-	if len(rest) == 1 {
+	if len(rest) == 1 { // the 30 of "1 h 30"
 		rest = []string{rest[0], "minutes"}
 	}
-	more, read := minutes(rest)
-	if span.minutes == 0 || read < len(rest) {
+	extraMinutes, minutesLen := readMinutes(rest)
+	if span.minutes == 0 || minutesLen < len(rest) {
 		return ""
 	}
-	return minutesBefore(n*span.minutes + more)
+	return minutesBefore(n*span.minutes + extraMinutes)
 }
 
 func daysBefore(n int) string {
@@ -160,18 +162,18 @@ func minutesBefore(n int) string {
 
 // reminderAt returns the index of the reminder among the words.
 func (l *line) reminderAt() int {
-	return slices.IndexFunc(l.words, func(w word) bool { return w.as == Reminder })
+	return slices.IndexFunc(l.words, func(w word) bool { return w.kind == Reminder })
 }
 
 // reminderStandsApart reports whether the reminder cannot be the end of the title. It names the writer, or follows a phrase or
 // punctuation.
 func (l *line) reminderStandsApart() bool {
 	before := l.words[l.reminderAt()-1]
-	return l.remindsApart || before.as != Plain || before.last < before.to
+	return l.remindsApart || before.kind != Plain || before.coreTo < before.to
 }
 
 // undatedRemark returns the remark for a reminder in a line without a date.
 func (l *line) undatedRemark() string {
 	w := l.words[l.reminderAt()]
-	return fmt.Sprintf("%q stays in the title: a reminder needs a date", l.text[w.first:w.last])
+	return fmt.Sprintf("%q stays in the title: a reminder needs a date", l.text[w.coreFrom:w.coreTo])
 }

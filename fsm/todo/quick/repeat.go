@@ -8,8 +8,8 @@ import (
 	"time"
 )
 
-// units are the units that can follow "every", and their adverbs.
-var units = map[string]struct {
+// repeatUnits are the units that can follow "every", and their adverbs.
+var repeatUnits = map[string]struct {
 	freq     string
 	interval int
 }{
@@ -20,106 +20,109 @@ var units = map[string]struct {
 	"monthly": {"MONTHLY", 1}, "quarterly": {"MONTHLY", 3}, "yearly": {"YEARLY", 1}, "annually": {"YEARLY", 1},
 }
 
-var places = map[string]int{"first": 1, "second": 2, "third": 3, "fourth": 4, "fifth": 5, "last": -1,
+var positionWords = map[string]int{"first": 1, "second": 2, "third": 3, "fourth": 4, "fifth": 5, "last": -1,
 	"1st": 1, "2nd": 2, "3rd": 3, "4th": 4, "5th": 5,
 	"2nd-last": -2, "3rd-last": -3, "4th-last": -4}
 
-// readRepeat reads a repeat phrase.
-func (r *reading) readRepeat(w []string) int {
+// readRepeat reads a repeat into r, such as "weekly", "every 2 days" or "mondays". It returns the number of words read,
+// 0 for none.
+func (r *reading) readRepeat(words []string) int {
 	if r.freq != "" {
 		return 0
 	}
-	r.interval, r.sure = 1, r.sure+2
+	r.interval, r.confidence = 1, r.confidence+2
 
-	if u, ok := units[w[0]]; ok && strings.HasSuffix(w[0], "ly") {
-		r.freq, r.interval, r.loose = u.freq, u.interval, true
-		return 1 + r.readOn(w[1:])
+	if unit, ok := repeatUnits[words[0]]; ok && strings.HasSuffix(words[0], "ly") {
+		r.freq, r.interval, r.mayBeTitle = unit.freq, unit.interval, true
+		return 1 + r.readOn(words[1:])
 	}
 
-	if n := tooOften(w); n > 0 {
-		r.freq = "DAILY"
-		r.unclear = fmt.Sprintf("%q is no repeat that a to-do can have: it needs days, such as \"every day\" or \"every 1st and 15th\"",
-			strings.Join(w[:n], " "))
+	if n := tooOften(words); n > 0 {
+		r.freq = "DAILY" // a placeholder, since an ambiguous reading is never used
+		r.ambiguity = fmt.Sprintf("%q is no repeat that a to-do can have: it needs days, such as \"every day\" or \"every 1st and 15th\"",
+			strings.Join(words[:n], " "))
 		return n
 	}
 
-	if n := begins(w, "at the end of every month", "at the end of each month",
+	if n := prefixLen(words, "at the end of every month", "at the end of each month",
 		"end of every month", "end of each month", "every end of month"); n > 0 {
 		r.freq, r.monthDays = "MONTHLY", []int{-1}
 		return n
 	}
 
-	every := begins(w, "every alternate", "alternate")
-	if every > 0 && every < len(w) {
-		w = append([]string{"other"}, w[every:]...)
-		if n := r.everyWeekday(w); n > 0 {
-			return every + n - 1
+	everyLen := prefixLen(words, "every alternate", "alternate")
+	if everyLen > 0 && everyLen < len(words) {
+		words = append([]string{"other"}, words[everyLen:]...)
+		if n := r.everyWeekday(words); n > 0 {
+			return everyLen + n - 1 // "other" was not typed
 		}
 		return 0
 	}
 
-	every = begins(w, "once every", "once a", "on every", "every", "every!", "ev", "ev!", "each", "once per")
-	if every == 0 {
-		return r.withoutEvery(w)
+	everyLen = prefixLen(words, "once every", "once a", "on every", "every", "every!", "ev", "ev!", "each", "once per")
+	if everyLen == 0 {
+		return r.withoutEvery(words)
 	}
-	if every == len(w) {
+	if everyLen == len(words) {
 		return 0
 	}
 
-	r.done = strings.HasSuffix(w[0], "!")
+	r.fromCompletion = strings.HasSuffix(words[0], "!") // every!
 	for _, form := range []func(*reading, []string) int{
 		(*reading).everyUnit, (*reading).everyWeekday, (*reading).everyPlace, (*reading).everyDate, (*reading).everyMonth,
 	} {
-		next := *r
-		if n := form(&next, w[every:]); n > 0 && next.freq != "" {
-			*r = next
-			return every + n
+		trial := *r // a form that fails may have changed it
+		if n := form(&trial, words[everyLen:]); n > 0 && trial.freq != "" {
+			*r = trial
+			return everyLen + n
 		}
 	}
 	return 0
 }
 
-// tooOften reads unsupported repeats, which name no days: "twice a month", "3 times a week", "every 4 hours", "biweekly".
-func tooOften(w []string) int {
-	if n := begins(w, "biweekly", "bi-weekly", "bimonthly", "bi-monthly", "hourly"); n > 0 {
+// tooOften recognises the unsupported repeats, which name no days: "twice a month", "3 times a week", "every 4 hours",
+// "biweekly". It returns their number of words, 0 for none.
+func tooOften(words []string) int {
+	if n := prefixLen(words, "biweekly", "bi-weekly", "bimonthly", "bi-monthly", "hourly"); n > 0 {
 		return n
 	}
-	n := begins(w, "twice", "thrice", "several times", "a few times")
-	if _, ok := count(w[0]); ok && begins(w[1:], "times", "x") > 0 {
+	n := prefixLen(words, "twice", "thrice", "several times", "a few times")
+	if _, ok := parseCount(words[0]); ok && prefixLen(words[1:], "times", "x") > 0 {
 		n = 2
 	}
-	if _, ok := units[at(w, n+1)]; ok && n > 0 && begins(w[n:], "a", "per") > 0 {
+	if _, ok := repeatUnits[wordAt(words, n+1)]; ok && n > 0 && prefixLen(words[n:], "a", "per") > 0 {
 		return n + 2
 	}
-	if n = begins(w, "every", "each"); n == 0 {
+	if n = prefixLen(words, "every", "each"); n == 0 {
 		return 0
 	}
-	n += begins(w[n:], "few", "couple of", "half")
-	if _, ok := count(at(w, n)); ok {
+	n += prefixLen(words[n:], "few", "couple of", "half")
+	if _, ok := parseCount(wordAt(words, n)); ok {
 		n++
 	}
-	if unit, ok := spans[strings.TrimSuffix(at(w, n), "s")]; ok && (unit.minutes > 0 || n > 1 && !digit(w[n-1]) && small[w[n-1]] == 0) {
+	if unit, ok := spanUnits[strings.TrimSuffix(wordAt(words, n), "s")]; ok && (unit.minutes > 0 || n > 1 && !startsWithDigit(words[n-1]) && smallNumbers[words[n-1]] == 0) {
 		return n + 1
 	}
 	return 0
 }
 
-// everyUnit reads "day", "2 weeks", "other month", "2nd week" and the days that follow.
-func (r *reading) everyUnit(w []string) int {
+// everyUnit reads what follows "every" into r: "day", "2 weeks", "other month" or "2nd week", with any days such as
+// "on friday". It returns the number of words read, 0 for none.
+func (r *reading) everyUnit(words []string) int {
 	n, interval := 0, 1
-	if c, ok := r.everyCount(w[0]); ok {
+	if c, ok := r.everyCount(words[0]); ok {
 		n, interval = 1, c
 	}
-	u, ok := units[strings.TrimSuffix(at(w, n), "s")]
-	if part := at(w, n); n == 0 && (part == "morning" || part == "evening" || part == "afternoon" || part == "night") {
-		r.freq, r.part = "DAILY", part
+	unit, ok := repeatUnits[strings.TrimSuffix(wordAt(words, n), "s")]
+	if part := wordAt(words, n); n == 0 && (part == "morning" || part == "evening" || part == "afternoon" || part == "night") {
+		r.freq, r.dayPart = "DAILY", part
 		return 1
 	}
-	if !ok || interval == 0 || strings.HasSuffix(at(w, n), "ly") {
+	if !ok || interval == 0 || strings.HasSuffix(wordAt(words, n), "ly") {
 		return 0
 	}
-	r.freq, r.interval = u.freq, u.interval*interval
-	return n + 1 + r.readOn(w[n+1:])
+	r.freq, r.interval = unit.freq, unit.interval*interval
+	return n + 1 + r.readOn(words[n+1:])
 }
 
 // everyCount reads an interval: other, 2, two, 2nd, second.
@@ -127,13 +130,13 @@ func (r *reading) everyCount(s string) (int, bool) {
 	if s == "other" {
 		return 2, true
 	}
-	if n, ok := count(s); ok {
+	if n, ok := parseCount(s); ok {
 		return n, true
 	}
-	if n, ok := ordinal(s); ok && n > 1 {
+	if n, ok := parseOrdinal(s); ok && n > 1 {
 		return n, true
 	}
-	n := places[s]
+	n := positionWords[s]
 	return n, n > 1
 }
 
@@ -141,143 +144,148 @@ func (r *reading) everyCount(s string) (int, bool) {
 var monthEnds = []string{"at the end of the month", "at end of month", "the end of the month",
 	"end of the month", "end of month", "at month end", "at month-end", "month end", "month-end"}
 
-// readOn reads the days after a unit: "on mon and wed", "on the 15th", "on the last friday".
-func (r *reading) readOn(w []string) int {
-	on := begins(w, "on")
+// readOn reads the days after the unit of a repeat into r: "on mon and wed", "on the 15th", "on the last friday".
+// It returns the number of words read, 0 for none.
+func (r *reading) readOn(words []string) int {
+	onLen := prefixLen(words, "on")
 	if r.freq == "MONTHLY" {
-		if n := begins(w[on:], monthEnds...); n > 0 {
+		if n := prefixLen(words[onLen:], monthEnds...); n > 0 {
 			r.monthDays = []int{-1}
-			return on + n
+			return onLen + n
 		}
-		if _, _, n, _ := monthDay(append(w[min(1, len(w)):len(w):len(w)], "")); n > 0 && (on > 0 || w[0] == "bis") {
+		if _, _, n, _ := monthDay(append(words[min(1, len(words)):len(words):len(words)], "")); n > 0 && (onLen > 0 || words[0] == "bis") {
 			return 0 // the first or the last date
 		}
 		// "monatlich bis zum 3." names the day, not the end.
-		if _, ok := ordinal(at(w, 1)); ok && w[0] == "bis" || begins(w, "by the last") > 0 {
-			on = 1
+		if _, ok := parseOrdinal(wordAt(words, 1)); ok && words[0] == "bis" || prefixLen(words, "by the last") > 0 {
+			onLen = 1
 		}
 	}
 
-	if on == len(w) {
+	if onLen == len(words) {
 		return 0
 	}
 
-	next := *r
+	trial := *r
 	n := 0
 	switch r.freq {
 	case "WEEKLY":
-		n = next.onWeekdays(w[on:])
+		n = trial.onWeekdays(words[onLen:])
 	case "MONTHLY":
-		if n = next.onExactDays(w[on:]); n == 0 {
-			n = next.onPlaces(w[on:])
+		if n = trial.onExactDays(words[onLen:]); n == 0 {
+			n = trial.onPlaces(words[onLen:])
 		}
-		the := begins(w[on:], "the")
-		if day, ok := dayNumber(at(w, on+the)); n == 0 && ok && on > 0 && months[at(w, on+the+1)] == 0 {
-			next.monthDays, n = []int{day}, the+1
+		the := prefixLen(words[onLen:], "the")
+		if day, ok := parseDayNumber(wordAt(words, onLen+the)); n == 0 && ok && onLen > 0 && months[wordAt(words, onLen+the+1)] == 0 {
+			trial.monthDays, n = []int{day}, the+1
 		}
-		if _, ok := weekdays[w[on]]; n == 0 && ok && !digit(at(w, on+1)) && months[at(w, on+1)] == 0 {
-			next.unclear, n = fmt.Sprintf("a month has several of that weekday: write \"every 1st %[1]s\" or \"every %[1]s\"", w[on]), 1
+		if _, ok := weekdays[words[onLen]]; n == 0 && ok && !startsWithDigit(wordAt(words, onLen+1)) && months[wordAt(words, onLen+1)] == 0 {
+			trial.ambiguity, n = fmt.Sprintf("a month has several of that weekday: write \"every 1st %[1]s\" or \"every %[1]s\"", words[onLen]), 1
 		}
 	case "YEARLY":
-		if n = next.onPlaces(w[on:]); n == 0 || begins(w[on+n:], "of", "in") == 0 || months[at(w, on+n+1)] == 0 {
+		if n = trial.onPlaces(words[onLen:]); n == 0 || prefixLen(words[onLen+n:], "of", "in") == 0 || months[wordAt(words, onLen+n+1)] == 0 {
 			return 0 // a date here is parsed as the start date
 		}
-		next.month = months[w[on+n+1]]
+		trial.month = months[words[onLen+n+1]]
 		n += 2
 	}
 
 	if n == 0 {
 		return 0 // "on" introduces the start date
 	}
-	*r = next
-	return on + n
+	*r = trial
+	return onLen + n
 }
 
-// onExactDays reads "day 31", which skips shorter months. "the 31st" instead means the last day of each month.
-func (r *reading) onExactDays(w []string) int {
-	n := begins(w, "day", "days")
+// onExactDays reads "day 31" or "days 1 and 15" into a monthly repeat, and returns the number of words read, 0 for none.
+// "day 31" skips shorter months, whereas "the 31st" means the last day of each month.
+func (r *reading) onExactDays(words []string) int {
+	n := prefixLen(words, "day", "days")
 	end, days := 0, []string(nil)
-	for ; n > 0 && n < len(w); n++ {
-		if day, ok := number(w[n]); ok && 1 <= day && day <= 31 {
-			days, end = append(days, w[n]), n+1
-		} else if w[n] != "and" {
+	for ; n > 0 && n < len(words); n++ {
+		if day, ok := parseNumber(words[n]); ok && 1 <= day && day <= 31 {
+			days, end = append(days, words[n]), n+1
+		} else if words[n] != "and" {
 			break
 		}
 	}
 	if end > 0 {
-		r.by = ";BYMONTHDAY=" + strings.Join(days, ",")
+		r.byParts = ";BYMONTHDAY=" + strings.Join(days, ",")
 	}
 	return end
 }
 
-// everyWeekday reads "monday and friday", "weekday", "other tuesday", "2 fridays".
-func (r *reading) everyWeekday(w []string) int {
-	n := 0
-	if c, ok := count(w[0]); ok || w[0] == "other" {
-		n, r.interval = 1, max(c, 1)
-		if w[0] == "other" {
+// everyWeekday reads what follows "every" into r: "monday and friday", "weekday", "other tuesday", "2 fridays".
+// It returns the number of words read, 0 for none.
+func (r *reading) everyWeekday(words []string) int {
+	intervalLen := 0
+	if c, ok := parseCount(words[0]); ok || words[0] == "other" {
+		intervalLen, r.interval = 1, max(c, 1)
+		if words[0] == "other" {
 			r.interval = 2
 		}
 	}
-	if w[0] == "second" && begins(w[min(2, len(w)):], ofTheMonth...) == 0 && begins(w[min(2, len(w)):], ofEachMonth...) == 0 {
-		n, r.interval = 1, 2 // every other; "every 2nd tuesday" is monthly
+	if words[0] == "second" && prefixLen(words[min(2, len(words)):], ofTheMonth...) == 0 && prefixLen(words[min(2, len(words)):], ofEachMonth...) == 0 {
+		intervalLen, r.interval = 1, 2 // every other; "every 2nd tuesday" is monthly
 	}
-	more := r.onWeekdays(w[n:])
-	if more == 0 || r.interval == 0 || n > 0 && slices.Contains(groups, w[n]) {
+	daysLen := r.onWeekdays(words[intervalLen:])
+	if daysLen == 0 || r.interval == 0 || intervalLen > 0 && slices.Contains(weekdayGroups, words[intervalLen]) {
 		return 0
 	}
 	r.freq = "WEEKLY"
-	return n + more
+	return intervalLen + daysLen
 }
 
-// groups are the words for several weekdays.
-var groups = []string{"weekday", "weekdays", "workday", "workdays", "weekend", "weekends"}
+// weekdayGroups are the words for several weekdays.
+var weekdayGroups = []string{"weekday", "weekdays", "workday", "workdays", "weekend", "weekends"}
 
 // onWeekdays reads a range of weekdays, or a list separated by commas, "and" or spaces.
-func (r *reading) onWeekdays(w []string) int {
-	list, n := weekdayList(w)
+func (r *reading) onWeekdays(words []string) int {
+	list, n := weekdayList(words)
 	if n == 0 {
 		return 0
 	}
-	r.by = ";BYDAY=" + byDays(list)
+	r.byParts = ";BYDAY=" + byDays(list)
 	return n
 }
 
-func weekdayList(w []string) (list []time.Weekday, n int) {
-	if slices.Contains(groups, at(w, 0)) {
-		if strings.HasPrefix(w[0], "weekend") {
+// weekdayList reads weekdays such as "mon and wed", "mon to fri" or "weekends". It returns each day that they cover, and
+// the number of words read.
+func weekdayList(words []string) (list []time.Weekday, n int) {
+	if slices.Contains(weekdayGroups, wordAt(words, 0)) {
+		if strings.HasPrefix(words[0], "weekend") {
 			return []time.Weekday{6, 0}, 1
 		}
 		return []time.Weekday{1, 2, 3, 4, 5}, 1
 	}
 
-	through := false
-	for i, word := range w {
+	inRange := false
+	for i, word := range words {
 		if n > 0 && (word == "and" || word == "&") {
 			continue
 		}
-		if n > 0 && (word == "-" || word == "to" || word == "through") && !through {
-			through = true
+		if n > 0 && (word == "-" || word == "to" || word == "through") && !inRange {
+			inRange = true
 			continue
 		}
 
-		got, isRange := weekdaysOf(word)
-		if got == nil || isRange && len(list) > 0 {
+		days, isRange := weekdaysOf(word)
+		if days == nil || isRange && len(list) > 0 {
 			break
 		}
-		if through || isRange {
-			first := got[0]
-			if through {
+		if inRange || isRange {
+			first := days[0]
+			if inRange {
 				first = list[len(list)-1]
 			}
-			last := got[len(got)-1]
-			for got = nil; first != last; first = (first + 1) % 7 {
-				got = append(got, first)
+			last := days[len(days)-1]
+			for days = nil; first != last; first = (first + 1) % 7 {
+				days = append(days, first)
 			}
-			got, through = append(got, last), false
+			days, inRange = append(days, last), false
 		}
 
-		list, n = append(list, got...), i+1
+		list, n = append(list, days...), i+1
 	}
 	return list, n
 }
@@ -301,48 +309,49 @@ var (
 	ofEachMonth = []string{"of every month", "of each month", "in every month", "in each month", "every month", "each month", "monthly"}
 )
 
-// everyPlace reads "15th", "1st and 15th", "last day of the month", "1st and 3rd monday".
-func (r *reading) everyPlace(w []string) int {
-	n := r.onPlaces(w)
-	if n == 0 || at(w, n) == "of" && months[at(w, n+1)] == 0 {
+// everyPlace reads what follows "every" into r: "15th", "1st and 15th", "last day of the month", "1st and 3rd monday".
+// It returns the number of words read, 0 for none.
+func (r *reading) everyPlace(words []string) int {
+	n := r.onPlaces(words)
+	if n == 0 || wordAt(words, n) == "of" && months[wordAt(words, n+1)] == 0 {
 		return 0
 	}
 	r.freq = "MONTHLY"
-	if month := months[at(w, n+1)]; month != 0 && (w[n] == "of" || w[n] == "in") {
+	if month := months[wordAt(words, n+1)]; month != 0 && (words[n] == "of" || words[n] == "in") {
 		r.freq, r.month = "YEARLY", month
 		return n + 2
 	}
-	if months[at(w, n)] != 0 {
+	if months[wordAt(words, n)] != 0 { // "every 19th Dec" is left to everyDate
 		return 0
 	}
 	return n
 }
 
-// onPlaces reads the days of a month: "the 1st and 15th", "last day", "2nd tuesday", "1st and 3rd monday", "last
-// weekday".
-func (r *reading) onPlaces(w []string) int {
+// onPlaces reads the days of a month into a repeat: "the 1st and 15th", "last day", "2nd tuesday", "1st and 3rd monday",
+// "last weekday". It returns the number of words read, 0 for none.
+func (r *reading) onPlaces(words []string) int {
 	var nths []int
 	var days []string
 	n, end := 0, 0
-	for ; n < len(w); n++ {
-		word := w[n]
-		place, isPlace := places[word]
-		day, isDay := ordinal(word)
-		switch list, more := weekdayList(w[n : n+1]); {
+	for ; n < len(words); n++ {
+		word := words[n]
+		place, isPlace := positionWords[word]
+		day, isDay := parseOrdinal(word)
+		switch list, more := weekdayList(words[n : n+1]); {
 		case end > 0 && (word == "and" || word == "&"), word == "the":
 			continue
-		case isPlace && (n == 0 || end == n || w[n-1] != "last"), isDay:
+		case isPlace && (n == 0 || end == n || words[n-1] != "last"), isDay:
 			if isDay {
 				place = day
 			}
 			nths, end = append(nths, place), n+1
 			continue
-		case word == "day" && n > 0 && places[w[n-1]] < 0:
-			nths, end = append(nths[:len(nths)-1], places[w[n-1]]-31), n+1 // distinct from -1, a "last" without a noun yet
+		case word == "day" && n > 0 && positionWords[words[n-1]] < 0:
+			nths, end = append(nths[:len(nths)-1], positionWords[words[n-1]]-31), n+1 // distinct from -1, a "last" without a noun yet
 			continue
 		case more > 0 && len(nths) > 0 && len(list) == 5 && len(nths) == 1 && days == nil: // the last weekday
-			r.by = ";BYDAY=MO,TU,WE,TH,FR;BYSETPOS=" + strconv.Itoa(nths[0])
-			return n + 1 + begins(w[n+1:], append(ofTheMonth, ofEachMonth...)...)
+			r.byParts = ";BYDAY=MO,TU,WE,TH,FR;BYSETPOS=" + strconv.Itoa(nths[0])
+			return n + 1 + prefixLen(words[n+1:], append(ofTheMonth, ofEachMonth...)...)
 		case more > 0 && len(nths) > 0 && len(list) == 1 && !strings.HasSuffix(word, "days"):
 			for _, nth := range nths {
 				if nth > 5 || nth < -5 {
@@ -360,7 +369,7 @@ func (r *reading) onPlaces(w []string) int {
 		return 0
 	}
 
-	needsNoun := r.freq == "" || !slices.Contains(w[:end], "the") || end < len(w) && begins(w[end:], "at", "starting", "until", "for") == 0
+	needsNoun := r.freq == "" || !slices.Contains(words[:end], "the") || end < len(words) && prefixLen(words[end:], "at", "starting", "until", "for") == 0
 	for i, nth := range nths {
 		if nth < -31 {
 			nths[i] += 31
@@ -371,14 +380,14 @@ func (r *reading) onPlaces(w []string) int {
 
 	r.monthDays = nths
 	if days != nil {
-		r.by = ";BYDAY=" + strings.Join(days, ",")
+		r.byParts = ";BYDAY=" + strings.Join(days, ",")
 	}
-	return end + begins(w[end:], append(ofTheMonth, ofEachMonth...)...)
+	return end + prefixLen(words[end:], append(ofTheMonth, ofEachMonth...)...)
 }
 
 // everyDate reads "19 Dec".
-func (r *reading) everyDate(w []string) int {
-	day, month, n, isRange := monthDay(w)
+func (r *reading) everyDate(words []string) int {
+	day, month, n, isRange := monthDay(words)
 	if n == 0 || isRange {
 		return 0
 	}
@@ -390,58 +399,59 @@ func (r *reading) everyDate(w []string) int {
 }
 
 // everyMonth reads "january on the 15th" and "may on the last friday".
-func (r *reading) everyMonth(w []string) int {
-	if months[w[0]] == 0 || at(w, 1) != "on" {
+func (r *reading) everyMonth(words []string) int {
+	if months[words[0]] == 0 || wordAt(words, 1) != "on" {
 		return 0
 	}
-	r.freq, r.month = "YEARLY", months[w[0]]
-	if n := r.onPlaces(w[2:]); n > 0 {
+	r.freq, r.month = "YEARLY", months[words[0]]
+	if n := r.onPlaces(words[2:]); n > 0 {
 		return 2 + n
 	}
 	return 0
 }
 
-// withoutEvery reads repeats without "every": "mondays", "mon wed fri", "1st and 3rd monday", "last friday of each
-// month". It also detects ambiguous cases: "last friday of the month".
-func (r *reading) withoutEvery(w []string) int {
-	said := begins(w, "on")
-	if said == len(w) {
+// withoutEvery reads a repeat without "every" into r: "mondays", "mon wed fri", "1st and 3rd monday", "last friday of
+// each month". It returns the number of words read, 0 for none. "last friday of the month" is marked as ambiguous.
+func (r *reading) withoutEvery(words []string) int {
+	onLen := prefixLen(words, "on")
+	if onLen == len(words) {
 		return 0
 	}
-	w = w[said:]
+	words = words[onLen:]
 
-	if list, n := weekdayList(w); n > 0 {
-		plural := strings.HasSuffix(w[n-1], "days") || strings.HasSuffix(w[n-1], "ends")
+	if list, n := weekdayList(words); n > 0 {
+		plural := strings.HasSuffix(words[n-1], "days") || strings.HasSuffix(words[n-1], "ends")
 		slices.SortFunc(list, func(a, b time.Weekday) int { return sinceMonday(a) - sinceMonday(b) })
 		list = slices.Compact(list)
-		inRow := sinceMonday(list[len(list)-1])-sinceMonday(list[0]) == len(list)-1
-		if !plural && (len(list) == 1 || inRow && len(list) == 2 || slices.Contains(groups, w[0])) {
+		consecutive := sinceMonday(list[len(list)-1])-sinceMonday(list[0]) == len(list)-1
+		if !plural && (len(list) == 1 || consecutive && len(list) == 2 || slices.Contains(weekdayGroups, words[0])) {
 			return 0
 		}
-		r.freq, r.loose, r.wantsClock = "WEEKLY", true, inRow && !plural
-		return said + r.onWeekdays(w[:n])
+		r.freq, r.mayBeTitle, r.needsClock = "WEEKLY", true, consecutive && !plural
+		return onLen + r.onWeekdays(words[:n])
 	}
 
-	begun := *r
-	n := r.onPlaces(w)
+	original := *r
+	n := r.onPlaces(words)
 	if n == 0 {
 		return 0
 	}
 
 	r.freq = "MONTHLY"
-	month := strings.Join(w[max(0, n-3):n], " ")
-	switch several := len(r.monthDays) > 1 || strings.Contains(r.by, ","); {
-	case several && !strings.Contains(r.by, "BYSETPOS"):
-		r.loose = true
-		if r.by == "" && said == 0 {
-			r.sure-- // "1st and 2nd" need not be days
+	lastWords := strings.Join(words[max(0, n-3):n], " ")
+	switch several := len(r.monthDays) > 1 || strings.Contains(r.byParts, ","); {
+	case several && !strings.Contains(r.byParts, "BYSETPOS"):
+		r.mayBeTitle = true
+		if r.byParts == "" && onLen == 0 {
+			r.confidence-- // "1st and 2nd" need not be days
 		}
-	case slices.ContainsFunc(ofEachMonth, func(s string) bool { return strings.HasSuffix(month, s) }):
-	case slices.ContainsFunc(ofTheMonth, func(s string) bool { return strings.HasSuffix(month, s) }):
-		r.unclear = fmt.Sprintf("%q can be once or every month: write \"every\" before it, or the date", strings.Join(w[:n], " "))
+	// "of each month" clearly repeats, but "of the month" need not.
+	case slices.ContainsFunc(ofEachMonth, func(s string) bool { return strings.HasSuffix(lastWords, s) }):
+	case slices.ContainsFunc(ofTheMonth, func(s string) bool { return strings.HasSuffix(lastWords, s) }):
+		r.ambiguity = fmt.Sprintf("%q can be once or every month: write \"every\" before it, or the date", strings.Join(words[:n], " "))
 	default:
-		*r = begun
+		*r = original
 		return 0
 	}
-	return said + n
+	return onLen + n
 }

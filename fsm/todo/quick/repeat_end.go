@@ -6,51 +6,52 @@ import (
 	"time"
 )
 
-// readEnd reads the end of a preceding repeat: "until 31 Jan", "10 times", "for 3 weeks".
-func (r *reading) readEnd(w []string) int {
-	if n := begins(w, "after completion"); n > 0 && r.freq != "" {
-		r.done = true
+// readEnd reads what may follow a repeat into r: "until 31 Jan", "10 times", "for 3 weeks" or "after completion".
+// It returns the number of words read, 0 for none.
+func (r *reading) readEnd(words []string) int {
+	if n := prefixLen(words, "after completion"); n > 0 && r.freq != "" {
+		r.fromCompletion = true
 		return n
 	}
 
-	if r.freq == "" || r.ends != "" || r.lasts != [2]int{} {
+	if r.freq == "" || r.endPart != "" || r.lasts != [2]int{} { // there is no repeat, or it already has an end
 		return 0
 	}
 
-	if n := begins(w, "until", "till", "bis", "ending on", "ending", "through"); n > 0 && n < len(w) {
-		end := reading{in: r.in}
-		more := end.readDate(w[n:])
-		if both := (reading{in: r.in}); more > 0 && end.weekday && n+more < len(w) && digit(w[n+more]) && both.readDate(w[n+more:]) > 0 {
-			date := end.readDate(w[n+more:]) // until Sat 3 March
+	if n := prefixLen(words, "until", "till", "bis", "ending on", "ending", "through"); n > 0 && n < len(words) {
+		end := reading{opts: r.opts}
+		dateLen := end.readDate(words[n:])
+		if both := (reading{opts: r.opts}); dateLen > 0 && end.weekdayOnly && n+dateLen < len(words) && startsWithDigit(words[n+dateLen]) && both.readDate(words[n+dateLen:]) > 0 {
+			date := end.readDate(words[n+dateLen:]) // until Sat 3 March
 			if date <= 0 {
 				return 0
 			}
-			more += date
+			dateLen += date
 		}
-		if more <= 0 || end.hasClock || end.unclear != "" {
+		if dateLen <= 0 || end.hasClock || end.ambiguity != "" {
 			return 0
 		}
-		r.ends = ";UNTIL=" + end.day.Format("20060102")
-		r.until, r.untilPassed = end.day, end.passed
-		r.untilYearless = end.yearless && !end.weekdayToo
-		return n + more
+		r.endPart = ";UNTIL=" + end.day.Format("20060102")
+		r.until, r.untilPassed = end.day, end.pastDay
+		r.untilYearless = end.yearless && !end.weekdayConfirms
+		return n + dateLen
 	}
 
-	n := begins(w, "for")
-	c, ok := count(at(w, n))
-	if !ok || c == 0 {
+	n := prefixLen(words, "for")
+	count, ok := parseCount(wordAt(words, n))
+	if !ok || count == 0 {
 		return 0
 	}
-	if at(w, n+1) == "times" {
-		r.ends = ";COUNT=" + strconv.Itoa(c)
+	if wordAt(words, n+1) == "times" {
+		r.endPart = ";COUNT=" + strconv.Itoa(count)
 		return n + 2
 	}
 
-	span, ok := spans[strings.TrimSuffix(at(w, n+1), "s")]
+	span, ok := spanUnits[strings.TrimSuffix(wordAt(words, n+1), "s")]
 	if !ok || span.minutes > 0 || n == 0 {
 		return 0
 	}
-	r.lasts = [2]int{c * span.months, c * span.days}
+	r.lasts = [2]int{count * span.months, count * span.days}
 	return n + 2
 }
 
@@ -61,7 +62,7 @@ func (r *repeat) endAfter(start time.Time) {
 	}
 	for year := start.Year(); year <= 9999; year++ {
 		if end, ok := date(year, r.until.Month(), r.until.Day()); ok && !end.Before(start) {
-			r.ends = ";UNTIL=" + end.Format("20060102")
+			r.endPart = ";UNTIL=" + end.Format("20060102")
 			return
 		}
 	}

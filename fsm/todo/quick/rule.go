@@ -13,15 +13,15 @@ import (
 type repeat struct {
 	freq               string // "": none
 	interval           int
-	by                 string // the BY parts, each with a semicolon before it
+	byParts            string // the BY parts, each with a semicolon before it
 	monthDays          []int  // BYMONTHDAY
 	month              time.Month
-	ends               string    // COUNT or UNTIL, with a semicolon
+	endPart            string    // COUNT or UNTIL, with a semicolon
 	until, untilPassed time.Time // the day of UNTIL, and the last such day before today if no year was given
 	untilYearless      bool      // nothing in the line gives the year of until
 	lasts              [2]int    // "for 3 weeks": months and days, to be counted from the first date
-	done               bool      // it counts from when it was done
-	wantsClock         bool      // it is a repeat only with a time: "mon-fri" may be a trip
+	fromCompletion     bool      // it counts from when it was done
+	needsClock         bool      // it is a repeat only with a time: "mon-fri" may be a trip
 }
 
 // The weekdays as RFC 5545 names them, by time.Weekday.
@@ -45,14 +45,14 @@ func (r *repeat) rule(date string) (string, bool) {
 	if r.month != 0 {
 		text += ";BYMONTH=" + strconv.Itoa(int(r.month))
 	}
-	text += r.by + r.ends + onMonthDays(r.monthDays, r.month)
+	text += r.byParts + r.endPart + onMonthDays(r.monthDays, r.month)
 
 	if date == "" {
 		rule, err := recur.Check(text)
-		return rule, err == nil && r.lasts == [2]int{}
+		return rule, err == nil && r.lasts == [2]int{} // "for 3 weeks" needs a start
 	}
 
-	if r.lasts != [2]int{} {
+	if r.lasts != [2]int{} { // "for 3 weeks" becomes an UNTIL
 		start, _ := time.Parse(time.DateOnly, date)
 		first, ok := recur.First(text, start)
 		if !ok {
@@ -61,14 +61,15 @@ func (r *repeat) rule(date string) (string, bool) {
 		text += ";UNTIL=" + first.AddDate(0, r.lasts[0], r.lasts[1]-1).Format("20060102")
 	}
 
-	if !r.done {
-		text = recur.Clamp(text, date)
+	if !r.fromCompletion {
+		text = recur.Clamp(text, date) // so that a repeat from the 31st skips no short month
 	}
 	rule, err := recur.Check(text)
 	return rule, err == nil
 }
 
-// onMonthDays returns the BYMONTHDAY part for the days. A day that a short month lacks falls on the month's last day.
+// onMonthDays returns the BYMONTHDAY part of an RRULE for the days. month is 0 for every month. A day that a short month
+// lacks falls on the month's last day, so the 30th gives ";BYMONTHDAY=28,29,30;BYSETPOS=-1".
 func onMonthDays(days []int, month time.Month) string {
 	if len(days) == 0 {
 		return ""
@@ -78,16 +79,16 @@ func onMonthDays(days []int, month time.Month) string {
 	slices.Sort(days)
 	days = slices.Compact(days)
 
-	last, places := days[len(days)-1], ""
+	last, setPos := days[len(days)-1], ""
 	switch {
-	case month != 0 && month != time.February:
+	case month != 0 && month != time.February: // the month's length never changes
 	case last == 31:
 		days[len(days)-1] = -1
 	case last > 28 && (len(days) == 1 || days[len(days)-2] <= 28):
 		for i := range len(days) - 1 {
-			places += strconv.Itoa(i+1) + ","
+			setPos += strconv.Itoa(i+1) + ","
 		}
-		places = ";BYSETPOS=" + places + "-1"
+		setPos = ";BYSETPOS=" + setPos + "-1"
 		days = days[:len(days)-1]
 		for d := 28; d <= last; d++ {
 			days = append(days, d)
@@ -99,5 +100,5 @@ func onMonthDays(days []int, month time.Month) string {
 	for i, d := range days {
 		texts[i] = strconv.Itoa(d)
 	}
-	return ";BYMONTHDAY=" + strings.Join(texts, ",") + places
+	return ";BYMONTHDAY=" + strings.Join(texts, ",") + setPos
 }

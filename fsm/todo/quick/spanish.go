@@ -3,7 +3,7 @@ package quick
 // spanish is the table for Options.Lang "es". It is written without accents.
 var spanish = language{
 	ignoresAccents: true,
-	follows:        set("the a my"),
+	clauseStarters: set("the a my"),
 	shortDays:      dictionary(`mar=tuesday, dom=sunday`),
 	reminders: reminders(
 		`(?:y )?(?:(?:recuerda|recordar|avisar?)(?:me|nos)?(?:lo)?|(?:con )?(?:un )?(?:recordatorio|aviso)) `+
@@ -113,7 +113,7 @@ var spanish = language{
 		a fin|fines|finales de (MONTH) = end of
 		el DAY en ocho = on $2 week
 		(DAY) semana = wk
-		el dia (de|del) = ` + unsure + `
+		el dia (de|del) = ` + unclearCore + `
 		el proximo DAY = upcoming $3
 		el DAY proximo = upcoming $2
 		proximo DAY = upcoming $2
@@ -149,7 +149,7 @@ var spanish = language{
 		MONTH de|del YEAR = $1 $3
 		DAY NUMBER MONTH = $1 $2 $3
 		mar NUMBER de (MONTH) = tuesday $2 of
-		mar NUMBER = ` + unsure + `
+		mar NUMBER = ` + unclearCore + `
 		(DAY) NUMBER = #1
 		(lun|jue|vie|sab|cada) DAY = $1
 		(lun|mar|mie|jue|vie|sab) y DAY = and $2

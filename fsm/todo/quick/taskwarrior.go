@@ -37,12 +37,13 @@ var (
 	levels = dictionary(`h|high|1=p1, 2=p2, 3=p3, 4=p4, m|medium|5=p5, 6=p6, 7=p7, 8=p8, l|low|9=p9`)
 )
 
-// attribute translates an attribute in lower case into a phrase. It returns "" if it has none. due:friday needs none.
+// attribute translates a Taskwarrior attribute in lower case into a phrase: due:3d gives "in 3 days", and recur:weekly
+// "every week". It returns "" if there is no translation. due:friday needs none.
 func attribute(name, value string) string {
 	span := ""
 	if m := durationForm.FindStringSubmatch(value); m != nil && durationUnits[m[2]] != "" {
 		span = m[1] + " " + durationUnits[m[2]]
-		if hour, _ := number(m[1]); value == m[1]+"h" && 9 <= hour && hour <= 23 { // due:14h is a time of day
+		if hour, _ := parseNumber(m[1]); value == m[1]+"h" && 9 <= hour && hour <= 23 { // due:14h is a time of day
 			span = ""
 		}
 	}
@@ -59,24 +60,25 @@ func attribute(name, value string) string {
 	return ""
 }
 
-// addAttribute appends the word text[from:to] if it is an attribute, and reports whether it is. "due:friday" becomes two words.
+// addAttribute appends the word l.text[from:to] if it is a Taskwarrior attribute such as recur:weekly, and reports
+// whether it is one. The word's core is the phrase that the parser will read for it.
 func (l *line) addAttribute(from, to int) bool {
 	text := strings.TrimRight(l.text[from:to], ",;.")
-	typed, value, _ := strings.Cut(text, ":")
-	name := strings.ToLower(typed)
+	typedName, value, _ := strings.Cut(text, ":")
+	name := strings.ToLower(typedName)
 	if value == "" || attributeHints[name] == "" {
 		return false
 	}
-	w := word{from: from, first: from, last: from + len(text), to: to, core: attribute(name, strings.ToLower(value)), attribute: text}
+	w := word{from: from, coreFrom: from, coreTo: from + len(text), to: to, core: attribute(name, strings.ToLower(value)), attribute: text}
 	switch {
-	case w.core != "":
+	case w.core != "": // it has a translation
 		l.words = append(l.words, w)
-	case name == "due":
-		w.core, w.last, w.to = name, from+len(typed), from+len(typed)
+	case name == "due": // due:friday becomes the two words "due" and "friday"
+		w.core, w.coreTo, w.to = name, from+len(typedName), from+len(typedName)
 		l.words = append(l.words, w)
 		l.addWord(w.to+1, to)
-	default:
-		w.core = aside
+	default: // not understood, so it stays in the title
+		w.core = asideCore
 		l.words = append(l.words, w)
 	}
 	return true
@@ -84,7 +86,7 @@ func (l *line) addAttribute(from, to int) bool {
 
 // hasAttribute reports whether an attribute is among the words of a run.
 func (l *line) hasAttribute(r *run) bool {
-	for _, i := range l.rest[r.from:r.to] {
+	for _, i := range l.searched[r.from:r.to] {
 		if l.words[i].attribute != "" {
 			return true
 		}
@@ -95,7 +97,7 @@ func (l *line) hasAttribute(r *run) bool {
 // attributeRemarks returns a remark for each attribute that stays in the title, for at most maxDates of them.
 func (l *line) attributeRemarks() (remarks []string) {
 	for _, w := range l.words {
-		if w.attribute != "" && w.as == Plain && !w.literal && len(remarks) < maxDates {
+		if w.attribute != "" && w.kind == Plain && !w.literal && len(remarks) < maxDates {
 			name, _, _ := strings.Cut(strings.ToLower(w.attribute), ":")
 			remarks = append(remarks, fmt.Sprintf("%q stays in the title: %s", w.attribute, attributeHints[name]))
 		}

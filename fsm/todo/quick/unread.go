@@ -26,17 +26,17 @@ var (
 )
 
 // namesZone reports whether a time zone begins at word i: "UTC+2", "Pacific", "New York time".
-func (l *line) namesZone(w []string, i int) bool {
-	if zoneForm.MatchString(w[i]) || regions[w[i]] && i == len(w)-1 {
+func (l *line) namesZone(words []string, i int) bool {
+	if zoneForm.MatchString(words[i]) || regions[words[i]] && i == len(words)-1 {
 		return true
 	}
 	const longestName = 3
-	for end := min(len(w), i+longestName); i < end; i++ {
-		first, _ := utf8.DecodeRuneInString(l.text[l.words[l.rest[i]].first:])
-		if !unicode.IsUpper(first) && !regions[w[i]] && !owners[w[i]] {
+	for end := min(len(words), i+longestName); i < end; i++ {
+		first, _ := utf8.DecodeRuneInString(l.text[l.words[l.searched[i]].coreFrom:])
+		if !unicode.IsUpper(first) && !regions[words[i]] && !owners[words[i]] {
 			return false
 		}
-		if at(w, i+1) == "time" {
+		if wordAt(words, i+1) == "time" {
 			return true
 		}
 	}
@@ -44,6 +44,6 @@ func (l *line) namesZone(w []string, i int) bool {
 }
 
 // isHoliday reports whether the words are only a holiday: "christmas eve", but not "christmas cards".
-func isHoliday(w []string) bool {
-	return holidays[w[0]] && !slices.ContainsFunc(w[1:], func(word string) bool { return word != "" && !partsOfHolidays[word] })
+func isHoliday(words []string) bool {
+	return holidays[words[0]] && !slices.ContainsFunc(words[1:], func(word string) bool { return word != "" && !partsOfHolidays[word] })
 }

@@ -22,8 +22,8 @@ func Words(rule, from string) string {
 	if from == "done" {
 		text = strings.Replace(text, "every", "every!", 1)
 	}
-	back, backFrom, ok := ParseRepeat(text, Options{At: time.Unix(0, 0).UTC()})
-	if !ok || back != untilDay(canonical) || (backFrom == "done") != (from == "done") {
+	reparsed, reparsedFrom, ok := ParseRepeat(text, Options{At: time.Unix(0, 0).UTC()})
+	if !ok || reparsed != untilDay(canonical) || (reparsedFrom == "done") != (from == "done") {
 		return rule
 	}
 	return text
@@ -42,7 +42,8 @@ func untilDay(rule string) string {
 	return before + ";UNTIL=" + until[:len("20270131")] + behind
 }
 
-// inWords describes a rule in words, possibly inexactly. It returns "" for most unusual rules.
+// inWords describes an RRULE in words, possibly inexactly: FREQ=WEEKLY;INTERVAL=2 gives "every 2 weeks". It returns ""
+// for most unusual rules.
 func inWords(rule string) string {
 	parts := map[string]string{}
 	for part := range strings.SplitSeq(rule, ";") {
@@ -56,13 +57,13 @@ func inWords(rule string) string {
 		text = "every " + n + " " + unit + "s"
 	}
 
-	days, short := onDays(parts)
+	days, dayNumber := onDays(parts)
 	month, _ := strconv.Atoi(parts["BYMONTH"])
 	switch {
 	case parts["BYMONTH"] != "" && (month < 1 || month > 12 || unit != "year" || days == ""):
 		return ""
-	case month != 0 && parts["BYMONTHDAY"] != "" && short != "": // every 25 December
-		text = "every " + short + " " + time.Month(month).String()
+	case month != 0 && parts["BYMONTHDAY"] != "" && dayNumber != "": // every 25 December
+		text = "every " + dayNumber + " " + time.Month(month).String()
 	case month != 0:
 		text += " on " + days + " of " + time.Month(month).String()
 	case unit == "week" && parts["INTERVAL"] == "" && days != "":
@@ -71,7 +72,7 @@ func inWords(rule string) string {
 		text += " on " + days
 	}
 
-	if until := parts["UNTIL"]; len(until) >= 8 {
+	if until := parts["UNTIL"]; len(until) >= 8 { // 20270131 becomes 2027-01-31
 		text += " until " + until[:4] + "-" + until[4:6] + "-" + until[6:8]
 	}
 	if count := parts["COUNT"]; count != "" {
@@ -80,24 +81,24 @@ func inWords(rule string) string {
 	return text
 }
 
-// onDays describes the days of a rule: "Monday and Friday", "the 1st and 3rd Monday", "the 30th". short is the bare
-// number for a single day of the month.
-func onDays(parts map[string]string) (days, short string) {
+// onDays describes the days of an RRULE, given as its parts by name: "Monday and Friday", "the 1st and 3rd Monday", "the
+// 30th". dayNumber is the bare number for a single day of the month.
+func onDays(parts map[string]string) (days, dayNumber string) {
 	const workdays = "MO,TU,WE,TH,FR"
-	places := parts["BYSETPOS"]
+	setPos := parts["BYSETPOS"]
 	if by := parts["BYMONTHDAY"]; by != "" {
 		list := strings.Split(by, ",")
 		last := list[len(list)-1]
 		switch {
 		case by == "-1":
 			return "the last day", ""
-		case places != "": // the last of 28,29,30 means the 30th
+		case setPos != "": // the last of 28,29,30 means the 30th
 			first := slices.Index(list, "28")
 			if first < 0 {
 				return "", ""
 			}
-			list = append(list[:min(first, strings.Count(places, ","))], last)
-		case len(last) == 2 && last > "28":
+			list = append(list[:min(first, strings.Count(setPos, ","))], last)
+		case len(last) == 2 && last > "28": // "day 30" skips shorter months, as this rule does
 			return "day " + strings.ReplaceAll(by, ",", " and "), ""
 		}
 		for i, text := range list {
@@ -107,12 +108,12 @@ func onDays(parts map[string]string) (days, short string) {
 				list[i] = "last day"
 			}
 		}
-		return "the " + and(list), last
+		return "the " + joinWithAnd(list), last
 	}
 
 	by := parts["BYDAY"]
-	switch n, _ := strconv.Atoi(places); {
-	case by == workdays && places == "":
+	switch n, _ := strconv.Atoi(setPos); {
+	case by == workdays && setPos == "":
 		return "weekday", ""
 	case by == workdays && n == -1:
 		return "the last weekday", ""
@@ -138,18 +139,18 @@ func onDays(parts map[string]string) (days, short string) {
 
 	switch same := len(slices.Compact(slices.Clone(names))) == 1; {
 	case ordinals[0] == "":
-		return and(names), ""
+		return joinWithAnd(names), ""
 	case same:
-		return "the " + and(ordinals) + " " + names[0], ""
+		return "the " + joinWithAnd(ordinals) + " " + names[0], ""
 	}
 	for i := range names {
 		names[i] = ordinals[i] + " " + names[i]
 	}
-	return "the " + and(names), ""
+	return "the " + joinWithAnd(names), ""
 }
 
-// and joins words as in "a, b and c".
-func and(list []string) string {
+// joinWithAnd joins words as in "a, b and c".
+func joinWithAnd(list []string) string {
 	if len(list) < 2 {
 		return strings.Join(list, "")
 	}

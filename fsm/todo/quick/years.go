@@ -13,12 +13,12 @@ import (
 // recentDays is how long a day counts as just passed.
 const recentDays = 31
 
-// withoutYear notes that the day of the reading was given as a day and a month.
-func (r *reading) withoutYear() {
+// markYearless notes that the day of the reading was given as a day and a month.
+func (r *reading) markYearless() {
 	r.yearless = true
 	for year := r.today().Year() - 1; year <= r.today().Year(); year++ {
 		if t, ok := date(year, r.day.Month(), r.day.Day()); ok && t.Before(r.today()) {
-			r.passed = t
+			r.pastDay = t
 		}
 	}
 }
@@ -36,9 +36,9 @@ var periodOf = map[string]int{"DAILY": 12, "WEEKLY": 12 * 7, "MONTHLY": aYear / 
 // period returns the period of the to-do's repeat, or 0 if it has none.
 func (r *reading) period() int {
 	freq, interval := r.freq, r.interval
-	if r.in.Repeat != "" {
+	if r.opts.Repeat != "" {
 		parts := map[string]string{}
-		for part := range strings.SplitSeq(strings.ToUpper(r.in.Repeat), ";") {
+		for part := range strings.SplitSeq(strings.ToUpper(r.opts.Repeat), ";") {
 			name, value, _ := strings.Cut(part, "=")
 			parts[name] = value
 		}
@@ -48,20 +48,22 @@ func (r *reading) period() int {
 	return periodOf[freq] * min(max(interval, 1), aYear)
 }
 
-// chooseYear lets a repeat that is shorter than a year count from the day that has passed. It returns a remark if the day or the
-// end of the repeat is almost a year ahead instead.
+// chooseYear decides whether a date that was typed without a year means the coming day, r.day, or the last one,
+// r.pastDay. Only a repeat that is shorter than a year may count from the past. It returns a remark if the day or the end
+// of the repeat stays far ahead, although the user may have meant the past.
 func (r *reading) chooseYear() (remark string) {
-	period, recent := r.period(), r.isRecent(r.passed)
-	short := 0 < period && period < aYear
-	nearer := r.hasDay && r.today().Sub(r.passed) < r.day.Sub(r.today())
+	period, justPassed := r.period(), r.isRecent(r.pastDay)
+	repeatsWithinYear := 0 < period && period < aYear
+	pastIsNearer := r.hasDay && r.today().Sub(r.pastDay) < r.day.Sub(r.today())
 	switch {
-	case short && !r.weekdayToo && (recent || nearer && r.in.Past):
-		r.day = r.passed
-		if !r.untilPassed.IsZero() && !r.untilPassed.Before(r.day) {
-			r.ends = ";UNTIL=" + r.untilPassed.Format("20060102")
+	case repeatsWithinYear && !r.weekdayConfirms && (justPassed || pastIsNearer && r.opts.Past):
+		r.day = r.pastDay
+		if !r.untilPassed.IsZero() && !r.untilPassed.Before(r.day) { // the end moves to the past too
+			r.endPart = ";UNTIL=" + r.untilPassed.Format("20060102")
 		}
-	case recent && period != aYear, short && nearer:
-		return r.passedRemark(r.passed, r.day)
+	case justPassed && period != aYear, repeatsWithinYear && pastIsNearer:
+		return r.passedRemark(r.pastDay, r.day)
+	// The end has just passed, and its next occurrence is over half a year after the start.
 	case r.isRecent(r.untilPassed) && r.day.Before(r.until.AddDate(0, -6, 0)):
 		return r.passedRemark(r.untilPassed, r.until)
 	}
@@ -79,19 +81,19 @@ func (r *reading) passedRemark(passed, coming time.Time) string {
 
 // ParseStart parses a standalone date as the start of a to-do. A day without a year takes the year that is nearest to
 // Options.Date, but a coming day never moves past that date. Without a date it is the coming day, unless it has just passed.
-func ParseStart(text string, o Options) (date string, ok bool) {
-	r, ok := parseDay(text, o)
+func ParseStart(text string, opts Options) (date string, ok bool) {
+	r, ok := parseDay(text, opts)
 	if !ok {
 		return "", false
 	}
 	res, ok := r.resolve()
-	due, err := time.Parse(time.DateOnly, o.Date)
+	due, err := time.Parse(time.DateOnly, opts.Date)
 	switch {
-	case !ok || r.weekdayToo:
+	case !ok || r.weekdayConfirms: // a weekday, as in "Mon 17 Dec", fixes the year
 	case err == nil && r.yearless:
 		res.Date = startFor(r.day, due).Format(time.DateOnly)
-	case err == nil && due.Sub(r.passed).Abs() < due.Sub(r.day).Abs(), err != nil && r.isRecent(r.passed):
-		res.Date = r.passed.Format(time.DateOnly)
+	case err == nil && due.Sub(r.pastDay).Abs() < due.Sub(r.day).Abs(), err != nil && r.isRecent(r.pastDay):
+		res.Date = r.pastDay.Format(time.DateOnly)
 	}
 	return res.Date, ok
 }
