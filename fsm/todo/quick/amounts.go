@@ -56,34 +56,45 @@ func (l *line) markPrices() {
 		}
 
 		first, last := i, i
-		isCurrencyAt := func(j int) bool { // "Fr." is Friday too
-			return l.bareWord(j) != "" &&
-				l.words[j].core != asideCore &&
-				(isCurrency(l.bareWord(j)) ||
-					l.bareWord(j) == "fr" && onlyAmount(word) && (!dottedDay(word) || strings.HasSuffix(word, "-")))
+		isCurrencyAt := func(j int) bool {
+			neighbour := l.bareWord(j)
+			if neighbour == "" || l.words[j].core == asideCore {
+				return false
+			}
+			return isCurrency(neighbour) || isFrancs(neighbour, word)
 		}
+		isAmountAt := func(j int) bool { return isFigure(l.bareWord(j)) && l.standsAlone(j) }
 		switch {
-		case isPrice(word):
+		case isPrice(word): // $12
 		case !isFigure(word):
 			continue
-		case isCurrencyAt(i-1) && l.standsAlone(i):
+		case isCurrencyAt(i-1) && l.standsAlone(i): // EUR 12, but not "USD 15 March"
 			first--
-		case isCurrencyAt(i+1) && !l.endsPhrase(i) && !(isFigure(l.bareWord(i+2)) && l.standsAlone(i+2)):
+		case isCurrencyAt(i+1) && !l.endsPhrase(i) && !isAmountAt(i+2): // 12 euros, but not "at 9 Euro Disney" or "9 EUR 12"
 			last++
 		default:
 			continue
 		}
 
-		for i = first; i <= last; i++ {
-			l.words[i].core = asideCore
+		for j := first; j <= last; j++ {
+			l.words[j].core = asideCore
 		}
 		i = last
 	}
 }
 
+// isFrancs reports whether a word beside a number is "Fr." for francs. Beside a time or a date it means Friday.
+func isFrancs(word, number string) bool {
+	if word != "fr" || !onlyAmount(number) {
+		return false
+	}
+	return !dottedDay(number) || strings.HasSuffix(number, "-")
+}
+
 // standsAlone reports whether the number at word i begins no date or time, as it does in "Buy USD 15 March".
 func (l *line) standsAlone(i int) bool {
-	core, next := l.words[i].core, l.bareWord(i+1)
+	core := l.words[i].core
+	next := l.bareWord(i + 1)
 	_, span := spanUnits[strings.TrimSuffix(next, "s")]
 	return !strings.HasSuffix(core, ".") && !(strings.Count(core, ".") == 2 && len(core) != len("1.200.000")) &&
 		months[next] == 0 && !amOrPM[next] && next != "uhr" && !span
@@ -106,11 +117,16 @@ func onlyAmount(word string) bool {
 // beforePrice reports whether the date phrases r are followed, at word i, by a price or an attribute that ends the
 // clause, as in "Rent monthly $900". After a repeat, an amount needs no currency.
 func (l *line) beforePrice(words []string, r *run, i int) bool {
-	if approximations[words[i]] {
+	if approximations[words[i]] { // approx $900
 		i++
 	}
 	start := i
-	for i < len(words) && (words[i] == asideCore || words[i] == "" || i == start && r.freq != "" && !r.mayBeTitle && onlyAmount(words[i])) {
+	afterRepeat := r.freq != "" && !r.mayBeTitle
+	if afterRepeat && i < len(words) && onlyAmount(words[i]) {
+		i++
+	}
+	isSkipped := func(word string) bool { return word == asideCore || word == "" } // a price, an attribute or a symbol
+	for i < len(words) && isSkipped(words[i]) {
 		i++
 	}
 	if i == start {
@@ -120,7 +136,7 @@ func (l *line) beforePrice(words []string, r *run, i int) bool {
 		return true
 	}
 	_, phraseLen := reading{opts: r.opts}.readLongest(words[i:])
-	return i+phraseLen == len(words)
+	return i+phraseLen == len(words) // only more date phrases follow
 }
 
 // numberRemark returns a remark if the line ends with a repeat and a number that may be an amount or a time.
@@ -128,7 +144,8 @@ func numberRemark(words []string, runs []run) string {
 	if len(runs) == 0 {
 		return ""
 	}
-	r, last := &runs[len(runs)-1], words[len(words)-1]
+	r := &runs[len(runs)-1]
+	last := words[len(words)-1]
 	if r.freq == "" || r.mayBeTitle || r.to != len(words)-1 || !isFigure(last) {
 		return ""
 	}
@@ -140,8 +157,12 @@ func numberRemark(words []string, runs []run) string {
 // a time or a separator follows.
 func (l *line) isQuantity(words []string, i int) bool {
 	next := wordAt(words, i+1)
-	if !startsWithDigit(words[i]) || words[i][0] == '0' || strings.HasSuffix(words[i], ".") ||
-		strings.Count(words[i], "/")+strings.Count(words[i], ".") != 1 || l.commaAfter(i) {
+	if !startsWithDigit(words[i]) {
+		return false
+	}
+	writtenAsDate := words[i][0] == '0' || strings.HasSuffix(words[i], ".") // 01/2 or 1.2.
+	separators := strings.Count(words[i], "/") + strings.Count(words[i], ".")
+	if writtenAsDate || separators != 1 || l.commaAfter(i) {
 		return false
 	}
 	if measures[strings.TrimSuffix(next, "s")] {
@@ -151,5 +172,6 @@ func (l *line) isQuantity(words []string, i int) bool {
 	numerator, _ := strconv.Atoi(above)
 	denominator := map[string]int{"2": 2, "3": 3, "4": 4, "8": 8}[below]
 	startsLine := !strings.ContainsFunc(strings.Join(words[:i], ""), func(c rune) bool { return c != '-' })
-	return startsLine && next != "-" && numerator < denominator && (denominator == 3 || numerator%2 == 1)
+	inLowestTerms := denominator == 3 || numerator%2 == 1
+	return startsLine && next != "-" && numerator < denominator && inLowestTerms
 }

@@ -24,8 +24,11 @@ var months = map[string]time.Month{
 // readDigits reads a numeric date into r: 2018-12-19, 2018-12-19T09:00, 19.12.2018, 19/12, 21.12. It returns the
 // number of words read, 1 or 0. introduced is true after a word such as "on" or "due".
 func (r *reading) readDigits(words []string, introduced bool) int {
-	if t, err := time.Parse("2006-01-02t15:04", words[0]); err == nil && !r.hasClock && r.setDay(t.Truncate(24*time.Hour), false) {
-		r.clock, r.hasClock, r.confidence = t.Hour()*60+t.Minute(), true, r.confidence+2
+	t, err := time.Parse("2006-01-02t15:04", words[0]) // words are in lower case
+	if err == nil && !r.hasClock && r.setDate(t.Truncate(24*time.Hour)) {
+		r.clock = t.Hour()*60 + t.Minute()
+		r.hasClock = true
+		r.confidence += fullConfidence
 		return 1
 	}
 
@@ -35,29 +38,34 @@ func (r *reading) readDigits(words []string, introduced bool) int {
 
 	dates, sep := r.waysToRead(words[0])
 	noYear := sep != "-" && strings.Count(strings.TrimSuffix(words[0], "."), sep) == 1
+	meansAlways := words[0] == "24/7" && !introduced
 	switch {
-	case len(dates) == 0 || words[0] == "24/7" && !introduced:
+	case len(dates) == 0 || meansAlways:
 		return 0
 	case len(dates) == 2:
 		r.ambiguity = fmt.Sprintf("%s can be %s or %s: set the order with `todo config date-order`",
 			words[0], dates[0].Format("2 January"), dates[1].Format("2 January"))
 	}
-	if !r.setDay(dates[0], false) {
+	if !r.setDate(dates[0]) {
 		return 0
 	}
 
-	r.confidence += 2
+	r.confidence += fullConfidence
 	if noYear {
 		r.markYearless()
 	}
 	if !noYear && sep == "." && len(words[0]) == len("15.1.27") && !introduced {
 		r.confidence-- // probably a version number, unless next to a time
 	}
-	if noYear && sep == "." && !introduced &&
-		(words[0][len(words[0])-1] != '.' || dates[0].Day() <= 12 && r.opts.Order != "dmy" && languages[r.opts.Lang] == nil) {
-		r.confidence-- // it may be a price or a version too
-		if dates[0].Day() <= 12 {
-			r.ambiguity = fmt.Sprintf("%s can be a date or a number: for the date write %s", words[0], dates[0].Format("2 Jan"))
+	if noYear && sep == "." && !introduced {
+		dayMayBeMonth := dates[0].Day() <= 12
+		writesDayFirst := r.opts.Order == "dmy" || languages[r.opts.Lang] != nil
+		orderIsClear := !dayMayBeMonth || writesDayFirst
+		if !strings.HasSuffix(words[0], ".") || !orderIsClear {
+			r.confidence-- // 12.10 may be a price or a version too
+			if dayMayBeMonth {
+				r.ambiguity = fmt.Sprintf("%s can be a date or a number: for the date write %s", words[0], dates[0].Format("2 Jan"))
+			}
 		}
 	}
 	return 1
@@ -76,18 +84,22 @@ func (r *reading) waysToRead(s string) (dates []time.Time, sep string) {
 	numbers := make([]int, len(parts))
 	for i, part := range parts {
 		var ok bool
-		if numbers[i], ok = parseNumber(part); !ok || len(part) == 3 || len(part) == 4 && len(parts) == 2 {
+		numbers[i], ok = parseNumber(part)
+		yearWithoutDay := len(part) == 4 && len(parts) == 2 // 12/2018
+		if !ok || len(part) == 3 || yearWithoutDay {
 			return nil, ""
 		}
 	}
 
 	var orders []string
 	switch {
-	case len(numbers) == 3 && len(parts[0]) == 4:
+	case len(numbers) == 3 && len(parts[0]) == 4: // 2018-12-19
 		orders = []string{"ymd"}
-	case len(numbers) == 3 && len(parts[2]) == 4 || len(numbers) == 2 && sep != "-":
+	case len(numbers) == 3 && len(parts[2]) == 4, // 19-12-2018
+		len(numbers) == 2 && sep != "-": // 19/12
 		orders = []string{"dmy", "mdy"}
-	case len(numbers) == 3 && len(parts[0])+len(parts[1])+len(parts[2]) == 6 || len(numbers) == 3 && sep != "-" && len(parts[2]) == 2:
+	case len(numbers) == 3 && len(parts[0])+len(parts[1])+len(parts[2]) == 6, // 19-12-18
+		len(numbers) == 3 && sep != "-" && len(parts[2]) == 2: // 9/1/18
 		orders = []string{"dmy", "mdy"}
 		if r.opts.Order == "ymd" {
 			orders = []string{"ymd"}
@@ -101,11 +113,14 @@ func (r *reading) waysToRead(s string) (dates []time.Time, sep string) {
 
 	for _, order := range orders {
 		day, ok := r.inOrder(numbers, order)
-		known := order == r.opts.Order || len(numbers) == 2 && order == "mdy" && r.opts.Order == "ymd"
-		if ok && known {
+		if !ok {
+			continue
+		}
+		ymdWithoutYear := len(numbers) == 2 && order == "mdy" && r.opts.Order == "ymd"
+		if order == r.opts.Order || ymdWithoutYear {
 			return []time.Time{day}, sep
 		}
-		if ok && (len(dates) == 0 || !dates[0].Equal(day)) {
+		if len(dates) == 0 || !dates[0].Equal(day) { // 5/5 is one date in both orders
 			dates = append(dates, day)
 		}
 	}
@@ -139,7 +154,8 @@ func (r *reading) fullYear(year int) int {
 	if year >= 100 {
 		return year
 	}
-	if year += r.opts.At.Year() / 100 * 100; year > r.opts.At.Year()+50 {
+	year += r.opts.At.Year() / 100 * 100
+	if year > r.opts.At.Year()+50 {
 		year -= 100
 	}
 	return year
@@ -165,7 +181,8 @@ func nextOn(today time.Time, month time.Month, day int) (time.Time, bool) {
 // the number of words read, 0 for none. A range sets its first day, and its words also stay in the title.
 func (r *reading) readMonthDay(words []string, _ bool) int {
 	if pieces := splitDigits(words[0]); len(pieces) == 2 || len(pieces) == 3 { // one word, as in 19-Dec-2018
-		if trial := *r; trial.readMonthDay(pieces, false) == len(pieces) {
+		trial := *r
+		if trial.readMonthDay(pieces, false) == len(pieces) {
 			*r = trial
 			return 1
 		}
@@ -182,16 +199,16 @@ func (r *reading) readMonthDay(words []string, _ bool) int {
 		n++
 		t, ok = date(year, month, day)
 	}
-	if !ok || !r.setDay(t, false) {
+	if !ok || !r.setDate(t) {
 		return 0
 	}
 
-	r.confidence += 2
+	r.confidence += fullConfidence
 	if year == 0 {
 		r.markYearless()
 	}
 	if isRange {
-		return -n
+		return keptInTitle(n)
 	}
 	return n
 }
@@ -247,6 +264,7 @@ func monthDay(words []string) (day int, month time.Month, n int, isRange bool) {
 	}
 	if m, ok := months[words[0]]; ok && len(words) > 1 {
 		j := 1 + prefixLen(words[1:], "the")
+		// In "dec 9 pm" the number is an hour.
 		if d, dayLen, isRange := dayNumbers(words[j:]); dayLen > 0 && !amOrPM[wordAt(words, j+dayLen)] {
 			return d, m, j + dayLen, isRange
 		}
@@ -258,7 +276,8 @@ func monthDay(words []string) (day int, month time.Month, n int, isRange bool) {
 // "21 to 23". n is the number of words read, 0 for none.
 func dayNumbers(words []string) (day, n int, isRange bool) {
 	if day, ok := parseDayNumber(wordAt(words, 0)); ok {
-		if end, ok := parseDayNumber(wordAt(words, 2)); ok && end > day && (words[1] == "-" || words[1] == "to") {
+		end, hasEnd := parseDayNumber(wordAt(words, 2))
+		if hasEnd && end > day && prefixLen(words[1:], "-", "to") > 0 {
 			return day, 3, true
 		}
 		return day, 1, false

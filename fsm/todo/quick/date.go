@@ -53,6 +53,11 @@ func monthStart(day time.Time, months int) time.Time {
 	return time.Date(day.Year(), day.Month()+time.Month(months), 1, 0, 0, 0, 0, time.UTC)
 }
 
+// comingMonth returns the first of the next month with this name, the current month included.
+func comingMonth(today time.Time, month time.Month) time.Time {
+	return monthStart(today, (int(month-today.Month())+12)%12)
+}
+
 // dateForms are the parsers for dates. introduced is true if a word such as "on" or "due" introduced the date.
 var dateForms = []func(r *reading, w []string, said bool) int{
 	(*reading).readRange, (*reading).readName, (*reading).readWeekday, (*reading).readDigits,
@@ -62,10 +67,11 @@ var dateForms = []func(r *reading, w []string, said bool) int{
 // readDate reads a date into r, with an optional introduction such as "on" or "due". It returns the number of words
 // read, so 2 for "on friday", and 0 for none. The count is negative for a range, whose words also stay in the title.
 func (r *reading) readDate(words []string) int {
-	if n := prefixLen(words, "by eod", "eod", "by end of day", "end of day", "by cob", "cob", "by close of business"); n > 0 && n < len(words) {
-		if trial := *r; trial.readDate(words[n:]) > 0 { // end of day friday
-			n += r.readDate(words[n:])
-			return n
+	eodLen := prefixLen(words, "by eod", "eod", "by end of day", "end of day", "by cob", "cob", "by close of business")
+	if eodLen > 0 && eodLen < len(words) {
+		trial := *r
+		if trial.readDate(words[eodLen:]) > 0 { // end of day friday
+			return eodLen + r.readDate(words[eodLen:])
 		}
 	}
 
@@ -81,9 +87,12 @@ func (r *reading) readDate(words []string) int {
 	for _, form := range dateForms {
 		trial = *r // a form that fails may have changed it
 		if n := form(&trial, words[introLen:], introLen > 0); n != 0 {
-			trial.confidence = min(trial.confidence, r.confidence+2)
-			if words[0] == "due" && trial.yearless && trial.isRecent(trial.pastDay) { // it is overdue
-				trial.day, trial.yearless, trial.pastDay = trial.pastDay, false, time.Time{}
+			trial.confidence = min(trial.confidence, r.confidence+fullConfidence)
+			if words[0] == "due" && trial.yearless && trial.isRecent(trial.pastDay) {
+				// After "due", a day that has just passed is overdue, and not next year's.
+				trial.day = trial.pastDay
+				trial.yearless = false
+				trial.pastDay = time.Time{}
 			}
 			*r = trial
 			if n < 0 {
@@ -107,8 +116,8 @@ func (r *reading) notPassed(day time.Time) time.Time {
 // read, 0 for none.
 func (r *reading) readName(words []string, _ bool) int {
 	// Beside a title, "yesterday" is ordinary text.
-	if r.standalone && words[0] == "yesterday" && r.setDay(r.today().AddDate(0, 0, -1), false) {
-		r.confidence += 2
+	if r.standalone && words[0] == "yesterday" && r.setDate(r.today().AddDate(0, 0, -1)) {
+		r.confidence += fullConfidence
 		return 1
 	}
 
@@ -118,20 +127,25 @@ func (r *reading) readName(words []string, _ bool) int {
 		}
 	}
 
-	articleLen := prefixLen(words, "the end") / 2
+	articleLen := 0
+	if prefixLen(words, "the end") > 0 {
+		articleLen = 1
+	}
 	for _, name := range relativeDays {
-		if n := prefixLen(words[articleLen:], name.texts...); n > 0 && r.setDay(r.notPassed(name.day(r.today())), false) {
-			r.confidence += 2
-			r.saidToday, r.weekend = words[articleLen+n-1] == "today", words[articleLen+n-1] == "weekend"
+		n := prefixLen(words[articleLen:], name.texts...)
+		if n > 0 && r.setDate(r.notPassed(name.day(r.today()))) {
+			r.confidence += fullConfidence
+			r.saidToday = words[articleLen+n-1] == "today"
+			r.weekend = words[articleLen+n-1] == "weekend"
 			return articleLen + n
 		}
 	}
 
 	n := prefixLen(words, "end of", "the end of")
 	if month := months[wordAt(words, n)]; n > 0 && month != 0 {
-		first := monthStart(r.today(), (int(month-r.today().Month())+12)%12)
-		r.confidence += 2
-		if r.setDay(first.AddDate(0, 1, -1), false) {
+		first := comingMonth(r.today(), month)
+		r.confidence += fullConfidence
+		if r.setDate(first.AddDate(0, 1, -1)) {
 			r.pastDay = first.AddDate(-1, 1, -1) // the same day a year earlier
 			return n + 1
 		}
@@ -142,21 +156,25 @@ func (r *reading) readName(words []string, _ bool) int {
 // readWeekday reads a date into r: "friday", "next friday", "this friday" or "friday next week". It returns the number
 // of words read, 0 for none. introduced is true after a word such as "on" or "due".
 func (r *reading) readWeekday(words []string, introduced bool) int {
-	n, weekOffset := 0, -1
+	const anyWeek = -1
+	n := 0                // the words read besides the weekday
+	weekOffset := anyWeek // 0 for this week, 1 for the next
 	switch words[0] {
 	case "this", "coming":
-		n, weekOffset = 1, 0
+		n = 1
+		weekOffset = 0
 	case "upcoming":
 		n = 1
 	case "next":
-		n, weekOffset = 1, 1
+		n = 1
+		weekOffset = 1
 	}
-	if weekOffset >= 0 && wordAt(words, n) == "week" {
+	if weekOffset != anyWeek && wordAt(words, n) == "week" { // next week on friday
 		n++
 		n += prefixLen(words[n:], "on")
 	} else if words[0] == "this" {
 		n += prefixLen(words[n:], "coming")
-		weekOffset = -1
+		weekOffset = anyWeek // "this friday" is the next one, in whichever week
 	}
 
 	weekday, ok := weekdays[wordAt(words, n)]
@@ -166,38 +184,44 @@ func (r *reading) readWeekday(words []string, introduced bool) int {
 
 	today := r.today()
 	daysAhead := (int(weekday) - int(today.Weekday()) + 7) % 7
-	if (n == 0 || words[0] == "upcoming") && daysAhead == 0 {
+	excludesToday := n == 0 || words[0] == "upcoming"
+	if excludesToday && daysAhead == 0 {
 		daysAhead = 7 // today's weekday means next week
 	}
 	if n == 0 {
-		r.mayBeTitle = r.mayBeTitle || !introduced
+		r.mayBeTitle = r.mayBeTitle || !introduced // Monday meeting
 		if m := prefixLen(words[1:], "next week", "of next week"); m > 0 {
-			n, weekOffset, r.mayBeTitle = m, 1, false
+			n = m
+			weekOffset = 1
+			r.mayBeTitle = false
 		} else if m := prefixLen(words[1:], "this week", "of this week"); m > 0 {
-			n, weekOffset, r.mayBeTitle = m, 0, false
+			n = m
+			weekOffset = 0
+			r.mayBeTitle = false
 		}
 	}
 
 	laterLen := 0
-	if weekOffset < 0 {
-		if laterLen = prefixLen(words[n+1:], "week", "fortnight"); laterLen > 0 { // British usage
+	if weekOffset == anyWeek {
+		laterLen = prefixLen(words[n+1:], "week", "fortnight")
+		if laterLen > 0 { // the British "friday week" is a week after Friday
 			daysAhead += map[string]int{"week": 7, "fortnight": 14}[words[n+1]]
 			r.mayBeTitle = false
 		}
-	}
-	if weekOffset >= 0 {
+	} else {
 		daysAhead = 7*weekOffset + sinceMonday(weekday) - sinceMonday(today.Weekday())
 	}
 	if daysAhead < 0 && !r.opts.Past { // that day of this week has passed, or the writer's week begins on Sunday
 		daysAhead += 7
 	}
 
-	if r.hasDay && introduced || !r.setDay(today.AddDate(0, 0, daysAhead), weekOffset < 0) {
+	isSecondDate := r.hasDay && introduced
+	if isSecondDate || !r.setDay(today.AddDate(0, 0, daysAhead), weekOffset == anyWeek) {
 		return 0
 	}
-	r.confidence += 2
+	r.confidence += fullConfidence
 	if n == 0 && !introduced && ambiguousWeekdays[words[0]] {
-		r.confidence--
+		r.confidence-- // "sat", "sun" and "wed" are ordinary words too
 	}
 	return n + 1 + laterLen
 }
@@ -205,42 +229,17 @@ func (r *reading) readWeekday(words []string, introduced bool) int {
 // readDayOfMonth reads a date into r: "the 19th", "first monday of january" or "last day of january". It returns the
 // number of words read, 0 for none. introduced is true after a word such as "on" or "due".
 func (r *reading) readDayOfMonth(words []string, introduced bool) int {
-	today := r.today()
 	i := prefixLen(words, "the")
-	place, isPlace := positionWords[wordAt(words, i)]
-	if wd, ok := weekdays[wordAt(words, i+1)]; (ok || wordAt(words, i+1) == "day" && place == -1) && isPlace && (wordAt(words, i+2) == "of" || wordAt(words, i+2) == "in") {
-		month, n := months[wordAt(words, i+3)], i+4
-		first := monthStart(today, (int(month-today.Month())+12)%12)
-		if m := prefixLen(words[i+3:], "next month"); m > 0 {
-			first, n = monthStart(today, 1), i+3+m
-		} else if month == 0 {
+	position, isPosition := positionWords[wordAt(words, i)]
+	_, hasWeekday := weekdays[wordAt(words, i+1)]
+	isLastDay := position == -1 && wordAt(words, i+1) == "day"
+	namesDay := hasWeekday || isLastDay
+	if isPosition && namesDay && prefixLen(words[i+2:], "of", "in") > 0 {
+		n := r.readPositionInMonth(words[i:])
+		if n == 0 {
 			return 0
 		}
-
-		year := r.parseYear(wordAt(words, n))
-		if year != 0 && month != 0 {
-			first, n = time.Date(year, month, 1, 0, 0, 0, 0, time.UTC), n+1
-		}
-		day := first.AddDate(0, 1, -1)
-		if ok {
-			day = nthWeekday(first, place, wd)
-		}
-		if day.Before(today) && month != 0 && year == 0 {
-			first = first.AddDate(1, 0, 0)
-			day = nthWeekday(first, place, wd)
-		}
-
-		if day.Month() != first.Month() || !r.setDay(day, false) {
-			return 0
-		}
-		if month != 0 && year == 0 {
-			r.pastDay = first.AddDate(-1, 1, -1)
-			if ok {
-				r.pastDay = nthWeekday(first.AddDate(-1, 0, 0), place, wd)
-			}
-		}
-		r.confidence += 2
-		return n
+		return i + n
 	}
 
 	day, ok := parseOrdinal(wordAt(words, i))
@@ -248,16 +247,64 @@ func (r *reading) readDayOfMonth(words []string, introduced bool) int {
 		return 0
 	}
 	next, ok := r.nextDay(day)
-	if !ok || !r.setDay(next, false) {
+	if !ok || !r.setDate(next) {
 		return 0
 	}
 
+	// An ordinal alone need not be a date, as in "2nd draft".
 	r.mayBeTitle = true
 	r.confidence++
-	if introduced || i > 0 && r.weekdayOnly {
+	followsWeekday := i > 0 && r.weekdayOnly // friday the 19th
+	if introduced || followsWeekday {
 		r.confidence++
 	}
 	return i + 1
+}
+
+// readPositionInMonth reads a date into r: "first monday of january", with an optional year, or "last day of next month".
+// The caller has checked the first three words. It returns the number of words read, 0 for none.
+func (r *reading) readPositionInMonth(words []string) int {
+	position := positionWords[words[0]]
+	weekday, hasWeekday := weekdays[words[1]]
+	month := months[wordAt(words, 3)] // 0 for none
+
+	today := r.today()
+	first := comingMonth(today, month)
+	n := 4
+	if prefixLen(words[3:], "next month") > 0 {
+		first = monthStart(today, 1)
+		n++
+	} else if month == 0 {
+		return 0
+	}
+
+	year := r.parseYear(wordAt(words, n))
+	if year != 0 && month != 0 {
+		first = time.Date(year, month, 1, 0, 0, 0, 0, time.UTC)
+		n++
+	}
+	yearless := month != 0 && year == 0
+
+	day := first.AddDate(0, 1, -1) // the last of the month
+	if hasWeekday {
+		day = nthWeekday(first, position, weekday)
+	}
+	if day.Before(today) && yearless {
+		first = first.AddDate(1, 0, 0)
+		day = nthWeekday(first, position, weekday)
+	}
+
+	if day.Month() != first.Month() || !r.setDate(day) { // the month may lack a fifth Monday
+		return 0
+	}
+	if yearless { // the user may have meant a year earlier
+		r.pastDay = first.AddDate(-1, 1, -1)
+		if hasWeekday {
+			r.pastDay = nthWeekday(first.AddDate(-1, 0, 0), position, weekday)
+		}
+	}
+	r.confidence += fullConfidence
+	return n
 }
 
 // nextDay returns the next date with the given day of the month, today included.
@@ -293,17 +340,20 @@ func (r *reading) readSpan(words []string, introduced bool) int {
 	if introduced || r.hasDay {
 		return 0
 	}
-	r.confidence += 2
+	r.confidence += fullConfidence
 	if n := prefixLen(words, "in half an hour"); n > 0 {
 		return r.setFromNow(30*time.Minute, n)
 	}
 
 	inLen := prefixLen(words, "in")
 	n, length := readAmount(words[inLen:])
-	unit, end, ok := wordAt(words, inLen+length), inLen+length+1, length > 0
+	unit := wordAt(words, inLen+length)
+	end := inLen + length + 1
+	ok := length > 0
 	if pieces := splitDigits(wordAt(words, inLen)); len(pieces) == 2 { // 2h
 		n, ok = parseNumber(pieces[0])
-		unit, end = pieces[1], inLen+1
+		unit = pieces[1]
+		end = inLen + 1
 	}
 	span, known := spanUnits[strings.TrimSuffix(unit, "s")]
 	if !ok || !known || n == 0 {
@@ -311,13 +361,18 @@ func (r *reading) readSpan(words []string, introduced bool) int {
 	}
 
 	from := r.today()
-	switch m := prefixLen(words[end:], "from now", "from today", "today", "from tomorrow", "tomorrow"); {
-	case inLen > 0:
+	originLen := prefixLen(words[end:], "from now", "from today", "today", "from tomorrow", "tomorrow")
+	fromNow := originLen == 2 && words[end+1] == "now"
+	wholeDays := span.minutes == 0
+	switch {
+	case inLen > 0: // in 3 days time
 		end += prefixLen(words[end:], "time")
-	case r.standalone && wordAt(words, end) == "ago" && span.minutes == 0:
-		end, n = end+1, -n
-	case m > 0 && span.minutes == 0 || m == 2 && words[end+1] == "now":
-		if end += m; words[end-1] == "tomorrow" {
+	case r.standalone && wordAt(words, end) == "ago" && wholeDays: // only in a text without a title
+		end++
+		n = -n
+	case fromNow, originLen > 0 && wholeDays:
+		end += originLen
+		if words[end-1] == "tomorrow" {
 			from = from.AddDate(0, 0, 1)
 		}
 	default:
@@ -330,8 +385,9 @@ func (r *reading) readSpan(words []string, introduced bool) int {
 	}
 
 	monthEnd := monthStart(from, n*span.months+1).AddDate(0, 0, -1) // a month after 31 January is the last of February
-	day := monthStart(from, n*span.months).AddDate(0, 0, min(from.Day(), monthEnd.Day())-1+n*span.days)
-	if !r.setDay(day, false) {
+	dayOfMonth := min(from.Day(), monthEnd.Day())
+	day := monthStart(from, n*span.months).AddDate(0, 0, dayOfMonth-1+n*span.days)
+	if !r.setDate(day) {
 		return 0
 	}
 	return end
@@ -358,9 +414,10 @@ func readMinutes(words []string) (minutes, wordCount int) {
 func (r *reading) setFromNow(d time.Duration, n int) int {
 	t := r.opts.At.Add(d)
 	y, m, day := t.Date()
-	if r.hasClock || !r.setDay(time.Date(y, m, day, 0, 0, 0, 0, time.UTC), false) {
+	if r.hasClock || !r.setDate(time.Date(y, m, day, 0, 0, 0, 0, time.UTC)) {
 		return 0
 	}
-	r.clock, r.hasClock = t.Hour()*60+t.Minute(), true
+	r.clock = t.Hour()*60 + t.Minute()
+	r.hasClock = true
 	return n
 }

@@ -1,6 +1,9 @@
 package quick
 
-import "strings"
+import (
+	"slices"
+	"strings"
+)
 
 // readRange reads the days of an event: "vom 12. bis 14. Juni", "from 28 May until 2 June", "from 12-14 June". It sets
 // the first day, and returns the number of words, negated because they stay in the title, or 0 for no range.
@@ -24,10 +27,13 @@ func (r *reading) readRange(words []string, introduced bool) int {
 	if n == 0 { // the first day has no month of its own
 		_, isOrdinal := parseOrdinal(words[fromLen])
 		number, isDay := parseDayNumber(words[fromLen])
-		if !isDay || !isOrdinal && fromLen == 0 { // "Aufgabe 3 bis 14. Juni" is due on the 14th
+		bareNumber := !isOrdinal && fromLen == 0
+		if !isDay || bareNumber { // "Aufgabe 3 bis 14. Juni" is due on the 14th
 			return 0
 		}
-		day, month, n = number, 0, 1
+		day = number
+		month = 0
+		n = 1
 	}
 	n += fromLen
 
@@ -35,18 +41,23 @@ func (r *reading) readRange(words []string, introduced bool) int {
 		return 0
 	}
 
+	// Search backward from the last day for the first, which may lie in an earlier month or year.
 	last, lastLen := r.calendarDay(words[n+1:])
 	const longest = 366 // days
 	for daysBack := 1; lastLen > 0 && daysBack < longest; daysBack++ {
 		t := last.day.AddDate(0, 0, -daysBack)
-		inMonth := t.Month() == month || month == 0 && (fromLen > 0 || t.Month() == last.day.Month()) && daysBack < 31
+		inMonth := t.Month() == month
+		if month == 0 { // only after "from" may a day without a month lie in the month before
+			plausibleMonth := fromLen > 0 || t.Month() == last.day.Month()
+			inMonth = plausibleMonth && daysBack < 31
+		}
 		if t.Day() == day && inMonth {
-			r.confidence += 2
-			if r.setDay(t, false) {
+			r.confidence += fullConfidence
+			if r.setDate(t) {
 				if last.yearless && !t.Before(r.today()) {
 					r.markYearless()
 				}
-				return -(n + 1 + lastLen)
+				return keptInTitle(n + 1 + lastLen)
 			}
 		}
 	}
@@ -78,19 +89,29 @@ var (
 		schedule defrost`)
 )
 
+// namesMorning reports whether the line is about the morning, as with "breakfast" or "get up".
+func namesMorning(words []string) bool {
+	return slices.ContainsFunc(words, func(word string) bool { return mornings[word] }) || prefixLen(words, "get up") > 0
+}
+
 // namesEvening reports whether the line begins with an evening event: "Dinner friday", "Team dinner with Bob". It does not in
 // "Book dinner" and "Party supplies".
 func (l *line) namesEvening(words []string, runs []run) bool {
-	if len(runs) == 0 || l.isFinalVerb(len(words)-1) && runs[len(runs)-1].to < len(words) {
+	if len(runs) == 0 {
 		return false
+	}
+	if l.isFinalVerb(len(words)-1) && runs[len(runs)-1].to < len(words) {
+		return false // a German errand has its verb at the end: "Kino um 7 buchen"
 	}
 	start := 0
 	if runs[0].from == 0 { // skip a date at the beginning
-		start, runs = runs[0].to, runs[1:]
+		start = runs[0].to
+		runs = runs[1:]
 	}
 	for i := start; i < min(start+2, len(words)) && !errands[words[i]]; i++ {
 		if evenings[words[i]] {
-			return i+1 == len(words) || len(runs) > 0 && runs[0].from == i+1 || prefixLen(words[i+1:], "with", "at", "in", "near", "-") > 0
+			dateFollows := len(runs) > 0 && runs[0].from == i+1
+			return i+1 == len(words) || dateFollows || prefixLen(words[i+1:], "with", "at", "in", "near", "-") > 0
 		}
 	}
 	return false

@@ -108,9 +108,12 @@ func dictionary(table string) map[string]string {
 
 // translateDays translates a word that consists of weekdays, such as "mo/mi" or "montag-freitag". It returns "" for other words.
 func (g *language) translateDays(word string) string {
-	first, rest := word, ""
+	first := word
+	rest := ""
 	if i := strings.IndexAny(word, ",/-+&"); i > 0 && len(word) <= 80 {
-		if first, rest = word[:i], g.translateDays(word[i+1:]); rest == "" {
+		first = word[:i]
+		rest = g.translateDays(word[i+1:])
+		if rest == "" {
 			return ""
 		}
 		rest = word[i:i+1] + rest
@@ -121,6 +124,12 @@ func (g *language) translateDays(word string) string {
 	}
 	return day + rest
 }
+
+// The values of the argument inIdiom of translateWord.
+const (
+	insideIdiom  = true
+	outsideIdiom = false
+)
 
 // translateWord translates one word. Short weekdays count only inside an idiom.
 func (g *language) translateWord(word string, inIdiom bool) string {
@@ -141,18 +150,19 @@ func (g *language) inDate(word string) string {
 	if word == "1er" {
 		return "1st"
 	}
-	english := g.translateWord(word, true)
+	english := g.translateWord(word, insideIdiom)
 	if n, ok := parseCount(english); ok {
 		return nth(n)
 	}
-	switch m := clockForm.FindStringSubmatch(word); {
-	case m == nil:
+	match := clockForm.FindStringSubmatch(word)
+	if match == nil {
 		return strings.TrimSuffix(english, "s")
-	case m[2] == "" && len(m[1]) == 1 && "1" <= m[1] && m[1] <= "5":
-		return m[1]
-	default:
-		return m[1] + ":" + cmp.Or(m[2], "00")
 	}
+	hour, minute := match[1], match[2]
+	if minute == "" && len(hour) == 1 && "1" <= hour && hour <= "5" {
+		return hour
+	}
+	return hour + ":" + cmp.Or(minute, "00")
 }
 
 // matches reports whether a word is one of the options of an idiom's pattern. An option in capitals stands for a class of
@@ -161,7 +171,7 @@ func (g *language) matches(word string, options []string) bool {
 	return options == nil || slices.ContainsFunc(options, func(option string) bool {
 		switch option {
 		case "NUMBER":
-			_, ok := parseCount(g.translateWord(word, false))
+			_, ok := parseCount(g.translateWord(word, outsideIdiom))
 			return ok
 		case "DIGITS":
 			return startsWithDigit(word)
@@ -176,12 +186,16 @@ func (g *language) matches(word string, options []string) bool {
 			return startsWithDigit(word) && strings.ContainsAny(word, "/.-") && !strings.ContainsAny(word, "h:")
 		case "YEAR":
 			return startsWithDigit(word) && len(word) == len("2031") && !strings.ContainsAny(word, "h:")
-		case "MINUTES":
+		case "MINUTES": // 00, 05 and so on up to 55
 			return len(word) == 2 && word[0] <= '5' && startsWithDigit(word) && (word[1] == '0' || word[1] == '5')
 		case "CLOCK":
 			return startsWithDigit(word) && clockForm.MatchString(word)
 		case "DAYTIME": // 9h, but not 2h, which is a duration
-			return startsWithDigit(word) && clockForm.MatchString(word) && strings.Contains(word, "h") && (word[1] != 'h' || word[0] > '5')
+			if !startsWithDigit(word) || !clockForm.MatchString(word) {
+				return false
+			}
+			fewHours := word[1] == 'h' && word[0] <= '5'
+			return strings.Contains(word, "h") && !fewHours
 		case "EDGE": // of the line
 			return word == ""
 		}
@@ -210,10 +224,11 @@ func (g *language) translateIdiom(words []string, i int, tables ...[]idiom) (str
 
 			return reference.ReplaceAllStringFunc(candidate.english, func(ref string) string {
 				word := words[i+int(ref[1]-'1')]
-				if ref[0] == '#' {
+				if ref[0] == '#' { // #2 is the second word as a part of a date, such as "5th" for 5
 					return g.inDate(word)
 				}
-				if word = g.translateWord(word, true); smallNumbers[word] > 0 {
+				word = g.translateWord(word, insideIdiom)
+				if smallNumbers[word] > 0 {
 					return strconv.Itoa(smallNumbers[word])
 				}
 				return word
@@ -240,14 +255,26 @@ func (l *line) translate() {
 			w.core = withoutAccents(w.core)
 		}
 		punctuation := l.text[w.coreTo:w.to]
-		if n, ok := parseNumber(w.core); ok && lang.dotOrdinals && 1 <= n && n <= 31 && strings.HasPrefix(punctuation, ".") {
-			w.core, w.coreTo = nth(n), w.coreTo+1
-		} else if punctuation != "" && lang.words[w.core+punctuation[:1]] != "" && (punctuation[0] == '!' || i+1 < len(l.words)) { // jeden!, jeu.
-			w.core, w.coreTo = w.core+punctuation[:1], w.coreTo+1
+		if punctuation == "" {
+			continue
+		}
+
+		// Some punctuation belongs to its word. A dot at the end of the line marks no abbreviation.
+		n, isNumber := parseNumber(w.core)
+		isDay := isNumber && 1 <= n && n <= 31
+		mayBelong := punctuation[0] == '!' || i+1 < len(l.words)
+		if isDay && lang.dotOrdinals && punctuation[0] == '.' { // the German "3." is 3rd
+			w.core = nth(n)
+			w.coreTo++
+		} else if mayBelong && lang.words[w.core+punctuation[:1]] != "" { // jeden!, jeu.
+			w.core += punctuation[:1]
+			w.coreTo++
 		}
 	}
+
+	// First join spellings such as "9 h 30", then translate idioms and single words.
 	l.replace(func(word string) string { return word }, lang.spellings, spacedAMPM)
-	l.replace(func(word string) string { return lang.translateWord(word, false) }, lang.idioms, english)
+	l.replace(func(word string) string { return lang.translateWord(word, outsideIdiom) }, lang.idioms, english)
 }
 
 // replace merges the words of each idiom of the tables into one word, whose core (normalised form) is the translation.
@@ -260,10 +287,13 @@ func (l *line) replace(translateSingle func(string) string, tables ...[]idiom) {
 	merged := l.words[:0]
 	for i, n := 0, 0; i < len(cores); i += n {
 		w := l.words[i]
-		if w.core, n = l.lang.translateIdiom(cores, i, tables...); n == 0 {
-			w.core, n = translateSingle(cores[i]), 1
+		w.core, n = l.lang.translateIdiom(cores, i, tables...)
+		if n == 0 {
+			w.core = translateSingle(cores[i])
+			n = 1
 		}
-		w.coreTo, w.to = l.words[i+n-1].coreTo, l.words[i+n-1].to
+		w.coreTo = l.words[i+n-1].coreTo
+		w.to = l.words[i+n-1].to
 		merged = append(merged, w)
 	}
 	l.words = merged

@@ -49,6 +49,12 @@ func (l *line) typedWord(i int) string {
 	return l.text[w.coreFrom:w.coreTo]
 }
 
+// typedRun returns the words of a run as they were typed, without the punctuation around the run.
+func (l *line) typedRun(r *run) string {
+	first, last := &l.words[l.searched[r.from]], &l.words[l.searched[r.to-1]]
+	return l.text[first.coreFrom:last.coreTo]
+}
+
 // meanings maps the words of all tables, without accents, to one English word: the weekday of "Freitagabend", or else the last one.
 var meanings = func() map[string]string {
 	all := map[string]string{}
@@ -85,32 +91,41 @@ func (l *line) unreadDay(words []string, taken []run, merged *reading) string {
 
 	from := 0
 	for n := 0; n <= len(taken); n++ { // each stretch of title before, between and after the runs
+		afterRun := n > 0
+		beforeRun := n < len(taken)
 		to := len(words)
-		if n < len(taken) {
+		if beforeRun {
 			to = taken[n].from
 		}
 
 		for i := from; i < to; i++ {
-			before := n < len(taken) && onlyGlue(english[i+1:to])
-			if l.namesDay(words, english[:to], i, before || n > 0 && onlyGlue(english[from:i]), merged) || before && l.leadsRun(words, english, i, &taken[n], merged) {
+			// Glue is a few prepositions, articles and numbers.
+			nearNext := beforeRun && onlyGlue(english[i+1:to])
+			nearPrevious := afterRun && onlyGlue(english[from:i])
+			if l.namesDay(words, english[:to], i, nearNext || nearPrevious, merged) {
+				return l.typedWord(i)
+			}
+			if nearNext && l.leadsRun(words, english, i, &taken[n], merged) {
 				return l.typedWord(i)
 			}
 		}
 
-		if i := l.occasion(from, to, n > 0, n < len(taken), merged); i >= 0 {
+		if i := l.occasion(from, to, afterRun, beforeRun, merged); i >= 0 { // on payday
 			return l.typedWord(i)
 		}
-		if n > 0 && l.lang.ignoresAccents && wordAt(english[:to], from) == "in" && weeksAhead[wordAt(english[:to], from+1)] && wordAt(english[:to], from+2) == "" {
-			return l.typedWord(from + 1) // lundi en quinze
+		stretch := english[from:to]
+		addsWeeks := wordAt(stretch, 0) == "in" && weeksAhead[wordAt(stretch, 1)] && wordAt(stretch, 2) == ""
+		if afterRun && l.lang.ignoresAccents && addsWeeks { // French and Spanish, as in "lundi en quinze"
+			return l.typedWord(from + 1)
 		}
-		if i := qualifier(english[from:to]); n > 0 && i >= 0 {
-			changesYear := merged.yearless && namesOtherYear(english[from:to])
+		if i := qualifier(stretch); afterRun && i >= 0 { // monday of week 2
+			changesYear := merged.yearless && namesOtherYear(stretch)
 			if merged.weekdayOnly || !merged.hasDay || changesYear {
 				return l.typedWord(from + i)
 			}
 		}
 
-		if n < len(taken) {
+		if beforeRun {
 			from = taken[n].to
 		}
 	}
@@ -126,9 +141,18 @@ func (l *line) occasion(from, to int, afterRun, beforeRun bool, merged *reading)
 	}
 	const longest = 4 // preposition my mother's birthday
 	for preposition := from; preposition < to; preposition++ {
-		for i := preposition + 1; i < min(to, preposition+longest) && onOccasions[l.bareWord(l.searched[preposition])]; i++ {
+		if !onOccasions[l.bareWord(l.searched[preposition])] {
+			continue
+		}
+		for i := preposition + 1; i < min(to, preposition+longest); i++ {
 			word := withoutAccents(l.bareWord(l.searched[i]))
-			if (occasions[word] || word == "date" && merged.freq != "") && (afterRun && preposition == from || beforeRun && i == to-1) {
+			isDateOfRepeat := word == "date" && merged.freq != "" // monthly on the due date
+			if !occasions[word] && !isDateOfRepeat {
+				continue
+			}
+			followsRun := afterRun && preposition == from
+			leadsRun := beforeRun && i == to-1
+			if followsRun || leadsRun {
 				return i
 			}
 		}
@@ -147,8 +171,9 @@ func onlyGlue(m []string) bool {
 // and numbers separate the word from a phrase that was read.
 func (l *line) namesDay(words, english []string, i int, besideRun bool, merged *reading) bool {
 	foreign := english[i] != words[i]
-	if list, _ := weekdaysOf(english[i]); foreign && list != nil && len(words[i]) > len("mier") {
-		return !merged.hasDay || besideRun && list[0] != merged.day.Weekday()
+	if list, _ := weekdaysOf(english[i]); foreign && list != nil && len(words[i]) > len("mier") { // a weekday in full
+		contradicts := besideRun && list[0] != merged.day.Weekday()
+		return !merged.hasDay || contradicts
 	}
 	if besideRun && !merged.hasDay && l.lang.misspells(words[i]) { // a mistyped day
 		return true
@@ -160,22 +185,31 @@ func (l *line) namesDay(words, english []string, i int, besideRun bool, merged *
 	if merged.hasDay && !merged.weekdayOnly { // a month or a week cannot change a full date
 		return false
 	}
-	if _, numbered := parseNumber(wordAt(english, i+1)); isWeekNumber(words[i]) || numbered && (english[i] == "week" || english[i] == "cw" || english[i] == "wk") {
+	_, numberFollows := parseNumber(wordAt(english, i+1))
+	meansWeek := english[i] == "week" || english[i] == "cw" || english[i] == "wk"
+	numberedWeek := meansWeek && numberFollows
+	if isWeekNumber(words[i]) || numberedWeek { // kw12, week 12
 		return besideRun
 	}
 
+	// The word may be a month after the number of a day.
 	day := i - 1
 	if day > 0 && english[day] == "of" {
 		day--
 	}
 	if day > 0 && day == i-2 && besideRun && startsWithDigit(english[day]) && english[day-1] == "the" {
-		return true // el 5 de enro
+		return true // a mistyped month, as in "el 5 de enro"
 	}
-	if day < 0 || months[english[i]] == 0 && words[i] != "julio" && words[i] != "ago" {
+	isMonth := months[english[i]] != 0 || words[i] == "julio" || words[i] == "ago" // Spanish July and August
+	if day < 0 || !isMonth {
 		return false
 	}
 	_, ok := parseDayNumber(english[day])
-	return ok && (besideRun || foreign && words[i] != "mars" && words[i] != "mayo")
+	if !ok {
+		return false
+	}
+	clearlyForeign := foreign && words[i] != "mars" && words[i] != "mayo" // these are English words too
+	return besideRun || clearlyForeign
 }
 
 // misspells reports whether an unknown word is one letter away from a long word of the language for a day.
@@ -201,20 +235,31 @@ func (l *line) leadsRun(words, english []string, i int, r *run, merged *reading)
 	}
 	_, isOrdinal := parseOrdinal(english[i])
 	_, isDay := parseDayNumber(words[i])
+	isDayOfMonth := isDay && i > 0 && articles[l.bareWord(l.searched[i-1])] // le 5
+	isMonth := months[english[i]] != 0
+	introducesMonth := before == "in" || periodParts[before] // in march, mid march
+	isForeignUnit := english[i] != words[i] && english[i] != "day" &&
+		repeatUnits[strings.TrimSuffix(english[i], "s")].freq != "" // semaine
+
 	switch {
-	case merged.hasDay:
-		return merged.weekdayOnly && isDay && i > 0 && articles[l.bareWord(l.searched[i-1])]
-	case isDay && i > 0 && articles[l.bareWord(l.searched[i-1])], months[english[i]] != 0 && (before == "in" || periodParts[before]):
+	case merged.hasDay: // only a weekday can be made more exact
+		return merged.weekdayOnly && isDayOfMonth
+	case isDayOfMonth, isMonth && introducesMonth:
 		return true
 	case merged.freq != "":
-		open := merged.byParts == "" && merged.monthDays == nil && merged.freq != "DAILY"
-		return open && (isOrdinal && merged.freq != "WEEKLY" || periodParts[english[i]] || merged.freq == "YEARLY" && (holidays[words[i]] || months[english[i]] != 0))
-	case english[i] != words[i] && english[i] != "day" && repeatUnits[strings.TrimSuffix(english[i], "s")].freq != "", english[i] == "weekend", english[i] == "weekday":
+		if merged.byParts != "" || merged.monthDays != nil || merged.freq == "DAILY" {
+			return false // the repeat already has its days
+		}
+		namesTimeOfYear := holidays[words[i]] || isMonth
+		fitsYearly := merged.freq == "YEARLY" && namesTimeOfYear
+		ordinalFits := isOrdinal && merged.freq != "WEEKLY"
+		return ordinalFits || periodParts[english[i]] || fitsYearly
+	case isForeignUnit, english[i] == "weekend", english[i] == "weekday":
 		return true
 	case english[i] == "next" && i > 0, holidays[words[i]]:
 		return true
 	}
-	return !nounMarks[before] && l.isShortDay(words, i, r)
+	return !nounMarks[before] && l.isShortDay(words, i, r) // "mer 9h", but not "la mer 9h"
 }
 
 // isShortDay reports whether word i is an abbreviated foreign weekday before the time in r. A name such as Sam is one only with a dot,
@@ -222,7 +267,8 @@ func (l *line) leadsRun(words, english []string, i int, r *run, merged *reading)
 func (l *line) isShortDay(words []string, i int, r *run) bool {
 	short, _, isList := strings.Cut(withoutAccents(words[i]), "/")
 	word := l.words[l.searched[i]]
-	timeText := strings.ToLower(l.text[l.words[l.searched[r.from]].coreFrom:l.words[l.searched[r.to-1]].coreTo])
+	timeText := strings.ToLower(l.typedRun(r))
+	mayBeName := namesToo[short] || short == "mar"
 	switch {
 	case areInitials(words[i]) && l.lang == &spanish: // L-X-V
 		return true
@@ -232,13 +278,12 @@ func (l *line) isShortDay(words []string, i int, r *run) bool {
 		return true
 	case len(short) == 2: // German, as in "Mo 9 Uhr"
 		return strings.HasSuffix(timeText, "uhr")
-	case unicode.IsUpper(rune(l.text[word.coreFrom])) && !startsWithDigit(timeText) && (namesToo[short] || short == "mar"):
+	case unicode.IsUpper(rune(l.text[word.coreFrom])) && !startsWithDigit(timeText) && mayBeName:
 		return false
 	}
-	return !namesToo[short] ||
-		l.lang.ignoresAccents ||
-		strings.HasSuffix(strings.TrimRight(timeText, "0123456789"), "h") ||
-		strings.HasPrefix(timeText, "à")
+	frenchOrSpanish := l.lang.ignoresAccents
+	frenchTime := strings.HasSuffix(strings.TrimRight(timeText, "0123456789"), "h") || strings.HasPrefix(timeText, "à")
+	return !namesToo[short] || frenchOrSpanish || frenchTime
 }
 
 // qualifier returns the index of the first word about the calendar, if the words after a run are only about the calendar: "of week 2",
@@ -251,14 +296,16 @@ func qualifier(english []string) int {
 	for i, word := range english {
 		_, isOrdinal := parseOrdinal(word)
 		_, isNumber := parseCount(word)
+		isPosition := isOrdinal || positionWords[word] != 0 || periodParts[word] // 2nd, last, end
+		isUnit := repeatUnits[strings.TrimSuffix(word, "s")].freq != ""
+		isDayNumber := isNumber && i > 0 && english[i-1] == "the"
+		isFiller := glue[word] || isNumber || word == "" || word == "working" || word == "business" || word == "and"
 		switch {
-		case isOrdinal, positionWords[word] != 0, periodParts[word], holidays[word], months[word] != 0,
-			repeatUnits[strings.TrimSuffix(word, "s")].freq != "", isWeekday(word),
-			isNumber && i > 0 && english[i-1] == "the":
+		case isPosition, holidays[word], months[word] != 0, isUnit, isWeekday(word), isDayNumber:
 			if first < 0 {
 				first = i
 			}
-		case !glue[word] && !isNumber && word != "" && word != "working" && word != "business" && word != "and":
+		case !isFiller:
 			return -1
 		}
 	}

@@ -90,7 +90,8 @@ func (l *line) addWord(from, to int) {
 	text := l.text[from:to]
 	if len(text) > 1 && text[0] == '@' && startsWithDigit(text[1:]) {
 		l.addWord(from, from+1)
-		from, text = from+1, text[1:]
+		from++
+		text = text[1:]
 	}
 
 	w := word{from: from, to: to, coreFrom: from, coreTo: to}
@@ -102,22 +103,26 @@ func (l *line) addWord(from, to int) {
 
 	if trimmed := strings.TrimLeft(text, opening); trimmed != text {
 		w.coreFrom = to - len(trimmed)
-		if text[w.coreFrom-from-1] == '\'' && len(trimmed) == 2 && startsWithDigit(trimmed) { // '26
+		if text[w.coreFrom-from-1] == '\'' && len(trimmed) == 2 && startsWithDigit(trimmed) { // a year such as '26 keeps its apostrophe
 			w.coreFrom--
 		}
 	}
 
 	w.coreTo = from + len(strings.TrimRight(text, closing))
 	core := strings.ToLower(l.text[w.coreFrom:w.coreTo])
-	if w.coreTo < to && l.text[w.coreTo] == '.' && (strings.HasSuffix(core, ".m") || dottedDay(core)) { // 5 p.m., 21.12.
+	trailing := l.text[w.coreTo:to]
+	keepsDot := strings.HasSuffix(core, ".m") || dottedDay(core) // 5 p.m., 21.12.
+	keepsBang := core == "every" || core == "ev"                 // "every!" repeats from completion
+	if keepsDot && strings.HasPrefix(trailing, ".") {
 		w.coreTo++
 		core += "."
-	} else if (core == "every" || core == "ev") && strings.HasPrefix(l.text[w.coreTo:to], "!") {
+	} else if keepsBang && strings.HasPrefix(trailing, "!") {
 		w.coreTo++
 		core += "!"
 	}
 
-	w.core = correctSpelling(strings.ReplaceAll(strings.Replace(core, ".m.", "m", 1), "’", "'"))
+	core = strings.Replace(core, ".m.", "m", 1) // p.m. becomes pm
+	w.core = correctSpelling(strings.ReplaceAll(core, "’", "'"))
 	l.words = append(l.words, w)
 }
 
@@ -223,20 +228,21 @@ func startsWithDigit(s string) bool { return s != "" && s[0] >= '0' && s[0] <= '
 
 // markQuoted marks the words between double quotes as literal.
 func (l *line) markQuoted() {
-	quoteStart := -1
+	quoteStart := -1 // the index of the word that opened the quote, -1 outside quotes
 	for i, w := range l.words {
 		text := l.text[w.from:w.to]
-		if quoteStart < 0 && (strings.HasPrefix(text, `"`) || strings.HasPrefix(text, "“") || strings.HasPrefix(text, "„")) {
+		opens := strings.HasPrefix(text, `"`) || strings.HasPrefix(text, "“") || strings.HasPrefix(text, "„")
+		if quoteStart < 0 && opens {
 			quoteStart = i
 		}
+
 		text = strings.TrimRight(text, ",;.")
-		if quoteStart >= 0 &&
-			(strings.HasSuffix(text, `"`) ||
-				strings.HasSuffix(text, "”") ||
-				len(text) > len("“") && strings.HasSuffix(text, "“")) &&
-			(quoteStart < i || len(text) > 1) {
-			for ; quoteStart <= i; quoteStart++ {
-				l.words[quoteStart].literal = true
+		closesGerman := len(text) > len("“") && strings.HasSuffix(text, "“") // „so“
+		closes := strings.HasSuffix(text, `"`) || strings.HasSuffix(text, "”") || closesGerman
+		onlyOpeningMark := quoteStart == i && len(text) <= 1
+		if quoteStart >= 0 && closes && !onlyOpeningMark {
+			for j := quoteStart; j <= i; j++ {
+				l.words[j].literal = true
 			}
 			quoteStart = -1
 		}
@@ -275,7 +281,8 @@ func (l *line) cores() []string {
 func (l *line) takeTags(opts Options) {
 	for i := range l.words {
 		// "issue #a12" is a number, not a tag.
-		if l.text[l.words[i].from] == '#' && (i == 0 || !numberLabels[l.words[i-1].core]) {
+		followsLabel := i > 0 && numberLabels[l.words[i-1].core]
+		if l.text[l.words[i].from] == '#' && !followsLabel {
 			l.takeTag(i)
 		}
 	}
@@ -283,18 +290,21 @@ func (l *line) takeTags(opts Options) {
 
 	for n := len(l.searched) - 1; n >= max(0, len(l.searched)-maxTail); n-- {
 		i := l.searched[n]
-		if c := l.text[l.words[i].from]; c != '@' && c != '+' || l.words[i].core == "at" {
+		sign := l.text[l.words[i].from]
+		hasTagSign := sign == '@' || sign == '+'
+		if !hasTagSign || l.words[i].core == "at" { // a lone @ means "at"
 			continue
 		}
 
 		var following []string
 		for j, core := range l.cores()[n+1:] {
-			if core != asideCore || l.words[l.searched[n+1+j]].attribute == "" {
+			isUnreadAttribute := core == asideCore && l.words[l.searched[n+1+j]].attribute != ""
+			if !isUnreadAttribute {
 				following = append(following, core)
 			}
 		}
 		if len(following) > 0 {
-			if _, phraseLen := (reading{opts: &opts}).readLongest(following); phraseLen < len(following) {
+			if _, phraseLen := (reading{opts: &opts}).readLongest(following); phraseLen < len(following) { // title text follows
 				return
 			}
 		}
@@ -317,10 +327,14 @@ func (l *line) takeTag(i int) bool {
 		return false
 	}
 	tag := text[1:]
-	if !isTag(tag) || len(l.tags) == todo.MaxEntryTags && !slices.Contains(l.tags, tag) {
+	tooMany := len(l.tags) == todo.MaxEntryTags && !slices.Contains(l.tags, tag)
+	if !isTag(tag) || tooMany {
 		return false
 	}
-	w.kind, w.phrase, w.coreFrom, w.coreTo = Tag, -1-i, w.from, w.from+len(text)
+	w.kind = Tag
+	w.phrase = -1 - i // a phrase number that no other word has
+	w.coreFrom = w.from
+	w.coreTo = w.from + len(text)
 	if !slices.Contains(l.tags, tag) {
 		l.tags = append(l.tags, tag)
 		slices.Sort(l.tags)
@@ -335,14 +349,18 @@ func isTag(s string) bool {
 		return !unicode.IsLetter(r) && !unicode.IsMark(r) && !unicode.IsDigit(r) && !strings.ContainsRune("-_/.:", r)
 	}
 	afterDigits := strings.TrimLeft(s, "0123456789")
-	hex := strings.Trim(s, "0123456789abcdefABCDEF") == "" && (len(s) == 3 || len(s) == 6 || len(s) == 8)
+	isNumber := len(afterDigits) < len(s) && len(afterDigits) <= 1
+	hasColourLength := len(s) == 3 || len(s) == 6 || len(s) == 8
+	mayBeColour := hasColourLength && strings.Trim(s, "0123456789abcdefABCDEF") == ""
 	switch {
 	case !utf8.ValidString(s) || utf8.RuneCountInString(s) > todo.MaxTag || strings.ContainsFunc(s, isForbidden):
 		return false
-	case !strings.ContainsFunc(s, unicode.IsLetter), len(afterDigits) < len(s) && len(afterDigits) <= 1:
+	case !strings.ContainsFunc(s, unicode.IsLetter), isNumber:
 		return false
+	case mayBeColour: // "dad" is a word, but "fff" and "ff8800" are not
+		return !strings.ContainsAny(s, "0123456789") && strings.Trim(s, s[:1]) != ""
 	}
-	return !hex || !strings.ContainsAny(s, "0123456789") && strings.Trim(s, s[:1]) != ""
+	return true
 }
 
 // labelPhrases labels the words of each recognised phrase with its kind.
@@ -350,7 +368,9 @@ func (l *line) labelPhrases(marks []mark) {
 	for n, m := range marks {
 		for i := range m.words {
 			w := &l.words[l.searched[len(l.searched)-int(m.fromEnd)+int(i)]]
-			w.kind, w.phrase, w.staysInTitle = kinds[m.kind].Kind, n+1, m.stays
+			w.kind = kinds[m.kind].Kind
+			w.phrase = n + 1
+			w.staysInTitle = m.stays
 		}
 	}
 }
@@ -363,26 +383,32 @@ func (l *line) title() string {
 	}
 
 	var out []string
-	pendingBracket, pendingComma := "", false
+	// The punctuation of a removed word may move to the next word that stays.
+	pendingBracket := ""
+	pendingComma := false
 	for i, w := range l.words {
 		text := l.text[w.from:w.to]
 		last := len(out) - 1
-		if w.kind == Plain || w.staysInTitle {
-			if w.core == "-" && (last < 0 || i+1 < len(l.words) && l.words[i+1].leavesTitle()) {
+		if !w.leavesTitle() {
+			nextLeaves := i+1 < len(l.words) && l.words[i+1].leavesTitle()
+			separatesNothing := last < 0 || nextLeaves
+			if w.core == "-" && separatesNothing {
 				continue
 			}
 			if last >= 0 && !l.words[i-1].leavesTitle() && !strings.ContainsFunc(l.text[l.words[i-1].to:w.from], isBlank) {
-				out[last] += l.text[l.words[i-1].to:w.to] // split has cut this word in two
+				out[last] += l.text[l.words[i-1].to:w.to] // rejoins a typed word such as "@9am"
 				continue
 			}
 			if pendingComma && last >= 0 && pendingBracket == "" {
 				out[last] += ","
 			}
 			out = append(out, pendingBracket+text)
-			pendingBracket, pendingComma = "", false
+			pendingBracket = ""
+			pendingComma = false
 			continue
 		}
 
+		// The word is removed. Only its punctuation may stay.
 		if open := strings.Trim(l.text[w.from:w.coreFrom], `"'~`); open != "" {
 			pendingBracket = open
 		}
@@ -393,15 +419,16 @@ func (l *line) title() string {
 			continue
 		}
 
-		if !l.words[i-1].literal || !strings.HasSuffix(out[last], `"`) {
+		followsQuote := l.words[i-1].literal && strings.HasSuffix(out[last], `"`)
+		if !followsQuote {
 			out[last] = strings.TrimRight(out[last], ",;:")
 		}
 		switch {
-		case closed && pendingBracket != "":
+		case closed && pendingBracket != "": // the brackets held only removed words
 			pendingBracket = ""
-		case closed:
+		case closed: // the opening bracket is in the title
 			out[last] += trailing
-		default:
+		default: // keep a mark such as ! or ?
 			if mark := strings.Trim(trailing, `,;.'"`); !strings.HasSuffix(out[last], mark) {
 				out[last] += mark
 			}

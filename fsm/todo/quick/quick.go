@@ -148,17 +148,20 @@ func (l *line) parse(opts Options) Result {
 	found, remark := l.mergeRuns(l.findRuns(opts))
 	res, ok := found.resolve()
 	if !ok { // the phrases contradict each other, so they stay in the title
-		found, res = reading{}, Result{}
+		found = reading{}
+		res = Result{}
 	}
 	l.labelPhrases(found.marks[:found.phrases])
 	if remark != "" {
 		res.Remarks = []string{remark}
 	}
 	res.Remarks = append(res.Remarks, l.attributeRemarks()...)
-	if res.Title = l.title(); res.Title == "" {
+	res.Title = l.title()
+	if res.Title == "" {
 		return asTyped(l.text)
 	}
-	res.Tags, res.Parts = l.tags, l.parts()
+	res.Tags = l.tags
+	res.Parts = l.parts()
 	return res
 }
 
@@ -249,7 +252,8 @@ next:
 	for _, text := range texts {
 		n := 0
 		for word := ""; text != ""; n++ {
-			if word, text, _ = strings.Cut(text, " "); wordAt(words, n) != word {
+			word, text, _ = strings.Cut(text, " ")
+			if wordAt(words, n) != word {
 				continue next
 			}
 		}

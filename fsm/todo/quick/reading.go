@@ -15,7 +15,7 @@ type reading struct {
 	marks      [8]mark
 	phrases    int
 	standalone bool   // the text has no title, so "yesterday" is a date
-	confidence int    // confidence; 2 is required. "sat" scores 1 because it may be a verb
+	confidence int    // fullConfidence is required. "sat" scores 1 because it may be a verb
 	mayBeTitle bool   // at the beginning of a line it belongs to the title: "Monday meeting"
 	ambiguity  string // remark for the user if the reading is ambiguous
 
@@ -41,6 +41,12 @@ type reading struct {
 	repeat
 }
 
+// fullConfidence is the score of a phrase that is clearly a date, a time or a repeat. Two doubtful phrases reach it together.
+const fullConfidence = 2
+
+// keptInTitle returns the result of a phrase's reader for n words that also stay in the title.
+func keptInTitle(n int) int { return -n }
+
 // mark locates a phrase. It counts words from the end of the line, so parsers need no position argument.
 type mark struct {
 	kind           uint8 // index in kinds
@@ -62,7 +68,9 @@ var kinds = [...]struct {
 // readLongest reads as many words as possible as date, time, repeat and priority phrases, and returns r with their
 // meaning and the number of words. It tries each kind of phrase and recurses on the rest. A dash may separate phrases.
 func (r reading) readLongest(words []string) (reading, int) {
-	best, bestLen, dashLen := r, 0, 0
+	best := r
+	bestLen := 0
+	dashLen := 0
 	if r.phrases > 0 && wordAt(words, 0) == "-" {
 		dashLen = 1
 	}
@@ -78,13 +86,17 @@ func (r reading) readLongest(words []string) (reading, int) {
 			continue
 		}
 
-		m := mark{uint8(i), n < 0, uint16(len(words) - dashLen), uint16(max(n, -n))}
+		length := max(n, -n) // n is negative if the words also stay in the title
+		m := mark{kind: uint8(i), stays: n < 0, fromEnd: uint16(len(words) - dashLen), words: uint16(length)}
 		trial.marks[r.phrases] = m
 		trial.phrases++
-		if longer, restLen := trial.readLongest(words[dashLen+int(m.words):]); restLen > 0 && dashLen+int(m.words)+restLen > bestLen {
-			best, bestLen = longer, dashLen+int(m.words)+restLen
-		} else if dashLen+int(m.words) > bestLen && trial.complete() {
-			best, bestLen = trial, dashLen+int(m.words)
+
+		end := dashLen + int(m.words)
+		longer, restLen := trial.readLongest(words[end:])
+		if restLen > 0 && end+restLen > bestLen {
+			best, bestLen = longer, end+restLen
+		} else if end > bestLen && trial.complete() {
+			best, bestLen = trial, end
 		}
 	}
 
@@ -93,7 +105,12 @@ func (r reading) readLongest(words []string) (reading, int) {
 
 // complete reports whether the reading has the date or time that its phrases require.
 func (r *reading) complete() bool {
-	return (r.hasClock || !r.needsClock && (r.byParts == "" || r.dayPart != "night")) && (r.hasDay || !r.needsDay)
+	if r.needsDay && !r.hasDay {
+		return false
+	}
+	repeatsAtNight := r.byParts != "" && r.dayPart == "night"
+	needsClock := r.needsClock || repeatsAtNight
+	return r.hasClock || !needsClock
 }
 
 func (r *reading) readPriority(words []string) int {
@@ -107,19 +124,37 @@ func (r *reading) readPriority(words []string) int {
 // merge adds another reading of the same line to r, such as a time to a date. It reports false if both give the same
 // field, or if they have too many phrases.
 func (r *reading) merge(other *reading) bool {
-	if r.phrases+other.phrases > len(r.marks) || r.hasDay && other.hasDay || r.hasClock && other.hasClock ||
-		r.freq != "" && other.freq != "" || r.priority != 0 && other.priority != 0 || r.dayPart != "" && other.dayPart != "" {
+	switch {
+	case r.phrases+other.phrases > len(r.marks),
+		r.hasDay && other.hasDay,
+		r.hasClock && other.hasClock,
+		r.freq != "" && other.freq != "",
+		r.priority != 0 && other.priority != 0,
+		r.dayPart != "" && other.dayPart != "":
 		return false
 	}
 
-	r.opts, r.confidence, r.ambiguity = other.opts, r.confidence+other.confidence, r.ambiguity+other.ambiguity
+	r.opts = other.opts
+	r.confidence += other.confidence
+	r.ambiguity += other.ambiguity
 	r.phrases += copy(r.marks[r.phrases:], other.marks[:other.phrases])
 	if other.hasDay {
-		r.hasDay, r.day, r.weekdayOnly, r.yearless, r.saidToday, r.weekend = true, other.day, other.weekdayOnly, other.yearless, other.saidToday, other.weekend
-		r.pastDay, r.weekdayConfirms = other.pastDay, other.weekdayConfirms
+		r.hasDay = true
+		r.day = other.day
+		r.weekdayOnly = other.weekdayOnly
+		r.yearless = other.yearless
+		r.saidToday = other.saidToday
+		r.weekend = other.weekend
+		r.pastDay = other.pastDay
+		r.weekdayConfirms = other.weekdayConfirms
 	}
 	if other.hasClock {
-		r.hasClock, r.clock, r.midnight, r.earlyHour, r.mayBeEvening, r.casualHour = true, other.clock, other.midnight, other.earlyHour, other.mayBeEvening, other.casualHour
+		r.hasClock = true
+		r.clock = other.clock
+		r.midnight = other.midnight
+		r.earlyHour = other.earlyHour
+		r.mayBeEvening = other.mayBeEvening
+		r.casualHour = other.casualHour
 	}
 	if other.dayPart != "" {
 		r.dayPart = other.dayPart
@@ -164,33 +199,26 @@ func (r *reading) resolve() (Result, bool) {
 	res.Yearless = r.yearless
 	r.midnight = r.midnight && r.freq == "" // "every day at midnight" means 00:00 of each day
 	if r.yearless && r.freq == "YEARLY" && r.interval == 1 && r.month == 0 && r.day.Format("01-02") == "02-29" {
-		r.day, r.month, r.monthDays = r.today(), time.February, []int{29} // as "every 29 Feb", which does not wait for a leap year
+		// Read it as "every 29 Feb", which does not wait for a leap year.
+		r.day = r.today()
+		r.month = time.February
+		r.monthDays = []int{29}
 	}
 
-	day, fromOptions := r.day, false
-	if at, err := time.Parse(time.DateOnly, r.opts.Date); err == nil && !r.hasDay {
-		day, fromOptions = at, true
-	} else if !r.hasDay || r.weekend && !r.opts.Past && day.Equal(r.today()) {
-		day = r.today()
-		if r.hasClock && !r.midnight && r.clock <= r.opts.At.Hour()*60+r.opts.At.Minute() {
-			day = day.AddDate(0, 0, 1)
-			if r.weekend && day.Weekday() == time.Monday { // this weekend is over
-				day = day.AddDate(0, 0, 5)
-			}
-		}
-	}
-
+	day, fromOptions := r.startDay() // fromOptions: the to-do already has this date, and keeps it
 	if r.freq != "" {
 		if r.hasDay || fromOptions {
-			r.endAfter(day)
+			r.endAfter(day) // chooses the year of an end such as "until 31 Jan"
 		}
 		rule, ok := r.rule(day.Format(time.DateOnly))
 		first, fits := recur.First(rule, day)
 		if !ok || !fits {
 			return res, false
 		}
-		if end, ends := strings.CutPrefix(r.endPart, ";UNTIL="); ends && end < first.Format("20060102") && !fromOptions && !r.opts.Past {
-			return res, false // it would end before its first date
+		until, hasUntil := strings.CutPrefix(r.endPart, ";UNTIL=")
+		endsBeforeFirst := hasUntil && until < first.Format("20060102")
+		if endsBeforeFirst && !fromOptions && !r.opts.Past {
+			return res, false
 		}
 		res.Repeat = rule
 		if !fromOptions {
@@ -211,10 +239,36 @@ func (r *reading) resolve() (Result, bool) {
 	return res, day.Year() <= 9999
 }
 
+// startDay returns the day that was typed, else Options.Date, else today. fromOptions reports the second case.
+// If today is only implied and the typed time has passed, it returns the next day that fits.
+func (r *reading) startDay() (day time.Time, fromOptions bool) {
+	known, err := time.Parse(time.DateOnly, r.opts.Date)
+	if err == nil && !r.hasDay {
+		return known, true
+	}
+	weekendIsToday := r.weekend && !r.opts.Past && r.day.Equal(r.today())
+	if r.hasDay && !weekendIsToday {
+		return r.day, false
+	}
+
+	day = r.today()
+	timeHasPassed := r.hasClock && !r.midnight && r.clock <= r.opts.At.Hour()*60+r.opts.At.Minute()
+	if timeHasPassed {
+		day = day.AddDate(0, 0, 1)
+		if r.weekend && day.Weekday() == time.Monday { // this weekend is over, so take next Saturday
+			day = day.AddDate(0, 0, 5)
+		}
+	}
+	return day, false
+}
+
 func (r *reading) today() time.Time {
 	y, m, d := r.opts.At.Date()
 	return time.Date(y, m, d, 0, 0, 0, 0, time.UTC)
 }
+
+// setDate is setDay for a day that is known by more than its weekday.
+func (r *reading) setDate(day time.Time) bool { return r.setDay(day, false) }
 
 // setDay records the date, and reports false if it is out of range or conflicts with an earlier one. weekdayOnly says that
 // only a weekday was typed. A weekday and a date may both be given if they agree: "Mon 17 Dec".
@@ -223,13 +277,16 @@ func (r *reading) setDay(day time.Time, weekdayOnly bool) bool {
 	case day.Year() < 1 || day.Year() > 9999:
 		return false
 	case !r.hasDay:
-		r.day, r.weekdayOnly = day, weekdayOnly
+		r.day = day
+		r.weekdayOnly = weekdayOnly
 	case r.weekdayOnly == weekdayOnly || r.day.Weekday() != day.Weekday(): // two of a kind, or they disagree
 		return false
 	case r.weekdayOnly: // the date replaces the weekday
-		r.day, r.weekdayOnly = day, false
+		r.day = day
+		r.weekdayOnly = false
 	}
-	r.hasDay, r.weekdayConfirms = true, r.hasDay
+	r.weekdayConfirms = r.hasDay
+	r.hasDay = true
 	return true
 }
 
@@ -268,9 +325,11 @@ func readAmount(words []string) (n, wordCount int) {
 	tens, ones, hyphenated := strings.Cut(wordAt(words, 0), "-")
 	wordCount = 1
 	if !hyphenated {
-		ones, wordCount = wordAt(words, 1), 2
+		ones = wordAt(words, 1)
+		wordCount = 2
 	}
-	switch n = largeNumbers[tens]; {
+	n = largeNumbers[tens]
+	switch {
 	case n >= 20 && smallNumbers[ones] > 0 && smallNumbers[ones] < 10:
 		return n + smallNumbers[ones], wordCount
 	case n > 0 && !hyphenated:

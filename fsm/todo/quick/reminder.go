@@ -71,9 +71,13 @@ func (l *line) markReminder() {
 			start--
 		}
 		first, last := l.words[start], l.words[end-1]
-		joined := word{from: first.from, coreFrom: first.coreFrom, coreTo: last.coreTo, to: last.to, kind: Reminder, phrase: -1 - len(l.words)}
+		joined := word{from: first.from, coreFrom: first.coreFrom, coreTo: last.coreTo, to: last.to, kind: Reminder}
+		joined.phrase = -1 - len(l.words) // a phrase number that no other word has
 		l.words = slices.Replace(l.words, start, end, joined)
-		l.remindsApart = namesWriter(text) || first.core == "-" || first.from < first.coreFrom
+
+		// "me", a dash or a bracket shows that these words do not continue the title.
+		opensBracket := first.from < first.coreFrom
+		l.remindsApart = namesWriter(text) || first.core == "-" || opensBracket
 		return
 	}
 }
@@ -104,7 +108,7 @@ func (r *reminderWords) read(text string, g *language) string {
 	}
 	words := spanWord.FindAllString(cmp.Or(groups[1:]...), -1)
 	for i, word := range words {
-		words[i] = g.translateWord(word, false)
+		words[i] = g.translateWord(word, outsideIdiom)
 	}
 	return durationBefore(words)
 }
@@ -124,7 +128,8 @@ func durationBefore(words []string) string {
 
 	rest := words[amountLen+1:]
 	if span.minutes == 0 && len(rest) == 0 {
-		return daysBefore(n * (span.days + span.months%12*daysOfAMonth + span.months/12*365))
+		daysPerUnit := span.days + span.months%12*daysOfAMonth + span.months/12*365
+		return daysBefore(n * daysPerUnit)
 	}
 	if len(rest) == 1 { // the 30 of "1 h 30"
 		rest = []string{rest[0], "minutes"}

@@ -30,10 +30,13 @@ func (r *reading) readRepeat(words []string) int {
 	if r.freq != "" {
 		return 0
 	}
-	r.interval, r.confidence = 1, r.confidence+2
+	r.interval = 1
+	r.confidence += fullConfidence
 
 	if unit, ok := repeatUnits[words[0]]; ok && strings.HasSuffix(words[0], "ly") {
-		r.freq, r.interval, r.mayBeTitle = unit.freq, unit.interval, true
+		r.freq = unit.freq
+		r.interval = unit.interval
+		r.mayBeTitle = true // weekly report
 		return 1 + r.readOn(words[1:])
 	}
 
@@ -46,7 +49,8 @@ func (r *reading) readRepeat(words []string) int {
 
 	if n := prefixLen(words, "at the end of every month", "at the end of each month",
 		"end of every month", "end of each month", "every end of month"); n > 0 {
-		r.freq, r.monthDays = "MONTHLY", []int{-1}
+		r.freq = "MONTHLY"
+		r.monthDays = []int{-1}
 		return n
 	}
 
@@ -93,14 +97,22 @@ func tooOften(words []string) int {
 	if _, ok := repeatUnits[wordAt(words, n+1)]; ok && n > 0 && prefixLen(words[n:], "a", "per") > 0 {
 		return n + 2
 	}
-	if n = prefixLen(words, "every", "each"); n == 0 {
+
+	n = prefixLen(words, "every", "each")
+	if n == 0 {
 		return 0
 	}
 	n += prefixLen(words[n:], "few", "couple of", "half")
 	if _, ok := parseCount(wordAt(words, n)); ok {
 		n++
 	}
-	if unit, ok := spanUnits[strings.TrimSuffix(wordAt(words, n), "s")]; ok && (unit.minutes > 0 || n > 1 && !startsWithDigit(words[n-1]) && smallNumbers[words[n-1]] == 0) {
+	unit, ok := spanUnits[strings.TrimSuffix(wordAt(words, n), "s")]
+	if !ok {
+		return 0
+	}
+	shorterThanDay := unit.minutes > 0
+	vagueCount := n > 1 && !startsWithDigit(words[n-1]) && smallNumbers[words[n-1]] == 0 // every few days
+	if shorterThanDay || vagueCount {
 		return n + 1
 	}
 	return 0
@@ -109,19 +121,25 @@ func tooOften(words []string) int {
 // everyUnit reads what follows "every" into r: "day", "2 weeks", "other month" or "2nd week", with any days such as
 // "on friday". It returns the number of words read, 0 for none.
 func (r *reading) everyUnit(words []string) int {
-	n, interval := 0, 1
+	n := 0
+	interval := 1
 	if c, ok := r.everyCount(words[0]); ok {
-		n, interval = 1, c
+		n = 1
+		interval = c
 	}
 	unit, ok := repeatUnits[strings.TrimSuffix(wordAt(words, n), "s")]
-	if part := wordAt(words, n); n == 0 && (part == "morning" || part == "evening" || part == "afternoon" || part == "night") {
-		r.freq, r.dayPart = "DAILY", part
+	part := wordAt(words, n)
+	isDayPart := part == "morning" || part == "evening" || part == "afternoon" || part == "night"
+	if n == 0 && isDayPart {
+		r.freq = "DAILY"
+		r.dayPart = part
 		return 1
 	}
-	if !ok || interval == 0 || strings.HasSuffix(wordAt(words, n), "ly") {
+	if !ok || interval == 0 || strings.HasSuffix(wordAt(words, n), "ly") { // "every weekly" is no repeat
 		return 0
 	}
-	r.freq, r.interval = unit.freq, unit.interval*interval
+	r.freq = unit.freq
+	r.interval = unit.interval * interval
 	return n + 1 + r.readOn(words[n+1:])
 }
 
@@ -153,11 +171,17 @@ func (r *reading) readOn(words []string) int {
 			r.monthDays = []int{-1}
 			return onLen + n
 		}
-		if _, _, n, _ := monthDay(append(words[min(1, len(words)):len(words):len(words)], "")); n > 0 && (onLen > 0 || words[0] == "bis") {
-			return 0 // the first or the last date
+		afterFirst := slices.Clip(words[min(1, len(words)):])
+		_, _, dateLen, _ := monthDay(append(afterFirst, "")) // monthDay needs at least one word
+		saysUntil := wordAt(words, 0) == "bis"               // German
+		introduced := onLen > 0 || saysUntil
+		if dateLen > 0 && introduced {
+			return 0 // "on 3 May" and "bis 3. Mai" give the first or the last date
 		}
 		// "monatlich bis zum 3." names the day, not the end.
-		if _, ok := parseOrdinal(wordAt(words, 1)); ok && words[0] == "bis" || prefixLen(words, "by the last") > 0 {
+		_, ordinalFollows := parseOrdinal(wordAt(words, 1))
+		byOrdinal := saysUntil && ordinalFollows
+		if byOrdinal || prefixLen(words, "by the last") > 0 {
 			onLen = 1
 		}
 	}
@@ -172,18 +196,26 @@ func (r *reading) readOn(words []string) int {
 	case "WEEKLY":
 		n = trial.onWeekdays(words[onLen:])
 	case "MONTHLY":
-		if n = trial.onExactDays(words[onLen:]); n == 0 {
+		n = trial.onExactDays(words[onLen:])
+		if n == 0 {
 			n = trial.onPlaces(words[onLen:])
 		}
-		the := prefixLen(words[onLen:], "the")
-		if day, ok := parseDayNumber(wordAt(words, onLen+the)); n == 0 && ok && onLen > 0 && months[wordAt(words, onLen+the+1)] == 0 {
-			trial.monthDays, n = []int{day}, the+1
+		articleLen := prefixLen(words[onLen:], "the")
+		day, isDay := parseDayNumber(wordAt(words, onLen+articleLen))
+		monthFollows := months[wordAt(words, onLen+articleLen+1)] != 0
+		if n == 0 && isDay && onLen > 0 && !monthFollows { // monthly on 15
+			trial.monthDays = []int{day}
+			n = articleLen + 1
 		}
-		if _, ok := weekdays[words[onLen]]; n == 0 && ok && !startsWithDigit(wordAt(words, onLen+1)) && months[wordAt(words, onLen+1)] == 0 {
-			trial.ambiguity, n = fmt.Sprintf("a month has several of that weekday: write \"every 1st %[1]s\" or \"every %[1]s\"", words[onLen]), 1
+		_, isWeekday := weekdays[words[onLen]]
+		dateFollows := startsWithDigit(wordAt(words, onLen+1)) || months[wordAt(words, onLen+1)] != 0
+		if n == 0 && isWeekday && !dateFollows { // monthly on friday
+			trial.ambiguity = fmt.Sprintf("a month has several of that weekday: write \"every 1st %[1]s\" or \"every %[1]s\"", words[onLen])
+			n = 1
 		}
-	case "YEARLY":
-		if n = trial.onPlaces(words[onLen:]); n == 0 || prefixLen(words[onLen+n:], "of", "in") == 0 || months[wordAt(words, onLen+n+1)] == 0 {
+	case "YEARLY": // on the last friday of may
+		n = trial.onPlaces(words[onLen:])
+		if n == 0 || prefixLen(words[onLen+n:], "of", "in") == 0 || months[wordAt(words, onLen+n+1)] == 0 {
 			return 0 // a date here is parsed as the start date
 		}
 		trial.month = months[words[onLen+n+1]]
@@ -201,10 +233,12 @@ func (r *reading) readOn(words []string) int {
 // "day 31" skips shorter months, whereas "the 31st" means the last day of each month.
 func (r *reading) onExactDays(words []string) int {
 	n := prefixLen(words, "day", "days")
-	end, days := 0, []string(nil)
+	end := 0 // after the last number
+	var days []string
 	for ; n > 0 && n < len(words); n++ {
 		if day, ok := parseNumber(words[n]); ok && 1 <= day && day <= 31 {
-			days, end = append(days, words[n]), n+1
+			days = append(days, words[n])
+			end = n + 1
 		} else if words[n] != "and" {
 			break
 		}
@@ -220,17 +254,24 @@ func (r *reading) onExactDays(words []string) int {
 func (r *reading) everyWeekday(words []string) int {
 	intervalLen := 0
 	if c, ok := parseCount(words[0]); ok || words[0] == "other" {
-		intervalLen, r.interval = 1, max(c, 1)
+		intervalLen = 1
+		r.interval = max(c, 1)
 		if words[0] == "other" {
 			r.interval = 2
 		}
 	}
-	if words[0] == "second" && prefixLen(words[min(2, len(words)):], ofTheMonth...) == 0 && prefixLen(words[min(2, len(words)):], ofEachMonth...) == 0 {
-		intervalLen, r.interval = 1, 2 // every other; "every 2nd tuesday" is monthly
+	afterWeekday := words[min(2, len(words)):]
+	if words[0] == "second" && prefixLen(afterWeekday, ofTheMonth...) == 0 && prefixLen(afterWeekday, ofEachMonth...) == 0 {
+		// "every second tuesday" means every other one, whereas "every 2nd tuesday" is monthly.
+		intervalLen = 1
+		r.interval = 2
 	}
 	daysLen := r.onWeekdays(words[intervalLen:])
-	if daysLen == 0 || r.interval == 0 || intervalLen > 0 && slices.Contains(weekdayGroups, words[intervalLen]) {
+	if daysLen == 0 || r.interval == 0 {
 		return 0
+	}
+	if intervalLen > 0 && slices.Contains(weekdayGroups, words[intervalLen]) {
+		return 0 // such as "every other weekday"
 	}
 	r.freq = "WEEKLY"
 	return intervalLen + daysLen
@@ -254,23 +295,26 @@ func (r *reading) onWeekdays(words []string) int {
 func weekdayList(words []string) (list []time.Weekday, n int) {
 	if slices.Contains(weekdayGroups, wordAt(words, 0)) {
 		if strings.HasPrefix(words[0], "weekend") {
-			return []time.Weekday{6, 0}, 1
+			return []time.Weekday{time.Saturday, time.Sunday}, 1
 		}
-		return []time.Weekday{1, 2, 3, 4, 5}, 1
+		return []time.Weekday{time.Monday, time.Tuesday, time.Wednesday, time.Thursday, time.Friday}, 1
 	}
 
-	inRange := false
+	inRange := false // after the "to" of "mon to fri"
 	for i, word := range words {
-		if n > 0 && (word == "and" || word == "&") {
+		isAnd := word == "and" || word == "&"
+		if n > 0 && isAnd {
 			continue
 		}
-		if n > 0 && (word == "-" || word == "to" || word == "through") && !inRange {
+		isTo := word == "-" || word == "to" || word == "through"
+		if n > 0 && isTo && !inRange {
 			inRange = true
 			continue
 		}
 
 		days, isRange := weekdaysOf(word)
-		if days == nil || isRange && len(list) > 0 {
+		lateRange := isRange && len(list) > 0 // a word such as "mon-fri" must come first
+		if days == nil || lateRange {
 			break
 		}
 		if inRange || isRange {
@@ -279,13 +323,16 @@ func weekdayList(words []string) (list []time.Weekday, n int) {
 				first = list[len(list)-1]
 			}
 			last := days[len(days)-1]
-			for days = nil; first != last; first = (first + 1) % 7 {
-				days = append(days, first)
+			days = nil
+			for day := first; day != last; day = (day + 1) % 7 {
+				days = append(days, day)
 			}
-			days, inRange = append(days, last), false
+			days = append(days, last)
+			inRange = false
 		}
 
-		list, n = append(list, days...), i+1
+		list = append(list, days...)
+		n = i + 1
 	}
 	return list, n
 }
@@ -313,12 +360,17 @@ var (
 // It returns the number of words read, 0 for none.
 func (r *reading) everyPlace(words []string) int {
 	n := r.onPlaces(words)
-	if n == 0 || wordAt(words, n) == "of" && months[wordAt(words, n+1)] == 0 {
+	link := wordAt(words, n)
+	month := months[wordAt(words, n+1)]
+	ofSomethingElse := link == "of" && month == 0
+	if n == 0 || ofSomethingElse {
 		return 0
 	}
 	r.freq = "MONTHLY"
-	if month := months[wordAt(words, n+1)]; month != 0 && (words[n] == "of" || words[n] == "in") {
-		r.freq, r.month = "YEARLY", month
+	linksMonth := link == "of" || link == "in"
+	if month != 0 && linksMonth { // every 1st monday of may
+		r.freq = "YEARLY"
+		r.month = month
 		return n + 2
 	}
 	if months[wordAt(words, n)] != 0 { // "every 19th Dec" is left to everyDate
@@ -330,49 +382,58 @@ func (r *reading) everyPlace(words []string) int {
 // onPlaces reads the days of a month into a repeat: "the 1st and 15th", "last day", "2nd tuesday", "1st and 3rd monday",
 // "last weekday". It returns the number of words read, 0 for none.
 func (r *reading) onPlaces(words []string) int {
-	var nths []int
-	var days []string
-	n, end := 0, 0
-	for ; n < len(words); n++ {
+	// "last" is -1, and may still get a weekday. "last day" is complete, and is marked by subtracting dayMarker.
+	const dayMarker = 31
+	var nths []int    // the positions that have no weekday yet
+	var days []string // BYDAY values, such as 2TU
+	end := 0          // after the last word that was used
+	for n := 0; n < len(words); n++ {
 		word := words[n]
 		place, isPlace := positionWords[word]
 		day, isDay := parseOrdinal(word)
-		switch list, more := weekdayList(words[n : n+1]); {
-		case end > 0 && (word == "and" || word == "&"), word == "the":
+		list, _ := weekdayList(words[n : n+1])
+		isAnd := word == "and" || word == "&"
+		switch {
+		case end > 0 && isAnd, word == "the":
 			continue
-		case isPlace && (n == 0 || end == n || words[n-1] != "last"), isDay:
+		case isPlace, isDay:
 			if isDay {
 				place = day
 			}
-			nths, end = append(nths, place), n+1
+			nths = append(nths, place)
+			end = n + 1
 			continue
 		case word == "day" && n > 0 && positionWords[words[n-1]] < 0:
-			nths, end = append(nths[:len(nths)-1], positionWords[words[n-1]]-31), n+1 // distinct from -1, a "last" without a noun yet
+			nths[len(nths)-1] = positionWords[words[n-1]] - dayMarker
+			end = n + 1
 			continue
-		case more > 0 && len(nths) > 0 && len(list) == 5 && len(nths) == 1 && days == nil: // the last weekday
+		case len(list) == 5 && len(nths) == 1 && days == nil: // "last weekday", which lists Monday to Friday
 			r.byParts = ";BYDAY=MO,TU,WE,TH,FR;BYSETPOS=" + strconv.Itoa(nths[0])
 			return n + 1 + prefixLen(words[n+1:], append(ofTheMonth, ofEachMonth...)...)
-		case more > 0 && len(nths) > 0 && len(list) == 1 && !strings.HasSuffix(word, "days"):
+		case len(nths) > 0 && len(list) == 1 && !strings.HasSuffix(word, "days"): // 1st and 3rd monday
 			for _, nth := range nths {
-				if nth > 5 || nth < -5 {
+				if nth > 5 || nth < -5 { // no month has more of one weekday
 					return 0
 				}
 				days = append(days, strconv.Itoa(nth)+byDay[list[0]])
 			}
-			nths, end = nil, n+1
+			nths = nil
+			end = n + 1
 			continue
 		}
 		break
 	}
 
-	if end == 0 || days != nil && nths != nil {
+	mixesKinds := days != nil && nths != nil // 1st monday and 15th
+	if end == 0 || mixesKinds {
 		return 0
 	}
 
-	needsNoun := r.freq == "" || !slices.Contains(words[:end], "the") || end < len(words) && prefixLen(words[end:], "at", "starting", "until", "for") == 0
+	phraseEnds := end == len(words) || prefixLen(words[end:], "at", "starting", "until", "for") > 0
+	needsNoun := r.freq == "" || !slices.Contains(words[:end], "the") || !phraseEnds
 	for i, nth := range nths {
-		if nth < -31 {
-			nths[i] += 31
+		if nth < -dayMarker {
+			nths[i] += dayMarker
 		} else if nth < 0 && needsNoun { // "every month on the last" needs none
 			return 0
 		}
@@ -394,7 +455,9 @@ func (r *reading) everyDate(words []string) int {
 	if _, ok := nextOn(r.today(), month, day); !ok {
 		return 0
 	}
-	r.freq, r.month, r.monthDays = "YEARLY", month, []int{day}
+	r.freq = "YEARLY"
+	r.month = month
+	r.monthDays = []int{day}
 	return n
 }
 
@@ -403,7 +466,8 @@ func (r *reading) everyMonth(words []string) int {
 	if months[words[0]] == 0 || wordAt(words, 1) != "on" {
 		return 0
 	}
-	r.freq, r.month = "YEARLY", months[words[0]]
+	r.freq = "YEARLY"
+	r.month = months[words[0]]
 	if n := r.onPlaces(words[2:]); n > 0 {
 		return 2 + n
 	}
@@ -424,10 +488,14 @@ func (r *reading) withoutEvery(words []string) int {
 		slices.SortFunc(list, func(a, b time.Weekday) int { return sinceMonday(a) - sinceMonday(b) })
 		list = slices.Compact(list)
 		consecutive := sinceMonday(list[len(list)-1])-sinceMonday(list[0]) == len(list)-1
-		if !plural && (len(list) == 1 || consecutive && len(list) == 2 || slices.Contains(weekdayGroups, words[0])) {
+		twoInARow := consecutive && len(list) == 2
+		mayBeOnce := len(list) == 1 || twoInARow || slices.Contains(weekdayGroups, words[0]) // monday, sat sun, weekend
+		if !plural && mayBeOnce {
 			return 0
 		}
-		r.freq, r.mayBeTitle, r.needsClock = "WEEKLY", true, consecutive && !plural
+		r.freq = "WEEKLY"
+		r.mayBeTitle = true
+		r.needsClock = consecutive && !plural // without a time, "mon-fri" may be a trip
 		return onLen + r.onWeekdays(words[:n])
 	}
 
@@ -439,8 +507,9 @@ func (r *reading) withoutEvery(words []string) int {
 
 	r.freq = "MONTHLY"
 	lastWords := strings.Join(words[max(0, n-3):n], " ")
-	switch several := len(r.monthDays) > 1 || strings.Contains(r.byParts, ","); {
-	case several && !strings.Contains(r.byParts, "BYSETPOS"):
+	severalDays := len(r.monthDays) > 1 || strings.Contains(r.byParts, ",")
+	switch {
+	case severalDays && !strings.Contains(r.byParts, "BYSETPOS"): // BYSETPOS picks one, as in "last weekday"
 		r.mayBeTitle = true
 		if r.byParts == "" && onLen == 0 {
 			r.confidence-- // "1st and 2nd" need not be days

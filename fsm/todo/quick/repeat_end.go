@@ -14,16 +14,18 @@ func (r *reading) readEnd(words []string) int {
 		return n
 	}
 
-	if r.freq == "" || r.endPart != "" || r.lasts != [2]int{} { // there is no repeat, or it already has an end
+	if r.freq == "" || r.endPart != "" || r.lasts != (calendarSpan{}) { // there is no repeat, or it already has an end
 		return 0
 	}
 
 	if n := prefixLen(words, "until", "till", "bis", "ending on", "ending", "through"); n > 0 && n < len(words) {
 		end := reading{opts: r.opts}
 		dateLen := end.readDate(words[n:])
-		if both := (reading{opts: r.opts}); dateLen > 0 && end.weekdayOnly && n+dateLen < len(words) && startsWithDigit(words[n+dateLen]) && both.readDate(words[n+dateLen:]) > 0 {
+		numberAfterWeekday := dateLen > 0 && end.weekdayOnly && startsWithDigit(wordAt(words, n+dateLen))
+		trial := reading{opts: r.opts}
+		if numberAfterWeekday && trial.readDate(words[n+dateLen:]) > 0 {
 			date := end.readDate(words[n+dateLen:]) // until Sat 3 March
-			if date <= 0 {
+			if date <= 0 {                          // a range, or the date is not on that weekday
 				return 0
 			}
 			dateLen += date
@@ -32,7 +34,8 @@ func (r *reading) readEnd(words []string) int {
 			return 0
 		}
 		r.endPart = ";UNTIL=" + end.day.Format("20060102")
-		r.until, r.untilPassed = end.day, end.pastDay
+		r.until = end.day
+		r.untilPassed = end.pastDay
 		r.untilYearless = end.yearless && !end.weekdayConfirms
 		return n + dateLen
 	}
@@ -51,7 +54,7 @@ func (r *reading) readEnd(words []string) int {
 	if !ok || span.minutes > 0 || n == 0 {
 		return 0
 	}
-	r.lasts = [2]int{count * span.months, count * span.days}
+	r.lasts = calendarSpan{months: count * span.months, days: count * span.days}
 	return n + 2
 }
 

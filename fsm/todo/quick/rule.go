@@ -16,13 +16,16 @@ type repeat struct {
 	byParts            string // the BY parts, each with a semicolon before it
 	monthDays          []int  // BYMONTHDAY
 	month              time.Month
-	endPart            string    // COUNT or UNTIL, with a semicolon
-	until, untilPassed time.Time // the day of UNTIL, and the last such day before today if no year was given
-	untilYearless      bool      // nothing in the line gives the year of until
-	lasts              [2]int    // "for 3 weeks": months and days, to be counted from the first date
-	fromCompletion     bool      // it counts from when it was done
-	needsClock         bool      // it is a repeat only with a time: "mon-fri" may be a trip
+	endPart            string       // COUNT or UNTIL, with a semicolon
+	until, untilPassed time.Time    // the day of UNTIL, and the last such day before today if no year was given
+	untilYearless      bool         // nothing in the line gives the year of until
+	lasts              calendarSpan // "for 3 weeks", to be counted from the first date
+	fromCompletion     bool         // it counts from when it was done
+	needsClock         bool         // it is a repeat only with a time: "mon-fri" may be a trip
 }
+
+// calendarSpan is a length of time in months and days.
+type calendarSpan struct{ months, days int }
 
 // The weekdays as RFC 5545 names them, by time.Weekday.
 var byDay = [...]string{"SU", "MO", "TU", "WE", "TH", "FR", "SA"}
@@ -49,16 +52,16 @@ func (r *repeat) rule(date string) (string, bool) {
 
 	if date == "" {
 		rule, err := recur.Check(text)
-		return rule, err == nil && r.lasts == [2]int{} // "for 3 weeks" needs a start
+		return rule, err == nil && r.lasts == calendarSpan{} // "for 3 weeks" needs a start
 	}
 
-	if r.lasts != [2]int{} { // "for 3 weeks" becomes an UNTIL
+	if r.lasts != (calendarSpan{}) { // "for 3 weeks" becomes an UNTIL
 		start, _ := time.Parse(time.DateOnly, date)
 		first, ok := recur.First(text, start)
 		if !ok {
 			return "", false
 		}
-		text += ";UNTIL=" + first.AddDate(0, r.lasts[0], r.lasts[1]-1).Format("20060102")
+		text += ";UNTIL=" + first.AddDate(0, r.lasts.months, r.lasts.days-1).Format("20060102")
 	}
 
 	if !r.fromCompletion {
@@ -79,12 +82,15 @@ func onMonthDays(days []int, month time.Month) string {
 	slices.Sort(days)
 	days = slices.Compact(days)
 
-	last, setPos := days[len(days)-1], ""
+	last := days[len(days)-1]
+	setPos := ""
+	othersAlwaysExist := len(days) == 1 || days[len(days)-2] <= 28
 	switch {
 	case month != 0 && month != time.February: // the month's length never changes
 	case last == 31:
 		days[len(days)-1] = -1
-	case last > 28 && (len(days) == 1 || days[len(days)-2] <= 28):
+	case last > 28 && othersAlwaysExist:
+		// List the days from the 28th on too. BYSETPOS then picks each of the other days, and the last that exists.
 		for i := range len(days) - 1 {
 			setPos += strconv.Itoa(i+1) + ","
 		}

@@ -74,7 +74,9 @@ func (l *line) addAttribute(from, to int) bool {
 	case w.core != "": // it has a translation
 		l.words = append(l.words, w)
 	case name == "due": // due:friday becomes the two words "due" and "friday"
-		w.core, w.coreTo, w.to = name, from+len(typedName), from+len(typedName)
+		w.core = name
+		w.coreTo = from + len(typedName)
+		w.to = from + len(typedName)
 		l.words = append(l.words, w)
 		l.addWord(w.to+1, to)
 	default: // not understood, so it stays in the title

@@ -59,8 +59,9 @@ func inWords(rule string) string {
 
 	days, dayNumber := onDays(parts)
 	month, _ := strconv.Atoi(parts["BYMONTH"])
+	yearlyInOneMonth := 1 <= month && month <= 12 && unit == "year" && days != ""
 	switch {
-	case parts["BYMONTH"] != "" && (month < 1 || month > 12 || unit != "year" || days == ""):
+	case parts["BYMONTH"] != "" && !yearlyInOneMonth:
 		return ""
 	case month != 0 && parts["BYMONTHDAY"] != "" && dayNumber != "": // every 25 December
 		text = "every " + dayNumber + " " + time.Month(month).String()
@@ -97,7 +98,8 @@ func onDays(parts map[string]string) (days, dayNumber string) {
 			if first < 0 {
 				return "", ""
 			}
-			list = append(list[:min(first, strings.Count(setPos, ","))], last)
+			otherDays := min(first, strings.Count(setPos, ",")) // each has a position before the final -1
+			list = append(list[:otherDays], last)
 		case len(last) == 2 && last > "28": // "day 30" skips shorter months, as this rule does
 			return "day " + strings.ReplaceAll(by, ",", " and "), ""
 		}
@@ -123,9 +125,15 @@ func onDays(parts map[string]string) (days, dayNumber string) {
 		return "", ""
 	}
 
+	return weekdaysInWords(by), ""
+}
+
+// weekdaysInWords describes a BYDAY value: "MO,FR" gives "Monday and Friday", and "1MO,3MO" "the 1st and 3rd Monday".
+func weekdaysInWords(by string) string {
 	var ordinals, names []string
 	for text := range strings.SplitSeq(by, ",") {
-		place, name := text[:max(0, len(text)-2)], text[max(0, len(text)-2):]
+		nameStart := max(0, len(text)-len("MO"))
+		place, name := text[:nameStart], text[nameStart:]
 		names = append(names, time.Weekday(slices.Index(byDay[:], name)).String())
 		if n, err := strconv.Atoi(place); err == nil && n > 0 {
 			place = nth(n)
@@ -137,16 +145,17 @@ func onDays(parts map[string]string) (days, dayNumber string) {
 		ordinals = append(ordinals, place)
 	}
 
-	switch same := len(slices.Compact(slices.Clone(names))) == 1; {
+	oneWeekday := len(slices.Compact(slices.Clone(names))) == 1
+	switch {
 	case ordinals[0] == "":
-		return joinWithAnd(names), ""
-	case same:
-		return "the " + joinWithAnd(ordinals) + " " + names[0], ""
+		return joinWithAnd(names)
+	case oneWeekday:
+		return "the " + joinWithAnd(ordinals) + " " + names[0]
 	}
 	for i := range names {
 		names[i] = ordinals[i] + " " + names[i]
 	}
-	return "the " + joinWithAnd(names), ""
+	return "the " + joinWithAnd(names)
 }
 
 // joinWithAnd joins words as in "a, b and c".

@@ -35,7 +35,8 @@ var periodOf = map[string]int{"DAILY": 12, "WEEKLY": 12 * 7, "MONTHLY": aYear / 
 
 // period returns the period of the to-do's repeat, or 0 if it has none.
 func (r *reading) period() int {
-	freq, interval := r.freq, r.interval
+	freq := r.freq
+	interval := r.interval
 	if r.opts.Repeat != "" {
 		parts := map[string]string{}
 		for part := range strings.SplitSeq(strings.ToUpper(r.opts.Repeat), ";") {
@@ -52,11 +53,14 @@ func (r *reading) period() int {
 // r.pastDay. Only a repeat that is shorter than a year may count from the past. It returns a remark if the day or the end
 // of the repeat stays far ahead, although the user may have meant the past.
 func (r *reading) chooseYear() (remark string) {
-	period, justPassed := r.period(), r.isRecent(r.pastDay)
+	period := r.period()
+	justPassed := r.isRecent(r.pastDay)
 	repeatsWithinYear := 0 < period && period < aYear
 	pastIsNearer := r.hasDay && r.today().Sub(r.pastDay) < r.day.Sub(r.today())
+	nearerAndAllowed := pastIsNearer && r.opts.Past
+	meansPast := justPassed || nearerAndAllowed
 	switch {
-	case repeatsWithinYear && !r.weekdayConfirms && (justPassed || pastIsNearer && r.opts.Past):
+	case repeatsWithinYear && !r.weekdayConfirms && meansPast:
 		r.day = r.pastDay
 		if !r.untilPassed.IsZero() && !r.untilPassed.Before(r.day) { // the end moves to the past too
 			r.endPart = ";UNTIL=" + r.untilPassed.Format("20060102")
@@ -88,11 +92,13 @@ func ParseStart(text string, opts Options) (date string, ok bool) {
 	}
 	res, ok := r.resolve()
 	due, err := time.Parse(time.DateOnly, opts.Date)
+	hasDue := err == nil
+	pastIsNearer := due.Sub(r.pastDay).Abs() < due.Sub(r.day).Abs()
 	switch {
 	case !ok || r.weekdayConfirms: // a weekday, as in "Mon 17 Dec", fixes the year
-	case err == nil && r.yearless:
+	case hasDue && r.yearless:
 		res.Date = startFor(r.day, due).Format(time.DateOnly)
-	case err == nil && due.Sub(r.pastDay).Abs() < due.Sub(r.day).Abs(), err != nil && r.isRecent(r.pastDay):
+	case hasDue && pastIsNearer, !hasDue && r.isRecent(r.pastDay):
 		res.Date = r.pastDay.Format(time.DateOnly)
 	}
 	return res.Date, ok
