@@ -35,8 +35,8 @@ func Append(b []byte, e *todo.Entry) []byte {
 		zone, zoneErr := Zone(e.More.TZ)
 		if err == nil && zoneErr == nil {
 			instant := Instant(wall, zone)
-			if _, offsetSeconds := instant.Zone(); offsetSeconds%60 != 0 { // historic local mean time has seconds, which RFC 3339 cannot write
-				instant = instant.UTC()
+			if _, offsetSeconds := instant.Zone(); offsetSeconds%60 != 0 {
+				instant = instant.UTC() // historic local mean time has seconds, which RFC 3339 cannot write
 			}
 			return instant.AppendFormat(b[:len(b)-len(e.Date)], offsetFormat) // overwrites the date from above
 		}

@@ -27,7 +27,8 @@ var relativeDays = []struct {
 	{[]string{"next weekend"}, inWeek(1, 5)},
 	{[]string{"next week", "start of next week", "beginning of next week"}, inWeek(1, 0)},
 	{[]string{"end of next week"}, inWeek(1, 6)},
-	{[]string{"next month", "start of next month", "beginning of next month"}, func(t time.Time) time.Time { return monthStart(t, 1) }},
+	{[]string{"next month", "start of next month", "beginning of next month"},
+		func(t time.Time) time.Time { return monthStart(t, 1) }},
 	{[]string{"end of month", "end of the month", "at the end of the month", "end of this month", "eom"},
 		func(t time.Time) time.Time { return monthStart(t, 1).AddDate(0, 0, -1) }},
 	{[]string{"end of next month"}, func(t time.Time) time.Time { return monthStart(t, 2).AddDate(0, 0, -1) }},
@@ -75,7 +76,8 @@ func (r *reading) readDate(words []string) int {
 		}
 	}
 
-	introLen := prefixLen(words, "due on", "due by", "due", "on", "by", "starting on", "starting from", "starting", "beginning", "am", "bis", "le")
+	introLen := prefixLen(words,
+		"due on", "due by", "due", "on", "by", "starting on", "starting from", "starting", "beginning", "am", "bis", "le")
 	if r.freq != "" && introLen == 0 { // every week from monday
 		introLen = prefixLen(words, "from")
 	}

@@ -17,7 +17,7 @@ func (r *reading) readRange(words []string, introduced bool) int {
 	// "from 12-14 June" has both days before one month.
 	if _, _, _, isRange := monthDay(words[fromLen:]); isRange && fromLen > 0 && wordAt(words, 2) != "to" {
 		if n := r.readMonthDay(words[fromLen:], false); n < 0 {
-			return n - fromLen
+			return n - fromLen // both are counted negative
 		}
 		return 0
 	}

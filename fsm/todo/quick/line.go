@@ -102,8 +102,8 @@ func (l *line) addWord(from, to int) {
 
 	if trimmed := strings.TrimLeft(text, opening); trimmed != text {
 		w.coreFrom = to - len(trimmed)
-		if text[w.coreFrom-from-1] == '\'' && len(trimmed) == 2 && startsWithDigit(trimmed) { // a year such as '26 keeps its apostrophe
-			w.coreFrom--
+		if text[w.coreFrom-from-1] == '\'' && len(trimmed) == 2 && startsWithDigit(trimmed) {
+			w.coreFrom-- // a year such as '26 keeps its apostrophe
 		}
 	}
 

@@ -9,7 +9,7 @@
 //   - A table translates the words of another language into English ones (language.go).
 //   - "#word" is a tag anywhere; "@word" and "+word" only among the last words.
 //   - Prices and fractions are no dates (amounts.go). Attributes such as recur:weekly count anywhere (taskwarrior.go).
-//   - Phrases for a date, a time, a repeat and a priority are found by the tables in date.go, time.go and repeat.go.
+//   - Phrases for a date, a time, a repeat and a priority are found by the tables in date.go, time.go and repeat*.go.
 //   - A phrase counts at the end of the line, and elsewhere only if the words around it leave no doubt (context.go).
 //   - If a date is found but other date-like text would stay in the title, all dates stay as typed (leftover.go). The same goes
 //     for a phrase with two meanings, such as 5/6. Result.Remarks explains why.

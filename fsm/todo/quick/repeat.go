@@ -209,7 +209,8 @@ func (r *reading) readOn(words []string) int {
 		_, isWeekday := weekdays[words[onLen]]
 		dateFollows := startsWithDigit(wordAt(words, onLen+1)) || months[wordAt(words, onLen+1)] != 0
 		if n == 0 && isWeekday && !dateFollows { // monthly on friday
-			trial.ambiguity = fmt.Sprintf("a month has several of that weekday: write \"every 1st %[1]s\" or \"every %[1]s\"", words[onLen])
+			trial.ambiguity = fmt.Sprintf("a month has several of that weekday: write \"every 1st %[1]s\" or \"every %[1]s\"",
+				words[onLen])
 			n = 1
 		}
 	case "YEARLY": // on the last friday of may

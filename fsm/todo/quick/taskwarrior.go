@@ -69,7 +69,14 @@ func (l *line) addAttribute(from, to int) bool {
 	if value == "" || attributeHints[name] == "" {
 		return false
 	}
-	w := word{from: from, coreFrom: from, coreTo: from + len(text), to: to, core: attribute(name, strings.ToLower(value)), attribute: text}
+	w := word{
+		from:      from,
+		coreFrom:  from,
+		coreTo:    from + len(text),
+		to:        to,
+		core:      attribute(name, strings.ToLower(value)),
+		attribute: text,
+	}
 	switch {
 	case w.core != "": // it has a translation
 		l.words = append(l.words, w)

@@ -30,6 +30,7 @@ func (l *line) namesZone(words []string, i int) bool {
 	if zoneForm.MatchString(words[i]) || regions[words[i]] && i == len(words)-1 {
 		return true
 	}
+	// Otherwise look for a few capitalised words, or one such as "local", before "time".
 	const longestName = 3
 	for end := min(len(words), i+longestName); i < end; i++ {
 		first, _ := utf8.DecodeRuneInString(l.text[l.words[l.searched[i]].coreFrom:])

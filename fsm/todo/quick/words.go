@@ -22,6 +22,8 @@ func Words(rule, from string) string {
 	if from == "done" {
 		text = strings.Replace(text, "every", "every!", 1)
 	}
+
+	// The words are exact only if they parse back to the same rule.
 	reparsed, reparsedFrom, ok := ParseRepeat(text, Options{At: time.Unix(0, 0).UTC()})
 	if !ok || reparsed != untilDay(canonical) || (reparsedFrom == "done") != (from == "done") {
 		return rule

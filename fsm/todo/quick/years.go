@@ -33,7 +33,8 @@ const aYear = 12 * 365
 
 var periodOf = map[string]int{"DAILY": 12, "WEEKLY": 12 * 7, "MONTHLY": aYear / 12, "YEARLY": aYear}
 
-// period returns the period of the to-do's repeat, or 0 if it has none.
+// period returns the period of the to-do's repeat in twelfths of a day, or 0 if it has none. A rule that the to-do
+// already has comes before the typed one.
 func (r *reading) period() int {
 	freq := r.freq
 	interval := r.interval
@@ -46,7 +47,7 @@ func (r *reading) period() int {
 		freq = parts["FREQ"]
 		interval, _ = strconv.Atoi(parts["INTERVAL"])
 	}
-	return periodOf[freq] * min(max(interval, 1), aYear)
+	return periodOf[freq] * min(max(interval, 1), aYear) // the upper limit prevents an overflow
 }
 
 // chooseYear decides whether a date that was typed without a year means the coming day, r.day, or the last one,
