@@ -15,7 +15,7 @@ const (
 	maxLeaves  = 1 << 18 // queued leaves, about 100 bytes each; enough for 1 GB of the file
 )
 
-// leaf is a page that is still to be read, with the arguments of walker.page.
+// leaf is a page that is still to be read, with the arguments of walker.walkPage.
 type leaf struct {
 	id           uint64
 	bucket       *string

@@ -36,7 +36,7 @@ type viewAges struct {
 	endYoung, endOld context.CancelCauseFunc
 
 	lasted  *time.Timer // fires when the current period has lasted periodTime
-	written int64       // Store.written when it began
+	written int64       // Store.bytesFlushed when it began
 }
 
 func newViewAges(written int64) *viewAges {

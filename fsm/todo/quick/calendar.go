@@ -283,9 +283,9 @@ func dayNumbers(words []string) (day, n int, isRange bool) {
 		return day, 1, false
 	}
 	from, to, ok := strings.Cut(strings.ReplaceAll(wordAt(words, 0), "–", "-"), "-")
-	first, isFirst := parseDayNumber(strings.TrimSuffix(from, "."))
-	last, isLast := parseDayNumber(to)
-	if ok && isFirst && isLast && first < last {
+	first, firstOK := parseDayNumber(strings.TrimSuffix(from, "."))
+	last, lastOK := parseDayNumber(to)
+	if ok && firstOK && lastOK && first < last {
 		return first, 1, true
 	}
 	return 0, 0, false

@@ -377,11 +377,11 @@ func (r *reading) readSpan(words []string, introduced bool) int {
 		if words[end-1] == "tomorrow" {
 			from = from.AddDate(0, 0, 1)
 		}
-	default:
+	default: // "3 days" alone says how long, not when
 		return 0
 	}
 
-	if span.minutes > 0 {
+	if span.minutes > 0 { // hours or minutes also give a time of day
 		extraMinutes, length := readMinutes(words[end:])
 		return r.setFromNow(time.Duration(n*span.minutes+extraMinutes)*time.Minute, end+length)
 	}

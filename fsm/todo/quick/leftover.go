@@ -262,8 +262,8 @@ func (l *line) leadsRun(words, english []string, i int, r *run, merged *reading)
 	return !nounMarks[before] && l.isShortDay(words, i, r) // "mer 9h", but not "la mer 9h"
 }
 
-// isShortDay reports whether word i is an abbreviated foreign weekday before the time in r. A name such as Sam is one only with a dot,
-// or before a time in a foreign form. With a capital letter it is a name before a preposition: "Sam à 10h".
+// isShortDay reports whether word i is an abbreviated foreign weekday before the time r, as in "mer 9h". Some
+// abbreviations, such as "sam", are also names. Those need a dot, a foreign form of the time, or a foreign language.
 func (l *line) isShortDay(words []string, i int, r *run) bool {
 	short, _, isList := strings.Cut(withoutAccents(words[i]), "/")
 	word := l.words[l.searched[i]]
@@ -272,13 +272,13 @@ func (l *line) isShortDay(words []string, i int, r *run) bool {
 	switch {
 	case areInitials(words[i]) && l.lang == &spanish: // L-X-V
 		return true
-	case !shortDays[short] || strings.HasPrefix(timeText, "at "):
+	case !shortDays[short] || strings.HasPrefix(timeText, "at "): // "at" shows that the line is English
 		return false
 	case isList || strings.HasPrefix(l.text[word.coreTo:word.to], "."): // "lun/mer" or "sam."
 		return true
 	case len(short) == 2: // German, as in "Mo 9 Uhr"
 		return strings.HasSuffix(timeText, "uhr")
-	case unicode.IsUpper(rune(l.text[word.coreFrom])) && !startsWithDigit(timeText) && mayBeName:
+	case unicode.IsUpper(rune(l.text[word.coreFrom])) && !startsWithDigit(timeText) && mayBeName: // "Sam à 10h" is a person
 		return false
 	}
 	frenchOrSpanish := l.lang.ignoresAccents

@@ -78,26 +78,26 @@ func weekdayList(words []string) (list []time.Weekday, n int) {
 		return []time.Weekday{time.Monday, time.Tuesday, time.Wednesday, time.Thursday, time.Friday}, 1
 	}
 
-	inRange := false // after the "to" of "mon to fri"
+	afterTo := false // after the "to" of "mon to fri"
 	for i, word := range words {
 		isAnd := word == "and" || word == "&"
 		if n > 0 && isAnd {
 			continue
 		}
 		isTo := word == "-" || word == "to" || word == "through"
-		if n > 0 && isTo && !inRange {
-			inRange = true
+		if n > 0 && isTo && !afterTo {
+			afterTo = true
 			continue
 		}
 
-		days, isRange := weekdaysOf(word)
-		lateRange := isRange && len(list) > 0 // a word such as "mon-fri" must come first
+		days, wordIsRange := weekdaysOf(word)
+		lateRange := wordIsRange && len(list) > 0 // a word such as "mon-fri" must come first
 		if days == nil || lateRange {
 			break
 		}
-		if inRange || isRange {
+		if afterTo || wordIsRange {
 			first := days[0]
-			if inRange {
+			if afterTo {
 				first = list[len(list)-1]
 			}
 			last := days[len(days)-1]
@@ -106,7 +106,7 @@ func weekdayList(words []string) (list []time.Weekday, n int) {
 				days = append(days, day)
 			}
 			days = append(days, last)
-			inRange = false
+			afterTo = false
 		}
 
 		list = append(list, days...)

@@ -19,7 +19,8 @@ const lastYear = 9999
 // The date is the first match after the to-do's own date and after the day on which it was done; with a time of day,
 // after the instant. Skipped dates also decrement COUNT. ok is false if the rule has ended or there is none. Next fails
 // for a to-do without a date or with a rule that cannot be parsed. SeriesOf decides whether the rule applies to the
-// start or to the due date. A repeat that counts from its completion skips no month, and loses the month's end of Clamp.
+// start or to the due date. A repeat that counts from its completion skips no month, and is no longer tied to
+// the end of the month: see Unclamp.
 func Next(e *todo.Entry, done time.Time) (date, repeat string, ok bool, err error) {
 	if e.More == nil || e.More.Repeat == "" {
 		return "", "", false, nil
