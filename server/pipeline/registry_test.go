@@ -117,7 +117,7 @@ func TestProcessLifetime(t *testing.T) {
 // At the limit, the longest-idle process is evicted. If none is idle, the command is refused.
 func TestProcessCap(t *testing.T) {
 	withRegistry(t, time.Hour, func(d *testRegistry) {
-		d.max = 3
+		d.maxProcesses = 3
 		for _, list := range []string{"a", "b", "c", "a"} {
 			_ = d.put(list, list)
 			synctest.Wait()

@@ -8,25 +8,25 @@ import (
 	"todod/server/nodeerr"
 )
 
-// openSession opens the session of this process, and waits for it until ctx ends.
+// openSession opens the client session of this process, and waits for the result until ctx ends.
 //
-// The attempt has a deadline of its own. Callers take turns, oldest first, so after an outage each caller would have
-// too little time left for a commit.
+// One attempt runs at a time, in a goroutine with a deadline of its own. Callers take turns, oldest first, so after an
+// outage each caller's own deadline would leave too little time for a commit.
 func (g *Group) openSession(ctx context.Context) error {
 	hadLeader := g.LeaderID() != ""
 	select {
-	case g.opening <- struct{}{}:
+	case g.openingSession <- struct{}{}:
 	case <-ctx.Done():
 		return g.sessionTimedOut(hadLeader)
 	}
 
 	opened := make(chan error, 1)
 	started := g.tasks.Go(func() {
-		defer func() { <-g.opening }()
+		defer func() { <-g.openingSession }()
 		opened <- g.requestSession()
 	})
 	if !started {
-		<-g.opening
+		<-g.openingSession
 		return nodeerr.NodeStopping()
 	}
 
@@ -46,14 +46,15 @@ func (g *Group) sessionTimedOut(hadLeader bool) error {
 	return leaderDidNotAnswer()
 }
 
-// requestSession asks the leader for the session. Asking twice returns the same session.
+// requestSession asks the leader to open this process's client session, under which its writes are numbered.
+// Asking twice returns the same session.
 func (g *Group) requestSession() error {
 	if session, number, ok := g.session.Next(); ok { // another caller opened it meanwhile
 		g.session.Done(session, number)
 		return nil
 	}
 
-	ctx, cancel := g.deadline(g.ctx)
+	ctx, cancel := g.withRequestTimeout(g.ctx)
 	defer cancel()
 	w := write{g: g, cmd: fsm.Command{Type: fsm.TypeSession, Version: 1,
 		Payload: fsm.Session{Node: g.id, Boot: g.boot}.Encode()}}
@@ -64,7 +65,7 @@ func (g *Group) requestSession() error {
 	if err != nil {
 		return neverSent(err)
 	}
-	if res.Code == fsm.MemberKnown {
+	if res.Code == fsm.MemberKnown { // the cluster knows this node as removed
 		return nodeerr.Refuse(nodeerr.Stopping, "node %s was removed from its cluster: ask another node", g.id)
 	}
 	g.session.Start(res.Value)
@@ -84,8 +85,8 @@ func leaderDidNotAnswer() error {
 	return nodeerr.Refuse(nodeerr.NoLeader, "no leader with a majority answered in time, so the write was not sent: try again")
 }
 
-// asResult turns the refusal of a session into an error.
-func asResult(res fsm.Result, err error) (fsm.Result, error) {
+// withSessionError turns the refusal of a session into an error.
+func withSessionError(res fsm.Result, err error) (fsm.Result, error) {
 	if err == nil && (res.Code == fsm.SessionClosed || res.Code == fsm.NumberClosed) {
 		return res, &sessionError{res.Code}
 	}

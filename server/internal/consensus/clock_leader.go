@@ -15,22 +15,23 @@ const (
 	setTimeTimeout = time.Second
 )
 
-// timestamp returns the time for the next log entry in Unix ms. Only the proposer calls it, just before it proposes that entry.
-// So a jump or a step back that it commits is in the log before the first write that has the new time.
+// timestamp returns the time for the next log entry in Unix ms. If the cluster's time must jump or step back, it first
+// commits that change. Only the proposer calls timestamp, just before it proposes the entry. So the change is in the
+// log before the first write that has the new time.
 //
-// The first entries of a term carry no time. Until they are applied, the replica may lack the newest time and jumps.
+// The first entries of a term get the time 0. Until they are applied, the replica may lack the newest time and jumps.
 func (l *Leadership) timestamp() (int64, error) {
-	if !l.stamps.Load() {
+	if !l.stampsTime.Load() {
 		return 0, nil
 	}
 	g := l.g
-	c := g.clock()
-	if !c.Known {
+	clock := g.clock()
+	if !clock.Known {
 		return 0, nodeerr.Refuse(nodeerr.Clock, "the leader %s has not compared its clock with the other nodes yet: try again", g.id)
 	}
-	stamp := c.stamp()
-	if why := g.timeChange(c, stamp); why != 0 {
-		if err := l.setTime(fsm.SetTime{Why: why, To: stamp}); err != nil {
+	stamp := clock.stamp()
+	if reason := g.timeChange(clock, stamp); reason != 0 {
+		if err := l.setTime(fsm.SetTime{Why: reason, To: stamp}); err != nil {
 			return 0, nodeerr.Refuse(nodeerr.NoLeader, "the leader could not set the time of the cluster: try again")
 		}
 	}
@@ -38,15 +39,15 @@ func (l *Leadership) timestamp() (int64, error) {
 }
 
 // timeChange returns why the time of the cluster must be set before an entry with this stamp, or 0.
-func (g *Group) timeChange(c *clockState, stamp int64) fsm.TimeReason {
+func (g *Group) timeChange(clock *clockState, stamp int64) fsm.TimeReason {
 	logged := g.replica.Time()
 	switch {
-	case g.replica.GroupVersion() < setTimeVersion:
-	case c.agreed && stamp < logged && g.replica.UndoesJump(stamp):
+	case g.replica.GroupVersion() < setTimeVersion: // older nodes lack the command
+	case clock.majorityAgrees && stamp < logged && g.replica.UndoesJump(stamp):
 		return fsm.TimeCorrected
-	case c.confirmed() && (c.jumps(logged) || stamp >= logged && g.replica.HeldTime(stamp) > 0):
+	case clock.confirmed() && (clock.jumps(logged) || stamp >= logged && g.replica.HeldTime(stamp) > 0):
 		return fsm.TimeConfirmed
-	case c.jumps(logged):
+	case clock.jumps(logged):
 		return fsm.TimeJumped
 	}
 	return 0
@@ -82,13 +83,13 @@ func (l *Leadership) watchClock() {
 	g := l.g
 	for tick.Wait(l.ctx, tick.Until(time.Second)) {
 		l.logTime()
-		c := g.clock()
-		if !c.agreed || c.Offset.Abs() <= maxClockOffset || c.behind(g.replica.Time()) > 0 {
+		clock := g.clock()
+		if !clock.majorityAgrees || clock.Offset.Abs() <= maxClockOffset || clock.behind(g.replica.Time()) > 0 {
 			continue
 		}
-		if to := g.voterWithRightClock(); to != "" {
-			g.log.Error("the clock is off, transferring leadership", "offset", c.Offset, "peer", to)
-			if err := g.transferLeadership(l.ctx, to); err != nil {
+		if successor := g.voterWithRightClock(); successor != "" {
+			g.log.Error("the clock is off, transferring leadership", "offset", clock.Offset, "peer", successor)
+			if err := g.transferLeadership(l.ctx, successor); err != nil {
 				g.log.Warn("leadership transfer failed", "err", err)
 			}
 		}
@@ -98,7 +99,7 @@ func (l *Leadership) watchClock() {
 // voterWithRightClock returns another voter that can lead and has the majority's time, or "".
 func (g *Group) voterWithRightClock() string {
 	for _, v := range voters(g.configuration()) {
-		if p, alive := g.peers.state(string(v.ID)); alive && p.last.Disk.MayLead() && g.ClockError(p.id) == 0 {
+		if p, alive := g.peers.state(string(v.ID)); alive && p.lastPong.Disk.MayLead() && g.ClockError(p.id) == 0 {
 			return p.id
 		}
 	}

@@ -64,14 +64,15 @@ func (p *commitPoll) wake() {
 	}
 }
 
-// run polls until the group ends.
+// run asks the leader for its commit index while a write in this follower's log is not known to be committed.
+// It returns when the group stops.
 func (p *commitPoll) run() {
-	var due <-chan time.Time
+	var nextPoll <-chan time.Time
 	for {
 		select {
-		case <-p.changed:
+		case <-p.changed: // a new write or the first watcher
 			p.askEagerly()
-		case <-due:
+		case <-nextPoll:
 			if _, ok := p.pending(); ok {
 				p.ask(nil)
 			}
@@ -79,9 +80,9 @@ func (p *commitPoll) run() {
 			return
 		}
 
-		due = nil
+		nextPoll = nil
 		if pause, ok := p.pending(); ok {
-			due = time.After(pause)
+			nextPoll = time.After(pause)
 		}
 	}
 }
@@ -113,16 +114,16 @@ func (p *commitPoll) askEagerly() {
 // the index of an entry that the leader should wait for. Releases up to 0.8 ignore it.
 func (p *commitPoll) ask(body []byte) {
 	g := p.g
-	to, ok := g.leader()
-	if !ok || to.own != nil {
+	leader, ok := g.leader()
+	if !ok || leader.local != nil {
 		return
 	}
 	ctx, cancel := context.WithTimeout(g.ctx, readTimeout)
 	defer cancel()
-	defer g.afterLeader(to, cancel)()
+	defer g.cancelOnLeaderChange(leader, cancel)()
 
-	if reply, err := g.port.Client(to.id).Call(ctx, calls.ReadIndex, body); err == nil {
-		_, _ = g.readIndex.acceptReply(to, reply) // run asks again
+	if reply, err := g.port.Client(leader.id).Call(ctx, calls.ReadIndex, body); err == nil {
+		_, _ = g.readIndex.acceptReply(leader, reply) // run asks again
 	}
 }
 

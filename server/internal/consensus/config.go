@@ -80,7 +80,7 @@ type Config struct {
 	AnswerAsLeader func(l *Leadership, kind uint8, body []byte) (any, error)
 }
 
-func (c *Config) fill() {
+func (c *Config) setDefaults() {
 	c.SnapshotEntries = cmp.Or(c.SnapshotEntries, snapshotEntries)
 	c.TrailingLogs = cmp.Or(c.TrailingLogs, trailingLogs)
 }

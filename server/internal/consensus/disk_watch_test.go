@@ -7,7 +7,7 @@ import (
 
 // The pong of an older node has no RareProbes.
 func TestOlderPeerNeedsDiskProbes(t *testing.T) {
-	older := &peerState{boot: "b", lastHeard: time.Now()}
+	older := &peerState{bootID: "b", lastHeard: time.Now()}
 	h := &peerHealth{nodes: map[string]*peerState{"n2": older}}
 	if h.needNoProbes() {
 		t.Error("probes are rare beside an older node")

@@ -43,14 +43,14 @@ func TestMissingHashIsNotAgreement(t *testing.T) {
 				said[id] = c.said[i]
 			}
 		}
-		if right, decided := majority(conf, said); right != c.right || decided != (c.right != fsm.Hash{}) {
+		if right, decided := majorityHash(conf, said); right != c.right || decided != (c.right != fsm.Hash{}) {
 			t.Errorf("%d voters, %v: %v, %v", c.voters, c.said, right, decided)
 		}
 	}
 	withCluster(t, 3, func(t *testing.T, s *sim) {
 		d := s.leader().divergence
 		d.conclude(a, map[string]fsm.Hash{s.leader().id: a}, false)
-		if d.agreed.Load() != 0 || d.undecided.Load() != nil {
+		if d.lastAgreedIndex.Load() != 0 || d.undecided.Load() != nil {
 			t.Error("a mark without answers counted as agreed or diverged")
 		}
 	})

@@ -43,7 +43,7 @@ func (g *Group) callLeader(ctx context.Context, leader string, kind uint8, body 
 func (h *peerHealth) watchLeader(ctx context.Context, leader string) {
 	g := h.g
 	for ctx.Err() == nil {
-		if quiet := g.trans.LastContact(); quiet < suspectAfter {
+		if quiet := g.transport.LastContact(); quiet < suspectAfter {
 			tick.Wait(ctx, suspectAfter-quiet)
 			continue
 		}
@@ -66,10 +66,11 @@ func (h *peerHealth) shareSuspicion(ctx context.Context, leader string, q silenc
 	}
 }
 
-// suspect starts a suspicion. It returns false if there is one already, or if this node does not follow that leader in that term.
-func (h *peerHealth) suspect(q silenceQuery) bool {
-	g, s := h.g, &suspicion{silenceQuery: q, began: time.Now()}
-	if g.LeaderID() != q.Leader || g.raft.CurrentTerm() != q.Term || !h.suspicion.CompareAndSwap(nil, s) {
+// suspect probes a leader that seems silent, in the background, and tries to replace it if no answer comes. It returns
+// false if a probe is already running, or if this node does not follow that leader in that term.
+func (h *peerHealth) suspect(query silenceQuery) bool {
+	g, s := h.g, &suspicion{silenceQuery: query, began: time.Now()}
+	if g.LeaderID() != query.Leader || g.raft.CurrentTerm() != query.Term || !h.suspicion.CompareAndSwap(nil, s) {
 		return false
 	}
 	return g.tasks.Go(func() {
@@ -77,7 +78,7 @@ func (h *peerHealth) suspect(q silenceQuery) bool {
 		ctx, cancel := context.WithCancel(g.ctx)
 		defer cancel()
 		g.tasks.Go(func() { // a send to a silent node may block
-			_, err := g.port.Client(q.Leader).Call(ctx, calls.Term, nil)
+			_, err := g.port.Client(query.Leader).Call(ctx, calls.Term, nil)
 			s.answered.Store(err == nil)
 		})
 		h.replaceIfSilent(s)
@@ -110,19 +111,19 @@ func (h *peerHealth) staysSilent(s *suspicion, d time.Duration) bool {
 
 // silent reports whether the term is the same, and nothing came from the leader since the suspicion began.
 func (h *peerHealth) silent(s *suspicion) bool {
-	return !s.answered.Load() && h.g.raft.CurrentTerm() == s.Term && time.Since(s.began) <= h.g.trans.LastContact()
+	return !s.answered.Load() && h.g.raft.CurrentTerm() == s.Term && time.Since(s.began) <= h.g.transport.LastContact()
 }
 
 // handleSilenceQuery answers from this node's own probe, and starts one if there is none.
-func (h *peerHealth) handleSilenceQuery(body []byte) (say exitReply) {
-	var q silenceQuery
-	if json.Unmarshal(body, &q) != nil {
-		return say
+func (h *peerHealth) handleSilenceQuery(body []byte) (reply exitReply) {
+	var query silenceQuery
+	if json.Unmarshal(body, &query) != nil {
+		return reply
 	}
-	h.suspect(q)
-	if s := h.suspicion.Load(); s != nil && s.silenceQuery == q && s.unanswered.Load() && h.silent(s) {
-		say.Exited = true
-		say.LastIndex, say.LastTerm = h.g.lastLog()
+	h.suspect(query)
+	if s := h.suspicion.Load(); s != nil && s.silenceQuery == query && s.unanswered.Load() && h.silent(s) {
+		reply.Exited = true
+		reply.LastIndex, reply.LastTerm = h.g.lastLog()
 	}
-	return say
+	return reply
 }

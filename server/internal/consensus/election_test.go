@@ -36,11 +36,11 @@ func TestFailoverGuards(t *testing.T) {
 		// There is one attempt for each process of a peer.
 		h.mu.Lock()
 		p := h.nodes[leader]
-		p.exitedBoot, p.replacedBoot = p.boot, p.boot
+		p.exitedBoot, p.replacedBoot = p.bootID, p.bootID
 		h.mu.Unlock()
 		other := s.node(ids[1]).peers // it would agree
 		other.mu.Lock()
-		other.nodes[leader].exitedBoot = other.nodes[leader].boot
+		other.nodes[leader].exitedBoot = other.nodes[leader].bootID
 		other.mu.Unlock()
 		h.onPeerExit(p)
 		time.Sleep(time.Second)

@@ -26,7 +26,7 @@ const (
 
 // electionTimeWith estimates an election between this node and one voter, which store their votes one after the other.
 func (g *Group) electionTimeWith(voter peerState) time.Duration {
-	onDisks := syncsPerVote * (g.disk.SyncTime() + voter.last.SyncTime)
+	onDisks := syncsPerVote * (g.disk.SyncTime() + voter.lastPong.SyncTime)
 	onLink := tripsPerCall * voter.usualTrip
 	return min(onDisks+onLink, maxElectionTime)
 }
@@ -36,7 +36,7 @@ func (g *Group) electionTime() time.Duration {
 	ownVote := g.electionTimeWith(peerState{})
 	times := []time.Duration{ownVote}
 	for _, voter := range g.liveVoters() {
-		if !voter.last.Leads {
+		if !voter.lastPong.Leads {
 			times = append(times, g.electionTimeWith(voter))
 		}
 	}
@@ -61,7 +61,7 @@ func (g *Group) liveVoters() (live []peerState) {
 func (g *Group) failedElections() uint64 {
 	_, lastWonTerm := g.lastLog()
 	for _, voter := range g.liveVoters() {
-		lastWonTerm = max(lastWonTerm, voter.last.LastTerm)
+		lastWonTerm = max(lastWonTerm, voter.lastPong.LastTerm)
 	}
 
 	term := g.raft.CurrentTerm()
@@ -80,7 +80,7 @@ func (g *Group) fitElectionTimeout() {
 	timeout := max(ElectionTimeout, g.electionTime())
 	timeout <<= min(failed, maxDoublings)
 	timeout = min(timeout, maxElectionTime)
-	g.reload(func(c *raft.ReloadableConfig) {
+	g.reloadRaftConfig(func(c *raft.ReloadableConfig) {
 		c.ElectionTimeout = max(timeout, c.HeartbeatTimeout) // the heartbeat timeout of a replaying node never ends
 	})
 }
@@ -88,7 +88,7 @@ func (g *Group) fitElectionTimeout() {
 // warnOfFailedElections logs the measured delays, once in each series of failed elections.
 func (g *Group) warnOfFailedElections(failed uint64) {
 	isSeries := failed >= warnAfterFailures
-	warnedBefore := g.electionsFail.Swap(isSeries)
+	warnedBefore := g.warnedOfElections.Swap(isSeries)
 	if !isSeries || warnedBefore {
 		return
 	}
@@ -96,7 +96,7 @@ func (g *Group) warnOfFailedElections(failed uint64) {
 	var slowestSync, slowestTrip time.Duration
 	for _, id := range g.VoterIDs() {
 		voter, _ := g.peers.state(id)
-		slowestSync = max(slowestSync, voter.last.SyncTime)
+		slowestSync = max(slowestSync, voter.lastPong.SyncTime)
 		slowestTrip = max(slowestTrip, voter.usualTrip)
 	}
 	g.log.Warn("elections fail: check the disks and the network of the voters",

@@ -15,27 +15,28 @@ import (
 // forwarder sends a follower's writes to the leader. It batches waiting writes and makes a few calls at a time. The leader never
 // forwards, so a write takes one hop at most.
 type forwarder struct {
-	g     *Group
-	mu    sync.Mutex
-	queue []*pipeline.Request
-	bytes int // of queue
-	slots chan struct{}
+	g           *Group
+	mu          sync.Mutex
+	queue       []*pipeline.Request
+	queuedBytes int // of queue
+	slots       chan struct{}
 }
 
-// submit queues a command for the leader. It does not block.
-func (f *forwarder) submit(c *pipeline.Request) {
+// submit queues a command for the leader, and starts a goroutine that drains the queue if a slot for one is free.
+// It does not block.
+func (f *forwarder) submit(req *pipeline.Request) {
 	f.mu.Lock()
-	if len(f.queue) >= maxForwardQueue || f.bytes >= pipeline.MaxWaitingBytes {
+	if len(f.queue) >= maxForwardQueue || f.queuedBytes >= pipeline.MaxWaitingBytes {
 		f.mu.Unlock()
-		c.Fail(nodeerr.Refuse(nodeerr.Overloaded, "too many writes are waiting at this node: try again"))
+		req.Fail(nodeerr.Refuse(nodeerr.Overloaded, "too many writes are waiting at this node: try again"))
 		return
 	}
-	f.queue = append(f.queue, c)
-	f.bytes += c.Cmd.Size()
+	f.queue = append(f.queue, req)
+	f.queuedBytes += req.Cmd.Size()
 	f.mu.Unlock()
 	select {
 	case f.slots <- struct{}{}:
-		if !f.g.tasks.Go(f.drain) {
+		if !f.g.tasks.Go(f.drain) { // the group is stopping
 			<-f.slots
 			f.abandon()
 		}
@@ -47,23 +48,23 @@ func (f *forwarder) submit(c *pipeline.Request) {
 func (f *forwarder) abandon() {
 	f.mu.Lock()
 	queue := f.queue
-	f.queue, f.bytes = nil, 0
+	f.queue, f.queuedBytes = nil, 0
 	f.mu.Unlock()
 	for _, c := range queue {
 		c.Fail(nodeerr.NodeStopping())
 	}
 }
 
-// drain sends batches until the queue is empty.
+// drain sends batches to the leader until the queue is empty. The caller has taken a slot, which drain releases.
 func (f *forwarder) drain() {
 	for {
-		batch := f.take()
+		batch := f.takeBatch()
 		if len(batch) == 0 {
 			<-f.slots
-			if !f.waiting() {
+			if !f.hasWaiting() {
 				return
 			}
-			select { // a command came between take and the release of the slot
+			select { // a command came between takeBatch and the release of the slot
 			case f.slots <- struct{}{}:
 				continue
 			default:
@@ -74,70 +75,72 @@ func (f *forwarder) drain() {
 	}
 }
 
-func (f *forwarder) waiting() bool {
+func (f *forwarder) hasWaiting() bool {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	return len(f.queue) > 0
 }
 
-func (f *forwarder) take() []*pipeline.Request {
+// takeBatch removes as many commands from the queue as fit in one call. The first command is taken whatever its size.
+func (f *forwarder) takeBatch() []*pipeline.Request {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	size, ops, n := 0, 0, 0
-	for n < len(f.queue) {
-		size += f.queue[n].Cmd.Size() + len(f.queue[n].List)
-		ops += f.queue[n].Ops
-		if (size > maxForwardBytes || ops > maxForwardOps) && n > 0 {
+	size, ops, count := 0, 0, 0
+	for count < len(f.queue) {
+		size += f.queue[count].Cmd.Size() + len(f.queue[count].List)
+		ops += f.queue[count].Ops
+		if (size > maxForwardBytes || ops > maxForwardOps) && count > 0 {
 			break
 		}
-		f.bytes -= f.queue[n].Cmd.Size()
-		n++
+		f.queuedBytes -= f.queue[count].Cmd.Size()
+		count++
 	}
-	batch := f.queue[:n:n]
-	f.queue = f.queue[n:]
+	batch := f.queue[:count:count]
+	f.queue = f.queue[count:]
 	if len(f.queue) == 0 {
-		f.queue = nil
+		f.queue = nil // frees the array that batch is part of
 	}
 	return batch
 }
 
-// send sends a batch in one call and answers its commands.
+// send forwards a batch to the leader in one call, and answers its commands.
 func (f *forwarder) send(batch []*pipeline.Request) {
 	g := f.g
-	to, ok := g.leader()
-	if !ok || to.own != nil {
-		for _, c := range batch {
-			c.Fail(nodeerr.Refuse(nodeerr.NoLeader, "the leader changed before the write was sent"))
+	leader, ok := g.leader()
+	if !ok || leader.local != nil {
+		for _, req := range batch {
+			req.Fail(nodeerr.Refuse(nodeerr.NoLeader, "the leader changed before the write was sent"))
 		}
 		return
 	}
 
-	batch = slices.DeleteFunc(batch, func(c *pipeline.Request) bool { return !c.Claim() })
+	// Claim fails for a request whose caller has given up.
+	batch = slices.DeleteFunc(batch, func(req *pipeline.Request) bool { return !req.Claim() })
 	if len(batch) == 0 {
 		return
 	}
 
-	answers, err := f.call(to, batch)
-	for i, c := range batch {
+	answers, err := f.call(leader, batch)
+	for i, req := range batch {
 		if err != nil {
-			c.Fail(err)
+			req.Fail(err)
 		} else {
-			c.Done(answers[i].res, answers[i].err)
+			req.Done(answers[i].res, answers[i].err)
 		}
 	}
 }
 
 // call takes a batch to the leader, and returns an answer for each command. It gives up when the leader changes.
-func (f *forwarder) call(to route, batch []*pipeline.Request) ([]answer, error) {
+func (f *forwarder) call(leader route, batch []*pipeline.Request) ([]answer, error) {
 	g := f.g
 	body := encodeForward(batch)
 	ctx, cancel := context.WithTimeout(g.ctx, g.cfg.RequestTimeout+transferTime(len(body)))
 	defer cancel()
-	stopWatching := g.afterLeader(to, cancel)
+	stopWatching := g.cancelOnLeaderChange(leader, cancel)
 	defer stopWatching()
 
 	g.metrics.forwards.Add(float64(len(batch)))
-	reply, err := g.callLeader(ctx, to.id, calls.Forward, body)
+	reply, err := g.callLeader(ctx, leader.id, calls.Forward, body)
 	if err != nil {
 		return nil, calls.Outcome(err)
 	}
@@ -173,22 +176,22 @@ func (g *Group) handleForward(body []byte, reply func([]byte)) {
 func (g *Group) acceptBatch(l *Leadership, err error, batch []*pipeline.Request, reply func([]byte)) {
 	expires := time.Now().Add(g.cfg.RequestTimeout)
 	answers := make([]answer, len(batch))
-	var left sync.WaitGroup
-	left.Add(len(batch))
-	for i, c := range batch {
-		c.Expires = expires
-		c.Done = func(res fsm.Result, err error) {
+	var unanswered sync.WaitGroup
+	unanswered.Add(len(batch))
+	for i, req := range batch {
+		req.Expires = expires
+		req.Done = func(res fsm.Result, err error) {
 			answers[i] = answer{res, err}
-			left.Done()
+			unanswered.Done()
 		}
 		if err != nil {
-			c.Fail(err)
+			req.Fail(err)
 		} else {
-			l.Accept(c)
+			l.Accept(req)
 		}
 	}
 	g.ReplyLater(reply, func() []byte {
-		left.Wait()
+		unanswered.Wait()
 		return encodeAnswers(answers)
 	})
 }

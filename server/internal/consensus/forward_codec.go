@@ -21,75 +21,81 @@ func encodeForward(batch []*pipeline.Request) []byte {
 	return fsm.AppendCommands(b, cmds)
 }
 
+// cutBytes splits off a byte string that begins with its length as a uvarint: "\x02abc" gives "ab" and "c".
 func cutBytes(b []byte) (head, rest []byte, err error) {
-	n, used := binary.Uvarint(b)
-	if used <= 0 || n > uint64(len(b)-used) {
+	length, prefixLen := binary.Uvarint(b)
+	if prefixLen <= 0 || length > uint64(len(b)-prefixLen) {
 		return nil, nil, calls.ErrMalformed
 	}
-	b = b[used:]
-	return b[:n], b[n:], nil
+	b = b[prefixLen:]
+	return b[:length], b[length:], nil
 }
 
+// decodeForward decodes a batch of forwarded writes: their number as a uvarint, the length-prefixed list name of each,
+// and then the commands in the encoding of package fsm.
 func decodeForward(b []byte) ([]*pipeline.Request, error) {
-	n, used := binary.Uvarint(b)
-	if used <= 0 || n > uint64(len(b)) {
+	count, countLen := binary.Uvarint(b)
+	if countLen <= 0 || count > uint64(len(b)) {
 		return nil, calls.ErrMalformed
 	}
-	b = b[used:]
-	lists := make([]string, n)
+	b = b[countLen:]
+	lists := make([]string, count)
 	for i := range lists {
-		head, rest, err := cutBytes(b)
+		name, rest, err := cutBytes(b)
 		if err != nil {
 			return nil, err
 		}
-		lists[i], b = string(head), rest
+		lists[i], b = string(name), rest
 	}
 	cmds, err := fsm.DecodeCommands(b)
 	if err != nil || len(cmds) != len(lists) {
 		return nil, calls.ErrMalformed
 	}
-	batch := make([]*pipeline.Request, n)
+	batch := make([]*pipeline.Request, count)
 	for i := range batch {
 		batch[i] = &pipeline.Request{Cmd: cmds[i], List: lists[i]}
 	}
 	return batch, nil
 }
 
-// encodeAnswers encodes each answer as 0 and a result, or as 1, kind, outcome and detail.
+// encodeAnswers encodes the answers to a forwarded batch. Each is a length-prefixed record: answerResult and the
+// result, or answerError, a byte each for the error's kind and outcome, and its text.
 func encodeAnswers(answers []answer) []byte {
 	var b []byte
 	for i := range answers {
-		var one []byte
+		var record []byte
 		if a := &answers[i]; a.err == nil {
-			one = fsm.AppendResult([]byte{0}, &a.res)
+			record = fsm.AppendResult([]byte{0}, &a.res)
 		} else {
 			e := nodeerr.As(a.err)
-			one = append([]byte{1, byte(e.Kind), byte(e.Outcome)}, e.Detail...)
+			record = append([]byte{1, byte(e.Kind), byte(e.Outcome)}, e.Detail...)
 		}
-		b = binary.AppendUvarint(b, uint64(len(one)))
-		b = append(b, one...)
+		b = binary.AppendUvarint(b, uint64(len(record)))
+		b = append(b, record...)
 	}
 	return b
 }
 
-func decodeAnswers(b []byte, n int) ([]answer, error) {
-	bad := nodeerr.New(nodeerr.Timeout, nodeerr.Unknown, "the leader's answer could not be read")
-	answers := make([]answer, n)
+// decodeAnswers decodes the leader's answers to count forwarded writes. Each is a length-prefixed record: answerResult
+// and the result, or answerError, a byte each for the error's kind and outcome, and its text.
+func decodeAnswers(b []byte, count int) ([]answer, error) {
+	unreadable := nodeerr.New(nodeerr.Timeout, nodeerr.Unknown, "the leader's answer could not be read")
+	answers := make([]answer, count)
 	for i := range answers {
-		one, rest, err := cutBytes(b)
-		if err != nil || len(one) == 0 {
-			return nil, bad
+		record, rest, err := cutBytes(b)
+		if err != nil || len(record) == 0 {
+			return nil, unreadable
 		}
 		b = rest
 		switch {
-		case one[0] == 0:
-			if answers[i].res, err = fsm.DecodeResult(one[1:]); err != nil {
-				return nil, bad
+		case record[0] == 0:
+			if answers[i].res, err = fsm.DecodeResult(record[1:]); err != nil {
+				return nil, unreadable
 			}
-		case len(one) < 3 || one[2] > byte(nodeerr.Unknown):
-			return nil, bad
+		case len(record) < 3 || record[2] > byte(nodeerr.Unknown):
+			return nil, unreadable
 		default:
-			answers[i].err = &nodeerr.Error{Kind: nodeerr.Kind(one[1]), Outcome: nodeerr.Outcome(one[2]), Detail: string(one[3:])}
+			answers[i].err = &nodeerr.Error{Kind: nodeerr.Kind(record[1]), Outcome: nodeerr.Outcome(record[2]), Detail: string(record[3:])}
 		}
 	}
 	return answers, nil

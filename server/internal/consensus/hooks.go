@@ -29,7 +29,7 @@ type Simulation struct {
 	Unguarded bool                                    // turns off some workarounds of package raftguard
 }
 
-func (g *Group) step(at string) {
+func (g *Group) crashPoint(at string) {
 	if step := g.cfg.Simulation.Step; step != nil {
 		step(at)
 	}
@@ -44,7 +44,7 @@ type Hooks struct {
 }
 
 // HooksOf returns the hooks of a group that was started.
-func HooksOf(g *Group) Hooks { return Hooks{g.raft, g.logs, g.trans, g} }
+func HooksOf(g *Group) Hooks { return Hooks{g.raft, g.logs, g.transport, g} }
 
 // Crash stops the group without flushing anything.
 func (h Hooks) Crash() {
@@ -72,7 +72,7 @@ func (h Hooks) Leading() (processes *pipeline.Registry, changing bool) {
 }
 
 // Agreed returns the last mark at which this node agreed with a majority.
-func (h Hooks) Agreed() uint64 { return h.g.divergence.agreed.Load() }
+func (h Hooks) Agreed() uint64 { return h.g.divergence.lastAgreedIndex.Load() }
 
 // SnapshotsSent returns the times of the recent snapshots for a node.
 func (h Hooks) SnapshotsSent(to string) []time.Time {
@@ -82,8 +82,8 @@ func (h Hooks) SnapshotsSent(to string) []time.Time {
 	return slices.Clone(s.recent(to))
 }
 
-// Duplicate gives a command the next number of this follower's session. Each call of forward sends a copy to the leader. done
-// closes the number.
+// Duplicate lets a test deliver one command several times. It gives the command the next number of this follower's
+// client session. Each call of forward sends a copy to the leader, and done marks the number as finished.
 func (h Hooks) Duplicate(ctx context.Context, cmd fsm.Command, list string) (forward func() (fsm.Result, error), done func(), err error) {
 	g := h.g
 	if cmd.Session, cmd.Number, err = g.session.Await(ctx, g.openSession); err != nil {
@@ -92,11 +92,11 @@ func (h Hooks) Duplicate(ctx context.Context, cmd fsm.Command, list string) (for
 	cmd.Low = g.session.Lowest()
 	body := encodeForward([]*pipeline.Request{{Cmd: cmd, List: list}})
 	return func() (fsm.Result, error) {
-		to, ok := g.leader()
-		if !ok || to.own != nil {
+		leader, ok := g.leader()
+		if !ok || leader.local != nil {
 			return fsm.Result{}, nodeerr.Refuse(nodeerr.NoLeader, "not a follower")
 		}
-		reply, err := g.port.Client(to.id).Call(ctx, calls.Forward, body)
+		reply, err := g.port.Client(leader.id).Call(ctx, calls.Forward, body)
 		if err != nil {
 			return fsm.Result{}, err
 		}
@@ -104,6 +104,6 @@ func (h Hooks) Duplicate(ctx context.Context, cmd fsm.Command, list string) (for
 		if err != nil {
 			return fsm.Result{}, err
 		}
-		return asResult(answers[0].res, answers[0].err)
+		return withSessionError(answers[0].res, answers[0].err)
 	}, func() { g.session.Done(cmd.Session, cmd.Number) }, nil
 }

@@ -13,44 +13,44 @@ import (
 
 // route is where a write goes: to this node's own leadership or to another node.
 type route struct {
-	own *Leadership // not nil if this node leads
-	id  string      // the leader
+	local *Leadership // not nil if this node leads
+	id    string      // the leader
 }
 
 // send passes a write to this node's leadership or to the forwarder, and waits for the answer.
-func (to route) send(ctx context.Context, w *write) (fsm.Result, error) {
-	c := &pipeline.Request{Cmd: w.cmd, List: w.list, Ops: w.ops}
+func (r route) send(ctx context.Context, w *write) (fsm.Result, error) {
+	req := &pipeline.Request{Cmd: w.cmd, List: w.list, Ops: w.ops}
 	if end, ok := ctx.Deadline(); ok {
-		c.Expires = end
+		req.Expires = end
 	}
-	ch := make(chan answer, 1)
-	c.Done = func(res fsm.Result, err error) { ch <- answer{res, err} }
+	answered := make(chan answer, 1)
+	req.Done = func(res fsm.Result, err error) { answered <- answer{res, err} }
 
-	if to.own != nil {
-		to.own.Accept(c)
+	if r.local != nil {
+		r.local.Accept(req)
 	} else {
-		w.g.forwarder.submit(c)
+		w.g.forwarder.submit(req)
 	}
-	return w.awaitAnswer(ctx, c, ch)
+	return w.awaitAnswer(ctx, req, answered)
 }
 
 // awaitAnswer waits for the answer to one attempt. When ctx ends, it withdraws a command that still waits in a queue. A large
 // command that is under way gets more time.
-func (w *write) awaitAnswer(ctx context.Context, c *pipeline.Request, ch <-chan answer) (fsm.Result, error) {
+func (w *write) awaitAnswer(ctx context.Context, req *pipeline.Request, answered <-chan answer) (fsm.Result, error) {
 	select {
-	case a := <-ch:
+	case a := <-answered:
 		return a.res, a.err
 	case <-ctx.Done():
-		if c.Claim() {
+		if req.Claim() { // no sender has taken the request, and now none will
 			return fsm.Result{}, nodeerr.Refuse(nodeerr.Timeout, "the write did not start in time: try again")
 		}
 	}
 
-	if more := transferTime(w.cmd.Size()); more > 0 && errors.Is(ctx.Err(), context.DeadlineExceeded) {
+	if extraTime := transferTime(w.cmd.Size()); extraTime > 0 && errors.Is(ctx.Err(), context.DeadlineExceeded) {
 		select { // a dead link ends this too, with the leadership or with the call to the leader
-		case a := <-ch:
+		case a := <-answered:
 			return a.res, a.err
-		case <-time.After(more):
+		case <-time.After(extraTime):
 		}
 	}
 	return fsm.Result{}, nodeerr.New(nodeerr.Timeout, nodeerr.Unknown, "the write did not finish in time")
@@ -65,12 +65,12 @@ type answer struct {
 	err error
 }
 
-// awaitLeader returns the route to the leader, and waits until there is one that has not failed.
-func (g *Group) awaitLeader(ctx context.Context, failed ...route) (route, error) {
+// awaitLeader waits until there is a leader that is not among the excluded ones, and returns the route to it.
+func (g *Group) awaitLeader(ctx context.Context, excluded ...route) (route, error) {
 	for {
 		change := g.leaderChanged()
-		if to, ok := g.leader(); ok && !slices.Contains(failed, to) && g.ctx.Err() == nil {
-			return to, nil
+		if leader, ok := g.leader(); ok && !slices.Contains(excluded, leader) && g.ctx.Err() == nil {
+			return leader, nil
 		}
 		select {
 		case <-change:
@@ -85,14 +85,14 @@ func (g *Group) awaitLeader(ctx context.Context, failed ...route) (route, error)
 // leader returns the route to the current leader. This node counts as leader once it can accept writes.
 func (g *Group) leader() (route, bool) {
 	if l := g.leadership.Load(); l != nil {
-		return route{own: l, id: g.id}, true
+		return route{local: l, id: g.id}, true
 	}
 	id := g.LeaderID()
 	return route{id: id}, id != "" && id != g.id
 }
 
-// afterLeader calls cancel once to is no longer the leader, because a paused leader never answers a call. stop ends the watch.
-func (g *Group) afterLeader(to route, cancel context.CancelFunc) (stop func() bool) {
+// cancelOnLeaderChange calls cancel once to is no longer the leader, because a paused leader never answers a call. stop ends the watch.
+func (g *Group) cancelOnLeaderChange(to route, cancel context.CancelFunc) (stop func() bool) {
 	current, ctx := g.trackLeader()
 	if current != to {
 		cancel()
@@ -124,7 +124,7 @@ func (g *Group) LeaderID() string {
 
 // AwaitLeader returns the ID of the leader. It waits up to Config.RequestTimeout for an election.
 func (g *Group) AwaitLeader(ctx context.Context) (id string, err error) {
-	ctx, cancel := g.deadline(ctx)
+	ctx, cancel := g.withRequestTimeout(ctx)
 	defer cancel()
 	to, err := g.awaitLeader(ctx)
 	return to.id, err
@@ -133,7 +133,7 @@ func (g *Group) AwaitLeader(ctx context.Context) (id string, err error) {
 // WhileLeader returns a context that ends once another node, id, is no longer the leader. A paused leader never answers a call.
 func (g *Group) WhileLeader(ctx context.Context, id string) (context.Context, context.CancelFunc) {
 	ctx, cancel := context.WithCancel(ctx)
-	stop := g.afterLeader(route{id: id}, cancel)
+	stop := g.cancelOnLeaderChange(route{id: id}, cancel)
 	return ctx, func() {
 		stop()
 		cancel()

@@ -17,11 +17,11 @@ import (
 // Leadership is this node's leadership in one term of Raft. It starts when the election is won. It is closed, with all
 // its goroutines, before the next one starts.
 type Leadership struct {
-	g        *Group
-	term     uint64
-	registry *pipeline.Registry
-	proposer *pipeline.Proposer
-	stamps   atomic.Bool // log entries carry the time; see timestamp
+	g          *Group
+	term       uint64
+	registry   *pipeline.Registry
+	proposer   *pipeline.Proposer
+	stampsTime atomic.Bool // log entries carry the time; see timestamp
 
 	changing chan struct{} // held during a cluster change
 	// membersIndex is a log index that is not below the newest member row. changing guards it.
@@ -62,6 +62,7 @@ func (g *Group) startLeadership() *Leadership {
 	return l
 }
 
+// endLeadership stops a leadership, and waits for its goroutines. l may be nil.
 func (g *Group) endLeadership(l *Leadership) {
 	if l == nil {
 		return
@@ -89,9 +90,9 @@ func (l *Leadership) run() {
 		return
 	}
 
-	l.membersIndex, _ = g.replica.Applied()
+	l.membersIndex, _ = g.replica.Applied() // all changes of members by earlier leaders are applied now
 	l.raiseFirstVersion()
-	l.stamps.Store(true)
+	l.stampsTime.Store(true)
 	l.logTime()
 
 	g.leadership.Store(l) // reads and writes can use it from here on
@@ -176,14 +177,14 @@ func (l *Leadership) Propose(ctx context.Context, cmd fsm.Command) (fsm.Result, 
 	if err := l.g.checkVersion(&cmd); err != nil {
 		return fsm.Result{}, err
 	}
-	ch := make(chan answer, 1)
+	answered := make(chan answer, 1)
 	l.proposer.Submit(&pipeline.Request{
 		Cmd:  cmd,
-		Done: func(res fsm.Result, err error) { ch <- answer{res, err} },
+		Done: func(res fsm.Result, err error) { answered <- answer{res, err} },
 	})
 	select {
-	case o := <-ch:
-		return o.res, o.err
+	case outcome := <-answered:
+		return outcome.res, outcome.err
 	case <-ctx.Done():
 		return fsm.Result{}, nodeerr.New(nodeerr.Timeout, nodeerr.Unknown, "the change did not finish in time")
 	}

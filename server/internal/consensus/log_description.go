@@ -53,28 +53,28 @@ type LogEntry struct {
 // DescribeLog describes up to limit entries that begin at the index from, or the last ones if from is 0. It returns fewer
 // entries if they exceed maxDescribedBytes. It needs no leader.
 func (g *Group) DescribeLog(from uint64, limit int) LogDescription {
-	d := LogDescription{Role: strings.ToLower(g.raft.State().String()), Leader: g.LeaderID()}
-	d.Term, d.Vote = g.logs.CurrentVote()
-	d.Shortcut = g.shortcutTo(d.Term)
+	desc := LogDescription{Role: strings.ToLower(g.raft.State().String()), Leader: g.LeaderID()}
+	desc.Term, desc.Vote = g.logs.CurrentVote()
+	desc.Shortcut = g.shortcutTo(desc.Term)
 
 	// The commit index is read before the entries, so none that is replaced meanwhile counts as committed.
 	// Raft's own is 0 after a start, and does not rise with a snapshot.
-	d.Applied, _ = g.replica.Applied()
-	d.Commit = max(g.raft.CommitIndex(), d.Applied)
-	d.First, d.Last = g.logBounds()
+	desc.Applied, _ = g.replica.Applied()
+	desc.Commit = max(g.raft.CommitIndex(), desc.Applied)
+	desc.First, desc.Last = g.logBounds()
 
 	backwards := from == 0
-	index := max(from, d.First)
+	index := max(from, desc.First)
 	if backwards {
-		index = d.Last
+		index = desc.Last
 	}
-	for size := 0; d.First <= index && index <= d.Last && len(d.Entries) < limit && size < maxDescribedBytes; {
+	for size := 0; desc.First <= index && index <= desc.Last && len(desc.Entries) < limit && size < maxDescribedBytes; {
 		var entry raft.Log
 		if g.logs.GetLog(index, &entry) != nil {
 			break // it was deleted meanwhile; the log itself reports damage
 		}
 		size += len(entry.Data)
-		d.Entries = append(d.Entries, describeEntry(&entry))
+		desc.Entries = append(desc.Entries, describeEntry(&entry))
 		if backwards {
 			index--
 		} else {
@@ -82,9 +82,9 @@ func (g *Group) DescribeLog(from uint64, limit int) LogDescription {
 		}
 	}
 	if backwards {
-		slices.Reverse(d.Entries)
+		slices.Reverse(desc.Entries)
 	}
-	return d
+	return desc
 }
 
 // logBounds returns LogDescription.First and LogDescription.Last.
@@ -98,37 +98,39 @@ func (g *Group) logBounds() (first, last uint64) {
 	return first, last
 }
 
+// describeEntry summarizes a log entry for an operator, without any content of its commands.
 func describeEntry(entry *raft.Log) LogEntry {
-	e := LogEntry{Index: entry.Index, Term: entry.Term, Kind: EntryOther}
+	desc := LogEntry{Index: entry.Index, Term: entry.Term, Kind: EntryOther}
 	switch entry.Type {
 	case raft.LogNoop:
-		e.Kind = EntryNoop
+		desc.Kind = EntryNoop
 	case raft.LogConfiguration:
-		e.Kind = EntryConfiguration
-		e.Voters = idsOf(voters(raft.DecodeConfiguration(entry.Data)))
-		slices.Sort(e.Voters)
+		desc.Kind = EntryConfiguration
+		desc.Voters = idsOf(voters(raft.DecodeConfiguration(entry.Data)))
+		slices.Sort(desc.Voters)
 	case raft.LogCommand:
 		if _, commands, err := fsm.DecodeLogEntry(entry.Data); err == nil {
-			e.Kind = EntryCommands
-			e.Operations, e.OtherCommands = countOperations(commands)
+			desc.Kind = EntryCommands
+			desc.Operations, desc.OtherCommands = countOperations(commands)
 		}
 	}
-	return e
+	return desc
 }
 
-// countOperations counts the operations on to-dos by kind, and the commands that have none that this program can read.
+// countOperations counts the operations on to-dos by kind. others counts the commands of any other type, and those
+// that cannot be decoded.
 func countOperations(commands []fsm.Command) (operations map[todo.Kind]int, others int) {
 	operations = map[todo.Kind]int{}
 	for _, c := range commands {
-		var onTodos todo.Command
+		var decoded todo.Command
 		if c.Type == fsm.TypeTodo {
-			onTodos, _ = fsm.DecodeTodo(c.Payload)
+			decoded, _ = fsm.DecodeTodo(c.Payload)
 		}
-		if len(onTodos.Ops) == 0 {
+		if len(decoded.Ops) == 0 {
 			others++
 		}
-		for i := range onTodos.Ops {
-			operations[onTodos.Ops[i].Kind]++
+		for i := range decoded.Ops {
+			operations[decoded.Ops[i].Kind]++
 		}
 	}
 	return operations, others

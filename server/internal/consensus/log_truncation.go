@@ -13,23 +13,23 @@ import (
 // a replica flush. Raft's own threshold is not used. It counts from zero after each restart, so a node that restarts often
 // would never reach it.
 func (g *Group) truncateLog() {
-	for tried := uint64(0); tick.Wait(g.ctx, tick.Until(compactEvery)); {
-		first, err1 := g.logs.FirstIndex()
-		last, err2 := g.logs.LastIndex()
-		if err1 != nil || err2 != nil {
+	for lastTried := uint64(0); tick.Wait(g.ctx, tick.Until(compactEvery)); {
+		first, firstErr := g.logs.FirstIndex()
+		last, lastErr := g.logs.LastIndex()
+		if firstErr != nil || lastErr != nil {
 			continue // reported by the log itself
 		}
-		long, keep := last-first >= g.cfg.TrailingLogs+g.cfg.SnapshotEntries || g.logs.Fresh() >= snapshotBytes, g.expired()
-		if !long && keep == 0 || last == tried || g.holdsLog() {
+		tooLong, keepFrom := last-first >= g.cfg.TrailingLogs+g.cfg.SnapshotEntries || g.logs.Fresh() >= snapshotBytes, g.firstUnexpiredIndex()
+		if !tooLong && keepFrom == 0 || last == lastTried || g.holdsLog() {
 			continue
 		}
-		tried = last
+		lastTried = last
 		trailing := g.trailingEntries(first, last)
 		if trailing == 0 {
 			continue // reported by the log itself
 		}
-		if keep != 0 {
-			trailing = min(trailing, max(last, keep)-keep+1)
+		if keepFrom != 0 { // keep no expired entry, but at least the last one
+			trailing = min(trailing, max(last, keepFrom)-keepFrom+1)
 		}
 		if err := g.snapshot(g.ctx, trailing); err != nil {
 			g.log.Debug("no snapshot taken, trying again", "err", err)
@@ -37,7 +37,8 @@ func (g *Group) truncateLog() {
 	}
 }
 
-// snapshot makes Raft take a snapshot, and delete the entries in it, except the last trailing ones of the log.
+// snapshot makes Raft take a snapshot and truncate the log, keeping at least the newest trailing entries.
+// One snapshot is taken at a time.
 func (g *Group) snapshot(ctx context.Context, trailing uint64) error {
 	select {
 	case g.snapshotting <- struct{}{}:
@@ -46,26 +47,27 @@ func (g *Group) snapshot(ctx context.Context, trailing uint64) error {
 		return ctx.Err()
 	}
 
-	g.reload(func(c *raft.ReloadableConfig) { c.TrailingLogs = trailing })
-	size := g.logs.Fresh()
+	g.reloadRaftConfig(func(c *raft.ReloadableConfig) { c.TrailingLogs = trailing })
+	freshBytes := g.logs.Fresh()
 	if err := g.raft.Snapshot().Error(); err != nil {
 		return err
 	}
-	g.logs.Snapshotted(size)
+	g.logs.Snapshotted(freshBytes)
 	return nil
 }
 
-// expired returns the index before which the log is deleted for its age, or 0. So it does not keep what was deleted permanently.
-// Nothing expires while a member lacks some of it. That member would need a snapshot, for which its disk or its link may be too small.
-func (g *Group) expired() uint64 {
-	keep := g.logs.Expired()
-	if applied, _ := g.replica.Applied(); keep == 0 || applied < keep {
+// firstUnexpiredIndex returns the index before which the log is deleted for its age, or 0. So the log does not keep
+// what was deleted permanently. Nothing expires while a member lacks some of those entries. That member would need a
+// snapshot, for which its disk or its link may be too small.
+func (g *Group) firstUnexpiredIndex() uint64 {
+	keepFrom := g.logs.Expired()
+	if applied, _ := g.replica.Applied(); keepFrom == 0 || applied < keepFrom {
 		return 0
 	}
-	if some, _ := g.Lagging(keep); some {
+	if some, _ := g.Lagging(keepFrom); some {
 		return 0
 	}
-	return keep
+	return keepFrom
 }
 
 // trailingEntries returns how many entries stay in the log after a snapshot, 0 if the log cannot be read.
@@ -97,7 +99,7 @@ func (g *Group) Compacted(index uint64) bool {
 // within DownAfter.
 func (g *Group) Lagging(index uint64) (some, heard bool) {
 	for _, id := range g.MemberIDs() {
-		if p, _ := g.peers.state(id); id != g.id && p.last.Applied < index {
+		if p, _ := g.peers.state(id); id != g.id && p.lastPong.Applied < index {
 			some, heard = true, heard || time.Since(p.lastHeard) < DownAfter
 		}
 	}

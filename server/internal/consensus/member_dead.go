@@ -17,12 +17,12 @@ type memberSilence struct {
 	silent time.Duration // how long it has been silent; 0 if it is alive
 }
 
-// deadMember implements --remove-dead-after. It returns the longest-silent member that may be removed, or "". The leader must
-// have led for at least after, and a majority of the voters must be alive. It never picks one of two voters, because the other
-// cannot tell a dead node from a partition.
-func deadMember(all []memberSilence, leads, after time.Duration) (id string) {
+// deadMember implements --remove-dead-after. It returns the member that has been silent longest, and at least for
+// threshold, or "". The leader must have led for that long, and a majority of the voters must be alive. It never picks
+// one of two voters, because the other cannot tell a dead node from a partition.
+func deadMember(members []memberSilence, ledFor, threshold time.Duration) (id string) {
 	voters, alive, longest := 0, 0, time.Duration(0)
-	for _, m := range all {
+	for _, m := range members {
 		if m.voter {
 			voters++
 			if m.silent == 0 {
@@ -30,11 +30,11 @@ func deadMember(all []memberSilence, leads, after time.Duration) (id string) {
 			}
 		}
 	}
-	if after <= 0 || leads < after || alive <= voters/2 {
+	if threshold <= 0 || ledFor < threshold || alive <= voters/2 {
 		return ""
 	}
-	for _, m := range all {
-		if m.silent >= after && m.silent > longest && (!m.voter || voters > 2) {
+	for _, m := range members {
+		if m.silent >= threshold && m.silent > longest && (!m.voter || voters > 2) {
 			id, longest = m.id, m.silent
 		}
 	}
@@ -45,22 +45,24 @@ func deadMember(all []memberSilence, leads, after time.Duration) (id string) {
 // leader does not count as silence of the members.
 func (l *Leadership) removeDeadMembers() {
 	g := l.g
-	after := g.cfg.RemoveDeadAfter
-	silent := map[string]time.Duration{}
-	for leads := time.Duration(0); after > 0 && tick.Wait(l.ctx, cleanEvery); {
-		leads += cleanEvery
-		var all []memberSilence
-		seen := map[string]time.Duration{}
+	threshold := g.cfg.RemoveDeadAfter
+	silentFor := map[string]time.Duration{}
+	for ledFor := time.Duration(0); threshold > 0 && tick.Wait(l.ctx, cleanEvery); {
+		ledFor += cleanEvery
+		var members []memberSilence
+		stillSilent := map[string]time.Duration{}
 		for _, s := range l.g.configuration().Servers {
 			id := string(s.ID)
 			if p, alive := l.g.peers.state(id); !alive && !p.downloads() && id != l.g.id {
-				seen[id] = silent[id] + cleanEvery
+				stillSilent[id] = silentFor[id] + cleanEvery
 			}
-			all = append(all, memberSilence{id: id, voter: s.Suffrage == raft.Voter, silent: seen[id]})
+			members = append(members, memberSilence{id: id, voter: s.Suffrage == raft.Voter, silent: stillSilent[id]})
 		}
-		silent = seen
-		if id := deadMember(all, leads, after); id != "" && g.cfg.RefuseWrites() == nil { // else a person must decide
-			l.tryChange(func() { l.removeDead(id, silent[id]) })
+		silentFor = stillSilent
+
+		// While the application refuses writes, a person must decide on removals.
+		if id := deadMember(members, ledFor, threshold); id != "" && g.cfg.RefuseWrites() == nil {
+			l.tryChange(func() { l.removeDead(id, silentFor[id]) })
 		}
 	}
 }
@@ -70,7 +72,7 @@ func (l *Leadership) removeDead(id string, silent time.Duration) {
 	g := l.g
 	ctx, cancel := context.WithTimeout(l.ctx, closeTimeout)
 	defer cancel()
-	server, in := find(l.g.configuration(), id)
+	server, in := findServer(l.g.configuration(), id)
 	if !in || l.g.peers.countAnswering(ctx, []raft.Server{server}) > 0 {
 		return
 	}

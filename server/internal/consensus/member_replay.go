@@ -33,7 +33,7 @@ func (g *Group) endReplay() {
 	if !g.Replaying() || !g.hasOwnRow() {
 		return
 	}
-	g.reload(func(c *raft.ReloadableConfig) {
+	g.reloadRaftConfig(func(c *raft.ReloadableConfig) {
 		c.HeartbeatTimeout, c.ElectionTimeout = ElectionTimeout, ElectionTimeout
 	})
 	g.replaying.Store(false)
@@ -63,18 +63,18 @@ func (g *Group) UnappliedMembers() (all []fsm.Member, added map[string]fsm.Membe
 	added = map[string]fsm.Member{}
 
 	index, term := g.replica.LastEntry()
-	_ = g.logs.Tail(index, term, func(l *raft.Log) error { // Raft reports damage
-		switch l.Type {
+	_ = g.logs.Tail(index, term, func(entry *raft.Log) error { // Raft reports damage
+		switch entry.Type {
 		case raft.LogCommand:
-			members, err := fsm.LoggedMembers(l.Data)
+			members, err := fsm.LoggedMembers(entry.Data)
 			all = append(all, members...)
 			return err
 		case raft.LogConfiguration:
 			before := conf
-			conf = raft.DecodeConfiguration(l.Data)
+			conf = raft.DecodeConfiguration(entry.Data)
 			for _, m := range all {
-				_, was := find(before, m.ID)
-				if _, is := find(conf, m.ID); is && !was {
+				_, wasMember := findServer(before, m.ID)
+				if _, isMember := findServer(conf, m.ID); isMember && !wasMember {
 					added[m.ID] = m
 				}
 			}

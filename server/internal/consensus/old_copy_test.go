@@ -26,7 +26,7 @@ func TestOldCopyThatAnsweredEarlyIsRefused(t *testing.T) {
 
 // A node that is behind may still hear the old member. A refusal as its copy would stop the healthy replacement.
 func TestReplacementIsNoCopy(t *testing.T) {
-	old := &peerState{folder: "old key", boot: "first", lastHeard: time.Now()}
+	old := &peerState{folder: "old key", bootID: "first", lastHeard: time.Now()}
 	g := &Group{peers: &peerHealth{progress: map[string]Progress{}, nodes: map[string]*peerState{"n2": old}}}
 	g.peers.recordProgress("old key", "first", 900)
 	if r := g.AdmitProcess(peer.Identity{Node: "n2", Folder: "new key", Boot: "second", Last: 64}, true); r != nil {

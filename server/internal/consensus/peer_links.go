@@ -33,7 +33,8 @@ func (h *peerHealth) noteReachedByOthers(id string) {
 	p.sighting.last = time.Now()
 }
 
-// unreached returns the IDs of the members to which the link is down, with spaces between them.
+// unreached returns the IDs of the members to which the link is down, with spaces between them. A link is down once
+// a sighting, a period in which only other nodes reach the member, has lasted for linkDownAfter.
 func (h *peerHealth) unreached() string {
 	h.mu.Lock()
 	defer h.mu.Unlock()

@@ -35,41 +35,44 @@ func (h *peerHealth) recordProgress(folder, boot string, applied uint64) {
 	}
 }
 
-// AdmitProcess compares a member's process with those seen before. An inbound process may not replace a process that still answers.
-func (g *Group) AdmitProcess(p peer.Identity, inbound bool) *peer.Refused {
+// AdmitProcess refuses a member's process that runs on a copy of the data folder, and returns nil for any other.
+// A copy shows in two ways: its log ends before an entry that the member had applied, or it connects to this node
+// while another process with the same folder ID still answers.
+func (g *Group) AdmitProcess(process peer.Identity, inbound bool) *peer.Refused {
 	h := g.peers
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	if r := h.progress[p.Folder]; p.Last != 0 && r.Exceeds(p) {
+	// process.Last is 0 until the process has opened its log.
+	if progress := h.progress[process.Folder]; process.Last != 0 && progress.Exceeds(process) {
 		return &peer.Refused{Reason: peer.Older,
 			Detail: fmt.Sprintf("node %s had applied log entry %d, but its log ends at %d: its data folder is an old copy",
-				p.Node, r.Applied, p.Last)}
+				process.Node, progress.Applied, process.Last)}
 	}
-	if w := h.nodes[p.Node]; inbound && w != nil && w.alive() && w.folder == p.Folder && w.boot != p.Boot {
+	if running := h.nodes[process.Node]; inbound && running != nil && running.alive() && running.folder == process.Folder && running.bootID != process.Boot {
 		select { // check that the old process is still alive
-		case w.wake <- struct{}{}:
+		case running.wake <- struct{}{}:
 		default:
 		}
-		return &peer.Refused{Reason: peer.DuplicateFolder, Detail: fmt.Sprintf("node %s is already running in another process", p.Node)}
+		return &peer.Refused{Reason: peer.DuplicateFolder, Detail: fmt.Sprintf("node %s is already running in another process", process.Node)}
 	}
 	return nil
 }
 
-// checkRetry refuses a request to join that has the key of a member, but comes from a copy of that member's folder. It accepts a
-// true retry, whose first answer was lost.
+// checkRetry refuses a request to join that comes from a copy of a member's data folder. It accepts a true retry by
+// that member, whose first answer was lost.
 func (l *Leadership) checkRetry(ctx context.Context, req joining.Request) error {
-	old, _, err := l.knownMember(req.ID)
-	if err != nil || old.Folder != req.Folder || old.Status == fsm.Removed || req.Boot != "" {
+	recorded, _, err := l.knownMember(req.ID)
+	if err != nil || recorded.Folder != req.Folder || recorded.Status == fsm.Removed || req.Boot != "" {
 		return err
 	}
 
-	if addr := l.otherProcess(ctx, old, req); addr != "" {
+	if addr := l.otherProcess(ctx, recorded, req); addr != "" {
 		return nodeerr.Refuse(nodeerr.Conflict, "node %s is already running at %s with a copy of this data folder: "+
 			"run 'todod reset' on this machine, give its node another --id (TODOD_ID), and join again", req.ID, addr)
 	}
 
 	// A node names no cluster until it has the answer, and runs Raft only afterwards.
-	if req.Group == "" && l.hasRunRaft(old) {
+	if req.Group == "" && l.hasRunRaft(recorded) {
 		return nodeerr.Refuse(nodeerr.Conflict, "node %s has joined already, and this data folder is a copy from before that: "+
 			"run 'todod reset' on this machine. If 'todod status' on a member shows %[1]s as down, "+
 			"join with a token from 'todod token --replace %[1]s'. Otherwise give this node another --id (TODOD_ID)", req.ID)
@@ -86,11 +89,11 @@ func (l *Leadership) otherProcess(ctx context.Context, m fsm.Member, req joining
 
 	ctx, cancel := context.WithTimeout(ctx, calls.Timeout)
 	defer cancel()
-	who, _, _, err := l.g.port.Ask(ctx, m.Raft, func([]byte) string { return "" })
-	if err != nil || who.Folder != m.Folder || who.Addr == req.Raft {
+	remote, _, _, err := l.g.port.Ask(ctx, m.Raft, func([]byte) string { return "" })
+	if err != nil || remote.Folder != m.Folder || remote.Addr == req.Raft {
 		return ""
 	}
-	return who.Addr
+	return remote.Addr
 }
 
 // hasRunRaft reports whether a member votes, or has reported an applied entry to this node.
@@ -111,7 +114,7 @@ func (g *Group) Promoted(m fsm.Member) *Progress {
 	votes := false
 	_ = g.replica.Read(func(v *fsm.View) { // an error has already stopped the node
 		row, _ := v.Member(m.ID)
-		s, in := find(v.Configuration(), m.ID)
+		s, in := findServer(v.Configuration(), m.ID)
 		votes = row.Folder == m.Folder && row.Status == fsm.Known && in && s.Suffrage == raft.Voter
 	})
 	if !votes {
@@ -122,16 +125,17 @@ func (g *Group) Promoted(m fsm.Member) *Progress {
 	return new(g.peers.progress[m.Folder])
 }
 
-// disconnectRemoved closes the connections with removed keys. It keeps those of a replacement, which may be the leader from which
-// this node is catching up. members has the IDs in the configuration.
+// disconnectRemoved closes the connections of removed nodes, and forgets those nodes. It goes by the data folder, since
+// a replacement has the same node ID and may be the leader from which this node is catching up. members has the IDs in
+// Raft's configuration.
 func (g *Group) disconnectRemoved(members map[string]bool) {
-	kept := g.port.Disconnect(func(folder string) bool {
+	stillConnected := g.port.Disconnect(func(folder string) bool {
 		id, removed := "", false
 		_ = g.replica.Read(func(v *fsm.View) { id, removed = v.Removed(folder) }) // an error has already stopped the node
 		return removed && !members[id]
 	})
 	for _, id := range g.port.Connected() { // a node may have joined and left since the last update
-		if members[id] || kept[id] {
+		if members[id] || stillConnected[id] {
 			continue
 		}
 		if m, _, _ := g.replica.Member(id); m.Status == fsm.Removed {

@@ -18,16 +18,16 @@ func (h *peerHealth) askRepair(p *peerState, emptyPong bool) {
 	}
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	p.repair = report.Shorten(string(progress))
+	p.repairProgress = report.Shorten(string(progress))
 }
 
 // downloads reports whether a member is receiving a replica.
 func (p *peerState) downloads() bool {
-	return p.repair != "" && !strings.HasPrefix(p.repair, report.RepairFails)
+	return p.repairProgress != "" && !strings.HasPrefix(p.repairProgress, report.RepairFails)
 }
 
 // RepairProgress returns the progress of another member that is downloading a replica, why it cannot, or "".
 func (g *Group) RepairProgress(id string) string {
 	p, _ := g.peers.state(id)
-	return p.repair
+	return p.repairProgress
 }

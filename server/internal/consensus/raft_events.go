@@ -52,8 +52,9 @@ func (d dropReporter) DeleteRange(first, last uint64) error {
 	return nil
 }
 
-// describe returns one event for each term among the entries. Terms never fall along a log.
-func (d dropReporter) describe(first, last uint64) (all []events.Event) {
+// describe returns one EntriesDropped event for each term among the log entries from first to last.
+// Terms never fall along a log, so a binary search finds the end of each.
+func (d dropReporter) describe(first, last uint64) (dropped []events.Event) {
 	termAt := func(index uint64) uint64 {
 		var entry raft.Log
 		_ = d.GetLog(index, &entry) // the log itself reports an error
@@ -61,14 +62,14 @@ func (d dropReporter) describe(first, last uint64) (all []events.Event) {
 	}
 	for first <= last {
 		term := termAt(first)
-		more := sort.Search(int(last-first), func(i int) bool { return termAt(first+1+uint64(i)) != term })
-		end := first + uint64(more)
-		all = append(all, events.Event{
+		sameTermAfter := sort.Search(int(last-first), func(i int) bool { return termAt(first+1+uint64(i)) != term })
+		end := first + uint64(sameTermAfter)
+		dropped = append(dropped, events.Event{
 			Type: events.EntriesDropped, Term: d.g.logs.Term.Load(), First: first, Last: end, EntryTerm: term,
 		})
 		first = end + 1
 	}
-	return all
+	return dropped
 }
 
 // reportSnapshot reports a snapshot that this node has sent or installed.

@@ -38,7 +38,7 @@ func TestAdvanceCommitSkipsDivergentTail(t *testing.T) {
 				t.Fatal("the logs do not differ at", index, err)
 			}
 			// This is what advanceCommit sends if its checks passed before the node heard of the new leader.
-			reply, err := g.trans.Deliver(&raft.AppendEntriesRequest{
+			reply, err := g.transport.Deliver(&raft.AppendEntriesRequest{
 				RPCHeader: raft.RPCHeader{ProtocolVersion: raft.ProtocolVersionMax, ID: []byte(fresh.id), Addr: []byte(fresh.id)},
 				Term:      term, PrevLogEntry: index, PrevLogTerm: indexTerm, LeaderCommitIndex: index,
 			})

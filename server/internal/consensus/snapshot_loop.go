@@ -22,8 +22,9 @@ type snapshotCounter struct {
 	reported map[string]time.Time // when the loop was last reported
 }
 
-// add records a snapshot. It returns the node's number of recent snapshots, and whether to report a loop.
-func (s *snapshotCounter) add(to string) (count int, tell bool) {
+// add records a snapshot that was sent to a node, and returns how many the node got within loopWithin. From loopCount
+// on that is a loop, which is to be reported once in each such period.
+func (s *snapshotCounter) add(to string) (count int, reportLoop bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.sent == nil {
@@ -32,7 +33,7 @@ func (s *snapshotCounter) add(to string) (count int, tell bool) {
 	now := time.Now()
 	s.sent[to] = append(s.recent(to), now)
 	count = len(s.sent[to])
-	if last, before := s.reported[to]; count < loopCount || before && now.Sub(last) < loopWithin {
+	if reportedAt, wasReported := s.reported[to]; count < loopCount || wasReported && now.Sub(reportedAt) < loopWithin {
 		return count, false
 	}
 	s.reported[to] = now
@@ -70,8 +71,8 @@ func (g *Group) onSnapshotSent(to string) {
 // countSnapshot counts a snapshot and reports a loop. In a loop it pauses after each snapshot. The pause is short: the
 // log is truncated meanwhile, and the next snapshot must not be too old again.
 func (g *Group) countSnapshot(to string) {
-	count, tell := g.snapshotsSent.add(to)
-	if tell {
+	count, reportLoop := g.snapshotsSent.add(to)
+	if reportLoop {
 		g.cfg.Event(events.SnapshotLoop, to, g.raft.CurrentTerm())
 		g.log.Error("a node is sent snapshots over and over: check its log, its disk and its network",
 			"peer", to, "times", count, "within", loopWithin)
@@ -83,6 +84,6 @@ func (g *Group) countSnapshot(to string) {
 
 // SnapshotSize returns the size in bytes of the snapshot that this node is receiving, or 0.
 func (g *Group) SnapshotSize() int64 {
-	_, size := g.trans.Receiving()
+	_, size := g.transport.Receiving()
 	return size
 }

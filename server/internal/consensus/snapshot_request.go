@@ -31,7 +31,7 @@ type MemberBehind struct {
 // TakeSnapshot takes a snapshot, and cuts the log to its last entry. Entries that are not applied yet stay too.
 // It fails with nodeerr.Conflict while the log is held for a member that catches up.
 func (g *Group) TakeSnapshot(ctx context.Context) (TakenSnapshot, error) {
-	if err := g.disk.stalled(); err != nil {
+	if err := g.disk.checkStalled(); err != nil {
 		return TakenSnapshot{}, err
 	}
 	if g.logHold.ActiveFor(g.replicatesTo) {
@@ -39,18 +39,18 @@ func (g *Group) TakeSnapshot(ctx context.Context) (TakenSnapshot, error) {
 			"a member is catching up from this node's log: try again when it has finished")
 	}
 
-	before, _ := g.logBounds()
+	oldFirst, _ := g.logBounds()
 	if err := g.snapshot(ctx, 1); err != nil {
 		return TakenSnapshot{}, snapshotRefusal(ctx, err)
 	}
-	s := TakenSnapshot{Index: g.lastSnapshot()}
-	s.First, _ = g.logBounds()
-	s.Deleted = s.First - min(before, s.First)
-	g.log.Info("took a snapshot on request", "last_index", s.Index, "deleted", s.Deleted)
+	taken := TakenSnapshot{Index: g.lastSnapshot()}
+	taken.First, _ = g.logBounds()
+	taken.Deleted = taken.First - min(oldFirst, taken.First)
+	g.log.Info("took a snapshot on request", "last_index", taken.Index, "deleted", taken.Deleted)
 
 	// A message to a follower names the term of the entry before it. Raft finds that in the log, or at the end of the snapshot.
-	s.Behind = g.membersBelow(ctx, min(s.First, s.Index))
-	return s, nil
+	taken.Behind = g.membersBelow(ctx, min(taken.First, taken.Index))
+	return taken, nil
 }
 
 // replicatesTo reports whether this node leads, and the member answers. A transfer to any other member has stopped.
@@ -77,14 +77,14 @@ func (g *Group) membersBelow(ctx context.Context, index uint64) []MemberBehind {
 	slices.Sort(others)
 
 	members := make([]MemberBehind, len(others))
-	var all sync.WaitGroup
+	var wg sync.WaitGroup
 	for i, id := range others {
-		all.Go(func() {
-			got, answers := g.askForPong(ctx, id)
-			members[i] = MemberBehind{ID: id, Last: got.LastIndex, Answers: answers}
+		wg.Go(func() {
+			reply, answers := g.askForPong(ctx, id)
+			members[i] = MemberBehind{ID: id, Last: reply.LastIndex, Answers: answers}
 		})
 	}
-	all.Wait()
+	wg.Wait()
 	return slices.DeleteFunc(members, func(m MemberBehind) bool { return m.Last >= index })
 }
 
@@ -95,5 +95,5 @@ func (g *Group) askForPong(ctx context.Context, id string) (got pong, answers bo
 		return got, true
 	}
 	known, _ := g.peers.state(id)
-	return known.last, false
+	return known.lastPong, false
 }

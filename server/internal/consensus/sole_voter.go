@@ -36,7 +36,7 @@ type soleStart struct {
 // noteSoleStart records the end of the log if this node starts as the sole voter with non-voters.
 func (g *Group) noteSoleStart() {
 	members := slices.DeleteFunc(g.MemberIDs(), func(id string) bool { return id == g.id })
-	if g.Replaying() || !g.soleVoter() || len(members) == 0 {
+	if g.Replaying() || !g.isSoleVoter() || len(members) == 0 {
 		return
 	}
 
@@ -49,7 +49,7 @@ func (g *Group) noteSoleStart() {
 // soleSinceStart returns what noteSoleStart has recorded, or nil if this node is no longer the sole voter.
 func (g *Group) soleSinceStart() *soleStart {
 	start := g.soleStart.Load()
-	if start == nil || !g.soleVoter() { // a newer leader may have reached a copy first, and brought it up to date
+	if start == nil || !g.isSoleVoter() { // a newer leader may have reached a copy first, and brought it up to date
 		return nil
 	}
 	return start
@@ -71,7 +71,8 @@ func (s checkedStreams) Dial(member raft.ServerAddress, timeout time.Duration) (
 	return s.StreamLayer.Dial(member, timeout)
 }
 
-// mayTakeOffice runs checkOwnLog with all members, and returns false if this node is an old copy.
+// mayTakeOffice reports whether this node may act as leader. A sole voter elects itself even on an old copy of its data
+// folder, so it first compares its log with those of the non-voters. Any other node may always lead.
 func (g *Group) mayTakeOffice(ctx context.Context) bool {
 	start := g.soleSinceStart()
 	if start == nil {
@@ -81,16 +82,17 @@ func (g *Group) mayTakeOffice(ctx context.Context) bool {
 	ctx, cancel := context.WithTimeout(ctx, firstCheckTimeout)
 	defer cancel()
 	g.learnAddresses(g.configuration())
-	var all sync.WaitGroup
+	var wg sync.WaitGroup
 	for _, member := range start.members {
-		all.Go(func() { _ = g.checkOwnLog(ctx, member) }) // a silent member is asked again when it returns
+		wg.Go(func() { _ = g.checkOwnLog(ctx, member) }) // a silent member is asked again when it returns
 	}
-	all.Wait()
+	wg.Wait()
 	return !start.isOldCopy.Load()
 }
 
-// checkOwnLog stops a sole voter that has lost log entries which a member has. It returns an error then, and if the member does not
-// answer. It does nothing on other nodes, or for a member that has joined since the start.
+// checkOwnLog stops a sole voter if a member has log entries that the voter has lost, which proves that the voter runs
+// on an old copy of its folder. It returns errOldCopy then, and another error if the member does not answer.
+// It does nothing on other nodes, or for a member that has joined since the start.
 func (g *Group) checkOwnLog(ctx context.Context, member string) error {
 	start := g.soleSinceStart()
 	if start == nil || !slices.Contains(start.members, member) {
@@ -112,7 +114,8 @@ func (g *Group) checkOwnLog(ctx context.Context, member string) error {
 	return errOldCopy
 }
 
-// hasLostEntries reports whether a member has entries that this node wrote before its start, and no longer has.
+// hasLostEntries reports whether a member has log entries that this sole voter wrote before its start, and no longer
+// has. A sole voter stores each entry before it sends it, so no member can otherwise be ahead of it.
 func (g *Group) hasLostEntries(ctx context.Context, start *soleStart, member string) (bool, error) {
 	client := g.port.Client(member)
 	body, err := client.Call(ctx, calls.Ping, nil)
@@ -128,7 +131,7 @@ func (g *Group) hasLostEntries(ctx context.Context, start *soleStart, member str
 	switch {
 	case theirs.Applied > ownLast:
 		return true, nil
-	case theirs.LastIndex <= start.lastIndex:
+	case theirs.LastIndex <= start.lastIndex: // the member has no more than this node began with
 		return false, nil
 	case theirs.LastTerm < start.lastTerm: // a former leader may have left uncommitted entries
 		return false, nil
@@ -166,14 +169,15 @@ func (g *Group) handleEntryHash(body []byte) []byte {
 	return g.entryHash(index)
 }
 
-// EndIfSoleVoter stops this node as an old copy if it has been the sole voter since its start, and reports whether it has.
-// witness is a member with more log entries. The verdict is stored, because each start would lengthen the log.
+// EndIfSoleVoter stops this node because its data folder is an old copy, and returns true. witness is the member that
+// has more log entries. Unless this node has been the sole voter since its start, it does nothing and returns false.
+// The verdict is stored, because each start would lengthen the log and so hide the evidence.
 func (g *Group) EndIfSoleVoter(witness string) bool {
 	start := g.soleSinceStart()
 	if start == nil {
 		return false
 	}
-	if start.isOldCopy.Swap(true) {
+	if start.isOldCopy.Swap(true) { // already stopping
 		return true
 	}
 

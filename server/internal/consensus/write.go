@@ -19,9 +19,9 @@ const maxTries = 2
 // The commands of one list pass that list's process in order; list is "" for none. ops is the number of operations, which bounds
 // a forwarded batch. The error has an accurate Outcome.
 func (g *Group) Write(ctx context.Context, cmd fsm.Command, list string, ops int) (fsm.Result, error) {
-	ctx, cancel := g.deadline(ctx)
+	ctx, cancel := g.withRequestTimeout(ctx)
 	defer cancel()
-	if err := cmp.Or(g.disk.stalled(), g.cfg.RefuseWrites()); err != nil {
+	if err := cmp.Or(g.disk.checkStalled(), g.cfg.RefuseWrites()); err != nil {
 		return fsm.Result{}, err
 	}
 	w := write{g: g, list: list, ops: ops, cmd: cmd}
@@ -34,11 +34,11 @@ func (g *Group) Write(ctx context.Context, cmd fsm.Command, list string, ops int
 
 // write is a write of this node's client.
 type write struct {
-	g    *Group
-	list string
-	ops  int
-	cmd  fsm.Command
-	sent bool // an earlier attempt may have arrived
+	g              *Group
+	list           string
+	ops            int
+	cmd            fsm.Command
+	mayHaveArrived bool // an earlier attempt may have arrived
 }
 
 // run gives the command the next number of this node's session, and sends it. If the session was closed and the command was
@@ -51,7 +51,7 @@ func (w *write) run(ctx context.Context) (fsm.Result, error) {
 		}
 		w.cmd.Session, w.cmd.Number = session, number
 
-		res, err := asResult(w.try(ctx))
+		res, err := withSessionError(w.try(ctx))
 		w.g.session.Done(session, number)
 		var closed *sessionError
 		if !errors.As(err, &closed) {
@@ -61,7 +61,7 @@ func (w *write) run(ctx context.Context) (fsm.Result, error) {
 		if closed.code == fsm.SessionClosed {
 			w.g.session.End(session)
 		}
-		mayBeApplied := w.sent || closed.code == fsm.NumberClosed
+		mayBeApplied := w.mayHaveArrived || closed.code == fsm.NumberClosed
 		if mayBeApplied || !tick.Wait(ctx, roundPause) {
 			return fsm.Result{}, nodeerr.New(nodeerr.Timeout, nodeerr.Unknown, "the node's session was closed before the outcome was known")
 		}
@@ -74,43 +74,44 @@ func (w *write) withOutcome(err error) error {
 		return nil
 	}
 	failed := nodeerr.As(err)
-	if w.sent && failed.Outcome == nodeerr.NotApplied {
+	if w.mayHaveArrived && failed.Outcome == nodeerr.NotApplied {
 		return nodeerr.New(nodeerr.Timeout, nodeerr.Unknown, "the leader was lost before the outcome was known")
 	}
 	return failed
 }
 
-// try sends the command to the leader until there is an answer.
+// try sends the command to the leader, and retries after a retryable error. It gives up when ctx ends, or after
+// maxTries attempts that may have arrived.
 func (w *write) try(ctx context.Context) (res fsm.Result, err error) {
 	tries := 0 // attempts that may have arrived
 	for {
-		to, waitErr := w.g.awaitLeader(ctx)
+		leader, waitErr := w.g.awaitLeader(ctx)
 		if waitErr != nil {
 			if err == nil {
-				err = waitErr
+				err = waitErr // the error of an earlier attempt would say more
 			}
 			return res, err
 		}
 
-		w.cmd.Low = w.g.session.Lowest()
-		res, err = to.send(ctx, w)
+		w.cmd.Low = w.g.session.Lowest() // lets the replicas forget the results of lower numbers
+		res, err = leader.send(ctx, w)
 		if err == nil {
 			return res, nil
 		}
 
-		failed := nodeerr.As(err)
-		if failed.Outcome == nodeerr.Unknown {
-			w.sent = true
+		failure := nodeerr.As(err)
+		if failure.Outcome == nodeerr.Unknown {
+			w.mayHaveArrived = true
 			tries++
 		}
-		if tries == maxTries || ctx.Err() != nil || !failed.Retryable() {
-			return res, failed
+		if tries == maxTries || ctx.Err() != nil || !failure.Retryable() {
+			return res, failure
 		}
 
 		w.g.metrics.retries.Inc()
-		changed := w.awaitOtherLeader(ctx, to)
-		if !changed && failed.Kind == nodeerr.Clock {
-			return res, failed // no other node can lead
+		changed := w.awaitOtherLeader(ctx, leader)
+		if !changed && failure.Kind == nodeerr.Clock {
+			return res, failure // no other node can lead
 		}
 	}
 }
@@ -143,20 +144,20 @@ func (l *Leadership) Accept(c *pipeline.Request) {
 }
 
 // admit stamps a command with the cluster's version. It returns an error if the leader cannot take the command now.
-func (l *Leadership) admit(c *fsm.Command) error {
+func (l *Leadership) admit(cmd *fsm.Command) error {
 	g := l.g
-	if err := g.checkVersion(c); err != nil {
+	if err := g.checkVersion(cmd); err != nil {
 		return err
 	}
-	if err := g.disk.checkWrite(c.Type); err != nil {
+	if err := g.disk.checkWrite(cmd.Type); err != nil {
 		return err
 	}
-	if c.Type != fsm.TypeDelivery { // the result of a message that was sent is recorded in any case
+	if cmd.Type != fsm.TypeDelivery { // the result of a message that was sent is recorded in any case
 		if err := g.cfg.RefuseWrites(); err != nil {
 			return err
 		}
 	}
-	if c.Type == fsm.TypeChunk {
+	if cmd.Type == fsm.TypeChunk {
 		if err := g.cfg.RefuseUpload(); err != nil {
 			return err
 		}

@@ -83,7 +83,7 @@ func TestFollowerErrors(t *testing.T) {
 		id := s.followers()[0]
 		g := s.node(id)
 		s.mustAdd(id, 3) // it has a session
-		withField(&g.forwarder.mu, &g.forwarder.bytes, pipeline.MaxWaitingBytes, func() { s.write(id, nodeerr.Overloaded, nodeerr.NotApplied, "too many writes are waiting") })
+		withField(&g.forwarder.mu, &g.forwarder.queuedBytes, pipeline.MaxWaitingBytes, func() { s.write(id, nodeerr.Overloaded, nodeerr.NotApplied, "too many writes are waiting") })
 		for range maxForwards { // nothing is sent
 			g.forwarder.slots <- struct{}{}
 		}
@@ -109,7 +109,7 @@ func TestErrorsOfCommandsInFlight(t *testing.T) {
 	s := &sim{t: t}
 	_, err := decodeAnswers([]byte{9}, 1)
 	s.wantError(err, nodeerr.Timeout, nodeerr.Unknown, "could not be read")
-	once := write{sent: true}
+	once := write{mayHaveArrived: true}
 	s.wantError(once.withOutcome(nodeerr.Refuse(nodeerr.Overloaded, "the second try")), nodeerr.Timeout, nodeerr.Unknown, "before the outcome was known")
 	for err, outcome := range map[error]nodeerr.Outcome{raft.ErrNotLeader: nodeerr.Unknown, raft.ErrLeadershipLost: nodeerr.Unknown} {
 		s.wantError(configError(err), nodeerr.NoLeader, outcome, "during the change")
