@@ -38,14 +38,18 @@ func (l *Leadership) timestamp() (int64, error) {
 	return stamp, nil
 }
 
-// timeChange returns why the time of the cluster must be set before an entry with this stamp, or 0.
+// timeChange returns why the time of the cluster must be set before a log entry with this stamp, or 0. The reason is
+// that a majority's clocks undo an earlier jump, or that the time jumps forward, with or without a second voter's
+// confirmation.
 func (g *Group) timeChange(clock *clockState, stamp int64) fsm.TimeReason {
 	logged := g.replica.Time()
 	switch {
 	case g.replica.GroupVersion() < setTimeVersion: // older nodes lack the command
 	case clock.majorityAgrees && stamp < logged && g.replica.UndoesJump(stamp):
 		return fsm.TimeCorrected
-	case clock.confirmed() && (clock.jumps(logged) || stamp >= logged && g.replica.HeldTime(stamp) > 0):
+	case clock.confirmed() && clock.jumps(logged):
+		return fsm.TimeConfirmed
+	case clock.confirmed() && stamp >= logged && g.replica.HeldTime(stamp) > 0: // an earlier jump awaits confirmation
 		return fsm.TimeConfirmed
 	case clock.jumps(logged):
 		return fsm.TimeJumped
@@ -55,12 +59,17 @@ func (g *Group) timeChange(clock *clockState, stamp int64) fsm.TimeReason {
 
 // setTime commits a change of the time, bypassing the proposer that waits for it.
 func (l *Leadership) setTime(change fsm.SetTime) error {
-	g, cmd := l.g, change.Command("")
-	was := g.replica.Time()
-	if err := g.raft.Apply(fsm.EncodeLogEntry(fsm.EntryHeader{Term: l.term}, []*fsm.Command{&cmd}), setTimeTimeout).Error(); err != nil {
+	g := l.g
+	cmd := change.Command("")
+	before := g.replica.Time()
+	entry := fsm.EncodeLogEntry(fsm.EntryHeader{Term: l.term}, []*fsm.Command{&cmd})
+	if err := g.raft.Apply(entry, setTimeTimeout).Error(); err != nil {
 		return err
 	}
-	switch from, to := time.UnixMilli(was).UTC(), time.UnixMilli(g.replica.Time()).UTC(); {
+
+	from := time.UnixMilli(before).UTC()
+	to := time.UnixMilli(g.replica.Time()).UTC()
+	switch {
 	case to.Before(from):
 		g.log.Warn("set the time of the cluster back", "was", from, "now", to)
 	case to.Sub(from) > minJump:
@@ -84,7 +93,8 @@ func (l *Leadership) watchClock() {
 	for tick.Wait(l.ctx, tick.Until(time.Second)) {
 		l.logTime()
 		clock := g.clock()
-		if !clock.majorityAgrees || clock.Offset.Abs() <= maxClockOffset || clock.behind(g.replica.Time()) > 0 {
+		ownClockWrong := clock.majorityAgrees && clock.Offset.Abs() > maxClockOffset
+		if !ownClockWrong || clock.behind(g.replica.Time()) > 0 { // a majority far behind the log may itself be wrong
 			continue
 		}
 		if successor := g.voterWithRightClock(); successor != "" {

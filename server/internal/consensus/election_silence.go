@@ -69,8 +69,12 @@ func (h *peerHealth) shareSuspicion(ctx context.Context, leader string, q silenc
 // suspect probes a leader that seems silent, in the background, and tries to replace it if no answer comes. It returns
 // false if a probe is already running, or if this node does not follow that leader in that term.
 func (h *peerHealth) suspect(query silenceQuery) bool {
-	g, s := h.g, &suspicion{silenceQuery: query, began: time.Now()}
-	if g.LeaderID() != query.Leader || g.raft.CurrentTerm() != query.Term || !h.suspicion.CompareAndSwap(nil, s) {
+	g := h.g
+	s := &suspicion{silenceQuery: query, began: time.Now()}
+	if g.LeaderID() != query.Leader || g.raft.CurrentTerm() != query.Term {
+		return false
+	}
+	if !h.suspicion.CompareAndSwap(nil, s) {
 		return false
 	}
 	return g.tasks.Go(func() {

@@ -89,7 +89,8 @@ func (f *forwarder) takeBatch() []*pipeline.Request {
 	for count < len(f.queue) {
 		size += f.queue[count].Cmd.Size() + len(f.queue[count].List)
 		ops += f.queue[count].Ops
-		if (size > maxForwardBytes || ops > maxForwardOps) && count > 0 {
+		full := size > maxForwardBytes || ops > maxForwardOps
+		if full && count > 0 {
 			break
 		}
 		f.queuedBytes -= f.queue[count].Cmd.Size()

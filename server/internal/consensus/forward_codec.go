@@ -45,7 +45,8 @@ func decodeForward(b []byte) ([]*pipeline.Request, error) {
 		if err != nil {
 			return nil, err
 		}
-		lists[i], b = string(name), rest
+		lists[i] = string(name)
+		b = rest
 	}
 	cmds, err := fsm.DecodeCommands(b)
 	if err != nil || len(cmds) != len(lists) {
@@ -58,6 +59,12 @@ func decodeForward(b []byte) ([]*pipeline.Request, error) {
 	return batch, nil
 }
 
+// The first byte of an encoded answer.
+const (
+	answerResult = 0
+	answerError  = 1
+)
+
 // encodeAnswers encodes the answers to a forwarded batch. Each is a length-prefixed record: answerResult and the
 // result, or answerError, a byte each for the error's kind and outcome, and its text.
 func encodeAnswers(answers []answer) []byte {
@@ -65,10 +72,10 @@ func encodeAnswers(answers []answer) []byte {
 	for i := range answers {
 		var record []byte
 		if a := &answers[i]; a.err == nil {
-			record = fsm.AppendResult([]byte{0}, &a.res)
+			record = fsm.AppendResult([]byte{answerResult}, &a.res)
 		} else {
 			e := nodeerr.As(a.err)
-			record = append([]byte{1, byte(e.Kind), byte(e.Outcome)}, e.Detail...)
+			record = append([]byte{answerError, byte(e.Kind), byte(e.Outcome)}, e.Detail...)
 		}
 		b = binary.AppendUvarint(b, uint64(len(record)))
 		b = append(b, record...)
@@ -88,14 +95,18 @@ func decodeAnswers(b []byte, count int) ([]answer, error) {
 		}
 		b = rest
 		switch {
-		case record[0] == 0:
+		case record[0] == answerResult:
 			if answers[i].res, err = fsm.DecodeResult(record[1:]); err != nil {
 				return nil, unreadable
 			}
-		case len(record) < 3 || record[2] > byte(nodeerr.Unknown):
+		case len(record) < 3 || record[2] > byte(nodeerr.Unknown): // too short for an error, or no valid outcome
 			return nil, unreadable
 		default:
-			answers[i].err = &nodeerr.Error{Kind: nodeerr.Kind(record[1]), Outcome: nodeerr.Outcome(record[2]), Detail: string(record[3:])}
+			answers[i].err = &nodeerr.Error{
+				Kind:    nodeerr.Kind(record[1]),
+				Outcome: nodeerr.Outcome(record[2]),
+				Detail:  string(record[3:]),
+			}
 		}
 	}
 	return answers, nil

@@ -91,7 +91,8 @@ func (h Hooks) Duplicate(ctx context.Context, cmd fsm.Command, list string) (for
 	}
 	cmd.Low = g.session.Lowest()
 	body := encodeForward([]*pipeline.Request{{Cmd: cmd, List: list}})
-	return func() (fsm.Result, error) {
+
+	forward = func() (fsm.Result, error) {
 		leader, ok := g.leader()
 		if !ok || leader.local != nil {
 			return fsm.Result{}, nodeerr.Refuse(nodeerr.NoLeader, "not a follower")
@@ -105,5 +106,7 @@ func (h Hooks) Duplicate(ctx context.Context, cmd fsm.Command, list string) (for
 			return fsm.Result{}, err
 		}
 		return withSessionError(answers[0].res, answers[0].err)
-	}, func() { g.session.Done(cmd.Session, cmd.Number) }, nil
+	}
+	done = func() { g.session.Done(cmd.Session, cmd.Number) }
+	return forward, done, nil
 }

@@ -13,14 +13,18 @@ import (
 // a replica flush. Raft's own threshold is not used. It counts from zero after each restart, so a node that restarts often
 // would never reach it.
 func (g *Group) truncateLog() {
-	for lastTried := uint64(0); tick.Wait(g.ctx, tick.Until(compactEvery)); {
+	var lastTried uint64 // the end of the log at the last attempt
+	for tick.Wait(g.ctx, tick.Until(compactEvery)) {
 		first, firstErr := g.logs.FirstIndex()
 		last, lastErr := g.logs.LastIndex()
 		if firstErr != nil || lastErr != nil {
 			continue // reported by the log itself
 		}
-		tooLong, keepFrom := last-first >= g.cfg.TrailingLogs+g.cfg.SnapshotEntries || g.logs.Fresh() >= snapshotBytes, g.firstUnexpiredIndex()
-		if !tooLong && keepFrom == 0 || last == lastTried || g.holdsLog() {
+
+		tooLong := last-first >= g.cfg.TrailingLogs+g.cfg.SnapshotEntries || g.logs.Fresh() >= snapshotBytes
+		keepFrom := g.firstUnexpiredIndex() // 0 if no entry is too old
+		due := tooLong || keepFrom != 0
+		if !due || last == lastTried || g.holdsLog() { // the log is held for a follower that catches up
 			continue
 		}
 		lastTried = last
@@ -100,7 +104,8 @@ func (g *Group) Compacted(index uint64) bool {
 func (g *Group) Lagging(index uint64) (some, heard bool) {
 	for _, id := range g.MemberIDs() {
 		if p, _ := g.peers.state(id); id != g.id && p.lastPong.Applied < index {
-			some, heard = true, heard || time.Since(p.lastHeard) < DownAfter
+			some = true
+			heard = heard || time.Since(p.lastHeard) < DownAfter
 		}
 	}
 	return some, heard

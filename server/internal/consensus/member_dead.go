@@ -21,7 +21,7 @@ type memberSilence struct {
 // threshold, or "". The leader must have led for that long, and a majority of the voters must be alive. It never picks
 // one of two voters, because the other cannot tell a dead node from a partition.
 func deadMember(members []memberSilence, ledFor, threshold time.Duration) (id string) {
-	voters, alive, longest := 0, 0, time.Duration(0)
+	voters, alive := 0, 0
 	for _, m := range members {
 		if m.voter {
 			voters++
@@ -33,8 +33,11 @@ func deadMember(members []memberSilence, ledFor, threshold time.Duration) (id st
 	if threshold <= 0 || ledFor < threshold || alive <= voters/2 {
 		return ""
 	}
+
+	var longest time.Duration
 	for _, m := range members {
-		if m.silent >= threshold && m.silent > longest && (!m.voter || voters > 2) {
+		removable := !m.voter || voters > 2
+		if removable && m.silent >= threshold && m.silent > longest {
 			id, longest = m.id, m.silent
 		}
 	}
@@ -47,7 +50,8 @@ func (l *Leadership) removeDeadMembers() {
 	g := l.g
 	threshold := g.cfg.RemoveDeadAfter
 	silentFor := map[string]time.Duration{}
-	for ledFor := time.Duration(0); threshold > 0 && tick.Wait(l.ctx, cleanEvery); {
+	var ledFor time.Duration
+	for threshold > 0 && tick.Wait(l.ctx, cleanEvery) {
 		ledFor += cleanEvery
 		var members []memberSilence
 		stillSilent := map[string]time.Duration{}

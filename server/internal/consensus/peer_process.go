@@ -62,8 +62,12 @@ func (g *Group) AdmitProcess(process peer.Identity, inbound bool) *peer.Refused 
 // that member, whose first answer was lost.
 func (l *Leadership) checkRetry(ctx context.Context, req joining.Request) error {
 	recorded, _, err := l.knownMember(req.ID)
-	if err != nil || recorded.Folder != req.Folder || recorded.Status == fsm.Removed || req.Boot != "" {
+	if err != nil {
 		return err
+	}
+	hasMembersFolder := recorded.Folder == req.Folder && recorded.Status != fsm.Removed
+	if !hasMembersFolder || req.Boot != "" { // a request with a boot ID announces addresses, and is no join
+		return nil
 	}
 
 	if addr := l.otherProcess(ctx, recorded, req); addr != "" {

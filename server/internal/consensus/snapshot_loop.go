@@ -33,7 +33,9 @@ func (s *snapshotCounter) add(to string) (count int, reportLoop bool) {
 	now := time.Now()
 	s.sent[to] = append(s.recent(to), now)
 	count = len(s.sent[to])
-	if reportedAt, wasReported := s.reported[to]; count < loopCount || wasReported && now.Sub(reportedAt) < loopWithin {
+	reportedAt, wasReported := s.reported[to]
+	reportedLately := wasReported && now.Sub(reportedAt) < loopWithin
+	if count < loopCount || reportedLately {
 		return count, false
 	}
 	s.reported[to] = now
