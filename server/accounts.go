@@ -28,23 +28,23 @@ func (n *Node) hasAccounts() bool {
 	return g != nil && g.replica.HasAccounts()
 }
 
-// process returns the name of a list's process. The name includes the owner, because list names are only unique per person. It
+// processName returns the name of a list's process. The name includes the owner, because list names are only unique per person. It
 // returns "" if this replica does not know the principal yet. The command then bypasses the list processes.
-func (g *group) process(list, principal string) (name string) {
+func (g *group) processName(list, principal string) (name string) {
 	if list == "" || principal == "" {
 		return list
 	}
-	own := !strings.Contains(list, "/")
-	if prefix, known := g.owners.of(principal); known && own {
+	isOwnList := !strings.Contains(list, "/") // another person's list is named OWNER/LIST
+	if prefix, known := g.owners.prefixOf(principal); known && isOwnList {
 		return prefix + list
 	}
-	accounts := g.replica.HasAccounts()
+	hasAccounts := g.replica.HasAccounts()
 	_ = g.replica.Read(func(v *fsm.View) { // Config.Fatal receives the error
 		if v.As(principal, g.now()) && v.May(list) != todo.NoRight {
 			name = v.Stored(list)
 		}
 	})
-	if own && name != "" && accounts { // else the principal may be a person that this replica does not know yet
+	if isOwnList && name != "" && hasAccounts { // else the principal may be a person that this replica does not know yet
 		g.owners.add(principal, strings.TrimSuffix(name, list))
 	}
 	return name
@@ -57,7 +57,7 @@ type owners struct {
 	prefixes map[string]string
 }
 
-func (o *owners) of(principal string) (prefix string, known bool) {
+func (o *owners) prefixOf(principal string) (prefix string, known bool) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	prefix, known = o.prefixes[principal]

@@ -23,7 +23,7 @@ func benchCluster(b *testing.B, size int) []*Node {
 		id := fmt.Sprintf("n%d", i+1)
 		cfg := Config{ID: id, Data: b.TempDir(), Raft: "127.0.0.1:0", AdvertiseHTTP: id + ":80"}
 		if i > 0 {
-			cfg.Join = []string{nodes[0].advertise}
+			cfg.Join = []string{nodes[0].advertisedRaft}
 		}
 		n, err := Open(cfg)
 		if err != nil {

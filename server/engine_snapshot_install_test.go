@@ -239,7 +239,7 @@ func (s *sim) leaderSnapshot(t *testing.T) sentSnapshot {
 		t.Fatal(err)
 	}
 	return sentSnapshot{data: data, req: raft.InstallSnapshotRequest{
-		RPCHeader:       raft.RPCHeader{ProtocolVersion: raft.ProtocolVersionMax, ID: []byte(g.node.id), Addr: []byte(g.node.advertise)},
+		RPCHeader:       raft.RPCHeader{ProtocolVersion: raft.ProtocolVersionMax, ID: []byte(g.node.id), Addr: []byte(g.node.advertisedRaft)},
 		SnapshotVersion: meta.Version, Term: g.raft().CurrentTerm(), LastLogIndex: meta.Index, LastLogTerm: meta.Term, Size: meta.Size,
 		Configuration: raft.EncodeConfiguration(meta.Configuration), ConfigurationIndex: meta.ConfigurationIndex}}
 }

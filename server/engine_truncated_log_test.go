@@ -38,8 +38,8 @@ func TestOlderSnapshotKeepsLog(t *testing.T) {
 		}
 		s.settle()
 		req := &raft.InstallSnapshotRequest{RPCHeader: raft.RPCHeader{ProtocolVersion: raft.ProtocolVersionMax,
-			ID: []byte(leader.node.id), Addr: []byte(leader.node.advertise)}, SnapshotVersion: meta.Version, Term: leader.raft().CurrentTerm(),
-			Leader: []byte(leader.node.advertise), LastLogIndex: meta.Index, LastLogTerm: meta.Term, Size: meta.Size,
+			ID: []byte(leader.node.id), Addr: []byte(leader.node.advertisedRaft)}, SnapshotVersion: meta.Version, Term: leader.raft().CurrentTerm(),
+			Leader: []byte(leader.node.advertisedRaft), LastLogIndex: meta.Index, LastLogTerm: meta.Term, Size: meta.Size,
 			Configuration: raft.EncodeConfiguration(meta.Configuration), ConfigurationIndex: meta.ConfigurationIndex}
 		var resp raft.InstallSnapshotResponse
 		if err := leader.trans().InstallSnapshot(raft.ServerID(follower.node.id), raft.ServerAddress(follower.node.id), req, &resp, replica); err != nil {

@@ -21,12 +21,12 @@ func (n *Node) IsCopy(ctx context.Context, target string) bool {
 }
 
 // isCopyOf is IsCopy for a node that has answered.
-func (g *group) isCopyOf(who peer.Identity) bool {
+func (g *group) isCopyOf(remote peer.Identity) bool {
 	self := g.node.identity()
-	if who.Group != self.Group || who.Boot == self.Boot {
+	if remote.Group != self.Group || remote.Boot == self.Boot {
 		return false
 	}
-	return who.Folder == self.Folder || g.isSole()
+	return remote.Folder == self.Folder || g.isSole()
 }
 
 // isSole reports whether this node is a cluster of one. Only a leader can tell from Raft's configuration, because a new

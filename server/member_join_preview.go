@@ -15,7 +15,7 @@ import (
 // PreviewJoin asks the cluster of a token for its address, and whether another member has this node's ID. It fails if this node
 // may not join. An older cluster, or one that refuses the token, yields zero values.
 func (n *Node) PreviewJoin(ctx context.Context, token string) (address ClusterAddress, idTaken bool, err error) {
-	t, err := jointoken.Parse(token)
+	parsed, err := jointoken.Parse(token)
 	if err != nil {
 		return address, false, nodeerr.Refuse(nodeerr.Invalid, "%v", err)
 	}
@@ -27,11 +27,11 @@ func (n *Node) PreviewJoin(ctx context.Context, token string) (address ClusterAd
 		return address, false, err
 	}
 
-	a := n.askPreview(ctx, t)
-	if json.Unmarshal(a.Address, &address) != nil {
+	answer := n.askPreview(ctx, parsed)
+	if json.Unmarshal(answer.Address, &address) != nil {
 		return ClusterAddress{}, false, nil
 	}
-	return address, a.IDTaken, nil
+	return address, answer.IDTaken, nil
 }
 
 // IsReplacedBy reports whether a valid token replaces the member that has this node's ID. Members before 0.9.0 do not say so.
@@ -54,22 +54,23 @@ func (n *Node) askPreview(ctx context.Context, t jointoken.Token) joining.Answer
 	return joining.Answer{}
 }
 
-// addPreview adds the answer to PreviewJoin, for a node that has proved that it knows a token.
-func (n *Node) addPreview(a *joining.Answer, from peer.Identity, token string) {
+// addPreview tells a node that holds a join token what its join would meet: the cluster's address, and whether the
+// node's ID is taken, or belongs to the member that the token replaces.
+func (n *Node) addPreview(answer *joining.Answer, caller peer.Identity, tokenID string) {
 	g := n.group()
 	if g == nil {
 		return
 	}
 	now := g.now()
 	_ = g.replica.Read(func(v *fsm.View) { // an error has already stopped the node
-		t, _ := v.JoinToken(token)
-		m, known := v.Member(from.Node)
-		a.Address = calls.JSON(addressIn(v))
-		if t.Nodes == 0 || t.End < now {
+		joinToken, _ := v.JoinToken(tokenID)
+		member, known := v.Member(caller.Node)
+		answer.Address = calls.JSON(addressIn(v))
+		if joinToken.Nodes == 0 || joinToken.End < now { // used up or expired
 			return // the join will be refused, and the next token may let the node keep its ID
 		}
 
-		a.Replaces = known && t.Replace == m.ID
-		a.IDTaken = known && !a.Replaces // also if the keys are equal: the asking node is then an image of that member
+		answer.Replaces = known && joinToken.Replace == member.ID
+		answer.IDTaken = known && !answer.Replaces // also if the keys are equal: the asking node is then an image of that member
 	})
 }

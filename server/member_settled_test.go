@@ -33,7 +33,7 @@ func TestReportedChangeSurvivesTheLeader(t *testing.T) {
 		leaver := s.node("n4")
 		go func() { _ = leaver.RemoveMember(context.Background(), "n4") }()
 	}
-	leaderDropsN4 := func(s *sim) bool { return s.node("n1").removed(s.node("n4").identity().Folder) }
+	leaderDropsN4 := func(s *sim) bool { return s.node("n1").isRemoved(s.node("n4").identity().Folder) }
 
 	for _, c := range []struct {
 		name     string

@@ -45,43 +45,45 @@ func (o *oldCopies) ids() (ids []string) {
 	return ids
 }
 
-// admitOrClaim is admit, and follows up on the refusal of a peer that may be an old copy.
-func (n *Node) admitOrClaim(ctx context.Context, p peer.Identity, inbound bool) *peer.Refused {
-	refused := n.admit(ctx, p, inbound)
+// admitOrClaim decides on a peer's connection as admit does. If the refused peer may run on an old copy of a member's
+// data folder, such as a disk image, it is sent a claim. That makes a copy that knows no peers refuse writes.
+func (n *Node) admitOrClaim(ctx context.Context, remote peer.Identity, inbound bool) *peer.Refused {
+	refused := n.admit(ctx, remote, inbound)
 	g := n.group()
 	if refused == nil || g == nil {
 		return refused
 	}
 
 	if refused.Reason == peer.Older {
-		g.oldCopies.note(p)
+		g.oldCopies.note(remote)
 	}
 	// An image has a removed key if its node was replaced since. A peer that calls learns of the refusal by itself.
 	mayBeImage := refused.Reason == peer.Older || refused.Reason == peer.Removed
 	if mayBeImage && !inbound {
-		n.sendClaim(p)
+		n.sendClaim(remote)
 	}
 	return refused
 }
 
-// sendClaim tells a process that has answered in place of a member that this node belongs to its cluster. It does not block, and
-// sends each member at most one claim in pingEvery.
-func (n *Node) sendClaim(to peer.Identity) {
+// sendClaim proves to a process that has answered in place of a member that this node belongs to the same cluster.
+// If the process accepts the claim, it runs on an old copy of the member's folder, which is noted for the status.
+// sendClaim does not block, and sends each member at most one claim in pingEvery.
+func (n *Node) sendClaim(suspect peer.Identity) {
 	g := n.group()
-	member, known := n.otherMembers()[to.Node]
+	member, known := n.otherMembers()[suspect.Node]
 	if g == nil || !known {
 		return
 	}
-	if _, busy := g.oldCopies.claiming.LoadOrStore(to.Node, true); busy {
+	if _, busy := g.oldCopies.claiming.LoadOrStore(suspect.Node, true); busy {
 		return
 	}
 
 	g.Go(func() {
-		defer g.oldCopies.claiming.Delete(to.Node)
+		defer g.oldCopies.claiming.Delete(suspect.Node)
 		ctx, cancel := context.WithTimeout(g.ctx, downAfter)
 		defer cancel()
-		if joining.Asker(n.port.Ask).Claim(ctx, member.Raft, to, g.claimSecret(), g.majorityNeeds(to.Node)) {
-			g.oldCopies.note(to)
+		if joining.Asker(n.port.Ask).Claim(ctx, member.Raft, suspect, g.claimSecret(), g.majorityNeeds(suspect.Node)) {
+			g.oldCopies.note(suspect)
 		}
 		tick.Wait(g.ctx, pingEvery)
 	})
@@ -93,7 +95,8 @@ func (g *group) majorityNeeds(id string) bool {
 	return len(voters) <= 2 && slices.Contains(voters, id)
 }
 
-// oldCopyProblems describes this node if it yields as an old copy, and else the silent members that any member has found to be one.
+// oldCopyProblems reports the nodes that run on an old copy of their data folder. If a member has proved that of this
+// node, it is the only problem. Otherwise the problems are the silent members that any member has found to be copies.
 func (g *group) oldCopyProblems() (problems []Problem) {
 	self := g.node.id
 	if claim := g.currentClaim(); claim != nil {
@@ -102,12 +105,12 @@ func (g *group) oldCopyProblems() (problems []Problem) {
 		return []Problem{problem}
 	}
 
-	found := g.oldCopies.ids()
+	copyIDs := g.oldCopies.ids()
 	for _, notes := range g.LiveNotes() {
-		found = append(found, strings.Fields(notes.Report.OldCopies)...)
+		copyIDs = append(copyIDs, strings.Fields(notes.Report.OldCopies)...)
 	}
 	for _, id := range g.MemberIDs() {
-		if id != self && !g.Alive(id) && slices.Contains(found, id) {
+		if id != self && !g.Alive(id) && slices.Contains(copyIDs, id) {
 			advice := oldCopyAdvice(id, "on "+id, self, g.majorityNeeds(id))
 			problems = append(problems, oldCopyProblem(id, "The data folder of its last start lacks writes of the cluster. "+advice))
 		}

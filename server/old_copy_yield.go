@@ -25,7 +25,9 @@ type acceptedClaim struct {
 	at         time.Time
 }
 
-// acceptClaim makes a node without peers yield if an unknown member has proved its claim. It reports whether it has.
+// acceptClaim checks an unknown caller's claim to be a member of this node's cluster, and reports whether it is valid.
+// A valid claim shows a node without peers that its data folder is a copy from before the caller joined. The node then
+// refuses writes for claimLasts.
 func (g *group) acceptClaim(claim *joining.Claim, call peer.Question) bool {
 	n, caller := g.node, call.From
 	if g.Leadership() == nil || !n.hasNoPeers() {
@@ -94,13 +96,13 @@ func (g *group) checkClaim() error {
 	return nodeerr.Refuse(nodeerr.Joining, "node %s runs on an old copy, so ask %s instead. %s", id, claim.member, claim.explain(id))
 }
 
-// checkYield returns an error while this node yields, as an old copy or to a successor.
-func (g *group) checkYield() error {
+// checkSuperseded returns an error while this node yields, as an old copy or to a successor.
+func (g *group) checkSuperseded() error {
 	if err := g.checkClaim(); err != nil {
 		return err
 	}
 	return g.checkSuccessor()
 }
 
-// yields reports whether another cluster may have acknowledged writes that this one lacks.
-func (g *group) yields() bool { return g.checkYield() != nil }
+// isSuperseded reports whether another cluster may have acknowledged writes that this one lacks.
+func (g *group) isSuperseded() bool { return g.checkSuperseded() != nil }

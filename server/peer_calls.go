@@ -13,7 +13,7 @@ import (
 
 // handleCall passes a peer's call to the part that answers it. Package calls lists them.
 func (n *Node) handleCall(from peer.Identity, kind uint8, body []byte, reply func([]byte)) {
-	if kind == calls.Repair {
+	if kind == calls.Repair { // a node under repair has no group
 		reply([]byte(n.repairState()))
 		return
 	}

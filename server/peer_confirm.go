@@ -38,13 +38,14 @@ func (n *Node) confirmMember(ctx context.Context, p peer.Identity) bool {
 	if g := n.group(); g != nil && slices.Contains(g.VoterIDs(), p.Node) { // its row is unapplied, and may have another key
 		return n.confirmReplacement(ctx, p)
 	}
-	return n.anyMember(ctx, p, memberAnswer.confirmsMember)
+	return n.anyMemberConfirms(ctx, p, memberAnswer.confirmsMember)
 }
 
-// confirmReplacement reports whether a peer has replaced the member with its ID. This node may count it as the old voter, so it must
-// have caught up. It then has the old voter's removal, and votes for no node that lacks it.
-func (n *Node) confirmReplacement(ctx context.Context, p peer.Identity) bool {
-	if p.Node == n.id || !n.anyMember(ctx, p, memberAnswer.confirmsVoter) {
+// confirmReplacement reports whether the other members confirm that a peer has replaced the member with the same ID.
+// The peer must have been promoted, because this node may count it as the old voter. A promoted peer has the old voter's
+// removal in its log, and so votes for no node that lacks that entry.
+func (n *Node) confirmReplacement(ctx context.Context, remote peer.Identity) bool {
+	if remote.Node == n.id || !n.anyMemberConfirms(ctx, remote, memberAnswer.confirmsVoter) {
 		return false
 	}
 
@@ -52,27 +53,27 @@ func (n *Node) confirmReplacement(ctx context.Context, p peer.Identity) bool {
 	ctx, cancel := context.WithTimeout(ctx, confirmTimeout)
 	defer cancel()
 	members := n.otherMembers()
-	members[p.Node] = datadir.Peer{Folder: p.Folder}
+	members[remote.Node] = datadir.Peer{Folder: remote.Folder}
 	n.removals.Ask(ctx, n.port.Ask, n.clusterName(), members, nil)
 	if ctx.Err() != nil { // a late report still disconnects the peer
 		n.tasks.Go(func() { n.askRemovalsAmong(members, nil) })
 	}
-	return !n.removals.Removed(ctx, p.Folder, n.removed)
+	return !n.removals.Removed(ctx, remote.Folder, n.isRemoved)
 }
 
-// anyMember asks the other known members about a peer. One confirmation is enough, because any member could have let the peer join.
-func (n *Node) anyMember(ctx context.Context, p peer.Identity, confirms func(memberAnswer, peer.Identity) bool) bool {
+// anyMemberConfirms asks the other known members about a peer. One confirmation is enough, because any member could have let the peer join.
+func (n *Node) anyMemberConfirms(ctx context.Context, remote peer.Identity, confirms func(memberAnswer, peer.Identity) bool) bool {
 	ctx, cancel := context.WithTimeout(ctx, confirmTimeout)
 	defer cancel()
 	members := n.otherMembers()
-	delete(members, p.Node)
+	delete(members, remote.Node)
 
 	answers := make(chan bool, len(members))
 	for id := range members {
 		go func() {
-			var a memberAnswer
-			body, err := n.port.Client(id).Call(ctx, calls.Member, []byte(p.Node))
-			answers <- err == nil && json.Unmarshal(body, &a) == nil && confirms(a, p)
+			var answer memberAnswer
+			body, err := n.port.Client(id).Call(ctx, calls.Member, []byte(remote.Node))
+			answers <- err == nil && json.Unmarshal(body, &answer) == nil && confirms(answer, remote)
 		}()
 	}
 	for range members {

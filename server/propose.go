@@ -47,12 +47,13 @@ func Propose(ctx context.Context, n ReadWriter, p Proposal) (fsm.Result, error) 
 	}
 }
 
-// build returns the command for one attempt.
+// build reads the replica and calls p.Work, which gives the command for one attempt. A stale view may lack recent
+// writes. So if it yields no command, or does not know the principal, build tries a linearizable view.
 func (p *Proposal) build(ctx context.Context, n ReadWriter, read ReadOptions) (todo.Command, WriteOptions, error) {
 	if read.Level == Stale {
-		r, err := n.Read(ctx, read)
+		view, err := n.Read(ctx, read)
 		if err == nil {
-			if cmd, opt, err := p.work(r); err == nil && !isEmpty(&cmd) {
+			if cmd, opt, err := p.work(view); err == nil && !isEmpty(&cmd) {
 				return cmd, opt, nil
 			}
 		} else if nodeerr.As(err).Kind != nodeerr.SignedOut || p.Principal == "" {
@@ -61,14 +62,14 @@ func (p *Proposal) build(ctx context.Context, n ReadWriter, read ReadOptions) (t
 		read.Level = Linearizable
 	}
 
-	r, err := n.Read(ctx, read)
+	view, err := n.Read(ctx, read)
 	for p.waitsForLeader(ctx, err) {
-		r, err = n.Read(ctx, read)
+		view, err = n.Read(ctx, read)
 	}
 	if err != nil {
 		return todo.Command{}, WriteOptions{}, err
 	}
-	return p.work(r)
+	return p.work(view)
 }
 
 // work calls Work and closes the view.

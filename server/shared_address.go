@@ -26,7 +26,7 @@ func (c *addressCheck) recent() bool { return c != nil && time.Since(c.at) < sta
 // ShouldBePreferred returns nil if this node's machine should win the shared address from one whose node is only readable. The call
 // also shows that keepalived has the current configuration.
 func (n *Node) ShouldBePreferred() error {
-	n.ranked.Store(&addressCheck{at: time.Now()})
+	n.lastPriorityCheck.Store(&addressCheck{at: time.Now()})
 	return n.Ready()
 }
 
@@ -41,12 +41,12 @@ func (n *Node) ShouldServe(ctx context.Context, shared string) error {
 		if shared != n.ClusterAddress().Shared {
 			return nodeerr.Refuse(nodeerr.Conflict, "the cluster does not share this address: run 'sudo todod setup' on this machine")
 		}
-		n.checked.Store(&addressCheck{shared, time.Now()})
+		n.lastHealthCheck.Store(&addressCheck{shared, time.Now()})
 	}
 	if !g.awaitFirstSearch(ctx) {
 		return nodeerr.As(ctx.Err())
 	}
-	if err := n.Ready(); err != nil && (g.CheckDisk() != nil || g.yields() || g.othersAreReady(ctx)) {
+	if err := n.Ready(); err != nil && (g.CheckDisk() != nil || g.isSuperseded() || g.othersAreReady(ctx)) {
 		return err
 	}
 	return nil
@@ -59,9 +59,9 @@ func (g *group) othersAreReady(ctx context.Context) bool {
 	return g.ReachesReadyMember(ctx) && g.node.Ready() != nil // an election may have ended meanwhile
 }
 
-// standsBy returns the shared address for which keepalived runs on this node's machine, or "".
-func (n *Node) standsBy() string {
-	if c := n.checked.Load(); c.recent() {
+// standbyAddress returns the shared address for which keepalived runs on this node's machine, or "".
+func (n *Node) standbyAddress() string {
+	if c := n.lastHealthCheck.Load(); c.recent() {
 		return c.shared
 	}
 	return ""
@@ -84,5 +84,5 @@ func (n *Node) Standbys() (ids []string) {
 // isStandby reports whether keepalived checks a live member for a shared address.
 func (g *group) isStandby(id, shared string) bool {
 	notes, alive := g.LiveNotes()[id]
-	return alive && notes.Standby == shared || id == g.node.id && g.node.standsBy() == shared
+	return alive && notes.Standby == shared || id == g.node.id && g.node.standbyAddress() == shared
 }

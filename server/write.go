@@ -17,9 +17,9 @@ func (n *Node) Write(ctx context.Context, cmd todo.Command, opt WriteOptions) (f
 		return fsm.Result{}, err
 	}
 
-	if mayBeLarge(&cmd) {
+	if mayBeLarge(&cmd) { // only a few run at a time, which bounds the memory
 		var cancel context.CancelFunc
-		ctx, cancel = n.deadline(ctx)
+		ctx, cancel = n.withRequestTimeout(ctx)
 		defer cancel()
 		if err := n.beginLargeWrite(ctx); err != nil {
 			return fsm.Result{}, err
@@ -34,9 +34,9 @@ func (n *Node) Write(ctx context.Context, cmd todo.Command, opt WriteOptions) (f
 	if len(cmd.Ops) == 1 {
 		list = cmd.Ops[0].List
 	}
-	c := fsm.TodoCommand(&cmd)
-	c.Principal, c.Key = opt.Principal, opt.Key
-	return n.write(ctx, c, list, len(cmd.Ops))
+	encoded := fsm.TodoCommand(&cmd)
+	encoded.Principal, encoded.Key = opt.Principal, opt.Key
+	return n.write(ctx, encoded, list, len(cmd.Ops))
 }
 
 // checkCommand refuses a command that is wrong in itself. It sets cmd.Accounts first, which decides what names of lists are valid.
@@ -77,5 +77,5 @@ func (n *Node) write(ctx context.Context, cmd fsm.Command, list string, ops int)
 	if err != nil {
 		return fsm.Result{}, err
 	}
-	return g.Write(ctx, cmd, g.process(list, cmd.Principal), ops)
+	return g.Write(ctx, cmd, g.processName(list, cmd.Principal), ops)
 }
