@@ -43,13 +43,18 @@ func (n *Node) ShouldServe(ctx context.Context, shared string) error {
 		}
 		n.lastHealthCheck.Store(&addressCheck{shared, time.Now()})
 	}
-	if !g.awaitFirstSearch(ctx) {
+
+	if !g.awaitFirstSearch(ctx) { // until then, it is unknown whether a recovered cluster has superseded this one
 		return nodeerr.As(ctx.Err())
 	}
-	if err := n.Ready(); err != nil && (g.CheckDisk() != nil || g.isSuperseded() || g.othersAreReady(ctx)) {
-		return err
+	notReady := n.Ready()
+	if notReady == nil {
+		return nil
 	}
-	return nil
+	if g.CheckDisk() != nil || g.isSuperseded() || g.othersAreReady(ctx) {
+		return notReady
+	}
+	return nil // stale reads are better than no answer
 }
 
 // othersAreReady reports whether another member is ready while this node is not.
