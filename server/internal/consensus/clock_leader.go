@@ -78,8 +78,8 @@ func (l *Leadership) setTime(change fsm.SetTime) error {
 	return nil
 }
 
-// logTime puts a jump or a step back into the log without waiting for a write. Any entry does that, and a mark changes no data.
-func (l *Leadership) logTime() {
+// logTimeChange puts a jump or a step back into the log without waiting for a write. Any entry does that, and a mark changes no data.
+func (l *Leadership) logTimeChange() {
 	g := l.g
 	if c := g.clock(); c.jumps(g.replica.Time()) || g.timeChange(c, c.stamp()) != 0 {
 		_, _ = l.propose(l.ctx, fsm.TypeMark, nil) // watchClock retries
@@ -91,7 +91,7 @@ func (l *Leadership) logTime() {
 func (l *Leadership) watchClock() {
 	g := l.g
 	for tick.Wait(l.ctx, tick.Until(time.Second)) {
-		l.logTime()
+		l.logTimeChange()
 		clock := g.clock()
 		ownClockWrong := clock.majorityAgrees && clock.Offset.Abs() > maxClockOffset
 		if !ownClockWrong || clock.behind(g.replica.Time()) > 0 { // a majority far behind the log may itself be wrong

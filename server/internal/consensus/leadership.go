@@ -93,7 +93,7 @@ func (l *Leadership) run() {
 	l.membersIndex, _ = g.replica.Applied() // all changes of members by earlier leaders are applied now
 	l.raiseFirstVersion()
 	l.stampsTime.Store(true)
-	l.logTime()
+	l.logTimeChange()
 
 	g.leadership.Store(l) // reads and writes can use it from here on
 	g.notifyLeaderChange()

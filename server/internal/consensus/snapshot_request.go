@@ -40,7 +40,7 @@ func (g *Group) TakeSnapshot(ctx context.Context) (TakenSnapshot, error) {
 	}
 
 	oldFirst, _ := g.logBounds()
-	if err := g.snapshot(ctx, 1); err != nil {
+	if err := g.snapshot(ctx, 1); err != nil { // keeps one entry
 		return TakenSnapshot{}, snapshotRefusal(ctx, err)
 	}
 	taken := TakenSnapshot{Index: g.lastSnapshot()}
@@ -48,7 +48,8 @@ func (g *Group) TakeSnapshot(ctx context.Context) (TakenSnapshot, error) {
 	taken.Deleted = taken.First - min(oldFirst, taken.First)
 	g.log.Info("took a snapshot on request", "last_index", taken.Index, "deleted", taken.Deleted)
 
-	// A message to a follower names the term of the entry before it. Raft finds that in the log, or at the end of the snapshot.
+	// Report the members that will need the snapshot. To append to a follower's log, Raft must find the term of that
+	// log's last entry, either in this log or at the end of the snapshot.
 	taken.Behind = g.membersBelow(ctx, min(taken.First, taken.Index))
 	return taken, nil
 }

@@ -115,7 +115,7 @@ func (g *Group) checkOwnLog(ctx context.Context, member string) error {
 }
 
 // hasLostEntries reports whether a member has log entries that this sole voter wrote before its start, and no longer
-// has. A sole voter stores each entry before it sends it, so no member can otherwise be ahead of it.
+// has. A sole voter stores each entry before it sends it, so a member that is ahead of it proves such a loss.
 func (g *Group) hasLostEntries(ctx context.Context, start *soleStart, member string) (bool, error) {
 	client := g.port.Client(member)
 	body, err := client.Call(ctx, calls.Ping, nil)
@@ -129,20 +129,20 @@ func (g *Group) hasLostEntries(ctx context.Context, start *soleStart, member str
 
 	ownLast := g.raft.LastIndex()
 	switch {
-	case theirs.Applied > ownLast:
+	case theirs.Applied > ownLast: // applied entries are committed, so this node had them
 		return true, nil
 	case theirs.LastIndex <= start.lastIndex: // the member has no more than this node began with
 		return false, nil
 	case theirs.LastTerm < start.lastTerm: // a former leader may have left uncommitted entries
 		return false, nil
-	case theirs.LastIndex > ownLast:
+	case theirs.LastIndex > ownLast: // only this node can have written them
 		return true, nil
 	}
 
 	// This process has written an entry at that index. A copy may lead the same term as its original, so the content decides.
 	theirHash, err := client.Call(ctx, calls.EntryHash, calls.JSON(theirs.LastIndex))
 	ownHash := g.entryHash(theirs.LastIndex)
-	if err != nil || len(theirHash) == 0 || len(ownHash) == 0 {
+	if err != nil || len(theirHash) == 0 || len(ownHash) == 0 { // without both entries nothing is proved
 		return false, err
 	}
 	return !bytes.Equal(theirHash, ownHash), nil

@@ -111,7 +111,7 @@ func (w *write) try(ctx context.Context) (res fsm.Result, err error) {
 		w.g.metrics.retries.Inc()
 		changed := w.awaitOtherLeader(ctx, leader)
 		if !changed && failure.Kind == nodeerr.Clock {
-			return res, failure // no other node can lead
+			return res, failure // the leader does not know the time, and no other node has taken over
 		}
 	}
 }
