@@ -48,12 +48,16 @@ func (g *Group) AdmitProcess(process peer.Identity, inbound bool) *peer.Refused 
 			Detail: fmt.Sprintf("node %s had applied log entry %d, but its log ends at %d: its data folder is an old copy",
 				process.Node, progress.Applied, process.Last)}
 	}
-	if running := h.nodes[process.Node]; inbound && running != nil && running.alive() && running.folder == process.Folder && running.bootID != process.Boot {
+
+	running := h.nodes[process.Node]
+	folderInUse := running != nil && running.alive() && running.folder == process.Folder
+	if inbound && folderInUse && running.bootID != process.Boot {
 		select { // check that the old process is still alive
 		case running.wake <- struct{}{}:
 		default:
 		}
-		return &peer.Refused{Reason: peer.DuplicateFolder, Detail: fmt.Sprintf("node %s is already running in another process", process.Node)}
+		return &peer.Refused{Reason: peer.DuplicateFolder,
+			Detail: fmt.Sprintf("node %s is already running in another process", process.Node)}
 	}
 	return nil
 }
