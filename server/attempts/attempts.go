@@ -74,8 +74,10 @@ func (t *Table) Count(now time.Time, a Attempt) (pause time.Duration) {
 	}
 
 	who.last = now
-	if who.failed++; who.failed >= freeAttempts {
-		who.until = now.Add(min(firstPause<<min(who.failed-freeAttempts, 10), maxPause))
+	who.failed++
+	if who.failed >= freeAttempts {
+		doublings := min(who.failed-freeAttempts, 10) // the limit prevents an overflow
+		who.until = now.Add(min(firstPause<<doublings, maxPause))
 	}
 	return 0
 }

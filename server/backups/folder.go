@@ -47,13 +47,19 @@ func (s *Schedule) ownBackups() (own []ownFile, unfinished []string, err error) 
 
 		path := filepath.Join(s.Dir, f.Name())
 		about, err := headOf(path)
-		mine := err == nil && about.Scheduled && about.Node == s.Node && about.Group == s.Cluster()
+		scheduled := err == nil && about.Scheduled
+		mine := scheduled && about.Node == s.Node && about.Group == s.Cluster()
+		hasOwnTempName := named && half && timeAndRev.MatchString(rest)
+		noHeader := err != nil
+		beforeFirstWrite := about.Rev == 0
 		switch {
 		case mine && !half && fileName(&about) == bare:
-			own = append(own, ownFile{path, about.Made, about.Index, about.Epoch, about.Rev == 0 && s.Epoch != nil})
-		case named && half && timeAndRev.MatchString(rest) && (mine || err != nil && s.untouched(f)):
+			empty := beforeFirstWrite && s.Epoch != nil
+			own = append(own, ownFile{path, about.Made, about.Index, about.Epoch, empty})
+		case hasOwnTempName && mine,
+			hasOwnTempName && noHeader && s.untouched(f): // a power failure may leave no header
 			unfinished = append(unfinished, path)
-		case err == nil && !half && about.Scheduled && about.Group != s.Cluster() && about.Rev > 0:
+		case scheduled && !half && about.Group != s.Cluster() && !beforeFirstWrite:
 			foreign++
 		}
 	}

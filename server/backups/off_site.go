@@ -70,11 +70,13 @@ func (s *Schedule) runOffSite(ctx context.Context) {
 		var retry <-chan time.Time
 		why := ""
 		if err != nil {
-			retry, why = time.After(offSiteRetry), "the off-site copy failed: "+err.Error()
+			retry = time.After(offSiteRetry)
+			why = "the off-site copy failed: " + err.Error()
 			s.failures.Add(1)
 			s.Log.Error("off-site copy failed, trying again", "dir", s.Dir, "err", err)
 		}
-		if was, _ := s.offSite.failure.Swap(why).(string); was == "" && err != nil {
+		was, _ := s.offSite.failure.Swap(why).(string)
+		if was == "" && err != nil { // only the first failure in a row is an event
 			s.Event(false)
 		}
 
@@ -91,7 +93,8 @@ func (s *Schedule) runOffSite(ctx context.Context) {
 // copyOffSite calls Config.Copy, unless the newest backup has been copied. It never copies a folder without a backup of this
 // cluster, because that copy could expire a good one.
 func (s *Schedule) copyOffSite(ctx context.Context) error {
-	cluster, path := s.Cluster(), filepath.Join(s.Dir, ".off-site-"+s.Node+".json")
+	cluster := s.Cluster()
+	path := filepath.Join(s.Dir, ".off-site-"+s.Node+".json")
 	var last offSiteRecord
 	stored, err := os.ReadFile(path)
 	if err != nil || json.Unmarshal(stored, &last) != nil || last.Cluster != cluster || s.wasEmpty(last.Backup) {

@@ -176,7 +176,11 @@ func (s *Schedule) Run(ctx context.Context) {
 		s.awake.Store(new(time.Now()))
 		s.watchFolder(ctx)
 		regular, extra := s.due()
-		if !regular && !extra || s.paused() || last.pauses(s) || extra && !s.Ready() { // a new member catches up first
+		isDue := regular || extra
+		if !isDue || s.paused() || last.pauses(s) {
+			continue
+		}
+		if extra && !s.Ready() { // a new member catches up first
 			continue
 		}
 
@@ -196,10 +200,12 @@ func (s *Schedule) resume(ctx context.Context) {
 	own, _ := s.readFolder(ctx)
 	var began time.Time
 	var covered uint64
-	if good := s.good.Load(); good != nil && good.path == own[len(own)-1].path {
+	good := s.good.Load()
+	newestIsGood := good != nil && good.path == own[len(own)-1].path
+	if newestIsGood {
 		counted := regular(own)
 		began = time.UnixMilli(counted[len(counted)-1].made)
-		if s.Epoch != nil && (s.Joined == nil || !s.Joined()) {
+		if s.Epoch != nil && !s.justJoined() { // a node that has just joined makes an extra backup
 			covered = good.epoch
 		}
 	}
@@ -229,6 +235,8 @@ func (f failedAttempt) next(s *Schedule, err error, epoch uint64) failedAttempt 
 	}
 	return failedAttempt{s.beginSpan(s.Now()), min(max(2*f.pause, retryAfter), maxRetryAfter), epoch}
 }
+
+func (s *Schedule) justJoined() bool { return s.Joined != nil && s.Joined() }
 
 func (s *Schedule) paused() bool { return s.Paused != nil && s.Paused() }
 

@@ -104,9 +104,15 @@ func (s *Schedule) watchFolder(ctx context.Context) {
 
 	// Setting covered to 0 requests an extra backup. A loss that was noticed before requests none. Otherwise a
 	// --backup-command that moves each file away would cause backups without end.
-	if _, err := s.readFolder(ctx); err != nil || s.Gone() != (len(gone) > 0) {
+	_, err := s.readFolder(ctx)
+	wereGone := len(gone) > 0
+	if err != nil || s.Gone() != wereGone {
 		s.covered.Store(0)
-	} else if changed && !s.Gone() && s.lastGood() != *good && s.memory.replaced != s.interval.Load() {
+		return
+	}
+
+	newestLost := changed && !s.Gone() && s.lastGood() != *good
+	if newestLost && s.memory.replaced != s.interval.Load() { // replace at most one backup in each interval
 		s.memory.replaced = s.interval.Load()
 		s.covered.Store(0)
 	}

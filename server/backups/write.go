@@ -60,7 +60,9 @@ func (s *Schedule) checkRoom() error {
 	if err != nil {
 		return err
 	}
-	return CheckRoom("the backup disk", size, int64(st.Bavail)*int64(st.Bsize), min(reserve, int64(st.Blocks)*int64(st.Bsize)/50))
+	free := int64(st.Bavail) * int64(st.Bsize)
+	diskSize := int64(st.Blocks) * int64(st.Bsize)
+	return CheckRoom("the backup disk", size, free, min(reserve, diskSize/50))
 }
 
 // CheckRoom returns a *nodeerr.Error that says how much room is needed, unless a backup fits on a disk beside its reserve. All

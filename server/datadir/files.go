@@ -45,8 +45,10 @@ func (f *Folder) Sync() error { return SyncDir(f.Dir) }
 // WriteFile replaces a file of the folder atomically and durably. Without a free file descriptor it waits for one.
 func (f *Folder) WriteFile(name string, b []byte) error {
 	err := f.writeFile(name, b)
-	for began := time.Now(); fsm.Exhausted(err) && time.Since(began) < descriptorTimeout; err = f.writeFile(name, b) {
+	began := time.Now()
+	for fsm.Exhausted(err) && time.Since(began) < descriptorTimeout {
 		time.Sleep(descriptorPause)
+		err = f.writeFile(name, b)
 	}
 	if err != nil {
 		return nodeerr.StorageExit(err, "the data folder cannot be written")

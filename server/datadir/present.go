@@ -16,7 +16,9 @@ func (f *Folder) CheckPresent() error {
 			"%s was deleted or moved while the node ran: put it back and start the node again, or replace the node",
 			what)
 	}
-	if named, err := os.Stat(f.Dir); errors.Is(err, os.ErrNotExist) || err == nil && f.locked != nil && !os.SameFile(f.locked, named) {
+	current, err := os.Stat(f.Dir)
+	replaced := err == nil && f.locked != nil && !os.SameFile(f.locked, current)
+	if errors.Is(err, os.ErrNotExist) || replaced {
 		return gone("the data folder")
 	}
 	for _, name := range []string{StateFile, HardStateFile, LogFolder, ReplicaFile} {

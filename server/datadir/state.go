@@ -129,9 +129,11 @@ func (f *Folder) readState(id string) error {
 	err = json.Unmarshal(b, s)
 	old := s.Format == 0 && s.Version > 0
 	if wrong, ok := errors.AsType[*json.UnmarshalTypeError](err); ok && old && strings.HasPrefix(wrong.Field, "peers") {
-		s.Peers, err = nil, nil // they were addresses
+		s.Peers = nil // format 0 stored plain addresses
+		err = nil
 	}
-	if err != nil || s.Folder == "" || s.Format == 0 && !old {
+	lacksFormat := s.Format == 0 && !old
+	if err != nil || s.Folder == "" || lacksFormat {
 		return errStateDamaged
 	}
 

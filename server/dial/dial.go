@@ -36,11 +36,13 @@ func First[C io.Closer](ctx context.Context, addrs []string, try func(context.Co
 	next := time.NewTimer(0)
 	defer next.Stop()
 
-	found, running := false, 0
-	for !found && len(addrs) > 0 || running > 0 {
+	found := false
+	running := 0
+	moreToTry := func() bool { return !found && len(addrs) > 0 }
+	for moreToTry() || running > 0 {
 		select {
 		case <-next.C:
-			if found || len(addrs) == 0 {
+			if !moreToTry() {
 				continue
 			}
 			addr := addrs[0]
