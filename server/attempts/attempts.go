@@ -8,12 +8,12 @@ import (
 )
 
 const (
-	freeAttempts = 10               // wrong passwords for a name before the first pause
-	firstPause   = time.Minute      // doubles with each further failure
-	maxPause     = 15 * time.Minute //
-	resetAfter   = 24 * time.Hour   // idle time after which a name's count resets
-	hourly       = 30               // wrong passwords from a network in an hour
-	maxRows      = 10_000           // the names, browsers and networks that are remembered
+	freeAttempts    = 10               // wrong passwords for a name before the first pause
+	firstPause      = time.Minute      // doubles with each further failure
+	maxPause        = 15 * time.Minute //
+	resetAfter      = 24 * time.Hour   // idle time after which a name's count resets
+	attemptsPerHour = 30               // wrong passwords from a network in an hour
+	maxRows         = 10_000           // the names, browsers and networks that are remembered
 )
 
 // Attempt is a sign-in with a password.
@@ -35,59 +35,60 @@ type Table struct {
 }
 
 type row struct {
-	key    string
-	failed int       // wrong passwords in a row
-	last   time.Time // the last attempt
-	until  time.Time // refuse attempts until then
-	spent  time.Time // for a network: the budget is used up to this time; each attempt adds 2 minutes
+	key          string
+	failed       int       // wrong passwords in a row
+	lastAttempt  time.Time // the last attempt
+	refusedUntil time.Time // refuse attempts until then
+	spentUntil   time.Time // for a network: the budget is used up to this time; each attempt adds 2 minutes
 }
 
 // Count counts an attempt as failed before its password is checked, so that concurrent attempts cannot bypass the limit. If it
 // returns a pause, the attempt is refused and not counted. Call Count again if the password was right.
-func (t *Table) Count(now time.Time, a Attempt) (pause time.Duration) {
+func (t *Table) Count(now time.Time, attempt Attempt) (pause time.Duration) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 
-	who := t.row(a.person())
-	if a.Right {
-		t.recordSuccess(who, a)
+	person := t.row(attempt.person())
+	if attempt.Right {
+		t.recordSuccess(person, attempt)
 		return 0
 	}
 
-	if now.Sub(who.last) > resetAfter {
-		who.failed = 0
+	if now.Sub(person.lastAttempt) > resetAfter {
+		person.failed = 0
 	}
-	if pause = who.until.Sub(now); pause > 0 {
+	if pause = person.refusedUntil.Sub(now); pause > 0 {
 		return pause
 	}
 
-	if a.Browser == "" {
-		from := t.row("network " + a.Network)
-		if from.spent.Before(now) {
-			from.spent = now
+	if attempt.Browser == "" {
+		// An unknown browser also spends its network's budget, which may run up to an hour ahead of now.
+		network := t.row("network " + attempt.Network)
+		if network.spentUntil.Before(now) {
+			network.spentUntil = now
 		}
-		spent := from.spent.Add(time.Hour / hourly)
-		if pause = spent.Sub(now) - time.Hour; pause > 0 {
+		spentUntil := network.spentUntil.Add(time.Hour / attemptsPerHour)
+		if pause = spentUntil.Sub(now) - time.Hour; pause > 0 {
 			return pause
 		}
-		from.spent = spent
+		network.spentUntil = spentUntil
 	}
 
-	who.last = now
-	who.failed++
-	if who.failed >= freeAttempts {
-		doublings := min(who.failed-freeAttempts, 10) // the limit prevents an overflow
-		who.until = now.Add(min(firstPause<<doublings, maxPause))
+	person.lastAttempt = now
+	person.failed++
+	if person.failed >= freeAttempts {
+		doublings := min(person.failed-freeAttempts, 10) // the limit prevents an overflow
+		person.refusedUntil = now.Add(min(firstPause<<doublings, maxPause))
 	}
 	return 0
 }
 
 // recordSuccess uncounts a successful attempt and resets the person's failures.
-func (t *Table) recordSuccess(who *row, a Attempt) {
-	who.failed, who.until = 0, time.Time{}
+func (t *Table) recordSuccess(person *row, a Attempt) {
+	person.failed, person.refusedUntil = 0, time.Time{}
 	if a.Browser == "" {
-		from := t.row("network " + a.Network)
-		from.spent = from.spent.Add(-time.Hour / hourly)
+		network := t.row("network " + a.Network)
+		network.spentUntil = network.spentUntil.Add(-time.Hour / attemptsPerHour)
 	}
 }
 
@@ -100,9 +101,9 @@ func (a *Attempt) person() string {
 
 // row returns a row and marks it as used. A new row evicts the least recently used row if the table is full.
 func (t *Table) row(key string) *row {
-	if at, ok := t.rows[key]; ok {
-		t.recent.MoveToFront(at)
-		return at.Value.(*row)
+	if element, ok := t.rows[key]; ok {
+		t.recent.MoveToFront(element)
+		return element.Value.(*row)
 	}
 	if t.rows == nil {
 		t.rows = map[string]*list.Element{}

@@ -58,7 +58,7 @@ func TestLimitPerNetwork(t *testing.T) {
 	try := func(after time.Duration, i int) time.Duration {
 		return table.Count(start.Add(after), Attempt{Name: fmt.Sprint("name", i), Network: "2001:db8::/64"})
 	}
-	for i := range hourly {
+	for i := range attemptsPerHour {
 		if pause := try(0, i); pause != 0 {
 			t.Fatalf("attempt %d: a pause of %s", i+1, pause)
 		}

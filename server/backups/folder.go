@@ -31,6 +31,7 @@ type ownFile struct {
 func (f ownFile) name() string { return filepath.Base(f.path) }
 
 // ownBackups returns the backups that this schedule wrote, oldest first, and the paths of those that it did not finish.
+// It also counts the backups of other clusters in s.foreign.
 func (s *Schedule) ownBackups() (own []ownFile, unfinished []string, err error) {
 	files, err := os.ReadDir(s.Dir)
 	if err != nil {
@@ -39,27 +40,28 @@ func (s *Schedule) ownBackups() (own []ownFile, unfinished []string, err error) 
 
 	foreign := int64(0)
 	for _, f := range files {
-		bare, half := strings.CutPrefix(strings.TrimSuffix(f.Name(), ".tmp"), ".")
-		rest, named := strings.CutPrefix(bare, "todod-"+s.Node+"-")
-		if !f.Type().IsRegular() || !strings.HasPrefix(bare, "todod-") {
+		// A backup is named "todod-NODE-TIME-REV.backup". While it is written, "." and ".tmp" surround that name.
+		finalName, temporary := strings.CutPrefix(strings.TrimSuffix(f.Name(), ".tmp"), ".")
+		rest, namesThisNode := strings.CutPrefix(finalName, "todod-"+s.Node+"-")
+		if !f.Type().IsRegular() || !strings.HasPrefix(finalName, "todod-") {
 			continue
 		}
 
 		path := filepath.Join(s.Dir, f.Name())
-		about, err := headOf(path)
-		scheduled := err == nil && about.Scheduled
-		mine := scheduled && about.Node == s.Node && about.Group == s.Cluster()
-		hasOwnTempName := named && half && timeAndRev.MatchString(rest)
+		header, err := readHeader(path)
+		scheduled := err == nil && header.Scheduled
+		mine := scheduled && header.Node == s.Node && header.Group == s.Cluster()
+		hasOwnTempName := namesThisNode && temporary && timeAndRev.MatchString(rest)
 		noHeader := err != nil
-		beforeFirstWrite := about.Rev == 0
+		beforeFirstWrite := header.Rev == 0
 		switch {
-		case mine && !half && fileName(&about) == bare:
+		case mine && !temporary && fileName(&header) == finalName:
 			empty := beforeFirstWrite && s.Epoch != nil
-			own = append(own, ownFile{path, about.Made, about.Index, about.Epoch, empty})
+			own = append(own, ownFile{path, header.Made, header.Index, header.Epoch, empty})
 		case hasOwnTempName && mine,
-			hasOwnTempName && noHeader && s.untouched(f): // a power failure may leave no header
+			hasOwnTempName && noHeader && s.isAbandoned(f): // a power failure may leave no header
 			unfinished = append(unfinished, path)
-		case scheduled && !half && about.Group != s.Cluster() && !beforeFirstWrite:
+		case scheduled && !temporary && header.Group != s.Cluster() && !beforeFirstWrite:
 			foreign++
 		}
 	}
@@ -72,9 +74,9 @@ func (s *Schedule) ownBackups() (own []ownFile, unfinished []string, err error) 
 // timeAndRev matches the end of a fileName.
 var timeAndRev = regexp.MustCompile(`^\d{8}T\d{6}Z-\d+\.backup$`)
 
-// untouched reports whether nobody has written to a file for a whole interval. Another cluster may use the same folder, with a
+// isAbandoned reports whether nobody has written to a file for a whole interval. Another cluster may use the same folder, with a
 // node of the same name.
-func (s *Schedule) untouched(f os.DirEntry) bool {
+func (s *Schedule) isAbandoned(f os.DirEntry) bool {
 	now := s.Now()
 	if s.Held != nil {
 		now = now.Add(-s.Held())
@@ -83,7 +85,7 @@ func (s *Schedule) untouched(f os.DirEntry) bool {
 	return err == nil && now.Sub(info.ModTime()) > s.Every
 }
 
-func headOf(path string) (fsm.BackupInfo, error) {
+func readHeader(path string) (fsm.BackupInfo, error) {
 	f, err := os.Open(path)
 	if err != nil {
 		return fsm.BackupInfo{}, err
@@ -92,9 +94,9 @@ func headOf(path string) (fsm.BackupInfo, error) {
 	return fsm.BackupHead(bufio.NewReader(f))
 }
 
-// regular returns the backups without the extra ones. An extra one is the first after a restore, so its epoch differs from that of
-// the one before.
-func regular(own []ownFile) (all []ownFile) {
+// regularBackups returns the backups without the extra ones. An extra backup is the first after a restore, so its epoch
+// differs from that of the backup before.
+func regularBackups(own []ownFile) (all []ownFile) {
 	for i, f := range own {
 		if i == 0 || f.epoch == own[i-1].epoch {
 			all = append(all, f)
@@ -103,8 +105,8 @@ func regular(own []ownFile) (all []ownFile) {
 	return all
 }
 
-// rotate deletes the backups from before the newest Keep regular ones that are not known to be damaged. It does nothing unless a
-// regular one has been made since its last success. The caller holds the folder.
+// rotate keeps the newest s.Keep regular backups that are not known to be damaged, and deletes all older backups. It
+// does nothing unless a regular backup was made since the last rotation. The caller holds offSite.folderMu.
 func (s *Schedule) rotate() error {
 	if !s.rotationDue {
 		return nil
@@ -114,17 +116,17 @@ func (s *Schedule) rotate() error {
 	if err != nil {
 		return err
 	}
-	counted := slices.DeleteFunc(regular(own), func(f ownFile) bool {
+	intact := slices.DeleteFunc(regularBackups(own), func(f ownFile) bool {
 		_, damaged := s.memory.damaged.Load(f.path)
 		return damaged
 	})
 
-	if len(counted) > s.Keep {
-		kept := len(own)
+	if len(intact) > s.Keep {
+		firstKept := len(own)
 		if s.Keep > 0 {
-			kept = slices.Index(own, counted[len(counted)-s.Keep])
+			firstKept = slices.Index(own, intact[len(intact)-s.Keep])
 		}
-		for _, f := range own[:kept] {
+		for _, f := range own[:firstKept] {
 			if err := os.Remove(f.path); err != nil {
 				return fmt.Errorf("an old backup cannot be deleted: %w", nodeerr.Cause(err))
 			}

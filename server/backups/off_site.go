@@ -25,14 +25,14 @@ const (
 
 // offSite is the state of the off-site copies. They have their own goroutine, so one that hangs delays no backup.
 type offSite struct {
-	made    chan struct{} // signals a new backup; nil without Config.Copy
-	last    atomic.Int64
-	idle    atomic.Bool  // the last attempt has its result
-	failure atomic.Value // string
-	warning atomic.Value // string; of the last good copy
+	backupMade chan struct{} // signals a new backup; nil without Config.Copy
+	last       atomic.Int64
+	idle       atomic.Bool  // the last attempt has its result
+	failure    atomic.Value // string
+	warning    atomic.Value // string; of the last good copy
 
-	folder  sync.Mutex // held while backups are written or deleted
-	running bool       // Config.Copy reads the folder; guarded by folder
+	folderMu sync.Mutex // held while backups are written or deleted
+	running  bool       // Config.Copy reads the folder; guarded by folderMu
 }
 
 // offSiteRecord describes the last good copy. It is a file in the backup folder, so it outlasts a restart.
@@ -68,21 +68,21 @@ func (s *Schedule) runOffSite(ctx context.Context) {
 		}
 
 		var retry <-chan time.Time
-		why := ""
+		failure := ""
 		if err != nil {
 			retry = time.After(offSiteRetry)
-			why = "the off-site copy failed: " + err.Error()
+			failure = "the off-site copy failed: " + err.Error()
 			s.failures.Add(1)
 			s.Log.Error("off-site copy failed, trying again", "dir", s.Dir, "err", err)
 		}
-		was, _ := s.offSite.failure.Swap(why).(string)
-		if was == "" && err != nil { // only the first failure in a row is an event
+		previousFailure, _ := s.offSite.failure.Swap(failure).(string)
+		if previousFailure == "" && err != nil { // only the first failure in a row is an event
 			s.Event(false)
 		}
 
 		s.offSite.idle.Store(true)
 		select {
-		case <-s.offSite.made:
+		case <-s.offSite.backupMade:
 		case <-retry:
 		case <-ctx.Done():
 			return
@@ -94,35 +94,35 @@ func (s *Schedule) runOffSite(ctx context.Context) {
 // cluster, because that copy could expire a good one.
 func (s *Schedule) copyOffSite(ctx context.Context) error {
 	cluster := s.Cluster()
-	path := filepath.Join(s.Dir, ".off-site-"+s.Node+".json")
-	var last offSiteRecord
-	stored, err := os.ReadFile(path)
-	if err != nil || json.Unmarshal(stored, &last) != nil || last.Cluster != cluster || s.wasEmpty(last.Backup) {
-		last = offSiteRecord{} // the next copy replaces the file
+	recordPath := filepath.Join(s.Dir, ".off-site-"+s.Node+".json")
+	var record offSiteRecord
+	stored, err := os.ReadFile(recordPath)
+	if err != nil || json.Unmarshal(stored, &record) != nil || record.Cluster != cluster || s.wasEmpty(record.Backup) {
+		record = offSiteRecord{} // the next copy replaces the file
 	}
-	s.offSite.publish(last)
+	s.offSite.publish(record)
 
 	newest := s.newestToCopy()
-	if newest == "" || newest == last.Backup {
+	if newest == "" || newest == record.Backup {
 		return nil
 	}
 
-	last = offSiteRecord{Cluster: cluster, Backup: newest}
+	record = offSiteRecord{Cluster: cluster, Backup: newest}
 	if err := s.copyWithoutRotation(ctx, cluster); err != nil {
-		w, ok := errors.AsType[warning](err)
+		w, ok := errors.AsType[warning](err) // a warning means that the copy itself succeeded
 		if !ok {
 			return err
 		}
-		last.Warning = string(w)
+		record.Warning = string(w)
 		s.Log.Warn("the off-site copy has a warning", "dir", s.Dir, "err", w)
 	}
 
-	last.Time = s.Now().UnixMilli()
-	s.offSite.publish(last)
+	record.Time = s.Now().UnixMilli()
+	s.offSite.publish(record)
 	s.Log.Info("copied the backups off site", "dir", s.Dir, "file", newest)
 
-	text, _ := json.Marshal(last) // strings and numbers always have a JSON form
-	if err := os.WriteFile(path, text, 0o600); err != nil {
+	text, _ := json.Marshal(record) // strings and numbers always have a JSON form
+	if err := os.WriteFile(recordPath, text, 0o600); err != nil {
 		return fmt.Errorf("its time cannot be written: %w", nodeerr.Cause(err))
 	}
 	return nil
@@ -141,10 +141,10 @@ func (s *Schedule) wasEmpty(name string) bool {
 // newestToCopy returns the file name of the newest good backup, or "". It takes the signal of that backup too, which would otherwise
 // cut short the pause after a failed copy.
 func (s *Schedule) newestToCopy() string {
-	s.offSite.folder.Lock()
-	defer s.offSite.folder.Unlock()
+	s.offSite.folderMu.Lock()
+	defer s.offSite.folderMu.Unlock()
 	select {
-	case <-s.offSite.made:
+	case <-s.offSite.backupMade:
 	default:
 	}
 	_, name := filepath.Split(s.lastGood().path)
@@ -154,9 +154,9 @@ func (s *Schedule) newestToCopy() string {
 // copyWithoutRotation calls Config.Copy, and deletes old backups only afterwards.
 func (s *Schedule) copyWithoutRotation(ctx context.Context, cluster string) error {
 	o := &s.offSite
-	o.folder.Lock()
+	o.folderMu.Lock()
 	o.running = true
-	o.folder.Unlock()
+	o.folderMu.Unlock()
 
 	ctx, cancel := context.WithTimeout(ctx, offSiteTimeout)
 	defer cancel()
@@ -165,8 +165,8 @@ func (s *Schedule) copyWithoutRotation(ctx context.Context, cluster string) erro
 		err = fmt.Errorf("it was stopped after %.0f hours", offSiteTimeout.Hours())
 	}
 
-	o.folder.Lock()
-	defer o.folder.Unlock()
+	o.folderMu.Lock()
+	defer o.folderMu.Unlock()
 	o.running = false
 	_ = s.rotate() // the next backup tries again, and reports a failure
 	return err

@@ -53,11 +53,11 @@ type Config struct {
 }
 
 const (
-	// checkEvery is how often the schedule is checked. The first backup waits readyFor for a leader, and a failed backup is
+	// checkEvery is how often the schedule is checked. The first backup waits readyTimeout for a leader, and a failed backup is
 	// retried after retryAfter. That pause doubles with each failure, up to maxRetryAfter.
-	checkEvery = time.Second
-	readyFor   = time.Minute
-	retryAfter = time.Minute
+	checkEvery   = time.Second
+	readyTimeout = time.Minute
+	retryAfter   = time.Minute
 
 	maxRetryAfter = time.Hour
 	// hungAfter is how long the schedule may wait for its folder before that counts as a failure. The largest backup takes less.
@@ -73,17 +73,17 @@ const (
 // after a full interval without writes.
 type Schedule struct {
 	Config
-	good     atomic.Pointer[goodBackup] // nil if there is none
-	interval atomic.Pointer[span]       // since the last regular backup; nil before the folder was read
-	covered  atomic.Uint64              // the epoch of the last backup, 0 if an extra one is wanted
-	awake    atomic.Pointer[time.Time]  // when Run last began a step
-	foreign  atomic.Int64
-	failures atomic.Int64
-	failure  atomic.Value // string
-	offSite  offSite
-	memory   memory
+	newestVerified atomic.Pointer[goodBackup] // nil if there is none
+	interval       atomic.Pointer[span]       // since the last regular backup; nil before the folder was read
+	coveredEpoch   atomic.Uint64              // the epoch of the last backup, 0 if an extra one is wanted
+	lastStepAt     atomic.Pointer[time.Time]  // when Run last began a step
+	foreign        atomic.Int64
+	failures       atomic.Int64
+	failure        atomic.Value // string
+	offSite        offSite
+	memory         memory
 
-	rotationDue bool // guarded by offSite.folder
+	rotationDue bool // guarded by offSite.folderMu
 }
 
 // span is a time that runs by two clocks, because the cluster's time may jump, and stands still while the clocks are behind it.
@@ -108,7 +108,7 @@ func (s *Schedule) Failures() int64 { return s.failures.Load() }
 func (s *Schedule) Failure() string {
 	local, _ := s.failure.Load().(string)
 	copied, _ := s.offSite.failure.Load().(string)
-	if awake := s.awake.Load(); awake != nil && time.Since(*awake) > hungAfter {
+	if awake := s.lastStepAt.Load(); awake != nil && time.Since(*awake) > hungAfter {
 		return fmt.Sprintf("the backup folder has not responded for %.0f hours", hungAfter.Hours())
 	}
 	return cmp.Or(local, copied)
@@ -126,7 +126,7 @@ func (s *Schedule) due() (regular, extra bool) {
 	if s.Epoch != nil && epoch == 0 {
 		return false, false
 	}
-	return interval == nil || s.lasted(interval, s.Every), epoch != s.covered.Load()
+	return interval == nil || s.lasted(interval, s.Every), epoch != s.coveredEpoch.Load()
 }
 
 func (s *Schedule) epoch() uint64 {
@@ -153,64 +153,67 @@ func MakeDir(dir string) error {
 	return nil
 }
 
-// Run makes backups until ctx ends. After a restart it resumes the schedule from the files.
+// Run makes backups until ctx ends: one in each interval, and an extra one after a restore, a join or the loss of a
+// backup. It also runs the off-site copies. After a restart it resumes the schedule from the files.
 func (s *Schedule) Run(ctx context.Context) {
-	for began := time.Now(); !s.Ready() && !s.paused() && time.Since(began) < readyFor; {
+	// Give the node time to find a leader before the first attempt.
+	for began := time.Now(); !s.Ready() && !s.paused() && time.Since(began) < readyTimeout; {
 		if !tick.Wait(ctx, checkEvery) {
 			return
 		}
 	}
 
-	s.awake.Store(new(time.Now()))
+	s.lastStepAt.Store(new(time.Now()))
 	s.resume(ctx)
 	if s.Copy != nil {
 		var copies sync.WaitGroup
 		defer copies.Wait()
-		s.offSite.made = make(chan struct{}, 1)
+		s.offSite.backupMade = make(chan struct{}, 1)
 		copies.Go(func() { s.runOffSite(ctx) })
 	}
 
-	var last failedAttempt
+	var lastFailure failedAttempt
 	// Sleep in short steps, since the clock may jump and the machine may be suspended.
 	for ok := true; ok; ok = tick.Wait(ctx, min(s.Every, checkEvery)) {
-		s.awake.Store(new(time.Now()))
+		s.lastStepAt.Store(new(time.Now()))
 		s.watchFolder(ctx)
-		regular, extra := s.due()
-		isDue := regular || extra
-		if !isDue || s.paused() || last.pauses(s) {
+		intervalOver, extraWanted := s.due()
+		isDue := intervalOver || extraWanted
+		if !isDue || s.paused() || lastFailure.delaysRetry(s) {
 			continue
 		}
-		if extra && !s.Ready() { // a new member catches up first
+		if extraWanted && !s.Ready() { // a new member catches up first
 			continue
 		}
 
 		epoch := s.epoch()
-		err := s.makeBackup(ctx, regular, extra)
+		err := s.makeBackup(ctx, intervalOver, extraWanted)
 		if ctx.Err() != nil {
 			return
 		}
 		s.report(err)
-		last = last.next(s, err, epoch)
+		lastFailure = lastFailure.next(s, err, epoch)
 	}
 }
 
-// resume takes up the schedule from the files of the cluster.
+// resume derives the start of the current interval, and the epoch that has a backup, from the files in the folder. If
+// the newest backup is missing or damaged, both are zero, so that a backup is due at once.
 func (s *Schedule) resume(ctx context.Context) {
 	s.memory.cluster = s.Cluster()
 	own, _ := s.readFolder(ctx)
-	var began time.Time
-	var covered uint64
-	good := s.good.Load()
+	var intervalStart time.Time
+	var coveredEpoch uint64
+	good := s.newestVerified.Load()
 	newestIsGood := good != nil && good.path == own[len(own)-1].path
 	if newestIsGood {
-		counted := regular(own)
-		began = time.UnixMilli(counted[len(counted)-1].made)
+		regular := regularBackups(own)
+		intervalStart = time.UnixMilli(regular[len(regular)-1].made)
 		if s.Epoch != nil && !s.justJoined() { // a node that has just joined makes an extra backup
-			covered = good.epoch
+			coveredEpoch = good.epoch
 		}
 	}
-	s.covered.Store(covered)
-	s.interval.Store(s.beginSpan(began))
+	s.coveredEpoch.Store(coveredEpoch)
+	s.interval.Store(s.beginSpan(intervalStart))
 }
 
 // failedAttempt describes the last attempt. It is the zero value after a good one.
@@ -220,8 +223,8 @@ type failedAttempt struct {
 	epoch uint64
 }
 
-// pauses reports whether the next attempt must wait. A restore ends the pause.
-func (f failedAttempt) pauses(s *Schedule) bool {
+// delaysRetry reports whether the next attempt must wait. A restore ends the pause.
+func (f failedAttempt) delaysRetry(s *Schedule) bool {
 	return f.at != nil && f.epoch == s.epoch() && !s.lasted(f.at, min(f.pause, s.Every))
 }
 
@@ -254,36 +257,37 @@ func (s *Schedule) report(err error) {
 	s.failure.Store(why)
 }
 
-// makeBackup makes a backup. It begins the next interval if this one is over, and deletes old backups unless it is an extra one.
+// makeBackup writes a backup and signals the off-site copier. With intervalOver, the backup begins the next interval.
+// Old backups are then deleted, except after an extra backup, such as the first after a restore.
 func (s *Schedule) makeBackup(ctx context.Context, intervalOver, extra bool) error {
-	s.offSite.folder.Lock()
-	defer s.offSite.folder.Unlock()
+	s.offSite.folderMu.Lock()
+	defer s.offSite.folderMu.Unlock()
 
 	s.removeUnfinished()
-	about, path, err := s.write(ctx)
+	info, path, err := s.write(ctx)
 	if err != nil {
 		return err
 	}
 
 	s.memory.damaged.Delete(path) // two of the same second may have one name
-	s.good.Store(&goodBackup{path, about.Group, about.Made, about.Epoch, about.Entries})
+	s.newestVerified.Store(&goodBackup{path, info.Group, info.Made, info.Epoch, info.Entries})
 	if s.Epoch != nil {
-		extra = extra || about.Epoch != s.covered.Load() // a restore may have come in between
-		s.covered.Store(about.Epoch)
+		extra = extra || info.Epoch != s.coveredEpoch.Load() // a restore may have come in between
+		s.coveredEpoch.Store(info.Epoch)
 	}
 	if intervalOver {
-		s.interval.Store(s.beginSpan(time.UnixMilli(about.Made)))
+		s.interval.Store(s.beginSpan(time.UnixMilli(info.Made)))
 	}
 
-	s.Log.Info("made scheduled backup", "dir", s.Dir, "file", fileName(&about), "entries", about.Entries, "bytes", about.Size)
+	s.Log.Info("made scheduled backup", "dir", s.Dir, "file", fileName(&info), "entries", info.Entries, "bytes", info.Size)
 	select {
-	case s.offSite.made <- struct{}{}:
+	case s.offSite.backupMade <- struct{}{}:
 	default: // a signal waits already, or nothing is copied
 	}
 
 	_, _ = s.readFolder(ctx) // so that the note has the new file before the old ones go
 	s.rotationDue = !extra
-	if s.offSite.running {
+	if s.offSite.running { // the off-site copy reads the folder, and rotates when it ends
 		return nil
 	}
 	return s.rotate()

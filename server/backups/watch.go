@@ -42,9 +42,9 @@ type notedFile struct {
 // memory holds the note.
 type memory struct {
 	// These three belong to the goroutine of Run.
-	cluster  string      // whose files were read last
-	verified os.FileInfo // of the good backup, when the folder was read
-	replaced *span       // the last interval in which a lost backup was replaced
+	cluster    string      // whose files were read last
+	verified   os.FileInfo // of the good backup, when the folder was read
+	replacedIn *span       // the last interval in which a lost backup was replaced
 
 	gone    atomic.Bool
 	damaged sync.Map // has the path of each backup that failed its last verification
@@ -61,7 +61,7 @@ func (s *Schedule) Last() int64 { return s.lastGood().made }
 func (s *Schedule) LastEntries() uint64 { return s.lastGood().entries }
 
 func (s *Schedule) lastGood() goodBackup {
-	if good := s.good.Load(); good != nil && good.cluster == s.Cluster() {
+	if good := s.newestVerified.Load(); good != nil && good.cluster == s.Cluster() {
 		return *good
 	}
 	return goodBackup{}
@@ -94,27 +94,27 @@ func (s *Schedule) watchFolder(ctx context.Context) {
 		return err == nil
 	}
 
-	good := s.good.Load()
+	good := s.newestVerified.Load()
 	changed := good != nil && !unchanged(good.path, s.memory.verified)
 	if changed {
-		s.good.Store(nil)
+		s.newestVerified.Store(nil)
 	} else if !slices.ContainsFunc(gone, exists) {
 		return
 	}
 
-	// Setting covered to 0 requests an extra backup. A loss that was noticed before requests none. Otherwise a
+	// Setting coveredEpoch to 0 requests an extra backup. A loss that was noticed before requests none. Otherwise a
 	// --backup-command that moves each file away would cause backups without end.
 	_, err := s.readFolder(ctx)
 	wereGone := len(gone) > 0
 	if err != nil || s.Gone() != wereGone {
-		s.covered.Store(0)
+		s.coveredEpoch.Store(0)
 		return
 	}
 
 	newestLost := changed && !s.Gone() && s.lastGood() != *good
-	if newestLost && s.memory.replaced != s.interval.Load() { // replace at most one backup in each interval
-		s.memory.replaced = s.interval.Load()
-		s.covered.Store(0)
+	if newestLost && s.memory.replacedIn != s.interval.Load() { // replace at most one backup in each interval
+		s.memory.replacedIn = s.interval.Load()
+		s.coveredEpoch.Store(0)
 	}
 }
 
@@ -124,13 +124,14 @@ func unchanged(path string, was os.FileInfo) bool {
 	return err == nil && was != nil && now.Size() == was.Size() && now.ModTime().Equal(was.ModTime())
 }
 
-// readFolder finds the newest good backup, and updates the note. It returns the backups that are not empty.
+// readFolder finds the newest good backup, and records the folder's backups in noteFile. It returns this schedule's
+// backups, without those from before the cluster's first write.
 func (s *Schedule) readFolder(ctx context.Context) ([]ownFile, error) {
 	own, _, err := s.ownBackups()
 	own = slices.DeleteFunc(own, func(f ownFile) bool { return f.empty })
-	noneKnown := s.good.Load() == nil
+	noneKnown := s.newestVerified.Load() == nil
 	good := s.newestGood(ctx, own)
-	s.good.Store(good)
+	s.newestVerified.Store(good)
 	if good != nil {
 		s.memory.verified, _ = os.Stat(good.path) // without it, the next step verifies the file again
 	}
@@ -142,16 +143,18 @@ func (s *Schedule) readFolder(ctx context.Context) ([]ownFile, error) {
 	return own, err
 }
 
+// newestGood returns the newest backup in own that passes verification, or nil. It records the damaged backups that it
+// meets. The backup that is already known to be good is not read again.
 func (s *Schedule) newestGood(ctx context.Context, own []ownFile) *goodBackup {
-	known := s.good.Load()
+	known := s.newestVerified.Load()
 	for _, f := range slices.Backward(own) {
 		if known != nil && known.path == f.path {
 			return known
 		}
-		about, err := verify(ctx, f.path)
+		info, err := verify(ctx, f.path)
 		if err == nil {
 			s.memory.damaged.Delete(f.path)
-			return &goodBackup{f.path, about.Group, about.Made, about.Epoch, about.Entries}
+			return &goodBackup{f.path, info.Group, info.Made, info.Epoch, info.Entries}
 		}
 		if ctx.Err() != nil {
 			break
@@ -170,21 +173,22 @@ func (n *note) update(cluster, dir string, own []ownFile, noneKnown bool) {
 	for _, f := range own {
 		files = append(files, notedFile{f.name(), f.made})
 	}
-	there := func(f notedFile) bool { return slices.Contains(files, f) }
-	newer := func(f notedFile) bool {
+	isPresent := func(f notedFile) bool { return slices.Contains(files, f) }
+	isNewerThanNoted := func(f notedFile) bool {
 		return !slices.ContainsFunc(n.Files, func(noted notedFile) bool { return noted.Made >= f.Made })
 	}
-	rotated := noneKnown && slices.ContainsFunc(files, newer)
+	rotatedByOlderRelease := noneKnown && slices.ContainsFunc(files, isNewerThanNoted)
 	switch {
-	case n.Cluster != cluster || n.Dir != dir || slices.ContainsFunc(n.Gone, there):
+	case n.Cluster != cluster || n.Dir != dir || slices.ContainsFunc(n.Gone, isPresent):
 		n.Gone = nil
-	case len(n.Gone) == 0 && !rotated && !slices.ContainsFunc(n.Files, there):
+	case len(n.Gone) == 0 && !rotatedByOlderRelease && !slices.ContainsFunc(n.Files, isPresent): // all noted backups have disappeared
 		n.Gone = n.Files
 	}
 	n.Cluster, n.Dir, n.Files = cluster, dir, files
 }
 
-// changeNote changes the note, and stores it if it differs.
+// changeNote applies change to the note, which lists this node's backups, and rewrites noteFile if the result differs.
+// It does nothing if no data folder is configured.
 func (s *Schedule) changeNote(change func(*note)) error {
 	m := &s.memory
 	if s.Data == "" {
@@ -192,7 +196,7 @@ func (s *Schedule) changeNote(change func(*note)) error {
 	}
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	if m.note.Cluster == "" {
+	if m.note.Cluster == "" { // not loaded yet
 		if text, err := os.ReadFile(filepath.Join(s.Data, noteFile)); err == nil && json.Unmarshal(text, &m.note) == nil {
 			m.stored = string(text)
 		}

@@ -25,17 +25,17 @@ func (s *Schedule) write(ctx context.Context) (fsm.BackupInfo, string, error) {
 	if err := s.checkRoom(); err != nil {
 		return fsm.BackupInfo{}, "", err
 	}
-	about, spool, err := s.Make(ctx)
+	info, spool, err := s.Make(ctx)
 	if err != nil {
-		return about, "", err
+		return info, "", err
 	}
 	defer spool.Close()
 	if err := s.checkRoom(); err != nil { // two file systems may share their room, as subvolumes do
-		return about, "", err
+		return info, "", err
 	}
 	return s.save(ctx, func(to io.Writer) (fsm.BackupInfo, error) {
 		_, err := io.Copy(CancelableWriter{ctx, to}, spool)
-		return about, unwritten(err)
+		return info, writeError(err)
 	})
 }
 
@@ -51,7 +51,7 @@ func (s *Schedule) checkRoom() error {
 	}
 	var st syscall.Statfs_t
 	if err := syscall.Statfs(s.Dir, &st); err != nil {
-		return unwritten(err)
+		return writeError(err)
 	}
 	if st.Blocks == 0 { // some network file systems report no size
 		return nil
@@ -77,7 +77,7 @@ func CheckRoom(disk string, size, free, reserve int64) error {
 		disk, (size+mib-1)/mib, (missing+mib-1)/mib)
 }
 
-func unwritten(err error) error {
+func writeError(err error) error {
 	if err == nil {
 		return nil
 	}
@@ -89,22 +89,22 @@ func unwritten(err error) error {
 }
 
 // save has fill write a backup to a temporary file, verifies it and renames it.
-func (s *Schedule) save(ctx context.Context, fill func(io.Writer) (fsm.BackupInfo, error)) (about fsm.BackupInfo, path string, err error) {
+func (s *Schedule) save(ctx context.Context, fill func(io.Writer) (fsm.BackupInfo, error)) (info fsm.BackupInfo, path string, err error) {
 	name := "." + fileName(&fsm.BackupInfo{Node: s.Node, Made: s.Now().UnixMilli()}) + ".tmp"
 	tmp, err := os.OpenFile(filepath.Join(s.Dir, name), os.O_CREATE|os.O_TRUNC|os.O_RDWR, 0o600)
 	if err != nil {
-		return about, "", unwritten(err)
+		return info, "", writeError(err)
 	}
 	defer func() {
-		if err = errors.Join(err, unwritten(tmp.Close())); err != nil {
+		if err = errors.Join(err, writeError(tmp.Close())); err != nil {
 			_ = os.Remove(tmp.Name())
 		}
 	}()
-	if about, err = fill(tmp); err != nil {
-		return about, "", err
+	if info, err = fill(tmp); err != nil {
+		return info, "", err
 	}
-	path = filepath.Join(s.Dir, fileName(&about))
-	return about, path, unwritten(finish(ctx, tmp, about.Hash, path))
+	path = filepath.Join(s.Dir, fileName(&info))
+	return info, path, writeError(finish(ctx, tmp, info.Hash, path))
 }
 
 // finish gives a file its final name, if it is durable and reads back as the backup with this hash.

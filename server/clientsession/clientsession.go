@@ -19,7 +19,7 @@ type Numbers struct {
 	mu         sync.Mutex
 	session    uint64 // 0: not open
 	nextNumber uint64
-	low        uint64
+	lowestOpen uint64
 	open       map[uint64]struct{}
 }
 
@@ -28,7 +28,7 @@ func (n *Numbers) Start(session uint64) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	if n.session != session {
-		n.session, n.nextNumber, n.low, n.open = session, 1, 1, map[uint64]struct{}{}
+		n.session, n.nextNumber, n.lowestOpen, n.open = session, 1, 1, map[uint64]struct{}{}
 	}
 }
 
@@ -54,7 +54,8 @@ func (n *Numbers) Next() (session, number uint64, ok bool) {
 	return n.session, number, true
 }
 
-// Done closes a number whose caller has an answer, even if that is an unknown outcome.
+// Done marks a sequence number as answered, even if the outcome is unknown, and advances the lowest open number.
+// Numbers of an earlier session are ignored.
 func (n *Numbers) Done(session, number uint64) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -62,11 +63,11 @@ func (n *Numbers) Done(session, number uint64) {
 		return
 	}
 	delete(n.open, number)
-	for n.low < n.nextNumber {
-		if _, open := n.open[n.low]; open {
+	for n.lowestOpen < n.nextNumber {
+		if _, open := n.open[n.lowestOpen]; open {
 			return
 		}
-		n.low++
+		n.lowestOpen++
 	}
 }
 
@@ -74,7 +75,7 @@ func (n *Numbers) Done(session, number uint64) {
 func (n *Numbers) Lowest() uint64 {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	return n.low
+	return n.lowestOpen
 }
 
 // Await returns the next number, and opens a session with open if there is none. It pauses between attempts, since a

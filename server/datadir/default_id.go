@@ -72,14 +72,14 @@ func nodesIn(data string) ([]string, error) {
 			continue
 		}
 
-		err := holdsNode(filepath.Join(data, dir.Name()))
+		err := checkNodeFolder(filepath.Join(data, dir.Name()))
 		switch {
 		case err == nil:
 			found = append(found, dir.Name())
 		case errors.Is(err, os.ErrPermission):
 			return nil, fmt.Errorf("the folder %s in the data folder%s cannot be read: start the node as that user, or choose a node with --id",
 				dir.Name(), ownedBy(dir))
-		case !errors.Is(err, os.ErrNotExist) && !errors.Is(err, syscall.ENOTDIR):
+		case !errors.Is(err, os.ErrNotExist) && !errors.Is(err, syscall.ENOTDIR): // those two only mean "no node"
 			return nil, fmt.Errorf("the folder %s in the data folder cannot be read: %w", dir.Name(), nodeerr.Cause(err))
 		}
 	}

@@ -35,6 +35,7 @@ func OpenDisk(dir string, noSync bool) (Disk, error) {
 	return &probeDisk{file, noSync}, nil
 }
 
+// Room returns the bytes that this process may still write, and the size of the disk.
 func (d *probeDisk) Room() (free, size int64, err error) {
 	conn, err := d.file.SyscallConn()
 	if err != nil {

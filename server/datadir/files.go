@@ -68,6 +68,7 @@ const (
 // WriteFile atomically writes a file in a node's folder.
 func WriteFile(dir, name string, b []byte) error { return (&Folder{Dir: dir}).writeFile(name, b) }
 
+// writeFile replaces a file of the folder by writing, syncing and renaming a temporary file.
 func (f *Folder) writeFile(name string, b []byte) error {
 	tmp, err := os.OpenFile(filepath.Join(f.Dir, name+".tmp"), os.O_CREATE|os.O_TRUNC|os.O_WRONLY, 0o600)
 	if err != nil {

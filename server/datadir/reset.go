@@ -18,7 +18,7 @@ const resetMark = "+before-reset-"
 // OpenToReset locks the folder of a stopped node. Its state may be damaged or missing, and then has only the ID.
 // The error is an *nodeerr.Exit.
 func OpenToReset(data, id string) (_ *Folder, err error) {
-	given := id
+	givenID := id
 	if id == "" {
 		id, err = defaultID(data)
 	}
@@ -31,7 +31,7 @@ func OpenToReset(data, id string) (_ *Folder, err error) {
 
 	f := &Folder{Dir: filepath.Join(data, id), State: State{ID: id}}
 	if !slices.ContainsFunc([]string{StateFile, KeyFile, HardStateFile, ReplicaFile}, f.Has) {
-		if aside := findAside(data, given); aside != "" {
+		if aside := findResetFolder(data, givenID); aside != "" {
 			return nil, nodeerr.Exitf(nodeerr.ExitFailed,
 				"the node was reset already, and has not run since: start it; old files are in %s", aside)
 		}
@@ -39,7 +39,7 @@ func OpenToReset(data, id string) (_ *Folder, err error) {
 			"node %s has no folder in %s: give the --data and --id that the node is started with", id, data)
 	}
 
-	if err := f.acquire(); err == errInUse {
+	if err := f.lockExclusive(); err == errInUse {
 		return nil, nodeerr.Exitf(nodeerr.ExitFailed, "node %s is running: stop it first, for example with 'systemctl stop todod'", id)
 	} else if err != nil {
 		return nil, err
@@ -51,8 +51,8 @@ func OpenToReset(data, id string) (_ *Folder, err error) {
 	return f, nil
 }
 
-// findAside returns a folder that a reset of the node has left, or "". An empty id stands for any node.
-func findAside(data, id string) (aside string) {
+// findResetFolder returns a folder that a reset of the node has left, or "". An empty id stands for any node.
+func findResetFolder(data, id string) (aside string) {
 	entries, _ := os.ReadDir(data) // the caller reports a missing folder
 	for _, e := range entries {
 		node, _, found := strings.Cut(e.Name(), resetMark)

@@ -125,29 +125,29 @@ func (f *Folder) readState(id string) error {
 		return nodeerr.StorageExit(err, "the data folder cannot be read")
 	}
 
-	s := &f.State
-	err = json.Unmarshal(b, s)
-	old := s.Format == 0 && s.Version > 0
-	if wrong, ok := errors.AsType[*json.UnmarshalTypeError](err); ok && old && strings.HasPrefix(wrong.Field, "peers") {
-		s.Peers = nil // format 0 stored plain addresses
+	state := &f.State
+	err = json.Unmarshal(b, state)
+	isFormat0 := state.Format == 0 && state.Version > 0
+	if typeErr, ok := errors.AsType[*json.UnmarshalTypeError](err); ok && isFormat0 && strings.HasPrefix(typeErr.Field, "peers") {
+		state.Peers = nil // format 0 stored plain addresses
 		err = nil
 	}
-	lacksFormat := s.Format == 0 && !old
-	if err != nil || s.Folder == "" || lacksFormat {
+	lacksFormat := state.Format == 0 && !isFormat0
+	if err != nil || state.Folder == "" || lacksFormat {
 		return errStateDamaged
 	}
 
 	switch {
-	case s.Format != format && !old:
+	case state.Format != format && !isFormat0:
 		return nodeerr.Exitf(nodeerr.ExitFolderRefused,
 			"the data folder has format %d, but this todod reads format %d: run the todod that wrote it, or 'todod reset'",
-			s.Format, format)
-	case !s.valid():
+			state.Format, format)
+	case !state.valid():
 		return errStateDamaged
-	case s.ID != id:
+	case state.ID != id:
 		return nodeerr.Exitf(nodeerr.ExitFolderRefused,
 			"the data folder belongs to node %s, not to %s: if it was renamed, rename it back and give --id %s; otherwise run 'todod reset' and join again",
-			s.ID, id, s.ID)
+			state.ID, id, state.ID)
 	}
 	return nil
 }

@@ -62,7 +62,7 @@ func First[C io.Closer](ctx context.Context, addrs []string, try func(context.Co
 				}
 				err = r.err
 				next.Reset(0)
-			case found:
+			case found: // another attempt was faster
 				_ = r.conn.Close()
 			default:
 				first, found = r.conn, true

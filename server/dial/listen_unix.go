@@ -24,7 +24,7 @@ func ListenSocket(path string) (net.Listener, error) {
 		return nil, err
 	case info.Mode().Type() != fs.ModeSocket:
 		return nil, errors.New("the file exists and is not a socket")
-	case Answers(path):
+	case Answers(path): // a live process listens there
 		return nil, syscall.EADDRINUSE
 	default:
 		if err := os.Remove(path); err != nil {
@@ -45,7 +45,8 @@ func ListenSocket(path string) (net.Listener, error) {
 	return &socketListener{Listener: l, path: path}, nil
 }
 
-// listenPrivately sets the mode of the file between bind and listen, when nobody can connect yet.
+// listenPrivately listens on a Unix socket of mode 0600. It sets the mode between bind and listen, when nobody can
+// connect yet.
 func listenPrivately(path string) (net.Listener, error) {
 	syscall.ForkLock.RLock() // macOS has no SOCK_CLOEXEC
 	fd, err := syscall.Socket(syscall.AF_UNIX, syscall.SOCK_STREAM, 0)

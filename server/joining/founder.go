@@ -19,7 +19,7 @@ type Founder struct {
 // Obstacle returns why the caller cannot create a cluster with f, or "" if it can. id, expect and ids are the caller's ID, its
 // --bootstrap-expect and the IDs that it sees. before holds the nodes at earlier addresses.
 func (f Founder) Obstacle(id string, expect int, ids []string, before []Founder) string {
-	twin := slices.IndexFunc(before, func(b Founder) bool { return b.Node == f.Node && b.Folder != f.Folder && b.Err == nil })
+	sameIDIndex := slices.IndexFunc(before, func(b Founder) bool { return b.Node == f.Node && b.Folder != f.Folder && b.Err == nil })
 	switch {
 	case errors.Is(f.Err, ErrOtherSecret):
 		return "it has another --secret-file"
@@ -27,8 +27,8 @@ func (f Founder) Obstacle(id string, expect int, ids []string, before []Founder)
 		return "it does not answer"
 	case f.Node == id:
 		return fmt.Sprintf("it has the same --id as this node, %s", f.Node)
-	case twin >= 0:
-		return fmt.Sprintf("it has the same --id as the node at %s, %s", before[twin].Addr, f.Node)
+	case sameIDIndex >= 0:
+		return fmt.Sprintf("it has the same --id as the node at %s, %s", before[sameIDIndex].Addr, f.Node)
 	case f.Expect != expect:
 		return fmt.Sprintf("it has --bootstrap-expect %d, and this node %d", f.Expect, expect)
 	case len(ids) > expect:

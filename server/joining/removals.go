@@ -13,16 +13,16 @@ import (
 // a removed node until it has caught up. It asks all members at startup, and each member that becomes reachable again. These
 // requests need no admission. Otherwise nodes that start together would wait for each other.
 type Removals struct {
-	mu      sync.Mutex
-	by      map[string][]string // data folder of a removed node -> data folders of the members that report it
-	unasked map[string]bool     // the members, by ID, that have not answered since this node started
-	asked   chan struct{}       // closed once all were asked
-	own     map[string]bool     // the members, by ID, that report the removal of this node
+	mu        sync.Mutex
+	reporters map[string][]string // data folder of a removed node -> data folders of the members that report it
+	unasked   map[string]bool     // the members, by ID, that have not answered since this node started
+	asked     chan struct{}       // closed once all were asked
+	own       map[string]bool     // the members, by ID, that report the removal of this node
 }
 
 // NewRemovals returns a Removals for the members known at startup. If there are any, Removed waits for the first Ask.
 func NewRemovals(members map[string]datadir.Peer) *Removals {
-	r := &Removals{by: map[string][]string{}, unasked: map[string]bool{}, asked: make(chan struct{}), own: map[string]bool{}}
+	r := &Removals{reporters: map[string][]string{}, unasked: map[string]bool{}, asked: make(chan struct{}), own: map[string]bool{}}
 	for id := range members {
 		r.unasked[id] = true
 	}
@@ -42,24 +42,25 @@ func (r *Removals) Unasked(id string) bool {
 // Ask asks the members at addrs, or all members, which nodes were removed. It returns when all have answered or ctx ends.
 func (r *Removals) Ask(ctx context.Context, ask Asker, cluster string, members map[string]datadir.Peer, addrs []string) {
 	var folders []string
-	one := len(addrs) > 0
+	addrsGiven := len(addrs) > 0
 	for _, m := range members {
 		folders = append(folders, m.Folder)
-		if !one && m.Raft != "" {
+		if !addrsGiven && m.Raft != "" {
 			addrs = append(addrs, m.Raft)
 		}
 	}
 
-	var all sync.WaitGroup
+	var requests sync.WaitGroup
 	for _, addr := range addrs {
-		all.Go(func() {
-			who, a, err := ask.ask(ctx, addr, Secret{}, Question{Members: folders})
-			if err == nil && a.Removed != nil && who.Group == cluster && members[who.Node].Folder == who.Folder {
-				r.note(who, a.Removed)
+		requests.Go(func() {
+			responder, answer, err := ask.ask(ctx, addr, Secret{}, Question{Members: folders})
+			// Count only a member of this cluster that has the expected key, and that knows the removals already.
+			if err == nil && answer.Removed != nil && responder.Group == cluster && members[responder.Node].Folder == responder.Folder {
+				r.recordReport(responder, answer.Removed)
 			}
 		})
 	}
-	all.Wait()
+	requests.Wait()
 	r.EndWait()
 }
 
@@ -74,13 +75,13 @@ func (r *Removals) EndWait() {
 	}
 }
 
-func (r *Removals) note(who peer.Identity, removed []string) {
+func (r *Removals) recordReport(who peer.Identity, removed []string) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	delete(r.unasked, who.Node)
 	for _, folder := range removed {
-		if !slices.Contains(r.by[folder], who.Folder) {
-			r.by[folder] = append(r.by[folder], who.Folder)
+		if !slices.Contains(r.reporters[folder], who.Folder) {
+			r.reporters[folder] = append(r.reporters[folder], who.Folder)
 		}
 	}
 }
@@ -95,7 +96,7 @@ func (r *Removals) Removed(ctx context.Context, folder string, known func(folder
 	}
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	return slices.ContainsFunc(r.by[folder], func(by string) bool { return len(r.by[by]) <= len(r.by[folder]) && !known(by) })
+	return slices.ContainsFunc(r.reporters[folder], func(by string) bool { return len(r.reporters[by]) <= len(r.reporters[folder]) && !known(by) })
 }
 
 // OfThisNode records a member's report that this node was removed. It reports whether a majority of the other voters agree.

@@ -12,7 +12,7 @@ import (
 func TestReportsFromRemovedNodesAreIgnored(t *testing.T) {
 	r := NewRemovals(map[string]datadir.Peer{"n1": {}, "n2": {}, "n4": {}})
 	for id, removed := range map[string][]string{"n1": {"n4"}, "n2": {"n4"}, "n4": {"n1", "n2"}} {
-		r.note(peer.Identity{Node: id, Folder: id}, removed)
+		r.recordReport(peer.Identity{Node: id, Folder: id}, removed)
 	}
 	close(r.asked)
 	nothing := func(string) bool { return false }
@@ -21,7 +21,7 @@ func TestReportsFromRemovedNodesAreIgnored(t *testing.T) {
 			t.Errorf("%s: removed %v", id, got)
 		}
 	}
-	r.note(peer.Identity{Node: "n5", Folder: "n5"}, []string{"n3"})
+	r.recordReport(peer.Identity{Node: "n5", Folder: "n5"}, []string{"n3"})
 	if !r.Removed(context.Background(), "n3", nothing) || r.Removed(context.Background(), "n3", func(by string) bool { return by == "n5" }) {
 		t.Error("want a member's report to count and a removed node's report to be ignored")
 	}

@@ -25,18 +25,19 @@ type Reader struct {
 	Bad  bool // a bad block was replaced
 }
 
-// ReadAt implements io.ReaderAt.
+// ReadAt implements io.ReaderAt. If the read meets a bad block, it reads the range again block by block, with filler in
+// place of each bad block.
 func (r *Reader) ReadAt(b []byte, offset int64) (int, error) {
 	if n, err := r.File.ReadAt(b, offset); !Is(err) {
 		return n, err
 	}
 	for done := 0; done < len(b); {
-		at := offset + int64(done)
-		if at >= r.Size {
+		position := offset + int64(done)
+		if position >= r.Size {
 			return done, io.EOF
 		}
-		size := min(int64(len(b)-done), blockSize-at%blockSize, r.Size-at)
-		n, err := r.readBlock(b[done:][:size], at)
+		size := min(int64(len(b)-done), blockSize-position%blockSize, r.Size-position)
+		n, err := r.readBlock(b[done:][:size], position)
 		done += n
 		if err != nil {
 			return done, err

@@ -72,15 +72,15 @@ func Do(ctx context.Context, to *peer.Client, kind uint8, req, into any) error {
 	if len(body) == 0 {
 		return nodeerr.New(nodeerr.NoLeader, nodeerr.Unknown, "the leader is stopping: try again")
 	}
-	var s reply
-	if err := json.Unmarshal(body, &s); err != nil {
+	var decoded reply
+	if err := json.Unmarshal(body, &decoded); err != nil {
 		return nodeerr.New(nodeerr.Internal, nodeerr.Unknown, "the leader's answer could not be read")
 	}
 	switch {
-	case s.Failure != nil:
-		return s.Failure
+	case decoded.Failure != nil:
+		return decoded.Failure
 	case into != nil:
-		return json.Unmarshal(s.Value, into)
+		return json.Unmarshal(decoded.Value, into)
 	}
 	return nil
 }
