@@ -72,12 +72,14 @@ func translate(english, translation *Text, code string) *Text {
 		translation, code = english, English
 	}
 	out := *translation
-	out.Key, out.Language = english.Key, code
+	out.Key = english.Key
+	out.Language = code
 	if english.isMessage() {
 		out.Parameters = english.placeholders()
 		return &out
 	}
-	out.Kind, out.Items = english.Kind, nil
+	out.Kind = english.Kind
+	out.Items = nil
 	for _, item := range english.Items {
 		out.Items = append(out.Items, translate(item, translation.Get(item.Key), code))
 	}

@@ -29,8 +29,9 @@ func (t *Text) Say(path string, values ...any) string {
 	}
 	return Placeholder.ReplaceAllStringFunc(t.Value, func(placeholder string) string {
 		found := Placeholder.FindStringSubmatch(placeholder)
-		text := fmt.Sprint(named[found[1]])
-		if found[2] == "lower" {
+		name, style := found[1], found[2] // of "{name,style}"
+		text := fmt.Sprint(named[name])
+		if style == "lower" {
 			return strings.ToLower(text)
 		}
 		return text

@@ -95,7 +95,8 @@ func inspect(f stoppedNode) (s *Info, err error) {
 	if err := s.readReplica(f); err != nil {
 		return nil, datadir.ReplicaExit(err)
 	}
-	s.LastIndex, s.LastTerm, s.Servers = s.Replica.Index, s.Replica.Term, s.Replica.Servers
+	s.LastIndex, s.LastTerm = s.Replica.Index, s.Replica.Term
+	s.Servers = s.Replica.Servers
 	s.learn(s.Replica.Members)
 
 	if f.Phase != datadir.Member && !f.Has(datadir.HardStateFile) {
@@ -106,7 +107,9 @@ func inspect(f stoppedNode) (s *Info, err error) {
 		return nil, logExit(err)
 	}
 
-	s.Term, s.entries, s.Lost = log.Term, log.Entries, Loss{log.Lost, log.LostTo}
+	s.Term = log.Term
+	s.entries = log.Entries
+	s.Lost = Loss{log.Lost, log.LostTo}
 	s.logError = log.Damage
 	if s.Lost.From != 0 && s.damage != errForeignReplica { // the log explains the loss
 		s.damage = cmp.Or(logDamage(log.Damage), s.damage)
@@ -140,15 +143,19 @@ func inspect(f stoppedNode) (s *Info, err error) {
 // readReplica reads what a recovery can use of the replica, and notes any damage.
 func (s *Info) readReplica(f stoppedNode) (err error) {
 	var damage error
-	switch s.Replica, err = fsm.Inspect(f.Dir); {
+	s.Replica, err = fsm.Inspect(f.Dir)
+	switch {
 	case err != nil && !f.Has(datadir.ReplicaFile):
-		damage, err = errDamagedReplica, nil
+		damage = errDamagedReplica
+		err = nil // a missing replica counts as damage
 		s.loseReplica()
 	case errors.Is(err, fsm.ErrCorrupt) && badblock.Is(err):
 		s.unreadable = cmp.Or(s.unreadable, errUnreadableReplica)
-		damage, err = errUnreadableReplica, s.readDamagedReplica(f.Dir)
+		damage = errUnreadableReplica
+		err = s.readDamagedReplica(f.Dir)
 	case errors.Is(err, fsm.ErrCorrupt):
-		damage, err = errDamagedReplica, s.readDamagedReplica(f.Dir)
+		damage = errDamagedReplica
+		err = s.readDamagedReplica(f.Dir)
 	}
 	if c := s.Replica.Cluster; c != "" && c != s.Group && f.Phase == datadir.Member {
 		damage = errForeignReplica

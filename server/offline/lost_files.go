@@ -39,14 +39,19 @@ func (s *Info) readDamagedReplica(dir string) error {
 	case err != nil:
 		return err
 	default:
-		s.Replica, s.LostFiles, s.replicaSalvaged = replica, lost, true
+		s.Replica = replica
+		s.LostFiles = lost
+		s.replicaSalvaged = true
 	}
 	return nil
 }
 
 // loseReplica makes a recovery begin with an empty replica.
 func (s *Info) loseReplica() {
-	s.Replica, s.LostFiles, s.replicaLost, s.replicaSalvaged = fsm.State{}, nil, true, false
+	s.Replica = fsm.State{}
+	s.LostFiles = nil
+	s.replicaLost = true
+	s.replicaSalvaged = false
 }
 
 // logReaches reports whether the log has lost nothing, and holds all entries up to index.

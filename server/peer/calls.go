@@ -14,7 +14,9 @@ import (
 
 // A frame is: length of the rest (4 bytes), call number (8 bytes), kind (1 byte; 0 for a reply), body.
 const (
-	frameHead = 4 + 8 + 1
+	lengthSize = 4
+	frameHead  = lengthSize + 8 + 1
+	kindReply  = 0
 	// maxFrame bounds a message. A batch of 1,000 results with long titles takes 5 MB.
 	maxFrame = 16 << 20
 	// writeTimeout is how long a write may block before the connection is closed.
@@ -38,9 +40,13 @@ func (w *wire) send(ctx context.Context, paced *Client, call uint64, kind uint8,
 	if len(body) > maxFrame-frameHead {
 		return fmt.Errorf("message of %d bytes: more than %d", len(body), maxFrame)
 	}
-	b := binary.BigEndian.AppendUint32(make([]byte, 0, frameHead+len(body)), uint32(frameHead-4+len(body)))
+
+	b := make([]byte, 0, frameHead+len(body))
+	b = binary.BigEndian.AppendUint32(b, uint32(frameHead-lengthSize+len(body)))
 	b = binary.BigEndian.AppendUint64(b, call)
-	b = append(append(b, kind), body...)
+	b = append(b, kind)
+	b = append(b, body...)
+
 	w.writing <- struct{}{}
 	defer func() { <-w.writing }()
 	if paced == nil {
@@ -64,10 +70,10 @@ func (w *wire) receive() (call uint64, kind uint8, body []byte, err error) {
 		return 0, 0, nil, err
 	}
 	size := binary.BigEndian.Uint32(head[:])
-	if size < frameHead-4 || size > maxFrame {
+	if size < frameHead-lengthSize || size > maxFrame {
 		return 0, 0, nil, fmt.Errorf("frame of %d bytes", size)
 	}
-	body = make([]byte, size-(frameHead-4))
+	body = make([]byte, size-(frameHead-lengthSize))
 	_, err = io.ReadFull(w.in, body)
 	return binary.BigEndian.Uint64(head[4:]), head[12], body, err
 }
@@ -120,7 +126,7 @@ func (c *callConn) read() {
 	defer c.Close()
 	for {
 		call, kind, body, err := c.receive()
-		if err != nil || kind != 0 {
+		if err != nil || kind != kindReply {
 			return
 		}
 		c.mu.Lock()

@@ -46,9 +46,11 @@ var ErrBroken = errors.New("the connection to the peer broke")
 // Call sends a request and returns the reply. After an error, Sent tells whether the request may have arrived. The
 // error wraps a *Refused if the peer refused this node.
 func (c *Client) Call(ctx context.Context, kind uint8, body []byte) ([]byte, error) {
-	via, paced := c, (*Client)(nil)
-	if len(body) > largeWrite {
-		via, paced = c.bulk, c
+	via := c
+	var paced *Client
+	if len(body) > largeWrite { // a long request is paced on a second connection, so that short calls do not wait
+		via = c.bulk
+		paced = c
 	}
 	sent, err := via.start(ctx, paced, kind, body)
 	if err != nil {

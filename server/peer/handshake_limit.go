@@ -20,7 +20,8 @@ type pendingConn struct {
 // makeRoom closes an older handshake if there are too many, so that idle strangers cannot lock members out. It returns false if
 // there is no room for host. A stranger never evicts a caller from a member's host.
 func (p *Port) makeRoom(host string) bool {
-	same, stranger, from := -1, -1, 0
+	same, stranger := -1, -1 // indexes in p.pending, which has the oldest first
+	from := 0
 	for i, g := range p.pending {
 		if g.host == host {
 			from++

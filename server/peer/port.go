@@ -364,7 +364,7 @@ func (p *Port) answer(conn net.Conn, from Identity) {
 			if len(b) > largeWrite {
 				paced = p.Client(from.Node)
 			}
-			_ = w.send(p.ctx, paced, call, 0, b) // a disconnected caller retries
+			_ = w.send(p.ctx, paced, call, kindReply, b) // a disconnected caller retries
 		}
 		if kind == callProbe {
 			reply(nil)

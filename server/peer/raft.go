@@ -114,7 +114,7 @@ func (l *raftLayer) Dial(id raft.ServerAddress, timeout time.Duration) (net.Conn
 	if !l.p.enter(s.Conn, s.peer) {
 		return nil, net.ErrClosed
 	}
-	if refused := l.p.cfg.Admit(ctx, s.peer, false); refused != nil { // the peer may have been removed since the handshake
+	if refused := l.p.cfg.Admit(ctx, s.peer, outboundConn); refused != nil { // the peer may have been removed since the handshake
 		l.p.drop(s.Conn)
 		return nil, refused
 	}

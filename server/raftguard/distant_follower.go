@@ -42,7 +42,9 @@ func (t *Transport) sendHeartbeat(
 		err = t.NetworkTransport.AppendEntries(id, to, req, resp)
 		trip = time.Since(began)
 	}
-	if r := t.raft.Load(); err == nil && resp.Success && trip > distantTrip && r != nil && r.State() == raft.Leader {
+
+	isDistant := err == nil && resp.Success && trip > distantTrip
+	if r := t.raft.Load(); isDistant && r != nil && r.State() == raft.Leader {
 		h := &earlyHeartbeat{req: *req, sent: time.Now(), done: make(chan struct{})}
 		p.early.Store(h)
 		t.done.Go(func() {

@@ -45,8 +45,12 @@ func (t *Transport) answerOld(req *raft.InstallSnapshotRequest) *raft.InstallSna
 	if err1 != nil || err2 != nil || applied < req.LastLogIndex {
 		return nil
 	}
-	holds := first <= req.LastLogIndex && req.LastLogIndex <= last || last == 0 && applied == req.LastLogIndex
-	if holds || last == 0 || applied >= first {
+
+	logEmpty := last == 0
+	inLog := first <= req.LastLogIndex && req.LastLogIndex <= last
+	endsAtSnapshot := logEmpty && applied == req.LastLogIndex
+	holds := inLog || endsAtSnapshot
+	if holds || logEmpty || applied >= first {
 		t.cfg.Logger.Info("ignored a snapshot that is older than the replica", "index", req.LastLogIndex, "applied", applied)
 		return &raft.InstallSnapshotResponse{Term: req.Term, Success: holds}
 	}

@@ -46,10 +46,13 @@ func (t *Transport) fitEntries(req *raft.AppendEntriesRequest) *raft.AppendEntri
 	if len(req.Entries) == 0 || req.PrevLogEntry >= at {
 		return &fitted
 	}
-	if first, err := t.cfg.Log.FirstIndex(); err != nil || first != 0 && first <= req.PrevLogEntry+1 {
+	first, err := t.cfg.Log.FirstIndex()
+	logReachesBack := first != 0 && first <= req.PrevLogEntry+1
+	if err != nil || logReachesBack {
 		return &fitted
 	}
 	known := min(at-req.PrevLogEntry, uint64(len(req.Entries)))
-	fitted.PrevLogEntry, fitted.PrevLogTerm, fitted.Entries = at, term, req.Entries[known:]
+	fitted.PrevLogEntry, fitted.PrevLogTerm = at, term
+	fitted.Entries = req.Entries[known:]
 	return &fitted
 }
