@@ -51,14 +51,15 @@ func (t Token) String() string {
 	return Prefix + strings.ToLower(encoding.EncodeToString(append(b, sum[:sumBytes]...)))
 }
 
-// Parse reads a token. The error does not contain the text.
+// Parse reads a token. After Prefix comes the base32 form of: ID | secret | addresses with commas | checksum. The error
+// does not contain the text.
 func Parse(text string) (t Token, err error) {
 	b, err := encoding.DecodeString(strings.ToUpper(strings.TrimPrefix(text, Prefix)))
 	if !Is(text) || err != nil || len(b) <= idBytes+secretBytes+sumBytes {
 		return t, errBad
 	}
-	b, check := b[:len(b)-sumBytes], b[len(b)-sumBytes:]
-	if sum := sha256.Sum256(b); string(sum[:sumBytes]) != string(check) {
+	b, checksum := b[:len(b)-sumBytes], b[len(b)-sumBytes:]
+	if sum := sha256.Sum256(b); string(sum[:sumBytes]) != string(checksum) {
 		return t, errBad
 	}
 	addrs := strings.Split(string(b[idBytes+secretBytes:]), ",")

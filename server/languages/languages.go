@@ -66,7 +66,8 @@ func read(code string) *Text {
 	return sections
 }
 
-// translate returns a text with the keys of the English one, in their order. translation may be nil.
+// translate returns a copy of translation, whose language is code, with the keys of english in their order. English
+// replaces each part that is nil or has the wrong shape.
 func translate(english, translation *Text, code string) *Text {
 	if translation == nil || translation.isMessage() != english.isMessage() {
 		translation, code = english, English

@@ -82,8 +82,10 @@ func parse(data []byte) (*Text, error) {
 	return t, nil
 }
 
-func parseValue(d *json.Decoder, key string) (*Text, error) {
-	token, err := d.Token()
+// parseValue reads the next JSON value as a Text with the given key. A string is Plain, an array is a List, and an
+// object is a Group. An object of plural forms, such as {"one": "a day", "other": "{n} days"}, is a Plural.
+func parseValue(decoder *json.Decoder, key string) (*Text, error) {
+	token, err := decoder.Token()
 	if err != nil {
 		return nil, err
 	}
@@ -98,10 +100,10 @@ func parseValue(d *json.Decoder, key string) (*Text, error) {
 		return nil, fmt.Errorf("%v is not a text", token)
 	}
 
-	for d.More() {
-		name := strconv.Itoa(len(t.Items))
+	for decoder.More() {
+		name := strconv.Itoa(len(t.Items)) // the key of a list's item is its index
 		if t.Kind == Group {
-			if token, err = d.Token(); err != nil {
+			if token, err = decoder.Token(); err != nil {
 				return nil, err
 			}
 			name, _ = token.(string)
@@ -109,17 +111,17 @@ func parseValue(d *json.Decoder, key string) (*Text, error) {
 		if t.Get(name) != nil {
 			return nil, fmt.Errorf("the key %q occurs twice", name)
 		}
-		item, err := parseValue(d, name)
+		item, err := parseValue(decoder, name)
 		if err != nil {
 			return nil, err
 		}
 		t.Items = append(t.Items, item)
 	}
 
-	notAForm := func(item *Text) bool { return item.Kind != Plain || !pluralForm.MatchString(item.Key) }
-	if t.Get("other") != nil && !slices.ContainsFunc(t.Items, notAForm) {
+	isNotPluralForm := func(item *Text) bool { return item.Kind != Plain || !pluralForm.MatchString(item.Key) }
+	if t.Get("other") != nil && !slices.ContainsFunc(t.Items, isNotPluralForm) {
 		t.Kind = Plural
 	}
-	_, err = d.Token()
+	_, err = decoder.Token() // the closing bracket
 	return t, err
 }

@@ -25,7 +25,8 @@ func copyAroundBadBlocks(from, to string) error {
 	return badblock.Read(from, func(r *badblock.Reader) error { return writeFile(to, io.NewSectionReader(r, 0, r.Size)) })
 }
 
-// keepFile is copyFile for a file that will be replaced. An unreadable one gets a second name, in case the disk can read it later.
+// keepFile copies a file that is about to be replaced. A file with a bad block gets a hard link instead, in case the
+// disk can read it later.
 func keepFile(from, to string) error {
 	if err := os.RemoveAll(to); err != nil { // after a crash, it may be a second name of the original
 		return err

@@ -31,7 +31,7 @@ type Info struct {
 	HoldsLostWrites   bool     // the folder is fenced, because it has writes that its cluster has lost
 	OlderThan         string   // see datadir.State
 
-	old             *fsm.Format0 // nil for later formats
+	format0         *fsm.Format0 // nil for later formats
 	entries         []*raft.Log  // those after the replica's last one
 	damage          error        // an *nodeerr.Exit without advice, or nil
 	logError        error        // why the log does not allow a start, as package raftlog says it
@@ -80,64 +80,68 @@ func Inspect(data, id string) (*Info, error) {
 	return inspect(f)
 }
 
-func inspect(f stoppedNode) (s *Info, err error) {
-	s = &Info{ID: f.ID, Group: f.Group, Folder: f.State.Folder, Phase: f.Phase, NonVoter: f.NonVoter,
-		damage: f.identityDamage(), unreadable: f.unreadable, knowsPeers: len(f.Peers)+len(f.Targets) > 0}
-	s.HoldsLostWrites = f.HoldsLostWrites()
-	s.OlderThan = f.OlderThan
-	if s.Interrupted() {
-		return s, nil
+// inspect describes what a recovery can use of a stopped node: the replica, and the log entries that follow it. Damaged
+// files are recorded in the result, and are no error.
+func inspect(node stoppedNode) (info *Info, err error) {
+	info = &Info{ID: node.ID, Group: node.Group, Folder: node.State.Folder, Phase: node.Phase, NonVoter: node.NonVoter,
+		damage: node.identityDamage(), unreadable: node.unreadable, knowsPeers: len(node.Peers)+len(node.Targets) > 0}
+	info.HoldsLostWrites = node.HoldsLostWrites()
+	info.OlderThan = node.OlderThan
+	if info.Interrupted() { // a recovery has left a mix of old and new files
+		return info, nil
 	}
-	if f.Format == 0 {
-		return inspectFormat0(f.Folder, s)
+	if node.Format == 0 {
+		return inspectFormat0(node.Folder, info)
 	}
 
-	if err := s.readReplica(f); err != nil {
+	if err := info.readReplica(node); err != nil {
 		return nil, datadir.ReplicaExit(err)
 	}
-	s.LastIndex, s.LastTerm = s.Replica.Index, s.Replica.Term
-	s.Servers = s.Replica.Servers
-	s.learn(s.Replica.Members)
+	info.LastIndex, info.LastTerm = info.Replica.Index, info.Replica.Term
+	info.Servers = info.Replica.Servers
+	info.addMembers(info.Replica.Members)
 
-	if f.Phase != datadir.Member && !f.Has(datadir.HardStateFile) {
-		return s, nil
+	if node.Phase != datadir.Member && !node.Has(datadir.HardStateFile) { // the node has no log
+		return info, nil
 	}
-	log, err := raftlog.Salvage(f.Dir, s.Folder, s.Group, s.Replica.Index, s.Replica.Term)
+	log, err := raftlog.Salvage(node.Dir, info.Folder, info.Group, info.Replica.Index, info.Replica.Term)
 	if err != nil {
 		return nil, logExit(err)
 	}
 
-	s.Term = log.Term
-	s.entries = log.Entries
-	s.Lost = Loss{log.Lost, log.LostTo}
-	s.logError = log.Damage
-	if s.Lost.From != 0 && s.damage != errForeignReplica { // the log explains the loss
-		s.damage = cmp.Or(logDamage(log.Damage), s.damage)
+	info.Term = log.Term
+	info.entries = log.Entries
+	info.Lost = Loss{log.Lost, log.LostTo}
+	info.logError = log.Damage
+	if info.Lost.From != 0 && info.damage != errForeignReplica { // the log explains the loss
+		info.damage = cmp.Or(logDamage(log.Damage), info.damage)
 	}
-	s.damage = cmp.Or(s.damage, logDamage(log.Damage))
+	info.damage = cmp.Or(info.damage, logDamage(log.Damage))
 	if badblock.Is(log.Damage) {
-		s.unreadable = errUnreadableLog
+		info.unreadable = errUnreadableLog
 	}
 
-	for _, l := range s.entries {
-		s.LastIndex, s.LastTerm = l.Index, l.Term
-		switch l.Type {
+	// The entries after the replica may change the members.
+	for _, entry := range info.entries {
+		info.LastIndex, info.LastTerm = entry.Index, entry.Term
+		switch entry.Type {
 		case raft.LogConfiguration:
-			s.Servers = raft.DecodeConfiguration(l.Data).Servers
+			info.Servers = raft.DecodeConfiguration(entry.Data).Servers
 		case raft.LogCommand:
-			known, err := fsm.LoggedMembers(l.Data)
+			members, err := fsm.LoggedMembers(entry.Data)
 			if err != nil {
 				return nil, logExit(err)
 			}
-			s.learn(known)
+			info.addMembers(members)
 		}
 	}
 
-	if _, in := s.Server(s.ID); f.stateLost && !in && len(s.Servers) > 0 {
+	// Without node.json, the ID is only the folder's name, which may be wrong.
+	if _, isMember := info.Server(info.ID); node.stateLost && !isMember && len(info.Servers) > 0 {
 		return nil, nodeerr.Exitf(nodeerr.ExitFolderRefused,
-			"the folder %s holds the files of another node: give it the name of that node", s.ID)
+			"the folder %s holds the files of another node: give it the name of that node", info.ID)
 	}
-	return s, nil
+	return info, nil
 }
 
 // readReplica reads what a recovery can use of the replica, and notes any damage.
@@ -157,7 +161,7 @@ func (s *Info) readReplica(f stoppedNode) (err error) {
 		damage = errDamagedReplica
 		err = s.readDamagedReplica(f.Dir)
 	}
-	if c := s.Replica.Cluster; c != "" && c != s.Group && f.Phase == datadir.Member {
+	if cluster := s.Replica.Cluster; cluster != "" && cluster != s.Group && f.Phase == datadir.Member {
 		damage = errForeignReplica
 		s.loseReplica()
 	}
@@ -165,7 +169,7 @@ func (s *Info) readReplica(f stoppedNode) (err error) {
 	return err
 }
 
-func (s *Info) learn(members []fsm.Member) {
+func (s *Info) addMembers(members []fsm.Member) {
 	if s.Members == nil {
 		s.Members = map[string]fsm.Member{}
 	}

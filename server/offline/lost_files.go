@@ -61,32 +61,32 @@ func (s *Info) logReaches(dir string, index uint64) bool {
 }
 
 // copyReplica copies what a recovery can use of the replica to the folder dir.
-func (r *Recovery) copyReplica(s *Info, dir string) error {
+func (r *Recovery) copyReplica(info *Info, dir string) error {
 	switch {
-	case s.replicaLost:
+	case info.replicaLost:
 		return nil
-	case s.replicaSalvaged:
-		_, _, err := salvageReplica(r.f.Dir, dir)
+	case info.replicaSalvaged:
+		_, _, err := salvageReplica(r.node.Dir, dir)
 		return err
 	}
-	from, to := filepath.Join(r.f.Dir, datadir.ReplicaFile), filepath.Join(dir, datadir.ReplicaFile)
+	from, to := filepath.Join(r.node.Dir, datadir.ReplicaFile), filepath.Join(dir, datadir.ReplicaFile)
 	err := copyFile(from, to)
-	if badblock.Is(err) && !s.Format0() { // the replica passed its check, so the block is a free one
+	if badblock.Is(err) && !info.Format0() { // the replica passed its check, so the block is a free one
 		return copyAroundBadBlocks(from, to)
 	}
 	return err
 }
 
 // dropLostFiles removes the damaged files from a salvaged replica. The log entries after it may have attached or deleted some.
-func (r *Recovery) dropLostFiles(s *Info, replica *fsm.Replica) (err error) {
-	if !s.replicaSalvaged {
+func (r *Recovery) dropLostFiles(info *Info, replica *fsm.Replica) (err error) {
+	if !info.replicaSalvaged {
 		return nil
 	}
-	if s.LostFiles, err = replica.DropLostFiles(); err != nil {
+	if info.LostFiles, err = replica.DropLostFiles(); err != nil {
 		return err
 	}
-	if len(s.LostFiles) > 0 && !r.AcceptLoss {
-		return s.lossExit()
+	if len(info.LostFiles) > 0 && !r.AcceptLoss {
+		return info.lossExit()
 	}
 	return nil
 }

@@ -24,12 +24,12 @@ const migratedVersion = 2
 // Migrate brings the folder of a stopped single node from format 0 to the current format, or finishes an interrupted
 // migration. It returns nil, nil if there is no folder of format 0. Errors are those of Recover.
 func (r *Recovery) Migrate(data, id string) (done *Recovered, err error) {
-	if r.f.Folder, err = datadir.OpenStopped(data, id); err != nil {
+	if r.node.Folder, err = datadir.OpenStopped(data, id); err != nil {
 		return nil, nil // datadir.Open reports what is wrong
 	}
-	defer func() { err = errors.Join(err, r.f.Close()) }()
+	defer func() { err = errors.Join(err, r.node.Close()) }()
 
-	f := r.f
+	f := r.node
 	switch {
 	case f.Format != 0:
 		return nil, nil
@@ -40,9 +40,9 @@ func (r *Recovery) Migrate(data, id string) (done *Recovered, err error) {
 		return nil, err
 	}
 
-	r.single = true
+	r.migrating = true
 	if f.Phase == datadir.Member {
-		err = r.prepare()
+		err = r.prepareNewCluster()
 	} else { // it has acknowledged no write
 		err = r.prepareJoin(f.Targets)
 	}
@@ -60,26 +60,28 @@ var (
 )
 
 // Format0 reports whether the folder has format 0.
-func (s *Info) Format0() bool { return s.old != nil }
+func (s *Info) Format0() bool { return s.format0 != nil }
 
-func inspectFormat0(f *datadir.Folder, s *Info) (_ *Info, err error) {
+// inspectFormat0 completes info from a folder of format 0. Only a member has data.
+func inspectFormat0(f *datadir.Folder, info *Info) (_ *Info, err error) {
 	if f.Phase != datadir.Member {
-		return s, nil
+		return info, nil
 	}
-	if s.old, err = fsm.InspectFormat0(f.Dir, f.Folder, f.Group); errors.Is(err, fsm.ErrStorage) {
+	if info.format0, err = fsm.InspectFormat0(f.Dir, f.Folder, f.Group); errors.Is(err, fsm.ErrStorage) {
 		return nil, nodeerr.StorageExit(err, "the replica cannot be read: use another node, or restore a backup")
 	} else if err != nil {
 		return nil, logExit(err)
 	}
-	s.Replica, s.Servers = s.old.Replica, s.old.Replica.Servers
-	s.Term, s.LastIndex, s.LastTerm = s.old.Term, s.old.LastIndex, s.old.LastTerm
-	s.learn(s.Replica.Members)
-	return s, nil
+	info.Replica, info.Servers = info.format0.Replica, info.format0.Replica.Servers
+	info.Term, info.LastIndex, info.LastTerm = info.format0.Term, info.format0.LastIndex, info.format0.LastTerm
+	info.addMembers(info.Replica.Members)
+	return info, nil
 }
 
 // checkRoom refuses a migration that would fill the disk. It takes a copy of the replica, the new replica and a new log.
 func checkRoom(dir string) error {
-	need := int64(16 << 20)
+	need := int64(16 << 20) // two segments of the new log
+	// The replica counts twice. In format 0, the file of the hard state holds the log too.
 	for _, name := range []string{datadir.ReplicaFile, datadir.ReplicaFile, datadir.HardStateFile} {
 		if info, err := os.Stat(filepath.Join(dir, name)); err == nil {
 			need += info.Size()
@@ -95,23 +97,23 @@ func checkRoom(dir string) error {
 }
 
 // migrateReplica converts the copy of the replica in dir, and gives the node a key and thereby a new folder ID.
-func (r *Recovery) migrateReplica(dir string, s *Info, c *fsm.NewCluster) (err error) {
-	c.Conf.Servers[0].Address = raft.ServerAddress(s.ID)
-	if r.single {
-		c.Epoch = 0
+func (r *Recovery) migrateReplica(dir string, info *Info, cluster *fsm.NewCluster) (err error) {
+	cluster.Conf.Servers[0].Address = raft.ServerAddress(info.ID)
+	if r.migrating {
+		cluster.Epoch = 0 // a single node keeps its epoch
 	}
-	if err := s.old.Migrate(dir, *c, time.Now()); errors.Is(err, fsm.ErrDamaged) {
+	if err := info.format0.Migrate(dir, *cluster, time.Now()); errors.Is(err, fsm.ErrDamaged) {
 		return logExit(err)
 	} else if err != nil {
 		return err
 	}
-	s.Folder, err = (&datadir.Folder{Dir: dir}).NewKey()
+	info.Folder, err = (&datadir.Folder{Dir: dir}).NewKey()
 	return err
 }
 
 // moveStagedAside moves the staged backups of format 0 to the old log, which may need them.
 func (r *Recovery) moveStagedAside() error {
-	f := r.f
+	f := r.node
 	files, err := os.ReadDir(f.Dir)
 	for _, file := range files {
 		if fsm.IsStagedName(file.Name()) {

@@ -22,6 +22,8 @@ func Verify(data, id string) (*Verified, error) {
 	return v, Advise(data, id, err)
 }
 
+// verify checks the identity, the log and the replica of a stopped node, and that the log continues the replica. It is
+// Verify without the advice on recovery.
 func verify(data, id string) (*Verified, error) {
 	f, err := datadir.OpenReadOnly(data, id)
 	if err != nil {
@@ -32,17 +34,17 @@ func verify(data, id string) (*Verified, error) {
 		return nil, err
 	}
 
-	v := &Verified{}
+	verified := &Verified{}
 	if f.Format == 0 {
-		if v.Info, err = inspect(stoppedNode{Folder: f}); err != nil {
+		if verified.Info, err = inspect(stoppedNode{Folder: f}); err != nil {
 			return nil, err
-		} else if v.old != nil {
-			v.FirstIndex = v.old.FirstIndex
+		} else if verified.format0 != nil {
+			verified.FirstIndex = verified.format0.FirstIndex
 		}
-		return v, nil
+		return verified, nil
 	}
 
-	if v.FirstIndex, err = verifyLog(f); err != nil {
+	if verified.FirstIndex, err = verifyLog(f); err != nil {
 		return nil, err
 	}
 	if f.Has(datadir.ReplicaFile) {
@@ -51,19 +53,19 @@ func verify(data, id string) (*Verified, error) {
 		}
 	}
 
-	if v.Info, err = inspect(stoppedNode{Folder: f}); err != nil {
+	if verified.Info, err = inspect(stoppedNode{Folder: f}); err != nil {
 		return nil, err
 	}
-	if v.damage == errForeignReplica {
+	if verified.damage == errForeignReplica {
 		return nil, datadir.ReplicaExit(fsm.ErrForeign)
 	}
-	if v.Lost.From != 0 && errors.Is(v.logError, fsm.ErrDamaged) { // the log ends before the replica
-		return nil, raftlog.Exit(v.logError)
+	if verified.Lost.From != 0 && errors.Is(verified.logError, fsm.ErrDamaged) { // the log ends before the replica
+		return nil, raftlog.Exit(verified.logError)
 	}
-	if v.Lost.From != 0 { // the log does not continue the replica
+	if verified.Lost.From != 0 { // the log does not continue the replica
 		return nil, datadir.ReplicaExit(fsm.ErrCorrupt)
 	}
-	return v, nil
+	return verified, nil
 }
 
 // verifyLog reads the whole log and returns the index of its first entry.

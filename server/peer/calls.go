@@ -26,34 +26,35 @@ const (
 // wire is a connection that carries frames. Any goroutine may write to it.
 type wire struct {
 	net.Conn
-	in      *bufio.Reader
-	writing chan struct{} // held while a frame is written, which may take long on a slow link
+	in        *bufio.Reader
+	writeLock chan struct{} // held while a frame is written, which may take long on a slow link
 }
 
 func newWire(conn net.Conn) *wire {
-	return &wire{Conn: conn, in: bufio.NewReaderSize(conn, 64<<10), writing: make(chan struct{}, 1)}
+	return &wire{Conn: conn, in: bufio.NewReaderSize(conn, 64<<10), writeLock: make(chan struct{}, 1)}
 }
 
-// send writes a frame, at the pace of a client's link unless that is nil. Only then may ctx interrupt it. After an error it closes
-// the connection, since part of the frame may have been sent.
-func (w *wire) send(ctx context.Context, paced *Client, call uint64, kind uint8, body []byte) (err error) {
+// send writes one frame: length | call number | kind | body. If pacedBy is not nil, the frame goes out at the pace of
+// that client's link, and ctx may interrupt it. After a write error, send closes the connection, since part of the
+// frame may have been sent.
+func (w *wire) send(ctx context.Context, pacedBy *Client, call uint64, kind uint8, body []byte) (err error) {
 	if len(body) > maxFrame-frameHead {
 		return fmt.Errorf("message of %d bytes: more than %d", len(body), maxFrame)
 	}
 
-	b := make([]byte, 0, frameHead+len(body))
-	b = binary.BigEndian.AppendUint32(b, uint32(frameHead-lengthSize+len(body)))
-	b = binary.BigEndian.AppendUint64(b, call)
-	b = append(b, kind)
-	b = append(b, body...)
+	frame := make([]byte, 0, frameHead+len(body))
+	frame = binary.BigEndian.AppendUint32(frame, uint32(frameHead-lengthSize+len(body)))
+	frame = binary.BigEndian.AppendUint64(frame, call)
+	frame = append(frame, kind)
+	frame = append(frame, body...)
 
-	w.writing <- struct{}{}
-	defer func() { <-w.writing }()
-	if paced == nil {
+	w.writeLock <- struct{}{}
+	defer func() { <-w.writeLock }()
+	if pacedBy == nil {
 		w.SetWriteDeadline(time.Now().Add(writeTimeout))
-		_, err = w.Write(b)
+		_, err = w.Write(frame)
 	} else {
-		_, err = paced.writePaced(ctx, w.Conn, b, func(piece []byte) (int, error) {
+		_, err = pacedBy.writePaced(ctx, w.Conn, frame, func(piece []byte) (int, error) {
 			w.SetWriteDeadline(time.Now().Add(streamTimeout))
 			return w.Write(piece)
 		})
@@ -64,6 +65,7 @@ func (w *wire) send(ctx context.Context, paced *Client, call uint64, kind uint8,
 	return err
 }
 
+// receive reads one frame: length of the rest (4 bytes) | call number (8) | kind (1) | body.
 func (w *wire) receive() (call uint64, kind uint8, body []byte, err error) {
 	var head [frameHead]byte
 	if _, err = io.ReadFull(w.in, head[:]); err != nil {
@@ -113,8 +115,8 @@ func (n *activityConn) Read(b []byte) (int, error) {
 
 func (n *activityConn) NetConn() net.Conn { return n.Conn }
 
-// quiet reports whether since is at least stallTimeout ago and nothing has arrived after it.
-func (c *callConn) quiet(since time.Time) bool {
+// stalledSince reports whether since is at least stallTimeout ago and nothing has arrived after it.
+func (c *callConn) stalledSince(since time.Time) bool {
 	return time.Since(since) >= stallTimeout && c.lastHeard().Before(since)
 }
 

@@ -11,7 +11,7 @@ import (
 
 // Client makes calls to one peer over a connection that it opens when needed. It may be used concurrently.
 type Client struct {
-	p     *Port
+	port  *Port
 	id    string
 	bulk  *Client // has a second connection for long messages, so that short ones do not wait behind them; nil in itself
 	pacer pacer
@@ -47,12 +47,12 @@ var ErrBroken = errors.New("the connection to the peer broke")
 // error wraps a *Refused if the peer refused this node.
 func (c *Client) Call(ctx context.Context, kind uint8, body []byte) ([]byte, error) {
 	via := c
-	var paced *Client
+	var pacedBy *Client
 	if len(body) > largeWrite { // a long request is paced on a second connection, so that short calls do not wait
 		via = c.bulk
-		paced = c
+		pacedBy = c
 	}
-	sent, err := via.start(ctx, paced, kind, body)
+	sent, err := via.start(ctx, pacedBy, kind, body)
 	if err != nil {
 		return nil, err
 	}
@@ -68,11 +68,11 @@ func (c *Client) Download(ctx context.Context, kind uint8, body []byte) ([]byte,
 	}
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	go func() {
+	go func() { // cancels the wait after streamTimeout of silence
 		defer cancel()
-		for left := streamTimeout; left > 0; left = streamTimeout - time.Since(sent.conn.lastHeard()) {
+		for remaining := streamTimeout; remaining > 0; remaining = streamTimeout - time.Since(sent.conn.lastHeard()) {
 			select {
-			case <-time.After(left):
+			case <-time.After(remaining):
 			case <-ctx.Done():
 				return
 			}
@@ -105,6 +105,7 @@ func (c *Client) start(ctx context.Context, paced *Client, kind uint8, body []by
 	return s, nil
 }
 
+// await waits for the reply to a call. It fails with ErrBroken if the connection ends first, or with the error of ctx.
 func (s sentCall) await(ctx context.Context) ([]byte, error) {
 	select {
 	case b := <-s.reply:
@@ -119,7 +120,7 @@ func (s sentCall) await(ctx context.Context) ([]byte, error) {
 	case <-ctx.Done():
 		s.conn.forget(s.number)
 		// TCP takes minutes to detect a dead peer or path. Later calls must not wait for that.
-		if s.conn.quiet(s.began) {
+		if s.conn.stalledSince(s.began) {
 			s.conn.Close()
 		}
 		return nil, ctx.Err()
@@ -136,6 +137,7 @@ func (c *Client) Peer() (peer Identity, connected bool) {
 	return c.conn.peer, c.conn.alive()
 }
 
+// connect returns the client's open connection, or dials a new one. Concurrent callers share one attempt.
 func (c *Client) connect(ctx context.Context) (*callConn, error) {
 	c.mu.Lock()
 	if c.conn != nil && c.conn.alive() {
@@ -147,11 +149,11 @@ func (c *Client) connect(ctx context.Context) (*callConn, error) {
 		return nil, net.ErrClosed
 	}
 
-	d := c.dialing
-	if d == nil {
-		d = &dialing{done: make(chan struct{})}
-		c.dialing = d
-		if !c.p.spawn(func() { c.dial(d) }) {
+	attempt := c.dialing
+	if attempt == nil {
+		attempt = &dialing{done: make(chan struct{})}
+		c.dialing = attempt
+		if !c.port.spawn(func() { c.dial(attempt) }) { // the port is closed
 			c.dialing = nil
 			c.mu.Unlock()
 			return nil, net.ErrClosed
@@ -160,44 +162,46 @@ func (c *Client) connect(ctx context.Context) (*callConn, error) {
 	c.mu.Unlock()
 
 	select {
-	case <-d.done:
-		return d.conn, d.err
+	case <-attempt.done:
+		return attempt.conn, attempt.err
 	case <-ctx.Done():
 		return nil, ctx.Err()
 	}
 }
 
-func (c *Client) dial(d *dialing) {
-	ctx, cancel := context.WithTimeout(c.p.ctx, dialTimeout)
+// dial connects to the peer, and starts the goroutine that reads replies. It stores the result in attempt, and wakes
+// the callers that wait for it.
+func (c *Client) dial(attempt *dialing) {
+	ctx, cancel := context.WithTimeout(c.port.ctx, dialTimeout)
 	defer cancel()
-	s, err := c.p.dial(ctx, streamCalls, c.id)
+	opened, err := c.port.dial(ctx, streamCalls, c.id)
 	c.mu.Lock()
 	c.dialing = nil
 	switch {
 	case err != nil:
-		d.err = err
+		attempt.err = err
 	case c.closed:
-		s.Close()
-		d.err = net.ErrClosed
+		opened.Close()
+		attempt.err = net.ErrClosed
 	default:
-		d.conn = newCallConn(s.Conn, s.peer)
-		c.conn = d.conn
+		attempt.conn = newCallConn(opened.Conn, opened.peer)
+		c.conn = attempt.conn
 	}
 	c.mu.Unlock()
-	if d.conn != nil && !c.p.spawn(func() { c.serve(d.conn) }) {
-		d.conn.Close()
-		d.conn, d.err = nil, net.ErrClosed
+	if attempt.conn != nil && !c.port.spawn(func() { c.serve(attempt.conn) }) {
+		attempt.conn.Close()
+		attempt.conn, attempt.err = nil, net.ErrClosed
 	}
-	close(d.done)
+	close(attempt.done)
 }
 
 // serve reads replies until the connection ends, and then reports that.
 func (c *Client) serve(conn *callConn) {
-	stop := context.AfterFunc(c.p.ctx, func() { conn.Close() })
+	stop := context.AfterFunc(c.port.ctx, func() { conn.Close() })
 	defer stop()
 	conn.read()
-	if c.p.cfg.Lost != nil {
-		c.p.cfg.Lost(conn.peer)
+	if c.port.cfg.Lost != nil {
+		c.port.cfg.Lost(conn.peer)
 	}
 }
 

@@ -20,37 +20,37 @@ type pendingConn struct {
 // makeRoom closes an older handshake if there are too many, so that idle strangers cannot lock members out. It returns false if
 // there is no room for host. A stranger never evicts a caller from a member's host.
 func (p *Port) makeRoom(host string) bool {
-	same, stranger := -1, -1 // indexes in p.pending, which has the oldest first
-	from := 0
-	for i, g := range p.pending {
-		if g.host == host {
-			from++
-			if same < 0 {
-				same = i
+	oldestOfHost, oldestStranger := -1, -1 // indexes in p.pending, which has the oldest first
+	countOfHost := 0
+	for i, conn := range p.pending {
+		if conn.host == host {
+			countOfHost++
+			if oldestOfHost < 0 {
+				oldestOfHost = i
 			}
 		}
-		if stranger < 0 && p.hosts[g.host] == "" {
-			stranger = i
+		if oldestStranger < 0 && p.memberHosts[conn.host] == "" {
+			oldestStranger = i
 		}
 	}
 
-	replace := -1
-	member := p.hosts[host] != ""
+	evict := -1
+	isMemberHost := p.memberHosts[host] != ""
 	switch {
-	case !member && from >= maxPerHost:
-		replace = same
+	case !isMemberHost && countOfHost >= maxPerHost:
+		evict = oldestOfHost
 	case len(p.pending) < maxHandshakes:
 		return true
-	case stranger >= 0:
-		replace = stranger
-	case member:
-		replace = 0
+	case oldestStranger >= 0:
+		evict = oldestStranger
+	case isMemberHost:
+		evict = 0 // all are from members' hosts, so the oldest goes
 	default:
 		return false
 	}
 
-	p.pending[replace].Close()
-	p.pending = slices.Delete(p.pending, replace, replace+1)
+	p.pending[evict].Close()
+	p.pending = slices.Delete(p.pending, evict, evict+1)
 	return true
 }
 
@@ -62,7 +62,7 @@ func (p *Port) endHandshake(conn net.Conn, peer string) {
 		if g.Conn == conn {
 			p.pending = slices.Delete(p.pending, i, i+1)
 			if peer != "" {
-				p.hosts[g.host] = peer
+				p.memberHosts[g.host] = peer
 			}
 			return
 		}

@@ -39,8 +39,8 @@ func (h *hints) learn(id string, from Source, addr string) (news bool) {
 	return news
 }
 
-// of returns the addresses of a node without duplicates, the most trusted one first.
-func (h *hints) of(id string) (addrs []string) {
+// addresses returns the addresses of a node without duplicates, the most trusted one first.
+func (h *hints) addresses(id string) (addrs []string) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	if node := h.nodes[id]; node != nil {

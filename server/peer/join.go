@@ -33,7 +33,9 @@ func (p *Port) Ask(
 	return Ask(ctx, &cfg, addr, question)
 }
 
-// Ask is Port.Ask without a port. It needs Lookup, Dial, Self and Key.
+// Ask sends one question to the node at addr over a new TLS connection, which needs no membership. It returns that
+// node's identity, the answer, and the TLS channel binding that question received. cfg needs Lookup, Dial, Self and
+// Key. See Port.Ask for what is authenticated.
 func Ask(
 	ctx context.Context,
 	cfg *Config,
@@ -71,33 +73,33 @@ func Ask(
 		return who, "", nil, err
 	}
 
-	h, err := readHello(conn, maxAnswer)
+	reply, err := readHello(conn, maxAnswer)
 	switch {
 	case err != nil:
 		return who, "", nil, cmp.Or(ctx.Err(), err) // the end of ctx closes the connection
-	case h.from.Folder != conn.key():
+	case reply.from.Folder != conn.peerKeyHash(): // a folder ID is the hash of the node's TLS key
 		return who, "", nil, errors.New("another node answers in its place")
 	}
-	return h.from, h.text, binding, nil
+	return reply.from, reply.text, binding, nil
 }
 
 // answerJoin answers the question of a node that is not admitted.
-func (p *Port) answerJoin(conn secureConn, h *hello) error {
-	if h.from.Folder != conn.key() {
-		return refuse(UnknownKey, "the node that calls itself %s uses a different key than it claims", h.from.Node)
+func (p *Port) answerJoin(conn secureConn, request *hello) error {
+	if request.from.Folder != conn.peerKeyHash() {
+		return refuse(UnknownKey, "the node that calls itself %s uses a different key than it claims", request.from.Node)
 	}
 	conn.SetDeadline(time.Now().Add(joinTimeout))
 	ctx, cancel := context.WithTimeout(p.ctx, joinTimeout)
 	defer cancel()
 	answer := hello{kind: byte(Welcome), from: p.cfg.Self()}
-	if h.text == "" {
+	if request.text == "" { // an empty question asks for the caller's IP address
 		answer.text, _, _ = net.SplitHostPort(conn.RemoteAddr().String())
 	} else if p.cfg.Answer != nil {
 		binding, err := conn.binding()
 		if err != nil {
 			return err
 		}
-		answer.text = p.cfg.Answer(ctx, Question{From: h.from, Local: isLocal(conn), Binding: binding, Text: h.text})
+		answer.text = p.cfg.Answer(ctx, Question{From: request.from, Local: isLocal(conn), Binding: binding, Text: request.text})
 	}
 	_, err := conn.Write(answer.encode())
 	return err

@@ -46,22 +46,22 @@ type Config struct {
 
 // Port accepts connections from peers and opens connections to them.
 type Port struct {
-	cfg    Config
-	tls    atomic.Pointer[tls.Config]
-	hints  hints
-	ctx    context.Context
-	cancel context.CancelFunc
-	done   sync.WaitGroup
+	cfg        Config
+	tls        atomic.Pointer[tls.Config]
+	hints      hints
+	ctx        context.Context
+	cancel     context.CancelFunc
+	goroutines sync.WaitGroup
 
-	mu      sync.Mutex
-	closed  bool
-	clients map[string]*Client
-	conns   map[net.Conn]Identity // opened by peers; the identity is empty during the handshake
-	pending []pendingConn         // connections during their handshake, oldest first
-	hosts   map[string]string     // hosts from which members called -> their node IDs
-	streams map[*tracked]bool     // Raft streams opened by peers
-	raft    *raftLayer            // receives Raft's streams; nil while Raft does not run
-	logged  map[string]time.Time  // when each refusal was last logged
+	mu          sync.Mutex
+	closed      bool
+	clients     map[string]*Client
+	conns       map[net.Conn]Identity   // opened by peers; the identity is empty during the handshake
+	pending     []pendingConn           // connections during their handshake, oldest first
+	memberHosts map[string]string       // hosts from which members called -> their node IDs
+	streams     map[*inboundStream]bool // Raft streams opened by peers
+	raft        *raftLayer              // receives Raft's streams; nil while Raft does not run
+	loggedAt    map[string]time.Time    // when each refusal was last logged
 }
 
 const (
@@ -74,10 +74,10 @@ const (
 // NewPort starts listening.
 func NewPort(cfg Config) *Port {
 	p := &Port{cfg: cfg, hints: hints{nodes: map[string]*[sources]string{}}, clients: map[string]*Client{},
-		conns: map[net.Conn]Identity{}, streams: map[*tracked]bool{}, hosts: map[string]string{}, logged: map[string]time.Time{}}
+		conns: map[net.Conn]Identity{}, streams: map[*inboundStream]bool{}, memberHosts: map[string]string{}, loggedAt: map[string]time.Time{}}
 	p.SetKey(cfg.Key)
 	p.ctx, p.cancel = context.WithCancel(context.Background())
-	p.done.Go(p.listen)
+	p.goroutines.Go(p.listen)
 	return p
 }
 
@@ -86,7 +86,7 @@ func (p *Port) Close() error {
 	p.mu.Lock()
 	if p.closed {
 		p.mu.Unlock()
-		p.done.Wait()
+		p.goroutines.Wait()
 		return nil
 	}
 	p.closed = true
@@ -101,7 +101,7 @@ func (p *Port) Close() error {
 	for _, c := range clients {
 		c.close()
 	}
-	p.done.Wait()
+	p.goroutines.Wait()
 	return err
 }
 
@@ -112,7 +112,7 @@ func (p *Port) spawn(f func()) bool {
 	if p.closed {
 		return false
 	}
-	p.done.Go(f)
+	p.goroutines.Go(f)
 	return true
 }
 
@@ -130,7 +130,7 @@ func (p *Port) Client(id string) *Client {
 	defer p.mu.Unlock()
 	c := p.clients[id]
 	if c == nil {
-		c = &Client{p: p, id: id, closed: p.closed, bulk: &Client{p: p, id: id, closed: p.closed}}
+		c = &Client{port: p, id: id, closed: p.closed, bulk: &Client{port: p, id: id, closed: p.closed}}
 		p.clients[id] = c
 	}
 	return c
@@ -155,7 +155,7 @@ func (p *Port) Forget(id string) {
 	p.mu.Lock()
 	c := p.clients[id]
 	delete(p.clients, id)
-	maps.DeleteFunc(p.hosts, func(_, node string) bool { return node == id })
+	maps.DeleteFunc(p.memberHosts, func(_, node string) bool { return node == id })
 	for conn, peer := range p.conns {
 		if peer.Node == id {
 			conn.Close()
@@ -186,7 +186,7 @@ func (p *Port) Disconnect(unwanted func(folder string) bool) (kept map[string]bo
 		check(conn, peer)
 	}
 	for _, c := range clients {
-		for ; c != nil; c = c.bulk {
+		for ; c != nil; c = c.bulk { // the client, and then its twin for long messages
 			c.mu.Lock()
 			conn := c.conn
 			c.mu.Unlock()
@@ -207,7 +207,7 @@ func (p *Port) Only(id string, boots ...string) {
 		}
 	}
 	p.mu.Unlock()
-	for c := p.Client(id); c != nil; c = c.bulk {
+	for c := p.Client(id); c != nil; c = c.bulk { // the client, and then its twin for long messages
 		c.mu.Lock()
 		if c.conn != nil && !slices.Contains(boots, c.conn.peer.Boot) {
 			c.conn.Close()
@@ -216,6 +216,7 @@ func (p *Port) Only(id string, boots ...string) {
 	}
 }
 
+// listen accepts connections until the port is closed.
 func (p *Port) listen() {
 	for {
 		conn, err := p.cfg.Listener.Accept()
@@ -251,7 +252,7 @@ func (p *Port) admit(conn secureConn) {
 	p.pending = append(p.pending, pendingConn{conn, host})
 	p.conns[conn] = Identity{}
 
-	p.done.Go(func() {
+	p.goroutines.Go(func() {
 		h, err := p.serverHandshake(conn)
 		member := ""
 		if err == nil && h.kind != streamJoin {
@@ -267,18 +268,18 @@ func (p *Port) admit(conn secureConn) {
 
 		switch h.kind {
 		case streamRaft:
-			p.toRaft(conn, h.from)
+			p.toRaft(conn, h.from) // Raft closes the connection
 			return
 		case streamCalls:
-			p.answer(conn, h.from)
+			p.serveCalls(conn, h.from)
 		}
 		p.drop(conn)
 	})
 }
 
-// enter registers a connection's peer, and returns false if the port is closed. Call it before the final admission check.
+// register records a connection's peer, and returns false if the port is closed. Call it before the final admission check.
 // Otherwise Forget could miss the connection of a node that is removed in between.
-func (p *Port) enter(conn net.Conn, peer Identity) bool {
+func (p *Port) register(conn net.Conn, peer Identity) bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if p.closed {
@@ -304,12 +305,12 @@ type stream struct {
 
 // dial connects to a node at any of its candidate addresses.
 func (p *Port) dial(ctx context.Context, kind byte, id string) (*stream, error) {
-	s, err := dial.First(ctx, p.hints.of(id), func(ctx context.Context, addr string) (*stream, error) {
+	s, err := dial.First(ctx, p.hints.addresses(id), func(ctx context.Context, addr string) (*stream, error) {
 		resolved, err := p.cfg.Lookup(ctx, addr)
 		if err != nil {
 			return nil, err
 		}
-		return dial.First(ctx, resolved, func(ctx context.Context, addr string) (*stream, error) { return p.reach(ctx, kind, id, addr) })
+		return dial.First(ctx, resolved, func(ctx context.Context, addr string) (*stream, error) { return p.dialAddress(ctx, kind, id, addr) })
 	})
 	if err != nil {
 		return nil, err
@@ -319,8 +320,8 @@ func (p *Port) dial(ctx context.Context, kind byte, id string) (*stream, error) 
 	return s, nil
 }
 
-// reach connects to an address and performs the handshake. It fails unless node id answers.
-func (p *Port) reach(ctx context.Context, kind byte, id, addr string) (*stream, error) {
+// dialAddress connects to an address and performs the handshake. It fails unless node id answers.
+func (p *Port) dialAddress(ctx context.Context, kind byte, id, addr string) (*stream, error) {
 	raw, err := p.cfg.Dial(ctx, addr)
 	if err != nil {
 		return nil, err
@@ -336,7 +337,7 @@ func (p *Port) reach(ctx context.Context, kind byte, id, addr string) (*stream, 
 	}
 
 	conn.Close()
-	if peer.Node != "" && peer.Node != id {
+	if peer.Node != "" && peer.Node != id { // another member has this address now
 		p.hints.reassign(id, addr, peer.Node)
 	}
 
@@ -345,14 +346,14 @@ func (p *Port) reach(ctx context.Context, kind byte, id, addr string) (*stream, 
 		return nil, fmt.Errorf("handshake with %s: %w", addr, err)
 	}
 	p.logRefusal("a peer refused this node", addr, err)
-	if p.cfg.Refused != nil && refused.By.Node != "" {
+	if p.cfg.Refused != nil && refused.By.Node != "" { // By is empty if this node was the one to refuse
 		p.cfg.Refused(refused)
 	}
 	return nil, err
 }
 
-// answer serves the calls of a peer until its connection ends.
-func (p *Port) answer(conn net.Conn, from Identity) {
+// serveCalls serves the calls of a peer until its connection ends.
+func (p *Port) serveCalls(conn net.Conn, from Identity) {
 	w := newWire(conn)
 	for {
 		call, kind, body, err := w.receive()
@@ -361,12 +362,12 @@ func (p *Port) answer(conn net.Conn, from Identity) {
 		}
 		reply := func(b []byte) {
 			var paced *Client
-			if len(b) > largeWrite {
+			if len(b) > largeWrite { // a long reply must not delay heartbeats on the same link
 				paced = p.Client(from.Node)
 			}
 			_ = w.send(p.ctx, paced, call, kindReply, b) // a disconnected caller retries
 		}
-		if kind == callProbe {
+		if kind == callProbe { // the peer only measures the round trip
 			reply(nil)
 		} else {
 			p.cfg.Handle(from, kind, body, reply)
@@ -383,15 +384,15 @@ func (p *Port) logRefusal(msg, addr string, err error) {
 		key += string('0' + rune(refused.Reason))
 	}
 	now := time.Now()
-	quiet := now.Sub(p.logged[key]) < logEvery
-	if !quiet {
-		if len(p.logged) > maxHandshakes {
-			clear(p.logged)
+	isRepeat := now.Sub(p.loggedAt[key]) < logEvery
+	if !isRepeat {
+		if len(p.loggedAt) > maxHandshakes { // strangers must not grow the map without limit
+			clear(p.loggedAt)
 		}
-		p.logged[key] = now
+		p.loggedAt[key] = now
 	}
 	p.mu.Unlock()
-	if !quiet && p.ctx.Err() == nil {
+	if !isRepeat && p.ctx.Err() == nil {
 		level := slog.LevelWarn
 		if refused != nil && (refused.Reason == NotYet || refused.Reason == Stopping) { // normal when nodes start and stop
 			level = slog.LevelInfo

@@ -11,7 +11,7 @@ import (
 
 // raftLayer is Raft's stream layer on a port.
 type raftLayer struct {
-	p      *Port
+	port   *Port
 	accept chan net.Conn
 	closed chan struct{}
 	once   sync.Once
@@ -22,29 +22,30 @@ var _ raft.StreamLayer = (*raftLayer)(nil)
 // RaftLayer returns the stream layer for a new Raft. It gets all streams that peers open from now on. The address of a
 // node in Raft's configuration is its ID.
 func (p *Port) RaftLayer() raft.StreamLayer {
-	l := &raftLayer{p: p, accept: make(chan net.Conn), closed: make(chan struct{})}
+	l := &raftLayer{port: p, accept: make(chan net.Conn), closed: make(chan struct{})}
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.raft = l
 	return l
 }
 
+// toRaft hands a stream that a peer has opened to Raft's Accept. It closes the stream if Raft does not run.
 func (p *Port) toRaft(conn net.Conn, from Identity) {
-	t := &tracked{Conn: conn, p: p, from: from}
+	inbound := &inboundStream{Conn: conn, port: p, from: from}
 	p.mu.Lock()
-	l := p.raft
-	p.streams[t] = true
+	layer := p.raft
+	p.streams[inbound] = true
 	p.mu.Unlock()
-	if l == nil {
-		t.Close()
+	if layer == nil {
+		inbound.Close()
 		return
 	}
 	select {
-	case l.accept <- t:
-	case <-l.closed:
-		t.Close()
+	case layer.accept <- inbound:
+	case <-layer.closed:
+		inbound.Close()
 	case <-p.ctx.Done():
-		t.Close()
+		inbound.Close()
 	}
 }
 
@@ -72,20 +73,20 @@ func (p *Port) HangUp(id string) {
 	}
 }
 
-// tracked is an inbound Raft connection. Closing it unregisters it from the port.
-type tracked struct {
+// inboundStream is an inbound Raft connection. Closing it unregisters it from the port.
+type inboundStream struct {
 	net.Conn
-	p    *Port
+	port *Port
 	from Identity
 	once sync.Once
 }
 
-func (t *tracked) Close() error {
+func (t *inboundStream) Close() error {
 	t.once.Do(func() {
-		t.p.drop(t.Conn)
-		t.p.mu.Lock()
-		defer t.p.mu.Unlock()
-		delete(t.p.streams, t)
+		t.port.drop(t.Conn)
+		t.port.mu.Lock()
+		defer t.port.mu.Unlock()
+		delete(t.port.streams, t)
 	})
 	return nil
 }
@@ -104,28 +105,29 @@ func (l *raftLayer) Close() error {
 	return nil
 }
 
+// Dial opens a Raft stream to a node, whose address in Raft's configuration is its ID.
 func (l *raftLayer) Dial(id raft.ServerAddress, timeout time.Duration) (net.Conn, error) {
-	ctx, cancel := context.WithTimeout(l.p.ctx, min(timeout, dialTimeout))
+	ctx, cancel := context.WithTimeout(l.port.ctx, min(timeout, dialTimeout))
 	defer cancel()
-	s, err := l.p.dial(ctx, streamRaft, string(id))
+	s, err := l.port.dial(ctx, streamRaft, string(id))
 	if err != nil {
 		return nil, err
 	}
-	if !l.p.enter(s.Conn, s.peer) {
+	if !l.port.register(s.Conn, s.peer) {
 		return nil, net.ErrClosed
 	}
-	if refused := l.p.cfg.Admit(ctx, s.peer, outboundConn); refused != nil { // the peer may have been removed since the handshake
-		l.p.drop(s.Conn)
+	if refused := l.port.cfg.Admit(ctx, s.peer, outboundConn); refused != nil { // the peer may have been removed since the handshake
+		l.port.drop(s.Conn)
 		return nil, refused
 	}
-	return &dialled{Conn: s.Conn, p: l.p, to: l.p.Client(string(id))}, nil
+	return &dialled{Conn: s.Conn, port: l.port, to: l.port.Client(string(id))}, nil
 }
 
 // dialled is an outbound Raft connection. It closes with the port, since peers wait for a dead leader's streams to end. It also
 // closes when the port forgets the node. Raft would otherwise pool three connections for every former member.
 type dialled struct {
 	net.Conn
-	p     *Port
+	port  *Port
 	to    *Client
 	limit time.Duration // that Raft gave the current message
 }
@@ -144,7 +146,7 @@ func (d *dialled) Write(b []byte) (int, error) {
 	if len(b) <= largeWrite {
 		return d.write(b)
 	}
-	return d.to.writePaced(d.p.ctx, d.Conn, b, func(piece []byte) (int, error) {
+	return d.to.writePaced(d.port.ctx, d.Conn, b, func(piece []byte) (int, error) {
 		d.Conn.SetDeadline(time.Now().Add(max(d.limit, streamTimeout)))
 		return d.write(piece)
 	})
@@ -157,11 +159,11 @@ func (d *dialled) write(b []byte) (int, error) {
 }
 
 func (d *dialled) Close() error {
-	d.p.drop(d.Conn)
+	d.port.drop(d.Conn)
 	return nil
 }
 
-func (l *raftLayer) Addr() net.Addr { return address(l.p.cfg.Self().Node) }
+func (l *raftLayer) Addr() net.Addr { return address(l.port.cfg.Self().Node) }
 
 // address is a net.Addr that returns its text unchanged.
 type address string

@@ -121,7 +121,7 @@ func TestBlockedWriteTimesOut(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		near, far := net.Pipe()
 		defer far.Close()
-		d := &dialled{Conn: near, p: &Port{}}
+		d := &dialled{Conn: near, port: &Port{}}
 		go func() {
 			for range 10 {
 				time.Sleep(streamTimeout - time.Second) // slow, and alive
@@ -175,7 +175,7 @@ func TestDownloadFollowsProgress(t *testing.T) {
 func TestPacedWriteToHungPeer(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c, far := connected(t)
-		c.p = &Port{ctx: t.Context()}
+		c.port = &Port{ctx: t.Context()}
 		readCalls(far)
 		began := time.Now()
 		n, err := c.writePaced(t.Context(), nil, make([]byte, 1<<20), func(b []byte) (int, error) { return len(b), nil })

@@ -96,7 +96,7 @@ func TestKeysDoNotExpire(t *testing.T) {
 
 // Strangers replace each other, and never a caller from the host of a member.
 func TestUnknownHostsDoNotEvictMembers(t *testing.T) {
-	p := &Port{hosts: map[string]string{"member": "n1"}}
+	p := &Port{memberHosts: map[string]string{"member": "n1"}}
 	call := func(host string) bool {
 		conn, far := net.Pipe()
 		t.Cleanup(func() { far.Close() })

@@ -25,32 +25,33 @@ type earlyHeartbeat struct {
 	err  error
 }
 
-// sendHeartbeat sends a heartbeat, or waits for the one that was sent early.
+// sendHeartbeat sends a heartbeat, or waits for the one that was sent early. A distant follower is sent its next
+// heartbeat at once, because Raft's own pause plus a long round trip would come close to the election timeout.
 func (t *Transport) sendHeartbeat(
-	p *pace,
+	follower *pace,
 	id raft.ServerID,
 	to raft.ServerAddress,
 	req *raft.AppendEntriesRequest,
 	resp *raft.AppendEntriesResponse,
 ) (err error) {
-	var trip time.Duration
-	if h := p.early.Swap(nil); h != nil && h.req.Term == req.Term && time.Since(h.sent) < t.cfg.ElectionTimeout {
-		<-h.done
-		*resp, trip, err = h.resp, h.trip, h.err
+	var roundTrip time.Duration
+	if early := follower.early.Swap(nil); early != nil && early.req.Term == req.Term && time.Since(early.sent) < t.cfg.ElectionTimeout {
+		<-early.done
+		*resp, roundTrip, err = early.resp, early.trip, early.err
 	} else {
 		began := time.Now()
 		err = t.NetworkTransport.AppendEntries(id, to, req, resp)
-		trip = time.Since(began)
+		roundTrip = time.Since(began)
 	}
 
-	isDistant := err == nil && resp.Success && trip > distantTrip
+	isDistant := err == nil && resp.Success && roundTrip > distantTrip
 	if r := t.raft.Load(); isDistant && r != nil && r.State() == raft.Leader {
-		h := &earlyHeartbeat{req: *req, sent: time.Now(), done: make(chan struct{})}
-		p.early.Store(h)
+		early := &earlyHeartbeat{req: *req, sent: time.Now(), done: make(chan struct{})}
+		follower.early.Store(early)
 		t.done.Go(func() {
-			defer close(h.done)
-			h.err = t.NetworkTransport.AppendEntries(id, to, &h.req, &h.resp)
-			h.trip = time.Since(h.sent)
+			defer close(early.done)
+			early.err = t.NetworkTransport.AppendEntries(id, to, &early.req, &early.resp)
+			early.trip = time.Since(early.sent)
 		})
 	}
 	return err

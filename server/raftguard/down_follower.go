@@ -27,8 +27,8 @@ func (t *Transport) awaitFollower(id raft.ServerID, term uint64) {
 	}
 }
 
-// noteHeartbeat records whether a heartbeat was answered, and wakes awaitFollower.
-func (p *pace) noteHeartbeat(answered bool) {
+// noteReachable records whether a heartbeat was answered, and wakes awaitFollower.
+func (p *pace) noteReachable(answered bool) {
 	if wasDown := p.down.Swap(!answered); wasDown {
 		select {
 		case p.beat <- struct{}{}:

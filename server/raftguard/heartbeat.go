@@ -29,7 +29,7 @@ func (t *Transport) SetHeartbeatHandler(handle func(raft.RPC)) {
 func (t *Transport) Heartbeat(rpc raft.RPC) {
 	t.noteLeader(rpc)
 	if !t.handleInPlace(rpc) {
-		t.pass(rpc)
+		t.passToRaft(rpc)
 	}
 }
 
@@ -43,8 +43,8 @@ func (t *Transport) handleInPlace(rpc raft.RPC) bool {
 	}
 	t.cfg.Log.Term.Lock()
 	defer t.cfg.Log.Term.Unlock()
-	now := t.cfg.Log.Term.Load()
-	if req.Term != now || r.CurrentTerm() != now || r.State() != raft.Follower {
+	storedTerm := t.cfg.Log.Term.Load()
+	if req.Term != storedTerm || r.CurrentTerm() != storedTerm || r.State() != raft.Follower {
 		return false
 	}
 	t.handleHeartbeat(rpc)
@@ -54,5 +54,5 @@ func (t *Transport) handleInPlace(rpc raft.RPC) bool {
 // followSender passes a heartbeat of a snapshot's sender to Raft. It returns false if the transport is closed.
 func (t *Transport) followSender(req *raft.InstallSnapshotRequest) bool {
 	beat := &raft.AppendEntriesRequest{RPCHeader: req.RPCHeader, Term: req.Term}
-	return t.pass(raft.RPC{Command: beat, RespChan: make(chan raft.RPCResponse, 1)})
+	return t.passToRaft(raft.RPC{Command: beat, RespChan: make(chan raft.RPCResponse, 1)})
 }

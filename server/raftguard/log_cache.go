@@ -49,7 +49,7 @@ func (c *LogCache) GetLog(index uint64, log *raft.Log) error {
 // StoreLog implements raft.LogStore.
 func (c *LogCache) StoreLog(log *raft.Log) error { return c.StoreLogs([]*raft.Log{log}) }
 
-// StoreLogs implements raft.LogStore.
+// StoreLogs implements raft.LogStore. It also caches the entries, and evicts the oldest ones beyond cachedBytes.
 func (c *LogCache) StoreLogs(logs []*raft.Log) error {
 	if err := c.LogStore.StoreLogs(logs); err != nil {
 		return err
@@ -61,7 +61,7 @@ func (c *LogCache) StoreLogs(logs []*raft.Log) error {
 		c.put(log.Index, *log)
 		last = log.Index
 	}
-	for oldest := last + 1; c.bytes > cachedBytes; oldest++ {
+	for oldest := last + 1; c.bytes > cachedBytes; oldest++ { // in the ring, the oldest slot follows the newest
 		c.put(oldest, raft.Log{})
 	}
 	return nil

@@ -30,20 +30,22 @@ func NewLogger(to *slog.Logger) hclog.Logger {
 	return &logger{Logger: hclog.NewNullLogger(), to: to}
 }
 
+// Log passes a line of Raft to slog. Info lines and noisy warnings are demoted to debug level, and a leader's routine
+// stepping down to info level.
 func (l *logger) Log(level hclog.Level, msg string, args ...any) {
-	to := slog.LevelDebug
+	ourLevel := slog.LevelDebug
 	switch {
 	case msg == lostMajority: // also when the whole cluster is stopped
-		to = slog.LevelInfo
+		ourLevel = slog.LevelInfo
 	case msg == newerTerm: // also after a clean handover
-		to = slog.LevelInfo
-	case repeated(msg), slices.ContainsFunc(args, isNothingNew):
+		ourLevel = slog.LevelInfo
+	case isNoisy(msg), slices.ContainsFunc(args, isNothingNew): // these stay at debug level
 	case level >= hclog.Error:
-		to = slog.LevelError
+		ourLevel = slog.LevelError
 	case level == hclog.Warn:
-		to = slog.LevelWarn
+		ourLevel = slog.LevelWarn
 	}
-	l.to.Log(context.Background(), to, msg, standardKeys(args)...)
+	l.to.Log(context.Background(), ourLevel, msg, standardKeys(args)...)
 }
 
 // standardKeys rewrites Raft's key-value pairs to the keys of todod's own log lines: err, peer for a node ID, addr for its address.
@@ -91,7 +93,7 @@ const (
 	newerTerm    = "peer has newer term, stopping replication"
 )
 
-func repeated(msg string) bool {
+func isNoisy(msg string) bool {
 	for _, known := range []string{"failed to heartbeat to", "failed to appendEntries to", "failed to contact",
 		"failed to make requestVote RPC", "failed to make requestPreVote RPC", "failed to get previous log",
 		"failed to pipeline appendEntries", "aborting pipeline replication", "previous log term mis-match",

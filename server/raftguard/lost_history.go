@@ -18,8 +18,8 @@ type Position struct {
 	Term  uint64 `json:"term"`
 }
 
-// excludes reports whether no log can hold both entries. The terms in a log never fall.
-func (p Position) excludes(other Position) bool {
+// conflictsWith reports whether no log can hold both entries. The terms in a log never fall.
+func (p Position) conflictsWith(other Position) bool {
 	switch {
 	case p.Index < other.Index:
 		return p.Term > other.Term
@@ -43,7 +43,7 @@ func (t *Transport) Agrees(leader string, term uint64, entries ...Position) bool
 	var applied Position
 	applied.Index, applied.Term = t.cfg.Replica.LastEntry()
 	for _, entry := range entries {
-		if !entry.excludes(applied) {
+		if !entry.conflictsWith(applied) {
 			continue
 		}
 		// A leader has the entries that were committed up to its term. This node stores a term before it applies what was committed
@@ -57,7 +57,8 @@ func (t *Transport) Agrees(leader string, term uint64, entries ...Position) bool
 	return !t.contradicted.Load()
 }
 
-// refuseContradiction answers a message that does not fit the replica, and returns false for any other.
+// refuseContradiction rejects a leader's message whose entries conflict with the last entry that this node has applied.
+// It reports whether it has answered the message, which Raft must then not get.
 func (t *Transport) refuseContradiction(rpc raft.RPC) bool {
 	switch req := rpc.Command.(type) {
 	case *raft.AppendEntriesRequest:

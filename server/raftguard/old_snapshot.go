@@ -49,10 +49,10 @@ func (t *Transport) answerOld(req *raft.InstallSnapshotRequest) *raft.InstallSna
 	logEmpty := last == 0
 	inLog := first <= req.LastLogIndex && req.LastLogIndex <= last
 	endsAtSnapshot := logEmpty && applied == req.LastLogIndex
-	holds := inLog || endsAtSnapshot
-	if holds || logEmpty || applied >= first {
+	canContinue := inLog || endsAtSnapshot
+	if canContinue || logEmpty || applied >= first {
 		t.cfg.Logger.Info("ignored a snapshot that is older than the replica", "index", req.LastLogIndex, "applied", applied)
-		return &raft.InstallSnapshotResponse{Term: req.Term, Success: holds}
+		return &raft.InstallSnapshotResponse{Term: req.Term, Success: canContinue}
 	}
 	return nil
 }

@@ -55,6 +55,7 @@ func (p *boundedPipeline) send(req *raft.AppendEntriesRequest, resp *raft.Append
 	return p.AppendPipeline.AppendEntries(req, resp)
 }
 
+// onTimeout closes a pipeline whose send is stuck. A long message gets more time, unless an answer waits unread.
 func (p *boundedPipeline) onTimeout() {
 	if !p.sending.Load() {
 		return

@@ -38,12 +38,14 @@ func (s *logStore) GetLog(index uint64, log *raft.Log) error {
 	return err
 }
 
-// fitEntries rewrites an AppendEntries request so that Raft can process it.
+// fitEntries returns a copy of an AppendEntries request that Raft can process. If the log is truncated beyond the
+// request's previous entry, the copy starts after the replica's last entry instead. Its commit index is always bounded
+// by its last entry.
 func (t *Transport) fitEntries(req *raft.AppendEntriesRequest) *raft.AppendEntriesRequest {
 	fitted := *req
 	defer boundCommit(&fitted)
-	at, term := t.cfg.Replica.LastEntry()
-	if len(req.Entries) == 0 || req.PrevLogEntry >= at {
+	appliedIndex, appliedTerm := t.cfg.Replica.LastEntry()
+	if len(req.Entries) == 0 || req.PrevLogEntry >= appliedIndex {
 		return &fitted
 	}
 	first, err := t.cfg.Log.FirstIndex()
@@ -51,8 +53,8 @@ func (t *Transport) fitEntries(req *raft.AppendEntriesRequest) *raft.AppendEntri
 	if err != nil || logReachesBack {
 		return &fitted
 	}
-	known := min(at-req.PrevLogEntry, uint64(len(req.Entries)))
-	fitted.PrevLogEntry, fitted.PrevLogTerm = at, term
-	fitted.Entries = req.Entries[known:]
+	alreadyApplied := min(appliedIndex-req.PrevLogEntry, uint64(len(req.Entries)))
+	fitted.PrevLogEntry, fitted.PrevLogTerm = appliedIndex, appliedTerm
+	fitted.Entries = req.Entries[alreadyApplied:]
 	return &fitted
 }
