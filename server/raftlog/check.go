@@ -29,7 +29,7 @@ const lockTimeout = time.Second
 // power failure cannot tear a meta page, since its data fits in one sector.
 func check(path string) (txID uint64, err error) {
 	info, err := os.Stat(path)
-	if errors.Is(err, os.ErrNotExist) || err == nil && info.Size() == 0 {
+	if missingOrEmpty(info, err) {
 		return 1, nil // bolt begins with the transactions 0 and 1
 	}
 	switch {
@@ -63,6 +63,14 @@ func check(path string) (txID uint64, err error) {
 		return 0, fmt.Errorf("%w: %w", err, fsm.ErrDamaged)
 	}
 	return txID, err
+}
+
+// missingOrEmpty reports whether the results of os.Stat show a file that does not exist or has no content.
+func missingOrEmpty(info os.FileInfo, err error) bool {
+	if err != nil {
+		return errors.Is(err, os.ErrNotExist)
+	}
+	return info.Size() == 0
 }
 
 // checkPages reads the file page by page.

@@ -48,9 +48,9 @@ func seal(key, value []byte) []byte {
 // unseal verifies and strips the checksum. It fails with fsm.ErrDamaged.
 func unseal(key, sealed []byte) ([]byte, error) {
 	end := len(sealed) - crc32.Size
-	if end < 0 ||
-		!bytes.Equal(sealed, seal(key, sealed[:end])) ||
-		end != 8 && (bytes.Equal(key, termKey) || bytes.Equal(key, voteTermKey)) {
+	holdsTerm := bytes.Equal(key, termKey) || bytes.Equal(key, voteTermKey)
+	wrongSize := holdsTerm && end != 8
+	if end < 0 || wrongSize || !bytes.Equal(sealed, seal(key, sealed[:end])) {
 		return nil, fmt.Errorf("%s has a wrong checksum: %w", key, fsm.ErrDamaged)
 	}
 	return sealed[:end], nil

@@ -93,7 +93,8 @@ func (p *dispatcher) deliver(ctx context.Context) time.Duration {
 		return retryPause
 	}
 
-	pause, starts := clockCheck, []delivery(nil)
+	pause := clockCheck
+	var starts []delivery
 	// Lock before opening the view. An attempt that finished in between would still be in the view, but no longer busy.
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -135,7 +136,8 @@ func (p *dispatcher) attempt(ctx context.Context, d *delivery) {
 		p.mu.Lock()
 		owner := d.message.Owner
 		delete(p.busy, targetID{owner, d.message.Target})
-		if p.people[owner]--; p.people[owner] == 0 {
+		p.people[owner]--
+		if p.people[owner] == 0 {
 			delete(p.people, owner)
 		}
 		p.mu.Unlock()
@@ -145,8 +147,10 @@ func (p *dispatcher) attempt(ctx context.Context, d *delivery) {
 		}
 	}()
 
+	hasContent := d.target.Kind != "" // the target is empty if there is nothing to send
+	disabled := d.target.Off != ""
 	var err error
-	if d.target.Kind != "" && d.target.Off == "" {
+	if hasContent && !disabled {
 		sending, cancel := context.WithTimeout(ctx, Timeout(&d.target))
 		err = p.Send(sending, &d.target, &d.send)
 		cancel()
@@ -157,10 +161,10 @@ func (p *dispatcher) attempt(ctx context.Context, d *delivery) {
 
 	now, _ := p.Now()
 	out := outcome(&d.message, err, now)
-	if d.target.Kind == "" {
+	if !hasContent {
 		out.Error = "nothing to send"
 	}
-	if p.Metrics != nil && d.target.Kind != "" {
+	if p.Metrics != nil && hasContent {
 		p.Metrics.Deliveries.WithLabelValues(d.target.Kind, resultNames[out.Result]).Inc()
 	}
 	if err != nil {

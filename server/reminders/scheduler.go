@@ -32,6 +32,9 @@ const (
 	never          = int64(1) << 62
 )
 
+// allEntries is the entry ID that stands for all entries of a list.
+const allEntries = 0
+
 // scheduler fires alarms when they are due. It tracks the earliest possible alarm of each list. At that time it reads the list and
 // fires the due alarms through the list's process, so a to-do that was completed earlier does not ring.
 type scheduler struct {
@@ -93,10 +96,11 @@ func (r *scheduler) update(state *fsm.ReminderState) error {
 	return r.Replica.Read(func(v *fsm.View) {
 		moved, known := v.ListsWithNewClocks(clocks)
 		for _, name := range moved {
-			r.readList(v, name, 0)
+			r.readList(v, name, allEntries)
 		}
 
-		for incremental := r.epoch == v.Epoch() && known; incremental; {
+		incremental := r.epoch == v.Epoch() && known
+		for incremental {
 			changes, upto, ok := v.Changes("", r.rev, maxChanges, maxChangeBytes)
 			if !ok {
 				break
@@ -125,7 +129,7 @@ func (r *scheduler) readAll(v *fsm.View) {
 		page, more = v.Lists("", last, todo.MaxPage)
 		for i := range page {
 			last = page[i].Name
-			r.readList(v, last, 0)
+			r.readList(v, last, allEntries)
 		}
 	}
 	r.epoch, r.rev = v.Epoch(), v.Rev()
@@ -133,7 +137,10 @@ func (r *scheduler) readAll(v *fsm.View) {
 
 // changed updates the schedule after a change of an entry or a list.
 func (r *scheduler) changed(v *fsm.View, it *todo.Item) {
-	if it.Kind == todo.Ring || it.Entry.ID != 0 && !it.Entry.Rings() && r.sameZone(v, it.List) {
+	if it.Kind == todo.Ring {
+		return
+	}
+	if it.Entry.ID != 0 && !it.Entry.Rings() && r.sameZone(v, it.List) {
 		return
 	}
 	r.readList(v, it.List, it.Entry.ID)
@@ -158,18 +165,18 @@ func (r *scheduler) readList(v *fsm.View, name string, id uint64) {
 
 	clock := due.ClockOf(&stored, v.RemindAt(name))
 	if l != nil && l.zone != stored.More.Get().TZ {
-		id = 0
+		id = allEntries // a new time zone may move every alarm
 	}
 
 	next := never
 	v.Ringing(name, id, func(e *todo.Entry, m todo.Watermark) bool {
-		if id != 0 && e.ID != id {
+		if id != allEntries && e.ID != id {
 			return false
 		}
 		if a, ok := alarm.Next(e, m, clock); ok {
 			next = min(next, a.At)
 		}
-		return id == 0
+		return id == allEntries
 	})
 
 	if l == nil && next == never {
@@ -186,10 +193,11 @@ func (r *scheduler) readList(v *fsm.View, name string, id uint64) {
 // schedule schedules the next check of a list.
 func (r *scheduler) schedule(l *list, next int64) {
 	l.next = next
+	queued := l.index >= 0
 	switch {
-	case l.index >= 0 && next == never:
+	case queued && next == never:
 		heap.Remove(&r.queue, l.index)
-	case l.index >= 0:
+	case queued:
 		heap.Fix(&r.queue, l.index)
 	case next != never:
 		heap.Push(&r.queue, l)
@@ -231,7 +239,7 @@ func (r *scheduler) fire(l *list, now time.Time) error {
 			return
 		}
 		clock := due.ClockOf(&stored, v.RemindAt(l.name))
-		v.Ringing(l.name, 0, func(e *todo.Entry, m todo.Watermark) bool {
+		v.Ringing(l.name, allEntries, func(e *todo.Entry, m todo.Watermark) bool {
 			rings, next, ok := alarm.Due(e, m, now, clock)
 			for _, a := range rings {
 				a.Date = strings.Clone(a.Date) // the original is only valid during the view
@@ -286,17 +294,18 @@ func (r *scheduler) handleResults() {
 		out.list.firing = false
 		r.fires--
 		next := min(out.next, out.list.next)
+		rang := out.res.Value // how many alarms rang
 		switch {
 		case out.err != nil:
 			r.Log.Warn("reminders did not ring yet, trying again", "err", out.err)
 			next = now.Add(retryPause).UnixMilli()
-		case out.res.Value < uint64(len(out.sent)):
+		case rang < uint64(len(out.sent)):
 			next = min(next, now.Add(pollPause).UnixMilli())
 		}
 
 		if r.Metrics != nil && out.err == nil {
-			r.Metrics.Rang.Add(float64(out.res.Value))
-			for _, a := range out.sent[:min(out.res.Value, uint64(len(out.sent)))] {
+			r.Metrics.Rang.Add(float64(rang))
+			for _, a := range out.sent[:min(rang, uint64(len(out.sent)))] {
 				r.Metrics.Late.Observe(now.Sub(time.UnixMilli(a.At)).Seconds())
 			}
 		}

@@ -28,7 +28,8 @@ func (l *Leader) endSnoozes(ctx context.Context) {
 		case next > now.UnixMilli():
 			pause = untilNext(next, now)
 		case l.commit(fsm.TypeWake, nil) != nil:
-			pause, newer = retryPause, nil
+			pause = retryPause
+			newer = nil // a change of the replica must not cut this pause short
 		default:
 			pause = pollPause
 		}

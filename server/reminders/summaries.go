@@ -26,7 +26,8 @@ func (l *Leader) sendSummaries(ctx context.Context) {
 	for next := int64(0); ctx.Err() == nil; {
 		state, newer := l.Replica.Reminders()
 		if state.Epoch != planned.Epoch || state.Clocks != planned.Clocks {
-			planned, next = state, 0
+			planned = state
+			next = 0 // after a restore or a changed preference, read the plans now
 		}
 		now, pause := l.trustedNow(&jumps)
 		if pause == 0 && next <= now.UnixMilli() {
@@ -55,7 +56,8 @@ func (l *Leader) sendDueSummaries(ctx context.Context, now time.Time) (next int6
 			zone = time.UTC
 		}
 		year, month, day := now.In(zone).Date()
-		today, morning := time.Date(year, month, day, 0, 0, 0, 0, time.UTC), due.ClockOf(&todo.List{}, p.At).Morning
+		today := time.Date(year, month, day, 0, 0, 0, 0, time.UTC)
+		morning := due.ClockOf(&todo.List{}, p.At).Morning
 		at := due.Instant(today.Add(morning), zone)
 
 		if at.After(now) {
@@ -63,7 +65,9 @@ func (l *Leader) sendDueSummaries(ctx context.Context, now time.Time) (next int6
 			continue
 		}
 		next = min(next, due.Instant(today.AddDate(0, 0, 1).Add(morning), zone).UnixMilli())
-		if today.Format(time.DateOnly) <= p.Last || at.UnixMilli() <= p.Since {
+		sentToday := today.Format(time.DateOnly) <= p.Last
+		dueBeforePlanned := at.UnixMilli() <= p.Since
+		if sentToday || dueBeforePlanned {
 			continue
 		}
 
@@ -100,7 +104,8 @@ func summarize(v *fsm.View, p *fsm.SummaryPlan, today time.Time, zone *time.Loca
 		for i := 0; i < len(lists) && left > 0; i++ {
 			listZone := due.ZoneOf(&lists[i])
 			v.Scan(lists[i].Name, &dates, func(e *todo.Entry) bool {
-				if date, clock := due.Local(e, listZone, zone); !e.Done && date <= s.Date && concerns(v, &me, lists[i].Name, e) {
+				date, clock := due.Local(e, listZone, zone)
+				if !e.Done && date <= s.Date && concerns(v, &me, lists[i].Name, e) {
 					found = append(found, dueEntry{&lists[i], todo.Entry{ID: e.ID, Title: e.Title}, date, clock})
 				}
 				left--

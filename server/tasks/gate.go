@@ -27,7 +27,8 @@ func (g *Gate) Enter() bool {
 func (g *Gate) Leave() {
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	if g.in--; g.in == 0 && g.empty != nil {
+	g.in--
+	if g.in == 0 && g.empty != nil {
 		close(g.empty)
 	}
 }

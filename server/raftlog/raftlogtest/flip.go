@@ -61,7 +61,8 @@ func FlipEntry(dir string, r *rand.Rand, want func(index uint64) bool) error {
 				break
 			}
 			at += i
-			if data := at + len(place) + 5; bytes.HasPrefix(b[min(data, len(b)):], l.Data) {
+			const typeAndSumSize = 1 + 4
+			if data := at + len(place) + typeAndSumSize; bytes.HasPrefix(b[min(data, len(b)):], l.Data) {
 				return flipAt(path, b, data+r.IntN(len(l.Data)), 1<<r.IntN(8))
 			}
 		}
@@ -87,7 +88,8 @@ func FlipRow(path string, r *rand.Rand, want func(bucket string, key []byte) boo
 	keySize, seen := 0, 0
 	if _, err := boltfile.Walk(bytes.NewReader(b), int64(len(b)), 0, func(bucket string, one []byte, size int) error {
 		if want(bucket, one[:size]) {
-			if seen++; r.IntN(seen) == 0 {
+			seen++
+			if r.IntN(seen) == 0 { // reservoir sampling
 				row, keySize = bytes.Clone(one), size
 			}
 		}
@@ -99,7 +101,8 @@ func FlipRow(path string, r *rand.Rand, want func(bucket string, key []byte) boo
 		return errors.New("the file has no such row")
 	}
 
-	in, bit := keySize+r.IntN(len(row)-keySize), byte(1)<<r.IntN(8)
+	in := keySize + r.IntN(len(row)-keySize)
+	bit := byte(1) << r.IntN(8)
 	for at := 0; bytes.Contains(b[at:], row); at++ { // pages of earlier transactions hold the row too
 		at += bytes.Index(b[at:], row)
 		if err := flipAt(path, b, at+in, bit); err != nil {

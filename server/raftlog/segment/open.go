@@ -64,7 +64,8 @@ func (l *Log) open() error {
 		return l.addSegment(0, 0, 0)
 	}
 
-	if l.number = numbers[len(numbers)-1]; l.number < m.newest {
+	l.number = numbers[len(numbers)-1]
+	if l.number < m.newest {
 		return fmt.Errorf("%s is missing: %w", fileName(m.newest), fsm.ErrDamaged)
 	}
 	if l.number > m.newest {
@@ -168,15 +169,17 @@ func (l *Log) load(i int, m manifest) (tail, error) {
 		}
 	}
 
-	end, newest := s.start(len(s.records)), i == len(l.segments)-1
+	end := s.endOffset()
+	newest := i == len(l.segments)-1
 	if newest && m.cut != 0 && end >= m.cut {
-		return tail{last, true}, nil
+		return tail{lastWrite: last, needsCut: true}, nil
 	}
 
 	// An earlier release may have crashed in a cut. That leaves a file which ends at a record, or has the default size.
 	length := end + int64(len(rest))
 	short := length < s.size
-	if short && (m.newest != 0 || len(rest) > 0 && length != defaultSize) {
+	leftByOldRelease := m.newest == 0 && (len(rest) == 0 || length == defaultSize)
+	if short && !leftByOldRelease {
 		return tail{}, fmt.Errorf("%s has only %d of its %d bytes: %w", filepath.Base(s.path), length, s.size, fsm.ErrDamaged)
 	}
 
@@ -184,7 +187,7 @@ func (l *Log) load(i int, m manifest) (tail, error) {
 	case !newest && short && !l.opt.ReadOnly:
 		return tail{}, errors.Join(s.file.Truncate(s.size), l.sync(s.file))
 	case !newest || zero(rest):
-		return tail{last, short}, nil
+		return tail{lastWrite: last, needsCut: short}, nil
 	case l.opt.End != nil || !torn(rest, end, s.salt) || writeFollows(rest, s.salt, s.next()):
 		return tail{}, fmt.Errorf("log entry %d: %w", s.next(), fsm.ErrDamaged)
 	}
@@ -197,7 +200,7 @@ func (l *Log) load(i int, m manifest) (tail, error) {
 	}
 
 	l.dropped = len(bytes.TrimRight(rest, "\x00"))
-	return tail{last, true}, nil
+	return tail{lastWrite: last, needsCut: true}, nil
 }
 
 // settle makes the end of the log durable as it was read.
@@ -208,7 +211,7 @@ func (l *Log) settle(t tail) error {
 	i := len(l.segments) - 1
 	s := l.segments[i]
 	if l.opt.End == nil {
-		_, err := s.file.WriteAt(t.lastWrite, s.start(len(s.records))-int64(len(t.lastWrite)))
+		_, err := s.file.WriteAt(t.lastWrite, s.endOffset()-int64(len(t.lastWrite)))
 		if err := errors.Join(err, l.sync(s.file)); err != nil {
 			return err
 		}

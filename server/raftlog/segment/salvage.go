@@ -31,15 +31,18 @@ func Salvage(dir string, after uint64, opt Options) (Remains, error) {
 		return Remains{}, err
 	}
 
-	r, sum := Remains{Open: true}, uint32(0)
+	r := Remains{Open: true} // Open means that the end of the log is unknown
+	sum := uint32(0)
 	for i, n := range numbers {
 		b, bad, err := badblock.ReadFile((&Log{dir: dir}).path(n))
 		if err != nil {
 			return r, err
 		}
 		s, owner, ok := parseHeader(b)
+		tooShort := !ok && len(b) < headerSize+recordSize
+		foreign := ok && owner != opt.Owner
 		switch {
-		case !ok && len(b) < headerSize+recordSize, zero(b), ok && owner != opt.Owner:
+		case tooShort, zero(b), foreign:
 			r.Open = true
 			continue
 		case !ok:
@@ -60,7 +63,8 @@ func Salvage(dir string, after uint64, opt Options) (Remains, error) {
 		r.Open = true
 	}
 	if opt.End != nil {
-		r.Last, r.Open = opt.End.Index, false
+		r.Last = opt.End.Index
+		r.Open = false
 	}
 	if m.lostEnd(r.Last, after) { // later entries may be lost with the applied ones
 		r.Open = true
@@ -70,7 +74,8 @@ func Salvage(dir string, after uint64, opt Options) (Remains, error) {
 
 // scan adds the entries in the file b. It sets Open unless it sees where the records end. It returns the sum of the last one.
 func (r *Remains) scan(s *segment, b []byte, after uint64, mayBeTorn bool) uint32 {
-	before, used := s.before, len(bytes.TrimRight(b, "\x00"))
+	before := s.before
+	used := len(bytes.TrimRight(b, "\x00"))
 	at := headerSize // the end of the last record
 	for from := at; from < used && from+recordSize <= len(b); {
 		rest := b[from:]
@@ -78,14 +83,19 @@ func (r *Remains) scan(s *segment, b []byte, after uint64, mayBeTorn bool) uint3
 			mend(rest, s.salt)
 		}
 
-		isNext := isRecord(rest, s.salt) && binary.BigEndian.Uint64(rest[8:]) > r.Last
+		isNext := isRecord(rest, s.salt) && recordIndex(rest) > r.Last
 		var e *raft.Log
 		if isNext {
 			e = intactEntry(rest, s.salt, before)
 		}
 
-		if e == nil && from == at && mayBeTorn && torn(rest, int64(at), s.salt) && !writeFollows(rest, s.salt, r.Last+1) {
-			r.Open = len(b) < int(s.size) && (isNext || len(rest) < sector) || s.size == 0 && at == headerSize
+		invalidAtBoundary := e == nil && from == at
+		if invalidAtBoundary && mayBeTorn &&
+			torn(rest, int64(at), s.salt) && !writeFollows(rest, s.salt, r.Last+1) {
+			// A torn last write is the true end of the log, unless the file was cut here or nothing in it is readable.
+			cutHere := len(b) < int(s.size) && (isNext || len(rest) < sector)
+			nothingReadable := s.size == 0 && at == headerSize // a guessed header has no size
+			r.Open = cutHere || nothingReadable
 			if index := tornIndex(rest, s.salt, r.next()); index != 0 && index <= after {
 				r.Open = true // no crash tore an applied entry, so later ones may be lost too
 			}
@@ -96,15 +106,18 @@ func (r *Remains) scan(s *segment, b []byte, after uint64, mayBeTorn bool) uint3
 			from++
 			continue
 		}
-		r.Last, before = binary.BigEndian.Uint64(rest[8:]), binary.BigEndian.Uint32(rest[25:])
+		r.Last = recordIndex(rest)
+		before = recordSum(rest)
 		if e != nil && e.Index > after {
 			r.Entries = append(r.Entries, e)
 		}
-		at = from + recordSize + int(binary.BigEndian.Uint32(rest[4:]))
+		at = from + recordSize + int(recordDataSize(rest))
 		from = at
 	}
 
-	r.Open = at+recordSize > len(b) && len(b) != int(s.size) || at < used && len(bytes.TrimLeft(b[at:used], "\x00")) > 1
+	fileCut := at+recordSize > len(b) && len(b) != int(s.size)
+	garbageFollows := at < used && len(bytes.TrimLeft(b[at:used], "\x00")) > 1 // one byte may be a flipped bit
+	r.Open = fileCut || garbageFollows
 	return before
 }
 
@@ -119,11 +132,11 @@ func (r *Remains) next() uint64 {
 // intactEntry returns the entry of the record at the beginning of b, or nil. The sum before it may be lost. A command has a
 // checksum of its own, which is enough then.
 func intactEntry(b []byte, salt, before uint32) *raft.Log {
-	e := &raft.Log{Index: binary.BigEndian.Uint64(b[8:]), Term: binary.BigEndian.Uint64(b[16:]), Type: raft.LogType(b[24] &^ startsWrite)}
+	e := &raft.Log{Index: recordIndex(b), Term: recordTerm(b), Type: raft.LogType(b[kindOffset] &^ startsWrite)}
 	if _, _, ok := parseRecord(b, salt, before, e.Index, e); ok {
 		return e
 	}
-	size := recordSize + int(binary.BigEndian.Uint32(b[4:]))
+	size := recordSize + int(recordDataSize(b))
 	if size > len(b) {
 		return nil
 	}
@@ -136,7 +149,7 @@ func intactEntry(b []byte, salt, before uint32) *raft.Log {
 
 // mend corrects one flipped bit in the part of a record that its check covers.
 func mend(b []byte, salt uint32) {
-	for bit := 0; bit < 25*8 && !isRecord(b, salt); bit++ {
+	for bit := 0; bit < sumOffset*8 && !isRecord(b, salt); bit++ {
 		b[bit/8] ^= 1 << (bit % 8)
 		if !isRecord(b, salt) {
 			b[bit/8] ^= 1 << (bit % 8)
@@ -147,14 +160,18 @@ func mend(b []byte, salt uint32) {
 // guessHeader stands in for the damaged header of the file b. before is the last sum of the file before it. Any 25 bytes are a record
 // for some salt. So the salt of the first record counts only if its sum or the second record confirms it.
 func guessHeader(b []byte, before uint32) *segment {
-	s := &segment{before: binary.BigEndian.Uint32(b[24:]), salt: binary.BigEndian.Uint32(b[28:])}
+	s := &segment{
+		before: binary.BigEndian.Uint32(b[prevSumOffset:]),
+		salt:   binary.BigEndian.Uint32(b[saltOffset:]),
+	}
 	first := b[headerSize:]
-	salt, size := saltOf(first), recordSize+uint64(binary.BigEndian.Uint32(first[4:]))
+	salt := saltOf(first)
+	size := recordSize + uint64(recordDataSize(first))
 	if size > uint64(len(first)) {
 		return s
 	}
 	for _, before := range []uint32{s.before, before} {
-		if _, _, ok := parseRecord(first, salt, before, binary.BigEndian.Uint64(first[8:]), new(raft.Log)); ok {
+		if _, _, ok := parseRecord(first, salt, before, recordIndex(first), new(raft.Log)); ok {
 			return &segment{before: before, salt: salt}
 		}
 	}
@@ -167,7 +184,7 @@ func guessHeader(b []byte, before uint32) *segment {
 // saltOf returns the salt with which the record at the beginning of b was written. It runs the CRC of its check backwards.
 func saltOf(b []byte) uint32 {
 	crc := ^binary.BigEndian.Uint32(b)
-	for i := 24; i >= 4; i-- {
+	for i := kindOffset; i >= dataSizeOffset; i-- {
 		for range 8 {
 			if top := crc >> 31; top == 1 {
 				crc = (crc^crc32.Castagnoli)<<1 | 1

@@ -37,6 +37,33 @@ const (
 	startsWrite = 0x80
 )
 
+// The offsets of the fields in a header.
+const (
+	firstIndexOffset = 16
+	prevSumOffset    = 24
+	saltOffset       = 28
+	ownerSizeOffset  = 32
+	ownerOffset      = 34
+	fileSizeOffset   = headerSize - 8
+	headerSumOffset  = headerSize - 4
+)
+
+// The offsets of the fields in a record.
+const (
+	dataSizeOffset = 4
+	indexOffset    = 8
+	termOffset     = 16
+	kindOffset     = 24
+	sumOffset      = 25
+)
+
+// These functions read a field of the record at the beginning of b.
+
+func recordDataSize(b []byte) uint32 { return binary.BigEndian.Uint32(b[dataSizeOffset:]) }
+func recordIndex(b []byte) uint64    { return binary.BigEndian.Uint64(b[indexOffset:]) }
+func recordTerm(b []byte) uint64     { return binary.BigEndian.Uint64(b[termOffset:]) }
+func recordSum(b []byte) uint32      { return binary.BigEndian.Uint32(b[sumOffset:]) }
+
 var castagnoli = crc32.MakeTable(crc32.Castagnoli)
 
 // record locates one entry of a segment.
@@ -74,6 +101,9 @@ func (s *segment) start(i int) int64 {
 	return int64(s.records[i-1].end)
 }
 
+// endOffset returns the offset after the last record.
+func (s *segment) endOffset() int64 { return s.start(len(s.records)) }
+
 // sumBefore returns the sum that the entry at position i continues.
 func (s *segment) sumBefore(i int) uint32 {
 	if i == 0 {
@@ -86,13 +116,13 @@ func (s *segment) sumBefore(i int) uint32 {
 func (s *segment) header(owner string) []byte {
 	b := make([]byte, headerSize)
 	copy(b, magic)
-	binary.BigEndian.PutUint64(b[16:], s.first)
-	binary.BigEndian.PutUint32(b[24:], s.before)
-	binary.BigEndian.PutUint32(b[28:], s.salt)
-	binary.BigEndian.PutUint16(b[32:], uint16(len(owner)))
-	copy(b[34:headerSize-8], owner)
-	binary.BigEndian.PutUint32(b[headerSize-8:], uint32(s.size))
-	binary.BigEndian.PutUint32(b[headerSize-4:], crc32.Checksum(b[:headerSize-4], castagnoli))
+	binary.BigEndian.PutUint64(b[firstIndexOffset:], s.first)
+	binary.BigEndian.PutUint32(b[prevSumOffset:], s.before)
+	binary.BigEndian.PutUint32(b[saltOffset:], s.salt)
+	binary.BigEndian.PutUint16(b[ownerSizeOffset:], uint16(len(owner)))
+	copy(b[ownerOffset:fileSizeOffset], owner)
+	binary.BigEndian.PutUint32(b[fileSizeOffset:], uint32(s.size))
+	binary.BigEndian.PutUint32(b[headerSumOffset:], crc32.Checksum(b[:headerSumOffset], castagnoli))
 	return b
 }
 
@@ -129,12 +159,18 @@ func openSegment(path, owner string, readOnly bool) (*segment, error) {
 func parseHeader(b []byte) (s *segment, owner string, ok bool) {
 	if len(b) < headerSize ||
 		string(b[:len(magic)]) != magic ||
-		crc32.Checksum(b[:headerSize-4], castagnoli) != binary.BigEndian.Uint32(b[headerSize-4:]) {
+		crc32.Checksum(b[:headerSumOffset], castagnoli) != binary.BigEndian.Uint32(b[headerSumOffset:]) {
 		return nil, "", false
 	}
-	n := min(int(binary.BigEndian.Uint16(b[32:])), headerSize-38)
-	return &segment{first: binary.BigEndian.Uint64(b[16:]), before: binary.BigEndian.Uint32(b[24:]), salt: binary.BigEndian.Uint32(b[28:]),
-		size: cmp.Or(int64(binary.BigEndian.Uint32(b[headerSize-8:])), defaultSize)}, string(b[34 : 34+n]), true
+
+	s = &segment{
+		first:  binary.BigEndian.Uint64(b[firstIndexOffset:]),
+		before: binary.BigEndian.Uint32(b[prevSumOffset:]),
+		salt:   binary.BigEndian.Uint32(b[saltOffset:]),
+		size:   cmp.Or(int64(binary.BigEndian.Uint32(b[fileSizeOffset:])), defaultSize), // earlier releases wrote 0
+	}
+	ownerSize := min(int(binary.BigEndian.Uint16(b[ownerSizeOffset:])), headerSumOffset-ownerOffset)
+	return s, string(b[ownerOffset : ownerOffset+ownerSize]), true
 }
 
 // appendRecord appends one entry to b and returns its sum.
@@ -149,8 +185,8 @@ func appendRecord(b []byte, l *raft.Log, salt, before uint32, starts bool) ([]by
 	b = binary.BigEndian.AppendUint64(b, l.Index)
 	b = binary.BigEndian.AppendUint64(b, l.Term)
 	b = append(b, kind)
-	binary.BigEndian.PutUint32(b[from:], crc32.Update(salt, castagnoli, b[from+4:]))
-	sum := entrySum(b[from+8:from+24], byte(l.Type), l.Data, before)
+	binary.BigEndian.PutUint32(b[from:], crc32.Update(salt, castagnoli, b[from+dataSizeOffset:]))
+	sum := entrySum(b[from+indexOffset:from+kindOffset], byte(l.Type), l.Data, before)
 	b = binary.BigEndian.AppendUint32(b, sum)
 	return append(b, l.Data...), sum
 }
@@ -166,25 +202,26 @@ func entrySum(place []byte, kind byte, data []byte, before uint32) uint32 {
 
 // parseRecord decodes the record at the beginning of b, whose entry has the given index. The data are part of b.
 func parseRecord(b []byte, salt, before uint32, index uint64, l *raft.Log) (size int, sum uint32, ok bool) {
-	if !isRecord(b, salt) || binary.BigEndian.Uint64(b[8:]) != index {
+	if !isRecord(b, salt) || recordIndex(b) != index {
 		return 0, 0, false
 	}
-	size = recordSize + int(binary.BigEndian.Uint32(b[4:]))
+	size = recordSize + int(recordDataSize(b))
 	if size > len(b) {
 		return 0, 0, false
 	}
-	kind, data := b[24]&^startsWrite, b[recordSize:size:size]
-	sum = binary.BigEndian.Uint32(b[25:])
-	if sum != entrySum(b[8:24], kind, data, before) {
+	kind := b[kindOffset] &^ startsWrite
+	data := b[recordSize:size:size]
+	sum = recordSum(b)
+	if sum != entrySum(b[indexOffset:kindOffset], kind, data, before) {
 		return 0, 0, false
 	}
-	*l = raft.Log{Index: index, Term: binary.BigEndian.Uint64(b[16:]), Type: raft.LogType(kind), Data: data}
+	*l = raft.Log{Index: index, Term: recordTerm(b), Type: raft.LogType(kind), Data: data}
 	return size, sum, true
 }
 
 // isRecord reports whether b begins with the fixed part of a record.
 func isRecord(b []byte, salt uint32) bool {
-	return len(b) >= recordSize && crc32.Update(salt, castagnoli, b[4:25]) == binary.BigEndian.Uint32(b)
+	return len(b) >= recordSize && crc32.Update(salt, castagnoli, b[dataSizeOffset:sumOffset]) == binary.BigEndian.Uint32(b)
 }
 
 // load reads and checks all entries of the file. It returns the records of the last write, and the part of the file after them.
@@ -202,7 +239,7 @@ func (s *segment) load() (last, rest []byte, err error) {
 	last = rest
 	anyFirst := s.first == 0
 	if anyFirst && isRecord(rest, s.salt) {
-		s.first = binary.BigEndian.Uint64(rest[8:])
+		s.first = recordIndex(rest)
 	}
 
 	for {
@@ -215,7 +252,7 @@ func (s *segment) load() (last, rest []byte, err error) {
 			return last[:len(last)-len(rest)], rest, nil
 		}
 
-		if rest[24]&startsWrite != 0 {
+		if rest[kindOffset]&startsWrite != 0 {
 			last = rest
 		}
 		s.noteTime(&l)
@@ -229,10 +266,11 @@ func (s *segment) load() (last, rest []byte, err error) {
 func torn(b []byte, at int64, salt uint32) bool {
 	size := recordSize
 	if isRecord(b, salt) {
-		size += int(binary.BigEndian.Uint32(b[4:]))
+		size += int(recordDataSize(b))
 	}
 	for from := 0; from < size; {
-		to := min(from+sector-int(at+int64(from))%sector, size)
+		restOfSector := sector - int(at+int64(from))%sector
+		to := min(from+restOfSector, size)
 		if from >= len(b) || zero(b[from:min(to, len(b))]) {
 			return true
 		}
@@ -245,7 +283,7 @@ func torn(b []byte, at int64, salt uint32) bool {
 // or 0 for any.
 func tornIndex(b []byte, salt uint32, next uint64) uint64 {
 	if next == 0 && isRecord(b, salt) {
-		return binary.BigEndian.Uint64(b[8:])
+		return recordIndex(b)
 	}
 	return next
 }
@@ -256,7 +294,7 @@ func zero(b []byte) bool { return !slices.ContainsFunc(b, func(c byte) bool { re
 // lost, which a crash cannot explain.
 func writeFollows(rest []byte, salt uint32, next uint64) bool {
 	for i := 1; i+recordSize <= len(rest); i++ {
-		if b := rest[i:]; b[24]&startsWrite != 0 && isRecord(b, salt) && binary.BigEndian.Uint64(b[8:]) > next {
+		if b := rest[i:]; b[kindOffset]&startsWrite != 0 && isRecord(b, salt) && recordIndex(b) > next {
 			return true
 		}
 	}

@@ -65,7 +65,8 @@ func (l *Log) truncateBack(from uint64) error {
 func (l *Log) remove(n int, first uint64) error {
 	l.mu.Lock()
 	old := l.segments[:n]
-	l.segments, l.first = slices.Clone(l.segments[n:]), first
+	l.segments = slices.Clone(l.segments[n:])
+	l.first = first
 	l.mu.Unlock()
 	for _, s := range old {
 		err := s.file.Close()
@@ -83,7 +84,8 @@ func (l *Log) remove(n int, first uint64) error {
 // cut deletes the entries from position n of segment i on, and fills their place with zeros. It removes later segments first,
 // from newest to oldest. The file is short for a moment, so the manifest announces the cut.
 func (l *Log) cut(i, n int) error {
-	s, later := l.segments[i], l.segments[i+1:]
+	s := l.segments[i]
+	later := l.segments[i+1:]
 	l.number -= uint64(len(later))
 	if err := l.saveManifest(l.number, s.start(n)); err != nil {
 		return err

@@ -13,6 +13,14 @@ import (
 // maxAddress is the maximum length of an address or a secret in bytes.
 const maxAddress = 2048
 
+// allowsScheme reports whether a kind of target may use a URL scheme. Web Push requires HTTPS.
+func allowsScheme(kind, scheme string) bool {
+	if scheme == "http" {
+		return kind != Push
+	}
+	return scheme == "https"
+}
+
 // Check validates a target. The error is a *todo.Invalid.
 func Check(t *fsm.Target) error {
 	invalid := func(field, reason string) error { return &todo.Invalid{Field: field, Reason: reason} }
@@ -41,7 +49,7 @@ func Check(t *fsm.Target) error {
 
 	u, err := url.Parse(t.Address)
 	switch {
-	case err != nil || u.Host == "" || u.Scheme != "https" && (u.Scheme != "http" || t.Kind == Push):
+	case err != nil || u.Host == "" || !allowsScheme(t.Kind, u.Scheme):
 		return invalid("address", "must be a URL like https://example.org/topic")
 	case u.User != nil:
 		return invalid("address", "must not have a name or password")

@@ -32,7 +32,12 @@ type mailServer struct {
 
 func parseMailServer(secret string) (s mailServer, ok bool) {
 	u, err := url.Parse(secret)
-	if err != nil || u.Scheme != "smtp" && u.Scheme != "smtps" || u.Hostname() == "" || strings.Contains(u.Path+u.Fragment, "@") {
+	if err != nil {
+		return s, false
+	}
+	knownScheme := u.Scheme == "smtp" || u.Scheme == "smtps"
+	unescapedLogin := strings.Contains(u.Path+u.Fragment, "@") // the login has a literal "/" or "#"
+	if !knownScheme || u.Hostname() == "" || unescapedLogin {
 		return s, false
 	}
 	s = mailServer{host: u.Hostname(), port: 587, tls: u.Scheme == "smtps", user: u.User.Username(), from: senderIn(u)}
@@ -150,7 +155,8 @@ func (c *mailConn) Read(b []byte) (int, error) {
 
 // options returns how to talk to the server over an open connection.
 func (s *mailServer) options(conn net.Conn, roots *x509.CertPool) []mail.Option {
-	config, policy := &tls.Config{ServerName: s.host, RootCAs: roots}, mail.TLSMandatory
+	config := &tls.Config{ServerName: s.host, RootCAs: roots}
+	policy := mail.TLSMandatory
 	if s.tls {
 		conn = tls.Client(conn, config)
 		policy = mail.TLSOpportunistic // the connection is encrypted already

@@ -87,7 +87,8 @@ func (n notice) body(most int, escape func(string) string) string {
 	left := most - len(escape(n.words.Say("more", "n", math.MaxInt)))
 	for _, l := range n.lines {
 		text := strings.TrimSuffix(escape(l.text)+"\n"+l.link, "\n")
-		if left -= len(text) + 1; left < 0 {
+		left -= len(text) + 1
+		if left < 0 {
 			break
 		}
 		lines = append(lines, text)
@@ -126,7 +127,8 @@ func about(r *fsm.Reminder, w *languages.Text) string {
 			parts = append(parts, part)
 		}
 	}
-	text := strings.TrimPrefix(strings.Join(parts, " ")+", "+r.List, ", ")
+	when := strings.Join(parts, " ") // may be empty
+	text := strings.TrimPrefix(when+", "+r.List, ", ")
 	if r.Assignee != "" {
 		return w.Say("todoOf", "name", r.Assignee) + ", " + text
 	}
@@ -174,7 +176,8 @@ func encodeHeader(text string) string {
 		for end < len(text) && !utf8.RuneStart(text[end]) {
 			end--
 		}
-		words, text = append(words, "=?utf-8?b?"+base64.StdEncoding.EncodeToString([]byte(text[:end]))+"?="), text[end:]
+		words = append(words, "=?utf-8?b?"+base64.StdEncoding.EncodeToString([]byte(text[:end]))+"?=")
+		text = text[end:]
 	}
 	return strings.Join(words, " ")
 }

@@ -103,7 +103,8 @@ func (c *Client) vapid(endpoint, base string) (header, subject string, err error
 
 	c.tokens.Lock()
 	defer c.tokens.Unlock()
-	claims, now := tokenClaims{at.Scheme + "://" + at.Host, subject, publicText(key)}, c.Now().Round(0) // wall time also passes in suspend
+	claims := tokenClaims{at.Scheme + "://" + at.Host, subject, publicText(key)}
+	now := c.Now().Round(0) // wall time also passes in suspend
 	if t, ok := c.tokens.signed[claims]; ok && now.Sub(t.made).Abs() < tokenLasts/2 {
 		return t.header, subject, nil
 	}

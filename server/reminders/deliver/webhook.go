@@ -66,11 +66,15 @@ type reminder struct {
 // bodyOf returns the JSON of a message for a webhook or a browser. base is the cluster's address.
 func bodyOf(m *fsm.Message, now time.Time, base string, chat *chatFields) []byte {
 	p := payload{Type: "reminder", Time: now.UTC().Truncate(time.Second), chatFields: chat}
-	p.Data.Reminders, p.Data.More = make([]reminder, len(m.Reminders)), m.More
+	p.Data.Reminders = make([]reminder, len(m.Reminders))
+	p.Data.More = m.More
 	if a := m.Alert; a != nil {
-		p.Type, p.Data.Alert = "alert", &alert{a.Kind, a.Node, a.Over, a.Title, a.Text, time.UnixMilli(a.Since).UTC()}
+		p.Type = "alert"
+		p.Data.Alert = &alert{a.Kind, a.Node, a.Over, a.Title, a.Text, time.UnixMilli(a.Since).UTC()}
 	} else if len(m.Notices) > 0 {
-		p.Type, p.Data.Reminders, p.Data.Notices = "notice", nil, wireNotices(m.Notices, base)
+		p.Type = "notice"
+		p.Data.Reminders = nil // omits the field
+		p.Data.Notices = wireNotices(m.Notices, base)
 		p.Data.Date = m.Summary
 		if m.Summary != "" {
 			p.Type = "summary"
@@ -94,7 +98,8 @@ func bodyOf(m *fsm.Message, now time.Time, base string, chat *chatFields) []byte
 
 func (c *Client) webhook(ctx context.Context, t *fsm.Target, m *fsm.Message) error {
 	now, base := c.Now(), c.address()
-	chat, untitled := chatFieldsOf(noticeOf(m, base)), *m
+	chat := chatFieldsOf(noticeOf(m, base))
+	untitled := *m
 	untitled.ListTitles = nil // programs read the field "message" too, so it has the names of the API
 	chat.Message = noticeOf(&untitled, base).body(maxChat, verbatim)
 	return c.Post(ctx, t, m.ID, bodyOf(m, now, base, chat))
