@@ -44,7 +44,7 @@ func check(path string) (txID uint64, err error) {
 	if err := readThrough(path); err != nil { // bolt would report a bad block as a wrong page
 		return 0, err
 	}
-	err = guard(func() error {
+	err = catchBoltPanic(func() error {
 		db, err := bolt.Open(path, 0o600, &bolt.Options{ReadOnly: true, Timeout: lockTimeout})
 		if err != nil {
 			return err
@@ -73,14 +73,15 @@ func missingOrEmpty(info os.FileInfo, err error) bool {
 	return info.Size() == 0
 }
 
-// checkPages reads the file page by page.
+// checkPages reads raft.db page by page, without bolt. It fails with fsm.ErrDamaged if a page is invalid, or if a row
+// does not belong to the hard state.
 func checkPages(path string, size int64) error {
 	f, err := os.Open(path)
 	if err != nil {
 		return err
 	}
 	defer f.Close()
-	whole, err := boltfile.Walk(f, size, 0, func(bucket string, row []byte, keySize int) error {
+	metaPagesValid, err := boltfile.Walk(f, size, 0, func(bucket string, row []byte, keySize int) error {
 		if bucket != "conf" || !slices.Contains(allKeys, string(row[:keySize])) {
 			return fmt.Errorf("it holds a row that is not part of a hard state: %w", fsm.ErrDamaged)
 		}
@@ -89,7 +90,7 @@ func checkPages(path string, size int64) error {
 	switch {
 	case errors.Is(err, boltfile.ErrDamaged), errors.Is(err, io.EOF): // EOF: the file is truncated
 		return fmt.Errorf("%v: %w", err, fsm.ErrDamaged)
-	case err == nil && !whole:
+	case err == nil && !metaPagesValid:
 		return fmt.Errorf("a meta page is wrong: %w", fsm.ErrDamaged)
 	}
 	return err

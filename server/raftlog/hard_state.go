@@ -32,9 +32,9 @@ var (
 // one, so each value is stored with a checksum. The values are read when the file is opened and kept in memory. Later damage on
 // disk has no effect until the next start detects it.
 type hardState struct {
-	mu     sync.Mutex
-	values map[string][]byte
-	held   []byte // the term of a vote whose candidate is not stored yet
+	mu              sync.Mutex
+	values          map[string][]byte
+	pendingVoteTerm []byte // the term of a vote whose candidate is not stored yet
 
 	storing atomic.Bool // a value is being written
 }
@@ -56,6 +56,7 @@ func unseal(key, sealed []byte) ([]byte, error) {
 	return sealed[:end], nil
 }
 
+// readHardState loads the term and the vote from raft.db into memory, and verifies their checksums.
 func (l *Log) readHardState() error {
 	l.hard.values = map[string][]byte{}
 	for _, key := range [][]byte{termKey, voteTermKey, voteKey} {
@@ -86,8 +87,8 @@ func (l *Log) Set(key, value []byte) error {
 		return err
 	}
 	l.hard.mu.Lock()
-	term := l.hard.held
-	l.hard.held = nil
+	term := l.hard.pendingVoteTerm
+	l.hard.pendingVoteTerm = nil
 	l.hard.mu.Unlock()
 	if term == nil {
 		return nil
@@ -98,7 +99,8 @@ func (l *Log) Set(key, value []byte) error {
 // syncsPerTransaction is the number of syncs in a transaction of bolt: one for the data, and one for the meta page.
 const syncsPerTransaction = 2
 
-// store writes one value in a transaction of its own.
+// store writes one value of the hard state with its checksum, in a transaction of its own. It reports the time of one
+// sync, and then updates the copy in memory.
 func (l *Log) store(key, value []byte) error {
 	l.hard.storing.Store(true)
 	defer l.hard.storing.Store(false)
@@ -126,7 +128,7 @@ func (l *Log) store(key, value []byte) error {
 
 // put writes a row of raft.db, and counts the transaction in the manifest of the segments.
 func (l *Log) put(key, value []byte) error {
-	if err := guard(func() error { return l.bolt.Set(key, value) }); err != nil || l.entries == nil {
+	if err := catchBoltPanic(func() error { return l.bolt.Set(key, value) }); err != nil || l.entries == nil {
 		return err
 	}
 	return l.entries.AdvanceStamp()
@@ -139,7 +141,7 @@ func (l *Log) SetUint64(key []byte, value uint64) error {
 	if bytes.Equal(key, voteTermKey) {
 		l.hard.mu.Lock()
 		defer l.hard.mu.Unlock()
-		l.hard.held = b
+		l.hard.pendingVoteTerm = b
 		return nil
 	}
 	if !bytes.Equal(key, termKey) {
@@ -199,7 +201,7 @@ func (l *Log) readEnd() (*segment.End, error) {
 		return nil, err
 	}
 	value, err := unseal(endKey, sealed)
-	if err != nil || len(value) != 12 {
+	if err != nil || len(value) != 12 { // index (8 bytes) and checksum (4); a crash leaves the value empty
 		return nil, err
 	}
 	return &segment.End{Index: binary.BigEndian.Uint64(value), Sum: binary.BigEndian.Uint32(value[8:])}, nil

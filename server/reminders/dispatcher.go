@@ -54,17 +54,17 @@ var retryDelays = []time.Duration{
 // Until that is applied, the message is not touched.
 type dispatcher struct {
 	Leader
-	mu     sync.Mutex
-	busy   map[targetID]bool // targets with a running attempt
-	people map[string]uint64 // how many of them each person has
-	wake   chan struct{}     // holds a token after a delivery
-	done   sync.WaitGroup
+	mu          sync.Mutex
+	busy        map[targetID]bool // targets with a running attempt
+	busyByOwner map[string]uint64 // how many of them each person has
+	wake        chan struct{}     // holds a token after a delivery
+	done        sync.WaitGroup
 }
 
 type targetID struct{ owner, id string }
 
 func newDispatcher(l Leader) *dispatcher {
-	return &dispatcher{Leader: l, busy: map[targetID]bool{}, people: map[string]uint64{}, wake: make(chan struct{}, 1)}
+	return &dispatcher{Leader: l, busy: map[targetID]bool{}, busyByOwner: map[string]uint64{}, wake: make(chan struct{}, 1)}
 }
 
 func (p *dispatcher) run(ctx context.Context) {
@@ -81,9 +81,9 @@ func (p *dispatcher) run(ctx context.Context) {
 
 // delivery is a message with its target.
 type delivery struct {
-	message fsm.Message
-	send    fsm.Message // the part that the recipient may still read
-	target  fsm.Target  // without a Kind if there is nothing to send
+	message  fsm.Message
+	readable fsm.Message // the part that the recipient may still read
+	target   fsm.Target  // without a Kind if there is nothing to send
 }
 
 // deliver starts sending due messages, up to the concurrency limits. It returns how long to wait for the next message.
@@ -100,15 +100,15 @@ func (p *dispatcher) deliver(ctx context.Context) time.Duration {
 	defer p.mu.Unlock()
 	err = p.Replica.Read(func(v *fsm.View) {
 		v.Outbox(func(m *fsm.Message) bool {
-			if left := time.UnixMilli(m.Next).Sub(now); left > 0 {
-				pause = min(pause, left)
+			if untilDue := time.UnixMilli(m.Next).Sub(now); untilDue > 0 {
+				pause = min(pause, untilDue) // the outbox is sorted by time, so no later message is due either
 				return false
 			}
 			if p.mayStart(m) {
-				t, send := v.Deliverable(m, now)
+				target, readable := v.Deliverable(m, now)
 				p.busy[targetID{m.Owner, m.Target}] = true
-				p.people[m.Owner]++
-				starts = append(starts, delivery{message: *m, send: send, target: t})
+				p.busyByOwner[m.Owner]++
+				starts = append(starts, delivery{message: *m, readable: readable, target: target})
 			}
 			return true
 		})
@@ -126,19 +126,19 @@ func (p *dispatcher) deliver(ctx context.Context) time.Duration {
 // mayStart reports whether a message can be sent now. A target gets one at a time, and everybody can send at least one. So a target
 // that hangs delays no other person.
 func (p *dispatcher) mayStart(m *fsm.Message) bool {
-	own := p.people[m.Owner]
-	return !p.busy[targetID{m.Owner, m.Target}] && (own == 0 || fsm.FairShare(own, uint64(len(p.busy)), maxSends, len(p.people)))
+	own := p.busyByOwner[m.Owner]
+	return !p.busy[targetID{m.Owner, m.Target}] && (own == 0 || fsm.FairShare(own, uint64(len(p.busy)), maxSends, len(p.busyByOwner)))
 }
 
 // attempt delivers a message and records the outcome.
 func (p *dispatcher) attempt(ctx context.Context, d *delivery) {
-	defer func() {
+	defer func() { // frees the target, and wakes the dispatcher for the next message
 		p.mu.Lock()
 		owner := d.message.Owner
 		delete(p.busy, targetID{owner, d.message.Target})
-		p.people[owner]--
-		if p.people[owner] == 0 {
-			delete(p.people, owner)
+		p.busyByOwner[owner]--
+		if p.busyByOwner[owner] == 0 {
+			delete(p.busyByOwner, owner)
 		}
 		p.mu.Unlock()
 		select {
@@ -152,7 +152,7 @@ func (p *dispatcher) attempt(ctx context.Context, d *delivery) {
 	var err error
 	if hasContent && !disabled {
 		sending, cancel := context.WithTimeout(ctx, Timeout(&d.target))
-		err = p.Send(sending, &d.target, &d.send)
+		err = p.Send(sending, &d.target, &d.readable)
 		cancel()
 	}
 	if ctx.Err() != nil {
@@ -179,6 +179,7 @@ var resultNames = [...]string{fsm.Delivered: "delivered", fsm.Postponed: "postpo
 
 // outcome converts the result of a delivery attempt into the command that records it.
 func outcome(m *fsm.Message, err error, now time.Time) fsm.Delivery {
+	// Next and Number identify the message in the outbox.
 	out := fsm.Delivery{Next: uint64(m.Next), Number: m.Number, Result: fsm.Delivered, Named: uint64(len(m.Reminders) + len(m.Notices))}
 	if err == nil {
 		return out

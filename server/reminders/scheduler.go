@@ -39,11 +39,11 @@ const allEntries = 0
 // fires the due alarms through the list's process, so a to-do that was completed earlier does not ring.
 type scheduler struct {
 	Leader
-	epoch, rev uint64 // the state up to which the changes were read
-	clocks     uint64 // see fsm.ReminderState
-	lists      map[string]*list
-	queue      queue
-	fires      int // commands in flight
+	epoch, rev    uint64 // the state up to which the changes were read
+	clocks        uint64 // see fsm.ReminderState
+	lists         map[string]*list
+	queue         queue
+	firesInFlight int // commands in flight
 
 	jumps   jumpDetector
 	mu      sync.Mutex
@@ -84,17 +84,19 @@ func (r *scheduler) run(ctx context.Context) {
 	}
 }
 
-// update reads the changes since its last call.
+// update brings the schedule up to date with the replica. It reads the changes since its last call. If they are no
+// longer kept, or a restore has begun a new epoch, it reads all lists.
 func (r *scheduler) update(state *fsm.ReminderState) error {
-	clocks := r.clocks
+	previousClocks := r.clocks
 	r.clocks = state.Clocks
-	if state.Epoch == r.epoch && state.MarkRev <= r.rev && state.Clocks == clocks {
-		r.rev = max(r.rev, state.Rev)
+	if state.Epoch == r.epoch && state.MarkRev <= r.rev && state.Clocks == previousClocks {
+		r.rev = max(r.rev, state.Rev) // nothing has changed that concerns alarms
 		return nil
 	}
 
 	return r.Replica.Read(func(v *fsm.View) {
-		moved, known := v.ListsWithNewClocks(clocks)
+		// A person's preferences, such as the time of reminders, move the alarms of whole lists.
+		moved, known := v.ListsWithNewClocks(previousClocks)
 		for _, name := range moved {
 			r.readList(v, name, allEntries)
 		}
@@ -103,11 +105,11 @@ func (r *scheduler) update(state *fsm.ReminderState) error {
 		for incremental {
 			changes, upto, ok := v.Changes("", r.rev, maxChanges, maxChangeBytes)
 			if !ok {
-				break
+				break // those changes are no longer kept
 			}
 			for i := range changes {
 				for j := range changes[i].Items {
-					r.changed(v, &changes[i].Items[j])
+					r.onChange(v, &changes[i].Items[j])
 				}
 			}
 			r.rev = upto
@@ -135,8 +137,8 @@ func (r *scheduler) readAll(v *fsm.View) {
 	r.epoch, r.rev = v.Epoch(), v.Rev()
 }
 
-// changed updates the schedule after a change of an entry or a list.
-func (r *scheduler) changed(v *fsm.View, it *todo.Item) {
+// onChange updates the schedule after a change of an entry or a list.
+func (r *scheduler) onChange(v *fsm.View, it *todo.Item) {
 	if it.Kind == todo.Ring {
 		return
 	}
@@ -155,39 +157,40 @@ func (r *scheduler) sameZone(v *fsm.View, name string) bool {
 	return now.More.Get().TZ == l.zone
 }
 
-// readList schedules a list's next alarm. It reads the entry id, or all entries if id is 0.
+// readList moves a list's next check forward to the next alarm of the entry id, or of any entry for allEntries.
 func (r *scheduler) readList(v *fsm.View, name string, id uint64) {
 	stored, ok := v.List(name)
-	l := r.lists[name]
+	scheduled := r.lists[name]
 	if !ok {
 		return // a scheduled check finds nothing to fire
 	}
 
 	clock := due.ClockOf(&stored, v.RemindAt(name))
-	if l != nil && l.zone != stored.More.Get().TZ {
+	if scheduled != nil && scheduled.zone != stored.More.Get().TZ {
 		id = allEntries // a new time zone may move every alarm
 	}
 
 	next := never
-	v.Ringing(name, id, func(e *todo.Entry, m todo.Watermark) bool {
+	v.Ringing(name, id, func(e *todo.Entry, watermark todo.Watermark) bool {
 		if id != allEntries && e.ID != id {
 			return false
 		}
-		if a, ok := alarm.Next(e, m, clock); ok {
+		if a, ok := alarm.Next(e, watermark, clock); ok {
 			next = min(next, a.At)
 		}
 		return id == allEntries
 	})
 
-	if l == nil && next == never {
+	if scheduled == nil && next == never {
 		return
 	}
-	if l == nil {
-		l = &list{name: strings.Clone(name), next: never, index: -1}
-		r.lists[l.name] = l
+	if scheduled == nil {
+		// Strings of the view are cloned, because they are only valid while it is open.
+		scheduled = &list{name: strings.Clone(name), next: never, index: -1}
+		r.lists[scheduled.name] = scheduled
 	}
-	l.zone = strings.Clone(stored.More.Get().TZ)
-	r.schedule(l, min(next, l.next))
+	scheduled.zone = strings.Clone(stored.More.Get().TZ)
+	r.schedule(scheduled, min(next, scheduled.next))
 }
 
 // schedule schedules the next check of a list.
@@ -213,13 +216,13 @@ func (r *scheduler) ring() time.Duration {
 	if err != nil {
 		return retryPause
 	}
-	if left := r.jumps.holdOff(now); left > 0 {
-		return left
+	if remaining := r.jumps.holdOff(now); remaining > 0 { // the clock has jumped ahead, and may be set back
+		return remaining
 	}
-	for len(r.queue) > 0 && r.fires < maxFiresInFlight {
+	for len(r.queue) > 0 && r.firesInFlight < maxFiresInFlight {
 		l := r.queue[0]
-		if left := time.UnixMilli(l.next).Sub(now); left > 0 {
-			return min(left, clockCheck)
+		if remaining := time.UnixMilli(l.next).Sub(now); remaining > 0 {
+			return min(remaining, clockCheck)
 		}
 		if err := r.fire(l, now); err != nil {
 			return retryPause
@@ -231,43 +234,43 @@ func (r *scheduler) ring() time.Duration {
 // fire proposes the alarms of a list that are due. The list leaves the queue until there is a result.
 func (r *scheduler) fire(l *list, now time.Time) error {
 	out := result{list: l, next: never}
-	f := fsm.Fire{List: l.name}
+	command := fsm.Fire{List: l.name}
 	err := r.Replica.Read(func(v *fsm.View) {
 		stored, ok := v.List(l.name)
-		f.Num = stored.Num
+		command.Num = stored.Num
 		if !ok {
 			return
 		}
 		clock := due.ClockOf(&stored, v.RemindAt(l.name))
-		v.Ringing(l.name, allEntries, func(e *todo.Entry, m todo.Watermark) bool {
-			rings, next, ok := alarm.Due(e, m, now, clock)
-			for _, a := range rings {
+		v.Ringing(l.name, allEntries, func(e *todo.Entry, watermark todo.Watermark) bool {
+			dueAlarms, next, ok := alarm.Due(e, watermark, now, clock)
+			for _, a := range dueAlarms {
 				a.Date = strings.Clone(a.Date) // the original is only valid during the view
-				f.Alarms = append(f.Alarms, fsm.EntryAlarm{ID: e.ID, Rev: e.Rev, Alarm: a})
+				command.Alarms = append(command.Alarms, fsm.EntryAlarm{ID: e.ID, Rev: e.Rev, Alarm: a})
 			}
 			if ok {
 				out.next = min(out.next, next.At)
 			}
-			return len(f.Alarms) < maxFire
+			return len(command.Alarms) < maxFire
 		})
 	})
 	if err != nil {
 		return err
 	}
 
-	if len(f.Alarms) == 0 {
+	if len(command.Alarms) == 0 {
 		r.schedule(l, out.next)
 		return nil
 	}
-	if len(f.Alarms) >= maxFire {
+	if len(command.Alarms) >= maxFire {
 		out.next = l.next // there may be more
 	}
 
 	l.firing = true
-	r.fires++
+	r.firesInFlight++
 	r.schedule(l, never)
-	out.sent = f.Alarms
-	r.Propose(fsm.TypeFire, l.name, f.Encode(), func(res fsm.Result, err error) {
+	out.sent = command.Alarms
+	r.Propose(fsm.TypeFire, l.name, command.Encode(), func(res fsm.Result, err error) {
 		out.res, out.err = res, err
 		r.mu.Lock()
 		r.results = append(r.results, out)
@@ -292,7 +295,7 @@ func (r *scheduler) handleResults() {
 	for i := range results {
 		out := &results[i]
 		out.list.firing = false
-		r.fires--
+		r.firesInFlight--
 		next := min(out.next, out.list.next)
 		rang := out.res.Value // how many alarms rang
 		switch {

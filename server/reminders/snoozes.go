@@ -11,7 +11,7 @@ import (
 func (l *Leader) endSnoozes(ctx context.Context) {
 	var jumps jumpDetector
 	for ctx.Err() == nil {
-		_, newer := l.Replica.Reminders()
+		_, replicaChanged := l.Replica.Reminders()
 		now, pause := l.trustedNow(&jumps)
 
 		next := never
@@ -24,16 +24,16 @@ func (l *Leader) endSnoozes(ctx context.Context) {
 		}
 
 		switch {
-		case pause > 0:
+		case pause > 0: // the clock is not trusted yet
 		case next > now.UnixMilli():
 			pause = untilNext(next, now)
 		case l.commit(fsm.TypeWake, nil) != nil:
 			pause = retryPause
-			newer = nil // a change of the replica must not cut this pause short
+			replicaChanged = nil // a change of the replica must not cut this pause short
 		default:
 			pause = pollPause
 		}
-		wait(ctx, pause, newer, nil)
+		wait(ctx, pause, replicaChanged, nil)
 	}
 }
 

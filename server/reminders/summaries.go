@@ -50,29 +50,29 @@ func (l *Leader) sendDueSummaries(ctx context.Context, now time.Time) (next int6
 
 	next = never
 	for i := 0; i < len(plans) && ctx.Err() == nil; i++ {
-		p := &plans[i]
-		zone, err := due.Zone(p.TZ)
+		plan := &plans[i]
+		zone, err := due.Zone(plan.TZ)
 		if err != nil {
 			zone = time.UTC
 		}
 		year, month, day := now.In(zone).Date()
 		today := time.Date(year, month, day, 0, 0, 0, 0, time.UTC)
-		morning := due.ClockOf(&todo.List{}, p.At).Morning
-		at := due.Instant(today.Add(morning), zone)
+		timeOfDay := due.ClockOf(&todo.List{}, plan.At).Morning
+		dueAt := due.Instant(today.Add(timeOfDay), zone)
 
-		if at.After(now) {
-			next = min(next, at.UnixMilli())
+		if dueAt.After(now) {
+			next = min(next, dueAt.UnixMilli())
 			continue
 		}
-		next = min(next, due.Instant(today.AddDate(0, 0, 1).Add(morning), zone).UnixMilli())
-		sentToday := today.Format(time.DateOnly) <= p.Last
-		dueBeforePlanned := at.UnixMilli() <= p.Since
+		next = min(next, due.Instant(today.AddDate(0, 0, 1).Add(timeOfDay), zone).UnixMilli())
+		sentToday := today.Format(time.DateOnly) <= plan.Last
+		dueBeforePlanned := dueAt.UnixMilli() <= plan.Since
 		if sentToday || dueBeforePlanned {
 			continue
 		}
 
 		var payload []byte
-		if err := l.Replica.Read(func(v *fsm.View) { payload = summarize(v, p, today, zone).Encode() }); err != nil {
+		if err := l.Replica.Read(func(v *fsm.View) { payload = summarize(v, plan, today, zone).Encode() }); err != nil {
 			return 0, err
 		}
 		if err := l.commit(fsm.TypeSummary, payload); err != nil {
@@ -91,37 +91,39 @@ type dueEntry struct {
 
 // summarize returns a person's open to-dos that are due today or overdue. Those of today come first, by their time, and then the most
 // recently missed. The result is valid as long as the view.
-func summarize(v *fsm.View, p *fsm.SummaryPlan, today time.Time, zone *time.Location) fsm.Summary {
-	v.AsRecipient(p)
-	s := fsm.Summary{Owner: p.Owner, Date: today.Format(time.DateOnly)}
+func summarize(v *fsm.View, plan *fsm.SummaryPlan, today time.Time, zone *time.Location) fsm.Summary {
+	v.AsRecipient(plan)
+	summary := fsm.Summary{Owner: plan.Owner, Date: today.Format(time.DateOnly)}
 	day := func(offset int) string { return today.AddDate(0, 0, offset).Format(time.DateOnly) }
 
 	var found []dueEntry
 	lists := unmutedLists(v)
-	me, _ := v.Who()
+	recipient, _ := v.Who()
+	// Scan the days around today, which other time zones may shift, and then all earlier days. Each scan has its own
+	// budget, so that old to-dos cannot crowd out today's.
 	for _, dates := range []fsm.Query{{From: day(-zoneDays), To: day(zoneDays)}, {To: day(-zoneDays - 1)}} {
-		left := maxSummaryScan
-		for i := 0; i < len(lists) && left > 0; i++ {
+		budget := maxSummaryScan
+		for i := 0; i < len(lists) && budget > 0; i++ {
 			listZone := due.ZoneOf(&lists[i])
 			v.Scan(lists[i].Name, &dates, func(e *todo.Entry) bool {
 				date, clock := due.Local(e, listZone, zone)
-				if !e.Done && date <= s.Date && concerns(v, &me, lists[i].Name, e) {
+				if !e.Done && date <= summary.Date && concerns(v, &recipient, lists[i].Name, e) {
 					found = append(found, dueEntry{&lists[i], todo.Entry{ID: e.ID, Title: e.Title}, date, clock})
 				}
-				left--
-				return left > 0
+				budget--
+				return budget > 0
 			})
 		}
 	}
 
-	const allDay = "24:00"
+	const allDay = "24:00" // sorts after every time of day
 	slices.SortStableFunc(found, func(a, b dueEntry) int {
 		return cmp.Or(cmp.Compare(b.date, a.date), cmp.Compare(cmp.Or(a.clock, allDay), cmp.Or(b.clock, allDay)))
 	})
 	for i := range found {
-		s.Add(found[i].list, &found[i].entry, found[i].date, found[i].clock)
+		summary.Add(found[i].list, &found[i].entry, found[i].date, found[i].clock)
 	}
-	return s
+	return summary
 }
 
 // concerns reports whether an entry is assigned to a person or to nobody.

@@ -7,9 +7,9 @@ import (
 
 // Gate admits callers until it is closed, for example to replace a resource that they use.
 type Gate struct {
-	mu    sync.Mutex
-	in    int
-	empty chan struct{} // created by Close, closed by the last caller that leaves; nil while the gate is open
+	mu      sync.Mutex
+	callers int
+	empty   chan struct{} // created by Close, closed by the last caller that leaves; nil while the gate is open
 }
 
 // Enter lets a caller in. It returns false if the gate is closed.
@@ -19,7 +19,7 @@ func (g *Gate) Enter() bool {
 	if g.empty != nil {
 		return false
 	}
-	g.in++
+	g.callers++
 	return true
 }
 
@@ -27,8 +27,8 @@ func (g *Gate) Enter() bool {
 func (g *Gate) Leave() {
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	g.in--
-	if g.in == 0 && g.empty != nil {
+	g.callers--
+	if g.callers == 0 && g.empty != nil {
 		close(g.empty)
 	}
 }
@@ -39,7 +39,7 @@ func (g *Gate) Close(ctx context.Context) bool {
 	g.mu.Lock()
 	empty := make(chan struct{})
 	g.empty = empty
-	if g.in == 0 {
+	if g.callers == 0 {
 		close(empty)
 	}
 	g.mu.Unlock()

@@ -70,7 +70,7 @@ func (ts *Timers) readChanges(v *fsm.View) bool {
 		}
 		for _, change := range changes {
 			for _, item := range change.Items {
-				if item.Kind == todo.PatchList || item.Kind == todo.UntrashList { // the former may be a new name
+				if item.Kind == todo.PatchList || item.Kind == todo.UntrashList { // a patch may rename the list
 					changedLists[item.List] = true
 				} else {
 					ts.readItem(v, &item)
@@ -172,8 +172,8 @@ func (ts *Timers) Due(v *fsm.View, limit int) []fsm.Command {
 	for len(due) < limit && ts.UntilNext() <= 0 {
 		t := ts.queue[0]
 		timedRev := t.rev
-		ts.readEntry(v, t.listName.Value(), t.entryKey) // its list may be deleted
-		if ts.byEntry[t.entryKey] != nil && t.rev == timedRev {
+		ts.readEntry(v, t.listName.Value(), t.entryKey)         // its list may be deleted
+		if ts.byEntry[t.entryKey] != nil && t.rev == timedRev { // the value was neither deleted nor renewed
 			ts.endAfter(t, Retry)
 			due = append(due, t)
 		}

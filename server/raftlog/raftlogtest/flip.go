@@ -28,23 +28,23 @@ func FlipEntry(dir string, r *rand.Rand, want func(index uint64) bool) error {
 	defer log.Close()
 
 	last, _ := log.LastIndex()
-	var found []*raft.Log
-	for i := last; i > 0 && len(found) < 8; i-- {
-		l := new(raft.Log)
-		if log.GetLog(i, l) != nil {
+	var candidates []*raft.Log
+	for i := last; i > 0 && len(candidates) < 8; i-- {
+		entry := new(raft.Log)
+		if log.GetLog(i, entry) != nil {
 			break
 		}
-		if want(i) && len(l.Data) > 0 {
-			found = append(found, l)
+		if want(i) && len(entry.Data) > 0 {
+			candidates = append(candidates, entry)
 		}
 	}
-	if len(found) == 0 {
+	if len(candidates) == 0 {
 		return ErrNoEntry
 	}
 
-	l := found[r.IntN(len(found))]
+	entry := candidates[r.IntN(len(candidates))]
 	// A record holds index, term, type and checksum before the data.
-	place := binary.BigEndian.AppendUint64(binary.BigEndian.AppendUint64(nil, l.Index), l.Term)
+	indexAndTerm := binary.BigEndian.AppendUint64(binary.BigEndian.AppendUint64(nil, entry.Index), entry.Term)
 	files, err := filepath.Glob(filepath.Join(dir, datadir.LogFolder, "*.log"))
 	if err != nil {
 		return err
@@ -55,15 +55,15 @@ func FlipEntry(dir string, r *rand.Rand, want func(index uint64) bool) error {
 		if err != nil {
 			return err
 		}
-		for at := 0; ; at++ {
-			i := bytes.Index(b[at:], place)
+		for offset := 0; ; offset++ {
+			i := bytes.Index(b[offset:], indexAndTerm)
 			if i < 0 {
 				break
 			}
-			at += i
+			offset += i
 			const typeAndSumSize = 1 + 4
-			if data := at + len(place) + typeAndSumSize; bytes.HasPrefix(b[min(data, len(b)):], l.Data) {
-				return flipAt(path, b, data+r.IntN(len(l.Data)), 1<<r.IntN(8))
+			if dataOffset := offset + len(indexAndTerm) + typeAndSumSize; bytes.HasPrefix(b[min(dataOffset, len(b)):], entry.Data) {
+				return flipAt(path, b, dataOffset+r.IntN(len(entry.Data)), 1<<r.IntN(8))
 			}
 		}
 	}
@@ -86,11 +86,11 @@ func FlipRow(path string, r *rand.Rand, want func(bucket string, key []byte) boo
 
 	var row []byte
 	keySize, seen := 0, 0
-	if _, err := boltfile.Walk(bytes.NewReader(b), int64(len(b)), 0, func(bucket string, one []byte, size int) error {
-		if want(bucket, one[:size]) {
+	if _, err := boltfile.Walk(bytes.NewReader(b), int64(len(b)), 0, func(bucket string, candidate []byte, size int) error {
+		if want(bucket, candidate[:size]) {
 			seen++
 			if r.IntN(seen) == 0 { // reservoir sampling
-				row, keySize = bytes.Clone(one), size
+				row, keySize = bytes.Clone(candidate), size
 			}
 		}
 		return nil
@@ -101,11 +101,11 @@ func FlipRow(path string, r *rand.Rand, want func(bucket string, key []byte) boo
 		return errors.New("the file has no such row")
 	}
 
-	in := keySize + r.IntN(len(row)-keySize)
+	offsetInRow := keySize + r.IntN(len(row)-keySize)
 	bit := byte(1) << r.IntN(8)
-	for at := 0; bytes.Contains(b[at:], row); at++ { // pages of earlier transactions hold the row too
-		at += bytes.Index(b[at:], row)
-		if err := flipAt(path, b, at+in, bit); err != nil {
+	for offset := 0; bytes.Contains(b[offset:], row); offset++ { // pages of earlier transactions hold the row too
+		offset += bytes.Index(b[offset:], row)
+		if err := flipAt(path, b, offset+offsetInRow, bit); err != nil {
 			return err
 		}
 	}

@@ -26,6 +26,7 @@ func ZeroFrom(dir string, index uint64) error {
 	if err != nil {
 		return err
 	}
+	// A record has the size of its data at offset 4, and its index at offset 8.
 	for at := headerSize; at+recordSize <= len(b); at += recordSize + int(binary.BigEndian.Uint32(b[at+4:])) {
 		if binary.BigEndian.Uint64(b[at+8:]) == index {
 			clear(b[at:])

@@ -21,8 +21,8 @@ func timeOf(e *raft.Log) int64 {
 	return fsm.LogEntryTime(e.Data)
 }
 
-// apart reports whether two times are known and more than maxAge apart. The time of a cluster can go back.
-func apart(a, b int64) bool { return a != 0 && b != 0 && max(a-b, b-a) > maxAge.Milliseconds() }
+// exceedsMaxAge reports whether two times are known and more than maxAge apart. The time of a cluster can go back.
+func exceedsMaxAge(a, b int64) bool { return a != 0 && b != 0 && max(a-b, b-a) > maxAge.Milliseconds() }
 
 // noteTime records the time of an entry that was added to the segment.
 func (s *segment) noteTime(e *raft.Log) {
@@ -38,7 +38,7 @@ func (l *Log) Expired() uint64 {
 	defer l.mu.RUnlock()
 	now := l.segments[len(l.segments)-1].newest
 	for i := len(l.segments) - 1; i > 0; i-- {
-		if apart(l.segments[i-1].newest, now) {
+		if exceedsMaxAge(l.segments[i-1].newest, now) {
 			return l.segments[i].first
 		}
 	}

@@ -111,7 +111,7 @@ func FuzzManifest(f *testing.F) {
 			t.Fatalf("%+v became %+v, %v", want, m, err)
 		}
 		l, err := tryOpen(dir, Options{Stamp: 1})
-		if missing := m.stamp == 1 && m.newest > uint64(file); missing != errors.Is(err, fsm.ErrDamaged) || !missing && err != nil {
+		if missing := m.stamp == 1 && m.newestNumber > uint64(file); missing != errors.Is(err, fsm.ErrDamaged) || !missing && err != nil {
 			t.Fatalf("opening with the manifest %+v gave %v, want ErrDamaged only if it names a missing segment", m, err)
 		} else if missing {
 			return

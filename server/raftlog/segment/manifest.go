@@ -25,9 +25,9 @@ const (
 // The mark is the complement of the stamp while the log is attached. Release 0.5.0 writes only the bytes before the mark, with a
 // higher stamp. So the log counts as detached after that release has run.
 type manifest struct {
-	stamp  uint64
-	newest uint64 // the number of a segment that exists; one more may have been added
-	cut    int64  // the offset at which that segment is being cut, or 0
+	stamp        uint64
+	newestNumber uint64 // the number of a segment that exists; one more may have been added
+	cutOffset    int64  // the offset at which that segment is being cut, or 0
 
 	attached bool // the log must reach the replica's last entry; see replica.go
 }
@@ -39,7 +39,9 @@ type manifestFile struct {
 	manifest
 }
 
-// readManifest returns the zero manifest if the file is missing or damaged.
+// readManifest reads the manifest, whose layout in bytes is: stamp 8 | newest 8 | cut 8 | CRC32C 4 | mark 8. The mark
+// is the complement of the stamp if the log is attached, and release 0.5.0 writes none. The result is the zero manifest
+// if the file is missing or damaged.
 func readManifest(dir string) (manifest, error) {
 	b, err := os.ReadFile(filepath.Join(dir, manifestName))
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
@@ -49,9 +51,9 @@ func readManifest(dir string) (manifest, error) {
 		return manifest{}, nil
 	}
 	m := manifest{
-		stamp:  binary.BigEndian.Uint64(b),
-		newest: binary.BigEndian.Uint64(b[8:]),
-		cut:    int64(binary.BigEndian.Uint64(b[16:])),
+		stamp:        binary.BigEndian.Uint64(b),
+		newestNumber: binary.BigEndian.Uint64(b[8:]),
+		cutOffset:    int64(binary.BigEndian.Uint64(b[16:])),
 	}
 	mark := b[manifestSize:]
 	m.attached = len(mark) >= 8 && binary.BigEndian.Uint64(mark) == ^m.stamp
@@ -61,7 +63,7 @@ func readManifest(dir string) (manifest, error) {
 // write overwrites the file. The caller holds mu.
 func (m *manifestFile) write() error {
 	var b []byte
-	for _, n := range []uint64{m.stamp, m.newest, uint64(m.cut)} {
+	for _, n := range []uint64{m.stamp, m.newestNumber, uint64(m.cutOffset)} {
 		b = binary.BigEndian.AppendUint64(b, n)
 	}
 	b = binary.BigEndian.AppendUint32(b, crc32.Checksum(b, castagnoli))
@@ -77,7 +79,7 @@ func (m *manifestFile) write() error {
 func (l *Log) saveManifest(newest uint64, cut int64) error {
 	m := &l.manifest
 	m.mu.Lock()
-	m.newest, m.cut = newest, cut
+	m.newestNumber, m.cutOffset = newest, cut
 	err := m.write()
 	m.mu.Unlock()
 	if err != nil {

@@ -36,8 +36,11 @@ func Open(dir string, opt Options) (*Log, error) {
 	return l, nil
 }
 
+// open reads and checks all segments, or creates the first one. It compares them with the manifest, which names the
+// newest segment, and with the end that a clean stop recorded. Unless the log is read-only, it then makes the end
+// durable.
 func (l *Log) open() error {
-	numbers, err := list(l.dir)
+	numbers, err := listSegments(l.dir)
 	if err != nil {
 		return err
 	}
@@ -45,39 +48,39 @@ func (l *Log) open() error {
 		return fmt.Errorf("the log holds no segment: %w", fsm.ErrDamaged)
 	}
 
-	m, err := readManifest(l.dir)
+	saved, err := readManifest(l.dir)
 	if err != nil {
 		return err
 	}
-	if m.stamp != l.opt.Stamp {
-		m = manifest{} // an earlier release ran last
+	if saved.stamp != l.opt.Stamp {
+		saved = manifest{} // an earlier release ran last
 	}
-	l.manifest.attached = m.attached
+	l.manifest.attached = saved.attached
 
 	if !l.opt.ReadOnly {
-		if err := l.openForWriting(m); err != nil {
+		if err := l.openForWriting(saved); err != nil {
 			return err
 		}
 	}
 	if len(numbers) == 0 {
 		l.makeSpare()
-		return l.addSegment(0, 0, 0)
+		return l.addSegment(0, 0, 0) // a new log, which may begin at any index
 	}
 
-	l.number = numbers[len(numbers)-1]
-	if l.number < m.newest {
-		return fmt.Errorf("%s is missing: %w", fileName(m.newest), fsm.ErrDamaged)
+	l.newestNumber = numbers[len(numbers)-1]
+	if l.newestNumber < saved.newestNumber {
+		return fmt.Errorf("%s is missing: %w", fileName(saved.newestNumber), fsm.ErrDamaged)
 	}
-	if l.number > m.newest {
-		m.cut = 0 // it had not begun
+	if l.newestNumber > saved.newestNumber {
+		saved.cutOffset = 0 // a later segment still exists, so no truncation of the file had begun
 	}
 
 	if err := l.openSegments(numbers); err != nil {
 		return err
 	}
-	var t tail
+	var logTail tail
 	for i := range l.segments {
-		if t, err = l.load(i, m); err != nil {
+		if logTail, err = l.load(i, saved); err != nil {
 			return err
 		}
 	}
@@ -89,7 +92,7 @@ func (l *Log) open() error {
 	if l.opt.ReadOnly {
 		return nil
 	}
-	return l.settle(t)
+	return l.syncTail(logTail)
 }
 
 // openForWriting opens the folder and the manifest. A valid manifest gets the new stamp at once, so that a log which is refused
@@ -98,21 +101,21 @@ func (l *Log) openForWriting(m manifest) (err error) {
 	if err := os.MkdirAll(l.dir, 0o700); err != nil {
 		return err
 	}
-	if l.names, err = os.Open(l.dir); err != nil {
+	if l.dirFile, err = os.Open(l.dir); err != nil {
 		return err
 	}
 	if l.manifest.file, err = os.OpenFile(filepath.Join(l.dir, manifestName), os.O_RDWR|os.O_CREATE, 0o600); err != nil {
 		return err
 	}
 	l.manifest.stamp = l.opt.Stamp + 1
-	if m.newest == 0 {
+	if m.newestNumber == 0 { // there is no valid manifest
 		return nil
 	}
-	return l.saveManifest(m.newest, m.cut)
+	return l.saveManifest(m.newestNumber, m.cutOffset)
 }
 
-// list returns the numbers of the segments in order. It ignores all other files.
-func list(dir string) (numbers []uint64, err error) {
+// listSegments returns the numbers of the segments in order. It ignores all other files.
+func listSegments(dir string) (numbers []uint64, err error) {
 	files, err := os.ReadDir(dir)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return nil, err
@@ -154,63 +157,65 @@ type tail struct {
 	needsCut  bool // the file is short, or may hold more than zeros after its last entry
 }
 
-// load reads the entries of one segment and checks that they continue those of the segment before. m is zero if the log has no
-// valid manifest.
+// load reads the entries of segment i, and checks that they continue the segment before. It also decides whether the
+// bytes after the last entry are unused space, a torn write or damage. m is zero if the log has no valid manifest.
 func (l *Log) load(i int, m manifest) (tail, error) {
 	s := l.segments[i]
-	last, rest, err := s.load()
+	lastWrite, rest, err := s.load()
 	if err != nil {
 		return tail{}, err
 	}
 
 	if i > 0 {
-		if p := l.segments[i-1]; p.next() != s.first || p.sumBefore(len(p.records)) != s.before {
-			return tail{}, fmt.Errorf("log entry %d: %w", p.next(), fsm.ErrDamaged)
+		if previous := l.segments[i-1]; previous.nextIndex() != s.first || previous.sumBefore(len(previous.records)) != s.prevSum {
+			return tail{}, fmt.Errorf("log entry %d: %w", previous.nextIndex(), fsm.ErrDamaged)
 		}
 	}
 
 	end := s.endOffset()
-	newest := i == len(l.segments)-1
-	if newest && m.cut != 0 && end >= m.cut {
-		return tail{lastWrite: last, needsCut: true}, nil
+	isNewest := i == len(l.segments)-1
+	if isNewest && m.cutOffset != 0 && end >= m.cutOffset { // a crash interrupted a truncation
+		return tail{lastWrite: lastWrite, needsCut: true}, nil
 	}
 
 	// An earlier release may have crashed in a cut. That leaves a file which ends at a record, or has the default size.
 	length := end + int64(len(rest))
 	short := length < s.size
-	leftByOldRelease := m.newest == 0 && (len(rest) == 0 || length == defaultSize)
+	leftByOldRelease := m.newestNumber == 0 && (len(rest) == 0 || length == defaultSize)
 	if short && !leftByOldRelease {
 		return tail{}, fmt.Errorf("%s has only %d of its %d bytes: %w", filepath.Base(s.path), length, s.size, fsm.ErrDamaged)
 	}
 
 	switch {
-	case !newest && short && !l.opt.ReadOnly:
+	case !isNewest && short && !l.opt.ReadOnly: // restore the allocated size
 		return tail{}, errors.Join(s.file.Truncate(s.size), l.sync(s.file))
-	case !newest || zero(rest):
-		return tail{lastWrite: last, needsCut: short}, nil
-	case l.opt.End != nil || !torn(rest, end, s.salt) || writeFollows(rest, s.salt, s.next()):
-		return tail{}, fmt.Errorf("log entry %d: %w", s.next(), fsm.ErrDamaged)
+	case !isNewest || allZero(rest):
+		return tail{lastWrite: lastWrite, needsCut: short}, nil
+	case l.opt.End != nil || !isTorn(rest, end, s.salt) || writeFollows(rest, s.salt, s.nextIndex()):
+		// Only a crash explains an invalid record, and only in the last write.
+		return tail{}, fmt.Errorf("log entry %d: %w", s.nextIndex(), fsm.ErrDamaged)
 	}
 
-	if m.attached && s.next() == 0 { // a log is attached only after its first write
+	// The last write is torn. It is dropped, unless it is known to have been durable.
+	if m.attached && s.nextIndex() == 0 { // a log is attached only after its first write
 		return tail{}, fmt.Errorf("the first entry of the log is incomplete: %w", fsm.ErrDamaged)
 	}
-	if index := tornIndex(rest, s.salt, s.next()); index != 0 && l.opt.Applied != nil && index <= l.opt.Applied.Index() {
+	if index := tornIndex(rest, s.salt, s.nextIndex()); index != 0 && l.opt.Applied != nil && index <= l.opt.Applied.Index() {
 		return tail{}, fmt.Errorf("log entry %d was applied, but is incomplete: %w", index, fsm.ErrDamaged)
 	}
 
 	l.dropped = len(bytes.TrimRight(rest, "\x00"))
-	return tail{lastWrite: last, needsCut: true}, nil
+	return tail{lastWrite: lastWrite, needsCut: true}, nil
 }
 
-// settle makes the end of the log durable as it was read.
+// syncTail makes the end of the log durable as it was read.
 //
 // After a crash the last write may be only in the kernel's cache. After a failed sync Linux even marks those pages as clean, so
 // another sync would skip them. They must be written again.
-func (l *Log) settle(t tail) error {
+func (l *Log) syncTail(t tail) error {
 	i := len(l.segments) - 1
 	s := l.segments[i]
-	if l.opt.End == nil {
+	if l.opt.End == nil { // the last stop was a crash
 		_, err := s.file.WriteAt(t.lastWrite, s.endOffset()-int64(len(t.lastWrite)))
 		if err := errors.Join(err, l.sync(s.file)); err != nil {
 			return err
@@ -222,5 +227,5 @@ func (l *Log) settle(t tail) error {
 	if t.needsCut {
 		return l.cut(i, len(s.records))
 	}
-	return l.saveManifest(l.number, 0)
+	return l.saveManifest(l.newestNumber, 0)
 }

@@ -42,7 +42,7 @@ func (l *Log) setAttached(attached bool) error {
 	m.mu.Lock()
 	m.attached = attached
 	m.mu.Unlock()
-	if err := l.saveManifest(l.number, 0); err != nil {
+	if err := l.saveManifest(l.newestNumber, 0); err != nil {
 		return l.fail(err)
 	}
 	if attached {

@@ -21,8 +21,8 @@ type Remains struct {
 
 // Salvage reads the entries after the last applied one from a log that may be damaged, and changes nothing. It uses Owner, End and
 // Stamp of the options. Stamp is 0 if raft.db cannot be read. Another owner's segment counts as lost, and so does a bad block.
-func Salvage(dir string, after uint64, opt Options) (Remains, error) {
-	numbers, err := list(dir)
+func Salvage(dir string, applied uint64, opt Options) (Remains, error) {
+	numbers, err := listSegments(dir)
 	if err != nil && !badblock.Is(err) {
 		return Remains{}, err
 	}
@@ -32,108 +32,111 @@ func Salvage(dir string, after uint64, opt Options) (Remains, error) {
 	}
 
 	r := Remains{Open: true} // Open means that the end of the log is unknown
-	sum := uint32(0)
+	prevSum := uint32(0)
 	for i, n := range numbers {
-		b, bad, err := badblock.ReadFile((&Log{dir: dir}).path(n))
+		b, hasBadBlock, err := badblock.ReadFile((&Log{dir: dir}).path(n))
 		if err != nil {
 			return r, err
 		}
-		s, owner, ok := parseHeader(b)
-		tooShort := !ok && len(b) < headerSize+recordSize
-		foreign := ok && owner != opt.Owner
+		s, owner, headerOK := parseHeader(b)
+		tooShort := !headerOK && len(b) < headerSize+recordSize
+		foreign := headerOK && owner != opt.Owner
 		switch {
-		case tooShort, zero(b), foreign:
+		case tooShort, allZero(b), foreign:
 			r.Open = true
 			continue
-		case !ok:
-			s = guessHeader(b, sum)
+		case !headerOK:
+			s = guessHeader(b, prevSum)
 		case s.first == 0: // the log was cleared
 			r = Remains{}
 		default:
 			r.Last = max(r.Last, s.first-1)
 		}
-		mayBeTorn := opt.End == nil && i == len(numbers)-1 && !bad // a bad block may hide later writes
-		sum = r.scan(s, b, after, mayBeTorn)
+		mayBeTorn := opt.End == nil && i == len(numbers)-1 && !hasBadBlock // a bad block may hide later writes
+		prevSum = r.scan(s, b, applied, mayBeTorn)
 	}
 
 	if m.stamp != opt.Stamp && opt.Stamp != 0 {
 		m = manifest{} // an earlier release ran last
 	}
-	if len(numbers) > 0 && numbers[len(numbers)-1] < m.newest {
+	if len(numbers) > 0 && numbers[len(numbers)-1] < m.newestNumber { // the newest file is missing
 		r.Open = true
 	}
-	if opt.End != nil {
+	if opt.End != nil { // a clean stop recorded the end
 		r.Last = opt.End.Index
 		r.Open = false
 	}
-	if m.lostEnd(r.Last, after) { // later entries may be lost with the applied ones
+	if m.lostEnd(r.Last, applied) { // later entries may be lost with the applied ones
 		r.Open = true
 	}
 	return r, nil
 }
 
-// scan adds the entries in the file b. It sets Open unless it sees where the records end. It returns the sum of the last one.
-func (r *Remains) scan(s *segment, b []byte, after uint64, mayBeTorn bool) uint32 {
-	before := s.before
+// scan adds the intact entries above the index applied from the segment file b. After damage it searches byte by byte
+// for the next record. It sets r.Open if it cannot tell where the records end, and returns the checksum of the last
+// one. mayBeTorn says that a crash may have interrupted the file's last write.
+func (r *Remains) scan(s *segment, b []byte, applied uint64, mayBeTorn bool) uint32 {
+	prevSum := s.prevSum
 	used := len(bytes.TrimRight(b, "\x00"))
-	at := headerSize // the end of the last record
-	for from := at; from < used && from+recordSize <= len(b); {
-		rest := b[from:]
-		if from == at {
-			mend(rest, s.salt)
+	recordEnd := headerSize // the end of the last record
+	for offset := recordEnd; offset < used && offset+recordSize <= len(b); {
+		rest := b[offset:]
+		if offset == recordEnd {
+			fixFlippedBit(rest, s.salt)
 		}
 
 		isNext := isRecord(rest, s.salt) && recordIndex(rest) > r.Last
-		var e *raft.Log
+		var entry *raft.Log
 		if isNext {
-			e = intactEntry(rest, s.salt, before)
+			entry = intactEntry(rest, s.salt, prevSum)
 		}
 
-		invalidAtBoundary := e == nil && from == at
+		invalidAtBoundary := entry == nil && offset == recordEnd
 		if invalidAtBoundary && mayBeTorn &&
-			torn(rest, int64(at), s.salt) && !writeFollows(rest, s.salt, r.Last+1) {
+			isTorn(rest, int64(recordEnd), s.salt) && !writeFollows(rest, s.salt, r.Last+1) {
 			// A torn last write is the true end of the log, unless the file was cut here or nothing in it is readable.
 			cutHere := len(b) < int(s.size) && (isNext || len(rest) < sector)
-			nothingReadable := s.size == 0 && at == headerSize // a guessed header has no size
+			nothingReadable := s.size == 0 && recordEnd == headerSize // a guessed header has no size
 			r.Open = cutHere || nothingReadable
-			if index := tornIndex(rest, s.salt, r.next()); index != 0 && index <= after {
+			if index := tornIndex(rest, s.salt, r.nextIndex()); index != 0 && index <= applied {
 				r.Open = true // no crash tore an applied entry, so later ones may be lost too
 			}
-			return before
+			return prevSum
 		}
 
 		if !isNext {
-			from++
+			offset++
 			continue
 		}
 		r.Last = recordIndex(rest)
-		before = recordSum(rest)
-		if e != nil && e.Index > after {
-			r.Entries = append(r.Entries, e)
+		prevSum = recordSum(rest)
+		if entry != nil && entry.Index > applied {
+			r.Entries = append(r.Entries, entry)
 		}
-		at = from + recordSize + int(recordDataSize(rest))
-		from = at
+		recordEnd = offset + recordSize + int(recordDataSize(rest))
+		offset = recordEnd
 	}
 
-	fileCut := at+recordSize > len(b) && len(b) != int(s.size)
-	garbageFollows := at < used && len(bytes.TrimLeft(b[at:used], "\x00")) > 1 // one byte may be a flipped bit
+	fileCut := recordEnd+recordSize > len(b) && len(b) != int(s.size)
+	garbageFollows := recordEnd < used && len(bytes.TrimLeft(b[recordEnd:used], "\x00")) > 1 // one byte may be a flipped bit
 	r.Open = fileCut || garbageFollows
-	return before
+	return prevSum
 }
 
-// next returns the index of the entry that comes next, 0 if it may be any.
-func (r *Remains) next() uint64 {
+// nextIndex returns the index of the entry that comes next, 0 if it may be any.
+func (r *Remains) nextIndex() uint64 {
 	if r.Last == 0 {
 		return 0
 	}
 	return r.Last + 1
 }
 
-// intactEntry returns the entry of the record at the beginning of b, or nil. The sum before it may be lost. A command has a
-// checksum of its own, which is enough then.
-func intactEntry(b []byte, salt, before uint32) *raft.Log {
+// intactEntry returns the entry of the record at the beginning of b, or nil if it is damaged. The record's checksum
+// depends on prevSum, which may be lost. So an entry also counts if it has no data, or if the checksum inside its data
+// shows no damage.
+func intactEntry(b []byte, salt, prevSum uint32) *raft.Log {
 	e := &raft.Log{Index: recordIndex(b), Term: recordTerm(b), Type: raft.LogType(b[kindOffset] &^ startsWrite)}
-	if _, _, ok := parseRecord(b, salt, before, e.Index, e); ok {
+	if _, _, ok := parseRecord(b, salt, prevSum, e.Index, e); ok {
 		return e
 	}
 	size := recordSize + int(recordDataSize(b))
@@ -147,8 +150,8 @@ func intactEntry(b []byte, salt, before uint32) *raft.Log {
 	return e
 }
 
-// mend corrects one flipped bit in the part of a record that its check covers.
-func mend(b []byte, salt uint32) {
+// fixFlippedBit corrects one flipped bit in the part of a record that its check covers.
+func fixFlippedBit(b []byte, salt uint32) {
 	for bit := 0; bit < sumOffset*8 && !isRecord(b, salt); bit++ {
 		b[bit/8] ^= 1 << (bit % 8)
 		if !isRecord(b, salt) {
@@ -157,25 +160,25 @@ func mend(b []byte, salt uint32) {
 	}
 }
 
-// guessHeader stands in for the damaged header of the file b. before is the last sum of the file before it. Any 25 bytes are a record
+// guessHeader stands in for the damaged header of the file b. prevSum is the last sum of the file before it. Any 25 bytes are a record
 // for some salt. So the salt of the first record counts only if its sum or the second record confirms it.
-func guessHeader(b []byte, before uint32) *segment {
+func guessHeader(b []byte, prevSum uint32) *segment {
 	s := &segment{
-		before: binary.BigEndian.Uint32(b[prevSumOffset:]),
-		salt:   binary.BigEndian.Uint32(b[saltOffset:]),
+		prevSum: binary.BigEndian.Uint32(b[prevSumOffset:]),
+		salt:    binary.BigEndian.Uint32(b[saltOffset:]),
 	}
-	first := b[headerSize:]
-	salt := saltOf(first)
-	size := recordSize + uint64(recordDataSize(first))
-	if size > uint64(len(first)) {
+	firstRecord := b[headerSize:]
+	salt := saltOf(firstRecord)
+	size := recordSize + uint64(recordDataSize(firstRecord))
+	if size > uint64(len(firstRecord)) {
 		return s
 	}
-	for _, before := range []uint32{s.before, before} {
-		if _, _, ok := parseRecord(first, salt, before, recordIndex(first), new(raft.Log)); ok {
-			return &segment{before: before, salt: salt}
+	for _, prevSum := range []uint32{s.prevSum, prevSum} {
+		if _, _, ok := parseRecord(firstRecord, salt, prevSum, recordIndex(firstRecord), new(raft.Log)); ok {
+			return &segment{prevSum: prevSum, salt: salt}
 		}
 	}
-	if !zero(first[:recordSize]) && isRecord(first[size:], salt) {
+	if !allZero(firstRecord[:recordSize]) && isRecord(firstRecord[size:], salt) {
 		s.salt = salt
 	}
 	return s
@@ -199,7 +202,7 @@ func saltOf(b []byte) uint32 {
 
 // Owner returns the owner in the first intact header in a folder, or "".
 func Owner(dir string) string {
-	numbers, _ := list(dir) // Salvage reports errors
+	numbers, _ := listSegments(dir) // Salvage reports errors
 	for _, n := range numbers {
 		b, _, _ := badblock.ReadFile((&Log{dir: dir}).path(n))
 		if _, owner, ok := parseHeader(b); ok {

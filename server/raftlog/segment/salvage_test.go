@@ -16,7 +16,7 @@ func TestSalvageOfZeroedSegment(t *testing.T) {
 		t.Fatal(err)
 	}
 	err = l.StoreLogs([]*raft.Log{{Index: 1, Term: 1, Type: raft.LogNoop}, {Index: 2, Term: 1, Type: raft.LogNoop}})
-	end, path := l.End(), l.path(l.number)
+	end, path := l.End(), l.path(l.newestNumber)
 	if err := errors.Join(err, l.Close()); err != nil {
 		t.Fatal(err)
 	}

@@ -77,7 +77,7 @@ type segment struct {
 	file    *os.File
 	path    string
 	first   uint64 // index of the first entry, 0 while there is none and any index may come
-	before  uint32 // sum of the entry before the first
+	prevSum uint32 // sum of the entry before the first
 	salt    uint32
 	size    int64 // as allocated
 	records []record
@@ -85,8 +85,8 @@ type segment struct {
 	oldest, newest int64 // the times of the first and the last entry that have one, Unix ms; see Expired
 }
 
-// next returns the index of the entry that comes next, 0 if it may be any.
-func (s *segment) next() uint64 {
+// nextIndex returns the index of the entry that comes next, 0 if it may be any.
+func (s *segment) nextIndex() uint64 {
 	if s.first == 0 {
 		return 0
 	}
@@ -107,7 +107,7 @@ func (s *segment) endOffset() int64 { return s.start(len(s.records)) }
 // sumBefore returns the sum that the entry at position i continues.
 func (s *segment) sumBefore(i int) uint32 {
 	if i == 0 {
-		return s.before
+		return s.prevSum
 	}
 	return s.records[i-1].sum
 }
@@ -117,7 +117,7 @@ func (s *segment) header(owner string) []byte {
 	b := make([]byte, headerSize)
 	copy(b, magic)
 	binary.BigEndian.PutUint64(b[firstIndexOffset:], s.first)
-	binary.BigEndian.PutUint32(b[prevSumOffset:], s.before)
+	binary.BigEndian.PutUint32(b[prevSumOffset:], s.prevSum)
 	binary.BigEndian.PutUint32(b[saltOffset:], s.salt)
 	binary.BigEndian.PutUint16(b[ownerSizeOffset:], uint16(len(owner)))
 	copy(b[ownerOffset:fileSizeOffset], owner)
@@ -142,11 +142,11 @@ func openSegment(path, owner string, readOnly bool) (*segment, error) {
 		return nil, errors.Join(err, file.Close())
 	}
 
-	s, has, ok := parseHeader(b)
+	s, storedOwner, ok := parseHeader(b)
 	switch {
 	case !ok:
 		err = fmt.Errorf("the header of %s: %w", filepath.Base(path), fsm.ErrDamaged)
-	case owner != "" && has != owner:
+	case owner != "" && storedOwner != owner:
 		err = ErrForeign
 	default:
 		s.file, s.path = file, path
@@ -155,7 +155,7 @@ func openSegment(path, owner string, readOnly bool) (*segment, error) {
 	return nil, errors.Join(err, file.Close())
 }
 
-// parseHeader is the reverse of header.
+// parseHeader decodes the header at the beginning of a segment file. ok is false if it is incomplete or damaged.
 func parseHeader(b []byte) (s *segment, owner string, ok bool) {
 	if len(b) < headerSize ||
 		string(b[:len(magic)]) != magic ||
@@ -164,44 +164,45 @@ func parseHeader(b []byte) (s *segment, owner string, ok bool) {
 	}
 
 	s = &segment{
-		first:  binary.BigEndian.Uint64(b[firstIndexOffset:]),
-		before: binary.BigEndian.Uint32(b[prevSumOffset:]),
-		salt:   binary.BigEndian.Uint32(b[saltOffset:]),
-		size:   cmp.Or(int64(binary.BigEndian.Uint32(b[fileSizeOffset:])), defaultSize), // earlier releases wrote 0
+		first:   binary.BigEndian.Uint64(b[firstIndexOffset:]),
+		prevSum: binary.BigEndian.Uint32(b[prevSumOffset:]),
+		salt:    binary.BigEndian.Uint32(b[saltOffset:]),
+		size:    cmp.Or(int64(binary.BigEndian.Uint32(b[fileSizeOffset:])), defaultSize), // earlier releases wrote 0
 	}
 	ownerSize := min(int(binary.BigEndian.Uint16(b[ownerSizeOffset:])), headerSumOffset-ownerOffset)
 	return s, string(b[ownerOffset : ownerOffset+ownerSize]), true
 }
 
-// appendRecord appends one entry to b and returns its sum.
-func appendRecord(b []byte, l *raft.Log, salt, before uint32, starts bool) ([]byte, uint32) {
-	from := len(b)
-	kind := byte(l.Type)
-	if starts {
+// appendRecord appends the record of an entry to b: check | size of data | index | term | kind | sum | data. The check
+// is a salted CRC of the four fields after it. The sum, which is also returned, covers the entry and prevSum.
+func appendRecord(b []byte, entry *raft.Log, salt, prevSum uint32, firstOfWrite bool) ([]byte, uint32) {
+	start := len(b)
+	kind := byte(entry.Type)
+	if firstOfWrite {
 		kind |= startsWrite
 	}
-	b = binary.BigEndian.AppendUint32(b, 0)
-	b = binary.BigEndian.AppendUint32(b, uint32(len(l.Data)))
-	b = binary.BigEndian.AppendUint64(b, l.Index)
-	b = binary.BigEndian.AppendUint64(b, l.Term)
+	b = binary.BigEndian.AppendUint32(b, 0) // the check, which is set below
+	b = binary.BigEndian.AppendUint32(b, uint32(len(entry.Data)))
+	b = binary.BigEndian.AppendUint64(b, entry.Index)
+	b = binary.BigEndian.AppendUint64(b, entry.Term)
 	b = append(b, kind)
-	binary.BigEndian.PutUint32(b[from:], crc32.Update(salt, castagnoli, b[from+dataSizeOffset:]))
-	sum := entrySum(b[from+indexOffset:from+kindOffset], byte(l.Type), l.Data, before)
+	binary.BigEndian.PutUint32(b[start:], crc32.Update(salt, castagnoli, b[start+dataSizeOffset:]))
+	sum := entrySum(b[start+indexOffset:start+kindOffset], byte(entry.Type), entry.Data, prevSum)
 	b = binary.BigEndian.AppendUint32(b, sum)
-	return append(b, l.Data...), sum
+	return append(b, entry.Data...), sum
 }
 
 // entrySum covers an entry and the sum of the one before it. place is its index and term as they are stored.
-func entrySum(place []byte, kind byte, data []byte, before uint32) uint32 {
+func entrySum(place []byte, kind byte, data []byte, prevSum uint32) uint32 {
 	var b [21]byte
 	copy(b[:], place)
 	b[16] = kind
-	binary.BigEndian.PutUint32(b[17:], before)
+	binary.BigEndian.PutUint32(b[17:], prevSum)
 	return crc32.Update(crc32.Checksum(b[:], castagnoli), castagnoli, data)
 }
 
 // parseRecord decodes the record at the beginning of b, whose entry has the given index. The data are part of b.
-func parseRecord(b []byte, salt, before uint32, index uint64, l *raft.Log) (size int, sum uint32, ok bool) {
+func parseRecord(b []byte, salt, prevSum uint32, index uint64, entry *raft.Log) (size int, sum uint32, ok bool) {
 	if !isRecord(b, salt) || recordIndex(b) != index {
 		return 0, 0, false
 	}
@@ -212,10 +213,10 @@ func parseRecord(b []byte, salt, before uint32, index uint64, l *raft.Log) (size
 	kind := b[kindOffset] &^ startsWrite
 	data := b[recordSize:size:size]
 	sum = recordSum(b)
-	if sum != entrySum(b[indexOffset:kindOffset], kind, data, before) {
+	if sum != entrySum(b[indexOffset:kindOffset], kind, data, prevSum) {
 		return 0, 0, false
 	}
-	*l = raft.Log{Index: index, Term: recordTerm(b), Type: raft.LogType(kind), Data: data}
+	*entry = raft.Log{Index: index, Term: recordTerm(b), Type: raft.LogType(kind), Data: data}
 	return size, sum, true
 }
 
@@ -225,7 +226,7 @@ func isRecord(b []byte, salt uint32) bool {
 }
 
 // load reads and checks all entries of the file. It returns the records of the last write, and the part of the file after them.
-func (s *segment) load() (last, rest []byte, err error) {
+func (s *segment) load() (lastWrite, rest []byte, err error) {
 	info, err := s.file.Stat()
 	if err != nil {
 		return nil, nil, err
@@ -236,42 +237,42 @@ func (s *segment) load() (last, rest []byte, err error) {
 	}
 
 	rest = b[headerSize:]
-	last = rest
-	anyFirst := s.first == 0
-	if anyFirst && isRecord(rest, s.salt) {
+	lastWrite = rest
+	firstUnknown := s.first == 0 // the header of a new log names no index, so the first record sets it
+	if firstUnknown && isRecord(rest, s.salt) {
 		s.first = recordIndex(rest)
 	}
 
 	for {
-		var l raft.Log
-		size, sum, ok := parseRecord(rest, s.salt, s.sumBefore(len(s.records)), s.next(), &l)
+		var entry raft.Log
+		size, sum, ok := parseRecord(rest, s.salt, s.sumBefore(len(s.records)), s.nextIndex(), &entry)
 		if !ok {
-			if anyFirst && len(s.records) == 0 {
-				s.first = 0
+			if firstUnknown && len(s.records) == 0 {
+				s.first = 0 // the first record was invalid after all
 			}
-			return last[:len(last)-len(rest)], rest, nil
+			return lastWrite[:len(lastWrite)-len(rest)], rest, nil
 		}
 
 		if rest[kindOffset]&startsWrite != 0 {
-			last = rest
+			lastWrite = rest
 		}
-		s.noteTime(&l)
+		s.noteTime(&entry)
 		rest = rest[size:]
 		s.records = append(s.records, record{end: uint32(len(b) - len(rest)), sum: sum})
 	}
 }
 
-// torn reports whether the invalid record at the start of b is a torn write. Disks write whole sectors and the file was zeroed,
-// so a torn record has a sector that is still zero. Any other invalid record is corrupt. at is the offset of b in the file.
-func torn(b []byte, at int64, salt uint32) bool {
+// isTorn reports whether the invalid record at the start of b is a torn write. Disks write whole sectors and the file was zeroed,
+// so a torn record has a sector that is still zero. Any other invalid record is corrupt. b begins at offset in the file.
+func isTorn(b []byte, offset int64, salt uint32) bool {
 	size := recordSize
 	if isRecord(b, salt) {
 		size += int(recordDataSize(b))
 	}
 	for from := 0; from < size; {
-		restOfSector := sector - int(at+int64(from))%sector
+		restOfSector := sector - int(offset+int64(from))%sector
 		to := min(from+restOfSector, size)
-		if from >= len(b) || zero(b[from:min(to, len(b))]) {
+		if from >= len(b) || allZero(b[from:min(to, len(b))]) {
 			return true
 		}
 		from = to
@@ -288,7 +289,7 @@ func tornIndex(b []byte, salt uint32, next uint64) uint64 {
 	return next
 }
 
-func zero(b []byte) bool { return !slices.ContainsFunc(b, func(c byte) bool { return c != 0 }) }
+func allZero(b []byte) bool { return !slices.ContainsFunc(b, func(c byte) bool { return c != 0 }) }
 
 // writeFollows reports whether rest contains the start of a write with an index above next. If so, more than the last write was
 // lost, which a crash cannot explain.

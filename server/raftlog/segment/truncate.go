@@ -42,7 +42,7 @@ func (l *Log) clear() error {
 // truncateFront deletes the segments that only hold entries before first.
 func (l *Log) truncateFront(first uint64) error {
 	n := 0
-	for n < len(l.segments)-1 && l.segments[n].next() <= first {
+	for n < len(l.segments)-1 && l.segments[n].nextIndex() <= first {
 		n++
 	}
 	return l.remove(n, first)
@@ -86,8 +86,8 @@ func (l *Log) remove(n int, first uint64) error {
 func (l *Log) cut(i, n int) error {
 	s := l.segments[i]
 	later := l.segments[i+1:]
-	l.number -= uint64(len(later))
-	if err := l.saveManifest(l.number, s.start(n)); err != nil {
+	l.newestNumber -= uint64(len(later))
+	if err := l.saveManifest(l.newestNumber, s.start(n)); err != nil {
 		return err
 	}
 
@@ -116,5 +116,5 @@ func (l *Log) cut(i, n int) error {
 		return err
 	}
 	l.step("segment: allocated again")
-	return l.saveManifest(l.number, 0)
+	return l.saveManifest(l.newestNumber, 0) // no cut is in progress any more
 }

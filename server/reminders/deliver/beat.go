@@ -13,7 +13,7 @@ const unknownCheck = "OK (not found)"
 func (c *Client) Beat(ctx context.Context, to string) error {
 	req, err := http.NewRequestWithContext(ctx, http.MethodGet, to, nil)
 	if err != nil {
-		return final("the address cannot be read")
+		return finalError("the address cannot be read")
 	}
 	req.Header.Set("User-Agent", "todod")
 	req.Close = true // net/http would repeat a GET that fails on a reused connection
@@ -24,7 +24,7 @@ func (c *Client) Beat(ctx context.Context, to string) error {
 	defer res.Body.Close()
 	// The hosted service of healthchecks.io answers an unknown key with 200. That check never starts, so it never alerts.
 	if answer, _ := io.ReadAll(io.LimitReader(res.Body, 64)); strings.TrimSpace(string(answer)) == unknownCheck {
-		return final(`it answered "` + unknownCheck + `": copy the address from the monitor again`)
+		return finalError(`it answered "` + unknownCheck + `": copy the address from the monitor again`)
 	}
 	return c.statusError(res, "") // the body may quote the URL
 }

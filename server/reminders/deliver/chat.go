@@ -45,7 +45,7 @@ var (
 
 func escapeDiscord(text string) string { return discordMarkup.ReplaceAllString(text, `\$0`) }
 
-func chatFieldsOf(n notice) *chatFields {
+func chatFieldsOf(n messageText) *chatFields {
 	f := &chatFields{
 		Text:    n.whole(maxChat, slackEscapes.Replace),
 		Content: n.whole(maxChat, escapeDiscord), Flags: suppressEmbeds,

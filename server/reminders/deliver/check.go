@@ -34,7 +34,7 @@ func Check(t *fsm.Target) error {
 	}
 
 	if t.Kind == Mail {
-		if at, err := mail.ParseAddress(t.Address); err != nil || at.Address != t.Address {
+		if parsed, err := mail.ParseAddress(t.Address); err != nil || parsed.Address != t.Address {
 			return invalid("address", "must be a mail address like ann@example.org")
 		}
 		server, ok := parseMailServer(t.Secret)

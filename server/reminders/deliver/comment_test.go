@@ -16,12 +16,12 @@ func TestCommentNotices(t *testing.T) {
 		"Tap\ncomment by eve, home: Ask {by} <!channel>": {Notices: []fsm.Notice{remark}},
 		"Tap\nDatei von eve, home: tap.jpg":              {Language: "de", Notices: []fsm.Notice{photo}},
 	} {
-		if got := noticeOf(&m, "").whole(math.MaxInt, verbatim); got != want {
+		if got := textOf(&m, "").whole(math.MaxInt, verbatim); got != want {
 			t.Errorf("got  %q\nwant %q", got, want)
 		}
 	}
 	m := &fsm.Message{Notices: []fsm.Notice{remark, photo}}
-	if slack := chatFieldsOf(noticeOf(m, "")).Text; !strings.Contains(slack, "Ask {by} &lt;!channel&gt;") {
+	if slack := chatFieldsOf(textOf(m, "")).Text; !strings.Contains(slack, "Ask {by} &lt;!channel&gt;") {
 		t.Errorf("a comment is markup in a chat: %q", slack)
 	}
 	if body := string(bodyOf(m, time.Time{}, "", nil)); !strings.Contains(body, `"what":"comment","by":"eve","text":"tap.jpg","file_type":"image/jpeg"}`) {

@@ -20,7 +20,7 @@ func TestRemindersAreWordedInTheReadersZone(t *testing.T) {
 		{"", "", "", berlin, "Fri 25 Dec"},
 	} {
 		r := fsm.Reminder{List: "l", Date: "2026-12-25", Time: c.clock, TZ: c.own, ListTZ: c.list, ReaderTZ: c.reader}
-		if got := about(&r, wordsIn("")); got != c.want+", l" {
+		if got := describeReminder(&r, wordsIn("")); got != c.want+", l" {
 			t.Errorf("%+v: got %q", c, got)
 		}
 	}

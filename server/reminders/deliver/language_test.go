@@ -24,7 +24,7 @@ func TestMessagesInThePersonsLanguage(t *testing.T) {
 		"Sa. 26. Dez.: 1 zu tun\nTax (überfällig seit So. 1. März, home)":                                                  {Language: "de", Notices: []fsm.Notice{late}, Summary: "2026-12-26"},
 		"Bins\neve's to-do, Sat 26 Dec, home":                                                                              {Language: "tlh", Reminders: []fsm.Reminder{saturday}}, // of a later release
 	} {
-		if got := noticeOf(&m, "").whole(math.MaxInt, verbatim); got != want {
+		if got := textOf(&m, "").whole(math.MaxInt, verbatim); got != want {
 			t.Errorf("got  %q\nwant %q", got, want)
 		}
 	}
@@ -38,11 +38,11 @@ func TestPeopleReadDisplayNames(t *testing.T) {
 	notices := &fsm.Message{DisplayNames: names, Notices: []fsm.Notice{added("ann-m"), added("eve")}}
 	reminder := &fsm.Message{DisplayNames: names, Reminders: []fsm.Reminder{{List: "home", Title: "Bins", Assignee: "ann-m"}}}
 	for want, got := range map[string]string{
-		"by Ann <!here>, home":      noticeOf(notices, "").whole(math.MaxInt, verbatim),
-		"by eve, home":              noticeOf(notices, "").whole(math.MaxInt, verbatim),
-		"Ann &lt;!here&gt;'s to-do": chatFieldsOf(noticeOf(reminder, "")).Text,
-		`"by":"ann-m"`:              string(bodyOf(notices, time.Time{}, "", chatFieldsOf(noticeOf(notices, "")))),
-		`"assignee":"ann-m"`:        string(bodyOf(reminder, time.Time{}, "", chatFieldsOf(noticeOf(reminder, "")))),
+		"by Ann <!here>, home":      textOf(notices, "").whole(math.MaxInt, verbatim),
+		"by eve, home":              textOf(notices, "").whole(math.MaxInt, verbatim),
+		"Ann &lt;!here&gt;'s to-do": chatFieldsOf(textOf(reminder, "")).Text,
+		`"by":"ann-m"`:              string(bodyOf(notices, time.Time{}, "", chatFieldsOf(textOf(notices, "")))),
+		`"assignee":"ann-m"`:        string(bodyOf(reminder, time.Time{}, "", chatFieldsOf(textOf(reminder, "")))),
 	} {
 		if !strings.Contains(got, want) {
 			t.Errorf("%q lacks %q", got, want)

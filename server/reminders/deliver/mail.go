@@ -27,9 +27,11 @@ import (
 type mailServer struct {
 	host, user, password, from string
 	port                       int
-	tls                        bool // implicit TLS instead of STARTTLS
+	implicitTLS                bool // implicit TLS instead of STARTTLS
 }
 
+// parseMailServer parses a URL such as "smtps://ann:secret@smtp.example.org?from=ann@example.org". smtps means implicit
+// TLS, by default on port 465. smtp means STARTTLS, by default on port 587.
 func parseMailServer(secret string) (s mailServer, ok bool) {
 	u, err := url.Parse(secret)
 	if err != nil {
@@ -40,9 +42,9 @@ func parseMailServer(secret string) (s mailServer, ok bool) {
 	if !knownScheme || u.Hostname() == "" || unescapedLogin {
 		return s, false
 	}
-	s = mailServer{host: u.Hostname(), port: 587, tls: u.Scheme == "smtps", user: u.User.Username(), from: senderIn(u)}
+	s = mailServer{host: u.Hostname(), port: 587, implicitTLS: u.Scheme == "smtps", user: u.User.Username(), from: senderIn(u)}
 	s.password, _ = u.User.Password()
-	if s.tls {
+	if s.implicitTLS {
 		s.port = 465
 	}
 	if u.Port() != "" {
@@ -76,25 +78,25 @@ func (s *mailServer) sender(recipient string) string {
 func (c *Client) mail(ctx context.Context, t *fsm.Target, m *fsm.Message) error {
 	server, ok := parseMailServer(t.Secret)
 	if !ok {
-		return final("the address of the mail server cannot be read")
+		return finalError("the address of the mail server cannot be read")
 	}
 	if server.port < 1 || server.port > math.MaxUint16 {
-		return final("the address of the mail server cannot be used")
+		return finalError("the address of the mail server cannot be used")
 	}
 
-	n := noticeOf(m, c.address())
+	text := textOf(m, c.address())
 	msg := mail.NewMsg()
 	if err := msg.From(asciiDomain(server.sender(t.Address))); err != nil {
-		return final("the sender is not a mail address: add ?from=ADDRESS to the address of the mail server")
+		return finalError("the sender is not a mail address: add ?from=ADDRESS to the address of the mail server")
 	}
 	if err := msg.To(asciiDomain(t.Address)); err != nil {
-		return final("%s is not a mail address", t.Address)
+		return finalError("%s is not a mail address", t.Address)
 	}
-	msg.Subject(encodeHeader(n.title))
+	msg.Subject(encodeHeader(text.title))
 	msg.SetMessageIDWithValue(m.ID + "@todod.invalid")
 	msg.SetDateWithValue(c.Now())
 	msg.SetGenHeader("Auto-Submitted", "auto-generated")
-	msg.SetBodyString(mail.TypeTextPlain, n.body(math.MaxInt, verbatim)+"\n")
+	msg.SetBodyString(mail.TypeTextPlain, text.body(math.MaxInt, verbatim)+"\n")
 
 	conn, err := c.dial(ctx, "tcp", net.JoinHostPort(server.host, strconv.Itoa(server.port)))
 	if err != nil {
@@ -109,7 +111,7 @@ func (c *Client) mail(ctx context.Context, t *fsm.Target, m *fsm.Message) error 
 	options := append(server.options(session, c.roots), mail.WithTimeout(reminders.Timeout(t)))
 	client, err := mail.NewClient(server.host, options...)
 	if err != nil {
-		return final("the address of the mail server cannot be used")
+		return finalError("the address of the mail server cannot be used")
 	}
 
 	err = client.DialAndSendWithContext(ctx, msg)
@@ -119,7 +121,7 @@ func (c *Client) mail(ctx context.Context, t *fsm.Target, m *fsm.Message) error 
 	if reply := replyIn(err); reply != nil {
 		return server.refusal(reply, t.Address)
 	}
-	return server.explain(cmp.Or(ctx.Err(), err), session.heard)
+	return server.explain(cmp.Or(ctx.Err(), err), session.serverSpoke)
 }
 
 // asciiDomain returns a mail address with its domain in ASCII (RFC 5890), because only a server with SMTPUTF8 takes another
@@ -144,12 +146,12 @@ func asciiDomain(address string) string {
 // mailConn is a connection that notes whether the server has sent anything.
 type mailConn struct {
 	net.Conn
-	heard bool
+	serverSpoke bool
 }
 
 func (c *mailConn) Read(b []byte) (int, error) {
 	n, err := c.Conn.Read(b)
-	c.heard = c.heard || n > 0
+	c.serverSpoke = c.serverSpoke || n > 0
 	return n, err
 }
 
@@ -157,7 +159,7 @@ func (c *mailConn) Read(b []byte) (int, error) {
 func (s *mailServer) options(conn net.Conn, roots *x509.CertPool) []mail.Option {
 	config := &tls.Config{ServerName: s.host, RootCAs: roots}
 	policy := mail.TLSMandatory
-	if s.tls {
+	if s.implicitTLS {
 		conn = tls.Client(conn, config)
 		policy = mail.TLSOpportunistic // the connection is encrypted already
 	}
@@ -182,6 +184,8 @@ type mailLogin struct {
 	server *mailServer
 }
 
+// Start implements smtp.Auth. It chooses the simplest mechanism that the server offers, since TLS protects the
+// password.
 func (l *mailLogin) Start(info *smtp.ServerInfo) (string, []byte, error) {
 	offers := func(name string) bool { return slices.Contains(info.Auth, name) }
 	switch s := l.server; {

@@ -40,9 +40,9 @@ func (s *mailServer) refusal(reply *textproto.Error, recipient string) error {
 // Port 465 begins with TLS and port 587 with plain text (RFC 8314), and people often mix them up.
 func (s *mailServer) explain(err error, heard bool) error {
 	switch {
-	case s.tls && errors.As(err, new(tls.RecordHeaderError)):
+	case s.implicitTLS && errors.As(err, new(tls.RecordHeaderError)):
 		return fmt.Errorf("the mail server does not begin with TLS on port %d: use smtp:// (STARTTLS) in place of smtps://", s.port)
-	case !s.tls && !heard:
+	case !s.implicitTLS && !heard:
 		return fmt.Errorf("the mail server is silent on port %d: if it begins with TLS, use smtps:// in place of smtp://", s.port)
 	case strings.Contains(err.Error(), "does not support STARTTLS"): // go-mail has no value for this error
 		return fmt.Errorf("the mail server offers no STARTTLS on port %d, and mail is only sent with TLS: "+

@@ -26,13 +26,13 @@ type wireNotice struct {
 
 func wireNotices(all []fsm.Notice, base string) (out []wireNotice) {
 	for i := range all {
-		x := &all[i]
-		date, clock := x.Date, x.Time
-		if x.What == fsm.NoticeAssigned {
-			date, clock, _ = localDue(&x.Due)
+		notice := &all[i]
+		date, clock := notice.Date, notice.Time
+		if notice.What == fsm.NoticeAssigned {
+			date, clock, _ = localDue(&notice.Due)
 		}
-		out = append(out, wireNotice{x.List, x.ID, x.Title, x.What.String(),
-			x.By, date, clock, x.Turn, linkToNotice(x, base), x.Text, x.FileType})
+		out = append(out, wireNotice{notice.List, notice.ID, notice.Title, notice.What.String(),
+			notice.By, date, clock, notice.Turn, linkToNotice(notice, base), notice.Text, notice.FileType})
 	}
 	return out
 }
@@ -41,53 +41,54 @@ func linkToNotice(x *fsm.Notice, base string) string {
 	return linkTo(&fsm.Reminder{List: x.List, ID: x.ID}, base)
 }
 
-// wordNotices puts a message with notices into words.
-func wordNotices(m *fsm.Message, base string, w *languages.Text) notice {
+// formatNotices returns the text of a message with notices, which are changes by other people or the items of a daily
+// summary. A single change is titled by its to-do. Otherwise the title has the count, and each notice gets a line.
+func formatNotices(m *fsm.Message, baseURL string, words *languages.Text) messageText {
 	count := uint64(len(m.Notices)) + m.More
-	if x := &m.Notices[0]; count == 1 && m.Summary == "" {
-		return notice{
-			title: x.Title,
-			link:  linkToNotice(x, base),
-			lines: []line{{aboutNotice(x, titleOf(m, x.List), w), linkToNotice(x, base)}},
+	if notice := &m.Notices[0]; count == 1 && m.Summary == "" {
+		return messageText{
+			title: notice.Title,
+			link:  linkToNotice(notice, baseURL),
+			lines: []line{{describeNotice(notice, listTitle(m, notice.List), words), linkToNotice(notice, baseURL)}},
 		}
 	}
-	n := notice{title: w.Say("changes", "n", int(count)), link: base, more: m.More}
-	if day, err := time.Parse(time.DateOnly, m.Summary); err == nil {
-		n.title = w.Say("summary", "day", dayText(day, w), "n", int(count))
+	text := messageText{title: words.Say("changes", "n", int(count)), link: baseURL, more: m.More}
+	if day, err := time.Parse(time.DateOnly, m.Summary); err == nil { // Summary is the date of a daily summary
+		text.title = words.Say("summary", "day", dayText(day, words), "n", int(count))
 	}
 	for i := range m.Notices {
-		x := &m.Notices[i]
+		notice := &m.Notices[i]
 		// A link for each notice would hide the list.
-		n.lines = append(n.lines, line{text: x.Title + " (" + aboutNotice(x, titleOf(m, x.List), w) + ")"})
+		text.lines = append(text.lines, line{text: notice.Title + " (" + describeNotice(notice, listTitle(m, notice.List), words) + ")"})
 	}
-	if base != "" {
-		n.lines[len(n.lines)-1].link = base
+	if baseURL != "" {
+		text.lines[len(text.lines)-1].link = baseURL
 	}
-	return n
+	return text
 }
 
-// aboutNotice says what happened to a to-do, or when it is due, and names its list.
-func aboutNotice(x *fsm.Notice, list string, w *languages.Text) string {
-	by := cmp.Or(x.By, w.Say("anAdmin"))
-	switch x.What {
+// describeNotice says what happened to a to-do, or when it is due, and names its list.
+func describeNotice(notice *fsm.Notice, list string, words *languages.Text) string {
+	actor := cmp.Or(notice.By, words.Say("anAdmin"))
+	switch notice.What {
 	case fsm.NoticeAssigned:
-		when := x.Due
+		when := notice.Due
 		when.List = list
 		switch {
-		case x.Turn:
-			return w.Say("turn", "when", about(&when, w))
+		case notice.Turn: // people take turns at this to-do
+			return words.Say("turn", "when", describeReminder(&when, words))
 		case when.Date != "":
-			return w.Say("assignedDue", "by", by, "when", about(&when, w))
+			return words.Say("assignedDue", "by", actor, "when", describeReminder(&when, words))
 		}
 	case fsm.NoticeComment:
-		if x.FileType != "" {
-			return w.Say("attachment", "by", by, "list", list, "text", x.Text)
+		if notice.FileType != "" {
+			return words.Say("attachment", "by", actor, "list", list, "text", notice.Text)
 		}
-		return w.Say("comment", "by", by, "list", list, "text", x.Text)
+		return words.Say("comment", "by", actor, "list", list, "text", notice.Text)
 	case fsm.NoticeOverdue:
-		return w.Say("overdue", "when", about(&fsm.Reminder{List: list, Date: x.Date}, w))
+		return words.Say("overdue", "when", describeReminder(&fsm.Reminder{List: list, Date: notice.Date}, words))
 	case fsm.NoticeDue:
-		return about(&fsm.Reminder{List: list, Time: x.Time}, w)
+		return describeReminder(&fsm.Reminder{List: list, Time: notice.Time}, words)
 	}
-	return w.Say(x.What.String(), "by", by, "list", list)
+	return words.Say(notice.What.String(), "by", actor, "list", list) // the name of the kind is the key of its text
 }

@@ -95,7 +95,7 @@ func TestMessagesSayWhoseTodoItIsAndWhen(t *testing.T) {
 		"assigned to you by ann, due Sat 26 Dec, ann/home":             notice(false, saturday),
 		"eve's to-do, Sat 26 Dec, home":                                {Reminders: []fsm.Reminder{{List: "home", Date: "2026-12-26", Assignee: "eve"}}},
 	} {
-		if got := noticeOf(m, "").lines[0].text; got != want {
+		if got := textOf(m, "").lines[0].text; got != want {
 			t.Errorf("got %q, want %q", got, want)
 		}
 	}

@@ -21,7 +21,7 @@ const (
 // reasonIn returns the explanation in the body of an error response, or "". It is logged, so it omits the request's secrets.
 func reasonIn(body []byte, req *http.Request) string {
 	text := strings.TrimSpace(string(body))
-	if strings.HasPrefix(text, "<") || !utf8.ValidString(text) {
+	if strings.HasPrefix(text, "<") || !utf8.ValidString(text) { // HTML or binary data
 		return ""
 	}
 	if strings.HasPrefix(text, "{") {
@@ -29,6 +29,7 @@ func reasonIn(body []byte, req *http.Request) string {
 		_ = json.Unmarshal(body, &in)                                    // fields of other types stay empty
 		text = cmp.Or(in.Reason, in.ErrorDescription, in.Message, in.Error)
 	}
+	// Any long part of the path, the query or the authorization may be a secret.
 	secrets := strings.FieldsFunc(req.URL.RequestURI()+" "+req.Header.Get("Authorization"), func(r rune) bool {
 		return strings.ContainsRune("/?&= ", r)
 	})

@@ -18,8 +18,8 @@ import (
 	"todod/server/languages"
 )
 
-// notice is a message as people read it, whatever the kind of target.
-type notice struct {
+// messageText is a message as people read it, whatever the kind of target.
+type messageText struct {
 	title string
 	link  string // opens the to-do, or the page if there are several; "" if the cluster's address is unknown
 	lines []line
@@ -29,10 +29,10 @@ type notice struct {
 
 type line struct{ text, link string }
 
-// noticeOf puts a message into words, in the language of its recipient. Alerts are in English. base is the cluster's address.
-func noticeOf(m *fsm.Message, base string) notice {
+// textOf puts a message into words, in the language of its recipient. Alerts are in English. base is the cluster's address.
+func textOf(m *fsm.Message, base string) messageText {
 	w := wordsIn(m.Language)
-	n := wordMessage(withDisplayNames(m), base, w)
+	n := formatMessage(withDisplayNames(m), base, w)
 	n.words = w
 	return n
 }
@@ -52,24 +52,26 @@ func withDisplayNames(m *fsm.Message) *fsm.Message {
 
 func wordsIn(language string) *languages.Text { return languages.In(language).Get("delivery") }
 
-func wordMessage(m *fsm.Message, base string, w *languages.Text) notice {
+// formatMessage returns the title, link and lines of a message. That is an alert, notices, a test message without any
+// content, or one or several reminders. m.More counts the reminders that the message leaves out.
+func formatMessage(m *fsm.Message, baseURL string, words *languages.Text) messageText {
 	switch count := uint64(len(m.Reminders)) + m.More; {
 	case m.Alert != nil:
-		return notice{title: m.Alert.Title, link: base, lines: []line{{text: m.Alert.Text}}}
+		return messageText{title: m.Alert.Title, link: baseURL, lines: []line{{text: m.Alert.Text}}}
 	case len(m.Notices) > 0:
-		return wordNotices(m, base, w)
+		return formatNotices(m, baseURL, words)
 	case count == 0:
-		return notice{title: w.Say("testTitle"), link: base, lines: []line{{w.Say("test"), base}}}
+		return messageText{title: words.Say("testTitle"), link: baseURL, lines: []line{{words.Say("test"), baseURL}}}
 	case count == 1 && m.More == 0:
 		r := &m.Reminders[0]
-		return notice{title: r.Title, link: linkTo(r, base), lines: []line{{about(titled(m, *r), w), linkTo(r, base)}}}
+		return messageText{title: r.Title, link: linkTo(r, baseURL), lines: []line{{describeReminder(withListTitle(m, *r), words), linkTo(r, baseURL)}}}
 	default:
-		n := notice{title: w.Say("reminders", "n", int(count)), link: base, more: m.More}
+		text := messageText{title: words.Say("reminders", "n", int(count)), link: baseURL, more: m.More}
 		for i := range m.Reminders {
 			r := &m.Reminders[i]
-			n.lines = append(n.lines, line{r.Title + " (" + about(titled(m, *r), w) + ")", linkTo(r, base)})
+			text.lines = append(text.lines, line{r.Title + " (" + describeReminder(withListTitle(m, *r), words) + ")", linkTo(r, baseURL)})
 		}
-		return n
+		return text
 	}
 }
 
@@ -81,14 +83,15 @@ func linkTo(r *fsm.Reminder, base string) string {
 	return fmt.Sprintf("%s/list/%s/%d", base, strings.ReplaceAll(url.QueryEscape(r.List), "+", "%20"), r.ID)
 }
 
-// body returns the lines that fit into most bytes, and counts the rest. escape is applied to all text but the links.
-func (n notice) body(most int, escape func(string) string) string {
+// body returns the lines that fit into maxBytes, and a count of the rest. escape is applied to all text but the links.
+func (n messageText) body(maxBytes int, escape func(string) string) string {
 	var lines []string
-	left := most - len(escape(n.words.Say("more", "n", math.MaxInt)))
+	// Reserve room for the longest possible count of omitted lines.
+	budget := maxBytes - len(escape(n.words.Say("more", "n", math.MaxInt)))
 	for _, l := range n.lines {
 		text := strings.TrimSuffix(escape(l.text)+"\n"+l.link, "\n")
-		left -= len(text) + 1
-		if left < 0 {
+		budget -= len(text) + 1
+		if budget < 0 {
 			break
 		}
 		lines = append(lines, text)
@@ -100,27 +103,27 @@ func (n notice) body(most int, escape func(string) string) string {
 }
 
 // whole returns the title and the body, for services that take a single text.
-func (n notice) whole(most int, escape func(string) string) string {
+func (n messageText) whole(maxBytes int, escape func(string) string) string {
 	title := escape(n.title) + "\n"
-	return title + n.body(most-len(title), escape)
+	return title + n.body(maxBytes-len(title), escape)
 }
 
 func verbatim(text string) string { return text }
 
-// titled returns a reminder of a message with the title of its list in place of the name. A link needs the name.
-func titled(m *fsm.Message, r fsm.Reminder) *fsm.Reminder {
-	r.List = titleOf(m, r.List)
+// withListTitle returns a reminder of a message with the title of its list in place of the name. A link needs the name.
+func withListTitle(m *fsm.Message, r fsm.Reminder) *fsm.Reminder {
+	r.List = listTitle(m, r.List)
 	return &r
 }
 
-func titleOf(m *fsm.Message, list string) string { return cmp.Or(m.ListTitles[list], list) }
+func listTitle(m *fsm.Message, list string) string { return cmp.Or(m.ListTitles[list], list) }
 
-// about formats a to-do's assignee, due time and list.
-func about(r *fsm.Reminder, w *languages.Text) string {
+// describeReminder formats a to-do's assignee, if any, its due time and its list, as in "Sat 26 Dec 09:00, home".
+func describeReminder(r *fsm.Reminder, words *languages.Text) string {
 	parts := make([]string, 0, 4)
 	date, clock, zone := localDue(r)
 	if day, err := time.Parse(time.DateOnly, date); err == nil {
-		parts = append(parts, dayText(day, w))
+		parts = append(parts, dayText(day, words))
 	}
 	for _, part := range []string{clock, zone} {
 		if part != "" {
@@ -130,7 +133,7 @@ func about(r *fsm.Reminder, w *languages.Text) string {
 	when := strings.Join(parts, " ") // may be empty
 	text := strings.TrimPrefix(when+", "+r.List, ", ")
 	if r.Assignee != "" {
-		return w.Say("todoOf", "name", r.Assignee) + ", " + text
+		return words.Say("todoOf", "name", r.Assignee) + ", " + text
 	}
 	return text
 }
@@ -146,20 +149,20 @@ const maxNtfy = 4000
 
 // ntfy publishes a message. The secret is an access token, "" for a topic that everybody may write to.
 func (c *Client) ntfy(ctx context.Context, t *fsm.Target, m *fsm.Message) error {
-	n := noticeOf(m, c.address())
+	text := textOf(m, c.address())
 	header := http.Header{
 		"Content-Type":  {"text/plain; charset=utf-8"},
-		"Title":         {encodeHeader(n.title)},
+		"Title":         {encodeHeader(text.title)},
 		"Tags":          {"bell"},
 		"X-Sequence-Id": {m.ID}, // a second attempt replaces the notification of the first
 	}
-	if n.link != "" {
-		header.Set("Click", n.link)
+	if text.link != "" {
+		header.Set("Click", text.link)
 	}
 	if t.Secret != "" {
 		header.Set("Authorization", "Bearer "+t.Secret)
 	}
-	return c.post(ctx, t.Address, header, []byte(n.body(maxNtfy, verbatim)))
+	return c.post(ctx, t.Address, header, []byte(text.body(maxNtfy, verbatim)))
 }
 
 // maxWord is how many bytes go into one encoded word, so that it fits on a line with the name of the header.

@@ -87,11 +87,12 @@ type signedToken struct {
 	made   time.Time
 }
 
-// vapid returns the header by which a push service recognises the cluster (RFC 8292), and the subject in it.
+// vapid returns the Authorization header by which a push service recognises the cluster (RFC 8292), and the contact in
+// it. base is the cluster's address. A signed header is reused for half of its lifetime.
 func (c *Client) vapid(endpoint, base string) (header, subject string, err error) {
-	at, err := url.Parse(endpoint)
+	endpointURL, err := url.Parse(endpoint)
 	if err != nil {
-		return "", "", final("the address cannot be read")
+		return "", "", finalError("the address cannot be read")
 	}
 	key, err := c.pushKey()
 	if err == nil {
@@ -103,10 +104,10 @@ func (c *Client) vapid(endpoint, base string) (header, subject string, err error
 
 	c.tokens.Lock()
 	defer c.tokens.Unlock()
-	claims := tokenClaims{at.Scheme + "://" + at.Host, subject, publicText(key)}
+	claims := tokenClaims{endpointURL.Scheme + "://" + endpointURL.Host, subject, publicText(key)}
 	now := c.Now().Round(0) // wall time also passes in suspend
-	if t, ok := c.tokens.signed[claims]; ok && now.Sub(t.made).Abs() < tokenLasts/2 {
-		return t.header, subject, nil
+	if cached, ok := c.tokens.signed[claims]; ok && now.Sub(cached.made).Abs() < tokenLasts/2 {
+		return cached.header, subject, nil
 	}
 
 	if header, err = claims.sign(key, now); err != nil {

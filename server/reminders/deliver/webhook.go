@@ -98,10 +98,10 @@ func bodyOf(m *fsm.Message, now time.Time, base string, chat *chatFields) []byte
 
 func (c *Client) webhook(ctx context.Context, t *fsm.Target, m *fsm.Message) error {
 	now, base := c.Now(), c.address()
-	chat := chatFieldsOf(noticeOf(m, base))
+	chat := chatFieldsOf(textOf(m, base))
 	untitled := *m
 	untitled.ListTitles = nil // programs read the field "message" too, so it has the names of the API
-	chat.Message = noticeOf(&untitled, base).body(maxChat, verbatim)
+	chat.Message = textOf(&untitled, base).body(maxChat, verbatim)
 	return c.Post(ctx, t, m.ID, bodyOf(m, now, base, chat))
 }
 
@@ -110,7 +110,7 @@ func (c *Client) Post(ctx context.Context, t *fsm.Target, id string, body []byte
 	at := strconv.FormatInt(c.Now().Unix(), 10)
 	signed, err := sign(t.Secret, id, at, body)
 	if err != nil {
-		return final("the secret cannot be read")
+		return finalError("the secret cannot be read")
 	}
 	return c.post(ctx, t.Address, http.Header{
 		"Content-Type":      {"application/json"},
