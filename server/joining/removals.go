@@ -96,7 +96,9 @@ func (r *Removals) Removed(ctx context.Context, folder string, known func(folder
 	}
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	return slices.ContainsFunc(r.reporters[folder], func(by string) bool { return len(r.reporters[by]) <= len(r.reporters[folder]) && !known(by) })
+	return slices.ContainsFunc(r.reporters[folder], func(reporter string) bool {
+		return len(r.reporters[reporter]) <= len(r.reporters[folder]) && !known(reporter)
+	})
 }
 
 // OfThisNode records a member's report that this node was removed. It reports whether a majority of the other voters agree.

@@ -73,8 +73,15 @@ const (
 
 // NewPort starts listening.
 func NewPort(cfg Config) *Port {
-	p := &Port{cfg: cfg, hints: hints{nodes: map[string]*[sources]string{}}, clients: map[string]*Client{},
-		conns: map[net.Conn]Identity{}, streams: map[*inboundStream]bool{}, memberHosts: map[string]string{}, loggedAt: map[string]time.Time{}}
+	p := &Port{
+		cfg:         cfg,
+		hints:       hints{nodes: map[string]*[sources]string{}},
+		clients:     map[string]*Client{},
+		conns:       map[net.Conn]Identity{},
+		streams:     map[*inboundStream]bool{},
+		memberHosts: map[string]string{},
+		loggedAt:    map[string]time.Time{},
+	}
 	p.SetKey(cfg.Key)
 	p.ctx, p.cancel = context.WithCancel(context.Background())
 	p.goroutines.Go(p.listen)
@@ -310,7 +317,9 @@ func (p *Port) dial(ctx context.Context, kind byte, id string) (*stream, error) 
 		if err != nil {
 			return nil, err
 		}
-		return dial.First(ctx, resolved, func(ctx context.Context, addr string) (*stream, error) { return p.dialAddress(ctx, kind, id, addr) })
+		return dial.First(ctx, resolved, func(ctx context.Context, addr string) (*stream, error) {
+			return p.dialAddress(ctx, kind, id, addr)
+		})
 	})
 	if err != nil {
 		return nil, err

@@ -58,8 +58,9 @@ func formatNotices(m *fsm.Message, baseURL string, words *languages.Text) messag
 	}
 	for i := range m.Notices {
 		notice := &m.Notices[i]
+		details := describeNotice(notice, listTitle(m, notice.List), words)
 		// A link for each notice would hide the list.
-		text.lines = append(text.lines, line{text: notice.Title + " (" + describeNotice(notice, listTitle(m, notice.List), words) + ")"})
+		text.lines = append(text.lines, line{text: notice.Title + " (" + details + ")"})
 	}
 	if baseURL != "" {
 		text.lines[len(text.lines)-1].link = baseURL

@@ -64,12 +64,14 @@ func formatMessage(m *fsm.Message, baseURL string, words *languages.Text) messag
 		return messageText{title: words.Say("testTitle"), link: baseURL, lines: []line{{words.Say("test"), baseURL}}}
 	case count == 1 && m.More == 0:
 		r := &m.Reminders[0]
-		return messageText{title: r.Title, link: linkTo(r, baseURL), lines: []line{{describeReminder(withListTitle(m, *r), words), linkTo(r, baseURL)}}}
+		details := describeReminder(withListTitle(m, *r), words)
+		return messageText{title: r.Title, link: linkTo(r, baseURL), lines: []line{{details, linkTo(r, baseURL)}}}
 	default:
 		text := messageText{title: words.Say("reminders", "n", int(count)), link: baseURL, more: m.More}
 		for i := range m.Reminders {
 			r := &m.Reminders[i]
-			text.lines = append(text.lines, line{r.Title + " (" + describeReminder(withListTitle(m, *r), words) + ")", linkTo(r, baseURL)})
+			details := describeReminder(withListTitle(m, *r), words)
+			text.lines = append(text.lines, line{r.Title + " (" + details + ")", linkTo(r, baseURL)})
 		}
 		return text
 	}
