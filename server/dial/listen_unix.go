@@ -32,7 +32,7 @@ func ListenSocket(path string) (net.Listener, error) {
 		}
 	}
 
-	short, done, err := shorten(path)
+	short, done, err := shorten(path) // the address of a socket has room for about 100 bytes
 	if err != nil {
 		return nil, err
 	}

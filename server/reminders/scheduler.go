@@ -157,7 +157,7 @@ func (r *scheduler) sameZone(v *fsm.View, name string) bool {
 	return now.More.Get().TZ == l.zone
 }
 
-// readList moves a list's next check forward to the next alarm of the entry id, or of any entry for allEntries.
+// readList schedules a list's next check no later than the next alarm of the entry id, or of any entry for allEntries.
 func (r *scheduler) readList(v *fsm.View, name string, id uint64) {
 	stored, ok := v.List(name)
 	scheduled := r.lists[name]

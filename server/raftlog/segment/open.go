@@ -53,7 +53,7 @@ func (l *Log) open() error {
 		return err
 	}
 	if saved.stamp != l.opt.Stamp {
-		saved = manifest{} // an earlier release ran last
+		saved = manifest{} // outdated, as after a run of an earlier release that does not write it
 	}
 	l.manifest.attached = saved.attached
 

@@ -57,7 +57,7 @@ func Salvage(dir string, applied uint64, opt Options) (Remains, error) {
 	}
 
 	if m.stamp != opt.Stamp && opt.Stamp != 0 {
-		m = manifest{} // an earlier release ran last
+		m = manifest{} // outdated, as after a run of an earlier release that does not write it
 	}
 	if len(numbers) > 0 && numbers[len(numbers)-1] < m.newestNumber { // the newest file is missing
 		r.Open = true
