@@ -59,6 +59,7 @@ func (r *Replica) applyPerson(to *Person, by *actor) Result {
 
 	if to.Password != "" {
 		p.Password = to.Password
+		// A new password ends the person's other sessions.
 		r.endCredentials(p.ID, func(c *Credential) bool { return !c.Token && c.Hash != by.cred.Hash })
 		r.audit(by.id, AuditPassword, p.ID, "")
 	}
@@ -98,6 +99,7 @@ func (r *Replica) addPerson(to *Person, by *actor) Result {
 	if !by.hasAccounts() {
 		r.meta.First = p.ID
 		if r.follows(rule.FirstPersonIsNewcomer) && r.rows().preference(p.ID, p.ID, DefaultRemind) == "" {
+			// A newcomer gets a default reminder with their first push target.
 			r.storeProfile(p.ID, Profile{Stage: Newcomer})
 		}
 	} else if r.meta.has(rule.Invitations) && p.Password == "" {
@@ -194,7 +196,7 @@ func (r *Replica) applySignIn(in *SignIn, by *actor) Result {
 		if p, _ := r.rows().person(c.Person); p.Password != in.Password {
 			return r.result(SignedOut) // the password changed after the receiving node checked it
 		}
-	case by.cred.Hash == "":
+	case by.cred.Hash == "": // there is no link, no password and no session
 		return r.result(SignedOut)
 	case by.cred.Token || by.id != c.Person:
 		return r.result(Forbidden)
@@ -221,10 +223,10 @@ func (r *Replica) addCredential(c *Credential, by *actor) Result {
 	now := r.meta.Time
 	c.Since, c.Used = now, now
 	if c.End != 0 {
-		c.End += now
+		c.End += now // the command has the lifetime, and the row has the expiry
 	}
 	if c.Lists != nil && r.meta.has(rule.TokenRevs) {
-		c.firstRev = r.meta.Rev + 1
+		c.firstRev = r.meta.Rev + 1 // the scope must not reach back to lists that were deleted earlier
 	}
 
 	if !r.makeRoomFor(c) {
@@ -245,10 +247,10 @@ func (r *Replica) makeRoomFor(c *Credential) bool {
 		switch {
 		case r.isSpent(&old), !r.follows(rule.SeparateTokenLimit) && i >= maxCredentials-1:
 			r.endCredential(&old)
-		case old.Token != c.Token:
+		case old.Token != c.Token: // sessions and tokens are counted apart
 		case kept < maxCredentials-1:
 			kept++
-		case c.Token:
+		case c.Token: // a valid token is never evicted, but a session is
 			return false
 		default:
 			r.endCredential(&old)
@@ -282,7 +284,7 @@ func (r *Replica) applySignOut(out *SignOut, by *actor) Result {
 	people := r.rows().people()
 	if person == "" {
 		for _, t := range r.rows().joinTokens() {
-			t.Nodes = 0
+			t.Nodes = 0 // no uses remain
 			r.storeToken(t)
 		}
 		for _, key := range r.rows().Keys(string(tabSecret), after(string(tabSecret)), maxSecretKeys) {

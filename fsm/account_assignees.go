@@ -103,7 +103,7 @@ func (a *actor) addedBy(stored string, e *todo.Entry) string {
 		return a.personName(id)
 	}
 	c := &a.cache
-	if c.list != stored {
+	if c.list != stored { // without an Adder, the owner added the entry
 		c.list, c.owner = stored, ""
 		if a.rows.first(numKey(tabShare, a.rows.listNum(stored))) != "" {
 			id, _ := a.owner(stored)

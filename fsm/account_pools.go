@@ -135,7 +135,7 @@ func (p *pool) heaviest(total uint64, weigh func(usage) uint64) (person string) 
 			person, most = id, w
 		}
 	}
-	if total >= most {
+	if total >= most { // what remains of the total is held by nobody
 		return nobody
 	}
 	return person

@@ -187,7 +187,7 @@ func (a *actor) authorize(cmd *todo.Command) (code todo.Code, at int) {
 			return code, i
 		}
 		if a.follows(rule.OwnerSetsZone) && cmd.Zone != "" && !a.changesOwnLists(op) {
-			cmd.Zone = ""
+			cmd.Zone = "" // the sender's time zone must not change the list of somebody else
 		}
 	}
 	return todo.OK, 0
@@ -212,7 +212,7 @@ func (a *actor) changesOwnLists(op *todo.Op) bool {
 func (a *actor) authorizeListOp(op *todo.Op) todo.Code {
 	switch owner, _ := a.owner(op.List); op.Kind {
 	case todo.PatchList:
-		if op.ListFields != nil && a.may(owner, op.List) != todo.Own {
+		if op.ListFields != nil && a.may(owner, op.List) != todo.Own { // a guest may not change the time zone
 			return a.authorizeGuestsZone(op)
 		}
 	case todo.UntrashList:
@@ -220,6 +220,7 @@ func (a *actor) authorizeListOp(op *todo.Op) todo.Code {
 			return todo.NoTrashedList
 		}
 	case todo.PurgeList:
+		// Without a live list, the purge means the one in the trash.
 		if a.rows.list(op.List).Num == 0 && !a.mayUseTrashed(op.List) {
 			return todo.NoList
 		}
@@ -259,6 +260,7 @@ func (a *actor) authorizeOp(op *todo.Op) (code todo.Code) {
 			}
 		}
 	case todo.AddList:
+		// A CalDAV address is stored with its owner, like a name.
 		if f := op.ListFields; f != nil && f.Address != "" {
 			own := *f
 			owner, _ := a.owner(op.List)
@@ -266,7 +268,7 @@ func (a *actor) authorizeOp(op *todo.Op) (code todo.Code) {
 			op.ListFields = &own
 		}
 	case todo.Share:
-		person, ok := a.rows.person(a.rows.personNamed(op.To))
+		person, ok := a.rows.person(a.rows.personNamed(op.To)) // here op.To names the guest
 		switch owner, _ := a.owner(op.List); {
 		case a.cred.Token && (!leaves || a.cred.ReadOnly): // a phone leaves a list by deleting it
 			code = Forbidden
@@ -308,7 +310,7 @@ func (a *actor) mayUndo(rev uint64) todo.Code {
 		if a.follows(rule.WholeListRights) && it.Kind == todo.DeleteList && !a.mayUseTrashed(it.List) {
 			return todo.NoRev
 		}
-		for _, name := range []string{it.List, it.Left().List} {
+		for _, name := range []string{it.List, it.Left().List} { // a move or a rename has a second list name
 			if name == "" {
 				continue
 			}
@@ -381,7 +383,7 @@ func (a *actor) showItem(it *todo.Item) bool {
 // if nothing is left.
 func (a *actor) restrictItem(it *todo.Item, readsList, readsOrigin bool) bool {
 	if it.Kind == todo.Share {
-		person := it.Origin.List
+		person := it.Origin.List // a share keeps the ID of its guest there
 		if !readsList {
 			it.Kind, it.Origin, it.Unshared = todo.DeleteList, todo.Ref{}, true
 		}
@@ -391,7 +393,7 @@ func (a *actor) restrictItem(it *todo.Item, readsList, readsOrigin bool) bool {
 		it.Kind, it.Origin = todo.Add, todo.Ref{}
 	}
 	if left := it.Left(); !readsList {
-		if left.ID == 0 {
+		if left.ID == 0 { // the entry did not come from a readable list either
 			return false
 		}
 		it.Kind, it.List, it.Entry.ID, it.Origin = todo.Delete, left.List, left.ID, todo.Ref{}

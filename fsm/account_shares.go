@@ -89,11 +89,13 @@ func (r *Replica) storeSharing(s *todo.Sharing, name string) {
 		r.store.Delete(sharedAtKey(s.Num, s.Person))
 		return
 	}
+	// At the guest's limit, a new share evicts the share of a list in the trash.
 	if r.follows(rule.TrashedSharesYield) && r.rows().shared(s.Num, s.Person) == todo.NoRight {
 		if evict, _ := r.rows().roomForShare(s.Person); evict != 0 {
 			r.storeSharing(&todo.Sharing{Num: evict, Person: s.Person}, "")
 		}
 	}
+	// A new share records the rev at which it began.
 	if r.meta.has(rule.ShareRevs) && r.rows().shared(s.Num, s.Person) == todo.NoRight {
 		r.store.Put(sharedAtKey(s.Num, s.Person), appendUvarints(boltstore.NewRow(4), r.meta.Rev))
 	}

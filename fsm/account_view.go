@@ -142,6 +142,7 @@ func (a *actor) lists(prefix, afterName string, limit int) (lists []todo.List, m
 		id = a.rows.personNamed(owner)
 	}
 
+	// Scan the lists of that owner, if the actor may read all of them.
 	owns := a.cred.Lists == nil && (id == a.self() || a.inherits(id))
 	if owns {
 		from := ""
@@ -154,6 +155,7 @@ func (a *actor) lists(prefix, afterName string, limit int) (lists []todo.List, m
 		lists[i].Name = a.displayName(lists[i].Name)
 	}
 
+	// Add the lists that are shared with the actor, or that the scope of the token names.
 	for _, l := range a.others() {
 		if of, _ := a.owner(l.Name); owns && of == id {
 			continue // an inherited list that was shared before

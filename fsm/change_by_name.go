@@ -28,7 +28,7 @@ type listEvent struct {
 
 // read extends the range so that it covers the revs from one up to that of the view.
 func (p *listEvents) read(v *View, from uint64) {
-	if p.upto < from {
+	if p.upto < from { // nothing that was read is needed any more
 		*p = listEvents{upto: from - 1, vacated: map[string][]listEvent{}, named: map[string]bool{}}
 	}
 	if p.upto >= v.meta.Rev {
@@ -41,11 +41,12 @@ func (p *listEvents) read(v *View, from uint64) {
 			switch from := it.Left().List; {
 			case it.Kind == todo.DeleteList:
 				p.vacated[it.List] = append(p.vacated[it.List], listEvent{rev: rev, item: i})
-			case it.Kind == todo.PatchList && from != "":
+			case it.Kind == todo.PatchList && from != "": // a rename
 				p.vacated[from] = append(p.vacated[from], listEvent{rev: rev, item: i, num: it.ListChange.Num})
 				p.named[owner] = true
 			case it.Kind == todo.UntrashList:
 				p.named[owner] = true
+				// A share keeps the ID of its guest in Origin.List.
 			case it.Kind == todo.Share && it.Origin.List == v.as.id:
 				p.shares = append(p.shares, listEvent{rev: rev, item: i, name: it.List})
 			}
@@ -63,11 +64,11 @@ func (p *listEvents) number(in rows, at listEvent) (num uint64) {
 	i, _ := slices.BinarySearchFunc(later, at, func(a, b listEvent) int {
 		return cmp.Or(cmp.Compare(a.rev, b.rev), cmp.Compare(a.item, b.item))
 	})
-	if i == len(later) {
+	if i == len(later) { // no list has lost the name since
 		return in.list(at.name).Num
 	}
 	end := later[i]
-	if end.num != 0 {
+	if end.num != 0 { // the list was renamed
 		if now := in.names(end.num).now; in.list(now).Num == end.num || in.trashedList(now).Num == end.num {
 			return end.num
 		}
@@ -104,7 +105,7 @@ func (s *sight) accessByName(c *Change, i int, name string, owns bool) (shared, 
 // sharedByName reports whether a guest may see an item of the list with a number, and whether that is certain.
 func (s *sight) sharedByName(rev uint64, it *todo.Item, owner string, num uint64) (shared, known bool) {
 	a := &s.v.as
-	if num == 0 {
+	if num == 0 { // the list is gone: the refusal is certain only if its owner never shared with the guest
 		log := s.grantLog()
 		return false, log.complete && !log.owners[owner]
 	}
@@ -139,7 +140,7 @@ func (s *sight) grantLog() *grantLog {
 	log := &grantLog{complete: a.rows.lastAudit() <= maxAudit, owners: map[string]bool{}, names: map[string]int{}}
 	a.rows.Scan(string(tabAudit), after(string(tabAudit)), func(key string, payload []byte) bool {
 		switch record := decodeAudit(key, payload); record.Action {
-		case AuditRestore:
+		case AuditRestore: // a backup brings shares without their records
 			log.complete = false
 		case AuditRead, AuditWrite, AuditUnshare:
 			if owner, _ := a.owner(record.Of); record.Person == a.id {

@@ -92,7 +92,7 @@ type sight struct {
 // show reduces a change to the visible items of the list only, and translates their names. It returns false if none is left.
 func (s *sight) show(c *Change, only *Names) bool {
 	c.private = s.v.HasAccounts()
-	if !s.v.as.hasAccounts() && only.now == "" {
+	if !s.v.as.hasAccounts() && only.now == "" { // there is nothing to filter by
 		return true
 	}
 	items, follows := make([]todo.Item, 0, len(c.Items)), false
@@ -121,7 +121,7 @@ func (s *sight) restrict(c *Change, i int, it *todo.Item) bool {
 	}
 	shared, scoped := s.access(c, i, false)
 	origin := shared && scoped
-	if it.Origin.ID != 0 {
+	if it.Origin.ID != 0 { // the entry was moved or copied
 		shared, scoped := s.access(c, i, true)
 		origin = shared && scoped
 	}
@@ -141,7 +141,7 @@ func (s *sight) access(c *Change, i int, origin bool) (shared, scoped bool) {
 	switch {
 	case owns && a.cred.Lists == nil:
 		return true, true
-	case c.audience == nil:
+	case c.audience == nil: // an old change, which does not record its readers
 		return s.accessByName(c, i, name, owns)
 	}
 	num, whole := c.audience.lists[i].list, it.Entry.ID == 0
@@ -158,7 +158,7 @@ func (s *sight) inScope(c *Change, name string, num uint64) bool {
 	if a.cred.Lists == nil || a.cred.madeBefore(c.Rev, c.Time) && slices.Contains(a.cred.Lists, name) {
 		return true
 	}
-	if s.scope == nil {
+	if s.scope == nil { // the name may have meant another list then, so compare numbers
 		for _, stored := range a.cred.Lists {
 			s.scope = append(s.scope, a.rows.list(stored).Num)
 			if a.mayUseTrashed(stored) {

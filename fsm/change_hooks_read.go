@@ -47,12 +47,14 @@ func (v *View) NextForHook(id HookID, epoch, since uint64, now int64) (m HookMes
 		since = h.rev
 	}
 	m = HookMessage{Target: t, Epoch: v.meta.Epoch, Change: Change{Rev: v.meta.Rev, Time: v.meta.Time}, Missed: h.missed, since: since}
+	// Changes are missing, so the receiver must read its lists again.
 	if h.epoch != m.Epoch || !v.Window().Has(since) {
 		// The ID depends on the rev. Else a receiver could drop a later reset as a duplicate, and miss the changes in between.
 		m.Reset, m.ID = true, messageID(t.ID, appendUvarints([]byte("reset"), m.Epoch, m.Rev))
 		return m, true
 	}
 
+	// Find the next change that the owner of the hook may see.
 	to.rules = v.meta.Version
 	s := sight{
 		v:        &View{rows: v.rows, meta: v.meta, store: v.store, as: to, now: now},
@@ -82,7 +84,7 @@ func (m *HookMessage) fill(s *sight, c *Change, chosen func(c *Change, i int) bo
 		if c.Items[i].Kind == todo.Ring || !chosen(c, i) {
 			continue
 		}
-		one := *c
+		one := *c // a change with only this item, to check its rights alone
 		one.Items = c.Items[i : i+1]
 		if c.audience != nil {
 			own := *c.audience
@@ -156,7 +158,7 @@ func (r rows) spans(lists []hookList) []listSpan {
 			}
 			span.until = l.Rev
 			if !l.InTrash() {
-				span.until = ^uint64(0)
+				span.until = ^uint64(0) // the highest rev: the list still exists
 			}
 		}
 	}

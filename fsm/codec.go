@@ -111,7 +111,7 @@ func (r *reader) fields(take func(number byte, in *reader)) {
 			return
 		}
 		if in == nil && r.buf != nil {
-			in = &r.buf.field
+			in = &r.buf.field // saves an allocation
 		} else if in == nil {
 			in = new(reader)
 		}

@@ -37,13 +37,14 @@ func (r rows) mentionsOf(people ...Person) func(*todo.Comment) []todo.Mention {
 	nameAt := func(p Person, time int64) string {
 		all := renames()[p.ID]
 		if next := slices.IndexFunc(all, func(a AuditRecord) bool { return a.Time > time }); next >= 0 {
-			return all[next].Of
+			return all[next].Of // the next renaming recorded the old name
 		}
 		return p.Name
 	}
 
 	return func(c *todo.Comment) (found []todo.Mention) {
 		all, is := c.Meant, func(p Person, id string) bool { return p.ID == id }
+		// An old comment stores no IDs, so match its text against the names of that time.
 		if !c.Resolved && !c.Imported {
 			all = todo.MentionedNames(c.Text)
 			is = func(p Person, name string) bool {

@@ -101,7 +101,7 @@ func (n *newsRead) addComments() {
 			if !n.spend(c.Size()) {
 				return false
 			}
-			follows = follows || c.By == n.me
+			follows = follows || c.By == n.me // a commenter follows the rest of the thread
 			if !live || c.By == n.me || c.Imported || c.Time < n.since {
 				continue
 			}

@@ -161,7 +161,7 @@ func (r *Replica) setKeepers(cmd *todo.Command, by *actor) {
 	for i := range r.txn.Comments {
 		c := &r.txn.Comments[i]
 		from := slices.IndexFunc(r.txn.Lists, func(l todo.List) bool { return l.Num == c.From.Num })
-		if c.From.Num == 0 || c.To.Num == 0 || from < 0 {
+		if c.From.Num == 0 || c.To.Num == 0 || from < 0 { // not a move
 			continue
 		}
 		owner, _ := by.owner(r.txn.Lists[from].Name)
@@ -178,10 +178,10 @@ func (r *Replica) setKeepers(cmd *todo.Command, by *actor) {
 func (r *Replica) storeComments() {
 	for i := range r.txn.Comments {
 		c := &r.txn.Comments[i]
-		if c.From.Num != 0 {
+		if c.From.Num != 0 { // moved or deleted
 			r.dropComment(numKey(tabComment, c.From.Num, c.From.ID, c.Number), &c.Comment)
 		}
-		if c.To.Num == 0 {
+		if c.To.Num == 0 { // deleted
 			r.releaseFile(c.File)
 			continue
 		}
@@ -189,7 +189,7 @@ func (r *Replica) storeComments() {
 		r.store.Put(key, appendComment(boltstore.NewRow(128+c.Size()), &c.Comment))
 		r.chargeFile(key, c.FileSize())
 		if c.File != nil {
-			r.store.Delete(looseKey(c.File.ID))
+			r.store.Delete(looseKey(c.File.ID)) // the upload now belongs to the comment
 		}
 	}
 }

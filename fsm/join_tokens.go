@@ -50,7 +50,7 @@ func (r *Replica) applyToken(t JoinToken) Result {
 			r.store.Delete(textKey(tabToken, old.ID))
 		}
 	}
-	t.End += r.meta.Time
+	t.End += r.meta.Time // the command has the lifetime, and the row has the expiry
 	r.storeToken(t)
 	return r.result(todo.OK)
 }

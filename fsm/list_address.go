@@ -26,12 +26,14 @@ func (v *View) AddressOf(l *todo.List) string {
 func (v *View) Address(address string) (todo.List, bool) {
 	defer v.guard(debug.SetPanicOnFault(true))
 	stored := v.as.storedName(v.as.self(), address)
+	// The address of an own list is its name, or a custom one from the index.
 	for _, name := range []string{stored, v.rows.addressed(stored)} {
 		if l := v.rows.list(name); l.Num != 0 && !l.InTrash() && l.Address() == stored {
 			l = v.list(v.as.displayName(name))
 			return l, l.Num != 0
 		}
 	}
+	// The address of somebody else's list begins with sharedPrefix.
 	if !v.as.hasAccounts() || address[:min(1, len(address))] != sharedPrefix {
 		return todo.List{}, false
 	}

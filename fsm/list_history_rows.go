@@ -143,6 +143,7 @@ func (r rows) linkedTrace(at tracePlace) (storedTrace, bool) {
 func (r rows) history(entry tracePlace, upto uint64) iter.Seq[storedTrace] {
 	return func(yield func(storedTrace) bool) {
 		next := nextAnchor(upto) // the highest count that was not passed yet
+		// follow yields t and the older changes that it links to. It reports whether to look for more.
 		follow := func(t storedTrace) bool {
 			for ok := true; ok; t, ok = r.linkedTrace(tracePlace{t.before, t.num, t.id}) {
 				if t.count <= upto && !yield(t) {
@@ -153,6 +154,7 @@ func (r rows) history(entry tracePlace, upto uint64) iter.Seq[storedTrace] {
 			return next > 0
 		}
 
+		// Begin at the entry's newest change. Where the links end, the rows of tabHistory lead on.
 		if newest, ok := r.linkedTrace(entry); ok && newest.count <= next && !follow(newest) {
 			return
 		}
@@ -166,6 +168,7 @@ func (r rows) history(entry tracePlace, upto uint64) iter.Seq[storedTrace] {
 // historiesOf calls visit for each entry of a list that may have a history, in the order of IDs, until it returns false.
 // The argument is that of rows.history.
 func (r rows) historiesOf(num uint64, visit func(entry tracePlace) bool) {
+	// indexedAfter returns the next ID that has rows in tabHistory.
 	indexedAfter := func(id uint64) uint64 {
 		keys := r.Keys(after(numKey(tabHistory, num, id)), after(numKey(tabHistory, num)), 1)
 		if len(keys) == 0 {
@@ -174,12 +177,14 @@ func (r rows) historiesOf(num uint64, visit func(entry tracePlace) bool) {
 		return lastNum(keys[0][:1+2*8])
 	}
 	indexed, goOn := indexedAfter(0), true
+	// visitAbsent visits those IDs, below a limit, whose entries have left the list.
 	visitAbsent := func(below uint64) {
 		for ; goOn && indexed < below; indexed = indexedAfter(indexed) {
 			goOn = visit(tracePlace{num: num, id: indexed})
 		}
 	}
 
+	// Merge them with the live entries. One without such rows has a history only if its newest change is in tabTraces.
 	firstLinked, prefix := r.firstLinked(num), numKey(tabEntry, num)
 	r.ScanShared(prefix, after(prefix), func(key string, payload []byte) bool {
 		entry := placeOfEntry(key, payload)

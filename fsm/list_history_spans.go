@@ -93,6 +93,7 @@ func (r rows) firstChange(num uint64) uint64 {
 // scanChanges visits the rows of tabTraces below a key, newest first, until visit returns false. They include all changes of
 // a list, and those of other lists that it cannot skip. The rows of other lists are not read: their payload is nil.
 func (r rows) scanChanges(num uint64, below string, visit func(at tracePlace, payload []byte) bool) {
+	// The list has no change between skipTo and the scan's position, so the scan can start again at that rev.
 	end, skipTo := numKey(tabTraces, r.firstChange(num)), r.lastLinked(num)
 	for skipped := true; skipped; {
 		skipped = false
@@ -107,7 +108,7 @@ func (r rows) scanChanges(num uint64, below string, visit func(at tracePlace, pa
 			}
 
 			payload := r.scannedTrace(at)
-			if !isPointer(payload) {
+			if !isPointer(payload) { // a linked row may name the previous change of its list
 				skipTo = cmp.Or(decodeLinked(at, payload).skipTo, skipTo)
 			}
 			return visit(at, payload)

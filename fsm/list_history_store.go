@@ -13,6 +13,7 @@ import (
 func (r *Replica) addTrace(e *todo.TxnEntry, change *todo.Trace) {
 	m := &r.meta
 	t := storedTrace{tracePlace: tracePlace{change.Rev, e.Num, e.Entry.ID}, count: 1, linked: m.has(rule.LinkedHistory)}
+	// Number the change after the previous one, which is found by the entry's old rev or in tabHistory.
 	was := tracePlace{num: t.num, id: t.id}
 	if t.linked && e.Existed {
 		was.rev = e.Old.Rev

@@ -13,13 +13,13 @@ func trashedListKey(num uint64, at int64) string { return numKey(tabQueue, 0, ui
 func (r *Replica) storeList(l *todo.List) {
 	r.storeAddress(l)
 	key := textKey(tabList, l.Name)
-	if l.InTrash() && l.Num == 0 {
+	if l.InTrash() && l.Num == 0 { // restored or purged
 		was := r.rows().list(l.Name)
 		r.store.Delete(key)
 		r.store.Delete(trashedListKey(was.Num, was.More.Get().Deleted))
 		return
 	}
-	if l.Num == 0 {
+	if l.Num == 0 { // deleted or renamed: the row moves to the table of former names
 		r.store.Delete(key)
 	} else if was := r.rows().Get(key); was == nil { // a new list may have the name of an old one
 		r.store.Delete(textKey(tabFormer, l.Name))

@@ -120,7 +120,7 @@ func (v *View) addZones(m *Message) {
 			continue
 		}
 		stored, _ := to.list(x.List)
-		stored = cmp.Or(v.rows.names(x.num).now, stored)
+		stored = cmp.Or(v.rows.names(x.num).now, stored) // the list may have been renamed
 		l := v.rows.list(stored)
 		l.OwnerTZ = v.rows.ownerTZ(stored, v.meta.First)
 		x.ListTZ, x.ReaderTZ = strings.Clone(l.Zone()), v.preference(to.id, TimeZone)

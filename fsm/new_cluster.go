@@ -52,7 +52,7 @@ func (r *Replica) forceNewCluster(c *NewCluster) (err error) {
 		r.closeSession(ses)
 	}
 	if own, known := r.rows().member(c.Node); known && c.NewFolder != "" {
-		r.forgetMembers("")
+		r.forgetMembers("") // all of them, so that the node can be recorded with its new folder
 		own.Folder, own.Token = c.NewFolder, ""
 		r.applyMember(own)
 	}

@@ -9,7 +9,7 @@ const maxFollowed = 10_000
 
 // followMove changes a reminder to the place to which its to-do has moved, if the actor can read it there.
 func (a *actor) followMove(x *Reminder) (changed bool) {
-	at := snooze{num: x.num, id: x.ID}
+	at := snooze{num: x.num, id: x.ID} // it only holds the place, since snoozes follow moves in the same way
 	if _, moved := a.rows.movedTo(&at); !moved {
 		return false
 	}

@@ -82,7 +82,7 @@ type noticeQueue struct {
 
 // addEntry adds at most one notice of an entry for each person. An assignment comes first.
 func (q *noticeQueue) addEntry(e *todo.TxnEntry) {
-	if e.Gone || e.Back != 0 {
+	if e.Gone || e.Back != 0 { // the entry leaves its list, or returns to it
 		return
 	}
 	kind, assignee := noticeKindOf(e), q.newAssignee(e)
@@ -158,7 +158,7 @@ func (q *noticeQueue) audience(num uint64) *listAudience {
 	q.r.rows().Scan(prefix, after(prefix), func(key string, payload []byte) bool {
 		person, on := key[len(prefix):], decodeNotify(payload)
 		if person == "" {
-			person = q.r.meta.First
+			person = q.r.meta.First // the first person's rows have no ID
 		}
 		if l.choice == nil {
 			l.choice = map[string]NoticeKind{}
@@ -208,7 +208,7 @@ func (q *noticeQueue) tell(person string, l *listAudience, e *todo.Entry, kind N
 		q.byOwner[owner], q.news = n, append(q.news, n)
 	}
 
-	if n.notices == nil {
+	if n.notices == nil { // saves a lookup for each further notice
 		author, _ := q.r.rows().person(q.r.by.id)
 		q.author = author.Name
 	}
@@ -261,6 +261,7 @@ func (r *Replica) sendNews(t *Target, n *news) {
 		m.Next = now
 		r.addMessage(&m)
 	} else if waiting, ok := r.rows().message(tabOutbox, m.Next, w.last); ok {
+		// Join the message that waits already. The target's row does not change.
 		waiting.More += m.More
 		for _, x := range m.Notices {
 			r.addNotice(&waiting.Notices, &waiting.More, x)

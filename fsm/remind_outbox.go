@@ -149,7 +149,7 @@ func truncateTitle(title string) string {
 func (r *Replica) sendTo(t *Target, identity uint64, reminders []Reminder) {
 	now := r.meta.Time
 	if now-t.From >= minute {
-		t.From, t.Sent, t.Last = now, 0, 0
+		t.From, t.Sent, t.Last = now, 0, 0 // a new minute begins
 	}
 	each := 1
 	if len(reminders) > maxMinute {
@@ -229,7 +229,7 @@ func (r rows) oldestFailedOfHeaviest() string {
 	counts, oldest, heaviest := map[string]int{}, map[string]string{}, ""
 	r.Scan(string(tabFailed), after(string(tabFailed)), func(key string, payload []byte) bool {
 		in := reader{b: payload}
-		_, _, owner := in.uvarint(), in.bytes(), in.string()
+		_, _, owner := in.uvarint(), in.bytes(), in.string() // a row begins with number, ID and owner
 		if counts[owner]++; counts[owner] == 1 {
 			oldest[owner] = key
 		}
@@ -297,7 +297,7 @@ func (r *Replica) applyDelivery(d Delivery, by *actor) Result {
 	switch {
 	case again && by.checkOwnSettings() != todo.OK:
 		return r.result(by.checkOwnSettings())
-	case !again && by.id != "":
+	case !again && by.id != "": // only a node reports attempts
 		return r.result(Forbidden)
 	case !ok || again && m.Owner != by.settings():
 		return r.result(NoMessage)
@@ -382,6 +382,7 @@ func (m *Message) append(b []byte) []byte {
 		b = appendBytes(appendUvarints(appendBytes(b, x.List), x.ID), x.Title)
 		b = appendUvarints(appendBytes(appendBytes(appendBytes(b, x.Date), x.Time), x.TZ), uint64(x.At))
 	}
+	// The numbers of the lists come last, because version 1 has none.
 	if n := len(m.Reminders); n > 0 && m.Reminders[n-1].num != 0 {
 		for i := range m.Reminders {
 			b = appendUvarints(b, m.Reminders[i].num)
@@ -424,7 +425,7 @@ func decodeMessage(b []byte) Message {
 		}
 	}
 
-	if len(in.b) > 0 {
+	if len(in.b) > 0 { // the numbers of the lists, which version 1 lacks
 		for i := range m.Reminders {
 			m.Reminders[i].num = in.uvarint()
 		}

@@ -18,7 +18,7 @@ const pushKind = "push"
 func (r *Replica) recordAttempt(m *Message, d *Delivery) {
 	t, ok := r.rows().target(m.Owner, m.Target)
 	gone, current := d.Result == TargetOff, r.follows(rule.TargetResults)
-	dropped := d.Result == Delivered && d.Error != ""
+	dropped := d.Result == Delivered && d.Error != "" // there was no attempt
 	if !ok || dropped || !gone && (!current || t.Off != "") {
 		return
 	}

@@ -45,7 +45,7 @@ func (p *persist) Persist(to raft.SnapshotSink) error {
 	if !ok {
 		return errors.Join(errors.New("a snapshot needs a sink of the replica's own store"), to.Cancel())
 	}
-	p.r.store.At("snapshot: begun")
+	p.r.store.At("snapshot: begun") // a crash point for tests
 	err := p.r.store.Flush(func() error { return p.amend(&p.r.meta, own.meta) })
 	if err == nil {
 		err = p.check()

@@ -127,7 +127,7 @@ func (r *Replica) applySetTime(p SetTime, by *actor) Result {
 	case p.Why == TimeJumped || p.Why == TimeConfirmed:
 		r.jumpForward(p.To, p.Why == TimeJumped)
 		return r.result(todo.OK)
-	case undone >= 0:
+	case undone >= 0: // the step back corrects a recorded jump
 		j := m.jumps[undone]
 		r.goBack(max(p.To, j.from), j)
 	case p.Why == TimeForced && p.To < m.Time:

@@ -159,7 +159,7 @@ func (v *View) UID(list, uid string) (todo.Entry, bool) {
 	if l.Num == 0 || uid == "" {
 		return todo.Entry{}, false
 	}
-	id := todo.IDInUID(uid)
+	id := todo.IDInUID(uid) // a derived UID contains the ID, and only a custom one is in the index
 	row := v.rows.Get(uidKey(l.Num, uid))
 	if row != nil {
 		id = decodeID(row)
@@ -187,7 +187,7 @@ func (v *View) File(list, file string) (todo.Entry, bool) {
 		v.nameEntry(list, &e, nil)
 		return e, true
 	}
-	e, ok := v.UID(list, todo.UIDOf(file))
+	e, ok := v.UID(list, todo.UIDOf(file)) // without a custom file name, an entry is named after its UID
 	return e, ok && e.More.Get().File == ""
 }
 
