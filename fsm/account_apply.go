@@ -40,8 +40,14 @@ func (r *Replica) applyAccounts(t Type, in *reader, by *actor) (Result, error) {
 func (r *Replica) applyPerson(to *Person, by *actor) Result {
 	p, known := r.rows().person(to.ID)
 	own := known && by.id == p.ID
+	setsRole := to.Role != 0
+	selfService := own && !setsRole && to.Link == ""
+	demotesAdmin := p.Role == Admin && setsRole && to.Role != Admin
+	renames := to.Name != "" && to.Name != p.Name
 	switch {
-	case by.anonymous() || by.cred.Token || !by.isAdmin() && !(own && to.Role == 0 && to.Link == ""):
+	case by.anonymous() || by.cred.Token:
+		return r.result(Forbidden)
+	case !by.isAdmin() && !selfService:
 		return r.result(Forbidden)
 	case !known:
 		return r.addPerson(to, by)
@@ -49,9 +55,9 @@ func (r *Replica) applyPerson(to *Person, by *actor) Result {
 		return r.result(NoPerson)
 	case to.Password != "" && !own: // admins send a link instead
 		return r.result(Forbidden)
-	case p.Role == Admin && to.Role != 0 && to.Role != Admin && r.onlyAdmin():
+	case demotesAdmin && r.onlyAdmin():
 		return r.result(LastAdmin)
-	case to.Name != "" && to.Name != p.Name && to.Role != Dismissed && !r.takeGrant(by):
+	case renames && to.Role != Dismissed && !r.takeGrant(by):
 		return r.result(TooManyGrants)
 	case !r.rename(&p, to.Name, by):
 		return r.result(PersonKnown)
@@ -73,7 +79,7 @@ func (r *Replica) applyPerson(to *Person, by *actor) Result {
 		}
 	}
 
-	if to.Role != 0 && to.Role != p.Role {
+	if setsRole && to.Role != p.Role {
 		r.changeRole(&p, to.Role, by)
 	}
 
@@ -244,8 +250,9 @@ func (r *Replica) addCredential(c *Credential, by *actor) Result {
 func (r *Replica) makeRoomFor(c *Credential) bool {
 	kept := 0                                            // of the same kind
 	for i, old := range r.rows().credentials(c.Person) { // most recently used first
+		beyondJointLimit := !r.follows(rule.SeparateTokenLimit) && i >= maxCredentials-1
 		switch {
-		case r.isSpent(&old), !r.follows(rule.SeparateTokenLimit) && i >= maxCredentials-1:
+		case r.isSpent(&old), beyondJointLimit:
 			r.endCredential(&old)
 		case old.Token != c.Token: // sessions and tokens are counted apart
 		case kept < maxCredentials-1:
@@ -266,12 +273,13 @@ func (r *Replica) applySignOut(out *SignOut, by *actor) Result {
 	if out.Hash != "" {
 		person = c.Person
 	}
-	own := by.id == person && (!by.cred.Token || by.cred.Hash == out.Hash) && person != ""
+	tokenEndsOthers := by.cred.Token && by.cred.Hash != out.Hash // a token may revoke only itself
+	own := person != "" && by.id == person && !tokenEndsOthers
 
 	switch {
 	case out.Hash != "" && !known:
 		return r.result(todo.OK) // already revoked
-	case by.anonymous() || !own && (by.cred.Token || !by.isAdmin()):
+	case by.anonymous() || !own && !adminSessions.includes(by):
 		return r.result(Forbidden)
 	case out.Hash != "":
 		r.endCredential(&c)

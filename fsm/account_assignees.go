@@ -105,7 +105,7 @@ func (a *actor) addedBy(stored string, e *todo.Entry) string {
 	c := &a.cache
 	if c.list != stored { // without an Adder, the owner added the entry
 		c.list, c.owner = stored, ""
-		if a.rows.first(numKey(tabShare, a.rows.listNum(stored))) != "" {
+		if a.rows.isShared(a.rows.listNum(stored)) {
 			id, _ := a.owner(stored)
 			owner, _ := a.rows.person(id)
 			c.owner, c.since = owner.Name, owner.Since

@@ -131,7 +131,8 @@ func (p *pool) heaviest(total uint64, weigh func(usage) uint64) (person string) 
 	for id, u := range p.held {
 		w := weigh(u)
 		total -= w
-		if w > most || w == most && id < person {
+		winsTie := w == most && id < person
+		if w > most || winsTie {
 			person, most = id, w
 		}
 	}

@@ -234,7 +234,8 @@ func (a *actor) authorizeOp(op *todo.Op) (code todo.Code) {
 	if leaves {
 		needs = todo.Read // everybody may leave a list
 	}
-	if op.List, code = a.authorizeList(op.List, needs); code == todo.OK && a.follows(rule.WholeListRights) {
+	op.List, code = a.authorizeList(op.List, needs)
+	if code == todo.OK && a.follows(rule.WholeListRights) {
 		code = a.authorizeListOp(op)
 	}
 	if code != todo.OK {
@@ -303,7 +304,9 @@ func (a *actor) mayUndo(rev uint64) todo.Code {
 		it := &items[i]
 		needs, _ := (&todo.Op{Kind: it.Kind, To: it.Left().List}).Needs() // To is set for a renamed list
 		needs = max(needs, todo.Write)
-		if c := it.ListChange; a.follows(rule.OwnerSetsZone) && c != nil && (c.From.TZ != c.To.TZ || c.From.TZChosen != c.To.TZChosen) {
+		change := it.ListChange
+		zoneChanged := change != nil && (change.From.TZ != change.To.TZ || change.From.TZChosen != change.To.TZChosen)
+		if zoneChanged && a.follows(rule.OwnerSetsZone) {
 			needs = todo.Own
 		}
 

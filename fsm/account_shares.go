@@ -83,7 +83,9 @@ func (a *actor) sharesFull(stored, person string) bool {
 // storeSharing writes the rows of a share, or deletes them.
 func (r *Replica) storeSharing(s *todo.Sharing, name string) {
 	key, reverse := numKey(tabShare, s.Num)+s.Person, sharedKey(s.Person, s.Num)
-	if s.May == todo.NoRight || r.meta.has(rule.NoStrayShares) && !r.meta.hasAccounts() { // an older command must leave no stray share
+	// Without accounts there is no guest, although a command of an older version may name one.
+	stray := r.meta.has(rule.NoStrayShares) && !r.meta.hasAccounts()
+	if s.May == todo.NoRight || stray {
 		r.store.Delete(key)
 		r.store.Delete(reverse)
 		r.store.Delete(sharedAtKey(s.Num, s.Person))

@@ -161,7 +161,9 @@ func (a *actor) lists(prefix, afterName string, limit int) (lists []todo.List, m
 			continue // an inherited list that was shared before
 		}
 		l.Name = a.displayName(l.Name)
-		if at := listPlace(l.Name); (owner == "" || at.owner == owner) && strings.HasPrefix(at.name, name) && at.compare(last) > 0 {
+		sortKey := listPlace(l.Name)
+		ownerMatches := owner == "" || sortKey.owner == owner
+		if ownerMatches && strings.HasPrefix(sortKey.name, name) && sortKey.compare(last) > 0 {
 			lists = append(lists, l)
 		}
 	}

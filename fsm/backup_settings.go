@@ -43,8 +43,10 @@ func (r *backupReader) takeSetting(in *reader) error {
 		numbers.EventsMiB = number
 	}
 	named := slices.Contains(carriedSettings, name) && value != "" && len(value) <= maxSetting
+	known := named || numbers != Settings{}
+	expected := r.about.has(rule.BackupSettings) && r.beforeLists()
 	switch {
-	case in.end() != nil, !r.about.has(rule.BackupSettings), r.named != "", numbers.Check() != nil, !named && numbers == Settings{}:
+	case in.end() != nil, !expected, numbers.Check() != nil, !known:
 		return damagedBackup("a setting cannot be read")
 	case r.to == nil:
 		return nil

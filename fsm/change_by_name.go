@@ -74,7 +74,9 @@ func (p *listEvents) number(in rows, at listEvent) (num uint64) {
 		}
 		return 0
 	}
-	if l := in.trashedList(at.name); l.Rev == end.rev && (i+1 == len(later) || later[i+1].rev != end.rev) {
+	// The list was deleted. The trash identifies it unless the same rev freed the name once more.
+	lastInRev := i+1 == len(later) || later[i+1].rev != end.rev
+	if l := in.trashedList(at.name); l.Rev == end.rev && lastInRev {
 		return l.Num
 	}
 	return 0
@@ -90,7 +92,10 @@ func (s *sight) accessByName(c *Change, i int, name string, owns bool) (shared, 
 	}
 	owner, _ := a.owner(name)
 	scoped = s.inScope(c, name, num)
-	scopeKnown := scoped || !s.past.named[owner] || num != 0 && (it.Kind != todo.DeleteList || c.Time < a.cred.Since)
+	// Only a rename or a restore can hide that a list was in the scope of a token.
+	deletedSinceToken := it.Kind == todo.DeleteList && c.Time >= a.cred.Since
+	identified := num != noList && !deletedSinceToken
+	scopeKnown := scoped || !s.past.named[owner] || identified
 	if !scoped && scopeKnown {
 		return false, false
 	}
@@ -98,7 +103,8 @@ func (s *sight) accessByName(c *Change, i int, name string, owns bool) (shared, 
 	if !owns {
 		shared, shareKnown = s.sharedByName(c.Rev, it, owner, num)
 	}
-	s.doubt = s.doubt || !shareKnown || shared && !scopeKnown
+	dependsOnScope := shared && !scopeKnown
+	s.doubt = s.doubt || !shareKnown || dependsOnScope
 	return shared, scoped
 }
 
@@ -110,10 +116,12 @@ func (s *sight) sharedByName(rev uint64, it *todo.Item, owner string, num uint64
 		return false, log.complete && !log.owners[owner]
 	}
 	shared = a.rows.shared(num, a.id) != todo.NoRight
-	if !shared && (it.Kind != todo.PatchList || it.Left().List == "") {
+	isRename := it.Kind == todo.PatchList && it.Left().List != "" // a former guest may still see that
+	if !shared && !isRename {
 		return false, true
 	}
-	if !slices.ContainsFunc(s.past.shares, func(e listEvent) bool { return e.rev > rev && s.past.number(a.rows, e) == num }) {
+	laterOnThisList := func(e listEvent) bool { return e.rev > rev && s.past.number(a.rows, e) == num }
+	if !slices.ContainsFunc(s.past.shares, laterOnThisList) {
 		return shared, true
 	}
 	// The share changed later, and the change does not say how. The item precedes the share if that was its only change ever.

@@ -119,43 +119,68 @@ func (s *sight) restrict(c *Change, i int, it *todo.Item) bool {
 	if it.Kind == todo.Ring && s.v.as.cred.Person != "" && s.v.as.remindsOther(it.List, &it.Entry) {
 		return false
 	}
-	shared, scoped := s.access(c, i, false)
+	shared, scoped := s.access(c, i, ownList)
 	origin := shared && scoped
 	if it.Origin.ID != 0 { // the entry was moved or copied
-		shared, scoped := s.access(c, i, true)
+		shared, scoped := s.access(c, i, originList)
 		origin = shared && scoped
 	}
-	return (scoped || it.Kind != todo.Share) && s.v.as.restrictItem(it, shared && scoped, origin)
+	if it.Kind == todo.Share && !scoped {
+		return false
+	}
+	return s.v.as.restrictItem(it, shared && scoped, origin)
 }
+
+// itemSide selects one of the two lists of an item.
+type itemSide bool
+
+const (
+	ownList    itemSide = false // the list that the item changed
+	originList itemSide = true  // the list that its entry was moved or copied from
+)
 
 // access reports whether the person may see item i of a change, and whether the scope of their token has its list. With origin it
 // looks at the list that the entry came from.
-func (s *sight) access(c *Change, i int, origin bool) (shared, scoped bool) {
+func (s *sight) access(c *Change, i int, side itemSide) (shared, scoped bool) {
 	a, it := &s.v.as, &c.Items[i]
 	name := it.List
-	if origin {
+	if side == originList {
 		name = it.Origin.List
 	}
 	owner, _ := a.owner(name)
-	owns := owner == a.id || (s.chosen || a.id == Root || a.cred.Lists != nil) && a.inherits(owner)
+	owns := owner == a.id
+	seesInherited := s.chosen || a.id == Root || a.cred.Lists != nil
+	if !owns && seesInherited {
+		owns = a.inherits(owner)
+	}
 	switch {
 	case owns && a.cred.Lists == nil:
 		return true, true
 	case c.audience == nil: // an old change, which does not record its readers
 		return s.accessByName(c, i, name, owns)
 	}
-	num, whole := c.audience.lists[i].list, it.Entry.ID == 0
-	if origin {
+	num, whole := c.audience.lists[i].list, it.Entry.ID == wholeList
+	if side == originList {
 		num = c.audience.lists[i].origin
 	}
-	shared = owns || listened(c.audience.people, a.id, num) && (whole || a.rows.shared(num, a.id) != todo.NoRight)
-	return shared, s.inScope(c, name, num) || whole && listened(c.audience.tokens, a.cred.Hash, num)
+	shared = owns
+	if !owns && listened(c.audience.people, a.id, num) {
+		shared = whole || a.rows.shared(num, a.id) != todo.NoRight // entries need a share that still exists
+	}
+	scoped = s.inScope(c, name, num)
+	if !scoped && whole {
+		scoped = listened(c.audience.tokens, a.cred.Hash, num)
+	}
+	return shared, scoped
 }
 
 // inScope reports whether the credential covers the list with a number, which had a name in a change.
 func (s *sight) inScope(c *Change, name string, num uint64) bool {
 	a := &s.v.as
-	if a.cred.Lists == nil || a.cred.madeBefore(c.Rev, c.Time) && slices.Contains(a.cred.Lists, name) {
+	if a.cred.Lists == nil { // it is not limited to some lists
+		return true
+	}
+	if a.cred.madeBefore(c.Rev, c.Time) && slices.Contains(a.cred.Lists, name) {
 		return true
 	}
 	if s.scope == nil { // the name may have meant another list then, so compare numbers

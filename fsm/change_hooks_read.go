@@ -39,7 +39,10 @@ func (v *View) NextForHook(id HookID, epoch, since uint64, now int64) (m HookMes
 	t, known := v.rows.target(id.Owner, id.Target)
 	to, _ := v.rows.recipient(id.Owner, v.meta.First)
 	p, exists := v.rows.person(to.id) // a restore may have removed them
-	if !on || !known || t.Off != "" || to.id != "" && !exists || p.Role == Dismissed || v.rows.makerEnded(&t, v.meta, now) {
+	enabled := on && known && t.Off == ""
+	ownerRemoved := to.id != "" && !exists
+	ownerActive := !ownerRemoved && p.Role != Dismissed
+	if !enabled || !ownerActive || v.rows.makerEnded(&t, v.meta, now) {
 		return m, false
 	}
 
@@ -132,7 +135,9 @@ func (r rows) chooser(lists []hookList) func(c *Change, i int) bool {
 		case c.audience != nil:
 			in := c.audience.lists[i]
 			return slices.ContainsFunc(lists, func(l hookList) bool {
-				return l.num != 0 && (l.num == in.list || l.num == in.origin && it.Kind == todo.Move)
+				movedOut := it.Kind == todo.Move && l.num == in.origin
+				concerned := l.num == in.list || movedOut
+				return l.num != noList && concerned
 			})
 		case spans == nil:
 			spans = r.spans(lists)

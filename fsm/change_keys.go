@@ -18,7 +18,11 @@ func (v *View) goneKeys(l *todo.List, names *Names, revs []uint64) (keys []strin
 			if from.ID == 0 || key == "" || !names.Has(rev, from.List) {
 				continue
 			}
-			if shared, scoped := s.access(&c, i, items[i].Kind != todo.Delete); !shared || !scoped {
+			side := originList
+			if items[i].Kind == todo.Delete {
+				side = ownList
+			}
+			if shared, scoped := s.access(&c, i, side); !shared || !scoped {
 				continue
 			}
 			derived := key == todo.MakeUID(l.Identity, from.ID, items[i].Entry.Created) // a move stores that one

@@ -71,6 +71,9 @@ func (r *reader) count(size int) int {
 	return int(n)
 }
 
+// require marks the input as malformed unless ok is true.
+func (r *reader) require(ok bool) { r.bad = r.bad || !ok }
+
 // end returns an error unless all input was consumed and recognised.
 func (r *reader) end() error {
 	if r.bad || r.unknown || len(r.b) != 0 {
@@ -116,9 +119,9 @@ func (r *reader) fields(take func(number byte, in *reader)) {
 			in = new(reader)
 		}
 		*in = reader{b: r.bytes(), buf: r.buf}
-		r.bad = r.bad || number <= last || len(in.b) == 0
+		r.require(number > last && len(in.b) > 0)
 		take(number, in)
-		r.bad = r.bad || in.bad || len(in.b) != 0
+		r.require(!in.bad && len(in.b) == 0) // the whole value was read
 		r.unknown = r.unknown || in.unknown
 		last = number
 	}

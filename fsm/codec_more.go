@@ -57,7 +57,7 @@ func (r *reader) more() *todo.More {
 	} else {
 		m = new(todo.More)
 	}
-	r.bad = r.bad || len(r.b) > 0 && r.b[0] == 0 // an empty todo.More is not stored
+	r.require(len(r.b) == 0 || r.b[0] != 0) // an empty todo.More is not stored
 
 	r.fields(func(number byte, in *reader) {
 		switch i := int(number) - moreFirst; {
@@ -67,7 +67,7 @@ func (r *reader) more() *todo.More {
 			m.Completed = int64(in.nonzero())
 		case number == morePlace:
 			m.Place = todo.Place{Hi: in.uvarint(), Lo: in.uvarint()}
-			in.bad = in.bad || m.Place == todo.Place{}
+			in.require(m.Place != todo.Place{})
 		case number == moreAdder:
 			m.Adder = in.rest()
 		case number == moreCompleter:

@@ -78,7 +78,10 @@ func (n *newsRead) addComments() {
 			return false
 		}
 		place := placeOfTrace(key)
-		if !n.spend(0) || scanned%newsAgeEvery == 0 && n.trace(place).At < n.since {
+		if !n.spend(0) {
+			return false
+		}
+		if scanned%newsAgeEvery == 0 && n.trace(place).At < n.since { // the rest of the history is too old
 			return false
 		}
 
@@ -105,7 +108,9 @@ func (n *newsRead) addComments() {
 			if !live || c.By == n.me || c.Imported || c.Time < n.since {
 				continue
 			}
-			if follows || l.assignments && c.Untold > l.sharedAt || len(myMentions(&c)) > 0 {
+			// A comment that concerned no other reader is news for all who could write the list by then.
+			forWriters := l.assignments && c.Untold > l.sharedAt
+			if follows || forWriters || len(myMentions(&c)) > 0 {
 				x := NewsItem{
 					What:    NewsComment,
 					At:      c.Time,

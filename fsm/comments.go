@@ -57,10 +57,10 @@ func (r *reader) comment() (c todo.Comment) {
 			sum := in.bytes()
 			copy(c.File.SHA256[:], sum)
 			c.File.ID = in.string()
-			in.bad = in.bad || len(sum) != len(c.File.SHA256)
+			in.require(len(sum) == len(c.File.SHA256))
 		case commentImported:
 			c.Imported = in.nonzero() == 1
-			in.bad = in.bad || !c.Imported
+			in.require(c.Imported)
 		case commentAuthor:
 			c.Author = in.rest()
 		case commentMentions:

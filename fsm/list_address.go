@@ -3,6 +3,7 @@ package fsm
 import (
 	"runtime/debug"
 	"strconv"
+	"strings"
 
 	"todod/fsm/todo"
 )
@@ -34,7 +35,7 @@ func (v *View) Address(address string) (todo.List, bool) {
 		}
 	}
 	// The address of somebody else's list begins with sharedPrefix.
-	if !v.as.hasAccounts() || address[:min(1, len(address))] != sharedPrefix {
+	if !v.as.hasAccounts() || !strings.HasPrefix(address, sharedPrefix) {
 		return todo.List{}, false
 	}
 	for _, l := range v.as.others() {

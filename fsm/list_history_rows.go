@@ -45,6 +45,9 @@ func placeOfTrace(key string) tracePlace {
 
 func historyKey(num, id, count uint64) string { return numKey(tabHistory, num, id, ^count) }
 
+// countInKey returns the count in a key of tabHistory. The key has its complement, so that the newest change sorts first.
+func countInKey(key string) uint64 { return ^lastNum(key) }
+
 // storedTrace is a change in either layout.
 type storedTrace struct {
 	tracePlace
@@ -94,7 +97,7 @@ func (r rows) traceByEntry(key string, payload []byte) storedTrace {
 	in := reader{b: payload}
 	at := tracePlace{in.uvarint(), lastNum(key[:1+8]), lastNum(key[:1+2*8])} // an anchor and a change both begin with the rev
 	if !isPointer(payload) {
-		return storedTrace{tracePlace: at, count: ^lastNum(key), body: payload}
+		return storedTrace{tracePlace: at, count: countInKey(key), body: payload}
 	}
 	t, ok := r.linkedTrace(at)
 	if !ok {
@@ -160,7 +163,8 @@ func (r rows) history(entry tracePlace, upto uint64) iter.Seq[storedTrace] {
 		}
 		from, end := historyKey(entry.num, entry.id, next), after(numKey(tabHistory, entry.num, entry.id))
 		r.ScanShared(from, end, func(key string, payload []byte) bool {
-			return ^lastNum(key) > next || follow(r.traceByEntry(key, payload))
+			passed := countInKey(key) > next
+			return passed || follow(r.traceByEntry(key, payload))
 		})
 	}
 }

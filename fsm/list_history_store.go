@@ -21,11 +21,13 @@ func (r *Replica) addTrace(e *todo.TxnEntry, change *todo.Trace) {
 	if newest, ok := r.rows().linkedTrace(was); ok {
 		t.count, t.before = newest.count+1, newest.rev
 	} else if key := r.rows().first(numKey(tabHistory, t.num, t.id)); key != "" {
-		t.count = ^lastNum(key) + 1
+		t.count = countInKey(key) + 1
 	}
 
 	size := r.insertTrace(&t, change)
-	if t.linked && (e.Gone || t.count == nextAnchor(t.count)) {
+	// An anchor is an index row that leads into the chain of links.
+	needsAnchor := e.Gone || t.count == nextAnchor(t.count)
+	if t.linked && needsAnchor {
 		r.anchor(t)
 	}
 	m.HistoryBytes += size

@@ -7,7 +7,9 @@ import (
 )
 
 // trashedListKey returns the key of a deleted list in the trash index by age, where it has the ID 0.
-func trashedListKey(num uint64, at int64) string { return numKey(tabQueue, 0, uint64(at), num, 0) }
+func trashedListKey(num uint64, at int64) string {
+	return numKey(tabQueue, everyList, uint64(at), num, wholeList)
+}
 
 // storeList writes the row of a list, or deletes its trash rows if the list left the trash.
 func (r *Replica) storeList(l *todo.List) {
@@ -107,7 +109,11 @@ func applyPurgeDeleted(r *Replica, in *reader, by *actor) Result {
 		return r.result(code)
 	}
 	for _, l := range r.rows().trashedLists(stored) {
-		if l.Rev == p.Rev && (by.cred.Lists == nil || by.cred.madeBefore(l.Rev, l.More.Deleted)) { // see mayUseTrashed
+		if l.Rev != p.Rev {
+			continue
+		}
+		// The scope of a token does not reach back to a list that was deleted before the token was made.
+		if by.cred.Lists == nil || by.cred.madeBefore(l.Rev, l.More.Deleted) {
 			r.purgeList(l.Num, l.More.Deleted)
 			return r.result(todo.OK)
 		}

@@ -125,7 +125,9 @@ func (v *View) addZones(m *Message) {
 		l.OwnerTZ = v.rows.ownerTZ(stored, v.meta.First)
 		x.ListTZ, x.ReaderTZ = strings.Clone(l.Zone()), v.preference(to.id, TimeZone)
 		// A list that follows its owner knows where they are. The preference stays at home.
-		if owner, _ := to.owner(stored); v.takesZoneOf(&to, stored, &l) || owner == to.id && x.ReaderTZ == "" {
+		owner, _ := to.owner(stored)
+		ownerWithoutZone := owner == to.id && x.ReaderTZ == ""
+		if v.takesZoneOf(&to, stored, &l) || ownerWithoutZone {
 			x.ReaderTZ = x.ListTZ
 		}
 	}

@@ -112,9 +112,17 @@ func (n *newsRead) newsList(num uint64) *newsList {
 		return found
 	}
 	if name := n.rows.names(num).now; name != "" {
-		if l := n.rows.list(name); l.Num == num && !l.InTrash() && n.as.isListed(name) && !n.rows.muted(num, n.as.settings()) {
-			wanted := decodeNotify(n.rows.Get(notifyKey(num, n.as.settings())))&NoticeAssigned != 0
-			found = &newsList{l, n.as.displayName(name), wanted && n.as.mayBeAssigned(&l, n.me), wanted, 0}
+		l := n.rows.list(name)
+		live := l.Num == num && !l.InTrash()
+		if live && n.as.isListed(name) && !n.rows.muted(num, n.as.settings()) {
+			choice := decodeNotify(n.rows.Get(notifyKey(num, n.as.settings())))
+			wanted := choice&NoticeAssigned != 0 // this choice covers comments too
+			found = &newsList{
+				List:        l,
+				called:      n.as.displayName(name),
+				assignments: wanted && n.as.mayBeAssigned(&l, n.me),
+				comments:    wanted,
+			}
 			found.sharedAt, _ = binary.Uvarint(n.rows.Get(sharedAtKey(num, n.me)))
 		}
 	}
@@ -131,7 +139,7 @@ func (n *newsRead) trace(at tracePlace) todo.Trace {
 func (n *newsRead) addAssignments() {
 	type place struct{ num, id uint64 }
 	pending := map[place]*todo.Entry{} // nil: the entry is not the reader's, or its change was found
-	scanned, reads, size, spent, found := 0, 0, 0, 0, 0
+	var scanned, reads, size, spent, found int
 
 	n.rows.ScanKeysBack(after(string(tabTraces)), string(tabTraces), func(key string) bool {
 		if scanned++; scanned > maxNewsScan || reads > maxNewsReads || size > maxNewsBytes || found > MaxNews {
@@ -140,7 +148,10 @@ func (n *newsRead) addAssignments() {
 		}
 
 		change := placeOfTrace(key)
-		if !n.spend(size-spent) || scanned%newsAgeEvery == 0 && n.trace(change).At < n.since {
+		if !n.spend(size - spent) {
+			return false
+		}
+		if scanned%newsAgeEvery == 0 && n.trace(change).At < n.since { // the rest of the history is too old
 			return false
 		}
 		spent = size

@@ -50,8 +50,12 @@ func (l *listAudience) wantsAssignments(person string) bool {
 // queueNotices tells people about the changes in r.txn. A command on lists that only its author reads costs no lookup, and any other
 // list without subscribers costs one.
 func (r *Replica) queueNotices(cmd *todo.Command, changed []todo.Item, to *audience) {
-	if to == nil || len(to.people) == 1 && to.people[0].id == r.by.id ||
-		cmd.Quiet || cmd.Ops[0].Kind == todo.Undo || !r.follows(rule.Notices) {
+	if to == nil { // a cluster without accounts
+		return
+	}
+	onlyAuthorReads := len(to.people) == 1 && to.people[0].id == r.by.id
+	silent := cmd.Quiet || cmd.Ops[0].Kind == todo.Undo
+	if onlyAuthorReads || silent || !r.follows(rule.Notices) {
 		return
 	}
 	q := noticeQueue{r: r, moved: movedAssignees(changed)}
@@ -181,8 +185,9 @@ func (q *noticeQueue) nameFor(person string, l *listAudience) string {
 		return name
 	}
 	to, active := q.r.rows().recipient(person, q.r.meta.First)
-	if active && person != q.r.by.id && l.list.Name != "" && !l.list.InTrash() &&
-		to.reads(l.list.Name) && !to.rows.muted(l.list.Num, to.settings()) {
+	isAuthor := person == q.r.by.id
+	live := l.list.Name != "" && !l.list.InTrash()
+	if active && !isAuthor && live && to.reads(l.list.Name) && !to.rows.muted(l.list.Num, to.settings()) {
 		name = to.displayName(l.list.Name)
 	}
 	if l.told == nil {
@@ -233,11 +238,11 @@ func (r *Replica) addNotice(all *[]Notice, more *uint64, x Notice) {
 	}
 	last := &(*all)[n-1]
 	x.Title = ""
+	continuesRun := last.Title == "" && last.num == x.num && last.ID+last.following+1 == x.ID
+	sameEvent := last.What == x.What && last.By == x.By && last.completed == x.completed && last.comment == x.comment
 	switch {
-	case !r.follows(rule.NoticeRuns):
-	case last.Title == "" && last.ID+last.following+1 == x.ID && last.num == x.num &&
-		last.What == x.What && last.By == x.By && last.completed == x.completed &&
-		last.comment == x.comment:
+	case !r.follows(rule.NoticeRuns): // only count it
+	case continuesRun && sameEvent:
 		last.following += 1 + x.following
 		return
 	case n < MaxNotices+maxNoticeRuns:

@@ -2,7 +2,6 @@ package fsm
 
 import (
 	"crypto/sha256"
-	"encoding/binary"
 	"encoding/hex"
 	"runtime/debug"
 	"unicode/utf8"
@@ -212,7 +211,8 @@ func (r *Replica) giveUp(m *Message) {
 	r.meta.Failed++
 	for r.meta.Failed > 0 {
 		oldest := r.rows().first(string(tabFailed))
-		recent := r.meta.age(int64(binary.BigEndian.Uint64([]byte(oldest[1:])))) < failedDays*dayMS
+		failedAt := int64(firstNum(oldest))
+		recent := r.meta.age(failedAt) < failedDays*dayMS
 		if recent && r.meta.Failed <= maxFailed {
 			return
 		}
@@ -299,7 +299,7 @@ func (r *Replica) applyDelivery(d Delivery, by *actor) Result {
 		return r.result(by.checkOwnSettings())
 	case !again && by.id != "": // only a node reports attempts
 		return r.result(Forbidden)
-	case !ok || again && m.Owner != by.settings():
+	case !ok, again && m.Owner != by.settings():
 		return r.result(NoMessage)
 	}
 

@@ -19,7 +19,9 @@ func (r *Replica) recordAttempt(m *Message, d *Delivery) {
 	t, ok := r.rows().target(m.Owner, m.Target)
 	gone, current := d.Result == TargetOff, r.follows(rule.TargetResults)
 	dropped := d.Result == Delivered && d.Error != "" // there was no attempt
-	if !ok || dropped || !gone && (!current || t.Off != "") {
+	recordsResult := current && t.Off == ""
+	changesTarget := gone || recordsResult
+	if !ok || dropped || !changesTarget {
 		return
 	}
 	if gone {
