@@ -81,6 +81,9 @@ type Credential struct {
 	firstRev uint64 // of a scoped token, from version 3: the first rev after it was made. Only the row has it; 0: unknown
 }
 
+// isScoped reports whether the credential is a token that may use only some lists.
+func (c *Credential) isScoped() bool { return c.Lists != nil }
+
 // madeBefore reports whether the credential is older than a change with a rev and a time. The time alone misleads after a step back.
 func (c *Credential) madeBefore(rev uint64, at int64) bool { return at > c.Since && rev >= c.firstRev }
 
@@ -216,14 +219,14 @@ func (r *reader) credential(hash string) Credential {
 
 func decodePerson(key string, b []byte) Person {
 	in := &reader{b: b}
-	p := in.person(key[1:])
+	p := in.person(trimTable(key))
 	in.must()
 	return p
 }
 
 func decodeCredential(key string, b []byte) Credential {
 	in := &reader{b: b}
-	c := in.credential(key[1:])
+	c := in.credential(trimTable(key))
 	if len(in.b) > 0 {
 		c.firstRev = in.uvarint()
 	}

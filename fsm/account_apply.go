@@ -184,7 +184,8 @@ func (r *Replica) endCredentials(person string, which func(*Credential) bool) {
 
 // applySignIn creates a credential. SignIn lists the ways to authenticate.
 func (r *Replica) applySignIn(in *SignIn, by *actor) Result {
-	c, now := in.Credential, r.meta.Time
+	c := in.Credential
+	now := r.meta.Time
 	switch {
 	case in.Link != "":
 		p, ok := r.rows().linked(in.Link, now)
@@ -194,7 +195,9 @@ func (r *Replica) applySignIn(in *SignIn, by *actor) Result {
 		if !r.rename(&p, in.Name, by) {
 			return r.result(PersonKnown)
 		}
-		p.Link, p.LinkEnd, p.Password = "", 0, in.Password
+		p.Link = ""
+		p.LinkEnd = 0
+		p.Password = in.Password
 		r.storePerson(&p)
 		r.advance(p.ID, Invited, Newcomer)
 		c.Person = p.ID

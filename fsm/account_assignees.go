@@ -60,7 +60,8 @@ func (a *actor) storePeople(op *todo.Op) {
 		return unknownPerson
 	}
 	c := *m
-	c.Assignee, c.Rotation = id(m.Assignee), mapped(m.Rotation, id)
+	c.Assignee = id(m.Assignee)
+	c.Rotation = mapped(m.Rotation, id)
 	op.Fields.More = &c
 }
 
@@ -127,7 +128,9 @@ func (a *actor) named(m *todo.More, addedBy string, room *todo.More) *todo.More 
 		room = new(todo.More)
 	}
 	*room = *from
-	room.Assignee, room.Completer, room.AddedBy = a.personName(room.Assignee), a.personName(room.Completer), addedBy
+	room.Assignee = a.personName(room.Assignee)
+	room.Completer = a.personName(room.Completer)
+	room.AddedBy = addedBy
 	room.Rotation = mapped(room.Rotation, a.personName)
 	return room
 }
@@ -186,7 +189,7 @@ func (a *actor) remindsOnly(list *todo.List, e *todo.Entry) string {
 	if owner != to.id && a.rows.shared(list.Num, to.id) == todo.NoRight { // an admin who inherited the list gets none of its reminders
 		return ""
 	}
-	if !slices.ContainsFunc(a.rows.targets(to.settings()), func(t Target) bool { return t.Off == "" }) {
+	if !slices.ContainsFunc(a.rows.targets(to.settings()), func(t Target) bool { return t.enabled() }) {
 		return ""
 	}
 	return to.id

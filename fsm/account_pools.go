@@ -72,7 +72,8 @@ func (r *Replica) storeUsage() {
 
 func (p *pool) add(person string, rows, bytes int) {
 	u := p.held[person]
-	if u = (usage{u.rows + int64(rows), u.bytes + int64(bytes)}); u == (usage{}) {
+	u = (usage{u.rows + int64(rows), u.bytes + int64(bytes)})
+	if u == (usage{}) {
 		delete(p.held, person)
 	} else {
 		p.held[person] = u

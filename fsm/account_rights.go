@@ -35,7 +35,8 @@ func (a *actor) authenticate(principal string, in rows, m *meta, now int64, know
 		return true
 	}
 	var ok bool
-	if a.cred, ok = known[principal]; !ok {
+	a.cred, ok = known[principal]
+	if !ok {
 		a.cred, ok = in.credential(principal)
 	}
 	a.id = a.cred.Person
@@ -94,9 +95,11 @@ func (a *actor) list(called string) (stored string, may todo.Right) {
 	if !a.hasAccounts() {
 		return called, todo.Own
 	}
-	name, owner := called, a.self()
+	name := called
+	owner := a.self()
 	if at := strings.IndexByte(called, '/'); at >= 0 {
-		name, owner = called[at+1:], a.rows.personNamed(called[:at])
+		name = called[at+1:]
+		owner = a.rows.personNamed(called[:at])
 		if owner == "" {
 			return called, todo.NoRight
 		}
@@ -129,7 +132,7 @@ func (a *actor) inherits(owner string) bool {
 // limit lowers a right to what the credential allows.
 func (a *actor) limit(stored string, right todo.Right) todo.Right {
 	switch {
-	case a.cred.Lists != nil && !slices.Contains(a.cred.Lists, stored):
+	case a.cred.isScoped() && !slices.Contains(a.cred.Lists, stored):
 		return todo.NoRight
 	case a.cred.ReadOnly:
 		return min(right, todo.Read)
@@ -153,10 +156,10 @@ func (a *actor) displayName(stored string) string {
 // listNum returns the number of the list that has or had a stored name, even while it is in the trash.
 func (r rows) listNum(stored string) uint64 {
 	l := r.list(stored)
-	if l.Num == 0 {
+	if l.Num == noList {
 		l.Num = l.More.Get().Was
 	}
-	if l.Num == 0 {
+	if l.Num == noList {
 		l.Num = r.trashedList(stored).Num
 	}
 	return l.Num
@@ -221,7 +224,7 @@ func (a *actor) authorizeListOp(op *todo.Op) todo.Code {
 		}
 	case todo.PurgeList:
 		// Without a live list, the purge means the one in the trash.
-		if a.rows.list(op.List).Num == 0 && !a.mayUseTrashed(op.List) {
+		if a.rows.list(op.List).Num == noList && !a.mayUseTrashed(op.List) {
 			return todo.NoList
 		}
 	}
@@ -287,7 +290,7 @@ func (a *actor) authorizeOp(op *todo.Op) (code todo.Code) {
 func (a *actor) authorizeList(called string, needs todo.Right) (stored string, code todo.Code) {
 	stored, may := a.list(called)
 	switch {
-	case may == todo.NoRight, may != todo.Own && a.rows.list(stored).Num == 0: // only the owner creates lists
+	case may == todo.NoRight, may != todo.Own && a.rows.list(stored).Num == noList: // only the owner creates lists
 		return stored, todo.NoList
 	case may < needs:
 		return stored, Forbidden
@@ -299,7 +302,8 @@ func (a *actor) authorizeList(called string, needs todo.Right) (stored string, c
 // is reported as missing.
 func (a *actor) mayUndo(rev uint64) todo.Code {
 	items, _ := a.rows.change(rev)
-	code, reads := todo.OK, false
+	code := todo.OK
+	reads := false
 	for i := range items {
 		it := &items[i]
 		needs, _ := (&todo.Op{Kind: it.Kind, To: it.Left().List}).Needs() // To is set for a renamed list
@@ -350,7 +354,7 @@ func (a *actor) showResult(res *Result) {
 // mayFollowMove reports whether the actor may learn where a moved entry is. If the entry is gone, its last list is known only by
 // a name that another list may have now. Then only the owner may.
 func (a *actor) mayFollowMove(it *todo.Item) bool {
-	if owner, _ := a.owner(it.List); !a.hasAccounts() || a.cred.Lists == nil && (owner == a.id || a.inherits(owner)) {
+	if owner, _ := a.owner(it.List); !a.hasAccounts() || !a.cred.isScoped() && (owner == a.id || a.inherits(owner)) {
 		return true
 	}
 	_, there := a.rows.entry(a.rows.list(it.List).Num, it.Entry.ID)
@@ -360,7 +364,7 @@ func (a *actor) mayFollowMove(it *todo.Item) bool {
 // mayUseTrashed reports whether the credential covers the last deleted list with a name. A token's scope does not reach back to a
 // list that was deleted before the token was made.
 func (a *actor) mayUseTrashed(stored string) bool {
-	if a.cred.Lists == nil {
+	if !a.cred.isScoped() {
 		return true
 	}
 	l := a.rows.trashedList(stored)
@@ -388,7 +392,9 @@ func (a *actor) restrictItem(it *todo.Item, readsList, readsOrigin bool) bool {
 	if it.Kind == todo.Share {
 		person := it.Origin.List // a share keeps the ID of its guest there
 		if !readsList {
-			it.Kind, it.Origin, it.Unshared = todo.DeleteList, todo.Ref{}, true
+			it.Kind = todo.DeleteList
+			it.Origin = todo.Ref{}
+			it.Unshared = true
 		}
 		return readsList || person == a.id
 	}
@@ -399,7 +405,10 @@ func (a *actor) restrictItem(it *todo.Item, readsList, readsOrigin bool) bool {
 		if left.ID == 0 { // the entry did not come from a readable list either
 			return false
 		}
-		it.Kind, it.List, it.Entry.ID, it.Origin = todo.Delete, left.List, left.ID, todo.Ref{}
+		it.Kind = todo.Delete
+		it.List = left.List
+		it.Entry.ID = left.ID
+		it.Origin = todo.Ref{}
 	}
 	return true
 }
@@ -426,5 +435,5 @@ func (a *actor) reads(stored string) bool {
 func (a *actor) isListed(stored string) bool {
 	owner, _ := a.owner(stored)
 	return a.reads(stored) &&
-		(owner == a.id || a.id == Root || a.cred.Lists != nil || a.rows.shared(a.rows.listNum(stored), a.id) != todo.NoRight)
+		(owner == a.id || a.id == Root || a.cred.isScoped() || a.rows.shared(a.rows.listNum(stored), a.id) != todo.NoRight)
 }

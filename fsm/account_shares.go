@@ -82,7 +82,8 @@ func (a *actor) sharesFull(stored, person string) bool {
 
 // storeSharing writes the rows of a share, or deletes them.
 func (r *Replica) storeSharing(s *todo.Sharing, name string) {
-	key, reverse := numKey(tabShare, s.Num)+s.Person, sharedKey(s.Person, s.Num)
+	key := numKey(tabShare, s.Num) + s.Person
+	reverse := sharedKey(s.Person, s.Num)
 	// Without accounts there is no guest, although a command of an older version may name one.
 	stray := r.meta.has(rule.NoStrayShares) && !r.meta.hasAccounts()
 	if s.May == todo.NoRight || stray {

@@ -137,13 +137,14 @@ func (a *actor) lists(prefix, afterName string, limit int) (lists []todo.List, m
 	}
 
 	owner, name := todo.CutOwner(prefix)
-	last, id := listPlace(afterName), a.self()
+	last := listPlace(afterName)
+	id := a.self()
 	if owner != "" {
 		id = a.rows.personNamed(owner)
 	}
 
 	// Scan the lists of that owner, if the actor may read all of them.
-	owns := a.cred.Lists == nil && (id == a.self() || a.inherits(id))
+	owns := !a.cred.isScoped() && (id == a.self() || a.inherits(id))
 	if owns {
 		from := ""
 		if afterName != "" {
@@ -178,12 +179,12 @@ func (a *actor) lists(prefix, afterName string, limit int) (lists []todo.List, m
 // others returns the readable lists that a scan by owner does not find: lists shared with the actor, or the lists to
 // which a token is restricted.
 func (a *actor) others() (lists []todo.List) {
-	if a.cred.Lists == nil {
+	if !a.cred.isScoped() {
 		return a.rows.sharedWith(a.id)
 	}
 	for _, stored := range a.cred.Lists {
 		owner, _ := a.owner(stored)
-		if l := a.rows.list(stored); l.Num != 0 && a.may(owner, stored) != todo.NoRight {
+		if l := a.rows.list(stored); l.Num != noList && a.may(owner, stored) != todo.NoRight {
 			lists = append(lists, l)
 		}
 	}
@@ -215,10 +216,11 @@ func (r rows) lists(prefix, afterName string, limit int, skip ...string) (lists 
 		from = max(from, textKey(tabList, afterName)+"\x00")
 	}
 	r.Scan(from, after(textKey(tabList, prefix)), func(key string, payload []byte) bool {
-		if more = len(lists) == limit; more {
+		more = len(lists) == limit
+		if more {
 			return false
 		}
-		lists = append(lists, decodeList(key[1:], payload))
+		lists = append(lists, decodeList(trimTable(key), payload))
 		return true
 	})
 	return lists, more

@@ -44,7 +44,8 @@ func (r *backupReader) takeChunk(chunk []byte) error {
 	if r.fresh {
 		f.sum.Write(chunk)
 	}
-	if f.offset += int64(len(chunk)); f.offset == f.file.Size {
+	f.offset += int64(len(chunk))
+	if f.offset == f.file.Size {
 		if r.fresh && [sha256.Size]byte(f.sum.Sum(nil)) != f.file.SHA256 {
 			return damagedBackup("an attachment has another SHA-256")
 		}

@@ -51,7 +51,7 @@ func (r rows) onlyInvited(p *Person, first string) bool {
 func (r rows) ownsList(id, first string) (owns bool) {
 	names := actor{first: first}
 	r.Scan(string(tabList), after(string(tabList)), func(key string, _ []byte) bool {
-		owner, _ := names.owner(key[1:])
+		owner, _ := names.owner(trimTable(key))
 		owns = owner == id
 		return !owns
 	})

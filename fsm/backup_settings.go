@@ -33,7 +33,8 @@ func (w *backupWriter) settings(in rows, m *meta) {
 }
 
 func (r *backupReader) takeSetting(in *reader) error {
-	name, value := in.string(), in.string()
+	name := in.string()
+	value := in.string()
 	number, _ := strconv.ParseUint(value, 10, 32)
 	var numbers Settings
 	switch name {
@@ -54,7 +55,8 @@ func (r *backupReader) takeSetting(in *reader) error {
 		return r.to.Put(settingKey(name), append(boltstore.NewRow(len(value)), value...))
 	}
 	m := &r.to.m
-	m.TrashDays, m.EventsMiB = cmp.Or(numbers.TrashDays, m.TrashDays), cmp.Or(numbers.EventsMiB, m.EventsMiB)
+	m.TrashDays = cmp.Or(numbers.TrashDays, m.TrashDays)
+	m.EventsMiB = cmp.Or(numbers.EventsMiB, m.EventsMiB)
 	return nil
 }
 

@@ -68,7 +68,7 @@ func (p *listEvents) number(in rows, at listEvent) (num uint64) {
 		return in.list(at.name).Num
 	}
 	end := later[i]
-	if end.num != 0 { // the list was renamed
+	if end.num != noList { // the list was renamed
 		if now := in.names(end.num).now; in.list(now).Num == end.num || in.trashedList(now).Num == end.num {
 			return end.num
 		}
@@ -84,7 +84,8 @@ func (p *listEvents) number(in rows, at listEvent) (num uint64) {
 
 // accessByName is sight.access for a change without an audience.
 func (s *sight) accessByName(c *Change, i int, name string, owns bool) (shared, scoped bool) {
-	a, it := &s.v.as, &c.Items[i]
+	a := &s.v.as
+	it := &c.Items[i]
 	s.past.read(s.v, c.Rev)
 	num := uint64(0)
 	if it.Kind != todo.PurgeList {
@@ -99,7 +100,8 @@ func (s *sight) accessByName(c *Change, i int, name string, owns bool) (shared, 
 	if !scoped && scopeKnown {
 		return false, false
 	}
-	shared, shareKnown := true, true
+	shared = true
+	shareKnown := true
 	if !owns {
 		shared, shareKnown = s.sharedByName(c.Rev, it, owner, num)
 	}
@@ -111,7 +113,7 @@ func (s *sight) accessByName(c *Change, i int, name string, owns bool) (shared, 
 // sharedByName reports whether a guest may see an item of the list with a number, and whether that is certain.
 func (s *sight) sharedByName(rev uint64, it *todo.Item, owner string, num uint64) (shared, known bool) {
 	a := &s.v.as
-	if num == 0 { // the list is gone: the refusal is certain only if its owner never shared with the guest
+	if num == noList { // the list is gone: the refusal is certain only if its owner never shared with the guest
 		log := s.grantLog()
 		return false, log.complete && !log.owners[owner]
 	}
@@ -125,7 +127,8 @@ func (s *sight) sharedByName(rev uint64, it *todo.Item, owner string, num uint64
 		return shared, true
 	}
 	// The share changed later, and the change does not say how. The item precedes the share if that was its only change ever.
-	log, names := s.grantLog(), a.rows.names(num)
+	log := s.grantLog()
+	names := a.rows.names(num)
 	changes := log.names[names.now]
 	for _, was := range names.was {
 		changes += log.names[was.name]

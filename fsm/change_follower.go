@@ -51,7 +51,8 @@ func (f *Follower) changes(v *View, since uint64, limit, size int, only *Names) 
 		if c, ok := changeOf(&f.names, rev, &reader{b: payload}); ok && s.show(&c, only) {
 			changes = append(changes, c)
 		}
-		if size -= len(payload); len(changes) >= limit || size <= 0 {
+		size -= len(payload)
+		if len(changes) >= limit || size <= 0 {
 			upto = rev
 			return false
 		}
@@ -95,7 +96,8 @@ func (s *sight) show(c *Change, only *Names) bool {
 	if !s.v.as.hasAccounts() && only.now == "" { // there is nothing to filter by
 		return true
 	}
-	items, follows := make([]todo.Item, 0, len(c.Items)), false
+	items := make([]todo.Item, 0, len(c.Items))
+	follows := false
 	for i, it := range c.Items {
 		if !only.concerns(c.Rev, &it) || !s.restrict(c, i, &it) || !only.concerns(c.Rev, &it) { // a move may lose one of its lists
 			continue
@@ -142,24 +144,26 @@ const (
 // access reports whether the person may see item i of a change, and whether the scope of their token has its list. With origin it
 // looks at the list that the entry came from.
 func (s *sight) access(c *Change, i int, side itemSide) (shared, scoped bool) {
-	a, it := &s.v.as, &c.Items[i]
+	a := &s.v.as
+	it := &c.Items[i]
 	name := it.List
 	if side == originList {
 		name = it.Origin.List
 	}
 	owner, _ := a.owner(name)
 	owns := owner == a.id
-	seesInherited := s.chosen || a.id == Root || a.cred.Lists != nil
+	seesInherited := s.chosen || a.id == Root || a.cred.isScoped()
 	if !owns && seesInherited {
 		owns = a.inherits(owner)
 	}
 	switch {
-	case owns && a.cred.Lists == nil:
+	case owns && !a.cred.isScoped():
 		return true, true
 	case c.audience == nil: // an old change, which does not record its readers
 		return s.accessByName(c, i, name, owns)
 	}
-	num, whole := c.audience.lists[i].list, it.Entry.ID == wholeList
+	num := c.audience.lists[i].list
+	whole := it.Entry.ID == wholeList
 	if side == originList {
 		num = c.audience.lists[i].origin
 	}
@@ -177,7 +181,7 @@ func (s *sight) access(c *Change, i int, side itemSide) (shared, scoped bool) {
 // inScope reports whether the credential covers the list with a number, which had a name in a change.
 func (s *sight) inScope(c *Change, name string, num uint64) bool {
 	a := &s.v.as
-	if a.cred.Lists == nil { // it is not limited to some lists
+	if !a.cred.isScoped() { // it is not limited to some lists
 		return true
 	}
 	if a.cred.madeBefore(c.Rev, c.Time) && slices.Contains(a.cred.Lists, name) {
@@ -191,5 +195,5 @@ func (s *sight) inScope(c *Change, name string, num uint64) bool {
 			}
 		}
 	}
-	return num != 0 && slices.Contains(s.scope, num)
+	return num != noList && slices.Contains(s.scope, num)
 }

@@ -39,7 +39,7 @@ func (v *View) NextForHook(id HookID, epoch, since uint64, now int64) (m HookMes
 	t, known := v.rows.target(id.Owner, id.Target)
 	to, _ := v.rows.recipient(id.Owner, v.meta.First)
 	p, exists := v.rows.person(to.id) // a restore may have removed them
-	enabled := on && known && t.Off == ""
+	enabled := on && known && t.enabled()
 	ownerRemoved := to.id != "" && !exists
 	ownerActive := !ownerRemoved && p.Role != Dismissed
 	if !enabled || !ownerActive || v.rows.makerEnded(&t, v.meta, now) {
@@ -53,7 +53,8 @@ func (v *View) NextForHook(id HookID, epoch, since uint64, now int64) (m HookMes
 	// Changes are missing, so the receiver must read its lists again.
 	if h.epoch != m.Epoch || !v.Window().Has(since) {
 		// The ID depends on the rev. Else a receiver could drop a later reset as a duplicate, and miss the changes in between.
-		m.Reset, m.ID = true, messageID(t.ID, appendUvarints([]byte("reset"), m.Epoch, m.Rev))
+		m.Reset = true
+		m.ID = messageID(t.ID, appendUvarints([]byte("reset"), m.Epoch, m.Rev))
 		return m, true
 	}
 
@@ -65,13 +66,17 @@ func (v *View) NextForHook(id HookID, epoch, since uint64, now int64) (m HookMes
 		followed: &Names{},
 		chosen:   len(h.lists) > 0,
 	}
-	chosen, left := v.rows.chooser(h.lists), hookRead
+	chosen := v.rows.chooser(h.lists)
+	left := hookRead
 	v.scanChanges(to.id, since, func(rev uint64, payload []byte) bool {
 		if c := decodeChange(rev, payload); m.fill(&s, &c, chosen) {
-			m.Rev, m.Time, m.ID = rev, c.Time, messageID(t.ID, appendUvarints([]byte("change"), m.Epoch, rev))
+			m.Rev = rev
+			m.Time = c.Time
+			m.ID = messageID(t.ID, appendUvarints([]byte("change"), m.Epoch, rev))
 			return false
 		}
-		if left -= len(payload); left <= 0 {
+		left -= len(payload)
+		if left <= 0 {
 			m.Rev = rev
 		}
 		return left > 0
@@ -91,7 +96,8 @@ func (m *HookMessage) fill(s *sight, c *Change, chosen func(c *Change, i int) bo
 		one.Items = c.Items[i : i+1]
 		if c.audience != nil {
 			own := *c.audience
-			own.lists, one.audience = own.lists[i:i+1], &own
+			own.lists = own.lists[i : i+1]
+			one.audience = &own
 		}
 		if !s.show(&one, s.followed) {
 			continue
@@ -101,7 +107,9 @@ func (m *HookMessage) fill(s *sight, c *Change, chosen func(c *Change, i int) bo
 		}
 		it := &one.Items[0]
 		which := completion{it.Entry.ID, it.Entry.More.Get().Completed}
-		m.Items, m.Completed, m.By = append(m.Items, *it), append(m.Completed, completed[which] && it.Kind != todo.Delete), one.By
+		m.Items = append(m.Items, *it)
+		m.Completed = append(m.Completed, completed[which] && it.Kind != todo.Delete)
+		m.By = one.By
 	}
 	return len(m.Items) > 0
 }
@@ -158,7 +166,7 @@ func (r rows) spans(lists []hookList) []listSpan {
 		span := &spans[i]
 		span.names = r.namesOf(&lists[i])
 		for _, l := range append(r.trashedLists(span.names.now), r.list(span.names.now)) {
-			if l.Num == 0 || l.Identity != lists[i].identity {
+			if l.Num == noList || l.Identity != lists[i].identity {
 				continue
 			}
 			span.until = l.Rev

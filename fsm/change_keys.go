@@ -14,7 +14,8 @@ func (v *View) goneKeys(l *todo.List, names *Names, revs []uint64) (keys []strin
 		c := decodeChange(rev, v.rows.Get(numKey(tabChange, rev)))
 		items := c.Items
 		for i := range items {
-			from, key := leftBy(&items[i]), items[i].Entry.More.Get().UID
+			from := leftBy(&items[i])
+			key := items[i].Entry.More.Get().UID
 			if from.ID == 0 || key == "" || !names.Has(rev, from.List) {
 				continue
 			}

@@ -78,7 +78,7 @@ func (r *reader) more() *todo.More {
 			m.Thread = in.thread()
 		default:
 			r.unknown = true
-			in.b = nil
+			in.b = nil // skip the value
 		}
 	})
 

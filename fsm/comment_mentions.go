@@ -25,7 +25,7 @@ func (a *actor) readers(stored string, num uint64) (all []Person) {
 // Readers returns the people who can be mentioned in a list: its owner and its guests.
 func (v *View) Readers(list string) []Person {
 	defer v.guard(debug.SetPanicOnFault(true))
-	if num := v.list(list).Num; num != 0 {
+	if num := v.list(list).Num; num != noList {
 		return v.as.readers(v.Stored(list), num)
 	}
 	return nil
@@ -43,7 +43,8 @@ func (r rows) mentionsOf(people ...Person) func(*todo.Comment) []todo.Mention {
 	}
 
 	return func(c *todo.Comment) (found []todo.Mention) {
-		all, is := c.Meant, func(p Person, id string) bool { return p.ID == id }
+		all := c.Meant
+		is := func(p Person, id string) bool { return p.ID == id }
 		// An old comment stores no IDs, so match its text against the names of that time.
 		if !c.Resolved && !c.Imported {
 			all = todo.MentionedNames(c.Text)
@@ -102,7 +103,7 @@ func appendMeant(c *todo.Comment) []byte {
 // meant reads the mentions of a text. They must be in it, and in order.
 func (r *reader) meant(text string) (all []todo.Mention) {
 	end := uint64(0)
-	for range r.count(3) {
+	for range r.count(3) { // each takes at least 3 bytes
 		person, from, to := r.string(), r.uvarint(), r.uvarint()
 		r.bad = r.bad || from < end || to <= from || to > uint64(len(text))
 		all, end = append(all, todo.Mention{Person: person, From: int(from), To: int(to)}), to

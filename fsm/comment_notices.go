@@ -71,9 +71,11 @@ func (n *newsRead) addComments() {
 	me, _ := n.rows.person(n.me)
 	myMentions := n.rows.mentionsOf(me)
 
-	scanned, size := 0, 0
+	scanned := 0
+	size := 0
 	n.rows.ScanKeysBack(after(string(tabTraces)), string(tabTraces), func(key string) bool {
-		if scanned++; scanned > maxNewsScan || len(seen) > maxNewsReads || size > maxNewsBytes {
+		scanned++
+		if scanned > maxNewsScan || len(seen) > maxNewsReads || size > maxNewsBytes {
 			n.cut = true
 			return false
 		}

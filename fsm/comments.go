@@ -1,7 +1,6 @@
 package fsm
 
 import (
-	"encoding/binary"
 	"runtime/debug"
 	"slices"
 
@@ -73,7 +72,7 @@ func (r *reader) comment() (c todo.Comment) {
 			c.Untold = in.nonzero()
 		default:
 			r.unknown = true
-			in.b = nil
+			in.b = nil // skip the value
 		}
 	})
 	return c
@@ -161,7 +160,7 @@ func (r *Replica) setKeepers(cmd *todo.Command, by *actor) {
 	for i := range r.txn.Comments {
 		c := &r.txn.Comments[i]
 		from := slices.IndexFunc(r.txn.Lists, func(l todo.List) bool { return l.Num == c.From.Num })
-		if c.From.Num == 0 || c.To.Num == 0 || from < 0 { // not a move
+		if c.From.Num == noList || c.To.Num == noList || from < 0 { // not a move
 			continue
 		}
 		owner, _ := by.owner(r.txn.Lists[from].Name)
@@ -178,10 +177,10 @@ func (r *Replica) setKeepers(cmd *todo.Command, by *actor) {
 func (r *Replica) storeComments() {
 	for i := range r.txn.Comments {
 		c := &r.txn.Comments[i]
-		if c.From.Num != 0 { // moved or deleted
+		if c.From.Num != noList { // moved or deleted
 			r.dropComment(numKey(tabComment, c.From.Num, c.From.ID, c.Number), &c.Comment)
 		}
-		if c.To.Num == 0 { // deleted
+		if c.To.Num == noList { // deleted
 			r.releaseFile(c.File)
 			continue
 		}
@@ -209,7 +208,7 @@ func (r *Replica) sweepComment(key string) {
 // chargeFile adds bytes of a comment's file to the storage of the list's owner. The store reports only the length of the row.
 func (r *Replica) chargeFile(key string, bytes int) {
 	if bytes != 0 && r.storage.covers(key) {
-		if payer := r.rows().Get(numKey(tabPayer, binary.BigEndian.Uint64([]byte(key[1:])))); payer != nil {
+		if payer := r.rows().Get(numKey(tabPayer, firstNum(key))); payer != nil {
 			r.pools[poolStorage].add(string(payer), 0, bytes)
 		}
 	}
@@ -243,7 +242,7 @@ func (v *View) Attachment(list string, id, number uint64) (file *todo.Attachment
 // until they are swept, so every read must ask.
 func (v *View) threadOf(list string, id uint64) (num uint64, ok bool) {
 	num = v.list(list).Num
-	return num, num != 0 && v.rows.exists(num, id) && !isCopy(v.rows.Get(numKey(tabTrash, num, id)))
+	return num, num != noList && v.rows.exists(num, id) && !isCopy(v.rows.Get(numKey(tabTrash, num, id)))
 }
 
 // CommentAuthor returns the name under which the view's principal comments, "" without accounts.

@@ -69,7 +69,8 @@ func (r *Replica) HashAt(index uint64) (h Hash, ok bool) {
 func (r *Replica) NextHash(ctx context.Context, after uint64) (Hash, error) {
 	for {
 		r.marks.mu.Lock()
-		next, kept := r.marks.next, r.marks.kept
+		next := r.marks.next
+		kept := r.marks.kept
 		if n := len(kept); n > 0 && kept[n-1].Index > after {
 			defer r.marks.mu.Unlock()
 			return kept[n-1], nil

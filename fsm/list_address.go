@@ -29,9 +29,9 @@ func (v *View) Address(address string) (todo.List, bool) {
 	stored := v.as.storedName(v.as.self(), address)
 	// The address of an own list is its name, or a custom one from the index.
 	for _, name := range []string{stored, v.rows.addressed(stored)} {
-		if l := v.rows.list(name); l.Num != 0 && !l.InTrash() && l.Address() == stored {
+		if l := v.rows.list(name); l.Num != noList && !l.InTrash() && l.Address() == stored {
 			l = v.list(v.as.displayName(name))
-			return l, l.Num != 0
+			return l, l.Num != noList
 		}
 	}
 	// The address of somebody else's list begins with sharedPrefix.
@@ -52,5 +52,5 @@ func (v *View) Address(address string) (todo.List, bool) {
 func (v *View) HadList(name string) bool {
 	defer v.guard(debug.SetPanicOnFault(true))
 	l := v.list(name)
-	return l.Num != 0 || l.LastID != 0 || v.rows.trashedList(v.Stored(name)).Num != 0
+	return l.Num != noList || l.LastID != 0 || v.rows.trashedList(v.Stored(name)).Num != noList
 }

@@ -37,10 +37,10 @@ func (p tracePlace) key() string { return numKey(tabTraces, p.rev, p.num, p.id) 
 
 // placeOfTrace parses a key of tabTraces.
 func placeOfTrace(key string) tracePlace {
-	if len(key) != 1+3*8 {
+	if len(key) != keyLen(3) {
 		boltstore.PanicCorrupt(errShort)
 	}
-	return tracePlace{lastNum(key[:1+8]), lastNum(key[:1+2*8]), lastNum(key)}
+	return tracePlace{firstNum(key), secondNum(key), lastNum(key)}
 }
 
 func historyKey(num, id, count uint64) string { return numKey(tabHistory, num, id, ^count) }
@@ -91,11 +91,11 @@ func (r rows) traceByRev(at tracePlace, payload []byte) storedTrace {
 
 // traceByEntry returns the change of a row of tabHistory.
 func (r rows) traceByEntry(key string, payload []byte) storedTrace {
-	if len(key) != 1+3*8 {
+	if len(key) != keyLen(3) {
 		boltstore.PanicCorrupt(errShort)
 	}
 	in := reader{b: payload}
-	at := tracePlace{in.uvarint(), lastNum(key[:1+8]), lastNum(key[:1+2*8])} // an anchor and a change both begin with the rev
+	at := tracePlace{in.uvarint(), firstNum(key), secondNum(key)} // an anchor and a change both begin with the rev
 	if !isPointer(payload) {
 		return storedTrace{tracePlace: at, count: countInKey(key), body: payload}
 	}
@@ -161,7 +161,8 @@ func (r rows) history(entry tracePlace, upto uint64) iter.Seq[storedTrace] {
 		if newest, ok := r.linkedTrace(entry); ok && newest.count <= next && !follow(newest) {
 			return
 		}
-		from, end := historyKey(entry.num, entry.id, next), after(numKey(tabHistory, entry.num, entry.id))
+		from := historyKey(entry.num, entry.id, next)
+		end := after(numKey(tabHistory, entry.num, entry.id))
 		r.ScanShared(from, end, func(key string, payload []byte) bool {
 			passed := countInKey(key) > next
 			return passed || follow(r.traceByEntry(key, payload))
@@ -178,9 +179,10 @@ func (r rows) historiesOf(num uint64, visit func(entry tracePlace) bool) {
 		if len(keys) == 0 {
 			return math.MaxUint64
 		}
-		return lastNum(keys[0][:1+2*8])
+		return secondNum(keys[0])
 	}
-	indexed, goOn := indexedAfter(0), true
+	indexed := indexedAfter(0)
+	goOn := true
 	// visitAbsent visits those IDs, below a limit, whose entries have left the list.
 	visitAbsent := func(below uint64) {
 		for ; goOn && indexed < below; indexed = indexedAfter(indexed) {
@@ -189,7 +191,8 @@ func (r rows) historiesOf(num uint64, visit func(entry tracePlace) bool) {
 	}
 
 	// Merge them with the live entries. One without such rows has a history only if its newest change is in tabTraces.
-	firstLinked, prefix := r.firstLinked(num), numKey(tabEntry, num)
+	firstLinked := r.firstLinked(num)
+	prefix := numKey(tabEntry, num)
 	r.ScanShared(prefix, after(prefix), func(key string, payload []byte) bool {
 		entry := placeOfEntry(key, payload)
 		visitAbsent(entry.id)
@@ -208,5 +211,5 @@ func (r rows) historiesOf(num uint64, visit func(entry tracePlace) bool) {
 func placeOfEntry(key string, payload []byte) tracePlace {
 	in := reader{b: payload}
 	id, rev := in.uvarint(), in.uvarint()
-	return tracePlace{rev, lastNum(key[:1+8]), id}
+	return tracePlace{rev, firstNum(key), id}
 }

@@ -79,10 +79,14 @@ const fewChanges = 2000
 // firstChange returns a rev that no change in the histories of a list precedes. It returns math.MaxUint64 if they are empty,
 // and 0 if they have more than fewChanges rows in tabHistory.
 func (r rows) firstChange(num uint64) uint64 {
-	first, count, prefix := r.firstLinked(num), 0, numKey(tabHistory, num)
+	first := r.firstLinked(num)
+	count := 0
+	prefix := numKey(tabHistory, num)
 	r.ScanShared(prefix, after(prefix), func(_ string, payload []byte) bool {
 		in := reader{b: payload}
-		if first, count = min(first, in.uvarint()), count+1; count > fewChanges {
+		first = min(first, in.uvarint())
+		count++
+		if count > fewChanges {
 			first = 0
 		}
 		return first != 0
@@ -94,13 +98,15 @@ func (r rows) firstChange(num uint64) uint64 {
 // a list, and those of other lists that it cannot skip. The rows of other lists are not read: their payload is nil.
 func (r rows) scanChanges(num uint64, below string, visit func(at tracePlace, payload []byte) bool) {
 	// The list has no change between skipTo and the scan's position, so the scan can start again at that rev.
-	end, skipTo := numKey(tabTraces, r.firstChange(num)), r.lastLinked(num)
+	end := numKey(tabTraces, r.firstChange(num))
+	skipTo := r.lastLinked(num)
 	for skipped := true; skipped; {
 		skipped = false
 		r.ScanKeysBack(below, end, func(key string) bool {
 			at := placeOfTrace(key)
 			if at.num != num && skipTo != 0 && at.rev > skipTo {
-				below, skipped = numKey(tabTraces, skipTo, num+1), true
+				below = numKey(tabTraces, skipTo, num+1)
+				skipped = true
 				return false
 			}
 			if at.num != num {

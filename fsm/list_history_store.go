@@ -85,7 +85,8 @@ func (r *Replica) anchorAt(at tracePlace) string {
 
 // dropTrace deletes a change. If the change before needs a new anchor for that, it returns the key of the anchor.
 func (r *Replica) dropTrace(t storedTrace) (anchor string) {
-	key, size := t.key(), traceSize(t.body)
+	key := t.key()
+	size := traceSize(t.body)
 	r.meta.HistoryBytes -= size
 	r.release(poolHistory, authorOf(t.body), key, int(size))
 	r.store.Delete(key)

@@ -59,7 +59,7 @@ func (v *View) Names(list string, since uint64) (names Names, ok bool) {
 
 func (r rows) namesSince(list string, since uint64) (names Names, ok bool) {
 	num := r.list(list).Num
-	if num == 0 {
+	if num == noList {
 		return Names{now: list}, true
 	}
 	names = r.names(num)
@@ -72,7 +72,7 @@ func (v *View) Renamed(name string) (now string, ok bool) {
 	defer v.guard(debug.SetPanicOnFault(true))
 	l := v.list(name)
 	was := l.More.Get().Was
-	if l.Num != 0 || was == 0 {
+	if l.Num != noList || was == 0 {
 		return "", false
 	}
 	now = v.rows.names(was).now
@@ -91,7 +91,7 @@ func (r rows) names(num uint64) (n Names) {
 func decodeNames(b []byte) (n Names) {
 	in := &reader{b: b}
 	n.since, n.now = in.uvarint(), in.string()
-	n.was = make([]formerName, in.count(2))
+	n.was = make([]formerName, in.count(2)) // each takes at least 2 bytes
 	for i := range n.was {
 		n.was[i] = formerName{in.string(), in.uvarint()}
 	}
@@ -127,7 +127,7 @@ func (r *Replica) storeName(renamed *todo.Renaming, rev uint64) {
 func (v *View) FileWas(list string, id uint64) (file string, ok bool) {
 	defer v.guard(debug.SetPanicOnFault(true))
 	l := v.list(list)
-	if l.Num == 0 {
+	if l.Num == noList {
 		return "", false
 	}
 	t, ok := v.rows.trashed(l.Num, id)
@@ -147,7 +147,7 @@ func (r movedRows) CurrentName(num uint64) string               { return r.names
 func (v *View) Moved(list string, id uint64) (item todo.Item, ok bool) {
 	defer v.guard(debug.SetPanicOnFault(true))
 	num := v.list(list).Num
-	if num == 0 {
+	if num == noList {
 		return item, false
 	}
 	t, ok := v.rows.trashed(num, id)

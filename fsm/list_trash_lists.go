@@ -15,13 +15,13 @@ func trashedListKey(num uint64, at int64) string {
 func (r *Replica) storeList(l *todo.List) {
 	r.storeAddress(l)
 	key := textKey(tabList, l.Name)
-	if l.InTrash() && l.Num == 0 { // restored or purged
+	if l.InTrash() && l.Num == noList { // restored or purged
 		was := r.rows().list(l.Name)
 		r.store.Delete(key)
 		r.store.Delete(trashedListKey(was.Num, was.More.Get().Deleted))
 		return
 	}
-	if l.Num == 0 { // deleted or renamed: the row moves to the table of former names
+	if l.Num == noList { // deleted or renamed: the row moves to the table of former names
 		r.store.Delete(key)
 	} else if was := r.rows().Get(key); was == nil { // a new list may have the name of an old one
 		r.store.Delete(textKey(tabFormer, l.Name))
@@ -39,7 +39,7 @@ func (r *Replica) storeList(l *todo.List) {
 // was used. Call it before the list's row changes.
 func (r *Replica) storeAddress(l *todo.List) {
 	now := l.More.Get().Address
-	if l.Num != 0 && now == "" { // no list with a custom address had the name: see todo.Txn
+	if l.Num != noList && now == "" { // no list with a custom address had the name: see todo.Txn
 		return
 	}
 	was := r.rows().list(l.Name).More.Get().Address
@@ -78,13 +78,13 @@ func (r rows) trashedList(name string) todo.List {
 	if key == "" {
 		return todo.List{}
 	}
-	return r.list(key[1:])
+	return r.list(trimTable(key))
 }
 
 // trashedLists returns all lists in the trash that had a stored name, the most recently deleted first.
 func (r rows) trashedLists(name string) []todo.List {
 	prefix := textKey(tabList, todo.TrashedNames(name))
-	return decodeRows(r, prefix, func(key string, payload []byte) todo.List { return decodeList(key[1:], payload) })
+	return decodeRows(r, prefix, func(key string, payload []byte) todo.List { return decodeList(trimTable(key), payload) })
 }
 
 // PurgeDeleted is the payload of TypePurgeDeleted. It deletes a list in the trash permanently, and never a live list of the same
@@ -113,7 +113,7 @@ func applyPurgeDeleted(r *Replica, in *reader, by *actor) Result {
 			continue
 		}
 		// The scope of a token does not reach back to a list that was deleted before the token was made.
-		if by.cred.Lists == nil || by.cred.madeBefore(l.Rev, l.More.Deleted) {
+		if !by.cred.isScoped() || by.cred.madeBefore(l.Rev, l.More.Deleted) {
 			r.purgeList(l.Num, l.More.Deleted)
 			return r.result(todo.OK)
 		}

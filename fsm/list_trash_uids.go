@@ -7,7 +7,7 @@ import "runtime/debug"
 func (v *View) TrashedUIDs(list string, visit func(uid string, id uint64)) {
 	defer v.guard(debug.SetPanicOnFault(true))
 	l := v.list(list)
-	if l.Num == 0 {
+	if l.Num == noList {
 		return
 	}
 	v.rows.Scan(numKey(tabTrash, l.Num, 0), after(numKey(tabTrash, l.Num)), func(_ string, payload []byte) bool {

@@ -2,7 +2,6 @@ package fsm
 
 import (
 	"cmp"
-	"encoding/binary"
 	"runtime/debug"
 	"strings"
 
@@ -29,7 +28,7 @@ func (v *applyView) OwnerTZ(list string) string { return v.rows.ownerTZ(list, v.
 
 // addOwnersZone sets OwnerTZ of a list that has no time zone.
 func (v *View) addOwnersZone(l *todo.List) {
-	if l.More.Get().TZ == "" && (l.Num != 0 || v.May(l.Name) != todo.NoRight) {
+	if l.More.Get().TZ == "" && (l.Num != noList || v.May(l.Name) != todo.NoRight) {
 		l.OwnerTZ = v.ownersPreference(l.Name, TimeZone)
 	}
 }
@@ -51,10 +50,11 @@ func (r rows) ownedNames(owner, first string) (names []string) {
 	from := textKey(tabList, (&actor{first: first}).storedName(owner, ""))
 	to := after(from)
 	if owner == first || owner == "" { // plain names sort after those of the trash and of other people
-		from, to = after(textKey(tabList, ownedPrefix)), after(string(tabList))
+		from = after(textKey(tabList, ownedPrefix))
+		to = after(string(tabList))
 	}
 	r.Scan(from, to, func(key string, _ []byte) bool {
-		names = append(names, strings.Clone(key[1:]))
+		names = append(names, strings.Clone(trimTable(key)))
 		return true
 	})
 	return names
@@ -86,7 +86,7 @@ func (r *Replica) storeSharedZones() {
 		if len(keys) == 0 {
 			return
 		}
-		num := binary.BigEndian.Uint64([]byte(keys[0][1:]))
+		num := firstNum(keys[0])
 		if l := r.rows().list(r.rows().names(num).now); l.Num == num { // else it is in the trash
 			r.storeZone(l, r.rows().ownerTZ(l.Name, r.meta.First))
 		}
@@ -123,7 +123,8 @@ func (v *View) addZones(m *Message) {
 		stored = cmp.Or(v.rows.names(x.num).now, stored) // the list may have been renamed
 		l := v.rows.list(stored)
 		l.OwnerTZ = v.rows.ownerTZ(stored, v.meta.First)
-		x.ListTZ, x.ReaderTZ = strings.Clone(l.Zone()), v.preference(to.id, TimeZone)
+		x.ListTZ = strings.Clone(l.Zone())
+		x.ReaderTZ = v.preference(to.id, TimeZone)
 		// A list that follows its owner knows where they are. The preference stays at home.
 		owner, _ := to.owner(stored)
 		ownerWithoutZone := owner == to.id && x.ReaderTZ == ""

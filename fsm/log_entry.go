@@ -58,7 +58,8 @@ func DecodeLogEntry(data []byte) (header EntryHeader, cmds []Command, err error)
 	if len(data) < headerSize+crcSize || string(data[:len(magic)]) != magic {
 		return EntryHeader{}, nil, fmt.Errorf("no log entry of todod: %w", ErrDamaged)
 	}
-	body, sum := data[:len(data)-crcSize], binary.BigEndian.Uint32(data[len(data)-crcSize:])
+	body := data[:len(data)-crcSize]
+	sum := binary.BigEndian.Uint32(data[len(data)-crcSize:])
 	if crc32.Checksum(body, castagnoli) != sum {
 		return EntryHeader{}, nil, fmt.Errorf("log entry with a wrong checksum: %w", ErrDamaged)
 	}
@@ -98,12 +99,16 @@ func AppendCommands(b []byte, cmds []*Command) []byte {
 // DecodeCommands is the reverse of AppendCommands. Payloads are slices of b.
 func DecodeCommands(b []byte) ([]Command, error) {
 	r := &reader{b: b}
-	cmds := make([]Command, r.count(9))
+	cmds := make([]Command, r.count(9)) // each takes at least 9 bytes
 	for i := range cmds {
 		c := &cmds[i]
-		c.Type, c.Version, c.Flags = Type(r.byte()), r.byte(), r.byte()
+		c.Type = Type(r.byte())
+		c.Version = r.byte()
+		c.Flags = r.byte()
 		c.Principal = r.string()
-		c.Session, c.Number, c.Low = r.uvarint(), r.uvarint(), r.uvarint()
+		c.Session = r.uvarint()
+		c.Number = r.uvarint()
+		c.Low = r.uvarint()
 		c.Key = r.string()
 		c.Payload = r.bytes()
 	}

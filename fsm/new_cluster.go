@@ -58,8 +58,11 @@ func (r *Replica) forceNewCluster(c *NewCluster) (err error) {
 	}
 	r.forgetMembers(c.Node)
 	r.applyPromote(c.Node) // a non-voter becomes the only voter
-	m.Index, m.Term, m.Epoch = c.Index, c.Term, c.Epoch
-	m.ConfIndex, m.Conf = c.Index, raft.EncodeConfiguration(c.Conf)
+	m.Index = c.Index
+	m.Term = c.Term
+	m.Epoch = c.Epoch
+	m.ConfIndex = c.Index
+	m.Conf = raft.EncodeConfiguration(c.Conf)
 	return nil
 }
 

@@ -142,7 +142,8 @@ func (n *newsRead) addAssignments() {
 	var scanned, reads, size, spent, found int
 
 	n.rows.ScanKeysBack(after(string(tabTraces)), string(tabTraces), func(key string) bool {
-		if scanned++; scanned > maxNewsScan || reads > maxNewsReads || size > maxNewsBytes || found > MaxNews {
+		scanned++
+		if scanned > maxNewsScan || reads > maxNewsReads || size > maxNewsBytes || found > MaxNews {
 			n.cut = true
 			return false
 		}
@@ -165,7 +166,8 @@ func (n *newsRead) addAssignments() {
 		e, known := pending[at]
 		if !known {
 			now, ok := n.rows.entry(at.num, at.id)
-			reads, size = reads+1, size+now.Size()
+			reads++
+			size += now.Size()
 			if ok && !now.Done && now.More.Get().Assignee == n.me {
 				e = &now
 			}
@@ -176,7 +178,8 @@ func (n *newsRead) addAssignments() {
 		}
 
 		t := n.trace(change)
-		reads, size = reads+1, size+len(t.From.More.Get().Notes)+len(t.To.More.Get().Notes)
+		reads++
+		size += len(t.From.More.Get().Notes) + len(t.To.More.Get().Notes)
 		if what := assignmentIn(&t, e); what != "" {
 			pending[at] = nil
 			if t.Who != n.me && t.At >= n.since {
@@ -199,7 +202,9 @@ func (n *newsRead) addAssignments() {
 // assignmentIn returns how a change gave an entry to its present assignee, or "" if it did not. No later change may have done so.
 // An undo, a move and a return from the trash assign nothing.
 func assignmentIn(t *todo.Trace, e *todo.Entry) NewsKind {
-	from, to, now := t.From.More.Get(), t.To.More.Get(), e.More.Get()
+	from := t.From.More.Get()
+	to := t.To.More.Get()
+	now := e.More.Get()
 	switch {
 	case t.Kind == todo.Add && t.At == e.Created:
 		return NewsAssigned

@@ -24,7 +24,8 @@ func (m *meta) changeClocks(c clockChange) {
 // ok is false if those of any list may have.
 func (v *View) ListsWithNewClocks(since uint64) (names []string, ok bool) {
 	defer v.guard(debug.SetPanicOnFault(true))
-	changes, count := v.meta.clockChanges, v.meta.Clocks-since
+	changes := v.meta.clockChanges
+	count := v.meta.Clocks - since
 	if since > v.meta.Clocks || count > uint64(len(changes)) {
 		return nil, false
 	}
@@ -34,7 +35,8 @@ func (v *View) ListsWithNewClocks(since uint64) (names []string, ok bool) {
 			return nil, false
 		}
 		if !c.noLists && !seen[c.owner] {
-			seen[c.owner], names = true, append(names, v.rows.ownedNames(c.owner, v.meta.First)...)
+			seen[c.owner] = true
+			names = append(names, v.rows.ownedNames(c.owner, v.meta.First)...)
 		}
 	}
 	return names, true

@@ -17,7 +17,9 @@ func (a *actor) followMove(x *Reminder) (changed bool) {
 	if !ok {
 		return false
 	}
-	x.num, x.ID, x.List = l.Num, e.ID, a.displayName(l.Name)
+	x.num = l.Num
+	x.ID = e.ID
+	x.List = a.displayName(l.Name)
 	if m := e.More.Get(); x.TZ == "" && x.Time == m.Time {
 		x.TZ = m.TZ // a move keeps the instant, so it may have added the zone of the old list
 	}
@@ -32,7 +34,8 @@ func (r *Replica) storeMovedReminders() {
 	left := maxFollowed
 	for _, table := range []byte{tabOutbox, tabFailed} {
 		for _, key := range r.rows().Keys(string(rune(table)), after(string(rune(table))), left) {
-			m, changed := decodeMessage(r.rows().Get(key)), false
+			m := decodeMessage(r.rows().Get(key))
+			changed := false
 			to, _ := r.rows().recipient(m.Owner, r.meta.First)
 			to.rules = r.meta.Version
 			for i := range m.Reminders {
@@ -41,7 +44,8 @@ func (r *Replica) storeMovedReminders() {
 			if changed {
 				r.store.Put(key, r.messageRow(&m))
 			}
-			if left -= max(1, len(m.Reminders)); left <= 0 {
+			left -= max(1, len(m.Reminders))
+			if left <= 0 {
 				return
 			}
 		}

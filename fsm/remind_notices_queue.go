@@ -67,7 +67,7 @@ func (r *Replica) queueNotices(cmd *todo.Command, changed []todo.Item, to *audie
 	}
 	for _, n := range q.news {
 		for _, t := range r.rows().targets(n.owner) {
-			if t.Notices && t.Off == "" {
+			if t.Notices && t.enabled() {
 				r.sendNews(&t, n)
 			}
 		}
@@ -89,7 +89,8 @@ func (q *noticeQueue) addEntry(e *todo.TxnEntry) {
 	if e.Gone || e.Back != 0 { // the entry leaves its list, or returns to it
 		return
 	}
-	kind, assignee := noticeKindOf(e), q.newAssignee(e)
+	kind := noticeKindOf(e)
+	assignee := q.newAssignee(e)
 	if kind == 0 && assignee == "" {
 		return
 	}
@@ -153,14 +154,16 @@ func (q *noticeQueue) audience(num uint64) *listAudience {
 		return q.lists[i]
 	}
 
-	l, lists := &listAudience{list: &todo.List{Num: num}}, q.r.txn.Lists
+	l := &listAudience{list: &todo.List{Num: num}}
+	lists := q.r.txn.Lists
 	if i := slices.IndexFunc(lists, func(l todo.List) bool { return l.Num == num }); i >= 0 {
 		l.list = &lists[i]
 	}
 
 	prefix := notifyKey(num, "")
 	q.r.rows().Scan(prefix, after(prefix), func(key string, payload []byte) bool {
-		person, on := key[len(prefix):], decodeNotify(payload)
+		person := key[len(prefix):]
+		on := decodeNotify(payload)
 		if person == "" {
 			person = q.r.meta.First // the first person's rows have no ID
 		}
@@ -210,7 +213,8 @@ func (q *noticeQueue) tell(person string, l *listAudience, e *todo.Entry, kind N
 			q.byOwner = map[string]*news{}
 		}
 		n = &news{owner: owner}
-		q.byOwner[owner], q.news = n, append(q.news, n)
+		q.byOwner[owner] = n
+		q.news = append(q.news, n)
 	}
 
 	if n.notices == nil { // saves a lookup for each further notice
@@ -255,7 +259,8 @@ func (r *Replica) addNotice(all *[]Notice, more *uint64, x Notice) {
 // sendNews queues the notices of the current rev for a target. An assignment or a comment is sent at once, up to maxMinute times a minute.
 // Everything else waits for the end of that minute.
 func (r *Replica) sendNews(t *Target, n *news) {
-	w, now := &t.window, r.meta.Time
+	w := &t.window
+	now := r.meta.Time
 	if now-w.from >= minute {
 		*w = noticeWindow{from: now}
 	}

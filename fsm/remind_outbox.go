@@ -83,7 +83,8 @@ func (r *Replica) queueMessages(list *todo.List, rang []todo.Item) {
 		if r.meta.Time-it.Alarm.At > tooLate {
 			continue
 		}
-		e, m := &it.Entry, it.Entry.More.Get()
+		e := &it.Entry
+		m := it.Entry.More.Get()
 		only = append(only, r.by.remindsOnly(list, e))
 		all = append(all, Reminder{ID: e.ID, Title: truncateTitle(e.Title), Date: it.Alarm.Date, Time: m.Time, TZ: m.TZ, At: it.Alarm.At})
 	}
@@ -111,7 +112,7 @@ func (r *Replica) queueMessages(list *todo.List, rang []todo.Item) {
 		}
 
 		for i := range targets {
-			if t := &targets[i]; t.Off == "" {
+			if t := &targets[i]; t.enabled() {
 				r.sendTo(t, list.Identity, reminders)
 				r.storeTarget(t)
 			}
@@ -226,11 +227,14 @@ func (r *Replica) giveUp(m *Message) {
 
 // oldestFailedOfHeaviest returns the key of the oldest failed message of the person who has most.
 func (r rows) oldestFailedOfHeaviest() string {
-	counts, oldest, heaviest := map[string]int{}, map[string]string{}, ""
+	counts := map[string]int{}
+	oldest := map[string]string{}
+	heaviest := ""
 	r.Scan(string(tabFailed), after(string(tabFailed)), func(key string, payload []byte) bool {
 		in := reader{b: payload}
 		_, _, owner := in.uvarint(), in.bytes(), in.string() // a row begins with number, ID and owner
-		if counts[owner]++; counts[owner] == 1 {
+		counts[owner]++
+		if counts[owner] == 1 {
 			oldest[owner] = key
 		}
 		if counts[owner] > counts[heaviest] {
@@ -288,7 +292,8 @@ func (r *reader) delivery() Delivery {
 
 // applyDelivery records the leader's delivery attempt. People may only requeue their own failed messages.
 func (r *Replica) applyDelivery(d Delivery, by *actor) Result {
-	table, again := byte(tabOutbox), d.Result == SendAgain
+	table := byte(tabOutbox)
+	again := d.Result == SendAgain
 	if again {
 		table = tabFailed
 	}
@@ -383,7 +388,7 @@ func (m *Message) append(b []byte) []byte {
 		b = appendUvarints(appendBytes(appendBytes(appendBytes(b, x.Date), x.Time), x.TZ), uint64(x.At))
 	}
 	// The numbers of the lists come last, because version 1 has none.
-	if n := len(m.Reminders); n > 0 && m.Reminders[n-1].num != 0 {
+	if n := len(m.Reminders); n > 0 && m.Reminders[n-1].num != noList {
 		for i := range m.Reminders {
 			b = appendUvarints(b, m.Reminders[i].num)
 		}
@@ -404,13 +409,14 @@ func decodeMessage(b []byte) Message {
 		More:   in.uvarint(),
 	}
 
-	m.Reminders = make([]Reminder, in.count(7))
+	m.Reminders = make([]Reminder, in.count(7)) // each takes at least 7 bytes
 	if len(m.Reminders) == 0 && len(in.b) > 0 {
 		switch in.byte() {
 		case contentAlert:
 			m.Alert = new(in.alert())
 		case contentNotices:
-			m.Summary, m.Notices = in.string(), in.notices()
+			m.Summary = in.string()
+			m.Notices = in.notices()
 		}
 	}
 	for i := range m.Reminders {
@@ -446,7 +452,7 @@ func (v *View) Outbox(visit func(m *Message) bool) {
 func (v *View) Undelivered() (all []Message) {
 	defer v.guard(debug.SetPanicOnFault(true))
 	v.rows.messages(tabFailed, func(m *Message) bool {
-		if m.Owner != v.as.settings() || v.as.cred.Lists != nil {
+		if m.Owner != v.as.settings() || v.as.cred.isScoped() {
 			return true
 		}
 		if left, ok := v.readable(m); ok {

@@ -80,7 +80,7 @@ func (r *Replica) applySummary(s Summary) Result {
 	p.Last = s.Date
 	r.storeSummaryPlan(&p)
 	for _, t := range r.rows().targets(s.Owner) {
-		if t.Notices && t.Off == "" && len(s.Notices) > 0 {
+		if t.Notices && t.enabled() && len(s.Notices) > 0 {
 			r.addMessage(&Message{ID: messageID(t.ID, []byte("summary"+s.Date)), Owner: t.Owner, Target: t.ID, Next: r.meta.Time,
 				Summary: s.Date, Notices: s.Notices, More: s.More})
 		}
@@ -98,7 +98,9 @@ func (v *View) SummaryPlans() (all []SummaryPlan) {
 	for _, person := range people {
 		if at := v.preference(person.ID, SummaryAt); at != "" && person.Role != Dismissed {
 			p := v.rows.summaryPlan((&actor{first: v.meta.First, id: person.ID}).settings())
-			p.At, p.TZ, p.Since = at, v.preference(person.ID, TimeZone), max(p.Since, int64(v.meta.Quiet))
+			p.At = at
+			p.TZ = v.preference(person.ID, TimeZone)
+			p.Since = max(p.Since, int64(v.meta.Quiet))
 			all = append(all, p)
 		}
 	}

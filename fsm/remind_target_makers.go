@@ -93,7 +93,8 @@ func (v *View) Deliverable(m *Message, now time.Time) (Target, Message) {
 	}
 	v.addZones(&send)
 	to, _ := v.rows.recipient(m.Owner, v.meta.First)
-	send.Language, send.DisplayNames = v.preference(to.id, Language), v.rows.displayNames()
+	send.Language = v.preference(to.id, Language)
+	send.DisplayNames = v.rows.displayNames()
 	to.rules = v.meta.Version
 	send.ListTitles = to.listTitles(&send)
 	return t, send

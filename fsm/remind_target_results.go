@@ -17,9 +17,10 @@ const pushKind = "push"
 // it never comes back.
 func (r *Replica) recordAttempt(m *Message, d *Delivery) {
 	t, ok := r.rows().target(m.Owner, m.Target)
-	gone, current := d.Result == TargetOff, r.follows(rule.TargetResults)
+	gone := d.Result == TargetOff
+	current := r.follows(rule.TargetResults)
 	dropped := d.Result == Delivered && d.Error != "" // there was no attempt
-	recordsResult := current && t.Off == ""
+	recordsResult := current && t.enabled()
 	changesTarget := gone || recordsResult
 	if !ok || dropped || !changesTarget {
 		return
@@ -43,7 +44,7 @@ func (r *Replica) dropReplacedPushTargets(added *Target) {
 		return
 	}
 	for _, t := range r.rows().targets(added.Owner) {
-		if t.Kind == pushKind && (t.Off != "" || t.Address == added.Address) {
+		if t.Kind == pushKind && (!t.enabled() || t.Address == added.Address) {
 			if t.Address == added.Address {
 				added.Alerts, added.Notices = t.Alerts, added.Notices || t.Notices
 			}
@@ -68,7 +69,7 @@ func (r *Replica) dropAllPushTargets() {
 // than most, and none for a scoped token.
 func (v *View) Postponed(most int) (all []Message) {
 	defer v.guard(debug.SetPanicOnFault(true))
-	if v.as.cred.Lists != nil {
+	if v.as.cred.isScoped() {
 		return nil
 	}
 	owner := v.as.settings()

@@ -86,7 +86,8 @@ func (all jumps) held(now int64) (total int64) {
 func (all jumps) undone(now, to int64) int {
 	skipped := int64(0)
 	for i, j := range slices.Backward(all) {
-		if skipped += j.length(); to < j.to && now-to <= skipped+jumpSlack && now-max(to, j.from) > jumpSlack {
+		skipped += j.length()
+		if to < j.to && now-to <= skipped+jumpSlack && now-max(to, j.from) > jumpSlack {
 			return i
 		}
 	}

@@ -118,7 +118,7 @@ func (v *View) Empty() bool { return v.meta.Rev == 0 }
 func (v *View) List(name string) (todo.List, bool) {
 	defer v.guard(debug.SetPanicOnFault(true))
 	l := v.list(name)
-	return l, l.Num != 0
+	return l, l.Num != noList
 }
 
 func (v *View) list(name string) todo.List {
@@ -144,7 +144,7 @@ func (v *View) Lists(prefix, afterName string, limit int) (lists []todo.List, mo
 func (v *View) Entry(list string, id uint64) (todo.Entry, bool) {
 	defer v.guard(debug.SetPanicOnFault(true))
 	num := v.list(list).Num
-	if num == 0 {
+	if num == noList {
 		return todo.Entry{}, false
 	}
 	e, ok := v.rows.entry(num, id)
@@ -156,7 +156,7 @@ func (v *View) Entry(list string, id uint64) (todo.Entry, bool) {
 func (v *View) UID(list, uid string) (todo.Entry, bool) {
 	defer v.guard(debug.SetPanicOnFault(true))
 	l := v.list(list)
-	if l.Num == 0 || uid == "" {
+	if l.Num == noList || uid == "" {
 		return todo.Entry{}, false
 	}
 	id := todo.IDInUID(uid) // a derived UID contains the ID, and only a custom one is in the index
@@ -176,7 +176,7 @@ func (v *View) UID(list, uid string) (todo.Entry, bool) {
 func (v *View) File(list, file string) (todo.Entry, bool) {
 	defer v.guard(debug.SetPanicOnFault(true))
 	l := v.list(list)
-	if l.Num == 0 || file == "" {
+	if l.Num == noList || file == "" {
 		return todo.Entry{}, false
 	}
 	if row := v.rows.Get(fileKey(l.Num, file)); row != nil {
@@ -222,12 +222,14 @@ func (v *View) Entries(list string, q Query) (page []todo.Entry, more bool) {
 
 // Page is like Entries, but calls visit for each entry. An entry stays valid as described for Scan.
 func (v *View) Page(list string, q *Query, visit func(e *todo.Entry)) (more bool) {
-	n, budget := 0, v.pages
+	n := 0
+	budget := v.pages
 	v.Scan(list, q, func(e *todo.Entry) bool {
 		if q.Done != nil && e.Done != *q.Done {
 			return !budget.ended()
 		}
-		if more = n == q.Limit || budget.full(); more {
+		more = n == q.Limit || budget.full()
+		if more {
 			return false
 		}
 		n++
@@ -247,7 +249,7 @@ func (v *View) Page(list string, q *Query, visit func(e *todo.Entry)) (more bool
 func (v *View) Scan(list string, q *Query, visit func(e *todo.Entry) bool) {
 	defer v.guard(debug.SetPanicOnFault(true))
 	num := v.list(list).Num
-	if num == 0 {
+	if num == noList {
 		return
 	}
 	buf := &entryBuffer{}
@@ -295,7 +297,8 @@ func (v *View) scanByDate(num uint64, q *Query, visit func(row []byte) bool) {
 
 // dates returns the bounds of the query in the index by date. ok is false if nothing can match.
 func (q *Query) dates(num uint64) (from, below string, ok bool) {
-	first, last := max(q.Date, q.From), "9999-99-99"
+	first := max(q.Date, q.From)
+	last := "9999-99-99"
 	if q.To != "" {
 		last = q.To
 	}
@@ -316,7 +319,7 @@ func (q *Query) dates(num uint64) (from, below string, ok bool) {
 func (v *View) HasSubtasks(list string, id uint64) bool {
 	defer v.guard(debug.SetPanicOnFault(true))
 	num := v.list(list).Num
-	return num != 0 && v.rows.first(numKey(tabParent, num, id)) != ""
+	return num != noList && v.rows.first(numKey(tabParent, num, id)) != ""
 }
 
 // Subtasks returns the IDs of the direct subtasks of an entry, in ascending order.
@@ -332,7 +335,7 @@ func (v *View) Subtasks(list string, id uint64) (ids []uint64) {
 // InOrder visits the entries of a list after a position, in manual order, until visit returns false.
 func (v *View) InOrder(list string, after todo.Position, visit func(e todo.Entry) bool) {
 	defer v.guard(debug.SetPanicOnFault(true))
-	if num := v.list(list).Num; num != 0 {
+	if num := v.list(list).Num; num != noList {
 		v.rows.inOrder(num, after, func(e todo.Entry) bool {
 			v.nameEntry(list, &e, nil)
 			return visit(e)

@@ -47,7 +47,7 @@ func (v *View) IDsOfKeys(list, prefix string, limit int) (ids []uint64, ok bool)
 func (v *View) ScanKeys(list, prefix, afterKey string, visit func(e *todo.Entry) bool) {
 	defer v.guard(debug.SetPanicOnFault(true))
 	num := v.list(list).Num
-	if num == 0 {
+	if num == noList {
 		return
 	}
 
