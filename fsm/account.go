@@ -218,19 +218,19 @@ func (r *reader) credential(hash string) Credential {
 }
 
 func decodePerson(key string, b []byte) Person {
-	in := &reader{b: b}
+	in := &reader{unread: b}
 	p := in.person(trimTable(key))
-	in.must()
+	in.mustEnd()
 	return p
 }
 
 func decodeCredential(key string, b []byte) Credential {
-	in := &reader{b: b}
+	in := &reader{unread: b}
 	c := in.credential(trimTable(key))
-	if len(in.b) > 0 {
+	if len(in.unread) > 0 {
 		c.firstRev = in.uvarint()
 	}
-	in.must()
+	in.mustEnd()
 	return c
 }
 
@@ -252,8 +252,8 @@ func (r rows) people() []Person {
 // personNamed returns the ID of the person with a name, "" if there is none.
 func (r rows) personNamed(name string) string { return string(r.Get(textKey(tabPersonName, name))) }
 
-// linked returns the person whose unexpired one-time link has the given hash.
-func (r rows) linked(hash string, now int64) (p Person, ok bool) {
+// personWithLink returns the person whose unexpired one-time link has the given hash.
+func (r rows) personWithLink(hash string, now int64) (p Person, ok bool) {
 	people := r.people()
 	i := slices.IndexFunc(people, func(p Person) bool { return p.Link == hash && now < p.LinkEnd })
 	if hash == "" || i < 0 {
@@ -274,7 +274,7 @@ func (r rows) credential(hash string) (c Credential, ok bool) {
 // credentials returns the credentials of a person, most recently used first.
 func (r rows) credentials(person string) (all []Credential) {
 	prefix := textKey(tabCredentials, person)
-	for _, key := range r.Keys(prefix, after(prefix), 2*maxCredentials+1) {
+	for _, key := range r.Keys(prefix, prefixEnd(prefix), 2*maxCredentials+1) {
 		if c, ok := r.credential(key[len(prefix):]); ok {
 			all = append(all, c)
 		}
@@ -300,7 +300,7 @@ func (r *Replica) storeCredential(c *Credential) {
 // renameScopes updates the tokens that are restricted to a list when that list is renamed.
 func (r *Replica) renameScopes(from, to string) {
 	var scoped []Credential
-	r.rows().Scan(string(tabCredential), after(string(tabCredential)), func(key string, payload []byte) bool {
+	r.rows().Scan(string(tabCredential), prefixEnd(string(tabCredential)), func(key string, payload []byte) bool {
 		if c := decodeCredential(key, payload); slices.Contains(c.Lists, from) {
 			scoped = append(scoped, c)
 		}
@@ -328,6 +328,6 @@ func (r *Replica) endCredential(c *Credential) {
 	delete(r.credentials, c.Hash)
 	r.store.Delete(textKey(tabCredential, c.Hash))
 	r.store.Delete(textKey(tabCredentials, c.Person) + c.Hash)
-	owner := actor{first: r.meta.First, id: c.Person}
-	r.dropEndedTargets(owner.settings())
+	owner := actor{firstPerson: r.meta.First, id: c.Person}
+	r.dropEndedTargets(owner.settingsOwner())
 }

@@ -7,25 +7,25 @@ import (
 	"todod/fsm/todo"
 )
 
-// applyAccounts applies a command on accounts.
-func (r *Replica) applyAccounts(t Type, in *reader, by *actor) (Result, error) {
+// applyAccounts decodes and applies a command on accounts. A malformed payload fails with ErrDamaged before anything changes.
+func (r *Replica) applyAccounts(kind Type, in *reader, sender *actor) (Result, error) {
 	var apply func() Result
-	switch t {
+	switch kind {
 	case TypePerson:
 		p := in.person(in.string())
-		apply = func() Result { return r.applyPerson(&p, by) }
+		apply = func() Result { return r.applyPerson(&p, sender) }
 	case TypeSignIn:
 		p := SignIn{Credential: in.credential(in.string()), Link: in.string(), Password: in.string(), Name: in.string()}
-		apply = func() Result { return r.applySignIn(&p, by) }
+		apply = func() Result { return r.applySignIn(&p, sender) }
 	case TypeSignOut:
 		p := SignOut{Hash: in.string(), Person: in.string()}
-		apply = func() Result { return r.applySignOut(&p, by) }
+		apply = func() Result { return r.applySignOut(&p, sender) }
 	case TypeSeen:
-		apply = func() Result { return r.applySeen(by) }
+		apply = func() Result { return r.applySeen(sender) }
 	case TypeNote:
 		p := Note{Action: in.string(), Of: in.string()}
 		apply = func() Result {
-			r.audit(by.id, p.Action, "", p.Of)
+			r.audit(sender.id, p.Action, "", p.Of)
 			return r.result(todo.OK)
 		}
 	}
@@ -36,93 +36,94 @@ func (r *Replica) applyAccounts(t Type, in *reader, by *actor) (Result, error) {
 	return apply(), nil
 }
 
-// applyPerson creates or changes a person. Admins may do that, and a person's own session may change their name and password.
-func (r *Replica) applyPerson(to *Person, by *actor) Result {
-	p, known := r.rows().person(to.ID)
-	own := known && by.id == p.ID
-	setsRole := to.Role != 0
-	selfService := own && !setsRole && to.Link == ""
-	demotesAdmin := p.Role == Admin && setsRole && to.Role != Admin
-	renames := to.Name != "" && to.Name != p.Name
+// applyPerson creates a person, or applies the non-empty fields of update. Admins may do that, and a person's own session
+// may change their name and password. A new one-time link revokes all other access of the person.
+func (r *Replica) applyPerson(update *Person, sender *actor) Result {
+	person, known := r.rows().person(update.ID)
+	isSelf := known && sender.id == person.ID
+	setsRole := update.Role != 0
+	selfService := isSelf && !setsRole && update.Link == ""
+	demotesAdmin := person.Role == Admin && setsRole && update.Role != Admin
+	renames := update.Name != "" && update.Name != person.Name
 	switch {
-	case by.anonymous() || by.cred.Token:
+	case sender.anonymous() || sender.cred.Token:
 		return r.result(Forbidden)
-	case !by.isAdmin() && !selfService:
+	case !sender.isAdmin() && !selfService:
 		return r.result(Forbidden)
 	case !known:
-		return r.addPerson(to, by)
-	case p.Role == Dismissed:
+		return r.addPerson(update, sender)
+	case person.Role == Dismissed:
 		return r.result(NoPerson)
-	case to.Password != "" && !own: // admins send a link instead
+	case update.Password != "" && !isSelf: // admins send a link instead
 		return r.result(Forbidden)
-	case demotesAdmin && r.onlyAdmin():
+	case demotesAdmin && r.hasOneAdmin():
 		return r.result(LastAdmin)
-	case renames && to.Role != Dismissed && !r.takeGrant(by):
+	case renames && update.Role != Dismissed && !r.allowGrant(sender):
 		return r.result(TooManyGrants)
-	case !r.rename(&p, to.Name, by):
+	case !r.renamePerson(&person, update.Name, sender):
 		return r.result(PersonKnown)
 	}
 
-	if to.Password != "" {
-		p.Password = to.Password
+	if update.Password != "" {
+		person.Password = update.Password
 		// A new password ends the person's other sessions.
-		r.endCredentials(p.ID, func(c *Credential) bool { return !c.Token && c.Hash != by.cred.Hash })
-		r.audit(by.id, AuditPassword, p.ID, "")
+		r.endCredentials(person.ID, func(c *Credential) bool { return !c.Token && c.Hash != sender.cred.Hash })
+		r.audit(sender.id, AuditPassword, person.ID, "")
 	}
 
-	if to.Link != "" {
-		r.reset(&p, to)
-		r.endHooks(p.ID)
-		r.audit(by.id, AuditReset, p.ID, "")
-		if r.rows().profile(p.ID).Stage == Invited {
-			r.invite(p.ID, by.id)
+	if update.Link != "" {
+		r.resetAccess(&person, update)
+		r.endHooks(person.ID)
+		r.audit(sender.id, AuditReset, person.ID, "")
+		if r.rows().profile(person.ID).Stage == Invited {
+			r.invite(person.ID, sender.id)
 		}
 	}
 
-	if setsRole && to.Role != p.Role {
-		r.changeRole(&p, to.Role, by)
+	if setsRole && update.Role != person.Role {
+		r.changeRole(&person, update.Role, sender)
 	}
 
-	r.storePerson(&p)
+	r.storePerson(&person)
 	return r.result(todo.OK)
 }
 
 // addPerson creates a person. The first one enables accounts, is an admin, and owns all existing lists.
-func (r *Replica) addPerson(to *Person, by *actor) Result {
-	p := Person{ID: to.ID, Role: max(to.Role, Plain), Password: to.Password, Since: r.meta.Time}
-	if !by.hasAccounts() {
-		p.Role = Admin
+func (r *Replica) addPerson(request *Person, sender *actor) Result {
+	person := Person{ID: request.ID, Role: max(request.Role, Plain), Password: request.Password, Since: r.meta.Time}
+	if !sender.hasAccounts() {
+		person.Role = Admin
 	}
 	switch {
-	case len(p.ID) != idSize || to.Name == "" || p.Role > Admin:
+	case len(person.ID) != idSize || request.Name == "" || person.Role > Admin:
 		return r.result(NoPerson)
 	case len(r.rows().people()) >= maxPeople:
 		return r.result(PeopleFull)
-	case !r.rename(&p, to.Name, by):
+	case !r.renamePerson(&person, request.Name, sender):
 		return r.result(PersonKnown)
 	}
 
-	if !by.hasAccounts() {
-		r.meta.First = p.ID
-		if r.follows(rule.FirstPersonIsNewcomer) && r.rows().preference(p.ID, p.ID, DefaultRemind) == "" {
+	if !sender.hasAccounts() {
+		r.meta.First = person.ID
+		if r.follows(rule.FirstPersonIsNewcomer) && r.rows().preference(person.ID, person.ID, DefaultRemind) == "" {
 			// A newcomer gets a default reminder with their first push target.
-			r.storeProfile(p.ID, Profile{Stage: Newcomer})
+			r.storeProfile(person.ID, Profile{Stage: Newcomer})
 		}
-	} else if r.meta.has(rule.Invitations) && p.Password == "" {
-		r.invite(p.ID, by.id)
+	} else if r.meta.has(rule.Invitations) && person.Password == "" {
+		r.invite(person.ID, sender.id)
 	}
 
-	if to.Link != "" {
-		r.reset(&p, to)
+	if request.Link != "" {
+		r.resetAccess(&person, request)
 	}
 
-	r.storePerson(&p)
-	r.audit(by.id, AuditAdd, p.ID, "")
+	r.storePerson(&person)
+	r.audit(sender.id, AuditAdd, person.ID, "")
 	return r.result(todo.OK)
 }
 
-// rename gives a person a name, unless it is "". It returns false if somebody else has the name.
-func (r *Replica) rename(p *Person, name string, by *actor) bool {
+// renamePerson gives a person a name, unless it is "". It returns false if somebody else has the name.
+func (r *Replica) renamePerson(p *Person, name string, sender *actor) bool {
 	if name == "" || name == p.Name {
 		return true
 	}
@@ -131,7 +132,7 @@ func (r *Replica) rename(p *Person, name string, by *actor) bool {
 	}
 	if p.Name != "" {
 		r.store.Delete(textKey(tabPersonName, p.Name))
-		r.audit(by.id, AuditRename, p.ID, p.Name)
+		r.audit(sender.id, AuditRename, p.ID, p.Name)
 		r.noteRenaming()
 	}
 	r.storePersonName(name, p.ID)
@@ -139,31 +140,33 @@ func (r *Replica) rename(p *Person, name string, by *actor) bool {
 	return true
 }
 
-// reset deletes the password, subject, credentials and public links of p, and replaces its one-time link with to.Link, which may be empty.
-func (r *Replica) reset(p, to *Person) {
-	p.Link, p.LinkEnd = to.Link, r.meta.Time+to.LinkEnd
+// resetAccess deletes the password, subject, credentials and public links of p. It replaces the one-time link with
+// update.Link, which may be empty.
+func (r *Replica) resetAccess(p, update *Person) {
+	p.Link, p.LinkEnd = update.Link, r.meta.Time+update.LinkEnd
 	p.Password = ""
 	r.dropSubject(p.ID)
 	r.endLinks(p.ID)
 	r.endCredentials(p.ID, func(*Credential) bool { return true })
 }
 
-func (r *Replica) changeRole(p *Person, role Role, by *actor) {
+// changeRole gives a person a role, and audits that. A dismissed person loses all access, shares and change hooks.
+func (r *Replica) changeRole(p *Person, role Role, sender *actor) {
 	p.Role = role
 	if role != Dismissed {
-		r.audit(by.id, AuditRole, p.ID, role.String())
+		r.audit(sender.id, AuditRole, p.ID, role.String())
 		return
 	}
-	r.reset(p, &Person{})
-	for _, num := range r.rows().sharedNums(p.ID) {
-		r.storeSharing(&todo.Sharing{Num: num, Person: p.ID}, "")
+	r.resetAccess(p, &Person{})
+	for _, listNum := range r.rows().sharedNums(p.ID) {
+		r.storeSharing(&todo.Sharing{Num: listNum, Person: p.ID}, "")
 	}
 	r.endHooks(p.ID)
-	r.audit(by.id, AuditDismiss, p.ID, "")
+	r.audit(sender.id, AuditDismiss, p.ID, "")
 }
 
-// onlyAdmin reports whether there is only one admin.
-func (r *Replica) onlyAdmin() bool {
+// hasOneAdmin reports whether there is only one admin.
+func (r *Replica) hasOneAdmin() bool {
 	admins := 0
 	for _, p := range r.rows().people() {
 		if p.Role == Admin {
@@ -174,93 +177,97 @@ func (r *Replica) onlyAdmin() bool {
 }
 
 // endCredentials revokes the person's credentials that match the predicate.
-func (r *Replica) endCredentials(person string, which func(*Credential) bool) {
+func (r *Replica) endCredentials(person string, matches func(*Credential) bool) {
 	for _, c := range r.rows().credentials(person) {
-		if which(&c) {
+		if matches(&c) {
 			r.endCredential(&c)
 		}
 	}
 }
 
-// applySignIn creates a credential. SignIn lists the ways to authenticate.
-func (r *Replica) applySignIn(in *SignIn, by *actor) Result {
-	c := in.Credential
+// applySignIn creates a session or token. The person authenticates with a one-time link, which is consumed, with a password
+// hash that the receiving node has checked, or with another session of their own.
+func (r *Replica) applySignIn(request *SignIn, sender *actor) Result {
+	cred := request.Credential
 	now := r.meta.Time
 	switch {
-	case in.Link != "":
-		p, ok := r.rows().linked(in.Link, now)
+	case request.Link != "":
+		p, ok := r.rows().personWithLink(request.Link, now)
 		if !ok {
 			return r.result(LinkInvalid)
 		}
-		if !r.rename(&p, in.Name, by) {
+		if !r.renamePerson(&p, request.Name, sender) {
 			return r.result(PersonKnown)
 		}
 		p.Link = ""
 		p.LinkEnd = 0
-		p.Password = in.Password
+		p.Password = request.Password
 		r.storePerson(&p)
-		r.advance(p.ID, Invited, Newcomer)
-		c.Person = p.ID
-	case in.Password != "":
-		if p, _ := r.rows().person(c.Person); p.Password != in.Password {
+		r.advanceStage(p.ID, Invited, Newcomer)
+		cred.Person = p.ID
+	case request.Password != "":
+		if p, _ := r.rows().person(cred.Person); p.Password != request.Password {
 			return r.result(SignedOut) // the password changed after the receiving node checked it
 		}
-	case by.cred.Hash == "": // there is no link, no password and no session
+	case sender.cred.Hash == "": // there is no link, no password and no session
 		return r.result(SignedOut)
-	case by.cred.Token || by.id != c.Person:
+	case sender.cred.Token || sender.id != cred.Person:
 		return r.result(Forbidden)
 	}
 
-	if c.Token && !r.takeGrant(by) {
+	if cred.Token && !r.allowGrant(sender) {
 		return r.result(TooManyGrants)
 	}
-	return r.addCredential(&c, by)
+	return r.addCredential(&cred, sender)
 }
 
-func (r *Replica) addCredential(c *Credential, by *actor) Result {
-	who := actor{rows: r.rows(), first: r.meta.First, id: c.Person}
-	lists := c.Lists
-	c.Lists = nil
-	for _, list := range lists {
-		stored, may := who.list(list)
-		if may == todo.NoRight {
+// addCredential stores a new session or token. It replaces the list names in the scope of a token by stored names, and
+// refuses a list that the token's holder may not read.
+func (r *Replica) addCredential(cred *Credential, sender *actor) Result {
+	holder := actor{rows: r.rows(), firstPerson: r.meta.First, id: cred.Person}
+	scope := cred.Lists
+	cred.Lists = nil
+	for _, list := range scope {
+		storedName, right := holder.resolveList(list)
+		if right == todo.NoRight {
 			return r.result(todo.NoList)
 		}
-		c.Lists = append(c.Lists, stored)
+		cred.Lists = append(cred.Lists, storedName)
 	}
 
 	now := r.meta.Time
-	c.Since, c.Used = now, now
-	if c.End != 0 {
-		c.End += now // the command has the lifetime, and the row has the expiry
+	cred.Since, cred.Used = now, now
+	if cred.End != 0 {
+		cred.End += now // the command has the lifetime, and the row has the expiry
 	}
-	if c.Lists != nil && r.meta.has(rule.TokenRevs) {
-		c.firstRev = r.meta.Rev + 1 // the scope must not reach back to lists that were deleted earlier
+	if cred.Lists != nil && r.meta.has(rule.TokenRevs) {
+		cred.firstRev = r.meta.Rev + 1 // the scope must not reach back to lists that were deleted earlier
 	}
 
-	if !r.makeRoomFor(c) {
+	if !r.makeRoomFor(cred) {
 		return r.result(TokensFull)
 	}
 
-	r.storeCredential(c)
-	if c.Token {
-		r.audit(c.Person, AuditToken, c.Person, c.Name)
+	r.storeCredential(cred)
+	if cred.Token {
+		r.audit(cred.Person, AuditToken, cred.Person, cred.Name)
 	}
 	return r.result(todo.OK)
 }
 
-// makeRoomFor ends the spent credentials of c's person, and those that c replaces. It returns false if c is a token too many.
-func (r *Replica) makeRoomFor(c *Credential) bool {
-	kept := 0                                            // of the same kind
-	for i, old := range r.rows().credentials(c.Person) { // most recently used first
+// makeRoomFor keeps a person within maxCredentials when a credential is added. It deletes expired credentials and the least
+// recently used sessions. It returns false for a token beyond the limit. In version 1 both kinds share one limit.
+func (r *Replica) makeRoomFor(added *Credential) bool {
+	kept := 0                                                // of the same kind
+	for i, old := range r.rows().credentials(added.Person) { // most recently used first
 		beyondJointLimit := !r.follows(rule.SeparateTokenLimit) && i >= maxCredentials-1
 		switch {
 		case r.isSpent(&old), beyondJointLimit:
 			r.endCredential(&old)
-		case old.Token != c.Token: // sessions and tokens are counted apart
+		case old.Token != added.Token: // sessions and tokens are counted apart
 		case kept < maxCredentials-1:
 			kept++
-		case c.Token: // a valid token is never evicted, but a session is
+		case added.Token: // a valid token is never evicted, but a session is
 			return false
 		default:
 			r.endCredential(&old)
@@ -269,25 +276,26 @@ func (r *Replica) makeRoomFor(c *Credential) bool {
 	return true
 }
 
-// applySignOut revokes credentials. People may revoke their own, and admins may revoke anybody's.
-func (r *Replica) applySignOut(out *SignOut, by *actor) Result {
-	person := out.Person
-	c, known := r.rows().credential(out.Hash)
-	if out.Hash != "" {
-		person = c.Person
+// applySignOut revokes one credential (Hash), all credentials and links of one person (Person), or with neither field those
+// of everybody, together with the cluster's join tokens and secrets. People may revoke their own, and admins anybody's.
+func (r *Replica) applySignOut(request *SignOut, sender *actor) Result {
+	person := request.Person
+	cred, known := r.rows().credential(request.Hash)
+	if request.Hash != "" {
+		person = cred.Person
 	}
-	tokenEndsOthers := by.cred.Token && by.cred.Hash != out.Hash // a token may revoke only itself
-	own := person != "" && by.id == person && !tokenEndsOthers
+	tokenEndsOthers := sender.cred.Token && sender.cred.Hash != request.Hash // a token may revoke only itself
+	own := person != "" && sender.id == person && !tokenEndsOthers
 
 	switch {
-	case out.Hash != "" && !known:
+	case request.Hash != "" && !known:
 		return r.result(todo.OK) // already revoked
-	case by.anonymous() || !own && !adminSessions.includes(by):
+	case sender.anonymous() || !own && !adminSessions.includes(sender):
 		return r.result(Forbidden)
-	case out.Hash != "":
-		r.endCredential(&c)
-		if c.Token {
-			r.audit(by.id, AuditEnd, person, c.Name)
+	case request.Hash != "":
+		r.endCredential(&cred)
+		if cred.Token {
+			r.audit(sender.id, AuditEnd, person, cred.Name)
 		}
 		return r.result(todo.OK)
 	}
@@ -298,7 +306,7 @@ func (r *Replica) applySignOut(out *SignOut, by *actor) Result {
 			t.Nodes = 0 // no uses remain
 			r.storeToken(t)
 		}
-		for _, key := range r.rows().Keys(string(tabSecret), after(string(tabSecret)), maxSecretKeys) {
+		for _, key := range r.rows().Keys(string(tabSecret), prefixEnd(string(tabSecret)), maxSecretKeys) {
 			if key != textKey(tabSecret, SecretNames) { // the nodes make new ones
 				r.store.Delete(key)
 			}
@@ -317,15 +325,15 @@ func (r *Replica) applySignOut(out *SignOut, by *actor) Result {
 
 	r.endLinks(person)
 	r.endHooks(person)
-	r.audit(by.id, AuditEndAll, person, "")
+	r.audit(sender.id, AuditEndAll, person, "")
 	return r.result(todo.OK)
 }
 
 // applySeen records that the principal was used.
-func (r *Replica) applySeen(by *actor) Result {
-	if by.cred.Hash != "" {
-		by.cred.Used = r.meta.Time
-		r.storeCredential(&by.cred)
+func (r *Replica) applySeen(sender *actor) Result {
+	if sender.cred.Hash != "" {
+		sender.cred.Used = r.meta.Time
+		r.storeCredential(&sender.cred)
 	}
 	return r.result(todo.OK)
 }

@@ -17,37 +17,37 @@ func (a *actor) mayBeAssigned(list *todo.List, person string) bool {
 		return false
 	}
 	owner, _ := a.owner(list.Name)
-	other := actor{rows: a.rows, first: a.first, id: person}
-	return owner == person || a.rows.shared(list.Num, person) >= todo.Write || other.inherits(owner)
+	other := actor{rows: a.rows, firstPerson: a.firstPerson, id: person}
+	return owner == person || a.rows.sharedRight(list.Num, person) >= todo.Write || other.inheritsFrom(owner)
 }
 
 // MayBeAssigned implements todo.People.
 func (v *applyView) MayBeAssigned(list *todo.List, person string) bool {
-	a := actor{rows: v.rows, first: v.meta.First}
+	a := actor{rows: v.rows, firstPerson: v.meta.First}
 	return a.mayBeAssigned(list, person)
 }
 
 // MayBeAssigned reports whether the person with a name may write a list. An assignee who may not counts as nobody.
 func (v *View) MayBeAssigned(list, name string) bool {
 	defer v.guard(debug.SetPanicOnFault(true))
-	a := actor{rows: v.rows, first: v.meta.First}
+	a := actor{rows: v.rows, firstPerson: v.meta.First}
 	return a.mayBeAssigned(&todo.List{Name: v.Stored(list), Num: v.list(list).Num}, v.rows.personNamed(name))
 }
 
 // Me returns the name of the person whose lists the view's principal calls their own, "" without accounts.
 func (v *View) Me() string {
 	defer v.guard(debug.SetPanicOnFault(true))
-	return v.as.personName(v.as.self())
+	return v.viewer.personName(v.viewer.personID())
 }
 
 // unknownPerson stands for a name that nobody has. It is refused like a person without the right, so that the answer does not
 // tell who has an account.
 const unknownPerson = "?"
 
-// storePeople replaces the names of people in an operation by their IDs.
-func (a *actor) storePeople(op *todo.Op) {
-	m := op.Fields.More
-	if m == nil || m.Assignee == "" && m.Rotation == nil {
+// resolvePeople replaces the names of people in an operation by their IDs.
+func (a *actor) resolvePeople(op *todo.Op) {
+	more := op.Fields.More
+	if more == nil || more.Assignee == "" && more.Rotation == nil {
 		return
 	}
 	id := func(name string) string {
@@ -55,17 +55,17 @@ func (a *actor) storePeople(op *todo.Op) {
 		case id != "" || name == "":
 			return id
 		case name == "me":
-			return a.self()
+			return a.personID()
 		}
 		return unknownPerson
 	}
-	c := *m
-	c.Assignee = id(m.Assignee)
-	c.Rotation = mapped(m.Rotation, id)
-	op.Fields.More = &c
+	resolved := *more
+	resolved.Assignee = id(more.Assignee)
+	resolved.Rotation = mapTexts(more.Rotation, id)
+	op.Fields.More = &resolved
 }
 
-func mapped(texts []string, to func(string) string) []string {
+func mapTexts(texts []string, to func(string) string) []string {
 	texts = slices.Clone(texts)
 	for i := range texts {
 		texts[i] = to(texts[i])
@@ -75,10 +75,10 @@ func mapped(texts []string, to func(string) string) []string {
 
 // nameCache holds what an actor has looked up to name the people of entries.
 type nameCache struct {
-	names map[string]string // by ID
-	list  string            // the stored name of the last list
-	owner string            // the name of its owner, "" unless it is shared
-	since int64             // when the owner got the account, Unix ms
+	names      map[string]string // by ID
+	list       string            // the stored name of the last list
+	ownerName  string            // the name of its owner, "" unless it is shared
+	ownerSince int64             // when the owner got the account, Unix ms
 }
 
 // namesPeople reports whether entries are shown with names. Results of version 1 must stay as they are.
@@ -99,64 +99,64 @@ func (a *actor) personName(id string) string {
 
 // addedBy returns the name of the person who added an entry of a stored list. It is "" for the owner of a list that is not
 // shared, and for an entry that is older than the accounts.
-func (a *actor) addedBy(stored string, e *todo.Entry) string {
+func (a *actor) addedBy(storedName string, e *todo.Entry) string {
 	if id := e.More.Get().Adder; id != "" {
 		return a.personName(id)
 	}
-	c := &a.cache
-	if c.list != stored { // without an Adder, the owner added the entry
-		c.list, c.owner = stored, ""
-		if a.rows.isShared(a.rows.listNum(stored)) {
-			id, _ := a.owner(stored)
+	cache := &a.cache
+	if cache.list != storedName { // without an Adder, the owner added the entry
+		cache.list, cache.ownerName = storedName, ""
+		if a.rows.isShared(a.rows.listNum(storedName)) {
+			id, _ := a.owner(storedName)
 			owner, _ := a.rows.person(id)
-			c.owner, c.since = owner.Name, owner.Since
+			cache.ownerName, cache.ownerSince = owner.Name, owner.Since
 		}
 	}
-	if e.Created < c.since {
+	if e.Created < cache.ownerSince {
 		return ""
 	}
-	return c.owner
+	return cache.ownerName
 }
 
-// named returns m with names in place of IDs, and with addedBy. If that differs from m, it is built in room, which may be nil.
-func (a *actor) named(m *todo.More, addedBy string, room *todo.More) *todo.More {
+// withNames returns m with names in place of IDs, and with addedBy. A result that differs from m is built in buf, unless buf is nil.
+func (a *actor) withNames(m *todo.More, addedBy string, buf *todo.More) *todo.More {
 	from := m.Get()
 	if addedBy == "" && from.Assignee == "" && from.Completer == "" && from.Rotation == nil {
 		return m
 	}
-	if room == nil {
-		room = new(todo.More)
+	if buf == nil {
+		buf = new(todo.More)
 	}
-	*room = *from
-	room.Assignee = a.personName(room.Assignee)
-	room.Completer = a.personName(room.Completer)
-	room.AddedBy = addedBy
-	room.Rotation = mapped(room.Rotation, a.personName)
-	return room
+	*buf = *from
+	buf.Assignee = a.personName(buf.Assignee)
+	buf.Completer = a.personName(buf.Completer)
+	buf.AddedBy = addedBy
+	buf.Rotation = mapTexts(buf.Rotation, a.personName)
+	return buf
 }
 
-// nameEntry replaces the IDs of people in an entry of a stored list by their names. See named for room.
-func (a *actor) nameEntry(stored string, e *todo.Entry, room *todo.More) {
+// nameEntry replaces the IDs of people in an entry of a stored list by their names. Unless buf is nil, it holds the new fields.
+func (a *actor) nameEntry(stored string, e *todo.Entry, buf *todo.More) {
 	if a.namesPeople() && e.ID != 0 {
-		e.More = a.named(e.More, a.addedBy(stored, e), room)
+		e.More = a.withNames(e.More, a.addedBy(stored, e), buf)
 	}
 }
 
 // nameEntry is actor.nameEntry for a list under the name that the principal uses.
-func (v *View) nameEntry(list string, e *todo.Entry, room *todo.More) {
-	if !v.as.namesPeople() {
+func (v *View) nameEntry(list string, e *todo.Entry, buf *todo.More) {
+	if !v.viewer.namesPeople() {
 		return
 	}
-	if v.called != list {
-		v.called, v.stored = list, v.Stored(list)
+	if v.cachedName != list {
+		v.cachedName, v.cachedStoredName = list, v.Stored(list)
 	}
-	v.as.nameEntry(v.stored, e, room)
+	v.viewer.nameEntry(v.cachedStoredName, e, buf)
 }
 
 // nameTrace replaces the IDs of people in a change of an entry by their names.
 func (a *actor) nameTrace(t *todo.Trace) {
 	if a.hasAccounts() {
-		t.Who, t.From.More, t.To.More = a.personName(t.Who), a.named(t.From.More, "", nil), a.named(t.To.More, "", nil)
+		t.Who, t.From.More, t.To.More = a.personName(t.Who), a.withNames(t.From.More, "", nil), a.withNames(t.To.More, "", nil)
 	}
 }
 
@@ -178,32 +178,32 @@ func withPeople(m, people *todo.More) *todo.More {
 	return &c
 }
 
-// remindsOnly returns the ID of the one person who gets the reminders of an entry, or "" if all readers do. That is the assignee,
+// soleRecipient returns the ID of the one person who gets the reminders of an entry, or "" if all readers do. That is the assignee,
 // unless no message would reach them.
-func (a *actor) remindsOnly(list *todo.List, e *todo.Entry) string {
-	to := actor{rows: a.rows, first: a.first, id: e.More.Get().Assignee}
-	if to.id == "" || !a.mayBeAssigned(list, to.id) || a.rows.muted(list.Num, to.settings()) {
+func (a *actor) soleRecipient(list *todo.List, e *todo.Entry) string {
+	assignee := actor{rows: a.rows, firstPerson: a.firstPerson, id: e.More.Get().Assignee}
+	if assignee.id == "" || !a.mayBeAssigned(list, assignee.id) || a.rows.muted(list.Num, assignee.settingsOwner()) {
 		return ""
 	}
 	owner, _ := a.owner(list.Name)
-	if owner != to.id && a.rows.shared(list.Num, to.id) == todo.NoRight { // an admin who inherited the list gets none of its reminders
+	if owner != assignee.id && a.rows.sharedRight(list.Num, assignee.id) == todo.NoRight { // an admin who inherited the list gets none of its reminders
 		return ""
 	}
-	if !slices.ContainsFunc(a.rows.targets(to.settings()), func(t Target) bool { return t.enabled() }) {
+	if !slices.ContainsFunc(a.rows.targets(assignee.settingsOwner()), func(t Target) bool { return t.enabled() }) {
 		return ""
 	}
-	return to.id
+	return assignee.id
 }
 
 // RemindsOther reports whether the reminders of an entry from Ringing go only to somebody other than the view's principal.
 func (v *View) RemindsOther(list string, e *todo.Entry) bool {
 	defer v.guard(debug.SetPanicOnFault(true))
-	return e.More.Get().Assignee != "" && v.as.remindsOther(v.Stored(list), e)
+	return e.More.Get().Assignee != "" && v.viewer.remindsOther(v.Stored(list), e)
 }
 
 func (a *actor) remindsOther(stored string, e *todo.Entry) bool {
-	if id := e.More.Get().Assignee; id == "" || id == a.self() {
+	if id := e.More.Get().Assignee; id == "" || id == a.personID() {
 		return false
 	}
-	return a.remindsOnly(&todo.List{Name: stored, Num: a.rows.listNum(stored)}, e) != ""
+	return a.soleRecipient(&todo.List{Name: stored, Num: a.rows.listNum(stored)}, e) != ""
 }

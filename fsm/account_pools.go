@@ -37,22 +37,23 @@ func heldKey(pool byte, person, item string) string {
 }
 
 func decodeUsage(b []byte) usage {
-	in := &reader{b: b}
+	in := &reader{unread: b}
 	u := usage{in.int(), in.int()}
-	in.must()
+	in.mustEnd()
 	return u
 }
 
+// loadUsage reads what each person holds of each pool, and how far the storage is counted.
 func (r *Replica) loadUsage(in rows) {
 	for id := range r.pools {
 		p, prefix := pool{held: map[string]usage{}, head: map[string]string{}}, usageKey(byte(id), "")
-		in.Scan(prefix, after(prefix), func(key string, payload []byte) bool {
+		in.Scan(prefix, prefixEnd(prefix), func(key string, payload []byte) bool {
 			p.held[key[len(prefix):]] = decodeUsage(payload)
 			return true
 		})
 		r.pools[id] = p
 	}
-	r.storage = storageCount{next: string(in.Get(countKey)), quota: in.quota()}
+	r.storage = storageCount{cursor: string(in.Get(storageCursorKey)), quota: in.quota()}
 }
 
 // storeUsage writes the counts that a command changed.
@@ -93,16 +94,16 @@ func (r *Replica) holder(person string) string {
 
 func (m *meta) countsUsage() bool { return m.has(rule.UsageCounters) && m.hasAccounts() }
 
-// hold records that a person holds an item. An item is a key that sorts by age.
-func (r *Replica) hold(pool byte, person, item string, bytes int) {
+// addToPool records that a person holds an item. An item is a key that sorts by age.
+func (r *Replica) addToPool(pool byte, person, item string, bytes int) {
 	if person != nobody {
 		r.store.Insert(heldKey(pool, person, item), boltstore.NewRow(0))
 		r.pools[pool].add(person, 1, bytes)
 	}
 }
 
-// release reverses hold, if the person holds the item.
-func (r *Replica) release(pool byte, person, item string, bytes int) {
+// removeFromPool reverses hold, if the person holds the item.
+func (r *Replica) removeFromPool(pool byte, person, item string, bytes int) {
 	if r.pools[pool].held[person].rows == 0 {
 		return
 	}
@@ -115,7 +116,7 @@ func (r *Replica) release(pool byte, person, item string, bytes int) {
 // oldestHeld returns the oldest item of a person, "" if they hold none.
 func (r *Replica) oldestHeld(pool byte, person string) string {
 	prefix, head := heldKey(pool, person, ""), r.pools[pool].head
-	keys := r.rows().Keys(max(prefix, head[person]), after(prefix), 1)
+	keys := r.rows().Keys(max(prefix, head[person]), prefixEnd(prefix), 1)
 	if len(keys) == 0 {
 		return ""
 	}
@@ -126,15 +127,16 @@ func (r *Replica) oldestHeld(pool byte, person string) string {
 func byRows(u usage) uint64  { return uint64(u.rows) }
 func byBytes(u usage) uint64 { return uint64(u.bytes) }
 
-// heaviest returns who holds most of a total. Of equals it takes the lowest ID, so the order of the map does not matter.
+// heaviest returns the ID of the person who holds most of the pool's total, or nobody if the part without a holder is at
+// least as large. Of equals it takes the lowest ID, so the order of the map does not matter.
 func (p *pool) heaviest(total uint64, weigh func(usage) uint64) (person string) {
 	most := uint64(0)
 	for id, u := range p.held {
-		w := weigh(u)
-		total -= w
-		winsTie := w == most && id < person
-		if w > most || winsTie {
-			person, most = id, w
+		weight := weigh(u)
+		total -= weight
+		winsTie := weight == most && id < person
+		if weight > most || winsTie {
+			person, most = id, weight
 		}
 	}
 	if total >= most { // what remains of the total is held by nobody

@@ -13,21 +13,21 @@ import (
 // Lists of the first person, or of a cluster without accounts, are stored under their plain names. Other lists are
 // prefixed with the owner's ID (see storedName). People refer to their own lists as NAME, and to others as OWNER/NAME.
 type actor struct {
-	rows  rows
-	first string // ID of the first person, "" without accounts: then everything is allowed and names are as stored
-	id    string // of the person; Root; or "" for the cluster itself
-	cred  Credential
-	rules uint64 // the version of the command; in a view, of the cluster
-	cache nameCache
+	rows        rows
+	firstPerson string // ID of the first person, "" without accounts: then everything is allowed and names are as stored
+	id          string // of the person; Root; or "" for the cluster itself
+	cred        Credential
+	version     uint64 // the version of the command; in a view, of the cluster
+	cache       nameCache
 }
 
 // ownedPrefix begins the stored names of lists that do not belong to the first person. No name in a request can have it.
 const ownedPrefix = "\x01"
 
-// authenticate initialises the actor for a principal at now (Unix ms). It returns false if the principal is unknown or
-// has expired. known is a cache of credentials.
-func (a *actor) authenticate(principal string, in rows, m *meta, now int64, known map[string]Credential) bool {
-	*a = actor{rows: in, first: m.First, id: principal, rules: m.Version}
+// authenticate initialises the actor for a principal: the hash of a credential, Root, or "" for a node. It returns false if
+// the credential is unknown or has expired at now (Unix ms). cache holds credentials by hash, and may be nil.
+func (a *actor) authenticate(principal string, state rows, m *meta, now int64, cache map[string]Credential) bool {
+	*a = actor{rows: state, firstPerson: m.First, id: principal, version: m.Version}
 	if !a.hasAccounts() && principal != Root {
 		a.id = "" // without accounts, credentials are ignored
 	}
@@ -35,16 +35,16 @@ func (a *actor) authenticate(principal string, in rows, m *meta, now int64, know
 		return true
 	}
 	var ok bool
-	a.cred, ok = known[principal]
+	a.cred, ok = cache[principal]
 	if !ok {
-		a.cred, ok = in.credential(principal)
+		a.cred, ok = state.credential(principal)
 	}
 	a.id = a.cred.Person
 	return ok && a.cred.valid(m, now)
 }
 
 // hasAccounts reports whether the cluster had accounts when the actor was identified.
-func (a *actor) hasAccounts() bool { return a.first != "" }
+func (a *actor) hasAccounts() bool { return a.firstPerson != "" }
 
 // anonymous reports whether the actor has no principal although accounts are enabled.
 func (a *actor) anonymous() bool { return a.hasAccounts() && a.id == "" }
@@ -63,7 +63,7 @@ func (a *actor) storedName(owner, name string) string {
 	if trashed, ok := strings.CutPrefix(name, todo.TrashPrefix); ok {
 		return todo.TrashPrefix + a.storedName(owner, trashed)
 	}
-	if owner == a.first {
+	if owner == a.firstPerson {
 		return name
 	}
 	return ownedPrefix + owner + "/" + name
@@ -76,52 +76,52 @@ func (a *actor) owner(stored string) (id, name string) {
 		return id, todo.TrashPrefix + name
 	}
 	if !strings.HasPrefix(stored, ownedPrefix) {
-		return a.first, stored
+		return a.firstPerson, stored
 	}
 	id, name, _ = strings.Cut(stored[len(ownedPrefix):], "/")
 	return id, name
 }
 
-// self returns the ID of the person whose lists the actor refers to without an OWNER/ prefix.
-func (a *actor) self() string {
+// personID returns the ID of the person whose lists the actor refers to without an OWNER/ prefix.
+func (a *actor) personID() string {
 	if a.id == Root || a.id == "" {
-		return a.first
+		return a.firstPerson
 	}
 	return a.id
 }
 
-// list returns the stored name of a list, and what the actor may do with it.
-func (a *actor) list(called string) (stored string, may todo.Right) {
+// resolveList returns the stored name of the list that the actor calls NAME or OWNER/NAME, and the actor's right to that list.
+func (a *actor) resolveList(listName string) (storedName string, right todo.Right) {
 	if !a.hasAccounts() {
-		return called, todo.Own
+		return listName, todo.Own
 	}
-	name := called
-	owner := a.self()
-	if at := strings.IndexByte(called, '/'); at >= 0 {
-		name = called[at+1:]
-		owner = a.rows.personNamed(called[:at])
+	name := listName
+	owner := a.personID()
+	if slash := strings.IndexByte(listName, '/'); slash >= 0 {
+		name = listName[slash+1:]
+		owner = a.rows.personNamed(listName[:slash])
 		if owner == "" {
-			return called, todo.NoRight
+			return listName, todo.NoRight
 		}
 	}
-	stored = a.storedName(owner, name)
-	return stored, a.may(owner, stored)
+	storedName = a.storedName(owner, name)
+	return storedName, a.rightTo(owner, storedName)
 }
 
-// may returns what the actor may do with a stored list.
-func (a *actor) may(owner, stored string) todo.Right {
+// rightTo returns what the actor may do with a stored list.
+func (a *actor) rightTo(owner, stored string) todo.Right {
 	if owner == a.id {
-		return a.limit(stored, todo.Own)
+		return a.limitToCredential(stored, todo.Own)
 	}
-	right := a.rows.shared(a.rows.listNum(stored), a.id)
-	if (right == todo.NoRight || a.follows(rule.AdminsInheritShared)) && a.inherits(owner) {
+	right := a.rows.sharedRight(a.rows.listNum(stored), a.id)
+	if (right == todo.NoRight || a.follows(rule.AdminsInheritShared)) && a.inheritsFrom(owner) {
 		right = todo.Own
 	}
-	return a.limit(stored, right)
+	return a.limitToCredential(stored, right)
 }
 
-// inherits reports whether the actor has the owner's rights. Root always does, and an admin does if the owner is dismissed.
-func (a *actor) inherits(owner string) bool {
+// inheritsFrom reports whether the actor has the owner's rights. Root always does, and an admin does if the owner is dismissed.
+func (a *actor) inheritsFrom(owner string) bool {
 	if a.id == Root {
 		return true
 	}
@@ -129,8 +129,8 @@ func (a *actor) inherits(owner string) bool {
 	return p.Role == Dismissed && a.isAdmin()
 }
 
-// limit lowers a right to what the credential allows.
-func (a *actor) limit(stored string, right todo.Right) todo.Right {
+// limitToCredential lowers a right to what the credential allows.
+func (a *actor) limitToCredential(stored string, right todo.Right) todo.Right {
 	switch {
 	case a.cred.isScoped() && !slices.Contains(a.cred.Lists, stored):
 		return todo.NoRight
@@ -146,7 +146,7 @@ func (a *actor) displayName(stored string) string {
 		return stored
 	}
 	owner, name := a.owner(stored)
-	if owner == a.self() {
+	if owner == a.personID() {
 		return name
 	}
 	p, _ := a.rows.person(owner)
@@ -167,7 +167,7 @@ func (r rows) listNum(stored string) uint64 {
 
 // authorize checks that the actor may run a command, and replaces the names in it by the stored ones. Otherwise it
 // returns the code and the index of the refused operation. A list that the actor may not read is reported as missing.
-func (a *actor) authorize(cmd *todo.Command) (code todo.Code, at int) {
+func (a *actor) authorize(cmd *todo.Command) (code todo.Code, opIndex int) {
 	if !a.hasAccounts() {
 		shares := len(cmd.Ops) > 0 && cmd.Ops[0].Kind == todo.Share && cmd.Ops[0].May != todo.NoRight
 		if shares && a.follows(rule.SharingNeedsAccounts) {
@@ -199,7 +199,7 @@ func (a *actor) authorize(cmd *todo.Command) (code todo.Code, at int) {
 // changesOwnLists reports whether an authorized operation is sure to change only lists of the actor. Only these adopt the time zone
 // of the actor's program.
 func (a *actor) changesOwnLists(op *todo.Op) bool {
-	own := func(stored string) bool { owner, _ := a.owner(stored); return owner == a.self() }
+	own := func(storedName string) bool { owner, _ := a.owner(storedName); return owner == a.personID() }
 	switch op.Kind {
 	case todo.Undo:
 		return false
@@ -211,11 +211,12 @@ func (a *actor) changesOwnLists(op *todo.Op) bool {
 	return own(op.List)
 }
 
-// authorizeListOp has the checks of operations on whole lists that version 2 added.
+// authorizeListOp makes the further checks of an operation on a whole list, from version 2. A token that is limited to some
+// lists may neither restore nor purge a list that was deleted before the token was made.
 func (a *actor) authorizeListOp(op *todo.Op) todo.Code {
 	switch owner, _ := a.owner(op.List); op.Kind {
 	case todo.PatchList:
-		if op.ListFields != nil && a.may(owner, op.List) != todo.Own { // a guest may not change the time zone
+		if op.ListFields != nil && a.rightTo(owner, op.List) != todo.Own { // a guest may not change the time zone
 			return a.authorizeGuestsZone(op)
 		}
 	case todo.UntrashList:
@@ -231,8 +232,10 @@ func (a *actor) authorizeListOp(op *todo.Op) todo.Code {
 	return todo.OK
 }
 
+// authorizeOp returns todo.OK if the actor may run an operation, or else the refusal. It rewrites op for storage: names of
+// lists become stored names, and names of people become IDs.
 func (a *actor) authorizeOp(op *todo.Op) (code todo.Code) {
-	needs, needsTo := op.Needs()
+	needs, needsAtDestination := op.Needs()
 	leaves := op.Kind == todo.Share && op.May == todo.NoRight && a.id != "" && a.rows.personNamed(op.To) == a.id
 	if leaves {
 		needs = todo.Read // everybody may leave a list
@@ -247,7 +250,7 @@ func (a *actor) authorizeOp(op *todo.Op) (code todo.Code) {
 
 	switch op.Kind {
 	case todo.Add, todo.Put, todo.Patch:
-		a.storePeople(op)
+		a.resolvePeople(op)
 	case todo.DeleteComment:
 		code = a.mayDeleteComment(op)
 	case todo.AddComment:
@@ -255,21 +258,21 @@ func (a *actor) authorizeOp(op *todo.Op) (code todo.Code) {
 			code = a.mayDeleteComment(op)
 		}
 	case todo.Move, todo.Copy:
-		op.To, code = a.authorizeList(op.To, needsTo)
+		op.To, code = a.authorizeList(op.To, needsAtDestination)
 	case todo.PatchList, todo.UntrashList: // the list stays with its owner
 		if owner, _ := a.owner(op.List); op.To != "" {
 			op.To = a.storedName(owner, op.To)
-			if a.limit(op.To, todo.Own) != todo.Own {
+			if a.limitToCredential(op.To, todo.Own) != todo.Own {
 				code = Forbidden // the token is restricted to other lists
 			}
 		}
 	case todo.AddList:
 		// A CalDAV address is stored with its owner, like a name.
 		if f := op.ListFields; f != nil && f.Address != "" {
-			own := *f
+			fields := *f
 			owner, _ := a.owner(op.List)
-			own.Address = a.storedName(owner, f.Address)
-			op.ListFields = &own
+			fields.Address = a.storedName(owner, f.Address)
+			op.ListFields = &fields
 		}
 	case todo.Share:
 		person, ok := a.rows.person(a.rows.personNamed(op.To)) // here op.To names the guest
@@ -287,50 +290,51 @@ func (a *actor) authorizeOp(op *todo.Op) (code todo.Code) {
 	return code
 }
 
-func (a *actor) authorizeList(called string, needs todo.Right) (stored string, code todo.Code) {
-	stored, may := a.list(called)
+// authorizeList returns the stored name of a list, and a refusal unless the actor has the right that is needed.
+func (a *actor) authorizeList(listName string, needs todo.Right) (stored string, code todo.Code) {
+	stored, right := a.resolveList(listName)
 	switch {
-	case may == todo.NoRight, may != todo.Own && a.rows.list(stored).Num == noList: // only the owner creates lists
+	case right == todo.NoRight, right != todo.Own && a.rows.list(stored).Num == noList: // only the owner creates lists
 		return stored, todo.NoList
-	case may < needs:
+	case right < needs:
 		return stored, Forbidden
 	}
 	return stored, todo.OK
 }
 
-// mayUndo checks the right to every list that a rev changed. A rev that only changed lists that the actor may not read
-// is reported as missing.
+// mayUndo returns todo.OK if the actor may undo a rev. That needs the right of the original operation, and at least Write, to
+// every list that the rev changed. If the actor may read none of these lists, the rev is reported as missing.
 func (a *actor) mayUndo(rev uint64) todo.Code {
 	items, _ := a.rows.change(rev)
 	code := todo.OK
-	reads := false
+	readsAny := false
 	for i := range items {
-		it := &items[i]
-		needs, _ := (&todo.Op{Kind: it.Kind, To: it.Left().List}).Needs() // To is set for a renamed list
+		item := &items[i]
+		needs, _ := (&todo.Op{Kind: item.Kind, To: item.Left().List}).Needs() // To is set for a renamed list
 		needs = max(needs, todo.Write)
-		change := it.ListChange
+		change := item.ListChange
 		zoneChanged := change != nil && (change.From.TZ != change.To.TZ || change.From.TZChosen != change.To.TZChosen)
 		if zoneChanged && a.follows(rule.OwnerSetsZone) {
 			needs = todo.Own
 		}
 
-		if a.follows(rule.WholeListRights) && it.Kind == todo.DeleteList && !a.mayUseTrashed(it.List) {
+		if a.follows(rule.WholeListRights) && item.Kind == todo.DeleteList && !a.mayUseTrashed(item.List) {
 			return todo.NoRev
 		}
-		for _, name := range []string{it.List, it.Left().List} { // a move or a rename has a second list name
+		for _, name := range []string{item.List, item.Left().List} { // a move or a rename has a second list name
 			if name == "" {
 				continue
 			}
 			owner, _ := a.owner(name)
-			may := a.may(owner, name)
-			reads = reads || may >= todo.Read
-			if may < needs {
+			right := a.rightTo(owner, name)
+			readsAny = readsAny || right >= todo.Read
+			if right < needs {
 				code = Forbidden
 			}
 		}
 	}
 
-	if code == Forbidden && !reads {
+	if code == Forbidden && !readsAny {
 		return todo.NoRev
 	}
 	return code
@@ -354,7 +358,7 @@ func (a *actor) showResult(res *Result) {
 // mayFollowMove reports whether the actor may learn where a moved entry is. If the entry is gone, its last list is known only by
 // a name that another list may have now. Then only the owner may.
 func (a *actor) mayFollowMove(it *todo.Item) bool {
-	if owner, _ := a.owner(it.List); !a.hasAccounts() || !a.cred.isScoped() && (owner == a.id || a.inherits(owner)) {
+	if owner, _ := a.owner(it.List); !a.hasAccounts() || !a.cred.isScoped() && (owner == a.id || a.inheritsFrom(owner)) {
 		return true
 	}
 	_, there := a.rows.entry(a.rows.list(it.List).Num, it.Entry.ID)
@@ -378,7 +382,7 @@ func (a *actor) showItem(it *todo.Item) bool {
 		return true
 	}
 	share := it.Kind == todo.Share
-	visible := a.restrictItem(it, a.reads(it.List), !share && it.Origin.List != "" && a.reads(it.Origin.List))
+	visible := a.restrictItem(it, a.mayRead(it.List), !share && it.Origin.List != "" && a.mayRead(it.Origin.List))
 	if visible || share {
 		a.nameItem(it)
 	}
@@ -388,27 +392,27 @@ func (a *actor) showItem(it *todo.Item) bool {
 // restrictItem hides the list or the origin of an item if the actor may not read it. An entry moved from a hidden list appears
 // as added, and an entry moved to one appears as deleted. A person who lost a share sees the list as deleted. It returns false
 // if nothing is left.
-func (a *actor) restrictItem(it *todo.Item, readsList, readsOrigin bool) bool {
-	if it.Kind == todo.Share {
-		person := it.Origin.List // a share keeps the ID of its guest there
+func (a *actor) restrictItem(item *todo.Item, readsList, readsOrigin bool) bool {
+	if item.Kind == todo.Share {
+		guest := item.Origin.List // a share keeps the ID of its guest there
 		if !readsList {
-			it.Kind = todo.DeleteList
-			it.Origin = todo.Ref{}
-			it.Unshared = true
+			item.Kind = todo.DeleteList
+			item.Origin = todo.Ref{}
+			item.Unshared = true
 		}
-		return readsList || person == a.id
+		return readsList || guest == a.id
 	}
-	if it.Origin.List != "" && !readsOrigin {
-		it.Kind, it.Origin = todo.Add, todo.Ref{}
+	if item.Origin.List != "" && !readsOrigin {
+		item.Kind, item.Origin = todo.Add, todo.Ref{}
 	}
-	if left := it.Left(); !readsList {
-		if left.ID == 0 { // the entry did not come from a readable list either
+	if source := item.Left(); !readsList {
+		if source.ID == 0 { // the entry did not come from a readable list either
 			return false
 		}
-		it.Kind = todo.Delete
-		it.List = left.List
-		it.Entry.ID = left.ID
-		it.Origin = todo.Ref{}
+		item.Kind = todo.Delete
+		item.List = source.List
+		item.Entry.ID = source.ID
+		item.Origin = todo.Ref{}
 	}
 	return true
 }
@@ -426,14 +430,14 @@ func (a *actor) nameItem(it *todo.Item) {
 	}
 }
 
-func (a *actor) reads(stored string) bool {
+func (a *actor) mayRead(stored string) bool {
 	owner, _ := a.owner(stored)
-	return a.may(owner, stored) >= todo.Read
+	return a.rightTo(owner, stored) >= todo.Read
 }
 
 // isListed reports whether a stored list is among those that the actor's views show. An inherited one is only if it is shared with them.
 func (a *actor) isListed(stored string) bool {
 	owner, _ := a.owner(stored)
-	return a.reads(stored) &&
-		(owner == a.id || a.id == Root || a.cred.isScoped() || a.rows.shared(a.rows.listNum(stored), a.id) != todo.NoRight)
+	return a.mayRead(stored) &&
+		(owner == a.id || a.id == Root || a.cred.isScoped() || a.rows.sharedRight(a.rows.listNum(stored), a.id) != todo.NoRight)
 }

@@ -83,14 +83,14 @@ func TestLimitOfShares(t *testing.T) {
 // The index of changes by person is trimmed with the changes.
 func TestAudienceIsTrimmed(t *testing.T) {
 	n := newCurrentNode(t)
-	n.r.limits.changeFew = 1
+	n.r.limits.minChanges = 1
 	n.addPeople("ann", "bob")
 	n.do(as("ann", shareOp("l", "bob", todo.Write)), as("ann", addOp("l", "x")))
 	n.doAt(2*dayMS, as("bob", addOp("own", "x")))
 	n.flushAndCheck()
 	v := n.view()
 	defer v.Close()
-	if keys := v.rows.Keys(textKey(tabAudience, "\x00"), after(string(tabAudience)), 9); len(keys) != 1 || keys[0] != audienceKey(idOf("bob"), 3) {
+	if keys := v.rows.Keys(textKey(tabAudience, "\x00"), prefixEnd(string(tabAudience)), 9); len(keys) != 1 || keys[0] != audienceKey(idOf("bob"), 3) {
 		t.Errorf("the index has %q, want only Bob's last change", keys)
 	}
 }

@@ -8,8 +8,8 @@ import (
 	"todod/fsm/todo"
 )
 
-// shared returns the right that a person has to a list through a share.
-func (r rows) shared(num uint64, person string) todo.Right {
+// sharedRight returns the right that a person has to a list through a share.
+func (r rows) sharedRight(num uint64, person string) todo.Right {
 	b := r.Get(numKey(tabShare, num) + person)
 	if b == nil {
 		return todo.NoRight
@@ -18,9 +18,9 @@ func (r rows) shared(num uint64, person string) todo.Right {
 }
 
 func decodeRight(b []byte) todo.Right {
-	in := &reader{b: b}
+	in := &reader{unread: b}
 	right := todo.Right(in.byte())
-	in.must()
+	in.mustEnd()
 	return right
 }
 
@@ -32,7 +32,7 @@ func (r rows) sharedNums(person string) []uint64 {
 // sharedWith returns the lists that others share with a person, by their stored names.
 func (r rows) sharedWith(person string) (lists []todo.List) {
 	for _, num := range r.sharedNums(person) {
-		if l := r.list(r.names(num).now); l.Num == num { // else it is in the trash
+		if l := r.list(r.nameHistory(num).current); l.Num == num { // else it is in the trash
 			lists = append(lists, l)
 		}
 	}
@@ -52,7 +52,7 @@ func sharedKey(person string, num uint64) string {
 func sharedAtKey(num uint64, person string) string { return numKey(tabSharedAt, num) + person }
 
 func validSharedAt(person string, payload []byte) bool {
-	in := &reader{b: payload}
+	in := &reader{unread: payload}
 	return len(person) == idSize && in.uvarint() > 0 && in.end() == nil
 }
 
@@ -63,9 +63,9 @@ func (r rows) roomForShare(person string) (evict uint64, ok bool) {
 	if len(nums) < maxShared {
 		return 0, true
 	}
-	for _, num := range nums {
-		if r.list(r.names(num).now).Num != num {
-			return num, true
+	for _, listNum := range nums {
+		if r.list(r.nameHistory(listNum).current).Num != listNum {
+			return listNum, true
 		}
 	}
 	return 0, false
@@ -77,35 +77,35 @@ func (a *actor) sharesFull(stored, person string) bool {
 		return len(a.rows.sharedNums(person)) >= maxShared
 	}
 	_, room := a.rows.roomForShare(person)
-	return !room && a.rows.shared(a.rows.list(stored).Num, person) == todo.NoRight
+	return !room && a.rows.sharedRight(a.rows.list(stored).Num, person) == todo.NoRight
 }
 
-// storeSharing writes the rows of a share, or deletes them.
-func (r *Replica) storeSharing(s *todo.Sharing, name string) {
-	key := numKey(tabShare, s.Num) + s.Person
-	reverse := sharedKey(s.Person, s.Num)
+// storeSharing writes the rows that share a list with a guest, or deletes them if the share gives no right.
+func (r *Replica) storeSharing(share *todo.Sharing, listName string) {
+	byList := numKey(tabShare, share.Num) + share.Person
+	byPerson := sharedKey(share.Person, share.Num)
 	// Without accounts there is no guest, although a command of an older version may name one.
 	stray := r.meta.has(rule.NoStrayShares) && !r.meta.hasAccounts()
-	if s.May == todo.NoRight || stray {
-		r.store.Delete(key)
-		r.store.Delete(reverse)
-		r.store.Delete(sharedAtKey(s.Num, s.Person))
+	if share.May == todo.NoRight || stray {
+		r.store.Delete(byList)
+		r.store.Delete(byPerson)
+		r.store.Delete(sharedAtKey(share.Num, share.Person))
 		return
 	}
 	// At the guest's limit, a new share evicts the share of a list in the trash.
-	if r.follows(rule.TrashedSharesYield) && r.rows().shared(s.Num, s.Person) == todo.NoRight {
-		if evict, _ := r.rows().roomForShare(s.Person); evict != 0 {
-			r.storeSharing(&todo.Sharing{Num: evict, Person: s.Person}, "")
+	if r.follows(rule.TrashedSharesYield) && r.rows().sharedRight(share.Num, share.Person) == todo.NoRight {
+		if evict, _ := r.rows().roomForShare(share.Person); evict != 0 {
+			r.storeSharing(&todo.Sharing{Num: evict, Person: share.Person}, "")
 		}
 	}
 	// A new share records the rev at which it began.
-	if r.meta.has(rule.ShareRevs) && r.rows().shared(s.Num, s.Person) == todo.NoRight {
-		r.store.Put(sharedAtKey(s.Num, s.Person), appendUvarints(boltstore.NewRow(4), r.meta.Rev))
+	if r.meta.has(rule.ShareRevs) && r.rows().sharedRight(share.Num, share.Person) == todo.NoRight {
+		r.store.Put(sharedAtKey(share.Num, share.Person), appendUvarints(boltstore.NewRow(4), r.meta.Rev))
 	}
-	r.store.Put(key, append(boltstore.NewRow(1), byte(s.May)))
-	r.store.Put(reverse, boltstore.NewRow(0))
-	if r.rows().names(s.Num).now == "" { // sharedWith needs the name of the list, renamed or not
-		r.store.Put(numKey(tabNames, s.Num), appendNames(boltstore.NewRow(64), &Names{now: name}))
+	r.store.Put(byList, append(boltstore.NewRow(1), byte(share.May)))
+	r.store.Put(byPerson, boltstore.NewRow(0))
+	if r.rows().nameHistory(share.Num).current == "" { // sharedWith needs the name of the list, renamed or not
+		r.store.Put(numKey(tabNames, share.Num), appendNames(boltstore.NewRow(64), &Names{current: listName}))
 	}
 }
 
@@ -129,18 +129,19 @@ func (r rows) guests(num uint64) []string {
 
 func (r rows) isPerson(id string) bool { return r.Raw(textKey(tabPerson, id)) != nil }
 
-// dropStrayShares deletes the stray shares. It reads one share of each person.
+// dropStrayShares deletes up to maxStraysAtRise shares whose guest has no account. It reads one share of each real person.
+// A key of tabShared is the letter of the table, the guest, and the 8 bytes of a list number.
 func (r *Replica) dropStrayShares() {
-	for from, left := string(tabShared), maxStraysAtRise; left > 0; {
-		keys := r.rows().Keys(from, after(string(tabShared)), 1)
+	for from, budget := string(tabShared), maxStraysAtRise; budget > 0; {
+		keys := r.rows().Keys(from, prefixEnd(string(tabShared)), 1)
 		if len(keys) == 0 {
 			return
 		}
 		if person := keys[0][1 : len(keys[0])-8]; r.rows().isPerson(person) {
-			from = after(textKey(tabShared, person))
+			from = prefixEnd(textKey(tabShared, person))
 		} else {
 			r.storeSharing(&todo.Sharing{Num: lastNum(keys[0]), Person: person}, "")
-			from, left = keys[0], left-1
+			from, budget = keys[0], budget-1
 		}
 	}
 }

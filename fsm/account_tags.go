@@ -33,8 +33,8 @@ func (v *View) RenamedSince(rev uint64) bool {
 // ViewerHash returns a hash, in hex, of the view's person, the limits of their token, and the names and roles of all people.
 func (v *View) ViewerHash() string {
 	defer v.guard(debug.SetPanicOnFault(true))
-	b := appendBytes(nil, v.as.id)
-	if c := &v.as.cred; c.ReadOnly || c.Lists != nil {
+	b := appendBytes(nil, v.viewer.id)
+	if c := &v.viewer.cred; c.ReadOnly || c.Lists != nil {
 		b = appendBytes(b, c.Hash)
 	}
 	for _, p := range v.rows.people() {

@@ -17,8 +17,8 @@ import (
 // A view without a principal shows everything and uses stored names.
 func (v *View) As(principal string, now int64) bool {
 	defer v.guard(debug.SetPanicOnFault(true))
-	v.last, v.called, v.now = todo.List{}, "", max(now, v.meta.Time)
-	return v.as.authenticate(principal, v.rows, v.meta, v.now, nil) && !v.as.anonymous()
+	v.lastList, v.cachedName, v.now = todo.List{}, "", max(now, v.meta.Time)
+	return v.viewer.authenticate(principal, v.rows, v.meta, v.now, nil) && !v.viewer.anonymous()
 }
 
 // Now returns the time used to expire sessions, tokens and links. The clock of a single node may be wrong.
@@ -29,8 +29,8 @@ func (v *View) Stored(list string) string {
 	if list == "" {
 		return ""
 	}
-	stored, may := v.as.list(list)
-	if may == todo.NoRight {
+	stored, right := v.viewer.resolveList(list)
+	if right == todo.NoRight {
 		return todo.TrashPrefix
 	}
 	return stored
@@ -39,7 +39,7 @@ func (v *View) Stored(list string) string {
 // DisplayName translates a stored list name to the name that the view's principal uses.
 func (v *View) DisplayName(stored string) string {
 	defer v.guard(debug.SetPanicOnFault(true))
-	return v.as.displayName(stored)
+	return v.viewer.displayName(stored)
 }
 
 // HasAccounts reports whether the cluster has accounts.
@@ -48,26 +48,26 @@ func (v *View) HasAccounts() bool { return v.meta.hasAccounts() }
 // Who returns the person and the session or token that the view belongs to. Both are empty for Root and without accounts.
 func (v *View) Who() (Person, Credential) {
 	defer v.guard(debug.SetPanicOnFault(true))
-	p, _ := v.rows.person(v.as.id)
-	return p, v.as.cred
+	p, _ := v.rows.person(v.viewer.id)
+	return p, v.viewer.cred
 }
 
 // IsAdmin reports whether the view belongs to somebody who may change people, settings and the cluster.
 func (v *View) IsAdmin() bool {
 	defer v.guard(debug.SetPanicOnFault(true))
-	return v.as.isAdmin()
+	return v.viewer.isAdmin()
 }
 
 // NeedsSeen reports whether it is time to send Seen for the view's session or token.
 func (v *View) NeedsSeen() bool {
-	return v.as.cred.Idle != 0 && v.now-v.as.cred.Used >= seenEvery
+	return v.viewer.cred.Idle != 0 && v.now-v.viewer.cred.Used >= seenEvery
 }
 
 // May returns the right of the view's principal to a list.
 func (v *View) May(list string) todo.Right {
 	defer v.guard(debug.SetPanicOnFault(true))
-	_, may := v.as.list(list)
-	return may
+	_, right := v.viewer.resolveList(list)
+	return right
 }
 
 // People returns all people, dismissed ones too, sorted by name.
@@ -85,14 +85,14 @@ func (v *View) PersonNamed(name string) (Person, bool) {
 // Linked returns the person whose unexpired one-time link has the given hash.
 func (v *View) Linked(hash string) (Person, bool) {
 	defer v.guard(debug.SetPanicOnFault(true))
-	return v.rows.linked(hash, v.now)
+	return v.rows.personWithLink(hash, v.now)
 }
 
 // Credentials returns the sessions and tokens of a person, most recently used first. Lists have the names that the
 // person uses. Expired credentials may be included.
 func (v *View) Credentials(person string) []Credential {
 	defer v.guard(debug.SetPanicOnFault(true))
-	all, owner := v.rows.credentials(person), actor{rows: v.rows, first: v.meta.First, id: person}
+	all, owner := v.rows.credentials(person), actor{rows: v.rows, firstPerson: v.meta.First, id: person}
 	for i := range all {
 		for j, stored := range all[i].Lists {
 			all[i].Lists[j] = owner.displayName(stored)
@@ -112,20 +112,20 @@ func (v *View) Shares(list string) (shares []Share) {
 	defer v.guard(debug.SetPanicOnFault(true))
 	num := v.list(list).Num
 	for _, id := range v.rows.guests(num) {
-		shares = append(shares, Share{v.rows.nameOf(id), v.rows.shared(num, id)})
+		shares = append(shares, Share{v.rows.nameOf(id), v.rows.sharedRight(num, id)})
 	}
 	slices.SortFunc(shares, func(a, b Share) int { return strings.Compare(a.Person, b.Person) })
 	return shares
 }
 
-// find returns a list that the actor may read, under the name that the actor uses. Its Num is 0 if there is none.
-func (a *actor) find(called string) todo.List {
-	stored, may := a.list(called)
-	if may == todo.NoRight {
-		return todo.List{Name: called}
+// findList returns a list that the actor may read, under the name that the actor uses. Its Num is 0 if there is none.
+func (a *actor) findList(listName string) todo.List {
+	stored, right := a.resolveList(listName)
+	if right == todo.NoRight {
+		return todo.List{Name: listName}
 	}
 	l := a.rows.list(stored)
-	l.Name = called
+	l.Name = listName
 	return l
 }
 
@@ -136,86 +136,86 @@ func (a *actor) lists(prefix, afterName string, limit int) (lists []todo.List, m
 		return a.rows.lists(prefix, afterName, limit, todo.TrashPrefix)
 	}
 
-	owner, name := todo.CutOwner(prefix)
-	last := listPlace(afterName)
-	id := a.self()
+	owner, namePrefix := todo.CutOwner(prefix)
+	last := sortKeyOfList(afterName)
+	ownerID := a.personID()
 	if owner != "" {
-		id = a.rows.personNamed(owner)
+		ownerID = a.rows.personNamed(owner)
 	}
 
 	// Scan the lists of that owner, if the actor may read all of them.
-	owns := !a.cred.isScoped() && (id == a.self() || a.inherits(id))
-	if owns {
+	readsAll := !a.cred.isScoped() && (ownerID == a.personID() || a.inheritsFrom(ownerID))
+	if readsAll {
 		from := ""
 		if afterName != "" {
-			from = a.storedName(id, last.name)
+			from = a.storedName(ownerID, last.name)
 		}
-		lists, more = a.rows.lists(a.storedName(id, name), from, limit, todo.TrashPrefix, ownedPrefix, todo.TrashPrefix+ownedPrefix)
+		lists, more = a.rows.lists(a.storedName(ownerID, namePrefix), from, limit, todo.TrashPrefix, ownedPrefix, todo.TrashPrefix+ownedPrefix)
 	}
 	for i := range lists {
 		lists[i].Name = a.displayName(lists[i].Name)
 	}
 
 	// Add the lists that are shared with the actor, or that the scope of the token names.
-	for _, l := range a.others() {
-		if of, _ := a.owner(l.Name); owns && of == id {
+	for _, l := range a.sharedOrScopedLists() {
+		if listOwner, _ := a.owner(l.Name); readsAll && listOwner == ownerID {
 			continue // an inherited list that was shared before
 		}
 		l.Name = a.displayName(l.Name)
-		sortKey := listPlace(l.Name)
+		sortKey := sortKeyOfList(l.Name)
 		ownerMatches := owner == "" || sortKey.owner == owner
-		if ownerMatches && strings.HasPrefix(sortKey.name, name) && sortKey.compare(last) > 0 {
+		if ownerMatches && strings.HasPrefix(sortKey.name, namePrefix) && sortKey.compare(last) > 0 {
 			lists = append(lists, l)
 		}
 	}
 
-	slices.SortFunc(lists, func(x, y todo.List) int { return listPlace(x.Name).compare(listPlace(y.Name)) })
+	slices.SortFunc(lists, func(x, y todo.List) int { return sortKeyOfList(x.Name).compare(sortKeyOfList(y.Name)) })
 	if len(lists) > limit {
 		return lists[:limit], true
 	}
 	return lists, more
 }
 
-// others returns the readable lists that a scan by owner does not find: lists shared with the actor, or the lists to
+// sharedOrScopedLists returns the readable lists that a scan by owner does not find: lists shared with the actor, or the lists to
 // which a token is restricted.
-func (a *actor) others() (lists []todo.List) {
+func (a *actor) sharedOrScopedLists() (lists []todo.List) {
 	if !a.cred.isScoped() {
 		return a.rows.sharedWith(a.id)
 	}
 	for _, stored := range a.cred.Lists {
 		owner, _ := a.owner(stored)
-		if l := a.rows.list(stored); l.Num != noList && a.may(owner, stored) != todo.NoRight {
+		if l := a.rows.list(stored); l.Num != noList && a.rightTo(owner, stored) != todo.NoRight {
 			lists = append(lists, l)
 		}
 	}
 	return lists
 }
 
-// place is the sort key of a list: by name, then by owner, with the actor's own list first.
-type place struct{ name, owner string }
+// listSortKey is the sort key of a list: by name, then by owner, with the actor's own list first.
+type listSortKey struct{ name, owner string }
 
-func listPlace(called string) place {
-	owner, name := todo.CutOwner(called)
-	return place{name, owner}
+func sortKeyOfList(listName string) listSortKey {
+	owner, name := todo.CutOwner(listName)
+	return listSortKey{name, owner}
 }
 
-func (p place) compare(q place) int {
+func (p listSortKey) compare(q listSortKey) int {
 	return cmp.Or(strings.Compare(p.name, q.name), strings.Compare(p.owner, q.owner))
 }
 
-// lists returns a page of lists by their stored names, which begin with prefix and come after afterName. It skips names
-// that begin with one of skip, unless prefix does too. These sort before all other names.
+// lists returns a page of the lists whose stored names begin with prefix and come after afterName. It leaves out names that
+// begin with an element of skip, unless prefix does too. Such names must sort first, because the scan just starts behind them.
 func (r rows) lists(prefix, afterName string, limit int, skip ...string) (lists []todo.List, more bool) {
 	from := textKey(tabList, prefix)
-	for _, others := range skip {
-		if !strings.HasPrefix(prefix, others) && strings.HasPrefix(others, prefix) {
-			from = max(from, after(textKey(tabList, others)))
+	for _, skipped := range skip {
+		if !strings.HasPrefix(prefix, skipped) && strings.HasPrefix(skipped, prefix) {
+			from = max(from, prefixEnd(textKey(tabList, skipped)))
 		}
 	}
 	if afterName != "" {
 		from = max(from, textKey(tabList, afterName)+"\x00")
 	}
-	r.Scan(from, after(textKey(tabList, prefix)), func(key string, payload []byte) bool {
+	r.Scan(from, prefixEnd(textKey(tabList, prefix)), func(key string, payload []byte) bool {
 		more = len(lists) == limit
 		if more {
 			return false

@@ -64,7 +64,7 @@ func (n *node) checkThreads() (used int64) {
 	v.rows.checkFiles()
 	comments, chunks := 0, 0
 	for _, key := range slices.Concat(n.keysOf(string(tabEntry)), n.keysOf(string(tabTrash))) {
-		if len(key) != 1+2*8 || key[0] == tabTrash && isCopy(v.rows.Get(key)) {
+		if len(key) != 1+2*8 || key[0] == tabTrash && isMovedCopy(v.rows.Get(key)) {
 			continue
 		}
 		num, id := lastNum(key[:1+8]), lastNum(key)

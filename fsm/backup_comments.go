@@ -14,7 +14,7 @@ import (
 // chunks writes the file of a comment, if it has one.
 func (w *backupWriter) chunks(in rows, key string, payload []byte) {
 	if file := decodeComment(key, payload).File; file != nil {
-		in.eachChunk(file, func(chunk []byte) { w.record(recChunk, chunk) })
+		in.eachChunk(file, func(chunk []byte) { w.writeRecord(recChunk, chunk) })
 	}
 }
 
@@ -26,8 +26,8 @@ type fileReader struct {
 	sum    hash.Hash
 }
 
-// takeComment checks the place of a valid comment, and expects the chunks of its file.
-func (r *backupReader) takeComment(key string, payload []byte) error {
+// loadComment checks the place of a valid comment, and expects the chunks of its file.
+func (r *backupReader) loadComment(key string, payload []byte) error {
 	if key <= r.files.last || binary.BigEndian.Uint64([]byte(key)) > r.list.LastID {
 		return damagedBackup("a comment is out of place")
 	}
@@ -35,29 +35,31 @@ func (r *backupReader) takeComment(key string, payload []byte) error {
 	return nil
 }
 
-func (r *backupReader) takeChunk(chunk []byte) error {
-	f := &r.files
-	if f.file == nil || int64(len(chunk)) != min(ChunkSize, f.file.Size-f.offset) {
+// loadChunk checks the next chunk of the last comment's file, and passes it to the builder, if there is one. With checkTexts
+// it also verifies the file's SHA-256 after the last chunk.
+func (r *backupReader) loadChunk(chunk []byte) error {
+	progress := &r.files
+	if progress.file == nil || int64(len(chunk)) != min(ChunkSize, progress.file.Size-progress.offset) {
 		return damagedBackup("a part of an attachment is out of place")
 	}
-	key := chunkKey(f.file.ID, f.offset)
-	if r.fresh {
-		f.sum.Write(chunk)
+	key := chunkKey(progress.file.ID, progress.offset)
+	if r.checkTexts {
+		progress.sum.Write(chunk)
 	}
-	f.offset += int64(len(chunk))
-	if f.offset == f.file.Size {
-		if r.fresh && [sha256.Size]byte(f.sum.Sum(nil)) != f.file.SHA256 {
+	progress.offset += int64(len(chunk))
+	if progress.offset == progress.file.Size {
+		if r.checkTexts && [sha256.Size]byte(progress.sum.Sum(nil)) != progress.file.SHA256 {
 			return damagedBackup("an attachment has another SHA-256")
 		}
-		f.file = nil
+		progress.file = nil
 	}
-	if r.to == nil {
+	if r.builder == nil {
 		return nil
 	}
-	return r.to.chunk(key, chunk)
+	return r.builder.addChunk(key, chunk)
 }
 
-func (b *builder) chunk(key string, chunk []byte) error {
+func (b *builder) addChunk(key string, chunk []byte) error {
 	if b.Get(key) != nil {
 		return damagedBackup("two comments have the same attachment")
 	}

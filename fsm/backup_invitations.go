@@ -17,12 +17,12 @@ import (
 const AuditYield = "remove invitation"
 
 // splitYielding returns the cluster's people that stay, and those that yield their names to the backup's.
-func (b *builder) splitYielding(cluster rows, first string) (stay, yield []Person) {
+func (b *builder) splitYielding(cluster rows, firstPerson string) (stay, yield []Person) {
 	if !b.follows(rule.InvitationsYield) {
 		return cluster.people(), nil
 	}
 	for _, p := range cluster.people() {
-		if b.hasNamesake(cluster, &p) && cluster.onlyInvited(&p, first) && !cluster.ownsList(p.ID, first) {
+		if b.hasNamesake(cluster, &p) && cluster.onlyInvited(&p, firstPerson) && !cluster.ownsList(p.ID, firstPerson) {
 			yield = append(yield, p)
 		} else {
 			stay = append(stay, p)
@@ -40,17 +40,17 @@ func (b *builder) hasNamesake(cluster rows, p *Person) bool {
 
 // onlyInvited reports whether a person has never signed in. The first person has no stage for that, and counts if a link is the
 // only way in.
-func (r rows) onlyInvited(p *Person, first string) bool {
+func (r rows) onlyInvited(p *Person, firstPerson string) bool {
 	if p.Role == Dismissed || p.Password != "" || r.subject(p.ID) != (Subject{}) || len(r.credentials(p.ID)) > 0 {
 		return false
 	}
-	return p.ID == first || r.profile(p.ID).Stage == Invited
+	return p.ID == firstPerson || r.profile(p.ID).Stage == Invited
 }
 
 // ownsList reports whether a person owns a list, also in the trash.
-func (r rows) ownsList(id, first string) (owns bool) {
-	names := actor{first: first}
-	r.Scan(string(tabList), after(string(tabList)), func(key string, _ []byte) bool {
+func (r rows) ownsList(id, firstPerson string) (owns bool) {
+	names := actor{firstPerson: firstPerson}
+	r.Scan(string(tabList), prefixEnd(string(tabList)), func(key string, _ []byte) bool {
 		owner, _ := names.owner(trimTable(key))
 		owns = owner == id
 		return !owns
@@ -58,7 +58,8 @@ func (r rows) ownsList(id, first string) (owns bool) {
 	return owns
 }
 
-// dropYielding deletes the rows that the restore has copied for a person who yields. The audit log keeps the name in place of the ID.
+// dropYielding removes an invited person whose name goes to a person from the backup. It deletes the rows that the restore
+// has copied for the invited person. The audit log keeps the name in place of the ID.
 func (b *builder) dropYielding(p *Person) (err error) {
 	for _, table := range tableSpecs {
 		if table.scope != scopePerson {
@@ -69,9 +70,9 @@ func (b *builder) dropYielding(p *Person) (err error) {
 		}
 	}
 	for _, key := range b.Keys(string(tabAudit)) {
-		if a := decodeAudit(key, b.Get(key)); a.Person == p.ID {
-			a.Person = p.Name
-			err = cmp.Or(err, b.Put(key, appendAudit(boltstore.NewRow(96), &a)))
+		if record := decodeAudit(key, b.Get(key)); record.Person == p.ID {
+			record.Person = p.Name
+			err = cmp.Or(err, b.Put(key, appendAudit(boltstore.NewRow(96), &record)))
 		}
 	}
 	return err
@@ -80,7 +81,7 @@ func (b *builder) dropYielding(p *Person) (err error) {
 // RemovedInvitations returns the names of the invited people whom the last restore removed, sorted.
 func (v *View) RemovedInvitations() (names []string) {
 	defer v.guard(debug.SetPanicOnFault(true))
-	v.rows.ScanBack(after(string(tabAudit)), string(tabAudit), func(key string, payload []byte) bool {
+	v.rows.ScanBack(prefixEnd(string(tabAudit)), string(tabAudit), func(key string, payload []byte) bool {
 		a := decodeAudit(key, payload)
 		if a.Action == AuditYield {
 			names = append(names, strings.Clone(a.Of))

@@ -34,7 +34,7 @@ func (b craftedBackup) encode(t *testing.T, version uint64) *bytes.Buffer {
 		recTrash: &info.Trash, recTrace: &info.Traces, recKey: &info.Keys,
 	}
 	for _, record := range append(craftedBackup{craftPerson("ann"), craftPerson("bob")}, b...) {
-		w.record(record.kind, record.payload)
+		w.writeRecord(record.kind, record.payload)
 		if counter := counters[record.kind]; counter != nil {
 			*counter++
 		}

@@ -27,7 +27,7 @@ func TestTargetsKeepTheirOwnersIfABackupHasAnotherFirstPerson(t *testing.T) {
 		var ids []string
 		for _, target := range v.Targets() {
 			ids = append(ids, target.ID)
-			if target.Owner != v.as.settings() {
+			if target.Owner != v.viewer.settingsOwner() {
 				t.Errorf("the target %q has the owner %q", target.ID, target.Owner)
 			}
 		}

@@ -107,11 +107,11 @@ func TestRestoreBackup(t *testing.T) {
 func records(t *testing.T, b []byte, but ...string) (all []byte) {
 	t.Helper()
 	r := &backupReader{in: bufio.NewReader(bytes.NewReader(b)), sum: sha256.New()}
-	if err := r.head(); err != nil {
+	if err := r.readHead(); err != nil {
 		t.Fatal(err)
 	}
 	for {
-		kind, payload, err := r.record()
+		kind, payload, err := r.nextRecord()
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -119,13 +119,13 @@ func records(t *testing.T, b []byte, but ...string) (all []byte) {
 			return all
 		}
 		if kind == recList {
-			in := &reader{b: payload}
+			in := &reader{unread: payload}
 			if name, deleted := in.string(), in.bool(); slices.Contains(but, name) {
 				if deleted {
 					continue
 				}
 				in.uvarint()
-				payload = append([]byte(name), in.b...)
+				payload = append([]byte(name), in.unread...)
 			}
 		}
 		all = append(all, payload...)

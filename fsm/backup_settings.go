@@ -19,44 +19,46 @@ var carriedSettings = []string{SettingAlertAfter, SettingPushContact}
 const settingTrashDays, settingEventsMiB = "trash_days", "events_mib"
 
 // settings writes a record for each carried setting that is set.
-func (w *backupWriter) settings(in rows, m *meta) {
+func (w *backupWriter) settings(state rows, m *meta) {
 	write := func(name, value string) {
 		if m.has(rule.BackupSettings) && value != "" && value != "0" {
-			w.record(recSetting, appendBytes(appendBytes(w.buf[:0], name), value))
+			w.writeRecord(recSetting, appendBytes(appendBytes(w.buf[:0], name), value))
 		}
 	}
 	write(settingTrashDays, strconv.FormatUint(m.TrashDays, 10))
 	write(settingEventsMiB, strconv.FormatUint(m.EventsMiB, 10))
 	for _, name := range carriedSettings {
-		write(name, in.setting(name))
+		write(name, state.setting(name))
 	}
 }
 
-func (r *backupReader) takeSetting(in *reader) error {
+// loadSetting checks a setting of the cluster, and passes it to the builder, if there is one. Two numeric settings go into
+// the meta row, and each of the others has a row of its own.
+func (r *backupReader) loadSetting(in *reader) error {
 	name := in.string()
 	value := in.string()
 	number, _ := strconv.ParseUint(value, 10, 32)
-	var numbers Settings
+	var numeric Settings
 	switch name {
 	case settingTrashDays:
-		numbers.TrashDays, r.about.TrashDays = number, number
+		numeric.TrashDays, r.info.TrashDays = number, number
 	case settingEventsMiB:
-		numbers.EventsMiB = number
+		numeric.EventsMiB = number
 	}
-	named := slices.Contains(carriedSettings, name) && value != "" && len(value) <= maxSetting
-	known := named || numbers != Settings{}
-	expected := r.about.has(rule.BackupSettings) && r.beforeLists()
+	hasOwnRow := slices.Contains(carriedSettings, name) && value != "" && len(value) <= maxSetting
+	known := hasOwnRow || numeric != Settings{}
+	expected := r.info.has(rule.BackupSettings) && r.beforeLists()
 	switch {
-	case in.end() != nil, !expected, numbers.Check() != nil, !known:
+	case in.end() != nil, !expected, numeric.Check() != nil, !known:
 		return damagedBackup("a setting cannot be read")
-	case r.to == nil:
+	case r.builder == nil:
 		return nil
-	case named:
-		return r.to.Put(settingKey(name), append(boltstore.NewRow(len(value)), value...))
+	case hasOwnRow:
+		return r.builder.Put(settingKey(name), append(boltstore.NewRow(len(value)), value...))
 	}
-	m := &r.to.m
-	m.TrashDays = cmp.Or(numbers.TrashDays, m.TrashDays)
-	m.EventsMiB = cmp.Or(numbers.EventsMiB, m.EventsMiB)
+	m := &r.builder.meta
+	m.TrashDays = cmp.Or(numeric.TrashDays, m.TrashDays)
+	m.EventsMiB = cmp.Or(numeric.EventsMiB, m.EventsMiB)
 	return nil
 }
 
@@ -71,6 +73,6 @@ func (m *meta) adoptSettings(cluster *meta) {
 // noteTrash records that something in the trash was deleted at a time (Unix ms), unless that is 0.
 func (r *backupReader) noteTrash(at int64) {
 	if at != 0 {
-		r.about.OldestTrash = min(at, cmp.Or(r.about.OldestTrash, at))
+		r.info.OldestTrash = min(at, cmp.Or(r.info.OldestTrash, at))
 	}
 }

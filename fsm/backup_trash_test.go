@@ -88,23 +88,23 @@ func TestInconsistentTrashInBackupIsRefused(t *testing.T) {
 	entry := func(id uint64) todo.Entry { return todo.Entry{ID: id, Title: "one", Rev: 2} }
 	trash := func(id uint64) func(*backupWriter) {
 		return func(w *backupWriter) {
-			w.record(recTrash, appendTrashed(nil, &todo.Trashed{Kind: todo.Deleted, Rev: 3, Entry: entry(id)}))
-			w.about.Trash++
+			w.writeRecord(recTrash, appendTrashed(nil, &todo.Trashed{Kind: todo.Deleted, Rev: 3, Entry: entry(id)}))
+			w.info.Trash++
 		}
 	}
 	trace := func(id, count uint64, t todo.Trace) func(*backupWriter) {
 		return func(w *backupWriter) {
-			w.record(recTrace, appendTrace(appendUvarints(nil, id, count), &t))
-			w.about.Traces++
+			w.writeRecord(recTrace, appendTrace(appendUvarints(nil, id, count), &t))
+			w.info.Traces++
 		}
 	}
 	made := func(parts ...func(w *backupWriter)) []byte {
 		var b bytes.Buffer
 		w := newBackupWriter(&b, &BackupInfo{Rev: 3})
-		w.record(recList, appendBackupList(nil, &list))
+		w.writeRecord(recList, appendBackupList(nil, &list))
 		one := entry(1)
-		w.record(recEntry, appendEntry(nil, &one))
-		w.about.backupCounts = backupCounts{Lists: 1, Entries: 1}
+		w.writeRecord(recEntry, appendEntry(nil, &one))
+		w.info.backupCounts = backupCounts{Lists: 1, Entries: 1}
 		for _, part := range parts {
 			part(w)
 		}
@@ -128,7 +128,7 @@ func TestInconsistentTrashInBackupIsRefused(t *testing.T) {
 		"changes out of order":    made(trace(1, 1, todo.Trace{}), trace(1, 2, todo.Trace{})),
 		"the history of no entry": made(trace(0, 1, todo.Trace{})),
 		"an invalid title":        made(trace(1, 1, todo.Trace{From: todo.Fields{Title: "a\x07"}})),
-		"a wrong count":           made(func(w *backupWriter) { w.about.Trash++ }),
+		"a wrong count":           made(func(w *backupWriter) { w.info.Trash++ }),
 	} {
 		if _, err := n.r.StageBackup(bytes.NewReader(b), true); !errors.Is(err, ErrDamaged) && !errors.Is(err, ErrUnknown) {
 			t.Errorf("staging a backup with %s gave %v, want ErrDamaged or ErrUnknown", what, err)

@@ -22,12 +22,12 @@ func (v *View) Follow(list string, since uint64) (f *Follower, ok bool) {
 	if list == "" {
 		return f, true
 	}
-	stored, may := v.as.list(list)
-	if may == todo.NoRight { // the follower still learns that its share has ended, or begun
-		f.names.now = stored
+	storedName, right := v.viewer.resolveList(list)
+	if right == todo.NoRight { // the follower still learns that its share has ended, or begun
+		f.names.current = storedName
 		return f, true
 	}
-	f.names, ok = v.rows.namesSince(stored, since)
+	f.names, ok = v.rows.namesSince(storedName, since)
 	return f, ok
 }
 
@@ -39,26 +39,28 @@ func (f *Follower) Changes(v *View, since uint64, limit, size int) (changes []Ch
 	return f.changes(v, since, limit, size, &f.names)
 }
 
-// changes returns the follower's changes, each reduced to the items of the list only.
-func (f *Follower) changes(v *View, since uint64, limit, size int, only *Names) (changes []Change, upto uint64, ok bool) {
+// changes returns the visible changes of the followed list after the rev since, each reduced to the items that concern only.
+// It stops after limit changes or budget bytes, and is complete up to the rev upto. ok is false if some changes are no longer
+// kept, or if the viewer's right to one is uncertain.
+func (f *Follower) changes(v *View, since uint64, limit, budget int, only *Names) (changes []Change, upto uint64, ok bool) {
 	defer v.guard(debug.SetPanicOnFault(true))
 	if since+1 < v.meta.FirstChange {
 		return nil, since, false
 	}
-	s := sight{v: v, past: &f.past, followed: &f.names, chosen: f.names.now != ""}
+	filter := changeFilter{view: v, listEvents: &f.past, followed: &f.names, listsChosen: f.names.current != ""}
 	upto = max(since, v.meta.Rev)
-	v.scanChanges(v.as.cred.Person, since, func(rev uint64, payload []byte) bool {
-		if c, ok := changeOf(&f.names, rev, &reader{b: payload}); ok && s.show(&c, only) {
+	v.scanChanges(v.viewer.cred.Person, since, func(rev uint64, payload []byte) bool {
+		if c, ok := changeOf(&f.names, rev, &reader{unread: payload}); ok && filter.show(&c, only) {
 			changes = append(changes, c)
 		}
-		size -= len(payload)
-		if len(changes) >= limit || size <= 0 {
+		budget -= len(payload)
+		if len(changes) >= limit || budget <= 0 {
 			upto = rev
 			return false
 		}
-		return !s.doubt
+		return !filter.uncertain
 	})
-	if s.doubt {
+	if filter.uncertain {
 		return nil, since, false
 	}
 	return changes, upto, true
@@ -68,69 +70,71 @@ func (f *Follower) changes(v *View, since uint64, limit, size int, only *Names) 
 // names. It returns false if no item is left, or if the right to one is in doubt.
 func (v *View) Show(c *Change) bool {
 	defer v.guard(debug.SetPanicOnFault(true))
-	s := sight{v: v, past: &listEvents{}, followed: &Names{}}
-	return s.show(c, s.followed) && !s.doubt
+	s := changeFilter{view: v, listEvents: &listEvents{}, followed: &Names{}}
+	return s.show(c, s.followed) && !s.uncertain
 }
 
-// sight filters changes by the rights of a view's reader:
+// changeFilter filters changes by the rights of a view's reader:
 //   - The owner of a list sees all its changes.
 //   - A guest sees a change to an entry if the list was shared with the guest at that time, and still is.
 //   - A guest sees a change to the list itself, such as a rename, if the list was shared at that time.
 //   - The rules for guests also apply to a token that is limited to some lists.
 //   - An admin who watches all lists counts as a guest of inherited lists.
-type sight struct {
-	v        *View
-	followed *Names
-	chosen   bool     // the reader has named the lists, so they may be inherited ones
-	scope    []uint64 // cache for inScope
+type changeFilter struct {
+	view        *View
+	followed    *Names
+	listsChosen bool     // the reader has named the lists, so they may be inherited ones
+	scopeNums   []uint64 // cache for inScope
 
 	// For changes without an audience:
-	past   *listEvents
-	grants *grantLog
-	doubt  bool // the principal may have the right to a change, but that is not known
+	listEvents *listEvents
+	grants     *grantLog
+	uncertain  bool // the principal may have the right to a change, but that is not known
 }
 
-// show reduces a change to the visible items of the list only, and translates their names. It returns false if none is left.
-func (s *sight) show(c *Change, only *Names) bool {
-	c.private = s.v.HasAccounts()
-	if !s.v.as.hasAccounts() && only.now == "" { // there is nothing to filter by
+// show reduces a change to the visible items of the wanted list, and translates their names for the viewer. A zero Names
+// stands for all lists. It reports whether an item of the followed list is left.
+func (s *changeFilter) show(change *Change, wanted *Names) bool {
+	change.private = s.view.HasAccounts()
+	if !s.view.viewer.hasAccounts() && wanted.current == "" { // there is nothing to filter by
 		return true
 	}
-	items := make([]todo.Item, 0, len(c.Items))
-	follows := false
-	for i, it := range c.Items {
-		if !only.concerns(c.Rev, &it) || !s.restrict(c, i, &it) || !only.concerns(c.Rev, &it) { // a move may lose one of its lists
+	items := make([]todo.Item, 0, len(change.Items))
+	concernsFollowed := false
+	for i, item := range change.Items {
+		if !wanted.concerns(change.Rev, &item) || !s.restrict(change, i, &item) || !wanted.concerns(change.Rev, &item) { // a move may lose one of its lists
 			continue
 		}
-		follows = follows || s.followed.concerns(c.Rev, &it)
-		s.v.as.nameItem(&it)
-		items = append(items, it)
+		concernsFollowed = concernsFollowed || s.followed.concerns(change.Rev, &item)
+		s.view.viewer.nameItem(&item)
+		items = append(items, item)
 	}
-	c.Items = items
-	if follows && s.v.as.hasAccounts() {
-		c.By = s.v.as.personName(c.By)
+	change.Items = items
+	if concernsFollowed && s.view.viewer.hasAccounts() {
+		change.By = s.view.viewer.personName(change.By)
 	}
-	return follows
+	return concernsFollowed
 }
 
-// restrict removes from it, a copy of item i, what the principal may not see. It returns false if nothing is left.
-func (s *sight) restrict(c *Change, i int, it *todo.Item) bool {
-	if !s.v.as.hasAccounts() {
+// restrict removes what the viewer may not see from item, a copy of change.Items[i]. It returns false if nothing is left,
+// as for a reminder that goes to somebody else, or a share outside the scope of the viewer's token.
+func (s *changeFilter) restrict(change *Change, i int, item *todo.Item) bool {
+	if !s.view.viewer.hasAccounts() {
 		return true
 	}
-	if it.Kind == todo.Ring && s.v.as.cred.Person != "" && s.v.as.remindsOther(it.List, &it.Entry) {
+	if item.Kind == todo.Ring && s.view.viewer.cred.Person != "" && s.view.viewer.remindsOther(item.List, &item.Entry) {
 		return false
 	}
-	shared, scoped := s.access(c, i, ownList)
-	origin := shared && scoped
-	if it.Origin.ID != 0 { // the entry was moved or copied
-		shared, scoped := s.access(c, i, originList)
-		origin = shared && scoped
+	permitted, inScope := s.access(change, i, ownList)
+	seesOrigin := permitted && inScope
+	if item.Origin.ID != 0 { // the entry was moved or copied
+		permitted, inScope := s.access(change, i, originList)
+		seesOrigin = permitted && inScope
 	}
-	if it.Kind == todo.Share && !scoped {
+	if item.Kind == todo.Share && !inScope {
 		return false
 	}
-	return s.v.as.restrictItem(it, shared && scoped, origin)
+	return s.view.viewer.restrictItem(item, permitted && inScope, seesOrigin)
 }
 
 // itemSide selects one of the two lists of an item.
@@ -141,59 +145,59 @@ const (
 	originList itemSide = true  // the list that its entry was moved or copied from
 )
 
-// access reports whether the person may see item i of a change, and whether the scope of their token has its list. With origin it
-// looks at the list that the entry came from.
-func (s *sight) access(c *Change, i int, side itemSide) (shared, scoped bool) {
-	a := &s.v.as
-	it := &c.Items[i]
-	name := it.List
+// access reports whether the viewer may see one side of item i of a change, and whether the viewer's token covers that list.
+// Owners see everything. A guest must have been able to read the list at the time of the change.
+func (s *changeFilter) access(change *Change, i int, side itemSide) (permitted, inScope bool) {
+	viewer := &s.view.viewer
+	item := &change.Items[i]
+	name := item.List
 	if side == originList {
-		name = it.Origin.List
+		name = item.Origin.List
 	}
-	owner, _ := a.owner(name)
-	owns := owner == a.id
-	seesInherited := s.chosen || a.id == Root || a.cred.isScoped()
+	owner, _ := viewer.owner(name)
+	owns := owner == viewer.id
+	seesInherited := s.listsChosen || viewer.id == Root || viewer.cred.isScoped()
 	if !owns && seesInherited {
-		owns = a.inherits(owner)
+		owns = viewer.inheritsFrom(owner)
 	}
 	switch {
-	case owns && !a.cred.isScoped():
+	case owns && !viewer.cred.isScoped():
 		return true, true
-	case c.audience == nil: // an old change, which does not record its readers
-		return s.accessByName(c, i, name, owns)
+	case change.audience == nil: // an old change, which does not record its readers
+		return s.accessByName(change, i, name, owns)
 	}
-	num := c.audience.lists[i].list
-	whole := it.Entry.ID == wholeList
+	listNum := change.audience.lists[i].list
+	aboutList := item.Entry.ID == wholeList
 	if side == originList {
-		num = c.audience.lists[i].origin
+		listNum = change.audience.lists[i].origin
 	}
-	shared = owns
-	if !owns && listened(c.audience.people, a.id, num) {
-		shared = whole || a.rows.shared(num, a.id) != todo.NoRight // entries need a share that still exists
+	permitted = owns
+	if !owns && couldRead(change.audience.people, viewer.id, listNum) {
+		permitted = aboutList || viewer.rows.sharedRight(listNum, viewer.id) != todo.NoRight // entries need a share that still exists
 	}
-	scoped = s.inScope(c, name, num)
-	if !scoped && whole {
-		scoped = listened(c.audience.tokens, a.cred.Hash, num)
+	inScope = s.inScope(change, name, listNum)
+	if !inScope && aboutList {
+		inScope = couldRead(change.audience.tokens, viewer.cred.Hash, listNum)
 	}
-	return shared, scoped
+	return permitted, inScope
 }
 
-// inScope reports whether the credential covers the list with a number, which had a name in a change.
-func (s *sight) inScope(c *Change, name string, num uint64) bool {
-	a := &s.v.as
-	if !a.cred.isScoped() { // it is not limited to some lists
+// inScope reports whether the viewer's credential covers a list. name is the list's stored name at the time of the change.
+func (s *changeFilter) inScope(change *Change, name string, listNum uint64) bool {
+	viewer := &s.view.viewer
+	if !viewer.cred.isScoped() { // it is not limited to some lists
 		return true
 	}
-	if a.cred.madeBefore(c.Rev, c.Time) && slices.Contains(a.cred.Lists, name) {
+	if viewer.cred.madeBefore(change.Rev, change.Time) && slices.Contains(viewer.cred.Lists, name) {
 		return true
 	}
-	if s.scope == nil { // the name may have meant another list then, so compare numbers
-		for _, stored := range a.cred.Lists {
-			s.scope = append(s.scope, a.rows.list(stored).Num)
-			if a.mayUseTrashed(stored) {
-				s.scope = append(s.scope, a.rows.trashedList(stored).Num)
+	if s.scopeNums == nil { // the name may have meant another list then, so compare numbers
+		for _, stored := range viewer.cred.Lists {
+			s.scopeNums = append(s.scopeNums, viewer.rows.list(stored).Num)
+			if viewer.mayUseTrashed(stored) {
+				s.scopeNums = append(s.scopeNums, viewer.rows.trashedList(stored).Num)
 			}
 		}
 	}
-	return num != noList && slices.Contains(s.scope, num)
+	return listNum != noList && slices.Contains(s.scopeNums, listNum)
 }

@@ -7,8 +7,8 @@ import (
 	"todod/fsm/todo"
 )
 
-// hookRead limits the bytes of changes that one call of NextForHook reads.
-const hookRead = 1 << 20
+// maxHookRead limits the bytes of changes that one call of NextForHook reads.
+const maxHookRead = 1 << 20
 
 // HookMessage is the next message of a hook.
 type HookMessage struct {
@@ -32,84 +32,85 @@ func (m *HookMessage) ResetInstead() HookMessage {
 // NextForHook returns the first message of a hook after a rev of an epoch, or after the stored cursor if that is later. Without a
 // message, only Epoch and Rev are set, and a Rev below the view's means that there is more to read. ok is false if the hook may get
 // nothing at now (Unix ms).
-func (v *View) NextForHook(id HookID, epoch, since uint64, now int64) (m HookMessage, ok bool) {
+func (v *View) NextForHook(id HookID, epoch, since uint64, now int64) (msg HookMessage, ok bool) {
 	defer v.guard(debug.SetPanicOnFault(true))
 
-	h, on := v.rows.hook(id)
-	t, known := v.rows.target(id.Owner, id.Target)
-	to, _ := v.rows.recipient(id.Owner, v.meta.First)
-	p, exists := v.rows.person(to.id) // a restore may have removed them
-	enabled := on && known && t.enabled()
-	ownerRemoved := to.id != "" && !exists
-	ownerActive := !ownerRemoved && p.Role != Dismissed
-	if !enabled || !ownerActive || v.rows.makerEnded(&t, v.meta, now) {
-		return m, false
+	h, hasHook := v.rows.hook(id)
+	target, hasTarget := v.rows.target(id.Owner, id.Target)
+	owner, _ := v.rows.recipient(id.Owner, v.meta.First)
+	person, exists := v.rows.person(owner.id) // a restore may have removed them
+	enabled := hasHook && hasTarget && target.enabled()
+	ownerRemoved := owner.id != "" && !exists
+	ownerActive := !ownerRemoved && person.Role != Dismissed
+	if !enabled || !ownerActive || v.rows.makerEnded(&target, v.meta, now) {
+		return msg, false
 	}
 
 	if epoch != h.epoch || since < h.rev {
 		since = h.rev
 	}
-	m = HookMessage{Target: t, Epoch: v.meta.Epoch, Change: Change{Rev: v.meta.Rev, Time: v.meta.Time}, Missed: h.missed, since: since}
+	msg = HookMessage{Target: target, Epoch: v.meta.Epoch, Change: Change{Rev: v.meta.Rev, Time: v.meta.Time}, Missed: h.missed, since: since}
 	// Changes are missing, so the receiver must read its lists again.
-	if h.epoch != m.Epoch || !v.Window().Has(since) {
+	if h.epoch != msg.Epoch || !v.Window().Has(since) {
 		// The ID depends on the rev. Else a receiver could drop a later reset as a duplicate, and miss the changes in between.
-		m.Reset = true
-		m.ID = messageID(t.ID, appendUvarints([]byte("reset"), m.Epoch, m.Rev))
-		return m, true
+		msg.Reset = true
+		msg.ID = messageID(target.ID, appendUvarints([]byte("reset"), msg.Epoch, msg.Rev))
+		return msg, true
 	}
 
 	// Find the next change that the owner of the hook may see.
-	to.rules = v.meta.Version
-	s := sight{
-		v:        &View{rows: v.rows, meta: v.meta, store: v.store, as: to, now: now},
-		past:     &listEvents{},
-		followed: &Names{},
-		chosen:   len(h.lists) > 0,
+	owner.version = v.meta.Version
+	filter := changeFilter{
+		view:        &View{rows: v.rows, meta: v.meta, store: v.store, viewer: owner, now: now},
+		listEvents:  &listEvents{},
+		followed:    &Names{},
+		listsChosen: len(h.lists) > 0,
 	}
-	chosen := v.rows.chooser(h.lists)
-	left := hookRead
-	v.scanChanges(to.id, since, func(rev uint64, payload []byte) bool {
-		if c := decodeChange(rev, payload); m.fill(&s, &c, chosen) {
-			m.Rev = rev
-			m.Time = c.Time
-			m.ID = messageID(t.ID, appendUvarints([]byte("change"), m.Epoch, rev))
+	chosen := v.rows.listMatcher(h.lists)
+	budget := maxHookRead
+	v.scanChanges(owner.id, since, func(rev uint64, payload []byte) bool {
+		if c := decodeChange(rev, payload); msg.fill(&filter, &c, chosen) {
+			msg.Rev = rev
+			msg.Time = c.Time
+			msg.ID = messageID(target.ID, appendUvarints([]byte("change"), msg.Epoch, rev))
 			return false
 		}
-		left -= len(payload)
-		if left <= 0 {
-			m.Rev = rev
+		budget -= len(payload)
+		if budget <= 0 {
+			msg.Rev = rev
 		}
-		return left > 0
+		return budget > 0
 	})
 
-	return m, true
+	return msg, true
 }
 
-// fill adds the items of a change that are in chosen lists and in sight. It reports whether there are any.
-func (m *HookMessage) fill(s *sight, c *Change, chosen func(c *Change, i int) bool) bool {
+// fill adds to the message the items of a change that are in chosen lists and that the hook's owner may see, except alarms.
+// It marks the items that complete a to-do, and reports whether the message has any items.
+func (m *HookMessage) fill(filter *changeFilter, c *Change, chosen func(c *Change, i int) bool) bool {
 	var completed map[completion]bool
 	for i := range c.Items {
 		if c.Items[i].Kind == todo.Ring || !chosen(c, i) {
 			continue
 		}
-		one := *c // a change with only this item, to check its rights alone
-		one.Items = c.Items[i : i+1]
+		single := *c // a change with only this item, to check its rights alone
+		single.Items = c.Items[i : i+1]
 		if c.audience != nil {
-			own := *c.audience
-			own.lists = own.lists[i : i+1]
-			one.audience = &own
+			readers := *c.audience
+			readers.lists = readers.lists[i : i+1]
+			single.audience = &readers
 		}
-		if !s.show(&one, s.followed) {
+		if !filter.show(&single, filter.followed) {
 			continue
 		}
 		if completed == nil {
-			completed = s.v.rows.completions(c.Rev)
+			completed = filter.view.rows.completions(c.Rev)
 		}
-		it := &one.Items[0]
-		which := completion{it.Entry.ID, it.Entry.More.Get().Completed}
-		m.Items = append(m.Items, *it)
-		m.Completed = append(m.Completed, completed[which] && it.Kind != todo.Delete)
-		m.By = one.By
+		item := &single.Items[0]
+		event := completion{item.Entry.ID, item.Entry.More.Get().Completed}
+		m.Items = append(m.Items, *item)
+		m.Completed = append(m.Completed, completed[event] && item.Kind != todo.Delete)
+		m.By = single.By
 	}
 	return len(m.Items) > 0
 }
@@ -123,7 +124,7 @@ type completion struct {
 // completions returns what a rev completed. Only the history tells, because a repeating entry stays open.
 func (r rows) completions(rev uint64) map[completion]bool {
 	all, prefix := map[completion]bool{}, numKey(tabTraces, rev)
-	r.Scan(prefix, after(prefix), func(key string, payload []byte) bool {
+	r.Scan(prefix, prefixEnd(prefix), func(key string, payload []byte) bool {
 		if t := r.traceByRev(placeOfTrace(key), payload).decode(); t.To.More.Get().Completed > t.From.More.Get().Completed {
 			all[completion{lastNum(key), t.To.More.Get().Completed}] = true
 		}
@@ -132,25 +133,26 @@ func (r rows) completions(rev uint64) map[completion]bool {
 	return all
 }
 
-// chooser returns a function that reports whether item i of a change is about one of some lists. No lists means all.
-func (r rows) chooser(lists []hookList) func(c *Change, i int) bool {
+// listMatcher returns a function that reports whether item i of a change is about one of the lists. No lists means all.
+// A change with an audience has the numbers of its lists. Any other is matched by the names that the lists had then.
+func (r rows) listMatcher(lists []hookList) func(c *Change, i int) bool {
 	var spans []listSpan // read for the first change without an audience
 	return func(c *Change, i int) bool {
-		it := &c.Items[i]
+		item := &c.Items[i]
 		switch {
 		case len(lists) == 0:
 			return true
 		case c.audience != nil:
-			in := c.audience.lists[i]
+			nums := c.audience.lists[i]
 			return slices.ContainsFunc(lists, func(l hookList) bool {
-				movedOut := it.Kind == todo.Move && l.num == in.origin
-				concerned := l.num == in.list || movedOut
+				movedOut := item.Kind == todo.Move && l.num == nums.origin
+				concerned := l.num == nums.list || movedOut
 				return l.num != noList && concerned
 			})
 		case spans == nil:
 			spans = r.spans(lists)
 		}
-		return slices.ContainsFunc(spans, func(l listSpan) bool { return c.Rev <= l.until && l.names.concerns(c.Rev, it) })
+		return slices.ContainsFunc(spans, func(l listSpan) bool { return c.Rev <= l.until && l.names.concerns(c.Rev, item) })
 	}
 }
 
@@ -160,12 +162,13 @@ type listSpan struct {
 	until uint64 // the rev that deleted it; 0 if it is not even in the trash
 }
 
+// spans returns for each list its name history and the last rev at which it existed. That rev is 0 for a purged list.
 func (r rows) spans(lists []hookList) []listSpan {
 	spans := make([]listSpan, len(lists))
 	for i := range lists {
 		span := &spans[i]
 		span.names = r.namesOf(&lists[i])
-		for _, l := range append(r.trashedLists(span.names.now), r.list(span.names.now)) {
+		for _, l := range append(r.trashedLists(span.names.current), r.list(span.names.current)) {
 			if l.Num == noList || l.Identity != lists[i].identity {
 				continue
 			}

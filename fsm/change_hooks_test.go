@@ -99,7 +99,7 @@ func TestHookFollowsItsList(t *testing.T) {
 		n.do(new(TypeHookCursor.Command(HookCursor{HookID: id, Epoch: res.Epoch, Rev: 1}.Encode()))) // a cursor never goes back
 		do(addOp("a", "-"), addOp("y", "3"), addOp("z", "-"))
 		want("3")
-		n.r.limits.changeFew, n.r.limits.changeBytes = 1, 1
+		n.r.limits.minChanges, n.r.limits.changeBytes = 1, 1
 		do(addOp("y", "4"), addOp("y", "5"))
 		want("reset")
 	}

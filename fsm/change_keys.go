@@ -6,15 +6,15 @@ import (
 	"todod/fsm/todo"
 )
 
-// goneKeys returns the stored keys that left a list at some revs, and that it does not have now. They are sorted.
-// As in the events, a guest gets none from a time when the list was not shared with them.
+// goneKeys returns the sorted keys (custom UIDs) of the entries that left a list at the given revs, unless the list has the
+// key again. As in the events, a guest gets none from a time when the list was not shared with that guest.
 func (v *View) goneKeys(l *todo.List, names *Names, revs []uint64) (keys []string) {
-	s := sight{v: v, past: &listEvents{}, followed: names, chosen: true}
+	filter := changeFilter{view: v, listEvents: &listEvents{}, followed: names, listsChosen: true}
 	for _, rev := range revs {
-		c := decodeChange(rev, v.rows.Get(numKey(tabChange, rev)))
-		items := c.Items
+		change := decodeChange(rev, v.rows.Get(numKey(tabChange, rev)))
+		items := change.Items
 		for i := range items {
-			from := leftBy(&items[i])
+			from := placeLeftBy(&items[i])
 			key := items[i].Entry.More.Get().UID
 			if from.ID == 0 || key == "" || !names.Has(rev, from.List) {
 				continue
@@ -23,7 +23,7 @@ func (v *View) goneKeys(l *todo.List, names *Names, revs []uint64) (keys []strin
 			if items[i].Kind == todo.Delete {
 				side = ownList
 			}
-			if shared, scoped := s.access(&c, i, side); !shared || !scoped {
+			if permitted, inScope := filter.access(&change, i, side); !permitted || !inScope {
 				continue
 			}
 			derived := key == todo.MakeUID(l.Identity, from.ID, items[i].Entry.Created) // a move stores that one
@@ -36,8 +36,8 @@ func (v *View) goneKeys(l *todo.List, names *Names, revs []uint64) (keys []strin
 	return slices.Compact(keys)
 }
 
-// leftBy returns the place that an entry left by a delete or a move. Its ID is 0 for other items.
-func leftBy(it *todo.Item) todo.Ref {
+// placeLeftBy returns the place that an entry left by a delete or a move. Its ID is 0 for other items.
+func placeLeftBy(it *todo.Item) todo.Ref {
 	if it.Kind == todo.Delete {
 		return todo.Ref{List: it.List, ID: it.Entry.ID}
 	}

@@ -19,7 +19,7 @@ func TestChangeRetention(t *testing.T) {
 	testseed.Check(t, func(rt *rapid.T) {
 		n := newNode(t)
 		n.tb = rt
-		n.r.limits.changeBytes, n.r.limits.changeMost, n.r.limits.changeFew, n.r.limits.changeLife = 3000, 6000, 5, 100
+		n.r.limits.changeBytes, n.r.limits.minChangesBytes, n.r.limits.minChanges, n.r.limits.changeLife = 3000, 6000, 5, 100
 		lim := n.r.limits
 		type row struct {
 			time int64
@@ -47,8 +47,8 @@ func TestChangeRetention(t *testing.T) {
 			}
 			for ; first < len(rows); first++ {
 				old := now-rows[first-1].time >= lim.changeLife
-				few := len(rows)-first+1 <= int(lim.changeFew)
-				if sum <= lim.changeMost && (few || sum <= lim.changeBytes && !old) {
+				few := len(rows)-first+1 <= int(lim.minChanges)
+				if sum <= lim.minChangesBytes && (few || sum <= lim.changeBytes && !old) {
 					break
 				}
 				sum -= rows[first-1].size
@@ -76,7 +76,7 @@ func TestTrimIsBounded(t *testing.T) {
 	}
 	n.do(cmds...)
 	later := n.r.limits.changeLife
-	for _, want := range []uint64{1 + maxTrim, uint64(len(cmds)) + 2 - n.r.limits.changeFew + 1} {
+	for _, want := range []uint64{1 + maxTrim, uint64(len(cmds)) + 2 - n.r.limits.minChanges + 1} {
 		n.doAt(later, addCommand("bob", "x"))
 		if first := n.r.meta.FirstChange; first != want {
 			t.Errorf("the first change is %d, want %d", first, want)
@@ -89,7 +89,7 @@ func TestTrimIsBounded(t *testing.T) {
 func TestEventsMiB(t *testing.T) {
 	n := newNode(t)
 	other := newNode(t)
-	n.r.limits.changeFew, other.r.limits.changeFew = 10, 10
+	n.r.limits.minChanges, other.r.limits.minChanges = 10, 10
 	sized := func(mib uint64) *Command {
 		return &Command{Type: TypeSettings, Version: 1, Payload: Settings{EventsMiB: mib}.Encode()}
 	}
@@ -116,7 +116,7 @@ func TestEventsMiB(t *testing.T) {
 	}
 	n.flushAndCheck()
 	n.crash()
-	n.r.limits.changeFew = 10
+	n.r.limits.minChanges = 10
 	n.do(addCommand("bob", "x"))
 	if kept := n.r.meta.ChangeBytes; kept > 1<<20 || kept < 1<<20-1000 {
 		t.Errorf("%d bytes are kept after a crash", kept)
@@ -217,7 +217,7 @@ func TestDeltas(t *testing.T) {
 func TestDeltaOfRecreatedList(t *testing.T) {
 	n := newNode(t)
 	small := defaultLimits
-	small.changeBytes, small.changeMost = 200, 200
+	small.changeBytes, small.minChangesBytes = 200, 200
 	n.limit, n.r.limits = &small, small
 	n.do(addCommand("bob", "a"))
 	n.do(todoCommand(deleteListOp("bob")))

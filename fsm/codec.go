@@ -13,41 +13,41 @@ var errShort = errors.New("value is cut short or too long")
 
 // reader decodes what the append functions encode. After an error all reads return zero values, so callers check once, with end.
 type reader struct {
-	b       []byte
-	bad     bool
-	unknown bool         // a newer program wrote it
-	buf     *entryBuffer // decodes an entry without copies; nil: values are new
+	unread    []byte
+	malformed bool
+	unknown   bool         // a newer program wrote it
+	buf       *entryBuffer // decodes an entry without copies; nil: values are new
 }
 
 func (r *reader) uvarint() uint64 {
-	v, n := binary.Uvarint(r.b)
-	if n <= 0 || n > 1 && r.b[n-1] == 0 { // a value has one encoding only: the shortest
-		r.bad, r.b = true, nil
+	v, n := binary.Uvarint(r.unread)
+	if n <= 0 || n > 1 && r.unread[n-1] == 0 { // a value has one encoding only: the shortest
+		r.malformed, r.unread = true, nil
 		return 0
 	}
-	r.b = r.b[n:]
+	r.unread = r.unread[n:]
 	return v
 }
 
 func (r *reader) byte() byte {
-	if len(r.b) == 0 {
-		r.bad = true
+	if len(r.unread) == 0 {
+		r.malformed = true
 		return 0
 	}
-	v := r.b[0]
-	r.b = r.b[1:]
+	v := r.unread[0]
+	r.unread = r.unread[1:]
 	return v
 }
 
 // bytes returns a slice of the input: it is valid as long as the input is.
 func (r *reader) bytes() []byte {
 	n := r.uvarint()
-	if n > uint64(len(r.b)) {
-		r.bad, r.b = true, nil
+	if n > uint64(len(r.unread)) {
+		r.malformed, r.unread = true, nil
 		return nil
 	}
-	v := r.b[:n:n]
-	r.b = r.b[n:]
+	v := r.unread[:n:n]
+	r.unread = r.unread[n:]
 	return v
 }
 
@@ -57,26 +57,26 @@ func (r *reader) int() int64     { return int64(r.uvarint()) }
 // bool reads a 0 or a 1: each value has one encoding only.
 func (r *reader) bool() bool {
 	v := r.byte()
-	r.bad = r.bad || v > 1
+	r.malformed = r.malformed || v > 1
 	return v == 1
 }
 
 // count reads the length of a sequence of values of at least size bytes each. It rejects a length that exceeds the input.
 func (r *reader) count(size int) int {
 	n := r.uvarint()
-	if n > uint64(len(r.b)/size) {
-		r.bad, r.b = true, nil
+	if n > uint64(len(r.unread)/size) {
+		r.malformed, r.unread = true, nil
 		return 0
 	}
 	return int(n)
 }
 
 // require marks the input as malformed unless ok is true.
-func (r *reader) require(ok bool) { r.bad = r.bad || !ok }
+func (r *reader) require(ok bool) { r.malformed = r.malformed || !ok }
 
 // end returns an error unless all input was consumed and recognised.
 func (r *reader) end() error {
-	if r.bad || r.unknown || len(r.b) != 0 {
+	if r.malformed || r.unknown || len(r.unread) != 0 {
 		return errShort
 	}
 	return nil
@@ -104,55 +104,56 @@ func appendUvarints(b []byte, vs ...uint64) []byte {
 // length-prefixed value, in ascending order, so the encoding is canonical. A new field needs a new number and, after a
 // release, a new command version.
 
-// fields reads such a sequence, and calls take with each number and value.
-func (r *reader) fields(take func(number byte, in *reader)) {
-	var in *reader
+// fields reads a sequence of optional fields, and calls visit with the number and a reader of each. A field is its number, a
+// length and the value. Numbers ascend, and a 0 ends the sequence: {3, 2, 'h', 'i', 0} has the value "hi" in field 3.
+func (r *reader) fields(visit func(number byte, value *reader)) {
+	var value *reader
 	last := byte(0)
 	for {
 		number := r.byte()
 		if number == 0 {
 			return
 		}
-		if in == nil && r.buf != nil {
-			in = &r.buf.field // saves an allocation
-		} else if in == nil {
-			in = new(reader)
+		if value == nil && r.buf != nil {
+			value = &r.buf.field // saves an allocation
+		} else if value == nil {
+			value = new(reader)
 		}
-		*in = reader{b: r.bytes(), buf: r.buf}
-		r.require(number > last && len(in.b) > 0)
-		take(number, in)
-		r.require(!in.bad && len(in.b) == 0) // the whole value was read
-		r.unknown = r.unknown || in.unknown
+		*value = reader{unread: r.bytes(), buf: r.buf}
+		r.require(number > last && len(value.unread) > 0)
+		visit(number, value)
+		r.require(!value.malformed && len(value.unread) == 0) // the whole value was read
+		r.unknown = r.unknown || value.unknown
 		last = number
 	}
 }
 
 // rest reads the rest of the input as a string.
 func (r *reader) rest() string {
-	v := r.text(r.b)
-	r.b = nil
+	v := r.text(r.unread)
+	r.unread = nil
 	return v
 }
 
 // nonzero reads a number that is stored only if it is not 0.
 func (r *reader) nonzero() uint64 {
 	v := r.uvarint()
-	r.bad = r.bad || v == 0
+	r.malformed = r.malformed || v == 0
 	return v
 }
 
-func (r *reader) small() uint8 {
+func (r *reader) nonzeroByte() uint8 {
 	v := r.nonzero()
-	r.bad = r.bad || v > 255
+	r.malformed = r.malformed || v > 255
 	return uint8(v)
 }
 
 func (r *reader) texts() []string {
-	texts := r.room(r.count(1))
+	texts := r.makeTexts(r.count(1))
 	for i := range texts {
 		texts[i] = r.string()
 	}
-	r.bad = r.bad || len(texts) == 0
+	r.malformed = r.malformed || len(texts) == 0
 	return texts
 }
 
@@ -192,9 +193,9 @@ type entryBuffer struct {
 }
 
 func (buf *entryBuffer) decode(row []byte) *todo.Entry {
-	buf.row, buf.texts = reader{b: row, buf: buf}, buf.texts[:0]
+	buf.row, buf.texts = reader{unread: row, buf: buf}, buf.texts[:0]
 	buf.entry = buf.row.entry()
-	buf.row.must()
+	buf.row.mustEnd()
 	return &buf.entry
 }
 
@@ -206,8 +207,8 @@ func (r *reader) text(b []byte) string {
 	return string(b)
 }
 
-// room returns a slice of n strings, taken from the entryBuffer if there is one.
-func (r *reader) room(n int) []string {
+// makeTexts returns a slice of n strings, taken from the entryBuffer if there is one.
+func (r *reader) makeTexts(n int) []string {
 	if r.buf == nil {
 		return make([]string, n)
 	}

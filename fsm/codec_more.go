@@ -14,6 +14,8 @@ const (
 	moreThread    = 105
 )
 
+// appendMore appends the optional fields of an entry that are set, each with its number. A 0 ends them. The editable fields
+// come first: each row of todo.FieldTable gives a pointer to one field of m. The read-only fields follow.
 func appendMore(b []byte, m *todo.More) []byte {
 	if m == nil {
 		return b
@@ -49,6 +51,8 @@ func appendMore(b []byte, m *todo.More) []byte {
 	return append(b, 0)
 }
 
+// more reads the optional fields of an entry, into the reader's buffer if it has one. The low field numbers are the rows of
+// todo.FieldTable. An unknown field marks the input as written by a newer program.
 func (r *reader) more() *todo.More {
 	var m *todo.More
 	if r.buf != nil {
@@ -57,7 +61,7 @@ func (r *reader) more() *todo.More {
 	} else {
 		m = new(todo.More)
 	}
-	r.require(len(r.b) == 0 || r.b[0] != 0) // an empty todo.More is not stored
+	r.require(len(r.unread) == 0 || r.unread[0] != 0) // an empty todo.More is not stored
 
 	r.fields(func(number byte, in *reader) {
 		switch i := int(number) - moreFirst; {
@@ -78,7 +82,7 @@ func (r *reader) more() *todo.More {
 			m.Thread = in.thread()
 		default:
 			r.unknown = true
-			in.b = nil // skip the value
+			in.unread = nil // skip the value
 		}
 	})
 
@@ -95,8 +99,8 @@ func (r *reader) value(to any) {
 	case *uint64:
 		*v = r.nonzero()
 	case *uint8:
-		*v = r.small()
+		*v = r.nonzeroByte()
 	case *todo.From:
-		*v = todo.From(r.small())
+		*v = todo.From(r.nonzeroByte())
 	}
 }

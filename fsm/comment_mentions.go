@@ -26,12 +26,12 @@ func (a *actor) readers(stored string, num uint64) (all []Person) {
 func (v *View) Readers(list string) []Person {
 	defer v.guard(debug.SetPanicOnFault(true))
 	if num := v.list(list).Num; num != noList {
-		return v.as.readers(v.Stored(list), num)
+		return v.viewer.readers(v.Stored(list), num)
 	}
 	return nil
 }
 
-// mentionsOf returns a function that gives the mentions of some people in a comment.
+// mentionsOf returns a function that finds the mentions of the given people in a comment. Each result has the person's ID.
 func (r rows) mentionsOf(people ...Person) func(*todo.Comment) []todo.Mention {
 	renames := sync.OnceValue(r.renames)
 	nameAt := func(p Person, time int64) string {
@@ -44,17 +44,17 @@ func (r rows) mentionsOf(people ...Person) func(*todo.Comment) []todo.Mention {
 
 	return func(c *todo.Comment) (found []todo.Mention) {
 		all := c.Meant
-		is := func(p Person, id string) bool { return p.ID == id }
+		matches := func(p Person, id string) bool { return p.ID == id }
 		// An old comment stores no IDs, so match its text against the names of that time.
 		if !c.Resolved && !c.Imported {
 			all = todo.MentionedNames(c.Text)
-			is = func(p Person, name string) bool {
+			matches = func(p Person, name string) bool {
 				return p.Since <= c.Time && nameAt(p, c.Time) == name
 			}
 		}
 
 		for _, m := range all {
-			if i := slices.IndexFunc(people, func(p Person) bool { return is(p, m.Person) }); i >= 0 {
+			if i := slices.IndexFunc(people, func(p Person) bool { return matches(p, m.Person) }); i >= 0 {
 				m.Person = people[i].ID
 				found = append(found, m)
 			}
@@ -66,7 +66,7 @@ func (r rows) mentionsOf(people ...Person) func(*todo.Comment) []todo.Mention {
 // renames returns the renamings in the audit log by the ID of the person, oldest first.
 func (r rows) renames() map[string][]AuditRecord {
 	all := map[string][]AuditRecord{}
-	r.Scan(string(tabAudit), after(string(tabAudit)), func(key string, payload []byte) bool {
+	r.Scan(string(tabAudit), prefixEnd(string(tabAudit)), func(key string, payload []byte) bool {
 		if a := decodeAudit(key, payload); a.Action == AuditRename {
 			all[a.Person] = append(all[a.Person], a)
 		}
@@ -79,20 +79,20 @@ func (r rows) renames() map[string][]AuditRecord {
 // present readers. Keeper stays only if it is somebody else.
 func (v *View) ShowComments(list string, all []todo.Comment) {
 	defer v.guard(debug.SetPanicOnFault(true))
-	meant := v.rows.mentionsOf(v.Readers(list)...)
+	mentionsIn := v.rows.mentionsOf(v.Readers(list)...)
 	for i := range all {
 		c := &all[i]
-		c.Meant = meant(c)
+		c.Meant = mentionsIn(c)
 		for j := range c.Meant {
-			c.Meant[j].Person = v.as.personName(c.Meant[j].Person)
+			c.Meant[j].Person = v.viewer.personName(c.Meant[j].Person)
 		}
-		if v.as.keeps(c) {
+		if v.viewer.isKeeper(c) {
 			c.Keeper = ""
 		}
 	}
 }
 
-func appendMeant(c *todo.Comment) []byte {
+func appendMentions(c *todo.Comment) []byte {
 	b := appendUvarints(nil, uint64(len(c.Meant)))
 	for _, m := range c.Meant {
 		b = appendUvarints(appendBytes(b, m.Person), uint64(m.From), uint64(m.To))
@@ -100,12 +100,12 @@ func appendMeant(c *todo.Comment) []byte {
 	return b
 }
 
-// meant reads the mentions of a text. They must be in it, and in order.
-func (r *reader) meant(text string) (all []todo.Mention) {
+// mentions reads the mentions of a text. They must be in it, and in order.
+func (r *reader) mentions(text string) (all []todo.Mention) {
 	end := uint64(0)
 	for range r.count(3) { // each takes at least 3 bytes
 		person, from, to := r.string(), r.uvarint(), r.uvarint()
-		r.bad = r.bad || from < end || to <= from || to > uint64(len(text))
+		r.malformed = r.malformed || from < end || to <= from || to > uint64(len(text))
 		all, end = append(all, todo.Mention{Person: person, From: int(from), To: int(to)}), to
 	}
 	return all

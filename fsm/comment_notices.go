@@ -22,8 +22,8 @@ func (a *actor) followers(l *todo.List, e *todo.Entry) []string {
 	return people
 }
 
-// concerned returns the sorted IDs of the people whom a new comment concerns. They may include its sender, and people without rights.
-func (a *actor) concerned(l *todo.List, e *todo.Entry, added *todo.Comment) []string {
+// concernedPeople returns the sorted IDs of the people whom a new comment concerns. They may include its sender, and people without rights.
+func (a *actor) concernedPeople(l *todo.List, e *todo.Entry, added *todo.Comment) []string {
 	people := a.followers(l, e)
 	for _, c := range a.rows.thread(l.Num, e.ID) {
 		people = append(people, c.By)
@@ -39,16 +39,16 @@ func (a *actor) concerned(l *todo.List, e *todo.Entry, added *todo.Comment) []st
 }
 
 // setUntold marks the comment of an AddComment in a shared list, if it concerns no other reader. It is then news for the writers.
-func (r *Replica) setUntold(op *todo.Op, by *actor) {
+func (r *Replica) setUntold(op *todo.Op, sender *actor) {
 	if !r.follows(rule.UntoldComments) || op.Kind != todo.AddComment || r.txn.Comments[0].Imported {
 		return
 	}
 	l := &r.txn.Lists[0]
-	others := slices.DeleteFunc(by.readers(l.Name, l.Num), func(p Person) bool { return p.ID == by.id })
+	others := slices.DeleteFunc(sender.readers(l.Name, l.Num), func(p Person) bool { return p.ID == sender.id })
 	if len(others) == 0 {
 		return
 	}
-	people := by.concerned(l, &r.txn.Entries[0].Entry, &op.Comments[0])
+	people := sender.concernedPeople(l, &r.txn.Entries[0].Entry, &op.Comments[0])
 	if !slices.ContainsFunc(others, func(p Person) bool { return slices.Contains(people, p.ID) }) {
 		r.txn.Comments[0].Untold = r.meta.Rev
 	}
@@ -56,75 +56,76 @@ func (r *Replica) setUntold(op *todo.Op, by *actor) {
 
 // addComment adds the notices of an AddComment.
 func (q *noticeQueue) addComment(op *todo.Op) {
-	e := &q.r.txn.Entries[0]
+	e := &q.replica.txn.Entries[0]
 	l := q.audience(e.Num)
-	for _, person := range q.r.by.concerned(l.list, &e.Entry, &op.Comments[0]) {
+	for _, person := range q.replica.sender.concernedPeople(l.list, &e.Entry, &op.Comments[0]) {
 		if on, chosen := l.choice[person]; person != "" && person != Root && (!chosen || on&NoticeAssigned != 0) {
-			q.tell(person, l, &e.Entry, NoticeComment)
+			q.notify(person, l, &e.Entry, NoticeComment)
 		}
 	}
 }
 
-// addComments adds an item for each comment of somebody else that concerns the reader. The history finds their entries.
+// addComments adds an item of news for each recent comment of somebody else that concerns the reader. It finds the entries by
+// scanning the history of all lists, newest first. It sets n.truncated if it reaches a limit.
 func (n *newsRead) addComments() {
 	seen := map[todo.ThreadKey]bool{}
-	me, _ := n.rows.person(n.me)
+	me, _ := n.rows.person(n.readerID)
 	myMentions := n.rows.mentionsOf(me)
 
 	scanned := 0
 	size := 0
-	n.rows.ScanKeysBack(after(string(tabTraces)), string(tabTraces), func(key string) bool {
+	n.rows.ScanKeysBack(prefixEnd(string(tabTraces)), string(tabTraces), func(key string) bool {
 		scanned++
 		if scanned > maxNewsScan || len(seen) > maxNewsReads || size > maxNewsBytes {
-			n.cut = true
+			n.truncated = true
 			return false
 		}
 		place := placeOfTrace(key)
-		if !n.spend(0) {
+		if !n.throttle(0) {
 			return false
 		}
 		if scanned%newsAgeEvery == 0 && n.trace(place).At < n.since { // the rest of the history is too old
 			return false
 		}
 
-		at := todo.ThreadKey{Num: place.num, ID: place.id}
-		l := n.newsList(at.Num)
-		if l == nil || !l.comments || seen[at] {
+		threadKey := todo.ThreadKey{Num: place.listNum, ID: place.entryID}
+		list := n.newsList(threadKey.Num)
+		if list == nil || !list.wantsComments || seen[threadKey] {
 			return true
 		}
-		seen[at] = true
+		seen[threadKey] = true
 
-		thread := n.rows.thread(at.Num, at.ID)
+		thread := n.rows.thread(threadKey.Num, threadKey.ID)
 		if thread == nil {
 			return true
 		}
 
-		e, live := n.rows.entry(at.Num, at.ID)
-		follows := live && slices.Contains(n.as.followers(&l.List, &e), n.me)
-		for _, c := range thread {
-			size += rowCharge + c.Size()
-			if !n.spend(c.Size()) {
+		e, live := n.rows.entry(threadKey.Num, threadKey.ID)
+		follows := live && slices.Contains(n.viewer.followers(&list.List, &e), n.readerID)
+		for _, comment := range thread {
+			size += rowCharge + comment.Size()
+			if !n.throttle(comment.Size()) {
 				return false
 			}
-			follows = follows || c.By == n.me // a commenter follows the rest of the thread
-			if !live || c.By == n.me || c.Imported || c.Time < n.since {
+			follows = follows || comment.By == n.readerID // a commenter follows the rest of the thread
+			if !live || comment.By == n.readerID || comment.Imported || comment.Time < n.since {
 				continue
 			}
 			// A comment that concerned no other reader is news for all who could write the list by then.
-			forWriters := l.assignments && c.Untold > l.sharedAt
-			if follows || forWriters || len(myMentions(&c)) > 0 {
-				x := NewsItem{
+			forWriters := list.wantsAssignments && comment.Untold > list.sharedAt
+			if follows || forWriters || len(myMentions(&comment)) > 0 {
+				item := NewsItem{
 					What:    NewsComment,
-					At:      c.Time,
-					By:      n.as.personName(c.By),
-					List:    l.called,
+					At:      comment.Time,
+					By:      n.viewer.personName(comment.By),
+					List:    list.displayName,
 					ID:      e.ID,
 					Title:   e.Title,
 					Date:    e.Date,
-					Comment: c.Number,
+					Comment: comment.Number,
 				}
-				x.Text, x.FileType = c.Excerpt()
-				n.items = append(n.items, x)
+				item.Text, item.FileType = comment.Excerpt()
+				n.items = append(n.items, item)
 			}
 		}
 		return true

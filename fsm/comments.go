@@ -23,6 +23,7 @@ const (
 	commentUntold   = 10
 )
 
+// appendComment appends the fields of a comment that are set, each with its number. A 0 ends them.
 func appendComment(b []byte, c *todo.Comment) []byte {
 	b = appendText(b, commentBy, c.By)
 	b = appendNumber(b, commentTime, uint64(c.Time))
@@ -37,11 +38,12 @@ func appendComment(b []byte, c *todo.Comment) []byte {
 	b = appendText(b, commentAuthor, c.Author)
 	b = appendText(appendTexts(b, commentMentions, c.Mentions), commentKeeper, c.Keeper)
 	if c.Resolved {
-		b = appendText(b, commentMeant, string(appendMeant(c)))
+		b = appendText(b, commentMeant, string(appendMentions(c)))
 	}
 	return append(appendNumber(b, commentUntold, c.Untold), 0)
 }
 
+// comment reads the numbered fields of a comment. An unknown field marks the input as written by a newer program.
 func (r *reader) comment() (c todo.Comment) {
 	r.fields(func(number byte, in *reader) {
 		switch number {
@@ -67,12 +69,12 @@ func (r *reader) comment() (c todo.Comment) {
 		case commentKeeper:
 			c.Keeper = in.rest()
 		case commentMeant:
-			c.Meant, c.Resolved = in.meant(c.Text), true
+			c.Meant, c.Resolved = in.mentions(c.Text), true
 		case commentUntold:
 			c.Untold = in.nonzero()
 		default:
 			r.unknown = true
-			in.b = nil // skip the value
+			in.unread = nil // skip the value
 		}
 	})
 	return c
@@ -87,30 +89,30 @@ func appendComments(b []byte, all []todo.Comment) []byte {
 
 // comments reads the rest of the input.
 func (r *reader) comments() (all []todo.Comment) {
-	for len(r.b) > 0 && !r.bad {
+	for len(r.unread) > 0 && !r.malformed {
 		all = append(all, r.comment())
-		r.bad = r.bad || len(all) > todo.MaxComments
+		r.malformed = r.malformed || len(all) > todo.MaxComments
 	}
 	return all
 }
 
 func (r *reader) thread() todo.Thread {
 	texts, files := r.uvarint(), r.uvarint()
-	r.bad = r.bad || max(texts, files) > todo.MaxComments
+	r.malformed = r.malformed || max(texts, files) > todo.MaxComments
 	return todo.Thread{Texts: uint32(texts), Files: uint32(files), Last: r.nonzero()}
 }
 
 // decodeComment decodes a row of tabComment.
 func decodeComment(key string, payload []byte) todo.Comment {
-	in := &reader{b: payload}
+	in := &reader{unread: payload}
 	c := in.comment()
-	in.must()
+	in.mustEnd()
 	c.Number = lastNum(key)
 	return c
 }
 
 func validComment(key string, payload []byte) bool {
-	in := &reader{b: payload}
+	in := &reader{unread: payload}
 	c := in.comment()
 	return in.end() == nil && len(key) == 2*8 && lastNum(key) != 0 && c.Check() == nil && (c.File == nil || len(c.File.ID) == fileIDSize)
 }
@@ -141,34 +143,35 @@ func (v *applyView) Thread(num, id uint64) []todo.Comment {
 func (a *actor) mayDeleteComment(op *todo.Op) todo.Code {
 	c, ok := a.rows.comment(a.rows.list(op.List).Num, op.ID, op.Comment)
 	owner, _ := a.owner(op.List)
-	if ok && c.By != a.id && (a.may(owner, op.List) != todo.Own || !a.keeps(&c)) {
+	if ok && c.By != a.id && (a.rightTo(owner, op.List) != todo.Own || !a.isKeeper(&c)) {
 		return NotAuthor
 	}
 	return todo.OK
 }
 
-func (a *actor) keeps(c *todo.Comment) bool {
-	return c.Keeper == "" || c.Keeper == a.id || a.inherits(c.Keeper)
+func (a *actor) isKeeper(c *todo.Comment) bool {
+	return c.Keeper == "" || c.Keeper == a.id || a.inheritsFrom(c.Keeper)
 }
 
-// setKeepers records the owner of a list in the comments of others that a guest moves out of it. Otherwise the guest could delete
-// them in a list of their own, and move the to-do back. An owner's move passes the right on, and an undo leaves it as it is.
-func (r *Replica) setKeepers(cmd *todo.Command, by *actor) {
+// setKeepers keeps a guest from deleting other people's comments by moving a to-do to the guest's own list and back. On such
+// a move, the owner of the source list becomes the Keeper of these comments, and retains the owner's right to delete them.
+// A move by that owner passes the right on, and an undo changes nothing.
+func (r *Replica) setKeepers(cmd *todo.Command, sender *actor) {
 	if !r.follows(rule.CommentKeepers) || cmd.Ops[0].Kind == todo.Undo {
 		return
 	}
 	for i := range r.txn.Comments {
-		c := &r.txn.Comments[i]
-		from := slices.IndexFunc(r.txn.Lists, func(l todo.List) bool { return l.Num == c.From.Num })
-		if c.From.Num == noList || c.To.Num == noList || from < 0 { // not a move
+		comment := &r.txn.Comments[i]
+		source := slices.IndexFunc(r.txn.Lists, func(l todo.List) bool { return l.Num == comment.From.Num })
+		if comment.From.Num == noList || comment.To.Num == noList || source < 0 { // not a move
 			continue
 		}
-		owner, _ := by.owner(r.txn.Lists[from].Name)
-		switch owns := owner == by.id || by.inherits(owner); {
-		case owns && c.Keeper == owner:
-			c.Keeper = ""
-		case !owns && c.Keeper == "" && c.By != by.id:
-			c.Keeper = owner
+		owner, _ := sender.owner(r.txn.Lists[source].Name)
+		switch owns := owner == sender.id || sender.inheritsFrom(owner); {
+		case owns && comment.Keeper == owner:
+			comment.Keeper = ""
+		case !owns && comment.Keeper == "" && comment.By != sender.id:
+			comment.Keeper = owner
 		}
 	}
 }
@@ -222,7 +225,7 @@ func (v *View) Comments(list string, id uint64) (all []todo.Comment, ok bool) {
 		all = v.rows.thread(num, id)
 	}
 	for i := range all {
-		all[i].By = v.as.personName(all[i].By)
+		all[i].By = v.viewer.personName(all[i].By)
 	}
 	return all, ok
 }
@@ -242,14 +245,14 @@ func (v *View) Attachment(list string, id, number uint64) (file *todo.Attachment
 // until they are swept, so every read must ask.
 func (v *View) threadOf(list string, id uint64) (num uint64, ok bool) {
 	num = v.list(list).Num
-	return num, num != noList && v.rows.exists(num, id) && !isCopy(v.rows.Get(numKey(tabTrash, num, id)))
+	return num, num != noList && v.rows.exists(num, id) && !isMovedCopy(v.rows.Get(numKey(tabTrash, num, id)))
 }
 
 // CommentAuthor returns the name under which the view's principal comments, "" without accounts.
 func (v *View) CommentAuthor() string {
 	defer v.guard(debug.SetPanicOnFault(true))
-	if !v.as.hasAccounts() {
+	if !v.viewer.hasAccounts() {
 		return ""
 	}
-	return v.as.personName(v.as.id)
+	return v.viewer.personName(v.viewer.id)
 }

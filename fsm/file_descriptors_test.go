@@ -14,7 +14,7 @@ func TestDescriptorExhaustionIsNotFatal(t *testing.T) {
 	b, n := backupThenWrite(t)
 	n.stage(b)
 	hash := n.r.StagedBackups()[0].Hash
-	if _, _, ok, err := n.r.staged.take(hash); !ok || err != nil {
+	if _, _, ok, err := n.r.staged.takeReplica(hash); !ok || err != nil {
 		t.Fatalf("taking the staged backup gave %v, %v, want true and no error", ok, err)
 	}
 	_, rc, err := n.r.Snapshots().Open(replicaID)

@@ -34,9 +34,9 @@ func newBusyFamily(t *testing.T) (n *node, anns, eves uint64) {
 // damageHistory flips a bit in each change of a list. A read that checks one of them fails.
 func (n *node) damageHistory(num uint64) {
 	v := n.view()
-	keys := v.rows.Keys(string(tabTraces), after(string(tabTraces)), 1000)
+	keys := v.rows.Keys(string(tabTraces), prefixEnd(string(tabTraces)), 1000)
 	v.Close()
-	keys = slices.DeleteFunc(keys, func(key string) bool { return placeOfTrace(key).num != num })
+	keys = slices.DeleteFunc(keys, func(key string) bool { return placeOfTrace(key).listNum != num })
 	for _, key := range keys {
 		if err := n.r.store.DB().Update(func(tx *bolt.Tx) error { return flipBit(key)(tx.Bucket(rowsBucket)) }); err != nil {
 			n.tb.Fatal(err)
@@ -93,8 +93,8 @@ func TestLaterPageOfActivitySkipsForeignChanges(t *testing.T) {
 	n, anns, _ := newBusyFamily(t)
 	n.viewAs("ann", func(v *View) {
 		_, next := v.Activity("l", "", ActivityPlace{}, 1)
-		v.rows.scanChanges(anns, numKey(tabTraces, next.Rev, next.Num, next.ID), func(at tracePlace, _ []byte) bool {
-			if at.num != anns {
+		v.rows.scanTraces(anns, numKey(tabTraces, next.Rev, next.Num, next.ID), func(at tracePlace, _ []byte) bool {
+			if at.listNum != anns {
 				t.Errorf("the second page passes the change %v", at)
 			}
 			return true

@@ -12,8 +12,8 @@ import (
 	"todod/fsm/internal/format0"
 )
 
-// converted returns a reader of a backup that converts format 0 to format 1. For such a backup, old is that reader.
-func converted(from io.Reader) (_ io.Reader, old *format0.Backup, err error) {
+// convertFormat0 returns a reader of a backup that converts format 0 to format 1. For such a backup, old is that reader.
+func convertFormat0(from io.Reader) (_ io.Reader, old *format0.Backup, err error) {
 	in := bufio.NewReaderSize(from, format0.PeekSize)
 	if is, err := format0.IsBackup(in); err == io.ErrUnexpectedEOF {
 		return nil, nil, errCutBackup

@@ -90,7 +90,7 @@ func migrated(t *testing.T, golden string, withReplica bool) *node {
 
 // userData returns the records of a backup up to the idempotency keys, which a migration may shorten differently.
 func userData(n *node) (records []string) {
-	in := reader{b: bytes.SplitN(n.backup(), []byte("\n"), 3)[2]}
+	in := reader{unread: bytes.SplitN(n.backup(), []byte("\n"), 3)[2]}
 	for {
 		kind, _, payload := in.byte(), in.byte(), in.bytes()
 		if kind == recKey || kind == recEnd {
@@ -104,7 +104,7 @@ func userData(n *node) (records []string) {
 func answers(n *node) (all []string) {
 	v := n.view()
 	defer v.Close()
-	v.rows.Scan(string(tabChange), after(string(tabChange)), func(key string, _ []byte) bool {
+	v.rows.Scan(string(tabChange), prefixEnd(string(tabChange)), func(key string, _ []byte) bool {
 		items, _ := v.rows.change(lastNum(key))
 		for _, it := range items {
 			if it.ListChange != nil {
@@ -114,7 +114,7 @@ func answers(n *node) (all []string) {
 		all = append(all, fmt.Sprintf("rev %d: %q", lastNum(key), appendItems(nil, items)))
 		return true
 	})
-	v.rows.Scan(string(tabKey), after(string(tabKey)), func(key string, payload []byte) bool {
+	v.rows.Scan(string(tabKey), prefixEnd(string(tabKey)), func(key string, payload []byte) bool {
 		k := decodeKeyRow(payload)
 		res, err := DecodeResult(k.result)
 		all = append(all, fmt.Sprintf("key %x: %x %v at %d, rev %d, %v", key, k.fingerprint, res.Code == todo.OK, res.At, res.Rev, err))
@@ -158,7 +158,7 @@ func TestFormat0FolderEqualsItsBackup(t *testing.T) {
 		v := n.view()
 		defer v.Close()
 		for _, table := range "Bdehiknopqtu" {
-			s += fmt.Sprintf("%c %d, ", table, len(v.rows.Keys(string(table), after(string(table)), 1e6)))
+			s += fmt.Sprintf("%c %d, ", table, len(v.rows.Keys(string(table), prefixEnd(string(table)), 1e6)))
 		}
 		return s + fmt.Sprint(v.meta.HistoryBytes, v.meta.KeyBytes)
 	}

@@ -32,10 +32,10 @@ type keyTable struct {
 func (k *keyTable) rows() (keys []string) {
 	v := k.n.view()
 	defer v.Close()
-	v.rows.Scan(string(tabOrder), after(string(tabOrder)), func(_ string, row []byte) bool {
-		in := &reader{b: row}
+	v.rows.Scan(string(tabKeyOrder), prefixEnd(string(tabKeyOrder)), func(_ string, row []byte) bool {
+		in := &reader{unread: row}
 		in.int()
-		keys = append(keys, string(in.b))
+		keys = append(keys, string(in.unread))
 		return true
 	})
 	return keys

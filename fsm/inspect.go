@@ -29,7 +29,7 @@ func Check(dir string) error {
 	path := filepath.Join(dir, FileName)
 	m, err := checkFile(path)
 	if err == nil {
-		err = tooNew(m.Version, MaxVersion)
+		err = checkVersion(m.Version, MaxVersion)
 	}
 	if err != nil || !m.has(rule.Attachments) {
 		return err
@@ -94,7 +94,7 @@ func LoggedMembers(data []byte) (members []Member, err error) {
 	}
 	for i := range cmds {
 		if cmds[i].Type == TypeMember {
-			in := &reader{b: cmds[i].Payload}
+			in := &reader{unread: cmds[i].Payload}
 			if m := in.member(); in.end() == nil {
 				members = append(members, m)
 			}

@@ -71,9 +71,9 @@ func (r *Replica) useToken(m Member, replaces bool) bool {
 }
 
 func decodeToken(b []byte) JoinToken {
-	in := &reader{b: b}
+	in := &reader{unread: b}
 	t := in.joinToken()
-	in.must()
+	in.mustEnd()
 	return t
 }
 

@@ -5,10 +5,10 @@ import "todod/fsm/todo"
 // limits bound what the replica keeps. They decide what Apply does, so they are the same on every node: only tests change
 // them.
 type limits struct {
-	changeBytes uint64 // of change rows; Settings.EventsMiB replaces it
-	changeMost  uint64 // size limit in bytes for the newest changeFew changes, which do not expire
-	changeFew   uint64
-	changeLife  int64 // ms after which a change may be deleted
+	changeBytes     uint64 // of change rows; Settings.EventsMiB replaces it
+	minChangesBytes uint64 // size limit in bytes for the newest minChanges changes, which do not expire
+	minChanges      uint64
+	changeLife      int64 // ms after which a change may be deleted
 
 	keys       uint64 // idempotency keys
 	keyBytes   uint64 // of the results kept with them
@@ -16,19 +16,19 @@ type limits struct {
 	keyMinLife int64  // minimum ms for which a key is kept, even if the table is full
 	keyBody    int    // bytes of one result; a larger one loses its texts
 
-	trash        uint64 // entries in the trash of a list
-	traces       uint64 // changes in the history of an entry
-	historyBytes uint64 // of all histories
-	historyLife  int64  // ms after which a change in a history is deleted
+	trash          uint64 // entries in the trash of a list
+	tracesPerEntry uint64 // changes in the history of an entry
+	historyBytes   uint64 // of all histories
+	historyLife    int64  // ms after which a change in a history is deleted
 }
 
 const dayMS = 24 * 60 * 60 * 1000
 
 var defaultLimits = limits{
-	changeBytes: 128 << 20,
-	changeMost:  1 << 30,
-	changeFew:   1000,
-	changeLife:  dayMS,
+	changeBytes:     128 << 20,
+	minChangesBytes: 1 << 30,
+	minChanges:      1000,
+	changeLife:      dayMS,
 
 	keys:       1_000_000,
 	keyBytes:   128 << 20,
@@ -36,10 +36,10 @@ var defaultLimits = limits{
 	keyMinLife: 60 * 1000,
 	keyBody:    4 << 10,
 
-	trash:        todo.MaxTrash,
-	traces:       todo.MaxTraces,
-	historyBytes: 128 << 20,
-	historyLife:  todo.HistoryDays * dayMS,
+	trash:          todo.MaxTrash,
+	tracesPerEntry: todo.MaxTraces,
+	historyBytes:   128 << 20,
+	historyLife:    todo.HistoryDays * dayMS,
 }
 
 // maxSweep limits the rows that one TypeSweep or TypePurge command deletes.

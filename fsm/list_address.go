@@ -19,27 +19,27 @@ func (v *View) AddressOf(l *todo.List) string {
 	if owner, _ := todo.CutOwner(l.Name); owner != "" {
 		return sharedPrefix + strconv.FormatUint(l.Identity, 36)
 	}
-	_, address := v.as.owner(l.Address())
+	_, address := v.viewer.owner(l.Address())
 	return address
 }
 
 // Address returns the list at a CalDAV address in the home of the view's principal, if it exists.
 func (v *View) Address(address string) (todo.List, bool) {
 	defer v.guard(debug.SetPanicOnFault(true))
-	stored := v.as.storedName(v.as.self(), address)
+	stored := v.viewer.storedName(v.viewer.personID(), address)
 	// The address of an own list is its name, or a custom one from the index.
-	for _, name := range []string{stored, v.rows.addressed(stored)} {
+	for _, name := range []string{stored, v.rows.listAtAddress(stored)} {
 		if l := v.rows.list(name); l.Num != noList && !l.InTrash() && l.Address() == stored {
-			l = v.list(v.as.displayName(name))
+			l = v.list(v.viewer.displayName(name))
 			return l, l.Num != noList
 		}
 	}
 	// The address of somebody else's list begins with sharedPrefix.
-	if !v.as.hasAccounts() || !strings.HasPrefix(address, sharedPrefix) {
+	if !v.viewer.hasAccounts() || !strings.HasPrefix(address, sharedPrefix) {
 		return todo.List{}, false
 	}
-	for _, l := range v.as.others() {
-		l.Name = v.as.displayName(l.Name)
+	for _, l := range v.viewer.sharedOrScopedLists() {
+		l.Name = v.viewer.displayName(l.Name)
 		if v.AddressOf(&l) == address {
 			v.addOwnersZone(&l)
 			return l, true

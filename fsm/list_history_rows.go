@@ -31,9 +31,9 @@ const anchorEvery = 32
 func nextAnchor(count uint64) uint64 { return count | (anchorEvery - 1) }
 
 // tracePlace names a change. It sorts as tabTraces does.
-type tracePlace struct{ rev, num, id uint64 }
+type tracePlace struct{ rev, listNum, entryID uint64 }
 
-func (p tracePlace) key() string { return numKey(tabTraces, p.rev, p.num, p.id) }
+func (p tracePlace) key() string { return numKey(tabTraces, p.rev, p.listNum, p.entryID) }
 
 // placeOfTrace parses a key of tabTraces.
 func placeOfTrace(key string) tracePlace {
@@ -51,16 +51,16 @@ func countInKey(key string) uint64 { return ^lastNum(key) }
 // storedTrace is a change in either layout.
 type storedTrace struct {
 	tracePlace
-	count  uint64 // its place in the history of the entry, from 1
-	body   []byte // as appendTrace writes it
-	linked bool
-	before uint64 // the rev of the linked change with the count before, which may be gone by now; 0 for none
-	skipTo uint64 // the list has no change between this rev and the change's own; 0 if that is not known
+	count       uint64 // its place in the history of the entry, from 1
+	body        []byte // as appendTrace writes it
+	linked      bool
+	previousRev uint64 // the rev of the linked change with the count before, which may be gone by now; 0 for none
+	skipTo      uint64 // the list has no change between this rev and the change's own; 0 if that is not known
 }
 
 func (t storedTrace) decode() todo.Trace { return decodeTrace(t.body) }
 
-func (t storedTrace) historyKey() string { return historyKey(t.num, t.id, t.count) }
+func (t storedTrace) historyKey() string { return historyKey(t.listNum, t.entryID, t.count) }
 
 // isPointer reports whether a row of tabTraces or tabHistory is one number, which leads to the other table. A change is longer.
 func isPointer(payload []byte) bool { return len(payload) <= binary.MaxVarintLen64 }
@@ -89,12 +89,13 @@ func (r rows) traceByRev(at tracePlace, payload []byte) storedTrace {
 	return t
 }
 
-// traceByEntry returns the change of a row of tabHistory.
+// traceByEntry returns the change for a row of tabHistory, whose key has the list number, the entry ID and the count. The row
+// holds the change itself, or is an anchor: only the rev under which tabTraces has the change.
 func (r rows) traceByEntry(key string, payload []byte) storedTrace {
 	if len(key) != keyLen(3) {
 		boltstore.PanicCorrupt(errShort)
 	}
-	in := reader{b: payload}
+	in := reader{unread: payload}
 	at := tracePlace{in.uvarint(), firstNum(key), secondNum(key)} // an anchor and a change both begin with the rev
 	if !isPointer(payload) {
 		return storedTrace{tracePlace: at, count: countInKey(key), body: payload}
@@ -108,16 +109,16 @@ func (r rows) traceByEntry(key string, payload []byte) storedTrace {
 
 // appendLinks appends the part of a linked row that precedes the change. A link is the distance between two revs.
 func appendLinks(b []byte, t *storedTrace) []byte {
-	return appendUvarints(b, t.count, t.rev-t.before, t.rev-t.skipTo)
+	return appendUvarints(b, t.count, t.rev-t.previousRev, t.rev-t.skipTo)
 }
 
 func decodeLinked(at tracePlace, payload []byte) storedTrace {
-	in := reader{b: payload}
+	in := reader{unread: payload}
 	count, inEntry, inList := in.uvarint(), in.uvarint(), in.uvarint()
-	if in.bad || min(inEntry, inList) == 0 || max(inEntry, inList) > at.rev {
+	if in.malformed || min(inEntry, inList) == 0 || max(inEntry, inList) > at.rev {
 		boltstore.PanicCorrupt(errShort)
 	}
-	return storedTrace{tracePlace: at, count: count, body: in.b, linked: true, before: at.rev - inEntry, skipTo: at.rev - inList}
+	return storedTrace{tracePlace: at, count: count, body: in.unread, linked: true, previousRev: at.rev - inEntry, skipTo: at.rev - inList}
 }
 
 // traceAt returns a change, if it is kept.
@@ -141,15 +142,15 @@ func (r rows) linkedTrace(at tracePlace) (storedTrace, bool) {
 	return decodeLinked(at, payload), true
 }
 
-// history yields the kept changes of an entry whose counts are at most upto, newest first. The rev in entry is that of the
-// entry in its list, or 0 if it is not there.
-func (r rows) history(entry tracePlace, upto uint64) iter.Seq[storedTrace] {
+// history yields the kept changes of an entry, newest first. A change's count is its number in that history, and only those up
+// to maxCount are yielded. entry.rev is the entry's present rev, or 0 if the entry has left its list.
+func (r rows) history(entry tracePlace, maxCount uint64) iter.Seq[storedTrace] {
 	return func(yield func(storedTrace) bool) {
-		next := nextAnchor(upto) // the highest count that was not passed yet
+		next := nextAnchor(maxCount) // the highest count that was not passed yet
 		// follow yields t and the older changes that it links to. It reports whether to look for more.
 		follow := func(t storedTrace) bool {
-			for ok := true; ok; t, ok = r.linkedTrace(tracePlace{t.before, t.num, t.id}) {
-				if t.count <= upto && !yield(t) {
+			for ok := true; ok; t, ok = r.linkedTrace(tracePlace{t.previousRev, t.listNum, t.entryID}) {
+				if t.count <= maxCount && !yield(t) {
 					return false
 				}
 				next = t.count - 1
@@ -161,8 +162,8 @@ func (r rows) history(entry tracePlace, upto uint64) iter.Seq[storedTrace] {
 		if newest, ok := r.linkedTrace(entry); ok && newest.count <= next && !follow(newest) {
 			return
 		}
-		from := historyKey(entry.num, entry.id, next)
-		end := after(numKey(tabHistory, entry.num, entry.id))
+		from := historyKey(entry.listNum, entry.entryID, next)
+		end := prefixEnd(numKey(tabHistory, entry.listNum, entry.entryID))
 		r.ScanShared(from, end, func(key string, payload []byte) bool {
 			passed := countInKey(key) > next
 			return passed || follow(r.traceByEntry(key, payload))
@@ -170,12 +171,12 @@ func (r rows) history(entry tracePlace, upto uint64) iter.Seq[storedTrace] {
 	}
 }
 
-// historiesOf calls visit for each entry of a list that may have a history, in the order of IDs, until it returns false.
-// The argument is that of rows.history.
-func (r rows) historiesOf(num uint64, visit func(entry tracePlace) bool) {
+// historiesOf calls visit for each entry of a list that may have a history, in the order of IDs, until visit returns false.
+// entry.rev is the entry's present rev, or 0 if the entry has left the list.
+func (r rows) historiesOf(listNum uint64, visit func(entry tracePlace) bool) {
 	// indexedAfter returns the next ID that has rows in tabHistory.
 	indexedAfter := func(id uint64) uint64 {
-		keys := r.Keys(after(numKey(tabHistory, num, id)), after(numKey(tabHistory, num)), 1)
+		keys := r.Keys(prefixEnd(numKey(tabHistory, listNum, id)), prefixEnd(numKey(tabHistory, listNum)), 1)
 		if len(keys) == 0 {
 			return math.MaxUint64
 		}
@@ -186,17 +187,17 @@ func (r rows) historiesOf(num uint64, visit func(entry tracePlace) bool) {
 	// visitAbsent visits those IDs, below a limit, whose entries have left the list.
 	visitAbsent := func(below uint64) {
 		for ; goOn && indexed < below; indexed = indexedAfter(indexed) {
-			goOn = visit(tracePlace{num: num, id: indexed})
+			goOn = visit(tracePlace{listNum: listNum, entryID: indexed})
 		}
 	}
 
 	// Merge them with the live entries. One without such rows has a history only if its newest change is in tabTraces.
-	firstLinked := r.firstLinked(num)
-	prefix := numKey(tabEntry, num)
-	r.ScanShared(prefix, after(prefix), func(key string, payload []byte) bool {
+	firstLinked := r.firstLinked(listNum)
+	prefix := numKey(tabEntry, listNum)
+	r.ScanShared(prefix, prefixEnd(prefix), func(key string, payload []byte) bool {
 		entry := placeOfEntry(key, payload)
-		visitAbsent(entry.id)
-		if entry.id == indexed {
+		visitAbsent(entry.entryID)
+		if entry.entryID == indexed {
 			indexed = indexedAfter(indexed)
 		} else if entry.rev < firstLinked || r.Raw(entry.key()) == nil {
 			return goOn
@@ -209,7 +210,7 @@ func (r rows) historiesOf(num uint64, visit func(entry tracePlace) bool) {
 
 // placeOfEntry returns where the newest change of a row of tabEntry is, if it is kept.
 func placeOfEntry(key string, payload []byte) tracePlace {
-	in := reader{b: payload}
+	in := reader{unread: payload}
 	id, rev := in.uvarint(), in.uvarint()
 	return tracePlace{rev, firstNum(key), id}
 }

@@ -16,12 +16,12 @@ type span struct {
 	changes     uint64 // that are kept; a span without any has no row
 }
 
-func spanKey(at tracePlace) string { return numKey(tabSpans, at.num, at.rev/spanRevs) }
+func spanKey(at tracePlace) string { return numKey(tabSpans, at.listNum, at.rev/spanRevs) }
 
 func decodeSpan(payload []byte) span {
-	in := reader{b: payload}
+	in := reader{unread: payload}
 	s := span{in.uvarint(), in.uvarint(), in.uvarint()}
-	in.must()
+	in.mustEnd()
 	return s
 }
 
@@ -38,7 +38,7 @@ func (r *Replica) addToSpan(at tracePlace) (skipTo uint64) {
 	key := spanKey(at)
 	s, ok := decodeRow(r.rows().Get(key), decodeSpan)
 	if !ok {
-		s = span{first: at.rev, last: r.rows().lastLinked(at.num)}
+		s = span{first: at.rev, last: r.rows().lastLinked(at.listNum)}
 	}
 	if s.last != at.rev {
 		skipTo = s.last
@@ -56,7 +56,7 @@ func (r *Replica) removeFromSpan(at tracePlace) {
 
 // firstLinked returns a rev that no linked change of a list precedes, or math.MaxUint64 if the list has none.
 func (r rows) firstLinked(num uint64) uint64 {
-	key := r.first(numKey(tabSpans, num))
+	key := r.firstKey(numKey(tabSpans, num))
 	if key == "" {
 		return math.MaxUint64
 	}
@@ -66,7 +66,7 @@ func (r rows) firstLinked(num uint64) uint64 {
 // lastLinked returns a rev that no change of a list follows, or 0 if the list has no linked change.
 func (r rows) lastLinked(num uint64) (rev uint64) {
 	prefix := numKey(tabSpans, num)
-	r.ScanBack(after(prefix), prefix, func(_ string, payload []byte) bool {
+	r.ScanBack(prefixEnd(prefix), prefix, func(_ string, payload []byte) bool {
 		rev = decodeSpan(payload).last
 		return false
 	})
@@ -76,14 +76,14 @@ func (r rows) lastLinked(num uint64) (rev uint64) {
 // fewChanges is how many rows of tabHistory are read to find the first change of a list.
 const fewChanges = 2000
 
-// firstChange returns a rev that no change in the histories of a list precedes. It returns math.MaxUint64 if they are empty,
+// firstTraceRev returns a rev that no change in the histories of a list precedes. It returns math.MaxUint64 if they are empty,
 // and 0 if they have more than fewChanges rows in tabHistory.
-func (r rows) firstChange(num uint64) uint64 {
-	first := r.firstLinked(num)
+func (r rows) firstTraceRev(listNum uint64) uint64 {
+	first := r.firstLinked(listNum)
 	count := 0
-	prefix := numKey(tabHistory, num)
-	r.ScanShared(prefix, after(prefix), func(_ string, payload []byte) bool {
-		in := reader{b: payload}
+	prefix := numKey(tabHistory, listNum)
+	r.ScanShared(prefix, prefixEnd(prefix), func(_ string, payload []byte) bool {
+		in := reader{unread: payload}
 		first = min(first, in.uvarint())
 		count++
 		if count > fewChanges {
@@ -94,22 +94,22 @@ func (r rows) firstChange(num uint64) uint64 {
 	return first
 }
 
-// scanChanges visits the rows of tabTraces below a key, newest first, until visit returns false. They include all changes of
+// scanTraces visits the rows of tabTraces below a key, newest first, until visit returns false. They include all changes of
 // a list, and those of other lists that it cannot skip. The rows of other lists are not read: their payload is nil.
-func (r rows) scanChanges(num uint64, below string, visit func(at tracePlace, payload []byte) bool) {
+func (r rows) scanTraces(listNum uint64, below string, visit func(at tracePlace, payload []byte) bool) {
 	// The list has no change between skipTo and the scan's position, so the scan can start again at that rev.
-	end := numKey(tabTraces, r.firstChange(num))
-	skipTo := r.lastLinked(num)
+	end := numKey(tabTraces, r.firstTraceRev(listNum))
+	skipTo := r.lastLinked(listNum)
 	for skipped := true; skipped; {
 		skipped = false
 		r.ScanKeysBack(below, end, func(key string) bool {
 			at := placeOfTrace(key)
-			if at.num != num && skipTo != 0 && at.rev > skipTo {
-				below = numKey(tabTraces, skipTo, num+1)
+			if at.listNum != listNum && skipTo != 0 && at.rev > skipTo {
+				below = numKey(tabTraces, skipTo, listNum+1)
 				skipped = true
 				return false
 			}
-			if at.num != num {
+			if at.listNum != listNum {
 				return visit(at, nil)
 			}
 

@@ -12,51 +12,52 @@ import (
 // and, in version 1, the total size limit. It frees no more than the new change requires.
 func (r *Replica) addTrace(e *todo.TxnEntry, change *todo.Trace) {
 	m := &r.meta
-	t := storedTrace{tracePlace: tracePlace{change.Rev, e.Num, e.Entry.ID}, count: 1, linked: m.has(rule.LinkedHistory)}
+	trace := storedTrace{tracePlace: tracePlace{change.Rev, e.Num, e.Entry.ID}, count: 1, linked: m.has(rule.LinkedHistory)}
 	// Number the change after the previous one, which is found by the entry's old rev or in tabHistory.
-	was := tracePlace{num: t.num, id: t.id}
-	if t.linked && e.Existed {
-		was.rev = e.Old.Rev
+	previous := tracePlace{listNum: trace.listNum, entryID: trace.entryID}
+	if trace.linked && e.Existed {
+		previous.rev = e.Old.Rev
 	}
-	if newest, ok := r.rows().linkedTrace(was); ok {
-		t.count, t.before = newest.count+1, newest.rev
-	} else if key := r.rows().first(numKey(tabHistory, t.num, t.id)); key != "" {
-		t.count = countInKey(key) + 1
+	if newest, ok := r.rows().linkedTrace(previous); ok {
+		trace.count, trace.previousRev = newest.count+1, newest.rev
+	} else if key := r.rows().firstKey(numKey(tabHistory, trace.listNum, trace.entryID)); key != "" {
+		trace.count = countInKey(key) + 1
 	}
 
-	size := r.insertTrace(&t, change)
+	size := r.insertTrace(&trace, change)
 	// An anchor is an index row that leads into the chain of links.
-	needsAnchor := e.Gone || t.count == nextAnchor(t.count)
-	if t.linked && needsAnchor {
-		r.anchor(t)
+	needsAnchor := e.Gone || trace.count == nextAnchor(trace.count)
+	if trace.linked && needsAnchor {
+		r.anchor(trace)
 	}
 	m.HistoryBytes += size
-	r.hold(poolHistory, r.holder(change.Who), t.key(), int(size))
+	r.addToPool(poolHistory, r.holder(change.Who), trace.key(), int(size))
 
-	if t.count > r.limits.traces {
-		r.dropByCount(t.tracePlace, t.count-r.limits.traces)
+	if trace.count > r.limits.tracesPerEntry {
+		r.dropByCount(trace.tracePlace, trace.count-r.limits.tracesPerEntry)
 	}
 	for !r.follows(rule.FairHistory) && m.HistoryBytes > r.limits.historyBytes {
 		r.dropOldestTrace()
 	}
 }
 
-// insertTrace writes the rows of a change, and returns the size that it is charged. The size is the same in both layouts.
-func (r *Replica) insertTrace(t *storedTrace, change *todo.Trace) uint64 {
+// insertTrace writes a change of an entry, and returns the size that it is charged, which is the same in both layouts. The
+// linked layout has one row by rev, with links to earlier changes. The older one has a row by entry and an index row by rev.
+func (r *Replica) insertTrace(trace *storedTrace, change *todo.Trace) uint64 {
 	row := boltstore.NewRow(64 + len(change.From.Title) + len(change.To.Title))
-	if t.linked {
-		t.skipTo = r.addToSpan(t.tracePlace)
-		row = appendLinks(row, t)
+	if trace.linked {
+		trace.skipTo = r.addToSpan(trace.tracePlace)
+		row = appendLinks(row, trace)
 	}
-	head := len(row)
+	headSize := len(row)
 	row = appendTrace(row, change)
-	size := traceSize(row[head:])
+	size := traceSize(row[headSize:])
 
-	if t.linked {
-		r.store.Insert(t.key(), row)
+	if trace.linked {
+		r.store.Insert(trace.key(), row)
 	} else {
-		r.store.Insert(t.historyKey(), row)
-		r.store.Insert(t.key(), appendUvarints(boltstore.NewRow(4), t.count))
+		r.store.Insert(trace.historyKey(), row)
+		r.store.Insert(trace.key(), appendUvarints(boltstore.NewRow(4), trace.count))
 	}
 	return size
 }
@@ -73,7 +74,7 @@ func (r *Replica) anchor(t storedTrace) string {
 
 // anchorAt is anchor for a change that may be gone or indexed. It then returns "" too.
 func (r *Replica) anchorAt(at tracePlace) string {
-	if at.rev < r.firstTrace {
+	if at.rev < r.oldestTraceRev {
 		return ""
 	}
 	t, ok := r.rows().linkedTrace(at)
@@ -88,20 +89,20 @@ func (r *Replica) dropTrace(t storedTrace) (anchor string) {
 	key := t.key()
 	size := traceSize(t.body)
 	r.meta.HistoryBytes -= size
-	r.release(poolHistory, authorOf(t.body), key, int(size))
+	r.removeFromPool(poolHistory, authorOf(t.body), key, int(size))
 	r.store.Delete(key)
 	r.store.Delete(t.historyKey())
 	if !t.linked {
 		return ""
 	}
 	r.removeFromSpan(t.tracePlace)
-	return r.anchorAt(tracePlace{t.before, t.num, t.id})
+	return r.anchorAt(tracePlace{t.previousRev, t.listNum, t.entryID})
 }
 
-// dropByCount deletes the change of an entry that has a count, if it is kept. The changes that it passes on the way get anchors,
-// because they are deleted next.
+// dropByCount deletes change number count from the history of an entry, if it is kept. A change without a row in tabHistory
+// is found by following links from a newer one. The changes on the way get such rows (anchors), because they are deleted next.
 func (r *Replica) dropByCount(newest tracePlace, count uint64) {
-	key := historyKey(newest.num, newest.id, count)
+	key := historyKey(newest.listNum, newest.entryID, count)
 	if payload := r.rows().Get(key); payload != nil {
 		r.dropTrace(r.rows().traceByEntry(key, payload))
 		return
@@ -128,7 +129,7 @@ func (r *Replica) dropByCount(newest tracePlace, count uint64) {
 
 // oldestTrace returns the oldest change of any entry, among those from a rev.
 func (r rows) oldestTrace(from uint64) (t storedTrace, ok bool) {
-	r.ScanShared(numKey(tabTraces, from), after(string(tabTraces)), func(key string, payload []byte) bool {
+	r.ScanShared(numKey(tabTraces, from), prefixEnd(string(tabTraces)), func(key string, payload []byte) bool {
 		t, ok = r.traceByRev(placeOfTrace(key), payload), true
 		return false
 	})
@@ -137,9 +138,9 @@ func (r rows) oldestTrace(from uint64) (t storedTrace, ok bool) {
 
 // oldestTrace returns the oldest change of any entry.
 func (r *Replica) oldestTrace() (storedTrace, bool) {
-	t, ok := r.rows().oldestTrace(r.firstTrace)
+	t, ok := r.rows().oldestTrace(r.oldestTraceRev)
 	if ok {
-		r.firstTrace = t.rev
+		r.oldestTraceRev = t.rev
 	}
 	return t, ok
 }

@@ -13,9 +13,9 @@ const maxNames = 32
 
 // Names is the name history of a list. It lets a client follow the list across renames.
 type Names struct {
-	since uint64       // complete for revs above this one
-	was   []formerName // oldest first
-	now   string
+	since   uint64       // complete for revs above this one
+	former  []formerName // oldest first
+	current string
 }
 
 // formerName is an earlier name of a list.
@@ -26,8 +26,8 @@ type formerName struct {
 
 // Has reports whether the list had a name at a rev.
 func (n *Names) Has(rev uint64, name string) bool {
-	for i := range n.was {
-		switch w := &n.was[i]; {
+	for i := range n.former {
+		switch w := &n.former[i]; {
 		case w.until < rev:
 		case w.name == name:
 			return true
@@ -35,24 +35,26 @@ func (n *Names) Has(rev uint64, name string) bool {
 			return false
 		}
 	}
-	return n.now == name
+	return n.current == name
 }
 
 // concerns reports whether an item of a rev is about the list. The zero Names stands for all lists.
 func (n *Names) concerns(rev uint64, it *todo.Item) bool {
-	return n.now == "" || n.Has(rev, it.List) || n.Has(rev, it.Left().List)
+	return n.current == "" || n.Has(rev, it.List) || n.Has(rev, it.Left().List)
 }
 
 // Same reports whether the list has had its current name since before a rev.
-func (n *Names) Same(rev uint64) bool { return len(n.was) == 0 || n.was[len(n.was)-1].until < rev }
+func (n *Names) Same(rev uint64) bool {
+	return len(n.former) == 0 || n.former[len(n.former)-1].until < rev
+}
 
 // Names returns the names that a list had after a rev. ok is false if they are no longer known.
 func (v *View) Names(list string, since uint64) (names Names, ok bool) {
 	defer v.guard(debug.SetPanicOnFault(true))
 	names, ok = v.rows.namesSince(v.Stored(list), since)
-	names.now = list
-	for i := range names.was {
-		names.was[i].name = v.as.displayName(names.was[i].name)
+	names.current = list
+	for i := range names.former {
+		names.former[i].name = v.viewer.displayName(names.former[i].name)
 	}
 	return names, ok
 }
@@ -60,10 +62,10 @@ func (v *View) Names(list string, since uint64) (names Names, ok bool) {
 func (r rows) namesSince(list string, since uint64) (names Names, ok bool) {
 	num := r.list(list).Num
 	if num == noList {
-		return Names{now: list}, true
+		return Names{current: list}, true
 	}
-	names = r.names(num)
-	names.now = list
+	names = r.nameHistory(num)
+	names.current = list
 	return names, since >= names.since
 }
 
@@ -75,12 +77,12 @@ func (v *View) Renamed(name string) (now string, ok bool) {
 	if l.Num != noList || was == 0 {
 		return "", false
 	}
-	now = v.rows.names(was).now
-	return v.as.displayName(now), v.rows.list(now).Num == was // it may have been deleted since
+	now = v.rows.nameHistory(was).current
+	return v.viewer.displayName(now), v.rows.list(now).Num == was // it may have been deleted since
 }
 
-// names returns the names of a list; all empty if it was never renamed.
-func (r rows) names(num uint64) (n Names) {
+// nameHistory returns the names of a list; all empty if it was never renamed.
+func (r rows) nameHistory(num uint64) (n Names) {
 	b := r.Get(numKey(tabNames, num))
 	if b == nil {
 		return n
@@ -89,38 +91,38 @@ func (r rows) names(num uint64) (n Names) {
 }
 
 func decodeNames(b []byte) (n Names) {
-	in := &reader{b: b}
-	n.since, n.now = in.uvarint(), in.string()
-	n.was = make([]formerName, in.count(2)) // each takes at least 2 bytes
-	for i := range n.was {
-		n.was[i] = formerName{in.string(), in.uvarint()}
+	in := &reader{unread: b}
+	n.since, n.current = in.uvarint(), in.string()
+	n.former = make([]formerName, in.count(2)) // each takes at least 2 bytes
+	for i := range n.former {
+		n.former[i] = formerName{in.string(), in.uvarint()}
 	}
-	in.must()
+	in.mustEnd()
 	return n
 }
 
 func appendNames(b []byte, n *Names) []byte {
-	b = appendBytes(appendUvarints(b, n.since), n.now)
-	b = appendUvarints(b, uint64(len(n.was)))
-	for i := range n.was {
-		b = appendUvarints(appendBytes(b, n.was[i].name), n.was[i].until)
+	b = appendBytes(appendUvarints(b, n.since), n.current)
+	b = appendUvarints(b, uint64(len(n.former)))
+	for i := range n.former {
+		b = appendUvarints(appendBytes(b, n.former[i].name), n.former[i].until)
 	}
 	return b
 }
 
 // storeName records that a rev renamed a list.
 func (r *Replica) storeName(renamed *todo.Renaming, rev uint64) {
-	n := r.rows().names(renamed.Num)
-	n.now = renamed.To
+	n := r.rows().nameHistory(renamed.Num)
+	n.current = renamed.To
 	if renamed.From == "" { // another list may have had the old name in the meantime
-		n.since, n.was = rev-1, nil
+		n.since, n.former = rev-1, nil
 	} else {
-		n.was = append(n.was, formerName{renamed.From, rev})
+		n.former = append(n.former, formerName{renamed.From, rev})
 	}
-	if len(n.was) > maxNames {
-		n.since, n.was = n.was[0].until, n.was[1:]
+	if len(n.former) > maxNames {
+		n.since, n.former = n.former[0].until, n.former[1:]
 	}
-	r.store.Put(numKey(tabNames, renamed.Num), appendNames(boltstore.NewRow(64*(1+len(n.was))), &n))
+	r.store.Put(numKey(tabNames, renamed.Num), appendNames(boltstore.NewRow(64*(1+len(n.former))), &n))
 }
 
 // FileWas returns the file name of an entry that left its list. ok is false if that is no longer known.
@@ -140,21 +142,21 @@ type movedRows struct{ rows }
 func (r movedRows) List(name string) todo.List                  { return r.list(name) }
 func (r movedRows) Entry(num, id uint64) (todo.Entry, bool)     { return r.entry(num, id) }
 func (r movedRows) Trashed(num, id uint64) (todo.Trashed, bool) { return r.trashed(num, id) }
-func (r movedRows) CurrentName(num uint64) string               { return r.names(num).now }
+func (r movedRows) CurrentName(num uint64) string               { return r.nameHistory(num).current }
 
 // Moved finds an entry that was moved out of a list. It returns where the entry is now, or where it was last if it no longer
 // exists. ok is false if no such entry was moved out of the list, or if it was deleted permanently.
 func (v *View) Moved(list string, id uint64) (item todo.Item, ok bool) {
 	defer v.guard(debug.SetPanicOnFault(true))
-	num := v.list(list).Num
-	if num == noList {
+	listNum := v.list(list).Num
+	if listNum == noList {
 		return item, false
 	}
-	t, ok := v.rows.trashed(num, id)
+	t, ok := v.rows.trashed(listNum, id)
 	if !ok || t.Kind != todo.MovedAway || v.rows.purged(t.Num, t.ID) {
 		return item, false
 	}
 	item = t.Follow(todo.Move, movedRows{v.rows})
-	ok = item.Entry.Title != "" && v.as.mayFollowMove(&item) && v.as.showItem(&item)
+	ok = item.Entry.Title != "" && v.viewer.mayFollowMove(&item) && v.viewer.showItem(&item)
 	return item, ok
 }

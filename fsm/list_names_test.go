@@ -271,8 +271,8 @@ func TestFormerNamesAreStoredSeparately(t *testing.T) {
 	stored := func() string {
 		v := n.view()
 		defer v.Close()
-		lists := v.rows.Keys(after(textKey(tabList, todo.TrashPrefix)), after(string(tabList)), 10)
-		return strings.Join(append(lists, v.rows.Keys(string(tabFormer), after(string(tabFormer)), 10)...), " ")
+		lists := v.rows.Keys(prefixEnd(textKey(tabList, todo.TrashPrefix)), prefixEnd(string(tabList)), 10)
+		return strings.Join(append(lists, v.rows.Keys(string(tabFormer), prefixEnd(string(tabFormer)), 10)...), " ")
 	}
 	for _, name := range []string{"ann", "bob", "carl"} {
 		n.do(addCommand(name, "x"))

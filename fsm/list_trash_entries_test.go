@@ -85,14 +85,14 @@ func nonEmptyTables(n *node, tables ...byte) string {
 	defer v.Close()
 	var rows []byte
 	for _, table := range tables {
-		if v.rows.first(string(table)) != "" {
+		if v.rows.firstKey(string(table)) != "" {
 			rows = append(rows, table)
 		}
 	}
 	return string(rows)
 }
 
-var listTables = []byte{tabEntry, tabDate, tabUID, tabParent, tabTrash, tabQueue, tabHistory, tabTraces, tabGarbage}
+var listTables = []byte{tabEntry, tabDate, tabUID, tabParent, tabTrash, tabTrashByAge, tabHistory, tabTraces, tabGarbage}
 
 // A deleted entry stays in the trash over a flush, a crash and a snapshot, comes back with its ID, and is gone with its
 // list.
@@ -201,7 +201,7 @@ func TestPurgeByAge(t *testing.T) {
 	for n.r.Garbage() > 0 { // the purge has already deleted some of these rows
 		n.doAt(90*dayMS, sweepCommand(1))
 	}
-	if got := nonEmptyTables(n, tabHistory, tabTraces, tabQueue, tabTrash, tabGarbage); got != "" {
+	if got := nonEmptyTables(n, tabHistory, tabTraces, tabTrashByAge, tabTrash, tabGarbage); got != "" {
 		t.Errorf("rows are left in %s", got)
 	}
 	n.flushAndCheck()
@@ -253,7 +253,7 @@ func TestFullTrashEvictsUndoneImportFirst(t *testing.T) {
 // The limits delete the oldest trash of a list, the oldest changes of an entry, and the oldest of all changes.
 func TestTrashAndHistoryAreBounded(t *testing.T) {
 	n := newNode(t)
-	n.r.limits.trash, n.r.limits.traces, n.r.limits.historyBytes = 2, 3, 500
+	n.r.limits.trash, n.r.limits.tracesPerEntry, n.r.limits.historyBytes = 2, 3, 500
 	n.do(todoCommand(addOp("bob", "a"), addOp("bob", "b"), addOp("bob", "c"), addOp("bob", "d")))
 	for i, id := range []uint64{4, 2, 1} {
 		n.doAt(int64(i), todoCommand(deleteOp("bob", id)))
@@ -297,7 +297,7 @@ func TestUndoWithKey(t *testing.T) {
 	if n.titles("bob") != "a b" {
 		t.Error(n.titles("bob"))
 	}
-	n.r.limits.changeBytes, n.r.limits.changeFew, n.r.limits.changeMost = 1, 0, 0
+	n.r.limits.changeBytes, n.r.limits.minChanges, n.r.limits.minChangesBytes = 1, 0, 0
 	n.do(todoCommand(titleOp("bob", 2, "d")))
 	n.do(todoCommand(titleOp("bob", 2, "e")))
 	if res := n.do(todoCommand(todo.Op{Kind: todo.Undo, Rev: 4}))[0]; res.Code != todo.UndoExpired {

@@ -8,25 +8,26 @@ import (
 
 // trashedListKey returns the key of a deleted list in the trash index by age, where it has the ID 0.
 func trashedListKey(num uint64, at int64) string {
-	return numKey(tabQueue, everyList, uint64(at), num, wholeList)
+	return numKey(tabTrashByAge, everyList, uint64(at), num, wholeList)
 }
 
-// storeList writes the row of a list, or deletes its trash rows if the list left the trash.
+// storeList writes the row of a list under its name, and records who pays for the storage of a new list. A list without a
+// number no longer has that name. If the name is one in the trash, its rows are deleted.
 func (r *Replica) storeList(l *todo.List) {
 	r.storeAddress(l)
 	key := textKey(tabList, l.Name)
 	if l.InTrash() && l.Num == noList { // restored or purged
-		was := r.rows().list(l.Name)
+		old := r.rows().list(l.Name)
 		r.store.Delete(key)
-		r.store.Delete(trashedListKey(was.Num, was.More.Get().Deleted))
+		r.store.Delete(trashedListKey(old.Num, old.More.Get().Deleted))
 		return
 	}
 	if l.Num == noList { // deleted or renamed: the row moves to the table of former names
 		r.store.Delete(key)
-	} else if was := r.rows().Get(key); was == nil { // a new list may have the name of an old one
+	} else if old := r.rows().Get(key); old == nil { // a new list may have the name of an old one
 		r.store.Delete(textKey(tabFormer, l.Name))
 		r.storePayer(l)
-	} else if num := (&reader{b: was}).uvarint(); num != l.Num && r.meta.has(rule.EveryListHasPayer) { // the old one left in this command
+	} else if oldNum := (&reader{unread: old}).uvarint(); oldNum != l.Num && r.meta.has(rule.EveryListHasPayer) { // the old one left in this command
 		r.storePayer(l)
 	}
 	r.store.Put(listKey(l), appendList(boltstore.NewRow(32), l))
@@ -38,25 +39,25 @@ func (r *Replica) storeList(l *todo.List) {
 // storeAddress updates the index of custom list addresses. When an address is released, a tombstone row records that it
 // was used. Call it before the list's row changes.
 func (r *Replica) storeAddress(l *todo.List) {
-	now := l.More.Get().Address
-	if l.Num != noList && now == "" { // no list with a custom address had the name: see todo.Txn
+	address := l.More.Get().Address
+	if l.Num != noList && address == "" { // no list with a custom address had the name: see todo.Txn
 		return
 	}
-	was := r.rows().list(l.Name).More.Get().Address
-	if was == now {
+	oldAddress := r.rows().list(l.Name).More.Get().Address
+	if oldAddress == address {
 		return
 	}
-	if was != "" {
-		r.store.Delete(addressKey(was, l.Name))
-		r.store.Put(addressKey(was, todo.TrashPrefix), boltstore.NewRow(0))
+	if oldAddress != "" {
+		r.store.Delete(addressKey(oldAddress, l.Name))
+		r.store.Put(addressKey(oldAddress, todo.TrashPrefix), boltstore.NewRow(0))
 	}
-	if now != "" {
-		r.store.Put(addressKey(now, l.Name), boltstore.NewRow(0))
+	if address != "" {
+		r.store.Put(addressKey(address, l.Name), boltstore.NewRow(0))
 	}
 }
 
-// unlink marks the rows of a list to be swept.
-func (r *Replica) unlink(num uint64) {
+// markListForSweep marks the rows of a list to be swept.
+func (r *Replica) markListForSweep(num uint64) {
 	r.store.Insert(numKey(tabGarbage, num), boltstore.NewRow(0))
 	r.meta.Garbage++
 	if r.meta.hasAccounts() {
@@ -69,12 +70,12 @@ func (r *Replica) purgeList(num uint64, at int64) {
 	name := string(r.rows().Get(trashedListKey(num, at)))
 	r.endLinksTo(name)
 	r.storeList(&todo.List{Name: name})
-	r.unlink(num)
+	r.markListForSweep(num)
 }
 
 // trashedList returns the most recently deleted list with the given name. Its Num is 0 if none is in the trash.
 func (r rows) trashedList(name string) todo.List {
-	key := r.first(textKey(tabList, todo.TrashedNames(name)))
+	key := r.firstKey(textKey(tabList, todo.TrashedNames(name)))
 	if key == "" {
 		return todo.List{}
 	}
@@ -99,21 +100,23 @@ func (p PurgeDeleted) Command(principal string) Command {
 	return Command{Type: TypePurgeDeleted, Version: 3, Principal: principal, Payload: appendUvarints(appendBytes(nil, p.List), p.Rev)}
 }
 
-func applyPurgeDeleted(r *Replica, in *reader, by *actor) Result {
-	p := PurgeDeleted{List: in.string(), Rev: in.uvarint()}
-	if by.anonymous() {
+// applyPurgeDeleted permanently deletes a list in the trash that the sender owns. Several may have had the name, so the
+// request also gives the rev of the deletion.
+func applyPurgeDeleted(r *Replica, in *reader, sender *actor) Result {
+	request := PurgeDeleted{List: in.string(), Rev: in.uvarint()}
+	if sender.anonymous() {
 		return r.result(SignedOut)
 	}
-	stored, code := by.authorizeList(p.List, todo.Own)
+	storedName, code := sender.authorizeList(request.List, todo.Own)
 	if code != todo.OK {
 		return r.result(code)
 	}
-	for _, l := range r.rows().trashedLists(stored) {
-		if l.Rev != p.Rev {
+	for _, l := range r.rows().trashedLists(storedName) {
+		if l.Rev != request.Rev {
 			continue
 		}
 		// The scope of a token does not reach back to a list that was deleted before the token was made.
-		if !by.cred.isScoped() || by.cred.madeBefore(l.Rev, l.More.Deleted) {
+		if !sender.cred.isScoped() || sender.cred.madeBefore(l.Rev, l.More.Deleted) {
 			r.purgeList(l.Num, l.More.Deleted)
 			return r.result(todo.OK)
 		}

@@ -10,7 +10,7 @@ func (v *View) TrashedUIDs(list string, visit func(uid string, id uint64)) {
 	if l.Num == noList {
 		return
 	}
-	v.rows.Scan(numKey(tabTrash, l.Num, 0), after(numKey(tabTrash, l.Num)), func(_ string, payload []byte) bool {
+	v.rows.Scan(numKey(tabTrash, l.Num, 0), prefixEnd(numKey(tabTrash, l.Num)), func(_ string, payload []byte) bool {
 		if t := decodeTrashed(payload); !t.Undone {
 			visit(l.UID(&t.Entry), t.Entry.ID)
 		}

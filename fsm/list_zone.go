@@ -15,12 +15,12 @@ import (
 // would change: by the owner's next write from another zone, or by a new preference.
 const maxZonesAtRise = 10_000
 
-func (r rows) isShared(num uint64) bool { return r.first(numKey(tabShare, num)) != "" }
+func (r rows) isShared(num uint64) bool { return r.firstKey(numKey(tabShare, num)) != "" }
 
 // ownerTZ returns the preference TimeZone of the owner of a stored list.
-func (r rows) ownerTZ(stored, first string) string {
-	owner, _ := (&actor{first: first}).owner(stored)
-	return r.preference(owner, first, TimeZone)
+func (r rows) ownerTZ(stored, firstPerson string) string {
+	owner, _ := (&actor{firstPerson: firstPerson}).owner(stored)
+	return r.preference(owner, firstPerson, TimeZone)
 }
 
 func (v *applyView) IsShared(num uint64) bool   { return v.rows.isShared(num) }
@@ -37,21 +37,21 @@ func (v *View) addOwnersZone(l *todo.List) {
 func (v *View) FollowsCaller(list string) bool {
 	defer v.guard(debug.SetPanicOnFault(true))
 	l := v.list(list)
-	return v.takesZoneOf(&v.as, v.Stored(list), &l)
+	return v.takesZoneOf(&v.viewer, v.Stored(list), &l)
 }
 
 func (v *View) takesZoneOf(a *actor, stored string, l *todo.List) bool {
 	owner, _ := a.owner(stored)
-	return owner == a.self() && (!v.meta.has(rule.StoredZones) || !l.KeepsZone(v.rows.isShared(l.Num)))
+	return owner == a.personID() && (!v.meta.has(rule.StoredZones) || !l.KeepsZone(v.rows.isShared(l.Num)))
 }
 
 // ownedNames returns the stored names of a person's lists, without those in the trash.
-func (r rows) ownedNames(owner, first string) (names []string) {
-	from := textKey(tabList, (&actor{first: first}).storedName(owner, ""))
-	to := after(from)
-	if owner == first || owner == "" { // plain names sort after those of the trash and of other people
-		from = after(textKey(tabList, ownedPrefix))
-		to = after(string(tabList))
+func (r rows) ownedNames(owner, firstPerson string) (names []string) {
+	from := textKey(tabList, (&actor{firstPerson: firstPerson}).storedName(owner, ""))
+	to := prefixEnd(from)
+	if owner == firstPerson || owner == "" { // plain names sort after those of the trash and of other people
+		from = prefixEnd(textKey(tabList, ownedPrefix))
+		to = prefixEnd(string(tabList))
 	}
 	r.Scan(from, to, func(key string, _ []byte) bool {
 		names = append(names, strings.Clone(trimTable(key)))
@@ -82,15 +82,15 @@ func (r *Replica) storeSharedZonesOf(owner, zone string) {
 func (r *Replica) storeSharedZones() {
 	from := string(tabShare)
 	for range maxZonesAtRise {
-		keys := r.rows().Keys(from, after(string(tabShare)), 1)
+		keys := r.rows().Keys(from, prefixEnd(string(tabShare)), 1)
 		if len(keys) == 0 {
 			return
 		}
-		num := firstNum(keys[0])
-		if l := r.rows().list(r.rows().names(num).now); l.Num == num { // else it is in the trash
+		listNum := firstNum(keys[0])
+		if l := r.rows().list(r.rows().nameHistory(listNum).current); l.Num == listNum { // else it is in the trash
 			r.storeZone(l, r.rows().ownerTZ(l.Name, r.meta.First))
 		}
-		from = numKey(tabShare, num+1)
+		from = numKey(tabShare, listNum+1)
 	}
 }
 
@@ -107,29 +107,29 @@ func (a *actor) authorizeGuestsZone(op *todo.Op) todo.Code {
 
 // addZones sets the time zones in which the recipient of a message reads its reminders and assignments.
 func (v *View) addZones(m *Message) {
-	to, _ := v.rows.recipient(m.Owner, v.meta.First)
-	var all []*Reminder
+	recipient, _ := v.rows.recipient(m.Owner, v.meta.First)
+	var reminders []*Reminder
 	for i := range m.Reminders {
-		all = append(all, &m.Reminders[i])
+		reminders = append(reminders, &m.Reminders[i])
 	}
 	for i := range m.Notices {
-		all = append(all, &m.Notices[i].Due)
+		reminders = append(reminders, &m.Notices[i].Due)
 	}
-	for _, x := range all {
-		if x.Time == "" {
+	for _, reminder := range reminders {
+		if reminder.Time == "" {
 			continue
 		}
-		stored, _ := to.list(x.List)
-		stored = cmp.Or(v.rows.names(x.num).now, stored) // the list may have been renamed
-		l := v.rows.list(stored)
-		l.OwnerTZ = v.rows.ownerTZ(stored, v.meta.First)
-		x.ListTZ = strings.Clone(l.Zone())
-		x.ReaderTZ = v.preference(to.id, TimeZone)
+		storedName, _ := recipient.resolveList(reminder.List)
+		storedName = cmp.Or(v.rows.nameHistory(reminder.listNum).current, storedName) // the list may have been renamed
+		l := v.rows.list(storedName)
+		l.OwnerTZ = v.rows.ownerTZ(storedName, v.meta.First)
+		reminder.ListTZ = strings.Clone(l.Zone())
+		reminder.ReaderTZ = v.preference(recipient.id, TimeZone)
 		// A list that follows its owner knows where they are. The preference stays at home.
-		owner, _ := to.owner(stored)
-		ownerWithoutZone := owner == to.id && x.ReaderTZ == ""
-		if v.takesZoneOf(&to, stored, &l) || ownerWithoutZone {
-			x.ReaderTZ = x.ListTZ
+		owner, _ := recipient.owner(storedName)
+		ownerWithoutZone := owner == recipient.id && reminder.ReaderTZ == ""
+		if v.takesZoneOf(&recipient, storedName, &l) || ownerWithoutZone {
+			reminder.ReaderTZ = reminder.ListTZ
 		}
 	}
 }

@@ -98,7 +98,7 @@ func AppendCommands(b []byte, cmds []*Command) []byte {
 
 // DecodeCommands is the reverse of AppendCommands. Payloads are slices of b.
 func DecodeCommands(b []byte) ([]Command, error) {
-	r := &reader{b: b}
+	r := &reader{unread: b}
 	cmds := make([]Command, r.count(9)) // each takes at least 9 bytes
 	for i := range cmds {
 		c := &cmds[i]

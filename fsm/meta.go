@@ -80,7 +80,7 @@ func (m *meta) Append(b []byte) []byte {
 // Decode is the reverse of Append.
 func (m *meta) Decode(payload []byte) error {
 	*m = meta{}
-	in, time := &reader{b: payload}, uint64(0)
+	in, time := &reader{unread: payload}, uint64(0)
 	for _, n := range m.numbers(&time) {
 		*n = in.uvarint()
 	}

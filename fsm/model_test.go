@@ -268,7 +268,7 @@ func checkDeleteAll(t *rapid.T, n *node, m *model) {
 	v := n.view()
 	defer v.Close()
 	for _, table := range []byte{tabEntry, tabDate, tabGarbage} {
-		if key := v.rows.first(string(table)); key != "" {
+		if key := v.rows.firstKey(string(table)); key != "" {
 			t.Fatalf("row %q is left", key)
 		}
 	}

@@ -41,6 +41,8 @@ func (r *Replica) ForceNewCluster(c NewCluster) error {
 	return s.SetCluster(c.Group)
 }
 
+// forceNewCluster closes all client sessions, leaves c.Node as the only member, and moves the replica to the log position and
+// epoch of the new cluster. It fails unless that position is ahead and the epoch is new.
 func (r *Replica) forceNewCluster(c *NewCluster) (err error) {
 	defer boltstore.Guard(&err, debug.SetPanicOnFault(true))
 	m := &r.meta
@@ -51,10 +53,10 @@ func (r *Replica) forceNewCluster(c *NewCluster) (err error) {
 	for _, ses := range r.sessions {
 		r.closeSession(ses)
 	}
-	if own, known := r.rows().member(c.Node); known && c.NewFolder != "" {
+	if self, known := r.rows().member(c.Node); known && c.NewFolder != "" {
 		r.forgetMembers("") // all of them, so that the node can be recorded with its new folder
-		own.Folder, own.Token = c.NewFolder, ""
-		r.applyMember(own)
+		self.Folder, self.Token = c.NewFolder, ""
+		r.applyMember(self)
 	}
 	r.forgetMembers(c.Node)
 	r.applyPromote(c.Node) // a non-voter becomes the only voter
@@ -68,15 +70,15 @@ func (r *Replica) forceNewCluster(c *NewCluster) (err error) {
 
 // forgetMembers deletes the records of all nodes except one, and the join tokens that have uses left. The others stay, because a
 // secret without a row counts as new, also if it was revoked.
-func (r *Replica) forgetMembers(but string) {
+func (r *Replica) forgetMembers(except string) {
 	s := r.store
-	own, known := r.rows().member(but)
+	kept, known := r.rows().member(except)
 	for _, table := range []byte{tabMember, tabFolder, tabToken} {
-		for _, key := range s.Rows().Keys(string(table), after(string(table)), math.MaxInt) {
+		for _, key := range s.Rows().Keys(string(table), prefixEnd(string(table)), math.MaxInt) {
 			if table == tabToken && decodeToken(s.Rows().Get(key)).Nodes == 0 {
 				continue
 			}
-			if !known || key != textKey(tabMember, but) && key != textKey(tabFolder, own.Folder) {
+			if !known || key != textKey(tabMember, except) && key != textKey(tabFolder, kept.Folder) {
 				s.Delete(key)
 			}
 		}

@@ -58,17 +58,17 @@ var newsSources = []func(*newsRead){(*newsRead).addAssignments, (*newsRead).addC
 // newsRead is one read of a person's news.
 type newsRead struct {
 	*View
-	me    string // ID
-	since int64  // Unix ms
-	lists map[uint64]*newsList
-	items []NewsItem
-	cut   bool
-	pace  func(bytes int) error // see PacedNews
-	err   error                 // of pace
+	readerID  string // ID
+	since     int64  // Unix ms
+	lists     map[uint64]*newsList
+	items     []NewsItem
+	truncated bool
+	pace      func(bytes int) error // see PacedNews
+	err       error                 // of pace
 }
 
-// spend counts a row with some bytes of text, and reports whether the read goes on.
-func (n *newsRead) spend(bytes int) bool {
+// throttle counts a row with some bytes of text, and reports whether the read goes on.
+func (n *newsRead) throttle(bytes int) bool {
 	if n.err == nil {
 		n.err = n.pace(bytes)
 	}
@@ -78,10 +78,10 @@ func (n *newsRead) spend(bytes int) bool {
 // newsList is a list whose changes can be news.
 type newsList struct {
 	todo.List
-	called      string // the reader's name for it
-	assignments bool   // the reader may be assigned there, and has not turned these notices off
-	comments    bool   // the reader has not turned those notices off
-	sharedAt    uint64 // the rev at which the reader got the list; 0 for the owner
+	displayName      string // the reader's name for it
+	wantsAssignments bool   // the reader may be assigned there, and has not turned these notices off
+	wantsComments    bool   // the reader has not turned those notices off
+	sharedAt         uint64 // the rev at which the reader got the list; 0 for the owner
 }
 
 // News returns the news of the view's principal, newest first. more is true if a limit may have left some out. Call As first.
@@ -93,40 +93,41 @@ func (v *View) News() (items []NewsItem, more bool) {
 // PacedNews is like News, and calls pace for each row with the bytes of its text. pace may wait. Its first error ends the read.
 func (v *View) PacedNews(pace func(bytes int) error) (items []NewsItem, more bool, err error) {
 	defer v.guard(debug.SetPanicOnFault(true))
-	if !v.as.hasAccounts() {
+	if !v.viewer.hasAccounts() {
 		return nil, false, nil
 	}
-	n := &newsRead{View: v, me: v.as.self(), since: v.meta.ageTime(v.now) - NewsDays*dayMS, lists: map[uint64]*newsList{}, pace: pace}
+	n := &newsRead{View: v, readerID: v.viewer.personID(), since: v.meta.ageTime(v.now) - NewsDays*dayMS, lists: map[uint64]*newsList{}, pace: pace}
 	for _, add := range newsSources {
 		add(n)
 	}
 	slices.SortStableFunc(n.items, func(a, b NewsItem) int { return cmp.Compare(b.At, a.At) })
-	return n.items[:min(len(n.items), MaxNews)], n.cut || len(n.items) > MaxNews, n.err
+	return n.items[:min(len(n.items), MaxNews)], n.truncated || len(n.items) > MaxNews, n.err
 }
 
-// newsList returns the list with a number. It returns nil if it is not among the reader's lists or is muted, if it is in the
-// trash, or if it has no row of names. Every list that was ever shared has one.
-func (n *newsRead) newsList(num uint64) *newsList {
-	found, known := n.lists[num]
-	if known {
+// newsList returns a list with the reader's choices for it, and caches the result. It returns nil for a list that gives no
+// news: one that is not among the reader's lists, is muted, is in the trash, or has no name history. Every list that was ever
+// shared has a name history.
+func (n *newsRead) newsList(listNum uint64) *newsList {
+	found, cached := n.lists[listNum]
+	if cached {
 		return found
 	}
-	if name := n.rows.names(num).now; name != "" {
+	if name := n.rows.nameHistory(listNum).current; name != "" {
 		l := n.rows.list(name)
-		live := l.Num == num && !l.InTrash()
-		if live && n.as.isListed(name) && !n.rows.muted(num, n.as.settings()) {
-			choice := decodeNotify(n.rows.Get(notifyKey(num, n.as.settings())))
+		live := l.Num == listNum && !l.InTrash()
+		if live && n.viewer.isListed(name) && !n.rows.muted(listNum, n.viewer.settingsOwner()) {
+			choice := decodeNotify(n.rows.Get(notifyKey(listNum, n.viewer.settingsOwner())))
 			wanted := choice&NoticeAssigned != 0 // this choice covers comments too
 			found = &newsList{
-				List:        l,
-				called:      n.as.displayName(name),
-				assignments: wanted && n.as.mayBeAssigned(&l, n.me),
-				comments:    wanted,
+				List:             l,
+				displayName:      n.viewer.displayName(name),
+				wantsAssignments: wanted && n.viewer.mayBeAssigned(&l, n.readerID),
+				wantsComments:    wanted,
 			}
-			found.sharedAt, _ = binary.Uvarint(n.rows.Get(sharedAtKey(num, n.me)))
+			found.sharedAt, _ = binary.Uvarint(n.rows.Get(sharedAtKey(listNum, n.readerID)))
 		}
 	}
-	n.lists[num] = found
+	n.lists[listNum] = found
 	return found
 }
 
@@ -135,60 +136,61 @@ func (n *newsRead) trace(at tracePlace) todo.Trace {
 	return n.rows.traceByRev(at, n.rows.scannedTrace(at)).decode()
 }
 
-// addAssignments adds an item for each open entry of the reader, if somebody else made the change that gave it to them.
+// addAssignments adds an item of news for each open entry that somebody else recently assigned to the reader. It scans the
+// history of all lists, newest first, for the change that made each assignment. It sets n.truncated if it reaches a limit.
 func (n *newsRead) addAssignments() {
-	type place struct{ num, id uint64 }
+	type place struct{ listNum, id uint64 }
 	pending := map[place]*todo.Entry{} // nil: the entry is not the reader's, or its change was found
-	var scanned, reads, size, spent, found int
+	var scanned, reads, size, throttledSize, found int
 
-	n.rows.ScanKeysBack(after(string(tabTraces)), string(tabTraces), func(key string) bool {
+	n.rows.ScanKeysBack(prefixEnd(string(tabTraces)), string(tabTraces), func(key string) bool {
 		scanned++
 		if scanned > maxNewsScan || reads > maxNewsReads || size > maxNewsBytes || found > MaxNews {
-			n.cut = true
+			n.truncated = true
 			return false
 		}
 
 		change := placeOfTrace(key)
-		if !n.spend(size - spent) {
+		if !n.throttle(size - throttledSize) {
 			return false
 		}
 		if scanned%newsAgeEvery == 0 && n.trace(change).At < n.since { // the rest of the history is too old
 			return false
 		}
-		spent = size
+		throttledSize = size
 
-		at := place{change.num, change.id}
-		l := n.newsList(at.num)
-		if l == nil || !l.assignments {
+		entryKey := place{change.listNum, change.entryID}
+		list := n.newsList(entryKey.listNum)
+		if list == nil || !list.wantsAssignments {
 			return true
 		}
 
-		e, known := pending[at]
+		e, known := pending[entryKey]
 		if !known {
-			now, ok := n.rows.entry(at.num, at.id)
+			current, ok := n.rows.entry(entryKey.listNum, entryKey.id)
 			reads++
-			size += now.Size()
-			if ok && !now.Done && now.More.Get().Assignee == n.me {
-				e = &now
+			size += current.Size()
+			if ok && !current.Done && current.More.Get().Assignee == n.readerID {
+				e = &current
 			}
-			pending[at] = e
+			pending[entryKey] = e
 		}
 		if e == nil {
 			return true
 		}
 
-		t := n.trace(change)
+		trace := n.trace(change)
 		reads++
-		size += len(t.From.More.Get().Notes) + len(t.To.More.Get().Notes)
-		if what := assignmentIn(&t, e); what != "" {
-			pending[at] = nil
-			if t.Who != n.me && t.At >= n.since {
+		size += len(trace.From.More.Get().Notes) + len(trace.To.More.Get().Notes)
+		if kind := assignmentIn(&trace, e); kind != "" {
+			pending[entryKey] = nil
+			if trace.Who != n.readerID && trace.At >= n.since {
 				found++
 				n.items = append(n.items, NewsItem{
-					What:  what,
-					At:    t.At,
-					By:    n.as.personName(t.Who),
-					List:  l.called,
+					What:  kind,
+					At:    trace.At,
+					By:    n.viewer.personName(trace.Who),
+					List:  list.displayName,
 					ID:    e.ID,
 					Title: e.Title,
 					Date:  e.Date,

@@ -20,8 +20,8 @@ func (m *meta) changeClocks(c clockChange) {
 	m.clockChanges = slices.Concat(m.clockChanges[max(0, len(m.clockChanges)+1-maxClockChanges):], []clockChange{c})
 }
 
-// ListsWithNewClocks returns the stored names of the lists whose alarms may have moved since ReminderState.Clocks had a value.
-// ok is false if those of any list may have.
+// ListsWithNewClocks returns the stored names of the lists whose alarm times may have moved, as by a new time zone of their
+// owner. since is an earlier value of the counter ReminderState.Clocks. ok is false if any list may be affected.
 func (v *View) ListsWithNewClocks(since uint64) (names []string, ok bool) {
 	defer v.guard(debug.SetPanicOnFault(true))
 	changes := v.meta.clockChanges

@@ -76,7 +76,7 @@ func TestWaitingNoticesAreTrue(t *testing.T) {
 func TestWaitingAssignmentIsSentOnceAndOnlyToAWriter(t *testing.T) {
 	n := newFamily(t)
 	n.do(as("ann", addOp("l", "x")))
-	for range maxMinute + 4 {
+	for range maxPerMinute + 4 {
 		n.do(as("ann", assignTo("l", 1, "ann")), as("ann", assignTo("l", 1, "bob")))
 		n.send(0)
 	}

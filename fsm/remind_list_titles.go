@@ -15,33 +15,33 @@ func (a *actor) listTitles(m *Message) map[string]string {
 	titles := map[string]string{}
 	lists := sync.OnceValues(func() ([]todo.List, bool) { return a.lists("", "", todo.MaxPage) })
 
-	add := func(called string, num uint64) {
-		if titles[called] != "" {
+	add := func(listName string, listNum uint64) {
+		if titles[listName] != "" {
 			return
 		}
 
-		l, live := a.currentList(num, called)
+		l, live := a.currentList(listNum, listName)
 		if !live {
 			l = todo.List{}
 		}
-		l.Name = called
+		l.Name = listName
 		title := titleOfList(&l)
 
-		if owner, _ := todo.CutOwner(called); owner != "" {
+		if owner, _ := todo.CutOwner(listName); owner != "" {
 			all, more := lists()
-			sameTitle := func(o todo.List) bool { return o.Name != called && strings.EqualFold(titleOfList(&o), title) }
+			sameTitle := func(o todo.List) bool { return o.Name != listName && strings.EqualFold(titleOfList(&o), title) }
 			if more || slices.ContainsFunc(all, sameTitle) {
 				title += " (" + cmp.Or(m.DisplayNames[owner], owner) + ")"
 			}
 		}
-		titles[called] = title
+		titles[listName] = title
 	}
 
 	for i := range m.Reminders {
-		add(m.Reminders[i].List, m.Reminders[i].num)
+		add(m.Reminders[i].List, m.Reminders[i].listNum)
 	}
 	for i := range m.Notices {
-		add(m.Notices[i].List, m.Notices[i].num)
+		add(m.Notices[i].List, m.Notices[i].listNum)
 	}
 	return titles
 }

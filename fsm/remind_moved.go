@@ -8,44 +8,45 @@ import "todod/fsm/internal/rule"
 const maxFollowed = 10_000
 
 // followMove changes a reminder to the place to which its to-do has moved, if the actor can read it there.
-func (a *actor) followMove(x *Reminder) (changed bool) {
-	at := snooze{num: x.num, id: x.ID} // it only holds the place, since snoozes follow moves in the same way
-	if _, moved := a.rows.movedTo(&at); !moved {
+func (a *actor) followMove(reminder *Reminder) (changed bool) {
+	location := snooze{listNum: reminder.listNum, entryID: reminder.ID} // it only holds the place, since snoozes follow moves in the same way
+	if _, moved := a.rows.movedTo(&location); !moved {
 		return false
 	}
-	l, e, ok := a.snoozed(&at)
+	l, e, ok := a.snoozedEntry(&location)
 	if !ok {
 		return false
 	}
-	x.num = l.Num
-	x.ID = e.ID
-	x.List = a.displayName(l.Name)
-	if m := e.More.Get(); x.TZ == "" && x.Time == m.Time {
-		x.TZ = m.TZ // a move keeps the instant, so it may have added the zone of the old list
+	reminder.listNum = l.Num
+	reminder.ID = e.ID
+	reminder.List = a.displayName(l.Name)
+	if m := e.More.Get(); reminder.TZ == "" && reminder.Time == m.Time {
+		reminder.TZ = m.TZ // a move keeps the instant, so it may have added the zone of the old list
 	}
 	return true
 }
 
-// storeMovedReminders writes the new places into the messages, before a sweep deletes the copies that lead there.
+// storeMovedReminders points waiting and failed reminders at the present places of to-dos that were moved. It runs before a
+// sweep, which may delete the copies in the trash that lead to these places.
 func (r *Replica) storeMovedReminders() {
 	if !r.meta.has(rule.UntitledMessages) || r.meta.Garbage == 0 {
 		return
 	}
-	left := maxFollowed
+	budget := maxFollowed
 	for _, table := range []byte{tabOutbox, tabFailed} {
-		for _, key := range r.rows().Keys(string(rune(table)), after(string(rune(table))), left) {
+		for _, key := range r.rows().Keys(string(rune(table)), prefixEnd(string(rune(table))), budget) {
 			m := decodeMessage(r.rows().Get(key))
 			changed := false
-			to, _ := r.rows().recipient(m.Owner, r.meta.First)
-			to.rules = r.meta.Version
+			recipient, _ := r.rows().recipient(m.Owner, r.meta.First)
+			recipient.version = r.meta.Version
 			for i := range m.Reminders {
-				changed = to.followMove(&m.Reminders[i]) || changed
+				changed = recipient.followMove(&m.Reminders[i]) || changed
 			}
 			if changed {
 				r.store.Put(key, r.messageRow(&m))
 			}
-			left -= max(1, len(m.Reminders))
-			if left <= 0 {
+			budget -= max(1, len(m.Reminders))
+			if budget <= 0 {
 				return
 			}
 		}

@@ -20,25 +20,25 @@ const (
 // noticeWindow is the minute in which a target collects notices. It is separate from that of reminders, so that notices never
 // delay an alarm.
 type noticeWindow struct {
-	from int64  // Unix ms
-	sent uint64 // messages that did not wait for its end
-	last uint64 // number of the message at its end, 0 for none
+	start        int64  // Unix ms
+	sent         uint64 // messages that did not wait for its end
+	digestNumber uint64 // number of the message at its end, 0 for none
 }
 
-// news holds the notices of one command for one person.
-type news struct {
+// personNotices holds the notices of one command for one person.
+type personNotices struct {
 	owner   string // as in actor.settings
 	notices []Notice
-	more    uint64
+	omitted uint64
 	urgent  bool // it has an assignment or a comment
 }
 
 // listAudience is a list with the people who get its notices.
 type listAudience struct {
-	list   *todo.List
-	choice map[string]NoticeKind // by person; people with the default are absent
-	told   map[string]string     // by person: their name for the list, or "" if they get nothing of it
-	extra  []string              // people who chose more than the default, in the order of the rows
+	list        *todo.List
+	choice      map[string]NoticeKind // by person; people with the default are absent
+	listNames   map[string]string     // by person: their name for the list, or "" if they get nothing of it
+	subscribers []string              // people who chose more than the default, in the order of the rows
 }
 
 // wantsAssignments reports whether a person gets a notice when a to-do of the list is assigned to them. That is the default.
@@ -49,26 +49,26 @@ func (l *listAudience) wantsAssignments(person string) bool {
 
 // queueNotices tells people about the changes in r.txn. A command on lists that only its author reads costs no lookup, and any other
 // list without subscribers costs one.
-func (r *Replica) queueNotices(cmd *todo.Command, changed []todo.Item, to *audience) {
-	if to == nil { // a cluster without accounts
+func (r *Replica) queueNotices(cmd *todo.Command, changed []todo.Item, readers *audience) {
+	if readers == nil { // a cluster without accounts
 		return
 	}
-	onlyAuthorReads := len(to.people) == 1 && to.people[0].id == r.by.id
+	onlyAuthorReads := len(readers.people) == 1 && readers.people[0].id == r.sender.id
 	silent := cmd.Quiet || cmd.Ops[0].Kind == todo.Undo
 	if onlyAuthorReads || silent || !r.follows(rule.Notices) {
 		return
 	}
-	q := noticeQueue{r: r, moved: movedAssignees(changed)}
+	q := noticeQueue{replica: r, moved: movedAssignees(changed)}
 	for i := range r.txn.Entries {
 		q.addEntry(&r.txn.Entries[i])
 	}
 	if op := &cmd.Ops[0]; op.Kind == todo.AddComment {
 		q.addComment(op)
 	}
-	for _, n := range q.news {
-		for _, t := range r.rows().targets(n.owner) {
+	for _, recipient := range q.recipients {
+		for _, t := range r.rows().targets(recipient.owner) {
 			if t.Notices && t.enabled() {
-				r.sendNews(&t, n)
+				r.queueForTarget(&t, recipient)
 			}
 		}
 	}
@@ -76,12 +76,12 @@ func (r *Replica) queueNotices(cmd *todo.Command, changed []todo.Item, to *audie
 
 // noticeQueue works out who gets which notices of a command.
 type noticeQueue struct {
-	r       *Replica
-	moved   map[todo.Ref]string
-	lists   []*listAudience
-	news    []*news // in a fixed order, because messages are numbered
-	byOwner map[string]*news
-	author  string // the name of the sender; "" for Root
+	replica    *Replica
+	moved      map[todo.Ref]string
+	lists      []*listAudience
+	recipients []*personNotices // in a fixed order, because messages are numbered
+	byOwner    map[string]*personNotices
+	author     string // the name of the sender; "" for Root
 }
 
 // addEntry adds at most one notice of an entry for each person. An assignment comes first.
@@ -95,16 +95,16 @@ func (q *noticeQueue) addEntry(e *todo.TxnEntry) {
 		return
 	}
 
-	l := q.audience(e.Num)
-	told := ""
-	if assignee != "" && l.wantsAssignments(assignee) {
-		q.tell(assignee, l, &e.Entry, NoticeAssigned)
-		told = assignee
+	readers := q.audience(e.Num)
+	notified := ""
+	if assignee != "" && readers.wantsAssignments(assignee) {
+		q.notify(assignee, readers, &e.Entry, NoticeAssigned)
+		notified = assignee
 	}
 
-	for _, person := range l.extra {
-		if l.choice[person]&kind != 0 && person != told {
-			q.tell(person, l, &e.Entry, kind)
+	for _, person := range readers.subscribers {
+		if readers.choice[person]&kind != 0 && person != notified {
+			q.notify(person, readers, &e.Entry, kind)
 		}
 	}
 }
@@ -124,12 +124,12 @@ func noticeKindOf(e *todo.TxnEntry) NoticeKind {
 func (q *noticeQueue) newAssignee(e *todo.TxnEntry) string {
 	now := e.Entry.More.Get().Assignee
 	// A turn comes to the same person again if nobody else can take it.
-	again := q.r.follows(rule.RepeatedTurnNotice) && e.Entry.More.Get().Rotation != nil && noticeKindOf(e) == NoticeDone
+	again := q.replica.follows(rule.RepeatedTurnNotice) && e.Entry.More.Get().Rotation != nil && noticeKindOf(e) == NoticeDone
 	if now == "" || e.Entry.Done || e.Existed && e.Old.More.Get().Assignee == now && !again {
 		return ""
 	}
 	list := q.audience(e.Num).list
-	if q.moved[todo.Ref{List: list.Name, ID: e.Entry.ID}] == now || !q.r.by.mayBeAssigned(list, now) {
+	if q.moved[todo.Ref{List: list.Name, ID: e.Entry.ID}] == now || !q.replica.sender.mayBeAssigned(list, now) {
 		return ""
 	}
 	return now
@@ -148,31 +148,31 @@ func movedAssignees(changed []todo.Item) (moved map[todo.Ref]string) {
 	return moved
 }
 
-// audience returns the audience of a list, which it reads once for each command.
-func (q *noticeQueue) audience(num uint64) *listAudience {
-	if i := slices.IndexFunc(q.lists, func(l *listAudience) bool { return l.list.Num == num }); i >= 0 {
+// audience returns a changed list with the kinds of notice that people have chosen for it. It reads them once for each command.
+func (q *noticeQueue) audience(listNum uint64) *listAudience {
+	if i := slices.IndexFunc(q.lists, func(l *listAudience) bool { return l.list.Num == listNum }); i >= 0 {
 		return q.lists[i]
 	}
 
-	l := &listAudience{list: &todo.List{Num: num}}
-	lists := q.r.txn.Lists
-	if i := slices.IndexFunc(lists, func(l todo.List) bool { return l.Num == num }); i >= 0 {
+	l := &listAudience{list: &todo.List{Num: listNum}}
+	lists := q.replica.txn.Lists
+	if i := slices.IndexFunc(lists, func(l todo.List) bool { return l.Num == listNum }); i >= 0 {
 		l.list = &lists[i]
 	}
 
-	prefix := notifyKey(num, "")
-	q.r.rows().Scan(prefix, after(prefix), func(key string, payload []byte) bool {
+	prefix := notifyKey(listNum, "")
+	q.replica.rows().Scan(prefix, prefixEnd(prefix), func(key string, payload []byte) bool {
 		person := key[len(prefix):]
-		on := decodeNotify(payload)
+		kinds := decodeNotify(payload)
 		if person == "" {
-			person = q.r.meta.First // the first person's rows have no ID
+			person = q.replica.meta.First // the first person's rows have no ID
 		}
 		if l.choice == nil {
 			l.choice = map[string]NoticeKind{}
 		}
-		l.choice[person] = on
-		if on&^defaultNotices != 0 {
-			l.extra = append(l.extra, person)
+		l.choice[person] = kinds
+		if kinds&^defaultNotices != 0 {
+			l.subscribers = append(l.subscribers, person)
 		}
 		return true
 	})
@@ -183,94 +183,96 @@ func (q *noticeQueue) audience(num uint64) *listAudience {
 
 // nameFor returns a person's name for a list. It returns "" for the author, and if the person may not read the list or has muted it.
 func (q *noticeQueue) nameFor(person string, l *listAudience) string {
-	name, known := l.told[person]
-	if known {
+	name, cached := l.listNames[person]
+	if cached {
 		return name
 	}
-	to, active := q.r.rows().recipient(person, q.r.meta.First)
-	isAuthor := person == q.r.by.id
+	recipient, active := q.replica.rows().recipient(person, q.replica.meta.First)
+	isAuthor := person == q.replica.sender.id
 	live := l.list.Name != "" && !l.list.InTrash()
-	if active && !isAuthor && live && to.reads(l.list.Name) && !to.rows.muted(l.list.Num, to.settings()) {
-		name = to.displayName(l.list.Name)
+	if active && !isAuthor && live && recipient.mayRead(l.list.Name) && !recipient.rows.muted(l.list.Num, recipient.settingsOwner()) {
+		name = recipient.displayName(l.list.Name)
 	}
-	if l.told == nil {
-		l.told = map[string]string{}
+	if l.listNames == nil {
+		l.listNames = map[string]string{}
 	}
-	l.told[person] = name
+	l.listNames[person] = name
 	return name
 }
 
-func (q *noticeQueue) tell(person string, l *listAudience, e *todo.Entry, kind NoticeKind) {
-	name := q.nameFor(person, l)
-	if name == "" {
+// notify adds a notice about an entry to those that a person gets for this command. It does nothing for the author, and for
+// a person who may not read the list or has muted it.
+func (q *noticeQueue) notify(person string, l *listAudience, e *todo.Entry, kind NoticeKind) {
+	listName := q.nameFor(person, l)
+	if listName == "" {
 		return
 	}
 
-	owner := (&actor{first: q.r.meta.First, id: person}).settings()
-	n := q.byOwner[owner]
-	if n == nil {
+	owner := (&actor{firstPerson: q.replica.meta.First, id: person}).settingsOwner()
+	pending := q.byOwner[owner]
+	if pending == nil {
 		if q.byOwner == nil {
-			q.byOwner = map[string]*news{}
+			q.byOwner = map[string]*personNotices{}
 		}
-		n = &news{owner: owner}
-		q.byOwner[owner] = n
-		q.news = append(q.news, n)
+		pending = &personNotices{owner: owner}
+		q.byOwner[owner] = pending
+		q.recipients = append(q.recipients, pending)
 	}
 
-	if n.notices == nil { // saves a lookup for each further notice
-		author, _ := q.r.rows().person(q.r.by.id)
+	if pending.notices == nil { // saves a lookup for each further notice
+		author, _ := q.replica.rows().person(q.replica.sender.id)
 		q.author = author.Name
 	}
 
-	n.urgent = n.urgent || kind == NoticeAssigned || kind == NoticeComment
-	x := Notice{What: kind, List: name, ID: e.ID, Title: truncateTitle(e.Title), By: q.author, num: l.list.Num}
+	pending.urgent = pending.urgent || kind == NoticeAssigned || kind == NoticeComment
+	notice := Notice{What: kind, List: listName, ID: e.ID, Title: truncateTitle(e.Title), By: q.author, listNum: l.list.Num}
 	if kind == NoticeDone {
-		x.completed = e.More.Get().Completed
+		notice.completed = e.More.Get().Completed
 	} else if kind == NoticeComment {
-		x.comment = e.More.Thread.Last
+		notice.comment = e.More.Thread.Last
 	}
-	q.r.addNotice(&n.notices, &n.more, x)
+	q.replica.addNotice(&pending.notices, &pending.omitted, notice)
 }
 
-// addNotice appends a notice to those of a message, or only counts it in more. From version 3 those beyond MaxNotices are kept as
-// runs of consecutive IDs without titles, so that the sender can check them too.
-func (r *Replica) addNotice(all *[]Notice, more *uint64, x Notice) {
-	n := len(*all)
+// addNotice appends a notice to those of a message, or only counts it in omitted. From version 3, notices beyond MaxNotices
+// are kept without titles as runs of consecutive IDs, so that they can be checked again before they are sent.
+func (r *Replica) addNotice(notices *[]Notice, omitted *uint64, notice Notice) {
+	n := len(*notices)
 	if n < MaxNotices {
-		*all = append(*all, x)
+		*notices = append(*notices, notice)
 		return
 	}
-	last := &(*all)[n-1]
-	x.Title = ""
-	continuesRun := last.Title == "" && last.num == x.num && last.ID+last.following+1 == x.ID
-	sameEvent := last.What == x.What && last.By == x.By && last.completed == x.completed && last.comment == x.comment
+	last := &(*notices)[n-1]
+	notice.Title = ""
+	continuesRun := last.Title == "" && last.listNum == notice.listNum && last.ID+last.furtherIDs+1 == notice.ID
+	sameEvent := last.What == notice.What && last.By == notice.By && last.completed == notice.completed && last.comment == notice.comment
 	switch {
 	case !r.follows(rule.NoticeRuns): // only count it
 	case continuesRun && sameEvent:
-		last.following += 1 + x.following
+		last.furtherIDs += 1 + notice.furtherIDs
 		return
 	case n < MaxNotices+maxNoticeRuns:
-		*all = append(*all, x)
+		*notices = append(*notices, notice)
 		return
 	}
-	*more += 1 + x.following
+	*omitted += 1 + notice.furtherIDs
 }
 
-// sendNews queues the notices of the current rev for a target. An assignment or a comment is sent at once, up to maxMinute times a minute.
+// queueForTarget queues the notices of the current rev for a target. An assignment or a comment is sent at once, up to maxPerMinute times a minute.
 // Everything else waits for the end of that minute.
-func (r *Replica) sendNews(t *Target, n *news) {
-	w := &t.window
+func (r *Replica) queueForTarget(t *Target, pending *personNotices) {
+	window := &t.window
 	now := r.meta.Time
-	if now-w.from >= minute {
-		*w = noticeWindow{from: now}
+	if now-window.start >= minute {
+		*window = noticeWindow{start: now}
 	}
 	id := messageID(t.ID, appendUvarints([]byte("notice"), r.meta.Epoch, r.meta.Rev))
-	m := Message{ID: id, Owner: t.Owner, Target: t.ID, Next: w.from + minute + minuteMargin, Notices: n.notices, More: n.more}
-	if n.urgent && w.sent < maxMinute {
-		w.sent++
+	m := Message{ID: id, Owner: t.Owner, Target: t.ID, Next: window.start + minute + minuteMargin, Notices: pending.notices, More: pending.omitted}
+	if pending.urgent && window.sent < maxPerMinute {
+		window.sent++
 		m.Next = now
 		r.addMessage(&m)
-	} else if waiting, ok := r.rows().message(tabOutbox, m.Next, w.last); ok {
+	} else if waiting, ok := r.rows().message(tabOutbox, m.Next, window.digestNumber); ok {
 		// Join the message that waits already. The target's row does not change.
 		waiting.More += m.More
 		for _, x := range m.Notices {
@@ -280,7 +282,7 @@ func (r *Replica) sendNews(t *Target, n *news) {
 		return
 	} else {
 		r.addMessage(&m)
-		w.last = m.Number
+		window.digestNumber = m.Number
 	}
 	r.storeTarget(t)
 }

@@ -46,7 +46,7 @@ type Reminder struct {
 	ListTZ   string // the time zone of the list, "" for UTC
 	ReaderTZ string // the time zone of the recipient, "" if it is unknown
 
-	num uint64 // of the list; 0 in version 1
+	listNum uint64 // of the list; 0 in version 1
 }
 
 const (
@@ -59,9 +59,9 @@ const (
 	maxPerMessage = 200
 	// maxReminderTitle limits a title in a message, in bytes. Notification services accept about 4 KB.
 	maxReminderTitle = 200
-	// tooLate is the delay beyond which an alarm creates no message, for example after all nodes were down.
-	tooLate = dayMS
-	minute  = 60_000
+	// maxAlarmDelay is the delay beyond which an alarm creates no message, for example after all nodes were down.
+	maxAlarmDelay = dayMS
+	minute        = 60_000
 	// minuteMargin delays the digest message past the end of its minute, because commands with earlier times may still
 	// be in flight.
 	minuteMargin = 1000
@@ -74,19 +74,19 @@ func messageID(target string, first []byte) string {
 }
 
 // queueMessages queues messages about a list's alarms for everybody who can read the list and has not muted it. The
-// alarms of an assigned entry may go to one person only: see remindsOnly.
+// alarms of an assigned entry may go to one person only: see soleRecipient.
 func (r *Replica) queueMessages(list *todo.List, rang []todo.Item) {
 	var all []Reminder
-	var only []string // for each of all
+	var soleRecipients []string // for each of all
 	for i := range rang {
-		it := &rang[i]
-		if r.meta.Time-it.Alarm.At > tooLate {
+		item := &rang[i]
+		if r.meta.Time-item.Alarm.At > maxAlarmDelay {
 			continue
 		}
-		e := &it.Entry
-		m := it.Entry.More.Get()
-		only = append(only, r.by.remindsOnly(list, e))
-		all = append(all, Reminder{ID: e.ID, Title: truncateTitle(e.Title), Date: it.Alarm.Date, Time: m.Time, TZ: m.TZ, At: it.Alarm.At})
+		e := &item.Entry
+		fields := item.Entry.More.Get()
+		soleRecipients = append(soleRecipients, r.sender.soleRecipient(list, e))
+		all = append(all, Reminder{ID: e.ID, Title: truncateTitle(e.Title), Date: item.Alarm.Date, Time: fields.Time, TZ: fields.TZ, At: item.Alarm.At})
 	}
 	if len(all) == 0 {
 		return
@@ -95,25 +95,25 @@ func (r *Replica) queueMessages(list *todo.List, rang []todo.Item) {
 	for _, person := range r.readers(list) {
 		var reminders []Reminder
 		for i := range all {
-			if only[i] == "" || only[i] == person.id {
+			if soleRecipients[i] == "" || soleRecipients[i] == person.id {
 				reminders = append(reminders, all[i])
 			}
 		}
-		if len(reminders) == 0 || r.rows().muted(list.Num, person.settings()) {
+		if len(reminders) == 0 || r.rows().muted(list.Num, person.settingsOwner()) {
 			continue
 		}
 
-		targets := r.rows().targets(person.settings())
+		targets := r.rows().targets(person.settingsOwner())
 		for i := range reminders {
 			reminders[i].List = person.displayName(list.Name)
 			if r.meta.has(rule.ReminderListNumbers) {
-				reminders[i].num = list.Num
+				reminders[i].listNum = list.Num
 			}
 		}
 
 		for i := range targets {
 			if t := &targets[i]; t.enabled() {
-				r.sendTo(t, list.Identity, reminders)
+				r.queueReminders(t, list.Identity, reminders)
 				r.storeTarget(t)
 			}
 		}
@@ -122,11 +122,11 @@ func (r *Replica) queueMessages(list *todo.List, rang []todo.Item) {
 
 // readers returns the people who see a list. Without accounts that is one person without an ID.
 func (r *Replica) readers(list *todo.List) (people []actor) {
-	all := actor{rows: r.rows(), first: r.meta.First}
+	all := actor{rows: r.rows(), firstPerson: r.meta.First}
 	owner, _ := all.owner(list.Name)
 	for _, id := range append([]string{owner}, r.rows().sharers(list.Num)...) {
 		if p, _ := r.rows().person(id); p.Role != Dismissed {
-			people = append(people, actor{rows: r.rows(), first: all.first, id: id})
+			people = append(people, actor{rows: r.rows(), firstPerson: all.firstPerson, id: id})
 		}
 	}
 	return people
@@ -144,25 +144,25 @@ func truncateTitle(title string) string {
 	return title[:end] + "…"
 }
 
-// sendTo queues reminders for one target. Up to maxMinute reminders get a message each, and more share one message.
-// After maxMinute messages in a minute, further reminders go into a digest at the end of that minute.
-func (r *Replica) sendTo(t *Target, identity uint64, reminders []Reminder) {
+// queueReminders queues reminders for one target. Up to maxPerMinute reminders get a message each, and more share one message.
+// After maxPerMinute messages in a minute, further reminders go into a digest at the end of that minute.
+func (r *Replica) queueReminders(t *Target, listIdentity uint64, reminders []Reminder) {
 	now := r.meta.Time
 	if now-t.From >= minute {
 		t.From, t.Sent, t.Last = now, 0, 0 // a new minute begins
 	}
-	each := 1
-	if len(reminders) > maxMinute {
-		each = len(reminders)
+	perMessage := 1
+	if len(reminders) > maxPerMinute {
+		perMessage = len(reminders)
 	}
-	for ; len(reminders) > 0; reminders = reminders[each:] {
-		some := reminders[:each]
-		if t.Sent >= maxMinute {
-			r.collect(t, identity, some)
+	for ; len(reminders) > 0; reminders = reminders[perMessage:] {
+		batch := reminders[:perMessage]
+		if t.Sent >= maxPerMinute {
+			r.addToDigest(t, listIdentity, batch)
 			continue
 		}
 		t.Sent++
-		r.addMessage(newMessage(t, identity, some, now))
+		r.addMessage(newMessage(t, listIdentity, batch, now))
 	}
 }
 
@@ -179,8 +179,8 @@ func (m *Message) add(reminders []Reminder) {
 	m.More += uint64(len(reminders) - room)
 }
 
-// collect adds reminders to the digest at the end of the target's minute.
-func (r *Replica) collect(t *Target, identity uint64, reminders []Reminder) {
+// addToDigest adds reminders to the digest at the end of the target's minute.
+func (r *Replica) addToDigest(t *Target, identity uint64, reminders []Reminder) {
 	end := t.From + minute + minuteMargin
 	if m, ok := r.rows().message(tabOutbox, end, t.Last); ok && t.Last != 0 {
 		m.add(reminders)
@@ -198,20 +198,20 @@ func (r *Replica) addMessage(m *Message) {
 	m.Number = r.meta.NextMessage
 	if r.meta.Outbox >= maxOutbox || m.Notices != nil && r.meta.Outbox >= maxOutboxForNotices {
 		m.Error = "too many messages were waiting"
-		r.giveUp(m)
+		r.storeFailed(m)
 		return
 	}
 	r.store.Insert(messageKey(tabOutbox, m), r.messageRow(m))
 	r.meta.Outbox++
 }
 
-// giveUp stores a message as failed, and deletes the oldest failed messages beyond the limits.
-func (r *Replica) giveUp(m *Message) {
+// storeFailed stores a message as failed, and deletes the oldest failed messages beyond the limits.
+func (r *Replica) storeFailed(m *Message) {
 	m.Next = r.meta.Time
 	r.store.Insert(messageKey(tabFailed, m), r.messageRow(m))
 	r.meta.Failed++
 	for r.meta.Failed > 0 {
-		oldest := r.rows().first(string(tabFailed))
+		oldest := r.rows().firstKey(string(tabFailed))
 		failedAt := int64(firstNum(oldest))
 		recent := r.meta.age(failedAt) < failedDays*dayMS
 		if recent && r.meta.Failed <= maxFailed {
@@ -230,8 +230,8 @@ func (r rows) oldestFailedOfHeaviest() string {
 	counts := map[string]int{}
 	oldest := map[string]string{}
 	heaviest := ""
-	r.Scan(string(tabFailed), after(string(tabFailed)), func(key string, payload []byte) bool {
-		in := reader{b: payload}
+	r.Scan(string(tabFailed), prefixEnd(string(tabFailed)), func(key string, payload []byte) bool {
+		in := reader{unread: payload}
 		_, _, owner := in.uvarint(), in.bytes(), in.string() // a row begins with number, ID and owner
 		counts[owner]++
 		if counts[owner] == 1 {
@@ -286,37 +286,39 @@ func (r *reader) delivery() Delivery {
 		Again:  r.int(),
 		Error:  r.string(),
 	}
-	r.bad = r.bad || d.Result < Delivered || d.Result > SendAgain
+	r.malformed = r.malformed || d.Result < Delivered || d.Result > SendAgain
 	return d
 }
 
-// applyDelivery records the leader's delivery attempt. People may only requeue their own failed messages.
-func (r *Replica) applyDelivery(d Delivery, by *actor) Result {
+// applyDelivery records the leader's attempt to send a message, which then leaves the outbox, waits for a retry, or is stored
+// as failed. delivery.Named counts the reminders or notices that were sent, and any further ones get a new message.
+// People may only requeue their own failed messages, with SendAgain.
+func (r *Replica) applyDelivery(delivery Delivery, sender *actor) Result {
 	table := byte(tabOutbox)
-	again := d.Result == SendAgain
-	if again {
+	resend := delivery.Result == SendAgain
+	if resend {
 		table = tabFailed
 	}
 
-	m, ok := r.rows().message(table, int64(d.Next), d.Number)
+	m, ok := r.rows().message(table, int64(delivery.Next), delivery.Number)
 	switch {
-	case again && by.checkOwnSettings() != todo.OK:
-		return r.result(by.checkOwnSettings())
-	case !again && by.id != "": // only a node reports attempts
+	case resend && sender.checkOwnSettings() != todo.OK:
+		return r.result(sender.checkOwnSettings())
+	case !resend && sender.id != "": // only a node reports attempts
 		return r.result(Forbidden)
-	case !ok, again && m.Owner != by.settings():
+	case !ok, resend && m.Owner != sender.settingsOwner():
 		return r.result(NoMessage)
 	}
 
-	if t, known := r.rows().target(m.Owner, m.Target); again && known && r.follows(rule.ResendRate) {
-		if !t.takeMessage(r.meta.Time) {
+	if t, known := r.rows().target(m.Owner, m.Target); resend && known && r.follows(rule.ResendRate) {
+		if !t.allowMessage(r.meta.Time) {
 			return r.result(TargetBusy)
 		}
 		r.storeTarget(&t)
 	}
 
 	r.store.Delete(messageKey(table, &m))
-	if again {
+	if resend {
 		r.meta.Failed--
 		m.Next, m.Tries, m.Error = r.meta.Time, 0, ""
 		r.addMessage(&m)
@@ -325,10 +327,10 @@ func (r *Replica) applyDelivery(d Delivery, by *actor) Result {
 
 	r.meta.Outbox--
 	m.Tries++
-	m.Error = d.Error
-	switch d.Result {
+	m.Error = delivery.Error
+	switch delivery.Result {
 	case Delivered:
-		if rest := m.Reminders[min(d.Named, uint64(len(m.Reminders))):]; len(rest) > 0 { // added after sending
+		if rest := m.Reminders[min(delivery.Named, uint64(len(m.Reminders))):]; len(rest) > 0 { // added after sending
 			r.addMessage(&Message{
 				ID:        messageID(m.Target, []byte(m.ID)),
 				Owner:     m.Owner,
@@ -338,7 +340,7 @@ func (r *Replica) applyDelivery(d Delivery, by *actor) Result {
 				More:      m.More,
 			})
 		}
-		if rest := m.Notices[min(d.Named, uint64(len(m.Notices))):]; len(rest) > 0 {
+		if rest := m.Notices[min(delivery.Named, uint64(len(m.Notices))):]; len(rest) > 0 {
 			r.addMessage(&Message{
 				ID:      messageID(m.Target, []byte(m.ID)),
 				Owner:   m.Owner,
@@ -349,14 +351,14 @@ func (r *Replica) applyDelivery(d Delivery, by *actor) Result {
 			})
 		}
 	case Postponed:
-		m.Next = d.Again
+		m.Next = delivery.Again
 		r.store.Insert(messageKey(tabOutbox, &m), r.messageRow(&m))
 		r.meta.Outbox++
 	default:
-		r.giveUp(&m)
+		r.storeFailed(&m)
 	}
 
-	r.recordAttempt(&m, &d)
+	r.recordAttempt(&m, &delivery)
 	return r.result(todo.OK)
 }
 
@@ -372,6 +374,8 @@ const (
 	contentNotices = 2
 )
 
+// append appends the row of a message: a header that ends with the count of reminders, and then the reminders. An alert or
+// notices take their place, after a byte that says which.
 func (m *Message) append(b []byte) []byte {
 	b = appendBytes(appendBytes(appendBytes(appendUvarints(b, m.Number), m.ID), m.Owner), m.Target)
 	b = appendBytes(appendUvarints(b, uint64(m.Next), m.Tries), m.Error)
@@ -383,21 +387,22 @@ func (m *Message) append(b []byte) []byte {
 		return appendNotices(appendBytes(append(b, contentNotices), m.Summary), m.Notices)
 	}
 	for i := range m.Reminders {
-		x := &m.Reminders[i]
-		b = appendBytes(appendUvarints(appendBytes(b, x.List), x.ID), x.Title)
-		b = appendUvarints(appendBytes(appendBytes(appendBytes(b, x.Date), x.Time), x.TZ), uint64(x.At))
+		reminder := &m.Reminders[i]
+		b = appendBytes(appendUvarints(appendBytes(b, reminder.List), reminder.ID), reminder.Title)
+		b = appendUvarints(appendBytes(appendBytes(appendBytes(b, reminder.Date), reminder.Time), reminder.TZ), uint64(reminder.At))
 	}
 	// The numbers of the lists come last, because version 1 has none.
-	if n := len(m.Reminders); n > 0 && m.Reminders[n-1].num != noList {
+	if n := len(m.Reminders); n > 0 && m.Reminders[n-1].listNum != noList {
 		for i := range m.Reminders {
-			b = appendUvarints(b, m.Reminders[i].num)
+			b = appendUvarints(b, m.Reminders[i].listNum)
 		}
 	}
 	return b
 }
 
+// decodeMessage decodes the row of a message: a header, and then reminders, an alert or notices. It panics if the row is corrupt.
 func decodeMessage(b []byte) Message {
-	in := &reader{b: b}
+	in := &reader{unread: b}
 	m := Message{
 		Number: in.uvarint(),
 		ID:     in.string(),
@@ -410,7 +415,7 @@ func decodeMessage(b []byte) Message {
 	}
 
 	m.Reminders = make([]Reminder, in.count(7)) // each takes at least 7 bytes
-	if len(m.Reminders) == 0 && len(in.b) > 0 {
+	if len(m.Reminders) == 0 && len(in.unread) > 0 {
 		switch in.byte() {
 		case contentAlert:
 			m.Alert = new(in.alert())
@@ -431,13 +436,13 @@ func decodeMessage(b []byte) Message {
 		}
 	}
 
-	if len(in.b) > 0 { // the numbers of the lists, which version 1 lacks
+	if len(in.unread) > 0 { // the numbers of the lists, which version 1 lacks
 		for i := range m.Reminders {
-			m.Reminders[i].num = in.uvarint()
+			m.Reminders[i].listNum = in.uvarint()
 		}
 	}
 
-	in.must()
+	in.mustEnd()
 	return m
 }
 
@@ -452,11 +457,11 @@ func (v *View) Outbox(visit func(m *Message) bool) {
 func (v *View) Undelivered() (all []Message) {
 	defer v.guard(debug.SetPanicOnFault(true))
 	v.rows.messages(tabFailed, func(m *Message) bool {
-		if m.Owner != v.as.settings() || v.as.cred.isScoped() {
+		if m.Owner != v.viewer.settingsOwner() || v.viewer.cred.isScoped() {
 			return true
 		}
-		if left, ok := v.readable(m); ok {
-			all = append(all, left)
+		if budget, ok := v.currentMessage(m); ok {
+			all = append(all, budget)
 		}
 		return true
 	})
@@ -464,7 +469,7 @@ func (v *View) Undelivered() (all []Message) {
 }
 
 func (r rows) messages(table byte, visit func(m *Message) bool) {
-	r.ScanShared(string(rune(table)), after(string(rune(table))), func(_ string, payload []byte) bool {
+	r.ScanShared(string(rune(table)), prefixEnd(string(rune(table))), func(_ string, payload []byte) bool {
 		m := decodeMessage(payload)
 		return visit(&m)
 	})

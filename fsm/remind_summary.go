@@ -26,7 +26,7 @@ func (s *Summary) Add(l *todo.List, e *todo.Entry, date, clock string) {
 		s.More++
 		return
 	}
-	x := Notice{What: NoticeDue, List: l.Name, ID: e.ID, Title: truncateTitle(e.Title), Date: date, Time: clock, num: l.Num}
+	x := Notice{What: NoticeDue, List: l.Name, ID: e.ID, Title: truncateTitle(e.Title), Date: date, Time: clock, listNum: l.Num}
 	if date < s.Date {
 		x.What = NoticeOverdue
 	}
@@ -52,9 +52,9 @@ type SummaryPlan struct {
 
 func (r rows) summaryPlan(owner string) SummaryPlan {
 	p := SummaryPlan{Owner: owner}
-	if in := (&reader{b: r.Get(textKey(tabSummary, owner))}); in.b != nil {
+	if in := (&reader{unread: r.Get(textKey(tabSummary, owner))}); in.unread != nil {
 		p.Last, p.Since = in.string(), in.int()
-		in.must()
+		in.mustEnd()
 	}
 	return p
 }
@@ -72,17 +72,17 @@ func (r *Replica) planSummary(owner string) {
 }
 
 // applySummary queues a summary, unless the person had one for that date or a later one. An empty summary sends nothing.
-func (r *Replica) applySummary(s Summary) Result {
-	p := r.rows().summaryPlan(s.Owner)
-	if s.Date <= p.Last {
+func (r *Replica) applySummary(summary Summary) Result {
+	plan := r.rows().summaryPlan(summary.Owner)
+	if summary.Date <= plan.Last {
 		return r.result(todo.OK)
 	}
-	p.Last = s.Date
-	r.storeSummaryPlan(&p)
-	for _, t := range r.rows().targets(s.Owner) {
-		if t.Notices && t.enabled() && len(s.Notices) > 0 {
-			r.addMessage(&Message{ID: messageID(t.ID, []byte("summary"+s.Date)), Owner: t.Owner, Target: t.ID, Next: r.meta.Time,
-				Summary: s.Date, Notices: s.Notices, More: s.More})
+	plan.Last = summary.Date
+	r.storeSummaryPlan(&plan)
+	for _, t := range r.rows().targets(summary.Owner) {
+		if t.Notices && t.enabled() && len(summary.Notices) > 0 {
+			r.addMessage(&Message{ID: messageID(t.ID, []byte("summary"+summary.Date)), Owner: t.Owner, Target: t.ID, Next: r.meta.Time,
+				Summary: summary.Date, Notices: summary.Notices, More: summary.More})
 		}
 	}
 	return r.result(todo.OK)
@@ -96,12 +96,12 @@ func (v *View) SummaryPlans() (all []SummaryPlan) {
 		people = v.rows.people()
 	}
 	for _, person := range people {
-		if at := v.preference(person.ID, SummaryAt); at != "" && person.Role != Dismissed {
-			p := v.rows.summaryPlan((&actor{first: v.meta.First, id: person.ID}).settings())
-			p.At = at
-			p.TZ = v.preference(person.ID, TimeZone)
-			p.Since = max(p.Since, int64(v.meta.Quiet))
-			all = append(all, p)
+		if timeOfDay := v.preference(person.ID, SummaryAt); timeOfDay != "" && person.Role != Dismissed {
+			plan := v.rows.summaryPlan((&actor{firstPerson: v.meta.First, id: person.ID}).settingsOwner())
+			plan.At = timeOfDay
+			plan.TZ = v.preference(person.ID, TimeZone)
+			plan.Since = max(plan.Since, int64(v.meta.Quiet))
+			all = append(all, plan)
 		}
 	}
 	return all
@@ -110,7 +110,7 @@ func (v *View) SummaryPlans() (all []SummaryPlan) {
 // AsRecipient restricts the view to the person who gets a summary, as As does for their sessions.
 func (v *View) AsRecipient(p *SummaryPlan) {
 	defer v.guard(debug.SetPanicOnFault(true))
-	v.last = todo.List{}
-	v.as, _ = v.rows.recipient(p.Owner, v.meta.First)
-	v.as.rules = v.meta.Version
+	v.lastList = todo.List{}
+	v.viewer, _ = v.rows.recipient(p.Owner, v.meta.First)
+	v.viewer.version = v.meta.Version
 }

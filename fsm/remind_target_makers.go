@@ -15,11 +15,11 @@ import (
 func makerKey(owner, id string) string { return textKey(tabMaker, owner) + "/" + id }
 
 // storeMaker records the credential with which a target ends, if any.
-func (r *Replica) storeMaker(t *Target, by *actor) {
+func (r *Replica) storeMaker(t *Target, sender *actor) {
 	switch key := makerKey(t.Owner, t.ID); {
 	case !r.meta.has(rule.TargetMakers):
-	case by.cred.Token || by.cred.Hash != "" && t.Kind == "push":
-		r.store.Put(key, append(boltstore.NewRow(len(by.cred.Hash)), by.cred.Hash...))
+	case sender.cred.Token || sender.cred.Hash != "" && t.Kind == "push":
+		r.store.Put(key, append(boltstore.NewRow(len(sender.cred.Hash)), sender.cred.Hash...))
 	default:
 		r.store.Delete(key)
 	}
@@ -52,8 +52,8 @@ func (r *Replica) isSpent(c *Credential) bool {
 	if c.endsTargets(&r.meta, r.meta.Time) {
 		return true
 	}
-	owner := actor{first: r.meta.First, id: c.Person}
-	return !slices.ContainsFunc(r.rows().targets(owner.settings()), func(t Target) bool {
+	owner := actor{firstPerson: r.meta.First, id: c.Person}
+	return !slices.ContainsFunc(r.rows().targets(owner.settingsOwner()), func(t Target) bool {
 		return string(r.rows().Get(makerKey(t.Owner, t.ID))) == c.Hash
 	})
 }
@@ -61,8 +61,8 @@ func (r *Replica) isSpent(c *Credential) bool {
 // dropAllEndedTargets deletes the ended targets of all people, so that rule.IdleTokensKeepTargets brings none back.
 func (r *Replica) dropAllEndedTargets() {
 	for _, p := range r.rows().people() {
-		owner := actor{first: r.meta.First, id: p.ID}
-		r.dropEndedTargets(owner.settings())
+		owner := actor{firstPerson: r.meta.First, id: p.ID}
+		r.dropEndedTargets(owner.settingsOwner())
 	}
 }
 
@@ -87,15 +87,15 @@ func (r *Replica) dropTarget(t *Target) {
 func (v *View) Deliverable(m *Message, now time.Time) (Target, Message) {
 	defer v.guard(debug.SetPanicOnFault(true))
 	t, _ := v.rows.target(m.Owner, m.Target)
-	send, ok := v.readable(m)
-	if !ok || v.rows.makerEnded(&t, v.meta, now.UnixMilli()) || v.withdrawn(m, &t) || m.Notices != nil && !t.Notices {
-		return Target{}, send
+	current, ok := v.currentMessage(m)
+	if !ok || v.rows.makerEnded(&t, v.meta, now.UnixMilli()) || v.alertWithdrawn(m, &t) || m.Notices != nil && !t.Notices {
+		return Target{}, current
 	}
-	v.addZones(&send)
-	to, _ := v.rows.recipient(m.Owner, v.meta.First)
-	send.Language = v.preference(to.id, Language)
-	send.DisplayNames = v.rows.displayNames()
-	to.rules = v.meta.Version
-	send.ListTitles = to.listTitles(&send)
-	return t, send
+	v.addZones(&current)
+	recipient, _ := v.rows.recipient(m.Owner, v.meta.First)
+	current.Language = v.preference(recipient.id, Language)
+	current.DisplayNames = v.rows.displayNames()
+	recipient.version = v.meta.Version
+	current.ListTitles = recipient.listTitles(&current)
+	return t, current
 }

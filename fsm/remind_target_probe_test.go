@@ -19,7 +19,7 @@ func TestProbeTarget(t *testing.T) {
 	if code := probe("ann"); code != NoTarget {
 		t.Errorf("the target of somebody else: %v", code)
 	}
-	for range maxMinute {
+	for range maxPerMinute {
 		if code := probe("eve"); code != todo.OK {
 			t.Fatalf("a probe within the rate gave code %d, want OK", code)
 		}
@@ -35,8 +35,8 @@ func TestProbeTarget(t *testing.T) {
 	for _, m := range n.outbox() {
 		ids[m.ID] = true
 	}
-	if len(ids) != maxMinute+1 { // services drop a message whose ID they know
-		t.Errorf("%d different messages, want %d", len(ids), maxMinute+1)
+	if len(ids) != maxPerMinute+1 { // services drop a message whose ID they know
+		t.Errorf("%d different messages, want %d", len(ids), maxPerMinute+1)
 	}
 	v := n.view()
 	defer v.Close()

@@ -15,23 +15,23 @@ const pushKind = "push"
 
 // recordAttempt stores the outcome of a delivery attempt with the target. A push subscription that has ended is deleted, because
 // it never comes back.
-func (r *Replica) recordAttempt(m *Message, d *Delivery) {
+func (r *Replica) recordAttempt(m *Message, delivery *Delivery) {
 	t, ok := r.rows().target(m.Owner, m.Target)
-	gone := d.Result == TargetOff
-	current := r.follows(rule.TargetResults)
-	dropped := d.Result == Delivered && d.Error != "" // there was no attempt
-	recordsResult := current && t.enabled()
+	gone := delivery.Result == TargetOff
+	keepsResults := r.follows(rule.TargetResults)
+	dropped := delivery.Result == Delivered && delivery.Error != "" // there was no attempt
+	recordsResult := keepsResults && t.enabled()
 	changesTarget := gone || recordsResult
 	if !ok || dropped || !changesTarget {
 		return
 	}
 	if gone {
-		t.Off = d.Error
+		t.Off = delivery.Error
 	}
-	if current {
-		t.Tried, t.Error = r.meta.Time, d.Error
+	if keepsResults {
+		t.Tried, t.Error = r.meta.Time, delivery.Error
 	}
-	if current && gone && t.Kind == pushKind {
+	if keepsResults && gone && t.Kind == pushKind {
 		r.dropTarget(&t)
 	} else {
 		r.storeTarget(&t)
@@ -58,7 +58,7 @@ func (r *Replica) dropAllPushTargets() {
 	if !r.follows(rule.PushCleanup) {
 		return
 	}
-	for _, key := range r.rows().Keys(string(tabTarget), after(string(tabTarget)), math.MaxInt) {
+	for _, key := range r.rows().Keys(string(tabTarget), prefixEnd(string(tabTarget)), math.MaxInt) {
 		if t := decodeTarget(r.rows().Get(key)); t.Kind == pushKind {
 			r.dropTarget(&t)
 		}
@@ -69,14 +69,14 @@ func (r *Replica) dropAllPushTargets() {
 // than most, and none for a scoped token.
 func (v *View) Postponed(most int) (all []Message) {
 	defer v.guard(debug.SetPanicOnFault(true))
-	if v.as.cred.isScoped() {
+	if v.viewer.cred.isScoped() {
 		return nil
 	}
-	owner := v.as.settings()
-	v.rows.ScanShared(string(tabOutbox), after(string(tabOutbox)), func(_ string, payload []byte) bool {
-		in := reader{b: payload} // other people's messages are not decoded
-		if _, _, of := in.uvarint(), in.bytes(), in.bytes(); string(of) == owner {
-			if m, ok := v.readable(new(decodeMessage(payload))); ok && m.Tries > 0 {
+	owner := v.viewer.settingsOwner()
+	v.rows.ScanShared(string(tabOutbox), prefixEnd(string(tabOutbox)), func(_ string, payload []byte) bool {
+		in := reader{unread: payload} // other people's messages are not decoded
+		if _, _, messageOwner := in.uvarint(), in.bytes(), in.bytes(); string(messageOwner) == owner {
+			if m, ok := v.currentMessage(new(decodeMessage(payload))); ok && m.Tries > 0 {
 				all = append(all, m)
 			}
 		}

@@ -8,16 +8,16 @@ import "todod/fsm/internal/rule"
 func (c *Command) follows(x rule.Command) bool { return uint64(c.Version) >= uint64(x) }
 
 // follows reports whether the command that is being applied follows a rule.
-func (r *Replica) follows(x rule.Command) bool { return r.by.follows(x) }
+func (r *Replica) follows(x rule.Command) bool { return r.sender.follows(x) }
 
 // follows reports whether the actor's command follows a rule. A read follows the rules of the cluster's version.
-func (a *actor) follows(x rule.Command) bool { return a.rules >= uint64(x) }
+func (a *actor) follows(x rule.Command) bool { return a.version >= uint64(x) }
 
 // follows reports whether the restoring command follows a rule.
-func (s *backupRestore) follows(x rule.Command) bool { return s.rules >= uint64(x) }
+func (s *backupRestore) follows(x rule.Command) bool { return s.version >= uint64(x) }
 
 // follows reports whether the restoring command follows a rule. It is false while the backup is only staged.
-func (b *builder) follows(x rule.Command) bool { return b.rules >= uint64(x) }
+func (b *builder) follows(x rule.Command) bool { return b.version >= uint64(x) }
 
 // has reports whether the cluster has a rule.
 func (m *meta) has(x rule.Cluster) bool { return m.Version >= uint64(x) }

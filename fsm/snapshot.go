@@ -17,7 +17,7 @@ const (
 )
 
 // Snapshots is the raft.SnapshotStore of a replica.
-type Snapshots struct{ r *Replica }
+type Snapshots struct{ replica *Replica }
 
 var _ raft.SnapshotStore = (*Snapshots)(nil)
 
@@ -33,9 +33,9 @@ func (r *Replica) Snapshot() (raft.FSMSnapshot, error) {
 }
 
 type persist struct {
-	r     *Replica
-	db    *bolt.DB // changes when a snapshot is installed or a backup is restored
-	index uint64
+	replica *Replica
+	db      *bolt.DB // changes when a snapshot is installed or a backup is restored
+	index   uint64
 }
 
 // Persist makes everything applied before the snapshot durable. Raft truncates its log when it returns nil. It writes
@@ -45,22 +45,22 @@ func (p *persist) Persist(to raft.SnapshotSink) error {
 	if !ok {
 		return errors.Join(errors.New("a snapshot needs a sink of the replica's own store"), to.Cancel())
 	}
-	p.r.store.At("snapshot: begun") // a crash point for tests
-	err := p.r.store.Flush(func() error { return p.amend(&p.r.meta, own.meta) })
+	p.replica.store.At("snapshot: begun") // a crash point for tests
+	err := p.replica.store.Flush(func() error { return p.amend(&p.replica.meta, own.meta) })
 	if err == nil {
 		err = p.check()
 	}
 	if err != nil {
 		return errors.Join(err, to.Cancel())
 	}
-	p.r.store.At("snapshot: the replica is durable")
+	p.replica.store.At("snapshot: the replica is durable")
 	return to.Close()
 }
 
 // amend raises the replica's index to the snapshot's. Raft's index counts barriers, which never reach the state machine,
 // and Raft truncates its log up to there. A replica that stayed below would ask for a missing entry at the next start.
 func (p *persist) amend(m *meta, snap *raft.SnapshotMeta) error {
-	if p.r.store.DB() != p.db {
+	if p.replica.store.DB() != p.db {
 		return errors.New("another replica was put in place during the snapshot")
 	}
 	if m.Index < snap.Index {
@@ -70,7 +70,7 @@ func (p *persist) amend(m *meta, snap *raft.SnapshotMeta) error {
 }
 
 func (p *persist) check() error {
-	durable, _, err := p.r.Durable()
+	durable, _, err := p.replica.Durable()
 	if err == nil && durable < p.index {
 		err = fmt.Errorf("the replica holds %d of %d log entries after a flush", durable, p.index)
 	}
@@ -82,7 +82,7 @@ func (*persist) Release() {}
 
 // List returns the replica as it is on disk, or nothing for an empty one.
 func (s *Snapshots) List() ([]*raft.SnapshotMeta, error) {
-	m, err := s.r.store.Durable()
+	m, err := s.replica.store.Durable()
 	if err != nil || m.(*meta).Index == 0 {
 		return nil, err
 	}
@@ -101,21 +101,21 @@ func (m *meta) snapshot() *raft.SnapshotMeta {
 // read again: Restore renames it.
 func (s *Snapshots) Open(id string) (_ *raft.SnapshotMeta, _ io.ReadCloser, err error) {
 	if id == receivedID {
-		if s.r.received.meta == nil {
+		if s.replica.received.meta == nil {
 			return nil, nil, errNoneReceived
 		}
-		return s.r.received.meta, io.NopCloser(eof{}), nil
+		return s.replica.received.meta, io.NopCloser(eof{}), nil
 	}
-	if err := s.r.Quarantined(); err != nil {
+	if err := s.replica.Quarantined(); err != nil {
 		return nil, nil, err
 	}
-	tx, m, err := s.r.store.BeginChecked() // never send a damaged file; the receiver checks it again
+	tx, m, err := s.replica.store.BeginChecked() // never send a damaged file; the receiver checks it again
 	if err != nil {
 		return nil, nil, err
 	}
 	snap := m.(*meta).snapshot()
 	snap.Size = tx.Size()
-	return snap, s.r.store.Stream(tx), nil
+	return snap, s.replica.store.Stream(tx), nil
 }
 
 var errNoneReceived = errors.New("no replica was received")

@@ -48,7 +48,7 @@ func TestStaleTicks(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			n := newCurrentNode(t)
 			if c.traces != 0 {
-				n.r.limits.traces = c.traces
+				n.r.limits.tracesPerEntry = c.traces
 			}
 			salted := addOp("shop", "Salted")
 			salted.ParentOf = 1

@@ -81,7 +81,7 @@ func (n *node) plant(keys ...string) {
 func (n *node) keysOf(prefix string) []string {
 	v := n.view()
 	defer v.Close()
-	return v.rows.Keys(prefix, after(prefix), 1<<20)
+	return v.rows.Keys(prefix, prefixEnd(prefix), 1<<20)
 }
 
 func TestSweepEmptiesEveryTableOfAList(t *testing.T) {

@@ -51,7 +51,7 @@ func (p SetTime) Command(principal string) Command {
 
 func (r *reader) setTime() SetTime {
 	p := SetTime{Why: TimeReason(r.byte()), To: r.int()}
-	r.bad = r.bad || p.Why < TimeJumped || p.Why > TimeForced
+	r.malformed = r.malformed || p.Why < TimeJumped || p.Why > TimeForced
 	return p
 }
 
@@ -97,7 +97,7 @@ func (all jumps) undone(now, to int64) int {
 // without returns the jumps that remain after the cluster's time has stepped back. The step undoes the jumps that end
 // after the last right time. If it is shorter than their sum, the difference remains as one jump.
 func (all jumps) without(back *stepBack) jumps {
-	firstUndone := slices.IndexFunc(all, func(j jump) bool { return j.to > back.floor })
+	firstUndone := slices.IndexFunc(all, func(j jump) bool { return j.to > back.lastGoodTime })
 	if firstUndone < 0 {
 		return all
 	}
@@ -109,7 +109,7 @@ func (all jumps) without(back *stepBack) jumps {
 		skipped += j.length()
 	}
 	rest := undone[0]
-	rest.to = rest.from + skipped - back.by
+	rest.to = rest.from + skipped - back.length
 	if rest.length() <= MinJump {
 		return kept
 	}
@@ -122,26 +122,30 @@ func (m *meta) ageTime(now int64) int64 { return now - m.jumps.held(now) }
 // age returns how old a row from a given time is, for deletion by age. It is negative for a row from after a held jump.
 func (m *meta) age(at int64) int64 { return m.ageTime(m.Time) - at }
 
-func (r *Replica) applySetTime(p SetTime, by *actor) Result {
+// applySetTime moves the cluster's time. A jump forward is recorded. A step back is taken only if it undoes a recorded jump,
+// or if an admin forces it.
+func (r *Replica) applySetTime(request SetTime, sender *actor) Result {
 	m := &r.meta
-	switch undone := m.jumps.undone(m.Time, p.To); {
-	case p.Why == TimeJumped || p.Why == TimeConfirmed:
-		r.jumpForward(p.To, p.Why == TimeJumped)
+	switch undone := m.jumps.undone(m.Time, request.To); {
+	case request.Why == TimeJumped || request.Why == TimeConfirmed:
+		r.jumpForward(request.To, request.Why == TimeJumped)
 		return r.result(todo.OK)
 	case undone >= 0: // the step back corrects a recorded jump
 		j := m.jumps[undone]
-		r.goBack(max(p.To, j.from), j)
-	case p.Why == TimeForced && p.To < m.Time:
-		r.goBack(p.To, jump{from: p.To, to: p.To})
+		r.goBack(max(request.To, j.from), j)
+	case request.Why == TimeForced && request.To < m.Time:
+		r.goBack(request.To, jump{from: request.To, to: request.To})
 	default:
 		return r.result(todo.OK)
 	}
-	if p.Why == TimeForced && m.hasAccounts() {
-		r.audit(by.id, AuditTime, "", "")
+	if request.Why == TimeForced && m.hasAccounts() {
+		r.audit(sender.id, AuditTime, "", "")
 	}
 	return r.result(todo.OK)
 }
 
+// jumpForward raises the cluster's time, and records a jump of more than MinJump. A held jump is unconfirmed, and does not
+// count for deletion by age yet. A confirmed one also releases all earlier jumps.
 func (r *Replica) jumpForward(to int64, held bool) {
 	m := &r.meta
 	all := slices.Clone(m.jumps)
@@ -173,11 +177,11 @@ func (r *Replica) storeJumps(all jumps) {
 }
 
 func (r rows) jumps() (all jumps) {
-	in := &reader{b: r.Get(string(tabJumps))}
-	for len(in.b) > 0 && !in.bad {
+	in := &reader{unread: r.Get(string(tabJumps))}
+	for len(in.unread) > 0 && !in.malformed {
 		all = append(all, jump{in.int(), in.int(), in.bool()})
 	}
-	in.must()
+	in.mustEnd()
 	return all
 }
 

@@ -17,15 +17,15 @@ import (
 // A damaged row is never returned. A method that encounters one reports it to Config.Fatal, which ends the process, and
 // panics with an ErrStorage. Then net/http drops that one request, and no caller can forget to check an error.
 type View struct {
-	rows  rows
-	meta  *meta
-	store *boltstore.Store
-	last  todo.List  // cache of the last list lookup, including a miss; most calls use the same list
-	as    actor      // the view's principal, see As
-	pages pageBudget // see LimitPages
-	now   int64      // see As
+	rows     rows
+	meta     *meta
+	store    *boltstore.Store
+	lastList todo.List  // cache of the last list lookup, including a miss; most calls use the same list
+	viewer   actor      // the view's principal, see As
+	pages    pageBudget // see LimitPages
+	now      int64      // see As
 
-	called, stored string // cache for nameEntry: two names of one list
+	cachedName, cachedStoredName string // cache for nameEntry: two names of one list
 }
 
 // View opens a view of the newest state. It has everybody's lists under their stored names, until As restricts it. It fails
@@ -35,7 +35,7 @@ func (r *Replica) View() (*View, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &View{rows: rows{in}, meta: m.(*meta), store: r.store, as: actor{rows: rows{in}}}, nil
+	return &View{rows: rows{in}, meta: m.(*meta), store: r.store, viewer: actor{rows: rows{in}}}, nil
 }
 
 // Read calls f with a view that is closed when f returns. The panic of a damaged row becomes an error: use it where no HTTP
@@ -122,18 +122,18 @@ func (v *View) List(name string) (todo.List, bool) {
 }
 
 func (v *View) list(name string) todo.List {
-	if v.last.Name != name || name == "" {
-		v.last = v.as.find(name)
-		v.addOwnersZone(&v.last)
+	if v.lastList.Name != name || name == "" {
+		v.lastList = v.viewer.findList(name)
+		v.addOwnersZone(&v.lastList)
 	}
-	return v.last
+	return v.lastList
 }
 
 // Lists returns the lists whose names begin with prefix and come after afterName, in byte order, and whether there are more
 // than limit. If prefix begins with todo.TrashPrefix, these are the lists in the trash.
 func (v *View) Lists(prefix, afterName string, limit int) (lists []todo.List, more bool) {
 	defer v.guard(debug.SetPanicOnFault(true))
-	lists, more = v.as.lists(prefix, afterName, limit)
+	lists, more = v.viewer.lists(prefix, afterName, limit)
 	for i := range lists {
 		v.addOwnersZone(&lists[i])
 	}
@@ -226,7 +226,7 @@ func (v *View) Page(list string, q *Query, visit func(e *todo.Entry)) (more bool
 	budget := v.pages
 	v.Scan(list, q, func(e *todo.Entry) bool {
 		if q.Done != nil && e.Done != *q.Done {
-			return !budget.ended()
+			return !budget.cancelled()
 		}
 		more = n == q.Limit || budget.full()
 		if more {
@@ -248,8 +248,8 @@ func (v *View) Page(list string, q *Query, visit func(e *todo.Entry)) (more bool
 // Copying every entry would dominate the cost of a long scan.
 func (v *View) Scan(list string, q *Query, visit func(e *todo.Entry) bool) {
 	defer v.guard(debug.SetPanicOnFault(true))
-	num := v.list(list).Num
-	if num == noList {
+	listNum := v.list(list).Num
+	if listNum == noList {
 		return
 	}
 	buf := &entryBuffer{}
@@ -260,21 +260,21 @@ func (v *View) Scan(list string, q *Query, visit func(e *todo.Entry) bool) {
 	}
 
 	if q.Date == "" && q.From == "" && q.To == "" {
-		v.scanByID(num, q, visitRow)
+		v.scanByID(listNum, q, visitRow)
 	} else {
-		v.scanByDate(num, q, visitRow)
+		v.scanByDate(listNum, q, visitRow)
 	}
 }
 
 // scanByID visits the rows of a list's entries after q.After, in the order in which they were added.
 func (v *View) scanByID(num uint64, q *Query, visit func(row []byte) bool) {
 	from := numKey(tabEntry, num, q.After.ID+1)
-	v.rows.ScanShared(from, after(numKey(tabEntry, num)), func(_ string, row []byte) bool { return visit(row) })
+	v.rows.ScanShared(from, prefixEnd(numKey(tabEntry, num)), func(_ string, row []byte) bool { return visit(row) })
 }
 
 // scanByDate visits the rows of the entries that the index by date has for a query.
-func (v *View) scanByDate(num uint64, q *Query, visit func(row []byte) bool) {
-	from, below, ok := q.dates(num)
+func (v *View) scanByDate(listNum uint64, q *Query, visit func(row []byte) bool) {
+	from, below, ok := q.dates(listNum)
 	if !ok {
 		return
 	}
@@ -283,9 +283,9 @@ func (v *View) scanByDate(num uint64, q *Query, visit func(row []byte) bool) {
 		id := lastNum(key)
 		var row []byte
 		if id == last+1 { // entries of one day are often added one after the other
-			row = v.rows.Next(numKey(tabEntry, num, id))
+			row = v.rows.Next(numKey(tabEntry, listNum, id))
 		} else {
-			row = v.rows.Get(numKey(tabEntry, num, id))
+			row = v.rows.Get(numKey(tabEntry, listNum, id))
 		}
 		last = id
 		if row == nil {
@@ -296,7 +296,7 @@ func (v *View) scanByDate(num uint64, q *Query, visit func(row []byte) bool) {
 }
 
 // dates returns the bounds of the query in the index by date. ok is false if nothing can match.
-func (q *Query) dates(num uint64) (from, below string, ok bool) {
+func (q *Query) dates(listNum uint64) (from, below string, ok bool) {
 	first := max(q.Date, q.From)
 	last := "9999-99-99"
 	if q.To != "" {
@@ -308,25 +308,25 @@ func (q *Query) dates(num uint64) (from, below string, ok bool) {
 	if first > last {
 		return "", "", false
 	}
-	from = numKey(tabDate, num) + first
+	from = numKey(tabDate, listNum) + first
 	if q.After.Date != "" {
-		from = max(from, dateKey(num, q.After.Date, q.After.ID+1))
+		from = max(from, dateKey(listNum, q.After.Date, q.After.ID+1))
 	}
-	return from, after(dateKey(num, last, ^uint64(0))), true
+	return from, prefixEnd(dateKey(listNum, last, ^uint64(0))), true
 }
 
 // HasSubtasks reports whether an entry has subtasks.
 func (v *View) HasSubtasks(list string, id uint64) bool {
 	defer v.guard(debug.SetPanicOnFault(true))
 	num := v.list(list).Num
-	return num != noList && v.rows.first(numKey(tabParent, num, id)) != ""
+	return num != noList && v.rows.firstKey(numKey(tabParent, num, id)) != ""
 }
 
 // Subtasks returns the IDs of the direct subtasks of an entry, in ascending order.
 func (v *View) Subtasks(list string, id uint64) (ids []uint64) {
 	defer v.guard(debug.SetPanicOnFault(true))
 	prefix := numKey(tabParent, v.list(list).Num, id)
-	for _, key := range v.rows.Keys(prefix, after(prefix), todo.MaxEntries) {
+	for _, key := range v.rows.Keys(prefix, prefixEnd(prefix), todo.MaxEntries) {
 		ids = append(ids, lastNum(key))
 	}
 	return ids
@@ -365,18 +365,20 @@ func (v *View) Member(id string) (Member, bool) {
 
 // LimitPages makes Entries, Page, Trash, TrashOfAll, History and Delta end a page before its limit, once it holds about
 // size bytes. Each page has at least one row. All but Delta also stop when ctx ends, and their result is then of no use.
-func (v *View) LimitPages(ctx context.Context, size int) { v.pages = pageBudget{ctx: ctx, most: size} }
+func (v *View) LimitPages(ctx context.Context, size int) {
+	v.pages = pageBudget{ctx: ctx, maxSize: size}
+}
 
 // pageBudget counts the bytes of one page and the rows that were read for it. The zero value has no limit.
 type pageBudget struct {
-	ctx              context.Context
-	most, size, rows int
+	ctx                 context.Context
+	maxSize, size, rows int
 }
 
-func (b *pageBudget) full() bool { return b.most > 0 && b.size >= b.most }
+func (b *pageBudget) full() bool { return b.maxSize > 0 && b.size >= b.maxSize }
 
-// ended counts a row, and reports whether the request is over.
-func (b *pageBudget) ended() bool {
+// cancelled counts a row, and reports whether the request is over.
+func (b *pageBudget) cancelled() bool {
 	b.rows++
 	return b.rows%256 == 0 && b.ctx != nil && b.ctx.Err() != nil
 }

@@ -32,7 +32,7 @@ func (v *View) PageOfKeys(list, prefix, afterKey string, limit int, visit func(e
 func (v *View) IDsOfKeys(list, prefix string, limit int) (ids []uint64, ok bool) {
 	defer v.guard(debug.SetPanicOnFault(true))
 	first := uidKey(v.list(list).Num, prefix)
-	v.rows.ScanShared(first, after(first), func(_ string, id []byte) bool {
+	v.rows.ScanShared(first, prefixEnd(first), func(_ string, id []byte) bool {
 		ids = append(ids, decodeID(id))
 		return len(ids) <= limit
 	})
@@ -46,16 +46,16 @@ func (v *View) IDsOfKeys(list, prefix string, limit int) (ids []uint64, ok bool)
 // ScanKeys visits the entries of PageOfKeys without a limit, until visit returns false.
 func (v *View) ScanKeys(list, prefix, afterKey string, visit func(e *todo.Entry) bool) {
 	defer v.guard(debug.SetPanicOnFault(true))
-	num := v.list(list).Num
-	if num == noList {
+	listNum := v.list(list).Num
+	if listNum == noList {
 		return
 	}
 
-	first := uidKey(num, prefix)
-	from := max(first, uidKey(num, afterKey)+"\x00")
+	first := uidKey(listNum, prefix)
+	from := max(first, uidKey(listNum, afterKey)+"\x00")
 	buf := &entryBuffer{}
-	v.rows.Scan(from, after(first), func(_ string, id []byte) bool {
-		row := v.rows.Get(numKey(tabEntry, num, decodeID(id)))
+	v.rows.Scan(from, prefixEnd(first), func(_ string, id []byte) bool {
+		row := v.rows.Get(numKey(tabEntry, listNum, decodeID(id)))
 		if row == nil {
 			boltstore.PanicCorrupt(errors.New("the index by uid names a missing entry"))
 		}
