@@ -7,7 +7,8 @@ import (
 	"todod/fsm/todo"
 )
 
-// applyAccounts decodes and applies a command on accounts. A malformed payload fails with ErrDamaged before anything changes.
+// applyAccounts decodes and applies a command on accounts. A malformed payload fails with ErrDamaged before anything
+// changes.
 func (r *Replica) applyAccounts(kind Type, in *reader, sender *actor) (Result, error) {
 	var apply func() Result
 	switch kind {
@@ -58,6 +59,7 @@ func (r *Replica) applyPerson(update *Person, sender *actor) Result {
 		return r.result(Forbidden)
 	case demotesAdmin && r.hasOneAdmin():
 		return r.result(LastAdmin)
+		// Renames are rate-limited, but a dismissal is never refused for that.
 	case renames && update.Role != Dismissed && !r.allowGrant(sender):
 		return r.result(TooManyGrants)
 	case !r.renamePerson(&person, update.Name, sender):

@@ -118,7 +118,8 @@ func (a *actor) addedBy(storedName string, e *todo.Entry) string {
 	return cache.ownerName
 }
 
-// withNames returns m with names in place of IDs, and with addedBy. A result that differs from m is built in buf, unless buf is nil.
+// withNames returns m with names in place of IDs, and with addedBy. A result that differs from m is built in buf, unless
+// buf is nil.
 func (a *actor) withNames(m *todo.More, addedBy string, buf *todo.More) *todo.More {
 	from := m.Get()
 	if addedBy == "" && from.Assignee == "" && from.Completer == "" && from.Rotation == nil {
@@ -135,7 +136,8 @@ func (a *actor) withNames(m *todo.More, addedBy string, buf *todo.More) *todo.Mo
 	return buf
 }
 
-// nameEntry replaces the IDs of people in an entry of a stored list by their names. Unless buf is nil, it holds the new fields.
+// nameEntry replaces the IDs of people in an entry of a stored list by their names. Unless buf is nil, it holds the new
+// fields.
 func (a *actor) nameEntry(stored string, e *todo.Entry, buf *todo.More) {
 	if a.namesPeople() && e.ID != 0 {
 		e.More = a.withNames(e.More, a.addedBy(stored, e), buf)
@@ -178,15 +180,16 @@ func withPeople(m, people *todo.More) *todo.More {
 	return &c
 }
 
-// soleRecipient returns the ID of the one person who gets the reminders of an entry, or "" if all readers do. That is the assignee,
-// unless no message would reach them.
+// soleRecipient returns the ID of the one person who gets the reminders of an entry, or "" if all readers do. That is
+// the assignee, unless no message would reach them.
 func (a *actor) soleRecipient(list *todo.List, e *todo.Entry) string {
 	assignee := actor{rows: a.rows, firstPerson: a.firstPerson, id: e.More.Get().Assignee}
 	if assignee.id == "" || !a.mayBeAssigned(list, assignee.id) || a.rows.muted(list.Num, assignee.settingsOwner()) {
 		return ""
 	}
 	owner, _ := a.owner(list.Name)
-	if owner != assignee.id && a.rows.sharedRight(list.Num, assignee.id) == todo.NoRight { // an admin who inherited the list gets none of its reminders
+	// An admin who inherited the list gets none of its reminders.
+	if owner != assignee.id && a.rows.sharedRight(list.Num, assignee.id) == todo.NoRight {
 		return ""
 	}
 	if !slices.ContainsFunc(a.rows.targets(assignee.settingsOwner()), func(t Target) bool { return t.enabled() }) {

@@ -102,7 +102,7 @@ func (r *Replica) addToPool(pool byte, person, item string, bytes int) {
 	}
 }
 
-// removeFromPool reverses hold, if the person holds the item.
+// removeFromPool reverses addToPool, if the person holds the item.
 func (r *Replica) removeFromPool(pool byte, person, item string, bytes int) {
 	if r.pools[pool].held[person].rows == 0 {
 		return

@@ -90,7 +90,8 @@ func (a *actor) personID() string {
 	return a.id
 }
 
-// resolveList returns the stored name of the list that the actor calls NAME or OWNER/NAME, and the actor's right to that list.
+// resolveList returns the stored name of the list that the actor calls NAME or OWNER/NAME, and the actor's right to that
+// list.
 func (a *actor) resolveList(listName string) (storedName string, right todo.Right) {
 	if !a.hasAccounts() {
 		return listName, todo.Own
@@ -120,7 +121,8 @@ func (a *actor) rightTo(owner, stored string) todo.Right {
 	return a.limitToCredential(stored, right)
 }
 
-// inheritsFrom reports whether the actor has the owner's rights. Root always does, and an admin does if the owner is dismissed.
+// inheritsFrom reports whether the actor has the owner's rights. Root always does, and an admin does if the owner is
+// dismissed.
 func (a *actor) inheritsFrom(owner string) bool {
 	if a.id == Root {
 		return true
@@ -260,7 +262,7 @@ func (a *actor) authorizeOp(op *todo.Op) (code todo.Code) {
 	case todo.Move, todo.Copy:
 		op.To, code = a.authorizeList(op.To, needsAtDestination)
 	case todo.PatchList, todo.UntrashList: // the list stays with its owner
-		if owner, _ := a.owner(op.List); op.To != "" {
+		if owner, _ := a.owner(op.List); op.To != "" { // it gets a new name
 			op.To = a.storedName(owner, op.To)
 			if a.limitToCredential(op.To, todo.Own) != todo.Own {
 				code = Forbidden // the token is restricted to other lists
@@ -302,8 +304,8 @@ func (a *actor) authorizeList(listName string, needs todo.Right) (stored string,
 	return stored, todo.OK
 }
 
-// mayUndo returns todo.OK if the actor may undo a rev. That needs the right of the original operation, and at least Write, to
-// every list that the rev changed. If the actor may read none of these lists, the rev is reported as missing.
+// mayUndo returns todo.OK if the actor may undo a rev. That needs the right of the original operation, and at least
+// Write, to every list that the rev changed. If the actor may read none of these lists, the rev is reported as missing.
 func (a *actor) mayUndo(rev uint64) todo.Code {
 	items, _ := a.rows.change(rev)
 	code := todo.OK
@@ -376,7 +378,7 @@ func (a *actor) mayUseTrashed(stored string) bool {
 }
 
 // showItem prepares an item about the present lists for the actor. It returns false if the actor may see nothing of it. For past
-// changes, see sight.
+// changes, see changeFilter.
 func (a *actor) showItem(it *todo.Item) bool {
 	if !a.hasAccounts() {
 		return true

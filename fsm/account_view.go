@@ -176,8 +176,8 @@ func (a *actor) lists(prefix, afterName string, limit int) (lists []todo.List, m
 	return lists, more
 }
 
-// sharedOrScopedLists returns the readable lists that a scan by owner does not find: lists shared with the actor, or the lists to
-// which a token is restricted.
+// sharedOrScopedLists returns the readable lists that a scan by owner does not find: lists shared with the actor, or the
+// lists to which a token is restricted.
 func (a *actor) sharedOrScopedLists() (lists []todo.List) {
 	if !a.cred.isScoped() {
 		return a.rows.sharedWith(a.id)
@@ -203,8 +203,9 @@ func (p listSortKey) compare(q listSortKey) int {
 	return cmp.Or(strings.Compare(p.name, q.name), strings.Compare(p.owner, q.owner))
 }
 
-// lists returns a page of the lists whose stored names begin with prefix and come after afterName. It leaves out names that
-// begin with an element of skip, unless prefix does too. Such names must sort first, because the scan just starts behind them.
+// lists returns a page of the lists whose stored names begin with prefix and come after afterName. It leaves out names
+// that begin with an element of skip, unless prefix does too. Such names must sort first, because the scan just starts
+// behind them.
 func (r rows) lists(prefix, afterName string, limit int, skip ...string) (lists []todo.List, more bool) {
 	from := textKey(tabList, prefix)
 	for _, skipped := range skip {

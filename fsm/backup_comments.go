@@ -35,8 +35,8 @@ func (r *backupReader) loadComment(key string, payload []byte) error {
 	return nil
 }
 
-// loadChunk checks the next chunk of the last comment's file, and passes it to the builder, if there is one. With checkTexts
-// it also verifies the file's SHA-256 after the last chunk.
+// loadChunk checks the next chunk of the last comment's file, and passes it to the builder, if there is one. With
+// checkTexts it also verifies the file's SHA-256 after the last chunk.
 func (r *backupReader) loadChunk(chunk []byte) error {
 	progress := &r.files
 	if progress.file == nil || int64(len(chunk)) != min(ChunkSize, progress.file.Size-progress.offset) {

@@ -58,8 +58,8 @@ func (events *listEvents) read(v *View, from uint64) {
 	events.upto = v.meta.Rev
 }
 
-// number returns the number of the list that had event.name at the time of the event. It looks for the next time that a list
-// lost this name. It returns 0 if the list was deleted and is not in the trash any more.
+// number returns the number of the list that had event.name at the time of the event. It looks for the next time that a
+// list lost this name. It returns 0 if the list was deleted and is not in the trash any more.
 func (events *listEvents) number(state rows, event listEvent) (listNum uint64) {
 	losses := events.vacated[event.name]
 	i, _ := slices.BinarySearchFunc(losses, event, func(a, b listEvent) int {

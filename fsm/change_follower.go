@@ -39,9 +39,9 @@ func (f *Follower) Changes(v *View, since uint64, limit, size int) (changes []Ch
 	return f.changes(v, since, limit, size, &f.names)
 }
 
-// changes returns the visible changes of the followed list after the rev since, each reduced to the items that concern only.
-// It stops after limit changes or budget bytes, and is complete up to the rev upto. ok is false if some changes are no longer
-// kept, or if the viewer's right to one is uncertain.
+// changes returns the visible changes of the followed list after the rev since, each reduced to the items that concern
+// only. It stops after limit changes or budget bytes, and is complete up to the rev upto. ok is false if some changes
+// are no longer kept, or if the viewer's right to one is uncertain.
 func (f *Follower) changes(v *View, since uint64, limit, budget int, only *Names) (changes []Change, upto uint64, ok bool) {
 	defer v.guard(debug.SetPanicOnFault(true))
 	if since+1 < v.meta.FirstChange {
@@ -102,7 +102,8 @@ func (s *changeFilter) show(change *Change, wanted *Names) bool {
 	items := make([]todo.Item, 0, len(change.Items))
 	concernsFollowed := false
 	for i, item := range change.Items {
-		if !wanted.concerns(change.Rev, &item) || !s.restrict(change, i, &item) || !wanted.concerns(change.Rev, &item) { // a move may lose one of its lists
+		// A move may lose one of its lists.
+		if !wanted.concerns(change.Rev, &item) || !s.restrict(change, i, &item) || !wanted.concerns(change.Rev, &item) {
 			continue
 		}
 		concernsFollowed = concernsFollowed || s.followed.concerns(change.Rev, &item)
@@ -145,8 +146,8 @@ const (
 	originList itemSide = true  // the list that its entry was moved or copied from
 )
 
-// access reports whether the viewer may see one side of item i of a change, and whether the viewer's token covers that list.
-// Owners see everything. A guest must have been able to read the list at the time of the change.
+// access reports whether the viewer may see one side of item i of a change, and whether the viewer's token covers that
+// list. Owners see everything. A guest must have been able to read the list at the time of the change.
 func (s *changeFilter) access(change *Change, i int, side itemSide) (permitted, inScope bool) {
 	viewer := &s.view.viewer
 	item := &change.Items[i]

@@ -49,7 +49,13 @@ func (v *View) NextForHook(id HookID, epoch, since uint64, now int64) (msg HookM
 	if epoch != h.epoch || since < h.rev {
 		since = h.rev
 	}
-	msg = HookMessage{Target: target, Epoch: v.meta.Epoch, Change: Change{Rev: v.meta.Rev, Time: v.meta.Time}, Missed: h.missed, since: since}
+	msg = HookMessage{
+		Target: target,
+		Epoch:  v.meta.Epoch,
+		Change: Change{Rev: v.meta.Rev, Time: v.meta.Time},
+		Missed: h.missed,
+		since:  since,
+	}
 	// Changes are missing, so the receiver must read its lists again.
 	if h.epoch != msg.Epoch || !v.Window().Has(since) {
 		// The ID depends on the rev. Else a receiver could drop a later reset as a duplicate, and miss the changes in between.

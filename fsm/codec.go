@@ -104,8 +104,9 @@ func appendUvarints(b []byte, vs ...uint64) []byte {
 // length-prefixed value, in ascending order, so the encoding is canonical. A new field needs a new number and, after a
 // release, a new command version.
 
-// fields reads a sequence of optional fields, and calls visit with the number and a reader of each. A field is its number, a
-// length and the value. Numbers ascend, and a 0 ends the sequence: {3, 2, 'h', 'i', 0} has the value "hi" in field 3.
+// fields reads a sequence of optional fields, and calls visit with the number and a reader of each. A field is its
+// number, a length and the value. Numbers ascend, and a 0 ends the sequence: {3, 2, 'h', 'i', 0} has the value "hi" in
+// field 3.
 func (r *reader) fields(visit func(number byte, value *reader)) {
 	var value *reader
 	last := byte(0)

@@ -22,7 +22,8 @@ func (a *actor) followers(l *todo.List, e *todo.Entry) []string {
 	return people
 }
 
-// concernedPeople returns the sorted IDs of the people whom a new comment concerns. They may include its sender, and people without rights.
+// concernedPeople returns the sorted IDs of the people whom a new comment concerns. They may include its sender, and
+// people without rights.
 func (a *actor) concernedPeople(l *todo.List, e *todo.Entry, added *todo.Comment) []string {
 	people := a.followers(l, e)
 	for _, c := range a.rows.thread(l.Num, e.ID) {
@@ -65,8 +66,8 @@ func (q *noticeQueue) addComment(op *todo.Op) {
 	}
 }
 
-// addComments adds an item of news for each recent comment of somebody else that concerns the reader. It finds the entries by
-// scanning the history of all lists, newest first. It sets n.truncated if it reaches a limit.
+// addComments adds an item of news for each recent comment of somebody else that concerns the reader. It finds the
+// entries by scanning the history of all lists, newest first. It sets n.truncated if it reaches a limit.
 func (n *newsRead) addComments() {
 	seen := map[todo.ThreadKey]bool{}
 	me, _ := n.rows.person(n.readerID)

@@ -153,9 +153,9 @@ func (a *actor) isKeeper(c *todo.Comment) bool {
 	return c.Keeper == "" || c.Keeper == a.id || a.inheritsFrom(c.Keeper)
 }
 
-// setKeepers keeps a guest from deleting other people's comments by moving a to-do to the guest's own list and back. On such
-// a move, the owner of the source list becomes the Keeper of these comments, and retains the owner's right to delete them.
-// A move by that owner passes the right on, and an undo changes nothing.
+// setKeepers keeps a guest from deleting other people's comments by moving a to-do to the guest's own list and back. On
+// such a move, the owner of the source list becomes the Keeper of these comments, and retains the owner's right to
+// delete them. A move by that owner passes the right on, and an undo changes nothing.
 func (r *Replica) setKeepers(cmd *todo.Command, sender *actor) {
 	if !r.follows(rule.CommentKeepers) || cmd.Ops[0].Kind == todo.Undo {
 		return

@@ -89,8 +89,8 @@ func (r rows) traceByRev(at tracePlace, payload []byte) storedTrace {
 	return t
 }
 
-// traceByEntry returns the change for a row of tabHistory, whose key has the list number, the entry ID and the count. The row
-// holds the change itself, or is an anchor: only the rev under which tabTraces has the change.
+// traceByEntry returns the change for a row of tabHistory, whose key has the list number, the entry ID and the count.
+// The row holds the change itself, or is an anchor: only the rev under which tabTraces has the change.
 func (r rows) traceByEntry(key string, payload []byte) storedTrace {
 	if len(key) != keyLen(3) {
 		boltstore.PanicCorrupt(errShort)
@@ -118,7 +118,14 @@ func decodeLinked(at tracePlace, payload []byte) storedTrace {
 	if in.malformed || min(inEntry, inList) == 0 || max(inEntry, inList) > at.rev {
 		boltstore.PanicCorrupt(errShort)
 	}
-	return storedTrace{tracePlace: at, count: count, body: in.unread, linked: true, previousRev: at.rev - inEntry, skipTo: at.rev - inList}
+	return storedTrace{
+		tracePlace:  at,
+		count:       count,
+		body:        in.unread,
+		linked:      true,
+		previousRev: at.rev - inEntry,
+		skipTo:      at.rev - inList,
+	}
 }
 
 // traceAt returns a change, if it is kept.
@@ -142,8 +149,8 @@ func (r rows) linkedTrace(at tracePlace) (storedTrace, bool) {
 	return decodeLinked(at, payload), true
 }
 
-// history yields the kept changes of an entry, newest first. A change's count is its number in that history, and only those up
-// to maxCount are yielded. entry.rev is the entry's present rev, or 0 if the entry has left its list.
+// history yields the kept changes of an entry, newest first. A change's count is its number in that history, and only
+// those up to maxCount are yielded. entry.rev is the entry's present rev, or 0 if the entry has left its list.
 func (r rows) history(entry tracePlace, maxCount uint64) iter.Seq[storedTrace] {
 	return func(yield func(storedTrace) bool) {
 		next := nextAnchor(maxCount) // the highest count that was not passed yet

@@ -76,8 +76,8 @@ func (r rows) lastLinked(num uint64) (rev uint64) {
 // fewChanges is how many rows of tabHistory are read to find the first change of a list.
 const fewChanges = 2000
 
-// firstTraceRev returns a rev that no change in the histories of a list precedes. It returns math.MaxUint64 if they are empty,
-// and 0 if they have more than fewChanges rows in tabHistory.
+// firstTraceRev returns a rev that no change in the histories of a list precedes. It returns math.MaxUint64 if they are
+// empty, and 0 if they have more than fewChanges rows in tabHistory.
 func (r rows) firstTraceRev(listNum uint64) uint64 {
 	first := r.firstLinked(listNum)
 	count := 0

@@ -41,8 +41,9 @@ func (r *Replica) addTrace(e *todo.TxnEntry, change *todo.Trace) {
 	}
 }
 
-// insertTrace writes a change of an entry, and returns the size that it is charged, which is the same in both layouts. The
-// linked layout has one row by rev, with links to earlier changes. The older one has a row by entry and an index row by rev.
+// insertTrace writes a change of an entry, and returns the size that it is charged, which is the same in both layouts.
+// The linked layout has one row by rev, with links to earlier changes. The older one has a row by entry and an index row
+// by rev.
 func (r *Replica) insertTrace(trace *storedTrace, change *todo.Trace) uint64 {
 	row := boltstore.NewRow(64 + len(change.From.Title) + len(change.To.Title))
 	if trace.linked {
@@ -99,8 +100,9 @@ func (r *Replica) dropTrace(t storedTrace) (anchor string) {
 	return r.anchorAt(tracePlace{t.previousRev, t.listNum, t.entryID})
 }
 
-// dropByCount deletes change number count from the history of an entry, if it is kept. A change without a row in tabHistory
-// is found by following links from a newer one. The changes on the way get such rows (anchors), because they are deleted next.
+// dropByCount deletes change number count from the history of an entry, if it is kept. A change without a row in
+// tabHistory is found by following links from a newer one. The changes on the way get such rows (anchors), because they
+// are deleted next.
 func (r *Replica) dropByCount(newest tracePlace, count uint64) {
 	key := historyKey(newest.listNum, newest.entryID, count)
 	if payload := r.rows().Get(key); payload != nil {

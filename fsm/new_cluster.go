@@ -41,8 +41,8 @@ func (r *Replica) ForceNewCluster(c NewCluster) error {
 	return s.SetCluster(c.Group)
 }
 
-// forceNewCluster closes all client sessions, leaves c.Node as the only member, and moves the replica to the log position and
-// epoch of the new cluster. It fails unless that position is ahead and the epoch is new.
+// forceNewCluster closes all client sessions, leaves c.Node as the only member, and moves the replica to the log
+// position and epoch of the new cluster. It fails unless that position is ahead and the epoch is new.
 func (r *Replica) forceNewCluster(c *NewCluster) (err error) {
 	defer boltstore.Guard(&err, debug.SetPanicOnFault(true))
 	m := &r.meta

@@ -52,7 +52,7 @@ type NewsItem struct {
 	Text, FileType string // as todo.Comment.Excerpt returns them
 }
 
-// newsSources find the items of a read. Each stays within its own bounds, and sets cut if it reaches one.
+// newsSources find the items of a read. Each stays within its own bounds, and sets truncated if it reaches one.
 var newsSources = []func(*newsRead){(*newsRead).addAssignments, (*newsRead).addComments}
 
 // newsRead is one read of a person's news.
@@ -96,7 +96,13 @@ func (v *View) PacedNews(pace func(bytes int) error) (items []NewsItem, more boo
 	if !v.viewer.hasAccounts() {
 		return nil, false, nil
 	}
-	n := &newsRead{View: v, readerID: v.viewer.personID(), since: v.meta.ageTime(v.now) - NewsDays*dayMS, lists: map[uint64]*newsList{}, pace: pace}
+	n := &newsRead{
+		View:     v,
+		readerID: v.viewer.personID(),
+		since:    v.meta.ageTime(v.now) - NewsDays*dayMS,
+		lists:    map[uint64]*newsList{},
+		pace:     pace,
+	}
 	for _, add := range newsSources {
 		add(n)
 	}
@@ -104,9 +110,9 @@ func (v *View) PacedNews(pace func(bytes int) error) (items []NewsItem, more boo
 	return n.items[:min(len(n.items), MaxNews)], n.truncated || len(n.items) > MaxNews, n.err
 }
 
-// newsList returns a list with the reader's choices for it, and caches the result. It returns nil for a list that gives no
-// news: one that is not among the reader's lists, is muted, is in the trash, or has no name history. Every list that was ever
-// shared has a name history.
+// newsList returns a list with the reader's choices for it, and caches the result. It returns nil for a list that gives
+// no news: one that is not among the reader's lists, is muted, is in the trash, or has no name history. Every list that
+// was ever shared has a name history.
 func (n *newsRead) newsList(listNum uint64) *newsList {
 	found, cached := n.lists[listNum]
 	if cached {

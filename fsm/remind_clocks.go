@@ -26,6 +26,7 @@ func (v *View) ListsWithNewClocks(since uint64) (names []string, ok bool) {
 	defer v.guard(debug.SetPanicOnFault(true))
 	changes := v.meta.clockChanges
 	count := v.meta.Clocks - since
+	// The counter was reset, or the changes are no longer kept.
 	if since > v.meta.Clocks || count > uint64(len(changes)) {
 		return nil, false
 	}

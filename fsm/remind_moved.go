@@ -9,7 +9,8 @@ const maxFollowed = 10_000
 
 // followMove changes a reminder to the place to which its to-do has moved, if the actor can read it there.
 func (a *actor) followMove(reminder *Reminder) (changed bool) {
-	location := snooze{listNum: reminder.listNum, entryID: reminder.ID} // it only holds the place, since snoozes follow moves in the same way
+	// It only holds the place, since snoozes follow moves in the same way.
+	location := snooze{listNum: reminder.listNum, entryID: reminder.ID}
 	if _, moved := a.rows.movedTo(&location); !moved {
 		return false
 	}

@@ -27,7 +27,7 @@ type noticeWindow struct {
 
 // personNotices holds the notices of one command for one person.
 type personNotices struct {
-	owner   string // as in actor.settings
+	owner   string // as in actor.settingsOwner
 	notices []Notice
 	omitted uint64
 	urgent  bool // it has an assignment or a comment
@@ -148,7 +148,8 @@ func movedAssignees(changed []todo.Item) (moved map[todo.Ref]string) {
 	return moved
 }
 
-// audience returns a changed list with the kinds of notice that people have chosen for it. It reads them once for each command.
+// audience returns a changed list with the kinds of notice that people have chosen for it. It reads them once for each
+// command.
 func (q *noticeQueue) audience(listNum uint64) *listAudience {
 	if i := slices.IndexFunc(q.lists, func(l *listAudience) bool { return l.list.Num == listNum }); i >= 0 {
 		return q.lists[i]
@@ -258,8 +259,8 @@ func (r *Replica) addNotice(notices *[]Notice, omitted *uint64, notice Notice) {
 	*omitted += 1 + notice.furtherIDs
 }
 
-// queueForTarget queues the notices of the current rev for a target. An assignment or a comment is sent at once, up to maxPerMinute times a minute.
-// Everything else waits for the end of that minute.
+// queueForTarget queues the notices of the current rev for a target. An assignment or a comment is sent at once, up to
+// maxPerMinute times a minute. Everything else waits for the end of that minute.
 func (r *Replica) queueForTarget(t *Target, pending *personNotices) {
 	window := &t.window
 	now := r.meta.Time
@@ -267,7 +268,14 @@ func (r *Replica) queueForTarget(t *Target, pending *personNotices) {
 		*window = noticeWindow{start: now}
 	}
 	id := messageID(t.ID, appendUvarints([]byte("notice"), r.meta.Epoch, r.meta.Rev))
-	m := Message{ID: id, Owner: t.Owner, Target: t.ID, Next: window.start + minute + minuteMargin, Notices: pending.notices, More: pending.omitted}
+	m := Message{
+		ID:      id,
+		Owner:   t.Owner,
+		Target:  t.ID,
+		Next:    window.start + minute + minuteMargin,
+		Notices: pending.notices,
+		More:    pending.omitted,
+	}
 	if pending.urgent && window.sent < maxPerMinute {
 		window.sent++
 		m.Next = now

@@ -86,7 +86,14 @@ func (r *Replica) queueMessages(list *todo.List, rang []todo.Item) {
 		e := &item.Entry
 		fields := item.Entry.More.Get()
 		soleRecipients = append(soleRecipients, r.sender.soleRecipient(list, e))
-		all = append(all, Reminder{ID: e.ID, Title: truncateTitle(e.Title), Date: item.Alarm.Date, Time: fields.Time, TZ: fields.TZ, At: item.Alarm.At})
+		all = append(all, Reminder{
+			ID:    e.ID,
+			Title: truncateTitle(e.Title),
+			Date:  item.Alarm.Date,
+			Time:  fields.Time,
+			TZ:    fields.TZ,
+			At:    item.Alarm.At,
+		})
 	}
 	if len(all) == 0 {
 		return
@@ -144,8 +151,8 @@ func truncateTitle(title string) string {
 	return title[:end] + "…"
 }
 
-// queueReminders queues reminders for one target. Up to maxPerMinute reminders get a message each, and more share one message.
-// After maxPerMinute messages in a minute, further reminders go into a digest at the end of that minute.
+// queueReminders queues reminders for one target. Up to maxPerMinute reminders get a message each, and more share one
+// message. After maxPerMinute messages in a minute, further reminders go into a digest at the end of that minute.
 func (r *Replica) queueReminders(t *Target, listIdentity uint64, reminders []Reminder) {
 	now := r.meta.Time
 	if now-t.From >= minute {
@@ -290,9 +297,9 @@ func (r *reader) delivery() Delivery {
 	return d
 }
 
-// applyDelivery records the leader's attempt to send a message, which then leaves the outbox, waits for a retry, or is stored
-// as failed. delivery.Named counts the reminders or notices that were sent, and any further ones get a new message.
-// People may only requeue their own failed messages, with SendAgain.
+// applyDelivery records the leader's attempt to send a message, which then leaves the outbox, waits for a retry, or is
+// stored as failed. delivery.Named counts the reminders or notices that were sent, and any further ones get a new
+// message. People may only requeue their own failed messages, with SendAgain.
 func (r *Replica) applyDelivery(delivery Delivery, sender *actor) Result {
 	table := byte(tabOutbox)
 	resend := delivery.Result == SendAgain
@@ -400,7 +407,8 @@ func (m *Message) append(b []byte) []byte {
 	return b
 }
 
-// decodeMessage decodes the row of a message: a header, and then reminders, an alert or notices. It panics if the row is corrupt.
+// decodeMessage decodes the row of a message: a header, and then reminders, an alert or notices. It panics if the row is
+// corrupt.
 func decodeMessage(b []byte) Message {
 	in := &reader{unread: b}
 	m := Message{

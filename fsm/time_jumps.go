@@ -122,8 +122,8 @@ func (m *meta) ageTime(now int64) int64 { return now - m.jumps.held(now) }
 // age returns how old a row from a given time is, for deletion by age. It is negative for a row from after a held jump.
 func (m *meta) age(at int64) int64 { return m.ageTime(m.Time) - at }
 
-// applySetTime moves the cluster's time. A jump forward is recorded. A step back is taken only if it undoes a recorded jump,
-// or if an admin forces it.
+// applySetTime moves the cluster's time. A jump forward is recorded. A step back is taken only if it undoes a recorded
+// jump, or if an admin forces it.
 func (r *Replica) applySetTime(request SetTime, sender *actor) Result {
 	m := &r.meta
 	switch undone := m.jumps.undone(m.Time, request.To); {
