@@ -278,8 +278,10 @@ func (a *actor) authorizeOp(op *todo.Op) (code todo.Code) {
 		}
 	case todo.Share:
 		person, ok := a.rows.person(a.rows.personNamed(op.To)) // here op.To names the guest
-		switch owner, _ := a.owner(op.List); {
-		case a.cred.Token && (!leaves || a.cred.ReadOnly): // a phone leaves a list by deleting it
+		owner, _ := a.owner(op.List)
+		allowedForToken := leaves && !a.cred.ReadOnly // a phone leaves a list by deleting it
+		switch {
+		case a.cred.Token && !allowedForToken:
 			code = Forbidden
 		case !ok || person.Role == Dismissed || person.ID == owner:
 			code = NoPerson

@@ -150,7 +150,8 @@ func (a *actor) lists(prefix, afterName string, limit int) (lists []todo.List, m
 		if afterName != "" {
 			from = a.storedName(ownerID, last.name)
 		}
-		lists, more = a.rows.lists(a.storedName(ownerID, namePrefix), from, limit, todo.TrashPrefix, ownedPrefix, todo.TrashPrefix+ownedPrefix)
+		lists, more = a.rows.lists(a.storedName(ownerID, namePrefix), from, limit,
+			todo.TrashPrefix, ownedPrefix, todo.TrashPrefix+ownedPrefix) // skips the trash, and the lists of other owners
 	}
 	for i := range lists {
 		lists[i].Name = a.displayName(lists[i].Name)

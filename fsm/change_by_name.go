@@ -70,7 +70,8 @@ func (events *listEvents) number(state rows, event listEvent) (listNum uint64) {
 	}
 	nextLoss := losses[i]
 	if nextLoss.num != noList { // the list was renamed
-		if name := state.nameHistory(nextLoss.num).current; state.list(name).Num == nextLoss.num || state.trashedList(name).Num == nextLoss.num {
+		name := state.nameHistory(nextLoss.num).current
+		if state.list(name).Num == nextLoss.num || state.trashedList(name).Num == nextLoss.num {
 			return nextLoss.num
 		}
 		return 0
@@ -112,7 +113,8 @@ func (s *changeFilter) accessByName(change *Change, i int, name string, owns boo
 	return permitted, inScope
 }
 
-// sharedByName reports whether a guest may see an item of the list with a number, and whether that is certain.
+// sharedByName reports whether a guest may see an item of an old change that does not record its readers, and whether that is
+// certain. The present share decides, unless it has changed since. Then the item is hidden, and the audit log says how surely.
 func (s *changeFilter) sharedByName(rev uint64, item *todo.Item, owner string, listNum uint64) (shared, certain bool) {
 	viewer := &s.view.viewer
 	if listNum == noList { // the list is gone: the refusal is certain only if its owner never shared with the guest
@@ -135,7 +137,8 @@ func (s *changeFilter) sharedByName(rev uint64, item *todo.Item, owner string, l
 	for _, former := range names.former {
 		changes += log.countByList[former.name]
 	}
-	return false, log.complete && names.since == 0 && changes == 1
+	allNamesKnown := names.since == 0
+	return false, log.complete && allNamesKnown && changes == 1
 }
 
 // grantLog summarises the audit records about the shares of one person.

@@ -97,8 +97,8 @@ func (r rows) firstTraceRev(listNum uint64) uint64 {
 // scanTraces visits the rows of tabTraces below a key, newest first, until visit returns false. They include all changes of
 // a list, and those of other lists that it cannot skip. The rows of other lists are not read: their payload is nil.
 func (r rows) scanTraces(listNum uint64, below string, visit func(at tracePlace, payload []byte) bool) {
-	// The list has no change between skipTo and the scan's position, so the scan can start again at that rev.
 	end := numKey(tabTraces, r.firstTraceRev(listNum))
+	// Unless skipTo is 0, the list has no change between that rev and the scan's position, so the scan can restart there.
 	skipTo := r.lastLinked(listNum)
 	for skipped := true; skipped; {
 		skipped = false

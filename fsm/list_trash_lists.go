@@ -27,8 +27,8 @@ func (r *Replica) storeList(l *todo.List) {
 	} else if old := r.rows().Get(key); old == nil { // a new list may have the name of an old one
 		r.store.Delete(textKey(tabFormer, l.Name))
 		r.storePayer(l)
-	} else if oldNum := (&reader{unread: old}).uvarint(); oldNum != l.Num && r.meta.has(rule.EveryListHasPayer) { // the old one left in this command
-		r.storePayer(l)
+	} else if oldNum := (&reader{unread: old}).uvarint(); oldNum != l.Num && r.meta.has(rule.EveryListHasPayer) {
+		r.storePayer(l) // another list gave up the name in this command
 	}
 	r.store.Put(listKey(l), appendList(boltstore.NewRow(32), l))
 	if l.InTrash() {

@@ -78,7 +78,8 @@ func (r *Replica) forgetMembers(except string) {
 			if table == tabToken && decodeToken(s.Rows().Get(key)).Nodes == 0 {
 				continue
 			}
-			if !known || key != textKey(tabMember, except) && key != textKey(tabFolder, kept.Folder) {
+			isKeptRow := key == textKey(tabMember, except) || key == textKey(tabFolder, kept.Folder)
+			if !known || !isKeptRow {
 				s.Delete(key)
 			}
 		}

@@ -213,14 +213,17 @@ func assignmentIn(t *todo.Trace, e *todo.Entry) NewsKind {
 	from := t.From.More.Get()
 	to := t.To.More.Get()
 	now := e.More.Get()
+	endsTurn := to.Completed > from.Completed && now.Rotation != nil
+	assigns := to.Assignee == now.Assignee
+	keepsAssignee := to.Assignee == from.Assignee
 	switch {
 	case t.Kind == todo.Add && t.At == e.Created:
 		return NewsAssigned
 	case t.Kind != todo.Patch || t.As != 0:
 		return ""
-	case to.Completed > from.Completed && now.Rotation != nil && (to.Assignee == now.Assignee || to.Assignee == from.Assignee):
+	case endsTurn && (assigns || keepsAssignee):
 		return NewsTurn
-	case to.Assignee == now.Assignee:
+	case assigns:
 		return NewsAssigned
 	}
 	return ""

@@ -88,7 +88,8 @@ func (v *View) Deliverable(m *Message, now time.Time) (Target, Message) {
 	defer v.guard(debug.SetPanicOnFault(true))
 	t, _ := v.rows.target(m.Owner, m.Target)
 	current, ok := v.currentMessage(m)
-	if !ok || v.rows.makerEnded(&t, v.meta, now.UnixMilli()) || v.alertWithdrawn(m, &t) || m.Notices != nil && !t.Notices {
+	unwantedNotices := m.Notices != nil && !t.Notices
+	if !ok || v.rows.makerEnded(&t, v.meta, now.UnixMilli()) || v.alertWithdrawn(m, &t) || unwantedNotices {
 		return Target{}, current
 	}
 	v.addZones(&current)
