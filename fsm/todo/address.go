@@ -17,8 +17,8 @@ func (l *List) Address() string {
 }
 
 // freeAddress returns an address for a new list whose name was an address before.
-func (tx *Txn) freeAddress(name string, num uint64) string {
-	address := name + "-" + strconv.FormatUint(num, 10)
+func (tx *Txn) freeAddress(name string, listNum uint64) string {
+	address := name + "-" + strconv.FormatUint(listNum, 10)
 	for tx.list(address).LastID != 0 || tx.view.Addressed(address) != "" {
 		address += "-"
 	}
@@ -34,7 +34,7 @@ func (tx *Txn) hasAddress(address string) bool {
 	return l.Num != 0 && !l.InTrash() && l.Address() == address
 }
 
-// addList creates an empty list. No other list may have its name, or the address if the operation gives one.
+// addList creates an empty list. No other list may have its name, or the CalDAV address if the operation gives one.
 func (tx *Txn) addList(op *Op, rev uint64) (Item, Code) {
 	list := tx.list(op.List)
 	if list.Num != 0 {
@@ -47,13 +47,15 @@ func (tx *Txn) addList(op *Op, rev uint64) (Item, Code) {
 	if address != "" && tx.hasAddress(address) {
 		return Item{}, AddressTaken
 	}
+
 	tx.createIfMissing(&list)
 	more := tx.setListFields(&list, op.ListFields, ListMore{Address: list.More.Get().Address})
 	if address == op.List {
-		more.Address = ""
+		more.Address = "" // the name is the default address, which is not stored
 	} else if address != "" {
 		more.Address = address
 	}
+
 	list.Rev, list.More = rev, more.orNil()
 	tx.setList(list)
 	return Item{Kind: AddList, List: op.List, Entry: Entry{Rev: rev}, Changed: true}, OK

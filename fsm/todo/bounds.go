@@ -34,85 +34,89 @@ func (e *Entry) Size() int {
 
 // cost is what a command has used of its bounds.
 type cost struct {
-	batch   bool // all bounds apply
-	read    int
-	changed int // bytes
-	extra   int // rows in Txn.Entries that count as no to-do: originals of moved ones, and those shifted to make room
-	seen    int // how many of Txn.Entries were counted
+	isBatch      bool // all bounds apply
+	readBytes    int
+	changedBytes int // bytes
+	exemptRows   int // rows in Txn.Entries that count as no to-do: originals of moved ones, and those shifted to make room
+	countedRows  int // how many of Txn.Entries were counted
 }
 
 // CountRead adds to what the command has read. The View calls it with the size of each row that it decodes.
-func (tx *Txn) CountRead(bytes int) { tx.cost.read += bytes }
+func (tx *Txn) CountRead(bytes int) { tx.cost.readBytes += bytes }
 
 // readTooMuch reports whether a batch is certain to be refused, so that its operation may stop early.
-func (tx *Txn) readTooMuch() bool { return tx.cost.batch && tx.cost.read > maxReadBytes }
+func (tx *Txn) readTooMuch() bool { return tx.cost.isBatch && tx.cost.readBytes > maxReadBytes }
 
-// checkBounds counts the changes of the operation that just ran.
+// checkBounds adds the changes of the operation that just ran to the cost of its batch. item is the operation's result.
+// It returns TooMany or TooLarge once the batch exceeds a bound. A single operation is not bounded.
 func (tx *Txn) checkBounds(item *Item) Code {
-	c := &tx.cost
-	if !c.batch {
+	used := &tx.cost
+	if !used.isBatch {
 		return OK
 	}
 
-	c.count(item)
-	for i := range tx.also {
-		c.count(&tx.also[i])
+	used.count(item)
+	for i := range tx.sideEffects {
+		used.count(&tx.sideEffects[i])
 	}
 
-	for ; c.seen < len(tx.Entries); c.seen++ {
-		switch e := &tx.Entries[c.seen]; {
-		case !e.Existed || e.Gone:
-		case e.Entry.Rev == e.Old.Rev:
-			c.extra++
-			c.changed += e.Entry.Size()
+	for ; used.countedRows < len(tx.Entries); used.countedRows++ {
+		switch e := &tx.Entries[used.countedRows]; {
+		case !e.Existed || e.Gone: // added and removed entries were counted with their items above
+		case e.Entry.Rev == e.Old.Rev: // only shifted in the order, to make room for another entry
+			used.exemptRows++
+			used.changedBytes += e.Entry.Size()
 		default: // removed texts go into the history
-			c.changed += max(0, e.Old.Size()-e.Entry.Size())
+			used.changedBytes += max(0, e.Old.Size()-e.Entry.Size())
 		}
 	}
 
 	switch {
-	case len(tx.Entries)-c.extra > MaxBatch, len(tx.Trash) > MaxBatch:
+	case len(tx.Entries)-used.exemptRows > MaxBatch, len(tx.Trash) > MaxBatch:
 		return TooMany
-	case c.changed > MaxBatchBytes, tx.readTooMuch():
+	case used.changedBytes > MaxBatchBytes, tx.readTooMuch():
 		return TooLarge
 	}
 	return OK
 }
 
+// count adds the cost of one change. A move stages two rows, which count as one to-do.
 func (c *cost) count(it *Item) {
-	c.changed += it.Entry.Size()
+	c.changedBytes += it.Entry.Size()
 	if it.Kind == Move && it.Changed {
-		c.extra++
+		c.exemptRows++
 	}
 	if l := it.ListChange; l != nil {
-		c.changed += len(l.From.Props) + len(l.To.Props) + len(l.From.Title) + len(l.To.Title) + len(l.From.Sections) + len(l.To.Sections)
+		c.changedBytes += len(l.From.Props) + len(l.To.Props) + len(l.From.Title) + len(l.To.Title) + len(l.From.Sections) + len(l.To.Sections)
 	}
 }
 
-// checkUndoBounds refuses the undo of a change that is too large by now, or that version 1 allowed. The bounds are twice those
-// of a batch, because a moved to-do is in two lists.
-func (tx *Txn) checkUndoBounds(all []netChange, rev uint64) Code {
+// checkUndoBounds refuses the undo of a rev that is too large by now, or that only version 1 allowed. The bounds are
+// twice those of a batch, because a moved to-do is in two lists. One to-do with its subtasks may have any number of
+// bytes.
+func (tx *Txn) checkUndoBounds(changes []netChange, rev uint64) Code {
 	switch {
 	case !tx.Bounded:
 		return OK
-	case len(all) > 2*MaxBatch:
+	case len(changes) > 2*MaxBatch:
 		return TooMany
 	}
 
-	size, oneTree, tops := 0, true, map[uint64]uint64{} // the top-level entry in each list
-	for i := range all {
-		num, id := tx.list(all[i].list).Num, all[i].id
-		e := tx.lastState(num, id)
-		t, _ := tx.view.Trace(num, id, rev)
-		was := t.revert(e)
-		size += max(e.Size(), was.Size())
+	size, oneTree, rootByList := 0, true, map[uint64]uint64{} // the top-level entry in each list
+	for i := range changes {
+		listNum, id := tx.list(changes[i].list).Num, changes[i].id
+		e := tx.lastState(listNum, id)
+		trace, _ := tx.view.Trace(listNum, id, rev)
+		reverted := trace.revert(e)
+		size += max(e.Size(), reverted.Size())
 
+		// Climb to the top-level entry.
 		for depth := 1; oneTree && e.More.Get().Parent != 0 && depth < MaxDepth; depth++ {
-			e = tx.lastState(num, e.More.Parent)
+			e = tx.lastState(listNum, e.More.Parent)
 		}
-		if top, ok := tops[num]; e.ID != 0 {
-			tops[num] = e.ID
-			oneTree = oneTree && (!ok || top == e.ID) && len(tops) <= 2
+		if root, listSeen := rootByList[listNum]; e.ID != 0 {
+			rootByList[listNum] = e.ID
+			oneTree = oneTree && (!listSeen || root == e.ID) && len(rootByList) <= 2
 		}
 
 		if !oneTree && size > 2*MaxBatchBytes {
@@ -123,10 +127,10 @@ func (tx *Txn) checkUndoBounds(all []netChange, rev uint64) Code {
 }
 
 // lastState returns an entry of a list or of its trash, or the zero value.
-func (tx *Txn) lastState(num, id uint64) Entry {
-	if e, ok := tx.entry(num, id); ok {
+func (tx *Txn) lastState(listNum, id uint64) Entry {
+	if e, ok := tx.entry(listNum, id); ok {
 		return e
 	}
-	t, _ := tx.trashed(num, id)
+	t, _ := tx.trashed(listNum, id)
 	return t.Entry
 }

@@ -27,7 +27,7 @@ func (c *Comment) Check() error {
 	case strings.TrimSpace(c.Text) == "":
 		return invalid("text", "must not be empty")
 	}
-	return renamed(Notes(c.Text), "text")
+	return withFieldName(Notes(c.Text), "text")
 }
 
 func (f *Attachment) check() error {
@@ -60,13 +60,13 @@ func (op *Op) checkComments() error {
 	case op.Kind == AddComment:
 		c := op.Comments[0]
 		c.Mentions = nil
-		if !c.Resolved {
+		if !c.Resolved { // otherwise the receiving node has looked up the people already
 			c.Mentions = Mentions(c.Text)
 		}
 		op.Comments = []Comment{c}
 	case op.Kind != Add:
 		op.Comments = nil
-	case len(op.Comments) > MaxComments:
+	case len(op.Comments) > MaxComments: // an Add, with imported comments
 		return invalid("comments", "must be at most %d", MaxComments)
 	case slices.ContainsFunc(op.Comments, func(c Comment) bool { return c.File != nil }):
 		return invalid("comments", "of a new to-do must not have files")
@@ -99,28 +99,30 @@ func Mentions(text string) (names []string) {
 	return names
 }
 
-// MentionedNames is like Mentions, and also says where each name is. Person is the name.
-func MentionedNames(text string) (all []Mention) {
-	for next := 0; len(all) < maxMentions; {
-		skip := strings.IndexByte(text[next:], '@')
-		if skip < 0 {
+// MentionedNames is like Mentions, and also returns the byte range of each mention. For "Ask @Ann." it returns {Person:
+// "ann", From: 4, To: 8}.
+func MentionedNames(text string) (mentions []Mention) {
+	for next := 0; len(mentions) < maxMentions; {
+		offset := strings.IndexByte(text[next:], '@')
+		if offset < 0 {
 			break
 		}
-		at := next + skip
-		next = at + 1
-		if before, _ := utf8.DecodeLastRuneInString(text[:at]); unicode.IsLetter(before) || unicode.IsNumber(before) {
-			continue
+		atSign := next + offset
+		next = atSign + 1
+		if before, _ := utf8.DecodeLastRuneInString(text[:atSign]); unicode.IsLetter(before) || unicode.IsNumber(before) {
+			continue // the @ is inside a word, as in an e-mail address
 		}
+
 		word := text[next:]
 		if end := strings.IndexAny(word, " \t\n\f\r,;:!?()\"'’/"); end >= 0 {
 			word = word[:end]
 		}
 		next, word = next+len(word), strings.TrimRight(word, ".")
-		if name, err := PersonName(word); err == nil && !slices.ContainsFunc(all, func(m Mention) bool { return m.Person == name }) {
-			all = append(all, Mention{name, at, at + 1 + len(word)})
+		if name, err := PersonName(word); err == nil && !slices.ContainsFunc(mentions, func(m Mention) bool { return m.Person == name }) {
+			mentions = append(mentions, Mention{name, atSign, atSign + 1 + len(word)})
 		}
 	}
-	return all
+	return mentions
 }
 
 // Excerpt returns the beginning of a comment as one line. For an attachment it returns the name and the type of the file.

@@ -95,12 +95,12 @@ func (m *More) withThread(t Thread) *More {
 	return c.Normalized()
 }
 
-// count adds a comment to the counts, or with by -1 removes it.
-func (t *Thread) count(c *Comment, by int) {
+// count adds a comment to the counts if delta is 1, and removes it if delta is -1.
+func (t *Thread) count(c *Comment, delta int) {
 	if c.File != nil {
-		t.Files += uint32(by)
+		t.Files += uint32(delta)
 	} else {
-		t.Texts += uint32(by)
+		t.Texts += uint32(delta)
 	}
 }
 
@@ -125,27 +125,27 @@ func (tx *Txn) thread(at ThreadKey) []Comment {
 
 // comment runs an AddComment or a DeleteComment. Both raise the rev of the entry, so that clients learn its new counts.
 func (tx *Txn) comment(op *Op, list List, old Entry, now int64, rev uint64) (Item, Code) {
-	is := Item{Kind: op.Kind, List: op.List, Entry: old, Comment: op.Comment}
-	at, thread, imported := ThreadKey{list.Num, old.ID}, old.More.Get().Thread, tx.follows(rule.ImportedFiles) && op.importsFile()
+	item := Item{Kind: op.Kind, List: op.List, Entry: old, Comment: op.Comment}
+	key, thread, imported := ThreadKey{list.Num, old.ID}, old.More.Get().Thread, tx.follows(rule.ImportedFiles) && op.importsFile()
 	switch {
 	case op.Kind == DeleteComment:
-		if !tx.dropComment(at, &thread, op.Comment) {
+		if !tx.dropComment(key, &thread, op.Comment) {
 			return Item{}, NoComment
 		}
-	case imported && op.Comment != 0:
-		if !tx.replaceName(at, &thread, op.Comment, op.Comments[0].File) {
+	case imported && op.Comment != 0: // the file replaces an imported text comment that only named it
+		if !tx.replacePlaceholder(key, &thread, op.Comment, op.Comments[0].File) {
 			return Item{}, NoComment
 		}
 	case thread.Len() >= MaxComments:
-		return is, CommentsFull
-	default:
+		return item, CommentsFull
+	default: // a new comment
 		given := &op.Comments[0]
-		c := Comment{Time: now, Text: given.Text, File: given.File, Meant: given.Meant, Resolved: given.Resolved}
+		comment := Comment{Time: now, Text: given.Text, File: given.File, Meant: given.Meant, Resolved: given.Resolved}
 		if imported {
-			c.Imported, c.Author, c.Time = true, given.Author, min(cmp.Or(max(0, given.Time), now), now)
+			comment.Imported, comment.Author, comment.Time = true, given.Author, min(cmp.Or(max(0, given.Time), now), now)
 		}
-		tx.appendComment(at, &thread, c)
-		is.Comment = thread.Last
+		tx.appendComment(key, &thread, comment)
+		item.Comment = thread.Last
 	}
 
 	e := old
@@ -156,8 +156,8 @@ func (tx *Txn) comment(op *Op, list List, old Entry, now int64, rev uint64) (Ite
 		tx.staged(list.Num, e.ID).As = old.Rev
 	}
 
-	is.Entry, is.Changed = e, true
-	return is, OK
+	item.Entry, item.Changed = e, true
+	return item, OK
 }
 
 // importsFile reports whether the operation attaches a file of an import.
@@ -165,8 +165,8 @@ func (op *Op) importsFile() bool {
 	return op.Kind == AddComment && len(op.Comments) == 1 && op.Comments[0].Imported && op.Comments[0].File != nil
 }
 
-// replaceName puts a file in the place of the imported text that names it. The number, the author and the time stay.
-func (tx *Txn) replaceName(at ThreadKey, thread *Thread, number uint64, file *Attachment) (found bool) {
+// replacePlaceholder puts a file in the place of the imported text that names it. The number, the author and the time stay.
+func (tx *Txn) replacePlaceholder(at ThreadKey, thread *Thread, number uint64, file *Attachment) (found bool) {
 	for _, c := range tx.thread(at) {
 		if c.Number == number && c.Imported && c.File == nil {
 			tx.Comments = append(tx.Comments, TxnComment{Comment: c, From: at})
@@ -198,13 +198,13 @@ func (tx *Txn) dropComment(from ThreadKey, thread *Thread, number uint64) (found
 }
 
 // importComments gives a new entry the comments of its Add, and no other counts.
-func (tx *Txn) importComments(num uint64, e *Entry, comments []Comment) Code {
+func (tx *Txn) importComments(listNum uint64, e *Entry, comments []Comment) Code {
 	var thread Thread
 	for _, c := range comments {
 		if c.Time <= 0 || c.Time > e.Created {
 			c.Time = e.Created
 		}
-		tx.appendComment(ThreadKey{num, e.ID}, &thread, Comment{Time: c.Time, Text: c.Text, Imported: true, Author: c.Author})
+		tx.appendComment(ThreadKey{listNum, e.ID}, &thread, Comment{Time: c.Time, Text: c.Text, Imported: true, Author: c.Author})
 	}
 	e.More = e.More.withThread(thread)
 	if len(comments) > 0 && tx.tooManyComments() {
@@ -218,6 +218,7 @@ func (tx *Txn) moveThread(e *Entry, from, to ThreadKey) Code {
 	if e.More.Get().Thread.Len() == 0 {
 		return OK
 	}
+
 	staged := false
 	for i := range tx.Comments { // a batch may move an entry that it added or moved before
 		if c := &tx.Comments[i]; c.To == from {
@@ -243,38 +244,38 @@ func (tx *Txn) tooManyComments() bool {
 	return len(tx.Comments) > MaxBatchComments || size > MaxBatchBytes
 }
 
-// returnThreads ends an undo. A moved entry that comes back takes its comments from the entry that it had become, which then
-// points back to it. If the undone command also deleted that entry, it stays in the trash without comments. If it was changed
-// since, it keeps them, and from version 4 the undo is refused.
-func (tx *Txn) returnThreads(all []netChange, undone uint64) Code {
-	for i := range all {
-		n := &all[i]
-		if n.change < 0 || n.trashed.Kind != MovedAway || n.trashed.Entry.More.Get().Thread.Len() == 0 {
+// returnThreads is the last step of an undo: it gives each entry whose move was undone its comments back. They are at
+// the copy that the move made in the other list. If that copy was changed since, it keeps them, and from version 4 the
+// undo is refused.
+func (tx *Txn) returnThreads(changes []netChange, undoneRev uint64) Code {
+	for i := range changes {
+		change := &changes[i]
+		if change.effectIndex < 0 || change.trashed.Kind != MovedAway || change.trashed.Entry.More.Get().Thread.Len() == 0 {
 			continue
 		}
 
-		last, thread := tx.lastMove(n.trashed), Thread{Last: n.trashed.Entry.More.Thread.Last}
-		from, to := ThreadKey{last.Num, last.ID}, ThreadKey{tx.list(n.list).Num, n.id}
-		t, trashed := tx.trashed(from.Num, from.ID)
-		_, removed := tx.entryAt[entryKey{from.Num, from.ID}]
-		if trashed && (removed || tx.deletedBy(undone, &last, &t)) {
-			if code := tx.moveThread(&t.Entry, from, to); code != OK {
+		move, thread := tx.lastMove(change.trashed), Thread{Last: change.trashed.Entry.More.Thread.Last}
+		from, to := ThreadKey{move.Num, move.ID}, ThreadKey{tx.list(change.list).Num, change.id}
+		copyRow, inTrash := tx.trashed(from.Num, from.ID)
+		_, removedByUndo := tx.entryIndex[entryKey{from.Num, from.ID}]
+		if inTrash && (removedByUndo || tx.deletedBy(undoneRev, &move, &copyRow)) {
+			if code := tx.moveThread(&copyRow.Entry, from, to); code != OK {
 				return code
 			}
-			thread = t.Entry.More.Get().Thread
-			if removed {
-				t.Kind, t.List, t.ID, t.Num = MovedAway, n.list, to.ID, to.Num
-			} else {
-				t.Entry.More = t.Entry.More.withThread(Thread{Last: thread.Last})
+			thread = copyRow.Entry.More.Get().Thread
+			if removedByUndo { // the copy's row in the trash now points back to the restored entry
+				copyRow.Kind, copyRow.List, copyRow.ID, copyRow.Num = MovedAway, change.list, to.ID, to.Num
+			} else { // the undone command deleted the copy, which stays in the trash without comments
+				copyRow.Entry.More = copyRow.Entry.More.withThread(Thread{Last: thread.Last})
 			}
-			tx.setTrash(from.Num, from.ID, t)
+			tx.setTrash(from.Num, from.ID, copyRow)
 		} else if tx.follows(rule.UndoKeepsComments) {
 			return UndoConflict
 		}
 
 		e := &tx.staged(to.Num, to.ID).Entry
 		e.More = e.More.withThread(thread)
-		tx.also[n.change].Entry = *e
+		tx.sideEffects[change.effectIndex].Entry = *e
 	}
 	return OK
 }

@@ -13,16 +13,17 @@ func (tx *Txn) withDefaultReminder(op *Op, list *List, e, old *Entry) *More {
 	if !op.DefaultReminder {
 		return e.More
 	}
-	now, was := e.More.Get(), old.more()
-	defaults, ok := tx.view.(reminderDefaults)
-	if !ok || e.Done || now.Time == "" || len(now.Remind) > 0 || was.Time != "" && now.Assignee == was.Assignee {
+	after, before := e.More.Get(), old.more()
+	defaults, hasPreferences := tx.view.(reminderDefaults)
+	if !hasPreferences || e.Done || after.Time == "" || len(after.Remind) > 0 || before.Time != "" && after.Assignee == before.Assignee {
 		return e.More
 	}
+
 	remind := ""
-	if now.Assignee != "" && tx.mayBeAssigned(*list, now.Assignee) {
-		remind = defaults.DefaultReminder(now.Assignee)
+	if after.Assignee != "" && tx.mayBeAssigned(*list, after.Assignee) {
+		remind = defaults.DefaultReminder(after.Assignee)
 	}
-	if remind == "" && was.Time == "" {
+	if remind == "" && before.Time == "" {
 		remind = defaults.DefaultReminder("")
 	}
 	if remind == "" {

@@ -10,7 +10,7 @@ func Key(key string) error {
 	if key == "" {
 		return invalid("key", "must not be empty")
 	}
-	return renamed(UID(key), "key")
+	return withFieldName(UID(key), "key")
 }
 
 // checkKey validates an operation that names its to-do by key. It removes the key from the fields, so that naming a to-do by
@@ -82,12 +82,13 @@ func (m *More) withUID(uid string) *More { return m.set(FieldUID, &More{UID: uid
 // byKey runs an operation that names its to-do by key. Its conditions compare with that to-do, never with the list.
 func (tx *Txn) byKey(op *Op, now int64, rev uint64) (Item, Code) {
 	list := tx.list(op.List)
-	if e, ok := tx.withUID(&list, op.Key, 0); ok {
+	if e, ok := tx.entryByUID(&list, op.Key, 0); ok {
 		return tx.onEntry(op, list, e, now, rev)
 	}
 
+	// No to-do has the key.
 	switch {
-	case len(op.If.Match) > 0:
+	case len(op.If.Match) > 0: // a missing to-do never satisfies If-Match
 		return Item{}, Precondition
 	case op.At != 0: // the to-do that the receiving node read is gone
 		return Item{}, Outdated
@@ -101,24 +102,24 @@ func (tx *Txn) byKey(op *Op, now int64, rev uint64) (Item, Code) {
 	return op.onMissing(Item{}, NoEntry)
 }
 
-// withUID returns the entry of a list that has a UID. It ignores the entry with ID except.
-func (tx *Txn) withUID(list *List, uid string, except uint64) (Entry, bool) {
+// entryByUID returns the entry of a list that has a UID. It ignores the entry with ID except.
+func (tx *Txn) entryByUID(list *List, uid string, except uint64) (Entry, bool) {
 	if list.Num == 0 {
 		return Entry{}, false
 	}
-	id := tx.uid(list, uid, except)
+	id := tx.idByUID(list, uid, except)
 	if id == 0 {
 		return Entry{}, false
 	}
 	return tx.entry(list.Num, id)
 }
 
-// conflict returns the item of an operation that was refused for its result e. After UIDTaken that is the other entry with the
-// UID. Any other refusal keeps its item.
-func (tx *Txn) conflict(code Code, is Item, list *List, e *Entry) Item {
+// conflictItem returns the item to report for an operation that was refused for its result e. After UIDTaken that is
+// the other entry with the UID. Any other refusal keeps the given item.
+func (tx *Txn) conflictItem(code Code, item Item, list *List, e *Entry) Item {
 	if code != UIDTaken || !tx.follows(rule.ConflictNamesHolder) {
-		return is
+		return item
 	}
-	other, _ := tx.withUID(list, list.UID(e), e.ID)
+	other, _ := tx.entryByUID(list, list.UID(e), e.ID)
 	return Item{Kind: Put, List: list.Name, Entry: other}
 }

@@ -104,7 +104,7 @@ func (c *ListChange) revert(m ListMore) (_ ListMore, complete bool) {
 	complete = true
 	for i := range ListTable {
 		switch row := &ListTable[i]; {
-		case row.same(&c.From, &c.To):
+		case row.same(&c.From, &c.To): // c did not change this field
 		case row.same(&m, &c.To):
 			row.copy(&m, &c.From)
 		default:

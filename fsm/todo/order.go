@@ -52,20 +52,20 @@ const (
 
 // arrange moves an entry to another place in its list.
 func (tx *Txn) arrange(op *Op, list List, old Entry, now int64, rev uint64) (Item, Code) {
-	is := Item{Kind: op.Kind, List: op.List, Entry: old}
-	o := order{tx: tx, num: list.Num, self: old.ID, end: Position{Place: Place{Hi: list.LastID + 1}}}
+	item := Item{Kind: op.Kind, List: op.List, Entry: old}
+	o := order{tx: tx, listNum: list.Num, movingID: old.ID, end: Position{Place: Place{Hi: list.LastID + 1}}}
 	left, right, code := o.gap(op.Where)
 	if code != OK {
-		return is, code
+		return item, code
 	}
 	if at := old.Position(); left.Compare(at) < 0 && at.Compare(right) < 0 {
-		return is, OK // it is there already
+		return item, OK // it is there already
 	}
 
 	place, ok := middle(left.Place, right.Place)
-	if !ok {
+	if !ok { // no place is free between the neighbors
 		if place, ok = o.spread(left, right); !ok {
-			return is, OrderFull
+			return item, OrderFull
 		}
 	}
 
@@ -77,24 +77,25 @@ func (tx *Txn) arrange(op *Op, list List, old Entry, now int64, rev uint64) (Ite
 	tx.setList(list)
 	tx.setEntry(list.Num, e, old, true)
 
-	is.Entry, is.Changed = e, true
-	return is, OK
+	item.Entry, item.Changed = e, true
+	return item, OK
 }
 
 // order reads the order of a list without the entry that is being moved.
 type order struct {
-	tx   *Txn
-	num  uint64
-	self uint64
-	end  Position // the position of the next entry that is added
+	tx       *Txn
+	listNum  uint64
+	movingID uint64
+	end      Position // the position of the next entry that is added
 }
 
-// gap returns the two neighboring positions between which the entry goes.
+// gap returns the two neighboring positions between which the moving entry goes. The zero Position is the start of the
+// list.
 func (o *order) gap(w Where) (left, right Position, code Code) {
 	var neighbor Entry
 	if w.Rel == Before || w.Rel == After {
 		var ok bool
-		if neighbor, ok = o.tx.entry(o.num, w.Neighbor); !ok || w.Neighbor == o.self {
+		if neighbor, ok = o.tx.entry(o.listNum, w.Neighbor); !ok || w.Neighbor == o.movingID {
 			return left, right, NoNeighbor
 		}
 	}
@@ -105,7 +106,7 @@ func (o *order) gap(w Where) (left, right Position, code Code) {
 		return o.previous(o.end), o.end, OK
 	case Before:
 		return o.previous(at), at, OK
-	default:
+	default: // After
 		return at, o.next(at), OK
 	}
 }
@@ -126,48 +127,52 @@ func (o *order) previous(at Position) Position {
 	return edge
 }
 
-// around returns the positions after at, or before it if back is true, including the changes of this command. The
-// nearest come first, and most limits their number. The result is complete up to edge.
-func (o *order) around(at Position, back bool, most int) (found []Position, edge Position) {
+// around returns the positions of up to wanted entries after from, or before it if backwards is true, nearest first. It
+// includes the changes of this command, and leaves out the moving entry. No entry between from and edge is missing.
+func (o *order) around(from Position, backwards bool, wanted int) (found []Position, edge Position) {
 	edge = o.end
-	if back {
+	if backwards {
 		edge = Position{}
 	}
-	for limit := most + 8; ; limit *= 4 {
-		stored, stop, more := o.tx.view.Around(o.num, at, back, limit)
+
+	// Read the stored positions. Those of changed entries are dropped, so read some spare ones, and more if too few
+	// remain.
+	for limit := wanted + 8; ; limit *= 4 {
+		stored, storedEdge, hasMore := o.tx.view.Around(o.listNum, from, backwards, limit)
 		found = found[:0]
 		for _, p := range stored {
-			if _, touched := o.tx.entryAt[entryKey{o.num, p.ID}]; !touched && p.ID != o.self {
+			if _, touched := o.tx.entryIndex[entryKey{o.listNum, p.ID}]; !touched && p.ID != o.movingID {
 				found = append(found, p)
 			}
 		}
-		if !more || len(found) >= most {
-			if more {
-				edge = stop
+		if !hasMore || len(found) >= wanted {
+			if hasMore {
+				edge = storedEdge
 			}
 			break
 		}
 		if limit > maxSpread {
-			edge = stop
+			edge = storedEdge
 			break
 		}
 	}
 
+	// Add the entries that this command changed, at their new positions.
 	for i := range o.tx.Entries {
 		e := &o.tx.Entries[i]
-		if p := e.Entry.Position(); e.Num == o.num && !e.Gone && p.ID != o.self && beyond(at, p, back) && beyond(p, edge, back) {
+		if p := e.Entry.Position(); e.Num == o.listNum && !e.Gone && p.ID != o.movingID && beyond(from, p, backwards) && beyond(p, edge, backwards) {
 			found = append(found, p)
 		}
 	}
 
 	slices.SortFunc(found, func(a, b Position) int {
-		if back {
+		if backwards {
 			a, b = b, a
 		}
 		return a.Compare(b)
 	})
-	if len(found) > most {
-		found, edge = found[:most], found[most]
+	if len(found) > wanted {
+		found, edge = found[:wanted], found[wanted]
 	}
 	return found, edge
 }
@@ -184,17 +189,17 @@ func beyond(at, p Position, back bool) bool {
 // takes more if that is not enough. It returns the free place in the middle. The entries get no new rev, because
 // clients do not see places.
 func (o *order) spread(left, right Position) (Place, bool) {
-	for size := 8; ; size *= 4 {
-		size = min(size, maxSpread/2)
-		before, low := o.around(right, true, size)
-		behind, high := o.around(left, false, size)
+	for perSide := 8; ; perSide *= 4 {
+		perSide = min(perSide, maxSpread/2)
+		before, low := o.around(right, true, perSide)
+		after, high := o.around(left, false, perSide)
 		before = slices.DeleteFunc(before, func(p Position) bool { return p.Compare(left) > 0 })
-		behind = slices.DeleteFunc(behind, func(p Position) bool { return p.Compare(right) < 0 })
+		after = slices.DeleteFunc(after, func(p Position) bool { return p.Compare(right) < 0 })
 
-		step := divide(minus(high.Place, low.Place), uint64(len(before)+len(behind)+2))
-		last := size == maxSpread/2
-		if step.Hi == 0 && (step.Lo == 0 || step.Lo < minGap && !last) {
-			if last {
+		step := divide(minus(high.Place, low.Place), uint64(len(before)+len(after)+2))
+		lastTry := perSide == maxSpread/2
+		if step.Hi == 0 && (step.Lo == 0 || step.Lo < minGap && !lastTry) {
+			if lastTry {
 				return Place{}, false
 			}
 			continue
@@ -206,25 +211,25 @@ func (o *order) spread(left, right Position) (Place, bool) {
 			o.shift(before[len(before)-1-i], at)
 		}
 		at = plus(at, step)
-		place := at
-		for i := range behind {
+		freePlace := at
+		for i := range after {
 			at = plus(at, step)
-			o.shift(behind[i], at)
+			o.shift(after[i], at)
 		}
-		return place, true
+		return freePlace, true
 	}
 }
 
 // shift changes the place of an entry, but not its rev.
 func (o *order) shift(p Position, to Place) {
-	old, ok := o.tx.entry(o.num, p.ID)
+	old, ok := o.tx.entry(o.listNum, p.ID)
 	if !ok {
 		return
 	}
 	e, more := old, *old.More.Get()
 	more.Place = to
 	e.More = &more
-	o.tx.setEntry(o.num, e, old, true)
+	o.tx.setEntry(o.listNum, e, old, true)
 }
 
 // middle returns the place halfway between a and b. It returns false if they are too close.

@@ -92,7 +92,7 @@ func (op *Op) Needs() (list, to Right) {
 	case DeleteList, UntrashList, PurgeList, Share:
 		return Own, NoRight
 	case PatchList:
-		if op.To != "" {
+		if op.To != "" { // a rename
 			return Own, NoRight
 		}
 	}
@@ -110,16 +110,17 @@ type Sharing struct {
 // It must be the only operation of its command.
 func (tx *Txn) share(op *Op, rev uint64) (Item, Code) {
 	list := tx.list(op.List)
-	if !tx.holds(op.If, list.Num != 0, list.Rev) {
+	if !tx.conditionHolds(op.If, list.Num != 0, list.Rev) {
 		return Item{}, Precondition
 	}
-	if list.Num == 0 && op.May == NoRight {
+	if list.Num == 0 && op.May == NoRight { // revoking a right creates no list
 		return Item{}, NoList
 	}
-	is := Item{Kind: Share, List: op.List, Entry: Entry{Rev: list.Rev}, Origin: Ref{List: op.To}}
+	item := Item{Kind: Share, List: op.List, Entry: Entry{Rev: list.Rev}, Origin: Ref{List: op.To}}
 	if list.Num != 0 && tx.view.Shared(list.Num, op.To) == op.May {
-		return is, OK
+		return item, OK // the person has this right already
 	}
+
 	tx.createIfMissing(&list)
 	if op.May != NoRight {
 		tx.storeOwnersZone(&list)
@@ -127,6 +128,6 @@ func (tx *Txn) share(op *Op, rev uint64) (Item, Code) {
 	list.Rev = rev
 	tx.setList(list)
 	tx.Sharing = &Sharing{list.Num, op.To, op.May}
-	is.Entry.Rev, is.Changed = rev, true
-	return is, OK
+	item.Entry.Rev, item.Changed = rev, true
+	return item, OK
 }

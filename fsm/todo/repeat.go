@@ -17,7 +17,7 @@ func (e Entry) nextOccurrence(next *Next) Entry {
 	if next.Date == "" {
 		return e
 	}
-	e = e.shifted(days(e.Date, next.Date), next.Shift)
+	e = e.shifted(daysBetween(e.Date, next.Date), next.Shift)
 	m := *e.More
 	m.Repeat = next.Repeat
 	e.Done, e.More = false, &m
@@ -30,16 +30,18 @@ func (e Entry) shifted(days int, seconds int64) Entry {
 	if e.More == nil {
 		return e
 	}
+
 	m := *e.More
 	for _, f := range Plain() {
-		if f.Day {
+		if f.Day { // a field that holds a date, such as the start
 			value := f.Of(&m).(*string)
 			*value = addDays(*value, days)
 		}
 	}
+
 	m.Remind = slices.Clone(m.Remind)
 	for i, text := range m.Remind {
-		if at, err := time.Parse(time.RFC3339, text); err == nil {
+		if at, err := time.Parse(time.RFC3339, text); err == nil { // a relative reminder does not parse, and stays
 			if at = at.Add(time.Duration(seconds) * time.Second); at.Year() <= 9999 {
 				m.Remind[i] = at.UTC().Format(time.RFC3339)
 			}
@@ -59,26 +61,26 @@ func addDays(date string, days int) string {
 	return t.Format(time.DateOnly)
 }
 
-// days returns the number of days between two dates.
-func days(from, to string) int {
+// daysBetween returns the number of days between two dates.
+func daysBetween(from, to string) int {
 	a, _ := time.Parse(time.DateOnly, from)
 	b, _ := time.Parse(time.DateOnly, to)
 	return int(b.Sub(a).Hours() / 24)
 }
 
-// reopen reopens the subtasks of a repeating to-do for its next occurrence, and moves their dates with it. An open
-// to-do with its own repeat keeps its dates.
-func (tx *Txn) reopen(list *List, above *Entry, next *Next, now int64, rev uint64) Code {
-	found, _, code := tx.below(list.Num, above.ID)
-	if code != OK || tx.tooMany(len(found)) {
+// reopenSubtasks reopens the subtasks of a repeating to-do for its next occurrence, and moves their dates with it.
+// parent still has the old date. An open subtask with its own repeat keeps its dates.
+func (tx *Txn) reopenSubtasks(list *List, parent *Entry, next *Next, now int64, rev uint64) Code {
+	subtasks, _, code := tx.descendants(list.Num, parent.ID)
+	if code != OK || tx.exceedsBatch(len(subtasks)) {
 		return TooMany
 	}
-	for _, old := range found {
-		tx.reopened[entryKey{list.Num, old.ID}] = true
+	for _, old := range subtasks {
+		tx.reopened[entryKey{list.Num, old.ID}] = true // later operations of the batch must not complete it
 		if !old.Done && old.More.Get().Repeat != "" {
 			continue
 		}
-		e := old.shifted(days(above.Date, next.Date), next.Shift)
+		e := old.shifted(daysBetween(parent.Date, next.Date), next.Shift)
 		if old.Done {
 			e.Done, e.More = false, e.More.withCompleted(0)
 		}
@@ -88,7 +90,7 @@ func (tx *Txn) reopen(list *List, above *Entry, next *Next, now int64, rev uint6
 		e.Rev, e.Updated = rev, now
 		list.recount(&old, &e)
 		tx.setEntry(list.Num, e, old, true)
-		tx.also = append(tx.also, Item{Kind: Patch, List: list.Name, Entry: e, Changed: true})
+		tx.sideEffects = append(tx.sideEffects, Item{Kind: Patch, List: list.Name, Entry: e, Changed: true})
 	}
 	return OK
 }

@@ -19,13 +19,13 @@ type SectionPlace struct {
 	Before, After string // the section next to which it moves. With neither it is added last, unless the list has it
 }
 
-// check validates and normalises the names. p may be nil.
+// check validates and normalises the names of the section and of its neighbor, if one is given. p may be nil.
 func (p *SectionPlace) check() (err error) {
 	if p == nil {
 		return nil
 	}
 	if p.Name, err = SectionName(p.Name); err != nil {
-		return renamed(err, "name")
+		return withFieldName(err, "name")
 	}
 	field, neighbor := "after", &p.After
 	if p.Before != "" {
@@ -37,51 +37,54 @@ func (p *SectionPlace) check() (err error) {
 	if *neighbor, err = SectionName(*neighbor); err == nil && *neighbor == p.Name {
 		return invalid(field, "must name another section than the one that moves")
 	}
-	return renamed(err, field)
+	return withFieldName(err, field)
 }
 
-// changeSections returns m after the changes of sections in a PatchList.
-func (tx *Txn) changeSections(op *Op, m ListMore) (ListMore, Code) {
-	c := op.Section
-	if c != nil && tx.follows(rule.ListedSections) && c.From != c.To && slices.Contains(m.SectionNames(), c.From) {
-		others := slices.DeleteFunc(m.SectionNames(), func(name string) bool { return name == c.From })
-		c = &SectionChange{From: c.From, To: spelledAsIn(others, c.To)}
-		m.Former = c.addTo(m.Former)
+// changeSections returns a list's fields after the section changes of a PatchList. op.Section renames or removes a
+// section. Then op.Listing moves a section next to a neighbor, or adds it at the end.
+func (tx *Txn) changeSections(op *Op, fields ListMore) (ListMore, Code) {
+	rename := op.Section
+	if rename != nil && tx.follows(rule.ListedSections) && rename.From != rename.To && slices.Contains(fields.SectionNames(), rename.From) {
+		// A new name that differs from another section only in case merges the two.
+		others := slices.DeleteFunc(fields.SectionNames(), func(name string) bool { return name == rename.From })
+		rename = &SectionChange{From: rename.From, To: spelledAsIn(others, rename.To)}
+		fields.Former = rename.addTo(fields.Former) // for late edits that still use the old name
 	}
-	m = c.apply(m)
+	fields = rename.apply(fields)
 
 	if op.Listing == nil {
-		return m, OK
+		return fields, OK
 	}
 
-	names := m.SectionNames()
+	names := fields.SectionNames()
 	name, neighbor := op.Listing.Name, cmp.Or(op.Listing.Before, op.Listing.After)
 	switch {
-	case neighbor != "":
-		name, neighbor = m.ListedSection(m.sectionMeant(op, name)), m.ListedSection(m.sectionMeant(op, neighbor))
+	case neighbor != "": // a move
+		name, neighbor = fields.ListedSection(fields.sectionMeant(op, name)), fields.ListedSection(fields.sectionMeant(op, neighbor))
 		if !slices.Contains(names, name) || !slices.Contains(names, neighbor) {
-			return m, NoSection
+			return fields, NoSection
 		}
 		if name != neighbor { // otherwise they were merged meanwhile
 			names = slices.DeleteFunc(names, func(other string) bool { return other == name })
 			at := slices.Index(names, neighbor)
-			if op.Listing.Before == "" {
+			if op.Listing.Before == "" { // after the neighbor
 				at++
 			}
 			names = slices.Insert(names, at, name)
 		}
-	case slices.Contains(names, m.ListedSection(name)):
+	case slices.Contains(names, fields.ListedSection(name)): // the section to add exists already
 	case len(names) >= MaxSections:
-		return m, SectionsFull
+		return fields, SectionsFull
 	default:
 		names = append(names, name)
 	}
 
-	m.Sections = strings.Join(names, "\n")
-	return m, OK
+	fields.Sections = strings.Join(names, "\n")
+	return fields, OK
 }
 
-// addTo returns a value of ListMore.Former that has the change. Older names of the section get the new name too.
+// addTo adds the rename to former, a list's record of renamed sections, which has a line "OLD\tNEW" for each. Older
+// names of the section get the new name too: renaming B to C turns "A\tB\n" into "A\tC\nB\tC\n".
 func (c *SectionChange) addTo(former string) string {
 	var pairs []string
 	for pair := range strings.Lines(former) {
@@ -118,16 +121,16 @@ func (m ListMore) sectionMeant(op *Op, name string) string {
 	return name
 }
 
-// followSection returns the fields of a to-do with the list's present name of the section that an operation gave it. was is its
-// section before.
-func (tx *Txn) followSection(l *List, op *Op, m *More, was string) *More {
+// followSection returns the fields of a to-do with the list's present name of the section that an operation gave it.
+// The section may have been renamed since, or be listed in another case. An unchanged section is left alone.
+func (tx *Txn) followSection(list *List, op *Op, m *More, oldSection string) *More {
 	name := m.Get().Section
-	if name == was {
+	if name == oldSection {
 		return m
 	}
-	meant := l.More.Get().sectionMeant(op, name)
+	meant := list.More.Get().sectionMeant(op, name)
 	if tx.follows(rule.ListedSections) {
-		meant = l.More.Get().ListedSection(meant)
+		meant = list.More.Get().ListedSection(meant)
 	}
 	if meant == name {
 		return m

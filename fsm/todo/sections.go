@@ -97,8 +97,8 @@ func (c *SectionChange) apply(m ListMore) ListMore {
 	}
 	names := m.SectionNames()
 	switch at := slices.Index(names, c.From); {
-	case at < 0:
-	case c.To == "" || slices.Contains(names, c.To):
+	case at < 0: // the list has no such section
+	case c.To == "" || slices.Contains(names, c.To): // remove it, or merge it into the existing section
 		names = slices.Delete(names, at, at+1)
 	default:
 		names[at] = c.To
@@ -115,7 +115,7 @@ func (op *Op) checkSections() (err error) {
 		}
 		if c.To != "" {
 			if c.To, err = SectionName(c.To); err != nil {
-				return renamed(err, "name")
+				return withFieldName(err, "name")
 			}
 		}
 	}

@@ -10,12 +10,12 @@ const maxTickSearchBytes = 8 << 20
 
 // staleTicks is the state of dropsTick within one command.
 type staleTicks struct {
-	dropped map[entryKey]bool
-	read    int // bytes of history
+	dropped   map[entryKey]bool
+	readBytes int // bytes of history
 }
 
-// checkSeen validates Op.Seen of operation i. The receiving node cannot know whether the tick will count, so no other
-// operation may name its to-do.
+// checkSeen validates Op.Seen of operation i: the rev at which the user saw the to-do that they completed. Apply may
+// drop such a completion as stale. The receiving node cannot foresee that, so no other operation may name the to-do.
 func (c *Command) checkSeen(i int) error {
 	op := &c.Ops[i]
 	if op.Seen == 0 {
@@ -37,34 +37,34 @@ func (c *Command) checkSeen(i int) error {
 
 // dropsTick reports whether a tick of an open to-do has no effect, because the to-do was completed, reopened or skipped after Op.Seen.
 // The ticks of its subtasks that follow in the batch are dropped with it.
-func (tx *Txn) dropsTick(op *Op, num uint64, e *Entry) bool {
+func (tx *Txn) dropsTick(op *Op, listNum uint64, e *Entry) bool {
 	if op.Seen == 0 || e.Done {
 		return false
 	}
-	if !tx.ticks.dropped[entryKey{num, e.More.Get().Parent}] && !tx.toggledSince(num, e, op.Seen) && !tx.parentRepeated(op, num, *e) {
+	if !tx.ticks.dropped[entryKey{listNum, e.More.Get().Parent}] && !tx.toggledSince(listNum, e, op.Seen) && !tx.parentRepeated(op, listNum, *e) {
 		return false
 	}
 	if tx.ticks.dropped == nil {
 		tx.ticks.dropped = map[entryKey]bool{}
 	}
-	tx.ticks.dropped[entryKey{num, e.ID}] = true
+	tx.ticks.dropped[entryKey{listNum, e.ID}] = true
 	return true
 }
 
-// parentRepeated reports whether a repeating to-do above a subtask is at another occurrence than when a late tick was made. The
-// history of the subtask does not show that, and its rev may be the same.
-func (tx *Txn) parentRepeated(op *Op, num uint64, e Entry) bool {
-	if op.Made == 0 || e.More.Get().Repeat != "" { // see reopen
+// parentRepeated reports whether a repeating ancestor of subtask e has gone to another occurrence since op.Made, the
+// time at which the user completed the subtask offline. The subtask's own history and rev need not show that.
+func (tx *Txn) parentRepeated(op *Op, listNum uint64, e Entry) bool {
+	if op.Made == 0 || e.More.Get().Repeat != "" { // not sent late, or the subtask follows its own repeat
 		return false
 	}
-	steps := 0
+	steps := 0 // occurrences forwards minus occurrences back
 	for depth := 1; steps == 0 && e.More.Get().Parent != 0 && depth < MaxDepth; depth++ {
-		e, _ = tx.entry(num, e.More.Parent)
-		for t := range tx.tracesSince(num, e.ID, op.Seen) {
+		e, _ = tx.entry(listNum, e.More.Parent)
+		for t := range tx.tracesSince(listNum, e.ID, op.Seen) {
 			if t.At <= op.Made {
 				break
 			}
-			steps += tx.occurrenceStep(num, e.ID, &t)
+			steps += tx.occurrenceStep(listNum, e.ID, &t)
 		}
 	}
 	return steps != 0
@@ -72,9 +72,9 @@ func (tx *Txn) parentRepeated(op *Op, num uint64, e Entry) bool {
 
 // toggledSince reports whether the history of a to-do shows a completion, a reopening or a skip after a rev. It reports false if
 // that part of the history is gone.
-func (tx *Txn) toggledSince(num uint64, e *Entry, seen uint64) bool {
-	for t := range tx.tracesSince(num, e.ID, seen) {
-		if t.From.Done != t.To.Done || tx.occurrenceStep(num, e.ID, &t) != 0 {
+func (tx *Txn) toggledSince(listNum uint64, e *Entry, seen uint64) bool {
+	for t := range tx.tracesSince(listNum, e.ID, seen) {
+		if t.From.Done != t.To.Done || tx.occurrenceStep(listNum, e.ID, &t) != 0 {
 			return true
 		}
 	}
@@ -82,12 +82,12 @@ func (tx *Txn) toggledSince(num uint64, e *Entry, seen uint64) bool {
 }
 
 // occurrenceStep returns 1 if a change took a repeating to-do to its next occurrence, -1 if it took it back, and otherwise 0.
-func (tx *Txn) occurrenceStep(num, id uint64, t *Trace) int {
+func (tx *Txn) occurrenceStep(listNum, id uint64, t *Trace) int {
 	switch from, to := t.From.More.Get(), t.To.More.Get(); {
 	case t.Action == Skip:
 		return 1
 	case t.From.Done != t.To.Done:
-		return 0
+		return 0 // a to-do that goes to another occurrence stays open
 	case from.Completed != to.Completed && (from.Repeat == "") == (to.Repeat == ""): // removing the repeat clears that time too
 		return cmp.Compare(to.Completed, from.Completed)
 	case t.From.Date == t.To.Date:
@@ -95,7 +95,7 @@ func (tx *Txn) occurrenceStep(num, id uint64, t *Trace) int {
 	}
 	// Only its two dates tell the undo or redo of a skip from a postponement.
 	dates := [2]string{t.From.Date, t.To.Date}
-	for old := range tx.tracesSince(num, id, 0) {
+	for old := range tx.tracesSince(listNum, id, 0) {
 		if old.Action == Skip && (dates == [2]string{old.From.Date, old.To.Date} || dates == [2]string{old.To.Date, old.From.Date}) {
 			return cmp.Compare(t.To.Date, t.From.Date)
 		}
@@ -104,23 +104,23 @@ func (tx *Txn) occurrenceStep(num, id uint64, t *Trace) int {
 }
 
 // tracesSince yields the stored changes of a to-do after a rev, newest first. It ends early at the limits of the search.
-func (tx *Txn) tracesSince(num, id, after uint64) iter.Seq[Trace] {
+func (tx *Txn) tracesSince(listNum, id, after uint64) iter.Seq[Trace] {
 	return func(yield func(Trace) bool) {
-		e, _ := tx.entry(num, id)
+		e, _ := tx.entry(listNum, id)
 		rev := e.Rev
-		if i, ok := tx.entryAt[entryKey{num, id}]; ok { // the history lacks the changes of this command
+		if i, ok := tx.entryIndex[entryKey{listNum, id}]; ok { // the history lacks the changes of this command
 			rev = tx.Entries[i].Old.Rev
 		}
-		for n := 0; n < maxReopenSearch && rev > after && tx.ticks.read < maxTickSearchBytes; n++ {
-			t, ok := tx.view.Trace(num, id, rev)
+		for n := 0; n < maxReopenSearch && rev > after && tx.ticks.readBytes < maxTickSearchBytes; n++ {
+			t, ok := tx.view.Trace(listNum, id, rev)
 			if !ok {
 				return
 			}
-			tx.ticks.read += (&Entry{More: t.From.More}).Size() + (&Entry{More: t.To.More}).Size()
+			tx.ticks.readBytes += (&Entry{More: t.From.More}).Size() + (&Entry{More: t.To.More}).Size()
 			if !yield(t) {
 				return
 			}
-			rev = t.Was
+			rev = t.Was // the rev of the previous change
 		}
 	}
 }

@@ -6,64 +6,66 @@ import (
 	"todod/fsm/internal/rule"
 )
 
-// checkParent checks whether an entry may become a subtask of parent. If the entry existed before, its descendants count too.
-func (tx *Txn) checkParent(num uint64, e *Entry, parent uint64, existed bool) Code {
-	depth, top := 1, parent // the level of e, and its top-level ancestor
+// checkParent checks whether e may become a subtask of parent: the parent exists, no cycle arises, and the tree stays
+// within MaxDepth and MaxDescendants. If e existed before, its descendants count too.
+func (tx *Txn) checkParent(listNum uint64, e *Entry, parent uint64, existed bool) Code {
+	depth, rootID := 1, parent // the level of e, and its top-level ancestor
 	for id := parent; id != 0; depth++ {
-		top = id
+		rootID = id
 		if id == e.ID {
 			return Cycle
 		}
 		if depth == MaxDepth {
 			return TooDeep
 		}
-		above, ok := tx.entry(num, id)
+		ancestor, ok := tx.entry(listNum, id)
 		if !ok && id == parent {
 			return NoParent
 		}
-		id = above.More.Get().Parent
+		id = ancestor.More.Get().Parent
 	}
 
-	size := 1
+	subtreeSize := 1
 	if existed {
-		found, height, code := tx.below(num, e.ID)
+		subtasks, height, code := tx.descendants(listNum, e.ID)
 		if code != OK {
 			return code
 		}
 		if depth+height > MaxDepth {
 			return TooDeep
 		}
-		size += len(found)
+		subtreeSize += len(subtasks)
 	}
 
-	was, live := tx.entry(num, e.ID)
+	// Count the rest of the new tree. A cached count may include e if e was a subtask already.
+	current, live := tx.entry(listNum, e.ID)
 	if tx.follows(rule.UndoCountsOnce) {
 		existed = live // an undo has put the entry back already, so it must not be counted twice
 	}
-	key, elsewhere := entryKey{num, top}, existed && was.More.Get().Parent != 0
-	count, counted := tx.belowTop[key]
-	if !counted || elsewhere {
-		count = tx.countBelow(num, top, e.ID)
+	key, hadParent := entryKey{listNum, rootID}, existed && current.More.Get().Parent != 0
+	count, cached := tx.descendantCounts[key]
+	if !cached || hadParent {
+		count = tx.countDescendants(listNum, rootID, e.ID)
 	}
-	if count+size > MaxDescendants {
+	if count+subtreeSize > MaxDescendants {
 		return TooManyDescendants
 	}
 
-	if elsewhere {
-		clear(tx.belowTop)
+	if hadParent {
+		clear(tx.descendantCounts) // the tree that e leaves has shrunk
 	} else {
-		tx.belowTop[key] = count + size
+		tx.descendantCounts[key] = count + subtreeSize
 	}
 	return OK
 }
 
-// countBelow counts the descendants of id, excluding the subtree rooted at without. It stops above MaxDescendants.
-func (tx *Txn) countBelow(num, id, without uint64) int {
+// countDescendants counts the descendants of id, excluding the subtree rooted at without. It stops above MaxDescendants.
+func (tx *Txn) countDescendants(listNum, id, without uint64) int {
 	count := 0
 	for level := []uint64{id}; len(level) > 0 && count <= MaxDescendants; {
 		var next []uint64
 		for _, parent := range level {
-			for _, child := range tx.children(num, parent, MaxDescendants+1-count) {
+			for _, child := range tx.children(listNum, parent, MaxDescendants+1-count) {
 				if child != without {
 					next = append(next, child)
 					count++
@@ -75,13 +77,13 @@ func (tx *Txn) countBelow(num, id, without uint64) int {
 	return count
 }
 
-// below returns all descendants of id, level by level, and the number of levels. The code is TooMany if they and the
+// descendants returns all descendants of id, level by level, and the number of levels. The code is TooMany if they and the
 // entry itself are more than MaxBatch.
-func (tx *Txn) below(num, id uint64) (found []Entry, height int, code Code) {
+func (tx *Txn) descendants(listNum, id uint64) (found []Entry, height int, code Code) {
 	for level := []uint64{id}; height < MaxDepth; height++ {
 		var next []uint64
 		for _, parent := range level {
-			next = append(next, tx.children(num, parent, MaxBatch-len(found)-len(next))...)
+			next = append(next, tx.children(listNum, parent, MaxBatch-len(found)-len(next))...)
 			if len(found)+len(next) >= MaxBatch {
 				return nil, 0, TooMany
 			}
@@ -93,7 +95,7 @@ func (tx *Txn) below(num, id uint64) (found []Entry, height int, code Code) {
 			if tx.readTooMuch() {
 				return nil, 0, TooLarge
 			}
-			e, _ := tx.entry(num, id)
+			e, _ := tx.entry(listNum, id)
 			found = append(found, e)
 		}
 		level = next
@@ -101,33 +103,34 @@ func (tx *Txn) below(num, id uint64) (found []Entry, height int, code Code) {
 	return found, height, OK
 }
 
-// children returns the IDs of the direct subtasks of parent, including the changes of this command. most limits their
-// number. The result is valid until an entry gets or loses that parent.
-func (tx *Txn) children(num, parent uint64, most int) []uint64 {
-	ids, ok := tx.subtasks[entryKey{num, parent}]
+// children returns the IDs of up to limit direct subtasks of parent, including the changes of this command. The result
+// is valid until an entry gets or loses that parent.
+func (tx *Txn) children(listNum, parent uint64, limit int) []uint64 {
+	ids, ok := tx.subtasks[entryKey{listNum, parent}]
 	if !ok {
-		ids = tx.view.Children(num, parent, MaxEntries)
-		tx.subtasks[entryKey{num, parent}] = ids
+		ids = tx.view.Children(listNum, parent, MaxEntries)
+		tx.subtasks[entryKey{listNum, parent}] = ids
 	}
-	tx.cost.read += idBytes
-	return ids[:min(len(ids), most)]
+	tx.cost.readBytes += idBytes
+	return ids[:min(len(ids), limit)]
 }
 
-// relink records for children that the parent of an entry changes. 0 stands for none.
-func (tx *Txn) relink(num, id, from, to uint64) {
+// relink moves an entry's ID from the sorted subtask IDs of the parent from to those of the parent to. 0 stands for no
+// parent.
+func (tx *Txn) relink(listNum, id, from, to uint64) {
 	if from == to {
 		return
 	}
 	if from != 0 {
-		ids := tx.children(num, from, MaxEntries)
+		ids := tx.children(listNum, from, MaxEntries)
 		if i, ok := slices.BinarySearch(ids, id); ok {
-			tx.subtasks[entryKey{num, from}] = slices.Delete(ids, i, i+1)
+			tx.subtasks[entryKey{listNum, from}] = slices.Delete(ids, i, i+1)
 		}
 	}
 	if to != 0 {
-		ids := tx.children(num, to, MaxEntries)
+		ids := tx.children(listNum, to, MaxEntries)
 		i, _ := slices.BinarySearch(ids, id)
-		tx.subtasks[entryKey{num, to}] = slices.Insert(ids, i, id)
+		tx.subtasks[entryKey{listNum, to}] = slices.Insert(ids, i, id)
 	}
 }
 
@@ -138,7 +141,7 @@ func (tx *Txn) resolveParent(list *List, e *Entry) string {
 	if above == "" {
 		return ""
 	}
-	id := tx.uid(list, above, e.ID)
+	id := tx.idByUID(list, above, e.ID)
 	if id == 0 {
 		return ""
 	}
@@ -150,26 +153,27 @@ func (tx *Txn) resolveParent(list *List, e *Entry) string {
 
 // checkResolvedParent is checkEntry for an entry after resolveParent. If the parent is not allowed, the entry goes to the
 // top level and keeps the parent's UID. Refusing it would make CalDAV clients retry forever.
-func (tx *Txn) checkResolvedParent(list *List, e, old *Entry, above string) Code {
+func (tx *Txn) checkResolvedParent(list *List, e, old *Entry, parentUID string) Code {
 	code := tx.checkEntry(list, e, old)
-	if above == "" || code != Cycle && code != TooDeep && code != TooManyDescendants && code != TooMany {
+	if parentUID == "" || code != Cycle && code != TooDeep && code != TooManyDescendants && code != TooMany {
 		return code
 	}
 	m := *e.More
-	m.Parent, m.Above = 0, above
+	m.Parent, m.Above = 0, parentUID
 	e.More = &m
 	return tx.checkEntry(list, e, old)
 }
 
-// adopt attaches the entries that were waiting for a new parent's UID.
-func (tx *Txn) adopt(list *List, parent *Entry, now int64, rev uint64) {
+// adoptWaiting makes subtasks of the entries that named parent by its UID, in More.Above, before it was in the list.
+// CalDAV clients may send a subtask before its parent. An entry that would break a rule or a limit keeps waiting.
+func (tx *Txn) adoptWaiting(list *List, parent *Entry, now int64, rev uint64) {
 	uid := list.UID(parent)
 	for _, id := range tx.view.Waiting(list.Num, uid) {
 		if tx.readTooMuch() {
-			return
+			return // the batch will be refused anyway
 		}
 		old, ok := tx.entry(list.Num, id)
-		if !ok || old.More.Get().Above != uid || tx.tooMany(1) {
+		if !ok || old.More.Get().Above != uid || tx.exceedsBatch(1) {
 			continue
 		}
 		e := old
@@ -178,6 +182,6 @@ func (tx *Txn) adopt(list *List, parent *Entry, now int64, rev uint64) {
 		}
 		e.Rev, e.Updated = rev, now
 		tx.setEntry(list.Num, e, old, true)
-		tx.also = append(tx.also, Item{Kind: Patch, List: list.Name, Entry: e, Changed: true})
+		tx.sideEffects = append(tx.sideEffects, Item{Kind: Patch, List: list.Name, Entry: e, Changed: true})
 	}
 }

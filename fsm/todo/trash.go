@@ -44,77 +44,80 @@ type TxnTrash struct {
 
 // discard moves an entry and its subtasks into the trash.
 func (tx *Txn) discard(list List, e Entry, now int64, rev uint64) Code {
-	found, _, code := tx.below(list.Num, e.ID)
-	if code != OK || tx.tooMany(len(found)) {
+	subtasks, _, code := tx.descendants(list.Num, e.ID)
+	if code != OK || tx.exceedsBatch(len(subtasks)) {
 		return TooMany
 	}
 	root := Trashed{Kind: Deleted, Rev: rev, At: now, Entry: e}
-	for i := range found {
-		root.With = append(root.With, found[i].ID)
+	for i := range subtasks {
+		root.With = append(root.With, subtasks[i].ID) // so that they are restored or purged together
 	}
 	tx.toTrash(&list, root)
-	for i := range found {
-		tx.toTrash(&list, Trashed{Kind: Deleted, Rev: rev, At: now, Entry: found[i], Root: e.ID})
-		tx.also = append(tx.also, Item{Kind: Delete, List: list.Name, Entry: found[i], Changed: true})
+	for i := range subtasks {
+		tx.toTrash(&list, Trashed{Kind: Deleted, Rev: rev, At: now, Entry: subtasks[i], Root: e.ID})
+		tx.sideEffects = append(tx.sideEffects, Item{Kind: Delete, List: list.Name, Entry: subtasks[i], Changed: true})
 	}
 	tx.setList(list)
 	return OK
 }
 
-// tooMany reports whether changing one entry plus the given number of others would exceed MaxBatch.
-func (tx *Txn) tooMany(along int) bool { return along > 0 && len(tx.Entries)+1+along > MaxBatch }
+// exceedsBatch reports whether changing one entry plus the given number of others would exceed MaxBatch.
+func (tx *Txn) exceedsBatch(others int) bool {
+	return others > 0 && len(tx.Entries)+1+others > MaxBatch
+}
 
 func (tx *Txn) toTrash(list *List, t Trashed) {
 	tx.remove(list, t.Entry)
 	tx.setTrash(list.Num, t.Entry.ID, t)
 }
 
-// inTrash finds the entry for an Untrash or a Purge, and checks the precondition.
-func (tx *Txn) inTrash(op *Op) (list List, t Trashed, is Item, code Code) {
+// findInTrash finds the entry for an Untrash or a Purge, and checks the precondition.
+func (tx *Txn) findInTrash(op *Op) (list List, t Trashed, item Item, code Code) {
 	if list = tx.list(op.List); list.Num == 0 {
-		return list, t, is, NoList
+		return list, t, item, NoList
 	}
 	t, ok := tx.trashed(list.Num, op.ID)
 	if !ok || t.Kind != Deleted {
-		return list, t, is, NotInTrash
+		return list, t, item, NotInTrash
 	}
-	is = Item{Kind: op.Kind, List: op.List, Entry: t.Entry}
-	if !tx.holds(op.If, true, t.Entry.Rev) {
-		return list, t, is, Precondition
+	item = Item{Kind: op.Kind, List: op.List, Entry: t.Entry}
+	if !tx.conditionHolds(op.If, true, t.Entry.Rev) {
+		return list, t, item, Precondition
 	}
-	return list, t, is, OK
+	return list, t, item, OK
 }
 
 // untrash takes an entry out of the trash, with its old ID. It also takes out the entries that were deleted with it.
 func (tx *Txn) untrash(op *Op, now int64, rev uint64) (Item, Code) {
-	list, t, is, code := tx.inTrash(op)
+	list, t, result, code := tx.findInTrash(op)
 	if code != OK {
-		return is, code
+		return result, code
 	}
 
-	with := tx.deletedWith(list.Num, &t)
-	if tx.tooMany(len(with)) {
-		return is, TooMany
+	subtaskIDs := tx.deletedWith(list.Num, &t)
+	if tx.exceedsBatch(len(subtaskIDs)) {
+		return result, TooMany
 	}
-	if list.Entries+uint64(1+len(with)) > MaxEntries {
-		return is, ListFull
+	if list.Entries+uint64(1+len(subtaskIDs)) > MaxEntries {
+		return result, ListFull
 	}
 
 	list.Rev = rev
-	for _, id := range append([]uint64{op.ID}, with...) {
+	for _, id := range append([]uint64{op.ID}, subtaskIDs...) {
 		t, _ := tx.trashed(list.Num, id)
 		item := Item{Kind: Untrash, List: op.List, Entry: restoredEntry(&t, now, rev), Changed: true}
 		if item, code = tx.checkRestored(&list, item); code != OK {
 			return item, code
 		}
 		tx.fromTrash(&list, t, item.Entry)
-		tx.also = append(tx.also, item)
-		tx.adopt(&list, &item.Entry, now, rev)
+		tx.sideEffects = append(tx.sideEffects, item)
+		tx.adoptWaiting(&list, &item.Entry, now, rev)
 	}
 
 	tx.setList(list)
-	is, tx.also = tx.also[0], tx.also[1:]
-	return is, OK
+	// The first restored entry is the one that the operation names.
+	result, tx.sideEffects = tx.sideEffects[0], tx.sideEffects[1:]
+	return result, OK
 }
 
 // restoredEntry returns a trashed entry with a new rev and update time.
@@ -125,12 +128,12 @@ func restoredEntry(t *Trashed, now int64, rev uint64) Entry {
 }
 
 // deletedWith returns the IDs of the entries that were deleted with t and are still in the trash.
-func (tx *Txn) deletedWith(num uint64, t *Trashed) (ids []uint64) {
+func (tx *Txn) deletedWith(listNum uint64, t *Trashed) (ids []uint64) {
 	for _, id := range t.With {
 		if tx.readTooMuch() {
 			return nil
 		}
-		if along, ok := tx.trashed(num, id); ok && along.Root == t.Entry.ID && along.Rev == t.Rev {
+		if along, ok := tx.trashed(listNum, id); ok && along.Root == t.Entry.ID && along.Rev == t.Rev {
 			ids = append(ids, id)
 		}
 	}
@@ -159,7 +162,7 @@ func (tx *Txn) checkRestored(list *List, item Item) (Item, Code) {
 		e.More = m.Normalized()
 		code = tx.checkEntry(list, e, nil)
 	}
-	if other := tx.uid(list, list.UID(e), e.ID); other != 0 {
+	if other := tx.idByUID(list, list.UID(e), e.ID); other != 0 {
 		item.Entry, _ = tx.entry(list.Num, other)
 		code = UIDTaken
 	}
@@ -168,37 +171,37 @@ func (tx *Txn) checkRestored(list *List, item Item) (Item, Code) {
 
 // purge deletes an entry in the trash permanently, with those that were deleted with it. The list does not change.
 func (tx *Txn) purge(op *Op) (Item, Code) {
-	list, t, is, code := tx.inTrash(op)
+	list, t, item, code := tx.findInTrash(op)
 	if code != OK {
-		return is, code
+		return item, code
 	}
-	with := tx.deletedWith(list.Num, &t)
+	subtaskIDs := tx.deletedWith(list.Num, &t)
 	tx.dropTrash(list.Num, t, true)
-	for _, id := range with {
+	for _, id := range subtaskIDs {
 		child, _ := tx.trashed(list.Num, id)
 		tx.dropTrash(list.Num, child, true)
-		tx.also = append(tx.also, Item{Kind: Purge, List: op.List, Entry: child.Entry, Changed: true})
+		tx.sideEffects = append(tx.sideEffects, Item{Kind: Purge, List: op.List, Entry: child.Entry, Changed: true})
 	}
-	is.Changed = true
-	return is, OK
+	item.Changed = true
+	return item, OK
 }
 
-func (tx *Txn) trashed(num, id uint64) (Trashed, bool) {
-	if i, ok := tx.trashAt[entryKey{num, id}]; ok {
+func (tx *Txn) trashed(listNum, id uint64) (Trashed, bool) {
+	if i, ok := tx.trashIndex[entryKey{listNum, id}]; ok {
 		return tx.Trash[i].Now, !tx.Trash[i].Gone
 	}
-	return tx.view.Trashed(num, id)
+	return tx.view.Trashed(listNum, id)
 }
 
 // setTrash records the new state of a row of the trash.
-func (tx *Txn) setTrash(num, id uint64, t Trashed) *TxnTrash {
-	key := entryKey{num, id}
-	i, ok := tx.trashAt[key]
+func (tx *Txn) setTrash(listNum, id uint64, t Trashed) *TxnTrash {
+	key := entryKey{listNum, id}
+	i, ok := tx.trashIndex[key]
 	if !ok {
 		i = len(tx.Trash)
-		tx.trashAt[key] = i
-		old, existed := tx.view.Trashed(num, id)
-		tx.Trash = append(tx.Trash, TxnTrash{Num: num, Old: old, Existed: existed})
+		tx.trashIndex[key] = i
+		old, existed := tx.view.Trashed(listNum, id)
+		tx.Trash = append(tx.Trash, TxnTrash{Num: listNum, Old: old, Existed: existed})
 	}
 	row := &tx.Trash[i]
 	row.Now, row.Gone, row.Purged = t, false, false
@@ -206,7 +209,7 @@ func (tx *Txn) setTrash(num, id uint64, t Trashed) *TxnTrash {
 }
 
 // dropTrash records that a row of the trash was deleted.
-func (tx *Txn) dropTrash(num uint64, t Trashed, purged bool) {
-	row := tx.setTrash(num, t.Entry.ID, t)
+func (tx *Txn) dropTrash(listNum uint64, t Trashed, purged bool) {
+	row := tx.setTrash(listNum, t.Entry.ID, t)
 	row.Gone, row.Purged = true, purged
 }

@@ -28,13 +28,14 @@ func (l *List) OwnName() string {
 	return name
 }
 
-// deleteList moves a list to the trash in constant time. The name keeps the last ID.
+// deleteList moves a list to the trash in constant time, by giving it a hidden name. The old name keeps the last ID, so
+// that a new list of that name reuses no ID.
 func (tx *Txn) deleteList(op *Op, now int64, rev uint64) (Item, Code) {
 	list := tx.list(op.List)
 	if list.Num == 0 {
 		return Item{}, NoList
 	}
-	if !tx.holds(op.If, true, list.Rev) {
+	if !tx.conditionHolds(op.If, true, list.Rev) {
 		return Item{}, Precondition
 	}
 	tx.setList(List{Name: list.Name, LastID: list.LastID})
@@ -52,36 +53,37 @@ func (tx *Txn) untrashList(op *Op, rev uint64) (Item, Code) {
 	if list.Num == 0 {
 		return Item{}, NoTrashedList
 	}
-	if !tx.holds(op.If, true, list.Rev) {
+	if !tx.conditionHolds(op.If, true, list.Rev) {
 		return Item{}, Precondition
 	}
 
-	to := tx.list(cmp.Or(op.To, op.List))
-	if to.Num != 0 || to.LastID != 0 && to.Name != op.List && to.More.Get().Was != list.Num {
+	target := tx.list(cmp.Or(op.To, op.List))
+	if target.Num != 0 || target.LastID != 0 && target.Name != op.List && target.More.Get().Was != list.Num {
 		return Item{}, NameTaken
 	}
 
-	tx.setList(List{Name: list.Name})
-	if to.Name != op.List {
-		tx.Renamed = append(tx.Renamed, Renaming{Num: list.Num, To: to.Name})
+	tx.setList(List{Name: list.Name}) // frees the list's hidden name in the trash
+	if target.Name != op.List {
+		tx.Renamed = append(tx.Renamed, Renaming{Num: list.Num, To: target.Name})
 	}
 
 	more := list.More.Get()
 	more.Deleted = 0
-	if address := list.Address(); tx.hasAddress(address) {
-		more.Address = tx.freeAddress(to.Name, list.Num)
-	} else if address != to.Name {
+	if address := list.Address(); tx.hasAddress(address) { // another list has taken its CalDAV address
+		more.Address = tx.freeAddress(target.Name, list.Num)
+	} else if address != target.Name {
 		more.Address = address
 	}
 
-	list.Name, list.LastID, list.Rev, list.More = to.Name, max(list.LastID, to.LastID), rev, more.orNil()
+	list.Name, list.LastID, list.Rev, list.More = target.Name, max(list.LastID, target.LastID), rev, more.orNil()
 	tx.setList(list)
 	return Item{Kind: UntrashList, List: list.Name, Entry: Entry{Rev: rev}, Changed: true}, OK
 }
 
-// purgeList deletes a list permanently. Its rows stay under a number that no list has, until they are swept. It must be the
-// only operation, like untrashList.
+// purgeList permanently deletes the list with a name, or else the last deleted list of that name. Its rows stay under a
+// number that no list has, until they are swept. It must be the only operation, like untrashList.
 func (tx *Txn) purgeList(op *Op, rev uint64) (Item, Code) {
+	// To clients, purging a list outside the trash is a deletion.
 	list, kind := tx.list(op.List), DeleteList
 	if list.Num == 0 {
 		list, kind = tx.view.TrashedList(op.List), PurgeList
@@ -89,33 +91,33 @@ func (tx *Txn) purgeList(op *Op, rev uint64) (Item, Code) {
 	if list.Num == 0 {
 		return Item{}, NoList
 	}
-	if !tx.holds(op.If, true, list.Rev) {
+	if !tx.conditionHolds(op.If, true, list.Rev) {
 		return Item{}, Precondition
 	}
 	tx.Unlinked = append(tx.Unlinked, list.Num)
-	tx.setList(List{Name: list.Name, LastID: list.LastID})
+	tx.setList(List{Name: list.Name, LastID: list.LastID}) // a new list of this name must reuse no ID
 	return Item{Kind: kind, List: op.List, Entry: Entry{Rev: rev}, Changed: true}, OK
 }
 
-// undoWhole undoes a rev that only deleted a list, restored one or created an empty one. ok is false for any other rev.
-func (tx *Txn) undoWhole(items []Item, undone uint64, now int64, rev uint64) (is Item, code Code, ok bool) {
+// undoWholeList undoes a rev that only deleted a list, restored one or created an empty one. ok is false for any other rev.
+func (tx *Txn) undoWholeList(items []Item, undoneRev uint64, now int64, rev uint64) (item Item, code Code, ok bool) {
 	if len(items) != 1 {
-		return is, OK, false
+		return item, OK, false
 	}
 	op := &Op{List: items[0].List}
 	switch items[0].Kind {
 	case DeleteList:
-		if tx.view.TrashedList(op.List).Rev != undone {
-			return is, UndoExpired, true
+		if tx.view.TrashedList(op.List).Rev != undoneRev { // the last deleted list of the name is gone, or is another one
+			return item, UndoExpired, true
 		}
-		is, code = tx.untrashList(op, rev)
+		item, code = tx.untrashList(op, rev)
 	case UntrashList, AddList:
-		if tx.list(op.List).Rev != undone {
-			return is, UndoConflict, true
+		if tx.list(op.List).Rev != undoneRev { // the list was changed since
+			return item, UndoConflict, true
 		}
-		is, code = tx.deleteList(op, now, rev)
+		item, code = tx.deleteList(op, now, rev)
 	default:
-		return is, OK, false
+		return item, OK, false
 	}
-	return is, code, true
+	return item, code, true
 }

@@ -22,12 +22,12 @@ func (tx *Txn) mayBeAssigned(list List, person string) bool {
 // checkPeople checks the people that an entry names and that old does not. Somebody who has lost the right stays stored, so
 // a client may send back what it has read. old is nil for a new entry.
 func (tx *Txn) checkPeople(list *List, e, old *Entry) Code {
-	now, was := e.More.Get(), old.more()
-	if now.Assignee != "" && now.Assignee != was.Assignee && !tx.mayBeAssigned(*list, now.Assignee) {
+	after, before := e.More.Get(), old.more()
+	if after.Assignee != "" && after.Assignee != before.Assignee && !tx.mayBeAssigned(*list, after.Assignee) {
 		return BadAssignee
 	}
-	for i, person := range now.Rotation {
-		if slices.Contains(now.Rotation[:i], person) || !slices.Contains(was.Rotation, person) && !tx.mayBeAssigned(*list, person) {
+	for i, person := range after.Rotation {
+		if slices.Contains(after.Rotation[:i], person) || !slices.Contains(before.Rotation, person) && !tx.mayBeAssigned(*list, person) {
 			return BadRotation
 		}
 	}
@@ -84,7 +84,7 @@ func (m *More) completedBy(person string) *More {
 func (m *More) checkNames() (err error) {
 	if m.Assignee != "" {
 		if m.Assignee, err = PersonName(m.Assignee); err != nil {
-			return renamed(err, "assignee")
+			return withFieldName(err, "assignee")
 		}
 	}
 	if len(m.Rotation) == 1 || len(m.Rotation) > MaxRotation {
@@ -93,7 +93,7 @@ func (m *More) checkNames() (err error) {
 	m.Rotation = slices.Clone(m.Rotation)
 	for i := range m.Rotation {
 		if m.Rotation[i], err = PersonName(m.Rotation[i]); err != nil {
-			return renamed(err, "rotation")
+			return withFieldName(err, "rotation")
 		}
 		if slices.Contains(m.Rotation[:i], m.Rotation[i]) {
 			return invalid("rotation", "must not name a person twice")

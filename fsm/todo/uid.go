@@ -8,8 +8,8 @@ import (
 	"strings"
 )
 
-// madeUID is the suffix of generated UIDs.
-const madeUID = "@todod"
+// generatedUIDSuffix is the suffix of generated UIDs.
+const generatedUIDSuffix = "@todod"
 
 // UID returns the UID of an entry of the list. The default UID is derived from the entry's ID, its creation time and
 // the identity of the list. None of these changes when the list is renamed, or restored on other machines.
@@ -28,12 +28,12 @@ func MakeUID(identity, id uint64, created int64) string {
 	binary.BigEndian.PutUint64(b[8:], id)
 	binary.BigEndian.PutUint64(b[16:], uint64(created))
 	sum := sha256.Sum256(b[:])
-	return strconv.FormatUint(id, 10) + "-" + hex.EncodeToString(sum[:12]) + madeUID
+	return strconv.FormatUint(id, 10) + "-" + hex.EncodeToString(sum[:12]) + generatedUIDSuffix
 }
 
 // IDInUID returns the entry ID in a UID of the form that MakeUID generates, and 0 for other UIDs.
 func IDInUID(uid string) uint64 {
-	text, ok := strings.CutSuffix(uid, madeUID)
+	text, ok := strings.CutSuffix(uid, generatedUIDSuffix)
 	text, _, dash := strings.Cut(text, "-")
 	if !ok || !dash {
 		return 0
@@ -65,27 +65,28 @@ func UIDOf(file string) string {
 // checkUnique checks that no other entry has the UID or the file name of an entry. old is nil if it is new in the list. A
 // generated UID needs no check, because it contains the ID.
 func (tx *Txn) checkUnique(list *List, e, old *Entry) Code {
-	now, was := e.More.Get(), old.more()
-	if now.UID == was.UID && now.File == was.File {
+	after, before := e.More.Get(), old.more()
+	if after.UID == before.UID && after.File == before.File {
 		return OK
 	}
-	if old != nil && old.ID != 0 && was.UID != "" && now.UID != was.UID {
+	if old != nil && old.ID != 0 && before.UID != "" && after.UID != before.UID {
 		return UIDFixed
 	}
-	if now.UID != "" && now.UID != was.UID && tx.uid(list, now.UID, e.ID) != 0 {
+	if after.UID != "" && after.UID != before.UID && tx.idByUID(list, after.UID, e.ID) != 0 {
 		return UIDTaken
 	}
 
-	if now.UID == "" && now.File == "" {
+	if after.UID == "" && after.File == "" {
 		return OK
 	}
 
 	file := list.File(e)
-	if id := tx.file(list, file); id != 0 && id != e.ID {
+	if id := tx.idByFile(list, file); id != 0 && id != e.ID {
 		return FileTaken
 	}
-	if uid := UIDOf(file); uid != "" && now.File != "" {
-		if id := tx.uid(list, uid, e.ID); id != 0 {
+	// A custom file name of the form UID.ics may be the default file name of another entry.
+	if uid := UIDOf(file); uid != "" && after.File != "" {
+		if id := tx.idByUID(list, uid, e.ID); id != 0 {
 			if other, _ := tx.entry(list.Num, id); other.More.Get().File == "" {
 				return FileTaken
 			}
@@ -94,8 +95,8 @@ func (tx *Txn) checkUnique(list *List, e, old *Entry) Code {
 	return OK
 }
 
-// file returns the ID of the entry with the given custom file name, 0 if there is none.
-func (tx *Txn) file(list *List, file string) uint64 {
+// idByFile returns the ID of the entry with the given custom file name, 0 if there is none.
+func (tx *Txn) idByFile(list *List, file string) uint64 {
 	for _, id := range []uint64{tx.fileAt[uidKey{list.Num, file}], tx.view.File(list.Num, file)} {
 		if e, ok := tx.entry(list.Num, id); id != 0 && ok && e.More.Get().File == file {
 			return id
@@ -107,13 +108,14 @@ func (tx *Txn) file(list *List, file string) uint64 {
 // more returns the fields of an entry that may be nil.
 func (e *Entry) more() *More {
 	if e == nil {
-		return &none
+		return &emptyMore
 	}
 	return e.More.Get()
 }
 
-// uid returns the ID of the entry with the given UID, or 0 if there is none. It ignores the entry with ID except.
-func (tx *Txn) uid(list *List, uid string, except uint64) uint64 {
+// idByUID returns the ID of the entry with the given UID, or 0 if there is none. It ignores the entry with ID except.
+func (tx *Txn) idByUID(list *List, uid string, except uint64) uint64 {
+	// The candidates: the entry that took the UID in this command, the stored holder, and the ID in a generated UID.
 	for _, id := range []uint64{tx.uidAt[uidKey{list.Num, uid}], tx.view.UID(list.Num, uid), IDInUID(uid)} {
 		if id == 0 || id == except {
 			continue
@@ -132,16 +134,16 @@ func (tx *Txn) renameUID(list *List, e, old *Entry, now int64, rev uint64) Code 
 		m.File = list.File(old)
 		e.More = &m
 	}
-	below := tx.children(list.Num, e.ID, MaxDescendants)
-	if tx.tooMany(len(below)) {
+	childIDs := tx.children(list.Num, e.ID, MaxDescendants)
+	if tx.exceedsBatch(len(childIDs)) {
 		return TooMany
 	}
-	for _, id := range below {
+	for _, id := range childIDs {
 		old, _ := tx.entry(list.Num, id)
 		child := old
 		child.Rev, child.Updated = rev, now
 		tx.setEntry(list.Num, child, old, true)
-		tx.also = append(tx.also, Item{Kind: Patch, List: list.Name, Entry: child, Changed: true})
+		tx.sideEffects = append(tx.sideEffects, Item{Kind: Patch, List: list.Name, Entry: child, Changed: true})
 	}
 	return OK
 }

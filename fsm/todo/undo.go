@@ -16,43 +16,43 @@ func (tx *Txn) undo(op *Op, now int64, rev uint64) (Item, Code) {
 	if !ok {
 		return Item{}, UndoExpired
 	}
-	if is, code, ok := tx.undoWhole(items, op.Rev, now, rev); ok {
-		return is, code
+	if item, code, ok := tx.undoWholeList(items, op.Rev, now, rev); ok {
+		return item, code
 	}
 
-	all, at, code := tx.planUndo(items, op.Rev)
+	changes, indexOf, code := tx.planUndo(items, op.Rev)
 	if code != OK {
 		return Item{}, code
 	}
 
 	for range undoRounds {
-		tx.keepTogether(all, at)
+		tx.keepTogether(changes, indexOf)
 		tx.reset()
-		kept := tx.undoLists(items, rev)
-		if !tx.undoEntries(all, now, rev) {
+		skippedLists := tx.undoLists(items, rev)
+		if !tx.undoEntries(changes, now, rev) {
 			continue // start again without the entries that did not fit
 		}
-		if code := tx.returnThreads(all, op.Rev); code != OK {
+		if code := tx.returnThreads(changes, op.Rev); code != OK {
 			return Item{}, code
 		}
-		return tx.undoOutcome(all, kept)
+		return tx.undoOutcome(changes, skippedLists)
 	}
 	return Item{}, UndoConflict
 }
 
 // undoOutcome returns the outcome of an undo. kept are lists whose fields were changed since.
-func (tx *Txn) undoOutcome(all []netChange, kept []Item) (Item, Code) {
-	if len(tx.also) == 0 {
-		return nothingUndone(all, kept)
+func (tx *Txn) undoOutcome(changes []netChange, kept []Item) (Item, Code) {
+	if len(tx.sideEffects) == 0 {
+		return nothingUndone(changes, kept)
 	}
 
-	for i := range all {
-		if n := &all[i]; n.skipped() {
+	for i := range changes {
+		if n := &changes[i]; n.skipped() {
 			kept = append(kept, Item{Kind: Undo, List: n.list, Entry: tx.skippedEntry(n)})
 		}
 	}
-	first := tx.also[0]
-	tx.also = append(tx.also[1:], kept...)
+	first := tx.sideEffects[0]
+	tx.sideEffects = append(tx.sideEffects[1:], kept...)
 	return first, OK
 }
 
@@ -60,7 +60,7 @@ func (tx *Txn) undoOutcome(all []netChange, kept []Item) (Item, Code) {
 func nothingUndone(all []netChange, kept []Item) (Item, Code) {
 	for i := range all {
 		if n := &all[i]; n.skipped() {
-			return n.other, n.stays
+			return n.conflict, n.skipReason
 		}
 	}
 	if len(kept) > 0 {
@@ -71,11 +71,11 @@ func nothingUndone(all []netChange, kept []Item) (Item, Code) {
 
 // skippedEntry returns a skipped entry as the result shows it.
 func (tx *Txn) skippedEntry(n *netChange) Entry {
-	num := tx.list(n.list).Num
-	if e, live := tx.entry(num, n.id); live {
+	listNum := tx.list(n.list).Num
+	if e, live := tx.entry(listNum, n.id); live {
 		return e
 	}
-	t, inTrash := tx.trashed(num, n.id)
+	t, inTrash := tx.trashed(listNum, n.id)
 	if t.Kind != Deleted && tx.follows(rule.UndoHidesTitles) {
 		return Entry{ID: n.id} // it was moved or purged, perhaps before the sender could read the list
 	}
@@ -107,38 +107,40 @@ func (tx *Txn) undoList(c *ListChange, name string, rev uint64) bool {
 	if list.Num != c.Num {
 		return false
 	}
-	was := list.More.Get()
-	more, complete := c.revert(was)
-	if more != was {
+	current := list.More.Get()
+	more, complete := c.revert(current)
+	if more != current {
 		list.More, list.Rev = more.orNil(), rev
-		tx.ZoneChanged = tx.ZoneChanged || more.TZ != was.TZ
+		tx.ZoneChanged = tx.ZoneChanged || more.TZ != current.TZ
 		tx.setList(list)
-		tx.also = append(tx.also, Item{Kind: PatchList, List: name, Entry: Entry{Rev: rev}, Origin: Ref{List: name}, Changed: true,
-			ListChange: &ListChange{Num: list.Num, From: was, To: more}})
+		tx.sideEffects = append(tx.sideEffects, Item{Kind: PatchList, List: name, Entry: Entry{Rev: rev}, Origin: Ref{List: name}, Changed: true,
+			ListChange: &ListChange{Num: list.Num, From: current, To: more}})
 	}
 	return complete
 }
 
-// undoEntries reverses the changes to all entries that are not skipped. It returns false if it finds more to skip.
-func (tx *Txn) undoEntries(all []netChange, now int64, rev uint64) (done bool) {
-	for i := range all {
-		all[i].change = -1
-		tx.undoDelete(&all[i], now, rev)
+// undoEntries reverses the changes to all entries that are not skipped. It restores deleted entries, then reverts
+// edits, then removes added entries. An entry that then breaks a rule of its list is marked as skipped. In that case
+// done is false, and the caller must start again.
+func (tx *Txn) undoEntries(changes []netChange, now int64, rev uint64) (done bool) {
+	for i := range changes {
+		changes[i].effectIndex = -1
+		tx.undoDelete(&changes[i], now, rev)
 	}
-	for i := len(all) - 1; i >= 0; i-- {
-		tx.undoFields(&all[i], now, rev)
+	for i := len(changes) - 1; i >= 0; i-- {
+		tx.undoFields(&changes[i], now, rev)
 	}
-	for i := len(all) - 1; i >= 0; i-- {
-		tx.undoAdd(&all[i], now, rev)
+	for i := len(changes) - 1; i >= 0; i-- {
+		tx.undoAdd(&changes[i], now, rev)
 	}
 
 	done = true
-	for i := range all {
-		n := &all[i]
+	for i := range changes {
+		n := &changes[i]
 		if n.skipped() {
 			continue
 		}
-		n.other, n.stays = tx.checkUndone(n)
+		n.conflict, n.skipReason = tx.checkUndone(n)
 		if n.skipped() {
 			done = false
 		}
@@ -146,41 +148,41 @@ func (tx *Txn) undoEntries(all []netChange, now int64, rev uint64) (done bool) {
 	return done
 }
 
-// report records an undone entry among the command's changes.
-func (tx *Txn) report(n *netChange, kind Kind, e Entry) {
-	if n.exact {
+// recordUndone records an undone entry among the command's changes.
+func (tx *Txn) recordUndone(n *netChange, kind Kind, e Entry) {
+	if n.unchanged {
 		tx.staged(tx.list(n.list).Num, n.id).As = n.trace.Was
 	}
-	n.change = len(tx.also)
-	tx.also = append(tx.also, Item{Kind: kind, List: n.list, Entry: e, Changed: true})
+	n.effectIndex = len(tx.sideEffects)
+	tx.sideEffects = append(tx.sideEffects, Item{Kind: kind, List: n.list, Entry: e, Changed: true})
 }
 
 // undoDelete takes an entry that the rev deleted out of the trash, with its values from before the rev.
-func (tx *Txn) undoDelete(n *netChange, now int64, rev uint64) {
-	if n.skipped() || !n.removed() {
+func (tx *Txn) undoDelete(change *netChange, now int64, rev uint64) {
+	if change.skipped() || !change.removed() {
 		return
 	}
-	list := tx.list(n.list)
+	list := tx.list(change.list)
 	if list.Entries >= MaxEntries {
-		n.stays = ListFull
+		change.skipReason = ListFull
 		return
 	}
 
 	list.Rev = rev
-	e := n.trace.revert(restoredEntry(&n.trashed, now, rev))
-	tx.fromTrash(&list, n.trashed, e)
+	e := change.trace.revert(restoredEntry(&change.trashed, now, rev))
+	tx.fromTrash(&list, change.trashed, e)
 	tx.setList(list)
-	tx.report(n, Untrash, e)
+	tx.recordUndone(change, Untrash, e)
 }
 
 // undoFields restores the old values of an entry.
-func (tx *Txn) undoFields(n *netChange, now int64, rev uint64) {
-	if n.skipped() || !n.edited() {
+func (tx *Txn) undoFields(change *netChange, now int64, rev uint64) {
+	if change.skipped() || !change.edited() {
 		return
 	}
-	list := tx.list(n.list)
-	old, _ := tx.entry(list.Num, n.id)
-	e := n.trace.revert(old)
+	list := tx.list(change.list)
+	old, _ := tx.entry(list.Num, change.id)
+	e := change.trace.revert(old)
 	if e.Same(&old) {
 		return
 	}
@@ -190,63 +192,64 @@ func (tx *Txn) undoFields(n *netChange, now int64, rev uint64) {
 	list.recount(&old, &e)
 	tx.setList(list)
 	tx.setEntry(list.Num, e, old, true)
-	tx.report(n, Patch, e)
+	tx.recordUndone(change, Patch, e)
 }
 
-// undoAdd moves an entry into the trash if the rev added it or restored it.
-func (tx *Txn) undoAdd(n *netChange, now int64, rev uint64) {
-	if n.skipped() || !n.added() {
+// undoAdd moves an entry into the trash if the undone rev added it, restored it or moved it here. The row of a moved
+// entry points to the place to which the entry returns.
+func (tx *Txn) undoAdd(change *netChange, now int64, rev uint64) {
+	if change.skipped() || !change.added() {
 		return
 	}
-	list := tx.list(n.list)
-	e, _ := tx.entry(list.Num, n.id)
+	list := tx.list(change.list)
+	e, _ := tx.entry(list.Num, change.id)
 	list.Rev = rev
 
-	t := Trashed{Kind: Deleted, Rev: rev, At: now, Entry: e, Undone: n.trace.Rev == 0}
-	back := n.home
+	row := Trashed{Kind: Deleted, Rev: rev, At: now, Entry: e, Undone: change.trace.Rev == 0}
+	returnsTo := change.home // where it was before the rev's first move
 	if !tx.follows(rule.UndoFollowsMoves) {
-		back = n.origin // which may be a copy that points here
+		returnsTo = change.origin // where it was before the last move, which may be a copy that points here
 	}
-	if back != (Ref{}) {
-		t.Kind = MovedAway
-		t.List = back.List
-		t.ID = back.ID
-		t.Num = tx.list(back.List).Num
+	if returnsTo != (Ref{}) {
+		row.Kind = MovedAway
+		row.List = returnsTo.List
+		row.ID = returnsTo.ID
+		row.Num = tx.list(returnsTo.List).Num
 	}
 
-	tx.toTrash(&list, t)
+	tx.toTrash(&list, row)
 	tx.setList(list)
-	tx.report(n, Delete, e)
+	tx.recordUndone(change, Delete, e)
 }
 
 // checkUndone checks an entry against its list after the undo. An entry with subtasks cannot be removed, because they
 // would be deleted too. A restored entry may move to the top level.
-func (tx *Txn) checkUndone(n *netChange) (Item, Code) {
-	list := tx.list(n.list)
-	if n.added() && len(tx.children(list.Num, n.id, 1)) > 0 {
-		t, _ := tx.trashed(list.Num, n.id)
-		return Item{Kind: Undo, List: n.list, Entry: t.Entry}, UndoConflict
+func (tx *Txn) checkUndone(change *netChange) (Item, Code) {
+	list := tx.list(change.list)
+	if change.added() && len(tx.children(list.Num, change.id, 1)) > 0 {
+		t, _ := tx.trashed(list.Num, change.id)
+		return Item{Kind: Undo, List: change.list, Entry: t.Entry}, UndoConflict
 	}
-	if !n.was || n.change < 0 {
+	if !change.existedBefore || change.effectIndex < 0 {
 		return Item{}, OK
 	}
 
-	item := &tx.also[n.change]
-	fits := *item
+	item := &tx.sideEffects[change.effectIndex]
+	checked := *item
 	var code Code
 	if item.Kind == Untrash {
-		fits, code = tx.checkRestored(&list, fits)
+		checked, code = tx.checkRestored(&list, checked)
 	} else {
-		code = tx.checkEntry(&list, &fits.Entry, &Entry{}) // checks the UID and the parent as if they were new
+		code = tx.checkEntry(&list, &checked.Entry, &Entry{}) // checks the UID and the parent as if they were new
 	}
 	if code != OK {
-		return fits, code
+		return checked, code
 	}
 
-	if !fits.Entry.Same(&item.Entry) {
-		tx.staged(list.Num, n.id).As = 0 // its parent changed
+	if !checked.Entry.Same(&item.Entry) {
+		tx.staged(list.Num, change.id).As = 0 // it lost its parent, so its state is not that of an earlier rev
 	}
-	*item = fits
+	*item = checked
 	tx.setEntry(list.Num, item.Entry, Entry{}, true) // Old is recorded already
 	return Item{}, OK
 }

@@ -20,11 +20,12 @@ func (tx *Txn) keepFile(to *List, moved *Entry, file string) {
 func (tx *Txn) adoptAfterMove(list *List, n int, now int64, rev uint64) {
 	for id := list.LastID - uint64(n) + 1; tx.follows(rule.LateAdoption) && id <= list.LastID; id++ {
 		e, _ := tx.entry(list.Num, id)
-		tx.adopt(list, &e, now, rev)
+		tx.adoptWaiting(list, &e, now, rev)
 	}
 }
 
-// adoptAfterCycle attaches the top of a tree that a subtask has left, if it was waiting to go below a part of that tree.
+// adoptAfterCycle retries a parent link that was refused as a cycle. When a subtask leaves its tree, the root of that
+// tree may be waiting to go below it. old and e are the subtask before and after the change.
 func (tx *Txn) adoptAfterCycle(list *List, old, e *Entry, now int64, rev uint64) {
 	if parent := old.More.Get().Parent; !tx.follows(rule.LateAdoption) || parent == 0 || parent == e.More.Get().Parent {
 		return
@@ -34,8 +35,8 @@ func (tx *Txn) adoptAfterCycle(list *List, old, e *Entry, now int64, rev uint64)
 		top, _ = tx.entry(list.Num, top.More.Parent)
 	}
 	if above := top.More.Get().Above; above != "" {
-		if parent, ok := tx.entry(list.Num, tx.uid(list, above, top.ID)); ok {
-			tx.adopt(list, &parent, now, rev)
+		if parent, ok := tx.entry(list.Num, tx.idByUID(list, above, top.ID)); ok {
+			tx.adoptWaiting(list, &parent, now, rev)
 		}
 	}
 }
