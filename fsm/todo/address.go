@@ -27,17 +27,17 @@ func (tx *Txn) freeAddress(name string, listNum uint64) string {
 
 // hasAddress reports whether any list outside the trash has the given address.
 func (tx *Txn) hasAddress(address string) bool {
-	if l := tx.list(address); l.Num != 0 && l.Address() == address {
+	if l := tx.list(address); l.exists() && l.Address() == address {
 		return true
 	}
 	l := tx.list(tx.view.Addressed(address))
-	return l.Num != 0 && !l.InTrash() && l.Address() == address
+	return l.exists() && !l.InTrash() && l.Address() == address
 }
 
 // addList creates an empty list. No other list may have its name, or the CalDAV address if the operation gives one.
 func (tx *Txn) addList(op *Op, rev uint64) (Item, Code) {
 	list := tx.list(op.List)
-	if list.Num != 0 {
+	if list.exists() {
 		return Item{}, NameTaken
 	}
 	address := ""
@@ -56,7 +56,8 @@ func (tx *Txn) addList(op *Op, rev uint64) (Item, Code) {
 		more.Address = address
 	}
 
-	list.Rev, list.More = rev, more.orNil()
+	list.Rev = rev
+	list.More = more.orNil()
 	tx.setList(list)
 	return Item{Kind: AddList, List: op.List, Entry: Entry{Rev: rev}, Changed: true}, OK
 }

@@ -102,9 +102,12 @@ func (tx *Txn) checkUndoBounds(changes []netChange, rev uint64) Code {
 		return TooMany
 	}
 
-	size, oneTree, rootByList := 0, true, map[uint64]uint64{} // the top-level entry in each list
+	size := 0
+	oneTree := true                   // all changes so far are in one tree of subtasks, which may have moved between two lists
+	rootByList := map[uint64]uint64{} // the ID of the top-level entry, by list number
 	for i := range changes {
-		listNum, id := tx.list(changes[i].list).Num, changes[i].id
+		listNum := tx.list(changes[i].list).Num
+		id := changes[i].id
 		e := tx.lastState(listNum, id)
 		trace, _ := tx.view.Trace(listNum, id, rev)
 		reverted := trace.revert(e)
@@ -114,9 +117,11 @@ func (tx *Txn) checkUndoBounds(changes []netChange, rev uint64) Code {
 		for depth := 1; oneTree && e.More.Get().Parent != 0 && depth < MaxDepth; depth++ {
 			e = tx.lastState(listNum, e.More.Parent)
 		}
-		if root, listSeen := rootByList[listNum]; e.ID != 0 {
+		if e.ID != 0 { // the entry is still in the list or its trash
+			root, listSeen := rootByList[listNum]
+			sameRoot := !listSeen || root == e.ID
 			rootByList[listNum] = e.ID
-			oneTree = oneTree && (!listSeen || root == e.ID) && len(rootByList) <= 2
+			oneTree = oneTree && sameRoot && len(rootByList) <= 2
 		}
 
 		if !oneTree && size > 2*MaxBatchBytes {

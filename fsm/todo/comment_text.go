@@ -117,9 +117,11 @@ func MentionedNames(text string) (mentions []Mention) {
 		if end := strings.IndexAny(word, " \t\n\f\r,;:!?()\"'’/"); end >= 0 {
 			word = word[:end]
 		}
-		next, word = next+len(word), strings.TrimRight(word, ".")
-		if name, err := PersonName(word); err == nil && !slices.ContainsFunc(mentions, func(m Mention) bool { return m.Person == name }) {
-			mentions = append(mentions, Mention{name, atSign, atSign + 1 + len(word)})
+		next += len(word)
+		word = strings.TrimRight(word, ".") // a name may contain dots, but a final one ends the sentence
+		name, err := PersonName(word)
+		if err == nil && !slices.ContainsFunc(mentions, func(m Mention) bool { return m.Person == name }) {
+			mentions = append(mentions, Mention{Person: name, From: atSign, To: atSign + len("@") + len(word)})
 		}
 	}
 	return mentions

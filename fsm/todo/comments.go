@@ -126,7 +126,9 @@ func (tx *Txn) thread(at ThreadKey) []Comment {
 // comment runs an AddComment or a DeleteComment. Both raise the rev of the entry, so that clients learn its new counts.
 func (tx *Txn) comment(op *Op, list List, old Entry, now int64, rev uint64) (Item, Code) {
 	item := Item{Kind: op.Kind, List: op.List, Entry: old, Comment: op.Comment}
-	key, thread, imported := ThreadKey{list.Num, old.ID}, old.More.Get().Thread, tx.follows(rule.ImportedFiles) && op.importsFile()
+	key := ThreadKey{list.Num, old.ID}
+	thread := old.More.Get().Thread
+	imported := tx.follows(rule.ImportedFiles) && op.importsFile()
 	switch {
 	case op.Kind == DeleteComment:
 		if !tx.dropComment(key, &thread, op.Comment) {
@@ -142,15 +144,22 @@ func (tx *Txn) comment(op *Op, list List, old Entry, now int64, rev uint64) (Ite
 		given := &op.Comments[0]
 		comment := Comment{Time: now, Text: given.Text, File: given.File, Meant: given.Meant, Resolved: given.Resolved}
 		if imported {
-			comment.Imported, comment.Author, comment.Time = true, given.Author, min(cmp.Or(max(0, given.Time), now), now)
+			comment.Imported = true
+			comment.Author = given.Author
+			if given.Time > 0 {
+				comment.Time = min(given.Time, now)
+			}
 		}
 		tx.appendComment(key, &thread, comment)
 		item.Comment = thread.Last
 	}
 
 	e := old
-	e.Rev, e.Updated, e.More, list.Rev = rev, now, old.More.withThread(thread), rev
-	tx.setEntry(list.Num, e, old, true)
+	e.Rev = rev
+	e.Updated = now
+	e.More = old.More.withThread(thread)
+	list.Rev = rev
+	tx.setEntry(list.Num, e, old, wasInList)
 	tx.setList(list)
 	if imported { // the import that added the entry can still be undone
 		tx.staged(list.Num, e.ID).As = old.Rev
@@ -170,7 +179,9 @@ func (tx *Txn) replacePlaceholder(at ThreadKey, thread *Thread, number uint64, f
 	for _, c := range tx.thread(at) {
 		if c.Number == number && c.Imported && c.File == nil {
 			tx.Comments = append(tx.Comments, TxnComment{Comment: c, From: at})
-			c.By, c.Text, c.File = tx.By, "", file
+			c.By = tx.By
+			c.Text = ""
+			c.File = file
 			tx.Comments = append(tx.Comments, TxnComment{Comment: c, To: at})
 			thread.Texts, thread.Files = thread.Texts-1, thread.Files+1
 			return true
@@ -222,7 +233,8 @@ func (tx *Txn) moveThread(e *Entry, from, to ThreadKey) Code {
 	staged := false
 	for i := range tx.Comments { // a batch may move an entry that it added or moved before
 		if c := &tx.Comments[i]; c.To == from {
-			c.To, staged = to, true
+			c.To = to
+			staged = true
 		}
 	}
 	if !staged {
@@ -250,12 +262,15 @@ func (tx *Txn) tooManyComments() bool {
 func (tx *Txn) returnThreads(changes []netChange, undoneRev uint64) Code {
 	for i := range changes {
 		change := &changes[i]
-		if change.effectIndex < 0 || change.trashed.Kind != MovedAway || change.trashed.Entry.More.Get().Thread.Len() == 0 {
+		movedBack := change.effectIndex != noEffect && change.trashed.Kind == MovedAway
+		if !movedBack || change.trashed.Entry.More.Get().Thread.Len() == 0 {
 			continue
 		}
 
-		move, thread := tx.lastMove(change.trashed), Thread{Last: change.trashed.Entry.More.Thread.Last}
-		from, to := ThreadKey{move.Num, move.ID}, ThreadKey{tx.list(change.list).Num, change.id}
+		move := tx.lastMove(change.trashed)
+		thread := Thread{Last: change.trashed.Entry.More.Thread.Last}
+		from := ThreadKey{move.Num, move.ID}
+		to := ThreadKey{tx.list(change.list).Num, change.id}
 		copyRow, inTrash := tx.trashed(from.Num, from.ID)
 		_, removedByUndo := tx.entryIndex[entryKey{from.Num, from.ID}]
 		if inTrash && (removedByUndo || tx.deletedBy(undoneRev, &move, &copyRow)) {
@@ -264,7 +279,10 @@ func (tx *Txn) returnThreads(changes []netChange, undoneRev uint64) Code {
 			}
 			thread = copyRow.Entry.More.Get().Thread
 			if removedByUndo { // the copy's row in the trash now points back to the restored entry
-				copyRow.Kind, copyRow.List, copyRow.ID, copyRow.Num = MovedAway, change.list, to.ID, to.Num
+				copyRow.Kind = MovedAway
+				copyRow.List = change.list
+				copyRow.ID = to.ID
+				copyRow.Num = to.Num
 			} else { // the undone command deleted the copy, which stays in the trash without comments
 				copyRow.Entry.More = copyRow.Entry.More.withThread(Thread{Last: thread.Last})
 			}

@@ -15,7 +15,14 @@ func (tx *Txn) withDefaultReminder(op *Op, list *List, e, old *Entry) *More {
 	}
 	after, before := e.More.Get(), old.more()
 	defaults, hasPreferences := tx.view.(reminderDefaults)
-	if !hasPreferences || e.Done || after.Time == "" || len(after.Remind) > 0 || before.Time != "" && after.Assignee == before.Assignee {
+	canRing := !e.Done && after.Time != ""
+	hasReminders := len(after.Remind) > 0
+	timeIsNew := before.Time == ""
+	assigneeChanged := after.Assignee != before.Assignee
+	if !hasPreferences || !canRing || hasReminders {
+		return e.More
+	}
+	if !timeIsNew && !assigneeChanged {
 		return e.More
 	}
 
@@ -23,8 +30,9 @@ func (tx *Txn) withDefaultReminder(op *Op, list *List, e, old *Entry) *More {
 	if after.Assignee != "" && tx.mayBeAssigned(*list, after.Assignee) {
 		remind = defaults.DefaultReminder(after.Assignee)
 	}
-	if remind == "" && before.Time == "" {
-		remind = defaults.DefaultReminder("")
+	if remind == "" && timeIsNew {
+		const sender = ""
+		remind = defaults.DefaultReminder(sender)
 	}
 	if remind == "" {
 		return e.More

@@ -96,7 +96,7 @@ func (tx *Txn) byKey(op *Op, now int64, rev uint64) (Item, Code) {
 		add := Op{Kind: Add, List: op.List, Fields: op.NewFields(), Made: op.Made}
 		add.DefaultReminder = op.Create && op.DefaultReminder
 		return tx.add(&add, now, rev)
-	case list.Num == 0:
+	case !list.exists():
 		return op.onMissing(Item{}, NoList)
 	}
 	return op.onMissing(Item{}, NoEntry)
@@ -104,7 +104,7 @@ func (tx *Txn) byKey(op *Op, now int64, rev uint64) (Item, Code) {
 
 // entryByUID returns the entry of a list that has a UID. It ignores the entry with ID except.
 func (tx *Txn) entryByUID(list *List, uid string, except uint64) (Entry, bool) {
-	if list.Num == 0 {
+	if !list.exists() {
 		return Entry{}, false
 	}
 	id := tx.idByUID(list, uid, except)

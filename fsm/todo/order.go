@@ -53,7 +53,8 @@ const (
 // arrange moves an entry to another place in its list.
 func (tx *Txn) arrange(op *Op, list List, old Entry, now int64, rev uint64) (Item, Code) {
 	item := Item{Kind: op.Kind, List: op.List, Entry: old}
-	o := order{tx: tx, listNum: list.Num, movingID: old.ID, end: Position{Place: Place{Hi: list.LastID + 1}}}
+	end := Position{Place: Place{Hi: list.LastID + 1}} // where the next new entry would go
+	o := order{tx: tx, listNum: list.Num, movingID: old.ID, end: end}
 	left, right, code := o.gap(op.Where)
 	if code != OK {
 		return item, code
@@ -64,7 +65,8 @@ func (tx *Txn) arrange(op *Op, list List, old Entry, now int64, rev uint64) (Ite
 
 	place, ok := middle(left.Place, right.Place)
 	if !ok { // no place is free between the neighbors
-		if place, ok = o.spread(left, right); !ok {
+		place, ok = o.spread(left, right)
+		if !ok {
 			return item, OrderFull
 		}
 	}
@@ -72,10 +74,12 @@ func (tx *Txn) arrange(op *Op, list List, old Entry, now int64, rev uint64) (Ite
 	e := old
 	more := *old.More.Get()
 	more.Place = place
-	e.More, e.Rev, e.Updated = &more, rev, now
+	e.More = &more
+	e.Rev = rev
+	e.Updated = now
 	list.Rev = rev
 	tx.setList(list)
-	tx.setEntry(list.Num, e, old, true)
+	tx.setEntry(list.Num, e, old, wasInList)
 
 	item.Entry, item.Changed = e, true
 	return item, OK
@@ -95,7 +99,8 @@ func (o *order) gap(w Where) (left, right Position, code Code) {
 	var neighbor Entry
 	if w.Rel == Before || w.Rel == After {
 		var ok bool
-		if neighbor, ok = o.tx.entry(o.listNum, w.Neighbor); !ok || w.Neighbor == o.movingID {
+		neighbor, ok = o.tx.entry(o.listNum, w.Neighbor)
+		if !ok || w.Neighbor == o.movingID {
 			return left, right, NoNeighbor
 		}
 	}
@@ -111,8 +116,14 @@ func (o *order) gap(w Where) (left, right Position, code Code) {
 	}
 }
 
+// The directions of order.around.
+const (
+	towardsEnd   = false
+	towardsStart = true
+)
+
 func (o *order) next(at Position) Position {
-	found, edge := o.around(at, false, 1)
+	found, edge := o.around(at, towardsEnd, 1)
 	if len(found) > 0 {
 		return found[0]
 	}
@@ -120,7 +131,7 @@ func (o *order) next(at Position) Position {
 }
 
 func (o *order) previous(at Position) Position {
-	found, edge := o.around(at, true, 1)
+	found, edge := o.around(at, towardsStart, 1)
 	if len(found) > 0 {
 		return found[0]
 	}
@@ -145,13 +156,10 @@ func (o *order) around(from Position, backwards bool, wanted int) (found []Posit
 				found = append(found, p)
 			}
 		}
-		if !hasMore || len(found) >= wanted {
-			if hasMore {
-				edge = storedEdge
-			}
+		if !hasMore {
 			break
 		}
-		if limit > maxSpread {
+		if len(found) >= wanted || limit > maxSpread {
 			edge = storedEdge
 			break
 		}
@@ -160,7 +168,9 @@ func (o *order) around(from Position, backwards bool, wanted int) (found []Posit
 	// Add the entries that this command changed, at their new positions.
 	for i := range o.tx.Entries {
 		e := &o.tx.Entries[i]
-		if p := e.Entry.Position(); e.Num == o.listNum && !e.Gone && p.ID != o.movingID && beyond(from, p, backwards) && beyond(p, edge, backwards) {
+		p := e.Entry.Position()
+		otherInList := e.Num == o.listNum && !e.Gone && p.ID != o.movingID
+		if otherInList && beyond(from, p, backwards) && beyond(p, edge, backwards) {
 			found = append(found, p)
 		}
 	}
@@ -191,18 +201,21 @@ func beyond(at, p Position, back bool) bool {
 func (o *order) spread(left, right Position) (Place, bool) {
 	for perSide := 8; ; perSide *= 4 {
 		perSide = min(perSide, maxSpread/2)
-		before, low := o.around(right, true, perSide)
-		after, high := o.around(left, false, perSide)
+		before, low := o.around(right, towardsStart, perSide) // nearest first
+		after, high := o.around(left, towardsEnd, perSide)
 		before = slices.DeleteFunc(before, func(p Position) bool { return p.Compare(left) > 0 })
 		after = slices.DeleteFunc(after, func(p Position) bool { return p.Compare(right) < 0 })
 
-		step := divide(minus(high.Place, low.Place), uint64(len(before)+len(after)+2))
+		// Places are 128-bit numbers. These entries and the free place divide the range from low to high.
+		gaps := len(before) + len(after) + 2
+		step := divide(minus(high.Place, low.Place), uint64(gaps))
 		lastTry := perSide == maxSpread/2
-		if step.Hi == 0 && (step.Lo == 0 || step.Lo < minGap && !lastTry) {
-			if lastTry {
-				return Place{}, false
-			}
+		crowded := step.Hi == 0 && step.Lo < minGap
+		if crowded && !lastTry {
 			continue
+		}
+		if step == (Place{}) {
+			return Place{}, false
 		}
 
 		at := low.Place
@@ -229,7 +242,7 @@ func (o *order) shift(p Position, to Place) {
 	e, more := old, *old.More.Get()
 	more.Place = to
 	e.More = &more
-	o.tx.setEntry(o.listNum, e, old, true)
+	o.tx.setEntry(o.listNum, e, old, wasInList)
 }
 
 // middle returns the place halfway between a and b. It returns false if they are too close.

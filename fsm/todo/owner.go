@@ -110,14 +110,14 @@ type Sharing struct {
 // It must be the only operation of its command.
 func (tx *Txn) share(op *Op, rev uint64) (Item, Code) {
 	list := tx.list(op.List)
-	if !tx.conditionHolds(op.If, list.Num != 0, list.Rev) {
+	if !tx.conditionHolds(op.If, list.exists(), list.Rev) {
 		return Item{}, Precondition
 	}
-	if list.Num == 0 && op.May == NoRight { // revoking a right creates no list
+	if !list.exists() && op.May == NoRight { // revoking a right creates no list
 		return Item{}, NoList
 	}
 	item := Item{Kind: Share, List: op.List, Entry: Entry{Rev: list.Rev}, Origin: Ref{List: op.To}}
-	if list.Num != 0 && tx.view.Shared(list.Num, op.To) == op.May {
+	if list.exists() && tx.view.Shared(list.Num, op.To) == op.May {
 		return item, OK // the person has this right already
 	}
 

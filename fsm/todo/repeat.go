@@ -20,7 +20,8 @@ func (e Entry) nextOccurrence(next *Next) Entry {
 	e = e.shifted(daysBetween(e.Date, next.Date), next.Shift)
 	m := *e.More
 	m.Repeat = next.Repeat
-	e.Done, e.More = false, &m
+	e.Done = false
+	e.More = &m
 	return e
 }
 
@@ -42,7 +43,8 @@ func (e Entry) shifted(days int, seconds int64) Entry {
 	m.Remind = slices.Clone(m.Remind)
 	for i, text := range m.Remind {
 		if at, err := time.Parse(time.RFC3339, text); err == nil { // a relative reminder does not parse, and stays
-			if at = at.Add(time.Duration(seconds) * time.Second); at.Year() <= 9999 {
+			at = at.Add(time.Duration(seconds) * time.Second)
+			if at.Year() <= 9999 {
 				m.Remind[i] = at.UTC().Format(time.RFC3339)
 			}
 		}
@@ -55,7 +57,8 @@ func (e Entry) shifted(days int, seconds int64) Entry {
 // 9999.
 func addDays(date string, days int) string {
 	t, err := time.Parse(time.DateOnly, date)
-	if t = t.AddDate(0, 0, days); err != nil || t.Year() > 9999 {
+	t = t.AddDate(0, 0, days)
+	if err != nil || t.Year() > 9999 {
 		return date
 	}
 	return t.Format(time.DateOnly)
@@ -82,14 +85,15 @@ func (tx *Txn) reopenSubtasks(list *List, parent *Entry, next *Next, now int64, 
 		}
 		e := old.shifted(daysBetween(parent.Date, next.Date), next.Shift)
 		if old.Done {
-			e.Done, e.More = false, e.More.withCompleted(0)
+			e.Done = false
+			e.More = e.More.withCompleted(0)
 		}
 		if e.Same(&old) {
 			continue
 		}
 		e.Rev, e.Updated = rev, now
 		list.recount(&old, &e)
-		tx.setEntry(list.Num, e, old, true)
+		tx.setEntry(list.Num, e, old, wasInList)
 		tx.sideEffects = append(tx.sideEffects, Item{Kind: Patch, List: list.Name, Entry: e, Changed: true})
 	}
 	return OK

@@ -34,7 +34,8 @@ func (p *SectionPlace) check() (err error) {
 	if *neighbor == "" {
 		return nil
 	}
-	if *neighbor, err = SectionName(*neighbor); err == nil && *neighbor == p.Name {
+	*neighbor, err = SectionName(*neighbor)
+	if err == nil && *neighbor == p.Name {
 		return invalid(field, "must name another section than the one that moves")
 	}
 	return withFieldName(err, field)
@@ -57,10 +58,12 @@ func (tx *Txn) changeSections(op *Op, fields ListMore) (ListMore, Code) {
 	}
 
 	names := fields.SectionNames()
-	name, neighbor := op.Listing.Name, cmp.Or(op.Listing.Before, op.Listing.After)
+	name := op.Listing.Name
+	neighbor := cmp.Or(op.Listing.Before, op.Listing.After)
 	switch {
 	case neighbor != "": // a move
-		name, neighbor = fields.ListedSection(fields.sectionMeant(op, name)), fields.ListedSection(fields.sectionMeant(op, neighbor))
+		name = fields.ListedSection(fields.sectionMeant(op, name))
+		neighbor = fields.ListedSection(fields.sectionMeant(op, neighbor))
 		if !slices.Contains(names, name) || !slices.Contains(names, neighbor) {
 			return fields, NoSection
 		}

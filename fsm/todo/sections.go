@@ -28,7 +28,8 @@ func SectionName(name string) (string, error) {
 	if !utf8.ValidString(name) {
 		return "", invalid("section", "must be valid UTF-8")
 	}
-	switch name = NFC(name); {
+	name = NFC(name)
+	switch {
 	case name == "":
 		return "", invalid("section", "must not be empty")
 	case utf8.RuneCountInString(name) > MaxSection:

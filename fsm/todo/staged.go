@@ -37,6 +37,12 @@ func (tx *Txn) entry(listNum, id uint64) (Entry, bool) {
 	return e, ok
 }
 
+// The values of setEntry's parameter existed.
+const (
+	wasInList = true
+	newInList = false
+)
+
 // setEntry stages the new state of an entry, and updates the command's indexes of UIDs, file names and subtasks. old is
 // the previous state, and existed says whether the entry was in the list. Both count only for its first change in the
 // command.

@@ -21,7 +21,9 @@ func (c *Command) checkSeen(i int) error {
 	if op.Seen == 0 {
 		return nil
 	}
-	if op.Kind != Patch || op.Action != 0 || op.Fields.Set != FieldDone || !op.Fields.Done || op.IDOf|op.ParentOf != 0 || op.Key != "" {
+	onlyCompletes := op.Kind == Patch && op.Action == 0 && op.Fields.Set == FieldDone && op.Fields.Done
+	namedByID := op.IDOf == 0 && op.ParentOf == 0 && op.Key == ""
+	if !onlyCompletes || !namedByID {
 		return invalid("seen_rev", "belongs to a patch that has an id and only sets done to true")
 	}
 	if c.hasKeyIn(op.List) {
@@ -41,7 +43,8 @@ func (tx *Txn) dropsTick(op *Op, listNum uint64, e *Entry) bool {
 	if op.Seen == 0 || e.Done {
 		return false
 	}
-	if !tx.ticks.dropped[entryKey{listNum, e.More.Get().Parent}] && !tx.toggledSince(listNum, e, op.Seen) && !tx.parentRepeated(op, listNum, *e) {
+	parentDropped := tx.ticks.dropped[entryKey{listNum, e.More.Get().Parent}]
+	if !parentDropped && !tx.toggledSince(listNum, e, op.Seen) && !tx.parentRepeated(op, listNum, *e) {
 		return false
 	}
 	if tx.ticks.dropped == nil {
@@ -94,9 +97,10 @@ func (tx *Txn) occurrenceStep(listNum, id uint64, t *Trace) int {
 		return 0
 	}
 	// Only its two dates tell the undo or redo of a skip from a postponement.
-	dates := [2]string{t.From.Date, t.To.Date}
 	for old := range tx.tracesSince(listNum, id, 0) {
-		if old.Action == Skip && (dates == [2]string{old.From.Date, old.To.Date} || dates == [2]string{old.To.Date, old.From.Date}) {
+		sameDates := t.From.Date == old.From.Date && t.To.Date == old.To.Date
+		swappedDates := t.From.Date == old.To.Date && t.To.Date == old.From.Date
+		if old.Action == Skip && (sameDates || swappedDates) {
 			return cmp.Compare(t.To.Date, t.From.Date)
 		}
 	}

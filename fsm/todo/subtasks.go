@@ -9,7 +9,8 @@ import (
 // checkParent checks whether e may become a subtask of parent: the parent exists, no cycle arises, and the tree stays
 // within MaxDepth and MaxDescendants. If e existed before, its descendants count too.
 func (tx *Txn) checkParent(listNum uint64, e *Entry, parent uint64, existed bool) Code {
-	depth, rootID := 1, parent // the level of e, and its top-level ancestor
+	depth := 1       // the level of e
+	rootID := parent // its top-level ancestor
 	for id := parent; id != 0; depth++ {
 		rootID = id
 		if id == e.ID {
@@ -42,7 +43,8 @@ func (tx *Txn) checkParent(listNum uint64, e *Entry, parent uint64, existed bool
 	if tx.follows(rule.UndoCountsOnce) {
 		existed = live // an undo has put the entry back already, so it must not be counted twice
 	}
-	key, hadParent := entryKey{listNum, rootID}, existed && current.More.Get().Parent != 0
+	key := entryKey{listNum, rootID}
+	hadParent := existed && current.More.Get().Parent != 0
 	count, cached := tx.descendantCounts[key]
 	if !cached || hadParent {
 		count = tx.countDescendants(listNum, rootID, e.ID)
@@ -155,7 +157,8 @@ func (tx *Txn) resolveParent(list *List, e *Entry) string {
 // top level and keeps the parent's UID. Refusing it would make CalDAV clients retry forever.
 func (tx *Txn) checkResolvedParent(list *List, e, old *Entry, parentUID string) Code {
 	code := tx.checkEntry(list, e, old)
-	if parentUID == "" || code != Cycle && code != TooDeep && code != TooManyDescendants && code != TooMany {
+	parentRefused := code == Cycle || code == TooDeep || code == TooManyDescendants || code == TooMany
+	if parentUID == "" || !parentRefused {
 		return code
 	}
 	m := *e.More
@@ -181,7 +184,7 @@ func (tx *Txn) adoptWaiting(list *List, parent *Entry, now int64, rev uint64) {
 			continue
 		}
 		e.Rev, e.Updated = rev, now
-		tx.setEntry(list.Num, e, old, true)
+		tx.setEntry(list.Num, e, old, wasInList)
 		tx.sideEffects = append(tx.sideEffects, Item{Kind: Patch, List: list.Name, Entry: e, Changed: true})
 	}
 }

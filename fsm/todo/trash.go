@@ -73,7 +73,8 @@ func (tx *Txn) toTrash(list *List, t Trashed) {
 
 // findInTrash finds the entry for an Untrash or a Purge, and checks the precondition.
 func (tx *Txn) findInTrash(op *Op) (list List, t Trashed, item Item, code Code) {
-	if list = tx.list(op.List); list.Num == 0 {
+	list = tx.list(op.List)
+	if !list.exists() {
 		return list, t, item, NoList
 	}
 	t, ok := tx.trashed(list.Num, op.ID)
@@ -81,7 +82,7 @@ func (tx *Txn) findInTrash(op *Op) (list List, t Trashed, item Item, code Code) 
 		return list, t, item, NotInTrash
 	}
 	item = Item{Kind: op.Kind, List: op.List, Entry: t.Entry}
-	if !tx.conditionHolds(op.If, true, t.Entry.Rev) {
+	if !tx.conditionHolds(op.If, targetExists, t.Entry.Rev) {
 		return list, t, item, Precondition
 	}
 	return list, t, item, OK
@@ -116,7 +117,8 @@ func (tx *Txn) untrash(op *Op, now int64, rev uint64) (Item, Code) {
 
 	tx.setList(list)
 	// The first restored entry is the one that the operation names.
-	result, tx.sideEffects = tx.sideEffects[0], tx.sideEffects[1:]
+	result = tx.sideEffects[0]
+	tx.sideEffects = tx.sideEffects[1:]
 	return result, OK
 }
 
@@ -142,12 +144,12 @@ func (tx *Txn) deletedWith(listNum uint64, t *Trashed) (ids []uint64) {
 
 // fromTrash moves an entry out of the trash into its list, in the state e.
 func (tx *Txn) fromTrash(list *List, t Trashed, e Entry) {
-	tx.dropTrash(list.Num, t, false)
+	tx.dropTrash(list.Num, t, rowRestored)
 	list.Entries++
 	if !e.Done {
 		list.Open++
 	}
-	tx.setEntry(list.Num, e, t.Entry, false)
+	tx.setEntry(list.Num, e, t.Entry, newInList)
 	tx.staged(list.Num, e.ID).Back = t.Rev
 }
 
@@ -169,17 +171,17 @@ func (tx *Txn) checkRestored(list *List, item Item) (Item, Code) {
 	return item, code
 }
 
-// purge deletes an entry in the trash permanently, with those that were deleted with it. The list does not change.
+// purge deletes an entry in the trash permanently, with the subtasks that were deleted with it. The list does not change.
 func (tx *Txn) purge(op *Op) (Item, Code) {
 	list, t, item, code := tx.findInTrash(op)
 	if code != OK {
 		return item, code
 	}
 	subtaskIDs := tx.deletedWith(list.Num, &t)
-	tx.dropTrash(list.Num, t, true)
+	tx.dropTrash(list.Num, t, rowPurged)
 	for _, id := range subtaskIDs {
 		child, _ := tx.trashed(list.Num, id)
-		tx.dropTrash(list.Num, child, true)
+		tx.dropTrash(list.Num, child, rowPurged)
 		tx.sideEffects = append(tx.sideEffects, Item{Kind: Purge, List: op.List, Entry: child.Entry, Changed: true})
 	}
 	item.Changed = true
@@ -207,6 +209,12 @@ func (tx *Txn) setTrash(listNum, id uint64, t Trashed) *TxnTrash {
 	row.Now, row.Gone, row.Purged = t, false, false
 	return row
 }
+
+// The values of dropTrash's parameter purged.
+const (
+	rowPurged   = true
+	rowRestored = false
+)
 
 // dropTrash records that a row of the trash was deleted.
 func (tx *Txn) dropTrash(listNum uint64, t Trashed, purged bool) {

@@ -32,16 +32,18 @@ func (l *List) OwnName() string {
 // that a new list of that name reuses no ID.
 func (tx *Txn) deleteList(op *Op, now int64, rev uint64) (Item, Code) {
 	list := tx.list(op.List)
-	if list.Num == 0 {
+	if !list.exists() {
 		return Item{}, NoList
 	}
-	if !tx.conditionHolds(op.If, true, list.Rev) {
+	if !tx.conditionHolds(op.If, targetExists, list.Rev) {
 		return Item{}, Precondition
 	}
 	tx.setList(List{Name: list.Name, LastID: list.LastID})
 	more := list.More.Get()
 	more.Deleted = now
-	list.Name, list.Rev, list.More = trashedName(&list, rev), rev, &more
+	list.Name = trashedName(&list, rev)
+	list.Rev = rev
+	list.More = &more
 	tx.setList(list)
 	return Item{Kind: DeleteList, List: op.List, Entry: Entry{Rev: rev}, Changed: true}, OK
 }
@@ -50,15 +52,17 @@ func (tx *Txn) deleteList(op *Op, now int64, rev uint64) (Item, Code) {
 // command, so it must be the only operation. Check enforces that.
 func (tx *Txn) untrashList(op *Op, rev uint64) (Item, Code) {
 	list := tx.view.TrashedList(op.List)
-	if list.Num == 0 {
+	if !list.exists() {
 		return Item{}, NoTrashedList
 	}
-	if !tx.conditionHolds(op.If, true, list.Rev) {
+	if !tx.conditionHolds(op.If, targetExists, list.Rev) {
 		return Item{}, Precondition
 	}
 
 	target := tx.list(cmp.Or(op.To, op.List))
-	if target.Num != 0 || target.LastID != 0 && target.Name != op.List && target.More.Get().Was != list.Num {
+	ownFormerName := target.Name == op.List || target.More.Get().Was == list.Num
+	usedByOther := target.LastID != 0 && !ownFormerName
+	if target.exists() || usedByOther {
 		return Item{}, NameTaken
 	}
 
@@ -75,7 +79,10 @@ func (tx *Txn) untrashList(op *Op, rev uint64) (Item, Code) {
 		more.Address = address
 	}
 
-	list.Name, list.LastID, list.Rev, list.More = target.Name, max(list.LastID, target.LastID), rev, more.orNil()
+	list.Name = target.Name
+	list.LastID = max(list.LastID, target.LastID)
+	list.Rev = rev
+	list.More = more.orNil()
 	tx.setList(list)
 	return Item{Kind: UntrashList, List: list.Name, Entry: Entry{Rev: rev}, Changed: true}, OK
 }
@@ -84,14 +91,16 @@ func (tx *Txn) untrashList(op *Op, rev uint64) (Item, Code) {
 // number that no list has, until they are swept. It must be the only operation, like untrashList.
 func (tx *Txn) purgeList(op *Op, rev uint64) (Item, Code) {
 	// To clients, purging a list outside the trash is a deletion.
-	list, kind := tx.list(op.List), DeleteList
-	if list.Num == 0 {
-		list, kind = tx.view.TrashedList(op.List), PurgeList
+	list := tx.list(op.List)
+	kind := DeleteList
+	if !list.exists() {
+		list = tx.view.TrashedList(op.List)
+		kind = PurgeList
 	}
-	if list.Num == 0 {
+	if !list.exists() {
 		return Item{}, NoList
 	}
-	if !tx.conditionHolds(op.If, true, list.Rev) {
+	if !tx.conditionHolds(op.If, targetExists, list.Rev) {
 		return Item{}, Precondition
 	}
 	tx.Unlinked = append(tx.Unlinked, list.Num)

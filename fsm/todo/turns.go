@@ -27,7 +27,11 @@ func (tx *Txn) checkPeople(list *List, e, old *Entry) Code {
 		return BadAssignee
 	}
 	for i, person := range after.Rotation {
-		if slices.Contains(after.Rotation[:i], person) || !slices.Contains(before.Rotation, person) && !tx.mayBeAssigned(*list, person) {
+		isNew := !slices.Contains(before.Rotation, person)
+		if slices.Contains(after.Rotation[:i], person) { // named twice
+			return BadRotation
+		}
+		if isNew && !tx.mayBeAssigned(*list, person) {
 			return BadRotation
 		}
 	}

@@ -69,7 +69,8 @@ func (tx *Txn) checkUnique(list *List, e, old *Entry) Code {
 	if after.UID == before.UID && after.File == before.File {
 		return OK
 	}
-	if old != nil && old.ID != 0 && before.UID != "" && after.UID != before.UID {
+	existed := old != nil && old.ID != 0
+	if existed && before.UID != "" && after.UID != before.UID { // only a generated UID may be replaced
 		return UIDFixed
 	}
 	if after.UID != "" && after.UID != before.UID && tx.idByUID(list, after.UID, e.ID) != 0 {
@@ -142,7 +143,7 @@ func (tx *Txn) renameUID(list *List, e, old *Entry, now int64, rev uint64) Code 
 		old, _ := tx.entry(list.Num, id)
 		child := old
 		child.Rev, child.Updated = rev, now
-		tx.setEntry(list.Num, child, old, true)
+		tx.setEntry(list.Num, child, old, wasInList)
 		tx.sideEffects = append(tx.sideEffects, Item{Kind: Patch, List: list.Name, Entry: child, Changed: true})
 	}
 	return OK

@@ -110,7 +110,8 @@ func (tx *Txn) undoList(c *ListChange, name string, rev uint64) bool {
 	current := list.More.Get()
 	more, complete := c.revert(current)
 	if more != current {
-		list.More, list.Rev = more.orNil(), rev
+		list.More = more.orNil()
+		list.Rev = rev
 		tx.ZoneChanged = tx.ZoneChanged || more.TZ != current.TZ
 		tx.setList(list)
 		tx.sideEffects = append(tx.sideEffects, Item{Kind: PatchList, List: name, Entry: Entry{Rev: rev}, Origin: Ref{List: name}, Changed: true,
@@ -124,7 +125,7 @@ func (tx *Txn) undoList(c *ListChange, name string, rev uint64) bool {
 // done is false, and the caller must start again.
 func (tx *Txn) undoEntries(changes []netChange, now int64, rev uint64) (done bool) {
 	for i := range changes {
-		changes[i].effectIndex = -1
+		changes[i].effectIndex = noEffect
 		tx.undoDelete(&changes[i], now, rev)
 	}
 	for i := len(changes) - 1; i >= 0; i-- {
@@ -191,7 +192,7 @@ func (tx *Txn) undoFields(change *netChange, now int64, rev uint64) {
 	list.Rev = rev
 	list.recount(&old, &e)
 	tx.setList(list)
-	tx.setEntry(list.Num, e, old, true)
+	tx.setEntry(list.Num, e, old, wasInList)
 	tx.recordUndone(change, Patch, e)
 }
 
@@ -205,7 +206,8 @@ func (tx *Txn) undoAdd(change *netChange, now int64, rev uint64) {
 	e, _ := tx.entry(list.Num, change.id)
 	list.Rev = rev
 
-	row := Trashed{Kind: Deleted, Rev: rev, At: now, Entry: e, Undone: change.trace.Rev == 0}
+	createdByRev := change.trace.Rev == 0 // a restore would have left a row in the history
+	row := Trashed{Kind: Deleted, Rev: rev, At: now, Entry: e, Undone: createdByRev}
 	returnsTo := change.home // where it was before the rev's first move
 	if !tx.follows(rule.UndoFollowsMoves) {
 		returnsTo = change.origin // where it was before the last move, which may be a copy that points here
@@ -230,7 +232,7 @@ func (tx *Txn) checkUndone(change *netChange) (Item, Code) {
 		t, _ := tx.trashed(list.Num, change.id)
 		return Item{Kind: Undo, List: change.list, Entry: t.Entry}, UndoConflict
 	}
-	if !change.existedBefore || change.effectIndex < 0 {
+	if !change.existedBefore || change.effectIndex == noEffect { // nothing was restored or reverted
 		return Item{}, OK
 	}
 
@@ -250,6 +252,6 @@ func (tx *Txn) checkUndone(change *netChange) (Item, Code) {
 		tx.staged(list.Num, change.id).As = 0 // it lost its parent, so its state is not that of an earlier rev
 	}
 	*item = checked
-	tx.setEntry(list.Num, item.Entry, Entry{}, true) // Old is recorded already
+	tx.setEntry(list.Num, item.Entry, Entry{}, wasInList) // Old is recorded already
 	return Item{}, OK
 }

@@ -8,6 +8,9 @@ import (
 
 // This file finds out which entries an undo can reverse. undo.go reverses them.
 
+// noEffect is the effectIndex of an entry that the undo has not changed.
+const noEffect = -1
+
 // netChange is the net effect of a rev on one entry.
 type netChange struct {
 	list                       string
@@ -78,6 +81,7 @@ func (tx *Txn) planUndo(items []Item, undoneRev uint64) (changes []netChange, in
 
 // netChanges returns the net effect of a rev on each entry, in the order of their first changes, and the index of each entry.
 func netChanges(items []Item) (changes []netChange, indexOf map[Ref]int, code Code) {
+	const absent, present = false, true
 	indexOf = map[Ref]int{}
 	record := func(entry Ref, existedBefore, existsAfter bool) *netChange {
 		n, ok := indexOf[entry]
@@ -95,17 +99,18 @@ func netChanges(items []Item) (changes []netChange, indexOf map[Ref]int, code Co
 		entry := Ref{item.List, item.Entry.ID}
 		switch item.Kind {
 		case Add, Copy, Untrash:
-			record(entry, false, true)
+			record(entry, absent, present)
 		case Put, Patch, Arrange:
-			record(entry, true, true)
+			record(entry, present, present)
 		case Delete:
-			record(entry, true, false)
+			record(entry, present, absent)
 		case Move:
-			from := *record(item.Origin, true, false)
+			// A batch may move an entry several times. origin is its previous place, and home its place before the rev.
+			from := *record(item.Origin, present, absent)
 			if from.existedBefore {
 				from.home = item.Origin
 			}
-			to := record(entry, false, true)
+			to := record(entry, absent, present)
 			to.origin, to.home = item.Origin, from.home
 		case Purge:
 			return nil, nil, UndoExpired
@@ -192,7 +197,7 @@ func (tx *Txn) keepTogether(changes []netChange, indexOf map[Ref]int) {
 // currentName returns the current name of a list given a former name.
 func (tx *Txn) currentName(name string) string {
 	l := tx.list(name)
-	if was := l.More.Get().Was; l.Num == 0 && was != 0 {
+	if was := l.More.Get().Was; !l.exists() && was != 0 {
 		return cmp.Or(tx.nameOf(was), name)
 	}
 	return name

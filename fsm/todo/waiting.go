@@ -9,8 +9,10 @@ func (tx *Txn) keepFile(to *List, moved *Entry, file string) {
 	if !tx.follows(rule.MoveKeepsFileName) || file == "" {
 		return
 	}
-	named, m := *moved, *moved.More
-	m.File, named.More = file, &m
+	named := *moved
+	m := *moved.More
+	m.File = file
+	named.More = &m
 	if tx.checkUnique(to, &named, nil) == OK {
 		*moved = named
 	}
