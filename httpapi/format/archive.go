@@ -30,7 +30,8 @@ type member struct {
 
 const anArchive = "a ZIP archive or a workbook"
 
-// openArchive stores an archive and checks its limits.
+// openArchive stores a ZIP file, checks its limits, and returns a Format whose decoder reads its contents. The file is
+// todod's own export, an Excel workbook, or an archive of files with to-dos.
 func openArchive(r io.Reader, job *importjob.Job) (*Format, error) {
 	file, err := holdArchive(r, job)
 	if err != nil {
@@ -51,16 +52,16 @@ func openArchive(r io.Reader, job *importjob.Job) (*Format, error) {
 		return nil, fatalFault(1, "the archive has more than %d files: unpack it and import the files with to-dos", maxMembers)
 	}
 
-	size, names := uint64(0), map[string]bool{}
+	unpackedSize, names := uint64(0), map[string]bool{}
 	for _, f := range archive.File {
-		if size += min(f.UncompressedSize64, maxUnpacked+1); size > maxUnpacked {
+		if unpackedSize += min(f.UncompressedSize64, maxUnpacked+1); unpackedSize > maxUnpacked {
 			return nil, fatalFault(1, "the archive unpacks to more than %d MiB: unpack it and import the files with to-dos",
 				maxUnpacked>>20)
 		}
 		names[f.Name] = true
 	}
-	if size >= smallFile || file.Size() >= smallFile {
-		if err := reserve(job); err != nil {
+	if unpackedSize >= smallFile || file.Size() >= smallFile {
+		if err := reserveMemory(job); err != nil {
 			return nil, err
 		}
 	}
@@ -71,7 +72,7 @@ func openArchive(r io.Reader, job *importjob.Job) (*Format, error) {
 	case names["xl/workbook.xml"] && job.Sheets != nil:
 		f = *xlsxFormat
 		members, err = sheetsOf(file, job)
-	case names["mimetype"] || names["[Content_Types].xml"] || names["Index/Document.iwa"]:
+	case names["mimetype"] || names["[Content_Types].xml"] || names["Index/Document.iwa"]: // OpenDocument, Office, iWork
 		err = fatalFault(1, "this kind of office document is not read: save the table as xlsx or CSV")
 	default:
 		members, err = filesOf(archive, job)
@@ -89,18 +90,20 @@ var (
 	notionFile = regexp.MustCompile(` [0-9a-f]{32}(_all)?\.(csv|md)$`)
 )
 
-// filesOf returns the files of an archive. It verifies those that will be read, so that a damaged archive stores nothing.
-func filesOf(archive *zip.Reader, job *importjob.Job) (all []member, err error) {
+// filesOf returns the files of an archive, with a decoder for each that may hold to-dos. It verifies those files, so
+// that a damaged archive stores nothing.
+func filesOf(archive *zip.Reader, job *importjob.Job) (members []member, err error) {
 	listOf := func(name string) string {
 		return nameSuffix.ReplaceAllString(strings.TrimSuffix(path.Base(name), path.Ext(name)), "")
 	}
 
-	has, complete := map[string]bool{}, map[string]bool{}
+	hasFile, hasFullTable := map[string]bool{}, map[string]bool{}
 	for _, f := range archive.File {
+		// Convert the name to UTF-8 with forward slashes.
 		f.Name = strings.ReplaceAll(string((&intake.Source{}).Text([]byte(f.Name))), `\`, "/")
-		has[path.Base(f.Name)] = true
+		hasFile[path.Base(f.Name)] = true
 		if strings.HasSuffix(f.Name, "_all.csv") {
-			complete[listOf(f.Name)] = true
+			hasFullTable[listOf(f.Name)] = true
 		}
 	}
 
@@ -111,9 +114,9 @@ func filesOf(archive *zip.Reader, job *importjob.Job) (all []member, err error) 
 		case isClutter(f.Name):
 			continue
 		case !mayHoldToDos(base), strings.HasPrefix(f.Name, "attachments/"):
-		case has["data.json"] && has["VERSION"] && base != "data.json": // Vikunja's filters and attachments
+		case hasFile["data.json"] && hasFile["VERSION"] && base != "data.json": // Vikunja's filters and attachments
 		case notionFile.MatchString(base) && !strings.HasSuffix(base, "_all.csv") &&
-			(complete[m.list] || ext == ".md" && len(complete) > 0):
+			(hasFullTable[m.list] || ext == ".md" && len(hasFullTable) > 0):
 			// Notion repeats the rows of a database in its views and pages.
 		default:
 			if err := verify(f, job); err != nil {
@@ -124,9 +127,9 @@ func filesOf(archive *zip.Reader, job *importjob.Job) (all []member, err error) 
 				return withMember(f, job, func(r io.Reader) error { return decodeMember(r, outer, opt, take) })
 			}
 		}
-		all = append(all, m)
+		members = append(members, m)
 	}
-	return all, nil
+	return members, nil
 }
 
 // mayHoldToDos reports whether a member has the name of a file that is read.
@@ -189,10 +192,11 @@ func sheetsOf(file *io.SectionReader, job *importjob.Job) (all []member, err err
 // firstSheet matches the default names of a first sheet, which make no name for a list.
 var firstSheet = regexp.MustCompile(`^(Sheet|Tabelle|Tabellenblatt|Feuil|Feuille)( ?1)?$`)
 
-// readMembers reads each member as a list. A member that cannot be read is reported, and the others are imported.
+// readMembers reads each file of an archive, or sheet of a workbook, as a list. A member that cannot be read is
+// reported, and the others are imported. Like a decoder, it returns io.EOF on success.
 func readMembers(in *input, members []member) error {
 	readable := slices.DeleteFunc(slices.Clone(members), func(m member) bool { return m.decode == nil })
-	in.several = len(readable) > 1
+	in.severalMembers = len(readable) > 1
 
 	var faults []*Fault
 	for _, m := range readable {
@@ -209,14 +213,15 @@ func readMembers(in *input, members []member) error {
 		return fatalFault(1, "the archive has no CSV, JSON, iCalendar or Markdown file: unpack it and import the file with the to-dos")
 	}
 	if len(faults) == len(readable) {
-		return faults[max(0, slices.IndexFunc(faults, func(f *Fault) bool { return !f.foreign }))]
+		return faults[max(0, slices.IndexFunc(faults, func(f *Fault) bool { return !f.noTodos }))]
 	}
 
 	reportLeftOut(in, members, faults)
+	// Report the user's column mappings that matched no table. A key such as "#3" is a position, not a heading.
 	for heading := range in.Job.Map {
 		if !strings.HasPrefix(heading, "#") &&
 			!slices.ContainsFunc(in.Job.Columns, func(c api.ImportColumn) bool { return strings.EqualFold(c.Name, heading) }) {
-			in.skip(1, "no table of the file has the column %.100q to map", heading)
+			in.reportSkipped(1, "no table of the file has the column %.100q to map", heading)
 		}
 	}
 	return io.EOF
@@ -225,19 +230,20 @@ func readMembers(in *input, members []member) error {
 // maxLeftOut is how many members without to-dos the report names one by one. Notion has a file for each page and picture.
 const maxLeftOut = 3
 
-// reportLeftOut reports the members that could not be read, and those that hold no to-dos.
+// reportLeftOut reports the members of an archive that could not be read, and those that hold no to-dos. More than
+// maxLeftOut of the latter get one notice together.
 func reportLeftOut(in *input, members []member, faults []*Fault) {
-	var foreign []*Fault
+	var withoutTodos []*Fault
 	for _, f := range faults {
-		if f := (&Fault{File: f.File, Line: f.Line, Reason: f.Reason, Extra: f.foreign, Needs: f.Needs}); f.Extra && f.Needs == "" {
-			foreign = append(foreign, f)
+		if f := (&Fault{File: f.File, Line: f.Line, Reason: f.Reason, Extra: f.noTodos, Needs: f.Needs}); f.Extra && f.Needs == "" {
+			withoutTodos = append(withoutTodos, f)
 		} else {
 			in.report(f)
 		}
 	}
 	for _, m := range members {
 		if m.decode == nil {
-			foreign = append(foreign, &Fault{
+			withoutTodos = append(withoutTodos, &Fault{
 				File:   intake.Excerpt(path.Base(m.name)),
 				Line:   1,
 				Reason: "this file of the archive was left out",
@@ -246,36 +252,40 @@ func reportLeftOut(in *input, members []member, faults []*Fault) {
 		}
 	}
 
-	if len(foreign) > maxLeftOut {
-		in.skip(1, "%d files or sheets were left out, such as %q and %q", len(foreign), foreign[0].File, foreign[len(foreign)-1].File)
+	if len(withoutTodos) > maxLeftOut {
+		in.reportSkipped(1, "%d files or sheets were left out, such as %q and %q", len(withoutTodos), withoutTodos[0].File, withoutTodos[len(withoutTodos)-1].File)
 		return
 	}
-	for _, f := range foreign {
+	for _, f := range withoutTodos {
 		in.report(f)
 	}
 }
 
+// readMember decodes one file of an archive, or sheet of a workbook, and passes on its to-dos and faults with the
+// member's name. It returns io.EOF on success.
 func readMember(in *input, m member) error {
-	opt, salt, declared, empty := in.Options, hash(m.name), len(in.Job.Lists), true
+	opt, salt, listsBefore, empty := in.Options, hash(m.name), len(in.Job.Lists), true
 	opt.file, opt.list = intake.Excerpt(path.Base(m.name)), m.list
+
 	err := m.decode(in.src, opt, func(e *Entry, err error) bool {
 		if f, ok := err.(*Fault); ok {
 			f.File = opt.file
 			in.report(f)
 			return !in.stopped
 		}
-		own := *e // the reader may still refer to e as a parent
-		own.File, own.From, own.untagged, empty = opt.file, cmp.Or(e.From, m.list), e.untagged || e.From == "" && !in.several, false
-		for _, id := range []*uint64{&own.ID, &own.Parent} { // ids are unique only within a member
+		entry := *e // the reader may still refer to e as a parent
+		entry.File, entry.From, entry.noListTag, empty = opt.file, cmp.Or(e.From, m.list), e.noListTag || e.From == "" && !in.severalMembers, false
+		for _, id := range []*uint64{&entry.ID, &entry.Parent} { // ids are unique only within a member
 			if *id != 0 {
 				*id ^= salt
 			}
 		}
-		in.emit(&own)
+		in.emit(&entry)
 		return !in.stopped
 	})
-	if err == io.EOF && empty && len(in.Job.Lists) == declared {
-		in.declare(api.List{Name: m.list})
+
+	if err == io.EOF && empty && len(in.Job.Lists) == listsBefore {
+		in.declareList(api.List{Name: m.list}) // a member without to-dos becomes an empty list
 	}
 	return err
 }

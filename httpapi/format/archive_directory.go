@@ -45,6 +45,8 @@ type directoryReader struct {
 	done          bool
 }
 
+// ReadAt reads from the archive. Until the directory is parsed, it counts the bytes and the records that it reads, and
+// fails if they exceed the limits.
 func (d *directoryReader) ReadAt(p []byte, offset int64) (int, error) {
 	n, err := d.file.ReadAt(p, offset)
 	if d.done {
@@ -53,16 +55,17 @@ func (d *directoryReader) ReadAt(p []byte, offset int64) (int, error) {
 	d.size, d.records = d.size+n, d.records+bytes.Count(p[:n], []byte("PK\x01\x02"))
 	declared := uint64(0)
 	if n >= 40 && bytes.HasPrefix(p, []byte("PK\x06\x06")) { // the end record of ZIP64 (APPNOTE 4.3.14)
-		declared = bin.LittleEndian.Uint64(p[32:])
+		declared = bin.LittleEndian.Uint64(p[32:]) // the total number of files
 	}
+
 	const readTwice = 2000 // records at the end, where package zip first looks for the directory
 	switch {
-	case d.err != nil:
+	case d.err != nil: // an earlier read has failed
 	case d.size > maxDirectory || d.records > maxOwnMembers+readTwice || declared > maxOwnMembers:
 		d.err = fatalFault(1, "the archive has more than %d files, or %d MiB of names: export fewer lists at a time",
 			maxOwnMembers, maxDirectory>>20)
 	case d.size >= smallFile:
-		d.err = reserve(d.job)
+		d.err = reserveMemory(d.job)
 	}
 	if d.err != nil {
 		return 0, d.err

@@ -38,8 +38,9 @@ func filledLines(text string) []string {
 	return slices.DeleteFunc(lines, func(line string) bool { return isBlank(line) || isFence(line) })
 }
 
-// hasMostlyBareItems reports whether most unindented lines begin with a check box, or are headings of indented boxes. A few do not
-// make a checklist, because that would leave out the other lines of a todo.txt. A heading in the first line counts for neither side.
+// hasMostlyBareItems reports whether most unindented lines begin with a check box, as in "[ ] Milk", or are headings of
+// indented boxes. A few boxes do not make a checklist, because that would leave out the other lines of a todo.txt. A
+// heading in the first line counts for neither side.
 func hasMostlyBareItems(text string) bool {
 	withBox, withoutBox := 0, 0
 	for i, block := range indentedBlocks(filledLines(text)) {
@@ -93,9 +94,9 @@ func hasHeadings(rows []row, header headerScore) bool {
 
 	cells := rows[0].cells
 	if bareItem.MatchString(cells[0] + " ") {
-		return isRegular(rows, header) && scoreHeader(row{cells: cells[1:]}, nil).title
+		return isRegular(rows, header) && scoreHeader(row{cells: cells[1:]}, nil).hasTitle
 	}
-	return header.title && rows[0].line == 1 || isRegular(rows, header)
+	return header.hasTitle && rows[0].line == 1 || isRegular(rows, header)
 }
 
 // hasCheckItem reports whether a text has a list item with a check box.

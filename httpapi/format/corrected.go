@@ -31,16 +31,17 @@ func (e *Entry) noteBareHour(text string, order intake.Orders) {
 var afterCompletion = regexp.MustCompile(
 	`!|after completion|nach erledigung|apres achevement|une fois fait|tras (completar|completarla|hacerla)\b`)
 
-// noteRepeat records how the repeat in a typed line differs from the reading of release 0.5.0, and reports whether that could not
-// read it. givesDate says that the date of the to-do is from the line too.
-func (e *Entry) noteRepeat(line string, typed quick.Options, got *quick.Result, givesDate bool) (isNew bool) {
+// noteRepeat records in e.origin the fields that release 0.5.0 may have read differently from a repeat in words, so
+// that a second import can tell a corrected value from an edit. result is line as parsed with parseOpt. givesDate says
+// that the to-do's date is from the line too. isNew reports that release 0.5.0 could not read the line.
+func (e *Entry) noteRepeat(line string, parseOpt quick.Options, result *quick.Result, givesDate bool) (isNew bool) {
 	origin := &e.origin
-	isNew = got.RepeatFrom != "" && !afterCompletion.MatchString(fold.String(line))
-	if strings.Contains(got.Repeat, "UNTIL=") {
-		origin.Rule = typed.Date + fold.String(line)
+	isNew = result.RepeatFrom != "" && !afterCompletion.MatchString(fold.String(line))
+	if strings.Contains(result.Repeat, "UNTIL=") { // the end may depend on the day of the import, so keep the words
+		origin.Rule = parseOpt.Date + fold.String(line)
 	}
-	if !isNew && origin.Rule == "" && !got.Yearless {
-		return false
+	if !isNew && origin.Rule == "" && !result.Yearless {
+		return false // both releases read the same
 	}
 
 	origin.Corrected |= todo.FieldRepeat
@@ -52,12 +53,12 @@ func (e *Entry) noteRepeat(line string, typed quick.Options, got *quick.Result, 
 	}
 	origin.Corrected |= todo.FieldDate
 	switch {
-	case isNew:
-	case got.Yearless: // it always took the coming day, which is the nearest one half a year from now
-		typed.At = typed.At.AddDate(0, 6, 0)
-		origin.FormerDate = quick.Parse(line, typed).Date
+	case isNew: // release 0.5.0 found no date
+	case result.Yearless: // release 0.5.0 took the coming such day, which is the nearest one half a year from now
+		parseOpt.At = parseOpt.At.AddDate(0, 6, 0)
+		origin.FormerDate = quick.Parse(line, parseOpt).Date
 	default:
-		origin.FormerDate = got.Date
+		origin.FormerDate = result.Date
 	}
 	return isNew
 }

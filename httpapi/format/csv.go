@@ -25,8 +25,8 @@ var tododTable = reader{"todod", []string{"id title done date repeatfrom uid"}, 
 	in.src.Own = true
 	var own []*column
 	for _, c := range columns {
-		if name := foldHeading(c.name); c.out != nil && in.table.header.has(name) {
-			own = append(own, usual(c.name, name))
+		if name := foldHeading(c.name); c.write != nil && in.table.header.has(name) {
+			own = append(own, standardColumn(c.name, name))
 			if c == sectionColumn {
 				own[len(own)-1].field = todo.FieldSection // it makes no tag
 			}
@@ -46,12 +46,13 @@ func newCSVEncoder(w io.Writer, _ Head) (Encoder, error) {
 }
 
 func (c *csvEncoder) Encode(e *Entry) error {
-	return c.row(func(col *column) string { return col.out(e) })
+	return c.row(func(col *column) string { return col.write(e) })
 }
 
+// row writes one line of CSV. cell returns the text for each exported column.
 func (c *csvEncoder) row(cell func(*column) string) error {
 	for i, col := range columns {
-		if col.out == nil {
+		if col.write == nil {
 			continue
 		}
 		if i > 0 {
@@ -60,7 +61,7 @@ func (c *csvEncoder) row(cell func(*column) string) error {
 		text := cell(col)
 		switch col.name {
 		case "title", "tags", "notes", "uid", "x", "remind":
-			text = guard(text)
+			text = guard(text) // keeps a spreadsheet from reading free text as a formula, a number or a date
 		}
 		c.buf = appendCell(c.buf, text)
 	}
@@ -97,13 +98,15 @@ func spreadsheetConverts(cell string) bool {
 	if looksLikeFormula(cell) {
 		return true
 	}
-	if len(cell) > 40 {
+	if len(cell) > 40 { // too long for a number or a date
 		return false
 	}
 	folded := fold.String(cell)
 	if strings.Contains(" true false wahr falsch vrai faux ", " "+folded+" ") {
 		return true
 	}
+
+	// A number or date has digits, and no words but months and the letters in 9 pm, 1e5, 9h30 or an ISO timestamp.
 	digits := false
 	for word := range intake.Words(folded) {
 		digit := word[0] >= '0' && word[0] <= '9'

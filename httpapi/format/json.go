@@ -36,8 +36,8 @@ type jsonHead struct {
 }
 
 type jsonEncoder struct {
-	w   io.Writer
-	any bool
+	w            io.Writer
+	wroteElement bool
 }
 
 func newJSONEncoder(w io.Writer, h Head) (Encoder, error) {
@@ -76,10 +76,10 @@ func (j *jsonEncoder) write(v any) error {
 		return err
 	}
 	before := ",\n"
-	if !j.any {
+	if !j.wroteElement {
 		before = "\n"
 	}
-	j.any = true
+	j.wroteElement = true
 	_, err = j.w.Write(append([]byte(before), raw...))
 	return err
 }
@@ -89,28 +89,29 @@ func (j *jsonEncoder) Close() error {
 	return err
 }
 
-// readFields decodes a JSON object into a struct, field by field. It returns the unknown and mistyped fields.
-func readFields(raw []byte, to any) (odd map[string]json.RawMessage, err error) {
-	if json.Unmarshal(raw, &odd) != nil || odd == nil {
+// readFields decodes a JSON object into the struct that to points to, field by field, so that one bad value loses no
+// other. It returns the keys that are unknown or have the wrong type, with their values.
+func readFields(raw []byte, to any) (leftover map[string]json.RawMessage, err error) {
+	if json.Unmarshal(raw, &leftover) != nil || leftover == nil {
 		return nil, checkObject(raw)
 	}
 	v := reflect.ValueOf(to).Elem()
 	for _, field := range reflect.VisibleFields(v.Type()) {
 		name, _, _ := strings.Cut(field.Tag.Get("json"), ",")
-		value, given := odd[name]
+		value, given := leftover[name]
 		if !given || name == "" {
 			continue
 		}
-		at := v.FieldByIndex(field.Index)
+		target := v.FieldByIndex(field.Index)
 		switch {
-		case json.Unmarshal(value, at.Addr().Interface()) == nil:
-		case at.Kind() == reflect.String && value[0] != '{' && value[0] != '[': // accept a number or boolean as text
-			at.SetString(string(value))
-		default:
-			at.SetZero()
+		case json.Unmarshal(value, target.Addr().Interface()) == nil:
+		case target.Kind() == reflect.String && value[0] != '{' && value[0] != '[': // accept a number or boolean as text
+			target.SetString(string(value))
+		default: // the wrong type: drop what was partly decoded, and keep the key in leftover
+			target.SetZero()
 			continue
 		}
-		delete(odd, name)
+		delete(leftover, name)
 	}
-	return odd, nil
+	return leftover, nil
 }

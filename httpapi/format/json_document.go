@@ -29,25 +29,27 @@ const lineStep = 4096
 
 // value is a value of a document. A missing value reads as empty.
 type value struct {
-	doc *document
-	raw string
-	at  int
+	doc    *document
+	raw    string
+	offset int
 }
 
-// document reads the whole file and returns its top-level value.
+// document reads the whole file as JSON into in.doc, and returns its top-level value.
 func (in *input) document() (value, error) {
 	raw, err := readWhole(in.src, in.Job, "the JSON of another program")
 	if err != nil {
 		return value{}, err
 	}
-	raw = in.src.Text(raw)
+	raw = in.src.Text(raw) // converts to UTF-8
 	if syntax := (*json.SyntaxError)(nil); !json.Valid(raw) && errors.As(json.Unmarshal(raw, new(any)), &syntax) {
 		return value{}, fatalFault(1+bytes.Count(raw[:syntax.Offset], []byte{'\n'}), "must be JSON: %s", syntax)
 	}
 	if bytes.Count(raw, []byte{'{'}) > maxObjects {
 		return value{}, fatalFault(1, "the file has more than %d JSON objects: export fewer lists at a time", maxObjects)
 	}
-	in.doc = &document{in: in, text: string(raw), used: make([]byte, len(raw)/8+1)}
+
+	in.doc = &document{in: in, text: string(raw), used: make([]byte, len(raw)/8+1)} // a bit for each byte
+	// Record the line at which each block begins, so that the line of a value is found quickly.
 	line := 1
 	for block := range slices.Chunk(raw, lineStep) {
 		in.doc.lines = append(in.doc.lines, line)
@@ -69,7 +71,7 @@ func (v value) get(path string) value {
 	return v.part(gjson.Get(v.raw, path))
 }
 
-func (v value) part(r gjson.Result) value { return value{v.doc, r.Raw, v.at + r.Index} }
+func (v value) part(r gjson.Result) value { return value{v.doc, r.Raw, v.offset + r.Index} }
 func (v value) isObject() bool            { return strings.HasPrefix(v.raw, "{") }
 func (v value) isArray() bool             { return strings.HasPrefix(v.raw, "[") }
 
@@ -94,8 +96,8 @@ func (v value) each(path string) iter.Seq[value] {
 	}
 }
 
-// index groups the objects of the array at a path by their value at key.
-func (v value) index(path, key string) map[string][]value {
+// groupBy groups the objects of the array at a path by their value at key.
+func (v value) groupBy(path, key string) map[string][]value {
 	groups := map[string][]value{}
 	for item := range v.each(path) {
 		if id := item.get(key).text(); id != "" {
@@ -111,8 +113,8 @@ func claim(index map[string][]value, id string) []value {
 	return index[id]
 }
 
-// names maps the ids of the objects of the array at a path to their values at name.
-func (v value) names(path, id, name string) map[string]value {
+// valuesByID maps the ids of the objects of the array at a path to their values at name.
+func (v value) valuesByID(path, id, name string) map[string]value {
 	all := map[string]value{}
 	for item := range v.each(path) {
 		if found := item.get(name); len(found.raw) <= 1000 {
@@ -126,9 +128,9 @@ func (v value) names(path, id, name string) map[string]value {
 func inOrder(all []value, rank func(value) float64) []value {
 	ranks := make(map[int]float64, len(all))
 	for _, v := range all {
-		ranks[v.at] = rank(v)
+		ranks[v.offset] = rank(v)
 	}
-	slices.SortStableFunc(all, func(a, b value) int { return cmp.Compare(ranks[a.at], ranks[b.at]) })
+	slices.SortStableFunc(all, func(a, b value) int { return cmp.Compare(ranks[a.offset], ranks[b.offset]) })
 	return all
 }
 
@@ -136,10 +138,10 @@ func numberAt(key string) func(value) float64 {
 	return func(v value) float64 { return v.get(key).number() }
 }
 
-// use marks the value as used, with all that it contains.
-func (v value) use() {
+// markUsed marks the value as used, with all that it contains.
+func (v value) markUsed() {
 	if v.raw != "" {
-		v.doc.used[v.at/8] |= 1 << (v.at % 8)
+		v.doc.used[v.offset/8] |= 1 << (v.offset % 8)
 	}
 }
 
@@ -157,7 +159,7 @@ func parsed[T any](v value, parse func(string) (T, bool)) (zero T) {
 	if !ok {
 		return zero
 	}
-	v.use()
+	v.markUsed()
 	return result
 }
 
@@ -192,7 +194,7 @@ func (v value) time() time.Time {
 }
 
 func (v value) line() int {
-	return v.doc.lines[v.at/lineStep] + strings.Count(v.doc.text[v.at-v.at%lineStep:v.at], "\n")
+	return v.doc.lines[v.offset/lineStep] + strings.Count(v.doc.text[v.offset-v.offset%lineStep:v.offset], "\n")
 }
 
 // isEmpty reports whether a value holds only nulls, zeros, empty strings and false, down to a depth.
@@ -205,17 +207,18 @@ func (v value) isEmpty(depth int) bool {
 	return slices.Contains([]string{"", "0", "false", "0001-01-01T00:00:00Z"}, v.peek())
 }
 
-// findUnread reports the values that are neither used nor empty.
+// findUnread reports the JSON values that the reader has not used and that are not empty. d.used has a bit for each
+// byte of the text, which is set where a used value begins.
 func (d *document) findUnread(in *input) {
 	var walk func(path string, v value)
 	walk = func(path string, v value) {
-		first := v.at
-		for first < v.at+len(v.raw) && d.used[first/8]&(1<<(first%8)) == 0 {
-			first++
+		firstUsed := v.offset
+		for firstUsed < v.offset+len(v.raw) && d.used[firstUsed/8]&(1<<(firstUsed%8)) == 0 {
+			firstUsed++
 		}
 		switch {
-		case first == v.at:
-		case first < v.at+len(v.raw) || v.at == d.root().at:
+		case firstUsed == v.offset:
+		case firstUsed < v.offset+len(v.raw) || v.offset == d.root().offset:
 			for key, inner := range v.members {
 				walk(strings.Trim(path+"."+key, "."), inner)
 			}
@@ -226,7 +229,8 @@ func (d *document) findUnread(in *input) {
 	walk("", d.root())
 }
 
-// plainText converts the HTML of a description to text. It keeps the addresses of links and pictures, and check boxes.
+// plainText converts the HTML of a description to text. It keeps the addresses of links and pictures, and check boxes:
+// `<a href="URL">map</a>` gives "map (URL)". A text that does not begin with a tag is returned as it is.
 func plainText(source string) string {
 	if !strings.HasPrefix(strings.TrimSpace(source), "<") {
 		return source
@@ -234,24 +238,24 @@ func plainText(source string) string {
 
 	var b strings.Builder
 	link, hidden := "", false
-	for z := html.NewTokenizer(strings.NewReader(source)); z.Next() != html.ErrorToken; {
-		t := z.Token()
+	for tokens := html.NewTokenizer(strings.NewReader(source)); tokens.Next() != html.ErrorToken; {
+		token := tokens.Token()
 		switch {
-		case t.Type == html.TextToken && !hidden:
-			b.WriteString(t.Data)
-		case t.Data == "style" || t.Data == "script":
-			hidden = t.Type == html.StartTagToken
-		case t.Data == "a" && t.Type == html.EndTagToken && !strings.HasSuffix(b.String(), link):
+		case token.Type == html.TextToken && !hidden:
+			b.WriteString(token.Data)
+		case token.Data == "style" || token.Data == "script":
+			hidden = token.Type == html.StartTagToken
+		case token.Data == "a" && token.Type == html.EndTagToken && !strings.HasSuffix(b.String(), link):
 			b.WriteString(" (" + link + ")")
 			link = ""
-		case t.Data == "td" && t.Type == html.EndTagToken:
+		case token.Data == "td" && token.Type == html.EndTagToken:
 			b.WriteString(" ")
-		case t.Data == "br", t.Type == html.EndTagToken && intake.Among("|p|div|li|tr|pre|h1|h2|h3|h4|", t.Data) &&
+		case token.Data == "br", token.Type == html.EndTagToken && intake.Among("|p|div|li|tr|pre|h1|h2|h3|h4|", token.Data) &&
 			!strings.HasSuffix(b.String(), "\n"):
 			b.WriteString("\n")
 		}
 
-		for _, attr := range t.Attr {
+		for _, attr := range token.Attr {
 			switch attr.Key {
 			case "href":
 				link = attr.Val

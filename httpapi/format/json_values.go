@@ -16,8 +16,8 @@ type jsonReader struct {
 	buf  []byte
 }
 
-// space skips white space and returns the byte after it.
-func (j *jsonReader) space() (byte, error) {
+// nextNonSpace skips white space and returns the byte after it.
+func (j *jsonReader) nextNonSpace() (byte, error) {
 	for {
 		c, err := j.ReadByte()
 		switch {
@@ -34,7 +34,7 @@ func (j *jsonReader) space() (byte, error) {
 }
 
 func (j *jsonReader) expect(want byte) error {
-	c, err := j.space()
+	c, err := j.nextNonSpace()
 	if err == nil && c != want {
 		err = fatalFault(j.line, "must be JSON: %q stands where %q belongs", c, want)
 	}
@@ -54,10 +54,10 @@ func (j *jsonReader) name() (string, error) {
 	return name, j.expect(':')
 }
 
-// value returns the next value, which is valid until the next call. If the value exceeds most bytes or is nested too deeply,
-// value skips it and returns a fault.
-func (j *jsonReader) value(most int) (line int, raw []byte, err error) {
-	c, err := j.space()
+// value returns the text of the next JSON value, which is valid until the next call, and its first line. If the value
+// exceeds limit bytes or is nested too deeply, value skips it and returns a fault.
+func (j *jsonReader) value(limit int) (line int, raw []byte, err error) {
+	c, err := j.nextNonSpace()
 	if err != nil {
 		return j.line, nil, err
 	}
@@ -69,7 +69,7 @@ func (j *jsonReader) value(most int) (line int, raw []byte, err error) {
 	size, depth, deepest := 0, 0, 0
 	inString, escaped := false, false
 	for {
-		if size++; size <= most {
+		if size++; size <= limit {
 			j.buf = append(j.buf, c)
 		}
 
@@ -87,7 +87,7 @@ func (j *jsonReader) value(most int) (line int, raw []byte, err error) {
 			depth--
 		}
 
-		if depth == 0 && !inString {
+		if depth == 0 && !inString { // outside brackets and strings, a delimiter or the end of the file ends the value
 			if b, err := j.Peek(1); err == io.EOF || err == nil && isEnd(b[0]) {
 				break
 			}
@@ -104,8 +104,8 @@ func (j *jsonReader) value(most int) (line int, raw []byte, err error) {
 	}
 
 	switch {
-	case size > most:
-		return line, nil, fault(line, "it is longer than %d bytes", most)
+	case size > limit:
+		return line, nil, fault(line, "it is longer than %d bytes", limit)
 	case deepest > intake.MaxNesting:
 		return line, nil, fault(line, "it is nested deeper than %d", intake.MaxNesting)
 	}

@@ -24,14 +24,14 @@ import (
 // Thumbs.db. None of them can hold to-dos.
 func ownExport(archive *zip.Reader) (export *zip.File, strays []string) {
 	var top []*zip.File // the files that are nested least
-	least := 0
+	minDepth := 0
 	for _, f := range archive.File {
 		name := strings.ReplaceAll(f.Name, `\`, "/")
 		switch depth := strings.Count(name, "/"); {
 		case isClutter(name):
-		case top == nil || depth < least:
-			top, least = []*zip.File{f}, depth
-		case depth == least:
+		case top == nil || depth < minDepth:
+			top, minDepth = []*zip.File{f}, depth
+		case depth == minDepth:
 			top = append(top, f)
 		}
 	}
@@ -40,7 +40,7 @@ func ownExport(archive *zip.Reader) (export *zip.File, strays []string) {
 		switch base := path.Base(strings.ReplaceAll(f.Name, `\`, "/")); {
 		case base == importjob.ExportName && export == nil:
 			export = f
-		case mayHoldToDos(base):
+		case mayHoldToDos(base): // todod's archive has no second file with to-dos
 			return nil, nil
 		default:
 			strays = append(strays, base)
@@ -49,14 +49,15 @@ func ownExport(archive *zip.Reader) (export *zip.File, strays []string) {
 	return export, strays
 }
 
-// openOwnArchive checks the limits of todod's own archive, and gives the job its files.
+// openOwnArchive checks the limits of todod's own ZIP export, and returns a Format that decodes export, its JSON file.
+// It sets job.File, through which the import finds attachments. strays are unrelated files, which are reported.
 func openOwnArchive(archive *zip.Reader, export *zip.File, strays []string, job *importjob.Job) (*Format, error) {
 	if export.UncompressedSize64 > maxUnpacked {
 		return nil, fatalFault(1, "%s has more than %d MiB: export fewer lists at a time", importjob.ExportName, maxUnpacked>>20)
 	}
 
 	files := &archivedFiles{job: job, unread: map[int64][]*zip.File{}, read: map[string]archivedFile{}}
-	room := job.FileRoom + maxUnpacked
+	room := job.FileRoom + maxUnpacked // the bytes that possible attachments may unpack to
 	for _, f := range archive.File {
 		if size := int64(f.UncompressedSize64); f != export && f.UncompressedSize64 <= todo.MaxAttachment {
 			files.unread[size], room = append(files.unread[size], f), room-size
@@ -95,7 +96,8 @@ type archivedFile struct {
 	kind   string
 }
 
-// find implements Job.File.
+// find returns the content and the media type of the archived file with a size and a SHA-256 in hex, or nil. It hashes
+// the unread files of that size until one matches. It implements Job.File.
 func (a *archivedFiles) find(size int64, sum string) (content io.ReaderAt, mediaType string) {
 	for a.read[sum].member == nil && len(a.unread[size]) > 0 {
 		f := a.unread[size][0]
@@ -104,11 +106,12 @@ func (a *archivedFiles) find(size int64, sum string) (content io.ReaderAt, media
 			hash, kinds := sha256.Sum256(b), todo.AttachmentTypes()
 			kind := http.DetectContentType(b)
 			if !slices.Contains(kinds, kind) {
-				kind = kinds[len(kinds)-1]
+				kind = kinds[len(kinds)-1] // the type that stands for all other files
 			}
 			a.read[hex.EncodeToString(hash[:])] = archivedFile{f, kind}
 		}
 	}
+
 	f := a.read[sum]
 	if f.member == nil || int64(f.member.UncompressedSize64) != size {
 		return nil, ""

@@ -12,12 +12,12 @@ import (
 // peopleColumns are the columns about people. Only todod's own tables are read as names of accounts.
 var peopleColumns = []*column{
 	{
-		name:  "assignee",
-		other: "assignees assigneename assignedto responsible owner who zustandig verantwortlich wer responsable personneassignee personaasignada asignadoa",
-		field: todo.FieldAssignee,
-		out:   func(e *Entry) string { return guard(e.Assignee) },
-		in: func(r *record, e *Entry, s string) bool {
-			if r.t.in.src.Own {
+		name:    "assignee",
+		aliases: "assignees assigneename assignedto responsible owner who zustandig verantwortlich wer responsable personneassignee personaasignada asignadoa",
+		field:   todo.FieldAssignee,
+		write:   func(e *Entry) string { return guard(e.Assignee) },
+		read: func(r *record, e *Entry, s string) bool {
+			if r.table.in.src.Own {
 				return set(&e.Assignee, s)
 			}
 			e.People = strings.FieldsFunc(s, isNameSeparator)
@@ -25,12 +25,12 @@ var peopleColumns = []*column{
 			return true
 		},
 	},
-	{name: "rotation", field: todo.FieldRotation, own: true, out: func(e *Entry) string { return guard(strings.Join(e.Rotation, " ")) },
-		in: func(_ *record, e *Entry, s string) bool { e.Rotation = strings.Fields(s); return true }},
-	{name: "added_by", out: func(e *Entry) string { return guard(e.AddedBy) }, own: true,
-		in: func(_ *record, e *Entry, s string) bool { return set(&e.AddedBy, s) }},
-	{name: "completed_by", out: func(e *Entry) string { return guard(e.CompletedBy) }, own: true,
-		in: func(_ *record, e *Entry, s string) bool { return set(&e.CompletedBy, s) }},
+	{name: "rotation", field: todo.FieldRotation, onlyTodod: true, write: func(e *Entry) string { return guard(strings.Join(e.Rotation, " ")) },
+		read: func(_ *record, e *Entry, s string) bool { e.Rotation = strings.Fields(s); return true }},
+	{name: "added_by", write: func(e *Entry) string { return guard(e.AddedBy) }, onlyTodod: true,
+		read: func(_ *record, e *Entry, s string) bool { return set(&e.AddedBy, s) }},
+	{name: "completed_by", write: func(e *Entry) string { return guard(e.CompletedBy) }, onlyTodod: true,
+		read: func(_ *record, e *Entry, s string) bool { return set(&e.CompletedBy, s) }},
 }
 
 func isNameSeparator(r rune) bool { return r == ',' || r == ';' }

@@ -16,21 +16,23 @@ import (
 
 // slot is a column of a file.
 type slot struct {
-	at      int
+	index   int
 	heading string
 	forms   []string // see headingForms
 	values  int      // cells that are not empty
 	samples []string
 	largest float64 // of the plain numbers
 
-	extremes bool // it has Highest or Lowest
-	fromZero bool // it has P0
+	hasExtremes bool // it has Highest or Lowest
+	fromZero    bool // it has P0
 
-	column *column // nil if it is left out
-	fixed  bool    // the caller chose the column
-	remark string
+	column       *column // nil if it is left out
+	mappedByUser bool    // the caller chose the column
+	remark       string
 }
 
+// sample records a cell of the column as evidence for choosing its field and its scale. It keeps the first maxSamples
+// values, and as many distinct later ones.
 func (s *slot) sample(cell string) {
 	if cell == "" {
 		return
@@ -41,7 +43,9 @@ func (s *slot) sample(cell string) {
 	} else if cell = cell[:min(len(cell), 200)]; len(s.samples) < 2*maxSamples && !slices.Contains(s.samples, cell) {
 		s.samples = append(s.samples, strings.Clone(cell)) // a sorted column has other values further down
 	}
-	s.extremes = s.extremes || strings.EqualFold(cell, "highest") || strings.EqualFold(cell, "lowest")
+
+	// These tell the scale of priorities and of percentages.
+	s.hasExtremes = s.hasExtremes || strings.EqualFold(cell, "highest") || strings.EqualFold(cell, "lowest")
 	s.fromZero = s.fromZero || strings.EqualFold(cell, "p0")
 	if n, ok := intake.ParseDecimal(cell); ok {
 		s.largest = max(s.largest, n)
@@ -58,36 +62,37 @@ func (t *table) slot(field string) *slot {
 	return nil
 }
 
-// assign gives the columns their fields: first as the caller asks, then by the program's rules, then by headings and values.
-func (t *table) assign(own []*column) error {
+// assign gives each slot, a column of the file, its field: first as the user has mapped it, then by programColumns, the
+// rules of the program that wrote the file, then by headings and values. It fails if no column holds the titles.
+func (t *table) assign(programColumns []*column) error {
 	t.addSlots()
 	for _, s := range t.slots {
 		s.forms = headingForms(s.heading)
 	}
 
-	if err := t.assignMapped(slices.Concat(own, columns)); err != nil {
+	if err := t.assignMapped(slices.Concat(programColumns, columns)); err != nil {
 		return err
 	}
 
-	for _, c := range own {
-		t.match(c, strings.Fields(c.other), 0)
+	for _, c := range programColumns {
+		t.match(c, strings.Fields(c.aliases), 0)
 	}
-	for _, share := range []float64{0.5, 0.001} { // a column in which few values fit is better than none
+	for _, minShare := range []float64{0.5, 0.001} { // a column in which few values fit is better than none
 		for _, c := range columns {
-			if !slices.ContainsFunc(own, func(o *column) bool { return o.name == c.name && !c.many }) {
-				t.match(c, c.headings(), share)
+			if !slices.ContainsFunc(programColumns, func(o *column) bool { return o.name == c.name && !c.repeatable }) {
+				t.match(c, c.headings(), minShare)
 			}
 			if c.name == "title" {
-				t.match(c, t.vagueTitles(), share)
+				t.match(c, t.vagueTitles(), minShare)
 			}
 		}
 	}
 
-	if t.slot("date") != nil && t.slot("start") == nil {
+	if t.slot("date") != nil && t.slot("start") == nil { // beside a date, a column "Start" may hold the time of day
 		t.match(&startTime, startTime.headings(), 0.5)
 	}
 	for _, c := range columns { // todod's own names need no evidence: each bad value gets a remark
-		if c.out != nil && c.name != "completed" {
+		if c.write != nil && c.name != "completed" {
 			t.match(c, []string{foldHeading(c.name)}, 0)
 		}
 	}
@@ -97,7 +102,7 @@ func (t *table) assign(own []*column) error {
 			"no column clearly holds the titles: name one of %s with map=COLUMN=title (todo import --map)", t.headings()))
 	}
 
-	t.lacks = todo.AllFields
+	t.lacks = todo.AllFields // the import leaves the fields without a column unchanged
 	for _, s := range t.slots {
 		if s.column != nil {
 			t.lacks &^= s.column.field
@@ -105,10 +110,11 @@ func (t *table) assign(own []*column) error {
 		}
 	}
 
+	// Columns that depend on others are read last. All others have the index -1.
 	slices.SortStableFunc(t.active, func(a, b *slot) int {
 		return cmp.Compare(slices.Index(applyLast, a.column.name), slices.Index(applyLast, b.column.name))
 	})
-	if t.json { // a missing key means an empty field
+	if t.isJSON { // a missing key means an empty field
 		t.lacks = 0
 	}
 	return nil
@@ -116,7 +122,7 @@ func (t *table) assign(own []*column) error {
 
 // noTable returns the fault for a file or sheet that is not a table of to-dos.
 func noTable(line int, format string, args ...any) error {
-	return &Fault{Line: line, Reason: fmt.Sprintf(format, args...), End: true, foreign: true}
+	return &Fault{Line: line, Reason: fmt.Sprintf(format, args...), End: true, noTodos: true}
 }
 
 func (t *table) headings() string {
@@ -132,15 +138,15 @@ func (t *table) assignMapped(all []*column) error {
 	for _, heading := range slices.Sorted(maps.Keys(t.in.Job.Map)) {
 		field := t.in.Job.Map[heading]
 		s := t.named(heading)
-		if s == nil && t.in.several { // another table of the file may have it
+		if s == nil && t.in.severalMembers { // another table of the file may have it
 			continue
 		}
 		if s == nil {
 			return fatalFault(t.header.line, "the file has no column %.100q to map: its columns are %s", heading, t.headings())
 		}
 
-		s.fixed = true
-		if field == "" {
+		s.mappedByUser = true
+		if field == "" { // the user wants the column left out
 			continue
 		}
 
@@ -148,7 +154,7 @@ func (t *table) assignMapped(all []*column) error {
 		if i < 0 {
 			return fatalFault(t.header.line, "%.40q is no field: map a column to one of %s", field, strings.Join(Fields(), ", "))
 		}
-		if other := t.slot(field); other != nil && !all[i].many {
+		if other := t.slot(field); other != nil && !all[i].repeatable {
 			return fatalFault(t.header.line, "%.100q and %.100q are both mapped to %s: choose one", other.heading, s.heading, field)
 		}
 		s.column = all[i]
@@ -160,7 +166,7 @@ func (t *table) assignMapped(all []*column) error {
 func (t *table) named(heading string) *slot {
 	for _, same := range []func(s *slot) bool{
 		func(s *slot) bool { return s.heading == heading },
-		func(s *slot) bool { return heading == "#"+strconv.Itoa(s.at+1) },
+		func(s *slot) bool { return heading == "#"+strconv.Itoa(s.index+1) },
 		func(s *slot) bool { return strings.EqualFold(intake.Excerpt(s.heading), heading) },
 	} {
 		if i := slices.IndexFunc(t.slots, same); i >= 0 {
@@ -170,42 +176,45 @@ func (t *table) named(heading string) *slot {
 	return nil
 }
 
-// match gives c to the free column with the best of these headings, if at least this share of its values fits.
-func (t *table) match(c *column, headings []string, share float64) {
-	if c.own && !t.in.src.Own {
+// match gives a field to the unassigned column of the file with the earliest of these headings, if at least minShare of
+// its values fit the field. A repeatable field, such as tags, takes all such columns.
+func (t *table) match(field *column, headings []string, minShare float64) {
+	if field.onlyTodod && !t.in.src.Own {
 		return
 	}
 	for _, name := range headings {
 		for _, s := range t.slots {
-			if s.column != nil || s.fixed || !slices.Contains(s.forms, name) || !c.many && t.slot(c.name) != nil {
+			if s.column != nil || s.mappedByUser || !slices.Contains(s.forms, name) || !field.repeatable && t.slot(field.name) != nil {
 				continue
 			}
-			if share == 0 || t.fit(c, s) >= share {
-				s.column, s.remark = c, ""
+			if minShare == 0 || t.fit(field, s) >= minShare {
+				s.column, s.remark = field, ""
 			} else if s.remark == "" && s.values > 0 {
-				s.remark = "its values do not fit the field " + c.name
+				s.remark = "its values do not fit the field " + field.name
 			}
 		}
 	}
 }
 
-// fit returns the share of a column's values that a field accepts.
-func (t *table) fit(c *column, s *slot) float64 {
+// fit returns how well s, a column of the file, fits a field, from 0 to 1. That is usually the share of its sampled
+// values that the field accepts.
+func (t *table) fit(field *column, s *slot) float64 {
 	switch {
-	case t.ahead.n == 0 || s.forms[0] == "title" && c.name == "title":
+	case t.buffered.n == 0 || s.forms[0] == "title" && field.name == "title":
 		return 1
-	case s.values == 0 && c.name == "title", s.largest > 1 && (c.name == "done" || c.name == "status") && s.largest < intake.MinSerial:
+	case s.values == 0 && field.name == "title", s.largest > 1 && (field.name == "done" || field.name == "status") && s.largest < intake.MinSerial:
 		return 0
 	case s.values == 0: // a filled column is the better choice
 		return 0.1
 	}
-	probe, n := table{in: t.in, order: intake.DayFirst}, 0
+
+	probe, accepted := table{in: t.in, order: intake.DayFirst}, 0
 	for _, cell := range s.samples {
-		if c.name == "title" && isText(cell) || c.name != "title" && c.in(&record{t: &probe, slot: s}, &Entry{}, unguard(cell)) {
-			n++
+		if field.name == "title" && isText(cell) || field.name != "title" && field.read(&record{table: &probe, slot: s}, &Entry{}, unguard(cell)) {
+			accepted++
 		}
 	}
-	return float64(n) / float64(len(s.samples))
+	return float64(accepted) / float64(len(s.samples))
 }
 
 // isText reports whether a cell holds more than a number, a date, a truth value or links to pages of Notion.
@@ -234,7 +243,7 @@ func (t *table) vagueTitles() []string {
 // hasUnknownText reports whether a column with an unknown heading holds text and stands before all columns that may hold titles.
 func (t *table) hasUnknownText() bool {
 	for _, s := range t.slots {
-		known := s.fixed
+		known := s.mappedByUser
 		for _, form := range s.forms {
 			title, ok := knownHeadings()[form]
 			if title && slices.ContainsFunc(s.samples, isText) {
@@ -251,7 +260,7 @@ func (t *table) hasUnknownText() bool {
 
 // mayBeChoices reports whether a table looks like the values of drop-down lists. It has no dates, a column of people's names might
 // hold the titles, and no status or priority comes twice.
-func (t *table) mayBeChoices() (may bool) {
+func (t *table) mayBeChoices() (likely bool) {
 	if title := t.slot("title"); title == nil || !intake.Among("|name|nom|nombre|", title.forms[0]) || t.slot("date") != nil {
 		return false
 	}
@@ -259,15 +268,15 @@ func (t *table) mayBeChoices() (may bool) {
 		if s != nil && len(slices.Compact(slices.Sorted(slices.Values(s.samples)))) != s.values {
 			return false
 		}
-		may = may || s != nil && s.values > 1
+		likely = likely || s != nil && s.values > 1
 	}
-	return may
+	return likely
 }
 
 // columns describes the columns for the report.
 func (t *table) columns() (all []api.ImportColumn) {
 	for _, s := range t.slots {
-		c := api.ImportColumn{Name: intake.Excerpt(s.heading), Position: s.at + 1, Values: s.values, Remark: s.remark}
+		c := api.ImportColumn{Name: intake.Excerpt(s.heading), Position: s.index + 1, Values: s.values, Remark: s.remark}
 		if s.values > 0 {
 			c.Example = intake.Excerpt(strings.ToValidUTF8(s.samples[0], ""))
 		}
@@ -276,17 +285,17 @@ func (t *table) columns() (all []api.ImportColumn) {
 		}
 		if c.Field == "percent" {
 			c.Remark = fmt.Sprintf("%g%s means done; less progress is not kept",
-				s.complete(), map[float64]string{1: " or 100%"}[s.complete()])
+				s.doneValue(), map[float64]string{1: " or 100%"}[s.doneValue()])
 		}
-		if s.values > 0 || !isBlank(t.header.cells[s.at]) {
+		if s.values > 0 || !isBlank(t.header.cells[s.index]) {
 			all = append(all, c)
 		}
 	}
 	return all
 }
 
-// complete returns the number that means done in a column of percentages, which may be written as fractions.
-func (s *slot) complete() float64 {
+// doneValue returns the number that means done in a column of percentages, which may be written as fractions.
+func (s *slot) doneValue() float64 {
 	if s.largest > 1 {
 		return 100
 	}

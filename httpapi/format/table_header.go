@@ -55,55 +55,58 @@ var knownHeadings = sync.OnceValue(func() map[string]bool {
 // headerScore says how much a row looks like a header.
 type headerScore struct {
 	filled, known int // cells
-	title         bool
+	hasTitle      bool
 	reader        *reader
 }
 
-func scoreHeader(r row, mapped map[string]string) (s headerScore) {
-	names := map[string]bool{}
+// scoreHeader measures how much a row looks like a header. It counts the filled cells and the distinct known headings,
+// and finds whether one names the titles, and which program writes such a header. mapped has the user's own headings,
+// with their fields.
+func scoreHeader(r row, mapped map[string]string) (score headerScore) {
+	seen := map[string]bool{}
 	for _, cell := range r.cells {
 		if isBlank(cell) {
 			continue
 		}
 
-		s.filled++
+		score.filled++
 		forms, known := headingForms(cell), false
 		for _, form := range forms {
 			title, ok := knownHeadings()[form]
-			known, s.title = known || ok, s.title || title
+			known, score.hasTitle = known || ok, score.hasTitle || title
 		}
 		for heading, field := range mapped {
 			if strings.EqualFold(heading, strings.TrimSpace(cell)) {
-				known, s.title = true, s.title || field == "title"
+				known, score.hasTitle = true, score.hasTitle || field == "title"
 			}
 		}
 
-		if known && !names[forms[0]] {
-			s.known++
+		if known && !seen[forms[0]] {
+			score.known++
 		}
-		names[forms[0]] = true
+		seen[forms[0]] = true
 	}
 
-	s.reader = recognise(func(word string) bool { return names[word] })
-	return s
+	score.reader = recognise(func(word string) bool { return seen[word] })
+	return score
 }
 
 // findHeader returns the index of the header among the first rows. The first row is a caption only if a later row is clearly the
 // better header.
-func findHeader(rows []row, mapped map[string]string) (at int, best headerScore) {
+func findHeader(rows []row, mapped map[string]string) (index int, best headerScore) {
 	for i, r := range rows {
-		s := scoreHeader(r, mapped)
-		if s.reader != nil {
-			return i, s
+		score := scoreHeader(r, mapped)
+		if score.reader != nil { // the header of a known program
+			return i, score
 		}
-		wider := s.filled > best.filled && s.known >= best.known &&
-			(s.title && (best.filled == 1 || s.known > best.known) || s.known > max(1, best.known) || best.filled == 1 && !best.title)
-		allKnown := s.title && s.known == s.filled && s.known > best.known && (s.known > 1 || best.filled == 1)
+		wider := score.filled > best.filled && score.known >= best.known &&
+			(score.hasTitle && (best.filled == 1 || score.known > best.known) || score.known > max(1, best.known) || best.filled == 1 && !best.hasTitle)
+		allKnown := score.hasTitle && score.known == score.filled && score.known > best.known && (score.known > 1 || best.filled == 1)
 		if i == 0 || wider || allKnown {
-			at, best = i, s
+			index, best = i, score
 		}
 	}
-	return at, best
+	return index, best
 }
 
 // firstRows returns the rows that may be the header. The error is nil if more rows follow.
@@ -131,14 +134,14 @@ func findSeparator(head []byte, mapped map[string]string) (comma byte, best head
 		candidates = m[1][:1]
 	}
 	for i, c := range candidates {
-		if i > 0 && bytes.IndexByte(head, c) < 0 {
+		if i > 0 && bytes.IndexByte(head, c) < 0 { // the first candidate is the default, even if it does not occur
 			continue
 		}
 		r := csvReader{Source: intake.NewSource(bytes.NewReader(head)), line: 1, comma: c}
 		rows, _ := firstRows(r.row)
-		at, s := findHeader(rows, mapped)
-		if i == 0 || s.known > best.known || s.known == best.known && s.filled > best.filled {
-			comma, best, table = c, s, rows[at:]
+		at, score := findHeader(rows, mapped)
+		if i == 0 || score.known > best.known || score.known == best.known && score.filled > best.filled {
+			comma, best, table = c, score, rows[at:]
 		}
 	}
 	return comma, best, table

@@ -13,7 +13,7 @@ import (
 
 // readUpdated reads the time of the last change. In todod's own table it also keeps the cell for Reflects.
 func readUpdated(r *record, e *Entry, cell string) bool {
-	if r.t.in.src.Own {
+	if r.table.in.src.Own {
 		e.updatedCell = cell
 	}
 	return r.instant(&e.Updated, cell)
@@ -28,6 +28,7 @@ func (e *Entry) Reflects(updated time.Time) bool {
 	if at, err := time.Parse(time.RFC3339, e.updatedCell); err == nil && at.Nanosecond() != 0 && instant(at) == e.updatedCell {
 		return at.Equal(updated) // the cell is as it was exported, so its missing digits are zeros
 	}
+	// A spreadsheet may have written the day or the month first.
 	for _, order := range []intake.Orders{intake.DayFirst, intake.MonthFirst | intake.EvenDotted} {
 		at, unit := exactTime(e.updatedCell, order)
 		if d := updated.Sub(at); unit > 0 && -unit/2 <= d && d < unit {

@@ -18,8 +18,8 @@ var todoistColumns = []string{
 }
 
 type todoistEncoder struct {
-	w    io.Writer
-	open []bool // whether each ancestor of the next to-do was written
+	w       io.Writer
+	written []bool // whether each ancestor of the next to-do was written
 }
 
 func newTodoistEncoder(w io.Writer, _ Head) (Encoder, error) {
@@ -29,14 +29,16 @@ func newTodoistEncoder(w io.Writer, _ Head) (Encoder, error) {
 
 func (t *todoistEncoder) Close() error { return nil }
 
+// Encode writes a to-do as a row of Todoist's CSV. The format cannot hold done to-dos, so they are left out, and their
+// subtasks move up a level. Parents must come directly before their subtasks.
 func (t *todoistEncoder) Encode(e *Entry) error {
-	t.open = append(t.open[:min(e.Depth, len(t.open))], !e.Done)
+	t.written = append(t.written[:min(e.Depth, len(t.written))], !e.Done) // for each ancestor, and for e itself
 	if e.Done {
 		return nil
 	}
 
 	indent := 0
-	for _, written := range t.open {
+	for _, written := range t.written {
 		if written {
 			indent++
 		}
@@ -46,7 +48,7 @@ func (t *todoistEncoder) Encode(e *Entry) error {
 	for _, tag := range e.Tags {
 		content += " @" + tag
 	}
-	priority := "4"
+	priority := "4" // Todoist has 1 to 3, and 4 for none
 	if e.Priority > 0 {
 		priority = strconv.Itoa(int(min(e.Priority, 3)))
 	}
@@ -69,10 +71,10 @@ var ownTodoistCells = regexp.MustCompile(`^[1-4]\t[1-9]\d*\t\t\t(|\d{4}-\d\d-\d\
 // isOwnTodoist reports whether todod has written a table. The format has no place for a mark, and Todoist once had the same
 // columns. So the header and every row of the first pass must be as the encoder writes them.
 func isOwnTodoist(t *table) bool {
-	if t.loose || len(t.above) > 0 || !slices.Equal(t.header.cells, todoistColumns) {
+	if t.notOwnStyle || len(t.captions) > 0 || !slices.Equal(t.header.cells, todoistColumns) {
 		return false
 	}
-	for r := range t.ahead.rows {
+	for r := range t.buffered.rows {
 		if len(r.cells) != len(todoistColumns) || r.cells[0] != "task" {
 			return false
 		}
@@ -99,7 +101,8 @@ func isLabel(w string) bool { return len(w) > 1 && w[0] == '@' }
 // everyUnits maps RRULE frequencies to the unit after "every".
 var everyUnits = map[string]string{"DAILY": "day", "WEEKLY": "week", "MONTHLY": "month", "YEARLY": "year"}
 
-// todoistDate formats the due date and repeat as a phrase that both Todoist and this package can parse.
+// todoistDate formats the due date and repeat as a phrase that both Todoist and this package can parse, such as "every
+// 2 weeks at 09:00 starting 2026-05-01". It returns only the date and time if Todoist cannot express the repeat.
 func todoistDate(e *Entry) string {
 	parts := map[string]string{}
 	for part := range strings.SplitSeq(e.Repeat, ";") {
@@ -110,15 +113,16 @@ func todoistDate(e *Entry) string {
 	if phrase == "" {
 		return strings.TrimSpace(e.Date + " " + e.Time)
 	}
+
 	phrase = " " + phrase
 	if e.RepeatFrom == "done" {
-		phrase = "!" + phrase
+		phrase = "!" + phrase // "every!" counts from the completion
 	}
 	if e.Time != "" {
 		phrase += " at " + e.Time
 	}
 	phrase += " starting " + e.Date
-	if until := parts["UNTIL"]; len(until) >= 8 {
+	if until := parts["UNTIL"]; len(until) >= 8 { // YYYYMMDD
 		phrase += " until " + until[:4] + "-" + until[4:6] + "-" + until[6:8]
 	}
 	return "every" + phrase
@@ -131,36 +135,38 @@ var (
 	ordinals = map[string]string{"1": "1st", "2": "2nd", "3": "3rd", "4": "4th", "5": "5th", "-1": "last"}
 )
 
-// todoistEvery returns the words after "every" for the parts of an RRULE, or "" if Todoist has none.
+// todoistEvery returns the words after "every" for the parts of an RRULE, or "" if Todoist has none. FREQ=MONTHLY with
+// BYDAY=2TU gives "2nd tuesday". date is the to-do's due date.
 func todoistEvery(parts map[string]string, date string) string {
 	at, _ := time.Parse(time.DateOnly, date)
 	unit, interval := everyUnits[parts["FREQ"]], parts["INTERVAL"]
-	days, monthDays, place := parts["BYDAY"], parts["BYMONTHDAY"], parts["BYSETPOS"]
-	if place == "-1" && strings.HasPrefix(monthDays, "28,29") { // that day, or the last of a shorter month
-		monthDays, place = monthDays[len(monthDays)-2:], ""
+	weekdays, monthDays, setPos := parts["BYDAY"], parts["BYMONTHDAY"], parts["BYSETPOS"]
+	if setPos == "-1" && strings.HasPrefix(monthDays, "28,29") { // that day, or the last of a shorter month
+		monthDays, setPos = monthDays[len(monthDays)-2:], ""
 	}
 	if monthDays == "-1" && interval != "" && at.Day() == 31 { // Todoist has no words for that, but the date implies it
 		monthDays = "31"
 	}
 
-	by := parts["BYMONTH"] + "/" + monthDays + "/" + days + place
+	by := parts["BYMONTH"] + "/" + monthDays + "/" + weekdays + setPos
 	implied := map[string]string{"week": "//" + strings.ToUpper(at.Format("Mon"))[:2], "month": at.Format("/2/"), "year": at.Format("1/2/")}
 	monthly := unit == "month" && interval == "" && parts["BYMONTH"] == ""
 	switch {
 	case unit == "" || parts["COUNT"]+parts["BYYEARDAY"]+parts["BYWEEKNO"] != "":
 		return ""
-	case (unit == "week" || unit == "day") && interval == "" && days != "" && by == "//"+days:
-		return weekdayWords.Replace(days)
+	case (unit == "week" || unit == "day") && interval == "" && weekdays != "" && by == "//"+weekdays:
+		return weekdayWords.Replace(weekdays) // "monday, friday"
 	case monthly && by == "/-1/":
 		return "last day"
-	case monthly && monthDays != "" && days+place == "" && !strings.Contains(monthDays, "-"):
-		return strings.ReplaceAll(monthDays, ",", ", ")
-	case monthly && monthDays == "" && len(days) >= 2 && ordinals[place+days[:len(days)-2]] != "":
-		return ordinals[place+days[:len(days)-2]] + " " + weekdayWords.Replace(days[len(days)-2:])
-	case by != "//" && by != implied[unit]:
+	case monthly && monthDays != "" && weekdays+setPos == "" && !strings.Contains(monthDays, "-"):
+		return strings.ReplaceAll(monthDays, ",", ", ") // "1, 15"
+	case monthly && monthDays == "" && len(weekdays) >= 2 && ordinals[setPos+weekdays[:len(weekdays)-2]] != "":
+		// "2nd tuesday": the last two letters are the weekday. Its number is before them, or in BYSETPOS.
+		return ordinals[setPos+weekdays[:len(weekdays)-2]] + " " + weekdayWords.Replace(weekdays[len(weekdays)-2:])
+	case by != "//" && by != implied[unit]: // other BY parts have no words
 		return ""
 	case interval != "":
-		return interval + " " + unit + "s"
+		return interval + " " + unit + "s" // "2 weeks"
 	}
 	return unit
 }

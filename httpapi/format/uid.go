@@ -25,17 +25,17 @@ func (n *Namer) UID(e *Entry) string {
 	if e.UID != "" {
 		return e.UID
 	}
-	sum := e.identity(cmp.Or(e.Above, e.lineage))
-	for i := max(1, n.next[sum]); ; i++ {
-		uid := nthUID(i, sum)
+	digest := e.identity(cmp.Or(e.Above, e.lineage))
+	for i := max(1, n.next[digest]); ; i++ {
+		uid := nthUID(i, digest)
 		if n.Taken(uid) {
 			continue
 		}
-		if i > 1 {
+		if i > 1 { // remember where the search for the next duplicate begins
 			if n.next == nil {
 				n.next = map[string]int{}
 			}
-			n.next[sum] = i + 1
+			n.next[digest] = i + 1
 		}
 		return uid
 	}
@@ -45,19 +45,19 @@ func (n *Namer) UID(e *Entry) string {
 // ignored the parent of a subtask, left Obsidian's signs in the title, and took the day that "tomorrow" meant, or no day for
 // "mañana". It returns "" if the UID of e is derived as it always was.
 func (e *Entry) FormerUID(n int) string {
-	if e.former != "" {
-		return nthUID(n, e.former)
+	if e.formerDigest != "" { // a Markdown title, or that of an ancestor, had Obsidian's fields
+		return nthUID(n, e.formerDigest)
 	}
-	if e.UID == "" && e.dueRead.newWords {
+	if e.UID == "" && e.dueRead.newWords { // the date is in words that were not understood then
 		return nthUID(n, intake.Digest(e.Title, "", cmp.Or(e.Above, e.lineage)))
 	}
-	if e.UID == "" && e.dueRead.words != "" {
+	if e.UID == "" && e.dueRead.words != "" { // the date is relative, such as "tomorrow"
 		return nthUID(n, intake.Digest(e.Title, e.Date+e.Time, cmp.Or(e.Above, e.lineage)))
 	}
 	if e.UID != "" || e.lineage == "" {
 		return ""
 	}
-	return nthUID(n, e.identity(e.Above))
+	return nthUID(n, e.identity(e.Above)) // a subtask: leave out the lineage, which identifies its ancestors
 }
 
 // NamesakeUIDs yields the UIDs of other to-dos with the title, date and parent of e, up to most before and after its derived UID.
@@ -102,7 +102,8 @@ type Origin struct {
 	DueBefore, StartBefore string // Due and Start a year earlier, if they have no year. An earlier import may have read them so
 }
 
-// Origin returns the origin of a to-do that was read.
+// Origin returns how the file wrote a to-do, in terms that do not depend on the day or the zone of the import. A second
+// import compares them to find what has changed in the file.
 func (e *Entry) Origin() Origin {
 	o := e.origin
 	o.Updated = e.updatedCell
@@ -112,17 +113,17 @@ func (e *Entry) Origin() Origin {
 		o.Timed = o.Due != e.Date && !e.dueRead.at.IsZero() && e.dueRead.time == e.Time
 	}
 	if e.Repeat != "" {
-		o.Template = e.series
+		o.Template = e.series // an earlier file may have had the series under the UID of its template
 	}
-	if e.dueRead.yearless {
+	if e.dueRead.yearless { // an earlier import may have taken the year before
 		o.DueBefore = yearBefore(o.Due)
 	}
 	if e.startRead.yearless {
 		o.StartBefore = yearBefore(e.Start)
 	}
 	o.Start = e.startRead.written(e.Start)
-	if e.clamps {
-		o.Reread |= todo.FieldRepeat
+	if e.clampsToMonthEnd {
+		o.Reread |= todo.FieldRepeat // release 0.3.0 may have read such a repeat differently
 	}
 	return o
 }
