@@ -52,9 +52,11 @@ func openArchive(r io.Reader, job *importjob.Job) (*Format, error) {
 		return nil, fatalFault(1, "the archive has more than %d files: unpack it and import the files with to-dos", maxMembers)
 	}
 
-	unpackedSize, names := uint64(0), map[string]bool{}
+	unpackedSize := uint64(0)
+	names := map[string]bool{}
 	for _, f := range archive.File {
-		if unpackedSize += min(f.UncompressedSize64, maxUnpacked+1); unpackedSize > maxUnpacked {
+		unpackedSize += min(f.UncompressedSize64, maxUnpacked+1) // min keeps a false size from overflowing the sum
+		if unpackedSize > maxUnpacked {
 			return nil, fatalFault(1, "the archive unpacks to more than %d MiB: unpack it and import the files with to-dos",
 				maxUnpacked>>20)
 		}
@@ -97,7 +99,8 @@ func filesOf(archive *zip.Reader, job *importjob.Job) (members []member, err err
 		return nameSuffix.ReplaceAllString(strings.TrimSuffix(path.Base(name), path.Ext(name)), "")
 	}
 
-	hasFile, hasFullTable := map[string]bool{}, map[string]bool{}
+	hasFile := map[string]bool{}      // by base name
+	hasFullTable := map[string]bool{} // by list: Notion's NAME_all.csv has all rows of a database
 	for _, f := range archive.File {
 		// Convert the name to UTF-8 with forward slashes.
 		f.Name = strings.ReplaceAll(string((&intake.Source{}).Text([]byte(f.Name))), `\`, "/")
@@ -108,16 +111,17 @@ func filesOf(archive *zip.Reader, job *importjob.Job) (members []member, err err
 	}
 
 	for _, f := range archive.File {
-		base, ext := path.Base(f.Name), strings.ToLower(path.Ext(f.Name))
+		base := path.Base(f.Name)
+		ext := strings.ToLower(path.Ext(f.Name))
 		m := member{name: f.Name, list: listOf(f.Name)}
-		switch {
+		// Notion repeats the rows of a database in its views and pages.
+		coveredByFullTable := hasFullTable[m.list] || ext == ".md" && len(hasFullTable) > 0
+		switch { // a file of an empty case gets no decoder, and is reported as left out
 		case isClutter(f.Name):
 			continue
 		case !mayHoldToDos(base), strings.HasPrefix(f.Name, "attachments/"):
 		case hasFile["data.json"] && hasFile["VERSION"] && base != "data.json": // Vikunja's filters and attachments
-		case notionFile.MatchString(base) && !strings.HasSuffix(base, "_all.csv") &&
-			(hasFullTable[m.list] || ext == ".md" && len(hasFullTable) > 0):
-			// Notion repeats the rows of a database in its views and pages.
+		case coveredByFullTable && notionFile.MatchString(base) && !strings.HasSuffix(base, "_all.csv"):
 		default:
 			if err := verify(f, job); err != nil {
 				return nil, err
@@ -212,8 +216,9 @@ func readMembers(in *input, members []member) error {
 	if len(readable) == 0 {
 		return fatalFault(1, "the archive has no CSV, JSON, iCalendar or Markdown file: unpack it and import the file with the to-dos")
 	}
-	if len(faults) == len(readable) {
-		return faults[max(0, slices.IndexFunc(faults, func(f *Fault) bool { return !f.noTodos }))]
+	if len(faults) == len(readable) { // all failed: prefer the fault of a member that may hold to-dos
+		firstWithTodos := slices.IndexFunc(faults, func(f *Fault) bool { return !f.noTodos })
+		return faults[max(0, firstWithTodos)]
 	}
 
 	reportLeftOut(in, members, faults)
@@ -235,10 +240,11 @@ const maxLeftOut = 3
 func reportLeftOut(in *input, members []member, faults []*Fault) {
 	var withoutTodos []*Fault
 	for _, f := range faults {
-		if f := (&Fault{File: f.File, Line: f.Line, Reason: f.Reason, Extra: f.noTodos, Needs: f.Needs}); f.Extra && f.Needs == "" {
-			withoutTodos = append(withoutTodos, f)
+		nonFatal := &Fault{File: f.File, Line: f.Line, Reason: f.Reason, Extra: f.noTodos, Needs: f.Needs}
+		if f.noTodos && f.Needs == "" { // no parameter of the import would help
+			withoutTodos = append(withoutTodos, nonFatal)
 		} else {
-			in.report(f)
+			in.report(nonFatal)
 		}
 	}
 	for _, m := range members {
@@ -264,8 +270,12 @@ func reportLeftOut(in *input, members []member, faults []*Fault) {
 // readMember decodes one file of an archive, or sheet of a workbook, and passes on its to-dos and faults with the
 // member's name. It returns io.EOF on success.
 func readMember(in *input, m member) error {
-	opt, salt, listsBefore, empty := in.Options, hash(m.name), len(in.Job.Lists), true
-	opt.file, opt.list = intake.Excerpt(path.Base(m.name)), m.list
+	opt := in.Options
+	salt := hash(m.name)
+	listsBefore := len(in.Job.Lists)
+	empty := true
+	opt.file = intake.Excerpt(path.Base(m.name))
+	opt.list = m.list
 
 	err := m.decode(in.src, opt, func(e *Entry, err error) bool {
 		if f, ok := err.(*Fault); ok {
@@ -274,7 +284,12 @@ func readMember(in *input, m member) error {
 			return !in.stopped
 		}
 		entry := *e // the reader may still refer to e as a parent
-		entry.File, entry.From, entry.noListTag, empty = opt.file, cmp.Or(e.From, m.list), e.noListTag || e.From == "" && !in.severalMembers, false
+		entry.File = opt.file
+		entry.From = cmp.Or(e.From, m.list)
+		if e.From == "" && !in.severalMembers { // the name of the only file makes no useful tag
+			entry.noListTag = true
+		}
+		empty = false
 		for _, id := range []*uint64{&entry.ID, &entry.Parent} { // ids are unique only within a member
 			if *id != 0 {
 				*id ^= salt

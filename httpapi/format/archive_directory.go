@@ -52,7 +52,8 @@ func (d *directoryReader) ReadAt(p []byte, offset int64) (int, error) {
 	if d.done {
 		return n, err
 	}
-	d.size, d.records = d.size+n, d.records+bytes.Count(p[:n], []byte("PK\x01\x02"))
+	d.size += n
+	d.records += bytes.Count(p[:n], []byte("PK\x01\x02")) // the signature of a file's record in the directory
 	declared := uint64(0)
 	if n >= 40 && bytes.HasPrefix(p, []byte("PK\x06\x06")) { // the end record of ZIP64 (APPNOTE 4.3.14)
 		declared = bin.LittleEndian.Uint64(p[32:]) // the total number of files

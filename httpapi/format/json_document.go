@@ -41,7 +41,8 @@ func (in *input) document() (value, error) {
 		return value{}, err
 	}
 	raw = in.src.Text(raw) // converts to UTF-8
-	if syntax := (*json.SyntaxError)(nil); !json.Valid(raw) && errors.As(json.Unmarshal(raw, new(any)), &syntax) {
+	var syntax *json.SyntaxError
+	if !json.Valid(raw) && errors.As(json.Unmarshal(raw, new(any)), &syntax) { // only Unmarshal tells the position
 		return value{}, fatalFault(1+bytes.Count(raw[:syntax.Offset], []byte{'\n'}), "must be JSON: %s", syntax)
 	}
 	if bytes.Count(raw, []byte{'{'}) > maxObjects {
@@ -212,17 +213,20 @@ func (v value) isEmpty(depth int) bool {
 func (d *document) findUnread(in *input) {
 	var walk func(path string, v value)
 	walk = func(path string, v value) {
+		end := v.offset + len(v.raw)
 		firstUsed := v.offset
-		for firstUsed < v.offset+len(v.raw) && d.used[firstUsed/8]&(1<<(firstUsed%8)) == 0 {
+		for firstUsed < end && d.used[firstUsed/8]&(1<<(firstUsed%8)) == 0 {
 			firstUsed++
 		}
+
+		const emptyDepth = 4 // a value that is nested deeper counts as filled
 		switch {
-		case firstUsed == v.offset:
-		case firstUsed < v.offset+len(v.raw) || v.offset == d.root().offset:
+		case firstUsed == v.offset: // used as a whole
+		case firstUsed < end || v.offset == d.root().offset: // partly used, or the root: look at each member
 			for key, inner := range v.members {
 				walk(strings.Trim(path+"."+key, "."), inner)
 			}
-		case !v.isEmpty(4):
+		case !v.isEmpty(emptyDepth):
 			in.leaveOut(path, cmp.Or(v.peek(), v.raw))
 		}
 	}
@@ -237,20 +241,22 @@ func plainText(source string) string {
 	}
 
 	var b strings.Builder
-	link, hidden := "", false
+	link := ""      // the address of the last link
+	hidden := false // inside a style or a script
 	for tokens := html.NewTokenizer(strings.NewReader(source)); tokens.Next() != html.ErrorToken; {
 		token := tokens.Token()
+		isEndTag := token.Type == html.EndTagToken
 		switch {
 		case token.Type == html.TextToken && !hidden:
 			b.WriteString(token.Data)
 		case token.Data == "style" || token.Data == "script":
 			hidden = token.Type == html.StartTagToken
-		case token.Data == "a" && token.Type == html.EndTagToken && !strings.HasSuffix(b.String(), link):
+		case token.Data == "a" && isEndTag && !strings.HasSuffix(b.String(), link): // unless the text is the address
 			b.WriteString(" (" + link + ")")
 			link = ""
-		case token.Data == "td" && token.Type == html.EndTagToken:
+		case token.Data == "td" && isEndTag:
 			b.WriteString(" ")
-		case token.Data == "br", token.Type == html.EndTagToken && intake.Among("|p|div|li|tr|pre|h1|h2|h3|h4|", token.Data) &&
+		case token.Data == "br", isEndTag && intake.Among("|p|div|li|tr|pre|h1|h2|h3|h4|", token.Data) &&
 			!strings.HasSuffix(b.String(), "\n"):
 			b.WriteString("\n")
 		}

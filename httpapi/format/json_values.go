@@ -65,11 +65,13 @@ func (j *jsonReader) value(limit int) (line int, raw []byte, err error) {
 		return j.line, nil, fatalFault(j.line, "must be JSON: %q stands where a value belongs", c)
 	}
 
-	line, j.buf = j.line, j.buf[:0]
+	line = j.line
+	j.buf = j.buf[:0]
 	size, depth, deepest := 0, 0, 0
 	inString, escaped := false, false
 	for {
-		if size++; size <= limit {
+		size++
+		if size <= limit {
 			j.buf = append(j.buf, c)
 		}
 
@@ -77,7 +79,8 @@ func (j *jsonReader) value(limit int) (line int, raw []byte, err error) {
 		case escaped:
 			escaped = false
 		case inString:
-			escaped, inString = c == '\\', c != '"'
+			escaped = c == '\\'
+			inString = c != '"'
 		case c == '"':
 			inString = true
 		case c == '{' || c == '[':

@@ -30,7 +30,8 @@ func ownExport(archive *zip.Reader) (export *zip.File, strays []string) {
 		switch depth := strings.Count(name, "/"); {
 		case isClutter(name):
 		case top == nil || depth < minDepth:
-			top, minDepth = []*zip.File{f}, depth
+			top = []*zip.File{f}
+			minDepth = depth
 		case depth == minDepth:
 			top = append(top, f)
 		}
@@ -60,7 +61,8 @@ func openOwnArchive(archive *zip.Reader, export *zip.File, strays []string, job 
 	room := job.FileRoom + maxUnpacked // the bytes that possible attachments may unpack to
 	for _, f := range archive.File {
 		if size := int64(f.UncompressedSize64); f != export && f.UncompressedSize64 <= todo.MaxAttachment {
-			files.unread[size], room = append(files.unread[size], f), room-size
+			files.unread[size] = append(files.unread[size], f)
+			room -= size
 		}
 	}
 	if room < 0 {
@@ -103,7 +105,8 @@ func (a *archivedFiles) find(size int64, sum string) (content io.ReaderAt, media
 		f := a.unread[size][0]
 		a.unread[size] = a.unread[size][1:]
 		if b, err := a.unpack(f); err == nil {
-			hash, kinds := sha256.Sum256(b), todo.AttachmentTypes()
+			hash := sha256.Sum256(b)
+			kinds := todo.AttachmentTypes()
 			kind := http.DetectContentType(b)
 			if !slices.Contains(kinds, kind) {
 				kind = kinds[len(kinds)-1] // the type that stands for all other files

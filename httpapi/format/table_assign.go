@@ -38,10 +38,15 @@ func (s *slot) sample(cell string) {
 		return
 	}
 	s.values++
+	const maxSampleBytes = 200
+	clipped := cell[:min(len(cell), maxSampleBytes)]
 	if len(s.samples) < maxSamples {
-		s.samples = append(s.samples, strings.Clone(cell[:min(len(cell), 200)]))
-	} else if cell = cell[:min(len(cell), 200)]; len(s.samples) < 2*maxSamples && !slices.Contains(s.samples, cell) {
-		s.samples = append(s.samples, strings.Clone(cell)) // a sorted column has other values further down
+		s.samples = append(s.samples, strings.Clone(clipped))
+	} else {
+		cell = clipped
+		if len(s.samples) < 2*maxSamples && !slices.Contains(s.samples, cell) {
+			s.samples = append(s.samples, strings.Clone(cell)) // a sorted column has other values further down
+		}
 	}
 
 	// These tell the scale of priorities and of percentages.
@@ -62,6 +67,13 @@ func (t *table) slot(field string) *slot {
 	return nil
 }
 
+// The shares of a column's values that must fit a field: see table.match.
+const (
+	headingSuffices = 0
+	anyValueFits    = 0.001
+	halfFit         = 0.5
+)
+
 // assign gives each slot, a column of the file, its field: first as the user has mapped it, then by programColumns, the
 // rules of the program that wrote the file, then by headings and values. It fails if no column holds the titles.
 func (t *table) assign(programColumns []*column) error {
@@ -75,11 +87,12 @@ func (t *table) assign(programColumns []*column) error {
 	}
 
 	for _, c := range programColumns {
-		t.match(c, strings.Fields(c.aliases), 0)
+		t.match(c, strings.Fields(c.aliases), headingSuffices)
 	}
-	for _, minShare := range []float64{0.5, 0.001} { // a column in which few values fit is better than none
+	for _, minShare := range []float64{halfFit, anyValueFits} { // a column in which few values fit is better than none
 		for _, c := range columns {
-			if !slices.ContainsFunc(programColumns, func(o *column) bool { return o.name == c.name && !c.repeatable }) {
+			overridden := slices.ContainsFunc(programColumns, func(o *column) bool { return o.name == c.name })
+			if !overridden || c.repeatable {
 				t.match(c, c.headings(), minShare)
 			}
 			if c.name == "title" {
@@ -89,11 +102,11 @@ func (t *table) assign(programColumns []*column) error {
 	}
 
 	if t.slot("date") != nil && t.slot("start") == nil { // beside a date, a column "Start" may hold the time of day
-		t.match(&startTime, startTime.headings(), 0.5)
+		t.match(&startTime, startTime.headings(), halfFit)
 	}
 	for _, c := range columns { // todod's own names need no evidence: each bad value gets a remark
 		if c.write != nil && c.name != "completed" {
-			t.match(c, []string{foldHeading(c.name)}, 0)
+			t.match(c, []string{foldHeading(c.name)}, headingSuffices)
 		}
 	}
 
@@ -184,10 +197,14 @@ func (t *table) match(field *column, headings []string, minShare float64) {
 	}
 	for _, name := range headings {
 		for _, s := range t.slots {
-			if s.column != nil || s.mappedByUser || !slices.Contains(s.forms, name) || !field.repeatable && t.slot(field.name) != nil {
+			free := s.column == nil && !s.mappedByUser
+			if !free || !slices.Contains(s.forms, name) {
 				continue
 			}
-			if minShare == 0 || t.fit(field, s) >= minShare {
+			if !field.repeatable && t.slot(field.name) != nil { // another column has the field already
+				continue
+			}
+			if minShare == headingSuffices || t.fit(field, s) >= minShare {
 				s.column, s.remark = field, ""
 			} else if s.remark == "" && s.values > 0 {
 				s.remark = "its values do not fit the field " + field.name
@@ -199,18 +216,28 @@ func (t *table) match(field *column, headings []string, minShare float64) {
 // fit returns how well s, a column of the file, fits a field, from 0 to 1. That is usually the share of its sampled
 // values that the field accepts.
 func (t *table) fit(field *column, s *slot) float64 {
+	isTitle := field.name == "title"
+	isStatus := field.name == "done" || field.name == "status"
+	holdsAmounts := s.largest > 1 && s.largest < intake.MinSerial // neither booleans nor a spreadsheet's dates
 	switch {
-	case t.buffered.n == 0 || s.forms[0] == "title" && field.name == "title":
+	case t.buffered.n == 0, isTitle && s.forms[0] == "title": // no rows to judge by, or a heading beyond doubt
 		return 1
-	case s.values == 0 && field.name == "title", s.largest > 1 && (field.name == "done" || field.name == "status") && s.largest < intake.MinSerial:
+	case isTitle && s.values == 0, isStatus && holdsAmounts:
 		return 0
 	case s.values == 0: // a filled column is the better choice
 		return 0.1
 	}
 
-	probe, accepted := table{in: t.in, order: intake.DayFirst}, 0
+	probe := table{in: t.in, order: intake.DayFirst}
+	accepted := 0
 	for _, cell := range s.samples {
-		if field.name == "title" && isText(cell) || field.name != "title" && field.read(&record{table: &probe, slot: s}, &Entry{}, unguard(cell)) {
+		var fits bool
+		if isTitle {
+			fits = isText(cell)
+		} else {
+			fits = field.read(&record{table: &probe, slot: s}, &Entry{}, unguard(cell))
+		}
+		if fits {
 			accepted++
 		}
 	}
@@ -284,8 +311,11 @@ func (t *table) columns() (all []api.ImportColumn) {
 			c.Field = s.column.name
 		}
 		if c.Field == "percent" {
-			c.Remark = fmt.Sprintf("%g%s means done; less progress is not kept",
-				s.doneValue(), map[float64]string{1: " or 100%"}[s.doneValue()])
+			alternative := ""
+			if s.doneValue() == 1 { // the column holds fractions
+				alternative = " or 100%"
+			}
+			c.Remark = fmt.Sprintf("%g%s means done; less progress is not kept", s.doneValue(), alternative)
 		}
 		if s.values > 0 || !isBlank(t.header.cells[s.index]) {
 			all = append(all, c)

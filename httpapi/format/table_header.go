@@ -70,21 +70,25 @@ func scoreHeader(r row, mapped map[string]string) (score headerScore) {
 		}
 
 		score.filled++
-		forms, known := headingForms(cell), false
+		forms := headingForms(cell)
+		known := false
 		for _, form := range forms {
 			title, ok := knownHeadings()[form]
-			known, score.hasTitle = known || ok, score.hasTitle || title
+			known = known || ok
+			score.hasTitle = score.hasTitle || title
 		}
 		for heading, field := range mapped {
 			if strings.EqualFold(heading, strings.TrimSpace(cell)) {
-				known, score.hasTitle = true, score.hasTitle || field == "title"
+				known = true
+				score.hasTitle = score.hasTitle || field == "title"
 			}
 		}
 
-		if known && !seen[forms[0]] {
+		folded := forms[0]
+		if known && !seen[folded] {
 			score.known++
 		}
-		seen[forms[0]] = true
+		seen[folded] = true
 	}
 
 	score.reader = recognise(func(word string) bool { return seen[word] })
@@ -99,9 +103,18 @@ func findHeader(rows []row, mapped map[string]string) (index int, best headerSco
 		if score.reader != nil { // the header of a known program
 			return i, score
 		}
-		wider := score.filled > best.filled && score.known >= best.known &&
-			(score.hasTitle && (best.filled == 1 || score.known > best.known) || score.known > max(1, best.known) || best.filled == 1 && !best.hasTitle)
-		allKnown := score.hasTitle && score.known == score.filled && score.known > best.known && (score.known > 1 || best.filled == 1)
+
+		bestIsOneCell := best.filled == 1 // as a caption is
+		knowsMore := score.known > best.known
+		betterTitle := score.hasTitle && (bestIsOneCell || knowsMore)
+		knowsSeveral := knowsMore && score.known > 1
+		bestIsCaption := bestIsOneCell && !best.hasTitle
+		hasEvidence := betterTitle || knowsSeveral || bestIsCaption
+		wider := score.filled > best.filled && score.known >= best.known && hasEvidence
+
+		// A row of nothing but known headings need not be wider.
+		onlyHeadings := score.hasTitle && score.known == score.filled
+		allKnown := onlyHeadings && knowsMore && (score.known > 1 || bestIsOneCell)
 		if i == 0 || wider || allKnown {
 			index, best = i, score
 		}
@@ -140,7 +153,8 @@ func findSeparator(head []byte, mapped map[string]string) (comma byte, best head
 		r := csvReader{Source: intake.NewSource(bytes.NewReader(head)), line: 1, comma: c}
 		rows, _ := firstRows(r.row)
 		at, score := findHeader(rows, mapped)
-		if i == 0 || score.known > best.known || score.known == best.known && score.filled > best.filled {
+		winsTie := score.known == best.known && score.filled > best.filled
+		if i == 0 || score.known > best.known || winsTie {
 			comma, best, table = c, score, rows[at:]
 		}
 	}

@@ -31,6 +31,7 @@ func (e *Entry) Reflects(updated time.Time) bool {
 	// A spreadsheet may have written the day or the month first.
 	for _, order := range []intake.Orders{intake.DayFirst, intake.MonthFirst | intake.EvenDotted} {
 		at, unit := exactTime(e.updatedCell, order)
+		// The true time is up to half a unit earlier if the cell was rounded, or under a unit later if it was cut.
 		if d := updated.Sub(at); unit > 0 && -unit/2 <= d && d < unit {
 			return true
 		}

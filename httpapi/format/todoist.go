@@ -139,17 +139,26 @@ var (
 // BYDAY=2TU gives "2nd tuesday". date is the to-do's due date.
 func todoistEvery(parts map[string]string, date string) string {
 	at, _ := time.Parse(time.DateOnly, date)
-	unit, interval := everyUnits[parts["FREQ"]], parts["INTERVAL"]
-	weekdays, monthDays, setPos := parts["BYDAY"], parts["BYMONTHDAY"], parts["BYSETPOS"]
+	unit := everyUnits[parts["FREQ"]]
+	interval := parts["INTERVAL"]
+	weekdays := parts["BYDAY"]
+	monthDays := parts["BYMONTHDAY"]
+	setPos := parts["BYSETPOS"]
 	if setPos == "-1" && strings.HasPrefix(monthDays, "28,29") { // that day, or the last of a shorter month
-		monthDays, setPos = monthDays[len(monthDays)-2:], ""
+		monthDays = monthDays[len(monthDays)-2:]
+		setPos = ""
 	}
 	if monthDays == "-1" && interval != "" && at.Day() == 31 { // Todoist has no words for that, but the date implies it
 		monthDays = "31"
 	}
 
+	// by has the rule's BY parts as MONTH/MONTHDAYS/WEEKDAYS. implied has, by unit, the parts that only restate the date.
 	by := parts["BYMONTH"] + "/" + monthDays + "/" + weekdays + setPos
-	implied := map[string]string{"week": "//" + strings.ToUpper(at.Format("Mon"))[:2], "month": at.Format("/2/"), "year": at.Format("1/2/")}
+	implied := map[string]string{
+		"week":  "//" + strings.ToUpper(at.Format("Mon"))[:2],
+		"month": at.Format("/2/"),
+		"year":  at.Format("1/2/"),
+	}
 	monthly := unit == "month" && interval == "" && parts["BYMONTH"] == ""
 	switch {
 	case unit == "" || parts["COUNT"]+parts["BYYEARDAY"]+parts["BYWEEKNO"] != "":

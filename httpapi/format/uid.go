@@ -5,6 +5,7 @@ import (
 	"iter"
 	"strconv"
 	"strings"
+	"time"
 
 	"github.com/cespare/xxhash/v2"
 
@@ -108,7 +109,11 @@ func (e *Entry) Origin() Origin {
 	o := e.origin
 	o.Updated = e.updatedCell
 	o.Section = todo.NFC(strings.TrimSpace(intake.Clip(cmp.Or(e.section, e.heading))))
-	if o.Due, o.Parent = e.dueText, cmp.Or(e.Above, e.lineage, number(e.Parent)); o.Due == "" || isDay(o.Due[:min(len(o.Due), 10)]) {
+	o.Parent = cmp.Or(e.Above, e.lineage, number(e.Parent))
+
+	// Words such as "every monday" stay as written. A date or an instant gets its canonical form.
+	o.Due = e.dueText
+	if o.Due == "" || isDay(o.Due[:min(len(o.Due), len(time.DateOnly))]) {
 		o.Due = e.dueRead.written(e.Date)
 		o.Timed = o.Due != e.Date && !e.dueRead.at.IsZero() && e.dueRead.time == e.Time
 	}
