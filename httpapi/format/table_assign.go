@@ -268,12 +268,13 @@ func (t *table) vagueTitles() []string {
 }
 
 // hasUnknownText reports whether a column with an unknown heading holds text and stands before all columns that may hold titles.
+// Such a column may be the real title, so a vague heading such as "Description" must not be taken for it.
 func (t *table) hasUnknownText() bool {
 	for _, s := range t.slots {
 		known := s.mappedByUser
 		for _, form := range s.forms {
-			title, ok := knownHeadings()[form]
-			if title && slices.ContainsFunc(s.samples, isText) {
+			mayNameTitles, ok := knownHeadings()[form]
+			if mayNameTitles && slices.ContainsFunc(s.samples, isText) {
 				return false
 			}
 			known = known || ok
