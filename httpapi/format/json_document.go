@@ -190,7 +190,7 @@ func (v value) time() time.Time {
 		}
 		order := orderNames[v.doc.in.DateOrder]
 		w, can, ok := parseWall(s, order)
-		return w.instant(v.doc.in.Zone), ok && (can != intake.EitherFirst || order != 0)
+		return w.instant(v.doc.in.Zone), ok && (can != intake.EitherFirst || order != unknownOrder)
 	})
 }
 

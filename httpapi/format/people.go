@@ -17,7 +17,7 @@ var peopleColumns = []*column{
 		field:   todo.FieldAssignee,
 		write:   func(e *Entry) string { return guard(e.Assignee) },
 		read: func(r *record, e *Entry, s string) bool {
-			if r.table.in.src.Own {
+			if r.table.in.exportedByTodod() {
 				return set(&e.Assignee, s)
 			}
 			e.People = strings.FieldsFunc(s, isNameSeparator)
@@ -37,7 +37,7 @@ func isNameSeparator(r rune) bool { return r == ',' || r == ';' }
 
 // keptColumns returns the kept fields that a table of todod has columns for. An empty cell clears them.
 func (t *table) keptColumns() (names todo.FieldSet) {
-	if t.in.src.Own {
+	if t.in.exportedByTodod() {
 		for _, s := range t.active {
 			names |= s.column.field & todo.KeptFields
 		}

@@ -192,7 +192,7 @@ func (t *table) named(heading string) *slot {
 // match gives a field to the unassigned column of the file with the earliest of these headings, if at least minShare of
 // its values fit the field. A repeatable field, such as tags, takes all such columns.
 func (t *table) match(field *column, headings []string, minShare float64) {
-	if field.onlyTodod && !t.in.src.Own {
+	if field.onlyTodod && !t.in.exportedByTodod() {
 		return
 	}
 	for _, name := range headings {
@@ -250,7 +250,7 @@ func isText(cell string) bool {
 	if strings.Contains(link, "%20") && !strings.HasPrefix(link, "http") || withoutLinks(cell) != cell {
 		return false
 	}
-	_, _, isDate := parseLeniently(cell, 0)
+	_, _, isDate := parseLeniently(cell, unknownOrder)
 	_, err := strconv.ParseBool(cell)
 	return !isDate && (err != nil || len(cell) == 1) &&
 		strings.ContainsFunc(cell, func(r rune) bool { return unicode.IsLetter(r) || unicode.IsSymbol(r) })

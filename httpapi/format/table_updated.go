@@ -13,7 +13,7 @@ import (
 
 // readUpdated reads the time of the last change. In todod's own table it also keeps the cell for Reflects.
 func readUpdated(r *record, e *Entry, cell string) bool {
-	if r.table.in.src.Own {
+	if r.table.in.exportedByTodod() {
 		e.updatedCell = cell
 	}
 	return r.instant(&e.Updated, cell)
