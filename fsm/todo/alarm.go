@@ -29,5 +29,6 @@ const alarmFields = FieldTime | FieldTZ | FieldRepeat | FieldRepeatFrom | FieldR
 
 // SameAlarms reports whether two versions of a to-do ring at the same times.
 func (e *Entry) SameAlarms(o *Entry) bool {
-	return e.Rings() == o.Rings() && e.Date == o.Date && (e.More == o.More || e.More.Get().differingFields(o.More.Get())&alarmFields == 0)
+	return e.Rings() == o.Rings() && e.Date == o.Date &&
+		(e.More == o.More || e.More.Get().differingFields(o.More.Get())&alarmFields == 0)
 }

@@ -87,7 +87,9 @@ func (c *cost) count(it *Item) {
 		c.exemptRows++
 	}
 	if l := it.ListChange; l != nil {
-		c.changedBytes += len(l.From.Props) + len(l.To.Props) + len(l.From.Title) + len(l.To.Title) + len(l.From.Sections) + len(l.To.Sections)
+		c.changedBytes += len(l.From.Props) + len(l.To.Props) +
+			len(l.From.Title) + len(l.To.Title) +
+			len(l.From.Sections) + len(l.To.Sections)
 	}
 }
 

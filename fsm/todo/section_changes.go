@@ -45,7 +45,8 @@ func (p *SectionPlace) check() (err error) {
 // section. Then op.Listing moves a section next to a neighbor, or adds it at the end.
 func (tx *Txn) changeSections(op *Op, fields ListMore) (ListMore, Code) {
 	rename := op.Section
-	if rename != nil && tx.follows(rule.ListedSections) && rename.From != rename.To && slices.Contains(fields.SectionNames(), rename.From) {
+	if rename != nil && tx.follows(rule.ListedSections) && rename.From != rename.To &&
+		slices.Contains(fields.SectionNames(), rename.From) {
 		// A new name that differs from another section only in case merges the two.
 		others := slices.DeleteFunc(fields.SectionNames(), func(name string) bool { return name == rename.From })
 		rename = &SectionChange{From: rename.From, To: spelledAsIn(others, rename.To)}

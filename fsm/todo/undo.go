@@ -114,8 +114,14 @@ func (tx *Txn) undoList(c *ListChange, name string, rev uint64) bool {
 		list.Rev = rev
 		tx.ZoneChanged = tx.ZoneChanged || more.TZ != current.TZ
 		tx.setList(list)
-		tx.sideEffects = append(tx.sideEffects, Item{Kind: PatchList, List: name, Entry: Entry{Rev: rev}, Origin: Ref{List: name}, Changed: true,
-			ListChange: &ListChange{Num: list.Num, From: current, To: more}})
+		tx.sideEffects = append(tx.sideEffects, Item{
+			Kind:       PatchList,
+			List:       name,
+			Entry:      Entry{Rev: rev},
+			Origin:     Ref{List: name},
+			Changed:    true,
+			ListChange: &ListChange{Num: list.Num, From: current, To: more},
+		})
 	}
 	return complete
 }

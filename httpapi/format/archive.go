@@ -259,7 +259,8 @@ func reportLeftOut(in *input, members []member, faults []*Fault) {
 	}
 
 	if len(withoutTodos) > maxLeftOut {
-		in.reportSkipped(1, "%d files or sheets were left out, such as %q and %q", len(withoutTodos), withoutTodos[0].File, withoutTodos[len(withoutTodos)-1].File)
+		in.reportSkipped(1, "%d files or sheets were left out, such as %q and %q",
+			len(withoutTodos), withoutTodos[0].File, withoutTodos[len(withoutTodos)-1].File)
 		return
 	}
 	for _, f := range withoutTodos {

@@ -25,8 +25,9 @@ var peopleColumns = []*column{
 			return true
 		},
 	},
-	{name: "rotation", field: todo.FieldRotation, onlyTodod: true, write: func(e *Entry) string { return guard(strings.Join(e.Rotation, " ")) },
-		read: func(_ *record, e *Entry, s string) bool { e.Rotation = strings.Fields(s); return true }},
+	{name: "rotation", field: todo.FieldRotation, onlyTodod: true,
+		write: func(e *Entry) string { return guard(strings.Join(e.Rotation, " ")) },
+		read:  func(_ *record, e *Entry, s string) bool { e.Rotation = strings.Fields(s); return true }},
 	{name: "added_by", write: func(e *Entry) string { return guard(e.AddedBy) }, onlyTodod: true,
 		read: func(_ *record, e *Entry, s string) bool { return set(&e.AddedBy, s) }},
 	{name: "completed_by", write: func(e *Entry) string { return guard(e.CompletedBy) }, onlyTodod: true,
