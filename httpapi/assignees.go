@@ -163,7 +163,8 @@ func actionOp(action todo.Action, completed time.Time, assignee string) (todo.Op
 
 // batchAction completes the operation for a command of a batch that names an action. op has the fields of the command.
 func batchAction(op *todo.Op, c *api.Command) error {
-	action, others := batchActions[c.Op], op.Fields.Set
+	action := batchActions[c.Op]
+	others := op.Fields.Set
 	if action == todo.HandOver {
 		others &^= todo.FieldAssignee
 	}
@@ -180,7 +181,8 @@ func batchAction(op *todo.Op, c *api.Command) error {
 		completed = *c.Completed
 	}
 	made, err := actionOp(action, completed, op.Fields.More.Get().Assignee)
-	op.Action, op.Fields = action, made.Fields
+	op.Action = action
+	op.Fields = made.Fields
 	return err
 }
 

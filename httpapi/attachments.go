@@ -123,7 +123,8 @@ func addAttachment(req *request) (err error) {
 		return err
 	}
 
-	file.Name, req.upload = name, spool.Reader()
+	file.Name = name
+	req.upload = spool.Reader()
 	return req.sendNewComment(todo.Comment{File: file}, by)
 }
 
@@ -147,7 +148,8 @@ func (req *request) checkRoom() error {
 	if req.r.ContentLength <= 0 {
 		return nil
 	}
-	code, upload := todo.OK, fsm.Reservation{Size: req.r.ContentLength, List: req.list, Key: req.r.Header.Get("Idempotency-Key")}
+	code := todo.OK
+	upload := fsm.Reservation{Size: req.r.ContentLength, List: req.list, Key: req.r.Header.Get("Idempotency-Key")}
 	for _, level := range []server.Level{server.Stale, server.Linearizable} { // this replica may not know a deletion or a first answer yet
 		r, err := req.view(server.ReadOptions{Level: level})
 		if err != nil {
@@ -209,13 +211,18 @@ func getAttachment(req *request) error {
 		disposition = "inline"
 	}
 	h := req.w.Header()
-	h["X-Content-Type-Options"], h["Cache-Control"] = noSniff, noStore
+	h["X-Content-Type-Options"] = noSniff
+	h["Cache-Control"] = noStore
 	req.header("Content-Type", file.Type)
 	req.header("Content-Length", strconv.FormatInt(file.Size, 10))
 	req.header("Content-Disposition", mime.FormatMediaType(disposition, map[string]string{"filename": file.Name}))
 	req.header("Content-Security-Policy", "default-src 'none'; sandbox")
 	req.w.WriteHeader(http.StatusOK)
-	req.cut = req.r.Method != http.MethodHead && req.copyAttachment(timedWriter{req}, file) != nil
+
+	if req.r.Method != http.MethodHead {
+		err = req.copyAttachment(timedWriter{req}, file)
+	}
+	req.cut = err != nil // the status is sent, so only a broken connection can report the failure
 	return nil
 }
 

@@ -248,7 +248,8 @@ func getCluster(req *request, _ *nothing) (api.Cluster, error) {
 			Disk:          string(m.Disk),
 			DiskFree:      m.Free,
 		}
-		out.Members[i].HoldsVersion, out.Members[i].StuckMS = m.Holds, m.Stuck.Milliseconds()
+		out.Members[i].HoldsVersion = m.Holds
+		out.Members[i].StuckMS = m.Stuck.Milliseconds()
 		out.Members[i].Reclaimable = m.Report.Reclaimable
 		setUpkeep(&out.Members[i], m.Upkeep)
 		if reach := m.Report.Targets; reach != "" {
@@ -266,10 +267,13 @@ func getCluster(req *request, _ *nothing) (api.Cluster, error) {
 }
 
 func setUpkeep(m *api.Member, u server.Upkeep) {
-	m.BackupsScheduled, m.BackupError = u.Backups, u.BackupError
-	m.CertificateError, m.CertificateExpired = u.CertificateError, u.CertificateExpired
+	m.BackupsScheduled = u.Backups
+	m.BackupError = u.BackupError
+	m.CertificateError = u.CertificateError
+	m.CertificateExpired = u.CertificateExpired
 	m.CertificateMissing = u.CertificateMissing
-	m.ForeignBackups, m.LastBackupEntries = u.ForeignBackups, u.LastEntries
+	m.ForeignBackups = u.ForeignBackups
+	m.LastBackupEntries = u.LastEntries
 	if u.LastBackup != 0 {
 		m.LastBackup = time.UnixMilli(u.LastBackup).UTC()
 	}
@@ -338,11 +342,12 @@ func postJoin(req *request, in *api.JoinAddr) (nothing, error) {
 
 	ctx, cancel := req.bounded()
 	defer cancel()
+	target := in.Addr + in.Token // exactly one of them is set
 	if !in.NonVoter {
-		return nothing{}, req.s.node.JoinGroup(ctx, in.Addr+in.Token)
+		return nothing{}, req.s.node.JoinGroup(ctx, target)
 	}
 	if n, ok := req.s.node.(nonVoterNode); ok {
-		return nothing{}, n.JoinAsNonVoter(ctx, in.Addr+in.Token)
+		return nothing{}, n.JoinAsNonVoter(ctx, target)
 	}
 	return nothing{}, problem.New(api.CodeConflict, "this node cannot join as a non-voter")
 }

@@ -77,7 +77,8 @@ func servesOtherDevices(url string) bool {
 // addAddress adds what every device needs to connect. Admins also see how the address reaches the nodes.
 func (req *request) addAddress(to api.Cluster) api.Cluster {
 	_, to.CA = req.s.cfg.Authority()
-	if to.Address = req.s.cfg.Address(); to.Address == nil {
+	to.Address = req.s.cfg.Address()
+	if to.Address == nil {
 		return to
 	}
 	to.Address.URL = req.address()

@@ -163,7 +163,9 @@ func (req *request) sendNewComment(c todo.Comment, by string) error {
 		return err
 	}
 	c = shown[0]
-	c.Number, c.By, c.Time = res.Items[0].Comment, by, res.Time
+	c.Number = res.Items[0].Comment
+	c.By = by
+	c.Time = res.Time
 	return req.sendJSON(http.StatusCreated, applicationJSON, shownComment(&c))
 }
 
@@ -177,7 +179,8 @@ func findMentions(v *fsm.View, list string, c *todo.Comment) {
 	for _, p := range v.Readers(list) {
 		names.Add(p.ID, p.Name, profiles[p.ID].DisplayName)
 	}
-	c.Meant, c.Resolved = names.Find(c.Text), true
+	c.Meant = names.Find(c.Text)
+	c.Resolved = true
 }
 
 func deleteComment(req *request) error {

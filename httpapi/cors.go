@@ -23,13 +23,21 @@ type cors struct {
 
 // allows reports whether a page of an origin may use the API. It reads the members each time, because they change.
 func (c *cors) allows(origin string) bool {
-	if slices.Contains(c.named, origin) ||
-		slices.Contains(memberOrigins(c.node), strings.Replace(origin, "//localhost:", "//127.0.0.1:", 1)) {
+	if slices.Contains(c.named, origin) {
 		return true
 	}
+	numericOrigin := strings.Replace(origin, "//localhost:", "//127.0.0.1:", 1)
+	if slices.Contains(memberOrigins(c.node), numericOrigin) {
+		return true
+	}
+
+	// The cluster's host names and its address count only with HTTPS.
 	host, secure := strings.CutPrefix(origin, dial.HTTPS)
-	if !secure || slices.Contains(c.names(), host) {
-		return secure
+	if !secure {
+		return false
+	}
+	if slices.Contains(c.names(), host) {
+		return true
 	}
 	a := c.address() // it may have a port
 	return a != nil && a.URL == origin
@@ -55,14 +63,18 @@ func CheckOrigin(origin string) error {
 		return errors.New("must name an origin: * would let every web page that a visitor opens read and change all lists")
 	}
 	u, err := url.Parse(origin)
-	if err != nil || u.Scheme == "" || u.Host == "" || u.Scheme+"://"+u.Host != origin ||
-		origin != strings.ToLower(origin) || strings.HasSuffix(origin, ":") {
+	if err != nil || u.Scheme == "" || u.Host == "" {
+		return errOrigin
+	}
+	onlySchemeAndHost := u.Scheme+"://"+u.Host == origin
+	if !onlySchemeAndHost || origin != strings.ToLower(origin) || strings.HasSuffix(origin, ":") {
 		return errOrigin
 	}
 	if strings.ContainsFunc(origin, func(r rune) bool { return r <= ' ' || r >= 0x7f || strings.ContainsRune(`,"'<>*`, r) }) {
 		return errOrigin
 	}
-	if u.Scheme == "http" && u.Port() == "80" || u.Scheme == "https" && u.Port() == "443" {
+	switch {
+	case u.Scheme == "http" && u.Port() == "80", u.Scheme == "https" && u.Port() == "443": // browsers omit these ports
 		return errOrigin
 	}
 	return nil
@@ -89,7 +101,8 @@ func (c *cors) needsVary(r *http.Request) bool { return c.named != nil || r.Head
 // handle adds the headers that let the page read the answer, if its origin is allowed. It answers a preflight request
 // completely and then returns true.
 func (c *cors) handle(req *request, res *resource) bool {
-	h, given := req.w.Header(), req.r.Header["Origin"]
+	h := req.w.Header()
+	given := req.r.Header["Origin"]
 	if c.needsVary(req.r) {
 		h["Vary"] = varyOrigin
 	}
@@ -97,8 +110,10 @@ func (c *cors) handle(req *request, res *resource) bool {
 		return false
 	}
 	h["Access-Control-Allow-Origin"] = given
-	asks := req.r.Header.Get("Access-Control-Request-Method")
-	if req.r.Method != http.MethodOptions || asks == "" || res.methods == nil {
+
+	isPreflight := req.r.Method == http.MethodOptions && req.r.Header.Get("Access-Control-Request-Method") != ""
+	pathExists := res.methods != nil
+	if !isPreflight || !pathExists {
 		h["Access-Control-Expose-Headers"] = exposedHeaders
 		return false
 	}

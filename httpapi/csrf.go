@@ -105,7 +105,8 @@ func (g *guard) checkArrival(r *http.Request, a arrival, accounts bool) error {
 		}
 		return err
 	}
-	if a.loopback && !(accounts && a.proxy) {
+	anyHostAllowed := accounts && a.proxy
+	if a.loopback && !anyHostAllowed {
 		return g.checkHost(r)
 	}
 	return nil

@@ -54,28 +54,39 @@ func (c cursor) stale(epoch, list uint64) bool {
 
 // parseCursor reads the cursor of a query, given the query's hash.
 func parseCursor(text string, query uint64) (c cursor, err error) {
+	const hashLen = 8
+	const maxLen = 1 + hashLen + 3*binary.MaxVarintLen64 + maxCursorText
+
 	b, err := base64.RawURLEncoding.Strict().DecodeString(text)
-	if err == nil && len(b) > 1 && b[0] != cursorVersion && b[0] > 0 && b[0] <= cursorVersions {
+	if err != nil || len(b) == 0 {
+		return c, errCursor
+	}
+	version := b[0]
+	plausible := len(b) > 1 && version > 0 && version <= cursorVersions
+	if version != cursorVersion && plausible { // a node of another release has issued it
 		return c, errCursorVersion
 	}
-	if err != nil || len(b) == 0 || b[0] != cursorVersion || len(b) > 1+10+8+10+10+maxCursorText {
+	if version != cursorVersion || len(b) > maxLen {
 		return c, errCursor
 	}
 	b = b[1:]
 
 	var n int
-	if c.epoch, n = binary.Uvarint(b); n <= 0 || c.epoch == 0 || len(b) < n+8 {
+	c.epoch, n = binary.Uvarint(b)
+	if n <= 0 || c.epoch == 0 || len(b) < n+hashLen {
 		return c, errCursor
 	}
 	c.query = binary.BigEndian.Uint64(b[n:])
-	b = b[n+8:]
+	b = b[n+hashLen:]
 
-	if c.list, n = binary.Uvarint(b); n <= 0 || c.query != query {
+	c.list, n = binary.Uvarint(b)
+	if n <= 0 || c.query != query {
 		return c, errCursor
 	}
 	b = b[n:]
 
-	if c.id, n = binary.Uvarint(b); n <= 0 {
+	c.id, n = binary.Uvarint(b)
+	if n <= 0 {
 		return c, errCursor
 	}
 	c.text = string(b[n:])

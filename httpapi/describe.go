@@ -60,7 +60,8 @@ func allowNull(schemas openapi.Map[*openapi.Schema]) {
 		}
 		for _, field := range patch.Properties {
 			if same := body.Properties.Get(field.Name); same != nil {
-				same.Type, same.Enum = field.Value.Type, field.Value.Enum
+				same.Type = field.Value.Type
+				same.Enum = field.Value.Enum
 			}
 		}
 	}
@@ -99,8 +100,8 @@ func (d *describer) components() {
 		plain := *r
 		r.Content.Put("application/problem+json", &openapi.MediaType{Schema: problem})
 		plain.Content.Put("text/plain", &openapi.MediaType{Schema: &openapi.Schema{Type: openapi.Types{"string"}}})
-		c.Responses.Put(failureName(status, true), r)
-		c.Responses.Put(failureName(status, false), &plain)
+		c.Responses.Put(failureName(status, asProblem), r)
+		c.Responses.Put(failureName(status, asText), &plain)
 	}
 
 	for _, code := range slices.Sorted(maps.Keys(api.Statuses)) {
@@ -109,6 +110,9 @@ func (d *describer) components() {
 		}
 	}
 }
+
+// The values of the second argument of failureName.
+const asProblem, asText = true, false
 
 // failureName returns the component name of the error response for a status, in problem or text form.
 func failureName(status int, problem bool) string {
@@ -138,7 +142,8 @@ func (d *describer) route(r *route) {
 		Security:    r.security(),
 	}
 	if r.ends != nil {
-		op.Deprecated, op.Description = true, strings.TrimSpace(r.ends.text()+"\n\n"+r.more)
+		op.Deprecated = true
+		op.Description = strings.TrimSpace(r.ends.text() + "\n\n" + r.more)
 		if r.ends.until.Sub(r.ends.since) < noticePeriod {
 			d.noteMissing("%s ends sooner than a year after it was deprecated", where)
 		}
@@ -156,6 +161,19 @@ func (d *describer) route(r *route) {
 		}
 	}
 
+	d.addResponses(op, r)
+
+	item := d.doc.Paths.Get(r.path)
+	if item == nil {
+		item = &openapi.PathItem{}
+		d.doc.Paths.Put(r.path, item)
+	}
+	item.Put(strings.ToLower(r.method), op)
+}
+
+// addResponses adds the successful responses of a route to its OpenAPI operation, and then one response for each
+// status of its error codes.
+func (d *describer) addResponses(op *openapi.Operation, r *route) {
 	op.Responses.Put(strconv.Itoa(r.answers()), d.answer(r))
 	if r.how&upserts != 0 {
 		creates := *r
@@ -179,13 +197,6 @@ func (d *describer) route(r *route) {
 	for _, status := range slices.Sorted(maps.Keys(statuses)) {
 		op.Responses.Put(strconv.Itoa(status), &openapi.Response{Ref: "#/components/responses/" + failureName(status, isV1(r.path))})
 	}
-
-	item := d.doc.Paths.Get(r.path)
-	if item == nil {
-		item = &openapi.PathItem{}
-		d.doc.Paths.Put(r.path, item)
-	}
-	item.Put(strings.ToLower(r.method), op)
 }
 
 // answers returns the status of a successful answer.

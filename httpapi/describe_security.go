@@ -17,7 +17,9 @@ var securitySchemes = openapi.Map[*openapi.SecurityScheme]{
 
 // security returns the ways to authenticate that authorize accepts for a route.
 func (r *route) security() []openapi.Security {
-	bearer, basic, cookie := openapi.Security{"bearer": {}}, openapi.Security{"basic": {}}, openapi.Security{"cookie": {}}
+	bearer := openapi.Security{"bearer": {}}
+	basic := openapi.Security{"basic": {}}
+	cookie := openapi.Security{"cookie": {}}
 	switch {
 	case r.who == anyone:
 		return []openapi.Security{}

@@ -57,7 +57,7 @@ func (r *route) codes() []api.Code {
 		codes = append(codes, api.CodeGone)
 	}
 
-	for _, t := range []struct {
+	codesByTrait := []struct {
 		has   trait
 		codes []api.Code
 	}{
@@ -66,7 +66,8 @@ func (r *route) codes() []api.Code {
 		{forwarded | follows, askCodes},
 		{follows, []api.Code{api.CodeGone}},
 		{matches | tagged, []api.Code{api.CodePrecondition}},
-	} {
+	}
+	for _, t := range codesByTrait {
 		if r.how&t.has != 0 {
 			codes = append(codes, t.codes...)
 		}
@@ -140,7 +141,8 @@ func (r *route) headers() (names []string) {
 
 // chapter returns the section of the documentation that a route belongs to.
 func (r *route) chapter() string {
-	switch first, _, _ := strings.Cut(strings.TrimPrefix(r.path, "/v1/"), "/"); {
+	first, _, _ := strings.Cut(strings.TrimPrefix(r.path, "/v1/"), "/")
+	switch {
 	case r.path == "/add_entry" || r.path == "/entries":
 		return "book"
 	case !isV1(r.path):

@@ -135,18 +135,23 @@ func (d *directory) naming(id, name string) (set fsm.SetDisplayName, err error) 
 		if set.Name, err = todo.DisplayName(name); err != nil {
 			return set, err
 		}
-		if set.Key = nameKey(set.Name); set.Key == "" {
+		set.Key = nameKey(set.Name)
+		if set.Key == "" {
 			return set, &todo.Invalid{Field: "display_name", Reason: "must have a visible character"}
 		}
 	}
 	taken := func(p fsm.Person) bool {
-		return p.ID != id && (nameKey(p.Name) == set.Key || nameKey(d.profiles[p.ID].DisplayName) == set.Key)
+		if p.ID == id {
+			return false
+		}
+		return nameKey(p.Name) == set.Key || nameKey(d.profiles[p.ID].DisplayName) == set.Key
 	}
 	switch {
 	case d.version < displayNamesVersion:
 		return set, problem.New(api.CodeVersion,
 			"display names need version 3 of the cluster, which is at %d: upgrade every node first", d.version)
-	case name != "" && (set.Key == fsm.Root || slices.ContainsFunc(d.people, taken)):
+	case name == "": // removing a name cannot conflict
+	case set.Key == fsm.Root, slices.ContainsFunc(d.people, taken):
 		return set, problem.Refusal(fsm.DisplayNameKnown)
 	}
 	return set, nil
@@ -186,7 +191,8 @@ func (d *directory) invitation(v *fsm.View, id string) *api.Invitation {
 	lists, count := v.SharedWithInvited(id, previewLists)
 	out := &api.Invitation{By: active[d.profiles[id].InvitedBy], Lists: make([]api.InvitedList, len(lists)), Count: count}
 	for i, l := range lists {
-		shown := api.InvitedList{Title: l.Title, Colour: l.Colour, People: []api.Acquaintance{}, Shade: int((l.Identity - 1) % shades)}
+		shade := int((l.Identity - 1) % shades) // the automatic colour, by the rule of the web page
+		shown := api.InvitedList{Title: l.Title, Colour: l.Colour, People: []api.Acquaintance{}, Shade: shade}
 		for _, person := range l.People {
 			if p := active[person]; p != nil && len(shown.People) < previewPeople {
 				shown.People = append(shown.People, *p)

@@ -71,7 +71,8 @@ func (req *request) sendLines(r *server.Reading, list string, q fsm.Query) error
 	buf := req.s.buffer()
 	defer req.s.release(buf)
 
-	first, gone := true, false
+	first := true
+	gone := false
 	r.Scan(list, &q, func(e *todo.Entry) bool {
 		if !first {
 			buf.WriteByte('\n')

@@ -327,7 +327,8 @@ func (req *request) drop(ops ...todo.Op) error {
 
 // writeHere applies an operation to the list or entry in the path, subject to the request's preconditions.
 func (req *request) writeHere(op todo.Op, more ...todo.Op) (res fsm.Result, err error) {
-	op.List, op.ID = req.list, req.id
+	op.List = req.list
+	op.ID = req.id
 	op.Key = req.key
 	op.Create = op.Create || req.query.is("create")
 	op.DefaultReminder = leavesReminders(&op) && req.asksDefaultReminder()
@@ -397,14 +398,21 @@ func getEntry(req *request) error {
 
 // whereOf converts a place. Exactly one of its fields must be set.
 func whereOf(p *api.Place) (w todo.Where, err error) {
-	n := 0
-	for _, at := range []struct {
+	options := []struct {
 		given bool
 		where todo.Where
-	}{{p.First, todo.Where{Rel: todo.First}}, {p.Last, todo.Where{Rel: todo.Last}},
-		{p.Before != 0, todo.Where{Rel: todo.Before, Neighbor: p.Before}}, {p.After != 0, todo.Where{Rel: todo.After, Neighbor: p.After}}} {
+	}{
+		{p.First, todo.Where{Rel: todo.First}},
+		{p.Last, todo.Where{Rel: todo.Last}},
+		{p.Before != 0, todo.Where{Rel: todo.Before, Neighbor: p.Before}},
+		{p.After != 0, todo.Where{Rel: todo.After, Neighbor: p.After}},
+	}
+
+	n := 0
+	for _, at := range options {
 		if at.given {
-			w, n = at.where, n+1
+			w = at.where
+			n++
 		}
 	}
 	if n != 1 {

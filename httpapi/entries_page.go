@@ -63,7 +63,8 @@ func (req *request) readPage(buf *bytes.Buffer, q fsm.Query, at cursor) error {
 	}
 	r.LimitPages(ctx, pageBytes)
 
-	b, last := wire.BeginEntries(buf.AvailableBuffer(), req.list, l.Rev), fsm.Position{}
+	b := wire.BeginEntries(buf.AvailableBuffer(), req.list, l.Rev)
+	last := fsm.Position{}
 	more := r.Page(req.list, &q, func(e *todo.Entry) {
 		b = wire.AppendNext(b, r.Epoch(), req.list, e)
 		last = fsm.Position{Date: e.Date, ID: e.ID}

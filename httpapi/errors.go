@@ -27,7 +27,7 @@ func (req *request) renameHint(list string, rev uint64) string {
 // fail answers with an error: a problem under /v1, one line of text elsewhere.
 func (req *request) fail(err error) {
 	f := problem.From(err)
-	write := req.r.Method != http.MethodGet && req.r.Method != http.MethodHead
+	write := !isGetOrHead(req.r)
 	if write {
 		copied := *f
 		f = &copied
@@ -100,7 +100,7 @@ func (req *request) needsChallenge() bool {
 	if req.r.Header["Sec-Fetch-Mode"] == nil {
 		return true
 	}
-	if req.r.Method == http.MethodGet || req.r.Method == http.MethodHead {
+	if isGetOrHead(req.r) {
 		return false
 	}
 	return slices.ContainsFunc(davRoutes, func(r route) bool { return r.path == req.route && r.method == req.r.Method })

@@ -17,6 +17,9 @@ import (
 // viewerDigits is the length of that suffix after its hyphen.
 const viewerDigits = 16
 
+// etagCapacity is room for "EPOCH.REV" with two numbers of 20 digits, in bytes.
+const etagCapacity = 44
+
 // withoutViewer removes the suffix for a viewer from the text of a tag.
 func withoutViewer(text string) string {
 	if before, viewer, _ := strings.Cut(text, "-"); len(viewer) == viewerDigits {
@@ -69,11 +72,13 @@ func eachETag(field, text string, do func(opaque string)) error {
 			return bad
 		}
 		do(opaque)
-		if n++; n > todo.MaxETags {
+		n++
+		if n > todo.MaxETags {
 			return &todo.Invalid{Field: field, Reason: "must name at most " + strconv.Itoa(todo.MaxETags) + " tags"}
 		}
 
-		if text = trim(rest); text != "" && text[0] != ',' {
+		text = trim(rest)
+		if text != "" && text[0] != ',' {
 			return bad
 		}
 	}
@@ -135,5 +140,5 @@ func parseETag(text string) todo.ETag {
 
 // setETag sets the ETag.
 func (req *request) setETag(epoch, rev uint64) {
-	req.header("Etag", string(appendETag(make([]byte, 0, 44), epoch, rev)))
+	req.header("Etag", string(appendETag(make([]byte, 0, etagCapacity), epoch, rev)))
 }

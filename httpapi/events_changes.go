@@ -97,7 +97,15 @@ func (req *request) follow(list string) error {
 	}
 	defer leave()
 
-	f := follower{req: req, list: list, keys: keys, epoch: w.Epoch, at: at, done: req.r.Context().Done(), heartbeat: req.s.cfg.Heartbeat}
+	f := follower{
+		req:       req,
+		list:      list,
+		keys:      keys,
+		epoch:     w.Epoch,
+		at:        at,
+		done:      req.r.Context().Done(),
+		heartbeat: req.s.cfg.Heartbeat,
+	}
 	if err := f.begin(); err != nil {
 		return err
 	}
@@ -168,7 +176,8 @@ func (req *request) beginStream() {
 // lastEvent returns the event id after which the client wants to continue. Last-Event-ID takes precedence over since,
 // because a browser that reconnects sends both.
 func (req *request) lastEvent() (text string, given bool) {
-	if text = req.r.Header.Get("Last-Event-ID"); text != "" {
+	text = req.r.Header.Get("Last-Event-ID")
+	if text != "" {
 		return text, true
 	}
 	text, given = req.query.lookup("since")
@@ -177,11 +186,12 @@ func (req *request) lastEvent() (text string, given bool) {
 
 // startOfStream returns the rev after which the stream begins.
 func (req *request) startOfStream() (at uint64, w fsm.Window, err error) {
-	field, epoch := "since", uint64(0)
+	field := "since"
 	if req.r.Header.Get("Last-Event-ID") != "" {
 		field = "Last-Event-ID"
 	}
 
+	var epoch uint64 // stays 0 if the client names only a rev; a restore begins a new epoch
 	text, given := req.lastEvent()
 	if given {
 		if epoch, at, err = parseSince(field, text); err != nil {
@@ -197,7 +207,8 @@ func (req *request) startOfStream() (at uint64, w fsm.Window, err error) {
 		return w.Rev, w, nil
 	}
 
-	if at > w.Rev || epoch != 0 && epoch != w.Epoch {
+	otherEpoch := epoch != 0 && epoch != w.Epoch
+	if at > w.Rev || otherEpoch {
 		if w, err = req.confirmedWindow(); err != nil { // this node may be behind the one that sent the id
 			return 0, w, err
 		}
@@ -250,7 +261,8 @@ func parseSince(field, text string) (epoch, rev uint64, err error) {
 	if err == nil && both {
 		epoch, err = strict.Number(first)
 	}
-	if err != nil || len(last) > 1 && last[0] == '0' {
+	leadingZero := len(last) > 1 && last[0] == '0'
+	if err != nil || leadingZero {
 		return 0, 0, &todo.Invalid{Field: field, Reason: "must be the id of an event, or a rev"}
 	}
 	return epoch, rev, nil

@@ -48,7 +48,8 @@ func clusterEvents(req *request) error {
 	}
 	ctx, cancel := context.WithCancel(req.r.Context())
 	defer cancel()
-	defer context.AfterFunc(req.s.ctx, cancel)()
+	stopWatching := context.AfterFunc(req.s.ctx, cancel) // a shutdown ends the stream too
+	defer stopWatching()
 
 	ctl := req.control()
 	req.beginStream()

@@ -33,7 +33,8 @@ func (req *request) expectedLists() (ids []uint64, err error) {
 	for _, value := range req.r.Header["Todod-Lists"] {
 		for text := range strings.SplitSeq(value, ",") {
 			id, err := strconv.ParseUint(trim(text), 16, 64)
-			if ids = append(ids, id); err != nil || id == 0 || len(ids) > todo.MaxExpectedLists {
+			ids = append(ids, id)
+			if err != nil || id == 0 || len(ids) > todo.MaxExpectedLists {
 				return nil, &todo.Invalid{Field: "Todod-Lists", Reason: "must be 1 to 100 ids of lists, with commas between them"}
 			}
 		}

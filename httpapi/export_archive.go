@@ -70,13 +70,15 @@ func (a *exportArchive) finish() error {
 // portableName turns a name into one that any system can unpack. A name that had to change gets a hash, so that it stays unique.
 func portableName(name string) string {
 	const most = 64 // bytes; the end tells the type
+	tail := strings.ToValidUTF8(name[max(0, len(name)-most):], "")
 	plain := strings.Map(func(r rune) rune {
 		if strings.ContainsRune(`/\:*?"<>|`, r) || !unicode.IsPrint(r) {
 			return '_'
 		}
 		return r
-	}, strings.ToValidUTF8(name[max(0, len(name)-most):], ""))
-	if plain = strings.Trim(plain, ". "); plain != name {
+	}, tail)
+	plain = strings.Trim(plain, ". ")
+	if plain != name {
 		return fmt.Sprintf("%08x%s", crc32.ChecksumIEEE([]byte(name)), strings.TrimSuffix("-"+plain, "-"))
 	}
 	return name

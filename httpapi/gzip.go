@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"compress/gzip"
 	"io"
-	"net/http"
 	"regexp"
 	"runtime"
 	"strconv"
@@ -80,7 +79,7 @@ func (req *request) encoded() {
 	h := req.w.Header()
 	h["Content-Encoding"] = encodedGzip
 	// The ETag in the answer to a write belongs to the entry, not to the answer.
-	if tag := h["Etag"]; tag != nil && (req.r.Method == http.MethodGet || req.r.Method == http.MethodHead) {
+	if tag := h["Etag"]; tag != nil && isGetOrHead(req.r) {
 		h["Etag"] = []string{gzipETag(tag[0])}
 	}
 }
@@ -102,11 +101,13 @@ func acceptsGzip(values []string) bool {
 	if len(values) == 1 && values[0] == "gzip" { // sent by Go's client
 		return true
 	}
-	named, other, plain := -1.0, -1.0, -1.0 // weights of gzip, * and identity
+	const notListed = -1.0
+	named, other, plain := notListed, notListed, notListed
 	for _, value := range values {
 		for element := range strings.SplitSeq(value, ",") {
 			coding, params, _ := strings.Cut(element, ";")
-			switch coding = trim(coding); {
+			coding = trim(coding)
+			switch {
 			case strings.EqualFold(coding, "gzip"), strings.EqualFold(coding, "x-gzip"):
 				named = max(named, weight(params))
 			case coding == "*":
@@ -116,7 +117,7 @@ func acceptsGzip(values []string) bool {
 			}
 		}
 	}
-	if named < 0 {
+	if named == notListed {
 		named = other
 	}
 	return named > 0 && named >= plain
@@ -127,7 +128,8 @@ var weightForm = regexp.MustCompile(`^[qQ]=(0(\.[0-9]{0,3})?|1(\.0{0,3})?)$`)
 // weight reads the parameters of an element: nothing, or q= and a number from 0 to 1 with up to three decimals. It returns 0 for
 // anything else.
 func weight(params string) float64 {
-	if params = trim(params); params == "" {
+	params = trim(params)
+	if params == "" {
 		return 1
 	}
 	if !weightForm.MatchString(params) {

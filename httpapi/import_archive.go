@@ -47,7 +47,8 @@ func (req *request) spoolArchives(cfg *importer.Config, file *body) (end func())
 		}
 		file.extra = job.FileRoom
 		to := bufio.NewWriterSize(spool, spoolChunk)
-		if _, err = to.ReadFrom(archive); err == nil {
+		_, err = to.ReadFrom(archive)
+		if err == nil {
 			err = to.Flush()
 		}
 		return spool.Reader(), err

@@ -187,7 +187,8 @@ func getKeys(req *request) error {
 
 // chosenKeys sends a page in the order of the keys that is filtered, or reduced to some fields.
 func (req *request) chosenKeys(prefix string) error {
-	c, err := req.choiceOf("keys/"+prefix, true)
+	const byKey = true
+	c, err := req.choiceOf("keys/"+prefix, byKey)
 	if err != nil {
 		return err
 	}

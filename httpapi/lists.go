@@ -149,7 +149,8 @@ var getLists = paged(
 		}
 		lists, more := r.Lists(req.listPrefix(), at.text, limit)
 		if fit := listsWithin(lists, pageBytes); len(fit) < len(lists) {
-			lists, more = fit, true
+			lists = fit
+			more = true
 		}
 		page.Lists = make([]api.List, len(lists))
 		for i := range lists {
@@ -164,7 +165,9 @@ var getLists = paged(
 // listsWithin returns the first lists, up to the one with which their texts reach size bytes.
 func listsWithin(lists []todo.List, size int) []todo.List {
 	for i := range lists {
-		if size -= len(lists[i].Name) + len(lists[i].More.Get().Title) + len(lists[i].More.Get().Sections); size <= 0 {
+		more := lists[i].More.Get()
+		size -= len(lists[i].Name) + len(more.Title) + len(more.Sections)
+		if size <= 0 {
 			return lists[:i+1]
 		}
 	}
@@ -174,7 +177,7 @@ func listsWithin(lists []todo.List, size int) []todo.List {
 // listPrefix returns the name prefix of the requested lists. With deleted=true it selects lists in the trash.
 // A signed-in caller may begin it with OWNER/, which also finds the lists that admins inherit.
 func (req *request) listPrefix() string {
-	owner, name := todo.CutOwner(param(&req.query, "prefix", "", func(text string) (string, error) {
+	parse := func(text string) (string, error) {
 		owner, name := todo.CutOwner(text)
 		owner, err := todo.PersonName(owner)
 		if err != nil || req.principal == "" {
@@ -182,7 +185,9 @@ func (req *request) listPrefix() string {
 		}
 		name, err = namePrefix(name)
 		return todo.WithOwner(owner, name), err
-	}))
+	}
+
+	owner, name := todo.CutOwner(param(&req.query, "prefix", "", parse))
 	if req.query.is("deleted") {
 		name = todo.TrashPrefix + name
 	}
@@ -210,7 +215,10 @@ func wireList(v *fsm.View, l *todo.List) api.List {
 	owner, name := todo.CutOwner(l.Name)
 	name = (&todo.List{Name: name}).OwnName()
 	out := wire.ListOf(m)
-	out.Name, out.Entries, out.Open, out.Rev = todo.WithOwner(owner, name), l.Entries, l.Open, l.Rev
+	out.Name = todo.WithOwner(owner, name)
+	out.Entries = l.Entries
+	out.Open = l.Open
+	out.Rev = l.Rev
 	out.Owner = owner
 	if owner != "" {
 		out.May = rightNames[v.May(out.Name)]
@@ -260,7 +268,8 @@ func postList(req *request) error {
 	if req.list, err = todo.ListName(op.To); err != nil {
 		return &todo.Invalid{Field: "name", Reason: err.(*todo.Invalid).Reason}
 	}
-	op.Kind, op.To = todo.AddList, ""
+	op.Kind = todo.AddList
+	op.To = ""
 	return req.changeList(http.StatusCreated, op)
 }
 

@@ -132,9 +132,13 @@ func newProvider(in *api.NewProvider) (p provider.Provider, err error) {
 			Reason: "must be an https address of at most 512 characters without a query, such as https://id.example",
 		}
 	}
-	for _, f := range [][2]string{{"client_id", in.ClientID}, {"client_secret", in.ClientSecret}} {
-		if f[1] == "" || len(f[1]) > maxClientText || strings.ContainsFunc(f[1], unicode.IsControl) {
-			return p, &todo.Invalid{Field: f[0], Reason: "must be one line of 1 to 1,024 characters: copy it from the provider's settings"}
+	credentials := []struct{ field, value string }{{"client_id", in.ClientID}, {"client_secret", in.ClientSecret}}
+	for _, c := range credentials {
+		if c.value == "" || len(c.value) > maxClientText || strings.ContainsFunc(c.value, unicode.IsControl) {
+			return p, &todo.Invalid{
+				Field:  c.field,
+				Reason: "must be one line of 1 to 1,024 characters: copy it from the provider's settings",
+			}
 		}
 	}
 	if in.Label != "" {

@@ -86,7 +86,8 @@ func (req *request) flowIn(s *providerState) *provider.Flow {
 
 // hasExpired reports whether a flow is too old, or belongs to another session.
 func (req *request) hasExpired(f *provider.Flow, s *providerState) bool {
-	return s.now.Sub(f.Began) >= provider.FlowLasts || f.Session != "" && f.Session != req.principal
+	ofOtherSession := f.Session != "" && f.Session != req.principal
+	return s.now.Sub(f.Began) >= provider.FlowLasts || ofOtherSession
 }
 
 // finishFlow verifies the provider's answer and applies the flow's command. The flow is nil if the answer belongs to none.
@@ -99,7 +100,8 @@ func (req *request) finishFlow() (f *provider.Flow, err error) {
 		return nil, err
 	}
 
-	f, answer := req.flowIn(&s), req.r.URL.Query()
+	f = req.flowIn(&s)
+	answer := req.r.URL.Query()
 	if f == nil || answer.Get("state") != f.State { // the cookie stays, because it may be that of a later attempt
 		return nil, outcomeExpired
 	}
@@ -116,7 +118,7 @@ func (req *request) finishFlow() (f *provider.Flow, err error) {
 		return f, cmp.Or[error](req.keepFlow(&s.Provider, f), detour(questionPage))
 	}
 
-	req.setCookie(flowCookie, "", 0)
+	req.deleteCookie(flowCookie)
 	if err != nil {
 		return f, err
 	}
@@ -147,7 +149,7 @@ func (req *request) answerQuestion(yes bool) (*provider.Flow, error) {
 	if f == nil || f.Pending.ID == "" {
 		return nil, outcomeExpired
 	}
-	req.setCookie(flowCookie, "", 0)
+	req.deleteCookie(flowCookie)
 	switch {
 	case !yes:
 		return f, outcomeNotMine
@@ -186,17 +188,17 @@ func (req *request) signInAs(subject fsm.Subject, name string, f *provider.Flow)
 	if f.DisplayName != "" {
 		naming, err := req.namingOf(f)
 		if err == nil {
-			_, err = req.changeAccounts(naming, "")
+			_, err = req.changeAccounts(naming, noPrincipal)
 		}
 		if err != nil {
 			return err
 		}
 	}
 
-	if _, err := req.changeAccounts(in, ""); err != nil {
+	if _, err := req.changeAccounts(in, noPrincipal); err != nil {
 		return err
 	}
 	req.s.metrics.signIns.WithLabelValues("right").Inc()
-	req.setCookie("", secret, cookieFor)
+	req.setCookie(sessionCookie, secret, cookieFor)
 	return nil
 }

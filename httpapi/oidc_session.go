@@ -174,7 +174,8 @@ func postProviderSignIn(req *request, in *api.ProviderSignIn) (out api.ProviderL
 
 	f := provider.NewFlow(s.now, s.address+returnPath, in.Next)
 	if in.Code != "" {
-		f.Code, f.DisplayName = in.Code, in.DisplayName
+		f.Code = in.Code
+		f.DisplayName = in.DisplayName
 		_, err = req.namingOf(f)
 	} else if givesPassword(in) {
 		err = req.bindToSession(f, in)
@@ -248,7 +249,8 @@ func (req *request) namingOf(f *provider.Flow) (naming fsm.SetDisplayName, err e
 		return naming, problem.Refusal(fsm.Forbidden)
 	}
 	naming, err = d.naming(who.ID, f.DisplayName)
-	naming.Link, f.DisplayName = link, naming.Name // the clean form, whose size is limited
+	naming.Link = link
+	f.DisplayName = naming.Name // the clean form, whose size is limited
 	return naming, err
 }
 
@@ -259,11 +261,13 @@ func (req *request) bindToSession(f *provider.Flow, in *api.ProviderSignIn) erro
 	}
 
 	who, err := req.caller()
-	switch f.Session = req.principal; {
+	f.Session = req.principal
+	switch {
 	case err != nil:
 		return err
 	case in.Password != "":
-		if err = req.checkPassword(who.Name, &who, in.Password); err == errBadCredentials {
+		err = req.checkPassword(who.Name, &who, in.Password)
+		if err == errBadCredentials {
 			return &problem.Error{
 				Code:   api.CodeInvalid,
 				Reason: "wrong_password",
@@ -283,7 +287,8 @@ func (req *request) bindToSession(f *provider.Flow, in *api.ProviderSignIn) erro
 }
 
 func deleteSubject(req *request, _ *nothing) (none nothing, err error) {
-	if _, err = req.caller(); err == nil {
+	_, err = req.caller()
+	if err == nil {
 		_, err = req.changeAccounts(fsm.SetSubject{}, req.principal)
 	}
 	return none, err

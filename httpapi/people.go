@@ -134,7 +134,8 @@ var getPeople = view(func(req *request, r *server.Reading) (api.People, error) {
 	for _, p := range d.people {
 		person := *d.wire(&p)
 		person.Newcomer = p.ID == me.ID && d.profiles[p.ID].Stage == fsm.Newcomer
-		if req.admin || p.ID == me.ID && by.Lists == nil {
+		seesOwnUsage := p.ID == me.ID && by.Lists == nil // not with a token that is limited to some lists
+		if req.admin || seesOwnUsage {
 			person.UsedBytes = r.StorageUsed(p.ID)
 		}
 		out.People = append(out.People, person)
@@ -156,7 +157,9 @@ func postPerson(req *request, in *api.NewPerson) (out api.Link, err error) {
 	case nil:
 		return req.addPerson(p, in.DisplayName, inviteFor)
 	case errNoAccounts: // the creator of the first account uses the link at once
-		if a := req.s.guard.arrival(req.r); !fromAdminSocket(req.r) && (!a.loopback || a.forwarded) {
+		a := req.s.guard.arrival(req.r)
+		fromThisMachine := a.loopback && !a.forwarded
+		if !fromAdminSocket(req.r) && !fromThisMachine {
 			return out, problem.New(api.CodeForbidden,
 				"the first account gets all lists: make it on a machine of the cluster, with 'todod user add'")
 		}
@@ -172,13 +175,17 @@ func (req *request) addPerson(p fsm.Person, displayName string, lasts time.Durat
 	if err != nil {
 		return out, err
 	}
+	if err := d.checkAccountName(p.ID, p.Name); err != nil {
+		return out, err
+	}
 	var naming fsm.SetDisplayName
-	if err = d.checkAccountName(p.ID, p.Name); err == nil && displayName != "" {
-		naming, err = d.naming(p.ID, displayName)
+	if displayName != "" {
+		if naming, err = d.naming(p.ID, displayName); err != nil {
+			return out, err
+		}
 	}
-	if err == nil {
-		out, err = req.sendLink(p, lasts)
-	}
+
+	out, err = req.sendLink(p, lasts)
 	if err != nil || displayName == "" {
 		return out, err
 	}
@@ -204,7 +211,8 @@ func resetPerson(req *request, _ *nothing) (out api.Link, err error) {
 // sendLink stores a person with a new one-time link.
 func (req *request) sendLink(p fsm.Person, lasts time.Duration) (out api.Link, err error) {
 	code := signin.NewSecret()
-	p.Link, p.LinkEnd = fsm.HashSecret(code), lasts.Milliseconds()
+	p.Link = fsm.HashSecret(code)
+	p.LinkEnd = lasts.Milliseconds()
 	res, err := req.changeAccounts(fsm.SetPerson{Person: p}, req.principal)
 	if err != nil {
 		return out, err
@@ -256,7 +264,8 @@ func patchPerson(req *request, in *api.PersonPatch) (out api.Person, err error) 
 		if err != nil {
 			return out, err
 		}
-		changes, out.DisplayName = append(changes, naming), naming.Name
+		changes = append(changes, naming)
+		out.DisplayName = naming.Name
 	}
 
 	for _, change := range changes {
@@ -281,7 +290,8 @@ func (req *request) personInPath() (p fsm.Person, err error) {
 	if err != nil {
 		return p, err
 	}
-	if p, err = req.personNamed(name); err == nil && p.ID == "" {
+	p, err = req.personNamed(name)
+	if err == nil && p.ID == "" {
 		err = problem.Refusal(fsm.NoPerson)
 	}
 	return p, err

@@ -37,7 +37,10 @@ type arrival struct {
 
 func (g *guard) arrival(r *http.Request) arrival {
 	a := arrival{loopback: isLoopback(r), secure: r.TLS != nil, forwarded: isProxied(r.Header)}
-	a.proxy = (a.forwarded || !a.loopback && !a.secure) && g.isProxy(remoteIP(r)) // it matters for no other request
+	remoteHTTP := !a.loopback && !a.secure
+	if a.forwarded || remoteHTTP { // a proxy matters for no other request
+		a.proxy = g.isProxy(remoteIP(r))
+	}
 	return a
 }
 

@@ -64,7 +64,9 @@ func newAgendaRow(e *todo.Entry) agendaRow {
 	more := e.More.Get()
 	row := agendaRow{id: e.ID, completed: more.Completed, open: !e.Done}
 	if row.open {
-		row.due, row.timed, row.mayWait = dateNumber(e.Date), more.Time != "", more.Start != "" || more.Parent != 0
+		row.due = dateNumber(e.Date)
+		row.timed = more.Time != ""
+		row.mayWait = more.Start != "" || more.Parent != 0
 	}
 	return row
 }
@@ -114,8 +116,10 @@ func (s *agendas) of(epoch uint64, l *todo.List, now time.Time) *agenda {
 	if s.lists == nil {
 		s.lists = map[listindex.Key]*agenda{}
 	}
-	a.size, a.used = int(l.Entries), now
-	s.lists[key], s.size = a, s.size+a.size
+	a.size = int(l.Entries)
+	a.used = now
+	s.lists[key] = a
+	s.size += a.size
 	return a
 }
 
@@ -134,13 +138,15 @@ func (s *agendas) drop(key listindex.Key) *agenda {
 func (a *agenda) find(v *fsm.View, list string, q agendaQuery) (ids []uint64, read int, ok bool) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	if read, ok = a.catchUp(v, list); !ok {
+	read, ok = a.catchUp(v, list)
+	if !ok {
 		return nil, 0, false
 	}
 	first, _ := a.search(q.after + 1)
 	for i := first; i < len(a.rows); i++ {
 		if row := &a.rows[i]; q.selects(row) {
-			if ids = append(ids, row.id); len(ids) > len(a.rows)/agendaShare {
+			ids = append(ids, row.id)
+			if len(ids) > len(a.rows)/agendaShare {
 				return nil, read, false
 			}
 		}
@@ -199,14 +205,16 @@ func (a *agenda) apply(d *fsm.Delta) {
 
 // byAgenda visits the entries of the current list that its agenda selects. It returns false if the query cannot use the agenda.
 func (f *finder) byAgenda(q *fsm.Query) bool {
-	if f.agendas == nil || f.match == nil || q.Date != "" || q.From != "" || q.To != "" { // the index by date has another order
+	if f.agendas == nil || f.match == nil || limitsDates(q) { // the index by date has another order
 		return false
 	}
 
 	wanted := agendaQuery{after: q.After.ID, since: f.match.CompletedSince()}
-	if f.match.OnlyOpen() || f.Done != nil && !*f.Done {
+	asksForOpen := f.Done != nil && !*f.Done
+	if f.match.OnlyOpen() || asksForOpen {
 		_, to := f.match.Dates()
-		wanted.last, wanted.lastTimed = dateNumber(f.match.LastWithoutTime()), dateNumber(to)
+		wanted.last = dateNumber(f.match.LastWithoutTime())
+		wanted.lastTimed = dateNumber(to)
 	}
 	if wanted.last == 0 && wanted.since == 0 {
 		return false

@@ -34,14 +34,13 @@ func (a *dateScan) scanList(list string) bool {
 		return false
 	}
 
-	f, q := a.f, a.f.Query
+	f := a.f
+	q := a.f.Query
 	q.From = max(q.From, f.first, "0001-01-01") // never "", so that the index is used
 	if date, ok := filter.KeyDate(f.after.key); ok {
 		q.From = max(q.From, days(date, -filter.ZoneDays))
 	}
-	if f.final != "" && (q.To == "" || f.final < q.To) {
-		q.To = f.final
-	}
+	q.To = earlierBound(q.To, f.final)
 
 	if l, ok := f.view.List(list); ok {
 		a.rows += int(l.Entries / dateScanShare)
@@ -60,8 +59,10 @@ func (a *dateScan) scanList(list string) bool {
 	}
 
 	undated := q.Date == "" && f.From == "" && f.To == "" && f.first == "" && f.final == ""
-	if a.rows > 0 && (!undated || a.full()) {
-		return true
+	if a.rows > 0 {
+		if !undated || a.full() { // the index lacks entries without a date, but none belongs to the page
+			return true
+		}
 	}
 
 	f.scanned = scanned
@@ -86,7 +87,8 @@ func (a *dateScan) beyond(date string) bool {
 	}
 	top, dated := filter.KeyDate(string(a.f.heads[0].key))
 	if dated && top != a.top {
-		a.top, a.after = top, days(top, filter.ZoneDays+1)
+		a.top = top
+		a.after = days(top, filter.ZoneDays+1)
 	}
 	return dated && date >= a.after
 }
@@ -94,7 +96,8 @@ func (a *dateScan) beyond(date string) bool {
 // days returns a date n days later, at most the last possible date.
 func days(date string, n int) string {
 	t, err := time.Parse(time.DateOnly, date)
-	if t = t.AddDate(0, 0, n); err != nil || t.Year() > 9999 {
+	t = t.AddDate(0, 0, n)
+	if err != nil || t.Year() > 9999 {
 		return "9999-12-31"
 	}
 	return t.Format(time.DateOnly)

@@ -214,6 +214,9 @@ func (c *choice) cursor(epoch, list uint64, p *place) cursor {
 // resume continues after a cursor.
 func (c *choice) resume(at cursor) error {
 	now, rest, ok := strings.Cut(at.text, "\x00")
+	if !ok {
+		return errCursor
+	}
 	if ms, err := strconv.ParseInt(now, 36, 64); err == nil {
 		c.now = time.UnixMilli(ms)
 	} else if now != "" || c.expr.Timed() {
@@ -221,7 +224,7 @@ func (c *choice) resume(at cursor) error {
 	}
 	c.from = at
 	c.after.key = rest
-	if c.order == nil && !c.byKey && ok {
+	if c.order == nil && !c.byKey { // storage order
 		c.after = place{at: fsm.Position{ID: at.id}}
 		c.after.list, c.after.at.Date, ok = strings.Cut(rest, "\x00")
 	}
@@ -272,10 +275,14 @@ func (req *request) readChoice(buf *bytes.Buffer, c *choice, list, prefix string
 	}
 	defer r.Close()
 
-	rev, exists, num := r.Rev(), true, uint64(0)
+	rev := r.Rev()
+	exists := true
+	num := uint64(0)
 	if list != "" {
 		l, ok := r.List(list)
-		rev, exists, num = l.Rev, ok, l.Num
+		rev = l.Rev
+		exists = ok
+		num = l.Num
 	}
 	if c.from.stale(r.Epoch(), num) {
 		return errStale
@@ -325,10 +332,15 @@ func appendSome(b, object []byte, fields []string) []byte {
 		b = append(b, ',')
 	}
 	b = append(b, '{')
-	values, before := jsonFields(object), ""
+	values := jsonFields(object)
+	before := ""
 	for _, name := range entryFields {
 		if value := values[name]; value != nil && slices.Contains(fields, name) {
-			b = append(append(append(append(append(b, before...), '"'), name...), `":`...), value...)
+			b = append(b, before...)
+			b = append(b, '"')
+			b = append(b, name...)
+			b = append(b, `":`...)
+			b = append(b, value...)
 			before = ","
 		}
 	}

@@ -13,7 +13,9 @@ import (
 
 // getOutlook counts the open entries of all lists that are not due yet.
 var getOutlook = view(func(req *request, r *server.Reading) (api.Outlook, error) {
-	out, zone, now := api.Outlook{Rev: r.Rev()}, req.query.zone(), req.s.cfg.Now()
+	out := api.Outlook{Rev: r.Rev()}
+	zone := req.query.zone()
+	now := req.s.cfg.Now()
 	if req.query.err != nil {
 		return out, req.query.err
 	}
@@ -46,19 +48,24 @@ func countOutlook(out *api.Outlook, v *fsm.View, slot *scanSlot, index *agendas,
 	zone = cmp.Or(zone, listZone)
 	now = now.In(zone)
 	today := now.Format(time.DateOnly)
-	tomorrow, monday := days(today, 1), days(today, 7-int(now.Weekday()+6)%7)
+	tomorrow := days(today, 1)
+	daysSinceMonday := int(now.Weekday()+6) % 7
+	monday := days(today, 7-daysSinceMonday)
 
 	type subtask struct {
 		parent uint64
 		count  *int
 	}
-	subtasks, waiting := map[uint64]subtask{}, map[uint64]bool{}
+	subtasks := map[uint64]subtask{}
+	waiting := map[uint64]bool{}
 	visit := func(e *todo.Entry) bool {
-		if err = slot.spend(rowsOf(e)); err != nil || e.Done {
+		err = slot.spend(rowsOf(e))
+		if err != nil || e.Done {
 			return err == nil
 		}
 
-		more, day := e.More.Get(), e.Date
+		more := e.More.Get()
+		day := e.Date
 		if more.Time != "" {
 			day, _ = due.Local(e, listZone, zone)
 		}
@@ -120,17 +127,25 @@ func (a *agenda) outlook(out *api.Outlook, v *fsm.View, list, today, monday stri
 
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	if read, ok = a.catchUp(v, list); !ok {
+	read, ok = a.catchUp(v, list)
+	if !ok {
 		return nil, 0, false
 	}
 
-	sum, tomorrow, nextWeek := *out, dateNumber(days(today, 1)), dateNumber(monday)
-	first, last := dateNumber(days(today, -2)), dateNumber(days(monday, 2)) // another zone moves a time by up to two days
+	sum := *out
+	tomorrow := dateNumber(days(today, 1))
+	nextWeek := dateNumber(monday)
+	// Another zone moves a time by up to two days. Between these dates, that may change where an entry counts.
+	first := dateNumber(days(today, -2))
+	last := dateNumber(days(monday, 2))
 	for i := range a.rows {
-		switch row := &a.rows[i]; {
+		row := &a.rows[i]
+		zoneMatters := row.timed && first <= row.due && row.due <= last
+		switch {
 		case !row.open:
-		case row.mayWait || row.timed && first <= row.due && row.due <= last:
-			if ids = append(ids, row.id); len(ids) > len(a.rows)/agendaShare {
+		case row.mayWait || zoneMatters:
+			ids = append(ids, row.id)
+			if len(ids) > len(a.rows)/agendaShare {
 				return nil, read, false
 			}
 		case row.due == 0:

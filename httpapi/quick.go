@@ -108,9 +108,11 @@ func (req *request) readQuick(in *api.AddEntry) (cmd todo.Command, err error) {
 	}
 
 	zone := req.query.zone()
-	if err = req.query.err; err == nil && zone == nil && in.TZ != "" {
+	err = req.query.err
+	if err == nil && zone == nil && in.TZ != "" {
 		zone, err = due.Zone(in.TZ)
-		cmd.Zone, in.TZ = in.TZ, ""
+		cmd.Zone = in.TZ
+		in.TZ = ""
 	}
 	typedIn := zone
 	if err == nil && zone == nil {
@@ -128,14 +130,7 @@ func (req *request) readQuick(in *api.AddEntry) (cmd todo.Command, err error) {
 	}
 
 	said := entryOf(&res)
-	in.Title, in.Notes = said.Title, cmp.Or(in.Notes, said.Notes)
-	in.Date, in.Time, in.Priority = cmp.Or(in.Date, said.Date), cmp.Or(in.Time, said.Time), cmp.Or(in.Priority, said.Priority)
-	if in.Repeat == "" {
-		in.Repeat, in.RepeatFrom = said.Repeat, cmp.Or(in.RepeatFrom, said.RepeatFrom)
-	}
-	if in.Remind == nil {
-		in.Remind = said.Remind
-	}
+	fillFromLine(&in.NewEntry, &said)
 
 	if typedIn != nil && in.Time != "" && in.TZ == "" {
 		if in.TZ, err = req.typedZone(typedIn); err != nil {
@@ -147,6 +142,23 @@ func (req *request) readQuick(in *api.AddEntry) (cmd todo.Command, err error) {
 	slices.Sort(in.Tags)
 	in.Tags = slices.Compact(in.Tags)
 	return cmd, nil
+}
+
+// fillFromLine gives an entry the title that was parsed from a typed line, and the other parsed fields that the entry
+// lacks. It leaves the tags to the caller.
+func fillFromLine(entry, parsed *api.NewEntry) {
+	entry.Title = parsed.Title
+	entry.Notes = cmp.Or(entry.Notes, parsed.Notes)
+	entry.Date = cmp.Or(entry.Date, parsed.Date)
+	entry.Time = cmp.Or(entry.Time, parsed.Time)
+	entry.Priority = cmp.Or(entry.Priority, parsed.Priority)
+	if entry.Repeat == "" {
+		entry.Repeat = parsed.Repeat
+		entry.RepeatFrom = cmp.Or(entry.RepeatFrom, parsed.RepeatFrom)
+	}
+	if entry.Remind == nil {
+		entry.Remind = parsed.Remind
+	}
 }
 
 // typedZone returns the zone to store with a time that was typed in a zone. It is "" if the list has that zone or will take it.

@@ -39,7 +39,8 @@ func (w *recorder) WriteHeader(status int) {
 
 func (w *recorder) Write(b []byte) (int, error) {
 	w.begin(http.StatusOK)
-	if w.written += len(b); w.written > buffered && w.view != nil {
+	w.written += len(b)
+	if w.written > buffered && w.view != nil {
 		if overdue := w.view.Overdue(); overdue != nil {
 			return w.writeUntil(overdue, b)
 		}

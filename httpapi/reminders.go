@@ -212,7 +212,8 @@ var getReminders = view(func(req *request, r *server.Reading) (api.Reminders, er
 		var lists []todo.List
 		lists, more = r.Lists("", last, todo.MaxPage)
 		for i := range lists {
-			if last = lists[i].Name; r.Muted(last) {
+			last = lists[i].Name
+			if r.Muted(last) {
 				out.Muted = append(out.Muted, last)
 			} else {
 				addNext(&out, r, &lists[i], &left)
@@ -238,7 +239,9 @@ func titlesIn(m *fsm.Message) []string {
 
 // addNext adds the next reminder of each entry of a list and keeps the earliest. It scans at most *left entries.
 func addNext(out *api.Reminders, r *server.Reading, l *todo.List, left *int) {
-	next, clock, floats := out.Next, due.ClockOf(l, r.RemindAt(l.Name)), false
+	next := out.Next
+	clock := due.ClockOf(l, r.RemindAt(l.Name))
+	floats := false
 	r.Ringing(l.Name, 0, func(e *todo.Entry, m todo.Watermark) bool {
 		if r.RemindsOther(l.Name, e) {
 			*left--
@@ -349,7 +352,8 @@ func postRetry(req *request, _ *nothing) (out api.Retried, err error) {
 		}
 	}
 
-	if out.Left = len(failed) - out.Messages; out.Messages == 0 && out.Left > 0 {
+	out.Left = len(failed) - out.Messages
+	if out.Messages == 0 && out.Left > 0 {
 		return out, problem.Refusal(fsm.TargetBusy)
 	}
 	return out, nil

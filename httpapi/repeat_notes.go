@@ -22,15 +22,22 @@ func (req *request) note(text string) {
 // answer has no entries, it also names a rule that skips months. items has the result of each operation.
 func (req *request) noteRules(ops []todo.Op, items []todo.Item, scope ical.Scope, reader *time.Location) {
 	bulk := req.choose != nil
+	bulkWithoutScope := bulk && scope == ""
+	movesSeries := scope == ical.Series || bulkWithoutScope
+
 	var moved []*todo.Entry
 	var skips string
 	for i := range items {
-		e, set := &items[i].Entry, ops[i].Fields.Set&(todo.FieldDate|todo.FieldRepeat)
-		if m := e.More.Get(); ops[i].Kind != todo.Patch || set == 0 || e.Done || m.Repeat == "" || m.RepeatFrom == todo.FromDone {
+		e := &items[i].Entry
+		set := ops[i].Fields.Set & (todo.FieldDate | todo.FieldRepeat)
+		more := e.More.Get()
+		reschedules := ops[i].Kind == todo.Patch && set != 0
+		repeatsFromDue := more.Repeat != "" && more.RepeatFrom != todo.FromDone
+		if !reschedules || e.Done || !repeatsFromDue {
 			continue
 		}
 
-		if set == todo.FieldDate && (scope == ical.Series || bulk && scope == "") {
+		if set == todo.FieldDate && movesSeries {
 			moved = append(moved, e)
 		}
 		if bulk && skips == "" && scope != ical.Occurrence {
@@ -42,7 +49,8 @@ func (req *request) noteRules(ops []todo.Op, items []todo.Item, scope ical.Scope
 
 	if len(moved) > 0 {
 		text := goesOn(moved[0], req.s.cfg.Now().In(cmp.Or(reader, time.UTC)))
-		if bulk && !(req.byID && scope == ical.Series) {
+		ruleFollowsDate := req.byID && scope == ical.Series // as in a patch of that one entry
+		if bulk && !ruleFollowsDate {
 			text = fmt.Sprintf("a bulk change keeps the repeat rules, here %d: %s", len(moved), text)
 		}
 		req.note(text)

@@ -32,6 +32,11 @@ var (
 	closes          = []string{"close"}
 )
 
+// isGetOrHead reports whether the method of a request is GET or HEAD.
+func isGetOrHead(r *http.Request) bool {
+	return r.Method == http.MethodGet || r.Method == http.MethodHead
+}
+
 // request is one HTTP request with its answer.
 type request struct {
 	s         *Server

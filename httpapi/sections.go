@@ -181,7 +181,8 @@ func (req *request) renameSection(to string) (res fsm.Result, err error) {
 
 // choose makes an operation for the list and one for each entry of the section.
 func (s *sectionRename) choose(ctx context.Context, r *server.Reading, cmd *todo.Command) error {
-	name, change := s.list.List, s.list.Section
+	name := s.list.List
+	change := s.list.Section
 	cmd.Ops = []todo.Op{s.list}
 	if r.May(name) < todo.Write { // Apply refuses it
 		return nil

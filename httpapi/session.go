@@ -77,6 +77,12 @@ const (
 	cookieFor     = 400 * 24 * time.Hour // the browsers' maximum; the cluster decides when a session expires
 )
 
+// The suffixes of cookie names; see cookieName.
+const (
+	sessionCookie = ""
+	browserCookie = "-browser" // marks a browser that has signed in before
+)
+
 // errNoAccounts answers requests about accounts in a cluster that has none.
 var errNoAccounts = problem.New(api.CodeConflict, "this cluster has no accounts: 'todod user add NAME' makes the first one")
 
@@ -96,7 +102,10 @@ func (req *request) cookieName(suffix string) string {
 
 // isSecure reports whether the browser uses HTTPS.
 func (req *request) isSecure() bool {
-	return req.r.TLS != nil || req.s.guard.isProxy(remoteIP(req.r)) && req.r.Header.Get("X-Forwarded-Proto") == "https"
+	if req.r.TLS != nil {
+		return true
+	}
+	return req.s.guard.isProxy(remoteIP(req.r)) && req.r.Header.Get("X-Forwarded-Proto") == "https"
 }
 
 func (req *request) setCookie(suffix, value string, lasts time.Duration) {
@@ -115,6 +124,8 @@ func (req *request) setCookie(suffix, value string, lasts time.Duration) {
 	h := req.w.Header()
 	h["Set-Cookie"] = append(h["Set-Cookie"], c.String())
 }
+
+func (req *request) deleteCookie(suffix string) { req.setCookie(suffix, "", 0) }
 
 // postSession signs a person in with name and password.
 func postSession(req *request, in *api.SignIn) (out api.Session, err error) {
@@ -135,8 +146,11 @@ func postSession(req *request, in *api.SignIn) (out api.Session, err error) {
 // checkPassword refuses a wrong password, and any password during a lockout. An attempt counts as failed once hashing starts, not
 // while it is queued, because many people may sign in at once from one address.
 func (req *request) checkPassword(name string, who *fsm.Person, password string) error {
-	attempt := attempts.Attempt{Name: hex.EncodeToString([]byte(fsm.HashSecret(name))), Network: network(req.s.guard.clientIP(req.r))}
-	if c, err := req.r.Cookie(req.cookieName("-browser")); err == nil {
+	attempt := attempts.Attempt{
+		Name:    hex.EncodeToString([]byte(fsm.HashSecret(name))),
+		Network: network(req.s.guard.clientIP(req.r)),
+	}
+	if c, err := req.r.Cookie(req.cookieName(browserCookie)); err == nil {
 		attempt.Browser = signin.Browser(c.Value, who.Password)
 	}
 	ctx, cancel := context.WithTimeout(req.r.Context(), signInTimeout)
@@ -234,7 +248,8 @@ func (req *request) readAll() (*server.Reading, error) {
 // startSession creates a session and sets its cookie.
 func (req *request) startSession(in fsm.SignIn, who fsm.Person) (out api.Session, err error) {
 	secret := signin.NewSecret()
-	in.Hash, in.Idle = fsm.HashSecret(secret), sessionIdle.Milliseconds()
+	in.Hash = fsm.HashSecret(secret)
+	in.Idle = sessionIdle.Milliseconds()
 	if in.Credential.Name == "" {
 		in.Credential.Name = device(req.r.UserAgent())
 	}
@@ -242,12 +257,12 @@ func (req *request) startSession(in fsm.SignIn, who fsm.Person) (out api.Session
 	if err != nil {
 		return out, err
 	}
-	if _, err := req.changeAccounts(in, ""); err != nil {
+	if _, err := req.changeAccounts(in, noPrincipal); err != nil {
 		return out, err
 	}
 	req.s.metrics.signIns.WithLabelValues("right").Inc()
-	req.setCookie("", secret, cookieFor)
-	req.setCookie("-browser", signin.NewBrowser(in.Password), cookieFor)
+	req.setCookie(sessionCookie, secret, cookieFor)
+	req.setCookie(browserCookie, signin.NewBrowser(in.Password), cookieFor)
 	out.Person = d.wire(&who)
 	out.Person.Invited = false
 	return out, nil
@@ -289,7 +304,7 @@ func postWelcome(req *request, in *api.Welcome) (out api.Session, err error) {
 		naming, err := d.naming(who.ID, in.DisplayName)
 		naming.Link = link
 		if err == nil {
-			_, err = req.changeAccounts(naming, "")
+			_, err = req.changeAccounts(naming, noPrincipal)
 		}
 		if err != nil {
 			return out, err
@@ -316,7 +331,7 @@ func deleteSession(req *request, _ *nothing) (none nothing, err error) {
 	if _, err := req.changeAccounts(fsm.SignOut{Hash: req.principal}, req.principal); err != nil {
 		return none, err
 	}
-	req.setCookie("", "", 0)
+	req.deleteCookie(sessionCookie)
 	return none, nil
 }
 

@@ -108,8 +108,11 @@ var getSettings = view(func(_ *request, r *server.Reading) (api.Settings, error)
 func settingsOf(v *fsm.View) api.Settings {
 	out := api.Settings{TrashDays: v.Settings().TrashDays, EventsMiB: v.Settings().EventsMiB}
 	// The default quota of a new cluster begins with its accounts.
-	if quota, err := strconv.ParseUint(v.Setting(fsm.SettingQuota), 10, 64); err == nil && (v.HasAccounts() || quota != todo.QuotaMiB) {
-		out.QuotaMiB = &quota
+	if quota, err := strconv.ParseUint(v.Setting(fsm.SettingQuota), 10, 64); err == nil {
+		isDefault := quota == todo.QuotaMiB
+		if v.HasAccounts() || !isDefault {
+			out.QuotaMiB = &quota
+		}
 	}
 	if mib, err := strconv.ParseUint(v.Setting(fsm.SettingAttachments), 10, 64); err == nil {
 		out.AttachmentsMiB = &mib

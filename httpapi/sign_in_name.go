@@ -26,10 +26,12 @@ func (d *directory) signsIn(typed string) (who fsm.Person, counted string) {
 	counted = spelling
 	for _, p := range d.people {
 		shown := nameKey(d.profiles[p.ID].DisplayName) // the directory has only unambiguous ones
-		if similar := nameKey(p.Name) == spelling || dashed(shown) == spelling; similar && key != "" {
+		similar := nameKey(p.Name) == spelling || dashed(shown) == spelling
+		if similar && key != "" {
 			counted = p.Name
 		}
-		if p.Name == account || shown == key && key != "" && who.ID == "" {
+		firstByDisplayName := shown == key && key != "" && who.ID == ""
+		if p.Name == account || firstByDisplayName {
 			who = p
 		}
 	}

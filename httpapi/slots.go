@@ -36,7 +36,8 @@ func (s *slots) enter(person string) (leave func(), ok bool) {
 		s.mu.Lock()
 		defer s.mu.Unlock()
 		s.total--
-		if s.held[person]--; s.held[person] == 0 {
+		s.held[person]--
+		if s.held[person] == 0 {
 			delete(s.held, person)
 		}
 	}, true
@@ -89,7 +90,8 @@ func rowsOf(e *todo.Entry) int { return max(1, e.Size()/rowBytes) }
 
 // spend counts scanned rows, and begins a new turn after every slotRows.
 func (s *scanSlot) spend(rows int) error {
-	if s.rows += rows; s.rows < slotRows {
+	s.rows += rows
+	if s.rows < slotRows {
 		return nil
 	}
 	s.rows = 0

@@ -95,9 +95,12 @@ func syncList(req *request) error {
 	if err != nil {
 		return err
 	}
-	if w, err := req.s.node.Window(req.r.Context(), fsm.Window{}); err != nil {
+
+	w, err := req.s.node.Window(req.r.Context(), fsm.Window{})
+	if err != nil {
 		return err
-	} else if w.Epoch == epoch { // this node may be behind the one that made the cursor
+	}
+	if w.Epoch == epoch { // this node may be behind the one that made the cursor
 		opt.MinRev = max(opt.MinRev, from.rev)
 	}
 	buf := req.s.buffer()
@@ -116,8 +119,11 @@ func (req *request) readSync(buf *bytes.Buffer, opt server.ReadOptions, list str
 	}
 	defer r.Close()
 
-	if epoch != 0 && (epoch != r.Epoch() || !r.Window().Has(from.rev)) {
-		return errSync
+	hasCursor := epoch != 0
+	if hasCursor {
+		if epoch != r.Epoch() || !r.Window().Has(from.rev) { // from before a restore, or too old
+			return errSync
+		}
 	}
 
 	r.LimitPages(req.r.Context(), pageBytes)
@@ -125,7 +131,7 @@ func (req *request) readSync(buf *bytes.Buffer, opt server.ReadOptions, list str
 	out := synced{epoch: r.Epoch(), list: list, rev: l.Rev}
 	next := from
 	switch {
-	case epoch == 0 || from.num != l.Num: // the first call, or the name belongs to another list now
+	case !hasCursor || from.num != l.Num: // the first call, or the name belongs to another list now
 		next = out.all(r.View, syncPoint{num: l.Num, rev: r.Rev()}, limit)
 		out.reset = true
 	case from.id > 0:
@@ -139,7 +145,9 @@ func (req *request) readSync(buf *bytes.Buffer, opt server.ReadOptions, list str
 			next = out.all(r.View, syncPoint{num: l.Num, rev: r.Rev()}, limit)
 			out.reset = true
 		default:
-			out.entries, out.gone, out.goneKeys = d.Entries, d.Gone, d.GoneKeys
+			out.entries = d.Entries
+			out.gone = d.Gone
+			out.goneKeys = d.GoneKeys
 			next.rev = d.Upto
 			if d.Cut { // the rest of the list follows as in an initial download
 				next.id = d.Entries[len(d.Entries)-1].ID
@@ -168,7 +176,8 @@ type synced struct {
 // all reads a page of all entries, and returns where the next one begins.
 func (s *synced) all(v *fsm.View, at syncPoint, limit int) syncPoint {
 	page, more := v.Entries(s.list, fsm.Query{After: fsm.Position{ID: at.id}, Limit: limit})
-	s.entries, at.id = page, 0
+	s.entries = page
+	at.id = 0
 	if more {
 		at.id = page[len(page)-1].ID
 	}

@@ -184,7 +184,8 @@ var getHistory = paged(
 
 // fieldChanges returns the old and new values of the modified fields, by JSON name.
 func fieldChanges(t *todo.Trace) map[string]api.FieldChange {
-	from, to := fieldTexts(&t.From), fieldTexts(&t.To)
+	from := fieldTexts(&t.From)
+	to := fieldTexts(&t.To)
 	changes := map[string]api.FieldChange{}
 	for _, texts := range []map[string]json.RawMessage{from, to} {
 		for name := range texts {

@@ -8,6 +8,7 @@ import (
 	"net/http"
 	"slices"
 	"strings"
+	"time"
 
 	qr "github.com/piglig/go-qr"
 
@@ -122,7 +123,8 @@ func getPage(req *request) error {
 	}
 	defer r.Close()
 	about := req.signedInPerson(r)
-	about.rows = appendInitialData(nil, r, req.list, req.s.cfg.Now().UTC().AddDate(0, 0, 1).Format("2006-01-02"))
+	tomorrow := req.s.cfg.Now().UTC().AddDate(0, 0, 1).Format(time.DateOnly) // already today in some zones
+	about.rows = appendInitialData(nil, r, req.list, tomorrow)
 	return req.sendPage(about)
 }
 
@@ -136,7 +138,7 @@ func getShell(req *request) error {
 		about.Token = "" // it would expire in the cache
 	}
 	script, _ := req.query.lookup("script")
-	doc, err := req.document(about, !isSignedOut(err), script == "linked")
+	doc, err := req.document(about, documentOptions{showMembers: !isSignedOut(err), linkScript: script == "linked"})
 	if err != nil {
 		return err
 	}
@@ -178,24 +180,31 @@ func (req *request) signedInPerson(r *server.Reading) (about pageData) {
 // sendPage sends the document with a link to its script, unless the browser has failed to load that.
 func (req *request) sendPage(about pageData) error {
 	_, noCookie := req.r.Cookie(page.CompleteCookie)
-	doc, err := req.document(about, true, noCookie != nil)
+	doc, err := req.document(about, documentOptions{showMembers: true, linkScript: noCookie != nil})
 	if err != nil {
 		return err
 	}
 	return req.send(http.StatusOK, textHTML, doc)
 }
 
-// document returns the document and sets its headers. members is false for signed-out visitors, who must not learn the node addresses.
-func (req *request) document(about pageData, members, linked bool) ([]byte, error) {
+// documentOptions says what the HTML document of the web page contains.
+type documentOptions struct {
+	showMembers bool // false for signed-out visitors, who must not learn the node addresses
+	linkScript  bool // the document links to its script instead of containing it
+}
+
+// document returns the HTML of the web page with its data embedded as JSON, and sets the response headers.
+func (req *request) document(about pageData, opt documentOptions) ([]byte, error) {
 	app, err := webApps(req.language())
 	if err != nil {
 		return nil, err
 	}
 
 	c := req.s.node.Cluster()
-	about.Node, about.Members = c.ID, []map[string]string{}
+	about.Node = c.ID
+	about.Members = []map[string]string{}
 	var origins []string
-	if members {
+	if opt.showMembers { // the page fails over to these nodes, so its policy must allow them
 		origins = policySources(memberOrigins(req.s.node))
 		for _, m := range c.Members {
 			about.Members = append(about.Members, map[string]string{"id": m.ID, "http": m.HTTP})
@@ -211,8 +220,11 @@ func (req *request) document(about pageData, members, linked bool) ([]byte, erro
 	h["Content-Security-Policy"] = []string{app.Policy(origins)}
 	h["Referrer-Policy"] = noReferrer
 
-	data = append(append(bytes.TrimSuffix(data, []byte("}")), about.rows...), '}')
-	if linked {
+	// Insert the fields that are already encoded before the closing brace.
+	data = bytes.TrimSuffix(data, []byte("}"))
+	data = append(data, about.rows...)
+	data = append(data, '}')
+	if opt.linkScript {
 		return app.LinkedDocument(data), nil
 	}
 	return app.Document(data), nil
@@ -222,7 +234,8 @@ func (req *request) document(about pageData, members, linked bool) ([]byte, erro
 // open to-dos due by day.
 func appendInitialData(b []byte, r *server.Reading, list, day string) []byte {
 	b = append(b, `,"last":"`...)
-	b = append(wire.AppendETagText(b, r.Epoch(), r.Rev()), `","lists":`...)
+	b = wire.AppendETagText(b, r.Epoch(), r.Rev())
+	b = append(b, `","lists":`...)
 	all, _ := r.Lists("", "", firstLists)
 	all = listsWithin(all, firstBytes)
 	lists := make([]api.List, len(all))
@@ -230,9 +243,13 @@ func appendInitialData(b []byte, r *server.Reading, list, day string) []byte {
 		lists[i] = listWithID(r.View, &all[i])
 	}
 	text, _ := json.Marshal(lists) // encoding strings and numbers cannot fail
-	b = append(append(b, text...), `,"preferences":`...)
+	b = append(b, text...)
+
+	b = append(b, `,"preferences":`...)
 	text, _ = json.Marshal(wirePreferences(r.View))
-	b = append(append(b, text...), `,"entries":[`...)
+	b = append(b, text...)
+
+	b = append(b, `,"entries":[`...)
 	for _, e := range firstEntries(r, all, list, day) {
 		b = wire.AppendNext(b, r.Epoch(), e.list, &e.Entry)
 	}
@@ -248,7 +265,8 @@ func firstEntries(r *server.Reading, lists []todo.List, list, day string) (first
 	take := func(list string, e *todo.Entry) bool {
 		looked++
 		if !e.Done && size < firstBytes {
-			first, size = append(first, found{list, e.Clone()}), size+e.Size()
+			first = append(first, found{list, e.Clone()})
+			size += e.Size()
 		}
 		return looked < firstLook && size < firstBytes
 	}

@@ -43,7 +43,8 @@ var errNeedsPlan = problem.New(api.CodeBehind, "this node may lack the latest ch
 func (e *edits) mayNeedPlan() bool {
 	for i := range e.asked.Ops {
 		op := &e.asked.Ops[i]
-		if op.MayNeedPlan() || e.scope != "" && op.Kind == todo.Put { // a scope must be refused below version 2
+		putWithScope := e.scope != "" && op.Kind == todo.Put // a scope must be refused below version 2
+		if op.MayNeedPlan() || putWithScope {
 			return true
 		}
 	}
@@ -82,7 +83,8 @@ func (e *edits) propose(ctx context.Context) (fsm.Result, error) {
 		}
 		return e.last, e.opt, err
 	}
-	res, err := server.Propose(ctx, req.s.node, server.Proposal{Level: level, Principal: req.principal, Work: work, Again: e.again})
+	proposal := server.Proposal{Level: level, Principal: req.principal, Work: work, Again: e.again}
+	res, err := server.Propose(ctx, req.s.node, proposal)
 	if err == nil && res.Code == todo.OK {
 		e.noteSeries(res.Items)
 	}
@@ -111,10 +113,11 @@ func (e *edits) plan(ctx context.Context, r *server.Reading, guesses bool) error
 		}
 	}
 
+	const onlyNextOccurrence = false // calendar data follows every edit
 	opt := propose.Options{
 		Now:        e.req.s.cfg.Now(),
 		Reader:     e.reader,
-		Derive:     dav.Editor(r, false, e.scope),
+		Derive:     dav.Editor(r, onlyNextOccurrence, e.scope),
 		Series:     e.movesSeries(),
 		PinRepeats: !guesses,
 	}
@@ -161,7 +164,8 @@ func (e *edits) checkProgress(next *todo.Command) error {
 	if res == nil || e.isBulk() || len(next.Ops) == 1 {
 		return nil
 	}
-	was, is := &e.last.Ops[res.At], &next.Ops[res.At]
+	was := &e.last.Ops[res.At]
+	is := &next.Ops[res.At]
 	if was.At != is.At || isPlanned(*was) != isPlanned(*is) {
 		return nil
 	}
