@@ -24,30 +24,30 @@ type about struct {
 	gives  any // nil: 204
 	status int // of a successful answer, if not 200 or 204
 
-	ends  *deprecation  // nil: not deprecated
-	fails []api.Code    // in addition to those of its traits
-	needs []string      // required query parameters
-	words openapi.Words // descriptions that differ from the glossary
+	deprecated *deprecation  // nil: not deprecated
+	fails      []api.Code    // in addition to those of its traits
+	needs      []string      // required query parameters
+	words      openapi.Words // descriptions that differ from the glossary
 }
 
 // trait is a property that many routes share. It implies headers, parameters and error codes.
 type trait uint16
 
 const (
-	reads     trait = 1 << iota // reads the replica, with a consistency level
-	writes                      // writes through the log, with an idempotency key and an outcome
-	forwarded                   // calls another node, so it may time out or find no leader
-	matches                     // checks If-Match and If-None-Match
-	tagged                      // matches, and sends an ETag
-	located                     // sends a Location
-	upserts                     // answers with 201 and a Location in place of 200 if it creates something
-	indexed                     // sends a Todod-Index, as all reads and writes do
-	fixed                       // does not depend on to-dos: sends an ETag and checks If-None-Match
-	follows                     // a stream of changes that can start after an event id
-	exports                     // sends a file, and says what it leaves out
-	warns                       // a read that may send a Todod-Note, as all writes may
-	sendsTTL                    // sends a Todod-TTL for a value with a lifetime
-	webDAV                      // a WebDAV route, omitted from the OpenAPI description
+	reads          trait = 1 << iota // reads the replica, with a consistency level
+	writes                           // writes through the log, with an idempotency key and an outcome
+	forwarded                        // calls another node, so it may time out or find no leader
+	checksETag                       // checks If-Match and If-None-Match
+	sendsETag                        // does what checksETag does, and sends an ETag
+	sendsLocation                    // sends a Location
+	upserts                          // answers with 201 and a Location in place of 200 if it creates something
+	sendsIndex                       // sends a Todod-Index, as all reads and writes do
+	staticContent                    // does not depend on to-dos: sends an ETag and checks If-None-Match
+	streamsChanges                   // a stream of changes that can start after an event id
+	exports                          // sends a file, and says what it leaves out
+	sendsNote                        // a read that may send a Todod-Note, as all writes may
+	sendsTTL                         // sends a Todod-TTL for a value with a lifetime
+	webDAV                           // a WebDAV route, omitted from the OpenAPI description
 )
 
 // text is a body of plain text.

@@ -39,8 +39,8 @@ var activityRoutes = []route{
 	}},
 }
 
-// activityPlace is the text of a cursor, which has the entry's ID separately.
-const activityPlace = "%d.%d"
+// activityCursorFormat is the text of a cursor, which has the entry's ID separately.
+const activityCursorFormat = "%d.%d"
 
 // getActivity sends a page of the changes to the entries of a list.
 var getActivity = paged(
@@ -51,13 +51,13 @@ var getActivity = paged(
 		switch {
 		case req.query.err != nil:
 			return page, req.query.err
-		case at.stale(r.Epoch(), l.Num):
-			return page, errStale
+		case at.isStale(r.Epoch(), l.Num):
+			return page, errStaleCursor
 		case !ok:
 			return page, problem.NoList(r.View, req.list)
 		}
 		from := fsm.ActivityPlace{ID: at.id}
-		if _, err := fmt.Sscanf(at.text, activityPlace, &from.Rev, &from.Num); err != nil && at.epoch != 0 {
+		if _, err := fmt.Sscanf(at.text, activityCursorFormat, &from.Rev, &from.Num); err != nil && at.epoch != 0 {
 			return page, errCursor
 		}
 		changes, next := r.Activity(req.list, by, from, limit)
@@ -75,11 +75,11 @@ var getActivity = paged(
 		}
 		if next.Rev != 0 {
 			page.Next = cursor{
-				epoch: r.Epoch(),
-				query: at.query,
-				list:  l.Num,
-				id:    next.ID,
-				text:  fmt.Sprintf(activityPlace, next.Rev, next.Num),
+				epoch:     r.Epoch(),
+				queryHash: at.queryHash,
+				listNum:   l.Num,
+				id:        next.ID,
+				text:      fmt.Sprintf(activityCursorFormat, next.Rev, next.Num),
 			}.String()
 		}
 		return page, nil

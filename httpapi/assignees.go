@@ -73,13 +73,13 @@ func clearedByNull(words openapi.Words) openapi.Words {
 }
 
 // filterPeople returns what a filter needs to know about people. list points to the name of the list that is being scanned.
-func filterPeople(v *fsm.View, list *string) filter.People {
+func filterPeople(view *fsm.View, list *string) filter.People {
 	type inList struct{ list, name string }
 	known := map[inList]bool{}
-	return filter.People{Me: v.Me(), MayBeAssigned: func(name string) bool {
+	return filter.People{Me: view.Me(), MayBeAssigned: func(name string) bool {
 		may, ok := known[inList{*list, name}]
 		if !ok {
-			may = v.MayBeAssigned(*list, name)
+			may = view.MayBeAssigned(*list, name)
 			known[inList{*list, name}] = may
 		}
 		return may
@@ -100,7 +100,7 @@ var turnRoutes = []route{
 			"the last 100 changes in the history of the entry. " +
 			"409 means that it is no longer the last completion, or that the date or the assignee was changed since. " +
 			"It needs cluster version 3.",
-		how:   writes | tagged,
+		how:   writes | sendsETag,
 		body:  api.Reopen{Completed: exampleTime},
 		gives: bins,
 		fails: []api.Code{api.CodeNotFound, api.CodeMoved, api.CodeGone, api.CodeVersion},
@@ -108,7 +108,7 @@ var turnRoutes = []route{
 	{http.MethodPost, "/v1/lists/{list}/entries/{id}/skip", skipEntry, doParams, about{
 		id: "skipEntry", who: writer, does: "Move an entry that repeats to its next date, without completing it",
 		more: "The assignee stays. Subtasks are opened again, as by a completion. Send no body. It needs cluster version 3.",
-		how:  writes | tagged, gives: bins, fails: []api.Code{api.CodeNotFound, api.CodeMoved, api.CodeVersion},
+		how:  writes | sendsETag, gives: bins, fails: []api.Code{api.CodeNotFound, api.CodeMoved, api.CodeVersion},
 	}},
 	{http.MethodPost, "/v1/lists/{list}/entries/{id}/hand-over", handOverEntry, nil, about{
 		id:   "handOverEntry",
@@ -117,7 +117,7 @@ var turnRoutes = []route{
 		more: "The rotation stays, and goes on after the person whose turn it was. " +
 			"To swap two people permanently, patch `rotation` and `assignee`. " +
 			"It needs cluster version 3.",
-		how:   writes | tagged,
+		how:   writes | sendsETag,
 		body:  api.HandOver{Assignee: "eve"},
 		gives: bins,
 		fails: []api.Code{api.CodeNotFound, api.CodeMoved, api.CodeVersion},
@@ -143,17 +143,18 @@ func actionName(action todo.Action) string {
 	return ""
 }
 
-// actionOp returns the operation for an action. Only Reopen uses completed, and only HandOver the assignee.
+// actionOp returns the patch for an action on a repeating to-do: Skip a date, Reopen the completion that was made at the
+// time completed, or HandOver the current turn to assignee.
 func actionOp(action todo.Action, completed time.Time, assignee string) (todo.Op, error) {
 	op := todo.Op{Kind: todo.Patch, Action: action}
 	switch {
-	case action == todo.Skip:
+	case action == todo.Skip: // moves to the next date, as a completion does
 		op.Fields = todo.Fields{Set: todo.FieldDone, Done: true}
 	case action == todo.Reopen && completed.UnixMilli() > 0:
 		op.Fields.More = &todo.More{Completed: completed.UnixMilli()}
 	case action == todo.Reopen:
 		return op, &todo.Invalid{Field: "completed", Reason: "must be the time of the last completion, as the to-do has it"}
-	case assignee == "":
+	case assignee == "": // only HandOver is left
 		return op, &todo.Invalid{Field: "assignee", Reason: "must name the person who takes the turn"}
 	default:
 		op.Fields = todo.Fields{Set: todo.FieldAssignee, More: &todo.More{Assignee: assignee}}
@@ -161,33 +162,36 @@ func actionOp(action todo.Action, completed time.Time, assignee string) (todo.Op
 	return op, nil
 }
 
-// batchAction completes the operation for a command of a batch that names an action. op has the fields of the command.
-func batchAction(op *todo.Op, c *api.Command) error {
-	action := batchActions[c.Op]
-	others := op.Fields.Set
+// batchAction sets the action and the fields of op if a batch command is reopen, skip or hand_over. On entry, op has the
+// fields that the command gave. It refuses those that do not belong to the action.
+func batchAction(op *todo.Op, command *api.Command) error {
+	action := batchActions[command.Op]
+	otherFields := op.Fields.Set
 	if action == todo.HandOver {
-		others &^= todo.FieldAssignee
+		otherFields &^= todo.FieldAssignee
 	}
 	switch {
-	case (c.Completed != nil) != (action == todo.Reopen):
+	case (command.Completed != nil) != (action == todo.Reopen):
 		return &todo.Invalid{Field: "completed", Reason: "belongs to the op reopen, and only to it"}
-	case action == 0:
+	case action == 0: // the command is no action
 		return nil
-	case others != 0 || c.ParentOf != nil:
-		return &todo.Invalid{Field: "op", Reason: c.Op + " takes no other fields of an entry"}
+	case otherFields != 0 || command.ParentOf != nil:
+		return &todo.Invalid{Field: "op", Reason: command.Op + " takes no other fields of an entry"}
 	}
+
 	var completed time.Time
-	if c.Completed != nil {
-		completed = *c.Completed
+	if command.Completed != nil {
+		completed = *command.Completed
 	}
-	made, err := actionOp(action, completed, op.Fields.More.Get().Assignee)
+	patch, err := actionOp(action, completed, op.Fields.More.Get().Assignee)
 	op.Action = action
-	op.Fields = made.Fields
+	op.Fields = patch.Fields
 	return err
 }
 
-// made returns the parameter at in Unix ms, or 0 if it is absent. A time before 1970 comes from a wrong clock, so it is not refused.
-func (q *query) made() int64 {
+// madeAt returns the parameter at in Unix ms, or 0 if it is absent. A time before 1970 comes from a wrong clock, so it
+// is not refused.
+func (q *query) madeAt() int64 {
 	return param(q, "at", 0, func(text string) (int64, error) {
 		at, err := time.Parse(time.RFC3339, text)
 		if err != nil {

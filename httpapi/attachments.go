@@ -26,7 +26,10 @@ var attachmentRoutes = []route{
 		id: "addAttachment", who: writer, does: "Attach a file to an entry",
 		more: "The body is the file, of 1 byte to 10 MiB. It becomes a comment, which the routes of comments list and delete. " +
 			"The request has no time limit as a whole. It needs cluster version 3.",
-		how: writes | matches, body: formats{octets[0]: "The bytes of the file."}, status: http.StatusCreated, needs: []string{"name"},
+		how:    writes | checksETag,
+		body:   formats{octets[0]: "The bytes of the file."},
+		status: http.StatusCreated,
+		needs:  []string{"name"},
 		gives: api.Comment{
 			ID:         2,
 			By:         "eve",
@@ -80,13 +83,15 @@ func attachmentFormats() formats {
 var errFileTooLarge = problem.New(api.CodeTooLarge,
 	"a file may have at most %d MiB: shrink it, or put a link to it into a comment", todo.MaxAttachment>>20)
 
-// addAttachment reads the whole file first, so that a slow or cut upload never reaches the log.
+// addAttachment attaches the body to the entry in the path, as a comment with a file. It receives the whole body into
+// a temporary file first, so that a slow or broken upload never reaches the log.
 func addAttachment(req *request) (err error) {
+	// After an error, deal with the part of the body that the client may still be sending.
 	defer func() {
 		switch {
-		case err == nil, req.r.Header["Expect"] != nil: // such a client has not begun to send, or looks for an answer
-		case api.Statuses[problem.From(err).Code] < http.StatusTooManyRequests:
-			req.unread = true
+		case err == nil, req.r.Header["Expect"] != nil: // with Expect, the client has not begun or looks for an answer
+		case api.Statuses[problem.From(err).Code] < http.StatusTooManyRequests: // a final refusal: answer first, then drain
+			req.drainAfterAnswer = true
 		default: // the client will send the file again, and must be done with it by then
 			req.drain()
 		}
@@ -97,7 +102,7 @@ func addAttachment(req *request) (err error) {
 	if err := req.checkUpload(name); err != nil {
 		return err
 	}
-	by, err := req.commenter()
+	author, err := req.commenter()
 	if err != nil {
 		return err
 	}
@@ -105,11 +110,11 @@ func addAttachment(req *request) (err error) {
 		return err
 	}
 
-	end, err := req.beginTransfer()
+	endTransfer, err := req.beginTransfer()
 	if err != nil {
 		return err
 	}
-	defer end()
+	defer endTransfer()
 
 	spool, err := req.s.spool()
 	if err != nil {
@@ -117,7 +122,7 @@ func addAttachment(req *request) (err error) {
 	}
 	defer spool.Close()
 
-	req.noTimeLimit()
+	req.clearWriteDeadline()
 	file, err := req.receiveFile(spool)
 	if err != nil {
 		return err
@@ -125,7 +130,7 @@ func addAttachment(req *request) (err error) {
 
 	file.Name = name
 	req.upload = spool.Reader()
-	return req.sendNewComment(todo.Comment{File: file}, by)
+	return req.sendNewComment(todo.Comment{File: file}, author)
 }
 
 // checkUpload refuses what is wrong with an upload in itself.
@@ -139,24 +144,25 @@ func (req *request) checkUpload(name string) error {
 	if req.r.ContentLength > todo.MaxAttachment {
 		return errFileTooLarge
 	}
-	return req.isPlain()
+	return req.checkUncompressed()
 }
 
-// checkRoom refuses an announced size for which the cluster or the quota has no room. It reserves nothing, because the file may
-// never arrive. If this node cannot tell, the write decides.
+// checkRoom refuses an upload whose Content-Length exceeds the room in the cluster or the quota. It reserves nothing,
+// because the file may never arrive. If this node cannot tell, it returns nil, and the write decides.
 func (req *request) checkRoom() error {
 	if req.r.ContentLength <= 0 {
 		return nil
 	}
 	code := todo.OK
 	upload := fsm.Reservation{Size: req.r.ContentLength, List: req.list, Key: req.r.Header.Get("Idempotency-Key")}
-	for _, level := range []server.Level{server.Stale, server.Linearizable} { // this replica may not know a deletion or a first answer yet
-		r, err := req.view(server.ReadOptions{Level: level})
+	// Confirm a refusal linearizably. This replica may lack a deletion, or the result of an earlier attempt.
+	for _, level := range []server.Level{server.Stale, server.Linearizable} {
+		view, err := req.openTimedView(server.ReadOptions{Level: level})
 		if err != nil {
 			return nil
 		}
-		code = r.CheckUpload(upload)
-		r.Close()
+		code = view.CheckUpload(upload)
+		view.Close()
 		if code != fsm.AttachmentsFull && code != fsm.OverQuota {
 			return nil
 		}
@@ -172,11 +178,11 @@ func (s *Server) spool() (*server.Spool, error) {
 	return server.NewSpool(os.TempDir(), func(int64) error { return nil })
 }
 
-// receiveFile copies the body into a spool, and returns its size, hash and type.
-func (req *request) receiveFile(to *server.Spool) (*todo.Attachment, error) {
+// receiveFile copies the body into a temporary file, and returns its size, hash and detected media type.
+func (req *request) receiveFile(spool *server.Spool) (*todo.Attachment, error) {
 	sum := sha256.New()
-	size, err := io.Copy(io.MultiWriter(to, sum), io.LimitReader(timedReader{req}, todo.MaxAttachment+1))
-	if _, ofSpool := errors.AsType[*nodeerr.Error](err); ofSpool {
+	size, err := io.Copy(io.MultiWriter(spool, sum), io.LimitReader(timedReader{req}, todo.MaxAttachment+1))
+	if _, isNodeError := errors.AsType[*nodeerr.Error](err); isNodeError { // the temporary file has failed, not the client
 		return nil, err
 	}
 	switch {
@@ -188,24 +194,26 @@ func (req *request) receiveFile(to *server.Spool) (*todo.Attachment, error) {
 		return nil, problem.New(api.CodeInvalid, "the file is empty: choose another one")
 	}
 
-	_ = req.control().SetReadDeadline(time.Time{})
-	head := make([]byte, min(size, 512)) // DetectContentType looks no further
-	if _, err := to.Reader().ReadAt(head, 0); err != nil {
+	_ = req.control().SetReadDeadline(time.Time{}) // the body is complete
+	head := make([]byte, min(size, 512))           // DetectContentType looks no further
+	if _, err := spool.Reader().ReadAt(head, 0); err != nil {
 		return nil, err
 	}
 
 	file := &todo.Attachment{Type: http.DetectContentType(head), Size: size, SHA256: [sha256.Size]byte(sum.Sum(nil))}
 	if !slices.Contains(todo.AttachmentTypes(), file.Type) {
-		file.Type = octets[0]
+		file.Type = octets[0] // application/octet-stream
 	}
 	return file, nil
 }
 
+// getAttachment sends the attached file in the path. Browsers show a picture, save any other file, and run nothing.
 func getAttachment(req *request) error {
 	file, err := req.findAttachment()
 	if err != nil {
 		return err
 	}
+
 	disposition := "attachment"
 	if strings.HasPrefix(file.Type, "image/") {
 		disposition = "inline"
@@ -213,33 +221,34 @@ func getAttachment(req *request) error {
 	h := req.w.Header()
 	h["X-Content-Type-Options"] = noSniff
 	h["Cache-Control"] = noStore
-	req.header("Content-Type", file.Type)
-	req.header("Content-Length", strconv.FormatInt(file.Size, 10))
-	req.header("Content-Disposition", mime.FormatMediaType(disposition, map[string]string{"filename": file.Name}))
-	req.header("Content-Security-Policy", "default-src 'none'; sandbox")
+	req.setHeader("Content-Type", file.Type)
+	req.setHeader("Content-Length", strconv.FormatInt(file.Size, 10))
+	req.setHeader("Content-Disposition", mime.FormatMediaType(disposition, map[string]string{"filename": file.Name}))
+	req.setHeader("Content-Security-Policy", "default-src 'none'; sandbox")
 	req.w.WriteHeader(http.StatusOK)
 
 	if req.r.Method != http.MethodHead {
 		err = req.copyAttachment(timedWriter{req}, file)
 	}
-	req.cut = err != nil // the status is sent, so only a broken connection can report the failure
+	req.abort = err != nil // the status is sent, so only a broken connection can report the failure
 	return nil
 }
 
-// copyAttachment holds no view while it writes. It copies each chunk in a view of its own.
-func (req *request) copyAttachment(to io.Writer, file *todo.Attachment) error {
+// copyAttachment writes an attached file to out, without checking rights. It reads each chunk in a view of its own, so
+// that a slow writer keeps no view open.
+func (req *request) copyAttachment(out io.Writer, file *todo.Attachment) error {
 	var chunk []byte
 	for offset := int64(0); offset < file.Size; offset += fsm.ChunkSize {
-		r, err := req.s.node.Read(req.r.Context(), server.ReadOptions{Level: server.Stale, Principal: fsm.Root})
+		view, err := req.s.node.Read(req.r.Context(), server.ReadOptions{Level: server.Stale, Principal: fsm.Root})
 		if err != nil {
 			return err
 		}
-		chunk = r.AppendChunk(chunk[:0], file, offset)
-		r.Close()
+		chunk = view.AppendChunk(chunk[:0], file, offset)
+		view.Close()
 		if len(chunk) == 0 {
 			return errors.New("an attached file was deleted meanwhile")
 		}
-		if _, err := to.Write(chunk); err != nil {
+		if _, err := out.Write(chunk); err != nil {
 			return err
 		}
 	}
@@ -252,15 +261,15 @@ func (req *request) findAttachment() (*todo.Attachment, error) {
 	if err != nil {
 		return nil, err
 	}
-	r, err := req.read(server.Linearizable)
+	view, err := req.read(server.Linearizable)
 	if err != nil {
 		return nil, err
 	}
-	defer r.Close()
-	switch file, ok := r.Attachment(req.list, req.id, number); {
+	defer view.Close()
+	switch file, ok := view.Attachment(req.list, req.id, number); {
 	case !ok:
-		return nil, problem.Missing(r.View, req.list, req.id)
-	case file == nil:
+		return nil, problem.Missing(view.View, req.list, req.id)
+	case file == nil: // the entry exists, but has no such attachment
 		return nil, problem.Refusal(todo.NoComment)
 	default:
 		return file, nil

@@ -10,27 +10,27 @@ import (
 )
 
 // batchValue turns op into the put of a value if the command has a value. It refuses a misplaced value or ttl.
-func batchValue(op *todo.Op, c *api.Command) error {
+func batchValue(op *todo.Op, command *api.Command) error {
 	switch {
-	case c.Value == nil && c.TTL == nil:
+	case command.Value == nil && command.TTL == nil:
 		return nil
-	case c.Value == nil:
+	case command.Value == nil:
 		return &todo.Invalid{Field: "ttl", Reason: "belongs to a put with key and value, because only values expire"}
-	case c.Op != "put" || c.Key == "":
+	case command.Op != "put" || command.Key == "":
 		return &todo.Invalid{Field: "value", Reason: "belongs to the op put with a key"}
-	case c.ParentOf != nil || wire.ChangeOf(&c.EntryPatch).Set != 0:
+	case command.ParentOf != nil || wire.ChangeOf(&command.EntryPatch).Set != 0:
 		return &todo.Invalid{Field: "value", Reason: "must not be given with fields of a to-do: leave them out"}
 	}
 
 	var seconds uint64
-	if c.TTL != nil {
-		seconds = *c.TTL
+	if command.TTL != nil {
+		seconds = *command.TTL
 		if seconds < 1 || seconds > todo.MaxTTL {
 			return &todo.Invalid{Field: "ttl", Reason: "must be seconds from 1 to 86400, which is 24 hours"}
 		}
 	}
 
-	patch := valuePatch(c.Key, *c.Value, seconds)
+	patch := valuePatch(command.Key, *command.Value, seconds)
 	op.Kind = patch.Kind
 	op.Create = patch.Create
 	op.Fields = patch.Fields
@@ -39,13 +39,13 @@ func batchValue(op *todo.Op, c *api.Command) error {
 
 // explainBatchValue rewords a refusal of the notes that a command gave as its value. It returns other errors unchanged.
 func explainBatchValue(err error, commands []api.Command) error {
-	inv, ok := errors.AsType[*todo.Invalid](err)
+	invalid, ok := errors.AsType[*todo.Invalid](err)
 	if !ok {
 		return err
 	}
 	for i := range commands {
 		prefix := fmt.Sprintf("commands[%d].", i)
-		if value := commands[i].Value; value != nil && inv.Field == prefix+"notes" {
+		if value := commands[i].Value; value != nil && invalid.Field == prefix+"notes" {
 			return explainValue(prefix+"value", *value)
 		}
 	}

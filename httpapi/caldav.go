@@ -86,11 +86,11 @@ func serveDAV(req *request) error {
 		MaxBody:   maxBody,
 		PageBytes: pageBytes,
 		Buffer:    exportBuffer,
-		Prefer:    req.prefer,
+		Prefer:    req.setPreference,
 	}, req.r)
 }
 
-func (req *request) prefer(p fsm.Preference) error {
+func (req *request) setPreference(p fsm.Preference) error {
 	_, err := req.changeAccounts(p, req.principal)
 	return err
 }
@@ -98,11 +98,13 @@ func (req *request) prefer(p fsm.Preference) error {
 // davExchange adapts a request to dav.Exchange.
 type davExchange struct{ req *request }
 
-func (x davExchange) Read(opt server.ReadOptions) (*server.Reading, error) { return x.req.readAs(opt) }
-func (x davExchange) CheckPlain() error                                    { return x.req.isPlain() }
-func (x davExchange) Header(name, value string)                            { x.req.header(name, value) }
-func (x davExchange) SendStatus(status int) error                          { return x.req.sendStatus(status) }
-func (x davExchange) MarkApplied()                                         { x.req.applied = true }
+func (x davExchange) Read(opt server.ReadOptions) (*server.Reading, error) {
+	return x.req.readWithOptions(opt)
+}
+func (x davExchange) CheckPlain() error           { return x.req.checkUncompressed() }
+func (x davExchange) Header(name, value string)   { x.req.setHeader(name, value) }
+func (x davExchange) SendStatus(status int) error { return x.req.sendStatus(status) }
+func (x davExchange) MarkApplied()                { x.req.applied = true }
 
 func (x davExchange) Send(status int, kind []string, body []byte) error {
 	return x.req.send(status, kind, body)
@@ -115,22 +117,23 @@ func (x davExchange) SendBytes(status int, kind []string, body []byte) error {
 func (x davExchange) Body(use func([]byte) error) error {
 	buf := x.req.s.buffer()
 	defer x.req.s.release(buf)
-	if err := x.req.body(buf); err != nil {
+	if err := x.req.readBody(buf); err != nil {
 		return err
 	}
 	return use(buf.Bytes())
 }
 
-func (x davExchange) Stream(status int, kind []string, part []byte) error {
+// Stream sends the next part of a long response, and the header before the first. Each chunk has its own deadline.
+func (x davExchange) Stream(status int, contentType []string, part []byte) error {
 	req := x.req
-	if !req.started() {
-		req.noTimeLimit()
-		req.w.Header()["Content-Type"] = kind
+	if !req.headerSent() {
+		req.clearWriteDeadline()
+		req.w.Header()["Content-Type"] = contentType
 		req.w.WriteHeader(status)
 	}
 	for chunk := range slices.Chunk(part, streamChunk) {
 		if _, err := (timedWriter{req}).Write(chunk); err != nil {
-			req.cut = true
+			req.abort = true
 			return err
 		}
 	}

@@ -40,16 +40,17 @@ func getClock(req *request, _ *nothing) (api.ClusterClock, error) {
 	return api.ClusterClock{Time: t.Now.UTC(), Clocks: t.Agreed.UTC(), AheadMS: t.Ahead.Milliseconds(), HeldMS: t.Held.Milliseconds()}, nil
 }
 
+// setClockBack sets the cluster's time back to the time on which a majority of the voters' clocks agree.
 func setClockBack(req *request, _ *nothing) (_ nothing, err error) {
-	switch t := req.s.node.Cluster().Time; {
-	case t.Agreed.IsZero():
+	switch clocks := req.s.node.Cluster().Time; {
+	case clocks.Agreed.IsZero():
 		err = problem.New(api.CodeConflict, "no majority of the voters' clocks agrees: start the machines and correct their clocks first")
-	case t.Ahead == 0:
-	case t.Agreed.Year() < firstYear:
+	case clocks.Ahead == 0: // nothing to correct
+	case clocks.Agreed.Year() < firstYear:
 		err = problem.New(api.CodeConflict,
 			"the voters' clocks are not set: let the machines reach a time server, which also ends the problem")
 	default:
-		_, err = req.changeAccounts(fsm.SetTime{Why: fsm.TimeForced, To: t.Agreed.UnixMilli()}, req.principal)
+		_, err = req.changeAccounts(fsm.SetTime{Why: fsm.TimeForced, To: clocks.Agreed.UnixMilli()}, req.principal)
 	}
 	return nothing{}, err
 }

@@ -126,9 +126,9 @@ var clusterRoutes = []route{
 	}},
 	{http.MethodPost, "/v1/cluster/members", postMember, nil, about{
 		id: "addMember", who: anyone, does: "Add a node that has no key to the cluster",
-		more:   "This is always refused, because the members could not recognise such a node. Use `todod join`.",
-		ends:   &deprecation{since: membersDeprecated, until: membersDeprecated.Add(noticePeriod), instead: "joinGroup"},
-		status: http.StatusGone, fails: []api.Code{api.CodeGone},
+		more:       "This is always refused, because the members could not recognise such a node. Use `todod join`.",
+		deprecated: &deprecation{since: membersDeprecated, until: membersDeprecated.Add(noticePeriod), instead: "joinGroup"},
+		status:     http.StatusGone, fails: []api.Code{api.CodeGone},
 	}},
 }
 
@@ -214,71 +214,87 @@ var clusterWords = openapi.Words{
 	},
 }
 
+// getCluster returns the state of the cluster as this node sees it. Only admins get the details.
 func getCluster(req *request, _ *nothing) (api.Cluster, error) {
-	c := req.s.node.Cluster()
-	if !req.admin {
-		return req.addAddress(clusterForNonAdmins(&c)), nil
+	status := req.s.node.Cluster()
+	if !req.isAdmin {
+		return req.addAddress(clusterForNonAdmins(&status)), nil
 	}
 
-	out := api.Cluster{ID: c.ID, Leader: c.Leader, Term: c.Term, Commit: c.Commit, Applied: c.Applied, Snapshot: c.Snapshot,
-		State: string(c.State), Group: c.Group, Folder: c.Folder, Version: c.Version, Reads: c.Reads, GroupVersion: c.GroupVersion,
-		Expect: c.Expect, Sees: c.Sees, Members: make([]api.Member, len(c.Members))}
+	out := api.Cluster{
+		ID:           status.ID,
+		Leader:       status.Leader,
+		Term:         status.Term,
+		Commit:       status.Commit,
+		Applied:      status.Applied,
+		Snapshot:     status.Snapshot,
+		State:        string(status.State),
+		Group:        status.Group,
+		Folder:       status.Folder,
+		Version:      status.Version,
+		Reads:        status.Reads,
+		GroupVersion: status.GroupVersion,
+		Expect:       status.Expect,
+		Sees:         status.Sees,
+		Members:      make([]api.Member, len(status.Members)),
+	}
 	out = req.addAddress(out)
 	addDiagnosis(&out, req.s.node)
-	if c.GroupVersion >= commentsVersion {
+	if status.GroupVersion >= commentsVersion {
 		out.Attachments = req.attachmentUsage()
 	}
 
-	for _, s := range req.s.cfg.Certificates() {
-		out.Certificates = append(out.Certificates, api.Certificate{Host: s.Host, Ends: s.Ends.UTC(), Error: s.Error})
+	for _, cert := range req.s.cfg.Certificates() {
+		out.Certificates = append(out.Certificates, api.Certificate{Host: cert.Host, Ends: cert.Ends.UTC(), Error: cert.Error})
 	}
 
-	for i, m := range c.Members {
+	for i, member := range status.Members {
 		out.Members[i] = api.Member{
-			ID:            m.ID,
-			HTTP:          m.HTTP,
-			Raft:          m.Raft,
-			Voter:         m.Voter,
-			NonVoter:      m.NonVoter,
-			Alive:         m.Alive,
-			LastContactMS: millis(m.Contact),
-			Applied:       m.Applied,
-			Version:       m.Version,
-			Reads:         m.Reads,
-			Disk:          string(m.Disk),
-			DiskFree:      m.Free,
+			ID:            member.ID,
+			HTTP:          member.HTTP,
+			Raft:          member.Raft,
+			Voter:         member.Voter,
+			NonVoter:      member.NonVoter,
+			Alive:         member.Alive,
+			LastContactMS: millis(member.Contact),
+			Applied:       member.Applied,
+			Version:       member.Version,
+			Reads:         member.Reads,
+			Disk:          string(member.Disk),
+			DiskFree:      member.Free,
 		}
-		out.Members[i].HoldsVersion = m.Holds
-		out.Members[i].StuckMS = m.Stuck.Milliseconds()
-		out.Members[i].Reclaimable = m.Report.Reclaimable
-		setUpkeep(&out.Members[i], m.Upkeep)
-		if reach := m.Report.Targets; reach != "" {
+		out.Members[i].HoldsVersion = member.Holds
+		out.Members[i].StuckMS = member.Stuck.Milliseconds()
+		out.Members[i].Reclaimable = member.Report.Reclaimable
+		setUpkeep(&out.Members[i], member.Upkeep)
+		if reach := member.Report.Targets; reach != "" { // "" means unknown
 			out.Members[i].PrivateTargets = new(reach == "private")
 		}
 	}
 
-	if d := c.Diverged; d != nil {
-		out.Diverged = &api.Divergence{Index: d.Index, Agreed: d.Agreed, Hashes: map[string]api.Hash{}}
-		for id, h := range d.Hashes {
+	if diverged := status.Diverged; diverged != nil {
+		out.Diverged = &api.Divergence{Index: diverged.Index, Agreed: diverged.Agreed, Hashes: map[string]api.Hash{}}
+		for id, h := range diverged.Hashes {
 			out.Diverged.Hashes[id] = api.Hash(h)
 		}
 	}
 	return out, nil
 }
 
-func setUpkeep(m *api.Member, u server.Upkeep) {
-	m.BackupsScheduled = u.Backups
-	m.BackupError = u.BackupError
-	m.CertificateError = u.CertificateError
-	m.CertificateExpired = u.CertificateExpired
-	m.CertificateMissing = u.CertificateMissing
-	m.ForeignBackups = u.ForeignBackups
-	m.LastBackupEntries = u.LastEntries
-	if u.LastBackup != 0 {
-		m.LastBackup = time.UnixMilli(u.LastBackup).UTC()
+// setUpkeep copies the state of a member's backups and certificates into its API form. A time of 0 means never.
+func setUpkeep(member *api.Member, upkeep server.Upkeep) {
+	member.BackupsScheduled = upkeep.Backups
+	member.BackupError = upkeep.BackupError
+	member.CertificateError = upkeep.CertificateError
+	member.CertificateExpired = upkeep.CertificateExpired
+	member.CertificateMissing = upkeep.CertificateMissing
+	member.ForeignBackups = upkeep.ForeignBackups
+	member.LastBackupEntries = upkeep.LastEntries
+	if upkeep.LastBackup != 0 {
+		member.LastBackup = time.UnixMilli(upkeep.LastBackup).UTC()
 	}
-	if u.LastOffSite != 0 {
-		m.LastOffSite = time.UnixMilli(u.LastOffSite).UTC()
+	if upkeep.LastOffSite != 0 {
+		member.LastOffSite = time.UnixMilli(upkeep.LastOffSite).UTC()
 	}
 }
 
@@ -313,14 +329,15 @@ func deleteMember(req *request, _ *nothing) (nothing, error) {
 	if err != nil {
 		return nothing{}, err
 	}
-	ctx, cancel := req.bounded()
+	ctx, cancel := req.timeoutContext()
 	defer cancel()
-	if req.query.is("stolen") {
+	if req.query.isTrue("stolen") {
 		return nothing{}, req.s.cfg.RevokeAfter(ctx, func() error { return req.s.node.RemoveStolen(ctx, id, req.principal) })
 	}
 	return nothing{}, req.s.node.RemoveMember(server.WithPrincipal(ctx, req.principal), id)
 }
 
+// postJoin makes this node join another cluster, which the request names by a join token or by a member's address.
 func postJoin(req *request, in *api.JoinAddr) (nothing, error) {
 	switch {
 	case in.Token != "":
@@ -340,7 +357,7 @@ func postJoin(req *request, in *api.JoinAddr) (nothing, error) {
 		}
 	}
 
-	ctx, cancel := req.bounded()
+	ctx, cancel := req.timeoutContext()
 	defer cancel()
 	target := in.Addr + in.Token // exactly one of them is set
 	if !in.NonVoter {
@@ -359,6 +376,7 @@ type nonVoterNode interface {
 
 var _ nonVoterNode = (*server.Node)(nil)
 
+// postSetup validates and applies new addresses of this node, for 'todod setup' and 'todod join'.
 func postSetup(req *request, in *api.Setup) (out api.Addresses, err error) {
 	if !fromAdminSocket(req.r) || req.s.cfg.Setup == nil {
 		return out, problem.New(api.CodeForbidden, "this works only on the node's own machine: run 'todod setup' there, as root")
@@ -376,9 +394,9 @@ func postSetup(req *request, in *api.Setup) (out api.Addresses, err error) {
 		return out, &todo.Invalid{Field: "host", Reason: CheckHost(in.Host).Error()}
 	}
 
-	ctx, cancel := req.bounded()
+	ctx, cancel := req.timeoutContext()
 	defer cancel()
-	if in.Token == "" { // a DNS provider may take longer than a request
+	if in.Token == "" { // not a join, so it may wait for a DNS provider for longer than a request
 		limit := req.s.cfg.RequestTimeout + https.DNSTime(0)
 		ctx, cancel = context.WithTimeout(req.r.Context(), limit)
 		defer cancel()
@@ -394,7 +412,7 @@ func postToken(req *request, in *api.MakeToken) (api.JoinToken, error) {
 	if in.Nodes < 0 || in.Nodes > maxTokenNodes {
 		return api.JoinToken{}, &todo.Invalid{Field: "nodes", Reason: fmt.Sprintf("must be from 1 to %d", maxTokenNodes)}
 	}
-	ctx, cancel := req.bounded()
+	ctx, cancel := req.timeoutContext()
 	defer cancel()
 	t, err := req.s.node.CreateToken(server.WithPrincipal(ctx, req.principal), in.Nodes, in.Replace)
 	return api.JoinToken{Token: t.Token, Nodes: t.Nodes, Ends: t.Ends.UTC().Truncate(time.Second)}, err
@@ -404,13 +422,14 @@ func postTransfer(req *request, in *api.Transfer) (nothing, error) {
 	if in.To != "" && datadir.CheckID(in.To) != nil {
 		return nothing{}, &todo.Invalid{Field: "to", Reason: "must be the id of a node, or empty for any"}
 	}
-	ctx, cancel := req.bounded()
+	ctx, cancel := req.timeoutContext()
 	defer cancel()
 	return nothing{}, req.s.node.Transfer(ctx, in.To)
 }
 
+// getRegistry returns the list processes that run on the leader.
 func getRegistry(req *request, _ *nothing) (api.Registry, error) {
-	ctx, cancel := req.bounded()
+	ctx, cancel := req.timeoutContext()
 	defer cancel()
 	reg, err := req.s.node.Registry(ctx)
 	if err != nil {

@@ -75,15 +75,15 @@ func servesOtherDevices(url string) bool {
 }
 
 // addAddress adds what every device needs to connect. Admins also see how the address reaches the nodes.
-func (req *request) addAddress(to api.Cluster) api.Cluster {
-	_, to.CA = req.s.cfg.Authority()
-	to.Address = req.s.cfg.Address()
-	if to.Address == nil {
-		return to
+func (req *request) addAddress(status api.Cluster) api.Cluster {
+	_, status.CA = req.s.cfg.Authority()
+	status.Address = req.s.cfg.Address()
+	if status.Address == nil {
+		return status
 	}
-	to.Address.URL = req.address()
-	if !req.admin {
-		to.Address = &api.ClusterAddress{URL: to.Address.URL, OwnCA: to.Address.OwnCA}
+	status.Address.URL = req.address()
+	if !req.isAdmin {
+		status.Address = &api.ClusterAddress{URL: status.Address.URL, OwnCA: status.Address.OwnCA}
 	}
-	return to
+	return status
 }

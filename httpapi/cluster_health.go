@@ -50,19 +50,19 @@ type diagnosingNode interface {
 var _ diagnosingNode = (*server.Node)(nil)
 
 // addDiagnosis adds the problems and the alert targets, which only admins may see.
-func addDiagnosis(to *api.Cluster, node Node) {
-	n, ok := node.(diagnosingNode)
+func addDiagnosis(status *api.Cluster, node Node) {
+	diagnoser, ok := node.(diagnosingNode)
 	if !ok {
 		return
 	}
-	if d := n.Diagnose(); d != nil {
-		to.Alerts = &api.AlertTargets{Targets: d.AlertTargets, Failing: d.FailingTargets}
-		to.Heartbeat = &api.Heartbeat{On: d.Heartbeat, Error: d.BeatError}
-		if d.LastBeat != 0 {
-			to.Heartbeat.Last = time.UnixMilli(d.LastBeat).UTC()
+	if diagnosis := diagnoser.Diagnose(); diagnosis != nil {
+		status.Alerts = &api.AlertTargets{Targets: diagnosis.AlertTargets, Failing: diagnosis.FailingTargets}
+		status.Heartbeat = &api.Heartbeat{On: diagnosis.Heartbeat, Error: diagnosis.BeatError}
+		if diagnosis.LastBeat != 0 {
+			status.Heartbeat.Last = time.UnixMilli(diagnosis.LastBeat).UTC()
 		}
-		for _, p := range d.Problems {
-			to.Problems = append(to.Problems, api.ClusterProblem(p))
+		for _, p := range diagnosis.Problems {
+			status.Problems = append(status.Problems, api.ClusterProblem(p))
 		}
 	}
 }
@@ -79,7 +79,7 @@ func dismissProblem(req *request, _ *nothing) (nothing, error) {
 	if !ok {
 		return nothing{}, problem.New(api.CodeNotFound, "this node has no problem that can be dismissed")
 	}
-	ctx, cancel := req.bounded()
+	ctx, cancel := req.timeoutContext()
 	defer cancel()
 	return nothing{}, n.Dismiss(ctx, req.vars.id, req.principal)
 }

@@ -183,7 +183,7 @@ func TestClusterEventStream(t *testing.T) {
 		t.Errorf("begins with %q", got)
 	}
 	w.node.emitEvent("leader_changed", "n2")
-	id := w.srv.boot + "."
+	id := w.srv.bootID + "."
 	want := []string{"id: " + id + "2", "event: leader_changed", `data: {"type":"leader_changed","node":"n2","term":2,"time":"2018-12-19T11:00:00.001Z"}`}
 	if got := nextEvent(t, s); !reflect.DeepEqual(got, want) {
 		t.Errorf("got %q, want %q", got, want)

@@ -19,7 +19,7 @@ import (
 var remark = api.Comment{ID: 1, By: "eve", Time: exampleTime, Text: "Bring the card."}
 
 var commentRoutes = []route{
-	{http.MethodGet, "/v1/lists/{list}/entries/{id}/comments", view(getComments), readParams, about{
+	{http.MethodGet, "/v1/lists/{list}/entries/{id}/comments", viewHandler(getComments), readParams, about{
 		id: "listComments", who: reader, does: "Read the comments and attachments of an entry", more: "The entry may be in the trash.",
 		how: reads, gives: api.Comments{Comments: []api.Comment{remark}}, fails: []api.Code{api.CodeNotFound, api.CodeMoved},
 	}},
@@ -31,7 +31,7 @@ var commentRoutes = []route{
 			"It can have 500 comments, attachments included. " +
 			"A comment cannot be edited or undone. " +
 			"It needs cluster version 3.",
-		how:    writes | matches,
+		how:    writes | checksETag,
 		body:   api.NewComment{Text: remark.Text},
 		gives:  remark,
 		status: http.StatusCreated,
@@ -43,7 +43,7 @@ var commentRoutes = []route{
 		does: "Delete a comment or an attachment permanently",
 		more: "Only its sender and the owner of the list may. " +
 			"A guest who moves the entry into a list of their own does not gain that right.",
-		how:   writes | matches,
+		how:   writes | checksETag,
 		fails: []api.Code{api.CodeNotFound, api.CodeMoved},
 	}},
 }
@@ -83,33 +83,34 @@ var commentWords = openapi.Words{
 	},
 }
 
-func getComments(req *request, r *server.Reading) (api.Comments, error) {
-	all, ok := r.Comments(req.list, req.id)
+func getComments(req *request, view *server.Reading) (api.Comments, error) {
+	all, ok := view.Comments(req.list, req.id)
 	if !ok {
-		return api.Comments{}, problem.Missing(r.View, req.list, req.id)
+		return api.Comments{}, problem.Missing(view.View, req.list, req.id)
 	}
 	out := api.Comments{Comments: make([]api.Comment, len(all))}
-	r.ShowComments(req.list, all)
+	view.ShowComments(req.list, all)
 	for i := range all {
 		out.Comments[i] = shownComment(&all[i])
 	}
 	return out, nil
 }
 
-// shownComment converts a comment that View.ShowComments has prepared.
+// shownComment converts a comment that View.ShowComments has prepared to its API form. c.Meant has the @mentions as byte
+// ranges, which the API counts in code points.
 func shownComment(c *todo.Comment) api.Comment {
 	out := wire.Comment(c)
-	var all []api.Mention
+	var mentions []api.Mention
 	for _, m := range c.Meant {
-		all = append(all, api.Mention{
+		mentions = append(mentions, api.Mention{
 			Person: m.Person,
 			Offset: utf8.RuneCountInString(c.Text[:m.From]),
 			Length: utf8.RuneCountInString(c.Text[m.From:m.To]),
 		})
 	}
-	out.Protected = c.Keeper != ""
-	if all != nil {
-		out.Mentions = &all
+	out.Protected = c.Keeper != "" // a guest has moved it out of another person's list
+	if mentions != nil {
+		out.Mentions = &mentions
 	}
 	return out
 }
@@ -126,69 +127,74 @@ func addComment(req *request) error {
 	return req.sendNewComment(todo.Comment{Text: in.Text}, by)
 }
 
-// commenter returns the caller's name. It refuses one who cannot comment in the list, so that no file is read in vain.
+// commenter returns the caller's name as the author of a comment. It fails if the caller cannot comment in the list, so
+// that no attached file is read in vain.
 func (req *request) commenter() (name string, err error) {
-	r, err := req.latest()
+	view, err := req.latest()
 	if err != nil {
 		return "", err
 	}
-	defer r.Close()
-	switch may := r.May(req.list); {
-	case may == todo.NoRight:
-		return "", problem.NoList(r.View, req.list)
-	case may < todo.Write:
+	defer view.Close()
+	switch right := view.May(req.list); {
+	case right == todo.NoRight:
+		return "", problem.NoList(view.View, req.list)
+	case right < todo.Write:
 		return "", problem.Refusal(fsm.Forbidden)
-	case r.Version() < commentsVersion:
+	case view.Version() < commentsVersion:
 		return "", problem.New(api.CodeVersion, "comments and attachments need cluster version 3: upgrade all nodes first")
 	}
-	return r.CommentAuthor(), nil
+	return view.CommentAuthor(), nil
 }
 
-// sendNewComment adds a comment to the entry in the path, and answers with it. The result has only its number and its time.
-func (req *request) sendNewComment(c todo.Comment, by string) error {
-	shown := []todo.Comment{c}
-	if strings.Contains(c.Text, "@") && c.Check() == nil {
-		r, err := req.view(server.ReadOptions{Level: server.Linearizable}) // a share or a name may be new
+// sendNewComment resolves the @mentions of a comment, adds it to the entry in the path, and responds with it.
+// The response is built here, because the result of the write has only the comment's number and time.
+func (req *request) sendNewComment(comment todo.Comment, author string) error {
+	// The response gets a copy, in which mentions have account names.
+	shown := []todo.Comment{comment}
+	if strings.Contains(comment.Text, "@") && comment.Check() == nil { // the write refuses an invalid comment
+		view, err := req.openTimedView(server.ReadOptions{Level: server.Linearizable}) // a share or a name may be new
 		if err != nil {
 			return err
 		}
-		findMentions(r.View, req.list, &c)
-		shown[0] = c
-		shown[0].Time = r.Now().UnixMilli()
-		r.ShowComments(req.list, shown)
-		r.Close()
+		findMentions(view.View, req.list, &comment)
+		shown[0] = comment
+		shown[0].Time = view.Now().UnixMilli()
+		view.ShowComments(req.list, shown)
+		view.Close()
 	}
-	res, err := req.writeHere(todo.Op{Kind: todo.AddComment, Comments: []todo.Comment{c}})
+
+	res, err := req.writeAtPath(todo.Op{Kind: todo.AddComment, Comments: []todo.Comment{comment}})
 	if err != nil {
 		return err
 	}
-	c = shown[0]
-	c.Number = res.Items[0].Comment
-	c.By = by
-	c.Time = res.Time
-	return req.sendJSON(http.StatusCreated, applicationJSON, shownComment(&c))
+	comment = shown[0]
+	comment.Number = res.Items[0].Comment
+	comment.By = author
+	comment.Time = res.Time
+	return req.sendJSON(http.StatusCreated, applicationJSON, shownComment(&comment))
 }
 
 // findMentions records whom a new comment names. An older cluster cannot store that.
-func findMentions(v *fsm.View, list string, c *todo.Comment) {
-	if v.Version() < mentionsVersion {
+func findMentions(view *fsm.View, list string, c *todo.Comment) {
+	if view.Version() < mentionsVersion {
 		return
 	}
 	var names mention.Names
-	profiles := v.Profiles()
-	for _, p := range v.Readers(list) {
+	profiles := view.Profiles()
+	for _, p := range view.Readers(list) {
 		names.Add(p.ID, p.Name, profiles[p.ID].DisplayName)
 	}
 	c.Meant = names.Find(c.Text)
 	c.Resolved = true
 }
 
+// deleteComment permanently deletes the comment or attachment in the path.
 func deleteComment(req *request) error {
 	number, err := req.commentNumber()
 	if err != nil {
 		return err
 	}
-	res, err := req.writeHere(todo.Op{Kind: todo.DeleteComment, Comment: number})
+	res, err := req.writeAtPath(todo.Op{Kind: todo.DeleteComment, Comment: number})
 	switch {
 	case res.Code == todo.NoEntry && req.isInTrash(res.Rev):
 		return problem.New(api.CodeNotFound, "the to-do is in the trash: restore it first, or delete it permanently with all its comments")
@@ -200,7 +206,7 @@ func deleteComment(req *request) error {
 
 // isInTrash reports whether the entry in the path, which a write at rev has missed, is in the trash.
 func (req *request) isInTrash(rev uint64) bool {
-	r, err := req.view(server.ReadOptions{Level: server.Stale, MinRev: rev})
+	r, err := req.openTimedView(server.ReadOptions{Level: server.Stale, MinRev: rev})
 	if err != nil {
 		return false
 	}

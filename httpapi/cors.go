@@ -15,15 +15,15 @@ import (
 // cors implements the CORS protocol of the Fetch standard. It allows the configured origins and the origins of cluster members,
 // whose page fails over to this node. Browsers block all other origins.
 type cors struct {
-	named   []string
-	node    Node
-	names   func() []string // the host names of the cluster, which may lead to any node
-	address func() *api.ClusterAddress
+	configured []string
+	node       Node
+	hostNames  func() []string // the host names of the cluster, which may lead to any node
+	address    func() *api.ClusterAddress
 }
 
 // allows reports whether a page of an origin may use the API. It reads the members each time, because they change.
 func (c *cors) allows(origin string) bool {
-	if slices.Contains(c.named, origin) {
+	if slices.Contains(c.configured, origin) {
 		return true
 	}
 	numericOrigin := strings.Replace(origin, "//localhost:", "//127.0.0.1:", 1)
@@ -36,11 +36,11 @@ func (c *cors) allows(origin string) bool {
 	if !secure {
 		return false
 	}
-	if slices.Contains(c.names(), host) {
+	if slices.Contains(c.hostNames(), host) {
 		return true
 	}
-	a := c.address() // it may have a port
-	return a != nil && a.URL == origin
+	address := c.address() // unlike a host name, it may have a port
+	return address != nil && address.URL == origin
 }
 
 // memberOrigins returns the origins of the members' pages, as browsers send them.
@@ -83,12 +83,12 @@ func CheckOrigin(origin string) error {
 // Cross-origin pages may send and read every header that the API documents.
 var (
 	varyOrigin     = []string{"Origin"}
-	allowHeaders   = []string{names(requestHeaders, "Content-Type", "Authorization")}
-	exposedHeaders = []string{names(responseHeaders, "Allow", "Content-Disposition")}
+	allowHeaders   = []string{headerNames(requestHeaders, "Content-Type", "Authorization")}
+	exposedHeaders = []string{headerNames(responseHeaders, "Allow", "Content-Disposition")}
 	maxAge         = []string{"7200"} // in seconds, the longest that browsers cache a preflight answer
 )
 
-func names(of []openapi.Parameter, more ...string) string {
+func headerNames(of []openapi.Parameter, more ...string) string {
 	for i := range of {
 		more = append(more, of[i].Name)
 	}
@@ -96,20 +96,22 @@ func names(of []openapi.Parameter, more ...string) string {
 }
 
 // needsVary reports whether the response needs Vary: Origin.
-func (c *cors) needsVary(r *http.Request) bool { return c.named != nil || r.Header["Origin"] != nil }
+func (c *cors) needsVary(r *http.Request) bool {
+	return c.configured != nil || r.Header["Origin"] != nil
+}
 
-// handle adds the headers that let the page read the answer, if its origin is allowed. It answers a preflight request
-// completely and then returns true.
+// handle adds the CORS headers if the request's origin is allowed. It answers a preflight request completely, and returns
+// true only then.
 func (c *cors) handle(req *request, res *resource) bool {
 	h := req.w.Header()
-	given := req.r.Header["Origin"]
+	origins := req.r.Header["Origin"]
 	if c.needsVary(req.r) {
 		h["Vary"] = varyOrigin
 	}
-	if len(given) != 1 || !c.allows(given[0]) {
+	if len(origins) != 1 || !c.allows(origins[0]) {
 		return false
 	}
-	h["Access-Control-Allow-Origin"] = given
+	h["Access-Control-Allow-Origin"] = origins
 
 	isPreflight := req.r.Method == http.MethodOptions && req.r.Header.Get("Access-Control-Request-Method") != ""
 	pathExists := res.methods != nil

@@ -16,14 +16,14 @@ import (
 // guard refuses cross-site requests from browsers and requests forwarded by an unconfigured proxy. Other clients are not
 // affected.
 type guard struct {
-	origin   *http.CrossOriginProtection
-	hosts    map[string]bool // names of this node, in lower case
-	proxies  []netip.Prefix
-	shared   func(netip.Addr) bool // Config.IsProxy
-	insecure bool
-	accounts func() (bool, error) // reports whether the cluster has accounts
-	ignored  func()               // logs once that insecure has no effect any more
-	logProxy func(netip.Addr)     // logs that an unknown proxy was refused
+	crossOrigin        *http.CrossOriginProtection
+	hosts              map[string]bool // names of this node, in lower case
+	proxies            []netip.Prefix
+	isClusterProxy     func(netip.Addr) bool // Config.IsProxy
+	insecure           bool
+	hasAccounts        func() (bool, error) // reports whether the cluster has accounts
+	logInsecureIgnored func()               // logs once that insecure has no effect any more
+	logProxy           func(netip.Addr)     // logs that an unknown proxy was refused
 }
 
 // CheckHost refuses values that are neither a host name nor an IP address.
@@ -41,71 +41,76 @@ func CheckHost(name string) error {
 	return nil
 }
 
-func newGuard(cfg *Config, accounts func() (bool, error)) guard {
+// newGuard returns the guard that refuses cross-site requests, unknown proxies and foreign Host headers.
+func newGuard(cfg *Config, hasAccounts func() (bool, error)) guard {
 	g := guard{
-		origin:   http.NewCrossOriginProtection(),
-		hosts:    map[string]bool{},
-		proxies:  cfg.Proxies,
-		shared:   cfg.IsProxy,
-		insecure: cfg.Insecure,
-		accounts: accounts,
+		crossOrigin:    http.NewCrossOriginProtection(),
+		hosts:          map[string]bool{},
+		proxies:        cfg.Proxies,
+		isClusterProxy: cfg.IsProxy,
+		insecure:       cfg.Insecure,
+		hasAccounts:    hasAccounts,
 	}
-	g.ignored = sync.OnceFunc(func() { cfg.Logger.Warn("ignoring --insecure: the cluster has accounts, so clients need HTTPS") })
+	g.logInsecureIgnored = sync.OnceFunc(func() { cfg.Logger.Warn("ignoring --insecure: the cluster has accounts, so clients need HTTPS") })
 	g.logProxy = unknownProxyLogger(cfg)
+
+	// Collect the names that a Host header may have.
 	for _, addr := range cfg.Advertised {
 		host := hostOf(dial.HostPort(addr))
-		g.hosts[host] = !isLocal(host)
+		g.hosts[host] = !isLocal(host) // a request from a proxy must not pass with a local name
 	}
 	for _, name := range cfg.Hosts {
 		g.hosts[hostOf(name)] = true
 	}
-	for _, o := range cfg.Origins {
-		_, addr, _ := strings.Cut(o, "://")
+	for _, origin := range cfg.Origins {
+		_, addr, _ := strings.Cut(origin, "://")
 		g.hosts[hostOf(addr)] = true
 	}
 	return g
 }
 
-func (g *guard) check(r *http.Request, pages *cors) error {
+// check refuses a request that came by a forbidden way, such as plain HTTP or an unknown proxy, and a write from a web
+// page of another site. Which ways are allowed depends on whether the cluster has accounts.
+func (g *guard) check(r *http.Request, cors *cors) error {
 	if fromAdminSocket(r) {
 		return nil // no web page and no proxy can open it
 	}
 
-	a := g.arrival(r)
-	var accounts bool
-	var noData error
-	if !a.loopback || a.forwarded { // irrelevant for direct loopback requests
-		accounts, noData = g.accounts()
+	arrival := g.arrival(r)
+	var hasAccounts bool
+	var errNoData error                         // set while the node is joining or repairing
+	if !arrival.loopback || arrival.forwarded { // irrelevant for direct loopback requests
+		hasAccounts, errNoData = g.hasAccounts()
 	}
-	if g.insecure && accounts {
-		g.ignored()
+	if g.insecure && hasAccounts {
+		g.logInsecureIgnored()
 	}
 
-	if noData != nil && !isProbe(r) && r.URL.Path != statusPath {
-		return noData
+	if errNoData != nil && !isProbe(r) && r.URL.Path != statusPath { // those two work without the data
+		return errNoData
 	}
-	if err := g.checkArrival(r, a, accounts); err != nil {
-		if noData != nil && !isProbe(r) { // with the data, the node might accept the request
-			return noData
+	if err := g.checkArrival(r, arrival, hasAccounts); err != nil {
+		if errNoData != nil && !isProbe(r) { // with the data, the node might accept the request
+			return errNoData
 		}
 		return err
 	}
 
-	if g.origin.Check(r) != nil && !pages.allows(r.Header.Get("Origin")) {
+	if g.crossOrigin.Check(r) != nil && !cors.allows(r.Header.Get("Origin")) {
 		return problem.New(api.CodeForbidden, "a web page of another site must not change anything here")
 	}
 	return nil
 }
 
 // checkArrival refuses a request that came by a way that is not allowed.
-func (g *guard) checkArrival(r *http.Request, a arrival, accounts bool) error {
-	if err := a.refuse(r, accounts, g.insecure); err != nil {
-		if a.isUnknownProxy(r, accounts, g.insecure) {
+func (g *guard) checkArrival(r *http.Request, a arrival, hasAccounts bool) error {
+	if err := a.refuse(r, hasAccounts, g.insecure); err != nil {
+		if a.isUnknownProxy(r, hasAccounts, g.insecure) {
 			g.logProxy(remoteIP(r))
 		}
 		return err
 	}
-	anyHostAllowed := accounts && a.proxy
+	anyHostAllowed := hasAccounts && a.trustedProxy
 	if a.loopback && !anyHostAllowed {
 		return g.checkHost(r)
 	}

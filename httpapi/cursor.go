@@ -14,11 +14,11 @@ import (
 // cursor marks where the next page begins. It is bound to the epoch, the query and the list's internal number, so it survives a
 // rename. Clients see the base64 encoding of version, epoch, query hash, list number, id and text.
 type cursor struct {
-	epoch uint64
-	query uint64
-	list  uint64 // 0 for queries of several lists
-	id    uint64
-	text  string // a date, the name of a list, or a sort key
+	epoch     uint64
+	queryHash uint64
+	listNum   uint64 // 0 for queries of several lists
+	id        uint64
+	text      string // a date, the name of a list, or a sort key
 }
 
 // During an upgrade, nodes may issue cursors of two versions. A client that sends the wrong version must start again.
@@ -33,8 +33,8 @@ const maxCursorText = filter.MaxKey + 16
 func (c cursor) String() string {
 	b := append(make([]byte, 0, 64), cursorVersion)
 	b = binary.AppendUvarint(b, c.epoch)
-	b = binary.BigEndian.AppendUint64(b, c.query)
-	b = binary.AppendUvarint(binary.AppendUvarint(b, c.list), c.id)
+	b = binary.BigEndian.AppendUint64(b, c.queryHash)
+	b = binary.AppendUvarint(binary.AppendUvarint(b, c.listNum), c.id)
 	b = append(b, c.text...)
 	return base64.RawURLEncoding.EncodeToString(b)
 }
@@ -43,17 +43,19 @@ var errCursor = &todo.Invalid{Field: "cursor", Reason: "must be one that this qu
 var errCursorVersion = problem.New(api.CodeGone, "the cursor is of another version of todod: start again without one")
 
 var (
-	errEpoch = problem.New(api.CodeGone, "the cursor is from before a restore: start again at the first page")
-	errStale = problem.New(api.CodeGone, "the cursor is from before a restore or of another list: start again at the first page")
+	errCursorEpoch = problem.New(api.CodeGone, "the cursor is from before a restore: start again at the first page")
+	errStaleCursor = problem.New(api.CodeGone, "the cursor is from before a restore or of another list: start again at the first page")
 )
 
-// stale reports whether the cursor belongs to another epoch or list. Epoch 0 means the first page.
-func (c cursor) stale(epoch, list uint64) bool {
-	return c.epoch != 0 && (c.epoch != epoch || c.list != list)
+// isStale reports whether the cursor belongs to another epoch or list. Epoch 0 means the first page.
+func (c cursor) isStale(epoch, list uint64) bool {
+	return c.epoch != 0 && (c.epoch != epoch || c.listNum != list)
 }
 
-// parseCursor reads the cursor of a query, given the query's hash.
-func parseCursor(text string, query uint64) (c cursor, err error) {
+// parseCursor decodes a cursor, and refuses one that was issued for another query. The text is base64url of:
+//
+//	version (1 byte) | epoch (uvarint, not 0) | query hash (8 bytes) | list number (uvarint) | ID (uvarint) | text
+func parseCursor(text string, queryHash uint64) (c cursor, err error) {
 	const hashLen = 8
 	const maxLen = 1 + hashLen + 3*binary.MaxVarintLen64 + maxCursorText
 
@@ -76,11 +78,11 @@ func parseCursor(text string, query uint64) (c cursor, err error) {
 	if n <= 0 || c.epoch == 0 || len(b) < n+hashLen {
 		return c, errCursor
 	}
-	c.query = binary.BigEndian.Uint64(b[n:])
+	c.queryHash = binary.BigEndian.Uint64(b[n:])
 	b = b[n+hashLen:]
 
-	c.list, n = binary.Uvarint(b)
-	if n <= 0 || c.query != query {
+	c.listNum, n = binary.Uvarint(b)
+	if n <= 0 || c.queryHash != queryHash {
 		return c, errCursor
 	}
 	b = b[n:]

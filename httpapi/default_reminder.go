@@ -51,11 +51,12 @@ func (req *request) asksDefaultReminder() bool {
 	if !req.prefers("default-reminder") {
 		return false
 	}
-	supported, _ := req.holds(func(r *server.Reading) bool { return r.Version() >= applyReminderVersion }) // the write reports an error
+	// A failed read is ignored here, because the write reports the error.
+	supported, _ := req.holdsInView(func(r *server.Reading) bool { return r.Version() >= applyReminderVersion })
 	return supported
 }
 
-// leavesReminders reports whether an operation is a patch that does not name the reminders.
-func leavesReminders(op *todo.Op) bool {
+// patchOmitsReminders reports whether an operation is a patch that does not name the reminders.
+func patchOmitsReminders(op *todo.Op) bool {
 	return op.Kind == todo.Patch && op.Fields.Set&todo.FieldRemind == 0
 }

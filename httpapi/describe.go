@@ -23,13 +23,13 @@ func describe(table []route) *openapi.Document {
 
 // describer builds the document.
 type describer struct {
-	doc     *openapi.Document
-	schemas openapi.Schemas
-	missing []string // descriptions that are missing, a sentence each
-	asked   []*openapi.Schema
+	doc            *openapi.Document
+	schemas        openapi.Schemas
+	missing        []string // descriptions that are missing, a sentence each
+	requestSchemas []*openapi.Schema
 }
 
-// describeAndCheck makes the document and lists the descriptions that are missing.
+// describeAndCheck builds the OpenAPI document of the routes. It also returns a sentence for each missing description.
 func describeAndCheck(table []route) (*openapi.Document, []string) {
 	d := &describer{doc: &openapi.Document{OpenAPI: openapi.Version, Info: info, Servers: []openapi.Server{{URL: "/"}}, Tags: chapters},
 		schemas: openapi.Schemas{Words: glossary()}}
@@ -38,7 +38,7 @@ func describeAndCheck(table []route) (*openapi.Document, []string) {
 		d.route(&table[i])
 	}
 	// Request schemas forbid unknown fields. Response schemas stay open for fields of later versions.
-	for _, s := range d.asked {
+	for _, s := range d.requestSchemas {
 		d.schemas.Close(s)
 	}
 	allowReadOnly(d.schemas.Made)
@@ -50,7 +50,7 @@ func describeAndCheck(table []route) (*openapi.Document, []string) {
 	return d.doc, d.missing
 }
 
-// allowNull lets every body with the fields of an entry have null where a patch may.
+// allowNull copies the types of EntryPatch's fields, which allow null, to the other OpenAPI schemas that have those fields.
 func allowNull(schemas openapi.Map[*openapi.Schema]) {
 	patch := schemas.Get("EntryPatch")
 	for _, name := range []string{"NewEntry", "AddEntry", "Command"} {
@@ -59,9 +59,9 @@ func allowNull(schemas openapi.Map[*openapi.Schema]) {
 			continue
 		}
 		for _, field := range patch.Properties {
-			if same := body.Properties.Get(field.Name); same != nil {
-				same.Type = field.Value.Type
-				same.Enum = field.Value.Enum
+			if bodyField := body.Properties.Get(field.Name); bodyField != nil {
+				bodyField.Type = field.Value.Type
+				bodyField.Enum = field.Value.Enum
 			}
 		}
 	}
@@ -71,37 +71,38 @@ func (d *describer) noteMissing(format string, args ...any) {
 	d.missing = append(d.missing, problem.New("", format, args...).Detail)
 }
 
-// components adds the headers and the error answers by status.
+// components adds the shared parts of the OpenAPI document: security schemes, headers, and error responses by status.
 func (d *describer) components() {
-	c := &d.doc.Components
-	c.SecuritySchemes = securitySchemes
+	components := &d.doc.Components
+	components.SecuritySchemes = securitySchemes
 	for _, p := range requestHeaders {
-		c.Parameters.Put(p.Name, &p)
+		components.Parameters.Put(p.Name, &p)
 	}
 	for _, h := range responseHeaders {
-		c.Headers.Put(h.Name, &openapi.Header{Description: h.Description, Schema: h.Schema})
+		components.Headers.Put(h.Name, &openapi.Header{Description: h.Description, Schema: h.Schema})
 	}
 
 	d.schemas.Part(reflect.TypeFor[api.Entry](), "EntryPart") // the glossary refers to it
-	problem := d.schemas.Of(reflect.TypeFor[api.Problem]())
+	problemSchema := d.schemas.Of(reflect.TypeFor[api.Problem]())
 	for _, status := range slices.Sorted(maps.Values(api.Statuses)) {
-		var says []string
+		var sentences []string
 		for _, code := range slices.Sorted(maps.Keys(codeDescriptions)) {
 			if api.Statuses[code] == status {
-				says = append(says, "`"+string(code)+"`: "+codeDescriptions[code])
+				sentences = append(sentences, "`"+string(code)+"`: "+codeDescriptions[code])
 			}
 		}
 
-		r := &openapi.Response{Description: strings.Join(says, "\n\n"), Status: status}
+		response := &openapi.Response{Description: strings.Join(sentences, "\n\n"), Status: status}
 		if status == http.StatusTooManyRequests || status == http.StatusServiceUnavailable {
-			r.Headers = headerRefs("Retry-After")
+			response.Headers = headerRefs("Retry-After")
 		}
 
-		plain := *r
-		r.Content.Put("application/problem+json", &openapi.MediaType{Schema: problem})
-		plain.Content.Put("text/plain", &openapi.MediaType{Schema: &openapi.Schema{Type: openapi.Types{"string"}}})
-		c.Responses.Put(failureName(status, asProblem), r)
-		c.Responses.Put(failureName(status, asText), &plain)
+		// Each status has two forms: a JSON problem under /v1, and a line of text elsewhere.
+		textResponse := *response
+		response.Content.Put("application/problem+json", &openapi.MediaType{Schema: problemSchema})
+		textResponse.Content.Put("text/plain", &openapi.MediaType{Schema: &openapi.Schema{Type: openapi.Types{"string"}}})
+		components.Responses.Put(failureName(status, asProblem), response)
+		components.Responses.Put(failureName(status, asText), &textResponse)
 	}
 
 	for _, code := range slices.Sorted(maps.Keys(api.Statuses)) {
@@ -123,13 +124,13 @@ func failureName(status int, problem bool) string {
 	return name
 }
 
-// route describes one route.
+// route adds the OpenAPI operation of a route to the document, and records what its description lacks.
 func (d *describer) route(r *route) {
-	where := r.method + " " + r.path
+	routeName := r.method + " " + r.path
 	if r.id == "" || r.does == "" {
-		d.noteMissing("%s has no description: give its row an about{id, does, ...}, as its neighbours have", where)
+		d.noteMissing("%s has no description: give its row an about{id, does, ...}, as its neighbours have", routeName)
 	}
-	if r.how&webDAV != 0 {
+	if r.how&webDAV != 0 { // OpenAPI cannot describe WebDAV
 		return
 	}
 
@@ -138,18 +139,19 @@ func (d *describer) route(r *route) {
 		Tags:        []string{r.chapter()},
 		Summary:     r.does,
 		Description: r.more,
-		Parameters:  d.parameters(r, where),
+		Parameters:  d.parameters(r, routeName),
 		Security:    r.security(),
 	}
-	if r.ends != nil {
+	if r.deprecated != nil {
 		op.Deprecated = true
-		op.Description = strings.TrimSpace(r.ends.text() + "\n\n" + r.more)
-		if r.ends.until.Sub(r.ends.since) < noticePeriod {
-			d.noteMissing("%s ends sooner than a year after it was deprecated", where)
+		op.Description = strings.TrimSpace(r.deprecated.text() + "\n\n" + r.more)
+		if r.deprecated.until.Sub(r.deprecated.since) < noticePeriod {
+			d.noteMissing("%s ends sooner than a year after it was deprecated", routeName)
 		}
 	}
 
 	if r.body != nil {
+		// Outside /v1 a body is optional, because the query may hold the parameters of a form.
 		op.Body = &openapi.Body{Required: isV1(r.path), Content: d.content(r.body, r.words)}
 		if r.method != http.MethodPatch {
 			op.Body.Content = slices.DeleteFunc(op.Body.Content, func(m openapi.Member[*openapi.MediaType]) bool {
@@ -157,7 +159,7 @@ func (d *describer) route(r *route) {
 			})
 		}
 		for _, m := range op.Body.Content {
-			d.asked = append(d.asked, m.Value.Schema)
+			d.requestSchemas = append(d.requestSchemas, m.Value.Schema) // these will forbid unknown fields
 		}
 	}
 
@@ -174,14 +176,14 @@ func (d *describer) route(r *route) {
 // addResponses adds the successful responses of a route to its OpenAPI operation, and then one response for each
 // status of its error codes.
 func (d *describer) addResponses(op *openapi.Operation, r *route) {
-	op.Responses.Put(strconv.Itoa(r.answers()), d.answer(r))
-	if r.how&upserts != 0 {
+	op.Responses.Put(strconv.Itoa(r.successStatus()), d.successResponse(r))
+	if r.how&upserts != 0 { // the route may also create something
 		creates := *r
 		creates.status = http.StatusCreated
-		creates.how |= located
-		op.Responses.Put("201", d.answer(&creates))
+		creates.how |= sendsLocation
+		op.Responses.Put("201", d.successResponse(&creates))
 	}
-	if r.how&(tagged|fixed) != 0 && r.method == http.MethodGet {
+	if r.how&(sendsETag|staticContent) != 0 && r.method == http.MethodGet { // the response has an ETag
 		op.Responses.Put("304", &openapi.Response{
 			Description: "The current state has one of the tags of If-None-Match.",
 			Headers:     headerRefs("ETag"),
@@ -199,8 +201,8 @@ func (d *describer) addResponses(op *openapi.Operation, r *route) {
 	}
 }
 
-// answers returns the status of a successful answer.
-func (r *route) answers() int {
+// successStatus returns the status of a successful answer.
+func (r *route) successStatus() int {
 	switch {
 	case r.status != 0:
 		return r.status
@@ -210,54 +212,55 @@ func (r *route) answers() int {
 	return http.StatusOK
 }
 
-func (d *describer) answer(r *route) *openapi.Response {
-	out := &openapi.Response{Description: http.StatusText(r.answers()), Headers: headerRefs(r.headers()...)}
+func (d *describer) successResponse(r *route) *openapi.Response {
+	out := &openapi.Response{Description: http.StatusText(r.successStatus()), Headers: headerRefs(r.responseHeaders()...)}
 	if r.gives != nil {
 		out.Content = d.content(r.gives, r.words)
 	}
 	return out
 }
 
-// content describes a body by its example.
-func (d *describer) content(like any, words openapi.Words) (out openapi.Map[*openapi.MediaType]) {
-	str := openapi.Types{"string"}
-	switch like := like.(type) {
+// content returns the OpenAPI media types of a body, derived from the Go type of an example. Marker types such as text
+// and stream stand for bodies that are not plain JSON. words describes the fields of a form.
+func (d *describer) content(example any, words openapi.Words) (out openapi.Map[*openapi.MediaType]) {
+	stringType := openapi.Types{"string"}
+	switch example := example.(type) {
 	case text:
-		out.Put("text/plain", &openapi.MediaType{Schema: &openapi.Schema{Type: str}, Example: string(like)})
+		out.Put("text/plain", &openapi.MediaType{Schema: &openapi.Schema{Type: stringType}, Example: string(example)})
 	case jsonOrText: // JSON comes first, because some generators take the first type
-		out = append(d.content(like.json, words), d.content(like.text, words)...)
+		out = append(d.content(example.json, words), d.content(example.text, words)...)
 	case formats:
-		for _, kind := range slices.Sorted(maps.Keys(like)) {
-			m := &openapi.MediaType{Schema: &openapi.Schema{Type: str}}
-			if like[kind] != "" {
-				m.Example = like[kind]
+		for _, mediaType := range slices.Sorted(maps.Keys(example)) {
+			media := &openapi.MediaType{Schema: &openapi.Schema{Type: stringType}}
+			if example[mediaType] != "" {
+				media.Example = example[mediaType]
 			} else {
-				m.Schema = &openapi.Schema{} // JSON Schema cannot describe bytes
+				media.Schema = &openapi.Schema{} // JSON Schema cannot describe bytes
 			}
-			out.Put(kind, m)
+			out.Put(mediaType, media)
 		}
 	case stream:
-		out.Put("text/event-stream", &openapi.MediaType{Schema: &openapi.Schema{Type: str},
-			Event: d.schemas.Of(reflect.TypeOf(like.of)), Example: "retry: 1000\n\n" + exampleEvent(like.of)})
+		out.Put("text/event-stream", &openapi.MediaType{Schema: &openapi.Schema{Type: stringType},
+			Event: d.schemas.Of(reflect.TypeOf(example.of)), Example: "retry: 1000\n\n" + exampleEvent(example.of)})
 	case form:
-		out.Put("application/x-www-form-urlencoded", d.form(like, words))
+		out.Put("application/x-www-form-urlencoded", d.form(example, words))
 	case patch:
-		schema := d.schemas.Patch(reflect.TypeOf(like.of), like.name)
-		out.Put("application/merge-patch+json", &openapi.MediaType{Schema: schema, Example: like.example})
-		out.Put("application/json", &openapi.MediaType{Schema: schema, Example: like.example})
+		schema := d.schemas.Patch(reflect.TypeOf(example.of), example.name)
+		out.Put("application/merge-patch+json", &openapi.MediaType{Schema: schema, Example: example.example})
+		out.Put("application/json", &openapi.MediaType{Schema: schema, Example: example.example})
 	case api.AddEntry: // title or quick is required, which the schema leaves out
-		out.Put("application/json", &openapi.MediaType{Schema: d.schemas.Part(reflect.TypeOf(like), "AddEntry"), Example: like})
+		out.Put("application/json", &openapi.MediaType{Schema: d.schemas.Part(reflect.TypeOf(example), "AddEntry"), Example: example})
 	default:
-		out.Put("application/json", &openapi.MediaType{Schema: d.schemas.Of(reflect.TypeOf(like)), Example: like})
+		out.Put("application/json", &openapi.MediaType{Schema: d.schemas.Of(reflect.TypeOf(example)), Example: example})
 	}
 	return out
 }
 
-var variable = regexp.MustCompile(`\{([^}]*)\}`)
+var pathVariable = regexp.MustCompile(`\{([^}]*)\}`)
 
 // parameters returns the path, query and header parameters of a route.
 func (d *describer) parameters(r *route, where string) (out []*openapi.Parameter) {
-	for _, v := range variable.FindAllStringSubmatch(r.path, -1) {
+	for _, v := range pathVariable.FindAllStringSubmatch(r.path, -1) {
 		out = append(out, d.parameter(v[1], "path", true, r, where))
 	}
 	for _, name := range r.params {
@@ -269,20 +272,23 @@ func (d *describer) parameters(r *route, where string) (out []*openapi.Parameter
 	return out
 }
 
-func (d *describer) parameter(name, in string, required bool, r *route, where string) *openapi.Parameter {
-	word, ok := r.words[name]
+// parameter returns the OpenAPI description of a path or query parameter. The route's own description wins over the
+// shared glossary.
+func (d *describer) parameter(name, location string, required bool, r *route, routeName string) *openapi.Parameter {
+	described, ok := r.words[name]
 	if !ok {
-		word, ok = d.schemas.Words.Find("?"+name, name)
+		described, ok = d.schemas.Words.Find("?"+name, name) // "?NAME" describes only a parameter, and "NAME" a field too
 	}
 	if !ok {
-		d.noteMissing("the glossary has no word for the parameter %s of %s", name, where)
+		d.noteMissing("the glossary has no word for the parameter %s of %s", name, routeName)
 	}
-	schema := word
+
+	schema := described
 	if schema.Type == nil {
 		schema.Type = openapi.Types{"string"}
 	}
-	schema.Description = ""
-	return &openapi.Parameter{Name: name, In: in, Required: required, Description: word.Description, Schema: &schema}
+	schema.Description = "" // the parameter itself has it
+	return &openapi.Parameter{Name: name, In: location, Required: required, Description: described.Description, Schema: &schema}
 }
 
 func headerRefs(names ...string) (out openapi.Map[*openapi.Header]) {

@@ -35,10 +35,11 @@ var (
 		api.CodeStorage,
 		api.CodeBehind,
 	}
-	askCodes = []api.Code{api.CodeNoLeader, api.CodeOverloaded, api.CodeJoining, api.CodeStopping, api.CodeStalled, api.CodeTimeout}
+	forwardCodes = []api.Code{api.CodeNoLeader, api.CodeOverloaded, api.CodeJoining, api.CodeStopping, api.CodeStalled, api.CodeTimeout}
 )
 
-// codes returns the error codes of a route.
+// codes returns the error codes that a route can answer with, sorted. They follow from the right that it needs (r.who),
+// its body and parameters, its trait bits (r.how), and the codes that it lists itself (r.fails).
 func (r *route) codes() []api.Code {
 	codes := []api.Code{api.CodeInvalid, api.CodeMisdirected, api.CodeInternal, api.CodeForbidden}
 	if r.how&reads != 0 && strings.HasPrefix(r.path, listsPrefix) { // for a list that the caller may not read
@@ -47,13 +48,13 @@ func (r *route) codes() []api.Code {
 	if r.who != anyone {
 		codes = append(codes, api.CodeSignedOut)
 	}
-	if r.who >= lists && r.who <= owner {
+	if r.who >= lists && r.who <= owner { // the rights that concern lists
 		codes = append(codes, api.CodeNotFound)
 	}
 	if r.body != nil {
 		codes = append(codes, api.CodeTooLarge, api.CodeMediaType)
 	}
-	if slices.Contains(r.params, "cursor") {
+	if slices.Contains(r.params, "cursor") { // a cursor can expire
 		codes = append(codes, api.CodeGone)
 	}
 
@@ -63,9 +64,9 @@ func (r *route) codes() []api.Code {
 	}{
 		{reads, readCodes},
 		{writes, writeCodes},
-		{forwarded | follows, askCodes},
-		{follows, []api.Code{api.CodeGone}},
-		{matches | tagged, []api.Code{api.CodePrecondition}},
+		{forwarded | streamsChanges, forwardCodes},
+		{streamsChanges, []api.Code{api.CodeGone}},
+		{checksETag | sendsETag, []api.Code{api.CodePrecondition}},
 	}
 	for _, t := range codesByTrait {
 		if r.how&t.has != 0 {
@@ -78,12 +79,12 @@ func (r *route) codes() []api.Code {
 	return slices.Compact(codes)
 }
 
-// acceptedHeaders returns the request headers that a route reads.
+// acceptedHeaders returns the request headers that a route reads, for OpenAPI. They follow from its trait bits (r.how).
 func (r *route) acceptedHeaders() (names []string) {
-	if r.how&(matches|tagged) != 0 {
+	if r.how&(checksETag|sendsETag) != 0 {
 		names = append(names, "If-Match", "If-None-Match")
 	}
-	if r.how&fixed != 0 {
+	if r.how&staticContent != 0 {
 		names = append(names, "If-None-Match")
 	}
 	if r.how&writes != 0 {
@@ -93,7 +94,7 @@ func (r *route) acceptedHeaders() (names []string) {
 	if r.how&reads != 0 {
 		names = append(names, "Todod-Min-Index")
 	}
-	if r.how&(reads|writes|forwarded|follows) != 0 {
+	if r.how&(reads|writes|forwarded|streamsChanges) != 0 {
 		names = append(names, "Prefer")
 	}
 	if _, ok := r.gives.(stream); ok {
@@ -102,25 +103,26 @@ func (r *route) acceptedHeaders() (names []string) {
 	return names
 }
 
-// headers returns the headers of a successful answer.
-func (r *route) headers() (names []string) {
-	if r.ends != nil {
+// responseHeaders returns the headers of a route's successful response, for OpenAPI. They follow from its trait bits
+// (r.how).
+func (r *route) responseHeaders() (names []string) {
+	if r.deprecated != nil {
 		names = append(names, "Deprecation", "Sunset", "Link")
 	}
-	if r.how&located != 0 {
+	if r.how&sendsLocation != 0 {
 		names = append(names, "Location")
 	}
-	if r.how&(tagged|fixed) != 0 {
+	if r.how&(sendsETag|staticContent) != 0 {
 		names = append(names, "ETag")
 	}
 
-	if r.how&(reads|writes|indexed) != 0 {
+	if r.how&(reads|writes|sendsIndex) != 0 {
 		names = append(names, "Todod-Index")
 	}
 	if r.how&exports != 0 {
 		names = append(names, "Todod-Left-Out")
 	}
-	if r.how&follows != 0 {
+	if r.how&streamsChanges != 0 {
 		names = append(names, "Preference-Applied")
 	}
 
@@ -130,7 +132,7 @@ func (r *route) headers() (names []string) {
 	if r.how&writes != 0 {
 		names = append(names, "Todod-Rev", "Idempotency-Replayed")
 	}
-	if r.how&(writes|warns) != 0 {
+	if r.how&(writes|sendsNote) != 0 {
 		names = append(names, "Todod-Note")
 	}
 	if r.how&sendsTTL != 0 {
@@ -141,27 +143,27 @@ func (r *route) headers() (names []string) {
 
 // chapter returns the section of the documentation that a route belongs to.
 func (r *route) chapter() string {
-	first, _, _ := strings.Cut(strings.TrimPrefix(r.path, "/v1/"), "/")
+	segment, _, _ := strings.Cut(strings.TrimPrefix(r.path, "/v1/"), "/")
 	switch {
 	case r.path == "/add_entry" || r.path == "/entries":
-		return "book"
+		return "book" // the routes of Elixir in Action
 	case !isV1(r.path):
 		return "node"
 	case strings.Contains(r.path, "{list}/entries"), strings.Contains(r.path, "{list}/trash"),
-		first == "batch", first == "undo", first == "entries", first == "search", first == "quick":
+		segment == "batch", segment == "undo", segment == "entries", segment == "search", segment == "quick":
 		return "entries"
 	case strings.Contains(r.path, "{list}/keys"):
 		return "keys"
 	case strings.HasPrefix(r.path, valuesPath):
 		return "values"
-	case first == "events", strings.HasSuffix(r.path, "{list}/events"), strings.HasSuffix(r.path, "{list}/sync"):
+	case segment == "events", strings.HasSuffix(r.path, "{list}/events"), strings.HasSuffix(r.path, "{list}/sync"):
 		return "changes"
-	case first == "session", first == "welcome", first == "tokens", first == "people", first == "audit":
+	case segment == "session", segment == "welcome", segment == "tokens", segment == "people", segment == "audit":
 		return "accounts"
-	case first == "lists":
+	case segment == "lists":
 		return "lists"
 	}
-	return "group"
+	return "group" // the cluster
 }
 
 var chapters = []openapi.Tag{

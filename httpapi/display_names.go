@@ -78,12 +78,13 @@ type directory struct {
 
 // readDirectory returns the people of a view. A restore can bring together two people with the same name, and Apply cannot compare
 // account names without accents. So a display name is left out if it equals somebody's account name or an earlier display name.
-func readDirectory(v *fsm.View) *directory {
-	d := &directory{v.People(), v.Profiles(), v.Version()}
+func readDirectory(view *fsm.View) *directory {
+	d := &directory{view.People(), view.Profiles(), view.Version()}
 	if len(d.profiles) == 0 {
 		return d
 	}
-	holders := map[string][]string{}
+
+	holders := map[string][]string{} // IDs of people by normalised name
 	for _, p := range d.people {
 		holders[nameKey(p.Name)] = append(holders[nameKey(p.Name)], p.ID)
 	}
@@ -91,7 +92,7 @@ func readDirectory(v *fsm.View) *directory {
 		profile := d.profiles[p.ID]
 		switch key := nameKey(profile.DisplayName); {
 		case profile.DisplayName == "":
-		case slices.ContainsFunc(holders[key], func(id string) bool { return id != p.ID }):
+		case slices.ContainsFunc(holders[key], func(id string) bool { return id != p.ID }): // somebody else has the name
 			profile.DisplayName = ""
 			d.profiles[p.ID] = profile
 		default:
@@ -103,7 +104,7 @@ func readDirectory(v *fsm.View) *directory {
 
 // directory reads the newest people, whoever asks.
 func (req *request) directory() (*directory, error) {
-	r, err := req.readAll()
+	r, err := req.readAsRoot()
 	if err != nil {
 		return nil, err
 	}
@@ -111,7 +112,7 @@ func (req *request) directory() (*directory, error) {
 	return readDirectory(r.View), nil
 }
 
-func (d *directory) wire(p *fsm.Person) *api.Person {
+func (d *directory) wirePerson(p *fsm.Person) *api.Person {
 	profile := d.profiles[p.ID]
 	return &api.Person{Name: p.Name, Role: p.Role.String(), Since: time.UnixMilli(p.Since).UTC(),
 		DisplayName: profile.DisplayName, Invited: profile.Stage == fsm.Invited && p.Role != fsm.Dismissed}
@@ -128,47 +129,50 @@ func (d *directory) checkAccountName(id, name string) error {
 	return nil
 }
 
-// naming returns the command that gives a person a display name, or removes it if name is "".
-func (d *directory) naming(id, name string) (set fsm.SetDisplayName, err error) {
-	set.Person = id
+// displayNameCommand returns the command that gives a person a display name, or removes it if name is "".
+// It refuses a name that equals root or another person's name, ignoring case and accents.
+func (d *directory) displayNameCommand(personID, name string) (cmd fsm.SetDisplayName, err error) {
+	cmd.Person = personID
 	if name != "" {
-		if set.Name, err = todo.DisplayName(name); err != nil {
-			return set, err
+		if cmd.Name, err = todo.DisplayName(name); err != nil {
+			return cmd, err
 		}
-		set.Key = nameKey(set.Name)
-		if set.Key == "" {
-			return set, &todo.Invalid{Field: "display_name", Reason: "must have a visible character"}
+		cmd.Key = nameKey(cmd.Name)
+		if cmd.Key == "" {
+			return cmd, &todo.Invalid{Field: "display_name", Reason: "must have a visible character"}
 		}
 	}
-	taken := func(p fsm.Person) bool {
-		if p.ID == id {
+
+	hasSameName := func(p fsm.Person) bool {
+		if p.ID == personID {
 			return false
 		}
-		return nameKey(p.Name) == set.Key || nameKey(d.profiles[p.ID].DisplayName) == set.Key
+		return nameKey(p.Name) == cmd.Key || nameKey(d.profiles[p.ID].DisplayName) == cmd.Key
 	}
 	switch {
 	case d.version < displayNamesVersion:
-		return set, problem.New(api.CodeVersion,
+		return cmd, problem.New(api.CodeVersion,
 			"display names need version 3 of the cluster, which is at %d: upgrade every node first", d.version)
 	case name == "": // removing a name cannot conflict
-	case set.Key == fsm.Root, slices.ContainsFunc(d.people, taken):
-		return set, problem.Refusal(fsm.DisplayNameKnown)
+	case cmd.Key == fsm.Root, slices.ContainsFunc(d.people, hasSameName):
+		return cmd, problem.Refusal(fsm.DisplayNameKnown)
 	}
-	return set, nil
+	return cmd, nil
 }
 
+// putDisplayName sets or removes the caller's display name.
 func putDisplayName(req *request, in *api.DisplayName) (none nothing, err error) {
-	who, err := req.caller()
+	person, err := req.caller()
 	if err != nil {
 		return none, err
 	}
-	d, err := req.directory()
+	dir, err := req.directory()
 	if err != nil {
 		return none, err
 	}
-	set, err := d.naming(who.ID, in.DisplayName)
+	cmd, err := dir.displayNameCommand(person.ID, in.DisplayName)
 	if err == nil {
-		_, err = req.changeAccounts(set, req.principal)
+		_, err = req.changeAccounts(cmd, req.principal)
 	}
 	return none, err
 }
@@ -176,11 +180,14 @@ func putDisplayName(req *request, in *api.DisplayName) (none nothing, err error)
 // shades is the number of automatic list colours. The page's defaultColour picks one by the same rule.
 const shades = 8
 
-// invitation returns the preview for a person's one-time link, or nil if they have signed in before.
-func (d *directory) invitation(v *fsm.View, id string) *api.Invitation {
-	if d.profiles[id].Stage != fsm.Invited {
+// invitation returns the preview for a person's one-time link: who invited them, and which lists are shared with them.
+// It returns nil if they have signed in before.
+func (d *directory) invitation(view *fsm.View, personID string) *api.Invitation {
+	if d.profiles[personID].Stage != fsm.Invited {
 		return nil
 	}
+
+	// The preview shows only people who have signed in and still have an account.
 	byAge := slices.SortedStableFunc(slices.Values(d.people), func(a, b fsm.Person) int { return cmp.Compare(a.Since, b.Since) })
 	active := map[string]*api.Acquaintance{}
 	for i, p := range byAge {
@@ -188,8 +195,9 @@ func (d *directory) invitation(v *fsm.View, id string) *api.Invitation {
 			active[p.ID] = &api.Acquaintance{Name: p.Name, DisplayName: profile.DisplayName, Order: i}
 		}
 	}
-	lists, count := v.SharedWithInvited(id, previewLists)
-	out := &api.Invitation{By: active[d.profiles[id].InvitedBy], Lists: make([]api.InvitedList, len(lists)), Count: count}
+
+	lists, count := view.SharedWithInvited(personID, previewLists)
+	out := &api.Invitation{By: active[d.profiles[personID].InvitedBy], Lists: make([]api.InvitedList, len(lists)), Count: count}
 	for i, l := range lists {
 		shade := int((l.Identity - 1) % shades) // the automatic colour, by the rule of the web page
 		shown := api.InvitedList{Title: l.Title, Colour: l.Colour, People: []api.Acquaintance{}, Shade: shade}

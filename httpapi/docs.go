@@ -19,10 +19,18 @@ import (
 
 var docsRoutes = []route{
 	{http.MethodGet, "/openapi.json", getDescription, nil, about{
-		id: "getDescription", who: anyone, does: "Read this description", how: fixed, gives: formats{"application/json": ""},
+		id:    "getDescription",
+		who:   anyone,
+		does:  "Read this description",
+		how:   staticContent,
+		gives: formats{"application/json": ""},
 	}},
 	{http.MethodGet, "/docs", getDocs, nil, about{
-		id: "getDocs", who: anyone, does: "Read this description as a web page", how: fixed, gives: formats{"text/html": ""},
+		id:    "getDocs",
+		who:   anyone,
+		does:  "Read this description as a web page",
+		how:   staticContent,
+		gives: formats{"text/html": ""},
 	}},
 }
 
@@ -64,12 +72,12 @@ func newStaticResponses(table []route) staticResponses {
 
 // getDescription sends the OpenAPI document.
 func getDescription(req *request) error {
-	return req.sendStatic(req.s.fixed.description(), applicationJSON)
+	return req.sendStatic(req.s.static.description(), applicationJSON)
 }
 
 // getDocs sends the documentation as a page. Its policy allows no scripts and nothing from other sites.
 func getDocs(req *request) error {
-	docs := req.s.fixed.docs()
+	docs := req.s.static.docs()
 	h := req.w.Header()
 	h["Content-Security-Policy"] = docs.policy
 	h["Referrer-Policy"] = noReferrer
@@ -77,20 +85,20 @@ func getDocs(req *request) error {
 }
 
 // sendStatic sends a static response, or 304 if the client has it.
-func (req *request) sendStatic(f staticResponse, kind []string) error {
-	if f.err != nil {
-		return &problem.Error{Code: api.CodeInternal, Cause: f.err}
+func (req *request) sendStatic(response staticResponse, contentType []string) error {
+	if response.err != nil {
+		return &problem.Error{Code: api.CodeInternal, Cause: response.err}
 	}
 	req.w.private = false // it is the same for everybody
-	if err := req.checkTag(f.tag); err != nil {
+	if err := req.checkTag(response.tag); err != nil {
 		return err
 	}
-	req.vary()
+	req.setVary()
 	if acceptsGzip(req.r.Header["Accept-Encoding"]) {
-		req.encoded()
-		return req.sendBytes(http.StatusOK, kind, f.zipped)
+		req.setGzipHeaders()
+		return req.sendBytes(http.StatusOK, contentType, response.zipped)
 	}
-	return req.sendBytes(http.StatusOK, kind, f.body)
+	return req.sendBytes(http.StatusOK, contentType, response.body)
 }
 
 // checkTag sets the ETag of a response. If the client has that version, it answers with 304 and returns errNotModified.

@@ -16,7 +16,7 @@ import (
 )
 
 var (
-	entryParams = slices.Concat(plainParams, choiceParams)
+	entryParams = slices.Concat(plainParams, selectionParams)
 	doParams    = []string{"tz", "at", "here"}
 	editParams  = []string{"tz", "scope", "at", "here"}
 	dropParams  = []string{"purge"}
@@ -37,13 +37,13 @@ var entryRoutes = []route{
 	{http.MethodGet, "/v1/lists/{list}/entries", getEntries, entryParams, about{
 		id: "listEntries", who: reader, does: "Read a page of the entries of a list",
 		more: "A list that does not exist has no entries and rev 0.\n\n" + pagingDoc,
-		how:  reads | tagged, gives: api.Entries{List: "bob", Rev: 42, Entries: []api.Entry{dentist}},
+		how:  reads | sendsETag, gives: api.Entries{List: "bob", Rev: 42, Entries: []api.Entry{dentist}},
 	}},
 	{http.MethodPost, "/v1/lists/{list}/entries", addEntry, doParams, about{
 		id:     "addEntry",
 		who:    writer,
 		does:   "Add an entry to a list",
-		how:    writes | tagged | located,
+		how:    writes | sendsETag | sendsLocation,
 		body:   api.AddEntry{NewEntry: api.NewEntry{Title: "Dentist", Date: "2018-12-19"}},
 		gives:  dentist,
 		status: http.StatusCreated,
@@ -55,7 +55,7 @@ var entryRoutes = []route{
 		id:    "getEntry",
 		who:   reader,
 		does:  "Read one entry",
-		how:   reads | tagged,
+		how:   reads | sendsETag,
 		gives: dentist,
 		fails: []api.Code{api.CodeNotFound, api.CodeMoved},
 	}},
@@ -66,7 +66,7 @@ var entryRoutes = []route{
 		more: "It never creates an entry, and the uid stays unless you give another one. " +
 			"If the entry repeats, done moves it to its next date, as in a patch. " +
 			"A field that is newer than cluster version 1 stays unless you give it.\n\n" + readOnlyDoc,
-		how:   writes | tagged,
+		how:   writes | sendsETag,
 		body:  api.NewEntry{Title: "Dentist", Date: "2018-12-20"},
 		gives: dentist,
 		fails: []api.Code{api.CodeNotFound, api.CodeMoved},
@@ -79,7 +79,7 @@ var entryRoutes = []route{
 			"Patches of different fields never conflict; for the same field the later one wins.\n\n" +
 			"If the entry repeats, done moves it to its next date and leaves it open. " +
 			"Send repeat null as well to finish it.\n\n" + readOnlyDoc,
-		how:   writes | tagged,
+		how:   writes | sendsETag,
 		body:  patch{"EntryPatch", api.NewEntry{}, map[string]any{"done": true}},
 		gives: dentist,
 		fails: []api.Code{api.CodeNotFound, api.CodeMoved},
@@ -87,26 +87,29 @@ var entryRoutes = []route{
 	{http.MethodDelete, "/v1/lists/{list}/entries/{id}", deleteEntry, dropParams, about{
 		id: "deleteEntry", who: writer, does: "Delete an entry",
 		more: "It moves to the trash of the list with its subtasks, at most 1,000 entries. With purge they are deleted permanently.",
-		how:  writes | matches, fails: []api.Code{api.CodeNotFound, api.CodeMoved},
+		how:  writes | checksETag, fails: []api.Code{api.CodeNotFound, api.CodeMoved},
 	}},
 	{http.MethodPost, "/v1/lists/{list}/entries/{id}/place", placeEntry, nil, about{
 		id: "placeEntry", who: writer, does: "Move an entry within the order of its list",
 		more: "Two requests at once both get what they asked for. The other entries keep their rev.",
-		how:  writes | tagged, body: api.Place{Before: 3}, gives: dentist, fails: []api.Code{api.CodeNotFound, api.CodeMoved},
+		how:  writes | sendsETag, body: api.Place{Before: 3}, gives: dentist, fails: []api.Code{api.CodeNotFound, api.CodeMoved},
 	}},
 	{http.MethodPost, "/v1/lists/{list}/entries/{id}/move", moveEntry, nil, about{
 		id: "moveEntry", who: writer, does: "Move an entry to another list",
 		more: "Its subtasks go with it, at most 1,000 entries. " +
 			"It keeps its uid and gets a new id, which the answer and Location have. " +
 			"From cluster version 3 on, it loses a section that the other list lacks.",
-		how: writes | tagged | located, body: api.To{To: "eve"}, gives: dentist, fails: []api.Code{api.CodeNotFound, api.CodeMoved},
+		how:   writes | sendsETag | sendsLocation,
+		body:  api.To{To: "eve"},
+		gives: dentist,
+		fails: []api.Code{api.CodeNotFound, api.CodeMoved},
 	}},
 	{http.MethodPost, "/v1/lists/{list}/entries/{id}/copy", copyEntry, nil, about{
 		id:    "copyEntry",
 		who:   reader,
 		does:  "Copy an entry to a list",
 		more:  "With its subtasks. The copy has a new uid. A section is treated as in a move.",
-		how:   writes | tagged | located,
+		how:   writes | sendsETag | sendsLocation,
 		body:  api.To{To: "eve"},
 		gives: dentist,
 		fails: []api.Code{api.CodeNotFound, api.CodeMoved},
@@ -212,7 +215,7 @@ type addBody struct {
 	api.Typed
 }
 
-// addEntry adds an entry to the list in the path.
+// addEntry adds an entry to the list in the path. The body has its fields, or in "quick" a typed line to parse.
 func addEntry(req *request) error {
 	var body addBody
 	if err := decode(req, &body); err != nil {
@@ -221,15 +224,16 @@ func addEntry(req *request) error {
 
 	in := api.AddEntry{NewEntry: wire.NewEntryOf(&body.EntryPatch), Quick: body.Quick, Typed: body.Typed}
 	cmd, err := req.readQuick(&in)
-	asks := in.Remind == nil && req.asksDefaultReminder()
-	if err == nil && in.Quick != "" && !asks {
+	// Apply adds the default reminder if the client asks for that. Otherwise only a typed line gets it, here.
+	applyAddsReminder := in.Remind == nil && req.asksDefaultReminder()
+	if err == nil && in.Quick != "" && !applyAddsReminder {
 		err = req.addDefaultReminder(&in.NewEntry)
 	}
 	if err != nil {
 		return err
 	}
 
-	cmd.Ops = []todo.Op{{Kind: todo.Add, List: req.list, DefaultReminder: asks}}
+	cmd.Ops = []todo.Op{{Kind: todo.Add, List: req.list, DefaultReminder: applyAddsReminder}}
 	op := &cmd.Ops[0] // filled in place, because an operation is large
 	op.Fields = wire.FieldsOf(&in.NewEntry)
 	if op.If, err = conditions(req.r.Header); err != nil {
@@ -240,7 +244,7 @@ func addEntry(req *request) error {
 	if err != nil {
 		return err
 	}
-	req.locate(&res.Items[0])
+	req.setLocation(&res.Items[0])
 	return req.sendItem(http.StatusCreated, &res)
 }
 
@@ -264,17 +268,17 @@ func patchEntry(req *request) error {
 
 // changeEntry applies one operation to the entry in the path and responds with the entry.
 func (req *request) changeEntry(op todo.Op) error {
-	res, err := req.writeHere(op)
+	res, err := req.writeAtPath(op)
 	if err != nil {
 		return err
 	}
 	item := &res.Items[0]
 	if item.Kind == todo.Add { // the key was new
-		req.locate(item)
+		req.setLocation(item)
 		return req.sendItem(http.StatusCreated, &res)
 	}
-	if op.Kind == todo.Move || op.Kind == todo.Copy {
-		req.locate(item)
+	if op.Kind == todo.Move || op.Kind == todo.Copy { // the resulting entry has a new URL
+		req.setLocation(item)
 	}
 	return req.sendItem(http.StatusOK, &res)
 }
@@ -307,39 +311,39 @@ var (
 // deleteEntry moves an entry to the trash. With purge it deletes the entry permanently.
 func deleteEntry(req *request) error {
 	ops := []todo.Op{{Kind: todo.Delete}}
-	if req.query.is("purge") {
+	if req.query.isTrue("purge") {
 		purge := todo.Op{Kind: todo.Purge, List: req.list, ID: req.id}
 		if req.key != "" {
-			purge.IDOf = 1 // only Apply knows which entry the key names
+			purge.IDOf = 1 // the entry of the first operation, because only Apply resolves the key
 		}
 		ops = append(ops, purge)
 	}
-	return req.drop(ops...)
+	return req.writeNoContent(ops...)
 }
 
-// drop applies operations and responds with 204. The first operation targets the list or entry in the path.
-func (req *request) drop(ops ...todo.Op) error {
-	if _, err := req.writeHere(ops[0], ops[1:]...); err != nil {
+// writeNoContent applies operations and responds with 204. The first operation targets the list or entry in the path.
+func (req *request) writeNoContent(ops ...todo.Op) error {
+	if _, err := req.writeAtPath(ops[0], ops[1:]...); err != nil {
 		return err
 	}
 	return req.sendStatus(http.StatusNoContent)
 }
 
-// writeHere applies an operation to the list or entry in the path, subject to the request's preconditions.
-func (req *request) writeHere(op todo.Op, more ...todo.Op) (res fsm.Result, err error) {
+// writeAtPath applies an operation to the list or entry in the path, subject to the request's preconditions.
+func (req *request) writeAtPath(op todo.Op, more ...todo.Op) (res fsm.Result, err error) {
 	op.List = req.list
 	op.ID = req.id
 	op.Key = req.key
-	op.Create = op.Create || req.query.is("create")
-	op.DefaultReminder = leavesReminders(&op) && req.asksDefaultReminder()
+	op.Create = op.Create || req.query.isTrue("create")
+	op.DefaultReminder = patchOmitsReminders(&op) && req.asksDefaultReminder()
 	if op.If, err = conditions(req.r.Header); err != nil {
 		return res, err
 	}
 	return req.write(todo.Command{Ops: append([]todo.Op{op}, more...)})
 }
 
-// locate sets Location to the entry that a write made.
-func (req *request) locate(item *todo.Item) {
+// setLocation sets Location to the entry that a write made.
+func (req *request) setLocation(item *todo.Item) {
 	req.w.Header()["Location"] = []string{"/v1/lists/" + url.PathEscape(item.List) + "/entries/" + strconv.FormatUint(item.Entry.ID, 10)}
 }
 
@@ -358,13 +362,13 @@ func (req *request) sendItem(status int, res *fsm.Result) error {
 
 // noteUTC warns in the Todod-Note header that reminders use UTC, if the list has no time zone.
 func (req *request) noteUTC(list string, rev uint64) {
-	r, err := req.view(server.ReadOptions{Level: server.Stale, MinRev: rev})
+	r, err := req.openTimedView(server.ReadOptions{Level: server.Stale, MinRev: rev})
 	if err != nil {
 		return // the write was done, and this is only advice
 	}
 	defer r.Close()
 	if l, ok := r.List(list); ok && l.Zone() == "" {
-		req.note("the list has no time zone, so its reminders ring in UTC: set tz with PATCH " + listsPrefix + url.PathEscape(list))
+		req.addNote("the list has no time zone, so its reminders ring in UTC: set tz with PATCH " + listsPrefix + url.PathEscape(list))
 	}
 }
 
@@ -380,43 +384,45 @@ func (req *request) sendEntry(status int, epoch uint64, list string, e *todo.Ent
 	return req.send(status, applicationJSON, buf.Bytes())
 }
 
+// getEntry sends the entry in the path.
 func getEntry(req *request) error {
-	r, err := req.read(server.Linearizable)
+	view, err := req.read(server.Linearizable)
 	if err != nil {
 		return err
 	}
-	defer r.Close()
-	e, ok := r.Entry(req.list, req.id)
+	defer view.Close()
+
+	entry, ok := view.Entry(req.list, req.id)
 	if !ok {
-		return problem.Missing(r.View, req.list, req.id)
+		return problem.Missing(view.View, req.list, req.id)
 	}
-	if err := req.fresh(r, true, e.Rev); err != nil {
+	if err := req.checkPreconditions(view, true, entry.Rev); err != nil {
 		return err
 	}
-	return req.sendEntry(http.StatusOK, r.Epoch(), req.list, &e)
+	return req.sendEntry(http.StatusOK, view.Epoch(), req.list, &entry)
 }
 
-// whereOf converts a place. Exactly one of its fields must be set.
-func whereOf(p *api.Place) (w todo.Where, err error) {
+// whereOf converts a position in a list from its API form. Exactly one of its fields must be set.
+func whereOf(place *api.Place) (where todo.Where, err error) {
 	options := []struct {
 		given bool
 		where todo.Where
 	}{
-		{p.First, todo.Where{Rel: todo.First}},
-		{p.Last, todo.Where{Rel: todo.Last}},
-		{p.Before != 0, todo.Where{Rel: todo.Before, Neighbor: p.Before}},
-		{p.After != 0, todo.Where{Rel: todo.After, Neighbor: p.After}},
+		{place.First, todo.Where{Rel: todo.First}},
+		{place.Last, todo.Where{Rel: todo.Last}},
+		{place.Before != 0, todo.Where{Rel: todo.Before, Neighbor: place.Before}},
+		{place.After != 0, todo.Where{Rel: todo.After, Neighbor: place.After}},
 	}
 
-	n := 0
-	for _, at := range options {
-		if at.given {
-			w = at.where
-			n++
+	givenCount := 0
+	for _, option := range options {
+		if option.given {
+			where = option.where
+			givenCount++
 		}
 	}
-	if n != 1 {
-		return w, &todo.Invalid{Field: "place", Reason: "must be one of first: true, last: true, before: ID or after: ID"}
+	if givenCount != 1 {
+		return where, &todo.Invalid{Field: "place", Reason: "must be one of first: true, last: true, before: ID or after: ID"}
 	}
-	return w, nil
+	return where, nil
 }

@@ -15,24 +15,26 @@ import (
 
 // getEntries sends a page of the entries of a list. A plain query reads directly in storage order.
 func getEntries(req *request) error {
-	if req.query.hasChoice() {
-		return req.chosen(req.list)
+	if req.query.hasSelection() { // such as a filter, an order or a choice of fields
+		return req.sendSelectedEntries(req.list)
 	}
+
 	q, err := req.entryQuery()
 	if err != nil {
 		return err
 	}
-	at, err := req.query.cursor(hashEntries(&q))
+	after, err := req.query.cursor(hashEntries(&q))
 	if err != nil {
 		return err
 	}
-	if at.text != "" && todo.Date(at.text) != nil {
+	if after.text != "" && todo.Date(after.text) != nil { // this cursor's text is the date of the last entry
 		return errCursor
 	}
-	q.After = fsm.Position{Date: at.text, ID: at.id}
+	q.After = fsm.Position{Date: after.text, ID: after.id}
+
 	buf := req.s.buffer()
 	defer req.s.release(buf)
-	if err := req.readPage(buf, q, at); err != nil {
+	if err := req.readPage(buf, q, after); err != nil {
 		return err
 	}
 	return req.send(http.StatusOK, applicationJSON, buf.Bytes())
@@ -40,33 +42,33 @@ func getEntries(req *request) error {
 
 // readPage writes a page of entries into buf. The view is closed before anything is sent, so that a slow client does not
 // keep it open.
-func (req *request) readPage(buf *bytes.Buffer, q fsm.Query, at cursor) error {
-	r, err := req.read(server.Linearizable)
+func (req *request) readPage(buf *bytes.Buffer, q fsm.Query, after cursor) error {
+	view, err := req.read(server.Linearizable)
 	if err != nil {
 		return err
 	}
-	defer r.Close()
+	defer view.Close()
 
-	l, exists := r.List(req.list)
-	if at.stale(r.Epoch(), l.Num) {
-		return errStale
+	listInfo, exists := view.List(req.list)
+	if after.isStale(view.Epoch(), listInfo.Num) {
+		return errStaleCursor
 	}
-	if err := req.fresh(r, exists, l.Rev); err != nil {
+	if err := req.checkPreconditions(view, exists, listInfo.Rev); err != nil {
 		return err
 	}
 
 	ctx := context.Background()
-	if q.Done != nil { // only then may it skip many rows
-		bounded, cancel := req.bounded()
+	if q.Done != nil { // only this filter can skip many rows, so only it needs a deadline
+		bounded, cancel := req.timeoutContext()
 		defer cancel()
 		ctx = bounded
 	}
-	r.LimitPages(ctx, pageBytes)
+	view.LimitPages(ctx, pageBytes)
 
-	b := wire.BeginEntries(buf.AvailableBuffer(), req.list, l.Rev)
+	b := wire.BeginEntries(buf.AvailableBuffer(), req.list, listInfo.Rev)
 	last := fsm.Position{}
-	more := r.Page(req.list, &q, func(e *todo.Entry) {
-		b = wire.AppendNext(b, r.Epoch(), req.list, e)
+	more := view.Page(req.list, &q, func(e *todo.Entry) {
+		b = wire.AppendNext(b, view.Epoch(), req.list, e)
 		last = fsm.Position{Date: e.Date, ID: e.ID}
 	})
 	if ctx.Err() != nil {
@@ -75,7 +77,7 @@ func (req *request) readPage(buf *bytes.Buffer, q fsm.Query, at cursor) error {
 
 	next := ""
 	if more {
-		next = cursor{epoch: r.Epoch(), query: hashEntries(&q), list: l.Num, id: last.ID, text: last.Date}.String()
+		next = cursor{epoch: view.Epoch(), queryHash: hashEntries(&q), listNum: listInfo.Num, id: last.ID, text: last.Date}.String()
 	}
 	buf.Write(append(wire.EndEntries(b, next), '\n'))
 	return nil

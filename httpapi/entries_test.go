@@ -221,12 +221,12 @@ func TestCursors(t *testing.T) {
 	}
 	hash := hashQuery("entries", "", "", "", "")
 	for _, epoch := range []uint64{testEpoch - 1, testEpoch + 1} {
-		old := cursor{epoch: epoch, query: hash, list: 1, id: 1}.String()
+		old := cursor{epoch: epoch, queryHash: hash, listNum: 1, id: 1}.String()
 		w.do("GET", "/v1/lists/bob/entries?cursor="+old, "").problem(api.CodeGone, "")
-		old = cursor{epoch: epoch, query: hashQuery("lists", ""), text: "bob"}.String()
+		old = cursor{epoch: epoch, queryHash: hashQuery("lists", ""), text: "bob"}.String()
 		w.do("GET", "/v1/lists?cursor="+old, "").problem(api.CodeGone, "")
 	}
-	last := cursor{epoch: testEpoch, query: hash, list: 1, id: ^uint64(0) - 1}.String()
+	last := cursor{epoch: testEpoch, queryHash: hash, listNum: 1, id: ^uint64(0) - 1}.String()
 	w.do("GET", "/v1/lists/bob/entries?cursor="+last, "").want(200, `{"list":"bob","rev":5,"entries":[]}`)
 }
 

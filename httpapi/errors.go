@@ -16,7 +16,7 @@ import (
 
 // renameHint returns the hint for a write that was refused at rev, or "" if this node does not reach rev in time.
 func (req *request) renameHint(list string, rev uint64) string {
-	r, err := req.view(server.ReadOptions{Level: server.Stale, MinRev: rev})
+	r, err := req.openTimedView(server.ReadOptions{Level: server.Stale, MinRev: rev})
 	if err != nil {
 		return ""
 	}
@@ -24,73 +24,83 @@ func (req *request) renameHint(list string, rev uint64) string {
 	return problem.RenameHint(r.View, list)
 }
 
-// fail answers with an error: a problem under /v1, one line of text elsewhere.
+// fail sends an error: an RFC 9457 problem under /v1, and one line of text elsewhere. For a write, the problem also says
+// whether the write took effect.
 func (req *request) fail(err error) {
-	f := problem.From(err)
-	write := !isGetOrHead(req.r)
-	if write {
-		copied := *f
-		f = &copied
+	failure := problem.From(err)
+	isWrite := !isGetOrHead(req.r)
+	if isWrite {
+		copied := *failure // errors may be shared values, so change a copy
+		failure = &copied
 		if isSignedOut(err) { // the same sentence, whether this node or Apply has noticed
-			f.Detail = problem.Refusal(fsm.SignedOut).Detail
+			failure.Detail = problem.Refusal(fsm.SignedOut).Detail
 		}
 		if req.applied {
-			f.MarkApplied()
+			failure.MarkApplied()
 		}
-		f.AlignWithOutcome()
+		failure.AlignWithOutcome()
 	}
 
-	if f.Code == api.CodeInternal {
-		req.s.log.Error("request failed", "method", req.r.Method, "route", req.route, "err", f.Cause)
-		f.Detail = "something went wrong in the node: see its log"
+	if failure.Code == api.CodeInternal {
+		req.s.log.Error("request failed", "method", req.r.Method, "route", req.route, "err", failure.Cause)
+		failure.Detail = "something went wrong in the node: see its log"
 	}
-	if req.started() {
+	if req.headerSent() {
 		return // the status was sent already
 	}
 
-	if f.Code == api.CodeNoLeader && slices.Contains(req.query.known, "consistency") {
-		copied := *f
-		f = &copied
-		f.Detail += ", or read at consistency=stale"
+	if failure.Code == api.CodeNoLeader && slices.Contains(req.query.known, "consistency") {
+		copied := *failure
+		failure = &copied
+		failure.Detail += ", or read at consistency=stale"
 	}
-	if f.Code == api.CodeSignedOut && req.sentPassword() {
-		copied := *f
-		f = &copied
-		f.Detail = needsToken
+	if failure.Code == api.CodeSignedOut && req.sentPassword() {
+		copied := *failure
+		failure = &copied
+		failure.Detail = needsToken
 		req.logPassword()
 	}
 
-	status := api.Statuses[f.Code]
+	status := api.Statuses[failure.Code]
 	h := req.w.Header()
 	if status == http.StatusTooManyRequests || status == http.StatusServiceUnavailable {
 		h["Retry-After"] = []string{retryAfter}
-		if f.After > 0 {
-			h["Retry-After"] = []string{strconv.FormatInt(int64(f.After/time.Second)+1, 10)}
+		if failure.After > 0 {
+			h["Retry-After"] = []string{strconv.FormatInt(int64(failure.After/time.Second)+1, 10)} // rounds up
 		}
 	}
 	if status == http.StatusUnauthorized && req.needsChallenge() {
 		h["Www-Authenticate"] = []string{`Basic realm="todod"`}
 	}
-	if f.Allow != "" {
-		h["Allow"] = []string{f.Allow}
+	if failure.Allow != "" {
+		h["Allow"] = []string{failure.Allow}
 	}
 
 	if !isV1(req.r.URL.Path) {
-		req.send(status, textPlain, []byte(oneLine(f.Detail)))
+		req.send(status, textPlain, []byte(oneLine(failure.Detail)))
 		return
 	}
 
-	p := api.Problem{Type: "about:blank", Title: http.StatusText(status), Status: status,
-		Detail: f.Detail, Code: string(f.Code), Leader: f.Leader, Reason: f.Reason, Field: f.Field, Command: f.Command}
-	if write {
-		p.Outcome = f.Outcome.String()
+	body := api.Problem{
+		Type:    "about:blank",
+		Title:   http.StatusText(status),
+		Status:  status,
+		Detail:  failure.Detail,
+		Code:    string(failure.Code),
+		Leader:  failure.Leader,
+		Reason:  failure.Reason,
+		Field:   failure.Field,
+		Command: failure.Command,
 	}
-	if f.Current != nil && f.Current.Entry.ID != 0 {
-		e := wire.Entry(f.Epoch, f.Current.List, &f.Current.Entry)
-		p.Current = &e
+	if isWrite {
+		body.Outcome = failure.Outcome.String()
 	}
-	p.Import = f.Report
-	req.sendJSON(status, problemJSON, p)
+	if failure.Current != nil && failure.Current.Entry.ID != 0 { // the refusal includes the entry as it is now
+		e := wire.Entry(failure.Epoch, failure.Current.List, &failure.Current.Entry)
+		body.Current = &e
+	}
+	body.Import = failure.Report
+	req.sendJSON(status, problemJSON, body)
 }
 
 // needsChallenge reports whether a 401 has the Basic challenge. A browser would show its own password box, so a request

@@ -57,10 +57,14 @@ func parseETags(field, text string) (tags []todo.ETag, err error) {
 	return tags, err
 }
 
-// eachETag calls do with the text of each tag, without its quotes.
-func eachETag(field, text string, do func(opaque string)) error {
-	bad := &todo.Invalid{Field: field, Reason: `must be * or a list of entity tags such as "1.42"; only todod's own work without quotes`}
-	n := 0
+// eachETag calls visit with each entity tag of a list, without its quotes: `"1.42", W/"x"` gives 1.42 and x.
+// It fails for an empty, malformed or overlong list. field names the header in the error.
+func eachETag(field, text string, visit func(opaque string)) error {
+	errMalformed := &todo.Invalid{
+		Field:  field,
+		Reason: `must be * or a list of entity tags such as "1.42"; only todod's own work without quotes`,
+	}
+	count := 0
 	for text = trim(text); text != ""; {
 		if text[0] == ',' { // RFC 9110, section 5.6.1: empty elements are allowed
 			text = trim(text[1:])
@@ -69,22 +73,22 @@ func eachETag(field, text string, do func(opaque string)) error {
 
 		opaque, rest, ok := cutETag(text)
 		if !ok {
-			return bad
+			return errMalformed
 		}
-		do(opaque)
-		n++
-		if n > todo.MaxETags {
+		visit(opaque)
+		count++
+		if count > todo.MaxETags {
 			return &todo.Invalid{Field: field, Reason: "must name at most " + strconv.Itoa(todo.MaxETags) + " tags"}
 		}
 
 		text = trim(rest)
 		if text != "" && text[0] != ',' {
-			return bad
+			return errMalformed
 		}
 	}
 
-	if n == 0 {
-		return bad
+	if count == 0 {
+		return errMalformed
 	}
 	return nil
 }
@@ -93,7 +97,7 @@ func eachETag(field, text string, do func(opaque string)) error {
 // etag of an entry has none.
 func cutETag(text string) (opaque, rest string, ok bool) {
 	strong := strings.TrimPrefix(text, `W/`)
-	if end := quoted(strong); end >= 0 {
+	if end := closingQuote(strong); end >= 0 {
 		return strong[1:end], strong[end+1:], true
 	}
 	first, _, _ := strings.Cut(text, ",")
@@ -109,8 +113,8 @@ func isOwnETag(text string) bool {
 
 func trim(s string) string { return strings.Trim(s, " \t") }
 
-// quoted returns the index of the closing quote of the tag at the beginning of text, or -1.
-func quoted(text string) int {
+// closingQuote returns the index of the closing quote of the tag at the beginning of text, or -1.
+func closingQuote(text string) int {
 	if text == "" || text[0] != '"' {
 		return -1
 	}
@@ -118,7 +122,7 @@ func quoted(text string) int {
 		switch c := text[i]; {
 		case c == '"':
 			return i
-		case c < 0x21 || c == 0x7f:
+		case c < 0x21 || c == 0x7f: // a tag has no spaces or control characters
 			return -1
 		}
 	}
@@ -140,5 +144,5 @@ func parseETag(text string) todo.ETag {
 
 // setETag sets the ETag.
 func (req *request) setETag(epoch, rev uint64) {
-	req.header("Etag", string(appendETag(make([]byte, 0, etagCapacity), epoch, rev)))
+	req.setHeader("Etag", string(appendETag(make([]byte, 0, etagCapacity), epoch, rev)))
 }

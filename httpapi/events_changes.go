@@ -44,7 +44,7 @@ var changeRoutes = []route{
 		who:   person,
 		does:  "Follow the changes of all lists",
 		more:  streamDoc,
-		how:   follows | indexed,
+		how:   streamsChanges | sendsIndex,
 		gives: stream{added},
 	}},
 	{http.MethodGet, "/v1/lists/{list}/events", listChanges, []string{"since", "prefix", "key"}, about{
@@ -53,7 +53,7 @@ var changeRoutes = []route{
 		does: "Follow the changes of a list",
 		more: streamDoc + "\n\nAfter a rename, follow the list by its new name: the stream then includes its changes under the old one. " +
 			"An open stream keeps its name.",
-		how:   follows | indexed,
+		how:   streamsChanges | sendsIndex,
 		gives: stream{added},
 		words: openapi.Words{
 			"prefix": {Description: eventPrefixDoc, MaxLength: todo.MaxUID},
@@ -86,7 +86,7 @@ func (req *request) follow(list string) error {
 	if err != nil {
 		return err
 	}
-	at, w, err := req.startOfStream()
+	startRev, window, err := req.startOfStream()
 	if err != nil {
 		return err
 	}
@@ -97,28 +97,29 @@ func (req *request) follow(list string) error {
 	}
 	defer leave()
 
-	f := follower{
-		req:       req,
-		list:      list,
-		keys:      keys,
-		epoch:     w.Epoch,
-		at:        at,
-		done:      req.r.Context().Done(),
-		heartbeat: req.s.cfg.Heartbeat,
+	stream := follower{
+		req:        req,
+		list:       list,
+		keys:       keys,
+		epoch:      window.Epoch,
+		sentRev:    startRev,
+		clientGone: req.r.Context().Done(),
+		heartbeat:  req.s.cfg.Heartbeat,
 	}
-	if err := f.begin(); err != nil {
+	if err := stream.begin(); err != nil {
 		return err
 	}
 
-	req.w.Header()["Todod-Index"] = []string{strconv.FormatUint(w.Rev, 10)}
-	if every := preferredTime(req.r.Header["Prefer"], "heartbeat"); every > 0 && every <= f.heartbeat {
-		f.heartbeat = every
-		req.w.Header().Set("Preference-Applied", "heartbeat="+strconv.Itoa(int(every.Seconds())))
+	req.w.Header()["Todod-Index"] = []string{strconv.FormatUint(window.Rev, 10)}
+	// The client may ask for more frequent heartbeats, but not for fewer.
+	if interval := preferredTime(req.r.Header["Prefer"], "heartbeat"); interval > 0 && interval <= stream.heartbeat {
+		stream.heartbeat = interval
+		req.w.Header().Set("Preference-Applied", "heartbeat="+strconv.Itoa(int(interval.Seconds())))
 	}
 
 	req.beginStream()
 	if req.r.Method != http.MethodHead {
-		f.run()
+		stream.run()
 	}
 	return nil
 }
@@ -151,10 +152,10 @@ func (w watchedKeys) has(key string) bool {
 
 // enterStream counts an event stream towards the caller's share of the node's streams.
 func (req *request) enterStream() (leave func(), err error) {
-	if req.person == "" {
+	if req.personID == "" {
 		return func() {}, nil // the limit of connections applies
 	}
-	leave, ok := req.s.streams.enter(req.person)
+	leave, ok := req.s.streams.enter(req.personID)
 	if !ok {
 		return nil, problem.New(api.CodeOverloaded,
 			"this node has too many open event streams, and you have your share of them: close some, or use another node")
@@ -184,8 +185,9 @@ func (req *request) lastEvent() (text string, given bool) {
 	return text, given
 }
 
-// startOfStream returns the rev after which the stream begins.
-func (req *request) startOfStream() (at uint64, w fsm.Window, err error) {
+// startOfStream returns the rev after which an event stream begins, and the window of revs whose changes this node keeps.
+// It fails if the client names an event that is outside that window.
+func (req *request) startOfStream() (startRev uint64, window fsm.Window, err error) {
 	field := "since"
 	if req.r.Header.Get("Last-Event-ID") != "" {
 		field = "Last-Event-ID"
@@ -194,37 +196,40 @@ func (req *request) startOfStream() (at uint64, w fsm.Window, err error) {
 	var epoch uint64 // stays 0 if the client names only a rev; a restore begins a new epoch
 	text, given := req.lastEvent()
 	if given {
-		if epoch, at, err = parseSince(field, text); err != nil {
-			return 0, w, err
+		if epoch, startRev, err = parseSince(field, text); err != nil {
+			return 0, window, err
 		}
 	}
 
-	if w, err = req.s.node.Window(req.r.Context(), fsm.Window{}); err != nil {
-		return 0, w, err
+	if window, err = req.s.node.Window(req.r.Context(), fsm.Window{}); err != nil {
+		return 0, window, err
 	}
-	if !given {
-		w = req.newestWindow(w)
-		return w.Rev, w, nil
+	if !given { // a new stream starts now
+		window = req.newestWindow(window)
+		return window.Rev, window, nil
 	}
 
-	otherEpoch := epoch != 0 && epoch != w.Epoch
-	if at > w.Rev || otherEpoch {
-		if w, err = req.confirmedWindow(); err != nil { // this node may be behind the one that sent the id
-			return 0, w, err
+	otherEpoch := epoch != 0 && epoch != window.Epoch
+	if startRev > window.Rev || otherEpoch {
+		if window, err = req.confirmedWindow(); err != nil { // this node may be behind the one that sent the id
+			return 0, window, err
 		}
 	}
 
 	switch {
-	case epoch != 0 && epoch != w.Epoch:
+	case epoch != 0 && epoch != window.Epoch:
 		err = problem.New(api.CodeGone,
 			"the id is from before a restore: read the lists again, then follow from the Todod-Index of that answer")
-	case at > w.Rev:
-		err = &todo.Invalid{Field: field, Reason: "must not be above " + strconv.FormatUint(w.Rev, 10) + ", the newest rev of the cluster"}
-	case !w.Has(at):
+	case startRev > window.Rev:
+		err = &todo.Invalid{
+			Field:  field,
+			Reason: "must not be above " + strconv.FormatUint(window.Rev, 10) + ", the newest rev of the cluster",
+		}
+	case !window.Has(startRev):
 		err = problem.New(api.CodeGone,
-			"the changes after rev %d are no longer kept: read the lists again, then follow from the Todod-Index of that answer", at)
+			"the changes after rev %d are no longer kept: read the lists again, then follow from the Todod-Index of that answer", startRev)
 	}
-	return at, w, err
+	return startRev, window, err
 }
 
 // newestWindow returns a window with every write that was acknowledged before, which a follower may not have applied yet.
@@ -233,7 +238,7 @@ func (req *request) newestWindow(atArrival fsm.Window) fsm.Window {
 	ctx, cancel := context.WithTimeout(req.r.Context(), streamStartTimeout)
 	defer cancel()
 
-	r, err := req.open(ctx, server.ReadOptions{Level: server.Linearizable})
+	r, err := req.openView(ctx, server.ReadOptions{Level: server.Linearizable})
 	if err != nil {
 		return atArrival
 	}
@@ -243,7 +248,7 @@ func (req *request) newestWindow(atArrival fsm.Window) fsm.Window {
 
 // confirmedWindow waits until this node has applied everything that was acknowledged before.
 func (req *request) confirmedWindow() (w fsm.Window, err error) {
-	r, err := req.view(server.ReadOptions{Level: server.Linearizable})
+	r, err := req.openTimedView(server.ReadOptions{Level: server.Linearizable})
 	if err != nil {
 		return w, err
 	}
@@ -251,17 +256,17 @@ func (req *request) confirmedWindow() (w fsm.Window, err error) {
 	return r.Window(), nil
 }
 
-// parseSince reads EPOCH.REV, or REV alone, which gives epoch 0.
+// parseSince parses an event ID: "7.42" gives epoch 7 and rev 42, and "42" gives epoch 0. field names it in the error.
 func parseSince(field, text string) (epoch, rev uint64, err error) {
-	first, last, both := strings.Cut(withoutViewer(text), ".") // programs follow from the tag of a read
-	if !both {
-		first, last = "", first
+	epochText, revText, hasEpoch := strings.Cut(withoutViewer(text), ".") // programs follow from the tag of a read
+	if !hasEpoch {
+		epochText, revText = "", epochText
 	}
-	rev, err = strconv.ParseUint(last, 10, 64)
-	if err == nil && both {
-		epoch, err = strict.Number(first)
+	rev, err = strconv.ParseUint(revText, 10, 64)
+	if err == nil && hasEpoch {
+		epoch, err = strict.Number(epochText)
 	}
-	leadingZero := len(last) > 1 && last[0] == '0'
+	leadingZero := len(revText) > 1 && revText[0] == '0'
 	if err != nil || leadingZero {
 		return 0, 0, &todo.Invalid{Field: field, Reason: "must be the id of an event, or a rev"}
 	}

@@ -42,6 +42,7 @@ func clusterEvents(req *request) error {
 		return err
 	}
 	defer leave()
+
 	since := req.s.node.LastEvent()
 	if last := req.r.Header.Get("Last-Event-ID"); last != "" {
 		since = req.s.eventAfter(last)
@@ -56,26 +57,27 @@ func clusterEvents(req *request) error {
 	if req.r.Method == http.MethodHead {
 		return nil
 	}
-	b := []byte("retry: 1000\n\n")
+	pending := []byte("retry: 1000\n\n") // browsers reconnect after 1,000 ms
 	for {
 		_ = ctl.SetWriteDeadline(time.Now().Add(writeTimeout))
-		if _, err := req.w.Write(b); err != nil {
+		if _, err := req.w.Write(pending); err != nil {
 			return nil // the client disconnected
 		}
 		if err := ctl.Flush(); err != nil {
 			return nil
 		}
+
 		events, err := req.s.nextEvents(ctx, since)
 		switch {
 		case err == nil:
 			req.s.clients.Sent(req.r)
-			b = b[:0]
+			pending = pending[:0]
 			for i := range events {
 				since = events[i].Seq
-				b = req.s.appendEvent(b, &events[i])
+				pending = req.s.appendEvent(pending, &events[i])
 			}
-		case ctx.Err() == nil && errors.Is(err, context.DeadlineExceeded):
-			b = append(b[:0], ": still here\n\n"...)
+		case ctx.Err() == nil && errors.Is(err, context.DeadlineExceeded): // no event came, so send a heartbeat
+			pending = append(pending[:0], ": still here\n\n"...)
 		default:
 			return nil // the client disconnected or the node stops
 		}
@@ -93,14 +95,14 @@ func (s *Server) nextEvents(ctx context.Context, since uint64) ([]events.Event, 
 func (s *Server) eventAfter(id string) uint64 {
 	boot, seq, _ := strings.Cut(id, ".")
 	n, err := strconv.ParseUint(seq, 10, 64)
-	if err != nil || boot != s.boot {
+	if err != nil || boot != s.bootID {
 		return 0
 	}
 	return min(n, s.node.LastEvent())
 }
 
 func (s *Server) appendEvent(b []byte, e *events.Event) []byte {
-	b = append(append(append(b, "id: "...), s.boot...), '.')
+	b = append(append(append(b, "id: "...), s.bootID...), '.')
 	b = strconv.AppendUint(b, e.Seq, 10)
 	b = append(append(append(b, "\nevent: "...), e.Type...), "\ndata: "...)
 	data, err := json.Marshal(api.Event{Type: e.Type, Node: e.Node, Term: e.Term, Time: e.Time.UTC(),

@@ -12,17 +12,17 @@ import (
 
 // A client that sends changes long after they were made says for whom and for which lists they were meant.
 
-// checkPerson refuses a request whose header Todod-Person names somebody else than its credentials do.
-func (req *request) checkPerson() error {
+// checkExpectedPerson refuses a request whose header Todod-Person names somebody else than its credentials do.
+func (req *request) checkExpectedPerson() error {
 	want := req.r.Header["Todod-Person"]
 	if want == nil {
 		return nil
 	}
-	meant, err := req.holds(func(r *server.Reading) bool {
-		who, _ := r.Who()
-		return len(want) == 1 && who.ID == want[0]
+	isExpected, err := req.holdsInView(func(view *server.Reading) bool {
+		person, _ := view.Who()
+		return len(want) == 1 && person.ID == want[0]
 	})
-	if err == nil && !meant {
+	if err == nil && !isExpected {
 		return problem.New(api.CodeSignedOut, "this request was meant for another person: sign in as that person")
 	}
 	return err

@@ -20,7 +20,7 @@ const zipFormat = "zip"
 // exportArchive writes a ZIP export. It streams the files after the JSON, and holds no view meanwhile.
 type exportArchive struct {
 	req   *request
-	to    *zip.Writer
+	zip   *zip.Writer
 	files []exportedFile
 }
 
@@ -32,9 +32,9 @@ type exportedFile struct {
 
 // begin starts the archive and returns the writer of its JSON.
 func (a *exportArchive) begin() (io.Writer, error) {
-	a.to = zip.NewWriter(timedWriter{a.req})
+	a.zip = zip.NewWriter(timedWriter{a.req})
 	packer, _ := flate.NewWriter(nil, flate.BestSpeed) // photos do not shrink
-	a.to.RegisterCompressor(zip.Deflate, func(w io.Writer) (io.WriteCloser, error) {
+	a.zip.RegisterCompressor(zip.Deflate, func(w io.Writer) (io.WriteCloser, error) {
 		packer.Reset(w)
 		return packer, nil
 	})
@@ -42,7 +42,7 @@ func (a *exportArchive) begin() (io.Writer, error) {
 }
 
 func (a *exportArchive) create(path string, modified time.Time) (io.Writer, error) {
-	return a.to.CreateHeader(&zip.FileHeader{Name: path, Method: zip.Deflate, Modified: modified.UTC()})
+	return a.zip.CreateHeader(&zip.FileHeader{Name: path, Method: zip.Deflate, Modified: modified.UTC()})
 }
 
 // add remembers the file of a comment, if it has one.
@@ -64,22 +64,22 @@ func (a *exportArchive) finish() error {
 			return err
 		}
 	}
-	return a.to.Close()
+	return a.zip.Close()
 }
 
 // portableName turns a name into one that any system can unpack. A name that had to change gets a hash, so that it stays unique.
 func portableName(name string) string {
-	const most = 64 // bytes; the end tells the type
-	tail := strings.ToValidUTF8(name[max(0, len(name)-most):], "")
-	plain := strings.Map(func(r rune) rune {
+	const maxBytes = 64 // the end of a longer name is kept, because it has the file extension
+	tail := strings.ToValidUTF8(name[max(0, len(name)-maxBytes):], "")
+	safe := strings.Map(func(r rune) rune {
 		if strings.ContainsRune(`/\:*?"<>|`, r) || !unicode.IsPrint(r) {
 			return '_'
 		}
 		return r
 	}, tail)
-	plain = strings.Trim(plain, ". ")
-	if plain != name {
-		return fmt.Sprintf("%08x%s", crc32.ChecksumIEEE([]byte(name)), strings.TrimSuffix("-"+plain, "-"))
+	safe = strings.Trim(safe, ". ")
+	if safe != name {
+		return fmt.Sprintf("%08x%s", crc32.ChecksumIEEE([]byte(name)), strings.TrimSuffix("-"+safe, "-"))
 	}
 	return name
 }

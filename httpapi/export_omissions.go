@@ -10,20 +10,21 @@ import (
 	"todod/httpapi/format"
 )
 
-// reportOmissions counts what the file will leave out, for the header Todod-Left-Out. The list "" stands for all.
+// reportOmissions sets the header Todod-Left-Out to what the export will lose, such as "attachments=2, comments=3".
+// The list "" stands for all lists.
 func (x *export) reportOmissions(list string) (err error) {
 	counts := map[string]int{}
-	count := func() error {
-		if x.archive != nil {
+	countCurrentList := func() error {
+		if x.archive != nil { // a ZIP holds everything
 			return nil
 		}
-		if x.f.Name != format.JSON && len(x.list.More.Get().SectionNames()) > 0 {
+		if x.format.Name != format.JSON && len(x.list.More.Get().SectionNames()) > 0 {
 			counts["sections"] = len(x.list.More.Get().SectionNames())
 		}
 		// Only JSON keeps the zone of a list. That is no loss if the zone just follows the owner, whose times are local anywhere.
-		losesZone := x.f.Name != format.JSON && x.list.More.Get().TZ != "" && !x.r.FollowsCaller(x.list.Name)
-		return x.each(func(e *todo.Entry) error {
-			x.f.CountOmitted(e, counts)
+		losesZone := x.format.Name != format.JSON && x.list.More.Get().TZ != "" && !x.view.FollowsCaller(x.list.Name)
+		return x.eachEntry(func(e *todo.Entry) error {
+			x.format.CountOmitted(e, counts)
 			if losesZone && usesListZone(e.More.Get()) {
 				counts["zone"]++
 			}
@@ -32,23 +33,23 @@ func (x *export) reportOmissions(list string) (err error) {
 	}
 
 	if list != "" {
-		err = count()
+		err = countCurrentList()
 	} else {
 		err = x.eachList(func(own bool) error {
 			if own {
-				return count()
+				return countCurrentList()
 			}
-			counts["shared_lists"]++
+			counts["shared_lists"]++ // other people's lists are not exported
 			return nil
 		})
 	}
 
-	var all []string
+	var pairs []string
 	for _, name := range slices.Sorted(maps.Keys(counts)) {
-		all = append(all, fmt.Sprintf("%s=%d", name, counts[name]))
+		pairs = append(pairs, fmt.Sprintf("%s=%d", name, counts[name]))
 	}
-	if all != nil {
-		x.req.header("Todod-Left-Out", strings.Join(all, ", "))
+	if pairs != nil {
+		x.req.setHeader("Todod-Left-Out", strings.Join(pairs, ", "))
 	}
 	return err
 }

@@ -40,42 +40,44 @@ func newGzips() gzips {
 	return g
 }
 
-// compress writes the compressed body into buf. It fails if no compressor is free or the body does not get smaller.
+// compress gzips body into buf with a compressor from the pool. It returns false if none is free or the body does not
+// get smaller.
 func (g gzips) compress(buf *bytes.Buffer, body []byte) bool {
-	var z *gzip.Writer
+	var compressor *gzip.Writer
 	select {
-	case z = <-g:
+	case compressor = <-g:
 	default:
 		return false
 	}
-	defer func() { g <- z }()
-	if z == nil {
+	defer func() { g <- compressor }()
+
+	if compressor == nil { // compressors are created on first use
 		// The fastest level: others take three times as long and save a tenth more.
-		z, _ = gzip.NewWriterLevel(io.Discard, gzip.BestSpeed)
+		compressor, _ = gzip.NewWriterLevel(io.Discard, gzip.BestSpeed)
 	}
-	z.Reset(buf)
-	_, err := z.Write(body)
-	if cerr := z.Close(); err == nil {
+	compressor.Reset(buf)
+	_, err := compressor.Write(body)
+	if cerr := compressor.Close(); err == nil {
 		err = cerr
 	}
 	return err == nil && buf.Len() < len(body)
 }
 
 // compress gzips a response if the client accepts it. It sets the headers and returns the body to send.
-func (req *request) compress(buf *bytes.Buffer, kind []string, body []byte) []byte {
-	if kind[0] == textPlain[0] {
+func (req *request) compress(buf *bytes.Buffer, contentType []string, body []byte) []byte {
+	if contentType[0] == textPlain[0] {
 		return body
 	}
-	req.vary()
+	req.setVary()
 	if !acceptsGzip(req.r.Header["Accept-Encoding"]) || !req.s.gzips.compress(buf, body) {
 		return body
 	}
-	req.encoded()
+	req.setGzipHeaders()
 	return buf.Bytes()
 }
 
-// encoded sets the headers of a compressed answer.
-func (req *request) encoded() {
+// setGzipHeaders sets the headers of a compressed answer.
+func (req *request) setGzipHeaders() {
 	h := req.w.Header()
 	h["Content-Encoding"] = encodedGzip
 	// The ETag in the answer to a write belongs to the entry, not to the answer.
@@ -84,8 +86,8 @@ func (req *request) encoded() {
 	}
 }
 
-// vary tells caches that the answer depends on Accept-Encoding.
-func (req *request) vary() {
+// setVary tells caches that the answer depends on Accept-Encoding.
+func (req *request) setVary() {
 	if req.s.cors.needsVary(req.r) {
 		req.w.Header()["Vary"] = varyBoth
 		return
@@ -96,38 +98,39 @@ func (req *request) vary() {
 // gzipETag returns the ETag of the compressed answer.
 func gzipETag(tag string) string { return strings.TrimSuffix(tag, `"`) + gzipSuffix + `"` }
 
-// acceptsGzip evaluates Accept-Encoding (RFC 9110, section 12.5.3). It returns false if the header is missing or malformed.
+// acceptsGzip reports whether Accept-Encoding allows gzip and does not prefer identity (RFC 9110, section 12.5.3).
+// So "br, gzip;q=0.5" gives true. It returns false if the header is missing or malformed.
 func acceptsGzip(values []string) bool {
 	if len(values) == 1 && values[0] == "gzip" { // sent by Go's client
 		return true
 	}
 	const notListed = -1.0
-	named, other, plain := notListed, notListed, notListed
+	gzipQ, wildcardQ, identityQ := notListed, notListed, notListed
 	for _, value := range values {
 		for element := range strings.SplitSeq(value, ",") {
 			coding, params, _ := strings.Cut(element, ";")
 			coding = trim(coding)
 			switch {
 			case strings.EqualFold(coding, "gzip"), strings.EqualFold(coding, "x-gzip"):
-				named = max(named, weight(params))
+				gzipQ = max(gzipQ, qValue(params))
 			case coding == "*":
-				other = weight(params)
+				wildcardQ = qValue(params)
 			case strings.EqualFold(coding, "identity"):
-				plain = weight(params)
+				identityQ = qValue(params)
 			}
 		}
 	}
-	if named == notListed {
-		named = other
+	if gzipQ == notListed {
+		gzipQ = wildcardQ
 	}
-	return named > 0 && named >= plain
+	return gzipQ > 0 && gzipQ >= identityQ
 }
 
 var weightForm = regexp.MustCompile(`^[qQ]=(0(\.[0-9]{0,3})?|1(\.0{0,3})?)$`)
 
-// weight reads the parameters of an element: nothing, or q= and a number from 0 to 1 with up to three decimals. It returns 0 for
-// anything else.
-func weight(params string) float64 {
+// qValue reads the parameters of an element: nothing, or q= and a number from 0 to 1 with up to three decimals. It
+// returns 0 for anything else.
+func qValue(params string) float64 {
 	params = trim(params)
 	if params == "" {
 		return 1

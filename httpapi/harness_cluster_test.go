@@ -89,7 +89,7 @@ func newTestCluster(t *testing.T) *testCluster {
 		}
 		t.Cleanup(func() { c.nodes[i].Close() })
 		c.servers[i] = New(Config{Node: c.nodes[i]})
-		c.servers[i].fixed = sharedDocs()
+		c.servers[i].static = sharedDocs()
 		t.Cleanup(c.servers[i].stop)
 	}
 	for _, n := range c.nodes {

@@ -68,7 +68,7 @@ func (h *household) start() {
 	}
 	h.node.replica = replica
 	h.srv = New(Config{Node: h.node, Heartbeat: time.Minute, maxConnections: 40})
-	h.srv.fixed = sharedDocs()
+	h.srv.static = sharedDocs()
 	ended := make(chan struct{})
 	go func() {
 		defer close(ended)

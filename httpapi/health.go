@@ -64,18 +64,20 @@ func serveMetrics(req *request) error {
 	return nil
 }
 
-// readiness returns why the node is not ready for the caller of /readyz, or nil.
+// readiness returns why the node is not ready, or nil. The parameter "for" of /readyz says who asks: "proxy", or
+// keepalived with "priority" or with the IP address that the machines share.
 func (req *request) readiness() error {
-	caller := req.query.text("for")
-	if caller == "" || req.s.cfg.ShouldServe == nil {
+	checker := req.query.text("for")
+	if checker == "" || req.s.cfg.ShouldServe == nil {
 		return req.s.node.Ready()
 	}
+
 	local := isLoopback(req.r) && !isProxied(req.r.Header)
-	if caller == "priority" && local && req.s.cfg.ShouldBePreferred != nil {
+	if checker == "priority" && local && req.s.cfg.ShouldBePreferred != nil {
 		return req.s.cfg.ShouldBePreferred()
 	}
-	if _, err := netip.ParseAddr(caller); err != nil || !local {
-		caller = "" // only keepalived on this machine names the shared address
+	if _, err := netip.ParseAddr(checker); err != nil || !local {
+		checker = "" // only keepalived on this machine names the shared address
 	}
-	return req.s.cfg.ShouldServe(req.r.Context(), caller)
+	return req.s.cfg.ShouldServe(req.r.Context(), checker)
 }

@@ -33,19 +33,20 @@ var hookRoutes = []route{
 var hookWords = openapi.Words{
 	"ChangeChoice.lists": {
 		Description: "The lists whose changes are sent, also after a rename. Empty for all that you can read, now or later.",
-		MaxItems:    maxOfLists,
+		MaxItems:    maxChosenLists,
 	},
 	"Target.changes":      {Description: "The webhook also gets changes. Only `GET /v1/reminders` reports this."},
 	"MadeTarget.changes":  {Description: "Absent, because a new target gets no changes."},
 	"TargetChanges.all":   {Description: "It gets the changes of all lists that you can read."},
-	"TargetChanges.lists": {Description: "The chosen lists that you can still read.", MaxItems: maxOfLists},
+	"TargetChanges.lists": {Description: "The chosen lists that you can still read.", MaxItems: maxChosenLists},
 }
 
 // EncodeChange returns the body of a webhook for changes. It is meant for server.Config.EncodeChange.
 func EncodeChange(m *fsm.HookMessage) []byte { return wire.HookBody(m) }
 
+// putChanges makes the webhook in the path receive the changes of some lists, or of all.
 func putChanges(req *request, in *api.ChangeChoice) (none nothing, err error) {
-	if in.Lists == nil || len(in.Lists) > maxOfLists {
+	if in.Lists == nil || len(in.Lists) > maxChosenLists {
 		return none, &todo.Invalid{Field: "lists", Reason: "must name up to 100 lists, or be [] for all"}
 	}
 	choice := fsm.ChooseChanges{Target: req.vars.id, On: true, Lists: make([]string, len(in.Lists))}

@@ -13,43 +13,45 @@ import (
 // spoolChunk is how many bytes of an archive are written to disk at a time.
 const spoolChunk = 1 << 20
 
-func errArchive(limit int64) error {
+func errArchiveTooLarge(limit int64) error {
 	return problem.New(api.CodeTooLarge,
 		"a file may have 256 MiB, and a ZIP export with attached files %d MiB: split it, or ask an admin to raise attachments_mib",
 		limit>>20)
 }
 
-// checkLength refuses a body that is known to be too long, before any of it is stored.
-func (b *body) checkLength(length int64, cfg *importer.Config) error {
+// checkLength refuses a Content-Length that is too large, before any of the body is stored. Only a ZIP archive may exceed
+// maxImport, by the room that the cluster has for attached files.
+func (b *importBody) checkLength(length int64, cfg *importer.Config) error {
 	switch limit := maxImport + cfg.Options.Job.FileRoom; {
 	case length <= maxImport:
 		return nil
 	case cfg.Format != nil && cfg.Format.Name != zipFormat:
-		return errImport
+		return errImportTooLarge
 	case length > limit:
-		return errArchive(limit)
+		return errArchiveTooLarge(limit)
 	}
-	ahead := bufio.NewReader(b.from)
-	if head, _ := ahead.Peek(2); string(head) != "PK" {
-		return errImport
+
+	peeker := bufio.NewReader(b.from)
+	if head, _ := peeker.Peek(2); string(head) != "PK" { // the signature of a ZIP file
+		return errImportTooLarge
 	}
-	b.from = ahead
+	b.from = peeker
 	return nil
 }
 
-// spoolArchives lets an import keep a large archive on disk, until end is called. Such a body may be longer than others.
-func (req *request) spoolArchives(cfg *importer.Config, file *body) (end func()) {
+// spoolArchives gives the import a function that copies a large archive to a temporary file. end closes that file.
+func (req *request) spoolArchives(cfg *importer.Config, file *importBody) (end func()) {
 	var spool *server.Spool
 	job := cfg.Options.Job
 	job.Spool = func(archive io.Reader) (_ *io.SectionReader, err error) {
 		if spool, err = req.s.spool(); err != nil {
 			return nil, err
 		}
-		file.extra = job.FileRoom
-		to := bufio.NewWriterSize(spool, spoolChunk)
-		_, err = to.ReadFrom(archive)
+		file.extraBytes = job.FileRoom // an archive may also hold attached files
+		writer := bufio.NewWriterSize(spool, spoolChunk)
+		_, err = writer.ReadFrom(archive)
 		if err == nil {
-			err = to.Flush()
+			err = writer.Flush()
 		}
 		return spool.Reader(), err
 	}

@@ -54,7 +54,8 @@ func decodeEdit(req *request, in *api.EntryPatch) error {
 	return req.readEdit(buf, in)
 }
 
-// readEdit is decodeEdit with the caller's buffer. If it fails with errNotTodo, buf has all that was read of the body.
+// readEdit decodes the JSON body of a PUT or a PATCH of a to-do into in, using buf. It fails with errNotTodo if the body
+// was not sent as JSON, and buf then has all that was read of it.
 func (req *request) readEdit(buf *bytes.Buffer, in *api.EntryPatch) error {
 	switch err := req.readJSON(buf); {
 	case errors.Is(err, errNotJSON), errors.Is(err, errNotObject):
@@ -81,11 +82,11 @@ var (
 // readJSON reads a body that is declared as JSON into buf. Browsers send that type to another site only after a preflight
 // request, so this also blocks cross-site forms. curl -d declares no JSON, so its body counts if it begins with {.
 func (req *request) readJSON(buf *bytes.Buffer) error {
-	if err := req.isPlain(); err != nil {
+	if err := req.checkUncompressed(); err != nil {
 		return err
 	}
 	if declaresJSON(req.r) {
-		return req.body(buf)
+		return req.readBody(buf)
 	}
 	if !hasDefaultType(req.r) || mayBeFromBrowser(req.r) {
 		return errNotJSON
@@ -93,7 +94,7 @@ func (req *request) readJSON(buf *bytes.Buffer) error {
 	if !beginsObject(buf, req.r.Body) {
 		return errNotObject
 	}
-	return req.body(buf)
+	return req.readBody(buf)
 }
 
 // beginsObject copies a body into buf up to its first byte after white space, and reports whether that is {.
@@ -113,19 +114,19 @@ func beginsObject(buf *bytes.Buffer, body io.Reader) bool {
 
 // declaresJSON reports whether the type of the body is JSON in UTF-8.
 func declaresJSON(r *http.Request) bool {
-	given := r.Header.Get("Content-Type")
-	if given == "application/json" {
+	contentType := r.Header.Get("Content-Type")
+	if contentType == "application/json" {
 		return true
 	}
-	kind, params, err := mime.ParseMediaType(given)
+	mediaType, params, err := mime.ParseMediaType(contentType)
 	if err != nil {
 		return false
 	}
 	if charset := params["charset"]; charset != "" && !strings.EqualFold(charset, "utf-8") {
 		return false
 	}
-	isPatch := r.Method == http.MethodPatch && kind == "application/merge-patch+json"
-	return kind == "application/json" || isPatch
+	isPatch := r.Method == http.MethodPatch && mediaType == "application/merge-patch+json"
+	return mediaType == "application/json" || isPatch
 }
 
 // hasDefaultType reports whether the body has no type, or the one that curl -d sends.
@@ -139,16 +140,16 @@ func mayBeFromBrowser(r *http.Request) bool {
 	return r.Header["Cookie"] != nil || r.Header["Origin"] != nil || r.Header["Sec-Fetch-Site"] != nil
 }
 
-// isPlain refuses a compressed body.
-func (req *request) isPlain() error {
+// checkUncompressed refuses a compressed body.
+func (req *request) checkUncompressed() error {
 	if enc := req.r.Header.Get("Content-Encoding"); enc != "" && enc != "identity" {
 		return problem.New(api.CodeMediaType, "the body must not be compressed: send it without Content-Encoding")
 	}
 	return nil
 }
 
-// body reads the whole body into buf.
-func (req *request) body(buf *bytes.Buffer) error {
+// readBody reads the whole body into buf.
+func (req *request) readBody(buf *bytes.Buffer) error {
 	if req.r.ContentLength > maxBody {
 		return errTooLarge
 	}
@@ -174,7 +175,7 @@ func (req *request) answer(v any) error {
 	return req.sendJSON(http.StatusOK, applicationJSON, v)
 }
 
-func (req *request) sendJSON(status int, kind []string, v any) error {
+func (req *request) sendJSON(status int, contentType []string, v any) error {
 	buf := req.s.buffer()
 	defer req.s.release(buf)
 	enc := json.NewEncoder(buf)
@@ -182,5 +183,5 @@ func (req *request) sendJSON(status int, kind []string, v any) error {
 	if err := enc.Encode(v); err != nil {
 		return err
 	}
-	return req.send(status, kind, buf.Bytes())
+	return req.send(status, contentType, buf.Bytes())
 }

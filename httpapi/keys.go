@@ -58,19 +58,19 @@ var keyRoutes = []route{
 		id: "listKeys", who: reader, does: "Read a page of the entries that have keys",
 		more: "They come in the byte order of their keys. An entry without a uid of its own is left out.\n\n" +
 			"With filter, a page looks at no more than 20,000 entries. It can be short or even empty and still have a next one.",
-		how: reads | tagged, words: keyParamWords, gives: api.Entries{List: "work", Rev: 42, Entries: []api.Entry{login}},
+		how: reads | sendsETag, words: keyParamWords, gives: api.Entries{List: "work", Rev: 42, Entries: []api.Entry{login}},
 	}},
 	{http.MethodGet, keyPath, getKey, []string{"consistency", "raw"}, about{
 		id: "getKey", who: reader, does: "Read the entry with a key",
 		more: "The key of an entry is its uid. A deleted or moved entry is not found.\n\n" + getTextDoc,
-		how:  reads | tagged, words: keyParamWords, gives: login, fails: []api.Code{api.CodeNotFound},
+		how:  reads | sendsETag, words: keyParamWords, gives: login, fails: []api.Code{api.CodeNotFound},
 	}},
 	{http.MethodPut, keyPath, putKey, slices.Concat(doParams, []string{"raw"}), about{
 		id: "putKey", who: writer, does: "Replace or create the entry with a key",
 		more: "JSON replaces the entry as putEntry does. " +
 			"If there is none, it creates the entry, and its list if needed, and answers with 201. " +
 			"With If-None-Match: * it only creates.\n\n" + putTextDoc + "\n\n" + keyWriteDoc,
-		how: writes | tagged | upserts, words: keyParamWords,
+		how: writes | sendsETag | upserts, words: keyParamWords,
 		body: jsonOrText{api.NewEntry{Title: "Fix the login"}, loginText}, gives: login, fails: []api.Code{api.CodeNotFound},
 	}},
 	{http.MethodPatch, keyPath, patchEntry, append([]string{"create"}, editParams...), about{
@@ -78,7 +78,7 @@ var keyRoutes = []route{
 		who:   writer,
 		does:  "Change some fields of the entry with a key",
 		more:  "It changes the entry as patchEntry does. With create, it creates a missing entry, and answers with 201.\n\n" + keyWriteDoc,
-		how:   writes | tagged | upserts,
+		how:   writes | sendsETag | upserts,
 		words: keyParamWords,
 		body:  patch{"EntryPatch", api.NewEntry{}, map[string]any{"done": true}},
 		gives: login,
@@ -87,7 +87,7 @@ var keyRoutes = []route{
 	{http.MethodDelete, keyPath, deleteEntry, dropParams, about{
 		id: "deleteKey", who: writer, does: "Delete the entry with a key",
 		more: "It deletes the entry as deleteEntry does. purge leaves earlier entries with that key in the trash.\n\n" + keyWriteDoc,
-		how:  writes | matches, words: keyParamWords, fails: []api.Code{api.CodeNotFound},
+		how:  writes | checksETag, words: keyParamWords, fails: []api.Code{api.CodeNotFound},
 	}},
 }
 
@@ -130,69 +130,70 @@ func getKey(req *request) error {
 
 // withKey reads the entry with the key in the path, checks the conditions of the request, and calls send.
 func (req *request) withKey(send func(*server.Reading, *todo.Entry) error) error {
-	r, err := req.read(server.Linearizable)
+	view, err := req.read(server.Linearizable)
 	if err != nil {
 		return err
 	}
-	defer r.Close()
+	defer view.Close()
 
-	e, ok := r.UID(req.list, req.key)
+	entry, ok := view.UID(req.list, req.key)
 	if !ok {
-		return req.missingKey(r)
+		return req.missingKey(view)
 	}
-	if err := req.fresh(r, true, e.Rev); err != nil {
+	if err := req.checkPreconditions(view, true, entry.Rev); err != nil {
 		return err
 	}
-	return send(r, &e)
+	return send(view, &entry)
 }
 
 // missingKey returns the error for a read of a key that names no to-do.
-func (req *request) missingKey(r *server.Reading) error {
-	c, err := conditions(req.r.Header)
+func (req *request) missingKey(view *server.Reading) error {
+	condition, err := conditions(req.r.Header)
 	if err != nil {
 		return err
 	}
-	if c.Match != nil {
+	if condition.Match != nil { // If-Match fails for a missing key
 		return problem.Refusal(todo.Precondition)
 	}
-	if _, exists := r.List(req.list); !exists {
-		return problem.NoList(r.View, req.list)
+	if _, exists := view.List(req.list); !exists {
+		return problem.NoList(view.View, req.list)
 	}
-	f := problem.Refusal(todo.NoEntry)
-	f.Detail = noKey
-	return f
+	refusal := problem.Refusal(todo.NoEntry)
+	refusal.Detail = noKey
+	return refusal
 }
 
 // getKeys sends a page of the entries of a list, in the order of their keys.
 func getKeys(req *request) error {
 	prefix := param(&req.query, "prefix", "", keyPrefix)
-	if req.query.hasChoice() {
-		return req.chosenKeys(prefix)
+	if req.query.hasSelection() { // a filter, a choice of fields or a zone
+		return req.sendSelectedKeys(prefix)
 	}
+
 	limit := req.query.limit()
 	hash := hashQuery("keys", prefix)
-	at, err := req.query.cursor(hash)
+	after, err := req.query.cursor(hash)
 	if err != nil {
 		return err
 	}
-	at.query = hash
+	after.queryHash = hash // the first page has no cursor, but needs the hash for the next one
 
 	buf := req.s.buffer()
 	defer req.s.release(buf)
-	if err := req.readKeys(buf, prefix, limit, at); err != nil {
+	if err := req.readKeys(buf, prefix, limit, after); err != nil {
 		return err
 	}
 	return req.send(http.StatusOK, applicationJSON, buf.Bytes())
 }
 
-// chosenKeys sends a page in the order of the keys that is filtered, or reduced to some fields.
-func (req *request) chosenKeys(prefix string) error {
+// sendSelectedKeys sends a page in the order of the keys that is filtered, or reduced to some fields.
+func (req *request) sendSelectedKeys(prefix string) error {
 	const byKey = true
-	c, err := req.choiceOf("keys/"+prefix, byKey)
+	c, err := req.parseSelection("keys/"+prefix, byKey)
 	if err != nil {
 		return err
 	}
-	return req.sendChoice(c, req.list, prefix)
+	return req.sendSelection(c, req.list, prefix)
 }
 
 // keyPrefix validates the beginning of a key. Unlike a key, it may be empty or end with a space.
@@ -203,33 +204,34 @@ func keyPrefix(text string) (string, error) {
 	return text, nil
 }
 
-// readKeys writes a page into buf. The view is closed before anything is sent, so that a slow client does not keep it open.
-func (req *request) readKeys(buf *bytes.Buffer, prefix string, limit int, at cursor) error {
-	r, err := req.read(server.Linearizable)
+// readKeys writes the JSON page of the entries whose keys begin with prefix into buf. The text of a cursor is the last
+// key of its page. The view is closed before anything is sent, so that a slow client does not keep it open.
+func (req *request) readKeys(buf *bytes.Buffer, prefix string, limit int, after cursor) error {
+	view, err := req.read(server.Linearizable)
 	if err != nil {
 		return err
 	}
-	defer r.Close()
+	defer view.Close()
 
-	l, exists := r.List(req.list)
-	if at.stale(r.Epoch(), l.Num) {
-		return errStale
+	listInfo, exists := view.List(req.list)
+	if after.isStale(view.Epoch(), listInfo.Num) {
+		return errStaleCursor
 	}
-	if err := req.fresh(r, exists, l.Rev); err != nil {
+	if err := req.checkPreconditions(view, exists, listInfo.Rev); err != nil {
 		return err
 	}
 
-	r.LimitPages(context.Background(), pageBytes)
-	b := wire.BeginEntries(buf.AvailableBuffer(), req.list, l.Rev)
-	last := ""
-	more := r.PageOfKeys(req.list, prefix, at.text, limit, func(e *todo.Entry) {
-		b = wire.AppendNext(b, r.Epoch(), req.list, e)
-		last = e.More.UID
+	view.LimitPages(context.Background(), pageBytes)
+	b := wire.BeginEntries(buf.AvailableBuffer(), req.list, listInfo.Rev)
+	lastKey := ""
+	more := view.PageOfKeys(req.list, prefix, after.text, limit, func(e *todo.Entry) {
+		b = wire.AppendNext(b, view.Epoch(), req.list, e)
+		lastKey = e.More.UID
 	})
 
 	next := ""
 	if more {
-		next = cursor{epoch: r.Epoch(), query: at.query, list: l.Num, text: last}.String()
+		next = cursor{epoch: view.Epoch(), queryHash: after.queryHash, listNum: listInfo.Num, text: lastKey}.String()
 	}
 	buf.Write(append(wire.EndEntries(b, next), '\n'))
 	return nil

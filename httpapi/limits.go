@@ -22,8 +22,8 @@ const (
 	// maxCatchUps is how many followers may read from the replica at a time, each up to catchUpChanges changes or
 	// catchUpRead bytes.
 	maxCatchUps, catchUpChanges, catchUpRead = 4, 1000, 4 << 20
-	// syncRead is how many bytes of changes one sync reads, some 10 ms.
-	syncRead = 16 << 20
+	// maxSyncBytes is how many bytes of changes one sync reads, some 10 ms.
+	maxSyncBytes = 16 << 20
 	// sendChunk is how many bytes are written to a follower within one deadline.
 	sendChunk = 256 << 10
 	// keepBuffer is the largest buffer that returns to the pool, so that a large answer does not occupy memory
@@ -31,8 +31,8 @@ const (
 	keepBuffer = 64 << 10
 	// streamChunk is how many bytes of a backup are sent within one deadline.
 	streamChunk = 64 << 10
-	// flushText is how many bytes of a long text answer are collected before they are written.
-	flushText = 32 << 10
+	// textPieceBytes is how many bytes of a long text answer are collected before they are written.
+	textPieceBytes = 32 << 10
 
 	// pageBytes is the size of stored rows at which a page ends. A hundred to-dos with the longest notes fit.
 	pageBytes = 2 << 20

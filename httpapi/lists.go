@@ -31,14 +31,14 @@ var listRoutes = []route{
 			"With deleted you get the lists in the trash, which can be restored.\n\n" +
 			"The prefix `OWNER/` selects the lists of one person. " +
 			"Only with it do admins get the lists that they inherit from a removed person.",
-		how: reads | tagged, gives: api.Lists{Lists: []api.List{exampleList}},
+		how: reads | sendsETag, gives: api.Lists{Lists: []api.List{exampleList}},
 	}},
 	{http.MethodPost, "/v1/lists", postList, nil, about{
 		id:     "addList",
 		who:    lists,
 		does:   "Create an empty list",
 		more:   "That is not necessary: adding an entry creates the list too. The name is required.",
-		how:    writes | tagged | located,
+		how:    writes | sendsETag | sendsLocation,
 		body:   patch{"ListPatch", api.ListPatch{}, map[string]any{"name": "bob", "colour": "#3366cc"}},
 		gives:  exampleList,
 		status: http.StatusCreated,
@@ -47,7 +47,7 @@ var listRoutes = []route{
 		id:    "getList",
 		who:   reader,
 		does:  "Read the properties of a list",
-		how:   reads | tagged,
+		how:   reads | sendsETag,
 		gives: exampleList,
 		fails: []api.Code{api.CodeNotFound},
 	}},
@@ -59,7 +59,7 @@ var listRoutes = []route{
 			"Cursors and event ids stay valid under the new name.\n\n" +
 			"A name that another list has or had is refused with 409. " +
 			"The old name becomes free for a new list, or for this one to return to.",
-		how:   writes | tagged,
+		how:   writes | sendsETag,
 		body:  patch{"ListPatch", api.ListPatch{}, map[string]any{"title": "Bob's", "colour": "#3366cc"}},
 		gives: exampleList,
 		fails: []api.Code{api.CodeNotFound},
@@ -71,7 +71,7 @@ var listRoutes = []route{
 			"With purge the list is deleted permanently. " +
 			"If no list has the name, that deletes the one in the trash that had it last. " +
 			"To name a list in the trash exactly, use `DELETE /v1/lists/{list}/deleted/{rev}`.",
-		how: writes | matches, fails: []api.Code{api.CodeNotFound},
+		how: writes | checksETag, fails: []api.Code{api.CodeNotFound},
 	}},
 	{http.MethodPost, "/v1/lists/{list}/restore", restoreList, asParams, about{
 		id: "restoreList", who: owner, does: "Restore a deleted list",
@@ -79,7 +79,7 @@ var listRoutes = []route{
 			"If several lists had the name, the one that was deleted last comes back. " +
 			"409 means that another list has the name: give a new one with `as`. " +
 			"Send no body.",
-		how: writes | tagged, gives: exampleList, fails: []api.Code{api.CodeNotFound},
+		how: writes | sendsETag, gives: exampleList, fails: []api.Code{api.CodeNotFound},
 	}},
 }
 
@@ -138,13 +138,13 @@ var listWords = openapi.Words{
 var getLists = paged(
 	func(req *request) []string { return []string{"lists", req.listPrefix()} },
 	func(req *request, r *server.Reading, limit int, at cursor) (page api.Lists, err error) {
-		if at.stale(r.Epoch(), 0) {
-			return page, errEpoch
+		if at.isStale(r.Epoch(), 0) {
+			return page, errCursorEpoch
 		}
-		if req.query.is("deleted") { // lists leave the trash without a rev
+		if req.query.isTrue("deleted") { // lists leave the trash without a rev
 			req.r.Header.Del("If-None-Match")
 		}
-		if err := req.fresh(r, true, r.Rev()); err != nil {
+		if err := req.checkPreconditions(r, true, r.Rev()); err != nil {
 			return page, err
 		}
 		lists, more := r.Lists(req.listPrefix(), at.text, limit)
@@ -157,7 +157,7 @@ var getLists = paged(
 			page.Lists[i] = req.wireList(r.View, &lists[i])
 		}
 		if more {
-			page.Next = cursor{epoch: r.Epoch(), query: at.query, text: lists[len(lists)-1].Name}.String()
+			page.Next = cursor{epoch: r.Epoch(), queryHash: at.queryHash, text: lists[len(lists)-1].Name}.String()
 		}
 		return page, nil
 	})
@@ -188,7 +188,7 @@ func (req *request) listPrefix() string {
 	}
 
 	owner, name := todo.CutOwner(param(&req.query, "prefix", "", parse))
-	if req.query.is("deleted") {
+	if req.query.isTrue("deleted") {
 		name = todo.TrashPrefix + name
 	}
 	return todo.WithOwner(owner, name)
@@ -210,22 +210,24 @@ func namePrefix(text string) (string, error) {
 	return todo.NFC(text), nil
 }
 
-func wireList(v *fsm.View, l *todo.List) api.List {
-	m := l.More.Get()
-	owner, name := todo.CutOwner(l.Name)
+// wireList converts a list to its API form. A list in the trash gets the name that it had before. Only the list of
+// another person has an owner in its name, and reports the caller's right to it.
+func wireList(view *fsm.View, list *todo.List) api.List {
+	props := list.More.Get()
+	owner, name := todo.CutOwner(list.Name)
 	name = (&todo.List{Name: name}).OwnName()
-	out := wire.ListOf(m)
+	out := wire.ListOf(props)
 	out.Name = todo.WithOwner(owner, name)
-	out.Entries = l.Entries
-	out.Open = l.Open
-	out.Rev = l.Rev
+	out.Entries = list.Entries
+	out.Open = list.Open
+	out.Rev = list.Rev
 	out.Owner = owner
 	if owner != "" {
-		out.May = rightNames[v.May(out.Name)]
+		out.May = rightNames[view.May(out.Name)]
 	}
-	if m.Deleted != 0 {
-		at := time.UnixMilli(m.Deleted).UTC()
-		out.Deleted = &at
+	if props.Deleted != 0 {
+		deletedAt := time.UnixMilli(props.Deleted).UTC()
+		out.Deleted = &deletedAt
 	}
 	return out
 }
@@ -247,15 +249,15 @@ func (req *request) wireList(v *fsm.View, l *todo.List) api.List {
 	return wireList(v, l)
 }
 
-var getList = view(func(req *request, r *server.Reading) (api.List, error) {
+var getList = viewHandler(func(req *request, r *server.Reading) (api.List, error) {
 	l, ok := r.List(req.list)
 	if !ok {
 		return api.List{}, problem.NoList(r.View, req.list)
 	}
-	return req.wireList(r.View, &l), req.fresh(r, true, l.Rev)
+	return req.wireList(r.View, &l), req.checkPreconditions(r, true, l.Rev)
 })
 
-// postList creates an empty list.
+// postList creates an empty list. The body is read like a patch, whose new name (op.To) becomes the list to create.
 func postList(req *request) error {
 	var in api.ListPatch
 	if err := decode(req, &in); err != nil {
@@ -288,37 +290,37 @@ func patchList(req *request) error {
 
 // changeList applies an operation to the list in the path and responds with the updated list.
 func (req *request) changeList(status int, op todo.Op) error {
-	res, err := req.writeHere(op)
+	res, err := req.writeAtPath(op)
 	if err != nil {
 		return err
 	}
 	return req.sendList(status, res.Items[0].List, res.Rev)
 }
 
-// sendList responds with a list from the local replica, once that has the rev.
+// sendList responds with a list from the local replica, after waiting until the replica has reached rev.
 func (req *request) sendList(status int, name string, rev uint64) error {
-	r, err := req.view(server.ReadOptions{Level: server.Stale, MinRev: rev})
+	view, err := req.openTimedView(server.ReadOptions{Level: server.Stale, MinRev: rev})
 	if err != nil {
 		return err
 	}
-	defer r.Close()
-	l, ok := r.List(name)
+	defer view.Close()
+	listInfo, ok := view.List(name)
 	if !ok { // another request has deleted or renamed it since
 		return req.sendStatus(http.StatusNoContent)
 	}
-	req.setETag(r.Epoch(), l.Rev)
+	req.setETag(view.Epoch(), listInfo.Rev)
 	if status == http.StatusCreated {
-		req.w.Header()["Location"] = []string{listsPrefix + url.PathEscape(l.Name)}
+		req.w.Header()["Location"] = []string{listsPrefix + url.PathEscape(listInfo.Name)}
 	}
-	return req.sendJSON(status, applicationJSON, req.wireList(r.View, &l))
+	return req.sendJSON(status, applicationJSON, req.wireList(view.View, &listInfo))
 }
 
 // deleteList moves a list to the trash. With purge it deletes the list permanently.
 func deleteList(req *request) error {
-	if req.query.is("purge") {
-		return req.drop(todo.Op{Kind: todo.PurgeList})
+	if req.query.isTrue("purge") {
+		return req.writeNoContent(todo.Op{Kind: todo.PurgeList})
 	}
-	return req.drop(todo.Op{Kind: todo.DeleteList})
+	return req.writeNoContent(todo.Op{Kind: todo.DeleteList})
 }
 
 func restoreList(req *request) error {

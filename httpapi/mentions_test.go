@@ -159,11 +159,11 @@ func TestLongNewsTakeTurns(t *testing.T) {
 			h.say("ann", tapPath, strings.Repeat("@a  ", size/4)+".")
 		}
 		h.wantNews("bob")
-		if len(h.srv.slots) != 0 {
+		if len(h.srv.scanTokens) != 0 {
 			t.Error("the read has kept its slot")
 		}
-		for range cap(h.srv.slots) {
-			h.srv.slots <- struct{}{}
+		for range cap(h.srv.scanTokens) {
+			h.srv.scanTokens <- struct{}{}
 		}
 		h.wantNews("ada")
 		late := h.open("bob", "GET", "/v1/news", "", "Prefer: wait=1")

@@ -24,6 +24,7 @@ type counts struct {
 	duration prometheus.Observer
 }
 
+// newMetrics creates and registers the HTTP metrics.
 func newMetrics(reg *prometheus.Registry) *metrics {
 	m := &metrics{
 		inFlight: prometheus.NewGauge(prometheus.GaugeOpts{
@@ -57,7 +58,7 @@ func (m *metrics) counts(route, method string) *counts {
 	return c
 }
 
-func (c *counts) done(status int, took time.Duration) {
+func (c *counts) record(status int, took time.Duration) {
 	if class := status / 100; class >= 2 && class < len(c.classes) {
 		c.classes[class].Inc()
 	}

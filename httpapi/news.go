@@ -58,8 +58,8 @@ var newsWords = openapi.Words{
 	},
 }
 
-var getNews = view(func(req *request, r *server.Reading) (api.News, error) {
-	ctx, cancel := req.bounded()
+var getNews = viewHandler(func(req *request, r *server.Reading) (api.News, error) {
+	ctx, cancel := req.timeoutContext()
 	defer cancel()
 	slot := req.s.scanSlot(ctx, r.View)
 	defer slot.leave()

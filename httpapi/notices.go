@@ -81,7 +81,7 @@ var noticeWords = openapi.Words{
 // listNotices are the kinds of notice that a person can choose for a list.
 var listNotices = []fsm.NoticeKind{fsm.NoticeAssigned, fsm.NoticeAdded, fsm.NoticeDone}
 
-var getNotify = view(func(req *request, r *server.Reading) (api.Notify, error) {
+var getNotify = viewHandler(func(req *request, r *server.Reading) (api.Notify, error) {
 	out := api.Notify{On: []string{}}
 	if _, ok := r.List(req.list); !ok {
 		return out, problem.NoList(r.View, req.list)
@@ -95,17 +95,18 @@ var getNotify = view(func(req *request, r *server.Reading) (api.Notify, error) {
 	return out, nil
 })
 
+// putNotify sets which kinds of notice the caller gets for the list in the path.
 func putNotify(req *request, in *api.Notify) (none nothing, err error) {
 	if in.On == nil {
 		return none, &todo.Invalid{Field: "on", Reason: "must be given, as [] for no notices"}
 	}
 	choice := fsm.Notify{List: req.list}
 	for i, name := range in.On {
-		at := slices.IndexFunc(listNotices, func(kind fsm.NoticeKind) bool { return kind.String() == name })
-		if at < 0 {
+		index := slices.IndexFunc(listNotices, func(kind fsm.NoticeKind) bool { return kind.String() == name })
+		if index < 0 {
 			return none, &todo.Invalid{Field: fmt.Sprintf("on[%d]", i), Reason: "must be assigned, added or done"}
 		}
-		choice.On |= listNotices[at]
+		choice.On |= listNotices[index]
 	}
 	_, err = req.changeAccounts(choice, req.principal)
 	return none, err

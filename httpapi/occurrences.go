@@ -20,7 +20,7 @@ import (
 const maxOccurrences = todo.MaxRotation
 
 var occurrenceRoutes = []route{
-	{http.MethodGet, "/v1/lists/{list}/entries/{id}/occurrences", view(getOccurrences), []string{"tz", "consistency"}, about{
+	{http.MethodGet, "/v1/lists/{list}/entries/{id}/occurrences", viewHandler(getOccurrences), []string{"tz", "consistency"}, about{
 		id:   "entryOccurrences",
 		who:  reader,
 		does: "Read the next dates of an entry that repeats",
@@ -33,7 +33,7 @@ var occurrenceRoutes = []route{
 		},
 		fails: []api.Code{api.CodeNotFound, api.CodeMoved},
 	}},
-	{http.MethodGet, "/v1/occurrences", view(getRuleOccurrences), ruleParams, about{
+	{http.MethodGet, "/v1/occurrences", viewHandler(getRuleOccurrences), ruleParams, about{
 		id: "ruleOccurrences", who: person, does: "Read the next dates of a repeat, without saving it",
 		more: "They are the dates that an entry with these fields would have after `date`.",
 		how:  reads, needs: []string{"date", "repeat"},
@@ -60,38 +60,42 @@ var occurrenceWords = openapi.Words{
 	"Occurrence": {Description: "When an entry that repeats will be due."},
 }
 
-func getOccurrences(req *request, r *server.Reading) (out api.Occurrences, err error) {
-	reader := req.query.zone()
+// getOccurrences returns the next dates of the repeating entry in the path.
+func getOccurrences(req *request, view *server.Reading) (out api.Occurrences, err error) {
+	clientZone := req.query.zone()
 	if req.query.err != nil {
 		return out, req.query.err
 	}
-	e, ok := r.Entry(req.list, req.id)
+	e, ok := view.Entry(req.list, req.id)
 	if !ok {
-		return out, problem.Missing(r.View, req.list, req.id)
+		return out, problem.Missing(view.View, req.list, req.id)
 	}
-	all, err := propose.Following(req.list, e, maxOccurrences, r, req.s.cfg.Now(), reader, dav.Editor(r, false, ""))
+	all, err := propose.Following(req.list, e, maxOccurrences, view, req.s.cfg.Now(), clientZone, dav.Editor(view, false, ""))
 	return occurrencesOf(e.Rev, all), err
 }
 
-func getRuleOccurrences(req *request, r *server.Reading) (out api.Occurrences, err error) {
+// getRuleOccurrences returns the next dates of a repeat rule that the query gives, without storing anything.
+func getRuleOccurrences(req *request, view *server.Reading) (out api.Occurrences, err error) {
 	q := &req.query
 	q.require("date", "repeat")
 	zone := cmp.Or(q.zone(), time.UTC)
-	e := todo.Entry{Date: q.date("date"), More: &todo.More{
+	entry := todo.Entry{Date: q.date("date"), More: &todo.More{
 		Time:   param(q, "time", "", func(text string) (string, error) { return text, due.Time(text) }),
 		Repeat: param(q, "repeat", "", recur.Check),
 	}}
 	if q.oneOf("repeat_from", "must be due or done", "", "due", "done") == "done" {
-		e.More.RepeatFrom = todo.FromDone
+		entry.More.RepeatFrom = todo.FromDone
 	}
 	if q.err != nil {
 		return out, q.err
 	}
-	if e.More.Time != "" {
-		e.More.TZ = zone.String()
+	if entry.More.Time != "" { // only a time of day has a zone
+		entry.More.TZ = zone.String()
 	}
-	all, err := propose.Following("", e, maxOccurrences, r, req.s.cfg.Now(), zone, nil)
-	return occurrencesOf(0, all), err
+
+	// The entry is not stored, so it has no list, no calendar data and no rev.
+	following, err := propose.Following("", entry, maxOccurrences, view, req.s.cfg.Now(), zone, nil)
+	return occurrencesOf(0, following), err
 }
 
 func occurrencesOf(rev uint64, all []todo.Entry) api.Occurrences {

@@ -90,20 +90,21 @@ func providerIn(r *server.Reading) (s providerState, err error) {
 	return s, err
 }
 
+// providerState reads the OpenID Connect provider and the cluster's address from a linearizable view.
 func (req *request) providerState() (providerState, error) {
-	r, err := req.readAll()
+	view, err := req.readAsRoot()
 	if err != nil {
 		return providerState{}, err
 	}
-	s, err := providerIn(r)
-	r.Close() // Config.Address reads the replica too
-	if err != nil || s.address != "" {
-		return s, err
+	state, err := providerIn(view)
+	view.Close() // Config.Address reads the replica too
+	if err != nil || state.address != "" {
+		return state, err
 	}
 	if a := req.s.cfg.Address(); a != nil { // the only node advertises it
-		s.address = a.URL
+		state.address = a.URL
 	}
-	return s, nil
+	return state, nil
 }
 
 func (s *providerState) wire() api.Provider {
@@ -157,26 +158,27 @@ func newProvider(in *api.NewProvider) (p provider.Provider, err error) {
 	}, nil
 }
 
+// putProvider stores the OpenID Connect provider, after checking the issuer and the credentials at that provider.
 func putProvider(req *request, in *api.NewProvider) (out api.Provider, err error) {
 	p, err := newProvider(in)
 	if err != nil {
 		return out, err
 	}
 
-	s, err := req.providerState()
+	state, err := req.providerState()
 	switch {
 	case err != nil:
 		return out, err
-	case s.version < oidcVersion:
+	case state.version < oidcVersion:
 		return out, problem.New(api.CodeVersion,
-			"OpenID Connect needs version 3 of the cluster, which is at %d: upgrade every node first", s.version)
-	case s.address == "":
+			"OpenID Connect needs version 3 of the cluster, which is at %d: upgrade every node first", state.version)
+	case state.address == "":
 		return out, errNoAddress
 	}
 
 	ctx, cancel := req.providerContext()
 	defer cancel()
-	if err := p.Check(ctx, s.address+returnPath); err != nil {
+	if err := p.Check(ctx, state.address+returnPath); err != nil {
 		refusal := &problem.Error{Code: api.CodeInvalid, Field: "issuer", Detail: err.Error()}
 		if errors.Is(err, provider.ErrClient) {
 			refusal.Field = "client_secret"
@@ -188,8 +190,8 @@ func putProvider(req *request, in *api.NewProvider) (out api.Provider, err error
 	if err == nil {
 		_, err = req.changeAccounts(fsm.SetProvider{Issuer: p.Issuer, Value: string(value)}, req.principal)
 	}
-	s.Provider = p
-	return s.wire(), err
+	state.Provider = p
+	return state.wire(), err
 }
 
 func deleteProvider(req *request, _ *nothing) (none nothing, err error) {

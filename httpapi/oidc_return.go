@@ -16,37 +16,37 @@ import (
 // questionPage asks whether the pending account of a flow is the person's own.
 const questionPage = "/signin?oidc=confirm"
 
-// detour is the next address of a flow that is not finished.
-type detour string
+// redirectTo is the next address of a flow that is not finished.
+type redirectTo string
 
-func (d detour) Error() string { return string(d) }
+func (d redirectTo) Error() string { return string(d) }
 
-// pageOf returns the path of the page on which a flow began, with an outcome for it to explain.
-func pageOf(f *provider.Flow, o outcome) string {
-	query := url.Values{"oidc": {string(o)}}
+// pageOf returns the path of the page on which an OpenID Connect flow began, with an outcome for that page to explain.
+func pageOf(flow *provider.Flow, result outcome) string {
+	query := url.Values{"oidc": {string(result)}}
 	switch {
-	case f == nil:
-	case f.Code != "":
-		return "/welcome?" + query.Encode() + "#" + f.Code
-	case f.Session != "":
+	case flow == nil: // the flow is unknown
+	case flow.Code != "": // it began with a one-time link
+		return "/welcome?" + query.Encode() + "#" + flow.Code
+	case flow.Session != "": // a signed-in person was changing their account
 		return "/account?" + query.Encode()
-	case string(f.Next) != "/":
-		query.Set("next", string(f.Next))
+	case string(flow.Next) != "/":
+		query.Set("next", string(flow.Next))
 	}
 	return "/signin?" + query.Encode()
 }
 
 // getProviderReturn finishes a flow. A person sees this answer, so a failure leads to a page too.
 func getProviderReturn(req *request) error {
-	req.header("Location", req.placeAfter(req.finishFlow()))
+	req.setHeader("Location", req.locationAfter(req.finishFlow()))
 	req.w.Header()["Cache-Control"] = noStore
 	req.w.Header()["Referrer-Policy"] = noReferrer
 	return req.sendStatus(http.StatusSeeOther)
 }
 
-// placeAfter returns where the browser goes after a step of a flow.
-func (req *request) placeAfter(f *provider.Flow, err error) string {
-	if to, ok := err.(detour); ok {
+// locationAfter returns where the browser goes after a step of a flow.
+func (req *request) locationAfter(f *provider.Flow, err error) string {
+	if to, ok := err.(redirectTo); ok {
 		return string(to)
 	}
 	if err != nil {
@@ -55,7 +55,8 @@ func (req *request) placeAfter(f *provider.Flow, err error) string {
 	return string(f.Next)
 }
 
-// outcomeOf returns the outcome for an error, and logs those that an admin may have to repair.
+// outcomeOf maps the error of an OpenID Connect sign-in to the outcome code that the page explains. It logs the errors
+// that an admin may have to repair.
 func (req *request) outcomeOf(err error) outcome {
 	if o, ok := errors.AsType[outcome](err); ok {
 		return o
@@ -75,8 +76,8 @@ func (req *request) outcomeOf(err error) outcome {
 	return outcomeFailed
 }
 
-// flowIn returns the flow in the request's cookie, or nil.
-func (req *request) flowIn(s *providerState) *provider.Flow {
+// flowFromCookie returns the flow in the request's cookie, or nil.
+func (req *request) flowFromCookie(s *providerState) *provider.Flow {
 	cookie, err := req.r.Cookie(req.cookieName(flowCookie))
 	if err != nil {
 		return nil
@@ -90,115 +91,120 @@ func (req *request) hasExpired(f *provider.Flow, s *providerState) bool {
 	return s.now.Sub(f.Began) >= provider.FlowLasts || ofOtherSession
 }
 
-// finishFlow verifies the provider's answer and applies the flow's command. The flow is nil if the answer belongs to none.
-func (req *request) finishFlow() (f *provider.Flow, err error) {
+// finishFlow handles the browser's return from the OpenID Connect provider. It verifies the answer, and signs in or changes
+// the account. The error is a redirectTo if the flow needs another step. flow is nil if the answer belongs to none.
+func (req *request) finishFlow() (flow *provider.Flow, err error) {
 	if _, err := req.r.Cookie(req.cookieName(flowCookie)); err != nil {
 		return nil, outcomeExpired
 	}
-	s, err := req.providerState()
+	state, err := req.providerState()
 	if err != nil {
 		return nil, err
 	}
 
-	f = req.flowIn(&s)
-	answer := req.r.URL.Query()
-	if f == nil || answer.Get("state") != f.State { // the cookie stays, because it may be that of a later attempt
+	flow = req.flowFromCookie(&state)
+	params := req.r.URL.Query()
+	if flow == nil || params.Get("state") != flow.State { // the cookie stays, because it may be that of a later attempt
 		return nil, outcomeExpired
 	}
 
-	if !req.hasExpired(f, &s) && answer.Get("error") == "invalid_scope" && f.AsksForProfile() {
-		f.NoProfile = true
-		to, err := req.beginFlow(&s.Provider, f)
-		return f, cmp.Or[error](err, detour(to.Link))
+	// If the provider refuses the scope "profile", begin again without it.
+	if !req.hasExpired(flow, &state) && params.Get("error") == "invalid_scope" && flow.AsksForProfile() {
+		flow.NoProfile = true
+		retry, err := req.beginFlow(&state.Provider, flow)
+		return flow, cmp.Or[error](err, redirectTo(retry.Link))
 	}
 
-	account, err := req.verifyAnswer(&s, f, answer)
-	if err == nil && f.Links() { // somebody else may be signed in, and some providers call any sign-in fresh
-		f.Pending = account
-		return f, cmp.Or[error](req.keepFlow(&s.Provider, f), detour(questionPage))
+	account, err := req.verifyAnswer(&state, flow, params)
+	// Ask before linking an account. Somebody else may be signed in at the provider, and some call any sign-in fresh.
+	if err == nil && flow.Links() {
+		flow.Pending = account
+		return flow, cmp.Or[error](req.setFlowCookie(&state.Provider, flow), redirectTo(questionPage))
 	}
 
 	req.deleteCookie(flowCookie)
 	if err != nil {
-		return f, err
+		return flow, err
 	}
-	return f, req.applyFlow(&s, f, account)
+	return flow, req.applyFlow(&state, flow, account)
 }
 
-func (req *request) verifyAnswer(s *providerState, f *provider.Flow, answer url.Values) (a provider.Account, err error) {
+// verifyAnswer returns the account that the provider confirms for the authorization code in its answer.
+func (req *request) verifyAnswer(state *providerState, flow *provider.Flow, answer url.Values) (account provider.Account, err error) {
 	switch {
-	case req.hasExpired(f, s):
-		return a, outcomeExpired
+	case req.hasExpired(flow, state):
+		return account, outcomeExpired
 	case answer.Get("error") == "access_denied":
-		return a, outcomeDenied
+		return account, outcomeDenied
 	case answer.Get("code") == "":
-		return a, problem.New(api.CodeInvalid, "the provider sent no code, but the error %.40q", answer.Get("error"))
+		return account, problem.New(api.CodeInvalid, "the provider sent no code, but the error %.40q", answer.Get("error"))
 	}
 	ctx, cancel := req.providerContext()
 	defer cancel()
-	return s.Verify(ctx, f, answer.Get("code"), s.now, req.s.log)
+	return state.Verify(ctx, flow, answer.Get("code"), state.now, req.s.log)
 }
 
-// answerQuestion ends a flow that has a pending account.
-func (req *request) answerQuestion(yes bool) (*provider.Flow, error) {
-	s, err := req.providerState()
+// confirmPendingAccount ends an OpenID Connect flow that has asked the person whether the account at the provider is
+// theirs. It links the account only if isMine is set.
+func (req *request) confirmPendingAccount(isMine bool) (*provider.Flow, error) {
+	state, err := req.providerState()
 	if err != nil {
 		return nil, err
 	}
-	f := req.flowIn(&s)
-	if f == nil || f.Pending.ID == "" {
+	flow := req.flowFromCookie(&state)
+	if flow == nil || flow.Pending.ID == "" {
 		return nil, outcomeExpired
 	}
 	req.deleteCookie(flowCookie)
 	switch {
-	case !yes:
-		return f, outcomeNotMine
-	case req.hasExpired(f, &s):
-		return f, outcomeExpired
+	case !isMine:
+		return flow, outcomeNotMine
+	case req.hasExpired(flow, &state):
+		return flow, outcomeExpired
 	}
-	return f, req.applyFlow(&s, f, f.Pending)
+	return flow, req.applyFlow(&state, flow, flow.Pending)
 }
 
 // applyFlow signs in, links or sets a first password, with a verified account.
-func (req *request) applyFlow(s *providerState, f *provider.Flow, a provider.Account) error {
-	if s.version < providerNameVersion {
-		a.Name = ""
+func (req *request) applyFlow(state *providerState, flow *provider.Flow, account provider.Account) error {
+	if state.version < providerNameVersion {
+		account.Name = ""
 	}
-	subject := fsm.Subject{Issuer: s.Issuer, ID: a.ID}
-	if f.Session == "" {
-		return req.signInAs(subject, a.Name, f)
+	subject := fsm.Subject{Issuer: state.Issuer, ID: account.ID}
+	if flow.Session == "" {
+		return req.signInAs(subject, account.Name, flow)
 	}
-	_, err := req.changeAccounts(fsm.SetSubject{Subject: subject, Password: f.Password, Name: a.Name}, f.Session)
+	_, err := req.changeAccounts(fsm.SetSubject{Subject: subject, Password: flow.Password, Name: account.Name}, flow.Session)
 	return err
 }
 
-// signInAs creates a session for a verified subject. As in postWelcome, the display name comes first, so that its refusal leaves
-// the one-time link unused.
-func (req *request) signInAs(subject fsm.Subject, name string, f *provider.Flow) error {
+// signInAs creates a session for a subject that the OpenID Connect provider has verified. It stores a chosen display name
+// first, so that a refusal of the name leaves the one-time link unused.
+func (req *request) signInAs(subject fsm.Subject, name string, flow *provider.Flow) error {
 	secret := signin.NewSecret()
-	in := fsm.SubjectSignIn{
+	signIn := fsm.SubjectSignIn{
 		Subject: subject,
 		Name:    name,
-		Session: fsm.Credential{Hash: fsm.HashSecret(secret), Idle: sessionIdle.Milliseconds(), Name: device(req.r.UserAgent())},
+		Session: fsm.Credential{Hash: fsm.HashSecret(secret), Idle: sessionIdle.Milliseconds(), Name: deviceName(req.r.UserAgent())},
 	}
-	if f.Code != "" {
-		in.Link = fsm.HashSecret(f.Code)
+	if flow.Code != "" { // the sign-in uses up a one-time link
+		signIn.Link = fsm.HashSecret(flow.Code)
 	}
 
-	if f.DisplayName != "" {
-		naming, err := req.namingOf(f)
+	if flow.DisplayName != "" {
+		setName, err := req.displayNameOfFlow(flow)
 		if err == nil {
-			_, err = req.changeAccounts(naming, noPrincipal)
+			_, err = req.changeAccounts(setName, noPrincipal)
 		}
 		if err != nil {
 			return err
 		}
 	}
 
-	if _, err := req.changeAccounts(in, noPrincipal); err != nil {
+	if _, err := req.changeAccounts(signIn, noPrincipal); err != nil {
 		return err
 	}
 	req.s.metrics.signIns.WithLabelValues("right").Inc()
-	req.setCookie(sessionCookie, secret, cookieFor)
+	req.setCookie(sessionCookie, secret, cookieLifetime)
 	return nil
 }

@@ -102,31 +102,32 @@ var reasonOutcomes = map[string]outcome{
 	"display_name_known": outcomeName,
 }
 
-// getSignInWays needs neither a leader nor the provider.
+// getSignInWays reports whether there is an OpenID Connect provider, and how the caller's account is linked to it.
+// It needs neither a leader nor the provider.
 func getSignInWays(req *request, _ *nothing) (out api.SignInWays, err error) {
-	ctx, cancel := req.bounded()
+	ctx, cancel := req.timeoutContext()
 	defer cancel()
-	r, err := req.open(ctx, server.ReadOptions{Level: server.Auto})
-	if isSignedOut(err) {
-		r, err = req.s.node.Read(ctx, server.ReadOptions{Level: server.Stale, Principal: fsm.Root})
+	view, err := req.openView(ctx, server.ReadOptions{Level: server.Auto})
+	if isSignedOut(err) { // the sign-in page needs the provider's label too
+		view, err = req.s.node.Read(ctx, server.ReadOptions{Level: server.Stale, Principal: fsm.Root})
 	}
 	if err != nil {
 		return out, err
 	}
-	defer r.Close()
+	defer view.Close()
 
-	s, err := providerIn(r)
-	who, _ := r.Who()
+	state, err := providerIn(view)
+	person, _ := view.Who()
 	out = api.SignInWays{
-		Label:      s.Label,
-		Linked:     s.Issuer != "" && r.Subject(who.ID).Issuer == s.Issuer,
-		NoPassword: who.ID != "" && who.Password == "",
+		Label:      state.Label,
+		Linked:     state.Issuer != "" && view.Subject(person.ID).Issuer == state.Issuer,
+		NoPassword: person.ID != "" && person.Password == "",
 	}
 	if out.Linked {
-		out.Account = r.SubjectName(who.ID)
+		out.Account = view.SubjectName(person.ID)
 	}
-	if f := req.flowIn(&s); f != nil {
-		out.Pending = f.Pending.Name
+	if flow := req.flowFromCookie(&state); flow != nil { // this browser is in the middle of a sign-in
+		out.Pending = flow.Pending.Name
 	}
 	return out, err
 }
@@ -138,8 +139,8 @@ func isLocalPath(path string) bool {
 		!strings.HasPrefix(path, `/\`) && !strings.ContainsFunc(path, odd)
 }
 
-// isAt reports whether the browser shows a page of an origin.
-func (req *request) isAt(origin string) bool {
+// isAtOrigin reports whether the browser shows a page of an origin.
+func (req *request) isAtOrigin(origin string) bool {
 	own := "http://" + req.r.Host
 	if req.isSecure() {
 		own = "https://" + req.r.Host
@@ -147,10 +148,11 @@ func (req *request) isAt(origin string) bool {
 	return strings.EqualFold(own, origin) || strings.EqualFold(req.r.Header.Get("Origin"), origin)
 }
 
-// postProviderSignIn begins a flow. It writes nothing to the log.
+// postProviderSignIn begins an OpenID Connect flow, and returns the link to which the browser goes next.
+// Beginning a flow writes nothing to the log.
 func postProviderSignIn(req *request, in *api.ProviderSignIn) (out api.ProviderLink, err error) {
-	if in.Confirm != nil {
-		return api.ProviderLink{Link: req.placeAfter(req.answerQuestion(*in.Confirm))}, nil
+	if in.Confirm != nil { // the answer to "is this your account?" ends an earlier flow
+		return api.ProviderLink{Link: req.locationAfter(req.confirmPendingAccount(*in.Confirm))}, nil
 	}
 
 	in.Next = cmp.Or(in.Next, "/")
@@ -158,36 +160,36 @@ func postProviderSignIn(req *request, in *api.ProviderSignIn) (out api.ProviderL
 		return out, err
 	}
 
-	s, err := req.providerState()
+	state, err := req.providerState()
 	switch {
 	case err != nil:
 		return out, err
-	case s.Issuer == "":
+	case state.Issuer == "":
 		return out, &problem.Error{
 			Code:   api.CodeConflict,
 			Reason: "no_provider",
 			Detail: "this cluster has no sign-in provider: use your password",
 		}
-	case s.address == "":
+	case state.address == "":
 		return out, errNoAddress
 	}
 
-	f := provider.NewFlow(s.now, s.address+returnPath, in.Next)
-	if in.Code != "" {
-		f.Code = in.Code
-		f.DisplayName = in.DisplayName
-		_, err = req.namingOf(f)
+	flow := provider.NewFlow(state.now, state.address+returnPath, in.Next)
+	if in.Code != "" { // the code of a one-time link
+		flow.Code = in.Code
+		flow.DisplayName = in.DisplayName
+		_, err = req.displayNameOfFlow(flow) // only validates; the name is stored when the flow ends
 	} else if givesPassword(in) {
-		err = req.bindToSession(f, in)
+		err = req.bindToSession(flow, in)
 	}
 	if err != nil {
 		return out, err
 	}
 
-	if !req.isAt(s.address) { // the cookie would not reach the redirect URI
-		return api.ProviderLink{Link: s.address + pageOf(f, outcomeMoved)}, nil
+	if !req.isAtOrigin(state.address) { // the cookie would not reach the redirect URI
+		return api.ProviderLink{Link: state.address + pageOf(flow, outcomeMoved)}, nil
 	}
-	return req.beginFlow(&s.Provider, f)
+	return req.beginFlow(&state.Provider, flow)
 }
 
 // checkProviderSignIn refuses a request that is wrong in itself.
@@ -207,10 +209,11 @@ func checkProviderSignIn(in *api.ProviderSignIn) error {
 // givesPassword reports whether the request has the current password or a new one.
 func givesPassword(in *api.ProviderSignIn) bool { return in.Password != "" || in.NewPassword != "" }
 
-func (req *request) beginFlow(p *provider.Provider, f *provider.Flow) (out api.ProviderLink, err error) {
+// beginFlow returns the link to the provider's sign-in page, and keeps the flow in a cookie.
+func (req *request) beginFlow(p *provider.Provider, flow *provider.Flow) (out api.ProviderLink, err error) {
 	ctx, cancel := req.providerContext()
 	defer cancel()
-	if out.Link, err = p.Link(ctx, f); err != nil {
+	if out.Link, err = p.Link(ctx, flow); err != nil {
 		req.s.log.Warn("could not begin a sign-in at the provider", "err", err)
 		return out, &problem.Error{
 			Code:   api.CodeConflict,
@@ -218,10 +221,10 @@ func (req *request) beginFlow(p *provider.Provider, f *provider.Flow) (out api.P
 			Detail: "the sign-in provider does not answer: try again later, or use your password",
 		}
 	}
-	return out, req.keepFlow(p, f)
+	return out, req.setFlowCookie(p, flow)
 }
 
-func (req *request) keepFlow(p *provider.Provider, f *provider.Flow) error {
+func (req *request) setFlowCookie(p *provider.Provider, f *provider.Flow) error {
 	cookie, err := p.Seal(f)
 	if err == nil {
 		req.setCookie(flowCookie, cookie, provider.FlowLasts)
@@ -229,44 +232,48 @@ func (req *request) keepFlow(p *provider.Provider, f *provider.Flow) error {
 	return err
 }
 
-// namingOf checks the one-time link of a flow, and returns the command for its display name. That is zero if none was chosen.
-func (req *request) namingOf(f *provider.Flow) (naming fsm.SetDisplayName, err error) {
-	r, err := req.readAll()
+// displayNameOfFlow checks the one-time link of a sign-in flow, and returns the command that sets the chosen display name.
+// The command is zero if no name was chosen.
+func (req *request) displayNameOfFlow(flow *provider.Flow) (setName fsm.SetDisplayName, err error) {
+	view, err := req.readAsRoot()
 	if err != nil {
-		return naming, err
+		return setName, err
 	}
-	defer r.Close()
-	link := fsm.HashSecret(f.Code)
-	who, ok := r.Linked(link)
+	defer view.Close()
+
+	linkHash := fsm.HashSecret(flow.Code)
+	person, ok := view.Linked(linkHash)
 	if !ok {
-		return naming, problem.Refusal(fsm.LinkInvalid)
+		return setName, problem.Refusal(fsm.LinkInvalid)
 	}
-	if f.DisplayName == "" {
-		return naming, nil
+	if flow.DisplayName == "" {
+		return setName, nil
 	}
-	d := readDirectory(r.View)
-	if d.profiles[who.ID].Stage != fsm.Invited {
-		return naming, problem.Refusal(fsm.Forbidden)
+
+	dir := readDirectory(view.View)
+	if dir.profiles[person.ID].Stage != fsm.Invited { // only a person who has never signed in may choose a name here
+		return setName, problem.Refusal(fsm.Forbidden)
 	}
-	naming, err = d.naming(who.ID, f.DisplayName)
-	naming.Link = link
-	f.DisplayName = naming.Name // the clean form, whose size is limited
-	return naming, err
+	setName, err = dir.displayNameCommand(person.ID, flow.DisplayName)
+	setName.Link = linkHash
+	flow.DisplayName = setName.Name // the clean form, whose size is limited
+	return setName, err
 }
 
-// bindToSession makes a flow change the caller's account. Linking needs their password, so a stolen session is not enough.
-func (req *request) bindToSession(f *provider.Flow, in *api.ProviderSignIn) error {
-	if err := cmp.Or(req.checkPerson(), req.authorize(self)); err != nil {
+// bindToSession makes an OpenID Connect flow change the caller's account: it links the account to the provider, or sets a
+// first password. Linking needs the caller's password, so a stolen session is not enough.
+func (req *request) bindToSession(flow *provider.Flow, in *api.ProviderSignIn) error {
+	if err := cmp.Or(req.checkExpectedPerson(), req.authorize(self)); err != nil {
 		return err
 	}
 
-	who, err := req.caller()
-	f.Session = req.principal
+	person, err := req.caller()
+	flow.Session = req.principal
 	switch {
 	case err != nil:
 		return err
-	case in.Password != "":
-		err = req.checkPassword(who.Name, &who, in.Password)
+	case in.Password != "": // the caller wants to link the account
+		err = req.checkPassword(person.Name, &person, in.Password)
 		if err == errBadCredentials {
 			return &problem.Error{
 				Code:   api.CodeInvalid,
@@ -276,13 +283,14 @@ func (req *request) bindToSession(f *provider.Flow, in *api.ProviderSignIn) erro
 			}
 		}
 		return err
-	case who.Password != "":
+	case person.Password != "":
 		return problem.New(api.CodeConflict, "you have a password already: change it with the old one")
 	}
 
-	ctx, cancel := req.bounded()
+	// The caller wants a first password. It is stored once the provider has confirmed them.
+	ctx, cancel := req.timeoutContext()
 	defer cancel()
-	f.Password, err = req.hashPassword(ctx, in.NewPassword)
+	flow.Password, err = req.hashPassword(ctx, in.NewPassword)
 	return err
 }
 

@@ -227,7 +227,7 @@ func (o *outcomes) internalErrors() {
 
 // reads checks the codes that only reads return. Reads have no outcome.
 func (o *outcomes) reads() {
-	old := cursor{epoch: testEpoch - 1, query: hashQuery("lists", ""), text: "a"}.String()
+	old := cursor{epoch: testEpoch - 1, queryHash: hashQuery("lists", ""), text: "a"}.String()
 	o.check(api.CodeGone, "", false, "GET", "/v1/lists?cursor="+old, "")
 	o.check(api.CodeBehind, "", false, "GET", "/v1/lists?consistency=stale", "", "Todod-Min-Index: 9999", "Prefer: wait=1")
 }

@@ -127,7 +127,7 @@ func TestScansEndWithTheClient(t *testing.T) {
 			t.Errorf("%s answered %d %.100s, want the scan given up", path, rec.Code, rec.Body)
 		}
 	}
-	if len(w.srv.slots) != 0 {
+	if len(w.srv.scanTokens) != 0 {
 		t.Error("a slot is still taken")
 	}
 }
@@ -153,15 +153,15 @@ func TestScanContinuesAfterItsDeadline(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer v.Close()
-	c, last, pages := &choice{Query: fsm.Query{Limit: 1000}, fields: []string{"id"}}, uint64(0), 0
-	for next := new(place); next != nil; pages++ {
+	c, last, pages := &selection{Query: fsm.Query{Limit: 1000}, fields: []string{"id"}}, uint64(0), 0
+	for next := new(pagePosition); next != nil; pages++ {
 		c.after = *next
 		slot := w.srv.scanSlot(&expiring{t.Context(), 1}, v)
 		f := newFinder(c, v, slot, &w.srv.cfg)
-		f.inLists("")
+		f.scanLists("")
 		slot.leave()
-		var page []found
-		if page, next, err = f.end(); err != nil {
+		var page []foundEntry
+		if page, next, err = f.result(); err != nil {
 			t.Fatal(err)
 		}
 		for _, e := range page {
@@ -180,18 +180,18 @@ func TestPeopleTakeTurnsAtScanning(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		slots, ann, bob, served := make(chan struct{}, 1), make(chan struct{}, 1), make(chan struct{}, 1), ""
 		running := &scanSlot{ctx: t.Context(), slots: slots, lane: ann}
-		err := running.take()
+		err := running.nextTurn()
 		for _, lane := range []chan struct{}{ann, ann, bob} {
 			go func() {
 				s := &scanSlot{ctx: t.Context(), slots: slots, lane: lane}
-				if s.take() == nil {
+				if s.nextTurn() == nil {
 					served += fmt.Sprint(lane == bob)
 				}
 				s.leave()
 			}()
 			synctest.Wait()
 		}
-		if err := cmp.Or(err, running.take()); err != nil || served != "true" {
+		if err := cmp.Or(err, running.nextTurn()); err != nil || served != "true" {
 			t.Errorf("between two turns, it was Bob's turn: %q, %v", served, err)
 		}
 		running.leave()

@@ -85,10 +85,14 @@ var peopleRoutes = []route{
 	}},
 	{http.MethodPut, "/v1/lists/{list}/shares/{who}", putShare, nil, about{
 		id: "share", who: self, does: "Let a person read or write a list", more: "The list is created if it does not exist.",
-		how: writes | matches, body: api.May{May: "read"}, fails: []api.Code{api.CodeNotFound, api.CodeConflict},
+		how: writes | checksETag, body: api.May{May: "read"}, fails: []api.Code{api.CodeNotFound, api.CodeConflict},
 	}},
 	{http.MethodDelete, "/v1/lists/{list}/shares/{who}", deleteShare, nil, about{
-		id: "unshare", who: self, does: "No longer share a list with a person", how: writes | matches, fails: []api.Code{api.CodeNotFound},
+		id:    "unshare",
+		who:   self,
+		does:  "No longer share a list with a person",
+		how:   writes | checksETag,
+		fails: []api.Code{api.CodeNotFound},
 	}},
 }
 
@@ -123,19 +127,19 @@ var peopleWords = openapi.Words{
 
 // The lifetimes of one-time links. An invitation may stay unread for days.
 const (
-	inviteFor = 7 * 24 * time.Hour
-	resetFor  = time.Hour
+	invitationLifetime = 7 * 24 * time.Hour
+	resetLifetime      = time.Hour
 )
 
-var getPeople = view(func(req *request, r *server.Reading) (api.People, error) {
+var getPeople = viewHandler(func(req *request, r *server.Reading) (api.People, error) {
 	me, by := r.Who()
 	out := api.People{People: []api.Person{}}
 	d := readDirectory(r.View)
 	for _, p := range d.people {
-		person := *d.wire(&p)
+		person := *d.wirePerson(&p)
 		person.Newcomer = p.ID == me.ID && d.profiles[p.ID].Stage == fsm.Newcomer
 		seesOwnUsage := p.ID == me.ID && by.Lists == nil // not with a token that is limited to some lists
-		if req.admin || seesOwnUsage {
+		if req.isAdmin || seesOwnUsage {
 			person.UsedBytes = r.StorageUsed(p.ID)
 		}
 		out.People = append(out.People, person)
@@ -143,57 +147,60 @@ var getPeople = view(func(req *request, r *server.Reading) (api.People, error) {
 	return out, nil
 })
 
-// postPerson creates an account. The first account turns on authentication for the cluster, so its link must not be lost.
+// postPerson creates an account and returns its one-time link. The first account turns on authentication for the cluster,
+// so its link must not be lost.
 func postPerson(req *request, in *api.NewPerson) (out api.Link, err error) {
 	name, err := todo.PersonName(in.Name)
 	if err != nil {
 		return out, &todo.Invalid{Field: "name", Reason: err.(*todo.Invalid).Reason}
 	}
-	p := fsm.Person{ID: fsm.NewID(), Name: name, Role: fsm.Plain}
+	person := fsm.Person{ID: fsm.NewID(), Name: name, Role: fsm.Plain}
 	if in.Admin {
-		p.Role = fsm.Admin
+		person.Role = fsm.Admin
 	}
+
 	switch _, err := req.caller(); err {
 	case nil:
-		return req.addPerson(p, in.DisplayName, inviteFor)
+		return req.addPerson(person, in.DisplayName, invitationLifetime)
 	case errNoAccounts: // the creator of the first account uses the link at once
-		a := req.s.guard.arrival(req.r)
-		fromThisMachine := a.loopback && !a.forwarded
+		arrival := req.s.guard.arrival(req.r)
+		fromThisMachine := arrival.loopback && !arrival.forwarded
 		if !fromAdminSocket(req.r) && !fromThisMachine {
 			return out, problem.New(api.CodeForbidden,
 				"the first account gets all lists: make it on a machine of the cluster, with 'todod user add'")
 		}
-		return req.addPerson(p, in.DisplayName, resetFor)
+		return req.addPerson(person, in.DisplayName, resetLifetime)
 	default:
 		return out, err
 	}
 }
 
 // addPerson stores a new person with a one-time link, and then their display name unless it is "".
-func (req *request) addPerson(p fsm.Person, displayName string, lasts time.Duration) (out api.Link, err error) {
-	d, err := req.directory()
+func (req *request) addPerson(person fsm.Person, displayName string, linkLifetime time.Duration) (out api.Link, err error) {
+	dir, err := req.directory()
 	if err != nil {
 		return out, err
 	}
-	if err := d.checkAccountName(p.ID, p.Name); err != nil {
+	if err := dir.checkAccountName(person.ID, person.Name); err != nil {
 		return out, err
 	}
-	var naming fsm.SetDisplayName
+	var setName fsm.SetDisplayName
 	if displayName != "" {
-		if naming, err = d.naming(p.ID, displayName); err != nil {
+		if setName, err = dir.displayNameCommand(person.ID, displayName); err != nil {
 			return out, err
 		}
 	}
 
-	out, err = req.sendLink(p, lasts)
+	out, err = req.storeWithLink(person, linkLifetime)
 	if err != nil || displayName == "" {
 		return out, err
 	}
+
 	principal := req.principal
-	if len(d.people) == 0 { // the first account has just ended the caller's rights
+	if len(dir.people) == 0 { // the first account has just ended the caller's rights
 		principal = fsm.Root
 	}
-	if _, err := req.changeAccounts(naming, principal); err != nil { // the link is shown only once, so it must not be lost
+	if _, err := req.changeAccounts(setName, principal); err != nil { // the link is shown only once, so it must not be lost
 		req.s.log.Warn("could not store the display name of a new person", "err", err)
 	}
 	return out, nil
@@ -205,15 +212,15 @@ func resetPerson(req *request, _ *nothing) (out api.Link, err error) {
 	if err != nil {
 		return out, err
 	}
-	return req.sendLink(fsm.Person{ID: p.ID, Name: p.Name}, resetFor)
+	return req.storeWithLink(fsm.Person{ID: p.ID, Name: p.Name}, resetLifetime)
 }
 
-// sendLink stores a person with a new one-time link.
-func (req *request) sendLink(p fsm.Person, lasts time.Duration) (out api.Link, err error) {
+// storeWithLink stores a person with the hash of a new one-time code, and returns the link with that code.
+func (req *request) storeWithLink(person fsm.Person, lifetime time.Duration) (out api.Link, err error) {
 	code := signin.NewSecret()
-	p.Link = fsm.HashSecret(code)
-	p.LinkEnd = lasts.Milliseconds()
-	res, err := req.changeAccounts(fsm.SetPerson{Person: p}, req.principal)
+	person.Link = fsm.HashSecret(code)
+	person.LinkEnd = lifetime.Milliseconds()
+	res, err := req.changeAccounts(fsm.SetPerson{Person: person}, req.principal)
 	if err != nil {
 		return out, err
 	}
@@ -221,28 +228,29 @@ func (req *request) sendLink(p fsm.Person, lasts time.Duration) (out api.Link, e
 	if pin := req.s.cfg.Pin(); pin != "" && strings.HasPrefix(link, dial.HTTPS) {
 		link += "." + pin // 'todo login' verifies the node with this pin
 	}
-	return api.Link{Person: p.Name, Link: link, Ends: time.UnixMilli(res.Time).Add(lasts).UTC().Truncate(time.Second)}, nil
+	return api.Link{Person: person.Name, Link: link, Ends: time.UnixMilli(res.Time).Add(lifetime).UTC().Truncate(time.Second)}, nil
 }
 
+// patchPerson changes the account name, role or display name of the person in the path. It validates all before it writes.
 func patchPerson(req *request, in *api.PersonPatch) (out api.Person, err error) {
-	p, err := req.personInPath()
+	person, err := req.personInPath()
 	if err != nil {
 		return out, err
 	}
-	d, err := req.directory()
+	dir, err := req.directory()
 	if err != nil {
 		return out, err
 	}
 
-	change := fsm.Person{ID: p.ID}
+	change := fsm.Person{ID: person.ID} // has only the fields that change
 	if in.Name != nil {
 		if change.Name, err = todo.PersonName(*in.Name); err != nil {
 			return out, &todo.Invalid{Field: "name", Reason: err.(*todo.Invalid).Reason}
 		}
-		if err := d.checkAccountName(p.ID, change.Name); err != nil {
+		if err := dir.checkAccountName(person.ID, change.Name); err != nil {
 			return out, err
 		}
-		p.Name = change.Name
+		person.Name = change.Name
 	}
 
 	if in.Role != nil {
@@ -254,18 +262,18 @@ func patchPerson(req *request, in *api.PersonPatch) (out api.Person, err error) 
 		default:
 			return out, &todo.Invalid{Field: "role", Reason: "must be member or admin"}
 		}
-		p.Role = change.Role
+		person.Role = change.Role
 	}
 
 	changes := []fsm.AccountCommand{fsm.SetPerson{Person: change}}
-	out = *d.wire(&p)
+	out = *dir.wirePerson(&person)
 	if in.DisplayName != nil {
-		naming, err := d.naming(p.ID, *in.DisplayName)
+		setName, err := dir.displayNameCommand(person.ID, *in.DisplayName)
 		if err != nil {
 			return out, err
 		}
-		changes = append(changes, naming)
-		out.DisplayName = naming.Name
+		changes = append(changes, setName)
+		out.DisplayName = setName.Name
 	}
 
 	for _, change := range changes {
@@ -322,14 +330,14 @@ var getAudit = paged(
 			}
 		}
 		if more {
-			page.Next = cursor{epoch: r.Epoch(), query: at.query, id: records[limit-1].Seq}.String()
+			page.Next = cursor{epoch: r.Epoch(), queryHash: at.queryHash, id: records[limit-1].Seq}.String()
 		}
 		return page, nil
 	})
 
 var rightNames = map[todo.Right]string{todo.Read: "read", todo.Write: "write", todo.Own: "own"}
 
-var getShares = view(func(req *request, r *server.Reading) (api.Shares, error) {
+var getShares = viewHandler(func(req *request, r *server.Reading) (api.Shares, error) {
 	if _, ok := r.List(req.list); !ok {
 		return api.Shares{}, problem.NoList(r.View, req.list)
 	}
@@ -355,15 +363,15 @@ func putShare(req *request) error {
 
 func deleteShare(req *request) error { return req.share(todo.NoRight) }
 
-func (req *request) share(may todo.Right) error {
+func (req *request) share(right todo.Right) error {
 	name, err := req.nameInPath()
 	if err != nil {
 		return err
 	}
-	if may != todo.NoRight && req.lacksAccounts() { // Apply refuses that only from version 4
+	if right != todo.NoRight && req.lacksAccounts() { // Apply refuses that only from version 4
 		return problem.Refusal(fsm.NoAccounts)
 	}
-	if _, err := req.writeHere(todo.Op{Kind: todo.Share, To: name, May: may}); err != nil {
+	if _, err := req.writeAtPath(todo.Op{Kind: todo.Share, To: name, May: right}); err != nil {
 		return err
 	}
 	return req.sendStatus(http.StatusNoContent)
@@ -372,13 +380,13 @@ func (req *request) share(may todo.Right) error {
 // lacksAccounts reports whether the cluster has no accounts. It asks the leader only if this node knows of none.
 func (req *request) lacksAccounts() bool {
 	for _, level := range []server.Level{server.Stale, server.Auto} {
-		r, err := req.view(server.ReadOptions{Level: level})
+		view, err := req.openTimedView(server.ReadOptions{Level: level})
 		if err != nil {
 			return false // the write reports it
 		}
-		has := r.HasAccounts()
-		r.Close()
-		if has {
+		hasAccounts := view.HasAccounts()
+		view.Close()
+		if hasAccounts {
 			return false
 		}
 	}

@@ -67,34 +67,38 @@ const (
 
 const maxFilters = 100
 
-var getPreferences = view(func(_ *request, r *server.Reading) (api.Preferences, error) {
+var getPreferences = viewHandler(func(_ *request, r *server.Reading) (api.Preferences, error) {
 	return wirePreferences(r.View), nil
 })
 
-func wirePreferences(v *fsm.View) api.Preferences {
+// wirePreferences returns the caller's preferences in their API form.
+func wirePreferences(view *fsm.View) api.Preferences {
 	out := api.Preferences{
 		Lists:    []string{},
 		Filters:  []api.NamedFilter{},
-		RemindAt: v.Preference(fsm.RemindAt),
-		TZ:       v.Preference(fsm.TimeZone),
+		RemindAt: view.Preference(fsm.RemindAt),
+		TZ:       view.Preference(fsm.TimeZone),
 	}
-	out.DefaultRemind = v.Preference(fsm.DefaultRemind)
-	out.Language = v.Preference(fsm.Language)
-	out.NewsSeen = v.Preference(fsm.NewsSeen)
-	out.TargetsLost = targetsLost(v)
-	out.SummaryAt = v.Preference(fsm.SummaryAt)
-	for name, to := range map[string]any{listOrder: &out.Lists, keptFilters: &out.Filters} {
-		if text := v.Preference(name); text != "" {
-			_ = json.Unmarshal([]byte(text), to) // can fail only if somebody edited a backup
+	out.DefaultRemind = view.Preference(fsm.DefaultRemind)
+	out.Language = view.Preference(fsm.Language)
+	out.NewsSeen = view.Preference(fsm.NewsSeen)
+	out.TargetsLost = targetsLost(view)
+	out.SummaryAt = view.Preference(fsm.SummaryAt)
+
+	// These two are stored as JSON.
+	for name, field := range map[string]any{listOrder: &out.Lists, keptFilters: &out.Filters} {
+		if text := view.Preference(name); text != "" {
+			_ = json.Unmarshal([]byte(text), field) // can fail only if somebody edited a backup
 		}
 	}
-	if _, by := v.Who(); by.Lists != nil { // a scoped token learns nothing about other lists
-		out.Lists = slices.DeleteFunc(out.Lists, func(name string) bool { return v.May(name) == todo.NoRight })
+	if _, credential := view.Who(); credential.Lists != nil { // a scoped token learns nothing about other lists
+		out.Lists = slices.DeleteFunc(out.Lists, func(name string) bool { return view.May(name) == todo.NoRight })
 		out.Filters = out.Filters[:0]
 	}
 	return out
 }
 
+// patchPreferences validates the given preferences, stores each with a command of its own, and returns all preferences.
 func patchPreferences(req *request, in *api.PreferencesPatch) (out api.Preferences, err error) {
 	var changes []fsm.Preference
 	if in.NewsSeen != nil { // those of later versions come first, so that an older cluster refuses the whole request
@@ -126,18 +130,18 @@ func patchPreferences(req *request, in *api.PreferencesPatch) (out api.Preferenc
 		}
 		changes = append(changes, fsm.Preference{Name: fsm.DefaultRemind, Value: remind})
 	}
-	if at := in.SummaryAt; at != nil {
-		if *at != "" && due.Time(*at) != nil {
+	if timeOfDay := in.SummaryAt; timeOfDay != nil {
+		if *timeOfDay != "" && due.Time(*timeOfDay) != nil {
 			return out, &todo.Invalid{Field: fsm.SummaryAt, Reason: "must be a time of day like 07:00, or empty for no summary"}
 		}
-		changes = append(changes, fsm.Preference{Name: fsm.SummaryAt, Value: *at})
+		changes = append(changes, fsm.Preference{Name: fsm.SummaryAt, Value: *timeOfDay})
 	}
 	if in.TargetsLost != nil {
-		told, err := req.lostTargetsChange(*in.TargetsLost)
+		change, err := req.lostTargetsChange(*in.TargetsLost)
 		if err != nil {
 			return out, err
 		}
-		changes = append(changes, told)
+		changes = append(changes, change)
 	}
 	if in.Lists != nil {
 		changes = append(changes, preference(listOrder, *in.Lists))
@@ -148,11 +152,11 @@ func patchPreferences(req *request, in *api.PreferencesPatch) (out api.Preferenc
 		}
 		changes = append(changes, preference(keptFilters, *in.Filters))
 	}
-	if at := in.RemindAt; at != nil {
-		if *at != "" && due.Time(*at) != nil {
+	if timeOfDay := in.RemindAt; timeOfDay != nil {
+		if *timeOfDay != "" && due.Time(*timeOfDay) != nil {
 			return out, &todo.Invalid{Field: fsm.RemindAt, Reason: "must be a time of day like 08:30"}
 		}
-		changes = append(changes, fsm.Preference{Name: fsm.RemindAt, Value: *at})
+		changes = append(changes, fsm.Preference{Name: fsm.RemindAt, Value: *timeOfDay})
 	}
 
 	for _, change := range changes {
@@ -164,15 +168,15 @@ func patchPreferences(req *request, in *api.PreferencesPatch) (out api.Preferenc
 		}
 	}
 
-	ctx, cancel := req.bounded()
+	ctx, cancel := req.timeoutContext()
 	defer cancel()
 	// Preferences have no rev to wait for, so only a linearizable read is sure to have them.
-	r, err := req.open(ctx, server.ReadOptions{Level: server.Linearizable})
+	view, err := req.openView(ctx, server.ReadOptions{Level: server.Linearizable})
 	if err != nil {
 		return out, err
 	}
-	defer r.Close()
-	return wirePreferences(r.View), nil
+	defer view.Close()
+	return wirePreferences(view.View), nil
 }
 
 func preference(name string, value any) fsm.Preference {

@@ -14,12 +14,12 @@ const toldOfRestore = "told_of_restore"
 // record the answer is not told, and neither is a person who came after the restore.
 func targetsLost(v *fsm.View) bool {
 	restored := v.Setting(fsm.SettingRestored)
-	at, err := strconv.ParseInt(restored, 10, 64)
+	restoredAt, err := strconv.ParseInt(restored, 10, 64)
 	if err != nil || v.Preference(toldOfRestore) == restored {
 		return false
 	}
-	who, by := v.Who()
-	return who.Since <= at && !by.ReadOnly && by.Lists == nil && len(v.Targets()) == 0
+	who, credential := v.Who()
+	return who.Since <= restoredAt && !credential.ReadOnly && credential.Lists == nil && len(v.Targets()) == 0
 }
 
 // lostTargetsChange returns the change that ends targetsLost, or that allows it again.
@@ -28,11 +28,11 @@ func (req *request) lostTargetsChange(lost bool) (fsm.Preference, error) {
 	if lost {
 		return change, nil
 	}
-	r, err := req.view(server.ReadOptions{Level: server.Linearizable})
+	view, err := req.openTimedView(server.ReadOptions{Level: server.Linearizable})
 	if err != nil {
 		return change, err
 	}
-	defer r.Close()
-	change.Value = r.Setting(fsm.SettingRestored)
+	defer view.Close()
+	change.Value = view.Setting(fsm.SettingRestored)
 	return change, nil
 }

@@ -29,17 +29,17 @@ func ParseProxy(text string) (netip.Prefix, error) {
 
 // arrival is how a request reached this node.
 type arrival struct {
-	loopback  bool // at an address that only this machine reaches
-	secure    bool // by HTTPS
-	proxy     bool // from a proxy that the operator named
-	forwarded bool // it has a forwarding header
+	loopback     bool // at an address that only this machine reaches
+	secure       bool // by HTTPS
+	trustedProxy bool // from a proxy that the operator named
+	forwarded    bool // it has a forwarding header
 }
 
 func (g *guard) arrival(r *http.Request) arrival {
 	a := arrival{loopback: isLoopback(r), secure: r.TLS != nil, forwarded: isProxied(r.Header)}
 	remoteHTTP := !a.loopback && !a.secure
 	if a.forwarded || remoteHTTP { // a proxy matters for no other request
-		a.proxy = g.isProxy(remoteIP(r))
+		a.trustedProxy = g.isProxy(remoteIP(r))
 	}
 	return a
 }
@@ -50,17 +50,17 @@ func (g *guard) arrival(r *http.Request) arrival {
 //	another address                          HTTPS. Without accounts, only probes are answered
 //	another address, from a named proxy      HTTP too
 //	another address, --insecure, no accounts HTTP too, and everything is answered
-func (a arrival) refuse(r *http.Request, accounts, insecure bool) error {
-	insecure = insecure && !accounts
+func (a arrival) refuse(r *http.Request, hasAccounts, insecure bool) error {
+	insecure = insecure && !hasAccounts // --insecure has no effect once there are accounts
 	switch {
-	case a.isUnknownProxy(r, accounts, insecure): // the advice to use HTTPS would name the proxy's own address
+	case a.isUnknownProxy(r, hasAccounts, insecure): // the advice to use HTTPS would name the proxy's own address
 		return problem.New(api.CodeForbidden, "a proxy that this node does not know sent the request: "+
 			"run 'todod setup --proxy %s NAME', or start the node with --proxy %[1]s. %s", remoteIP(r), fixedAddressAdvice)
 	case a.needsHTTPS(insecure):
 		return problem.New(api.CodeInvalid, "this address speaks HTTPS: use https://%s", r.Host)
 	case isProbe(r):
 		return nil
-	case !a.loopback && !accounts && !insecure:
+	case !a.loopback && !hasAccounts && !insecure:
 		return problem.New(api.CodeForbidden, "this node has no accounts yet: run 'todod user add NAME' in its container, "+
 			"or run 'todod setup' or 'todod join' on its machine")
 	}
@@ -71,16 +71,16 @@ const fixedAddressAdvice = "A proxy in a container needs a fixed address first: 
 
 // needsHTTPS reports whether the request used HTTP where only HTTPS is allowed.
 func (a arrival) needsHTTPS(insecure bool) bool {
-	return !a.loopback && !a.secure && !a.proxy && !insecure
+	return !a.loopback && !a.secure && !a.trustedProxy && !insecure
 }
 
 // isUnknownProxy reports whether a request is refused because the operator has not named its proxy. The clients of such a proxy
 // would share one address, so one client that guesses passwords would lock them all out.
-func (a arrival) isUnknownProxy(r *http.Request, accounts, insecure bool) bool {
-	if !a.forwarded || a.proxy || isProbe(r) {
+func (a arrival) isUnknownProxy(r *http.Request, hasAccounts, insecure bool) bool {
+	if !a.forwarded || a.trustedProxy || isProbe(r) {
 		return false
 	}
-	return accounts || a.needsHTTPS(insecure)
+	return hasAccounts || a.needsHTTPS(insecure)
 }
 
 // unknownProxyLogger returns a function that logs the refusal of a proxy, at a bounded rate.
@@ -106,7 +106,7 @@ func (g *guard) isProxy(ip netip.Addr) bool {
 			return true
 		}
 	}
-	return g.shared != nil && g.shared(ip)
+	return g.isClusterProxy != nil && g.isClusterProxy(ip)
 }
 
 // clientIP returns the address of the client. Behind named proxies it is the last address in X-Forwarded-For that is not such a

@@ -43,7 +43,7 @@ func eraseMoved(req *request, _ *nothing) (none nothing, err error) {
 			return none, err
 		}
 		if _, err := req.changeAccounts(fsm.EraseMoved{List: req.list, IDs: ids}, req.principal); err != nil {
-			req.applied = after > 0
+			req.applied = after > 0 // earlier parts were erased
 			return none, err
 		}
 		after = ids[len(ids)-1]
@@ -51,18 +51,18 @@ func eraseMoved(req *request, _ *nothing) (none nothing, err error) {
 }
 
 func (req *request) movedCopies(after uint64) ([]uint64, error) {
-	r, err := req.view(server.ReadOptions{Level: server.Linearizable})
+	view, err := req.openTimedView(server.ReadOptions{Level: server.Linearizable})
 	if err != nil {
 		return nil, err
 	}
-	defer r.Close()
-	if _, ok := r.List(req.list); !ok {
-		return nil, problem.NoList(r.View, req.list)
+	defer view.Close()
+	if _, ok := view.List(req.list); !ok {
+		return nil, problem.NoList(view.View, req.list)
 	}
-	if r.May(req.list) < todo.Write {
+	if view.May(req.list) < todo.Write {
 		return nil, problem.Refusal(fsm.Forbidden)
 	}
-	return r.MovedCopies(req.list, after), nil
+	return view.MovedCopies(req.list, after), nil
 }
 
 func purgeDeletedList(req *request, _ *nothing) (none nothing, err error) {
@@ -77,7 +77,7 @@ func purgeDeletedList(req *request, _ *nothing) (none nothing, err error) {
 // wasPurged reports whether the entry of an operation that was refused at rev has moved, and was then deleted permanently. The
 // refusal has its last text until the copy is swept.
 func (req *request) wasPurged(op *todo.Op, rev uint64) bool {
-	r, err := req.view(server.ReadOptions{Level: server.Stale, MinRev: rev})
+	r, err := req.openTimedView(server.ReadOptions{Level: server.Stale, MinRev: rev})
 	if err != nil {
 		return false
 	}

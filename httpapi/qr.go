@@ -20,10 +20,11 @@ var qrRoutes = []route{
 	}},
 }
 
+// postQR sends the QR code of the body as text, with a line for each row, 1 for dark and 0 for light.
 func postQR(req *request) error {
 	text := req.s.buffer()
 	defer req.s.release(text)
-	if err := req.body(text); err != nil {
+	if err := req.readBody(text); err != nil {
 		return err
 	}
 	if text.Len() == 0 || text.Len() > maxQRText {

@@ -28,36 +28,36 @@ const (
 // agenda is an index of one list in memory. It finds the open entries up to a date, and the entries completed since a time, without
 // reading the others. It is derived from the replica when a query needs it, so it is in no file, snapshot or hash.
 type agenda struct {
-	mu   sync.Mutex
-	rows []agendaRow // one for each entry, by ID
-	at   listindex.Position
+	mu       sync.Mutex
+	rows     []agendaRow // one for each entry, by ID
+	position listindex.Position
 
 	// These belong to agendas.mu.
-	size int
-	used time.Time
+	size   int
+	usedAt time.Time
 }
 
 type agendaRow struct {
-	id        uint64
-	completed int64  // Unix ms; 0 for never
-	due       uint32 // dateNumber of an open entry; 0 if it is done or has no date
-	timed     bool   // it has a time, so it may be due on another day in another zone
-	open      bool
-	mayWait   bool // it has a start date or a parent, which may have one
+	id            uint64
+	completed     int64  // Unix ms; 0 for never
+	due           uint32 // dateNumber of an open entry; 0 if it is done or has no date
+	hasTime       bool   // it has a time, so it may be due on another day in another zone
+	open          bool
+	mayStartLater bool // it has a start date or a parent, which may have one
 }
 
 // agendaQuery selects the open entries up to a date or, if last is 0, the entries completed since a time.
 type agendaQuery struct {
-	after           uint64 // only higher IDs
-	last, lastTimed uint32 // dateNumbers, for entries without and with a time; lastTimed is never earlier
-	since           int64  // Unix ms
+	afterID           uint64 // only higher IDs
+	dueBy, timedDueBy uint32 // dateNumbers, for entries without and with a time; timedDueBy is never earlier
+	completedSince    int64  // Unix ms
 }
 
 func (q *agendaQuery) selects(row *agendaRow) bool {
-	if q.last == 0 {
-		return row.completed >= q.since
+	if q.dueBy == 0 {
+		return row.completed >= q.completedSince
 	}
-	return row.due != 0 && row.due <= q.lastTimed && (row.timed || row.due <= q.last)
+	return row.due != 0 && row.due <= q.timedDueBy && (row.hasTime || row.due <= q.dueBy)
 }
 
 func newAgendaRow(e *todo.Entry) agendaRow {
@@ -65,8 +65,8 @@ func newAgendaRow(e *todo.Entry) agendaRow {
 	row := agendaRow{id: e.ID, completed: more.Completed, open: !e.Done}
 	if row.open {
 		row.due = dateNumber(e.Date)
-		row.timed = more.Time != ""
-		row.mayWait = more.Start != "" || more.Parent != 0
+		row.hasTime = more.Time != ""
+		row.mayStartLater = more.Start != "" || more.Parent != 0
 	}
 	return row
 }
@@ -88,39 +88,40 @@ type agendas struct {
 	size  int // rows of all
 }
 
-// of returns the agenda of a list, or nil if the list gets none.
-func (s *agendas) of(epoch uint64, l *todo.List, now time.Time) *agenda {
-	if s == nil || l.Entries < minAgenda || l.Entries > maxAgenda {
+// forList returns the agenda of a list, which is its in-memory index of dates, and creates an empty one if needed.
+// It returns nil if the list is too small or too large for one, or if the cache has no room.
+func (s *agendas) forList(epoch uint64, list *todo.List, now time.Time) *agenda {
+	if s == nil || list.Entries < minAgenda || list.Entries > maxAgenda {
 		return nil
 	}
 
 	s.mu.Lock()
 	defer s.mu.Unlock()
 
-	key := listindex.Key{Epoch: epoch, Num: l.Num}
-	a := s.drop(key)
-	if s.size+int(l.Entries) > agendaRows {
+	key := listindex.Key{Epoch: epoch, Num: list.Num}
+	index := s.drop(key)                       // put back below, with its new size
+	if s.size+int(list.Entries) > agendaRows { // make room by evicting unused agendas
 		for other, old := range s.lists {
-			if now.Sub(old.used).Abs() > agendaLife {
+			if now.Sub(old.usedAt).Abs() > agendaLife {
 				s.drop(other)
 			}
 		}
-		if s.size+int(l.Entries) > agendaRows {
+		if s.size+int(list.Entries) > agendaRows {
 			return nil
 		}
 	}
 
-	if a == nil {
-		a = &agenda{}
+	if index == nil {
+		index = &agenda{}
 	}
 	if s.lists == nil {
 		s.lists = map[listindex.Key]*agenda{}
 	}
-	a.size = int(l.Entries)
-	a.used = now
-	s.lists[key] = a
-	s.size += a.size
-	return a
+	index.size = int(list.Entries)
+	index.usedAt = now
+	s.lists[key] = index
+	s.size += index.size
+	return index
 }
 
 // drop removes an agenda and returns it, or nil if there is none. The caller holds mu.
@@ -133,25 +134,26 @@ func (s *agendas) drop(key listindex.Key) *agenda {
 	return a
 }
 
-// find returns the IDs that a query selects, in order. read is how many rows of the replica it read.
-// ok is false if the view is older than the agenda, or a scan is cheaper.
-func (a *agenda) find(v *fsm.View, list string, q agendaQuery) (ids []uint64, read int, ok bool) {
+// find updates the index to the view, and returns the IDs that a query selects, in order. rowsRead counts the rows of the
+// replica that the update read. ok is false if the view is older than the index, or a scan is cheaper.
+func (a *agenda) find(view *fsm.View, list string, q agendaQuery) (ids []uint64, rowsRead int, ok bool) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	read, ok = a.catchUp(v, list)
+	rowsRead, ok = a.catchUp(view, list)
 	if !ok {
 		return nil, 0, false
 	}
-	first, _ := a.search(q.after + 1)
+
+	first, _ := a.search(q.afterID + 1)
 	for i := first; i < len(a.rows); i++ {
 		if row := &a.rows[i]; q.selects(row) {
 			ids = append(ids, row.id)
-			if len(ids) > len(a.rows)/agendaShare {
-				return nil, read, false
+			if len(ids) > len(a.rows)/agendaShare { // reading so many by ID costs more than a scan
+				return nil, rowsRead, false
 			}
 		}
 	}
-	return ids, read, true
+	return ids, rowsRead, true
 }
 
 // catchUp makes the rows reflect a view, and returns how many rows of the replica it read. ok is false if the view is older than the
@@ -159,11 +161,11 @@ func (a *agenda) find(v *fsm.View, list string, q agendaQuery) (ids []uint64, re
 func (a *agenda) catchUp(v *fsm.View, list string) (read int, ok bool) {
 	l, _ := v.List(list)
 	now := listindex.At(v, &l)
-	if a.at.After(now) {
+	if a.position.After(now) {
 		return 0, false
 	}
 	read = a.update(v, list, &l)
-	a.at = now
+	a.position = now
 	return read, true
 }
 
@@ -171,30 +173,33 @@ func (a *agenda) search(id uint64) (int, bool) {
 	return slices.BinarySearchFunc(a.rows, id, func(row agendaRow, id uint64) int { return cmp.Compare(row.id, id) })
 }
 
-// update applies the changes of the list since a.at, or scans the list if they are not known. It returns how many rows it read.
-func (a *agenda) update(v *fsm.View, list string, l *todo.List) int {
-	if d, ok := a.at.Changes(v, list, l); ok {
-		a.apply(&d)
-		if uint64(len(a.rows)) == l.Entries {
-			return len(d.Entries)
+// update applies the list's changes since a.position to the index, or rebuilds the index if they are not known.
+// It returns how many rows it read.
+func (a *agenda) update(view *fsm.View, list string, l *todo.List) int {
+	if delta, ok := a.position.Changes(view, list, l); ok {
+		a.apply(&delta)
+		if uint64(len(a.rows)) == l.Entries { // otherwise the index is out of step, and is rebuilt
+			return len(delta.Entries)
 		}
 	}
+
 	a.rows = make([]agendaRow, 0, l.Entries)
-	v.Scan(list, &fsm.Query{}, func(e *todo.Entry) bool {
+	view.Scan(list, &fsm.Query{}, func(e *todo.Entry) bool {
 		a.rows = append(a.rows, newAgendaRow(e))
 		return true
 	})
 	return len(a.rows)
 }
 
-func (a *agenda) apply(d *fsm.Delta) {
-	for _, id := range d.Gone {
+// apply removes, replaces and inserts the rows of changed entries. The rows stay sorted by ID.
+func (a *agenda) apply(delta *fsm.Delta) {
+	for _, id := range delta.Gone {
 		if i, found := a.search(id); found {
 			a.rows = slices.Delete(a.rows, i, i+1)
 		}
 	}
-	for j := range d.Entries {
-		row := newAgendaRow(&d.Entries[j])
+	for j := range delta.Entries {
+		row := newAgendaRow(&delta.Entries[j])
 		if i, found := a.search(row.id); found {
 			a.rows[i] = row
 		} else {
@@ -203,31 +208,32 @@ func (a *agenda) apply(d *fsm.Delta) {
 	}
 }
 
-// byAgenda visits the entries of the current list that its agenda selects. It returns false if the query cannot use the agenda.
-func (f *finder) byAgenda(q *fsm.Query) bool {
-	if f.agendas == nil || f.match == nil || limitsDates(q) { // the index by date has another order
+// scanByAgenda visits entries of the current list through its agenda. That in-memory index finds the open entries up to a
+// date, or those completed since a time. It returns false, and visits nothing, if the query cannot use the agenda.
+func (f *finder) scanByAgenda(q *fsm.Query) bool {
+	if f.agendas == nil || f.matcher == nil || limitsDates(q) { // the index by date has another order
 		return false
 	}
 
-	wanted := agendaQuery{after: q.After.ID, since: f.match.CompletedSince()}
+	wanted := agendaQuery{afterID: q.After.ID, completedSince: f.matcher.CompletedSince()}
 	asksForOpen := f.Done != nil && !*f.Done
-	if f.match.OnlyOpen() || asksForOpen {
-		_, to := f.match.Dates()
-		wanted.last = dateNumber(f.match.LastWithoutTime())
-		wanted.lastTimed = dateNumber(to)
+	if f.matcher.OnlyOpen() || asksForOpen {
+		_, maxDate := f.matcher.Dates()
+		wanted.dueBy = dateNumber(f.matcher.LastWithoutTime())
+		wanted.timedDueBy = dateNumber(maxDate)
 	}
-	if wanted.last == 0 && wanted.since == 0 {
+	if wanted.dueBy == 0 && wanted.completedSince == 0 { // the filter sets neither of the bounds that an agenda knows
 		return false
 	}
 
-	l, _ := f.view.List(f.list)
-	a := f.agendas.of(f.view.Epoch(), &l, time.Now())
-	if a == nil {
+	listInfo, _ := f.view.List(f.list)
+	index := f.agendas.forList(f.view.Epoch(), &listInfo, time.Now())
+	if index == nil {
 		return false
 	}
 
-	ids, read, ok := a.find(f.view, f.list, wanted)
-	if !f.count(0, read) {
+	ids, rowsRead, usedIndex := index.find(f.view, f.list, wanted)
+	if !f.chargeRows(0, rowsRead) { // the page has ended or failed, so the caller must not scan either
 		return true
 	}
 	for _, id := range ids {
@@ -235,5 +241,5 @@ func (f *finder) byAgenda(q *fsm.Query) bool {
 			break
 		}
 	}
-	return ok
+	return usedIndex
 }

@@ -165,7 +165,7 @@ func TestAgendaFollowsChanges(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer old.Close()
-	a, today := &agenda{}, agendaQuery{last: 20181222, lastTimed: 20181224}
+	a, today := &agenda{}, agendaQuery{dueBy: 20181222, timedDueBy: 20181224}
 	if ids, read, ok := a.find(old, "list0", today); !ok || read != 100 || !slices.Equal(ids, []uint64{1, 3, 5}) {
 		t.Fatalf("at first: %v, %d rows read, %t", ids, read, ok)
 	}
@@ -191,15 +191,15 @@ func TestAgendaFollowsChanges(t *testing.T) {
 func TestAgendasAreBounded(t *testing.T) {
 	var s agendas
 	for num := range uint64(agendaRows / maxAgenda) {
-		if s.of(1, &todo.List{Num: num, Entries: maxAgenda}, filterNow) == nil {
+		if s.forList(1, &todo.List{Num: num, Entries: maxAgenda}, filterNow) == nil {
 			t.Fatalf("list %d got no agenda", num)
 		}
 	}
 	extra := &todo.List{Num: 99, Entries: minAgenda}
-	if s.of(1, extra, filterNow) != nil || s.of(1, &todo.List{Entries: maxAgenda}, filterNow) == nil {
+	if s.forList(1, extra, filterNow) != nil || s.forList(1, &todo.List{Entries: maxAgenda}, filterNow) == nil {
 		t.Error("without room, only the lists that have an agenda must get one")
 	}
-	if s.of(1, extra, filterNow.Add(2*agendaLife)) == nil || s.size != minAgenda {
+	if s.forList(1, extra, filterNow.Add(2*agendaLife)) == nil || s.size != minAgenda {
 		t.Errorf("unused agendas keep %d rows", s.size)
 	}
 }

@@ -13,88 +13,91 @@ import (
 // until this page is full. An indexed row costs about five times as much, and undated entries are not indexed. So it gives up if it
 // exceeds its row budget or if the page may include undated entries.
 type dateScan struct {
-	f     *finder
-	rows  int    // remaining row budget; 0 after giving up
-	top   string // the last date of the page so far
-	after string // the first date that is too late for the page
+	finder     *finder
+	budget     int    // remaining row budget; 0 after giving up
+	lastDate   string // the last date of the page so far
+	cutoffDate string // the first date that is too late for the page
 }
 
 func newDateScan(f *finder) dateScan {
-	a := dateScan{f: f}
+	scan := dateScan{finder: f}
 	_, dated := filter.KeyDate(f.after.key)
 	if f.order.ByDate() && (f.after.key == "" || dated) {
-		a.rows = dateScanRows * (f.Limit + 1)
+		scan.budget = dateScanRows * (f.Limit + 1)
 	}
-	return a
+	return scan
 }
 
-// scanList scans a list by date, and reports whether it found everything that belongs to the page.
-func (a *dateScan) scanList(list string) bool {
-	if a.rows == 0 {
+// scanList collects the candidates of a list for a page that is sorted by date. It walks the date index within a budget of
+// rows, and reports whether it found everything that belongs to the page.
+func (s *dateScan) scanList(list string) bool {
+	if s.budget == 0 { // the index does not fit this query, or an earlier list used up the budget
 		return false
 	}
 
-	f := a.f
-	q := a.f.Query
-	q.From = max(q.From, f.first, "0001-01-01") // never "", so that the index is used
+	f := s.finder
+	q := s.finder.Query
+	q.From = max(q.From, f.minDate, "0001-01-01") // never "", so that the index is used
 	if date, ok := filter.KeyDate(f.after.key); ok {
-		q.From = max(q.From, days(date, -filter.ZoneDays))
+		// Resume at the previous page's last date, less the days by which a time zone can shift a date.
+		q.From = max(q.From, addDays(date, -filter.ZoneDays))
 	}
-	q.To = earlierBound(q.To, f.final)
+	q.To = earlierBound(q.To, f.maxDate)
 
-	if l, ok := f.view.List(list); ok {
-		a.rows += int(l.Entries / dateScanShare)
+	if listInfo, ok := f.view.List(list); ok { // a larger list is worth a longer attempt
+		s.budget += int(listInfo.Entries / dateScanShare)
 	}
 
-	scanned := f.scanned
+	scannedBefore := f.scanned
 	f.view.Scan(list, &q, func(e *todo.Entry) bool {
-		if a.beyond(e.Date) {
+		if s.isBeyondPage(e.Date) {
 			return false
 		}
-		a.rows--
-		return a.rows > 0 && f.visit(e)
+		s.budget--
+		return s.budget > 0 && f.visit(e)
 	})
 	if f.err != nil {
 		return true // the page has failed
 	}
 
-	undated := q.Date == "" && f.From == "" && f.To == "" && f.first == "" && f.final == ""
-	if a.rows > 0 {
-		if !undated || a.full() { // the index lacks entries without a date, but none belongs to the page
+	allowsUndated := q.Date == "" && f.From == "" && f.To == "" && f.minDate == "" && f.maxDate == ""
+	if s.budget > 0 {
+		if !allowsUndated || s.isFullOfDated() { // the index lacks entries without a date, but none belongs to the page
 			return true
 		}
 	}
 
-	f.scanned = scanned
-	f.heads = slices.DeleteFunc(f.heads, func(h *head) bool { return h.list == list })
-	heap.Init(&f.heads)
+	// Give up, and forget what this list has contributed, because the caller will scan all of it.
+	f.scanned = scannedBefore
+	f.candidates = slices.DeleteFunc(f.candidates, func(c *candidate) bool { return c.list == list })
+	heap.Init(&f.candidates)
 	return false
 }
 
-// full reports whether the page is complete and has only entries with a date.
-func (a *dateScan) full() bool {
-	if len(a.f.heads) <= a.f.Limit {
+// isFullOfDated reports whether the page is complete and has only entries with a date.
+func (s *dateScan) isFullOfDated() bool {
+	if len(s.finder.candidates) <= s.finder.Limit {
 		return false
 	}
-	_, dated := filter.KeyDate(string(a.f.heads[0].key))
+	_, dated := filter.KeyDate(string(s.finder.candidates[0].key))
 	return dated
 }
 
-// beyond reports whether entries of a date come after a full page in every time zone.
-func (a *dateScan) beyond(date string) bool {
-	if len(a.f.heads) <= a.f.Limit {
+// isBeyondPage reports whether entries of a date come after a full page in every time zone.
+func (s *dateScan) isBeyondPage(date string) bool {
+	if len(s.finder.candidates) <= s.finder.Limit {
 		return false
 	}
-	top, dated := filter.KeyDate(string(a.f.heads[0].key))
-	if dated && top != a.top {
-		a.top = top
-		a.after = days(top, filter.ZoneDays+1)
+	lastDate, dated := filter.KeyDate(string(s.finder.candidates[0].key))
+	if dated && lastDate != s.lastDate {
+		s.lastDate = lastDate
+		s.cutoffDate = addDays(lastDate, filter.ZoneDays+1)
 	}
-	return dated && date >= a.after
+	return dated && date >= s.cutoffDate
 }
 
-// days returns a date n days later, at most the last possible date.
-func days(date string, n int) string {
+// addDays returns a date n days later, at most the last possible date.
+func addDays(date string, n int) string {
 	t, err := time.Parse(time.DateOnly, date)
 	t = t.AddDate(0, 0, n)
 	if err != nil || t.Year() > 9999 {

@@ -25,7 +25,7 @@ var queryRoutes = []route{
 	{http.MethodGet, "/v1/entries", findEntries, findParams, about{
 		id: "findEntries", who: lists, does: "Read a page of the entries of all lists",
 		more: "They are ordered by the name of the list, unless sort says otherwise.\n\n" + pagingDoc,
-		how:  reads | tagged, gives: api.FoundEntries{Rev: 42, Entries: []api.Entry{dentist}},
+		how:  reads | sendsETag, gives: api.FoundEntries{Rev: 42, Entries: []api.Entry{dentist}},
 	}},
 	{http.MethodGet, "/v1/entries/outlook", getOutlook, []string{"tz", "consistency"}, about{
 		id: "outlook", who: lists, does: "Count the open entries of all lists that are not due yet",
@@ -85,46 +85,49 @@ var queryWords = openapi.Words{
 	"FoundEntries.entries": {Description: "A page of entries.", Items: &openapi.Schema{Ref: partialEntry}},
 }
 
-// The replica handles plainParams itself. With choiceParams entries are filtered one by one or sorted, which costs
+// The replica handles plainParams itself. With selectionParams entries are filtered one by one or sorted, which costs
 // more.
 var (
-	plainParams  = []string{"date", "from", "to", "done", "limit", "cursor", "consistency"}
-	choiceParams = []string{"overdue", "due", "tag", "priority", "q", "has", "parent", "filter", "sort", "fields", "tz"}
-	termParams   = choiceParams[:7] // each is a term of a filter
+	plainParams     = []string{"date", "from", "to", "done", "limit", "cursor", "consistency"}
+	selectionParams = []string{"overdue", "due", "tag", "priority", "q", "has", "parent", "filter", "sort", "fields", "tz"}
+	termParams      = selectionParams[:7] // each is a term of a filter
 )
 
-// choice is a query for entries: filter, order and fields.
-type choice struct {
-	fsm.Query                // date, from, to, done and limit; After is where the page begins
-	expr      *filter.Expr   // nil for all
-	order     filter.Order   // nil for the order of the replica
-	byKey     bool           // in the order of the keys, and only entries that have one
-	fields    []string       // nil for all
-	zone      *time.Location // nil means the zone of each list
-	now       time.Time      // of the first page, so that today is the same day on all pages
-	hash      uint64
-	from      cursor // the cursor from the previous page; zero on the first page
-	after     place  // where the previous page ended
+// selection is a query for entries: filter, order and fields.
+type selection struct {
+	fsm.Query                 // date, from, to, done and limit; After is where the page begins
+	expr       *filter.Expr   // nil for all
+	order      filter.Order   // nil for the order of the replica
+	byKey      bool           // in the order of the keys, and only entries that have one
+	fields     []string       // nil for all
+	zone       *time.Location // nil means the zone of each list
+	now        time.Time      // of the first page, so that today is the same day on all pages
+	hash       uint64
+	prevCursor cursor       // the cursor from the previous page; zero on the first page
+	after      pagePosition // where the previous page ended
 }
 
-// hasChoice reports whether one of choiceParams is given.
-func (q *query) hasChoice() bool {
-	return slices.ContainsFunc(choiceParams, func(name string) bool { _, given := q.lookup(name); return given })
+// hasSelection reports whether one of selectionParams is given.
+func (q *query) hasSelection() bool {
+	return slices.ContainsFunc(selectionParams, func(name string) bool { _, given := q.lookup(name); return given })
 }
 
-// choice parses the parameters of a query for entries. where identifies the lists and is hashed into the cursor. It is "" for a
-// single list, which may be renamed between pages.
-func (req *request) choice(where string) (*choice, error) { return req.choiceOf(where, false) }
+// selection is parseSelection for any order but that of the keys.
+func (req *request) selection(scope string) (*selection, error) {
+	return req.parseSelection(scope, false)
+}
 
-// choiceOf is choice, also for the order of the keys.
-func (req *request) choiceOf(where string, byKey bool) (*choice, error) {
+// parseSelection parses the filter, order, fields and cursor of a query for entries. byKey asks for the order of the keys.
+// scope identifies the lists or keys, and is hashed into the cursor. It never names a single list, which may be renamed
+// between pages.
+func (req *request) parseSelection(scope string, byKey bool) (*selection, error) {
 	q := &req.query
 	plain, err := req.entryQuery()
 	if err != nil {
 		return nil, err
 	}
 
-	c := &choice{
+	sel := &selection{
 		Query:  plain,
 		expr:   q.expr(),
 		order:  param(q, "sort", nil, filter.ParseOrder),
@@ -136,13 +139,15 @@ func (req *request) choiceOf(where string, byKey bool) (*choice, error) {
 		return nil, q.err
 	}
 
-	c.byKey = byKey
-	c.hash = hashQuery("choice", where, c.Date, c.From, c.To, flagText(c.Done), c.expr.String(), c.order.String(), q.text("tz"))
-	at, err := q.cursor(c.hash)
-	if err != nil || at.epoch == 0 {
-		return c, err
+	sel.byKey = byKey
+	// The hash binds a cursor to this query.
+	sel.hash = hashQuery("choice", scope, sel.Date, sel.From, sel.To, flagText(sel.Done),
+		sel.expr.String(), sel.order.String(), q.text("tz"))
+	after, err := q.cursor(sel.hash)
+	if err != nil || after.epoch == 0 { // epoch 0 means that there is no cursor
+		return sel, err
 	}
-	return c, c.resume(at)
+	return sel, sel.resume(after)
 }
 
 // expr combines all parameters that filter.
@@ -171,8 +176,9 @@ func fieldNames(t reflect.Type) (names []string) {
 	return names
 }
 
+// parseFields parses the parameter fields, such as "id,title". Each name must be a field of an entry, and occur once.
 func parseFields(text string) ([]string, error) {
-	names := strings.SplitN(text, ",", len(entryFields)+1)
+	names := strings.SplitN(text, ",", len(entryFields)+1) // bounds the work for a very long text
 	for i, name := range names {
 		if name == "key" {
 			return nil, &todo.Invalid{Field: "fields", Reason: "cannot name key: use uid, which is the key of an entry"}
@@ -190,8 +196,8 @@ func parseFields(text string) ([]string, error) {
 	return names, nil
 }
 
-// place is where a page ends: at an entry in the order of the replica, at a sort key, or at a key of a to-do.
-type place struct {
+// pagePosition is where a page ends: at an entry in the order of the replica, at a sort key, or at a key of a to-do.
+type pagePosition struct {
 	list string
 	at   fsm.Position
 	key  string
@@ -199,7 +205,7 @@ type place struct {
 
 // cursor returns the cursor of the next page. If the query depends on the clock, it includes the time of the first
 // page.
-func (c *choice) cursor(epoch, list uint64, p *place) cursor {
+func (c *selection) cursor(epoch, list uint64, p *pagePosition) cursor {
 	now := ""
 	if c.expr.Timed() {
 		now = strconv.FormatInt(c.now.UnixMilli(), 36)
@@ -208,24 +214,30 @@ func (c *choice) cursor(epoch, list uint64, p *place) cursor {
 	if c.order == nil && !c.byKey {
 		rest = p.list + "\x00" + p.at.Date
 	}
-	return cursor{epoch: epoch, query: c.hash, list: list, id: p.at.ID, text: now + "\x00" + rest}
+	return cursor{epoch: epoch, queryHash: c.hash, listNum: list, id: p.at.ID, text: now + "\x00" + rest}
 }
 
-// resume continues after a cursor.
-func (c *choice) resume(at cursor) error {
-	now, rest, ok := strings.Cut(at.text, "\x00")
+// resume restores from a cursor where the previous page ended. The cursor's text has one of two forms:
+//
+//	TIME \x00 KEY              in a sorted query, or one by key
+//	TIME \x00 LIST \x00 DATE   in storage order
+//
+// TIME is that of the first page, as Unix ms in base 36. It is empty unless the filter depends on the clock.
+func (c *selection) resume(after cursor) error {
+	timeText, rest, ok := strings.Cut(after.text, "\x00")
 	if !ok {
 		return errCursor
 	}
-	if ms, err := strconv.ParseInt(now, 36, 64); err == nil {
+	if ms, err := strconv.ParseInt(timeText, 36, 64); err == nil {
 		c.now = time.UnixMilli(ms)
-	} else if now != "" || c.expr.Timed() {
+	} else if timeText != "" || c.expr.Timed() { // the time is malformed, or the filter needs one
 		return errCursor
 	}
-	c.from = at
+
+	c.prevCursor = after
 	c.after.key = rest
 	if c.order == nil && !c.byKey { // storage order
-		c.after = place{at: fsm.Position{ID: at.id}}
+		c.after = pagePosition{at: fsm.Position{ID: after.id}}
 		c.after.list, c.after.at.Date, ok = strings.Cut(rest, "\x00")
 	}
 	if !ok {
@@ -234,114 +246,116 @@ func (c *choice) resume(at cursor) error {
 	return nil
 }
 
-// chosen sends a page of the entries of a list that are filtered, sorted or reduced to some fields.
-func (req *request) chosen(list string) error {
-	c, err := req.choice("")
+// sendSelectedEntries sends a page of the entries of a list that are filtered, sorted or reduced to some fields.
+func (req *request) sendSelectedEntries(list string) error {
+	c, err := req.selection("")
 	if err != nil {
 		return err
 	}
-	return req.sendChoice(c, list, "")
+	return req.sendSelection(c, list, "")
 }
 
 // findEntries sends a page of the entries of all lists.
 func findEntries(req *request) error {
 	prefix := req.query.prefix()
-	c, err := req.choice("/" + prefix)
+	c, err := req.selection("/" + prefix)
 	if err != nil {
 		return err
 	}
-	return req.sendChoice(c, "", prefix)
+	return req.sendSelection(c, "", prefix)
 }
 
-// sendChoice sends a page of one list or, if list is "", of all lists whose names begin with prefix. In the order of the keys,
-// prefix is that of the keys.
-func (req *request) sendChoice(c *choice, list, prefix string) error {
+// sendSelection sends a page of one list or, if list is "", of all lists whose names begin with prefix. In the order of
+// the keys, prefix is that of the keys.
+func (req *request) sendSelection(c *selection, list, prefix string) error {
 	buf := req.s.buffer()
 	defer req.s.release(buf)
-	if err := req.readChoice(buf, c, list, prefix); err != nil {
+	if err := req.readSelection(buf, c, list, prefix); err != nil {
 		return err
 	}
 	return req.send(http.StatusOK, applicationJSON, buf.Bytes())
 }
 
-// readChoice writes the page into buf, as readPage does.
-func (req *request) readChoice(buf *bytes.Buffer, c *choice, list, prefix string) error {
-	ctx, cancel := req.bounded()
+// readSelection writes a JSON page of filtered or sorted entries into buf. It reads one list or, if list is "", all lists
+// whose names begin with prefix. In the order of the keys, prefix is that of the keys.
+func (req *request) readSelection(buf *bytes.Buffer, sel *selection, list, prefix string) error {
+	ctx, cancel := req.timeoutContext()
 	defer cancel()
 
-	r, err := req.read(server.Linearizable)
+	view, err := req.read(server.Linearizable)
 	if err != nil {
 		return err
 	}
-	defer r.Close()
+	defer view.Close()
 
-	rev := r.Rev()
+	// A query of all lists has the rev of the whole replica, and no list number.
+	rev := view.Rev()
 	exists := true
-	num := uint64(0)
+	listNum := uint64(0)
 	if list != "" {
-		l, ok := r.List(list)
-		rev = l.Rev
+		listInfo, ok := view.List(list)
+		rev = listInfo.Rev
 		exists = ok
-		num = l.Num
+		listNum = listInfo.Num
 	}
-	if c.from.stale(r.Epoch(), num) {
-		return errStale
+	if sel.prevCursor.isStale(view.Epoch(), listNum) {
+		return errStaleCursor
 	}
-	if !c.expr.Timed() { // otherwise the answer changes with the clock
-		if err := req.fresh(r, exists, rev); err != nil {
+	if !sel.expr.Timed() { // otherwise the answer changes with the clock
+		if err := req.checkPreconditions(view, exists, rev); err != nil {
 			return err
 		}
 	}
 
-	s := req.s.scanSlot(ctx, r.View)
-	defer s.leave()
-	f := newFinder(c, r.View, s, &req.s.cfg)
-	f.agendas = req.s.agendas
+	slot := req.s.scanSlot(ctx, view.View) // limits how many long scans run at once
+	defer slot.leave()
+	finder := newFinder(sel, view.View, slot, &req.s.cfg)
+	finder.agendas = req.s.agendas
 	switch {
-	case c.byKey:
-		f.inKeys(list, prefix)
+	case sel.byKey:
+		finder.scanKeys(list, prefix)
 	case list != "":
-		f.inOnly(list)
+		finder.scanSingleList(list)
 	default:
-		f.inLists(prefix)
+		finder.scanLists(prefix)
 	}
-	page, at, err := f.end()
+	page, pageEnd, err := finder.result()
 	if err != nil {
 		return err
 	}
 
 	next := ""
-	if at != nil {
-		next = c.cursor(r.Epoch(), num, at).String()
+	if pageEnd != nil {
+		next = sel.cursor(view.Epoch(), listNum, pageEnd).String()
 	}
 	b := wire.BeginEntries(buf.AvailableBuffer(), list, rev)
 	for i := range page {
-		if e := &page[i]; c.fields == nil {
-			b = wire.AppendNext(b, r.Epoch(), e.list, &e.Entry)
+		if e := &page[i]; sel.fields == nil {
+			b = wire.AppendNext(b, view.Epoch(), e.list, &e.Entry)
 		} else {
-			b = appendSome(b, wire.AppendEntry(nil, r.Epoch(), e.list, &e.Entry), c.fields)
+			b = appendOnlyFields(b, wire.AppendEntry(nil, view.Epoch(), e.list, &e.Entry), sel.fields)
 		}
 	}
 	buf.Write(append(wire.EndEntries(b, next), '\n'))
 	return nil
 }
 
-// appendSome appends an array element that has only the given fields of object. object must be valid JSON.
-func appendSome(b, object []byte, fields []string) []byte {
-	if b[len(b)-1] != '[' {
+// appendOnlyFields appends an array element that has only the given fields of object. object must be valid JSON.
+func appendOnlyFields(b, object []byte, fields []string) []byte {
+	if b[len(b)-1] != '[' { // not the first element
 		b = append(b, ',')
 	}
 	b = append(b, '{')
 	values := jsonFields(object)
-	before := ""
+	separator := ""
 	for _, name := range entryFields {
 		if value := values[name]; value != nil && slices.Contains(fields, name) {
-			b = append(b, before...)
+			b = append(b, separator...)
 			b = append(b, '"')
 			b = append(b, name...)
 			b = append(b, `":`...)
 			b = append(b, value...)
-			before = ","
+			separator = ","
 		}
 	}
 	return append(b, '}')

@@ -231,14 +231,14 @@ func TestFilterCursors(t *testing.T) {
 	if err := r.query.add("sort=due&filter=overdue", true); err != nil {
 		t.Fatal(err)
 	}
-	c, err := r.choice("")
+	c, err := r.selection("")
 	if err != nil {
 		t.Fatal(err)
 	}
 	const asked = "/v1/lists/bob/entries?sort=due&filter=overdue&cursor="
-	good := c.cursor(testEpoch, 1, &place{key: "x"})
+	good := c.cursor(testEpoch, 1, &pagePosition{key: "x"})
 	w.do("GET", asked+good.String(), "").want(200, "")
-	w.do("GET", asked+c.cursor(testEpoch+1, 1, &place{key: "x"}).String(), "").problem(api.CodeGone, "")
+	w.do("GET", asked+c.cursor(testEpoch+1, 1, &pagePosition{key: "x"}).String(), "").problem(api.CodeGone, "")
 	for _, text := range []string{"", "x", "\x00", "\x00key", "!\x00key", "7", strings.Repeat("x", maxCursorText), strings.Repeat("z", 30) + "\x00"} {
 		bad := good
 		bad.text = text
@@ -375,21 +375,21 @@ func TestLargeScanWaitsForSlot(t *testing.T) {
 	for _, query := range []string{"filter=nowhere", "sort=title"} {
 		w.do("GET", "/v1/lists/bob/entries?"+query, "").want(200, "")
 	}
-	if n := len(w.srv.slots); n != 0 {
+	if n := len(w.srv.scanTokens); n != 0 {
 		t.Errorf("%d slots are still taken", n)
 	}
 	w = newWorld(t, withFilterClock, func(c *Config) { c.RequestTimeout = 50 * time.Millisecond })
 	w.node.fill(t, "bob", slotRows)
 	w.post("eve", `{"title":"a"}`)
-	for range cap(w.srv.slots) {
-		w.srv.slots <- struct{}{}
+	for range cap(w.srv.scanTokens) {
+		w.srv.scanTokens <- struct{}{}
 	}
 	for _, query := range []string{"filter=nowhere", "sort=title"} {
 		w.do("GET", "/v1/lists/bob/entries?"+query, "").problem(api.CodeOverloaded, "", "searching too many entries")
 		w.do("GET", "/v1/lists/eve/entries?"+query, "").want(200, "")
 	}
 	w.do("GET", "/v1/lists/bob/entries", "").want(200, "")
-	if n := len(w.srv.slots); n != cap(w.srv.slots) {
-		t.Errorf("%d slots are left of %d", n, cap(w.srv.slots))
+	if n := len(w.srv.scanTokens); n != cap(w.srv.scanTokens) {
+		t.Errorf("%d slots are left of %d", n, cap(w.srv.scanTokens))
 	}
 }

@@ -12,14 +12,14 @@ import (
 )
 
 // getOutlook counts the open entries of all lists that are not due yet.
-var getOutlook = view(func(req *request, r *server.Reading) (api.Outlook, error) {
+var getOutlook = viewHandler(func(req *request, r *server.Reading) (api.Outlook, error) {
 	out := api.Outlook{Rev: r.Rev()}
 	zone := req.query.zone()
 	now := req.s.cfg.Now()
 	if req.query.err != nil {
 		return out, req.query.err
 	}
-	ctx, cancel := req.bounded()
+	ctx, cancel := req.timeoutContext()
 	defer cancel()
 	slot := req.s.scanSlot(ctx, r.View)
 	defer slot.leave()
@@ -38,7 +38,7 @@ var getOutlook = view(func(req *request, r *server.Reading) (api.Outlook, error)
 })
 
 // countOutlook adds the entries of one list to out. Days are in zone, or in that of the list if it is nil.
-func countOutlook(out *api.Outlook, v *fsm.View, slot *scanSlot, index *agendas, l *todo.List, zone *time.Location, now time.Time) error {
+func countOutlook(out *api.Outlook, view *fsm.View, slot *scanSlot, index *agendas, l *todo.List, zone *time.Location, now time.Time) error {
 	err := slot.spend(listRows)
 	if err != nil || l.Open == 0 {
 		return err
@@ -48,18 +48,19 @@ func countOutlook(out *api.Outlook, v *fsm.View, slot *scanSlot, index *agendas,
 	zone = cmp.Or(zone, listZone)
 	now = now.In(zone)
 	today := now.Format(time.DateOnly)
-	tomorrow := days(today, 1)
+	tomorrow := addDays(today, 1)
 	daysSinceMonday := int(now.Weekday()+6) % 7
-	monday := days(today, 7-daysSinceMonday)
+	nextMonday := addDays(today, 7-daysSinceMonday)
 
+	// Subtasks are counted last, because they are left out if an ancestor starts later.
 	type subtask struct {
 		parent uint64
 		count  *int
 	}
 	subtasks := map[uint64]subtask{}
-	waiting := map[uint64]bool{}
+	startsLater := map[uint64]bool{}
 	visit := func(e *todo.Entry) bool {
-		err = slot.spend(rowsOf(e))
+		err = slot.spend(scanCost(e))
 		if err != nil || e.Done {
 			return err == nil
 		}
@@ -77,13 +78,13 @@ func countOutlook(out *api.Outlook, v *fsm.View, slot *scanSlot, index *agendas,
 			return true
 		case day == tomorrow:
 			count = &out.Tomorrow
-		case day < monday:
+		case day < nextMonday:
 			count = &out.ThisWeek
 		}
 
 		switch {
 		case more.Start > today:
-			waiting[e.ID] = true
+			startsLater[e.ID] = true
 			out.StartLater++
 		case more.Parent != 0:
 			subtasks[e.ID] = subtask{more.Parent, count}
@@ -93,15 +94,15 @@ func countOutlook(out *api.Outlook, v *fsm.View, slot *scanSlot, index *agendas,
 		return true
 	}
 
-	ids, read, indexed := index.of(v.Epoch(), l, time.Now()).outlook(out, v, l.Name, today, monday)
-	if err = slot.spend(read); err != nil {
+	ids, rowsRead, indexed := index.forList(view.Epoch(), l, time.Now()).outlook(out, view, l.Name, today, nextMonday)
+	if err = slot.spend(rowsRead); err != nil {
 		return err
 	}
 	if !indexed {
-		v.Scan(l.Name, &fsm.Query{}, visit)
+		view.Scan(l.Name, &fsm.Query{}, visit)
 	}
 	for _, id := range ids {
-		if e, found := v.Entry(l.Name, id); found && !visit(&e) {
+		if e, found := view.Entry(l.Name, id); found && !visit(&e) {
 			break
 		}
 	}
@@ -111,42 +112,43 @@ func countOutlook(out *api.Outlook, v *fsm.View, slot *scanSlot, index *agendas,
 		for subtasks[top].parent != 0 { // Apply refuses cycles
 			top = subtasks[top].parent
 		}
-		if !waiting[top] {
+		if !startsLater[top] {
 			*s.count++
 		}
 	}
 	return err
 }
 
-// outlook adds to out the entries that their date alone decides, and returns the IDs of the other open ones. read is how many rows of
-// the replica it read. It adds nothing, and ok is false, if a is nil, the view is older than the agenda, or a scan is cheaper.
-func (a *agenda) outlook(out *api.Outlook, v *fsm.View, list, today, monday string) (ids []uint64, read int, ok bool) {
+// outlook counts into out the open entries that the index can classify by their date alone, and returns the IDs of the
+// other open ones. Entries due up to today are not counted. rowsRead counts the rows read to update the index. It adds
+// nothing, and ok is false, if a is nil, the view is older than the index, or a scan is cheaper.
+func (a *agenda) outlook(out *api.Outlook, view *fsm.View, list, today, nextMonday string) (ids []uint64, rowsRead int, ok bool) {
 	if a == nil {
 		return nil, 0, false
 	}
 
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	read, ok = a.catchUp(v, list)
+	rowsRead, ok = a.catchUp(view, list)
 	if !ok {
 		return nil, 0, false
 	}
 
-	sum := *out
-	tomorrow := dateNumber(days(today, 1))
-	nextWeek := dateNumber(monday)
+	sum := *out // a copy, so that giving up leaves out unchanged
+	tomorrow := dateNumber(addDays(today, 1))
+	nextWeek := dateNumber(nextMonday)
 	// Another zone moves a time by up to two days. Between these dates, that may change where an entry counts.
-	first := dateNumber(days(today, -2))
-	last := dateNumber(days(monday, 2))
+	first := dateNumber(addDays(today, -2))
+	last := dateNumber(addDays(nextMonday, 2))
 	for i := range a.rows {
 		row := &a.rows[i]
-		zoneMatters := row.timed && first <= row.due && row.due <= last
+		zoneMatters := row.hasTime && first <= row.due && row.due <= last
 		switch {
 		case !row.open:
-		case row.mayWait || zoneMatters:
+		case row.mayStartLater || zoneMatters: // a start date or a time zone may decide, so the caller reads the entry
 			ids = append(ids, row.id)
-			if len(ids) > len(a.rows)/agendaShare {
-				return nil, read, false
+			if len(ids) > len(a.rows)/agendaShare { // reading so many by ID costs more than a scan
+				return nil, rowsRead, false
 			}
 		case row.due == 0:
 			sum.NoDate++
@@ -160,5 +162,5 @@ func (a *agenda) outlook(out *api.Outlook, v *fsm.View, list, today, monday stri
 	}
 
 	*out = sum
-	return ids, read, true
+	return ids, rowsRead, true
 }

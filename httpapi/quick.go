@@ -59,9 +59,9 @@ var quickWords = openapi.Words{
 	},
 }
 
-// postQuick parses a typed line without adding a to-do.
+// postQuick parses a typed line such as "Dentist 21/12 9am", and returns the to-do that it means without adding it.
 func postQuick(req *request, in *api.Quick) (out api.QuickResult, err error) {
-	req.staleOK = true
+	req.staleOK = true // a preview decides no write, so it needs no leader
 	if in.Text == "" {
 		return out, &todo.Invalid{Field: "text", Reason: "must not be empty"}
 	}
@@ -78,20 +78,21 @@ func postQuick(req *request, in *api.Quick) (out api.QuickResult, err error) {
 		}
 	}
 
-	res, err := req.readLine(in.Text, zone, in.Date, "", &in.Typed)
+	parsed, err := req.parseTypedLine(in.Text, zone, in.Date, "", &in.Typed)
 	if err != nil {
 		return out, err
 	}
 
-	out = api.QuickResult{Entry: entryOf(&res), Parts: make([]api.QuickPart, len(res.Parts)), Remarks: res.Remarks}
-	for i, p := range res.Parts {
+	out = api.QuickResult{Entry: entryOf(&parsed), Parts: make([]api.QuickPart, len(parsed.Parts)), Remarks: parsed.Remarks}
+	for i, p := range parsed.Parts {
 		out.Parts[i] = api.QuickPart{Text: p.Text, As: string(p.As)}
 	}
 	return out, req.addDefaultReminder(&out.Entry)
 }
 
-// readQuick sets the fields of a new entry from its typed line. The result depends on the clock, so an idempotency key must cover
-// the original request. cmd.Choice holds the fingerprint of that request.
+// readQuick fills a new entry from the typed line in.Quick, such as "Dentist tomorrow 9am", if there is one. It returns a
+// command without operations. The fields depend on the clock, so an idempotency key must cover the original request.
+// cmd.Choice holds the fingerprint of that request.
 func (req *request) readQuick(in *api.AddEntry) (cmd todo.Command, err error) {
 	if in.Quick == "" {
 		if in.Literal != nil || in.DateOrder != "" || in.Lang != "" || !in.At.IsZero() {
@@ -107,38 +108,40 @@ func (req *request) readQuick(in *api.AddEntry) (cmd todo.Command, err error) {
 		return cmd, err
 	}
 
+	// The line is read in the zone of the query, or else that of the body, or else that of the list.
 	zone := req.query.zone()
 	err = req.query.err
 	if err == nil && zone == nil && in.TZ != "" {
 		zone, err = due.Zone(in.TZ)
 		cmd.Zone = in.TZ
-		in.TZ = ""
+		in.TZ = "" // it named the person's zone, not that of the entry
 	}
-	typedIn := zone
+	clientZone := zone // nil if the client named none
 	if err == nil && zone == nil {
 		var l todo.List
-		l, _, err = req.listHere()
+		l, _, err = req.listInPath()
 		zone = due.ZoneOf(&l)
 	}
 	if err != nil {
 		return cmd, err
 	}
 
-	res, err := req.readLine(in.Quick, zone, in.Date, in.Repeat, &in.Typed)
+	res, err := req.parseTypedLine(in.Quick, zone, in.Date, in.Repeat, &in.Typed)
 	if err != nil {
 		return cmd, err
 	}
 
-	said := entryOf(&res)
-	fillFromLine(&in.NewEntry, &said)
+	parsed := entryOf(&res)
+	fillFromLine(&in.NewEntry, &parsed)
 
-	if typedIn != nil && in.Time != "" && in.TZ == "" {
-		if in.TZ, err = req.typedZone(typedIn); err != nil {
+	// A time keeps the client's zone if the list would read it in another.
+	if clientZone != nil && in.Time != "" && in.TZ == "" {
+		if in.TZ, err = req.typedZone(clientZone); err != nil {
 			return cmd, err
 		}
 	}
 
-	in.Tags = append(in.Tags, said.Tags...)
+	in.Tags = append(in.Tags, parsed.Tags...)
 	slices.Sort(in.Tags)
 	in.Tags = slices.Compact(in.Tags)
 	return cmd, nil
@@ -174,8 +177,9 @@ func (req *request) typedZone(zone *time.Location) (string, error) {
 	return zone.String(), nil
 }
 
-// readLine parses a line relative to the time and zone in which it was typed. date and repeat are those beside the line.
-func (req *request) readLine(text string, zone *time.Location, date, repeat string, typed *api.Typed) (res quick.Result, err error) {
+// parseTypedLine parses a line such as "Dentist tomorrow 9am", relative to the time and zone in which it was typed.
+// date and repeat are the values that the request gives in separate fields, or "".
+func (req *request) parseTypedLine(text string, zone *time.Location, date, repeat string, typed *api.Typed) (res quick.Result, err error) {
 	if !slices.Contains([]string{"", "dmy", "mdy", "ymd"}, typed.DateOrder) {
 		return res, &todo.Invalid{Field: "date_order", Reason: "must be dmy, mdy or ymd"}
 	}
@@ -185,12 +189,20 @@ func (req *request) readLine(text string, zone *time.Location, date, repeat stri
 	if err := req.checkLanguage(typed.Lang); err != nil {
 		return res, err
 	}
-	at := typed.At
-	if at.IsZero() {
-		at = req.s.cfg.Now()
+
+	typedAt := typed.At
+	if typedAt.IsZero() {
+		typedAt = req.s.cfg.Now()
 	}
-	o := quick.Options{At: at.In(zone), Order: typed.DateOrder, Date: date, Repeat: repeat, Literal: typed.Literal, Lang: typed.Lang}
-	return quick.Parse(text, o), nil
+	options := quick.Options{
+		At:      typedAt.In(zone),
+		Order:   typed.DateOrder,
+		Date:    date,
+		Repeat:  repeat,
+		Literal: typed.Literal,
+		Lang:    typed.Lang,
+	}
+	return quick.Parse(text, options), nil
 }
 
 // checkLanguage refuses Spanish and French below cluster version 4, where another node may not read them.
@@ -198,15 +210,15 @@ func (req *request) checkLanguage(lang string) error {
 	if lang != "es" && lang != "fr" {
 		return nil
 	}
-	ctx, cancel := req.bounded()
+	ctx, cancel := req.timeoutContext()
 	defer cancel()
 	for _, level := range []server.Level{server.Stale, server.Linearizable} { // this replica may not know the new version yet
-		r, err := req.open(ctx, server.ReadOptions{Level: level})
+		view, err := req.openView(ctx, server.ReadOptions{Level: level})
 		if err != nil {
 			return err
 		}
-		version := r.Version()
-		r.Close()
+		version := view.Version()
+		view.Close()
 		if version >= spanishFrenchVersion {
 			return nil
 		}

@@ -76,6 +76,7 @@ var _ raftLogNode = (*server.Node)(nil)
 
 var errNoRaftLog = problem.New(api.CodeNotFound, "this node has no Raft log")
 
+// getRaftLog returns this node's Raft state, and describes a range of its log entries.
 func getRaftLog(req *request, _ *nothing) (api.RaftLog, error) {
 	from := param(&req.query, "from", 0, parseLogIndex)
 	limit := param(&req.query, "limit", defaultLogEntries, parseLogLimit)
@@ -86,17 +87,17 @@ func getRaftLog(req *request, _ *nothing) (api.RaftLog, error) {
 	if !ok {
 		return api.RaftLog{}, errNoRaftLog
 	}
-	d, err := node.DescribeLog(from, limit)
+	log, err := node.DescribeLog(from, limit)
 	if err != nil {
 		return api.RaftLog{}, err
 	}
 
 	out := api.RaftLog{
-		ID: req.s.node.Cluster().ID, Role: d.Role, Term: d.Term, Vote: d.Vote, Leader: d.Leader,
-		FirstIndex: d.First, LastIndex: d.Last, Commit: d.Commit, Applied: d.Applied,
-		Entries: make([]api.RaftEntry, len(d.Entries)),
+		ID: req.s.node.Cluster().ID, Role: log.Role, Term: log.Term, Vote: log.Vote, Leader: log.Leader,
+		FirstIndex: log.First, LastIndex: log.Last, Commit: log.Commit, Applied: log.Applied,
+		Entries: make([]api.RaftEntry, len(log.Entries)),
 	}
-	for i, e := range d.Entries {
+	for i, e := range log.Entries {
 		out.Entries[i] = raftEntry(e)
 	}
 	return out, nil
@@ -118,6 +119,7 @@ func parseLogLimit(text string) (int, error) {
 	return int(limit), nil
 }
 
+// raftEntry converts the description of a log entry to its API form, which counts operations by name.
 func raftEntry(e server.LogEntry) api.RaftEntry {
 	out := api.RaftEntry{Index: e.Index, Term: e.Term, Kind: string(e.Kind), Voters: e.Voters, Operations: map[string]int{}}
 	for kind, count := range e.Operations {
@@ -133,23 +135,24 @@ func raftEntry(e server.LogEntry) api.RaftEntry {
 	return out
 }
 
+// postSnapshot makes this node take a snapshot and cut its log. It reports the members whose logs end before the cut.
 func postSnapshot(req *request, _ *nothing) (api.Snapshot, error) {
 	node, ok := req.s.node.(raftLogNode)
 	if !ok {
 		return api.Snapshot{}, errNoRaftLog
 	}
-	ctx, cancel := req.bounded()
+	ctx, cancel := req.timeoutContext()
 	defer cancel()
-	s, err := node.TakeSnapshot(ctx)
+	snapshot, err := node.TakeSnapshot(ctx)
 	if err != nil {
 		return api.Snapshot{}, err
 	}
 
 	out := api.Snapshot{
-		ID: req.s.node.Cluster().ID, Index: s.Index, Deleted: s.Deleted, FirstIndex: s.First,
-		Behind: make([]api.MemberBehind, len(s.Behind)),
+		ID: req.s.node.Cluster().ID, Index: snapshot.Index, Deleted: snapshot.Deleted, FirstIndex: snapshot.First,
+		Behind: make([]api.MemberBehind, len(snapshot.Behind)),
 	}
-	for i, m := range s.Behind {
+	for i, m := range snapshot.Behind {
 		out.Behind[i] = api.MemberBehind{ID: m.ID, LastIndex: m.Last, Answers: m.Answers}
 	}
 	return out, nil

@@ -9,7 +9,7 @@ import (
 // pathBytes are the bytes that net/url accepts in an escaped path: those of RFC 3986, section 3.3, and brackets.
 const pathBytes = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-._~!$&'()*+,;=:@/%[]"
 
-// withEscapedPath returns a request whose path has all other bytes escaped, such as a bare | or ü.
+// withEscapedPath returns a request whose raw path has every byte outside pathBytes escaped: /a%2Fb| becomes /a%2Fb%7C.
 // Without that, URL.EscapedPath discards the client's escapes, and the %2F in the name of a shared list becomes a slash.
 func withEscapedPath(r *http.Request) *http.Request {
 	raw := r.URL.RawPath

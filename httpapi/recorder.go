@@ -18,8 +18,8 @@ type recorder struct {
 	private bool      // the response is for one person, so no cache may store it
 }
 
-// buffered is how much of a response net/http takes without writing to the connection.
-const buffered = 2048
+// httpBufferBytes is how much of a response net/http takes without writing to the connection.
+const httpBufferBytes = 2048
 
 // begin records the status before the header is sent.
 func (w *recorder) begin(status int) {
@@ -40,7 +40,7 @@ func (w *recorder) WriteHeader(status int) {
 func (w *recorder) Write(b []byte) (int, error) {
 	w.begin(http.StatusOK)
 	w.written += len(b)
-	if w.written > buffered && w.view != nil {
+	if w.written > httpBufferBytes && w.view != nil {
 		if overdue := w.view.Overdue(); overdue != nil {
 			return w.writeUntil(overdue, b)
 		}
@@ -48,7 +48,8 @@ func (w *recorder) Write(b []byte) (int, error) {
 	return w.ResponseWriter.Write(b)
 }
 
-// writeUntil writes b, and fails as soon as ctx ends.
+// writeUntil writes b, and fails as soon as ctx ends. It interrupts a blocked write with a deadline in the past, and then
+// marks the response as aborted.
 func (w *recorder) writeUntil(ctx context.Context, b []byte) (n int, err error) {
 	if ctx.Err() == nil {
 		interrupted := make(chan struct{})

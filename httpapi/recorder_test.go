@@ -61,13 +61,13 @@ func TestRestoreCutsOffSlowDownloads(t *testing.T) {
 func TestTimeLimitEndsTheSpoolingOfAnExport(t *testing.T) {
 	t.Parallel()
 	req := &request{s: newWorld(t).srv, r: httptest.NewRequest("GET", "/v1/export", nil)}
-	x := &export{req: req, until: time.Now().Add(time.Hour)}
+	x := &export{req: req, deadline: time.Now().Add(time.Hour)}
 	defer x.dropSpool()
 	if _, err := x.Write(make([]byte, exportBuffer)); err != nil || x.spool == nil {
 		t.Fatalf("nothing was spooled: %v", err)
 	}
 
-	x.until = time.Now()
+	x.deadline = time.Now()
 	if _, err := x.Write(make([]byte, exportBuffer)); err == nil {
 		t.Error("the export goes on after its time limit")
 	}

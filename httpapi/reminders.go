@@ -169,7 +169,7 @@ const (
 )
 
 // getReminders sends the caller's targets and their upcoming and failed reminders.
-var getReminders = view(func(req *request, r *server.Reading) (api.Reminders, error) {
+var getReminders = viewHandler(func(req *request, r *server.Reading) (api.Reminders, error) {
 	out := api.Reminders{
 		Targets: []api.Target{},
 		Next:    []api.NextReminder{},
@@ -177,6 +177,7 @@ var getReminders = view(func(req *request, r *server.Reading) (api.Reminders, er
 		Muted:   []string{},
 		PushKey: deliver.PublicPushKey(r.View, req.s.cfg.Now()),
 	}
+
 	for _, t := range r.Targets() {
 		one := wireTarget(&t)
 		one.Alerts = r.Version() >= alertsVersion && r.GetsAlerts(&t)
@@ -199,6 +200,7 @@ var getReminders = view(func(req *request, r *server.Reading) (api.Reminders, er
 			NextTry: time.UnixMilli(m.Next).UTC(),
 		})
 	}
+
 	if out.PushKey != "" {
 		address := r.ClusterAddress().URL
 		if own := req.s.cfg.Advertised; address == "" && len(own) > 0 {
@@ -207,6 +209,7 @@ var getReminders = view(func(req *request, r *server.Reading) (api.Reminders, er
 		out.PushWarning = deliver.PushWarning(r.View, address)
 	}
 	out.Snoozed = wireSnoozes(r.View)
+
 	left := remindersRead
 	for last, more := "", true; more && left > 0; {
 		var lists []todo.List
@@ -216,7 +219,7 @@ var getReminders = view(func(req *request, r *server.Reading) (api.Reminders, er
 			if r.Muted(last) {
 				out.Muted = append(out.Muted, last)
 			} else {
-				addNext(&out, r, &lists[i], &left)
+				addNextReminders(&out, r, &lists[i], &left)
 			}
 		}
 	}
@@ -237,35 +240,36 @@ func titlesIn(m *fsm.Message) []string {
 	return titles
 }
 
-// addNext adds the next reminder of each entry of a list and keeps the earliest. It scans at most *left entries.
-func addNext(out *api.Reminders, r *server.Reading, l *todo.List, left *int) {
+// addNextReminders adds the next reminder of each entry of a list to out.Next, and keeps only the earliest ones.
+// Each scanned entry takes one from *budget, and the scan stops when that is used up.
+func addNextReminders(out *api.Reminders, view *server.Reading, list *todo.List, budget *int) {
 	next := out.Next
-	clock := due.ClockOf(l, r.RemindAt(l.Name))
-	floats := false
-	r.Ringing(l.Name, 0, func(e *todo.Entry, m todo.Watermark) bool {
-		if r.RemindsOther(l.Name, e) {
-			*left--
-			return *left > 0
+	clock := due.ClockOf(list, view.RemindAt(list.Name))
+	hasFloating := false
+	view.Ringing(list.Name, 0, func(e *todo.Entry, rungUpTo todo.Watermark) bool {
+		if view.RemindsOther(list.Name, e) { // only another person gets its reminders
+			*budget--
+			return *budget > 0
 		}
-		if a, ok := alarm.Next(e, m, clock); ok {
+		if nextAlarm, ok := alarm.Next(e, rungUpTo, clock); ok {
 			next = append(next, api.NextReminder{
-				List:  l.Name,
+				List:  list.Name,
 				ID:    e.ID,
 				Title: strings.Clone(e.Title),
-				At:    time.UnixMilli(a.At).UTC(),
-				Date:  strings.Clone(a.Date),
+				At:    time.UnixMilli(nextAlarm.At).UTC(),
+				Date:  strings.Clone(nextAlarm.Date),
 			})
-			floats = floats || a.Wall != 0
+			hasFloating = hasFloating || nextAlarm.Wall != 0 // a floating time has no zone of its own
 		}
-		if len(next) >= 2*nextReminders {
+		if len(next) >= 2*nextReminders { // bounds the memory without sorting after each entry
 			next = earliest(next)
 		}
-		*left--
-		return *left > 0
+		*budget--
+		return *budget > 0
 	})
 
-	if floats && l.Zone() == "" {
-		out.UTC = append(out.UTC, l.Name)
+	if hasFloating && list.Zone() == "" { // warn that they ring in UTC
+		out.UTC = append(out.UTC, list.Name)
 	}
 	out.Next = earliest(next)
 }
@@ -277,35 +281,43 @@ func earliest(next []api.NextReminder) []api.NextReminder {
 	return next[:min(len(next), nextReminders)]
 }
 
-func wireTarget(t *fsm.Target) api.Target {
+// wireTarget converts a target of reminders to its API form, without its secret.
+func wireTarget(target *fsm.Target) api.Target {
 	out := api.Target{
-		ID:        t.ID,
-		Kind:      t.Kind,
-		Address:   t.Address,
-		Since:     time.UnixMilli(t.Made).UTC(),
-		Off:       t.Off,
-		LastError: t.Error,
-		Notices:   t.Notices,
+		ID:        target.ID,
+		Kind:      target.Kind,
+		Address:   target.Address,
+		Since:     time.UnixMilli(target.Made).UTC(),
+		Off:       target.Off,
+		LastError: target.Error,
+		Notices:   target.Notices,
 	}
-	if t.Tried != 0 {
-		out.LastTried = time.UnixMilli(t.Tried).UTC()
+	if target.Tried != 0 {
+		out.LastTried = time.UnixMilli(target.Tried).UTC()
 	}
 	return out
 }
 
-// postTarget adds a target for the caller. It generates a missing webhook secret, which appears only in this response.
+// postTarget adds a place at which the caller gets reminders. It generates a missing webhook secret, which appears only in
+// this response.
 func postTarget(req *request, in *api.NewTarget) (out api.MadeTarget, err error) {
-	t := fsm.Target{ID: strings.ToLower(fsm.NewID())[:12], Kind: in.Kind, Address: in.Address, Secret: in.Secret, Notices: in.Notices}
-	if t.Kind == deliver.Webhook && t.Secret == "" {
-		t.Secret = deliver.NewSecret()
-		out.Secret = t.Secret
+	target := fsm.Target{
+		ID:      strings.ToLower(fsm.NewID())[:12],
+		Kind:    in.Kind,
+		Address: in.Address,
+		Secret:  in.Secret,
+		Notices: in.Notices,
 	}
-	if err := deliver.Check(&t); err != nil {
+	if target.Kind == deliver.Webhook && target.Secret == "" {
+		target.Secret = deliver.NewSecret()
+		out.Secret = target.Secret
+	}
+	if err := deliver.Check(&target); err != nil {
 		return out, err
 	}
-	t.Made = req.s.cfg.Now().UnixMilli()
-	out.Target = wireTarget(&t)
-	_, err = req.changeAccounts(t, req.principal)
+	target.Made = req.s.cfg.Now().UnixMilli()
+	out.Target = wireTarget(&target)
+	_, err = req.changeAccounts(target, req.principal)
 	return out, err
 }
 
@@ -329,40 +341,40 @@ func chooseAlerts(on bool) handler {
 
 // postRetry resends the caller's undelivered messages.
 func postRetry(req *request, _ *nothing) (out api.Retried, err error) {
-	r, err := req.view(server.ReadOptions{Level: server.Linearizable})
+	view, err := req.openTimedView(server.ReadOptions{Level: server.Linearizable})
 	if err != nil {
 		return out, err
 	}
-	failed := r.Undelivered()
-	r.Close()
+	failed := view.Undelivered()
+	view.Close()
 
-	busy := map[string]bool{}
-	for _, m := range failed {
-		if busy[m.Target] {
+	busy := map[string]bool{} // targets that have reached their rate limit
+	for _, message := range failed {
+		if busy[message.Target] {
 			continue
 		}
 
-		again := fsm.Delivery{Next: uint64(m.Next), Number: m.Number, Result: fsm.SendAgain}
-		res, err := req.changeAccounts(again, req.principal)
-		busy[m.Target] = res.Code == fsm.TargetBusy
+		resend := fsm.Delivery{Next: uint64(message.Next), Number: message.Number, Result: fsm.SendAgain}
+		res, err := req.changeAccounts(resend, req.principal)
+		busy[message.Target] = res.Code == fsm.TargetBusy
 		if err == nil {
 			out.Messages++
-		} else if !busy[m.Target] {
+		} else if !busy[message.Target] {
 			return out, err
 		}
 	}
 
 	out.Left = len(failed) - out.Messages
-	if out.Messages == 0 && out.Left > 0 {
+	if out.Messages == 0 && out.Left > 0 { // all targets were busy
 		return out, problem.Refusal(fsm.TargetBusy)
 	}
 	return out, nil
 }
 
 // muteList returns a handler that mutes or unmutes the reminders of a list for the caller.
-func muteList(off bool) handler {
+func muteList(muted bool) handler {
 	return accept(func(req *request, _ *nothing) (none nothing, err error) {
-		_, err = req.changeAccounts(fsm.Mute{List: req.list, On: off}, req.principal)
+		_, err = req.changeAccounts(fsm.Mute{List: req.list, On: muted}, req.principal)
 		return none, err
 	})
 }

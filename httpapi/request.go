@@ -29,7 +29,7 @@ var (
 	noSniff         = []string{"nosniff"}
 	isTrue          = []string{"true"}
 	isNo            = []string{"no"}
-	closes          = []string{"close"}
+	connectionClose = []string{"close"}
 )
 
 // isGetOrHead reports whether the method of a request is GET or HEAD.
@@ -39,50 +39,51 @@ func isGetOrHead(r *http.Request) bool {
 
 // request is one HTTP request with its answer.
 type request struct {
-	s         *Server
-	r         *http.Request
-	w         recorder
-	route     string
-	vars      vars
-	list      string // the list in the path, in its stored form
-	id        uint64 // the entry in the path
-	key       string // the key in the path, in place of id
-	principal string // identifies the caller; see server.ReadOptions
-	page      bool   // it has a page token
-	lookupErr error  // why its page token could be neither confirmed nor refuted
-	admin     bool   // the principal is an admin; known for routes that need a person
-	person    string // ID of the caller, on routes for a person or above
-	needs     right  // of its route
-	staleOK   bool   // the replica has every write from before the request, or the request decides no write
-	query     query
-	cut       bool                                                        // truncated response: abort the connection
-	choose    func(context.Context, *server.Reading, *todo.Command) error // sets the operations of a bulk change; nil for other requests
+	s             *Server
+	r             *http.Request
+	w             recorder
+	route         string
+	vars          vars
+	list          string // the list in the path, in its stored form
+	id            uint64 // the entry in the path
+	key           string // the key in the path, in place of id
+	principal     string // identifies the caller; see server.ReadOptions
+	hasPageToken  bool   // it has a page token
+	lookupErr     error  // why its page token could be neither confirmed nor refuted
+	isAdmin       bool   // the principal is an admin; known for routes that need a person
+	personID      string // ID of the caller, on routes for a person or above
+	requiredRight right  // the right that its route requires
+	staleOK       bool   // the replica has every write from before the request, or the request decides no write
+	query         query
+	abort         bool                                                        // truncated response: abort the connection
+	chooseOps     func(context.Context, *server.Reading, *todo.Command) error // sets the operations of a bulk change; nil for other requests
 
-	byID    bool        // the filter of its bulk change is id=N, so it moves a series as a patch does
-	upload  io.ReaderAt // the file of an attachment; nil for other requests
-	unread  bool        // the client may still be sending the body of a refused request
-	applied bool        // its command took effect, even if the request fails after that
-	values  []string    // backs the headers of the answer
-	few     [6]string   // backs values
+	bulkByID         bool        // the filter of its bulk change is id=N, so it moves a series as a patch does
+	upload           io.ReaderAt // the file of an attachment; nil for other requests
+	drainAfterAnswer bool        // the client may still be sending the body of a refused request
+	applied          bool        // its command took effect, even if the request fails after that
+	headerValues     []string    // backs the headers of the answer
+	headerArray      [6]string   // backs headerValues
 }
 
-// header sets a header of the answer. All values share one slice, which saves an allocation each.
-func (req *request) header(name, value string) {
-	if req.values == nil {
-		req.values = req.few[:0]
+// setHeader sets a header of the answer. All values share one slice, which saves an allocation each.
+func (req *request) setHeader(name, value string) {
+	if req.headerValues == nil {
+		req.headerValues = req.headerArray[:0]
 	}
-	at := len(req.values)
-	req.values = append(req.values, value)
-	req.w.Header()[name] = req.values[at : at+1 : at+1]
+	at := len(req.headerValues)
+	req.headerValues = append(req.headerValues, value)
+	req.w.Header()[name] = req.headerValues[at : at+1 : at+1]
 }
 
-func (req *request) started() bool { return req.w.status != 0 }
+func (req *request) headerSent() bool { return req.w.status != 0 }
 
 func (req *request) control() *http.ResponseController {
 	return http.NewResponseController(req.w.ResponseWriter)
 }
 
-// readPath reads the list and the entry that the path names.
+// readPath validates the variables of the URL path, and sets req.list and req.key or req.id as far as the path has them.
+// For example, /v1/lists/bob/entries/7 gives the list "bob" and the ID 7.
 func (req *request) readPath(res *resource) (err error) {
 	if res.hasList {
 		name, err := url.PathUnescape(req.vars.list)
@@ -102,7 +103,8 @@ func (req *request) readPath(res *resource) (err error) {
 		return err
 	}
 
-	provisional := strings.HasPrefix(req.vars.id, "-") && strings.HasPrefix(res.path, "/list/") // only the page knows such a to-do
+	// The web page gives a to-do a negative ID until the server has stored it. Such an ID is not parsed.
+	provisional := strings.HasPrefix(req.vars.id, "-") && strings.HasPrefix(res.path, "/list/")
 	if res.hasEntry && !provisional {
 		if req.id, err = strict.Number(req.vars.id); err != nil {
 			reason := err.Error()
@@ -129,8 +131,8 @@ func (req *request) listName(text string) (string, error) {
 	return todo.WithOwner(owner, name), err
 }
 
-// bounded returns a context that ends after timeLimit.
-func (req *request) bounded() (context.Context, context.CancelFunc) {
+// timeoutContext returns a context that ends after timeLimit.
+func (req *request) timeoutContext() (context.Context, context.CancelFunc) {
 	return context.WithTimeout(req.r.Context(), req.timeLimit())
 }
 
@@ -156,17 +158,17 @@ func (req *request) timeLimit() time.Duration {
 	return limit
 }
 
-// preferredTime returns the seconds of the first preference with a name, such as wait=N, or 0. A preference that it cannot
-// read is ignored, as the RFC requires.
-func preferredTime(values []string, want string) time.Duration {
-	for _, value := range values {
+// preferredTime returns the duration of the first preference named want in the Prefer headers. For "wait", the header
+// "list-ids, wait=2" gives 2 s. It returns 0 if the preference is absent or unreadable, which RFC 7240 says to ignore.
+func preferredTime(headers []string, want string) time.Duration {
+	for _, value := range headers {
 		for pref := range strings.SplitSeq(value, ",") {
-			name, n, _ := strings.Cut(pref, "=")
+			name, argument, _ := strings.Cut(pref, "=")
 			if !strings.EqualFold(trim(name), want) {
 				continue
 			}
-			n, _, _ = strings.Cut(n, ";")
-			seconds, err := strconv.ParseUint(strings.Trim(n, " \t\""), 10, 16)
+			argument, _, _ = strings.Cut(argument, ";") // drops the parameters of the preference
+			seconds, err := strconv.ParseUint(strings.Trim(argument, " \t\""), 10, 16)
 			if err != nil {
 				return 0
 			}
@@ -177,21 +179,21 @@ func preferredTime(values []string, want string) time.Duration {
 }
 
 // send answers with a complete body, compressed if that helps.
-func (req *request) send(status int, kind []string, body []byte) error {
+func (req *request) send(status int, contentType []string, body []byte) error {
 	if len(body) >= minGzip {
 		buf := req.s.buffer()
 		defer req.s.release(buf)
-		body = req.compress(buf, kind, body)
+		body = req.compress(buf, contentType, body)
 	}
-	return req.sendBytes(status, kind, body)
+	return req.sendBytes(status, contentType, body)
 }
 
 // sendBytes answers with exactly these bytes.
-func (req *request) sendBytes(status int, kind []string, body []byte) error {
+func (req *request) sendBytes(status int, contentType []string, body []byte) error {
 	h := req.w.Header()
-	h["Content-Type"] = kind
+	h["Content-Type"] = contentType
 	h["X-Content-Type-Options"] = noSniff
-	req.header("Content-Length", strconv.Itoa(len(body)))
+	req.setHeader("Content-Length", strconv.Itoa(len(body)))
 	if _, ok := h["Cache-Control"]; !ok {
 		h["Cache-Control"] = noCache
 	}
@@ -207,9 +209,9 @@ func (req *request) sendStatus(status int) error {
 }
 
 // sendPiece sends the next part of an answer.
-func (req *request) sendPiece(kind []string, b []byte) error {
-	if !req.started() {
-		req.w.Header()["Content-Type"] = kind
+func (req *request) sendPiece(contentType []string, b []byte) error {
+	if !req.headerSent() {
+		req.w.Header()["Content-Type"] = contentType
 		req.w.Header()["X-Content-Type-Options"] = noSniff
 		req.w.Header()["Cache-Control"] = noCache
 	}

@@ -104,13 +104,13 @@ type method struct {
 
 // resource is a path with its methods.
 type resource struct {
-	path     string
-	methods  map[string]*method
-	allow    string
-	strict   bool    // unknown parameters are refused
-	hasList  bool    // {list} in the path names a list
-	hasEntry bool    // {id} in the path names an entry of the list
-	other    *counts // for requests with other methods
+	path        string
+	methods     map[string]*method
+	allow       string
+	strict      bool    // unknown parameters are refused
+	hasList     bool    // {list} in the path names a list
+	hasEntry    bool    // {id} in the path names an entry of the list
+	otherCounts *counts // for requests with other methods
 }
 
 // resources groups routes by path.
@@ -132,10 +132,10 @@ func resources(table []route) (all []*resource) {
 // routes finds the resource of a request. mux matches only the path: the methods are ours, so that 405 and Allow come
 // from the table. Router.Match is used because ServeHTTP would redirect to cleaned paths and copy the request.
 type routes struct {
-	router *mux.Router
-	table  []route
-	byPath map[string]*resource
-	none   *resource // for unknown paths
+	router      *mux.Router
+	table       []route
+	byPath      map[string]*resource
+	unknownPath *resource // for unknown paths
 }
 
 // busiestPaths are registered first, because mux tries one regular expression after the other.
@@ -144,10 +144,11 @@ var busiestPaths = []string{
 	"/add_entry", "/entries", "/v1/batch", "/readyz", "/livez",
 }
 
+// newRoutes builds the router for a table of routes, with the busiest paths first.
 func newRoutes(table []route, m *metrics) *routes {
 	rs := &routes{router: mux.NewRouter().UseEncodedPath(), table: table, byPath: map[string]*resource{}}
-	rs.none = &resource{path: "other"}
-	rs.none.prepare(m)
+	rs.unknownPath = &resource{path: "other"}
+	rs.unknownPath.prepare(m)
 
 	all := resources(table)
 	slices.SortStableFunc(all, func(a, b *resource) int { return a.rank() - b.rank() })
@@ -176,18 +177,19 @@ func (res *resource) pattern() string {
 	return strings.NewReplacer("{list}/", "{list:[^/]*}/", "{key}", "{key:.*}").Replace(res.path)
 }
 
+// prepare derives the resource's properties from its path, adds HEAD beside GET, and creates the metrics.
 func (res *resource) prepare(m *metrics) {
 	res.strict = isV1(res.path) && res.path != returnPath // providers add parameters of their own
 	res.hasList = strings.Contains(res.path, "{list}")
 	res.hasEntry = res.hasList && strings.Contains(res.path, "{id}") && !strings.Contains(res.path, "/links/")
-	for name, me := range res.methods {
-		me.counts = m.counts(res.path, name)
+	for name, endpoint := range res.methods {
+		endpoint.counts = m.counts(res.path, name)
 	}
 	if get := res.methods[http.MethodGet]; get != nil {
 		res.methods[http.MethodHead] = &method{route: get.route, counts: m.counts(res.path, http.MethodHead)}
 	}
 	res.allow = strings.Join(slices.Sorted(maps.Keys(res.methods)), ", ")
-	res.other = m.counts(res.path, "other")
+	res.otherCounts = m.counts(res.path, "other")
 }
 
 // listsPrefix is the prefix of most paths.
@@ -201,13 +203,13 @@ type vars struct{ list, id, comment string }
 func (rs *routes) find(r *http.Request) (*resource, vars) {
 	var match mux.RouteMatch
 	if !rs.router.Match(r, &match) {
-		return rs.none, vars{}
+		return rs.unknownPath, vars{}
 	}
 
 	v := vars{list: match.Vars["list"], comment: match.Vars["comment"]}
 	for name, value := range match.Vars {
 		if name != "list" && name != "comment" {
-			v.id = value
+			v.id = value // a path has at most one such variable, such as {id} or {key}
 		}
 	}
 	return rs.byPath[match.Route.GetName()], v
@@ -216,15 +218,15 @@ func (rs *routes) find(r *http.Request) (*resource, vars) {
 // refuse returns the error for a method or path that does not exist.
 func (rs *routes) refuse(res *resource, r *http.Request) error {
 	switch {
-	case !isV1(r.URL.Path) && res.path != davPath:
+	case !isV1(r.URL.Path) && res.path != davPath: // outside the JSON API and CalDAV, a wrong method gets 404 too
 		return problem.New(api.CodeNotFound, "%s", rs.notFoundText(r))
-	case res.methods == nil:
+	case res.methods == nil: // no route has this path
 		return problem.New(api.CodeNotFound, "there is nothing under this path: %s", rs.pathAdvice(r))
 	}
-	f := problem.New(api.CodeMethod, "this path has other methods: %s", res.allow)
+	refusal := problem.New(api.CodeMethod, "this path has other methods: %s", res.allow)
 	if res.path == keysPath && r.Method == http.MethodDelete {
-		f.Detail += "; to delete all keys with a prefix, send DELETE " + valuesPath + "?prefix=..."
+		refusal.Detail += "; to delete all keys with a prefix, send DELETE " + valuesPath + "?prefix=..."
 	}
-	f.Allow = res.allow
-	return f
+	refusal.Allow = res.allow
+	return refusal
 }

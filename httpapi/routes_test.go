@@ -9,7 +9,7 @@ import (
 func TestEveryPathFindsItsRoute(t *testing.T) {
 	rs := New(Config{Insecure: true, Node: newTestNode(t)}).routes
 	for _, want := range resources(table()) {
-		path := variable.ReplaceAllString(want.path, "a%2Fb")
+		path := pathVariable.ReplaceAllString(want.path, "a%2Fb")
 		if got, _ := rs.find(httptest.NewRequest("GET", path, nil)); got.path != want.path {
 			t.Errorf("%s finds the route %s, want %s", path, got.path, want.path)
 		}

@@ -20,7 +20,7 @@ var sectionRoutes = []route{
 		who:   writer,
 		does:  "Add a section after the others",
 		more:  "If the list has the section already, also in another case, nothing changes. It needs cluster version 3.",
-		how:   writes | tagged,
+		how:   writes | sendsETag,
 		body:  api.NewSection{Name: "Dairy"},
 		gives: exampleList,
 		fails: []api.Code{api.CodeNotFound, api.CodeVersion},
@@ -30,7 +30,7 @@ var sectionRoutes = []route{
 		who:   writer,
 		does:  "Move a section next to another",
 		more:  "The other sections keep their order. 409 means that the list lacks one of the two. It needs cluster version 3.",
-		how:   writes | tagged,
+		how:   writes | sendsETag,
 		body:  api.SectionPlace{Before: "Fruit"},
 		gives: exampleList,
 		words: sectionInPath,
@@ -42,13 +42,13 @@ var sectionRoutes = []route{
 			"A section with more than 999 entries is refused with 409. " +
 			"If the list has a section with the new name, the two merge. " +
 			"Entries in the trash keep the old name.",
-		how: writes | tagged, body: api.SectionPatch{Name: "Cheese"}, gives: exampleList, words: sectionInPath,
+		how: writes | sendsETag, body: api.SectionPatch{Name: "Cheese"}, gives: exampleList, words: sectionInPath,
 		fails: []api.Code{api.CodeNotFound, api.CodeVersion},
 	}},
 	{http.MethodDelete, "/v1/lists/{list}/sections/{name}", deleteSection, nil, about{
 		id: "deleteSection", who: writer, does: "Delete a section and keep its entries",
 		more: "Its entries have no section afterwards. It is one change that can be undone, for at most 999 entries.",
-		how:  writes | matches, words: sectionInPath, fails: []api.Code{api.CodeNotFound, api.CodeVersion},
+		how:  writes | checksETag, words: sectionInPath, fails: []api.Code{api.CodeNotFound, api.CodeVersion},
 	}},
 }
 
@@ -92,6 +92,7 @@ func postSection(req *request) error {
 	return req.changeList(http.StatusOK, todo.Op{Kind: todo.PatchList, Listing: &todo.SectionPlace{Name: in.Name}})
 }
 
+// placeSection moves the section in the path before or after another section of its list.
 func placeSection(req *request) error {
 	var in api.SectionPlace
 	if err := decode(req, &in); err != nil {
@@ -119,16 +120,17 @@ func (req *request) sectionInPath() (string, error) {
 	return todo.SectionName(name)
 }
 
+// patchSection renames the section in the path, and responds with the list.
 func patchSection(req *request) error {
 	var in api.SectionPatch
 	if err := decode(req, &in); err != nil {
 		return err
 	}
-	to, err := todo.SectionName(in.Name)
+	newName, err := todo.SectionName(in.Name)
 	if err != nil {
 		return &todo.Invalid{Field: "name", Reason: err.(*todo.Invalid).Reason}
 	}
-	res, err := req.renameSection(to)
+	res, err := req.renameSection(newName)
 	if err != nil {
 		return err
 	}
@@ -145,60 +147,62 @@ func deleteSection(req *request) error {
 // sectionRename is the command that renames or deletes a section. Like a bulk change, it is planned on a view.
 type sectionRename struct {
 	server *Server
-	list   todo.Op // the operation on the list itself
+	listOp todo.Op // the operation on the list itself
 	found  bool    // the list or one of its entries had the section
 }
 
 // renameSection gives the section in the path a new name, or deletes it if that is "".
-func (req *request) renameSection(to string) (res fsm.Result, err error) {
-	from, err := req.sectionInPath()
+func (req *request) renameSection(newName string) (res fsm.Result, err error) {
+	oldName, err := req.sectionInPath()
 	if err != nil {
 		return res, err
 	}
 
-	s := &sectionRename{
+	rename := &sectionRename{
 		server: req.s,
-		list:   todo.Op{Kind: todo.PatchList, List: req.list, Section: &todo.SectionChange{From: from, To: to}},
+		listOp: todo.Op{Kind: todo.PatchList, List: req.list, Section: &todo.SectionChange{From: oldName, To: newName}},
 	}
-	if s.list.If, err = conditions(req.r.Header); err != nil {
+	if rename.listOp.If, err = conditions(req.r.Header); err != nil {
 		return res, err
 	}
 
-	choice, err := fingerprint(req.list, s.list.Section, s.list.If)
+	// A retry may find other entries, so an idempotency key covers the request instead of its operations.
+	requestHash, err := fingerprint(req.list, rename.listOp.Section, rename.listOp.If)
 	if err != nil {
 		return res, err
 	}
-	req.choose = s.choose
+	req.chooseOps = rename.chooseOps
 
 	// A missing section is reported last: a retry finds none either, and must get the result under its idempotency key.
-	res, err = req.write(todo.Command{Choice: choice})
-	if err == nil && !s.found && !res.Elided && !(todo.Decision{Items: res.Items}).Changed() {
+	res, err = req.write(todo.Command{Choice: requestHash})
+	if err == nil && !rename.found && !res.Elided && !(todo.Decision{Items: res.Items}).Changed() {
 		req.applied = false
-		return res, problem.New(api.CodeNotFound, "the list has no section %q", from)
+		return res, problem.New(api.CodeNotFound, "the list has no section %q", oldName)
 	}
 	return res, err
 }
 
-// choose makes an operation for the list and one for each entry of the section.
-func (s *sectionRename) choose(ctx context.Context, r *server.Reading, cmd *todo.Command) error {
-	name := s.list.List
-	change := s.list.Section
-	cmd.Ops = []todo.Op{s.list}
-	if r.May(name) < todo.Write { // Apply refuses it
+// chooseOps fills cmd with the operation that renames the section in the list, and a patch for each entry of the section.
+// Each patch names the rev of its entry, so that Apply notices changes in between.
+func (s *sectionRename) chooseOps(ctx context.Context, view *server.Reading, cmd *todo.Command) error {
+	listName := s.listOp.List
+	change := s.listOp.Section
+	cmd.Ops = []todo.Op{s.listOp}
+	if view.May(listName) < todo.Write { // Apply refuses it
 		return nil
 	}
 
 	fields := todo.Fields{Set: todo.FieldSection, More: (&todo.More{Section: change.To}).Normalized()}
-	slot := s.server.scanSlot(ctx, r.View)
+	slot := s.server.scanSlot(ctx, view.View) // limits how many long scans run at once
 	defer slot.leave()
-	r.Scan(name, &fsm.Query{}, func(e *todo.Entry) bool {
+	view.Scan(listName, &fsm.Query{}, func(e *todo.Entry) bool {
 		if e.More.Get().Section == change.From {
-			cmd.Ops = append(cmd.Ops, todo.Op{Kind: todo.Patch, List: name, ID: e.ID, At: e.Rev, Fields: fields})
+			cmd.Ops = append(cmd.Ops, todo.Op{Kind: todo.Patch, List: listName, ID: e.ID, At: e.Rev, Fields: fields})
 		}
-		return len(cmd.Ops) <= todo.MaxBatch && slot.spend(rowsOf(e)) == nil
+		return len(cmd.Ops) <= todo.MaxBatch && slot.spend(scanCost(e)) == nil
 	})
 
-	list, _ := r.List(name)
+	list, _ := view.List(listName)
 	s.found = len(cmd.Ops) > 1 || slices.Contains(list.More.Get().SectionNames(), change.From)
 	switch {
 	case ctx.Err() != nil:

@@ -70,11 +70,11 @@ var sessionWords = openapi.Words{
 }
 
 const (
-	sessionIdle  = 30 * 24 * time.Hour // idle timeout of a session
-	pageTokenFor = 15 * time.Minute    // lifetime of a page token
+	sessionIdle       = 30 * 24 * time.Hour // idle timeout of a session
+	pageTokenLifetime = 15 * time.Minute    // lifetime of a page token
 	// signInTimeout limits the wait for a password check. It allows for 100 simultaneous sign-ins on two cores.
-	signInTimeout = 10 * time.Second
-	cookieFor     = 400 * 24 * time.Hour // the browsers' maximum; the cluster decides when a session expires
+	signInTimeout  = 10 * time.Second
+	cookieLifetime = 400 * 24 * time.Hour // the browsers' maximum; the cluster decides when a session expires
 )
 
 // The suffixes of cookie names; see cookieName.
@@ -108,101 +108,104 @@ func (req *request) isSecure() bool {
 	return req.s.guard.isProxy(remoteIP(req.r)) && req.r.Header.Get("X-Forwarded-Proto") == "https"
 }
 
-func (req *request) setCookie(suffix, value string, lasts time.Duration) {
-	c := http.Cookie{
+// setCookie sets the cookie of this node whose name ends with suffix. A lifetime of 0 deletes the cookie.
+func (req *request) setCookie(suffix, value string, lifetime time.Duration) {
+	cookie := http.Cookie{
 		Name:     req.cookieName(suffix),
 		Value:    value,
 		Path:     "/",
-		MaxAge:   int(lasts.Seconds()),
+		MaxAge:   int(lifetime.Seconds()),
 		HttpOnly: true,
 		Secure:   req.isSecure(),
 		SameSite: http.SameSiteLaxMode,
 	}
-	if lasts == 0 {
-		c.MaxAge = -1 // deletes it
+	if lifetime == 0 {
+		cookie.MaxAge = -1 // deletes it
 	}
 	h := req.w.Header()
-	h["Set-Cookie"] = append(h["Set-Cookie"], c.String())
+	h["Set-Cookie"] = append(h["Set-Cookie"], cookie.String())
 }
 
 func (req *request) deleteCookie(suffix string) { req.setCookie(suffix, "", 0) }
 
 // postSession signs a person in with name and password.
 func postSession(req *request, in *api.SignIn) (out api.Session, err error) {
-	d, err := req.directory()
+	dir, err := req.directory()
 	if err != nil {
 		return out, err
 	}
-	if len(d.people) == 0 {
+	if len(dir.people) == 0 {
 		return out, errNoAccounts
 	}
-	who, name := d.signsIn(in.Name) // checking the password of nobody takes the same time
-	if err := req.checkPassword(name, &who, in.Password); err != nil {
+	person, name := dir.resolveSignInName(in.Name) // checking the password of nobody takes the same time
+	if err := req.checkPassword(name, &person, in.Password); err != nil {
 		return out, err
 	}
-	return req.startSession(fsm.SignIn{Credential: fsm.Credential{Person: who.ID, Name: in.Device}, Password: who.Password}, who)
+	return req.startSession(fsm.SignIn{Credential: fsm.Credential{Person: person.ID, Name: in.Device}, Password: person.Password}, person)
 }
 
 // checkPassword refuses a wrong password, and any password during a lockout. An attempt counts as failed once hashing starts, not
 // while it is queued, because many people may sign in at once from one address.
-func (req *request) checkPassword(name string, who *fsm.Person, password string) error {
+func (req *request) checkPassword(name string, person *fsm.Person, password string) error {
 	attempt := attempts.Attempt{
 		Name:    hex.EncodeToString([]byte(fsm.HashSecret(name))),
 		Network: network(req.s.guard.clientIP(req.r)),
 	}
-	if c, err := req.r.Cookie(req.cookieName(browserCookie)); err == nil {
-		attempt.Browser = signin.Browser(c.Value, who.Password)
+	if cookie, err := req.r.Cookie(req.cookieName(browserCookie)); err == nil {
+		// The cookie identifies a browser in which the person has signed in before.
+		attempt.Browser = signin.Browser(cookie.Value, person.Password)
 	}
+
 	ctx, cancel := context.WithTimeout(req.r.Context(), signInTimeout)
 	defer cancel()
-	right, err := req.s.passwords.Check(ctx, who.Password, password, func() error { return req.countSignIn(attempt) })
-	if err != nil && err == ctx.Err() {
-		return errSignIns
+	correct, err := req.s.passwords.Check(ctx, person.Password, password, func() error { return req.countSignIn(attempt) })
+	if err != nil && err == ctx.Err() { // it waited too long for its turn
+		return errTooManySignIns
 	}
 	if err != nil {
 		return err
 	}
-	if !right {
+	if !correct {
 		req.s.metrics.signIns.WithLabelValues("wrong").Inc()
-		// the name may be a password typed into the wrong field
+		// The name is not logged, because it may be a password typed into the wrong field.
 		req.s.log.Warn("refused a wrong name or password", "client", attempt.Network)
 		return errBadCredentials
 	}
-	attempt.Right = true
+	attempt.Right = true // corrects the attempt that was counted as failed
 	return req.countSignIn(attempt)
 }
 
 // countSignIn records an attempt. It fails during a lockout.
 func (req *request) countSignIn(attempt attempts.Attempt) error {
-	ctx, cancel := req.bounded()
+	ctx, cancel := req.timeoutContext()
 	defer cancel()
 	pause, err := req.s.node.CountSignIn(ctx, attempt)
 	if err != nil || pause == 0 {
 		return err
 	}
 	req.s.metrics.signIns.WithLabelValues("paused").Inc()
-	f := problem.New(api.CodeLocked, "too many wrong passwords: try again later")
-	f.After = pause
-	return f
+	refusal := problem.New(api.CodeLocked, "too many wrong passwords: try again later")
+	refusal.After = pause
+	return refusal
 }
 
 // putPassword changes the caller's password, which ends their other sessions.
 func putPassword(req *request, in *api.NewPassword) (none nothing, err error) {
-	who, err := req.caller()
+	person, err := req.caller()
 	if err != nil {
 		return none, err
 	}
-	if err := req.checkPassword(who.Name, &who, in.Old); err != nil {
+	if err := req.checkPassword(person.Name, &person, in.Old); err != nil {
 		if err == errBadCredentials {
 			err = &todo.Invalid{Field: "old", Reason: "is not your password"}
 		}
 		return none, err
 	}
-	ctx, cancel := req.bounded()
+	ctx, cancel := req.timeoutContext()
 	defer cancel()
 	hash, err := req.hashPassword(ctx, in.New)
 	if err == nil {
-		_, err = req.changeAccounts(fsm.SetPerson{Person: fsm.Person{ID: who.ID, Password: hash}}, req.principal)
+		_, err = req.changeAccounts(fsm.SetPerson{Person: fsm.Person{ID: person.ID, Password: hash}}, req.principal)
 	}
 	return none, err
 }
@@ -212,7 +215,7 @@ func (req *request) hashPassword(ctx context.Context, password string) (string, 
 	hash, err := req.s.passwords.Hash(ctx, password)
 	switch {
 	case ctx.Err() != nil:
-		return "", errSignIns
+		return "", errTooManySignIns
 	case err != nil:
 		return "", &todo.Invalid{
 			Field:  "password",
@@ -222,78 +225,79 @@ func (req *request) hashPassword(ctx context.Context, password string) (string, 
 	return hash, nil
 }
 
-var errSignIns = problem.New(api.CodeOverloaded, "too many people are signing in at this node: try again")
+var errTooManySignIns = problem.New(api.CodeOverloaded, "too many people are signing in at this node: try again")
 
 // personNamed looks up a person by name. It returns the zero Person if there is none.
 func (req *request) personNamed(name string) (p fsm.Person, err error) {
-	r, err := req.readAll()
+	view, err := req.readAsRoot()
 	if err != nil {
 		return p, err
 	}
-	defer r.Close()
-	if !r.HasAccounts() {
+	defer view.Close()
+	if !view.HasAccounts() {
 		return p, errNoAccounts
 	}
-	p, _ = r.PersonNamed(name)
+	p, _ = view.PersonNamed(name)
 	return p, nil
 }
 
-// readAll opens an unrestricted linearizable view, for requests that have no principal yet.
-func (req *request) readAll() (*server.Reading, error) {
-	ctx, cancel := req.bounded()
+// readAsRoot opens an unrestricted linearizable view, for requests that have no principal yet.
+func (req *request) readAsRoot() (*server.Reading, error) {
+	ctx, cancel := req.timeoutContext()
 	defer cancel()
 	return req.s.node.Read(ctx, server.ReadOptions{Level: server.Linearizable, Principal: fsm.Root})
 }
 
 // startSession creates a session and sets its cookie.
-func (req *request) startSession(in fsm.SignIn, who fsm.Person) (out api.Session, err error) {
+func (req *request) startSession(signIn fsm.SignIn, person fsm.Person) (out api.Session, err error) {
 	secret := signin.NewSecret()
-	in.Hash = fsm.HashSecret(secret)
-	in.Idle = sessionIdle.Milliseconds()
-	if in.Credential.Name == "" {
-		in.Credential.Name = device(req.r.UserAgent())
+	signIn.Hash = fsm.HashSecret(secret)
+	signIn.Idle = sessionIdle.Milliseconds()
+	if signIn.Credential.Name == "" {
+		signIn.Credential.Name = deviceName(req.r.UserAgent())
 	}
-	d, err := req.directory()
+	dir, err := req.directory()
 	if err != nil {
 		return out, err
 	}
-	if _, err := req.changeAccounts(in, noPrincipal); err != nil {
+
+	if _, err := req.changeAccounts(signIn, noPrincipal); err != nil {
 		return out, err
 	}
 	req.s.metrics.signIns.WithLabelValues("right").Inc()
-	req.setCookie(sessionCookie, secret, cookieFor)
-	req.setCookie(browserCookie, signin.NewBrowser(in.Password), cookieFor)
-	out.Person = d.wire(&who)
-	out.Person.Invited = false
+	req.setCookie(sessionCookie, secret, cookieLifetime)
+	req.setCookie(browserCookie, signin.NewBrowser(signIn.Password), cookieLifetime)
+	out.Person = dir.wirePerson(&person)
+	out.Person.Invited = false // the directory was read before this sign-in
 	return out, nil
 }
 
 // postWelcome returns the owner of a one-time code. Given a password, it also consumes the code and signs that person in.
 func postWelcome(req *request, in *api.Welcome) (out api.Session, err error) {
-	r, err := req.readAll()
+	view, err := req.readAsRoot()
 	if err != nil {
 		return out, err
 	}
 
-	link := fsm.HashSecret(in.Code)
-	who, ok := r.Linked(link)
+	linkHash := fsm.HashSecret(in.Code)
+	person, ok := view.Linked(linkHash)
 	if !ok {
-		r.Close()
+		view.Close()
 		return out, problem.Refusal(fsm.LinkInvalid)
 	}
 
-	d := readDirectory(r.View)
-	out = api.Session{Person: d.wire(&who), Invitation: d.invitation(r.View, who.ID)}
-	r.Close()
+	dir := readDirectory(view.View)
+	out = api.Session{Person: dir.wirePerson(&person), Invitation: dir.invitation(view.View, person.ID)}
+	view.Close()
 
-	if in.Password == "" {
-		if out.Invitation == nil {
+	if in.Password == "" { // only a preview, which leaves the link unused
+		if out.Invitation == nil { // the link of a password reset does not reveal the display name
 			out.Person.DisplayName = ""
 		}
 		return out, nil
 	}
 
-	ctx, cancel := req.bounded()
+	ctx, cancel := req.timeoutContext()
 	defer cancel()
 	hash, err := req.hashPassword(ctx, in.Password)
 	if err != nil {
@@ -301,27 +305,27 @@ func postWelcome(req *request, in *api.Welcome) (out api.Session, err error) {
 	}
 
 	if in.DisplayName != "" { // first, so that a refusal leaves the link unused
-		naming, err := d.naming(who.ID, in.DisplayName)
-		naming.Link = link
+		setName, err := dir.displayNameCommand(person.ID, in.DisplayName)
+		setName.Link = linkHash
 		if err == nil {
-			_, err = req.changeAccounts(naming, noPrincipal)
+			_, err = req.changeAccounts(setName, noPrincipal)
 		}
 		if err != nil {
 			return out, err
 		}
 	}
-	return req.startSession(fsm.SignIn{Credential: fsm.Credential{Name: in.Device}, Link: link, Password: hash}, who)
+	return req.startSession(fsm.SignIn{Credential: fsm.Credential{Name: in.Device}, Link: linkHash, Password: hash}, person)
 }
 
 // getSession returns the signed-in person.
 func getSession(req *request, _ *nothing) (out api.Session, err error) {
-	r, err := req.view(server.ReadOptions{Level: server.Stale})
+	r, err := req.openTimedView(server.ReadOptions{Level: server.Stale})
 	if err != nil {
 		return out, err
 	}
 	defer r.Close()
 	if who, _ := r.Who(); who.ID != "" {
-		out.Person = readDirectory(r.View).wire(&who)
+		out.Person = readDirectory(r.View).wirePerson(&who)
 	}
 	return out, nil
 }
@@ -337,17 +341,17 @@ func deleteSession(req *request, _ *nothing) (none nothing, err error) {
 
 // postPageToken makes a token with which the web page can continue at another node.
 func postPageToken(req *request, _ *nothing) (out api.PageToken, err error) {
-	r, err := req.view(server.ReadOptions{Level: server.Stale})
+	view, err := req.openTimedView(server.ReadOptions{Level: server.Stale})
 	if err != nil {
 		return out, err
 	}
-	defer r.Close()
-	who, by := r.Who()
-	if who.ID == "" {
+	defer view.Close()
+	person, credential := view.Who()
+	if person.ID == "" {
 		return out, problem.New(api.CodeForbidden, "only the web page of a person who is signed in needs this")
 	}
-	out.Ends = r.Now().Add(pageTokenFor).UTC().Truncate(time.Second)
-	out.Token = signin.NewPageToken(who.ID, by.Hash, out.Ends)
+	out.Ends = view.Now().Add(pageTokenLifetime).UTC().Truncate(time.Second)
+	out.Token = signin.NewPageToken(person.ID, credential.Hash, out.Ends)
 	return out, nil
 }
 
@@ -360,15 +364,15 @@ func network(client netip.Addr) string {
 	return client.String()
 }
 
-// device names a browser from its User-Agent, so that people recognise it among their sessions.
-func device(agent string) string {
-	find := func(usual string, names ...string) string {
+// deviceName names a browser from its User-Agent, so that people recognise it among their sessions.
+func deviceName(agent string) string {
+	find := func(fallback string, names ...string) string {
 		for _, name := range names {
 			if strings.Contains(agent, name) {
 				return strings.TrimSuffix(name, "/")
 			}
 		}
-		return usual
+		return fallback
 	}
 	return find("browser", "Firefox/", "Edg/", "Chrome/", "Safari/") + " on " +
 		find("another system", "Android", "iPhone", "iPad", "Windows", "Mac", "Linux")

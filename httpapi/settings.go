@@ -103,29 +103,30 @@ func validPushContact(text string) bool {
 	return u.Scheme == "https" && u.Hostname() != "" && u.User == nil
 }
 
-var getSettings = view(func(_ *request, r *server.Reading) (api.Settings, error) { return settingsOf(r.View), nil })
+var getSettings = viewHandler(func(_ *request, r *server.Reading) (api.Settings, error) { return settingsOf(r.View), nil })
 
-func settingsOf(v *fsm.View) api.Settings {
-	out := api.Settings{TrashDays: v.Settings().TrashDays, EventsMiB: v.Settings().EventsMiB}
+// settingsOf returns the settings of the cluster in their API form. Optional settings that are not stored stay nil.
+func settingsOf(view *fsm.View) api.Settings {
+	out := api.Settings{TrashDays: view.Settings().TrashDays, EventsMiB: view.Settings().EventsMiB}
 	// The default quota of a new cluster begins with its accounts.
-	if quota, err := strconv.ParseUint(v.Setting(fsm.SettingQuota), 10, 64); err == nil {
+	if quota, err := strconv.ParseUint(view.Setting(fsm.SettingQuota), 10, 64); err == nil {
 		isDefault := quota == todo.QuotaMiB
-		if v.HasAccounts() || !isDefault {
+		if view.HasAccounts() || !isDefault {
 			out.QuotaMiB = &quota
 		}
 	}
-	if mib, err := strconv.ParseUint(v.Setting(fsm.SettingAttachments), 10, 64); err == nil {
+	if mib, err := strconv.ParseUint(view.Setting(fsm.SettingAttachments), 10, 64); err == nil {
 		out.AttachmentsMiB = &mib
 	}
-	for _, s := range textSettings {
-		if value := v.Setting(s.name); value != "" {
-			*s.in(&out) = &value
+	for _, setting := range textSettings {
+		if value := view.Setting(setting.name); value != "" {
+			*setting.in(&out) = &value
 		}
 	}
 	return out
 }
 
-// namedChanges validates the named settings in a patch and returns their commands.
+// namedChanges validates the settings of a patch that are stored as text under a name, and returns a command for each.
 func namedChanges(in *api.Settings) (changes []fsm.SetSetting, err error) {
 	if mib := in.AttachmentsMiB; mib != nil {
 		if *mib > todo.MaxAttachmentsMiB {
@@ -139,7 +140,7 @@ func namedChanges(in *api.Settings) (changes []fsm.SetSetting, err error) {
 
 	switch quota := in.QuotaMiB; {
 	case quota == nil:
-	case *quota == 0:
+	case *quota == 0: // an empty value removes the quota
 		changes = append(changes, fsm.SetSetting{Name: fsm.SettingQuota})
 	case *quota > todo.MaxQuotaMiB:
 		return nil, &todo.Invalid{
@@ -150,38 +151,40 @@ func namedChanges(in *api.Settings) (changes []fsm.SetSetting, err error) {
 		changes = append(changes, fsm.SetSetting{Name: fsm.SettingQuota, Value: strconv.FormatUint(*quota, 10)})
 	}
 
-	for _, s := range textSettings {
-		if value := *s.in(in); value != nil {
-			if *value != "" && !s.valid(*value) {
-				return nil, &todo.Invalid{Field: s.name, Reason: s.must}
+	for _, setting := range textSettings {
+		if value := *setting.in(in); value != nil {
+			if *value != "" && !setting.valid(*value) { // "" removes the setting
+				return nil, &todo.Invalid{Field: setting.name, Reason: setting.must}
 			}
-			changes = append(changes, fsm.SetSetting{Name: s.name, Value: *value})
+			changes = append(changes, fsm.SetSetting{Name: setting.name, Value: *value})
 		}
 	}
 
-	// The newest first, so that an older cluster refuses the patch before any part is applied.
+	// Those that need the highest cluster version come first, so that an older cluster refuses the patch before any part
+	// is applied.
 	slices.SortStableFunc(changes, func(a, b fsm.SetSetting) int { return int(b.Command("").Version) - int(a.Command("").Version) })
 	return changes, nil
 }
 
-// tryMonitor refuses an address that does not take a beat. Otherwise only the leader's log would tell, because a monitor that never
-// got a beat reports no silence.
-func (req *request) tryMonitor(to *string) error {
-	if to == nil || *to == "" || req.s.cfg.TryMonitor == nil {
+// tryMonitor sends a first heartbeat to a new monitor URL, and refuses the URL if that fails. Otherwise only the
+// leader's log would show a wrong URL, because a monitor that never got a heartbeat reports no silence.
+func (req *request) tryMonitor(heartbeatURL *string) error {
+	if heartbeatURL == nil || *heartbeatURL == "" || req.s.cfg.TryMonitor == nil {
 		return nil
 	}
-	r, err := req.readAll()
+	view, err := req.readAsRoot()
 	if err != nil {
 		return err
 	}
-	version := r.Version()
-	r.Close()
+	version := view.Version()
+	view.Close()
 	if version < heartbeatVersion { // the command is refused, so the monitor must get no beat
 		return nil
 	}
+
 	ctx, cancel := context.WithTimeout(req.r.Context(), req.s.cfg.RequestTimeout)
 	defer cancel()
-	if err := req.s.cfg.TryMonitor(ctx, *to); err != nil {
+	if err := req.s.cfg.TryMonitor(ctx, *heartbeatURL); err != nil {
 		return &todo.Invalid{
 			Field:  fsm.SettingHeartbeatURL,
 			Reason: "must be the address of a monitor that takes a first beat, but this one failed: " + err.Error(),
@@ -190,6 +193,7 @@ func (req *request) tryMonitor(to *string) error {
 	return nil
 }
 
+// patchSettings validates and stores the given settings of the cluster, and returns all settings.
 func patchSettings(req *request, in *api.Settings) (out api.Settings, err error) {
 	numbers := fsm.Settings{TrashDays: in.TrashDays, EventsMiB: in.EventsMiB}
 	if err := numbers.Check(); err != nil {
@@ -209,7 +213,7 @@ func patchSettings(req *request, in *api.Settings) (out api.Settings, err error)
 		}
 	}
 
-	ctx, cancel := req.bounded()
+	ctx, cancel := req.timeoutContext()
 	defer cancel()
 	if err := req.s.node.SetSettings(ctx, numbers, req.principal); err != nil {
 		return out, err
@@ -217,10 +221,10 @@ func patchSettings(req *request, in *api.Settings) (out api.Settings, err error)
 	req.applied = true
 
 	// Settings have no rev to wait for, so only a linearizable read is sure to have them.
-	r, err := req.open(ctx, server.ReadOptions{Level: server.Linearizable})
+	view, err := req.openView(ctx, server.ReadOptions{Level: server.Linearizable})
 	if err != nil {
 		return out, err
 	}
-	defer r.Close()
-	return settingsOf(r.View), nil
+	defer view.Close()
+	return settingsOf(view.View), nil
 }

@@ -41,7 +41,7 @@ func TestWhomATypedNameMeans(t *testing.T) {
 		{"\u200b", "", ""},
 		{"Tom" + strings.Repeat(" ", maxTypedName) + "Lee", "", ""},
 	} {
-		if who, counted := d.signsIn(c.typed); who.Name != c.who || counted != c.counted {
+		if who, counted := d.resolveSignInName(c.typed); who.Name != c.who || counted != c.counted {
 			t.Errorf("%.20q means %q and counts against %q, want %q and %q", c.typed, who.Name, counted, c.who, c.counted)
 		}
 	}

@@ -23,7 +23,7 @@ type slots struct {
 
 func newSlots(limit uint64) *slots { return &slots{limit: limit, held: map[string]uint64{}} }
 
-// enter takes a slot for a person. If that succeeds, the caller must call leave once.
+// enter takes a slot for a person, unless they have their fair share already. After a success, call leave once.
 func (s *slots) enter(person string) (leave func(), ok bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -45,15 +45,15 @@ func (s *slots) enter(person string) (leave func(), ok bool) {
 
 // beginTransfer takes a slot for an import, an export or an upload. It asks who the caller is, so strangers get none.
 func (req *request) beginTransfer() (end func(), err error) {
-	r, err := req.open(req.r.Context(), server.ReadOptions{Level: server.Stale})
+	view, err := req.openView(req.r.Context(), server.ReadOptions{Level: server.Stale})
 	if err != nil {
 		return nil, err
 	}
-	who, _ := r.Who()
-	r.Close()
-	end, ok := req.s.transfers.enter(who.ID)
+	person, _ := view.Who()
+	view.Close()
+	end, ok := req.s.transfers.enter(person.ID)
 	if !ok {
-		return nil, errTransfers
+		return nil, errTooManyTransfers
 	}
 	return end, nil
 }
@@ -73,20 +73,20 @@ type scanSlot struct {
 const scanLanes = 256
 
 func (s *Server) makeScanSlots() {
-	s.slots = make(chan struct{}, max(1, runtime.GOMAXPROCS(0)/2))
+	s.scanTokens = make(chan struct{}, max(1, runtime.GOMAXPROCS(0)/2))
 	for i := range s.lanes {
-		s.lanes[i] = make(chan struct{}, cap(s.slots))
+		s.lanes[i] = make(chan struct{}, cap(s.scanTokens))
 	}
 }
 
 // scanSlot returns the slot for a scan of a view. The caller must leave it.
 func (s *Server) scanSlot(ctx context.Context, v *fsm.View) *scanSlot {
 	who, _ := v.Who()
-	return &scanSlot{ctx: ctx, slots: s.slots, lane: s.lanes[crc32.ChecksumIEEE([]byte(who.Name))%scanLanes]}
+	return &scanSlot{ctx: ctx, slots: s.scanTokens, lane: s.lanes[crc32.ChecksumIEEE([]byte(who.Name))%scanLanes]}
 }
 
-// rowsOf returns the cost of scanning an entry, in plain rows.
-func rowsOf(e *todo.Entry) int { return max(1, e.Size()/rowBytes) }
+// scanCost returns the cost of scanning an entry, in plain rows.
+func scanCost(e *todo.Entry) int { return max(1, e.Size()/rowBytes) }
 
 // spend counts scanned rows, and begins a new turn after every slotRows.
 func (s *scanSlot) spend(rows int) error {
@@ -95,11 +95,11 @@ func (s *scanSlot) spend(rows int) error {
 		return nil
 	}
 	s.rows = 0
-	return s.take()
+	return s.nextTurn()
 }
 
-// take waits for the next turn. It fails when the request has run out of time or the client has left.
-func (s *scanSlot) take() error {
+// nextTurn waits for the next turn. It fails when the request has run out of time or the client has left.
+func (s *scanSlot) nextTurn() error {
 	if s.taken {
 		<-s.slots // goes to the scan that has waited longest
 	}

@@ -46,42 +46,44 @@ var syncWords = openapi.Words{
 	"cursor": {Description: "Send it with the next call. It is opaque."},
 }
 
-// syncPoint is a client's sync position: the list with internal number num, as of rev. A nonzero id means that the initial
-// download has reached that entry. Changes made during the download are sent afterwards.
+// syncPoint is a client's sync position: the list with the internal number listNum, as of rev. A nonzero lastID means
+// that the initial download has reached that entry. Changes made during the download are sent afterwards.
 type syncPoint struct {
-	num, rev, id uint64
+	listNum, rev, lastID uint64
 }
 
 var (
-	syncQuery = hashQuery("sync")
-	errSync   = problem.New(api.CodeGone, "the cursor is too old, or from before a restore: start again without one")
+	syncQuery      = hashQuery("sync")
+	errSyncExpired = problem.New(api.CodeGone, "the cursor is too old, or from before a restore: start again without one")
 )
 
 func (p syncPoint) cursor(epoch uint64) string {
-	text := strconv.FormatUint(p.num, 10) + "." + strconv.FormatUint(p.rev, 10)
-	return cursor{epoch: epoch, query: syncQuery, id: p.id, text: text}.String()
+	text := strconv.FormatUint(p.listNum, 10) + "." + strconv.FormatUint(p.rev, 10)
+	return cursor{epoch: epoch, queryHash: syncQuery, id: p.lastID, text: text}.String()
 }
 
-func parseSync(text string) (p syncPoint, epoch uint64, err error) {
+// parseSync decodes the cursor of a sync, whose inner text is "LISTNUM.REV". An empty cursor gives epoch 0.
+func parseSync(text string) (point syncPoint, epoch uint64, err error) {
 	if text == "" {
-		return p, 0, nil
+		return point, 0, nil
 	}
 	c, err := parseCursor(text, syncQuery)
-	if err == errCursorVersion {
-		return p, 0, err
+	if err == errCursorVersion { // all other failures get the one message below
+		return point, 0, err
 	}
-	num, rev, _ := strings.Cut(c.text, ".")
-	p.id = c.id
+
+	numText, revText, _ := strings.Cut(c.text, ".")
+	point.lastID = c.id
 	if err == nil {
-		p.num, err = strconv.ParseUint(num, 10, 64)
+		point.listNum, err = strconv.ParseUint(numText, 10, 64)
 	}
 	if err == nil {
-		p.rev, err = strconv.ParseUint(rev, 10, 64)
+		point.rev, err = strconv.ParseUint(revText, 10, 64)
 	}
-	if err != nil || p.cursor(c.epoch) != text { // accept only the canonical form
-		return p, 0, &todo.Invalid{Field: "cursor", Reason: "must be from the previous answer"}
+	if err != nil || point.cursor(c.epoch) != text { // accept only the canonical form
+		return point, 0, &todo.Invalid{Field: "cursor", Reason: "must be from the previous answer"}
 	}
-	return p, c.epoch, nil
+	return point, c.epoch, nil
 }
 
 // syncList sends what changed in a list since a cursor, for clients that poll.
@@ -96,13 +98,14 @@ func syncList(req *request) error {
 		return err
 	}
 
-	w, err := req.s.node.Window(req.r.Context(), fsm.Window{})
+	window, err := req.s.node.Window(req.r.Context(), fsm.Window{})
 	if err != nil {
 		return err
 	}
-	if w.Epoch == epoch { // this node may be behind the one that made the cursor
+	if window.Epoch == epoch { // this node may be behind the one that made the cursor
 		opt.MinRev = max(opt.MinRev, from.rev)
 	}
+
 	buf := req.s.buffer()
 	defer req.s.release(buf)
 	if err := req.readSync(buf, opt, req.list, from, epoch, limit); err != nil {
@@ -111,58 +114,59 @@ func syncList(req *request) error {
 	return req.send(http.StatusOK, applicationJSON, buf.Bytes())
 }
 
-// readSync writes the answer into buf.
+// readSync writes the JSON response of a sync into buf: the changes of a list since the client's position, or a page of all
+// its entries during an initial download. from and epoch come from the client's cursor.
 func (req *request) readSync(buf *bytes.Buffer, opt server.ReadOptions, list string, from syncPoint, epoch uint64, limit int) error {
-	r, err := req.readAs(opt)
+	view, err := req.readWithOptions(opt)
 	if err != nil {
 		return err
 	}
-	defer r.Close()
+	defer view.Close()
 
 	hasCursor := epoch != 0
 	if hasCursor {
-		if epoch != r.Epoch() || !r.Window().Has(from.rev) { // from before a restore, or too old
-			return errSync
+		if epoch != view.Epoch() || !view.Window().Has(from.rev) { // from before a restore, or too old
+			return errSyncExpired
 		}
 	}
 
-	r.LimitPages(req.r.Context(), pageBytes)
-	l, _ := r.List(list)
-	out := synced{epoch: r.Epoch(), list: list, rev: l.Rev}
+	view.LimitPages(req.r.Context(), pageBytes)
+	listInfo, _ := view.List(list)
+	out := syncResponse{epoch: view.Epoch(), list: list, rev: listInfo.Rev}
 	next := from
 	switch {
-	case !hasCursor || from.num != l.Num: // the first call, or the name belongs to another list now
-		next = out.all(r.View, syncPoint{num: l.Num, rev: r.Rev()}, limit)
+	case !hasCursor || from.listNum != listInfo.Num: // the first call, or the name belongs to another list now
+		next = out.loadFullPage(view.View, syncPoint{listNum: listInfo.Num, rev: view.Rev()}, limit)
 		out.reset = true
-	case from.id > 0:
-		next = out.all(r.View, from, limit)
+	case from.lastID > 0: // the initial download continues
+		next = out.loadFullPage(view.View, from, limit)
 	default:
-		d, ok := r.Delta(list, from.rev, limit, syncRead)
+		delta, ok := view.Delta(list, from.rev, limit, maxSyncBytes)
 		switch {
 		case !ok:
-			return errSync
-		case d.Replaced:
-			next = out.all(r.View, syncPoint{num: l.Num, rev: r.Rev()}, limit)
+			return errSyncExpired
+		case delta.Replaced: // another list has the name now
+			next = out.loadFullPage(view.View, syncPoint{listNum: listInfo.Num, rev: view.Rev()}, limit)
 			out.reset = true
 		default:
-			out.entries = d.Entries
-			out.gone = d.Gone
-			out.goneKeys = d.GoneKeys
-			next.rev = d.Upto
-			if d.Cut { // the rest of the list follows as in an initial download
-				next.id = d.Entries[len(d.Entries)-1].ID
+			out.entries = delta.Entries
+			out.gone = delta.Gone
+			out.goneKeys = delta.GoneKeys
+			next.rev = delta.Upto
+			if delta.Cut { // one change exceeds the page, so the rest of the list follows as in an initial download
+				next.lastID = delta.Entries[len(delta.Entries)-1].ID
 			}
 		}
 	}
 
-	out.more = next.id > 0 || l.Rev > next.rev
-	out.cursor = next.cursor(r.Epoch())
-	buf.Write(append(out.append(buf.AvailableBuffer()), '\n'))
+	out.more = next.lastID > 0 || listInfo.Rev > next.rev
+	out.cursor = next.cursor(view.Epoch())
+	buf.Write(append(out.appendJSON(buf.AvailableBuffer()), '\n'))
 	return nil
 }
 
-// synced is an api.Synced before it is encoded.
-type synced struct {
+// syncResponse is an api.Synced before it is encoded.
+type syncResponse struct {
 	epoch       uint64
 	list        string
 	rev         uint64
@@ -173,18 +177,19 @@ type synced struct {
 	cursor      string
 }
 
-// all reads a page of all entries, and returns where the next one begins.
-func (s *synced) all(v *fsm.View, at syncPoint, limit int) syncPoint {
-	page, more := v.Entries(s.list, fsm.Query{After: fsm.Position{ID: at.id}, Limit: limit})
+// loadFullPage reads a page of all entries, and returns where the next one begins.
+func (s *syncResponse) loadFullPage(v *fsm.View, at syncPoint, limit int) syncPoint {
+	page, more := v.Entries(s.list, fsm.Query{After: fsm.Position{ID: at.lastID}, Limit: limit})
 	s.entries = page
-	at.id = 0
+	at.lastID = 0
 	if more {
-		at.id = page[len(page)-1].ID
+		at.lastID = page[len(page)-1].ID
 	}
 	return at
 }
 
-func (s *synced) append(b []byte) []byte {
+// appendJSON appends the response to b, such as {"list":"bob","rev":42,"entries":[],"gone":[2],"cursor":"..."}.
+func (s *syncResponse) appendJSON(b []byte) []byte {
 	b = wire.AppendString(append(b, `{"list":`...), s.list)
 	b = strconv.AppendUint(append(b, `,"rev":`...), s.rev, 10)
 	if s.reset {

@@ -76,11 +76,11 @@ func TestSync(t *testing.T) {
 	w.add("bob", "new", "")
 	ask(got.Cursor, "", "10 true [4new] [] false")
 
-	for _, cursor := range []string{"x", got.Cursor + "A", "AQ", cursor{epoch: 7, query: hashQuery("lists", ""), text: "1.1"}.String(),
-		cursor{epoch: 7, query: syncQuery, text: "1"}.String(), cursor{epoch: 7, query: syncQuery, text: "01.1"}.String(), cursor{epoch: 7, query: syncQuery, text: "1.-1"}.String()} {
+	for _, cursor := range []string{"x", got.Cursor + "A", "AQ", cursor{epoch: 7, queryHash: hashQuery("lists", ""), text: "1.1"}.String(),
+		cursor{epoch: 7, queryHash: syncQuery, text: "1"}.String(), cursor{epoch: 7, queryHash: syncQuery, text: "01.1"}.String(), cursor{epoch: 7, queryHash: syncQuery, text: "1.-1"}.String()} {
 		w.sync("bob", url.QueryEscape(cursor), "").problem(api.CodeInvalid, "", "cursor must be")
 	}
-	w.sync("bob", syncPoint{num: 1, rev: 1}.cursor(8), "").problem(api.CodeGone, "", "without one")
+	w.sync("bob", syncPoint{listNum: 1, rev: 1}.cursor(8), "").problem(api.CodeGone, "", "without one")
 	w.sync("bob", "", "&limit=0").problem(api.CodeInvalid, "")
 	backup := w.do("GET", "/v1/backup", "").want(200, "").body
 	w.do("POST", "/v1/restore?foreign=true", backup, "Content-Type: application/octet-stream").want(200, "")
@@ -91,7 +91,7 @@ func TestSync(t *testing.T) {
 func TestSyncAtLaggingNode(t *testing.T) {
 	w := newWorld(t)
 	w.add("bob", "a", "")
-	w.do("GET", "/v1/lists/bob/sync?consistency=stale&cursor="+syncPoint{num: 1, rev: 9}.cursor(7), "", "Prefer: wait=1").problem(api.CodeBehind, "")
+	w.do("GET", "/v1/lists/bob/sync?consistency=stale&cursor="+syncPoint{listNum: 1, rev: 9}.cursor(7), "", "Prefer: wait=1").problem(api.CodeBehind, "")
 }
 
 // The client's copy converges to the list, whatever happens between two calls.

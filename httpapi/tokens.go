@@ -67,7 +67,7 @@ var tokenWords = openapi.Words{
 	"Credential.current":  {Type: truth, Description: "Whether this request uses it."},
 	"tokens":              {Description: "Sessions and tokens, the one that was used last first."},
 	"NewCredential.name":  {Description: "The program or device.", MinLength: 1, MaxLength: maxTokenName},
-	"NewCredential.lists": {Description: "The only lists that it may use. Default: all.", MaxItems: maxOfLists},
+	"NewCredential.lists": {Description: "The only lists that it may use. Default: all.", MaxItems: maxChosenLists},
 	"days": {
 		Description: "How many days it lasts. Default: until it was not used for 180 days.",
 		Minimum:     openapi.Int(0),
@@ -78,10 +78,10 @@ var tokenWords = openapi.Words{
 }
 
 const (
-	tokenIdle    = 180 * 24 * time.Hour // idle timeout of a token without an expiry date
-	maxTokenDays = 3650
-	maxTokenName = 100
-	maxOfLists   = 100
+	tokenIdle      = 180 * 24 * time.Hour // idle timeout of a token without an expiry date
+	maxTokenDays   = 3650
+	maxTokenName   = 100
+	maxChosenLists = 100
 )
 
 // credentialID identifies a session or token for people. The stored hash itself is never sent.
@@ -90,7 +90,7 @@ func credentialID(c *fsm.Credential) string {
 }
 
 // getTokens lists the caller's sessions and tokens.
-var getTokens = view(func(_ *request, r *server.Reading) (api.Credentials, error) {
+var getTokens = viewHandler(func(_ *request, r *server.Reading) (api.Credentials, error) {
 	out := api.Credentials{Tokens: []api.Credential{}}
 	who, by := r.Who()
 	for _, c := range r.Credentials(who.ID) {
@@ -107,13 +107,13 @@ var getTokens = view(func(_ *request, r *server.Reading) (api.Credentials, error
 
 // postCredential creates an API token for the caller.
 func postCredential(req *request, in *api.NewCredential) (out api.Token, err error) {
-	who, err := req.caller()
+	person, err := req.caller()
 	if err != nil {
 		return out, err
 	}
 
 	switch {
-	case who.ID == "":
+	case person.ID == "":
 		return out, problem.New(api.CodeForbidden, "a token belongs to a person: sign in as one")
 	case in.Name == "" || len(in.Name) > maxTokenName:
 		return out, &todo.Invalid{Field: "name", Reason: "must be 1 to 100 bytes long: say which program or device gets the token"}
@@ -121,37 +121,37 @@ func postCredential(req *request, in *api.NewCredential) (out api.Token, err err
 		return out, &todo.Invalid{Field: "days", Reason: "must be from 1 to 3650"}
 	case in.Lists != nil && len(in.Lists) == 0:
 		return out, &todo.Invalid{Field: "lists", Reason: "must name a list: leave it out for a token that may use all"}
-	case len(in.Lists) > maxOfLists:
+	case len(in.Lists) > maxChosenLists:
 		return out, &todo.Invalid{Field: "lists", Reason: "must be at most 100"}
 	}
 
 	token := signin.NewToken()
-	c := fsm.Credential{
+	credential := fsm.Credential{
 		Hash:     fsm.HashSecret(token),
-		Person:   who.ID,
+		Person:   person.ID,
 		Name:     in.Name,
 		Token:    true,
 		ReadOnly: in.ReadOnly,
 		Lists:    in.Lists,
 		End:      (time.Duration(in.Days) * 24 * time.Hour).Milliseconds(),
 	}
-	if in.Days == 0 {
-		c.Idle = tokenIdle.Milliseconds()
+	if in.Days == 0 { // a token without an end expires when it is not used
+		credential.Idle = tokenIdle.Milliseconds()
 	}
-	_, err = req.changeAccounts(fsm.SignIn{Credential: c}, req.principal)
-	return api.Token{Token: token, ID: credentialID(&c)}, err
+	_, err = req.changeAccounts(fsm.SignIn{Credential: credential}, req.principal)
+	return api.Token{Token: token, ID: credentialID(&credential)}, err
 }
 
 // deleteCredential revokes one of the caller's sessions or tokens.
 func deleteCredential(req *request, _ *nothing) (none nothing, err error) {
-	r, err := req.view(server.ReadOptions{Level: server.Linearizable})
+	view, err := req.openTimedView(server.ReadOptions{Level: server.Linearizable})
 	if err != nil {
 		return none, err
 	}
-	who, _ := r.Who()
-	all := r.Credentials(who.ID)
-	r.Close()
-	for _, c := range all {
+	person, _ := view.Who()
+	credentials := view.Credentials(person.ID)
+	view.Close()
+	for _, c := range credentials {
 		if credentialID(&c) == req.vars.id {
 			_, err = req.changeAccounts(fsm.SignOut{Hash: c.Hash}, req.principal)
 			return none, err
@@ -162,14 +162,14 @@ func deleteCredential(req *request, _ *nothing) (none nothing, err error) {
 
 // caller returns the person who sent the request.
 func (req *request) caller() (p fsm.Person, err error) {
-	r, err := req.view(server.ReadOptions{Level: server.Stale})
+	view, err := req.openTimedView(server.ReadOptions{Level: server.Stale})
 	if err != nil {
 		return p, err
 	}
-	defer r.Close()
-	if !r.HasAccounts() {
+	defer view.Close()
+	if !view.HasAccounts() {
 		return p, errNoAccounts
 	}
-	p, _ = r.Who()
+	p, _ = view.Who()
 	return p, nil
 }

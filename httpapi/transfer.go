@@ -5,8 +5,8 @@ import (
 	"time"
 )
 
-// noTimeLimit clears the write deadline. Streams set a deadline for each chunk instead.
-func (req *request) noTimeLimit() {
+// clearWriteDeadline clears the write deadline. Streams set a deadline for each chunk instead.
+func (req *request) clearWriteDeadline() {
 	_ = req.control().SetWriteDeadline(time.Time{})
 }
 
@@ -37,12 +37,12 @@ func (req *request) drain() {
 // body. That resets it, and a proxy that is still sending reports 502 in place of the answer. So refuse reads the body,
 // within the time that is left for it.
 func (req *request) refuse(err error) {
-	if req.unread {
+	if req.drainAfterAnswer {
 		req.failAndDrain(err)
 		return
 	}
 
-	closesEarly := req.r.Close && req.r.ContentLength != 0 && !req.started()
+	closesEarly := req.r.Close && req.r.ContentLength != 0 && !req.headerSent()
 	req.fail(err)
 	if closesEarly {
 		_ = req.control().Flush()
@@ -55,7 +55,7 @@ func (req *request) refuse(err error) {
 func (req *request) failAndDrain(err error) {
 	if req.r.ProtoMajor == 1 {
 		_ = req.control().EnableFullDuplex() // else net/http reads the body first
-		req.w.Header()["Connection"] = closes
+		req.w.Header()["Connection"] = connectionClose
 	}
 	req.fail(err)
 	if req.r.ProtoMajor == 1 || req.r.Header["Sec-Fetch-Mode"] != nil {

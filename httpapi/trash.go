@@ -31,14 +31,14 @@ var trashRoutes = []route{
 	{http.MethodPost, "/v1/lists/{list}/trash/{id}/restore", restoreEntry, nil, about{
 		id: "restoreEntry", who: writer, does: "Restore an entry from the trash",
 		more: "It keeps its id, and its subtasks come back with it. If its parent is gone, it moves to the top level. Send no body.",
-		how:  writes | tagged, gives: dentist, fails: []api.Code{api.CodeNotFound},
+		how:  writes | sendsETag, gives: dentist, fails: []api.Code{api.CodeNotFound},
 	}},
 	{http.MethodDelete, "/v1/lists/{list}/trash/{id}", purgeTrashed, nil, about{
 		id:    "purgeTrashed",
 		who:   writer,
 		does:  "Delete an entry from the trash permanently",
 		more:  "Its subtasks and its history are deleted too.",
-		how:   writes | matches,
+		how:   writes | checksETag,
 		fails: []api.Code{api.CodeNotFound},
 	}},
 	{http.MethodGet, "/v1/lists/{list}/entries/{id}/history", getHistory, pageParams, about{
@@ -102,8 +102,8 @@ var getTrash = paged(
 	func(*request) []string { return []string{"trash"} },
 	func(req *request, r *server.Reading, limit int, at cursor) (page api.Trash, err error) {
 		l, _ := r.List(req.list)
-		if at.stale(r.Epoch(), l.Num) {
-			return page, errStale
+		if at.isStale(r.Epoch(), l.Num) {
+			return page, errStaleCursor
 		}
 		rows, more := r.Trash(req.list, at.id, limit)
 		page = api.Trash{List: req.list, Trash: make([]api.Trashed, len(rows))}
@@ -111,7 +111,7 @@ var getTrash = paged(
 			page.Trash[i] = wireTrashed(r.Epoch(), req.list, &rows[i])
 		}
 		if more {
-			page.Next = cursor{epoch: r.Epoch(), query: at.query, list: l.Num, id: rows[len(rows)-1].Entry.ID}.String()
+			page.Next = cursor{epoch: r.Epoch(), queryHash: at.queryHash, listNum: l.Num, id: rows[len(rows)-1].Entry.ID}.String()
 		}
 		return page, nil
 	})
@@ -124,8 +124,8 @@ func wireTrashed(epoch uint64, list string, t *todo.Trashed) api.Trashed {
 var getAllTrash = paged(
 	func(*request) []string { return []string{"all trash"} },
 	func(_ *request, r *server.Reading, limit int, at cursor) (page api.FoundTrash, err error) {
-		if at.stale(r.Epoch(), 0) {
-			return page, errEpoch
+		if at.isStale(r.Epoch(), 0) {
+			return page, errCursorEpoch
 		}
 		rows, more := r.TrashOfAll(at.text, limit)
 		page.KeepDays = r.Settings().TrashDays
@@ -134,14 +134,14 @@ var getAllTrash = paged(
 			page.Trash[i] = wireTrashed(r.Epoch(), rows[i].List, &rows[i].Trashed)
 		}
 		if more {
-			page.Next = cursor{epoch: r.Epoch(), query: at.query, text: rows[len(rows)-1].Place}.String()
+			page.Next = cursor{epoch: r.Epoch(), queryHash: at.queryHash, text: rows[len(rows)-1].Place}.String()
 		}
 		return page, nil
 	})
 
 // postUndo reverts what one rev changed.
 func postUndo(req *request) error {
-	if err := req.noConditions("undo already refuses entries that were changed since"); err != nil {
+	if err := req.refuseConditions("undo already refuses entries that were changed since"); err != nil {
 		return err
 	}
 	var in api.Undo
@@ -152,7 +152,8 @@ func postUndo(req *request) error {
 	if err != nil {
 		return err
 	}
-	if !res.Elided && !res.Items[0].Changed { // the rev had changed nothing
+	// Report no results if the rev had changed nothing. A replayed result that was shortened (Elided) cannot tell.
+	if !res.Elided && !res.Items[0].Changed {
 		res.Items = nil
 	}
 	return sendResult(req, &res, batchResult)
@@ -163,8 +164,8 @@ var getHistory = paged(
 	func(req *request) []string { return []string{"history", req.vars.id} },
 	func(req *request, r *server.Reading, limit int, at cursor) (page api.History, err error) {
 		l, _ := r.List(req.list)
-		if at.stale(r.Epoch(), l.Num) {
-			return page, errStale
+		if at.isStale(r.Epoch(), l.Num) {
+			return page, errStaleCursor
 		}
 		traces, more, ok := r.History(req.list, req.id, at.id, limit)
 		if !ok {
@@ -177,7 +178,7 @@ var getHistory = paged(
 				Action: actionName(t.Action), Fields: fieldChanges(&t.Trace)}
 		}
 		if more {
-			page.Next = cursor{epoch: r.Epoch(), query: at.query, list: l.Num, id: traces[len(traces)-1].Count}.String()
+			page.Next = cursor{epoch: r.Epoch(), queryHash: at.queryHash, listNum: l.Num, id: traces[len(traces)-1].Count}.String()
 		}
 		return page, nil
 	})
@@ -198,14 +199,15 @@ func fieldChanges(t *todo.Trace) map[string]api.FieldChange {
 	return changes
 }
 
-// fieldTexts returns the JSON of the fields that are set.
+// fieldTexts returns the JSON value of each field that is set, by its name in the API. It encodes the fields as an
+// entry, so that the history shows the same forms as an entry does.
 func fieldTexts(f *todo.Fields) map[string]json.RawMessage {
 	e := todo.Entry{Title: f.Title, Date: f.Date, Done: f.Done, More: f.More}
 	texts := map[string]json.RawMessage{}
 	for name, text := range jsonFields(wire.AppendEntry(nil, 0, "", &e)) {
 		switch name {
-		case "list", "id", "rev", "created", "updated", "due", "completed_by", "instead_of":
-		case "title", "date":
+		case "list", "id", "rev", "created", "updated", "due", "completed_by", "instead_of": // read-only fields are left out
+		case "title", "date": // these count only if they are not empty
 			if string(text) != `""` {
 				texts[name] = text
 			}
@@ -225,6 +227,6 @@ func jsonFields(object []byte) (fields map[string]json.RawMessage) {
 }
 
 // purgeTrashed deletes an entry in the trash permanently.
-func purgeTrashed(req *request) error { return req.drop(todo.Op{Kind: todo.Purge}) }
+func purgeTrashed(req *request) error { return req.writeNoContent(todo.Op{Kind: todo.Purge}) }
 
 var restoreEntry = onEntry(func(*nothing) (todo.Op, error) { return todo.Op{Kind: todo.Untrash}, nil })

@@ -79,8 +79,12 @@ var pageRoutes = []route{
 		gives: formats{"image/svg+xml": ""},
 	}},
 	{http.MethodGet, "/shell", getShell, []string{"script"}, about{
-		id: "getShell", who: anyone, does: "The web page without data, for a start without a connection", how: fixed, gives: webPage,
-		more: "Its ETag changes with the node, its release, the person, the language and the members of the cluster.",
+		id:    "getShell",
+		who:   anyone,
+		does:  "The web page without data, for a start without a connection",
+		how:   staticContent,
+		gives: webPage,
+		more:  "Its ETag changes with the node, its release, the person, the language and the members of the cluster.",
 		words: openapi.Words{"script": {
 			Description: "With `linked`, the document names its script instead of containing it.",
 			Examples:    []any{"linked"},
@@ -89,10 +93,10 @@ var pageRoutes = []route{
 }
 
 const (
-	firstLists = 500       // lists embedded in the page
-	firstRows  = 100       // to-dos embedded in the page
-	firstBytes = 256 << 10 // of those lists, and of those to-dos
-	firstLook  = 2000      // to-dos scanned to find them
+	maxInitialLists = 500       // lists embedded in the page
+	maxInitialRows  = 100       // to-dos embedded in the page
+	maxInitialBytes = 256 << 10 // of those lists, and of those to-dos
+	maxInitialScan  = 2000      // to-dos scanned to find them
 )
 
 const homeText = "todod keeps to-do lists on several machines. Open this address in a browser to see yours.\n\n" +
@@ -114,34 +118,37 @@ func getHome(req *request) error {
 // getPage sends the web page with its first rows from the local replica. A node without a replica sends no rows, and the page
 // asks the other members. A signed-out visitor gets the sign-in page at the same URL.
 func getPage(req *request) error {
-	r, err := req.open(req.r.Context(), server.ReadOptions{Level: server.Stale})
+	view, err := req.openView(req.r.Context(), server.ReadOptions{Level: server.Stale})
 	if isSignedOut(err) {
 		return getSignIn(req)
 	}
 	if err != nil {
 		return req.sendPage(pageData{})
 	}
-	defer r.Close()
-	about := req.signedInPerson(r)
+	defer view.Close()
+	data := req.signedInPerson(view)
 	tomorrow := req.s.cfg.Now().UTC().AddDate(0, 0, 1).Format(time.DateOnly) // already today in some zones
-	about.rows = appendInitialData(nil, r, req.list, tomorrow)
-	return req.sendPage(about)
+	data.extraJSON = appendInitialData(nil, view, req.list, tomorrow)
+	return req.sendPage(data)
 }
 
-// getShell sends the page without rows. Service workers cache it for offline starts. Those of release 0.2.0 need a complete document.
+// getShell sends the web page without to-dos, which service workers cache for offline starts. The script is included unless
+// the query has script=linked, because the workers of release 0.2.0 need a complete document.
 func getShell(req *request) error {
-	var about pageData
-	r, err := req.open(req.r.Context(), server.ReadOptions{Level: server.Stale})
+	var data pageData
+	view, err := req.openView(req.r.Context(), server.ReadOptions{Level: server.Stale})
 	if err == nil {
-		defer r.Close()
-		about = req.signedInPerson(r)
-		about.Token = "" // it would expire in the cache
+		defer view.Close()
+		data = req.signedInPerson(view)
+		data.Token = "" // it would expire in the cache
 	}
+
 	script, _ := req.query.lookup("script")
-	doc, err := req.document(about, documentOptions{showMembers: !isSignedOut(err), linkScript: script == "linked"})
+	doc, err := req.document(data, documentOptions{showMembers: !isSignedOut(err), linkScript: script == "linked"})
 	if err != nil {
 		return err
 	}
+
 	sum := sha256.Sum256(doc)
 	if err := req.checkTag(hex.EncodeToString(sum[:8])); err != nil {
 		return err
@@ -156,7 +163,7 @@ type pageData struct {
 	Person  *pagePerson         `json:"person,omitempty"` // the signed-in person
 	Token   string              `json:"token,omitempty"`  // a page token
 
-	rows []byte // more fields, which begin with a comma
+	extraJSON []byte // more fields, which begin with a comma
 }
 
 // pagePerson identifies the owner of the data that the page stores in the browser.
@@ -167,20 +174,20 @@ type pagePerson struct {
 }
 
 // signedInPerson returns the signed-in person and a page token that is valid at any node.
-func (req *request) signedInPerson(r *server.Reading) (about pageData) {
-	who, by := r.Who()
-	if who.ID == "" || by.Token {
-		return about
+func (req *request) signedInPerson(r *server.Reading) (data pageData) {
+	who, credential := r.Who()
+	if who.ID == "" || credential.Token {
+		return data
 	}
-	about.Person = &pagePerson{who.ID, who.Name, r.IsAdmin()}
-	about.Token = signin.NewPageToken(who.ID, by.Hash, r.Now().Add(pageTokenFor))
-	return about
+	data.Person = &pagePerson{who.ID, who.Name, r.IsAdmin()}
+	data.Token = signin.NewPageToken(who.ID, credential.Hash, r.Now().Add(pageTokenLifetime))
+	return data
 }
 
 // sendPage sends the document with a link to its script, unless the browser has failed to load that.
-func (req *request) sendPage(about pageData) error {
+func (req *request) sendPage(data pageData) error {
 	_, noCookie := req.r.Cookie(page.CompleteCookie)
-	doc, err := req.document(about, documentOptions{showMembers: true, linkScript: noCookie != nil})
+	doc, err := req.document(data, documentOptions{showMembers: true, linkScript: noCookie != nil})
 	if err != nil {
 		return err
 	}
@@ -194,23 +201,23 @@ type documentOptions struct {
 }
 
 // document returns the HTML of the web page with its data embedded as JSON, and sets the response headers.
-func (req *request) document(about pageData, opt documentOptions) ([]byte, error) {
+func (req *request) document(data pageData, opt documentOptions) ([]byte, error) {
 	app, err := webApps(req.language())
 	if err != nil {
 		return nil, err
 	}
 
-	c := req.s.node.Cluster()
-	about.Node = c.ID
-	about.Members = []map[string]string{}
+	cluster := req.s.node.Cluster()
+	data.Node = cluster.ID
+	data.Members = []map[string]string{}
 	var origins []string
 	if opt.showMembers { // the page fails over to these nodes, so its policy must allow them
 		origins = policySources(memberOrigins(req.s.node))
-		for _, m := range c.Members {
-			about.Members = append(about.Members, map[string]string{"id": m.ID, "http": m.HTTP})
+		for _, m := range cluster.Members {
+			data.Members = append(data.Members, map[string]string{"id": m.ID, "http": m.HTTP})
 		}
 	}
-	data, err := json.Marshal(about)
+	encoded, err := json.Marshal(data)
 	if err != nil {
 		return nil, err
 	}
@@ -221,68 +228,73 @@ func (req *request) document(about pageData, opt documentOptions) ([]byte, error
 	h["Referrer-Policy"] = noReferrer
 
 	// Insert the fields that are already encoded before the closing brace.
-	data = bytes.TrimSuffix(data, []byte("}"))
-	data = append(data, about.rows...)
-	data = append(data, '}')
+	encoded = bytes.TrimSuffix(encoded, []byte("}"))
+	encoded = append(encoded, data.extraJSON...)
+	encoded = append(encoded, '}')
 	if opt.linkScript {
-		return app.LinkedDocument(data), nil
+		return app.LinkedDocument(encoded), nil
 	}
-	return app.Document(data), nil
+	return app.Document(encoded), nil
 }
 
-// appendInitialData appends the lists and the first rows. The rows are the open to-dos of list in manual order or, if list is "", the
-// open to-dos due by day.
-func appendInitialData(b []byte, r *server.Reading, list, day string) []byte {
+// appendInitialData appends the JSON fields with which the web page starts: the last event ID, the lists, the
+// preferences and the first entries. Those are the open to-dos of list in manual order or, if list is "", the open
+// to-dos due up to dueBy.
+func appendInitialData(b []byte, view *server.Reading, list, dueBy string) []byte {
 	b = append(b, `,"last":"`...)
-	b = wire.AppendETagText(b, r.Epoch(), r.Rev())
+	b = wire.AppendETagText(b, view.Epoch(), view.Rev())
 	b = append(b, `","lists":`...)
-	all, _ := r.Lists("", "", firstLists)
-	all = listsWithin(all, firstBytes)
-	lists := make([]api.List, len(all))
-	for i := range all {
-		lists[i] = listWithID(r.View, &all[i])
+	stored, _ := view.Lists("", "", maxInitialLists)
+	stored = listsWithin(stored, maxInitialBytes)
+	lists := make([]api.List, len(stored))
+	for i := range stored {
+		lists[i] = listWithID(view.View, &stored[i])
 	}
-	text, _ := json.Marshal(lists) // encoding strings and numbers cannot fail
-	b = append(b, text...)
+	encoded, _ := json.Marshal(lists) // encoding strings and numbers cannot fail
+	b = append(b, encoded...)
 
 	b = append(b, `,"preferences":`...)
-	text, _ = json.Marshal(wirePreferences(r.View))
-	b = append(b, text...)
+	encoded, _ = json.Marshal(wirePreferences(view.View))
+	b = append(b, encoded...)
 
 	b = append(b, `,"entries":[`...)
-	for _, e := range firstEntries(r, all, list, day) {
-		b = wire.AppendNext(b, r.Epoch(), e.list, &e.Entry)
+	for _, e := range firstEntries(view, stored, list, dueBy) {
+		b = wire.AppendNext(b, view.Epoch(), e.list, &e.Entry)
 	}
 	b = append(b, ']')
-	if list != "" {
+	if list != "" { // names the list whose manual order the entries have
 		b = wire.AppendString(append(b, `,"order":`...), list)
 	}
 	return b
 }
 
-func firstEntries(r *server.Reading, lists []todo.List, list, day string) (first []found) {
-	looked, size := 0, 0
-	take := func(list string, e *todo.Entry) bool {
-		looked++
-		if !e.Done && size < firstBytes {
-			first = append(first, found{list, e.Clone()})
+// firstEntries returns the open to-dos that are embedded in the web page, within limits of count, size and scanned rows.
+// They are those of list in manual order or, if list is "", those of lists that are due up to dueBy, by date.
+func firstEntries(view *server.Reading, lists []todo.List, list, dueBy string) (entries []foundEntry) {
+	scanned, size := 0, 0
+	collect := func(list string, e *todo.Entry) bool {
+		scanned++
+		if !e.Done && size < maxInitialBytes {
+			entries = append(entries, foundEntry{list, e.Clone()})
 			size += e.Size()
 		}
-		return looked < firstLook && size < firstBytes
+		return scanned < maxInitialScan && size < maxInitialBytes
 	}
+
 	if list != "" {
-		r.InOrder(list, todo.Position{}, func(e todo.Entry) bool { return take(list, &e) && len(first) < firstRows })
-		return first
+		view.InOrder(list, todo.Position{}, func(e todo.Entry) bool { return collect(list, &e) && len(entries) < maxInitialRows })
+		return entries
 	}
-	open := false
+
+	done := false
 	for i := range lists {
 		// A lower bound makes the replica use its index by date.
-		r.Scan(lists[i].Name, &fsm.Query{From: "0001-01-01", To: day, Done: &open}, func(e *todo.Entry) bool {
-			return take(lists[i].Name, e)
+		view.Scan(lists[i].Name, &fsm.Query{From: "0001-01-01", To: dueBy, Done: &done}, func(e *todo.Entry) bool {
+			return collect(lists[i].Name, e)
 		})
 	}
-	slices.SortStableFunc(first, func(a, b found) int { return strings.Compare(a.Date, b.Date) })
-	return first[:min(len(first), firstRows)]
+	slices.SortStableFunc(entries, func(a, b foundEntry) int { return strings.Compare(a.Date, b.Date) })
+	return entries[:min(len(entries), maxInitialRows)]
 }
 
 // getPhoneCode sends a QR code of this node's CalDAV URL.

@@ -21,7 +21,7 @@ var pageFileRoutes = []route{
 		id:    "getServiceWorker",
 		who:   anyone,
 		does:  "The service worker of the web page",
-		how:   fixed,
+		how:   staticContent,
 		gives: formats{"text/javascript": ""},
 	}},
 	fileRoute("icon.svg", "image/svg+xml", "getIcon", "The icon of the web page"),
@@ -51,7 +51,7 @@ var webApps = byLanguage(func(language string) (*webApp, error) {
 func fileRoute(name, kind, id, does string) route {
 	file := sync.OnceValue(func() staticResponse { return newStaticResponse(page.File(name)) })
 	send := func(req *request) error { return req.sendStatic(file(), []string{kind}) }
-	return route{http.MethodGet, "/" + name, send, nil, about{id: id, who: anyone, does: does, how: fixed, gives: formats{kind: ""}}}
+	return route{http.MethodGet, "/" + name, send, nil, about{id: id, who: anyone, does: does, how: staticContent, gives: formats{kind: ""}}}
 }
 
 func getWorker(req *request) error {
@@ -64,22 +64,28 @@ func getWorker(req *request) error {
 
 func scriptRoute(path, id, does string, which func(*webApp) staticResponse) route {
 	return route{http.MethodGet, path, func(req *request) error { return req.sendScript(which) }, []string{"v"}, about{
-		id: id, who: anyone, does: does, how: fixed, gives: formats{"text/javascript": ""}, fails: []api.Code{api.CodeNotFound},
+		id:    id,
+		who:   anyone,
+		does:  does,
+		how:   staticContent,
+		gives: formats{"text/javascript": ""},
+		fails: []api.Code{api.CodeNotFound},
 		words: openapi.Words{"v": {Description: "The version of the script. A node with another version answers 404."}},
 	}}
 }
 
-// sendScript sends a script of the page. It fits only the page of the same release and language, which names it by the start of
-// its SHA-256 hash, as the ETag does. It tries all languages, because another tab may have changed the browser's.
-func (req *request) sendScript(which func(*webApp) staticResponse) error {
-	version, given := req.query.lookup("v")
+// sendScript sends a script of the web page. A script fits only the page of the same release and language, so the page
+// names it in ?v= by the start of its SHA-256 hash, as the ETag does. All languages are tried, because another tab may
+// have changed the browser's language.
+func (req *request) sendScript(pick func(*webApp) staticResponse) error {
+	version, hasVersion := req.query.lookup("v")
 	for _, language := range append([]string{req.language()}, languages.Codes()...) {
 		app, err := webApps(language)
 		if err != nil {
 			return err
 		}
-		if script := which(app); !given || script.tag == version {
-			if given {
+		if script := pick(app); !hasVersion || script.tag == version {
+			if hasVersion { // a URL with a version never changes
 				req.w.Header().Set("Cache-Control", "max-age=31536000, immutable")
 			}
 			return req.sendStatic(script, []string{"text/javascript; charset=utf-8"})

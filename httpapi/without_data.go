@@ -36,33 +36,33 @@ func isProbe(r *http.Request) bool { return r.URL.Path == "/livez" || r.URL.Path
 func awaitsData(err error) bool { return err != nil && nodeerr.As(err).Kind == nodeerr.Joining }
 
 // serveWithoutData answers a request at a node that lacks the data for the given reason.
-func (req *request) serveWithoutData(me *method, why error) error {
-	if me == nil || me.path != statusPath || !awaitsData(why) {
-		return why
+func (req *request) serveWithoutData(endpoint *method, noData error) error {
+	if endpoint == nil || endpoint.path != statusPath || !awaitsData(noData) {
+		return noData
 	}
 	return accept(getOwnState)(req)
 }
 
 // getOwnState returns the state and the progress of this node, and nothing about the other members.
 func getOwnState(req *request, _ *nothing) (api.Cluster, error) {
-	c := req.s.node.Cluster()
+	status := req.s.node.Cluster()
 	out := api.Cluster{
-		ID:      c.ID,
-		State:   string(c.State),
-		Group:   c.Group,
-		Applied: c.Applied,
-		Folder:  c.Folder,
-		Version: c.Version,
-		Reads:   c.Reads,
-		Expect:  c.Expect,
-		Sees:    c.Sees,
+		ID:      status.ID,
+		State:   string(status.State),
+		Group:   status.Group,
+		Applied: status.Applied,
+		Folder:  status.Folder,
+		Version: status.Version,
+		Reads:   status.Reads,
+		Expect:  status.Expect,
+		Sees:    status.Sees,
 		Members: []api.Member{},
 	}
 
-	var all api.Cluster
-	addDiagnosis(&all, req.s.node)
-	for _, p := range all.Problems {
-		if p.Node == c.ID {
+	var diagnosed api.Cluster
+	addDiagnosis(&diagnosed, req.s.node)
+	for _, p := range diagnosed.Problems {
+		if p.Node == status.ID {
 			out.Problems = append(out.Problems, p)
 		}
 	}

@@ -23,14 +23,14 @@ import (
 // linearizable read, because it also depends on the list's zone, which Apply cannot check. Apply cannot check the edits
 // without a plan in such a command either, so the command names the rev of each repeat that it edits.
 type edits struct {
-	req    *request
-	asked  todo.Command
-	opt    server.WriteOptions
-	reader *time.Location // the client's zone; nil for none
-	scope  ical.Scope
+	req        *request
+	requested  todo.Command
+	opt        server.WriteOptions
+	clientZone *time.Location // the client's zone; nil for none
+	scope      ical.Scope
 
-	last    todo.Command // of the last attempt
-	refusal *fsm.Result  // of the last attempt, if it had a plan
+	lastAttempt todo.Command // of the last attempt
+	refusal     *fsm.Result  // of the last attempt, if it had a plan
 }
 
 // guessVersion is the cluster version from which Apply refuses a wrong guess.
@@ -41,8 +41,8 @@ var errNeedsPlan = problem.New(api.CodeBehind, "this node may lack the latest ch
 
 // mayNeedPlan reports whether the stored to-dos can matter for the command.
 func (e *edits) mayNeedPlan() bool {
-	for i := range e.asked.Ops {
-		op := &e.asked.Ops[i]
+	for i := range e.requested.Ops {
+		op := &e.requested.Ops[i]
 		putWithScope := e.scope != "" && op.Kind == todo.Put // a scope must be refused below version 2
 		if op.MayNeedPlan() || putWithScope {
 			return true
@@ -54,36 +54,38 @@ func (e *edits) mayNeedPlan() bool {
 // isTextPut reports whether the command only puts a text or a value under a key. That needs a plan only for a series whose
 // occurrences have texts of their own, so the node guesses without a read. Op.Create needs guessVersion in any case.
 func (e *edits) isTextPut() bool {
-	ops := e.asked.Ops
+	ops := e.requested.Ops
 	return len(ops) == 1 && ops[0].Create && ops[0].Fields.Set == textFields && e.scope == ""
 }
 
 // isBulk reports whether the node chooses the operations.
-func (e *edits) isBulk() bool { return e.req.choose != nil }
+func (e *edits) isBulk() bool { return e.req.chooseOps != nil }
 
-// propose plans the command, submits it, and notes in the answer how its series go on.
+// propose adds a plan to the command, such as the next dates of repeats, and submits it. It plans again if Apply finds
+// the plan outdated. After a success, it notes in the response how the changed repeats continue.
 func (e *edits) propose(ctx context.Context) (fsm.Result, error) {
 	req := e.req
-	e.asked.Accounts = req.principal != ""
-	if err := propose.Check(&e.asked); err != nil { // normalises list names to NFC for lookups
+	e.requested.Accounts = req.principal != ""          // allows list names like OWNER/NAME
+	if err := propose.Check(&e.requested); err != nil { // normalises list names to NFC for lookups
 		return fsm.Result{}, err
 	}
 	ctx, cancel := context.WithTimeout(ctx, req.s.cfg.RequestTimeout)
 	defer cancel()
 
+	// Only the first attempt may guess from a stale view that no plan is needed. Apply refuses a wrong guess.
 	level := e.firstLevel()
 	mayGuess := level == server.Stale
-	work := func(r *server.Reading) (todo.Command, server.WriteOptions, error) {
-		guesses := mayGuess && r.Level == server.Stale
+	makeAttempt := func(view *server.Reading) (todo.Command, server.WriteOptions, error) {
+		isGuess := mayGuess && view.Level == server.Stale
 		mayGuess = false // a cluster that was replaced calls even its confirmed reads stale
 
-		err := e.plan(ctx, r, guesses)
-		if err == nil && guesses {
-			err = e.guess(r)
+		err := e.plan(ctx, view, isGuess)
+		if err == nil && isGuess {
+			err = e.markAsGuess(view)
 		}
-		return e.last, e.opt, err
+		return e.lastAttempt, e.opt, err
 	}
-	proposal := server.Proposal{Level: level, Principal: req.principal, Work: work, Again: e.again}
+	proposal := server.Proposal{Level: level, Principal: req.principal, Work: makeAttempt, Again: e.needsNewPlan}
 	res, err := server.Propose(ctx, req.s.node, proposal)
 	if err == nil && res.Code == todo.OK {
 		e.noteSeries(res.Items)
@@ -100,15 +102,17 @@ func (e *edits) firstLevel() server.Level {
 	return server.Stale
 }
 
-// plan computes the next attempt from a view.
-func (e *edits) plan(ctx context.Context, r *server.Reading, guesses bool) error {
-	if e.scope != "" && r.Version() < scopeVersion {
+// plan sets e.lastAttempt to the requested command plus what depends on the stored to-dos: the operations of a bulk
+// change, the next dates of repeats, and calendar data. isGuess says that the view may be stale.
+func (e *edits) plan(ctx context.Context, view *server.Reading, isGuess bool) error {
+	if e.scope != "" && view.Version() < scopeVersion {
 		return problem.New(api.CodeVersion, "scope needs cluster version 2: upgrade all nodes first")
 	}
-	cmd := e.asked
-	cmd.Ops = slices.Clone(cmd.Ops)
+
+	cmd := e.requested
+	cmd.Ops = slices.Clone(cmd.Ops) // each attempt starts from the unchanged request
 	if e.isBulk() {
-		if err := e.req.choose(ctx, r, &cmd); err != nil {
+		if err := e.req.chooseOps(ctx, view, &cmd); err != nil {
 			return err
 		}
 	}
@@ -116,80 +120,83 @@ func (e *edits) plan(ctx context.Context, r *server.Reading, guesses bool) error
 	const onlyNextOccurrence = false // calendar data follows every edit
 	opt := propose.Options{
 		Now:        e.req.s.cfg.Now(),
-		Reader:     e.reader,
-		Derive:     dav.Editor(r, onlyNextOccurrence, e.scope),
+		Reader:     e.clientZone,
+		Derive:     dav.Editor(view, onlyNextOccurrence, e.scope),
 		Series:     e.movesSeries(),
-		PinRepeats: !guesses,
+		PinRepeats: !isGuess, // name the rev of each edited repeat, so that Apply notices a change
 	}
-	if err := propose.Plan(&cmd, r, opt); err != nil {
+	if err := propose.Plan(&cmd, view, opt); err != nil {
 		return err
 	}
 
 	if err := e.checkProgress(&cmd); err != nil {
 		return err
 	}
-	e.last = cmd
+	e.lastAttempt = cmd
 	return nil
 }
 
 // movesSeries reports whether repeat rules follow new dates. A bulk change keeps the rules, because nobody has looked at them.
 func (e *edits) movesSeries() bool {
-	return e.scope == ical.Series && (!e.isBulk() || e.req.byID)
+	return e.scope == ical.Series && (!e.isBulk() || e.req.bulkByID)
 }
 
-// guess marks an attempt that was computed from a stale view as Unplanned. It fails if that view calls for a plan, or if Apply
-// could not tell that the guess was wrong.
-func (e *edits) guess(r *server.Reading) error {
-	if r.Version() < guessVersion || slices.ContainsFunc(e.last.Ops, isPlanned) {
+// markAsGuess marks an attempt that was computed from a stale view as Unplanned. It fails if that view calls for a
+// plan, or if Apply could not tell that the guess was wrong.
+func (e *edits) markAsGuess(r *server.Reading) error {
+	if r.Version() < guessVersion || slices.ContainsFunc(e.lastAttempt.Ops, isPlanned) {
 		return errNeedsPlan
 	}
-	e.last.Unplanned = true
+	e.lastAttempt.Unplanned = true
 	return nil
 }
 
 func isPlanned(op todo.Op) bool { return op.At != 0 || op.Next != nil || op.Derived != nil }
 
-// again reports whether a refused attempt needs a new plan.
-func (e *edits) again(res *fsm.Result) bool {
-	if !e.last.Unplanned {
+// needsNewPlan reports whether a refused attempt needs a new plan.
+func (e *edits) needsNewPlan(res *fsm.Result) bool {
+	if !e.lastAttempt.Unplanned {
 		e.refusal = res
 	}
 	return res.Code == todo.Outdated
 }
 
-// checkProgress refuses a batch whose new plan would be refused like the last one. No other request has caused that refusal: the
-// planner cannot foresee what the earlier commands of the batch do to the to-do.
+// checkProgress prevents endless retries of a batch: it fails if the next attempt would be refused like the last one.
+// That happens without any other request, because the planner cannot foresee what the earlier commands of the batch do
+// to a to-do.
 func (e *edits) checkProgress(next *todo.Command) error {
-	res := e.refusal
-	if res == nil || e.isBulk() || len(next.Ops) == 1 {
+	refusal := e.refusal
+	if refusal == nil || e.isBulk() || len(next.Ops) == 1 { // nothing was refused, or it is no batch of the client
 		return nil
 	}
-	was := &e.last.Ops[res.At]
-	is := &next.Ops[res.At]
-	if was.At != is.At || isPlanned(*was) != isPlanned(*is) {
+
+	// The refusal's At is the index of the refused operation. An operation's At is the entry's rev that its plan assumed.
+	oldOp := &e.lastAttempt.Ops[refusal.At]
+	newOp := &next.Ops[refusal.At]
+	if oldOp.At != newOp.At || isPlanned(*oldOp) != isPlanned(*newOp) { // the plan differs, so it may succeed
 		return nil
 	}
-	changedByBatch := len(res.Items) > 0 && res.Items[0].Entry.Rev > res.Rev
-	if is.At == 0 && !changedByBatch {
+	changedByBatch := len(refusal.Items) > 0 && refusal.Items[0].Entry.Rev > refusal.Rev
+	if newOp.At == 0 && !changedByBatch { // another request may have caused the refusal
 		return nil
 	}
 
 	field := "id"
-	if is.Key != "" {
+	if newOp.Key != "" {
 		field = "key"
 	}
 	return &todo.Invalid{
-		Field:  fmt.Sprintf("commands[%d].%s", res.At, field),
+		Field:  fmt.Sprintf("commands[%d].%s", refusal.At, field),
 		Reason: "names a repeating to-do that an earlier command adds or moves: use id_of, or send this command in a later request",
 	}
 }
 
 // noteSeries says in the Todod-Note header how the series that the command has changed go on.
 func (e *edits) noteSeries(items []todo.Item) {
-	if propose.MayComplete(&e.last) {
+	if propose.MayComplete(&e.lastAttempt) {
 		e.req.noteEndedSeries(items)
 	}
-	if len(e.last.Ops) == len(items) {
-		e.req.noteRules(e.last.Ops, items, e.scope, e.reader)
+	if len(e.lastAttempt.Ops) == len(items) {
+		e.req.noteRules(e.lastAttempt.Ops, items, e.scope, e.clientZone)
 	}
 }

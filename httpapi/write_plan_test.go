@@ -95,18 +95,18 @@ func TestSkippedPlanChangesNothing(t *testing.T) {
 	for range 3000 {
 		e := edits{req: &request{}}
 		for range 1 + rnd.IntN(3) {
-			e.asked.Ops = append(e.asked.Ops, drawEdit(rnd, keys))
+			e.requested.Ops = append(e.requested.Ops, drawEdit(rnd, keys))
 		}
-		if propose.Check(&e.asked) != nil {
+		if propose.Check(&e.requested) != nil {
 			continue
 		}
-		cmd := e.asked
+		cmd := e.requested
 		cmd.Ops = slices.Clone(cmd.Ops)
 		err := propose.Edits(&cmd, r, w.srv.cfg.Now(), time.UTC, dav.Editor(r, false, ""))
-		changed := err != nil || !reflect.DeepEqual(cmd, e.asked)
+		changed := err != nil || !reflect.DeepEqual(cmd, e.requested)
 		switch {
 		case !e.mayNeedPlan() && changed:
-			t.Fatalf("the plan is skipped for\n%+v\nbut it is\n%+v, %v", e.asked, cmd, err)
+			t.Fatalf("the plan is skipped for\n%+v\nbut it is\n%+v, %v", e.requested, cmd, err)
 		case !e.mayNeedPlan():
 			skipped++
 		case changed:
