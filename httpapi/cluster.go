@@ -329,9 +329,14 @@ func deleteMember(req *request, _ *nothing) (nothing, error) {
 	if err != nil {
 		return nothing{}, err
 	}
+	stolen := req.query.isTrue("stolen")
+	if err := req.query.err; err != nil {
+		return nothing{}, err
+	}
+
 	ctx, cancel := req.timeoutContext()
 	defer cancel()
-	if req.query.isTrue("stolen") {
+	if stolen {
 		return nothing{}, req.s.cfg.RevokeAfter(ctx, func() error { return req.s.node.RemoveStolen(ctx, id, req.principal) })
 	}
 	return nothing{}, req.s.node.RemoveMember(server.WithPrincipal(ctx, req.principal), id)

@@ -37,6 +37,7 @@ func TestClusterRoutes(t *testing.T) {
 		`"diverged":{"index":9,"agreed":7,"hashes":{"n1":{"index":9,"chain":"a","set":"b"}}}}`)
 
 	w.do("DELETE", "/v1/cluster/members/n3", "").want(204, "")
+	w.do("DELETE", "/v1/cluster/members/n4?stolen=yes", "").want(400, "")
 	w.do("DELETE", "/v1/cluster/members/n4?stolen=true", "").want(204, "")
 	w.do("POST", "/v1/cluster/join", `{"addr":"127.0.0.1:7"}`).want(204, "")
 	w.do("POST", "/v1/cluster/join", `{"token":"todod1-short"}`).want(400, "")
