@@ -121,6 +121,9 @@ func (l *line) addWord(from, to int) {
 	}
 
 	core = strings.Replace(core, ".m.", "m", 1) // p.m. becomes pm
+	if core == "a.m" || core == "p.m" {
+		core = strings.Replace(core, ".", "", 1)
+	}
 	w.core = correctSpelling(strings.ReplaceAll(core, "’", "'"))
 	l.words = append(l.words, w)
 }

@@ -185,8 +185,11 @@ func (r *reading) onPlaces(words []string) int {
 			nths[len(nths)-1] = positionWords[words[n-1]] - dayMarker
 			end = n + 1
 			continue
-		case len(list) == 5 && len(nths) == 1 && days == nil: // "last weekday", which lists Monday to Friday
-			r.byParts = ";BYDAY=MO,TU,WE,TH,FR;BYSETPOS=" + strconv.Itoa(nths[0])
+		case len(list) == 5 && len(nths) == 1 && days == nil: // a working week, as in "last weekday"
+			for _, weekday := range list {
+				days = append(days, byDay[weekday])
+			}
+			r.byParts = ";BYDAY=" + strings.Join(days, ",") + ";BYSETPOS=" + strconv.Itoa(nths[0])
 			return n + 1 + prefixLen(words[n+1:], append(ofTheMonth, ofEachMonth...)...)
 		case len(nths) > 0 && len(list) == 1 && !strings.HasSuffix(word, "days"): // 1st and 3rd monday
 			for _, nth := range nths {
