@@ -39,16 +39,17 @@ type serveFlags struct {
 	hosts      []string
 	proxies    []string
 	saved      setup.Saved        // which flags 'todod setup' chose
-	opened     func(*server.Node) // runs beside the node once it serves; optional
+	onServing  func(*server.Node) // runs beside the node once it serves; optional
 	logLevel   string
 	logFormat  string
 }
 
+// add registers the flags of 'todod serve' on cmd, and groups them for the help text.
 func (f *serveFlags) add(cmd *cobra.Command) {
-	c, fs := &f.cfg, cmd.Flags()
-	fs.StringVar(&c.ID, "id", "",
+	cfg, fs := &f.cfg, cmd.Flags()
+	fs.StringVar(&cfg.ID, "id", "",
 		"the node's `NAME`, unique in the cluster: 1-64 of A-Z a-z 0-9 . _ - (default the only node in --data, else the host name)")
-	fs.StringVar(&c.Data, "data", "./data", "the node's files are in `DIR`/ID")
+	fs.StringVar(&cfg.Data, "data", "./data", "the node's files are in `DIR`/ID")
 	fs.StringVar(&f.http, "http", "127.0.0.1:5454", "`ADDR` for clients. "+
 		"Only loopback addresses speak HTTP; all others need HTTPS and accounts")
 	fs.StringVar(&f.https, "https", "", "`ADDR` for clients that use HTTPS (default none)")
@@ -69,32 +70,32 @@ func (f *serveFlags) add(cmd *cobra.Command) {
 	fs.StringSliceVar(&f.proxies, "proxy", nil,
 		"`IP[,NETWORK...]` of proxies: they may use HTTP, and their X-Forwarded-For names the client")
 
-	fs.StringVar(&c.Raft, "raft", "127.0.0.1:7454", "`ADDR` for other nodes")
-	fs.StringVar(&c.AdvertiseHTTP, "advertise-http", "",
+	fs.StringVar(&cfg.Raft, "raft", "127.0.0.1:7454", "`ADDR` for other nodes")
+	fs.StringVar(&cfg.AdvertiseHTTP, "advertise-http", "",
 		"`ADDR` at which clients and other nodes reach --http (default the same, with the host name for 0.0.0.0)")
-	fs.StringVar(&c.AdvertiseRaft, "advertise-raft", "",
+	fs.StringVar(&cfg.AdvertiseRaft, "advertise-raft", "",
 		"`ADDR` at which other nodes reach --raft (default the same, with the host name for 0.0.0.0)")
-	fs.StringSliceVar(&c.Join, "join", nil, "join a cluster through its nodes' --http addresses, `ADDR[,ADDR...]`, or with a token")
+	fs.StringSliceVar(&cfg.Join, "join", nil, "join a cluster through its nodes' --http addresses, `ADDR[,ADDR...]`, or with a token")
 	fs.StringVar(&f.secretFile, "secret-file", "", "`FILE` with the secret by which nodes join this cluster, from 'todod secret'")
-	fs.IntVar(&c.BootstrapExpect, "bootstrap-expect", 0, "create a cluster of `N` nodes with those of --join, which have the same flags")
+	fs.IntVar(&cfg.BootstrapExpect, "bootstrap-expect", 0, "create a cluster of `N` nodes with those of --join, which have the same flags")
 
-	fs.DurationVar(&c.Expiry, "expiry", time.Minute, "stop a list process that is idle for this long")
-	fs.DurationVar(&c.RequestTimeout, "request-timeout", 5*time.Second, "time limit for a request")
-	fs.Var(reserveFlag{&c.DiskReserve}, "disk-reserve",
+	fs.DurationVar(&cfg.Expiry, "expiry", time.Minute, "stop a list process that is idle for this long")
+	fs.DurationVar(&cfg.RequestTimeout, "request-timeout", 5*time.Second, "time limit for a request")
+	fs.Var(reserveFlag{&cfg.DiskReserve}, "disk-reserve",
 		"with less than `SIZE` free on the disk, a leader hands over (default 64MiB, or 2 % of a small disk; 0 for never)")
-	fs.DurationVar(&c.MarkInterval, "mark-interval", time.Minute, "how often the nodes compare their data")
+	fs.DurationVar(&cfg.MarkInterval, "mark-interval", time.Minute, "how often the nodes compare their data")
 
-	fs.StringVar(&c.BackupDir, "backup-dir", "", "`DIR` on another disk where this node keeps scheduled backups (default no backups)")
-	fs.DurationVar(&c.BackupEvery, "schedule", 0, "time from one scheduled backup to the next (default 24h)")
-	fs.IntVar(&c.BackupKeep, "keep", 0, "keep the newest `N` scheduled backups (default 7)")
-	fs.StringVar(&c.BackupCommand, "backup-command", "",
+	fs.StringVar(&cfg.BackupDir, "backup-dir", "", "`DIR` on another disk where this node keeps scheduled backups (default no backups)")
+	fs.DurationVar(&cfg.BackupEvery, "schedule", 0, "time from one scheduled backup to the next (default 24h)")
+	fs.IntVar(&cfg.BackupKeep, "keep", 0, "keep the newest `N` scheduled backups (default 7)")
+	fs.StringVar(&cfg.BackupCommand, "backup-command", "",
 		"`PROGRAM` that copies --backup-dir off site after each scheduled backup, such as /usr/share/todod/restic-backup (default none)")
 
-	fs.DurationVar(&c.ScrubInterval, "scrub-interval", 10*time.Minute, "how often a node reads all its data, to find damage")
-	fs.DurationVar(&c.RemoveDeadAfter, "remove-dead-after", 0,
+	fs.DurationVar(&cfg.ScrubInterval, "scrub-interval", 10*time.Minute, "how often a node reads all its data, to find damage")
+	fs.DurationVar(&cfg.RemoveDeadAfter, "remove-dead-after", 0,
 		"the leader removes a node that has been dead for `DURATION` (30s or more; default never)")
-	fs.BoolVar(&c.HoldVersion, "hold-version", false, "keep the version of the cluster, so that you can go back to the older todod")
-	fs.BoolVar(&c.PrivateTargets, "private-targets", false, "send reminders to private networks and to this machine too")
+	fs.BoolVar(&cfg.HoldVersion, "hold-version", false, "keep the version of the cluster, so that you can go back to the older todod")
+	fs.BoolVar(&cfg.PrivateTargets, "private-targets", false, "send reminders to private networks and to this machine too")
 	fs.BoolVar(&f.insecure, "insecure", false, "while the cluster has no accounts, let everybody use it without HTTPS")
 
 	fs.StringVar(&f.logLevel, "log-level", "info", "`LEVEL`: debug, info, warn or error")
@@ -115,11 +116,12 @@ func (f *serveFlags) add(cmd *cobra.Command) {
 	}
 }
 
-// check validates the flags before anything is opened.
+// check validates the flags before the node opens its ports and its folder. It also loads --secret-file and normalises
+// --join.
 func (f *serveFlags) check() error {
-	c := &f.cfg
-	if c.ID != "" {
-		if err := datadir.CheckID(c.ID); err != nil {
+	cfg := &f.cfg
+	if cfg.ID != "" {
+		if err := datadir.CheckID(cfg.ID); err != nil {
 			return cli.UsageError("--id: %w", err)
 		}
 	}
@@ -154,33 +156,33 @@ func (f *serveFlags) check() error {
 		return err
 	}
 	var err error
-	if c.Join, err = joinTargets(c.Join); err != nil {
+	if cfg.Join, err = joinTargets(cfg.Join); err != nil {
 		return err
 	}
 
 	switch {
-	case c.Data == "":
+	case cfg.Data == "":
 		return cli.UsageError("--data must not be empty")
-	case c.BootstrapExpect < 0:
+	case cfg.BootstrapExpect < 0:
 		return cli.UsageError("--bootstrap-expect must not be negative")
-	case c.BootstrapExpect > 1 && len(c.Join) == 0:
-		return cli.UsageError("--bootstrap-expect %d needs --join with the HTTP addresses of those nodes", c.BootstrapExpect)
-	case c.BackupDir == "" && (c.BackupEvery != 0 || c.BackupKeep != 0):
+	case cfg.BootstrapExpect > 1 && len(cfg.Join) == 0:
+		return cli.UsageError("--bootstrap-expect %d needs --join with the HTTP addresses of those nodes", cfg.BootstrapExpect)
+	case cfg.BackupDir == "" && (cfg.BackupEvery != 0 || cfg.BackupKeep != 0):
 		return cli.UsageError("--schedule and --keep need --backup-dir")
-	case c.BackupEvery < 0 || c.BackupEvery > 0 && c.BackupEvery < time.Second:
+	case cfg.BackupEvery < 0 || cfg.BackupEvery > 0 && cfg.BackupEvery < time.Second:
 		return cli.UsageError("--schedule must be 1s or more")
-	case c.BackupKeep < 0:
+	case cfg.BackupKeep < 0:
 		return cli.UsageError("--keep must be 1 or more")
-	case c.Expiry <= 0:
+	case cfg.Expiry <= 0:
 		return cli.UsageError("--expiry must be more than 0")
-	case c.RequestTimeout <= 0:
+	case cfg.RequestTimeout <= 0:
 		return cli.UsageError("--request-timeout must be more than 0")
-	case c.ScrubInterval < time.Second:
+	case cfg.ScrubInterval < time.Second:
 		return cli.UsageError("--scrub-interval must be 1s or more")
-	case c.MarkInterval < time.Second:
+	case cfg.MarkInterval < time.Second:
 		return cli.UsageError("--mark-interval must be 1s or more")
 	}
-	if err := server.CheckRemoveDeadAfter(c.RemoveDeadAfter); err != nil {
+	if err := server.CheckRemoveDeadAfter(cfg.RemoveDeadAfter); err != nil {
 		return cli.UsageError("%w", err)
 	}
 	return f.checkBackupCommand()
@@ -226,16 +228,17 @@ func joinTargets(given []string) ([]string, error) {
 		}
 		return given, nil
 	}
-	known, err := api.NewClient(given, api.Options{})
+	client, err := api.NewClient(given, api.Options{})
 	if err != nil {
 		return nil, cli.UsageError("--join: %w", err)
 	}
-	return known.Addrs(), nil
+	return client.Addrs(), nil
 }
 
+// checkAddrs returns the first error among the flags that hold a network address. Optional flags may be empty.
 func (f *serveFlags) checkAddrs() error {
-	c := &f.cfg
-	err := cmp.Or(dial.CheckListen("--http", f.http), dial.CheckListen("--raft", c.Raft))
+	cfg := &f.cfg
+	err := cmp.Or(dial.CheckListen("--http", f.http), dial.CheckListen("--raft", cfg.Raft))
 	if err == nil && f.https != "" {
 		err = dial.CheckListen("--https", f.https)
 	}
@@ -245,11 +248,11 @@ func (f *serveFlags) checkAddrs() error {
 	if err == nil && f.pprof != "" {
 		err = dial.CheckLoopback("--pprof", f.pprof)
 	}
-	if err == nil && c.AdvertiseHTTP != "" {
-		err = dial.CheckAdvertised("--advertise-http", c.AdvertiseHTTP)
+	if err == nil && cfg.AdvertiseHTTP != "" {
+		err = dial.CheckAdvertised("--advertise-http", cfg.AdvertiseHTTP)
 	}
-	if err == nil && c.AdvertiseRaft != "" {
-		err = dial.CheckAdvertised("--advertise-raft", c.AdvertiseRaft)
+	if err == nil && cfg.AdvertiseRaft != "" {
+		err = dial.CheckAdvertised("--advertise-raft", cfg.AdvertiseRaft)
 	}
 	return err
 }
@@ -259,8 +262,9 @@ func (f *serveFlags) forSetup() setup.ServeFlags {
 	return setup.ServeFlags{HTTP: f.http, HTTPS: f.https, Redirect: f.redirect, Cert: f.cert, Proxies: f.proxies, Saved: f.saved}
 }
 
-// logger returns a logger that writes to w.
-func (f *serveFlags) logger(w io.Writer, advice func(reason string) string) (*slog.Logger, error) {
+// logger returns a logger that writes to w, as --log-level and --log-format say. addAdvice rewrites the "reason"
+// attribute, so that the commands which it suggests fit this node.
+func (f *serveFlags) logger(w io.Writer, addAdvice func(reason string) string) (*slog.Logger, error) {
 	var level slog.Level
 	if level.UnmarshalText([]byte(f.logLevel)) != nil {
 		return nil, cli.UsageError("--log-level must be debug, info, warn or error, not %q", f.logLevel)
@@ -268,7 +272,7 @@ func (f *serveFlags) logger(w io.Writer, advice func(reason string) string) (*sl
 	opt := &slog.HandlerOptions{Level: level}
 	opt.ReplaceAttr = func(_ []string, a slog.Attr) slog.Attr {
 		if a.Key == "reason" && a.Value.Kind() == slog.KindString { // why the node stops
-			return slog.String(a.Key, advice(a.Value.String()))
+			return slog.String(a.Key, addAdvice(a.Value.String()))
 		}
 		return a
 	}

@@ -23,8 +23,8 @@ const (
 	heapEvery = time.Second
 )
 
-// boundHeap applies gcPercent and heapBound. In a container, the heap gets three quarters of the memory at most. GOGC overrides
-// all of this, GOMEMLIMIT only the limits.
+// boundHeap tunes the garbage collector, and starts a goroutine that adapts Go's memory limit to the live heap. In a
+// container, the limit is at most three quarters of the memory. GOGC overrides all of this, GOMEMLIMIT only the limits.
 func boundHeap() {
 	if os.Getenv("GOGC") != "" {
 		return
@@ -33,14 +33,14 @@ func boundHeap() {
 	if os.Getenv("GOMEMLIMIT") != "" {
 		return
 	}
-	most := containerMemory(os.DirFS("/")) / 4 * 3
-	set := min(heapBound, most)
-	debug.SetMemoryLimit(set)
+	containerCap := containerMemory(os.DirFS("/")) / 4 * 3
+	currentLimit := min(heapBound, containerCap)
+	debug.SetMemoryLimit(currentLimit)
 	go func() {
 		for range time.Tick(heapEvery) {
-			if limit := min(heapLimit(liveBytes()), most); limit != set {
+			if limit := min(heapLimit(liveBytes()), containerCap); limit != currentLimit {
 				debug.SetMemoryLimit(limit)
-				set = limit
+				currentLimit = limit
 			}
 		}
 	}()
@@ -48,20 +48,21 @@ func boundHeap() {
 
 // containerMemory returns the lowest memory limit, in bytes, of the process's cgroup (v2) and its ancestors.
 func containerMemory(root fs.FS) int64 {
-	most := int64(math.MaxInt64)
+	lowest := int64(math.MaxInt64)
 	groups, _ := fs.ReadFile(root, "proc/self/cgroup")
+	// The line of cgroup v2 looks like "0::/system.slice/todod.service".
 	_, group, found := strings.Cut("\n"+string(groups), "\n0::")
 	if !found {
-		return most
+		return lowest
 	}
 	group, _, _ = strings.Cut(group, "\n")
 	for ; ; group = path.Dir(group) {
 		text, _ := fs.ReadFile(root, path.Join("sys/fs/cgroup", group, "memory.max"))
 		if limit, err := strconv.ParseInt(strings.TrimSpace(string(text)), 10, 64); err == nil { // else it is "max"
-			most = min(most, limit)
+			lowest = min(lowest, limit)
 		}
 		if group == "/" || group == "." {
-			return most
+			return lowest
 		}
 	}
 }

@@ -13,8 +13,8 @@ import (
 	"todod/server/dial"
 )
 
-// labNodeCommand is todod serve for a node of the lab. The lab can cut its network through standard input, and the node exits
-// when that ends.
+// labNodeCommand returns the hidden variant of 'todod serve' that the Raft lab runs. The lab sends orders, such as to
+// cut the network, through standard input. The node exits when that input ends.
 func labNodeCommand() *cobra.Command {
 	var f serveFlags
 	var cut bool
@@ -34,7 +34,7 @@ func labNodeCommand() *cobra.Command {
 			return fmt.Errorf("listen for other nodes: %w", err)
 		}
 		f.cfg.Listener, f.cfg.Dial = listener, network.Dial
-		f.opened = func(node *server.Node) {
+		f.onServing = func(node *server.Node) {
 			network.Obey(node, cmd.InOrStdin(), cmd.OutOrStdout())
 			os.Exit(cli.Done) // the lab has ended, so nobody needs the data
 		}

@@ -39,9 +39,10 @@ voter's machine, with its --server and --data if it has its own, and start its n
 When 'todod status' on another member no longer lists the node, run 'todod token --replace ID' there.
 Then run 'todod join --non-voter TOKEN' for the node.`
 
+// joinCommand returns 'todod join', which makes a running node a member of another cluster.
 func joinCommand() *cobra.Command {
 	var conn cli.Connection
-	var ports setup.Flags
+	var setupFlags setup.Flags
 	var nonVoter bool
 	cmd := &cobra.Command{
 		Use: "join [TOKEN | ADDR]", Short: "add the node at --server to another cluster",
@@ -53,24 +54,24 @@ func joinCommand() *cobra.Command {
 	}
 
 	conn.AddAdminFlags(cmd)
-	ports.AddShared(cmd)
+	setupFlags.AddShared(cmd)
 	cmd.Flags().BoolVar(&nonVoter, "non-voter", false,
 		"join as a full copy without a vote, whose loss stops nothing; for the second of two machines")
 
 	cmd.RunE = operator.WithClient(&conn, conn.One, func(ctx context.Context, c *api.Client, cmd *cobra.Command, args []string) error {
-		to, err := joinTarget(cmd.InOrStdin(), args)
+		target, err := joinTarget(cmd.InOrStdin(), args)
 		if err != nil {
 			return err
 		}
 
-		var at api.Addresses
+		var addresses api.Addresses
 		var first api.Cluster // before the node has chosen its ID
-		ports.Token = to.Token
-		if to.Token != "" && conn.ViaSocket() {
+		setupFlags.Token = target.Token
+		if target.Token != "" && conn.ViaSocket() {
 			first, _ = c.Cluster(ctx) // Apply reports an error
-			at, _, err = setup.Apply(cmd.Context(), &conn, ports.Setup, cmd.ErrOrStderr())
-			if host, _ := os.Hostname(); err == nil && at.Restarts && at.Node == host { // a clone may just have taken that name
-				at, _, err = setup.Apply(cmd.Context(), &conn, ports.Setup, cmd.ErrOrStderr())
+			addresses, _, err = setup.Apply(cmd.Context(), &conn, setupFlags.Setup, cmd.ErrOrStderr())
+			if host, _ := os.Hostname(); err == nil && addresses.Restarts && addresses.Node == host { // a clone may just have taken that name
+				addresses, _, err = setup.Apply(cmd.Context(), &conn, setupFlags.Setup, cmd.ErrOrStderr())
 			}
 			if err != nil {
 				return err
@@ -93,13 +94,13 @@ func joinCommand() *cobra.Command {
 			return err
 		}
 
-		to.NonVoter = nonVoter
-		asked := c.JoinGroup(ctx, to)
-		if e := api.AsError(asked); e != nil && (!e.Retryable() || e.Outcome != api.Unknown) {
-			return asked
+		target.NonVoter = nonVoter
+		requestErr := c.JoinGroup(ctx, target)
+		if e := api.AsError(requestErr); e != nil && (!e.Retryable() || e.Outcome != api.Unknown) {
+			return requestErr
 		}
-		if errors.Is(asked, api.CodeNoLeader) && !hasLeftCluster(cmd.Context(), c, before.Group) {
-			return asked // it names the address that did not answer until the deadline
+		if errors.Is(requestErr, api.CodeNoLeader) && !hasLeftCluster(cmd.Context(), c, before.Group) {
+			return requestErr // it names the address that did not answer until the deadline
 		}
 		if !cmd.Flags().Changed("timeout") { // on a slow disk, the node's start and the request can use up the default
 			var cancel context.CancelFunc
@@ -108,20 +109,20 @@ func joinCommand() *cobra.Command {
 		}
 
 		// The node repeats the request by itself until it gets an answer.
-		var now api.Cluster
+		var status api.Cluster
 		err = operator.PollUntil(ctx, "the node to join", func() (bool, error) {
-			now, err = clusterOrReady(ctx, c)
+			status, err = clusterOrReady(ctx, c)
 			if errors.Is(err, errReady) {
-				now.ID, now.State = before.ID, "member"
+				status.ID, status.State = before.ID, "member"
 				return true, nil
 			}
 			if err != nil {
 				return false, nil // it does not answer while it joins
 			}
-			if asked != nil && now.State == "member" && now.Group == before.Group {
-				return false, asked // it was refused
+			if requestErr != nil && status.State == "member" && status.Group == before.Group {
+				return false, requestErr // it was refused
 			}
-			return now.State == "member" && now.Group != before.Group, nil
+			return status.State == "member" && status.Group != before.Group, nil
 		})
 		if err != nil && errors.Is(ctx.Err(), context.DeadlineExceeded) {
 			return stillJoining(cmd)
@@ -130,8 +131,8 @@ func joinCommand() *cobra.Command {
 			return err
 		}
 
-		defer ports.AfterJoin(cmd, &conn, c, at)
-		return finishJoin(cmd, &conn, c, now, first.ID, joinWaits{data: !conn.JSON() || at.URL != "", vote: !nonVoter})
+		defer setupFlags.AfterJoin(cmd, &conn, c, addresses)
+		return finishJoin(cmd, &conn, c, status, first.ID, joinWaits{data: !conn.JSON() || addresses.URL != "", vote: !nonVoter})
 	})
 	return cmd
 }
@@ -151,7 +152,8 @@ func stillJoining(cmd *cobra.Command) error {
 	return &cli.Error{Code: cli.Retry, Err: errors.New(text)}
 }
 
-// joinTarget reads the argument of join.
+// joinTarget returns the join token or member address that 'todod join' was given, as its argument or else as the first
+// line of stdin.
 func joinTarget(stdin io.Reader, args []string) (to api.JoinAddr, err error) {
 	if len(args) == 0 {
 		line, err := bufio.NewReader(io.LimitReader(stdin, 4096)).ReadString('\n')
@@ -163,16 +165,17 @@ func joinTarget(stdin io.Reader, args []string) (to api.JoinAddr, err error) {
 	if strings.HasPrefix(args[0], "todod1-") {
 		return api.JoinAddr{Token: args[0]}, nil
 	}
-	target, err := api.NewClient(args, api.Options{})
+	client, err := api.NewClient(args, api.Options{})
 	if err != nil {
 		return to, cli.UsageError("give a join token or an address: %w", err)
 	}
-	return api.JoinAddr{Addr: target.Addrs()[0]}, nil
+	return api.JoinAddr{Addr: client.Addrs()[0]}, nil
 }
 
+// tokenCommand returns 'todod token', which creates and prints a join token.
 func tokenCommand(env func(string) string) *cobra.Command {
 	var conn cli.Connection
-	var ask api.MakeToken
+	var request api.MakeToken
 	cmd := &cobra.Command{
 		Use: "token", Short: "print a token with which new nodes join the cluster",
 		Long: `token prints a token with which new nodes join the cluster. Run 'todod join TOKEN' on the new machine within an hour.
@@ -187,20 +190,20 @@ If its own machine is to join again, stop the node there, run 'todod reset', and
 	}
 
 	conn.AddAdminFlags(cmd)
-	cmd.Flags().IntVar(&ask.Nodes, "nodes", 0, "how many nodes may join (default enough for a cluster of three, at least one)")
-	cmd.Flags().StringVar(&ask.Replace, "replace", "", "the new node takes the place of member `ID`, and may have the same --id")
+	cmd.Flags().IntVar(&request.Nodes, "nodes", 0, "how many nodes may join (default enough for a cluster of three, at least one)")
+	cmd.Flags().StringVar(&request.Replace, "replace", "", "the new node takes the place of member `ID`, and may have the same --id")
 	_ = cmd.RegisterFlagCompletionFunc("replace", memberIDs(&conn, env))
 
 	cmd.RunE = operator.WithClient(&conn, conn.Client, func(ctx context.Context, c *api.Client, cmd *cobra.Command, _ []string) error {
-		t, err := c.MakeToken(ctx, ask)
+		token, err := c.MakeToken(ctx, request)
 		if err != nil {
 			return err
 		}
 		if !conn.JSON() {
 			fmt.Fprintf(cmd.ErrOrStderr(), "run 'todod join TOKEN' on the new machine (valid until %[2]s, nodes: %[1]d)\n",
-				t.Nodes, t.Ends.Local().Format("15:04"))
+				token.Nodes, token.Ends.Local().Format("15:04"))
 		}
-		return operator.PrintResult(cmd, &conn, t, "%s", t.Token)
+		return operator.PrintResult(cmd, &conn, token, "%s", token.Token)
 	})
 	return cmd
 }
@@ -220,6 +223,7 @@ create the cluster and join it without a token. Only nodes that join need the se
 	}
 }
 
+// leaveCommand returns 'todod leave', which removes the addressed node from its cluster and waits until it stops.
 func leaveCommand() *cobra.Command {
 	var conn cli.Connection
 	cmd := &cobra.Command{
@@ -247,6 +251,7 @@ The data folder is kept, but cannot be used to join again.`,
 
 		err = operator.PollUntil(ctx, self.ID+" to stop", func() (bool, error) {
 			e := api.AsError(c.Live(ctx))
+			// The node has stopped when a request cannot even be delivered.
 			return e != nil && e.Code == string(api.CodeUnreachable) && e.Outcome == api.NotApplied, nil
 		})
 		if err != nil {
@@ -265,6 +270,7 @@ The certificate authority is new, any sign-in provider is removed, and webhooks 
 Everybody should choose a new password: run 'todod user reset NAME' for each person.
 `
 
+// removeCommand returns 'todod remove', which removes a member and says what the operator must do next.
 func removeCommand(env func(string) string) *cobra.Command {
 	var conn cli.Connection
 	var stolen bool
@@ -299,10 +305,10 @@ Webhooks for changes are turned off.`,
 		if stolen && !conn.JSON() {
 			fmt.Fprint(cmd.ErrOrStderr(), cli.Hint(cmd, endedByTheft))
 		}
-		if d := setup.DNSOf(&before); stolen && d != nil && d.HasToken {
+		if dns := setup.DNSOf(&before); stolen && dns != nil && dns.HasToken {
 			fmt.Fprint(cmd.ErrOrStderr(), cli.Hintf(cmd,
 				"that disk has the DNS token of %s: revoke it at the provider, then run 'sudo todod setup --dns %s' with a new one\n",
-				cli.Safe(d.Name), cli.Safe(d.Provider)))
+				cli.Safe(dns.Name), cli.Safe(dns.Provider)))
 		}
 		warnIfTwoVotersRemain(cmd, before, args[0])
 		result := "%s was removed from the cluster"
@@ -315,6 +321,7 @@ Webhooks for changes are turned off.`,
 	return cmd
 }
 
+// transferCommand returns 'todod transfer', which moves the leadership and waits for the new leader.
 func transferCommand(env func(string) string) *cobra.Command {
 	var conn cli.Connection
 	cmd := &cobra.Command{
@@ -329,52 +336,53 @@ func transferCommand(env func(string) string) *cobra.Command {
 			return err
 		}
 
-		to := ""
+		targetID := ""
 		if len(args) > 0 {
-			to = args[0]
+			targetID = args[0]
 		}
-		if err := c.Transfer(ctx, to); err != nil {
+		if err := c.Transfer(ctx, targetID); err != nil {
 			return err
 		}
 
-		now := before
+		status := before
 		err = operator.PollUntil(ctx, "a new leader", func() (bool, error) {
 			next, err := c.Cluster(ctx)
 			if err == nil {
-				now = next
+				status = next
 			}
-			return err == nil && now.Leader != "" && (now.Leader == to || to == "" && now.Leader != before.Leader), nil
+			return err == nil && status.Leader != "" && (status.Leader == targetID || targetID == "" && status.Leader != before.Leader), nil
 		})
 		if err != nil {
 			return err
 		}
 
-		return operator.PrintResult(cmd, &conn, map[string]any{"leader": now.Leader, "term": now.Term},
-			"%s leads now, in term %d", now.Leader, now.Term)
+		return operator.PrintResult(cmd, &conn, map[string]any{"leader": status.Leader, "term": status.Term},
+			"%s leads now, in term %d", status.Leader, status.Term)
 	})
 }
 
-// memberIDs completes the IDs of members, if a node answers within a second.
+// memberIDs returns a shell completion that offers the members' IDs for the first argument. It offers nothing after an
+// error, or if no node answers within a second.
 func memberIDs(conn *cli.Connection, env func(string) string) cobra.CompletionFunc {
 	return func(cmd *cobra.Command, args []string, _ string) ([]string, cobra.ShellCompDirective) {
-		const none = cobra.ShellCompDirectiveNoFileComp
+		const noFiles = cobra.ShellCompDirectiveNoFileComp
 		if len(args) > 0 || (cli.Program{Root: cmd.Root(), Env: env}).FromEnv(cmd) != nil {
-			return nil, none
+			return nil, noFiles
 		}
 		c, err := conn.Client()
 		if err != nil {
-			return nil, none
+			return nil, noFiles
 		}
 		ctx, cancel := context.WithTimeout(context.Background(), time.Second)
 		defer cancel()
-		group, err := c.Cluster(ctx)
+		cluster, err := c.Cluster(ctx)
 		if err != nil {
-			return nil, none
+			return nil, noFiles
 		}
 		var ids []string
-		for _, m := range group.Members {
+		for _, m := range cluster.Members {
 			ids = append(ids, cli.Safe(m.ID))
 		}
-		return ids, none
+		return ids, noFiles
 	}
 }

@@ -14,6 +14,7 @@ import (
 	"todod/httpapi/api"
 )
 
+// promoteCommand returns 'todod promote', which makes a non-voter a voter and waits until it has its vote.
 func promoteCommand(env func(string) string) *cobra.Command {
 	var conn cli.Connection
 	cmd := &cobra.Command{
@@ -42,12 +43,12 @@ gets its vote when it has returned and caught up. Promotion needs a leader: afte
 		}
 
 		err = operator.PollUntil(ctx, id+" to catch up, after which it gets its vote", func() (bool, error) {
-			now, err := c.Cluster(ctx)
-			votes := err == nil && isVoter(now, id)
-			if votes && plannedVoters(now) == 2 && !conn.JSON() {
-				fmt.Fprintln(cmd.ErrOrStderr(), twoVotersAdvice(cmd, now))
+			status, err := c.Cluster(ctx)
+			hasVote := err == nil && isVoter(status, id)
+			if hasVote && plannedVoters(status) == 2 && !conn.JSON() {
+				fmt.Fprintln(cmd.ErrOrStderr(), twoVotersAdvice(cmd, status))
 			}
-			return votes, nil
+			return hasVote, nil
 		})
 		if err != nil {
 			return err
@@ -103,60 +104,63 @@ func warnIfTwoVotersRemain(cmd *cobra.Command, c api.Cluster, removed string) {
 	}
 }
 
-// explainRole tells the operator of a node that has just joined what a small cluster survives.
+// explainRole tells the operator of a node that has just joined which losses stop writes, if the node is a non-voter or
+// the second voter. formerID is the node's ID before the join, or "".
 func explainRole(ctx context.Context, cmd *cobra.Command, c *api.Client, formerID string, nonVoter bool) {
 	ctx, cancel := context.WithTimeout(ctx, electionPatience)
 	defer cancel()
 
-	voters, members := 0, api.Cluster{} // 0 for unknown
+	voters, cluster := 0, api.Cluster{} // 0 for unknown
 	_ = operator.PollUntil(ctx, "the members", func() (bool, error) {
-		now, err := c.Cluster(ctx)
-		if err == nil && operator.HasCaughtUp(now) {
-			voters, members = plannedVoters(now), now
+		status, err := c.Cluster(ctx)
+		if err == nil && operator.HasCaughtUp(status) {
+			voters, cluster = plannedVoters(status), status
 		}
 		return voters > 0, nil
 	})
 
-	to := cmd.ErrOrStderr()
-	gone := warnOfPredecessor(cmd, members, formerID)
-	members.Members = slices.DeleteFunc(members.Members, func(m api.Member) bool { return m.NonVoter && m.ID == gone })
+	stderr := cmd.ErrOrStderr()
+	predecessorID := warnOfPredecessor(cmd, cluster, formerID)
+	// The advice must not suggest promoting the node that this one replaces.
+	cluster.Members = slices.DeleteFunc(cluster.Members, func(m api.Member) bool { return m.NonVoter && m.ID == predecessorID })
 	switch {
 	case nonVoter:
 		lost := "a majority of the voters"
 		if voters == 1 {
 			lost = "the voter"
 		}
-		fmt.Fprintf(to, "This node is a full copy without a vote, so its loss stops nothing. Losing %s stops writes.\n", lost)
-		fmt.Fprintln(to, cli.CloseAdvice(cmd,
+		fmt.Fprintf(stderr, "This node is a full copy without a vote, so its loss stops nothing. Losing %s stops writes.\n", lost)
+		fmt.Fprintln(stderr, cli.CloseAdvice(cmd,
 			"'todod recover' here then continues from this copy, which may lack the last acknowledged writes."))
-	case voters == 2 && len(members.Members) > 2:
-		fmt.Fprintln(to, twoVotersAdvice(cmd, members))
+	case voters == 2 && len(cluster.Members) > 2: // a non-voter could become the third voter
+		fmt.Fprintln(stderr, twoVotersAdvice(cmd, cluster))
 	case voters == 2:
-		fmt.Fprintln(to, joinedAsSecondVoter)
+		fmt.Fprintln(stderr, joinedAsSecondVoter)
 	}
 }
 
-// warnOfPredecessor names a member whose address a new node has, or whose ID it had. That member may be the machine's earlier
-// node, and still counts as a voter. It returns the ID of the member that had the address, or "".
-func warnOfPredecessor(cmd *cobra.Command, c api.Cluster, formerID string) (gone string) {
+// warnOfPredecessor warns of other members that may be this machine's earlier node, and still count. Those have the
+// Raft address of the new node c.ID, or the ID that the node had before the join. It returns the ID of the member with
+// the same address, or "".
+func warnOfPredecessor(cmd *cobra.Command, c api.Cluster, formerID string) (sameAddressID string) {
 	const advice = "If 'todod status' shows it as down, and this machine replaces it, run 'sudo todod remove %[1]s'.\n"
 	self := slices.IndexFunc(c.Members, func(m api.Member) bool { return m.ID == c.ID })
 	if self < 0 {
 		return ""
 	}
 
-	to := cmd.ErrOrStderr()
+	stderr := cmd.ErrOrStderr()
 	for _, m := range c.Members {
 		switch {
-		case m.ID == c.ID:
+		case m.ID == c.ID: // the new node itself
 		case m.Raft == c.Members[self].Raft:
-			fmt.Fprint(to, cli.Hintf(cmd, "Node %s had this address, and still counts as a member. "+advice, cli.Safe(m.ID)))
-			gone = m.ID
+			fmt.Fprint(stderr, cli.Hintf(cmd, "Node %s had this address, and still counts as a member. "+advice, cli.Safe(m.ID)))
+			sameAddressID = m.ID
 		case m.ID == formerID:
-			fmt.Fprint(to, cli.Hintf(cmd, "The member %s remains, so this node has taken another ID. "+advice, cli.Safe(m.ID)))
+			fmt.Fprint(stderr, cli.Hintf(cmd, "The member %s remains, so this node has taken another ID. "+advice, cli.Safe(m.ID)))
 		}
 	}
-	return gone
+	return sameAddressID
 }
 
 // requireLeader fails if a node answers, knows no leader for longer than an election takes, and misses a majority of the voters.

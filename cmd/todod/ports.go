@@ -151,17 +151,18 @@ func (f *serveFlags) proxyNetworks() (networks []netip.Prefix) {
 	return networks
 }
 
+// listen listens on a TCP address. It rewords common errors so that they name the flag which gave the address.
 func listen(flag, addr string) (net.Listener, error) {
 	l, err := net.Listen("tcp", addr)
 	if err == nil {
 		return l, nil
 	}
 	var errno syscall.Errno
-	var dns *net.DNSError
+	var dnsErr *net.DNSError
 	switch {
 	case errors.Is(err, syscall.EADDRINUSE):
 		return nil, errors.New(flag + " " + addr + " is in use by another process: stop it, or give another address")
-	case errors.As(err, &dns):
+	case errors.As(err, &dnsErr):
 		return nil, errors.New(flag + " " + addr + " has a host name that cannot be resolved: give another address")
 	case errors.As(err, &errno):
 		return nil, errors.New(flag + " " + addr + " cannot be listened on: " + errno.Error())

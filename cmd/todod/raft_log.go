@@ -29,6 +29,7 @@ type nodeLog struct {
 	err error
 }
 
+// logCommand returns 'todod log', which prints the Raft logs of several nodes side by side.
 func logCommand() *cobra.Command {
 	var conn cli.Connection
 	var from uint64
@@ -56,6 +57,7 @@ A node that does not answer, or whose todod is too old, is marked. log fails onl
 			servers = servers[:1] // a socket leads to one node
 		}
 		logs := fetchLogs(ctx, c, servers, from, limit)
+		// Fail only if no node has sent its log.
 		if !slices.ContainsFunc(logs, func(l nodeLog) bool { return l.err == nil }) {
 			return logs[0].err
 		}
@@ -109,15 +111,16 @@ func explainOldNode(err error) error {
 	return err
 }
 
+// printLogs prints a table with a column for each node's log, and below it the errors of the nodes that sent none.
 func printLogs(out io.Writer, logs []nodeLog, from uint64, limit int) error {
 	columns := make([]logtable.Column, len(logs))
 	for i, l := range logs {
-		switch failed := api.AsError(l.err); {
+		switch apiErr := api.AsError(l.err); {
 		case l.err == nil:
 			columns[i] = logtable.Column{Name: l.Log.ID, Log: l.Log}
 		case l.err == errOldNode:
 			columns[i] = logtable.Column{Name: l.Server, Note: "too old"}
-		case failed != nil && failed.Code != string(api.CodeUnreachable) && failed.Status != 0:
+		case apiErr != nil && apiErr.Code != string(api.CodeUnreachable) && apiErr.Status != 0:
 			columns[i] = logtable.Column{Name: l.Server, Note: "refuses"}
 		default:
 			columns[i] = logtable.Column{Name: l.Server, Note: "no answer"}
@@ -134,6 +137,7 @@ func printLogs(out io.Writer, logs []nodeLog, from uint64, limit int) error {
 	return nil
 }
 
+// snapshotCommand returns 'todod snapshot', which makes one node take a snapshot and truncate its log.
 func snapshotCommand() *cobra.Command {
 	var conn cli.Connection
 	cmd := &cobra.Command{

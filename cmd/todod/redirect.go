@@ -16,7 +16,7 @@ const (
 )
 
 // serveRedirect sends the browsers that arrive at addr to the cluster's address. A taken port does not stop the node.
-func serveRedirect(addr string, url func() string, log *slog.Logger) {
+func serveRedirect(addr string, clusterURL func() string, log *slog.Logger) {
 	if addr == "" || addr == "off" {
 		return
 	}
@@ -29,10 +29,10 @@ func serveRedirect(addr string, url func() string, log *slog.Logger) {
 		Handler: http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 			if r.Method != http.MethodGet && r.Method != http.MethodHead || r.Header["Authorization"] != nil {
 				// a program would keep sending secrets in the clear
-				http.Error(w, "use "+url(), http.StatusBadRequest)
+				http.Error(w, "use "+clusterURL(), http.StatusBadRequest)
 				return
 			}
-			http.Redirect(w, r, url()+"/"+strings.TrimPrefix(r.URL.RequestURI(), "/"), http.StatusFound)
+			http.Redirect(w, r, clusterURL()+"/"+strings.TrimPrefix(r.URL.RequestURI(), "/"), http.StatusFound)
 		})}
 	s.SetKeepAlivesEnabled(false)
 	go func() { log.Debug("stopped redirecting", "err", s.Serve(netutil.LimitListener(l, maxRedirects))) }()

@@ -18,18 +18,18 @@ func carriesSettings(b *fsm.BackupInfo) bool { return b.Needs >= 4 }
 
 // warnOfOldTrash warns if the cluster's trash_days would delete a part of the trash that the backup's own cluster may have kept.
 // Call it before the restore of a backup without settings, and after that of any other.
-func warnOfOldTrash(ctx context.Context, cmd *cobra.Command, c *api.Client, b *fsm.BackupInfo) {
-	if b.OldestTrash == 0 {
+func warnOfOldTrash(ctx context.Context, cmd *cobra.Command, c *api.Client, backup *fsm.BackupInfo) {
+	if backup.OldestTrash == 0 {
 		return
 	}
-	s, err := c.Settings(ctx)
-	age := uint64(max(0, time.Since(time.UnixMilli(b.OldestTrash))/(24*time.Hour)))
-	if err != nil || age < s.TrashDays || carriesSettings(b) && b.TrashDays <= s.TrashDays {
+	settings, err := c.Settings(ctx)
+	ageDays := uint64(max(0, time.Since(time.UnixMilli(backup.OldestTrash))/(24*time.Hour)))
+	if err != nil || ageDays < settings.TrashDays || carriesSettings(backup) && backup.TrashDays <= settings.TrashDays {
 		return
 	}
 	fmt.Fprint(cmd.ErrOrStderr(), cli.Hintf(cmd, "warning: the oldest item in the backup's trash was deleted %d days ago, "+
 		"and this cluster has trash_days %d. "+
 		"It deletes older items permanently, soon after a restore. "+
 		"To keep them, run 'todod settings trash_days %d', and restore after that.\n",
-		age, s.TrashDays, min(max(b.TrashDays, age+todo.TrashDays), todo.MaxTrashDays)))
+		ageDays, settings.TrashDays, min(max(backup.TrashDays, ageDays+todo.TrashDays), todo.MaxTrashDays)))
 }

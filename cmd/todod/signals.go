@@ -17,38 +17,38 @@ const stopDebounce = time.Second
 // reload signals that tools such as logrotate send. SIGHUP stops the node only if the log goes to a terminal, where it means that
 // the terminal was closed. ctx is the command's context, which reveals a signal that arrived before this call.
 func stopSignals(ctx context.Context, log *slog.Logger, terminal bool) <-chan os.Signal {
-	stop := []os.Signal{os.Interrupt, syscall.SIGTERM}
+	stopKinds := []os.Signal{os.Interrupt, syscall.SIGTERM}
 	if terminal && !signal.Ignored(syscall.SIGHUP) { // nohup ignores it
-		stop = append(stop, syscall.SIGHUP)
+		stopKinds = append(stopKinds, syscall.SIGHUP)
 	}
 
 	signal.Ignore(syscall.SIGPIPE) // the reader of the log may end before the node
-	in, out := make(chan os.Signal, 8), make(chan os.Signal, 2)
-	signal.Notify(in, append(stop, syscall.SIGHUP, syscall.SIGUSR1, syscall.SIGUSR2)...)
+	received, stops := make(chan os.Signal, 8), make(chan os.Signal, 2)
+	signal.Notify(received, append(stopKinds, syscall.SIGHUP, syscall.SIGUSR1, syscall.SIGUSR2)...)
 
 	go func() {
-		var first time.Time
-		for early := ctx.Done(); ; {
+		var firstStopAt time.Time
+		for ctxDone := ctx.Done(); ; {
 			var sig os.Signal = syscall.SIGTERM
 			select {
-			case sig = <-in:
-			case <-early:
-				if len(in) > 0 { // prefer the real signal, to log its name
+			case sig = <-received:
+			case <-ctxDone:
+				if len(received) > 0 { // prefer the real signal, to log its name
 					continue
 				}
 			}
 
 			switch {
-			case !slices.Contains(stop, sig):
+			case !slices.Contains(stopKinds, sig):
 				log.Info("ignored a signal: there is nothing to reload", "signal", sig.String())
-			case first.IsZero():
-				first, early = time.Now(), nil
-				out <- sig
-			case time.Since(first) >= stopDebounce:
-				out <- sig
+			case firstStopAt.IsZero():
+				firstStopAt, ctxDone = time.Now(), nil
+				stops <- sig
+			case time.Since(firstStopAt) >= stopDebounce:
+				stops <- sig
 				return
 			}
 		}
 	}()
-	return out
+	return stops
 }

@@ -26,23 +26,23 @@ type folderReport struct {
 // verifyFolder checks the folder of a stopped node.
 func verifyFolder(cmd *cobra.Command, conn *cli.Connection, data, id string) error {
 	noteFolderSocket(cmd, data, id)
-	v, err := offline.Verify(data, id)
+	folder, err := offline.Verify(data, id)
 	if err != nil {
 		return withExitCode(err)
 	}
-	r := folderReport{ID: v.ID, Group: v.Group, State: v.Phase, Term: v.Term, First: v.FirstIndex, Last: v.LastIndex,
-		Applied: v.Replica.Index, Rev: v.Replica.Rev, Chain: v.Replica.Chain, Set: v.Replica.Set}
+	report := folderReport{ID: folder.ID, Group: folder.Group, State: folder.Phase, Term: folder.Term, First: folder.FirstIndex, Last: folder.LastIndex,
+		Applied: folder.Replica.Index, Rev: folder.Replica.Rev, Chain: folder.Replica.Chain, Set: folder.Replica.Set}
 	if conn.JSON() {
-		return cli.PrintJSON(cmd.OutOrStdout(), r)
+		return cli.PrintJSON(cmd.OutOrStdout(), report)
 	}
 	log := "no entry"
-	if r.First > 0 {
-		log = fmt.Sprintf("entries %d to %d", r.First, r.Last)
+	if report.First > 0 {
+		log = fmt.Sprintf("entries %d to %d", report.First, report.Last)
 	}
 	return cli.Table(cmd.OutOrStdout(), [][]string{
-		{"node", fmt.Sprintf("%s, %s, cluster %s", r.ID, r.State, r.Group)},
-		{"log", fmt.Sprintf("%s, term %d: sound", log, r.Term)},
-		{"replica", fmt.Sprintf("up to log entry %d, rev %d: sound", r.Applied, r.Rev)},
-		{"state", fmt.Sprintf("chain %s, set %s", r.Chain, r.Set)},
+		{"node", fmt.Sprintf("%s, %s, cluster %s", report.ID, report.State, report.Group)},
+		{"log", fmt.Sprintf("%s, term %d: sound", log, report.Term)},
+		{"replica", fmt.Sprintf("up to log entry %d, rev %d: sound", report.Applied, report.Rev)},
+		{"state", fmt.Sprintf("chain %s, set %s", report.Chain, report.Set)},
 	})
 }

@@ -23,25 +23,26 @@ const (
 // deadNodes returns the nodes that have ended, apart from the one that the demo has killed. It may be called during a step.
 func (d *demo) deadNodes() (dead []*localnode.Node) {
 	for _, n := range d.nodes {
-		if p := n.Process(); !p.Running() && p != d.victim.Load() {
+		if p := n.Process(); !p.Running() && p != d.killedByDemo.Load() {
 			dead = append(dead, n)
 		}
 	}
 	return dead
 }
 
-// revive starts the nodes again that have been dead for some time, and says so.
-func (d *demo) revive(out io.Writer, after time.Duration) error {
+// revive restarts the nodes that have been dead for downtime, and reports that to out. With a downtime of 0 it restarts
+// them at once. Otherwise callers poll it, and the first call that sees a dead node starts the countdown.
+func (d *demo) revive(out io.Writer, downtime time.Duration) error {
 	for _, n := range d.deadNodes() {
-		if d.died[n].IsZero() && after > 0 {
-			d.died[n] = time.Now()
-			fmt.Fprintf(out, "%s is dead, and starts again in %v\n", n.ID, after)
+		if d.diedAt[n].IsZero() && downtime > 0 {
+			d.diedAt[n] = time.Now()
+			fmt.Fprintf(out, "%s is dead, and starts again in %v\n", n.ID, downtime)
 		}
-		if time.Since(d.died[n]) < after {
+		if time.Since(d.diedAt[n]) < downtime {
 			continue
 		}
 
-		delete(d.died, n)
+		delete(d.diedAt, n)
 		if err := n.Start(); err != nil {
 			return err
 		}
@@ -50,8 +51,8 @@ func (d *demo) revive(out io.Writer, after time.Duration) error {
 	return nil
 }
 
-// play starts the dead nodes and runs a step. It repeats a step that a kill has spoiled.
-func (d *demo) play(ctx context.Context, step func(context.Context) error) error {
+// runStep restarts the dead nodes and runs a step. It repeats the step if that failed while the user killed a node.
+func (d *demo) runStep(ctx context.Context, step func(context.Context) error) error {
 	for {
 		if err := d.revive(d.out, 0); err != nil {
 			return err
@@ -69,8 +70,8 @@ func (d *demo) play(ctx context.Context, step func(context.Context) error) error
 			}
 			names = append(names, n.ID)
 		}
-		d.linef("%s died in the middle of this step, so the demo repeats the step", and(names))
-		d.victim.Store(nil) // the repeated step begins with three nodes
+		d.linef("%s died in the middle of this step, so the demo repeats the step", joinAnd(names))
+		d.killedByDemo.Store(nil) // the repeated step begins with three nodes
 	}
 }
 
@@ -90,6 +91,7 @@ func (d *demo) attempt(ctx context.Context, step func(context.Context) error) er
 		err = step(ctx)
 	}
 	if err != nil {
+		// A kill may be the cause. Give the process time to exit, so that the caller sees it as dead.
 		cli.Sleep(ctx, exitWait)
 	}
 	return err
@@ -99,7 +101,7 @@ func (d *demo) attempt(ctx context.Context, step func(context.Context) error) er
 // that the user has caused as its own.
 func (d *demo) awaitCluster(ctx context.Context) error {
 	for _, n := range d.nodes {
-		if n.Process() == d.victim.Load() {
+		if n.Process() == d.killedByDemo.Load() {
 			continue
 		}
 		if err := n.Ready(ctx); err != nil {
@@ -125,13 +127,13 @@ func (d *demo) awaitWrite(ctx context.Context) error {
 
 // pause waits for Enter if the demo is interactive. Meanwhile it starts the nodes again that the user kills.
 func (d *demo) pause(ctx context.Context) error {
-	if d.enter == nil {
+	if d.keyboard == nil {
 		return nil
 	}
 	prompt := d.paint("2", "\nEnter to continue, Ctrl-C to end ")
 	fmt.Fprint(d.out, prompt)
 
-	pressed := awaitEnter(d.enter)
+	pressed := awaitEnter(d.keyboard)
 	for {
 		select {
 		case <-pressed:

@@ -26,8 +26,8 @@ func (d *demo) printScreen(ctx context.Context) error {
 	return nil
 }
 
-// invite says how to kill each node, and where to watch that.
-func (d *demo) invite(ctx context.Context) error {
+// printKillHints says how to kill each node, and where to watch that.
+func (d *demo) printKillHints(ctx context.Context) error {
 	d.title("The cluster keeps running until Ctrl-C")
 	for _, n := range d.nodes {
 		d.linef("to kill %s: kill -9 %d", n.ID, n.PID())
@@ -37,11 +37,11 @@ func (d *demo) invite(ctx context.Context) error {
 
 // keepRunning runs the cluster under a light load until ctx ends. It starts dead nodes again, and kills the leader on Enter.
 func (d *demo) keepRunning(ctx context.Context) error {
-	if err := d.play(ctx, d.invite); err != nil {
+	if err := d.runStep(ctx, d.printKillHints); err != nil {
 		return err
 	}
 
-	light := bench.StartWrites(ctx, d.all.Addrs(), demoPrefix, 2, 1, false)
+	light := bench.StartWrites(ctx, d.client.Addrs(), demoPrefix, 2, 1, false)
 	defer light.Stop()
 
 	enter := d.enterKeys(ctx)
@@ -63,13 +63,13 @@ func (d *demo) keepRunning(ctx context.Context) error {
 
 // enterKeys returns a channel that receives each press of Enter. It is nil unless the demo is interactive.
 func (d *demo) enterKeys(ctx context.Context) <-chan struct{} {
-	if d.enter == nil {
+	if d.keyboard == nil {
 		return nil
 	}
 	d.linef("%s", d.paint("2", "Enter kills the leader"))
 	keys := make(chan struct{})
 	go func() {
-		for lines := bufio.NewScanner(d.enter); lines.Scan(); {
+		for lines := bufio.NewScanner(d.keyboard); lines.Scan(); {
 			select {
 			case keys <- struct{}{}:
 			case <-ctx.Done():

@@ -26,10 +26,10 @@ const (
 type lab struct {
 	program, dir string
 
-	turn      chan struct{}    // held by the running command, and guards the next three fields
-	killed    []*labNode       // in the order in which they were killed
-	undecided []entryID        // the entries of puts that got 504, until they are committed or replaced
-	lost      map[entryID]bool // those of them at whose index another entry was committed
+	commandLock chan struct{}    // held by the running command, and guards the next three fields
+	killed      []*labNode       // in the order in which they were killed
+	undecided   []entryID        // the entries of puts that got 504, until they are committed or replaced
+	lost        map[entryID]bool // those of them at whose index another entry was committed
 
 	mu     sync.Mutex
 	nodes  []*labNode
@@ -52,42 +52,43 @@ func newLab() (*lab, error) {
 		return nil, fmt.Errorf("make a temporary folder: %w", err)
 	}
 	return &lab{
-		program: program, dir: dir, turn: make(chan struct{}, 1),
+		program: program, dir: dir, commandLock: make(chan struct{}, 1),
 		lost: map[entryID]bool{}, labels: map[entryID]string{},
 	}, nil
 }
 
-// start creates a cluster of three.
+// start creates a cluster of three, one node after the other, and returns its status once Raft is idle. The first node
+// creates the cluster, and the others join through it.
 func (l *lab) start(ctx context.Context) (cluster, error) {
 	ctx, cancel := context.WithTimeout(ctx, 2*stepTimeout)
 	defer cancel()
-	var now cluster
-	var member *labNode
+	var status cluster
+	var joinVia *labNode
 	for range firstNodes {
-		_, err := l.addNode(ctx, member)
+		_, err := l.addNode(ctx, joinVia)
 		if err != nil {
 			return nil, err
 		}
-		if now, err = l.settle(ctx); err != nil {
+		if status, err = l.settle(ctx); err != nil {
 			return nil, err
 		}
-		member = l.allNodes()[0]
+		joinVia = l.allNodes()[0]
 	}
-	return now, nil
+	return status, nil
 }
 
 // close waits for the running command, kills the nodes and deletes their files.
 func (l *lab) close() error {
-	l.turn <- struct{}{}
+	l.commandLock <- struct{}{}
 	for _, n := range l.allNodes() {
 		n.kill()
 	}
 	return os.RemoveAll(l.dir)
 }
 
-// addNode starts the next node, which joins through a member unless that is nil. It waits until the node is a voter.
-func (l *lab) addNode(ctx context.Context, member *labNode) (*labNode, error) {
-	n, err := newLabNode(l.program, l.dir, fmt.Sprintf("n%d", len(l.allNodes())+1), member)
+// addNode starts the next node, and waits until it is a voter. The node creates a cluster if joinVia is nil.
+func (l *lab) addNode(ctx context.Context, joinVia *labNode) (*labNode, error) {
+	n, err := newLabNode(l.program, l.dir, fmt.Sprintf("n%d", len(l.allNodes())+1), joinVia)
 	if err != nil {
 		return nil, err
 	}
@@ -127,8 +128,8 @@ func (l *lab) node(id string) *labNode {
 	return nil
 }
 
-// look asks all nodes for their logs. It may be called during a command.
-func (l *lab) look(ctx context.Context) cluster {
+// readLogs asks all nodes for their logs. It may be called during a command.
+func (l *lab) readLogs(ctx context.Context) cluster {
 	nodes := l.allNodes()
 	c := make(cluster, len(nodes))
 	var all sync.WaitGroup
@@ -140,7 +141,8 @@ func (l *lab) look(ctx context.Context) cluster {
 	return c
 }
 
-// noteVoters records which nodes vote, in c and in the nodes. A student can remove a node without the lab, by todod remove.
+// noteVoters asks the most up-to-date node for the members, and updates the flags voter and removed, both in c and in
+// each node's stored status. A student can remove a node without the lab, by todod remove.
 func (l *lab) noteVoters(ctx context.Context, c cluster) {
 	source, found := c.bestInformed()
 	if !found {
@@ -151,20 +153,21 @@ func (l *lab) noteVoters(ctx context.Context, c cluster) {
 		return
 	}
 
-	for i, s := range c {
-		n := l.node(s.id)
-		at := slices.IndexFunc(members, func(m api.Member) bool { return m.ID == s.id })
-		n.update(func(now *nodeStatus) {
-			now.removed = now.removed || s.voter && at < 0
-			promoted := at >= 0 && members[at].Voter
-			now.voter = (now.voter || promoted) && !now.removed
-			c[i].voter, c[i].removed = now.voter, now.removed
+	for i, seen := range c {
+		n := l.node(seen.id)
+		memberIndex := slices.IndexFunc(members, func(m api.Member) bool { return m.ID == seen.id })
+		n.update(func(stored *nodeStatus) {
+			stored.removed = stored.removed || seen.voter && memberIndex < 0
+			promoted := memberIndex >= 0 && members[memberIndex].Voter
+			stored.voter = (stored.voter || promoted) && !stored.removed
+			c[i].voter, c[i].removed = stored.voter, stored.removed
 		})
 	}
 }
 
-// settle waits until Raft has nothing left to do, and opens the sessions of nodes that have started. A node's first put would
-// otherwise take two entries, and could not be stored without a majority.
+// settle waits until Raft is idle, and returns the nodes' status. While there is a majority, it also makes each newly
+// started node open its client session, which takes a log entry. A node's first put would otherwise take two entries,
+// and could not be stored without a majority.
 func (l *lab) settle(ctx context.Context) (cluster, error) {
 	for {
 		before, err := l.awaitRest(ctx)
@@ -181,7 +184,7 @@ func (l *lab) settle(ctx context.Context) (cluster, error) {
 			continue // the leader has changed, or the node has died
 		}
 		nodes[i].hasSession = true
-		l.labelNewEntry(before, l.look(ctx), "other", "session "+nodes[i].ID)
+		l.labelNewEntry(before, l.readLogs(ctx), "other", "session "+nodes[i].ID)
 	}
 }
 
@@ -189,24 +192,25 @@ func (l *lab) settle(ctx context.Context) (cluster, error) {
 func (l *lab) awaitRest(ctx context.Context) (cluster, error) {
 	var goal entryID // it stays fixed within a term, so that writes by curl cannot make the lab wait forever
 	for {
-		c := l.look(ctx)
-		if end, ok := c.leadersEnd(); ok && end.term != goal.term {
-			goal = end
+		c := l.readLogs(ctx)
+		if last, ok := c.leaderLastEntry(); ok && last.term != goal.term {
+			goal = last
 		}
-		why := c.unrest(goal)
-		if why == nil {
+		pending := c.pendingWork(goal)
+		if pending == nil {
 			return c, nil
 		}
 		select {
 		case <-time.After(settlePause):
 		case <-ctx.Done():
-			return c, errors.New("the nodes have not settled in time: " + why.Error())
+			return c, errors.New("the nodes have not settled in time: " + pending.Error())
 		}
 	}
 }
 
-// labelNewEntry names the entry that has one operation, and that only the later logs have. It names nothing if there are
-// several, because another client has then written too.
+// labelNewEntry finds the log entry that was added between two readings of the logs and contains operation exactly
+// once. It stores label as the entry's name for display. If several entries fit, another client has written too, and
+// found is false.
 func (l *lab) labelNewEntry(before, after cluster, operation, label string) (id entryID, found bool) {
 	candidates := map[entryID]bool{}
 	for _, s := range after {

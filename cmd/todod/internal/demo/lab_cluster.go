@@ -12,8 +12,8 @@ import (
 // cluster is the status of all nodes of the lab at one moment.
 type cluster []nodeStatus
 
-// of returns the status of a node. It is empty for a node that had not joined.
-func (c cluster) of(id string) nodeStatus {
+// statusOf returns the status of a node. It is empty for a node that had not joined.
+func (c cluster) statusOf(id string) nodeStatus {
 	if i := slices.IndexFunc(c, func(s nodeStatus) bool { return s.id == id }); i >= 0 {
 		return c[i]
 	}
@@ -85,8 +85,8 @@ func (c cluster) committedAt(index uint64) (entry api.RaftEntry, found bool) {
 	return api.RaftEntry{}, false
 }
 
-// leadersEnd returns the leader's last entry, once the leader has begun its work with an entry after its no-op.
-func (c cluster) leadersEnd() (end entryID, ok bool) {
+// leaderLastEntry returns the leader's last entry, once the leader has begun its work with an entry after its no-op.
+func (c cluster) leaderLastEntry() (end entryID, ok bool) {
 	leader, found := c.leader()
 	if !found || len(leader.log.Entries) == 0 {
 		return entryID{}, false
@@ -95,15 +95,15 @@ func (c cluster) leadersEnd() (end entryID, ok bool) {
 	return idOf(last), last.Term == leader.log.Term && last.Kind != "noop"
 }
 
-// unrest returns what Raft is still doing, or nil. goal is the leader's entry that all connected nodes must have applied.
-func (c cluster) unrest(goal entryID) error {
+// pendingWork returns what Raft is still doing, or nil. goal is the leader's entry that all connected nodes must have applied.
+func (c cluster) pendingWork(goal entryID) error {
 	leader, hasLeader := c.leader()
 	for _, s := range c {
 		switch {
-		case !s.awake() || s.removed:
+		case !s.awake() || s.removed: // nothing is expected of this node
 		case !s.answers:
 			return fmt.Errorf("%s does not answer", s.id)
-		case s.cut || !c.hasMajority():
+		case s.cut || !c.hasMajority(): // the node must notice that it has no leader
 			if s.log.Leader != "" {
 				return fmt.Errorf("%s still takes %s for the leader", s.id, s.log.Leader)
 			}

@@ -71,11 +71,12 @@ var labCommands = map[string]labCommand{
 type step struct {
 	*lab
 	ctx           context.Context
-	before, after cluster  // after is set by finish
+	before, after cluster  // after is set by awaitSettled
 	answer        []string // lines
 }
 
-// do runs a command line, and returns the answer once the nodes have settled. It may be called concurrently.
+// do parses and runs one line of the lab's commands, and returns the text for the student. A blank line or a comment
+// gives "". Concurrent calls run one after the other.
 func (l *lab) do(ctx context.Context, line string) string {
 	words := strings.Fields(line)
 	if len(words) > 0 && strings.HasPrefix(words[0], "#") { // a comment
@@ -97,14 +98,14 @@ func (l *lab) do(ctx context.Context, line string) string {
 	}
 
 	select {
-	case l.turn <- struct{}{}:
-		defer func() { <-l.turn }()
+	case l.commandLock <- struct{}{}:
+		defer func() { <-l.commandLock }()
 	case <-ctx.Done():
 		return ""
 	}
 	ctx, cancel := context.WithTimeout(ctx, stepTimeout)
 	defer cancel()
-	s := &step{lab: l, ctx: ctx, before: l.look(ctx)}
+	s := &step{lab: l, ctx: ctx, before: l.readLogs(ctx)}
 	if err := command.run(s, args[1:]); err != nil {
 		s.say("%s.", cli.Safe(sentence(err.Error())))
 	}
@@ -115,18 +116,19 @@ func (s *step) say(format string, args ...any) {
 	s.answer = append(s.answer, fmt.Sprintf(format, args...))
 }
 
-// finish waits until the nodes have settled.
-func (s *step) finish() (err error) {
+// awaitSettled waits until the nodes have settled.
+func (s *step) awaitSettled() (err error) {
 	s.after, err = s.settle(s.ctx)
 	return err
 }
 
-// resolve returns the node that a word names.
+// resolve returns the node that a command's argument names: an ID such as "n2", "leader", or "follower" for the last
+// connected follower. Roles are those from before the command.
 func (s *step) resolve(word string) (*labNode, error) {
 	leader, hasLeader := s.before.leader()
 	followers := s.before.names(func(n nodeStatus) bool { return n.connected() && n.id != leader.id })
 	switch {
-	case s.before.of(word).removed:
+	case s.before.statusOf(word).removed:
 		return nil, fmt.Errorf("%s was removed from the cluster, and cannot return: name another node", word)
 	case s.node(word) != nil:
 		return s.node(word), nil
@@ -142,8 +144,8 @@ func (s *step) resolve(word string) (*labNode, error) {
 	return s.node(followers[len(followers)-1]), nil
 }
 
-// running is resolve for a node that must run, and must not be frozen.
-func (s *step) running(word string) (*labNode, error) {
+// resolveAwake is resolve for a node that must run, and must not be frozen.
+func (s *step) resolveAwake(word string) (*labNode, error) {
 	n, err := s.resolve(word)
 	switch {
 	case err != nil:
@@ -183,12 +185,12 @@ func (s *step) log([]string) error {
 
 func (s *step) put(args []string) error {
 	key := args[1]
-	n, err := s.running(args[0])
+	n, err := s.resolveAwake(args[0])
 	if err = cmp.Or(err, checkKey(key)); err != nil {
 		return err
 	}
 	res, err := n.put(s.ctx, key, putSeconds)
-	if err = cmp.Or(err, s.finish()); err != nil {
+	if err = cmp.Or(err, s.awaitSettled()); err != nil {
 		return err
 	}
 	s.tellPut(n.ID, key, res)
@@ -196,9 +198,10 @@ func (s *step) put(args []string) error {
 	return nil
 }
 
+// get runs the lab command "get NODE KEY [stale]", which reads a key and explains how current the answer is.
 func (s *step) get(args []string) error {
 	key, stale := args[1], args[2] != ""
-	n, err := s.running(args[0])
+	n, err := s.resolveAwake(args[0])
 	if err = cmp.Or(err, checkKey(key)); err != nil {
 		return err
 	}
@@ -211,24 +214,25 @@ func (s *step) get(args []string) error {
 		return err
 	}
 
-	found := fmt.Sprintf("%s has %s.", n.ID, key)
+	outcome := fmt.Sprintf("%s has %s.", n.ID, key)
 	if res.status == http.StatusNotFound {
-		found = fmt.Sprintf("%s does not have %s.", n.ID, key)
+		outcome = fmt.Sprintf("%s does not have %s.", n.ID, key)
 	}
 	switch {
 	case res.status != http.StatusOK && res.status != http.StatusNotFound:
 		s.tellRefusal(n.ID, res)
 	case stale:
 		applied := n.readLog(s.ctx).log.Applied
-		s.say("%s It asked nobody, and read its own copy, to which it has applied the entries up to %d.", found, applied)
+		s.say("%s It asked nobody, and read its own copy, to which it has applied the entries up to %d.", outcome, applied)
 	default:
-		s.say("%s A majority confirmed the leader first, so the answer is current.", found)
+		s.say("%s A majority confirmed the leader first, so the answer is current.", outcome)
 	}
 	return nil
 }
 
+// cut runs the lab command "cut NODE [--put KEY]", which disconnects a node from its peers. args are NODE and KEY.
 func (s *step) cut(args []string) error {
-	n, err := s.running(args[0])
+	n, err := s.resolveAwake(args[0])
 	if err != nil {
 		return err
 	}
@@ -243,10 +247,11 @@ func (s *step) cut(args []string) error {
 	}
 	n.update(func(status *nodeStatus) { status.cut = true })
 	s.say("%s is cut off.", n.ID)
-	return s.finishAndTell()
+	return s.settleAndReport()
 }
 
-// cutAtPut leaves the leader with an entry that no other node has.
+// cutAtPut puts a key at the leader n, and cuts n off after it has stored the entry but before it sends it. That leaves
+// the leader with an entry that no other node has.
 func (s *step) cutAtPut(n *labNode, key string) error {
 	if leader, _ := s.before.leader(); leader.id != n.ID {
 		return fmt.Errorf("only the leader stores a put first, and %s does not lead: type cut leader --put KEY", n.ID)
@@ -260,7 +265,7 @@ func (s *step) cutAtPut(n *labNode, key string) error {
 	n.update(func(status *nodeStatus) { status.cut = true })
 	res, putErr := n.put(s.ctx, key, cutSeconds)
 	_, cutErr := n.send(orderCut) // the node may have refused the put
-	if err := cmp.Or(putErr, cutErr, s.finish()); err != nil {
+	if err := cmp.Or(putErr, cutErr, s.awaitSettled()); err != nil {
 		return err
 	}
 	s.say("%s is cut off.", n.ID)
@@ -269,12 +274,13 @@ func (s *step) cutAtPut(n *labNode, key string) error {
 	return nil
 }
 
+// heal runs the lab command "heal", which reconnects all nodes that are cut off.
 func (s *step) heal([]string) error {
-	cut := s.before.names(func(n nodeStatus) bool { return n.cut && !n.removed })
-	if cut == nil {
+	cutIDs := s.before.names(func(n nodeStatus) bool { return n.cut && !n.removed })
+	if cutIDs == nil {
 		return errors.New("no node is cut off, so there is nothing to heal")
 	}
-	for _, id := range cut {
+	for _, id := range cutIDs {
 		n := s.node(id)
 		n.update(func(status *nodeStatus) { status.cut = false })
 		if !n.status().awake() { // start and thaw connect it
@@ -284,17 +290,20 @@ func (s *step) heal([]string) error {
 			return err
 		}
 	}
-	s.say("The network reaches %s again.", and(cut))
-	return s.finishAndTell()
+	s.say("The network reaches %s again.", joinAnd(cutIDs))
+	return s.settleAndReport()
 }
 
+// snapshot runs the lab command "snapshot NODE". The node takes a snapshot and truncates its log. The answer names the
+// members that can now catch up only by that snapshot.
 func (s *step) snapshot(args []string) error {
-	n, err := s.running(args[0])
+	n, err := s.resolveAwake(args[0])
 	if err != nil {
 		return err
 	}
 	taken, err := n.admin.TakeSnapshot(s.ctx)
-	for end := time.Now().Add(holdWait); errors.Is(err, api.CodeConflict) && time.Now().Before(end); {
+	// A leader refuses with a conflict while it keeps its log for a follower that catches up.
+	for deadline := time.Now().Add(holdWait); errors.Is(err, api.CodeConflict) && time.Now().Before(deadline); {
 		cli.Sleep(s.ctx, settlePause)
 		taken, err = n.admin.TakeSnapshot(s.ctx)
 	}
@@ -304,7 +313,7 @@ func (s *step) snapshot(args []string) error {
 	// The lab has a newer report of a member that the node does not reach.
 	for i := range taken.Behind {
 		member := &taken.Behind[i]
-		member.LastIndex, member.Answers = s.before.of(member.ID).log.LastIndex, true
+		member.LastIndex, member.Answers = s.before.statusOf(member.ID).log.LastIndex, true
 	}
 	taken.Behind = slices.DeleteFunc(taken.Behind, func(m api.MemberBehind) bool {
 		return m.LastIndex >= min(taken.FirstIndex, taken.Index)
@@ -313,6 +322,7 @@ func (s *step) snapshot(args []string) error {
 	return nil
 }
 
+// join runs the lab command "join", which adds a node to the cluster and reports the new majority.
 func (s *step) join([]string) error {
 	if len(s.before) == maxNodes {
 		return fmt.Errorf("the lab starts at most %d nodes", maxNodes)
@@ -322,7 +332,7 @@ func (s *step) join([]string) error {
 		return errors.New("in the lab a node joins only while all others follow a leader: start, thaw or heal them first")
 	}
 	n, err := s.addNode(s.ctx, s.node(leader.id))
-	if err = cmp.Or(err, s.finish()); err != nil {
+	if err = cmp.Or(err, s.awaitSettled()); err != nil {
 		return err
 	}
 	s.say("%s has joined at http://%s. It got the data first, and then its vote.", n.ID, n.HTTP)
@@ -331,8 +341,8 @@ func (s *step) join([]string) error {
 	return nil
 }
 
-func (s *step) finishAndTell() error {
-	if err := s.finish(); err != nil {
+func (s *step) settleAndReport() error {
+	if err := s.awaitSettled(); err != nil {
 		return err
 	}
 	s.tellChanges()

@@ -26,12 +26,12 @@ const NodeCommand = "lab-node"
 type labNode struct {
 	*localnode.Node // its addresses and files; the lab starts the process itself
 
-	admin      *api.Client // through the admin socket, which answers before the node has the cluster's data
-	process    *localnode.Process
-	orders     io.Writer
-	replies    *os.File
-	hasSession bool
-	frozenAt   int // the size of its log file when it was last frozen
+	admin           *api.Client // through the admin socket, which answers before the node has the cluster's data
+	process         *localnode.Process
+	orders          io.Writer
+	replies         *os.File
+	hasSession      bool
+	logSizeAtFreeze int // the size of its log file when it was last frozen
 
 	mu    sync.Mutex
 	known nodeStatus
@@ -69,7 +69,8 @@ func newLabNode(program, dir, id string, member *labNode) (*labNode, error) {
 	return &labNode{Node: node, admin: admin, known: nodeStatus{id: id}}, err
 }
 
-// start starts the process. A node that was cut off when it was killed is still cut off.
+// start starts the node's process, with pipes for the lab's orders (stdin) and the node's replies (stdout). A node that
+// was cut off when it was killed is still cut off.
 func (n *labNode) start() error {
 	args := n.Command()
 	args[0] = NodeCommand
@@ -94,13 +95,13 @@ func (n *labNode) start() error {
 		return errors.Join(err, replies.Close())
 	}
 
-	ended := func(int) {
+	onExit := func(int) {
 		n.update(func(s *nodeStatus) { s.running, s.frozen, s.answers = false, false, false })
 		_ = replies.Close() // a dead node sends no reply
 	}
 	n.update(func(s *nodeStatus) { s.running = true })
-	if n.process, err = localnode.StartProcess(cmd, ended); err != nil {
-		ended(0)
+	if n.process, err = localnode.StartProcess(cmd, onExit); err != nil {
+		onExit(0)
 		return err
 	}
 	n.replies, n.hasSession = replies, false
@@ -190,6 +191,7 @@ func (n *labNode) get(ctx context.Context, key, level string) (response, error) 
 	return n.request(ctx, http.MethodGet, n.keyURL(key)+"?consistency="+level, "", http.Header{})
 }
 
+// request sends one HTTP request to the node, and returns the status and the detail of an error response.
 func (n *labNode) request(ctx context.Context, method, url, body string, header http.Header) (response, error) {
 	req, err := http.NewRequestWithContext(ctx, method, url, strings.NewReader(body))
 	if err != nil {

@@ -33,9 +33,10 @@ type reply struct {
 	Shortcut string
 }
 
-// Obey carries out the lab's orders at a node that uses this network, until in ends.
+// Obey runs inside a node of the lab. It reads one order a line from in, applies it to the network or the node, and
+// writes a JSON reply to out. It returns when in ends or a reply cannot be written.
 func (n *Network) Obey(node *server.Node, in io.Reader, out io.Writer) {
-	var reported uint64 // the number of the last event in a reply
+	var lastEventSeq uint64 // the number of the last event in a reply
 	for lines := bufio.NewScanner(in); lines.Scan(); {
 		var r reply
 		var err error
@@ -49,8 +50,8 @@ func (n *Network) Obey(node *server.Node, in io.Reader, out io.Writer) {
 		case orderOpenSession:
 			err = node.OpenSession(context.Background())
 		case orderEvents:
-			if node.LastEvent() > reported { // else Events would wait
-				r.Events, err = node.Events(context.Background(), reported)
+			if node.LastEvent() > lastEventSeq { // else Events would wait
+				r.Events, err = node.Events(context.Background(), lastEventSeq)
 			}
 		case orderShortcut:
 			var log server.LogDescription
@@ -64,7 +65,7 @@ func (n *Network) Obey(node *server.Node, in io.Reader, out io.Writer) {
 			r.Error = err.Error()
 		}
 		for _, e := range r.Events {
-			reported = e.Seq
+			lastEventSeq = e.Seq
 		}
 		if json.NewEncoder(out).Encode(r) != nil {
 			return

@@ -100,7 +100,8 @@ func (p *page) handler(ctx context.Context, host string) http.Handler {
 	return guard(host, mux)
 }
 
-// guard keeps other sites from pressing the buttons: by a request, by a frame, or by a name that resolves to this machine.
+// guard protects the lab's page from other sites. It refuses cross-origin writes, framing, and foreign host names (DNS
+// rebinding).
 func guard(host string, next http.Handler) http.Handler {
 	_, port, _ := net.SplitHostPort(host)
 	next = http.NewCrossOriginProtection().Handler(next)
@@ -116,7 +117,8 @@ func guard(host string, next http.Handler) http.Handler {
 	})
 }
 
-// do is lab.do, and keeps the answer for the page.
+// do runs a lab command and returns its answer. It also appends both to the page's numbered history, which keeps the
+// last maxExchanges.
 func (p *page) do(ctx context.Context, line string) string {
 	answer := p.lab.do(ctx, line)
 	if answer == "" {
@@ -133,22 +135,24 @@ func (p *page) do(ctx context.Context, line string) string {
 	return answer
 }
 
+// sendState responds with all that the page shows, as JSON: the recent commands, and a card with each node's role and
+// log.
 func (p *page) sendState(w http.ResponseWriter, r *http.Request) {
 	// The answers are read before the logs, so that the page shows no answer with older logs.
 	p.mu.Lock()
 	state := pageState{Exchanges: slices.Clone(p.exchanges)}
 	p.mu.Unlock()
 
-	now := p.lab.look(context.WithoutCancel(r.Context())) // a cancelled look would mark the nodes as silent
-	registry, hasRegistry := p.lab.registry(r.Context(), now)
-	columns := now.columns()
+	nodes := p.lab.readLogs(context.WithoutCancel(r.Context())) // a cancelled read would mark the nodes as silent
+	registry, hasRegistry := p.lab.registry(r.Context(), nodes)
+	columns := nodes.columns()
 	indexes := logtable.Indexes(columns, 0, shownEntries)
-	for i, s := range now {
+	for i, node := range nodes {
 		c := card{
-			ID: s.id, Running: s.running, Cut: s.cut, Frozen: s.frozen, Note: s.note(),
-			Role: s.log.Role, Term: s.log.Term, Vote: s.log.Vote, Commit: s.log.Commit,
+			ID: node.id, Running: node.running, Cut: node.cut, Frozen: node.frozen, Note: node.note(),
+			Role: node.log.Role, Term: node.log.Term, Vote: node.log.Vote, Commit: node.log.Commit,
 		}
-		if hasRegistry && registry.Leader == s.id {
+		if hasRegistry && registry.Leader == node.id {
 			c.Processes = processesText(registry)
 		}
 		for _, index := range indexes {

@@ -39,5 +39,5 @@ func processesText(registry api.Registry) string {
 		}
 		parts = append(parts, fmt.Sprintf("%s (handled %d)", cli.Safe(p.List), p.Handled))
 	}
-	return and(parts)
+	return joinAnd(parts)
 }

@@ -15,35 +15,35 @@ import (
 // This file writes the lab's answers. It compares the nodes' logs and roles before and after a command, and asks the nodes
 // for what their logs do not show: dropped entries, snapshots, and the cause of an election.
 
-// tellPut says what became of a put through a node.
-func (s *step) tellPut(via, key string, res response) {
-	id, stored := s.labelNewEntry(s.before, s.after, "put", "put "+key)
+// tellPut explains the outcome of a put that was sent to a node, from the HTTP response and the new entry in the logs.
+func (s *step) tellPut(nodeID, key string, res response) {
+	id, entryFound := s.labelNewEntry(s.before, s.after, "put", "put "+key)
 	holders := s.after.holders(id)
 	switch {
-	case res.status == http.StatusGatewayTimeout && stored:
-		s.say("%s stored %s as entry %d of term %d, and could not commit it in time.", and(holders), key, id.index, id.term)
-		s.say("%s answered 504: the client cannot know whether the write will happen.", via)
-		s.undecided = append(s.undecided, id)
-	case res.status >= http.StatusMultipleChoices:
-		s.tellRefusal(via, res)
-		if !stored {
+	case res.status == http.StatusGatewayTimeout && entryFound:
+		s.say("%s stored %s as entry %d of term %d, and could not commit it in time.", joinAnd(holders), key, id.index, id.term)
+		s.say("%s answered 504: the client cannot know whether the write will happen.", nodeID)
+		s.undecided = append(s.undecided, id) // a later command reports if it gets committed
+	case res.status >= http.StatusMultipleChoices: // any other failure
+		s.tellRefusal(nodeID, res)
+		if !entryFound {
 			s.say("No log has the put.")
 		}
-	case !stored:
-		s.say("%s answered %d, so the put is committed. Other writes came with it, and the lab cannot tell its entry.", via, res.status)
+	case !entryFound:
+		s.say("%s answered %d, so the put is committed. Other writes came with it, and the lab cannot tell its entry.", nodeID, res.status)
 	default:
-		if leader, _ := s.after.leader(); leader.id != via && leader.log.Term == id.term {
-			s.say("%s passed the put to the leader, %s.", via, leader.id)
+		if leader, _ := s.after.leader(); leader.id != nodeID && leader.log.Term == id.term {
+			s.say("%s passed the put to the leader, %s.", nodeID, leader.id)
 		}
 		s.say("%s is entry %d of term %d. It is in the logs of %s. A majority needs %d of the %d nodes.",
-			key, id.index, id.term, and(holders), s.after.majority(), s.after.voters())
-		s.say("So it is committed, and %s answered %d.", via, res.status)
+			key, id.index, id.term, joinAnd(holders), s.after.majority(), s.after.voters())
+		s.say("So it is committed, and %s answered %d.", nodeID, res.status)
 	}
 }
 
 func (s *step) tellRefusal(node string, res response) {
 	s.say("%s answered %d: %s.", node, res.status, cli.Safe(res.detail))
-	if leader, ok := s.before.leader(); ok && !s.before.of(node).connected() {
+	if leader, ok := s.before.leader(); ok && !s.before.statusOf(node).connected() {
 		s.say("%s is cut off, so it cannot know that %s leads.", node, leader.id)
 	}
 }
@@ -63,7 +63,7 @@ func (s *step) tellChanges() {
 // newEvents returns the events of a node that no command has reported yet. The data of a snapshot shows a moment before its
 // event, so it waits for that event if the node has lost its whole log.
 func (s *step) newEvents(now nodeStatus) (all []events.Event) {
-	was := s.before.of(now.id)
+	was := s.before.statusOf(now.id)
 	installs := len(now.log.Entries) == 0 && now.log.FirstIndex > was.log.FirstIndex
 	isInstall := func(e events.Event) bool { return e.Type == events.SnapshotInstalled }
 
@@ -77,25 +77,26 @@ func (s *step) newEvents(now nodeStatus) (all []events.Event) {
 	return all
 }
 
-// tellLeader reports who has stopped leading, and who leads.
+// tellLeader explains what the command has done to the leadership: a leader stepped down, no leader can be elected, a
+// new one was elected, or the leader survived the loss of a follower.
 func (s *step) tellLeader() {
-	old, hadLeader := s.before.leader()
+	oldLeader, hadLeader := s.before.leader()
 	leader, hasLeader := s.after.leader()
-	if now := s.after.of(old.id); hadLeader && now.running && now.log.Leader == "" {
-		s.say("%s no longer hears from a majority, and has stepped down.", old.id)
+	if now := s.after.statusOf(oldLeader.id); hadLeader && now.running && now.log.Leader == "" {
+		s.say("%s no longer hears from a majority, and has stepped down.", oldLeader.id)
 	}
 
 	connected := s.after.names(nodeStatus.connected)
-	changed := !slices.Equal(connected, s.before.names(nodeStatus.connected))
+	connectedChanged := !slices.Equal(connected, s.before.names(nodeStatus.connected))
 	switch {
-	case !hasLeader && changed:
+	case !hasLeader && connectedChanged:
 		s.say("No node leads: an election needs %d of the %d nodes, and %s.",
 			s.after.majority(), s.after.voters(), onlyConnected(connected))
-	case hasLeader && leader.log.Term != old.log.Term:
+	case hasLeader && leader.log.Term != oldLeader.log.Term:
 		s.tellCause(leader)
 		s.tellElection(leader)
 	case hasLeader && len(connected) < len(s.before.names(nodeStatus.connected)):
-		s.say("%s still leads in term %d, because %s are a majority.", leader.id, leader.log.Term, and(connected))
+		s.say("%s still leads in term %d, because %s are a majority.", leader.id, leader.log.Term, joinAnd(connected))
 	}
 }
 
@@ -106,7 +107,7 @@ func onlyConnected(ids []string) string {
 	case 1:
 		return "only " + ids[0] + " is connected"
 	}
-	return "only " + and(ids) + " are connected"
+	return "only " + joinAnd(ids) + " are connected"
 }
 
 // tellCause says what started the election of a new leader. Only the node knows: a cut can lead to a shortcut too, and a
@@ -123,19 +124,19 @@ func (s *step) tellCause(leader nodeStatus) {
 	}
 }
 
-// tellElection names the votes of a new leader, and the nodes that could not have got its own.
+// tellElection names the nodes that voted for a new leader, and those whose logs were older than the leader's.
 func (s *step) tellElection(leader nodeStatus) {
 	voters := s.after.names(func(n nodeStatus) bool { return n.log.Term == leader.log.Term && n.log.Vote == leader.id })
-	s.say("%s leads in term %d, with the votes of %s.", leader.id, leader.log.Term, and(voters))
+	s.say("%s leads in term %d, with the votes of %s.", leader.id, leader.log.Term, joinAnd(voters))
 
-	own, known := lastEntry(s.before.of(leader.id))
+	leaderLast, known := lastEntry(s.before.statusOf(leader.id))
 	behind := s.after.names(func(n nodeStatus) bool {
-		theirs, ok := lastEntry(s.before.of(n.id))
-		older := theirs.term < own.term || theirs.term == own.term && theirs.index < own.index
+		nodeLast, ok := lastEntry(s.before.statusOf(n.id))
+		older := nodeLast.term < leaderLast.term || nodeLast.term == leaderLast.term && nodeLast.index < leaderLast.index
 		return known && ok && n.connected() && older
 	})
 	if behind != nil {
-		s.say("Its log was newer than that of %s, and no node votes for a log older than its own.", and(behind))
+		s.say("Its log was newer than that of %s, and no node votes for a log older than its own.", joinAnd(behind))
 	}
 }
 
@@ -146,29 +147,30 @@ func lastEntry(s nodeStatus) (id entryID, known bool) {
 	return idOf(s.log.Entries[len(s.log.Entries)-1]), true
 }
 
-// tellFollower reports how a node has returned to the leader.
+// tellFollower explains how a node has caught up during the command: whom it follows, which entries it dropped, which
+// snapshot it installed and which entries it received. now is its status after the command.
 func (s *step) tellFollower(now nodeStatus, happened []events.Event) {
-	was := s.before.of(now.id)
-	returned := !was.connected() && now.connected() && now.log.Leader != "" && now.log.Leader != now.id
-	if returned {
+	was := s.before.statusOf(now.id)
+	reconnected := !was.connected() && now.connected() && now.log.Leader != "" && now.log.Leader != now.id
+	if reconnected {
 		s.say("%s follows %s in term %d.", now.id, now.log.Leader, now.log.Term)
 	}
 
-	next := was.log.LastIndex + 1 // the first entry that it has received
+	firstReceived := was.log.LastIndex + 1 // the first entry that it has received
 	for _, e := range happened {
 		switch e.Type {
 		case events.EntriesDropped:
 			s.tellDrop(e)
-			next = min(next, e.First)
+			firstReceived = min(firstReceived, e.First)
 		case events.SnapshotInstalled:
 			s.say("%s needed entries that %s no longer has in its log.", now.id, e.Peer)
 			s.say("So %s sent its snapshot up to entry %d, and %s replaced its data and its log with that.", e.Peer, e.Last, now.id)
 			s.tellLostBySnapshot(was)
-			next = e.Last + 1
+			firstReceived = e.Last + 1
 		}
 	}
-	if returned && next <= now.log.LastIndex {
-		s.say("%s received %s from %s.", now.id, logtable.Entries(next, now.log.LastIndex), now.log.Leader)
+	if reconnected && firstReceived <= now.log.LastIndex {
+		s.say("%s received %s from %s.", now.id, logtable.Entries(firstReceived, now.log.LastIndex), now.log.Leader)
 	}
 }
 
@@ -199,14 +201,14 @@ func (s *step) tellDecided() {
 		s.lost[id] = decided && idOf(entry) != id
 		if decided && idOf(entry) == id {
 			s.say("Entry %d (%s) is committed now, although its client got 504. It is in the logs of %s.",
-				id.index, s.label(id), and(s.after.holders(id)))
+				id.index, s.label(id), joinAnd(s.after.holders(id)))
 		}
 		return decided
 	})
 }
 
-// and joins names for a sentence: n1, n2 and n3.
-func and(names []string) string {
+// joinAnd joins names for a sentence: n1, n2 and n3.
+func joinAnd(names []string) string {
 	if len(names) < 2 {
 		return strings.Join(names, "")
 	}

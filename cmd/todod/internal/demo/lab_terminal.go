@@ -11,7 +11,8 @@ import (
 	"todod/cmd/internal/cli"
 )
 
-// runLab runs the lab until quit or Ctrl-C. Without a page it also ends with its input.
+// runLab starts the lab's cluster and answers the commands from in, until quit or Ctrl-C. With web it also serves the
+// lab's page, and keeps running after the input ends.
 func runLab(ctx context.Context, in io.Reader, out io.Writer, web bool) (err error) {
 	l, err := newLab()
 	if err != nil {
@@ -27,22 +28,22 @@ func runLab(ctx context.Context, in io.Reader, out io.Writer, web bool) (err err
 		err = errors.Join(err, l.close())
 	}()
 
-	now, err := l.start(ctx)
+	status, err := l.start(ctx)
 	if err != nil {
 		return err
 	}
-	l.greet(out, now)
-	do := l.do
+	l.greet(out, status)
+	runCommand := l.do
 	if web {
 		p, err := servePage(ctx, l)
 		if err != nil {
 			return err
 		}
 		fmt.Fprintf(out, "Open the lab in a browser: %s\n", p.url)
-		do = p.do
+		runCommand = p.do
 	}
 
-	quit := converse(ctx, in, out, do)
+	quit := converse(ctx, in, out, runCommand)
 	if web && !quit && ctx.Err() == nil {
 		fmt.Fprintln(out, "The terminal takes no more commands, but the lab's page still works. Press Ctrl-C to end the lab.")
 		<-ctx.Done()
@@ -62,7 +63,7 @@ func (l *lab) greet(out io.Writer, now cluster) {
 }
 
 // converse answers each line of the input. It returns true after quit, and false when the input or ctx ends.
-func converse(ctx context.Context, in io.Reader, out io.Writer, do func(context.Context, string) string) (quit bool) {
+func converse(ctx context.Context, in io.Reader, out io.Writer, runCommand func(context.Context, string) string) (quit bool) {
 	lines := readLines(ctx, in)
 	for {
 		fmt.Fprint(out, "> ")
@@ -83,13 +84,14 @@ func converse(ctx context.Context, in io.Reader, out io.Writer, do func(context.
 		if strings.TrimSpace(line) == "quit" {
 			return true
 		}
-		if answer := do(ctx, line); answer != "" && ctx.Err() == nil {
+		if answer := runCommand(ctx, line); answer != "" && ctx.Err() == nil {
 			fmt.Fprintln(out, answer)
 		}
 	}
 }
 
-// readLines returns a channel of the input's lines, which is closed at its end. A line over maxLine is cut, but stays too long.
+// readLines returns a channel of the input's lines, which is closed when the input ends. A very long line is truncated
+// to just over maxLine bytes, so that the lab still refuses it.
 func readLines(ctx context.Context, in io.Reader) <-chan string {
 	lines := make(chan string)
 	go func() {

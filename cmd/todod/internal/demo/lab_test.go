@@ -95,7 +95,7 @@ func TestOtherSitesCannotPressButtons(t *testing.T) {
 		{host, "Origin", "https://other.example", http.StatusForbidden},
 		{"other.example:8000", "Sec-Fetch-Site", "same-origin", http.StatusMisdirectedRequest},
 	} {
-		p := &page{lab: &lab{turn: make(chan struct{}, 1)}}
+		p := &page{lab: &lab{commandLock: make(chan struct{}, 1)}}
 		r := httptest.NewRequest(http.MethodPost, "http://"+c.host+"/command", strings.NewReader("help"))
 		r.Header.Set(c.header, c.value)
 		w := httptest.NewRecorder()
