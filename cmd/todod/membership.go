@@ -67,12 +67,9 @@ func joinCommand() *cobra.Command {
 		var addresses api.Addresses
 		var first api.Cluster // before the node has chosen its ID
 		setupFlags.Token = target.Token
-		if target.Token != "" && conn.ViaSocket() {
-			first, _ = c.Cluster(ctx) // Apply reports an error
-			addresses, _, err = setup.Apply(cmd.Context(), &conn, setupFlags.Setup, cmd.ErrOrStderr())
-			if host, _ := os.Hostname(); err == nil && addresses.Restarts && addresses.Node == host { // a clone may just have taken that name
-				addresses, _, err = setup.Apply(cmd.Context(), &conn, setupFlags.Setup, cmd.ErrOrStderr())
-			}
+		if target.Token != "" && conn.ViaSocket() { // only a local administrator may change the node's addresses
+			first, _ = c.Cluster(ctx) // chooseAddresses reports an error
+			addresses, err = chooseAddresses(cmd, &conn, setupFlags.Setup)
 			if err != nil {
 				return err
 			}
@@ -85,56 +82,81 @@ func joinCommand() *cobra.Command {
 			defer cancel()
 		}
 
-		before, err := c.Cluster(ctx)
-		if errors.Is(err, api.CodeUnreachable) {
-			return fmt.Errorf("%w; start todod on that machine first, and if it exits, check the last line of its log: "+
-				"run 'todod reset' there only if that line says so", err)
-		}
-		if err != nil {
-			return err
-		}
-
 		target.NonVoter = nonVoter
-		requestErr := c.JoinGroup(ctx, target)
-		if e := api.AsError(requestErr); e != nil && (!e.Retryable() || e.Outcome != api.Unknown) {
-			return requestErr
-		}
-		if errors.Is(requestErr, api.CodeNoLeader) && !hasLeftCluster(cmd.Context(), c, before.Group) {
-			return requestErr // it names the address that did not answer until the deadline
-		}
-		if !cmd.Flags().Changed("timeout") { // on a slow disk, the node's start and the request can use up the default
-			var cancel context.CancelFunc
-			ctx, cancel = conn.Bound(cmd.Context())
-			defer cancel()
-		}
-
-		// The node repeats the request by itself until it gets an answer.
-		var status api.Cluster
-		err = operator.PollUntil(ctx, "the node to join", func() (bool, error) {
-			status, err = clusterOrReady(ctx, c)
-			if errors.Is(err, errReady) {
-				status.ID, status.State = before.ID, "member"
-				return true, nil
-			}
-			if err != nil {
-				return false, nil // it does not answer while it joins
-			}
-			if requestErr != nil && status.State == "member" && status.Group == before.Group {
-				return false, requestErr // it was refused
-			}
-			return status.State == "member" && status.Group != before.Group, nil
-		})
-		if err != nil && errors.Is(ctx.Err(), context.DeadlineExceeded) {
-			return stillJoining(cmd)
-		}
+		status, err := joinCluster(ctx, cmd, &conn, c, target)
 		if err != nil {
 			return err
 		}
 
+		// AfterJoin needs the data to serve the cluster's URL. Without one, JSON output does not wait for the data.
 		defer setupFlags.AfterJoin(cmd, &conn, c, addresses)
-		return finishJoin(cmd, &conn, c, status, first.ID, joinWaits{data: !conn.JSON() || addresses.URL != "", vote: !nonVoter})
+		waits := joinWaits{data: !conn.JSON() || addresses.URL != "", vote: !nonVoter}
+		return finishJoin(cmd, &conn, c, status, first.ID, waits)
 	})
 	return cmd
+}
+
+// chooseAddresses makes the local node choose the addresses and the ID with which it joins. The node may restart.
+func chooseAddresses(cmd *cobra.Command, conn *cli.Connection, request api.Setup) (api.Addresses, error) {
+	addresses, _, err := setup.Apply(cmd.Context(), conn, request, cmd.ErrOrStderr())
+	host, _ := os.Hostname()
+	if err == nil && addresses.Restarts && addresses.Node == host {
+		// A cloned node may just have taken the host name as its ID. Ask again whether that ID is free.
+		addresses, _, err = setup.Apply(cmd.Context(), conn, request, cmd.ErrOrStderr())
+	}
+	return addresses, err
+}
+
+// joinCluster asks the node of c to join the target's cluster, and returns the node's status once it is a member.
+// If the outcome of the request is unknown, the node's status decides whether the join has succeeded.
+func joinCluster(
+	ctx context.Context, cmd *cobra.Command, conn *cli.Connection, c *api.Client, target api.JoinAddr,
+) (status api.Cluster, err error) {
+	before, err := c.Cluster(ctx)
+	if errors.Is(err, api.CodeUnreachable) {
+		return status, fmt.Errorf("%w; start todod on that machine first, and if it exits, check the last line of its log: "+
+			"run 'todod reset' there only if that line says so", err)
+	}
+	if err != nil {
+		return status, err
+	}
+
+	requestErr := c.JoinGroup(ctx, target)
+	if apiErr := api.AsError(requestErr); apiErr != nil {
+		mayStillJoin := apiErr.Retryable() && apiErr.Outcome == api.Unknown
+		if !mayStillJoin {
+			return status, requestErr
+		}
+	}
+	if errors.Is(requestErr, api.CodeNoLeader) && !hasLeftCluster(cmd.Context(), c, before.Group) {
+		return status, requestErr // it names the address that did not answer until the deadline
+	}
+	if !cmd.Flags().Changed("timeout") { // on a slow disk, the node's start and the request can use up the default
+		var cancel context.CancelFunc
+		ctx, cancel = conn.Bound(cmd.Context())
+		defer cancel()
+	}
+
+	// The node repeats the request by itself until it gets an answer.
+	err = operator.PollUntil(ctx, "the node to join", func() (bool, error) {
+		status, err = clusterOrReady(ctx, c)
+		if errors.Is(err, errReady) { // the node has joined, and now shows its status only to admins
+			status.ID = before.ID
+			status.State = "member"
+			return true, nil
+		}
+		if err != nil {
+			return false, nil // the node does not answer while it joins
+		}
+		if requestErr != nil && status.State == "member" && status.Group == before.Group {
+			return false, requestErr // the node is still in its old cluster, so the join was refused
+		}
+		return status.State == "member" && status.Group != before.Group, nil
+	})
+	if err != nil && errors.Is(ctx.Err(), context.DeadlineExceeded) {
+		return status, stillJoining(cmd)
+	}
+	return status, err
 }
 
 // hasLeftCluster reports whether the node says within a second that it is no longer in the cluster with this ID.
@@ -245,7 +267,8 @@ The data folder is kept, but cannot be used to join again.`,
 			return err
 		}
 
-		if err := c.RemoveMember(ctx, self.ID, false); err != nil {
+		const stolen = false
+		if err := c.RemoveMember(ctx, self.ID, stolen); err != nil {
 			return err
 		}
 
@@ -350,7 +373,13 @@ func transferCommand(env func(string) string) *cobra.Command {
 			if err == nil {
 				status = next
 			}
-			return err == nil && status.Leader != "" && (status.Leader == targetID || targetID == "" && status.Leader != before.Leader), nil
+			if err != nil || status.Leader == "" {
+				return false, nil
+			}
+			if targetID == "" { // any other leader will do
+				return status.Leader != before.Leader, nil
+			}
+			return status.Leader == targetID, nil
 		})
 		if err != nil {
 			return err

@@ -110,11 +110,13 @@ func explainRole(ctx context.Context, cmd *cobra.Command, c *api.Client, formerI
 	ctx, cancel := context.WithTimeout(ctx, electionPatience)
 	defer cancel()
 
-	voters, cluster := 0, api.Cluster{} // 0 for unknown
+	var cluster api.Cluster
+	voters := 0 // stays 0 if the node does not catch up in time
 	_ = operator.PollUntil(ctx, "the members", func() (bool, error) {
 		status, err := c.Cluster(ctx)
 		if err == nil && operator.HasCaughtUp(status) {
-			voters, cluster = plannedVoters(status), status
+			cluster = status
+			voters = plannedVoters(status)
 		}
 		return voters > 0, nil
 	})

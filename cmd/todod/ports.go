@@ -176,7 +176,8 @@ func (p *ports) openSocket(f *serveFlags, id string, log *slog.Logger) error {
 	l, err := dial.ListenSocket(path)
 	switch {
 	case err == nil:
-		p.socket, p.all = l, append(p.all, l)
+		p.socket = l
+		p.all = append(p.all, l)
 	case errors.Is(err, syscall.EADDRINUSE):
 		return errors.New("--socket " + path + " is in use by another process: stop it, or give another file")
 	case f.socket != "":

@@ -27,8 +27,9 @@ func serveRedirect(addr string, clusterURL func() string, log *slog.Logger) {
 	}
 	s := &http.Server{ReadTimeout: redirectTimeout, WriteTimeout: redirectTimeout, MaxHeaderBytes: 16 << 10,
 		Handler: http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-			if r.Method != http.MethodGet && r.Method != http.MethodHead || r.Header["Authorization"] != nil {
-				// a program would keep sending secrets in the clear
+			isRead := r.Method == http.MethodGet || r.Method == http.MethodHead
+			if !isRead || r.Header["Authorization"] != nil {
+				// After a redirect, a program would keep sending secrets in the clear.
 				http.Error(w, "use "+clusterURL(), http.StatusBadRequest)
 				return
 			}

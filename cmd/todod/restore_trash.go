@@ -24,12 +24,15 @@ func warnOfOldTrash(ctx context.Context, cmd *cobra.Command, c *api.Client, back
 	}
 	settings, err := c.Settings(ctx)
 	ageDays := uint64(max(0, time.Since(time.UnixMilli(backup.OldestTrash))/(24*time.Hour)))
-	if err != nil || ageDays < settings.TrashDays || carriesSettings(backup) && backup.TrashDays <= settings.TrashDays {
+	keepsAsLong := carriesSettings(backup) && backup.TrashDays <= settings.TrashDays
+	if err != nil || ageDays < settings.TrashDays || keepsAsLong {
 		return
 	}
+
+	suggestedDays := min(max(backup.TrashDays, ageDays+todo.TrashDays), todo.MaxTrashDays)
 	fmt.Fprint(cmd.ErrOrStderr(), cli.Hintf(cmd, "warning: the oldest item in the backup's trash was deleted %d days ago, "+
 		"and this cluster has trash_days %d. "+
 		"It deletes older items permanently, soon after a restore. "+
 		"To keep them, run 'todod settings trash_days %d', and restore after that.\n",
-		ageDays, settings.TrashDays, min(max(backup.TrashDays, ageDays+todo.TrashDays), todo.MaxTrashDays)))
+		ageDays, settings.TrashDays, suggestedDays))
 }

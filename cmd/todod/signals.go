@@ -29,7 +29,7 @@ func stopSignals(ctx context.Context, log *slog.Logger, terminal bool) <-chan os
 	go func() {
 		var firstStopAt time.Time
 		for ctxDone := ctx.Done(); ; {
-			var sig os.Signal = syscall.SIGTERM
+			var sig os.Signal = syscall.SIGTERM // stands for the signal that has ended ctx
 			select {
 			case sig = <-received:
 			case <-ctxDone:
@@ -42,7 +42,8 @@ func stopSignals(ctx context.Context, log *slog.Logger, terminal bool) <-chan os
 			case !slices.Contains(stopKinds, sig):
 				log.Info("ignored a signal: there is nothing to reload", "signal", sig.String())
 			case firstStopAt.IsZero():
-				firstStopAt, ctxDone = time.Now(), nil
+				firstStopAt = time.Now()
+				ctxDone = nil // a done context must not count as a second signal
 				stops <- sig
 			case time.Since(firstStopAt) >= stopDebounce:
 				stops <- sig

@@ -41,7 +41,8 @@ func (d *demo) keepRunning(ctx context.Context) error {
 		return err
 	}
 
-	light := bench.StartWrites(ctx, d.client.Addrs(), demoPrefix, 2, 1, false)
+	const writesPerSecond, conns, idempotencyKeys = 2, 1, false
+	light := bench.StartWrites(ctx, d.client.Addrs(), demoPrefix, writesPerSecond, conns, idempotencyKeys)
 	defer light.Stop()
 
 	enter := d.enterKeys(ctx)

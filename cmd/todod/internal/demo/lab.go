@@ -157,7 +157,9 @@ func (l *lab) noteVoters(ctx context.Context, c cluster) {
 		n := l.node(seen.id)
 		memberIndex := slices.IndexFunc(members, func(m api.Member) bool { return m.ID == seen.id })
 		n.update(func(stored *nodeStatus) {
-			stored.removed = stored.removed || seen.voter && memberIndex < 0
+			if seen.voter && memberIndex < 0 { // an unlisted node that never voted is still joining
+				stored.removed = true
+			}
 			promoted := memberIndex >= 0 && members[memberIndex].Voter
 			stored.voter = (stored.voter || promoted) && !stored.removed
 			c[i].voter, c[i].removed = stored.voter, stored.removed

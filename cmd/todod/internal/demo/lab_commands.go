@@ -200,7 +200,8 @@ func (s *step) put(args []string) error {
 
 // get runs the lab command "get NODE KEY [stale]", which reads a key and explains how current the answer is.
 func (s *step) get(args []string) error {
-	key, stale := args[1], args[2] != ""
+	key := args[1]
+	stale := args[2] != ""
 	n, err := s.resolveAwake(args[0])
 	if err = cmp.Or(err, checkKey(key)); err != nil {
 		return err
@@ -313,10 +314,11 @@ func (s *step) snapshot(args []string) error {
 	// The lab has a newer report of a member that the node does not reach.
 	for i := range taken.Behind {
 		member := &taken.Behind[i]
-		member.LastIndex, member.Answers = s.before.statusOf(member.ID).log.LastIndex, true
+		member.LastIndex = s.before.statusOf(member.ID).log.LastIndex
+		member.Answers = true
 	}
 	taken.Behind = slices.DeleteFunc(taken.Behind, func(m api.MemberBehind) bool {
-		return m.LastIndex >= min(taken.FirstIndex, taken.Index)
+		return m.LastIndex >= min(taken.FirstIndex, taken.Index) // the remaining log is enough for this member
 	})
 	s.answer = logtable.SnapshotSentences(taken)
 	return nil

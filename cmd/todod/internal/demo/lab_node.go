@@ -104,7 +104,8 @@ func (n *labNode) start() error {
 		onExit(0)
 		return err
 	}
-	n.replies, n.hasSession = replies, false
+	n.replies = replies
+	n.hasSession = false // each process opens its own client session
 	return nil
 }
 
