@@ -59,34 +59,34 @@ type line struct{ Class, Points string }
 // X returns the x coordinate of a time in the run.
 func (p Page) X(at float64) float64 { return left + width*min(max(at/max(p.Seconds, 1e-9), 0), 1) }
 
-// Plots returns the charts.
+// Plots returns the two charts of the page: throughput on a linear axis, and latency on a logarithmic one.
 func (p Page) Plots() []plot {
-	most := 1.0
+	maxRate := 1.0
 	for _, at := range p.Points {
-		most = max(most, at.Good, at.Failed)
+		maxRate = max(maxRate, at.Good, at.Failed)
 	}
 
-	rate := func(v float64) float64 { return top + height*(1-v/most) }
+	rateY := func(v float64) float64 { return top + height*(1-v/maxRate) }
 	ops := plot{Title: "Operations a second: answered (blue), failed (red)", Page: p, Lines: []line{
-		p.line("failed", rate, func(at Point) float64 { return at.Failed }), p.line("good", rate, func(at Point) float64 {
+		p.line("failed", rateY, func(at Point) float64 { return at.Failed }), p.line("good", rateY, func(at Point) float64 {
 			return at.Good
 		})}}
 	for i := range 5 {
-		v := most * float64(i) / 4
-		ops.Grid = append(ops.Grid, label{left, rate(v), fmt.Sprintf("%.0f", v)})
+		v := maxRate * float64(i) / 4
+		ops.Grid = append(ops.Grid, label{left, rateY(v), fmt.Sprintf("%.0f", v)})
 	}
 
-	const from, to = -1.0, 4.0 // 0.1 ms to 10 s, as powers of ten
-	log := func(ms float64) float64 {
-		return top + height*(1-(min(max(math.Log10(max(ms, 1e-3)), from), to)-from)/(to-from))
+	const minExp, maxExp = -1.0, 4.0 // 0.1 ms to 10 s, as powers of ten
+	latencyY := func(ms float64) float64 {
+		return top + height*(1-(min(max(math.Log10(max(ms, 1e-3)), minExp), maxExp)-minExp)/(maxExp-minExp))
 	}
-	took := plot{Title: "Latency: p50 (green), p99 (orange), longest (grey)", Page: p, Lines: []line{
-		p.line("max", log, func(at Point) float64 { return at.Max }), p.line("p99", log, func(at Point) float64 { return at.P99 }),
-		p.line("p50", log, func(at Point) float64 { return at.P50 })}}
-	for e := from; e <= to; e++ {
-		took.Grid = append(took.Grid, label{left, log(math.Pow(10, e)), fmt.Sprintf("%g ms", math.Pow(10, e))})
+	latency := plot{Title: "Latency: p50 (green), p99 (orange), longest (grey)", Page: p, Lines: []line{
+		p.line("max", latencyY, func(at Point) float64 { return at.Max }), p.line("p99", latencyY, func(at Point) float64 { return at.P99 }),
+		p.line("p50", latencyY, func(at Point) float64 { return at.P50 })}}
+	for exp := minExp; exp <= maxExp; exp++ {
+		latency.Grid = append(latency.Grid, label{left, latencyY(math.Pow(10, exp)), fmt.Sprintf("%g ms", math.Pow(10, exp))})
 	}
-	return []plot{ops, took}
+	return []plot{ops, latency}
 }
 
 func (p Page) line(class string, y func(float64) float64, of func(Point) float64) line {

@@ -97,9 +97,9 @@ func (p *Process) Wait(ctx context.Context) (code int, err error) {
 var ErrStop = errors.New("no use to wait")
 
 // Until polls a condition until it returns nil. If ctx ends first, the error includes the condition's last error.
-func Until(ctx context.Context, is func() error) error {
+func Until(ctx context.Context, condition func() error) error {
 	for {
-		err := is()
+		err := condition()
 		if err == nil || errors.Is(err, ErrStop) {
 			return err
 		}

@@ -15,10 +15,10 @@ import (
 // Tamper uses strace to inject a fault into every fsync of a running node until undo is called. error=EIO fails the call, and
 // delay_enter=60s stalls it. Tamper returns once all threads of the node are traced or the node has exited.
 func Tamper(ctx context.Context, n *Node, inject string) (undo func(), err error) {
-	var said bytes.Buffer
+	var stderr bytes.Buffer
 	cmd := exec.Command("strace", "-f", "-qq", "-o", os.DevNull, "-p", strconv.Itoa(n.PID()),
 		"-e", "trace=fsync,fdatasync", "-e", "inject=fsync,fdatasync:"+inject)
-	cmd.Stderr = &said
+	cmd.Stderr = &stderr
 	trace, err := StartProcess(cmd, nil)
 	if err != nil {
 		return nil, err
@@ -31,7 +31,7 @@ func Tamper(ctx context.Context, n *Node, inject string) (undo func(), err error
 			return nil
 		}
 		if !trace.Running() {
-			return fmt.Errorf("%w: strace ended: %s", ErrStop, strings.TrimSpace(said.String()))
+			return fmt.Errorf("%w: strace ended: %s", ErrStop, strings.TrimSpace(stderr.String()))
 		}
 		return traced(n.PID())
 	})

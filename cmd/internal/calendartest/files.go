@@ -42,7 +42,7 @@ func Files(r Repeat, due time.Time) (all []File) {
 	add("RRULE in a table", "title,date,repeat,repeat_from\nRent,%s,%s,%s\n", day, r.Rule(), either("due", "done"))
 	add("RRULE in iCalendar", "%s", Object("rent", due, r.Rule()+either("", "\r\nX-TODOD-REPEAT-FROM:done")))
 	if r.AfterDone {
-		return all
+		return all // the remaining files repeat only from the due date
 	}
 
 	add("Taskwarrior",

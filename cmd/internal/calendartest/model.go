@@ -34,15 +34,16 @@ func (r Repeat) Rule() string {
 	return fmt.Sprintf("FREQ=%s;INTERVAL=%d", freq, r.N)
 }
 
-// Dates returns the three dates that follow first, if each tick is late by some days. A late tick passes the dates up to its day.
-func (r Repeat) Dates(first time.Time, late int) (dates [3]time.Time) {
+// Dates returns the three due dates that follow first, if the to-do is always completed daysLate days after it is due.
+// A late completion skips the dates up to its own day.
+func (r Repeat) Dates(first time.Time, daysLate int) (dates [3]time.Time) {
 	due, steps := first, 0
 	for i := range dates {
-		tick := due.AddDate(0, 0, late)
+		doneOn := due.AddDate(0, 0, daysLate)
 		if r.AfterDone {
-			due, _ = r.add(tick, 1, 0)
+			due, _ = r.add(doneOn, 1, 0)
 		}
-		for was := due; !r.AfterDone && (!due.After(was) || !due.After(tick)); {
+		for previous := due; !r.AfterDone && (!due.After(previous) || !due.After(doneOn)); {
 			steps++
 			if day, exact := r.add(first, steps, r.Day); exact || !r.Given {
 				due = day
@@ -67,6 +68,6 @@ func (r Repeat) add(from time.Time, periods, day int) (to time.Time, exact bool)
 	if day == 0 {
 		day = from.Day()
 	}
-	last := time.Date(from.Year(), from.Month()+time.Month(n)+1, 0, 0, 0, 0, 0, time.UTC)
-	return last.AddDate(0, 0, min(0, day-last.Day())), day <= last.Day()
+	monthEnd := time.Date(from.Year(), from.Month()+time.Month(n)+1, 0, 0, 0, 0, 0, time.UTC) // day 0 of the following month
+	return monthEnd.AddDate(0, 0, min(0, day-monthEnd.Day())), day <= monthEnd.Day()
 }

@@ -6,6 +6,7 @@ import (
 	"github.com/spf13/cobra"
 )
 
+// completionCommand returns the command that prints a program's shell completion script.
 func completionCommand(program string) *cobra.Command {
 	return &cobra.Command{
 		Use: "completion SHELL", Short: "print a completion script for bash, zsh or fish",

@@ -60,30 +60,31 @@ func LoadCredentials(file string) map[string]string {
 	return secrets
 }
 
-// authorities returns the CA fingerprints by node, for api.Options.
+// authorities returns the CA fingerprint of each node, for api.Options. secrets is the credentials file, which maps
+// "NODE" to a session and "authority=NODE" to a fingerprint. c.Authority overrides the file for the nodes of --server.
 func (c *Connection) authorities(secrets map[string]string) map[string]string {
-	found := map[string]string{}
+	byNode := map[string]string{}
 	for name, value := range secrets {
 		if node, ok := strings.CutPrefix(name, AuthorityOf); ok {
-			found[node] = value
+			byNode[node] = value
 		}
 	}
 	// Nodes with one session are of one cluster. Release 0.1.0 stored its CA for the first node only.
 	bySession := map[string]string{}
-	for node, authority := range found {
+	for node, authority := range byNode {
 		bySession[secrets[node]] = authority
 	}
 	for node, secret := range secrets {
-		if found[node] == "" && bySession[secret] != "" && !strings.HasPrefix(node, AuthorityOf) {
-			found[node] = bySession[secret]
+		if byNode[node] == "" && bySession[secret] != "" && !strings.HasPrefix(node, AuthorityOf) {
+			byNode[node] = bySession[secret]
 		}
 	}
 	for _, node := range c.Servers {
 		if c.Authority != "" {
-			found[dial.URL(node)] = c.Authority
+			byNode[dial.URL(node)] = c.Authority
 		}
 	}
-	return found
+	return byNode
 }
 
 // SaveCredentials replaces the credentials file.

@@ -37,7 +37,7 @@ func GroupFlags(cmd *cobra.Command, title string, names ...string) {
 func flagsByGroup(cmd *cobra.Command, width int) string {
 	var text strings.Builder
 	var shown []string
-	section := func(title string, has func(name string) bool) {
+	addSection := func(title string, has func(name string) bool) {
 		set := pflag.NewFlagSet(title, pflag.ContinueOnError)
 		cmd.LocalFlags().VisitAll(func(f *pflag.Flag) {
 			if has(f.Name) && !slices.Contains(shown, f.Name) {
@@ -47,12 +47,12 @@ func flagsByGroup(cmd *cobra.Command, width int) string {
 		})
 		fmt.Fprintf(&text, "%s:\n%s\n", title, set.FlagUsagesWrapped(width))
 	}
-	rest := "Flags"
+	lastTitle := "Flags"
 	for line := range strings.Lines(cmd.Annotations[flagGroups]) {
 		title, names, _ := strings.Cut(line, ":")
-		section(title, func(name string) bool { return slices.Contains(strings.Fields(names), name) })
-		rest = "Other flags"
+		addSection(title, func(name string) bool { return slices.Contains(strings.Fields(names), name) })
+		lastTitle = "Other flags"
 	}
-	section(rest, func(string) bool { return true })
+	addSection(lastTitle, func(string) bool { return true })
 	return text.String()
 }

@@ -23,11 +23,13 @@ func Hint(cmd *cobra.Command, text string) string {
 	return extendCommands(text, func(c advisedCommand) string { return NodeFlags(cmd, c.line) })
 }
 
-// CloseAdvice returns an error message or a text of the node, with a closing sentence that names the flags which its
-// commands need to reach this node. Only the commands of takesFlagsInPlace change, so the text may quote users.
+// CloseAdvice makes the quoted commands that a message suggests reach the node of cmd. It appends a sentence such as
+// "For this node, add --server n2:5454 to 'todod status'." Only the commands of takesFlagsInPlace get their flags
+// inside the text, so the text may quote users.
 func CloseAdvice(cmd *cobra.Command, text string) string {
 	var additions []string
 	text = extendCommands(text, func(c advisedCommand) string {
+		// A command for a member of the cluster that this node is to join must not be pointed at this node.
 		if !c.quoted || c.isForAMember(cmd) {
 			return ""
 		}
@@ -71,13 +73,15 @@ var (
 	saysElsewhere = regexp.MustCompile(`^( again| without arguments)? (there|on)\b`)
 )
 
-// extendCommands appends a suffix to each command in text that is for this node and does not name it.
+// extendCommands finds the suggested commands in a message, as in "see 'todod status'", and appends suffix's result to
+// each. It skips commands that are for another machine, name their node already, or ask for help.
 func extendCommands(text string, suffix func(advisedCommand) string) string {
 	var out strings.Builder
 	copied := 0
 	for _, match := range commandInText.FindAllStringSubmatchIndex(text, -1) {
+		// Group 1, match[2:4], is a command in single quotes. Group 2, match[4:6], is one after a colon.
 		start, end := max(match[2], match[4]), max(match[3], match[5]) // a group that did not match has -1
-		if start < 0 {
+		if start < 0 {                                                 // the match is a user's text in double quotes
 			continue
 		}
 		c := advisedCommand{line: text[start:end], quoted: match[2] >= 0, after: text[match[1]:]}

@@ -33,7 +33,8 @@ func commandOf(line string) (program, name string) {
 // remoteAdminCommands are the commands of todod that a node advises to users of todo, and that work with --server.
 var remoteAdminCommands = []string{"backup", "join", "members", "remove", "settings", "status", "user"}
 
-// acceptedFlags returns the names of the flags that choose the node of a line. root is the running program.
+// acceptedFlags returns the names of the flags with which a suggested command line can be pointed at a node. For "todod
+// reset" they are data and id. root is the running program.
 func acceptedFlags(root *cobra.Command, line string) []string {
 	program, name := commandOf(line)
 	switch {
@@ -43,7 +44,7 @@ func acceptedFlags(root *cobra.Command, line string) []string {
 		return []string{"socket"}
 	case program == "todo":
 		return []string{"server"}
-	case program != root.Name() && slices.Contains(remoteAdminCommands, name):
+	case program != root.Name() && slices.Contains(remoteAdminCommands, name): // todo suggests a command of todod
 		return []string{"server"}
 	}
 

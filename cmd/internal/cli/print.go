@@ -20,8 +20,8 @@ func PrintJSON(w io.Writer, v any) error {
 	if err := enc.Encode(v); err != nil {
 		return err
 	}
-	line := rewrite(strings.TrimSuffix(b.String(), "\n"), func(r rune) string {
-		if r > 0xffff {
+	line := escapeUnsafe(strings.TrimSuffix(b.String(), "\n"), func(r rune) string {
+		if r > 0xffff { // JSON needs a surrogate pair
 			hi, lo := utf16.EncodeRune(r)
 			return fmt.Sprintf(`\u%04x\u%04x`, hi, lo)
 		}

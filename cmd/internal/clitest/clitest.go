@@ -73,6 +73,7 @@ func setFreeAddrs(env *testscript.Env) error {
 	return nil
 }
 
+// exits is the script command "exits CODE PROGRAM ARGS...". It runs a program and expects that exit code.
 func exits(ts *testscript.TestScript, neg bool, args []string) {
 	if neg || len(args) < 2 {
 		ts.Fatalf("usage: exits CODE PROGRAM ARGS...")
@@ -89,6 +90,7 @@ func exits(ts *testscript.TestScript, neg bool, args []string) {
 	}
 }
 
+// until is the script command "until REGEXP PROGRAM ARGS...". It repeats a program until its stdout matches.
 func until(ts *testscript.TestScript, neg bool, args []string) {
 	if neg || len(args) < 2 {
 		ts.Fatalf("usage: until REGEXP PROGRAM ARGS...")
@@ -106,6 +108,7 @@ func until(ts *testscript.TestScript, neg bool, args []string) {
 	}
 }
 
+// terminate is the script command "terminate ARG". It sends SIGTERM to the background programs with that argument.
 func terminate(ts *testscript.TestScript, neg bool, args []string) {
 	if neg || len(args) != 1 {
 		ts.Fatalf("usage: terminate ARG")

@@ -35,48 +35,48 @@ func (a audit) String() string {
 }
 
 // audit compares the stored to-dos with the writes of a stopped load. opt sets the consistency level.
-func (l *load) audit(ctx context.Context, c *api.Client, opt api.ReadOptions) (a audit, err error) {
+func (l *load) audit(ctx context.Context, c *api.Client, opt api.ReadOptions) (counts audit, err error) {
 	if l.byKey {
 		return l.auditKeys(ctx, c, opt)
 	}
 
 	for _, w := range l.workers {
 		for i := range w.ops {
-			w.ops[i].seen = 0
+			w.ops[i].timesStored = 0
 		}
 	}
 
 	q := api.EntriesQuery{Limit: 1000, Fields: []string{"list", "id", "title"}}
-	if !l.chores {
+	if !l.forDemo {
 		q.From, q.To = "2019-01-01", "2019-12-31" // leaves out the to-dos of readDate
 	}
 	for e, err := range c.AllFound(ctx, l.prefix, q, opt) {
 		if err != nil {
-			return a, fmt.Errorf("read what is stored: %w", err)
+			return counts, fmt.Errorf("read what is stored: %w", err)
 		}
-		l.found(&a, e)
+		l.countStored(&counts, e)
 	}
 
 	for _, w := range l.workers {
 		for _, op := range w.ops {
 			switch {
 			case op.write && op.outcome == acknowledged:
-				a.Acknowledged++
-				if op.seen == 0 {
-					a.Lost++
+				counts.Acknowledged++
+				if op.timesStored == 0 {
+					counts.Lost++
 				}
 			case op.write && op.outcome == unknown:
-				a.Unknown++
+				counts.Unknown++
 			}
 		}
 	}
-	return a, nil
+	return counts, nil
 }
 
 // writerOf returns the operation that a title names, or nil.
 func (l *load) writerOf(title string) *loadOp {
 	name, _, _ := strings.Cut(title, " ")
-	if l.chores {
+	if l.forDemo {
 		_, name, _ = strings.Cut(strings.TrimSuffix(title, ")"), "(")
 	}
 	first, second, _ := strings.Cut(name, "-")
@@ -88,26 +88,26 @@ func (l *load) writerOf(title string) *loadOp {
 	return &l.workers[worker].ops[n]
 }
 
-// found counts a stored to-do.
-func (l *load) found(a *audit, e api.Entry) {
+// countStored adds a stored to-do to the audit's counts. The title names the operation that wrote the to-do.
+func (l *load) countStored(counts *audit, e api.Entry) {
 	op := l.writerOf(e.Title)
-	if op == nil && l.chores { // a person has added it in the page
+	if op == nil && l.forDemo { // a person has added it in the page
 		return
 	}
-	a.Stored++
+	counts.Stored++
 	if op == nil {
-		a.Foreign++
+		counts.Foreign++
 		return
 	}
-	op.seen++
+	op.timesStored++
 	switch {
-	case op.seen > 1:
-		a.Doubled++
+	case op.timesStored > 1:
+		counts.Doubled++
 	case op.outcome == refused:
-		a.Refused++
-	case !op.write || e.List != l.prefix+strconv.Itoa(int(op.list)) || op.outcome == acknowledged && !l.book && e.ID != op.id:
-		a.Foreign++
+		counts.Refused++
+	case !op.write || e.List != l.prefix+strconv.Itoa(int(op.list)) || op.outcome == acknowledged && !l.bookRoutes && e.ID != op.id:
+		counts.Foreign++
 	case op.outcome == unknown:
-		a.UnknownStored++
+		counts.UnknownStored++
 	}
 }

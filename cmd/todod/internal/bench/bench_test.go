@@ -84,7 +84,7 @@ func TestBenchRetriesOnlyWithKey(t *testing.T) {
 			w.WriteHeader(http.StatusCreated)
 			_, _ = io.WriteString(w, `{"list":"b-0","id":7,"title":"x"}`)
 		}))
-		l := &load{prefix: "b-", lists: 1, percent: 100, size: 30, keys: keys, begin: time.Now(), tape: chart.Recorder{Step: time.Second},
+		l := &load{prefix: "b-", lists: 1, writePercent: 100, titleSize: 30, idempotencyKeys: keys, begin: time.Now(), recorder: chart.Recorder{Step: time.Second},
 			nodes: []string{strings.TrimPrefix(broken.URL, "http://"), strings.TrimPrefix(good.URL, "http://")}}
 		w := &worker{load: l, random: rand.New(rand.NewPCG(1, 1)), retried: map[string]int{}, failed: map[string]int{}}
 		w.do(t.Context(), 0)

@@ -16,7 +16,7 @@ const keyCount = 10_000
 // prepareKeys puts each key once. It returns the number of lists that it may have created.
 func (b *bench) prepareKeys(ctx context.Context) (lists int, err error) {
 	const batchSize = 500
-	title := strings.Repeat("x", b.size)
+	title := strings.Repeat("x", b.titleSize)
 	for from := 0; from < keyCount; from += batchSize {
 		var batch api.Batch
 		for key := from; key < from+batchSize; key++ {
@@ -28,7 +28,7 @@ func (b *bench) prepareKeys(ctx context.Context) (lists int, err error) {
 				EntryPatch: api.EntryPatch{Title: &title},
 			})
 		}
-		if _, _, err := b.all.Batch(ctx, batch, api.WriteOptions{}); err != nil {
+		if _, _, err := b.client.Batch(ctx, batch, api.WriteOptions{}); err != nil {
 			return lists, fmt.Errorf("put the keys: %w", err)
 		}
 		lists = min(from+batchSize, b.lists)
@@ -36,9 +36,9 @@ func (b *bench) prepareKeys(ctx context.Context) (lists int, err error) {
 	return lists, nil
 }
 
-// auditKeys checks that each key holds its last put. A put is lost if the stored one was over before it began.
-// Acknowledged and Stored count keys.
-func (l *load) auditKeys(ctx context.Context, c *api.Client, opt api.ReadOptions) (a audit, err error) {
+// auditKeys checks that each key holds its last put. An acknowledged put is lost if the key holds the title of a put
+// that had ended before it began. Acknowledged and Stored count keys.
+func (l *load) auditKeys(ctx context.Context, c *api.Client, opt api.ReadOptions) (counts audit, err error) {
 	lastBegan := map[string]time.Duration{} // of the acknowledged puts of each key
 	for _, w := range l.workers {
 		for _, op := range w.ops {
@@ -49,26 +49,26 @@ func (l *load) auditKeys(ctx context.Context, c *api.Client, opt api.ReadOptions
 		}
 	}
 
-	a.Acknowledged = keyCount
+	counts.Acknowledged = keyCount
 	for e, err := range c.AllFound(ctx, l.prefix, api.EntriesQuery{Limit: 1000, Fields: []string{"uid", "title"}}, opt) {
 		if err != nil {
-			return a, fmt.Errorf("read what is stored: %w", err)
+			return counts, fmt.Errorf("read what is stored: %w", err)
 		}
-		a.Stored++
+		counts.Stored++
 		began, wasPut := lastBegan[e.UID]
 		switch op := l.writerOf(e.Title); {
-		case op == nil && wasPut:
-			a.Lost++
-		case op == nil: // it has its first title
-		case strconv.Itoa(int(op.key)) != e.UID:
-			a.Foreign++
+		case op == nil && wasPut: // no put of the load wrote this title, although one was acknowledged
+			counts.Lost++
+		case op == nil: // the key still has the title from prepareKeys
+		case strconv.Itoa(int(op.key)) != e.UID: // the title was put to another key
+			counts.Foreign++
 		case op.outcome == refused:
-			a.Refused++
+			counts.Refused++
 		case op.outcome == acknowledged && op.done < began:
-			a.Lost++
+			counts.Lost++
 		}
 	}
-	a.Lost += max(0, keyCount-a.Stored)
-	a.Doubled = max(0, a.Stored-keyCount)
-	return a, nil
+	counts.Lost += max(0, keyCount-counts.Stored)
+	counts.Doubled = max(0, counts.Stored-keyCount)
+	return counts, nil
 }

@@ -30,31 +30,31 @@ const (
 )
 
 const (
-	loadPatience = 10 * time.Second // how long an operation is retried
-	loadTry      = 3 * time.Second  // timeout per attempt, as in the Go client
-	loadPause    = 5 * time.Millisecond
-	loadPauseMax = 200 * time.Millisecond
+	retryTimeout   = 10 * time.Second // how long an operation is retried
+	attemptTimeout = 3 * time.Second  // timeout per attempt, as in the Go client
+	loadPause      = 5 * time.Millisecond
+	loadPauseMax   = 200 * time.Millisecond
 )
 
 // load is a load generator. Each connection has one request in flight, to one of the lists PREFIX0, PREFIX1 and so on.
 type load struct {
-	prefix  string
-	nodes   []string
-	lists   int
-	percent int     // of writes
-	size    int     // of a title, in bytes
-	rate    float64 // operations per second; 0 means unlimited
-	keys    bool
-	book    bool   // use the book's two routes
-	byKey   bool   // put and get keyCount keys
-	chores  bool   // add to-dos that people will see, with readable titles and no date
-	level   string // ?consistency= of the reads
+	prefix           string
+	nodes            []string
+	lists            int
+	writePercent     int     // of writes
+	titleSize        int     // of a title, in bytes
+	rate             float64 // operations per second; 0 means unlimited
+	idempotencyKeys  bool
+	bookRoutes       bool   // use the book's two routes
+	byKey            bool   // put and get keyCount keys
+	forDemo          bool   // add to-dos that people will see, with readable titles and no date
+	consistencyParam string // "&consistency=LEVEL" for the reads, or "" for the default
 
-	begin   time.Time
-	quit    chan struct{}
-	running sync.WaitGroup
-	workers []*worker
-	tape    chart.Recorder
+	begin    time.Time
+	quit     chan struct{}
+	running  sync.WaitGroup
+	workers  []*worker
+	recorder chart.Recorder
 
 	mu   sync.Mutex
 	acks []time.Duration // when writes were acknowledged; reads if there are no writes
@@ -76,7 +76,7 @@ type loadOp struct {
 	day             uint16 // of the year of writeDate, for the book's routes
 	write           bool
 	outcome         uint8
-	seen            uint8 // how often the audit found it
+	timesStored     uint8 // how often the audit found it
 }
 
 func (op *loadOp) date() string {
@@ -86,22 +86,22 @@ func (op *loadOp) date() string {
 // worker drives one connection. It switches to the next node when an attempt fails.
 type worker struct {
 	*load
-	number  int
-	at      int // index of its node
-	random  *rand.Rand
-	conn    net.Conn
-	in      *bufio.Reader
-	buf     bytes.Buffer
-	ops     []loadOp
-	retried map[string]int // retried attempts, by error
-	failed  map[string]int // failed operations, by last error
+	number    int
+	nodeIndex int // index of its node
+	random    *rand.Rand
+	conn      net.Conn
+	in        *bufio.Reader
+	buf       bytes.Buffer
+	ops       []loadOp
+	retried   map[string]int // retried attempts, by error
+	failed    map[string]int // failed operations, by last error
 }
 
 // start sends operations over conns connections until stop is called. Cancelling ctx also ends any retries.
 func (l *load) start(ctx context.Context, conns int) {
-	l.begin, l.quit, l.tape.Step = time.Now(), make(chan struct{}), 100*time.Millisecond
+	l.begin, l.quit, l.recorder.Step = time.Now(), make(chan struct{}), 100*time.Millisecond
 	for i := range conns {
-		w := &worker{load: l, number: i, at: i % len(l.nodes), random: rand.New(rand.NewPCG(uint64(i), uint64(l.begin.UnixNano()))),
+		w := &worker{load: l, number: i, nodeIndex: i % len(l.nodes), random: rand.New(rand.NewPCG(uint64(i), uint64(l.begin.UnixNano()))),
 			retried: map[string]int{}, failed: map[string]int{}}
 		l.workers = append(l.workers, w)
 		l.running.Go(func() {
@@ -150,43 +150,43 @@ func (w *worker) next(conns int) (due time.Duration, more bool) {
 
 // do sends one operation and records its outcome. It retries on the next node if that is safe.
 func (w *worker) do(ctx context.Context, due time.Duration) {
-	op := loadOp{due: due, list: int32(w.random.IntN(w.lists)), write: w.random.IntN(100) < w.percent, day: uint16(w.random.IntN(365))}
+	op := loadOp{due: due, list: int32(w.random.IntN(w.lists)), write: w.random.IntN(100) < w.writePercent, day: uint16(w.random.IntN(365))}
 	if w.byKey {
 		op.key = uint16(w.random.IntN(keyCount))
 		op.list = int32(int(op.key) % w.lists)
 	}
 
-	unsure := false // an earlier try may have been applied
-	give := time.Now().Add(loadPatience)
+	maybeApplied := false // an earlier try may have been applied
+	deadline := time.Now().Add(retryTimeout)
 	for pause := loadPause; ; pause = min(pause+loadPause, loadPauseMax) {
 		op.sent = time.Since(w.begin)
-		why, again := w.try(&op)
-		if why == "" {
+		failure, retryable := w.try(&op)
+		if failure == "" {
 			break
 		}
 
-		if again { // also if this operation is given up, because the next one needs a live connection
+		if retryable { // also if this operation is given up, because the next one needs a live connection
 			w.closeConn()
-			w.at = (w.at + 1) % len(w.nodes)
+			w.nodeIndex = (w.nodeIndex + 1) % len(w.nodes)
 		}
 
-		unsure = unsure || op.outcome == unknown
-		if !again || op.write && !w.keys && op.outcome == unknown || time.Now().After(give) || ctx.Err() != nil {
-			w.failed[why]++
-			if unsure {
+		maybeApplied = maybeApplied || op.outcome == unknown
+		if !retryable || op.write && !w.idempotencyKeys && op.outcome == unknown || time.Now().After(deadline) || ctx.Err() != nil {
+			w.failed[failure]++
+			if maybeApplied {
 				op.outcome = unknown
 			}
 			break
 		}
 
-		w.retried[why]++
+		w.retried[failure]++
 		time.Sleep(rand.N(2 * pause))
 	}
 
 	op.done = time.Since(w.begin)
 	w.ops = append(w.ops, op)
-	w.tape.Note(op.done, op.done-op.due, op.outcome == acknowledged)
-	if op.outcome == acknowledged && (op.write || w.percent == 0) {
+	w.recorder.Note(op.done, op.done-op.due, op.outcome == acknowledged)
+	if op.outcome == acknowledged && (op.write || w.writePercent == 0) {
 		w.mu.Lock()
 		w.acks = append(w.acks, op.done)
 		w.mu.Unlock()
@@ -200,11 +200,11 @@ func (w *worker) closeConn() {
 	}
 }
 
-// try sends the operation to the worker's node and sets its outcome. why names the error, if any. again reports whether a retry
-// may succeed. try avoids http.Client, which would use more CPU than the nodes.
-func (w *worker) try(op *loadOp) (why string, again bool) {
+// try sends the operation to the worker's node once, and sets its outcome. failure names the error, or is "". try
+// avoids http.Client, which would use more CPU than the nodes.
+func (w *worker) try(op *loadOp) (failure string, retryable bool) {
 	if w.conn == nil {
-		conn, err := net.DialTimeout("tcp", w.nodes[w.at], time.Second)
+		conn, err := net.DialTimeout("tcp", w.nodes[w.nodeIndex], time.Second)
 		if err != nil {
 			op.outcome = refused
 			return "unreachable", true
@@ -213,7 +213,7 @@ func (w *worker) try(op *loadOp) (why string, again bool) {
 	}
 
 	op.outcome = unknown
-	err := w.conn.SetDeadline(time.Now().Add(loadTry))
+	err := w.conn.SetDeadline(time.Now().Add(attemptTimeout))
 	if err == nil {
 		_, err = w.conn.Write(w.request(op))
 	}
@@ -237,25 +237,26 @@ func (w *worker) try(op *loadOp) (why string, again bool) {
 	return w.classify(op, res.StatusCode, w.buf.Bytes())
 }
 
-// request encodes the operation as an HTTP request.
+// request encodes the operation as an HTTP request. A read or a write uses one of three APIs: the routes of the book
+// (/entries and /add_entry), keys and values, or the entries of a list.
 func (w *worker) request(op *loadOp) []byte {
-	b, host := w.buf.AvailableBuffer(), w.nodes[w.at]
-	if w.book && !op.write {
-		return fmt.Appendf(b, "GET /entries?list=%s%d&date=%s%s HTTP/1.1\r\nHost: %s\r\n\r\n", w.prefix, op.list, op.date(), w.level, host)
+	b, host := w.buf.AvailableBuffer(), w.nodes[w.nodeIndex]
+	if w.bookRoutes && !op.write {
+		return fmt.Appendf(b, "GET /entries?list=%s%d&date=%s%s HTTP/1.1\r\nHost: %s\r\n\r\n", w.prefix, op.list, op.date(), w.consistencyParam, host)
 	}
 	if w.byKey && !op.write {
 		return fmt.Appendf(b, "GET /v1/lists/%s%d/keys/%d?%s HTTP/1.1\r\nHost: %s\r\n\r\n",
-			w.prefix, op.list, op.key, strings.TrimPrefix(w.level, "&"), host)
+			w.prefix, op.list, op.key, strings.TrimPrefix(w.consistencyParam, "&"), host)
 	}
 	if !op.write {
 		return fmt.Appendf(b, "GET /v1/lists/%s%d/entries?date=%s%s HTTP/1.1\r\nHost: %s\r\n\r\n",
-			w.prefix, op.list, readDate, w.level, host)
+			w.prefix, op.list, readDate, w.consistencyParam, host)
 	}
 
 	title, body := w.nextEntry()
-	key := ""
-	if w.keys {
-		key = fmt.Sprintf("Idempotency-Key: load-%s%05d-%09d\r\n", w.prefix, w.number, len(w.ops))
+	idempotencyHeader := ""
+	if w.idempotencyKeys {
+		idempotencyHeader = fmt.Sprintf("Idempotency-Key: load-%s%05d-%09d\r\n", w.prefix, w.number, len(w.ops))
 	}
 
 	if w.byKey {
@@ -264,35 +265,36 @@ func (w *worker) request(op *loadOp) []byte {
 			"Content-Type: application/json\r\n"+
 			"%sContent-Length: %d\r\n"+
 			"\r\n{\"title\":%q}",
-			w.prefix, op.list, op.key, host, key, len(`{"title":""}`)+len(title), title)
+			w.prefix, op.list, op.key, host, idempotencyHeader, len(`{"title":""}`)+len(title), title)
 	}
-	if w.book {
+	if w.bookRoutes {
 		return fmt.Appendf(b, "POST /add_entry?list=%s%d&date=%s&title=%s HTTP/1.1\r\nHost: %s\r\n%sContent-Length: 0\r\n\r\n",
-			w.prefix, op.list, op.date(), url.QueryEscape(title), host, key)
+			w.prefix, op.list, op.date(), url.QueryEscape(title), host, idempotencyHeader)
 	}
 	return fmt.Appendf(b, "POST /v1/lists/%s%d/entries HTTP/1.1\r\n"+
 		"Host: %s\r\n"+
 		"Content-Type: application/json\r\n"+
 		"%sContent-Length: %d\r\n\r\n%s",
-		w.prefix, op.list, host, key, len(body), body)
+		w.prefix, op.list, host, idempotencyHeader, len(body), body)
 }
 
 // nextEntry returns the title and the JSON of the next to-do. The title names the worker and the operation, for writerOf.
 func (w *worker) nextEntry() (title, body string) {
 	n := len(w.ops)
-	if w.chores {
+	if w.forDemo {
 		title = fmt.Sprintf("%s (%d-%d)", chores[(w.number+n)%len(chores)], w.number, n)
 		return title, fmt.Sprintf(`{"title":%q}`, title)
 	}
 	title = fmt.Sprintf("%d-%d ", w.number, n)
-	title += strings.Repeat("x", max(w.size-len(title), 1))
+	title += strings.Repeat("x", max(w.titleSize-len(title), 1))
 	return title, fmt.Sprintf(`{"title":%q,"date":%q}`, title, writeDate)
 }
 
-// classify sets the outcome of op from a response. Its results are those of try.
-func (w *worker) classify(op *loadOp, status int, body []byte) (why string, again bool) {
+// classify sets the outcome of op from a response, and checks that the body of a success fits the request. failure is
+// "" after a success, and otherwise names the error for the report.
+func (w *worker) classify(op *loadOp, status int, body []byte) (failure string, retryable bool) {
 	switch {
-	case status == http.StatusOK && w.book:
+	case status == http.StatusOK && w.bookRoutes:
 		if op.write && string(body) != "OK" || !op.write && len(body) > 0 && !bytes.HasPrefix(body, []byte(op.date())) {
 			return "wrong_answer", false
 		}
@@ -311,21 +313,22 @@ func (w *worker) classify(op *loadOp, status int, body []byte) (why string, agai
 		op.outcome = acknowledged
 		return "", false
 	case status == http.StatusOK && !op.write:
-		if w.level == "" && bytes.Count(body, []byte(`"id":`)) != readEntries {
+		// Only a linearizable read is sure to see all prepared to-dos.
+		if w.consistencyParam == "" && bytes.Count(body, []byte(`"id":`)) != readEntries {
 			return "wrong_answer", false
 		}
 		op.outcome = acknowledged
 		return "", false
 	}
 
-	var p api.Problem
-	if json.Unmarshal(body, &p) != nil || p.Code == "" {
+	var problem api.Problem
+	if json.Unmarshal(body, &problem) != nil || problem.Code == "" {
 		return fmt.Sprintf("http_%d", status), status > http.StatusInternalServerError
 	}
-	if p.Outcome == api.NotApplied {
+	if problem.Outcome == api.NotApplied {
 		op.outcome = refused
 	}
-	return p.Code, status == http.StatusTooManyRequests || status > http.StatusInternalServerError
+	return problem.Code, status == http.StatusTooManyRequests || status > http.StatusInternalServerError
 }
 
 // acknowledged returns how many writes were acknowledged so far.

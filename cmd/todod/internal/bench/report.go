@@ -84,7 +84,7 @@ func (r *benchReport) count(l *load, from, to time.Duration) {
 	r.Writes, r.Reads, r.Accepted = opStatsOf(writes, r.Seconds), opStatsOf(reads, r.Seconds), opStatsOf(accepted, r.Seconds)
 	r.All = opStatsOf(append(writes, reads...), r.Seconds)
 	r.Per1000 = r.NodesCPU / max(float64(r.All.Ops), 1) * 1000
-	r.Series = l.tape.Points()
+	r.Series = l.recorder.Points()
 }
 
 // table returns the rows of the latency table.
@@ -101,7 +101,7 @@ func (r *benchReport) table() [][]string {
 	if r.Reads.Ops > 0 {
 		add("reads", r.Reads)
 	}
-	if len(rows) == 3 {
+	if len(rows) == 3 { // the header, writes and reads
 		add("all", r.All)
 	}
 	return rows
@@ -126,6 +126,7 @@ func (r *benchReport) summaryLines() [][]string {
 	return append(facts, []string{"audit", r.Audit.String()})
 }
 
+// writePage writes the report to path as an HTML page with charts, in which each fault is marked.
 func (r *benchReport) writePage(path string) error {
 	file, err := os.Create(path)
 	if err != nil {
@@ -136,7 +137,7 @@ func (r *benchReport) writePage(path string) error {
 		Title:   "todod bench",
 		About:   []string{r.What, strings.Join(r.Nodes, " "), r.When.Format(time.RFC3339)},
 		Points:  r.Series,
-		Seconds: float64(len(r.Series)) / 10,
+		Seconds: float64(len(r.Series)) / 10, // a point covers 100 ms
 		Tables:  []chart.Table{{Title: "Latency", Rows: r.table()}, {Title: "Result", Rows: r.summaryLines()}},
 	}
 	for _, f := range r.Faults {

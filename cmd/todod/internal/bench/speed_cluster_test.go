@@ -111,7 +111,7 @@ func BenchmarkNeedlessElections(b *testing.B) {
 			}
 			before := term()
 			for b.Loop() {
-				l := &load{prefix: "l", nodes: []string{nodes[0].HTTP, nodes[1].HTTP, nodes[2].HTTP}, lists: 10, percent: 100, size: 20, rate: 20}
+				l := &load{prefix: "l", nodes: []string{nodes[0].HTTP, nodes[1].HTTP, nodes[2].HTTP}, lists: 10, writePercent: 100, titleSize: 20, rate: 20}
 				l.start(b.Context(), 6)
 				cli.Sleep(b.Context(), 5*time.Second)
 				l.stop()

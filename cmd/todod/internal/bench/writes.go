@@ -19,7 +19,7 @@ type Writes struct{ load *load }
 // StartWrites adds rate to-dos a second through all nodes, over conns connections, until Stop. The names of the lists begin
 // with prefix. With keys, each write has an idempotency key and is retried. Cancelling ctx ends any retries.
 func StartWrites(ctx context.Context, nodes []string, prefix string, rate float64, conns int, keys bool) *Writes {
-	l := &load{prefix: prefix, nodes: nodes, lists: 10, percent: 100, chores: true, rate: rate, keys: keys}
+	l := &load{prefix: prefix, nodes: nodes, lists: 10, writePercent: 100, forDemo: true, rate: rate, idempotencyKeys: keys}
 	l.start(ctx, conns)
 	return &Writes{l}
 }

@@ -54,10 +54,10 @@ func Confirm(cmd *cobra.Command, what string) error {
 	return nil
 }
 
-// PollUntil polls until the condition holds or ctx ends.
-func PollUntil(ctx context.Context, what string, is func() (bool, error)) error {
+// PollUntil polls until the condition holds or fails, or ctx ends. what completes the error "timed out waiting for".
+func PollUntil(ctx context.Context, what string, condition func() (bool, error)) error {
 	for {
-		ok, err := is()
+		ok, err := condition()
 		if ok || err != nil {
 			return err
 		}
@@ -84,10 +84,10 @@ func PrintResult(cmd *cobra.Command, conn *cli.Connection, fact any, format stri
 // HasCaughtUp reports whether a new member has applied the log up to its join. Until then it may list the members without their
 // roles, and an earlier address of the cluster. Each answer of the leader to this node is newer than the join.
 func HasCaughtUp(c api.Cluster) bool {
-	var listed, level bool
+	var listed, levelWithLeader bool
 	for _, m := range c.Members {
 		listed = listed || m.ID == c.ID
-		level = level || m.ID == c.Leader && m.Applied > 0 && c.Applied >= m.Applied
+		levelWithLeader = levelWithLeader || m.ID == c.Leader && m.Applied > 0 && c.Applied >= m.Applied
 	}
-	return listed && level
+	return listed && levelWithLeader
 }

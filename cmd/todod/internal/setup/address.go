@@ -16,20 +16,21 @@ import (
 
 // localAddr is an address of this machine.
 type localAddr struct {
-	ip        netip.Addr
-	network   netip.Prefix
-	device    string
-	bridge    bool // it may belong to containers or virtual machines
-	temporary bool // it changes every day (RFC 8981)
-	usual     bool // it is the source address of the default route
+	ip           netip.Addr
+	network      netip.Prefix
+	device       string
+	bridge       bool // it may belong to containers or virtual machines
+	temporary    bool // it changes every day (RFC 8981)
+	defaultRoute bool // it is the source address of the default route
 }
 
 // localAddrs returns the addresses of this machine, without the cluster's shared address.
 func localAddrs(shared string) (all []localAddr, err error) {
-	usual := map[netip.Addr]bool{}
-	for _, far := range []string{"198.51.100.1:9", "[2001:db8::1]:9"} {
-		if conn, err := net.Dial("udp", far); err == nil { // sends nothing
-			usual[conn.LocalAddr().(*net.UDPAddr).AddrPort().Addr().Unmap()] = true
+	isDefaultSource := map[netip.Addr]bool{}
+	// The kernel reveals the source address of the default route when a socket connects to a far address.
+	for _, remote := range []string{"198.51.100.1:9", "[2001:db8::1]:9"} {
+		if conn, err := net.Dial("udp", remote); err == nil { // sends nothing
+			isDefaultSource[conn.LocalAddr().(*net.UDPAddr).AddrPort().Addr().Unmap()] = true
 			conn.Close()
 		}
 	}
@@ -42,16 +43,16 @@ func localAddrs(shared string) (all []localAddr, err error) {
 			nodeerr.Cause(err))
 	}
 
-	for _, i := range interfaces {
-		addrs, err := i.Addrs()
-		if err != nil || i.Flags&net.FlagUp == 0 {
+	for _, device := range interfaces {
+		addrs, err := device.Addrs()
+		if err != nil || device.Flags&net.FlagUp == 0 {
 			continue
 		}
-		_, err = os.Stat(filepath.Join("/sys/class/net", i.Name, "bridge"))
+		_, err = os.Stat(filepath.Join("/sys/class/net", device.Name, "bridge"))
 		for _, a := range addrs {
-			if prefix, e := netip.ParsePrefix(a.String()); e == nil && prefix.Addr().String() != shared {
+			if prefix, parseErr := netip.ParsePrefix(a.String()); parseErr == nil && prefix.Addr().String() != shared {
 				ip := prefix.Addr().Unmap()
-				all = append(all, localAddr{ip, prefix.Masked(), i.Name, err == nil, temporary[ip], usual[ip]})
+				all = append(all, localAddr{ip, prefix.Masked(), device.Name, err == nil, temporary[ip], isDefaultSource[ip]})
 			}
 		}
 	}
@@ -62,18 +63,20 @@ func localAddrs(shared string) (all []localAddr, err error) {
 func temporaryAddrs() map[netip.Addr]bool {
 	found := map[netip.Addr]bool{}
 	table, _ := os.ReadFile("/proc/net/if_inet6") // missing without IPv6
+	// A line has the address as 32 hex digits, the device's index, the prefix length, the scope, the flags and the
+	// device.
 	for line := range strings.Lines(string(table)) {
-		f := strings.Fields(line)
-		if len(f) < 5 || len(f[0]) != 32 {
+		fields := strings.Fields(line)
+		if len(fields) < 5 || len(fields[0]) != 32 {
 			continue
 		}
 		const temporary, deprecated = 0x01, 0x20 // IFA_F_TEMPORARY, IFA_F_DEPRECATED in linux/if_addr.h
-		flags, err := strconv.ParseUint(f[4], 16, 32)
-		text := f[0]
-		for i := 28; i > 0; i -= 4 {
+		flags, err := strconv.ParseUint(fields[4], 16, 32)
+		text := fields[0]
+		for i := 28; i > 0; i -= 4 { // puts a colon between groups of four digits
 			text = text[:i] + ":" + text[i:]
 		}
-		if ip, e := netip.ParseAddr(text); e == nil && err == nil && flags&(temporary|deprecated) != 0 {
+		if ip, parseErr := netip.ParseAddr(text); parseErr == nil && err == nil && flags&(temporary|deprecated) != 0 {
 			found[ip] = true
 		}
 	}
@@ -90,9 +93,10 @@ const (
 	public
 )
 
+// kind classifies the address by how well other machines can reach it. A higher kind is better.
 func (a localAddr) kind() int {
 	switch {
-	case a.bridge && !a.usual, a.temporary, !a.ip.IsGlobalUnicast():
+	case a.bridge && !a.defaultRoute, a.temporary, !a.ip.IsGlobalUnicast():
 		return unfit
 	case a.ip.Is6() && https.IsPublic(a.ip.String()):
 		return public6
@@ -111,7 +115,7 @@ func (a localAddr) kind() int {
 func bestAddr(all []localAddr) (best netip.Addr, ok bool) {
 	rank := func(a localAddr) (r int) {
 		r = 2 * a.kind()
-		if a.usual {
+		if a.defaultRoute {
 			r++
 		}
 		return r

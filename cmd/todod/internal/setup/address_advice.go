@@ -51,38 +51,39 @@ func addressAdvice(c *api.Cluster) (lines []string) {
 	return lines
 }
 
-// adviceFor is addressAdvice with the IP addresses to which the cluster's host resolves.
+// adviceFor returns sentences that say which machines the cluster's URL leads to, and how to survive the loss of one.
+// records are the IP addresses to which the URL's host resolves.
 func adviceFor(c *api.Cluster, records []string) (lines []string) {
-	a, host := c.Address, hostOf(c.Address.URL)
+	address, host := c.Address, hostOf(c.Address.URL)
 	switch {
-	case a.Shared != "":
+	case address.Shared != "": // the machines share an IP address
 		lines = sharedAdvice(c)
 		lines = append(lines, renewerAdvice(c)...)
-		if a.DNS != nil && a.DNS.Name == host {
-			lines = append(lines, nameAdvice(a, records)...)
-		} else if !slices.Contains(records, a.Shared) && (len(records) == 0 || !https.IsPublic(records[0])) {
-			// a public one is the router's
-			lines = append(lines, "Make this the only DNS record of the name: "+record(host, a.Shared))
+		if address.DNS != nil && address.DNS.Name == host {
+			lines = append(lines, nameAdvice(address, records)...)
+		} else if !slices.Contains(records, address.Shared) && (len(records) == 0 || !https.IsPublic(records[0])) {
+			// A public record gets no such advice, because it is the address of the router.
+			lines = append(lines, "Make this the only DNS record of the name: "+dnsRecord(host, address.Shared))
 		}
-	case a.DNS != nil && a.DNS.Name == host && a.DNS.Address != "":
-		lines = append(nameAdvice(a, records),
-			"The address leads only to "+a.DNS.Address+", so phones and bookmarks fail with that machine.")
-	case a.Node != "":
+	case address.DNS != nil && address.DNS.Name == host && address.DNS.Address != "": // the name points to one machine
+		lines = append(nameAdvice(address, records),
+			"The address leads only to "+address.DNS.Address+", so phones and bookmarks fail with that machine.")
+	case address.Node != "": // the URL is that of one node
 		lines = nodeAdvice(c)
-	case a.Local != "":
+	case address.Local != "": // a proxy runs on a member's machine
 		lines = []string{
 			"The address leads only to the machine with the proxy, and fails with it.",
 			"To survive that, use a load balancer: sudo todod setup --proxy ITS-IP " + host,
 		}
-	case len(a.Proxies) > 0:
-		lines = []string{"The address works while the proxy at " + strings.Join(a.Proxies, " or ") +
+	case len(address.Proxies) > 0:
+		lines = []string{"The address works while the proxy at " + strings.Join(address.Proxies, " or ") +
 			" runs and has all nodes as upstreams."}
 	default:
 		lines = dnsAdvice(c, host, records)
 	}
 
-	if a.Lost != "" {
-		lines = append(lines, "This machine no longer has the address "+a.Lost+" of "+c.ID+": connect it again, or run 'sudo todod setup'.")
+	if address.Lost != "" {
+		lines = append(lines, "This machine no longer has the address "+address.Lost+" of "+c.ID+": connect it again, or run 'sudo todod setup'.")
 	}
 	return lines
 }
@@ -94,22 +95,24 @@ const (
 	nameRemedy  = "To survive that, use a name with a DNS record for each machine: sudo todod setup NAME"
 )
 
+// nodeAdvice returns the warning for a cluster whose URL is that of a single node, and the remedy: a shared IP address
+// in a private IPv4 network, and a DNS name elsewhere.
 func nodeAdvice(c *api.Cluster) []string {
 	if len(c.Members) == 1 && dial.IsLoopback(hostOf(c.Members[0].Raft)) { // no other machine can join
 		return nil
 	}
-	a, remedy := c.Address, shareRemedy
-	if ip, err := netip.ParseAddr(hostOf(a.URL)); err != nil || (localAddr{ip: ip}).kind() != private {
+	address, remedy := c.Address, shareRemedy
+	if ip, err := netip.ParseAddr(hostOf(address.URL)); err != nil || (localAddr{ip: ip}).kind() != private {
 		remedy = nameRemedy
 	}
-	switch i := slices.IndexFunc(c.Members, func(m api.Member) bool { return m.ID == a.Node }); {
+	switch i := slices.IndexFunc(c.Members, func(m api.Member) bool { return m.ID == address.Node }); {
 	case i < 0:
-		return []string{"Older phones and bookmarks lead to " + a.Node + ", which was removed. " +
+		return []string{"Older phones and bookmarks lead to " + address.Node + ", which was removed. " +
 			"Change them, and run 'sudo todod setup'.", remedy}
 	case isDown(c.Members[i]):
-		return []string{"Phones and bookmarks that use " + c.Members[i].HTTP + " fail, because " + a.Node + " is down.", remedy}
+		return []string{"Phones and bookmarks that use " + c.Members[i].HTTP + " fail, because " + address.Node + " is down.", remedy}
 	}
-	return []string{"The address leads only to " + a.Node + ", so phones and bookmarks fail with that machine.", remedy}
+	return []string{"The address leads only to " + address.Node + ", so phones and bookmarks fail with that machine.", remedy}
 }
 
 // sharedProblem returns the kind of the problem that the shared address has, or "".
@@ -125,27 +128,29 @@ func sharedProblem(c *api.Cluster) string {
 	return ""
 }
 
+// sharedAdvice describes the state of the IP address that the machines share by keepalived, and names the machines that
+// need 'todod setup'. Holders have the address now, and standbys run keepalived, so they can take it.
 func sharedAdvice(c *api.Cluster) (lines []string) {
-	a := c.Address
-	holders := strings.Join(a.Holders, ", ")
+	address := c.Address
+	holders := strings.Join(address.Holders, ", ")
 	switch kind := sharedProblem(c); {
 	case kind == server.AddressOutside:
-		lines = []string{a.Shared + " is held by " + holders + " outside its network, so phones and bookmarks fail."}
+		lines = []string{address.Shared + " is held by " + holders + " outside its network, so phones and bookmarks fail."}
 	case kind == server.AddressConflict:
-		lines = []string{a.Shared + " is held by " + holders + " at once, so connections break."}
+		lines = []string{address.Shared + " is held by " + holders + " at once, so connections break."}
 	case kind == server.AddressDown:
-		lines = []string{"No machine holds " + a.Shared + ", so phones and bookmarks fail."}
-	case len(a.Standbys) < 2 && (holders == "" || len(a.Standbys) == 0 || holders == a.Standbys[0]):
-		lines = []string{a.Shared + " leads only to " + cmp.Or(holders, strings.Join(a.Standbys, "")) +
+		lines = []string{"No machine holds " + address.Shared + ", so phones and bookmarks fail."}
+	case len(address.Standbys) < 2 && (holders == "" || len(address.Standbys) == 0 || holders == address.Standbys[0]):
+		lines = []string{address.Shared + " leads only to " + cmp.Or(holders, strings.Join(address.Standbys, "")) +
 			" for now. No other machine can take it over."}
 	case holders != "":
-		lines = []string{a.Shared + " is shared by " + strings.Join(a.Standbys, ", ") + ". " + holders + " holds it."}
+		lines = []string{address.Shared + " is shared by " + strings.Join(address.Standbys, ", ") + ". " + holders + " holds it."}
 	default:
-		lines = []string{a.Shared + " is shared by " + strings.Join(a.Standbys, ", ") + "."}
+		lines = []string{address.Shared + " is shared by " + strings.Join(address.Standbys, ", ") + "."}
 	}
 
-	if len(a.Outdated) > 0 {
-		lines = append(lines, "Run 'sudo todod setup' again on "+strings.Join(a.Outdated, ", ")+
+	if len(address.Outdated) > 0 {
+		lines = append(lines, "Run 'sudo todod setup' again on "+strings.Join(address.Outdated, ", ")+
 			", so that a machine that is cut off gives up the address.")
 	}
 	for _, m := range c.Members {
@@ -156,38 +161,40 @@ func sharedAdvice(c *api.Cluster) (lines []string) {
 	return lines
 }
 
+// dnsAdvice compares records, the IP addresses to which the cluster's host resolves, with those of the members. It
+// returns a verdict on which nodes the host leads to, followed by the changes to make.
 func dnsAdvice(c *api.Cluster, host string, records []string) []string {
 	var reached, changes []string
-	others := slices.Clone(records)
+	strayRecords := slices.Clone(records) // in the end, those of no member
 	for _, m := range c.Members {
 		ip := hostOf(m.Raft)
-		others = slices.DeleteFunc(others, func(r string) bool { return r == ip })
-		switch has := slices.Contains(records, ip); {
-		case has && isDown(m):
-			changes = append(changes, m.ID+" is down, so some clients hang. Remove this DNS record until it returns: "+record(host, ip))
-		case has:
+		strayRecords = slices.DeleteFunc(strayRecords, func(r string) bool { return r == ip })
+		switch hasRecord := slices.Contains(records, ip); {
+		case hasRecord && isDown(m):
+			changes = append(changes, m.ID+" is down, so some clients hang. Remove this DNS record until it returns: "+dnsRecord(host, ip))
+		case hasRecord:
 			reached = append(reached, m.ID)
 		case !isDown(m) && isIP(ip):
-			changes = append(changes, "Add this DNS record for "+m.ID+": "+record(host, ip))
+			changes = append(changes, "Add this DNS record for "+m.ID+": "+dnsRecord(host, ip))
 		}
 	}
 
 	switch {
-	case strings.HasSuffix(host, ".local") || strings.HasSuffix(host, ".ts.net"):
+	case strings.HasSuffix(host, ".local") || strings.HasSuffix(host, ".ts.net"): // names of mDNS and Tailscale
 		return []string{host + " leads only to the machine of that name, so phones and bookmarks fail with it.", shareRemedy}
 	case isIP(host):
 		return []string{"todod does not move " + host + " between the machines. " +
 			"Unless another program does, it leads only to one.", shareRemedy,
 			"To stop using it: sudo todod setup --forget " + host}
-	case len(records) > 0 && len(others) == len(records):
-		return append([]string{host + " leads to " + strings.Join(others, ", ") + ", which is no node. " +
+	case len(records) > 0 && len(strayRecords) == len(records):
+		return append([]string{host + " leads to " + strings.Join(strayRecords, ", ") + ", which is no node. " +
 			"A router or load balancer there is fine. " +
 			"Otherwise remove its record, and:"}, changes...)
 	}
 
-	for _, ip := range others {
+	for _, ip := range strayRecords {
 		if !strings.Contains(ip, ":") { // an IPv6 address may be the second one of a node
-			changes = append(changes, "No node has the address "+ip+". If its machine is gone, remove this DNS record: "+record(host, ip))
+			changes = append(changes, "No node has the address "+ip+". If its machine is gone, remove this DNS record: "+dnsRecord(host, ip))
 		}
 	}
 
@@ -201,8 +208,8 @@ func dnsAdvice(c *api.Cluster, host string, records []string) []string {
 	return append([]string{host + verdict}, changes...)
 }
 
-// record returns a DNS record as in a zone file, with a time to live of a minute.
-func record(host, ip string) string {
+// dnsRecord returns a DNS record as in a zone file, with a time to live of a minute.
+func dnsRecord(host, ip string) string {
 	kind := "A"
 	if strings.Contains(ip, ":") {
 		kind = "AAAA"

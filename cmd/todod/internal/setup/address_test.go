@@ -7,7 +7,7 @@ import (
 
 func TestBestAddr(t *testing.T) {
 	at := func(ip string) localAddr { return localAddr{ip: netip.MustParseAddr(ip)} }
-	usual := func(a localAddr) localAddr { a.usual = true; return a }
+	usual := func(a localAddr) localAddr { a.defaultRoute = true; return a }
 	bridge := func(a localAddr) localAddr { a.bridge = true; return a }
 	temporary := func(a localAddr) localAddr { a.temporary = true; return a }
 	for _, c := range []struct {

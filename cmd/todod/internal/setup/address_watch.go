@@ -34,7 +34,7 @@ type sighting struct {
 func (s sighting) successor(all []localAddr) (netip.Addr, bool) {
 	var candidates []localAddr
 	for _, a := range all {
-		if a.ip.Is4() == s.IP.Is4() && (a.device == s.Device || s.Usual && a.usual) {
+		if a.ip.Is4() == s.IP.Is4() && (a.device == s.Device || s.Usual && a.defaultRoute) {
 			a.bridge = false // the device was fit before
 			candidates = append(candidates, a)
 		}
@@ -42,11 +42,12 @@ func (s sighting) successor(all []localAddr) (netip.Addr, bool) {
 	return bestAddr(candidates)
 }
 
-// WatchAddress chooses again when the address that setup or join chose has left the machine.
+// WatchAddress checks, until ctx ends, that the machine still has the IP address which setup or join chose. If a new
+// address has replaced it, as after a new DHCP lease, the node restarts with that one.
 func (c *Chooser) WatchAddress(ctx context.Context) {
-	own, err := netip.ParseAddr(hostOf(c.f.chosen["advertise-raft"]))
+	own, err := netip.ParseAddr(hostOf(c.serveFlags.chosen["advertise-raft"]))
 	if err != nil {
-		return
+		return // setup has chosen no IP address
 	}
 	var last sighting
 	text, _ := os.ReadFile(filepath.Join(c.dir(), sightingFile))
@@ -61,37 +62,40 @@ func (c *Chooser) WatchAddress(ctx context.Context) {
 	}
 }
 
-func (c *Chooser) checkAddress(own netip.Addr, last *sighting) error {
-	all, err := localAddrs(c.node.ClusterAddress().Shared)
+// checkAddress checks once that the machine has nodeIP, and records its network device in last and on disk. If the
+// machine has lost nodeIP and has a replacement, checkAddress restarts the node with the new address.
+func (c *Chooser) checkAddress(nodeIP netip.Addr, last *sighting) error {
+	machineAddrs, err := localAddrs(c.node.ClusterAddress().Shared)
 	if err != nil {
 		return err
 	}
 
-	if i := slices.IndexFunc(all, func(a localAddr) bool { return a.ip == own }); i >= 0 {
-		c.lost.Store(false)
-		now := sighting{own, all[i].device, all[i].usual || last.IP == own && last.Usual}
-		if now == *last {
+	if i := slices.IndexFunc(machineAddrs, func(a localAddr) bool { return a.ip == nodeIP }); i >= 0 {
+		c.addressLost.Store(false)
+		current := sighting{nodeIP, machineAddrs[i].device, machineAddrs[i].defaultRoute || last.IP == nodeIP && last.Usual}
+		if current == *last {
 			return nil
 		}
-		*last = now
-		return writeJSON(c.dir(), sightingFile, now)
+		*last = current
+		return writeJSON(c.dir(), sightingFile, current)
 	}
 
-	if last.IP != own {
+	if last.IP != nodeIP {
+		// The machine never had this address, so it belongs to a NAT router.
 		return nil
 	}
-	if !c.lost.Swap(true) {
-		c.log.Warn("this machine no longer has the node's address: it waits for another one, or for 'todod setup'", "addr", own)
+	if !c.addressLost.Swap(true) {
+		c.log.Warn("this machine no longer has the node's address: it waits for another one, or for 'todod setup'", "addr", nodeIP)
 	}
 
-	next, ok := last.successor(all)
+	next, ok := last.successor(machineAddrs)
 	if !ok {
 		return nil
 	}
 
-	chosen := maps.Clone(c.f.chosen)
+	chosen := maps.Clone(c.serveFlags.chosen)
 	chosen["advertise-raft"] = net.JoinHostPort(next.String(), portOf(chosen["advertise-raft"]))
-	if url := chosen["advertise-http"]; hostOf(url) == own.String() {
+	if url := chosen["advertise-http"]; hostOf(url) == nodeIP.String() {
 		chosen["advertise-http"] = httpsURL(next.String(), portOf(url))
 	}
 	return c.restartWith(chosen, "")

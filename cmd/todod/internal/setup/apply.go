@@ -16,57 +16,60 @@ import (
 	"todod/server/dial"
 )
 
-// Apply changes the addresses of the node, waits until it serves there, and returns the cluster. That may have no leader.
-func Apply(ctx context.Context, conn *cli.Connection, in api.Setup, progress io.Writer) (at api.Addresses, now api.Cluster, err error) {
+// Apply sends a setup request to the local node, and waits until the node serves at its new addresses. Except before a
+// join, it also waits for the certificates. The returned cluster may have no leader.
+func Apply(ctx context.Context, conn *cli.Connection, req api.Setup, progress io.Writer) (addresses api.Addresses, cluster api.Cluster, err error) {
 	c, err := conn.Client()
 	if err != nil {
-		return at, now, err
+		return addresses, cluster, err
 	}
 	defer c.Close()
 
-	asking, limit := ctx, restartTimeout
-	if in.Token == "" { // the node may wait for a DNS provider
+	requestCtx, waitLimit := ctx, restartTimeout
+	if req.Token == "" { // the node may wait for a DNS provider
 		var cancel context.CancelFunc
-		asking, cancel = context.WithTimeout(ctx, conn.Timeout+https.DNSTime(0))
+		requestCtx, cancel = context.WithTimeout(ctx, conn.Timeout+https.DNSTime(0))
 		defer cancel()
 	}
-	if at, err = c.Setup(asking, in); err != nil {
-		return at, now, err
+	if addresses, err = c.Setup(requestCtx, req); err != nil {
+		return addresses, cluster, err
 	}
 
-	if at.DNSWait > 0 {
-		limit += https.DNSTime(time.Duration(at.DNSWait) * time.Second)
+	if addresses.DNSWait > 0 {
+		waitLimit += https.DNSTime(time.Duration(addresses.DNSWait) * time.Second)
 	}
-	ctx, cancel := context.WithTimeout(ctx, limit)
+	ctx, cancel := context.WithTimeout(ctx, waitLimit)
 	defer cancel()
-	giveUp := time.Now().Add(leaderTimeout)
+	giveUpAt := time.Now().Add(leaderTimeout)
 
 	err = operator.PollUntil(ctx, "the node to start again: see its log", func() (bool, error) {
-		conn.FollowSocket(at.Node)
-		if now, err = localCluster(ctx, conn); err != nil {
-			giveUp = time.Now().Add(leaderTimeout)
+		conn.FollowSocket(addresses.Node)
+		if cluster, err = localCluster(ctx, conn); err != nil {
+			giveUpAt = time.Now().Add(leaderTimeout)
 			return false, nil
 		}
 		switch {
-		case !slices.ContainsFunc(now.Members, func(m api.Member) bool { return m.ID == now.ID && m.HTTP == at.HTTP && m.Raft == at.Raft }):
-			return !at.Restarts, nil
-		case now.Leader == "":
-			return time.Now().After(giveUp), nil
+		case !slices.ContainsFunc(cluster.Members, func(m api.Member) bool {
+			return m.ID == cluster.ID && m.HTTP == addresses.HTTP && m.Raft == addresses.Raft
+		}):
+			return !addresses.Restarts, nil
+		case cluster.Leader == "":
+			return time.Now().After(giveUpAt), nil
 		}
 
-		d := DNSOf(&now)
-		awaitsDNS := func(c api.Certificate) bool { return c.Host == d.Name && certificatePending(c) }
-		if d != nil && in.Token == "" && slices.ContainsFunc(now.Certificates, awaitsDNS) {
-			if len(d.Renewers) == 0 { // no certificate will come
-				return time.Now().After(giveUp), nil
+		dns := DNSOf(&cluster)
+		awaitsDNS := func(c api.Certificate) bool { return c.Host == dns.Name && certificatePending(c) }
+		if dns != nil && req.Token == "" && slices.ContainsFunc(cluster.Certificates, awaitsDNS) {
+			if len(dns.Renewers) == 0 { // no certificate will come
+				return time.Now().After(giveUpAt), nil
 			}
-			fmt.Fprint(progress, waitingText(now.Address))
+			fmt.Fprint(progress, waitingText(cluster.Address))
 			progress = io.Discard
 		}
-		return in.Token != "" ||
-			(now.CA != "" || !strings.HasPrefix(at.HTTP, dial.HTTPS)) && !slices.ContainsFunc(now.Certificates, certificatePending), nil
+		return req.Token != "" ||
+			(cluster.CA != "" || !strings.HasPrefix(addresses.HTTP, dial.HTTPS)) && !slices.ContainsFunc(cluster.Certificates, certificatePending), nil
 	})
-	return at, now, err
+	return addresses, cluster, err
 }
 
 // localCluster asks the node on this machine. It looks for the admin socket each time, because a node with a new ID has a new folder.

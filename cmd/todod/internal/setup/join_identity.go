@@ -16,40 +16,41 @@ import (
 	"todod/server/nodeerr"
 )
 
-// chooseToJoin adapts this node to the cluster of a token. It takes the IP address from which the members see it.
-func (c *Chooser) chooseToJoin(ctx context.Context, in api.Setup) (now api.Addresses, err error) {
-	ip, err := c.node.SeenFrom(ctx, in.Token)
+// chooseToJoin chooses the flags and the ID with which this node joins the cluster of req.Token, and asks for a restart
+// if they change. The node advertises the IP address from which the members see it.
+func (c *Chooser) chooseToJoin(ctx context.Context, req api.Setup) (result api.Addresses, err error) {
+	ip, err := c.node.SeenFrom(ctx, req.Token)
 	if err != nil {
-		return now, err
+		return result, err
 	}
-	a, taken, err := c.node.PreviewJoin(ctx, in.Token)
+	clusterAddr, idTaken, err := c.node.PreviewJoin(ctx, req.Token)
 	if err != nil {
-		return now, err
+		return result, err
 	}
 
-	chosen, url := c.f.chosen, a.URL
+	chosen, clusterURL := c.serveFlags.chosen, clusterAddr.URL
 	// Nothing changes if the cluster is on this machine, or if the operator has made the node reachable.
 	if !dial.IsLoopback(ip) && (dial.IsLoopback(hostOf(c.cfg.Raft)) || chosen["raft"] != "") {
-		ownProxy := len(in.Proxies) > 0 && len(a.Proxies) == 0
-		a.Proxies = append(a.Proxies, in.Proxies...)
+		ownProxy := len(req.Proxies) > 0 && len(clusterAddr.Proxies) == 0
+		clusterAddr.Proxies = append(clusterAddr.Proxies, req.Proxies...)
 		if ownProxy {
-			a.URL = httpsURL(cmp.Or(in.Host, ip), "443")
+			clusterAddr.URL = httpsURL(cmp.Or(req.Host, ip), "443")
 		}
-		if chosen, err = c.flags(in, a, ip, ownProxy); err != nil {
-			return now, err
+		if chosen, err = c.chooseFlags(req, clusterAddr, ip, ownProxy); err != nil {
+			return result, err
 		}
 	}
 
-	now, err = c.applyIdentity(ctx, in.Token, taken, chosen)
-	now.URL = url
-	return now, err
+	result, err = c.applyIdentity(ctx, req.Token, idTaken, chosen)
+	result.URL = clusterURL
+	return result, err
 }
 
-// applyIdentity is apply for a node that is about to join. If its ID is taken, or its folder is a copy of a member's, the node
-// restarts with a new folder.
-func (c *Chooser) applyIdentity(ctx context.Context, token string, taken bool, chosen map[string]string) (api.Addresses, error) {
+// applyIdentity applies the chosen flags to a node that is about to join. If the node's ID is taken, or its folder is a
+// copy of a member's, the node restarts with a new folder.
+func (c *Chooser) applyIdentity(ctx context.Context, token string, idTaken bool, chosen map[string]string) (api.Addresses, error) {
 	copied := c.node.IsCopy(ctx, token)
-	if !taken && !copied {
+	if !idTaken && !copied {
 		return c.apply(chosen, "")
 	}
 
@@ -63,14 +64,15 @@ func (c *Chooser) applyIdentity(ctx context.Context, token string, taken bool, c
 	return c.apply(chosen, id)
 }
 
-// nextID returns the ID for the new folder of a node that cannot join with its present one.
+// nextID returns the ID for the new folder of a node that cannot join as it is. copied says that its folder is a copy
+// of a member's. Otherwise only its ID is taken.
 func (c *Chooser) nextID(ctx context.Context, token string, copied bool) (string, error) {
 	id := c.node.ID()
-	if copied && c.node.IsReplacedBy(ctx, token) {
+	if copied && c.node.IsReplacedBy(ctx, token) { // the token lets this node take the place of its original
 		return id, nil
 	}
 
-	if c.cfg.ID != "" {
+	if c.cfg.ID != "" { // the operator has fixed the ID
 		return "", nodeerr.Refuse(nodeerr.Conflict, "the cluster already has or had a node %s: "+
 			"start this one with another --id, or set TODOD_ID in /etc/todod.env. "+
 			"To take that node's place, check that 'todod status' on a member does not show it as alive, "+
@@ -78,9 +80,10 @@ func (c *Chooser) nextID(ctx context.Context, token string, copied bool) (string
 	}
 
 	if host, _ := os.Hostname(); copied && host != id && datadir.CheckID(host) == nil {
-		return host, nil // the card was renamed; join asks again whether that name is free
+		return host, nil // the cloned machine has a new host name; join asks again whether that name is free
 	}
-	return fmt.Sprintf("%.59s-%.4s", id, strings.ToLower(rand.Text())), nil // a counter would clash when machines join at once
+	// The suffix is random, because a counter would clash when machines join at once. An ID has at most 64 characters.
+	return fmt.Sprintf("%.59s-%.4s", id, strings.ToLower(rand.Text())), nil
 }
 
 // replaceFolder replaces the folder of an empty, closed node by a new one with that ID. After a crash at any step, --data has

@@ -141,11 +141,11 @@ func (k *keepalived) command() string {
 
 // install writes the configuration and the unit, and starts keepalived. Without systemd it prints the command to run.
 func (k *keepalived) install(out io.Writer) (started bool, err error) {
-	router := max(1, k.shared.As4()[3]) // clusters on one network have different addresses
+	routerID := max(1, k.shared.As4()[3]) // clusters on one network have different addresses
 	action := "start"
 	for name, text := range map[string][]byte{
 		keepalivedConfig: fmt.Appendf(nil, keepalivedConfigText, k.bash+" "+filepath.Join(k.etc, keepalivedCheck),
-			k.node, k.shared, k.device, router),
+			k.node, k.shared, k.device, routerID),
 		keepalivedCheck: []byte(keepalivedCheckText),
 		keepalivedUnit:  fmt.Appendf(nil, keepalivedUnitText, k.todod, k.command()),
 	} {

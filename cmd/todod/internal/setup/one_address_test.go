@@ -74,7 +74,7 @@ func TestIsFloating(t *testing.T) {
 
 func TestSuccessorOfALostAddress(t *testing.T) {
 	wifi := onDevice("wlan0", "10.0.0.2/24")
-	wifi.usual = true
+	wifi.defaultRoute = true
 	all, lost := []localAddr{onDevice("eth0", "169.254.3.4/16"), onDevice("eth0", "fd00::1/64"), wifi}, netip.MustParseAddr("10.8.0.1")
 	for s, want := range map[sighting]bool{{lost, "wlan0", false}: true, {lost, "eth0", true}: true, {lost, "eth0", false}: false, {lost, "wg0", false}: false} {
 		if got, ok := s.successor(all); ok != want || ok && got != wifi.ip {

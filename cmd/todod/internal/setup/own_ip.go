@@ -15,28 +15,28 @@ import (
 	"todod/server/nodeerr"
 )
 
-// ownIP returns the IP address at which peers reach this machine. A node with peers keeps its address while the machine has it.
-// Next comes one to which the cluster's name resolves, and then bestAddr. closed is a public address of that name whose peer port
-// is unreachable.
-func (c *Chooser) ownIP(ctx context.Context, a server.ClusterAddress, all []localAddr, peers bool) (ip, closed string, err error) {
+// ownIP returns the IP address at which peers reach this machine. A node with peers keeps its address while the machine
+// has it. Next comes one to which the cluster's name resolves, and then bestAddr. closedIP is a public address of that
+// name whose peer port is unreachable.
+func (c *Chooser) ownIP(ctx context.Context, a server.ClusterAddress, machineAddrs []localAddr, hasPeers bool) (ip, closedIP string, err error) {
 	isOwn := func(ip string) bool {
-		return !isFloating(all, ip) &&
-			slices.ContainsFunc(all, func(a localAddr) bool { return a.ip.String() == ip && a.ip.IsGlobalUnicast() })
+		return !isFloating(machineAddrs, ip) &&
+			slices.ContainsFunc(machineAddrs, func(a localAddr) bool { return a.ip.String() == ip && a.ip.IsGlobalUnicast() })
 	}
 
-	var found []string
+	var resolved []string
 	if host := a.Host(); host != "" && !isIP(host) && a.Shared == "" &&
 		(len(a.Proxies) == 0 || slices.ContainsFunc(a.Proxies, onLoopback)) {
-		found = lookUp(ctx, host)
-		slices.SortStableFunc(found, func(x, y string) int { return strings.Count(x, ":") - strings.Count(y, ":") }) // IPv4 first
+		resolved = lookUp(ctx, host)
+		slices.SortStableFunc(resolved, func(x, y string) int { return strings.Count(x, ":") - strings.Count(y, ":") }) // IPv4 first
 	}
 
-	best, ok := bestAddr(all)
+	best, ok := bestAddr(machineAddrs)
 	current := hostOf(c.node.Address())
-	if peers && isOwn(current) {
+	if hasPeers && isOwn(current) {
 		best, ok = netip.MustParseAddr(current), true
-	} else if i := slices.IndexFunc(found, isOwn); i >= 0 {
-		return found[i], "", nil
+	} else if i := slices.IndexFunc(resolved, isOwn); i >= 0 {
+		return resolved[i], "", nil
 	}
 	if !ok {
 		return "", "", nodeerr.Refuse(nodeerr.Conflict,
@@ -46,24 +46,25 @@ func (c *Chooser) ownIP(ctx context.Context, a server.ClusterAddress, all []loca
 	if https.IsPublic(best.String()) {
 		return best.String(), "", nil
 	}
-	for _, ip := range found {
+	// The machine's address is private, but NAT may forward a public address of the name to it.
+	for _, ip := range resolved {
 		if https.IsPublic(ip) && !isOwn(ip) {
 			if c.reachesThisNode(ctx, best.String(), ip, portOf(c.node.Address())) {
 				return ip, "", nil
 			}
-			closed = ip
+			closedIP = ip
 		}
 	}
-	if peers && isIP(current) && https.IsPublic(current) && !c.lost.Load() { // that of its NAT router
+	if hasPeers && isIP(current) && https.IsPublic(current) && !c.addressLost.Load() { // that of its NAT router
 		return current, "", nil
 	}
-	return best.String(), closed, nil
+	return best.String(), closedIP, nil
 }
 
 // reachesThisNode reports whether ip:port reaches this node even though no local interface has that address. Many cloud machines get
 // their public address through NAT.
-func (c *Chooser) reachesThisNode(ctx context.Context, own, ip, port string) bool {
-	if l, err := net.Listen("tcp", net.JoinHostPort(own, port)); err == nil { // so far the node listens only on loopback
+func (c *Chooser) reachesThisNode(ctx context.Context, localIP, ip, port string) bool {
+	if l, err := net.Listen("tcp", net.JoinHostPort(localIP, port)); err == nil { // so far the node listens only on loopback
 		defer l.Close()
 		go func() {
 			for {
@@ -77,6 +78,6 @@ func (c *Chooser) reachesThisNode(ctx context.Context, own, ip, port string) boo
 	}
 	ctx, cancel := context.WithTimeout(ctx, operator.ProbeTimeout)
 	defer cancel()
-	who, _, err := joining.Identify(ctx, net.JoinHostPort(ip, port))
-	return err == nil && who.Folder == c.node.Cluster().Folder
+	identity, _, err := joining.Identify(ctx, net.JoinHostPort(ip, port))
+	return err == nil && identity.Folder == c.node.Cluster().Folder
 }

@@ -34,17 +34,17 @@ const (
 )
 
 // sharedNetwork parses a shared address, and returns this machine's own address in the same network.
-func sharedNetwork(text string, all []localAddr) (shared netip.Addr, own localAddr, err error) {
+func sharedNetwork(text string, machineAddrs []localAddr) (shared netip.Addr, own localAddr, err error) {
 	shared, err = netip.ParseAddr(text)
 	if err != nil || !shared.Is4() || !shared.IsGlobalUnicast() {
 		return shared, own, nodeerr.Refuse(nodeerr.Invalid,
 			"the shared address must be a free IPv4 address of this network, such as 192.168.1.250, not %q", text)
 	}
-	for _, a := range all {
-		if a.ip == shared && (a.usual || !a.network.IsSingleIP()) { // keepalived adds it as a /32
+	for _, a := range machineAddrs {
+		if a.ip == shared && (a.defaultRoute || !a.network.IsSingleIP()) { // keepalived adds it as a /32
 			return shared, own, nodeerr.Refuse(nodeerr.Conflict, "%s is this machine's own address: choose one that no machine has", shared)
 		}
-		if a.network.Contains(shared.Prev()) && a.network.Contains(shared.Next()) && (!own.ip.IsValid() || a.usual) {
+		if a.network.Contains(shared.Prev()) && a.network.Contains(shared.Next()) && (!own.ip.IsValid() || a.defaultRoute) {
 			own = a
 		}
 	}
@@ -55,13 +55,14 @@ func sharedNetwork(text string, all []localAddr) (shared netip.Addr, own localAd
 	return shared, own, nil
 }
 
-// planKeepalived checks that this machine can hold a shared address for a cluster. It changes nothing.
+// planKeepalived checks that this machine can hold the cluster's shared IP address, and that no stranger uses it. It
+// returns the configuration of keepalived, and changes nothing.
 func planKeepalived(ctx context.Context, etc, shared string, cluster *api.Cluster) (*keepalived, error) {
-	all, err := localAddrs("")
+	machineAddrs, err := localAddrs("")
 	if err != nil {
 		return nil, err
 	}
-	ip, own, err := sharedNetwork(shared, all)
+	ip, own, err := sharedNetwork(shared, machineAddrs)
 	if err != nil {
 		return nil, errors.New(nodeerr.As(err).Detail)
 	}
@@ -85,12 +86,12 @@ func planKeepalived(ctx context.Context, etc, shared string, cluster *api.Cluste
 		}
 	}
 
-	old, _ := os.ReadFile(filepath.Join(etc, keepalivedConfig))
-	switch used, who := whoHas(ctx, ip, cluster); {
-	case isOtherCopy(who, ip, all, cluster):
+	oldConfig, _ := os.ReadFile(filepath.Join(etc, keepalivedConfig))
+	switch used, holder := probeAddress(ctx, ip, cluster); {
+	case isOtherCopy(holder, ip, machineAddrs, cluster):
 		return nil, fmt.Errorf("node %s already shares %s, and this node is a copy from its cluster, as from a cloned card: run 'todod token' there and 'todod join' here",
-			cli.Safe(who.Node), ip)
-	case used && who.Group != cluster.Group && !strings.Contains(string(old), " "+ip.String()+"/32"):
+			cli.Safe(holder.Node), ip)
+	case used && holder.Group != cluster.Group && !strings.Contains(string(oldConfig), " "+ip.String()+"/32"):
 		return nil, fmt.Errorf("another device already uses %s: choose a free address that your router does not hand out", ip)
 	}
 	return k, nil
@@ -104,7 +105,7 @@ func checkFloating(ctx context.Context, in api.Setup, cluster *api.Cluster) erro
 		return nil
 	}
 	ip := netip.MustParseAddr(host)
-	if used, _ := whoHas(ctx, ip, cluster); used || slices.ContainsFunc(all, func(a localAddr) bool { return a.ip == ip }) {
+	if used, _ := probeAddress(ctx, ip, cluster); used || slices.ContainsFunc(all, func(a localAddr) bool { return a.ip == ip }) {
 		return nil
 	}
 	return fmt.Errorf("no machine has the address %s: correct it, or let the machines share it with --shared-address %[1]s", host)
@@ -123,51 +124,52 @@ func isOtherCopy(who peer.Identity, ip netip.Addr, before []localAddr, cluster *
 	return !slices.ContainsFunc(append(after, before...), func(a localAddr) bool { return a.ip == ip })
 }
 
-// whoHas reports whether any device has an address of the local network, and which node answers there, if any.
-func whoHas(ctx context.Context, ip netip.Addr, cluster *api.Cluster) (used bool, who peer.Identity) {
+// probeAddress reports whether any device has an address of the local network, and which node answers there, if any.
+func probeAddress(ctx context.Context, ip netip.Addr, cluster *api.Cluster) (used bool, node peer.Identity) {
 	port := "443"
 	if cluster.Address != nil {
 		port = portOf(cluster.Address.URL)
 	}
 	ctx, cancel := context.WithTimeout(ctx, lookupTimeout)
 	defer cancel()
-	who, _, err := joining.Identify(ctx, net.JoinHostPort(ip.String(), port))
+	node, _, err := joining.Identify(ctx, net.JoinHostPort(ip.String(), port))
 	if err == nil || errors.Is(err, syscall.ECONNREFUSED) {
-		return true, who
+		return true, node
 	}
 	table, _ := os.ReadFile("/proc/net/arp") // a device answers ARP even if its firewall drops the connection
 	for line := range strings.Lines(string(table)) {
-		if f := strings.Fields(line); len(f) > 2 && f[0] == ip.String() {
-			return f[2] != "0x0", who // the flags of an incomplete entry
+		if fields := strings.Fields(line); len(fields) > 2 && fields[0] == ip.String() {
+			return fields[2] != "0x0", node // the third column has the flags, which are 0 if no device has answered
 		}
 	}
-	return false, who
+	return false, node
 }
 
-// shareAddress makes this machine a standby for the cluster's shared address. k may be nil, or the result of an earlier plan.
-// local is the loopback address of the node.
-func shareAddress(ctx context.Context, c *api.Client, out io.Writer, k *keepalived, etc, local string) error {
+// shareAddress installs keepalived for the cluster's shared IP address, and waits until this machine can take the
+// address over. If the cluster shares none, it removes this node's keepalived. plan is a result of planKeepalived, or
+// nil. nodeAddr is the node's loopback address.
+func shareAddress(ctx context.Context, c *api.Client, out io.Writer, plan *keepalived, etc, nodeAddr string) error {
 	cluster, err := c.Cluster(ctx)
 	if err != nil || cluster.Address == nil {
 		return err
 	}
 
 	if cluster.Address.Shared == "" {
-		if old, _ := os.ReadFile(filepath.Join(etc, keepalivedConfig)); !strings.Contains(string(old), "check-address "+local+" ") {
+		if config, _ := os.ReadFile(filepath.Join(etc, keepalivedConfig)); !strings.Contains(string(config), "check-address "+nodeAddr+" ") {
 			return nil // there is none, or it belongs to another node of this machine
 		}
 		return removeKeepalived(etc)
 	}
 
-	if k == nil {
-		if k, err = planKeepalived(ctx, etc, cluster.Address.Shared, &cluster); err != nil {
+	if plan == nil {
+		if plan, err = planKeepalived(ctx, etc, cluster.Address.Shared, &cluster); err != nil {
 			return err
 		}
 	}
-	if k.node, err = parseLoopback(local); err != nil {
+	if plan.node, err = parseLoopback(nodeAddr); err != nil {
 		return err
 	}
-	if started, err := k.install(out); !started || err != nil {
+	if started, err := plan.install(out); !started || err != nil {
 		return err
 	}
 
