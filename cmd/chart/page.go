@@ -68,9 +68,9 @@ func (p Page) Plots() []plot {
 
 	rateY := func(v float64) float64 { return top + height*(1-v/maxRate) }
 	ops := plot{Title: "Operations a second: answered (blue), failed (red)", Page: p, Lines: []line{
-		p.line("failed", rateY, func(at Point) float64 { return at.Failed }), p.line("good", rateY, func(at Point) float64 {
-			return at.Good
-		})}}
+		p.line("failed", rateY, func(at Point) float64 { return at.Failed }),
+		p.line("good", rateY, func(at Point) float64 { return at.Good }),
+	}}
 	for i := range 5 {
 		v := maxRate * float64(i) / 4
 		ops.Grid = append(ops.Grid, label{left, rateY(v), fmt.Sprintf("%.0f", v)})
@@ -78,11 +78,15 @@ func (p Page) Plots() []plot {
 
 	const minExp, maxExp = -1.0, 4.0 // 0.1 ms to 10 s, as powers of ten
 	latencyY := func(ms float64) float64 {
-		return top + height*(1-(min(max(math.Log10(max(ms, 1e-3)), minExp), maxExp)-minExp)/(maxExp-minExp))
+		exp := math.Log10(max(ms, 1e-3))
+		exp = min(max(exp, minExp), maxExp)
+		return top + height*(1-(exp-minExp)/(maxExp-minExp))
 	}
 	latency := plot{Title: "Latency: p50 (green), p99 (orange), longest (grey)", Page: p, Lines: []line{
-		p.line("max", latencyY, func(at Point) float64 { return at.Max }), p.line("p99", latencyY, func(at Point) float64 { return at.P99 }),
-		p.line("p50", latencyY, func(at Point) float64 { return at.P50 })}}
+		p.line("max", latencyY, func(at Point) float64 { return at.Max }),
+		p.line("p99", latencyY, func(at Point) float64 { return at.P99 }),
+		p.line("p50", latencyY, func(at Point) float64 { return at.P50 }),
+	}}
 	for exp := minExp; exp <= maxExp; exp++ {
 		latency.Grid = append(latency.Grid, label{left, latencyY(math.Pow(10, exp)), fmt.Sprintf("%g ms", math.Pow(10, exp))})
 	}

@@ -67,7 +67,12 @@ func (p *Process) Signal(sig syscall.Signal) {
 	if sig == syscall.SIGKILL {
 		endSession(pid)
 	}
-	for end := time.Now().Add(time.Second); sig == syscall.SIGSTOP && time.Now().Before(end); time.Sleep(time.Millisecond) {
+	if sig != syscall.SIGSTOP {
+		return
+	}
+
+	// The stat file begins like "123 (todod) T", where T means stopped.
+	for end := time.Now().Add(time.Second); time.Now().Before(end); time.Sleep(time.Millisecond) {
 		stat, err := os.ReadFile(fmt.Sprintf("/proc/%d/stat", pid))
 		if _, state, _ := strings.Cut(string(stat), ") "); err != nil || strings.HasPrefix(state, "T") {
 			return

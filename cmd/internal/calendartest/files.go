@@ -15,14 +15,14 @@ type File struct {
 
 // Files returns a to-do that is due on a day, as each program that can express the repeat writes it. The files are model-written.
 func Files(r Repeat, due time.Time) (all []File) {
-	day, freq := due.Format(time.DateOnly), strings.ToLower(r.Rule()[len("FREQ="):strings.Index(r.Rule(), ";")])
+	day := due.Format(time.DateOnly)
+	freq := strings.ToLower(r.Rule()[len("FREQ="):strings.Index(r.Rule(), ";")]) // such as "weekly"
 	add := func(program, layout string, args ...any) {
-		all = append(all, File{
-			program,
-			fmt.Sprintf(layout, args...),
-			map[string]string{"todo.txt": "todotxt"}[program],
-			strings.HasPrefix(program, "RRULE"),
-		})
+		file := File{Program: program, Text: fmt.Sprintf(layout, args...), Given: strings.HasPrefix(program, "RRULE")}
+		if program == "todo.txt" { // an import detects the other formats
+			file.Format = "todotxt"
+		}
+		all = append(all, file)
 	}
 	either := func(fromDue, afterDone string) string {
 		if r.AfterDone {

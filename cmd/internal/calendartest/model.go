@@ -42,10 +42,12 @@ func (r Repeat) Dates(first time.Time, daysLate int) (dates [3]time.Time) {
 		doneOn := due.AddDate(0, 0, daysLate)
 		if r.AfterDone {
 			due, _ = r.add(doneOn, 1, 0)
+			dates[i] = due
+			continue
 		}
-		for previous := due; !r.AfterDone && (!due.After(previous) || !due.After(doneOn)); {
+		for previous := due; !due.After(previous) || !due.After(doneOn); {
 			steps++
-			if day, exact := r.add(first, steps, r.Day); exact || !r.Given {
+			if day, exact := r.add(first, steps, r.Day); exact || !r.Given { // a plain RRULE skips a month without the day
 				due = day
 			}
 		}

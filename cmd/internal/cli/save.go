@@ -19,7 +19,8 @@ func SaveFile(path string, write func(io.Writer) error) (err error) {
 
 	mode := os.FileMode(0o600)
 	if info, err := os.Stat(path); err == nil {
-		if mode = info.Mode(); !mode.IsRegular() || isProcPath(path) {
+		mode = info.Mode()
+		if !mode.IsRegular() || isProcPath(path) {
 			return writeInto(path, write)
 		}
 	}
@@ -33,7 +34,8 @@ func SaveFile(path string, write func(io.Writer) error) (err error) {
 	if err == nil {
 		err = errors.Join(tmp.Chmod(mode.Perm()), tmp.Sync())
 	}
-	if err = errors.Join(err, tmp.Close()); err == nil {
+	err = errors.Join(err, tmp.Close())
+	if err == nil {
 		err = os.Rename(tmp.Name(), path)
 	}
 	if err != nil {

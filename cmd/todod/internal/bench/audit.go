@@ -100,12 +100,13 @@ func (l *load) countStored(counts *audit, e api.Entry) {
 		return
 	}
 	op.timesStored++
+	wrongID := op.outcome == acknowledged && !l.bookRoutes && e.ID != op.id // the book's route returns no ID
 	switch {
 	case op.timesStored > 1:
 		counts.Doubled++
 	case op.outcome == refused:
 		counts.Refused++
-	case !op.write || e.List != l.prefix+strconv.Itoa(int(op.list)) || op.outcome == acknowledged && !l.bookRoutes && e.ID != op.id:
+	case !op.write || e.List != l.prefix+strconv.Itoa(int(op.list)) || wrongID:
 		counts.Foreign++
 	case op.outcome == unknown:
 		counts.UnknownStored++

@@ -99,10 +99,19 @@ type worker struct {
 
 // start sends operations over conns connections until stop is called. Cancelling ctx also ends any retries.
 func (l *load) start(ctx context.Context, conns int) {
-	l.begin, l.quit, l.recorder.Step = time.Now(), make(chan struct{}), 100*time.Millisecond
+	l.begin = time.Now()
+	l.quit = make(chan struct{})
+	l.recorder.Step = 100 * time.Millisecond
+
 	for i := range conns {
-		w := &worker{load: l, number: i, nodeIndex: i % len(l.nodes), random: rand.New(rand.NewPCG(uint64(i), uint64(l.begin.UnixNano()))),
-			retried: map[string]int{}, failed: map[string]int{}}
+		w := &worker{
+			load:      l,
+			number:    i,
+			nodeIndex: i % len(l.nodes),
+			random:    rand.New(rand.NewPCG(uint64(i), uint64(l.begin.UnixNano()))),
+			retried:   map[string]int{},
+			failed:    map[string]int{},
+		}
 		l.workers = append(l.workers, w)
 		l.running.Go(func() {
 			defer w.closeConn()
@@ -129,7 +138,8 @@ func (w *worker) next(conns int) (due time.Duration, more bool) {
 	due = time.Since(w.begin)
 	wait := time.Duration(0)
 	if w.rate > 0 {
-		due = time.Duration(float64(w.number+len(w.ops)*conns) / w.rate * float64(time.Second))
+		slot := w.number + len(w.ops)*conns // the workers take turns in one schedule
+		due = time.Duration(float64(slot) / w.rate * float64(time.Second))
 		wait = time.Until(w.begin.Add(due))
 	}
 	if wait <= 0 {
@@ -150,7 +160,12 @@ func (w *worker) next(conns int) (due time.Duration, more bool) {
 
 // do sends one operation and records its outcome. It retries on the next node if that is safe.
 func (w *worker) do(ctx context.Context, due time.Duration) {
-	op := loadOp{due: due, list: int32(w.random.IntN(w.lists)), write: w.random.IntN(100) < w.writePercent, day: uint16(w.random.IntN(365))}
+	op := loadOp{
+		due:   due,
+		list:  int32(w.random.IntN(w.lists)),
+		write: w.random.IntN(100) < w.writePercent,
+		day:   uint16(w.random.IntN(365)),
+	}
 	if w.byKey {
 		op.key = uint16(w.random.IntN(keyCount))
 		op.list = int32(int(op.key) % w.lists)
@@ -171,7 +186,8 @@ func (w *worker) do(ctx context.Context, due time.Duration) {
 		}
 
 		maybeApplied = maybeApplied || op.outcome == unknown
-		if !retryable || op.write && !w.idempotencyKeys && op.outcome == unknown || time.Now().After(deadline) || ctx.Err() != nil {
+		couldApplyTwice := op.write && !w.idempotencyKeys && op.outcome == unknown
+		if !retryable || couldApplyTwice || time.Now().After(deadline) || ctx.Err() != nil {
 			w.failed[failure]++
 			if maybeApplied {
 				op.outcome = unknown
@@ -186,7 +202,8 @@ func (w *worker) do(ctx context.Context, due time.Duration) {
 	op.done = time.Since(w.begin)
 	w.ops = append(w.ops, op)
 	w.recorder.Note(op.done, op.done-op.due, op.outcome == acknowledged)
-	if op.outcome == acknowledged && (op.write || w.writePercent == 0) {
+	countsForPauses := op.write || w.writePercent == 0 // reads count only in a load without writes
+	if op.outcome == acknowledged && countsForPauses {
 		w.mu.Lock()
 		w.acks = append(w.acks, op.done)
 		w.mu.Unlock()
@@ -295,7 +312,9 @@ func (w *worker) nextEntry() (title, body string) {
 func (w *worker) classify(op *loadOp, status int, body []byte) (failure string, retryable bool) {
 	switch {
 	case status == http.StatusOK && w.bookRoutes:
-		if op.write && string(body) != "OK" || !op.write && len(body) > 0 && !bytes.HasPrefix(body, []byte(op.date())) {
+		wrongWrite := op.write && string(body) != "OK"
+		wrongRead := !op.write && len(body) > 0 && !bytes.HasPrefix(body, []byte(op.date()))
+		if wrongWrite || wrongRead {
 			return "wrong_answer", false
 		}
 		op.outcome = acknowledged

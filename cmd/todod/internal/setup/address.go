@@ -49,10 +49,18 @@ func localAddrs(shared string) (all []localAddr, err error) {
 			continue
 		}
 		_, err = os.Stat(filepath.Join("/sys/class/net", device.Name, "bridge"))
+		isBridge := err == nil
 		for _, a := range addrs {
 			if prefix, parseErr := netip.ParsePrefix(a.String()); parseErr == nil && prefix.Addr().String() != shared {
 				ip := prefix.Addr().Unmap()
-				all = append(all, localAddr{ip, prefix.Masked(), device.Name, err == nil, temporary[ip], isDefaultSource[ip]})
+				all = append(all, localAddr{
+					ip:           ip,
+					network:      prefix.Masked(),
+					device:       device.Name,
+					bridge:       isBridge,
+					temporary:    temporary[ip],
+					defaultRoute: isDefaultSource[ip],
+				})
 			}
 		}
 	}

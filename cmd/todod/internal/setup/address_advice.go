@@ -54,7 +54,8 @@ func addressAdvice(c *api.Cluster) (lines []string) {
 // adviceFor returns sentences that say which machines the cluster's URL leads to, and how to survive the loss of one.
 // records are the IP addresses to which the URL's host resolves.
 func adviceFor(c *api.Cluster, records []string) (lines []string) {
-	address, host := c.Address, hostOf(c.Address.URL)
+	address := c.Address
+	host := hostOf(c.Address.URL)
 	switch {
 	case address.Shared != "": // the machines share an IP address
 		lines = sharedAdvice(c)
@@ -101,7 +102,8 @@ func nodeAdvice(c *api.Cluster) []string {
 	if len(c.Members) == 1 && dial.IsLoopback(hostOf(c.Members[0].Raft)) { // no other machine can join
 		return nil
 	}
-	address, remedy := c.Address, shareRemedy
+	address := c.Address
+	remedy := shareRemedy
 	if ip, err := netip.ParseAddr(hostOf(address.URL)); err != nil || (localAddr{ip: ip}).kind() != private {
 		remedy = nameRemedy
 	}
@@ -133,6 +135,8 @@ func sharedProblem(c *api.Cluster) string {
 func sharedAdvice(c *api.Cluster) (lines []string) {
 	address := c.Address
 	holders := strings.Join(address.Holders, ", ")
+	standbyDiffers := holders != "" && len(address.Standbys) > 0 && holders != address.Standbys[0]
+	hasSpareMachine := len(address.Standbys) >= 2 || standbyDiffers
 	switch kind := sharedProblem(c); {
 	case kind == server.AddressOutside:
 		lines = []string{address.Shared + " is held by " + holders + " outside its network, so phones and bookmarks fail."}
@@ -140,7 +144,7 @@ func sharedAdvice(c *api.Cluster) (lines []string) {
 		lines = []string{address.Shared + " is held by " + holders + " at once, so connections break."}
 	case kind == server.AddressDown:
 		lines = []string{"No machine holds " + address.Shared + ", so phones and bookmarks fail."}
-	case len(address.Standbys) < 2 && (holders == "" || len(address.Standbys) == 0 || holders == address.Standbys[0]):
+	case !hasSpareMachine:
 		lines = []string{address.Shared + " leads only to " + cmp.Or(holders, strings.Join(address.Standbys, "")) +
 			" for now. No other machine can take it over."}
 	case holders != "":

@@ -72,7 +72,8 @@ func (c *Chooser) checkAddress(nodeIP netip.Addr, last *sighting) error {
 
 	if i := slices.IndexFunc(machineAddrs, func(a localAddr) bool { return a.ip == nodeIP }); i >= 0 {
 		c.addressLost.Store(false)
-		current := sighting{nodeIP, machineAddrs[i].device, machineAddrs[i].defaultRoute || last.IP == nodeIP && last.Usual}
+		hadDefaultRoute := last.IP == nodeIP && last.Usual
+		current := sighting{IP: nodeIP, Device: machineAddrs[i].device, Usual: machineAddrs[i].defaultRoute || hadDefaultRoute}
 		if current == *last {
 			return nil
 		}

@@ -25,8 +25,9 @@ func Apply(ctx context.Context, conn *cli.Connection, req api.Setup, progress io
 	}
 	defer c.Close()
 
-	requestCtx, waitLimit := ctx, restartTimeout
-	if req.Token == "" { // the node may wait for a DNS provider
+	forJoin := req.Token != ""
+	requestCtx := ctx
+	if !forJoin { // the node may wait for a DNS provider
 		var cancel context.CancelFunc
 		requestCtx, cancel = context.WithTimeout(ctx, conn.Timeout+https.DNSTime(0))
 		defer cancel()
@@ -35,6 +36,7 @@ func Apply(ctx context.Context, conn *cli.Connection, req api.Setup, progress io
 		return addresses, cluster, err
 	}
 
+	waitLimit := restartTimeout
 	if addresses.DNSWait > 0 {
 		waitLimit += https.DNSTime(time.Duration(addresses.DNSWait) * time.Second)
 	}
@@ -44,30 +46,33 @@ func Apply(ctx context.Context, conn *cli.Connection, req api.Setup, progress io
 
 	err = operator.PollUntil(ctx, "the node to start again: see its log", func() (bool, error) {
 		conn.FollowSocket(addresses.Node)
-		if cluster, err = localCluster(ctx, conn); err != nil {
+		if cluster, err = localCluster(ctx, conn); err != nil { // the wait for a leader begins when the node answers
 			giveUpAt = time.Now().Add(leaderTimeout)
 			return false, nil
 		}
-		switch {
-		case !slices.ContainsFunc(cluster.Members, func(m api.Member) bool {
+		isUpdatedSelf := func(m api.Member) bool {
 			return m.ID == cluster.ID && m.HTTP == addresses.HTTP && m.Raft == addresses.Raft
-		}):
-			return !addresses.Restarts, nil
+		}
+		switch {
+		case !slices.ContainsFunc(cluster.Members, isUpdatedSelf):
+			return !addresses.Restarts, nil // only a restart changes the listed addresses
 		case cluster.Leader == "":
 			return time.Now().After(giveUpAt), nil
+		case forJoin:
+			return true, nil
 		}
 
 		dns := DNSOf(&cluster)
 		awaitsDNS := func(c api.Certificate) bool { return c.Host == dns.Name && certificatePending(c) }
-		if dns != nil && req.Token == "" && slices.ContainsFunc(cluster.Certificates, awaitsDNS) {
+		if dns != nil && slices.ContainsFunc(cluster.Certificates, awaitsDNS) {
 			if len(dns.Renewers) == 0 { // no certificate will come
 				return time.Now().After(giveUpAt), nil
 			}
 			fmt.Fprint(progress, waitingText(cluster.Address))
-			progress = io.Discard
+			progress = io.Discard // print the text only once
 		}
-		return req.Token != "" ||
-			(cluster.CA != "" || !strings.HasPrefix(addresses.HTTP, dial.HTTPS)) && !slices.ContainsFunc(cluster.Certificates, certificatePending), nil
+		awaitsCA := cluster.CA == "" && strings.HasPrefix(addresses.HTTP, dial.HTTPS)
+		return !awaitsCA && !slices.ContainsFunc(cluster.Certificates, certificatePending), nil
 	})
 	return addresses, cluster, err
 }

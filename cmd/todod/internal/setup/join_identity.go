@@ -28,10 +28,12 @@ func (c *Chooser) chooseToJoin(ctx context.Context, req api.Setup) (result api.A
 		return result, err
 	}
 
-	chosen, clusterURL := c.serveFlags.chosen, clusterAddr.URL
-	// Nothing changes if the cluster is on this machine, or if the operator has made the node reachable.
-	if !dial.IsLoopback(ip) && (dial.IsLoopback(hostOf(c.cfg.Raft)) || chosen["raft"] != "") {
-		ownProxy := len(req.Proxies) > 0 && len(clusterAddr.Proxies) == 0
+	chosen := c.serveFlags.chosen
+	clusterURL := clusterAddr.URL
+	clusterIsLocal := dial.IsLoopback(ip)
+	openedByOperator := !dial.IsLoopback(hostOf(c.cfg.Raft)) && chosen["raft"] == ""
+	if !clusterIsLocal && !openedByOperator { // otherwise the members reach the node already
+		ownProxy := len(req.Proxies) > 0 && len(clusterAddr.Proxies) == 0 // the proxy serves only this node
 		clusterAddr.Proxies = append(clusterAddr.Proxies, req.Proxies...)
 		if ownProxy {
 			clusterAddr.URL = httpsURL(cmp.Or(req.Host, ip), "443")

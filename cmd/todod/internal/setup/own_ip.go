@@ -24,9 +24,11 @@ func (c *Chooser) ownIP(ctx context.Context, a server.ClusterAddress, machineAdd
 			slices.ContainsFunc(machineAddrs, func(a localAddr) bool { return a.ip.String() == ip && a.ip.IsGlobalUnicast() })
 	}
 
+	// The cluster's name can reveal this machine's address, unless it leads to a shared address or a remote proxy.
 	var resolved []string
-	if host := a.Host(); host != "" && !isIP(host) && a.Shared == "" &&
-		(len(a.Proxies) == 0 || slices.ContainsFunc(a.Proxies, onLoopback)) {
+	host := a.Host()
+	remoteProxy := len(a.Proxies) > 0 && !slices.ContainsFunc(a.Proxies, onLoopback)
+	if host != "" && !isIP(host) && a.Shared == "" && !remoteProxy {
 		resolved = lookUp(ctx, host)
 		slices.SortStableFunc(resolved, func(x, y string) int { return strings.Count(x, ":") - strings.Count(y, ":") }) // IPv4 first
 	}
@@ -55,7 +57,7 @@ func (c *Chooser) ownIP(ctx context.Context, a server.ClusterAddress, machineAdd
 			closedIP = ip
 		}
 	}
-	if hasPeers && isIP(current) && https.IsPublic(current) && !c.addressLost.Load() { // that of its NAT router
+	if hasPeers && isIP(current) && https.IsPublic(current) && !c.addressLost.Load() { // keep the NAT router's address
 		return current, "", nil
 	}
 	return best.String(), closedIP, nil

@@ -41,10 +41,14 @@ func sharedNetwork(text string, machineAddrs []localAddr) (shared netip.Addr, ow
 			"the shared address must be a free IPv4 address of this network, such as 192.168.1.250, not %q", text)
 	}
 	for _, a := range machineAddrs {
-		if a.ip == shared && (a.defaultRoute || !a.network.IsSingleIP()) { // keepalived adds it as a /32
+		mayBeKeepalived := a.network.IsSingleIP() && !a.defaultRoute // keepalived adds the address as a /32
+		if a.ip == shared && !mayBeKeepalived {
 			return shared, own, nodeerr.Refuse(nodeerr.Conflict, "%s is this machine's own address: choose one that no machine has", shared)
 		}
-		if a.network.Contains(shared.Prev()) && a.network.Contains(shared.Next()) && (!own.ip.IsValid() || a.defaultRoute) {
+		// The first and the last address of a network are not for hosts.
+		isHostAddr := a.network.Contains(shared.Prev()) && a.network.Contains(shared.Next())
+		preferred := !own.ip.IsValid() || a.defaultRoute
+		if isHostAddr && preferred {
 			own = a
 		}
 	}
@@ -87,11 +91,13 @@ func planKeepalived(ctx context.Context, etc, shared string, cluster *api.Cluste
 	}
 
 	oldConfig, _ := os.ReadFile(filepath.Join(etc, keepalivedConfig))
-	switch used, holder := probeAddress(ctx, ip, cluster); {
+	sharesAlready := strings.Contains(string(oldConfig), " "+ip.String()+"/32")
+	used, holder := probeAddress(ctx, ip, cluster)
+	switch {
 	case isOtherCopy(holder, ip, machineAddrs, cluster):
 		return nil, fmt.Errorf("node %s already shares %s, and this node is a copy from its cluster, as from a cloned card: run 'todod token' there and 'todod join' here",
 			cli.Safe(holder.Node), ip)
-	case used && holder.Group != cluster.Group && !strings.Contains(string(oldConfig), " "+ip.String()+"/32"):
+	case used && holder.Group != cluster.Group && !sharesAlready:
 		return nil, fmt.Errorf("another device already uses %s: choose a free address that your router does not hand out", ip)
 	}
 	return k, nil
