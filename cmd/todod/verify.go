@@ -30,8 +30,18 @@ func verifyFolder(cmd *cobra.Command, conn *cli.Connection, data, id string) err
 	if err != nil {
 		return withExitCode(err)
 	}
-	report := folderReport{ID: folder.ID, Group: folder.Group, State: folder.Phase, Term: folder.Term, First: folder.FirstIndex, Last: folder.LastIndex,
-		Applied: folder.Replica.Index, Rev: folder.Replica.Rev, Chain: folder.Replica.Chain, Set: folder.Replica.Set}
+	report := folderReport{
+		ID:      folder.ID,
+		Group:   folder.Group,
+		State:   folder.Phase,
+		Term:    folder.Term,
+		First:   folder.FirstIndex,
+		Last:    folder.LastIndex,
+		Applied: folder.Replica.Index,
+		Rev:     folder.Replica.Rev,
+		Chain:   folder.Replica.Chain,
+		Set:     folder.Replica.Set,
+	}
 	if conn.JSON() {
 		return cli.PrintJSON(cmd.OutOrStdout(), report)
 	}

@@ -259,7 +259,8 @@ func (w *worker) try(op *loadOp) (failure string, retryable bool) {
 func (w *worker) request(op *loadOp) []byte {
 	b, host := w.buf.AvailableBuffer(), w.nodes[w.nodeIndex]
 	if w.bookRoutes && !op.write {
-		return fmt.Appendf(b, "GET /entries?list=%s%d&date=%s%s HTTP/1.1\r\nHost: %s\r\n\r\n", w.prefix, op.list, op.date(), w.consistencyParam, host)
+		return fmt.Appendf(b, "GET /entries?list=%s%d&date=%s%s HTTP/1.1\r\nHost: %s\r\n\r\n",
+			w.prefix, op.list, op.date(), w.consistencyParam, host)
 	}
 	if w.byKey && !op.write {
 		return fmt.Appendf(b, "GET /v1/lists/%s%d/keys/%d?%s HTTP/1.1\r\nHost: %s\r\n\r\n",

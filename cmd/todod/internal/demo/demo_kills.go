@@ -130,7 +130,7 @@ func (d *demo) pause(ctx context.Context) error {
 	if d.keyboard == nil {
 		return nil
 	}
-	prompt := d.paint("2", "\nEnter to continue, Ctrl-C to end ")
+	prompt := d.paint(faint, "\nEnter to continue, Ctrl-C to end ")
 	fmt.Fprint(d.out, prompt)
 
 	pressed := awaitEnter(d.keyboard)

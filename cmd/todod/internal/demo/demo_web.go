@@ -22,7 +22,7 @@ func (d *demo) printScreen(ctx context.Context) error {
 	if follower == leader {
 		follower = d.nodes[1]
 	}
-	d.linef("watch the cluster in a browser: %s", d.paint("1", "http://"+follower.HTTP+"/settings/cluster"))
+	d.linef("watch the cluster in a browser: %s", d.paint(bold, "http://"+follower.HTTP+"/settings/cluster"))
 	return nil
 }
 
@@ -67,7 +67,7 @@ func (d *demo) enterKeys(ctx context.Context) <-chan struct{} {
 	if d.keyboard == nil {
 		return nil
 	}
-	d.linef("%s", d.paint("2", "Enter kills the leader"))
+	d.linef("%s", d.paint(faint, "Enter kills the leader"))
 	keys := make(chan struct{})
 	go func() {
 		for lines := bufio.NewScanner(d.keyboard); lines.Scan(); {

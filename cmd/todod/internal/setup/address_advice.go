@@ -84,7 +84,8 @@ func adviceFor(c *api.Cluster, records []string) (lines []string) {
 	}
 
 	if address.Lost != "" {
-		lines = append(lines, "This machine no longer has the address "+address.Lost+" of "+c.ID+": connect it again, or run 'sudo todod setup'.")
+		lines = append(lines, "This machine no longer has the address "+address.Lost+" of "+c.ID+
+			": connect it again, or run 'sudo todod setup'.")
 	}
 	return lines
 }

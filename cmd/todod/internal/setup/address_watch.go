@@ -49,9 +49,9 @@ func (c *Chooser) WatchAddress(ctx context.Context) {
 	if err != nil {
 		return // setup has chosen no IP address
 	}
-	var last sighting
+	var last sighting // the network device on which the machine last had the address
 	text, _ := os.ReadFile(filepath.Join(c.dir(), sightingFile))
-	_ = json.Unmarshal(text, &last) // without one, the next check records it
+	_ = json.Unmarshal(text, &last) // if the file is missing, the next check writes it
 	for {
 		if err := c.checkAddress(own, &last); err != nil {
 			c.log.Debug("could not check this node's address", "err", err)

@@ -18,7 +18,9 @@ import (
 
 // Apply sends a setup request to the local node, and waits until the node serves at its new addresses. Except before a
 // join, it also waits for the certificates. The returned cluster may have no leader.
-func Apply(ctx context.Context, conn *cli.Connection, req api.Setup, progress io.Writer) (addresses api.Addresses, cluster api.Cluster, err error) {
+func Apply(
+	ctx context.Context, conn *cli.Connection, req api.Setup, progress io.Writer,
+) (addresses api.Addresses, cluster api.Cluster, err error) {
 	c, err := conn.Client()
 	if err != nil {
 		return addresses, cluster, err

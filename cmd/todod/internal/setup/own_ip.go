@@ -18,7 +18,9 @@ import (
 // ownIP returns the IP address at which peers reach this machine. A node with peers keeps its address while the machine
 // has it. Next comes one to which the cluster's name resolves, and then bestAddr. closedIP is a public address of that
 // name whose peer port is unreachable.
-func (c *Chooser) ownIP(ctx context.Context, a server.ClusterAddress, machineAddrs []localAddr, hasPeers bool) (ip, closedIP string, err error) {
+func (c *Chooser) ownIP(
+	ctx context.Context, a server.ClusterAddress, machineAddrs []localAddr, hasPeers bool,
+) (ip, closedIP string, err error) {
 	isOwn := func(ip string) bool {
 		return !isFloating(machineAddrs, ip) &&
 			slices.ContainsFunc(machineAddrs, func(a localAddr) bool { return a.ip.String() == ip && a.ip.IsGlobalUnicast() })

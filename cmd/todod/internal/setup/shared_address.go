@@ -161,7 +161,8 @@ func shareAddress(ctx context.Context, c *api.Client, out io.Writer, plan *keepa
 	}
 
 	if cluster.Address.Shared == "" {
-		if config, _ := os.ReadFile(filepath.Join(etc, keepalivedConfig)); !strings.Contains(string(config), "check-address "+nodeAddr+" ") {
+		config, _ := os.ReadFile(filepath.Join(etc, keepalivedConfig))
+		if !strings.Contains(string(config), "check-address "+nodeAddr+" ") {
 			return nil // there is none, or it belongs to another node of this machine
 		}
 		return removeKeepalived(etc)
