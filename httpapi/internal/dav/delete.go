@@ -28,7 +28,7 @@ func deleteDAV(d *dav) (err error) {
 	if err != nil {
 		return err
 	}
-	return d.x.SendStatus(http.StatusNoContent)
+	return d.exchange.SendStatus(http.StatusNoContent)
 }
 
 // deleteList builds the command that deletes a list. For somebody else's list, it only ends the caller's share.
@@ -39,38 +39,39 @@ func (d *dav) deleteList(r *server.Reading) (cmd todo.Command, err error) {
 	}
 	op := todo.Op{Kind: todo.DeleteList, List: l.Name}
 	owner, _ := todo.CutOwner(l.Name)
-	if who, _ := r.Who(); who.Name != "" && (owner != "" || r.May(l.Name) < todo.Own) { // also for an admin who inherited it
-		op.Kind, op.To = todo.Share, who.Name // with NoRight
+	if caller, _ := r.Who(); caller.Name != "" && (owner != "" || r.May(l.Name) < todo.Own) { // also for an admin who inherited it
+		op.Kind, op.To = todo.Share, caller.Name // with NoRight
 	}
 	cmd.Ops = []todo.Op{op}
 	return cmd, nil
 }
 
-// deleteTodo deletes only the to-do in the path. An app may delete all its subtasks at the same time, and each of those
-// refuses the command. So it tries more often than server.Propose, until the time of a write is over.
+// deleteTodo deletes the to-do in the path, and moves its subtasks up a level. That may take several batches.
+// An app may delete all the subtasks at the same time, and each of those deletions makes a batch fail. So deleteTodo
+// retries until the write timeout, which is more often than server.Propose does.
 func (d *dav) deleteTodo() error {
 	ctx, cancel := context.WithTimeout(d.r.Context(), d.env.Timeout)
 	defer cancel()
 
 	for ctx.Err() == nil {
-		var deletes bool
+		var isLastBatch bool
 		res, err := d.proposeWithin(ctx, func(r *server.Reading) (cmd todo.Command, err error) {
-			l, err := d.pathList(r)
+			list, err := d.pathList(r)
 			if err != nil {
 				return cmd, err
 			}
-			e, ok := r.File(l.Name, d.file)
+			entry, ok := r.File(list.Name, d.file)
 			if !ok {
 				return cmd, errNoFile
 			}
-			if !d.ifMatch(r, &l, &e) {
+			if !d.ifMatch(r, &list, &entry) {
 				return cmd, errDAVCondition
 			}
-			cmd, deletes = removal(r, &l, &e)
+			cmd, isLastBatch = removal(r, &list, &entry)
 			return cmd, nil
 		})
 
-		if err == nil && deletes {
+		if err == nil && isLastBatch {
 			return nil
 		}
 		if err != nil && !isConcurrentChange(&res) {
@@ -80,21 +81,21 @@ func (d *dav) deleteTodo() error {
 	return errTreeBusy
 }
 
-// removal returns the batch that gives the subtasks of a to-do its parent, and then deletes it. Each of them is guarded by its
-// revision, so a subtask that is added meanwhile goes to the trash too. If the subtasks do not fit into one batch, it takes only
-// some, and deletes is false.
+// removal returns the batch that moves the subtasks of e to the parent of e, and then deletes e. Each operation is
+// guarded by the revision of its to-do, so a subtask that is added meanwhile goes to the trash too. If the subtasks
+// do not fit into one batch, the batch only moves some of them, and deletes is false.
 func removal(r *server.Reading, l *todo.List, e *todo.Entry) (cmd todo.Command, deletes bool) {
 	// An empty patch checks the to-do first, because its parent may be gone. todo.Check would need cluster version 6.
 	cmd.Batch = true
 	cmd.Ops = []todo.Op{{Kind: todo.Patch, List: l.Name, ID: e.ID, At: e.Rev}}
 
 	parent := todo.More{Parent: e.More.Get().Parent, Above: e.More.Get().Above}
-	lift := todo.Fields{Set: todo.FieldParent | todo.FieldAbove, More: parent.Normalized()}
+	reparent := todo.Fields{Set: todo.FieldParent | todo.FieldAbove, More: parent.Normalized()}
 	size := e.Size()
 	for _, id := range r.Subtasks(l.Name, e.ID) {
 		subtask, _ := r.Entry(l.Name, id)
 		size += subtask.Size() + len(parent.Above)
-		ops := []todo.Op{{Kind: todo.Patch, List: l.Name, ID: id, At: subtask.Rev, Fields: lift}}
+		ops := []todo.Op{{Kind: todo.Patch, List: l.Name, ID: id, At: subtask.Rev, Fields: reparent}}
 
 		// The first batch of the subtask's own DELETE would put to-dos below e, without changing the subtask's revision.
 		if _, fits := removal(r, l, &subtask); !fits {

@@ -53,27 +53,27 @@ var handlers = map[string]func(*dav) error{
 
 // Serve answers a CalDAV request. It sends failed WebDAV preconditions itself, and returns all other errors.
 func Serve(x Exchange, env Env, r *http.Request) error {
-	do := handlers[r.Method]
-	if do == nil {
+	handler := handlers[r.Method]
+	if handler == nil {
 		return &problem.Error{Code: api.CodeMethod, Detail: "CalDAV has no such method", Allow: davMethods}
 	}
-	d := &dav{x: x, env: env, r: r}
-	err := d.path(r.URL.EscapedPath())
+	d := &dav{exchange: x, env: env, r: r}
+	err := d.parsePath(r.URL.EscapedPath())
 	if err == nil {
-		err = do(d)
+		err = handler(d)
 	}
 	if d.view != nil {
 		d.view.Close()
 	}
-	if f, ok := errors.AsType[*davFailure](err); ok {
-		return x.Send(f.status, applicationXML, caldav.AppendError(nil, f.condition, f.inner))
+	if failure, ok := errors.AsType[*davFailure](err); ok {
+		return x.Send(failure.status, applicationXML, caldav.AppendError(nil, failure.condition, failure.inner))
 	}
 	return err
 }
 
-// xml reads the body.
-func (d *dav) xml() (root *caldav.Element, err error) {
-	err = d.x.Body(func(body []byte) (err error) {
+// readXML reads the body.
+func (d *dav) readXML() (root *caldav.Element, err error) {
+	err = d.exchange.Body(func(body []byte) (err error) {
 		if root, err = caldav.Parse(body); err != nil {
 			return problem.New(api.CodeInvalid, "%s", err)
 		}
@@ -94,7 +94,7 @@ func (o *davOutput) flush() error {
 	if len(o.buf) < o.d.env.Buffer {
 		return nil
 	}
-	err := o.d.x.Stream(http.StatusMultiStatus, applicationXML, o.buf)
+	err := o.d.exchange.Stream(http.StatusMultiStatus, applicationXML, o.buf)
 	o.buf, o.streamed = o.buf[:0], true
 	return err
 }
@@ -104,7 +104,7 @@ func (o *davOutput) end() error {
 	o.d.view.Close()
 	o.buf = caldav.AppendEnd(o.buf)
 	if o.streamed {
-		return o.d.x.Stream(http.StatusMultiStatus, applicationXML, o.buf)
+		return o.d.exchange.Stream(http.StatusMultiStatus, applicationXML, o.buf)
 	}
-	return o.d.x.Send(http.StatusMultiStatus, applicationXML, o.buf)
+	return o.d.exchange.Send(http.StatusMultiStatus, applicationXML, o.buf)
 }

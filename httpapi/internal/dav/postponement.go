@@ -12,37 +12,38 @@ import (
 // postponementKeys are the keys of x that hold the moved occurrences of a series. They depend on the time of its start.
 var postponementKeys = []string{"ical_series", "ical_as", "ical_other", "ical_zones", "dtstart"}
 
-// withPostponement returns after with the postponement of before, if a client has replaced x without knowing of it. That is so if
-// the date and the rule stay, and the new x has no key that begins with ical_. Otherwise the result is nil.
+// withPostponement returns a copy of after with the postponed occurrences of before, if a client has dropped them
+// unawares by replacing X, the to-do's free-form JSON. That is so if the date and the rule stay, and the new X has no
+// key that begins with ical_. Otherwise the result is nil.
 func withPostponement(before, after *todo.Entry) *todo.Entry {
-	was, m := before.More.Get(), *after.More.Get()
-	if was.X == m.X || was.Repeat != m.Repeat || before.Date != after.Date {
+	oldMore, newMore := before.More.Get(), *after.More.Get()
+	if oldMore.X == newMore.X || oldMore.Repeat != newMore.Repeat || before.Date != after.Date {
 		return nil
 	}
-	if was.Repeat == "" || !ical.HasOverrides(was.X) {
+	if oldMore.Repeat == "" || !ical.HasOverrides(oldMore.X) {
 		return nil
 	}
 
-	old, x := keysOf(was.X), keysOf(m.X)
-	for key := range x {
+	oldKeys, newKeys := keysOf(oldMore.X), keysOf(newMore.X)
+	for key := range newKeys {
 		if strings.HasPrefix(key, "ical_") {
 			return nil
 		}
 	}
 	for _, key := range postponementKeys {
-		if value, has := old[key]; has && x[key] == nil {
-			x[key] = value
+		if value, has := oldKeys[key]; has && newKeys[key] == nil {
+			newKeys[key] = value
 		}
 	}
 
 	var text bytes.Buffer
 	encoder := json.NewEncoder(&text)
 	encoder.SetEscapeHTML(false)
-	_ = encoder.Encode(x) // the values were JSON
-	m.X = strings.TrimSpace(text.String())
-	kept := *after
-	kept.More = &m
-	return &kept
+	_ = encoder.Encode(newKeys) // the values were JSON
+	newMore.X = strings.TrimSpace(text.String())
+	result := *after
+	result.More = &newMore
+	return &result
 }
 
 func keysOf(x string) map[string]json.RawMessage {

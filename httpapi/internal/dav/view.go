@@ -55,40 +55,42 @@ func davObject(r *server.Reading, l *todo.List, e *todo.Entry) []byte {
 
 // readUpload returns the object of the request as an update of old, which is nil for a new to-do.
 func (p *davPut) readUpload(r *server.Reading, l *todo.List, old *todo.Entry) *ical.Object {
+	// Only a series, or a to-do that clients get in another form than the stored one, needs a second reading.
 	if !p.object.Repeats() && (old == nil || entryForm(r, l, old) == "") {
 		return p.object
 	}
 
-	to := ical.Target{Zone: due.ZoneOf(l), Now: p.env.Now(), Conditional: isTag.MatchString(p.r.Header.Get("If-Match"))}
-	to.IsNextDate = func(e *todo.Entry, date string) bool { return propose.IsNextDate(l, e, date, to.Now) }
+	target := ical.Target{Zone: due.ZoneOf(l), Now: p.env.Now(), Conditional: ownETagPattern.MatchString(p.r.Header.Get("If-Match"))}
+	target.IsNextDate = func(e *todo.Entry, date string) bool { return propose.IsNextDate(l, e, date, target.Now) }
 	if old != nil {
-		to.Old, to.Changes = davEntry(r, l, old), dateChanges(r, l, old)
+		target.Old, target.Changes = davEntry(r, l, old), dateChanges(r, l, old)
 	}
-	v, _ := clientView(r, l)
-	o, err := v.Read(p.body, to)
+	view, _ := clientView(r, l)
+	object, err := view.Read(p.body, target)
 	if err != nil {
 		return p.object
 	}
-	return o
+	return object
 }
 
 // dateChanges yields the changes of the date or the last completion in the recent history of a to-do, newest first.
 func dateChanges(r *server.Reading, l *todo.List, e *todo.Entry) iter.Seq[ical.Change] {
 	return func(yield func(ical.Change) bool) {
-		was := *e
-		for _, t := range recentHistory(r, l, e) {
-			t.From.Set = t.Changed()
-			was = was.With(&t.From)
-			from, to := t.From.More.Get().Completed, t.To.More.Get().Completed
-			if t.From.Date == t.To.Date && from == to {
+		before := *e
+		for _, trace := range recentHistory(r, l, e) {
+			// Undo the change, to get the to-do as it was before.
+			trace.From.Set = trace.Changed()
+			before = before.With(&trace.From)
+			oldCompleted, newCompleted := trace.From.More.Get().Completed, trace.To.More.Get().Completed
+			if trace.From.Date == trace.To.Date && oldCompleted == newCompleted {
 				continue
 			}
 
-			c := ical.Change{Before: davEntry(r, l, &was), At: time.UnixMilli(t.At), Completed: time.UnixMilli(to)}
-			isForward := t.To.Date > t.From.Date && t.Action != todo.Reopen && t.As == 0 // a client's clock may be behind
-			c.Ticked = t.Action == todo.Skip || to > from || to != from && isForward
-			c.TakenBack = to < from && !c.Ticked
-			if !yield(c) {
+			change := ical.Change{Before: davEntry(r, l, &before), At: time.UnixMilli(trace.At), Completed: time.UnixMilli(newCompleted)}
+			isForward := trace.To.Date > trace.From.Date && trace.Action != todo.Reopen && trace.As == 0 // a client's clock may be behind
+			change.Ticked = trace.Action == todo.Skip || newCompleted > oldCompleted || newCompleted != oldCompleted && isForward
+			change.TakenBack = newCompleted < oldCompleted && !change.Ticked
+			if !yield(change) {
 				return
 			}
 		}
