@@ -88,7 +88,8 @@ func dateChanges(r *server.Reading, l *todo.List, e *todo.Entry) iter.Seq[ical.C
 
 			change := ical.Change{Before: davEntry(r, l, &before), At: time.UnixMilli(trace.At), Completed: time.UnixMilli(newCompleted)}
 			isForward := trace.To.Date > trace.From.Date && trace.Action != todo.Reopen && trace.As == 0 // a client's clock may be behind
-			change.Ticked = trace.Action == todo.Skip || newCompleted > oldCompleted || newCompleted != oldCompleted && isForward
+			completedForward := newCompleted != oldCompleted && isForward
+			change.Ticked = trace.Action == todo.Skip || newCompleted > oldCompleted || completedForward
 			change.TakenBack = newCompleted < oldCompleted && !change.Ticked
 			if !yield(change) {
 				return
