@@ -16,49 +16,50 @@ const (
 	maxCommentBytes = todo.MaxNotes
 )
 
-// fold turns finished occurrences into excluded ones, and advances the master to its first occurrence that is not excluded.
-// For a CalDAV client it stops at a completed occurrence and returns it, so that the list records the completion. ended is
-// true if no occurrence is left. A series that todod cannot follow stays as it is.
-func (s *todoSet) fold() (completed *component, ended bool) {
+// foldFinished turns completed and cancelled overrides into EXDATEs, and advances the master to its first occurrence
+// that is not excluded. For a CalDAV client it stops at a completed occurrence and returns its override, so that the
+// list records the completion. ended is true if no occurrence is left. A series whose rule todod cannot follow stays.
+func (s *todoSet) foldFinished() (completed *component, ended bool) {
 	if s.rule() == "" {
 		return nil, false
 	}
-	if at := s.regular(); !at.start.set { // an RRULE needs a DTSTART
+	if dates := s.masterSpan(); !dates.start.isSet { // an RRULE needs a DTSTART
 		s.master.set("DTSTART", "DTSTART"+s.master.get("DUE").raw[len("DUE"):])
 	}
 	if len(s.overrides) == 0 && s.master.get("EXDATE") == nil || s.master.cancelled() {
 		return nil, false
 	}
 
-	regular, excluded, finished := s.regular(), s.dueDates("EXDATE"), s.finished()
-	stops := func(date string) bool {
-		return !excluded[date] && (finished[date] == nil || s.dav && !finished[date].cancelled())
+	regular, excluded, finished := s.masterSpan(), s.dueDates("EXDATE"), s.finishedOverrides()
+	stopsAt := func(date string) bool {
+		return !excluded[date] && (finished[date] == nil || s.fromCalDAV && !finished[date].cancelled())
 	}
 	date, rule := regular.due.date(), s.rule()
-	for d, r := range s.series().After("") {
-		if stops(date) {
+	for next, nextRule := range s.series().After("") {
+		if stopsAt(date) {
 			break
 		}
-		date, rule = d.Date, r.String()
+		date, rule = next.Date, nextRule.String()
 	}
-	if ended = !stops(date); ended && s.master.get("RDATE") != nil {
+	// With an RDATE the series may go on after its rule, but todod cannot advance to such a date.
+	if ended = !stopsAt(date); ended && s.master.get("RDATE") != nil {
 		return nil, false
 	}
 
-	exdates := s.master.all("EXDATE")
-	var gone []*component
+	exdates := s.master.rawLines("EXDATE")
+	var removed []*component
 	for _, day := range slices.Sorted(maps.Keys(finished)) {
-		gone = append(gone, finished[day])
-		if day > date && !excluded[day] {
-			exdates = append(exdates, "EXDATE"+regular.on(day).start.String())
+		removed = append(removed, finished[day])
+		if day > date && !excluded[day] { // the master passes the earlier ones
+			exdates = append(exdates, "EXDATE"+regular.movedTo(day).start.String())
 		}
 	}
 	s.master.set("EXDATE", exdates...)
-	s.retire(gone)
+	s.removeOverrides(removed)
 
 	if date != regular.due.date() {
 		s.setRule(rule)
-		s.advance(regular.on(date), time.UTC)
+		s.advance(regular.movedTo(date), time.UTC)
 	}
 
 	if !ended {
@@ -70,24 +71,25 @@ func (s *todoSet) fold() (completed *component, ended bool) {
 	return nil, true
 }
 
-// finished returns the completed and cancelled overrides by their due dates. With an RDATE it leaves out the extra dates
-// and the last date of the rule, because todod cannot advance from that one.
-func (s *todoSet) finished() map[string]*component {
-	finished, regular, extra := map[string]*component{}, s.regular(), s.dueDates("RDATE")
-	for _, c := range s.overrides {
-		if date := regular.dueDate(s.id(c)); c.done() && !extra[date] {
-			finished[date] = c
+// finishedOverrides returns the completed and cancelled overrides by their regular due dates. If the series has RDATEs,
+// it leaves out those dates. It then also leaves out the rule's last date if all dates up to it are finished, because
+// todod cannot advance from there to an RDATE.
+func (s *todoSet) finishedOverrides() map[string]*component {
+	finished, regular, rdates := map[string]*component{}, s.masterSpan(), s.dueDates("RDATE")
+	for _, override := range s.overrides {
+		if date := regular.dueDate(s.recurrenceID(override)); override.done() && !rdates[date] {
+			finished[date] = override
 		}
 	}
-	if len(extra) == 0 {
+	if len(rdates) == 0 {
 		return finished
 	}
 	last := regular.due.date()
-	for d := range s.series().After("") {
+	for next := range s.series().After("") {
 		if finished[last] == nil {
 			break
 		}
-		last = d.Date
+		last = next.Date
 	}
 	delete(finished, last)
 	return finished
@@ -96,18 +98,19 @@ func (s *todoSet) finished() map[string]*component {
 // pastComment begins a COMMENT that holds the text of a past occurrence.
 const pastComment = "COMMENT;" + ownPrefix + "PAST=TRUE:"
 
-// retire removes overrides. Their own texts become comments of the master, of which the newest are kept.
-func (s *todoSet) retire(overrides []*component) {
-	comments, gone := s.master.all("COMMENT"), map[*component]bool{}
-	known, had := map[string]bool{}, len(comments)
+// removeOverrides removes the given overrides from the set. Their texts that the master lacks become dated comments
+// of the master, such as "2026-03-02: Bring keys". Only the newest of those comments are kept.
+func (s *todoSet) removeOverrides(overrides []*component) {
+	comments, removed := s.master.rawLines("COMMENT"), map[*component]bool{}
+	known, oldCount := map[string]bool{}, len(comments)
 	for _, p := range s.master.props {
 		known[p.name+p.text()] = true
 	}
 
 	for _, c := range overrides {
-		gone[c] = true
+		removed[c] = true
 		for _, p := range c.props {
-			text := s.id(c).date() + ": " + p.text()
+			text := s.recurrenceID(c).date() + ": " + p.text()
 			if slices.Contains([]string{"SUMMARY", "DESCRIPTION", "LOCATION", "COMMENT"}, p.name) && p.value != "" &&
 				!known[p.name+p.text()] && !known["COMMENT"+text] && !strings.HasPrefix(p.raw, pastComment) {
 				comments = append(comments, pastComment+escapeText(text))
@@ -115,16 +118,16 @@ func (s *todoSet) retire(overrides []*component) {
 		}
 	}
 
-	s.overrides = slices.DeleteFunc(s.overrides, func(c *component) bool { return gone[c] })
-	if len(comments) == had {
+	s.overrides = slices.DeleteFunc(s.overrides, func(c *component) bool { return removed[c] })
+	if len(comments) == oldCount {
 		return
 	}
 
-	n, size := 0, 0
+	count, size := 0, 0
 	for i, line := range slices.Backward(comments) {
 		if strings.HasPrefix(line, pastComment) {
-			if n, size = n+1, size+len(line); n > maxComments || n > 1 && size > maxCommentBytes {
-				comments[i] = ""
+			if count, size = count+1, size+len(line); count > maxComments || count > 1 && size > maxCommentBytes {
+				comments[i] = "" // set skips empty lines
 			}
 		}
 	}
@@ -146,40 +149,41 @@ func (s *todoSet) setRule(rule string) {
 // shiftAlarms moves the alarms at an instant.
 func (s *todoSet) shiftAlarms(by time.Duration) {
 	for _, alarm := range s.master.alarms() {
-		if at := s.moment(triggerOf(alarm)); at.set {
+		if at := s.moment(triggerOf(alarm)); at.isSet {
 			alarm.set("TRIGGER", triggerAt(at.instant(time.UTC).Add(by)))
 		}
 	}
 }
 
-// advance makes a later occurrence the first. Alarms at an instant move along. zone is that of floating times.
+// advance moves the master to the dates of a later occurrence, and drops the exceptions that it has passed.
+// Alarms with an absolute time move along. zone is that of floating times.
 func (s *todoSet) advance(to span, zone *time.Location) {
-	from, extra := s.regular(), s.dueDates("RDATE")
+	from, rdates := s.masterSpan(), s.dueDates("RDATE")
 	s.shiftAlarms(to.due.instant(zone).Sub(from.due.instant(zone)))
 	s.setSpan(s.master, to)
-	occurs := s.occurrences()
-	s.retarget(from, func(id moment, override bool) moment {
+	occurs := s.occurrenceTest()
+	s.remapExceptions(from, func(id moment, isOverride bool) moment {
 		switch date := from.dueDate(id); {
-		case extra[date]:
+		case rdates[date]:
 			return id
-		case date < to.due.date() || override && (date == from.due.date() || !occurs(date)):
+		case date < to.due.date() || isOverride && (date == from.due.date() || !occurs(date)):
 			return moment{}
 		default:
-			return to.on(date).start
+			return to.movedTo(date).start
 		}
 	})
 }
 
-// retarget replaces each EXDATE and RECURRENCE-ID by the result of target, and removes those without a result. from holds the
-// dates that the master had before. An override that was not moved gets the new dates of its occurrence.
-func (s *todoSet) retarget(from span, target func(id moment, override bool) moment) {
+// remapExceptions replaces each EXDATE and RECURRENCE-ID by the result of mapID, after the master's dates have changed.
+// The zero moment removes the EXDATE or the override. from holds the dates that the master had before.
+func (s *todoSet) remapExceptions(from span, mapID func(id moment, override bool) moment) {
 	var exdates []string
 	changed := false
 	for _, p := range s.values("EXDATE") {
 		id := s.moment(p)
-		to := target(id, false)
+		to := mapID(id, false)
 		changed = changed || to != id.in(to.tz)
-		if to.set {
+		if to.isSet {
 			exdates = append(exdates, s.line("EXDATE", p, to))
 		}
 	}
@@ -187,32 +191,34 @@ func (s *todoSet) retarget(from span, target func(id moment, override bool) mome
 		s.master.set("EXDATE", exdates...)
 	}
 
-	var gone []*component
-	regular, taken := s.regular(), map[moment]bool{}
-	for _, c := range s.overrides {
-		id := s.id(c)
-		to := target(id, true)
-		if !to.set || taken[to] {
-			gone = append(gone, c)
+	var removed []*component
+	regular, taken := s.masterSpan(), map[moment]bool{}
+	for _, override := range s.overrides {
+		id := s.recurrenceID(override)
+		to := mapID(id, true)
+		if !to.isSet || taken[to] {
+			removed = append(removed, override)
 			continue
 		}
 
 		taken[to] = true
-		if at := regular.on(regular.dueDate(to)); s.span(c) == from.on(from.dueDate(id)) && at.start == to {
-			s.setSpan(c, at)
-		} else if own := s.span(c); own.start == id && to != id {
+		// An override that was not moved gets the new dates of its occurrence. One that only has
+		// another due time keeps its length.
+		if newSpan := regular.movedTo(regular.dueDate(to)); s.span(override) == from.movedTo(from.dueDate(id)) && newSpan.start == to {
+			s.setSpan(override, newSpan)
+		} else if own := s.span(override); own.start == id && to != id {
 			own.due = own.due.add(length{exact: to.wall.Sub(id.wall)})
-			s.setSpan(c, span{to, own.due}.valid())
+			s.setSpan(override, span{to, own.due}.normalized())
 		}
 
-		if own := s.span(c); own.start.set && !own.due.set && from.start == from.due && regular.start != regular.due {
+		if own := s.span(override); own.start.isSet && !own.due.isSet && from.start == from.due && regular.start != regular.due {
 			// the series got a DUE
-			s.setSpan(c, s.spanOf(c, regular))
+			s.setSpan(override, s.overrideSpan(override, regular))
 		}
 		if to != id.in(to.tz) {
-			c.set("RECURRENCE-ID", s.line("RECURRENCE-ID", c.get("RECURRENCE-ID"), to))
+			override.set("RECURRENCE-ID", s.line("RECURRENCE-ID", override.get("RECURRENCE-ID"), to))
 		}
 	}
 
-	s.retire(gone)
+	s.removeOverrides(removed)
 }

@@ -17,13 +17,13 @@ import (
 // atDue is the reminder at the due time.
 const atDue = "PT0S"
 
-func atPlace(alarm *component) bool {
+func isLocationAlarm(alarm *component) bool {
 	return cmp.Or(alarm.get("PROXIMITY"), alarm.get("X-APPLE-PROXIMITY")) != nil
 }
 
 // triggerOf returns the TRIGGER of an alarm that rings at a time, or nil. Apple marks "no alarm" with ACTION:NONE or a date in 1976.
 func triggerOf(alarm *component) *prop {
-	if at, ok := parseMoment(alarm.word("TRIGGER")); ok && at.wall.Year() <= 1976 || atPlace(alarm) || alarm.word("ACTION") == "NONE" {
+	if at, ok := parseMoment(alarm.upperValue("TRIGGER")); ok && at.wall.Year() <= 1976 || isLocationAlarm(alarm) || alarm.upperValue("ACTION") == "NONE" {
 		return nil
 	}
 	return alarm.get("TRIGGER")
@@ -50,7 +50,7 @@ type alarmReader struct {
 	zoneNames
 	regular, current span
 	clock            due.Clock
-	fixed            func(instant string) bool // the instant is a reminder that was set through the API
+	isFixed          func(instant string) bool // the instant is a reminder that was set through the API
 }
 
 func defaultClock() due.Clock { return due.ClockOf(&todo.List{}, "") }
@@ -59,71 +59,76 @@ func (s *todoSet) alarmReader(clock due.Clock, fixed func(string) bool) *alarmRe
 	if clock.Zone == nil {
 		clock = defaultClock()
 	}
-	_, current := s.current()
-	return &alarmReader{s.zoneNames, s.regular(), current, clock, fixed}
+	_, current := s.currentOccurrence()
+	return &alarmReader{s.zoneNames, s.masterSpan(), current, clock, fixed}
 }
 
-// reminder returns the reminder that rings with a trigger, "" for none. An instant equal to the due time becomes relative to it.
+// reminder converts a TRIGGER to a reminder: an offset from the due time such as "-PT15M", or an RFC 3339 instant.
+// It returns "" for a missing or invalid trigger. An instant that equals the due time becomes the offset atDue, unless
+// it was set as an instant through the API.
 func (r *alarmReader) reminder(trigger *prop) string {
 	if trigger == nil {
 		return ""
 	}
-	l, relative := parseLength(trigger.value)
+	offset, relative := parseLength(trigger.value)
 	switch {
-	case relative && fromStart(trigger) && r.current.start.set:
-		return r.afterStart(l)
+	case relative && fromStart(trigger) && r.current.start.isSet:
+		return r.afterStart(offset)
 	case relative:
-		return l.String()
+		return offset.String()
 	}
-	m := r.moment(trigger)
-	if !m.set {
+	absolute := r.moment(trigger)
+	if !absolute.isSet {
 		return ""
 	}
-	at := m.instant(time.UTC)
-	if text := at.Format(time.RFC3339); r.regular.due.tz == "" || !at.Equal(r.regular.due.instant(time.UTC)) || r.fixed(text) {
+	at := absolute.instant(time.UTC)
+	if text := at.Format(time.RFC3339); r.regular.due.tz == "" || !at.Equal(r.regular.due.instant(time.UTC)) || r.isFixed(text) {
 		return text
 	}
 	return atDue
 }
 
-// afterStart returns the reminder that rings some time after the start. Without a due date it is an instant.
+// afterStart converts an offset l from the start to a reminder, which counts from the due time. Without a due date,
+// the reminder is an RFC 3339 instant.
 func (r *alarmReader) afterStart(l length) string {
-	ring := func(m moment, l length) time.Time {
-		a, _ := due.Reminder(&todo.Entry{Date: m.date(), More: &todo.More{Time: m.clock(), TZ: m.tz}}, l.String(), r.clock)
-		return time.UnixMilli(a.At).UTC()
+	ringTime := func(m moment, l length) time.Time {
+		alarm, _ := due.Reminder(&todo.Entry{Date: m.date(), More: &todo.More{Time: m.clock(), TZ: m.tz}}, l.String(), r.clock)
+		return time.UnixMilli(alarm.At).UTC()
 	}
 	start, end := r.current.start, r.current.due
-	if end.timed {
-		start = r.current.valid().start
+	if end.hasTime {
+		start = r.current.normalized().start
 	}
-	at := ring(start, l)
-	if !end.set {
-		return at.Format(time.RFC3339)
+	ringsAt := ringTime(start, l)
+	if !end.isSet {
+		return ringsAt.Format(time.RFC3339)
 	}
-	if days := (length{l.days - daysBetween(start.date(), end.date()), l.exact}); ring(end, days).Equal(at) {
-		return days.String()
+	// Prefer calendar days, which keep the time of day when clocks change, if they give the same instant.
+	if inDays := (length{l.days - daysBetween(start.date(), end.date()), l.exact}); ringTime(end, inDays).Equal(ringsAt) {
+		return inDays.String()
 	}
-	return length{exact: at.Sub(end.instant(r.clock.Zone).Truncate(time.Minute))}.String()
+	return length{exact: ringsAt.Sub(end.instant(r.clock.Zone).Truncate(time.Minute))}.String()
 }
 
 // details returns the facts of an alarm that its reminder lacks.
 func (r *alarmReader) details(alarm *component) (t recur.Trigger) {
 	start, end := r.regular.start, r.regular.due
 	trigger := triggerOf(alarm)
-	if fromStart(trigger) && start.set && (start != end || r.current.start != r.current.due) && (end.timed || !start.timed) {
+	if fromStart(trigger) && start.isSet && (start != end || r.current.start != r.current.due) && (end.hasTime || !start.hasTime) {
 		l, _ := parseLength(trigger.value)
 		t.Start = l.String()
 	}
-	n, _ := strconv.Atoi(alarm.word("REPEAT"))
-	if pause, _ := ParseDuration(alarm.word("DURATION")); n > 0 && pause > 0 {
+	n, _ := strconv.Atoi(alarm.upperValue("REPEAT"))
+	if pause, _ := ParseDuration(alarm.upperValue("DURATION")); n > 0 && pause > 0 {
 		t.Repeat, t.Every = n, int(pause/time.Second)
 	}
 	return t
 }
 
-// alarms sets the reminders of the to-do, and keeps the rest of its alarms in x.
-func (v *vtodo) alarms(r *alarmReader, series *recur.Series) {
-	e, alarms := v.e, v.master.alarms()
+// readAlarms converts the VALARMs to reminders. It keeps their other lines in the to-do's X field, by reminder, so that
+// they can be written again. Details of their triggers go into series.
+func (v *vtodo) readAlarms(r *alarmReader, series *recur.Series) {
+	e, alarms := v.todo, v.master.alarms()
 	reminds := make([]string, len(alarms))
 	for i, alarm := range alarms {
 		trigger := triggerOf(alarm)
@@ -131,39 +136,39 @@ func (v *vtodo) alarms(r *alarmReader, series *recur.Series) {
 		case reminds[i] != "":
 			e.Remind = append(e.Remind, reminds[i])
 		case trigger != nil:
-			v.lost(trigger, "it is no time")
-		case atPlace(alarm):
+			v.remarkDropped(trigger, "it is no time")
+		case isLocationAlarm(alarm):
 			e.Remark("a reminder at a place is kept for other programs: todod does not know where you are")
 		}
 	}
 	e.RepairReminders()
 
-	lines, more := map[string][][]string{}, map[string][][]string{}
+	propLines, extraLines := map[string][][]string{}, map[string][][]string{}
 	series.Triggers = map[string]recur.Trigger{}
 	for i, alarm := range alarms {
 		remind := reminds[i]
 		if !slices.Contains(e.Remind, remind) {
-			remind = ""
-			if !v.dav && !atPlace(alarm) {
+			remind = ""                                   // the key for alarms that gave no reminder
+			if !v.fromCalDAV && !isLocationAlarm(alarm) { // of those, an import keeps only location alarms
 				continue
 			}
-		} else if t := r.details(alarm); t != (recur.Trigger{}) {
-			series.Triggers[remind] = t
+		} else if details := r.details(alarm); details != (recur.Trigger{}) {
+			series.Triggers[remind] = details
 		}
-		own, extra := v.alarmLines(alarm, remind, r.regular)
-		lines[remind], more[remind] = append(lines[remind], own), append(more[remind], extra)
+		props, extra := v.alarmLines(alarm, remind, r.regular)
+		propLines[remind], extraLines[remind] = append(propLines[remind], props), append(extraLines[remind], extra)
 	}
 
-	if others := lines[""]; others != nil {
+	if others := propLines[""]; others != nil {
 		e.KeepInX(alarmsField, others)
 	}
-	maps.DeleteFunc(lines, func(remind string, all [][]string) bool { return remind == "" || len(all) == 1 && v.plainAlarm(all[0]) })
-	if len(lines) > 0 {
-		e.KeepInX(remindField, lines)
+	maps.DeleteFunc(propLines, func(remind string, all [][]string) bool { return remind == "" || len(all) == 1 && v.plainAlarm(all[0]) })
+	if len(propLines) > 0 {
+		e.KeepInX(remindField, propLines)
 	}
-	maps.DeleteFunc(more, func(_ string, all [][]string) bool { return len(slices.Concat(all...)) == 0 })
-	if len(more) > 0 {
-		e.KeepInX(triggersField, more)
+	maps.DeleteFunc(extraLines, func(_ string, all [][]string) bool { return len(slices.Concat(all...)) == 0 })
+	if len(extraLines) > 0 {
+		e.KeepInX(triggersField, extraLines)
 	}
 }
 
@@ -171,19 +176,19 @@ func (v *vtodo) alarms(r *alarmReader, series *recur.Series) {
 func (v *vtodo) alarmLines(alarm *component, remind string, at span) (own, extra []string) {
 	for _, p := range alarm.props {
 		if p.name != "TRIGGER" || remind == "" {
-			own = v.kept(own, p)
+			own = v.appendKept(own, p)
 		}
 	}
-	if t := triggerOf(alarm); remind != "" && t.raw != plainTrigger(remind) && (at.start.set || !fromStart(t)) {
-		extra = v.kept(extra, t)
+	if t := triggerOf(alarm); remind != "" && t.raw != plainTrigger(remind) && (at.start.isSet || !fromStart(t)) {
+		extra = v.appendKept(extra, t)
 	}
-	return own, v.keptParts(extra, alarm.parts)
+	return own, v.appendKeptParts(extra, alarm.parts)
 }
 
 // plainAlarm reports whether todod's own alarm can replace these lines. An import does not keep the text of a simple alarm.
 func (v *vtodo) plainAlarm(lines []string) bool {
-	if v.dav {
-		return slices.Equal(slices.Sorted(slices.Values(lines)), defaultAlarm(v.e))
+	if v.fromCalDAV {
+		return slices.Equal(slices.Sorted(slices.Values(lines)), defaultAlarm(v.todo))
 	}
 	return !slices.ContainsFunc(componentOf(lines).props, func(p *prop) bool { return p.name != "ACTION" && p.name != "DESCRIPTION" })
 }
@@ -193,55 +198,57 @@ func defaultAlarm(e *intake.Todo) []string {
 	return []string{"ACTION:DISPLAY", "DESCRIPTION:" + escapeText(e.Title)}
 }
 
-// alarms writes the VALARMs of a to-do. dates are the lines that were written for its start and due date.
-func (c *Encoder) alarms(e *intake.Todo, dates []string) {
-	var at span
+// addAlarms writes the VALARMs of a to-do, with the lines that c.x preserves for them. dates are the lines that were
+// written for its start and due date.
+func (c *Encoder) addAlarms(e *intake.Todo, dates []string) {
+	var written span
 	if len(e.Remind) > 0 {
-		if at = (zoneNames{}).span(componentOf(dates)); at.due.timed && at.due.tz == "" {
-			at.due.tz = e.TZ // only a VTIMEZONE names the zone
+		if written = (zoneNames{}).span(componentOf(dates)); written.due.hasTime && written.due.tz == "" {
+			written.due.tz = e.TZ // only a VTIMEZONE names the zone
 		}
 	}
 
-	was := c.x.formerInstants(e.Remind)
+	formerKeys := c.x.formerInstants(e.Remind)
 	for _, remind := range e.Remind {
-		key := cmp.Or(was[remind], remind)
+		key := cmp.Or(formerKeys[remind], remind)
 		alarms := c.x.Remind[key]
 		if len(alarms) == 0 {
 			alarms = [][]string{defaultAlarm(e)}
 		}
 		for i, lines := range alarms {
-			kept, nested := c.x.extra(key, i, len(alarms))
+			keptTrigger, nested := c.x.alarmExtras(key, i, len(alarms))
 			if key != remind {
-				kept = nil
+				keptTrigger = nil // it names the former time
 			}
-			c.alarm(slices.Concat(lines, []string{triggerLine(e, remind, kept, at)}, nested))
+			c.addAlarm(slices.Concat(lines, []string{triggerLine(e, remind, keptTrigger, written)}, nested))
 		}
 	}
 
-	for i, lines := range c.x.Alarms {
-		_, nested := c.x.extra("", i, len(c.x.Alarms))
-		c.alarm(slices.Concat(lines, nested))
+	for i, lines := range c.x.Alarms { // the alarms that are no reminders
+		_, nested := c.x.alarmExtras("", i, len(c.x.Alarms))
+		c.addAlarm(slices.Concat(lines, nested))
 	}
 }
 
-func (c *Encoder) alarm(lines []string) {
+func (c *Encoder) addAlarm(lines []string) {
 	c.lines(slices.Concat([]string{"BEGIN:VALARM"}, lines, []string{"END:VALARM"}))
 }
 
-// triggerLine returns the TRIGGER of a reminder: the client's own, if there is one and the object has the date to which it refers.
-func triggerLine(e *intake.Todo, remind string, kept *prop, at span) string {
-	end := cmp.Or(at.due, at.start)
+// triggerLine returns the TRIGGER line for a reminder. It prefers kept, the client's original trigger or nil, as long as
+// that still fits the dates of the object.
+func triggerLine(e *intake.Todo, remind string, kept *prop, dates span) string {
+	end := cmp.Or(dates.due, dates.start)
 	switch instant := (zoneNames{}).moment(kept); {
-	case instant.set && remind == atDue:
+	case instant.isSet && remind == atDue: // an absolute trigger follows a due time that has a zone
 		if end.tz != "" && instant.instant(time.UTC).Equal(end.instant(time.UTC)) {
 			return kept.raw
 		} else if end.tz != "" {
 			return triggerAt(end.instant(time.UTC))
 		}
-	case instant.set, kept != nil && fromStart(kept) && at.start.set, kept != nil && !fromStart(kept) && at.due.set:
+	case instant.isSet, kept != nil && fromStart(kept) && dates.start.isSet, kept != nil && !fromStart(kept) && dates.due.isSet:
 		return kept.raw
 	}
-	if !isInstant(remind) && !at.due.set && e.Date != "" {
+	if !isInstant(remind) && !dates.due.isSet && e.Date != "" { // the object has its date in DTSTART alone
 		return "TRIGGER:" + remind
 	}
 	return plainTrigger(remind)
@@ -249,8 +256,8 @@ func triggerLine(e *intake.Todo, remind string, kept *prop, at span) string {
 
 func isInstant(remind string) bool { return strings.HasSuffix(remind, "Z") }
 
-// formerInstants pairs new reminders at an instant with the kept alarms whose instants are gone, if there are equally many.
-// So an alarm keeps its properties when its time changes.
+// formerInstants maps each new absolute reminder to a removed one whose alarm x still holds. So an alarm keeps its
+// properties when its time changes. It returns nil unless equally many were added and removed.
 func (x *davX) formerInstants(reminds []string) map[string]string {
 	if len(x.Remind) == 0 {
 		return nil
@@ -262,19 +269,19 @@ func (x *davX) formerInstants(reminds []string) map[string]string {
 	if len(gone) != len(added) {
 		return nil
 	}
-	was := map[string]string{}
+	former := map[string]string{}
 	for i, remind := range added {
-		was[remind] = gone[i]
+		former[remind] = gone[i]
 	}
-	return was
+	return former
 }
 
-// extra returns the trigger and the nested components of alarm i of the n alarms of a reminder.
-func (x *davX) extra(remind string, i, n int) (trigger *prop, nested []string) {
+// alarmExtras returns the trigger and the nested components of alarm i of the n alarms of a reminder.
+func (x *davX) alarmExtras(remind string, i, n int) (trigger *prop, nested []string) {
 	if len(x.Triggers[remind]) != n {
 		return nil, nil
 	}
-	if nested = x.Triggers[remind][i]; len(nested) > 0 && clean(nested[0]) {
+	if nested = x.Triggers[remind][i]; len(nested) > 0 && isCleanLine(nested[0]) {
 		if trigger = componentOf(nested[:1]).get("TRIGGER"); trigger != nil {
 			nested = nested[1:]
 		}

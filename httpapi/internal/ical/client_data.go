@@ -76,7 +76,8 @@ type davX struct {
 	Series   recur.Series          `json:"ical_series"`
 }
 
-// davXOf parses these keys of x. Any client can set x, so it drops lines that could end the VTODO or override another field.
+// davXOf parses the keys of a to-do's X field that preserve data for CalDAV clients. Any client can set X, so it ignores
+// malformed values, and drops lines that could end the VTODO or override another field.
 func davXOf(fields map[string]json.RawMessage) (x davX) {
 	_ = json.Unmarshal(fields[asField], &x.As)
 	_ = json.Unmarshal(fields[remindField], &x.Remind)
@@ -90,10 +91,11 @@ func davXOf(fields map[string]json.RawMessage) (x davX) {
 		x.Parts = nil
 	}
 
+	// Each group has a hash, followed by lines that must belong to that group.
 	maps.DeleteFunc(x.As, func(group string, lines []string) bool {
 		return len(lines) == 0 || slices.ContainsFunc(lines[1:], func(line string) bool {
 			p, err := parseProp(line)
-			return err != nil || !clean(line) || groupOf(&p) != group
+			return err != nil || !isCleanLine(line) || groupOf(&p) != group
 		})
 	})
 	maps.DeleteFunc(x.Remind, func(_ string, alarms [][]string) bool {
@@ -103,7 +105,7 @@ func davXOf(fields map[string]json.RawMessage) (x davX) {
 	})
 	maps.DeleteFunc(x.Zones, func(_ string, lines []string) bool { return !isComponent(lines, "VTIMEZONE") })
 	maps.DeleteFunc(x.Other, func(_ string, lines []string) bool { return !isComponent(lines, "VTODO") })
-	if !clean(x.By) {
+	if !isCleanLine(x.By) {
 		x.By = ""
 	}
 	return x
@@ -114,7 +116,7 @@ func isComponent(lines []string, kind string) bool {
 	var open []string
 	for i, line := range lines {
 		p, err := parseProp(line)
-		if err != nil || !clean(line) || i > 0 && len(open) == 0 {
+		if err != nil || !isCleanLine(line) || i > 0 && len(open) == 0 {
 			return false
 		}
 		switch p.name {
@@ -158,33 +160,34 @@ func nestingStep(p *prop) int {
 	return 0
 }
 
-// written returns the lines of each group of a to-do: the client's if its field is unchanged, and otherwise plain ones.
-func (x *davX) written(e *intake.Todo, plain map[string][]string) map[string][]string {
+// linesToWrite returns the content lines of a to-do by property group. plain has those that todod generates. x.As has
+// the client's own, each group after a hash of the generated lines. The client's win as long as that hash matches.
+func (x *davX) linesToWrite(e *intake.Todo, plain map[string][]string) map[string][]string {
 	if len(x.As) == 0 {
 		return plain
 	}
-	stale := func(group string) bool { return x.As[group] != nil && x.As[group][0] != hashOf(plain[group]) }
+	fieldChanged := func(group string) bool { return x.As[group] != nil && x.As[group][0] != hashOf(plain[group]) }
 
-	all := map[string][]string{}
+	result := map[string][]string{}
 	for group, lines := range plain {
-		all[group] = x.clientLines(group, lines)
+		result[group] = x.clientLines(group, lines)
 	}
 
-	if stale("DUE") || stale("DTSTART") { // the two must have one type, and a DURATION refers to the start
-		all["DUE"], all["DTSTART"] = plain["DUE"], plain["DTSTART"]
+	if fieldChanged("DUE") || fieldChanged("DTSTART") { // the two must have one type, and a DURATION refers to the start
+		result["DUE"], result["DTSTART"] = plain["DUE"], plain["DTSTART"]
 		if e.Date == "" {
-			all["RRULE"], all["EXDATE"] = nil, nil
-		} else if len(all["RRULE"]) > 0 && len(all["DTSTART"]) == 0 {
-			all["DTSTART"] = []string{"DTSTART" + icalWhen(e, e.Date, e.Time)}
+			result["RRULE"], result["EXDATE"] = nil, nil
+		} else if len(result["RRULE"]) > 0 && len(result["DTSTART"]) == 0 { // an RRULE needs a DTSTART
+			result["DTSTART"] = []string{"DTSTART" + icalWhen(e, e.Date, e.Time)}
 		}
 	}
-	if stale("CATEGORIES") {
-		all["CATEGORIES"] = categoryLines(withTags(categoriesOf(componentOf(x.As["CATEGORIES"][1:])), e.Tags))
+	if fieldChanged("CATEGORIES") {
+		result["CATEGORIES"] = categoryLines(withTags(categoriesOf(componentOf(x.As["CATEGORIES"][1:])), e.Tags))
 	}
-	if stale("DESCRIPTION") {
-		all["DESCRIPTION"] = with("DESCRIPTION:", escapeText(withTail(componentOf(x.As["DESCRIPTION"][1:]).text("DESCRIPTION"), e.Notes)))
+	if fieldChanged("DESCRIPTION") {
+		result["DESCRIPTION"] = optionalLine("DESCRIPTION:", escapeText(withTail(componentOf(x.As["DESCRIPTION"][1:]).text("DESCRIPTION"), e.Notes)))
 	}
-	return all
+	return result
 }
 
 func categoriesOf(c *component) (all []string) {
@@ -196,8 +199,9 @@ func categoriesOf(c *component) (all []string) {
 	return all
 }
 
-// withTags returns a client's categories after the tags changed. A category stays unless the API showed its tag and lacks it now.
-func withTags(categories, tags []string) (all []string) {
+// withTags returns a client's categories, updated to the new tags of the to-do. A category keeps its spelling, and is
+// dropped only if its tag was removed. Tags without a category are appended.
+func withTags(categories, tags []string) (result []string) {
 	tagsOf := func(categories ...string) []string {
 		var e intake.Todo
 		for _, category := range categories {
@@ -206,17 +210,17 @@ func withTags(categories, tags []string) (all []string) {
 		e.RepairTags()
 		return e.Tags
 	}
-	shown, covered := tagsOf(categories...), map[string]bool{}
+	oldTags, covered := tagsOf(categories...), map[string]bool{}
 	for _, category := range categories {
 		tag := category
 		if !slices.Contains(tags, tag) {
 			tag = strings.Join(tagsOf(category), "")
 		}
-		if category != "" && (slices.Contains(tags, tag) || !slices.Contains(shown, tag)) {
-			all, covered[tag] = append(all, category), true
+		if category != "" && (slices.Contains(tags, tag) || !slices.Contains(oldTags, tag)) {
+			result, covered[tag] = append(result, category), true
 		}
 	}
-	return append(all, slices.DeleteFunc(slices.Clone(tags), func(tag string) bool { return covered[tag] })...)
+	return append(result, slices.DeleteFunc(slices.Clone(tags), func(tag string) bool { return covered[tag] })...)
 }
 
 // withTail returns edited notes, followed by the end of a client's description that did not fit into them. Notes that neither
@@ -247,8 +251,8 @@ const anyHash = ""
 // hashOf hashes lines that todod writes. The hash is short because many to-dos store several.
 func hashOf(lines []string) string { return intake.Digest(lines...)[:12] }
 
-// all returns the lines that may name a time zone.
-func (x *icalX) all() []string {
+// zonedLines returns the lines that may name a time zone.
+func (x *icalX) zonedLines() []string {
 	all := x.Lines
 	for _, group := range []string{"DUE", "DTSTART", "EXDATE", "RECURRENCE-ID", "COMPLETED"} {
 		if as := x.As[group]; len(as) > 0 {

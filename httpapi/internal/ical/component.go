@@ -25,8 +25,8 @@ func (c *component) get(name string) *prop {
 	return nil
 }
 
-// word returns the value of a property in upper case, "" if it is missing.
-func (c *component) word(name string) string {
+// upperValue returns the value of a property in upper case, "" if it is missing.
+func (c *component) upperValue(name string) string {
 	if p := c.get(name); p != nil {
 		return strings.ToUpper(strings.TrimSpace(p.value))
 	}
@@ -41,8 +41,8 @@ func (c *component) text(name string) string {
 	return ""
 }
 
-// all returns the lines of the properties of a name.
-func (c *component) all(name string) (lines []string) {
+// rawLines returns the lines of the properties of a name.
+func (c *component) rawLines(name string) (lines []string) {
 	for _, p := range c.props {
 		if p.name == name {
 			lines = append(lines, p.raw)
@@ -81,14 +81,14 @@ func (c *component) lines() []string {
 	for _, part := range c.parts {
 		lines = append(lines, part.lines()...)
 	}
-	return slices.DeleteFunc(append(lines, "END:"+c.kind), func(line string) bool { return !clean(line) })
+	return slices.DeleteFunc(append(lines, "END:"+c.kind), func(line string) bool { return !isCleanLine(line) })
 }
 
 // cleanOverride removes control characters from the lines that say which occurrence an override is, and whether it is done.
 // Otherwise it would be stored without these lines, and mean something else.
 func (c *component) cleanOverride() {
 	for _, name := range []string{"UID", "RECURRENCE-ID", "STATUS"} {
-		if p := c.get(name); p != nil && !clean(p.raw) {
+		if p := c.get(name); p != nil && !isCleanLine(p.raw) {
 			c.set(name, strings.Join(strings.FieldsFunc(p.raw, isControlExceptTab), ""))
 		}
 	}
@@ -99,14 +99,16 @@ func (c *component) alarms() []*component {
 }
 
 // empty reports whether a component has nothing but a DTSTAMP.
-func (c *component) empty() bool { return len(c.parts) == 0 && len(c.props) == len(c.all("DTSTAMP")) }
+func (c *component) empty() bool {
+	return len(c.parts) == 0 && len(c.props) == len(c.rawLines("DTSTAMP"))
+}
 
-func (c *component) cancelled() bool { return c.word("STATUS") == "CANCELLED" }
+func (c *component) cancelled() bool { return c.upperValue("STATUS") == "CANCELLED" }
 
 // done reports whether a VTODO is completed or cancelled.
 func (c *component) done() bool {
-	status := c.word("STATUS")
-	return status == "COMPLETED" || c.cancelled() || status == "" && (c.get("COMPLETED") != nil || c.word("PERCENT-COMPLETE") == "100")
+	status := c.upperValue("STATUS")
+	return status == "COMPLETED" || c.cancelled() || status == "" && (c.get("COMPLETED") != nil || c.upperValue("PERCENT-COMPLETE") == "100")
 }
 
 // setStatus replaces all properties that describe the progress of a VTODO.

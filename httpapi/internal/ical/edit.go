@@ -20,21 +20,24 @@ func EditObject(before, after *intake.Todo, next bool, clock due.Clock) *intake.
 	return ed.apply(next)
 }
 
+// apply builds the calendar object of the to-do, edits it, and returns the to-do that the result describes. next means
+// that the series advances to its next occurrence. The result is nil if the object needs no edit or is invalid.
 func (ed *edit) apply(next bool) *intake.Todo {
 	before, after := ed.before, ed.after
 	if !ed.needed(next) {
 		return nil
 	}
 
-	was := *after // only the dates and the status are those of before, because WriteObject follows the other fields
-	was.Date, was.Time, was.TZ, was.Start, was.Repeat = before.Date, before.Time, before.TZ, before.Start, before.Repeat
-	was.Done, was.Completed = before.Done, before.Completed
-	o := objectOf(&was)
-	if o == nil {
+	base := *after // only the dates and the status are those of before, because WriteObject follows the other fields
+	base.Date, base.Time, base.TZ, base.Start, base.Repeat = before.Date, before.Time, before.TZ, before.Start, before.Repeat
+	base.Done, base.Completed = before.Done, before.Completed
+	object := objectOf(&base)
+	if object == nil {
 		return nil
 	}
 
-	ed.todoSet, ed.anchor = o.todos, seriesOf(&was).Anchor
+	// The anchor says which date the rule applies to. A new rule does not inherit it.
+	ed.todoSet, ed.anchor = object.todos, seriesOf(&base).Anchor
 	if after.Repeat != before.Repeat && !next {
 		ed.anchor = recur.OwnRule
 	}
@@ -43,16 +46,16 @@ func (ed *edit) apply(next bool) *intake.Todo {
 	}
 
 	if after.Done != before.Done {
-		ed.status(next)
+		ed.applyStatus(next)
 	}
 	if next {
-		ed.next()
+		ed.advanceSeries()
 	} else {
-		ed.texts()
-		ed.dates()
-		ed.mark()
+		ed.applyTexts()
+		ed.applyDates()
+		ed.markPostponement()
 	}
-	return ed.result(o, next)
+	return ed.result(object, next)
 }
 
 // edit is a change of a to-do that is being applied to its VTODOs.
@@ -69,26 +72,28 @@ func sameDates(a, b *intake.Todo) bool {
 	return a.Date == b.Date && a.Time == b.Time && a.TZ == b.TZ && a.Start == b.Start
 }
 
-// needed reports whether x may have to follow the change.
+// needed reports whether the edit may affect the iCalendar data in the to-do's X field. next means that the series
+// advances to its next occurrence.
 func (ed *edit) needed(next bool) bool {
-	a, b := ed.before, ed.after
-	if b.Date == "" && b.Time+b.Repeat != "" || b.Time == "" && b.TZ != "" { // the list refuses these
+	before, after := ed.before, ed.after
+	if after.Date == "" && after.Time+after.Repeat != "" || after.Time == "" && after.TZ != "" { // the list refuses these
 		return false
 	}
-	if sameDates(a, b) && a.Repeat == b.Repeat && a.Done == b.Done && slices.Equal(a.Remind, b.Remind) &&
-		!bytes.Contains(b.X, []byte(otherField)) {
+	if sameDates(before, after) && before.Repeat == after.Repeat && before.Done == after.Done && slices.Equal(before.Remind, after.Remind) &&
+		!bytes.Contains(after.X, []byte(otherField)) {
 		return false
 	}
-	was, is := icalXOf(a.X), icalXOf(b.X)
-	was.rest, is.rest = "", ""
-	if reflect.DeepEqual(is, icalX{}) {
-		return next && seriesOf(a).Anchor != seriesOf(b).Anchor || ed.scopeMatters()
+	oldData, newData := icalXOf(before.X), icalXOf(after.X)
+	oldData.rest, newData.rest = "", ""
+	if reflect.DeepEqual(newData, icalX{}) { // there is no such data yet, but the edit may have to create it
+		return next && seriesOf(before).Anchor != seriesOf(after).Anchor || ed.scopeMatters()
 	}
-	return reflect.DeepEqual(was, is) // otherwise the change brings its own object
+	return reflect.DeepEqual(oldData, newData) // otherwise the change brings its own object
 }
 
-// status completes the to-do, or opens it at its current occurrence, even if that was finished or excluded.
-func (ed *edit) status(next bool) {
+// applyStatus completes or reopens the VTODO. A series reopens at its current occurrence, even if that was finished or
+// excluded, unless next says that it is about to advance.
+func (ed *edit) applyStatus(next bool) {
 	if ed.after.Done {
 		ed.master.setStatus("COMPLETED")
 		return
@@ -97,21 +102,22 @@ func (ed *edit) status(next bool) {
 	if next || ed.rule() == "" {
 		return
 	}
-	if override, _ := ed.current(); override != nil {
+	if override, _ := ed.currentOccurrence(); override != nil {
 		override.setStatus("NEEDS-ACTION")
 	}
-	at := ed.regular()
-	ed.retarget(at, func(id moment, override bool) moment {
-		if !override && at.dueDate(id) == at.due.date() {
+	regular := ed.masterSpan()
+	// Drop the EXDATE of the current occurrence.
+	ed.remapExceptions(regular, func(id moment, override bool) moment {
+		if !override && regular.dueDate(id) == regular.due.date() {
 			return moment{}
 		}
 		return id
 	})
-	ed.fold()
+	ed.foldFinished()
 }
 
-// texts passes changed fields on to the overrides that had the same value as the series.
-func (ed *edit) texts() {
+// applyTexts passes changed fields on to the overrides that had the same value as the series.
+func (ed *edit) applyTexts() {
 	if len(ed.overrides) == 0 {
 		return
 	}
@@ -120,35 +126,36 @@ func (ed *edit) texts() {
 		return
 	}
 	for _, name := range []string{"SUMMARY", "DESCRIPTION", "PRIORITY", "CATEGORIES", "RELATED-TO"} {
-		was, is := old.todos.master.all(name), ed.master.all(name)
-		for _, c := range ed.overrides {
-			if !slices.Equal(was, is) && slices.Equal(c.all(name), was) {
-				c.set(name, is...)
+		oldLines, newLines := old.todos.master.rawLines(name), ed.master.rawLines(name)
+		for _, override := range ed.overrides {
+			if !slices.Equal(oldLines, newLines) && slices.Equal(override.rawLines(name), oldLines) {
+				override.set(name, newLines...)
 			}
 		}
 	}
 }
 
-// next advances the series.
-func (ed *edit) next() {
-	to := ed.regular().on(ed.after.Date).valid()
+// advanceSeries advances the series.
+func (ed *edit) advanceSeries() {
+	to := ed.masterSpan().movedTo(ed.after.Date).normalized()
 	if start := seriesOf(ed.before).Regular; start.Start != "" && to.dates().Start == "" { // the start was not written
 		to.start = to.start.addDays(daysBetween(start.Date, start.Start))
 	}
 	ed.advance(ed.fitRule(to), ed.clock.Zone)
 }
 
-// fitRule sets the RRULE for new dates of the master, and returns the dates that go with it.
+// fitRule sets the RRULE for new dates of the master, and returns the dates to write with it. Clients apply a rule to
+// DTSTART, so the start becomes the due time if no rule gives the right starts.
 func (ed *edit) fitRule(to span) span {
-	d := to.dates()
-	e := *ed.after
-	e.Date, e.Time, e.TZ, e.Start = d.Date, d.Time, d.TZ, d.Start
-	e.X, _ = intake.Marshal(map[string]any{SeriesField: recur.Series{Anchor: ed.anchor}})
-	if ed.anchor == recur.StartRule && seriesOf(&e).Anchor == recur.DueRule && e.RepeatFrom == "" { // it no longer fits the start
+	dates := to.dates()
+	moved := *ed.after
+	moved.Date, moved.Time, moved.TZ, moved.Start = dates.Date, dates.Time, dates.TZ, dates.Start
+	moved.X, _ = intake.Marshal(map[string]any{SeriesField: recur.Series{Anchor: ed.anchor}})
+	if ed.anchor == recur.StartRule && seriesOf(&moved).Anchor == recur.DueRule && moved.RepeatFrom == "" { // it no longer fits the start
 		ed.anchor = recur.OwnRule
 		return ed.fitRule(to)
 	}
-	rule, withStart := ruleOfStart(&e)
+	rule, withStart := ruleOfStart(&moved)
 	ed.setRule(rule)
 	if !withStart {
 		to.start = to.due
@@ -156,18 +163,18 @@ func (ed *edit) fitRule(to span) span {
 	return to
 }
 
-// dates applies a change of the dates or the rule. If the current occurrence was moved, new dates move it again, unless the
-// scope is the series.
-func (ed *edit) dates() {
-	a, b := ed.before, ed.after
-	if sameDates(a, b) && a.Repeat == b.Repeat && !ed.scopeMatters() {
+// applyDates applies a change of the dates or the rule, to the current occurrence or to the whole series, as ed.scope
+// says. Without a scope, an occurrence that was moved before is moved again.
+func (ed *edit) applyDates() {
+	before, after := ed.before, ed.after
+	if sameDates(before, after) && before.Repeat == after.Repeat && !ed.scopeMatters() {
 		return
 	}
 
-	from, followed := ed.regular(), ed.rule() != ""
-	override, current := ed.current()
-	to := ed.edited(current)
-	if ed.scope == Occurrence && followed || ed.scope == "" && current.dates() != from.dates() && a.Repeat == b.Repeat {
+	from, hadRule := ed.masterSpan(), ed.rule() != ""
+	override, current := ed.currentOccurrence()
+	to := ed.editedSpan(current)
+	if ed.scope == Occurrence && hadRule || ed.scope == "" && current.dates() != from.dates() && before.Repeat == after.Repeat {
 		if override == nil {
 			override = ed.addOverride()
 		}
@@ -176,13 +183,13 @@ func (ed *edit) dates() {
 	}
 
 	postponed := override != nil && ed.onlyPostpones(override)
-	ends := b.Repeat == "" && (a.Repeat != "" || a.Date != "" && b.Date == "")
-	if ends || b.Repeat != "" && (a.Time != b.Time || a.Repeat == "") { // a rule may have the time of day
+	endsSeries := after.Repeat == "" && (before.Repeat != "" || before.Date != "" && after.Date == "")
+	if endsSeries || after.Repeat != "" && (before.Time != after.Time || before.Repeat == "") { // a rule may have the time of day
 		ed.master.set("RRULE")
 		ed.master.set("RECURRENCE-ID")
 	}
 
-	if b.Repeat != "" {
+	if after.Repeat != "" {
 		to.start = cmp.Or(to.start, to.due)
 		to = ed.fitRule(to)
 	}
@@ -190,158 +197,167 @@ func (ed *edit) dates() {
 	ed.moveAlarms(from, current, to)
 	ed.setSpan(ed.master, to)
 	switch {
-	case ends:
+	case endsSeries:
 		ed.master.set("RDATE")
-		ed.retarget(from, func(moment, bool) moment { return moment{} })
-	case b.Repeat != "":
+		ed.remapExceptions(from, func(moment, bool) moment { return moment{} })
+	case after.Repeat != "":
 		if postponed { // the series now has these dates
 			ed.overrides = slices.DeleteFunc(ed.overrides, func(c *component) bool { return c == override })
 		}
-		ed.retarget(from, ed.byRule(from, to, followed))
-		if override, _ := ed.current(); override != nil {
+		ed.remapExceptions(from, ed.mapByRule(from, to, hadRule))
+		if override, _ := ed.currentOccurrence(); override != nil {
 			ed.setSpan(override, to)
 		}
-	default:
-		ed.retarget(from, ed.byDistance(from, to))
+	default: // there is no rule that todod follows
+		ed.remapExceptions(from, ed.mapByDistance(from, to))
 	}
 }
 
-// edited returns the dates of the current occurrence after the change. A start keeps its time of day.
-func (ed *edit) edited(old span) span {
-	a, b := ed.before, ed.after
+// editedSpan returns the dates of the current occurrence after the edit, given those before. A start keeps its time of
+// day, for which a to-do has no field.
+func (ed *edit) editedSpan(old span) span {
+	before, after := ed.before, ed.after
 	to := old
-	if at := momentAt(b.Date, b.Time, b.TZ); at != momentAt(old.due.date(), old.due.clock(), old.due.tz) {
-		to.due = at
+	if newDue := momentAt(after.Date, after.Time, after.TZ); newDue != momentAt(old.due.date(), old.due.clock(), old.due.tz) {
+		to.due = newDue
 	}
 
-	day := b.Start
-	if day == "" && old.start.set && (a.Start == "" || ed.master.get("RRULE") != nil) {
-		day = b.Date
+	startDay := after.Start
+	// Without a start date, DTSTART stays on the due day if it was there already, or if the RRULE needs it.
+	if startDay == "" && old.start.isSet && (before.Start == "" || ed.master.get("RRULE") != nil) {
+		startDay = after.Date
 	}
 	switch start := old.start.in(old.due.tz); {
-	case day == "":
+	case startDay == "":
 		to.start = moment{}
-	case day == b.Date && (start == old.due || b.Start == "" && a.Start != ""):
+	// The start equalled the due time, or the start date was removed.
+	case startDay == after.Date && (start == old.due || after.Start == "" && before.Start != ""):
 		to.start = to.due
-	case !start.set:
-		to.start = momentAt(day, "", "")
+	case !start.isSet:
+		to.start = momentAt(startDay, "", "")
 	case old.due.tz == to.due.tz:
-		to.start = old.start.addDays(daysBetween(start.date(), day))
-	default:
-		to.start = start.addDays(daysBetween(start.date(), day))
-		if to.start.timed && to.due.set && (old.due.timed || to.start.in(to.due.tz).date() != day) {
+		to.start = old.start.addDays(daysBetween(start.date(), startDay))
+	default: // the due time has a new zone, which the start may have to follow
+		to.start = start.addDays(daysBetween(start.date(), startDay))
+		if to.start.hasTime && to.due.isSet && (old.due.hasTime || to.start.in(to.due.tz).date() != startDay) {
 			to.start.tz = to.due.tz
 		}
 	}
-	return to.valid()
+	return to.normalized()
 }
 
-// moveAlarms lets alarms at the due time follow it. Alarms that lose the start to which they refer keep their time.
+// moveAlarms updates the triggers for the new dates to. An absolute alarm at the due time follows the due time. An alarm
+// whose start was removed counts from the due time. from and current are the old dates of the master and the occurrence.
 func (ed *edit) moveAlarms(from, current, to span) {
-	r := alarmReader{ed.zoneNames, from, current, ed.clock, func(instant string) bool {
+	reader := alarmReader{ed.zoneNames, from, current, ed.clock, func(instant string) bool {
 		return slices.Contains(ed.after.Remind, instant) && !slices.Contains(ed.before.Remind, instant)
 	}}
 	for _, alarm := range ed.master.alarms() {
 		trigger := triggerOf(alarm)
-		switch remind := r.reminder(trigger); {
+		switch remind := reader.reminder(trigger); {
 		case remind == "":
-		case remind == atDue && ed.moment(trigger).set && to.due.tz != "":
+		case remind == atDue && ed.moment(trigger).isSet && to.due.tz != "":
 			alarm.set("TRIGGER", triggerAt(to.due.instant(time.UTC)))
-		case remind == atDue && ed.moment(trigger).set && to.due.set, fromStart(trigger) && ed.before.Start != "" && ed.after.Start == "":
+		case remind == atDue && ed.moment(trigger).isSet && to.due.isSet, fromStart(trigger) && ed.before.Start != "" && ed.after.Start == "":
 			alarm.set("TRIGGER", plainTrigger(remind))
 		}
 	}
 }
 
-// byRule finds the occurrences of the changed series. A date that the rule still gives stays. Other dates move along, if the
-// series moved by less than a week. followed is false if the series had a rule that todod cannot follow.
-func (ed *edit) byRule(from, to span, followed bool) func(moment, bool) moment {
-	occurs, extra := ed.occurrences(), ed.dueDates("RDATE")
+// mapByRule returns a function that maps an EXDATE or a RECURRENCE-ID to the edited series, or to the zero moment to
+// drop it. A date that the rule still gives stays. Other dates move along, if the series moved by less than a week.
+// from and to are the master's old and new dates. followed is false if todod could not follow the old rule.
+func (ed *edit) mapByRule(from, to span, followed bool) func(moment, bool) moment {
+	occurs, rdates := ed.occurrenceTest(), ed.dueDates("RDATE")
 	startMoved, dueMoved := daysBetween(from.start.date(), to.start.date()), daysBetween(from.due.date(), to.due.date())
 
-	return func(id moment, override bool) moment {
-		was := from.dueDate(id)
-		if extra[to.dueDate(id)] {
+	return func(id moment, isOverride bool) moment {
+		oldDate := from.dueDate(id)
+		if rdates[to.dueDate(id)] {
 			return id
 		}
-		if !followed || was < from.due.date() || was == from.due.date() && !override {
+		if !followed || oldDate < from.due.date() || oldDate == from.due.date() && !isOverride {
 			return moment{}
 		}
-		if was == from.due.date() {
+		if oldDate == from.due.date() {
 			return to.start
 		}
 
-		dates := []string{to.dueDate(momentAt(from.on(was).start.date(), "", "")), was}
+		// The occurrence can keep its start day or its due day. The first candidate that the rule gives wins.
+		candidates := []string{to.dueDate(momentAt(from.movedTo(oldDate).start.date(), "", "")), oldDate}
 		if dueMoved == 0 && ed.anchor != recur.StartRule {
-			slices.Reverse(dates)
+			slices.Reverse(candidates)
 		}
 		if -7 < startMoved && startMoved < 7 {
-			dates = append(dates, intake.Moved(was, from.due.date(), to.due.date()))
+			candidates = append(candidates, intake.Moved(oldDate, from.due.date(), to.due.date()))
 		}
-		i := slices.IndexFunc(dates, occurs)
-		if date := dates[max(i, 0)]; override && i >= 0 || !override && date > to.due.date() {
-			return to.on(date).start
+		i := slices.IndexFunc(candidates, occurs)
+		if date := candidates[max(i, 0)]; isOverride && i >= 0 || !isOverride && date > to.due.date() {
+			return to.movedTo(date).start
 		}
 		return moment{}
 	}
 }
 
-// byDistance moves the occurrences of a series that todod cannot follow as far as its start moved. Those of RDATEs stay.
-func (ed *edit) byDistance(from, to span) func(moment, bool) moment {
-	old, now, hasRule := cmp.Or(from.start, from.due), cmp.Or(to.start, to.due), ed.master.get("RRULE") != nil
-	extra := map[moment]bool{}
+// mapByDistance returns a function that shifts an EXDATE or a RECURRENCE-ID as far as the start of the series has moved.
+// It serves series whose rule todod cannot follow. Occurrences that come from RDATEs stay.
+func (ed *edit) mapByDistance(from, to span) func(moment, bool) moment {
+	oldStart, newStart, hasRule := cmp.Or(from.start, from.due), cmp.Or(to.start, to.due), ed.master.get("RRULE") != nil
+	rdates := map[moment]bool{}
 	for _, p := range ed.values("RDATE") {
-		extra[ed.moment(p).in(old.tz)] = true
+		rdates[ed.moment(p).in(oldStart.tz)] = true
 	}
 	return func(id moment, _ bool) moment {
-		at := id.in(old.tz)
-		if !old.set || !id.set || extra[at] || !hasRule && at != old {
+		at := id.in(oldStart.tz)
+		if !oldStart.isSet || !id.isSet || rdates[at] || !hasRule && at != oldStart {
 			return id
 		}
-		at.wall, at.timed, at.tz = now.wall.Add(at.wall.Sub(old.wall)), now.timed, now.tz
-		if !at.timed {
+		at.wall, at.hasTime, at.tz = newStart.wall.Add(at.wall.Sub(oldStart.wall)), newStart.hasTime, newStart.tz
+		if !at.hasTime {
 			return momentAt(at.date(), "", "")
 		}
 		return at
 	}
 }
 
-// result reads the changed object.
+// result returns ed.after with the dates, the reminders and the X field of the edited object o, or nil if the list would
+// refuse it. next means that the series has advanced to its next occurrence.
 func (ed *edit) result(o *Object, next bool) *intake.Todo {
-	b := ed.after
-	if len(b.Remind) == 0 && len(ed.before.Remind) > 0 { // also remove the alarms beyond the limit of reminders
+	after := ed.after
+	if len(after.Remind) == 0 && len(ed.before.Remind) > 0 { // also remove the alarms beyond the limit of reminders
 		ed.master.parts = slices.DeleteFunc(ed.master.parts, func(c *component) bool { return triggerOf(c) != nil })
 	}
 
 	o.Clock = ed.clock
-	v := o.read(b)
-	if v.e.Date == "" && len(v.e.Remind) < len(b.Remind) {
+	parsed := o.read(after)
+	if parsed.todo.Date == "" && len(parsed.todo.Remind) < len(after.Remind) {
 		return nil // the list refuses a reminder that needs a date
 	}
 
-	e := *b
-	e.Date, e.Time, e.TZ, e.Remind, e.Keep = v.e.Date, v.e.Time, v.e.TZ, v.e.Remind, v.e.Keep
-	was := seriesOf(ed.before)
-	leavesMoved := next && was.Moved != nil
-	if v.e.Start != "" || leavesMoved {
-		e.Start = v.e.Start
+	result := *after
+	result.Date, result.Time, result.TZ, result.Remind, result.Keep = parsed.todo.Date, parsed.todo.Time, parsed.todo.TZ, parsed.todo.Remind, parsed.todo.Keep
+	oldSeries := seriesOf(ed.before)
+	leavesMoved := next && oldSeries.Moved != nil // the series leaves an occurrence that may have been moved
+	if parsed.todo.Start != "" || leavesMoved {
+		result.Start = parsed.todo.Start
 	}
-	if leavesMoved && e.Start == "" && hidesStart(ed.before) {
-		e.Start = intake.Moved(was.Regular.Start, was.Regular.Date, e.Date)
+	if leavesMoved && result.Start == "" && hidesStart(ed.before) {
+		result.Start = intake.Moved(oldSeries.Regular.Start, oldSeries.Regular.Date, result.Date)
 	}
 
-	v.e, v.series.Anchor = &e, ed.anchor
-	v.keepRegularStart(ed.before)
+	parsed.todo, parsed.series.Anchor = &result, ed.anchor
+	parsed.keepRegularStart(ed.before)
 
-	as := o.clientGroups(v, b)
+	// The stored lines of the client stay for the texts, and for COMPLETED unless the status has changed.
+	clientLines := o.clientGroups(parsed, after)
 	for _, group := range []string{"UID", "SUMMARY", "DESCRIPTION", "CATEGORIES", "COMPLETED"} {
-		delete(as, group)
-		if group != "COMPLETED" || b.Done == ed.before.Done {
-			if kept := v.was.As[group]; kept != nil {
-				as[group] = kept
+		delete(clientLines, group)
+		if group != "COMPLETED" || after.Done == ed.before.Done {
+			if kept := parsed.storedX.As[group]; kept != nil {
+				clientLines[group] = kept
 			}
 		}
 	}
-	o.store(&e, as, b)
-	return &e
+	o.store(&result, clientLines, after)
+	return &result
 }

@@ -21,18 +21,18 @@ func AdvanceHourly(done *intake.Todo, clock due.Clock) *intake.Todo {
 	open.Done = false
 	o := objectOf(&open)
 	if o == nil || done.Completed == nil || len(o.todos.overrides) > 0 || o.todos.master.get("RDATE") != nil ||
-		len(o.todos.master.all("RRULE")) != 1 {
+		len(o.todos.master.rawLines("RRULE")) != 1 {
 		return nil
 	}
 
 	s := o.todos
-	m, from := hourlyRule.FindStringSubmatch(";"+withoutEndlessCount(s.master.word("RRULE"))), s.regular()
-	if m == nil || m[1] == "" || !from.due.timed {
+	match, from := hourlyRule.FindStringSubmatch(";"+withoutEndlessCount(s.master.upperValue("RRULE"))), s.masterSpan()
+	if match == nil || match[1] == "" || !from.due.hasTime {
 		return nil
 	}
 
-	interval, _ := strconv.Atoi(cmp.Or(m[2], "1"))
-	step := time.Duration(interval) * map[string]time.Duration{"HOURLY": time.Hour, "MINUTELY": time.Minute}[m[1]]
+	interval, _ := strconv.Atoi(cmp.Or(match[2], "1"))
+	step := time.Duration(interval) * map[string]time.Duration{"HOURLY": time.Hour, "MINUTELY": time.Minute}[match[1]]
 	first, excluded := cmp.Or(from.start, from.due), map[moment]bool{}
 	for _, p := range s.values("EXDATE") {
 		excluded[s.moment(p).in(first.tz)] = true
@@ -40,22 +40,22 @@ func AdvanceHourly(done *intake.Todo, clock due.Clock) *intake.Todo {
 
 	completed := moment{done.Completed.UTC(), true, "UTC", true}.in(cmp.Or(from.due.tz, clock.Zone.String()))
 	steps := max(0, completed.wall.Sub(from.due.wall)/step) + 1
-	later := func(m moment) moment { // by the wall clock (RFC 5545, section 3.3.10)
-		if m.set {
-			m.wall = m.wall.Add(steps * step)
+	advanced := func(match moment) moment { // by the wall clock (RFC 5545, section 3.3.10)
+		if match.isSet {
+			match.wall = match.wall.Add(steps * step)
 		}
-		return m
+		return match
 	}
-	for excluded[later(first)] {
+	for excluded[advanced(first)] {
 		steps++
 	}
 
-	count, _ := strconv.Atoi(m[3])
-	until, ends := parseMoment(m[4])
-	if !until.timed {
+	count, _ := strconv.Atoi(match[3])
+	until, hasUntil := parseMoment(match[4])
+	if !until.hasTime { // a date includes its whole day
 		until.wall = until.wall.Add(24*time.Hour - time.Second)
 	}
-	if count > 0 && int64(steps) >= int64(count) || ends && later(first).wall.After(until.in(first.tz).wall) {
+	if count > 0 && int64(steps) >= int64(count) || hasUntil && advanced(first).wall.After(until.in(first.tz).wall) {
 		return nil
 	}
 
@@ -63,7 +63,7 @@ func AdvanceHourly(done *intake.Todo, clock due.Clock) *intake.Todo {
 		s.master.set("RRULE", countOfRule.ReplaceAllString(s.master.get("RRULE").raw, "COUNT="+strconv.Itoa(count-int(steps))))
 	}
 
-	to := span{later(from.start), later(from.due)}
+	to := span{advanced(from.start), advanced(from.due)}
 	s.shiftAlarms(to.due.instant(clock.Zone).Sub(from.due.instant(clock.Zone)))
 	s.setSpan(s.master, to)
 	s.master.setStatus("NEEDS-ACTION")

@@ -39,14 +39,14 @@ const (
 
 // Encoder writes to-dos as one calendar. Errors come from the underlying writer.
 type Encoder struct {
-	w     io.Writer
-	buf   []byte
-	zones map[string]bool // TZIDs whose VTIMEZONE has been written
-	any   bool
+	w        io.Writer
+	buf      []byte
+	zones    map[string]bool // TZIDs whose VTIMEZONE has been written
+	hasTodos bool
 
-	dav  bool  // output is for a CalDAV client: omit X-TODOD- properties
-	x    icalX // of the current to-do
-	bare bool  // omit the VTIMEZONEs of zones that todod knows
+	forCalDAV bool  // output is for a CalDAV client: omit X-TODOD- properties
+	x         icalX // of the current to-do
+	bare      bool  // omit the VTIMEZONEs of zones that todod knows
 }
 
 // NewEncoder writes the beginning of a calendar with a name.
@@ -66,7 +66,7 @@ func (c *Encoder) flush() error {
 
 // Close writes the end of the calendar. It does not close the writer.
 func (c *Encoder) Close() error {
-	if !c.any { // a calendar must have a component
+	if !c.hasTodos { // a calendar must have a component
 		c.buf = appendZone(c.buf, "UTC", time.UTC)
 	}
 	c.buf = appendLine(c.buf, "END:VCALENDAR")
@@ -82,7 +82,7 @@ func (c *Encoder) line(name, value string) {
 
 // addTododProp adds an X-TODOD- property.
 func (c *Encoder) addTododProp(name, value string) {
-	if !c.dav {
+	if !c.forCalDAV {
 		c.line(ownPrefix+name+":", escapeText(value))
 	}
 }
@@ -93,8 +93,8 @@ func (c *Encoder) lines(lines []string) {
 	}
 }
 
-// with returns one content line, or none if the value is empty.
-func with(name, value string) []string {
+// optionalLine returns one content line, or none if the value is empty.
+func optionalLine(name, value string) []string {
 	if value == "" {
 		return nil
 	}
@@ -103,23 +103,23 @@ func with(name, value string) []string {
 
 // Encode writes a to-do.
 func (c *Encoder) Encode(e *intake.Todo) error {
-	c.todo(e, icalXOf(e.X))
+	c.addTodo(e, icalXOf(e.X))
 	return c.flush()
 }
 
-// todo adds the VTODOs of a to-do, after the VTIMEZONEs that they need.
-func (c *Encoder) todo(e *intake.Todo, x icalX) {
-	c.any, c.x = true, x
-	c.zone(e.TZ)
-	for _, p := range componentOf(x.all()).props {
-		c.zone(p.params["TZID"])
+// addTodo adds the VTODOs of a to-do, after the VTIMEZONEs that they need.
+func (c *Encoder) addTodo(e *intake.Todo, x icalX) {
+	c.hasTodos, c.x = true, x
+	c.addZone(e.TZ)
+	for _, p := range componentOf(x.zonedLines()).props {
+		c.addZone(p.params["TZID"])
 	}
 
-	plain := plainLines(e, &x, c.dav)
-	all := x.written(e, plain)
+	plain := plainLines(e, &x, c.forCalDAV)
+	byGroup := x.linesToWrite(e, plain)
 	add := func(groups ...string) {
 		for _, group := range groups {
-			c.lines(all[group])
+			c.lines(byGroup[group])
 		}
 	}
 
@@ -132,33 +132,35 @@ func (c *Encoder) todo(e *intake.Todo, x icalX) {
 	}
 
 	add("SUMMARY", "DESCRIPTION", "DUE", "DTSTART")
-	if e.Date != "" && (e.Start >= e.Date || slices.Equal(plain["DTSTART"], with("DTSTART", icalWhen(e, e.Date, e.Time)))) {
+	if e.Date != "" && (e.Start >= e.Date || slices.Equal(plain["DTSTART"], optionalLine("DTSTART", icalWhen(e, e.Date, e.Time)))) {
 		c.addTododProp("START", e.Start) // DTSTART does not express it
 	}
 	add("RRULE")
-	if !slices.Equal(plain["RRULE"], with("RRULE:", e.Repeat)) {
+	if !slices.Equal(plain["RRULE"], optionalLine("RRULE:", e.Repeat)) {
 		c.addTododProp("REPEAT", e.Repeat)
 	}
 	c.addTododProp("REPEAT-FROM", e.RepeatFrom)
 
 	add("STATUS", "COMPLETED", "PRIORITY", "CATEGORIES", "RELATED-TO")
+	// The lines of other programs follow. The excluded days among them are written with the group EXDATE.
 	c.lines(slices.DeleteFunc(slices.Clone(x.Lines), func(line string) bool { return strings.HasPrefix(line, excludedDays) }))
 	add("EXDATE")
-	if c.dav {
+	if c.forCalDAV {
 		add("RECURRENCE-ID")
 	}
 
 	c.addTododProp("X", x.rest)
-	c.alarms(e, slices.Concat(all["DTSTART"], all["DUE"]))
+	c.addAlarms(e, slices.Concat(byGroup["DTSTART"], byGroup["DUE"]))
 	c.lines(x.Parts)
 	c.line("END:", "VTODO")
-	if len(x.Other) > 0 && (c.dav || e.Repeat != "") {
-		c.overrides(e, all["UID"])
+	if len(x.Other) > 0 && (c.forCalDAV || e.Repeat != "") {
+		c.addOverrides(e, byGroup["UID"])
 	}
 }
 
-// overrides adds the changed occurrences that the series has not passed. They get the UID of the to-do, which may be a copy.
-func (c *Encoder) overrides(e *intake.Todo, uid []string) {
+// addOverrides writes the stored VTODOs of the changed occurrences that the series has not passed. It replaces their
+// UID by the lines in uid, because the to-do may be a copy.
+func (c *Encoder) addOverrides(e *intake.Todo, uid []string) {
 	for _, day := range slices.Sorted(maps.Keys(c.x.Other)) {
 		if day < e.Date {
 			continue
@@ -174,47 +176,48 @@ func (c *Encoder) overrides(e *intake.Todo, uid []string) {
 	}
 }
 
-// plainLines returns the lines that todod generates for the fields of a to-do, by group. x stores hashes of them.
-func plainLines(e *intake.Todo, x *icalX, dav bool) map[string][]string {
+// plainLines returns the content lines that todod generates for the fields of a to-do, by property group.
+// Hashes of these lines are stored, to notice when a field changes.
+func plainLines(e *intake.Todo, x *icalX, forCalDAV bool) map[string][]string {
 	priority := e.Priority
-	if dav {
+	if forCalDAV {
 		priority = davPriority(priority)
 	}
 
 	rule, withStart := ruleOfStart(e)
 	start, clock := startOf(e, x.Start)
-	if !withStart {
+	if !withStart { // clients apply the rule to DTSTART, and it fits only the due date
 		start, clock = e.Date, e.Time
 	}
 
-	all := map[string][]string{
-		"UID":           with("UID:", escapeText(e.UID)),
-		"SUMMARY":       with("SUMMARY:", escapeText(e.Title)),
-		"DESCRIPTION":   with("DESCRIPTION:", escapeText(e.Notes)),
-		"DUE":           with("DUE", icalWhen(e, e.Date, e.Time)),
-		"DTSTART":       with("DTSTART", icalWhen(e, start, clock)),
-		"RRULE":         with("RRULE:", rule),
+	byGroup := map[string][]string{
+		"UID":           optionalLine("UID:", escapeText(e.UID)),
+		"SUMMARY":       optionalLine("SUMMARY:", escapeText(e.Title)),
+		"DESCRIPTION":   optionalLine("DESCRIPTION:", escapeText(e.Notes)),
+		"DUE":           optionalLine("DUE", icalWhen(e, e.Date, e.Time)),
+		"DTSTART":       optionalLine("DTSTART", icalWhen(e, start, clock)),
+		"RRULE":         optionalLine("RRULE:", rule),
 		"EXDATE":        exdates(e, x, start, clock),
 		"RECURRENCE-ID": nil,
 		"STATUS":        {"STATUS:NEEDS-ACTION"},
 		"PRIORITY":      nil,
 		"CATEGORIES":    categoryLines(e.Tags),
-		"RELATED-TO":    with("RELATED-TO:", escapeText(e.Above)),
+		"RELATED-TO":    optionalLine("RELATED-TO:", escapeText(e.Above)),
 	}
 
 	if priority != 0 {
-		all["PRIORITY"] = with("PRIORITY:", strconv.Itoa(int(priority)))
+		byGroup["PRIORITY"] = optionalLine("PRIORITY:", strconv.Itoa(int(priority)))
 	}
 	if !e.Created.IsZero() {
-		all["CREATED"] = with("CREATED:", Stamp(e.Created))
+		byGroup["CREATED"] = optionalLine("CREATED:", Stamp(e.Created))
 	}
 	if e.Done {
-		all["STATUS"] = with("STATUS:", "COMPLETED")
+		byGroup["STATUS"] = optionalLine("STATUS:", "COMPLETED")
 	}
 	if e.Done && e.Completed != nil {
-		all["COMPLETED"] = with("COMPLETED:", Stamp(*e.Completed))
+		byGroup["COMPLETED"] = optionalLine("COMPLETED:", Stamp(*e.Completed))
 	}
-	return all
+	return byGroup
 }
 
 func categoryLines(categories []string) []string {
@@ -222,7 +225,7 @@ func categoryLines(categories []string) []string {
 	for i, category := range categories {
 		escaped[i] = escapeText(category)
 	}
-	return with("CATEGORIES:", strings.Join(escaped, ","))
+	return optionalLine("CATEGORIES:", strings.Join(escaped, ","))
 }
 
 // exdates returns the EXDATEs for the excluded due dates in x. Each names the start of its occurrence.
@@ -231,7 +234,7 @@ func exdates(e *intake.Todo, x *icalX, start, clock string) (lines []string) {
 		if days, ok := strings.CutPrefix(line, excludedDays); ok {
 			for day := range strings.SplitSeq(days, ",") {
 				if at, ok := parseMoment(day); ok && at.date() > e.Date {
-					lines = append(lines, with("EXDATE", icalWhen(e, intake.Moved(at.date(), e.Date, start), clock))...)
+					lines = append(lines, optionalLine("EXDATE", icalWhen(e, intake.Moved(at.date(), e.Date, start), clock))...)
 				}
 			}
 		}
@@ -266,8 +269,8 @@ func ruleOfStart(e *intake.Todo) (rule string, withStart bool) {
 	return fitUntil(&fitted), withStart
 }
 
-// zone writes the VTIMEZONE of a TZID, once.
-func (c *Encoder) zone(tzid string) {
+// addZone writes the VTIMEZONE of a TZID, once.
+func (c *Encoder) addZone(tzid string) {
 	if tzid == "" || tzid == "UTC" || c.zones[tzid] {
 		return
 	}
@@ -279,16 +282,17 @@ func (c *Encoder) zone(tzid string) {
 	}
 }
 
-// startOf returns the day and time of DTSTART. The day is "" if there is none. It is the start date of the to-do, or else the due
-// date if an RRULE needs a DTSTART or another program supplied one. DTSTART is never after DUE.
-func startOf(e *intake.Todo, given *string) (day, clock string) {
+// startOf returns the day and time of DTSTART, which is never after DUE. The day is the start date of the to-do, or else
+// the due date if an RRULE needs a DTSTART or another program supplied one, or else "". keptClock is the time of day of
+// that program's DTSTART, or nil.
+func startOf(e *intake.Todo, keptClock *string) (day, clock string) {
 	day, clock = e.Start, "00:00"
-	if given != nil && *given != "" {
-		clock = *given
+	if keptClock != nil && *keptClock != "" {
+		clock = *keptClock
 	}
-	if day == "" && (given != nil || e.Repeat != "") {
+	if day == "" && (keptClock != nil || e.Repeat != "") {
 		day = e.Date
-		if given == nil {
+		if keptClock == nil {
 			clock = e.Time
 		}
 	}
@@ -303,7 +307,7 @@ func icalWhen(e *intake.Todo, day, clock string) string {
 	if e.Time == "" {
 		clock = ""
 	}
-	if m := momentAt(day, clock, e.TZ); m.set {
+	if m := momentAt(day, clock, e.TZ); m.isSet {
 		return m.String()
 	}
 	return ""
@@ -317,8 +321,8 @@ func fitUntil(e *intake.Todo) string {
 		return e.Repeat
 	}
 
-	until, after, more := strings.Cut(until, ";")
-	if more {
+	until, after, hasMoreParts := strings.Cut(until, ";")
+	if hasMoreParts {
 		after = ";" + after
 	}
 
@@ -335,7 +339,7 @@ func fitUntil(e *intake.Todo) string {
 		if zone, err := due.Zone(e.TZ); err == nil && e.TZ != "" {
 			until = due.Instant(end, zone).UTC().Format(icalTime) + "Z"
 		}
-		if len(until) > len(icalTime+"Z") {
+		if len(until) > len(icalTime+"Z") { // the conversion has passed the year 9999
 			until = "99991231T235959Z"
 		}
 	case e.TZ == "":
@@ -358,15 +362,16 @@ type icalX struct {
 	davX
 }
 
-// icalXOf parses x. Clients can set x freely, so malformed values stay in the field rest.
+// icalXOf parses the iCalendar data in a to-do's X field. Clients can set X freely, so malformed or unsafe values are not
+// used. They stay in the JSON of x.rest, with all keys other than the lines and the alarms.
 func icalXOf(raw json.RawMessage) (x icalX) {
 	var fields map[string]json.RawMessage
 	if len(raw) == 0 || json.Unmarshal(raw, &fields) != nil {
 		return x
 	}
 
-	odd := func(l string) bool { return !safeToExport(l) }
-	if json.Unmarshal(fields[icalField], &x.Lines) != nil || len(x.Lines) == 0 || slices.ContainsFunc(x.Lines, odd) {
+	isUnsafe := func(l string) bool { return !safeToExport(l) }
+	if json.Unmarshal(fields[icalField], &x.Lines) != nil || len(x.Lines) == 0 || slices.ContainsFunc(x.Lines, isUnsafe) {
 		x.Lines = nil
 	} else {
 		delete(fields, icalField)
@@ -393,13 +398,13 @@ func icalXOf(raw json.RawMessage) (x icalX) {
 // writes.
 func safeToExport(line string) bool {
 	p, err := parseProp(line)
-	return err == nil && clean(line) && (!isGeneratedProp(&p) || slices.Contains(davOnly, p.name))
+	return err == nil && isCleanLine(line) && (!isGeneratedProp(&p) || slices.Contains(davOnly, p.name))
 }
 
 // inAlarm reports whether a line is allowed in a VALARM.
 func inAlarm(line string) bool {
 	p, err := parseProp(line)
-	return err == nil && clean(line) && p.name != "BEGIN" && p.name != "END"
+	return err == nil && isCleanLine(line) && p.name != "BEGIN" && p.name != "END"
 }
 
 // Stamp formats a time in UTC. The zero time becomes the Unix epoch, because DTSTAMP is required.

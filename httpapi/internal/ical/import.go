@@ -20,7 +20,7 @@ const (
 
 // icalImport groups the VTODOs of a file by UID, and passes them on in the order of the file.
 type icalImport struct {
-	take    func(*intake.Todo, error) bool
+	yield   func(*intake.Todo, error) bool
 	clock   due.Clock
 	waiting []*todoSet
 	byUID   map[string]*todoSet
@@ -31,91 +31,96 @@ type icalImport struct {
 // unless it fails. zone is that in which the file was written, or nil for UTC.
 func Decode(r *intake.Source, zone *time.Location, take func(*intake.Todo, error) bool) error {
 	d := newICalDecoder(r)
-	im := icalImport{take: take, clock: defaultClock(), byUID: map[string]*todoSet{}}
+	im := icalImport{yield: take, clock: defaultClock(), byUID: map[string]*todoSet{}}
 	im.clock.Zone = cmp.Or(zone, im.clock.Zone)
 	for more := true; more; {
-		c, err := d.todo()
+		c, err := d.nextTodo()
 		switch {
 		case err != nil && isFatal(err):
-			im.flush(true)
+			im.flush(true) // all, because nothing more can come
 			return err
 		case err != nil:
 			more = take(nil, err)
 		default:
 			im.add(d, c)
-			more = im.flush(false)
+			more = im.flush(false) // only the to-dos that are complete
 		}
 	}
 	return io.EOF
 }
 
+// add puts a VTODO into the waiting set with its UID. A second master with that UID begins a new set.
 func (im *icalImport) add(d *icalDecoder, c *component) {
-	uid, override := c.text("UID"), c.get("RECURRENCE-ID") != nil
+	uid, isOverride := c.text("UID"), c.get("RECURRENCE-ID") != nil
 	s := im.byUID[uid]
-	if s == nil || uid == "" || !override && s.master != nil {
-		s = &todoSet{zoneNames: d.names, own: strings.Contains(d.by, ownProduct)}
+	if s == nil || uid == "" || !isOverride && s.master != nil {
+		s = &todoSet{zoneNames: d.names, isOwnExport: strings.Contains(d.prodID, ownProduct)}
 		im.waiting, im.byUID[uid] = append(im.waiting, s), s
 	}
 	im.size += c.size
-	if override {
+	if isOverride {
 		s.overrides = append(s.overrides, c)
 	} else {
 		s.master = c
 	}
 }
 
-// flush passes on the to-dos that need not wait, or all of them. It returns false to stop decoding.
+// flush emits the waiting to-dos in their order. Unless all is set, it stops at a series whose master or overrides may
+// still come, as long as the queue is within its limits. It returns false to stop decoding.
 func (im *icalImport) flush(all bool) bool {
 	for len(im.waiting) > 0 {
-		s := im.waiting[0]
-		open := s.master == nil || cmp.Or(s.master.get("RRULE"), s.master.get("RDATE")) != nil
-		if open && !all && len(im.waiting) <= maxApart && im.size <= maxApartBytes {
+		oldest := im.waiting[0]
+		mayGrow := oldest.master == nil || cmp.Or(oldest.master.get("RRULE"), oldest.master.get("RDATE")) != nil
+		if mayGrow && !all && len(im.waiting) <= maxApart && im.size <= maxApartBytes {
 			break
 		}
 		im.waiting[0], im.waiting = nil, im.waiting[1:]
-		for _, c := range append(s.overrides, s.master) {
+		for _, c := range append(oldest.overrides, oldest.master) {
 			if c != nil {
 				im.size -= c.size
 				delete(im.byUID, c.text("UID"))
 			}
 		}
-		if !im.pass(s) {
+		if !im.emit(oldest) {
 			return false
 		}
 	}
 	return true
 }
 
-func (im *icalImport) pass(s *todoSet) bool {
+// emit yields the to-do of a set, after a notice for each override that cannot be kept. It returns false to stop decoding.
+func (im *icalImport) emit(s *todoSet) bool {
 	for _, c := range s.overrides {
 		c.cleanOverride()
 	}
-	why, room := "its series is not in the file, or too far from it", 0
+	// Only a series that todod can follow has a budget of bytes for overrides.
+	skipReason, budget := "its series is not in the file, or too far from it", 0
 	if s.master != nil {
-		why = "todod cannot follow its series"
-		s.fold()
+		skipReason = "todod cannot follow its series"
+		s.foldFinished()
 		if s.rule() != "" {
-			why, room = "its series has too many", intake.MaxKept-s.master.size
+			skipReason, budget = "its series has too many", intake.MaxKept-s.master.size
 		}
 	}
-	all := s.overrides
+	overrides := s.overrides
 	s.overrides = nil
-	for _, c := range all {
-		if room -= c.size; room > 0 && s.id(c).set {
+	for _, c := range overrides {
+		if budget -= c.size; budget > 0 && s.recurrenceID(c).isSet {
 			s.overrides = append(s.overrides, c)
-		} else if !im.take(nil, skippedFault(c.line, "a changed occurrence was left out: %s", why)) {
+		} else if !im.yield(nil, skippedFault(c.line, "a changed occurrence was left out: %s", skipReason)) {
 			return false
 		}
 	}
-	return s.master == nil || im.take(s.imported(im.clock), nil)
+	return s.master == nil || im.yield(s.imported(im.clock), nil)
 }
 
-// imported returns the to-do for an import.
+// imported converts the VTODOs of a file to a to-do. An export of todod carries the to-do's X field in X-TODOD-X.
 func (s *todoSet) imported(clock due.Clock) *intake.Todo {
 	x := []byte(s.master.text(ownPrefix + "X"))
-	was := icalXOf(x)
-	v := s.read(clock, func(string) bool { return s.own && was.Triggers[atDue] == nil })
-	e := v.e
+	exportedX := icalXOf(x)
+	// In an export, an alarm at the due instant stays absolute, unless it stands for the relative reminder atDue.
+	parsed := s.read(clock, func(string) bool { return s.isOwnExport && exportedX.Triggers[atDue] == nil })
+	e := parsed.todo
 
 	if len(x) > 0 {
 		e.X = x
@@ -124,18 +129,18 @@ func (s *todoSet) imported(clock due.Clock) *intake.Todo {
 		e.Remark("the extra dates of RDATE are kept for other programs: todod does not follow them")
 	}
 
-	if s.own {
-		v.series.Anchor = was.Series.Anchor
-		v.ownRule()
+	if s.isOwnExport {
+		parsed.series.Anchor = exportedX.Series.Anchor
+		parsed.restoreOwnRule()
 	} else {
-		v.noteHiddenLines()
+		parsed.noteHiddenLines()
 	}
 
-	v.keepSeries()
-	if v.series.Regular.Date != "" { // the master has other dates than the to-do
-		e.KeepInX(asField, v.differing(dateGroups))
+	parsed.keepSeries()
+	if parsed.series.Regular.Date != "" { // the master has other dates than the to-do
+		e.KeepInX(asField, parsed.differingGroups(dateGroups))
 	}
-	if was.As != nil { // the export holds more of a CalDAV client's data than an import keeps
+	if exportedX.As != nil { // the export holds more of a CalDAV client's data than an import keeps
 		delete(e.Keep, asField)
 		delete(e.Keep, remindField)
 		delete(e.Keep, triggersField)
@@ -148,23 +153,23 @@ func (v *vtodo) noteHiddenLines() {
 	labels := map[string]string{"COMMENT": "", "LOCATION": "Location: ", "URL": "Link: "}
 	var lines []string
 	for _, p := range v.master.props {
-		if label, ok := labels[p.name]; ok && !strings.Contains(v.e.Notes, strings.TrimSpace(p.text())) {
+		if label, ok := labels[p.name]; ok && !strings.Contains(v.todo.Notes, strings.TrimSpace(p.text())) {
 			lines = append(lines, label+strings.TrimSpace(p.text()))
 		}
 	}
 	if lines != nil {
-		v.e.AddNote(strings.Join(lines, "\n"))
-		v.e.Reread |= todo.FieldNotes
+		v.todo.AddNote(strings.Join(lines, "\n"))
+		v.todo.Reread |= todo.FieldNotes
 	}
 }
 
-// ownRule restores the repeat of an export, unless another program has changed the RRULE that was derived from it.
-func (v *vtodo) ownRule() {
-	own := *v.e
+// restoreOwnRule restores the repeat of an export, unless another program has changed the RRULE that was derived from it.
+func (v *vtodo) restoreOwnRule() {
+	own := *v.todo
 	if own.Repeat = v.master.text(ownPrefix + "REPEAT"); own.Repeat == "" {
 		return
 	}
-	if rule, _ := ruleOfStart(&own); rule == v.e.Repeat {
-		v.e.Repeat = own.Repeat
+	if rule, _ := ruleOfStart(&own); rule == v.todo.Repeat {
+		v.todo.Repeat = own.Repeat
 	}
 }

@@ -22,10 +22,10 @@ const (
 )
 
 type icalDecoder struct {
-	r     intake.LineReader
-	open  []string // stack of open components
-	names zoneNames
-	by    string // the PRODID
+	r      intake.LineReader
+	open   []string // stack of open components
+	names  zoneNames
+	prodID string // the PRODID
 
 	zones map[string][]string // the VTIMEZONEs by TZID; nil for an import
 }
@@ -43,7 +43,7 @@ func (d *icalDecoder) next() (prop, error) {
 		if err == io.EOF && len(d.open) > 0 {
 			return prop{}, fatalFault(line, "the file ends too early: %.64q is still open", d.open[len(d.open)-1])
 		}
-		if err == io.EOF && line == 1 {
+		if err == io.EOF && line == 1 { // the file is empty
 			return prop{}, fatalFault(1, noCalendar)
 		}
 		if err != nil {
@@ -89,21 +89,21 @@ func (d *icalDecoder) nest(p *prop) error {
 	return nil
 }
 
-// todo reads up to the end of the next VTODO. Any other component but a VTIMEZONE is a fault.
-func (d *icalDecoder) todo() (*component, error) {
+// nextTodo reads up to the end of the next VTODO. Any other component but a VTIMEZONE is a fault.
+func (d *icalDecoder) nextTodo() (*component, error) {
 	for {
 		p, err := d.next()
 		switch {
-		case err != nil:
+		case err != nil: // returned below
 		case p.name == "PRODID":
-			d.by = p.value
-		case p.name != "BEGIN" || len(d.open) == 1:
+			d.prodID = p.value
+		case p.name != "BEGIN" || len(d.open) == 1: // the calendar's own BEGIN, END and properties
 		case p.value == "VTODO":
 			return d.component(&p)
 		case p.value == "VTIMEZONE":
 			err = d.timezone()
-		default:
-			if err = d.each(func(*prop) {}, nil); err == nil {
+		default: // skip the component
+			if err = d.eachProp(func(*prop) {}, nil); err == nil {
 				err = skippedFault(p.line, "the component %.64q is no to-do and was left out", p.value)
 			}
 		}
@@ -113,17 +113,18 @@ func (d *icalDecoder) todo() (*component, error) {
 	}
 }
 
-// each calls take for every remaining line of the current component. It passes non-fatal errors to odd.
-func (d *icalDecoder) each(take func(p *prop), odd func(err error)) error {
+// eachProp calls visit for every remaining line of the current component. It passes non-fatal errors to onFault, which
+// may be nil.
+func (d *icalDecoder) eachProp(visit func(p *prop), onFault func(err error)) error {
 	for depth := len(d.open); len(d.open) >= depth; {
 		p, err := d.next()
 		switch {
 		case err == nil:
-			take(&p)
+			visit(&p)
 		case isFatal(err):
 			return err
-		case odd != nil:
-			odd(err)
+		case onFault != nil:
+			onFault(err)
 		}
 	}
 	return nil
@@ -133,12 +134,12 @@ func (d *icalDecoder) each(take func(p *prop), odd func(err error)) error {
 func (d *icalDecoder) timezone() error {
 	var tzid, name string
 	offsets := [2]int{-1, -1} // of standard and daylight saving time, -1 where there is none
-	from := time.January
+	daylightFrom := time.January
 	kind := 0
 	lines := []string{"BEGIN:VTIMEZONE"}
 
-	err := d.each(func(p *prop) {
-		if d.zones != nil {
+	err := d.eachProp(func(p *prop) {
+		if d.zones != nil { // only CalDAV keeps the text
 			lines = append(lines, p.raw)
 		}
 		switch p.name {
@@ -155,7 +156,7 @@ func (d *icalDecoder) timezone() error {
 			name = strings.Clone(p.value)
 		case "DTSTART":
 			if at, ok := parseMoment(p.value); ok && kind == 1 {
-				from = at.wall.Month()
+				daylightFrom = at.wall.Month()
 			}
 		case "TZOFFSETTO":
 			if at, err := time.Parse("-0700", p.value); err == nil {
@@ -167,6 +168,7 @@ func (d *icalDecoder) timezone() error {
 	if d.zones != nil && len(lines) <= maxProps {
 		d.zones[tzid] = lines
 	}
+	// Remember no name beyond the limits, or for a TZID that is understood by itself.
 	if len(d.names) == maxZones || len(tzid) > maxTZID || intake.ZoneName(tzid) != "" {
 		return err
 	}
@@ -174,7 +176,7 @@ func (d *icalDecoder) timezone() error {
 	if offsets[1] == -1 {
 		offsets[1] = offsets[0]
 	}
-	if from > time.July { // southern hemisphere
+	if daylightFrom > time.July { // southern hemisphere
 		offsets[0], offsets[1] = offsets[1], offsets[0]
 	}
 	if name = intake.ZoneName(name); name == "" && offsets[0] != -1 {
@@ -184,7 +186,8 @@ func (d *icalDecoder) timezone() error {
 	return err
 }
 
-// component reads the rest of the component that begin opened.
+// component reads the rest of the component that begin opened, with its nested components. Lines that are malformed or
+// beyond the limits are dropped with a remark.
 func (d *icalDecoder) component(begin *prop) (*component, error) {
 	c := &component{kind: begin.value, line: begin.line}
 	remark := func(format string, args ...any) {
@@ -193,23 +196,23 @@ func (d *icalDecoder) component(begin *prop) (*component, error) {
 		}
 	}
 
-	open, n := []*component{c}, 0
-	err := d.each(func(p *prop) {
-		in := open[len(open)-1]
-		switch n++; {
-		case n == maxProps && d.zones == nil:
+	open, lineCount := []*component{c}, 0
+	err := d.eachProp(func(p *prop) {
+		innermost := open[len(open)-1]
+		switch lineCount++; {
+		case lineCount == maxProps && d.zones == nil:
 			remark("only the first %d lines were read", maxProps)
-		case n > maxProps && d.zones == nil:
+		case lineCount > maxProps && d.zones == nil:
 		case p.name == "BEGIN":
 			part := &component{kind: p.value, line: p.line}
-			in.parts, open = append(in.parts, part), append(open, part)
+			innermost.parts, open = append(innermost.parts, part), append(open, part)
 			c.size += len(p.raw)
 		case p.name == "END":
 			open = open[:len(open)-1]
 		case c.size+len(p.raw) > 2*intake.MaxRecord:
 			remark("%.64s in line %d could not be kept", p.name, p.line)
 		default:
-			in.props = append(in.props, p)
+			innermost.props = append(innermost.props, p)
 			c.size += len(p.raw)
 		}
 	}, func(err error) { remark("%s", err) })

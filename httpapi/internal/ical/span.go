@@ -23,16 +23,16 @@ func (z zoneNames) moment(p *prop) moment {
 	}
 	m, ok := parseMoment(p.value)
 	if !ok { // some programs write 2030-01-07
-		w, can, fits := intake.ParseWall(p.value, 0)
-		if !fits || can != 0 {
+		wall, orders, parsed := intake.ParseWall(p.value, 0)
+		if !parsed || orders != 0 { // refuse forms such as 5/6/2030, which depend on the order of day and month
 			return moment{}
 		}
-		m = momentAt(w.Date, w.Time, w.TZ)
+		m = momentAt(wall.Date, wall.Time, wall.TZ)
 	}
 	if strings.EqualFold(p.params["VALUE"], "DATE") {
 		return momentAt(m.date(), "", "")
 	}
-	if tzid := p.params["TZID"]; m.timed && m.tz == "" && tzid != "" {
+	if tzid := p.params["TZID"]; m.hasTime && m.tz == "" && tzid != "" {
 		m.tz = cmp.Or(intake.ZoneName(tzid), z[tzid])
 	}
 	return m
@@ -41,7 +41,7 @@ func (z zoneNames) moment(p *prop) moment {
 // span reads DTSTART, and DUE or DURATION.
 func (z zoneNames) span(c *component) span {
 	s := span{z.moment(c.get("DTSTART")), z.moment(c.get("DUE"))}
-	if length, ok := parseLength(c.word("DURATION")); ok && s.start.set && !s.due.set {
+	if length, ok := parseLength(c.upperValue("DURATION")); ok && s.start.isSet && !s.due.isSet {
 		s.due = s.start.add(length)
 	}
 	return s
@@ -53,7 +53,7 @@ func (z zoneNames) line(name string, old *prop, m moment) string {
 	if was == m && old != nil {
 		return old.raw
 	}
-	if m.timed && was.timed && was.tz == m.tz && m.tz != "UTC" && old.params["TZID"] != "" {
+	if m.hasTime && was.hasTime && was.tz == m.tz && m.tz != "UTC" && old.params["TZID"] != "" {
 		return strings.TrimSuffix(old.raw, old.value) + m.wall.Format(icalTime)
 	}
 	return name + m.String()
@@ -61,24 +61,25 @@ func (z zoneNames) line(name string, old *prop, m moment) string {
 
 // setSpan changes the dates of a VTODO. It keeps a DURATION that still fits, and gives no DUE to a series that needs none.
 func (z zoneNames) setSpan(c *component, to span) {
-	startOnly := c.get("DTSTART") != nil && !z.span(c).due.set && cmp.Or(c.get("RRULE"), c.get("RECURRENCE-ID")) != nil
+	startOnly := c.get("DTSTART") != nil && !z.span(c).due.isSet && cmp.Or(c.get("RRULE"), c.get("RECURRENCE-ID")) != nil
 	set := func(name string, m moment) {
-		if m.set {
+		if m.isSet {
 			c.set(name, z.line(name, c.get(name), m))
 		} else {
 			c.set(name)
 		}
 	}
 	set("DTSTART", to.start)
-	if !to.due.set || z.span(c).due != to.due && !(startOnly && to.start == to.due) {
+	if !to.due.isSet || z.span(c).due != to.due && !(startOnly && to.start == to.due) {
 		c.set("DURATION")
 		set("DUE", to.due)
 	}
 }
 
-// dates returns the span in the fields of a to-do.
+// dates converts the span to the date fields of a to-do, in the zone of the due time. A start on the due day gives no
+// start date.
 func (s span) dates() (d recur.Dates) {
-	if !s.due.set {
+	if !s.due.isSet {
 		return recur.Dates{Start: s.start.date()}
 	}
 	d = recur.Dates{Date: s.due.date(), Time: s.due.clock(), TZ: s.due.tz}
@@ -86,14 +87,14 @@ func (s span) dates() (d recur.Dates) {
 	if start.date() < d.Date {
 		d.Start = start.date()
 	}
-	if s.due.timed {
+	if s.due.hasTime {
 		d.StartTime = start.wall.Format("15:04")
 	}
 	return d
 }
 
-// on returns the span moved by whole days, so that it is due on a date.
-func (s span) on(date string) span {
+// movedTo returns the span moved by whole days, so that it is due on a date.
+func (s span) movedTo(date string) span {
 	days := daysBetween(s.due.date(), date)
 	return span{s.start.addDays(days), s.due.addDays(days)}
 }
@@ -111,13 +112,13 @@ func momentAt(date, clock, tz string) moment {
 	if clock == "" {
 		tz = ""
 	}
-	return moment{wall: wall, timed: clock != "", tz: tz, set: true}
+	return moment{wall: wall, hasTime: clock != "", tz: tz, isSet: true}
 }
 
 // String returns the parameters and the value of a property.
 func (m moment) String() string {
 	switch {
-	case !m.timed:
+	case !m.hasTime:
 		return ";VALUE=DATE:" + m.wall.Format(icalDate)
 	case m.tz == "UTC":
 		return ":" + m.wall.Format(icalTime) + "Z"
@@ -136,33 +137,33 @@ func (m moment) instant(zone *time.Location) time.Time {
 }
 
 func (m moment) addDays(days int) moment {
-	if m.set {
+	if m.isSet {
 		m.wall = m.wall.AddDate(0, 0, days)
 	}
 	return m
 }
 
 func (m moment) add(l length) moment {
-	if !m.set {
+	if !m.isSet {
 		return m
 	}
 	if m = m.addDays(l.days); m.tz != "" && l.exact != 0 {
 		return moment{m.instant(time.UTC).Add(l.exact), true, "UTC", true}.in(m.tz)
 	}
-	m.wall, m.timed = m.wall.Add(l.exact), m.timed || l.exact%(24*time.Hour) != 0
+	m.wall, m.hasTime = m.wall.Add(l.exact), m.hasTime || l.exact%(24*time.Hour) != 0
 	return m
 }
 
-// valid returns the span with a start that has the type of the due time and is not after it (RFC 5545, section 3.8.2.3).
-func (s span) valid() span {
-	if !s.start.set || !s.due.set {
+// normalized returns the span with a start that has the type of the due time and is not after it (RFC 5545, section 3.8.2.3).
+func (s span) normalized() span {
+	if !s.start.isSet || !s.due.isSet {
 		return s
 	}
 	switch {
-	case !s.due.timed:
+	case !s.due.hasTime:
 		s.start = momentAt(s.start.date(), "", "")
 	case s.start.tz == "" || s.due.tz == "":
-		s.start.timed, s.start.tz = true, s.due.tz
+		s.start.hasTime, s.start.tz = true, s.due.tz
 	}
 	if s.start.in(s.due.tz).wall.After(s.due.wall) {
 		s.start = s.due

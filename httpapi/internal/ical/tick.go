@@ -33,10 +33,10 @@ type Target struct {
 // upload is a client's object that is being compared with its target.
 type upload struct {
 	Target
-	view    ClientView
-	object  *Object
-	got     *todoSet    // of object
-	present *occurrence // of Old; nil unless that is a series
+	view     ClientView
+	object   *Object
+	uploaded *todoSet    // of object
+	present  *occurrence // of Old; nil unless that is a series
 }
 
 // recogniseTick sets Done in the object if it ticks the present occurrence, and folds the object.
@@ -47,7 +47,7 @@ func (u *upload) recogniseTick() {
 
 	at, completed := u.lastCompletedOccurrence()
 	u.object.folded()
-	if completed && !u.got.master.done() {
+	if completed && !u.uploaded.master.done() {
 		u.object.Done = true
 		if at.After(u.object.At) {
 			u.object.At = at
@@ -55,10 +55,11 @@ func (u *upload) recogniseTick() {
 	}
 }
 
-// restoreDates gives the object the stored dates, unless the client has moved the series.
+// restoreDates gives the uploaded object the stored dates of the series, unless the client has really moved it.
+// Clients also change dates to tick (complete) an occurrence, and the list itself must advance the series for that.
 func (u *upload) restoreDates() {
-	if was := u.tickedBefore(); was != nil {
-		u.dropTick(was)
+	if earlier := u.tickedBefore(); earlier != nil { // the tick was applied already
+		u.dropTick(earlier)
 		return
 	}
 	if u.restorePostponement() || u.present.stored.postponed() {
@@ -66,38 +67,39 @@ func (u *upload) restoreDates() {
 	}
 
 	switch shown := u.present.shown; {
-	case u.got.master.done():
-		isRezoned := shown.regular().due.tz != u.got.regular().due.tz
-		if isRezoned && u.present.returnedBy(u.got) && u.present.keepsTimes(u.got) {
+	case u.uploaded.master.done(): // a tick by status; undo a mere conversion to the device's zone
+		isRezoned := shown.masterSpan().due.tz != u.uploaded.masterSpan().due.tz
+		if isRezoned && u.present.returnedBy(u.uploaded) && u.present.keepsTimes(u.uploaded) {
 			u.present.rewind(u.object)
 		}
-	case u.Old.Done:
-	case !u.ticksByDate(u.present):
+	case u.Old.Done: // the client reopens the series, with dates of its own
+	case !u.ticksByDate(u.present): // a plain edit or move
 		u.postponeIfSeriesWouldDrift()
-	case sameRule(shown, u.got, true):
+	case sameRule(shown, u.uploaded, true): // a tick by moving to the next date
 		u.present.rewind(u.object)
 		u.noteTickByDate()
-	default:
+	default: // such a tick, together with a new rule
 		u.object.Rescheduled = true
 	}
 }
 
-// postponeIfSeriesWouldDrift turns two kinds of move into a postponement, if the client has got a rewritten rule.
-// A start on a day of the stored rule would make that rule count from the start, which shifts all later due dates.
-// A new DUE alone would shift all later starts. If it lies before the start, moveStart moves the whole series.
+// postponeIfSeriesWouldDrift turns two kinds of move into a postponement of one occurrence. It applies if the client
+// has got a rule that was rewritten to name the start days in place of the due days.
+//   - A start on a day of the stored rule would make that rule count from the start, and shift all later due dates.
+//   - A new DUE alone would shift all later starts. But if it lies before the start, moveStart moves the whole series.
 func (u *upload) postponeIfSeriesWouldDrift() {
-	keepsSeries := len(u.got.overrides) == 0 && sameRule(u.present.shown, u.got, false)
+	keepsSeries := len(u.uploaded.overrides) == 0 && sameRule(u.present.shown, u.uploaded, false)
 	if !keepsSeries || u.Old.RepeatFrom != "" || !namesOtherDays(u.Old) {
 		return
 	}
 
-	to, moved := u.got.regular(), *u.Old
+	to, moved := u.uploaded.masterSpan(), *u.Old
 	moved.Date, moved.Start, moved.X = to.dates().Date, to.dates().Start, nil
 	isBeforeStart := to.due.date() < to.start.in(to.due.tz).date()
-	shiftsStarts := u.present.movesOnlyDue(u.got) && u.present.keepsTimes(u.got) && !isBeforeStart
+	shiftsStarts := u.present.movesOnlyDue(u.uploaded) && u.present.keepsTimes(u.uploaded) && !isBeforeStart
 	if shiftsStarts || seriesOf(&moved).Anchor == recur.StartRule {
-		u.present.takeSeries(u.object, u.present.stored)
-		u.got.postpone(to)
+		u.present.copySeries(u.object, u.present.stored)
+		u.uploaded.postpone(to)
 	}
 }
 
@@ -112,16 +114,18 @@ func (u *upload) noteTickByDate() {
 // notePostponedCompletion marks the object as ticked if it completes the postponed occurrence. That occurrence keeps its dates,
 // because it may be the last.
 func (u *upload) notePostponedCompletion() {
-	override, at := u.got.current()
-	if override == nil || !override.done() || override.cancelled() || u.got.master.done() {
+	override, at := u.uploaded.currentOccurrence()
+	if override == nil || !override.done() || override.cancelled() || u.uploaded.master.done() {
 		return
 	}
-	u.object.Done, u.object.At = true, u.got.stamp(override.get("COMPLETED"))
-	u.got.retire([]*component{override})
-	u.got.postpone(at)
+	u.object.Done, u.object.At = true, u.uploaded.stamp(override.get("COMPLETED"))
+	u.uploaded.removeOverrides([]*component{override})
+	u.uploaded.postpone(at)
 }
 
-func (u *upload) modified() time.Time { return u.got.stamp(u.got.master.get("LAST-MODIFIED")) }
+func (u *upload) modified() time.Time {
+	return u.uploaded.stamp(u.uploaded.master.get("LAST-MODIFIED"))
+}
 
 // madeAt returns when the user made the upload. An old LAST-MODIFIED may be todod's own, and one in the future is wrong.
 func (u *upload) madeAt() time.Time {
@@ -139,74 +143,76 @@ func (u *upload) isBeforeToday(m moment) bool { return u.day(m.instant(u.Zone)) 
 
 // lastCompletedOccurrence reports whether the object completes an occurrence whose day has come, and when the last one was completed.
 func (u *upload) lastCompletedOccurrence() (at time.Time, found bool) {
-	if len(u.got.overrides) == 0 || u.got.rule() == "" {
+	if len(u.uploaded.overrides) == 0 || u.uploaded.rule() == "" {
 		return at, false
 	}
-	regular, excluded := u.got.regular(), u.got.dueDates("EXDATE")
-	for date, c := range u.got.finished() {
-		hasCome := u.isBeforeToday(u.got.spanOf(c, regular).due.addDays(-1))
+	regular, excluded := u.uploaded.masterSpan(), u.uploaded.dueDates("EXDATE")
+	for date, c := range u.uploaded.finishedOverrides() {
+		hasCome := u.isBeforeToday(u.uploaded.overrideSpan(c, regular).due.addDays(-1)) // due today or earlier
 		if !hasCome || c.cancelled() || excluded[date] || date < regular.due.date() {
 			continue
 		}
 		found = true
-		if completed := u.got.stamp(c.get("COMPLETED")); completed.After(at) {
+		if completed := u.uploaded.stamp(c.get("COMPLETED")); completed.After(at) {
 			at = completed
 		}
 	}
 	return at, found
 }
 
-// ticksByDate reports whether the object has the date after an occurrence, and that move counts as a tick.
-// In doubt it does not count: a missed tick leaves a chore in sight, but an invented one hides undone work.
+// ticksByDate reports whether the upload ticks (completes) the occurrence p by moving it to its next date, as Tasks.org
+// does. In doubt it is a plain move: a missed tick leaves a chore in sight, but an invented one hides undone work.
 func (u *upload) ticksByDate(p *occurrence) bool {
-	if !u.hasNextDate(p) || p.movesOnlyDue(u.got) {
+	if !u.hasNextDate(p) || p.movesOnlyDue(u.uploaded) {
 		return false
 	}
 
-	to := u.got.regular().due
+	to := u.uploaded.masterSpan().due
 	day, today := u.day(to.instant(u.Zone)), u.day(u.madeAt())
 	switch {
 	case p.stored.postponed():
 		return true
 	case day == today:
 		return false
-	case len(p.entry.Rotation) > 0:
+	case len(p.entry.Rotation) > 0: // only a tick passes the turn on
 		return true
-	case !sameRule(p.shown, u.got, true):
+	case !sameRule(p.shown, u.uploaded, true):
 		return false
-	case day < today:
+	case day < today: // nobody postpones into the past
 		return true
 	}
+	// With a rule that was rewritten for the start, a plain move would shift the series.
 	return p.leadsTo(to) && namesOtherDays(p.entry)
 }
 
-// hasNextDate reports whether the object has the date after an occurrence, as Tasks.org or todod counts.
+// hasNextDate reports whether the upload is an open series on the date that follows the occurrence p, as Tasks.org or
+// todod computes it.
 func (u *upload) hasNextDate(p *occurrence) bool {
 	if p.stored.postponed() {
-		return p.followedBy(u.got, u.Now)
+		return p.followedBy(u.uploaded, u.Now)
 	}
-	if len(u.got.overrides) > 0 || u.got.master.done() || u.got.rule() == "" {
+	if len(u.uploaded.overrides) > 0 || u.uploaded.master.done() || u.uploaded.rule() == "" {
 		return false
 	}
 
-	from, to := p.shown.regular().due, u.got.regular().due
+	from, to := p.shown.masterSpan().due, u.uploaded.masterSpan().due
 	if from.in(to.tz).date() == to.date() {
 		return false
 	}
-	isOwnDate := u.IsNextDate != nil && u.IsNextDate(entryOf(p.entry), to.in(from.tz).date())
-	return isOwnDate || p.leadsTo(to)
+	isNextInTodod := u.IsNextDate != nil && u.IsNextDate(entryOf(p.entry), to.in(from.tz).date())
+	return isNextInTodod || p.leadsTo(to)
 }
 
 // movesOnlyDue reports whether a client has moved DUE to another day and left DTSTART alone. Home Assistant postpones
 // in that way, whereas a tick in Tasks.org moves both.
 func (p *occurrence) movesOnlyDue(got *todoSet) bool {
-	was, is := p.shown.regular(), got.regular()
-	return was.start.set && sameMoment(was.start, is.start) && was.due.in(is.due.tz).date() != is.due.date()
+	was, is := p.shown.masterSpan(), got.masterSpan()
+	return was.start.isSet && sameMoment(was.start, is.start) && was.due.in(is.due.tz).date() != is.due.date()
 }
 
 // leadsTo reports whether one tick in Tasks.org takes the occurrence to the day of a due time.
 func (p *occurrence) leadsTo(to moment) bool {
-	return to.date() == tasksOrgNext(p.shown.rule(), p.shown.regular().due.in(to.tz))
+	return to.date() == tasksOrgNext(p.shown.rule(), p.shown.masterSpan().due.in(to.tz))
 }
 
 var (
@@ -249,7 +255,7 @@ func namesOtherDays(e *intake.Todo) bool {
 // keepsTimes reports whether a client has moved the occurrence only by whole days. It may have left the start alone, and a change
 // of clocks may have moved the start by an hour.
 func (p *occurrence) keepsTimes(got *todoSet) bool {
-	was, is := p.shown.regular(), got.regular()
+	was, is := p.shown.masterSpan(), got.masterSpan()
 	if !keepsClock(was.due.in(is.due.tz), is.due) && !keepsClock(was.due, is.due.in(was.due.tz)) {
 		return false
 	}
@@ -259,21 +265,21 @@ func (p *occurrence) keepsTimes(got *todoSet) bool {
 	return sameMoment(was.start, is.start) || (lead(is)-lead(was)).Abs() <= time.Hour
 }
 
-// rewind moves a client's object back to an occurrence that is not postponed. A new time of day or a new start stays.
+// rewind moves a client's object back to the dates of p, which is not postponed. A new time of day or a new start stays.
 func (p *occurrence) rewind(o *Object) {
-	got := o.todos
-	at, shown := got.regular(), p.shown.regular()
-	back := at.on(shown.due.in(at.due.tz).date())
-	if sameMoment(shown.start, at.start) {
-		back.start = at.start
+	uploaded := o.todos
+	uploadedSpan, shown := uploaded.masterSpan(), p.shown.masterSpan()
+	rewound := uploadedSpan.movedTo(shown.due.in(uploadedSpan.due.tz).date())
+	if sameMoment(shown.start, uploadedSpan.start) {
+		rewound.start = uploadedSpan.start
 	}
-	isEdited := !p.keepsTimes(got)
+	isEdited := !p.keepsTimes(uploaded)
 
-	p.takeSeries(o, p.stored)
+	p.copySeries(o, p.stored)
 	if isEdited {
-		got.setSpan(got.master, back.valid())
+		uploaded.setSpan(uploaded.master, rewound.normalized())
 	}
-	p.restoreAlarms(got, at.due.instant(time.UTC).Sub(back.due.instant(time.UTC)))
+	p.restoreAlarms(uploaded, uploadedSpan.due.instant(time.UTC).Sub(rewound.due.instant(time.UTC)))
 }
 
 // dropIdleOverrides removes the overrides in which Thunderbird has written nothing but PERCENT-COMPLETE:0. An override of the
@@ -282,10 +288,10 @@ func (s *todoSet) dropIdleOverrides() {
 	if len(s.overrides) == 0 || s.rule() == "" {
 		return
 	}
-	regular := s.regular()
+	regular := s.masterSpan()
 	s.overrides = slices.DeleteFunc(s.overrides, func(c *component) bool {
-		date := regular.dueDate(s.id(c))
-		isUnmoved := s.spanOf(c, regular).dates() == regular.on(date).dates()
-		return date != regular.due.date() && c.word("PERCENT-COMPLETE") == "0" && isUnmoved && s.onlyPostpones(c)
+		date := regular.dueDate(s.recurrenceID(c))
+		isUnmoved := s.overrideSpan(c, regular).dates() == regular.movedTo(date).dates()
+		return date != regular.due.date() && c.upperValue("PERCENT-COMPLETE") == "0" && isUnmoved && s.onlyPostpones(c)
 	})
 }

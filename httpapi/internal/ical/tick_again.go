@@ -26,73 +26,76 @@ type Change struct {
 // before it uploads may update LAST-MODIFIED, and its clock may be ahead.
 const resendWindow = time.Hour
 
-// tickedBefore returns the earlier occurrence that the object ticks, or nil. It looks back until the series last moved backwards.
+// tickedBefore returns the past occurrence that the upload ticks (completes) a second time, or nil. That happens if an
+// answer was lost or somebody else was faster. It searches the history, newest first, until the series last moved backwards.
 func (u *upload) tickedBefore() *occurrence {
-	if u.Conditional || u.got.rule() == "" || u.onlyEdits() {
+	// A client that has sent an ETag knows the present state.
+	if u.Conditional || u.uploaded.rule() == "" || u.onlyEdits() {
 		return nil
 	}
-	after, ticks := u.present, 0
+	later, ticks := u.present, 0
 	var tick Change // the first one after was
-	for c := range u.Changes {
-		was := u.view.occurrence(c.Before)
-		if was == nil || c.TakenBack || !c.Ticked && after.date() < was.date() {
+	for change := range u.Changes {
+		earlier := u.view.occurrence(change.Before)
+		if earlier == nil || change.TakenBack || !change.Ticked && later.date() < earlier.date() {
 			return nil
 		}
-		if c.Ticked {
-			tick = c
+		if change.Ticked {
+			tick = change
 			ticks++
 		}
 
 		switch {
-		case !sameRule(was.shown, u.got, true) && !sameRule(u.present.shown, u.got, true):
-		case ticks > 0 && u.completesAgain(was, after, &tick):
-			return was
-		case !was.keepsTimes(u.got) && !u.present.keepsTimes(u.got):
-		case !was.keepsTimes(u.got) && u.present.movesOnlyDue(u.got):
-		case ticks > 0 && u.advancesAgain(was, &tick, ticks == 1):
-			return was
-		case !c.Ticked && u.movedTo(was, after, ticks) && u.isSentAgain(was, &c, ticks == 0):
-			return was
+		// The empty cases skip this change, because the upload is an edit: a new rule, a new time, or a new DUE alone.
+		case !sameRule(earlier.shown, u.uploaded, true) && !sameRule(u.present.shown, u.uploaded, true):
+		case ticks > 0 && u.completesAgain(earlier, later, &tick):
+			return earlier
+		case !earlier.keepsTimes(u.uploaded) && !u.present.keepsTimes(u.uploaded):
+		case !earlier.keepsTimes(u.uploaded) && u.present.movesOnlyDue(u.uploaded):
+		case ticks > 0 && u.advancesAgain(earlier, &tick, ticks == 1):
+			return earlier
+		case !change.Ticked && u.movedTo(earlier, later, ticks) && u.isSentAgain(earlier, &change, ticks == 0):
+			return earlier
 		}
-		after = was
+		later = earlier
 	}
 	return nil
 }
 
 // date returns the due date that the rule gives the occurrence.
-func (p *occurrence) date() string { return p.stored.regular().due.date() }
+func (p *occurrence) date() string { return p.stored.masterSpan().due.date() }
 
 // isNamedBy reports whether a client's series begins with the occurrence.
 func (p *occurrence) isNamedBy(got *todoSet) bool {
-	at := got.regular().due
-	return sameMoment(p.shown.regular().due, at) || sameMoment(p.stored.regular().due, at)
+	at := got.masterSpan().due
+	return sameMoment(p.shown.masterSpan().due, at) || sameMoment(p.stored.masterSpan().due, at)
 }
 
 // onlyEdits reports whether the object stays at the present occurrence without ticking it. An object that has only changed its
 // zone, or is open after the end of the series, may be an earlier tick again.
 func (u *upload) onlyEdits() bool {
-	if !u.present.isNamedBy(u.got) {
+	if !u.present.isNamedBy(u.uploaded) {
 		return false
 	}
 	if _, completes := u.completion(); completes {
-		return u.Old.Done && u.got.master.done() && u.present.returnedBy(u.got)
+		return u.Old.Done && u.uploaded.master.done() && u.present.returnedBy(u.uploaded)
 	}
-	isRezoned := u.present.shown.regular().due.tz != u.got.regular().due.tz
-	return !(isRezoned || u.Old.Done) || !u.present.returnedBy(u.got)
+	isRezoned := u.present.shown.masterSpan().due.tz != u.uploaded.masterSpan().due.tz
+	return !(isRezoned || u.Old.Done) || !u.present.returnedBy(u.uploaded)
 }
 
 // completion reports whether the object has a completed VTODO, and the last time of completion that it names.
 func (u *upload) completion() (at time.Time, found bool) {
-	for _, c := range append([]*component{u.got.master}, u.got.overrides...) {
+	for _, c := range append([]*component{u.uploaded.master}, u.uploaded.overrides...) {
 		if !c.done() || c.cancelled() {
 			continue
 		}
 		found = true
-		if completed := u.got.stamp(c.get("COMPLETED")); completed.After(at) {
+		if completed := u.uploaded.stamp(c.get("COMPLETED")); completed.After(at) {
 			at = completed
 		}
 	}
-	return at, found && !u.got.master.cancelled()
+	return at, found && !u.uploaded.master.cancelled()
 }
 
 // completesAgain reports whether the object completes an occurrence that a tick has ended. A change led from was to after.
@@ -101,11 +104,11 @@ func (u *upload) completesAgain(was, after *occurrence, tick *Change) bool {
 	if !completes {
 		return false
 	}
-	if !u.present.isNamedBy(u.got) {
-		day := u.got.regular().due.in(was.stored.regular().due.tz).date()
-		return was.isNamedBy(u.got) || was.date() <= day && day < after.date()
+	if !u.present.isNamedBy(u.uploaded) {
+		day := u.uploaded.masterSpan().due.in(was.stored.masterSpan().due.tz).date()
+		return was.isNamedBy(u.uploaded) || was.date() <= day && day < after.date()
 	}
-	return was.isNamedBy(u.got) && isNoNewerThan(tick, at) // the tick has led to the same date
+	return was.isNamedBy(u.uploaded) && isNoNewerThan(tick, at) // the tick has led to the same date
 }
 
 // advancesAgain reports whether the object ticks, by its next date, an occurrence that a tick has ended. A move that would not
@@ -114,7 +117,7 @@ func (u *upload) advancesAgain(was *occurrence, tick *Change, isLast bool) bool 
 	if u.ticksByDate(was) {
 		return u.isSentAgain(was, tick, isLast)
 	}
-	if was.movesOnlyDue(u.got) && u.present.movesOnlyDue(u.got) { // the tick has kept DTSTART, so the move may be new
+	if was.movesOnlyDue(u.uploaded) && u.present.movesOnlyDue(u.uploaded) { // the tick has kept DTSTART, so the move may be new
 		return false
 	}
 	return u.hasNextDate(was) && isNoNewerThan(tick, u.modified())
@@ -122,30 +125,31 @@ func (u *upload) advancesAgain(was *occurrence, tick *Change, isLast bool) bool 
 
 // movedTo reports whether the object is one that has moved the series from was to after without a tick. ticks have followed.
 func (u *upload) movedTo(was, after *occurrence, ticks int) bool {
-	if after.date() <= was.date() || u.got.master.done() {
+	if after.date() <= was.date() || u.uploaded.master.done() {
 		return false
 	}
 	if was.stored.postponed() {
-		return was.advances(u.got) > 1
+		return was.countTicks(u.uploaded) > 1
 	}
-	return ticks > 0 && after.isNamedBy(u.got) && was.leadsTo(u.got.regular().due)
+	return ticks > 0 && after.isNamedBy(u.uploaded) && was.leadsTo(u.uploaded.masterSpan().due)
 }
 
-// isSentAgain reports whether an object that repeats the effect of a change is no new move to that date.
-func (u *upload) isSentAgain(was *occurrence, c *Change, isLast bool) bool {
-	to, modified := u.got.regular().due, u.modified()
+// isSentAgain reports whether an upload with the same effect as a past change is a resend, and not a new move to that date.
+// It judges by LAST-MODIFIED. was is the occurrence before the change. isLast means that no tick has followed the change.
+func (u *upload) isSentAgain(was *occurrence, change *Change, isLast bool) bool {
+	to, modified := u.uploaded.masterSpan().due, u.modified()
 	mayTickPresent := !u.Old.Done && (u.present.leadsTo(to) || u.ticksByDate(u.present))
 	// The tick of a postponement can have the present start too. Unlike Home Assistant's move, it has a time stamp of its own.
 	mayTickPostponed := was.stored.postponed() && was.entry.Start != "" && modified.After(u.Old.Updated)
-	mayKnowPresent := mayTickPresent || u.present.movesOnlyDue(u.got) && !mayTickPostponed
+	mayKnowPresent := mayTickPresent || u.present.movesOnlyDue(u.uploaded) && !mayTickPostponed
 	if mayKnowPresent && !modified.IsZero() {
-		return isNoNewerThan(c, modified)
+		return isNoNewerThan(change, modified)
 	}
 	modified = cmp.Or(modified, u.Now)
 	if isLast {
-		return u.isBeforeToday(to) || modified.Before(c.At.Add(resendWindow))
+		return u.isBeforeToday(to) || modified.Before(change.At.Add(resendWindow))
 	}
-	return !modified.After(c.At)
+	return !modified.After(change.At)
 }
 
 // isNoNewerThan reports whether a client's time stamp is that of a tick, or from an earlier second.
@@ -153,34 +157,36 @@ func isNoNewerThan(tick *Change, stamp time.Time) bool {
 	return !stamp.IsZero() && (stamp.Equal(tick.Completed) || stamp.Before(tick.At.Truncate(time.Second)))
 }
 
-// dropTick moves an object that ticks the earlier occurrence was to the present one. The client's other edits stay.
-func (u *upload) dropTick(was *occurrence) {
-	got, stored := u.got, u.present.stored
+// dropTick discards a repeated tick (completion) of an earlier occurrence: the upload gets the dates and the status of
+// the present occurrence. The client's other edits stay.
+func (u *upload) dropTick(earlier *occurrence) {
+	uploaded, stored := u.uploaded, u.present.stored
 	_, completes := u.completion()
-	if completes || u.Old.Done || !u.present.isNamedBy(got) { // a new ETag makes the client fetch the present state
-		sequence, _ := strconv.Atoi(stored.master.word("SEQUENCE"))
-		own, _ := strconv.Atoi(got.master.word("SEQUENCE"))
-		got.master.set("SEQUENCE", fmt.Sprint("SEQUENCE:", max(sequence, own)+1))
+	if completes || u.Old.Done || !u.present.isNamedBy(uploaded) { // a new ETag makes the client fetch the present state
+		sequence, _ := strconv.Atoi(stored.master.upperValue("SEQUENCE"))
+		own, _ := strconv.Atoi(uploaded.master.upperValue("SEQUENCE"))
+		uploaded.master.set("SEQUENCE", fmt.Sprint("SEQUENCE:", max(sequence, own)+1))
 	}
-	if was.stored.postponed() && (!completes || was.returnedBy(got)) {
-		was.unflatten(u.object, !completes)
+	if earlier.stored.postponed() && (!completes || earlier.returnedBy(uploaded)) {
+		earlier.unflatten(u.object, !completes)
 	} else if !completes {
-		was.rewind(u.object)
+		earlier.rewind(u.object)
 	}
 
-	got.advance(got.regular().on(u.present.date()), u.Zone)
-	u.present.takeSeries(u.object, stored)
+	uploaded.advance(uploaded.masterSpan().movedTo(u.present.date()), u.Zone)
+	u.present.copySeries(u.object, stored)
 	for _, name := range []string{"EXDATE", "STATUS", "PERCENT-COMPLETE", "COMPLETED"} {
-		got.master.set(name, stored.master.all(name)...)
+		uploaded.master.set(name, stored.master.rawLines(name)...)
 	}
 
-	override, at := stored.current()
-	if own, _ := got.current(); override == nil || own != nil {
+	// Bring back the stored override of the present occurrence, unless the upload has its own.
+	override, storedSpan := stored.currentOccurrence()
+	if own, _ := uploaded.currentOccurrence(); override == nil || own != nil {
 		return
 	}
 	if stored.postponed() {
-		got.postpone(at)
+		uploaded.postpone(storedSpan)
 	} else {
-		got.overrides = slices.Insert(got.overrides, 0, override)
+		uploaded.overrides = slices.Insert(uploaded.overrides, 0, override)
 	}
 }

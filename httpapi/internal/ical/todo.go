@@ -16,53 +16,54 @@ import (
 // vtodo is a to-do that is being read from its VTODOs.
 type vtodo struct {
 	*todoSet
-	e       *intake.Todo
+	todo    *intake.Todo
 	series  recur.Series
 	props   map[string]*prop    // single-valued properties, by name
 	groups  map[string][]string // lines that map to fields, by group
 	foreign []string            // lines of other programs
 	size    int                 // bytes of preserved lines
-	was     icalX               // of the stored to-do
+	storedX icalX               // of the stored to-do
 }
 
-// read returns the meaning of the VTODOs. It is the only way from iCalendar to the fields of a to-do.
-func (s *todoSet) read(clock due.Clock, fixed func(instant string) bool) *vtodo {
+// read converts the VTODOs to a to-do. It is the only way from iCalendar to the fields. isFixed reports whether a
+// reminder must stay an instant even if it equals the due time.
+func (s *todoSet) read(clock due.Clock, isFixed func(instant string) bool) *vtodo {
 	e := &intake.Todo{Line: s.master.line}
-	v := &vtodo{todoSet: s, e: e, props: map[string]*prop{}, groups: map[string][]string{}}
+	v := &vtodo{todoSet: s, todo: e, props: map[string]*prop{}, groups: map[string][]string{}}
 	for _, text := range s.master.remarks {
 		e.Remark("%s", text)
 	}
 
 	for _, p := range s.master.props {
-		v.take(p)
+		v.readProp(p)
 	}
 
 	if len(v.foreign) > 0 {
 		e.KeepInX(icalField, v.foreign)
 	}
 	parts := slices.DeleteFunc(slices.Clone(s.master.parts), func(c *component) bool { return c.kind == "VALARM" })
-	if lines := v.keptParts(nil, parts); len(lines) > 0 {
+	if lines := v.appendKeptParts(nil, parts); len(lines) > 0 {
 		e.KeepInX(partsField, lines)
 	}
 
 	e.UID, e.Title, e.Notes = v.text("UID"), v.text("SUMMARY"), v.text("DESCRIPTION")
 	e.Created, e.Updated = s.stamp(v.props["CREATED"]), s.stamp(v.props["LAST-MODIFIED"])
-	v.status()
+	v.readStatus()
 	if p := v.props["PRIORITY"]; p != nil {
 		n, err := strconv.ParseUint(strings.TrimSpace(p.value), 10, 8)
 		e.Priority = uint8(n)
 		if err != nil {
-			v.lost(p, "it is no number")
+			v.remarkDropped(p, "it is no number")
 		}
 	}
 
 	v.checkDates()
-	v.when()
+	v.readSchedule()
 	if len(s.overrides) > 0 || s.master.get("EXDATE") != nil {
 		s.keepOccurrences(e, &v.series)
 	}
 	if len(s.master.parts) > 0 {
-		v.alarms(s.alarmReader(clock, fixed), &v.series)
+		v.readAlarms(s.alarmReader(clock, isFixed), &v.series)
 	}
 	return v
 }
@@ -90,31 +91,31 @@ func isGeneratedProp(p *prop) bool {
 	return slices.Contains(icalOnce, p.name)
 }
 
-// take records a top-level property of the VTODO.
-func (v *vtodo) take(p *prop) {
+// readProp records a top-level property of the VTODO.
+func (v *vtodo) readProp(p *prop) {
 	if v.keepGroup(p) {
 		return
 	}
 	switch {
 	case p.name == "CATEGORIES":
 		for _, tag := range p.texts() {
-			v.e.AddTag(tag)
+			v.todo.AddTag(tag)
 		}
 	case p.name == "EXDATE":
 		if v.master.get("RRULE") == nil {
-			v.lost(p, "the to-do has no rule")
+			v.remarkDropped(p, "the to-do has no rule")
 		}
 	case !isGeneratedProp(p):
-		v.foreign = v.kept(v.foreign, p)
-	case strings.TrimSpace(p.value) == "" && p.name != "DESCRIPTION":
+		v.foreign = v.appendKept(v.foreign, p)
+	case strings.TrimSpace(p.value) == "" && p.name != "DESCRIPTION": // an empty value counts as missing
 	case p.name == "RELATED-TO":
-		if v.e.Above == "" {
-			v.e.Above = p.text()
+		if v.todo.Above == "" {
+			v.todo.Above = p.text()
 		} else {
-			v.lost(p, "a to-do has one parent")
+			v.remarkDropped(p, "a to-do has one parent")
 		}
 	case v.props[p.name] != nil && v.props[p.name].value != p.value:
-		v.lost(p, "another line says otherwise")
+		v.remarkDropped(p, "another line says otherwise")
 	default:
 		v.props[p.name] = p
 	}
@@ -122,27 +123,27 @@ func (v *vtodo) take(p *prop) {
 
 // keepGroup preserves a line for an Object. It reports whether the line is fully handled.
 func (v *vtodo) keepGroup(p *prop) bool {
-	if v.dav && slices.Contains(davOnly, p.name) {
-		v.foreign = v.kept(v.foreign, p)
+	if v.fromCalDAV && slices.Contains(davOnly, p.name) {
+		v.foreign = v.appendKept(v.foreign, p)
 		return true
 	}
 	group := groupOf(p)
-	if group != "" && clean(p.raw) {
+	if group != "" && isCleanLine(p.raw) {
 		v.groups[group] = append(v.groups[group], p.raw)
 	} else if group != "" {
 		v.groups[group] = append(v.groups[group], unclean)
 	}
-	return v.dav && group != "" && !isGeneratedProp(p)
+	return v.fromCalDAV && group != "" && !isGeneratedProp(p)
 }
 
-func (v *vtodo) lost(p *prop, why string) {
-	v.e.Remark("%s %.64q in line %d was left out: %s", p.name, p.value, p.line, why)
+func (v *vtodo) remarkDropped(p *prop, why string) {
+	v.todo.Remark("%s %.64q in line %d was left out: %s", p.name, p.value, p.line, why)
 }
 
-// kept appends a foreign line to a list of preserved lines, unless it has control characters or an import exceeds intake.MaxKept.
-func (v *vtodo) kept(to []string, p *prop) []string {
-	if !v.dav && v.size+len(p.raw) > intake.MaxKept || !clean(p.raw) {
-		v.e.Remark("%.64s in line %d could not be kept", p.name, p.line)
+// appendKept appends a foreign line to a list of preserved lines, unless it has control characters or an import exceeds intake.MaxKept.
+func (v *vtodo) appendKept(to []string, p *prop) []string {
+	if !v.fromCalDAV && v.size+len(p.raw) > intake.MaxKept || !isCleanLine(p.raw) {
+		v.todo.Remark("%.64s in line %d could not be kept", p.name, p.line)
 		return to
 	}
 	v.size += len(p.raw)
@@ -156,11 +157,11 @@ func (v *vtodo) text(name string) string {
 	return ""
 }
 
-// keptParts is kept for whole components.
-func (v *vtodo) keptParts(to []string, parts []*component) []string {
+// appendKeptParts is kept for whole components.
+func (v *vtodo) appendKeptParts(to []string, parts []*component) []string {
 	for _, part := range parts {
 		lines := part.lines()
-		if v.kept(nil, &prop{name: part.kind, line: part.line, raw: part.kind + strings.Join(lines, "")}) != nil {
+		if v.appendKept(nil, &prop{name: part.kind, line: part.line, raw: part.kind + strings.Join(lines, "")}) != nil {
 			to = append(to, lines...)
 		}
 	}
@@ -169,19 +170,19 @@ func (v *vtodo) keptParts(to []string, parts []*component) []string {
 
 // stamp returns the instant of an optional property, or the zero time if it is missing or invalid.
 func (z zoneNames) stamp(p *prop) time.Time {
-	if m := z.moment(p); m.set {
+	if m := z.moment(p); m.isSet {
 		return m.instant(time.UTC)
 	}
 	return time.Time{}
 }
 
-func (v *vtodo) status() {
-	e := v.e
+func (v *vtodo) readStatus() {
+	e := v.todo
 	e.Done = v.master.done()
 	if at := v.stamp(v.props["COMPLETED"]); e.Done && !at.IsZero() {
 		e.Completed = &at
 	}
-	switch v.master.word("STATUS") {
+	switch v.master.upperValue("STATUS") {
 	case "CANCELLED":
 		e.Remark("the status CANCELLED became done")
 	case "IN-PROCESS":
@@ -195,47 +196,48 @@ func (v *vtodo) checkDates() {
 		p := v.props[name]
 		switch m := v.moment(p); {
 		case p == nil:
-		case !m.set:
-			v.lost(p, "it is no date or time")
-		case m.timed && m.tz == "" && p.params["TZID"] != "":
-			v.e.Remark("the time zone %.64q is not known: the time was kept without it", p.params["TZID"])
+		case !m.isSet:
+			v.remarkDropped(p, "it is no date or time")
+		case m.hasTime && m.tz == "" && p.params["TZID"] != "":
+			v.todo.Remark("the time zone %.64q is not known: the time was kept without it", p.params["TZID"])
 		}
 	}
 	if p := v.props["DURATION"]; p != nil {
 		if _, ok := parseLength(p.value); !ok {
-			v.lost(p, "it is no duration")
+			v.remarkDropped(p, "it is no duration")
 		} else if v.props["DTSTART"] == nil || v.props["DUE"] != nil {
-			v.lost(p, "it needs a DTSTART without a DUE")
+			v.remarkDropped(p, "it needs a DTSTART without a DUE")
 		}
 	}
 }
 
-// when sets the due date, the start and the repeat rule. The dates are those of the current occurrence.
-func (v *vtodo) when() {
-	e := v.e
-	_, at := v.current()
-	d := at.dates()
-	e.Date, e.Time, e.TZ, e.Start = d.Date, d.Time, d.TZ, cmp.Or(v.text(ownPrefix+"START"), d.Start)
-	if at.due.wall.Second() != 0 {
+// readSchedule sets the due date, the start and the repeat rule. The dates are those of the current occurrence.
+func (v *vtodo) readSchedule() {
+	e := v.todo
+	_, current := v.currentOccurrence()
+	dates := current.dates()
+	e.Date, e.Time, e.TZ, e.Start = dates.Date, dates.Time, dates.TZ, cmp.Or(v.text(ownPrefix+"START"), dates.Start)
+	if current.due.wall.Second() != 0 {
 		e.Remark("the seconds of the time were left out")
 	}
 
-	if p := v.props["RRULE"]; p != nil && (!v.dav || v.rule() != "") {
+	if p := v.props["RRULE"]; p != nil && (!v.fromCalDAV || v.rule() != "") {
 		e.Repeat, e.RepeatFrom = withoutEndlessCount(p.value), v.text(ownPrefix+"REPEAT-FROM")
 		e.RepairRepeat()
 		v.series.StartShift = v.startShift()
-		if v.regular().dates().Start != "" {
+		if v.masterSpan().dates().Start != "" {
 			v.series.Anchor = v.todoSet.series().Anchor
 		}
 	}
 
-	switch start := at.start.in(d.TZ); {
-	case !start.set || !at.due.set:
-	case d.Start != "":
-		if start.timed && start.clock() != "00:00" {
+	// A to-do has no field for the time of its start, so X keeps it.
+	switch start := current.start.in(dates.TZ); {
+	case !start.isSet || !current.due.isSet:
+	case dates.Start != "":
+		if start.hasTime && start.clock() != "00:00" {
 			e.KeepInX(startField, start.clock())
 		}
-	case start.wall.Before(at.due.wall), start.wall.Equal(at.due.wall) && v.span(v.master).due.set && !v.own && v.props["RRULE"] == nil:
+	case start.wall.Before(current.due.wall), start.wall.Equal(current.due.wall) && v.span(v.master).due.isSet && !v.isOwnExport && v.props["RRULE"] == nil:
 		e.KeepInX(startField, start.clock()) // it starts on the due date, so keep only the time
 	}
 }
@@ -246,10 +248,10 @@ var evenRule = regexp.MustCompile(`^(FREQ=(DAILY|WEEKLY)(;(INTERVAL|COUNT)=[0-9]
 // keepSeries stores the series in x, if it says anything.
 func (v *vtodo) keepSeries() {
 	s := v.series
-	if v.e.Start+s.Regular.Start == "" || evenRule.MatchString(v.e.Repeat) {
+	if v.todo.Start+s.Regular.Start == "" || evenRule.MatchString(v.todo.Repeat) {
 		s.Anchor = ""
 	}
 	if s.Anchor != "" || s.StartShift != 0 || len(s.Moved)+len(s.Triggers) > 0 {
-		v.e.KeepInX(SeriesField, s)
+		v.todo.KeepInX(SeriesField, s)
 	}
 }

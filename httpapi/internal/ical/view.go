@@ -21,21 +21,22 @@ type ClientView struct {
 // HasOverrides reports whether the x of a to-do may hold changed occurrences. It does not parse x.
 func HasOverrides(x string) bool { return strings.Contains(x, `"`+otherField+`"`) }
 
-func (v ClientView) pins(e *intake.Todo) bool { return v.Zone != "" && e.Time != "" && e.TZ == "" }
+func (v ClientView) addsZone(e *intake.Todo) bool { return v.Zone != "" && e.Time != "" && e.TZ == "" }
 
-// open returns the stored object of a to-do with the zone of the view. It is nil if the view shows the object unchanged.
+// open parses the stored object of a to-do, gives its floating times the zone of the view, and repairs a DTSTART of
+// the wrong type. It returns nil if clients get the stored object unchanged. e may be nil.
 func (v ClientView) open(e *intake.Todo) *Object {
-	if e == nil || !v.pins(e) && !HasOverrides(string(e.X)) && !mayHaveStrayStart(e) {
+	if e == nil || !v.addsZone(e) && !HasOverrides(string(e.X)) && !mayHaveStrayStart(e) {
 		return nil
 	}
 	o, err := parseObject(WriteObject(e))
 	if err != nil {
 		return nil
 	}
-	if aligned := mayHaveStrayStart(e) && o.todos.alignStart(); !aligned && !v.pins(e) && !o.todos.postponed() {
+	if aligned := mayHaveStrayStart(e) && o.todos.alignStart(); !aligned && !v.addsZone(e) && !o.todos.postponed() {
 		return nil
 	}
-	if zone, err := due.Zone(v.Zone); err == nil && v.pins(e) {
+	if zone, err := due.Zone(v.Zone); err == nil && v.addsZone(e) {
 		o.todos.rezone("", v.Zone)
 		if o.zones[v.Zone] == nil && v.Zone != "UTC" {
 			o.zones[v.Zone] = strings.Split(
@@ -60,13 +61,13 @@ func mayHaveStrayStart(e *intake.Todo) bool {
 // alignStart gives DTSTART the type of DUE (RFC 5545, section 3.8.2.3). It reports whether it had another.
 func (s *todoSet) alignStart() bool {
 	at := s.span(s.master)
-	if !at.start.set || !at.due.set || at.start.timed == at.due.timed && (at.start.tz == "") == (at.due.tz == "") {
+	if !at.start.isSet || !at.due.isSet || at.start.hasTime == at.due.hasTime && (at.start.tz == "") == (at.due.tz == "") {
 		return false
 	}
-	if at.start.timed && at.due.tz != "" {
+	if at.start.hasTime && at.due.tz != "" {
 		s.rezone("", at.due.tz)
 	}
-	s.master.set("DTSTART", "DTSTART"+at.valid().start.String())
+	s.master.set("DTSTART", "DTSTART"+at.normalized().start.String())
 	return true
 }
 
@@ -85,7 +86,7 @@ func (v ClientView) Write(e *intake.Todo) (text []byte) {
 	if o == nil {
 		return WriteObject(e)
 	}
-	lines := []string{"BEGIN:VCALENDAR", "VERSION:2.0", "PRODID:" + o.by}
+	lines := []string{"BEGIN:VCALENDAR", "VERSION:2.0", "PRODID:" + o.prodID}
 	for _, tzid := range slices.Sorted(maps.Keys(o.zones)) {
 		lines = append(lines, o.zones[tzid]...)
 	}
@@ -102,23 +103,23 @@ func (v ClientView) Read(text []byte, to Target) (*Object, error) {
 		return nil, err
 	}
 	shown := v.shown(to.Old)
-	if shown != nil && slices.Equal(shown.todos.content(), o.todos.content()) {
+	if shown != nil && slices.Equal(shown.todos.content(), o.todos.content()) { // the client has changed nothing
 		return ReadObject(WriteObject(to.Old))
 	}
 
-	u := upload{Target: to, view: v, object: o, got: o.todos, present: v.occurrence(to.Old)}
+	u := upload{Target: to, view: v, object: o, uploaded: o.todos, present: v.occurrence(to.Old)}
 	o.todos.dropIdleOverrides()
 	u.recogniseTick()
 	o.todos.keepsRule = u.present != nil && isRewritten(to.Old) && u.returnsRule()
-	if to.Old != nil && v.pins(to.Old) && o.todos.regular().due.tz == v.Zone {
-		o.todos.rezone(v.Zone, "")
+	if to.Old != nil && v.addsZone(to.Old) && o.todos.masterSpan().due.tz == v.Zone {
+		o.todos.rezone(v.Zone, "") // the zone came from the view, so the times float again
 	}
 	return o, nil
 }
 
 // returnsRule reports whether the object has the rule that clients get, apart from its COUNT.
 func (u *upload) returnsRule() bool {
-	return sameRule(u.present.shown, u.got, true) || sameRule(u.present.stored, u.got, true)
+	return sameRule(u.present.shown, u.uploaded, true) || sameRule(u.present.stored, u.uploaded, true)
 }
 
 func (s *todoSet) lines() []string {
@@ -171,7 +172,7 @@ func (s *todoSet) rezone(from, to string) {
 func (s *todoSet) rezoned(p *prop, from, to string) (lines []string) {
 	for value := range strings.SplitSeq(p.value, ",") {
 		m := s.moment(&prop{params: p.params, value: value})
-		if !m.timed || m.tz != from || p.params["RANGE"] != "" || from == "" && p.params["TZID"] != "" {
+		if !m.hasTime || m.tz != from || p.params["RANGE"] != "" || from == "" && p.params["TZID"] != "" {
 			return []string{p.raw}
 		}
 		m.tz = to
