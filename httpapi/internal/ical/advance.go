@@ -26,13 +26,22 @@ func (s *todoSet) foldFinished() (completed *component, ended bool) {
 	if dates := s.masterSpan(); !dates.start.isSet { // an RRULE needs a DTSTART
 		s.master.set("DTSTART", "DTSTART"+s.master.get("DUE").raw[len("DUE"):])
 	}
-	if len(s.overrides) == 0 && s.master.get("EXDATE") == nil || s.master.cancelled() {
+	hasExceptions := len(s.overrides) > 0 || s.master.get("EXDATE") != nil
+	if !hasExceptions || s.master.cancelled() {
 		return nil, false
 	}
 
-	regular, excluded, finished := s.masterSpan(), s.dueDates("EXDATE"), s.finishedOverrides()
+	regular := s.masterSpan()
+	excluded := s.dueDates("EXDATE")
+	finished := s.finishedOverrides()
 	stopsAt := func(date string) bool {
-		return !excluded[date] && (finished[date] == nil || s.fromCalDAV && !finished[date].cancelled())
+		if excluded[date] {
+			return false
+		}
+		if finished[date] == nil {
+			return true
+		}
+		return s.fromCalDAV && !finished[date].cancelled()
 	}
 	date, rule := regular.due.date(), s.rule()
 	for next, nextRule := range s.series().After("") {
@@ -42,7 +51,8 @@ func (s *todoSet) foldFinished() (completed *component, ended bool) {
 		date, rule = next.Date, nextRule.String()
 	}
 	// With an RDATE the series may go on after its rule, but todod cannot advance to such a date.
-	if ended = !stopsAt(date); ended && s.master.get("RDATE") != nil {
+	ended = !stopsAt(date)
+	if ended && s.master.get("RDATE") != nil {
 		return nil, false
 	}
 
@@ -75,7 +85,9 @@ func (s *todoSet) foldFinished() (completed *component, ended bool) {
 // it leaves out those dates. It then also leaves out the rule's last date if all dates up to it are finished, because
 // todod cannot advance from there to an RDATE.
 func (s *todoSet) finishedOverrides() map[string]*component {
-	finished, regular, rdates := map[string]*component{}, s.masterSpan(), s.dueDates("RDATE")
+	finished := map[string]*component{}
+	regular := s.masterSpan()
+	rdates := s.dueDates("RDATE")
 	for _, override := range s.overrides {
 		if date := regular.dueDate(s.recurrenceID(override)); override.done() && !rdates[date] {
 			finished[date] = override
@@ -101,8 +113,10 @@ const pastComment = "COMMENT;" + ownPrefix + "PAST=TRUE:"
 // removeOverrides removes the given overrides from the set. Their texts that the master lacks become dated comments
 // of the master, such as "2026-03-02: Bring keys". Only the newest of those comments are kept.
 func (s *todoSet) removeOverrides(overrides []*component) {
-	comments, removed := s.master.rawLines("COMMENT"), map[*component]bool{}
-	known, oldCount := map[string]bool{}, len(comments)
+	comments := s.master.rawLines("COMMENT")
+	oldCount := len(comments)
+	removed := map[*component]bool{}
+	known := map[string]bool{}
 	for _, p := range s.master.props {
 		known[p.name+p.text()] = true
 	}
@@ -111,8 +125,12 @@ func (s *todoSet) removeOverrides(overrides []*component) {
 		removed[c] = true
 		for _, p := range c.props {
 			text := s.recurrenceID(c).date() + ": " + p.text()
-			if slices.Contains([]string{"SUMMARY", "DESCRIPTION", "LOCATION", "COMMENT"}, p.name) && p.value != "" &&
-				!known[p.name+p.text()] && !known["COMMENT"+text] && !strings.HasPrefix(p.raw, pastComment) {
+			isText := slices.Contains([]string{"SUMMARY", "DESCRIPTION", "LOCATION", "COMMENT"}, p.name)
+			if !isText || p.value == "" {
+				continue
+			}
+			masterHasIt := known[p.name+p.text()] || known["COMMENT"+text]
+			if !masterHasIt && !strings.HasPrefix(p.raw, pastComment) {
 				comments = append(comments, pastComment+escapeText(text))
 			}
 		}
@@ -126,7 +144,10 @@ func (s *todoSet) removeOverrides(overrides []*component) {
 	count, size := 0, 0
 	for i, line := range slices.Backward(comments) {
 		if strings.HasPrefix(line, pastComment) {
-			if count, size = count+1, size+len(line); count > maxComments || count > 1 && size > maxCommentBytes {
+			count++
+			size += len(line)
+			tooLarge := count > 1 && size > maxCommentBytes // the newest stays, whatever its size
+			if count > maxComments || tooLarge {
 				comments[i] = "" // set skips empty lines
 			}
 		}
@@ -158,7 +179,8 @@ func (s *todoSet) shiftAlarms(by time.Duration) {
 // advance moves the master to the dates of a later occurrence, and drops the exceptions that it has passed.
 // Alarms with an absolute time move along. zone is that of floating times.
 func (s *todoSet) advance(to span, zone *time.Location) {
-	from, rdates := s.masterSpan(), s.dueDates("RDATE")
+	from := s.masterSpan()
+	rdates := s.dueDates("RDATE")
 	s.shiftAlarms(to.due.instant(zone).Sub(from.due.instant(zone)))
 	s.setSpan(s.master, to)
 	occurs := s.occurrenceTest()
@@ -166,7 +188,9 @@ func (s *todoSet) advance(to span, zone *time.Location) {
 		switch date := from.dueDate(id); {
 		case rdates[date]:
 			return id
-		case date < to.due.date() || isOverride && (date == from.due.date() || !occurs(date)):
+		case date < to.due.date():
+			return moment{}
+		case isOverride && (date == from.due.date() || !occurs(date)): // its occurrence is over, or does not exist
 			return moment{}
 		default:
 			return to.movedTo(date).start
@@ -192,7 +216,8 @@ func (s *todoSet) remapExceptions(from span, mapID func(id moment, override bool
 	}
 
 	var removed []*component
-	regular, taken := s.masterSpan(), map[moment]bool{}
+	regular := s.masterSpan()
+	taken := map[moment]bool{}
 	for _, override := range s.overrides {
 		id := s.recurrenceID(override)
 		to := mapID(id, true)
@@ -211,8 +236,8 @@ func (s *todoSet) remapExceptions(from span, mapID func(id moment, override bool
 			s.setSpan(override, span{to, own.due}.normalized())
 		}
 
-		if own := s.span(override); own.start.isSet && !own.due.isSet && from.start == from.due && regular.start != regular.due {
-			// the series got a DUE
+		seriesGotDue := from.start == from.due && regular.start != regular.due
+		if own := s.span(override); seriesGotDue && own.start.isSet && !own.due.isSet {
 			s.setSpan(override, s.overrideSpan(override, regular))
 		}
 		if to != id.in(to.tz) {

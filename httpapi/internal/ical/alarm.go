@@ -23,7 +23,9 @@ func isLocationAlarm(alarm *component) bool {
 
 // triggerOf returns the TRIGGER of an alarm that rings at a time, or nil. Apple marks "no alarm" with ACTION:NONE or a date in 1976.
 func triggerOf(alarm *component) *prop {
-	if at, ok := parseMoment(alarm.upperValue("TRIGGER")); ok && at.wall.Year() <= 1976 || isLocationAlarm(alarm) || alarm.upperValue("ACTION") == "NONE" {
+	at, isAbsolute := parseMoment(alarm.upperValue("TRIGGER"))
+	isPlaceholder := isAbsolute && at.wall.Year() <= 1976
+	if isPlaceholder || isLocationAlarm(alarm) || alarm.upperValue("ACTION") == "NONE" {
 		return nil
 	}
 	return alarm.get("TRIGGER")
@@ -82,7 +84,9 @@ func (r *alarmReader) reminder(trigger *prop) string {
 		return ""
 	}
 	at := absolute.instant(time.UTC)
-	if text := at.Format(time.RFC3339); r.regular.due.tz == "" || !at.Equal(r.regular.due.instant(time.UTC)) || r.isFixed(text) {
+	text := at.Format(time.RFC3339)
+	isDueTime := r.regular.due.tz != "" && at.Equal(r.regular.due.instant(time.UTC))
+	if !isDueTime || r.isFixed(text) {
 		return text
 	}
 	return atDue
@@ -104,10 +108,12 @@ func (r *alarmReader) afterStart(l length) string {
 		return ringsAt.Format(time.RFC3339)
 	}
 	// Prefer calendar days, which keep the time of day when clocks change, if they give the same instant.
-	if inDays := (length{l.days - daysBetween(start.date(), end.date()), l.exact}); ringTime(end, inDays).Equal(ringsAt) {
+	inDays := length{days: l.days - daysBetween(start.date(), end.date()), exact: l.exact}
+	if ringTime(end, inDays).Equal(ringsAt) {
 		return inDays.String()
 	}
-	return length{exact: ringsAt.Sub(end.instant(r.clock.Zone).Truncate(time.Minute))}.String()
+	dueAt := end.instant(r.clock.Zone).Truncate(time.Minute)
+	return length{exact: ringsAt.Sub(dueAt)}.String()
 }
 
 // details returns the facts of an alarm that its reminder lacks.
@@ -128,11 +134,13 @@ func (r *alarmReader) details(alarm *component) (t recur.Trigger) {
 // readAlarms converts the VALARMs to reminders. It keeps their other lines in the to-do's X field, by reminder, so that
 // they can be written again. Details of their triggers go into series.
 func (v *vtodo) readAlarms(r *alarmReader, series *recur.Series) {
-	e, alarms := v.todo, v.master.alarms()
+	e := v.todo
+	alarms := v.master.alarms()
 	reminds := make([]string, len(alarms))
 	for i, alarm := range alarms {
 		trigger := triggerOf(alarm)
-		switch reminds[i] = r.reminder(trigger); {
+		reminds[i] = r.reminder(trigger)
+		switch {
 		case reminds[i] != "":
 			e.Remind = append(e.Remind, reminds[i])
 		case trigger != nil:
@@ -156,13 +164,19 @@ func (v *vtodo) readAlarms(r *alarmReader, series *recur.Series) {
 			series.Triggers[remind] = details
 		}
 		props, extra := v.alarmLines(alarm, remind, r.regular)
-		propLines[remind], extraLines[remind] = append(propLines[remind], props), append(extraLines[remind], extra)
+		propLines[remind] = append(propLines[remind], props)
+		extraLines[remind] = append(extraLines[remind], extra)
 	}
 
 	if others := propLines[""]; others != nil {
 		e.KeepInX(alarmsField, others)
 	}
-	maps.DeleteFunc(propLines, func(remind string, all [][]string) bool { return remind == "" || len(all) == 1 && v.plainAlarm(all[0]) })
+	maps.DeleteFunc(propLines, func(remind string, all [][]string) bool {
+		if remind == "" { // stored above
+			return true
+		}
+		return len(all) == 1 && v.plainAlarm(all[0]) // todod can generate it
+	})
 	if len(propLines) > 0 {
 		e.KeepInX(remindField, propLines)
 	}
@@ -203,7 +217,8 @@ func defaultAlarm(e *intake.Todo) []string {
 func (c *Encoder) addAlarms(e *intake.Todo, dates []string) {
 	var written span
 	if len(e.Remind) > 0 {
-		if written = (zoneNames{}).span(componentOf(dates)); written.due.hasTime && written.due.tz == "" {
+		written = zoneNames{}.span(componentOf(dates))
+		if written.due.hasTime && written.due.tz == "" {
 			written.due.tz = e.TZ // only a VTIMEZONE names the zone
 		}
 	}
@@ -245,7 +260,11 @@ func triggerLine(e *intake.Todo, remind string, kept *prop, dates span) string {
 		} else if end.tz != "" {
 			return triggerAt(end.instant(time.UTC))
 		}
-	case instant.isSet, kept != nil && fromStart(kept) && dates.start.isSet, kept != nil && !fromStart(kept) && dates.due.isSet:
+	case instant.isSet:
+		return kept.raw
+	case kept != nil && fromStart(kept) && dates.start.isSet:
+		return kept.raw
+	case kept != nil && !fromStart(kept) && dates.due.isSet:
 		return kept.raw
 	}
 	if !isInstant(remind) && !dates.due.isSet && e.Date != "" { // the object has its date in DTSTART alone

@@ -116,7 +116,8 @@ func isComponent(lines []string, kind string) bool {
 	var open []string
 	for i, line := range lines {
 		p, err := parseProp(line)
-		if err != nil || !isCleanLine(line) || i > 0 && len(open) == 0 {
+		afterEnd := i > 0 && len(open) == 0
+		if err != nil || !isCleanLine(line) || afterEnd {
 			return false
 		}
 		switch p.name {
@@ -139,7 +140,8 @@ func isComponent(lines []string, kind string) bool {
 func areComponents(lines []string) bool {
 	depth, from := 0, 0
 	for i, p := range componentOf(lines).props {
-		if depth += nestingStep(p); depth == 0 {
+		depth += nestingStep(p)
+		if depth == 0 {
 			if !isComponent(lines[from:i+1], strings.ToUpper(p.value)) {
 				return false
 			}
@@ -182,10 +184,13 @@ func (x *davX) linesToWrite(e *intake.Todo, plain map[string][]string) map[strin
 		}
 	}
 	if fieldChanged("CATEGORIES") {
-		result["CATEGORIES"] = categoryLines(withTags(categoriesOf(componentOf(x.As["CATEGORIES"][1:])), e.Tags))
+		categories := categoriesOf(componentOf(x.As["CATEGORIES"][1:]))
+		result["CATEGORIES"] = categoryLines(withTags(categories, e.Tags))
 	}
 	if fieldChanged("DESCRIPTION") {
-		result["DESCRIPTION"] = optionalLine("DESCRIPTION:", escapeText(withTail(componentOf(x.As["DESCRIPTION"][1:]).text("DESCRIPTION"), e.Notes)))
+		// The client's text may be longer than the notes can be.
+		description := componentOf(x.As["DESCRIPTION"][1:]).text("DESCRIPTION")
+		result["DESCRIPTION"] = optionalLine("DESCRIPTION:", escapeText(withTail(description, e.Notes)))
 	}
 	return result
 }
@@ -210,14 +215,17 @@ func withTags(categories, tags []string) (result []string) {
 		e.RepairTags()
 		return e.Tags
 	}
-	oldTags, covered := tagsOf(categories...), map[string]bool{}
+	oldTags := tagsOf(categories...)
+	covered := map[string]bool{}
 	for _, category := range categories {
 		tag := category
 		if !slices.Contains(tags, tag) {
 			tag = strings.Join(tagsOf(category), "")
 		}
-		if category != "" && (slices.Contains(tags, tag) || !slices.Contains(oldTags, tag)) {
-			result, covered[tag] = append(result, category), true
+		removed := !slices.Contains(tags, tag) && slices.Contains(oldTags, tag)
+		if category != "" && !removed {
+			result = append(result, category)
+			covered[tag] = true
 		}
 	}
 	return append(result, slices.DeleteFunc(slices.Clone(tags), func(tag string) bool { return covered[tag] })...)

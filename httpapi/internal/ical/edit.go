@@ -29,7 +29,8 @@ func (ed *edit) apply(next bool) *intake.Todo {
 	}
 
 	base := *after // only the dates and the status are those of before, because WriteObject follows the other fields
-	base.Date, base.Time, base.TZ, base.Start, base.Repeat = before.Date, before.Time, before.TZ, before.Start, before.Repeat
+	base.Date, base.Time, base.TZ = before.Date, before.Time, before.TZ
+	base.Start, base.Repeat = before.Start, before.Repeat
 	base.Done, base.Completed = before.Done, before.Completed
 	object := objectOf(&base)
 	if object == nil {
@@ -37,7 +38,8 @@ func (ed *edit) apply(next bool) *intake.Todo {
 	}
 
 	// The anchor says which date the rule applies to. A new rule does not inherit it.
-	ed.todoSet, ed.anchor = object.todos, seriesOf(&base).Anchor
+	ed.todoSet = object.todos
+	ed.anchor = seriesOf(&base).Anchor
 	if after.Repeat != before.Repeat && !next {
 		ed.anchor = recur.OwnRule
 	}
@@ -76,17 +78,21 @@ func sameDates(a, b *intake.Todo) bool {
 // advances to its next occurrence.
 func (ed *edit) needed(next bool) bool {
 	before, after := ed.before, ed.after
-	if after.Date == "" && after.Time+after.Repeat != "" || after.Time == "" && after.TZ != "" { // the list refuses these
+	lacksDate := after.Date == "" && after.Time+after.Repeat != ""
+	lacksTime := after.Time == "" && after.TZ != ""
+	if lacksDate || lacksTime { // the list refuses these
 		return false
 	}
-	if sameDates(before, after) && before.Repeat == after.Repeat && before.Done == after.Done && slices.Equal(before.Remind, after.Remind) &&
-		!bytes.Contains(after.X, []byte(otherField)) {
+	sameSchedule := sameDates(before, after) && before.Repeat == after.Repeat && slices.Equal(before.Remind, after.Remind)
+	// Other fields matter only to overrides, which X stores under otherField.
+	if sameSchedule && before.Done == after.Done && !bytes.Contains(after.X, []byte(otherField)) {
 		return false
 	}
 	oldData, newData := icalXOf(before.X), icalXOf(after.X)
 	oldData.rest, newData.rest = "", ""
 	if reflect.DeepEqual(newData, icalX{}) { // there is no such data yet, but the edit may have to create it
-		return next && seriesOf(before).Anchor != seriesOf(after).Anchor || ed.scopeMatters()
+		anchorChanges := next && seriesOf(before).Anchor != seriesOf(after).Anchor
+		return anchorChanges || ed.scopeMatters()
 	}
 	return reflect.DeepEqual(oldData, newData) // otherwise the change brings its own object
 }
@@ -171,10 +177,13 @@ func (ed *edit) applyDates() {
 		return
 	}
 
-	from, hadRule := ed.masterSpan(), ed.rule() != ""
+	from := ed.masterSpan()
+	hadRule := ed.rule() != ""
 	override, current := ed.currentOccurrence()
 	to := ed.editedSpan(current)
-	if ed.scope == Occurrence && hadRule || ed.scope == "" && current.dates() != from.dates() && before.Repeat == after.Repeat {
+	movesOccurrence := ed.scope == Occurrence && hadRule
+	movesAgain := ed.scope == "" && current.dates() != from.dates() && before.Repeat == after.Repeat
+	if movesOccurrence || movesAgain {
 		if override == nil {
 			override = ed.addOverride()
 		}
@@ -183,8 +192,10 @@ func (ed *edit) applyDates() {
 	}
 
 	postponed := override != nil && ed.onlyPostpones(override)
-	endsSeries := after.Repeat == "" && (before.Repeat != "" || before.Date != "" && after.Date == "")
-	if endsSeries || after.Repeat != "" && (before.Time != after.Time || before.Repeat == "") { // a rule may have the time of day
+	losesDate := before.Date != "" && after.Date == ""
+	endsSeries := after.Repeat == "" && (before.Repeat != "" || losesDate)
+	needsNewRule := after.Repeat != "" && (before.Time != after.Time || before.Repeat == "") // a rule may have the time
+	if endsSeries || needsNewRule {                                                          // set without lines removes a property
 		ed.master.set("RRULE")
 		ed.master.set("RECURRENCE-ID")
 	}
@@ -227,11 +238,12 @@ func (ed *edit) editedSpan(old span) span {
 	if startDay == "" && old.start.isSet && (before.Start == "" || ed.master.get("RRULE") != nil) {
 		startDay = after.Date
 	}
+	startRemoved := after.Start == "" && before.Start != ""
 	switch start := old.start.in(old.due.tz); {
 	case startDay == "":
 		to.start = moment{}
-	// The start equalled the due time, or the start date was removed.
-	case startDay == after.Date && (start == old.due || after.Start == "" && before.Start != ""):
+		// The start equalled the due time, or the start date was removed.
+	case startDay == after.Date && (start == old.due || startRemoved):
 		to.start = to.due
 	case !start.isSet:
 		to.start = momentAt(startDay, "", "")
@@ -249,16 +261,20 @@ func (ed *edit) editedSpan(old span) span {
 // moveAlarms updates the triggers for the new dates to. An absolute alarm at the due time follows the due time. An alarm
 // whose start was removed counts from the due time. from and current are the old dates of the master and the occurrence.
 func (ed *edit) moveAlarms(from, current, to span) {
-	reader := alarmReader{ed.zoneNames, from, current, ed.clock, func(instant string) bool {
+	isNewInstant := func(instant string) bool {
 		return slices.Contains(ed.after.Remind, instant) && !slices.Contains(ed.before.Remind, instant)
-	}}
+	}
+	reader := alarmReader{zoneNames: ed.zoneNames, regular: from, current: current, clock: ed.clock, isFixed: isNewInstant}
+	startRemoved := ed.before.Start != "" && ed.after.Start == ""
 	for _, alarm := range ed.master.alarms() {
 		trigger := triggerOf(alarm)
-		switch remind := reader.reminder(trigger); {
-		case remind == "":
-		case remind == atDue && ed.moment(trigger).isSet && to.due.tz != "":
+		remind := reader.reminder(trigger)
+		absoluteAtDue := remind == atDue && ed.moment(trigger).isSet
+		switch {
+		case remind == "": // the alarm is no reminder
+		case absoluteAtDue && to.due.tz != "":
 			alarm.set("TRIGGER", triggerAt(to.due.instant(time.UTC)))
-		case remind == atDue && ed.moment(trigger).isSet && to.due.isSet, fromStart(trigger) && ed.before.Start != "" && ed.after.Start == "":
+		case absoluteAtDue && to.due.isSet, fromStart(trigger) && startRemoved:
 			alarm.set("TRIGGER", plainTrigger(remind))
 		}
 	}
@@ -268,15 +284,18 @@ func (ed *edit) moveAlarms(from, current, to span) {
 // drop it. A date that the rule still gives stays. Other dates move along, if the series moved by less than a week.
 // from and to are the master's old and new dates. followed is false if todod could not follow the old rule.
 func (ed *edit) mapByRule(from, to span, followed bool) func(moment, bool) moment {
-	occurs, rdates := ed.occurrenceTest(), ed.dueDates("RDATE")
-	startMoved, dueMoved := daysBetween(from.start.date(), to.start.date()), daysBetween(from.due.date(), to.due.date())
+	occurs := ed.occurrenceTest()
+	rdates := ed.dueDates("RDATE")
+	startMoved := daysBetween(from.start.date(), to.start.date())
+	dueMoved := daysBetween(from.due.date(), to.due.date())
 
 	return func(id moment, isOverride bool) moment {
 		oldDate := from.dueDate(id)
 		if rdates[to.dueDate(id)] {
 			return id
 		}
-		if !followed || oldDate < from.due.date() || oldDate == from.due.date() && !isOverride {
+		excludesCurrent := !isOverride && oldDate == from.due.date()
+		if !followed || oldDate < from.due.date() || excludesCurrent {
 			return moment{}
 		}
 		if oldDate == from.due.date() {
@@ -284,7 +303,8 @@ func (ed *edit) mapByRule(from, to span, followed bool) func(moment, bool) momen
 		}
 
 		// The occurrence can keep its start day or its due day. The first candidate that the rule gives wins.
-		candidates := []string{to.dueDate(momentAt(from.movedTo(oldDate).start.date(), "", "")), oldDate}
+		oldStartDay := momentAt(from.movedTo(oldDate).start.date(), "", "")
+		candidates := []string{to.dueDate(oldStartDay), oldDate}
 		if dueMoved == 0 && ed.anchor != recur.StartRule {
 			slices.Reverse(candidates)
 		}
@@ -292,7 +312,10 @@ func (ed *edit) mapByRule(from, to span, followed bool) func(moment, bool) momen
 			candidates = append(candidates, intake.Moved(oldDate, from.due.date(), to.due.date()))
 		}
 		i := slices.IndexFunc(candidates, occurs)
-		if date := candidates[max(i, 0)]; isOverride && i >= 0 || !isOverride && date > to.due.date() {
+		date := candidates[max(i, 0)]
+		keepsOverride := isOverride && i >= 0
+		keepsExclusion := !isOverride && date > to.due.date()
+		if keepsOverride || keepsExclusion {
 			return to.movedTo(date).start
 		}
 		return moment{}
@@ -302,17 +325,21 @@ func (ed *edit) mapByRule(from, to span, followed bool) func(moment, bool) momen
 // mapByDistance returns a function that shifts an EXDATE or a RECURRENCE-ID as far as the start of the series has moved.
 // It serves series whose rule todod cannot follow. Occurrences that come from RDATEs stay.
 func (ed *edit) mapByDistance(from, to span) func(moment, bool) moment {
-	oldStart, newStart, hasRule := cmp.Or(from.start, from.due), cmp.Or(to.start, to.due), ed.master.get("RRULE") != nil
+	oldStart := cmp.Or(from.start, from.due)
+	newStart := cmp.Or(to.start, to.due)
+	hasRule := ed.master.get("RRULE") != nil
 	rdates := map[moment]bool{}
 	for _, p := range ed.values("RDATE") {
 		rdates[ed.moment(p).in(oldStart.tz)] = true
 	}
 	return func(id moment, _ bool) moment {
 		at := id.in(oldStart.tz)
-		if !oldStart.isSet || !id.isSet || rdates[at] || !hasRule && at != oldStart {
+		followsStart := hasRule || at == oldStart
+		if !oldStart.isSet || !id.isSet || rdates[at] || !followsStart {
 			return id
 		}
-		at.wall, at.hasTime, at.tz = newStart.wall.Add(at.wall.Sub(oldStart.wall)), newStart.hasTime, newStart.tz
+		at.wall = newStart.wall.Add(at.wall.Sub(oldStart.wall))
+		at.hasTime, at.tz = newStart.hasTime, newStart.tz
 		if !at.hasTime {
 			return momentAt(at.date(), "", "")
 		}
@@ -335,7 +362,9 @@ func (ed *edit) result(o *Object, next bool) *intake.Todo {
 	}
 
 	result := *after
-	result.Date, result.Time, result.TZ, result.Remind, result.Keep = parsed.todo.Date, parsed.todo.Time, parsed.todo.TZ, parsed.todo.Remind, parsed.todo.Keep
+	result.Date, result.Time, result.TZ = parsed.todo.Date, parsed.todo.Time, parsed.todo.TZ
+	result.Remind = parsed.todo.Remind
+	result.Keep = parsed.todo.Keep
 	oldSeries := seriesOf(ed.before)
 	leavesMoved := next && oldSeries.Moved != nil // the series leaves an occurrence that may have been moved
 	if parsed.todo.Start != "" || leavesMoved {
@@ -345,7 +374,8 @@ func (ed *edit) result(o *Object, next bool) *intake.Todo {
 		result.Start = intake.Moved(oldSeries.Regular.Start, oldSeries.Regular.Date, result.Date)
 	}
 
-	parsed.todo, parsed.series.Anchor = &result, ed.anchor
+	parsed.todo = &result
+	parsed.series.Anchor = ed.anchor
 	parsed.keepRegularStart(ed.before)
 
 	// The stored lines of the client stay for the texts, and for COMPLETED unless the status has changed.

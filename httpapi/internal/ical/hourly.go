@@ -26,19 +26,23 @@ func AdvanceHourly(done *intake.Todo, clock due.Clock) *intake.Todo {
 	}
 
 	s := o.todos
-	match, from := hourlyRule.FindStringSubmatch(";"+withoutEndlessCount(s.master.upperValue("RRULE"))), s.masterSpan()
+	match := hourlyRule.FindStringSubmatch(";" + withoutEndlessCount(s.master.upperValue("RRULE")))
+	from := s.masterSpan()
 	if match == nil || match[1] == "" || !from.due.hasTime {
 		return nil
 	}
 
-	interval, _ := strconv.Atoi(cmp.Or(match[2], "1"))
-	step := time.Duration(interval) * map[string]time.Duration{"HOURLY": time.Hour, "MINUTELY": time.Minute}[match[1]]
-	first, excluded := cmp.Or(from.start, from.due), map[moment]bool{}
+	frequency, intervalText, countText, untilText := match[1], match[2], match[3], match[4]
+	interval, _ := strconv.Atoi(cmp.Or(intervalText, "1"))
+	step := time.Duration(interval) * map[string]time.Duration{"HOURLY": time.Hour, "MINUTELY": time.Minute}[frequency]
+	first := cmp.Or(from.start, from.due)
+	excluded := map[moment]bool{}
 	for _, p := range s.values("EXDATE") {
 		excluded[s.moment(p).in(first.tz)] = true
 	}
 
-	completed := moment{done.Completed.UTC(), true, "UTC", true}.in(cmp.Or(from.due.tz, clock.Zone.String()))
+	completedUTC := moment{wall: done.Completed.UTC(), hasTime: true, tz: "UTC", isSet: true}
+	completed := completedUTC.in(cmp.Or(from.due.tz, clock.Zone.String()))
 	steps := max(0, completed.wall.Sub(from.due.wall)/step) + 1
 	advanced := func(match moment) moment { // by the wall clock (RFC 5545, section 3.3.10)
 		if match.isSet {
@@ -50,12 +54,15 @@ func AdvanceHourly(done *intake.Todo, clock due.Clock) *intake.Todo {
 		steps++
 	}
 
-	count, _ := strconv.Atoi(match[3])
-	until, hasUntil := parseMoment(match[4])
+	count, _ := strconv.Atoi(countText)
+	until, hasUntil := parseMoment(untilText)
 	if !until.hasTime { // a date includes its whole day
 		until.wall = until.wall.Add(24*time.Hour - time.Second)
 	}
-	if count > 0 && int64(steps) >= int64(count) || hasUntil && advanced(first).wall.After(until.in(first.tz).wall) {
+	if count > 0 && int64(steps) >= int64(count) {
+		return nil
+	}
+	if hasUntil && advanced(first).wall.After(until.in(first.tz).wall) {
 		return nil
 	}
 

@@ -109,7 +109,8 @@ func (c *Encoder) Encode(e *intake.Todo) error {
 
 // addTodo adds the VTODOs of a to-do, after the VTIMEZONEs that they need.
 func (c *Encoder) addTodo(e *intake.Todo, x icalX) {
-	c.hasTodos, c.x = true, x
+	c.hasTodos = true
+	c.x = x
 	c.addZone(e.TZ)
 	for _, p := range componentOf(x.zonedLines()).props {
 		c.addZone(p.params["TZID"])
@@ -167,7 +168,8 @@ func (c *Encoder) addOverrides(e *intake.Todo, uid []string) {
 		}
 		depth := 0
 		for _, p := range componentOf(c.x.Other[day]).props {
-			if depth += nestingStep(p); depth == 1 && p.name == "UID" {
+			depth += nestingStep(p)
+			if depth == 1 && p.name == "UID" { // not the UID of an alarm
 				c.lines(uid)
 			} else {
 				c.line("", p.raw)
@@ -382,7 +384,10 @@ func icalXOf(raw json.RawMessage) (x icalX) {
 	} else {
 		delete(fields, alarmsField)
 	}
-	if json.Unmarshal(fields[startField], &x.Start) != nil || x.Start != nil && *x.Start != "" && due.Time(*x.Start) != nil {
+	if json.Unmarshal(fields[startField], &x.Start) != nil {
+		x.Start = nil
+	}
+	if x.Start != nil && *x.Start != "" && due.Time(*x.Start) != nil { // it is no time of day
 		x.Start = nil
 	}
 

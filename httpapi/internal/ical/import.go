@@ -55,7 +55,8 @@ func (im *icalImport) add(d *icalDecoder, c *component) {
 	s := im.byUID[uid]
 	if s == nil || uid == "" || !isOverride && s.master != nil {
 		s = &todoSet{zoneNames: d.names, isOwnExport: strings.Contains(d.prodID, ownProduct)}
-		im.waiting, im.byUID[uid] = append(im.waiting, s), s
+		im.waiting = append(im.waiting, s)
+		im.byUID[uid] = s
 	}
 	im.size += c.size
 	if isOverride {
@@ -74,7 +75,8 @@ func (im *icalImport) flush(all bool) bool {
 		if mayGrow && !all && len(im.waiting) <= maxApart && im.size <= maxApartBytes {
 			break
 		}
-		im.waiting[0], im.waiting = nil, im.waiting[1:]
+		im.waiting[0] = nil // let the set be collected
+		im.waiting = im.waiting[1:]
 		for _, c := range append(oldest.overrides, oldest.master) {
 			if c != nil {
 				im.size -= c.size
@@ -94,18 +96,21 @@ func (im *icalImport) emit(s *todoSet) bool {
 		c.cleanOverride()
 	}
 	// Only a series that todod can follow has a budget of bytes for overrides.
-	skipReason, budget := "its series is not in the file, or too far from it", 0
+	skipReason := "its series is not in the file, or too far from it"
+	budget := 0
 	if s.master != nil {
 		skipReason = "todod cannot follow its series"
 		s.foldFinished()
 		if s.rule() != "" {
-			skipReason, budget = "its series has too many", intake.MaxKept-s.master.size
+			skipReason = "its series has too many"
+			budget = intake.MaxKept - s.master.size
 		}
 	}
 	overrides := s.overrides
 	s.overrides = nil
 	for _, c := range overrides {
-		if budget -= c.size; budget > 0 && s.recurrenceID(c).isSet {
+		budget -= c.size
+		if budget > 0 && s.recurrenceID(c).isSet {
 			s.overrides = append(s.overrides, c)
 		} else if !im.yield(nil, skippedFault(c.line, "a changed occurrence was left out: %s", skipReason)) {
 			return false

@@ -133,9 +133,10 @@ func (d *icalDecoder) eachProp(visit func(p *prop), onFault func(err error)) err
 // timezone reads a VTIMEZONE to find the IANA name for its TZID. If no name is recognised, it matches the UTC offsets.
 func (d *icalDecoder) timezone() error {
 	var tzid, name string
-	offsets := [2]int{-1, -1} // of standard and daylight saving time, -1 where there is none
+	const standard, daylight, missing = 0, 1, -1
+	offsets := [2]int{standard: missing, daylight: missing} // in seconds east of UTC
 	daylightFrom := time.January
-	kind := 0
+	kind := standard
 	lines := []string{"BEGIN:VTIMEZONE"}
 
 	err := d.eachProp(func(p *prop) {
@@ -144,9 +145,9 @@ func (d *icalDecoder) timezone() error {
 		}
 		switch p.name {
 		case "BEGIN":
-			kind = 0
+			kind = standard
 			if p.value == "DAYLIGHT" {
-				kind = 1
+				kind = daylight
 			}
 		case "TZID":
 			if tzid == "" {
@@ -155,7 +156,7 @@ func (d *icalDecoder) timezone() error {
 		case "X-LIC-LOCATION":
 			name = strings.Clone(p.value)
 		case "DTSTART":
-			if at, ok := parseMoment(p.value); ok && kind == 1 {
+			if at, ok := parseMoment(p.value); ok && kind == daylight {
 				daylightFrom = at.wall.Month()
 			}
 		case "TZOFFSETTO":
@@ -173,14 +174,16 @@ func (d *icalDecoder) timezone() error {
 		return err
 	}
 
-	if offsets[1] == -1 {
-		offsets[1] = offsets[0]
+	if offsets[daylight] == missing {
+		offsets[daylight] = offsets[standard]
 	}
+	january, july := offsets[standard], offsets[daylight]
 	if daylightFrom > time.July { // southern hemisphere
-		offsets[0], offsets[1] = offsets[1], offsets[0]
+		january, july = july, january
 	}
-	if name = intake.ZoneName(name); name == "" && offsets[0] != -1 {
-		name = intake.ZoneByOffsets(offsets[0], offsets[1])
+	name = intake.ZoneName(name)
+	if name == "" && january != missing {
+		name = intake.ZoneByOffsets(january, july)
 	}
 	d.names[tzid] = name
 	return err
@@ -196,16 +199,20 @@ func (d *icalDecoder) component(begin *prop) (*component, error) {
 		}
 	}
 
-	open, lineCount := []*component{c}, 0
+	isImport := d.zones == nil
+	open := []*component{c}
+	lineCount := 0
 	err := d.eachProp(func(p *prop) {
 		innermost := open[len(open)-1]
-		switch lineCount++; {
-		case lineCount == maxProps && d.zones == nil:
+		lineCount++
+		switch {
+		case isImport && lineCount == maxProps:
 			remark("only the first %d lines were read", maxProps)
-		case lineCount > maxProps && d.zones == nil:
+		case isImport && lineCount > maxProps:
 		case p.name == "BEGIN":
 			part := &component{kind: p.value, line: p.line}
-			innermost.parts, open = append(innermost.parts, part), append(open, part)
+			innermost.parts = append(innermost.parts, part)
+			open = append(open, part)
 			c.size += len(p.raw)
 		case p.name == "END":
 			open = open[:len(open)-1]

@@ -70,7 +70,9 @@ func (z zoneNames) setSpan(c *component, to span) {
 		}
 	}
 	set("DTSTART", to.start)
-	if !to.due.isSet || z.span(c).due != to.due && !(startOnly && to.start == to.due) {
+	needsNoDue := startOnly && to.start == to.due
+	dueFits := to.due.isSet && (z.span(c).due == to.due || needsNoDue)
+	if !dueFits {
 		c.set("DURATION")
 		set("DUE", to.due)
 	}

@@ -93,8 +93,10 @@ func (u *upload) postponeIfSeriesWouldDrift() {
 		return
 	}
 
-	to, moved := u.uploaded.masterSpan(), *u.Old
-	moved.Date, moved.Start, moved.X = to.dates().Date, to.dates().Start, nil
+	to := u.uploaded.masterSpan()
+	moved := *u.Old
+	moved.Date, moved.Start = to.dates().Date, to.dates().Start
+	moved.X = nil // without the stored anchor
 	isBeforeStart := to.due.date() < to.start.in(to.due.tz).date()
 	shiftsStarts := u.present.movesOnlyDue(u.uploaded) && u.present.keepsTimes(u.uploaded) && !isBeforeStart
 	if shiftsStarts || seriesOf(&moved).Anchor == recur.StartRule {
@@ -146,7 +148,8 @@ func (u *upload) lastCompletedOccurrence() (at time.Time, found bool) {
 	if len(u.uploaded.overrides) == 0 || u.uploaded.rule() == "" {
 		return at, false
 	}
-	regular, excluded := u.uploaded.masterSpan(), u.uploaded.dueDates("EXDATE")
+	regular := u.uploaded.masterSpan()
+	excluded := u.uploaded.dueDates("EXDATE")
 	for date, c := range u.uploaded.finishedOverrides() {
 		hasCome := u.isBeforeToday(u.uploaded.overrideSpan(c, regular).due.addDays(-1)) // due today or earlier
 		if !hasCome || c.cancelled() || excluded[date] || date < regular.due.date() {
@@ -172,7 +175,7 @@ func (u *upload) ticksByDate(p *occurrence) bool {
 	switch {
 	case p.stored.postponed():
 		return true
-	case day == today:
+	case day == today: // people often move an overdue to-do to today
 		return false
 	case len(p.entry.Rotation) > 0: // only a tick passes the turn on
 		return true

@@ -33,11 +33,15 @@ func (u *upload) tickedBefore() *occurrence {
 	if u.Conditional || u.uploaded.rule() == "" || u.onlyEdits() {
 		return nil
 	}
-	later, ticks := u.present, 0
-	var tick Change // the first one after was
+	later := u.present
+	ticks := 0
+	var tick Change // the first tick after the occurrence earlier
 	for change := range u.Changes {
 		earlier := u.view.occurrence(change.Before)
-		if earlier == nil || change.TakenBack || !change.Ticked && later.date() < earlier.date() {
+		if earlier == nil || change.TakenBack {
+			return nil
+		}
+		if !change.Ticked && later.date() < earlier.date() {
 			return nil
 		}
 		if change.Ticked {
@@ -137,7 +141,8 @@ func (u *upload) movedTo(was, after *occurrence, ticks int) bool {
 // isSentAgain reports whether an upload with the same effect as a past change is a resend, and not a new move to that date.
 // It judges by LAST-MODIFIED. was is the occurrence before the change. isLast means that no tick has followed the change.
 func (u *upload) isSentAgain(was *occurrence, change *Change, isLast bool) bool {
-	to, modified := u.uploaded.masterSpan().due, u.modified()
+	to := u.uploaded.masterSpan().due
+	modified := u.modified()
 	mayTickPresent := !u.Old.Done && (u.present.leadsTo(to) || u.ticksByDate(u.present))
 	// The tick of a postponement can have the present start too. Unlike Home Assistant's move, it has a time stamp of its own.
 	mayTickPostponed := was.stored.postponed() && was.entry.Start != "" && modified.After(u.Old.Updated)

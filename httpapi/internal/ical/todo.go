@@ -237,8 +237,10 @@ func (v *vtodo) readSchedule() {
 		if start.hasTime && start.clock() != "00:00" {
 			e.KeepInX(startField, start.clock())
 		}
-	case start.wall.Before(current.due.wall), start.wall.Equal(current.due.wall) && v.span(v.master).due.isSet && !v.isOwnExport && v.props["RRULE"] == nil:
-		e.KeepInX(startField, start.clock()) // it starts on the due date, so keep only the time
+	case start.wall.Before(current.due.wall): // it starts earlier on the due date
+		e.KeepInX(startField, start.clock())
+	case start.wall.Equal(current.due.wall) && v.span(v.master).due.isSet && !v.isOwnExport && v.props["RRULE"] == nil:
+		e.KeepInX(startField, start.clock()) // another program wrote a DTSTART that no rule needs
 	}
 }
 

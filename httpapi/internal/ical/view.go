@@ -26,23 +26,25 @@ func (v ClientView) addsZone(e *intake.Todo) bool { return v.Zone != "" && e.Tim
 // open parses the stored object of a to-do, gives its floating times the zone of the view, and repairs a DTSTART of
 // the wrong type. It returns nil if clients get the stored object unchanged. e may be nil.
 func (v ClientView) open(e *intake.Todo) *Object {
-	if e == nil || !v.addsZone(e) && !HasOverrides(string(e.X)) && !mayHaveStrayStart(e) {
+	if e == nil {
+		return nil
+	}
+	if !v.addsZone(e) && !HasOverrides(string(e.X)) && !mayHaveStrayStart(e) {
 		return nil
 	}
 	o, err := parseObject(WriteObject(e))
 	if err != nil {
 		return nil
 	}
-	if aligned := mayHaveStrayStart(e) && o.todos.alignStart(); !aligned && !v.addsZone(e) && !o.todos.postponed() {
+	aligned := mayHaveStrayStart(e) && o.todos.alignStart()
+	if !aligned && !v.addsZone(e) && !o.todos.postponed() {
 		return nil
 	}
 	if zone, err := due.Zone(v.Zone); err == nil && v.addsZone(e) {
 		o.todos.rezone("", v.Zone)
 		if o.zones[v.Zone] == nil && v.Zone != "UTC" {
-			o.zones[v.Zone] = strings.Split(
-				strings.TrimSpace(strings.ReplaceAll(string(appendZone(nil, v.Zone, zone)), crlf+" ", "")),
-				crlf,
-			)
+			unfolded := strings.ReplaceAll(string(appendZone(nil, v.Zone, zone)), crlf+" ", "")
+			o.zones[v.Zone] = strings.Split(strings.TrimSpace(unfolded), crlf)
 		}
 	}
 	return o
