@@ -75,7 +75,7 @@ func (u *upload) restoreDates() {
 	case u.Old.Done: // the client reopens the series, with dates of its own
 	case !u.ticksByDate(u.present): // a plain edit or move
 		u.postponeIfSeriesWouldDrift()
-	case sameRule(shown, u.uploaded, true): // a tick by moving to the next date
+	case sameRule(shown, u.uploaded, ignoreCount): // a tick by moving to the next date
 		u.present.rewind(u.object)
 		u.noteTickByDate()
 	default: // such a tick, together with a new rule
@@ -88,7 +88,7 @@ func (u *upload) restoreDates() {
 //   - A start on a day of the stored rule would make that rule count from the start, and shift all later due dates.
 //   - A new DUE alone would shift all later starts. But if it lies before the start, moveStart moves the whole series.
 func (u *upload) postponeIfSeriesWouldDrift() {
-	keepsSeries := len(u.uploaded.overrides) == 0 && sameRule(u.present.shown, u.uploaded, false)
+	keepsSeries := len(u.uploaded.overrides) == 0 && sameRule(u.present.shown, u.uploaded, compareCount)
 	if !keepsSeries || u.Old.RepeatFrom != "" || !namesOtherDays(u.Old) {
 		return
 	}
@@ -179,7 +179,7 @@ func (u *upload) ticksByDate(p *occurrence) bool {
 		return false
 	case len(p.entry.Rotation) > 0: // only a tick passes the turn on
 		return true
-	case !sameRule(p.shown, u.uploaded, true):
+	case !sameRule(p.shown, u.uploaded, ignoreCount):
 		return false
 	case day < today: // nobody postpones into the past
 		return true

@@ -51,7 +51,7 @@ func (u *upload) tickedBefore() *occurrence {
 
 		switch {
 		// The empty cases skip this change, because the upload is an edit: a new rule, a new time, or a new DUE alone.
-		case !sameRule(earlier.shown, u.uploaded, true) && !sameRule(u.present.shown, u.uploaded, true):
+		case !sameRule(earlier.shown, u.uploaded, ignoreCount) && !sameRule(u.present.shown, u.uploaded, ignoreCount):
 		case ticks > 0 && u.completesAgain(earlier, later, &tick):
 			return earlier
 		case !earlier.keepsTimes(u.uploaded) && !u.present.keepsTimes(u.uploaded):

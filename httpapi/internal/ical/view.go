@@ -121,7 +121,7 @@ func (v ClientView) Read(text []byte, to Target) (*Object, error) {
 
 // returnsRule reports whether the object has the rule that clients get, apart from its COUNT.
 func (u *upload) returnsRule() bool {
-	return sameRule(u.present.shown, u.uploaded, true) || sameRule(u.present.stored, u.uploaded, true)
+	return sameRule(u.present.shown, u.uploaded, ignoreCount) || sameRule(u.present.stored, u.uploaded, ignoreCount)
 }
 
 func (s *todoSet) lines() []string {
