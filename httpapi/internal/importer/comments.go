@@ -34,20 +34,20 @@ func (it *item) planComments(r *server.Reading, op *todo.Op, old *todo.Entry, s 
 	}
 
 	stored, _ := r.Comments(it.list, old.ID)
-	has, missing := map[string]bool{}, 0
+	isStored, missing := map[string]bool{}, 0
 	for _, c := range stored {
-		has[strings.TrimSpace(c.Text)] = true
+		isStored[strings.TrimSpace(c.Text)] = true
 		if c.File != nil {
-			has[c.File.Name] = true
+			isStored[c.File.Name] = true
 		}
 	}
 
 	for _, c := range it.source.Comments {
 		switch {
-		case has[c.Text], c.Attachment != nil:
+		case isStored[c.Text], c.Attachment != nil: // planFiles handles attachments
 		case !strings.Contains(old.More.Get().Notes, c.Text):
 			missing++
-		default:
+		default: // the notes have the comment
 			op.Fields.Set &^= todo.FieldNotes
 		}
 	}

@@ -84,7 +84,7 @@ const maxOriginalLists, maxOriginalSearches = 1000, 20
 
 // findOriginal returns the versions of the to-do in another list that a row was exported from, or nil.
 func (im *Importer) findOriginal(r *server.Reading, it *item) []version {
-	in := func(list string) []version {
+	versionsIn := func(list string) []version {
 		e, ok := entryByUID(r, list, it.uid)
 		if !ok || list == it.list {
 			return nil
@@ -95,8 +95,8 @@ func (im *Importer) findOriginal(r *server.Reading, it *item) []version {
 		return nil
 	}
 
-	if im.originals != "" {
-		if versions := in(im.originals); versions != nil {
+	if im.originalList != "" { // try the list of the previous rows first
+		if versions := versionsIn(im.originalList); versions != nil {
 			return versions
 		}
 	}
@@ -106,8 +106,8 @@ func (im *Importer) findOriginal(r *server.Reading, it *item) []version {
 	}
 	lists, _ := r.Lists("", "", maxOriginalLists)
 	for _, l := range lists {
-		if versions := in(l.Name); versions != nil {
-			im.originals = l.Name
+		if versions := versionsIn(l.Name); versions != nil {
+			im.originalList = l.Name
 			return versions
 		}
 	}
@@ -125,45 +125,48 @@ func hashesOf(v *version) hashes {
 
 // ownRow is a row of todod's CSV, with what is known about its export and its to-do.
 type ownRow struct {
-	mark, last   exportMark // of the row, and of the newest export that was imported
-	read, stored hashes
-	own          []version // of the to-do, newest first
+	mark, lastMark exportMark // of the row, and of the newest export that was imported
+	cells, stored  hashes
+	versions       []version // of the to-do, newest first
 
 	exported hashes        // the row as it was exported; nil if that is unknown
 	previous hashes        // the same for the export last
 	first    hashes        // the first row of this export that was imported, if any
-	follows  bool          // the to-do may lag behind the row, as a copy does
+	isCopy   bool          // the to-do may lag behind the row, as a copy does
 	touched  todo.FieldSet // the fields that were changed after the export
 }
 
-// readOwnRow looks up the export of a row for the to-do old.
-func (im *Importer) readOwnRow(r *server.Reading, it *item, old *todo.Entry, read hashes) *ownRow {
-	row := &ownRow{mark: it.exportMark(), read: read, stored: storedHashes(old), own: im.versions(r, it.list, old)}
-	row.last = row.stored.exportMark()
-	original := row.own
-	if it.exportedIn(original) == nil {
+// readOwnRow collects what is needed to merge a row of todod's own CSV into the to-do old: the values that the row had
+// when it was exported, and the fields that have changed in todod since. cells has the hashes of the row's values.
+func (im *Importer) readOwnRow(r *server.Reading, it *item, old *todo.Entry, cells hashes) *ownRow {
+	row := &ownRow{mark: it.exportMark(), cells: cells, stored: storedHashes(old), versions: im.versions(r, it.list, old)}
+	row.lastMark = row.stored.exportMark()
+	original := row.versions
+	if it.exportedIn(original) == nil { // the row may come from a to-do in another list
 		_, err := time.Parse(time.RFC3339, it.origin.Updated) // a spreadsheet may have cut the time
-		if row.follows = err != nil || it.source.Created.UnixMilli() != old.Created; row.follows {
+		if row.isCopy = err != nil || it.source.Created.UnixMilli() != old.Created; row.isCopy {
 			original = im.findOriginal(r, it)
 		}
 	}
 
-	at := it.source.Updated.UnixMilli()
+	exportedAt := it.source.Updated.UnixMilli()
 	if v := it.exportedIn(original); v != nil {
-		row.exported, at = hashesOf(v), v.Updated
+		row.exported, exportedAt = hashesOf(v), v.Updated
 	}
-	row.first, row.previous = row.firstImport(row.mark), row.firstImport(row.last)
-	isLast := func(v *version) bool { return !v.undated && sortableTime(time.UnixMilli(v.Updated)) == row.last.time }
+	row.first, row.previous = row.firstImport(row.mark), row.firstImport(row.lastMark)
+	isLast := func(v *version) bool {
+		return !v.undated && sortableTime(time.UnixMilli(v.Updated)) == row.lastMark.time
+	}
 	if v := oldestWith(original, isLast); v != nil {
 		row.previous = hashesOf(v)
 	}
-	row.touched = row.changedAfter(at)
+	row.touched = row.changedAfter(exportedAt)
 	return row
 }
 
 // firstImport returns the hashes that the first import of an export has stored, or nil.
 func (row *ownRow) firstImport(mark exportMark) hashes {
-	v := oldestWith(row.own, func(v *version) bool { return storedHashes(&v.Entry)[exportLetter] == mark.id })
+	v := oldestWith(row.versions, func(v *version) bool { return storedHashes(&v.Entry)[exportLetter] == mark.id })
 	if v == nil || mark.id == "" {
 		return nil
 	}
@@ -173,12 +176,12 @@ func (row *ownRow) firstImport(mark exportMark) hashes {
 // changedAfter returns the fields that were changed after a time in Unix milliseconds. Imports of the row's export do not count.
 // Nor do those of earlier exports in a copy, which only let it catch up.
 func (row *ownRow) changedAfter(at int64) (set todo.FieldSet) {
-	for _, v := range row.own {
+	for _, v := range row.versions {
 		if v.Updated <= at {
 			break
 		}
 		mark := storedHashes(&v.Entry).exportMark()
-		catchesUp := mark.id == row.mark.id || row.follows && mark.before(row.mark)
+		catchesUp := mark.id == row.mark.id || row.isCopy && mark.before(row.mark)
 		if v.changed&todo.FieldImported == 0 || !catchesUp {
 			set |= v.changed
 		}
@@ -188,52 +191,54 @@ func (row *ownRow) changedAfter(at int64) (set todo.FieldSet) {
 
 // unsure reports whether edited cells may have passed for outdated ones.
 func (row *ownRow) unsure() bool {
-	return row.exported == nil && row.first == nil && !(row.follows && row.last.before(row.mark))
+	return row.exported == nil && row.first == nil && !(row.isCopy && row.lastMark.before(row.mark))
 }
 
-// applies reports whether the cell of a field replaces the value of the to-do.
-func (row *ownRow) applies(x *field) bool {
-	cell, now := row.read[x.letter], hashOf(x.text(&row.own[0].Entry))
-	last, known := row.stored[x.letter]
-	untouched := row.touched&x.set == 0
+// applies reports whether a cell of a re-imported CSV row replaces the to-do's value. It compares hashes. A cell that was
+// edited in the file applies unless the field was also changed in todod. Other cells only let a copy follow its original.
+func (row *ownRow) applies(f *field) bool {
+	cell, current := row.cells[f.letter], hashOf(f.text(&row.versions[0].Entry))
+	lastImported, wasImported := row.stored[f.letter]
+	untouched := row.touched&f.set == 0
 	switch {
-	case known && last == cell && row.last.id == row.mark.id: // it was imported before
+	case wasImported && lastImported == cell && row.lastMark.id == row.mark.id: // it was imported before
 		return false
-	case row.isEdited(x):
-		return untouched || row.exported != nil && now == row.exported[x.letter]
-	case !row.follows || !untouched:
+	case row.isEdited(f):
+		return untouched || row.exported != nil && current == row.exported[f.letter]
+	case !row.isCopy || !untouched:
 		return false
-	case !known:
-		mayFill := !row.mark.before(row.last) || x.set&laterFilled != 0
-		return mayFill && now == "" && x.set != todo.FieldDone
+	case !wasImported: // an empty field may be filled
+		mayFill := !row.mark.before(row.lastMark) || f.set&laterFilled != 0
+		return mayFill && current == "" && f.set != todo.FieldDone
 	}
-	previous, sure := row.previous[x.letter]
-	return row.last.before(row.mark) && row.isAsImported(x) && (!sure || previous == last)
+	// A newer export replaces the last imported value, unless that was an edit in the earlier file.
+	previous, previousKnown := row.previous[f.letter]
+	return row.lastMark.before(row.mark) && row.isAsImported(f) && (!previousKnown || previous == lastImported)
 }
 
 // isEdited reports whether somebody has edited a cell. If the export is unknown, the cell must differ from its first import and from
 // what the to-do had before that.
 func (row *ownRow) isEdited(x *field) bool {
-	cell := row.read[x.letter]
+	cell := row.cells[x.letter]
 	if row.exported != nil {
 		return cell != row.exported[x.letter]
 	}
 	first, known := row.first[x.letter]
-	oldest := &row.own[len(row.own)-1].Entry
+	oldest := &row.versions[len(row.versions)-1].Entry
 	return known && cell != first && cell != hashOf(x.text(oldest)) && row.isAsImported(x)
 }
 
 // isAsImported reports whether a field still has the value that was imported last.
 func (row *ownRow) isAsImported(x *field) bool {
 	if x.letter != parentLetter {
-		return hashOf(x.text(&row.own[0].Entry)) == row.stored[x.letter]
+		return hashOf(x.text(&row.versions[0].Entry)) == row.stored[x.letter]
 	}
 	// The file has the ids of another list.
-	return !slices.ContainsFunc(row.own, func(v version) bool { return v.changed&(x.set|todo.FieldImported) == x.set })
+	return !slices.ContainsFunc(row.versions, func(v version) bool { return v.changed&(x.set|todo.FieldImported) == x.set })
 }
 
-// keeps returns the fields whose cells do not apply.
-func (row *ownRow) keeps() (keep todo.FieldSet) {
+// fieldsToKeep returns the fields whose cells do not apply.
+func (row *ownRow) fieldsToKeep() (keep todo.FieldSet) {
 	for i := range fields {
 		if x := &fields[i]; !row.applies(x) {
 			keep |= x.set

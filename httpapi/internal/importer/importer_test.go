@@ -54,7 +54,7 @@ func TestImportMemoryPerEntry(t *testing.T) {
 	const n, most = 50_000, 60
 	before := heap()
 	for i := range n {
-		if _, err := im.item("bob", entry(i+1, strconv.Itoa(i))); err != nil {
+		if _, err := im.newItem("bob", entry(i+1, strconv.Itoa(i))); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -63,7 +63,7 @@ func TestImportMemoryPerEntry(t *testing.T) {
 	}
 	uids := map[string]bool{}
 	for i := range 1000 {
-		it, err := im.item("bob", entry(n+i+1, "the same"))
+		it, err := im.newItem("bob", entry(n+i+1, "the same"))
 		if err != nil || uids[it.uid] {
 			t.Fatalf("duplicate %d got no uid of its own: %v", i, err)
 		}

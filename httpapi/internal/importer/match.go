@@ -11,17 +11,17 @@ import (
 // match is the entry that an item stands for.
 type match struct {
 	todo.Entry
-	there bool           // it is in the list
-	left  todo.TrashKind // how it left the list; 0 if it did not
+	inList  bool           // it is in the list
+	removal todo.TrashKind // how it left the list; 0 if it did not
 }
 
-func (m *match) found() bool { return m.there || m.left != 0 }
+func (m *match) found() bool { return m.inList || m.removal != 0 }
 
 // maxNamesakes limits the to-dos with one title and date that a search looks at.
 const maxNamesakes = 200
 
-// match finds the entry of an item. If the item gets another uid than the derived one, match stores it in the item. pending has the
-// hashes of the later items of the part.
+// match finds the stored entry that an item of the file stands for. An item without a UID has one derived from its
+// content. If the item gets another UID, match stores it in the item. pending has the hashes of the batch's later items.
 func (im *Importer) match(r *server.Reading, it *item, parent uint64, pending map[uint64]bool) match {
 	m := im.lookUp(r, it, it.uid)
 	if uid := it.origin.Template; uid != "" && !m.found() && !im.taken(uid) {
@@ -29,12 +29,12 @@ func (im *Importer) match(r *server.Reading, it *item, parent uint64, pending ma
 			it.uid, it.fields.More.UID = uid, uid
 		}
 	}
-	if it.source.UID != "" {
+	if it.source.UID != "" { // a UID from the file is never ambiguous
 		return m
 	}
-	owner := im.takenBy[im.hashIn(it.list, it.uid)]
+	claimant := im.takenBy[im.hashIn(it.list, it.uid)]
 	switch {
-	case owner != 0 && owner != it.hash, m.found() && !im.samePlace(it, &m.Entry, parent):
+	case claimant != 0 && claimant != it.hash, m.found() && !im.samePlace(it, &m.Entry, parent):
 		return im.findNamesake(r, it, parent, pending)
 	case m.found():
 		return m
@@ -44,63 +44,66 @@ func (im *Importer) match(r *server.Reading, it *item, parent uint64, pending ma
 
 // lookUp finds a uid in the list of an item, or in its trash unless the item overwrites.
 func (im *Importer) lookUp(r *server.Reading, it *item, uid string) match {
-	if e, there := entryByUID(r, it.list, uid); there {
-		return match{Entry: e, there: true}
+	if e, exists := entryByUID(r, it.list, uid); exists {
+		return match{Entry: e, inList: true}
 	}
 	if im.overwrites(it) {
 		return match{}
 	}
 	l, _ := r.List(it.list)
-	ids, read := im.trash[l.Num]
-	if !read && l.Num != 0 {
-		ids = map[uint64]uint64{}
-		r.TrashedUIDs(it.list, func(uid string, id uint64) { ids[im.hashIn("", uid)] = id })
-		im.trash[l.Num] = ids
+	trashedIDs, cached := im.trash[l.Num]
+	if !cached && l.Num != 0 { // index the trash of an existing list once
+		trashedIDs = map[uint64]uint64{}
+		r.TrashedUIDs(it.list, func(uid string, id uint64) { trashedIDs[im.hashIn("", uid)] = id })
+		im.trash[l.Num] = trashedIDs
 	}
-	if id := ids[im.hashIn("", uid)]; id != 0 {
+	if id := trashedIDs[im.hashIn("", uid)]; id != 0 {
 		if t, ok := r.Trashed(it.list, id); ok {
-			return match{Entry: t.Entry, left: t.Kind}
+			return match{Entry: t.Entry, removal: t.Kind}
 		}
 	}
 	return match{}
 }
 
-// samePlace reports whether an entry with the derived uid of an item may have come from the same row. It did not if both stood under
-// different sections. For an entry without hashes, its tags say under which section it stood.
+// samePlace reports whether an entry with the derived UID of an item may have come from the same row of the file.
+// It has not if the two stood under different sections. parent is the ID of the item's parent.
 func (im *Importer) samePlace(it *item, e *todo.Entry, parent uint64) bool {
-	m, origin := e.More.Get(), &it.origin
-	if m.Imported != "" {
-		stood := storedHashes(e)[headingLetter]
-		return stood == "" || origin.Section == "" || stood == hashOf(origin.Section)
+	stored, origin := e.More.Get(), &it.origin
+	if stored.Imported != "" { // the last import has stored hashes
+		sectionHash := storedHashes(e)[headingLetter]
+		return sectionHash == "" || origin.Section == "" || sectionHash == hashOf(origin.Section)
 	}
-	if im.renamed[it.above] && m.Parent != 0 && m.Parent != parent {
+	// The item's parent has a namesake, and the entry is below another parent.
+	if im.renamed[it.parentHash] && stored.Parent != 0 && stored.Parent != parent {
 		return false
 	}
-	read := it.fields.More.Get()
-	if origin.Tag == "" || slices.Contains(m.Tags, origin.Tag) || m.Section != "" && m.Section == read.Section {
+	// Without hashes, a tag records the section. So a tag that the item lacks may name another section.
+	inFile := it.fields.More.Get()
+	if origin.Tag == "" || slices.Contains(stored.Tags, origin.Tag) || stored.Section != "" && stored.Section == inFile.Section {
 		return true
 	}
-	return !slices.ContainsFunc(m.Tags, func(tag string) bool { return !slices.Contains(read.Tags, tag) })
+	return !slices.ContainsFunc(stored.Tags, func(tag string) bool { return !slices.Contains(inFile.Tags, tag) })
 }
 
-// findNamesake gives an item the uid of an entry with its title and date that stood in the same place, or else a free uid.
+// findNamesake handles an item whose derived UID belongs to another to-do with the same title and date. It gives the item
+// the UID of such a to-do that stood in the same section, or else a free UID. pending has the batch's later items.
 func (im *Importer) findNamesake(r *server.Reading, it *item, parent uint64, pending map[uint64]bool) (m match) {
-	uid, free := "", ""
-	for candidate := range it.source.NamesakeUIDs(it.derived, maxNamesakes) {
+	uid, firstFree := "", ""
+	for candidate := range it.source.NamesakeUIDs(it.derivedUID, maxNamesakes) {
 		hash := im.hashIn(it.list, candidate)
-		_, read := im.known[hash]
-		if owner := im.takenBy[hash]; owner != 0 && owner != it.hash || read && hash != it.hash && !pending[hash] && !im.renamed[hash] {
+		_, inFile := im.known[hash]
+		if claimant := im.takenBy[hash]; claimant != 0 && claimant != it.hash || inFile && hash != it.hash && !pending[hash] && !im.renamed[hash] {
 			continue
 		}
 		if m = im.lookUp(r, it, candidate); !m.found() {
-			free = cmp.Or(free, candidate) // a purge leaves gaps, so the search goes on
+			firstFree = cmp.Or(firstFree, candidate) // a purge leaves gaps, so the search goes on
 		} else if im.samePlace(it, &m.Entry, parent) {
 			uid = candidate
 			break
 		}
 	}
 	if uid == "" {
-		uid = cmp.Or(free, hashOf(it.origin.Section)+"-"+it.derived)
+		uid = cmp.Or(firstFree, hashOf(it.origin.Section)+"-"+it.derivedUID)
 		m = im.lookUp(r, it, uid)
 	}
 	im.takenBy[im.hashIn(it.list, uid)], im.renamed[it.hash] = it.hash, true
@@ -120,19 +123,20 @@ func (im *Importer) formerUIDs(it *item, n int) []string {
 	return uids
 }
 
-// findFormer finds a to-do below this parent for which an earlier import derived another uid, and gives the item that uid.
+// findFormer finds a to-do below parent for which an earlier import derived another UID, and gives the item that UID.
+// To-dos with equal content are numbered, so it tries each number until one has no to-do.
 func (im *Importer) findFormer(r *server.Reading, it *item, parent uint64) match {
-	for n, more := 1, true; more && n <= maxNamesakes; n++ {
-		more = false
+	for n, foundAny := 1, true; foundAny && n <= maxNamesakes; n++ {
+		foundAny = false
 		for _, uid := range im.formerUIDs(it, n) {
 			old := im.lookUp(r, it, uid)
 			if !old.found() {
 				continue
 			}
-			more = true
+			foundAny = true
 			// A parent that is new or gone has no id, and its subtask must not take a to-do of the top level.
-			was := old.More.Get().Parent
-			below := was == parent && (was != 0) == (it.source.Parent != 0) || was != 0 && old.left != 0 && parent == 0
+			oldParent := old.More.Get().Parent
+			below := oldParent == parent && (oldParent != 0) == (it.source.Parent != 0) || oldParent != 0 && old.removal != 0 && parent == 0
 			if hash := im.hashIn(it.list, uid); below && im.takenBy[hash] == 0 && im.samePlace(it, &old.Entry, parent) {
 				im.takenBy[hash] = it.hash
 				it.uid, it.fields.More.UID = uid, uid

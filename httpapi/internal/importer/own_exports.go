@@ -46,26 +46,28 @@ func (im *Importer) adoptZone() error {
 	return nil
 }
 
-func (im *Importer) planZone(r *server.Reading, from *api.List) []todo.Op {
+// planZone returns the operation that gives the list the time zone of the file, if this import has created the list.
+// Otherwise it returns nil, and reports a zone that differs.
+func (im *Importer) planZone(r *server.Reading, fileList *api.List) []todo.Op {
 	l, exists := r.List(im.cfg.List)
 	if !exists {
 		return nil
 	}
 	zone := l.More.Get().TZ
-	if zone == from.TZ && !from.TZChosen {
+	if zone == fileList.TZ && !fileList.TZChosen {
 		return nil
 	}
 
-	op, err := wire.PatchOf(&api.ListPatch{TZ: &from.TZ})
+	op, err := wire.PatchOf(&api.ListPatch{TZ: &fileList.TZ})
 	op.Kind, op.List = todo.PatchList, im.cfg.List
 	if err == nil {
 		err = propose.Check(&todo.Command{Ops: []todo.Op{op}})
 	}
-	if err == nil && im.cfg.Identity == 0 {
+	if err == nil && im.cfg.Identity == 0 { // the list did not exist before the import
 		return []todo.Op{op}
 	}
-	if zone != from.TZ {
-		im.report.remark(fmt.Sprintf("the file's time zone %.64q was left out: times without a zone are in that of the list", from.TZ))
+	if zone != fileList.TZ {
+		im.report.remark(fmt.Sprintf("the file's time zone %.64q was left out: times without a zone are in that of the list", fileList.TZ))
 	}
 	return nil
 }

@@ -12,15 +12,15 @@ import (
 
 // report collects the outcome of each line.
 type report struct {
-	list, format, needs                             string
-	dry                                             bool
-	revs                                            []uint64
-	added, changed, left, refused, skipped, kept, n int
-	notable, plain                                  []api.ImportLine
-	withRemarks                                     int // lines, listed or not
-	withoutReminder                                 int // see isSilent
-	defaultReminders                                int
-	remarks                                         []string
+	list, format, needs                                          string
+	dry                                                          bool
+	revs                                                         []uint64
+	added, changed, unchanged, refused, skipped, kept, lineCount int
+	notable, plain                                               []api.ImportLine
+	withRemarks                                                  int // lines, listed or not
+	withoutReminder                                              int // see isSilent
+	defaultReminders                                             int
+	remarks                                                      []string
 }
 
 // rev returns the rev of the last change, 0 for none.
@@ -46,7 +46,7 @@ func (r *report) count(did string) *int {
 	case api.DidChange:
 		return &r.changed
 	case api.DidLeave:
-		return &r.left
+		return &r.unchanged
 	case api.DidRefuse:
 		return &r.refused
 	}
@@ -55,7 +55,7 @@ func (r *report) count(did string) *int {
 
 func (r *report) add(l api.ImportLine) {
 	*r.count(l.Did)++
-	r.n++
+	r.lineCount++
 	to := &r.plain
 	if len(l.Remarks) > 0 {
 		to = &r.notable
@@ -83,14 +83,14 @@ func (r *report) api() api.ImportReport {
 		DryRun:  r.dry,
 		Added:   r.added,
 		Changed: r.changed,
-		Left:    r.left,
+		Left:    r.unchanged,
 		Refused: r.refused,
 		Skipped: r.skipped,
 		Kept:    r.kept,
 		Rev:     r.rev(),
 		Revs:    r.revs,
 		Lines:   lines,
-		Omitted: r.n - len(lines),
+		Omitted: r.lineCount - len(lines),
 	}
 }
 
@@ -108,7 +108,7 @@ func (im *Importer) Report() api.ImportReport {
 	out.Needs, out.WithoutReminder = im.report.needs, im.report.withoutReminder
 	out.DefaultReminders = im.report.defaultReminders
 	for _, l := range im.files.leftOut {
-		out.RefusedFiles += l.n
+		out.RefusedFiles += l.count
 	}
 	if lost := im.report.withRemarks - maxReported; lost > 0 {
 		out.Remarks = append(out.Remarks, fmt.Sprintf("%d more lines have remarks and are not listed", lost))

@@ -15,14 +15,14 @@ const notedRemark = "the notes have these words"
 // The reader has added their words to the notes, which only a new to-do needs. It returns the remark that names the
 // fields that stay.
 func (it *item) keepUnread(old *todo.Entry) (remark string) {
-	m := *it.fields.More.Get()
+	more := *it.fields.More.Get()
 	switch {
-	case !slices.Contains(it.line.Remarks, notedRemark):
-	case storedHashes(old)[notesLetter] == hashOf(m.Notes): // this row has added the to-do, and the notes have the words
+	case !slices.Contains(it.line.Remarks, notedRemark): // the reader has added nothing
+	case storedHashes(old)[notesLetter] == hashOf(more.Notes): // this row has added the to-do, and the notes have the words
 		it.set &^= todo.FieldNotes
-	default:
-		m.Notes = it.origin.Notes
-		it.fields.More = m.Normalized()
+	default: // use the notes as the file has them
+		more.Notes = it.origin.Notes
+		it.fields.More = more.Normalized()
 	}
 	it.line.Remarks = slices.DeleteFunc(it.line.Remarks, func(remark string) bool {
 		lacksDate := it.origin.Unread&todo.FieldDate != 0 && strings.HasSuffix(remark, "it needs a date")

@@ -117,21 +117,22 @@ const MinSerial, MaxSerial = 20_000, 100_000
 // ParseTimestamp reads the forms of a time that have no separators: a spreadsheet's day with a fraction, Unix seconds or
 // milliseconds, and 20310304T090000Z.
 func ParseTimestamp(text string) (Wall, bool) {
-	n, ok := ParseDecimal(text)
+	n, isNumber := ParseDecimal(text)
 	switch {
-	case ok && n > MinSerial && n < MaxSerial && len(text) > 5:
+	case isNumber && n > MinSerial && n < MaxSerial && len(text) > 5: // days since 1899-12-30; five bytes have no fraction
 		at := time.Date(1899, 12, 30, 0, int(n*24*60+0.5), 0, 0, time.UTC)
 		return Wall{Date: at.Format(time.DateOnly), Time: at.Format("15:04")}, true
-	case ok && n >= 1e9 && n < 4e9:
+	case isNumber && n >= 1e9 && n < 4e9: // seconds, from 2001 to 2096
 		return WallAt(time.Unix(int64(n), 0).UTC(), time.UTC), true
-	case ok && n >= 1e12 && n < 4e12:
+	case isNumber && n >= 1e12 && n < 4e12: // milliseconds
 		return WallAt(time.UnixMilli(int64(n)).UTC(), time.UTC), true
 	}
 	at, err := time.Parse("20060102T150405Z", text)
 	return WallAt(at, time.UTC), err == nil
 }
 
-// CutClock splits a trailing time of day off a folded text. clock is "" if there is none.
+// CutClock splits a trailing time of day off a lower-case text: "3 may 5:30 pm utc" gives "3 may", "17:30" and "utc".
+// clock is "" if there is no time.
 func CutClock(text string) (before, clock, offset string) {
 	m := clockForm.FindStringSubmatch(text)
 	if m == nil || m[2]+m[3]+m[4] == "" { // a bare number is no time
@@ -150,15 +151,14 @@ func CutClock(text string) (before, clock, offset string) {
 	return strings.TrimSuffix(text, m[0]), strconv.Itoa(100 + hour)[1:] + ":" + cmp.Or(m[2], "00"), m[5]
 }
 
-// ParseWall parses a date with an optional time, as spreadsheets and people write it in the languages of months. The result
-// can holds the possible orders of day and month, or 0 if the order does not matter. If both are possible, the argument in
-// selects one.
-func ParseWall(text string, in Orders) (w Wall, can Orders, ok bool) {
-	w, can, ok = ParseLeniently(text, in)
+// ParseWall parses a date with an optional time, as spreadsheets and people write it in the languages of months.
+// possible holds the orders of day and month that fit, or 0 if the order does not matter. If both fit, assumed selects one.
+func ParseWall(text string, assumed Orders) (w Wall, possible Orders, ok bool) {
+	w, possible, ok = ParseLeniently(text, assumed)
 	if ok && HasBareHour(text) {
 		return Wall{}, 0, false
 	}
-	return w, can, ok
+	return w, possible, ok
 }
 
 // bareHour matches a number after "at" that follows a part of the date, or that a day follows: "15 Jan at 10", "at 10, 15 Jan".
@@ -173,12 +173,14 @@ func HasBareHour(text string) bool {
 	return bareHour.MatchString(strings.Join(strings.Fields(date), " "))
 }
 
-// ParseLeniently is ParseWall, but takes a bare hour for the year. That still tells a date from text, and the day from the month.
-func ParseLeniently(text string, in Orders) (w Wall, can Orders, ok bool) {
+// ParseLeniently parses a date with an optional time: "3 May 2026 5pm" gives 2026-05-03 and 17:00. assumed is the order of
+// day and month for an ambiguous date, and possible returns the orders that fit. Unlike ParseWall, it takes a bare hour
+// for the year. That still tells a date from text, and the day from the month.
+func ParseLeniently(text string, assumed Orders) (w Wall, possible Orders, ok bool) {
 	if len(text) > 100 || strings.HasPrefix(text, "0001-01-01") && len(text) > 10 { // some programs write that for no date
 		return w, 0, false
 	}
-	if todo.Date(text) == nil {
+	if todo.Date(text) == nil { // already YYYY-MM-DD
 		return Wall{Date: text}, 0, true
 	}
 	if w, ok := ParseTimestamp(text); ok {
@@ -186,13 +188,13 @@ func ParseLeniently(text string, in Orders) (w Wall, can Orders, ok bool) {
 	}
 
 	date, clock, offset := CutClock(strings.TrimSpace(fold.String(text)))
-	var n []int
+	var numbers []int
 	month := 0
 	for word := range Words(date) {
 		value, err := strconv.Atoi(word)
 		switch m := MonthOf(word); {
 		case err == nil:
-			n = append(n, value)
+			numbers = append(numbers, value)
 		case m != 0 && month == 0:
 			month = m
 		case !strings.Contains(ignoredWords, " "+word+" "):
@@ -200,49 +202,49 @@ func ParseLeniently(text string, in Orders) (w Wall, can Orders, ok bool) {
 		}
 	}
 
-	day, can, ok := dayOf(n, month, strings.ContainsRune(date, '.'), in)
+	day, possible, ok := dayOf(numbers, month, strings.ContainsRune(date, '.'), assumed)
 	w = Wall{Date: day.Format(time.DateOnly), Time: clock}
 	if offset != "" && ok {
 		at, _ := time.ParseInLocation("2006-01-02 15:04", w.Date+" "+w.Time, zoneOfOffset(offset))
 		w = WallAt(at, time.UTC)
 	}
-	return w, can, ok
+	return w, possible, ok
 }
 
-// dayOf builds a date from its numbers n, and from month if the month was a word. in is the order to assume for a date such
-// as 5/6/2026, and can returns the orders that fit it. 5.6.2026 is 5 June, unless in has both MonthFirst and EvenDotted.
-func dayOf(n []int, month int, dots bool, in Orders) (day time.Time, can Orders, ok bool) {
+// dayOf builds a date from its numbers n, and from month if the month was a word. assumed is the order for a date such as
+// 5/6/2026, and possible returns the orders that fit. 5.6.2026 is 5 June, unless assumed has MonthFirst and EvenDotted.
+func dayOf(n []int, month int, dotted bool, assumed Orders) (day time.Time, possible Orders, ok bool) {
 	switch {
-	case month != 0 && len(n) == 2 && n[0] <= 31:
+	case month != 0 && len(n) == 2 && n[0] <= 31: // as in 5 June 2026
 		day, ok = realDay(n[1], month, n[0])
-	case month != 0 && len(n) == 2:
+	case month != 0 && len(n) == 2: // as in 2026 June 5
 		day, ok = realDay(n[0], month, n[1])
 	case len(n) == 1 && n[0] > MinSerial && n[0] < MaxSerial: // the cell has lost its format
 		return time.Date(1899, 12, 30+n[0], 0, 0, 0, 0, time.UTC), 0, month == 0
-	case len(n) == 1 && n[0] > 19000000 && n[0] < 100000000 && month == 0:
+	case len(n) == 1 && n[0] > 19000000 && n[0] < 100000000 && month == 0: // as in 20260605
 		day, ok = realDay(n[0]/10000, n[0]/100%100, n[0]%100)
-	case len(n) != 3 || month != 0:
-	case n[0] > 31:
+	case len(n) != 3 || month != 0: // no date
+	case n[0] > 31: // as in 2026/6/5
 		day, ok = realDay(n[0], n[1], n[2])
-	case dots && n[1] > 12:
+	case dotted && n[1] > 12: // as in 6.25.2026
 		day, ok = realDay(n[2], n[0], n[1])
 		return day, MonthFirst | EvenDotted, ok
-	case dots && in&EvenDotted == 0:
+	case dotted && assumed&EvenDotted == 0: // as in 5.6.2026
 		day, ok = realDay(n[2], n[1], n[0])
 	default:
-		first, isFirst := realDay(n[2], n[1], n[0])
-		second, isSecond := realDay(n[2], n[0], n[1])
+		dayFirst, dayFirstOK := realDay(n[2], n[1], n[0])
+		monthFirst, monthFirstOK := realDay(n[2], n[0], n[1])
 		switch {
-		case isFirst && isSecond && first.Equal(second):
-			return first, 0, true
-		case isFirst && isSecond && in&MonthFirst != 0:
-			return second, EitherFirst, true
-		case isFirst && isSecond:
-			return first, EitherFirst, true
-		case isFirst:
-			return first, DayFirst, true
+		case dayFirstOK && monthFirstOK && dayFirst.Equal(monthFirst):
+			return dayFirst, 0, true
+		case dayFirstOK && monthFirstOK && assumed&MonthFirst != 0:
+			return monthFirst, EitherFirst, true
+		case dayFirstOK && monthFirstOK:
+			return dayFirst, EitherFirst, true
+		case dayFirstOK:
+			return dayFirst, DayFirst, true
 		}
-		return second, MonthFirst, isSecond
+		return monthFirst, MonthFirst, monthFirstOK
 	}
 	return day, 0, ok
 }

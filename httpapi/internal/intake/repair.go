@@ -99,27 +99,28 @@ func (e *Todo) Repair() {
 	e.X = x
 }
 
-// repairTime normalises the dates, the time and the zone.
+// repairTime converts the dates, the time and the zone to their standard forms. It drops, with a remark, a value that it
+// cannot parse, and a date such as 5/6/2026 that depends on the order of day and month.
 func (e *Todo) repairTime() {
 	if err := todo.Date(e.Date); e.Date != "" && err != nil {
-		w, can, ok := ParseWall(e.Date, 0)
-		if !ok || can != 0 {
+		wall, orders, ok := ParseWall(e.Date, 0)
+		if !ok || orders != 0 {
 			e.Lost("the date", e.Date, err)
-			w = Wall{}
+			wall = Wall{}
 		}
-		e.Date = w.Date
-		if e.Time == "" && w.Time != "00:00" {
-			e.Time, e.TZ = w.Time, w.TZ
+		e.Date = wall.Date
+		if e.Time == "" && wall.Time != "00:00" { // midnight stands for the whole day
+			e.Time, e.TZ = wall.Time, wall.TZ
 		}
 	}
 
 	if err := todo.Date(e.Start); e.Start != "" && err != nil {
-		w, can, ok := ParseWall(e.Start, 0)
-		if !ok || can != 0 {
+		wall, orders, ok := ParseWall(e.Start, 0)
+		if !ok || orders != 0 {
 			e.Lost("the start", e.Start, err)
-			w = Wall{}
+			wall = Wall{}
 		}
-		e.Start = w.Date
+		e.Start = wall.Date
 	}
 
 	if err := due.Time(e.Time); e.Time != "" && err != nil {
@@ -204,7 +205,7 @@ var timeOfRule = regexp.MustCompile(`(?i);BY(HOUR|MINUTE|SECOND)=([0-9]+)(;|$)`)
 func (e *Todo) RepairRepeat() {
 	rule := strings.Trim(strings.TrimSpace(e.Repeat), ";")
 	for m := timeOfRule.FindStringSubmatchIndex(rule); m != nil; m = timeOfRule.FindStringSubmatchIndex(rule) {
-		rule = rule[:m[0]] + rule[m[6]:]
+		rule = rule[:m[0]] + rule[m[6]:] // m[6] is where the separator after the part begins
 	}
 	if rule == "" {
 		e.Repeat = ""
@@ -221,14 +222,14 @@ func (e *Todo) RepairRepeat() {
 func (e *Todo) RepairReminders() {
 	var kept []string
 	for _, r := range e.Remind {
-		one, err := due.Reminds([]string{r})
+		canonical, err := due.Reminds([]string{r})
 		switch {
 		case err != nil:
 			e.Lost("the reminder", r, err)
-		case e.Date == "" && (one[0][0] < '0' || one[0][0] > '9'):
-			e.Remark("the reminder %s was left out: it needs a date", one[0])
+		case e.Date == "" && (canonical[0][0] < '0' || canonical[0][0] > '9'): // an offset, since an instant begins with a digit
+			e.Remark("the reminder %s was left out: it needs a date", canonical[0])
 		default:
-			kept = append(kept, one[0])
+			kept = append(kept, canonical[0])
 		}
 	}
 	slices.Sort(kept)

@@ -47,8 +47,8 @@ func Digest(texts ...string) string {
 	return hex.EncodeToString(h.Sum(nil)[:12])
 }
 
-// MergeJSON merges more into the JSON object raw. The result is compact and has no duplicate keys. It is nil if both inputs are
-// empty. object reports false if raw is not an object or is nested too deeply.
+// MergeJSON merges more into the JSON object raw. The result is compact and has no duplicate keys. It is nil if both inputs
+// are empty. MergeJSON reports false if raw is not an object or is nested too deeply.
 func MergeJSON(raw json.RawMessage, more map[string]any) (json.RawMessage, bool) {
 	if len(raw) == 0 && len(more) == 0 {
 		return nil, true
@@ -60,7 +60,7 @@ func MergeJSON(raw json.RawMessage, more map[string]any) (json.RawMessage, bool)
 		if dec.Decode(&fields) != nil || fields == nil || nesting(fields) > MaxNesting {
 			return nil, false
 		}
-		if _, err := dec.Token(); err != io.EOF {
+		if _, err := dec.Token(); err != io.EOF { // something follows the object
 			return nil, false
 		}
 	}

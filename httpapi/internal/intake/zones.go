@@ -23,7 +23,7 @@ var otherNames = sync.OnceValue(func() map[string]string {
 		zones[name] = zone
 		zones[cityOf(zone)] = zone
 	}
-	for _, zone := range common {
+	for _, zone := range commonZones {
 		zones[cityOf(zone)] = zone
 	}
 	return zones
@@ -42,22 +42,22 @@ func ZoneName(name string) string {
 		return ""
 	}
 
-	names := []string{name, otherNames()[name]}
-	if parts := strings.Split(name, "/"); len(parts) > 2 {
-		names = append(names, strings.Join(parts[len(parts)-2:], "/"), strings.Join(parts[len(parts)-3:], "/"))
+	candidates := []string{name, otherNames()[name]}
+	if parts := strings.Split(name, "/"); len(parts) > 2 { // after a prefix, the name has two or three parts
+		candidates = append(candidates, strings.Join(parts[len(parts)-2:], "/"), strings.Join(parts[len(parts)-3:], "/"))
 	}
 
-	_, place, described := strings.Cut(name, ") ")
-	if !described {
+	_, place, hasOffset := strings.Cut(name, ") ")
+	if !hasOffset {
 		place = name
 	}
 	place, _, _ = strings.Cut(place, " (")
-	names = append(names, otherNames()[strings.TrimSuffix(place, " Time")+" Standard Time"], otherNames()[place+"n Standard Time"])
+	candidates = append(candidates, otherNames()[strings.TrimSuffix(place, " Time")+" Standard Time"], otherNames()[place+"n Standard Time"])
 	for city := range strings.SplitSeq(place, ", ") {
-		names = append(names, otherNames()[city])
+		candidates = append(candidates, otherNames()[city])
 	}
 
-	for _, name := range names {
+	for _, name := range candidates {
 		if name == "" {
 			continue
 		}
@@ -77,8 +77,8 @@ func ZoneName(name string) string {
 
 var zoneOffsetForm = regexp.MustCompile(`^\(?(?:UTC|GMT) ?([+-][0-9]{2}):?([0-9]{2})(?:\)|$)`)
 
-// common lists one representative zone for each common pair of UTC offsets.
-var common = []string{
+// commonZones lists one representative zone for each common pair of UTC offsets.
+var commonZones = []string{
 	"Europe/London",
 	"Europe/Berlin",
 	"Europe/Helsinki",
@@ -102,20 +102,21 @@ func ZoneByOffsets(january, july int) string {
 		return "UTC"
 	}
 	if january == july && january%3600 == 0 {
+		// These names have the opposite sign and no leading zero: UTC+2 is Etc/GMT-2.
 		name := "Etc/GMT" + time.Unix(0, 0).In(time.FixedZone("", -january)).Format("-07")
 		name = strings.Replace(strings.Replace(name, "+0", "+", 1), "-0", "-", 1)
 		if _, err := due.Zone(name); err == nil {
 			return name
 		}
 	}
-	for _, name := range common {
+	for _, name := range commonZones {
 		zone, err := due.Zone(name)
 		if err != nil {
 			continue
 		}
-		_, winter := time.Date(2026, 1, 1, 0, 0, 0, 0, zone).Zone()
-		_, summer := time.Date(2026, 7, 1, 0, 0, 0, 0, zone).Zone()
-		if winter == january && summer == july {
+		_, inJanuary := time.Date(2026, 1, 1, 0, 0, 0, 0, zone).Zone()
+		_, inJuly := time.Date(2026, 7, 1, 0, 0, 0, 0, zone).Zone()
+		if inJanuary == january && inJuly == july {
 			return name
 		}
 	}

@@ -44,12 +44,12 @@ func (n *Names) Add(person, accountName, displayName string) {
 
 func (n *Names) add(x name) {
 	if x.key = fold.String(x.key); x.key != "" {
-		*n = slices.Insert(*n, len(*n)-len(n.from(x.key)), x)
+		*n = slices.Insert(*n, len(*n)-len(n.startingAt(x.key)), x)
 	}
 }
 
-// from returns the names from the first that is not below a key.
-func (n Names) from(key string) Names {
+// startingAt returns the names from the first that is not below a key.
+func (n Names) startingAt(key string) Names {
 	at, _ := slices.BinarySearchFunc(n, key, func(x name, key string) int { return strings.Compare(x.key, key) })
 	return n[at:]
 }
@@ -59,16 +59,16 @@ func (n Names) Find(text string) (found []todo.Mention) {
 	if !strings.Contains(text, "@") {
 		return nil
 	}
-	next, inWord, inAddress := 0, false, false
-	for at, r := range text {
-		if r == '@' && at >= next && !inWord && !inAddress && len(found) < Max {
-			if person, size := n.longest(text[at+1:]); person != "" {
-				next = at + 1 + size
-				found = append(found, todo.Mention{Person: person, From: at, To: next})
+	mentionEnd, inWord, inURL := 0, false, false
+	for pos, r := range text {
+		if r == '@' && pos >= mentionEnd && !inWord && !inURL && len(found) < Max {
+			if person, size := n.longest(text[pos+1:]); person != "" {
+				mentionEnd = pos + 1 + size
+				found = append(found, todo.Mention{Person: person, From: pos, To: mentionEnd})
 			}
 		}
-		inWord = at >= next && (isSpaced(r) || inWord && unicode.IsMark(r))
-		inAddress = inAddress && !unicode.IsSpace(r) || r == ':' && strings.HasPrefix(text[at:], "://")
+		inWord = pos >= mentionEnd && (isWordRune(r) || inWord && unicode.IsMark(r))
+		inURL = inURL && !unicode.IsSpace(r) || r == ':' && strings.HasPrefix(text[pos:], "://")
 	}
 	return found
 }
@@ -79,28 +79,29 @@ func (n Names) longest(text string) (person string, size int) {
 	for end := 0; end < len(text); {
 		_, width := utf8.DecodeRuneInString(text[end:])
 		key, end = fold.Append(key, text[end:end+width]), end+width
-		if n = n.from(string(key)); len(n) == 0 || !strings.HasPrefix(n[0].key, string(key)) {
+		if n = n.startingAt(string(key)); len(n) == 0 || !strings.HasPrefix(n[0].key, string(key)) {
 			break
 		}
 		if n[0].key == string(key) && endsName(text[end:]) {
-			person, size = n.only(text[:end]), end
+			person, size = n.bestMatch(text[:end]), end
 		}
 	}
 	return person, size
 }
 
-// only returns the one person who has the first key of n, or "". typed is that key as it was written.
-func (n Names) only(typed string) (person string) {
-	best := first + 1
+// bestMatch returns the person who is meant by the first key of the sorted names n, or "" if several fit equally well.
+// An exact account name beats a whole name, which beats a first name. typed is the key as it was written.
+func (n Names) bestMatch(typed string) (person string) {
+	bestKind := first + 1 // worse than every kind
 	exact, _ := todo.PersonName(typed)
-	for _, x := range n {
+	for _, candidate := range n {
 		switch {
-		case x.key != n[0].key:
+		case candidate.key != n[0].key:
 			return person
-		case x.kind == account && x.account != exact:
-		case x.kind < best:
-			best, person = x.kind, x.person
-		case x.kind == best && x.person != person:
+		case candidate.kind == account && candidate.account != exact:
+		case candidate.kind < bestKind:
+			bestKind, person = candidate.kind, candidate.person
+		case candidate.kind == bestKind && candidate.person != person:
 			person = ""
 		}
 	}
@@ -113,11 +114,11 @@ func endsName(rest string) bool {
 	if strings.ContainsRune(".-_", r) {
 		r, _ = utf8.DecodeRuneInString(rest[width:])
 	}
-	return !isSpaced(r) && !unicode.IsMark(r)
+	return !isWordRune(r) && !unicode.IsMark(r)
 }
 
-// isSpaced reports whether r is a digit, or a letter of a script that puts a space around a name.
-func isSpaced(r rune) bool {
+// isWordRune reports whether r is a digit, or a letter of a script that puts a space around a name.
+func isWordRune(r rune) bool {
 	return unicode.IsDigit(r) || unicode.IsLetter(r) && (r < utf8.RuneSelf || r != 'ー' && !unicode.In(r, unspaced...))
 }
 

@@ -65,13 +65,13 @@ func From(err error) *Error {
 	if f, ok := errors.AsType[*Error](err); ok {
 		return f
 	}
-	if inv, ok := errors.AsType[*todo.Invalid](err); ok {
-		return invalidField(inv)
+	if invalid, ok := errors.AsType[*todo.Invalid](err); ok {
+		return invalidField(invalid)
 	}
-	e := nodeerr.As(err)
-	f := &Error{Code: api.CodeInternal, Outcome: e.Outcome, Leader: e.Leader, Detail: e.Detail}
-	if int(e.Kind) < len(KindCodes) && KindCodes[e.Kind] != "" {
-		f.Code = KindCodes[e.Kind]
+	nodeErr := nodeerr.As(err)
+	f := &Error{Code: api.CodeInternal, Outcome: nodeErr.Outcome, Leader: nodeErr.Leader, Detail: nodeErr.Detail}
+	if int(nodeErr.Kind) < len(KindCodes) && KindCodes[nodeErr.Kind] != "" {
+		f.Code = KindCodes[nodeErr.Kind]
 	}
 	if f.Code == api.CodeInternal {
 		f.Cause = err

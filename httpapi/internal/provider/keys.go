@@ -29,6 +29,7 @@ type usableKeys struct {
 	log *slog.Logger
 }
 
+// RoundTrip fetches a JSON Web Key Set, and removes the keys that cannot be parsed from a successful response.
 func (u usableKeys) RoundTrip(r *http.Request) (*http.Response, error) {
 	res, err := u.RoundTripper.RoundTrip(r)
 	if err != nil || res.StatusCode != http.StatusOK {

@@ -114,9 +114,9 @@ var publicKeyAlgorithm = regexp.MustCompile(`^([REP]S(256|384|512)|EdDSA)$`)
 
 // discover reads the provider's configuration (OpenID Connect Discovery 1.0, section 4).
 func (p *Provider) discover(ctx context.Context, redirect string) (*oidc.Provider, *oauth2.Config, error) {
-	found, err := oidc.NewProvider(ctx, p.Issuer)
-	if other, ok := errors.AsType[*oidc.IssuerMismatchError](err); ok {
-		return nil, nil, fmt.Errorf("the provider calls itself %.200q: enter exactly that as the issuer", other.Discovered)
+	discovered, err := oidc.NewProvider(ctx, p.Issuer)
+	if mismatch, ok := errors.AsType[*oidc.IssuerMismatchError](err); ok {
+		return nil, nil, fmt.Errorf("the provider calls itself %.200q: enter exactly that as the issuer", mismatch.Discovered)
 	}
 	if errors.Is(err, errRedirect) {
 		return nil, nil, errRedirect
@@ -129,21 +129,21 @@ func (p *Provider) discover(ctx context.Context, redirect string) (*oidc.Provide
 			"the issuer has no valid /.well-known/openid-configuration: copy the issuer from the provider's settings")
 	}
 
-	if e := found.Endpoint(); !IsSafeURL(e.AuthURL) || !IsSafeURL(e.TokenURL) {
+	if e := discovered.Endpoint(); !IsSafeURL(e.AuthURL) || !IsSafeURL(e.TokenURL) {
 		return nil, nil, errors.New("the provider names endpoints without HTTPS: correct its public address")
 	}
 
 	var signs struct {
 		With []string `json:"id_token_signing_alg_values_supported"`
 	}
-	if found.Claims(&signs) == nil && len(signs.With) > 0 && !slices.ContainsFunc(signs.With, publicKeyAlgorithm.MatchString) {
+	if discovered.Claims(&signs) == nil && len(signs.With) > 0 && !slices.ContainsFunc(signs.With, publicKeyAlgorithm.MatchString) {
 		return nil, nil, fmt.Errorf(
 			"the provider signs only with %.40q, which todod cannot verify: choose a signing key at the provider, such as one for RS256",
 			strings.Join(signs.With, ", "),
 		)
 	}
 
-	return found, &oauth2.Config{ClientID: p.ClientID, ClientSecret: p.ClientSecret, Endpoint: found.Endpoint(), RedirectURL: redirect,
+	return discovered, &oauth2.Config{ClientID: p.ClientID, ClientSecret: p.ClientSecret, Endpoint: discovered.Endpoint(), RedirectURL: redirect,
 		Scopes: []string{oidc.ScopeOpenID}}, nil
 }
 
@@ -160,7 +160,7 @@ func (p *Provider) Check(ctx context.Context, redirect string) error {
 		_, err = config.Exchange(ctx, "todod-checks-its-credentials", oauth2.VerifierOption(oauth2.GenerateVerifier()))
 		if err = p.exchangeError(err); errors.Is(err, ErrUnreachable) {
 			return fmt.Errorf("%w: check that the node reaches its token endpoint", err)
-		} else if err != ErrClient {
+		} else if err != ErrClient { // the provider has not objected to the credentials
 			return nil
 		}
 	}
@@ -169,15 +169,16 @@ func (p *Provider) Check(ctx context.Context, redirect string) error {
 
 var errorCode = regexp.MustCompile(`^[a-z_]{1,40}$`)
 
-// exchangeError words an error of the token endpoint. It leaves out the answer, which may repeat the request.
+// exchangeError converts an error of the token endpoint to one that is safe to show. It leaves out the response, which may
+// repeat the client secret.
 func (p *Provider) exchangeError(err error) error {
-	refused, ok := errors.AsType[*oauth2.RetrieveError](err)
+	refused, isRefusal := errors.AsType[*oauth2.RetrieveError](err)
 	switch {
 	case err == nil:
 		return nil
 	case errors.As(err, new(*url.Error)):
 		return ErrUnreachable
-	case !ok:
+	case !isRefusal:
 		return errors.New("the provider's token endpoint sent no valid answer")
 	case refused.ErrorCode == "invalid_client" ||
 		refused.Response.StatusCode == http.StatusUnauthorized && refused.ErrorCode != "invalid_grant":
@@ -212,23 +213,23 @@ type Account struct {
 }
 
 // Verify redeems the code of a flow and verifies the ID token at now. It logs the provider's keys that it cannot use.
-func (p *Provider) Verify(ctx context.Context, f *Flow, code string, now time.Time, log *slog.Logger) (a Account, err error) {
+func (p *Provider) Verify(ctx context.Context, f *Flow, code string, now time.Time, log *slog.Logger) (account Account, err error) {
 	ctx = withClient(ctx)
-	found, config, err := p.discover(ctx, f.Redirect)
+	discovered, config, err := p.discover(ctx, f.Redirect)
 	if err != nil {
-		return a, err
+		return account, err
 	}
 
 	tokens, err := config.Exchange(ctx, code, oauth2.VerifierOption(f.Verifier))
 	if err != nil {
-		return a, p.exchangeError(err)
+		return account, p.exchangeError(err)
 	}
 
 	raw, _ := tokens.Extra("id_token").(string)
 	checks := &oidc.Config{ClientID: p.ClientID, Now: func() time.Time { return now }}
-	token, err := found.VerifierContext(withUsableKeys(ctx, log), checks).Verify(ctx, raw)
+	token, err := discovered.VerifierContext(withUsableKeys(ctx, log), checks).Verify(ctx, raw)
 	if err != nil {
-		return a, fmt.Errorf("verify the ID token: %.300s", strings.ReplaceAll(err.Error(), p.ClientSecret, "..."))
+		return account, fmt.Errorf("verify the ID token: %.300s", strings.ReplaceAll(err.Error(), p.ClientSecret, "..."))
 	}
 
 	var claims struct {
@@ -237,23 +238,23 @@ func (p *Provider) Verify(ctx context.Context, f *Flow, code string, now time.Ti
 	}
 	switch {
 	case token.Claims(&claims) != nil || token.Nonce != f.Nonce || claims.Party != "" && claims.Party != p.ClientID:
-		return a, errors.New("the ID token was made for another sign-in")
-	case f.Password != "" && claims.AuthTime == 0:
-		return a, ErrNoAuthTime
+		return account, errors.New("the ID token was made for another sign-in")
+	case f.Password != "" && claims.AuthTime == 0: // setting a password needs a fresh sign-in
+		return account, ErrNoAuthTime
 	case f.Password != "" && int64(claims.AuthTime) < f.Began.Add(-freshFor).Unix():
-		return a, ErrNotFresh
+		return account, ErrNotFresh
 	}
 
-	a.ID = token.Subject
+	account.ID = token.Subject
 	if f.Links() {
-		if a.Name = nameIn(token); a.Name == "" && f.AsksForProfile() && IsSafeURL(found.UserInfoEndpoint()) {
-			if info, err := found.UserInfo(ctx, oauth2.StaticTokenSource(tokens)); err == nil && info.Subject == a.ID {
-				a.Name = nameIn(info)
+		if account.Name = nameIn(token); account.Name == "" && f.AsksForProfile() && IsSafeURL(discovered.UserInfoEndpoint()) {
+			if info, err := discovered.UserInfo(ctx, oauth2.StaticTokenSource(tokens)); err == nil && info.Subject == account.ID {
+				account.Name = nameIn(info)
 			}
 		}
-		a.Name = cmp.Or(a.Name, visible(a.ID), "?")
+		account.Name = cmp.Or(account.Name, visible(account.ID), "?")
 	}
-	return a, nil
+	return account, nil
 }
 
 // nameIn returns the name in an ID token or in user info, or "".

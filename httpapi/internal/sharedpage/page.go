@@ -62,13 +62,13 @@ type group struct {
 
 // Render returns the page in a language of package languages.
 func Render(l *List, language string) ([]byte, error) {
-	w := languages.In(language).Get("sharedPage")
-	open, done := arrange(l, w)
+	words := languages.In(language).Get("sharedPage")
+	open, done := arrange(l, words)
 	var b bytes.Buffer
-	t, err := parsed()
+	page, err := parsed()
 	if err == nil {
-		err = t.Execute(&b, map[string]any{
-			"Lang": language, "Words": w.Values(), "Style": template.CSS(style), "Title": l.Title, "More": l.More,
+		err = page.Execute(&b, map[string]any{
+			"Lang": language, "Words": words.Values(), "Style": template.CSS(style), "Title": l.Title, "More": l.More,
 			"Open": open, "Done": done,
 		})
 	}
@@ -79,25 +79,25 @@ func Render(l *List, language string) ([]byte, error) {
 }
 
 // arrange puts open subtasks below their open parents, and the other open to-dos into sections.
-func arrange(l *List, w *languages.Text) (open []group, done []*row) {
-	rows, bySection := map[uint64]*row{}, map[string][]*row{}
+func arrange(l *List, words *languages.Text) (open []group, done []*row) {
+	openRows, bySection := map[uint64]*row{}, map[string][]*row{}
 	for i := range l.Items {
 		it := &l.Items[i]
-		if r := (&row{Title: it.Title, Notes: it.Notes, Facts: factsOf(it, w)}); it.Done {
+		if r := (&row{Title: it.Title, Notes: it.Notes, Facts: factsOf(it, words)}); it.Done {
 			done = append(done, r)
 		} else {
-			rows[it.ID] = r
+			openRows[it.ID] = r
 		}
 	}
 
-	order := append([]string{""}, l.Sections...)
+	order := append([]string{""}, l.Sections...) // to-dos without a section come first
 	for _, it := range l.Items {
-		switch parent := rows[it.Parent]; {
+		switch parent := openRows[it.Parent]; {
 		case it.Done:
 		case parent != nil:
-			parent.Below = append(parent.Below, rows[it.ID])
+			parent.Below = append(parent.Below, openRows[it.ID])
 		default:
-			bySection[it.Section] = append(bySection[it.Section], rows[it.ID])
+			bySection[it.Section] = append(bySection[it.Section], openRows[it.ID])
 			if !slices.Contains(order, it.Section) {
 				order = append(order, it.Section)
 			}

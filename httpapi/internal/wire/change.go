@@ -30,13 +30,13 @@ func AppendChange(b []byte, epoch uint64, c *fsm.Change, items []todo.Item) []by
 	return append(b, "]}\n\n"...) // JSON has no line ends, so the data is one line
 }
 
-// appendItem appends an api.BatchChange.
+// appendItem appends the JSON of an api.BatchChange, such as {"op":"delete","list":"work","id":7}.
 func appendItem(b []byte, epoch uint64, item *todo.Item) []byte {
 	b = append(append(b, `{"op":"`...), OpName(item.Kind)...)
 	b = append(b, `","list":`...)
 	b = AppendString(b, item.List)
 
-	if item.Entry.ID != 0 {
+	if item.Entry.ID != 0 { // otherwise the item is about a whole list
 		b = append(b, `,"id":`...)
 		b = strconv.AppendUint(b, item.Entry.ID, 10)
 		if item.Kind != todo.Delete && item.Kind != todo.Purge {
@@ -48,7 +48,7 @@ func appendItem(b []byte, epoch uint64, item *todo.Item) []byte {
 		b = appendField(b, `,"uid":`, item.Entry.More.Get().UID)
 	}
 
-	if item.Origin.ID != 0 || item.Left().List != "" {
+	if item.Origin.ID != 0 || item.Left().List != "" { // it came from another entry or list
 		b = append(b, `,"from":{"list":`...)
 		b = AppendString(b, item.Origin.List)
 		if item.Origin.ID != 0 {
@@ -61,10 +61,10 @@ func appendItem(b []byte, epoch uint64, item *todo.Item) []byte {
 		b = append(b, `,"unshared":true`...)
 	}
 
-	if a := item.Alarm; a != nil {
-		b = appendTime(append(b, `,"reminder":{"at":`...), a.At)
-		if a.Date != "" {
-			b = AppendString(append(b, `,"date":`...), a.Date)
+	if alarm := item.Alarm; alarm != nil {
+		b = appendTime(append(b, `,"reminder":{"at":`...), alarm.At)
+		if alarm.Date != "" {
+			b = AppendString(append(b, `,"date":`...), alarm.Date)
 		}
 		b = append(b, '}')
 	}

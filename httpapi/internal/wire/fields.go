@@ -15,9 +15,9 @@ import (
 
 // wireField locates a field of todo.FieldTable in the API types.
 type wireField struct {
-	row         *todo.Field
-	more, patch int    // the index in api.More and in api.EntryPatch
-	key         string // the JSON prefix ,"name":
+	row                   *todo.Field
+	moreIndex, patchIndex int    // the index in api.More and in api.EntryPatch
+	key                   string // the JSON prefix ,"name":
 }
 
 var wireFields = func() (all []wireField) {
@@ -54,7 +54,7 @@ func convert(to, from any) {
 			*to = *from
 		case *todo.From:
 			switch *from {
-			case "", "due":
+			case "", "due": // the zero value
 			case "done":
 				*to = todo.FromDone
 			default:
@@ -80,21 +80,22 @@ func convert(to, from any) {
 	}
 }
 
-// FieldsOf returns the fields of a new entry. Set names the kept fields that have a value.
+// FieldsOf converts a new entry of the API to the fields of a command. Set names only those of todo.KeptFields that have a
+// value. Those are the fields, such as the assignee, that a replaced entry keeps unless Set names them.
 func FieldsOf(in *api.NewEntry) todo.Fields {
-	f := todo.Fields{Title: in.Title, Date: in.Date, Done: in.Done}
-	if v := reflect.ValueOf(&in.More).Elem(); !v.IsZero() { // most entries have no optional fields
-		f.More = new(todo.More)
+	fields := todo.Fields{Title: in.Title, Date: in.Date, Done: in.Done}
+	if optional := reflect.ValueOf(&in.More).Elem(); !optional.IsZero() { // most entries have no optional fields
+		fields.More = new(todo.More)
 		for i := range wireFields {
-			row, value := wireFields[i].row, v.Field(wireFields[i].more)
-			convert(row.Of(f.More), value.Addr().Interface())
+			row, value := wireFields[i].row, optional.Field(wireFields[i].moreIndex)
+			convert(row.Of(fields.More), value.Addr().Interface())
 			if row.Set&todo.KeptFields != 0 && value.Len() > 0 {
-				f.Set |= row.Set
+				fields.Set |= row.Set
 			}
 		}
-		f.More = f.More.Normalized()
+		fields.More = fields.More.Normalized()
 	}
-	return f
+	return fields
 }
 
 // WholeOf returns the fields of a body that describes a whole entry. Set names only the kept fields that the body has. The others
@@ -105,16 +106,17 @@ func WholeOf(p *api.EntryPatch) todo.Fields {
 	return f
 }
 
-// NewEntryOf returns the values that a body has, as they were sent. An array is nil only if the body leaves it out.
+// NewEntryOf copies the non-nil fields of a patch into a NewEntry, as they were sent. wireFields pairs the optional fields
+// of the two types. An array is nil only if the patch leaves it out.
 func NewEntryOf(p *api.EntryPatch) (e api.NewEntry) {
-	var named todo.Fields
-	take(&named, todo.FieldTitle, p.Title, &e.Title)
-	take(&named, todo.FieldDate, p.Date, &e.Date)
-	take(&named, todo.FieldDone, p.Done, &e.Done)
+	var unused todo.Fields
+	copyIfSet(&unused, todo.FieldTitle, p.Title, &e.Title)
+	copyIfSet(&unused, todo.FieldDate, p.Date, &e.Date)
+	copyIfSet(&unused, todo.FieldDone, p.Done, &e.Done)
 
 	from, to := reflect.ValueOf(p).Elem(), reflect.ValueOf(&e.More).Elem()
 	for i := range wireFields {
-		value := from.Field(wireFields[i].patch)
+		value := from.Field(wireFields[i].patchIndex)
 		if value.IsNil() {
 			continue
 		}
@@ -122,34 +124,35 @@ func NewEntryOf(p *api.EntryPatch) (e api.NewEntry) {
 		if value.Kind() == reflect.Slice && value.IsNil() { // it was null
 			value = reflect.MakeSlice(value.Type(), 0, 0)
 		}
-		to.Field(wireFields[i].more).Set(value)
+		to.Field(wireFields[i].moreIndex).Set(value)
 	}
 	return e
 }
 
-// ChangeOf returns the fields that a patch names.
-func ChangeOf(p *api.EntryPatch) (f todo.Fields) {
-	take(&f, todo.FieldTitle, p.Title, &f.Title)
-	take(&f, todo.FieldDate, p.Date, &f.Date)
-	take(&f, todo.FieldDone, p.Done, &f.Done)
-	var m todo.More
-	v := reflect.ValueOf(p).Elem()
+// ChangeOf converts an API patch to the fields of a command. Each non-nil field is copied, and gets its bit in Set.
+// The optional fields are copied by reflection: wireFields pairs each with its place in todo.More.
+func ChangeOf(p *api.EntryPatch) (fields todo.Fields) {
+	copyIfSet(&fields, todo.FieldTitle, p.Title, &fields.Title)
+	copyIfSet(&fields, todo.FieldDate, p.Date, &fields.Date)
+	copyIfSet(&fields, todo.FieldDone, p.Done, &fields.Done)
+	var more todo.More
+	patch := reflect.ValueOf(p).Elem()
 	for i := range wireFields {
-		value := v.Field(wireFields[i].patch)
+		value := patch.Field(wireFields[i].patchIndex)
 		if value.IsNil() {
 			continue
 		}
 		if value.Kind() != reflect.Pointer { // a json.RawMessage
 			value = value.Addr()
 		}
-		f.Set |= wireFields[i].row.Set
-		convert(wireFields[i].row.Of(&m), value.Interface())
+		fields.Set |= wireFields[i].row.Set
+		convert(wireFields[i].row.Of(&more), value.Interface())
 	}
-	f.More = m.Normalized()
-	return f
+	fields.More = more.Normalized()
+	return fields
 }
 
-func take[T any](f *todo.Fields, field todo.FieldSet, from, to *T) {
+func copyIfSet[T any](f *todo.Fields, field todo.FieldSet, from, to *T) {
 	if from != nil {
 		f.Set |= field
 		*to = *from
@@ -160,7 +163,7 @@ func take[T any](f *todo.Fields, field todo.FieldSet, from, to *T) {
 func wireMore(m *todo.More) (out api.More) {
 	v := reflect.ValueOf(&out).Elem()
 	for i := range wireFields {
-		convert(v.Field(wireFields[i].more).Addr().Interface(), wireFields[i].row.Of(m))
+		convert(v.Field(wireFields[i].moreIndex).Addr().Interface(), wireFields[i].row.Of(m))
 	}
 	return out
 }
@@ -171,7 +174,7 @@ func appendMore(b []byte, m *todo.More) []byte {
 		f := &wireFields[i]
 		switch v := f.row.Of(m).(type) {
 		case *string:
-			if f.row.Set == todo.FieldX && *v != "" {
+			if f.row.Set == todo.FieldX && *v != "" { // x is JSON already
 				b = append(append(b, f.key...), *v...)
 			} else {
 				b = appendField(b, f.key, *v)

@@ -23,6 +23,7 @@ func HookBody(m *fsm.HookMessage) []byte {
 	return changeBody(m, appendBareItem)
 }
 
+// changeBody returns the JSON of a webhook for a change. appendOne encodes each item as an object.
 func changeBody(m *fsm.HookMessage, appendOne func(b []byte, epoch uint64, item *todo.Item) []byte) []byte {
 	b := appendTime([]byte(`{"type":"change","timestamp":`), m.Time)
 	b = strconv.AppendUint(append(b, `,"data":{"rev":`...), m.Rev, 10)
@@ -34,7 +35,7 @@ func changeBody(m *fsm.HookMessage, appendOne func(b []byte, epoch uint64, item 
 		}
 		b = appendOne(b, m.Epoch, &m.Items[i])
 		if m.Completed[i] {
-			b = append(b[:len(b)-1], `,"completed":true}`...)
+			b = append(b[:len(b)-1], `,"completed":true}`...) // replaces the item's closing brace
 		}
 	}
 	return append(b, "]}}"...)

@@ -66,22 +66,24 @@ func eachElement(raw []byte, visit func(name string, attr func(name string) stri
 	}
 }
 
+// extrasOf reads the comments, hyperlinks and vertically merged cells of a sheet, and counts them against the limits of the
+// workbook. part is the path of the sheet's XML in the archive.
 func (b *workbook) extrasOf(sheet, part string) (extras, error) {
-	more := extras{map[int][]string{}, map[int][]mergedCell{}}
-	note := func(row int, text string) {
+	found := extras{map[int][]string{}, map[int][]mergedCell{}}
+	addNote := func(row int, text string) {
 		if text = strings.TrimSpace(text); text != "" {
-			more.notes[row] = append(more.notes[row], text)
-			b.text += len(text)
+			found.notes[row] = append(found.notes[row], text)
+			b.textBytes += len(text)
 		}
 	}
 
 	comments, err := b.file.GetComments(sheet)
 	if err != nil {
-		return more, errDamaged
+		return found, errDamaged
 	}
 	for _, c := range comments {
 		_, row, _ := excelize.CellNameToCoordinates(c.Cell)
-		note(row, commentText(c))
+		addNote(row, commentText(c))
 	}
 
 	raw, links := b.part(part), b.targets(part)
@@ -91,20 +93,20 @@ func (b *workbook) extrasOf(sheet, part string) (extras, error) {
 		_, lastRow, _ := excelize.CellNameToCoordinates(last)
 		switch {
 		case name == "hyperlink":
-			note(row, links[attr("id")])
+			addNote(row, links[attr("id")])
 		case name == "mergeCell" && lastRow > row && 1 <= column && column <= maxColumn:
-			more.merged[row] = append(more.merged[row], mergedCell{column: column, lastRow: lastRow})
+			found.merged[row] = append(found.merged[row], mergedCell{column: column, lastRow: lastRow})
 		}
-		b.extras++
+		b.extraElements++
 	})
 
-	if b.extras += len(comments) + len(links); b.extras > maxElements { // several sheets may name one part
-		return more, errComplex
+	if b.extraElements += len(comments) + len(links); b.extraElements > maxElements { // several sheets may name one part
+		return found, errComplex
 	}
-	if b.text > maxText {
-		return more, errTooMuchText
+	if b.textBytes > maxText {
+		return found, errTooMuchText
 	}
-	return more, nil
+	return found, nil
 }
 
 // commentText returns a comment without the notice that Excel puts before a threaded one.
@@ -127,25 +129,25 @@ type filler struct {
 	row    int
 }
 
-// next fills the next row. An empty row stays empty.
+// next returns the next row, with the text of merged cells from the rows above filled in. An empty row stays empty.
 func (f *filler) next(cells []string) []string {
 	f.row++
 	if !slices.ContainsFunc(cells, func(cell string) bool { return cell != "" }) {
 		return cells
 	}
-	for column, m := range f.open {
-		if f.row > m.lastRow {
+	for column, merged := range f.open {
+		if f.row > merged.lastRow {
 			delete(f.open, column)
 			continue
 		}
 		if cells = append(cells, make([]string, max(0, column-len(cells)))...); cells[column-1] == "" {
-			cells[column-1] = m.text
+			cells[column-1] = merged.text
 		}
 	}
-	for _, m := range f.merged[f.row] {
-		if m.column <= len(cells) {
-			m.text = cells[m.column-1]
-			f.open[m.column] = m
+	for _, merged := range f.merged[f.row] { // those that begin in this row
+		if merged.column <= len(cells) {
+			merged.text = cells[merged.column-1]
+			f.open[merged.column] = merged
 		}
 	}
 	return cells

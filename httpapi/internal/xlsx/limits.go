@@ -58,7 +58,8 @@ func checkLimits(job *importjob.Job, file []byte) error {
 
 var errComplex = errors.New("the workbook has too many texts or styles: save the sheet with the to-dos as CSV")
 
-// checkPart adds the elements of a part to elements.
+// checkPart checks the XML of one file in the workbook's archive against the limits. It adds the number of its XML
+// elements outside rows to *elements. Only the XML files below xl/ must be well-formed.
 func checkPart(job *importjob.Job, part *zip.File, elements *int) error {
 	r, err := part.Open()
 	if err != nil {
@@ -71,13 +72,13 @@ func checkPart(job *importjob.Job, part *zip.File, elements *int) error {
 	dec := xml.NewDecoder(limited)
 	dec.CharsetReader = func(_ string, r io.Reader) (io.Reader, error) { return r, nil }
 
-	for depth, inRow, inData := 0, 0, false; ; {
+	for depth, rowElements, inSheetData := 0, 0, false; ; {
 		limited.N = maxToken
 		token, err := dec.Token()
 		switch {
 		case err == io.EOF && limited.N > 0, err != nil && !isXML && depth == 0:
 			return nil
-		case limited.N == 0:
+		case limited.N == 0: // the token is too long
 			return errComplex
 		case err != nil && isXML:
 			return errDamaged
@@ -90,17 +91,17 @@ func checkPart(job *importjob.Job, part *zip.File, elements *int) error {
 			depth--
 		case xml.StartElement:
 			if depth++; depth <= 2 {
-				inData = depth == 2 && token.Name.Local == "sheetData"
+				inSheetData = depth == 2 && token.Name.Local == "sheetData"
 			}
 			switch {
-			case !inData:
+			case !inSheetData:
 				*elements++
 			case depth == 3 && token.Name.Local == "row":
-				inRow = 0
+				rowElements = 0
 			default:
-				inRow++
+				rowElements++
 			}
-			if *elements > maxElements || inRow > maxInRow || depth > maxDepth {
+			if *elements > maxElements || rowElements > maxInRow || depth > maxDepth {
 				return errComplex
 			}
 		}

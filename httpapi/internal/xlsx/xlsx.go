@@ -42,15 +42,15 @@ func Sheets(job *importjob.Job, file []byte) (sheets []importjob.Sheet, err erro
 		if err := job.Err(); err != nil {
 			return nil, err
 		}
-		more, err := book.extrasOf(s.Name, resolve("xl/workbook.xml", parts[s.ID]))
+		sheetExtras, err := book.extrasOf(s.Name, resolve("xl/workbook.xml", parts[s.ID]))
 		if err != nil {
 			return nil, err
 		}
 		sheets = append(sheets, importjob.Sheet{
 			Name:   s.Name,
 			Hidden: s.State != "" && s.State != "visible",
-			Notes:  more.notes,
-			Rows:   book.rows(s.Name, more.merged),
+			Notes:  sheetExtras.notes,
+			Rows:   book.rows(s.Name, sheetExtras.merged),
 		})
 	}
 	return sheets, nil
@@ -70,12 +70,13 @@ func recoverDamage(err *error) {
 }
 
 type workbook struct {
-	file   *excelize.File
-	text   int // bytes in the cells read so far
-	excess int // cells beyond maxColumn in the rows read so far
-	extras int // elements that extrasOf has read
+	file          *excelize.File
+	textBytes     int // bytes in the cells read so far
+	excessCells   int // cells beyond maxColumn in the rows read so far
+	extraElements int // elements that extrasOf has read
 }
 
+// rows yields the cells of each row of a sheet, with merged cells filled in. It ends after the first error.
 func (b *workbook) rows(sheet string, merged map[int][]mergedCell) iter.Seq2[[]string, error] {
 	return func(yield func([]string, error) bool) {
 		rows, err := b.file.Rows(sheet)
@@ -94,19 +95,20 @@ func (b *workbook) rows(sheet string, merged map[int][]mergedCell) iter.Seq2[[]s
 	}
 }
 
+// cells returns the current row with merged cells filled in. It fails once the workbook has too many cells or too much text.
 func (b *workbook) cells(rows *excelize.Rows, fill *filler) (cells []string, err error) {
 	defer recoverDamage(&err)
 	if cells, err = rows.Columns(); err != nil {
 		return nil, errDamaged
 	}
 	if excess := len(cells) - maxColumn; excess > 0 {
-		if b.excess += excess; b.excess > maxExcess {
+		if b.excessCells += excess; b.excessCells > maxExcess {
 			return nil, errTooWide
 		}
 	}
 	cells = fill.next(cells)
 	for _, cell := range cells {
-		if b.text += 1 + len(cell); b.text > maxText {
+		if b.textBytes += 1 + len(cell); b.textBytes > maxText {
 			return nil, errTooMuchText
 		}
 	}
@@ -135,6 +137,7 @@ func normaliseFormats(f *excelize.File) {
 		for _, format := range own.NumFmt {
 			custom[format.NumFmtID] = kindOfCode(format.FormatCode)
 		}
+		// One custom format remains, because no built-in one has a date with seconds.
 		own.NumFmt = own.NumFmt[:1]
 		own.NumFmt[0].NumFmtID, own.NumFmt[0].FormatCode, own.NumFmt[0].FormatCode16 = withSeconds, "yyyy-mm-dd hh:mm:ss", ""
 	}
@@ -166,16 +169,17 @@ func kindOfBuiltIn(id int) int {
 // literals matches the parts of a format code that are no placeholders.
 var literals = regexp.MustCompile(`"[^"]*"|\[[^]]*]|\\.|general|standard`)
 
+// kindOfCode returns the standard number format for a custom format code: "d-mmm" gives date, and "h:mm" gives clock.
 func kindOfCode(code string) int {
 	code = literals.ReplaceAllString(strings.ToLower(code), "")
-	switch day, hour := strings.ContainsAny(code, "dy"), strings.Contains(code, "h"); {
-	case day && hour && strings.Contains(code, "s"):
+	switch hasDate, hasTime := strings.ContainsAny(code, "dy"), strings.Contains(code, "h"); {
+	case hasDate && hasTime && strings.Contains(code, "s"):
 		return withSeconds
-	case day && hour:
+	case hasDate && hasTime:
 		return dateTime
-	case day:
+	case hasDate:
 		return date
-	case hour:
+	case hasTime:
 		return clock
 	case strings.Contains(code, "%"):
 		return percent
