@@ -34,7 +34,8 @@ func (it *item) planComments(r *server.Reading, op *todo.Op, old *todo.Entry, s 
 	}
 
 	stored, _ := r.Comments(it.list, old.ID)
-	isStored, missing := map[string]bool{}, 0
+	isStored := map[string]bool{}
+	missing := 0
 	for _, c := range stored {
 		isStored[strings.TrimSpace(c.Text)] = true
 		if c.File != nil {

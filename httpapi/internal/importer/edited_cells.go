@@ -101,7 +101,8 @@ func (im *Importer) findOriginal(r *server.Reading, it *item) []version {
 		}
 	}
 
-	if im.searches++; im.searches > maxOriginalSearches {
+	im.searches++
+	if im.searches > maxOriginalSearches {
 		return nil
 	}
 	lists, _ := r.Lists("", "", maxOriginalLists)
@@ -144,16 +145,19 @@ func (im *Importer) readOwnRow(r *server.Reading, it *item, old *todo.Entry, cel
 	original := row.versions
 	if it.exportedIn(original) == nil { // the row may come from a to-do in another list
 		_, err := time.Parse(time.RFC3339, it.origin.Updated) // a spreadsheet may have cut the time
-		if row.isCopy = err != nil || it.source.Created.UnixMilli() != old.Created; row.isCopy {
+		row.isCopy = err != nil || it.source.Created.UnixMilli() != old.Created
+		if row.isCopy {
 			original = im.findOriginal(r, it)
 		}
 	}
 
 	exportedAt := it.source.Updated.UnixMilli()
 	if v := it.exportedIn(original); v != nil {
-		row.exported, exportedAt = hashesOf(v), v.Updated
+		row.exported = hashesOf(v)
+		exportedAt = v.Updated
 	}
-	row.first, row.previous = row.firstImport(row.mark), row.firstImport(row.lastMark)
+	row.first = row.firstImport(row.mark)
+	row.previous = row.firstImport(row.lastMark)
 	isLast := func(v *version) bool {
 		return !v.undated && sortableTime(time.UnixMilli(v.Updated)) == row.lastMark.time
 	}
@@ -197,14 +201,16 @@ func (row *ownRow) unsure() bool {
 // applies reports whether a cell of a re-imported CSV row replaces the to-do's value. It compares hashes. A cell that was
 // edited in the file applies unless the field was also changed in todod. Other cells only let a copy follow its original.
 func (row *ownRow) applies(f *field) bool {
-	cell, current := row.cells[f.letter], hashOf(f.text(&row.versions[0].Entry))
+	cell := row.cells[f.letter]
+	current := hashOf(f.text(&row.versions[0].Entry))
 	lastImported, wasImported := row.stored[f.letter]
 	untouched := row.touched&f.set == 0
 	switch {
 	case wasImported && lastImported == cell && row.lastMark.id == row.mark.id: // it was imported before
 		return false
 	case row.isEdited(f):
-		return untouched || row.exported != nil && current == row.exported[f.letter]
+		asExported := row.exported != nil && current == row.exported[f.letter]
+		return untouched || asExported
 	case !row.isCopy || !untouched:
 		return false
 	case !wasImported: // an empty field may be filled

@@ -33,8 +33,9 @@ func (im *Importer) match(r *server.Reading, it *item, parent uint64, pending ma
 		return m
 	}
 	claimant := im.takenBy[im.hashIn(it.list, it.uid)]
+	takenByOther := claimant != 0 && claimant != it.hash
 	switch {
-	case claimant != 0 && claimant != it.hash, m.found() && !im.samePlace(it, &m.Entry, parent):
+	case takenByOther, m.found() && !im.samePlace(it, &m.Entry, parent):
 		return im.findNamesake(r, it, parent, pending)
 	case m.found():
 		return m
@@ -79,7 +80,8 @@ func (im *Importer) samePlace(it *item, e *todo.Entry, parent uint64) bool {
 	}
 	// Without hashes, a tag records the section. So a tag that the item lacks may name another section.
 	inFile := it.fields.More.Get()
-	if origin.Tag == "" || slices.Contains(stored.Tags, origin.Tag) || stored.Section != "" && stored.Section == inFile.Section {
+	sameSection := stored.Section != "" && stored.Section == inFile.Section
+	if origin.Tag == "" || slices.Contains(stored.Tags, origin.Tag) || sameSection {
 		return true
 	}
 	return !slices.ContainsFunc(stored.Tags, func(tag string) bool { return !slices.Contains(inFile.Tags, tag) })
@@ -92,10 +94,14 @@ func (im *Importer) findNamesake(r *server.Reading, it *item, parent uint64, pen
 	for candidate := range it.source.NamesakeUIDs(it.derivedUID, maxNamesakes) {
 		hash := im.hashIn(it.list, candidate)
 		_, inFile := im.known[hash]
-		if claimant := im.takenBy[hash]; claimant != 0 && claimant != it.hash || inFile && hash != it.hash && !pending[hash] && !im.renamed[hash] {
+		claimant := im.takenBy[hash]
+		takenByOther := claimant != 0 && claimant != it.hash
+		usedByEarlierRow := inFile && hash != it.hash && !pending[hash] && !im.renamed[hash]
+		if takenByOther || usedByEarlierRow {
 			continue
 		}
-		if m = im.lookUp(r, it, candidate); !m.found() {
+		m = im.lookUp(r, it, candidate)
+		if !m.found() {
 			firstFree = cmp.Or(firstFree, candidate) // a purge leaves gaps, so the search goes on
 		} else if im.samePlace(it, &m.Entry, parent) {
 			uid = candidate
@@ -106,7 +112,8 @@ func (im *Importer) findNamesake(r *server.Reading, it *item, parent uint64, pen
 		uid = cmp.Or(firstFree, hashOf(it.origin.Section)+"-"+it.derivedUID)
 		m = im.lookUp(r, it, uid)
 	}
-	im.takenBy[im.hashIn(it.list, uid)], im.renamed[it.hash] = it.hash, true
+	im.takenBy[im.hashIn(it.list, uid)] = it.hash
+	im.renamed[it.hash] = true
 	it.uid, it.fields.More.UID = uid, uid
 	return m
 }
@@ -136,8 +143,12 @@ func (im *Importer) findFormer(r *server.Reading, it *item, parent uint64) match
 			foundAny = true
 			// A parent that is new or gone has no id, and its subtask must not take a to-do of the top level.
 			oldParent := old.More.Get().Parent
-			below := oldParent == parent && (oldParent != 0) == (it.source.Parent != 0) || oldParent != 0 && old.removal != 0 && parent == 0
-			if hash := im.hashIn(it.list, uid); below && im.takenBy[hash] == 0 && im.samePlace(it, &old.Entry, parent) {
+			wasSubtask, isSubtask := oldParent != 0, it.source.Parent != 0
+			sameParent := oldParent == parent && wasSubtask == isSubtask
+			goneWithParent := wasSubtask && old.removal != 0 && parent == 0
+			parentFits := sameParent || goneWithParent
+			hash := im.hashIn(it.list, uid)
+			if parentFits && im.takenBy[hash] == 0 && im.samePlace(it, &old.Entry, parent) {
 				im.takenBy[hash] = it.hash
 				it.uid, it.fields.More.UID = uid, uid
 				return old

@@ -104,8 +104,10 @@ func (r *report) remark(text string) {
 // Report returns the report with the findings of the reader.
 func (im *Importer) Report() api.ImportReport {
 	out := im.report.api()
-	out.Program, out.Columns, out.Remarks = im.job.Program, im.job.Columns, append(im.files.remarks(im.cfg.DryRun), im.report.remarks...)
-	out.Needs, out.WithoutReminder = im.report.needs, im.report.withoutReminder
+	out.Program, out.Columns = im.job.Program, im.job.Columns
+	out.Remarks = append(im.files.remarks(im.cfg.DryRun), im.report.remarks...)
+	out.Needs = im.report.needs
+	out.WithoutReminder = im.report.withoutReminder
 	out.DefaultReminders = im.report.defaultReminders
 	for _, l := range im.files.leftOut {
 		out.RefusedFiles += l.count

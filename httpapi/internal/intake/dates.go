@@ -72,20 +72,21 @@ func MonthOf(word string) int {
 
 // Words yields the runs of letters and the runs of digits in text.
 func Words(text string) iter.Seq[string] {
+	const separator, digit, letter = 0, 1, 2
 	kindOf := func(r rune) int {
 		switch {
 		case r >= '0' && r <= '9':
-			return 1
+			return digit
 		case unicode.IsLetter(r):
-			return 2
+			return letter
 		}
-		return 0
+		return separator
 	}
 	return func(yield func(string) bool) {
-		from, kind := 0, 0
-		for i, r := range text + " " {
+		from, kind := 0, separator
+		for i, r := range text + " " { // the space ends the last run
 			if next := kindOf(r); next != kind {
-				if kind != 0 && !yield(text[from:i]) {
+				if kind != separator && !yield(text[from:i]) {
 					return
 				}
 				from, kind = i, next
@@ -135,20 +136,26 @@ func ParseTimestamp(text string) (Wall, bool) {
 // clock is "" if there is no time.
 func CutClock(text string) (before, clock, offset string) {
 	m := clockForm.FindStringSubmatch(text)
-	if m == nil || m[2]+m[3]+m[4] == "" { // a bare number is no time
+	if m == nil {
 		return text, "", ""
 	}
-	hour, _ := strconv.Atoi(m[1])
-	if m[3] != "" && hour <= 12 {
+	hourText, minutes, meridiem, germanUhr, offset := m[1], m[2], m[3], m[4], m[5]
+	if minutes+meridiem+germanUhr == "" { // a bare number is no time
+		return text, "", ""
+	}
+
+	hour, _ := strconv.Atoi(hourText)
+	if meridiem != "" && hour <= 12 {
 		hour %= 12
-		if m[3] == "p" {
+		if meridiem == "p" {
 			hour += 12
 		}
 	}
 	if hour > 23 {
 		return text, "", ""
 	}
-	return strings.TrimSuffix(text, m[0]), strconv.Itoa(100 + hour)[1:] + ":" + cmp.Or(m[2], "00"), m[5]
+	paddedHour := strconv.Itoa(100 + hour)[1:]
+	return strings.TrimSuffix(text, m[0]), paddedHour + ":" + cmp.Or(minutes, "00"), offset
 }
 
 // ParseWall parses a date with an optional time, as spreadsheets and people write it in the languages of months.
@@ -177,7 +184,9 @@ func HasBareHour(text string) bool {
 // day and month for an ambiguous date, and possible returns the orders that fit. Unlike ParseWall, it takes a bare hour
 // for the year. That still tells a date from text, and the day from the month.
 func ParseLeniently(text string, assumed Orders) (w Wall, possible Orders, ok bool) {
-	if len(text) > 100 || strings.HasPrefix(text, "0001-01-01") && len(text) > 10 { // some programs write that for no date
+	const maxLength = 100
+	isZeroTime := strings.HasPrefix(text, "0001-01-01") && len(text) > len(time.DateOnly) // some programs' "no date"
+	if len(text) > maxLength || isZeroTime {
 		return w, 0, false
 	}
 	if todo.Date(text) == nil { // already YYYY-MM-DD

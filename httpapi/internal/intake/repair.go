@@ -152,7 +152,8 @@ func (e *Todo) repairTexts() {
 	e.Title = OneLine(e.Title)
 	if strings.TrimSpace(e.Title) == "" {
 		first, rest, _ := strings.Cut(strings.TrimSpace(e.Notes), "\n")
-		if e.Title = strings.TrimSpace(OneLine(first)); e.Title == "" {
+		e.Title = strings.TrimSpace(OneLine(first))
+		if e.Title == "" {
 			e.Title = "Untitled"
 			e.Remark("it has no title")
 		} else if utf8.RuneCountInString(e.Title) <= todo.MaxTitle {
@@ -192,7 +193,8 @@ func (e *Todo) RepairTags() {
 		tags = append(tags, tag)
 	}
 	slices.Sort(tags)
-	if tags = slices.Compact(tags); len(tags) > todo.MaxEntryTags {
+	tags = slices.Compact(tags)
+	if len(tags) > todo.MaxEntryTags {
 		e.Remark("%d tags were left out: a to-do has at most %d", len(tags)-todo.MaxEntryTags, todo.MaxEntryTags)
 		tags = tags[:todo.MaxEntryTags]
 	}
@@ -233,7 +235,8 @@ func (e *Todo) RepairReminders() {
 		}
 	}
 	slices.Sort(kept)
-	if kept = slices.Compact(kept); len(kept) > todo.MaxReminds {
+	kept = slices.Compact(kept)
+	if len(kept) > todo.MaxReminds {
 		e.Remark("%d reminders were left out: a to-do has at most %d", len(kept)-todo.MaxReminds, todo.MaxReminds)
 		kept = kept[:todo.MaxReminds]
 	}
@@ -288,7 +291,8 @@ func (e *Todo) repairSection() {
 		return
 	}
 	name, cut, err := FitSection(text)
-	switch e.Section = name; {
+	e.Section = name
+	switch {
 	case err != nil:
 		e.Lost("the section", text, err)
 		e.Names &^= todo.FieldSection

@@ -52,7 +52,10 @@ func ZoneName(name string) string {
 		place = name
 	}
 	place, _, _ = strings.Cut(place, " (")
-	candidates = append(candidates, otherNames()[strings.TrimSuffix(place, " Time")+" Standard Time"], otherNames()[place+"n Standard Time"])
+	candidates = append(candidates,
+		otherNames()[strings.TrimSuffix(place, " Time")+" Standard Time"],
+		otherNames()[place+"n Standard Time"], // "Alaska" has "Alaskan Standard Time"
+	)
 	for city := range strings.SplitSeq(place, ", ") {
 		candidates = append(candidates, otherNames()[city])
 	}

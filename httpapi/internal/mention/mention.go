@@ -67,8 +67,11 @@ func (n Names) Find(text string) (found []todo.Mention) {
 				found = append(found, todo.Mention{Person: person, From: pos, To: mentionEnd})
 			}
 		}
-		inWord = pos >= mentionEnd && (isWordRune(r) || inWord && unicode.IsMark(r))
-		inURL = inURL && !unicode.IsSpace(r) || r == ':' && strings.HasPrefix(text[pos:], "://")
+		isAccentInWord := inWord && unicode.IsMark(r)
+		inWord = pos >= mentionEnd && (isWordRune(r) || isAccentInWord)
+		continuesURL := inURL && !unicode.IsSpace(r)
+		startsURL := r == ':' && strings.HasPrefix(text[pos:], "://")
+		inURL = continuesURL || startsURL
 	}
 	return found
 }
@@ -78,8 +81,10 @@ func (n Names) longest(text string) (person string, size int) {
 	var key []byte
 	for end := 0; end < len(text); {
 		_, width := utf8.DecodeRuneInString(text[end:])
-		key, end = fold.Append(key, text[end:end+width]), end+width
-		if n = n.startingAt(string(key)); len(n) == 0 || !strings.HasPrefix(n[0].key, string(key)) {
+		key = fold.Append(key, text[end:end+width])
+		end += width
+		n = n.startingAt(string(key))
+		if len(n) == 0 || !strings.HasPrefix(n[0].key, string(key)) {
 			break
 		}
 		if n[0].key == string(key) && endsName(text[end:]) {

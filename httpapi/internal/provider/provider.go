@@ -158,7 +158,8 @@ func (p *Provider) Check(ctx context.Context, redirect string) error {
 	for _, style := range []oauth2.AuthStyle{oauth2.AuthStyleInHeader, oauth2.AuthStyleInParams} {
 		config.Endpoint.AuthStyle = style
 		_, err = config.Exchange(ctx, "todod-checks-its-credentials", oauth2.VerifierOption(oauth2.GenerateVerifier()))
-		if err = p.exchangeError(err); errors.Is(err, ErrUnreachable) {
+		err = p.exchangeError(err)
+		if errors.Is(err, ErrUnreachable) {
 			return fmt.Errorf("%w: check that the node reaches its token endpoint", err)
 		} else if err != ErrClient { // the provider has not objected to the credentials
 			return nil
@@ -180,7 +181,7 @@ func (p *Provider) exchangeError(err error) error {
 		return ErrUnreachable
 	case !isRefusal:
 		return errors.New("the provider's token endpoint sent no valid answer")
-	case refused.ErrorCode == "invalid_client" ||
+	case refused.ErrorCode == "invalid_client",
 		refused.Response.StatusCode == http.StatusUnauthorized && refused.ErrorCode != "invalid_grant":
 		return ErrClient
 	case errorCode.MatchString(refused.ErrorCode) && !strings.Contains(refused.ErrorCode, p.ClientSecret):
@@ -237,7 +238,7 @@ func (p *Provider) Verify(ctx context.Context, f *Flow, code string, now time.Ti
 		Party    string  `json:"azp"`
 	}
 	switch {
-	case token.Claims(&claims) != nil || token.Nonce != f.Nonce || claims.Party != "" && claims.Party != p.ClientID:
+	case token.Claims(&claims) != nil, token.Nonce != f.Nonce, claims.Party != "" && claims.Party != p.ClientID:
 		return account, errors.New("the ID token was made for another sign-in")
 	case f.Password != "" && claims.AuthTime == 0: // setting a password needs a fresh sign-in
 		return account, ErrNoAuthTime
@@ -247,7 +248,8 @@ func (p *Provider) Verify(ctx context.Context, f *Flow, code string, now time.Ti
 
 	account.ID = token.Subject
 	if f.Links() {
-		if account.Name = nameIn(token); account.Name == "" && f.AsksForProfile() && IsSafeURL(discovered.UserInfoEndpoint()) {
+		account.Name = nameIn(token)
+		if account.Name == "" && f.AsksForProfile() && IsSafeURL(discovered.UserInfoEndpoint()) {
 			if info, err := discovered.UserInfo(ctx, oauth2.StaticTokenSource(tokens)); err == nil && info.Subject == account.ID {
 				account.Name = nameIn(info)
 			}

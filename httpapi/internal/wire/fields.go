@@ -87,7 +87,8 @@ func FieldsOf(in *api.NewEntry) todo.Fields {
 	if optional := reflect.ValueOf(&in.More).Elem(); !optional.IsZero() { // most entries have no optional fields
 		fields.More = new(todo.More)
 		for i := range wireFields {
-			row, value := wireFields[i].row, optional.Field(wireFields[i].moreIndex)
+			row := wireFields[i].row
+			value := optional.Field(wireFields[i].moreIndex)
 			convert(row.Of(fields.More), value.Addr().Interface())
 			if row.Set&todo.KeptFields != 0 && value.Len() > 0 {
 				fields.Set |= row.Set

@@ -86,8 +86,10 @@ func (b *workbook) extrasOf(sheet, part string) (extras, error) {
 		addNote(row, commentText(c))
 	}
 
-	raw, links := b.part(part), b.targets(part)
-	eachElement(raw[max(0, bytes.LastIndex(raw, []byte("sheetData>"))):], func(name string, attr func(string) string) {
+	raw := b.part(part)
+	links := b.targets(part)
+	afterRows := raw[max(0, bytes.LastIndex(raw, []byte("sheetData>"))):]
+	eachElement(afterRows, func(name string, attr func(string) string) {
 		first, last, _ := strings.Cut(attr("ref"), ":")
 		column, row, _ := excelize.CellNameToCoordinates(first)
 		_, lastRow, _ := excelize.CellNameToCoordinates(last)
@@ -100,7 +102,8 @@ func (b *workbook) extrasOf(sheet, part string) (extras, error) {
 		b.extraElements++
 	})
 
-	if b.extraElements += len(comments) + len(links); b.extraElements > maxElements { // several sheets may name one part
+	b.extraElements += len(comments) + len(links)
+	if b.extraElements > maxElements { // several sheets may name one part
 		return found, errComplex
 	}
 	if b.textBytes > maxText {
@@ -140,7 +143,8 @@ func (f *filler) next(cells []string) []string {
 			delete(f.open, column)
 			continue
 		}
-		if cells = append(cells, make([]string, max(0, column-len(cells)))...); cells[column-1] == "" {
+		cells = append(cells, make([]string, max(0, column-len(cells)))...) // pad the row; columns count from 1
+		if cells[column-1] == "" {
 			cells[column-1] = merged.text
 		}
 	}

@@ -43,7 +43,8 @@ func checkLimits(job *importjob.Job, file []byte) error {
 	}
 	size := uint64(0)
 	for _, part := range archive.File {
-		if size += min(part.UncompressedSize64, maxUnpacked+1); size > maxUnpacked {
+		size += min(part.UncompressedSize64, maxUnpacked+1) // min prevents an overflow
+		if size > maxUnpacked {
 			return fmt.Errorf("the workbook unpacks to more than %d MiB: save the sheet with the to-dos as CSV", maxUnpacked>>20)
 		}
 	}
@@ -72,7 +73,10 @@ func checkPart(job *importjob.Job, part *zip.File, elements *int) error {
 	dec := xml.NewDecoder(limited)
 	dec.CharsetReader = func(_ string, r io.Reader) (io.Reader, error) { return r, nil }
 
-	for depth, rowElements, inSheetData := 0, 0, false; ; {
+	const sheetDataDepth, rowDepth = 2, 3 // <worksheet><sheetData><row>
+	depth, rowElements := 0, 0
+	inSheetData := false
+	for {
 		limited.N = maxToken
 		token, err := dec.Token()
 		switch {
@@ -90,13 +94,14 @@ func checkPart(job *importjob.Job, part *zip.File, elements *int) error {
 		case xml.EndElement:
 			depth--
 		case xml.StartElement:
-			if depth++; depth <= 2 {
-				inSheetData = depth == 2 && token.Name.Local == "sheetData"
+			depth++
+			if depth <= sheetDataDepth {
+				inSheetData = depth == sheetDataDepth && token.Name.Local == "sheetData"
 			}
 			switch {
 			case !inSheetData:
 				*elements++
-			case depth == 3 && token.Name.Local == "row":
+			case depth == rowDepth && token.Name.Local == "row":
 				rowElements = 0
 			default:
 				rowElements++

@@ -102,13 +102,15 @@ func (b *workbook) cells(rows *excelize.Rows, fill *filler) (cells []string, err
 		return nil, errDamaged
 	}
 	if excess := len(cells) - maxColumn; excess > 0 {
-		if b.excessCells += excess; b.excessCells > maxExcess {
+		b.excessCells += excess
+		if b.excessCells > maxExcess {
 			return nil, errTooWide
 		}
 	}
 	cells = fill.next(cells)
 	for _, cell := range cells {
-		if b.textBytes += 1 + len(cell); b.textBytes > maxText {
+		b.textBytes += 1 + len(cell) // an empty cell counts too
+		if b.textBytes > maxText {
 			return nil, errTooMuchText
 		}
 	}
@@ -139,7 +141,9 @@ func normaliseFormats(f *excelize.File) {
 		}
 		// One custom format remains, because no built-in one has a date with seconds.
 		own.NumFmt = own.NumFmt[:1]
-		own.NumFmt[0].NumFmtID, own.NumFmt[0].FormatCode, own.NumFmt[0].FormatCode16 = withSeconds, "yyyy-mm-dd hh:mm:ss", ""
+		own.NumFmt[0].NumFmtID = withSeconds
+		own.NumFmt[0].FormatCode = "yyyy-mm-dd hh:mm:ss"
+		own.NumFmt[0].FormatCode16 = ""
 	}
 	for _, style := range f.Styles.CellXfs.Xf {
 		if id := style.NumFmtID; id != nil {
