@@ -157,7 +157,7 @@ func (v *vtodo) text(name string) string {
 	return ""
 }
 
-// appendKeptParts is kept for whole components.
+// appendKeptParts is appendKept for whole components.
 func (v *vtodo) appendKeptParts(to []string, parts []*component) []string {
 	for _, part := range parts {
 		lines := part.lines()

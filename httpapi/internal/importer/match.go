@@ -43,7 +43,8 @@ func (im *Importer) match(r *server.Reading, it *item, parent uint64, pending ma
 	return im.findFormer(r, it, parent)
 }
 
-// lookUp finds a uid in the list of an item, or in its trash unless the item overwrites.
+// lookUp finds the entry with a UID in the list of an item. It also searches the trash, so that a deleted to-do stays
+// deleted, unless the import overwrites.
 func (im *Importer) lookUp(r *server.Reading, it *item, uid string) match {
 	if e, exists := entryByUID(r, it.list, uid); exists {
 		return match{Entry: e, inList: true}
