@@ -86,8 +86,14 @@ func dateChanges(r *server.Reading, l *todo.List, e *todo.Entry) iter.Seq[ical.C
 				continue
 			}
 
-			change := ical.Change{Before: davEntry(r, l, &before), At: time.UnixMilli(trace.At), Completed: time.UnixMilli(newCompleted)}
-			isForward := trace.To.Date > trace.From.Date && trace.Action != todo.Reopen && trace.As == 0 // a client's clock may be behind
+			change := ical.Change{
+				Before:    davEntry(r, l, &before),
+				At:        time.UnixMilli(trace.At),
+				Completed: time.UnixMilli(newCompleted),
+			}
+			// A client's clock may be behind, so an earlier completion time is a tick too if the date has advanced.
+			// trace.As is set for an undo.
+			isForward := trace.To.Date > trace.From.Date && trace.Action != todo.Reopen && trace.As == 0
 			completedForward := newCompleted != oldCompleted && isForward
 			change.Ticked = trace.Action == todo.Skip || newCompleted > oldCompleted || completedForward
 			change.TakenBack = newCompleted < oldCompleted && !change.Ticked

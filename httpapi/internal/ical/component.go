@@ -108,7 +108,10 @@ func (c *component) cancelled() bool { return c.upperValue("STATUS") == "CANCELL
 // done reports whether a VTODO is completed or cancelled.
 func (c *component) done() bool {
 	status := c.upperValue("STATUS")
-	return status == "COMPLETED" || c.cancelled() || status == "" && (c.get("COMPLETED") != nil || c.upperValue("PERCENT-COMPLETE") == "100")
+	if status == "" {
+		return c.get("COMPLETED") != nil || c.upperValue("PERCENT-COMPLETE") == "100"
+	}
+	return status == "COMPLETED" || c.cancelled()
 }
 
 // setStatus replaces all properties that describe the progress of a VTODO.

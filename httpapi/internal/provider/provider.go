@@ -143,8 +143,13 @@ func (p *Provider) discover(ctx context.Context, redirect string) (*oidc.Provide
 		)
 	}
 
-	return discovered, &oauth2.Config{ClientID: p.ClientID, ClientSecret: p.ClientSecret, Endpoint: discovered.Endpoint(), RedirectURL: redirect,
-		Scopes: []string{oidc.ScopeOpenID}}, nil
+	return discovered, &oauth2.Config{
+		ClientID:     p.ClientID,
+		ClientSecret: p.ClientSecret,
+		Endpoint:     discovered.Endpoint(),
+		RedirectURL:  redirect,
+		Scopes:       []string{oidc.ScopeOpenID},
+	}, nil
 }
 
 // Check discovers the provider, and tries the client's credentials with a code that does not exist. A provider that looks at the
