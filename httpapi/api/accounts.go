@@ -194,7 +194,7 @@ func (c *Client) Welcome(ctx context.Context, in Welcome) (Session, string, erro
 }
 
 func (c *Client) signIn(ctx context.Context, path string, in any) (who Session, secret string, err error) {
-	meta, err := c.do(ctx, call{method: http.MethodPost, path: path, in: in}, &who)
+	meta, err := c.do(ctx, call{method: http.MethodPost, path: path, jsonBody: in}, &who)
 	if err == nil && who.Person == nil {
 		err = errors.New("the node did not say who is signed in")
 	}
@@ -213,7 +213,7 @@ func sessionCookie(cookies []*http.Cookie) string {
 
 // SetPassword changes the password of the person who is signed in. Their other sessions end.
 func (c *Client) SetPassword(ctx context.Context, p NewPassword) error {
-	_, err := c.do(ctx, call{method: http.MethodPut, path: "/v1/session/password", in: p}, nil)
+	_, err := c.do(ctx, call{method: http.MethodPut, path: "/v1/session/password", jsonBody: p}, nil)
 	return err
 }
 
@@ -246,7 +246,7 @@ func (c *Client) Share(ctx context.Context, list, person, may string) error {
 	_, err := c.do(ctx, call{
 		method:     http.MethodPut,
 		path:       listPath(list) + "/shares/" + url.PathEscape(person),
-		in:         May{may},
+		jsonBody:   May{may},
 		idempotent: true,
 	}, nil)
 	return err

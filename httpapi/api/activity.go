@@ -35,7 +35,7 @@ func (c *EntryChange) Completes() bool {
 // person with that name. A limit of 0 means 100.
 func (c *Client) Activity(ctx context.Context, list, by string, limit int, cursor string, opt ReadOptions) (Activity, Meta, error) {
 	v := url.Values{}
-	page(v, limit, cursor)
+	setPaging(v, limit, cursor)
 	if by != "" {
 		v.Set("by", by)
 	}
@@ -44,7 +44,7 @@ func (c *Client) Activity(ctx context.Context, list, by string, limit int, curso
 
 // AllActivity iterates over the changes that Activity returns. An error ends it.
 func (c *Client) AllActivity(ctx context.Context, list, by string, opt ReadOptions) iter.Seq2[ActivityChange, error] {
-	return each("", func(cursor string) ([]ActivityChange, string, error) {
+	return allPages("", func(cursor string) ([]ActivityChange, string, error) {
 		p, _, err := c.Activity(ctx, list, by, 0, cursor, opt)
 		return p.Changes, p.Next, err
 	})

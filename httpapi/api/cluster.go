@@ -34,9 +34,9 @@ func (c *Client) Live(ctx context.Context) error { return c.probe(ctx, "/livez")
 
 // probe does not retry, because a probe reports the current state.
 func (c *Client) probe(ctx context.Context, path string) error {
-	ctx, cancel := c.bounded(ctx)
+	ctx, cancel := c.withPatience(ctx)
 	defer cancel()
-	if _, err := c.try(ctx, c.nodes[c.prefer.Load()], call{method: http.MethodGet, path: path, idempotent: true}, nil, nil); err != nil {
+	if _, err := c.tryNode(ctx, c.nodes[c.preferredNode.Load()], call{method: http.MethodGet, path: path, idempotent: true}, nil, nil); err != nil {
 		return err
 	}
 	return nil
@@ -88,7 +88,7 @@ func (c *Client) SetSettings(ctx context.Context, s Settings) (out Settings, err
 		TrashDays uint64 `json:"trash_days,omitempty"`
 		EventsMiB uint64 `json:"events_mib,omitempty"`
 	}{s, s.TrashDays, s.EventsMiB}
-	_, err = c.do(ctx, call{method: http.MethodPatch, path: "/v1/cluster/settings", in: patch, idempotent: true}, &out)
+	_, err = c.do(ctx, call{method: http.MethodPatch, path: "/v1/cluster/settings", jsonBody: patch, idempotent: true}, &out)
 	return out, err
 }
 
@@ -99,7 +99,7 @@ func get[T any](ctx context.Context, c *Client, path string) (T, error) {
 }
 
 func (c *Client) post(ctx context.Context, path string, in, out any) error {
-	_, err := c.do(ctx, call{method: http.MethodPost, path: path, in: in}, out)
+	_, err := c.do(ctx, call{method: http.MethodPost, path: path, jsonBody: in}, out)
 	return err
 }
 

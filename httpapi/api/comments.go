@@ -83,13 +83,13 @@ func (c *Client) Attach(
 	}
 	r := call{method: http.MethodPost, path: entryPath(list, id) + "/attachments", query: url.Values{"name": {name}}, idempotent: true,
 		header: http.Header{"Content-Type": {"application/octet-stream"}, "Idempotency-Key": {cmp.Or(opt.Key, NewKey())}}}
-	set(r.header, "If-Match", opt.IfMatch)
-	set(r.header, "If-None-Match", opt.IfNoneMatch)
+	setNonEmpty(r.header, "If-Match", opt.IfMatch)
+	setNonEmpty(r.header, "If-None-Match", opt.IfNoneMatch)
 	meta, err := c.upload(ctx, r, upload{from: from}, size, &out)
 	return out, meta, err
 }
 
 // Attachment downloads the file of a comment. If a Read fails, the file is incomplete. Attachment.SHA256 tells whether it is right.
 func (c *Client) Attachment(ctx context.Context, list string, id, comment uint64, opt ReadOptions) (*Download, error) {
-	return c.download(ctx, reading(fmt.Sprintf("%s/attachments/%d", entryPath(list, id), comment), url.Values{}, opt))
+	return c.download(ctx, readCall(fmt.Sprintf("%s/attachments/%d", entryPath(list, id), comment), url.Values{}, opt))
 }

@@ -35,12 +35,12 @@ type Acquaintance struct {
 
 // SetDisplayName sets the display name of the person who is signed in. "" removes it. It needs cluster version 3.
 func (c *Client) SetDisplayName(ctx context.Context, name string) error {
-	_, err := c.do(ctx, call{method: http.MethodPut, path: "/v1/session/name", in: DisplayName{name}, idempotent: true}, nil)
+	_, err := c.do(ctx, call{method: http.MethodPut, path: "/v1/session/name", jsonBody: DisplayName{name}, idempotent: true}, nil)
 	return err
 }
 
 // PatchPerson changes a person's name, display name or role. Only admins may.
 func (c *Client) PatchPerson(ctx context.Context, name string, p PersonPatch) (out Person, err error) {
-	_, err = c.do(ctx, call{method: http.MethodPatch, path: "/v1/people/" + url.PathEscape(name), in: p}, &out)
+	_, err = c.do(ctx, call{method: http.MethodPatch, path: "/v1/people/" + url.PathEscape(name), jsonBody: p}, &out)
 	return out, err
 }

@@ -86,7 +86,7 @@ func (e *Error) Retryable() bool {
 // transportError returns the error of a try without an answer.
 func transportError(addr string, err error) *Error {
 	e := &Error{Addr: addr, Err: err, Problem: Problem{Code: string(CodeUnreachable), Outcome: Unknown}}
-	if op, ok := errors.AsType[*net.OpError](err); ok && op.Op == "dial" || untrusted(err) {
+	if op, ok := errors.AsType[*net.OpError](err); ok && op.Op == "dial" || isUntrusted(err) {
 		e.Outcome = NotApplied // nothing was sent
 	}
 	if addr == socketNode {
@@ -118,12 +118,13 @@ func answerLostError(status int, meta Meta) *Error {
 	}}
 }
 
-// untrusted reports whether a node was refused for its certificate.
-func untrusted(err error) bool {
+// isUntrusted reports whether a node was refused for its certificate.
+func isUntrusted(err error) bool {
 	_, unknown := errors.AsType[*tls.CertificateVerificationError](err)
 	return unknown || errors.Is(err, errOtherAuthority)
 }
 
+// transportReason describes a network error as the end of a sentence that begins "the node at ADDRESS".
 func transportReason(err error) string {
 	var errno syscall.Errno
 	var dns *net.DNSError
@@ -131,7 +132,7 @@ func transportReason(err error) string {
 	switch {
 	case errors.Is(err, errOtherAuthority):
 		return "cannot be trusted: " + errOtherAuthority.Error()
-	case untrusted(err):
+	case isUntrusted(err):
 		return "has a certificate that this computer does not trust: sign in with the whole link that you got, or install the cluster's /ca.pem"
 	case errors.Is(err, context.Canceled):
 		return "was no longer waited for"

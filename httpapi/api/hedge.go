@@ -25,29 +25,30 @@ type nodeResponse struct {
 
 // hedged returns a function that sends a read to one node. It reports a silent node as an error, but still accepts a late
 // response while the next node is tried.
-func (c *Client) hedged(ctx context.Context, r call, out any) func(node string) (Meta, *Error) {
+func (c *Client) hedged(ctx context.Context, req call, out any) func(node string) (Meta, *Error) {
 	answers := make(chan nodeResponse, len(c.nodes))
-	asked, patience := map[string]bool{}, firstSilence
+	pending, silenceLimit := map[string]bool{}, firstSilence
 
 	return func(node string) (Meta, *Error) {
-		var silent <-chan time.Time
-		if !asked[node] {
-			asked[node] = true
+		var silent <-chan time.Time // stays nil if the node's earlier request is still pending
+		if !pending[node] {
+			pending[node] = true
 			go func() {
+				// Requests overlap, so each decodes into its own value.
 				a := nodeResponse{node: node, out: reflect.New(reflect.TypeOf(out).Elem())}
-				a.meta, a.err = c.try(ctx, node, r, nil, a.out.Interface())
+				a.meta, a.err = c.tryNode(ctx, node, req, nil, a.out.Interface())
 				answers <- a
 			}()
-			if len(asked) == len(c.nodes) {
-				patience = lastSilence
+			if len(pending) == len(c.nodes) {
+				silenceLimit = lastSilence
 			}
-			silent = time.After(patience)
-			patience = nextSilence
+			silent = time.After(silenceLimit)
+			silenceLimit = nextSilence
 		}
 
 		select {
 		case a := <-answers:
-			delete(asked, a.node)
+			delete(pending, a.node)
 			if a.err == nil {
 				reflect.ValueOf(out).Elem().Set(a.out.Elem())
 			}

@@ -23,7 +23,7 @@ func (c *Client) StartChanges(ctx context.Context, id string, lists ...string) e
 	_, err := c.do(ctx, call{
 		method:     http.MethodPut,
 		path:       changesPath(id),
-		in:         ChangeChoice{append([]string{}, lists...)},
+		jsonBody:   ChangeChoice{append([]string{}, lists...)},
 		idempotent: true,
 	}, nil)
 	return err

@@ -52,17 +52,17 @@ type KeysQuery struct {
 // FindKeys is Keys with a filter or a choice of fields. A filtered page can be empty and still have a next one.
 func (c *Client) FindKeys(ctx context.Context, list string, q KeysQuery, opt ReadOptions) (Entries, Meta, error) {
 	v := url.Values{}
-	set(v, "prefix", q.Prefix)
-	set(v, "filter", q.Filter)
-	set(v, "tz", q.TZ)
-	set(v, "fields", strings.Join(q.Fields, ","))
-	page(v, q.Limit, q.Cursor)
+	setNonEmpty(v, "prefix", q.Prefix)
+	setNonEmpty(v, "filter", q.Filter)
+	setNonEmpty(v, "tz", q.TZ)
+	setNonEmpty(v, "fields", strings.Join(q.Fields, ","))
+	setPaging(v, q.Limit, q.Cursor)
 	return read[Entries](ctx, c, listPath(list)+"/keys", v, opt)
 }
 
 // AllFoundKeys iterates over all pages of FindKeys. An error ends it.
 func (c *Client) AllFoundKeys(ctx context.Context, list string, q KeysQuery, opt ReadOptions) iter.Seq2[Entry, error] {
-	return each(q.Cursor, func(cursor string) ([]Entry, string, error) {
+	return allPages(q.Cursor, func(cursor string) ([]Entry, string, error) {
 		q := q
 		q.Cursor = cursor
 		p, _, err := c.FindKeys(ctx, list, q, opt)

@@ -35,7 +35,7 @@ func (c *Client) SetNotify(ctx context.Context, list string, on ...string) error
 	_, err := c.do(ctx, call{
 		method:     http.MethodPut,
 		path:       listPath(list) + "/notify",
-		in:         Notify{append([]string{}, on...)},
+		jsonBody:   Notify{append([]string{}, on...)},
 		idempotent: true,
 	}, nil)
 	return err
@@ -54,7 +54,7 @@ func (c *Client) SummaryAt(ctx context.Context, at string) error {
 // Snooze reminds the caller of a to-do once, at most 30 days from now. It replaces an earlier snooze of that to-do, and needs
 // cluster version 2.
 func (c *Client) Snooze(ctx context.Context, list string, id uint64, until time.Time) error {
-	_, err := c.do(ctx, call{method: http.MethodPut, path: entryPath(list, id) + "/snooze", in: Snooze{until}, idempotent: true}, nil)
+	_, err := c.do(ctx, call{method: http.MethodPut, path: entryPath(list, id) + "/snooze", jsonBody: Snooze{until}, idempotent: true}, nil)
 	return err
 }
 

@@ -19,6 +19,6 @@ type Outlook struct {
 // A node older than 0.3.0 answers with CodeNotFound.
 func (c *Client) Outlook(ctx context.Context, tz string, opt ReadOptions) (Outlook, Meta, error) {
 	v := url.Values{}
-	set(v, "tz", tz)
+	setNonEmpty(v, "tz", tz)
 	return read[Outlook](ctx, c, "/v1/entries/outlook", v, opt)
 }

@@ -71,6 +71,6 @@ func (c *Client) Preferences(ctx context.Context) (Preferences, error) {
 }
 
 func (c *Client) patchPreferences(ctx context.Context, p PreferencesPatch) error {
-	_, err := c.do(ctx, call{method: http.MethodPatch, path: "/v1/preferences", in: p, idempotent: true}, nil)
+	_, err := c.do(ctx, call{method: http.MethodPatch, path: "/v1/preferences", jsonBody: p, idempotent: true}, nil)
 	return err
 }

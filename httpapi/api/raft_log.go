@@ -57,7 +57,7 @@ func (c *Client) RaftLog(ctx context.Context, from uint64, limit int) (out RaftL
 	if from != 0 {
 		query.Set("from", strconv.FormatUint(from, 10))
 	}
-	page(query, limit, "")
+	setPaging(query, limit, "")
 	err = c.askOnce(ctx, call{method: http.MethodGet, path: "/v1/cluster/log", query: query}, &out)
 	return out, err
 }
@@ -71,9 +71,9 @@ func (c *Client) TakeSnapshot(ctx context.Context) (out Snapshot, err error) {
 
 // askOnce sends a call without a body to one node. No other node could answer in its place.
 func (c *Client) askOnce(ctx context.Context, r call, out any) error {
-	ctx, cancel := c.bounded(ctx)
+	ctx, cancel := c.withPatience(ctx)
 	defer cancel()
-	_, err := c.try(ctx, c.nodes[c.prefer.Load()], r, nil, out)
+	_, err := c.tryNode(ctx, c.nodes[c.preferredNode.Load()], r, nil, out)
 	if err == nil {
 		return nil
 	}

@@ -20,19 +20,19 @@ import (
 // begins; the context ends it at any time.
 func (c *Client) Export(ctx context.Context, list, format, tz string, opt ReadOptions) (*Download, error) {
 	q := url.Values{"format": {format}}
-	set(q, "tz", tz)
-	return c.export(ctx, reading(listPath(list)+"/export", q, opt))
+	setNonEmpty(q, "tz", tz)
+	return c.export(ctx, readCall(listPath(list)+"/export", q, opt))
 }
 
 // ExportAll downloads all lists that the caller owns as one JSON file, which ImportAll reads. Otherwise it is like Export.
 func (c *Client) ExportAll(ctx context.Context, opt ReadOptions) (*Download, error) {
-	return c.export(ctx, reading("/v1/export", url.Values{}, opt))
+	return c.export(ctx, readCall("/v1/export", url.Values{}, opt))
 }
 
 // ExportAllZIP is like ExportAll, but the file is a ZIP archive that also has the attached files. For one list, use Export with the
 // format zip.
 func (c *Client) ExportAllZIP(ctx context.Context, opt ReadOptions) (*Download, error) {
-	return c.export(ctx, reading("/v1/export", url.Values{"format": {"zip"}}, opt))
+	return c.export(ctx, readCall("/v1/export", url.Values{"format": {"zip"}}, opt))
 }
 
 // LeftOut counts what an export leaves out, by kind, such as comments, attachments or shared_lists. Older nodes name nothing.
@@ -100,36 +100,38 @@ func (c *Client) Import(ctx context.Context, list, format string, from io.ReadSe
 // which the file names no list; "" is inbox.
 func (c *Client) ImportAll(ctx context.Context, list, format string, from io.ReadSeeker, opt ImportOptions) (ImportReport, Meta, error) {
 	q := url.Values{}
-	set(q, "list", list)
+	setNonEmpty(q, "list", list)
 	return c.importFile(ctx, "/v1/import", q, format, from, opt)
 }
 
+// importFile uploads a file to the import route at path, and returns the node's report. If opt.Imported is set, it
+// polls the import's progress meanwhile.
 func (c *Client) importFile(
-	ctx context.Context, path string, q url.Values, format string, from io.ReadSeeker, opt ImportOptions,
+	ctx context.Context, path string, query url.Values, format string, file io.ReadSeeker, opt ImportOptions,
 ) (ImportReport, Meta, error) {
-	var out ImportReport
+	var report ImportReport
 	key := cmp.Or(opt.Key, NewKey())
-	size, err := from.Seek(0, io.SeekEnd)
+	size, err := file.Seek(0, io.SeekEnd)
 	if err != nil {
-		return out, Meta{}, err
+		return report, Meta{}, err
 	}
 
-	r := call{method: http.MethodPost, path: path, query: q, idempotent: true,
+	req := call{method: http.MethodPost, path: path, query: query, idempotent: true,
 		header: http.Header{"Content-Type": {cmp.Or(opt.MediaType, "application/octet-stream")}, "Idempotency-Key": {key}}}
-	set(r.query, "format", format)
-	set(r.query, "date_order", opt.Order)
-	set(r.query, "tz", opt.TZ)
+	setNonEmpty(req.query, "format", format)
+	setNonEmpty(req.query, "date_order", opt.Order)
+	setNonEmpty(req.query, "tz", opt.TZ)
 	if opt.DryRun {
-		r.query.Set("dry_run", "true")
+		req.query.Set("dry_run", "true")
 	}
 	if opt.Overwrite {
-		r.query.Set("overwrite", "true")
+		req.query.Set("overwrite", "true")
 	}
 	if opt.DefaultReminder {
-		r.query.Set("default_reminder", "true")
+		req.query.Set("default_reminder", "true")
 	}
 	for heading, field := range opt.Map {
-		r.query.Add("map", heading+"="+field)
+		req.query.Add("map", heading+"="+field)
 	}
 
 	if opt.Imported != nil {
@@ -140,8 +142,8 @@ func (c *Client) importFile(
 		poller.Go(func() { c.pollImport(polling, key, opt.Imported) })
 	}
 
-	meta, err := c.upload(ctx, r, upload{from: from, progress: opt.Progress}, size, &out)
-	return out, meta, err
+	meta, err := c.upload(ctx, req, upload{from: file, progress: opt.Progress}, size, &report)
+	return report, meta, err
 }
 
 // pollImport asks the current node for the progress of an import until ctx ends. It ignores errors: older nodes lack the route.
@@ -149,7 +151,7 @@ func (c *Client) pollImport(ctx context.Context, key string, report func(ImportP
 	r := call{method: http.MethodGet, path: "/v1/import", query: url.Values{"key": {key}}, idempotent: true}
 	for sleep(ctx, 300*time.Millisecond) {
 		var p ImportProgress
-		if _, err := c.try(ctx, c.nodes[c.prefer.Load()], r, nil, &p); err == nil && p.Running {
+		if _, err := c.tryNode(ctx, c.nodes[c.preferredNode.Load()], r, nil, &p); err == nil && p.Running {
 			report(p)
 		}
 	}

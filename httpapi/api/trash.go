@@ -37,13 +37,13 @@ type FoundTrash struct {
 // Trash returns a page of the deleted entries of a list, by id. A limit of 0 means 100.
 func (c *Client) Trash(ctx context.Context, list string, limit int, cursor string, opt ReadOptions) (Trash, Meta, error) {
 	v := url.Values{}
-	page(v, limit, cursor)
+	setPaging(v, limit, cursor)
 	return read[Trash](ctx, c, listPath(list)+"/trash", v, opt)
 }
 
 // AllTrash iterates over all deleted entries of a list. An error ends it.
 func (c *Client) AllTrash(ctx context.Context, list string, opt ReadOptions) iter.Seq2[Trashed, error] {
-	return each("", func(cursor string) ([]Trashed, string, error) {
+	return allPages("", func(cursor string) ([]Trashed, string, error) {
 		p, _, err := c.Trash(ctx, list, 1000, cursor, opt)
 		return p.Trash, p.Next, err
 	})
@@ -119,13 +119,13 @@ type FieldChange struct {
 // History returns a page of the changes of an entry, newest first. A limit of 0 means 100.
 func (c *Client) History(ctx context.Context, list string, id uint64, limit int, cursor string, opt ReadOptions) (History, Meta, error) {
 	v := url.Values{}
-	page(v, limit, cursor)
+	setPaging(v, limit, cursor)
 	return read[History](ctx, c, entryPath(list, id)+"/history", v, opt)
 }
 
 // AllHistory iterates over all changes of an entry, newest first. An error ends it.
 func (c *Client) AllHistory(ctx context.Context, list string, id uint64, opt ReadOptions) iter.Seq2[EntryChange, error] {
-	return each("", func(cursor string) ([]EntryChange, string, error) {
+	return allPages("", func(cursor string) ([]EntryChange, string, error) {
 		p, _, err := c.History(ctx, list, id, 1000, cursor, opt)
 		return p.Changes, p.Next, err
 	})

@@ -11,8 +11,8 @@ import (
 	"time"
 )
 
-// secure performs the TLS handshake with a node. authority is its pin from Options.Authorities, or "" for the system roots.
-func secure(ctx context.Context, conn net.Conn, addr, authority string) (net.Conn, error) {
+// handshakeTLS performs the TLS handshake with a node. authority is its pin from Options.Authorities, or "" for the system roots.
+func handshakeTLS(ctx context.Context, conn net.Conn, addr, authority string) (net.Conn, error) {
 	host, _, err := net.SplitHostPort(addr)
 	if err != nil {
 		conn.Close()
@@ -39,19 +39,19 @@ var errOtherAuthority = errors.New(
 
 // checkChain accepts a certificate for host that the pinned CA signed. It also accepts the system roots, because the node may
 // have obtained a public certificate since. It ignores the CA's name constraints, because the pin covers only this node.
-func checkChain(chain []*x509.Certificate, host, authority string) error {
+func checkChain(chain []*x509.Certificate, host, pinnedSHA256 string) error {
 	leaf := chain[0]
-	between := x509.NewCertPool()
-	for _, c := range chain[1:] {
-		between.AddCert(c)
-		sum := sha256.Sum256(c.Raw)
+	intermediates := x509.NewCertPool()
+	for _, issuer := range chain[1:] {
+		intermediates.AddCert(issuer)
+		sum := sha256.Sum256(issuer.Raw)
 		now := time.Now()
-		if hex.EncodeToString(sum[:]) == authority && leaf.CheckSignatureFrom(c) == nil && now.After(leaf.NotBefore) &&
+		if hex.EncodeToString(sum[:]) == pinnedSHA256 && leaf.CheckSignatureFrom(issuer) == nil && now.After(leaf.NotBefore) &&
 			now.Before(leaf.NotAfter) {
 			return leaf.VerifyHostname(host)
 		}
 	}
-	if _, err := leaf.Verify(x509.VerifyOptions{DNSName: host, Intermediates: between}); err != nil {
+	if _, err := leaf.Verify(x509.VerifyOptions{DNSName: host, Intermediates: intermediates}); err != nil {
 		return errOtherAuthority
 	}
 	return nil

@@ -26,7 +26,7 @@ func (c *Client) Watch(ctx context.Context, list, since string) iter.Seq2[Change
 // Such an item has no ID, and does not name the entries: read the list again. An entry whose item has another List has moved there.
 func (c *Client) WatchKeys(ctx context.Context, list, prefix, since string) iter.Seq2[Change, error] {
 	query := url.Values{}
-	set(query, "prefix", prefix)
+	setNonEmpty(query, "prefix", prefix)
 	return c.watch(ctx, listPath(list)+"/events", query, since)
 }
 
@@ -36,23 +36,24 @@ func (c *Client) WatchKey(ctx context.Context, list, key, since string) iter.Seq
 	return c.watch(ctx, listPath(list)+"/events", url.Values{"key": {key}}, since)
 }
 
+// watch iterates over the changes in the event stream at path that follow the event id since. An error ends it.
 func (c *Client) watch(ctx context.Context, path string, query url.Values, since string) iter.Seq2[Change, error] {
 	return func(yield func(Change, error) bool) {
 		if err := checkPath(path); err != nil {
 			yield(Change{}, err)
 			return
 		}
-		var damaged error
-		err := c.follow(ctx, subscription{path: path, query: query, since: since, shared: true}, func(f frame) bool {
+		var decodeErr error
+		err := c.follow(ctx, subscription{path: path, query: query, since: since, clusterWideIDs: true}, func(f frame) bool {
 			change := Change{ID: f.id}
 			if err := json.Unmarshal(f.data, &change); err != nil {
-				damaged = fmt.Errorf("the change %s cannot be read: %w", f.id, err)
+				decodeErr = fmt.Errorf("the change %s cannot be read: %w", f.id, err)
 				return false
 			}
 			return yield(change, nil)
 		})
-		if damaged != nil {
-			err = damaged
+		if decodeErr != nil {
+			err = decodeErr
 		}
 		if err != nil {
 			yield(Change{}, err)
@@ -65,6 +66,6 @@ func (c *Client) watch(ctx context.Context, path string, query url.Values, since
 // start again with "".
 func (c *Client) Sync(ctx context.Context, list, cursor string, limit int, opt ReadOptions) (Synced, Meta, error) {
 	v := url.Values{}
-	page(v, limit, cursor)
+	setPaging(v, limit, cursor)
 	return read[Synced](ctx, c, listPath(list)+"/sync", v, opt)
 }
