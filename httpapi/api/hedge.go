@@ -27,7 +27,8 @@ type nodeResponse struct {
 // response while the next node is tried.
 func (c *Client) hedged(ctx context.Context, req call, out any) func(node string) (Meta, *Error) {
 	answers := make(chan nodeResponse, len(c.nodes))
-	pending, silenceLimit := map[string]bool{}, firstSilence
+	pending := map[string]bool{} // the nodes that were asked and have not responded
+	silenceLimit := firstSilence
 
 	return func(node string) (Meta, *Error) {
 		var silent <-chan time.Time // stays nil if the node's earlier request is still pending

@@ -46,8 +46,9 @@ func checkChain(chain []*x509.Certificate, host, pinnedSHA256 string) error {
 		intermediates.AddCert(issuer)
 		sum := sha256.Sum256(issuer.Raw)
 		now := time.Now()
-		if hex.EncodeToString(sum[:]) == pinnedSHA256 && leaf.CheckSignatureFrom(issuer) == nil && now.After(leaf.NotBefore) &&
-			now.Before(leaf.NotAfter) {
+		isPinned := hex.EncodeToString(sum[:]) == pinnedSHA256
+		validNow := now.After(leaf.NotBefore) && now.Before(leaf.NotAfter)
+		if isPinned && leaf.CheckSignatureFrom(issuer) == nil && validNow {
 			return leaf.VerifyHostname(host)
 		}
 	}
