@@ -33,16 +33,16 @@ func AppendToken(b []byte, token string) []byte {
 }
 
 // AppendResponse appends the response element for a resource, with the properties found and not found.
-func AppendResponse(b []byte, href string, has []Prop, lacks []xml.Name) []byte {
+func AppendResponse(b []byte, href string, found []Prop, missing []xml.Name) []byte {
 	b = append(b, "<D:response><D:href>"...)
 	b = append(b, Escape(href)...)
 	b = append(b, "</D:href>"...)
-	if len(has) > 0 || len(lacks) == 0 {
-		b = appendPropstat(b, has, http.StatusOK)
+	if len(found) > 0 || len(missing) == 0 { // a response needs at least one propstat
+		b = appendPropstat(b, found, http.StatusOK)
 	}
-	if len(lacks) > 0 {
-		props := make([]Prop, len(lacks))
-		for i, name := range lacks {
+	if len(missing) > 0 {
+		props := make([]Prop, len(missing))
+		for i, name := range missing {
 			props[i].Name = name
 		}
 		b = appendPropstat(b, props, http.StatusNotFound)
@@ -78,15 +78,17 @@ func appendStatus(b []byte, status int) []byte {
 	return append(b, "<D:status>HTTP/1.1 "+strconv.Itoa(status)+" "+http.StatusText(status)+"</D:status>"...)
 }
 
+// appendProp appends a property as an element, such as <D:displayname>Home</D:displayname>. A namespace without a
+// standing prefix is declared on the element as X.
 func appendProp(b []byte, p *Prop) []byte {
-	tag, declares := p.Name.Local, ""
+	tag, xmlns := p.Name.Local, ""
 	switch prefix, known := prefixes[p.Name.Space]; {
 	case known:
 		tag = prefix + ":" + tag
 	case p.Name.Space != "":
-		tag, declares = "X:"+tag, ` xmlns:X="`+Escape(p.Name.Space)+`"`
+		tag, xmlns = "X:"+tag, ` xmlns:X="`+Escape(p.Name.Space)+`"`
 	}
-	b = append(append(append(b, '<'), tag...), declares...)
+	b = append(append(append(b, '<'), tag...), xmlns...)
 	if p.Value == "" {
 		return append(b, "/>"...)
 	}

@@ -40,7 +40,7 @@ func Parse(body []byte) (*Element, error) {
 
 	dec := xml.NewDecoder(bytes.NewReader(body))
 	var root *Element
-	var open []*Element
+	var open []*Element // the elements whose end tags are still to come, the innermost last
 	for {
 		token, err := dec.Token()
 		if err == io.EOF && root != nil && len(open) == 0 {
@@ -51,20 +51,20 @@ func Parse(body []byte) (*Element, error) {
 		}
 
 		switch token := token.(type) {
-		case xml.Directive:
+		case xml.Directive: // such as a DOCTYPE
 			return nil, ErrXML
 		case xml.StartElement:
-			e := &Element{Name: token.Name, Attr: token.Attr}
+			element := &Element{Name: token.Name, Attr: token.Attr}
 			switch {
 			case len(open) == maxDepth || len(open) == 0 && root != nil:
 				return nil, ErrXML
 			case len(open) == 0:
-				root = e
+				root = element
 			default:
-				above := open[len(open)-1]
-				above.Children = append(above.Children, e)
+				parent := open[len(open)-1]
+				parent.Children = append(parent.Children, element)
 			}
-			open = append(open, e)
+			open = append(open, element)
 		case xml.EndElement:
 			open = open[:len(open)-1]
 		case xml.CharData:
