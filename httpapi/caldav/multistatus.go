@@ -81,12 +81,14 @@ func appendStatus(b []byte, status int) []byte {
 // appendProp appends a property as an element, such as <D:displayname>Home</D:displayname>. A namespace without a
 // standing prefix is declared on the element as X.
 func appendProp(b []byte, p *Prop) []byte {
-	tag, xmlns := p.Name.Local, ""
+	tag := p.Name.Local
+	xmlns := ""
 	switch prefix, known := prefixes[p.Name.Space]; {
 	case known:
 		tag = prefix + ":" + tag
 	case p.Name.Space != "":
-		tag, xmlns = "X:"+tag, ` xmlns:X="`+Escape(p.Name.Space)+`"`
+		tag = "X:" + tag
+		xmlns = ` xmlns:X="` + Escape(p.Name.Space) + `"`
 	}
 	b = append(append(append(b, '<'), tag...), xmlns...)
 	if p.Value == "" {

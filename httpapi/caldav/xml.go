@@ -55,8 +55,9 @@ func Parse(body []byte) (*Element, error) {
 			return nil, ErrXML
 		case xml.StartElement:
 			element := &Element{Name: token.Name, Attr: token.Attr}
+			isSecondRoot := len(open) == 0 && root != nil
 			switch {
-			case len(open) == maxDepth || len(open) == 0 && root != nil:
+			case len(open) == maxDepth || isSecondRoot:
 				return nil, ErrXML
 			case len(open) == 0:
 				root = element
