@@ -41,34 +41,34 @@ func Default() int {
 // nothing can be evicted, the new connection is closed. Unix socket connections are exempt, so an administrator can always
 // connect.
 type Limiter struct {
-	max    int
-	log    *slog.Logger
-	closed *prometheus.CounterVec
+	max         int
+	log         *slog.Logger
+	closedTotal *prometheus.CounterVec
 
-	mu      sync.Mutex
-	open    map[net.Conn]*connection
-	idle    list.List // of *connection, the longest idle first
-	streams list.List // of *connection, the longest silent first
-	told    time.Time
+	mu       sync.Mutex
+	open     map[net.Conn]*connection
+	idle     list.List // of *connection, the longest idle first
+	streams  list.List // of *connection, the longest silent first
+	warnedAt time.Time
 }
 
 type connection struct {
 	net.Conn
-	in    *list.List // idle, streams, or nil while it has another request
-	place *list.Element
+	queue   *list.List // idle, streams, or nil while it has another request
+	element *list.Element
 }
 
 // New returns a Limiter for max connections, with metrics.
 func New(max int, reg prometheus.Registerer, log *slog.Logger) *Limiter {
-	l := &Limiter{max: max, log: log, open: map[net.Conn]*connection{}, closed: prometheus.NewCounterVec(prometheus.CounterOpts{
+	l := &Limiter{max: max, log: log, open: map[net.Conn]*connection{}, closedTotal: prometheus.NewCounterVec(prometheus.CounterOpts{
 		Name: "todod_http_connections_closed_total",
 		Help: "Client connections closed because of todod_http_connections_max: idle ones, event streams, and new ones that found no room.",
 	},
 		[]string{"kind"})}
 	for _, kind := range []string{"idle", "stream", "new"} {
-		l.closed.WithLabelValues(kind)
+		l.closedTotal.WithLabelValues(kind) // exports the series with the value 0
 	}
-	reg.MustRegister(l.closed,
+	reg.MustRegister(l.closedTotal,
 		prometheus.NewGaugeFunc(prometheus.GaugeOpts{Name: "todod_http_connections", Help: "Open connections of clients."}, func() float64 {
 			l.mu.Lock()
 			defer l.mu.Unlock()
@@ -89,7 +89,7 @@ func (l *Limiter) Watch(s *http.Server) {
 	s.ConnContext = func(ctx context.Context, conn net.Conn) context.Context {
 		return context.WithValue(ctx, contextKey{}, conn)
 	}
-	s.ConnState = l.changed
+	s.ConnState = l.onStateChange
 }
 
 // Sent records that the event stream of a request has just sent an event. It ignores HTTP/2 connections, which carry other
@@ -101,56 +101,59 @@ func (l *Limiter) Sent(r *http.Request) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if conn, ok := r.Context().Value(contextKey{}).(net.Conn); ok {
-		l.open[conn].move(&l.streams)
+		l.open[conn].moveTo(&l.streams)
 	}
 }
 
-func (l *Limiter) changed(conn net.Conn, state http.ConnState) {
+// onStateChange is the server's ConnState hook. It admits or closes a new connection, and keeps track of which open
+// connections are idle and so may be evicted.
+func (l *Limiter) onStateChange(conn net.Conn, state http.ConnState) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 
 	switch state {
 	case http.StateNew:
-		if conn.LocalAddr().Network() == "unix" {
+		if conn.LocalAddr().Network() == "unix" { // exempt, so that an administrator can always connect
 			return
 		}
 		if len(l.open) < l.max || l.makeRoom() {
 			c := &connection{Conn: conn}
 			l.open[conn] = c
-			c.move(&l.idle)
+			c.moveTo(&l.idle)
 			return
 		}
 
-		l.closed.WithLabelValues("new").Inc()
+		l.closedTotal.WithLabelValues("new").Inc()
 		conn.Close()
-	case http.StateActive:
-		l.open[conn].move(nil)
+	case http.StateActive: // in no queue, so it cannot be evicted
+		l.open[conn].moveTo(nil)
 	case http.StateIdle:
-		l.open[conn].move(&l.idle)
+		l.open[conn].moveTo(&l.idle)
 	case http.StateClosed, http.StateHijacked:
-		l.open[conn].move(nil)
+		l.open[conn].moveTo(nil)
 		delete(l.open, conn)
 	}
 }
 
-// move puts a connection at the end of another list. It does nothing for a connection that was closed.
-func (c *connection) move(to *list.List) {
+// moveTo puts a connection at the end of an eviction queue, or in none for nil. It ignores a closed connection.
+func (c *connection) moveTo(to *list.List) {
 	if c == nil {
 		return
 	}
-	if c.in != nil {
-		c.in.Remove(c.place)
+	if c.queue != nil {
+		c.queue.Remove(c.element)
 	}
-	c.in = to
+	c.queue = to
 	if to != nil {
-		c.place = to.PushBack(c)
+		c.element = to.PushBack(c)
 	}
 }
 
-// makeRoom closes a connection that has no request, or else an event stream. The caller holds mu.
+// makeRoom closes the longest idle connection on which no request waits, or else the longest silent event stream.
+// It reports whether it closed one. The caller holds mu.
 func (l *Limiter) makeRoom() bool {
-	if time.Since(l.told) > logEvery {
-		l.told = time.Now()
+	if time.Since(l.warnedAt) > logEvery {
+		l.warnedAt = time.Now()
 		l.log.Warn("too many client connections: closing idle ones", "max", l.max)
 	}
 	for e := l.idle.Front(); e != nil; e = e.Next() {
@@ -167,8 +170,8 @@ func (l *Limiter) makeRoom() bool {
 }
 
 func (l *Limiter) close(c *connection, kind string) {
-	l.closed.WithLabelValues(kind).Inc()
-	c.move(nil)
+	l.closedTotal.WithLabelValues(kind).Inc()
+	c.moveTo(nil)
 	delete(l.open, c.Conn)
 	c.Close()
 }
