@@ -24,16 +24,16 @@ import (
 // orders obtains publicly trusted certificates by ACME (RFC 8555). The CA validates a name with a TLS-ALPN challenge on port 443
 // (RFC 8737), which the client ports answer. One name may be validated by DNS instead: see solver.
 type orders struct {
-	c       *Certificates
-	storage *storage
-	cache   *certmagic.Cache
-	port    int
-	issuer  string               // the issuer's name in certmagic's storage keys
-	tried   map[string]time.Time // this node's last attempt for a host or an exposed key
-	byDNS   atomic.Bool          // an attempt for the name that is validated by DNS is running
+	certs           *Certificates
+	storage         *storage
+	cache           *certmagic.Cache
+	port            int
+	issuer          string               // the issuer's name in certmagic's storage keys
+	lastAttempt     map[string]time.Time // this node's last attempt for a host or an exposed key
+	dnsOrderRunning atomic.Bool          // an attempt for the name that is validated by DNS is running
 
-	mu    sync.Mutex
-	found map[string]storedCert
+	mu     sync.Mutex
+	parsed map[string]storedCert
 }
 
 // storedCert is a certificate from the replica.
@@ -44,7 +44,7 @@ type storedCert struct {
 
 // newOrders connects certmagic to the secrets of the cluster.
 func newOrders(c *Certificates, node Node, port int) *orders {
-	o := &orders{c: c, storage: newStorage(node), port: port, found: map[string]storedCert{}, tried: map[string]time.Time{}}
+	o := &orders{certs: c, storage: newStorage(node), port: port, parsed: map[string]storedCert{}, lastAttempt: map[string]time.Time{}}
 	o.cache = certmagic.NewCache(certmagic.CacheOptions{Logger: zap.NewNop(),
 		GetConfigForCert: func(certmagic.Certificate) (*certmagic.Config, error) { return o.config("", nil), nil }})
 	o.issuer = o.config("", nil).Issuers[0].IssuerKey()
@@ -58,7 +58,7 @@ func (o *orders) accounts() string { return "acme/" + certmagic.StorageKeys.Safe
 func readRoots(file string) (*x509.CertPool, error) {
 	text, err := os.ReadFile(file)
 	if err != nil {
-		return nil, fmt.Errorf("the certificate of the ACME server cannot be read: %w", cause(err))
+		return nil, fmt.Errorf("the certificate of the ACME server cannot be read: %w", withoutPath(err))
 	}
 	roots := x509.NewCertPool()
 	if !roots.AppendCertsFromPEM(text) {
@@ -69,7 +69,7 @@ func readRoots(file string) (*x509.CertPool, error) {
 
 // config returns a new configuration for a name or an address. dns is nil for a validation on port 443.
 func (o *orders) config(host string, dns *solver) *certmagic.Config {
-	template := certmagic.ACMEIssuer{CA: o.c.client.Directory, TrustedRoots: o.c.roots, Agreed: true, DisableHTTPChallenge: true,
+	template := certmagic.ACMEIssuer{CA: o.certs.client.Directory, TrustedRoots: o.certs.roots, Agreed: true, DisableHTTPChallenge: true,
 		AltTLSALPNPort: o.port, Logger: zap.NewNop()}
 	if isIP(host) {
 		template.Profile = "shortlived" // the only one in which Let's Encrypt signs IP addresses
@@ -97,11 +97,11 @@ type Status struct {
 }
 
 func (o *orders) status() (all []Status) {
-	for _, host := range o.c.publicHosts() {
+	for _, host := range o.certs.publicHosts() {
 		plan, leaf := o.state(host)
 		s := Status{Host: host, due: true}
 		if leaf != nil {
-			s.Ends, s.due = leaf.NotAfter, due(leaf)
+			s.Ends, s.due = leaf.NotAfter, isDue(leaf)
 		}
 		if plan.needsOrder(leaf) {
 			s.Error = plan.Error
@@ -112,34 +112,35 @@ func (o *orders) status() (all []Status) {
 	return all
 }
 
-// find returns the certificate for a host in this node's replica, nil if there is none.
+// find returns the certificate for a host in this node's replica, or nil if there is none. It caches the parsed
+// certificate, and falls back on the cache while the stored one cannot be read.
 func (o *orders) find(host string) *tls.Certificate {
-	r, err := o.storage.node.Read(context.Background(), server.ReadOptions{Level: server.Stale, Principal: fsm.Root})
+	replica, err := o.storage.node.Read(context.Background(), server.ReadOptions{Level: server.Stale, Principal: fsm.Root})
 	if err != nil { // the node stops or reopens its replica
 		o.mu.Lock()
 		defer o.mu.Unlock()
-		return o.found[host].cert
+		return o.parsed[host].cert
 	}
-	defer r.Close()
+	defer replica.Close()
 
-	chain, ok1 := r.Secret(acmePrefix+certmagic.StorageKeys.SiteCert(o.issuer, host), 0)
-	key, ok2 := r.Secret(acmePrefix+certmagic.StorageKeys.SitePrivateKey(o.issuer, host), 0)
-	if !ok1 || !ok2 {
+	chain, hasChain := replica.Secret(acmePrefix+certmagic.StorageKeys.SiteCert(o.issuer, host), 0)
+	key, hasKey := replica.Secret(acmePrefix+certmagic.StorageKeys.SitePrivateKey(o.issuer, host), 0)
+	if !hasChain || !hasKey {
 		return nil
 	}
 
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	old := o.found[host]
-	if old.chain == chain.Value {
-		return old.cert
+	cached := o.parsed[host]
+	if cached.chain == chain.Value {
+		return cached.cert
 	}
 
 	pair, err := tls.X509KeyPair([]byte(chain.Value), []byte(key.Value))
 	if err != nil { // only one of chain and key has been updated so far
-		return old.cert
+		return cached.cert
 	}
-	o.found[host] = storedCert{strings.Clone(chain.Value), &pair}
+	o.parsed[host] = storedCert{strings.Clone(chain.Value), &pair}
 	return &pair
 }
 
@@ -148,8 +149,8 @@ func (o *orders) answer(hello *tls.ClientHelloInfo) (*tls.Certificate, error) {
 	if slices.Contains(hello.SupportedProtos, acmez.ACMETLS1Protocol) {
 		return o.config("", nil).GetCertificate(hello)
 	}
-	cert := o.find(o.c.requestedHost(o.c.lastShared(), hello))
-	if cert == nil || o.c.now().After(cert.Leaf.NotAfter) {
+	cert := o.find(o.certs.requestedHost(o.certs.lastShared(), hello))
+	if cert == nil || o.certs.now().After(cert.Leaf.NotAfter) {
 		return nil, nil
 	}
 	return cert, nil

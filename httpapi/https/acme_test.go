@@ -18,8 +18,8 @@ func TestRetry(t *testing.T) {
 		refusalsIn := func(d time.Duration) (n int) {
 			for end := time.Now().Add(d); time.Now().Before(end); time.Sleep(time.Minute) {
 				if s.hasWork(nil) {
-					s.after(errors.New("connection refused")) // this does not shorten the pause
-					s.after(fmt.Errorf("order: %w", acme.Problem{Type: acme.ProblemTypeConnection}))
+					s.recordOrder(errors.New("connection refused")) // this does not shorten the pause
+					s.recordOrder(fmt.Errorf("order: %w", acme.Problem{Type: acme.ProblemTypeConnection}))
 					n++
 				}
 			}
@@ -32,7 +32,7 @@ func TestRetry(t *testing.T) {
 		if n := refusalsIn(72 * time.Hour); n != 3 {
 			t.Errorf("%d refusals in three later days", n)
 		}
-		s.after(nil)
+		s.recordOrder(nil)
 		if s.Pause != 0 || s.Error != "" {
 			t.Errorf("after a success: %+v", s)
 		}
@@ -52,7 +52,7 @@ func TestDue(t *testing.T) {
 	now := time.Now()
 	for left, want := range map[time.Duration]bool{31 * 24 * time.Hour: false, 29 * 24 * time.Hour: true, -time.Hour: true} {
 		end := now.Add(left)
-		if got := due(&x509.Certificate{NotBefore: end.AddDate(0, 0, -90), NotAfter: end}); got != want {
+		if got := isDue(&x509.Certificate{NotBefore: end.AddDate(0, 0, -90), NotAfter: end}); got != want {
 			t.Errorf("%s before the end of 90 days: %v", left, got)
 		}
 	}

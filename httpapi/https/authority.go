@@ -97,6 +97,7 @@ func newAuthority() (string, error) {
 		pem.EncodeToMemory(&pem.Block{Type: "EC PRIVATE KEY", Bytes: secret})...)), nil
 }
 
+// parseAuthority parses a stored CA: its ECDSA key and one or more certificates, all in one PEM text.
 func parseAuthority(text string) (*authority, error) {
 	pair, err := tls.X509KeyPair([]byte(text), []byte(text))
 	if err != nil {
@@ -141,7 +142,7 @@ func sign(template *x509.Certificate, by *authority) (cert *x509.Certificate, ke
 
 // Authority returns the certificate of the cluster's authority in PEM, and its SHA-256 in hex. Both are "" if there is none.
 func (c *Certificates) Authority() (certificate, fingerprint string) {
-	s := c.shared()
+	s := c.readShared()
 	if s.authority == nil {
 		return "", ""
 	}
@@ -157,9 +158,9 @@ type shared struct {
 	read    bool // the replica was open
 }
 
-// lastShared is shared for a handshake. While the node stops or reopens its replica, it returns the last state that it read.
+// lastShared is readShared for a handshake. While the node stops or reopens its replica, it returns the last state read.
 func (c *Certificates) lastShared() shared {
-	s := c.shared()
+	s := c.readShared()
 	if s.read {
 		c.last.Store(&s)
 	} else if last := c.last.Load(); last != nil {
@@ -168,59 +169,60 @@ func (c *Certificates) lastShared() shared {
 	return s
 }
 
-// shared reads that state from the local replica. Running 'todod setup' on any node changes it.
-func (c *Certificates) shared() (s shared) {
+// readShared reads the cluster's address, host names and CA from the local replica. Parts that are missing or
+// unreadable stay zero. Running 'todod setup' on any node changes this state.
+func (c *Certificates) readShared() (state shared) {
 	node := c.node.Load()
 	if node == nil {
-		return s
+		return state
 	}
 
-	r, err := (*node).Read(context.Background(), server.ReadOptions{Level: server.Stale, Principal: fsm.Root})
+	replica, err := (*node).Read(context.Background(), server.ReadOptions{Level: server.Stale, Principal: fsm.Root})
 	if err != nil {
-		return s
+		return state
 	}
-	defer r.Close()
+	defer replica.Close()
 
-	s.address, s.read = r.ClusterAddress(), true
-	if names, ok := r.Secret(fsm.SecretNames, 0); ok {
-		s.names = strings.Split(strings.Clone(names.Value), ",")
+	state.address, state.read = replica.ClusterAddress(), true
+	if names, ok := replica.Secret(fsm.SecretNames, 0); ok {
+		state.names = strings.Split(strings.Clone(names.Value), ",")
 	}
 
-	stored, ok := r.Secret(caKey, 0)
+	stored, ok := replica.Secret(caKey, 0)
 	if !ok {
-		return s
+		return state
 	}
 
-	if s.authority = c.signer.Load(); s.authority != nil && s.pem == stored.Value {
-		return s
+	if state.authority = c.parsedCA.Load(); state.authority != nil && state.pem == stored.Value {
+		return state
 	}
-	if s.authority, err = parseAuthority(strings.Clone(stored.Value)); err != nil {
+	if state.authority, err = parseAuthority(strings.Clone(stored.Value)); err != nil {
 		c.cfg.Logger.Error("the cluster's certificate authority cannot be used", "err", err)
-		return s
+		return state
 	}
-	c.signer.Store(s.authority)
-	return s
+	c.parsedCA.Store(state.authority)
+	return state
 }
 
 // Prepare creates the cluster's CA if there is none, and repairs the dates that a wrong clock gave it.
 // On success, the local replica has the CA.
 func (c *Certificates) Prepare(ctx context.Context) error {
-	for c.shared().authority == nil {
+	for c.readShared().authority == nil {
 		node := *c.node.Load()
-		r, err := node.Read(ctx, server.ReadOptions{Level: server.Linearizable, Principal: fsm.Root})
+		replica, err := node.Read(ctx, server.ReadOptions{Level: server.Linearizable, Principal: fsm.Root})
 		if err != nil {
 			return err
 		}
-		_, has := r.Secret(caKey, 0)
-		r.Close()
-		if has {
+		_, exists := replica.Secret(caKey, 0)
+		replica.Close()
+		if exists { // another node has created it
 			return nil
 		}
-		text, err := newAuthority()
+		caPEM, err := newAuthority()
 		if err != nil {
 			return err
 		}
-		create := fsm.SetSecret{Key: caKey, Value: text, Compare: true} // another node may have been faster
+		create := fsm.SetSecret{Key: caKey, Value: caPEM, Compare: true} // another node may have been faster
 		if _, err = node.SetSecret(ctx, create); err != nil {
 			return err
 		}
@@ -243,34 +245,34 @@ func inDomains(host string, domains []string) bool {
 // Covers reports whether browsers can get a certificate for host that they accept. They cannot if it is private, but lies outside
 // the name constraints of the cluster's CA.
 func (c *Certificates) Covers(host string) bool {
-	s := c.shared()
+	s := c.readShared()
 	return c.cfg.CertFile != "" || IsPublic(host) || s.authority == nil || s.permits(host)
 }
 
 // fromClusterCA returns a certificate from the cluster's CA for a connection. Its names come from the settings, never from a client.
 // Names outside the CA's constraints get a separate certificate, because one such name would invalidate all others.
 func (c *Certificates) fromClusterCA(hello *tls.ClientHelloInfo) (*tls.Certificate, error) {
-	s, now := c.lastShared(), c.now()
-	if s.authority == nil {
+	cluster, now := c.lastShared(), c.now()
+	if cluster.authority == nil {
 		return c.selfSigned()
 	}
 
-	host := c.requestedHost(s, hello)
-	outside := !s.permits(host)
+	host := c.requestedHost(cluster, hello)
+	outsideConstraints := !cluster.permits(host)
 
 	var names []string
 	var ips []net.IP // also the local addresses that clients have connected to before
-	issued := &c.inside
-	if outside {
-		issued = &c.outside
+	cacheSlot := &c.permittedCert
+	if outsideConstraints {
+		cacheSlot = &c.unpermittedCert
 	}
-	old := *issued
-	if old != nil {
-		ips = slices.Clip(old.Leaf.IPAddresses)
+	cached := *cacheSlot
+	if cached != nil {
+		ips = slices.Clip(cached.Leaf.IPAddresses)
 	}
-	for _, name := range withNames(nil, append(s.names, "localhost", c.ownHost(), host)...) {
+	for _, name := range withNames(nil, append(cluster.names, "localhost", c.ownHost(), host)...) {
 		switch ip := net.ParseIP(name); {
-		case s.permits(name) == outside:
+		case cluster.permits(name) == outsideConstraints: // it belongs in the other certificate
 		case ip == nil:
 			names = append(names, name)
 		case !slices.ContainsFunc(ips, ip.Equal):
@@ -278,13 +280,13 @@ func (c *Certificates) fromClusterCA(hello *tls.ClientHelloInfo) (*tls.Certifica
 		}
 	}
 
-	if old != nil && s.signed(old) && isFresh(old.Leaf, now) && slices.Equal(old.Leaf.DNSNames, names) &&
-		len(old.Leaf.IPAddresses) == len(ips) {
-		return old, nil
+	if cached != nil && cluster.signed(cached) && isFresh(cached.Leaf, now) && slices.Equal(cached.Leaf.DNSNames, names) &&
+		len(cached.Leaf.IPAddresses) == len(ips) {
+		return cached, nil
 	}
-	cert, err := s.issue(names, ips, now)
+	cert, err := cluster.issue(names, ips, now)
 	if err == nil {
-		*issued = cert
+		*cacheSlot = cert
 	}
 	return cert, err
 }

@@ -70,14 +70,14 @@ func TestAuthority(t *testing.T) {
 		}
 	}
 	// Server names that clients invent do not trigger new certificates.
-	before := c.inside
+	before := c.permittedCert
 	for range 100 {
 		if conn, err := tls.Dial("tcp", addr, &tls.Config{RootCAs: trust, ServerName: "a.local"}); err == nil {
 			conn.Close()
 			t.Fatal("an invented name was certified")
 		}
 	}
-	if before == nil || c.inside != before || c.outside == nil {
+	if before == nil || c.permittedCert != before || c.unpermittedCert == nil {
 		t.Error("want the same certificate as before inside the constraints, and one outside them")
 	}
 }

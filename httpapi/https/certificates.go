@@ -36,21 +36,21 @@ type Config struct {
 type Certificates struct {
 	cfg Config
 
-	mu       sync.Mutex
-	fromFile *tls.Certificate
-	changed  [2]time.Time // modification times of the files at the last load
-	looked   time.Time
-	first    *tls.Certificate // until the cluster has an authority
-	inside   *tls.Certificate // from the authority, for the names inside its constraints
-	outside  *tls.Certificate // from the authority, for the other names
+	mu              sync.Mutex
+	fromFile        *tls.Certificate
+	loadedModTimes  [2]time.Time // modification times of the files at the last load
+	checkedAt       time.Time
+	selfSignedCert  *tls.Certificate // until the cluster has an authority
+	permittedCert   *tls.Certificate // from the authority, for the names inside its constraints
+	unpermittedCert *tls.Certificate // from the authority, for the other names
 
-	roots  *x509.CertPool
-	client *acme.Client           // for the requests that certmagic does not make
-	host   atomic.Pointer[string] // the advertised host of this node
-	orders atomic.Pointer[orders] // nil if this node gets no certificates by ACME
-	node   atomic.Pointer[Node]
-	signer atomic.Pointer[authority]
-	last   atomic.Pointer[shared] // see lastShared
+	roots    *x509.CertPool
+	client   *acme.Client           // for the requests that certmagic does not make
+	host     atomic.Pointer[string] // the advertised host of this node
+	orders   atomic.Pointer[orders] // nil if this node gets no certificates by ACME
+	node     atomic.Pointer[Node]
+	parsedCA atomic.Pointer[authority]
+	last     atomic.Pointer[shared] // see lastShared
 }
 
 // reloadInterval is the minimum time between checks for changed files.
@@ -101,6 +101,8 @@ func (c *Certificates) setHost(host string, port int) {
 	}
 }
 
+// maintain runs until ctx ends. It makes sure that the cluster has a CA. On a node that uses ACME, it also revokes
+// the keys from stolen disks and renews the public certificates.
 func (c *Certificates) maintain(ctx context.Context) {
 	for {
 		pause := renewalInterval
@@ -125,7 +127,7 @@ func (c *Certificates) Status() []Status {
 		defer c.mu.Unlock()
 		c.reload()
 		leaf := c.fromFile.Leaf
-		return []Status{{Host: cmp.Or(strings.Join(leaf.DNSNames, " "), leaf.Subject.CommonName), Ends: leaf.NotAfter, due: due(leaf)}}
+		return []Status{{Host: cmp.Or(strings.Join(leaf.DNSNames, " "), leaf.Subject.CommonName), Ends: leaf.NotAfter, due: isDue(leaf)}}
 	}
 	if o := c.orders.Load(); o != nil {
 		return o.status()
@@ -161,6 +163,8 @@ func (c *Certificates) TrustedAt(host string) bool {
 // Use gives access to the secrets of the cluster. Until then, only the certificate files are available.
 func (c *Certificates) Use(node Node) { c.node.Store(&node) }
 
+// get chooses the certificate for a handshake: one from ACME, or else the configured file, or else one from the
+// cluster's CA.
 func (c *Certificates) get(hello *tls.ClientHelloInfo) (*tls.Certificate, error) {
 	if o := c.orders.Load(); o != nil {
 		if cert, err := o.answer(hello); cert != nil || err != nil {
@@ -179,11 +183,11 @@ func (c *Certificates) get(hello *tls.ClientHelloInfo) (*tls.Certificate, error)
 // reload rereads the files if either has changed. If certificate and key do not match, it keeps the old pair, because one file is
 // probably still being written.
 func (c *Certificates) reload() {
-	if time.Since(c.looked) < reloadInterval {
+	if time.Since(c.checkedAt) < reloadInterval {
 		return
 	}
-	c.looked = time.Now()
-	if times, err := c.times(); err != nil || times == c.changed {
+	c.checkedAt = time.Now()
+	if times, err := c.modTimes(); err != nil || times == c.loadedModTimes {
 		return
 	}
 	if err := c.load(); err != nil {
@@ -194,7 +198,7 @@ func (c *Certificates) reload() {
 }
 
 func (c *Certificates) load() error {
-	times, err := c.times()
+	times, err := c.modTimes()
 	if err != nil {
 		return fmt.Errorf("the certificate cannot be read: %w", withUser(err))
 	}
@@ -202,11 +206,11 @@ func (c *Certificates) load() error {
 	if err != nil {
 		return fmt.Errorf("the certificate cannot be used: %w", withUser(err))
 	}
-	c.fromFile, c.changed = &pair, times
+	c.fromFile, c.loadedModTimes = &pair, times
 	return nil
 }
 
-func (c *Certificates) times() (at [2]time.Time, err error) {
+func (c *Certificates) modTimes() (at [2]time.Time, err error) {
 	for i, name := range []string{c.cfg.CertFile, c.cfg.KeyFile} {
 		info, err := os.Stat(name)
 		if err != nil {
@@ -222,11 +226,11 @@ func withUser(err error) error {
 	if errors.Is(err, fs.ErrPermission) {
 		return fmt.Errorf("%w: copy it to a place where user %d may read it", err, os.Geteuid())
 	}
-	return cause(err)
+	return withoutPath(err)
 }
 
-// cause returns the error without the path of a file.
-func cause(err error) error {
+// withoutPath returns the error without the path of a file.
+func withoutPath(err error) error {
 	if file := (*fs.PathError)(nil); errors.As(err, &file) {
 		return file.Err
 	}
@@ -236,12 +240,12 @@ func cause(err error) error {
 // selfSigned returns a self-signed certificate, which provides encryption but no authentication.
 func (c *Certificates) selfSigned() (*tls.Certificate, error) {
 	now := c.now()
-	if c.first != nil && isFresh(c.first.Leaf, now) {
-		return c.first, nil
+	if c.selfSignedCert != nil && isFresh(c.selfSignedCert.Leaf, now) {
+		return c.selfSignedCert, nil
 	}
 	leaf, key, der, err := sign(leafTemplate(now), nil)
 	if err == nil {
-		c.first = &tls.Certificate{Certificate: [][]byte{der}, PrivateKey: key, Leaf: leaf}
+		c.selfSignedCert = &tls.Certificate{Certificate: [][]byte{der}, PrivateKey: key, Leaf: leaf}
 	}
-	return c.first, err
+	return c.selfSignedCert, err
 }

@@ -58,24 +58,24 @@ func isFresh(leaf *x509.Certificate, now time.Time) bool {
 // repairDates stores the CA with the fixed dates if it is not valid now. Older releases dated it by one machine's clock. A valid
 // CA stays as it is, because people compare its fingerprint.
 func (c *Certificates) repairDates(ctx context.Context) error {
-	a, now := c.shared().authority, c.now()
-	covers := func(begins, ends time.Time) bool { return now.After(begins) && now.Add(leafLasts).Before(ends) }
-	if a == nil || covers(a.cert.NotBefore, a.cert.NotAfter) || !covers(caBegins, caEnds) {
+	ca, now := c.readShared().authority, c.now()
+	outlastsNewLeaf := func(begins, ends time.Time) bool { return now.After(begins) && now.Add(leafLasts).Before(ends) }
+	if ca == nil || outlastsNewLeaf(ca.cert.NotBefore, ca.cert.NotAfter) || !outlastsNewLeaf(caBegins, caEnds) {
 		return nil
 	}
-	text, err := a.redate()
+	caPEM, err := ca.redate()
 	if err != nil {
 		return err
 	}
-	done, err := (*c.node.Load()).SetSecret(ctx, fsm.SetSecret{
+	stored, err := (*c.node.Load()).SetSecret(ctx, fsm.SetSecret{
 		Key:     caKey,
-		Value:   text,
+		Value:   caPEM,
 		Compare: true, // another node may have been faster
-		Old:     a.pem,
+		Old:     ca.pem,
 	})
-	if done {
+	if stored {
 		c.cfg.Logger.Warn("corrected the dates of the cluster's certificate authority: install /ca.pem again on devices that refuse it",
-			"began", a.cert.NotBefore, "ended", a.cert.NotAfter)
+			"began", ca.cert.NotBefore, "ended", ca.cert.NotAfter)
 	}
 	return err
 }

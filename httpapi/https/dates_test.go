@@ -143,7 +143,7 @@ func TestAuthorityWithWrongDates(t *testing.T) {
 			if _, err := handshake(addr, old, 0); (err == nil) != c.trusted {
 				t.Errorf("a device with the first certificate: %v", err)
 			}
-			text := []byte(certs.shared().pem)
+			text := []byte(certs.readShared().pem)
 			pair, err := tls.X509KeyPair(text, text) // as an older node reads it
 			if err != nil {
 				t.Fatal(err)
@@ -208,7 +208,7 @@ func TestHandshakeWaitsForTheReplica(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer conn.Close()
-	if leaf := <-early; leaf == nil || leaf.CheckSignatureFrom(c.shared().cert) != nil {
+	if leaf := <-early; leaf == nil || leaf.CheckSignatureFrom(c.readShared().cert) != nil {
 		t.Error("the early client got no certificate of the CA")
 	}
 	installed, _ := c.Authority()

@@ -60,7 +60,7 @@ func (s *solver) checkToken() error {
 
 // Present implements acmez.Solver.
 func (s *solver) Present(ctx context.Context, c acme.Challenge) error {
-	return s.changeText(ctx, present, c.DNS01KeyAuthorization())
+	return s.changeTXT(ctx, present, c.DNS01KeyAuthorization())
 }
 
 // Wait implements acmez.Waiter.
@@ -75,30 +75,30 @@ func (s *solver) Wait(ctx context.Context, _ acme.Challenge) error {
 
 // CleanUp implements acmez.Solver. It also works after the order has timed out.
 func (s *solver) CleanUp(ctx context.Context, c acme.Challenge) error {
-	return s.changeText(context.WithoutCancel(ctx), cleanup, c.DNS01KeyAuthorization())
+	return s.changeTXT(context.WithoutCancel(ctx), cleanup, c.DNS01KeyAuthorization())
 }
 
 // PointName sets the A record of a name at its provider, and returns the setting with the name's zone. An empty token stands for the
 // stored one. A program cannot set that record, so it adds and deletes a TXT record as a test. The cluster is not changed. An error
 // is a sentence for the operator, without the token.
-func (c *Certificates) PointName(ctx context.Context, d server.DNS, token string, ip netip.Addr) (server.DNS, error) {
-	s := &solver{d, token, c.cfg.DNSCommand}
-	if stored := c.solverFor(d.Name); token == "" && d.HasToken && stored != nil && stored.Provider == d.Provider {
-		s.token = stored.token
+func (c *Certificates) PointName(ctx context.Context, setting server.DNS, token string, ip netip.Addr) (server.DNS, error) {
+	provider := &solver{setting, token, c.cfg.DNSCommand}
+	if stored := c.solverFor(setting.Name); token == "" && setting.HasToken && stored != nil && stored.Provider == setting.Provider {
+		provider.token = stored.token
 	}
-	if err := s.checkToken(); err != nil {
-		return d, err
+	if err := provider.checkToken(); err != nil {
+		return setting, err
 	}
-	if d.Provider != server.DNSCommand {
-		err := s.setAddress(ctx, ip)
-		return s.DNS, err
+	if setting.Provider != server.DNSCommand {
+		err := provider.setAddress(ctx, ip)
+		return provider.DNS, err
 	}
-	if !s.runsHere() {
-		return d, providerError("this node has no program for DNS records: set TODOD_DNS_COMMAND in /etc/todod.env, and restart todod")
+	if !provider.runsHere() {
+		return setting, providerError("this node has no program for DNS records: set TODOD_DNS_COMMAND in /etc/todod.env, and restart todod")
 	}
 	value := rand.Text()
-	if err := s.changeText(ctx, present, value); err != nil {
-		return d, err
+	if err := provider.changeTXT(ctx, present, value); err != nil {
+		return setting, err
 	}
-	return d, s.changeText(context.WithoutCancel(ctx), cleanup, value)
+	return setting, provider.changeTXT(context.WithoutCancel(ctx), cleanup, value)
 }

@@ -68,6 +68,7 @@ func (s *solver) setAddress(ctx context.Context, ip netip.Addr) error {
 		}
 	}
 
+	// Each round drops the first label: a.example.org, then example.org.
 	for ; strings.Contains(s.Zone, "."); _, s.Zone, _ = strings.Cut(s.Zone, ".") {
 		_, err := s.records().SetRecords(ctx, s.Zone, []libdns.Record{libdns.Address{
 			Name: libdns.RelativeName(s.Name, s.Zone),
@@ -92,8 +93,8 @@ func isKnownRecord(err error) bool {
 	return err != nil && (strings.Contains(err.Error(), "{Code:81057 ") || strings.Contains(err.Error(), "{Code:81058 "))
 }
 
-// changeText adds or deletes the TXT record of a challenge.
-func (s *solver) changeText(ctx context.Context, verb, value string) error {
+// changeTXT adds (verb present) or deletes (verb cleanup) the TXT record of a DNS-01 challenge.
+func (s *solver) changeTXT(ctx context.Context, verb, value string) error {
 	ctx, cancel := context.WithTimeout(ctx, providerTimeout)
 	defer cancel()
 	if s.Provider == server.DNSCommand {
@@ -108,23 +109,24 @@ func (s *solver) changeText(ctx context.Context, verb, value string) error {
 		TTL:  recordTTL,
 		Text: value,
 	}})
-	if verb == present && isKnownRecord(err) {
+	if verb == present && isKnownRecord(err) { // left over from an interrupted order
 		return nil
 	}
 	return s.explain(err)
 }
 
-// explain turns an error of a library into a providerError.
+// explain turns an error of the Cloudflare or DuckDNS library into advice for the operator. It returns nil for nil.
+// The providers' refusals can be told apart only by their texts.
 func (s *solver) explain(err error) error {
 	provider := map[string]string{server.DuckDNS: "DuckDNS", server.Cloudflare: "Cloudflare"}[s.Provider]
-	var lost *url.Error
+	var networkErr *url.Error
 	switch {
 	case err == nil:
 		return nil
-	case errors.As(err, &lost):
-		return providerError(provider + " does not answer (" + s.quote(lost.Err.Error()) +
+	case errors.As(err, &networkErr):
+		return providerError(provider + " does not answer (" + s.quote(networkErr.Err.Error()) +
 			"): check this machine's internet connection, and run setup again")
-	case strings.Contains(err.Error(), "{Code:9003 "):
+	case strings.Contains(err.Error(), "{Code:9003 "): // Cloudflare's code for an address that it cannot proxy
 		return providerError("Cloudflare proxies " + s.Name +
 			", which allows no private address: turn the record's proxy off (DNS only), and run setup again")
 	case s.Provider == server.Cloudflare:
@@ -167,11 +169,11 @@ func (s *solver) run(ctx context.Context, verb, value string) error {
 	case ctx.Err() != nil:
 		return providerError("the DNS command did not finish '" + verb + "' in time: make it return within 30 s, and run setup again")
 	}
-	why := cause(err).Error()
-	if last := s.quote(string(out)); last != "" {
-		why += ", " + last
+	failure := withoutPath(err).Error()
+	if lastLine := s.quote(string(out)); lastLine != "" {
+		failure += ", " + lastLine
 	}
-	return providerError("the DNS command failed at '" + verb + "' (" + why + "): check it and its token, and run setup again")
+	return providerError("the DNS command failed at '" + verb + "' (" + failure + "): check it and its token, and run setup again")
 }
 
 // tail is a writer that keeps the last keptOutput bytes.

@@ -42,7 +42,7 @@ func (n dyingNode) SetSecret(ctx context.Context, s fsm.SetSecret) (bool, error)
 // the locks, and then get the certificate.
 func takeOverOrder(t *testing.T, survivor *orders, n *server.Node, fake *fakeProviders, skip func(time.Duration)) {
 	d := server.DNS{Name: "other.example.org", Provider: server.Cloudflare, Zone: "example.org", Wait: time.Millisecond, HasToken: true}
-	ctx, c := t.Context(), survivor.c
+	ctx, c := t.Context(), survivor.certs
 	must(t, errors.Join(n.SetDNS(ctx, d, flareToken), c.SetNames(ctx, []string{d.Name}, c.Names())))
 	before, publish := len(fake.all()), fake.publish
 

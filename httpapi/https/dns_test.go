@@ -122,7 +122,7 @@ func TestDNSCommand(t *testing.T) {
 	t.Setenv("RESTIC_PASSWORD", "of-the-backups")
 	t.Setenv("AWS_SECRET_ACCESS_KEY", "of-the-backups")
 	s := script(t, `{ printf '%s|' "$@"; cat; env; } >"$0.out"`)
-	must(t, s.changeText(t.Context(), present, "-a; b"))
+	must(t, s.changeTXT(t.Context(), present, "-a; b"))
 	out, err := os.ReadFile(s.program + ".out")
 	must(t, err)
 	env, ok := strings.CutPrefix(string(out), "present|_acme-challenge.smith.dedyn.io.|-a; b|s3cr3t+to/ken\n")
@@ -131,9 +131,9 @@ func TestDNSCommand(t *testing.T) {
 	}
 
 	s = script(t, `read -r token; head -c 100000 /dev/zero; echo; echo "401 for $token" >&2; exit 22`)
-	wantSentence(t, s.changeText(t.Context(), cleanup, "x"), "failed at 'cleanup' (exit status 22, 401 for [token])", s.token)
+	wantSentence(t, s.changeTXT(t.Context(), cleanup, "x"), "failed at 'cleanup' (exit status 22, 401 for [token])", s.token)
 	must(t, os.Remove(s.program))
-	wantSentence(t, s.changeText(t.Context(), present, "x"), "no such file", s.token)
+	wantSentence(t, s.changeTXT(t.Context(), present, "x"), "no such file", s.token)
 }
 
 // A program that hangs is ended, with its children.
@@ -145,7 +145,7 @@ func TestDNSCommandThatHangs(t *testing.T) {
 	}
 	ctx, cancel := context.WithCancel(t.Context())
 	failed := make(chan error)
-	go func() { failed <- s.changeText(ctx, present, "x") }()
+	go func() { failed <- s.changeTXT(ctx, present, "x") }()
 	pipe, err := os.Open(s.program + ".pipe") // it returns when the child runs
 	must(t, err)
 	defer pipe.Close()
@@ -181,13 +181,13 @@ func TestManualScriptForDeSEC(t *testing.T) {
 	text := regexp.MustCompile("(?s)#!/bin/sh\n(.*?)https://desec.io(.*?)```").FindStringSubmatch(string(page))
 	s := script(t, text[1]+fake.URL+text[2])
 	for _, step := range [][2]string{{present, `["-v"]`}, {cleanup, "[]"}} {
-		must(t, s.changeText(t.Context(), step[0], "-v"))
+		must(t, s.changeTXT(t.Context(), step[0], "-v"))
 		if got, want := <-got, "PUT /api/v1/domains/smith.dedyn.io/rrsets/ [{_acme-challenge TXT 3600 "+step[1]+"}]"; got != want {
 			t.Errorf("got %s, want %s", got, want)
 		}
 	}
 	s.token = "wrong-one"
-	wantSentence(t, s.changeText(t.Context(), present, "v"), "401", s.token)
+	wantSentence(t, s.changeTXT(t.Context(), present, "v"), "401", s.token)
 }
 
 // useDNS starts pebble-challtestsrv on loopback, and makes the ACME server validate names with it. It returns a function that
@@ -236,7 +236,7 @@ func TestOrdersByDNS_Slow(t *testing.T) {
 		t.Helper()
 		must(t, errors.Join(n.SetDNS(ctx, d, token), c.SetNames(ctx, []string{d.Name}, slices.DeleteFunc(c.Names(), func(name string) bool { return name == d.Name }))))
 		o.renew(ctx)
-		waitUntil(t, "the order", func() bool { return !o.byDNS.Load() })
+		waitUntil(t, "the order", func() bool { return !o.dnsOrderRunning.Load() })
 		must(t, o.storage.read(ctx, func(*server.Reading) {}))
 		s, _ := o.state(d.Name)
 		return s

@@ -134,7 +134,7 @@ func TestFiles(t *testing.T) {
 	shows := func(want *x509.Certificate) {
 		t.Helper()
 		c.mu.Lock()
-		c.looked = time.Time{} // as if a second had passed
+		c.checkedAt = time.Time{} // as if a second had passed
 		c.mu.Unlock()
 		conn, err := tls.Dial("tcp", addr, &tls.Config{InsecureSkipVerify: true})
 		if err != nil {

@@ -11,7 +11,7 @@ import (
 )
 
 // Names returns the names and addresses that people use for the cluster, as far as this node knows.
-func (c *Certificates) Names() []string { return c.shared().names }
+func (c *Certificates) Names() []string { return c.readShared().names }
 
 // AddName adds a host name or an address that people use for the cluster.
 func (c *Certificates) AddName(ctx context.Context, name string) error {
@@ -43,6 +43,8 @@ func withNames(names []string, add ...string) []string {
 	return names
 }
 
+// changeNames applies change to the cluster's host names, which are stored as one secret with commas between them.
+// It uses compare-and-swap, so change may be called more than once.
 func (c *Certificates) changeNames(ctx context.Context, change func([]string) []string) error {
 	node := *c.node.Load()
 	for { // the read is linearizable, so the loop repeats only if another write came in between
@@ -50,11 +52,11 @@ func (c *Certificates) changeNames(ctx context.Context, change func([]string) []
 		if err := newStorage(node).read(ctx, func(r *server.Reading) { old = secret(r, fsm.SecretNames) }); err != nil {
 			return err
 		}
-		now := strings.Join(change(withNames(nil, strings.Split(old, ",")...)), ",")
-		if now == old {
+		updated := strings.Join(change(withNames(nil, strings.Split(old, ",")...)), ",")
+		if updated == old {
 			return nil
 		}
-		if done, err := node.SetSecret(ctx, fsm.SetSecret{Key: fsm.SecretNames, Value: now, Compare: true, Old: old}); done || err != nil {
+		if done, err := node.SetSecret(ctx, fsm.SetSecret{Key: fsm.SecretNames, Value: updated, Compare: true, Old: old}); done || err != nil {
 			return err
 		}
 	}
@@ -71,7 +73,7 @@ func (c *Certificates) ownHost() string {
 // publicHosts returns the hosts that need a publicly trusted certificate: this node's host, then the names of the cluster. It
 // leaves out the IP addresses of other nodes, and all names if a proxy serves the cluster.
 func (c *Certificates) publicHosts() []string {
-	s, own := c.shared(), c.ownHost()
+	s, own := c.readShared(), c.ownHost()
 	return slices.DeleteFunc(withNames([]string{own}, s.names...), func(host string) bool {
 		if len(s.address.Proxies) > 0 {
 			return !IsPublic(host) || host != own || host == s.address.Host()

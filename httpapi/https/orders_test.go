@@ -46,7 +46,7 @@ func wantClusterCA(t *testing.T, c *Certificates, host, local string) {
 	cert, err := c.get(hello)
 	must(t, err)
 	roots := x509.NewCertPool()
-	roots.AddCert(c.shared().cert)
+	roots.AddCert(c.readShared().cert)
 	if _, err := cert.Leaf.Verify(x509.VerifyOptions{Roots: roots, DNSName: host}); err != nil {
 		t.Errorf("the cluster's authority has not signed for %s: %v", host, err)
 	}
@@ -93,7 +93,7 @@ func TestOrdersOfACluster(t *testing.T) {
 		c.orders.Store(newOrders(c, n, int(netip.MustParseAddrPort(addr).Port())))
 		nodes = append(nodes, c.orders.Load())
 	}
-	o, c := nodes[0], nodes[0].c
+	o, c := nodes[0], nodes[0].certs
 	renew := func(issued, refused int) {
 		t.Helper()
 		log.Reset()

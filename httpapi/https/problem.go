@@ -38,22 +38,24 @@ func (c *Certificates) Missing() bool { return slices.ContainsFunc(c.Status(), S
 
 func (s Status) missing() bool { return s.Ends.IsZero() && s.Error != "" }
 
+// problemOf describes the worst problem among the certificates: one that has expired, or else one that is missing, or
+// else one that will expire. text is "" if there is none. fromFile says that they come from a file, not from ACME.
 func problemOf(all []Status, fromFile bool, now time.Time) (text string, expired bool) {
 	missing := ""
-	for _, s := range all {
-		ends, why := s.Ends.UTC().Format("2 Jan 2006 15:04 MST"), ""
-		if s.Error != "" {
-			why = ": " + s.Error
+	for _, status := range all {
+		ends, why := status.Ends.UTC().Format("2 Jan 2006 15:04 MST"), ""
+		if status.Error != "" {
+			why = ": " + status.Error
 		}
 		switch {
-		case !s.due && !s.unrenewed: // another node may have renewed it since this one failed
-		case s.missing():
-			missing = s.Host + " has no certificate" + why
-		case s.Ends.IsZero(): // the first order is under way
-		case now.After(s.Ends):
-			return "the certificate for " + s.Host + " expired on " + ends + why, true
-		case s.Error != "" || fromFile && s.Ends.Sub(now) < fileWarning:
-			text = "the certificate for " + s.Host + " expires on " + ends + why
+		case !status.due && !status.unrenewed: // another node may have renewed it since this one failed
+		case status.missing():
+			missing = status.Host + " has no certificate" + why
+		case status.Ends.IsZero(): // the first order is under way
+		case now.After(status.Ends):
+			return "the certificate for " + status.Host + " expired on " + ends + why, true
+		case status.Error != "" || fromFile && status.Ends.Sub(now) < fileWarning:
+			text = "the certificate for " + status.Host + " expires on " + ends + why
 		}
 	}
 	return cmp.Or(missing, text), false

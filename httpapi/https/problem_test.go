@@ -66,10 +66,10 @@ func TestFailedEarlyRenewalIsAProblem(t *testing.T) {
 
 	plan := schedule{Advised: time.Now().Add(-time.Hour)}
 	check("before the attempt", plan, 0)
-	plan.after(errors.New("refused"))
+	plan.recordOrder(errors.New("refused"))
 	check("after a failure", plan, 1)
 	check("with the error of an order that is no longer needed", schedule{Error: "refused"}, 0)
-	plan.after(nil)
+	plan.recordOrder(nil)
 	check("after a success", plan, 0)
 }
 

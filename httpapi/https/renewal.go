@@ -40,10 +40,10 @@ type schedule struct {
 	Advised time.Time     `json:"advised,omitzero"` // when it wants the certificate to be renewed
 }
 
-// after records the result of an order. A refusal pauses the whole cluster, because refusals count against rate limits. So does
+// recordOrder records the result of an order. A refusal pauses the whole cluster, because refusals count against rate limits. So does
 // an error of the DNS provider, which comes after the order was opened.
-func (s *schedule) after(err error) {
-	s.Error = reason(err)
+func (s *schedule) recordOrder(err error) {
+	s.Error = failureReason(err)
 	switch {
 	case err == nil:
 		*s = schedule{Asked: time.Now()}
@@ -59,7 +59,7 @@ func (s schedule) needsOrder(leaf *x509.Certificate) bool {
 		return true
 	}
 	lifetime := leaf.NotAfter.Sub(leaf.NotBefore)
-	return due(leaf) || lifetime < shortLived && time.Until(leaf.NotAfter) < lifetime/2 ||
+	return isDue(leaf) || lifetime < shortLived && time.Until(leaf.NotAfter) < lifetime/2 ||
 		!s.Advised.IsZero() && time.Now().After(s.Advised)
 }
 
@@ -70,8 +70,8 @@ func (s schedule) hasWork(leaf *x509.Certificate) bool {
 	return !paused && (s.needsOrder(leaf) || time.Since(s.Asked).Abs() > adviceInterval)
 }
 
-// due reports whether a certificate has less than a third of its lifetime left.
-func due(leaf *x509.Certificate) bool {
+// isDue reports whether a certificate has less than a third of its lifetime left.
+func isDue(leaf *x509.Certificate) bool {
 	return time.Until(leaf.NotAfter) < leaf.NotAfter.Sub(leaf.NotBefore)/3
 }
 
@@ -86,37 +86,38 @@ func (o *orders) state(host string) (s schedule, leaf *x509.Certificate) {
 
 // renew orders each certificate that is missing or due for renewal, unless its host is in backoff.
 func (o *orders) renew(ctx context.Context) {
-	if len(o.c.shared().names) == 0 { // nobody ran 'todod setup': this node is about to join a cluster
+	if len(o.certs.readShared().names) == 0 { // nobody ran 'todod setup': this node is about to join a cluster
 		return
 	}
 
-	for _, host := range o.c.publicHosts() {
-		s, leaf := o.state(host)
-		if !s.hasWork(leaf) || s.Error != "" && time.Since(o.tried[host]) < minRetry {
+	for _, host := range o.certs.publicHosts() {
+		plan, leaf := o.state(host)
+		if !plan.hasWork(leaf) || plan.Error != "" && time.Since(o.lastAttempt[host]) < minRetry {
 			continue
 		}
 
-		dns := o.c.solverFor(host)
+		dns := o.certs.solverFor(host)
 		attempt := func() {
 			if err := o.attempt(ctx, host, dns); err != nil {
-				o.c.cfg.Logger.Debug("the renewal could not be recorded", "name", host, "err", err)
+				o.certs.cfg.Logger.Debug("the renewal could not be recorded", "name", host, "err", err)
 			}
 		}
 
-		if dns == nil {
-			o.tried[host] = time.Now()
+		if dns == nil { // validated on port 443
+			o.lastAttempt[host] = time.Now()
 			attempt()
-		} else if dns.runsHere() && o.byDNS.CompareAndSwap(false, true) { // it may take minutes, and must delay nothing else
-			o.tried[host] = time.Now()
+		} else if dns.runsHere() && o.dnsOrderRunning.CompareAndSwap(false, true) { // it may take minutes, and must delay nothing else
+			o.lastAttempt[host] = time.Now()
 			go func() {
-				defer o.byDNS.Store(false)
+				defer o.dnsOrderRunning.Store(false)
 				attempt()
 			}()
 		}
 	}
 }
 
-// attempt does the work that a host's schedule asks for, unless another node is doing it or has just done it.
+// attempt orders a host's certificate if that is needed, and otherwise asks the ACME server when to renew it. It stores
+// the outcome in the host's schedule. It does nothing if another node holds the lock or has just done the work.
 func (o *orders) attempt(ctx context.Context, host string, dns *solver) error {
 	key := schedules + "/" + host
 	if locked, err := o.storage.withLongerLocks(dns.extraTime()).tryLock(ctx, key); !locked {
@@ -127,25 +128,25 @@ func (o *orders) attempt(ctx context.Context, host string, dns *solver) error {
 	if err := o.storage.read(ctx, func(*server.Reading) {}); err != nil { // catch up with the lock's last holder
 		return err
 	}
-	s, leaf := o.state(host)
-	if !s.hasWork(leaf) || !reflect.DeepEqual(dns, o.c.solverFor(host)) { // or setup has just changed the provider
+	plan, leaf := o.state(host)
+	if !plan.hasWork(leaf) || !reflect.DeepEqual(dns, o.certs.solverFor(host)) { // or setup has just changed the provider
 		return nil
 	}
 	bounded, cancel := context.WithTimeout(ctx, attemptTimeout+dns.orderTime())
 	defer cancel()
-	if s.needsOrder(leaf) {
-		before := s.Error
-		s.after(o.order(bounded, host, dns, before == ""))
-		if s.Error == "" {
-			o.c.cfg.Logger.Info("got a certificate", "name", host)
-		} else if s.Error != before {
-			o.c.cfg.Logger.Warn("got no certificate, trying again", "name", host, "err", s.Error)
+	if plan.needsOrder(leaf) {
+		previousError := plan.Error
+		plan.recordOrder(o.order(bounded, host, dns, previousError == ""))
+		if plan.Error == "" {
+			o.certs.cfg.Logger.Info("got a certificate", "name", host)
+		} else if plan.Error != previousError { // the same error is logged once
+			o.certs.cfg.Logger.Warn("got no certificate, trying again", "name", host, "err", plan.Error)
 		}
 	} else {
-		advice, _ := o.c.client.GetRenewalInfo(bounded, leaf) // without advice, the lifetime decides
-		s = schedule{Asked: time.Now(), Advised: advice.SelectedTime}
+		advice, _ := o.certs.client.GetRenewalInfo(bounded, leaf) // without advice, the lifetime decides
+		plan = schedule{Asked: time.Now(), Advised: advice.SelectedTime}
 	}
-	text, err := json.Marshal(s)
+	text, err := json.Marshal(plan)
 	if err != nil {
 		return err
 	}
@@ -176,10 +177,10 @@ func (s nonInteractiveIssuer) PreCheck(ctx context.Context, names []string, _ bo
 	return s.ACMEIssuer.PreCheck(ctx, names, false)
 }
 
-// reason describes why an order or another request to the ACME server failed. It returns "" for a nil error.
-func reason(err error) string {
+// failureReason describes why an order or another request to the ACME server failed. It returns "" for a nil error.
+func failureReason(err error) string {
 	var refused acme.Problem
-	var lost *url.Error
+	var networkErr *url.Error
 	var provider providerError
 	switch {
 	case err == nil:
@@ -191,8 +192,8 @@ func reason(err error) string {
 			refused.Detail
 	case errors.As(err, &refused):
 		return "the ACME server refused it: " + refused.Detail
-	case errors.As(err, &lost):
-		return "the ACME server does not answer: " + lost.Err.Error()
+	case errors.As(err, &networkErr):
+		return "the ACME server does not answer: " + networkErr.Err.Error()
 	}
 	return err.Error()
 }

@@ -120,7 +120,7 @@ func TestRenewalWithoutTheACMEServer_Slow(t *testing.T) {
 	}
 	attempt := func() Status {
 		t.Helper()
-		clear(o.tried) // as if the pause had passed
+		clear(o.lastAttempt) // as if the pause had passed
 		if s, _ := o.state(name); s.Pause > 0 {
 			must(t, c.SetNames(t.Context(), []string{name}, nil))
 		}
@@ -137,7 +137,7 @@ func TestRenewalWithoutTheACMEServer_Slow(t *testing.T) {
 	if s := attempt(); s.Error != "" {
 		t.Errorf("renewal was attempted before it was due: %+v", s)
 	}
-	waitUntil(t, "the renewal to be due", func() bool { return due(first) })
+	waitUntil(t, "the renewal to be due", func() bool { return isDue(first) })
 	for range 2 {
 		if s := attempt(); !strings.HasPrefix(s.Error, "the ACME server does not answer: ") || !s.Ends.Equal(first.NotAfter) || c.Due() != 1 {
 			t.Errorf("the status is %+v, want that the ACME server does not answer, and the first certificate still due", s)

@@ -74,20 +74,20 @@ func (o *orders) revokeExposed(ctx context.Context) {
 	})
 
 	for key, value := range exposed {
-		if time.Since(o.tried[key]) < minRetry {
+		if time.Since(o.lastAttempt[key]) < minRetry {
 			continue
 		}
-		o.tried[key] = time.Now()
+		o.lastAttempt[key] = time.Now()
 
 		err := o.revoke(ctx, value)
 		var refused acme.Problem
 		switch {
 		case err == nil || errors.As(err, &refused) && refused.Type == acme.ProblemTypeAlreadyRevoked:
-			o.c.cfg.Logger.Info("revoked a key that was on a stolen disk")
+			o.certs.cfg.Logger.Info("revoked a key that was on a stolen disk")
 		case refused.Status/100 == 4 && refused.Status != http.StatusTooManyRequests: // it has expired, or is already deactivated
-			o.c.cfg.Logger.Warn("gave up revoking a key that was on a stolen disk", "err", reason(err))
+			o.certs.cfg.Logger.Warn("gave up revoking a key that was on a stolen disk", "err", failureReason(err))
 		default:
-			o.c.cfg.Logger.Warn("a key that was on a stolen disk is not revoked yet, trying again", "err", reason(err))
+			o.certs.cfg.Logger.Warn("a key that was on a stolen disk is not revoked yet, trying again", "err", failureReason(err))
 			continue
 		}
 		_, _ = o.storage.node.SetSecret(ctx, fsm.SetSecret{Key: key}) // after a failure, it is revoked again
@@ -95,26 +95,26 @@ func (o *orders) revokeExposed(ctx context.Context) {
 }
 
 // revoke revokes a certificate with its own key (RFC 8555, section 7.6), or deactivates an account (section 7.3.6).
-func (o *orders) revoke(ctx context.Context, value string) error {
+func (o *orders) revoke(ctx context.Context, exposedJSON string) error {
 	ctx, cancel := context.WithTimeout(ctx, attemptTimeout)
 	defer cancel()
-	var e exposedKey
-	if err := json.Unmarshal([]byte(value), &e); err != nil {
+	var exposed exposedKey
+	if err := json.Unmarshal([]byte(exposedJSON), &exposed); err != nil {
 		return err
 	}
-	if e.Account == "" {
-		pair, err := tls.X509KeyPair([]byte(e.Chain), []byte(e.Key))
+	if exposed.Account == "" { // the key is that of a certificate
+		pair, err := tls.X509KeyPair([]byte(exposed.Chain), []byte(exposed.Key))
 		if err != nil {
 			return nil // the certificate for this key was never stored
 		}
-		return o.c.client.RevokeCertificate(ctx, acme.Account{}, pair.Leaf, pair.PrivateKey.(crypto.Signer), acme.ReasonKeyCompromise)
+		return o.certs.client.RevokeCertificate(ctx, acme.Account{}, pair.Leaf, pair.PrivateKey.(crypto.Signer), acme.ReasonKeyCompromise)
 	}
-	key, err := certmagic.PEMDecodePrivateKey([]byte(e.Key))
+	key, err := certmagic.PEMDecodePrivateKey([]byte(exposed.Key))
 	if err == nil {
-		_, err = o.c.client.GetDirectory(ctx) // UpdateAccount does not fetch it
+		_, err = o.certs.client.GetDirectory(ctx) // UpdateAccount does not fetch it
 	}
 	if err == nil {
-		_, err = o.c.client.UpdateAccount(ctx, acme.Account{Location: e.Account, PrivateKey: key, Status: acme.StatusDeactivated})
+		_, err = o.certs.client.UpdateAccount(ctx, acme.Account{Location: exposed.Account, PrivateKey: key, Status: acme.StatusDeactivated})
 	}
 	return err
 }

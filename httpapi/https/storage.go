@@ -130,12 +130,12 @@ func (s *storage) List(ctx context.Context, key string, recursive bool) (keys []
 	}
 	err = s.read(ctx, func(r *server.Reading) {
 		for _, k := range r.SecretKeys(prefix) {
-			rest := strings.Split(k[len(prefix):], "/")
+			segments := strings.Split(k[len(prefix):], "/")
 			if !recursive {
-				rest = rest[:1]
+				segments = segments[:1]
 			}
-			for i := range rest {
-				keys = append(keys, path.Join(key, path.Join(rest[:i+1]...)))
+			for i := range segments { // the folders on the way count too: a/b gives a and a/b
+				keys = append(keys, path.Join(key, path.Join(segments[:i+1]...)))
 			}
 		}
 	})
