@@ -93,8 +93,9 @@ func newAuthority() (string, error) {
 	if err != nil {
 		return "", err
 	}
-	return string(append(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: der}),
-		pem.EncodeToMemory(&pem.Block{Type: "EC PRIVATE KEY", Bytes: secret})...)), nil
+	certPEM := pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: der})
+	keyPEM := pem.EncodeToMemory(&pem.Block{Type: "EC PRIVATE KEY", Bytes: secret})
+	return string(append(certPEM, keyPEM...)), nil
 }
 
 // parseAuthority parses a stored CA: its ECDSA key and one or more certificates, all in one PEM text.
@@ -183,7 +184,8 @@ func (c *Certificates) readShared() (state shared) {
 	}
 	defer replica.Close()
 
-	state.address, state.read = replica.ClusterAddress(), true
+	state.address = replica.ClusterAddress()
+	state.read = true
 	if names, ok := replica.Secret(fsm.SecretNames, 0); ok {
 		state.names = strings.Split(strings.Clone(names.Value), ",")
 	}
@@ -193,10 +195,12 @@ func (c *Certificates) readShared() (state shared) {
 		return state
 	}
 
-	if state.authority = c.parsedCA.Load(); state.authority != nil && state.pem == stored.Value {
+	state.authority = c.parsedCA.Load()
+	if state.authority != nil && state.pem == stored.Value { // unchanged since it was parsed
 		return state
 	}
-	if state.authority, err = parseAuthority(strings.Clone(stored.Value)); err != nil {
+	state.authority, err = parseAuthority(strings.Clone(stored.Value))
+	if err != nil {
 		c.cfg.Logger.Error("the cluster's certificate authority cannot be used", "err", err)
 		return state
 	}
@@ -252,7 +256,8 @@ func (c *Certificates) Covers(host string) bool {
 // fromClusterCA returns a certificate from the cluster's CA for a connection. Its names come from the settings, never from a client.
 // Names outside the CA's constraints get a separate certificate, because one such name would invalidate all others.
 func (c *Certificates) fromClusterCA(hello *tls.ClientHelloInfo) (*tls.Certificate, error) {
-	cluster, now := c.lastShared(), c.now()
+	cluster := c.lastShared()
+	now := c.now()
 	if cluster.authority == nil {
 		return c.selfSigned()
 	}
@@ -280,8 +285,8 @@ func (c *Certificates) fromClusterCA(hello *tls.ClientHelloInfo) (*tls.Certifica
 		}
 	}
 
-	if cached != nil && cluster.signed(cached) && isFresh(cached.Leaf, now) && slices.Equal(cached.Leaf.DNSNames, names) &&
-		len(cached.Leaf.IPAddresses) == len(ips) {
+	stillValid := cached != nil && cluster.signed(cached) && isFresh(cached.Leaf, now)
+	if stillValid && slices.Equal(cached.Leaf.DNSNames, names) && len(cached.Leaf.IPAddresses) == len(ips) {
 		return cached, nil
 	}
 	cert, err := cluster.issue(names, ips, now)

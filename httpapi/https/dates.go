@@ -58,9 +58,13 @@ func isFresh(leaf *x509.Certificate, now time.Time) bool {
 // repairDates stores the CA with the fixed dates if it is not valid now. Older releases dated it by one machine's clock. A valid
 // CA stays as it is, because people compare its fingerprint.
 func (c *Certificates) repairDates(ctx context.Context) error {
-	ca, now := c.readShared().authority, c.now()
+	ca := c.readShared().authority
+	now := c.now()
 	outlastsNewLeaf := func(begins, ends time.Time) bool { return now.After(begins) && now.Add(leafLasts).Before(ends) }
-	if ca == nil || outlastsNewLeaf(ca.cert.NotBefore, ca.cert.NotAfter) || !outlastsNewLeaf(caBegins, caEnds) {
+	if ca == nil || outlastsNewLeaf(ca.cert.NotBefore, ca.cert.NotAfter) {
+		return nil
+	}
+	if !outlastsNewLeaf(caBegins, caEnds) { // the clock is so far off that the fixed dates would not help
 		return nil
 	}
 	caPEM, err := ca.redate()

@@ -83,7 +83,9 @@ func (s *solver) CleanUp(ctx context.Context, c acme.Challenge) error {
 // is a sentence for the operator, without the token.
 func (c *Certificates) PointName(ctx context.Context, setting server.DNS, token string, ip netip.Addr) (server.DNS, error) {
 	provider := &solver{setting, token, c.cfg.DNSCommand}
-	if stored := c.solverFor(setting.Name); token == "" && setting.HasToken && stored != nil && stored.Provider == setting.Provider {
+	stored := c.solverFor(setting.Name)
+	wantsStoredToken := token == "" && setting.HasToken
+	if wantsStoredToken && stored != nil && stored.Provider == setting.Provider {
 		provider.token = stored.token
 	}
 	if err := provider.checkToken(); err != nil {

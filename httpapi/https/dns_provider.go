@@ -60,7 +60,8 @@ func (s *solver) setAddress(ctx context.Context, ip netip.Addr) error {
 
 	s.Zone = s.Name
 	if s.Provider == server.DuckDNS {
-		switch _, s.Zone, _ = strings.Cut(s.Name, "."); {
+		_, s.Zone, _ = strings.Cut(s.Name, ".")
+		switch {
 		case s.Zone != duckZone: // a longer name shares its records with the shorter one, which may be in use
 			return providerError(s.Name + " is no name of DuckDNS: give one such as smith.duckdns.org")
 		case len(s.token) != duckTokenSize:
@@ -155,12 +156,15 @@ func (s *solver) quote(text string) string {
 func (s *solver) run(ctx context.Context, verb, value string) error {
 	var out tail
 	cmd := exec.CommandContext(ctx, s.program, verb, challengeLabel+s.Name+".", value)
-	cmd.Env, cmd.Stdout, cmd.Stderr = []string{"PATH=" + os.Getenv("PATH")}, &out, &out
+	cmd.Env = []string{"PATH=" + os.Getenv("PATH")}
+	cmd.Stdout = &out
+	cmd.Stderr = &out
 	if s.token != "" {
 		cmd.Stdin = strings.NewReader(s.token + "\n")
 	}
 	// The time limit also ends the children of a script.
-	cmd.SysProcAttr, cmd.WaitDelay = &syscall.SysProcAttr{Setpgid: true}, time.Second
+	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
+	cmd.WaitDelay = time.Second
 	cmd.Cancel = func() error { return syscall.Kill(-cmd.Process.Pid, syscall.SIGKILL) }
 	err := cmd.Run()
 	switch {

@@ -52,11 +52,13 @@ func (c *Certificates) changeNames(ctx context.Context, change func([]string) []
 		if err := newStorage(node).read(ctx, func(r *server.Reading) { old = secret(r, fsm.SecretNames) }); err != nil {
 			return err
 		}
-		updated := strings.Join(change(withNames(nil, strings.Split(old, ",")...)), ",")
+		names := withNames(nil, strings.Split(old, ",")...)
+		updated := strings.Join(change(names), ",")
 		if updated == old {
 			return nil
 		}
-		if done, err := node.SetSecret(ctx, fsm.SetSecret{Key: fsm.SecretNames, Value: updated, Compare: true, Old: old}); done || err != nil {
+		swapped, err := node.SetSecret(ctx, fsm.SetSecret{Key: fsm.SecretNames, Value: updated, Compare: true, Old: old})
+		if swapped || err != nil {
 			return err
 		}
 	}

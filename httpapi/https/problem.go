@@ -43,7 +43,9 @@ func (s Status) missing() bool { return s.Ends.IsZero() && s.Error != "" }
 func problemOf(all []Status, fromFile bool, now time.Time) (text string, expired bool) {
 	missing := ""
 	for _, status := range all {
-		ends, why := status.Ends.UTC().Format("2 Jan 2006 15:04 MST"), ""
+		ends := status.Ends.UTC().Format("2 Jan 2006 15:04 MST")
+		fileEndsSoon := fromFile && status.Ends.Sub(now) < fileWarning
+		why := ""
 		if status.Error != "" {
 			why = ": " + status.Error
 		}
@@ -54,7 +56,7 @@ func problemOf(all []Status, fromFile bool, now time.Time) (text string, expired
 		case status.Ends.IsZero(): // the first order is under way
 		case now.After(status.Ends):
 			return "the certificate for " + status.Host + " expired on " + ends + why, true
-		case status.Error != "" || fromFile && status.Ends.Sub(now) < fileWarning:
+		case status.Error != "" || fileEndsSoon:
 			text = "the certificate for " + status.Host + " expires on " + ends + why
 		}
 	}

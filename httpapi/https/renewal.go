@@ -59,8 +59,9 @@ func (s schedule) needsOrder(leaf *x509.Certificate) bool {
 		return true
 	}
 	lifetime := leaf.NotAfter.Sub(leaf.NotBefore)
-	return isDue(leaf) || lifetime < shortLived && time.Until(leaf.NotAfter) < lifetime/2 ||
-		!s.Advised.IsZero() && time.Now().After(s.Advised)
+	shortAndHalfOver := lifetime < shortLived && time.Until(leaf.NotAfter) < lifetime/2
+	advised := !s.Advised.IsZero() && time.Now().After(s.Advised)
+	return isDue(leaf) || shortAndHalfOver || advised
 }
 
 // hasWork reports whether it is time to order or to ask for advice. It ignores times that a clock recorded while it was ahead.
@@ -92,7 +93,8 @@ func (o *orders) renew(ctx context.Context) {
 
 	for _, host := range o.certs.publicHosts() {
 		plan, leaf := o.state(host)
-		if !plan.hasWork(leaf) || plan.Error != "" && time.Since(o.lastAttempt[host]) < minRetry {
+		justFailed := plan.Error != "" && time.Since(o.lastAttempt[host]) < minRetry
+		if !plan.hasWork(leaf) || justFailed {
 			continue
 		}
 
@@ -136,7 +138,8 @@ func (o *orders) attempt(ctx context.Context, host string, dns *solver) error {
 	defer cancel()
 	if plan.needsOrder(leaf) {
 		previousError := plan.Error
-		plan.recordOrder(o.order(bounded, host, dns, previousError == ""))
+		isFirstAttempt := previousError == ""
+		plan.recordOrder(o.order(bounded, host, dns, isFirstAttempt))
 		if plan.Error == "" {
 			o.certs.cfg.Logger.Info("got a certificate", "name", host)
 		} else if plan.Error != previousError { // the same error is logged once

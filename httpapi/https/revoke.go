@@ -81,16 +81,18 @@ func (o *orders) revokeExposed(ctx context.Context) {
 
 		err := o.revoke(ctx, value)
 		var refused acme.Problem
+		alreadyRevoked := errors.As(err, &refused) && refused.Type == acme.ProblemTypeAlreadyRevoked
+		isClientError := refused.Status/100 == 4
 		switch {
-		case err == nil || errors.As(err, &refused) && refused.Type == acme.ProblemTypeAlreadyRevoked:
+		case err == nil || alreadyRevoked:
 			o.certs.cfg.Logger.Info("revoked a key that was on a stolen disk")
-		case refused.Status/100 == 4 && refused.Status != http.StatusTooManyRequests: // it has expired, or is already deactivated
+		case isClientError && refused.Status != http.StatusTooManyRequests: // it has expired, or is already deactivated
 			o.certs.cfg.Logger.Warn("gave up revoking a key that was on a stolen disk", "err", failureReason(err))
 		default:
 			o.certs.cfg.Logger.Warn("a key that was on a stolen disk is not revoked yet, trying again", "err", failureReason(err))
 			continue
 		}
-		_, _ = o.storage.node.SetSecret(ctx, fsm.SetSecret{Key: key}) // after a failure, it is revoked again
+		_, _ = o.storage.node.SetSecret(ctx, fsm.SetSecret{Key: key}) // deletes it; after a failure, it is revoked again
 	}
 }
 

@@ -140,7 +140,8 @@ func (s *storage) List(ctx context.Context, key string, recursive bool) (keys []
 		}
 	})
 	slices.Sort(keys)
-	if keys = slices.Compact(keys); err == nil && len(keys) == 0 {
+	keys = slices.Compact(keys)
+	if err == nil && len(keys) == 0 {
 		err = fs.ErrNotExist
 	}
 	return keys, err
