@@ -77,46 +77,50 @@ type answer struct {
 	Codes       []string
 }
 
+// chapters groups the document's operations by tag, in the order of the tags. Tags without operations are left out.
 func chapters(doc *Document) (all []chapter) {
 	for _, tag := range doc.Tags {
-		c := chapter{Tag: tag}
+		current := chapter{Tag: tag}
 		for _, path := range doc.Paths {
-			for _, m := range *path.Value {
-				if slices.Contains(m.Value.Tags, tag.Name) {
-					c.Operations = append(c.Operations, newOperation(doc, path.Name, m.Name, m.Value))
+			for _, method := range *path.Value {
+				if slices.Contains(method.Value.Tags, tag.Name) {
+					current.Operations = append(current.Operations, newOperation(doc, path.Name, method.Name, method.Value))
 				}
 			}
 		}
-		if c.Operations != nil {
-			all = append(all, c)
+		if current.Operations != nil {
+			all = append(all, current)
 		}
 	}
 	return all
 }
 
+// newOperation prepares an operation for the page. It separates headers from other parameters, and successful answers
+// from failures. Each failure gets those of the operation's error codes that have its status.
 func newOperation(doc *Document, path, method string, op *Operation) operation {
-	o := operation{Operation: op, Path: path, Method: method, Curl: curl(path, method, op)}
-	for _, p := range op.Parameters {
-		if p.Ref != "" {
-			o.Headers = append(o.Headers, refName(p.Ref))
+	view := operation{Operation: op, Path: path, Method: method, Curl: curl(path, method, op)}
+	for _, param := range op.Parameters {
+		if param.Ref != "" { // only headers are shared components
+			view.Headers = append(view.Headers, refName(param.Ref))
 			continue
 		}
-		o.Own = append(o.Own, p)
+		view.Own = append(view.Own, param)
 	}
-	for _, r := range op.Responses {
-		a := newAnswer(r.Name, r.Value)
-		if r.Value.Ref == "" {
-			o.Answers = append(o.Answers, a)
+	for _, response := range op.Responses {
+		shown := newAnswer(response.Name, response.Value)
+		if response.Value.Ref == "" { // only failures are shared components
+			view.Answers = append(view.Answers, shown)
 			continue
 		}
+		// A shared failure lists its error codes in its description, each as "`code`:".
 		for _, code := range op.Codes {
-			if strings.Contains(doc.Components.Responses.Get(refName(r.Value.Ref)).Description, "`"+code+"`:") {
-				a.Codes = append(a.Codes, code)
+			if strings.Contains(doc.Components.Responses.Get(refName(response.Value.Ref)).Description, "`"+code+"`:") {
+				shown.Codes = append(shown.Codes, code)
 			}
 		}
-		o.Failures = append(o.Failures, a)
+		view.Failures = append(view.Failures, shown)
 	}
-	return o
+	return view
 }
 
 func newAnswer(status string, r *Response) answer {
@@ -140,26 +144,27 @@ func failures(doc *Document) (all []answer) {
 	return all
 }
 
-// curl returns a command line for an operation.
+// curl returns an example command line for an operation, such as curl -X DELETE 'http://127.0.0.1:5454/v1/session'.
+// It has the required query parameters, and the first example of a JSON body.
 func curl(path, method string, op *Operation) string {
 	var b strings.Builder
 	b.WriteString("curl")
 
 	var query []string
-	for _, p := range op.Parameters {
+	for _, param := range op.Parameters {
 		switch {
-		case p.In == "path":
-			path = strings.ReplaceAll(path, "{"+p.Name+"}", exampleValue(p))
-		case p.In == "query" && p.Required:
-			query = append(query, p.Name+"="+exampleValue(p))
+		case param.In == "path":
+			path = strings.ReplaceAll(path, "{"+param.Name+"}", exampleValue(param))
+		case param.In == "query" && param.Required:
+			query = append(query, param.Name+"="+exampleValue(param))
 		}
 	}
 
 	body := ""
 	if op.Body != nil {
-		for _, m := range op.Body.Content {
-			if data, err := json.Marshal(m.Value.Example); strings.HasSuffix(m.Name, "json") && m.Value.Example != nil && err == nil {
-				body = fmt.Sprintf(" -H 'Content-Type: %s' -d '%s'", m.Name, strings.ReplaceAll(string(data), "'", `'\''`))
+		for _, media := range op.Body.Content {
+			if data, err := json.Marshal(media.Value.Example); strings.HasSuffix(media.Name, "json") && media.Value.Example != nil && err == nil {
+				body = fmt.Sprintf(" -H 'Content-Type: %s' -d '%s'", media.Name, strings.ReplaceAll(string(data), "'", `'\''`))
 				break
 			}
 		}
@@ -196,11 +201,11 @@ func newField(id, name string, s *Schema, description string, required bool) fie
 
 func refName(ref string) string { return ref[strings.LastIndex(ref, "/")+1:] }
 
-// kind returns the type of a value in a word.
+// kind describes the type of a value for the page, such as "read | write", "date-time" or "integer or null".
 func kind(s *Schema) string {
 	types := slices.Clone(s.Type)
 	switch {
-	case s.Enum != nil && len(s.Enum) < 8:
+	case s.Enum != nil && len(s.Enum) < 8: // few enough to list
 		var values []string
 		for _, v := range s.Enum {
 			data, err := json.Marshal(v)
@@ -218,39 +223,39 @@ func kind(s *Schema) string {
 	return strings.Join(types, " or ")
 }
 
-// limits returns the limits of a value in words.
+// limits describes the limits, the default and an example of a value, such as "1 to 1,000; 100 if not given".
 func limits(s *Schema) string {
-	var says []string
+	var phrases []string
 	switch {
 	case s.Minimum != nil && s.Maximum != nil:
-		says = append(says, fmt.Sprintf("%s to %s", count(*s.Minimum), count(*s.Maximum)))
+		phrases = append(phrases, fmt.Sprintf("%s to %s", withCommas(*s.Minimum), withCommas(*s.Maximum)))
 	case s.Minimum != nil && *s.Minimum > 0:
-		says = append(says, "from "+count(*s.Minimum))
+		phrases = append(phrases, "from "+withCommas(*s.Minimum))
 	}
 
 	if s.Default != nil {
-		says = append(says, fmt.Sprintf("%v if not given", s.Default))
+		phrases = append(phrases, fmt.Sprintf("%v if not given", s.Default))
 	}
 	if s.MaxLength > 0 {
-		says = append(says, "at most "+count(int64(s.MaxLength))+" characters")
+		phrases = append(phrases, "at most "+withCommas(int64(s.MaxLength))+" characters")
 	}
 	if s.MaxItems > 0 {
-		says = append(says, "at most "+count(int64(s.MaxItems)))
+		phrases = append(phrases, "at most "+withCommas(int64(s.MaxItems)))
 		if s.Items != nil && s.Items.MaxLength > 0 {
-			says = append(says, "each of at most "+count(int64(s.Items.MaxLength))+" characters")
+			phrases = append(phrases, "each of at most "+withCommas(int64(s.Items.MaxLength))+" characters")
 		}
 	}
 
-	for _, of := range []*Schema{s, s.Items} {
-		if of != nil && len(of.Examples) > 0 {
-			says = append(says, fmt.Sprintf("such as %v", of.Examples[0]))
+	for _, schema := range []*Schema{s, s.Items} {
+		if schema != nil && len(schema.Examples) > 0 {
+			phrases = append(phrases, fmt.Sprintf("such as %v", schema.Examples[0]))
 		}
 	}
-	return strings.Join(says, "; ")
+	return strings.Join(phrases, "; ")
 }
 
-// count writes a number with thousands separators.
-func count(n int64) string {
+// withCommas writes a number with thousands separators.
+func withCommas(n int64) string {
 	text := strconv.FormatInt(n, 10)
 	for i := len(text) - 3; i > 0 && text[i-1] != '-'; i -= 3 {
 		text = text[:i] + "," + text[i:]
