@@ -163,14 +163,19 @@ func curl(path, method string, op *Operation) string {
 	body := ""
 	if op.Body != nil {
 		for _, media := range op.Body.Content {
-			if data, err := json.Marshal(media.Value.Example); strings.HasSuffix(media.Name, "json") && media.Value.Example != nil && err == nil {
+			data, err := json.Marshal(media.Value.Example)
+			if strings.HasSuffix(media.Name, "json") && media.Value.Example != nil && err == nil {
 				body = fmt.Sprintf(" -H 'Content-Type: %s' -d '%s'", media.Name, strings.ReplaceAll(string(data), "'", `'\''`))
 				break
 			}
 		}
 	}
 
-	if usual := body != "" && method == "post" || body == "" && method == "get"; !usual {
+	impliedMethod := "get" // what curl uses without -X
+	if body != "" {
+		impliedMethod = "post"
+	}
+	if method != impliedMethod {
 		b.WriteString(" -X " + strings.ToUpper(method))
 	}
 	if query != nil {
