@@ -35,14 +35,16 @@ func main() {
 	}
 }
 
+// run writes the declarations of the texts to dir/src, checks the types there, and bundles the page.
+// Unless checkOnly is set, it writes the result to dir/dist.
 func run(dir string, checkOnly bool) error {
 	src := filepath.Join(dir, "src")
 	if err := os.WriteFile(filepath.Join(src, declarations), []byte(texts.Declarations()), 0o644); err != nil {
 		return err
 	}
-	check := exec.Command("npx", "--yes", "--package", checker, "tsc", "-p", src)
-	check.Stdout, check.Stderr = os.Stderr, os.Stderr
-	if err := check.Run(); err != nil {
+	tsc := exec.Command("npx", "--yes", "--package", checker, "tsc", "-p", src)
+	tsc.Stdout, tsc.Stderr = os.Stderr, os.Stderr
+	if err := tsc.Run(); err != nil {
 		return fmt.Errorf("check the types, which needs npm: %w", err)
 	}
 	files, err := build(src)

@@ -15,8 +15,8 @@ import (
 // The page has two scripts. The main script is main.ts with its static imports. screens.js has
 // every module that is only reached through import(). They meet in the global object todod: see src/ui/on_demand.ts.
 const (
-	onDemand = "on-demand:" // marks an import() of the main script
-	shared   = "shared:"    // marks an import of screens.js from the main script
+	onDemandMarker = "on-demand:" // marks an import() of the main script
+	sharedMarker   = "shared:"    // marks an import of screens.js from the main script
 )
 
 // scripts are the two scripts, and the styles that the modules of the main script import.
@@ -24,40 +24,44 @@ type scripts struct {
 	main, style, screens string
 }
 
-// bundleScripts bundles both scripts from the absolute path src.
+// bundleScripts bundles the page's two scripts from the absolute path src. The main script is main.ts with its static
+// imports. screens.js has the modules that are loaded with import(), and shares the modules of the main script.
 func bundleScripts(src string) (out scripts, err error) {
-	first, err := bundle(src, `import "./main.ts"`, api.FormatIIFE, markOnDemand(src))
+	// A first pass finds the modules of the main script, and those that it loads on demand.
+	firstPass, err := bundle(src, `import "./main.ts"`, api.FormatIIFE, markOnDemand(src))
 	if err != nil {
 		return out, err
 	}
-	var entry strings.Builder
-	entry.WriteString("todod.modules = {")
-	for _, module := range first.onDemandModules() {
-		if _, static := first.meta.Inputs[module]; static {
+	var screensEntry strings.Builder
+	screensEntry.WriteString("todod.modules = {")
+	for _, module := range firstPass.onDemandModules() {
+		if _, static := firstPass.meta.Inputs[module]; static {
 			return out, fmt.Errorf("%s is imported both statically and with import(): choose one", module)
 		}
-		fmt.Fprintf(&entry, "%q: () => import(%q),", module, "./"+module)
+		fmt.Fprintf(&screensEntry, "%q: () => import(%q),", module, "./"+module)
 	}
-	entry.WriteString("}")
+	screensEntry.WriteString("}")
 
 	// Only the ES module format names what it imports. Only CommonJS keeps exported variables live without real modules.
-	named, err := bundle(src, entry.String(), api.FormatESModule, markShared(src, first.meta))
+	screensAsESM, err := bundle(src, screensEntry.String(), api.FormatESModule, markShared(src, firstPass.meta))
 	if err != nil {
 		return out, err
 	}
-	screens, err := bundle(src, entry.String(), api.FormatCommonJS, markShared(src, first.meta))
+	screens, err := bundle(src, screensEntry.String(), api.FormatCommonJS, markShared(src, firstPass.meta))
 	if err != nil {
 		return out, err
 	}
+	// screens.js gets a require function that looks up the main script's modules in todod.shared.
 	out.screens = fmt.Sprintf("(require=>{\"use strict\";%s\ntodod.style=%s})(name=>todod.shared[name])\n",
-		strings.ReplaceAll(screens.script, `("`+shared, `("`), jsString(screens.style))
+		strings.ReplaceAll(screens.script, `("`+sharedMarker, `("`), jsString(screens.style))
 
-	exports, err := exportShared(named.script)
+	// The last pass makes the main script fill todod.shared, and turns its import() into todod.load().
+	exports, err := exportShared(screensAsESM.script)
 	if err != nil {
 		return out, err
 	}
 	main, err := bundle(src, `import "./main.ts";`+exports, api.FormatIIFE, markOnDemand(src))
-	out.main, out.style = strings.ReplaceAll(main.script, `import("`+onDemand, `todod.load("`), main.style
+	out.main, out.style = strings.ReplaceAll(main.script, `import("`+onDemandMarker, `todod.load("`), main.style
 	return out, err
 }
 
@@ -78,7 +82,7 @@ func markOnDemand(src string) api.Plugin {
 			return api.OnResolveResult{}, nil
 		}
 		name, err := moduleName(src, args)
-		return api.OnResolveResult{Path: onDemand + name, External: true}, err
+		return api.OnResolveResult{Path: onDemandMarker + name, External: true}, err
 	})
 }
 
@@ -92,7 +96,7 @@ func markShared(src string, main metafile) api.Plugin {
 		if args.Kind == api.ResolveJSDynamicImport {
 			return api.OnResolveResult{}, fmt.Errorf("%s is part of the main script: import it statically", name)
 		}
-		return api.OnResolveResult{Path: shared + name, External: true}, nil
+		return api.OnResolveResult{Path: sharedMarker + name, External: true}, nil
 	})
 }
 
@@ -101,7 +105,7 @@ func (b *bundled) onDemandModules() []string {
 	modules := map[string]bool{}
 	for _, input := range b.meta.Inputs {
 		for _, imported := range input.Imports {
-			if name, ok := strings.CutPrefix(imported.Path, onDemand); ok {
+			if name, ok := strings.CutPrefix(imported.Path, onDemandMarker); ok {
 				modules[name] = true
 			}
 		}
@@ -109,30 +113,31 @@ func (b *bundled) onDemandModules() []string {
 	return slices.Sorted(maps.Keys(modules))
 }
 
-var sharedImport = regexp.MustCompile(`import(?:\{([^}]*)\}from)?"` + shared + `([^"]+)"`)
+var sharedImport = regexp.MustCompile(`import(?:\{([^}]*)\}from)?"` + sharedMarker + `([^"]+)"`)
 
 // exportShared returns code that publishes exactly the names that a minified ES module imports from the main script.
+// For import{a as x}from"shared:b.ts", the code imports b.ts and gives todod.shared["b.ts"] a getter for a.
 func exportShared(script string) (string, error) {
 	imports := sharedImport.FindAllStringSubmatch(script, -1)
-	if len(imports) != strings.Count(script, `"`+shared) {
+	if len(imports) != strings.Count(script, `"`+sharedMarker) {
 		return "", errors.New("a module that is loaded on demand must import from the main script by name, as in import { a, b }")
 	}
-	names := map[string][]string{}
+	namesByModule := map[string][]string{}
 	for _, found := range imports {
 		for binding := range strings.SplitSeq(found[1], ",") {
 			if name, _, _ := strings.Cut(binding, " "); name != "" {
-				names[found[2]] = append(names[found[2]], name)
+				namesByModule[found[2]] = append(namesByModule[found[2]], name)
 			}
 		}
 	}
-	var head, table strings.Builder
-	for i, module := range slices.Sorted(maps.Keys(names)) {
-		fmt.Fprintf(&head, "import * as m%d from %q;", i, "./"+module)
-		fmt.Fprintf(&table, "%q: {", module)
-		for _, name := range slices.Compact(slices.Sorted(slices.Values(names[module]))) {
-			fmt.Fprintf(&table, "get %s() { return m%d.%s },", name, i, name)
+	var importCode, getterCode strings.Builder
+	for i, module := range slices.Sorted(maps.Keys(namesByModule)) {
+		fmt.Fprintf(&importCode, "import * as m%d from %q;", i, "./"+module)
+		fmt.Fprintf(&getterCode, "%q: {", module)
+		for _, name := range slices.Compact(slices.Sorted(slices.Values(namesByModule[module]))) {
+			fmt.Fprintf(&getterCode, "get %s() { return m%d.%s },", name, i, name)
 		}
-		table.WriteString("},")
+		getterCode.WriteString("},")
 	}
-	return head.String() + "todod.shared = {" + table.String() + "}", nil
+	return importCode.String() + "todod.shared = {" + getterCode.String() + "}", nil
 }
