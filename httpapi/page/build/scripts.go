@@ -61,7 +61,8 @@ func bundleScripts(src string) (out scripts, err error) {
 		return out, err
 	}
 	main, err := bundle(src, `import "./main.ts";`+exports, api.FormatIIFE, markOnDemand(src))
-	out.main, out.style = strings.ReplaceAll(main.script, `import("`+onDemandMarker, `todod.load("`), main.style
+	out.main = strings.ReplaceAll(main.script, `import("`+onDemandMarker, `todod.load("`)
+	out.style = main.style
 	return out, err
 }
 
@@ -124,9 +125,11 @@ func exportShared(script string) (string, error) {
 	}
 	namesByModule := map[string][]string{}
 	for _, found := range imports {
-		for binding := range strings.SplitSeq(found[1], ",") {
+		bindings := found[1]
+		module := found[2]
+		for binding := range strings.SplitSeq(bindings, ",") {
 			if name, _, _ := strings.Cut(binding, " "); name != "" {
-				namesByModule[found[2]] = append(namesByModule[found[2]], name)
+				namesByModule[module] = append(namesByModule[module], name)
 			}
 		}
 	}
