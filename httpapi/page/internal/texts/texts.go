@@ -39,17 +39,18 @@ func constants(language string, sections []*languages.Text) string {
 	for _, code := range languages.Codes() {
 		names[code] = languages.In(code).Get("language").Get("name").Value
 	}
-	all := value(&languages.Text{Kind: languages.Group, Items: sections})
+	all := expression(&languages.Text{Kind: languages.Group, Items: sections})
 	return fmt.Sprintf("LANGUAGE=%s,LANGUAGES=%s,TEXTS=((p,all=%s)=>name=>all[name])(%s)", literal(language), literal(names), all, plural)
 }
 
-// value returns the expression for a text. A message with parameters is a function of its only parameter, or of an object with all.
-func value(t *languages.Text) string {
+// expression returns the JavaScript for a text. A message with parameters is a function of its only parameter, or of
+// an object with all: "Hello {name}" gives a=>`Hello ${a}`.
+func expression(t *languages.Text) string {
 	switch {
 	case t.Kind == languages.List:
-		return "[" + join(t.Items, value) + "]"
+		return "[" + join(t.Items, expression) + "]"
 	case t.Kind == languages.Group:
-		return "{" + join(t.Items, func(item *languages.Text) string { return key(item) + ":" + value(item) }) + "}"
+		return "{" + join(t.Items, func(item *languages.Text) string { return key(item) + ":" + expression(item) }) + "}"
 	case t.Kind == languages.Plural && len(t.Parameters) == 0: // a mistake of the translation
 		return literal(t.Get("other").Value)
 	case len(t.Parameters) == 0:
@@ -57,8 +58,9 @@ func value(t *languages.Text) string {
 	case t.Kind == languages.Plain:
 		return "a=>" + template(t, t.Value)
 	}
+	// A plural has several forms. In the script, p(rules) returns s, which chooses the form for a number.
 	rules := literal(t.Language)
-	if t.Count() == "nth" {
+	if t.Count() == "nth" { // a parameter of this name is a position: 1st, 2nd, 3rd
 		rules += `,"ordinal"`
 	}
 	forms := join(t.Items, func(form *languages.Text) string { return key(form) + ":" + template(t, form.Value) })
@@ -95,6 +97,8 @@ func Declarations() string {
 		"/** The name of each language, by its code. */\ndeclare const LANGUAGES: Record<string, string>;\n"
 }
 
+// typeOf returns the TypeScript type of a text: an array, an object, a string, or a function for a message with
+// parameters. "Hello {name}" gives (_name: string | number) => string.
 func typeOf(t *languages.Text) string {
 	switch {
 	case t.Kind == languages.List:
@@ -105,7 +109,7 @@ func typeOf(t *languages.Text) string {
 		return "string"
 	}
 	parameters := join(t.Parameters, func(name string) string {
-		if name == t.Count() {
+		if name == t.Count() { // the parameter that chooses the plural form
 			return name + ": number"
 		}
 		return name + ": string | number"
