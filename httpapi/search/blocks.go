@@ -21,159 +21,163 @@ const (
 
 // block has the folded title, tags and notes of the entries with IDs above after and up to last.
 type block struct {
-	after, last uint64
-	text        []byte
-	docs        []doc
+	afterID, lastID uint64
+	text            []byte
+	docs            []doc
 }
 
 // doc is an entry in a block.
 type doc struct {
-	id, rev uint64
-	ends    [3]uint32 // of its fields in block.text
-	done    bool
+	id, rev   uint64
+	fieldEnds [3]uint32 // of its fields in block.text
+	done      bool
 }
 
 func (b *block) size() int { return blockBytes + cap(b.text) + docBytes*cap(b.docs) }
 
-// inCache visits the candidates of a list from its blocks, and reads the blocks that are missing or have changed.
-// It reports false, and visits nothing, if the list must be scanned.
-func (s *scan) inCache(name string, wanted []term, visit visitor) (ok bool, err error) {
-	v, ok := s.view.(*fsm.View)
+// eachInCache visits the entries of a list that may match, from the cache. The cache holds blocks of consecutive IDs.
+// Blocks that are missing or have changed are read from the replica, and cached for the next search.
+// It reports false, and visits nothing, if the list must be scanned instead.
+func (s *scan) eachInCache(name string, wanted []term, visit visitor) (ok bool, err error) {
+	view, ok := s.view.(*fsm.View)
 	if !ok || s.Cache == nil {
 		return false, nil
 	}
-	l, _ := v.List(name)
-	if l.Entries < minCached {
+	list, _ := view.List(name)
+	if list.Entries < minCached {
 		return false, nil
 	}
 
-	now := &cachedList{key: listindex.Key{Epoch: v.Epoch(), Num: l.Num}, at: listindex.At(v, &l)}
-	old := s.Cache.get(now.key)
-	if old.at.After(now.at) {
+	updated := &cachedList{key: listindex.Key{Epoch: view.Epoch(), Num: list.Num}, position: listindex.At(view, &list)}
+	cached := s.Cache.get(updated.key)
+	if cached.position.After(updated.position) { // another search has cached a newer state than this view has
 		return false, nil
 	}
-	kept := old.unchanged(v, name, &l)
+	validBlocks := cached.unchanged(view, name, &list)
 
-	need, t := needed(wanted), newTexts(wanted)
-	for after := uint64(0); after != math.MaxUint64; {
+	required, entryTexts := requiredText(wanted), newTexts(wanted)
+	for afterID := uint64(0); afterID != math.MaxUint64; { // the last block ends at the highest ID
 		var b *block
-		b, kept = s.nextBlock(name, after, kept)
-		s.keep(now, b)
-		b.each(need, t, func(d *doc) {
+		b, validBlocks = s.nextBlock(name, afterID, validBlocks)
+		s.cacheIfFits(updated, b)
+		b.eachContaining(required, entryTexts, func(d *doc) {
 			if s.Done == nil || d.done == *s.Done {
-				visit(name, d.id, d.rev, t)
+				visit(name, d.id, d.rev, entryTexts)
 			}
 		})
-		if err := s.count(max(len(b.docs), len(b.text)/rowBytes)); err != nil {
+		if err := s.countAndPause(max(len(b.docs), len(b.text)/rowBytes)); err != nil {
 			return true, err
 		}
-		after = b.last
+		afterID = b.lastID
 	}
-	s.Cache.put(now)
+	s.Cache.put(updated)
 	return true, nil
 }
 
-// unchanged returns the blocks that still hold in a view.
+// unchanged returns the cached blocks in whose range of IDs no entry has been added, changed or deleted up to the view v.
+// It returns nil if those changes are not known.
 func (c *cachedList) unchanged(v *fsm.View, name string, l *todo.List) []*block {
-	d, ok := c.at.Changes(v, name, l)
+	changes, ok := c.position.Changes(v, name, l)
 	if !ok {
 		return nil
 	}
-	ids := d.Gone
-	for i := range d.Entries {
-		ids = append(ids, d.Entries[i].ID)
+	changedIDs := changes.Gone
+	for i := range changes.Entries {
+		changedIDs = append(changedIDs, changes.Entries[i].ID)
 	}
-	slices.Sort(ids)
+	slices.Sort(changedIDs)
 
 	return slices.DeleteFunc(slices.Clone(c.blocks), func(b *block) bool {
-		i, _ := slices.BinarySearch(ids, b.after+1)
-		return i < len(ids) && ids[i] <= b.last
+		i, _ := slices.BinarySearch(changedIDs, b.afterID+1)
+		return i < len(changedIDs) && changedIDs[i] <= b.lastID
 	})
 }
 
-// nextBlock returns the block that follows an ID: the first of the kept ones, or else s.scratch with the entries before that.
-func (s *scan) nextBlock(name string, after uint64, kept []*block) (b *block, rest []*block) {
-	last := uint64(math.MaxUint64)
-	if len(kept) > 0 {
-		if kept[0].after == after {
-			return kept[0], kept[1:]
+// nextBlock returns the block of a list's entries that follows afterID, and the cached blocks that remain. If the first
+// cached block does not begin there, it reads the entries into s.scratch, which is valid until the next call.
+func (s *scan) nextBlock(list string, afterID uint64, cached []*block) (b *block, rest []*block) {
+	lastID := uint64(math.MaxUint64)
+	if len(cached) > 0 {
+		if cached[0].afterID == afterID {
+			return cached[0], cached[1:]
 		}
-		last = kept[0].after
+		lastID = cached[0].afterID // read only the gap before the next cached block
 	}
 
 	b = &s.scratch
-	*b = block{after: after, last: last, text: b.text[:0], docs: b.docs[:0]}
-	t := newTexts(nil)
-	s.view.Scan(name, &fsm.Query{After: fsm.Position{ID: after}}, func(e *todo.Entry) bool {
-		if e.ID > last {
+	*b = block{afterID: afterID, lastID: lastID, text: b.text[:0], docs: b.docs[:0]}
+	entryTexts := newTexts(nil)
+	s.view.Scan(list, &fsm.Query{After: fsm.Position{ID: afterID}}, func(e *todo.Entry) bool {
+		if e.ID > lastID {
 			return false
 		}
-		if len(b.docs) == blockEntries || len(b.text) >= blockText {
-			b.last = e.ID - 1
+		if len(b.docs) == blockEntries || len(b.text) >= blockText { // the block is full
+			b.lastID = e.ID - 1
 			return false
 		}
-		t.read(s.withComments(name, e))
-		b.add(e, t)
+		entryTexts.read(s.withComments(list, e))
+		b.add(e, entryTexts)
 		return true
 	})
-	return b, kept
+	return b, cached
 }
 
 func (b *block) add(e *todo.Entry, t *texts) {
 	d := doc{id: e.ID, rev: e.Rev, done: e.Done}
 	for i := range t.fields {
 		b.text = append(b.text, t.fields[i].text...)
-		d.ends[i] = uint32(len(b.text))
+		d.fieldEnds[i] = uint32(len(b.text))
 	}
 	b.docs = append(b.docs, d)
 }
 
-// keep adds a block to the next state of its list, if it fits beside all that this pass over the lists has kept.
+// cacheIfFits adds a block to l, unless the block is empty or this pass over the lists has filled the cache.
 // So a search of more than the cache holds keeps its first lists, instead of pushing each out with the next.
-func (s *scan) keep(l *cachedList, b *block) {
-	room := s.Cache.capacity() - s.cached
+func (s *scan) cacheIfFits(l *cachedList, b *block) {
+	room := s.Cache.capacity() - s.cachedBytes
 	if len(b.docs) == 0 || len(b.text)+docBytes*len(b.docs) > room {
 		return
 	}
-	if b == &s.scratch {
-		b = &block{after: b.after, last: b.last, text: slices.Clone(b.text), docs: slices.Clone(b.docs)}
+	if b == &s.scratch { // the next read overwrites the scratch block
+		b = &block{afterID: b.afterID, lastID: b.lastID, text: slices.Clone(b.text), docs: slices.Clone(b.docs)}
 	}
 	if b.size() > room {
 		return
 	}
 	l.blocks = append(l.blocks, b)
 	l.size += b.size()
-	s.cached += b.size()
+	s.cachedBytes += b.size()
 }
 
-// each visits the docs whose text may contain need, each with its fields in t.
-func (b *block) each(need []byte, t *texts, visit func(d *doc)) {
-	from := 0
+// eachContaining visits the entries of a block whose text may contain required, or all entries if required is empty.
+// b.text has the title, tags and notes of one entry after the other. During a visit, entryTexts has those of the entry.
+func (b *block) eachContaining(required []byte, entryTexts *texts, visit func(d *doc)) {
+	offset := 0
 	for i := 0; i < len(b.docs); i++ {
-		at := bytes.Index(b.text[from:], need)
-		if at < 0 {
+		matchAt := bytes.Index(b.text[offset:], required)
+		if matchAt < 0 {
 			return
 		}
-		at += from
-		for len(need) > 0 && int(b.docs[i].ends[2]) <= at {
-			from = int(b.docs[i].ends[2])
+		matchAt += offset
+		for len(required) > 0 && int(b.docs[i].fieldEnds[2]) <= matchAt {
+			offset = int(b.docs[i].fieldEnds[2])
 			i++
 		}
 
 		d := &b.docs[i]
-		for j, end := range d.ends {
-			t.fields[j].text = b.text[from:end:end]
-			from = int(end)
+		for j, end := range d.fieldEnds {
+			entryTexts.fields[j].text = b.text[offset:end:end]
+			offset = int(end)
 		}
-		t.findPhones()
+		entryTexts.findPhones()
 		visit(d)
 	}
 }
 
-// needed returns the longest text that each match must contain. It may be empty.
-func needed(wanted []term) (need []byte) {
+// requiredText returns the longest text that each match must contain. It may be empty.
+func requiredText(wanted []term) (need []byte) {
 	for _, t := range wanted {
-		if !t.phone && t.part == "" && len(t.text) > len(need) {
+		if !t.phone && t.infix == "" && len(t.text) > len(need) {
 			need = []byte(t.text)
 		}
 	}

@@ -22,10 +22,10 @@ type Cache struct {
 
 // cachedList has the blocks of one state of a list, by ID. Entries that did not fit have no block. It never changes.
 type cachedList struct {
-	key    listindex.Key
-	at     listindex.Position
-	blocks []*block
-	size   int
+	key      listindex.Key
+	position listindex.Position
+	blocks   []*block
+	size     int
 }
 
 func (c *Cache) capacity() int {
@@ -45,12 +45,13 @@ func (c *Cache) get(key listindex.Key) *cachedList {
 	return &cachedList{}
 }
 
-// put stores the state of a list that was just searched, unless another search has stored a newer one.
+// put stores the state of a list that was just searched, unless another search has stored a newer one. It evicts the
+// least recently searched lists until the cache is within its capacity.
 func (c *Cache) put(l *cachedList) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if old := c.lists[l.key]; old != nil {
-		if old.Value.(*cachedList).at.After(l.at) {
+		if old.Value.(*cachedList).position.After(l.position) {
 			return
 		}
 		c.drop(old)

@@ -165,9 +165,9 @@ func wantCurrentBlocks(t *testing.T, v *fsm.View, cache *Cache, name string) {
 	}
 	s := &scan{view: v}
 	for _, b := range cache.get(listindex.Key{Epoch: v.Epoch(), Num: l.Num}).blocks {
-		want, _ := s.nextBlock(name, b.after, []*block{{after: b.last}})
+		want, _ := s.nextBlock(name, b.afterID, []*block{{afterID: b.lastID}})
 		if !bytes.Equal(b.text, want.text) || !slices.Equal(b.docs, want.docs) {
-			t.Fatalf("the block of %s after %d is stale:\n got %v\nwant %v", name, b.after, b.docs, want.docs)
+			t.Fatalf("the block of %s after %d is stale:\n got %v\nwant %v", name, b.afterID, b.docs, want.docs)
 		}
 	}
 }

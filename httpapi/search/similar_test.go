@@ -21,19 +21,19 @@ func TestGuessSeesTheWordsOfEachWord(t *testing.T) {
 		first := rapid.SampledFrom([]string{"a", "ж"}).Draw(t, "first letter")
 		term := fold.Words(first + text.Draw(t, "rest of the term"))[0]
 
-		got := &guess{term: term, first: first, most: 2, compared: map[string]bool{}}
+		got := &guess{term: term, firstLetter: first, maxDistance: 2, compared: map[string]bool{}}
 		got.read(folded)
-		want := &guess{term: term, first: first, most: 2, compared: map[string]bool{}}
+		want := &guess{term: term, firstLetter: first, maxDistance: 2, compared: map[string]bool{}}
 		fold.EachWord(folded, func(word []byte, _ int) {
-			if !want.there && bytes.HasPrefix(word, []byte(first)) {
+			if !want.settled && bytes.HasPrefix(word, []byte(first)) {
 				want.compare(word)
 			}
 		})
-		if got.there != want.there || got.word != want.word || !maps.Equal(got.compared, want.compared) {
+		if got.settled != want.settled || got.closest != want.closest || !maps.Equal(got.compared, want.compared) {
 			t.Fatalf("got %+v, want %+v", got, want)
 		}
-		if !got.there && got.inside != bytes.Contains(folded, []byte(term)) {
-			t.Fatalf("inside is %v", got.inside)
+		if !got.settled && got.foundInside != bytes.Contains(folded, []byte(term)) {
+			t.Fatalf("inside is %v", got.foundInside)
 		}
 	})
 }
