@@ -55,7 +55,8 @@ func (s *scan) eachInCache(name string, wanted []term, visit visitor) (ok bool, 
 	}
 	validBlocks := cached.unchanged(view, name, &list)
 
-	required, entryTexts := requiredText(wanted), newTexts(wanted)
+	required := requiredText(wanted)
+	entryTexts := newTexts(wanted)
 	for afterID := uint64(0); afterID != math.MaxUint64; { // the last block ends at the highest ID
 		var b *block
 		b, validBlocks = s.nextBlock(name, afterID, validBlocks)
@@ -159,8 +160,9 @@ func (b *block) eachContaining(required []byte, entryTexts *texts, visit func(d 
 			return
 		}
 		matchAt += offset
-		for len(required) > 0 && int(b.docs[i].fieldEnds[2]) <= matchAt {
-			offset = int(b.docs[i].fieldEnds[2])
+		const lastField = 2
+		for len(required) > 0 && int(b.docs[i].fieldEnds[lastField]) <= matchAt { // skip the entries before the match
+			offset = int(b.docs[i].fieldEnds[lastField])
 			i++
 		}
 
