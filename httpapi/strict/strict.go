@@ -61,23 +61,25 @@ var tooDeep = reason(fmt.Sprintf("must be nested at most %d deep", maxDepth))
 // notNull are the fields of a patch that null cannot remove.
 var notNull = []string{"name", "place", "id_of", "parent_of", "value"}
 
-// readItem handles null and bounds arrays. It leaves all other values to the functions after it.
+// readItem is the first unmarshaler for every value. It limits the length of arrays. It decodes null as a pointer to
+// the zero value or as an empty RawMessage, so that null differs from an absent field. For any other value it returns
+// ErrUnsupported, which passes the value on to the next unmarshaler.
 func readItem(dec *jsontext.Decoder, v any) error {
-	if kind, n := dec.StackIndex(dec.StackDepth()); kind == '[' && n >= maxItems {
+	if kind, itemsRead := dec.StackIndex(dec.StackDepth()); kind == '[' && itemsRead >= maxItems {
 		return reason(fmt.Sprintf("must not be there: an array holds at most %d values", maxItems))
 	}
-	if dec.PeekKind() != 'n' {
+	if dec.PeekKind() != 'n' { // not null
 		return errors.ErrUnsupported
 	}
-	to := reflect.ValueOf(v).Elem()
-	if to.Kind() != reflect.Pointer && to.Type() != reflect.TypeFor[stdjson.RawMessage]() ||
+	target := reflect.ValueOf(v).Elem()
+	if target.Kind() != reflect.Pointer && target.Type() != reflect.TypeFor[stdjson.RawMessage]() ||
 		slices.Contains(notNull, dec.StackPointer().LastToken()) {
-		return must(to.Type())
+		return requirementOf(target.Type())
 	}
-	if to.Kind() == reflect.Pointer {
-		to.Set(reflect.New(to.Type().Elem()))
+	if target.Kind() == reflect.Pointer {
+		target.Set(reflect.New(target.Type().Elem()))
 	} else {
-		to.SetBytes([]byte{})
+		target.SetBytes([]byte{})
 	}
 	_, err := dec.ReadToken()
 	return err
@@ -146,21 +148,21 @@ func readObject(dec *jsontext.Decoder, to *stdjson.RawMessage) error {
 	return nil
 }
 
-// depth returns how deep a valid value is nested.
+// depth returns how deep a valid JSON value is nested: 2 for {"a":[1]}.
 func depth(value jsontext.Value) (deepest int) {
-	at, inString := 0, false
+	current, inString := 0, false
 	for i := 0; i < len(value); i++ {
 		switch c := value[i]; {
-		case c == '\\':
+		case c == '\\': // skip the escaped character
 			i++
 		case c == '"':
 			inString = !inString
-		case inString:
+		case inString: // brackets in a string do not count
 		case c == '{' || c == '[':
-			at++
-			deepest = max(deepest, at)
+			current++
+			deepest = max(deepest, current)
 		case c == '}' || c == ']':
-			at--
+			current--
 		}
 	}
 	return deepest
@@ -170,13 +172,13 @@ func depth(value jsontext.Value) (deepest int) {
 func invalid(err error) *todo.Invalid {
 	if e, ok := errors.AsType[*json.SemanticError](err); ok {
 		if e.Err == json.ErrUnknownName {
-			return &todo.Invalid{Field: named(e.JSONPointer), Reason: "is not a known field"}
+			return &todo.Invalid{Field: quotedPath(e.JSONPointer), Reason: "is not a known field"}
 		}
 		why, ok := errors.AsType[reason](e.Err)
-		if !ok {
-			why = must(e.GoType)
+		if !ok { // none of our own checks failed, so the value has the wrong type
+			why = requirementOf(e.GoType)
 		}
-		return &todo.Invalid{Field: path(e.JSONPointer), Reason: string(why)}
+		return &todo.Invalid{Field: fieldPath(e.JSONPointer), Reason: string(why)}
 	}
 
 	e, ok := errors.AsType[*jsontext.SyntacticError](err)
@@ -184,7 +186,7 @@ func invalid(err error) *todo.Invalid {
 	case !ok:
 		return &todo.Invalid{Field: "body", Reason: "must be JSON"}
 	case errors.Is(e, jsontext.ErrDuplicateName):
-		return &todo.Invalid{Field: named(e.JSONPointer), Reason: "is given twice"}
+		return &todo.Invalid{Field: quotedPath(e.JSONPointer), Reason: "is given twice"}
 	case errors.Is(e, io.ErrUnexpectedEOF):
 		return &todo.Invalid{Field: "body", Reason: "must be JSON: it ends too early"}
 	}
@@ -194,8 +196,8 @@ func invalid(err error) *todo.Invalid {
 	}
 }
 
-// must describes the JSON that a type requires.
-func must(t reflect.Type) reason {
+// requirementOf describes the JSON that a type requires.
+func requirementOf(t reflect.Type) reason {
 	for t.Kind() == reflect.Pointer {
 		t = t.Elem()
 	}
@@ -218,12 +220,12 @@ func must(t reflect.Type) reason {
 	return "must be a JSON object"
 }
 
-// path formats a JSON pointer as a field path such as commands[3].title. The root is called body.
-func path(p jsontext.Pointer) string {
+// fieldPath formats a JSON pointer as a field path such as commands[3].title. The root is called body.
+func fieldPath(p jsontext.Pointer) string {
 	var b strings.Builder
 	for token := range p.Tokens() {
 		switch _, err := strconv.Atoi(token); {
-		case err == nil:
+		case err == nil: // an array index
 			b.WriteString("[" + token + "]")
 		case b.Len() > 0:
 			b.WriteString("." + token)
@@ -237,13 +239,13 @@ func path(p jsontext.Pointer) string {
 	return b.String()
 }
 
-// named is like path, but quotes the last name because it comes from the client.
-func named(p jsontext.Pointer) string {
+// quotedPath is like fieldPath, but quotes the last name because it comes from the client.
+func quotedPath(p jsontext.Pointer) string {
 	name := Quote(p.LastToken())
 	if p = p.Parent(); p == "" {
 		return name
 	}
-	return path(p) + "." + name
+	return fieldPath(p) + "." + name
 }
 
 // Quote quotes and truncates a client-supplied name for an error message.
