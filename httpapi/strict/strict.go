@@ -72,8 +72,8 @@ func readItem(dec *jsontext.Decoder, v any) error {
 		return errors.ErrUnsupported
 	}
 	target := reflect.ValueOf(v).Elem()
-	if target.Kind() != reflect.Pointer && target.Type() != reflect.TypeFor[stdjson.RawMessage]() ||
-		slices.Contains(notNull, dec.StackPointer().LastToken()) {
+	nullable := target.Kind() == reflect.Pointer || target.Type() == reflect.TypeFor[stdjson.RawMessage]()
+	if !nullable || slices.Contains(notNull, dec.StackPointer().LastToken()) {
 		return requirementOf(target.Type())
 	}
 	if target.Kind() == reflect.Pointer {
