@@ -23,8 +23,9 @@ func plainSchema[In any]() (*jsonschema.Resolved, error) {
 	return schema.Resolve(nil)
 }
 
-// readArguments checks the arguments of a call, and decodes them into in. Null counts as absent. A number, a flag or a list may
-// arrive as a string. If in has a method sent, that learns the names in the call, with those that count as absent.
+// readArguments validates the arguments of a tool call, and decodes them into in. It is lenient with models: null counts
+// as absent, and a number, a flag or a list may arrive as a string. If in has the method sent, that method gets all
+// arguments, even those that count as absent.
 func readArguments(raw json.RawMessage, schema *jsonschema.Resolved, in any) error {
 	var sent map[string]any
 	if len(raw) > 0 {
@@ -54,7 +55,8 @@ func readArguments(raw json.RawMessage, schema *jsonschema.Resolved, in any) err
 	return json.Unmarshal(raw, in)
 }
 
-// fromString returns the value that a string stands for in an argument of a type, or nil for none.
+// fromString converts a string to an argument of the JSON type typ: "3" gives the number 3, and "a, b" an array of
+// two strings. A blank string gives nil, unless the argument is a string.
 func fromString(text, typ string) (value any) {
 	switch trimmed := strings.TrimSpace(text); {
 	case typ == "string":

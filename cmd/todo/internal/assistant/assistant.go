@@ -59,24 +59,26 @@ type keptOpen struct{ io.Writer }
 
 func (keptOpen) Close() error { return nil }
 
-// addTool offers a function as a tool. Its input type gives the schema. Its error is a tool error, which the model reads.
-func addTool[In any](s *mcp.Server, t *mcpTools, hints mcp.ToolAnnotations, name, does string, do func(context.Context, In) (any, error)) {
+// addTool offers handle as a tool of the MCP server. The type In gives the schema of the arguments. The result is sent
+// as JSON. An error is sent as a tool error, which the model reads, and not as an error of the protocol.
+func addTool[In any](server *mcp.Server, tools *mcpTools, hints mcp.ToolAnnotations, name, description string, handle func(context.Context, In) (any, error)) {
 	hints.OpenWorldHint = new(false)
 	schema, err := plainSchema[In]()
 	if err != nil {
 		panic(err) // the input types are fixed
 	}
 
-	tool := &mcp.Tool{Name: name, Description: does, Annotations: &hints, InputSchema: schema.Schema()}
-	s.AddTool(tool, func(ctx context.Context, req *mcp.CallToolRequest) (*mcp.CallToolResult, error) {
+	tool := &mcp.Tool{Name: name, Description: description, Annotations: &hints, InputSchema: schema.Schema()}
+	server.AddTool(tool, func(ctx context.Context, req *mcp.CallToolRequest) (*mcp.CallToolResult, error) {
 		var in In
 		var out any
 		err := readArguments(req.Params.Arguments, schema, &in)
-		if named, ok := any(&in).(interface{ list() *string }); ok && err == nil {
-			*named.list() = t.user.ResolveShared(ctx, t.client, *named.list())
+		// An input that names a list may use the short name of a shared one.
+		if withList, ok := any(&in).(interface{ list() *string }); ok && err == nil {
+			*withList.list() = tools.user.ResolveShared(ctx, tools.client, *withList.list())
 		}
 		if err == nil {
-			out, err = do(ctx, in)
+			out, err = handle(ctx, in)
 		}
 		if errors.Is(err, api.CodeAnswerLost) { // the write has succeeded, and a model would repeat it after an error
 			out = writeOutput{Rev: api.AsError(err).Rev, Remarks: []string{err.Error()}}
@@ -85,7 +87,7 @@ func addTool[In any](s *mcp.Server, t *mcpTools, hints mcp.ToolAnnotations, name
 
 		if err != nil {
 			var refusal mcp.CallToolResult
-			refusal.SetError(t.advise(err))
+			refusal.SetError(tools.advise(err))
 			return &refusal, nil
 		}
 

@@ -49,8 +49,8 @@ func (t *mcpTools) epoch(ctx context.Context, opt api.ReadOptions) (string, erro
 	return first, err
 }
 
-// remember notes the epoch of a rev that a tool returns.
-func (t *mcpTools) remember(ctx context.Context, rev uint64) {
+// rememberEpoch notes the epoch of a rev that a tool returns.
+func (t *mcpTools) rememberEpoch(ctx context.Context, rev uint64) {
 	if rev != 0 {
 		epoch, _ := t.epoch(ctx, api.ReadOptions{Consistency: "stale", MinIndex: rev}) // the change is stored even if this fails
 		t.given.add(rev, epoch)
@@ -71,9 +71,9 @@ func (t *mcpTools) checkEpoch(ctx context.Context, rev uint64) error {
 	return err
 }
 
-// written returns the result of a write, and remembers its rev. e is nil for a deletion.
-func (t *mcpTools) written(ctx context.Context, e *api.Entry, meta api.Meta, remarks []string) writeOutput {
-	t.remember(ctx, meta.Rev)
+// writeResult returns the result of a write, and remembers its rev. e is nil for a deletion.
+func (t *mcpTools) writeResult(ctx context.Context, e *api.Entry, meta api.Meta, remarks []string) writeOutput {
+	t.rememberEpoch(ctx, meta.Rev)
 	if e != nil {
 		e = withETag(*e, meta)
 		if t.localize(ctx, e) != nil {

@@ -29,7 +29,7 @@ func FuzzMCPPatch(f *testing.F) {
 		}
 		plain, _ := json.Marshal(in)
 		err := readArguments(plain, schema, &again)
-		again.filledIn = in.filledIn
+		again.hasAllFields = in.hasAllFields
 		if len(in.Remove) == 0 {
 			again.Remove = in.Remove
 		}
@@ -41,7 +41,7 @@ func FuzzMCPPatch(f *testing.F) {
 			return
 		}
 		for name, is := range in.fields() {
-			if removes := slices.Contains(in.Remove, name) || sent[name].isEmpty && !in.filledIn; is.isEmpty != removes || is.hasValue != sent[name].hasValue {
+			if removes := slices.Contains(in.Remove, name) || sent[name].isEmpty && !in.hasAllFields; is.isEmpty != removes || is.hasValue != sent[name].hasValue {
 				t.Fatalf("%s: %s is %+v", raw, name, is)
 			}
 		}

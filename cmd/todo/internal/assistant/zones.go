@@ -13,40 +13,40 @@ import (
 // localize gives entries the date and the time that they have in the user's zone, in which the tools also take them.
 // A machine without a zone leaves them as they are stored.
 func (t *mcpTools) localize(ctx context.Context, entries ...*api.Entry) error {
-	here := t.user.Zone()
-	reader, err := due.Zone(here)
+	userZoneName := t.user.Zone()
+	userZone, err := due.Zone(userZoneName)
 	if err != nil {
 		return nil
 	}
 
 	lists := map[string]api.List{}
 	for _, e := range entries {
-		if e.Time == "" {
+		if e.Time == "" { // a date alone is the same in every zone
 			continue
 		}
 
-		stored, err := due.Zone(e.TZ)
+		storedZone, err := due.Zone(e.TZ)
 		if err != nil {
-			l, known := lists[e.List]
+			list, known := lists[e.List]
 			if !known {
-				if l, err = zones.ReadList(ctx, t.client, e.List); err != nil {
+				if list, err = zones.ReadList(ctx, t.client, e.List); err != nil {
 					return err
 				}
-				lists[e.List] = l
+				lists[e.List] = list
 			}
-			if zones.Follows(&l) {
+			if zones.Follows(&list) { // the list takes the user's zone
 				continue
 			}
-			stored = zones.Of(&l)
+			storedZone = zones.Of(&list)
 		}
-		if stored == nil || stored.String() == here {
+		if storedZone == nil || storedZone.String() == userZoneName {
 			continue
 		}
 
-		if at, ok := due.At(&todo.Entry{Date: e.Date, More: &todo.More{Time: e.Time}}, stored); ok {
-			at = at.In(reader)
-			e.Date, e.Time = at.Format(time.DateOnly), at.Format("15:04")
-			e.TZ, e.Due = here, at.Format(time.RFC3339)
+		if dueAt, ok := due.At(&todo.Entry{Date: e.Date, More: &todo.More{Time: e.Time}}, storedZone); ok {
+			dueAt = dueAt.In(userZone)
+			e.Date, e.Time = dueAt.Format(time.DateOnly), dueAt.Format("15:04")
+			e.TZ, e.Due = userZoneName, dueAt.Format(time.RFC3339)
 		}
 	}
 	return nil
@@ -54,23 +54,23 @@ func (t *mcpTools) localize(ctx context.Context, entries ...*api.Entry) error {
 
 // dropSameTime removes from a patch the time that the entry already has for the user, so that the entry keeps its zone.
 // It reports whether the patch gives the entry another date or time.
-func (t *mcpTools) dropSameTime(ctx context.Context, in *entryInput, p *api.EntryPatch) (moves bool, err error) {
-	hasDate, hasTime := p.Date != nil && *p.Date != "", p.Time != nil && *p.Time != ""
+func (t *mcpTools) dropSameTime(ctx context.Context, in *entryInput, patch *api.EntryPatch) (reschedules bool, err error) {
+	hasDate, hasTime := patch.Date != nil && *patch.Date != "", patch.Time != nil && *patch.Time != ""
 	if !hasDate && !hasTime {
 		return false, nil
 	}
-	e, _, err := t.client.Entry(ctx, in.List, in.ID, api.ReadOptions{})
+	current, _, err := t.client.Entry(ctx, in.List, in.ID, api.ReadOptions{})
 	if err == nil {
-		err = t.localize(ctx, &e)
+		err = t.localize(ctx, &current)
 	}
 	if err != nil {
 		return false, err
 	}
-	if hasTime && *p.Time == e.Time {
-		p.Time = nil
-		if !hasDate {
-			p.Date = &e.Date
+	if hasTime && *patch.Time == current.Time {
+		patch.Time = nil
+		if !hasDate { // the patch names the present date in place of the time
+			patch.Date = &current.Date
 		}
 	}
-	return p.Time != nil || *p.Date != e.Date, nil
+	return patch.Time != nil || *patch.Date != current.Date, nil
 }
