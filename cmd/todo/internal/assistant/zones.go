@@ -26,7 +26,7 @@ func (t *mcpTools) localize(ctx context.Context, entries ...*api.Entry) error {
 		}
 
 		storedZone, err := due.Zone(e.TZ)
-		if err != nil {
+		if err != nil { // the entry has no zone of its own, so that of its list applies
 			list, known := lists[e.List]
 			if !known {
 				if list, err = zones.ReadList(ctx, t.client, e.List); err != nil {
@@ -45,8 +45,10 @@ func (t *mcpTools) localize(ctx context.Context, entries ...*api.Entry) error {
 
 		if dueAt, ok := due.At(&todo.Entry{Date: e.Date, More: &todo.More{Time: e.Time}}, storedZone); ok {
 			dueAt = dueAt.In(userZone)
-			e.Date, e.Time = dueAt.Format(time.DateOnly), dueAt.Format("15:04")
-			e.TZ, e.Due = userZoneName, dueAt.Format(time.RFC3339)
+			e.Date = dueAt.Format(time.DateOnly)
+			e.Time = dueAt.Format("15:04")
+			e.TZ = userZoneName
+			e.Due = dueAt.Format(time.RFC3339)
 		}
 	}
 	return nil
@@ -55,7 +57,8 @@ func (t *mcpTools) localize(ctx context.Context, entries ...*api.Entry) error {
 // dropSameTime removes from a patch the time that the entry already has for the user, so that the entry keeps its zone.
 // It reports whether the patch gives the entry another date or time.
 func (t *mcpTools) dropSameTime(ctx context.Context, in *entryInput, patch *api.EntryPatch) (reschedules bool, err error) {
-	hasDate, hasTime := patch.Date != nil && *patch.Date != "", patch.Time != nil && *patch.Time != ""
+	hasDate := patch.Date != nil && *patch.Date != ""
+	hasTime := patch.Time != nil && *patch.Time != ""
 	if !hasDate && !hasTime {
 		return false, nil
 	}
