@@ -79,7 +79,7 @@ func (j Job) supervise(ctx context.Context, tty *terminal) (int, error) {
 			switch change.status.StopSignal() {
 			case syscall.SIGTSTP: // after Ctrl-Z, the command would keep both the lock and the terminal
 				group.signal(syscall.SIGCONT)
-			case syscall.SIGTTIN, syscall.SIGTTOU:
+			case syscall.SIGTTIN, syscall.SIGTTOU: // the command tried to use the terminal from the background
 				offerTerminal = time.Tick(pollEvery)
 			}
 		}
