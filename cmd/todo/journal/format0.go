@@ -23,7 +23,7 @@ func (j Journal) format0Steps() (steps []Step) {
 		s := Step{Cluster: last.Servers, List: last.List, What: last.What, At: last.At}
 		if last.Undone {
 			s.Undone = []uint64{last.Rev}
-		} else if last.Rev != 0 {
+		} else if last.Rev != 0 { // a step without revs cannot be undone
 			s.Revs = []uint64{last.Rev}
 		}
 		steps = append(steps, s)

@@ -98,26 +98,26 @@ func (j Journal) Undo(ctx context.Context, c *api.Client, list string, opt api.W
 		return Step{}, api.BatchResult{}, err
 	}
 	for _, s := range steps {
-		if len(s.Undone) > 0 || s.Passed {
+		if len(s.Undone) > 0 || s.Passed { // already undone, or skipped after a failed undo
 			continue
 		}
 		if len(s.Revs)+len(s.Created) == 0 {
 			return s, api.BatchResult{}, errors.Join(fmt.Errorf("%q cannot be undone", s.What), j.skip(s))
 		}
 
-		res, made, left, err := undoRevs(ctx, c, s.Revs, opt)
-		made = append(slices.Clone(s.Made), made...)
-		if len(left) == 0 {
-			made = append(made, deleteEmpty(ctx, c, s.Created)...)
+		res, newRevs, remaining, err := undoRevs(ctx, c, s.Revs, opt)
+		newRevs = append(slices.Clone(s.Made), newRevs...) // with those of an interrupted undo
+		if len(remaining) == 0 {                           // last, delete the lists that an import created
+			newRevs = append(newRevs, deleteEmpty(ctx, c, s.Created)...)
 		}
 
 		switch {
-		case len(left) > 0: // interrupted; the next undo resumes
-			return s, res, cmp.Or(j.replace(s, func(s *Step) { s.Revs, s.Made = left, made }), err)
-		case len(made) == 0:
+		case len(remaining) > 0: // interrupted; the next undo resumes
+			return s, res, cmp.Or(j.replace(s, func(s *Step) { s.Revs, s.Made = remaining, newRevs }), err)
+		case len(newRevs) == 0: // nothing could be undone
 			return s, res, cmp.Or(j.skip(s), err)
 		}
-		return s, res, j.replace(s, func(s *Step) { s.Undone, s.Made = made, nil })
+		return s, res, j.replace(s, func(s *Step) { s.Undone, s.Made = newRevs, nil })
 	}
 	return Step{}, api.BatchResult{}, ErrNothing
 }
@@ -136,7 +136,8 @@ func deleteEmpty(ctx context.Context, c *api.Client, lists []string) (made []uin
 	return made
 }
 
-// Redo reapplies the most recently undone step.
+// Redo reapplies the most recently undone step of list, or of any list if list is "". It does so by undoing the revs
+// in Step.Undone. It fails with ErrNothing if no step is undone.
 func (j Journal) Redo(ctx context.Context, c *api.Client, list string, opt api.WriteOptions) (Step, api.BatchResult, error) {
 	var last Step
 	steps, err := j.steps(ctx, c, list)
@@ -151,15 +152,15 @@ func (j Journal) Redo(ctx context.Context, c *api.Client, list string, opt api.W
 	if last.Undone == nil {
 		return last, api.BatchResult{}, ErrNothing
 	}
-	res, made, left, err := undoRevs(ctx, c, last.Undone, opt)
-	made = append(slices.Clone(last.Made), made...)
-	if len(left) > 0 {
-		return last, res, cmp.Or(j.replace(last, func(s *Step) { s.Undone, s.Made = left, made }), err)
+	res, newRevs, remaining, err := undoRevs(ctx, c, last.Undone, opt)
+	newRevs = append(slices.Clone(last.Made), newRevs...) // with those of an interrupted redo
+	if len(remaining) > 0 {                               // interrupted; the next redo resumes
+		return last, res, cmp.Or(j.replace(last, func(s *Step) { s.Undone, s.Made = remaining, newRevs }), err)
 	}
-	if len(made) > 0 {
+	if len(newRevs) > 0 { // a partial redo counts as a success
 		err = nil
 	}
-	return last, res, cmp.Or(j.replace(last, func(s *Step) { s.Revs, s.Undone, s.Made, s.Passed = made, nil, nil, len(made) == 0 }), err)
+	return last, res, cmp.Or(j.replace(last, func(s *Step) { s.Revs, s.Undone, s.Made, s.Passed = newRevs, nil, nil, len(newRevs) == 0 }), err)
 }
 
 // steps returns this cluster's steps for list, or for all lists if list is "". It leaves out those before a restore or a recovery.
@@ -177,34 +178,34 @@ func (j Journal) steps(ctx context.Context, c *api.Client, list string) ([]Step,
 	return slices.DeleteFunc(all, func(s Step) bool { return list != "" && s.List != list && !slices.Contains(s.Lists, list) }), nil
 }
 
-// undoRevs undoes revs in reverse order and returns the new revs in made. It skips a rev that conflicts or has expired, and
-// reports the reason in err. On any other error it stops and returns the remaining revs in left.
+// undoRevs undoes revs in reverse order, and returns the revs that this creates. It skips a rev that conflicts or has
+// expired, and reports the reason in err. On any other error it stops, and also returns the revs that remain.
 func undoRevs(
 	ctx context.Context, c *api.Client, revs []uint64, opt api.WriteOptions,
-) (all api.BatchResult, made, left []uint64, err error) {
+) (combined api.BatchResult, newRevs, remaining []uint64, err error) {
 	for i, rev := range slices.Backward(revs) {
-		res, meta, why := c.Undo(ctx, rev, opt)
-		opt.Key = ""                            // an idempotency key is valid for one request only
-		if errors.Is(why, api.CodeAnswerLost) { // the undo has succeeded
+		res, meta, undoErr := c.Undo(ctx, rev, opt)
+		opt.Key = ""                                // an idempotency key is valid for one request only
+		if errors.Is(undoErr, api.CodeAnswerLost) { // the undo has succeeded
 			res = api.BatchResult{Rev: meta.Rev}
-			why = nil
+			undoErr = nil
 		}
-		switch stays := errors.Is(why, api.CodeConflict) || errors.Is(why, api.CodeGone); {
-		case why != nil && !stays:
-			return all, made, revs[:i+1], why
-		case stays:
-			if e := api.AsError(why).Current; e != nil {
-				all.Results = append(all.Results, api.BatchChange{Op: "keep", List: e.List, ID: e.ID, Entry: e})
+		switch irreversible := errors.Is(undoErr, api.CodeConflict) || errors.Is(undoErr, api.CodeGone); {
+		case undoErr != nil && !irreversible:
+			return combined, newRevs, revs[:i+1], undoErr
+		case irreversible:
+			if e := api.AsError(undoErr).Current; e != nil {
+				combined.Results = append(combined.Results, api.BatchChange{Op: "keep", List: e.List, ID: e.ID, Entry: e})
 			}
-			err = why
+			err = undoErr
 			continue
 		}
-		all.Rev, all.Results = res.Rev, append(all.Results, res.Results...)
+		combined.Rev, combined.Results = res.Rev, append(combined.Results, res.Results...)
 		if meta.Rev > 0 {
-			made = append(made, meta.Rev)
+			newRevs = append(newRevs, meta.Rev)
 		}
 	}
-	return all, made, nil, err
+	return combined, newRevs, nil, err
 }
 
 // skip marks a step so that the next undo ignores it.
@@ -223,7 +224,8 @@ func (j Journal) replace(step Step, change func(*Step)) error {
 	})
 }
 
-// update changes the file under an exclusive lock.
+// update applies change to the steps under an exclusive lock, and replaces the file atomically. It keeps the newest
+// maxSteps. A journal without a file is disabled.
 func (j Journal) update(change func([]Step) []Step) error {
 	if j.File == "" {
 		return nil
