@@ -145,7 +145,10 @@ func (j Journal) Redo(ctx context.Context, c *api.Client, list string, opt api.W
 		return last, api.BatchResult{}, err
 	}
 	for _, s := range steps {
-		if len(s.Undone) > 0 && (last.Undone == nil || s.Undone[0] > last.Undone[0]) {
+		if len(s.Undone) == 0 {
+			continue
+		}
+		if last.Undone == nil || s.Undone[0] > last.Undone[0] { // a later undo has higher revs
 			last = s
 		}
 	}
@@ -160,7 +163,13 @@ func (j Journal) Redo(ctx context.Context, c *api.Client, list string, opt api.W
 	if len(newRevs) > 0 { // a partial redo counts as a success
 		err = nil
 	}
-	return last, res, cmp.Or(j.replace(last, func(s *Step) { s.Revs, s.Undone, s.Made, s.Passed = newRevs, nil, nil, len(newRevs) == 0 }), err)
+	saveErr := j.replace(last, func(s *Step) {
+		s.Revs = newRevs
+		s.Undone = nil
+		s.Made = nil
+		s.Passed = len(newRevs) == 0 // nothing was redone, so the next undo skips the step
+	})
+	return last, res, cmp.Or(saveErr, err)
 }
 
 // steps returns this cluster's steps for list, or for all lists if list is "". It leaves out those before a restore or a recovery.
@@ -190,17 +199,19 @@ func undoRevs(
 			res = api.BatchResult{Rev: meta.Rev}
 			undoErr = nil
 		}
-		switch irreversible := errors.Is(undoErr, api.CodeConflict) || errors.Is(undoErr, api.CodeGone); {
+		irreversible := errors.Is(undoErr, api.CodeConflict) || errors.Is(undoErr, api.CodeGone)
+		switch {
 		case undoErr != nil && !irreversible:
 			return combined, newRevs, revs[:i+1], undoErr
 		case irreversible:
-			if e := api.AsError(undoErr).Current; e != nil {
+			if e := api.AsError(undoErr).Current; e != nil { // report the to-do that has changed since
 				combined.Results = append(combined.Results, api.BatchChange{Op: "keep", List: e.List, ID: e.ID, Entry: e})
 			}
 			err = undoErr
 			continue
 		}
-		combined.Rev, combined.Results = res.Rev, append(combined.Results, res.Results...)
+		combined.Rev = res.Rev
+		combined.Results = append(combined.Results, res.Results...)
 		if meta.Rev > 0 {
 			newRevs = append(newRevs, meta.Rev)
 		}
