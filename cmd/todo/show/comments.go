@@ -16,7 +16,7 @@ func Thread(all []api.Comment, opt Options) (lines []string) {
 		}
 		text := strings.NewReplacer("\r\n", "\n", "\t", " ").Replace(strings.TrimSpace(CommentText(c)))
 		for line := range strings.SplitSeq(text, "\n") {
-			for part := range strings.SplitSeq(cli.Reflow(cli.Safe(line), width(opt)-3), "\n") {
+			for part := range strings.SplitSeq(cli.Reflow(cli.Safe(line), wrapWidth(opt)-3), "\n") {
 				lines = append(lines, strings.TrimRight("   "+part, " "))
 			}
 		}

@@ -24,11 +24,11 @@ func (g Group) Entries() []*api.Entry {
 	return entries
 }
 
-// Groups groups open to-dos by due day, and counts those that are done.
+// Groups groups open to-dos by due day, and counts those that are done. Each group is sorted by due time and priority.
 func Groups(entries []api.Entry, opt Options) (groups []Group, done int) {
 	groups = []Group{
-		{Title: "Overdue", Colour: late},
-		{Title: "Today", Colour: soon},
+		{Title: "Overdue", Colour: overdueSGR},
+		{Title: "Today", Colour: soonSGR},
 		{Title: "Tomorrow"},
 		{Title: "This week"},
 		{Title: "Later"},
@@ -40,11 +40,11 @@ func Groups(entries []api.Entry, opt Options) (groups []Group, done int) {
 			continue
 		}
 		it := opt.item(&entries[i])
-		groups[it.place].items = append(groups[it.place].items, it)
+		groups[it.dueGroup].items = append(groups[it.dueGroup].items, it)
 	}
 	for _, g := range groups {
 		slices.SortStableFunc(g.items, func(a, b item) int {
-			return cmp.Or(a.at.Compare(b.at), cmp.Compare(priorityRank(a), priorityRank(b)))
+			return cmp.Or(a.dueAt.Compare(b.dueAt), cmp.Compare(priorityRank(a), priorityRank(b)))
 		})
 	}
 	return groups, done

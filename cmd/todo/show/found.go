@@ -28,16 +28,16 @@ func Found(w io.Writer, entries []api.Entry, opt Options) error {
 // the word.
 func (o Options) noteOf(e *api.Entry) string {
 	for _, word := range o.Words {
-		is := []string{word}
-		seen := len(fold.Marks(e.Title, is)) > 0
+		onlyWord := []string{word}
+		inTitleOrTags := len(fold.Marks(e.Title, onlyWord)) > 0
 		for _, tag := range e.Tags {
-			seen = seen || len(fold.Marks(tag, is)) > 0
+			inTitleOrTags = inTitleOrTags || len(fold.Marks(tag, onlyWord)) > 0
 		}
-		if seen {
+		if inTitleOrTags {
 			continue
 		}
 		for line := range strings.Lines(e.Notes) {
-			if marks := fold.Marks(line, is); len(marks) > 0 {
+			if marks := fold.Marks(line, onlyWord); len(marks) > 0 {
 				return cli.Safe(strings.TrimSpace(excerptFrom(line, marks[0][0])))
 			}
 		}
@@ -58,27 +58,27 @@ func excerptFrom(line string, at int) string {
 		_, size := utf8.DecodeLastRuneInString(line[:begin])
 		begin -= size
 	}
-	if space := strings.IndexByte(line[begin:at], ' '); space >= 0 {
+	if space := strings.IndexByte(line[begin:at], ' '); space >= 0 { // do not begin inside a word
 		begin += space + 1
 	}
 	return "…" + line[begin:]
 }
 
-// Mark colours text and highlights the search words in it.
+// Mark colours text with the terminal's SGR parameters sgr, and highlights the search words in it.
 func (o Options) Mark(sgr, text string) string {
 	if len(o.Words) == 0 {
 		return o.paint(sgr, text)
 	}
-	marked := strings.TrimPrefix(sgr+";"+sought, ";")
+	highlight := strings.TrimPrefix(sgr+";"+matchSGR, ";")
 	if sgr == faint { // terminals cannot combine faint and bold
-		marked = sought
+		highlight = matchSGR
 	}
 	var b strings.Builder
-	at := 0
-	for _, m := range fold.Marks(text, o.Words) {
-		b.WriteString(o.paint(sgr, text[at:m[0]]))
-		b.WriteString(o.paint(marked, text[m[0]:m[1]]))
-		at = m[1]
+	written := 0
+	for _, span := range fold.Marks(text, o.Words) {
+		b.WriteString(o.paint(sgr, text[written:span[0]]))
+		b.WriteString(o.paint(highlight, text[span[0]:span[1]]))
+		written = span[1]
 	}
-	return b.String() + o.paint(sgr, text[at:])
+	return b.String() + o.paint(sgr, text[written:])
 }

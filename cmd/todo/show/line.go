@@ -19,15 +19,15 @@ type printer struct {
 
 // row is a to-do before the widths of the columns are known.
 type row struct {
-	at      int // index in printer.lines
-	id      string
-	when    string
-	whenSGR string
-	entry   *api.Entry
-	depth   int
-	below   bool // name the parent, because no indent shows it
-	list    string
-	note    string // on the next line
+	lineIndex   int // index in printer.lines
+	id          string
+	when        string
+	whenSGR     string
+	entry       *api.Entry
+	depth       int
+	namesParent bool // name the parent, because no indent shows it
+	list        string
+	note        string // on the next line
 }
 
 // group adds to-dos under their heading. hideDay omits the day, for headings that already name it.
@@ -36,10 +36,10 @@ func (p *printer) group(g Group, hideDay bool) {
 		return
 	}
 	p.gap()
-	p.lines = append(p.lines, p.opt.paint(strings.TrimSuffix(head+";"+g.Colour, ";"), g.Title))
+	p.lines = append(p.lines, p.opt.paint(strings.TrimSuffix(headingSGR+";"+g.Colour, ";"), g.Title))
 	for _, it := range g.items {
 		p.add(it, 0, hideDay)
-		p.rows[len(p.rows)-1].below = it.Parent != 0 && p.opt.Width > 0 // only at a terminal
+		p.rows[len(p.rows)-1].namesParent = it.Parent != 0 && p.opt.Width > 0 // only at a terminal
 	}
 }
 
@@ -55,7 +55,7 @@ func (p *printer) add(it item, depth int, hideDay bool) {
 	if hideDay {
 		day = ""
 	}
-	r := row{at: len(p.lines), id: strconv.FormatUint(it.ID, 10), entry: it.Entry, depth: depth, when: strings.TrimSpace(day + " " + clock)}
+	r := row{lineIndex: len(p.lines), id: strconv.FormatUint(it.ID, 10), entry: it.Entry, depth: depth, when: strings.TrimSpace(day + " " + clock)}
 	if p.opt.Lists {
 		r.list = cli.Safe(p.opt.listName(it.List))
 	}
@@ -76,19 +76,21 @@ const (
 // narrow reports whether the terminal has no room for a column of days.
 func (p *printer) narrow() bool { return p.opt.Width > 0 && p.opt.Width < minWideWidth }
 
+// flush measures the columns, lays out each row in the line that was reserved for it, and writes all lines.
+// A row's note goes on the line below it.
 func (p *printer) flush(w io.Writer) error {
-	var c columns
+	var widths columns
 	for _, r := range p.rows {
-		c.list, c.id, c.when = max(c.list, cli.Width(r.list)), max(c.id, len(r.id)), max(c.when, len(r.when))
+		widths.list, widths.id, widths.when = max(widths.list, cli.Width(r.list)), max(widths.id, len(r.id)), max(widths.when, len(r.when))
 	}
-	c.list = min(c.list, maxList)
+	widths.list = min(widths.list, maxList)
 	if p.narrow() {
-		c.list = min(c.list, max(p.opt.Width/5, 1))
+		widths.list = min(widths.list, max(p.opt.Width/5, 1))
 	}
 	for _, r := range p.rows {
-		p.lines[r.at] = p.line(r, c)
+		p.lines[r.lineIndex] = p.line(r, widths)
 		if r.note != "" {
-			p.lines[r.at+1] = p.fit([]part{{text: strings.Repeat(" ", p.noteIndent(c))}, {sgr: faint, text: r.note, isText: true}})
+			p.lines[r.lineIndex+1] = p.fit([]part{{text: strings.Repeat(" ", p.noteIndent(widths))}, {sgr: faint, text: r.note, searchable: true}})
 		}
 	}
 	for _, line := range p.lines {
@@ -116,85 +118,86 @@ func (p *printer) noteIndent(c columns) int {
 	return n
 }
 
-// part is a piece of a line. isText enables search highlighting. more marks a part that is omitted if there is no room.
+// part is a piece of a line, with its colour as SGR parameters. Search words are highlighted in a searchable part.
+// An optional part is omitted if there is no room.
 type part struct {
-	sgr, text    string
-	isText, more bool
+	sgr, text            string
+	searchable, optional bool
 }
 
-// line lays out one to-do: list, id, done, priority, day, title, and the rest.
-func (p *printer) line(r row, c columns) string {
+// line lays out one to-do, as in "home 12 [ ] p1 today Pay rent #bills +notes". An SGR is a terminal colour.
+func (p *printer) line(r row, widths columns) string {
 	e := r.entry
-	mark, sgr, priority, prioritySGR := " ", "", "  ", ""
+	mark, titleSGR, priority, prioritySGR := " ", "", "  ", ""
 	if e.Done {
-		mark, sgr = "x", faint
+		mark, titleSGR = "x", faint
 	}
 	switch {
 	case e.Priority == 1:
-		prioritySGR = urgent
+		prioritySGR = urgentSGR
 	case e.Priority > 0 && e.Priority <= 4:
-		prioritySGR = soon
+		prioritySGR = soonSGR
 	}
 	if e.Priority > 0 {
 		priority = "p" + strconv.Itoa(int(e.Priority))
 	}
 
 	var parts []part
-	if c.list > 0 {
-		parts = append(parts, part{sgr: faint, text: cli.Pad(r.list, c.list)})
+	if widths.list > 0 {
+		parts = append(parts, part{sgr: faint, text: cli.Pad(r.list, widths.list)})
 	}
-	parts = append(parts, part{sgr: faint, text: strings.Repeat(" ", c.id-len(r.id)) + r.id}, part{sgr: faint, text: "[" + mark + "]"},
+	parts = append(parts, part{sgr: faint, text: strings.Repeat(" ", widths.id-len(r.id)) + r.id}, part{sgr: faint, text: "[" + mark + "]"},
 		part{sgr: prioritySGR, text: priority})
 	switch {
-	case p.narrow() && r.when != "":
+	case p.narrow() && r.when != "": // no room to align the days
 		parts = append(parts, part{sgr: r.whenSGR, text: r.when})
-	case !p.narrow() && c.when > 0:
-		parts = append(parts, part{sgr: r.whenSGR, text: cli.Pad(r.when, c.when)})
+	case !p.narrow() && widths.when > 0:
+		parts = append(parts, part{sgr: r.whenSGR, text: cli.Pad(r.when, widths.when)})
 	}
 
 	indent := strings.Repeat("  ", r.depth)
-	parts = append(parts, part{sgr, indent + cli.Safe(e.Title), true, false})
-	if r.below {
-		parts = append(parts, part{sgr: faint, text: "(below " + strconv.FormatUint(e.Parent, 10) + ")", more: true})
+	parts = append(parts, part{titleSGR, indent + cli.Safe(e.Title), true, false})
+	if r.namesParent {
+		parts = append(parts, part{sgr: faint, text: "(below " + strconv.FormatUint(e.Parent, 10) + ")", optional: true})
 	}
 
 	if e.Assignee != "" {
-		parts = append(parts, part{sgr: faint, text: "[" + cli.Safe(e.Assignee) + "]", more: true})
+		parts = append(parts, part{sgr: faint, text: "[" + cli.Safe(e.Assignee) + "]", optional: true})
 	}
 	for _, tag := range e.Tags {
-		parts = append(parts, part{tagged, "#" + cli.Safe(tag), true, true})
+		parts = append(parts, part{tagSGR, "#" + cli.Safe(tag), true, true})
 	}
 	if e.Repeat != "" {
-		parts = append(parts, part{sgr: faint, text: "(" + Repeat(e.Repeat, e.RepeatFrom) + ")", more: true})
+		parts = append(parts, part{sgr: faint, text: "(" + Repeat(e.Repeat, e.RepeatFrom) + ")", optional: true})
 	}
 	if e.Notes != "" {
-		parts = append(parts, part{sgr: faint, text: "+notes", more: true})
+		parts = append(parts, part{sgr: faint, text: "+notes", optional: true})
 	}
 	if n := e.CommentCount + e.AttachmentCount; n > 0 {
-		parts = append(parts, part{sgr: faint, text: "+" + cli.Count(n, "comment", "comments"), more: true})
+		parts = append(parts, part{sgr: faint, text: "+" + cli.Count(n, "comment", "comments"), optional: true})
 	}
 
 	return p.fit(parts)
 }
 
-// fit joins parts into a line no wider than the terminal.
+// fit colours parts and joins them with spaces. It cuts the line to the terminal's width, unless that is 0.
 func (p *printer) fit(parts []part) string {
 	var b strings.Builder
-	left := p.opt.Width
+	room := p.opt.Width
 	for i, part := range parts {
 		if i > 0 {
 			b.WriteByte(' ')
-			left--
+			room--
 		}
 		text := part.text
 		if p.opt.Width > 0 {
-			if left < 1 || part.more && left < minTagWidth && cli.Width(text) > left {
+			if room < 1 || part.optional && room < minTagWidth && cli.Width(text) > room {
 				break
 			}
-			text = cli.Cut(text, left)
-			left -= cli.Width(text)
+			text = cli.Cut(text, room)
+			room -= cli.Width(text)
 		}
-		if part.isText {
+		if part.searchable {
 			b.WriteString(p.opt.Mark(part.sgr, text))
 		} else {
 			b.WriteString(p.opt.paint(part.sgr, text))
@@ -218,11 +221,11 @@ func (o Options) When(e *api.Entry) string {
 	if e.Time == "" || it.day.IsZero() || o.ListZone == nil {
 		return When(e)
 	}
-	local := it.at.In(o.Now.Location())
+	local := it.dueAt.In(o.Now.Location())
 	if local.Format("2006-01-02 15:04") == e.Date+" "+e.Time {
 		return When(e)
 	}
-	return local.Format("Mon 2 Jan 2006 15:04") + cli.Safe(", "+e.Time+" in "+it.at.Location().String())
+	return local.Format("Mon 2 Jan 2006 15:04") + cli.Safe(", "+e.Time+" in "+it.dueAt.Location().String())
 }
 
 // Due returns the due date in short form, and a colour if the to-do is due today or overdue.
@@ -237,16 +240,16 @@ func (it item) sgr() string {
 	if it.Done {
 		return ""
 	}
-	return map[int]string{overdue: late, today: soon}[it.place]
+	return map[int]string{overdue: overdueSGR, today: soonSGR}[it.dueGroup]
 }
 
-// when returns the day and time, as short as possible.
+// when returns a to-do's due day, as short as possible, and its time: "tomorrow" and "09:00". Each is "" if not set.
 func (o Options) when(it item) (day, clock string) {
 	if it.day.IsZero() {
 		return "", ""
 	}
 	if it.Time != "" {
-		clock = it.at.In(o.Now.Location()).Format("15:04")
+		clock = it.dueAt.In(o.Now.Location()).Format("15:04")
 	}
 	today := o.today()
 	switch days := int(it.day.Sub(today).Hours() / 24); {

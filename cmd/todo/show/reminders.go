@@ -23,7 +23,7 @@ func formatReminders(all []string) string {
 			}
 		}
 		switch {
-		case !strings.Contains(remind, "P"):
+		case !strings.Contains(remind, "P"): // a timestamp, not a duration
 			out[i] = remind
 		case words == "":
 			out[i] = "when due"

@@ -16,21 +16,21 @@ type Section struct {
 
 // BySection groups to-dos. Those without a section come first, then the listed sections, then the others by name.
 func BySection(entries []api.Entry, listed []string) []Section {
-	nodes, name := map[string][]Node{}, ""
-	var others []string
+	bySection, name := map[string][]Node{}, ""
+	var unlisted []string
 	for _, n := range Nest(entries) {
-		if n.Depth == 0 {
+		if n.Depth == 0 { // subtasks stay in the section of their top-level to-do
 			name = n.Section
 		}
-		if nodes[name] == nil && name != "" && !slices.Contains(listed, name) {
-			others = append(others, name)
+		if bySection[name] == nil && name != "" && !slices.Contains(listed, name) {
+			unlisted = append(unlisted, name)
 		}
-		nodes[name] = append(nodes[name], n)
+		bySection[name] = append(bySection[name], n)
 	}
-	slices.Sort(others)
+	slices.Sort(unlisted)
 	var all []Section
-	for _, name := range slices.Concat([]string{""}, listed, others) {
-		all = append(all, Section{name, nodes[name]})
+	for _, name := range slices.Concat([]string{""}, listed, unlisted) {
+		all = append(all, Section{name, bySection[name]})
 	}
 	return all
 }
@@ -43,7 +43,7 @@ func Sections(w io.Writer, entries []api.Entry, listed []string, opt Options) er
 	for _, s := range BySection(shown, listed) {
 		if len(s.Nodes) > 0 && s.Name != "" {
 			p.gap()
-			p.lines = append(p.lines, opt.paint(head, cli.Cut(cli.Safe(s.Name), opt.Width)))
+			p.lines = append(p.lines, opt.paint(headingSGR, cli.Cut(cli.Safe(s.Name), opt.Width)))
 		}
 		for _, n := range s.Nodes {
 			p.add(opt.item(n.Entry), n.Depth, false)

@@ -18,13 +18,13 @@ import (
 
 // The colours and their meanings. Colour is never the only cue.
 const (
-	head   = "1"    // bold: a heading
-	late   = "31"   // red: overdue
-	soon   = "33"   // yellow: today, and priorities 2 to 4
-	faint  = "2"    // done to-dos and details
-	tagged = "36"   // cyan: tags
-	urgent = "1;31" // priority 1
-	sought = "1;4"  // bold and underlined: a search word
+	headingSGR = "1"    // bold: a heading
+	overdueSGR = "31"   // red: overdue
+	soonSGR    = "33"   // yellow: today, and priorities 2 to 4
+	faint      = "2"    // done to-dos and details
+	tagSGR     = "36"   // cyan: tags
+	urgentSGR  = "1;31" // priority 1
+	matchSGR   = "1;4"  // bold and underlined: a search word
 )
 
 // Options controls the layout of to-dos.
@@ -47,9 +47,9 @@ type Options struct {
 // item is a to-do with its due day in the user's time zone. The day is computed once because zone lookups are slow.
 type item struct {
 	*api.Entry
-	day   time.Time // zero: no date
-	at    time.Time
-	place int // the section: overdue, today, ...
+	day      time.Time // zero: no date
+	dueAt    time.Time
+	dueGroup int // the section: overdue, today, ...
 }
 
 // The sections of Days, in order.
@@ -77,40 +77,41 @@ func (o Options) listName(list string) string {
 	return o.ListName(list)
 }
 
+// item returns a to-do with its due day in the reader's zone, its due time, and its group, such as overdue or today.
 func (o Options) item(e *api.Entry) item {
-	it := item{Entry: e, place: noDate}
-	of, list := &todo.Entry{Date: e.Date, More: &todo.More{Time: e.Time, TZ: e.TZ}}, o.listZone(e)
-	date, _ := due.Local(of, list, o.Now.Location())
+	it := item{Entry: e, dueGroup: noDate}
+	stored, listZone := &todo.Entry{Date: e.Date, More: &todo.More{Time: e.Time, TZ: e.TZ}}, o.listZone(e)
+	date, _ := due.Local(stored, listZone, o.Now.Location())
 	var err error
 	if it.day, err = time.Parse(time.DateOnly, date); err != nil {
 		it.day = time.Time{}
 		return it
 	}
 
-	it.at, _ = due.Of(of, list, o.Now.Location())
-	now := o.today()
-	switch monday := now.AddDate(0, 0, 7-int(now.Weekday()+6)%7); {
-	case it.day.Before(now), it.at.Before(o.Now):
-		it.place = overdue
-	case it.day.Equal(now):
-		it.place = today
-	case it.day.Equal(now.AddDate(0, 0, 1)):
-		it.place = tomorrow
-	case it.day.Before(monday):
-		it.place = thisWeek
+	it.dueAt, _ = due.Of(stored, listZone, o.Now.Location())
+	thisDay := o.today()
+	switch nextMonday := thisDay.AddDate(0, 0, 7-int(thisDay.Weekday()+6)%7); {
+	case it.day.Before(thisDay), it.dueAt.Before(o.Now):
+		it.dueGroup = overdue
+	case it.day.Equal(thisDay):
+		it.dueGroup = today
+	case it.day.Equal(thisDay.AddDate(0, 0, 1)):
+		it.dueGroup = tomorrow
+	case it.day.Before(nextMonday):
+		it.dueGroup = thisWeek
 	default:
-		it.place = later
+		it.dueGroup = later
 	}
 	return it
 }
 
 // Table writes one to-do per line. The columns stay the same in later versions.
 func Table(w io.Writer, entries []api.Entry, opt Options) error {
-	first := []string{"ID", "DONE", "PRI", "DATE", "TITLE"}
+	header := []string{"ID", "DONE", "PRI", "DATE", "TITLE"}
 	if opt.Lists {
-		first = append([]string{"LIST"}, first...)
+		header = append([]string{"LIST"}, header...)
 	}
-	rows := [][]string{first}
+	rows := [][]string{header}
 
 	for i := range entries {
 		e := &entries[i]
@@ -160,38 +161,38 @@ func Nest(entries []api.Entry) []Node {
 		list string
 		id   uint64
 	}
-	known := map[key]bool{}
+	unplaced := map[key]bool{}
 	for _, e := range entries {
-		known[key{e.List, e.ID}] = true
+		unplaced[key{e.List, e.ID}] = true
 	}
 
-	below := map[key][]*api.Entry{}
+	children := map[key][]*api.Entry{}
 	var roots []*api.Entry
 	for i := range entries {
 		e := &entries[i]
-		if parent := (key{e.List, e.Parent}); known[parent] && e.Parent != e.ID {
-			below[parent] = append(below[parent], e)
+		if parent := (key{e.List, e.Parent}); unplaced[parent] && e.Parent != e.ID {
+			children[parent] = append(children[parent], e)
 		} else {
 			roots = append(roots, e)
 		}
 	}
 
 	var nodes []Node
-	var add func(of []*api.Entry, depth int)
-	add = func(of []*api.Entry, depth int) {
-		for _, e := range of {
-			at := key{e.List, e.ID}
-			if !known[at] {
+	var add func(siblings []*api.Entry, depth int)
+	add = func(siblings []*api.Entry, depth int) {
+		for _, e := range siblings {
+			self := key{e.List, e.ID}
+			if !unplaced[self] { // it has been placed already
 				continue
 			}
-			delete(known, at)
+			delete(unplaced, self)
 			nodes = append(nodes, Node{e, depth})
-			add(below[at], depth+1)
+			add(children[self], depth+1)
 		}
 	}
 
 	add(roots, 0)
-	for i := range entries { // cycles, which no node sends
+	for i := range entries { // to-dos in a cycle of parents, which no server sends
 		add([]*api.Entry{&entries[i]}, 0)
 	}
 	return nodes
@@ -201,7 +202,7 @@ func Nest(entries []api.Entry) []Node {
 func Started(entries []api.Entry, now time.Time) (started []api.Entry, later int) {
 	today := now.Format(time.DateOnly)
 	hidden := map[api.EntryRef]bool{}
-	for _, n := range Nest(entries) {
+	for _, n := range Nest(entries) { // parents come before their subtasks
 		if n.Start > today && !n.Done {
 			later++
 			hidden[api.EntryRef{List: n.List, ID: n.ID}] = true

@@ -30,7 +30,7 @@ type Stats struct {
 // Count counts to-dos as of opt.Now.
 func Count(entries []api.Entry, opt Options) Stats {
 	s := Stats{Entries: len(entries), Priority: map[string]int{}, Tags: map[string]int{}}
-	places := [...]*int{
+	counters := [...]*int{
 		overdue:  &s.Overdue,
 		today:    &s.Today,
 		tomorrow: &s.Tomorrow,
@@ -50,7 +50,7 @@ func Count(entries []api.Entry, opt Options) Stats {
 		}
 
 		s.Open++
-		*places[opt.item(e).place]++
+		*counters[opt.item(e).dueGroup]++
 		if e.Priority > 0 {
 			s.Priority["p"+strconv.Itoa(int(e.Priority))]++
 		}
