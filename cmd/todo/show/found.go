@@ -38,7 +38,8 @@ func (o Options) noteOf(e *api.Entry) string {
 		}
 		for line := range strings.Lines(e.Notes) {
 			if marks := fold.Marks(line, onlyWord); len(marks) > 0 {
-				return cli.Safe(strings.TrimSpace(excerptFrom(line, marks[0][0])))
+				wordStart := marks[0][0]
+				return cli.Safe(strings.TrimSpace(excerptFrom(line, wordStart)))
 			}
 		}
 	}
@@ -76,9 +77,10 @@ func (o Options) Mark(sgr, text string) string {
 	var b strings.Builder
 	written := 0
 	for _, span := range fold.Marks(text, o.Words) {
-		b.WriteString(o.paint(sgr, text[written:span[0]]))
-		b.WriteString(o.paint(highlight, text[span[0]:span[1]]))
-		written = span[1]
+		start, end := span[0], span[1]
+		b.WriteString(o.paint(sgr, text[written:start]))
+		b.WriteString(o.paint(highlight, text[start:end]))
+		written = end
 	}
 	return b.String() + o.paint(sgr, text[written:])
 }

@@ -55,7 +55,8 @@ func (p *printer) add(it item, depth int, hideDay bool) {
 	if hideDay {
 		day = ""
 	}
-	r := row{lineIndex: len(p.lines), id: strconv.FormatUint(it.ID, 10), entry: it.Entry, depth: depth, when: strings.TrimSpace(day + " " + clock)}
+	r := row{lineIndex: len(p.lines), id: strconv.FormatUint(it.ID, 10), entry: it.Entry, depth: depth}
+	r.when = strings.TrimSpace(day + " " + clock)
 	if p.opt.Lists {
 		r.list = cli.Safe(p.opt.listName(it.List))
 	}
@@ -81,7 +82,9 @@ func (p *printer) narrow() bool { return p.opt.Width > 0 && p.opt.Width < minWid
 func (p *printer) flush(w io.Writer) error {
 	var widths columns
 	for _, r := range p.rows {
-		widths.list, widths.id, widths.when = max(widths.list, cli.Width(r.list)), max(widths.id, len(r.id)), max(widths.when, len(r.when))
+		widths.list = max(widths.list, cli.Width(r.list))
+		widths.id = max(widths.id, len(r.id))
+		widths.when = max(widths.when, len(r.when))
 	}
 	widths.list = min(widths.list, maxList)
 	if p.narrow() {
@@ -90,7 +93,8 @@ func (p *printer) flush(w io.Writer) error {
 	for _, r := range p.rows {
 		p.lines[r.lineIndex] = p.line(r, widths)
 		if r.note != "" {
-			p.lines[r.lineIndex+1] = p.fit([]part{{text: strings.Repeat(" ", p.noteIndent(widths))}, {sgr: faint, text: r.note, searchable: true}})
+			indent := part{text: strings.Repeat(" ", p.noteIndent(widths))}
+			p.lines[r.lineIndex+1] = p.fit([]part{indent, {sgr: faint, text: r.note, searchable: true}})
 		}
 	}
 	for _, line := range p.lines {
@@ -128,10 +132,13 @@ type part struct {
 // line lays out one to-do, as in "home 12 [ ] p1 today Pay rent #bills +notes". An SGR is a terminal colour.
 func (p *printer) line(r row, widths columns) string {
 	e := r.entry
-	mark, titleSGR, priority, prioritySGR := " ", "", "  ", ""
+	var titleSGR, prioritySGR string
+	mark := " "
 	if e.Done {
-		mark, titleSGR = "x", faint
+		mark = "x"
+		titleSGR = faint
 	}
+	priority := "  "
 	switch {
 	case e.Priority == 1:
 		prioritySGR = urgentSGR
@@ -146,7 +153,9 @@ func (p *printer) line(r row, widths columns) string {
 	if widths.list > 0 {
 		parts = append(parts, part{sgr: faint, text: cli.Pad(r.list, widths.list)})
 	}
-	parts = append(parts, part{sgr: faint, text: strings.Repeat(" ", widths.id-len(r.id)) + r.id}, part{sgr: faint, text: "[" + mark + "]"},
+	parts = append(parts,
+		part{sgr: faint, text: strings.Repeat(" ", widths.id-len(r.id)) + r.id},
+		part{sgr: faint, text: "[" + mark + "]"},
 		part{sgr: prioritySGR, text: priority})
 	switch {
 	case p.narrow() && r.when != "": // no room to align the days
@@ -156,7 +165,7 @@ func (p *printer) line(r row, widths columns) string {
 	}
 
 	indent := strings.Repeat("  ", r.depth)
-	parts = append(parts, part{titleSGR, indent + cli.Safe(e.Title), true, false})
+	parts = append(parts, part{sgr: titleSGR, text: indent + cli.Safe(e.Title), searchable: true})
 	if r.namesParent {
 		parts = append(parts, part{sgr: faint, text: "(below " + strconv.FormatUint(e.Parent, 10) + ")", optional: true})
 	}
@@ -165,7 +174,7 @@ func (p *printer) line(r row, widths columns) string {
 		parts = append(parts, part{sgr: faint, text: "[" + cli.Safe(e.Assignee) + "]", optional: true})
 	}
 	for _, tag := range e.Tags {
-		parts = append(parts, part{tagSGR, "#" + cli.Safe(tag), true, true})
+		parts = append(parts, part{sgr: tagSGR, text: "#" + cli.Safe(tag), searchable: true, optional: true})
 	}
 	if e.Repeat != "" {
 		parts = append(parts, part{sgr: faint, text: "(" + Repeat(e.Repeat, e.RepeatFrom) + ")", optional: true})
@@ -191,7 +200,8 @@ func (p *printer) fit(parts []part) string {
 		}
 		text := part.text
 		if p.opt.Width > 0 {
-			if room < 1 || part.optional && room < minTagWidth && cli.Width(text) > room {
+			notWorthCutting := part.optional && room < minTagWidth && cli.Width(text) > room
+			if room < 1 || notWorthCutting {
 				break
 			}
 			text = cli.Cut(text, room)

@@ -16,7 +16,8 @@ type Section struct {
 
 // BySection groups to-dos. Those without a section come first, then the listed sections, then the others by name.
 func BySection(entries []api.Entry, listed []string) []Section {
-	bySection, name := map[string][]Node{}, ""
+	bySection := map[string][]Node{}
+	name := ""
 	var unlisted []string
 	for _, n := range Nest(entries) {
 		if n.Depth == 0 { // subtasks stay in the section of their top-level to-do

@@ -80,17 +80,21 @@ func (o Options) listName(list string) string {
 // item returns a to-do with its due day in the reader's zone, its due time, and its group, such as overdue or today.
 func (o Options) item(e *api.Entry) item {
 	it := item{Entry: e, dueGroup: noDate}
-	stored, listZone := &todo.Entry{Date: e.Date, More: &todo.More{Time: e.Time, TZ: e.TZ}}, o.listZone(e)
+	stored := &todo.Entry{Date: e.Date, More: &todo.More{Time: e.Time, TZ: e.TZ}}
+	listZone := o.listZone(e)
 	date, _ := due.Local(stored, listZone, o.Now.Location())
 	var err error
-	if it.day, err = time.Parse(time.DateOnly, date); err != nil {
+	it.day, err = time.Parse(time.DateOnly, date)
+	if err != nil { // it has no date
 		it.day = time.Time{}
 		return it
 	}
 
 	it.dueAt, _ = due.Of(stored, listZone, o.Now.Location())
 	thisDay := o.today()
-	switch nextMonday := thisDay.AddDate(0, 0, 7-int(thisDay.Weekday()+6)%7); {
+	daysSinceMonday := int(thisDay.Weekday()+6) % 7
+	nextMonday := thisDay.AddDate(0, 0, 7-daysSinceMonday)
+	switch {
 	case it.day.Before(thisDay), it.dueAt.Before(o.Now):
 		it.dueGroup = overdue
 	case it.day.Equal(thisDay):
@@ -115,16 +119,21 @@ func Table(w io.Writer, entries []api.Entry, opt Options) error {
 
 	for i := range entries {
 		e := &entries[i]
-		row := []string{strconv.FormatUint(e.ID, 10), "-", "-", cmp.Or(strings.TrimSpace(e.Date+" "+e.Time), "-"), e.Title}
+		done := "-"
 		if e.Done {
-			row[1] = "x"
+			done = "x"
 		}
+		priority := "-"
 		if e.Priority > 0 {
-			row[2] = strconv.Itoa(int(e.Priority))
+			priority = strconv.Itoa(int(e.Priority))
 		}
+		date := cmp.Or(strings.TrimSpace(e.Date+" "+e.Time), "-")
+		title := e.Title
 		for _, tag := range e.Tags {
-			row[4] += " #" + tag
+			title += " #" + tag
 		}
+
+		row := []string{strconv.FormatUint(e.ID, 10), done, priority, date, title}
 		if opt.Lists {
 			row = append([]string{opt.listName(e.List)}, row...)
 		}
