@@ -13,7 +13,7 @@ func TestDefaultListMayBeShared(t *testing.T) {
 		for name := range strings.FieldsSeq(visible) {
 			m.byName[name] = &api.List{Name: name}
 		}
-		if got := m.target(); got != want {
+		if got := m.targetList(); got != want {
 			t.Errorf("with the lists %s, a to-do goes to %s, want %s", visible, got, want)
 		}
 	}

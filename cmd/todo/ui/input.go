@@ -14,39 +14,39 @@ const maxInput = 4096
 
 // input is a single-line text field.
 type input struct {
-	text []rune
-	at   int // the cursor
+	text   []rune
+	cursor int // the cursor
 }
 
 func (in *input) set(text string) {
 	in.text = []rune(text)
-	in.at = len(in.text)
+	in.cursor = len(in.text)
 }
 
 // key applies a key press to the line.
 func (in *input) key(k tea.KeyPressMsg) {
 	switch k.String() {
 	case "backspace":
-		if in.at > 0 {
-			in.at--
-			in.text = slices.Delete(in.text, in.at, in.at+1)
+		if in.cursor > 0 {
+			in.cursor--
+			in.text = slices.Delete(in.text, in.cursor, in.cursor+1)
 		}
 	case "delete", "ctrl+d":
-		if in.at < len(in.text) {
-			in.text = slices.Delete(in.text, in.at, in.at+1)
+		if in.cursor < len(in.text) {
+			in.text = slices.Delete(in.text, in.cursor, in.cursor+1)
 		}
 	case "left":
-		in.at = max(0, in.at-1)
+		in.cursor = max(0, in.cursor-1)
 	case "right":
-		in.at = min(len(in.text), in.at+1)
+		in.cursor = min(len(in.text), in.cursor+1)
 	case "home", "ctrl+a":
-		in.at = 0
+		in.cursor = 0
 	case "end", "ctrl+e":
-		in.at = len(in.text)
+		in.cursor = len(in.text)
 	case "ctrl+u":
-		in.text, in.at = in.text[in.at:], 0
+		in.text, in.cursor = in.text[in.cursor:], 0
 	case "ctrl+k":
-		in.text = in.text[:in.at]
+		in.text = in.text[:in.cursor]
 	default:
 		in.insert(k.Text)
 	}
@@ -63,13 +63,13 @@ func (in *input) insert(text string) {
 			runes[i] = ' '
 		}
 	}
-	in.text = slices.Insert(in.text, in.at, runes...)
-	in.at += len(runes)
+	in.text = slices.Insert(in.text, in.cursor, runes...)
+	in.cursor += len(runes)
 }
 
 // view returns the part of the line around the cursor that fits the width.
 func (in *input) view(width int) string {
-	before, behind := cli.Safe(string(in.text[:in.at])), cli.Safe(string(in.text[in.at:]))
+	before, behind := cli.Safe(string(in.text[:in.cursor])), cli.Safe(string(in.text[in.cursor:]))
 	for cli.Width(before) > width-1 {
 		_, before = cutFirst(before)
 	}

@@ -33,49 +33,51 @@ var keys = []struct{ key, does string }{
 	{"q", "quit"},
 }
 
-// question identifies the prompt on the bottom line.
-type question int
+// promptKind identifies the prompt on the bottom line.
+type promptKind int
 
 const (
-	nothing question = iota
-	newTodo
-	newSubtask
-	title
-	when
-	tags
-	moveTo
-	searchFor
-	filterBy
+	noPrompt promptKind = iota
+	promptNewTodo
+	promptNewSubtask
+	promptTitle
+	promptWhen
+	promptTags
+	promptMoveTo
+	promptSearch
+	promptFilter
 )
 
-func (m *model) question() string {
-	return map[question]string{
-		newTodo:    "add to " + m.target() + ": ",
-		newSubtask: "subtask: ",
-		title:      "title: ",
-		when:       "when: ",
-		tags:       "tags: ",
-		moveTo:     "move to list: ",
-		searchFor:  "search: ",
-		filterBy:   "filter: ",
-	}[m.asks]
+func (m *model) promptLabel() string {
+	return map[promptKind]string{
+		promptNewTodo:    "add to " + m.targetList() + ": ",
+		promptNewSubtask: "subtask: ",
+		promptTitle:      "title: ",
+		promptWhen:       "when: ",
+		promptTags:       "tags: ",
+		promptMoveTo:     "move to list: ",
+		promptSearch:     "search: ",
+		promptFilter:     "filter: ",
+	}[m.prompt]
 }
 
+// key handles a key press. An open prompt gets all keys but Ctrl-C. Otherwise the key is a global shortcut, a movement,
+// or an action on the selected to-do.
 func (m *model) key(k tea.KeyPressMsg) tea.Cmd {
 	name := k.String()
 	if name == "ctrl+c" {
 		return tea.Quit
 	}
-	if m.asks != nothing {
+	if m.prompt != noPrompt {
 		return m.promptKey(k)
 	}
 
-	m.message, m.bad = "", false
-	if m.help {
+	m.message, m.isError = "", false
+	if m.help { // any key closes the help
 		m.help = false
 		return nil
 	}
-	if m.prefix != "" {
+	if m.prefix != "" { // the second key of a shortcut such as "g t"
 		name, m.prefix = m.prefix+name, ""
 	}
 
@@ -87,13 +89,13 @@ func (m *model) key(k tea.KeyPressMsg) tea.Cmd {
 	case "g":
 		m.prefix = "g"
 	case "gt":
-		return m.show(today)
+		return m.switchTo(today)
 	case "gu":
-		return m.show(upcoming)
+		return m.switchTo(upcoming)
 	case "gl", "left", "h":
-		m.pane, m.open = placePane, nil
+		m.pane, m.detail = sidebarPane, nil
 	case "tab":
-		m.pane, m.open = todoPane-m.pane, nil
+		m.pane, m.detail = todoPane-m.pane, nil
 	case "right", "l":
 		m.pane = todoPane
 	case "enter":
@@ -101,11 +103,11 @@ func (m *model) key(k tea.KeyPressMsg) tea.Cmd {
 	case "esc":
 		return m.leave()
 	case "a":
-		m.ask(newTodo, "")
+		m.openPrompt(promptNewTodo, "")
 	case "/":
-		m.ask(searchFor, m.search)
+		m.openPrompt(promptSearch, m.search)
 	case "f":
-		m.ask(filterBy, m.filter)
+		m.openPrompt(promptFilter, m.filter)
 	case "u", "ctrl+r":
 		return m.undoOrRedo(name != "u")
 	default:
@@ -114,8 +116,8 @@ func (m *model) key(k tea.KeyPressMsg) tea.Cmd {
 			"pgup": -m.height, "pgdown": m.height,
 			"home": -1 << 20, "gg": -1 << 20, "end": 1 << 20, "G": 1 << 20,
 		}
-		if by, ok := steps[name]; ok {
-			return m.step(by)
+		if distance, ok := steps[name]; ok {
+			return m.step(distance)
 		}
 		if e := m.selected(); e != nil && m.pane == todoPane {
 			return m.todoKey(name, *e)
@@ -126,18 +128,18 @@ func (m *model) key(k tea.KeyPressMsg) tea.Cmd {
 
 // todoKey handles a key that changes the selected to-do.
 func (m *model) todoKey(key string, e api.Entry) tea.Cmd {
-	m.about = e
+	m.promptEntry = e
 	switch key {
 	case "e":
-		m.ask(title, e.Title)
+		m.openPrompt(promptTitle, e.Title)
 	case "t":
-		m.ask(when, "")
+		m.openPrompt(promptWhen, "")
 	case "#":
-		m.ask(tags, strings.Join(e.Tags, " "))
+		m.openPrompt(promptTags, strings.Join(e.Tags, " "))
 	case "s":
-		m.ask(newSubtask, "")
+		m.openPrompt(promptNewSubtask, "")
 	case "m":
-		m.ask(moveTo, "")
+		m.openPrompt(promptMoveTo, "")
 	case "n":
 		return m.editNotes(e)
 	case "space", "d":
@@ -157,37 +159,38 @@ func (m *model) todoKey(key string, e api.Entry) tea.Cmd {
 	return nil
 }
 
-// show switches to a view or a list.
-func (m *model) show(place int) tea.Cmd {
-	m.place, m.list, m.row, m.search, m.open, m.unfolded = place, "", 0, "", nil, false
+// switchTo switches to a view or a list.
+func (m *model) switchTo(place int) tea.Cmd {
+	m.sidebarRow, m.list, m.row, m.search, m.detail, m.showsDone = place, "", 0, "", nil, false
 	if place >= firstList {
 		m.list = m.lists[place-firstList].Name
 	}
 	return m.load()
 }
 
-// enter opens the selected item.
+// enter handles the Enter key. In the sidebar, it moves the focus to the to-dos. There it folds or unfolds the done
+// to-dos, or opens the detail view of the selected to-do.
 func (m *model) enter() tea.Cmd {
-	if m.pane == placePane {
+	if m.pane == sidebarPane {
 		m.pane = todoPane
 		return nil
 	}
-	if m.open != nil || m.row >= len(m.rows) {
+	if m.detail != nil || m.row >= len(m.rows) {
 		return nil
 	}
-	if m.rows[m.row].fold {
-		m.unfolded = !m.unfolded
+	if m.rows[m.row].togglesDone {
+		m.showsDone = !m.showsDone
 		m.buildRows()
 		return nil
 	}
-	m.open, m.scroll = &show.Whole{Entry: *m.rows[m.row].Entry}, 0 // load fills in the subtasks and changes
+	m.detail, m.scroll = &show.Whole{Entry: *m.rows[m.row].Entry}, 0 // load fills in the subtasks and changes
 	return m.load()
 }
 
 // leave closes the detail view. If none is open, it clears the search and the filter.
 func (m *model) leave() tea.Cmd {
-	if m.open != nil {
-		m.open = nil
+	if m.detail != nil {
+		m.detail = nil
 		return nil
 	}
 	m.search, m.filter = "", ""
@@ -195,26 +198,26 @@ func (m *model) leave() tea.Cmd {
 }
 
 // step scrolls the detail view, or moves the selection in the focused pane.
-func (m *model) step(by int) tea.Cmd {
-	if m.open != nil {
-		m.scroll = max(0, min(m.scroll+by, len(m.openLines())-m.height+headRows+footRows))
+func (m *model) step(distance int) tea.Cmd {
+	if m.detail != nil {
+		m.scroll = max(0, min(m.scroll+distance, len(m.detailLines())-m.height+headRows+footRows))
 		return nil
 	}
-	if m.pane == placePane {
-		to := max(0, min(m.place+by, firstList+len(m.lists)-1))
-		if to == m.place && m.search == "" {
+	if m.pane == sidebarPane {
+		target := max(0, min(m.sidebarRow+distance, firstList+len(m.lists)-1))
+		if target == m.sidebarRow && m.search == "" { // it is shown already
 			return nil
 		}
-		return m.show(to)
+		return m.switchTo(target)
 	}
-	m.selectRow(m.row+by, by)
+	m.selectRow(m.row+distance, distance)
 	return nil
 }
 
 // selectRow selects a row, skipping headings in the direction of by.
 func (m *model) selectRow(to, by int) {
 	to = max(0, min(to, len(m.rows)-1))
-	for to < len(m.rows) && m.rows[to].Entry == nil && !m.rows[to].fold {
+	for to < len(m.rows) && m.rows[to].Entry == nil && !m.rows[to].togglesDone {
 		if to == 0 || by > 0 {
 			by = 1
 		} else {
@@ -225,8 +228,8 @@ func (m *model) selectRow(to, by int) {
 	m.row = to
 }
 
-func (m *model) ask(what question, text string) {
-	m.asks = what
+func (m *model) openPrompt(what promptKind, text string) {
+	m.prompt = what
 	m.input.set(text)
 }
 
@@ -234,7 +237,7 @@ func (m *model) ask(what question, text string) {
 func (m *model) promptKey(k tea.KeyPressMsg) tea.Cmd {
 	switch k.String() {
 	case "esc":
-		m.asks, m.failed = nothing, typedText{}
+		m.prompt, m.reopened = noPrompt, typedText{}
 		m.reopenField()
 		return nil
 	case "enter":
@@ -244,60 +247,63 @@ func (m *model) promptKey(k tea.KeyPressMsg) tea.Cmd {
 	return nil
 }
 
+// submitPrompt acts on the text that was entered at a prompt. An empty text clears the search, the filter, the date or
+// the tags, and cancels any other prompt.
 func (m *model) submitPrompt(typed typedText) tea.Cmd {
-	what, text := typed.asks, typed.text
+	prompt, text := typed.prompt, typed.text
 	switch {
-	case what == searchFor:
-		m.search, m.row, m.pane, m.open = text, 0, todoPane, nil
+	case prompt == promptSearch:
+		m.search, m.row, m.pane, m.detail = text, 0, todoPane, nil
 		return m.load()
-	case what == filterBy:
-		m.filter, m.row, m.search, m.open = text, 0, "", nil
+	case prompt == promptFilter:
+		m.filter, m.row, m.search, m.detail = text, 0, "", nil
 		return m.load()
-	case what == when:
-		return m.setWhen(m.about, text)
-	case what == tags:
-		return m.setTags(m.about, text)
-	case text == "":
+	case prompt == promptWhen:
+		return m.setWhen(m.promptEntry, text)
+	case prompt == promptTags:
+		return m.setTags(m.promptEntry, text)
+	case text == "": // the remaining prompts need a text
 		return nil
-	case what == newTodo:
-		return m.add(text, m.target(), 0, typed.key)
-	case what == newSubtask:
-		return m.add(text, m.about.List, m.about.ID, typed.key)
-	case what == title:
-		return m.patch(m.about, api.EntryPatch{Title: &text})
+	case prompt == promptNewTodo:
+		return m.add(text, m.targetList(), 0, typed.idempotencyKey)
+	case prompt == promptNewSubtask:
+		return m.add(text, m.promptEntry.List, m.promptEntry.ID, typed.idempotencyKey)
+	case prompt == promptTitle:
+		return m.patch(m.promptEntry, api.EntryPatch{Title: &text})
 	}
-	return m.move(m.about, text)
+	return m.move(m.promptEntry, text) // promptMoveTo
 }
 
-// mouse handles clicks and the scroll wheel.
+// mouse handles the mouse, unless a prompt or the help is open. The wheel moves within the pane under the pointer, and
+// a left click selects a line of that pane.
 func (m *model) mouse(msg tea.MouseMsg) tea.Cmd {
-	if m.asks != nothing || m.help {
+	if m.prompt != noPrompt || m.help {
 		return nil
 	}
 
-	e, in := msg.Mouse(), todoPane
-	if e.X < m.placeWidth() {
-		in = placePane
+	event, hovered := msg.Mouse(), todoPane
+	if event.X < m.sidebarWidth() {
+		hovered = sidebarPane
 	}
-	_, click := msg.(tea.MouseClickMsg)
-	line := e.Y - headRows
+	_, isClick := msg.(tea.MouseClickMsg)
+	line := event.Y - headRows
 
 	switch {
-	case e.Button == tea.MouseWheelUp:
-		m.pane = in
+	case event.Button == tea.MouseWheelUp:
+		m.pane = hovered
 		return m.step(-1)
-	case e.Button == tea.MouseWheelDown:
-		m.pane = in
+	case event.Button == tea.MouseWheelDown:
+		m.pane = hovered
 		return m.step(1)
-	case e.Button != tea.MouseLeft || !click || line < 0 || line >= m.lines():
+	case event.Button != tea.MouseLeft || !isClick || line < 0 || line >= m.bodyHeight():
 		return nil
-	case in == placePane:
-		if to := m.scrollOffset(m.place, firstList+len(m.lists)) + line; to < firstList+len(m.lists) {
-			m.pane = in
-			return m.show(to)
+	case hovered == sidebarPane:
+		if to := m.scrollOffset(m.sidebarRow, firstList+len(m.lists)) + line; to < firstList+len(m.lists) {
+			m.pane = hovered
+			return m.switchTo(to)
 		}
-	case m.open == nil:
-		m.pane = in
+	case m.detail == nil:
+		m.pane = hovered
 		if to := m.scrollOffset(m.row, len(m.rows)) + line; to < len(m.rows) {
 			m.selectRow(to, 1)
 		}

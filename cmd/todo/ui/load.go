@@ -15,26 +15,26 @@ import (
 )
 
 const (
-	patience = 10 * time.Second       // for one request
-	maxRows  = 1000                   // to-dos on the screen; filter and search find the others
-	gather   = 100 * time.Millisecond // changes within this interval are shown together
-	pause    = time.Second            // before a failed load is tried again
-	changes  = 10                     // history entries in the detail view
+	requestTimeout = 10 * time.Second       // for one request
+	maxRows        = 1000                   // to-dos on the screen; filter and search find the others
+	gather         = 100 * time.Millisecond // changes within this interval are shown together
+	retryPause     = time.Second            // before a failed load is tried again
+	shownChanges   = 10                     // history entries in the detail view
 )
 
 var anyNode = api.ReadOptions{Consistency: "auto"}
 
 // loadResult is the result of load.
 type loadResult struct {
-	number  int
-	lists   []api.List
-	byName  map[string]*api.List // archived lists too
-	list    string               // "" for a view over all lists
-	entries []api.Entry
-	more    bool
-	of      *show.Whole // the to-do that was open
-	open    *show.Whole // its current state; nil if it is gone
-	err     error
+	number    int
+	lists     []api.List
+	byName    map[string]*api.List // archived lists too
+	list      string               // "" for a view over all lists
+	entries   []api.Entry
+	more      bool
+	oldDetail *show.Whole // the to-do that was open
+	newDetail *show.Whole // its current state; nil if it is gone
+	err       error
 }
 
 // unreachableMsg is sent when a node did not answer.
@@ -46,37 +46,38 @@ type retryMsg struct{ number int }
 // changedMsg is sent when the data may have changed. live is true while the change stream is connected.
 type changedMsg struct{ live bool }
 
-// load fetches the data for the screen.
+// load returns a command that reads the lists, the to-dos on the screen and the open detail view in the background.
+// Loads are numbered, so that the result of an outdated one can be dropped.
 func (m *model) load() tea.Cmd {
-	m.loads++
+	m.lastLoad++
 	m.dropOtherRows()
-	l, place := loadResult{number: m.loads, list: m.list, of: m.open}, m.place
-	q := api.EntriesQuery{TZ: m.TZ, Limit: maxRows, Filter: m.filter, Sort: []string{"order"}}
+	result, sidebarRow := loadResult{number: m.lastLoad, list: m.list, oldDetail: m.detail}, m.sidebarRow
+	query := api.EntriesQuery{TZ: m.TZ, Limit: maxRows, Filter: m.filter, Sort: []string{"order"}}
 	search := m.search
 
 	return func() tea.Msg {
-		ctx, cancel := context.WithTimeout(m.ctx, patience)
+		ctx, cancel := context.WithTimeout(m.ctx, requestTimeout)
 		defer cancel()
-		if l.err = m.readLists(ctx, &l, &q); l.err != nil {
-			return l
+		if result.err = m.readLists(ctx, &result, &query); result.err != nil {
+			return result
 		}
 
 		switch {
 		case search != "":
 			var found api.Search
-			found, _, l.err = m.client.Search(ctx, api.SearchQuery{Text: search, Limit: maxRows}, anyNode)
-			l.entries, l.more = found.Entries, found.More
-		case l.list != "":
-			l.entries, l.more, l.err = firstRows(m.client.AllEntries(ctx, l.list, q, anyNode))
-		default:
-			q.Filter, q.Sort = viewFilter(place, q.Filter), []string{"due"}
-			l.entries, l.more, l.err = firstRows(m.client.AllFound(ctx, "", q, anyNode))
+			found, _, result.err = m.client.Search(ctx, api.SearchQuery{Text: search, Limit: maxRows}, anyNode)
+			result.entries, result.more = found.Entries, found.More
+		case result.list != "":
+			result.entries, result.more, result.err = firstRows(m.client.AllEntries(ctx, result.list, query, anyNode))
+		default: // Today or Upcoming
+			query.Filter, query.Sort = viewFilter(sidebarRow, query.Filter), []string{"due"}
+			result.entries, result.more, result.err = firstRows(m.client.AllFound(ctx, "", query, anyNode))
 		}
 
-		if l.err == nil && l.of != nil {
-			l.open = m.reread(ctx, l.of.Entry)
+		if result.err == nil && result.oldDetail != nil {
+			result.newDetail = m.reread(ctx, result.oldDetail.Entry)
 		}
-		return l
+		return result
 	}
 }
 
@@ -103,27 +104,28 @@ func viewFilter(place int, filter string) string {
 	return view + " & (" + filter + ")"
 }
 
-// readLists reads the unarchived lists and the sort order of the current list.
-func (m *model) readLists(ctx context.Context, l *loadResult, q *api.EntriesQuery) error {
+// readLists reads all lists into result.byName, and those for the sidebar into result.lists: the unarchived ones and the
+// current one. It gives query the sort order of the current list, or clears result.list if that list is gone.
+func (m *model) readLists(ctx context.Context, result *loadResult, query *api.EntriesQuery) error {
 	found := false
-	l.byName = map[string]*api.List{}
-	for one, err := range m.client.AllLists(ctx, "", api.ReadOptions{Consistency: anyNode.Consistency, ListIDs: true}) {
+	result.byName = map[string]*api.List{}
+	for list, err := range m.client.AllLists(ctx, "", api.ReadOptions{Consistency: anyNode.Consistency, ListIDs: true}) {
 		if err != nil {
 			return err
 		}
-		if one.Name == l.list {
+		if list.Name == result.list {
 			found = true
-			if one.Sort != "" {
-				q.Sort = strings.Split(one.Sort, ",")
+			if list.Sort != "" {
+				query.Sort = strings.Split(list.Sort, ",")
 			}
 		}
-		l.byName[one.Name] = &one
-		if !one.Archived || one.Name == l.list {
-			l.lists = append(l.lists, one)
+		result.byName[list.Name] = &list
+		if !list.Archived || list.Name == result.list {
+			result.lists = append(result.lists, list)
 		}
 	}
 	if !found {
-		l.list = ""
+		result.list = ""
 	}
 	return nil
 }
@@ -134,7 +136,7 @@ func (m *model) reread(ctx context.Context, e api.Entry) *show.Whole {
 	if err != nil {
 		return nil
 	}
-	whole, err := show.Read(ctx, m.client, e, changes, anyNode)
+	whole, err := show.Read(ctx, m.client, e, shownChanges, anyNode)
 	if err != nil {
 		return nil
 	}
@@ -150,14 +152,14 @@ func (m *model) follow(send func(tea.Msg)) {
 		}
 		if m.ctx.Err() == nil {
 			send(changedMsg{})
-			cli.Sleep(m.ctx, pause)
+			cli.Sleep(m.ctx, retryPause)
 		}
 	}
 }
 
 // rev returns the newest rev.
 func (m *model) rev() (string, error) {
-	ctx, cancel := context.WithTimeout(m.ctx, patience)
+	ctx, cancel := context.WithTimeout(m.ctx, requestTimeout)
 	defer cancel()
 	_, meta, err := m.client.Lists(ctx, "", 1, "", anyNode)
 	return strconv.FormatUint(meta.Index, 10), err

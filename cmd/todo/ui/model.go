@@ -35,7 +35,7 @@ type Config struct {
 type pane int
 
 const (
-	placePane pane = iota
+	sidebarPane pane = iota
 	todoPane
 )
 
@@ -49,10 +49,10 @@ const (
 // row is a line of the right half: a to-do, a heading, or the line that folds done to-dos.
 type row struct {
 	*api.Entry
-	depth   int
-	heading string
-	colour  string
-	fold    bool
+	depth       int
+	heading     string
+	colour      string
+	togglesDone bool
 }
 
 // model is the state of the screen. Only Update changes it, in one goroutine.
@@ -65,37 +65,37 @@ type model struct {
 	pane          pane
 	lists         []api.List
 	byName        map[string]*api.List // archived lists too; replaced, never changed
-	place         int                  // today, upcoming, or firstList and up
-	list          string               // the name of the list at place, "" for a view
+	sidebarRow    int                  // today, upcoming, or firstList and up
+	list          string               // the name of the list at sidebarRow, "" for a view
 	entries       []api.Entry
 	rows          []row // built from entries
 	row           int   // index of the selected row
-	unfolded      bool  // done to-dos are shown
-	more          bool  // entries was truncated
-	later         int   // number of to-dos hidden because they start after today
+	showsDone     bool  // done to-dos are shown
+	truncated     bool  // entries was truncated
+	startLater    int   // number of to-dos hidden because they start after today
 	search        string
 	filter        string
 
-	open   *show.Whole // the to-do in the detail view; nil while rows are shown
+	detail *show.Whole // the to-do in the detail view; nil while rows are shown
 	scroll int         // first visible line of the detail view
 
-	prefix  string // "g" while a two-key shortcut is pending
-	asks    question
-	about   api.Entry // the to-do that the prompt applies to
-	input   input
-	help    bool
-	message string // shown on the bottom line until the next key
-	bad     bool   // message is an error
-	stale   string // why the screen may be out of date; "" if it is not
-	live    bool   // the change stream is connected
+	prefix      string // "g" while a two-key shortcut is pending
+	prompt      promptKind
+	promptEntry api.Entry // the to-do that the prompt applies to
+	input       input
+	help        bool
+	message     string // shown on the bottom line until the next key
+	isError     bool   // message is an error
+	staleReason string // why the screen may be out of date; "" if it is not
+	live        bool   // the change stream is connected
 
-	failed  typedText   // the text that the open field shows again; zero for a new field
-	unsent  []typedText // texts that were not stored, and wait until the open field closes
-	readFor *scope      // what entries was read for; nil before the first answer
+	reopened typedText   // the text that the open field shows again; zero for a new field
+	unsent   []typedText // texts that were not stored, and wait until the open field closes
+	readFor  *scope      // what entries was read for; nil before the first answer
 
-	loads        int              // counts loads, so that late answers are dropped
-	writing      int              // number of pending writes
-	pendingUndos []func() tea.Cmd // undo and redo requests that wait for the pending writes
+	lastLoad      int              // counts loads, so that late answers are dropped
+	pendingWrites int              // number of pending writes
+	pendingUndos  []func() tea.Cmd // undo and redo requests that wait for the pending writes
 }
 
 // Run shows the interface until the user quits.
@@ -124,8 +124,8 @@ func (m *model) Init() tea.Cmd { return m.load() }
 // selected returns the selected to-do, or nil.
 func (m *model) selected() *api.Entry {
 	switch {
-	case m.open != nil:
-		return &m.open.Entry
+	case m.detail != nil:
+		return &m.detail.Entry
 	case m.row < len(m.rows):
 		return m.rows[m.row].Entry
 	}
@@ -140,7 +140,7 @@ func (m *model) Update(msg tea.Msg) (tea.Model, tea.Cmd) {
 	case tea.KeyPressMsg:
 		return m, m.key(msg)
 	case tea.PasteMsg: // pasted text never triggers shortcuts
-		if m.asks != nothing {
+		if m.prompt != noPrompt {
 			m.input.insert(msg.Content)
 		}
 	case tea.MouseMsg:
@@ -148,12 +148,12 @@ func (m *model) Update(msg tea.Msg) (tea.Model, tea.Cmd) {
 	case loadResult:
 		return m, m.applyLoad(msg)
 	case unreachableMsg:
-		if m.stale == "" { // this load completes as soon as a node is back
-			m.stale = msg.err.Error()
+		if m.staleReason == "" { // this load completes as soon as a node is back
+			m.staleReason = msg.err.Error()
 			return m, m.load()
 		}
 	case retryMsg:
-		if msg.number == m.loads {
+		if msg.number == m.lastLoad { // no other load has begun since the failure
 			return m, m.load()
 		}
 	case changedMsg:
@@ -167,58 +167,60 @@ func (m *model) Update(msg tea.Msg) (tea.Model, tea.Cmd) {
 	return m, nil
 }
 
-// applyWrite shows the result of a change.
-func (m *model) applyWrite(w writeResult) tea.Cmd {
-	m.writing--
-	m.message, m.bad = w.message, w.err != nil
-	if w.err != nil {
-		m.message = w.err.Error()
+// applyWrite shows the result of a change, and offers the typed text again after a failure. It then reloads the screen,
+// or starts an undo or redo that has waited for the last pending write.
+func (m *model) applyWrite(result writeResult) tea.Cmd {
+	m.pendingWrites--
+	m.message, m.isError = result.message, result.err != nil
+	if result.err != nil {
+		m.message = result.err.Error()
 	}
-	if w.err != nil && w.typed != nil {
-		m.keepText(*w.typed, w.err)
+	if result.err != nil && result.typed != nil {
+		m.keepText(*result.typed, result.err)
 	}
-	if m.writing == 0 && len(m.pendingUndos) > 0 {
-		turn := m.pendingUndos[0]
+	if m.pendingWrites == 0 && len(m.pendingUndos) > 0 {
+		next := m.pendingUndos[0]
 		m.pendingUndos = m.pendingUndos[1:]
-		return turn()
+		return next()
 	}
 	return m.load()
 }
 
 // applyLoad shows the result of a load. The selected list and to-do stay selected if they still exist.
-func (m *model) applyLoad(l loadResult) tea.Cmd {
-	if l.number != m.loads {
+func (m *model) applyLoad(loaded loadResult) tea.Cmd {
+	if loaded.number != m.lastLoad { // a newer load has begun
 		return nil
 	}
 
-	m.stale = ""
-	if l.err != nil {
-		m.stale = l.err.Error()
+	m.staleReason = ""
+	if loaded.err != nil {
+		m.staleReason = loaded.err.Error()
 		m.dropOtherRows()
-		if e := api.AsError(l.err); e != nil && !e.Retryable() {
+		if e := api.AsError(loaded.err); e != nil && !e.Retryable() {
 			return nil
 		}
-		return tea.Tick(pause, func(time.Time) tea.Msg { return retryMsg{l.number} })
+		return tea.Tick(retryPause, func(time.Time) tea.Msg { return retryMsg{loaded.number} })
 	}
 
-	m.byName = l.byName
-	m.lists, m.entries, m.more, m.list = l.lists, l.entries, l.more, l.list
-	if m.open != nil && l.of != nil && m.open.ID == l.of.ID && m.open.List == l.of.List { // it may have been closed since
-		m.open = l.open
+	m.byName = loaded.byName
+	m.lists, m.entries, m.truncated, m.list = loaded.lists, loaded.entries, loaded.more, loaded.list
+	if m.detail != nil && loaded.oldDetail != nil && m.detail.ID == loaded.oldDetail.ID && m.detail.List == loaded.oldDetail.List { // it may have been closed since
+		m.detail = loaded.newDetail
 	}
 
-	if m.list != "" || m.place >= firstList {
-		m.place = today
+	// The selected list may have moved in the sidebar. If it is gone, Today is selected.
+	if m.list != "" || m.sidebarRow >= firstList {
+		m.sidebarRow = today
 		for i := range m.lists {
 			if m.lists[i].Name == m.list {
-				m.place = firstList + i
+				m.sidebarRow = firstList + i
 			}
 		}
 	}
 
-	m.later = 0
-	if m.search == "" && m.filter == "" {
-		m.entries, m.later = show.Started(m.entries, m.now())
+	m.startLater = 0
+	if m.search == "" && m.filter == "" { // hide the to-dos that start later
+		m.entries, m.startLater = show.Started(m.entries, m.now())
 	}
 
 	m.readFor = new(m.scope())
@@ -228,33 +230,34 @@ func (m *model) applyLoad(l loadResult) tea.Cmd {
 
 // scope says which to-dos the screen is to show.
 type scope struct {
-	place                int
+	sidebarRow           int
 	list, search, filter string
 }
 
-func (m *model) scope() scope { return scope{m.place, m.list, m.search, m.filter} }
+func (m *model) scope() scope { return scope{m.sidebarRow, m.list, m.search, m.filter} }
 
 // hasRead reports whether the entries belong to the heading of the screen.
 func (m *model) hasRead() bool { return m.readFor != nil && *m.readFor == m.scope() }
 
 // dropOtherRows empties the screen if reads fail and its rows are those of another list or view.
 func (m *model) dropOtherRows() {
-	if m.stale != "" && !m.hasRead() {
+	if m.staleReason != "" && !m.hasRead() {
 		m.entries, m.rows, m.row, m.readFor = nil, nil, 0, nil
 	}
 }
 
-// buildRows builds the rows from the loaded entries.
+// buildRows builds the rows from the loaded entries: flat for a search, grouped by day for a view of all lists, and
+// as a tree for one list. The selected to-do stays selected if it is still there.
 func (m *model) buildRows() {
-	was, at := m.rows, m.row
+	oldRows, selected := m.rows, m.row
 	m.rows = nil
 	switch {
 	case m.search != "":
 		for i := range m.entries {
 			m.rows = append(m.rows, row{Entry: &m.entries[i]})
 		}
-	case m.list == "":
-		groups, _ := show.Groups(m.entries, m.clock())
+	case m.list == "": // Today or Upcoming
+		groups, _ := show.Groups(m.entries, m.timeOptions())
 		for _, g := range groups {
 			for i, e := range g.Entries() {
 				if i == 0 {
@@ -264,12 +267,12 @@ func (m *model) buildRows() {
 			}
 		}
 	default:
-		m.fold()
+		m.buildListRows()
 	}
 
-	if at < len(was) && was[at].Entry != nil {
+	if selected < len(oldRows) && oldRows[selected].Entry != nil {
 		for i, r := range m.rows {
-			if r.Entry != nil && r.ID == was[at].ID && r.List == was[at].List {
+			if r.Entry != nil && r.ID == oldRows[selected].ID && r.List == oldRows[selected].List {
 				m.row = i
 			}
 		}
@@ -277,8 +280,9 @@ func (m *model) buildRows() {
 	m.selectRow(m.row, 1)
 }
 
-// fold builds the rows of a list: a tree of open to-dos, then a collapsible section of done to-dos.
-func (m *model) fold() {
+// buildListRows builds the rows of a list: a tree of open to-dos, then a collapsible section of done to-dos.
+// With a filter, done to-dos stay in the tree.
+func (m *model) buildListRows() {
 	var done []row
 	for _, n := range show.Nest(m.entries) {
 		if r := (row{Entry: n.Entry, depth: n.Depth}); n.Done && m.filter == "" {
@@ -289,12 +293,12 @@ func (m *model) fold() {
 	}
 	if len(done) > 0 {
 		arrow := "▸ "
-		if m.unfolded {
+		if m.showsDone {
 			arrow = "▾ "
 		}
-		m.rows = append(m.rows, row{fold: true, heading: strings.TrimSpace(arrow + strconv.Itoa(len(done)) + " done")})
+		m.rows = append(m.rows, row{togglesDone: true, heading: strings.TrimSpace(arrow + strconv.Itoa(len(done)) + " done")})
 	}
-	if m.unfolded {
+	if m.showsDone {
 		m.rows = append(m.rows, done...)
 	}
 }
@@ -304,8 +308,8 @@ func (m *model) now() time.Time { return m.Typed().At }
 // listNamed returns a list as it was last read. A missing one is the zero List.
 func (m *model) listNamed(name string) *api.List { return cmp.Or(m.byName[name], &api.List{}) }
 
-// clock returns the options that show times in the user's zone. A machine without a zone shows them as they are stored.
-func (m *model) clock() show.Options {
+// timeOptions returns the options that show times in the user's zone. A machine without a zone shows them as they are stored.
+func (m *model) timeOptions() show.Options {
 	opt := show.Options{Now: m.now()}
 	if m.TZ != "" {
 		opt.ListZone = func(list string) *time.Location { return zones.Of(m.listNamed(list)) }
@@ -313,9 +317,9 @@ func (m *model) clock() show.Options {
 	return opt
 }
 
-// when returns a function that formats the due date of a to-do that was just changed in a list. Any goroutine may call it.
-func (m *model) when(list string) func(*api.Entry) string {
-	opt, l := m.clock(), m.listNamed(list)
+// dueFormatter returns a function that formats the due date of a to-do that was just changed in a list. Any goroutine may call it.
+func (m *model) dueFormatter(list string) func(*api.Entry) string {
+	opt, l := m.timeOptions(), m.listNamed(list)
 	if opt.ListZone != nil {
 		opt.ListZone = func(string) *time.Location {
 			if zones.Follows(l) {

@@ -412,8 +412,8 @@ func TestPaste(t *testing.T) {
 		m.rows[i].Entry = &api.Entry{}
 	}
 	m.Update(tea.PasteMsg{Content: "jxq"})
-	if m.row != 0 || m.writing != 0 {
-		t.Errorf("at %d, %d changes", m.row, m.writing)
+	if m.row != 0 || m.pendingWrites != 0 {
+		t.Errorf("at %d, %d changes", m.row, m.pendingWrites)
 	}
 	for _, k := range "ja日" {
 		m.Update(press(k))
@@ -432,15 +432,15 @@ func TestUndoWaitsForPendingWrites(t *testing.T) {
 	m.list, m.rows = "bob", []row{{Entry: &api.Entry{List: "bob", ID: 1, Title: "x"}}}
 	m.Update(press(' '))
 	m.Update(press('u'))
-	if len(m.pendingUndos) != 1 || m.writing != 1 {
-		t.Errorf("%d undos wait for %d changes", len(m.pendingUndos), m.writing)
+	if len(m.pendingUndos) != 1 || m.pendingWrites != 1 {
+		t.Errorf("%d undos wait for %d changes", len(m.pendingUndos), m.pendingWrites)
 	}
 	m.Update(writeResult{message: "done: x"})
-	if len(m.pendingUndos) != 0 || m.writing != 1 {
-		t.Errorf("then %d undos wait for %d changes", len(m.pendingUndos), m.writing)
+	if len(m.pendingUndos) != 0 || m.pendingWrites != 1 {
+		t.Errorf("then %d undos wait for %d changes", len(m.pendingUndos), m.pendingWrites)
 	}
 	m.Update(writeResult{err: errors.New("nothing to undo")})
-	m.Update(loadResult{number: m.loads})
+	m.Update(loadResult{number: m.lastLoad})
 	if view := m.screen(); !strings.Contains(view, "nothing to undo") {
 		t.Errorf("the error is gone: %s", view)
 	}
@@ -458,11 +458,11 @@ func TestUnreachableNode(t *testing.T) {
 	term.press("q")
 	term.waitFor("it ended with 0")
 	m := newModel(t.Context(), config())
-	m.Update(loadResult{number: m.loads, err: fmt.Errorf("no node answers\x1b[2J")})
+	m.Update(loadResult{number: m.lastLoad, err: fmt.Errorf("no node answers\x1b[2J")})
 	if view := m.screen(); !strings.Contains(view, "no node answers") || strings.Contains(view, "\x1b[2J") {
 		t.Errorf("the screen is %q, want the error without its control sequence", view)
 	}
-	m.Update(loadResult{number: m.loads})
+	m.Update(loadResult{number: m.lastLoad})
 	if view := m.screen(); strings.Contains(view, "no node answers") {
 		t.Error("the error is still shown after a successful load")
 	}

@@ -10,36 +10,37 @@ import (
 
 // typedText is the content of a field that the user has submitted.
 type typedText struct {
-	asks  question
-	about api.Entry
-	text  string
-	key   string // the idempotency key of an add
-	why   string // the reason why it was not stored
+	prompt         promptKind
+	entry          api.Entry
+	text           string
+	idempotencyKey string // the idempotency key of an add
+	failure        string // the reason why it was not stored
 }
 
-// submit closes the field and stores its text. If that fails, the field opens again with the text.
+// submit closes the prompt and acts on its text. If the text is not understood, the prompt opens again with it.
+// The text is also attached to the result of the write, so that the same can happen if the write fails.
 func (m *model) submit(text string) tea.Cmd {
-	typed := typedText{asks: m.asks, about: m.about, text: text, key: rand.Text()}
-	if m.failed.text == text && m.failed.key != "" {
-		typed.key = m.failed.key // the first attempt may have arrived
+	typed := typedText{prompt: m.prompt, entry: m.promptEntry, text: text, idempotencyKey: rand.Text()}
+	if m.reopened.text == text && m.reopened.idempotencyKey != "" {
+		typed.idempotencyKey = m.reopened.idempotencyKey // the first attempt may have arrived
 	}
-	m.asks, m.failed = nothing, typedText{}
-	m.message, m.bad = "", false
+	m.prompt, m.reopened = noPrompt, typedText{}
+	m.message, m.isError = "", false
 
-	do := m.submitPrompt(typed)
-	if m.bad { // the text was not understood
-		typed.why = m.message
+	cmd := m.submitPrompt(typed)
+	if m.isError { // the text was not understood
+		typed.failure = m.message
 		m.unsent = append(m.unsent, typed)
 	}
 	m.reopenField()
-	if do == nil {
+	if cmd == nil {
 		return nil
 	}
 	return func() tea.Msg {
-		msg := do()
-		if w, ok := msg.(writeResult); ok {
-			w.typed = &typed
-			return w
+		msg := cmd()
+		if result, ok := msg.(writeResult); ok {
+			result.typed = &typed
+			return result
 		}
 		return msg
 	}
@@ -47,9 +48,9 @@ func (m *model) submit(text string) tea.Cmd {
 
 // keepText brings back the text of a write that failed.
 func (m *model) keepText(typed typedText, err error) {
-	typed.why = err.Error()
+	typed.failure = err.Error()
 	if e := api.AsError(err); e != nil && !e.Retryable() {
-		typed.key = "" // the same key would get the same refusal
+		typed.idempotencyKey = "" // the same key would get the same refusal
 	}
 	m.unsent = append(m.unsent, typed)
 	m.reopenField()
@@ -57,10 +58,10 @@ func (m *model) keepText(typed typedText, err error) {
 
 // reopenField opens the field of the oldest text that was not stored, unless the user is typing in another one.
 func (m *model) reopenField() {
-	if m.asks != nothing || len(m.unsent) == 0 {
+	if m.prompt != noPrompt || len(m.unsent) == 0 {
 		return
 	}
-	m.failed, m.unsent = m.unsent[0], m.unsent[1:]
-	m.about, m.help = m.failed.about, false
-	m.ask(m.failed.asks, m.failed.text)
+	m.reopened, m.unsent = m.unsent[0], m.unsent[1:]
+	m.promptEntry, m.help = m.reopened.entry, false
+	m.openPrompt(m.reopened.prompt, m.reopened.text)
 }

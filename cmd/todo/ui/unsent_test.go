@@ -29,14 +29,14 @@ func TestFailedReadIsNoEmptyList(t *testing.T) {
 	wantOnScreen(t, m, "!nothing is due")
 	m.Update(unreachableMsg{errors.New("no node answers")})
 	wantOnScreen(t, m, "could not be read", "!nothing is due")
-	m.Update(loadResult{number: m.loads})
+	m.Update(loadResult{number: m.lastLoad})
 	wantOnScreen(t, m, "nothing is due", "!could not be read")
 
 	// Rows that were read stay, but never under the heading of another view.
-	m.Update(loadResult{number: m.loads, entries: []api.Entry{{List: "bob", ID: 1, Title: "Dentist", Date: "2018-12-18"}}})
+	m.Update(loadResult{number: m.lastLoad, entries: []api.Entry{{List: "bob", ID: 1, Title: "Dentist", Date: "2018-12-18"}}})
 	m.Update(unreachableMsg{errors.New("no node answers")})
 	wantOnScreen(t, m, "Dentist", "no node answers")
-	m.show(upcoming)
+	m.switchTo(upcoming)
 	wantOnScreen(t, m, "could not be read", "!Dentist")
 }
 
@@ -62,7 +62,7 @@ func TestTextThatWasNotStoredStays(t *testing.T) {
 		return write(), <-keys
 	}
 
-	m.ask(newTodo, "Buy milk")
+	m.openPrompt(promptNewTodo, "Buy milk")
 	result, first := enter()
 	m.Update(result)
 	wantOnScreen(t, m, "add to todo: Buy milk", "closed the connection")
@@ -72,7 +72,7 @@ func TestTextThatWasNotStoredStays(t *testing.T) {
 	if second != first {
 		t.Errorf("the same text was sent with the idempotency keys %q and %q", first, second)
 	}
-	m.ask(newTodo, "Buy eggs")
+	m.openPrompt(promptNewTodo, "Buy eggs")
 	m.Update(result)
 	wantOnScreen(t, m, "add to todo: Buy eggs")
 	m.Update(tea.KeyPressMsg{Code: tea.KeyEscape})

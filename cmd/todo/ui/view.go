@@ -37,15 +37,17 @@ func (m *model) paint(sgr, text string) string {
 	return "\x1b[" + sgr + "m" + text + "\x1b[0m"
 }
 
-// lines returns how many rows the screen has room for.
-func (m *model) lines() int { return max(1, m.height-headRows-footRows) }
+// bodyHeight returns how many rows the screen has room for.
+func (m *model) bodyHeight() int { return max(1, m.height-headRows-footRows) }
 
-func (m *model) placeWidth() int { return max(10, min(28, m.width/4)) }
+func (m *model) sidebarWidth() int { return max(10, min(28, m.width/4)) }
 
-func (m *model) todoWidth() int { return max(10, m.width-m.placeWidth()-3) }
+func (m *model) todoWidth() int { return max(10, m.width-m.sidebarWidth()-3) }
 
 // scrollOffset returns the scroll offset that keeps the given row, out of n, visible.
-func (m *model) scrollOffset(at, n int) int { return max(0, min(at-m.lines()/2, n-m.lines())) }
+func (m *model) scrollOffset(at, n int) int {
+	return max(0, min(at-m.bodyHeight()/2, n-m.bodyHeight()))
+}
 
 // View draws the screen.
 func (m *model) View() tea.View {
@@ -54,22 +56,24 @@ func (m *model) View() tea.View {
 	return v
 }
 
+// screen renders the help, or else a heading, two panes and a footer. The left pane is the sidebar with the lists.
+// The right one has the rows of to-dos, or the detail view.
 func (m *model) screen() string {
 	if m.help {
 		return m.helpPage()
 	}
 
-	left, right := m.placeWidth(), m.todoWidth()
+	leftWidth, rightWidth := m.sidebarWidth(), m.todoWidth()
 	var b strings.Builder
-	b.WriteString(m.paint(bold, cli.Pad("todo", left)) + " │ " + m.paint(bold, cli.Cut(m.heading(), right)) + "\n")
-	b.WriteString(strings.Repeat("─", left) + "─┼─" + strings.Repeat("─", right) + "\n")
+	b.WriteString(m.paint(bold, cli.Pad("todo", leftWidth)) + " │ " + m.paint(bold, cli.Cut(m.heading(), rightWidth)) + "\n")
+	b.WriteString(strings.Repeat("─", leftWidth) + "─┼─" + strings.Repeat("─", rightWidth) + "\n")
 
-	line := m.rowLine
-	at := m.scrollOffset(m.row, len(m.rows))
-	if m.open != nil {
-		text := m.openLines()
-		at = max(0, min(m.scroll, len(text)-m.lines()))
-		line = func(i, _ int) string {
+	rightLine := m.rowLine
+	rightOffset := m.scrollOffset(m.row, len(m.rows))
+	if m.detail != nil {
+		text := m.detailLines()
+		rightOffset = max(0, min(m.scroll, len(text)-m.bodyHeight()))
+		rightLine = func(i, _ int) string {
 			if i < len(text) {
 				return text[i]
 			}
@@ -77,28 +81,28 @@ func (m *model) screen() string {
 		}
 	}
 
-	places := m.scrollOffset(m.place, firstList+len(m.lists))
-	for i := range m.lines() {
-		b.WriteString(m.placeLine(places+i, left) + " │ " + line(at+i, right) + "\n")
+	leftOffset := m.scrollOffset(m.sidebarRow, firstList+len(m.lists))
+	for i := range m.bodyHeight() {
+		b.WriteString(m.sidebarLine(leftOffset+i, leftWidth) + " │ " + rightLine(rightOffset+i, rightWidth) + "\n")
 	}
 
-	if m.failed.why != "" { // the field needs the bottom line
-		b.WriteString(m.paint(red, cli.Cut(cli.Safe(m.failed.why), m.width)) + "\n")
+	if m.reopened.failure != "" { // the field needs the bottom line
+		b.WriteString(m.paint(red, cli.Cut(cli.Safe(m.reopened.failure), m.width)) + "\n")
 	} else {
-		b.WriteString(strings.Repeat("─", left) + "─┴─" + strings.Repeat("─", right) + "\n")
+		b.WriteString(strings.Repeat("─", leftWidth) + "─┴─" + strings.Repeat("─", rightWidth) + "\n")
 	}
 	b.WriteString(m.footer())
 	return b.String()
 }
 
-func (m *model) openLines() []string {
-	opt := m.clock()
+func (m *model) detailLines() []string {
+	opt := m.timeOptions()
 	opt.Width, opt.Paint = m.todoWidth(), m.paint
-	return m.open.Lines(opt)
+	return m.detail.Lines(opt)
 }
 
 func (m *model) heading() string {
-	name := map[int]string{today: "Today", upcoming: "Upcoming"}[m.place]
+	name := map[int]string{today: "Today", upcoming: "Upcoming"}[m.sidebarRow]
 	if m.list != "" {
 		name = cli.Safe(m.list)
 	}
@@ -111,44 +115,48 @@ func (m *model) heading() string {
 	return name
 }
 
-func (m *model) placeLine(i, width int) string {
-	if i >= firstList+len(m.lists) {
+// sidebarLine renders line i of the sidebar: Today, Upcoming, or a list with its number of open to-dos at the right.
+// The selected line is bold, or in reverse video while the sidebar has the focus.
+func (m *model) sidebarLine(i, width int) string {
+	if i >= firstList+len(m.lists) { // below the last list
 		return strings.Repeat(" ", width)
 	}
-	name, open := map[int]string{today: "Today", upcoming: "Upcoming"}[i], ""
+	name, openCount := map[int]string{today: "Today", upcoming: "Upcoming"}[i], ""
 	if i >= firstList {
 		l := &m.lists[i-firstList]
-		name, open = l.Name, strconv.FormatUint(l.Open, 10)
+		name, openCount = l.Name, strconv.FormatUint(l.Open, 10)
 		if l.Title != "" {
 			name = l.Title
 		}
 	}
-	text := cli.Pad(cli.Cut(cli.Safe(name), width-len(open)-1), width-len(open)) + open
+	text := cli.Pad(cli.Cut(cli.Safe(name), width-len(openCount)-1), width-len(openCount)) + openCount
 	switch {
-	case i == m.place && m.pane == placePane:
+	case i == m.sidebarRow && m.pane == sidebarPane:
 		return m.paint(reverse, text)
-	case i == m.place:
+	case i == m.sidebarRow:
 		return m.paint(bold, text)
 	}
 	return text
 }
 
+// rowLine renders row i of the pane of to-dos: a heading, or a to-do with its details at the right.
+// If there are no rows, the first line says why.
 func (m *model) rowLine(i, width int) string {
 	if i >= len(m.rows) {
-		if i == 0 && m.loads > 0 {
+		if i == 0 && m.lastLoad > 0 {
 			return m.paint(faint, cli.Cut(m.emptyMessage(), width))
 		}
 		return ""
 	}
 
 	r := m.rows[i]
-	here := i == m.row && m.pane == todoPane
-	if r.Entry == nil {
+	isSelected := i == m.row && m.pane == todoPane
+	if r.Entry == nil { // a heading, or the line that folds the done to-dos
 		text := cli.Cut(r.heading, width)
 		switch {
-		case here:
+		case isSelected:
 			return m.paint(reverse, cli.Pad(text, width))
-		case r.fold:
+		case r.togglesDone:
 			return m.paint(faint, text)
 		}
 		return m.paint(strings.TrimSuffix(bold+";"+r.colour, ";"), text)
@@ -159,39 +167,39 @@ func (m *model) rowLine(i, width int) string {
 		box = "☑ "
 	}
 	text := strings.Repeat("  ", r.depth) + box + cli.Safe(r.Title)
-	after := m.details(r.Entry, width/2)
-	room := width
-	if after != "" {
-		room -= cli.Width(after) + 1
+	details := m.details(r.Entry, width/2)
+	titleWidth := width
+	if details != "" {
+		titleWidth -= cli.Width(details) + 1
 	}
-	text = cli.Pad(cli.Cut(text, room), room)
+	text = cli.Pad(cli.Cut(text, titleWidth), titleWidth)
 
-	if here {
-		return m.paint(reverse, cli.Pad(text+" "+after, width))
+	if isSelected {
+		return m.paint(reverse, cli.Pad(text+" "+details, width))
 	}
-	look := show.Options{Paint: m.paint, Words: fold.Words(m.search)}
-	return look.Mark(m.titleColour(r.Entry), text) + " " + m.paint(cyan, after)
+	highlighter := show.Options{Paint: m.paint, Words: fold.Words(m.search)}
+	return highlighter.Mark(m.titleColour(r.Entry), text) + " " + m.paint(cyan, details)
 }
 
 // emptyMessage returns the message for a screen without rows.
 func (m *model) emptyMessage() string {
 	switch {
-	case m.stale != "":
+	case m.staleReason != "":
 		return "the to-dos could not be read"
 	case !m.hasRead():
 		return "reading ..."
 	case m.search != "" || m.filter != "":
 		return "no match; Esc shows everything again"
-	case m.list == "" && m.place == today:
+	case m.list == "" && m.sidebarRow == today:
 		return "nothing is due today; a adds a to-do, ? helps"
 	}
 	return "nothing here; a adds a to-do, ? helps"
 }
 
 // marks returns priority and tags.
-func (m *model) marks(e *api.Entry) string { return m.join(e, e.Tags) }
+func (m *model) marks(e *api.Entry) string { return m.priorityAndTags(e, e.Tags) }
 
-func (m *model) join(e *api.Entry, tags []string) string {
+func (m *model) priorityAndTags(e *api.Entry, tags []string) string {
 	var parts []string
 	if e.Priority != 0 {
 		parts = append(parts, fmt.Sprint("p", e.Priority))
@@ -205,7 +213,7 @@ func (m *model) join(e *api.Entry, tags []string) string {
 // details returns the text after the title. If it is too wide, tags are dropped first.
 func (m *model) details(e *api.Entry, width int) string {
 	list, repeat := "", ""
-	if m.list == "" || m.search != "" {
+	if m.list == "" || m.search != "" { // the rows are from several lists
 		list = cli.Safe(e.List)
 	}
 	if e.Repeat != "" {
@@ -214,7 +222,7 @@ func (m *model) details(e *api.Entry, width int) string {
 	due, _ := m.due(e)
 	var text string
 	for n := len(e.Tags); n >= 0; n-- {
-		parts := []string{m.join(e, e.Tags[:n]), repeat, due, list}
+		parts := []string{m.priorityAndTags(e, e.Tags[:n]), repeat, due, list}
 		text = strings.Join(slices.DeleteFunc(parts, func(s string) bool { return s == "" }), " ")
 		if cli.Width(text) <= width {
 			return text
@@ -225,7 +233,7 @@ func (m *model) details(e *api.Entry, width int) string {
 
 // due returns the short due date, and a colour if the to-do is due today or overdue.
 func (m *model) due(e *api.Entry) (text, sgr string) {
-	return m.clock().Due(e)
+	return m.timeOptions().Due(e)
 }
 
 // titleColour returns the colour of a title: done, overdue or due today.
@@ -237,34 +245,36 @@ func (m *model) titleColour(e *api.Entry) string {
 	return sgr
 }
 
+// footer renders the bottom line: the open prompt, or else an error or a message, or else hints on the keys.
 func (m *model) footer() string {
 	switch {
-	case m.asks != nothing:
-		return m.question() + m.input.view(max(10, m.width-cli.Width(m.question())))
-	case m.bad:
+	case m.prompt != noPrompt:
+		return m.promptLabel() + m.input.view(max(10, m.width-cli.Width(m.promptLabel())))
+	case m.isError:
 		return m.paint(red, cli.Cut(cli.Safe(m.message), m.width))
-	case m.stale != "":
-		return m.paint(red, cli.Cut(cli.Safe(m.stale), m.width))
+	case m.staleReason != "":
+		return m.paint(red, cli.Cut(cli.Safe(m.staleReason), m.width))
 	case m.message != "":
 		return m.paint(green, cli.Cut(cli.Safe(m.message), m.width))
 	}
 
-	state := "a add · space done · Enter open · ? help"
-	if m.open != nil {
-		state = "Esc back · e title · t when · 1-9 priority · # tags · n notes · s subtask"
+	hints := "a add · space done · Enter open · ? help"
+	if m.detail != nil {
+		hints = "Esc back · e title · t when · 1-9 priority · # tags · n notes · s subtask"
 	}
 	if !m.live {
-		state += " · not live: changes of others are missing"
+		hints += " · not live: changes of others are missing"
 	}
-	if m.later > 0 {
-		state = show.StartLater(m.later) + " · " + state
+	if m.startLater > 0 {
+		hints = show.StartLater(m.startLater) + " · " + hints
 	}
-	if m.more {
-		state += fmt.Sprintf(" · the first %d", len(m.entries))
+	if m.truncated {
+		hints += fmt.Sprintf(" · the first %d", len(m.entries))
 	}
-	return m.paint(faint, cli.Cut(state, m.width))
+	return m.paint(faint, cli.Cut(hints, m.width))
 }
 
+// helpPage renders the table of keys, cut to the size of the terminal.
 func (m *model) helpPage() string {
 	lines := []string{"todo ui", ""}
 	for _, k := range keys {
@@ -278,7 +288,7 @@ func (m *model) helpPage() string {
 	for i := range lines {
 		lines[i] = cli.Cut(lines[i], m.width)
 	}
-	if lines[0] == "todo ui" {
+	if lines[0] == "todo ui" { // the heading was not dropped
 		lines[0] = m.paint(bold, lines[0])
 	}
 	return strings.Join(lines, "\n")
