@@ -44,7 +44,8 @@ func (in *input) key(k tea.KeyPressMsg) {
 	case "end", "ctrl+e":
 		in.cursor = len(in.text)
 	case "ctrl+u":
-		in.text, in.cursor = in.text[in.cursor:], 0
+		in.text = in.text[in.cursor:]
+		in.cursor = 0
 	case "ctrl+k":
 		in.text = in.text[:in.cursor]
 	default:
@@ -69,7 +70,8 @@ func (in *input) insert(text string) {
 
 // view returns the part of the line around the cursor that fits the width.
 func (in *input) view(width int) string {
-	before, behind := cli.Safe(string(in.text[:in.cursor])), cli.Safe(string(in.text[in.cursor:]))
+	before := cli.Safe(string(in.text[:in.cursor]))
+	behind := cli.Safe(string(in.text[in.cursor:]))
 	for cli.Width(before) > width-1 {
 		_, before = cutFirst(before)
 	}

@@ -72,13 +72,15 @@ func (m *model) key(k tea.KeyPressMsg) tea.Cmd {
 		return m.promptKey(k)
 	}
 
-	m.message, m.isError = "", false
+	m.message = ""
+	m.isError = false
 	if m.help { // any key closes the help
 		m.help = false
 		return nil
 	}
 	if m.prefix != "" { // the second key of a shortcut such as "g t"
-		name, m.prefix = m.prefix+name, ""
+		name = m.prefix + name
+		m.prefix = ""
 	}
 
 	switch name {
@@ -93,9 +95,11 @@ func (m *model) key(k tea.KeyPressMsg) tea.Cmd {
 	case "gu":
 		return m.switchTo(upcoming)
 	case "gl", "left", "h":
-		m.pane, m.detail = sidebarPane, nil
+		m.pane = sidebarPane
+		m.detail = nil
 	case "tab":
-		m.pane, m.detail = todoPane-m.pane, nil
+		m.pane = todoPane - m.pane // the other pane
+		m.detail = nil
 	case "right", "l":
 		m.pane = todoPane
 	case "enter":
@@ -109,12 +113,14 @@ func (m *model) key(k tea.KeyPressMsg) tea.Cmd {
 	case "f":
 		m.openPrompt(promptFilter, m.filter)
 	case "u", "ctrl+r":
-		return m.undoOrRedo(name != "u")
+		redo := name != "u"
+		return m.undoOrRedo(redo)
 	default:
+		const allTheWay = 1 << 20
 		steps := map[string]int{
 			"up": -1, "k": -1, "down": 1, "j": 1,
 			"pgup": -m.height, "pgdown": m.height,
-			"home": -1 << 20, "gg": -1 << 20, "end": 1 << 20, "G": 1 << 20,
+			"home": -allTheWay, "gg": -allTheWay, "end": allTheWay, "G": allTheWay,
 		}
 		if distance, ok := steps[name]; ok {
 			return m.step(distance)
@@ -161,7 +167,12 @@ func (m *model) todoKey(key string, e api.Entry) tea.Cmd {
 
 // switchTo switches to a view or a list.
 func (m *model) switchTo(place int) tea.Cmd {
-	m.sidebarRow, m.list, m.row, m.search, m.detail, m.showsDone = place, "", 0, "", nil, false
+	m.sidebarRow = place
+	m.list = ""
+	m.row = 0
+	m.search = ""
+	m.detail = nil
+	m.showsDone = false
 	if place >= firstList {
 		m.list = m.lists[place-firstList].Name
 	}
@@ -183,7 +194,8 @@ func (m *model) enter() tea.Cmd {
 		m.buildRows()
 		return nil
 	}
-	m.detail, m.scroll = &show.Whole{Entry: *m.rows[m.row].Entry}, 0 // load fills in the subtasks and changes
+	m.detail = &show.Whole{Entry: *m.rows[m.row].Entry} // load fills in the subtasks and changes
+	m.scroll = 0
 	return m.load()
 }
 
@@ -193,18 +205,21 @@ func (m *model) leave() tea.Cmd {
 		m.detail = nil
 		return nil
 	}
-	m.search, m.filter = "", ""
+	m.search = ""
+	m.filter = ""
 	return m.load()
 }
 
 // step scrolls the detail view, or moves the selection in the focused pane.
 func (m *model) step(distance int) tea.Cmd {
 	if m.detail != nil {
-		m.scroll = max(0, min(m.scroll+distance, len(m.detailLines())-m.height+headRows+footRows))
+		maxScroll := len(m.detailLines()) - m.height + headRows + footRows
+		m.scroll = max(0, min(m.scroll+distance, maxScroll))
 		return nil
 	}
 	if m.pane == sidebarPane {
-		target := max(0, min(m.sidebarRow+distance, firstList+len(m.lists)-1))
+		lastRow := firstList + len(m.lists) - 1
+		target := max(0, min(m.sidebarRow+distance, lastRow))
 		if target == m.sidebarRow && m.search == "" { // it is shown already
 			return nil
 		}
@@ -237,7 +252,8 @@ func (m *model) openPrompt(what promptKind, text string) {
 func (m *model) promptKey(k tea.KeyPressMsg) tea.Cmd {
 	switch k.String() {
 	case "esc":
-		m.prompt, m.reopened = noPrompt, typedText{}
+		m.prompt = noPrompt
+		m.reopened = typedText{}
 		m.reopenField()
 		return nil
 	case "enter":
@@ -250,13 +266,20 @@ func (m *model) promptKey(k tea.KeyPressMsg) tea.Cmd {
 // submitPrompt acts on the text that was entered at a prompt. An empty text clears the search, the filter, the date or
 // the tags, and cancels any other prompt.
 func (m *model) submitPrompt(typed typedText) tea.Cmd {
-	prompt, text := typed.prompt, typed.text
+	prompt := typed.prompt
+	text := typed.text
 	switch {
 	case prompt == promptSearch:
-		m.search, m.row, m.pane, m.detail = text, 0, todoPane, nil
+		m.search = text
+		m.row = 0
+		m.pane = todoPane
+		m.detail = nil
 		return m.load()
 	case prompt == promptFilter:
-		m.filter, m.row, m.search, m.detail = text, 0, "", nil
+		m.filter = text
+		m.row = 0
+		m.search = ""
+		m.detail = nil
 		return m.load()
 	case prompt == promptWhen:
 		return m.setWhen(m.promptEntry, text)
@@ -281,7 +304,8 @@ func (m *model) mouse(msg tea.MouseMsg) tea.Cmd {
 		return nil
 	}
 
-	event, hovered := msg.Mouse(), todoPane
+	event := msg.Mouse()
+	hovered := todoPane
 	if event.X < m.sidebarWidth() {
 		hovered = sidebarPane
 	}
@@ -298,7 +322,8 @@ func (m *model) mouse(msg tea.MouseMsg) tea.Cmd {
 	case event.Button != tea.MouseLeft || !isClick || line < 0 || line >= m.bodyHeight():
 		return nil
 	case hovered == sidebarPane:
-		if to := m.scrollOffset(m.sidebarRow, firstList+len(m.lists)) + line; to < firstList+len(m.lists) {
+		sidebarRows := firstList + len(m.lists)
+		if to := m.scrollOffset(m.sidebarRow, sidebarRows) + line; to < sidebarRows {
 			m.pane = hovered
 			return m.switchTo(to)
 		}

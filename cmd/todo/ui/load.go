@@ -51,7 +51,8 @@ type changedMsg struct{ live bool }
 func (m *model) load() tea.Cmd {
 	m.lastLoad++
 	m.dropOtherRows()
-	result, sidebarRow := loadResult{number: m.lastLoad, list: m.list, oldDetail: m.detail}, m.sidebarRow
+	result := loadResult{number: m.lastLoad, list: m.list, oldDetail: m.detail}
+	sidebarRow := m.sidebarRow
 	query := api.EntriesQuery{TZ: m.TZ, Limit: maxRows, Filter: m.filter, Sort: []string{"order"}}
 	search := m.search
 
@@ -66,11 +67,13 @@ func (m *model) load() tea.Cmd {
 		case search != "":
 			var found api.Search
 			found, _, result.err = m.client.Search(ctx, api.SearchQuery{Text: search, Limit: maxRows}, anyNode)
-			result.entries, result.more = found.Entries, found.More
+			result.entries = found.Entries
+			result.more = found.More
 		case result.list != "":
 			result.entries, result.more, result.err = firstRows(m.client.AllEntries(ctx, result.list, query, anyNode))
 		default: // Today or Upcoming
-			query.Filter, query.Sort = viewFilter(sidebarRow, query.Filter), []string{"due"}
+			query.Filter = viewFilter(sidebarRow, query.Filter)
+			query.Sort = []string{"due"}
 			result.entries, result.more, result.err = firstRows(m.client.AllFound(ctx, "", query, anyNode))
 		}
 

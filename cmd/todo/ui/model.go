@@ -171,7 +171,8 @@ func (m *model) Update(msg tea.Msg) (tea.Model, tea.Cmd) {
 // or starts an undo or redo that has waited for the last pending write.
 func (m *model) applyWrite(result writeResult) tea.Cmd {
 	m.pendingWrites--
-	m.message, m.isError = result.message, result.err != nil
+	m.message = result.message
+	m.isError = result.err != nil
 	if result.err != nil {
 		m.message = result.err.Error()
 	}
@@ -203,8 +204,13 @@ func (m *model) applyLoad(loaded loadResult) tea.Cmd {
 	}
 
 	m.byName = loaded.byName
-	m.lists, m.entries, m.truncated, m.list = loaded.lists, loaded.entries, loaded.more, loaded.list
-	if m.detail != nil && loaded.oldDetail != nil && m.detail.ID == loaded.oldDetail.ID && m.detail.List == loaded.oldDetail.List { // it may have been closed since
+	m.lists = loaded.lists
+	m.entries = loaded.entries
+	m.truncated = loaded.more
+	m.list = loaded.list
+	// The detail view may have been closed, or opened for another to-do, since the load began.
+	old := loaded.oldDetail
+	if m.detail != nil && old != nil && m.detail.ID == old.ID && m.detail.List == old.List {
 		m.detail = loaded.newDetail
 	}
 
@@ -242,14 +248,18 @@ func (m *model) hasRead() bool { return m.readFor != nil && *m.readFor == m.scop
 // dropOtherRows empties the screen if reads fail and its rows are those of another list or view.
 func (m *model) dropOtherRows() {
 	if m.staleReason != "" && !m.hasRead() {
-		m.entries, m.rows, m.row, m.readFor = nil, nil, 0, nil
+		m.entries = nil
+		m.rows = nil
+		m.row = 0
+		m.readFor = nil
 	}
 }
 
 // buildRows builds the rows from the loaded entries: flat for a search, grouped by day for a view of all lists, and
 // as a tree for one list. The selected to-do stays selected if it is still there.
 func (m *model) buildRows() {
-	oldRows, selected := m.rows, m.row
+	oldRows := m.rows
+	selected := m.row
 	m.rows = nil
 	switch {
 	case m.search != "":
@@ -285,7 +295,8 @@ func (m *model) buildRows() {
 func (m *model) buildListRows() {
 	var done []row
 	for _, n := range show.Nest(m.entries) {
-		if r := (row{Entry: n.Entry, depth: n.Depth}); n.Done && m.filter == "" {
+		r := row{Entry: n.Entry, depth: n.Depth}
+		if n.Done && m.filter == "" {
 			done = append(done, r)
 		} else {
 			m.rows = append(m.rows, r)
@@ -319,7 +330,8 @@ func (m *model) timeOptions() show.Options {
 
 // dueFormatter returns a function that formats the due date of a to-do that was just changed in a list. Any goroutine may call it.
 func (m *model) dueFormatter(list string) func(*api.Entry) string {
-	opt, l := m.timeOptions(), m.listNamed(list)
+	opt := m.timeOptions()
+	l := m.listNamed(list)
 	if opt.ListZone != nil {
 		opt.ListZone = func(string) *time.Location {
 			if zones.Follows(l) {

@@ -24,8 +24,10 @@ func (m *model) submit(text string) tea.Cmd {
 	if m.reopened.text == text && m.reopened.idempotencyKey != "" {
 		typed.idempotencyKey = m.reopened.idempotencyKey // the first attempt may have arrived
 	}
-	m.prompt, m.reopened = noPrompt, typedText{}
-	m.message, m.isError = "", false
+	m.prompt = noPrompt
+	m.reopened = typedText{}
+	m.message = ""
+	m.isError = false
 
 	cmd := m.submitPrompt(typed)
 	if m.isError { // the text was not understood
@@ -61,7 +63,9 @@ func (m *model) reopenField() {
 	if m.prompt != noPrompt || len(m.unsent) == 0 {
 		return
 	}
-	m.reopened, m.unsent = m.unsent[0], m.unsent[1:]
-	m.promptEntry, m.help = m.reopened.entry, false
+	m.reopened = m.unsent[0]
+	m.unsent = m.unsent[1:]
+	m.promptEntry = m.reopened.entry
+	m.help = false
 	m.openPrompt(m.reopened.prompt, m.reopened.text)
 }

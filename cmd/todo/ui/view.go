@@ -52,7 +52,8 @@ func (m *model) scrollOffset(at, n int) int {
 // View draws the screen.
 func (m *model) View() tea.View {
 	v := tea.NewView(m.screen())
-	v.AltScreen, v.MouseMode = true, tea.MouseModeCellMotion
+	v.AltScreen = true
+	v.MouseMode = tea.MouseModeCellMotion
 	return v
 }
 
@@ -63,7 +64,8 @@ func (m *model) screen() string {
 		return m.helpPage()
 	}
 
-	leftWidth, rightWidth := m.sidebarWidth(), m.todoWidth()
+	leftWidth := m.sidebarWidth()
+	rightWidth := m.todoWidth()
 	var b strings.Builder
 	b.WriteString(m.paint(bold, cli.Pad("todo", leftWidth)) + " │ " + m.paint(bold, cli.Cut(m.heading(), rightWidth)) + "\n")
 	b.WriteString(strings.Repeat("─", leftWidth) + "─┼─" + strings.Repeat("─", rightWidth) + "\n")
@@ -97,7 +99,8 @@ func (m *model) screen() string {
 
 func (m *model) detailLines() []string {
 	opt := m.timeOptions()
-	opt.Width, opt.Paint = m.todoWidth(), m.paint
+	opt.Width = m.todoWidth()
+	opt.Paint = m.paint
 	return m.detail.Lines(opt)
 }
 
@@ -121,15 +124,18 @@ func (m *model) sidebarLine(i, width int) string {
 	if i >= firstList+len(m.lists) { // below the last list
 		return strings.Repeat(" ", width)
 	}
-	name, openCount := map[int]string{today: "Today", upcoming: "Upcoming"}[i], ""
+	name := map[int]string{today: "Today", upcoming: "Upcoming"}[i]
+	openCount := ""
 	if i >= firstList {
 		l := &m.lists[i-firstList]
-		name, openCount = l.Name, strconv.FormatUint(l.Open, 10)
+		name = l.Name
+		openCount = strconv.FormatUint(l.Open, 10)
 		if l.Title != "" {
 			name = l.Title
 		}
 	}
-	text := cli.Pad(cli.Cut(cli.Safe(name), width-len(openCount)-1), width-len(openCount)) + openCount
+	nameWidth := width - len(openCount)
+	text := cli.Pad(cli.Cut(cli.Safe(name), nameWidth-1), nameWidth) + openCount
 	switch {
 	case i == m.sidebarRow && m.pane == sidebarPane:
 		return m.paint(reverse, text)
@@ -212,7 +218,8 @@ func (m *model) priorityAndTags(e *api.Entry, tags []string) string {
 
 // details returns the text after the title. If it is too wide, tags are dropped first.
 func (m *model) details(e *api.Entry, width int) string {
-	list, repeat := "", ""
+	list := ""
+	repeat := ""
 	if m.list == "" || m.search != "" { // the rows are from several lists
 		list = cli.Safe(e.List)
 	}
