@@ -36,7 +36,8 @@ func (c *Client) Live(ctx context.Context) error { return c.probe(ctx, "/livez")
 func (c *Client) probe(ctx context.Context, path string) error {
 	ctx, cancel := c.withPatience(ctx)
 	defer cancel()
-	if _, err := c.tryNode(ctx, c.nodes[c.preferredNode.Load()], call{method: http.MethodGet, path: path, idempotent: true}, nil, nil); err != nil {
+	req := call{method: http.MethodGet, path: path, idempotent: true}
+	if _, err := c.tryNode(ctx, c.nodes[c.preferredNode.Load()], req, nil, nil); err != nil {
 		return err
 	}
 	return nil

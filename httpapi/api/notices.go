@@ -54,7 +54,8 @@ func (c *Client) SummaryAt(ctx context.Context, at string) error {
 // Snooze reminds the caller of a to-do once, at most 30 days from now. It replaces an earlier snooze of that to-do, and needs
 // cluster version 2.
 func (c *Client) Snooze(ctx context.Context, list string, id uint64, until time.Time) error {
-	_, err := c.do(ctx, call{method: http.MethodPut, path: entryPath(list, id) + "/snooze", jsonBody: Snooze{until}, idempotent: true}, nil)
+	req := call{method: http.MethodPut, path: entryPath(list, id) + "/snooze", jsonBody: Snooze{until}, idempotent: true}
+	_, err := c.do(ctx, req, nil)
 	return err
 }
 

@@ -67,10 +67,17 @@ func readRoots(file string) (*x509.CertPool, error) {
 	return roots, nil
 }
 
-// config returns a new configuration for a name or an address. dns is nil for a validation on port 443.
+// config returns a new certmagic configuration, which orders the certificate for a host name or an IP address.
+// dns answers the DNS-01 challenge, and is nil for a validation on port 443.
 func (o *orders) config(host string, dns *solver) *certmagic.Config {
-	template := certmagic.ACMEIssuer{CA: o.certs.client.Directory, TrustedRoots: o.certs.roots, Agreed: true, DisableHTTPChallenge: true,
-		AltTLSALPNPort: o.port, Logger: zap.NewNop()}
+	template := certmagic.ACMEIssuer{
+		CA:                   o.certs.client.Directory,
+		TrustedRoots:         o.certs.roots,
+		Agreed:               true,
+		DisableHTTPChallenge: true,
+		AltTLSALPNPort:       o.port,
+		Logger:               zap.NewNop(),
+	}
 	if isIP(host) {
 		template.Profile = "shortlived" // the only one in which Let's Encrypt signs IP addresses
 	}

@@ -131,7 +131,10 @@ func (o *orders) attempt(ctx context.Context, host string, dns *solver) error {
 		return err
 	}
 	plan, leaf := o.state(host)
-	if !plan.hasWork(leaf) || !reflect.DeepEqual(dns, o.certs.solverFor(host)) { // or setup has just changed the provider
+	if !plan.hasWork(leaf) {
+		return nil
+	}
+	if !reflect.DeepEqual(dns, o.certs.solverFor(host)) { // 'todod setup' has just changed the DNS provider
 		return nil
 	}
 	bounded, cancel := context.WithTimeout(ctx, attemptTimeout+dns.orderTime())

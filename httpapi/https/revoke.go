@@ -109,14 +109,16 @@ func (o *orders) revoke(ctx context.Context, exposedJSON string) error {
 		if err != nil {
 			return nil // the certificate for this key was never stored
 		}
-		return o.certs.client.RevokeCertificate(ctx, acme.Account{}, pair.Leaf, pair.PrivateKey.(crypto.Signer), acme.ReasonKeyCompromise)
+		signer := pair.PrivateKey.(crypto.Signer)
+		return o.certs.client.RevokeCertificate(ctx, acme.Account{}, pair.Leaf, signer, acme.ReasonKeyCompromise)
 	}
 	key, err := certmagic.PEMDecodePrivateKey([]byte(exposed.Key))
 	if err == nil {
 		_, err = o.certs.client.GetDirectory(ctx) // UpdateAccount does not fetch it
 	}
 	if err == nil {
-		_, err = o.certs.client.UpdateAccount(ctx, acme.Account{Location: exposed.Account, PrivateKey: key, Status: acme.StatusDeactivated})
+		account := acme.Account{Location: exposed.Account, PrivateKey: key, Status: acme.StatusDeactivated}
+		_, err = o.certs.client.UpdateAccount(ctx, account)
 	}
 	return err
 }

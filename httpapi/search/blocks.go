@@ -44,7 +44,7 @@ func (s *scan) eachInCache(name string, wanted []term, visit visitor) (ok bool, 
 		return false, nil
 	}
 	list, _ := view.List(name)
-	if list.Entries < minCached {
+	if list.Entries < minCached { // a short list is scanned about as fast
 		return false, nil
 	}
 
@@ -66,7 +66,8 @@ func (s *scan) eachInCache(name string, wanted []term, visit visitor) (ok bool, 
 				visit(name, d.id, d.rev, entryTexts)
 			}
 		})
-		if err := s.countAndPause(max(len(b.docs), len(b.text)/rowBytes)); err != nil {
+		rowsRead := max(len(b.docs), len(b.text)/rowBytes) // a long entry counts as several rows
+		if err := s.countAndPause(rowsRead); err != nil {
 			return true, err
 		}
 		afterID = b.lastID

@@ -61,7 +61,10 @@ func (keptOpen) Close() error { return nil }
 
 // addTool offers handle as a tool of the MCP server. The type In gives the schema of the arguments. The result is sent
 // as JSON. An error is sent as a tool error, which the model reads, and not as an error of the protocol.
-func addTool[In any](server *mcp.Server, tools *mcpTools, hints mcp.ToolAnnotations, name, description string, handle func(context.Context, In) (any, error)) {
+func addTool[In any](
+	server *mcp.Server, tools *mcpTools, hints mcp.ToolAnnotations, name, description string,
+	handle func(context.Context, In) (any, error),
+) {
 	hints.OpenWorldHint = new(false)
 	schema, err := plainSchema[In]()
 	if err != nil {

@@ -71,7 +71,7 @@ func (t *mcpTools) dropSameTime(ctx context.Context, in *entryInput, patch *api.
 	}
 	if hasTime && *patch.Time == current.Time {
 		patch.Time = nil
-		if !hasDate { // the patch names the present date in place of the time
+		if !hasDate { // name the present date instead, so that the patch does not become empty
 			patch.Date = &current.Date
 		}
 	}
