@@ -39,7 +39,8 @@ func (a *app) activityCommand() *cobra.Command {
 			if err != nil {
 				return err
 			}
-			if all.Changes = append(all.Changes, change); len(all.Changes) == int(limit) {
+			all.Changes = append(all.Changes, change)
+			if len(all.Changes) == int(limit) {
 
 				break
 			}

@@ -220,7 +220,10 @@ type addRequest struct {
 func (a *app) newAddRequest(ctx context.Context, c *api.Client, to addition, said typedLine, p api.EntryPatch) (addRequest, error) {
 	r := addRequest{List: to.list, Zone: zone(a.now()), DefaultReminder: p.Remind == nil}
 	// The API does not accept both a quick-add line and a title, and older nodes read no German.
-	r.Parsed = to.rest != "" || said.lang == "de" && !cli.AtVersion(ctx, c, cli.GermanVersion)
+	r.Parsed = to.rest != ""
+	if !r.Parsed && said.lang == "de" {
+		r.Parsed = !cli.AtVersion(ctx, c, cli.GermanVersion)
+	}
 	if !r.Parsed {
 		typed := api.Typed{DateOrder: a.quickOptions().Order, At: a.at, Lang: said.lang}
 		r.Body = api.AddEntry{NewEntry: apply(api.NewEntry{}, p), Quick: to.line, Typed: typed}
@@ -231,7 +234,9 @@ func (a *app) newAddRequest(ctx context.Context, c *api.Client, to addition, sai
 	if to.rest != "" {
 		e.Title = strings.TrimLeft(said.Title+" "+to.rest, " ")
 	}
-	if e = apply(e, p); e.Time != "" && e.TZ == "" && r.Zone != "" {
+	e = apply(e, p)
+	// A time without a zone was meant in the user's zone, which may differ from the list's.
+	if e.Time != "" && e.TZ == "" && r.Zone != "" {
 		l, err := zones.ReadList(ctx, c, to.list)
 		if err != nil {
 			return r, err

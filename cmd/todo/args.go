@@ -174,8 +174,11 @@ func (a *app) listNames(cmd *cobra.Command, args []string, prefix string) ([]str
 // listAndIDNames completes a list and then ids.
 func (a *app) listAndIDNames(cmd *cobra.Command, args []string, prefix string) ([]string, cobra.ShellCompDirective) {
 	const none = cobra.ShellCompDirectiveNoFileComp
+	firstArgIsID := len(args) > 0 && isIDs(args[0])
+	typingID := prefix != "" && isIDs(prefix)
+	beginsWithID := firstArgIsID || typingID
 	switch {
-	case cli.Given(cmd.Flag("list")), a.env("TODO_LIST") != "" && (len(args) > 0 && isIDs(args[0]) || prefix != "" && isIDs(prefix)):
+	case cli.Given(cmd.Flag("list")), a.env("TODO_LIST") != "" && beginsWithID:
 		return a.completeIDs(cmd, cmp.Or(a.list, a.env("TODO_LIST")), prefix), none
 	case len(args) == 0:
 		names := a.completeLists(cmd, prefix)

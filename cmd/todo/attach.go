@@ -37,7 +37,8 @@ removes that. 'todo show' lists the files with their numbers, and 'todo comment 
 		Args:    cobra.MinimumNArgs(1),
 	}
 	cmd.ValidArgsFunction = func(cmd *cobra.Command, args []string, prefix string) ([]string, cobra.ShellCompDirective) {
-		if len(args) > 1 || len(args) == 1 && isIDs(args[0]) {
+		onlyID := len(args) == 1 && isIDs(args[0])
+		if len(args) > 1 || onlyID { // the to-do is named, so files follow
 			return nil, cobra.ShellCompDirectiveDefault
 		}
 		return a.listAndIDNames(cmd, args, prefix)
@@ -95,8 +96,8 @@ func (a *app) attachAll(ctx context.Context, cmd *cobra.Command, t thread, paths
 			return err
 		}
 
-		if err := a.printComment(cmd, added, fmt.Sprintf("attached %s to %s as number %d",
-			cli.Safe(added.Attachment.Name), t, added.ID)); err != nil {
+		message := fmt.Sprintf("attached %s to %s as number %d", cli.Safe(added.Attachment.Name), t, added.ID)
+		if err := a.printComment(cmd, added, message); err != nil {
 			return err
 		}
 	}
@@ -183,7 +184,8 @@ func exportAttachments(ctx context.Context, c *api.Client, cmd *cobra.Command, l
 		return err
 	}
 
-	lists, count := []string{list}, 0
+	lists := []string{list}
+	count := 0
 	if list == "" {
 		lists = nil
 		for l, err := range c.AllLists(ctx, "", opt) {
@@ -201,7 +203,9 @@ func exportAttachments(ctx context.Context, c *api.Client, cmd *cobra.Command, l
 			if err != nil {
 				return err
 			}
-			n, err := thread{client: c, list: list, id: e.ID}.saveFiles(ctx, filepath.Join(dir, localName(list), id(e.ID)), opt)
+			comments := thread{client: c, list: list, id: e.ID}
+			entryDir := filepath.Join(dir, localName(list), id(e.ID))
+			n, err := comments.saveFiles(ctx, entryDir, opt)
 			count += n
 			if err != nil {
 				return err
@@ -216,11 +220,14 @@ func exportAttachments(ctx context.Context, c *api.Client, cmd *cobra.Command, l
 // saveFiles saves the files of a to-do in a folder, and counts them. It skips the download of those that are there already.
 func (t thread) saveFiles(ctx context.Context, dir string, opt api.ReadOptions) (count int, err error) {
 	all, _, err := t.client.Comments(ctx, t.list, t.id, opt)
-	if err == nil {
-		err = os.MkdirAll(dir, 0o700)
+	if err != nil {
+		return 0, err
+	}
+	if err := os.MkdirAll(dir, 0o700); err != nil {
+		return 0, err
 	}
 	for _, c := range all {
-		if c.Attachment == nil || err != nil {
+		if c.Attachment == nil {
 			continue
 		}
 		count++
@@ -229,9 +236,13 @@ func (t thread) saveFiles(ctx context.Context, dir string, opt api.ReadOptions) 
 		if hasHash(content, c.Attachment) {
 			continue
 		}
-		if content, err = t.download(ctx, c, opt); err == nil {
-			err = createFile(path, content)
+		content, err = t.download(ctx, c, opt)
+		if err != nil {
+			return count, err
+		}
+		if err := createFile(path, content); err != nil {
+			return count, err
 		}
 	}
-	return count, err
+	return count, nil
 }

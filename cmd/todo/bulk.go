@@ -45,13 +45,15 @@ func (a *app) bulk(
 		return err
 	}
 
-	do.Filter, opt.TZ = b.filter, zone(a.now())
-	do.DryRun = b.dry || !b.yes && interactive(cmd)
+	do.Filter = b.filter
+	opt.TZ = zone(a.now())
+	asksFirst := !b.dry && !b.yes && interactive(cmd)
+	do.DryRun = b.dry || asksFirst // a dry run finds the to-dos for the question
 	res, meta, err := c.Bulk(ctx, list, do, opt)
 	if err != nil {
 		return err
 	}
-	if do.DryRun && !b.dry && len(res.IDs) > 0 {
+	if asksFirst && len(res.IDs) > 0 {
 		return a.confirmBulk(ctx, c, cmd, list, res.IDs, do, what, opt)
 	}
 
@@ -120,7 +122,8 @@ func formatRanges(ids []uint64) string {
 		if last > i {
 			part += "-" + id(ids[last])
 		}
-		if i = last + 1; len(parts) == maxRanges-1 && i < len(ids) {
+		i = last + 1
+		if len(parts) == maxRanges-1 && i < len(ids) {
 			return strings.Join(parts, " ") + " ... " + id(ids[len(ids)-1])
 		}
 		parts = append(parts, part)

@@ -34,7 +34,8 @@ func readStatements(file string) ([]statement, error) {
 	var all []statement
 	lines := slices.Collect(strings.Lines(string(content)))
 	for i := 0; i < len(lines); i++ {
-		first, s := i, statement{text: lines[i]}
+		first := i
+		s := statement{text: lines[i]}
 		s.name, s.value, err = parseSetting(s.text)
 		for errors.Is(err, errNotTOML) && i+1 < min(len(lines), first+maxStatementLines) { // perhaps a multi-line string
 			i++
@@ -68,7 +69,8 @@ var goSetting = regexp.MustCompile(`^([a-z-]+)[\s\pZ]*=[\s\pZ]*("(?:[^"\\]|\\.)*
 
 // parseSetting reads one statement. name is "" for comments and empty lines.
 func parseSetting(text string) (name, value string, err error) {
-	if text = strings.TrimSpace(text); strings.HasPrefix(text, "#") {
+	text = strings.TrimSpace(text)
+	if strings.HasPrefix(text, "#") {
 		return "", "", nil // in any encoding, though TOML demands UTF-8
 	}
 	if m := goSetting.FindStringSubmatch(text); m != nil {
@@ -116,7 +118,8 @@ func (c config) set(name, value string, drop bool) error {
 	}
 	for _, s := range all {
 		if s.name == name {
-			out, line = append(out, line...), nil
+			out = append(out, line...)
+			line = nil // write it only once, in place of the first old setting
 		} else {
 			out = append(out, strings.TrimSuffix(s.text, "\n")+"\n"...)
 		}

@@ -38,13 +38,15 @@ func (a *app) setDoneCommand(done bool, cmd *cobra.Command) *cobra.Command {
 		_ = cmd.RegisterFlagCompletionFunc("at", cobra.NoFileCompletions)
 	}
 
-	cmd.Args, cmd.ValidArgsFunction = cobra.ArbitraryArgs, a.listAndIDNames
+	cmd.Args = cobra.ArbitraryArgs
+	cmd.ValidArgsFunction = a.listAndIDNames
 	many.flags(cmd)
 
 	return a.writeCommand(cmd, &opt, func(ctx context.Context, c *api.Client, cmd *cobra.Command, args []string) error {
 		what := didNotDone
 		if done {
-			what, opt.TZ = didDone, zone(a.now()) // the next date may be counted from today
+			what = didDone
+			opt.TZ = zone(a.now()) // the next date may be counted from today
 		}
 
 		patch := api.EntryPatch{Done: &done}
@@ -74,7 +76,8 @@ func (a *app) setDoneCommand(done bool, cmd *cobra.Command) *cobra.Command {
 			return err
 		}
 		a.recordRev(cmd, t.list, meta.Rev, what+" "+e.Title)
-		return a.printEntry(cmd, a.orAlreadyDone(what, done, meta.Rev > 0), e)
+		changed := meta.Rev > 0
+		return a.printEntry(cmd, a.orAlreadyDone(what, done, changed), e)
 	})
 }
 
@@ -104,7 +107,9 @@ func (a *app) sendEach(
 	var b api.Batch
 	for i, id := range ids {
 		each := commands[i]
-		each.List, each.ID, each.IfMatch = list, id, a.confirmed.ifMatch(id)
+		each.List = list
+		each.ID = id
+		each.IfMatch = a.confirmed.ifMatch(id)
 		b.Commands = append(b.Commands, each)
 	}
 	res, meta, err := c.Batch(ctx, b, opt)

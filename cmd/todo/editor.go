@@ -45,7 +45,8 @@ func (a *app) readEntry(before api.Entry, text string, typed typedSchedule) (p a
 		}
 
 		f := settable[i]
-		if value = strings.TrimSpace(value); value == strings.TrimSpace(f.have(before)) {
+		value = strings.TrimSpace(value)
+		if value == strings.TrimSpace(f.have(before)) {
 			continue
 		}
 		typed[f.name] = value
@@ -54,7 +55,8 @@ func (a *app) readEntry(before api.Entry, text string, typed typedSchedule) (p a
 		}
 	}
 
-	if notes = strings.TrimRight(notes, "\n"); hasNotes && notes != strings.TrimRight(before.Notes, "\n") {
+	notes = strings.TrimRight(notes, "\n")
+	if hasNotes && notes != strings.TrimRight(before.Notes, "\n") {
 		p.Notes = &notes
 	}
 	return p, nil

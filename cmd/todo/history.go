@@ -24,7 +24,8 @@ func (a *app) historyCommand() *cobra.Command {
 		if err != nil {
 			return err
 		}
-		list, entry := t.list, t.ids[0]
+		list := t.list
+		entry := t.ids[0]
 
 		changes, err := collect(c.AllHistory(ctx, list, entry, opt))
 		if err != nil {

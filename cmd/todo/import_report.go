@@ -20,7 +20,8 @@ func showProgress(w io.Writer, opt *api.ImportOptions) (erase func()) {
 	shown := false
 	if cli.Terminal(w) {
 		opt.Imported = func(p api.ImportProgress) {
-			switch shown = true; {
+			shown = true
+			switch {
 			case p.Handled == 0:
 				fmt.Fprint(w, clearLine+"reading the file")
 			case p.Total == 0:
@@ -92,7 +93,8 @@ func remarkLines(lines []api.ImportLine) (all []string) {
 			if len(at) == 1 {
 				single = append(single, text)
 			} else if len(at) > 1 {
-				all = append(all, fmt.Sprintf("%s%s (%d times%s)", start, text, len(at), furtherLines(slices.Compact(at)[1:])))
+				others := furtherLines(slices.Compact(at)[1:])
+				all = append(all, fmt.Sprintf("%s%s (%d times%s)", start, text, len(at), others))
 			}
 		}
 		if single != nil {
@@ -125,7 +127,9 @@ func writeReport(cmd *cobra.Command, to io.Writer, r *api.ImportReport, all bool
 
 	var mapped, remarks []string
 	for _, c := range r.Columns {
-		if pair := c.Name + "=" + c.Field; c.Field != "" && c.Field != c.Name && !slices.Contains(mapped, pair) {
+		pair := c.Name + "=" + c.Field
+		renamed := c.Field != "" && c.Field != c.Name
+		if renamed && !slices.Contains(mapped, pair) {
 			mapped = append(mapped, pair)
 		}
 		if c.Remark != "" {
@@ -143,7 +147,8 @@ func writeReport(cmd *cobra.Command, to io.Writer, r *api.ImportReport, all bool
 		say("%s", line)
 	}
 
-	subject, would := r.List, ""
+	subject := r.List
+	would := ""
 	if all {
 		subject = cli.Count(len(r.Lists), "list", "lists")
 		for _, l := range r.Lists {

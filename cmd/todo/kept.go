@@ -249,15 +249,25 @@ func (a *app) newKeptLine(cmd *cobra.Command, args []string, literal bool) (kept
 		return keptLine{}, cli.UsageError("give the title of the to-do")
 	}
 	beginRotation(&flags, "")
-	a.readWithFlags(cmd, splitTitle(args, 0, parsedWords(cmd, args, literal)).line, language(a.env), &flags)
+	title := splitTitle(args, 0, parsedWords(cmd, args, literal))
+	a.readWithFlags(cmd, title.line, language(a.env), &flags) // settles the years of the dates in flags
 	if err := checkFlags(cmd, flags); err != nil {
 		return keptLine{}, err
 	}
 	now := a.now()
 	line := keptLine{
-		ID: rand.Text(), List: a.list, ListGiven: cli.Given(cmd.Flag("list")),
-		Words: args, Parsed: parsedWords(cmd, args, literal), Flags: flags, Parent: cmd.Flag("parent").Value.String(),
-		Typed: typedFlags(cmd), At: now, Zone: zone(now), DateOrder: dateOrder(a.env), Lang: cmp.Or(language(a.env), "en"),
+		ID:        rand.Text(),
+		List:      a.list,
+		ListGiven: cli.Given(cmd.Flag("list")),
+		Words:     args,
+		Parsed:    parsedWords(cmd, args, literal),
+		Flags:     flags,
+		Parent:    cmd.Flag("parent").Value.String(),
+		Typed:     typedFlags(cmd),
+		At:        now,
+		Zone:      zone(now),
+		DateOrder: dateOrder(a.env),
+		Lang:      cmp.Or(language(a.env), "en"),
 	}
 	if repeat := cmd.Flag("repeat"); repeat.Changed {
 		line.Repeat = new(repeat.Value.String())
