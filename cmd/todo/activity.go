@@ -11,9 +11,10 @@ import (
 	"todod/httpapi/api"
 )
 
+// activityCommand returns 'todo activity', which prints the recent changes of a list, newest first.
 func (a *app) activityCommand() *cobra.Command {
 	var opt api.ReadOptions
-	var by string
+	var person string
 	var limit uint
 	cmd := &cobra.Command{
 		Use: "activity [LIST]", Short: "show who did what in a list, newest first",
@@ -22,7 +23,7 @@ func (a *app) activityCommand() *cobra.Command {
 		Args:    cobra.MaximumNArgs(1), ValidArgsFunction: a.listNames,
 	}
 
-	cmd.Flags().StringVar(&by, "by", "", "only the changes of the person `NAME`")
+	cmd.Flags().StringVar(&person, "by", "", "only the changes of the person `NAME`")
 	cmd.Flags().UintVar(&limit, "limit", 50, "show at most `N`; 0 for all")
 	for _, name := range []string{"by", "limit"} {
 		_ = cmd.RegisterFlagCompletionFunc(name, cobra.NoFileCompletions)
@@ -34,18 +35,18 @@ func (a *app) activityCommand() *cobra.Command {
 			return err
 		}
 
-		all := api.Activity{Changes: []api.ActivityChange{}}
-		for change, err := range c.AllActivity(ctx, a.resolveShared(ctx, c, list), by, opt) {
+		activity := api.Activity{Changes: []api.ActivityChange{}}
+		for change, err := range c.AllActivity(ctx, a.resolveShared(ctx, c, list), person, opt) {
 			if err != nil {
 				return err
 			}
-			all.Changes = append(all.Changes, change)
-			if len(all.Changes) == int(limit) {
+			activity.Changes = append(activity.Changes, change)
+			if len(activity.Changes) == int(limit) {
 
 				break
 			}
 		}
-		table := printable[api.ActivityChange]{whole: all, rows: all.Changes, head: []string{"rev", "when", "by", "id", "title", "what"},
+		table := printable[api.ActivityChange]{whole: activity, rows: activity.Changes, head: []string{"rev", "when", "by", "id", "title", "what"},
 			none: "no changes", pager: a.page,
 			cells: func(ch api.ActivityChange) []string {
 				return []string{id(ch.Rev), a.local(ch.Time), cmp.Or(ch.By, "-"), id(ch.ID), ch.Title, describeActivity(&ch)}
@@ -63,7 +64,7 @@ func describeActivity(ch *api.ActivityChange) string {
 		return "moved to another list"
 	case ch.Op == "patch" && ch.Completes():
 		return didDone
-	case ch.Op == "patch" && len(ch.Fields) == 0:
+	case ch.Op == "patch" && len(ch.Fields) == 0: // only the position has changed
 		return "reordered"
 	}
 	return cli.Cut(cli.Safe(show.Change(ch.EntryChange)), maxActivityText)

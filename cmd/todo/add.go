@@ -21,6 +21,7 @@ func ifMatchFlag(cmd *cobra.Command, opt *api.WriteOptions) {
 	_ = cmd.RegisterFlagCompletionFunc("if-match", cobra.NoFileCompletions)
 }
 
+// addCommand returns 'todo add'. If no node can be reached, the command offers at a terminal to queue the line.
 func (a *app) addCommand() *cobra.Command {
 	var literal, yes bool
 	var opt api.WriteOptions
@@ -77,10 +78,11 @@ If no node can be reached, todo offers at a terminal to keep the line and send i
 	return cmd
 }
 
-// add adds the to-do that the arguments and flags describe.
+// add runs 'todo add': it chooses the list, stores the to-do, records it for undo, and prints it with any hints. With
+// literal, the title is not parsed for dates and tags. With yes, no question is asked.
 func (a *app) add(ctx context.Context, c *api.Client, cmd *cobra.Command, args []string, literal, yes bool, opt api.WriteOptions) error {
 	// The arguments and flags are checked before any question about a new list.
-	to, err := a.readAddArgs(ctx, c, cmd, args, literal, yes)
+	dest, err := a.readAddArgs(ctx, c, cmd, args, literal, yes)
 	if err != nil {
 		return err
 	}
@@ -88,47 +90,47 @@ func (a *app) add(ctx context.Context, c *api.Client, cmd *cobra.Command, args [
 	if err != nil {
 		return err
 	}
-	asks := !yes && interactive(cmd)
-	if asks {
-		if to, err = a.askWhereToAdd(ctx, c, cmd, to, addWords(cmd, args, 0, literal)); err != nil {
+	mayAsk := !yes && interactive(cmd)
+	if mayAsk {
+		if dest, err = a.askWhereToAdd(ctx, c, cmd, dest, addWords(cmd, args, 0, literal)); err != nil {
 			return err
 		}
 	}
 
 	// --parent depends on the list, and --repeat on the date in the line.
-	if err := withParentKey(ctx, c, to.list, cmd, &flags); err != nil {
+	if err := withParentKey(ctx, c, dest.list, cmd, &flags); err != nil {
 		return err
 	}
-	said := a.readLine(ctx, c, to.line, "")
-	said.Result = a.readWithFlags(cmd, to.line, said.lang, &flags)
+	parsed := a.readLine(ctx, c, dest.line, "")
+	parsed.Result = a.readWithFlags(cmd, dest.line, parsed.lang, &flags)
 	if repeat := cmd.Flag("repeat"); repeat.Changed {
-		if err := a.setRepeatFor(&flags, repeat.Value.String(), said.Date); err != nil {
+		if err := a.setRepeatFor(&flags, repeat.Value.String(), parsed.Date); err != nil {
 			return err
 		}
 	}
 
-	listWasMissing, err := wouldCreate(ctx, c, to.list)
+	listWasMissing, err := wouldCreate(ctx, c, dest.list)
 	if err != nil {
 		return err
 	}
-	a.changing = to.list
-	added, meta, err := a.store(ctx, c, to.list, to.line, to.rest, said, flags, opt)
+	a.changing = dest.list
+	added, meta, err := a.store(ctx, c, dest.list, dest.line, dest.rest, parsed, flags, opt)
 	if listWasMissing && hasParent(cmd) && errors.Is(err, api.CodeConflict) { // the new to-do would have had the parent's id
-		return &cli.Error{Code: cli.Conflict, Err: errParentsList(to.list)}
+		return &cli.Error{Code: cli.Conflict, Err: errParentsList(dest.list)}
 	}
 	if err != nil {
 		return err
 	}
-	a.recordRev(cmd, to.list, meta.Rev, "add "+added.Title)
+	a.recordRev(cmd, dest.list, meta.Rev, "add "+added.Title)
 
-	createdList := listWasMissing && added.ID == 1
+	createdList := listWasMissing && added.ID == 1 // else somebody else created it first
 	a.printCreated(cmd, createdList, added.List)
-	if createdList && !asks {
-		a.hintAtNewList(cmd, args, to)
+	if createdList && !mayAsk {
+		a.hintAtNewList(cmd, args, dest)
 	}
-	printRemarks(cmd, said.Remarks)
+	printRemarks(cmd, parsed.Remarks)
 	a.hintAtFirstWord(ctx, c, cmd, args)
-	a.hintAtLine(cmd, to.line, &added)
+	a.hintAtLine(cmd, dest.line, &added)
 	a.warnAboutReminders(ctx, c, cmd, &added)
 	return a.printEntry(cmd, "added", added)
 }
@@ -197,9 +199,9 @@ func (a *app) readLine(ctx context.Context, c *api.Client, line, date string) ty
 
 // store adds a to-do.
 func (a *app) store(
-	ctx context.Context, c *api.Client, list, line, rest string, said typedLine, p api.EntryPatch, opt api.WriteOptions,
+	ctx context.Context, c *api.Client, list, line, rest string, parsed typedLine, p api.EntryPatch, opt api.WriteOptions,
 ) (api.Entry, api.Meta, error) {
-	request, err := a.newAddRequest(ctx, c, addition{list, line, rest}, said, p)
+	request, err := a.newAddRequest(ctx, c, addition{list, line, rest}, parsed, p)
 	if err != nil {
 		return api.Entry{}, api.Meta{}, err
 	}
@@ -215,36 +217,36 @@ type addRequest struct {
 	DefaultReminder bool         `json:"default_reminder,omitempty"`
 }
 
-// newAddRequest returns the request for an addition. The node parses the line, so a retry with the same key is the same
-// request even after midnight.
-func (a *app) newAddRequest(ctx context.Context, c *api.Client, to addition, said typedLine, p api.EntryPatch) (addRequest, error) {
-	r := addRequest{List: to.list, Zone: zone(a.now()), DefaultReminder: p.Remind == nil}
+// newAddRequest builds the request that adds a to-do. Normally the node parses the line, so that a retry with the same
+// idempotency key is the same request even after midnight. Otherwise the request has the fields parsed here.
+func (a *app) newAddRequest(ctx context.Context, c *api.Client, input addition, parsed typedLine, flags api.EntryPatch) (addRequest, error) {
+	request := addRequest{List: input.list, Zone: zone(a.now()), DefaultReminder: flags.Remind == nil}
 	// The API does not accept both a quick-add line and a title, and older nodes read no German.
-	r.Parsed = to.rest != ""
-	if !r.Parsed && said.lang == "de" {
-		r.Parsed = !cli.AtVersion(ctx, c, cli.GermanVersion)
+	request.Parsed = input.rest != ""
+	if !request.Parsed && parsed.lang == "de" {
+		request.Parsed = !cli.AtVersion(ctx, c, cli.GermanVersion)
 	}
-	if !r.Parsed {
-		typed := api.Typed{DateOrder: a.quickOptions().Order, At: a.at, Lang: said.lang}
-		r.Body = api.AddEntry{NewEntry: apply(api.NewEntry{}, p), Quick: to.line, Typed: typed}
-		return r, nil
+	if !request.Parsed {
+		typed := api.Typed{DateOrder: a.quickOptions().Order, At: a.at, Lang: parsed.lang}
+		request.Body = api.AddEntry{NewEntry: apply(api.NewEntry{}, flags), Quick: input.line, Typed: typed}
+		return request, nil
 	}
 
-	e := entryOf(said.Result)
-	if to.rest != "" {
-		e.Title = strings.TrimLeft(said.Title+" "+to.rest, " ")
+	entry := entryOf(parsed.Result)
+	if input.rest != "" {
+		entry.Title = strings.TrimLeft(parsed.Title+" "+input.rest, " ")
 	}
-	e = apply(e, p)
+	entry = apply(entry, flags)
 	// A time without a zone was meant in the user's zone, which may differ from the list's.
-	if e.Time != "" && e.TZ == "" && r.Zone != "" {
-		l, err := zones.ReadList(ctx, c, to.list)
+	if entry.Time != "" && entry.TZ == "" && request.Zone != "" {
+		list, err := zones.ReadList(ctx, c, input.list)
 		if err != nil {
-			return r, err
+			return request, err
 		}
-		e.TZ = zones.ForTime(&l, r.Zone)
+		entry.TZ = zones.ForTime(&list, request.Zone)
 	}
-	r.Body.NewEntry = e
-	return r, nil
+	request.Body.NewEntry = entry
+	return request, nil
 }
 
 func (r *addRequest) send(ctx context.Context, c *api.Client, opt api.WriteOptions) (api.Entry, api.Meta, error) {
@@ -310,7 +312,7 @@ func (a *app) offerHomeList(ctx context.Context, c *api.Client, cmd *cobra.Comma
 	if err != nil { // the question is of no use without a node
 		return err
 	}
-	if missing && hasParent(cmd) {
+	if missing && hasParent(cmd) { // a new list cannot hold the parent
 		return cli.UsageError("--parent needs the parent's list: %s", nameParentsList)
 	}
 
@@ -322,44 +324,45 @@ func (a *app) offerHomeList(ctx context.Context, c *api.Client, cmd *cobra.Comma
 	return nil
 }
 
-// askWhereToAdd asks before a list is created, unless that is the default list. If the first word names the missing list, it also
-// offers to add whole, which has all words as its title.
-func (a *app) askWhereToAdd(ctx context.Context, c *api.Client, cmd *cobra.Command, to, whole addition) (addition, error) {
+// askWhereToAdd asks before 'todo add' creates a list other than the default list, and returns the addition to make. If
+// the missing list is just the first word, as in 'todo add call mum', it also offers allAsTitle for the home list.
+func (a *app) askWhereToAdd(ctx context.Context, c *api.Client, cmd *cobra.Command, asTyped, allAsTitle addition) (addition, error) {
 	if hasParent(cmd) {
-		return a.askWhereToAddSubtask(ctx, c, cmd, to, whole)
+		return a.askWhereToAddSubtask(ctx, c, cmd, asTyped, allAsTitle)
 	}
-	if a.list != "" && !cli.Given(cmd.Flag("list")) {
-		return to, nil
+	if a.list != "" && !cli.Given(cmd.Flag("list")) { // the default list
+		return asTyped, nil
 	}
-	if a.list != "" || to.list == homeList || strings.Contains(to.list, "/") {
-		_, err := a.confirmCreate(ctx, c, cmd, to.list, false)
-		return to, err
+	// The name is surely meant as a list if it is from --list, is the home list, or has the form OWNER/LIST.
+	if a.list != "" || asTyped.list == homeList || strings.Contains(asTyped.list, "/") {
+		_, err := a.confirmCreate(ctx, c, cmd, asTyped.list, false)
+		return asTyped, err
 	}
-	if _, _, err := c.List(ctx, to.list, api.ReadOptions{}); !errors.Is(err, api.CodeNotFound) {
-		return to, err
+	if _, _, err := c.List(ctx, asTyped.list, api.ReadOptions{}); !errors.Is(err, api.CodeNotFound) {
+		return asTyped, err
 	}
 
-	whole.list = a.resolveShared(ctx, c, homeList)
+	allAsTitle.list = a.resolveShared(ctx, c, homeList)
 	w := cmd.ErrOrStderr()
-	fmt.Fprintln(w, noSuchList(ctx, c, to.list))
-	fmt.Fprintf(w, "  1  add \"%s\" to %s\n", cli.Safe(whole.text()), cli.Safe(whole.list))
-	fmt.Fprintf(w, "  2  create the list %s, with \"%s\"\n", cli.Safe(to.list), cli.Safe(to.text()))
+	fmt.Fprintln(w, noSuchList(ctx, c, asTyped.list))
+	fmt.Fprintf(w, "  1  add \"%s\" to %s\n", cli.Safe(allAsTitle.text()), cli.Safe(allAsTitle.list))
+	fmt.Fprintf(w, "  2  create the list %s, with \"%s\"\n", cli.Safe(asTyped.list), cli.Safe(asTyped.text()))
 	fmt.Fprintln(w, "With a default list ('todo config list NAME') all words are the title.")
 	switch askOr(cmd, "Which one? [1/2, Enter for 1]", "1") {
 	case "1":
-		return whole, nil
+		return allAsTitle, nil
 	case "2":
-		return to, nil
+		return asTyped, nil
 	}
-	return to, errDeclined
+	return asTyped, errDeclined
 }
 
-func entryOf(said quick.Result) api.NewEntry {
-	e := api.NewEntry{Title: said.Title, Date: said.Date, More: api.More{
-		Time: said.Time, Priority: said.Priority, Tags: said.Tags, Repeat: said.Repeat, RepeatFrom: said.RepeatFrom,
+func entryOf(parsed quick.Result) api.NewEntry {
+	e := api.NewEntry{Title: parsed.Title, Date: parsed.Date, More: api.More{
+		Time: parsed.Time, Priority: parsed.Priority, Tags: parsed.Tags, Repeat: parsed.Repeat, RepeatFrom: parsed.RepeatFrom,
 	}}
-	if said.Remind != "" {
-		e.Remind = []string{said.Remind}
+	if parsed.Remind != "" {
+		e.Remind = []string{parsed.Remind}
 	}
 	return e
 }

@@ -22,30 +22,32 @@ func errParentsList(missing string) error {
 	return fmt.Errorf("--parent needs the parent's list, and there is no list %s: %s", missing, nameParentsList)
 }
 
-// askWhereToAddSubtask is askWhereToAdd for a to-do with a parent. It never offers a new list, because the parent is not there.
-func (a *app) askWhereToAddSubtask(ctx context.Context, c *api.Client, cmd *cobra.Command, to, whole addition) (addition, error) {
-	missing, err := wouldCreate(ctx, c, to.list)
+// askWhereToAddSubtask returns the addition to make for 'todo add --parent': asTyped if its list exists, or else, after
+// a question, allAsTitle in the home list. It never offers a new list, because the parent cannot be there.
+func (a *app) askWhereToAddSubtask(ctx context.Context, c *api.Client, cmd *cobra.Command, asTyped, allAsTitle addition) (addition, error) {
+	missing, err := wouldCreate(ctx, c, asTyped.list)
 	if err != nil || !missing {
-		return to, err
+		return asTyped, err
 	}
 
-	refusal := &cli.Error{Code: cli.Usage, Err: errParentsList(to.list)}
-	if a.list != "" {
-		return to, refusal
+	refusal := &cli.Error{Code: cli.Usage, Err: errParentsList(asTyped.list)}
+	if a.list != "" { // the list is from --list or the settings, not from the first word
+		return asTyped, refusal
 	}
 
-	whole.list = a.resolveShared(ctx, c, homeList)
-	missing, err = wouldCreate(ctx, c, whole.list)
+	// The first word names no list, so offer the home list if it exists.
+	allAsTitle.list = a.resolveShared(ctx, c, homeList)
+	missing, err = wouldCreate(ctx, c, allAsTitle.list)
 	if err != nil {
-		return to, err
+		return asTyped, err
 	}
 	if missing {
-		return to, refusal
+		return asTyped, refusal
 	}
 
-	printHint(cmd, "%s", noSuchList(ctx, c, to.list))
-	if !offer(cmd, cli.Safe(fmt.Sprintf("Add %q to %s?", whole.text(), whole.list))) {
-		return to, errDeclined
+	printHint(cmd, "%s", noSuchList(ctx, c, asTyped.list))
+	if !offer(cmd, cli.Safe(fmt.Sprintf("Add %q to %s?", allAsTitle.text(), allAsTitle.list))) {
+		return asTyped, errDeclined
 	}
-	return whole, nil
+	return allAsTitle, nil
 }

@@ -9,6 +9,7 @@ import (
 	"todod/httpapi/api"
 )
 
+// alertsCommand returns 'todo reminders alerts', which turns cluster alerts on or off for one reminder target.
 func (a *app) alertsCommand() *cobra.Command {
 	cmd := &cobra.Command{Use: "alerts ID on|off", Short: "choose where an admin gets alerts about the cluster",
 		Long: `Turns alerts on or off for the place with this id, which 'todo reminders' shows. Admins get an alert when a node stays down,
@@ -16,12 +17,12 @@ there is no leader, a backup fails, a disk is almost full, a certificate is not 
 They get another one when that is over. Alerts are on by default for ntfy and mail, and off for webhooks and browsers.`,
 		Example: "  todo reminders alerts k4qz7m2p9x1c on", Args: cobra.ExactArgs(2), ValidArgsFunction: cobra.NoFileCompletions}
 	cmd.RunE = a.withWriteClient(func(ctx context.Context, c *api.Client, cmd *cobra.Command, args []string) error {
-		says, ok := map[string]string{"on": "alerts go there while you are an admin", "off": "no alerts go there"}[args[1]]
+		message, ok := map[string]string{"on": "alerts go there while you are an admin", "off": "no alerts go there"}[args[1]]
 		if !ok {
 			return cli.UsageError("give on or off, not %q", args[1])
 		}
 		err := setAlerts(ctx, c, args[0], args[1] == "on")
-		return printSuccess(cmd, err, says)
+		return printSuccess(cmd, err, message)
 	})
 	return cmd
 }

@@ -44,22 +44,23 @@ func isIDs(args ...string) bool {
 	return true
 }
 
-// parseIDs parses ids such as 1, 3-5 and 1,2.
+// parseIDs expands ids and ranges, and drops duplicates: the arguments "1,4" and "3-5" give 1, 4, 3, 5.
 func parseIDs(args []string) ([]uint64, error) {
 	var ids []uint64
 	seen := map[uint64]bool{}
 	for _, arg := range args {
 		for part := range strings.SplitSeq(arg, ",") {
-			from, to, ranged := strings.Cut(part, "-")
+			from, to, isRange := strings.Cut(part, "-")
 			first, err := strconv.ParseUint(from, 10, 64)
 			last := first
-			if err == nil && ranged {
+			if err == nil && isRange {
 				last, err = strconv.ParseUint(to, 10, 64)
 			}
 
 			if err != nil || first == 0 || last < first {
 				return nil, cli.UsageError("%q is not an id or a range like 3-5: 'todo ls' shows the ids", arg)
 			}
+			// The first test keeps the sum in the second from overflowing.
 			if last-first >= todo.MaxBatch || uint64(len(ids))+last-first >= todo.MaxBatch {
 				return nil, cli.UsageError("%q is too many: at most %d to-dos at once", arg, todo.MaxBatch)
 			}
@@ -127,21 +128,22 @@ func (a *app) completeLists(cmd *cobra.Command, prefix string) []string {
 	})
 }
 
-// completeTodos returns the distinct completions that words extracts from the to-dos of a list that match a filter.
-func (a *app) completeTodos(cmd *cobra.Command, list, filter, prefix string, words func(e api.Entry) []string) []string {
-	return a.completion(cmd, func(ctx context.Context, c *api.Client) (out []string) {
+// completeTodos returns distinct shell completions that begin with prefix. It takes them, with wordsOf, from the first
+// page of to-dos of the list that match the filter.
+func (a *app) completeTodos(cmd *cobra.Command, list, filter, prefix string, wordsOf func(e api.Entry) []string) []string {
+	return a.completion(cmd, func(ctx context.Context, c *api.Client) (completions []string) {
 		page, _, err := c.Entries(ctx, list, api.EntriesQuery{Filter: filter, Limit: todo.MaxPage}, anyNode)
 		if err != nil {
 			return nil
 		}
 		for _, e := range page.Entries {
-			for _, word := range words(e) {
-				if strings.HasPrefix(word, prefix) && !slices.Contains(out, word) {
-					out = append(out, word)
+			for _, word := range wordsOf(e) {
+				if strings.HasPrefix(word, prefix) && !slices.Contains(completions, word) {
+					completions = append(completions, word)
 				}
 			}
 		}
-		return out
+		return completions
 	})
 }
 
@@ -171,21 +173,21 @@ func (a *app) listNames(cmd *cobra.Command, args []string, prefix string) ([]str
 	return a.completeLists(cmd, prefix), cobra.ShellCompDirectiveNoFileComp
 }
 
-// listAndIDNames completes a list and then ids.
+// listAndIDNames completes the arguments [LIST] ID... for the shell. TODO_LIST holds the default list.
 func (a *app) listAndIDNames(cmd *cobra.Command, args []string, prefix string) ([]string, cobra.ShellCompDirective) {
-	const none = cobra.ShellCompDirectiveNoFileComp
+	const noFiles = cobra.ShellCompDirectiveNoFileComp
 	firstArgIsID := len(args) > 0 && isIDs(args[0])
 	typingID := prefix != "" && isIDs(prefix)
 	beginsWithID := firstArgIsID || typingID
 	switch {
 	case cli.Given(cmd.Flag("list")), a.env("TODO_LIST") != "" && beginsWithID:
-		return a.completeIDs(cmd, cmp.Or(a.list, a.env("TODO_LIST")), prefix), none
-	case len(args) == 0:
+		return a.completeIDs(cmd, cmp.Or(a.list, a.env("TODO_LIST")), prefix), noFiles
+	case len(args) == 0: // the first word may be a list, or an id in the default list
 		names := a.completeLists(cmd, prefix)
 		if list := a.env("TODO_LIST"); list != "" && prefix == "" && len(names) > 0 {
 			names = append(a.completeIDs(cmd, list, ""), names...)
 		}
-		return names, none
+		return names, noFiles
 	}
-	return a.completeIDs(cmd, args[0], prefix), none
+	return a.completeIDs(cmd, args[0], prefix), noFiles
 }

@@ -30,6 +30,7 @@ func beginRotation(p *api.EntryPatch, assignee string) {
 	}
 }
 
+// mineCommand returns 'todo mine', which prints the open to-dos that are assigned to the user.
 func (a *app) mineCommand() *cobra.Command {
 	var opt api.ReadOptions
 	var layout string

@@ -24,9 +24,10 @@ import (
 // downloadAttempts is how often a download starts. One that a dying node cuts starts again at the next node.
 const downloadAttempts = 3
 
+// attachCommand returns 'todo attach', which uploads files to a to-do, or downloads one with --get.
 func (a *app) attachCommand() *cobra.Command {
 	var opt api.WriteOptions
-	var get string
+	var numberText string
 	cmd := &cobra.Command{
 		Use: "attach WHICH FILE...", Short: "attach files to a to-do, or download one",
 		Long: `Attaches files of at most 10 MiB each. They are sent unchanged, so a photo keeps the place where it was taken. The web page
@@ -43,31 +44,31 @@ removes that. 'todo show' lists the files with their numbers, and 'todo comment 
 		}
 		return a.listAndIDNames(cmd, args, prefix)
 	}
-	cmd.Flags().StringVar(&get, "get", "", "download the file with this `NUMBER`")
+	cmd.Flags().StringVar(&numberText, "get", "", "download the file with this `NUMBER`")
 	_ = cmd.RegisterFlagCompletionFunc("get", cobra.NoFileCompletions)
 	return a.writeCommand(cmd, &opt, func(ctx context.Context, c *api.Client, cmd *cobra.Command, args []string) error {
-		gets := cli.Given(cmd.Flag("get"))
-		a.onlyShows = gets
-		number, err := strconv.ParseUint(get, 0, 64)
-		if gets && err != nil {
+		downloading := cli.Given(cmd.Flag("get"))
+		a.onlyShows = downloading
+		number, err := strconv.ParseUint(numberText, 0, 64)
+		if downloading && err != nil {
 			return cli.UsageError("--get takes a number, such as --get 1: 'todo show' has the numbers of the files")
 		}
-		t, files, err := a.findThread(ctx, c, cmd, args)
+		thread, files, err := a.findThread(ctx, c, cmd, args)
 		switch {
 		case err != nil:
 			return err
-		case len(files) > 1 && (gets || opt.Key != ""):
+		case len(files) > 1 && (downloading || opt.Key != ""):
 			return cli.UsageError("--get and --idempotency-key take one file")
-		case gets:
-			return a.getAttachment(ctx, cmd, t, number, strings.Join(files, ""))
+		case downloading:
+			return a.getAttachment(ctx, cmd, thread, number, strings.Join(files, ""))
 		case len(files) == 0:
 			return cli.UsageError("name a file to attach, or download one with --get")
 		}
-		return a.attachAll(ctx, cmd, t, files, opt)
+		return a.attachAll(ctx, cmd, thread, files, opt)
 	})
 }
 
-// attachAll checks all files before it sends the first.
+// attachAll uploads files to the to-do of a comment thread. It checks all files before it sends the first.
 func (a *app) attachAll(ctx context.Context, cmd *cobra.Command, t thread, paths []string, opt api.WriteOptions) error {
 	for _, path := range paths {
 		switch info, err := os.Stat(path); {
@@ -104,15 +105,17 @@ func (a *app) attachAll(ctx context.Context, cmd *cobra.Command, t thread, paths
 	return nil
 }
 
+// getAttachment saves the file of the comment with the given number at path. The path "-" is standard output, and "" is
+// the file's own name in the current folder.
 func (a *app) getAttachment(ctx context.Context, cmd *cobra.Command, t thread, number uint64, path string) error {
-	c, err := t.find(ctx, number)
+	comment, err := t.find(ctx, number)
 	if err != nil {
 		return err
 	}
-	if c.Attachment == nil {
+	if comment.Attachment == nil {
 		return cli.UsageError("comment %d has no file: 'todo show' has the numbers of the files", number)
 	}
-	content, err := t.download(ctx, c, api.ReadOptions{})
+	content, err := t.download(ctx, comment, api.ReadOptions{})
 	if err != nil {
 		return err
 	}
@@ -120,12 +123,12 @@ func (a *app) getAttachment(ctx context.Context, cmd *cobra.Command, t thread, n
 	case "-":
 		return a.exportTo(cmd.OutOrStdout(), bytes.NewReader(content))
 	case "":
-		path = localName(c.Attachment.Name)
+		path = localName(comment.Attachment.Name)
 	}
 	if err := createFile(path, content); err != nil {
 		return err
 	}
-	return a.printComment(cmd, c, "saved "+cli.Safe(path))
+	return a.printComment(cmd, comment, "saved "+cli.Safe(path))
 }
 
 // download returns the bytes of an attachment, once they have its SHA-256.
@@ -150,13 +153,13 @@ func hasHash(content []byte, file *api.Attachment) bool {
 
 // localName turns a name that somebody else chose into that of a plain, visible file in one folder, on any system.
 func localName(name string) string {
-	const most = 240 // bytes; the end tells the type
+	const maxBytes = 240 // bytes; the end tells the type
 	name = strings.Map(func(r rune) rune {
 		if strings.ContainsRune(`/\:*?"<>|`, r) || !unicode.IsPrint(r) {
 			return '_'
 		}
 		return r
-	}, strings.ToValidUTF8(name[max(0, len(name)-most):], ""))
+	}, strings.ToValidUTF8(name[max(0, len(name)-maxBytes):], ""))
 	if !filepath.IsLocal(name) || name[0] == '.' || name[0] == '-' {
 		return "_" + name
 	}
@@ -192,7 +195,7 @@ func exportAttachments(ctx context.Context, c *api.Client, cmd *cobra.Command, l
 			if err != nil {
 				return err
 			}
-			if l.Owner == "" {
+			if l.Owner == "" { // the user's own list
 				lists = append(lists, l.Name)
 			}
 		}
@@ -219,24 +222,24 @@ func exportAttachments(ctx context.Context, c *api.Client, cmd *cobra.Command, l
 
 // saveFiles saves the files of a to-do in a folder, and counts them. It skips the download of those that are there already.
 func (t thread) saveFiles(ctx context.Context, dir string, opt api.ReadOptions) (count int, err error) {
-	all, _, err := t.client.Comments(ctx, t.list, t.id, opt)
+	comments, _, err := t.client.Comments(ctx, t.list, t.id, opt)
 	if err != nil {
 		return 0, err
 	}
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return 0, err
 	}
-	for _, c := range all {
-		if c.Attachment == nil {
+	for _, comment := range comments {
+		if comment.Attachment == nil {
 			continue
 		}
 		count++
-		path := filepath.Join(dir, id(c.ID)+"-"+localName(c.Attachment.Name))
+		path := filepath.Join(dir, id(comment.ID)+"-"+localName(comment.Attachment.Name))
 		content, _ := os.ReadFile(path)
-		if hasHash(content, c.Attachment) {
+		if hasHash(content, comment.Attachment) {
 			continue
 		}
-		content, err = t.download(ctx, c, opt)
+		content, err = t.download(ctx, comment, opt)
 		if err != nil {
 			return count, err
 		}

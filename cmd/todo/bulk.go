@@ -29,50 +29,50 @@ func (b *bulk) flags(cmd *cobra.Command) {
 // requested reports whether the flags request a bulk change.
 func (b *bulk) requested() bool { return b.filter != "" || b.dry }
 
-// bulk applies one atomic change to all to-dos that match a filter. At a terminal, it lists them and asks first, and
-// then changes only those.
+// bulk applies one atomic change to all to-dos that match --filter. At a terminal, it lists them and asks first, and
+// then changes only those. action describes the change in the output, such as "deleted".
 func (a *app) bulk(
-	ctx context.Context, c *api.Client, cmd *cobra.Command, args []string, b bulk, do api.Bulk, what string, opt api.WriteOptions,
+	ctx context.Context, c *api.Client, cmd *cobra.Command, args []string, flags bulk, change api.Bulk, action string, opt api.WriteOptions,
 ) error {
-	list, err := a.bulkList(ctx, c, cmd, args, b, opt)
+	list, err := a.bulkList(ctx, c, cmd, args, flags, opt)
 	if err != nil {
 		return err
 	}
-	if do.EntryPatch, err = a.typedFor(ctx, c, list, 0, do.EntryPatch); err != nil {
+	if change.EntryPatch, err = a.typedFor(ctx, c, list, 0, change.EntryPatch); err != nil {
 		return err
 	}
-	if err := withParentKey(ctx, c, list, cmd, &do.EntryPatch); err != nil {
+	if err := withParentKey(ctx, c, list, cmd, &change.EntryPatch); err != nil {
 		return err
 	}
 
-	do.Filter = b.filter
+	change.Filter = flags.filter
 	opt.TZ = zone(a.now())
-	asksFirst := !b.dry && !b.yes && interactive(cmd)
-	do.DryRun = b.dry || asksFirst // a dry run finds the to-dos for the question
-	res, meta, err := c.Bulk(ctx, list, do, opt)
+	asksFirst := !flags.dry && !flags.yes && interactive(cmd)
+	change.DryRun = flags.dry || asksFirst // a dry run finds the to-dos for the question
+	res, meta, err := c.Bulk(ctx, list, change, opt)
 	if err != nil {
 		return err
 	}
 	if asksFirst && len(res.IDs) > 0 {
-		return a.confirmBulk(ctx, c, cmd, list, res.IDs, do, what, opt)
+		return a.confirmBulk(ctx, c, cmd, list, res.IDs, change, action, opt)
 	}
 
-	if !do.DryRun {
-		a.recordRev(cmd, list, meta.Rev, fmt.Sprint(what, " ", b.filter))
+	if !change.DryRun {
+		a.recordRev(cmd, list, meta.Rev, fmt.Sprint(action, " ", flags.filter))
 	}
 	printNote(cmd, meta)
-	if b.dry {
-		what = "would be " + what
+	if flags.dry {
+		action = "would be " + action
 	}
-	return a.printBulk(cmd, list, what, res)
+	return a.printBulk(cmd, list, action, res)
 }
 
 // bulkList checks the command line of a bulk change, and returns its list.
 func (a *app) bulkList(
-	ctx context.Context, c *api.Client, cmd *cobra.Command, args []string, b bulk, opt api.WriteOptions,
+	ctx context.Context, c *api.Client, cmd *cobra.Command, args []string, flags bulk, opt api.WriteOptions,
 ) (string, error) {
 	switch {
-	case b.filter == "":
+	case flags.filter == "":
 		return "", cli.UsageError("--dry-run needs --filter")
 	case opt.IfMatch != "":
 		return "", cli.UsageError("--if-match takes one to-do")
@@ -83,23 +83,23 @@ func (a *app) bulkList(
 	if err != nil {
 		return "", err
 	}
-	hintAtFilter(cmd, b.filter)
+	hintAtFilter(cmd, flags.filter)
 	a.changing = a.resolveShared(ctx, c, list)
 	return a.changing, nil
 }
 
-// printBulk names the to-dos that were changed, or would be.
-func (a *app) printBulk(cmd *cobra.Command, list, what string, res api.BulkResult) error {
-	var of []affected
+// printBulk prints a line such as "deleted home 3" for each to-do that a bulk change affected, or would affect.
+func (a *app) printBulk(cmd *cobra.Command, list, action string, res api.BulkResult) error {
+	var todos []affected
 	for _, id := range res.IDs {
-		of = append(of, affected{list, id})
+		todos = append(todos, affected{list, id})
 	}
-	return a.printIDs(cmd, res, of, func(w io.Writer) error {
-		if len(of) == 0 {
+	return a.printIDs(cmd, res, todos, func(w io.Writer) error {
+		if len(todos) == 0 {
 			fmt.Fprintln(cmd.ErrOrStderr(), noTodos)
 		}
-		for _, g := range of {
-			if _, err := fmt.Fprintf(w, "%s %s %d\n", what, cli.Safe(g.List), g.ID); err != nil {
+		for _, ref := range todos {
+			if _, err := fmt.Fprintf(w, "%s %s %d\n", action, cli.Safe(ref.List), ref.ID); err != nil {
 				return err
 			}
 		}
@@ -110,7 +110,8 @@ func (a *app) printBulk(cmd *cobra.Command, list, what string, res api.BulkResul
 // maxRanges limits the number of ids and ranges in a message.
 const maxRanges = 12
 
-// formatRanges formats ids in command-line syntax: 1 3-5.
+// formatRanges formats ids in command-line syntax: 1, 3, 4, 5 give "1 3-5". If that takes more than maxRanges parts,
+// the text ends with " ... " and the last id.
 func formatRanges(ids []uint64) string {
 	var parts []string
 	for i := 0; i < len(ids); {

@@ -102,6 +102,7 @@ func configFile(env func(string) string) string {
 	return cli.XDG(env, "XDG_CONFIG_HOME", ".config", "config.toml")
 }
 
+// configCommand returns 'todo config', which prints, sets or removes settings in the config file.
 func (a *app) configCommand() *cobra.Command {
 	unset := false
 	names := slices.Sorted(maps.Keys(settings))
@@ -146,7 +147,7 @@ func (a *app) configCommand() *cobra.Command {
 
 		switch {
 		case unset && len(args) == 1:
-			return a.config.set(args[0], "", true)
+			return a.config.set(args[0], "", true) // remove the setting
 		case unset:
 			return cli.UsageError("--unset needs the name of a setting")
 		case len(args) == 2:
@@ -160,6 +161,7 @@ func (a *app) configCommand() *cobra.Command {
 	return cmd
 }
 
+// printConfig prints the value of the setting that args names, or without args the config file's path and all settings.
 func (a *app) printConfig(cmd *cobra.Command, args []string) error {
 	w := cmd.OutOrStdout()
 	if len(args) == 1 {

@@ -67,12 +67,14 @@ var errNotTOML = errors.New(`must be a name and a value in quotes, like list = "
 // goSetting matches a setting whose value may be a Go string. Release 0.1.0 wrote those, and TOML lacks some of their escapes.
 var goSetting = regexp.MustCompile(`^([a-z-]+)[\s\pZ]*=[\s\pZ]*("(?:[^"\\]|\\.)*")[\s\pZ]*(?:#.*)?$`)
 
-// parseSetting reads one statement. name is "" for comments and empty lines.
+// parseSetting parses and validates one statement of the config file: `list = "bob"` gives "list" and "bob". name is ""
+// for comments and empty lines.
 func parseSetting(text string) (name, value string, err error) {
 	text = strings.TrimSpace(text)
 	if strings.HasPrefix(text, "#") {
 		return "", "", nil // in any encoding, though TOML demands UTF-8
 	}
+	// Release 0.1.0 wrote values as Go strings, and TOML lacks some of their escapes.
 	if m := goSetting.FindStringSubmatch(text); m != nil {
 		if value, err := strconv.Unquote(m[2]); err == nil {
 			return m[1], value, checkSetting(m[1], value)
@@ -82,7 +84,7 @@ func parseSetting(text string) (name, value string, err error) {
 	if _, err := toml.Decode(text, &decoded); err != nil {
 		return "", "", errNotTOML
 	}
-	for name, value = range decoded {
+	for name, value = range decoded { // a statement has at most one setting
 		err = checkSetting(name, value)
 	}
 	return name, value, err
@@ -105,21 +107,21 @@ func (c config) set(name, value string, drop bool) error {
 		return errors.New("no folder for the config file is known: set HOME or TODO_CONFIG")
 	}
 
-	all, err := readStatements(c.file)
+	statements, err := readStatements(c.file)
 	if err != nil {
 		return err
 	}
 
-	var line, out []byte
+	var newSetting, out []byte
 	if !drop {
-		if line, err = toml.Marshal(map[string]string{name: value}); err != nil {
+		if newSetting, err = toml.Marshal(map[string]string{name: value}); err != nil {
 			return err
 		}
 	}
-	for _, s := range all {
+	for _, s := range statements {
 		if s.name == name {
-			out = append(out, line...)
-			line = nil // write it only once, in place of the first old setting
+			out = append(out, newSetting...)
+			newSetting = nil // write it only once, in place of the first old setting
 		} else {
 			out = append(out, strings.TrimSuffix(s.text, "\n")+"\n"...)
 		}
@@ -129,7 +131,7 @@ func (c config) set(name, value string, drop bool) error {
 		return err
 	}
 	return cli.SaveFile(c.file, func(w io.Writer) error {
-		_, err := w.Write(append(out, line...))
+		_, err := w.Write(append(out, newSetting...))
 		return err
 	})
 }

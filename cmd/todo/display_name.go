@@ -9,6 +9,7 @@ import (
 	"todod/httpapi/api"
 )
 
+// displayNameCommand returns 'todo display-name', which sets or removes the user's display name.
 func (a *app) displayNameCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "display-name NAME", Short: "choose the name that others see in the web page",

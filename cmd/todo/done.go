@@ -29,111 +29,117 @@ func (a *app) undoneCommand() *cobra.Command {
 	})
 }
 
+// setDoneCommand gives cmd the flags and body of 'todo done', or of 'todo undone' if done is false. The command changes
+// the matches of a filter, several named to-dos, or a single one.
 func (a *app) setDoneCommand(done bool, cmd *cobra.Command) *cobra.Command {
 	var opt api.WriteOptions
-	var many bulk
-	var at string
+	var bulkFlags bulk
+	var doneDate string
 	if done {
-		cmd.Flags().StringVar(&at, "at", "", "the `DATE` on which it was done, if that was earlier; a repeat goes on from there")
+		cmd.Flags().StringVar(&doneDate, "at", "", "the `DATE` on which it was done, if that was earlier; a repeat goes on from there")
 		_ = cmd.RegisterFlagCompletionFunc("at", cobra.NoFileCompletions)
 	}
 
 	cmd.Args = cobra.ArbitraryArgs
 	cmd.ValidArgsFunction = a.listAndIDNames
-	many.flags(cmd)
+	bulkFlags.flags(cmd)
 
 	return a.writeCommand(cmd, &opt, func(ctx context.Context, c *api.Client, cmd *cobra.Command, args []string) error {
-		what := didNotDone
+		action := didNotDone
 		if done {
-			what = didDone
+			action = didDone
 			opt.TZ = zone(a.now()) // the next date may be counted from today
 		}
 
 		patch := api.EntryPatch{Done: &done}
 		var err error
-		if at != "" && many.requested() {
+		if doneDate != "" && bulkFlags.requested() {
 			return cli.UsageError("--at needs ids, not --filter")
-		} else if at != "" {
-			if opt.At, err = a.doneAt(ctx, c, at); err != nil {
+		} else if doneDate != "" {
+			if opt.At, err = a.doneAt(ctx, c, doneDate); err != nil {
 				return err
 			}
 		}
 
-		if many.requested() {
-			return a.bulk(ctx, c, cmd, args, many, api.Bulk{Op: "patch", EntryPatch: patch}, what, opt)
+		if bulkFlags.requested() {
+			return a.bulk(ctx, c, cmd, args, bulkFlags, api.Bulk{Op: "patch", EntryPatch: patch}, action, opt)
 		}
 
-		t, err := a.which(ctx, c, cmd, args)
+		target, err := a.which(ctx, c, cmd, args)
 		if err != nil {
 			return err
 		}
-		if len(t.ids) > 1 {
-			return a.batch(ctx, c, cmd, t.list, t.ids, api.Command{Op: "patch", EntryPatch: patch}, what, opt)
+		if len(target.ids) > 1 {
+			return a.batch(ctx, c, cmd, target.list, target.ids, api.Command{Op: "patch", EntryPatch: patch}, action, opt)
 		}
 
-		e, meta, err := c.PatchEntry(ctx, t.list, t.ids[0], patch, a.confirmed.guard(opt, t.ids[0]))
+		entry, meta, err := c.PatchEntry(ctx, target.list, target.ids[0], patch, a.confirmed.guard(opt, target.ids[0]))
 		if err != nil {
 			return err
 		}
-		a.recordRev(cmd, t.list, meta.Rev, what+" "+e.Title)
+		a.recordRev(cmd, target.list, meta.Rev, action+" "+entry.Title)
 		changed := meta.Rev > 0
-		return a.printEntry(cmd, a.orAlreadyDone(what, done, changed), e)
+		return a.printEntry(cmd, a.orAlreadyDone(action, done, changed), entry)
 	})
 }
 
-// batch applies the same command to several to-dos atomically.
+// batch applies a copy of template to each of the to-dos in one atomic batch, and prints the result. action describes
+// the change in the output, such as "deleted".
 func (a *app) batch(
-	ctx context.Context, c *api.Client, cmd *cobra.Command, list string, ids []uint64, one api.Command, what string, opt api.WriteOptions,
+	ctx context.Context, c *api.Client, cmd *cobra.Command, list string, ids []uint64, template api.Command, action string, opt api.WriteOptions,
 ) error {
-	commands := slices.Repeat([]api.Command{one}, len(ids))
+	commands := slices.Repeat([]api.Command{template}, len(ids))
 	for i, id := range ids {
 		var err error
-		if commands[i].EntryPatch, err = a.typedFor(ctx, c, list, id, one.EntryPatch); err != nil {
+		if commands[i].EntryPatch, err = a.typedFor(ctx, c, list, id, template.EntryPatch); err != nil {
 			return err
 		}
 	}
-	res, err := a.sendEach(ctx, c, cmd, list, ids, commands, what, opt)
+	res, err := a.sendEach(ctx, c, cmd, list, ids, commands, action, opt)
 	if err != nil {
 		return err
 	}
-	return a.printBatch(cmd, what, res)
+	return a.printBatch(cmd, action, res)
 }
 
-// sendEach applies a command to each id atomically, and prints nothing.
+// sendEach applies commands[i] to the to-do ids[i], all in one atomic batch, and records the batch for undo. It prints
+// no result.
 func (a *app) sendEach(
 	ctx context.Context, c *api.Client, cmd *cobra.Command,
-	list string, ids []uint64, commands []api.Command, what string, opt api.WriteOptions,
+	list string, ids []uint64, commands []api.Command, action string, opt api.WriteOptions,
 ) (api.BatchResult, error) {
-	var b api.Batch
+	var batch api.Batch
 	for i, id := range ids {
-		each := commands[i]
-		each.List = list
-		each.ID = id
-		each.IfMatch = a.confirmed.ifMatch(id)
-		b.Commands = append(b.Commands, each)
+		command := commands[i]
+		command.List = list
+		command.ID = id
+		command.IfMatch = a.confirmed.ifMatch(id)
+		batch.Commands = append(batch.Commands, command)
 	}
-	res, meta, err := c.Batch(ctx, b, opt)
+	res, meta, err := c.Batch(ctx, batch, opt)
 	if err != nil {
 		return res, nameTodo(a.confirmed.explain(err), list, ids)
 	}
-	a.recordRev(cmd, list, meta.Rev, strings.TrimSuffix(what, " to")+" "+formatRanges(ids))
+	// The journal says "moved 1 3-5" for the action "moved to".
+	a.recordRev(cmd, list, meta.Rev, strings.TrimSuffix(action, " to")+" "+formatRanges(ids))
 	return res, nil
 }
 
-// nameTodo replaces the command index in a batch error with the id of the to-do, or with the list if that is missing.
+// nameTodo rewrites a batch error in place: "commands[0]: reason" becomes "7: reason" if ids[0] is 7. If the list does
+// not exist, the message names the list instead.
 func nameTodo(err error, list string, ids []uint64) error {
-	var at int
-	e := api.AsError(err)
-	if e == nil {
+	var index int
+	apiErr := api.AsError(err)
+	if apiErr == nil {
 		return err
 	}
-	if _, scanErr := fmt.Sscanf(e.Detail, "commands[%d]: ", &at); scanErr != nil || at >= len(ids) {
+	if _, scanErr := fmt.Sscanf(apiErr.Detail, "commands[%d]: ", &index); scanErr != nil || index >= len(ids) {
 		return err
 	}
-	_, reason, _ := strings.Cut(e.Detail, ": ")
-	e.Detail = id(ids[at]) + ": " + reason
-	if e.Reason == "no_list" {
-		e.Detail = list + ": " + reason
+	_, reason, _ := strings.Cut(apiErr.Detail, ": ")
+	apiErr.Detail = id(ids[index]) + ": " + reason
+	if apiErr.Reason == "no_list" {
+		apiErr.Detail = list + ": " + reason
 	}
 	return err
 }

@@ -13,6 +13,7 @@ import (
 
 const notesBelow = "--- notes below this line ---"
 
+// entryText returns a to-do as the editor shows it: lines such as "Title: Milk", a separator, and the notes.
 func entryText(e api.Entry) string {
 	var b strings.Builder
 	for _, f := range settable {
@@ -27,21 +28,23 @@ func entryText(e api.Entry) string {
 	return b.String()
 }
 
-// readEntry parses the edited text and returns a patch against before. A missing line leaves its field unchanged.
-func (a *app) readEntry(before api.Entry, text string, typed typedSchedule) (p api.EntryPatch, err error) {
+// readEntry parses the editor's text: lines such as "Title: Milk", the separator notesBelow, and the notes. It returns
+// a patch of what differs from before, and records the text of each changed line in typed. A missing line leaves its
+// field unchanged.
+func (a *app) readEntry(before api.Entry, text string, typed typedSchedule) (patch api.EntryPatch, err error) {
 	text = strings.ReplaceAll(text, "\r\n", "\n")
 	head, notes, hasNotes := strings.Cut("\n"+text+"\n", "\n"+notesBelow+"\n") // so the lines count from 1
-	for n, row := range strings.Split(head, "\n") {
-		if strings.TrimSpace(row) == "" || strings.HasPrefix(row, "#") {
+	for lineNum, line := range strings.Split(head, "\n") {
+		if strings.TrimSpace(line) == "" || strings.HasPrefix(line, "#") {
 			continue
 		}
 
-		name, value, ok := strings.Cut(row, ":")
+		name, value, hasColon := strings.Cut(line, ":")
 		i := slices.IndexFunc(settable, func(f field) bool {
-			return ok && f.label != "" && strings.EqualFold(strings.TrimSpace(name), f.label)
+			return hasColon && f.label != "" && strings.EqualFold(strings.TrimSpace(name), f.label)
 		})
 		if i < 0 {
-			return p, fmt.Errorf("line %d is not a field like \"Title: Milk\"; notes go below the line of dashes", n)
+			return patch, fmt.Errorf("line %d is not a field like \"Title: Milk\"; notes go below the line of dashes", lineNum)
 		}
 
 		f := settable[i]
@@ -50,16 +53,16 @@ func (a *app) readEntry(before api.Entry, text string, typed typedSchedule) (p a
 			continue
 		}
 		typed[f.name] = value
-		if err := f.setFor(a, &p, value, before.Date); err != nil {
-			return p, fmt.Errorf("line %d: %s: %w", n, strings.ToLower(f.label), err)
+		if err := f.setFor(a, &patch, value, before.Date); err != nil {
+			return patch, fmt.Errorf("line %d: %s: %w", lineNum, strings.ToLower(f.label), err)
 		}
 	}
 
 	notes = strings.TrimRight(notes, "\n")
 	if hasNotes && notes != strings.TrimRight(before.Notes, "\n") {
-		p.Notes = &notes
+		patch.Notes = &notes
 	}
-	return p, nil
+	return patch, nil
 }
 
 // isEmptyPatch reports whether a patch changes nothing.

@@ -9,8 +9,8 @@ import (
 	"todod/cmd/internal/cli"
 )
 
-// checkEmptyFlags keeps an unset variable of a script from widening a command unnoticed. It refuses only three flags,
-// because scripts leave the others empty on purpose.
+// checkEmptyFlags guards against flags that are empty because a script's variable is unset, which could make a command
+// affect more than intended. It refuses three flags. It only warns of others, which scripts leave empty on purpose.
 func checkEmptyFlags(cmd *cobra.Command) error {
 	switch {
 	case isGivenEmpty(cmd, "only"):

@@ -24,6 +24,7 @@ type selection struct {
 	limit   int
 }
 
+// selectFlags adds the flags that select and sort to-dos, with their completions, and binds them to sel.
 func (a *app) selectFlags(cmd *cobra.Command, sel *selection) {
 	f := cmd.Flags()
 	f.StringVar(&sel.q.Date, "date", "", "due on this `DATE`, like 2018-12-19 or \"next friday\"")
@@ -47,7 +48,7 @@ func (a *app) selectFlags(cmd *cobra.Command, sel *selection) {
 		cobra.FixedCompletions(append(filter.SortNames(), "-due"), cobra.ShellCompDirectiveNoFileComp))
 }
 
-// query fills in sel.q from the parsed flags.
+// query completes the API query of sel from the parsed flags. It converts typed dates, tags and priorities.
 func (a *app) query(cmd *cobra.Command, sel *selection) error {
 	if sel.limit < 0 {
 		return cli.UsageError("--limit must not be negative")
@@ -108,6 +109,7 @@ func labelHelp() (lines string) {
 	return lines
 }
 
+// filterCommand returns 'todo filter', which prints the to-dos that match a filter expression.
 func (a *app) filterCommand() *cobra.Command {
 	var sel selection
 	var opt api.ReadOptions

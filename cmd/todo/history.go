@@ -10,6 +10,7 @@ import (
 	"todod/httpapi/api"
 )
 
+// historyCommand returns 'todo history', which prints the changes of one to-do, newest first.
 func (a *app) historyCommand() *cobra.Command {
 	var opt api.ReadOptions
 	cmd := &cobra.Command{
@@ -20,22 +21,22 @@ func (a *app) historyCommand() *cobra.Command {
 	}
 
 	return a.readCommand(cmd, &opt, func(ctx context.Context, c *api.Client, cmd *cobra.Command, args []string) error {
-		t, err := a.which(ctx, c, cmd, args)
+		target, err := a.which(ctx, c, cmd, args)
 		if err != nil {
 			return err
 		}
-		list := t.list
-		entry := t.ids[0]
+		list := target.list
+		entryID := target.ids[0]
 
-		changes, err := collect(c.AllHistory(ctx, list, entry, opt))
+		changes, err := collect(c.AllHistory(ctx, list, entryID, opt))
 		if err != nil {
 			return err
 		}
 
-		all := api.History{List: list, ID: entry, Changes: changes}
+		history := api.History{List: list, ID: entryID, Changes: changes}
 		table := printable[api.EntryChange]{
-			whole: all,
-			rows:  all.Changes,
+			whole: history,
+			rows:  history.Changes,
 			head:  []string{"rev", "when", "by", "what"},
 			cells: func(ch api.EntryChange) []string {
 				return []string{cmp.Or(id(ch.Rev), "-"), a.local(ch.Time), cmp.Or(ch.By, "-"), show.Change(ch)}

@@ -24,7 +24,7 @@ func showProgress(w io.Writer, opt *api.ImportOptions) (erase func()) {
 			switch {
 			case p.Handled == 0:
 				fmt.Fprint(w, clearLine+"reading the file")
-			case p.Total == 0:
+			case p.Total == 0: // the number of rows is unknown
 				fmt.Fprintf(w, clearLine+"importing: %d to-dos", p.Handled)
 			default:
 				fmt.Fprintf(w, clearLine+"importing: %d of %d rows (%d%%)", p.Handled, p.Total, 100*p.Handled/p.Total)
@@ -38,32 +38,32 @@ func showProgress(w io.Writer, opt *api.ImportOptions) (erase func()) {
 	}
 }
 
-// printReport prints the import counts and the lines that have remarks.
-func (a *app) printReport(cmd *cobra.Command, r api.ImportReport, all bool) error {
+// printReport prints the counts of an import and the lines that have remarks. It fails if a to-do or file was refused.
+func (a *app) printReport(cmd *cobra.Command, report api.ImportReport, allLists bool) error {
 	cells := func(l api.ImportLine) []string {
 		return []string{strconv.Itoa(l.Line), l.Did, id(l.ID), strings.Join(l.Remarks, "; ")}
 	}
 	err := printable[api.ImportLine]{
-		whole: r,
-		rows:  r.Lines,
+		whole: report,
+		rows:  report.Lines,
 		head:  []string{"line", "did", "id", "remarks"},
 		cells: cells,
 		text: func(w io.Writer) error {
-			return writeReport(cmd, w, &r, all)
+			return writeReport(cmd, w, &report, allLists)
 		},
 	}.print(cmd, a.Output)
 
-	if err == nil && r.Refused > 0 {
-		err = fmt.Errorf("%s refused, the others were imported", cli.Count(r.Refused, "to-do was", "to-dos were"))
-		if r.DryRun {
-			err = fmt.Errorf("%s would be refused", cli.Count(r.Refused, "to-do", "to-dos"))
+	if err == nil && report.Refused > 0 {
+		err = fmt.Errorf("%s refused, the others were imported", cli.Count(report.Refused, "to-do was", "to-dos were"))
+		if report.DryRun {
+			err = fmt.Errorf("%s would be refused", cli.Count(report.Refused, "to-do", "to-dos"))
 		}
 		return &cli.Error{Code: cli.Failed, Err: err}
 	}
-	if err == nil && r.RefusedFiles > 0 {
+	if err == nil && report.RefusedFiles > 0 {
 		return &cli.Error{
 			Code: cli.Failed,
-			Err:  fmt.Errorf("%s cannot be imported", cli.Count(r.RefusedFiles, "attached file", "attached files")),
+			Err:  fmt.Errorf("%s cannot be imported", cli.Count(report.RefusedFiles, "attached file", "attached files")),
 		}
 	}
 	return err
@@ -72,38 +72,41 @@ func (a *app) printReport(cmd *cobra.Command, r api.ImportReport, all bool) erro
 // maxPlaces is how many further lines of the file a repeated remark names.
 const maxPlaces = 10
 
-// remarkLines returns a line of text for each line of the file that has remarks. A repeated remark comes once, with its count.
-func remarkLines(lines []api.ImportLine) (all []string) {
+// remarkLines formats the remarks of an import report. The unique remarks of an input line share one output line. A
+// repeated remark appears once, with its count and its other line numbers.
+func remarkLines(lines []api.ImportLine) (out []string) {
 	type remark struct{ file, did, text string }
-	places := map[remark][]int{}
+	lineNumsOf := map[remark][]int{}
 	for _, l := range lines {
 		for _, text := range l.Remarks {
 			key := remark{l.File, l.Did, text}
-			places[key] = append(places[key], l.Line)
+			lineNumsOf[key] = append(lineNumsOf[key], l.Line)
 		}
 	}
 
 	for _, l := range lines {
-		start := fmt.Sprintf("%s %d: %s: ", strings.TrimPrefix(l.File+", line", ", "), l.Line, l.Did)
-		var single []string
+		// The prefix is "line 3: added: ", or with a file name "a.csv, line 3: added: ".
+		prefix := fmt.Sprintf("%s %d: %s: ", strings.TrimPrefix(l.File+", line", ", "), l.Line, l.Did)
+		var unique []string
 		for _, text := range l.Remarks {
 			key := remark{l.File, l.Did, text}
-			at := places[key]
-			delete(places, key)
-			if len(at) == 1 {
-				single = append(single, text)
-			} else if len(at) > 1 {
-				others := furtherLines(slices.Compact(at)[1:])
-				all = append(all, fmt.Sprintf("%s%s (%d times%s)", start, text, len(at), others))
+			lineNums := lineNumsOf[key]
+			delete(lineNumsOf, key) // so that later lines skip this remark
+			if len(lineNums) == 1 {
+				unique = append(unique, text)
+			} else if len(lineNums) > 1 {
+				others := furtherLines(slices.Compact(lineNums)[1:])
+				out = append(out, fmt.Sprintf("%s%s (%d times%s)", prefix, text, len(lineNums), others))
 			}
 		}
-		if single != nil {
-			all = append(all, start+strings.Join(single, "; "))
+		if unique != nil {
+			out = append(out, prefix+strings.Join(unique, "; "))
 		}
 	}
-	return all
+	return out
 }
 
+// furtherLines formats up to maxPlaces line numbers, as in ", also in line 4, 7".
 func furtherLines(numbers []int) (text string) {
 	for i, n := range numbers {
 		if i == maxPlaces {
@@ -118,56 +121,58 @@ func furtherLines(numbers []int) (text string) {
 	return text
 }
 
-func writeReport(cmd *cobra.Command, to io.Writer, r *api.ImportReport, all bool) error {
-	w := bufio.NewWriter(to)
-	say := func(format string, args ...any) { fmt.Fprintln(w, cli.Safe(cli.Hintf(cmd, format, args...))) }
-	if r.Program != "" && r.Program != "todod" {
-		say("read as an export of %s", r.Program)
+// writeReport writes an import report as text: the source program, the column mapping, the remarks and the counts.
+// allLists is set for 'todo import --all'.
+func writeReport(cmd *cobra.Command, out io.Writer, report *api.ImportReport, allLists bool) error {
+	w := bufio.NewWriter(out)
+	printLine := func(format string, args ...any) { fmt.Fprintln(w, cli.Safe(cli.Hintf(cmd, format, args...))) }
+	if report.Program != "" && report.Program != "todod" {
+		printLine("read as an export of %s", report.Program)
 	}
 
 	var mapped, remarks []string
-	for _, c := range r.Columns {
-		pair := c.Name + "=" + c.Field
-		renamed := c.Field != "" && c.Field != c.Name
+	for _, column := range report.Columns {
+		pair := column.Name + "=" + column.Field
+		renamed := column.Field != "" && column.Field != column.Name
 		if renamed && !slices.Contains(mapped, pair) {
 			mapped = append(mapped, pair)
 		}
-		if c.Remark != "" {
-			remarks = append(remarks, fmt.Sprintf("column %q: %s", c.Name, c.Remark))
+		if column.Remark != "" {
+			remarks = append(remarks, fmt.Sprintf("column %q: %s", column.Name, column.Remark))
 		}
 	}
 	if mapped != nil {
-		say("columns: %s (--map changes them)", strings.Join(mapped, ", "))
+		printLine("columns: %s (--map changes them)", strings.Join(mapped, ", "))
 	}
 
-	for _, remark := range append(remarks, r.Remarks...) {
-		say("%s", remark)
+	for _, remark := range append(remarks, report.Remarks...) {
+		printLine("%s", remark)
 	}
-	for _, line := range remarkLines(r.Lines) {
-		say("%s", line)
+	for _, line := range remarkLines(report.Lines) {
+		printLine("%s", line)
 	}
 
-	subject := r.List
-	would := ""
-	if all {
-		subject = cli.Count(len(r.Lists), "list", "lists")
-		for _, l := range r.Lists {
+	subject := report.List
+	dryRunNote := ""
+	if allLists {
+		subject = cli.Count(len(report.Lists), "list", "lists")
+		for _, l := range report.Lists {
 			name := l.Name
 			if l.Created {
 				name += " (new)"
 			}
-			say("%s: %s", name, cli.Count(l.Entries, "to-do", "to-dos"))
+			printLine("%s: %s", name, cli.Count(l.Entries, "to-do", "to-dos"))
 		}
-	} else if len(r.Lists) > 1 {
-		say("the file has %d lists: 'todo import --all FILE' keeps them apart", len(r.Lists))
+	} else if len(report.Lists) > 1 {
+		printLine("the file has %d lists: 'todo import --all FILE' keeps them apart", len(report.Lists))
 	}
 
-	if r.Kept > 0 {
-		say("%s from the file: --overwrite lets the file win", cli.Count(r.Kept, "to-do still differs", "to-dos still differ"))
+	if report.Kept > 0 {
+		printLine("%s from the file: --overwrite lets the file win", cli.Count(report.Kept, "to-do still differs", "to-dos still differ"))
 	}
-	if r.DryRun {
-		would = "nothing was changed; this would be: "
+	if report.DryRun {
+		dryRunNote = "nothing was changed; this would be: "
 	}
-	say("%s: %sadded %d, changed %d, left %d, refused %d, skipped %d", subject, would, r.Added, r.Changed, r.Left, r.Refused, r.Skipped)
+	printLine("%s: %sadded %d, changed %d, left %d, refused %d, skipped %d", subject, dryRunNote, report.Added, report.Changed, report.Left, report.Refused, report.Skipped)
 	return w.Flush()
 }

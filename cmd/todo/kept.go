@@ -20,6 +20,7 @@ import (
 	"todod/httpapi/api"
 )
 
+// keptCommand returns 'todo kept', which prints the lines of 'todo add' that were queued while offline.
 func (a *app) keptCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "kept", Short: "show the to-dos that were added while no node could be reached",
@@ -40,6 +41,7 @@ stays here, with the reason. Scripts keep and send nothing.`,
 	return cmd
 }
 
+// discardKeptCommand returns 'todo kept discard', which deletes lines that were queued while offline.
 func (a *app) discardKeptCommand() *cobra.Command {
 	var all bool
 	cmd := &cobra.Command{
@@ -50,8 +52,8 @@ func (a *app) discardKeptCommand() *cobra.Command {
 	cmd.Flags().BoolVar(&all, "all", false, "all kept lines")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		numbers, err := parseIDs(args)
-		everything := all && cli.Given(cmd.Flag("all")) // TODO_ALL is meant for 'todo ls'
-		if err != nil || everything == (len(args) > 0) {
+		everything := all && cli.Given(cmd.Flag("all"))  // TODO_ALL is meant for 'todo ls'
+		if err != nil || everything == (len(args) > 0) { // either --all or numbers, not both
 			return cli.UsageError("give the numbers that 'todo kept' shows, or --all")
 		}
 
@@ -80,6 +82,8 @@ func (a *app) discardKeptCommand() *cobra.Command {
 	return cmd
 }
 
+// sendKeptCommand returns 'todo kept send', which sends the lines that were queued while offline. It fails if any
+// remain.
 func (a *app) sendKeptCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "send", Short: "send the kept lines now, also those that were refused",
@@ -93,8 +97,8 @@ func (a *app) sendKeptCommand() *cobra.Command {
 			if err := a.sendKept(ctx, c, cmd, true); err != nil {
 				return err
 			}
-			left, err := a.readKept()
-			if err = cmp.Or(err, a.printKept(cmd, left)); err != nil || len(left) == 0 {
+			unsent, err := a.readKept()
+			if err = cmp.Or(err, a.printKept(cmd, unsent)); err != nil || len(unsent) == 0 {
 				return err
 			}
 			return &cli.Error{Code: cli.Failed, Err: errors.New("these lines were not sent")}
@@ -126,16 +130,17 @@ func typedFlags(cmd *cobra.Command) (words []string) {
 			value = strings.Join(many.GetSlice(), ",")
 		}
 		switch {
-		case f.NoOptDefVal == "":
+		case f.NoOptDefVal == "": // the flag takes a value
 			words = append(words, "--"+f.Name, cmp.Or(shellWord(cli.Cut(value, maxShownValue)), "''"))
-		case value == f.NoOptDefVal:
+		case value == f.NoOptDefVal: // a boolean flag that is on
 			words = append(words, "--"+f.Name)
 		}
 	})
 	return words
 }
 
-// checkFlags refuses the values of flags that any node would refuse.
+// checkFlags validates the flags of a 'todo add' line before it is queued offline. It refuses values that any node
+// would refuse.
 func checkFlags(cmd *cobra.Command, flags api.EntryPatch) error {
 	e := apply(api.NewEntry{}, flags)
 	more := todo.More{Notes: e.Notes, Tags: e.Tags, Start: e.Start, UID: e.UID}
@@ -163,13 +168,14 @@ type keptRow struct {
 	State  string    `json:"state"`
 }
 
-// keptTable returns the table of kept lines. here is the identity of the last contact.
-func (a *app) keptTable(lines []keptLine, here identity) printable[keptRow] {
+// keptTable returns the table of the lines that were queued offline, with the state of each. current is the cluster and
+// person of the last contact with a node.
+func (a *app) keptTable(lines []keptLine, current identity) printable[keptRow] {
 	rows := []keptRow{}
 	for _, l := range lines {
 		state := "waits"
 		switch {
-		case here.known() && !l.For.matches(here):
+		case current.known() && !l.For.matches(current):
 			state = "waits for another cluster or person"
 		case l.Refused != "":
 			state = "not sent: " + l.Refused
@@ -205,20 +211,20 @@ func (a *app) mentionKept(cmd *cobra.Command, c *api.Client) {
 	}
 }
 
-// offerToKeep asks whether to keep a line of 'todo add' that reached no node. It returns the error with which the
-// command ends; failed is the one so far.
-func (a *app) offerToKeep(cmd *cobra.Command, args []string, literal bool, failed error) error {
-	who := a.lastIdentity(a.client)
-	if !who.known() {
-		return failed
+// offerToKeep asks whether to queue a line of 'todo add' that reached no node, and saves it on this computer. It always
+// returns an error, because the cluster has stored nothing. That is sendErr if the user declines.
+func (a *app) offerToKeep(cmd *cobra.Command, args []string, literal bool, sendErr error) error {
+	owner := a.lastIdentity(a.client)
+	if !owner.known() { // the line could later reach the wrong cluster or account
+		return sendErr
 	}
 	line, err := a.newKeptLine(cmd, args, literal)
 	if err != nil {
 		return err
 	}
-	line.For = who
+	line.For = owner
 	if !offer(cmd, "No node can be reached. Keep the line, and send it later?") {
-		return failed
+		return sendErr
 	}
 
 	_, err = updateState(a.keptFile(), func(kept *keptLines) error {
@@ -239,7 +245,8 @@ func (a *app) offerToKeep(cmd *cobra.Command, args []string, literal bool, faile
 		Err: errors.New("nothing was stored yet; the next command at a terminal that reaches the cluster sends the line")}
 }
 
-// newKeptLine records a command line, with everything that decides how it is read.
+// newKeptLine captures a 'todo add' command line for sending later, with the time, zone and language that decide how it
+// is parsed.
 func (a *app) newKeptLine(cmd *cobra.Command, args []string, literal bool) (keptLine, error) {
 	flags, err := a.patch(cmd)
 	if err != nil {

@@ -28,7 +28,8 @@ func (who identity) matches(other identity) bool {
 	return who.known() && who.Person == other.Person && (who.Group == other.Group || ofMember)
 }
 
-// identify asks a node for the identity. It needs no leader.
+// identify asks a node which cluster this is and who is signed in. A person is identified by the creation time of the
+// account, which survives a rename. It needs no leader.
 func identify(ctx context.Context, c *api.Client) (identity, error) {
 	cluster, err := c.Cluster(ctx)
 	if err != nil {
