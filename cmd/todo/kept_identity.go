@@ -78,7 +78,10 @@ func (a *app) lastIdentity(c *api.Client) (who identity) {
 
 // noteContact remembers the identity after a command has succeeded. A script asks for it only while none is known.
 func (a *app) noteContact(ctx context.Context, c *api.Client) {
-	if a.contactsFile() == "" || !a.looseNames && a.lastIdentity(c).known() {
+	if a.contactsFile() == "" {
+		return
+	}
+	if !a.looseNames && a.lastIdentity(c).known() {
 		return
 	}
 	ctx, cancel := context.WithTimeout(ctx, contactTimeout)

@@ -99,8 +99,11 @@ func (a *app) sendLine(ctx context.Context, c *api.Client, cmd *cobra.Command, l
 	}
 	added, _, err := line.Request.send(ctx, c, api.WriteOptions{Key: fmt.Sprintf("%s-%d", line.ID, line.Round)})
 	e := api.AsError(err)
-	arrivedEarlier := e != nil && e.Reason == "uid_taken" && (line.Flags.UID == nil || line.Unanswered > 1)
-	arrivedEarlier = arrivedEarlier || errors.Is(err, api.CodeAnswerLost)
+	// A uid that is in use shows that the line has arrived, unless the user chose it and this is the only attempt.
+	uidTaken := e != nil && e.Reason == "uid_taken"
+	uidIsOurs := line.Flags.UID == nil || line.Unanswered > 1
+	isDuplicate := uidTaken && uidIsOurs
+	arrivedEarlier := isDuplicate || errors.Is(err, api.CodeAnswerLost)
 	if err != nil && !arrivedEarlier {
 		if e != nil && e.Outcome != api.Unknown {
 			// This attempt got an answer. If the count cannot be lowered, the user only gets a needless question later.

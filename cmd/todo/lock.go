@@ -157,8 +157,9 @@ func (r *lockedRun) runCommand(held context.Context, lockID uint64) error {
 	child.Env = append(os.Environ(), fmt.Sprint("TODO_LOCK_ID=", lockID))
 	child.Stdin, child.Stdout, child.Stderr = os.Stdin, os.Stdout, os.Stderr
 
-	// held ends a third of ttl before the key can expire. Half of that is the margin.
-	code, err := job.Job{Cmd: child, Signals: r.signals, Grace: r.ttl / 6}.Run(held)
+	// A lost lock cancels the context a third of the TTL before the key can expire. The child gets half of that to exit.
+	grace := r.ttl / 6
+	code, err := job.Job{Cmd: child, Signals: r.signals, Grace: grace}.Run(held)
 	switch {
 	case err != nil:
 		return r.startError(err)

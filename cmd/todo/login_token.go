@@ -19,7 +19,8 @@ var tokenForm = regexp.MustCompile(`^tdd_[a-z2-7]+$`)
 func (a *app) loginWithToken(cmd *cobra.Command, remember bool) error {
 	in := &prompter{cmd: cmd, lines: bufio.NewReader(cmd.InOrStdin())}
 	line, err := in.password("Token: ")
-	if a.Token = strings.TrimSpace(line); err != nil || !tokenForm.MatchString(a.Token) {
+	a.Token = strings.TrimSpace(line)
+	if err != nil || !tokenForm.MatchString(a.Token) {
 		return cli.UsageError("a token begins with tdd_: make one in the web page under Settings, and send it on standard input")
 	}
 	c, err := a.Client()

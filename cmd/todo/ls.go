@@ -106,7 +106,8 @@ func (a *app) viewOf(ctx context.Context, c *api.Client, cmd *cobra.Command, arg
 
 	list = a.namedList(cmd)
 	if first := a.resolveShared(ctx, c, args[0]); isList(ctx, c, first) {
-		list, words = first, words[1:]
+		list = first
+		words = words[1:]
 	}
 	project, filter, ok := filterOf(words)
 	return a.resolveShared(ctx, c, cmp.Or(project, list)), filter, ok && len(words) > 0
@@ -153,7 +154,8 @@ func (a *app) showList(
 	}
 
 	var known api.List
-	ofOneList := (a.Output == "text" || a.Output == "table") && list != ""
+	humanOutput := a.Output == "text" || a.Output == "table"
+	ofOneList := humanOutput && list != ""
 	if ofOneList && view != "date" {
 		var err error
 		if known, _, err = c.List(ctx, list, opt); err != nil && !errors.Is(err, api.CodeNotFound) {
@@ -168,7 +170,9 @@ func (a *app) showList(
 	}
 
 	whole, found, err := a.read(ctx, c, list, sel, opt)
-	if page, ok := whole.(api.Entries); ok && page.Rev == 0 && len(found) == 0 { // there is no such list
+	page, isListPage := whole.(api.Entries)
+	listHasNoRev := isListPage && page.Rev == 0
+	if listHasNoRev && len(found) == 0 { // there is no such list
 		hintAtList(cmd, list)
 	}
 	if err != nil {
@@ -183,11 +187,12 @@ func (a *app) showList(
 	}
 
 	later := 0
-	if people := a.Output == "text" || a.Output == "table"; people && sel.q.Filter == "" {
+	// Hide the to-dos that start later, and print only their count.
+	if humanOutput && sel.q.Filter == "" {
 		found, later = show.Started(found, a.now())
 	}
 	err = a.printEntries(cmd, whole, found, func(io.Writer) error {
-		if page, ok := whole.(api.Entries); ok && page.Rev == 0 && len(found) == 0 { // a typing mistake, or the old name of a list
+		if listHasNoRev && len(found) == 0 { // a typing mistake, or the old name of a list
 			if _, _, err := c.List(ctx, list, opt); errors.Is(err, api.CodeNotFound) {
 				fmt.Fprintln(cmd.ErrOrStderr(), noTodos+": "+cli.Safe(api.AsError(err).Error()))
 				a.hintAtLists(ctx, c, cmd)
@@ -220,16 +225,18 @@ func (a *app) layOut(cmd *cobra.Command, view string, entries []api.Entry, secti
 		fmt.Fprintln(cmd.ErrOrStderr(), noTodos)
 		return nil
 	}
-	lay := map[string]func(io.Writer, []api.Entry, show.Options) error{
-		"date": show.Days, "tree": show.Tree, "flat": show.Flat,
-	}[view]
-	if view == "sections" {
+	lay := show.Table
+	switch view {
+	case "date":
+		lay = show.Days
+	case "tree":
+		lay = show.Tree
+	case "flat":
+		lay = show.Flat
+	case "sections":
 		lay = func(w io.Writer, entries []api.Entry, opt show.Options) error {
 			return show.Sections(w, entries, sections, opt)
 		}
-	}
-	if lay == nil {
-		lay = show.Table
 	}
 	opt := a.layout(cmd, entries)
 	opt.Done = withDone
@@ -273,7 +280,8 @@ func (a *app) read(
 			first = page
 		}
 		all = append(all, page.Entries...)
-		if q.Cursor = page.Next; q.Cursor == "" || sel.next(len(all)) == 0 {
+		q.Cursor = page.Next
+		if q.Cursor == "" || sel.next(len(all)) == 0 {
 			break
 		}
 	}

@@ -25,7 +25,9 @@ there; a command that uses an old id says where the to-do went.`,
 			"  todo mv bob alice --filter '#alice'",
 		Args: cobra.MinimumNArgs(1),
 		ValidArgsFunction: func(cmd *cobra.Command, args []string, prefix string) ([]string, cobra.ShellCompDirective) {
-			if len(args) > 0 && isIDs(args[len(args)-1]) && !(prefix != "" && isIDs(prefix)) {
+			followsID := len(args) > 0 && isIDs(args[len(args)-1])
+			typingID := prefix != "" && isIDs(prefix)
+			if followsID && !typingID { // the destination comes next
 				return a.completeLists(cmd, prefix), cobra.ShellCompDirectiveNoFileComp
 			}
 			return a.listAndIDNames(cmd, args, prefix)
@@ -37,9 +39,11 @@ there; a command that uses an old id says where the to-do went.`,
 
 	return a.writeCommand(cmd, &opt, func(ctx context.Context, c *api.Client, cmd *cobra.Command, args []string) error {
 		to := a.resolveCase(ctx, c, args[len(args)-1])
-		op, what, one := "move", "moved to", c.MoveEntry
+		op, what := "move", "moved to"
+		one := c.MoveEntry
 		if copies {
-			op, what, one = "copy", "copied to", c.CopyEntry
+			op, what = "copy", "copied to"
+			one = c.CopyEntry
 		}
 
 		if many.requested() {
@@ -109,7 +113,8 @@ func (a *app) orderCommand() *cobra.Command {
 		if p.After, err = after.in(ctx, c, list); err != nil {
 			return err
 		}
-		if slices.Contains(ids, p.Before+p.After) {
+		anchorID := p.Before + p.After // at most one of them is set
+		if slices.Contains(ids, anchorID) {
 			return cli.UsageError("a to-do cannot be moved before or after itself")
 		}
 

@@ -41,7 +41,8 @@ func (a *app) addPhone(ctx context.Context, c *api.Client, cmd *cobra.Command, t
 		if err != nil {
 			return err
 		}
-		out.User, out.Password = who.Person.Name, made.Token
+		out.User = who.Person.Name
+		out.Password = made.Token
 	}
 
 	public := slices.ContainsFunc(cluster.Certificates, func(s api.Certificate) bool {
@@ -102,6 +103,7 @@ Android: tasks.org > Settings > Add account > CalDAV, or DAVx5 with jtx Board
 // renderQR draws a QR code as text, two rows per line, with the margin that cameras need.
 func renderQR(code *qr.QrCode, paint func(sgr, text string) string) string {
 	const margin = 2
+	const blackOnWhite = "30;107" // SGR codes
 	var b strings.Builder
 	for y := -margin; y < code.Size()+margin; y += 2 {
 		line := ""
@@ -115,7 +117,7 @@ func renderQR(code *qr.QrCode, paint func(sgr, text string) string) string {
 			}
 			line += halfBlocks[half]
 		}
-		b.WriteString(paint("30;107", line) + "\n")
+		b.WriteString(paint(blackOnWhite, line) + "\n")
 	}
 	return b.String()
 }

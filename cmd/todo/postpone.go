@@ -49,8 +49,10 @@ A script gives the day with --to, and without that it gets tomorrow.
 			return err
 		}
 
-		opt.Scope, opt.TZ = api.ScopeOccurrence, zone(a.now())
-		byOneDay := a.looseNames && !cmd.Flag("to").Changed // tomorrow may be earlier than the due date
+		opt.Scope = api.ScopeOccurrence
+		opt.TZ = zone(a.now())
+		// A person who gives no day gets one more day, because the default "tomorrow" may be before the due date.
+		byOneDay := a.looseNames && !cmd.Flag("to").Changed
 		if byOneDay && many.requested() {
 			return a.postponeMatches(ctx, c, cmd, args, many, opt)
 		}
@@ -120,7 +122,8 @@ func (a *app) postponeBy(ctx context.Context, c *api.Client, cmd *cobra.Command,
 
 	var commands []api.Command
 	for _, e := range todos {
-		date, clock, ok := a.spanFrom(dueOrNow(e, zones.Of(&l), a.now()), t.words)
+		start := dueOrNow(e, zones.Of(&l), a.now())
+		date, clock, ok := a.spanFrom(start, t.words)
 		if !ok {
 			return cli.UsageError("that is too far ahead: give a date")
 		}

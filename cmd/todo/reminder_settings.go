@@ -24,9 +24,11 @@ func (a *app) defaultReminderCommand() *cobra.Command {
 	}
 
 	cmd.RunE = a.withWriteClient(func(ctx context.Context, c *api.Client, cmd *cobra.Command, args []string) error {
-		remind, says := reminderOf(args[0]), "to-dos that you type with a time get this reminder"
+		remind := reminderOf(args[0])
+		says := "to-dos that you type with a time get this reminder"
 		if args[0] == "none" {
-			remind, says = "", "to-dos get no reminder unless you set one"
+			remind = ""
+			says = "to-dos get no reminder unless you set one"
 		} else if args[0] != "0" && !reminderOffset.MatchString(args[0]) {
 			return cli.UsageError("give a time such as 15m, 1h or 0, or none, not %q", args[0])
 		}

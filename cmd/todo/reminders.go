@@ -22,7 +22,7 @@ var reminderOffset = regexp.MustCompile(`^(\d{1,4})([mhdw])$`)
 func reminderOf(text string) string {
 	found := reminderOffset.FindStringSubmatch(text)
 	switch {
-	case text == "0" || found != nil && strings.Trim(found[1], "0") == "":
+	case text == "0", found != nil && strings.Trim(found[1], "0") == "":
 		return "PT0S"
 	case found == nil:
 		return text
@@ -236,9 +236,11 @@ func (a *app) retryCommand() *cobra.Command {
 }
 
 func (a *app) muteCommand(name string, off bool) *cobra.Command {
-	short, says := "get the reminders of a list again", "you get the reminders of "
+	short := "get the reminders of a list again"
+	says := "you get the reminders of "
 	if off {
-		short, says = "get no reminders of a list", "you get no reminders of "
+		short = "get no reminders of a list"
+		says = "you get no reminders of "
 	}
 	cmd := &cobra.Command{
 		Use:               name + " LIST",

@@ -53,7 +53,7 @@ func (r *resolver) second(args []string, first target, firstErr error) (target, 
 		found, err = s.withListAsWord(found, args)
 	}
 	switch {
-	case err != nil && (r.looseNames || !isUnclear(err)):
+	case err != nil && r.looseNames, err != nil && !isUnclear(err):
 		return target{}, err
 	case !r.looseNames && !isOneOpenTodo(found): // the output is piped, so nobody is asked
 		return first, firstErr
@@ -122,7 +122,8 @@ func (r *resolver) newSearch(named string) (*search, error) {
 // noMatch returns the error of a line that fits no to-do.
 func (s *search) noMatch(which []string, first target, firstErr error) error {
 	onlyList := len(which) == 1 && s.named == "" && isList(s.ctx, s.c, which[0])
-	if firstErr != nil && (isIDs(which...) || onlyList) {
+	hasNoTitle := isIDs(which...) || onlyList
+	if firstErr != nil && hasNoTitle {
 		return firstErr
 	}
 	text := fmt.Sprintf("no %s", s.among)
@@ -180,7 +181,8 @@ func (s *search) find(args []string) ([]reading, error) {
 		found[0].todos, err = s.todosOf(found[0].target)
 	}
 	byTitle := s.longestTitle(titles, args, wholeWords)
-	if byTitle != nil && (cli.Code(err) == cli.NotFound || errors.Is(err, api.CodeMoved)) { // no to-do has the id
+	idIsUnknown := cli.Code(err) == cli.NotFound || errors.Is(err, api.CodeMoved)
+	if byTitle != nil && idIsUnknown {
 		return byTitle, nil
 	}
 	return append(doubtIf(true, found), byTitle...), err
@@ -210,7 +212,8 @@ func (s *search) byNumber(refs, words []string) ([]reading, error) {
 		found := slices.DeleteFunc(readingsByList(todos, words), func(r reading) bool { return len(r.ids) < len(ids) })
 		if len(found) > 0 {
 			onlyInHome := len(todos) == len(ids) && found[0].list == s.resolveShared(s.ctx, s.c, homeList)
-			return doubtIf(len(s.lists) > 1 && !onlyInHome && !s.onlyReads(words), found), nil
+			listIsGuessed := len(s.lists) > 1 && !onlyInHome
+			return doubtIf(listIsGuessed && !s.onlyReads(words), found), nil
 		}
 	}
 	return nil, notFound("no list has the %s %s: 'todo ls' shows the ids", s.among, formatRanges(ids))
@@ -221,7 +224,8 @@ func readingsByList(todos []api.Entry, words []string) (found []reading) {
 	slices.SortStableFunc(todos, func(x, y api.Entry) int { return cmp.Compare(x.List, y.List) })
 	for len(todos) > 0 {
 		group := inList(todos, todos[0].List)
-		found, todos = append(found, readingOf(group, words)), todos[len(group):]
+		found = append(found, readingOf(group, words))
+		todos = todos[len(group):]
 	}
 	return found
 }
@@ -303,7 +307,8 @@ func (s *search) readTrash() (found []api.Entry, _ error) {
 			if err != nil {
 				return nil, err
 			}
-			t.List, t.ETag = list, "" // a to-do does not change in the trash
+			t.List = list
+			t.ETag = "" // a to-do does not change in the trash
 			found = append(found, t.Entry)
 			if len(found) > maxCandidates {
 				return nil, errTooMany

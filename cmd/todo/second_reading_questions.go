@@ -55,7 +55,10 @@ func (s *search) isBareTitle(r reading) bool {
 
 // onlyReads reports whether the verb changes nothing with these WORDS.
 func (s *search) onlyReads(words []string) bool {
-	return s.reads || s.cmd.Name() == "comment" && len(words) == 0 && !s.cmd.Flag("rm").Changed
+	if s.reads {
+		return true
+	}
+	return s.cmd.Name() == "comment" && len(words) == 0 && !s.cmd.Flag("rm").Changed
 }
 
 // choose lets the user pick one of several readings. For a single one, it asks the question unless that is "".
@@ -86,7 +89,8 @@ func (s *search) printReadings(found []reading) (shown int) {
 	shown = min(len(found), maxHints)
 	differ := slices.ContainsFunc(found, func(r reading) bool { return len(r.words) != len(found[0].words) })
 	for i, r := range found[:shown] {
-		label, with := fmt.Sprint(i+1, ")"), ""
+		label := fmt.Sprint(i+1, ")")
+		with := ""
 		if differ && len(r.words) > 0 {
 			with = s.describeWords(r.words)
 		}

@@ -83,7 +83,8 @@ func (a *app) sectionChange(use, short string, count cobra.PositionalArgs, edit 
 
 		list := a.resolveShared(ctx, c, args[0])
 		revs, err := edit(ctx, c, list, names, opt)
-		if revs = slices.DeleteFunc(revs, func(rev uint64) bool { return rev == 0 }); len(revs) > 0 {
+		revs = slices.DeleteFunc(revs, func(rev uint64) bool { return rev == 0 }) // 0 means that nothing changed
+		if len(revs) > 0 {
 			a.record(cmd, journal.Step{List: list, Revs: revs, What: "sections " + cmd.Name() + " " + list})
 		}
 		if err != nil && len(revs) > 0 {
@@ -162,7 +163,9 @@ func editSections(
 
 		var place api.SectionPlace
 		switch listed := l.SectionNames(); {
-		case !first, len(listed) > i && slices.Equal(listed[:i+1], names[:i+1]):
+		case !first: // adding it was enough
+			continue
+		case len(listed) > i && slices.Equal(listed[:i+1], names[:i+1]): // it is in its place already
 			continue
 		case i > 0:
 			place.After = names[i-1]

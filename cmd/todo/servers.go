@@ -31,7 +31,8 @@ func shareSession(secrets map[string]string, secret string, c *api.Client, clust
 		if secrets[node] != secret && cluster.CA != "" { // the cluster's CA signs for nodes that have no other certificate
 			secrets[cli.AuthorityOf+node] = cluster.CA
 		}
-		secrets[node], servers = secret, appendMissing(servers, node)
+		secrets[node] = secret
+		servers = appendMissing(servers, node)
 	}
 	return servers
 }
@@ -65,7 +66,8 @@ func (a *app) refreshServers(ctx context.Context, c *api.Client, silent map[stri
 	if err != nil || len(cluster.Members) == 0 {
 		return
 	}
-	now := strings.Join(nextServers(c.Addrs(), shareSession(secrets, secret, c, &cluster), silent), ",")
+	current := shareSession(secrets, secret, c, &cluster)
+	now := strings.Join(nextServers(c.Addrs(), current, silent), ",")
 	if !due && now == saved {
 		return
 	}

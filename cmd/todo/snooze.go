@@ -29,7 +29,10 @@ and the to-do keeps its date. Completing or deleting the to-do, or a new date, e
 	cmd.Flags().BoolVar(&end, "end", false, "end the snooze without a reminder")
 
 	cmd.RunE = a.withWriteClient(func(ctx context.Context, c *api.Client, cmd *cobra.Command, args []string) error {
-		if waits, untils := cli.Given(cmd.Flag("for")), cli.Given(cmd.Flag("until")); waits && untils || end && (waits || untils) {
+		hasFor := cli.Given(cmd.Flag("for"))
+		hasUntil := cli.Given(cmd.Flag("until"))
+		switch {
+		case hasFor && hasUntil, hasFor && end, hasUntil && end:
 			return cli.UsageError("give only one of --for, --until and --end")
 		}
 		at, err := snoozeEnd(a.now(), wait, until)
@@ -75,8 +78,14 @@ func snoozeEnd(now time.Time, wait, until string) (time.Time, error) {
 		}
 		n, _ := strconv.Atoi(found[1])
 		now = now.Truncate(time.Second)
-		return map[string]time.Time{"m": now.Add(time.Duration(n) * time.Minute), "h": now.Add(time.Duration(n) * time.Hour),
-			"d": now.AddDate(0, 0, n), "w": now.AddDate(0, 0, 7*n)}[found[2]], nil
+		endByUnit := map[string]time.Time{
+			"m": now.Add(time.Duration(n) * time.Minute),
+			"h": now.Add(time.Duration(n) * time.Hour),
+			"d": now.AddDate(0, 0, n),
+			"w": now.AddDate(0, 0, 7*n),
+		}
+		unit := found[2]
+		return endByUnit[unit], nil
 	}
 
 	if clock, err := time.Parse("15:04", until); err == nil {

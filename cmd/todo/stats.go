@@ -20,7 +20,8 @@ func (a *app) statsCommand() *cobra.Command {
 	}
 	return a.readCommand(cmd, &opt, func(ctx context.Context, c *api.Client, cmd *cobra.Command, args []string) error {
 		sel := selection{q: api.EntriesQuery{Fields: []string{"id", "list", "done", "date", "time", "tz", "priority", "tags", "completed"}}}
-		_, of, err := a.read(ctx, c, a.resolveShared(ctx, c, a.namedList(cmd, args...)), sel, opt)
+		list := a.resolveShared(ctx, c, a.namedList(cmd, args...))
+		_, of, err := a.read(ctx, c, list, sel, opt)
 		if err != nil {
 			return err
 		}

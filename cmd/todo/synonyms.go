@@ -45,7 +45,8 @@ func replaceSynonyms(root *cobra.Command, args []string, listsAll bool) []string
 	args = slices.Clone(args)
 	flags, words := scanArgs(root, args)
 	for _, i := range flags {
-		if args[i] == "--json" && (len(words) == 0 || i < words[0]) { // it would hide the command from cobra
+		beforeCommand := len(words) == 0 || i < words[0]
+		if args[i] == "--json" && beforeCommand { // it would hide the command from cobra
 			args[i] = "--output=json"
 		}
 	}
@@ -59,7 +60,8 @@ func replaceSynonyms(root *cobra.Command, args []string, listsAll bool) []string
 		return args
 	}
 	if ls, _, _ := root.Find([]string{"ls"}); args[at] == "list" && meansLs(cmd, ls, args, listsAll) {
-		args[at], cmd = "ls", ls
+		args[at] = "ls"
+		cmd = ls
 	}
 
 	return replaceFlags(cmd, args)
@@ -117,7 +119,9 @@ func replaceCommand(root *cobra.Command, line []string) []string {
 	meant, n := synonymAt(words)
 	rest := words[n:]
 	if i := slices.Index(meant, lastValue); i >= 0 {
-		return slices.Concat(meant[:i-1], withValue(root, rest, meant[i-1], flags))
+		// The synonym stands for a command and a flag, whose value is among the remaining words.
+		command, valueFlag := meant[:i-1], meant[i-1]
+		return slices.Concat(command, withValue(root, rest, valueFlag, flags))
 	}
 	return slices.Concat(meant, rest, flags)
 }
@@ -219,11 +223,13 @@ func meansLs(list, ls *cobra.Command, args []string, listsAll bool) bool {
 	flags, words := scanArgs(list, args)
 	listsAll = listsAll && len(words) == 1 && !slices.Contains(args, "--")
 	for _, i := range flags {
-		own, other := flagOf(list, args[i]), flagOf(ls, args[i])
+		own := flagOf(list, args[i])
+		other := flagOf(ls, args[i])
 		if own == nil && other != nil {
 			return true
 		}
-		if args[i] != "--json" && (other == nil || other.Name == "list") {
+		needsOneList := other == nil || other.Name == "list" // a flag that ls lacks, or --list
+		if args[i] != "--json" && needsOneList {
 			listsAll = false
 		}
 	}

@@ -53,7 +53,8 @@ func (a *app) trashCommand() *cobra.Command {
 			show.head = append([]string{"list"}, show.head...)
 			show.cells = func(t api.Trashed) []string { return append([]string{typedList(list)}, cells(t)...) }
 		}
-		show.none, show.pager = "the trash is empty", a.page
+		show.none = "the trash is empty"
+		show.pager = a.page
 		return show.print(cmd, a.Output)
 	})
 }

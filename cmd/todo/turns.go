@@ -47,12 +47,15 @@ func (a *app) turnCommands() []*cobra.Command {
 // turnCommand completes a command that needs a cluster version. It takes a person if its usage ends with NAME.
 func (a *app) turnCommand(what string, version uint64, change turnChange, cmd *cobra.Command) *cobra.Command {
 	var opt api.WriteOptions
-	cmd.Args, cmd.ValidArgsFunction = cobra.MinimumNArgs(1), a.listAndIDNames
+	cmd.Args = cobra.MinimumNArgs(1)
+	cmd.ValidArgsFunction = a.listAndIDNames
 
 	return a.writeCommand(cmd, &opt, func(ctx context.Context, c *api.Client, cmd *cobra.Command, args []string) (err error) {
 		var person string
-		if last := len(args) - 1; strings.HasSuffix(cmd.Use, " NAME") {
-			if person, err = todo.PersonName(args[last]); err != nil || last == 0 || isIDs(args[last]) {
+		if strings.HasSuffix(cmd.Use, " NAME") {
+			last := len(args) - 1
+			person, err = todo.PersonName(args[last])
+			if err != nil || len(args) == 1 || isIDs(args[last]) {
 				return cli.UsageError("give the id of a to-do, and then the name of a person")
 			}
 		}

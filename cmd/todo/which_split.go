@@ -18,10 +18,10 @@ func (r *resolver) splitWords(args []string, areIDs func(...string) bool) (which
 	case r.words == valueWords:
 		n = beforeExactValue(args)
 	case r.words != textWords:
-	case r.listGiven() || len(args) == 1 || r.list != "" && areIDs(args[0]):
-		n = 1
+	case r.listGiven(), len(args) == 1, r.list != "" && areIDs(args[0]):
+		n = 1 // ID TEXT...
 	default:
-		n = 2
+		n = 2 // LIST ID TEXT...
 	}
 	return args[:n], args[n:]
 }
@@ -60,7 +60,10 @@ func (r *resolver) idCut(args []string) int {
 		return refs
 	}
 	for n := 1; n <= refs; n++ {
-		if r.isDay(args[n:]) || r.words == fieldWords && r.areFields(args[n:]) {
+		if r.isDay(args[n:]) {
+			return n
+		}
+		if r.words == fieldWords && r.areFields(args[n:]) {
 			return n
 		}
 	}

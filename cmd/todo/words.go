@@ -84,7 +84,8 @@ func priorityOf(text string) uint8 {
 // fieldsOf reads WORDS as 'todo add' does, for a to-do with a date and a repeat. Title is what remains, and may be empty.
 // Date is empty if the to-do keeps its date.
 func (a *app) fieldsOf(words []string, date, repeat string) quick.Result {
-	text, o := strings.Join(words, " "), a.quickOptions()
+	text := strings.Join(words, " ")
+	o := a.quickOptions()
 	if text == noDateWord {
 		return quick.Result{Date: noDateWord}
 	}
@@ -103,8 +104,10 @@ func (a *app) fieldsOf(words []string, date, repeat string) quick.Result {
 		return quick.Result{Date: day, Time: clock}
 	}
 
-	const stand = "_" // a line needs a title
-	o.Date, repeating.Date = date, date
+	// Otherwise parse them as a line of 'todo add', which needs a title.
+	const stand = "_"
+	o.Date = date
+	repeating.Date = date
 	said := quick.Parse(stand+" "+text, o)
 	if said.Repeat == "" {
 		said = quick.Parse(stand+" "+text, repeating)
@@ -162,7 +165,8 @@ func (a *app) applyWords(ctx context.Context, c *api.Client, cmd *cobra.Command,
 		do.Time = cmp.Or(do.Time, &said.Time)
 	}
 	if said.Repeat != "" && do.Repeat == nil {
-		do.Repeat, do.RepeatFrom = &said.Repeat, new(cmp.Or(said.RepeatFrom, "due"))
+		do.Repeat = &said.Repeat
+		do.RepeatFrom = new(cmp.Or(said.RepeatFrom, "due"))
 	}
 	if said.Remind != "" {
 		do.Remind = cmp.Or(do.Remind, &[]string{said.Remind})

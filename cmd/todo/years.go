@@ -44,7 +44,7 @@ func (a *app) settleYears(cmd *cobra.Command, p *api.EntryPatch, typed typedSche
 		p.Date = &due.Date
 		if p.Repeat != nil && *p.Repeat != "" && typed["repeat"] != "" {
 			from := p.RepeatFrom
-			_ = a.setRepeat(p, typed["repeat"]) // it was read before, but its end may count from the date
+			_ = a.setRepeat(p, typed["repeat"]) // parse the valid rule again: its end may count from the new date
 			p.RepeatFrom = from
 		}
 	}
@@ -69,8 +69,11 @@ func printRemarks(cmd *cobra.Command, remarks []string) {
 // readWithFlags parses the line of a new to-do in a language, beside the fields in p. It settles their years.
 func (a *app) readWithFlags(cmd *cobra.Command, line, lang string, p *api.EntryPatch) quick.Result {
 	read := func() quick.Result {
-		flags, o := apply(api.NewEntry{}, *p), a.quickOptions()
-		o.Lang, o.Date, o.Repeat = lang, flags.Date, flags.Repeat
+		flags := apply(api.NewEntry{}, *p)
+		o := a.quickOptions()
+		o.Lang = lang
+		o.Date = flags.Date
+		o.Repeat = flags.Repeat
 		return quick.Parse(line, o)
 	}
 	said := read()

@@ -50,7 +50,9 @@ func checkZone(name string, folder fs.FS) error {
 func similarZones(name string, folder fs.FS) (names []string) {
 	plain := func(s string) string { return strings.NewReplacer(" ", "", "_", "").Replace(fold.String(s)) }
 	city := func(s string) string { return plain(s[strings.LastIndexByte(s, '/')+1:]) }
-	best := 3 // names this far apart are not similar
+	const tooFar = 3 // names at this edit distance are not similar
+	const maxNames = 3
+	best := tooFar
 	_ = fs.WalkDir(folder, ".", func(path string, d fs.DirEntry, err error) error {
 		if err != nil || d.IsDir() || !strings.Contains(path, "/") || strings.HasPrefix(path, "posix/") ||
 			strings.HasPrefix(path, "right/") {
@@ -58,9 +60,10 @@ func similarZones(name string, folder fs.FS) (names []string) {
 		}
 		n := min(fold.Distance(plain(name), plain(path)), fold.Distance(city(name), city(path)))
 		if n < best {
-			best, names = n, nil
+			best = n
+			names = nil
 		}
-		if n == best && n < 3 && len(names) < 3 {
+		if n == best && n < tooFar && len(names) < maxNames {
 			names = append(names, path)
 		}
 		return nil
