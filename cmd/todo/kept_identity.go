@@ -91,23 +91,24 @@ func (a *app) noteContact(ctx context.Context, c *api.Client) {
 	}
 }
 
-// remember saves the identity for the client's nodes. If that fails, 'todo add' only makes no offer to keep a line.
+// remember saves which cluster and person the client's nodes belong to, so that 'todo add' can queue a line for them
+// while offline. A failure is ignored, because it only prevents that offer.
 func (a *app) remember(c *api.Client, who identity) {
-	now := contacts{}
+	current := contacts{}
 	changed := false
 	all, _ := readState[contacts](a.contactsFile())
 	for _, name := range a.contactNames(c) {
-		now[name] = who
+		current[name] = who
 		changed = changed || all[name] != who
 	}
 	if !changed {
 		return
 	}
 	_, _ = updateState(a.contactsFile(), func(all *contacts) error {
-		if *all == nil || len(*all) >= maxContacts {
+		if *all == nil || len(*all) >= maxContacts { // a full file starts anew
 			*all = contacts{}
 		}
-		maps.Copy(*all, now)
+		maps.Copy(*all, current)
 		return nil
 	})
 }

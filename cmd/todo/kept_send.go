@@ -18,8 +18,8 @@ import (
 // cannot if the first was moved or removed.
 const keysLast = 24 * time.Hour
 
-// sendWaiting sends the kept lines before a person's command. It fails only if no node can be reached, because the
-// command would then wait as long again.
+// sendWaiting sends the lines that were queued offline, before a command at a terminal runs. It fails only if no node
+// can be reached, because the command would then wait as long again.
 func (a *app) sendWaiting(ctx context.Context, c *api.Client, cmd *cobra.Command) error {
 	if !a.looseNames || cmd.CommandPath() == "todo login" || cmd.CommandPath() == "todo kept send" {
 		return nil
@@ -34,22 +34,22 @@ func (a *app) sendWaiting(ctx context.Context, c *api.Client, cmd *cobra.Command
 	return nil
 }
 
-// sendKept sends the lines that were kept for this cluster and person, oldest first. With retry it includes the refused
-// ones. It stops at the first failure that is no refusal of a line.
-func (a *app) sendKept(ctx context.Context, c *api.Client, cmd *cobra.Command, retry bool) error {
+// sendKept sends the 'todo add' lines that were queued offline for this cluster and person, oldest first. A line that
+// is refused stays in the queue with the reason. Any other failure stops the sending.
+func (a *app) sendKept(ctx context.Context, c *api.Client, cmd *cobra.Command, includeRefused bool) error {
 	lines, err := a.readKept()
-	lines = slices.DeleteFunc(lines, func(l keptLine) bool { return l.Refused != "" && !retry })
+	lines = slices.DeleteFunc(lines, func(l keptLine) bool { return l.Refused != "" && !includeRefused })
 	if err != nil || len(lines) == 0 {
 		return err
 	}
-	who, err := identify(ctx, c)
+	current, err := identify(ctx, c)
 	if err != nil {
 		return err
 	}
-	a.remember(c, who)
+	a.remember(c, current)
 
 	for _, line := range lines {
-		if !line.For.matches(who) {
+		if !line.For.matches(current) {
 			continue
 		}
 		err := a.sendLine(ctx, c, cmd, line)
@@ -75,9 +75,11 @@ func isRefusal(err error) bool {
 	return own
 }
 
-// sendLine sends one line, and removes it once it has arrived. Another terminal may do the same at the same time.
-// Both then send the request that was saved first, with the same idempotency key.
+// sendLine sends one 'todo add' line that was queued offline, and removes it from the queue once it has arrived.
+// Another terminal may do the same at the same time. Both then send the request that was saved first, with the same
+// idempotency key.
 func (a *app) sendLine(ctx context.Context, c *api.Client, cmd *cobra.Command, line keptLine) error {
+	// Once the cluster has forgotten the idempotency key, a retry could add a second to-do.
 	if line.Unanswered > 0 && a.now().Sub(line.FirstSent) > keysLast {
 		printHint(cmd, "The kept line %q was sent on %s, but no answer came. It may have arrived.", line.text(), a.local(line.FirstSent))
 		if confirm(cmd, false, "Send it again?") != nil {
@@ -85,7 +87,7 @@ func (a *app) sendLine(ctx context.Context, c *api.Client, cmd *cobra.Command, l
 		}
 	}
 	request := line.Request
-	if request == nil {
+	if request == nil { // the first attempt
 		made, err := a.asWhenTyped(line).requestFor(ctx, c, cmd, line)
 		if err != nil {
 			return err
@@ -93,19 +95,19 @@ func (a *app) sendLine(ctx context.Context, c *api.Client, cmd *cobra.Command, l
 		request = &made
 	}
 
-	line, waits, err := a.changeKept(line.ID, func(l *keptLine) { l.beginAttempt(request, a.now()) })
-	if err != nil || !waits {
+	line, stillQueued, err := a.changeKept(line.ID, func(l *keptLine) { l.beginAttempt(request, a.now()) })
+	if err != nil || !stillQueued {
 		return err
 	}
 	added, _, err := line.Request.send(ctx, c, api.WriteOptions{Key: fmt.Sprintf("%s-%d", line.ID, line.Round)})
-	e := api.AsError(err)
+	apiErr := api.AsError(err)
 	// A uid that is in use shows that the line has arrived, unless the user chose it and this is the only attempt.
-	uidTaken := e != nil && e.Reason == "uid_taken"
+	uidTaken := apiErr != nil && apiErr.Reason == "uid_taken"
 	uidIsOurs := line.Flags.UID == nil || line.Unanswered > 1
 	isDuplicate := uidTaken && uidIsOurs
 	arrivedEarlier := isDuplicate || errors.Is(err, api.CodeAnswerLost)
 	if err != nil && !arrivedEarlier {
-		if e != nil && e.Outcome != api.Unknown {
+		if apiErr != nil && apiErr.Outcome != api.Unknown {
 			// This attempt got an answer. If the count cannot be lowered, the user only gets a needless question later.
 			_, _, _ = a.changeKept(line.ID, func(l *keptLine) { l.Unanswered-- })
 		}
@@ -150,64 +152,66 @@ func (a *app) asWhenTyped(line keptLine) *app {
 	return &then
 }
 
-// requestFor chooses the list of a kept line, and reads the line as 'todo add' does.
+// requestFor builds the request for a line that was queued offline. It chooses the list, and parses the line as 'todo
+// add' does.
 func (a *app) requestFor(ctx context.Context, c *api.Client, cmd *cobra.Command, line keptLine) (addRequest, error) {
-	to, err := a.whereToSend(ctx, c, cmd, line)
+	dest, err := a.whereToSend(ctx, c, cmd, line)
 	if err != nil {
 		return addRequest{}, err
 	}
 
-	p := line.Flags
-	p.UID = cmp.Or(p.UID, &line.ID)
+	flags := line.Flags
+	flags.UID = cmp.Or(flags.UID, &line.ID) // a fixed uid keeps a late retry from adding a second to-do
 	if err := cli.NeedFields(ctx, c, &line.Flags); err != nil {
 		return addRequest{}, err
 	}
 
 	if isKey(line.Parent) {
-		parent, err := findKey(ctx, c, to.list, line.Parent)
+		parent, err := findKey(ctx, c, dest.list, line.Parent)
 		if err != nil {
 			return addRequest{}, err
 		}
-		p.Parent = &parent
+		flags.Parent = &parent
 	}
 
-	said := a.readLine(ctx, c, to.line, apply(api.NewEntry{}, p).Date)
+	parsed := a.readLine(ctx, c, dest.line, apply(api.NewEntry{}, flags).Date)
 	if line.Repeat != nil {
-		if err := a.setRepeatFor(&p, *line.Repeat, said.Date); err != nil {
+		if err := a.setRepeatFor(&flags, *line.Repeat, parsed.Date); err != nil {
 			return addRequest{}, cli.UsageError("--repeat: %w", err)
 		}
 	}
 
-	printRemarks(cmd, said.Remarks)
-	return a.newAddRequest(ctx, c, to, said, p)
+	printRemarks(cmd, parsed.Remarks)
+	return a.newAddRequest(ctx, c, dest, parsed, flags)
 }
 
-// whereToSend splits a kept line into its list and its text. Without a list from --list or the settings, the first word
-// is the list if there is one of that name. Otherwise all words go to homeList.
+// whereToSend splits a line that was queued offline into its list and its title. Without a list from --list or the
+// settings, the first word is the list if there is one of that name. Otherwise all words go to homeList. It asks before
+// a list from --list is created.
 func (a *app) whereToSend(ctx context.Context, c *api.Client, cmd *cobra.Command, line keptLine) (addition, error) {
-	to := splitTitle(line.Words, 0, line.Parsed)
+	dest := splitTitle(line.Words, 0, line.Parsed)
 	if line.List == "" && len(line.Words) > 1 {
 		list := a.resolveShared(ctx, c, line.Words[0])
 		_, _, err := c.List(ctx, list, api.ReadOptions{})
 		if err == nil || list == homeList {
-			to = splitTitle(line.Words, 1, line.Parsed)
+			dest = splitTitle(line.Words, 1, line.Parsed)
 			line.List = list
-		} else if !isUnclear(err) {
-			return to, err
+		} else if !isUnclear(err) { // the lookup itself failed
+			return dest, err
 		}
 	}
-	to.list = a.resolveShared(ctx, c, cmp.Or(line.List, homeList))
+	dest.list = a.resolveShared(ctx, c, cmp.Or(line.List, homeList))
 
 	// The saved request never changes, so it must not rest on a lookup that failed.
-	_, _, err := c.List(ctx, to.list, api.ReadOptions{})
+	_, _, err := c.List(ctx, dest.list, api.ReadOptions{})
 	if !errors.Is(err, api.CodeNotFound) {
-		return to, err
+		return dest, err
 	}
 	question := cli.Safe(fmt.Sprintf(" Create it for the kept line %q?", line.text()))
-	if line.ListGiven && confirm(cmd, false, noSuchList(ctx, c, to.list)+question) != nil {
-		return to, notFound("there is no list %s", to.list)
+	if line.ListGiven && confirm(cmd, false, noSuchList(ctx, c, dest.list)+question) != nil {
+		return dest, notFound("there is no list %s", dest.list)
 	}
-	return to, nil
+	return dest, nil
 }
 
 // sendAtContact remembers who is signed in, and sends their kept lines. A failure is only reported.
@@ -222,19 +226,20 @@ func (a *app) sendAtContact(ctx context.Context, c *api.Client, cmd *cobra.Comma
 	}
 }
 
-// sendBeforeFollowing sends the kept lines before a command that keeps running. Such a command also starts without a
-// node, so this waits for one only briefly.
+// sendBeforeFollowing sends the lines that were queued offline before a long-running command, such as 'todo watch'.
+// Such a command also starts without a node, so this waits for one only briefly.
 func (a *app) sendBeforeFollowing(cmd *cobra.Command) {
-	own := *a // the command sets up a client of its own
-	own.looseNames = a.allowsLooseNames(cmd)
-	c, err := own.Client()
-	if err != nil || !own.looseNames { // the command reports the error
+	sender := *a // the command sets up a client of its own
+	sender.looseNames = a.allowsLooseNames(cmd)
+	c, err := sender.Client()
+	if err != nil || !sender.looseNames { // the command reports the error
 		return
 	}
-	if lines, _ := own.readKept(); len(lines) == 0 {
+	// With nothing to send, only save the user's identity, and do not delay the command.
+	if lines, _ := sender.readKept(); len(lines) == 0 {
 		go func() {
 			defer c.Close()
-			own.noteContact(cmd.Context(), c)
+			sender.noteContact(cmd.Context(), c)
 		}()
 		return
 	}
@@ -243,6 +248,6 @@ func (a *app) sendBeforeFollowing(cmd *cobra.Command) {
 	ctx, cancel := context.WithTimeout(cmd.Context(), contactTimeout)
 	defer cancel()
 	if _, err := identify(ctx, c); err == nil {
-		own.sendAtContact(cmd.Context(), c, cmd)
+		sender.sendAtContact(cmd.Context(), c, cmd)
 	}
 }

@@ -29,7 +29,7 @@ func newListZones(ctx context.Context, c *api.Client, cmd *cobra.Command) *listZ
 
 // of returns the zone of a list, or nil if it cannot be read. From the second list on, it reads all at once.
 func (z *listZones) of(list string) *time.Location {
-	if _, ok := z.known[list]; !ok && len(z.known) == 1 {
+	if _, ok := z.known[list]; !ok && len(z.known) == 1 { // the second list
 		for l, err := range z.client.AllLists(z.ctx, "", z.opt) {
 			if err == nil {
 				z.known[l.Name] = zones.Of(&l)
@@ -52,21 +52,22 @@ func (a *app) clock() show.Options {
 	return opt
 }
 
-// typedFor returns a patch of a to-do whose date and time are those of the user. With id 0 it is for any to-do of the list.
-func (a *app) typedFor(ctx context.Context, c *api.Client, list string, id uint64, p api.EntryPatch) (api.EntryPatch, error) {
-	here := zone(a.now())
-	if !zones.Matters(&p, here) {
-		return p, nil
+// typedFor adapts a patch, whose date and time were typed in the user's time zone, to the zones of the to-do and its
+// list. With id 0 the result is for any to-do of the list.
+func (a *app) typedFor(ctx context.Context, c *api.Client, list string, id uint64, patch api.EntryPatch) (api.EntryPatch, error) {
+	userZone := zone(a.now())
+	if !zones.Matters(&patch, userZone) {
+		return patch, nil
 	}
-	l, err := zones.ReadList(ctx, c, list)
-	var e api.Entry
+	listInfo, err := zones.ReadList(ctx, c, list)
+	var entry api.Entry
 	if err == nil && id != 0 {
-		e, _, err = c.Entry(ctx, list, id, api.ReadOptions{})
+		entry, _, err = c.Entry(ctx, list, id, api.ReadOptions{})
 	}
 	if api.AsError(err) != nil && !api.AsError(err).Retryable() {
-		return p, nil // the write says what is wrong
+		return patch, nil // the write says what is wrong
 	}
-	return zones.Typed(p, &e, &l, here), err
+	return zones.Typed(patch, &entry, &listInfo, userZone), err
 }
 
 // nameListZone gives a time without a zone that of its list, if the user is elsewhere. The editor shows stored times.

@@ -23,6 +23,7 @@ import (
 // cannotRun is the exit code for a command that cannot be started. Shells use it for a missing one.
 const cannotRun = 127
 
+// lockCommand returns 'todo lock', which runs a program while it holds a lock in the cluster.
 func (a *app) lockCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "lock LIST KEY -- COMMAND...", Short: "run a command while holding a lock",
@@ -118,7 +119,7 @@ func (a *app) runLocked(r *lockedRun) error {
 	detach := context.AfterFunc(untilSignal, cancel)
 
 	err = r.withLock(ctx, c, tries, func(held context.Context, id uint64) error {
-		r.started = detach()
+		r.started = detach() // false if a signal has already ended the wait
 		if !r.started {
 			return context.Canceled
 		}
@@ -128,8 +129,8 @@ func (a *app) runLocked(r *lockedRun) error {
 	return r.explain(tries.explain(c, err))
 }
 
-// withLock calls work under the lock. The first try stands alone: it fails for a wrong address as any command does,
-// and tells a person why todo waits.
+// withLock takes the lock and calls work. The first attempt does not wait, so that a wrong address fails as in any
+// command. If the lock is held or the cluster is busy, it then waits for the rest of r.wait.
 func (r *lockedRun) withLock(
 	ctx context.Context, c *api.Client, tries *tries, work func(context.Context, uint64) error,
 ) error {
@@ -151,15 +152,16 @@ func (r *lockedRun) withLock(
 	return c.TryWithLock(ctx, r.list, r.key, r.ttl, remaining, work)
 }
 
-// runCommand runs the command for as long as held lasts. If the command fails, the error has its exit code.
-func (r *lockedRun) runCommand(held context.Context, lockID uint64) error {
+// runCommand runs the user's program, and stops it when lockCtx ends. If the program fails, the error has its exit
+// code.
+func (r *lockedRun) runCommand(lockCtx context.Context, lockID uint64) error {
 	child := exec.Command(r.argv[0], r.argv[1:]...)
 	child.Env = append(os.Environ(), fmt.Sprint("TODO_LOCK_ID=", lockID))
 	child.Stdin, child.Stdout, child.Stderr = os.Stdin, os.Stdout, os.Stderr
 
 	// A lost lock cancels the context a third of the TTL before the key can expire. The child gets half of that to exit.
 	grace := r.ttl / 6
-	code, err := job.Job{Cmd: child, Signals: r.signals, Grace: grace}.Run(held)
+	code, err := job.Job{Cmd: child, Signals: r.signals, Grace: grace}.Run(lockCtx)
 	switch {
 	case err != nil:
 		return r.startError(err)

@@ -16,9 +16,9 @@ import (
 var tokenForm = regexp.MustCompile(`^tdd_[a-z2-7]+$`)
 
 // loginWithToken reads a token, and saves it as the login if the cluster accepts it.
-func (a *app) loginWithToken(cmd *cobra.Command, remember bool) error {
-	in := &prompter{cmd: cmd, lines: bufio.NewReader(cmd.InOrStdin())}
-	line, err := in.password("Token: ")
+func (a *app) loginWithToken(cmd *cobra.Command, saveServers bool) error {
+	prompt := &prompter{cmd: cmd, lines: bufio.NewReader(cmd.InOrStdin())}
+	line, err := prompt.password("Token: ")
 	a.Token = strings.TrimSpace(line)
 	if err != nil || !tokenForm.MatchString(a.Token) {
 		return cli.UsageError("a token begins with tdd_: make one in the web page under Settings, and send it on standard input")
@@ -28,14 +28,14 @@ func (a *app) loginWithToken(cmd *cobra.Command, remember bool) error {
 		return err
 	}
 	defer c.Close()
-	who, err := c.Session(cmd.Context())
+	session, err := c.Session(cmd.Context())
 	switch {
 	case errors.Is(err, api.CodeSignedOut):
 		return &cli.Error{Code: cli.Code(err), Err: errors.New("the cluster does not know this token: copy all of it, or make a new one")}
 	case err != nil:
 		return err
-	case who.Person == nil:
+	case session.Person == nil:
 		return errors.New("this cluster has no accounts, so it needs no login")
 	}
-	return a.saveSession(cmd.Context(), cmd, c, who.Person.Name, a.Token, remember)
+	return a.saveSession(cmd.Context(), cmd, c, session.Person.Name, a.Token, saveServers)
 }

@@ -25,10 +25,11 @@ var views = []string{"date", "tree", "table", "sections"}
 // levels are the values of --consistency.
 var levels = []string{"linearizable", "auto", "stale"}
 
+// lsCommand returns 'todo ls', which prints the to-dos of one list or of all lists.
 func (a *app) lsCommand() *cobra.Command {
 	var sel selection
 	var opt api.ReadOptions
-	var all bool
+	var allLists bool
 	var view string
 	cmd := &cobra.Command{
 		Use: "ls [LIST]", Short: "show the to-dos of a list",
@@ -52,7 +53,7 @@ There, words such as today, done or +shop may follow the list, or stand in its p
 	f := cmd.Flags()
 	a.selectFlags(cmd, &sel)
 	f.StringVarP(&sel.q.Filter, "filter", "f", "", "that match `FILTER`, see 'todo filter --help'")
-	f.BoolVarP(&all, "all", "a", false, "all lists")
+	f.BoolVarP(&allLists, "all", "a", false, "all lists")
 	viewFlag(cmd, &view)
 
 	return a.readCommand(cmd, &opt, func(ctx context.Context, c *api.Client, cmd *cobra.Command, args []string) error {
@@ -63,7 +64,7 @@ There, words such as today, done or +shop may follow the list, or stand in its p
 			return cli.UsageError("--view %w", err)
 		}
 
-		if !all && sel.q.Filter == "" {
+		if !allLists && sel.q.Filter == "" { // the arguments may include filter words, as in 'todo ls today'
 			if list, filter, ok := a.viewOf(ctx, c, cmd, args); ok {
 				sel.q.Filter = filter
 				return a.showList(ctx, c, cmd, list, sel, opt, view)
@@ -73,14 +74,14 @@ There, words such as today, done or +shop may follow the list, or stand in its p
 			return err
 		}
 
-		if !all && len(args) == 0 && a.list == "" {
+		if !allLists && len(args) == 0 && a.list == "" {
 			if !interactive(cmd) {
 				return cli.UsageError(noListOrAll)
 			}
-			all = true
+			allLists = true
 		}
 
-		list, err := a.oneList(args, all)
+		list, err := a.oneList(args, allLists)
 		if err != nil {
 			return err
 		}
@@ -88,8 +89,9 @@ There, words such as today, done or +shop may follow the list, or stand in its p
 	})
 }
 
-// viewOf is the second reading of the arguments of ls, list and show: an optional list, and then words such as "today"
-// or "+shop". list is "" for all lists. ok is false for a script, and if the arguments are only the name of a list.
+// viewOf parses the arguments of ls, list and show as an optional list and then filter words: "home +shop" gives the
+// list home and the filter "#shop". list is "" for all lists. ok is false for a script, and unless the arguments have
+// that form with at least one filter word.
 func (a *app) viewOf(ctx context.Context, c *api.Client, cmd *cobra.Command, args []string) (list, filter string, ok bool) {
 	if !a.looseNames || len(args) == 0 {
 		return "", "", false
@@ -153,24 +155,25 @@ func (a *app) showList(
 		sel.q.Parent = &parent
 	}
 
-	var known api.List
+	// The list's settings give its sections and its default order. The date view needs neither.
+	var listInfo api.List
 	humanOutput := a.Output == "text" || a.Output == "table"
 	ofOneList := humanOutput && list != ""
 	if ofOneList && view != "date" {
 		var err error
-		if known, _, err = c.List(ctx, list, opt); err != nil && !errors.Is(err, api.CodeNotFound) {
+		if listInfo, _, err = c.List(ctx, list, opt); err != nil && !errors.Is(err, api.CodeNotFound) {
 			return err
 		}
 	}
 	if view == "" && cli.Terminal(cmd.OutOrStdout()) {
-		view = terminalView(known, sel)
+		view = terminalView(listInfo, sel)
 	}
 	if ofOneList && view != "date" && sel.q.Sort == nil {
-		sel.q.Sort = []string{cmp.Or(known.Sort, "order")}
+		sel.q.Sort = []string{cmp.Or(listInfo.Sort, "order")}
 	}
 
-	whole, found, err := a.read(ctx, c, list, sel, opt)
-	page, isListPage := whole.(api.Entries)
+	jsonValue, found, err := a.read(ctx, c, list, sel, opt)
+	page, isListPage := jsonValue.(api.Entries)
 	listHasNoRev := isListPage && page.Rev == 0
 	if listHasNoRev && len(found) == 0 { // there is no such list
 		hintAtList(cmd, list)
@@ -179,19 +182,19 @@ func (a *app) showList(
 		return err
 	}
 
-	if len(found) == 0 && tagTerm.MatchString(sel.q.Tag) {
+	if len(found) == 0 && tagTerm.MatchString(sel.q.Tag) { // as in --tag +home
 		fmt.Fprintf(cmd.ErrOrStderr(), "todo: the sign is not part of a tag: write --tag %s\n", cli.Safe(sel.q.Tag[1:]))
 	}
 	if len(found) == 0 {
 		a.hintAtText(cmd, sel.q.Filter)
 	}
 
-	later := 0
+	notStarted := 0
 	// Hide the to-dos that start later, and print only their count.
 	if humanOutput && sel.q.Filter == "" {
-		found, later = show.Started(found, a.now())
+		found, notStarted = show.Started(found, a.now())
 	}
-	err = a.printEntries(cmd, whole, found, func(io.Writer) error {
+	err = a.printEntries(cmd, jsonValue, found, func(io.Writer) error {
 		if listHasNoRev && len(found) == 0 { // a typing mistake, or the old name of a list
 			if _, _, err := c.List(ctx, list, opt); errors.Is(err, api.CodeNotFound) {
 				fmt.Fprintln(cmd.ErrOrStderr(), noTodos+": "+cli.Safe(api.AsError(err).Error()))
@@ -199,11 +202,11 @@ func (a *app) showList(
 				return nil
 			}
 		}
-		return a.layOut(cmd, view, found, known.SectionNames(), sel.narrows())
+		return a.layOut(cmd, view, found, listInfo.SectionNames(), sel.narrows())
 	})
 
-	if later > 0 && err == nil {
-		fmt.Fprintln(cmd.ErrOrStderr(), show.StartLater(later))
+	if notStarted > 0 && err == nil {
+		fmt.Fprintln(cmd.ErrOrStderr(), show.StartLater(notStarted))
 	}
 	return err
 }
@@ -225,22 +228,22 @@ func (a *app) layOut(cmd *cobra.Command, view string, entries []api.Entry, secti
 		fmt.Fprintln(cmd.ErrOrStderr(), noTodos)
 		return nil
 	}
-	lay := show.Table
+	render := show.Table
 	switch view {
 	case "date":
-		lay = show.Days
+		render = show.Days
 	case "tree":
-		lay = show.Tree
+		render = show.Tree
 	case "flat":
-		lay = show.Flat
+		render = show.Flat
 	case "sections":
-		lay = func(w io.Writer, entries []api.Entry, opt show.Options) error {
+		render = func(w io.Writer, entries []api.Entry, opt show.Options) error {
 			return show.Sections(w, entries, sections, opt)
 		}
 	}
 	opt := a.layout(cmd, entries)
 	opt.Done = withDone
-	return a.page(cmd, func(w io.Writer) error { return lay(w, entries, opt) })
+	return a.page(cmd, func(w io.Writer) error { return render(w, entries, opt) })
 }
 
 // collect returns the rows of all pages. Without an error the slice is never nil, so that it is [] in JSON.
@@ -255,15 +258,16 @@ func collect[T any](rows iter.Seq2[T, error]) ([]T, error) {
 	return all, nil
 }
 
-// read fetches all pages of a list, or of all lists if list is "". whole is the value for --output json.
+// read fetches the selected to-dos of a list page by page, or those of all lists if list is "". jsonValue is the result
+// for --output json, with the revision of the first page.
 func (a *app) read(
 	ctx context.Context, c *api.Client, list string, sel selection, opt api.ReadOptions,
-) (whole any, all []api.Entry, err error) {
+) (jsonValue any, entries []api.Entry, err error) {
 	a.everywhere = list == ""
-	all = []api.Entry{}
-	var first api.Entries
+	entries = []api.Entry{}
+	var firstPage api.Entries
 	for q := sel.q; ; {
-		q.Limit = sel.next(len(all))
+		q.Limit = sel.next(len(entries))
 		var page api.Entries
 		if a.everywhere {
 			var found api.FoundEntries
@@ -277,17 +281,17 @@ func (a *app) read(
 		}
 
 		if q.Cursor == "" {
-			first = page
+			firstPage = page
 		}
-		all = append(all, page.Entries...)
+		entries = append(entries, page.Entries...)
 		q.Cursor = page.Next
-		if q.Cursor == "" || sel.next(len(all)) == 0 {
+		if q.Cursor == "" || sel.next(len(entries)) == 0 {
 			break
 		}
 	}
 
 	if a.everywhere {
-		return api.FoundEntries{Rev: first.Rev, Entries: all}, all, nil
+		return api.FoundEntries{Rev: firstPage.Rev, Entries: entries}, entries, nil
 	}
-	return api.Entries{List: first.List, Rev: first.Rev, Entries: all}, all, nil
+	return api.Entries{List: firstPage.List, Rev: firstPage.Rev, Entries: entries}, entries, nil
 }

@@ -10,10 +10,11 @@ import (
 	"todod/httpapi/api"
 )
 
+// mvCommand returns 'todo mv', which moves or copies to-dos to the list that its last argument names.
 func (a *app) mvCommand() *cobra.Command {
 	var copies bool
 	var opt api.WriteOptions
-	var many bulk
+	var bulkFlags bulk
 	cmd := &cobra.Command{
 		Use: "mv WHICH LIST", Short: "move to-dos to another list",
 		Long: `Moves to-dos to another list, with their subtasks: either all of them or none. They get new ids
@@ -35,54 +36,55 @@ there; a command that uses an old id says where the to-do went.`,
 	}
 
 	cmd.Flags().BoolVar(&copies, "copy", false, "copy them instead")
-	many.flags(cmd)
+	bulkFlags.flags(cmd)
 
 	return a.writeCommand(cmd, &opt, func(ctx context.Context, c *api.Client, cmd *cobra.Command, args []string) error {
-		to := a.resolveCase(ctx, c, args[len(args)-1])
-		op, what := "move", "moved to"
-		one := c.MoveEntry
+		destList := a.resolveCase(ctx, c, args[len(args)-1])
+		op, action := "move", "moved to"
+		transferOne := c.MoveEntry
 		if copies {
-			op, what = "copy", "copied to"
-			one = c.CopyEntry
+			op, action = "copy", "copied to"
+			transferOne = c.CopyEntry
 		}
 
-		if many.requested() {
-			if !many.dry {
-				if _, err := a.confirmCreate(ctx, c, cmd, to, many.yes); err != nil {
+		if bulkFlags.requested() {
+			if !bulkFlags.dry {
+				if _, err := a.confirmCreate(ctx, c, cmd, destList, bulkFlags.yes); err != nil {
 					return err
 				}
 			}
-			return a.bulk(ctx, c, cmd, args[:len(args)-1], many, api.Bulk{Op: op, To: to}, what+" "+cli.Safe(to)+":", opt)
+			return a.bulk(ctx, c, cmd, args[:len(args)-1], bulkFlags, api.Bulk{Op: op, To: destList}, action+" "+cli.Safe(destList)+":", opt)
 		}
 
-		t, err := a.which(ctx, c, cmd, args)
+		target, err := a.which(ctx, c, cmd, args)
 		if err != nil {
 			return err
 		}
-		list, ids := t.list, t.ids
-		created, err := a.confirmCreate(ctx, c, cmd, to, many.yes)
+		list, ids := target.list, target.ids
+		created, err := a.confirmCreate(ctx, c, cmd, destList, bulkFlags.yes)
 		if err != nil {
 			return err
 		}
 
 		if len(ids) == 1 {
-			e, meta, err := one(ctx, list, ids[0], to, a.confirmed.guard(opt, ids[0]))
+			e, meta, err := transferOne(ctx, list, ids[0], destList, a.confirmed.guard(opt, ids[0]))
 			if err != nil {
 				return err
 			}
 			a.recordRev(cmd, list, meta.Rev, op+" "+e.Title)
 			a.printCreated(cmd, created, e.List)
-			return a.printEntry(cmd, what, e)
+			return a.printEntry(cmd, action, e)
 		}
 
-		err = a.batch(ctx, c, cmd, list, ids, api.Command{Op: op, To: to}, what, opt)
-		a.printCreated(cmd, created && err == nil, to)
+		err = a.batch(ctx, c, cmd, list, ids, api.Command{Op: op, To: destList}, action, opt)
+		a.printCreated(cmd, created && err == nil, destList)
 		return err
 	})
 }
 
+// orderCommand returns 'todo order', which moves to-dos to another position in their list.
 func (a *app) orderCommand() *cobra.Command {
-	var p api.Place
+	var place api.Place
 	var before, after idFlag
 	var opt api.WriteOptions
 	cmd := &cobra.Command{
@@ -93,33 +95,33 @@ func (a *app) orderCommand() *cobra.Command {
 	}
 
 	f := cmd.Flags()
-	f.BoolVar(&p.First, "first", false, "move them to the top")
-	f.BoolVar(&p.Last, "last", false, "move them to the bottom")
+	f.BoolVar(&place.First, "first", false, "move them to the top")
+	f.BoolVar(&place.Last, "last", false, "move them to the bottom")
 	f.Var(&before, "before", "move them before `ID`")
 	f.Var(&after, "after", "move them after `ID`")
 	cmd.MarkFlagsMutuallyExclusive("first", "last", "before", "after")
 	cmd.MarkFlagsOneRequired("first", "last", "before", "after")
 
 	return a.writeCommand(cmd, &opt, func(ctx context.Context, c *api.Client, cmd *cobra.Command, args []string) error {
-		t, err := a.which(ctx, c, cmd, args)
+		target, err := a.which(ctx, c, cmd, args)
 		if err != nil {
 			return err
 		}
-		list, ids := t.list, t.ids
+		list, ids := target.list, target.ids
 
-		if p.Before, err = before.in(ctx, c, list); err != nil {
+		if place.Before, err = before.in(ctx, c, list); err != nil {
 			return err
 		}
-		if p.After, err = after.in(ctx, c, list); err != nil {
+		if place.After, err = after.in(ctx, c, list); err != nil {
 			return err
 		}
-		anchorID := p.Before + p.After // at most one of them is set
+		anchorID := place.Before + place.After // at most one of them is set
 		if slices.Contains(ids, anchorID) {
 			return cli.UsageError("a to-do cannot be moved before or after itself")
 		}
 
 		if len(ids) == 1 {
-			e, meta, err := c.PlaceEntry(ctx, list, ids[0], p, a.confirmed.guard(opt, ids[0]))
+			e, meta, err := c.PlaceEntry(ctx, list, ids[0], place, a.confirmed.guard(opt, ids[0]))
 			if err != nil {
 				return err
 			}
@@ -127,7 +129,8 @@ func (a *app) orderCommand() *cobra.Command {
 			return a.printEntry(cmd, "placed", e)
 		}
 
-		commands := []api.Command{{Op: "place", Place: &p}}
+		// The first to-do goes to the requested place, and each other one follows its predecessor.
+		commands := []api.Command{{Op: "place", Place: &place}}
 		for _, previous := range ids[:len(ids)-1] {
 			commands = append(commands, api.Command{Op: "place", Place: &api.Place{After: previous}})
 		}

@@ -11,9 +11,10 @@ import (
 	"todod/httpapi/api"
 )
 
+// newsCommand returns 'todo news', which prints the assignments and comments that concern the user.
 func (a *app) newsCommand() *cobra.Command {
 	var opt api.ReadOptions
-	var seen bool
+	var markSeen bool
 	cmd := &cobra.Command{
 		Use: "news", Short: "show what others assigned to you and their comments, newest first",
 		Long: "Shows the open to-dos that somebody else gave you in the last 30 days, in all lists, and the comments that concern you.\n" +
@@ -22,20 +23,20 @@ func (a *app) newsCommand() *cobra.Command {
 		Args:    cobra.NoArgs, ValidArgsFunction: cobra.NoFileCompletions,
 	}
 
-	cmd.Flags().BoolVar(&seen, "seen", false, "then mark them as seen, also in the web page")
+	cmd.Flags().BoolVar(&markSeen, "seen", false, "then mark them as seen, also in the web page")
 	return a.readCommand(cmd, &opt, func(ctx context.Context, c *api.Client, cmd *cobra.Command, _ []string) error {
 		if err := cli.NeedVersion(ctx, c, cli.NewsVersion, cli.Feature{Name: "'todo news'", Instead: "use 'todo mine'"}); err != nil {
 			return err
 		}
 
-		all, _, err := c.News(ctx, opt)
+		news, _, err := c.News(ctx, opt)
 		if err != nil {
 			return err
 		}
 
 		table := printable[api.NewsItem]{
-			whole: all,
-			rows:  all.News,
+			whole: news,
+			rows:  news.News,
 			head:  []string{"new", "when", "by", "what", "list", "id", "title", "comment"},
 			none:  "no news",
 			pager: a.page,
@@ -47,10 +48,10 @@ func (a *app) newsCommand() *cobra.Command {
 				return []string{mark, a.local(x.At), x.By, x.What, x.List, id(x.ID), x.Title, cmp.Or(x.Text, "-")}
 			},
 		}
-		newest := slices.IndexFunc(all.News, func(x api.NewsItem) bool { return x.New })
-		if err := table.print(cmd, a.Output); err != nil || !seen || newest < 0 {
+		newestUnseen := slices.IndexFunc(news.News, func(x api.NewsItem) bool { return x.New })
+		if err := table.print(cmd, a.Output); err != nil || !markSeen || newestUnseen < 0 {
 			return err
 		}
-		return c.SetNewsSeen(ctx, all.News[newest].At)
+		return c.SetNewsSeen(ctx, news.News[newestUnseen].At)
 	})
 }

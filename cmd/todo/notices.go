@@ -16,6 +16,7 @@ import (
 
 var noticeKinds = []string{"assigned", "added", "done"}
 
+// notifyCommand returns 'todo notify', which shows or sets the kinds of changes in a shared list that notify the user.
 func (a *app) notifyCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "notify LIST [assigned] [added] [done] | notify LIST none",
@@ -35,12 +36,12 @@ assigned. The other two are collected for a minute. Notices go only to the place
 
 	cmd.RunE = a.withWriteClient(func(ctx context.Context, c *api.Client, cmd *cobra.Command, args []string) error {
 		a.onlyShows = len(args) == 1
-		on := strings.FieldsFunc(strings.Join(args[1:], ","), func(r rune) bool { return r == ',' })
-		if slices.Equal(on, []string{"none"}) {
-			on = nil
+		kinds := strings.FieldsFunc(strings.Join(args[1:], ","), func(r rune) bool { return r == ',' })
+		if slices.Equal(kinds, []string{"none"}) {
+			kinds = nil
 		}
-		if i := slices.IndexFunc(on, func(kind string) bool { return !slices.Contains(noticeKinds, kind) }); i >= 0 {
-			return cli.UsageError("give any of assigned, added and done, or only none, not %q", on[i])
+		if i := slices.IndexFunc(kinds, func(kind string) bool { return !slices.Contains(noticeKinds, kind) }); i >= 0 {
+			return cli.UsageError("give any of assigned, added and done, or only none, not %q", kinds[i])
 		}
 
 		if err := cli.NeedVersion(ctx, c, cli.NoticesVersion, cli.Feature{Name: "getting notices", Exit: cli.Conflict}); err != nil {
@@ -49,30 +50,32 @@ assigned. The other two are collected for a minute. Notices go only to the place
 
 		list := a.resolveShared(ctx, c, args[0])
 		if len(args) > 1 {
-			if err := c.SetNotify(ctx, list, on...); err != nil {
+			if err := c.SetNotify(ctx, list, kinds...); err != nil {
 				return err
 			}
 		}
 
-		now, err := c.Notify(ctx, list)
+		current, err := c.Notify(ctx, list)
 		if err != nil {
 			return err
 		}
-		if len(now.On) > 0 {
+		if len(current.On) > 0 {
 			warnAboutNotices(ctx, c, cmd, list)
 		}
-		return a.report(cmd, now, fmt.Sprintf("notices of %s: %s", list, cmp.Or(strings.Join(now.On, ", "), "none")))
+		return a.report(cmd, current, fmt.Sprintf("notices of %s: %s", list, cmp.Or(strings.Join(current.On, ", "), "none")))
 	})
 	return cmd
 }
 
+// noticesCommand returns 'todo reminders notices', which turns notices and the daily summary on or off for one reminder
+// target.
 func (a *app) noticesCommand() *cobra.Command {
 	cmd := &cobra.Command{Use: "notices ID on|off", Short: "choose where notices and the daily summary go",
 		Long: "Turns notices and the daily summary on or off for the place with this id, which 'todo reminders' shows. " +
 			"They are off by default.",
 		Example: "  todo reminders notices k4qz7m2p9x1c on", Args: cobra.ExactArgs(2), ValidArgsFunction: cobra.NoFileCompletions}
 	cmd.RunE = a.withWriteClient(func(ctx context.Context, c *api.Client, cmd *cobra.Command, args []string) error {
-		says, ok := map[string]string{
+		message, ok := map[string]string{
 			"on":  "notices and your daily summary go there",
 			"off": "no notices and no daily summary go there",
 		}[args[1]]
@@ -85,11 +88,12 @@ func (a *app) noticesCommand() *cobra.Command {
 		if err := c.SetNotices(ctx, args[0], args[1] == "on"); err != nil {
 			return err
 		}
-		return a.report(cmd, map[string]any{"id": args[0], "notices": args[1] == "on"}, says)
+		return a.report(cmd, map[string]any{"id": args[0], "notices": args[1] == "on"}, message)
 	})
 	return cmd
 }
 
+// summaryCommand returns 'todo reminders summary', which shows or sets the time of the daily summary.
 func (a *app) summaryCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "summary [TIME|off]",
@@ -109,35 +113,36 @@ without muted lists and without what is assigned to others. Nothing is sent on a
 			}
 		}
 
-		p, err := c.Preferences(ctx)
+		prefs, err := c.Preferences(ctx)
 		if err != nil {
 			return err
 		}
 
-		says := "you get no daily summary"
-		if p.SummaryAt != "" {
-			says = fmt.Sprintf("you get a daily summary at %s (%s)", p.SummaryAt, cmp.Or(p.TZ, "UTC"))
+		message := "you get no daily summary"
+		if prefs.SummaryAt != "" {
+			message = fmt.Sprintf("you get a daily summary at %s (%s)", prefs.SummaryAt, cmp.Or(prefs.TZ, "UTC"))
 			warnAboutNotices(ctx, c, cmd, "")
 		}
-		return a.report(cmd, map[string]string{"summary_at": p.SummaryAt, "tz": p.TZ}, says)
+		return a.report(cmd, map[string]string{"summary_at": prefs.SummaryAt, "tz": prefs.TZ}, message)
 	})
 	return cmd
 }
 
+// setSummary sets the time of the daily summary from a text such as "7:00". The text "off" turns the summary off.
 func (a *app) setSummary(ctx context.Context, c *api.Client, text string) error {
-	at := ""
+	timeOfDay := ""
 	if clock, err := time.Parse("15:04", text); err == nil {
-		at = clock.Format("15:04")
+		timeOfDay = clock.Format("15:04")
 	} else if text != "off" {
 		return cli.UsageError("give a time of day like 7:00, or off, not %q", text)
 	}
 	if err := cli.NeedVersion(ctx, c, cli.NoticesVersion, cli.Feature{Name: "a daily summary", Exit: cli.Conflict}); err != nil {
 		return err
 	}
-	if at != "" {
+	if timeOfDay != "" {
 		a.adoptZone(ctx, c)
 	}
-	return c.SummaryAt(ctx, at)
+	return c.SummaryAt(ctx, timeOfDay)
 }
 
 // warnAboutNotices warns if no target gets notices, or if the list is muted.
@@ -154,9 +159,9 @@ func warnAboutNotices(ctx context.Context, c *api.Client, cmd *cobra.Command, li
 }
 
 // report prints a result as JSON if that was asked for, or else as one line.
-func (a *app) report(cmd *cobra.Command, whole any, line string) error {
+func (a *app) report(cmd *cobra.Command, jsonValue any, line string) error {
 	if a.Output == "json" || a.Output == "ndjson" {
-		return cli.PrintJSON(cmd.OutOrStdout(), whole)
+		return cli.PrintJSON(cmd.OutOrStdout(), jsonValue)
 	}
 	_, err := fmt.Fprintln(cmd.OutOrStdout(), cli.Safe(line))
 	return err

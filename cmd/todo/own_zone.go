@@ -11,6 +11,7 @@ import (
 	"todod/httpapi/api"
 )
 
+// ownZoneCommand returns 'todo reminders zone', which shows or sets the user's time zone.
 func (a *app) ownZoneCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "zone [ZONE]",
@@ -30,11 +31,11 @@ If you have none yet, 'todo login' and 'todo remind-to' set it to the zone of th
 			}
 		}
 
-		p, err := c.Preferences(ctx)
+		prefs, err := c.Preferences(ctx)
 		if err != nil {
 			return err
 		}
-		return a.report(cmd, map[string]string{"tz": p.TZ}, "your lists without a time zone use "+cmp.Or(p.TZ, "UTC"))
+		return a.report(cmd, map[string]string{"tz": prefs.TZ}, "your lists without a time zone use "+cmp.Or(prefs.TZ, "UTC"))
 	})
 	return cmd
 }

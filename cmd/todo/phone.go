@@ -24,8 +24,8 @@ type phoneAccount struct {
 }
 
 // addPhone creates a token for a phone and prints the account settings.
-func (a *app) addPhone(ctx context.Context, c *api.Client, cmd *cobra.Command, t api.NewCredential) error {
-	who, err := c.Session(ctx)
+func (a *app) addPhone(ctx context.Context, c *api.Client, cmd *cobra.Command, request api.NewCredential) error {
+	session, err := c.Session(ctx)
 	if err != nil {
 		return err
 	}
@@ -34,41 +34,42 @@ func (a *app) addPhone(ctx context.Context, c *api.Client, cmd *cobra.Command, t
 		return err
 	}
 
-	node := addressForPhones(c, &cluster)
-	out := phoneAccount{Server: node.String() + "/dav/", User: "any name", Password: "any password"}
-	if who.Person != nil {
-		made, err := a.newToken(ctx, c, cmd, t)
+	nodeURL := addressForPhones(c, &cluster)
+	account := phoneAccount{Server: nodeURL.String() + "/dav/", User: "any name", Password: "any password"}
+	if session.Person != nil { // a cluster without accounts needs no token
+		made, err := a.newToken(ctx, c, cmd, request)
 		if err != nil {
 			return err
 		}
-		out.User = who.Person.Name
-		out.Password = made.Token
+		account.User = session.Person.Name
+		account.Password = made.Token
 	}
 
-	public := slices.ContainsFunc(cluster.Certificates, func(s api.Certificate) bool {
-		return s.Host == node.Hostname() && !s.Ends.IsZero()
+	// Without a certificate from a public CA, the phone must first trust the cluster's own CA.
+	hasPublicCert := slices.ContainsFunc(cluster.Certificates, func(s api.Certificate) bool {
+		return s.Host == nodeURL.Hostname() && !s.Ends.IsZero()
 	})
 	if cluster.Address != nil {
-		public = !cluster.Address.OwnCA
+		hasPublicCert = !cluster.Address.OwnCA
 	}
-	if node.Scheme == "https" && cluster.CA != "" && !public {
-		out.Trust = node.String() + "/ca.pem"
+	if nodeURL.Scheme == "https" && cluster.CA != "" && !hasPublicCert {
+		account.Trust = nodeURL.String() + "/ca.pem"
 	}
 
 	if a.JSON() {
-		return cli.PrintJSON(cmd.OutOrStdout(), out)
+		return cli.PrintJSON(cmd.OutOrStdout(), account)
 	}
 
-	if !reachable(node) {
+	if !reachable(nodeURL) {
 		fmt.Fprintln(cmd.ErrOrStderr(), "phones cannot use this address: they need one with HTTPS, which 'todod setup' sets up on a node")
 	}
-	fmt.Fprint(cmd.OutOrStdout(), out.text())
-	if code, err := qr.EncodeText(out.Server, qr.Low); err == nil && cli.Terminal(cmd.OutOrStdout()) {
+	fmt.Fprint(cmd.OutOrStdout(), account.text())
+	if code, err := qr.EncodeText(account.Server, qr.Low); err == nil && cli.Terminal(cmd.OutOrStdout()) {
 		fmt.Fprint(cmd.OutOrStdout(), "\nScan this code for the server address:\n\n"+renderQR(code, cli.Paint(cmd.OutOrStdout(), a.env)))
 	}
-	if who.Person != nil {
+	if session.Person != nil {
 		fmt.Fprint(cmd.OutOrStdout(),
-			cli.Hintf(cmd, "\nThe password is shown only now. It ends %s, or with 'todo token --end ID'.\n", lifetime(t.Days)))
+			cli.Hintf(cmd, "\nThe password is shown only now. It ends %s, or with 'todo token --end ID'.\n", lifetime(request.Days)))
 	}
 	return nil
 }
@@ -81,6 +82,7 @@ func lifetime(days int) string {
 	return "when it was not used for 180 days"
 }
 
+// text returns the instructions for setting up the account on a phone.
 func (p *phoneAccount) text() string {
 	var b strings.Builder
 	add := "Add"
@@ -108,7 +110,7 @@ func renderQR(code *qr.QrCode, paint func(sgr, text string) string) string {
 	for y := -margin; y < code.Size()+margin; y += 2 {
 		line := ""
 		for x := -margin; x < code.Size()+margin; x++ {
-			half := 0
+			half := 0 // bit 0 is the upper module, and bit 1 the lower one
 			if code.Module(x, y) {
 				half = 1
 			}
@@ -125,26 +127,27 @@ func renderQR(code *qr.QrCode, paint func(sgr, text string) string) string {
 // halfBlocks are the block characters: empty, upper half, lower half and full.
 var halfBlocks = [4]string{" ", "▀", "▄", "█"}
 
-// addressForPhones returns the cluster's address, or else that of a live node that phones can most likely use.
+// addressForPhones returns the first address that uses HTTPS and is not loopback, or else the first of all. It tries
+// the cluster's shared address, the client's addresses and those of the members, without members that are down.
 func addressForPhones(c *api.Client, cluster *api.Cluster) *url.URL {
-	all := c.Addrs()
+	addrs := c.Addrs()
 	for _, m := range cluster.Members {
-		at, err := c.At(m.HTTP)
+		memberClient, err := c.At(m.HTTP)
 		switch {
-		case err != nil:
+		case err != nil: // the member has no usable address
 		case m.Alive == nil || *m.Alive:
-			all = append(all, at.Addrs()...)
-		default:
-			all = slices.DeleteFunc(all, func(node string) bool { return node == at.Addrs()[0] })
+			addrs = append(addrs, memberClient.Addrs()...)
+		default: // the member is down
+			addrs = slices.DeleteFunc(addrs, func(node string) bool { return node == memberClient.Addrs()[0] })
 		}
 	}
 
 	if cluster.Address != nil {
-		all = append([]string{cluster.Address.URL}, all...)
+		addrs = append([]string{cluster.Address.URL}, addrs...)
 	}
 
-	var first *url.URL
-	for _, node := range all {
+	var fallback *url.URL
+	for _, node := range addrs {
 		if !strings.Contains(node, "://") {
 			node = "http://" + node
 		}
@@ -156,11 +159,11 @@ func addressForPhones(c *api.Client, cluster *api.Cluster) *url.URL {
 		if reachable(u) {
 			return u
 		}
-		if first == nil {
-			first = u
+		if fallback == nil {
+			fallback = u
 		}
 	}
-	return first
+	return fallback
 }
 
 // reachable reports whether u uses HTTPS and is not a loopback address.

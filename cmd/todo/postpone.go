@@ -15,10 +15,12 @@ import (
 	"todod/httpapi/api"
 )
 
+// postponeCommand returns 'todo postpone', which moves to-dos to a given day or by a span of time. Of a repeating
+// to-do, only the current occurrence moves.
 func (a *app) postponeCommand() *cobra.Command {
 	var to string
 	var opt api.WriteOptions
-	var many bulk
+	var bulkFlags bulk
 	cmd := &cobra.Command{
 		Use: "postpone WHICH [DAY]", Short: "move to-dos to another day, and keep the rhythm of repeats",
 		Long: `Moves to-dos to another day. Of a to-do that repeats, only the current occurrence moves, and the later ones keep
@@ -34,7 +36,7 @@ A script gives the day with --to, and without that it gets tomorrow.
 
 	cmd.Flags().StringVar(&to, "to", "tomorrow", "the new `DATE`, with or without a time")
 	_ = cmd.RegisterFlagCompletionFunc("to", cobra.NoFileCompletions)
-	many.flags(cmd)
+	bulkFlags.flags(cmd)
 
 	return a.writeCommand(cmd, &opt, func(ctx context.Context, c *api.Client, cmd *cobra.Command, args []string) error {
 		day, ok := quick.ParseDue(to, a.quickOptions())
@@ -53,29 +55,29 @@ A script gives the day with --to, and without that it gets tomorrow.
 		opt.TZ = zone(a.now())
 		// A person who gives no day gets one more day, because the default "tomorrow" may be before the due date.
 		byOneDay := a.looseNames && !cmd.Flag("to").Changed
-		if byOneDay && many.requested() {
-			return a.postponeMatches(ctx, c, cmd, args, many, opt)
+		if byOneDay && bulkFlags.requested() {
+			return a.postponeMatches(ctx, c, cmd, args, bulkFlags, opt)
 		}
-		if many.requested() {
-			return a.bulk(ctx, c, cmd, args, many, api.Bulk{Op: "patch", EntryPatch: patch}, "postponed", opt)
+		if bulkFlags.requested() {
+			return a.bulk(ctx, c, cmd, args, bulkFlags, api.Bulk{Op: "patch", EntryPatch: patch}, "postponed", opt)
 		}
 
-		t, err := a.which(ctx, c, cmd, args)
+		target, err := a.which(ctx, c, cmd, args)
 		if err != nil {
 			return err
 		}
-		if byOneDay && len(t.words) == 0 {
-			t.words = oneDay
+		if byOneDay && len(target.words) == 0 {
+			target.words = oneDay
 		}
-		if _, _, isSpan := a.spanFrom(a.now(), t.words); isSpan {
-			return a.postponeBy(ctx, c, cmd, t, opt)
+		if _, _, isSpan := a.spanFrom(a.now(), target.words); isSpan { // such as "2 days"
+			return a.postponeBy(ctx, c, cmd, target, opt)
 		}
 
-		if date, clock, ok := a.dayOf(t.words); ok {
-			printRemarks(cmd, a.fieldsOf(t.words, "", "").Remarks)
+		if date, clock, ok := a.dayOf(target.words); ok { // such as "monday"
+			printRemarks(cmd, a.fieldsOf(target.words, "", "").Remarks)
 			patch = dayPatch(date, clock)
 		}
-		return a.batch(ctx, c, cmd, t.list, t.ids, api.Command{Op: "patch", EntryPatch: patch}, "postponed", opt)
+		return a.batch(ctx, c, cmd, target.list, target.ids, api.Command{Op: "patch", EntryPatch: patch}, "postponed", opt)
 	})
 }
 
@@ -84,20 +86,20 @@ var oneDay = []string{"1 day"}
 
 // postponeMatches shows the to-dos that match a filter, asks, and moves each by one day.
 func (a *app) postponeMatches(
-	ctx context.Context, c *api.Client, cmd *cobra.Command, args []string, many bulk, opt api.WriteOptions,
+	ctx context.Context, c *api.Client, cmd *cobra.Command, args []string, bulkFlags bulk, opt api.WriteOptions,
 ) error {
-	list, err := a.bulkList(ctx, c, cmd, args, many, opt)
+	list, err := a.bulkList(ctx, c, cmd, args, bulkFlags, opt)
 	if err != nil {
 		return err
 	}
-	query := api.EntriesQuery{Filter: many.filter, TZ: opt.TZ, Limit: todo.MaxBatch}
+	query := api.EntriesQuery{Filter: bulkFlags.filter, TZ: opt.TZ, Limit: todo.MaxBatch}
 	page, _, err := c.Entries(ctx, list, query, api.ReadOptions{})
 	switch {
 	case err != nil:
 		return err
 	case page.Next != "":
 		return cli.UsageError("these are too many: at most %d to-dos at once", todo.MaxBatch)
-	case many.dry || len(page.Entries) == 0:
+	case bulkFlags.dry || len(page.Entries) == 0:
 		return a.printBulk(cmd, list, "would be postponed", api.BulkResult{IDs: idsOf(page.Entries)})
 	}
 	if err := a.confirmMatches(cmd, list, page.Entries, "postponed"); err != nil {
@@ -107,9 +109,10 @@ func (a *app) postponeMatches(
 	return a.postponeBy(ctx, c, cmd, target{list: list, ids: idsOf(page.Entries), words: oneDay}, opt)
 }
 
-// postponeBy moves each to-do by the span that the WORDS name.
+// postponeBy moves each to-do of t by the span in its trailing words, such as "2 days", in one batch. The span counts
+// from the due date, or from now if that has passed or is missing.
 func (a *app) postponeBy(ctx context.Context, c *api.Client, cmd *cobra.Command, t target, opt api.WriteOptions) error {
-	l, err := zones.ReadList(ctx, c, t.list)
+	list, err := zones.ReadList(ctx, c, t.list)
 	if err != nil {
 		return err
 	}
@@ -122,12 +125,13 @@ func (a *app) postponeBy(ctx context.Context, c *api.Client, cmd *cobra.Command,
 
 	var commands []api.Command
 	for _, e := range todos {
-		start := dueOrNow(e, zones.Of(&l), a.now())
+		start := dueOrNow(e, zones.Of(&list), a.now())
 		date, clock, ok := a.spanFrom(start, t.words)
 		if !ok {
 			return cli.UsageError("that is too far ahead: give a date")
 		}
-		patch := zones.Typed(dayPatch(date, clock), &e, &l, zone(a.now()))
+		// The new date and time are in the user's zone, which may differ from that of the to-do.
+		patch := zones.Typed(dayPatch(date, clock), &e, &list, zone(a.now()))
 		commands = append(commands, api.Command{Op: "patch", EntryPatch: patch})
 	}
 

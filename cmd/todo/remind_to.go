@@ -15,6 +15,8 @@ import (
 	"todod/httpapi/api"
 )
 
+// remindToCommand returns 'todo remind-to', which adds a target for reminders and reports whether a first message
+// reached it.
 func (a *app) remindToCommand() *cobra.Command {
 	var t api.NewTarget
 	var smtp, token string
@@ -68,26 +70,26 @@ sender. Percent-encode spaces and signs in the password, as in %20.`,
 				return err
 			}
 		}
-		made, err := c.AddTarget(ctx, t)
+		created, err := c.AddTarget(ctx, t)
 		if err != nil {
 			return err
 		}
 		a.adoptZone(ctx, c)
 		var alertsErr error
 		if alerts {
-			alertsErr = setAlerts(ctx, c, made.ID, true)
+			alertsErr = setAlerts(ctx, c, created.ID, true)
 			if me, err := c.Session(ctx); err == nil && me.Person != nil && me.Person.Role != "admin" {
 				fmt.Fprintln(cmd.ErrOrStderr(), "only admins get alerts, so none go there until you are one")
 			}
 		}
-		remarkOnTwin(ctx, c, cmd, &made.Target)
-		target, timedOut := awaitFirstResult(ctx, c, made.Target)
+		remarkOnTwin(ctx, c, cmd, &created.Target)
+		target, timedOut := awaitFirstResult(ctx, c, created.Target)
 		if timedOut {
 			printHint(cmd, "%s", silenceRemark(target.Kind, smtp))
 		}
 
-		made.Target = target
-		return cmp.Or(a.reportTarget(cmd, &made), alertsErr) // the target exists, and its secret is shown only once
+		created.Target = target
+		return cmp.Or(a.reportTarget(cmd, &created), alertsErr) // the target exists, and its secret is shown only once
 	})
 	return cmd
 }
@@ -122,31 +124,32 @@ func remarkOnTwin(ctx context.Context, c *api.Client, cmd *cobra.Command, added 
 // firstResultWait is how long a command waits for a test message. The node itself waits longer.
 const firstResultWait = 12 * time.Second
 
-// awaitFirstResult returns the target once its first message was tried. timedOut is true if the node has no result
-// after firstResultWait. If the node cannot be asked, it returns the target unchanged.
+// awaitFirstResult polls until the node has tried to send a message to a reminder target, and returns the target with
+// the result. timedOut is true if there is none after firstResultWait. If the node cannot be asked, it returns added
+// unchanged.
 func awaitFirstResult(ctx context.Context, c *api.Client, added api.Target) (target api.Target, timedOut bool) {
-	end := time.Now().Add(firstResultWait)
-	ctx, cancel := context.WithDeadline(ctx, end.Add(2*time.Second)) // the last read begins at the end
+	deadline := time.Now().Add(firstResultWait)
+	ctx, cancel := context.WithDeadline(ctx, deadline.Add(2*time.Second)) // the last read begins at the end
 	defer cancel()
 	if !cli.AtVersion(ctx, c, cli.TestMessageVersion) {
 		return added, false
 	}
 
 	for pause := 20 * time.Millisecond; ; pause = min(2*pause, time.Second) {
-		all, err := c.Reminders(ctx)
-		i := slices.IndexFunc(all.Targets, func(t api.Target) bool { return t.ID == added.ID })
+		reminders, err := c.Reminders(ctx)
+		i := slices.IndexFunc(reminders.Targets, func(t api.Target) bool { return t.ID == added.ID })
 		if err != nil || i < 0 {
 			return added, false
 		}
-		if !all.Targets[i].LastTried.IsZero() {
-			return all.Targets[i], false
+		if !reminders.Targets[i].LastTried.IsZero() {
+			return reminders.Targets[i], false
 		}
 
-		left := time.Until(end)
-		if left <= 0 {
-			return all.Targets[i], true
+		remaining := time.Until(deadline)
+		if remaining <= 0 {
+			return reminders.Targets[i], true
 		}
-		if !cli.Sleep(ctx, min(pause, left)) {
+		if !cli.Sleep(ctx, min(pause, remaining)) {
 			return added, false
 		}
 	}
@@ -164,21 +167,22 @@ func silenceRemark(kind, smtp string) string {
 	return "the mail server is silent so far: if it begins with TLS, as on port 465, it needs smtps:// in place of smtp://"
 }
 
-func (a *app) reportTarget(cmd *cobra.Command, made *api.MadeTarget) error {
+// reportTarget prints a new reminder target, the result of its first message, and its signing secret if it has one.
+func (a *app) reportTarget(cmd *cobra.Command, target *api.MadeTarget) error {
 	if a.Output == "json" || a.Output == "ndjson" {
-		return cli.PrintJSON(cmd.OutOrStdout(), made)
+		return cli.PrintJSON(cmd.OutOrStdout(), target)
 	}
 	result := "arrived"
 	switch {
-	case made.LastTried.IsZero():
+	case target.LastTried.IsZero():
 		result = cli.Hint(cmd, "is on its way: 'todo reminders' shows if it fails")
-	case made.LastError != "":
+	case target.LastError != "":
 		result = cli.Hintf(cmd, "failed: %s\n'todo reminders remove %s' removes this target",
-			cli.Safe(made.LastError), cli.Safe(made.ID))
+			cli.Safe(target.LastError), cli.Safe(target.ID))
 	}
-	fmt.Fprintf(cmd.OutOrStdout(), "reminders go to %s (%s); a first message %s\n", cli.Safe(made.Address), made.Kind, result)
-	if made.Secret != "" {
-		fmt.Fprintln(cmd.OutOrStdout(), "signed with "+cli.Safe(made.Secret))
+	fmt.Fprintf(cmd.OutOrStdout(), "reminders go to %s (%s); a first message %s\n", cli.Safe(target.Address), target.Kind, result)
+	if target.Secret != "" {
+		fmt.Fprintln(cmd.OutOrStdout(), "signed with "+cli.Safe(target.Secret))
 	}
 	return nil
 }

@@ -12,6 +12,7 @@ import (
 	"todod/httpapi/api"
 )
 
+// defaultReminderCommand returns 'todo reminders default', which sets the reminder that new to-dos with a time get.
 func (a *app) defaultReminderCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "default BEFORE|none",
@@ -25,10 +26,10 @@ func (a *app) defaultReminderCommand() *cobra.Command {
 
 	cmd.RunE = a.withWriteClient(func(ctx context.Context, c *api.Client, cmd *cobra.Command, args []string) error {
 		remind := reminderOf(args[0])
-		says := "to-dos that you type with a time get this reminder"
+		message := "to-dos that you type with a time get this reminder"
 		if args[0] == "none" {
 			remind = ""
-			says = "to-dos get no reminder unless you set one"
+			message = "to-dos get no reminder unless you set one"
 		} else if args[0] != "0" && !reminderOffset.MatchString(args[0]) {
 			return cli.UsageError("give a time such as 15m, 1h or 0, or none, not %q", args[0])
 		}
@@ -37,11 +38,12 @@ func (a *app) defaultReminderCommand() *cobra.Command {
 			return err
 		}
 		err := c.SetDefaultReminder(ctx, remind)
-		return printSuccess(cmd, err, says)
+		return printSuccess(cmd, err, message)
 	})
 	return cmd
 }
 
+// languageCommand returns 'todo reminders language', which shows or sets the language of reminders and notices.
 func (a *app) languageCommand() *cobra.Command {
 	cmd := &cobra.Command{Use: "language [CODE]", Short: "show or choose the language of your reminders and notices",
 		Long: "Sets the language of all messages to your places, by a code such as en, de, es or fr. " +
@@ -57,12 +59,14 @@ func (a *app) languageCommand() *cobra.Command {
 				return err
 			}
 		}
-		p, err := c.Preferences(ctx)
-		return printSuccess(cmd, err, "language of your messages: "+cmp.Or(p.Language, "en"))
+		prefs, err := c.Preferences(ctx)
+		return printSuccess(cmd, err, "language of your messages: "+cmp.Or(prefs.Language, "en"))
 	})
 	return cmd
 }
 
+// testTargetCommand returns 'todo reminders test', which sends a test message to a reminder target and waits for the
+// result.
 func (a *app) testTargetCommand() *cobra.Command {
 	cmd := &cobra.Command{Use: "test ID", Short: "send a test message to a place",
 		Long: "Sends a test message to the place with this id, which 'todo reminders' shows, and prints the result. " +
@@ -76,15 +80,15 @@ func (a *app) testTargetCommand() *cobra.Command {
 			return err
 		}
 
-		t, timedOut := awaitFirstResult(ctx, c, api.Target{ID: args[0]})
+		target, timedOut := awaitFirstResult(ctx, c, api.Target{ID: args[0]})
 		switch {
 		case timedOut: // a script must not take a dead server for a working one
-			printHint(cmd, "%s", silenceRemark(t.Kind, ""))
+			printHint(cmd, "%s", silenceRemark(target.Kind, ""))
 			err := errors.New("the test message has not arrived yet: 'todo reminders' shows if it fails")
 			return &cli.Error{Code: cli.Failed, Err: err}
-		case t.LastError != "":
-			return &cli.Error{Code: cli.Failed, Err: fmt.Errorf("the test message failed: %s", t.LastError)}
-		case t.LastTried.IsZero():
+		case target.LastError != "":
+			return &cli.Error{Code: cli.Failed, Err: fmt.Errorf("the test message failed: %s", target.LastError)}
+		case target.LastTried.IsZero(): // the result could not be read
 			fmt.Fprintln(cmd.OutOrStdout(), cli.Hint(cmd, "the test message is on its way: 'todo reminders' shows if it fails"))
 		default:
 			fmt.Fprintln(cmd.OutOrStdout(), "the test message arrived")

@@ -18,20 +18,22 @@ import (
 // reminderOffset matches a typed reminder: minutes, hours, days or weeks before a to-do is due.
 var reminderOffset = regexp.MustCompile(`^(\d{1,4})([mhdw])$`)
 
-// reminderOf converts a typed reminder to the API format.
+// reminderOf converts a typed reminder to the API format: "15m" gives "-PT15M", and "2d" gives "-P2D". Other text, such
+// as a timestamp, stays as it is.
 func reminderOf(text string) string {
-	found := reminderOffset.FindStringSubmatch(text)
+	match := reminderOffset.FindStringSubmatch(text)
 	switch {
-	case text == "0", found != nil && strings.Trim(found[1], "0") == "":
+	case text == "0", match != nil && strings.Trim(match[1], "0") == "":
 		return "PT0S"
-	case found == nil:
+	case match == nil:
 		return text
-	case found[2] == "m" || found[2] == "h":
-		return "-PT" + strings.ToUpper(found[0])
+	case match[2] == "m" || match[2] == "h":
+		return "-PT" + strings.ToUpper(match[0])
 	}
-	return "-P" + strings.ToUpper(found[0])
+	return "-P" + strings.ToUpper(match[0])
 }
 
+// remindersCommand returns 'todo reminders', which prints the next reminders and their targets, with its subcommands.
 func (a *app) remindersCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "reminders", Short: "show which reminders come next, and where they go",
@@ -42,12 +44,12 @@ sets another time. One that repeats reminds at each date until it is done.`,
 	}
 
 	cmd.RunE = a.withClient(func(ctx context.Context, c *api.Client, cmd *cobra.Command, _ []string) error {
-		all, err := c.Reminders(ctx)
+		reminders, err := c.Reminders(ctx)
 		if err != nil {
 			return err
 		}
-		text := func(w io.Writer) error { return a.remindersText(cmd, w, &all) }
-		return printable[api.NextReminder]{whole: all, rows: all.Next, head: []string{"at", "list", "id", "title", "date"}, table: text,
+		text := func(w io.Writer) error { return a.remindersText(cmd, w, &reminders) }
+		return printable[api.NextReminder]{whole: reminders, rows: reminders.Next, head: []string{"at", "list", "id", "title", "date"}, table: text,
 			cells: func(r api.NextReminder) []string {
 				return []string{r.At.Format(time.RFC3339), r.List, fmt.Sprint(r.ID), r.Title, r.Date}
 			}}.print(cmd, a.Output)
@@ -72,40 +74,42 @@ sets another time. One that repeats reminds at each date until it is done.`,
 	return cmd
 }
 
-func (a *app) remindersText(cmd *cobra.Command, w io.Writer, all *api.Reminders) error {
-	rows := make([][]string, 0, len(all.Next))
-	for _, r := range all.Next {
+// remindersText writes the output of 'todo reminders': the next and the snoozed reminders, each target with its status,
+// and any warnings.
+func (a *app) remindersText(cmd *cobra.Command, w io.Writer, reminders *api.Reminders) error {
+	rows := make([][]string, 0, len(reminders.Next))
+	for _, r := range reminders.Next {
 		rows = append(rows, []string{r.At.In(a.now().Location()).Format("Mon 2 Jan 2006 15:04"), fmt.Sprint(r.List, " ", r.ID), r.Title})
 	}
 	if err := cli.Table(w, rows); err != nil {
 		return err
 	}
-	if err := a.snoozesText(w, all.Snoozed); err != nil {
+	if err := a.snoozesText(w, reminders.Snoozed); err != nil {
 		return err
 	}
-	if len(rows)+len(all.Snoozed) == 0 {
+	if len(rows)+len(reminders.Snoozed) == 0 {
 		fmt.Fprintln(w, cli.Hint(cmd, "no reminder is set: 'todo add --remind' or 'todo edit --remind' sets one"))
 	}
 	fmt.Fprintln(w)
 
 	rows = nil
-	for _, t := range all.Targets {
-		off := ""
-		if t.Off != "" {
-			off = "off: " + t.Off
-		} else if t.LastError != "" {
-			off = "failing: " + t.LastError
-		} else if t.Alerts && t.Notices {
-			off = "with alerts and notices"
-		} else if t.Notices {
-			off = "with notices"
-		} else if t.Alerts {
-			off = "with alerts"
+	for _, target := range reminders.Targets {
+		status := ""
+		if target.Off != "" {
+			status = "off: " + target.Off
+		} else if target.LastError != "" {
+			status = "failing: " + target.LastError
+		} else if target.Alerts && target.Notices {
+			status = "with alerts and notices"
+		} else if target.Notices {
+			status = "with notices"
+		} else if target.Alerts {
+			status = "with alerts"
 		}
-		if t.Changes != nil {
-			off = strings.TrimPrefix(off+"; gets "+changesText(t.Changes), "; ")
+		if target.Changes != nil {
+			status = strings.TrimPrefix(status+"; gets "+changesText(target.Changes), "; ")
 		}
-		rows = append(rows, []string{t.ID, t.Kind, t.Address, off})
+		rows = append(rows, []string{target.ID, target.Kind, target.Address, status})
 	}
 
 	if len(rows) == 0 {
@@ -115,13 +119,13 @@ func (a *app) remindersText(cmd *cobra.Command, w io.Writer, all *api.Reminders)
 		return err
 	}
 
-	if len(all.Muted) > 0 {
-		fmt.Fprintln(w, "muted: "+cli.Safe(strings.Join(all.Muted, ", ")))
+	if len(reminders.Muted) > 0 {
+		fmt.Fprintln(w, "muted: "+cli.Safe(strings.Join(reminders.Muted, ", ")))
 	}
-	if all.PushWarning != "" {
-		fmt.Fprintln(w, cli.Safe(cli.CloseAdvice(cmd, all.PushWarning)))
+	if reminders.PushWarning != "" {
+		fmt.Fprintln(w, cli.Safe(cli.CloseAdvice(cmd, reminders.PushWarning)))
 	}
-	if n := len(all.Failed) + len(all.Waiting); n > 0 {
+	if n := len(reminders.Failed) + len(reminders.Waiting); n > 0 {
 		fmt.Fprintln(w, cli.Hintf(cmd, "%d did not arrive: 'todo reminders failed' shows them", n))
 	}
 	return nil
@@ -136,16 +140,16 @@ func (a *app) warnAboutReminders(ctx context.Context, c *api.Client, cmd *cobra.
 		return
 	}
 
-	all, err := c.Reminders(ctx)
+	reminders, err := c.Reminders(ctx)
 	if err != nil {
 		return // the to-do is stored, and this is only advice
 	}
 
-	if slices.Contains(all.UTC, e.List) {
+	if slices.Contains(reminders.UTC, e.List) {
 		printHint(cmd, "%s has no time zone, so its reminders ring in UTC: 'todo list %s --tz Europe/Berlin' sets one",
 			e.List, cli.ShellWord(e.List))
 	}
-	for _, list := range all.Muted {
+	for _, list := range reminders.Muted {
 		if list == e.List {
 			printHint(cmd, "you muted the reminders of %s: 'todo reminders unmute %s' turns them on",
 				list, cli.ShellWord(list))
@@ -153,18 +157,19 @@ func (a *app) warnAboutReminders(ctx context.Context, c *api.Client, cmd *cobra.
 		}
 	}
 
-	for _, t := range all.Targets {
-		if t.Off == "" && t.LastError == "" {
+	for _, t := range reminders.Targets {
+		if t.Off == "" && t.LastError == "" { // one working target is enough
 			return
 		}
 	}
-	if len(all.Targets) > 0 {
+	if len(reminders.Targets) > 0 {
 		printHint(cmd, "your reminders do not arrive: 'todo reminders' says why")
 		return
 	}
 	printHint(cmd, noTargetHint)
 }
 
+// failedCommand returns 'todo reminders failed', which prints the reminders that were given up or wait for a retry.
 func (a *app) failedCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:               "failed",
@@ -174,7 +179,7 @@ func (a *app) failedCommand() *cobra.Command {
 		ValidArgsFunction: cobra.NoFileCompletions,
 	}
 	cmd.RunE = a.withClient(func(ctx context.Context, c *api.Client, cmd *cobra.Command, _ []string) error {
-		all, err := c.Reminders(ctx)
+		reminders, err := c.Reminders(ctx)
 		if err != nil {
 			return err
 		}
@@ -183,15 +188,15 @@ func (a *app) failedCommand() *cobra.Command {
 			return []string{f.GivenUp.In(a.now().Location()).Format("2 Jan 2006 15:04"), f.Target, strings.Join(f.Titles, ", "), f.Error}
 		}
 		text := func(w io.Writer) error {
-			if len(all.Failed)+len(all.Waiting) == 0 {
+			if len(reminders.Failed)+len(reminders.Waiting) == 0 {
 				_, err := fmt.Fprintln(w, "no reminder is waiting or was given up")
 				return err
 			}
 			rows := [][]string{{"GIVEN UP", "TARGET", "TO-DO", "BECAUSE"}}
-			for _, f := range all.Failed {
+			for _, f := range reminders.Failed {
 				rows = append(rows, cells(f))
 			}
-			for _, m := range all.Waiting {
+			for _, m := range reminders.Waiting {
 				rows = append(rows, []string{
 					m.NextTry.In(a.now().Location()).Format("no, next try 15:04"),
 					m.Target,
@@ -203,8 +208,8 @@ func (a *app) failedCommand() *cobra.Command {
 		}
 
 		return printable[api.FailedReminder]{
-			whole: all.Failed,
-			rows:  all.Failed,
+			whole: reminders.Failed,
+			rows:  reminders.Failed,
 			head:  []string{"given_up", "target", "titles", "error"},
 			cells: cells,
 			table: text,
@@ -213,6 +218,7 @@ func (a *app) failedCommand() *cobra.Command {
 	return cmd
 }
 
+// retryCommand returns 'todo reminders retry', which sends the failed reminders again.
 func (a *app) retryCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:               "retry",
@@ -222,25 +228,26 @@ func (a *app) retryCommand() *cobra.Command {
 		ValidArgsFunction: cobra.NoFileCompletions,
 	}
 	cmd.RunE = a.withWriteClient(func(ctx context.Context, c *api.Client, cmd *cobra.Command, _ []string) error {
-		out, err := c.RetryReminders(ctx)
+		result, err := c.RetryReminders(ctx)
 		if err == nil {
-			fmt.Fprintf(cmd.OutOrStdout(), "sending %d again\n", out.Messages)
+			fmt.Fprintf(cmd.OutOrStdout(), "sending %d again\n", result.Messages)
 		}
-		if out.Left > 0 {
+		if result.Left > 0 {
 			fmt.Fprintf(cmd.ErrOrStderr(),
-				"%d more must wait, because a target gets five messages a minute: run this again in a minute\n", out.Left)
+				"%d more must wait, because a target gets five messages a minute: run this again in a minute\n", result.Left)
 		}
 		return err
 	})
 	return cmd
 }
 
-func (a *app) muteCommand(name string, off bool) *cobra.Command {
+// muteCommand returns 'todo reminders mute' or 'todo reminders unmute', which turn the reminders of a list off or on.
+func (a *app) muteCommand(name string, mute bool) *cobra.Command {
 	short := "get the reminders of a list again"
-	says := "you get the reminders of "
-	if off {
+	message := "you get the reminders of "
+	if mute {
 		short = "get no reminders of a list"
-		says = "you get no reminders of "
+		message = "you get no reminders of "
 	}
 	cmd := &cobra.Command{
 		Use:               name + " LIST",
@@ -250,12 +257,13 @@ func (a *app) muteCommand(name string, off bool) *cobra.Command {
 		ValidArgsFunction: a.listNames,
 	}
 	cmd.RunE = a.withWriteClient(func(ctx context.Context, c *api.Client, cmd *cobra.Command, args []string) error {
-		err := c.Mute(ctx, a.resolveShared(ctx, c, args[0]), off)
-		return printSuccess(cmd, err, says+args[0])
+		err := c.Mute(ctx, a.resolveShared(ctx, c, args[0]), mute)
+		return printSuccess(cmd, err, message+args[0])
 	})
 	return cmd
 }
 
+// remindAtCommand returns 'todo reminders at', which sets when to-dos with a date and no time remind the user.
 func (a *app) remindAtCommand() *cobra.Command {
 	cmd := &cobra.Command{Use: "at TIME", Short: "choose when to-dos with only a date remind you",
 		Long: "Sets the time of day at which to-dos with only a date remind you. " +
@@ -272,6 +280,7 @@ func (a *app) remindAtCommand() *cobra.Command {
 	return cmd
 }
 
+// removeTargetCommand returns 'todo reminders remove', which deletes a reminder target.
 func (a *app) removeTargetCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:               "remove ID",

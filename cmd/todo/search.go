@@ -15,8 +15,9 @@ import (
 	"todod/httpapi/api"
 )
 
+// searchCommand returns 'todo search', which prints the to-dos that have all the given words.
 func (a *app) searchCommand() *cobra.Command {
-	q := api.SearchQuery{}
+	query := api.SearchQuery{}
 	var opt api.ReadOptions
 	var done bool
 	cmd := &cobra.Command{
@@ -29,26 +30,26 @@ enough; case and accents do not matter. --list searches one list only.`,
 
 	f := cmd.Flags()
 	f.BoolVar(&done, "done", false, "done; --done=false: still open")
-	f.IntVar(&q.Limit, "limit", 100, "show at most `N`, up to 1,000")
+	f.IntVar(&query.Limit, "limit", 100, "show at most `N`, up to 1,000")
 	_ = cmd.RegisterFlagCompletionFunc("limit", cobra.NoFileCompletions)
 
 	return a.readCommand(cmd, &opt, func(ctx context.Context, c *api.Client, cmd *cobra.Command, args []string) error {
-		if q.Limit < 1 || q.Limit > todo.MaxPage {
+		if query.Limit < 1 || query.Limit > todo.MaxPage {
 			return cli.UsageError("--limit must be from 1 to %d", todo.MaxPage)
 		}
 
-		q.Text = strings.Join(args, " ")
+		query.Text = strings.Join(args, " ")
 		if f.Changed("done") {
-			q.Done = &done
+			query.Done = &done
 		}
-		q.List = a.resolveShared(ctx, c, a.namedList(cmd))
-		a.everywhere = q.List == ""
+		query.List = a.resolveShared(ctx, c, a.namedList(cmd))
+		a.everywhere = query.List == ""
 
-		found, _, err := c.Search(ctx, q, opt)
+		found, _, err := c.Search(ctx, query, opt)
 		if err != nil {
 			return err
 		}
-		err = a.printEntries(cmd, found, found.Entries, func(io.Writer) error { return a.printFound(cmd, found, fold.Words(q.Text)) })
+		err = a.printEntries(cmd, found, found.Entries, func(io.Writer) error { return a.printFound(cmd, found, fold.Words(query.Text)) })
 		if err == nil && found.More && !a.JSON() {
 			fmt.Fprintln(cmd.ErrOrStderr(), "there are more: --limit shows more of them")
 		}
@@ -64,9 +65,9 @@ func (a *app) printFound(cmd *cobra.Command, found api.Search, words []string) e
 	}
 	opt := a.layout(cmd, found.Entries)
 	opt.Words = words
-	lay := show.Table
+	render := show.Table
 	if cli.Terminal(cmd.OutOrStdout()) {
-		lay = show.Found
+		render = show.Found
 	}
-	return a.page(cmd, func(w io.Writer) error { return lay(w, found.Entries, opt) })
+	return a.page(cmd, func(w io.Writer) error { return render(w, found.Entries, opt) })
 }

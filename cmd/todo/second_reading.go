@@ -27,38 +27,39 @@ type search struct {
 	lostList bool
 }
 
-// second reads a person's line again, after the exact reading gave first and firstErr.
-func (r *resolver) second(args []string, first target, firstErr error) (target, error) {
+// second finds the to-dos that a person means when the exact parse of args found none. It tries bare ids and parts of
+// titles, in all lists unless one is named, and asks if in doubt. exact and exactErr are the result of the exact parse.
+func (r *resolver) second(args []string, exact target, exactErr error) (target, error) {
 	if r.words == lastWord { // the command reads that word itself
 		args, _ = r.splitWords(args, isIDs)
-		if n := len(args); n > 1 && args[n-1] == "to" {
+		if n := len(args); n > 1 && args[n-1] == "to" { // as in 'todo mv bread to work'
 			args = args[:n-1]
 		}
 	}
 	if len(args) == 0 {
-		return first, firstErr
+		return exact, exactErr
 	}
-	named, rest := r.splitExistingList(args)
-	s, err := r.newSearch(named)
+	namedList, rest := r.splitExistingList(args)
+	s, err := r.newSearch(namedList)
 	if err != nil {
 		return target{}, err
 	}
-	if s.removes && len(rest) == 1 && doneWords[rest[0]] {
+	if s.removes && len(rest) == 1 && doneWords[rest[0]] { // 'todo rm done'
 		return s.allDone()
 	}
 
-	s.lostList = firstErr == nil
+	s.lostList = exactErr == nil // an exact parse without an error gets here only if its list is missing
 	found, err := s.find(rest)
-	if err == nil && len(rest) < len(args) {
+	if err == nil && len(rest) < len(args) { // the word that was taken for a list may also begin a title
 		found, err = s.withListAsWord(found, args)
 	}
 	switch {
 	case err != nil && r.looseNames, err != nil && !isUnclear(err):
 		return target{}, err
 	case !r.looseNames && !isOneOpenTodo(found): // the output is piped, so nobody is asked
-		return first, firstErr
+		return exact, exactErr
 	case len(found) == 0:
-		return first, s.noMatch(rest, first, firstErr)
+		return exact, s.noMatch(rest, exact, exactErr)
 	}
 	return s.choose(found, s.question(found[0]))
 }
@@ -67,24 +68,24 @@ func isOneOpenTodo(found []reading) bool {
 	return len(found) == 1 && !found[0].unsure && len(found[0].todos) == 1 && !found[0].todos[0].Done
 }
 
-// reconsider looks for another meaning of a person's line that the exact reading has understood as t. An id before
-// WORDS may begin a title, and the end of a title may be a day.
-func (r *resolver) reconsider(args []string, t target) (target, error) {
-	idBeforeWords := len(t.words) > 0 && r.words != lastWord && r.idCut(t.typed) > 0
-	if !idBeforeWords && r.beforeDay(t.typed) == len(t.typed) {
-		return t, nil
+// reconsider looks for other meanings of arguments that the exact parse has accepted, and asks if there are several. In
+// "2 eggs" the id may begin a title, and in "call monday" the end of the title may be a new day.
+func (r *resolver) reconsider(args []string, exact target) (target, error) {
+	idBeforeWords := len(exact.words) > 0 && r.words != lastWord && r.idCut(exact.typed) > 0
+	if !idBeforeWords && r.beforeDay(exact.typed) == len(exact.typed) { // no day at the end either
+		return exact, nil
 	}
-	named := ""
-	if r.listGiven() || len(t.typed) < len(args) {
-		named = t.list
+	namedList := ""
+	if r.listGiven() || len(exact.typed) < len(args) { // or the first argument was the list
+		namedList = exact.list
 	}
-	s, err := r.newSearch(named)
+	s, err := r.newSearch(namedList)
 	if err != nil {
 		return target{}, err
 	}
-	found, err := s.find(t.typed)
+	found, err := s.find(exact.typed)
 	if err != nil || len(found) == 0 {
-		return t, err
+		return exact, err
 	}
 	return s.choose(found, s.question(found[0]))
 }
@@ -100,11 +101,12 @@ func (r *resolver) splitExistingList(args []string) (named string, rest []string
 	return "", args
 }
 
-// newSearch returns a search in the named list, or in all lists if named is "".
-func (r *resolver) newSearch(named string) (*search, error) {
-	s := &search{resolver: r, named: named, lists: map[string]api.List{}}
-	if named != "" {
-		s.lists[named] = api.List{Name: named}
+// newSearch returns a search for to-dos in namedList. If that is "", the search covers the default list and all lists
+// that are not archived.
+func (r *resolver) newSearch(namedList string) (*search, error) {
+	s := &search{resolver: r, named: namedList, lists: map[string]api.List{}}
+	if namedList != "" {
+		s.lists[namedList] = api.List{Name: namedList}
 		return s, nil
 	}
 	s.usual = r.resolveShared(r.ctx, r.c, r.list)
@@ -119,24 +121,25 @@ func (r *resolver) newSearch(named string) (*search, error) {
 	return s, nil
 }
 
-// noMatch returns the error of a line that fits no to-do.
-func (s *search) noMatch(which []string, first target, firstErr error) error {
-	onlyList := len(which) == 1 && s.named == "" && isList(s.ctx, s.c, which[0])
-	hasNoTitle := isIDs(which...) || onlyList
-	if firstErr != nil && hasNoTitle {
-		return firstErr
+// noMatch returns the error for arguments that fit no to-do, with advice. exact and exactErr are the result of the
+// exact parse. Its error stands if the arguments are only ids or a list.
+func (s *search) noMatch(args []string, exact target, exactErr error) error {
+	onlyList := len(args) == 1 && s.named == "" && isList(s.ctx, s.c, args[0])
+	hasNoTitle := isIDs(args...) || onlyList
+	if exactErr != nil && hasNoTitle {
+		return exactErr
 	}
 	text := fmt.Sprintf("no %s", s.among)
 	if s.named != "" {
 		text += " of the list " + s.named
 	}
-	text += fmt.Sprintf(" matches %q", strings.Join(which, " "))
-	if s.words == dayWords && len(which) > 1 {
+	text += fmt.Sprintf(" matches %q", strings.Join(args, " "))
+	if s.words == dayWords && len(args) > 1 {
 		text += ", or its last words are no day"
 	}
-	if firstErr == nil { // the exact reading took the first word for a list, which may have a new name
-		if _, _, err := s.c.List(s.ctx, first.list, api.ReadOptions{}); err != nil {
-			return notFound("%s; as for %s, %v", text, first.list, err)
+	if exactErr == nil { // the exact reading took the first word for a list, which may have a new name
+		if _, _, err := s.c.List(s.ctx, exact.list, api.ReadOptions{}); err != nil {
+			return notFound("%s; as for %s, %v", text, exact.list, err)
 		}
 	}
 	if s.among == trashedTodos {
@@ -159,36 +162,39 @@ func (p pool) String() string {
 	}[p]
 }
 
-// find returns the readings of a line without its list. It begins with ids, keys or words of a title, and WORDS may follow.
+// find returns the possible meanings of args, which name no list. They begin with ids, keys or words of a title. Words
+// for the command may follow, such as a new date.
 func (s *search) find(args []string) ([]reading, error) {
-	n := s.idCut(args)
-	if n == 0 {
+	idCount := s.idCut(args)
+	if idCount == 0 {
 		return s.byTitle(args)
 	}
-	if n == len(args) || slices.ContainsFunc(args[:n], isKey) {
-		return s.byNumber(args[:n], args[n:])
+	if idCount == len(args) || slices.ContainsFunc(args[:idCount], isKey) {
+		return s.byNumber(args[:idCount], args[idCount:])
 	}
-	titles, err := s.titlesWithID(args, n)
+	// A number before other words may be an id, or begin a title such as "2 eggs". Try both.
+	titleMatches, err := s.titlesWithID(args, idCount)
 	if err != nil {
 		return nil, err
 	}
-	found, err := s.byNumber(args[:n], args[n:])
-	if len(titles) == 0 {
-		return found, err
+	byID, err := s.byNumber(args[:idCount], args[idCount:])
+	if len(titleMatches) == 0 {
+		return byID, err
 	}
 
-	if err == nil && found[0].todos == nil { // the question shows them
-		found[0].todos, err = s.todosOf(found[0].target)
+	if err == nil && byID[0].todos == nil { // the question shows them
+		byID[0].todos, err = s.todosOf(byID[0].target)
 	}
-	byTitle := s.longestTitle(titles, args, wholeWords)
+	byTitle := s.longestTitle(titleMatches, args, wholeWords)
 	idIsUnknown := cli.Code(err) == cli.NotFound || errors.Is(err, api.CodeMoved)
 	if byTitle != nil && idIsUnknown {
 		return byTitle, nil
 	}
-	return append(doubtIf(true, found), byTitle...), err
+	return append(doubtIf(true, byID), byTitle...), err
 }
 
-// byNumber returns a reading for each list that bare ids or keys may belong to.
+// byNumber returns a candidate for each list that the ids or keys in refs may belong to. A named or default list
+// decides. Otherwise each list that has all of them counts, and a change in a guessed list needs a confirmation.
 func (s *search) byNumber(refs, words []string) ([]reading, error) {
 	if list := cmp.Or(s.named, s.usual); list != "" {
 		t, err := s.byRefs(list, refs, words)
@@ -202,11 +208,12 @@ func (s *search) byNumber(refs, words []string) ([]reading, error) {
 		return nil, err
 	}
 
-	for _, p := range s.among.inOrder() {
-		todos, err := s.read(p, fmt.Sprintf("id>=%d id<=%d", slices.Min(ids), slices.Max(ids)))
+	for _, pool := range s.among.inOrder() {
+		todos, err := s.read(pool, fmt.Sprintf("id>=%d id<=%d", slices.Min(ids), slices.Max(ids)))
 		if err != nil {
 			return nil, err
 		}
+		// Keep the requested to-dos in the typed order, and only the lists that have all of them.
 		todos = slices.DeleteFunc(todos, func(e api.Entry) bool { return !slices.Contains(ids, e.ID) })
 		slices.SortFunc(todos, func(x, y api.Entry) int { return slices.Index(ids, x.ID) - slices.Index(ids, y.ID) })
 		found := slices.DeleteFunc(readingsByList(todos, words), func(r reading) bool { return len(r.ids) < len(ids) })
@@ -230,7 +237,7 @@ func readingsByList(todos []api.Entry, words []string) (found []reading) {
 	return found
 }
 
-// byKeyInAnyList returns a reading for each list that has all of the keys.
+// byKeyInAnyList returns a candidate for each searched list that has all the keys and ids in refs.
 func (s *search) byKeyInAnyList(refs, words []string) (found []reading, _ error) {
 	for _, list := range slices.Sorted(maps.Keys(s.lists)) {
 		t, err := s.byRefs(list, refs, words)
@@ -274,18 +281,19 @@ func (p pool) filter() string {
 	return map[pool]string{openTodos: "open", doneTodos: "done", tickedTodos: "(done | has:completed)"}[p]
 }
 
-// read returns the to-dos of a pool that match a filter, in the lists of the search. The trash is read whole.
+// read returns the to-dos in the searched lists that match a filter and belong to p, such as the open or the done ones.
+// The filter does not apply to the trash.
 func (s *search) read(p pool, filter string) ([]api.Entry, error) {
 	if p == trashedTodos {
 		return s.readTrash()
 	}
 	q := api.EntriesQuery{Filter: strings.TrimSpace(p.filter() + " " + filter), Limit: todo.MaxPage}
-	all := s.c.AllFound(s.ctx, "", q, api.ReadOptions{})
+	matches := s.c.AllFound(s.ctx, "", q, api.ReadOptions{})
 	if s.named != "" {
-		all = s.c.AllEntries(s.ctx, s.named, q, api.ReadOptions{})
+		matches = s.c.AllEntries(s.ctx, s.named, q, api.ReadOptions{})
 	}
 	var found []api.Entry
-	for e, err := range all {
+	for e, err := range matches {
 		if err != nil {
 			return nil, err
 		}
@@ -301,15 +309,16 @@ func (s *search) read(p pool, filter string) ([]api.Entry, error) {
 
 var errTooMany = cli.UsageError("more than %d to-dos may be meant: give the list and the id", maxCandidates)
 
+// readTrash returns the to-dos in the trash of the searched lists. It fails if there are more than maxCandidates.
 func (s *search) readTrash() (found []api.Entry, _ error) {
 	for list := range s.lists {
-		for t, err := range s.c.AllTrash(s.ctx, list, api.ReadOptions{}) {
+		for trashed, err := range s.c.AllTrash(s.ctx, list, api.ReadOptions{}) {
 			if err != nil {
 				return nil, err
 			}
-			t.List = list
-			t.ETag = "" // a to-do does not change in the trash
-			found = append(found, t.Entry)
+			trashed.List = list
+			trashed.ETag = "" // a to-do does not change in the trash
+			found = append(found, trashed.Entry)
 			if len(found) > maxCandidates {
 				return nil, errTooMany
 			}

@@ -8,30 +8,31 @@ import (
 	"todod/httpapi/api"
 )
 
-// allDone offers the done to-dos of one list for removal.
+// allDone selects the to-dos for 'todo rm done': the done to-dos of one list, which the user picks or confirms.
 func (s *search) allDone() (target, error) {
-	found, err := s.read(doneTodos, "")
+	done, err := s.read(doneTodos, "")
 	if err != nil {
 		return target{}, err
 	}
-	choices := readingsByList(found, nil)
+	choices := readingsByList(done, nil)
 	if len(choices) == 0 {
 		return target{}, notFound("no to-do is done, so nothing was removed")
 	}
 
-	t, err := s.choose(choices, "Move to the trash?")
+	chosen, err := s.choose(choices, "Move to the trash?")
 	if err != nil {
-		return t, err
+		return chosen, err
 	}
-	open, err := s.read(openTodos, "has:parent")
+	// Removing a to-do removes its subtasks, so name only the topmost ones. Open subtasks may lie between done ones.
+	openSubtasks, err := s.read(openTodos, "has:parent")
 	if err != nil {
-		return t, err
+		return chosen, err
 	}
-	s.confirmed = topmost(s.confirmed, inList(open, t.list))
+	s.confirmed = topmost(s.confirmed, inList(openSubtasks, chosen.list))
 	if len(s.confirmed) > todo.MaxBatch {
-		return t, cli.UsageError("these are too many: at most %d to-dos at once", todo.MaxBatch)
+		return chosen, cli.UsageError("these are too many: at most %d to-dos at once", todo.MaxBatch)
 	}
-	return target{list: t.list, ids: idsOf(s.confirmed)}, nil
+	return target{list: chosen.list, ids: idsOf(s.confirmed)}, nil
 }
 
 // topmost returns the chosen to-dos that are not below another chosen one, whose removal takes them along.
@@ -43,12 +44,12 @@ func topmost(chosen, others []api.Entry) []api.Entry {
 	}
 	ids := idsOf(chosen)
 	return slices.DeleteFunc(slices.Clone(chosen), func(e api.Entry) bool {
-		above := e.Parent
-		for steps := 0; above != 0 && steps < len(parents); steps++ { // two reads may disagree, and form a cycle
-			if slices.Contains(ids, above) {
+		ancestor := e.Parent
+		for steps := 0; ancestor != 0 && steps < len(parents); steps++ { // two reads may disagree, and form a cycle
+			if slices.Contains(ids, ancestor) {
 				return true
 			}
-			above = parents[above]
+			ancestor = parents[ancestor]
 		}
 		return false
 	})

@@ -61,18 +61,18 @@ func (s *search) onlyReads(words []string) bool {
 	return s.cmd.Name() == "comment" && len(words) == 0 && !s.cmd.Flag("rm").Changed
 }
 
-// choose lets the user pick one of several readings. For a single one, it asks the question unless that is "".
-// The to-dos that the user has picked are noted as confirmed.
-func (s *search) choose(found []reading, question string) (target, error) {
-	chosen := found[0]
+// choose lets the user pick one of several meanings of a command line. For a single one, it asks question unless that
+// is "". After a question, s.confirmed has the to-dos, so that the write fails if they change meanwhile.
+func (s *search) choose(candidates []reading, question string) (target, error) {
+	chosen := candidates[0]
 	switch {
-	case len(found) > 1:
-		shown := s.printReadings(found)
-		n, err := strconv.Atoi(ask(s.cmd, fmt.Sprintf("Which one? [1-%d]", shown)))
-		if err != nil || n < 1 || n > shown {
+	case len(candidates) > 1:
+		shown := s.printReadings(candidates)
+		choice, err := strconv.Atoi(ask(s.cmd, fmt.Sprintf("Which one? [1-%d]", shown)))
+		if err != nil || choice < 1 || choice > shown {
 			return target{}, errDeclined
 		}
-		chosen = found[n-1]
+		chosen = candidates[choice-1]
 		s.confirmed = chosen.todos
 	case question != "":
 		s.printTodos(s.cmd, chosen.todos)
@@ -84,25 +84,26 @@ func (s *search) choose(found []reading, question string) (target, error) {
 	return chosen.target, nil
 }
 
-// printReadings numbers the first readings, and returns how many it has shown. It adds their WORDS if those differ.
-func (s *search) printReadings(found []reading) (shown int) {
-	shown = min(len(found), maxHints)
-	differ := slices.ContainsFunc(found, func(r reading) bool { return len(r.words) != len(found[0].words) })
-	for i, r := range found[:shown] {
+// printReadings prints a numbered menu of the first meanings of a command line, and returns how many it has shown. It
+// adds the words after each title if the candidates differ in those.
+func (s *search) printReadings(candidates []reading) (shown int) {
+	shown = min(len(candidates), maxHints)
+	wordsDiffer := slices.ContainsFunc(candidates, func(choice reading) bool { return len(choice.words) != len(candidates[0].words) })
+	for i, choice := range candidates[:shown] {
 		label := fmt.Sprint(i+1, ")")
-		with := ""
-		if differ && len(r.words) > 0 {
-			with = s.describeWords(r.words)
+		suffix := ""
+		if wordsDiffer && len(choice.words) > 0 {
+			suffix = s.describeWords(choice.words)
 		}
-		for _, e := range r.todos[:min(len(r.todos), maxHints)] {
-			fmt.Fprintf(s.cmd.ErrOrStderr(), "%4s %s%s\n", label, s.describe(e), with)
-			label = ""
+		for _, e := range choice.todos[:min(len(choice.todos), maxHints)] {
+			fmt.Fprintf(s.cmd.ErrOrStderr(), "%4s %s%s\n", label, s.describe(e), suffix)
+			label = "" // only the first to-do of a candidate has the number
 		}
-		if more := len(r.todos) - maxHints; more > 0 {
+		if more := len(choice.todos) - maxHints; more > 0 {
 			printHint(s.cmd, "     ... and %d more", more)
 		}
 	}
-	if more := len(found) - shown; more > 0 {
+	if more := len(candidates) - shown; more > 0 {
 		printHint(s.cmd, "     ... and %d more; a list or more words narrow them down", more)
 	}
 	return shown

@@ -24,6 +24,7 @@ type sectionRow struct {
 	Open int    `json:"open"` // its open to-dos, with their subtasks
 }
 
+// sectionsCommand returns 'todo sections', which prints the sections of a list, with the subcommands that change them.
 func (a *app) sectionsCommand() *cobra.Command {
 	var opt api.ReadOptions
 	cmd := &cobra.Command{
@@ -59,9 +60,9 @@ the web page. 'todo add' and 'todo edit' put a to-do into a section with --secti
 type sectionEdit func(ctx context.Context, c *api.Client, list string, names []string, opt api.WriteOptions) ([]uint64, error)
 
 // sectionChange returns a subcommand that changes sections and then prints them.
-func (a *app) sectionChange(use, short string, count cobra.PositionalArgs, edit sectionEdit) *cobra.Command {
+func (a *app) sectionChange(use, short string, checkArgs cobra.PositionalArgs, edit sectionEdit) *cobra.Command {
 	var opt api.WriteOptions
-	cmd := &cobra.Command{Use: use, Short: short, Args: count, ValidArgsFunction: a.listNames}
+	cmd := &cobra.Command{Use: use, Short: short, Args: checkArgs, ValidArgsFunction: a.listNames}
 	cmd.Example = map[string]string{
 		"add":    "  todo sections add shopping Fruit Dairy",
 		"order":  "  todo sections order shopping Dairy Fruit",
@@ -120,42 +121,44 @@ func deleteSection(ctx context.Context, c *api.Client, list string, names []stri
 
 // orderSections returns the edit that adds missing sections at the end, or puts all named ones first. It creates a missing list, as
 // 'todo add' does. Below cluster version 3 it can only store the whole order.
-func orderSections(first bool) sectionEdit {
+func orderSections(putFirst bool) sectionEdit {
 	return func(ctx context.Context, c *api.Client, list string, names []string, opt api.WriteOptions) ([]uint64, error) {
 		names = distinctSections(names)
 		l, meta, err := c.List(ctx, list, api.ReadOptions{})
-		change := c.PatchList
+		store := c.PatchList
 		switch owner, _ := todo.CutOwner(list); {
-		case owner == "" && errors.Is(err, api.CodeNotFound):
-			change = c.AddList
+		case owner == "" && errors.Is(err, api.CodeNotFound): // a list of another owner cannot be created
+			store = c.AddList
 		case err != nil:
 			return nil, err
 		case cli.AtVersion(ctx, c, cli.SectionChangesVersion):
-			return editSections(ctx, c, list, names, first, opt)
+			return editSections(ctx, c, list, names, putFirst, opt)
 		}
 		order := appendMissing(nil, slices.Concat(l.SectionNames(), names)...)
-		if first {
+		if putFirst {
 			order = appendMissing(nil, slices.Concat(names, order)...)
 		}
-		_, meta, err = change(ctx, list, api.ListPatch{Sections: &order}, opt)
+		_, meta, err = store(ctx, list, api.ListPatch{Sections: &order}, opt)
 		return []uint64{meta.Rev}, err
 	}
 }
 
-// editSections adds or moves one section at a time, so that it keeps what others change meanwhile.
+// editSections adds the named sections to a list, and with putFirst moves them to the front in that order. It sends one
+// request for each step, so that it keeps what others change meanwhile. It returns the revisions made, also after a
+// failure.
 func editSections(
-	ctx context.Context, c *api.Client, list string, names []string, first bool, opt api.WriteOptions,
+	ctx context.Context, c *api.Client, list string, names []string, putFirst bool, opt api.WriteOptions,
 ) (revs []uint64, err error) {
-	step := func(what string) api.WriteOptions { // each request needs its own key
-		own := opt
+	optionsFor := func(request string) api.WriteOptions { // each request needs its own key
+		derived := opt
 		if opt.Key != "" {
-			own.Key = fmt.Sprintf("%x", sha256.Sum256([]byte(opt.Key+"\n"+what)))
+			derived.Key = fmt.Sprintf("%x", sha256.Sum256([]byte(opt.Key+"\n"+request)))
 		}
-		return own
+		return derived
 	}
 
 	for i, name := range names {
-		l, meta, err := c.AddSection(ctx, list, name, step(fmt.Sprint("add ", i)))
+		l, meta, err := c.AddSection(ctx, list, name, optionsFor(fmt.Sprint("add ", i)))
 		revs = append(revs, meta.Rev)
 		if err != nil {
 			return revs, err
@@ -163,7 +166,7 @@ func editSections(
 
 		var place api.SectionPlace
 		switch listed := l.SectionNames(); {
-		case !first: // adding it was enough
+		case !putFirst: // adding it was enough
 			continue
 		case len(listed) > i && slices.Equal(listed[:i+1], names[:i+1]): // it is in its place already
 			continue
@@ -173,7 +176,7 @@ func editSections(
 			place.Before = listed[0]
 		}
 
-		_, meta, err = c.PlaceSection(ctx, list, name, place, step(fmt.Sprint("place ", i)))
+		_, meta, err = c.PlaceSection(ctx, list, name, place, optionsFor(fmt.Sprint("place ", i)))
 		revs = append(revs, meta.Rev)
 		if err != nil {
 			return revs, err
@@ -213,7 +216,7 @@ func (a *app) printSections(ctx context.Context, c *api.Client, cmd *cobra.Comma
 		return err
 	}
 	rows := []sectionRow{}
-	for _, s := range show.BySection(open, l.SectionNames())[1:] {
+	for _, s := range show.BySection(open, l.SectionNames())[1:] { // the first group has the to-dos without a section
 		rows = append(rows, sectionRow{s.Name, len(s.Nodes)})
 	}
 	out := printable[sectionRow]{whole: map[string]any{"list": l.Name, "sections": rows}, rows: rows, head: []string{"open", "section"},

@@ -13,7 +13,8 @@ import (
 	"todod/httpapi/api"
 )
 
-// shareSession copies a session to the other addresses of its cluster. It returns all of them, the cluster's own first.
+// shareSession enters a session's secret into secrets for every address of the cluster. It returns those addresses, the
+// cluster's shared address first.
 func shareSession(secrets map[string]string, secret string, c *api.Client, cluster *api.Cluster) (servers []string) {
 	var addrs []string
 	if cluster.Address != nil {
@@ -23,11 +24,11 @@ func shareSession(secrets map[string]string, secret string, c *api.Client, clust
 		addrs = append(addrs, m.HTTP)
 	}
 	for _, addr := range addrs {
-		at, err := c.At(addr)
+		nodeClient, err := c.At(addr)
 		if err != nil {
 			continue
 		}
-		node := at.Addrs()[0]
+		node := nodeClient.Addrs()[0]
 		if secrets[node] != secret && cluster.CA != "" { // the cluster's CA signs for nodes that have no other certificate
 			secrets[cli.AuthorityOf+node] = cluster.CA
 		}
@@ -46,17 +47,18 @@ const refreshEvery = 24 * time.Hour
 func (a *app) refreshServers(ctx context.Context, c *api.Client, silent map[string]bool, atTerminal bool) {
 	saved := a.config.values["server"]
 	file, err := os.Stat(a.Credentials)
-	if err != nil || saved != strings.Join(a.Servers, ",") {
+	if err != nil || saved != strings.Join(a.Servers, ",") { // no saved login, or the command used other addresses
 		return
 	}
-	due := len(silent) > 0 || time.Since(file.ModTime()) >= refreshEvery
+	refreshDue := len(silent) > 0 || time.Since(file.ModTime()) >= refreshEvery
 	mayHaveGrown := atTerminal && len(a.Servers) == 1
-	if !due && !mayHaveGrown {
+	if !refreshDue && !mayHaveGrown {
 		return
 	}
 
 	secrets := cli.LoadCredentials(a.Credentials)
 	secret := secrets[c.Addrs()[0]]
+	// Go on only if all addresses belong to one login.
 	if secret == "" || slices.ContainsFunc(c.Addrs(), func(node string) bool { return secrets[node] != secret }) {
 		return
 	}
@@ -67,12 +69,13 @@ func (a *app) refreshServers(ctx context.Context, c *api.Client, silent map[stri
 		return
 	}
 	current := shareSession(secrets, secret, c, &cluster)
-	now := strings.Join(nextServers(c.Addrs(), current, silent), ",")
-	if !due && now == saved {
+	updated := strings.Join(nextServers(c.Addrs(), current, silent), ",")
+	if !refreshDue && updated == saved {
 		return
 	}
-	if cli.SaveCredentials(a.Credentials, secrets) == nil && now != saved {
-		_ = a.config.set("server", now, false)
+	// Saving also renews the file's modification time, from which the next refresh counts.
+	if cli.SaveCredentials(a.Credentials, secrets) == nil && updated != saved {
+		_ = a.config.set("server", updated, false)
 	}
 }
 

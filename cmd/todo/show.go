@@ -14,6 +14,7 @@ import (
 // maxChanges is how many changes 'todo show' lists. 'todo history' lists all of them.
 const maxChanges = 5
 
+// showCommand returns 'todo show', which prints one to-do with its subtasks, comments and last changes.
 func (a *app) showCommand() *cobra.Command {
 	var opt api.ReadOptions
 	cmd := &cobra.Command{
@@ -32,8 +33,8 @@ that names no to-do is read as 'todo ls' reads it.`,
 			return cli.UsageError("%w", err)
 		}
 
-		t, err := a.which(ctx, c, cmd, args)
-		if a.looseNames && isUnclear(err) {
+		target, err := a.which(ctx, c, cmd, args)
+		if a.looseNames && isUnclear(err) { // the arguments name no to-do, so try them as filter words or as a list
 			if list, filter, ok := a.viewOf(ctx, c, cmd, args); ok {
 				return a.showView(ctx, c, cmd, list, filter, opt)
 			}
@@ -45,16 +46,16 @@ that names no to-do is read as 'todo ls' reads it.`,
 			return err
 		}
 
-		e, _, err := c.Entry(ctx, t.list, t.ids[0], opt)
+		e, _, err := c.Entry(ctx, target.list, target.ids[0], opt)
 		if err != nil {
 			return err
 		}
 		return a.printEntries(cmd, e, []api.Entry{e}, func(io.Writer) error {
-			whole, err := show.Read(ctx, c, e, maxChanges, opt)
+			details, err := show.Read(ctx, c, e, maxChanges, opt)
 			if err != nil {
 				return err
 			}
-			return a.page(cmd, func(w io.Writer) error { return whole.Write(w, a.layout(cmd, whole.Subtasks)) })
+			return a.page(cmd, func(w io.Writer) error { return details.Write(w, a.layout(cmd, details.Subtasks)) })
 		})
 	})
 }

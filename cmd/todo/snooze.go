@@ -15,6 +15,7 @@ import (
 
 const snoozeLayout = "Mon 2 Jan 2006 15:04"
 
+// snoozeCommand returns 'todo snooze', which schedules one later reminder of a to-do for the user, or cancels it.
 func (a *app) snoozeCommand() *cobra.Command {
 	var wait, until string
 	var end bool
@@ -35,12 +36,12 @@ and the to-do keeps its date. Completing or deleting the to-do, or a new date, e
 		case hasFor && hasUntil, hasFor && end, hasUntil && end:
 			return cli.UsageError("give only one of --for, --until and --end")
 		}
-		at, err := snoozeEnd(a.now(), wait, until)
+		remindAt, err := snoozeEnd(a.now(), wait, until)
 		if err != nil {
 			return err
 		}
 
-		t, err := a.which(ctx, c, cmd, args)
+		target, err := a.which(ctx, c, cmd, args)
 		if err != nil {
 			return err
 		}
@@ -48,7 +49,7 @@ and the to-do keeps its date. Completing or deleting the to-do, or a new date, e
 			return err
 		}
 
-		list, id := t.list, t.ids[0]
+		list, id := target.list, target.ids[0]
 		name := a.nameOf(ctx, c, cmd, list, id)
 		if end {
 			if err := c.EndSnooze(ctx, list, id); err != nil {
@@ -57,14 +58,14 @@ and the to-do keeps its date. Completing or deleting the to-do, or a new date, e
 			return a.report(cmd, map[string]any{"list": list, "id": id}, "not snoozed: "+name)
 		}
 
-		if err := c.Snooze(ctx, list, id, at); err != nil {
+		if err := c.Snooze(ctx, list, id, remindAt); err != nil {
 			return err
 		}
 		if all, err := c.Reminders(ctx); err == nil && len(all.Targets) == 0 {
 			fmt.Fprintln(cmd.ErrOrStderr(), noTargetHint)
 		}
-		return a.report(cmd, map[string]any{"list": list, "id": id, "until": at.UTC()},
-			fmt.Sprintf("snoozed %s until %s", name, at.Format(snoozeLayout)))
+		return a.report(cmd, map[string]any{"list": list, "id": id, "until": remindAt.UTC()},
+			fmt.Sprintf("snoozed %s until %s", name, remindAt.Format(snoozeLayout)))
 	})
 	return cmd
 }
@@ -72,11 +73,11 @@ and the to-do keeps its date. Completing or deleting the to-do, or a new date, e
 // snoozeEnd returns the instant that until names, or else the one after a wait. A time of day that is past means tomorrow.
 func snoozeEnd(now time.Time, wait, until string) (time.Time, error) {
 	if until == "" {
-		found := reminderOffset.FindStringSubmatch(wait)
-		if found == nil {
+		match := reminderOffset.FindStringSubmatch(wait)
+		if match == nil {
 			return now, cli.UsageError("--for %q is not a duration like 20m, 3h, 2d or 1w", wait)
 		}
-		n, _ := strconv.Atoi(found[1])
+		n, _ := strconv.Atoi(match[1])
 		now = now.Truncate(time.Second)
 		endByUnit := map[string]time.Time{
 			"m": now.Add(time.Duration(n) * time.Minute),
@@ -84,7 +85,7 @@ func snoozeEnd(now time.Time, wait, until string) (time.Time, error) {
 			"d": now.AddDate(0, 0, n),
 			"w": now.AddDate(0, 0, 7*n),
 		}
-		unit := found[2]
+		unit := match[2]
 		return endByUnit[unit], nil
 	}
 

@@ -11,6 +11,7 @@ import (
 	"todod/httpapi/api"
 )
 
+// statsCommand returns 'todo stats', which prints counts of the to-dos of one list or of all lists.
 func (a *app) statsCommand() *cobra.Command {
 	var opt api.ReadOptions
 	cmd := &cobra.Command{
@@ -21,11 +22,11 @@ func (a *app) statsCommand() *cobra.Command {
 	return a.readCommand(cmd, &opt, func(ctx context.Context, c *api.Client, cmd *cobra.Command, args []string) error {
 		sel := selection{q: api.EntriesQuery{Fields: []string{"id", "list", "done", "date", "time", "tz", "priority", "tags", "completed"}}}
 		list := a.resolveShared(ctx, c, a.namedList(cmd, args...))
-		_, of, err := a.read(ctx, c, list, sel, opt)
+		_, entries, err := a.read(ctx, c, list, sel, opt)
 		if err != nil {
 			return err
 		}
-		counts := show.Count(of, a.clock())
+		counts := show.Count(entries, a.clock())
 		rows := counts.Rows()
 		return printable[[]string]{
 			whole: counts, rows: rows, head: []string{"what", "to-dos"}, cells: func(row []string) []string { return row },

@@ -15,26 +15,29 @@ import (
 
 // Synonyms are replaced on the command line before it is parsed. So they work in scripts, and the environment cannot set them.
 
-// flagSynonym returns the flag that an argument stands for in a command, or else the argument.
+// flagSynonym returns the real flag for a synonym: in 'todo add', "--due=friday" gives "--date=friday". Any other
+// argument is returned unchanged.
 func flagSynonym(cmd *cobra.Command, arg string) string {
 	name, value, hasValue := strings.Cut(arg, "=")
-	meant := flagSynonyms[strings.TrimPrefix(cmd.CommandPath(), "todo ")][name]
+	canonical := flagSynonyms[strings.TrimPrefix(cmd.CommandPath(), "todo ")][name]
 	if name == "--key" && cmd.Flag(idempotencyFlag) != nil {
-		meant = "--" + idempotencyFlag
+		canonical = "--" + idempotencyFlag
 	}
 	switch {
 	case arg == "--json":
 		return "--output=json"
-	case meant == "", hasValue && strings.Contains(meant, "="):
+	case canonical == "", hasValue && strings.Contains(canonical, "="): // no synonym, or one that brings its own value
 		return arg
 	case hasValue:
-		return meant + "=" + value
+		return canonical + "=" + value
 	}
-	return meant
+	return canonical
 }
 
-// replaceSynonyms returns a command line without synonyms. listsAll is true if 'todo ls' without a list shows all lists.
-func replaceSynonyms(root *cobra.Command, args []string, listsAll bool) []string {
+// replaceSynonyms rewrites the synonyms of commands and flags before cobra parses the line: "modify 2 --due friday"
+// gives "edit 2 --date friday". lsShowsAll is true if 'todo ls' without a list shows all lists.
+func replaceSynonyms(root *cobra.Command, args []string, lsShowsAll bool) []string {
+	// In a request for shell completion, replace only the finished words.
 	if n := len(args); n > 2 && strings.HasPrefix(args[0], cobra.ShellCompRequestCmd) { // the last word is incomplete
 		return slices.Concat(args[:1], replaceSynonyms(root, args[1:n-1], false), args[n-1:])
 	}
@@ -43,69 +46,71 @@ func replaceSynonyms(root *cobra.Command, args []string, listsAll bool) []string
 	}
 
 	args = slices.Clone(args)
-	flags, words := scanArgs(root, args)
-	for _, i := range flags {
-		beforeCommand := len(words) == 0 || i < words[0]
+	flagPos, wordPos := scanArgs(root, args)
+	for _, i := range flagPos {
+		beforeCommand := len(wordPos) == 0 || i < wordPos[0]
 		if args[i] == "--json" && beforeCommand { // it would hide the command from cobra
 			args[i] = "--output=json"
 		}
 	}
-	if len(words) == 0 {
+	if len(wordPos) == 0 {
 		return args
 	}
-	at := words[0]
-	args = slices.Concat(args[:at], replaceCommand(root, args[at:]))
+	commandPos := wordPos[0]
+	args = slices.Concat(args[:commandPos], replaceCommand(root, args[commandPos:]))
 	cmd, _, err := root.Find(args)
 	if err != nil {
 		return args
 	}
-	if ls, _, _ := root.Find([]string{"ls"}); args[at] == "list" && meansLs(cmd, ls, args, listsAll) {
-		args[at] = "ls"
+	if ls, _, _ := root.Find([]string{"ls"}); args[commandPos] == "list" && meansLs(cmd, ls, args, lsShowsAll) {
+		args[commandPos] = "ls"
 		cmd = ls
 	}
 
 	return replaceFlags(cmd, args)
 }
 
-// replaceFlags replaces the synonyms among the flags of a command.
+// replaceFlags replaces the synonyms among the flags of a command, such as --due with --date. A synonym that maps to
+// asLastWord is removed, and its value becomes the last argument unless it looks like a flag.
 func replaceFlags(cmd *cobra.Command, args []string) []string {
-	flags, _ := scanArgs(cmd, args)
-	for _, i := range slices.Backward(flags) {
-		meant := flagSynonym(cmd, args[i])
-		if value, ok := strings.CutPrefix(meant, asLastWord+"="); ok && !strings.HasPrefix(value, "-") {
-			args = append(slices.Delete(args, i, i+1), value)
-		} else if meant == asLastWord && i+1 < len(args) && !strings.HasPrefix(args[i+1], "-") {
-			value := args[i+1]
+	flagPos, _ := scanArgs(cmd, args)
+	for _, i := range slices.Backward(flagPos) {
+		canonical := flagSynonym(cmd, args[i])
+		if value, ok := strings.CutPrefix(canonical, asLastWord+"="); ok && !strings.HasPrefix(value, "-") {
+			args = append(slices.Delete(args, i, i+1), value) // --title=Milk
+		} else if canonical == asLastWord && i+1 < len(args) && !strings.HasPrefix(args[i+1], "-") {
+			value := args[i+1] // --title Milk
 			args = append(slices.Delete(args, i, i+2), value)
-		} else if !strings.HasPrefix(meant, asLastWord) {
-			args[i] = meant
+		} else if !strings.HasPrefix(canonical, asLastWord) {
+			args[i] = canonical
 		}
 	}
 	return args
 }
 
-// replaceCommand returns a line that begins with a command, for one that begins with a synonym, ids or a filter.
-// Words are rearranged only up to the first flag, and never in a line that has --purge, --all or --filter.
+// replaceCommand rewrites a line that begins with a synonym, ids or a filter, so that it begins with a command: "2
+// delete" gives "rm 2". Words are rearranged only up to the first flag. In a line with --purge, --all or --filter a
+// wrong guess is costly, so at most its first word is replaced.
 func replaceCommand(root *cobra.Command, line []string) []string {
-	if _, _, err := root.Find(line[:1]); err == nil {
+	if _, _, err := root.Find(line[:1]); err == nil { // a real command
 		return line
 	}
-	end := slices.IndexFunc(line, func(arg string) bool { return strings.HasPrefix(arg, "-") })
-	if end < 0 {
-		end = len(line)
+	firstFlag := slices.IndexFunc(line, func(arg string) bool { return strings.HasPrefix(arg, "-") })
+	if firstFlag < 0 {
+		firstFlag = len(line)
 	}
-	words, flags := line[:end], line[end:]
+	words, flags := line[:firstFlag], line[firstFlag:]
 	if len(words) == 0 {
 		return line
 	}
 	if slices.ContainsFunc(flags, sweepingFlag.MatchString) {
-		if meant := commandSynonyms[words[0]]; meant != nil && !slices.Contains(meant, lastValue) {
-			return slices.Concat(meant, line[1:])
+		if expansion := commandSynonyms[words[0]]; expansion != nil && !slices.Contains(expansion, lastValue) {
+			return slices.Concat(expansion, line[1:])
 		}
 		return line
 	}
 
-	if looksLikeFilter(words[0]) && !isKey(words[0]) {
+	if looksLikeFilter(words[0]) && !isKey(words[0]) { // as in 'todo +shop'
 		list, filter, ok := filterOf(words)
 		if !ok {
 			return line
@@ -116,14 +121,14 @@ func replaceCommand(root *cobra.Command, line []string) []string {
 		return slices.Concat([]string{"filter", cmp.Or(filter, "open")}, flags)
 	}
 	words = verbFirst(words)
-	meant, n := synonymAt(words)
-	rest := words[n:]
-	if i := slices.Index(meant, lastValue); i >= 0 {
+	expansion, phraseLen := synonymAt(words)
+	rest := words[phraseLen:]
+	if i := slices.Index(expansion, lastValue); i >= 0 {
 		// The synonym stands for a command and a flag, whose value is among the remaining words.
-		command, valueFlag := meant[:i-1], meant[i-1]
+		command, valueFlag := expansion[:i-1], expansion[i-1]
 		return slices.Concat(command, withValue(root, rest, valueFlag, flags))
 	}
-	return slices.Concat(meant, rest, flags)
+	return slices.Concat(expansion, rest, flags)
 }
 
 // sweepingFlag matches the flags with which a command changes many to-dos, or destroys one.
@@ -145,23 +150,23 @@ func synonymAt(words []string) (meant []string, n int) {
 // maxPhrase is the number of words in the longest phrase of commandSynonyms.
 const maxPhrase = 3
 
-// verbFirst moves a verb before the ids that precede it, as in "1 2 done". Ids alone are shown.
+// verbFirst moves a command before the ids that precede it: "1 2 done" gives "done 1 2", and "1" alone gives "show 1".
 func verbFirst(words []string) []string {
-	n := countRefs(words)
-	if n == 0 {
+	idCount := countRefs(words)
+	if idCount == 0 {
 		return words
 	}
-	if n == len(words) {
+	if idCount == len(words) {
 		return slices.Concat([]string{"show"}, words)
 	}
-	name := words[n]
-	if meant := commandSynonyms[name]; meant != nil {
-		name = meant[0]
+	name := words[idCount]
+	if expansion := commandSynonyms[name]; expansion != nil {
+		name = expansion[0]
 	}
 	if _, isVerb := verbs[name]; !isVerb {
 		return words
 	}
-	return slices.Concat(words[n:n+1], words[:n], words[n+1:])
+	return slices.Concat(words[idCount:idCount+1], words[:idCount], words[idCount+1:])
 }
 
 // typedWords annotates the flag that a synonym such as tag stands for. It holds the words of the line, WHICH included.
@@ -196,11 +201,12 @@ func flagValue(flag string, words []string) string {
 	return strings.Join(tags, ",")
 }
 
-// whichBeforeValue finds the to-dos of a person's line with a synonym such as tag, and sets its flag to the WORDS.
-// For any other line of 'todo edit' it returns the zero value.
+// whichBeforeValue handles a line such as 'todo tag pay rent urgent', which was rewritten to 'todo edit' with a guess
+// at where the flag's value begins. For a person, it splits the original words again by the stored titles, corrects the
+// flag, and returns the to-dos. For any other line it returns the zero value.
 func (a *app) whichBeforeValue(ctx context.Context, c *api.Client, cmd *cobra.Command, args []string) (t target, err error) {
 	cmd.Flags().Visit(func(f *pflag.Flag) {
-		words := f.Annotations[typedWords]
+		words := f.Annotations[typedWords]                                         // set only on the flag that a synonym stands for
 		if !a.looseNames || words == nil || len(args) != beforeExactValue(words) { // more arguments may follow the flags
 			return
 		}
@@ -209,8 +215,8 @@ func (a *app) whichBeforeValue(ctx context.Context, c *api.Client, cmd *cobra.Co
 		if t, err = r.resolve(words); err != nil {
 			return
 		}
-		if many, ok := f.Value.(pflag.SliceValue); ok {
-			_ = many.Replace(nil)
+		if slice, ok := f.Value.(pflag.SliceValue); ok {
+			_ = slice.Replace(nil) // else Set would append to the earlier value
 		}
 		err = f.Value.Set(flagValue(f.Name, t.words))
 		t.words = nil
@@ -218,22 +224,23 @@ func (a *app) whichBeforeValue(ctx context.Context, c *api.Client, cmd *cobra.Co
 	return t, err
 }
 
-// meansLs reports whether a line of 'todo list' has a flag that only ls has, or names no list where ls needs none.
-func meansLs(list, ls *cobra.Command, args []string, listsAll bool) bool {
-	flags, words := scanArgs(list, args)
-	listsAll = listsAll && len(words) == 1 && !slices.Contains(args, "--")
-	for _, i := range flags {
-		own := flagOf(list, args[i])
-		other := flagOf(ls, args[i])
-		if own == nil && other != nil {
+// meansLs reports whether a line of 'todo list' should run as 'todo ls'. It should if it has a flag that only ls has,
+// or if it names no list and showsAll says that ls would then show all lists.
+func meansLs(list, ls *cobra.Command, args []string, showsAll bool) bool {
+	flagPos, wordPos := scanArgs(list, args)
+	showsAll = showsAll && len(wordPos) == 1 && !slices.Contains(args, "--")
+	for _, i := range flagPos {
+		listFlag := flagOf(list, args[i])
+		lsFlag := flagOf(ls, args[i])
+		if listFlag == nil && lsFlag != nil {
 			return true
 		}
-		needsOneList := other == nil || other.Name == "list" // a flag that ls lacks, or --list
+		needsOneList := lsFlag == nil || lsFlag.Name == "list" // a flag that ls lacks, or --list
 		if args[i] != "--json" && needsOneList {
-			listsAll = false
+			showsAll = false
 		}
 	}
-	return listsAll
+	return showsAll
 }
 
 // scanArgs returns the positions of the flags and of the other words before "--". It skips the values of flags.
@@ -254,7 +261,7 @@ func scanArgs(cmd *cobra.Command, args []string) (flags, words []int) {
 // takesNextArg reports whether a flag is followed by its value. As in cobra, an unknown flag is.
 func takesNextArg(cmd *cobra.Command, arg string) bool {
 	arg = flagSynonym(cmd, arg)
-	if strings.HasPrefix(arg, asLastWord) {
+	if strings.HasPrefix(arg, asLastWord) { // a synonym such as --title, with or without "=VALUE"
 		return arg == asLastWord
 	}
 	if strings.Contains(arg, "=") || arg == "--help" || arg == "-h" {
@@ -262,7 +269,7 @@ func takesNextArg(cmd *cobra.Command, arg string) bool {
 	}
 	f := flagOf(cmd, arg)
 	switch {
-	case strings.HasPrefix(arg, "--") || len(arg) == 2:
+	case strings.HasPrefix(arg, "--") || len(arg) == 2: // a single flag; only boolean flags have a NoOptDefVal
 		return f == nil || f.NoOptDefVal == ""
 	case f != nil && f.NoOptDefVal != "": // as in -yl home
 		return takesNextArg(cmd, "-"+arg[2:])

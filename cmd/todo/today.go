@@ -54,32 +54,33 @@ Exit codes: 0 done, 1 failed, 2 usage, 3 not found, 4 conflict, 5 no leader or u
 	}
 	return a.readCommand(cmd, &opt, func(ctx context.Context, c *api.Client, cmd *cobra.Command, _ []string) error {
 		due := selection{q: api.EntriesQuery{Filter: "open & due<today+1", TZ: zone(a.now())}}
-		whole, entries, err := a.read(ctx, c, "", due, opt)
+		jsonValue, entries, err := a.read(ctx, c, "", due, opt)
 		if err != nil {
 			return err
 		}
-		return a.printEntries(cmd, whole, entries, func(w io.Writer) error {
+		return a.printEntries(cmd, jsonValue, entries, func(w io.Writer) error {
 			if opt.Consistency == "" { // a stale read must not wait for a leader
 				defer tellOfLostTargets(ctx, c, cmd)
 			}
-			entries, late := show.Started(entries, a.now())
-			counts, later, err := a.outlook(ctx, c, opt)
+			// Hide the to-dos that start later. They are counted in the summary line, with those that are not due yet.
+			entries, dueNotStarted := show.Started(entries, a.now())
+			counts, othersNotStarted, err := a.outlook(ctx, c, opt)
 			if err != nil {
 				return err
 			}
-			rest := strings.Trim(counts.Rest()+", "+show.StartLater(late+later), ", ")
+			summary := strings.Trim(counts.Rest()+", "+show.StartLater(dueNotStarted+othersNotStarted), ", ")
 			switch {
-			case len(entries) == 0 && rest == "":
+			case len(entries) == 0 && summary == "":
 				_, err = fmt.Fprintln(w, cli.Hint(cmd, "Nothing to do. Add a to-do with 'todo add', see 'todo --help'."))
 				return err
 			case len(entries) == 0:
-				return a.printNothingDue(ctx, c, cmd, rest, opt)
+				return a.printNothingDue(ctx, c, cmd, summary, opt)
 			}
 			return a.page(cmd, func(w io.Writer) error {
-				if err := show.Days(w, entries, a.layout(cmd, entries)); err != nil || rest == "" {
+				if err := show.Days(w, entries, a.layout(cmd, entries)); err != nil || summary == "" {
 					return err
 				}
-				_, err := fmt.Fprintf(w, "\n%s\n", rest)
+				_, err := fmt.Fprintf(w, "\n%s\n", summary)
 				return err
 			})
 		})
@@ -89,21 +90,21 @@ Exit codes: 0 done, 1 failed, 2 usage, 3 not found, 4 conflict, 5 no leader or u
 // printNothingDue prints that nothing is due, and the counts of the other to-dos. A person also gets the first of those.
 func (a *app) printNothingDue(ctx context.Context, c *api.Client, cmd *cobra.Command, counts string, opt api.ReadOptions) error {
 	w := cmd.OutOrStdout()
-	var first []api.Entry
+	var upcoming []api.Entry
 	if a.looseNames {
 		open := api.EntriesQuery{Filter: "open", TZ: zone(a.now()), Sort: []string{"due"}}
 		page, _, err := c.FindEntries(ctx, "", open, opt)
 		if err != nil {
 			return err
 		}
-		first, _ = show.Started(page.Entries, a.now())
-		first = first[:min(len(first), maxHints)]
+		upcoming, _ = show.Started(page.Entries, a.now())
+		upcoming = upcoming[:min(len(upcoming), maxHints)]
 	}
 
 	fmt.Fprintln(w, "Nothing is due today.")
-	if len(first) > 0 {
+	if len(upcoming) > 0 {
 		fmt.Fprintln(w)
-		if err := show.Days(w, first, a.layout(cmd, first)); err != nil {
+		if err := show.Days(w, upcoming, a.layout(cmd, upcoming)); err != nil {
 			return err
 		}
 		counts = "\n" + counts + cli.Hint(cmd, "; 'todo ls --all' shows them all")
@@ -114,7 +115,7 @@ func (a *app) printNothingDue(ctx context.Context, c *api.Client, cmd *cobra.Com
 
 // outlook counts the open to-dos that are not due yet, and those among them that start later. If the node is too old to count, or
 // --now sets another day than the node's, it reads them all.
-func (a *app) outlook(ctx context.Context, c *api.Client, opt api.ReadOptions) (counts show.Stats, later int, err error) {
+func (a *app) outlook(ctx context.Context, c *api.Client, opt api.ReadOptions) (counts show.Stats, notStarted int, err error) {
 	tz := zone(a.now())
 	if a.at.IsZero() {
 		o, _, err := c.Outlook(ctx, tz, opt)
@@ -128,6 +129,6 @@ func (a *app) outlook(ctx context.Context, c *api.Client, opt api.ReadOptions) (
 		Fields: []string{"id", "list", "done", "date", "time", "tz", "start", "parent"},
 	}}
 	_, others, err := a.read(ctx, c, "", open, opt)
-	others, later = show.Started(others, a.now())
-	return show.Count(others, a.clock()), later, err
+	others, notStarted = show.Started(others, a.now())
+	return show.Count(others, a.clock()), notStarted, err
 }

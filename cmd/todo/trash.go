@@ -9,6 +9,8 @@ import (
 	"todod/httpapi/api"
 )
 
+// trashCommand returns 'todo trash', which prints the removed to-dos of a list, or with --empty deletes them
+// permanently.
 func (a *app) trashCommand() *cobra.Command {
 	var opt api.ReadOptions
 	var empty, yes bool
@@ -39,26 +41,27 @@ func (a *app) trashCommand() *cobra.Command {
 			return err
 		}
 
-		all := api.Trash{List: list, Trash: trashed}
-		show := printable[api.Trashed]{
-			whole: all,
-			rows:  all.Trash,
+		trash := api.Trash{List: list, Trash: trashed}
+		table := printable[api.Trashed]{
+			whole: trash,
+			rows:  trash.Trash,
 			head:  []string{"id", "removed", "with", "title"},
 			cells: func(t api.Trashed) []string {
 				return []string{id(t.ID), a.local(t.Deleted), cmp.Or(id(t.With), "-"), t.Title}
 			},
 		}
 		if a.needsListName(cmd, list) {
-			cells := show.cells
-			show.head = append([]string{"list"}, show.head...)
-			show.cells = func(t api.Trashed) []string { return append([]string{typedList(list)}, cells(t)...) }
+			cells := table.cells
+			table.head = append([]string{"list"}, table.head...)
+			table.cells = func(t api.Trashed) []string { return append([]string{typedList(list)}, cells(t)...) }
 		}
-		show.none = "the trash is empty"
-		show.pager = a.page
-		return show.print(cmd, a.Output)
+		table.none = "the trash is empty"
+		table.pager = a.page
+		return table.print(cmd, a.Output)
 	})
 }
 
+// restoreCommand returns 'todo restore', which brings to-dos back from the trash.
 func (a *app) restoreCommand() *cobra.Command {
 	var opt api.WriteOptions
 	cmd := &cobra.Command{
@@ -69,11 +72,11 @@ func (a *app) restoreCommand() *cobra.Command {
 	}
 
 	return a.writeCommand(cmd, &opt, func(ctx context.Context, c *api.Client, cmd *cobra.Command, args []string) error {
-		t, err := a.which(ctx, c, cmd, args)
+		target, err := a.which(ctx, c, cmd, args)
 		if err != nil {
 			return err
 		}
-		list, ids := t.list, t.ids
+		list, ids := target.list, target.ids
 
 		if len(ids) == 1 {
 			e, meta, err := c.RestoreEntry(ctx, list, ids[0], opt)

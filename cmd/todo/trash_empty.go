@@ -15,29 +15,30 @@ import (
 // purgeBatch is the number of to-dos that one request tries to delete: the limit of a batch.
 const purgeBatch = 1000
 
-// emptyTrash permanently deletes the to-dos that are in a list's trash when it asks. Those removed later stay.
+// emptyTrash permanently deletes the to-dos in a list's trash after a question. Those removed while the question waits
+// stay. It also erases the copies that moved to-dos left in the list.
 func (a *app) emptyTrash(ctx context.Context, c *api.Client, cmd *cobra.Command, list string, yes bool) error {
-	with := map[uint64]uint64{}
+	removedWith := map[uint64]uint64{} // for each to-do, the ancestor with which it was removed, or 0
 	for t, err := range c.AllTrash(ctx, list, api.ReadOptions{}) {
 		if err != nil {
 			return err
 		}
-		with[t.ID] = t.With
+		removedWith[t.ID] = t.With
 	}
 
-	if len(with) == 0 {
+	if len(removedWith) == 0 {
 		fmt.Fprintln(cmd.ErrOrStderr(), "the trash is empty")
 		return eraseMoved(ctx, c, list)
 	}
 
-	what := fmt.Sprintf("%s in the trash of %s", cli.Count(len(with), "to-do", "to-dos"), cli.Safe(list))
-	if err := confirmPurge(cmd, yes, "Delete "+what+" permanently?"); err != nil {
+	description := fmt.Sprintf("%s in the trash of %s", cli.Count(len(removedWith), "to-do", "to-dos"), cli.Safe(list))
+	if err := confirmPurge(cmd, yes, "Delete "+description+" permanently?"); err != nil {
 		return err
 	}
 
 	var commands []api.Command
-	for id, parent := range with {
-		if _, goesWithParent := with[parent]; !goesWithParent {
+	for id, parent := range removedWith {
+		if _, goesWithParent := removedWith[parent]; !goesWithParent {
 			commands = append(commands, api.Command{Op: "purge", List: list, ID: id})
 		}
 	}
@@ -52,7 +53,7 @@ func (a *app) emptyTrash(ctx context.Context, c *api.Client, cmd *cobra.Command,
 	}
 
 	a.recordIrreversible(cmd, list, "trash --empty")
-	return a.printGone(cmd, "deleted "+what+" permanently", affected{List: list})
+	return a.printGone(cmd, "deleted "+description+" permanently", affected{List: list})
 }
 
 // eraseMoved erases the copies that moved to-dos left in a list. An older cluster cannot, and a reader may not.
@@ -72,9 +73,9 @@ func purgeAll(ctx context.Context, c *api.Client, commands []api.Command) error 
 	_, _, err := c.Batch(ctx, api.Batch{Commands: commands}, api.WriteOptions{})
 	gone := errors.Is(err, api.CodeNotFound)
 	switch {
-	case errors.Is(err, api.CodeAnswerLost), len(commands) == 1 && gone:
+	case errors.Is(err, api.CodeAnswerLost), len(commands) == 1 && gone: // applied, or nothing left to purge
 		return nil
-	case len(commands) == 1, !gone && !errors.Is(err, api.CodeConflict):
+	case len(commands) == 1, !gone && !errors.Is(err, api.CodeConflict): // success, or an error that halving cannot cure
 		return err
 	}
 	if err := purgeAll(ctx, c, commands[:len(commands)/2]); err != nil {

@@ -44,8 +44,9 @@ func (a *app) turnCommands() []*cobra.Command {
 	}
 }
 
-// turnCommand completes a command that needs a cluster version. It takes a person if its usage ends with NAME.
-func (a *app) turnCommand(what string, version uint64, change turnChange, cmd *cobra.Command) *cobra.Command {
+// turnCommand gives cmd a body that applies change to one repeating to-do, as for 'todo skip'. action describes that in
+// the output. If the usage of cmd ends with NAME, its last argument is a person.
+func (a *app) turnCommand(action string, minVersion uint64, change turnChange, cmd *cobra.Command) *cobra.Command {
 	var opt api.WriteOptions
 	cmd.Args = cobra.MinimumNArgs(1)
 	cmd.ValidArgsFunction = a.listAndIDNames
@@ -60,15 +61,15 @@ func (a *app) turnCommand(what string, version uint64, change turnChange, cmd *c
 			}
 		}
 
-		if err := cli.NeedVersion(ctx, c, version, cli.Feature{Name: "'todo " + cmd.Name() + "'", Exit: cli.Conflict}); err != nil {
+		if err := cli.NeedVersion(ctx, c, minVersion, cli.Feature{Name: "'todo " + cmd.Name() + "'", Exit: cli.Conflict}); err != nil {
 			return err
 		}
 
-		t, err := a.which(ctx, c, cmd, args)
+		target, err := a.which(ctx, c, cmd, args)
 		if err != nil {
 			return err
 		}
-		e, _, err := c.Entry(ctx, t.list, t.ids[0], api.ReadOptions{})
+		e, _, err := c.Entry(ctx, target.list, target.ids[0], api.ReadOptions{})
 		if err != nil {
 			return err
 		}
@@ -78,8 +79,8 @@ func (a *app) turnCommand(what string, version uint64, change turnChange, cmd *c
 			return err
 		}
 
-		a.recordRev(cmd, t.list, meta.Rev, what+" "+e.Title)
-		return a.printEntry(cmd, what, e)
+		a.recordRev(cmd, target.list, meta.Rev, action+" "+e.Title)
+		return a.printEntry(cmd, action, e)
 	})
 }
 

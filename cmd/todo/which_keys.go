@@ -37,7 +37,8 @@ func (r *resolver) isBareKey(args []string) bool {
 	return r.list == "" && len(which) == 1 && isKey(which[0])
 }
 
-// byRefs returns the to-dos of a list that ids and keys name.
+// byRefs returns the target for refs, which are ids, ranges and keys such as key:gh-12. It looks the keys up in list,
+// and passes the trailing words on.
 func (r *resolver) byRefs(list string, refs, words []string) (target, error) {
 	if len(refs) > todo.MaxBatch {
 		return target{}, cli.UsageError("these are too many: at most %d to-dos at once", todo.MaxBatch)
@@ -57,7 +58,9 @@ func (r *resolver) byRefs(list string, refs, words []string) (target, error) {
 	return target{list: list, ids: ids, words: words}, err
 }
 
-// idOfKey returns the id that an argument such as key:gh-12 names. An open to-do with that title comes first.
+// idOfKey returns the id that an argument such as key:gh-12 names. It tries an open to-do with that very title, if the
+// command takes open ones, and then a to-do with the key. For 'todo restore', and as the last resort of --purge, it
+// takes the to-do with the key that was moved to the trash last.
 func (r *resolver) idOfKey(list, arg string) (uint64, error) {
 	if r.among != trashedTodos && r.among != doneTodos {
 		if id, err := r.findTitle(list, arg, wholeTitle); cli.Code(err) != cli.NotFound {
@@ -70,19 +73,19 @@ func (r *resolver) idOfKey(list, arg string) (uint64, error) {
 		}
 	}
 
-	var last api.Trashed
-	for t, err := range r.c.AllTrash(r.ctx, list, api.ReadOptions{}) {
+	var newest api.Trashed
+	for trashed, err := range r.c.AllTrash(r.ctx, list, api.ReadOptions{}) {
 		if err != nil {
 			return 0, err
 		}
-		if keyPrefix+t.UID == arg && !t.Deleted.Before(last.Deleted) {
-			last = t
+		if keyPrefix+trashed.UID == arg && !trashed.Deleted.Before(newest.Deleted) {
+			newest = trashed
 		}
 	}
-	if last.ID == 0 {
+	if newest.ID == 0 {
 		return 0, notFound("no to-do in the trash of %s has the key %q", list, strings.TrimPrefix(arg, keyPrefix))
 	}
-	return last.ID, nil
+	return newest.ID, nil
 }
 
 // findKey returns the id of the to-do with the key in arg.

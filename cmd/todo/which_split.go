@@ -9,21 +9,22 @@ import (
 // This file splits WHICH from WORDS. A script's line is split by its form alone. A person's line may have several splits,
 // and the titles decide among them.
 
-// splitWords splits off the WORDS that scripts may give too. areIDs reports whether arguments stand for ids.
-func (r *resolver) splitWords(args []string, areIDs func(...string) bool) (which, words []string) {
-	n := len(args)
+// splitWords splits args into those that name to-dos and the trailing words, by their form alone. For 'todo comment',
+// "home 5 It drips" gives "home 5" and "It drips". areIDs reports whether arguments stand for ids.
+func (r *resolver) splitWords(args []string, areIDs func(...string) bool) (selector, words []string) {
+	selectorLen := len(args)
 	switch {
 	case r.words == lastWord:
-		n--
+		selectorLen--
 	case r.words == valueWords:
-		n = beforeExactValue(args)
-	case r.words != textWords:
+		selectorLen = beforeExactValue(args)
+	case r.words != textWords: // no trailing words
 	case r.listGiven(), len(args) == 1, r.list != "" && areIDs(args[0]):
-		n = 1 // ID TEXT...
+		selectorLen = 1 // ID TEXT...
 	default:
-		n = 2 // LIST ID TEXT...
+		selectorLen = 2 // LIST ID TEXT...
 	}
-	return args[:n], args[n:]
+	return args[:selectorLen], args[selectorLen:]
 }
 
 // beforeExactValue returns how many arguments precede the value in a script's line, such as 'todo tag work 6 a b'.
@@ -48,18 +49,20 @@ func beforeLastWord(args []string) int {
 
 func isFiller(word string) bool { return word == "to" || word == "as" || word == "with" }
 
-// idCut returns how many of a person's arguments are ids or keys. It returns 0 if the verb cannot take the others as WORDS.
+// idCut returns how many of the first arguments are meant as ids or keys: 2 for "1 3 monday" in 'todo postpone'. It
+// returns 0 if the command cannot take the other arguments as trailing words.
 func (r *resolver) idCut(args []string) int {
-	refs := countRefs(args)
+	refCount := countRefs(args)
 	switch {
-	case r.words == valueWords:
-		return min(refs, beforeLastWord(args))
-	case r.words == textWords:
-		return min(refs, 1)
-	case refs == len(args):
-		return refs
+	case r.words == valueWords: // the last word is the value, even if it is a number
+		return min(refCount, beforeLastWord(args))
+	case r.words == textWords: // one id; further numbers belong to the text
+		return min(refCount, 1)
+	case refCount == len(args):
+		return refCount
 	}
-	for n := 1; n <= refs; n++ {
+	// A number may also begin a day or a field, as in "5 2 days". Take the fewest ids after which the rest parses.
+	for n := 1; n <= refCount; n++ {
 		if r.isDay(args[n:]) {
 			return n
 		}
@@ -68,26 +71,28 @@ func (r *resolver) idCut(args []string) int {
 		}
 	}
 	if r.words == fieldWords { // the other arguments are a new title
-		return min(refs, 1)
+		return min(refCount, 1)
 	}
 	return 0
 }
 
-// titleCuts returns the numbers of a person's arguments that may be words of a title, highest first.
-func (r *resolver) titleCuts(args []string) (cuts []int) {
-	most := r.beforeDay(args)
+// titleCuts returns each n for which args[:n] may be words of a title and the command can take the rest, highest first.
+// A day at the end does not count as part of the title.
+func (r *resolver) titleCuts(args []string) (lengths []int) {
+	longest := r.beforeDay(args)
 	switch r.words {
-	case noWords, lastWord:
-		return []int{most}
-	case valueWords:
-		most = beforeLastWord(args)
+	case noWords, lastWord: // nothing in args follows the title
+		return []int{longest}
+	case valueWords: // the last word is the value
+		longest = beforeLastWord(args)
 	}
-	for n := most; n > 0; n-- {
+	for n := longest; n > 0; n-- {
+		// A command that takes a day allows nothing else after the title.
 		if r.words != dayWords || n == len(args) || r.isDay(args[n:]) {
-			cuts = append(cuts, n)
+			lengths = append(lengths, n)
 		}
 	}
-	return cuts
+	return lengths
 }
 
 // beforeDay returns how many arguments precede the day at the end of a line, or all of them if there is no day.

@@ -81,23 +81,24 @@ func priorityOf(text string) uint8 {
 	return n
 }
 
-// fieldsOf reads WORDS as 'todo add' does, for a to-do with a date and a repeat. Title is what remains, and may be empty.
-// Date is empty if the to-do keeps its date.
+// fieldsOf parses words such as "monday p1" into fields, for a to-do with the given date and repeat. The result's Title
+// has the words that were not understood. Its Date is empty if the to-do keeps its date.
 func (a *app) fieldsOf(words []string, date, repeat string) quick.Result {
 	text := strings.Join(words, " ")
-	o := a.quickOptions()
+	options := a.quickOptions()
+	// First try the words as a single field: no date, a priority, a time or a day.
 	if text == noDateWord {
 		return quick.Result{Date: noDateWord}
 	}
 	if priority := priorityOf(text); priority != 0 {
 		return quick.Result{Priority: priority}
 	}
-	if clock, ok := quick.ParseTime(text, o); ok && date != "" {
+	if clock, ok := quick.ParseTime(text, options); ok && date != "" {
 		return quick.Result{Time: clock}
 	}
-	repeating := o
-	repeating.Repeat = repeat
-	if day, ok := quick.ParseDue(dayText(words), repeating); ok {
+	withRepeat := options
+	withRepeat.Repeat = repeat
+	if day, ok := quick.ParseDue(dayText(words), withRepeat); ok {
 		return day
 	}
 	if day, clock, ok := a.dayOf(words); ok {
@@ -105,86 +106,88 @@ func (a *app) fieldsOf(words []string, date, repeat string) quick.Result {
 	}
 
 	// Otherwise parse them as a line of 'todo add', which needs a title.
-	const stand = "_"
-	o.Date = date
-	repeating.Date = date
-	said := quick.Parse(stand+" "+text, o)
-	if said.Repeat == "" {
-		said = quick.Parse(stand+" "+text, repeating)
+	const dummyTitle = "_"
+	options.Date = date
+	withRepeat.Date = date
+	parsed := quick.Parse(dummyTitle+" "+text, options)
+	if parsed.Repeat == "" { // the to-do keeps its repeat, which can decide the year of a date
+		parsed = quick.Parse(dummyTitle+" "+text, withRepeat)
 	}
-	said.Title = strings.TrimSpace(strings.TrimPrefix(said.Title, stand))
-	if date != "" && !namesDay(said, o) {
-		said.Date = ""
+	parsed.Title = strings.TrimSpace(strings.TrimPrefix(parsed.Title, dummyTitle))
+	if date != "" && !namesDay(parsed, options) { // a time alone must not move the to-do to another day
+		parsed.Date = ""
 	}
-	return said
+	return parsed
 }
 
 // namesDay reports whether a line gives its date itself. A time alone only implies one.
-func namesDay(said quick.Result, o quick.Options) bool {
-	return slices.ContainsFunc(said.Parts, func(part quick.Part) bool {
+func namesDay(parsed quick.Result, o quick.Options) bool {
+	return slices.ContainsFunc(parsed.Parts, func(part quick.Part) bool {
 		_, onlyTime := quick.ParseTime(part.Text, o)
 		return part.As == quick.Date || part.As == quick.Repeat || part.As == quick.Time && !onlyTime
 	})
 }
 
-// applyWords adds the WORDS of 'todo edit' to the change that its flags make. Flags take precedence.
-// It asks before it changes the title, unless that is one quoted phrase of several words.
-func (a *app) applyWords(ctx context.Context, c *api.Client, cmd *cobra.Command, t target, do *edit) error {
+// applyWords adds the trailing words of 'todo edit', such as "monday p1", to the change that its flags make. Flags take
+// precedence. Other words become the title, after a question unless they are one quoted phrase.
+func (a *app) applyWords(ctx context.Context, c *api.Client, cmd *cobra.Command, t target, change *edit) error {
 	if saysDone(t.words) {
-		do.Done = cmp.Or(do.Done, new(true))
+		change.Done = cmp.Or(change.Done, new(true))
 		return nil
 	}
-	e, _, err := c.Entry(ctx, t.list, t.ids[0], api.ReadOptions{})
+	entry, _, err := c.Entry(ctx, t.list, t.ids[0], api.ReadOptions{})
 	if err != nil {
 		return err
 	}
-	if len(t.ids) > 1 {
-		e.Date, e.Repeat = "", ""
+	if len(t.ids) > 1 { // the schedule of the first to-do says nothing about the others
+		entry.Date, entry.Repeat = "", ""
 	}
-	said := a.fieldsOf(t.words, e.Date, e.Repeat)
-	printRemarks(cmd, said.Remarks)
-	if said.Notes != "" {
+	parsed := a.fieldsOf(t.words, entry.Date, entry.Repeat)
+	printRemarks(cmd, parsed.Remarks)
+	if parsed.Notes != "" { // the parser moves the excess of a title into the notes
 		return cli.UsageError("the new title is too long, or has several lines: put the rest into --notes")
 	}
 
-	if said.Title != "" {
-		if do.Title != nil {
-			return cli.UsageError("%q is no date, repeat, priority or tag, and --title gives the title already", said.Title)
+	if parsed.Title != "" {
+		if change.Title != nil {
+			return cli.UsageError("%q is no date, repeat, priority or tag, and --title gives the title already", parsed.Title)
 		}
-		if err := a.confirmTitle(cmd, e, said.Title, t.words); err != nil {
+		if err := a.confirmTitle(cmd, entry, parsed.Title, t.words); err != nil {
 			return err
 		}
-		do.Title = &said.Title
+		change.Title = &parsed.Title
 	}
-	if said.Date == noDateWord {
-		do.removeDate()
-	} else if said.Date != "" && said.Date != e.Date {
-		do.Date = cmp.Or(do.Date, &said.Date)
+	if parsed.Date == noDateWord {
+		change.removeDate()
+	} else if parsed.Date != "" && parsed.Date != entry.Date {
+		change.Date = cmp.Or(change.Date, &parsed.Date)
 	}
-	if said.Time != "" {
-		do.Time = cmp.Or(do.Time, &said.Time)
+	if parsed.Time != "" {
+		change.Time = cmp.Or(change.Time, &parsed.Time)
 	}
-	if said.Repeat != "" && do.Repeat == nil {
-		do.Repeat = &said.Repeat
-		do.RepeatFrom = new(cmp.Or(said.RepeatFrom, "due"))
+	if parsed.Repeat != "" && change.Repeat == nil {
+		change.Repeat = &parsed.Repeat
+		change.RepeatFrom = new(cmp.Or(parsed.RepeatFrom, "due"))
 	}
-	if said.Remind != "" {
-		do.Remind = cmp.Or(do.Remind, &[]string{said.Remind})
+	if parsed.Remind != "" {
+		change.Remind = cmp.Or(change.Remind, &[]string{parsed.Remind})
 	}
-	if said.Priority != 0 {
-		do.Priority = cmp.Or(do.Priority, &said.Priority)
+	if parsed.Priority != 0 {
+		change.Priority = cmp.Or(change.Priority, &parsed.Priority)
 	}
-	if do.Tags != nil {
-		*do.Tags = append(*do.Tags, said.Tags...)
+	if change.Tags != nil {
+		*change.Tags = append(*change.Tags, parsed.Tags...)
 	} else {
-		do.AddTags = append(do.AddTags, said.Tags...)
+		change.AddTags = append(change.AddTags, parsed.Tags...)
 	}
-	if !do.changes() { // the words repeat the date, and must not open the editor
-		do.Date = &e.Date
+	if !change.changes() { // the words repeat the date, and must not open the editor
+		change.Date = &entry.Date
 	}
 	return nil
 }
 
+// confirmTitle asks before 'todo edit' renames a to-do, unless the title was typed as one quoted phrase of several
+// words.
 func (a *app) confirmTitle(cmd *cobra.Command, e api.Entry, title string, words []string) error {
 	isPhrase := func(arg string) bool { return len(strings.Fields(arg)) > 1 && strings.Contains(arg, title) }
 	if len(strings.Fields(title)) > 1 && slices.ContainsFunc(words, isPhrase) {

@@ -32,30 +32,31 @@ func (a *app) lacksYear(typed typedSchedule) bool {
 	return date.Yearless || start.Yearless || len(date.Remarks)+len(start.Remarks) > 0
 }
 
-// settleYears gives the date and the start of a patch their years. date and repeat are those of the to-do without the patch.
-func (a *app) settleYears(cmd *cobra.Command, p *api.EntryPatch, typed typedSchedule, date, repeat string) {
-	o := a.quickOptions()
-	o.Repeat = repeat
-	if p.Repeat != nil {
-		o.Repeat = *p.Repeat
+// settleYears parses the typed due date and start again, and corrects them in the patch, because the year of a day such
+// as "28 Dec" depends on the other fields. date and repeat are those of the to-do without the patch.
+func (a *app) settleYears(cmd *cobra.Command, patch *api.EntryPatch, typed typedSchedule, date, repeat string) {
+	options := a.quickOptions()
+	options.Repeat = repeat // the year of the due date depends on the repeat
+	if patch.Repeat != nil {
+		options.Repeat = *patch.Repeat
 	}
-	if due, ok := quick.ParseDue(typed["date"], o); ok && p.Date != nil && *p.Date != "" {
+	if due, ok := quick.ParseDue(typed["date"], options); ok && patch.Date != nil && *patch.Date != "" {
 		printRemarks(cmd, due.Remarks)
-		p.Date = &due.Date
-		if p.Repeat != nil && *p.Repeat != "" && typed["repeat"] != "" {
-			from := p.RepeatFrom
-			_ = a.setRepeat(p, typed["repeat"]) // parse the valid rule again: its end may count from the new date
-			p.RepeatFrom = from
+		patch.Date = &due.Date
+		if patch.Repeat != nil && *patch.Repeat != "" && typed["repeat"] != "" {
+			countsFrom := patch.RepeatFrom
+			_ = a.setRepeat(patch, typed["repeat"]) // parse the valid rule again: its end may count from the new date
+			patch.RepeatFrom = countsFrom
 		}
 	}
 
-	o = a.quickOptions()
-	o.Date = date
-	if p.Date != nil {
-		o.Date = *p.Date
+	options = a.quickOptions()
+	options.Date = date // the year of the start depends on the due date
+	if patch.Date != nil {
+		options.Date = *patch.Date
 	}
-	if start, ok := quick.ParseStart(typed["start"], o); ok && p.Start != nil && *p.Start != "" {
-		p.Start = &start
+	if start, ok := quick.ParseStart(typed["start"], options); ok && patch.Start != nil && *patch.Start != "" {
+		patch.Start = &start
 	}
 }
 
@@ -76,7 +77,7 @@ func (a *app) readWithFlags(cmd *cobra.Command, line, lang string, p *api.EntryP
 		o.Repeat = flags.Repeat
 		return quick.Parse(line, o)
 	}
-	said := read()
-	a.settleYears(cmd, p, scheduleFlags(cmd), said.Date, said.Repeat)
+	parsed := read()
+	a.settleYears(cmd, p, scheduleFlags(cmd), parsed.Date, parsed.Repeat)
 	return read()
 }

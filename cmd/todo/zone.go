@@ -48,22 +48,23 @@ func checkZone(name string, folder fs.FS) error {
 
 // similarZones returns up to three zones whose name or city is close to name.
 func similarZones(name string, folder fs.FS) (names []string) {
-	plain := func(s string) string { return strings.NewReplacer(" ", "", "_", "").Replace(fold.String(s)) }
-	city := func(s string) string { return plain(s[strings.LastIndexByte(s, '/')+1:]) }
+	normalize := func(s string) string { return strings.NewReplacer(" ", "", "_", "").Replace(fold.String(s)) }
+	city := func(s string) string { return normalize(s[strings.LastIndexByte(s, '/')+1:]) }
 	const tooFar = 3 // names at this edit distance are not similar
 	const maxNames = 3
 	best := tooFar
 	_ = fs.WalkDir(folder, ".", func(path string, d fs.DirEntry, err error) error {
+		// Take only names such as Europe/Berlin. The folders posix and right repeat all zones.
 		if err != nil || d.IsDir() || !strings.Contains(path, "/") || strings.HasPrefix(path, "posix/") ||
 			strings.HasPrefix(path, "right/") {
 			return nil
 		}
-		n := min(fold.Distance(plain(name), plain(path)), fold.Distance(city(name), city(path)))
-		if n < best {
-			best = n
+		distance := min(fold.Distance(normalize(name), normalize(path)), fold.Distance(city(name), city(path)))
+		if distance < best {
+			best = distance
 			names = nil
 		}
-		if n == best && n < tooFar && len(names) < maxNames {
+		if distance == best && distance < tooFar && len(names) < maxNames {
 			names = append(names, path)
 		}
 		return nil
