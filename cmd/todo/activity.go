@@ -46,10 +46,10 @@ func (a *app) activityCommand() *cobra.Command {
 				break
 			}
 		}
-		table := printable[api.ActivityChange]{whole: activity, rows: activity.Changes, head: []string{"rev", "when", "by", "id", "title", "what"},
-			none: "no changes", pager: a.page,
+		table := printable[api.ActivityChange]{jsonValue: activity, rows: activity.Changes, header: []string{"rev", "when", "by", "id", "title", "what"},
+			ifEmpty: "no changes", pager: a.page,
 			cells: func(ch api.ActivityChange) []string {
-				return []string{id(ch.Rev), a.local(ch.Time), cmp.Or(ch.By, "-"), id(ch.ID), ch.Title, describeActivity(&ch)}
+				return []string{formatID(ch.Rev), a.formatTime(ch.Time), cmp.Or(ch.By, "-"), formatID(ch.ID), ch.Title, describeActivity(&ch)}
 			}}
 		return table.print(cmd, a.Output)
 	})

@@ -70,7 +70,7 @@ If no node can be reached, todo offers at a terminal to keep the line and send i
 	send := cmd.RunE
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		err := send(cmd, args)
-		if a.unreached && a.looseNames && opt.Key == "" { // with an idempotency key, the user means to repeat the command
+		if a.reachedNoNode && a.mayGuessAndAsk && opt.Key == "" { // with an idempotency key, the user means to repeat the command
 			return a.offerToKeep(cmd, args, literal, err)
 		}
 		return err
@@ -98,10 +98,10 @@ func (a *app) add(ctx context.Context, c *api.Client, cmd *cobra.Command, args [
 	}
 
 	// --parent depends on the list, and --repeat on the date in the line.
-	if err := withParentKey(ctx, c, dest.list, cmd, &flags); err != nil {
+	if err := resolveParentKey(ctx, c, dest.list, cmd, &flags); err != nil {
 		return err
 	}
-	parsed := a.readLine(ctx, c, dest.line, "")
+	parsed := a.parseLine(ctx, c, dest.line, "")
 	parsed.Result = a.readWithFlags(cmd, dest.line, parsed.lang, &flags)
 	if repeat := cmd.Flag("repeat"); repeat.Changed {
 		if err := a.setRepeatFor(&flags, repeat.Value.String(), parsed.Date); err != nil {
@@ -113,8 +113,8 @@ func (a *app) add(ctx context.Context, c *api.Client, cmd *cobra.Command, args [
 	if err != nil {
 		return err
 	}
-	a.changing = dest.list
-	added, meta, err := a.store(ctx, c, dest.list, dest.line, dest.rest, parsed, flags, opt)
+	a.changedList = dest.list
+	added, meta, err := a.store(ctx, c, dest.list, dest.line, dest.literal, parsed, flags, opt)
 	if listWasMissing && hasParent(cmd) && errors.Is(err, api.CodeConflict) { // the new to-do would have had the parent's id
 		return &cli.Error{Code: cli.Conflict, Err: errParentsList(dest.list)}
 	}
@@ -150,7 +150,7 @@ func (a *app) readAddArgs(ctx context.Context, c *api.Client, cmd *cobra.Command
 
 // readAddFlags returns the fields that the flags set. It fails if the cluster cannot store one of them.
 func (a *app) readAddFlags(ctx context.Context, c *api.Client, cmd *cobra.Command) (api.EntryPatch, error) {
-	flags, err := a.patch(cmd)
+	flags, err := a.patchFromFlags(cmd)
 	if flags.Notes != nil { // they may be from standard input, which offerToKeep cannot read again
 		_ = cmd.Flag("notes").Value.Set(*flags.Notes)
 	}
@@ -171,7 +171,7 @@ func (a *app) hintAtNewList(cmd *cobra.Command, args []string, to addition) {
 
 // wouldCreate reports whether an add would create a list. It fails only if no node could answer. The write reports any refusal.
 func wouldCreate(ctx context.Context, c *api.Client, list string) (bool, error) {
-	_, _, err := c.List(ctx, list, anyNode)
+	_, _, err := c.List(ctx, list, staleRead)
 	if errors.Is(err, api.CodeNotFound) { // a node that lags may not know a new list
 		_, _, err = c.List(ctx, list, api.ReadOptions{Consistency: "auto"})
 	}
@@ -187,8 +187,9 @@ type typedLine struct {
 	lang string
 }
 
-// readLine parses a line as the cluster will, for a to-do that may have a date. Spanish and French count from cluster version 4.
-func (a *app) readLine(ctx context.Context, c *api.Client, line, date string) typedLine {
+// parseLine parses a line as the cluster will, for a to-do that may have a date. Spanish and French count from cluster
+// version 4.
+func (a *app) parseLine(ctx context.Context, c *api.Client, line, date string) typedLine {
 	o := a.quickOptions()
 	o.Date = date
 	if o.Lang != "" && o.Lang != "de" && !cli.AtVersion(ctx, c, cli.SpanishFrenchVersion) {
@@ -220,23 +221,23 @@ type addRequest struct {
 // newAddRequest builds the request that adds a to-do. Normally the node parses the line, so that a retry with the same
 // idempotency key is the same request even after midnight. Otherwise the request has the fields parsed here.
 func (a *app) newAddRequest(ctx context.Context, c *api.Client, input addition, parsed typedLine, flags api.EntryPatch) (addRequest, error) {
-	request := addRequest{List: input.list, Zone: zone(a.now()), DefaultReminder: flags.Remind == nil}
+	request := addRequest{List: input.list, Zone: zoneName(a.now()), DefaultReminder: flags.Remind == nil}
 	// The API does not accept both a quick-add line and a title, and older nodes read no German.
-	request.Parsed = input.rest != ""
+	request.Parsed = input.literal != ""
 	if !request.Parsed && parsed.lang == "de" {
 		request.Parsed = !cli.AtVersion(ctx, c, cli.GermanVersion)
 	}
 	if !request.Parsed {
-		typed := api.Typed{DateOrder: a.quickOptions().Order, At: a.at, Lang: parsed.lang}
-		request.Body = api.AddEntry{NewEntry: apply(api.NewEntry{}, flags), Quick: input.line, Typed: typed}
+		typed := api.Typed{DateOrder: a.quickOptions().Order, At: a.fixedNow, Lang: parsed.lang}
+		request.Body = api.AddEntry{NewEntry: withPatch(api.NewEntry{}, flags), Quick: input.line, Typed: typed}
 		return request, nil
 	}
 
 	entry := entryOf(parsed.Result)
-	if input.rest != "" {
-		entry.Title = strings.TrimLeft(parsed.Title+" "+input.rest, " ")
+	if input.literal != "" {
+		entry.Title = strings.TrimLeft(parsed.Title+" "+input.literal, " ")
 	}
-	entry = apply(entry, flags)
+	entry = withPatch(entry, flags)
 	// A time without a zone was meant in the user's zone, which may differ from the list's.
 	if entry.Time != "" && entry.TZ == "" && request.Zone != "" {
 		list, err := zones.ReadList(ctx, c, input.list)
@@ -259,12 +260,12 @@ func (r *addRequest) send(ctx context.Context, c *api.Client, opt api.WriteOptio
 
 // addition is a to-do as the arguments give it.
 type addition struct {
-	list string
-	line string // the quick-add line to parse
-	rest string // the literal rest of the title
+	list    string
+	line    string // the quick-add line to parse
+	literal string // the literal rest of the title
 }
 
-func (to addition) text() string { return strings.TrimSpace(to.line + " " + to.rest) }
+func (to addition) text() string { return strings.TrimSpace(to.line + " " + to.literal) }
 
 // splitAddArgs takes the first argument for the list, unless a flag or a setting names one.
 func (a *app) splitAddArgs(cmd *cobra.Command, args []string, literal bool) (addition, error) {
@@ -299,7 +300,7 @@ func parsedWords(cmd *cobra.Command, args []string, literal bool) int {
 // splitTitle returns the addition whose title begins at args[first], and is literal from args[parsed] on.
 func splitTitle(args []string, first, parsed int) addition {
 	end := max(first, parsed)
-	return addition{line: strings.Join(args[first:end], " "), rest: strings.Join(args[end:], " ")}
+	return addition{line: strings.Join(args[first:end], " "), literal: strings.Join(args[end:], " ")}
 }
 
 // homeList is the list that is offered to a user without a default list. The web page offers the same.

@@ -113,11 +113,11 @@ func (a *app) completion(cmd *cobra.Command, ask func(ctx context.Context, c *ap
 	return ask(ctx, c)
 }
 
-var anyNode = api.ReadOptions{Consistency: "stale"} // completion has to be fast, not fresh
+var staleRead = api.ReadOptions{Consistency: "stale"} // completion has to be fast, not fresh
 
 func (a *app) completeLists(cmd *cobra.Command, prefix string) []string {
 	return a.completion(cmd, func(ctx context.Context, c *api.Client) (names []string) {
-		page, _, err := c.Lists(ctx, prefix, 100, "", anyNode)
+		page, _, err := c.Lists(ctx, prefix, 100, "", staleRead)
 		if err != nil {
 			return nil
 		}
@@ -132,7 +132,7 @@ func (a *app) completeLists(cmd *cobra.Command, prefix string) []string {
 // page of to-dos of the list that match the filter.
 func (a *app) completeTodos(cmd *cobra.Command, list, filter, prefix string, wordsOf func(e api.Entry) []string) []string {
 	return a.completion(cmd, func(ctx context.Context, c *api.Client) (completions []string) {
-		page, _, err := c.Entries(ctx, list, api.EntriesQuery{Filter: filter, Limit: todo.MaxPage}, anyNode)
+		page, _, err := c.Entries(ctx, list, api.EntriesQuery{Filter: filter, Limit: todo.MaxPage}, staleRead)
 		if err != nil {
 			return nil
 		}
@@ -150,8 +150,8 @@ func (a *app) completeTodos(cmd *cobra.Command, list, filter, prefix string, wor
 // completeIDs completes the ids that the verb can change, with the titles as descriptions.
 func (a *app) completeIDs(cmd *cobra.Command, list, prefix string) []string {
 	v := verbs[cmd.Name()]
-	return a.completeTodos(cmd, list, strings.TrimSpace(v.among.filter()+" "+v.needs), prefix, func(e api.Entry) []string {
-		return []string{cobra.CompletionWithDesc(id(e.ID), cli.Safe(e.Title))}
+	return a.completeTodos(cmd, list, strings.TrimSpace(v.searchIn.filter()+" "+v.requiredFilter), prefix, func(e api.Entry) []string {
+		return []string{cobra.CompletionWithDesc(formatID(e.ID), cli.Safe(e.Title))}
 	})
 }
 

@@ -44,7 +44,7 @@ func (a *app) mineCommand() *cobra.Command {
 		if err := cli.NeedVersion(ctx, c, cli.AssigneesVersion, cli.Feature{Name: "assigning", Exit: cli.Conflict}); err != nil {
 			return err
 		}
-		sel := selection{q: api.EntriesQuery{Filter: "open & assignee:me", TZ: zone(a.now())}}
+		sel := selection{query: api.EntriesQuery{Filter: "open & assignee:me", TZ: zoneName(a.now())}}
 		return a.showList(ctx, c, cmd, a.resolveShared(ctx, c, a.namedList(cmd)), sel, opt, layout)
 	})
 }

@@ -207,7 +207,7 @@ func exportAttachments(ctx context.Context, c *api.Client, cmd *cobra.Command, l
 				return err
 			}
 			comments := thread{client: c, list: list, id: e.ID}
-			entryDir := filepath.Join(dir, localName(list), id(e.ID))
+			entryDir := filepath.Join(dir, localName(list), formatID(e.ID))
 			n, err := comments.saveFiles(ctx, entryDir, opt)
 			count += n
 			if err != nil {
@@ -234,7 +234,7 @@ func (t thread) saveFiles(ctx context.Context, dir string, opt api.ReadOptions) 
 			continue
 		}
 		count++
-		path := filepath.Join(dir, id(comment.ID)+"-"+localName(comment.Attachment.Name))
+		path := filepath.Join(dir, formatID(comment.ID)+"-"+localName(comment.Attachment.Name))
 		content, _ := os.ReadFile(path)
 		if hasHash(content, comment.Attachment) {
 			continue

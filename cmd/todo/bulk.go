@@ -15,40 +15,40 @@ import (
 // bulk holds the flags that apply a command to all to-dos of a list that match a filter.
 type bulk struct {
 	filter string
-	dry    bool
+	dryRun bool
 	yes    bool // do not ask
 }
 
-func (b *bulk) flags(cmd *cobra.Command) {
+func (b *bulk) addTo(cmd *cobra.Command) {
 	cmd.Flags().StringVarP(&b.filter, "filter", "f", "",
 		"all to-dos of the list that match `FILTER`, 1,000 at most; see 'todo filter --help'")
-	cmd.Flags().BoolVarP(&b.dry, "dry-run", "n", false, "with --filter: show what would change, and change nothing")
+	cmd.Flags().BoolVarP(&b.dryRun, "dry-run", "n", false, "with --filter: show what would change, and change nothing")
 	yesFlag(cmd, &b.yes)
 }
 
 // requested reports whether the flags request a bulk change.
-func (b *bulk) requested() bool { return b.filter != "" || b.dry }
+func (b *bulk) requested() bool { return b.filter != "" || b.dryRun }
 
-// bulk applies one atomic change to all to-dos that match --filter. At a terminal, it lists them and asks first, and
-// then changes only those. action describes the change in the output, such as "deleted".
-func (a *app) bulk(
+// changeMatches applies one atomic change to all to-dos that match --filter. At a terminal, it lists them and asks
+// first, and then changes only those. action describes the change in the output, such as "deleted".
+func (a *app) changeMatches(
 	ctx context.Context, c *api.Client, cmd *cobra.Command, args []string, flags bulk, change api.Bulk, action string, opt api.WriteOptions,
 ) error {
 	list, err := a.bulkList(ctx, c, cmd, args, flags, opt)
 	if err != nil {
 		return err
 	}
-	if change.EntryPatch, err = a.typedFor(ctx, c, list, 0, change.EntryPatch); err != nil {
+	if change.EntryPatch, err = a.adaptToZones(ctx, c, list, 0, change.EntryPatch); err != nil {
 		return err
 	}
-	if err := withParentKey(ctx, c, list, cmd, &change.EntryPatch); err != nil {
+	if err := resolveParentKey(ctx, c, list, cmd, &change.EntryPatch); err != nil {
 		return err
 	}
 
 	change.Filter = flags.filter
-	opt.TZ = zone(a.now())
-	asksFirst := !flags.dry && !flags.yes && interactive(cmd)
-	change.DryRun = flags.dry || asksFirst // a dry run finds the to-dos for the question
+	opt.TZ = zoneName(a.now())
+	asksFirst := !flags.dryRun && !flags.yes && interactive(cmd)
+	change.DryRun = flags.dryRun || asksFirst // a dry run finds the to-dos for the question
 	res, meta, err := c.Bulk(ctx, list, change, opt)
 	if err != nil {
 		return err
@@ -61,7 +61,7 @@ func (a *app) bulk(
 		a.recordRev(cmd, list, meta.Rev, fmt.Sprint(action, " ", flags.filter))
 	}
 	printNote(cmd, meta)
-	if flags.dry {
+	if flags.dryRun {
 		action = "would be " + action
 	}
 	return a.printBulk(cmd, list, action, res)
@@ -84,8 +84,8 @@ func (a *app) bulkList(
 		return "", err
 	}
 	hintAtFilter(cmd, flags.filter)
-	a.changing = a.resolveShared(ctx, c, list)
-	return a.changing, nil
+	a.changedList = a.resolveShared(ctx, c, list)
+	return a.changedList, nil
 }
 
 // printBulk prints a line such as "deleted home 3" for each to-do that a bulk change affected, or would affect.
@@ -119,13 +119,13 @@ func formatRanges(ids []uint64) string {
 		for last+1 < len(ids) && ids[last+1] == ids[last]+1 {
 			last++
 		}
-		part := id(ids[i])
+		part := formatID(ids[i])
 		if last > i {
-			part += "-" + id(ids[last])
+			part += "-" + formatID(ids[last])
 		}
 		i = last + 1
 		if len(parts) == maxRanges-1 && i < len(ids) {
-			return strings.Join(parts, " ") + " ... " + id(ids[len(ids)-1])
+			return strings.Join(parts, " ") + " ... " + formatID(ids[len(ids)-1])
 		}
 		parts = append(parts, part)
 	}

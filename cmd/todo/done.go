@@ -42,13 +42,13 @@ func (a *app) setDoneCommand(done bool, cmd *cobra.Command) *cobra.Command {
 
 	cmd.Args = cobra.ArbitraryArgs
 	cmd.ValidArgsFunction = a.listAndIDNames
-	bulkFlags.flags(cmd)
+	bulkFlags.addTo(cmd)
 
 	return a.writeCommand(cmd, &opt, func(ctx context.Context, c *api.Client, cmd *cobra.Command, args []string) error {
 		action := didNotDone
 		if done {
 			action = didDone
-			opt.TZ = zone(a.now()) // the next date may be counted from today
+			opt.TZ = zoneName(a.now()) // the next date may be counted from today
 		}
 
 		patch := api.EntryPatch{Done: &done}
@@ -62,18 +62,18 @@ func (a *app) setDoneCommand(done bool, cmd *cobra.Command) *cobra.Command {
 		}
 
 		if bulkFlags.requested() {
-			return a.bulk(ctx, c, cmd, args, bulkFlags, api.Bulk{Op: "patch", EntryPatch: patch}, action, opt)
+			return a.changeMatches(ctx, c, cmd, args, bulkFlags, api.Bulk{Op: "patch", EntryPatch: patch}, action, opt)
 		}
 
-		target, err := a.which(ctx, c, cmd, args)
+		target, err := a.resolveTodos(ctx, c, cmd, args)
 		if err != nil {
 			return err
 		}
 		if len(target.ids) > 1 {
-			return a.batch(ctx, c, cmd, target.list, target.ids, api.Command{Op: "patch", EntryPatch: patch}, action, opt)
+			return a.applyToEach(ctx, c, cmd, target.list, target.ids, api.Command{Op: "patch", EntryPatch: patch}, action, opt)
 		}
 
-		entry, meta, err := c.PatchEntry(ctx, target.list, target.ids[0], patch, a.confirmed.guard(opt, target.ids[0]))
+		entry, meta, err := c.PatchEntry(ctx, target.list, target.ids[0], patch, a.confirmed.withETag(opt, target.ids[0]))
 		if err != nil {
 			return err
 		}
@@ -83,15 +83,15 @@ func (a *app) setDoneCommand(done bool, cmd *cobra.Command) *cobra.Command {
 	})
 }
 
-// batch applies a copy of template to each of the to-dos in one atomic batch, and prints the result. action describes
-// the change in the output, such as "deleted".
-func (a *app) batch(
+// applyToEach applies a copy of template to each of the to-dos in one atomic batch, and prints the result. action
+// describes the change in the output, such as "deleted".
+func (a *app) applyToEach(
 	ctx context.Context, c *api.Client, cmd *cobra.Command, list string, ids []uint64, template api.Command, action string, opt api.WriteOptions,
 ) error {
 	commands := slices.Repeat([]api.Command{template}, len(ids))
 	for i, id := range ids {
 		var err error
-		if commands[i].EntryPatch, err = a.typedFor(ctx, c, list, id, template.EntryPatch); err != nil {
+		if commands[i].EntryPatch, err = a.adaptToZones(ctx, c, list, id, template.EntryPatch); err != nil {
 			return err
 		}
 	}
@@ -137,7 +137,7 @@ func nameTodo(err error, list string, ids []uint64) error {
 		return err
 	}
 	_, reason, _ := strings.Cut(apiErr.Detail, ": ")
-	apiErr.Detail = id(ids[index]) + ": " + reason
+	apiErr.Detail = formatID(ids[index]) + ": " + reason
 	if apiErr.Reason == "no_list" {
 		apiErr.Detail = list + ": " + reason
 	}

@@ -18,7 +18,7 @@ func entryText(e api.Entry) string {
 	var b strings.Builder
 	for _, f := range settable {
 		if f.label != "" {
-			b.WriteString(strings.TrimRight(f.label+": "+f.have(e), " ") + "\n")
+			b.WriteString(strings.TrimRight(f.label+": "+f.get(e), " ") + "\n")
 		}
 	}
 	b.WriteString(notesBelow + "\n")
@@ -49,7 +49,7 @@ func (a *app) readEntry(before api.Entry, text string, typed typedSchedule) (pat
 
 		f := settable[i]
 		value = strings.TrimSpace(value)
-		if value == strings.TrimSpace(f.have(before)) {
+		if value == strings.TrimSpace(f.get(before)) {
 			continue
 		}
 		typed[f.name] = value

@@ -17,7 +17,7 @@ import (
 
 // selection holds the flags that select to-dos.
 type selection struct {
-	q       api.EntriesQuery
+	query   api.EntriesQuery
 	done    bool
 	overdue bool
 	parent  idFlag
@@ -27,17 +27,17 @@ type selection struct {
 // selectFlags adds the flags that select and sort to-dos, with their completions, and binds them to sel.
 func (a *app) selectFlags(cmd *cobra.Command, sel *selection) {
 	f := cmd.Flags()
-	f.StringVar(&sel.q.Date, "date", "", "due on this `DATE`, like 2018-12-19 or \"next friday\"")
-	f.StringVar(&sel.q.From, "from", "", "due on this `DATE` or later")
-	f.StringVar(&sel.q.To, "to", "", "due on this `DATE` or earlier")
-	f.StringVar(&sel.q.Due, "due", "", "due on `DAY` in your time zone, or \"<=today+7\"")
+	f.StringVar(&sel.query.Date, "date", "", "due on this `DATE`, like 2018-12-19 or \"next friday\"")
+	f.StringVar(&sel.query.From, "from", "", "due on this `DATE` or later")
+	f.StringVar(&sel.query.To, "to", "", "due on this `DATE` or earlier")
+	f.StringVar(&sel.query.Due, "due", "", "due on `DAY` in your time zone, or \"<=today+7\"")
 	f.BoolVar(&sel.overdue, "overdue", false, "overdue; --overdue=false: not overdue")
 	f.BoolVar(&sel.done, "done", false, "done; --done=false: still open")
-	f.StringVar(&sel.q.Tag, "tag", "", "with this `TAG`")
-	f.StringVar(&sel.q.Priority, "priority", "", "of priority `N`, or \"<=3\"; 1 is the highest")
-	f.StringSliceVar(&sel.q.Has, "has", nil, "that have `FIELD[,FIELD...]`: notes, date, repeat, sub ...")
+	f.StringVar(&sel.query.Tag, "tag", "", "with this `TAG`")
+	f.StringVar(&sel.query.Priority, "priority", "", "of priority `N`, or \"<=3\"; 1 is the highest")
+	f.StringSliceVar(&sel.query.Has, "has", nil, "that have `FIELD[,FIELD...]`: notes, date, repeat, sub ...")
 	f.Var(&sel.parent, "parent", "subtasks of `ID`; 0: those that are not subtasks")
-	f.StringSliceVar(&sel.q.Sort, "sort", nil, "sort by `FIELD[,FIELD...]`: due, priority, title, order, created ...; -due reverses")
+	f.StringSliceVar(&sel.query.Sort, "sort", nil, "sort by `FIELD[,FIELD...]`: due, priority, title, order, created ...; -due reverses")
 	f.IntVar(&sel.limit, "limit", 0, "show at most `N`; 0 for all")
 	for _, name := range []string{"date", "from", "to", "due", "priority", "parent", "limit"} {
 		_ = cmd.RegisterFlagCompletionFunc(name, cobra.NoFileCompletions)
@@ -48,29 +48,29 @@ func (a *app) selectFlags(cmd *cobra.Command, sel *selection) {
 		cobra.FixedCompletions(append(filter.SortNames(), "-due"), cobra.ShellCompDirectiveNoFileComp))
 }
 
-// query completes the API query of sel from the parsed flags. It converts typed dates, tags and priorities.
-func (a *app) query(cmd *cobra.Command, sel *selection) error {
+// completeQuery completes the API query of sel from the parsed flags. It converts typed dates, tags and priorities.
+func (a *app) completeQuery(cmd *cobra.Command, sel *selection) error {
 	if sel.limit < 0 {
 		return cli.UsageError("--limit must not be negative")
 	}
 	given := func(name string) bool { return cmd.Flags().Changed(name) }
 	if given("done") {
-		sel.q.Done = &sel.done
+		sel.query.Done = &sel.done
 	}
 	if given("overdue") {
-		sel.q.Overdue = &sel.overdue
+		sel.query.Overdue = &sel.overdue
 	}
 	if given("parent") {
-		sel.q.Parent = &sel.parent.id // showList finds a key, once the list is known
+		sel.query.Parent = &sel.parent.id // showList finds a key, once the list is known
 	}
-	sel.q.Tag = strings.TrimPrefix(sel.q.Tag, "#")
-	if n, ok := priorityNamed(sel.q.Priority); ok {
-		sel.q.Priority = fmt.Sprint(n)
+	sel.query.Tag = strings.TrimPrefix(sel.query.Tag, "#")
+	if n, ok := priorityNamed(sel.query.Priority); ok {
+		sel.query.Priority = fmt.Sprint(n)
 	}
-	sel.q.Date = a.parsePastDay(sel.q.Date)
-	sel.q.From = a.parsePastDay(sel.q.From)
-	sel.q.To = a.parseLastDay(sel.q.To, sel.q.From)
-	sel.q.TZ = zone(a.now())
+	sel.query.Date = a.parsePastDay(sel.query.Date)
+	sel.query.From = a.parsePastDay(sel.query.From)
+	sel.query.To = a.parseLastDay(sel.query.To, sel.query.From)
+	sel.query.TZ = zoneName(a.now())
 	return nil
 }
 
@@ -87,14 +87,14 @@ func (a *app) parseLastDay(text, first string) string {
 
 // narrows reports whether the user asked for certain to-dos instead of a whole list.
 func (sel *selection) narrows() bool {
-	conditions := sel.q
+	conditions := sel.query
 	conditions.TZ = ""
 	conditions.Sort = nil
 	return sel.limit > 0 || !reflect.ValueOf(conditions).IsZero()
 }
 
-// next returns the size of the next page, or 0 if the limit is reached.
-func (sel *selection) next(have int) int {
+// nextPageSize returns the size of the next page, or 0 if the limit is reached.
+func (sel *selection) nextPageSize(have int) int {
 	if sel.limit == 0 {
 		return todo.MaxPage
 	}
@@ -149,10 +149,10 @@ filter that means the same.`,
 	a.selectFlags(cmd, &sel)
 	viewFlag(cmd, &layout)
 	return a.readCommand(cmd, &opt, func(ctx context.Context, c *api.Client, cmd *cobra.Command, args []string) error {
-		if err := a.query(cmd, &sel); err != nil {
+		if err := a.completeQuery(cmd, &sel); err != nil {
 			return err
 		}
-		sel.q.Filter = strings.Join(args, " ")
+		sel.query.Filter = strings.Join(args, " ")
 		return a.showList(ctx, c, cmd, a.resolveShared(ctx, c, a.namedList(cmd)), sel, opt, layout)
 	})
 }

@@ -21,7 +21,7 @@ func (a *app) historyCommand() *cobra.Command {
 	}
 
 	return a.readCommand(cmd, &opt, func(ctx context.Context, c *api.Client, cmd *cobra.Command, args []string) error {
-		target, err := a.which(ctx, c, cmd, args)
+		target, err := a.resolveTodos(ctx, c, cmd, args)
 		if err != nil {
 			return err
 		}
@@ -35,11 +35,11 @@ func (a *app) historyCommand() *cobra.Command {
 
 		history := api.History{List: list, ID: entryID, Changes: changes}
 		table := printable[api.EntryChange]{
-			whole: history,
-			rows:  history.Changes,
-			head:  []string{"rev", "when", "by", "what"},
+			jsonValue: history,
+			rows:      history.Changes,
+			header:    []string{"rev", "when", "by", "what"},
 			cells: func(ch api.EntryChange) []string {
-				return []string{cmp.Or(id(ch.Rev), "-"), a.local(ch.Time), cmp.Or(ch.By, "-"), show.Change(ch)}
+				return []string{cmp.Or(formatID(ch.Rev), "-"), a.formatTime(ch.Time), cmp.Or(ch.By, "-"), show.Change(ch)}
 			},
 		}
 		return table.print(cmd, a.Output)

@@ -41,13 +41,13 @@ func showProgress(w io.Writer, opt *api.ImportOptions) (erase func()) {
 // printReport prints the counts of an import and the lines that have remarks. It fails if a to-do or file was refused.
 func (a *app) printReport(cmd *cobra.Command, report api.ImportReport, allLists bool) error {
 	cells := func(l api.ImportLine) []string {
-		return []string{strconv.Itoa(l.Line), l.Did, id(l.ID), strings.Join(l.Remarks, "; ")}
+		return []string{strconv.Itoa(l.Line), l.Did, formatID(l.ID), strings.Join(l.Remarks, "; ")}
 	}
 	err := printable[api.ImportLine]{
-		whole: report,
-		rows:  report.Lines,
-		head:  []string{"line", "did", "id", "remarks"},
-		cells: cells,
+		jsonValue: report,
+		rows:      report.Lines,
+		header:    []string{"line", "did", "id", "remarks"},
+		cells:     cells,
 		text: func(w io.Writer) error {
 			return writeReport(cmd, w, &report, allLists)
 		},

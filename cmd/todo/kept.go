@@ -90,7 +90,7 @@ func (a *app) sendKeptCommand() *cobra.Command {
 		Example: "  todo kept send", Args: cobra.NoArgs, ValidArgsFunction: cobra.NoFileCompletions,
 	}
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
-		if !a.allowsLooseNames(cmd) {
+		if !a.allowsGuessing(cmd) {
 			return cli.UsageError("kept lines are sent only at a terminal")
 		}
 		return a.withClient(func(ctx context.Context, c *api.Client, cmd *cobra.Command, _ []string) error {
@@ -142,7 +142,7 @@ func typedFlags(cmd *cobra.Command) (words []string) {
 // checkFlags validates the flags of a 'todo add' line before it is queued offline. It refuses values that any node
 // would refuse.
 func checkFlags(cmd *cobra.Command, flags api.EntryPatch) error {
-	e := apply(api.NewEntry{}, flags)
+	e := withPatch(api.NewEntry{}, flags)
 	more := todo.More{Notes: e.Notes, Tags: e.Tags, Start: e.Start, UID: e.UID}
 	_, err := more.Check()
 	if err == nil && e.Date != "" {
@@ -185,9 +185,11 @@ func (a *app) keptTable(lines []keptLine, current identity) printable[keptRow] {
 		rows = append(rows, keptRow{l.Number, l.At, l.text(), state})
 	}
 	return printable[keptRow]{
-		whole: map[string]any{"kept": rows}, rows: rows, head: []string{"number", "typed", "line", "state"},
-		cells: func(r keptRow) []string { return []string{strconv.Itoa(r.Number), a.local(r.Typed), r.Line, r.State} },
-		none:  "no kept lines",
+		jsonValue: map[string]any{"kept": rows}, rows: rows, header: []string{"number", "typed", "line", "state"},
+		cells: func(r keptRow) []string {
+			return []string{strconv.Itoa(r.Number), a.formatTime(r.Typed), r.Line, r.State}
+		},
+		ifEmpty: "no kept lines",
 	}
 }
 
@@ -201,7 +203,7 @@ func (a *app) printKept(cmd *cobra.Command, lines []keptLine) error {
 
 // mentionKept lists the kept lines after 'todo', 'todo ls' and 'todo logout' at a terminal.
 func (a *app) mentionKept(cmd *cobra.Command, c *api.Client) {
-	if !a.looseNames || !slices.Contains([]string{"todo", "todo ls", "todo logout"}, cmd.CommandPath()) {
+	if !a.mayGuessAndAsk || !slices.Contains([]string{"todo", "todo ls", "todo logout"}, cmd.CommandPath()) {
 		return
 	}
 	lines, _ := a.readKept() // sendWaiting has reported an error
@@ -248,7 +250,7 @@ func (a *app) offerToKeep(cmd *cobra.Command, args []string, literal bool, sendE
 // newKeptLine captures a 'todo add' command line for sending later, with the time, zone and language that decide how it
 // is parsed.
 func (a *app) newKeptLine(cmd *cobra.Command, args []string, literal bool) (keptLine, error) {
-	flags, err := a.patch(cmd)
+	flags, err := a.patchFromFlags(cmd)
 	if err != nil {
 		return keptLine{}, err
 	}
@@ -272,7 +274,7 @@ func (a *app) newKeptLine(cmd *cobra.Command, args []string, literal bool) (kept
 		Parent:    cmd.Flag("parent").Value.String(),
 		Typed:     typedFlags(cmd),
 		At:        now,
-		Zone:      zone(now),
+		Zone:      zoneName(now),
 		DateOrder: dateOrder(a.env),
 		Lang:      cmp.Or(language(a.env), "en"),
 	}

@@ -81,19 +81,19 @@ func (a *app) noteContact(ctx context.Context, c *api.Client) {
 	if a.contactsFile() == "" {
 		return
 	}
-	if !a.looseNames && a.lastIdentity(c).known() {
+	if !a.mayGuessAndAsk && a.lastIdentity(c).known() {
 		return
 	}
 	ctx, cancel := context.WithTimeout(ctx, contactTimeout)
 	defer cancel()
 	if who, err := identify(ctx, c); err == nil {
-		a.remember(c, who)
+		a.saveIdentity(c, who)
 	}
 }
 
-// remember saves which cluster and person the client's nodes belong to, so that 'todo add' can queue a line for them
+// saveIdentity saves which cluster and person the client's nodes belong to, so that 'todo add' can queue a line for them
 // while offline. A failure is ignored, because it only prevents that offer.
-func (a *app) remember(c *api.Client, who identity) {
+func (a *app) saveIdentity(c *api.Client, who identity) {
 	current := contacts{}
 	changed := false
 	all, _ := readState[contacts](a.contactsFile())

@@ -14,14 +14,14 @@ import (
 	"todod/httpapi/api"
 )
 
-// keysLast is how long a cluster remembers an idempotency key. After that only the uid prevents a second to-do, and it
-// cannot if the first was moved or removed.
-const keysLast = 24 * time.Hour
+// idempotencyKeyLifetime is how long a cluster remembers an idempotency key. After that only the uid prevents a second
+// to-do, and it cannot if the first was moved or removed.
+const idempotencyKeyLifetime = 24 * time.Hour
 
 // sendWaiting sends the lines that were queued offline, before a command at a terminal runs. It fails only if no node
 // can be reached, because the command would then wait as long again.
 func (a *app) sendWaiting(ctx context.Context, c *api.Client, cmd *cobra.Command) error {
-	if !a.looseNames || cmd.CommandPath() == "todo login" || cmd.CommandPath() == "todo kept send" {
+	if !a.mayGuessAndAsk || cmd.CommandPath() == "todo login" || cmd.CommandPath() == "todo kept send" {
 		return nil
 	}
 	err := a.sendKept(ctx, c, cmd, false)
@@ -46,7 +46,7 @@ func (a *app) sendKept(ctx context.Context, c *api.Client, cmd *cobra.Command, i
 	if err != nil {
 		return err
 	}
-	a.remember(c, current)
+	a.saveIdentity(c, current)
 
 	for _, line := range lines {
 		if !line.For.matches(current) {
@@ -80,8 +80,8 @@ func isRefusal(err error) bool {
 // idempotency key.
 func (a *app) sendLine(ctx context.Context, c *api.Client, cmd *cobra.Command, line keptLine) error {
 	// Once the cluster has forgotten the idempotency key, a retry could add a second to-do.
-	if line.Unanswered > 0 && a.now().Sub(line.FirstSent) > keysLast {
-		printHint(cmd, "The kept line %q was sent on %s, but no answer came. It may have arrived.", line.text(), a.local(line.FirstSent))
+	if line.Unanswered > 0 && a.now().Sub(line.FirstSent) > idempotencyKeyLifetime {
+		printHint(cmd, "The kept line %q was sent on %s, but no answer came. It may have arrived.", line.text(), a.formatTime(line.FirstSent))
 		if confirm(cmd, false, "Send it again?") != nil {
 			return &cli.Error{Code: cli.Failed, Err: errors.New("it may have arrived, and you chose not to send it again")}
 		}
@@ -141,11 +141,11 @@ func (l *keptLine) beginAttempt(request *addRequest, now time.Time) {
 // asWhenTyped returns a copy of the app with the clock, the time zone and the language with which a line was typed.
 func (a *app) asWhenTyped(line keptLine) *app {
 	then := *a
-	then.at = line.At
+	then.fixedNow = line.At
 	if location, err := time.LoadLocation(line.Zone); err == nil {
-		then.at = line.At.In(location)
+		then.fixedNow = line.At.In(location)
 	}
-	then.now = func() time.Time { return then.at }
+	then.now = func() time.Time { return then.fixedNow }
 	then.env = func(name string) string {
 		return map[string]string{"TODO_DATE_ORDER": line.DateOrder, "TODO_LANG": line.Lang}[name]
 	}
@@ -174,7 +174,7 @@ func (a *app) requestFor(ctx context.Context, c *api.Client, cmd *cobra.Command,
 		flags.Parent = &parent
 	}
 
-	parsed := a.readLine(ctx, c, dest.line, apply(api.NewEntry{}, flags).Date)
+	parsed := a.parseLine(ctx, c, dest.line, withPatch(api.NewEntry{}, flags).Date)
 	if line.Repeat != nil {
 		if err := a.setRepeatFor(&flags, *line.Repeat, parsed.Date); err != nil {
 			return addRequest{}, cli.UsageError("--repeat: %w", err)
@@ -196,7 +196,7 @@ func (a *app) whereToSend(ctx context.Context, c *api.Client, cmd *cobra.Command
 		if err == nil || list == homeList {
 			dest = splitTitle(line.Words, 1, line.Parsed)
 			line.List = list
-		} else if !isUnclear(err) { // the lookup itself failed
+		} else if !isBadReference(err) { // the lookup itself failed
 			return dest, err
 		}
 	}
@@ -217,7 +217,7 @@ func (a *app) whereToSend(ctx context.Context, c *api.Client, cmd *cobra.Command
 // sendAtContact remembers who is signed in, and sends their kept lines. A failure is only reported.
 func (a *app) sendAtContact(ctx context.Context, c *api.Client, cmd *cobra.Command) {
 	a.noteContact(ctx, c)
-	if !a.looseNames {
+	if !a.mayGuessAndAsk {
 		return
 	}
 	a.listZones = newListZones(ctx, c, cmd)
@@ -230,9 +230,9 @@ func (a *app) sendAtContact(ctx context.Context, c *api.Client, cmd *cobra.Comma
 // Such a command also starts without a node, so this waits for one only briefly.
 func (a *app) sendBeforeFollowing(cmd *cobra.Command) {
 	sender := *a // the command sets up a client of its own
-	sender.looseNames = a.allowsLooseNames(cmd)
+	sender.mayGuessAndAsk = a.allowsGuessing(cmd)
 	c, err := sender.Client()
-	if err != nil || !sender.looseNames { // the command reports the error
+	if err != nil || !sender.mayGuessAndAsk { // the command reports the error
 		return
 	}
 	// With nothing to send, only save the user's identity, and do not delay the command.

@@ -43,19 +43,20 @@ func (z *listZones) of(list string) *time.Location {
 	return z.known[list]
 }
 
-// clock returns the options that show times in the user's zone. A machine without a zone shows them as they are stored.
-func (a *app) clock() show.Options {
+// timeOptions returns the options that show times in the user's zone. A machine without a zone shows them as they are
+// stored.
+func (a *app) timeOptions() show.Options {
 	opt := show.Options{Now: a.now()}
-	if a.listZones != nil && zone(opt.Now) != "" {
+	if a.listZones != nil && zoneName(opt.Now) != "" {
 		opt.ListZone = a.listZones.of
 	}
 	return opt
 }
 
-// typedFor adapts a patch, whose date and time were typed in the user's time zone, to the zones of the to-do and its
+// adaptToZones adapts a patch, whose date and time were typed in the user's time zone, to the zones of the to-do and its
 // list. With id 0 the result is for any to-do of the list.
-func (a *app) typedFor(ctx context.Context, c *api.Client, list string, id uint64, patch api.EntryPatch) (api.EntryPatch, error) {
-	userZone := zone(a.now())
+func (a *app) adaptToZones(ctx context.Context, c *api.Client, list string, id uint64, patch api.EntryPatch) (api.EntryPatch, error) {
+	userZone := zoneName(a.now())
 	if !zones.Matters(&patch, userZone) {
 		return patch, nil
 	}
@@ -72,7 +73,7 @@ func (a *app) typedFor(ctx context.Context, c *api.Client, list string, id uint6
 
 // nameListZone gives a time without a zone that of its list, if the user is elsewhere. The editor shows stored times.
 func (a *app) nameListZone(ctx context.Context, c *api.Client, e *api.Entry) error {
-	here := zone(a.now())
+	here := zoneName(a.now())
 	if e.Time == "" || e.TZ != "" || here == "" {
 		return nil
 	}

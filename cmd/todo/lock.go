@@ -105,7 +105,7 @@ func (a *app) runLocked(r *lockedRun) error {
 		return err
 	}
 	defer c.Close()
-	defer tries.giveUp()
+	defer tries.cancel()
 
 	r.signals = make(chan os.Signal, 8) // os/signal drops what does not fit
 	signal.Notify(r.signals, job.SignalsToCatch()...)

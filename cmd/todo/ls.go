@@ -52,21 +52,21 @@ There, words such as today, done or +shop may follow the list, or stand in its p
 
 	f := cmd.Flags()
 	a.selectFlags(cmd, &sel)
-	f.StringVarP(&sel.q.Filter, "filter", "f", "", "that match `FILTER`, see 'todo filter --help'")
+	f.StringVarP(&sel.query.Filter, "filter", "f", "", "that match `FILTER`, see 'todo filter --help'")
 	f.BoolVarP(&allLists, "all", "a", false, "all lists")
 	viewFlag(cmd, &view)
 
 	return a.readCommand(cmd, &opt, func(ctx context.Context, c *api.Client, cmd *cobra.Command, args []string) error {
-		if err := a.query(cmd, &sel); err != nil {
+		if err := a.completeQuery(cmd, &sel); err != nil {
 			return err
 		}
 		if err := oneOf(views...)(cmp.Or(view, "date")); err != nil {
 			return cli.UsageError("--view %w", err)
 		}
 
-		if !allLists && sel.q.Filter == "" { // the arguments may include filter words, as in 'todo ls today'
-			if list, filter, ok := a.viewOf(ctx, c, cmd, args); ok {
-				sel.q.Filter = filter
+		if !allLists && sel.query.Filter == "" { // the arguments may include filter words, as in 'todo ls today'
+			if list, filter, ok := a.parseListAndFilter(ctx, c, cmd, args); ok {
+				sel.query.Filter = filter
 				return a.showList(ctx, c, cmd, list, sel, opt, view)
 			}
 		}
@@ -89,11 +89,11 @@ There, words such as today, done or +shop may follow the list, or stand in its p
 	})
 }
 
-// viewOf parses the arguments of ls, list and show as an optional list and then filter words: "home +shop" gives the
-// list home and the filter "#shop". list is "" for all lists. ok is false for a script, and unless the arguments have
-// that form with at least one filter word.
-func (a *app) viewOf(ctx context.Context, c *api.Client, cmd *cobra.Command, args []string) (list, filter string, ok bool) {
-	if !a.looseNames || len(args) == 0 {
+// parseListAndFilter parses the arguments of ls, list and show as an optional list and then filter words: "home +shop"
+// gives the list home and the filter "#shop". list is "" for all lists. ok is false for a script, and unless the
+// arguments have that form with at least one filter word.
+func (a *app) parseListAndFilter(ctx context.Context, c *api.Client, cmd *cobra.Command, args []string) (list, filter string, ok bool) {
+	if !a.mayGuessAndAsk || len(args) == 0 {
 		return "", "", false
 	}
 	words := slices.Clone(args)
@@ -115,9 +115,9 @@ func (a *app) viewOf(ctx context.Context, c *api.Client, cmd *cobra.Command, arg
 	return a.resolveShared(ctx, c, cmp.Or(project, list)), filter, ok && len(words) > 0
 }
 
-// showView prints what viewOf found.
+// showView prints what parseListAndFilter found.
 func (a *app) showView(ctx context.Context, c *api.Client, cmd *cobra.Command, list, filter string, opt api.ReadOptions) error {
-	return a.showList(ctx, c, cmd, list, selection{q: api.EntriesQuery{Filter: filter, TZ: zone(a.now())}}, opt, "")
+	return a.showList(ctx, c, cmd, list, selection{query: api.EntriesQuery{Filter: filter, TZ: zoneName(a.now())}}, opt, "")
 }
 
 func viewFlag(cmd *cobra.Command, view *string) {
@@ -146,13 +146,13 @@ func (a *app) oneList(args []string, all bool) (string, error) {
 func (a *app) showList(
 	ctx context.Context, c *api.Client, cmd *cobra.Command, list string, sel selection, opt api.ReadOptions, view string,
 ) error {
-	hintAtFilter(cmd, sel.q.Filter)
-	if sel.q.Parent != nil {
-		parent, err := sel.parent.in(ctx, c, list)
+	hintAtFilter(cmd, sel.query.Filter)
+	if sel.query.Parent != nil {
+		parent, err := sel.parent.resolve(ctx, c, list)
 		if err != nil {
 			return err
 		}
-		sel.q.Parent = &parent
+		sel.query.Parent = &parent
 	}
 
 	// The list's settings give its sections and its default order. The date view needs neither.
@@ -168,11 +168,11 @@ func (a *app) showList(
 	if view == "" && cli.Terminal(cmd.OutOrStdout()) {
 		view = terminalView(listInfo, sel)
 	}
-	if ofOneList && view != "date" && sel.q.Sort == nil {
-		sel.q.Sort = []string{cmp.Or(listInfo.Sort, "order")}
+	if ofOneList && view != "date" && sel.query.Sort == nil {
+		sel.query.Sort = []string{cmp.Or(listInfo.Sort, "order")}
 	}
 
-	jsonValue, found, err := a.read(ctx, c, list, sel, opt)
+	jsonValue, found, err := a.fetchEntries(ctx, c, list, sel, opt)
 	page, isListPage := jsonValue.(api.Entries)
 	listHasNoRev := isListPage && page.Rev == 0
 	if listHasNoRev && len(found) == 0 { // there is no such list
@@ -182,16 +182,16 @@ func (a *app) showList(
 		return err
 	}
 
-	if len(found) == 0 && tagTerm.MatchString(sel.q.Tag) { // as in --tag +home
-		fmt.Fprintf(cmd.ErrOrStderr(), "todo: the sign is not part of a tag: write --tag %s\n", cli.Safe(sel.q.Tag[1:]))
+	if len(found) == 0 && tagTerm.MatchString(sel.query.Tag) { // as in --tag +home
+		fmt.Fprintf(cmd.ErrOrStderr(), "todo: the sign is not part of a tag: write --tag %s\n", cli.Safe(sel.query.Tag[1:]))
 	}
 	if len(found) == 0 {
-		a.hintAtText(cmd, sel.q.Filter)
+		a.hintAtText(cmd, sel.query.Filter)
 	}
 
 	notStarted := 0
 	// Hide the to-dos that start later, and print only their count.
-	if humanOutput && sel.q.Filter == "" {
+	if humanOutput && sel.query.Filter == "" {
 		found, notStarted = show.Started(found, a.now())
 	}
 	err = a.printEntries(cmd, jsonValue, found, func(io.Writer) error {
@@ -214,7 +214,7 @@ func (a *app) showList(
 // terminalView returns the layout at a terminal if --view names none.
 func terminalView(list api.List, sel selection) string {
 	switch {
-	case len(sel.q.Sort) > 0:
+	case len(sel.query.Sort) > 0:
 		return "flat"
 	case list.Sections != nil:
 		return "sections"
@@ -258,18 +258,18 @@ func collect[T any](rows iter.Seq2[T, error]) ([]T, error) {
 	return all, nil
 }
 
-// read fetches the selected to-dos of a list page by page, or those of all lists if list is "". jsonValue is the result
-// for --output json, with the revision of the first page.
-func (a *app) read(
+// fetchEntries fetches the selected to-dos of a list page by page, or those of all lists if list is "". jsonValue is
+// the result for --output json, with the revision of the first page.
+func (a *app) fetchEntries(
 	ctx context.Context, c *api.Client, list string, sel selection, opt api.ReadOptions,
 ) (jsonValue any, entries []api.Entry, err error) {
-	a.everywhere = list == ""
+	a.showsAllLists = list == ""
 	entries = []api.Entry{}
 	var firstPage api.Entries
-	for q := sel.q; ; {
-		q.Limit = sel.next(len(entries))
+	for q := sel.query; ; {
+		q.Limit = sel.nextPageSize(len(entries))
 		var page api.Entries
-		if a.everywhere {
+		if a.showsAllLists {
 			var found api.FoundEntries
 			found, _, err = c.FindEntries(ctx, "", q, opt)
 			page = api.Entries{Rev: found.Rev, Entries: found.Entries, Next: found.Next}
@@ -285,12 +285,12 @@ func (a *app) read(
 		}
 		entries = append(entries, page.Entries...)
 		q.Cursor = page.Next
-		if q.Cursor == "" || sel.next(len(entries)) == 0 {
+		if q.Cursor == "" || sel.nextPageSize(len(entries)) == 0 {
 			break
 		}
 	}
 
-	if a.everywhere {
+	if a.showsAllLists {
 		return api.FoundEntries{Rev: firstPage.Rev, Entries: entries}, entries, nil
 	}
 	return api.Entries{List: firstPage.List, Rev: firstPage.Rev, Entries: entries}, entries, nil

@@ -36,7 +36,7 @@ there; a command that uses an old id says where the to-do went.`,
 	}
 
 	cmd.Flags().BoolVar(&copies, "copy", false, "copy them instead")
-	bulkFlags.flags(cmd)
+	bulkFlags.addTo(cmd)
 
 	return a.writeCommand(cmd, &opt, func(ctx context.Context, c *api.Client, cmd *cobra.Command, args []string) error {
 		destList := a.resolveCase(ctx, c, args[len(args)-1])
@@ -48,15 +48,15 @@ there; a command that uses an old id says where the to-do went.`,
 		}
 
 		if bulkFlags.requested() {
-			if !bulkFlags.dry {
+			if !bulkFlags.dryRun {
 				if _, err := a.confirmCreate(ctx, c, cmd, destList, bulkFlags.yes); err != nil {
 					return err
 				}
 			}
-			return a.bulk(ctx, c, cmd, args[:len(args)-1], bulkFlags, api.Bulk{Op: op, To: destList}, action+" "+cli.Safe(destList)+":", opt)
+			return a.changeMatches(ctx, c, cmd, args[:len(args)-1], bulkFlags, api.Bulk{Op: op, To: destList}, action+" "+cli.Safe(destList)+":", opt)
 		}
 
-		target, err := a.which(ctx, c, cmd, args)
+		target, err := a.resolveTodos(ctx, c, cmd, args)
 		if err != nil {
 			return err
 		}
@@ -67,7 +67,7 @@ there; a command that uses an old id says where the to-do went.`,
 		}
 
 		if len(ids) == 1 {
-			e, meta, err := transferOne(ctx, list, ids[0], destList, a.confirmed.guard(opt, ids[0]))
+			e, meta, err := transferOne(ctx, list, ids[0], destList, a.confirmed.withETag(opt, ids[0]))
 			if err != nil {
 				return err
 			}
@@ -76,7 +76,7 @@ there; a command that uses an old id says where the to-do went.`,
 			return a.printEntry(cmd, action, e)
 		}
 
-		err = a.batch(ctx, c, cmd, list, ids, api.Command{Op: op, To: destList}, action, opt)
+		err = a.applyToEach(ctx, c, cmd, list, ids, api.Command{Op: op, To: destList}, action, opt)
 		a.printCreated(cmd, created && err == nil, destList)
 		return err
 	})
@@ -103,16 +103,16 @@ func (a *app) orderCommand() *cobra.Command {
 	cmd.MarkFlagsOneRequired("first", "last", "before", "after")
 
 	return a.writeCommand(cmd, &opt, func(ctx context.Context, c *api.Client, cmd *cobra.Command, args []string) error {
-		target, err := a.which(ctx, c, cmd, args)
+		target, err := a.resolveTodos(ctx, c, cmd, args)
 		if err != nil {
 			return err
 		}
 		list, ids := target.list, target.ids
 
-		if place.Before, err = before.in(ctx, c, list); err != nil {
+		if place.Before, err = before.resolve(ctx, c, list); err != nil {
 			return err
 		}
-		if place.After, err = after.in(ctx, c, list); err != nil {
+		if place.After, err = after.resolve(ctx, c, list); err != nil {
 			return err
 		}
 		anchorID := place.Before + place.After // at most one of them is set
@@ -121,7 +121,7 @@ func (a *app) orderCommand() *cobra.Command {
 		}
 
 		if len(ids) == 1 {
-			e, meta, err := c.PlaceEntry(ctx, list, ids[0], place, a.confirmed.guard(opt, ids[0]))
+			e, meta, err := c.PlaceEntry(ctx, list, ids[0], place, a.confirmed.withETag(opt, ids[0]))
 			if err != nil {
 				return err
 			}

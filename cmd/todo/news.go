@@ -35,17 +35,17 @@ func (a *app) newsCommand() *cobra.Command {
 		}
 
 		table := printable[api.NewsItem]{
-			whole: news,
-			rows:  news.News,
-			head:  []string{"new", "when", "by", "what", "list", "id", "title", "comment"},
-			none:  "no news",
-			pager: a.page,
+			jsonValue: news,
+			rows:      news.News,
+			header:    []string{"new", "when", "by", "what", "list", "id", "title", "comment"},
+			ifEmpty:   "no news",
+			pager:     a.page,
 			cells: func(x api.NewsItem) []string {
 				mark := "-"
 				if x.New {
 					mark = "*"
 				}
-				return []string{mark, a.local(x.At), x.By, x.What, x.List, id(x.ID), x.Title, cmp.Or(x.Text, "-")}
+				return []string{mark, a.formatTime(x.At), x.By, x.What, x.List, formatID(x.ID), x.Title, cmp.Or(x.Text, "-")}
 			},
 		}
 		newestUnseen := slices.IndexFunc(news.News, func(x api.NewsItem) bool { return x.New })

@@ -62,7 +62,7 @@ assigned. The other two are collected for a minute. Notices go only to the place
 		if len(current.On) > 0 {
 			warnAboutNotices(ctx, c, cmd, list)
 		}
-		return a.report(cmd, current, fmt.Sprintf("notices of %s: %s", list, cmp.Or(strings.Join(current.On, ", "), "none")))
+		return a.printResult(cmd, current, fmt.Sprintf("notices of %s: %s", list, cmp.Or(strings.Join(current.On, ", "), "none")))
 	})
 	return cmd
 }
@@ -88,7 +88,7 @@ func (a *app) noticesCommand() *cobra.Command {
 		if err := c.SetNotices(ctx, args[0], args[1] == "on"); err != nil {
 			return err
 		}
-		return a.report(cmd, map[string]any{"id": args[0], "notices": args[1] == "on"}, message)
+		return a.printResult(cmd, map[string]any{"id": args[0], "notices": args[1] == "on"}, message)
 	})
 	return cmd
 }
@@ -123,7 +123,7 @@ without muted lists and without what is assigned to others. Nothing is sent on a
 			message = fmt.Sprintf("you get a daily summary at %s (%s)", prefs.SummaryAt, cmp.Or(prefs.TZ, "UTC"))
 			warnAboutNotices(ctx, c, cmd, "")
 		}
-		return a.report(cmd, map[string]string{"summary_at": prefs.SummaryAt, "tz": prefs.TZ}, message)
+		return a.printResult(cmd, map[string]string{"summary_at": prefs.SummaryAt, "tz": prefs.TZ}, message)
 	})
 	return cmd
 }
@@ -158,8 +158,8 @@ func warnAboutNotices(ctx context.Context, c *api.Client, cmd *cobra.Command, li
 	}
 }
 
-// report prints a result as JSON if that was asked for, or else as one line.
-func (a *app) report(cmd *cobra.Command, jsonValue any, line string) error {
+// printResult prints a result as JSON if that was asked for, or else as one line.
+func (a *app) printResult(cmd *cobra.Command, jsonValue any, line string) error {
 	if a.Output == "json" || a.Output == "ndjson" {
 		return cli.PrintJSON(cmd.OutOrStdout(), jsonValue)
 	}

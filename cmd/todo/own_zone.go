@@ -35,7 +35,7 @@ If you have none yet, 'todo login' and 'todo remind-to' set it to the zone of th
 		if err != nil {
 			return err
 		}
-		return a.report(cmd, map[string]string{"tz": prefs.TZ}, "your lists without a time zone use "+cmp.Or(prefs.TZ, "UTC"))
+		return a.printResult(cmd, map[string]string{"tz": prefs.TZ}, "your lists without a time zone use "+cmp.Or(prefs.TZ, "UTC"))
 	})
 	return cmd
 }
@@ -54,7 +54,7 @@ func setOwnZone(ctx context.Context, c *api.Client, name string) error {
 // adoptZone makes this computer's time zone that of the person, if they have none. It skips UTC, which servers use wherever
 // their people live.
 func (a *app) adoptZone(ctx context.Context, c *api.Client) {
-	name := zone(a.now())
+	name := zoneName(a.now())
 	if name == "" || name == "UTC" || name == "Etc/UTC" || name == "Etc/GMT+0" {
 		return
 	}

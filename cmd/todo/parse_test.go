@@ -109,7 +109,7 @@ func TestEntryText(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	e := apply(api.NewEntry{Title: "x", Date: "x", Done: true, More: api.More{Time: "x", TZ: "x", Priority: 1, Parent: 1, Repeat: "x", Remind: []string{"x"}, UID: "x", Notes: "x"}}, p)
+	e := withPatch(api.NewEntry{Title: "x", Date: "x", Done: true, More: api.More{Time: "x", TZ: "x", Priority: 1, Parent: 1, Repeat: "x", Remind: []string{"x"}, UID: "x", Notes: "x"}}, p)
 	if got := fmt.Sprintf("%+v", e); got != fmt.Sprintf("%+v", api.NewEntry{Title: "Milk", More: api.More{RepeatFrom: "due", Remind: []string{}}}) {
 		t.Errorf("left %s", got)
 	}
@@ -139,7 +139,7 @@ func FuzzReadEntry(f *testing.F) {
 			return
 		}
 		// After the patch is applied, the entry's text yields an empty patch.
-		n := apply(api.NewEntry{Title: e.Title, Date: e.Date}, p)
+		n := withPatch(api.NewEntry{Title: e.Title, Date: e.Date}, p)
 		after := api.Entry{Title: n.Title, Date: n.Date, Done: n.Done, More: n.More}
 		if again, err := a.readEntry(after, entryText(after), typedSchedule{}); err != nil && !strings.ContainsAny(text, "\r\n") || err == nil && !isEmptyPatch(again) && !strings.Contains(n.Notes, "\r") {
 			t.Errorf("%q: %+v then %+v, %v", text, p, again, err)
@@ -175,9 +175,9 @@ func TestASelectionMayBeginEarlierThisWeek(t *testing.T) {
 	sunday := time.Date(2026, 12, 27, 12, 0, 0, 0, time.UTC)
 	a := &app{env: func(string) string { return "" }, now: func() time.Time { return sunday }}
 	for from, want := range map[string]string{"monday this week": "2026-12-21", "this weekend": "2026-12-26", "3d": "2026-12-30"} {
-		sel := selection{q: api.EntriesQuery{From: from}}
-		if err := a.query(&cobra.Command{}, &sel); err != nil || sel.q.From != want {
-			t.Errorf("--from %q is %q, want %s: %v", from, sel.q.From, want, err)
+		sel := selection{query: api.EntriesQuery{From: from}}
+		if err := a.completeQuery(&cobra.Command{}, &sel); err != nil || sel.query.From != want {
+			t.Errorf("--from %q is %q, want %s: %v", from, sel.query.From, want, err)
 		}
 	}
 }

@@ -36,7 +36,7 @@ A script gives the day with --to, and without that it gets tomorrow.
 
 	cmd.Flags().StringVar(&to, "to", "tomorrow", "the new `DATE`, with or without a time")
 	_ = cmd.RegisterFlagCompletionFunc("to", cobra.NoFileCompletions)
-	bulkFlags.flags(cmd)
+	bulkFlags.addTo(cmd)
 
 	return a.writeCommand(cmd, &opt, func(ctx context.Context, c *api.Client, cmd *cobra.Command, args []string) error {
 		day, ok := quick.ParseDue(to, a.quickOptions())
@@ -52,17 +52,17 @@ A script gives the day with --to, and without that it gets tomorrow.
 		}
 
 		opt.Scope = api.ScopeOccurrence
-		opt.TZ = zone(a.now())
+		opt.TZ = zoneName(a.now())
 		// A person who gives no day gets one more day, because the default "tomorrow" may be before the due date.
-		byOneDay := a.looseNames && !cmd.Flag("to").Changed
+		byOneDay := a.mayGuessAndAsk && !cmd.Flag("to").Changed
 		if byOneDay && bulkFlags.requested() {
 			return a.postponeMatches(ctx, c, cmd, args, bulkFlags, opt)
 		}
 		if bulkFlags.requested() {
-			return a.bulk(ctx, c, cmd, args, bulkFlags, api.Bulk{Op: "patch", EntryPatch: patch}, "postponed", opt)
+			return a.changeMatches(ctx, c, cmd, args, bulkFlags, api.Bulk{Op: "patch", EntryPatch: patch}, "postponed", opt)
 		}
 
-		target, err := a.which(ctx, c, cmd, args)
+		target, err := a.resolveTodos(ctx, c, cmd, args)
 		if err != nil {
 			return err
 		}
@@ -77,7 +77,7 @@ A script gives the day with --to, and without that it gets tomorrow.
 			printRemarks(cmd, a.fieldsOf(target.words, "", "").Remarks)
 			patch = dayPatch(date, clock)
 		}
-		return a.batch(ctx, c, cmd, target.list, target.ids, api.Command{Op: "patch", EntryPatch: patch}, "postponed", opt)
+		return a.applyToEach(ctx, c, cmd, target.list, target.ids, api.Command{Op: "patch", EntryPatch: patch}, "postponed", opt)
 	})
 }
 
@@ -99,7 +99,7 @@ func (a *app) postponeMatches(
 		return err
 	case page.Next != "":
 		return cli.UsageError("these are too many: at most %d to-dos at once", todo.MaxBatch)
-	case bulkFlags.dry || len(page.Entries) == 0:
+	case bulkFlags.dryRun || len(page.Entries) == 0:
 		return a.printBulk(cmd, list, "would be postponed", api.BulkResult{IDs: idsOf(page.Entries)})
 	}
 	if err := a.confirmMatches(cmd, list, page.Entries, "postponed"); err != nil {
@@ -131,7 +131,7 @@ func (a *app) postponeBy(ctx context.Context, c *api.Client, cmd *cobra.Command,
 			return cli.UsageError("that is too far ahead: give a date")
 		}
 		// The new date and time are in the user's zone, which may differ from that of the to-do.
-		patch := zones.Typed(dayPatch(date, clock), &e, &list, zone(a.now()))
+		patch := zones.Typed(dayPatch(date, clock), &e, &list, zoneName(a.now()))
 		commands = append(commands, api.Command{Op: "patch", EntryPatch: patch})
 	}
 

@@ -49,7 +49,7 @@ sets another time. One that repeats reminds at each date until it is done.`,
 			return err
 		}
 		text := func(w io.Writer) error { return a.remindersText(cmd, w, &reminders) }
-		return printable[api.NextReminder]{whole: reminders, rows: reminders.Next, head: []string{"at", "list", "id", "title", "date"}, table: text,
+		return printable[api.NextReminder]{jsonValue: reminders, rows: reminders.Next, header: []string{"at", "list", "id", "title", "date"}, table: text,
 			cells: func(r api.NextReminder) []string {
 				return []string{r.At.Format(time.RFC3339), r.List, fmt.Sprint(r.ID), r.Title, r.Date}
 			}}.print(cmd, a.Output)
@@ -208,11 +208,11 @@ func (a *app) failedCommand() *cobra.Command {
 		}
 
 		return printable[api.FailedReminder]{
-			whole: reminders.Failed,
-			rows:  reminders.Failed,
-			head:  []string{"given_up", "target", "titles", "error"},
-			cells: cells,
-			table: text,
+			jsonValue: reminders.Failed,
+			rows:      reminders.Failed,
+			header:    []string{"given_up", "target", "titles", "error"},
+			cells:     cells,
+			table:     text,
 		}.print(cmd, a.Output)
 	})
 	return cmd

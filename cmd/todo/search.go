@@ -43,7 +43,7 @@ enough; case and accents do not matter. --list searches one list only.`,
 			query.Done = &done
 		}
 		query.List = a.resolveShared(ctx, c, a.namedList(cmd))
-		a.everywhere = query.List == ""
+		a.showsAllLists = query.List == ""
 
 		found, _, err := c.Search(ctx, query, opt)
 		if err != nil {

@@ -13,24 +13,25 @@ import (
 	"todod/httpapi/api"
 )
 
-// maxCandidates limits how many to-dos the second reading compares with a line.
+// maxCandidates limits how many to-dos a search compares with a line.
 const maxCandidates = 5000
 
-// search is the second reading of one line.
+// search looks for the to-dos that a person may mean by a command line, beyond its exact parse.
 type search struct {
 	*resolver
-	named string              // the list that the line names, or ""
-	usual string              // the default list; "" if there is none, or if the line names a list
-	lists map[string]api.List // those in which it looks
+	namedList   string              // the list that the line names, or ""
+	defaultList string              // the default list; "" if there is none, or if the line names a list
+	lists       map[string]api.List // those in which it looks
 
-	// lostList is set if the exact reading gave ids and a list that does not exist. That list may have a new name.
-	lostList bool
+	// listIsMissing is set if the exact parse gave ids and a list that does not exist. That list may have a new name.
+	listIsMissing bool
 }
 
-// second finds the to-dos that a person means when the exact parse of args found none. It tries bare ids and parts of
-// titles, in all lists unless one is named, and asks if in doubt. exact and exactErr are the result of the exact parse.
-func (r *resolver) second(args []string, exact target, exactErr error) (target, error) {
-	if r.words == lastWord { // the command reads that word itself
+// resolveLoosely finds the to-dos that a person means when the exact parse of args found none. It tries bare ids and
+// parts of titles, in all lists unless one is named, and asks if in doubt. exact and exactErr are the result of the
+// exact parse.
+func (r *resolver) resolveLoosely(args []string, exact target, exactErr error) (target, error) {
+	if r.trailing == lastWord { // the command reads that word itself
 		args, _ = r.splitWords(args, isIDs)
 		if n := len(args); n > 1 && args[n-1] == "to" { // as in 'todo mv bread to work'
 			args = args[:n-1]
@@ -48,15 +49,15 @@ func (r *resolver) second(args []string, exact target, exactErr error) (target, 
 		return s.allDone()
 	}
 
-	s.lostList = exactErr == nil // an exact parse without an error gets here only if its list is missing
+	s.listIsMissing = exactErr == nil // an exact parse without an error gets here only if its list is missing
 	found, err := s.find(rest)
 	if err == nil && len(rest) < len(args) { // the word that was taken for a list may also begin a title
 		found, err = s.withListAsWord(found, args)
 	}
 	switch {
-	case err != nil && r.looseNames, err != nil && !isUnclear(err):
+	case err != nil && r.mayGuessAndAsk, err != nil && !isBadReference(err):
 		return target{}, err
-	case !r.looseNames && !isOneOpenTodo(found): // the output is piped, so nobody is asked
+	case !r.mayGuessAndAsk && !isOneOpenTodo(found): // the output is piped, so nobody is asked
 		return exact, exactErr
 	case len(found) == 0:
 		return exact, s.noMatch(rest, exact, exactErr)
@@ -64,26 +65,26 @@ func (r *resolver) second(args []string, exact target, exactErr error) (target, 
 	return s.choose(found, s.question(found[0]))
 }
 
-func isOneOpenTodo(found []reading) bool {
+func isOneOpenTodo(found []candidate) bool {
 	return len(found) == 1 && !found[0].unsure && len(found[0].todos) == 1 && !found[0].todos[0].Done
 }
 
 // reconsider looks for other meanings of arguments that the exact parse has accepted, and asks if there are several. In
 // "2 eggs" the id may begin a title, and in "call monday" the end of the title may be a new day.
 func (r *resolver) reconsider(args []string, exact target) (target, error) {
-	idBeforeWords := len(exact.words) > 0 && r.words != lastWord && r.idCut(exact.typed) > 0
-	if !idBeforeWords && r.beforeDay(exact.typed) == len(exact.typed) { // no day at the end either
+	idBeforeWords := len(exact.words) > 0 && r.trailing != lastWord && r.countLeadingIDs(exact.argsAfterList) > 0
+	if !idBeforeWords && r.countBeforeDay(exact.argsAfterList) == len(exact.argsAfterList) { // no day at the end either
 		return exact, nil
 	}
 	namedList := ""
-	if r.listGiven() || len(exact.typed) < len(args) { // or the first argument was the list
+	if r.listGiven() || len(exact.argsAfterList) < len(args) { // or the first argument was the list
 		namedList = exact.list
 	}
 	s, err := r.newSearch(namedList)
 	if err != nil {
 		return target{}, err
 	}
-	found, err := s.find(exact.typed)
+	found, err := s.find(exact.argsAfterList)
 	if err != nil || len(found) == 0 {
 		return exact, err
 	}
@@ -104,17 +105,17 @@ func (r *resolver) splitExistingList(args []string) (named string, rest []string
 // newSearch returns a search for to-dos in namedList. If that is "", the search covers the default list and all lists
 // that are not archived.
 func (r *resolver) newSearch(namedList string) (*search, error) {
-	s := &search{resolver: r, named: namedList, lists: map[string]api.List{}}
+	s := &search{resolver: r, namedList: namedList, lists: map[string]api.List{}}
 	if namedList != "" {
 		s.lists[namedList] = api.List{Name: namedList}
 		return s, nil
 	}
-	s.usual = r.resolveShared(r.ctx, r.c, r.list)
+	s.defaultList = r.resolveShared(r.ctx, r.c, r.list)
 	for l, err := range r.c.AllLists(r.ctx, "", api.ReadOptions{ListIDs: true}) {
 		if err != nil {
 			return nil, err
 		}
-		if !l.Archived || l.Name == s.usual {
+		if !l.Archived || l.Name == s.defaultList {
 			s.lists[l.Name] = l
 		}
 	}
@@ -124,25 +125,25 @@ func (r *resolver) newSearch(namedList string) (*search, error) {
 // noMatch returns the error for arguments that fit no to-do, with advice. exact and exactErr are the result of the
 // exact parse. Its error stands if the arguments are only ids or a list.
 func (s *search) noMatch(args []string, exact target, exactErr error) error {
-	onlyList := len(args) == 1 && s.named == "" && isList(s.ctx, s.c, args[0])
+	onlyList := len(args) == 1 && s.namedList == "" && isList(s.ctx, s.c, args[0])
 	hasNoTitle := isIDs(args...) || onlyList
 	if exactErr != nil && hasNoTitle {
 		return exactErr
 	}
-	text := fmt.Sprintf("no %s", s.among)
-	if s.named != "" {
-		text += " of the list " + s.named
+	text := fmt.Sprintf("no %s", s.searchIn)
+	if s.namedList != "" {
+		text += " of the list " + s.namedList
 	}
 	text += fmt.Sprintf(" matches %q", strings.Join(args, " "))
-	if s.words == dayWords && len(args) > 1 {
+	if s.trailing == dayWords && len(args) > 1 {
 		text += ", or its last words are no day"
 	}
-	if exactErr == nil { // the exact reading took the first word for a list, which may have a new name
+	if exactErr == nil { // the exact parse took the first word for a list, which may have a new name
 		if _, _, err := s.c.List(s.ctx, exact.list, api.ReadOptions{}); err != nil {
 			return notFound("%s; as for %s, %v", text, exact.list, err)
 		}
 	}
-	if s.among == trashedTodos {
+	if s.searchIn == trashedTodos {
 		return notFound("%s: 'todo trash LIST' shows them", text)
 	}
 	advice := "'todo ls --all' shows the open ones"
@@ -164,8 +165,8 @@ func (p pool) String() string {
 
 // find returns the possible meanings of args, which name no list. They begin with ids, keys or words of a title. Words
 // for the command may follow, such as a new date.
-func (s *search) find(args []string) ([]reading, error) {
-	idCount := s.idCut(args)
+func (s *search) find(args []string) ([]candidate, error) {
+	idCount := s.countLeadingIDs(args)
 	if idCount == 0 {
 		return s.byTitle(args)
 	}
@@ -190,15 +191,15 @@ func (s *search) find(args []string) ([]reading, error) {
 	if byTitle != nil && idIsUnknown {
 		return byTitle, nil
 	}
-	return append(doubtIf(true, byID), byTitle...), err
+	return append(markUnsureIf(true, byID), byTitle...), err
 }
 
 // byNumber returns a candidate for each list that the ids or keys in refs may belong to. A named or default list
 // decides. Otherwise each list that has all of them counts, and a change in a guessed list needs a confirmation.
-func (s *search) byNumber(refs, words []string) ([]reading, error) {
-	if list := cmp.Or(s.named, s.usual); list != "" {
+func (s *search) byNumber(refs, words []string) ([]candidate, error) {
+	if list := cmp.Or(s.namedList, s.defaultList); list != "" {
 		t, err := s.byRefs(list, refs, words)
-		return []reading{{target: t}}, err
+		return []candidate{{target: t}}, err
 	}
 	if slices.ContainsFunc(refs, isKey) {
 		return s.byKeyInAnyList(refs, words)
@@ -208,7 +209,7 @@ func (s *search) byNumber(refs, words []string) ([]reading, error) {
 		return nil, err
 	}
 
-	for _, pool := range s.among.inOrder() {
+	for _, pool := range s.searchIn.inOrder() {
 		todos, err := s.read(pool, fmt.Sprintf("id>=%d id<=%d", slices.Min(ids), slices.Max(ids)))
 		if err != nil {
 			return nil, err
@@ -216,29 +217,29 @@ func (s *search) byNumber(refs, words []string) ([]reading, error) {
 		// Keep the requested to-dos in the typed order, and only the lists that have all of them.
 		todos = slices.DeleteFunc(todos, func(e api.Entry) bool { return !slices.Contains(ids, e.ID) })
 		slices.SortFunc(todos, func(x, y api.Entry) int { return slices.Index(ids, x.ID) - slices.Index(ids, y.ID) })
-		found := slices.DeleteFunc(readingsByList(todos, words), func(r reading) bool { return len(r.ids) < len(ids) })
+		found := slices.DeleteFunc(candidatesByList(todos, words), func(r candidate) bool { return len(r.ids) < len(ids) })
 		if len(found) > 0 {
 			onlyInHome := len(todos) == len(ids) && found[0].list == s.resolveShared(s.ctx, s.c, homeList)
 			listIsGuessed := len(s.lists) > 1 && !onlyInHome
-			return doubtIf(listIsGuessed && !s.onlyReads(words), found), nil
+			return markUnsureIf(listIsGuessed && !s.onlyReads(words), found), nil
 		}
 	}
-	return nil, notFound("no list has the %s %s: 'todo ls' shows the ids", s.among, formatRanges(ids))
+	return nil, notFound("no list has the %s %s: 'todo ls' shows the ids", s.searchIn, formatRanges(ids))
 }
 
-// readingsByList returns a reading for each list, with its to-dos in their order.
-func readingsByList(todos []api.Entry, words []string) (found []reading) {
+// candidatesByList returns a candidate for each list, with its to-dos in their order.
+func candidatesByList(todos []api.Entry, words []string) (found []candidate) {
 	slices.SortStableFunc(todos, func(x, y api.Entry) int { return cmp.Compare(x.List, y.List) })
 	for len(todos) > 0 {
 		group := inList(todos, todos[0].List)
-		found = append(found, readingOf(group, words))
+		found = append(found, candidateOf(group, words))
 		todos = todos[len(group):]
 	}
 	return found
 }
 
 // byKeyInAnyList returns a candidate for each searched list that has all the keys and ids in refs.
-func (s *search) byKeyInAnyList(refs, words []string) (found []reading, _ error) {
+func (s *search) byKeyInAnyList(refs, words []string) (found []candidate, _ error) {
 	for _, list := range slices.Sorted(maps.Keys(s.lists)) {
 		t, err := s.byRefs(list, refs, words)
 		var todos confirmed
@@ -246,7 +247,7 @@ func (s *search) byKeyInAnyList(refs, words []string) (found []reading, _ error)
 			todos, err = s.todosOf(t)
 		}
 		if err == nil {
-			found = append(found, readingOf(todos, words))
+			found = append(found, candidateOf(todos, words))
 		} else if cli.Code(err) != cli.NotFound {
 			return nil, err
 		}
@@ -259,7 +260,7 @@ func (s *search) byKeyInAnyList(refs, words []string) (found []reading, _ error)
 
 // todosOf reads the to-dos of a target. Those in the trash are not read.
 func (s *search) todosOf(t target) (todos confirmed, err error) {
-	if s.among != trashedTodos {
+	if s.searchIn != trashedTodos {
 		return readTodos(s.ctx, s.c, t)
 	}
 	for _, id := range t.ids {
@@ -289,15 +290,15 @@ func (s *search) read(p pool, filter string) ([]api.Entry, error) {
 	}
 	q := api.EntriesQuery{Filter: strings.TrimSpace(p.filter() + " " + filter), Limit: todo.MaxPage}
 	matches := s.c.AllFound(s.ctx, "", q, api.ReadOptions{})
-	if s.named != "" {
-		matches = s.c.AllEntries(s.ctx, s.named, q, api.ReadOptions{})
+	if s.namedList != "" {
+		matches = s.c.AllEntries(s.ctx, s.namedList, q, api.ReadOptions{})
 	}
 	var found []api.Entry
 	for e, err := range matches {
 		if err != nil {
 			return nil, err
 		}
-		if _, searched := s.lists[e.List]; searched || s.named != "" {
+		if _, searched := s.lists[e.List]; searched || s.namedList != "" {
 			found = append(found, e)
 		}
 		if len(found) > maxCandidates {

@@ -14,7 +14,7 @@ func (s *search) allDone() (target, error) {
 	if err != nil {
 		return target{}, err
 	}
-	choices := readingsByList(done, nil)
+	choices := candidatesByList(done, nil)
 	if len(choices) == 0 {
 		return target{}, notFound("no to-do is done, so nothing was removed")
 	}

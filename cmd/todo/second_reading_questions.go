@@ -9,34 +9,34 @@ import (
 	"todod/cmd/internal/cli"
 )
 
-// reading is one meaning of a person's line.
-type reading struct {
+// candidate is one meaning of a person's line.
+type candidate struct {
 	target
 	todos   confirmed // those of the target; nil if they were not read
 	byTitle bool
-	unsure  bool // the user is asked even if there is no other reading
+	unsure  bool // the user is asked even if there is no other candidate
 }
 
-func readingOf(todos confirmed, words []string) reading {
-	return reading{target: target{list: todos[0].List, ids: idsOf(todos), words: words}, todos: todos}
+func candidateOf(todos confirmed, words []string) candidate {
+	return candidate{target: target{list: todos[0].List, ids: idsOf(todos), words: words}, todos: todos}
 }
 
-// doubtIf marks the readings as unsure if doubt is set.
-func doubtIf(doubt bool, found []reading) []reading {
+// markUnsureIf marks the candidates as unsure if doubt is set.
+func markUnsureIf(doubt bool, found []candidate) []candidate {
 	for i := range found {
 		found[i].unsure = found[i].unsure || doubt
 	}
 	return found
 }
 
-// question returns what to ask before the verb acts on the only reading, or "" if it may go ahead.
-func (s *search) question(r reading) string {
+// question returns what to ask before the verb acts on the only candidate, or "" if it may go ahead.
+func (s *search) question(r candidate) string {
 	l := s.lists[r.list]
 	shared := l.Owner != "" || l.Shared
 	switch {
 	case s.removes && r.byTitle:
 		return "Remove it?"
-	case shared && r.list != s.usual && !s.onlyReads(r.words) && !s.isBareTitle(r):
+	case shared && r.list != s.defaultList && !s.onlyReads(r.words) && !s.isBareTitle(r):
 		return cli.Safe(r.list) + " is a shared list. Change it there?"
 	case r.unsure:
 		return "Do you mean this?"
@@ -46,16 +46,16 @@ func (s *search) question(r reading) string {
 
 // isBareTitle reports whether a user without a default list gave only words of an open title. Since release 0.5.0 such
 // a line works without a question, also in a shared list.
-func (s *search) isBareTitle(r reading) bool {
-	if !s.titles || s.list != "" || !r.byTitle || r.unsure || r.todos[0].Done {
+func (s *search) isBareTitle(r candidate) bool {
+	if !s.takesTitle || s.list != "" || !r.byTitle || r.unsure || r.todos[0].Done {
 		return false
 	}
-	return len(r.words) == 0 || s.words == valueWords
+	return len(r.words) == 0 || s.trailing == valueWords
 }
 
-// onlyReads reports whether the verb changes nothing with these WORDS.
+// onlyReads reports whether the verb changes nothing with these trailing words.
 func (s *search) onlyReads(words []string) bool {
-	if s.reads {
+	if s.readOnly {
 		return true
 	}
 	return s.cmd.Name() == "comment" && len(words) == 0 && !s.cmd.Flag("rm").Changed
@@ -63,11 +63,11 @@ func (s *search) onlyReads(words []string) bool {
 
 // choose lets the user pick one of several meanings of a command line. For a single one, it asks question unless that
 // is "". After a question, s.confirmed has the to-dos, so that the write fails if they change meanwhile.
-func (s *search) choose(candidates []reading, question string) (target, error) {
+func (s *search) choose(candidates []candidate, question string) (target, error) {
 	chosen := candidates[0]
 	switch {
 	case len(candidates) > 1:
-		shown := s.printReadings(candidates)
+		shown := s.printCandidates(candidates)
 		choice, err := strconv.Atoi(ask(s.cmd, fmt.Sprintf("Which one? [1-%d]", shown)))
 		if err != nil || choice < 1 || choice > shown {
 			return target{}, errDeclined
@@ -84,11 +84,11 @@ func (s *search) choose(candidates []reading, question string) (target, error) {
 	return chosen.target, nil
 }
 
-// printReadings prints a numbered menu of the first meanings of a command line, and returns how many it has shown. It
+// printCandidates prints a numbered menu of the first meanings of a command line, and returns how many it has shown. It
 // adds the words after each title if the candidates differ in those.
-func (s *search) printReadings(candidates []reading) (shown int) {
+func (s *search) printCandidates(candidates []candidate) (shown int) {
 	shown = min(len(candidates), maxHints)
-	wordsDiffer := slices.ContainsFunc(candidates, func(choice reading) bool { return len(choice.words) != len(candidates[0].words) })
+	wordsDiffer := slices.ContainsFunc(candidates, func(choice candidate) bool { return len(choice.words) != len(candidates[0].words) })
 	for i, choice := range candidates[:shown] {
 		label := fmt.Sprint(i+1, ")")
 		suffix := ""
@@ -109,7 +109,7 @@ func (s *search) printReadings(candidates []reading) (shown int) {
 	return shown
 }
 
-// describeWords returns the end of a reading's line, which says what its WORDS are.
+// describeWords returns the end of a candidate's line, which says what its trailing words are.
 func (s *search) describeWords(words []string) string {
 	text := cli.Cut(cli.Safe(strings.Join(words, " ")), maxShownValue)
 	if s.isDay(words) {

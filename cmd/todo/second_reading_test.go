@@ -43,7 +43,7 @@ func TestQuestionOffersEachReading(t *testing.T) {
 		{"postpone 'black friday'", "", 0, "-home: Black Friday, +home: Black Friday 2131-03-08", ""},
 		{"postpone PR 12 tomorrow", "", 0, "-work: review PR 12, +work: review PR 12 2131-03-08", ""},
 
-		// --yes and a pipe keep the exact reading.
+		// --yes and a pipe keep the exact parse.
 		{"tag 2 month review flat --yes", "", 0, "-home: call dentist, +home: call dentist flat month review", ""},
 		{"tag 2 month review flat | cat", "", 0, "-home: call dentist, +home: call dentist flat month review", ""},
 		{"done streetlight --yes", "", 0, "-home: report streetlight, +home: report streetlight done", ""},

@@ -211,7 +211,7 @@ func (a *app) printSections(ctx context.Context, c *api.Client, cmd *cobra.Comma
 	if err != nil {
 		return err
 	}
-	_, open, err := a.read(ctx, c, list, selection{q: api.EntriesQuery{Done: new(false)}}, opt)
+	_, open, err := a.fetchEntries(ctx, c, list, selection{query: api.EntriesQuery{Done: new(false)}}, opt)
 	if err != nil {
 		return err
 	}
@@ -219,8 +219,8 @@ func (a *app) printSections(ctx context.Context, c *api.Client, cmd *cobra.Comma
 	for _, s := range show.BySection(open, l.SectionNames())[1:] { // the first group has the to-dos without a section
 		rows = append(rows, sectionRow{s.Name, len(s.Nodes)})
 	}
-	out := printable[sectionRow]{whole: map[string]any{"list": l.Name, "sections": rows}, rows: rows, head: []string{"open", "section"},
+	out := printable[sectionRow]{jsonValue: map[string]any{"list": l.Name, "sections": rows}, rows: rows, header: []string{"open", "section"},
 		cells: func(r sectionRow) []string { return []string{strconv.Itoa(r.Open), r.Name} }}
-	out.none = "no sections"
+	out.ifEmpty = "no sections"
 	return out.print(cmd, a.Output)
 }

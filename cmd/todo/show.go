@@ -26,16 +26,16 @@ that names no to-do is read as 'todo ls' reads it.`,
 	}
 
 	return a.readCommand(cmd, &opt, func(ctx context.Context, c *api.Client, cmd *cobra.Command, args []string) error {
-		if len(args) == 0 && a.looseNames {
+		if len(args) == 0 && a.mayGuessAndAsk {
 			return a.showView(ctx, c, cmd, a.resolveShared(ctx, c, a.list), "", opt)
 		}
 		if err := cobra.MinimumNArgs(1)(cmd, args); err != nil {
 			return cli.UsageError("%w", err)
 		}
 
-		target, err := a.which(ctx, c, cmd, args)
-		if a.looseNames && isUnclear(err) { // the arguments name no to-do, so try them as filter words or as a list
-			if list, filter, ok := a.viewOf(ctx, c, cmd, args); ok {
+		target, err := a.resolveTodos(ctx, c, cmd, args)
+		if a.mayGuessAndAsk && isBadReference(err) { // the arguments name no to-do, so try them as filter words or as a list
+			if list, filter, ok := a.parseListAndFilter(ctx, c, cmd, args); ok {
 				return a.showView(ctx, c, cmd, list, filter, opt)
 			}
 			if list := a.resolveShared(ctx, c, args[0]); len(args) == 1 && !isIDs(list) && isList(ctx, c, list) {

@@ -41,7 +41,7 @@ and the to-do keeps its date. Completing or deleting the to-do, or a new date, e
 			return err
 		}
 
-		target, err := a.which(ctx, c, cmd, args)
+		target, err := a.resolveTodos(ctx, c, cmd, args)
 		if err != nil {
 			return err
 		}
@@ -55,7 +55,7 @@ and the to-do keeps its date. Completing or deleting the to-do, or a new date, e
 			if err := c.EndSnooze(ctx, list, id); err != nil {
 				return err
 			}
-			return a.report(cmd, map[string]any{"list": list, "id": id}, "not snoozed: "+name)
+			return a.printResult(cmd, map[string]any{"list": list, "id": id}, "not snoozed: "+name)
 		}
 
 		if err := c.Snooze(ctx, list, id, remindAt); err != nil {
@@ -64,7 +64,7 @@ and the to-do keeps its date. Completing or deleting the to-do, or a new date, e
 		if all, err := c.Reminders(ctx); err == nil && len(all.Targets) == 0 {
 			fmt.Fprintln(cmd.ErrOrStderr(), noTargetHint)
 		}
-		return a.report(cmd, map[string]any{"list": list, "id": id, "until": remindAt.UTC()},
+		return a.printResult(cmd, map[string]any{"list": list, "id": id, "until": remindAt.UTC()},
 			fmt.Sprintf("snoozed %s until %s", name, remindAt.Format(snoozeLayout)))
 	})
 	return cmd

@@ -20,16 +20,16 @@ func (a *app) statsCommand() *cobra.Command {
 		Args:    cobra.MaximumNArgs(1), ValidArgsFunction: a.listNames,
 	}
 	return a.readCommand(cmd, &opt, func(ctx context.Context, c *api.Client, cmd *cobra.Command, args []string) error {
-		sel := selection{q: api.EntriesQuery{Fields: []string{"id", "list", "done", "date", "time", "tz", "priority", "tags", "completed"}}}
+		sel := selection{query: api.EntriesQuery{Fields: []string{"id", "list", "done", "date", "time", "tz", "priority", "tags", "completed"}}}
 		list := a.resolveShared(ctx, c, a.namedList(cmd, args...))
-		_, entries, err := a.read(ctx, c, list, sel, opt)
+		_, entries, err := a.fetchEntries(ctx, c, list, sel, opt)
 		if err != nil {
 			return err
 		}
-		counts := show.Count(entries, a.clock())
+		counts := show.Count(entries, a.timeOptions())
 		rows := counts.Rows()
 		return printable[[]string]{
-			whole: counts, rows: rows, head: []string{"what", "to-dos"}, cells: func(row []string) []string { return row },
+			jsonValue: counts, rows: rows, header: []string{"what", "to-dos"}, cells: func(row []string) []string { return row },
 			text: func(w io.Writer) error { return cli.Table(w, rows) },
 		}.print(cmd, a.Output)
 	})

@@ -173,7 +173,7 @@ func verbFirst(words []string) []string {
 const typedWords = "typed words"
 
 // withValue returns the arguments of 'todo edit' for a synonym: WHICH, the flag with its value, and the other flags.
-// It splits the words as a script's. For a person, whichBeforeValue splits them again.
+// It splits the words as a script's. For a person, resolveBeforeValue splits them again.
 func withValue(root *cobra.Command, words []string, flag string, others []string) []string {
 	if len(words) < 2 {
 		return slices.Concat(words, others, []string{flag}) // the parser says that the value is missing
@@ -186,7 +186,7 @@ func withValue(root *cobra.Command, words []string, flag string, others []string
 	return slices.Concat(words[:n], []string{flag + "=" + flagValue(flag, words[n:])}, others)
 }
 
-// flagValue joins the WORDS of a synonym to the value of its flag.
+// flagValue joins the trailing words of a synonym to the value of its flag.
 func flagValue(flag string, words []string) string {
 	if isFiller(words[0]) && len(words) > 1 {
 		words = words[1:]
@@ -201,17 +201,18 @@ func flagValue(flag string, words []string) string {
 	return strings.Join(tags, ",")
 }
 
-// whichBeforeValue handles a line such as 'todo tag pay rent urgent', which was rewritten to 'todo edit' with a guess
+// resolveBeforeValue handles a line such as 'todo tag pay rent urgent', which was rewritten to 'todo edit' with a guess
 // at where the flag's value begins. For a person, it splits the original words again by the stored titles, corrects the
 // flag, and returns the to-dos. For any other line it returns the zero value.
-func (a *app) whichBeforeValue(ctx context.Context, c *api.Client, cmd *cobra.Command, args []string) (t target, err error) {
+func (a *app) resolveBeforeValue(ctx context.Context, c *api.Client, cmd *cobra.Command, args []string) (t target, err error) {
 	cmd.Flags().Visit(func(f *pflag.Flag) {
-		words := f.Annotations[typedWords]                                         // set only on the flag that a synonym stands for
-		if !a.looseNames || words == nil || len(args) != beforeExactValue(words) { // more arguments may follow the flags
+		// Only the flag that a synonym stands for has this annotation.
+		words := f.Annotations[typedWords]
+		if !a.mayGuessAndAsk || words == nil || len(args) != beforeExactValue(words) { // more arguments may follow the flags
 			return
 		}
 		r := &resolver{a, verbs["edit"], ctx, c, cmd}
-		r.words = valueWords
+		r.trailing = valueWords
 		if t, err = r.resolve(words); err != nil {
 			return
 		}

@@ -52,7 +52,7 @@ func (a *app) hintAtLists(ctx context.Context, c *api.Client, cmd *cobra.Command
 	if !a.atTerminal(cmd) {
 		return
 	}
-	page, _, err := c.Lists(ctx, "", maxHints, "", anyNode)
+	page, _, err := c.Lists(ctx, "", maxHints, "", staleRead)
 	if err != nil || len(page.Lists) == 0 {
 		return
 	}
@@ -71,7 +71,7 @@ func (a *app) hintAtFirstWord(ctx context.Context, c *api.Client, cmd *cobra.Com
 	if !a.atTerminal(cmd) || a.list == "" || cli.Given(cmd.Flag("list")) || len(args) < 2 {
 		return
 	}
-	page, _, err := c.Lists(ctx, "", todo.MaxPage, "", anyNode)
+	page, _, err := c.Lists(ctx, "", todo.MaxPage, "", staleRead)
 	if err != nil {
 		return
 	}
@@ -132,7 +132,7 @@ func (a *app) readForDisplay(ctx context.Context, c *api.Client, cmd *cobra.Comm
 	}
 	known := map[uint64]*api.Entry{}
 	for _, id := range ids[:min(len(ids), maxLines+1)] {
-		e, _, err := c.Entry(ctx, list, id, anyNode)
+		e, _, err := c.Entry(ctx, list, id, staleRead)
 		if err != nil {
 			break
 		}
@@ -146,7 +146,7 @@ func (a *app) replacedTags(ctx context.Context, c *api.Client, cmd *cobra.Comman
 	if !a.atTerminal(cmd) || !cmd.Flag("tag").Changed || p.Tags == nil || len(*p.Tags) == 0 {
 		return nil
 	}
-	e, _, err := c.Entry(ctx, list, id, anyNode)
+	e, _, err := c.Entry(ctx, list, id, staleRead)
 	if err != nil {
 		return nil
 	}

@@ -11,8 +11,8 @@ import (
 	"todod/httpapi/api"
 )
 
-// allowsLooseNames reports whether lists and to-dos may be named loosely. Scripts must be exact, and --yes marks a script.
-func (a *app) allowsLooseNames(cmd *cobra.Command) bool {
+// allowsGuessing reports whether lists and to-dos may be named loosely. Scripts must be exact, and --yes marks a script.
+func (a *app) allowsGuessing(cmd *cobra.Command) bool {
 	yes, _ := cmd.Flags().GetBool("yes") // false if the command has no such flag
 	return a.atTerminal(cmd) && !yes
 }
@@ -26,7 +26,7 @@ func isMissing(ctx context.Context, c *api.Client, list string) bool {
 // isList reports whether a word names a list. If the cluster cannot say, the next request reports that.
 func isList(ctx context.Context, c *api.Client, name string) bool {
 	_, _, err := c.List(ctx, name, api.ReadOptions{Consistency: "auto"})
-	return name != "" && !isUnclear(err)
+	return name != "" && !isBadReference(err)
 }
 
 // resolveShared returns the full name of a list that the user typed. A shared list of that very name beats one with other capitals.
@@ -45,7 +45,7 @@ func sharedAs(list string) func(name string) bool {
 // resolveCase returns Work for work, if there is no list work and only one list fits. Otherwise it returns list unchanged.
 // A name with capitals is taken as typed, because it may be the first word of a title.
 func (a *app) resolveCase(ctx context.Context, c *api.Client, list string) string {
-	if !a.looseNames || list == "" || list != strings.ToLower(list) {
+	if !a.mayGuessAndAsk || list == "" || list != strings.ToLower(list) {
 		return list
 	}
 	return onlyOtherList(ctx, c, list, func(name string) bool { return strings.ToLower(name) == list })
@@ -53,7 +53,7 @@ func (a *app) resolveCase(ctx context.Context, c *api.Client, list string) strin
 
 // onlyOtherList returns the only list whose name fits, if the user has no list with the typed name. Otherwise it returns typed.
 func onlyOtherList(ctx context.Context, c *api.Client, typed string, fits func(name string) bool) string {
-	if _, _, err := c.List(ctx, typed, anyNode); !errors.Is(err, api.CodeNotFound) {
+	if _, _, err := c.List(ctx, typed, staleRead); !errors.Is(err, api.CodeNotFound) {
 		return typed
 	}
 	found := listsThatFit(ctx, c, fits)
@@ -65,7 +65,7 @@ func onlyOtherList(ctx context.Context, c *api.Client, typed string, fits func(n
 
 // listsThatFit returns the names of lists that pass a test. The command's next request reports a failure.
 func listsThatFit(ctx context.Context, c *api.Client, fits func(name string) bool) (found []string) {
-	all, _ := collect(c.AllLists(ctx, "", anyNode))
+	all, _ := collect(c.AllLists(ctx, "", staleRead))
 	for _, l := range all {
 		if fits(l.Name) {
 			found = append(found, l.Name)

@@ -53,8 +53,8 @@ Exit codes: 0 done, 1 failed, 2 usage, 3 not found, 4 conflict, 5 no leader or u
   TODO_SERVER=10.0.0.1:5454,10.0.0.2:5454 todo lists`,
 	}
 	return a.readCommand(cmd, &opt, func(ctx context.Context, c *api.Client, cmd *cobra.Command, _ []string) error {
-		due := selection{q: api.EntriesQuery{Filter: "open & due<today+1", TZ: zone(a.now())}}
-		jsonValue, entries, err := a.read(ctx, c, "", due, opt)
+		due := selection{query: api.EntriesQuery{Filter: "open & due<today+1", TZ: zoneName(a.now())}}
+		jsonValue, entries, err := a.fetchEntries(ctx, c, "", due, opt)
 		if err != nil {
 			return err
 		}
@@ -91,8 +91,8 @@ Exit codes: 0 done, 1 failed, 2 usage, 3 not found, 4 conflict, 5 no leader or u
 func (a *app) printNothingDue(ctx context.Context, c *api.Client, cmd *cobra.Command, counts string, opt api.ReadOptions) error {
 	w := cmd.OutOrStdout()
 	var upcoming []api.Entry
-	if a.looseNames {
-		open := api.EntriesQuery{Filter: "open", TZ: zone(a.now()), Sort: []string{"due"}}
+	if a.mayGuessAndAsk {
+		open := api.EntriesQuery{Filter: "open", TZ: zoneName(a.now()), Sort: []string{"due"}}
 		page, _, err := c.FindEntries(ctx, "", open, opt)
 		if err != nil {
 			return err
@@ -116,19 +116,19 @@ func (a *app) printNothingDue(ctx context.Context, c *api.Client, cmd *cobra.Com
 // outlook counts the open to-dos that are not due yet, and those among them that start later. If the node is too old to count, or
 // --now sets another day than the node's, it reads them all.
 func (a *app) outlook(ctx context.Context, c *api.Client, opt api.ReadOptions) (counts show.Stats, notStarted int, err error) {
-	tz := zone(a.now())
-	if a.at.IsZero() {
+	tz := zoneName(a.now())
+	if a.fixedNow.IsZero() {
 		o, _, err := c.Outlook(ctx, tz, opt)
 		if !errors.Is(err, api.CodeNotFound) {
 			return show.Stats{Tomorrow: o.Tomorrow, ThisWeek: o.ThisWeek, Later: o.Later, NoDate: o.NoDate}, o.StartLater, err
 		}
 	}
-	open := selection{q: api.EntriesQuery{
+	open := selection{query: api.EntriesQuery{
 		Filter: "open & !due<today+1",
 		TZ:     tz,
 		Fields: []string{"id", "list", "done", "date", "time", "tz", "start", "parent"},
 	}}
-	_, others, err := a.read(ctx, c, "", open, opt)
+	_, others, err := a.fetchEntries(ctx, c, "", open, opt)
 	others, notStarted = show.Started(others, a.now())
-	return show.Count(others, a.clock()), notStarted, err
+	return show.Count(others, a.timeOptions()), notStarted, err
 }

@@ -43,19 +43,19 @@ func (a *app) trashCommand() *cobra.Command {
 
 		trash := api.Trash{List: list, Trash: trashed}
 		table := printable[api.Trashed]{
-			whole: trash,
-			rows:  trash.Trash,
-			head:  []string{"id", "removed", "with", "title"},
+			jsonValue: trash,
+			rows:      trash.Trash,
+			header:    []string{"id", "removed", "with", "title"},
 			cells: func(t api.Trashed) []string {
-				return []string{id(t.ID), a.local(t.Deleted), cmp.Or(id(t.With), "-"), t.Title}
+				return []string{formatID(t.ID), a.formatTime(t.Deleted), cmp.Or(formatID(t.With), "-"), t.Title}
 			},
 		}
 		if a.needsListName(cmd, list) {
 			cells := table.cells
-			table.head = append([]string{"list"}, table.head...)
+			table.header = append([]string{"list"}, table.header...)
 			table.cells = func(t api.Trashed) []string { return append([]string{typedList(list)}, cells(t)...) }
 		}
-		table.none = "the trash is empty"
+		table.ifEmpty = "the trash is empty"
 		table.pager = a.page
 		return table.print(cmd, a.Output)
 	})
@@ -72,7 +72,7 @@ func (a *app) restoreCommand() *cobra.Command {
 	}
 
 	return a.writeCommand(cmd, &opt, func(ctx context.Context, c *api.Client, cmd *cobra.Command, args []string) error {
-		target, err := a.which(ctx, c, cmd, args)
+		target, err := a.resolveTodos(ctx, c, cmd, args)
 		if err != nil {
 			return err
 		}
@@ -87,6 +87,6 @@ func (a *app) restoreCommand() *cobra.Command {
 			return a.printEntry(cmd, "restored", e)
 		}
 
-		return a.batch(ctx, c, cmd, list, ids, api.Command{Op: "restore"}, "restored", opt)
+		return a.applyToEach(ctx, c, cmd, list, ids, api.Command{Op: "restore"}, "restored", opt)
 	})
 }

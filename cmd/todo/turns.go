@@ -65,7 +65,7 @@ func (a *app) turnCommand(action string, minVersion uint64, change turnChange, c
 			return err
 		}
 
-		target, err := a.which(ctx, c, cmd, args)
+		target, err := a.resolveTodos(ctx, c, cmd, args)
 		if err != nil {
 			return err
 		}
@@ -74,7 +74,7 @@ func (a *app) turnCommand(action string, minVersion uint64, change turnChange, c
 			return err
 		}
 
-		e, meta, err := change(ctx, c, e, person, a.confirmed.guard(opt, e.ID))
+		e, meta, err := change(ctx, c, e, person, a.confirmed.withETag(opt, e.ID))
 		if err != nil {
 			return err
 		}
@@ -92,7 +92,7 @@ func reopen(ctx context.Context, c *api.Client, e api.Entry, _ string, opt api.W
 }
 
 func (a *app) skip(ctx context.Context, c *api.Client, e api.Entry, _ string, opt api.WriteOptions) (api.Entry, api.Meta, error) {
-	opt.TZ = zone(a.now())
+	opt.TZ = zoneName(a.now())
 	return c.SkipEntry(ctx, e.List, e.ID, opt)
 }
 

@@ -24,7 +24,7 @@ func areRefs(args ...string) bool {
 	return !slices.ContainsFunc(args, func(arg string) bool { return !isKey(arg) && !isIDs(arg) })
 }
 
-// splitAtKeys splits a line as the exact reading does, with keys in the place of ids. ok is false unless WHICH has a key.
+// splitAtKeys splits a line as the exact parse does, with keys in the place of ids. ok is false unless WHICH has a key.
 func (r *resolver) splitAtKeys(args []string) (list string, refs, words []string, ok bool) {
 	which, words := r.splitWords(args, areRefs)
 	list, refs, err := r.splitList(which, areRefs)
@@ -52,7 +52,7 @@ func (r *resolver) byRefs(list string, refs, words []string) (target, error) {
 		if err != nil {
 			return target{}, err
 		}
-		numbers[i] = id(n)
+		numbers[i] = formatID(n)
 	}
 	ids, err := parseIDs(numbers)
 	return target{list: list, ids: ids, words: words}, err
@@ -62,12 +62,12 @@ func (r *resolver) byRefs(list string, refs, words []string) (target, error) {
 // command takes open ones, and then a to-do with the key. For 'todo restore', and as the last resort of --purge, it
 // takes the to-do with the key that was moved to the trash last.
 func (r *resolver) idOfKey(list, arg string) (uint64, error) {
-	if r.among != trashedTodos && r.among != doneTodos {
+	if r.searchIn != trashedTodos && r.searchIn != doneTodos {
 		if id, err := r.findTitle(list, arg, wholeTitle); cli.Code(err) != cli.NotFound {
 			return id, err
 		}
 	}
-	if r.among != trashedTodos {
+	if r.searchIn != trashedTodos {
 		if id, err := findKey(r.ctx, r.c, list, arg); cli.Code(err) != cli.NotFound || !r.purges() {
 			return id, err
 		}
@@ -111,7 +111,7 @@ func (f *idFlag) String() string {
 	if f.key != "" {
 		return f.key
 	}
-	return id(f.id)
+	return formatID(f.id)
 }
 
 func (f *idFlag) Set(text string) (err error) {
@@ -124,8 +124,8 @@ func (f *idFlag) Set(text string) (err error) {
 	return err
 }
 
-// in returns the id that the flag names in a list.
-func (f *idFlag) in(ctx context.Context, c *api.Client, list string) (uint64, error) {
+// resolve returns the id that the flag names in a list.
+func (f *idFlag) resolve(ctx context.Context, c *api.Client, list string) (uint64, error) {
 	switch {
 	case f.key == "":
 		return f.id, nil
@@ -135,8 +135,8 @@ func (f *idFlag) in(ctx context.Context, c *api.Client, list string) (uint64, er
 	return findKey(ctx, c, list, f.key)
 }
 
-// withParentKey sets the parent of a patch if the command has --parent with a key.
-func withParentKey(ctx context.Context, c *api.Client, list string, cmd *cobra.Command, p *api.EntryPatch) error {
+// resolveParentKey sets the parent of a patch if the command has --parent with a key.
+func resolveParentKey(ctx context.Context, c *api.Client, list string, cmd *cobra.Command, p *api.EntryPatch) error {
 	parent := cmd.Flag("parent")
 	if parent == nil || !isKey(parent.Value.String()) {
 		return nil

@@ -14,11 +14,11 @@ import (
 func (r *resolver) splitWords(args []string, areIDs func(...string) bool) (selector, words []string) {
 	selectorLen := len(args)
 	switch {
-	case r.words == lastWord:
+	case r.trailing == lastWord:
 		selectorLen--
-	case r.words == valueWords:
+	case r.trailing == valueWords:
 		selectorLen = beforeExactValue(args)
-	case r.words != textWords: // no trailing words
+	case r.trailing != textWords: // no trailing words
 	case r.listGiven(), len(args) == 1, r.list != "" && areIDs(args[0]):
 		selectorLen = 1 // ID TEXT...
 	default:
@@ -49,14 +49,14 @@ func beforeLastWord(args []string) int {
 
 func isFiller(word string) bool { return word == "to" || word == "as" || word == "with" }
 
-// idCut returns how many of the first arguments are meant as ids or keys: 2 for "1 3 monday" in 'todo postpone'. It
-// returns 0 if the command cannot take the other arguments as trailing words.
-func (r *resolver) idCut(args []string) int {
+// countLeadingIDs returns how many of the first arguments are meant as ids or keys: 2 for "1 3 monday" in 'todo
+// postpone'. It returns 0 if the command cannot take the other arguments as trailing words.
+func (r *resolver) countLeadingIDs(args []string) int {
 	refCount := countRefs(args)
 	switch {
-	case r.words == valueWords: // the last word is the value, even if it is a number
+	case r.trailing == valueWords: // the last word is the value, even if it is a number
 		return min(refCount, beforeLastWord(args))
-	case r.words == textWords: // one id; further numbers belong to the text
+	case r.trailing == textWords: // one id; further numbers belong to the text
 		return min(refCount, 1)
 	case refCount == len(args):
 		return refCount
@@ -66,21 +66,21 @@ func (r *resolver) idCut(args []string) int {
 		if r.isDay(args[n:]) {
 			return n
 		}
-		if r.words == fieldWords && r.areFields(args[n:]) {
+		if r.trailing == fieldWords && r.areFields(args[n:]) {
 			return n
 		}
 	}
-	if r.words == fieldWords { // the other arguments are a new title
+	if r.trailing == fieldWords { // the other arguments are a new title
 		return min(refCount, 1)
 	}
 	return 0
 }
 
-// titleCuts returns each n for which args[:n] may be words of a title and the command can take the rest, highest first.
-// A day at the end does not count as part of the title.
-func (r *resolver) titleCuts(args []string) (lengths []int) {
-	longest := r.beforeDay(args)
-	switch r.words {
+// titleLengths returns each n for which args[:n] may be words of a title and the command can take the rest, highest
+// first. A day at the end does not count as part of the title.
+func (r *resolver) titleLengths(args []string) (lengths []int) {
+	longest := r.countBeforeDay(args)
+	switch r.trailing {
 	case noWords, lastWord: // nothing in args follows the title
 		return []int{longest}
 	case valueWords: // the last word is the value
@@ -88,16 +88,16 @@ func (r *resolver) titleCuts(args []string) (lengths []int) {
 	}
 	for n := longest; n > 0; n-- {
 		// A command that takes a day allows nothing else after the title.
-		if r.words != dayWords || n == len(args) || r.isDay(args[n:]) {
+		if r.trailing != dayWords || n == len(args) || r.isDay(args[n:]) {
 			lengths = append(lengths, n)
 		}
 	}
 	return lengths
 }
 
-// beforeDay returns how many arguments precede the day at the end of a line, or all of them if there is no day.
+// countBeforeDay returns how many arguments precede the day at the end of a line, or all of them if there is no day.
 // A number that the day does not need may belong to the title, as in "Node 22 monday".
-func (r *resolver) beforeDay(args []string) int {
+func (r *resolver) countBeforeDay(args []string) int {
 	for n := 1; n < len(args); n++ {
 		if isIDs(args[n]) && r.isDay(args[n+1:]) {
 			continue
@@ -111,7 +111,7 @@ func (r *resolver) beforeDay(args []string) int {
 
 // isDay reports whether the verb takes these WORDS as a day. It takes none if a flag gives the day.
 func (r *resolver) isDay(words []string) bool {
-	flag, takesDay := map[wordsKind]string{dayWords: "to", fieldWords: "date"}[r.words]
+	flag, takesDay := map[wordsKind]string{dayWords: "to", fieldWords: "date"}[r.trailing]
 	if !takesDay || cli.Given(r.cmd.Flag(flag)) {
 		return false
 	}

@@ -22,12 +22,12 @@ const noDateWord = "none"
 // doneWords are the words for the state of a done to-do.
 var doneWords = spread(map[string]bool{"done complete completed finished": true})
 
-// saysDone reports whether WORDS are "done" or "as done".
+// saysDone reports whether trailing words are "done" or "as done".
 func saysDone(words []string) bool {
 	return doneWords[strings.TrimPrefix(strings.Join(words, " "), "as ")]
 }
 
-// dayOf reads WORDS that name a day, such as "monday", "to friday 9am", "3d" or "by a week".
+// dayOf reads trailing words that name a day, such as "monday", "to friday 9am", "3d" or "by a week".
 func (a *app) dayOf(words []string) (date, clock string, ok bool) {
 	if date, clock, ok := a.spanFrom(a.now(), words); ok {
 		return date, clock, true
@@ -48,7 +48,7 @@ var numberWords = spread(map[string]string{
 	"a an one": "1", "two": "2", "three": "3", "four": "4", "five": "5", "six": "6", "seven": "7", "ten": "10",
 })
 
-// spanFrom reads WORDS that are a span, and returns the day that lies so long after start.
+// spanFrom reads trailing words that are a span, and returns the day that lies so long after start.
 func (a *app) spanFrom(start time.Time, words []string) (date, clock string, ok bool) {
 	m := span.FindStringSubmatch(strings.ToLower(strings.Join(words, " ")))
 	if m == nil || spanUnits[m[2]] == "" {
@@ -65,10 +65,10 @@ func dayText(words []string) string {
 	return strings.Join(words, " ")
 }
 
-// priorityWords matches WORDS that only name a priority, such as "high", "priority 2" or "to low priority".
+// priorityWords matches trailing words that only name a priority, such as "high", "priority 2" or "to low priority".
 var priorityWords = regexp.MustCompile(`^(?:to |as )?(?:(high|medium|low)(?: priority)?|priority (?:to )?(\w+))$`)
 
-// priorityOf reads WORDS that only name a priority. It returns 0 for other words.
+// priorityOf reads trailing words that only name a priority. It returns 0 for other words.
 func priorityOf(text string) uint8 {
 	m := priorityWords.FindStringSubmatch(strings.ToLower(text))
 	if m == nil {
@@ -180,7 +180,7 @@ func (a *app) applyWords(ctx context.Context, c *api.Client, cmd *cobra.Command,
 	} else {
 		change.AddTags = append(change.AddTags, parsed.Tags...)
 	}
-	if !change.changes() { // the words repeat the date, and must not open the editor
+	if !change.hasChanges() { // the words repeat the date, and must not open the editor
 		change.Date = &entry.Date
 	}
 	return nil

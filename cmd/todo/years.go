@@ -70,7 +70,7 @@ func printRemarks(cmd *cobra.Command, remarks []string) {
 // readWithFlags parses the line of a new to-do in a language, beside the fields in p. It settles their years.
 func (a *app) readWithFlags(cmd *cobra.Command, line, lang string, p *api.EntryPatch) quick.Result {
 	read := func() quick.Result {
-		flags := apply(api.NewEntry{}, *p)
+		flags := withPatch(api.NewEntry{}, *p)
 		o := a.quickOptions()
 		o.Lang = lang
 		o.Date = flags.Date

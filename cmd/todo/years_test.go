@@ -42,12 +42,12 @@ func TestFlagsWithoutAYearOverAWholeYear(t *testing.T) {
 			if err := cmd.ParseFlags(c.flags); err != nil {
 				t.Fatal(err)
 			}
-			p, err := a.patch(cmd)
+			p, err := a.patchFromFlags(cmd)
 			if err != nil {
 				t.Fatal(err)
 			}
 			a.settleYears(cmd, &p, scheduleFlags(cmd), c.date, c.repeat)
-			e := apply(api.NewEntry{}, p)
+			e := withPatch(api.NewEntry{}, p)
 			if got := e.Date + " " + e.Start; got != c.want || strings.Contains(stderr.String(), "has just passed") != c.remark {
 				t.Fatalf("on %s, %+v: %q, %s", today.Format(time.DateOnly), c, got, &stderr)
 			}
@@ -69,9 +69,9 @@ func TestRangeWithoutAYearIsNotEmpty(t *testing.T) {
 		{"today", "yesterday", "2031-01-15 2031-01-14"},
 	} {
 		a := &app{env: func(string) string { return "" }, now: func() time.Time { return today }}
-		sel := selection{q: api.EntriesQuery{From: c.from, To: c.to}}
-		must(t, a.query(&cobra.Command{}, &sel))
-		if got := sel.q.From + " " + sel.q.To; got != c.want {
+		sel := selection{query: api.EntriesQuery{From: c.from, To: c.to}}
+		must(t, a.completeQuery(&cobra.Command{}, &sel))
+		if got := sel.query.From + " " + sel.query.To; got != c.want {
 			t.Errorf("--from %q --to %q: got %q, want %q", c.from, c.to, got, c.want)
 		}
 	}

@@ -14,9 +14,10 @@ import (
 // zoneFolder has a file for each time zone on most systems.
 const zoneFolder = "/usr/share/zoneinfo"
 
-// zone returns the IANA name of the user's time zone, which defines "today". An unnamed zone becomes its offset if that is in
-// whole hours. If the machine has no time zone, as in a container, zone returns "" and the list's zone applies.
-func zone(now time.Time) string {
+// zoneName returns the IANA name of the user's time zone, which defines "today". An unnamed zone becomes its offset if
+// that is in whole hours. If the machine has no time zone, as in a container, it returns "" and the list's zone
+// applies.
+func zoneName(now time.Time) string {
 	name := now.Location().String()
 	if name == "UTC" && os.Getenv("TZ") == "" {
 		return ""
