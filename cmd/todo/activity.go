@@ -30,7 +30,7 @@ func (a *app) activityCommand() *cobra.Command {
 	}
 
 	return a.readCommand(cmd, &opt, func(ctx context.Context, c *api.Client, cmd *cobra.Command, args []string) error {
-		list, err := a.oneList(args, false)
+		list, err := a.listOrDefault(args)
 		if err != nil {
 			return err
 		}
@@ -42,15 +42,22 @@ func (a *app) activityCommand() *cobra.Command {
 			}
 			activity.Changes = append(activity.Changes, change)
 			if len(activity.Changes) == int(limit) {
-
 				break
 			}
 		}
-		table := printable[api.ActivityChange]{jsonValue: activity, rows: activity.Changes, header: []string{"rev", "when", "by", "id", "title", "what"},
-			ifEmpty: "no changes", pager: a.page,
+		table := printable[api.ActivityChange]{
+			jsonValue: activity,
+			rows:      activity.Changes,
+			header:    []string{"rev", "when", "by", "id", "title", "what"},
+			ifEmpty:   "no changes",
+			pager:     a.page,
 			cells: func(ch api.ActivityChange) []string {
-				return []string{formatID(ch.Rev), a.formatTime(ch.Time), cmp.Or(ch.By, "-"), formatID(ch.ID), ch.Title, describeActivity(&ch)}
-			}}
+				return []string{
+					formatID(ch.Rev), a.formatTime(ch.Time), cmp.Or(ch.By, "-"),
+					formatID(ch.ID), ch.Title, describeActivity(&ch),
+				}
+			},
+		}
 		return table.print(cmd, a.Output)
 	})
 }

@@ -70,7 +70,8 @@ If no node can be reached, todo offers at a terminal to keep the line and send i
 	send := cmd.RunE
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		err := send(cmd, args)
-		if a.reachedNoNode && a.mayGuessAndAsk && opt.Key == "" { // with an idempotency key, the user means to repeat the command
+		// With an idempotency key, the user means to repeat the command.
+		if a.reachedNoNode && a.mayGuessAndAsk && opt.Key == "" {
 			return a.offerToKeep(cmd, args, literal, err)
 		}
 		return err
@@ -80,7 +81,9 @@ If no node can be reached, todo offers at a terminal to keep the line and send i
 
 // add runs 'todo add': it chooses the list, stores the to-do, records it for undo, and prints it with any hints. With
 // literal, the title is not parsed for dates and tags. With yes, no question is asked.
-func (a *app) add(ctx context.Context, c *api.Client, cmd *cobra.Command, args []string, literal, yes bool, opt api.WriteOptions) error {
+func (a *app) add(
+	ctx context.Context, c *api.Client, cmd *cobra.Command, args []string, literal, yes bool, opt api.WriteOptions,
+) error {
 	// The arguments and flags are checked before any question about a new list.
 	dest, err := a.readAddArgs(ctx, c, cmd, args, literal, yes)
 	if err != nil {
@@ -136,7 +139,9 @@ func (a *app) add(ctx context.Context, c *api.Client, cmd *cobra.Command, args [
 }
 
 // readAddArgs splits the arguments into the list and the title. For a title without a list, it offers homeList.
-func (a *app) readAddArgs(ctx context.Context, c *api.Client, cmd *cobra.Command, args []string, literal, yes bool) (addition, error) {
+func (a *app) readAddArgs(
+	ctx context.Context, c *api.Client, cmd *cobra.Command, args []string, literal, yes bool,
+) (addition, error) {
 	onlyTitle := a.list == "" && len(args) == 1
 	if onlyTitle && !yes && a.atTerminal(cmd) {
 		if err := a.offerHomeList(ctx, c, cmd, args[0]); err != nil {
@@ -220,7 +225,9 @@ type addRequest struct {
 
 // newAddRequest builds the request that adds a to-do. Normally the node parses the line, so that a retry with the same
 // idempotency key is the same request even after midnight. Otherwise the request has the fields parsed here.
-func (a *app) newAddRequest(ctx context.Context, c *api.Client, input addition, parsed typedLine, flags api.EntryPatch) (addRequest, error) {
+func (a *app) newAddRequest(
+	ctx context.Context, c *api.Client, input addition, parsed typedLine, flags api.EntryPatch,
+) (addRequest, error) {
 	request := addRequest{List: input.list, Zone: zoneName(a.now()), DefaultReminder: flags.Remind == nil}
 	// The API does not accept both a quick-add line and a title, and older nodes read no German.
 	request.Parsed = input.literal != ""
@@ -327,7 +334,9 @@ func (a *app) offerHomeList(ctx context.Context, c *api.Client, cmd *cobra.Comma
 
 // askWhereToAdd asks before 'todo add' creates a list other than the default list, and returns the addition to make. If
 // the missing list is just the first word, as in 'todo add call mum', it also offers allAsTitle for the home list.
-func (a *app) askWhereToAdd(ctx context.Context, c *api.Client, cmd *cobra.Command, asTyped, allAsTitle addition) (addition, error) {
+func (a *app) askWhereToAdd(
+	ctx context.Context, c *api.Client, cmd *cobra.Command, asTyped, allAsTitle addition,
+) (addition, error) {
 	if hasParent(cmd) {
 		return a.askWhereToAddSubtask(ctx, c, cmd, asTyped, allAsTitle)
 	}

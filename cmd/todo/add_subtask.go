@@ -24,7 +24,9 @@ func errParentsList(missing string) error {
 
 // askWhereToAddSubtask returns the addition to make for 'todo add --parent': asTyped if its list exists, or else, after
 // a question, allAsTitle in the home list. It never offers a new list, because the parent cannot be there.
-func (a *app) askWhereToAddSubtask(ctx context.Context, c *api.Client, cmd *cobra.Command, asTyped, allAsTitle addition) (addition, error) {
+func (a *app) askWhereToAddSubtask(
+	ctx context.Context, c *api.Client, cmd *cobra.Command, asTyped, allAsTitle addition,
+) (addition, error) {
 	missing, err := wouldCreate(ctx, c, asTyped.list)
 	if err != nil || !missing {
 		return asTyped, err

@@ -30,9 +30,10 @@ func (b *bulk) addTo(cmd *cobra.Command) {
 func (b *bulk) requested() bool { return b.filter != "" || b.dryRun }
 
 // changeMatches applies one atomic change to all to-dos that match --filter. At a terminal, it lists them and asks
-// first, and then changes only those. action describes the change in the output, such as "deleted".
+// first, and then changes only those. action describes the change in the output, such as "removed".
 func (a *app) changeMatches(
-	ctx context.Context, c *api.Client, cmd *cobra.Command, args []string, flags bulk, change api.Bulk, action string, opt api.WriteOptions,
+	ctx context.Context, c *api.Client, cmd *cobra.Command,
+	args []string, flags bulk, change api.Bulk, action string, opt api.WriteOptions,
 ) error {
 	list, err := a.bulkList(ctx, c, cmd, args, flags, opt)
 	if err != nil {
@@ -79,7 +80,7 @@ func (a *app) bulkList(
 	case len(args) > 1:
 		return "", cli.UsageError("--filter takes a list and no ids")
 	}
-	list, err := a.oneList(args, false)
+	list, err := a.listOrDefault(args)
 	if err != nil {
 		return "", err
 	}
@@ -88,7 +89,7 @@ func (a *app) bulkList(
 	return a.changedList, nil
 }
 
-// printBulk prints a line such as "deleted home 3" for each to-do that a bulk change affected, or would affect.
+// printBulk prints a line such as "removed home 3" for each to-do that a bulk change affected, or would affect.
 func (a *app) printBulk(cmd *cobra.Command, list, action string, res api.BulkResult) error {
 	var todos []affected
 	for _, id := range res.IDs {

@@ -46,7 +46,15 @@ func offer(cmd *cobra.Command, question string) bool {
 
 // confirm asks the user for confirmation. In scripts and with --yes, it succeeds without asking.
 func confirm(cmd *cobra.Command, yes bool, question string) error {
-	if yes || !interactive(cmd) {
+	if yes {
+		return nil
+	}
+	return askToConfirm(cmd, question)
+}
+
+// askToConfirm returns errDeclined unless the user answers yes. In scripts, it succeeds without asking.
+func askToConfirm(cmd *cobra.Command, question string) error {
+	if !interactive(cmd) {
 		return nil
 	}
 	switch ask(cmd, question+" [y/N]") {
@@ -77,7 +85,7 @@ func (a *app) confirmCreate(ctx context.Context, c *api.Client, cmd *cobra.Comma
 	if yes || !interactive(cmd) {
 		return true, nil
 	}
-	return true, confirm(cmd, false, noSuchList(ctx, c, list)+" Create it?")
+	return true, askToConfirm(cmd, noSuchList(ctx, c, list)+" Create it?")
 }
 
 func (a *app) printCreated(cmd *cobra.Command, created bool, list string) {

@@ -84,9 +84,10 @@ func (a *app) setDoneCommand(done bool, cmd *cobra.Command) *cobra.Command {
 }
 
 // applyToEach applies a copy of template to each of the to-dos in one atomic batch, and prints the result. action
-// describes the change in the output, such as "deleted".
+// describes the change in the output, such as "removed".
 func (a *app) applyToEach(
-	ctx context.Context, c *api.Client, cmd *cobra.Command, list string, ids []uint64, template api.Command, action string, opt api.WriteOptions,
+	ctx context.Context, c *api.Client, cmd *cobra.Command,
+	list string, ids []uint64, template api.Command, action string, opt api.WriteOptions,
 ) error {
 	commands := slices.Repeat([]api.Command{template}, len(ids))
 	for i, id := range ids {

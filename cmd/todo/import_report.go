@@ -168,11 +168,13 @@ func writeReport(cmd *cobra.Command, out io.Writer, report *api.ImportReport, al
 	}
 
 	if report.Kept > 0 {
-		printLine("%s from the file: --overwrite lets the file win", cli.Count(report.Kept, "to-do still differs", "to-dos still differ"))
+		printLine("%s from the file: --overwrite lets the file win",
+			cli.Count(report.Kept, "to-do still differs", "to-dos still differ"))
 	}
 	if report.DryRun {
 		dryRunNote = "nothing was changed; this would be: "
 	}
-	printLine("%s: %sadded %d, changed %d, left %d, refused %d, skipped %d", subject, dryRunNote, report.Added, report.Changed, report.Left, report.Refused, report.Skipped)
+	printLine("%s: %sadded %d, changed %d, left %d, refused %d, skipped %d",
+		subject, dryRunNote, report.Added, report.Changed, report.Left, report.Refused, report.Skipped)
 	return w.Flush()
 }

@@ -52,7 +52,7 @@ func (a *app) discardKeptCommand() *cobra.Command {
 	cmd.Flags().BoolVar(&all, "all", false, "all kept lines")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		numbers, err := parseIDs(args)
-		everything := all && cli.Given(cmd.Flag("all"))  // TODO_ALL is meant for 'todo ls'
+		everything := all && cli.Given(cmd.Flag("all"))  // ignore the variable TODO_ALL, which is meant for 'todo ls'
 		if err != nil || everything == (len(args) > 0) { // either --all or numbers, not both
 			return cli.UsageError("give the numbers that 'todo kept' shows, or --all")
 		}

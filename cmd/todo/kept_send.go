@@ -81,8 +81,9 @@ func isRefusal(err error) bool {
 func (a *app) sendLine(ctx context.Context, c *api.Client, cmd *cobra.Command, line keptLine) error {
 	// Once the cluster has forgotten the idempotency key, a retry could add a second to-do.
 	if line.Unanswered > 0 && a.now().Sub(line.FirstSent) > idempotencyKeyLifetime {
-		printHint(cmd, "The kept line %q was sent on %s, but no answer came. It may have arrived.", line.text(), a.formatTime(line.FirstSent))
-		if confirm(cmd, false, "Send it again?") != nil {
+		printHint(cmd, "The kept line %q was sent on %s, but no answer came. It may have arrived.",
+			line.text(), a.formatTime(line.FirstSent))
+		if askToConfirm(cmd, "Send it again?") != nil {
 			return &cli.Error{Code: cli.Failed, Err: errors.New("it may have arrived, and you chose not to send it again")}
 		}
 	}
@@ -208,7 +209,7 @@ func (a *app) whereToSend(ctx context.Context, c *api.Client, cmd *cobra.Command
 		return dest, err
 	}
 	question := cli.Safe(fmt.Sprintf(" Create it for the kept line %q?", line.text()))
-	if line.ListGiven && confirm(cmd, false, noSuchList(ctx, c, dest.list)+question) != nil {
+	if line.ListGiven && askToConfirm(cmd, noSuchList(ctx, c, dest.list)+question) != nil {
 		return dest, notFound("there is no list %s", dest.list)
 	}
 	return dest, nil

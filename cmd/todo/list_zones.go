@@ -55,7 +55,9 @@ func (a *app) timeOptions() show.Options {
 
 // adaptToZones adapts a patch, whose date and time were typed in the user's time zone, to the zones of the to-do and its
 // list. With id 0 the result is for any to-do of the list.
-func (a *app) adaptToZones(ctx context.Context, c *api.Client, list string, id uint64, patch api.EntryPatch) (api.EntryPatch, error) {
+func (a *app) adaptToZones(
+	ctx context.Context, c *api.Client, list string, id uint64, patch api.EntryPatch,
+) (api.EntryPatch, error) {
 	userZone := zoneName(a.now())
 	if !zones.Matters(&patch, userZone) {
 		return patch, nil

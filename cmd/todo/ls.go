@@ -81,7 +81,7 @@ There, words such as today, done or +shop may follow the list, or stand in its p
 			allLists = true
 		}
 
-		list, err := a.oneList(args, allLists)
+		list, err := a.listOrAll(args, allLists)
 		if err != nil {
 			return err
 		}
@@ -92,7 +92,9 @@ There, words such as today, done or +shop may follow the list, or stand in its p
 // parseListAndFilter parses the arguments of ls, list and show as an optional list and then filter words: "home +shop"
 // gives the list home and the filter "#shop". list is "" for all lists. ok is false for a script, and unless the
 // arguments have that form with at least one filter word.
-func (a *app) parseListAndFilter(ctx context.Context, c *api.Client, cmd *cobra.Command, args []string) (list, filter string, ok bool) {
+func (a *app) parseListAndFilter(
+	ctx context.Context, c *api.Client, cmd *cobra.Command, args []string,
+) (list, filter string, ok bool) {
 	if !a.mayGuessAndAsk || len(args) == 0 {
 		return "", "", false
 	}
@@ -125,13 +127,20 @@ func viewFlag(cmd *cobra.Command, view *string) {
 	_ = cmd.RegisterFlagCompletionFunc("view", cobra.FixedCompletions(views, cobra.ShellCompDirectiveNoFileComp))
 }
 
-// oneList returns the list named in args, or the default list. It returns "" if all is true.
-func (a *app) oneList(args []string, all bool) (string, error) {
+// listOrAll returns "" for all lists if all is set. Otherwise it returns the list named in args, or the default list.
+func (a *app) listOrAll(args []string, all bool) (string, error) {
 	switch {
 	case all && len(args) > 0:
 		return "", cli.UsageError("--all cannot be combined with a list name")
 	case all:
 		return "", nil
+	}
+	return a.listOrDefault(args)
+}
+
+// listOrDefault returns the list named in args, or the default list.
+func (a *app) listOrDefault(args []string) (string, error) {
+	switch {
 	case len(args) == 1 && args[0] == "":
 		return "", cli.UsageError("the name of a list must not be empty")
 	case len(args) == 1:

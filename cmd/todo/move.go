@@ -53,7 +53,8 @@ there; a command that uses an old id says where the to-do went.`,
 					return err
 				}
 			}
-			return a.changeMatches(ctx, c, cmd, args[:len(args)-1], bulkFlags, api.Bulk{Op: op, To: destList}, action+" "+cli.Safe(destList)+":", opt)
+			change := api.Bulk{Op: op, To: destList}
+			return a.changeMatches(ctx, c, cmd, args[:len(args)-1], bulkFlags, change, action+" "+cli.Safe(destList)+":", opt)
 		}
 
 		target, err := a.resolveTodos(ctx, c, cmd, args)

@@ -49,10 +49,15 @@ sets another time. One that repeats reminds at each date until it is done.`,
 			return err
 		}
 		text := func(w io.Writer) error { return a.remindersText(cmd, w, &reminders) }
-		return printable[api.NextReminder]{jsonValue: reminders, rows: reminders.Next, header: []string{"at", "list", "id", "title", "date"}, table: text,
+		return printable[api.NextReminder]{
+			jsonValue: reminders,
+			rows:      reminders.Next,
+			header:    []string{"at", "list", "id", "title", "date"},
+			table:     text,
 			cells: func(r api.NextReminder) []string {
 				return []string{r.At.Format(time.RFC3339), r.List, fmt.Sprint(r.ID), r.Title, r.Date}
-			}}.print(cmd, a.Output)
+			},
+		}.print(cmd, a.Output)
 	})
 
 	cmd.AddCommand(

@@ -183,7 +183,7 @@ func (s *search) find(args []string) ([]candidate, error) {
 		return byID, err
 	}
 
-	if err == nil && byID[0].todos == nil { // the question shows them
+	if err == nil && byID[0].todos == nil { // the user will be asked, and must see the to-dos
 		byID[0].todos, err = s.todosOf(byID[0].target)
 	}
 	byTitle := s.longestTitle(titleMatches, args, wholeWords)

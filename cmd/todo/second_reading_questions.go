@@ -76,7 +76,7 @@ func (s *search) choose(candidates []candidate, question string) (target, error)
 		s.confirmed = chosen.todos
 	case question != "":
 		s.printTodos(s.cmd, chosen.todos)
-		if err := confirm(s.cmd, false, question); err != nil {
+		if err := askToConfirm(s.cmd, question); err != nil {
 			return target{}, err
 		}
 		s.confirmed = chosen.todos
@@ -88,7 +88,9 @@ func (s *search) choose(candidates []candidate, question string) (target, error)
 // adds the words after each title if the candidates differ in those.
 func (s *search) printCandidates(candidates []candidate) (shown int) {
 	shown = min(len(candidates), maxHints)
-	wordsDiffer := slices.ContainsFunc(candidates, func(choice candidate) bool { return len(choice.words) != len(candidates[0].words) })
+	wordsDiffer := slices.ContainsFunc(candidates, func(choice candidate) bool {
+		return len(choice.words) != len(candidates[0].words)
+	})
 	for i, choice := range candidates[:shown] {
 		label := fmt.Sprint(i+1, ")")
 		suffix := ""

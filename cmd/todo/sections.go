@@ -40,7 +40,7 @@ the web page. 'todo add' and 'todo edit' put a to-do into a section with --secti
 	}
 
 	a.readCommand(cmd, &opt, func(ctx context.Context, c *api.Client, cmd *cobra.Command, args []string) error {
-		list, err := a.oneList(args, false)
+		list, err := a.listOrDefault(args)
 		if err != nil {
 			return err
 		}
@@ -219,8 +219,12 @@ func (a *app) printSections(ctx context.Context, c *api.Client, cmd *cobra.Comma
 	for _, s := range show.BySection(open, l.SectionNames())[1:] { // the first group has the to-dos without a section
 		rows = append(rows, sectionRow{s.Name, len(s.Nodes)})
 	}
-	out := printable[sectionRow]{jsonValue: map[string]any{"list": l.Name, "sections": rows}, rows: rows, header: []string{"open", "section"},
-		cells: func(r sectionRow) []string { return []string{strconv.Itoa(r.Open), r.Name} }}
-	out.ifEmpty = "no sections"
+	out := printable[sectionRow]{
+		jsonValue: map[string]any{"list": l.Name, "sections": rows},
+		rows:      rows,
+		header:    []string{"open", "section"},
+		cells:     func(r sectionRow) []string { return []string{strconv.Itoa(r.Open), r.Name} },
+		ifEmpty:   "no sections",
+	}
 	return out.print(cmd, a.Output)
 }

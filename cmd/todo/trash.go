@@ -27,7 +27,7 @@ func (a *app) trashCommand() *cobra.Command {
 	yesFlag(cmd, &yes)
 
 	return a.readCommand(cmd, &opt, func(ctx context.Context, c *api.Client, cmd *cobra.Command, args []string) error {
-		list, err := a.oneList(args, false)
+		list, err := a.listOrDefault(args)
 		if err != nil {
 			return err
 		}

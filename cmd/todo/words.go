@@ -196,5 +196,5 @@ func (a *app) confirmTitle(cmd *cobra.Command, e api.Entry, title string, words 
 	if a.confirmed == nil {
 		a.confirmed = confirmed{e}
 	}
-	return confirm(cmd, false, cli.Safe(fmt.Sprintf(`Rename %s %d from "%s" to "%s"?`, e.List, e.ID, e.Title, title)))
+	return askToConfirm(cmd, cli.Safe(fmt.Sprintf(`Rename %s %d from "%s" to "%s"?`, e.List, e.ID, e.Title, title)))
 }
