@@ -195,8 +195,8 @@ func (ed *edit) applyDates() {
 	losesDate := before.Date != "" && after.Date == ""
 	endsSeries := after.Repeat == "" && (before.Repeat != "" || losesDate)
 	needsNewRule := after.Repeat != "" && (before.Time != after.Time || before.Repeat == "") // a rule may have the time
-	if endsSeries || needsNewRule {                                                          // set without lines removes a property
-		ed.master.set("RRULE")
+	if endsSeries || needsNewRule {
+		ed.master.set("RRULE") // set without lines removes a property
 		ed.master.set("RECURRENCE-ID")
 	}
 
@@ -242,7 +242,7 @@ func (ed *edit) editedSpan(old span) span {
 	switch start := old.start.in(old.due.tz); {
 	case startDay == "":
 		to.start = moment{}
-		// The start equalled the due time, or the start date was removed.
+	// The start equalled the due time, or the start date was removed.
 	case startDay == after.Date && (start == old.due || startRemoved):
 		to.start = to.due
 	case !start.isSet:

@@ -44,11 +44,11 @@ func AdvanceHourly(done *intake.Todo, clock due.Clock) *intake.Todo {
 	completedUTC := moment{wall: done.Completed.UTC(), hasTime: true, tz: "UTC", isSet: true}
 	completed := completedUTC.in(cmp.Or(from.due.tz, clock.Zone.String()))
 	steps := max(0, completed.wall.Sub(from.due.wall)/step) + 1
-	advanced := func(match moment) moment { // by the wall clock (RFC 5545, section 3.3.10)
-		if match.isSet {
-			match.wall = match.wall.Add(steps * step)
+	advanced := func(m moment) moment { // by the wall clock (RFC 5545, section 3.3.10)
+		if m.isSet {
+			m.wall = m.wall.Add(steps * step)
 		}
-		return match
+		return m
 	}
 	for excluded[advanced(first)] {
 		steps++

@@ -177,14 +177,14 @@ func (u *upload) ticksByDate(p *occurrence) bool {
 		return true
 	case day == today: // people often move an overdue to-do to today
 		return false
-	case len(p.entry.Rotation) > 0: // only a tick passes the turn on
+	case len(p.entry.Rotation) > 0: // a plain move would not pass the turn on
 		return true
 	case !sameRule(p.shown, u.uploaded, ignoreCount):
 		return false
 	case day < today: // nobody postpones into the past
 		return true
 	}
-	// With a rule that was rewritten for the start, a plain move would shift the series.
+	// With a rule that was rewritten to name the start days, a plain move would shift the series.
 	return p.leadsTo(to) && namesOtherDays(p.entry)
 }
 
