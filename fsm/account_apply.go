@@ -59,7 +59,7 @@ func (r *Replica) applyPerson(update *Person, sender *actor) Result {
 		return r.result(Forbidden)
 	case demotesAdmin && r.hasOneAdmin():
 		return r.result(LastAdmin)
-		// Renames are rate-limited, but a dismissal is never refused for that.
+	// Renames are rate-limited, but a dismissal is never refused for that.
 	case renames && update.Role != Dismissed && !r.allowGrant(sender):
 		return r.result(TooManyGrants)
 	case !r.renamePerson(&person, update.Name, sender):
@@ -78,7 +78,7 @@ func (r *Replica) applyPerson(update *Person, sender *actor) Result {
 		r.endHooks(person.ID)
 		r.audit(sender.id, AuditReset, person.ID, "")
 		if r.rows().profile(person.ID).Stage == Invited {
-			r.invite(person.ID, sender.id)
+			r.invite(person.ID, sender.id) // the maker of the new link becomes the inviter
 		}
 	}
 
@@ -107,16 +107,17 @@ func (r *Replica) addPerson(request *Person, sender *actor) Result {
 
 	if !sender.hasAccounts() {
 		r.meta.First = person.ID
+		// From version 4 the first person is a newcomer, unless a default reminder was chosen before the accounts.
 		if r.follows(rule.FirstPersonIsNewcomer) && r.rows().preference(person.ID, person.ID, DefaultRemind) == "" {
 			// A newcomer gets a default reminder with their first push target.
 			r.storeProfile(person.ID, Profile{Stage: Newcomer})
 		}
 	} else if r.meta.has(rule.Invitations) && person.Password == "" {
-		r.invite(person.ID, sender.id)
+		r.invite(person.ID, sender.id) // without a password, the person has yet to sign in through a link
 	}
 
 	if request.Link != "" {
-		r.resetAccess(&person, request)
+		r.resetAccess(&person, request) // sets the one-time link
 	}
 
 	r.storePerson(&person)
@@ -132,10 +133,10 @@ func (r *Replica) renamePerson(p *Person, name string, sender *actor) bool {
 	if r.rows().personNamed(name) != "" {
 		return false
 	}
-	if p.Name != "" {
+	if p.Name != "" { // a new person has no old name to give up
 		r.store.Delete(textKey(tabPersonName, p.Name))
 		r.audit(sender.id, AuditRename, p.ID, p.Name)
-		r.noteRenaming()
+		r.noteRenaming() // entity tags must change, although a renaming takes no rev
 	}
 	r.storePersonName(name, p.ID)
 	p.Name = name
@@ -267,7 +268,7 @@ func (r *Replica) makeRoomFor(added *Credential) bool {
 		case r.isSpent(&old), beyondJointLimit:
 			r.endCredential(&old)
 		case old.Token != added.Token: // sessions and tokens are counted apart
-		case kept < maxCredentials-1:
+		case kept < maxCredentials-1: // one place stays free for the added credential
 			kept++
 		case added.Token: // a valid token is never evicted, but a session is
 			return false
@@ -309,7 +310,8 @@ func (r *Replica) applySignOut(request *SignOut, sender *actor) Result {
 			r.storeToken(t)
 		}
 		for _, key := range r.rows().Keys(string(tabSecret), prefixEnd(string(tabSecret)), maxSecretKeys) {
-			if key != textKey(tabSecret, SecretNames) { // the nodes make new ones
+			// The nodes make new secrets. SecretNames holds the cluster's host names, which are not secret and stay.
+			if key != textKey(tabSecret, SecretNames) {
 				r.store.Delete(key)
 			}
 		}

@@ -44,7 +44,8 @@ func (v *View) Me() string {
 // tell who has an account.
 const unknownPerson = "?"
 
-// resolvePeople replaces the names of people in an operation by their IDs.
+// resolvePeople replaces the names in an operation's assignee and rotation by IDs. "me" means the actor, unless somebody
+// has that name. An empty name stays empty, and any other name without an account becomes unknownPerson.
 func (a *actor) resolvePeople(op *todo.Op) {
 	more := op.Fields.More
 	if more == nil || more.Assignee == "" && more.Rotation == nil {
@@ -112,7 +113,7 @@ func (a *actor) addedBy(storedName string, e *todo.Entry) string {
 			cache.ownerName, cache.ownerSince = owner.Name, owner.Since
 		}
 	}
-	if e.Created < cache.ownerSince {
+	if e.Created < cache.ownerSince { // the entry is older than the owner's account
 		return ""
 	}
 	return cache.ownerName

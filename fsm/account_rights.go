@@ -171,6 +171,8 @@ func (r rows) listNum(stored string) uint64 {
 // returns the code and the index of the refused operation. A list that the actor may not read is reported as missing.
 func (a *actor) authorize(cmd *todo.Command) (code todo.Code, opIndex int) {
 	if !a.hasAccounts() {
+		// Without accounts everything is allowed. From version 4 sharing is refused, since there is nobody to share
+		// with.
 		shares := len(cmd.Ops) > 0 && cmd.Ops[0].Kind == todo.Share && cmd.Ops[0].May != todo.NoRight
 		if shares && a.follows(rule.SharingNeedsAccounts) {
 			return NoAccounts, 0
@@ -238,6 +240,7 @@ func (a *actor) authorizeListOp(op *todo.Op) todo.Code {
 // lists become stored names, and names of people become IDs.
 func (a *actor) authorizeOp(op *todo.Op) (code todo.Code) {
 	needs, needsAtDestination := op.Needs()
+	// Guests leave a list by setting their own share to NoRight.
 	leaves := op.Kind == todo.Share && op.May == todo.NoRight && a.id != "" && a.rows.personNamed(op.To) == a.id
 	if leaves {
 		needs = todo.Read // everybody may leave a list
@@ -281,7 +284,7 @@ func (a *actor) authorizeOp(op *todo.Op) (code todo.Code) {
 		owner, _ := a.owner(op.List)
 		allowedForToken := leaves && !a.cred.ReadOnly // a phone leaves a list by deleting it
 		switch {
-		case a.cred.Token && !allowedForToken:
+		case a.cred.Token && !allowedForToken: // otherwise only a session may change shares
 			code = Forbidden
 		case !ok || person.Role == Dismissed || person.ID == owner:
 			code = NoPerson
@@ -314,14 +317,17 @@ func (a *actor) mayUndo(rev uint64) todo.Code {
 	readsAny := false
 	for i := range items {
 		item := &items[i]
-		needs, _ := (&todo.Op{Kind: item.Kind, To: item.Left().List}).Needs() // To is set for a renamed list
+		// Left returns where a moved entry came from, or the old name of a renamed list. To marks the operation as a
+		// rename.
+		needs, _ := (&todo.Op{Kind: item.Kind, To: item.Left().List}).Needs()
 		needs = max(needs, todo.Write)
 		change := item.ListChange
 		zoneChanged := change != nil && (change.From.TZ != change.To.TZ || change.From.TZChosen != change.To.TZChosen)
-		if zoneChanged && a.follows(rule.OwnerSetsZone) {
+		if zoneChanged && a.follows(rule.OwnerSetsZone) { // from version 2 only the owner may change the time zone
 			needs = todo.Own
 		}
 
+		// From version 2 a token for some lists cannot bring back a list that was deleted before the token was made.
 		if a.follows(rule.WholeListRights) && item.Kind == todo.DeleteList && !a.mayUseTrashed(item.List) {
 			return todo.NoRev
 		}
@@ -404,12 +410,12 @@ func (a *actor) restrictItem(item *todo.Item, readsList, readsOrigin bool) bool 
 			item.Origin = todo.Ref{}
 			item.Unshared = true
 		}
-		return readsList || guest == a.id
+		return readsList || guest == a.id // a guest learns that their own share has ended
 	}
 	if item.Origin.List != "" && !readsOrigin {
 		item.Kind, item.Origin = todo.Add, todo.Ref{}
 	}
-	if source := item.Left(); !readsList {
+	if source := item.Left(); !readsList { // Left returns the old place of a moved entry, or no ID
 		if source.ID == 0 { // the entry did not come from a readable list either
 			return false
 		}

@@ -98,7 +98,7 @@ func (r *Replica) storeSharing(share *todo.Sharing, listName string) {
 			r.storeSharing(&todo.Sharing{Num: evict, Person: share.Person}, "")
 		}
 	}
-	// A new share records the rev at which it began.
+	// From version 3 a new share records its rev, so that activity and news can tell what preceded the share.
 	if r.meta.has(rule.ShareRevs) && r.rows().sharedRight(share.Num, share.Person) == todo.NoRight {
 		r.store.Put(sharedAtKey(share.Num, share.Person), appendUvarints(boltstore.NewRow(4), r.meta.Rev))
 	}

@@ -14,6 +14,7 @@ func (r *backupReader) afterLists() bool  { return r.info.Keys != 0 }
 
 // loadRecord validates a record against the preceding ones and passes it to the builder.
 func (r *backupReader) loadRecord(kind byte, in *reader) error {
+	// A list's record announces how many entries, and how many open ones, follow it directly.
 	entriesMissing := r.entriesLeft != 0 || r.openLeft != 0
 	if kind != recEntry && entriesMissing {
 		return damagedBackup("a list has not as many entries as it counts")
@@ -43,7 +44,7 @@ func (r *backupReader) loadRecord(kind byte, in *reader) error {
 	case recPrefer:
 		return r.loadPreference(in)
 	}
-	return r.loadKey(in)
+	return r.loadKey(in) // the only kind left: nextRecord has refused unknown ones
 }
 
 // loadList checks the record of a list, makes it the current list, and passes it to the builder, if there is one. Lists are
@@ -78,6 +79,7 @@ func (r *backupReader) loadList(in *reader) error {
 		r.noteTrash(l.More.Get().Deleted)
 	}
 
+	// The following records belong to this list, so the checks of their order and counts start afresh.
 	r.list, r.lastListName = l, l.Name
 	r.entriesLeft, r.openLeft = l.Entries, l.Open
 	r.lastEntryID, r.lastTrashID = 0, 0

@@ -39,6 +39,7 @@ func (events *listEvents) read(v *View, from uint64) {
 	v.scanChanges("", events.upto, func(rev uint64, payload []byte) bool {
 		for i, item := range decodeChange(rev, payload).Items {
 			owner, _ := v.viewer.owner(item.List)
+			// vacated records when each name lost its list. Left returns the old name of a renamed list.
 			switch from := item.Left().List; {
 			case item.Kind == todo.DeleteList:
 				events.vacated[item.List] = append(events.vacated[item.List], listEvent{rev: rev, item: i})
@@ -47,7 +48,7 @@ func (events *listEvents) read(v *View, from uint64) {
 				events.renamingOwners[owner] = true
 			case item.Kind == todo.UntrashList:
 				events.renamingOwners[owner] = true
-				// A share keeps the ID of its guest in Origin.List.
+			// A share keeps the ID of its guest in Origin.List.
 			case item.Kind == todo.Share && item.Origin.List == v.viewer.id:
 				events.shares = append(events.shares, listEvent{rev: rev, item: i, name: item.List})
 			}
@@ -89,14 +90,15 @@ func (events *listEvents) number(state rows, event listEvent) (listNum uint64) {
 func (s *changeFilter) accessByName(change *Change, i int, name string, owns bool) (permitted, inScope bool) {
 	viewer := &s.view.viewer
 	item := &change.Items[i]
-	s.listEvents.read(s.view, change.Rev)
+	s.listEvents.read(s.view, change.Rev) // the later deletions and renames tell which list had the name
 	listNum := uint64(0)
-	if item.Kind != todo.PurgeList {
+	if item.Kind != todo.PurgeList { // a purged list has no number any more
 		listNum = s.listEvents.number(viewer.rows, listEvent{rev: change.Rev, item: i, name: name})
 	}
 	owner, _ := viewer.owner(name)
 	inScope = s.inScope(change, name, listNum)
-	// Only a rename or a restore can hide that a list was in the scope of a token.
+	// "Not in scope" may be wrong only if the owner has renamed or restored a list since. Even then it is certain if the
+	// list's number is known, unless the item deletes the list during the token's life (from cred.Since).
 	deletedSinceToken := item.Kind == todo.DeleteList && change.Time >= viewer.cred.Since
 	identified := listNum != noList && !deletedSinceToken
 	scopeKnown := inScope || !s.listEvents.renamingOwners[owner] || identified
@@ -113,8 +115,9 @@ func (s *changeFilter) accessByName(change *Change, i int, name string, owns boo
 	return permitted, inScope
 }
 
-// sharedByName reports whether a guest may see an item of an old change that does not record its readers, and whether that is
-// certain. The present share decides, unless it has changed since. Then the item is hidden, and the audit log says how surely.
+// sharedByName reports whether a guest may see an item of an old change that does not record its readers, and whether
+// that answer is certain. If the guest's share has not changed since rev, the present share decides. Otherwise the item
+// is hidden, and the answer is certain only if the audit log proves that the guest had no share at rev.
 func (s *changeFilter) sharedByName(rev uint64, item *todo.Item, owner string, listNum uint64) (shared, certain bool) {
 	viewer := &s.view.viewer
 	if listNum == noList { // the list is gone: the refusal is certain only if its owner never shared with the guest
@@ -132,6 +135,7 @@ func (s *changeFilter) sharedByName(rev uint64, item *todo.Item, owner string, l
 	}
 	// The share changed later, and the change does not say how. The item precedes the share if that was its only change ever.
 	log := s.grantLog()
+	// The audit log records shares by list name, so count under every name that the list has had.
 	names := viewer.rows.nameHistory(listNum)
 	changes := log.countByList[names.current]
 	for _, former := range names.former {
@@ -148,7 +152,9 @@ type grantLog struct {
 	countByList map[string]int  // the number of records, by the stored name of the list
 }
 
-// grantLog returns a summary of the audit records about the viewer's shares. It reads the audit log once.
+// grantLog returns a summary of the audit records about the viewer's shares. It reads the audit log once. The summary
+// says which owners changed a share of the viewer, and how often for each list. It is complete unless old records were
+// dropped or a backup was restored. An incomplete summary proves nothing, so the scan then stops.
 func (s *changeFilter) grantLog() *grantLog {
 	if s.grants != nil {
 		return s.grants

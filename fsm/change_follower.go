@@ -102,7 +102,7 @@ func (s *changeFilter) show(change *Change, wanted *Names) bool {
 	items := make([]todo.Item, 0, len(change.Items))
 	concernsFollowed := false
 	for i, item := range change.Items {
-		// A move may lose one of its lists.
+		// concerns is asked twice, because restrict may hide one side of a move, and that side may be the wanted list.
 		if !wanted.concerns(change.Rev, &item) || !s.restrict(change, i, &item) || !wanted.concerns(change.Rev, &item) {
 			continue
 		}
@@ -129,8 +129,8 @@ func (s *changeFilter) restrict(change *Change, i int, item *todo.Item) bool {
 	permitted, inScope := s.access(change, i, ownList)
 	seesOrigin := permitted && inScope
 	if item.Origin.ID != 0 { // the entry was moved or copied
-		permitted, inScope := s.access(change, i, originList)
-		seesOrigin = permitted && inScope
+		originPermitted, originInScope := s.access(change, i, originList)
+		seesOrigin = originPermitted && originInScope
 	}
 	if item.Kind == todo.Share && !inScope {
 		return false
@@ -147,7 +147,8 @@ const (
 )
 
 // access reports whether the viewer may see one side of item i of a change, and whether the viewer's token covers that
-// list. Owners see everything. A guest must have been able to read the list at the time of the change.
+// list. Owners see everything. A guest must have been able to read the list at the time of the change. The side is the
+// item's own list, or the list from which the entry was moved or copied.
 func (s *changeFilter) access(change *Change, i int, side itemSide) (permitted, inScope bool) {
 	viewer := &s.view.viewer
 	item := &change.Items[i]
@@ -157,6 +158,8 @@ func (s *changeFilter) access(change *Change, i int, side itemSide) (permitted, 
 	}
 	owner, _ := viewer.owner(name)
 	owns := owner == viewer.id
+	// Admins inherit the lists of dismissed people. An admin who just watches all lists counts as a guest of those. The
+	// admin counts as their owner if the request or the token names its lists, and so does Root.
 	seesInherited := s.listsChosen || viewer.id == Root || viewer.cred.isScoped()
 	if !owns && seesInherited {
 		owns = viewer.inheritsFrom(owner)
@@ -177,6 +180,7 @@ func (s *changeFilter) access(change *Change, i int, side itemSide) (permitted, 
 		permitted = aboutList || viewer.rows.sharedRight(listNum, viewer.id) != todo.NoRight // entries need a share that still exists
 	}
 	inScope = s.inScope(change, name, listNum)
+	// For a change of the list itself, such as a rename, it is enough that the token covered the list at that time.
 	if !inScope && aboutList {
 		inScope = couldRead(change.audience.tokens, viewer.cred.Hash, listNum)
 	}
@@ -189,13 +193,14 @@ func (s *changeFilter) inScope(change *Change, name string, listNum uint64) bool
 	if !viewer.cred.isScoped() { // it is not limited to some lists
 		return true
 	}
+	// A token names its lists. Those names can be trusted only for changes after the token was made.
 	if viewer.cred.madeBefore(change.Rev, change.Time) && slices.Contains(viewer.cred.Lists, name) {
 		return true
 	}
 	if s.scopeNums == nil { // the name may have meant another list then, so compare numbers
 		for _, stored := range viewer.cred.Lists {
 			s.scopeNums = append(s.scopeNums, viewer.rows.list(stored).Num)
-			if viewer.mayUseTrashed(stored) {
+			if viewer.mayUseTrashed(stored) { // a list of that name was deleted after the token was made
 				s.scopeNums = append(s.scopeNums, viewer.rows.trashedList(stored).Num)
 			}
 		}

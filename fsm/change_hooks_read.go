@@ -82,7 +82,7 @@ func (v *View) NextForHook(id HookID, epoch, since uint64, now int64) (msg HookM
 			return false
 		}
 		budget -= len(payload)
-		if budget <= 0 {
+		if budget <= 0 { // enough for one call: report how far the scan came
 			msg.Rev = rev
 		}
 		return budget > 0
@@ -109,6 +109,7 @@ func (m *HookMessage) fill(filter *changeFilter, c *Change, chosen func(c *Chang
 		if !filter.show(&single, filter.followed) {
 			continue
 		}
+		// Only the history tells what a rev completed, because a repeating to-do stays open. Read it once.
 		if completed == nil {
 			completed = filter.view.rows.completions(c.Rev)
 		}

@@ -16,9 +16,12 @@ func (v *View) goneKeys(l *todo.List, names *Names, revs []uint64) (keys []strin
 		for i := range items {
 			from := placeLeftBy(&items[i])
 			key := items[i].Entry.More.Get().UID
+			// Skip an item that removes no entry, whose entry has no key, or that is about another list.
 			if from.ID == 0 || key == "" || !names.Has(rev, from.List) {
 				continue
 			}
+			// Check the right to the list that the entry left: the origin of a move, or the item's own list for a
+			// deletion.
 			side := originList
 			if items[i].Kind == todo.Delete {
 				side = ownList
@@ -26,7 +29,8 @@ func (v *View) goneKeys(l *todo.List, names *Names, revs []uint64) (keys []strin
 			if permitted, inScope := filter.access(&change, i, side); !permitted || !inScope {
 				continue
 			}
-			derived := key == todo.MakeUID(l.Identity, from.ID, items[i].Entry.Created) // a move stores that one
+			// A move stores the entry's automatic UID in the entry. That UID is no custom key.
+			derived := key == todo.MakeUID(l.Identity, from.ID, items[i].Entry.Created)
 			if !derived && v.rows.Get(uidKey(l.Num, key)) == nil {
 				keys = append(keys, key)
 			}

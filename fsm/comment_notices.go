@@ -82,10 +82,11 @@ func (n *newsRead) addComments() {
 			return false
 		}
 		place := placeOfTrace(key)
-		if !n.throttle(0) {
+		if !n.throttle(0) { // throttle may pause the scan, and returns false to end it
 			return false
 		}
-		if scanned%newsAgeEvery == 0 && n.trace(place).At < n.since { // the rest of the history is too old
+		// Stop once the changes are too old for news. Reading the time costs a lookup, so only some keys are checked.
+		if scanned%newsAgeEvery == 0 && n.trace(place).At < n.since {
 			return false
 		}
 
@@ -112,7 +113,8 @@ func (n *newsRead) addComments() {
 			if !live || comment.By == n.readerID || comment.Imported || comment.Time < n.since {
 				continue
 			}
-			// A comment that concerned no other reader is news for all who could write the list by then.
+			// A comment that concerned no other reader has its rev in Untold. Such a comment is news for the list's
+			// writers (the people who can be assigned) whose share began before that rev.
 			forWriters := list.wantsAssignments && comment.Untold > list.sharedAt
 			if follows || forWriters || len(myMentions(&comment)) > 0 {
 				item := NewsItem{

@@ -38,10 +38,12 @@ func (r *reader) joinToken() JoinToken {
 	return JoinToken{ID: r.string(), Hash: r.string(), End: r.int(), Nodes: r.uvarint(), Replace: r.string()}
 }
 
-// applyToken stores a new token, and deletes those that expired more than keepTokens ago.
+// applyToken stores a new join token, and deletes those that expired more than keepTokens ago. At maxTokens it also
+// evicts the token that expires first.
 func (r *Replica) applyToken(t JoinToken) Result {
 	tokens := r.rows().joinTokens()
-	if slices.ContainsFunc(tokens, func(old JoinToken) bool { return old.ID == t.ID }) { // it may have been revoked
+	// A known token stays as it is, because storing it again would undo a revocation.
+	if slices.ContainsFunc(tokens, func(old JoinToken) bool { return old.ID == t.ID }) {
 		return r.result(todo.OK)
 	}
 	slices.SortStableFunc(tokens, func(a, b JoinToken) int { return cmp.Compare(a.End, b.End) })

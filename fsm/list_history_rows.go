@@ -112,10 +112,14 @@ func appendLinks(b []byte, t *storedTrace) []byte {
 	return appendUvarints(b, t.count, t.rev-t.previousRev, t.rev-t.skipTo)
 }
 
+// decodeLinked decodes a history row of the linked layout: the change's number in its entry's history, two links, and
+// the change itself. The links lead to the previous change of the entry and of the list. Each is a distance in revs: at
+// rev 90, the link 33 means rev 57, and the link 90 means none. It panics if the row is corrupt.
 func decodeLinked(at tracePlace, payload []byte) storedTrace {
 	in := reader{unread: payload}
-	count, inEntry, inList := in.uvarint(), in.uvarint(), in.uvarint()
-	if in.malformed || min(inEntry, inList) == 0 || max(inEntry, inList) > at.rev {
+	count, entryLink, listLink := in.uvarint(), in.uvarint(), in.uvarint()
+	// A link must lead backwards, and not below rev 0.
+	if in.malformed || min(entryLink, listLink) == 0 || max(entryLink, listLink) > at.rev {
 		boltstore.PanicCorrupt(errShort)
 	}
 	return storedTrace{
@@ -123,8 +127,8 @@ func decodeLinked(at tracePlace, payload []byte) storedTrace {
 		count:       count,
 		body:        in.unread,
 		linked:      true,
-		previousRev: at.rev - inEntry,
-		skipTo:      at.rev - inList,
+		previousRev: at.rev - entryLink,
+		skipTo:      at.rev - listLink,
 	}
 }
 
@@ -153,7 +157,9 @@ func (r rows) linkedTrace(at tracePlace) (storedTrace, bool) {
 // those up to maxCount are yielded. entry.rev is the entry's present rev, or 0 if the entry has left its list.
 func (r rows) history(entry tracePlace, maxCount uint64) iter.Seq[storedTrace] {
 	return func(yield func(storedTrace) bool) {
-		next := nextAnchor(maxCount) // the highest count that was not passed yet
+		// next is the highest count that was not passed yet. Changes link to older ones, and an index row (anchor) leads
+		// into that chain at regular counts. So the walk begins at the first anchor at or above maxCount.
+		next := nextAnchor(maxCount)
 		// follow yields t and the older changes that it links to. It reports whether to look for more.
 		follow := func(t storedTrace) bool {
 			for ok := true; ok; t, ok = r.linkedTrace(tracePlace{t.previousRev, t.listNum, t.entryID}) {
@@ -165,7 +171,8 @@ func (r rows) history(entry tracePlace, maxCount uint64) iter.Seq[storedTrace] {
 			return next > 0
 		}
 
-		// Begin at the entry's newest change. Where the links end, the rows of tabHistory lead on.
+		// Begin at the entry's newest change, unless the anchor is nearer. Where the links end, the rows of tabHistory
+		// lead on. They sort by descending count.
 		if newest, ok := r.linkedTrace(entry); ok && newest.count <= next && !follow(newest) {
 			return
 		}

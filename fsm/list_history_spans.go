@@ -76,15 +76,16 @@ func (r rows) lastLinked(num uint64) (rev uint64) {
 // fewChanges is how many rows of tabHistory are read to find the first change of a list.
 const fewChanges = 2000
 
-// firstTraceRev returns a rev that no change in the histories of a list precedes. It returns math.MaxUint64 if they are
-// empty, and 0 if they have more than fewChanges rows in tabHistory.
+// firstTraceRev returns a lower bound for the revs in the histories of a list, at which a backward scan can stop. It
+// returns math.MaxUint64 if the histories are empty. After fewChanges rows it gives up and returns 0, which is always
+// safe.
 func (r rows) firstTraceRev(listNum uint64) uint64 {
-	first := r.firstLinked(listNum)
+	first := r.firstLinked(listNum) // covers the linked changes; those of the older layout are in tabHistory
 	count := 0
 	prefix := numKey(tabHistory, listNum)
 	r.ScanShared(prefix, prefixEnd(prefix), func(_ string, payload []byte) bool {
 		in := reader{unread: payload}
-		first = min(first, in.uvarint())
+		first = min(first, in.uvarint()) // every row begins with a rev
 		count++
 		if count > fewChanges {
 			first = 0
@@ -94,8 +95,9 @@ func (r rows) firstTraceRev(listNum uint64) uint64 {
 	return first
 }
 
-// scanTraces visits the rows of tabTraces below a key, newest first, until visit returns false. They include all changes of
-// a list, and those of other lists that it cannot skip. The rows of other lists are not read: their payload is nil.
+// scanTraces visits the changes of a list below a key of tabTraces, newest first, until visit returns false. That table
+// holds the changes of all lists by rev. Where a link names the list's previous change, the scan jumps there. Otherwise
+// it also visits the rows of other lists, with a nil payload, so that the caller can limit the work.
 func (r rows) scanTraces(listNum uint64, below string, visit func(at tracePlace, payload []byte) bool) {
 	end := numKey(tabTraces, r.firstTraceRev(listNum))
 	// Unless skipTo is 0, the list has no change between that rev and the scan's position, so the scan can restart there.
@@ -105,7 +107,7 @@ func (r rows) scanTraces(listNum uint64, below string, visit func(at tracePlace,
 		r.ScanKeysBack(below, end, func(key string) bool {
 			at := placeOfTrace(key)
 			if at.listNum != listNum && skipTo != 0 && at.rev > skipTo {
-				below = numKey(tabTraces, skipTo, listNum+1)
+				below = numKey(tabTraces, skipTo, listNum+1) // just above the list's rows of that rev
 				skipped = true
 				return false
 			}
@@ -114,7 +116,8 @@ func (r rows) scanTraces(listNum uint64, below string, visit func(at tracePlace,
 			}
 
 			payload := r.scannedTrace(at)
-			if !isPointer(payload) { // a linked row may name the previous change of its list
+			// A row of the old layout only points into tabHistory. A newer row may name the previous change of its list.
+			if !isPointer(payload) {
 				skipTo = cmp.Or(decodeLinked(at, payload).skipTo, skipTo)
 			}
 			return visit(at, payload)

@@ -9,7 +9,8 @@ import (
 )
 
 // addTrace appends a change to an entry's history. It then deletes the oldest changes to enforce the per-entry limit
-// and, in version 1, the total size limit. It frees no more than the new change requires.
+// and, in version 1, the total size limit. It frees no more than the new change requires. From version 6 each change
+// links to the one before it. Older changes are found through tabHistory.
 func (r *Replica) addTrace(e *todo.TxnEntry, change *todo.Trace) {
 	m := &r.meta
 	trace := storedTrace{tracePlace: tracePlace{change.Rev, e.Num, e.Entry.ID}, count: 1, linked: m.has(rule.LinkedHistory)}
@@ -25,13 +26,14 @@ func (r *Replica) addTrace(e *todo.TxnEntry, change *todo.Trace) {
 	}
 
 	size := r.insertTrace(&trace, change)
-	// An anchor is an index row that leads into the chain of links.
+	// An anchor is an index row that leads into the chain of links. An entry that leaves its list needs one, because its
+	// own row no longer leads there. Anchors at regular counts keep the way to any change short.
 	needsAnchor := e.Gone || trace.count == nextAnchor(trace.count)
 	if trace.linked && needsAnchor {
 		r.anchor(trace)
 	}
 	m.HistoryBytes += size
-	r.addToPool(poolHistory, r.holder(change.Who), trace.key(), int(size))
+	r.addToPool(poolHistory, r.holder(change.Who), trace.key(), int(size)) // counts the bytes for the author
 
 	if trace.count > r.limits.tracesPerEntry {
 		r.dropByCount(trace.tracePlace, trace.count-r.limits.tracesPerEntry)
@@ -109,7 +111,7 @@ func (r *Replica) dropByCount(newest tracePlace, count uint64) {
 		r.dropTrace(r.rows().traceByEntry(key, payload))
 		return
 	}
-	if !r.meta.has(rule.LinkedHistory) {
+	if !r.meta.has(rule.LinkedHistory) { // before version 6 every kept change has a row in tabHistory
 		return
 	}
 

@@ -11,8 +11,8 @@ func trashedListKey(num uint64, at int64) string {
 	return numKey(tabTrashByAge, everyList, uint64(at), num, wholeList)
 }
 
-// storeList writes the row of a list under its name, and records who pays for the storage of a new list. A list without a
-// number no longer has that name. If the name is one in the trash, its rows are deleted.
+// storeList writes the row of a list under its name, and records whose quota pays for a new list. l.Num == noList means
+// that the name is now free: an ordinary name is kept as a former name, and a name in the trash is forgotten.
 func (r *Replica) storeList(l *todo.List) {
 	r.storeAddress(l)
 	key := textKey(tabList, l.Name)
@@ -32,15 +32,17 @@ func (r *Replica) storeList(l *todo.List) {
 	}
 	r.store.Put(listKey(l), appendList(boltstore.NewRow(32), l))
 	if l.InTrash() {
+		// The index by time of deletion lets the purge find the list when it expires.
 		r.store.Insert(trashedListKey(l.Num, l.More.Deleted), append(boltstore.NewRow(len(l.Name)), l.Name...))
 	}
 }
 
-// storeAddress updates the index of custom list addresses. When an address is released, a tombstone row records that it
-// was used. Call it before the list's row changes.
+// storeAddress updates the index of custom CalDAV addresses of lists. A released address leaves a tombstone row, so that
+// it is not given to a new list, which clients would confuse with the old one. Call it before the list's row changes.
 func (r *Replica) storeAddress(l *todo.List) {
 	address := l.More.Get().Address
-	if l.Num != noList && address == "" { // no list with a custom address had the name: see todo.Txn
+	// A list with the default address needs no index row, and never takes over the name of a list with a custom one.
+	if l.Num != noList && address == "" {
 		return
 	}
 	oldAddress := r.rows().list(l.Name).More.Get().Address
@@ -49,7 +51,7 @@ func (r *Replica) storeAddress(l *todo.List) {
 	}
 	if oldAddress != "" {
 		r.store.Delete(addressKey(oldAddress, l.Name))
-		r.store.Put(addressKey(oldAddress, todo.TrashPrefix), boltstore.NewRow(0))
+		r.store.Put(addressKey(oldAddress, todo.TrashPrefix), boltstore.NewRow(0)) // the tombstone
 	}
 	if address != "" {
 		r.store.Put(addressKey(address, l.Name), boltstore.NewRow(0))

@@ -116,7 +116,7 @@ func (v *View) addZones(m *Message) {
 		reminders = append(reminders, &m.Notices[i].Due)
 	}
 	for _, reminder := range reminders {
-		if reminder.Time == "" {
+		if reminder.Time == "" { // a date without a time of day needs no zone
 			continue
 		}
 		storedName, _ := recipient.resolveList(reminder.List)
@@ -125,7 +125,8 @@ func (v *View) addZones(m *Message) {
 		l.OwnerTZ = v.rows.ownerTZ(storedName, v.meta.First)
 		reminder.ListTZ = strings.Clone(l.Zone())
 		reminder.ReaderTZ = v.preference(recipient.id, TimeZone)
-		// A list that follows its owner knows where they are. The preference stays at home.
+		// If the recipient's own list takes its zone from their devices, that zone says where they are now, while the
+		// preference does not change on a trip. An owner without a preference gets the list's zone too.
 		owner, _ := recipient.owner(storedName)
 		ownerWithoutZone := owner == recipient.id && reminder.ReaderTZ == ""
 		if v.takesZoneOf(&recipient, storedName, &l) || ownerWithoutZone {

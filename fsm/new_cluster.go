@@ -68,14 +68,14 @@ func (r *Replica) forceNewCluster(c *NewCluster) (err error) {
 	return nil
 }
 
-// forgetMembers deletes the records of all nodes except one, and the join tokens that have uses left. The others stay, because a
-// secret without a row counts as new, also if it was revoked.
+// forgetMembers deletes the records of all nodes except one, and the join tokens that have uses left. Tokens that are
+// used up or revoked keep their rows, because a token without a row could be stored again as new.
 func (r *Replica) forgetMembers(except string) {
 	s := r.store
 	kept, known := r.rows().member(except)
 	for _, table := range []byte{tabMember, tabFolder, tabToken} {
 		for _, key := range s.Rows().Keys(string(table), prefixEnd(string(table)), math.MaxInt) {
-			if table == tabToken && decodeToken(s.Rows().Get(key)).Nodes == 0 {
+			if table == tabToken && decodeToken(s.Rows().Get(key)).Nodes == 0 { // no uses left
 				continue
 			}
 			isKeptRow := key == textKey(tabMember, except) || key == textKey(tabFolder, kept.Folder)

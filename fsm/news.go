@@ -157,17 +157,18 @@ func (n *newsRead) addAssignments() {
 		}
 
 		change := placeOfTrace(key)
-		if !n.throttle(size - throttledSize) {
+		if !n.throttle(size - throttledSize) { // throttle may pause the scan, and returns false to end it
 			return false
 		}
-		if scanned%newsAgeEvery == 0 && n.trace(change).At < n.since { // the rest of the history is too old
+		// Stop once the changes are too old for news. Reading the time costs a lookup, so only some keys are checked.
+		if scanned%newsAgeEvery == 0 && n.trace(change).At < n.since {
 			return false
 		}
 		throttledSize = size
 
 		entryKey := place{change.listNum, change.entryID}
 		list := n.newsList(entryKey.listNum)
-		if list == nil || !list.wantsAssignments {
+		if list == nil || !list.wantsAssignments { // nil: the list gives the reader no news
 			return true
 		}
 
@@ -207,21 +208,22 @@ func (n *newsRead) addAssignments() {
 	})
 }
 
-// assignmentIn returns how a change gave an entry to its present assignee, or "" if it did not. No later change may have done so.
-// An undo, a move and a return from the trash assign nothing.
+// assignmentIn returns how the change t gave the entry e to its present assignee: directly, as the next turn of a
+// rotation, or not at all (""). The caller goes from the newest change to the oldest, and stops at the first match.
+// t.From and t.To hold only the values that changed.
 func assignmentIn(t *todo.Trace, e *todo.Entry) NewsKind {
 	from := t.From.More.Get()
 	to := t.To.More.Get()
-	now := e.More.Get()
-	endsTurn := to.Completed > from.Completed && now.Rotation != nil
-	assigns := to.Assignee == now.Assignee
+	current := e.More.Get()
+	endsTurn := to.Completed > from.Completed && current.Rotation != nil
+	assigns := to.Assignee == current.Assignee
 	keepsAssignee := to.Assignee == from.Assignee
 	switch {
-	case t.Kind == todo.Add && t.At == e.Created:
+	case t.Kind == todo.Add && t.At == e.Created: // a new entry; a moved one was created earlier
 		return NewsAssigned
-	case t.Kind != todo.Patch || t.As != 0:
+	case t.Kind != todo.Patch || t.As != 0: // only an edit assigns; As marks an undo
 		return ""
-	case endsTurn && (assigns || keepsAssignee):
+	case endsTurn && (assigns || keepsAssignee): // the next turn may go to the same person
 		return NewsTurn
 	case assigns:
 		return NewsAssigned

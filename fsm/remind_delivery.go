@@ -70,6 +70,7 @@ func (r *Replica) applyDelivery(delivery Delivery, sender *actor) Result {
 		return r.result(NoMessage)
 	}
 
+	// From version 3, sending again counts against the target's messages per minute.
 	if t, known := r.rows().target(m.Owner, m.Target); resend && known && r.follows(rule.ResendRate) {
 		if !t.allowMessage(r.meta.Time) {
 			return r.result(TargetBusy)

@@ -21,7 +21,7 @@ func (a *actor) listTitles(m *Message) map[string]string {
 		}
 
 		l, live := a.currentList(listNum, listName)
-		if !live {
+		if !live { // the title of a deleted list is made from its name alone
 			l = todo.List{}
 		}
 		l.Name = listName

@@ -30,6 +30,7 @@ func (a *actor) followMove(reminder *Reminder) (changed bool) {
 // storeMovedReminders points waiting and failed reminders at the present places of to-dos that were moved. It runs before a
 // sweep, which may delete the copies in the trash that lead to these places.
 func (r *Replica) storeMovedReminders() {
+	// Before version 4 messages hold their titles, and need not find their to-dos. Without garbage, no copy is swept.
 	if !r.meta.has(rule.UntitledMessages) || r.meta.Garbage == 0 {
 		return
 	}

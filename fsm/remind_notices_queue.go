@@ -47,15 +47,16 @@ func (l *listAudience) wantsAssignments(person string) bool {
 	return !chosen || on&NoticeAssigned != 0
 }
 
-// queueNotices tells people about the changes in r.txn. A command on lists that only its author reads costs no lookup, and any other
-// list without subscribers costs one.
+// queueNotices queues messages that tell other people about the changes in r.txn. It collects each person's notices, and
+// then queues them for those of the person's targets that take notices. A command on lists that only its author reads
+// costs no lookup, and any other list without subscribers costs one.
 func (r *Replica) queueNotices(cmd *todo.Command, changed []todo.Item, readers *audience) {
 	if readers == nil { // a cluster without accounts
 		return
 	}
 	onlyAuthorReads := len(readers.people) == 1 && readers.people[0].id == r.sender.id
-	silent := cmd.Quiet || cmd.Ops[0].Kind == todo.Undo
-	if onlyAuthorReads || silent || !r.follows(rule.Notices) {
+	silent := cmd.Quiet || cmd.Ops[0].Kind == todo.Undo        // Quiet is set by imports, for example
+	if onlyAuthorReads || silent || !r.follows(rule.Notices) { // version 1 has no notices
 		return
 	}
 	q := noticeQueue{replica: r, moved: movedAssignees(changed)}
@@ -84,12 +85,13 @@ type noticeQueue struct {
 	author     string // the name of the sender; "" for Root
 }
 
-// addEntry adds at most one notice of an entry for each person. An assignment comes first.
+// addEntry adds notices of a changed entry: one for a new assignee, and one for each subscriber who wants to know that
+// the entry was added or completed. A person who is both gets only the assignment.
 func (q *noticeQueue) addEntry(e *todo.TxnEntry) {
 	if e.Gone || e.Back != 0 { // the entry leaves its list, or returns to it
 		return
 	}
-	kind := noticeKindOf(e)
+	kind := noticeKindOf(e) // NoticeAdded, NoticeDone, or 0 for any other change
 	assignee := q.newAssignee(e)
 	if kind == 0 && assignee == "" {
 		return
@@ -172,7 +174,7 @@ func (q *noticeQueue) audience(listNum uint64) *listAudience {
 			l.choice = map[string]NoticeKind{}
 		}
 		l.choice[person] = kinds
-		if kinds&^defaultNotices != 0 {
+		if kinds&^defaultNotices != 0 { // a subscriber wants some kind beyond those that everybody gets
 			l.subscribers = append(l.subscribers, person)
 		}
 		return true
@@ -227,6 +229,7 @@ func (q *noticeQueue) notify(person string, l *listAudience, e *todo.Entry, kind
 
 	pending.urgent = pending.urgent || kind == NoticeAssigned || kind == NoticeComment
 	notice := Notice{What: kind, List: listName, ID: e.ID, Title: truncateTitle(e.Title), By: q.author, listNum: l.list.Num}
+	// Record which completion or comment is meant, so that the notice can be dropped if that is gone before sending.
 	if kind == NoticeDone {
 		notice.completed = e.More.Get().Completed
 	} else if kind == NoticeComment {
@@ -268,6 +271,7 @@ func (r *Replica) queueForTarget(t *Target, pending *personNotices) {
 		*window = noticeWindow{start: now}
 	}
 	id := messageID(t.ID, appendUvarints([]byte("notice"), r.meta.Epoch, r.meta.Rev))
+	// The margin lets commands from the end of the minute, which may still be in flight, join the message.
 	m := Message{
 		ID:      id,
 		Owner:   t.Owner,
@@ -290,7 +294,7 @@ func (r *Replica) queueForTarget(t *Target, pending *personNotices) {
 		return
 	} else {
 		r.addMessage(&m)
-		window.digestNumber = m.Number
+		window.digestNumber = m.Number // later notices of this minute join this message
 	}
 	r.storeTarget(t)
 }

@@ -74,13 +74,13 @@ func messageID(target string, first []byte) string {
 }
 
 // queueMessages queues messages about a list's alarms for everybody who can read the list and has not muted it. The
-// alarms of an assigned entry may go to one person only: see soleRecipient.
+// alarms of an assigned entry may go to one person only: see soleRecipient. rang has an item for each alarm.
 func (r *Replica) queueMessages(list *todo.List, rang []todo.Item) {
 	var all []Reminder
 	var soleRecipients []string // for each of all
 	for i := range rang {
 		item := &rang[i]
-		if r.meta.Time-item.Alarm.At > maxAlarmDelay {
+		if r.meta.Time-item.Alarm.At > maxAlarmDelay { // far too late, as after an outage of all nodes
 			continue
 		}
 		e := &item.Entry
@@ -113,6 +113,7 @@ func (r *Replica) queueMessages(list *todo.List, rang []todo.Item) {
 		targets := r.rows().targets(person.settingsOwner())
 		for i := range reminders {
 			reminders[i].List = person.displayName(list.Name)
+			// From version 2 a reminder stores the list's number, which still finds the list after a rename.
 			if r.meta.has(rule.ReminderListNumbers) {
 				reminders[i].listNum = list.Num
 			}
@@ -155,6 +156,7 @@ func truncateTitle(title string) string {
 // message. After maxPerMinute messages in a minute, further reminders go into a digest at the end of that minute.
 func (r *Replica) queueReminders(t *Target, listIdentity uint64, reminders []Reminder) {
 	now := r.meta.Time
+	// From is the start of the target's minute, Sent counts its messages, and Last is the number of its digest.
 	if now-t.From >= minute {
 		t.From, t.Sent, t.Last = now, 0, 0 // a new minute begins
 	}
@@ -214,7 +216,7 @@ func (r *Replica) addMessage(m *Message) {
 
 // storeFailed stores a message as failed, and deletes the oldest failed messages beyond the limits.
 func (r *Replica) storeFailed(m *Message) {
-	m.Next = r.meta.Time
+	m.Next = r.meta.Time // the key begins with Next, so failed messages sort by their time of failure
 	r.store.Insert(messageKey(tabFailed, m), r.messageRow(m))
 	r.meta.Failed++
 	for r.meta.Failed > 0 {
@@ -224,6 +226,7 @@ func (r *Replica) storeFailed(m *Message) {
 		if recent && r.meta.Failed <= maxFailed {
 			return
 		}
+		// No message has expired, but there are too many. From version 3 the person who has most loses one.
 		if recent && r.follows(rule.FairFailedMessages) {
 			oldest = r.rows().oldestFailedOfHeaviest()
 		}

@@ -91,7 +91,7 @@ func (r *Replica) applySummary(summary Summary) Result {
 // SummaryPlans returns the plans of all people who want a daily summary.
 func (v *View) SummaryPlans() (all []SummaryPlan) {
 	defer v.guard(debug.SetPanicOnFault(true))
-	people := []Person{{}} // without accounts
+	people := []Person{{}} // without accounts, one person with the ID "" has all preferences
 	if v.meta.hasAccounts() {
 		people = v.rows.people()
 	}
@@ -100,7 +100,7 @@ func (v *View) SummaryPlans() (all []SummaryPlan) {
 			plan := v.rows.summaryPlan((&actor{firstPerson: v.meta.First, id: person.ID}).settingsOwner())
 			plan.At = timeOfDay
 			plan.TZ = v.preference(person.ID, TimeZone)
-			plan.Since = max(plan.Since, int64(v.meta.Quiet))
+			plan.Since = max(plan.Since, int64(v.meta.Quiet)) // summaries due before the last restore stay silent
 			all = append(all, plan)
 		}
 	}

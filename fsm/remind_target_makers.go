@@ -82,8 +82,9 @@ func (r *Replica) dropTarget(t *Target) {
 	r.store.Delete(HookID{t.Owner, t.ID}.key())
 }
 
-// Deliverable returns the target of a message, and the message as it is true now. The
-// target has no Kind if nothing may be sent at now.
+// Deliverable returns the target of a queued message, and the message with the present state of its to-dos and the
+// recipient's zone, language and names. It returns the zero Target if nothing may be sent at now: the content is out of
+// date, the credential that made the target has ended, or the target no longer gets such alerts or notices.
 func (v *View) Deliverable(m *Message, now time.Time) (Target, Message) {
 	defer v.guard(debug.SetPanicOnFault(true))
 	t, _ := v.rows.target(m.Owner, m.Target)

@@ -14,19 +14,20 @@ const SecretPushKey = "push/key"
 const pushKind = "push"
 
 // recordAttempt stores the outcome of a delivery attempt with the target. A push subscription that has ended is deleted, because
-// it never comes back.
+// it never comes back. Any other target that is gone is only disabled. Version 1 stores no outcomes and deletes nothing:
+// it only disables.
 func (r *Replica) recordAttempt(m *Message, delivery *Delivery) {
 	t, ok := r.rows().target(m.Owner, m.Target)
 	gone := delivery.Result == TargetOff
 	keepsResults := r.follows(rule.TargetResults)
-	dropped := delivery.Result == Delivered && delivery.Error != "" // there was no attempt
+	dropped := delivery.Result == Delivered && delivery.Error != "" // the message was discarded without an attempt
 	recordsResult := keepsResults && t.enabled()
 	changesTarget := gone || recordsResult
 	if !ok || dropped || !changesTarget {
 		return
 	}
 	if gone {
-		t.Off = delivery.Error
+		t.Off = delivery.Error // a reason in Off disables the target
 	}
 	if keepsResults {
 		t.Tried, t.Error = r.meta.Time, delivery.Error
@@ -75,6 +76,7 @@ func (v *View) Postponed(most int) (all []Message) {
 	owner := v.viewer.settingsOwner()
 	v.rows.ScanShared(string(tabOutbox), prefixEnd(string(tabOutbox)), func(_ string, payload []byte) bool {
 		in := reader{unread: payload} // other people's messages are not decoded
+		// A row begins with the message's number, ID and owner.
 		if _, _, messageOwner := in.uvarint(), in.bytes(), in.bytes(); string(messageOwner) == owner {
 			if m, ok := v.currentMessage(new(decodeMessage(payload))); ok && m.Tries > 0 {
 				all = append(all, m)

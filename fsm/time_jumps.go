@@ -95,7 +95,8 @@ func (all jumps) undone(now, to int64) int {
 }
 
 // without returns the jumps that remain after the cluster's time has stepped back. The step undoes the jumps that end
-// after the last right time. If it is shorter than their sum, the difference remains as one jump.
+// after the last right time. If it is shorter than their sum, the difference remains as one jump. For example, a step
+// back of 7 days after a jump of 10 days leaves a jump of 3 days.
 func (all jumps) without(back *stepBack) jumps {
 	firstUndone := slices.IndexFunc(all, func(j jump) bool { return j.to > back.lastGoodTime })
 	if firstUndone < 0 {
@@ -110,7 +111,7 @@ func (all jumps) without(back *stepBack) jumps {
 	}
 	rest := undone[0]
 	rest.to = rest.from + skipped - back.length
-	if rest.length() <= MinJump {
+	if rest.length() <= MinJump { // too short to count as a jump
 		return kept
 	}
 	return append(kept, rest)
@@ -128,13 +129,14 @@ func (r *Replica) applySetTime(request SetTime, sender *actor) Result {
 	m := &r.meta
 	switch undone := m.jumps.undone(m.Time, request.To); {
 	case request.Why == TimeJumped || request.Why == TimeConfirmed:
+		// TimeJumped rests on one voter's clock, so the jump does not count for deletion by age until it is confirmed.
 		r.jumpForward(request.To, request.Why == TimeJumped)
 		return r.result(todo.OK)
 	case undone >= 0: // the step back corrects a recorded jump
 		j := m.jumps[undone]
-		r.goBack(max(request.To, j.from), j)
+		r.goBack(max(request.To, j.from), j) // never back beyond the time before the jump
 	case request.Why == TimeForced && request.To < m.Time:
-		r.goBack(request.To, jump{from: request.To, to: request.To})
+		r.goBack(request.To, jump{from: request.To, to: request.To}) // no jump is recorded, so pass an empty one
 	default:
 		return r.result(todo.OK)
 	}
@@ -153,7 +155,7 @@ func (r *Replica) jumpForward(to int64, held bool) {
 		all[i].held = all[i].held && held
 	}
 	if to-m.Time > MinJump {
-		if len(all) == maxJumps {
+		if len(all) == maxJumps { // make room by forgetting the jump that matters least
 			shortest := slices.Index(all, slices.MinFunc(all, func(a, b jump) int { return cmp.Compare(a.length(), b.length()) }))
 			all = slices.Delete(all, shortest, shortest+1)
 		}

@@ -220,13 +220,14 @@ func (v *View) Entries(list string, q Query) (page []todo.Entry, more bool) {
 	return page, more
 }
 
-// Page is like Entries, but calls visit for each entry. An entry stays valid as described for Scan.
+// Page calls visit for the entries of a list that match a query, up to q.Limit or the view's limit of bytes for a page.
+// It reports whether there are more. An entry is valid only until visit returns: use Clone to keep it.
 func (v *View) Page(list string, q *Query, visit func(e *todo.Entry)) (more bool) {
 	n := 0
 	budget := v.pages
 	v.Scan(list, q, func(e *todo.Entry) bool {
 		if q.Done != nil && e.Done != *q.Done {
-			return !budget.cancelled()
+			return !budget.cancelled() // skip the entry, and go on unless the request has ended
 		}
 		more = n == q.Limit || budget.full()
 		if more {
@@ -295,7 +296,8 @@ func (v *View) scanByDate(listNum uint64, q *Query, visit func(row []byte) bool)
 	})
 }
 
-// dates returns the bounds of the query in the index by date. ok is false if nothing can match.
+// dates returns the range of keys in the index by date that satisfies all of q.Date (one day), q.From and q.To, each of
+// which may be empty. The range begins behind q.After, where the previous page ended. ok is false if nothing can match.
 func (q *Query) dates(listNum uint64) (from, below string, ok bool) {
 	first := max(q.Date, q.From)
 	last := "9999-99-99"

@@ -43,7 +43,8 @@ func (v *View) IDsOfKeys(list, prefix string, limit int) (ids []uint64, ok bool)
 	return ids, true
 }
 
-// ScanKeys visits the entries of PageOfKeys without a limit, until visit returns false.
+// ScanKeys visits the entries of a list whose keys (stored UIDs) begin with prefix and come after afterKey, in byte
+// order, until visit returns false. An entry is valid only until visit returns.
 func (v *View) ScanKeys(list, prefix, afterKey string, visit func(e *todo.Entry) bool) {
 	defer v.guard(debug.SetPanicOnFault(true))
 	listNum := v.list(list).Num
@@ -52,7 +53,7 @@ func (v *View) ScanKeys(list, prefix, afterKey string, visit func(e *todo.Entry)
 	}
 
 	first := uidKey(listNum, prefix)
-	from := max(first, uidKey(listNum, afterKey)+"\x00")
+	from := max(first, uidKey(listNum, afterKey)+"\x00") // the 0 byte excludes afterKey itself
 	buf := &entryBuffer{}
 	v.rows.Scan(from, prefixEnd(first), func(_ string, id []byte) bool {
 		row := v.rows.Get(numKey(tabEntry, listNum, decodeID(id)))
