@@ -67,6 +67,8 @@ func (p *readPool) keepOnly(db *bolt.DB, flush uint64) {
 
 // View returns the rows of the newest state and its Meta, which must not be changed. Release the rows soon. A damaged
 // file fails the store.
+// A state has an image of the rows in memory, over the file as it was after flush number baseFlush. The image's frozen
+// rows are those that the next flush is writing, and its live rows are newer still.
 func (s *Store) View() (Rows, Meta, error) {
 	img, err := s.newest()
 	if err != nil {
@@ -74,7 +76,7 @@ func (s *Store) View() (Rows, Meta, error) {
 	}
 
 	if f := s.readers.take(img); f != nil { // reuse a pooled transaction
-		f.overdue = img.overdue
+		f.overdue = img.overdue // the context that tells the reader when to release the rows
 		return Rows{live: img.live, frozen: img.frozen, inFile: f}, img.meta, nil
 	}
 
@@ -98,7 +100,7 @@ func (s *Store) View() (Rows, Meta, error) {
 		// Either a flush finished after the image was loaded, so a newer image exists, or the flush counter is damaged
 		// and no image will ever match.
 		if err == nil {
-			err = readMeta(tx, img.meta.Clone())
+			err = readMeta(tx, img.meta.Clone()) // the meta row's checksum tells which; if it is right, try again
 		}
 		tx.Rollback()
 		if err != nil {

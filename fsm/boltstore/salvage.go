@@ -43,7 +43,7 @@ type salvager struct {
 // read salvages all rows of the file, and then writes the meta row of the copy, if one is being built. A damaged page
 // is skipped if the keys at both ends of its range may be lost.
 func (s *salvager) read(file io.ReaderAt, size int64) (err error) {
-	defer Guard(&err, debug.SetPanicOnFault(true))
+	defer Guard(&err, debug.SetPanicOnFault(true)) // turns the panics of a damaged file into err
 	err = boltfile.Salvage(file, size, s.salvageRow, func(first, below []byte) bool { return s.mayLose(first) && s.mayLose(below) })
 	switch {
 	case errors.Is(err, boltfile.ErrDamaged), errors.Is(err, io.EOF):
@@ -52,12 +52,12 @@ func (s *salvager) read(file io.ReaderAt, size int64) (err error) {
 		return err
 	case !s.hasMeta:
 		return fmt.Errorf("a file without rows: %w", ErrCorrupt)
-	case !s.lostRows && s.hashSum != s.meta.head().Set:
+	case !s.lostRows && s.hashSum != s.meta.head().Set: // Set, the stored sum of row hashes, includes any lost rows
 		return fmt.Errorf("the rows do not add up to their hash: %w", ErrCorrupt)
 	case s.builder == nil:
 		return nil
 	}
-	s.meta.head().Set = s.hashSum
+	s.meta.head().Set = s.hashSum // the copy's sum covers only the salvaged rows
 	return s.builder.SetMeta(s.meta, s.cluster)
 }
 

@@ -21,13 +21,14 @@ func (s *Store) Stream(tx *bolt.Tx) io.ReadCloser {
 	go func() {
 		defer close(reader.done)
 		written, err := tx.WriteTo(pipeWriter)
-		if errors.Is(err, syscall.EIO) {
+		if errors.Is(err, syscall.EIO) { // a bad block, which does no harm in a free page
 			err = copyAroundBadPages(pipeWriter, tx, written)
 		}
 		tx.Rollback()
 		stopWatching()
 		var errno syscall.Errno
-		if errors.As(err, &errno) && !Exhausted(err) { // any other error comes from the reader
+		// An errno means a disk failure, unless memory or file descriptors ran out. Other errors come from the reader.
+		if errors.As(err, &errno) && !Exhausted(err) {
 			err = s.Fail(fmt.Errorf("send the replica: %w: %w", err, ErrStorage))
 		}
 		pipeWriter.CloseWithError(err)

@@ -55,16 +55,17 @@ func (tx *Txn) checkBounds(item *Item) Code {
 		return OK
 	}
 
-	used.count(item)
+	used.count(item) // adds the size of the item's entry to changedBytes
 	for i := range tx.sideEffects {
 		used.count(&tx.sideEffects[i])
 	}
 
+	// tx.Entries has the changed rows of the whole batch. Look at those that this operation added.
 	for ; used.countedRows < len(tx.Entries); used.countedRows++ {
 		switch e := &tx.Entries[used.countedRows]; {
 		case !e.Existed || e.Gone: // added and removed entries were counted with their items above
 		case e.Entry.Rev == e.Old.Rev: // only shifted in the order, to make room for another entry
-			used.exemptRows++
+			used.exemptRows++ // the row does not count against MaxBatch
 			used.changedBytes += e.Entry.Size()
 		default: // removed texts go into the history
 			used.changedBytes += max(0, e.Old.Size()-e.Entry.Size())
@@ -93,12 +94,12 @@ func (c *cost) count(it *Item) {
 	}
 }
 
-// checkUndoBounds refuses the undo of a rev that is too large by now, or that only version 1 allowed. The bounds are
-// twice those of a batch, because a moved to-do is in two lists. One to-do with its subtasks may have any number of
-// bytes.
+// checkUndoBounds refuses the undo of a rev if it would change too many entries or bytes. The bounds are twice those of
+// a batch, because a moved to-do is in two lists. One to-do with its subtasks may have any number of bytes, so that the
+// move or deletion of any stored to-do can be undone.
 func (tx *Txn) checkUndoBounds(changes []netChange, rev uint64) Code {
 	switch {
-	case !tx.Bounded:
+	case !tx.Bounded: // commands of version 1 have no bounds
 		return OK
 	case len(changes) > 2*MaxBatch:
 		return TooMany
@@ -113,7 +114,7 @@ func (tx *Txn) checkUndoBounds(changes []netChange, rev uint64) Code {
 		e := tx.lastState(listNum, id)
 		trace, _ := tx.view.Trace(listNum, id, rev)
 		reverted := trace.revert(e)
-		size += max(e.Size(), reverted.Size())
+		size += max(e.Size(), reverted.Size()) // the larger of the states before and after the undo
 
 		// Climb to the top-level entry.
 		for depth := 1; oneTree && e.More.Get().Parent != 0 && depth < MaxDepth; depth++ {

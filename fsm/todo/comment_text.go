@@ -63,7 +63,7 @@ func (op *Op) checkComments() error {
 		if !c.Resolved { // otherwise the receiving node has looked up the people already
 			c.Mentions = Mentions(c.Text)
 		}
-		op.Comments = []Comment{c}
+		op.Comments = []Comment{c} // a new slice, so the caller's comment stays unchanged
 	case op.Kind != Add:
 		op.Comments = nil
 	case len(op.Comments) > MaxComments: // an Add, with imported comments

@@ -127,8 +127,8 @@ func (tx *Txn) thread(at ThreadKey) []Comment {
 func (tx *Txn) comment(op *Op, list List, old Entry, now int64, rev uint64) (Item, Code) {
 	item := Item{Kind: op.Kind, List: op.List, Entry: old, Comment: op.Comment}
 	key := ThreadKey{list.Num, old.ID}
-	thread := old.More.Get().Thread
-	imported := tx.follows(rule.ImportedFiles) && op.importsFile()
+	thread := old.More.Get().Thread                                // counts the entry's comments
+	imported := tx.follows(rule.ImportedFiles) && op.importsFile() // imports can attach files from version 4
 	switch {
 	case op.Kind == DeleteComment:
 		if !tx.dropComment(key, &thread, op.Comment) {
@@ -147,7 +147,7 @@ func (tx *Txn) comment(op *Op, list List, old Entry, now int64, rev uint64) (Ite
 			comment.Imported = true
 			comment.Author = given.Author
 			if given.Time > 0 {
-				comment.Time = min(given.Time, now)
+				comment.Time = min(given.Time, now) // an import keeps its own time, unless that is in the future
 			}
 		}
 		tx.appendComment(key, &thread, comment)
@@ -161,7 +161,8 @@ func (tx *Txn) comment(op *Op, list List, old Entry, now int64, rev uint64) (Ite
 	list.Rev = rev
 	tx.setEntry(list.Num, e, old, wasInList)
 	tx.setList(list)
-	if imported { // the import that added the entry can still be undone
+	// As makes an undo treat the entry as unchanged since old.Rev, so the import that added it can still be undone.
+	if imported {
 		tx.staged(list.Num, e.ID).As = old.Rev
 	}
 
@@ -256,9 +257,9 @@ func (tx *Txn) tooManyComments() bool {
 	return len(tx.Comments) > MaxBatchComments || size > MaxBatchBytes
 }
 
-// returnThreads is the last step of an undo: it gives each entry whose move was undone its comments back. They are at
-// the copy that the move made in the other list. If that copy was changed since, it keeps them, and from version 4 the
-// undo is refused.
+// returnThreads is the last step of an undo. A move from list A to list B takes an entry's comments to its copy in B.
+// The undo has restored the entry in A, and this function brings the comments back. If the copy was changed since the
+// move, it keeps them, and from version 4 the undo is refused.
 func (tx *Txn) returnThreads(changes []netChange, undoneRev uint64) Code {
 	for i := range changes {
 		change := &changes[i]
@@ -267,12 +268,14 @@ func (tx *Txn) returnThreads(changes []netChange, undoneRev uint64) Code {
 			continue
 		}
 
-		move := tx.lastMove(change.trashed)
+		move := tx.lastMove(change.trashed) // points to the final copy, if a batch moved the entry several times
+		// No comments so far; Last keeps their numbers from being reused.
 		thread := Thread{Last: change.trashed.Entry.More.Thread.Last}
 		from := ThreadKey{move.Num, move.ID}
 		to := ThreadKey{tx.list(change.list).Num, change.id}
 		copyRow, inTrash := tx.trashed(from.Num, from.ID)
 		_, removedByUndo := tx.entryIndex[entryKey{from.Num, from.ID}]
+		// The copy gives up its comments only if this undo or the undone command put it into the trash.
 		if inTrash && (removedByUndo || tx.deletedBy(undoneRev, &move, &copyRow)) {
 			if code := tx.moveThread(&copyRow.Entry, from, to); code != OK {
 				return code
@@ -291,6 +294,7 @@ func (tx *Txn) returnThreads(changes []netChange, undoneRev uint64) Code {
 			return UndoConflict
 		}
 
+		// Update the comment counts in the restored entry, and in the change that reports it.
 		e := &tx.staged(to.Num, to.ID).Entry
 		e.More = e.More.withThread(thread)
 		tx.sideEffects[change.effectIndex].Entry = *e

@@ -13,8 +13,8 @@ func Key(key string) error {
 	return withFieldName(UID(key), "key")
 }
 
-// checkKey validates an operation that names its to-do by key. It removes the key from the fields, so that naming a to-do by
-// its derived UID does not store that UID.
+// checkKey validates an operation that names its to-do by key, which is the to-do's UID. A UID among the fields must
+// equal the key, and is removed. Otherwise, naming a to-do by its generated UID would store that UID as a custom one.
 func (op *Op) checkKey() error {
 	if op.Key == "" {
 		return nil
@@ -92,12 +92,12 @@ func (tx *Txn) byKey(op *Op, now int64, rev uint64) (Item, Code) {
 		return Item{}, Precondition
 	case op.At != 0: // the to-do that the receiving node read is gone
 		return Item{}, Outdated
-	case op.MayCreate():
+	case op.MayCreate(): // a Put, or a Patch with Create and a title
 		add := Op{Kind: Add, List: op.List, Fields: op.NewFields(), Made: op.Made}
-		add.DefaultReminder = op.Create && op.DefaultReminder
+		add.DefaultReminder = op.Create && op.DefaultReminder // only a Patch can ask for the default reminder
 		return tx.add(&add, now, rev)
 	case !list.exists():
-		return op.onMissing(Item{}, NoList)
+		return op.onMissing(Item{}, NoList) // a refusal, unless op accepts a missing to-do
 	}
 	return op.onMissing(Item{}, NoEntry)
 }

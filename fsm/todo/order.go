@@ -140,6 +140,7 @@ func (o *order) previous(at Position) Position {
 
 // around returns the positions of up to wanted entries after from, or before it if backwards is true, nearest first. It
 // includes the changes of this command, and leaves out the moving entry. No entry between from and edge is missing.
+// edge is where the search stopped: the first position that is not covered, or the end of the list in that direction.
 func (o *order) around(from Position, backwards bool, wanted int) (found []Position, edge Position) {
 	edge = o.end
 	if backwards {
@@ -159,7 +160,7 @@ func (o *order) around(from Position, backwards bool, wanted int) (found []Posit
 		if !hasMore {
 			break
 		}
-		if len(found) >= wanted || limit > maxSpread {
+		if len(found) >= wanted || limit > maxSpread { // maxSpread bounds the work of one command
 			edge = storedEdge
 			break
 		}
@@ -198,10 +199,12 @@ func beyond(at, p Position, back bool) bool {
 // spread makes room between two neighbors by spacing the entries around them evenly. It starts with a few entries and
 // takes more if that is not enough. It returns the free place in the middle. The entries get no new rev, because
 // clients do not see places.
+// The result is false if even maxSpread entries leave no room.
 func (o *order) spread(left, right Position) (Place, bool) {
 	for perSide := 8; ; perSide *= 4 {
 		perSide = min(perSide, maxSpread/2)
-		before, low := o.around(right, towardsStart, perSide) // nearest first
+		// before and after are the entries to respace, nearest first. low and high are the fixed positions beyond them.
+		before, low := o.around(right, towardsStart, perSide)
 		after, high := o.around(left, towardsEnd, perSide)
 		before = slices.DeleteFunc(before, func(p Position) bool { return p.Compare(left) > 0 })
 		after = slices.DeleteFunc(after, func(p Position) bool { return p.Compare(right) < 0 })
@@ -210,7 +213,7 @@ func (o *order) spread(left, right Position) (Place, bool) {
 		gaps := len(before) + len(after) + 2
 		step := divide(minus(high.Place, low.Place), uint64(gaps))
 		lastTry := perSide == maxSpread/2
-		crowded := step.Hi == 0 && step.Lo < minGap
+		crowded := step.Hi == 0 && step.Lo < minGap // a few more insertions would use up such gaps
 		if crowded && !lastTry {
 			continue
 		}

@@ -108,6 +108,7 @@ type Sharing struct {
 
 // share grants or revokes the right of the person To to read or write a list. It creates the list if it does not exist.
 // It must be the only operation of its command.
+// op.May is the new right. NoRight revokes.
 func (tx *Txn) share(op *Op, rev uint64) (Item, Code) {
 	list := tx.list(op.List)
 	if !tx.conditionHolds(op.If, list.exists(), list.Rev) {
@@ -123,7 +124,7 @@ func (tx *Txn) share(op *Op, rev uint64) (Item, Code) {
 
 	tx.createIfMissing(&list)
 	if op.May != NoRight {
-		tx.storeOwnersZone(&list)
+		tx.storeOwnersZone(&list) // a shared list no longer follows its owner's travels, so it needs its own zone
 	}
 	list.Rev = rev
 	tx.setList(list)

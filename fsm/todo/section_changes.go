@@ -44,6 +44,7 @@ func (p *SectionPlace) check() (err error) {
 // changeSections returns a list's fields after the section changes of a PatchList. op.Section renames or removes a
 // section. Then op.Listing moves a section next to a neighbor, or adds it at the end.
 func (tx *Txn) changeSections(op *Op, fields ListMore) (ListMore, Code) {
+	// From version 3 (rule.ListedSections), the list remembers a rename, and keeps its own spellings.
 	rename := op.Section
 	if rename != nil && tx.follows(rule.ListedSections) && rename.From != rename.To &&
 		slices.Contains(fields.SectionNames(), rename.From) {
@@ -63,6 +64,7 @@ func (tx *Txn) changeSections(op *Op, fields ListMore) (ListMore, Code) {
 	neighbor := cmp.Or(op.Listing.Before, op.Listing.After)
 	switch {
 	case neighbor != "": // a move
+		// Find the present names: a section may be listed in another case, or was renamed after an offline edit.
 		name = fields.ListedSection(fields.sectionMeant(op, name))
 		neighbor = fields.ListedSection(fields.sectionMeant(op, neighbor))
 		if !slices.Contains(names, name) || !slices.Contains(names, neighbor) {

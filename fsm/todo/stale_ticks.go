@@ -26,7 +26,7 @@ func (c *Command) checkSeen(i int) error {
 	if !onlyCompletes || !namedByID {
 		return invalid("seen_rev", "belongs to a patch that has an id and only sets done to true")
 	}
-	if c.hasKeyIn(op.List) {
+	if c.hasKeyIn(op.List) { // a key might name the same to-do
 		return invalid("seen_rev", "must not be in a batch that names a to-do of its list by key")
 	}
 	for j := range c.Ops {
@@ -63,7 +63,7 @@ func (tx *Txn) parentRepeated(op *Op, listNum uint64, e Entry) bool {
 	steps := 0 // occurrences forwards minus occurrences back
 	for depth := 1; steps == 0 && e.More.Get().Parent != 0 && depth < MaxDepth; depth++ {
 		e, _ = tx.entry(listNum, e.More.Parent)
-		for t := range tx.tracesSince(listNum, e.ID, op.Seen) {
+		for t := range tx.tracesSince(listNum, e.ID, op.Seen) { // newest first, back to the rev that the user saw
 			if t.At <= op.Made {
 				break
 			}
@@ -85,18 +85,22 @@ func (tx *Txn) toggledSince(listNum uint64, e *Entry, seen uint64) bool {
 }
 
 // occurrenceStep returns 1 if a change took a repeating to-do to its next occurrence, -1 if it took it back, and otherwise 0.
+// t is the change's row in the history. Its From and To hold only the values that changed.
 func (tx *Txn) occurrenceStep(listNum, id uint64, t *Trace) int {
 	switch from, to := t.From.More.Get(), t.To.More.Get(); {
 	case t.Action == Skip:
 		return 1
 	case t.From.Done != t.To.Done:
 		return 0 // a to-do that goes to another occurrence stays open
-	case from.Completed != to.Completed && (from.Repeat == "") == (to.Repeat == ""): // removing the repeat clears that time too
+	// Completing an occurrence raises the completion time, and reopening lowers it. Removing the repeat also clears
+	// that time, but is no step.
+	case from.Completed != to.Completed && (from.Repeat == "") == (to.Repeat == ""):
 		return cmp.Compare(to.Completed, from.Completed)
 	case t.From.Date == t.To.Date:
 		return 0
 	}
-	// Only its two dates tell the undo or redo of a skip from a postponement.
+	// The date changed. That is a step only if it undoes or redoes a Skip, so search the history for a Skip between the
+	// same two dates. Any other new date is a postponement.
 	for old := range tx.tracesSince(listNum, id, 0) {
 		sameDates := t.From.Date == old.From.Date && t.To.Date == old.To.Date
 		swappedDates := t.From.Date == old.To.Date && t.To.Date == old.From.Date

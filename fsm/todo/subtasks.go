@@ -38,9 +38,10 @@ func (tx *Txn) checkParent(listNum uint64, e *Entry, parent uint64, existed bool
 		subtreeSize += len(subtasks)
 	}
 
-	// Count the rest of the new tree. A cached count may include e if e was a subtask already.
+	// Count the other descendants of the new root. The counts are cached within a command, but a cached count may
+	// include e if e was a subtask already.
 	current, live := tx.entry(listNum, e.ID)
-	if tx.follows(rule.UndoCountsOnce) {
+	if tx.follows(rule.UndoCountsOnce) { // from version 2; older log entries must keep their results
 		existed = live // an undo has put the entry back already, so it must not be counted twice
 	}
 	key := entryKey{listNum, rootID}
@@ -94,7 +95,7 @@ func (tx *Txn) descendants(listNum, id uint64) (found []Entry, height int, code 
 			break
 		}
 		for _, id := range next {
-			if tx.readTooMuch() {
+			if tx.readTooMuch() { // the batch has used up its budget of bytes to read
 				return nil, 0, TooLarge
 			}
 			e, _ := tx.entry(listNum, id)
@@ -176,10 +177,11 @@ func (tx *Txn) adoptWaiting(list *List, parent *Entry, now int64, rev uint64) {
 			return // the batch will be refused anyway
 		}
 		old, ok := tx.entry(list.Num, id)
+		// The stored index lacks this command's changes, so check that the entry still waits.
 		if !ok || old.More.Get().Above != uid || tx.exceedsBatch(1) {
 			continue
 		}
-		e := old
+		e := old // resolveParent replaces its Above by the parent's ID, and returns "" if it cannot
 		if above := tx.resolveParent(list, &e); above == "" || tx.checkEntry(list, &e, &old) != OK {
 			continue
 		}

@@ -78,7 +78,7 @@ func (tx *Txn) findInTrash(op *Op) (list List, t Trashed, item Item, code Code) 
 		return list, t, item, NoList
 	}
 	t, ok := tx.trashed(list.Num, op.ID)
-	if !ok || t.Kind != Deleted {
+	if !ok || t.Kind != Deleted { // the trash also has rows that only point to moved entries
 		return list, t, item, NotInTrash
 	}
 	item = Item{Kind: op.Kind, List: op.List, Entry: t.Entry}
@@ -112,7 +112,7 @@ func (tx *Txn) untrash(op *Op, now int64, rev uint64) (Item, Code) {
 		}
 		tx.fromTrash(&list, t, item.Entry)
 		tx.sideEffects = append(tx.sideEffects, item)
-		tx.adoptWaiting(&list, &item.Entry, now, rev)
+		tx.adoptWaiting(&list, &item.Entry, now, rev) // entries that named its UID as their parent become subtasks
 	}
 
 	tx.setList(list)

@@ -59,6 +59,8 @@ func (tx *Txn) untrashList(op *Op, rev uint64) (Item, Code) {
 		return Item{}, Precondition
 	}
 
+	// A name that was ever used keeps its LastID, and after a rename Was has the number of the renamed list. A name
+	// that another list once had stays taken.
 	target := tx.list(cmp.Or(op.To, op.List))
 	ownFormerName := target.Name == op.List || target.More.Get().Was == list.Num
 	usedByOther := target.LastID != 0 && !ownFormerName
@@ -75,12 +77,12 @@ func (tx *Txn) untrashList(op *Op, rev uint64) (Item, Code) {
 	more.Deleted = 0
 	if address := list.Address(); tx.hasAddress(address) { // another list has taken its CalDAV address
 		more.Address = tx.freeAddress(target.Name, list.Num)
-	} else if address != target.Name {
+	} else if address != target.Name { // the default address is the name, so store any other
 		more.Address = address
 	}
 
 	list.Name = target.Name
-	list.LastID = max(list.LastID, target.LastID)
+	list.LastID = max(list.LastID, target.LastID) // no ID is used twice under one name
 	list.Rev = rev
 	list.More = more.orNil()
 	tx.setList(list)

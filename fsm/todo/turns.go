@@ -19,8 +19,9 @@ func (tx *Txn) mayBeAssigned(list List, person string) bool {
 	return ok && people.MayBeAssigned(&list, person)
 }
 
-// checkPeople checks the people that an entry names and that old does not. Somebody who has lost the right stays stored, so
-// a client may send back what it has read. old is nil for a new entry.
+// checkPeople checks that the assignee and the people in the rotation of e may write the list. It checks only those who
+// are new since old, so that a client can send back a to-do that names somebody who has lost that right. old is nil for
+// a new entry.
 func (tx *Txn) checkPeople(list *List, e, old *Entry) Code {
 	after, before := e.More.Get(), old.more()
 	if after.Assignee != "" && after.Assignee != before.Assignee && !tx.mayBeAssigned(*list, after.Assignee) {

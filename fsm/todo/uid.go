@@ -77,7 +77,7 @@ func (tx *Txn) checkUnique(list *List, e, old *Entry) Code {
 		return UIDTaken
 	}
 
-	if after.UID == "" && after.File == "" {
+	if after.UID == "" && after.File == "" { // the file name follows from the generated UID, so it is unique too
 		return OK
 	}
 

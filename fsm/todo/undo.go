@@ -9,7 +9,7 @@ const undoRounds = 2 * MaxDepth
 // undo reverses a rev, as a normal change with a new rev. It skips entries that were changed again since, and reports
 // them with Changed false. If it skips everything, the undo is refused.
 func (tx *Txn) undo(op *Op, now int64, rev uint64) (Item, Code) {
-	if op.Rev >= rev {
+	if op.Rev >= rev { // the rev to undo has not happened yet
 		return Item{}, NoRev
 	}
 	items, ok := tx.view.Change(op.Rev)
@@ -25,14 +25,15 @@ func (tx *Txn) undo(op *Op, now int64, rev uint64) (Item, Code) {
 		return Item{}, code
 	}
 
+	// Some conflicts show only once the changes are staged, and skipping one entry may force others to be skipped.
 	for range undoRounds {
-		tx.keepTogether(changes, indexOf)
-		tx.reset()
+		tx.keepTogether(changes, indexOf) // both ends of a move are skipped, or neither
+		tx.reset()                        // drops the changes of the previous round
 		skippedLists := tx.undoLists(items, rev)
 		if !tx.undoEntries(changes, now, rev) {
 			continue // start again without the entries that did not fit
 		}
-		if code := tx.returnThreads(changes, op.Rev); code != OK {
+		if code := tx.returnThreads(changes, op.Rev); code != OK { // comments follow entries that move back
 			return Item{}, code
 		}
 		return tx.undoOutcome(changes, skippedLists)
@@ -101,10 +102,11 @@ func (tx *Txn) undoLists(items []Item, rev uint64) (kept []Item) {
 	return kept
 }
 
-// undoList restores the fields of a list that c changed, and reports whether all of them were as c left them.
+// undoList restores the fields of a list that c changed. Fields that were changed again since then stay. It reports
+// whether it could restore all.
 func (tx *Txn) undoList(c *ListChange, name string, rev uint64) bool {
 	list := tx.list(name)
-	if list.Num != c.Num {
+	if list.Num != c.Num { // the list is gone, or another list has its name now
 		return false
 	}
 	current := list.More.Get()
@@ -143,12 +145,12 @@ func (tx *Txn) undoEntries(changes []netChange, now int64, rev uint64) (done boo
 
 	done = true
 	for i := range changes {
-		n := &changes[i]
-		if n.skipped() {
+		change := &changes[i]
+		if change.skipped() {
 			continue
 		}
-		n.conflict, n.skipReason = tx.checkUndone(n)
-		if n.skipped() {
+		change.conflict, change.skipReason = tx.checkUndone(change)
+		if change.skipped() {
 			done = false
 		}
 	}
@@ -166,7 +168,7 @@ func (tx *Txn) recordUndone(n *netChange, kind Kind, e Entry) {
 
 // undoDelete takes an entry that the rev deleted out of the trash, with its values from before the rev.
 func (tx *Txn) undoDelete(change *netChange, now int64, rev uint64) {
-	if change.skipped() || !change.removed() {
+	if change.skipped() || !change.removed() { // the entry is in conflict, or the rev did not remove it
 		return
 	}
 	list := tx.list(change.list)
@@ -176,13 +178,14 @@ func (tx *Txn) undoDelete(change *netChange, now int64, rev uint64) {
 	}
 
 	list.Rev = rev
-	e := change.trace.revert(restoredEntry(&change.trashed, now, rev))
+	e := change.trace.revert(restoredEntry(&change.trashed, now, rev)) // the rev may also have edited it
 	tx.fromTrash(&list, change.trashed, e)
 	tx.setList(list)
 	tx.recordUndone(change, Untrash, e)
 }
 
-// undoFields restores the old values of an entry.
+// undoFields gives an entry that the undone rev edited its old values, from the history row change.trace. It does
+// nothing for an entry that is skipped because of a conflict, or that the rev added or removed.
 func (tx *Txn) undoFields(change *netChange, now int64, rev uint64) {
 	if change.skipped() || !change.edited() {
 		return
@@ -190,13 +193,13 @@ func (tx *Txn) undoFields(change *netChange, now int64, rev uint64) {
 	list := tx.list(change.list)
 	old, _ := tx.entry(list.Num, change.id)
 	e := change.trace.revert(old)
-	if e.Same(&old) {
+	if e.Same(&old) { // the rev had no net effect on the entry
 		return
 	}
 
 	e.Rev, e.Updated = rev, now
 	list.Rev = rev
-	list.recount(&old, &e)
+	list.recount(&old, &e) // updates the number of open entries
 	tx.setList(list)
 	tx.setEntry(list.Num, e, old, wasInList)
 	tx.recordUndone(change, Patch, e)
@@ -213,9 +216,10 @@ func (tx *Txn) undoAdd(change *netChange, now int64, rev uint64) {
 	list.Rev = rev
 
 	createdByRev := change.trace.Rev == 0 // a restore would have left a row in the history
+	// Rows that are marked Undone are the first to leave a full trash.
 	row := Trashed{Kind: Deleted, Rev: rev, At: now, Entry: e, Undone: createdByRev}
-	returnsTo := change.home // where it was before the rev's first move
-	if !tx.follows(rule.UndoFollowsMoves) {
+	returnsTo := change.home                // where it was before the rev's first move
+	if !tx.follows(rule.UndoFollowsMoves) { // log entries before version 4 must keep their results
 		returnsTo = change.origin // where it was before the last move, which may be a copy that points here
 	}
 	if returnsTo != (Ref{}) {
@@ -230,10 +234,11 @@ func (tx *Txn) undoAdd(change *netChange, now int64, rev uint64) {
 	tx.recordUndone(change, Delete, e)
 }
 
-// checkUndone checks an entry against its list after the undo. An entry with subtasks cannot be removed, because they
-// would be deleted too. A restored entry may move to the top level.
+// checkUndone checks an entry against its list after all changes of an undo are staged. If the entry must be skipped,
+// it returns the entry in conflict and the reason. A restored entry whose parent is invalid moves to the top level.
 func (tx *Txn) checkUndone(change *netChange) (Item, Code) {
 	list := tx.list(change.list)
+	// The undo removes an entry that the rev added. That is refused if the entry still has subtasks.
 	if change.added() && len(tx.children(list.Num, change.id, 1)) > 0 {
 		t, _ := tx.trashed(list.Num, change.id)
 		return Item{Kind: Undo, List: change.list, Entry: t.Entry}, UndoConflict
@@ -242,7 +247,7 @@ func (tx *Txn) checkUndone(change *netChange) (Item, Code) {
 		return Item{}, OK
 	}
 
-	item := &tx.sideEffects[change.effectIndex]
+	item := &tx.sideEffects[change.effectIndex] // the undo's change to this entry
 	checked := *item
 	var code Code
 	if item.Kind == Untrash {
@@ -255,7 +260,8 @@ func (tx *Txn) checkUndone(change *netChange) (Item, Code) {
 	}
 
 	if !checked.Entry.Same(&item.Entry) {
-		tx.staged(list.Num, change.id).As = 0 // it lost its parent, so its state is not that of an earlier rev
+		// As names the earlier rev whose state was restored. No rev fits, because the entry has lost its parent.
+		tx.staged(list.Num, change.id).As = 0
 	}
 	*item = checked
 	tx.setEntry(list.Num, item.Entry, Entry{}, wasInList) // Old is recorded already

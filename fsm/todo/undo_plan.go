@@ -49,12 +49,12 @@ func (n *netChange) skipWith(with *netChange) {
 	}
 }
 
-// planUndo returns the net changes of the rev to undo, as netChanges does, and marks those that must be skipped. It gives the
-// lists in items their current names.
+// planUndo returns the net effect on each entry of the rev to undo, whose changes are items. indexOf finds an entry in
+// changes. An entry that cannot be reverted gets a skipReason. The lists in items get their current names.
 func (tx *Txn) planUndo(items []Item, undoneRev uint64) (changes []netChange, indexOf map[Ref]int, code Code) {
 	for i := range items {
 		item := &items[i]
-		if item.Kind == PatchList && item.Left().List != "" {
+		if item.Kind == PatchList && item.Left().List != "" { // Left has the former name of a renamed list
 			return nil, nil, Renames // the rev renamed a list, which cannot be undone
 		}
 		item.List = tx.currentName(item.List)
@@ -69,12 +69,13 @@ func (tx *Txn) planUndo(items []Item, undoneRev uint64) (changes []netChange, in
 		return nil, nil, code
 	}
 
+	// If the rev was itself the undo of a move, its Delete and Untrash count as one move, from version 4 on.
 	if tx.follows(rule.UndoFollowsMoves) {
 		tx.pairReturned(items, changes, indexOf)
 	}
 	for i := range changes {
-		n := &changes[i]
-		n.conflict, n.skipReason = tx.checkUndo(n, undoneRev)
+		change := &changes[i]
+		change.conflict, change.skipReason = tx.checkUndo(change, undoneRev)
 	}
 	return changes, indexOf, OK
 }
@@ -112,7 +113,7 @@ func netChanges(items []Item) (changes []netChange, indexOf map[Ref]int, code Co
 			}
 			to := record(entry, absent, present)
 			to.origin, to.home = item.Origin, from.home
-		case Purge:
+		case Purge: // a purged entry no longer exists, so it cannot come back
 			return nil, nil, UndoExpired
 		case PatchList: // changes no entry; undoLists reverses it
 		default:
@@ -128,7 +129,7 @@ func netChanges(items []Item) (changes []netChange, indexOf map[Ref]int, code Co
 func (tx *Txn) pairReturned(items []Item, changes []netChange, indexOf map[Ref]int) {
 	markMoved := func(to, from Ref) {
 		i, ok := indexOf[to]
-		if !ok || to.List == from.List {
+		if !ok || to.List == from.List { // a move needs two lists
 			return
 		}
 		if changes[i].added() && !changes[i].moved() {
@@ -162,7 +163,7 @@ func (tx *Txn) pairReturned(items []Item, changes []netChange, indexOf map[Ref]i
 		e := &items[i].Entry
 		list := tx.list(items[i].List)
 		from, ok := withoutCopy[identity{e.Created, list.UID(e)}]
-		if !ok && e.More.Get().UID != "" {
+		if !ok && e.More.Get().UID != "" { // the deleted entry may have had the same UID as a generated one
 			from, ok = withoutCopy[identity{e.Created, ""}]
 		}
 		if ok {
@@ -171,7 +172,9 @@ func (tx *Txn) pairReturned(items []Item, changes []netChange, indexOf map[Ref]i
 	}
 }
 
-// keepTogether skips a moved entry if its original cannot be restored, or if its moved parent is skipped.
+// keepTogether makes an undo reverse a move entirely or not at all. A move has two changes: the entry in its new list,
+// and the original (its origin) in the old one. If either is skipped, so is the other. A moved subtask is also skipped
+// with its moved parent. a.skipWith(b) skips a if b is skipped.
 func (tx *Txn) keepTogether(changes []netChange, indexOf map[Ref]int) {
 	for i := range changes { // parents come before their subtasks
 		change := &changes[i]
@@ -187,7 +190,7 @@ func (tx *Txn) keepTogether(changes []netChange, indexOf map[Ref]int) {
 	}
 
 	// The original of a skipped entry must not come back, or the entry would exist twice.
-	for i := len(changes) - 1; i >= 0; i-- {
+	for i := len(changes) - 1; i >= 0; i-- { // backwards, to follow a chain of moves to its start
 		if change := &changes[i]; change.moved() {
 			changes[indexOf[change.origin]].skipWith(change)
 		}
@@ -230,13 +233,14 @@ func (tx *Txn) checkUndo(change *netChange, rev uint64) (Item, Code) {
 		}
 	}
 
-	if change.existedBefore && !hasTrace {
+	if change.existedBefore && !hasTrace { // the history no longer has the old values
 		return item, UndoExpired
 	}
 	if !change.removed() {
 		return item, OK
 	}
 	t, ok := tx.trashed(listNum, change.id)
+	// The entry comes back from its row in the trash, which must still have its text and stem from this rev.
 	if !ok || t.Erased() || !tx.unchangedSince(listNum, change.id, t.Rev, rev) {
 		return item, UndoExpired
 	}

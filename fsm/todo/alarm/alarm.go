@@ -62,9 +62,10 @@ type finder struct {
 // reminder searches the alarms of one reminder for the earliest that is not over, and records it in f. remind is an
 // instant, or a duration from the due time such as -PT15M. With a duration, a repeating to-do also rings at its later
 // dates while it is open, unless it repeats from its completion date.
+// An alarm is over if it is not after f.watermark. f.occurrence computes and records the alarm of one occurrence.
 func (f *finder) reminder(e *todo.Entry, remind string) {
 	series := f.series
-	trigger := series.Triggers[remind]
+	trigger := series.Triggers[remind] // a calendar program's extras, such as repeated rings
 	instant, err := time.Parse(time.RFC3339, remind)
 	relative := err != nil
 	dueAt, _ := due.At(e, f.clock.Zone)
@@ -97,11 +98,11 @@ func (f *finder) reminder(e *todo.Entry, remind string) {
 	alarmToDue := dueAt.Sub(time.UnixMilli(lastAlarm.At))
 	skipTo := time.UnixMilli(f.watermark.At).Add(alarmToDue).AddDate(0, 0, -marginDays)
 	for dates := range series.After(skipTo.UTC().Format(time.DateOnly)) {
-		if _, moved := series.Moved[dates.Date]; moved {
+		if _, moved := series.Moved[dates.Date]; moved { // tried above
 			continue
 		}
 		lastAlarm, ok = f.occurrence(dates, remind, trigger)
-		if !ok || !f.watermark.Over(lastAlarm) {
+		if !ok || !f.watermark.Over(lastAlarm) { // the first pending alarm is the earliest
 			return
 		}
 	}

@@ -113,7 +113,8 @@ func Instant(wall time.Time, zone *time.Location) time.Time {
 	guess := time.Date(year, month, day, hour, minute, second, wall.Nanosecond(), zone)
 	wallAsUTC := time.Date(year, month, day, hour, minute, second, wall.Nanosecond(), time.UTC)
 
-	// Try the offsets of three periods: the one that time.Date chose and its neighbours.
+	// A period is a stretch of time with one UTC offset. Try the one that time.Date chose and its neighbours, earliest
+	// first. A zero bound means that there is no neighbour on that side.
 	periods := make([]period, 0, 3)
 	from, to := guess.ZoneBounds()
 	if !from.IsZero() {

@@ -371,7 +371,7 @@ func (m *Matcher) OnlyOpen() bool {
 // LastWithoutTime returns the last date that a matching all-day entry can have, or "" for no limit. Unlike the end of
 // Dates it has no margin for time zones, because such an entry is due on the same day in every zone.
 func (m *Matcher) LastWithoutTime() (last string) {
-	for _, t := range m.requiredTerms() {
+	for _, t := range m.requiredTerms() { // every match passes all of these, so the earliest limit holds
 		date := t.date
 		testsDueDate := t.field == fieldDue || t.field == fieldDate
 		switch {

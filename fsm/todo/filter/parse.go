@@ -29,7 +29,7 @@ func Parse(text string) (_ *Expr, err error) {
 		p.fail(p.pos, "this ) closes nothing")
 	}
 	e := &Expr{root}
-	if len(e.String()) > MaxBytes {
+	if len(e.String()) > MaxBytes { // the canonical form may be longer than the input
 		p.fail(0, "a filter must be at most %d bytes long", MaxBytes)
 	}
 	return e, nil
@@ -156,7 +156,7 @@ func (p *parser) parseOperand() *node {
 	p.skipSpace()
 	start := p.pos
 	p.nested++
-	if p.nested > maxNested {
+	if p.nested > maxNested { // bounds the recursion; above MaxDepth, to allow redundant parentheses
 		p.fail(start, "a filter must be at most %d operators deep", MaxDepth)
 	}
 	defer func() { p.nested-- }()
@@ -262,7 +262,7 @@ func (p *parser) parseValue(f field, comparison op) *node {
 
 // parseEqualTo parses the value of a field that supports only equality, such as "home" in tag:home, and returns the term.
 func (p *parser) parseEqualTo(f field) *node {
-	if f.isLabel() {
+	if f.isLabel() { // a short name, such as a section, that is compared as a whole
 		return p.parseText(node{kind: isLabel, field: f})
 	}
 
@@ -288,7 +288,7 @@ func (p *parser) parseEqualTo(f field) *node {
 		case "false":
 			return not(leaf(node{kind: isDone}))
 		}
-		p.fail(start, "expected true or false, found %s", p.tokenAt(start))
+		p.fail(start, "expected true or false, found %s", p.tokenAt(start)) // does not return
 	}
 	return p.parseText(node{kind: isText, field: f})
 }

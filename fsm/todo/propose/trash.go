@@ -13,12 +13,12 @@ func (p *planner) restore(op *todo.Op) {
 		p.keys.restore(op.List, e)
 		return
 	}
-	view, ok := p.view.(trashView)
+	view, ok := p.view.(trashView) // a View need not have the trash
 	if !ok {
 		return
 	}
 	root, ok := view.Trashed(op.List, op.ID)
-	if !ok || root.Kind != todo.Deleted {
+	if !ok || root.Kind != todo.Deleted { // not in the trash, or only the pointer that a move left
 		return
 	}
 

@@ -121,15 +121,15 @@ func (l *line) beforePrice(words []string, r *run, i int) bool {
 		i++
 	}
 	start := i
-	afterRepeat := r.freq != "" && !r.mayBeTitle
-	if afterRepeat && i < len(words) && onlyAmount(words[i]) {
+	afterRepeat := r.freq != "" && !r.mayBeTitle               // "every month", but not a possible adjective such as "monthly"
+	if afterRepeat && i < len(words) && onlyAmount(words[i]) { // such as 49.99, which is no time or date
 		i++
 	}
 	isSkipped := func(word string) bool { return word == asideCore || word == "" } // a price, an attribute or a symbol
 	for i < len(words) && isSkipped(words[i]) {
 		i++
 	}
-	if i == start {
+	if i == start { // no price or attribute was found
 		return false
 	}
 	if i == len(words) || clauseStarters[words[i]] || words[i] == "-" || l.commaAfter(i-1) || l.isFinalVerb(i) {
@@ -170,8 +170,8 @@ func (l *line) isQuantity(words []string, i int) bool {
 	}
 	above, below, _ := strings.Cut(words[i], "/")
 	numerator, _ := strconv.Atoi(above)
-	denominator := map[string]int{"2": 2, "3": 3, "4": 4, "8": 8}[below]
+	denominator := map[string]int{"2": 2, "3": 3, "4": 4, "8": 8}[below] // 0 for any other, which fails below
 	startsLine := !strings.ContainsFunc(strings.Join(words[:i], ""), func(c rune) bool { return c != '-' })
-	inLowestTerms := denominator == 3 || numerator%2 == 1
+	inLowestTerms := denominator == 3 || numerator%2 == 1 // nobody writes 2/4 for a half, so that is a date
 	return startsLine && next != "-" && numerator < denominator && inLowestTerms
 }

@@ -23,6 +23,7 @@ var months = map[string]time.Month{
 
 // readDigits reads a numeric date into r: 2018-12-19, 2018-12-19T09:00, 19.12.2018, 19/12, 21.12. It returns the
 // number of words read, 1 or 0. introduced is true after a word such as "on" or "due".
+// A date that may be another kind of number loses confidence, so that it counts only with a time or a repeat.
 func (r *reading) readDigits(words []string, introduced bool) int {
 	t, err := time.Parse("2006-01-02t15:04", words[0]) // words are in lower case
 	if err == nil && !r.hasClock && r.setDate(t.Truncate(24*time.Hour)) {
@@ -36,7 +37,7 @@ func (r *reading) readDigits(words []string, introduced bool) int {
 		return 0
 	}
 
-	dates, sep := r.waysToRead(words[0])
+	dates, sep := r.waysToRead(words[0]) // two dates for 5/6, if the user's date order is unknown
 	noYear := sep != "-" && strings.Count(strings.TrimSuffix(words[0], "."), sep) == 1
 	meansAlways := words[0] == "24/7" && !introduced
 	switch {
@@ -52,14 +53,14 @@ func (r *reading) readDigits(words []string, introduced bool) int {
 
 	r.confidence += fullConfidence
 	if noYear {
-		r.markYearless()
+		r.markYearless() // a later step may choose another year
 	}
 	if !noYear && sep == "." && len(words[0]) == len("15.1.27") && !introduced {
 		r.confidence-- // probably a version number, unless next to a time
 	}
 	if noYear && sep == "." && !introduced {
 		dayMayBeMonth := dates[0].Day() <= 12
-		writesDayFirst := r.opts.Order == "dmy" || languages[r.opts.Lang] != nil
+		writesDayFirst := r.opts.Order == "dmy" || languages[r.opts.Lang] != nil // German, French and Spanish do
 		orderIsClear := !dayMayBeMonth || writesDayFirst
 		if !strings.HasSuffix(words[0], ".") || !orderIsClear {
 			r.confidence-- // 12.10 may be a price or a version too
@@ -86,7 +87,7 @@ func (r *reading) waysToRead(s string) (dates []time.Time, sep string) {
 		var ok bool
 		numbers[i], ok = parseNumber(part)
 		yearWithoutDay := len(part) == 4 && len(parts) == 2 // 12/2018
-		if !ok || len(part) == 3 || yearWithoutDay {
+		if !ok || len(part) == 3 || yearWithoutDay {        // no day, month or year has three digits
 			return nil, ""
 		}
 	}
@@ -116,7 +117,7 @@ func (r *reading) waysToRead(s string) (dates []time.Time, sep string) {
 		if !ok {
 			continue
 		}
-		ymdWithoutYear := len(numbers) == 2 && order == "mdy" && r.opts.Order == "ymd"
+		ymdWithoutYear := len(numbers) == 2 && order == "mdy" && r.opts.Order == "ymd" // such users write the month first
 		if order == r.opts.Order || ymdWithoutYear {
 			return []time.Time{day}, sep
 		}
@@ -179,6 +180,7 @@ func nextOn(today time.Time, month time.Month, day int) (time.Time, bool) {
 
 // readMonthDay reads a date into r: 19 Dec, Dec 19th, the 19th of December 2018, 19-Dec-2018 or 21-23 Dec. It returns
 // the number of words read, 0 for none. A range sets its first day, and its words also stay in the title.
+// For a range the count is negative.
 func (r *reading) readMonthDay(words []string, _ bool) int {
 	if pieces := splitDigits(words[0]); len(pieces) == 2 || len(pieces) == 3 { // one word, as in 19-Dec-2018
 		trial := *r
@@ -193,19 +195,19 @@ func (r *reading) readMonthDay(words []string, _ bool) int {
 		return 0
 	}
 
-	t, ok := nextOn(r.today(), month, day)
+	t, ok := nextOn(r.today(), month, day) // without a year, the coming such day
 	year := r.parseYear(wordAt(words, n))
 	if year != 0 {
 		n++
 		t, ok = date(year, month, day)
 	}
-	if !ok || !r.setDate(t) {
+	if !ok || !r.setDate(t) { // no such day exists, or it contradicts a date that was read before
 		return 0
 	}
 
 	r.confidence += fullConfidence
 	if year == 0 {
-		r.markYearless()
+		r.markYearless() // a later step may choose another year
 	}
 	if isRange {
 		return keptInTitle(n)

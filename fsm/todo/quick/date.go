@@ -86,10 +86,10 @@ func (r *reading) readDate(words []string) int {
 	}
 
 	var trial reading
-	for _, form := range dateForms {
+	for _, form := range dateForms { // the parsers for weekdays, numeric dates, "in 3 days" and so on
 		trial = *r // a form that fails may have changed it
 		if n := form(&trial, words[introLen:], introLen > 0); n != 0 {
-			trial.confidence = min(trial.confidence, r.confidence+fullConfidence)
+			trial.confidence = min(trial.confidence, r.confidence+fullConfidence) // one date scores at most once
 			if words[0] == "due" && trial.yearless && trial.isRecent(trial.pastDay) {
 				// After "due", a day that has just passed is overdue, and not next year's.
 				trial.day = trial.pastDay
@@ -133,12 +133,12 @@ func (r *reading) readName(words []string, _ bool) int {
 	if prefixLen(words, "the end") > 0 {
 		articleLen = 1
 	}
-	for _, name := range relativeDays {
+	for _, name := range relativeDays { // the fixed phrases, each with a function that computes its day
 		n := prefixLen(words[articleLen:], name.texts...)
 		if n > 0 && r.setDate(r.notPassed(name.day(r.today()))) {
 			r.confidence += fullConfidence
-			r.saidToday = words[articleLen+n-1] == "today"
-			r.weekend = words[articleLen+n-1] == "weekend"
+			r.saidToday = words[articleLen+n-1] == "today" // "today at 9", typed at noon, then means 21:00
+			r.weekend = words[articleLen+n-1] == "weekend" // Sunday will then do if Saturday's time has passed
 			return articleLen + n
 		}
 	}
@@ -148,7 +148,7 @@ func (r *reading) readName(words []string, _ bool) int {
 		first := comingMonth(r.today(), month)
 		r.confidence += fullConfidence
 		if r.setDate(first.AddDate(0, 1, -1)) {
-			r.pastDay = first.AddDate(-1, 1, -1) // the same day a year earlier
+			r.pastDay = first.AddDate(-1, 1, -1) // the user may have meant the same day a year earlier
 			return n + 1
 		}
 	}
@@ -191,7 +191,7 @@ func (r *reading) readWeekday(words []string, introduced bool) int {
 		daysAhead = 7 // today's weekday means next week
 	}
 	if n == 0 {
-		r.mayBeTitle = r.mayBeTitle || !introduced // Monday meeting
+		r.mayBeTitle = r.mayBeTitle || !introduced // a bare weekday may begin a title, as in "Monday meeting"
 		if m := prefixLen(words[1:], "next week", "of next week"); m > 0 {
 			n = m
 			weekOffset = 1
@@ -217,7 +217,7 @@ func (r *reading) readWeekday(words []string, introduced bool) int {
 		daysAhead += 7
 	}
 
-	isSecondDate := r.hasDay && introduced
+	isSecondDate := r.hasDay && introduced // "17 Dec monday" is one date, but "17 Dec by monday" has two
 	if isSecondDate || !r.setDay(today.AddDate(0, 0, daysAhead), weekOffset == anyWeek) {
 		return 0
 	}
@@ -253,7 +253,7 @@ func (r *reading) readDayOfMonth(words []string, introduced bool) int {
 		return 0
 	}
 
-	// An ordinal alone need not be a date, as in "2nd draft".
+	// An ordinal alone need not be a date, as in "2nd draft". It scores one of the two points that a date needs.
 	r.mayBeTitle = true
 	r.confidence++
 	followsWeekday := i > 0 && r.weekdayOnly // friday the 19th
@@ -266,9 +266,9 @@ func (r *reading) readDayOfMonth(words []string, introduced bool) int {
 // readPositionInMonth reads a date into r: "first monday of january", with an optional year, or "last day of next month".
 // The caller has checked the first three words. It returns the number of words read, 0 for none.
 func (r *reading) readPositionInMonth(words []string) int {
-	position := positionWords[words[0]]
-	weekday, hasWeekday := weekdays[words[1]]
-	month := months[wordAt(words, 3)] // 0 for none
+	position := positionWords[words[0]]       // "first" is 1, and "last" is -1
+	weekday, hasWeekday := weekdays[words[1]] // without a weekday, the words are "last day"
+	month := months[wordAt(words, 3)]         // 0 for none
 
 	today := r.today()
 	first := comingMonth(today, month)
@@ -291,7 +291,7 @@ func (r *reading) readPositionInMonth(words []string) int {
 	if hasWeekday {
 		day = nthWeekday(first, position, weekday)
 	}
-	if day.Before(today) && yearless {
+	if day.Before(today) && yearless { // this year's has passed, which the last day of a coming month never has
 		first = first.AddDate(1, 0, 0)
 		day = nthWeekday(first, position, weekday)
 	}

@@ -10,6 +10,8 @@ import (
 // "from 12 June to 14 June" is not read, because it may say where something moves to.
 func (r *reading) readRange(words []string, introduced bool) int {
 	fromLen := prefixLen(words, "from")
+	// A range must be the first date of a to-do without a repeat. introduced is true after a word such as "on" or
+	// "due".
 	if introduced || r.hasDay || r.freq != "" || !startsWithDigit(wordAt(words, fromLen)) {
 		return 0
 	}
@@ -55,7 +57,7 @@ func (r *reading) readRange(words []string, introduced bool) int {
 			r.confidence += fullConfidence
 			if r.setDate(t) {
 				if last.yearless && !t.Before(r.today()) {
-					r.markYearless()
+					r.markYearless() // a later step may choose another year, unless the event has already begun
 				}
 				return keptInTitle(n + 1 + lastLen)
 			}
@@ -96,6 +98,7 @@ func namesMorning(words []string) bool {
 
 // namesEvening reports whether the line begins with an evening event: "Dinner friday", "Team dinner with Bob". It does not in
 // "Book dinner" and "Party supplies".
+// runs are the line's date phrases.
 func (l *line) namesEvening(words []string, runs []run) bool {
 	if len(runs) == 0 {
 		return false
@@ -108,8 +111,10 @@ func (l *line) namesEvening(words []string, runs []run) bool {
 		start = runs[0].to
 		runs = runs[1:]
 	}
+	// The event must be one of the first two words, and follow no verb such as "book" or "buy".
 	for i := start; i < min(start+2, len(words)) && !errands[words[i]]; i++ {
 		if evenings[words[i]] {
+			// If another noun follows, as in "Party supplies", the event only describes that noun.
 			dateFollows := len(runs) > 0 && runs[0].from == i+1
 			return i+1 == len(words) || dateFollows || prefixLen(words[i+1:], "with", "at", "in", "near", "-") > 0
 		}

@@ -110,7 +110,7 @@ func dictionary(table string) map[string]string {
 func (g *language) translateDays(word string) string {
 	first := word
 	rest := ""
-	if i := strings.IndexAny(word, ",/-+&"); i > 0 && len(word) <= 80 {
+	if i := strings.IndexAny(word, ",/-+&"); i > 0 && len(word) <= 80 { // the length bounds the recursion
 		first = word[:i]
 		rest = g.translateDays(word[i+1:])
 		if rest == "" {
@@ -118,6 +118,7 @@ func (g *language) translateDays(word string) string {
 		}
 		rest = word[i:i+1] + rest
 	}
+	// Look the word up as an abbreviation, then in full. The translation may be a plural, such as "mondays".
 	day := cmp.Or(g.shortDays[strings.TrimSuffix(first, ".")], g.words[first])
 	if _, ok := weekdays[strings.TrimSuffix(day, "s")]; !ok {
 		return ""
@@ -147,7 +148,7 @@ var clockForm = regexp.MustCompile(`^([01]?[0-9]|2[0-3])(?:h|[h:]([0-5][0-9]))$`
 
 // inDate translates a word to its form in a date: 5 to 5th, 9h to 9:00, and "lundis" to "monday". 3h becomes 3, which is in the afternoon.
 func (g *language) inDate(word string) string {
-	if word == "1er" {
+	if word == "1er" { // French
 		return "1st"
 	}
 	english := g.translateWord(word, insideIdiom)
@@ -159,6 +160,7 @@ func (g *language) inDate(word string) string {
 		return strings.TrimSuffix(english, "s")
 	}
 	hour, minute := match[1], match[2]
+	// A bare 3 is later read as 15:00, but 3:00 is ambiguous.
 	if minute == "" && len(hour) == 1 && "1" <= hour && hour <= "5" {
 		return hour
 	}

@@ -102,6 +102,8 @@ func (l *line) unreadDay(words []string, taken []run, merged *reading) string {
 			// Glue is a few prepositions, articles and numbers.
 			nearNext := beforeRun && onlyGlue(english[i+1:to])
 			nearPrevious := afterRun && onlyGlue(english[from:i])
+			// namesDay finds words such as "demain" or "week 12", and leadsRun such as the "christmas" of "christmas at
+			// 9".
 			if l.namesDay(words, english[:to], i, nearNext || nearPrevious, merged) {
 				return l.typedWord(i)
 			}
@@ -119,6 +121,7 @@ func (l *line) unreadDay(words []string, taken []run, merged *reading) string {
 			return l.typedWord(from + 1)
 		}
 		if i := qualifier(stretch); afterRun && i >= 0 { // monday of week 2
+			// Such words cannot change a full date, except for its year: "3 May of next year".
 			changesYear := merged.yearless && namesOtherYear(stretch)
 			if merged.weekdayOnly || !merged.hasDay || changesYear {
 				return l.typedWord(from + i)
@@ -136,12 +139,13 @@ func (l *line) unreadDay(words []string, taken []run, merged *reading) string {
 // spring". The phrase must touch a run of date phrases. afterRun says that a run ends at from, and beforeRun that one
 // begins at to. The result is -1 if there is no such word, or if the merged runs have their day.
 func (l *line) occasion(from, to int, afterRun, beforeRun bool, merged *reading) int {
+	// A date, a daily repeat and a repeat that names its days leave no day open.
 	if merged.hasDay || merged.freq == "DAILY" || merged.byParts != "" || merged.monthDays != nil {
 		return -1
 	}
-	const longest = 4 // preposition my mother's birthday
+	const longest = 4 // words, as in "on my mother's birthday"
 	for preposition := from; preposition < to; preposition++ {
-		if !onOccasions[l.bareWord(l.searched[preposition])] {
+		if !onOccasions[l.bareWord(l.searched[preposition])] { // "on", "in" or a translation
 			continue
 		}
 		for i := preposition + 1; i < min(to, preposition+longest); i++ {
@@ -170,8 +174,9 @@ func onlyGlue(m []string) bool {
 // a date, or the number of a week. english holds the translated words. besideRun says that only prepositions, articles
 // and numbers separate the word from a phrase that was read.
 func (l *line) namesDay(words, english []string, i int, besideRun bool, merged *reading) bool {
-	foreign := english[i] != words[i]
-	if list, _ := weekdaysOf(english[i]); foreign && list != nil && len(words[i]) > len("mier") { // a weekday in full
+	foreign := english[i] != words[i] // the word has a translation
+	// A foreign weekday counts only in full. "mier", for the Spanish Wednesday, is still an abbreviation.
+	if list, _ := weekdaysOf(english[i]); foreign && list != nil && len(words[i]) > len("mier") {
 		contradicts := besideRun && list[0] != merged.day.Weekday()
 		return !merged.hasDay || contradicts
 	}
@@ -197,6 +202,7 @@ func (l *line) namesDay(words, english []string, i int, besideRun bool, merged *
 	if day > 0 && english[day] == "of" {
 		day--
 	}
+	// The NUMBER of WORD.
 	if day > 0 && day == i-2 && besideRun && startsWithDigit(english[day]) && english[day-1] == "the" {
 		return true // a mistyped month, as in "el 5 de enro"
 	}
@@ -228,6 +234,7 @@ func (g *language) misspells(word string) bool {
 
 // leadsRun reports whether the unread word i, which stands shortly before the date phrases r, says on which day they
 // are, as "christmas" does in "christmas at 9". english holds the translated words, and merged all that was read.
+// True keeps the line as typed, because the date that was read may be wrong.
 func (l *line) leadsRun(words, english []string, i int, r *run, merged *reading) bool {
 	before := ""
 	if i > 0 {
@@ -242,11 +249,11 @@ func (l *line) leadsRun(words, english []string, i int, r *run, merged *reading)
 		repeatUnits[strings.TrimSuffix(english[i], "s")].freq != "" // semaine
 
 	switch {
-	case merged.hasDay: // only a weekday can be made more exact
+	case merged.hasDay: // only a bare weekday can be made more exact, by a day of the month
 		return merged.weekdayOnly && isDayOfMonth
 	case isDayOfMonth, isMonth && introducesMonth:
 		return true
-	case merged.freq != "":
+	case merged.freq != "": // a repeat: the word may be its day, as in "15th monthly" or "christmas yearly"
 		if merged.byParts != "" || merged.monthDays != nil || merged.freq == "DAILY" {
 			return false // the repeat already has its days
 		}
@@ -254,7 +261,7 @@ func (l *line) leadsRun(words, english []string, i int, r *run, merged *reading)
 		fitsYearly := merged.freq == "YEARLY" && namesTimeOfYear
 		ordinalFits := isOrdinal && merged.freq != "WEEKLY"
 		return ordinalFits || periodParts[english[i]] || fitsYearly
-	case isForeignUnit, english[i] == "weekend", english[i] == "weekday":
+	case isForeignUnit, english[i] == "weekend", english[i] == "weekday": // from here on, only a time was read
 		return true
 	case english[i] == "next" && i > 0, holidays[words[i]]:
 		return true
@@ -268,7 +275,7 @@ func (l *line) isShortDay(words []string, i int, r *run) bool {
 	short, _, isList := strings.Cut(withoutAccents(words[i]), "/")
 	word := l.words[l.searched[i]]
 	timeText := strings.ToLower(l.typedRun(r))
-	mayBeName := namesToo[short] || short == "mar"
+	mayBeName := namesToo[short] || short == "mar" // namesToo has those that are names or English words
 	switch {
 	case areInitials(words[i]) && l.lang == &spanish: // L-X-V
 		return true
@@ -281,14 +288,17 @@ func (l *line) isShortDay(words []string, i int, r *run) bool {
 	case unicode.IsUpper(rune(l.text[word.coreFrom])) && !startsWithDigit(timeText) && mayBeName: // "Sam à 10h" is a person
 		return false
 	}
-	frenchOrSpanish := l.lang.ignoresAccents
+	frenchOrSpanish := l.lang.ignoresAccents // only these two languages set the flag
+	// 9h, 9h30 or "à 9".
 	frenchTime := strings.HasSuffix(strings.TrimRight(timeText, "0123456789"), "h") || strings.HasPrefix(timeText, "à")
 	return !namesToo[short] || frenchOrSpanish || frenchTime
 }
 
-// qualifier returns the index of the first word about the calendar, if the words after a run are only about the calendar: "of week 2",
-// "at the start". Any words may stand around the week in "in odd weeks". It returns -1 otherwise.
+// qualifier checks whether the words after a date phrase only narrow down that date, as "of week 2" and "at the start"
+// do. It returns the index of the first calendar word, here "week" or "start". It returns -1 if there is none, or if
+// ordinary title words are among them.
 func qualifier(english []string) int {
+	// "of" or "in" shortly before "week" is enough, whatever the other words are: "in odd weeks".
 	if i := slices.IndexFunc(english[:min(len(english), 4)], isWeek); i > 0 && (english[0] == "of" || english[0] == "in") {
 		return i
 	}

@@ -51,14 +51,14 @@ func split(text string, literals []string, lang string) *line {
 		if size < 0 {
 			size = len(text) - from
 		}
-		if size > 0 && !l.addAttribute(from, from+size) {
+		if size > 0 && !l.addAttribute(from, from+size) { // an attribute is a word such as due:friday
 			l.addWord(from, from+size)
 		}
 		_, blankSize := utf8.DecodeRuneInString(text[from+size:])
 		from += size + blankSize
 	}
 	l.markQuoted()
-	for _, piece := range literals[:min(len(literals), todo.MaxEntryTags)] {
+	for _, piece := range literals[:min(len(literals), todo.MaxEntryTags)] { // the limit only bounds the work
 		l.markLiteral(piece)
 	}
 	for i := range l.words {
@@ -201,6 +201,7 @@ func (l *line) takeTags(opts Options) {
 	}
 	l.searched = slices.DeleteFunc(l.searched, func(i int) bool { return l.words[i].kind == Tag })
 
+	// Go backward through the last words. l.searched has the indexes of the words that are not yet tags.
 	for n := len(l.searched) - 1; n >= max(0, len(l.searched)-maxTail); n-- {
 		i := l.searched[n]
 		sign := l.text[l.words[i].from]
@@ -209,7 +210,7 @@ func (l *line) takeTags(opts Options) {
 			continue
 		}
 
-		var following []string
+		var following []string // the later words in normalised form, without attributes such as project:home
 		for j, core := range l.cores()[n+1:] {
 			isUnreadAttribute := core == asideCore && l.words[l.searched[n+1+j]].attribute != ""
 			if !isUnreadAttribute {
@@ -305,7 +306,7 @@ func (l *line) title() string {
 		if !w.leavesTitle() {
 			nextLeaves := i+1 < len(l.words) && l.words[i+1].leavesTitle()
 			separatesNothing := last < 0 || nextLeaves
-			if w.core == "-" && separatesNothing {
+			if w.core == "-" && separatesNothing { // drop the dash of "Call Bob - tomorrow"
 				continue
 			}
 			if last >= 0 && !l.words[i-1].leavesTitle() && !strings.ContainsFunc(l.text[l.words[i-1].to:w.from], isBlank) {
@@ -323,18 +324,18 @@ func (l *line) title() string {
 
 		// The word is removed. Only its punctuation may stay.
 		if open := strings.Trim(l.text[w.from:w.coreFrom], `"'~`); open != "" {
-			pendingBracket = open
+			pendingBracket = open // "Call (tomorrow about rent)" gives "Call (about rent)"
 		}
 		trailing := l.text[w.coreTo:w.to]
 		pendingComma = strings.Contains(trailing, ",")
 		closed := strings.ContainsAny(trailing, ")]}")
-		if last < 0 {
+		if last < 0 { // no earlier word could take the punctuation
 			continue
 		}
 
 		followsQuote := l.words[i-1].literal && strings.HasSuffix(out[last], `"`)
 		if !followsQuote {
-			out[last] = strings.TrimRight(out[last], ",;:")
+			out[last] = strings.TrimRight(out[last], ",;:") // "Call Bob, tomorrow" gives "Call Bob"
 		}
 		switch {
 		case closed && pendingBracket != "": // the brackets held only removed words
@@ -363,10 +364,10 @@ func (l *line) parts() []Part {
 		if w.kind == Plain {
 			continue
 		}
-		for i+1 < len(l.words) && l.words[i+1].phrase == w.phrase {
+		for i+1 < len(l.words) && l.words[i+1].phrase == w.phrase { // go to the last word of the phrase
 			i++
 		}
-		if w.coreFrom > offset {
+		if w.coreFrom > offset { // coreFrom and coreTo exclude punctuation, which counts as plain text
 			parts = append(parts, Part{Text: l.text[offset:w.coreFrom]})
 		}
 		offset = l.words[i].coreTo

@@ -143,21 +143,21 @@ func parseLine(line string, opts Options) Result {
 
 // parse extracts the title, tags, date, time, repeat and priority of a line. It leaves the reminder to its caller.
 func (l *line) parse(opts Options) Result {
-	l.prepare()
+	l.prepare() // marks prices, and translates the words into English
 	l.takeTags(opts)
-	found, remark := l.mergeRuns(l.findRuns(opts))
+	found, remark := l.mergeRuns(l.findRuns(opts)) // finds the date phrases, and combines those that apply
 	res, ok := found.resolve()
 	if !ok { // the phrases contradict each other, so they stay in the title
 		found = reading{}
 		res = Result{}
 	}
-	l.labelPhrases(found.marks[:found.phrases])
+	l.labelPhrases(found.marks[:found.phrases]) // so that title and parts know which words were used
 	if remark != "" {
 		res.Remarks = []string{remark}
 	}
 	res.Remarks = append(res.Remarks, l.attributeRemarks()...)
 	res.Title = l.title()
-	if res.Title == "" {
+	if res.Title == "" { // a to-do needs a title, so a line such as "tomorrow" is the title itself
 		return asTyped(l.text)
 	}
 	res.Tags = l.tags

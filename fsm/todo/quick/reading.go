@@ -74,6 +74,7 @@ func (r reading) readLongest(words []string) (reading, int) {
 	if r.phrases > 0 && wordAt(words, 0) == "-" {
 		dashLen = 1
 	}
+	// Stop at the end of the words, at a meaningless symbol (""), or when r has no room for another phrase.
 	if len(words) == dashLen || words[dashLen] == "" || r.phrases == len(r.marks) {
 		return best, 0
 	}
@@ -87,6 +88,7 @@ func (r reading) readLongest(words []string) (reading, int) {
 		}
 
 		length := max(n, -n) // n is negative if the words also stay in the title
+		// The mark records where the phrase is, so that its words can be labelled and removed from the title later.
 		m := mark{kind: uint8(i), stays: n < 0, fromEnd: uint16(len(words) - dashLen), words: uint16(length)}
 		trial.marks[r.phrases] = m
 		trial.phrases++
@@ -95,7 +97,7 @@ func (r reading) readLongest(words []string) (reading, int) {
 		longer, restLen := trial.readLongest(words[end:])
 		if restLen > 0 && end+restLen > bestLen {
 			best, bestLen = longer, end+restLen
-		} else if end > bestLen && trial.complete() {
+		} else if end > bestLen && trial.complete() { // some phrases need another, as "9.30" needs a date
 			best, bestLen = trial, end
 		}
 	}
@@ -186,14 +188,14 @@ func (r *reading) dated() bool { return r.hasDay || r.hasClock || r.freq != "" }
 // resolve computes the final date, time and repeat rule. It fails if they conflict or the repeat never matches.
 func (r *reading) resolve() (Result, bool) {
 	res := Result{Priority: r.priority}
-	if !r.dated() {
+	if !r.dated() { // no date, time or repeat was typed
 		return res, true
 	}
-	if !r.applyDayPart() {
+	if !r.applyDayPart() { // turns "8 in the evening" into 20:00
 		return res, false
 	}
 
-	if remark := r.chooseYear(); remark != "" {
+	if remark := r.chooseYear(); remark != "" { // for a date that was typed without a year
 		res.Remarks = []string{remark}
 	}
 	res.Yearless = r.yearless
@@ -217,12 +219,14 @@ func (r *reading) resolve() (Result, bool) {
 		}
 		until, hasUntil := strings.CutPrefix(r.endPart, ";UNTIL=")
 		endsBeforeFirst := hasUntil && until < first.Format("20060102")
+		// A repeat that is already over is accepted only for a to-do with a known date, or if the text may name the
+		// past.
 		if endsBeforeFirst && !fromOptions && !r.opts.Past {
 			return res, false
 		}
 		res.Repeat = rule
 		if !fromOptions {
-			day = first
+			day = first // "every friday" is first due on a Friday
 		}
 		if r.fromCompletion {
 			res.RepeatFrom = "done"
@@ -246,12 +250,14 @@ func (r *reading) startDay() (day time.Time, fromOptions bool) {
 	if err == nil && !r.hasDay {
 		return known, true
 	}
+	// "this weekend", typed on a weekend, does not insist on today: a later day will do if the time has passed.
 	weekendIsToday := r.weekend && !r.opts.Past && r.day.Equal(r.today())
 	if r.hasDay && !weekendIsToday {
 		return r.day, false
 	}
 
 	day = r.today()
+	// r.clock counts minutes. "midnight" means the end of the day, so it has never passed.
 	timeHasPassed := r.hasClock && !r.midnight && r.clock <= r.opts.At.Hour()*60+r.opts.At.Minute()
 	if timeHasPassed {
 		day = day.AddDate(0, 0, 1)
@@ -285,7 +291,7 @@ func (r *reading) setDay(day time.Time, weekdayOnly bool) bool {
 		r.day = day
 		r.weekdayOnly = false
 	}
-	r.weekdayConfirms = r.hasDay
+	r.weekdayConfirms = r.hasDay // with an earlier day, a weekday and a date were both given and agree
 	r.hasDay = true
 	return true
 }

@@ -128,6 +128,7 @@ func durationBefore(words []string) string {
 
 	rest := words[amountLen+1:]
 	if span.minutes == 0 && len(rest) == 0 {
+		// A duration of RFC 5545 has no months or years, so they become days.
 		daysPerUnit := span.days + span.months%12*daysOfAMonth + span.months/12*365
 		return daysBefore(n * daysPerUnit)
 	}
@@ -135,7 +136,7 @@ func durationBefore(words []string) string {
 		rest = []string{rest[0], "minutes"}
 	}
 	extraMinutes, minutesLen := readMinutes(rest)
-	if span.minutes == 0 || minutesLen < len(rest) {
+	if span.minutes == 0 || minutesLen < len(rest) { // only minutes may follow, and not after days
 		return ""
 	}
 	return minutesBefore(n*span.minutes + extraMinutes)

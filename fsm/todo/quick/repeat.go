@@ -26,7 +26,7 @@ var positionWords = map[string]int{"first": 1, "second": 2, "third": 3, "fourth"
 // readRepeat reads a repeat into r, such as "weekly", "every 2 days" or "mondays". It returns the number of words read,
 // 0 for none.
 func (r *reading) readRepeat(words []string) int {
-	if r.freq != "" {
+	if r.freq != "" { // a to-do has only one repeat
 		return 0
 	}
 	r.interval = 1
@@ -35,11 +35,11 @@ func (r *reading) readRepeat(words []string) int {
 	if unit, ok := repeatUnits[words[0]]; ok && strings.HasSuffix(words[0], "ly") {
 		r.freq = unit.freq
 		r.interval = unit.interval
-		r.mayBeTitle = true // weekly report
+		r.mayBeTitle = true // the word may be an adjective, as in "weekly report"
 		return 1 + r.readOn(words[1:])
 	}
 
-	if n := tooOften(words); n > 0 {
+	if n := tooOften(words); n > 0 { // twice a month, every 4 hours
 		r.freq = "DAILY" // a placeholder, since an ambiguous reading is never used
 		r.ambiguity = fmt.Sprintf("%q is no repeat that a to-do can have: it needs days, such as \"every day\" or \"every 1st and 15th\"",
 			strings.Join(words[:n], " "))
@@ -54,7 +54,7 @@ func (r *reading) readRepeat(words []string) int {
 	}
 
 	everyLen := prefixLen(words, "every alternate", "alternate")
-	if everyLen > 0 && everyLen < len(words) {
+	if everyLen > 0 && everyLen < len(words) { // "alternate mondays" is read as "every other monday"
 		words = append([]string{"other"}, words[everyLen:]...)
 		if n := r.everyWeekday(words); n > 0 {
 			return everyLen + n - 1 // "other" was not typed
@@ -70,7 +70,7 @@ func (r *reading) readRepeat(words []string) int {
 		return 0
 	}
 
-	r.fromCompletion = strings.HasSuffix(words[0], "!") // every!
+	r.fromCompletion = strings.HasSuffix(words[0], "!") // "every!" counts the next date from the completion
 	for _, form := range []func(*reading, []string) int{
 		(*reading).everyUnit, (*reading).everyWeekday, (*reading).everyPlace, (*reading).everyDate, (*reading).everyMonth,
 	} {
@@ -163,11 +163,12 @@ var monthEnds = []string{"at the end of the month", "at end of month", "the end 
 
 // readOn reads the days after the unit of a repeat into r: "on mon and wed", "on the 15th", "on the last friday".
 // It returns the number of words read, 0 for none.
+// r.freq has the unit, which decides what may follow. onLen counts the introducing word, if there is one.
 func (r *reading) readOn(words []string) int {
 	onLen := prefixLen(words, "on")
 	if r.freq == "MONTHLY" {
 		if n := prefixLen(words[onLen:], monthEnds...); n > 0 {
-			r.monthDays = []int{-1}
+			r.monthDays = []int{-1} // the last day of the month
 			return onLen + n
 		}
 		afterFirst := slices.Clip(words[min(1, len(words)):])
@@ -189,15 +190,15 @@ func (r *reading) readOn(words []string) int {
 		return 0
 	}
 
-	trial := *r
+	trial := *r // r changes only if the days can be read
 	n := 0
 	switch r.freq {
 	case "WEEKLY":
 		n = trial.onWeekdays(words[onLen:])
 	case "MONTHLY":
-		n = trial.onExactDays(words[onLen:])
+		n = trial.onExactDays(words[onLen:]) // day 31
 		if n == 0 {
-			n = trial.onPlaces(words[onLen:])
+			n = trial.onPlaces(words[onLen:]) // the 15th, the last friday
 		}
 		articleLen := prefixLen(words[onLen:], "the")
 		day, isDay := parseDayNumber(wordAt(words, onLen+articleLen))
@@ -249,13 +250,13 @@ func (r *reading) withoutEvery(words []string) int {
 			return 0
 		}
 		r.freq = "WEEKLY"
-		r.mayBeTitle = true
+		r.mayBeTitle = true                   // without "every", the words are title text at the start of a line
 		r.needsClock = consecutive && !plural // without a time, "mon-fri" may be a trip
 		return onLen + r.onWeekdays(words[:n])
 	}
 
 	original := *r
-	n := r.onPlaces(words)
+	n := r.onPlaces(words) // reads days of a month into r.monthDays, or as RRULE text into r.byParts
 	if n == 0 {
 		return 0
 	}
@@ -273,7 +274,7 @@ func (r *reading) withoutEvery(words []string) int {
 	case slices.ContainsFunc(ofEachMonth, func(s string) bool { return strings.HasSuffix(lastWords, s) }):
 	case slices.ContainsFunc(ofTheMonth, func(s string) bool { return strings.HasSuffix(lastWords, s) }):
 		r.ambiguity = fmt.Sprintf("%q can be once or every month: write \"every\" before it, or the date", strings.Join(words[:n], " "))
-	default:
+	default: // a single day, such as "the 15th", is a date and no repeat
 		*r = original
 		return 0
 	}

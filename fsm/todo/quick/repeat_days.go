@@ -44,12 +44,12 @@ func (r *reading) everyWeekday(words []string) int {
 		intervalLen = 1
 		r.interval = 2
 	}
-	daysLen := r.onWeekdays(words[intervalLen:])
+	daysLen := r.onWeekdays(words[intervalLen:]) // stores the weekdays in r
 	if daysLen == 0 || r.interval == 0 {
 		return 0
 	}
 	if intervalLen > 0 && slices.Contains(weekdayGroups, words[intervalLen]) {
-		return 0 // such as "every other weekday"
+		return 0 // a weekly rule cannot express "every other weekday"
 	}
 	r.freq = "WEEKLY"
 	return intervalLen + daysLen
@@ -159,6 +159,7 @@ func (r *reading) everyPlace(words []string) int {
 
 // onPlaces reads the days of a month into a repeat: "the 1st and 15th", "last day", "2nd tuesday", "1st and 3rd monday",
 // "last weekday". It returns the number of words read, 0 for none.
+// Numbered days go to r.monthDays, and weekdays to r.byParts as RRULE text.
 func (r *reading) onPlaces(words []string) int {
 	// "last" is -1, and may still get a weekday. "last day" is complete, and is marked by subtracting dayMarker.
 	const dayMarker = 31
@@ -167,7 +168,7 @@ func (r *reading) onPlaces(words []string) int {
 	end := 0          // after the last word that was used
 	for n := 0; n < len(words); n++ {
 		word := words[n]
-		place, isPlace := positionWords[word]
+		place, isPlace := positionWords[word] // "first" is 1, and "last" is -1
 		day, isDay := parseOrdinal(word)
 		list, _ := weekdayList(words[n : n+1])
 		isAnd := word == "and" || word == "&"
@@ -181,7 +182,7 @@ func (r *reading) onPlaces(words []string) int {
 			nths = append(nths, place)
 			end = n + 1
 			continue
-		case word == "day" && n > 0 && positionWords[words[n-1]] < 0:
+		case word == "day" && n > 0 && positionWords[words[n-1]] < 0: // last day
 			nths[len(nths)-1] = positionWords[words[n-1]] - dayMarker
 			end = n + 1
 			continue
@@ -210,10 +211,11 @@ func (r *reading) onPlaces(words []string) int {
 		return 0
 	}
 
+	// A bare "last" may be title text. It is a day only after a repeat and "the", at the end of the phrase.
 	phraseEnds := end == len(words) || prefixLen(words[end:], "at", "starting", "until", "for") > 0
 	needsNoun := r.freq == "" || !slices.Contains(words[:end], "the") || !phraseEnds
 	for i, nth := range nths {
-		if nth < -dayMarker {
+		if nth < -dayMarker { // "last day": remove the mark
 			nths[i] += dayMarker
 		} else if nth < 0 && needsNoun { // "every month on the last" needs none
 			return 0
@@ -224,7 +226,7 @@ func (r *reading) onPlaces(words []string) int {
 	if days != nil {
 		r.byParts = ";BYDAY=" + strings.Join(days, ",")
 	}
-	return end + prefixLen(words[end:], append(ofTheMonth, ofEachMonth...)...)
+	return end + prefixLen(words[end:], append(ofTheMonth, ofEachMonth...)...) // also takes "of the month"
 }
 
 // everyDate reads "19 Dec".

@@ -19,7 +19,7 @@ func (r *reading) readEnd(words []string) int {
 	}
 
 	if n := prefixLen(words, "until", "till", "bis", "ending on", "ending", "through"); n > 0 && n < len(words) {
-		end := reading{opts: r.opts}
+		end := reading{opts: r.opts} // a separate reading, so that the end does not become the due date
 		dateLen := end.readDate(words[n:])
 		numberAfterWeekday := dateLen > 0 && end.weekdayOnly && startsWithDigit(wordAt(words, n+dateLen))
 		trial := reading{opts: r.opts}
@@ -30,10 +30,11 @@ func (r *reading) readEnd(words []string) int {
 			}
 			dateLen += date
 		}
-		if dateLen <= 0 || end.hasClock || end.ambiguity != "" {
+		if dateLen <= 0 || end.hasClock || end.ambiguity != "" { // an end must be one clear day without a time
 			return 0
 		}
 		r.endPart = ";UNTIL=" + end.day.Format("20060102")
+		// If neither a year nor a weekday fixes the end's year, it is chosen later from these fields, to fit the start.
 		r.until = end.day
 		r.untilPassed = end.pastDay
 		r.untilYearless = end.yearless && !end.weekdayConfirms
@@ -51,7 +52,7 @@ func (r *reading) readEnd(words []string) int {
 	}
 
 	span, ok := spanUnits[strings.TrimSuffix(wordAt(words, n+1), "s")]
-	if !ok || span.minutes > 0 || n == 0 {
+	if !ok || span.minutes > 0 || n == 0 { // a length needs "for" and a unit of whole days
 		return 0
 	}
 	r.lasts = calendarSpan{months: count * span.months, days: count * span.days}

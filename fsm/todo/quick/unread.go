@@ -27,13 +27,14 @@ var (
 
 // namesZone reports whether a time zone begins at word i: "UTC+2", "Pacific", "New York time".
 func (l *line) namesZone(words []string, i int) bool {
+	// A region such as "central" is an ordinary word too, so by itself it counts only at the end of the line.
 	if zoneForm.MatchString(words[i]) || regions[words[i]] && i == len(words)-1 {
 		return true
 	}
 	// Otherwise look for a few capitalised words, or one such as "local", before "time".
 	const longestName = 3
 	for end := min(len(words), i+longestName); i < end; i++ {
-		first, _ := utf8.DecodeRuneInString(l.text[l.words[l.searched[i]].coreFrom:])
+		first, _ := utf8.DecodeRuneInString(l.text[l.words[l.searched[i]].coreFrom:]) // as typed; words are in lower case
 		if !unicode.IsUpper(first) && !regions[words[i]] && !owners[words[i]] {
 			return false
 		}

@@ -86,6 +86,7 @@ func inWords(rule string) string {
 
 // onDays describes the days of an RRULE, given as its parts by name: "Monday and Friday", "the 1st and 3rd Monday", "the
 // 30th". dayNumber is the bare number for a single day of the month.
+// Both results are "" if the rule names no days, or none that can be described.
 func onDays(parts map[string]string) (days, dayNumber string) {
 	const workdays = "MO,TU,WE,TH,FR"
 	setPos := parts["BYSETPOS"]
@@ -95,7 +96,8 @@ func onDays(parts map[string]string) (days, dayNumber string) {
 		switch {
 		case by == "-1":
 			return "the last day", ""
-		case setPos != "": // the last of 28,29,30 means the 30th
+		// BYMONTHDAY=15,28,29,30;BYSETPOS=1,-1 means the 15th and the 30th. 28 and 29 only stand in for short months.
+		case setPos != "":
 			first := slices.Index(list, "28")
 			if first < 0 {
 				return "", ""

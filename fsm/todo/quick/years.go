@@ -53,20 +53,22 @@ func (r *reading) period() int {
 // chooseYear decides whether a date that was typed without a year means the coming day, r.day, or the last one,
 // r.pastDay. Only a repeat that is shorter than a year may count from the past. It returns a remark if the day or the end
 // of the repeat stays far ahead, although the user may have meant the past.
+// For example, on 10 March "monthly from 1 March" starts nine days ago, but "1 March" alone is next year's, with a
+// remark.
 func (r *reading) chooseYear() (remark string) {
-	period := r.period()
+	period := r.period() // 0 without a repeat
 	justPassed := r.isRecent(r.pastDay)
 	repeatsWithinYear := 0 < period && period < aYear
 	pastIsNearer := r.hasDay && r.today().Sub(r.pastDay) < r.day.Sub(r.today())
-	nearerAndAllowed := pastIsNearer && r.opts.Past
+	nearerAndAllowed := pastIsNearer && r.opts.Past // Past: the text may name the past, as an imported file does
 	meansPast := justPassed || nearerAndAllowed
 	switch {
-	case repeatsWithinYear && !r.weekdayConfirms && meansPast:
+	case repeatsWithinYear && !r.weekdayConfirms && meansPast: // a typed weekday would fix the year
 		r.day = r.pastDay
 		if !r.untilPassed.IsZero() && !r.untilPassed.Before(r.day) { // the end moves to the past too
 			r.endPart = ";UNTIL=" + r.untilPassed.Format("20060102")
 		}
-	case justPassed && period != aYear, repeatsWithinYear && pastIsNearer:
+	case justPassed && period != aYear, repeatsWithinYear && pastIsNearer: // for a yearly repeat, next year is no surprise
 		return r.passedRemark(r.pastDay, r.day)
 	// The end has just passed, and its next occurrence is over half a year after the start.
 	case r.isRecent(r.untilPassed) && r.day.Before(r.until.AddDate(0, -6, 0)):
@@ -84,8 +86,9 @@ func (r *reading) passedRemark(passed, coming time.Time) string {
 	return fmt.Sprintf(form, passed.Format("2 January"), has, coming.Format("2 January 2006"))
 }
 
-// ParseStart parses a standalone date as the start of a to-do. A day without a year takes the year that is nearest to
-// Options.Date, but a coming day never moves past that date. Without a date it is the coming day, unless it has just passed.
+// ParseStart parses a standalone date as the start of a to-do that is due on opts.Date, if that is set. For a text
+// without a year, r.day is the coming such day and r.pastDay the last one. With a due date, the year nearest to it is
+// chosen. Without one, the start is the coming day, unless that day has just passed.
 func ParseStart(text string, opts Options) (date string, ok bool) {
 	r, ok := parseDay(text, opts)
 	if !ok {
@@ -97,9 +100,9 @@ func ParseStart(text string, opts Options) (date string, ok bool) {
 	pastIsNearer := due.Sub(r.pastDay).Abs() < due.Sub(r.day).Abs()
 	switch {
 	case !ok || r.weekdayConfirms: // a weekday, as in "Mon 17 Dec", fixes the year
-	case hasDue && r.yearless:
+	case hasDue && r.yearless: // a day and a month, as in "6 Jan"; a coming day never moves past the due date
 		res.Date = startFor(r.day, due).Format(time.DateOnly)
-	case hasDue && pastIsNearer, !hasDue && r.isRecent(r.pastDay):
+	case hasDue && pastIsNearer, !hasDue && r.isRecent(r.pastDay): // this includes forms such as "end of march"
 		res.Date = r.pastDay.Format(time.DateOnly)
 	}
 	return res.Date, ok

@@ -97,12 +97,15 @@ func Fit(before, after *todo.Entry) string {
 	lead := Dates{Date: after.Date, Start: more.Start}.leadDays() // from the start to the due date
 	namesStarts := series.Anchor == StartRule && lead > 0         // as a calendar program's rule does
 	if more.RepeatFrom == todo.FromDone {
-		if rule.hasNoByParts() || rule.isClamped() { // the day of completion decides, so name no day
+		// The day of completion decides, so the rule needs no day. A "clamped" rule names one only to fall on the last
+		// day of short months, and Unclamp removes that.
+		if rule.hasNoByParts() || rule.isClamped() {
 			return Unclamp(more.Repeat)
 		}
 	}
 
-	// StartShift converts a day to the time zone in which the rule counts.
+	// matchesOwnStart reports whether the rule, begun on a day, gives that day. StartShift converts a day to the time
+	// zone in which the rule counts.
 	switch {
 	case namesStarts && rule.matchesOwnStart(newDay.epochDay-lead+series.StartShift):
 		return more.Repeat // it already gives the new start
@@ -137,15 +140,15 @@ func (r *Rule) moveTo(d day) bool {
 	picksMonthEnd := r.setPositions != nil && r.monthDays[fromStart]&daysBefore28th == 0
 	namesOneMonthDay := monthDayCount <= 1 || picksMonthEnd
 	switch {
-	case r.weekdays == nil && r.freq >= monthly && namesOneMonthDay:
+	case r.weekdays == nil && r.freq >= monthly && namesOneMonthDay: // such as "the 15th"
 		r.setMonthDay(d.monthDay)
-	case len(r.weekdays) == 1 && monthDayCount == 0:
+	case len(r.weekdays) == 1 && monthDayCount == 0: // such as "every Monday" or "the first Monday"
 		nth := r.weekdays[0].nth
 		if r.setPositions != nil && r.freq >= monthly {
 			nth = r.setPositions[0] // BYDAY=MO;BYSETPOS=2 means BYDAY=2MO
 		}
 		week := (d.monthDay + 6) / 7
-		staysLast := nth < 0 && d.monthLen-d.monthDay < 7
+		staysLast := nth < 0 && d.monthLen-d.monthDay < 7 // the rule counts from the end, and d is in the last week
 		switch {
 		case nth == 0: // every such weekday
 		case week == 5 || staysLast: // not every month has a fifth, so name the last

@@ -5,8 +5,9 @@ import "time"
 // shortestMonth is the number of days that every month has.
 const shortestMonth = 28
 
-// RuleOfStart returns a rule that gives the starts of the series, as iCalendar needs it. Only a rule with the anchor
-// OwnRule changes: for a to-do that starts two days early, BYDAY=FR becomes BYDAY=WE. ok is false if no rule was found.
+// RuleOfStart returns a rule that gives the starts of the series, as iCalendar needs it. A rule from the API (OwnRule)
+// gives due dates, so it is shifted: for a to-do that starts two days early, BYDAY=FR becomes BYDAY=WE. A calendar
+// program's rule stays. ok is false if no rule was found.
 func (s *Series) RuleOfStart() (rule string, ok bool) {
 	if s.rule == nil {
 		return "", false
@@ -19,6 +20,7 @@ func (s *Series) RuleOfStart() (rule string, ok bool) {
 	}
 
 	if shifted.until.form != "" { // UNTIL becomes the start that belongs to the last allowed due date
+		// Search backward from one day later, because the to-do's time zone may be ahead of an UNTIL in UTC.
 		lastDue := shifted.until.at.Truncate(24*time.Hour).AddDate(0, 0, 1)
 		for lastDue.Year() > lastYear || !shifted.until.allows(lastDue, dates.Time, dates.TZ) {
 			lastDue = lastDue.AddDate(0, 0, -1)
@@ -29,10 +31,10 @@ func (s *Series) RuleOfStart() (rule string, ok bool) {
 	switch {
 	// BYWEEKNO, BYYEARDAY and BYSETPOS cannot be shifted.
 	case shifted.weeks != nil || shifted.yearDays != nil || shifted.setPositions != nil:
-	case shifted.freq <= weekly && shifted.months == 0 && !shifted.hasMonthDays():
+	case shifted.freq <= weekly && shifted.months == 0 && !shifted.hasMonthDays(): // at most BYDAY
 		shifted.shiftWeekdays(lead)
 		ok = true
-	case shifted.freq >= monthly && shifted.weekdays == nil:
+	case shifted.freq >= monthly && shifted.weekdays == nil: // "3 days before the 2nd Monday" is not attempted
 		ok = shifted.shiftMonthDays(dayOf(dayNumber(dates.Date)), lead)
 	}
 	return shifted.String(), ok
@@ -60,13 +62,13 @@ func (r *Rule) shiftWeekdays(lead int) {
 // rule gives those days, usually because months differ in length. Days and months are bit sets, with bit n for number n.
 func (r *Rule) shiftMonthDays(dueDay day, lead int) bool {
 	start := dayOf(dueDay.epochDay - lead)
-	explicit := r.withImpliedParts(dueDay)
+	explicit := r.withImpliedParts(dueDay) // takes a missing BYMONTHDAY or BYMONTH from the due date
 	dayIsImplied := !r.hasMonthDays()
 	if dayIsImplied && r.freq == yearly && r.months == 0 { // only a leap day between the two dates changes their distance
 		isLeapDay := func(d day) bool { return d.month == 2 && d.monthDay == 29 }
 		yearFromMarch := func(d day) int { return (d.year*12 + d.month - 3) / 12 }
 		if yearFromMarch(start) == yearFromMarch(dueDay) && !isLeapDay(dueDay) {
-			return true
+			return true // no end of February lies between them, so the rule can stay
 		}
 	}
 
@@ -74,19 +76,19 @@ func (r *Rule) shiftMonthDays(dueDay day, lead int) bool {
 	var inSameMonth, inPrevMonth bool // a start is in the month of its due date, or in the month before
 	for _, n := range setBits(explicit.monthDays[fromStart]) {
 		switch {
-		case n > shortestMonth || lead-n >= shortestMonth:
+		case n > shortestMonth || lead-n >= shortestMonth: // some months lack the due day or the start day
 			return false
 		case n > lead:
 			days[fromStart] |= 1 << (n - lead)
 			inSameMonth = true
-		default:
+		default: // the start counts back from the end of the previous month
 			days[fromEnd] |= 1 << (lead - n + 1)
 			inPrevMonth = true
 		}
 	}
 
 	for _, n := range setBits(explicit.monthDays[fromEnd]) {
-		if n+lead > shortestMonth {
+		if n+lead > shortestMonth { // in February the start would fall into the month before
 			return false
 		}
 		days[fromEnd] |= 1 << (n + lead)
@@ -112,7 +114,7 @@ func (r *Rule) shiftMonthDays(dueDay day, lead int) bool {
 	r.months = explicit.months
 	if inPrevMonth { // each month becomes the one before
 		januaryAsDecember := (r.months & (1 << time.January)) << 11
-		r.months = (r.months>>1)&^1 | januaryAsDecember
+		r.months = (r.months>>1)&^1 | januaryAsDecember // bit 0 is no month
 	}
 	return true
 }

@@ -47,7 +47,7 @@ func (r Rule) matchesOwnStart(n int) bool {
 // allows reports whether an occurrence is not after UNTIL. If the to-do or UNTIL has no time, only the dates are
 // compared.
 func (u until) allows(date time.Time, timeOfDay, tz string) bool {
-	if u.form == "" {
+	if u.form == "" { // the rule has no UNTIL
 		return true
 	}
 	clock, err := time.Parse("15:04", timeOfDay)
@@ -55,7 +55,7 @@ func (u until) allows(date time.Time, timeOfDay, tz string) bool {
 		return date.Format(time.DateOnly) <= u.at.Format(time.DateOnly)
 	}
 	wall := date.Add(time.Duration(clock.Hour())*time.Hour + time.Duration(clock.Minute())*time.Minute)
-	if u.form == untilUTC && tz != "" {
+	if u.form == untilUTC && tz != "" { // compare instants if both have a zone, and otherwise wall-clock times
 		if zone, err := due.Zone(tz); err == nil {
 			return !due.Instant(wall, zone).After(u.at)
 		}

@@ -60,8 +60,10 @@ const excludedDays = "EXDATE;VALUE=DATE:"
 // maxZoneDays is the most days by which the dates of one instant differ between time zones.
 const maxZoneDays = 2
 
-// SeriesOf returns the series of a to-do, with Anchor and Regular set. A rule that fits only one of the start and the due
-// date applies to that one. If the rule is invalid or lacks a date, SeriesOf returns an error and a series without a rule.
+// SeriesOf returns the series of a to-do: its repeat rule with the calendar data from its field x. Regular has the
+// dates that the rule gives the current occurrence. Moved has the occurrences that were rescheduled, by regular date.
+// Anchor says whether the rule gives starts or due dates. If the rule is invalid or lacks a date, SeriesOf returns an
+// error and a series without a rule.
 func SeriesOf(e *todo.Entry) (*Series, error) {
 	more := e.More.Get()
 	s, startTime, byClient := storedSeries(more.X)
@@ -88,6 +90,7 @@ func SeriesOf(e *todo.Entry) (*Series, error) {
 	s.rule = &rule
 	s.Anchor = s.chooseAnchor(byClient, more.RepeatFrom)
 
+	// StartShift is the days by which the start's own time zone changes its date. Drop a value that no longer fits.
 	if s.StartShift != 0 && !s.startShiftApplies(more.RepeatFrom) {
 		s.StartShift = 0
 	}
@@ -102,10 +105,11 @@ func datesOf(e *todo.Entry, startTime *string) Dates {
 	switch { // only a to-do with a due time has a start time
 	case more.Time != "" && startTime != nil:
 		d.StartTime = cmp.Or(*startTime, "00:00")
-	case more.Time != "" && more.Start != "":
+	case more.Time != "" && more.Start != "": // a start date without a time begins at midnight
 		d.StartTime = "00:00"
 	}
 
+	// An empty Start means the due date. Dates and times in these forms compare correctly as text.
 	startsAfterDue := e.Date != "" && cmp.Or(d.Start, d.Date)+d.StartTime > d.Date+d.Time
 	if startsAfterDue {
 		d.Start = ""
@@ -141,13 +145,15 @@ func storedSeries(text string) (s *Series, startTime *string, byClient bool) {
 		return s, nil, false
 	}
 	_ = json.Unmarshal([]byte(text), &x)
-	if x.Other == nil { // a node of format 1 removes occurrences, but not the series
+	// Moved describes the rescheduled occurrences in ical_other. A node of data format 1 may have removed those without
+	// updating ical_series.
+	if x.Other == nil {
 		s.Moved = nil
 	}
 
 	s.excluded = map[string]bool{}
 	for _, line := range x.Lines {
-		if list, ok := strings.CutPrefix(line, excludedDays); ok {
+		if list, ok := strings.CutPrefix(line, excludedDays); ok { // EXDATE;VALUE=DATE:20270104,20270111
 			for text := range strings.SplitSeq(list, ",") {
 				if day, err := time.Parse(untilDate, text); err == nil {
 					s.excluded[day.Format(time.DateOnly)] = true
@@ -158,9 +164,10 @@ func storedSeries(text string) (s *Series, startTime *string, byClient bool) {
 	return s, x.StartTime, x.As.Created != nil
 }
 
-// chooseAnchor decides whether the repeat rule applies to the start (StartRule) or to the due date. The latter is OwnRule
-// for a rule from the API, and DueRule for a calendar program's. The stored anchor decides if the rule fits both dates or
-// neither. byClient is true if a CalDAV client created the to-do.
+// chooseAnchor decides whether the repeat rule gives the start dates (StartRule), as RFC 5545 says, or the due dates.
+// The latter is OwnRule for a rule from the API, and DueRule for a calendar program's. For example, BYDAY=MO on a to-do
+// that starts on a Monday and is due on a Friday gives StartRule. s.Anchor is the stored choice, "" for none. byClient
+// is true if a CalDAV client created the to-do.
 func (s *Series) chooseAnchor(byClient bool, from todo.From) Anchor {
 	lead := s.Regular.leadDays()
 	if lead == 0 { // the start is on the due date
@@ -172,9 +179,9 @@ func (s *Series) chooseAnchor(byClient bool, from todo.From) Anchor {
 	switch {
 	case fitsStart && !fitsDue:
 		return StartRule
-	case s.Anchor == OwnRule, s.Anchor == "" && !byClient:
+	case s.Anchor == OwnRule, s.Anchor == "" && !byClient: // the rule came through the API
 		return OwnRule
-	case s.Anchor == DueRule, fitsDue && !fitsStart:
+	case s.Anchor == DueRule, fitsDue && !fitsStart: // some calendar programs count from the due date
 		return DueRule
 	case fitsDue && from == todo.FromDone: // a repeat from completion prefers the due date
 		return DueRule
@@ -201,10 +208,11 @@ func (s *Series) After(day string) iter.Seq2[Dates, Rule] {
 			return
 		}
 		rule := *s.rule
-		dates := s.Regular
-		lead := dates.leadDays()
+		dates := s.Regular       // the current occurrence, as if it was never rescheduled
+		lead := dates.leadDays() // from the start to the due date
 
-		// The rule counts in its own days, which may lie before the due dates.
+		// A calendar program's rule may give start dates, which lie daysEarlier before the due dates. Search in the
+		// rule's days, and convert each result back.
 		daysEarlier, clock := s.ruleTime(lead)
 		current := midnight(dayNumber(dates.Date) - daysEarlier)
 		passed := midnight(dayNumber(day) - daysEarlier)
@@ -214,7 +222,7 @@ func (s *Series) After(day string) iter.Seq2[Dates, Rule] {
 		}
 
 		for {
-			next, steps, ok := rule.next(current, passed, excluded)
+			next, steps, ok := rule.next(current, passed, excluded) // steps includes skipped matches
 			dueDate := next.AddDate(0, 0, daysEarlier)
 			if !ok || dueDate.Year() > lastYear {
 				return
@@ -222,7 +230,9 @@ func (s *Series) After(day string) iter.Seq2[Dates, Rule] {
 			if rule.count > 0 && steps >= rule.count { // COUNT is used up
 				return
 			}
-			if !rule.until.allows(next.AddDate(0, 0, -s.StartShift), clock, dates.TZ) { // past UNTIL
+			// Stop after UNTIL. Subtracting StartShift converts the day from the start's time zone to that of the due
+			// time.
+			if !rule.until.allows(next.AddDate(0, 0, -s.StartShift), clock, dates.TZ) {
 				return
 			}
 
@@ -258,6 +268,7 @@ func (s *Series) lastPassedDay(now time.Time) string {
 	if ok && s.Regular.Time != "" && dueToday.After(now) {
 		last--
 	}
+	// An occurrence that was postponed past now is still to come, so its original date must not count as over.
 	for regularDate, movedTo := range s.Moved {
 		if regularDate > s.Regular.Date && movedTo.Date+movedTo.Time > today+now.Format("15:04") {
 			last = min(last, dayNumber(regularDate)-1)
