@@ -40,11 +40,14 @@ func (g *group) processName(list, principal string) (name string) {
 	}
 	hasAccounts := g.replica.HasAccounts()
 	_ = g.replica.Read(func(v *fsm.View) { // Config.Fatal receives the error
+		// The stored name includes the owner. A principal without any right to the list gets no name.
 		if v.As(principal, g.now()) && v.May(list) != todo.NoRight {
 			name = v.Stored(list)
 		}
 	})
-	if isOwnList && name != "" && hasAccounts { // else the principal may be a person that this replica does not know yet
+	// Cache the owner's prefix, which saves a read for each write. A replica without accounts may only be behind, so
+	// its prefix could be wrong.
+	if isOwnList && name != "" && hasAccounts {
 		g.owners.add(principal, strings.TrimSuffix(name, list))
 	}
 	return name

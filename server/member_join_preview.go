@@ -71,6 +71,8 @@ func (n *Node) addPreview(answer *joining.Answer, caller peer.Identity, tokenID 
 		}
 
 		answer.Replaces = known && joinToken.Replace == member.ID
-		answer.IDTaken = known && !answer.Replaces // also if the keys are equal: the asking node is then an image of that member
+		// The ID is taken even if the caller has the member's key, because the caller is then a disk image of that
+		// member.
+		answer.IDTaken = known && !answer.Replaces
 	})
 }

@@ -45,8 +45,9 @@ func (o *oldCopies) ids() (ids []string) {
 	return ids
 }
 
-// admitOrClaim decides on a peer's connection as admit does. If the refused peer may run on an old copy of a member's
-// data folder, such as a disk image, it is sent a claim. That makes a copy that knows no peers refuse writes.
+// admitOrClaim returns why a peer's connection is refused, or nil. If the refused peer may run on an old copy of a
+// member's data folder, such as a disk image, the peer is sent a claim: a proof that this node belongs to its cluster.
+// The claim makes a copy that knows no peers refuse writes.
 func (n *Node) admitOrClaim(ctx context.Context, remote peer.Identity, inbound bool) *peer.Refused {
 	refused := n.admit(ctx, remote, inbound)
 	g := n.group()
@@ -54,8 +55,8 @@ func (n *Node) admitOrClaim(ctx context.Context, remote peer.Identity, inbound b
 		return refused
 	}
 
-	if refused.Reason == peer.Older {
-		g.oldCopies.note(remote)
+	if refused.Reason == peer.Older { // the peer has fewer log entries than it once reported
+		g.oldCopies.note(remote) // for the status
 	}
 	// An image has a removed key if its node was replaced since. A peer that calls learns of the refusal by itself.
 	mayBeImage := refused.Reason == peer.Older || refused.Reason == peer.Removed

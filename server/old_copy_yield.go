@@ -30,18 +30,19 @@ type acceptedClaim struct {
 // refuses writes for claimLasts.
 func (g *group) acceptClaim(claim *joining.Claim, call peer.Question) bool {
 	n, caller := g.node, call.From
-	if g.Leadership() == nil || !n.hasNoPeers() {
+	if g.Leadership() == nil || !n.hasNoPeers() { // a copy with peers is found out by their refusals instead
 		return false
 	}
+	// Only a member of this cluster that this node has never known can have joined after the copy was made.
 	if caller.Group != n.clusterName() || datadir.CheckID(caller.Node) != nil || g.hasKnownKey(caller) {
 		return false
 	}
-	if !claim.Proves(g.claimSecret(), n.identity(), call.Binding) {
+	if !claim.Proves(g.claimSecret(), n.identity(), call.Binding) { // the caller must know a secret of the cluster
 		return false
 	}
 
 	accepted := &acceptedClaim{member: caller.Node, noMajority: claim.NoMajority, at: time.Now()}
-	if g.currentClaim() == nil {
+	if g.currentClaim() == nil { // claims repeat about every second, so log only the first
 		n.log.Error("this node runs on an old copy of its data folder, so it refuses writes",
 			"peer", caller.Node, "next", accepted.explain(n.id))
 	}

@@ -29,13 +29,13 @@ func (n *Node) handleCall(from peer.Identity, kind uint8, body []byte, reply fun
 		g.ReplyLater(reply, func() []byte { return g.copies.handle(from.Node, kind, body) })
 	case calls.Chunk, calls.HasBackup, calls.Stage, calls.Restore:
 		g.ReplyLater(reply, func() []byte { return g.staging.Answer(kind, body) })
-	case calls.Member:
+	case calls.Member: // the peer asks what this node knows about the member named in body
 		m, _, _ := n.lookUpMember(string(body))
 		reply(calls.JSON(memberAnswer{Member: m, Promoted: g.Promoted(m), Votes: slices.Contains(g.VoterIDs(), m.ID)}))
-	case calls.OldCopy:
+	case calls.OldCopy: // the peer stops, because it runs on an old copy of its data folder
 		g.oldCopies.note(from)
 		reply(nil)
-	case calls.Removed:
+	case calls.Removed: // the peer says that this node was removed
 		n.onRemovalReport(from.Node)
 		for _, id := range n.otherVoters() { // their refusals confirm the removal
 			g.PingNow(id)

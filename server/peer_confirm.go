@@ -53,9 +53,9 @@ func (n *Node) confirmReplacement(ctx context.Context, remote peer.Identity) boo
 	ctx, cancel := context.WithTimeout(ctx, confirmTimeout)
 	defer cancel()
 	members := n.otherMembers()
-	members[remote.Node] = datadir.Peer{Folder: remote.Folder}
+	members[remote.Node] = datadir.Peer{Folder: remote.Folder} // so that the question covers the new key
 	n.removals.Ask(ctx, n.port.Ask, n.clusterName(), members, nil)
-	if ctx.Err() != nil { // a late report still disconnects the peer
+	if ctx.Err() != nil { // not all have answered, so ask on in the background; a late report disconnects the peer
 		n.tasks.Go(func() { n.askRemovalsAmong(members, nil) })
 	}
 	return !n.removals.Removed(ctx, remote.Folder, n.isRemoved)

@@ -63,7 +63,7 @@ func (p *Proposal) build(ctx context.Context, n ReadWriter, read ReadOptions) (t
 	}
 
 	view, err := n.Read(ctx, read)
-	for p.waitsForLeader(ctx, err) {
+	for p.waitsForLeader(ctx, err) { // a read gives up on an election sooner than the write would
 		view, err = n.Read(ctx, read)
 	}
 	if err != nil {

@@ -41,7 +41,7 @@ func (n *Node) ShouldServe(ctx context.Context, shared string) error {
 		if shared != n.ClusterAddress().Shared {
 			return nodeerr.Refuse(nodeerr.Conflict, "the cluster does not share this address: run 'sudo todod setup' on this machine")
 		}
-		n.lastHealthCheck.Store(&addressCheck{shared, time.Now()})
+		n.lastHealthCheck.Store(&addressCheck{shared, time.Now()}) // shows that keepalived runs on this machine
 	}
 
 	if !g.awaitFirstSearch(ctx) { // until then, it is unknown whether a recovered cluster has superseded this one
@@ -51,6 +51,7 @@ func (n *Node) ShouldServe(ctx context.Context, shared string) error {
 	if notReady == nil {
 		return nil
 	}
+	// Clients do better elsewhere if this disk hangs, another cluster has replaced this one, or a member is ready.
 	if g.CheckDisk() != nil || g.isSuperseded() || g.othersAreReady(ctx) {
 		return notReady
 	}

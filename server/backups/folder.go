@@ -55,8 +55,8 @@ func (s *Schedule) ownBackups() (own []ownFile, unfinished []string, err error) 
 		noHeader := err != nil
 		beforeFirstWrite := header.Rev == 0
 		switch {
-		case mine && !temporary && fileName(&header) == finalName:
-			empty := beforeFirstWrite && s.Epoch != nil
+		case mine && !temporary && fileName(&header) == finalName: // a file that somebody has renamed is left alone
+			empty := beforeFirstWrite && s.Epoch != nil // a schedule with Epoch ignores backups without data
 			own = append(own, ownFile{path, header.Made, header.Index, header.Epoch, empty})
 		case hasOwnTempName && mine,
 			hasOwnTempName && noHeader && s.isAbandoned(f): // a power failure may leave no header
@@ -67,6 +67,7 @@ func (s *Schedule) ownBackups() (own []ownFile, unfinished []string, err error) 
 	}
 
 	s.foreign.Store(foreign)
+	// The log index orders the backups even if a wrong clock has dated them.
 	slices.SortFunc(own, func(a, b ownFile) int { return cmp.Or(cmp.Compare(a.index, b.index), cmp.Compare(a.made, b.made)) })
 	return own, unfinished, nil
 }
@@ -106,7 +107,8 @@ func regularBackups(own []ownFile) (all []ownFile) {
 }
 
 // rotate keeps the newest s.Keep regular backups that are not known to be damaged, and deletes all older backups. It
-// does nothing unless a regular backup was made since the last rotation. The caller holds offSite.folderMu.
+// does nothing unless a regular backup was made since the last rotation. The caller holds offSite.folderMu. The extra
+// backup after a restore is not a regular one.
 func (s *Schedule) rotate() error {
 	if !s.rotationDue {
 		return nil

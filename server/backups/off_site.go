@@ -94,13 +94,15 @@ func (s *Schedule) runOffSite(ctx context.Context) {
 // cluster, because that copy could expire a good one.
 func (s *Schedule) copyOffSite(ctx context.Context) error {
 	cluster := s.Cluster()
+	// This file describes the last good copy, so that a restart does not repeat the copy. The record does not count if
+	// it is another cluster's, or names an empty backup from before the first write.
 	recordPath := filepath.Join(s.Dir, ".off-site-"+s.Node+".json")
 	var record offSiteRecord
 	stored, err := os.ReadFile(recordPath)
 	if err != nil || json.Unmarshal(stored, &record) != nil || record.Cluster != cluster || s.wasEmpty(record.Backup) {
 		record = offSiteRecord{} // the next copy replaces the file
 	}
-	s.offSite.publish(record)
+	s.offSite.publish(record) // for the status
 
 	newest := s.newestToCopy()
 	if newest == "" || newest == record.Backup {
@@ -151,11 +153,12 @@ func (s *Schedule) newestToCopy() string {
 	return name
 }
 
-// copyWithoutRotation calls Config.Copy, and deletes old backups only afterwards.
+// copyWithoutRotation calls Config.Copy, which copies the backup folder off site. The rotation, which deletes old
+// backups, waits until the end, so that no file disappears while it is copied.
 func (s *Schedule) copyWithoutRotation(ctx context.Context, cluster string) error {
 	o := &s.offSite
 	o.folderMu.Lock()
-	o.running = true
+	o.running = true // makeBackup skips the rotation meanwhile
 	o.folderMu.Unlock()
 
 	ctx, cancel := context.WithTimeout(ctx, offSiteTimeout)

@@ -197,7 +197,8 @@ func (s *Schedule) Run(ctx context.Context) {
 }
 
 // resume derives the start of the current interval, and the epoch that has a backup, from the files in the folder. If
-// the newest backup is missing or damaged, both are zero, so that a backup is due at once.
+// the newest backup is missing or damaged, both are zero, so that a backup is due at once. An epoch of the data lasts
+// from one restore to the next.
 func (s *Schedule) resume(ctx context.Context) {
 	s.memory.cluster = s.Cluster()
 	own, _ := s.readFolder(ctx)
@@ -206,7 +207,7 @@ func (s *Schedule) resume(ctx context.Context) {
 	good := s.newestVerified.Load()
 	newestIsGood := good != nil && good.path == own[len(own)-1].path
 	if newestIsGood {
-		regular := regularBackups(own)
+		regular := regularBackups(own) // without the extra backups after restores, which begin no interval
 		intervalStart = time.UnixMilli(regular[len(regular)-1].made)
 		if s.Epoch != nil && !s.justJoined() { // a node that has just joined makes an extra backup
 			coveredEpoch = good.epoch
@@ -269,8 +270,9 @@ func (s *Schedule) makeBackup(ctx context.Context, intervalOver, extra bool) err
 		return err
 	}
 
-	s.memory.damaged.Delete(path) // two of the same second may have one name
+	s.memory.damaged.Delete(path) // the new file may have replaced a damaged backup of the same second
 	s.newestVerified.Store(&goodBackup{path, info.Group, info.Made, info.Epoch, info.Entries})
+	// Each restore begins a new epoch of the data. coveredEpoch is the epoch that has a backup.
 	if s.Epoch != nil {
 		extra = extra || info.Epoch != s.coveredEpoch.Load() // a restore may have come in between
 		s.coveredEpoch.Store(info.Epoch)
@@ -285,7 +287,8 @@ func (s *Schedule) makeBackup(ctx context.Context, intervalOver, extra bool) err
 	default: // a signal waits already, or nothing is copied
 	}
 
-	_, _ = s.readFolder(ctx) // so that the note has the new file before the old ones go
+	// Record the new file before the old ones are deleted. Otherwise all known backups might seem to have vanished.
+	_, _ = s.readFolder(ctx)
 	s.rotationDue = !extra
 	if s.offSite.running { // the off-site copy reads the folder, and rotates when it ends
 		return nil

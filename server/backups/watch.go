@@ -87,6 +87,7 @@ func (s *Schedule) watchFolder(ctx context.Context) {
 	}
 
 	s.memory.mu.Lock()
+	// gone has the former backups if all of them have disappeared, as when a disk is not mounted.
 	gone := s.memory.note.Gone
 	s.memory.mu.Unlock()
 	exists := func(f notedFile) bool {
@@ -97,7 +98,7 @@ func (s *Schedule) watchFolder(ctx context.Context) {
 	good := s.newestVerified.Load()
 	changed := good != nil && !unchanged(good.path, s.memory.verified)
 	if changed {
-		s.newestVerified.Store(nil)
+		s.newestVerified.Store(nil) // so that readFolder verifies the files again
 	} else if !slices.ContainsFunc(gone, exists) {
 		return
 	}
@@ -106,11 +107,12 @@ func (s *Schedule) watchFolder(ctx context.Context) {
 	// --backup-command that moves each file away would cause backups without end.
 	_, err := s.readFolder(ctx)
 	wereGone := len(gone) > 0
-	if err != nil || s.Gone() != wereGone {
+	if err != nil || s.Gone() != wereGone { // the folder is unreadable, or the backups have just vanished or returned
 		s.coveredEpoch.Store(0)
 		return
 	}
 
+	// The folder still has backups, but the one that was the newest good one is deleted or damaged.
 	newestLost := changed && !s.Gone() && s.lastGood() != *good
 	if newestLost && s.memory.replacedIn != s.interval.Load() { // replace at most one backup in each interval
 		s.memory.replacedIn = s.interval.Load()
@@ -135,6 +137,7 @@ func (s *Schedule) readFolder(ctx context.Context) ([]ownFile, error) {
 	if good != nil {
 		s.memory.verified, _ = os.Stat(good.path) // without it, the next step verifies the file again
 	}
+	// Without a listing or a cluster ID, own is empty although the backups may still be there.
 	if err == nil && s.Cluster() != "" {
 		if err := s.changeNote(func(n *note) { n.update(s.Cluster(), s.Dir, own, noneKnown) }); err != nil {
 			s.Log.Warn("the backups were not noted", "err", err)
@@ -165,9 +168,9 @@ func (s *Schedule) newestGood(ctx context.Context, own []ownFile) *goodBackup {
 	return nil
 }
 
-// update records the backups in the folder. It resets the note if the cluster or --backup-dir has changed. noneKnown is true if the
-// schedule had no good backup before this scan. A file that is newer than all recorded ones then shows that an older release ran
-// meanwhile. That release rotates backups too, so the missing files do not count as gone.
+// update records own, the backups now in the folder, in n.Files. If all earlier backups have disappeared at once, as
+// when a disk is not mounted, n.Gone keeps their names for an alert. noneKnown is true if the schedule had no good
+// backup before this scan, as after a start.
 func (n *note) update(cluster, dir string, own []ownFile, noneKnown bool) {
 	var files []notedFile
 	for _, f := range own {
@@ -177,10 +180,12 @@ func (n *note) update(cluster, dir string, own []ownFile, noneKnown bool) {
 	isNewerThanNoted := func(f notedFile) bool {
 		return !slices.ContainsFunc(n.Files, func(noted notedFile) bool { return noted.Made >= f.Made })
 	}
+	// A newer file that was never noted shows that an older release ran meanwhile. That release deletes old backups
+	// too, so the missing files do not count as gone.
 	rotatedByOlderRelease := noneKnown && slices.ContainsFunc(files, isNewerThanNoted)
 	switch {
 	case n.Cluster != cluster || n.Dir != dir || slices.ContainsFunc(n.Gone, isPresent):
-		n.Gone = nil
+		n.Gone = nil // the note was about another cluster or folder, or a missing backup has returned
 	case len(n.Gone) == 0 && !rotatedByOlderRelease && !slices.ContainsFunc(n.Files, isPresent): // all noted backups have disappeared
 		n.Gone = n.Files
 	}
@@ -202,8 +207,8 @@ func (s *Schedule) changeNote(change func(*note)) error {
 		}
 	}
 	change(&m.note)
-	m.gone.Store(len(m.note.Gone) > 0)
-	text, _ := json.Marshal(m.note) // strings and numbers always have a JSON form
+	m.gone.Store(len(m.note.Gone) > 0) // for Schedule.Gone, which takes no lock
+	text, _ := json.Marshal(m.note)    // strings and numbers always have a JSON form
 	if string(text) == m.stored {
 		return nil
 	}

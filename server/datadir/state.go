@@ -127,6 +127,7 @@ func (f *Folder) readState(id string) error {
 
 	state := &f.State
 	err = json.Unmarshal(b, state)
+	// Format 0, the oldest layout, has the field Version in place of Format. A file with neither is damaged.
 	isFormat0 := state.Format == 0 && state.Version > 0
 	if typeErr, ok := errors.AsType[*json.UnmarshalTypeError](err); ok && isFormat0 && strings.HasPrefix(typeErr.Field, "peers") {
 		state.Peers = nil // format 0 stored plain addresses

@@ -90,7 +90,7 @@ func inspect(node stoppedNode) (info *Info, err error) {
 	if info.Interrupted() { // a recovery has left a mix of old and new files
 		return info, nil
 	}
-	if node.Format == 0 {
+	if node.Format == 0 { // the oldest layout has other files
 		return inspectFormat0(node.Folder, info)
 	}
 
@@ -113,7 +113,9 @@ func inspect(node stoppedNode) (info *Info, err error) {
 	info.entries = log.Entries
 	info.Lost = Loss{log.Lost, log.LostTo}
 	info.logError = log.Damage
-	if info.Lost.From != 0 && info.damage != errForeignReplica { // the log explains the loss
+	// Only one damage is reported. The log's comes first if entries are lost, unless a foreign replica explains the
+	// gap.
+	if info.Lost.From != 0 && info.damage != errForeignReplica {
 		info.damage = cmp.Or(logDamage(log.Damage), info.damage)
 	}
 	info.damage = cmp.Or(info.damage, logDamage(log.Damage))
@@ -151,8 +153,8 @@ func (s *Info) readReplica(f stoppedNode) (err error) {
 	switch {
 	case err != nil && !f.Has(datadir.ReplicaFile):
 		damage = errDamagedReplica
-		err = nil // a missing replica counts as damage
-		s.loseReplica()
+		err = nil       // a missing replica counts as damage
+		s.loseReplica() // the recovery begins with an empty one
 	case errors.Is(err, fsm.ErrCorrupt) && badblock.Is(err):
 		s.unreadable = cmp.Or(s.unreadable, errUnreadableReplica)
 		damage = errUnreadableReplica
@@ -165,7 +167,7 @@ func (s *Info) readReplica(f stoppedNode) (err error) {
 		damage = errForeignReplica
 		s.loseReplica()
 	}
-	s.damage = cmp.Or(s.damage, damage)
+	s.damage = cmp.Or(s.damage, damage) // damage that was found earlier stays the one to report
 	return err
 }
 

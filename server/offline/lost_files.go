@@ -63,15 +63,16 @@ func (s *Info) logReaches(dir string, index uint64) bool {
 // copyReplica copies what a recovery can use of the replica to the folder dir.
 func (r *Recovery) copyReplica(info *Info, dir string) error {
 	switch {
-	case info.replicaLost:
+	case info.replicaLost: // the recovery begins with an empty replica
 		return nil
-	case info.replicaSalvaged:
+	case info.replicaSalvaged: // the file is damaged, but at most attachments are lost
 		_, _, err := salvageReplica(r.node.Dir, dir)
 		return err
 	}
 	from, to := filepath.Join(r.node.Dir, datadir.ReplicaFile), filepath.Join(dir, datadir.ReplicaFile)
 	err := copyFile(from, to)
-	if badblock.Is(err) && !info.Format0() { // the replica passed its check, so the block is a free one
+	// The replica has passed its check, so an unreadable block holds no data. Format 0, the oldest layout, is excepted.
+	if badblock.Is(err) && !info.Format0() {
 		return copyAroundBadBlocks(from, to)
 	}
 	return err

@@ -22,7 +22,8 @@ import (
 const migratedVersion = 2
 
 // Migrate brings the folder of a stopped single node from format 0 to the current format, or finishes an interrupted
-// migration. It returns nil, nil if there is no folder of format 0. Errors are those of Recover.
+// migration. It returns nil, nil if there is no folder of format 0. Errors are those of Recover. A migration uses the
+// steps of a recovery: it prepares new files, and exchanges the old ones for them.
 func (r *Recovery) Migrate(data, id string) (done *Recovered, err error) {
 	if r.node.Folder, err = datadir.OpenStopped(data, id); err != nil {
 		return nil, nil // datadir.Open reports what is wrong
@@ -33,7 +34,7 @@ func (r *Recovery) Migrate(data, id string) (done *Recovered, err error) {
 	switch {
 	case f.Format != 0:
 		return nil, nil
-	case f.Phase == datadir.Recovering:
+	case f.Phase == datadir.Recovering: // only the exchange is left to do
 		return r.exchange()
 	}
 	if err := f.Check(); err != nil {
@@ -43,7 +44,7 @@ func (r *Recovery) Migrate(data, id string) (done *Recovered, err error) {
 	r.migrating = true
 	if f.Phase == datadir.Member {
 		err = r.prepareNewCluster()
-	} else { // it has acknowledged no write
+	} else { // a node outside a cluster has acknowledged no write, so it starts over without data
 		err = r.prepareJoin(f.Targets)
 	}
 	if err != nil {

@@ -35,7 +35,7 @@ func verify(data, id string) (*Verified, error) {
 	}
 
 	verified := &Verified{}
-	if f.Format == 0 {
+	if f.Format == 0 { // the oldest layout has other files, which only inspect reads
 		if verified.Info, err = inspect(stoppedNode{Folder: f}); err != nil {
 			return nil, err
 		} else if verified.format0 != nil {

@@ -85,7 +85,7 @@ func Ask(
 
 // answerJoin answers the question of a node that is not admitted.
 func (p *Port) answerJoin(conn secureConn, request *hello) error {
-	if request.from.Folder != conn.peerKeyHash() {
+	if request.from.Folder != conn.peerKeyHash() { // a folder ID is the hash of the node's TLS key
 		return refuse(UnknownKey, "the node that calls itself %s uses a different key than it claims", request.from.Node)
 	}
 	conn.SetDeadline(time.Now().Add(joinTimeout))
@@ -95,7 +95,7 @@ func (p *Port) answerJoin(conn secureConn, request *hello) error {
 	if request.text == "" { // an empty question asks for the caller's IP address
 		answer.text, _, _ = net.SplitHostPort(conn.RemoteAddr().String())
 	} else if p.cfg.Answer != nil {
-		binding, err := conn.binding()
+		binding, err := conn.binding() // ties the proof of a secret to this TLS connection
 		if err != nil {
 			return err
 		}

@@ -31,6 +31,7 @@ func watchPath(conn net.Conn) error {
 	if err := c.SetKeepAliveConfig(probes); err != nil {
 		return err
 	}
+	// Keepalive probes are sent only on an idle connection, so unacknowledged data needs a limit of its own.
 	if raw, ok := conn.(syscall.Conn); ok {
 		return boundUnacked(raw, pathTimeout)
 	}

@@ -183,7 +183,7 @@ func (p *Port) Disconnect(unwanted func(folder string) bool) (kept map[string]bo
 
 	kept = map[string]bool{}
 	check := func(conn io.Closer, peer Identity) {
-		if peer.Folder != "" && unwanted(peer.Folder) {
+		if peer.Folder != "" && unwanted(peer.Folder) { // the folder is unknown during the handshake
 			conn.Close()
 		} else {
 			kept[peer.Node] = true
@@ -252,7 +252,7 @@ func (p *Port) admit(conn secureConn) {
 	}
 
 	host, _, _ := net.SplitHostPort(conn.RemoteAddr().String())
-	if !p.makeRoom(host) {
+	if !p.makeRoom(host) { // too many handshakes are in progress
 		conn.Close()
 		return
 	}
@@ -262,10 +262,10 @@ func (p *Port) admit(conn secureConn) {
 	p.goroutines.Go(func() {
 		h, err := p.serverHandshake(conn)
 		member := ""
-		if err == nil && h.kind != streamJoin {
+		if err == nil && h.kind != streamJoin { // anybody may open a join stream, which ends with the handshake
 			member = h.from.Node
 		}
-		p.endHandshake(conn, member)
+		p.endHandshake(conn, member) // a member's host is exempt from the limit per host from now on
 		if err != nil {
 			host, _, _ := net.SplitHostPort(conn.RemoteAddr().String()) // the source port varies
 			p.logRefusal("refused a connection", host, err)

@@ -35,6 +35,7 @@ func (t *Transport) sendHeartbeat(
 	resp *raft.AppendEntriesResponse,
 ) (err error) {
 	var roundTrip time.Duration
+	// An early heartbeat stands in for this one only if it is recent and of the same term.
 	if early := follower.early.Swap(nil); early != nil && early.req.Term == req.Term && time.Since(early.sent) < t.cfg.ElectionTimeout {
 		<-early.done
 		*resp, roundTrip, err = early.resp, early.trip, early.err

@@ -33,8 +33,9 @@ func (t *Transport) Heartbeat(rpc raft.RPC) {
 	}
 }
 
-// handleInPlace handles a heartbeat that changes nothing, and returns false for any other. Raft's term cannot change
-// meanwhile, because Raft stores a new term in the log before it uses it.
+// handleInPlace handles a heartbeat outside Raft's main goroutine, where it need not wait for the disk. That is safe
+// only at a follower of the same term, whose role and term the heartbeat cannot change. Otherwise the result is false.
+// The lock holds the term still, because Raft stores a new term in the log before it uses it.
 func (t *Transport) handleInPlace(rpc raft.RPC) bool {
 	r := t.raft.Load()
 	req, ok := rpc.Command.(*raft.AppendEntriesRequest)

@@ -37,8 +37,9 @@ type Contradiction struct {
 	Applied    Position `json:"applied"`      // the last entry of this node's replica
 }
 
-// Agrees reports whether entries of a leader's log fit this node's replica. If they do not, and the leader is not known to be deposed,
-// it calls Config.Contradicted, once. It returns false from then on. It may be called concurrently.
+// Agrees reports whether one log could hold both a leader's entries and this node's last applied entry. If not, the
+// leader is deposed or has lost committed entries. A loss is reported once to Config.Contradicted, which stops the
+// node, and all later calls return false. Agrees may be called concurrently.
 func (t *Transport) Agrees(leader string, term uint64, entries ...Position) bool {
 	var applied Position
 	applied.Index, applied.Term = t.cfg.Replica.LastEntry()
@@ -46,8 +47,8 @@ func (t *Transport) Agrees(leader string, term uint64, entries ...Position) bool
 		if !entry.conflictsWith(applied) {
 			continue
 		}
-		// A leader has the entries that were committed up to its term. This node stores a term before it applies what was committed
-		// in it, so its term is read after the replica.
+		// A leader of an older term may rightly lack entries that were committed later. This node stores a term before
+		// it applies what was committed in that term, so the term is read after the replica.
 		deposed := term < max(t.cfg.Log.Term.Load(), applied.Term)
 		if !deposed && t.contradicted.CompareAndSwap(false, true) {
 			t.cfg.Contradicted(Contradiction{Leader: leader, LeaderTerm: term, Entry: entry, Applied: applied})

@@ -30,7 +30,7 @@ func (t *Transport) skipSnapshot(rpc raft.RPC, req *raft.InstallSnapshotRequest)
 // ever applied, there may be no such entry.
 func (t *Transport) answerOld(req *raft.InstallSnapshotRequest) *raft.InstallSnapshotResponse {
 	r := t.raft.Load()
-	if req.Term != r.CurrentTerm() || r.State() != raft.Follower {
+	if req.Term != r.CurrentTerm() || r.State() != raft.Follower { // Raft itself must handle a change of term or role
 		return nil
 	}
 	var entry raft.Log
@@ -42,15 +42,16 @@ func (t *Transport) answerOld(req *raft.InstallSnapshotRequest) *raft.InstallSna
 	applied, _ := t.cfg.Replica.Applied()
 	first, err1 := t.cfg.Log.FirstIndex()
 	last, err2 := t.cfg.Log.LastIndex()
-	if err1 != nil || err2 != nil || applied < req.LastLogIndex {
+	if err1 != nil || err2 != nil || applied < req.LastLogIndex { // a snapshot that is ahead of the replica is needed
 		return nil
 	}
 
+	// The replica has all that the snapshot has, so installing it could only drop acknowledged entries.
 	logEmpty := last == 0
 	inLog := first <= req.LastLogIndex && req.LastLogIndex <= last
 	endsAtSnapshot := logEmpty && applied == req.LastLogIndex
 	canContinue := inLog || endsAtSnapshot
-	if canContinue || logEmpty || applied >= first {
+	if canContinue || logEmpty || applied >= first { // applied >= first: the log has an entry in common with the leader
 		t.cfg.Logger.Info("ignored a snapshot that is older than the replica", "index", req.LastLogIndex, "applied", applied)
 		return &raft.InstallSnapshotResponse{Term: req.Term, Success: canContinue}
 	}

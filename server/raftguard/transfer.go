@@ -18,11 +18,13 @@ import (
 
 var errNoAnswer = errors.New("the peer does not answer")
 
-// TimeoutNow tells a node to start an election. It waits for an election timeout at most.
+// TimeoutNow tells a node to start an election. It waits for an election timeout at most, because the leader proposes
+// nothing meanwhile.
 func (t *Transport) TimeoutNow(id raft.ServerID, to raft.ServerAddress, req *raft.TimeoutNowRequest, resp *raft.TimeoutNowResponse) error {
 	answer := make(chan error, 1)
-	var got raft.TimeoutNowResponse
+	var got raft.TimeoutNowResponse // not resp, which a late answer must not change after the return
 	go func() {
+		// A pooled connection may have died with the node's last process, so such a failure is retried.
 		answer <- retryStale(func() error { return t.NetworkTransport.TimeoutNow(id, to, req, &got) })
 	}()
 	timeout := time.NewTimer(t.cfg.ElectionTimeout)

@@ -43,7 +43,7 @@ func (s *logStore) GetLog(index uint64, log *raft.Log) error {
 // by its last entry.
 func (t *Transport) fitEntries(req *raft.AppendEntriesRequest) *raft.AppendEntriesRequest {
 	fitted := *req
-	defer boundCommit(&fitted)
+	defer boundCommit(&fitted) // later entries in this node's log may come from a deposed leader
 	appliedIndex, appliedTerm := t.cfg.Replica.LastEntry()
 	if len(req.Entries) == 0 || req.PrevLogEntry >= appliedIndex {
 		return &fitted
@@ -53,6 +53,7 @@ func (t *Transport) fitEntries(req *raft.AppendEntriesRequest) *raft.AppendEntri
 	if err != nil || logReachesBack {
 		return &fitted
 	}
+	// Applied entries are committed, so the leader has the same ones, and they need no comparison.
 	alreadyApplied := min(appliedIndex-req.PrevLogEntry, uint64(len(req.Entries)))
 	fitted.PrevLogEntry, fitted.PrevLogTerm = appliedIndex, appliedTerm
 	fitted.Entries = req.Entries[alreadyApplied:]

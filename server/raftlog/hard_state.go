@@ -134,8 +134,9 @@ func (l *Log) put(key, value []byte) error {
 	return l.entries.AdvanceStamp()
 }
 
-// SetUint64 stores the current term durably, and waits while Term is locked. The term of a vote is only held in memory, until
-// Set has stored the candidate.
+// SetUint64 implements raft.StableStore. It stores the current term durably, and waits while Term is locked. The term
+// of a vote is only held in memory until Set has stored the candidate. Otherwise a crash in between would pair the new
+// term with the candidate of an earlier vote.
 func (l *Log) SetUint64(key []byte, value uint64) error {
 	b := binary.BigEndian.AppendUint64(nil, value)
 	if bytes.Equal(key, voteTermKey) {
@@ -148,7 +149,7 @@ func (l *Log) SetUint64(key []byte, value uint64) error {
 		return l.store(key, b)
 	}
 	if l.Term.Load() == value {
-		return nil // also for a heartbeat, whose handler holds the lock
+		return nil // before the lock, because a heartbeat's handler gets here while it holds the lock
 	}
 	l.Term.Lock()
 	defer l.Term.Unlock()

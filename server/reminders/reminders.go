@@ -78,7 +78,8 @@ func Run(ctx context.Context, l Leader) {
 // pollPause is the minimum interval between reads of the replica, which may change thousands of times a second.
 const pollPause = 50 * time.Millisecond
 
-// wait blocks until d has passed, ctx ends, or wake or newer is signaled. It ignores newer during the first pollPause.
+// wait blocks until d has passed, ctx ends, or wake or newer is signaled. newer signals a change of the replica, which
+// may happen thousands of times a second, so newer is ignored during the first pollPause.
 func wait(ctx context.Context, d time.Duration, newer, wake <-chan struct{}) {
 	pause := time.NewTimer(min(d, pollPause))
 	defer pause.Stop()

@@ -89,6 +89,7 @@ func (r *scheduler) run(ctx context.Context) {
 func (r *scheduler) update(state *fsm.ReminderState) error {
 	previousClocks := r.clocks
 	r.clocks = state.Clocks
+	// MarkRev is the last revision that may have moved an alarm. Clocks counts changes of people's time preferences.
 	if state.Epoch == r.epoch && state.MarkRev <= r.rev && state.Clocks == previousClocks {
 		r.rev = max(r.rev, state.Rev) // nothing has changed that concerns alarms
 		return nil
@@ -96,7 +97,7 @@ func (r *scheduler) update(state *fsm.ReminderState) error {
 
 	return r.Replica.Read(func(v *fsm.View) {
 		// A person's preferences, such as the time of reminders, move the alarms of whole lists.
-		moved, known := v.ListsWithNewClocks(previousClocks)
+		moved, known := v.ListsWithNewClocks(previousClocks) // known is false if any list may be affected
 		for _, name := range moved {
 			r.readList(v, name, allEntries)
 		}
@@ -171,9 +172,10 @@ func (r *scheduler) readList(v *fsm.View, name string, id uint64) {
 	}
 
 	next := never
+	// Ringing visits the entries that may ring, from the ID id on. The watermark says which alarms have rung already.
 	v.Ringing(name, id, func(e *todo.Entry, watermark todo.Watermark) bool {
 		if id != allEntries && e.ID != id {
-			return false
+			return false // the wanted entry cannot ring, so the visit began after it
 		}
 		if a, ok := alarm.Next(e, watermark, clock); ok {
 			next = min(next, a.At)
@@ -193,7 +195,8 @@ func (r *scheduler) readList(v *fsm.View, name string, id uint64) {
 	r.schedule(scheduled, min(next, scheduled.next))
 }
 
-// schedule schedules the next check of a list.
+// schedule sets the next check of a list to next, in Unix ms, and updates the list's place in the queue. With never,
+// the list leaves the queue.
 func (r *scheduler) schedule(l *list, next int64) {
 	l.next = next
 	queued := l.index >= 0
@@ -205,7 +208,7 @@ func (r *scheduler) schedule(l *list, next int64) {
 	case next != never:
 		heap.Push(&r.queue, l)
 	}
-	if next == never && !l.firing {
+	if next == never && !l.firing { // a list with a command in flight is scheduled again by the result
 		delete(r.lists, l.name)
 	}
 }
@@ -238,7 +241,7 @@ func (r *scheduler) fire(l *list, now time.Time) error {
 	err := r.Replica.Read(func(v *fsm.View) {
 		stored, ok := v.List(l.name)
 		command.Num = stored.Num
-		if !ok {
+		if !ok { // the list was deleted, so nothing is due
 			return
 		}
 		clock := due.ClockOf(&stored, v.RemindAt(l.name))
@@ -248,7 +251,7 @@ func (r *scheduler) fire(l *list, now time.Time) error {
 				a.Date = strings.Clone(a.Date) // the original is only valid during the view
 				command.Alarms = append(command.Alarms, fsm.EntryAlarm{ID: e.ID, Rev: e.Rev, Alarm: a})
 			}
-			if ok {
+			if ok { // the entry has a later alarm
 				out.next = min(out.next, next.At)
 			}
 			return len(command.Alarms) < maxFire
@@ -263,13 +266,14 @@ func (r *scheduler) fire(l *list, now time.Time) error {
 		return nil
 	}
 	if len(command.Alarms) >= maxFire {
-		out.next = l.next // there may be more
+		out.next = l.next // more alarms may be due, so the list stays due
 	}
 
 	l.firing = true
 	r.firesInFlight++
 	r.schedule(l, never)
 	out.sent = command.Alarms
+	// The callback runs in any goroutine, so it only hands the result to the scheduler's loop.
 	r.Propose(fsm.TypeFire, l.name, command.Encode(), func(res fsm.Result, err error) {
 		out.res, out.err = res, err
 		r.mu.Lock()
@@ -296,8 +300,8 @@ func (r *scheduler) handleResults() {
 		out := &results[i]
 		out.list.firing = false
 		r.firesInFlight--
-		next := min(out.next, out.list.next)
-		rang := out.res.Value // how many alarms rang
+		next := min(out.next, out.list.next) // a change during the command may have set an earlier alarm
+		rang := out.res.Value                // how many alarms rang
 		switch {
 		case out.err != nil:
 			r.Log.Warn("reminders did not ring yet, trying again", "err", out.err)

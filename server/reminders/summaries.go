@@ -29,7 +29,7 @@ func (l *Leader) sendSummaries(ctx context.Context) {
 			planned = state
 			next = 0 // after a restore or a changed preference, read the plans now
 		}
-		now, pause := l.trustedNow(&jumps)
+		now, pause := l.trustedNow(&jumps) // pause is 0 unless the clock cannot be trusted yet
 		if pause == 0 && next <= now.UnixMilli() {
 			var err error
 			if next, err = l.sendDueSummaries(ctx, now); err != nil {
@@ -56,8 +56,8 @@ func (l *Leader) sendDueSummaries(ctx context.Context, now time.Time) (next int6
 			zone = time.UTC
 		}
 		year, month, day := now.In(zone).Date()
-		today := time.Date(year, month, day, 0, 0, 0, 0, time.UTC)
-		timeOfDay := due.ClockOf(&todo.List{}, plan.At).Morning
+		today := time.Date(year, month, day, 0, 0, 0, 0, time.UTC) // the person's local date; due.Instant applies the zone
+		timeOfDay := due.ClockOf(&todo.List{}, plan.At).Morning    // parses a time such as "07:30"
 		dueAt := due.Instant(today.Add(timeOfDay), zone)
 
 		if dueAt.After(now) {
@@ -66,7 +66,7 @@ func (l *Leader) sendDueSummaries(ctx context.Context, now time.Time) (next int6
 		}
 		next = min(next, due.Instant(today.AddDate(0, 0, 1).Add(timeOfDay), zone).UnixMilli())
 		sentToday := today.Format(time.DateOnly) <= plan.Last
-		dueBeforePlanned := dueAt.UnixMilli() <= plan.Since
+		dueBeforePlanned := dueAt.UnixMilli() <= plan.Since // Since is when the time was chosen, or a backup restored
 		if sentToday || dueBeforePlanned {
 			continue
 		}

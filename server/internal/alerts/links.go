@@ -23,7 +23,8 @@ func LinkCheck() Check {
 	}
 }
 
-// findCutLinks marks voters as unfit until all remaining voters reach each other. So "can lose" is never too high.
+// findCutLinks reports voters that are up but cannot reach each other. It marks the voter with the worst links as unfit
+// until all remaining voters reach each other. So the status never overstates how many nodes the cluster can lose.
 func findCutLinks(members []consensus.Member) (found []Problem) {
 	remaining := slices.DeleteFunc(slices.Clone(members), func(m consensus.Member) bool { return !m.Voter })
 	for {

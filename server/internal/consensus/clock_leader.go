@@ -40,7 +40,8 @@ func (l *Leadership) timestamp() (int64, error) {
 
 // timeChange returns why the time of the cluster must be set before a log entry with this stamp, or 0. The reason is
 // that a majority's clocks undo an earlier jump, or that the time jumps forward, with or without a second voter's
-// confirmation.
+// confirmation. An unconfirmed jump is held: it does not count for deletion by age, so that one wrong clock cannot
+// empty the trash.
 func (g *Group) timeChange(clock *clockState, stamp int64) fsm.TimeReason {
 	logged := g.replica.Time()
 	switch {
@@ -57,7 +58,8 @@ func (g *Group) timeChange(clock *clockState, stamp int64) fsm.TimeReason {
 	return 0
 }
 
-// setTime commits a change of the time, bypassing the proposer that waits for it.
+// setTime commits a change of the cluster's time, and logs a step back or a jump. It calls Raft directly, because it
+// runs inside the proposer, which would otherwise wait for itself.
 func (l *Leadership) setTime(change fsm.SetTime) error {
 	g := l.g
 	cmd := change.Command("")
@@ -73,6 +75,7 @@ func (l *Leadership) setTime(change fsm.SetTime) error {
 	case to.Before(from):
 		g.log.Warn("set the time of the cluster back", "was", from, "now", to)
 	case to.Sub(from) > minJump:
+		// A jump that only one voter's clock shows is held: it does not count yet for deletion by age.
 		g.log.Info("the time of the cluster jumped", "was", from, "now", to, "held", change.Why == fsm.TimeJumped)
 	}
 	return nil

@@ -108,7 +108,7 @@ func (f *forwarder) takeBatch() []*pipeline.Request {
 func (f *forwarder) send(batch []*pipeline.Request) {
 	g := f.g
 	leader, ok := g.leader()
-	if !ok || leader.local != nil {
+	if !ok || leader.local != nil { // there is no leader, or this node leads by now; the callers retry
 		for _, req := range batch {
 			req.Fail(nodeerr.Refuse(nodeerr.NoLeader, "the leader changed before the write was sent"))
 		}

@@ -47,7 +47,7 @@ func (w *write) awaitAnswer(ctx context.Context, req *pipeline.Request, answered
 	}
 
 	if extraTime := transferTime(w.cmd.Size()); extraTime > 0 && errors.Is(ctx.Err(), context.DeadlineExceeded) {
-		select { // a dead link ends this too, with the leadership or with the call to the leader
+		select { // if the link is dead, the leadership or the call to the leader ends, which answers the request
 		case a := <-answered:
 			return a.res, a.err
 		case <-time.After(extraTime):

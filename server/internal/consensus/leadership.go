@@ -82,6 +82,8 @@ func (g *Group) endLeadership(l *Leadership) {
 // that command reaches every state machine, so reads can wait for the commit index to be applied.
 func (l *Leadership) run() {
 	g := l.g
+	// Give up if the leadership ends during the wait for the peers' clocks, or if this node runs on an old copy of its
+	// data.
 	if !l.awaitClocks() || !g.mayTakeOffice(l.ctx) {
 		return
 	}
@@ -91,8 +93,8 @@ func (l *Leadership) run() {
 	}
 
 	l.membersIndex, _ = g.replica.Applied() // all changes of members by earlier leaders are applied now
-	l.raiseFirstVersion()
-	l.stampsTime.Store(true)
+	l.raiseFirstVersion()                   // so that a new cluster has the newest rules from its first write on
+	l.stampsTime.Store(true)                // the replica now has the newest time, so log entries can carry one
 	l.logTimeChange()
 
 	g.leadership.Store(l) // reads and writes can use it from here on
@@ -172,9 +174,10 @@ func (l *Leadership) propose(ctx context.Context, typ fsm.Type, payload []byte) 
 	return l.Propose(ctx, fsm.Command{Type: typ, Version: 1, Payload: payload})
 }
 
-// Propose proposes a command of the leader itself and waits for the result. It has no session, and passes no list process.
+// Propose proposes a command of the leader itself and waits for the result. Unlike a client's write, the command goes
+// straight to the proposer, and has no session that would detect a duplicate.
 func (l *Leadership) Propose(ctx context.Context, cmd fsm.Command) (fsm.Result, error) {
-	if err := l.g.checkVersion(&cmd); err != nil {
+	if err := l.g.checkVersion(&cmd); err != nil { // every member must be able to apply the command
 		return fsm.Result{}, err
 	}
 	answered := make(chan answer, 1)

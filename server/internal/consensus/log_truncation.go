@@ -29,7 +29,7 @@ func (g *Group) truncateLog() {
 		}
 		lastTried = last
 		trailing := g.trailingEntries(first, last)
-		if trailing == 0 {
+		if trailing == 0 { // the log cannot be read
 			continue // reported by the log itself
 		}
 		if keepFrom != 0 { // keep no expired entry, but at least the last one
@@ -52,11 +52,11 @@ func (g *Group) snapshot(ctx context.Context, trailing uint64) error {
 	}
 
 	g.reloadRaftConfig(func(c *raft.ReloadableConfig) { c.TrailingLogs = trailing })
-	freshBytes := g.logs.Fresh()
+	freshBytes := g.logs.Fresh() // the bytes logged since the last snapshot, which trigger the next one
 	if err := g.raft.Snapshot().Error(); err != nil {
 		return err
 	}
-	g.logs.Snapshotted(freshBytes)
+	g.logs.Snapshotted(freshBytes) // subtracts only those, so bytes logged meanwhile still count
 	return nil
 }
 

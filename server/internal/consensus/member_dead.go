@@ -57,6 +57,7 @@ func (l *Leadership) removeDeadMembers() {
 		stillSilent := map[string]time.Duration{}
 		for _, s := range l.g.configuration().Servers {
 			id := string(s.ID)
+			// A member that downloads a new replica runs without Raft and so counts as down, but it will return.
 			if p, alive := l.g.peers.state(id); !alive && !p.downloads() && id != l.g.id {
 				stillSilent[id] = silentFor[id] + cleanEvery
 			}

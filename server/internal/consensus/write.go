@@ -61,6 +61,8 @@ func (w *write) run(ctx context.Context) (fsm.Result, error) {
 		if closed.code == fsm.SessionClosed {
 			w.g.session.End(session)
 		}
+		// A new session would not recognize a duplicate. A closed number may have been applied, and its result
+		// forgotten.
 		mayBeApplied := w.mayHaveArrived || closed.code == fsm.NumberClosed
 		if mayBeApplied || !tick.Wait(ctx, roundPause) {
 			return fsm.Result{}, nodeerr.New(nodeerr.Timeout, nodeerr.Unknown, "the node's session was closed before the outcome was known")

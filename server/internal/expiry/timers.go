@@ -128,7 +128,8 @@ func (ts *Timers) readEntry(v *fsm.View, listName string, key entryKey) {
 	}
 }
 
-// start gives an entry its whole TTL from now, unless its rev is being timed already.
+// start gives an entry its whole TTL from now, unless a timer already runs for this revision of the entry. So each
+// write renews the lifetime.
 func (ts *Timers) start(list *todo.List, e *todo.Entry) {
 	key := entryKey{list.Num, e.ID}
 	t := ts.byEntry[key]
@@ -138,7 +139,7 @@ func (ts *Timers) start(list *todo.List, e *todo.Entry) {
 		heap.Push(&ts.queue, t)
 	}
 
-	t.listName = unique.Make(list.Name)
+	t.listName = unique.Make(list.Name) // the list may have been renamed; its timers share one copy of the name
 	if t.rev != e.Rev {
 		t.rev = e.Rev
 		ts.endAfter(t, time.Duration(e.More.TTL)*time.Second)
@@ -172,14 +173,14 @@ func (ts *Timers) Due(v *fsm.View, limit int) []fsm.Command {
 	for len(due) < limit && ts.UntilNext() <= 0 {
 		t := ts.queue[0]
 		timedRev := t.rev
-		ts.readEntry(v, t.listName.Value(), t.entryKey)         // its list may be deleted
+		ts.readEntry(v, t.listName.Value(), t.entryKey)         // updates or stops the timer, as when the list was deleted
 		if ts.byEntry[t.entryKey] != nil && t.rev == timedRev { // the value was neither deleted nor renewed
 			ts.endAfter(t, Retry)
 			due = append(due, t)
 		}
 	}
 
-	v.As(fsm.Root, 0) // a command names lists as its sender does
+	v.As(fsm.Root, 0) // the commands are sent as Root, so they must name the lists as Root sees them
 	cmds := make([]fsm.Command, len(due))
 	for i, t := range due {
 		cmds[i] = expireCommand(v, t)

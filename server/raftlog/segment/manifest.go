@@ -41,7 +41,7 @@ type manifestFile struct {
 
 // readManifest reads the manifest, whose layout in bytes is: stamp 8 | newest 8 | cut 8 | CRC32C 4 | mark 8. The mark
 // is the complement of the stamp if the log is attached, and release 0.5.0 writes none. The result is the zero manifest
-// if the file is missing or damaged.
+// if the file is missing or damaged. An attached log is one that must reach the replica's last entry.
 func readManifest(dir string) (manifest, error) {
 	b, err := os.ReadFile(filepath.Join(dir, manifestName))
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {

@@ -29,10 +29,10 @@ func Open(dir string, opt Options) (*Log, error) {
 	}
 	if opt.ReadOnly {
 		l.broken = errors.New("the log is open for reading only")
-		l.spare <- spare{err: l.broken}
+		l.spare <- spare{err: l.broken} // Close waits for a value on this channel
 		return l, nil
 	}
-	go l.makeSpare()
+	go l.makeSpare() // preallocates the file of the next segment
 	return l, nil
 }
 
@@ -52,10 +52,10 @@ func (l *Log) open() error {
 	if err != nil {
 		return err
 	}
-	if saved.stamp != l.opt.Stamp {
+	if saved.stamp != l.opt.Stamp { // both count the transactions of raft.db
 		saved = manifest{} // outdated, as after a run of an earlier release that does not write it
 	}
-	l.manifest.attached = saved.attached
+	l.manifest.attached = saved.attached // whether the log must reach the replica's last entry
 
 	if !l.opt.ReadOnly {
 		if err := l.openForWriting(saved); err != nil {
@@ -95,8 +95,9 @@ func (l *Log) open() error {
 	return l.syncTail(logTail)
 }
 
-// openForWriting opens the folder and the manifest. A valid manifest gets the new stamp at once, so that a log which is refused
-// now is refused at the next start too.
+// openForWriting opens the folder and the manifest file, whose content was read as m. A manifest is valid only while
+// its stamp equals the count of transactions in raft.db. So a valid one gets the new stamp at once. Otherwise the next
+// start would ignore the manifest, and might accept a log that is refused now.
 func (l *Log) openForWriting(m manifest) (err error) {
 	if err := os.MkdirAll(l.dir, 0o700); err != nil {
 		return err
@@ -107,8 +108,8 @@ func (l *Log) openForWriting(m manifest) (err error) {
 	if l.manifest.file, err = os.OpenFile(filepath.Join(l.dir, manifestName), os.O_RDWR|os.O_CREATE, 0o600); err != nil {
 		return err
 	}
-	l.manifest.stamp = l.opt.Stamp + 1
-	if m.newestNumber == 0 { // there is no valid manifest
+	l.manifest.stamp = l.opt.Stamp + 1 // opening raft.db has added one transaction
+	if m.newestNumber == 0 {           // there is no valid manifest
 		return nil
 	}
 	return l.saveManifest(m.newestNumber, m.cutOffset)
@@ -141,7 +142,9 @@ func (l *Log) openSegments(numbers []uint64) error {
 		if err != nil {
 			return err
 		}
-		if s.first == 0 && len(l.segments) > 0 { // clear began a new log here and did not finish
+		// A segment without a first index begins a new log. Segments before it are left from a crash while the log was
+		// cleared, so they are removed now.
+		if s.first == 0 && len(l.segments) > 0 {
 			if err := l.remove(len(l.segments), 0); err != nil {
 				return errors.Join(err, s.file.Close())
 			}
@@ -189,7 +192,7 @@ func (l *Log) load(i int, m manifest) (tail, error) {
 	switch {
 	case !isNewest && short && !l.opt.ReadOnly: // restore the allocated size
 		return tail{}, errors.Join(s.file.Truncate(s.size), l.sync(s.file))
-	case !isNewest || allZero(rest):
+	case !isNewest || allZero(rest): // the next segment continues this one, or only unused space follows
 		return tail{lastWrite: lastWrite, needsCut: short}, nil
 	case l.opt.End != nil || !isTorn(rest, end, s.salt) || writeFollows(rest, s.salt, s.nextIndex()):
 		// Only a crash explains an invalid record, and only in the last write.
@@ -197,7 +200,7 @@ func (l *Log) load(i int, m manifest) (tail, error) {
 	}
 
 	// The last write is torn. It is dropped, unless it is known to have been durable.
-	if m.attached && s.nextIndex() == 0 { // a log is attached only after its first write
+	if m.attached && s.nextIndex() == 0 { // the manifest says that a write had finished, yet no entry is left
 		return tail{}, fmt.Errorf("the first entry of the log is incomplete: %w", fsm.ErrDamaged)
 	}
 	if index := tornIndex(rest, s.salt, s.nextIndex()); index != 0 && l.opt.Applied != nil && index <= l.opt.Applied.Index() {
@@ -224,7 +227,7 @@ func (l *Log) syncTail(t tail) error {
 	if err := l.syncDir(); err != nil {
 		return err
 	}
-	if t.needsCut {
+	if t.needsCut { // the file is short, or has remains of a write after its last entry
 		return l.cut(i, len(s.records))
 	}
 	return l.saveManifest(l.newestNumber, 0)

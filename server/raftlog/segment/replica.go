@@ -33,7 +33,8 @@ func (l *Log) CheckEnd(applied uint64) error {
 // lostEnd reports whether a log that ends at the index end must have had more entries. An attached log is never empty.
 func (m *manifest) lostEnd(end, applied uint64) bool { return m.attached && end < max(applied, 1) }
 
-// setAttached stores a change of the state durably. The caller holds l.writing.
+// setAttached durably records in the manifest whether the log is attached, which means that it must reach the replica's
+// last entry. A new or cleared log is not. The caller holds l.writing.
 func (l *Log) setAttached(attached bool) error {
 	m := &l.manifest
 	if m.attached == attached {
@@ -42,7 +43,7 @@ func (l *Log) setAttached(attached bool) error {
 	m.mu.Lock()
 	m.attached = attached
 	m.mu.Unlock()
-	if err := l.saveManifest(l.newestNumber, 0); err != nil {
+	if err := l.saveManifest(l.newestNumber, 0); err != nil { // 0: no truncation is in progress
 		return l.fail(err)
 	}
 	if attached {

@@ -42,7 +42,7 @@ func Salvage(dir string, applied uint64, opt Options) (Remains, error) {
 		tooShort := !headerOK && len(b) < headerSize+recordSize
 		foreign := headerOK && owner != opt.Owner
 		switch {
-		case tooShort, allZero(b), foreign:
+		case tooShort, allZero(b), foreign: // nothing in this file is usable
 			r.Open = true
 			continue
 		case !headerOK:
@@ -50,7 +50,7 @@ func Salvage(dir string, applied uint64, opt Options) (Remains, error) {
 		case s.first == 0: // the log was cleared
 			r = Remains{}
 		default:
-			r.Last = max(r.Last, s.first-1)
+			r.Last = max(r.Last, s.first-1) // the header proves that the earlier entries existed
 		}
 		mayBeTorn := opt.End == nil && i == len(numbers)-1 && !hasBadBlock // a bad block may hide later writes
 		prevSum = r.scan(s, b, applied, mayBeTorn)
@@ -160,8 +160,10 @@ func fixFlippedBit(b []byte, salt uint32) {
 	}
 }
 
-// guessHeader stands in for the damaged header of the file b. prevSum is the last sum of the file before it. Any 25 bytes are a record
-// for some salt. So the salt of the first record counts only if its sum or the second record confirms it.
+// guessHeader reconstructs the two values of a damaged header that are needed to read the records of the file b: the
+// salt of their checks, and the checksum that the first record continues. prevSum is the last checksum of the previous
+// file. The salt can be computed from the first record, but any 25 bytes yield some salt. So that salt counts only if
+// the record's checksum or the second record confirms it. Otherwise the header's values stay.
 func guessHeader(b []byte, prevSum uint32) *segment {
 	s := &segment{
 		prevSum: binary.BigEndian.Uint32(b[prevSumOffset:]),
@@ -170,14 +172,15 @@ func guessHeader(b []byte, prevSum uint32) *segment {
 	firstRecord := b[headerSize:]
 	salt := saltOf(firstRecord)
 	size := recordSize + uint64(recordDataSize(firstRecord))
-	if size > uint64(len(firstRecord)) {
+	if size > uint64(len(firstRecord)) { // the first record is damaged too
 		return s
 	}
-	for _, prevSum := range []uint32{s.prevSum, prevSum} {
-		if _, _, ok := parseRecord(firstRecord, salt, prevSum, recordIndex(firstRecord), new(raft.Log)); ok {
-			return &segment{prevSum: prevSum, salt: salt}
+	for _, candidateSum := range []uint32{s.prevSum, prevSum} {
+		if _, _, ok := parseRecord(firstRecord, salt, candidateSum, recordIndex(firstRecord), new(raft.Log)); ok {
+			return &segment{prevSum: candidateSum, salt: salt}
 		}
 	}
+	// Unused space is all zeros, and would confirm its own salt.
 	if !allZero(firstRecord[:recordSize]) && isRecord(firstRecord[size:], salt) {
 		s.salt = salt
 	}

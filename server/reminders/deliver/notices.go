@@ -59,7 +59,7 @@ func formatNotices(m *fsm.Message, baseURL string, words *languages.Text) messag
 	for i := range m.Notices {
 		notice := &m.Notices[i]
 		details := describeNotice(notice, listTitle(m, notice.List), words)
-		// A link for each notice would hide the list.
+		// Only the last line gets a link, because a URL after each notice would make the lines hard to read.
 		text.lines = append(text.lines, line{text: notice.Title + " (" + details + ")"})
 	}
 	if baseURL != "" {

@@ -175,6 +175,8 @@ func encodeHeader(text string) string {
 	if !strings.Contains(text, "=?") {
 		return mime.BEncoding.Encode("utf-8", text)
 	}
+	// Package mime leaves ASCII unchanged, so build the encoded words here. Their length is limited, and none may split
+	// a character.
 	var words []string
 	for text != "" {
 		end := min(len(text), maxWord)

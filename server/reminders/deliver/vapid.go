@@ -105,7 +105,7 @@ func (c *Client) vapid(endpoint, base string) (header, subject string, err error
 	c.tokens.Lock()
 	defer c.tokens.Unlock()
 	claims := tokenClaims{endpointURL.Scheme + "://" + endpointURL.Host, subject, publicText(key)}
-	now := c.Now().Round(0) // wall time also passes in suspend
+	now := c.Now().Round(0) // drops the monotonic clock, which stands still while the machine is suspended
 	if cached, ok := c.tokens.signed[claims]; ok && now.Sub(cached.made).Abs() < tokenLasts/2 {
 		return cached.header, subject, nil
 	}
