@@ -36,7 +36,7 @@ func (a *app) activityCommand() *cobra.Command {
 		}
 
 		activity := api.Activity{Changes: []api.ActivityChange{}}
-		for change, err := range c.AllActivity(ctx, a.resolveShared(ctx, c, list), person, opt) {
+		for change, err := range c.AllActivity(ctx, a.fullListName(ctx, c, list), person, opt) {
 			if err != nil {
 				return err
 			}

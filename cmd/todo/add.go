@@ -104,6 +104,7 @@ func (a *app) add(
 	if err := resolveParentKey(ctx, c, dest.list, cmd, &flags); err != nil {
 		return err
 	}
+	// The first parse chooses the language. The second takes --date and --repeat into account.
 	parsed := a.parseLine(ctx, c, dest.line, "")
 	parsed.Result = a.readWithFlags(cmd, dest.line, parsed.lang, &flags)
 	if repeat := cmd.Flag("repeat"); repeat.Changed {
@@ -118,7 +119,8 @@ func (a *app) add(
 	}
 	a.changedList = dest.list
 	added, meta, err := a.store(ctx, c, dest.list, dest.line, dest.literal, parsed, flags, opt)
-	if listWasMissing && hasParent(cmd) && errors.Is(err, api.CodeConflict) { // the new to-do would have had the parent's id
+	// In a new list the to-do gets id 1. With --parent 1 it would be its own parent, which the node calls a conflict.
+	if listWasMissing && hasParent(cmd) && errors.Is(err, api.CodeConflict) {
 		return &cli.Error{Code: cli.Conflict, Err: errParentsList(dest.list)}
 	}
 	if err != nil {
@@ -149,7 +151,7 @@ func (a *app) readAddArgs(
 		}
 	}
 	to, err := a.splitAddArgs(cmd, args, literal)
-	to.list = a.resolveShared(ctx, c, to.list)
+	to.list = a.fullListName(ctx, c, to.list)
 	return to, err
 }
 
@@ -162,7 +164,7 @@ func (a *app) readAddFlags(ctx context.Context, c *api.Client, cmd *cobra.Comman
 	if err == nil {
 		err = cli.NeedFields(ctx, c, &flags)
 	}
-	beginRotation(&flags, "")
+	assignFirstTurn(&flags, "")
 	return flags, err
 }
 
@@ -225,11 +227,13 @@ type addRequest struct {
 
 // newAddRequest builds the request that adds a to-do. Normally the node parses the line, so that a retry with the same
 // idempotency key is the same request even after midnight. Otherwise the request has the fields parsed here.
+// input.line is the part that may hold dates and tags, and input.literal the part that stays in the title as typed.
 func (a *app) newAddRequest(
 	ctx context.Context, c *api.Client, input addition, parsed typedLine, flags api.EntryPatch,
 ) (addRequest, error) {
 	request := addRequest{List: input.list, Zone: zoneName(a.now()), DefaultReminder: flags.Remind == nil}
-	// The API does not accept both a quick-add line and a title, and older nodes read no German.
+	// request.Parsed says that the fields are parsed here. That is needed in two cases: the API does not accept both a
+	// quick-add line and a literal title, and older nodes read no German.
 	request.Parsed = input.literal != ""
 	if !request.Parsed && parsed.lang == "de" {
 		request.Parsed = !cli.AtVersion(ctx, c, cli.GermanVersion)
@@ -315,7 +319,7 @@ const homeList = "home"
 
 // offerHomeList asks whether a title without a list goes to homeList. If so, that is the default list for this command.
 func (a *app) offerHomeList(ctx context.Context, c *api.Client, cmd *cobra.Command, title string) error {
-	list := a.resolveShared(ctx, c, homeList)
+	list := a.fullListName(ctx, c, homeList)
 	missing, err := wouldCreate(ctx, c, list)
 	if err != nil { // the question is of no use without a node
 		return err
@@ -334,6 +338,8 @@ func (a *app) offerHomeList(ctx context.Context, c *api.Client, cmd *cobra.Comma
 
 // askWhereToAdd asks before 'todo add' creates a list other than the default list, and returns the addition to make. If
 // the missing list is just the first word, as in 'todo add call mum', it also offers allAsTitle for the home list.
+// asTyped reads the first word as the list unless a.list, from --list or the settings, names one. allAsTitle reads all
+// words as the title.
 func (a *app) askWhereToAdd(
 	ctx context.Context, c *api.Client, cmd *cobra.Command, asTyped, allAsTitle addition,
 ) (addition, error) {
@@ -352,7 +358,7 @@ func (a *app) askWhereToAdd(
 		return asTyped, err
 	}
 
-	allAsTitle.list = a.resolveShared(ctx, c, homeList)
+	allAsTitle.list = a.fullListName(ctx, c, homeList)
 	w := cmd.ErrOrStderr()
 	fmt.Fprintln(w, noSuchList(ctx, c, asTyped.list))
 	fmt.Fprintf(w, "  1  add \"%s\" to %s\n", cli.Safe(allAsTitle.text()), cli.Safe(allAsTitle.list))

@@ -38,7 +38,7 @@ func (a *app) askWhereToAddSubtask(
 	}
 
 	// The first word names no list, so offer the home list if it exists.
-	allAsTitle.list = a.resolveShared(ctx, c, homeList)
+	allAsTitle.list = a.fullListName(ctx, c, homeList)
 	missing, err = wouldCreate(ctx, c, allAsTitle.list)
 	if err != nil {
 		return asTyped, err

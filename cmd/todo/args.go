@@ -180,14 +180,15 @@ func (a *app) listAndIDNames(cmd *cobra.Command, args []string, prefix string) (
 	typingID := prefix != "" && isIDs(prefix)
 	beginsWithID := firstArgIsID || typingID
 	switch {
-	case cli.Given(cmd.Flag("list")), a.env("TODO_LIST") != "" && beginsWithID:
+	case cli.Given(cmd.Flag("list")), a.env("TODO_LIST") != "" && beginsWithID: // the arguments name no list
 		return a.completeIDs(cmd, cmp.Or(a.list, a.env("TODO_LIST")), prefix), noFiles
 	case len(args) == 0: // the first word may be a list, or an id in the default list
 		names := a.completeLists(cmd, prefix)
+		// A prefix here is no number, so no id fits it. Without list names there are no to-dos, or no node answers.
 		if list := a.env("TODO_LIST"); list != "" && prefix == "" && len(names) > 0 {
 			names = append(a.completeIDs(cmd, list, ""), names...)
 		}
 		return names, noFiles
 	}
-	return a.completeIDs(cmd, args[0], prefix), noFiles
+	return a.completeIDs(cmd, args[0], prefix), noFiles // the first argument is the list
 }

@@ -23,8 +23,8 @@ var peopleFields = []field{
 		}},
 }
 
-// beginRotation gives the first turn to the first person of a new rotation, unless somebody is assigned.
-func beginRotation(p *api.EntryPatch, assignee string) {
+// assignFirstTurn gives the first turn to the first person of a new rotation, unless somebody is assigned.
+func assignFirstTurn(p *api.EntryPatch, assignee string) {
 	if p.Rotation != nil && len(*p.Rotation) > 0 && p.Assignee == nil && assignee == "" {
 		p.Assignee = &(*p.Rotation)[0]
 	}
@@ -45,6 +45,6 @@ func (a *app) mineCommand() *cobra.Command {
 			return err
 		}
 		sel := selection{query: api.EntriesQuery{Filter: "open & assignee:me", TZ: zoneName(a.now())}}
-		return a.showList(ctx, c, cmd, a.resolveShared(ctx, c, a.namedList(cmd)), sel, opt, layout)
+		return a.showList(ctx, c, cmd, a.fullListName(ctx, c, a.namedList(cmd)), sel, opt, layout)
 	})
 }

@@ -57,7 +57,7 @@ removes that. 'todo show' lists the files with their numbers, and 'todo comment 
 		switch {
 		case err != nil:
 			return err
-		case len(files) > 1 && (downloading || opt.Key != ""):
+		case len(files) > 1 && (downloading || opt.Key != ""): // each upload is a request, and a key is valid for only one
 			return cli.UsageError("--get and --idempotency-key take one file")
 		case downloading:
 			return a.getAttachment(ctx, cmd, thread, number, strings.Join(files, ""))

@@ -61,7 +61,7 @@ func (a *app) changeMatches(
 	if !change.DryRun {
 		a.recordRev(cmd, list, meta.Rev, fmt.Sprint(action, " ", flags.filter))
 	}
-	printNote(cmd, meta)
+	printNodeRemark(cmd, meta)
 	if flags.dryRun {
 		action = "would be " + action
 	}
@@ -73,7 +73,7 @@ func (a *app) bulkList(
 	ctx context.Context, c *api.Client, cmd *cobra.Command, args []string, flags bulk, opt api.WriteOptions,
 ) (string, error) {
 	switch {
-	case flags.filter == "":
+	case flags.filter == "": // only --filter and --dry-run ask for a bulk change
 		return "", cli.UsageError("--dry-run needs --filter")
 	case opt.IfMatch != "":
 		return "", cli.UsageError("--if-match takes one to-do")
@@ -85,7 +85,7 @@ func (a *app) bulkList(
 		return "", err
 	}
 	hintAtFilter(cmd, flags.filter)
-	a.changedList = a.resolveShared(ctx, c, list)
+	a.changedList = a.fullListName(ctx, c, list)
 	return a.changedList, nil
 }
 

@@ -153,6 +153,6 @@ filter that means the same.`,
 			return err
 		}
 		sel.query.Filter = strings.Join(args, " ")
-		return a.showList(ctx, c, cmd, a.resolveShared(ctx, c, a.namedList(cmd)), sel, opt, layout)
+		return a.showList(ctx, c, cmd, a.fullListName(ctx, c, a.namedList(cmd)), sel, opt, layout)
 	})
 }

@@ -179,7 +179,7 @@ func (a *app) keptTable(lines []keptLine, current identity) printable[keptRow] {
 			state = "waits for another cluster or person"
 		case l.Refused != "":
 			state = "not sent: " + l.Refused
-		case l.Unanswered > 0:
+		case l.Unanswered > 0: // it was sent, but no answer came
 			state = "waits, and may have arrived"
 		}
 		rows = append(rows, keptRow{l.Number, l.At, l.text(), state})
@@ -257,7 +257,7 @@ func (a *app) newKeptLine(cmd *cobra.Command, args []string, literal bool) (kept
 	if strings.TrimSpace(strings.Join(args, "")) == "" {
 		return keptLine{}, cli.UsageError("give the title of the to-do")
 	}
-	beginRotation(&flags, "")
+	assignFirstTurn(&flags, "")
 	title := splitTitle(args, 0, parsedWords(cmd, args, literal))
 	a.readWithFlags(cmd, title.line, language(a.env), &flags) // settles the years of the dates in flags
 	if err := checkFlags(cmd, flags); err != nil {
@@ -278,6 +278,7 @@ func (a *app) newKeptLine(cmd *cobra.Command, args []string, literal bool) (kept
 		DateOrder: dateOrder(a.env),
 		Lang:      cmp.Or(language(a.env), "en"),
 	}
+	// The rule depends on the date in the words, so --repeat is kept as text and parsed again with them.
 	if repeat := cmd.Flag("repeat"); repeat.Changed {
 		line.Repeat = new(repeat.Value.String())
 	}

@@ -96,13 +96,16 @@ func (a *app) sendLine(ctx context.Context, c *api.Client, cmd *cobra.Command, l
 		request = &made
 	}
 
+	// Save the request and count the attempt in Unanswered before sending, in case this process dies.
 	line, stillQueued, err := a.changeKept(line.ID, func(l *keptLine) { l.beginAttempt(request, a.now()) })
 	if err != nil || !stillQueued {
 		return err
 	}
+	// Round counts the retries after a refusal, each of which needs a new idempotency key.
 	added, _, err := line.Request.send(ctx, c, api.WriteOptions{Key: fmt.Sprintf("%s-%d", line.ID, line.Round)})
 	apiErr := api.AsError(err)
-	// A uid that is in use shows that the line has arrived, unless the user chose it and this is the only attempt.
+	// The to-do's uid is the line's random ID, so a uid that is in use shows that the line has arrived. A uid from --uid
+	// may be another to-do's, and shows that only after an earlier attempt without an answer.
 	uidTaken := apiErr != nil && apiErr.Reason == "uid_taken"
 	uidIsOurs := line.Flags.UID == nil || line.Unanswered > 1
 	isDuplicate := uidTaken && uidIsOurs
@@ -176,7 +179,7 @@ func (a *app) requestFor(ctx context.Context, c *api.Client, cmd *cobra.Command,
 	}
 
 	parsed := a.parseLine(ctx, c, dest.line, withPatch(api.NewEntry{}, flags).Date)
-	if line.Repeat != nil {
+	if line.Repeat != nil { // the rule of --repeat depends on the date in the line
 		if err := a.setRepeatFor(&flags, *line.Repeat, parsed.Date); err != nil {
 			return addRequest{}, cli.UsageError("--repeat: %w", err)
 		}
@@ -190,18 +193,18 @@ func (a *app) requestFor(ctx context.Context, c *api.Client, cmd *cobra.Command,
 // settings, the first word is the list if there is one of that name. Otherwise all words go to homeList. It asks before
 // a list from --list is created.
 func (a *app) whereToSend(ctx context.Context, c *api.Client, cmd *cobra.Command, line keptLine) (addition, error) {
-	dest := splitTitle(line.Words, 0, line.Parsed)
+	dest := splitTitle(line.Words, 0, line.Parsed) // the title begins at word 0, and is literal from word line.Parsed on
 	if line.List == "" && len(line.Words) > 1 {
-		list := a.resolveShared(ctx, c, line.Words[0])
+		list := a.fullListName(ctx, c, line.Words[0])
 		_, _, err := c.List(ctx, list, api.ReadOptions{})
-		if err == nil || list == homeList {
+		if err == nil || list == homeList { // homeList counts as a list even before it exists
 			dest = splitTitle(line.Words, 1, line.Parsed)
 			line.List = list
 		} else if !isBadReference(err) { // the lookup itself failed
 			return dest, err
 		}
 	}
-	dest.list = a.resolveShared(ctx, c, cmp.Or(line.List, homeList))
+	dest.list = a.fullListName(ctx, c, cmp.Or(line.List, homeList))
 
 	// The saved request never changes, so it must not rest on a lookup that failed.
 	_, _, err := c.List(ctx, dest.list, api.ReadOptions{})
@@ -227,9 +230,9 @@ func (a *app) sendAtContact(ctx context.Context, c *api.Client, cmd *cobra.Comma
 	}
 }
 
-// sendBeforeFollowing sends the lines that were queued offline before a long-running command, such as 'todo watch'.
+// sendKeptBeforeWatching sends the lines that were queued offline before a long-running command, such as 'todo watch'.
 // Such a command also starts without a node, so this waits for one only briefly.
-func (a *app) sendBeforeFollowing(cmd *cobra.Command) {
+func (a *app) sendKeptBeforeWatching(cmd *cobra.Command) {
 	sender := *a // the command sets up a client of its own
 	sender.mayGuessAndAsk = a.allowsGuessing(cmd)
 	c, err := sender.Client()

@@ -137,16 +137,16 @@ func (r *lockedRun) withLock(
 	began := time.Now()
 	err := c.TryWithLock(ctx, r.list, r.key, r.ttl, 0, work)
 	remaining := r.wait - time.Since(began)
-	if r.started || remaining <= 0 || ctx.Err() != nil {
+	if r.started || remaining <= 0 || ctx.Err() != nil { // after r.started, err is about the work, not the lock
 		return err
 	}
-	clusterIsBusy := cli.Code(err) == cli.Retry && !tries.reachedNone(err)
+	clusterIsBusy := cli.Code(err) == cli.Retry && !tries.reachedNone(err) // a node has answered, but cannot serve now
 	if !clusterIsBusy && !errors.Is(err, api.ErrLockHeld) {
 		return err
 	}
 
-	tries.stopReporting()
-	if clusterIsBusy || cli.Terminal(r.cmd.ErrOrStderr()) {
+	tries.stopReporting()                                   // a long wait is expected from here on
+	if clusterIsBusy || cli.Terminal(r.cmd.ErrOrStderr()) { // a held lock is normal, so only a person is told of it
 		printHint(r.cmd, "todo: waiting for %s: %v", r.key, err)
 	}
 	return c.TryWithLock(ctx, r.list, r.key, r.ttl, remaining, work)
@@ -185,14 +185,14 @@ func (r *lockedRun) startError(err error) error {
 // explain gives the errors of a lock their advice and their exit code.
 func (r *lockedRun) explain(err error) error {
 	switch {
-	case !r.started && len(r.signals) > 0:
+	case !r.started && len(r.signals) > 0: // a signal has ended the wait for the lock
 		return errors.New("interrupted, so the command was not run")
 	case errors.Is(err, api.ErrLockLost):
 		reason, _, _ := strings.Cut(err.Error(), "\n") // the command's error follows
 		err = fmt.Errorf("%s; check whether the command has finished its work", reason)
 	case errors.Is(err, api.ErrLockHeld):
 		err = fmt.Errorf("%w, so the command was not run: try again later, or give a longer --wait", err)
-	case errors.Is(err, api.ErrLockPermanent):
+	case errors.Is(err, api.ErrLockPermanent): // the key has no TTL, so it never expires
 		advice := cli.Hintf(r.cmd, "use another key, or delete it with 'todo rm %s key:%s'",
 			cli.ShellWord(r.list), cli.ShellWord(r.key))
 		err = fmt.Errorf("%w: %s", api.ErrLockPermanent, advice)

@@ -74,6 +74,7 @@ There, words such as today, done or +shop may follow the list, or stand in its p
 			return err
 		}
 
+		// Without a named or default list, a person sees all lists. A script must ask for that with --all.
 		if !allLists && len(args) == 0 && a.list == "" {
 			if !interactive(cmd) {
 				return cli.UsageError(noListOrAll)
@@ -85,7 +86,7 @@ There, words such as today, done or +shop may follow the list, or stand in its p
 		if err != nil {
 			return err
 		}
-		return a.showList(ctx, c, cmd, a.resolveShared(ctx, c, list), sel, opt, view)
+		return a.showList(ctx, c, cmd, a.fullListName(ctx, c, list), sel, opt, view)
 	})
 }
 
@@ -100,21 +101,21 @@ func (a *app) parseListAndFilter(
 	}
 	words := slices.Clone(args)
 	for i, word := range words {
-		if word == "done" { // as a first word, it is the verb
+		if word == "done" { // filterOf knows this filter only as "completed", because "done" is a command
 			words[i] = "completed"
 		}
 	}
-	if _, _, ok := filterOf(words); !ok && len(args) == 1 { // the usual case needs no request
+	if _, _, ok := filterOf(words); !ok && len(args) == 1 { // a plain list name, so save the request below
 		return "", "", false
 	}
 
 	list = a.namedList(cmd)
-	if first := a.resolveShared(ctx, c, args[0]); isList(ctx, c, first) {
+	if first := a.fullListName(ctx, c, args[0]); isList(ctx, c, first) {
 		list = first
 		words = words[1:]
 	}
-	project, filter, ok := filterOf(words)
-	return a.resolveShared(ctx, c, cmp.Or(project, list)), filter, ok && len(words) > 0
+	project, filter, ok := filterOf(words) // project is the list of a word such as "project:work"
+	return a.fullListName(ctx, c, cmp.Or(project, list)), filter, ok && len(words) > 0
 }
 
 // showView prints what parseListAndFilter found.
@@ -156,7 +157,7 @@ func (a *app) showList(
 	ctx context.Context, c *api.Client, cmd *cobra.Command, list string, sel selection, opt api.ReadOptions, view string,
 ) error {
 	hintAtFilter(cmd, sel.query.Filter)
-	if sel.query.Parent != nil {
+	if sel.query.Parent != nil { // --parent may be a key, which only the list can turn into an id
 		parent, err := sel.parent.resolve(ctx, c, list)
 		if err != nil {
 			return err
@@ -183,8 +184,8 @@ func (a *app) showList(
 
 	jsonValue, found, err := a.fetchEntries(ctx, c, list, sel, opt)
 	page, isListPage := jsonValue.(api.Entries)
-	listHasNoRev := isListPage && page.Rev == 0
-	if listHasNoRev && len(found) == 0 { // there is no such list
+	listHasNoRev := isListPage && page.Rev == 0 // a missing list reads as an empty page with rev 0
+	if listHasNoRev && len(found) == 0 {        // the name may have been meant as a filter
 		hintAtList(cmd, list)
 	}
 	if err != nil {
@@ -194,7 +195,7 @@ func (a *app) showList(
 	if len(found) == 0 && tagTerm.MatchString(sel.query.Tag) { // as in --tag +home
 		fmt.Fprintf(cmd.ErrOrStderr(), "todo: the sign is not part of a tag: write --tag %s\n", cli.Safe(sel.query.Tag[1:]))
 	}
-	if len(found) == 0 {
+	if len(found) == 0 { // the filter may have taken a word for text to search for
 		a.hintAtText(cmd, sel.query.Filter)
 	}
 

@@ -48,7 +48,7 @@ there; a command that uses an old id says where the to-do went.`,
 		}
 
 		if bulkFlags.requested() {
-			if !bulkFlags.dryRun {
+			if !bulkFlags.dryRun { // a real move creates a missing list, whose name may be a typing error
 				if _, err := a.confirmCreate(ctx, c, cmd, destList, bulkFlags.yes); err != nil {
 					return err
 				}

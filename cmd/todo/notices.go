@@ -48,7 +48,7 @@ assigned. The other two are collected for a minute. Notices go only to the place
 			return err
 		}
 
-		list := a.resolveShared(ctx, c, args[0])
+		list := a.fullListName(ctx, c, args[0])
 		if len(args) > 1 {
 			if err := c.SetNotify(ctx, list, kinds...); err != nil {
 				return err
@@ -140,7 +140,7 @@ func (a *app) setSummary(ctx context.Context, c *api.Client, text string) error 
 		return err
 	}
 	if timeOfDay != "" {
-		a.adoptZone(ctx, c)
+		a.setUserZoneIfUnset(ctx, c)
 	}
 	return c.SummaryAt(ctx, timeOfDay)
 }

@@ -51,9 +51,9 @@ func setOwnZone(ctx context.Context, c *api.Client, name string) error {
 	return c.SetTimeZone(ctx, name)
 }
 
-// adoptZone makes this computer's time zone that of the person, if they have none. It skips UTC, which servers use wherever
+// setUserZoneIfUnset makes this computer's time zone that of the person, if they have none. It skips UTC, which servers use wherever
 // their people live.
-func (a *app) adoptZone(ctx context.Context, c *api.Client) {
+func (a *app) setUserZoneIfUnset(ctx context.Context, c *api.Client) {
 	name := zoneName(a.now())
 	if name == "" || name == "UTC" || name == "Etc/UTC" || name == "Etc/GMT+0" {
 		return

@@ -47,9 +47,9 @@ func (a *app) addPhone(ctx context.Context, c *api.Client, cmd *cobra.Command, r
 
 	// Without a certificate from a public CA, the phone must first trust the cluster's own CA.
 	hasPublicCert := slices.ContainsFunc(cluster.Certificates, func(s api.Certificate) bool {
-		return s.Host == nodeURL.Hostname() && !s.Ends.IsZero()
+		return s.Host == nodeURL.Hostname() && !s.Ends.IsZero() // a certificate has no end until it is issued
 	})
-	if cluster.Address != nil {
+	if cluster.Address != nil { // for the cluster's own address, the node knows the answer
 		hasPublicCert = !cluster.Address.OwnCA
 	}
 	if nodeURL.Scheme == "https" && cluster.CA != "" && !hasPublicCert {

@@ -65,7 +65,7 @@ sender. Percent-encode spaces and signs in the password, as in %20.`,
 		case "ntfy":
 			t.Secret = token
 		}
-		if t.Notices {
+		if t.Notices { // notices need a newer cluster than reminders do
 			if err := cli.NeedVersion(ctx, c, cli.NoticesVersion, cli.Feature{Name: "getting notices", Exit: cli.Conflict}); err != nil {
 				return err
 			}
@@ -74,7 +74,7 @@ sender. Percent-encode spaces and signs in the password, as in %20.`,
 		if err != nil {
 			return err
 		}
-		a.adoptZone(ctx, c)
+		a.setUserZoneIfUnset(ctx, c)
 		var alertsErr error
 		if alerts {
 			alertsErr = setAlerts(ctx, c, created.ID, true)
@@ -82,7 +82,7 @@ sender. Percent-encode spaces and signs in the password, as in %20.`,
 				fmt.Fprintln(cmd.ErrOrStderr(), "only admins get alerts, so none go there until you are one")
 			}
 		}
-		remarkOnTwin(ctx, c, cmd, &created.Target)
+		warnOfDuplicateTarget(ctx, c, cmd, &created.Target)
 		target, timedOut := awaitFirstResult(ctx, c, created.Target)
 		if timedOut {
 			printHint(cmd, "%s", silenceRemark(target.Kind, smtp))
@@ -105,8 +105,8 @@ func kindOf(address string) string {
 	return "mail"
 }
 
-// remarkOnTwin says so if another working target has the same address.
-func remarkOnTwin(ctx context.Context, c *api.Client, cmd *cobra.Command, added *api.Target) {
+// warnOfDuplicateTarget says so if another working target has the same address.
+func warnOfDuplicateTarget(ctx context.Context, c *api.Client, cmd *cobra.Command, added *api.Target) {
 	all, err := c.Reminders(ctx)
 	if err != nil {
 		return
@@ -129,7 +129,8 @@ const firstResultWait = 12 * time.Second
 // unchanged.
 func awaitFirstResult(ctx context.Context, c *api.Client, added api.Target) (target api.Target, timedOut bool) {
 	deadline := time.Now().Add(firstResultWait)
-	ctx, cancel := context.WithDeadline(ctx, deadline.Add(2*time.Second)) // the last read begins at the end
+	// The last read begins at the deadline, and needs time to finish.
+	ctx, cancel := context.WithDeadline(ctx, deadline.Add(2*time.Second))
 	defer cancel()
 	if !cli.AtVersion(ctx, c, cli.TestMessageVersion) {
 		return added, false

@@ -262,7 +262,7 @@ func (a *app) muteCommand(name string, mute bool) *cobra.Command {
 		ValidArgsFunction: a.listNames,
 	}
 	cmd.RunE = a.withWriteClient(func(ctx context.Context, c *api.Client, cmd *cobra.Command, args []string) error {
-		err := c.Mute(ctx, a.resolveShared(ctx, c, args[0]), mute)
+		err := c.Mute(ctx, a.fullListName(ctx, c, args[0]), mute)
 		return printSuccess(cmd, err, message+args[0])
 	})
 	return cmd

@@ -42,7 +42,7 @@ enough; case and accents do not matter. --list searches one list only.`,
 		if f.Changed("done") {
 			query.Done = &done
 		}
-		query.List = a.resolveShared(ctx, c, a.namedList(cmd))
+		query.List = a.fullListName(ctx, c, a.namedList(cmd))
 		a.showsAllLists = query.List == ""
 
 		found, _, err := c.Search(ctx, query, opt)

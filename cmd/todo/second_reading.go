@@ -31,7 +31,7 @@ type search struct {
 // parts of titles, in all lists unless one is named, and asks if in doubt. exact and exactErr are the result of the
 // exact parse.
 func (r *resolver) resolveLoosely(args []string, exact target, exactErr error) (target, error) {
-	if r.trailing == lastWord { // the command reads that word itself
+	if r.trailing == lastWord { // the last word is a list or a person, which the command reads itself
 		args, _ = r.splitWords(args, isIDs)
 		if n := len(args); n > 1 && args[n-1] == "to" { // as in 'todo mv bread to work'
 			args = args[:n-1]
@@ -55,9 +55,10 @@ func (r *resolver) resolveLoosely(args []string, exact target, exactErr error) (
 		found, err = s.withListAsWord(found, args)
 	}
 	switch {
+	// A person who can be asked gets any error of the search. With piped output, only a failed request counts.
 	case err != nil && r.mayGuessAndAsk, err != nil && !isBadReference(err):
 		return target{}, err
-	case !r.mayGuessAndAsk && !isOneOpenTodo(found): // the output is piped, so nobody is asked
+	case !r.mayGuessAndAsk && !isOneOpenTodo(found): // nobody is asked, so only a single open match will do
 		return exact, exactErr
 	case len(found) == 0:
 		return exact, s.noMatch(rest, exact, exactErr)
@@ -72,6 +73,7 @@ func isOneOpenTodo(found []candidate) bool {
 // reconsider looks for other meanings of arguments that the exact parse has accepted, and asks if there are several. In
 // "2 eggs" the id may begin a title, and in "call monday" the end of the title may be a new day.
 func (r *resolver) reconsider(args []string, exact target) (target, error) {
+	// exact.words follow the name of the to-do. A last word that names a list or a person is never part of a title.
 	idBeforeWords := len(exact.words) > 0 && r.trailing != lastWord && r.countLeadingIDs(exact.argsAfterList) > 0
 	if !idBeforeWords && r.countBeforeDay(exact.argsAfterList) == len(exact.argsAfterList) { // no day at the end either
 		return exact, nil
@@ -94,9 +96,9 @@ func (r *resolver) reconsider(args []string, exact target) (target, error) {
 // splitExistingList returns the list that --list or the first of several arguments names, or "", and the other arguments.
 func (r *resolver) splitExistingList(args []string) (named string, rest []string) {
 	if r.listGiven() {
-		return r.resolveShared(r.ctx, r.c, r.list), args
+		return r.fullListName(r.ctx, r.c, r.list), args
 	}
-	if list := r.resolveShared(r.ctx, r.c, args[0]); len(args) > 1 && isList(r.ctx, r.c, list) {
+	if list := r.fullListName(r.ctx, r.c, args[0]); len(args) > 1 && isList(r.ctx, r.c, list) {
 		return list, args[1:]
 	}
 	return "", args
@@ -110,7 +112,8 @@ func (r *resolver) newSearch(namedList string) (*search, error) {
 		s.lists[namedList] = api.List{Name: namedList}
 		return s, nil
 	}
-	s.defaultList = r.resolveShared(r.ctx, r.c, r.list)
+	s.defaultList = r.fullListName(r.ctx, r.c, r.list)
+	// With ListIDs, each list also says whether it is shared. A change in a shared list may need a question.
 	for l, err := range r.c.AllLists(r.ctx, "", api.ReadOptions{ListIDs: true}) {
 		if err != nil {
 			return nil, err
@@ -130,12 +133,12 @@ func (s *search) noMatch(args []string, exact target, exactErr error) error {
 	if exactErr != nil && hasNoTitle {
 		return exactErr
 	}
-	text := fmt.Sprintf("no %s", s.searchIn)
+	text := fmt.Sprintf("no %s", s.searchIn) // searchIn prints as the kind of to-do that was sought
 	if s.namedList != "" {
 		text += " of the list " + s.namedList
 	}
 	text += fmt.Sprintf(" matches %q", strings.Join(args, " "))
-	if s.trailing == dayWords && len(args) > 1 {
+	if s.trailing == dayWords && len(args) > 1 { // as in 'todo postpone rent mondy'
 		text += ", or its last words are no day"
 	}
 	if exactErr == nil { // the exact parse took the first word for a list, which may have a new name
@@ -147,7 +150,7 @@ func (s *search) noMatch(args []string, exact target, exactErr error) error {
 		return notFound("%s: 'todo trash LIST' shows them", text)
 	}
 	advice := "'todo ls --all' shows the open ones"
-	if s.removes {
+	if s.removes { // the argument of 'todo rm' may have been meant as a key
 		advice += ", and " + removeByKey
 	}
 	return notFound("%s: %s", text, cli.Hint(s.cmd, advice))
@@ -170,7 +173,7 @@ func (s *search) find(args []string) ([]candidate, error) {
 	if idCount == 0 {
 		return s.byTitle(args)
 	}
-	if idCount == len(args) || slices.ContainsFunc(args[:idCount], isKey) {
+	if idCount == len(args) || slices.ContainsFunc(args[:idCount], isKey) { // only ids, or a key: no title is meant
 		return s.byNumber(args[:idCount], args[idCount:])
 	}
 	// A number before other words may be an id, or begin a title such as "2 eggs". Try both.
@@ -183,7 +186,8 @@ func (s *search) find(args []string) ([]candidate, error) {
 		return byID, err
 	}
 
-	if err == nil && byID[0].todos == nil { // the user will be asked, and must see the to-dos
+	// The user will be asked, and must see the to-dos. byNumber has not read them if the list was known.
+	if err == nil && byID[0].todos == nil {
 		byID[0].todos, err = s.todosOf(byID[0].target)
 	}
 	byTitle := s.longestTitle(titleMatches, args, wholeWords)
@@ -191,6 +195,7 @@ func (s *search) find(args []string) ([]candidate, error) {
 	if byTitle != nil && idIsUnknown {
 		return byTitle, nil
 	}
+	// A title has the number too, so reading it as an id needs a confirmation.
 	return append(markUnsureIf(true, byID), byTitle...), err
 }
 
@@ -209,7 +214,7 @@ func (s *search) byNumber(refs, words []string) ([]candidate, error) {
 		return nil, err
 	}
 
-	for _, pool := range s.searchIn.inOrder() {
+	for _, pool := range s.searchIn.inOrder() { // for example the open to-dos, and then the done ones
 		todos, err := s.read(pool, fmt.Sprintf("id>=%d id<=%d", slices.Min(ids), slices.Max(ids)))
 		if err != nil {
 			return nil, err
@@ -219,7 +224,8 @@ func (s *search) byNumber(refs, words []string) ([]candidate, error) {
 		slices.SortFunc(todos, func(x, y api.Entry) int { return slices.Index(ids, x.ID) - slices.Index(ids, y.ID) })
 		found := slices.DeleteFunc(candidatesByList(todos, words), func(r candidate) bool { return len(r.ids) < len(ids) })
 		if len(found) > 0 {
-			onlyInHome := len(todos) == len(ids) && found[0].list == s.resolveShared(s.ctx, s.c, homeList)
+			// 'todo add' puts a title without a list into homeList. So ids that no other list has are no guess.
+			onlyInHome := len(todos) == len(ids) && found[0].list == s.fullListName(s.ctx, s.c, homeList)
 			listIsGuessed := len(s.lists) > 1 && !onlyInHome
 			return markUnsureIf(listIsGuessed && !s.onlyReads(words), found), nil
 		}
@@ -298,6 +304,7 @@ func (s *search) read(p pool, filter string) ([]api.Entry, error) {
 		if err != nil {
 			return nil, err
 		}
+		// A query of all lists also finds to-dos in lists that the search leaves out, such as archived ones.
 		if _, searched := s.lists[e.List]; searched || s.namedList != "" {
 			found = append(found, e)
 		}

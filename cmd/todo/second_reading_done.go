@@ -19,7 +19,7 @@ func (s *search) allDone() (target, error) {
 		return target{}, notFound("no to-do is done, so nothing was removed")
 	}
 
-	chosen, err := s.choose(choices, "Move to the trash?")
+	chosen, err := s.choose(choices, "Move to the trash?") // puts the to-dos shown into s.confirmed
 	if err != nil {
 		return chosen, err
 	}

@@ -44,7 +44,7 @@ the web page. 'todo add' and 'todo edit' put a to-do into a section with --secti
 		if err != nil {
 			return err
 		}
-		return a.printSections(ctx, c, cmd, a.resolveShared(ctx, c, list), opt)
+		return a.printSections(ctx, c, cmd, a.fullListName(ctx, c, list), opt)
 	})
 
 	cmd.AddCommand(
@@ -82,7 +82,7 @@ func (a *app) sectionChange(use, short string, checkArgs cobra.PositionalArgs, e
 			return err
 		}
 
-		list := a.resolveShared(ctx, c, args[0])
+		list := a.fullListName(ctx, c, args[0])
 		revs, err := edit(ctx, c, list, names, opt)
 		revs = slices.DeleteFunc(revs, func(rev uint64) bool { return rev == 0 }) // 0 means that nothing changed
 		if len(revs) > 0 {
@@ -127,13 +127,14 @@ func orderSections(putFirst bool) sectionEdit {
 		l, meta, err := c.List(ctx, list, api.ReadOptions{})
 		store := c.PatchList
 		switch owner, _ := todo.CutOwner(list); {
-		case owner == "" && errors.Is(err, api.CodeNotFound): // a list of another owner cannot be created
+		case owner == "" && errors.Is(err, api.CodeNotFound): // create the missing list, unless it is another person's
 			store = c.AddList
 		case err != nil:
 			return nil, err
 		case cli.AtVersion(ctx, c, cli.SectionChangesVersion):
 			return editSections(ctx, c, list, names, putFirst, opt)
 		}
+		// The list is new, or the cluster is too old to change single sections.
 		order := appendMissing(nil, slices.Concat(l.SectionNames(), names)...)
 		if putFirst {
 			order = appendMissing(nil, slices.Concat(names, order)...)

@@ -29,7 +29,9 @@ func shareSession(secrets map[string]string, secret string, c *api.Client, clust
 			continue
 		}
 		node := nodeClient.Addrs()[0]
-		if secrets[node] != secret && cluster.CA != "" { // the cluster's CA signs for nodes that have no other certificate
+		// An address that is new to this session must trust the cluster's CA, which signs for nodes without another
+		// certificate.
+		if secrets[node] != secret && cluster.CA != "" {
 			secrets[cli.AuthorityOf+node] = cluster.CA
 		}
 		secrets[node] = secret
@@ -44,6 +46,7 @@ const refreshEvery = 24 * time.Hour
 // refreshServers updates the addresses that 'todo login' saved, after one of them did not answer or when they are old. A failure
 // changes nothing that the next command needs, so it is not reported.
 // At a terminal, a single address is always checked, because the cluster may have just grown.
+// silent has the addresses that did not answer during the command.
 func (a *app) refreshServers(ctx context.Context, c *api.Client, silent map[string]bool, atTerminal bool) {
 	saved := a.config.values["server"]
 	file, err := os.Stat(a.Credentials)

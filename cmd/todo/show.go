@@ -26,8 +26,8 @@ that names no to-do is read as 'todo ls' reads it.`,
 	}
 
 	return a.readCommand(cmd, &opt, func(ctx context.Context, c *api.Client, cmd *cobra.Command, args []string) error {
-		if len(args) == 0 && a.mayGuessAndAsk {
-			return a.showView(ctx, c, cmd, a.resolveShared(ctx, c, a.list), "", opt)
+		if len(args) == 0 && a.mayGuessAndAsk { // a person's bare 'todo show' works like 'todo ls'
+			return a.showView(ctx, c, cmd, a.fullListName(ctx, c, a.list), "", opt)
 		}
 		if err := cobra.MinimumNArgs(1)(cmd, args); err != nil {
 			return cli.UsageError("%w", err)
@@ -38,7 +38,7 @@ that names no to-do is read as 'todo ls' reads it.`,
 			if list, filter, ok := a.parseListAndFilter(ctx, c, cmd, args); ok {
 				return a.showView(ctx, c, cmd, list, filter, opt)
 			}
-			if list := a.resolveShared(ctx, c, args[0]); len(args) == 1 && !isIDs(list) && isList(ctx, c, list) {
+			if list := a.fullListName(ctx, c, args[0]); len(args) == 1 && !isIDs(list) && isList(ctx, c, list) {
 				return a.showView(ctx, c, cmd, list, "", opt)
 			}
 		}

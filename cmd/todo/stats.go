@@ -21,7 +21,7 @@ func (a *app) statsCommand() *cobra.Command {
 	}
 	return a.readCommand(cmd, &opt, func(ctx context.Context, c *api.Client, cmd *cobra.Command, args []string) error {
 		sel := selection{query: api.EntriesQuery{Fields: []string{"id", "list", "done", "date", "time", "tz", "priority", "tags", "completed"}}}
-		list := a.resolveShared(ctx, c, a.namedList(cmd, args...))
+		list := a.fullListName(ctx, c, a.namedList(cmd, args...))
 		_, entries, err := a.fetchEntries(ctx, c, list, sel, opt)
 		if err != nil {
 			return err

@@ -20,7 +20,7 @@ import (
 func flagSynonym(cmd *cobra.Command, arg string) string {
 	name, value, hasValue := strings.Cut(arg, "=")
 	canonical := flagSynonyms[strings.TrimPrefix(cmd.CommandPath(), "todo ")][name]
-	if name == "--key" && cmd.Flag(idempotencyFlag) != nil {
+	if name == "--key" && cmd.Flag(idempotencyFlag) != nil { // a synonym in every command that has this flag
 		canonical = "--" + idempotencyFlag
 	}
 	switch {
@@ -104,6 +104,7 @@ func replaceCommand(root *cobra.Command, line []string) []string {
 		return line
 	}
 	if slices.ContainsFunc(flags, sweepingFlag.MatchString) {
+		// A synonym with lastValue would need a guess at which words are a flag's value.
 		if expansion := commandSynonyms[words[0]]; expansion != nil && !slices.Contains(expansion, lastValue) {
 			return slices.Concat(expansion, line[1:])
 		}
@@ -124,7 +125,8 @@ func replaceCommand(root *cobra.Command, line []string) []string {
 	expansion, phraseLen := synonymAt(words)
 	rest := words[phraseLen:]
 	if i := slices.Index(expansion, lastValue); i >= 0 {
-		// The synonym stands for a command and a flag, whose value is among the remaining words.
+		// The synonym expands to {COMMAND, FLAG, lastValue}. The placeholder lastValue stands for the flag's value, which
+		// is among the remaining words: "urgent" in 'todo tag 2 urgent'.
 		command, valueFlag := expansion[:i-1], expansion[i-1]
 		return slices.Concat(command, withValue(root, rest, valueFlag, flags))
 	}
@@ -208,7 +210,8 @@ func (a *app) resolveBeforeValue(ctx context.Context, c *api.Client, cmd *cobra.
 	cmd.Flags().Visit(func(f *pflag.Flag) {
 		// Only the flag that a synonym stands for has this annotation.
 		words := f.Annotations[typedWords]
-		if !a.mayGuessAndAsk || words == nil || len(args) != beforeExactValue(words) { // more arguments may follow the flags
+		// The counts differ if more arguments followed the flags. The recorded words lack those, so the guess stays.
+		if !a.mayGuessAndAsk || words == nil || len(args) != beforeExactValue(words) {
 			return
 		}
 		r := &resolver{a, verbs["edit"], ctx, c, cmd}
@@ -220,7 +223,7 @@ func (a *app) resolveBeforeValue(ctx context.Context, c *api.Client, cmd *cobra.
 			_ = slice.Replace(nil) // else Set would append to the earlier value
 		}
 		err = f.Value.Set(flagValue(f.Name, t.words))
-		t.words = nil
+		t.words = nil // they are the flag's value now, and must not also become a title
 	})
 	return t, err
 }
@@ -229,6 +232,7 @@ func (a *app) resolveBeforeValue(ctx context.Context, c *api.Client, cmd *cobra.
 // or if it names no list and showsAll says that ls would then show all lists.
 func meansLs(list, ls *cobra.Command, args []string, showsAll bool) bool {
 	flagPos, wordPos := scanArgs(list, args)
+	// The one word is "list" itself. A further word, also after "--", would name a list.
 	showsAll = showsAll && len(wordPos) == 1 && !slices.Contains(args, "--")
 	for _, i := range flagPos {
 		listFlag := flagOf(list, args[i])
@@ -237,7 +241,7 @@ func meansLs(list, ls *cobra.Command, args []string, showsAll bool) bool {
 			return true
 		}
 		needsOneList := lsFlag == nil || lsFlag.Name == "list" // a flag that ls lacks, or --list
-		if args[i] != "--json" && needsOneList {
+		if args[i] != "--json" && needsOneList {               // --json is no flag of ls, but a synonym that is replaced later
 			showsAll = false
 		}
 	}
@@ -272,7 +276,7 @@ func takesNextArg(cmd *cobra.Command, arg string) bool {
 	switch {
 	case strings.HasPrefix(arg, "--") || len(arg) == 2: // a single flag; only boolean flags have a NoOptDefVal
 		return f == nil || f.NoOptDefVal == ""
-	case f != nil && f.NoOptDefVal != "": // as in -yl home
+	case f != nil && f.NoOptDefVal != "": // joined short flags, as in "-yl home": skip the boolean -y
 		return takesNextArg(cmd, "-"+arg[2:])
 	}
 	return false

@@ -68,6 +68,7 @@ func (a *app) hintAtLists(ctx context.Context, c *api.Client, cmd *cobra.Command
 
 // hintAtFirstWord says so if a title that went to the default list begins with the name of a list.
 func (a *app) hintAtFirstWord(ctx context.Context, c *api.Client, cmd *cobra.Command, args []string) {
+	// The hint is for a person whose line could be LIST TITLE, and who has not chosen the list with --list.
 	if !a.atTerminal(cmd) || a.list == "" || cli.Given(cmd.Flag("list")) || len(args) < 2 {
 		return
 	}
@@ -76,6 +77,7 @@ func (a *app) hintAtFirstWord(ctx context.Context, c *api.Client, cmd *cobra.Com
 		return
 	}
 	for _, l := range page.Lists {
+		// The word may be a shared list's name without OWNER/, a full name, or a name in lower case.
 		if path.Base(l.Name) == args[0] || l.Name == args[0] || strings.ToLower(l.Name) == args[0] {
 			printHint(cmd, "%q stays in the title; if you meant the list, run 'todo undo' and add it with -l %s",
 				args[0], shellWord(l.Name))

@@ -29,8 +29,8 @@ func isList(ctx context.Context, c *api.Client, name string) bool {
 	return name != "" && !isBadReference(err)
 }
 
-// resolveShared returns the full name of a list that the user typed. A shared list of that very name beats one with other capitals.
-func (a *app) resolveShared(ctx context.Context, c *api.Client, list string) string {
+// fullListName returns the full name of a list that the user typed. A shared list of that very name beats one with other capitals.
+func (a *app) fullListName(ctx context.Context, c *api.Client, list string) string {
 	if list != "" && !strings.Contains(list, "/") && (a.Token != "" || len(cli.LoadCredentials(a.Credentials)) > 0) {
 		list = onlyOtherList(ctx, c, list, sharedAs(list))
 	}

@@ -119,7 +119,7 @@ func (a *app) outlook(ctx context.Context, c *api.Client, opt api.ReadOptions) (
 	tz := zoneName(a.now())
 	if a.fixedNow.IsZero() {
 		o, _, err := c.Outlook(ctx, tz, opt)
-		if !errors.Is(err, api.CodeNotFound) {
+		if !errors.Is(err, api.CodeNotFound) { // an older node lacks the route
 			return show.Stats{Tomorrow: o.Tomorrow, ThisWeek: o.ThisWeek, Later: o.Later, NoDate: o.NoDate}, o.StartLater, err
 		}
 	}

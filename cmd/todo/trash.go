@@ -31,7 +31,7 @@ func (a *app) trashCommand() *cobra.Command {
 		if err != nil {
 			return err
 		}
-		list = a.resolveShared(ctx, c, list)
+		list = a.fullListName(ctx, c, list)
 		if empty {
 			return a.emptyTrash(ctx, c, cmd, list, yes)
 		}
@@ -47,10 +47,11 @@ func (a *app) trashCommand() *cobra.Command {
 			rows:      trash.Trash,
 			header:    []string{"id", "removed", "with", "title"},
 			cells: func(t api.Trashed) []string {
+				// With is the ancestor whose removal took the to-do along, or 0.
 				return []string{formatID(t.ID), a.formatTime(t.Deleted), cmp.Or(formatID(t.With), "-"), t.Title}
 			},
 		}
-		if a.needsListName(cmd, list) {
+		if a.needsListName(cmd, list) { // the id alone would name a to-do of the default list
 			cells := table.cells
 			table.header = append([]string{"list"}, table.header...)
 			table.cells = func(t api.Trashed) []string { return append([]string{typedList(list)}, cells(t)...) }

@@ -53,7 +53,7 @@ func (a *app) emptyTrash(ctx context.Context, c *api.Client, cmd *cobra.Command,
 	}
 
 	a.recordIrreversible(cmd, list, "trash --empty")
-	return a.printGone(cmd, "deleted "+description+" permanently", affected{List: list})
+	return a.printRemoved(cmd, "deleted "+description+" permanently", affected{List: list})
 }
 
 // eraseMoved erases the copies that moved to-dos left in a list. An older cluster cannot, and a reader may not.

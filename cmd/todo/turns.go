@@ -56,7 +56,7 @@ func (a *app) turnCommand(action string, minVersion uint64, change turnChange, c
 		if strings.HasSuffix(cmd.Use, " NAME") {
 			last := len(args) - 1
 			person, err = todo.PersonName(args[last])
-			if err != nil || len(args) == 1 || isIDs(args[last]) {
+			if err != nil || len(args) == 1 || isIDs(args[last]) { // a single word, or a number at the end, lacks the to-do or the name
 				return cli.UsageError("give the id of a to-do, and then the name of a person")
 			}
 		}

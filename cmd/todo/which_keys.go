@@ -62,6 +62,7 @@ func (r *resolver) byRefs(list string, refs, words []string) (target, error) {
 // command takes open ones, and then a to-do with the key. For 'todo restore', and as the last resort of --purge, it
 // takes the to-do with the key that was moved to the trash last.
 func (r *resolver) idOfKey(list, arg string) (uint64, error) {
+	// A title may itself look like a key. Each lookup goes on to the next only if it has found nothing.
 	if r.searchIn != trashedTodos && r.searchIn != doneTodos {
 		if id, err := r.findTitle(list, arg, wholeTitle); cli.Code(err) != cli.NotFound {
 			return id, err
@@ -78,6 +79,7 @@ func (r *resolver) idOfKey(list, arg string) (uint64, error) {
 		if err != nil {
 			return 0, err
 		}
+		// The trash can hold several to-dos that had the key one after the other.
 		if keyPrefix+trashed.UID == arg && !trashed.Deleted.Before(newest.Deleted) {
 			newest = trashed
 		}

@@ -14,12 +14,12 @@ import (
 func (r *resolver) splitWords(args []string, areIDs func(...string) bool) (selector, words []string) {
 	selectorLen := len(args)
 	switch {
-	case r.trailing == lastWord:
+	case r.trailing == lastWord: // a list or a person, as in 'todo mv 5 work'
 		selectorLen--
-	case r.trailing == valueWords:
+	case r.trailing == valueWords: // a flag's value, as in 'todo tag 5 urgent'
 		selectorLen = beforeExactValue(args)
-	case r.trailing != textWords: // no trailing words
-	case r.listGiven(), len(args) == 1, r.list != "" && areIDs(args[0]):
+	case r.trailing != textWords: // scripts give no other trailing words
+	case r.listGiven(), len(args) == 1, r.list != "" && areIDs(args[0]): // no list comes first; r.list is --list or the default
 		selectorLen = 1 // ID TEXT...
 	default:
 		selectorLen = 2 // LIST ID TEXT...
@@ -51,6 +51,7 @@ func isFiller(word string) bool { return word == "to" || word == "as" || word ==
 
 // countLeadingIDs returns how many of the first arguments are meant as ids or keys: 2 for "1 3 monday" in 'todo
 // postpone'. It returns 0 if the command cannot take the other arguments as trailing words.
+// r.trailing is the kind of those words: a flag's value, a free text, a day, or fields such as "monday p1".
 func (r *resolver) countLeadingIDs(args []string) int {
 	refCount := countRefs(args)
 	switch {
@@ -78,12 +79,14 @@ func (r *resolver) countLeadingIDs(args []string) int {
 
 // titleLengths returns each n for which args[:n] may be words of a title and the command can take the rest, highest
 // first. A day at the end does not count as part of the title.
+// For example, in 'todo comment tap It drips' the title may have 3, 2 or 1 words. r.trailing says what the command takes
+// after the title.
 func (r *resolver) titleLengths(args []string) (lengths []int) {
 	longest := r.countBeforeDay(args)
 	switch r.trailing {
-	case noWords, lastWord: // nothing in args follows the title
+	case noWords, lastWord: // nothing follows the title, or the caller has cut off that last word
 		return []int{longest}
-	case valueWords: // the last word is the value
+	case valueWords: // a flag's value needs at least the last word, as in 'todo tag pay rent urgent'
 		longest = beforeLastWord(args)
 	}
 	for n := longest; n > 0; n-- {

@@ -93,7 +93,7 @@ func (a *app) fieldsOf(words []string, date, repeat string) quick.Result {
 	if priority := priorityOf(text); priority != 0 {
 		return quick.Result{Priority: priority}
 	}
-	if clock, ok := quick.ParseTime(text, options); ok && date != "" {
+	if clock, ok := quick.ParseTime(text, options); ok && date != "" { // a time alone needs a date that it can keep
 		return quick.Result{Time: clock}
 	}
 	withRepeat := options
@@ -175,7 +175,7 @@ func (a *app) applyWords(ctx context.Context, c *api.Client, cmd *cobra.Command,
 	if parsed.Priority != 0 {
 		change.Priority = cmp.Or(change.Priority, &parsed.Priority)
 	}
-	if change.Tags != nil {
+	if change.Tags != nil { // --tag replaces all tags, so the typed ones join that set
 		*change.Tags = append(*change.Tags, parsed.Tags...)
 	} else {
 		change.AddTags = append(change.AddTags, parsed.Tags...)

@@ -40,13 +40,14 @@ func (a *app) settleYears(cmd *cobra.Command, patch *api.EntryPatch, typed typed
 	if patch.Repeat != nil {
 		options.Repeat = *patch.Repeat
 	}
+	// In a patch, nil leaves a field alone and "" removes it. Neither has a year to correct.
 	if due, ok := quick.ParseDue(typed["date"], options); ok && patch.Date != nil && *patch.Date != "" {
 		printRemarks(cmd, due.Remarks)
 		patch.Date = &due.Date
 		if patch.Repeat != nil && *patch.Repeat != "" && typed["repeat"] != "" {
 			countsFrom := patch.RepeatFrom
 			_ = a.setRepeat(patch, typed["repeat"]) // parse the valid rule again: its end may count from the new date
-			patch.RepeatFrom = countsFrom
+			patch.RepeatFrom = countsFrom           // setRepeat has overwritten it
 		}
 	}
 

@@ -107,7 +107,7 @@ func TestOnlyAFolderWithASocketGivesItToHints(t *testing.T) {
 	} {
 		t.Setenv("TODOD_SOCKET", c.socketVariable)
 		cmd := parsedCommand(t, "reset", "--data", c.data)
-		noteFolderSocket(cmd, c.data, "n3")
+		useFolderSocketInHints(cmd, c.data, "n3")
 		if got := cli.NodeFlags(cmd, "todod join TOKEN"); got != c.want {
 			t.Errorf("after a reset in %s, join gets %q, want %q", c.data, got, c.want)
 		}

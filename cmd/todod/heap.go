@@ -47,6 +47,7 @@ func boundHeap() {
 }
 
 // containerMemory returns the lowest memory limit, in bytes, of the process's cgroup (v2) and its ancestors.
+// It returns math.MaxInt64 if it finds no limit.
 func containerMemory(root fs.FS) int64 {
 	lowest := int64(math.MaxInt64)
 	groups, _ := fs.ReadFile(root, "proc/self/cgroup")

@@ -63,7 +63,7 @@ func joinCommand() *cobra.Command {
 		}
 
 		var addresses api.Addresses
-		var first api.Cluster // before the node has chosen its ID
+		var first api.Cluster // the status before the join, which gives the node a new ID if its own is taken
 		setupFlags.Token = target.Token
 		if target.Token != "" && conn.ViaSocket() { // only a local administrator may change the node's addresses
 			first, _ = c.Cluster(ctx) // chooseAddresses reports an error
@@ -76,7 +76,7 @@ func joinCommand() *cobra.Command {
 			}
 			defer c.Close()
 			var cancel context.CancelFunc
-			ctx, cancel = conn.Bound(cmd.Context())
+			ctx, cancel = conn.Bound(cmd.Context()) // the node may have restarted, so --timeout begins anew
 			defer cancel()
 		}
 
@@ -107,6 +107,7 @@ func chooseAddresses(cmd *cobra.Command, conn *cli.Connection, request api.Setup
 
 // joinCluster asks the node of c to join the target's cluster, and returns the node's status once it is a member.
 // If the outcome of the request is unknown, the node's status decides whether the join has succeeded.
+// A status's Group is the ID of the node's cluster, so the node has joined once that differs from before.
 func joinCluster(
 	ctx context.Context, cmd *cobra.Command, conn *cli.Connection, c *api.Client, target api.JoinAddr,
 ) (status api.Cluster, err error) {
@@ -126,6 +127,7 @@ func joinCluster(
 			return status, requestErr
 		}
 	}
+	// The target did not answer in time. Waiting helps only if the node has already left its old cluster.
 	if errors.Is(requestErr, api.CodeNoLeader) && !hasLeftCluster(cmd.Context(), c, before.Group) {
 		return status, requestErr // it names the address that did not answer until the deadline
 	}

@@ -217,6 +217,7 @@ func transferCommand(env func(string) string) *cobra.Command {
 func memberIDs(conn *cli.Connection, env func(string) string) cobra.CompletionFunc {
 	return func(cmd *cobra.Command, args []string, _ string) ([]string, cobra.ShellCompDirective) {
 		const noFiles = cobra.ShellCompDirectiveNoFileComp
+		// Completion skips the hook that sets flags such as --server from the environment, so FromEnv does that here.
 		if len(args) > 0 || (cli.Program{Root: cmd.Root(), Env: env}).FromEnv(cmd) != nil {
 			return nil, noFiles
 		}

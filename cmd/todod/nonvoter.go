@@ -45,7 +45,7 @@ gets its vote when it has returned and caught up. Promotion needs a leader: afte
 		err = operator.PollUntil(ctx, id+" to catch up, after which it gets its vote", func() (bool, error) {
 			status, err := c.Cluster(ctx)
 			hasVote := err == nil && isVoter(status, id)
-			if hasVote && plannedVoters(status) == 2 && !conn.JSON() {
+			if hasVote && plannedVoters(status) == 2 && !conn.JSON() { // with two voters, the loss of either stops writes
 				fmt.Fprintln(cmd.ErrOrStderr(), twoVotersAdvice(cmd, status))
 			}
 			return hasVote, nil

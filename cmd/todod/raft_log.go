@@ -120,7 +120,7 @@ func printLogs(out io.Writer, logs []nodeLog, from uint64, limit int) error {
 			columns[i] = logtable.Column{Name: l.Log.ID, Log: l.Log}
 		case l.err == errOldNode:
 			columns[i] = logtable.Column{Name: l.Server, Note: "too old"}
-		case apiErr != nil && apiErr.Code != string(api.CodeUnreachable) && apiErr.Status != 0:
+		case apiErr != nil && apiErr.Code != string(api.CodeUnreachable) && apiErr.Status != 0: // the node sent an HTTP error
 			columns[i] = logtable.Column{Name: l.Server, Note: "refuses"}
 		default:
 			columns[i] = logtable.Column{Name: l.Server, Note: "no answer"}

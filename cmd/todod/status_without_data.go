@@ -16,7 +16,7 @@ import (
 // of the first node of --server that knows them, with the problems of both. It returns the answer itself if there is no such node.
 func askOtherNodes(ctx context.Context, client *api.Client, answer api.Cluster) api.Cluster {
 	addrs := client.Addrs()
-	if len(addrs) == 1 {
+	if len(addrs) == 1 { // that is the node which has answered
 		return answer
 	}
 	views := make([]api.Cluster, len(addrs))
@@ -27,6 +27,7 @@ func askOtherNodes(ctx context.Context, client *api.Client, answer api.Cluster) 
 	all.Wait()
 
 	for _, c := range views {
+		// Group is the cluster's ID. Ignore nodes of other clusters, unless the first node has no cluster yet.
 		if len(c.Members) > 0 && (answer.Group == "" || answer.Group == c.Group) {
 			c.Problems = mergeProblems(answer.Problems, c.Problems)
 			return c

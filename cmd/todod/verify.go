@@ -25,7 +25,7 @@ type folderReport struct {
 
 // verifyFolder checks the folder of a stopped node.
 func verifyFolder(cmd *cobra.Command, conn *cli.Connection, data, id string) error {
-	noteFolderSocket(cmd, data, id)
+	useFolderSocketInHints(cmd, data, id)
 	folder, err := offline.Verify(data, id)
 	if err != nil {
 		return withExitCode(err)

@@ -40,14 +40,16 @@ func (r Repeat) Dates(first time.Time, daysLate int) (dates [3]time.Time) {
 	due, steps := first, 0
 	for i := range dates {
 		doneOn := due.AddDate(0, 0, daysLate)
-		if r.AfterDone {
+		if r.AfterDone { // the repeat counts from the completion
 			due, _ = r.add(doneOn, 1, 0)
 			dates[i] = due
 			continue
 		}
 		for previous := due; !due.After(previous) || !due.After(doneOn); {
 			steps++
-			if day, exact := r.add(first, steps, r.Day); exact || !r.Given { // a plain RRULE skips a month without the day
+			// exact is false in a month that lacks the day, such as the 31st. A plain RRULE (r.Given) skips that month,
+			// and other repeats take its last day.
+			if day, exact := r.add(first, steps, r.Day); exact || !r.Given {
 				due = day
 			}
 		}
@@ -57,6 +59,7 @@ func (r Repeat) Dates(first time.Time, daysLate int) (dates [3]time.Time) {
 }
 
 // add returns the date some periods after from. exact is false if that month lacks the day, so that its last day stands in.
+// For months and years, day is the wanted day of the month, or 0 for that of from.
 func (r Repeat) add(from time.Time, periods, day int) (to time.Time, exact bool) {
 	n := periods * r.N
 	switch r.Unit {

@@ -92,7 +92,8 @@ func (c *Connection) Client() (*api.Client, error) {
 
 	secrets := LoadCredentials(c.Credentials)
 	authorities := c.authorities(secrets)
-	if c.Token != "" {
+	if c.Token != "" { // TODO_TOKEN replaces the saved sessions, but the saved CAs still apply
+		// The token goes into an HTTP header, and has only visible ASCII characters.
 		if strings.ContainsFunc(c.Token, func(r rune) bool { return r <= ' ' || r > '~' }) {
 			return nil, UsageError("TODO_TOKEN must hold only the token that 'todo token' printed")
 		}

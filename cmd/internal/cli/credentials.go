@@ -95,6 +95,7 @@ func SaveCredentials(file string, secrets map[string]string) error {
 	if err := os.MkdirAll(filepath.Dir(file), 0o700); err != nil {
 		return err
 	}
+	// SaveFile keeps the mode of an existing file, which may be readable by others.
 	if err := os.Chmod(file, 0o600); err != nil && !errors.Is(err, os.ErrNotExist) {
 		return err
 	}

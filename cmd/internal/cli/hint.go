@@ -23,9 +23,8 @@ func Hint(cmd *cobra.Command, text string) string {
 	return extendCommands(text, func(c advisedCommand) string { return NodeFlags(cmd, c.line) })
 }
 
-// CloseAdvice makes the quoted commands that a message suggests reach the node of cmd. It appends a sentence such as
-// "For this node, add --server n2:5454 to 'todod status'." Only the commands of takesFlagsInPlace get their flags
-// inside the text, so the text may quote users.
+// CloseAdvice makes the quoted commands that a message suggests reach the node of cmd. It appends a sentence such as "For
+// this node, add --server n2:5454 to 'todod status'." The text itself stays, because it may quote a user's words.
 func CloseAdvice(cmd *cobra.Command, text string) string {
 	var additions []string
 	text = extendCommands(text, func(c advisedCommand) string {
@@ -34,10 +33,11 @@ func CloseAdvice(cmd *cobra.Command, text string) string {
 			return ""
 		}
 		flags := NodeFlags(cmd, c.line)
+		// The exception is a step of moving a node between clusters, which must be right when it is copied alone.
 		if flags != "" && c.takesFlagsInPlace(cmd) {
 			return flags
 		}
-		if c.needsUnknownFolder(cmd) {
+		if c.needsUnknownFolder(cmd) { // the command works on the node's folder, but only its address is known
 			flags = " its --data and --id"
 		}
 		addition := flags + " to '" + c.line + "'"

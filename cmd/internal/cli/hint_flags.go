@@ -53,9 +53,9 @@ func acceptedFlags(root *cobra.Command, line string) []string {
 	switch {
 	case err != nil:
 		return nil
-	case advised.Flag("data") != nil:
+	case advised.Flag("data") != nil: // the command works on a node's folder
 		return []string{"data", "id"}
-	case advised.Flag("socket") != nil:
+	case advised.Flag("socket") != nil: // an admin command for a running node
 		return []string{"server", "socket"}
 	}
 	return nil

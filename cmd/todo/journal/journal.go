@@ -101,7 +101,7 @@ func (j Journal) Undo(ctx context.Context, c *api.Client, list string, opt api.W
 		if len(s.Undone) > 0 || s.Passed { // already undone, or skipped after a failed undo
 			continue
 		}
-		if len(s.Revs)+len(s.Created) == 0 {
+		if len(s.Revs)+len(s.Created) == 0 { // an irreversible change, such as a purge, is recorded without revs
 			return s, api.BatchResult{}, errors.Join(fmt.Errorf("%q cannot be undone", s.What), j.skip(s))
 		}
 
@@ -138,6 +138,7 @@ func deleteEmpty(ctx context.Context, c *api.Client, lists []string) (made []uin
 
 // Redo reapplies the most recently undone step of list, or of any list if list is "". It does so by undoing the revs
 // in Step.Undone. It fails with ErrNothing if no step is undone.
+// An undo is itself a change with revisions (revs). Step.Made collects the revs of a redo until it is complete.
 func (j Journal) Redo(ctx context.Context, c *api.Client, list string, opt api.WriteOptions) (Step, api.BatchResult, error) {
 	var last Step
 	steps, err := j.steps(ctx, c, list)
@@ -212,7 +213,7 @@ func undoRevs(
 		}
 		combined.Rev = res.Rev
 		combined.Results = append(combined.Results, res.Results...)
-		if meta.Rev > 0 {
+		if meta.Rev > 0 { // 0 means that nothing changed
 			newRevs = append(newRevs, meta.Rev)
 		}
 	}

@@ -200,6 +200,7 @@ func (p *printer) fit(parts []part) string {
 		}
 		text := part.text
 		if p.opt.Width > 0 {
+			// An optional part, such as a tag, is dropped if only a few of its letters would fit.
 			notWorthCutting := part.optional && room < minTagWidth && cli.Width(text) > room
 			if room < 1 || notWorthCutting {
 				break

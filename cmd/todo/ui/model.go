@@ -132,7 +132,7 @@ func (m *model) selected() *api.Entry {
 	return nil
 }
 
-// Update handles an event.
+// Update handles an event: the user's input, or the result of work in the background. It returns the next such work.
 func (m *model) Update(msg tea.Msg) (tea.Model, tea.Cmd) {
 	switch msg := msg.(type) {
 	case tea.WindowSizeMsg:
@@ -148,7 +148,8 @@ func (m *model) Update(msg tea.Msg) (tea.Model, tea.Cmd) {
 	case loadResult:
 		return m, m.applyLoad(msg)
 	case unreachableMsg:
-		if m.staleReason == "" { // this load completes as soon as a node is back
+		// Show only the first failure. The new load completes as soon as a node is back, and clears the message.
+		if m.staleReason == "" {
 			m.staleReason = msg.err.Error()
 			return m, m.load()
 		}
@@ -156,7 +157,7 @@ func (m *model) Update(msg tea.Msg) (tea.Model, tea.Cmd) {
 		if msg.number == m.lastLoad { // no other load has begun since the failure
 			return m, m.load()
 		}
-	case changedMsg:
+	case changedMsg: // from the stream of changes; live says whether it is connected
 		m.live = msg.live
 		return m, m.load()
 	case writeResult:
@@ -193,10 +194,10 @@ func (m *model) applyLoad(loaded loadResult) tea.Cmd {
 		return nil
 	}
 
-	m.staleReason = ""
+	m.staleReason = "" // the footer shows it while the screen may be outdated
 	if loaded.err != nil {
 		m.staleReason = loaded.err.Error()
-		m.dropOtherRows()
+		m.dropOtherRows() // old rows stay only if they belong to the selected list or view
 		if e := api.AsError(loaded.err); e != nil && !e.Retryable() {
 			return nil
 		}
@@ -214,7 +215,8 @@ func (m *model) applyLoad(loaded loadResult) tea.Cmd {
 		m.detail = loaded.newDetail
 	}
 
-	// The selected list may have moved in the sidebar. If it is gone, Today is selected.
+	// The sidebar has Today and Upcoming, and from firstList on the lists. The selected list may have moved there. If it
+	// is gone, m.list is "" and Today is selected.
 	if m.list != "" || m.sidebarRow >= firstList {
 		m.sidebarRow = today
 		for i := range m.lists {
@@ -229,7 +231,7 @@ func (m *model) applyLoad(loaded loadResult) tea.Cmd {
 		m.entries, m.startLater = show.Started(m.entries, m.now())
 	}
 
-	m.readFor = new(m.scope())
+	m.readFor = new(m.scope()) // the list or view that the rows belong to
 	m.buildRows()
 	return nil
 }
@@ -287,7 +289,7 @@ func (m *model) buildRows() {
 			}
 		}
 	}
-	m.selectRow(m.row, 1)
+	m.selectRow(m.row, 1) // stays within the rows, and moves down from a heading
 }
 
 // buildListRows builds the rows of a list: a tree of open to-dos, then a collapsible section of done to-dos.

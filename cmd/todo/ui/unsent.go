@@ -21,6 +21,7 @@ type typedText struct {
 // The text is also attached to the result of the write, so that the same can happen if the write fails.
 func (m *model) submit(text string) tea.Cmd {
 	typed := typedText{prompt: m.prompt, entry: m.promptEntry, text: text, idempotencyKey: rand.Text()}
+	// m.reopened is the failed text with which this prompt opened again, if any.
 	if m.reopened.text == text && m.reopened.idempotencyKey != "" {
 		typed.idempotencyKey = m.reopened.idempotencyKey // the first attempt may have arrived
 	}
@@ -34,7 +35,7 @@ func (m *model) submit(text string) tea.Cmd {
 		typed.failure = m.message
 		m.unsent = append(m.unsent, typed)
 	}
-	m.reopenField()
+	m.reopenField() // opens the prompt for a text in m.unsent, if one waits
 	if cmd == nil {
 		return nil
 	}

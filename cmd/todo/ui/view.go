@@ -88,7 +88,7 @@ func (m *model) screen() string {
 		b.WriteString(m.sidebarLine(leftOffset+i, leftWidth) + " │ " + rightLine(rightOffset+i, rightWidth) + "\n")
 	}
 
-	if m.reopened.failure != "" { // the field needs the bottom line
+	if m.reopened.failure != "" { // a prompt has reopened in the footer, so its error replaces the border
 		b.WriteString(m.paint(red, cli.Cut(cli.Safe(m.reopened.failure), m.width)) + "\n")
 	} else {
 		b.WriteString(strings.Repeat("─", leftWidth) + "─┴─" + strings.Repeat("─", rightWidth) + "\n")
@@ -149,7 +149,7 @@ func (m *model) sidebarLine(i, width int) string {
 // If there are no rows, the first line says why.
 func (m *model) rowLine(i, width int) string {
 	if i >= len(m.rows) {
-		if i == 0 && m.lastLoad > 0 {
+		if i == 0 && m.lastLoad > 0 { // lastLoad is 0 before the first load
 			return m.paint(faint, cli.Cut(m.emptyMessage(), width))
 		}
 		return ""

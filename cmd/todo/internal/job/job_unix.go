@@ -36,13 +36,15 @@ func (j Job) Run(ctx context.Context) (int, error) {
 	tty := openTerminal()
 	defer tty.close()
 
-	// In a pipeline, a pager may need the terminal. The command then gets it only when it tries to use it.
+	// Lend the terminal to the command at once if this process is in the foreground, and in no pipeline. There a pager
+	// may need the terminal, so the command gets it only when it tries to use it.
 	tty.lent = cli.Terminal(j.Cmd.Stdin) && cli.Terminal(j.Cmd.Stdout) && tty.isOurs()
 	j.Cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true, Foreground: tty.lent, Ctty: tty.fd}
 	endWithParent(j.Cmd.SysProcAttr)
 	err := j.Cmd.Start()
 
-	// These would stop or end this process, and so its renewals. Before Start, the command would inherit the setting.
+	// These signals would stop or end this process, which must keep renewing the lock of 'todo lock'. They are ignored
+	// only after Start, because the command would inherit the setting.
 	signal.Ignore(syscall.SIGTSTP, syscall.SIGTTIN, syscall.SIGTTOU, syscall.SIGPIPE)
 	if err != nil {
 		return 0, err

@@ -40,6 +40,7 @@ func (l *load) audit(ctx context.Context, c *api.Client, opt api.ReadOptions) (c
 		return l.auditKeys(ctx, c, opt)
 	}
 
+	// The demo audits each node in turn, so forget the counts of an earlier audit.
 	for _, w := range l.workers {
 		for i := range w.ops {
 			w.ops[i].timesStored = 0
@@ -47,8 +48,9 @@ func (l *load) audit(ctx context.Context, c *api.Client, opt api.ReadOptions) (c
 	}
 
 	q := api.EntriesQuery{Limit: 1000, Fields: []string{"list", "id", "title"}}
+	// A benchmark's writes have dates in 2019.
 	if !l.forDemo {
-		q.From, q.To = "2019-01-01", "2019-12-31" // leaves out the to-dos of readDate
+		q.From, q.To = "2019-01-01", "2019-12-31" // leaves out the to-dos that were prepared for reads
 	}
 	for e, err := range c.AllFound(ctx, l.prefix, q, opt) {
 		if err != nil {
@@ -89,6 +91,8 @@ func (l *load) writerOf(title string) *loadOp {
 }
 
 // countStored adds a stored to-do to the audit's counts. The title names the operation that wrote the to-do.
+// Foreign counts the to-dos that no operation wrote, or that have the wrong list or ID. Refused counts those that are
+// stored although the node reported the write as not applied.
 func (l *load) countStored(counts *audit, e api.Entry) {
 	op := l.writerOf(e.Title)
 	if op == nil && l.forDemo { // a person has added it in the page

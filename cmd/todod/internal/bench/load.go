@@ -229,7 +229,7 @@ func (w *worker) try(op *loadOp) (failure string, retryable bool) {
 		w.conn, w.in = conn, bufio.NewReader(conn)
 	}
 
-	op.outcome = unknown
+	op.outcome = unknown // from here on the node may apply the request, even if no answer arrives
 	err := w.conn.SetDeadline(time.Now().Add(attemptTimeout))
 	if err == nil {
 		_, err = w.conn.Write(w.request(op))
@@ -312,7 +312,7 @@ func (w *worker) nextEntry() (title, body string) {
 // "" after a success, and otherwise names the error for the report.
 func (w *worker) classify(op *loadOp, status int, body []byte) (failure string, retryable bool) {
 	switch {
-	case status == http.StatusOK && w.bookRoutes:
+	case status == http.StatusOK && w.bookRoutes: // /add_entry answers "OK", and /entries lines that begin with the date
 		wrongWrite := op.write && string(body) != "OK"
 		wrongRead := !op.write && len(body) > 0 && !bytes.HasPrefix(body, []byte(op.date()))
 		if wrongWrite || wrongRead {
@@ -341,6 +341,7 @@ func (w *worker) classify(op *loadOp, status int, body []byte) (failure string, 
 		return "", false
 	}
 
+	// A status above 500, or a node's 429, is a passing condition, so another try may succeed.
 	var problem api.Problem
 	if json.Unmarshal(body, &problem) != nil || problem.Code == "" {
 		return fmt.Sprintf("http_%d", status), status > http.StatusInternalServerError

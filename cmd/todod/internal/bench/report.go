@@ -72,6 +72,8 @@ func (r *benchReport) count(l *load, from, to time.Duration) {
 			if op.outcome != acknowledged || op.done < from || op.done > to {
 				continue
 			}
+			// accepted times only the last attempt. The other latencies count from when the operation was due, with all
+			// retries.
 			accepted = append(accepted, op.done-op.sent)
 			if op.write {
 				writes = append(writes, op.done-op.due)

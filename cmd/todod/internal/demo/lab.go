@@ -217,6 +217,8 @@ func (l *lab) labelNewEntry(before, after cluster, operation, label string) (id 
 	candidates := map[entryID]bool{}
 	for _, s := range after {
 		for _, e := range s.log.Entries {
+			// An entry is new if no log showed it before. The readings have only the logs' ends, so rule out committed
+			// ones too.
 			if e.Operations[operation] == 1 && before.holders(idOf(e)) == nil && e.Index > before.commit() {
 				id = idOf(e)
 				candidates[id] = true

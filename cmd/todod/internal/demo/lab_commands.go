@@ -93,7 +93,7 @@ func (l *lab) do(ctx context.Context, line string) string {
 		return cli.Safe(fmt.Sprintf("There is no command %q: type help to see them all.", words[0]))
 	}
 	args := command.args.FindStringSubmatch(strings.Join(words[1:], " "))
-	if args == nil || command.run == nil {
+	if args == nil || command.run == nil { // the arguments do not fit, or the caller handles the command, as with quit
 		return "Type " + command.usage + "."
 	}
 
@@ -265,7 +265,7 @@ func (s *step) cutAtPut(n *labNode, key string) error {
 	}
 	n.update(func(status *nodeStatus) { status.cut = true })
 	res, putErr := n.put(s.ctx, key, cutSeconds)
-	_, cutErr := n.send(orderCut) // the node may have refused the put
+	_, cutErr := n.send(orderCut) // a refused put has not triggered the cut, so cut in any case
 	if err := cmp.Or(putErr, cutErr, s.awaitSettled()); err != nil {
 		return err
 	}
@@ -311,7 +311,8 @@ func (s *step) snapshot(args []string) error {
 	if err != nil {
 		return fmt.Errorf("%s took no snapshot: %w", n.ID, err)
 	}
-	// The lab has a newer report of a member that the node does not reach.
+	// Behind lists the members that need the snapshot, as far as the node knows. The lab reads each member's log itself,
+	// also that of one which is cut off, so correct the list with that.
 	for i := range taken.Behind {
 		member := &taken.Behind[i]
 		member.LastIndex = s.before.statusOf(member.ID).log.LastIndex

@@ -73,11 +73,12 @@ func newLabNode(program, dir, id string, member *labNode) (*labNode, error) {
 // was cut off when it was killed is still cut off.
 func (n *labNode) start() error {
 	args := n.Command()
-	args[0] = NodeCommand
+	args[0] = NodeCommand // the lab's variant of "serve"
 	if n.status().cut {
 		args = append(args, "--cut")
 	}
 	cmd := exec.Command(n.Program, args...)
+	// The user's TODOD_ variables would set flags of the node.
 	cmd.Env = slices.DeleteFunc(os.Environ(), func(v string) bool { return strings.HasPrefix(v, "TODOD_") })
 
 	log, err := os.OpenFile(n.Log, os.O_CREATE|os.O_APPEND|os.O_WRONLY, 0o600)

@@ -104,6 +104,7 @@ const (
 // kind classifies the address by how well other machines can reach it. A higher kind is better.
 func (a localAddr) kind() int {
 	switch {
+	// A bridge off the default route may serve only containers, and a temporary IPv6 address changes every day.
 	case a.bridge && !a.defaultRoute, a.temporary, !a.ip.IsGlobalUnicast():
 		return unfit
 	case a.ip.Is6() && https.IsPublic(a.ip.String()):

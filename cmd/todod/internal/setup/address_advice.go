@@ -136,6 +136,7 @@ func sharedProblem(c *api.Cluster) string {
 func sharedAdvice(c *api.Cluster) (lines []string) {
 	address := c.Address
 	holders := strings.Join(address.Holders, ", ")
+	// Another machine can take over if there are two standbys, or if the only standby is not the holder.
 	standbyDiffers := holders != "" && len(address.Standbys) > 0 && holders != address.Standbys[0]
 	hasSpareMachine := len(address.Standbys) >= 2 || standbyDiffers
 	switch kind := sharedProblem(c); {
@@ -154,7 +155,7 @@ func sharedAdvice(c *api.Cluster) (lines []string) {
 		lines = []string{address.Shared + " is shared by " + strings.Join(address.Standbys, ", ") + "."}
 	}
 
-	if len(address.Outdated) > 0 {
+	if len(address.Outdated) > 0 { // these machines have an older configuration of keepalived
 		lines = append(lines, "Run 'sudo todod setup' again on "+strings.Join(address.Outdated, ", ")+
 			", so that a machine that is cut off gives up the address.")
 	}

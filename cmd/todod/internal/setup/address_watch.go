@@ -72,6 +72,7 @@ func (c *Chooser) checkAddress(nodeIP netip.Addr, last *sighting) error {
 
 	if i := slices.IndexFunc(machineAddrs, func(a localAddr) bool { return a.ip == nodeIP }); i >= 0 {
 		c.addressLost.Store(false)
+		// Usual says that the address has ever been on the default route. Its replacement may then be on another device.
 		hadDefaultRoute := last.IP == nodeIP && last.Usual
 		current := sighting{IP: nodeIP, Device: machineAddrs[i].device, Usual: machineAddrs[i].defaultRoute || hadDefaultRoute}
 		if current == *last {
@@ -96,7 +97,7 @@ func (c *Chooser) checkAddress(nodeIP netip.Addr, last *sighting) error {
 
 	chosen := maps.Clone(c.serveFlags.chosen)
 	chosen["advertise-raft"] = net.JoinHostPort(next.String(), portOf(chosen["advertise-raft"]))
-	if url := chosen["advertise-http"]; hostOf(url) == nodeIP.String() {
+	if url := chosen["advertise-http"]; hostOf(url) == nodeIP.String() { // a URL with a name stays valid
 		chosen["advertise-http"] = httpsURL(next.String(), portOf(url))
 	}
 	return c.restartWith(chosen, "")

@@ -47,7 +47,7 @@ func Apply(
 	giveUpAt := time.Now().Add(leaderTimeout)
 
 	err = operator.PollUntil(ctx, "the node to start again: see its log", func() (bool, error) {
-		conn.FollowSocket(addresses.Node)
+		conn.FollowSocket(addresses.Node)                       // a new node ID moves the folder, and the admin socket in it
 		if cluster, err = localCluster(ctx, conn); err != nil { // the wait for a leader begins when the node answers
 			giveUpAt = time.Now().Add(leaderTimeout)
 			return false, nil
@@ -58,7 +58,7 @@ func Apply(
 		switch {
 		case !slices.ContainsFunc(cluster.Members, isUpdatedSelf):
 			return !addresses.Restarts, nil // only a restart changes the listed addresses
-		case cluster.Leader == "":
+		case cluster.Leader == "": // wait for an election, but succeed without one
 			return time.Now().After(giveUpAt), nil
 		case forJoin:
 			return true, nil
@@ -67,12 +67,13 @@ func Apply(
 		dns := DNSOf(&cluster)
 		awaitsDNS := func(c api.Certificate) bool { return c.Host == dns.Name && certificatePending(c) }
 		if dns != nil && slices.ContainsFunc(cluster.Certificates, awaitsDNS) {
-			if len(dns.Renewers) == 0 { // no certificate will come
+			if len(dns.Renewers) == 0 { // no node can order the certificate yet, so wait only briefly
 				return time.Now().After(giveUpAt), nil
 			}
 			fmt.Fprint(progress, waitingText(cluster.Address))
 			progress = io.Discard // print the text only once
 		}
+		// A node that serves HTTPS also needs the cluster's own certificate authority to exist.
 		awaitsCA := cluster.CA == "" && strings.HasPrefix(addresses.HTTP, dial.HTTPS)
 		return !awaitsCA && !slices.ContainsFunc(cluster.Certificates, certificatePending), nil
 	})

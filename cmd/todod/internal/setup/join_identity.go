@@ -31,6 +31,7 @@ func (c *Chooser) chooseToJoin(ctx context.Context, req api.Setup) (result api.A
 	chosen := c.serveFlags.chosen
 	clusterURL := clusterAddr.URL
 	clusterIsLocal := dial.IsLoopback(ip)
+	// --raft listens beyond loopback, and no earlier setup chose that.
 	openedByOperator := !dial.IsLoopback(hostOf(c.cfg.Raft)) && chosen["raft"] == ""
 	if !clusterIsLocal && !openedByOperator { // otherwise the members reach the node already
 		ownProxy := len(req.Proxies) > 0 && len(clusterAddr.Proxies) == 0 // the proxy serves only this node
@@ -60,6 +61,7 @@ func (c *Chooser) applyIdentity(ctx context.Context, token string, idTaken bool,
 	if err != nil {
 		return api.Addresses{}, err
 	}
+	// Abandon stops all writes, and fails unless the node is an empty cluster of one. So no data is lost with the folder.
 	if err := c.node.Abandon(ctx); err != nil {
 		return api.Addresses{}, err
 	}

@@ -141,7 +141,8 @@ func (k *keepalived) command() string {
 
 // install writes the configuration and the unit, and starts keepalived. Without systemd it prints the command to run.
 func (k *keepalived) install(out io.Writer) (started bool, err error) {
-	routerID := max(1, k.shared.As4()[3]) // clusters on one network have different addresses
+	// Each cluster on a network needs its own VRRP router ID from 1 to 255, so use the last byte of its address.
+	routerID := max(1, k.shared.As4()[3])
 	action := "start"
 	for name, text := range map[string][]byte{
 		keepalivedConfig: fmt.Appendf(nil, keepalivedConfigText, k.bash+" "+filepath.Join(k.etc, keepalivedCheck),

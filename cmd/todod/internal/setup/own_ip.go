@@ -21,6 +21,7 @@ import (
 func (c *Chooser) ownIP(
 	ctx context.Context, a server.ClusterAddress, machineAddrs []localAddr, hasPeers bool,
 ) (ip, closedIP string, err error) {
+	// A floating address may move to another machine, so a node must not take it.
 	isOwn := func(ip string) bool {
 		return !isFloating(machineAddrs, ip) &&
 			slices.ContainsFunc(machineAddrs, func(a localAddr) bool { return a.ip.String() == ip && a.ip.IsGlobalUnicast() })
@@ -59,7 +60,9 @@ func (c *Chooser) ownIP(
 			closedIP = ip
 		}
 	}
-	if hasPeers && isIP(current) && https.IsPublic(current) && !c.addressLost.Load() { // keep the NAT router's address
+	// Peers know this node by its NAT router's public address, so keep that even if no probe has confirmed it. An address
+	// that the machine itself had and has lost is not a router's.
+	if hasPeers && isIP(current) && https.IsPublic(current) && !c.addressLost.Load() {
 		return current, "", nil
 	}
 	return best.String(), closedIP, nil
@@ -68,7 +71,9 @@ func (c *Chooser) ownIP(
 // reachesThisNode reports whether ip:port reaches this node even though no local interface has that address. Many cloud machines get
 // their public address through NAT.
 func (c *Chooser) reachesThisNode(ctx context.Context, localIP, ip, port string) bool {
-	if l, err := net.Listen("tcp", net.JoinHostPort(localIP, port)); err == nil { // so far the node listens only on loopback
+	// The node may still listen only on loopback, so accept the probe for it. If the port is taken, the node itself may
+	// answer.
+	if l, err := net.Listen("tcp", net.JoinHostPort(localIP, port)); err == nil {
 		defer l.Close()
 		go func() {
 			for {
@@ -83,5 +88,5 @@ func (c *Chooser) reachesThisNode(ctx context.Context, localIP, ip, port string)
 	ctx, cancel := context.WithTimeout(ctx, operator.ProbeTimeout)
 	defer cancel()
 	identity, _, err := joining.Identify(ctx, net.JoinHostPort(ip, port))
-	return err == nil && identity.Folder == c.node.Cluster().Folder
+	return err == nil && identity.Folder == c.node.Cluster().Folder // the data folder's ID tells this node from any other
 }

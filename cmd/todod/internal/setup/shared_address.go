@@ -47,7 +47,7 @@ func sharedNetwork(text string, machineAddrs []localAddr) (shared netip.Addr, ow
 		}
 		// The first and the last address of a network are not for hosts.
 		isHostAddr := a.network.Contains(shared.Prev()) && a.network.Contains(shared.Next())
-		preferred := !own.ip.IsValid() || a.defaultRoute
+		preferred := !own.ip.IsValid() || a.defaultRoute // take the first match, but prefer that of the default route
 		if isHostAddr && preferred {
 			own = a
 		}
@@ -84,6 +84,7 @@ func planKeepalived(ctx context.Context, etc, shared string, cluster *api.Cluste
 	if k.todod, err = os.Executable(); err != nil {
 		return nil, err
 	}
+	// These names go into the configuration and the systemd unit, and are not escaped there.
 	for _, word := range []string{k.device, k.daemon, k.todod, k.etc} {
 		if !plainWord.MatchString(word) {
 			return nil, fmt.Errorf("keepalived cannot be configured with %q: use only letters, digits and _ . / + - in that name", word)
@@ -91,8 +92,9 @@ func planKeepalived(ctx context.Context, etc, shared string, cluster *api.Cluste
 	}
 
 	oldConfig, _ := os.ReadFile(filepath.Join(etc, keepalivedConfig))
+	// If an earlier setup gave this machine the address, whoever answers there is taken for a member.
 	sharesAlready := strings.Contains(string(oldConfig), " "+ip.String()+"/32")
-	used, holder := probeAddress(ctx, ip, cluster)
+	used, holder := probeAddress(ctx, ip, cluster) // holder.Group is the cluster ID of a node that answers there
 	switch {
 	case isOtherCopy(holder, ip, machineAddrs, cluster):
 		return nil, fmt.Errorf("node %s already shares %s, and this node is a copy from its cluster, as from a cloned card: run 'todod token' there and 'todod join' here",
@@ -139,7 +141,7 @@ func probeAddress(ctx context.Context, ip netip.Addr, cluster *api.Cluster) (use
 	ctx, cancel := context.WithTimeout(ctx, lookupTimeout)
 	defer cancel()
 	node, _, err := joining.Identify(ctx, net.JoinHostPort(ip.String(), port))
-	if err == nil || errors.Is(err, syscall.ECONNREFUSED) {
+	if err == nil || errors.Is(err, syscall.ECONNREFUSED) { // a refusal also comes from a device
 		return true, node
 	}
 	table, _ := os.ReadFile("/proc/net/arp") // a device answers ARP even if its firewall drops the connection
@@ -176,6 +178,7 @@ func shareAddress(ctx context.Context, c *api.Client, out io.Writer, plan *keepa
 	if plan.node, err = parseLoopback(nodeAddr); err != nil {
 		return err
 	}
+	// Without systemd the operator must start keepalived, so there is nothing to wait for.
 	if started, err := plan.install(out); !started || err != nil {
 		return err
 	}
@@ -192,7 +195,9 @@ func shareAddress(ctx context.Context, c *api.Client, out io.Writer, plan *keepa
 
 	ctx, cancel = context.WithTimeout(ctx, holderTimeout)
 	defer cancel()
-	_ = operator.PollUntil(ctx, "", func() (bool, error) { // the caller prints a problem that stays
+	// Give the machines time to agree on one holder. A timeout is no error, because the caller prints a problem that
+	// stays.
+	_ = operator.PollUntil(ctx, "", func() (bool, error) {
 		now, err := c.Cluster(ctx)
 		return err == nil && now.Address != nil && sharedProblem(&now) == "" && !slices.Contains(now.Address.Outdated, now.ID), nil
 	})
