@@ -86,13 +86,13 @@ var errFileTooLarge = problem.New(api.CodeTooLarge,
 // addAttachment attaches the body to the entry in the path, as a comment with a file. It receives the whole body into
 // a temporary file first, so that a slow or broken upload never reaches the log.
 func addAttachment(req *request) (err error) {
-	// After an error, deal with the part of the body that the client may still be sending.
+	// After an error, discard (drain) the rest of the body. Some clients read the response only after sending it all.
 	defer func() {
 		switch {
-		case err == nil, req.r.Header["Expect"] != nil: // with Expect, the client has not begun or looks for an answer
+		case err == nil, req.r.Header["Expect"] != nil: // with Expect, the client has not begun, or watches for a response
 		case api.Statuses[problem.From(err).Code] < http.StatusTooManyRequests: // a final refusal: answer first, then drain
 			req.drainAfterAnswer = true
-		default: // the client will send the file again, and must be done with it by then
+		default: // 429 or 5xx: the client will retry, so let it finish this upload first
 			req.drain()
 		}
 	}()

@@ -215,6 +215,8 @@ var clusterWords = openapi.Words{
 }
 
 // getCluster returns the state of the cluster as this node sees it. Only admins get the details.
+// Reads is the highest cluster version that a node supports, and GroupVersion the one in use. Expect and Sees show the
+// progress of --bootstrap-expect.
 func getCluster(req *request, _ *nothing) (api.Cluster, error) {
 	status := req.s.node.Cluster()
 	if !req.isAdmin {
@@ -240,7 +242,7 @@ func getCluster(req *request, _ *nothing) (api.Cluster, error) {
 	}
 	out = req.addAddress(out)
 	addDiagnosis(&out, req.s.node)
-	if status.GroupVersion >= commentsVersion {
+	if status.GroupVersion >= commentsVersion { // attachments need the same cluster version as comments
 		out.Attachments = req.attachmentUsage()
 	}
 
@@ -267,12 +269,12 @@ func getCluster(req *request, _ *nothing) (api.Cluster, error) {
 		out.Members[i].StuckMS = member.Stuck.Milliseconds()
 		out.Members[i].Reclaimable = member.Report.Reclaimable
 		setUpkeep(&out.Members[i], member.Upkeep)
-		if reach := member.Report.Targets; reach != "" { // "" means unknown
+		if reach := member.Report.Targets; reach != "" { // whether it runs with --private-targets; "" means unknown
 			out.Members[i].PrivateTargets = new(reach == "private")
 		}
 	}
 
-	if diverged := status.Diverged; diverged != nil {
+	if diverged := status.Diverged; diverged != nil { // the replicas have different hashes at one log index
 		out.Diverged = &api.Divergence{Index: diverged.Index, Agreed: diverged.Agreed, Hashes: map[string]api.Hash{}}
 		for id, h := range diverged.Hashes {
 			out.Diverged.Hashes[id] = api.Hash(h)
@@ -324,6 +326,8 @@ func promoteMember(req *request, _ *nothing) (nothing, error) {
 	return nothing{}, err
 }
 
+// deleteMember removes the node in the path from the cluster. With stolen=true it also revokes what a thief could find on
+// that node's disk: first sessions, tokens and links, and then the public certificates.
 func deleteMember(req *request, _ *nothing) (nothing, error) {
 	id, err := req.memberID()
 	if err != nil {
@@ -401,7 +405,8 @@ func postSetup(req *request, in *api.Setup) (out api.Addresses, err error) {
 
 	ctx, cancel := req.timeoutContext()
 	defer cancel()
-	if in.Token == "" { // not a join, so it may wait for a DNS provider for longer than a request
+	// Without a join token this is 'todod setup', which may wait for a DNS provider beyond the usual time limit.
+	if in.Token == "" {
 		limit := req.s.cfg.RequestTimeout + https.DNSTime(0)
 		ctx, cancel = context.WithTimeout(req.r.Context(), limit)
 		defer cancel()

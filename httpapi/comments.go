@@ -108,7 +108,8 @@ func shownComment(c *todo.Comment) api.Comment {
 			Length: utf8.RuneCountInString(c.Text[m.From:m.To]),
 		})
 	}
-	out.Protected = c.Keeper != "" // a guest has moved it out of another person's list
+	// A comment has a Keeper if a guest has moved it out of another person's list.
+	out.Protected = c.Keeper != ""
 	if mentions != nil {
 		out.Mentions = &mentions
 	}

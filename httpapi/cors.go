@@ -26,7 +26,7 @@ func (c *cors) allows(origin string) bool {
 	if slices.Contains(c.configured, origin) {
 		return true
 	}
-	numericOrigin := strings.Replace(origin, "//localhost:", "//127.0.0.1:", 1)
+	numericOrigin := strings.Replace(origin, "//localhost:", "//127.0.0.1:", 1) // localhost may stand for a member at 127.0.0.1
 	if slices.Contains(memberOrigins(c.node), numericOrigin) {
 		return true
 	}

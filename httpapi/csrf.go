@@ -57,7 +57,8 @@ func newGuard(cfg *Config, hasAccounts func() (bool, error)) guard {
 	// Collect the names that a Host header may have.
 	for _, addr := range cfg.Advertised {
 		host := hostOf(dial.HostPort(addr))
-		g.hosts[host] = !isLocal(host) // a request from a proxy must not pass with a local name
+		// A local name such as localhost maps to false, because a request from a proxy must not pass with it.
+		g.hosts[host] = !isLocal(host)
 	}
 	for _, name := range cfg.Hosts {
 		g.hosts[hostOf(name)] = true
@@ -86,7 +87,7 @@ func (g *guard) check(r *http.Request, cors *cors) error {
 		g.logInsecureIgnored()
 	}
 
-	if errNoData != nil && !isProbe(r) && r.URL.Path != statusPath { // those two work without the data
+	if errNoData != nil && !isProbe(r) && r.URL.Path != statusPath { // health checks and the status need no data
 		return errNoData
 	}
 	if err := g.checkArrival(r, arrival, hasAccounts); err != nil {

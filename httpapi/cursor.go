@@ -64,8 +64,8 @@ func parseCursor(text string, queryHash uint64) (c cursor, err error) {
 		return c, errCursor
 	}
 	version := b[0]
-	plausible := len(b) > 1 && version > 0 && version <= cursorVersions
-	if version != cursorVersion && plausible { // a node of another release has issued it
+	plausible := len(b) > 1 && version > 0 && version <= cursorVersions // a higher first byte is garbage, and no later format
+	if version != cursorVersion && plausible {                          // a node of another release has issued it
 		return c, errCursorVersion
 	}
 	if version != cursorVersion || len(b) > maxLen {

@@ -41,7 +41,7 @@ func describeAndCheck(table []route) (*openapi.Document, []string) {
 	for _, s := range d.requestSchemas {
 		d.schemas.Close(s)
 	}
-	allowReadOnly(d.schemas.Made)
+	allowReadOnly(d.schemas.Made) // a PUT or PATCH may send back the read-only fields of an entry
 	allowNull(d.schemas.Made)
 	d.doc.Components.Schemas = d.schemas.Made
 	for _, name := range d.schemas.Missing {
@@ -125,6 +125,7 @@ func failureName(status int, problem bool) string {
 }
 
 // route adds the OpenAPI operation of a route to the document, and records what its description lacks.
+// r.does is the route's summary, r.more its longer text, and r.how its trait bits.
 func (d *describer) route(r *route) {
 	routeName := r.method + " " + r.path
 	if r.id == "" || r.does == "" {
@@ -153,7 +154,7 @@ func (d *describer) route(r *route) {
 	if r.body != nil {
 		// Outside /v1 a body is optional, because the query may hold the parameters of a form.
 		op.Body = &openapi.Body{Required: isV1(r.path), Content: d.content(r.body, r.words)}
-		if r.method != http.MethodPatch {
+		if r.method != http.MethodPatch { // only a PATCH accepts the media type of a merge patch
 			op.Body.Content = slices.DeleteFunc(op.Body.Content, func(m openapi.Member[*openapi.MediaType]) bool {
 				return m.Name == "application/merge-patch+json"
 			})

@@ -187,7 +187,7 @@ func (d *directory) invitation(view *fsm.View, personID string) *api.Invitation 
 		return nil
 	}
 
-	// The preview shows only people who have signed in and still have an account.
+	// The preview shows only people who have signed in and still have an account. Order counts from the oldest account.
 	byAge := slices.SortedStableFunc(slices.Values(d.people), func(a, b fsm.Person) int { return cmp.Compare(a.Since, b.Since) })
 	active := map[string]*api.Acquaintance{}
 	for i, p := range byAge {

@@ -117,5 +117,5 @@ func (req *request) parseForm() error {
 	if err := req.readBody(buf); err != nil {
 		return err
 	}
-	return req.query.add(buf.String(), false)
+	return req.query.add(buf.String(), false) // false: unknown parameters are ignored
 }

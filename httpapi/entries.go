@@ -224,7 +224,8 @@ func addEntry(req *request) error {
 
 	in := api.AddEntry{NewEntry: wire.NewEntryOf(&body.EntryPatch), Quick: body.Quick, Typed: body.Typed}
 	cmd, err := req.readQuick(&in)
-	// Apply adds the default reminder if the client asks for that. Otherwise only a typed line gets it, here.
+	// An entry without reminders may get the person's default one. If the client asks for that, the state machine (Apply)
+	// adds it. Otherwise only a typed line gets it, and this node adds it.
 	applyAddsReminder := in.Remind == nil && req.asksDefaultReminder()
 	if err == nil && in.Quick != "" && !applyAddsReminder {
 		err = req.addDefaultReminder(&in.NewEntry)
@@ -396,7 +397,7 @@ func getEntry(req *request) error {
 	if !ok {
 		return problem.Missing(view.View, req.list, req.id)
 	}
-	if err := req.checkPreconditions(view, true, entry.Rev); err != nil {
+	if err := req.checkPreconditions(view, true, entry.Rev); err != nil { // true: the entry exists
 		return err
 	}
 	return req.sendEntry(http.StatusOK, view.Epoch(), req.list, &entry)

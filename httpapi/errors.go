@@ -35,10 +35,10 @@ func (req *request) fail(err error) {
 		if isSignedOut(err) { // the same sentence, whether this node or Apply has noticed
 			failure.Detail = problem.Refusal(fsm.SignedOut).Detail
 		}
-		if req.applied {
+		if req.applied { // the command took effect before the request failed
 			failure.MarkApplied()
 		}
-		failure.AlignWithOutcome()
+		failure.AlignWithOutcome() // 504 must mean an unknown outcome, and 429 or 503 a known one
 	}
 
 	if failure.Code == api.CodeInternal {
@@ -54,7 +54,7 @@ func (req *request) fail(err error) {
 		failure = &copied
 		failure.Detail += ", or read at consistency=stale"
 	}
-	if failure.Code == api.CodeSignedOut && req.sentPassword() {
+	if failure.Code == api.CodeSignedOut && req.sentPassword() { // an app used Basic authentication without a token
 		copied := *failure
 		failure = &copied
 		failure.Detail = needsToken
@@ -69,7 +69,7 @@ func (req *request) fail(err error) {
 			h["Retry-After"] = []string{strconv.FormatInt(int64(failure.After/time.Second)+1, 10)} // rounds up
 		}
 	}
-	if status == http.StatusUnauthorized && req.needsChallenge() {
+	if status == http.StatusUnauthorized && req.needsChallenge() { // not for a browser, which would show a password box
 		h["Www-Authenticate"] = []string{`Basic realm="todod"`}
 	}
 	if failure.Allow != "" {

@@ -201,6 +201,7 @@ func (req *request) startOfStream() (startRev uint64, window fsm.Window, err err
 		}
 	}
 
+	// Window waits until the window differs from its argument, so the zero value asks for the current one.
 	if window, err = req.s.node.Window(req.r.Context(), fsm.Window{}); err != nil {
 		return 0, window, err
 	}
@@ -211,7 +212,8 @@ func (req *request) startOfStream() (startRev uint64, window fsm.Window, err err
 
 	otherEpoch := epoch != 0 && epoch != window.Epoch
 	if startRev > window.Rev || otherEpoch {
-		if window, err = req.confirmedWindow(); err != nil { // this node may be behind the one that sent the id
+		// Catch up with the leader before refusing, because this node may be behind the one that sent the id.
+		if window, err = req.confirmedWindow(); err != nil {
 			return 0, window, err
 		}
 	}
@@ -258,7 +260,8 @@ func (req *request) confirmedWindow() (w fsm.Window, err error) {
 
 // parseSince parses an event ID: "7.42" gives epoch 7 and rev 42, and "42" gives epoch 0. field names it in the error.
 func parseSince(field, text string) (epoch, rev uint64, err error) {
-	epochText, revText, hasEpoch := strings.Cut(withoutViewer(text), ".") // programs follow from the tag of a read
+	// A client may pass the ETag of a read, such as "7.42-HASH". withoutViewer removes that hash of the caller.
+	epochText, revText, hasEpoch := strings.Cut(withoutViewer(text), ".")
 	if !hasEpoch {
 		epochText, revText = "", epochText
 	}

@@ -70,7 +70,7 @@ func clusterEvents(req *request) error {
 		events, err := req.s.nextEvents(ctx, since)
 		switch {
 		case err == nil:
-			req.s.clients.Sent(req.r)
+			req.s.clients.Sent(req.r) // the connection limiter closes the longest silent stream first
 			pending = pending[:0]
 			for i := range events {
 				since = events[i].Seq

@@ -21,7 +21,8 @@ func (x *export) reportOmissions(list string) (err error) {
 		if x.format.Name != format.JSON && len(x.list.More.Get().SectionNames()) > 0 {
 			counts["sections"] = len(x.list.More.Get().SectionNames())
 		}
-		// Only JSON keeps the zone of a list. That is no loss if the zone just follows the owner, whose times are local anywhere.
+		// Only JSON keeps the zone of a list. That is no loss if the zone just follows the caller's own (FollowsCaller),
+		// because the list's times then mean local time anywhere.
 		losesZone := x.format.Name != format.JSON && x.list.More.Get().TZ != "" && !x.view.FollowsCaller(x.list.Name)
 		return x.eachEntry(func(e *todo.Entry) error {
 			x.format.CountOmitted(e, counts)

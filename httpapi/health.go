@@ -66,6 +66,8 @@ func serveMetrics(req *request) error {
 
 // readiness returns why the node is not ready, or nil. The parameter "for" of /readyz says who asks: "proxy", or
 // keepalived with "priority" or with the IP address that the machines share.
+// "priority" asks whether this machine should be preferred for the shared address. The others ask whether the node should
+// get requests.
 func (req *request) readiness() error {
 	checker := req.query.text("for")
 	if checker == "" || req.s.cfg.ShouldServe == nil {
@@ -77,7 +79,7 @@ func (req *request) readiness() error {
 		return req.s.cfg.ShouldBePreferred()
 	}
 	if _, err := netip.ParseAddr(checker); err != nil || !local {
-		checker = "" // only keepalived on this machine names the shared address
+		checker = "" // answer as for a proxy: only keepalived on this machine may name the shared address
 	}
 	return req.s.cfg.ShouldServe(req.r.Context(), checker)
 }

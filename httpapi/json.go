@@ -88,6 +88,7 @@ func (req *request) readJSON(buf *bytes.Buffer) error {
 	if declaresJSON(req.r) {
 		return req.readBody(buf)
 	}
+	// Allow only a missing type or that of curl -d, and not from a browser, which sends both without a preflight.
 	if !hasDefaultType(req.r) || mayBeFromBrowser(req.r) {
 		return errNotJSON
 	}

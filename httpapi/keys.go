@@ -136,11 +136,11 @@ func (req *request) withKey(send func(*server.Reading, *todo.Entry) error) error
 	}
 	defer view.Close()
 
-	entry, ok := view.UID(req.list, req.key)
+	entry, ok := view.UID(req.list, req.key) // a key is stored as the entry's UID
 	if !ok {
 		return req.missingKey(view)
 	}
-	if err := req.checkPreconditions(view, true, entry.Rev); err != nil {
+	if err := req.checkPreconditions(view, true, entry.Rev); err != nil { // true: the entry exists
 		return err
 	}
 	return send(view, &entry)

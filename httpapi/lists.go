@@ -180,7 +180,7 @@ func (req *request) listPrefix() string {
 	parse := func(text string) (string, error) {
 		owner, name := todo.CutOwner(text)
 		owner, err := todo.PersonName(owner)
-		if err != nil || req.principal == "" {
+		if err != nil || req.principal == "" { // no valid owner or nobody signed in, so the whole text is the prefix
 			return namePrefix(text)
 		}
 		name, err = namePrefix(name)
@@ -189,7 +189,7 @@ func (req *request) listPrefix() string {
 
 	owner, name := todo.CutOwner(param(&req.query, "prefix", "", parse))
 	if req.query.isTrue("deleted") {
-		name = todo.TrashPrefix + name
+		name = todo.TrashPrefix + name // the stored name of a list in the trash begins with this
 	}
 	return todo.WithOwner(owner, name)
 }

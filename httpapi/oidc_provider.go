@@ -97,11 +97,11 @@ func (req *request) providerState() (providerState, error) {
 		return providerState{}, err
 	}
 	state, err := providerIn(view)
-	view.Close() // Config.Address reads the replica too
+	view.Close() // now, because Config.Address below opens another view
 	if err != nil || state.address != "" {
 		return state, err
 	}
-	if a := req.s.cfg.Address(); a != nil { // the only node advertises it
+	if a := req.s.cfg.Address(); a != nil { // no address is stored, but a single node may advertise one
 		state.address = a.URL
 	}
 	return state, nil

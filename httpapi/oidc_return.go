@@ -97,7 +97,7 @@ func (req *request) finishFlow() (flow *provider.Flow, err error) {
 	if _, err := req.r.Cookie(req.cookieName(flowCookie)); err != nil {
 		return nil, outcomeExpired
 	}
-	state, err := req.providerState()
+	state, err := req.providerState() // the provider's settings, unrelated to OAuth's parameter "state"
 	if err != nil {
 		return nil, err
 	}
@@ -116,7 +116,8 @@ func (req *request) finishFlow() (flow *provider.Flow, err error) {
 	}
 
 	account, err := req.verifyAnswer(&state, flow, params)
-	// Ask before linking an account. Somebody else may be signed in at the provider, and some call any sign-in fresh.
+	// If the flow links a person to an account at the provider, ask first whether that account is theirs. Somebody else
+	// may be signed in there, and some providers report even an old sign-in as fresh.
 	if err == nil && flow.Links() {
 		flow.Pending = account
 		return flow, cmp.Or[error](req.setFlowCookie(&state.Provider, flow), redirectTo(questionPage))

@@ -179,14 +179,16 @@ func postProviderSignIn(req *request, in *api.ProviderSignIn) (out api.ProviderL
 		flow.Code = in.Code
 		flow.DisplayName = in.DisplayName
 		_, err = req.displayNameOfFlow(flow) // only validates; the name is stored when the flow ends
-	} else if givesPassword(in) {
+	} else if givesPassword(in) { // a signed-in person links their account, or sets a first password
 		err = req.bindToSession(flow, in)
 	}
 	if err != nil {
 		return out, err
 	}
 
-	if !req.isAtOrigin(state.address) { // the cookie would not reach the redirect URI
+	// The provider redirects to the cluster's address, which would not get a cookie that was set at another origin. So
+	// send the browser there first.
+	if !req.isAtOrigin(state.address) {
 		return api.ProviderLink{Link: state.address + pageOf(flow, outcomeMoved)}, nil
 	}
 	return req.beginFlow(&state.Provider, flow)

@@ -160,7 +160,7 @@ func postPerson(req *request, in *api.NewPerson) (out api.Link, err error) {
 	}
 
 	switch _, err := req.caller(); err {
-	case nil:
+	case nil: // the cluster has accounts, so this is an invitation
 		return req.addPerson(person, in.DisplayName, invitationLifetime)
 	case errNoAccounts: // the creator of the first account uses the link at once
 		arrival := req.s.guard.arrival(req.r)
@@ -197,10 +197,12 @@ func (req *request) addPerson(person fsm.Person, displayName string, linkLifetim
 	}
 
 	principal := req.principal
-	if len(dir.people) == 0 { // the first account has just ended the caller's rights
+	// The first account has just turned authentication on, so the anonymous caller may no longer write.
+	if len(dir.people) == 0 {
 		principal = fsm.Root
 	}
-	if _, err := req.changeAccounts(setName, principal); err != nil { // the link is shown only once, so it must not be lost
+	// A failure is only logged, because an error response would lose the link, which is shown only once.
+	if _, err := req.changeAccounts(setName, principal); err != nil {
 		req.s.log.Warn("could not store the display name of a new person", "err", err)
 	}
 	return out, nil

@@ -101,7 +101,8 @@ func wirePreferences(view *fsm.View) api.Preferences {
 // patchPreferences validates the given preferences, stores each with a command of its own, and returns all preferences.
 func patchPreferences(req *request, in *api.PreferencesPatch) (out api.Preferences, err error) {
 	var changes []fsm.Preference
-	if in.NewsSeen != nil { // those of later versions come first, so that an older cluster refuses the whole request
+	// Preferences that need a later cluster version come first, so that an older cluster refuses before any is stored.
+	if in.NewsSeen != nil {
 		seen, err := newsSeen(*in.NewsSeen)
 		if err != nil {
 			return out, err
@@ -118,7 +119,7 @@ func patchPreferences(req *request, in *api.PreferencesPatch) (out api.Preferenc
 		changes = append(changes, fsm.Preference{Name: fsm.Language, Value: *code})
 	}
 	if tz := in.TZ; tz != nil {
-		if _, err := due.Zone(*tz); err != nil && *tz != "" {
+		if _, err := due.Zone(*tz); err != nil && *tz != "" { // "" removes the zone
 			return out, err
 		}
 		changes = append(changes, fsm.Preference{Name: fsm.TimeZone, Value: *tz})

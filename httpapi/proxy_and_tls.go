@@ -53,12 +53,13 @@ func (g *guard) arrival(r *http.Request) arrival {
 func (a arrival) refuse(r *http.Request, hasAccounts, insecure bool) error {
 	insecure = insecure && !hasAccounts // --insecure has no effect once there are accounts
 	switch {
-	case a.isUnknownProxy(r, hasAccounts, insecure): // the advice to use HTTPS would name the proxy's own address
+	// This case is first, because the advice to use HTTPS would name the proxy's own address.
+	case a.isUnknownProxy(r, hasAccounts, insecure):
 		return problem.New(api.CodeForbidden, "a proxy that this node does not know sent the request: "+
 			"run 'todod setup --proxy %s NAME', or start the node with --proxy %[1]s. %s", remoteIP(r), fixedAddressAdvice)
 	case a.needsHTTPS(insecure):
 		return problem.New(api.CodeInvalid, "this address speaks HTTPS: use https://%s", r.Host)
-	case isProbe(r):
+	case isProbe(r): // a health check: /livez or /readyz
 		return nil
 	case !a.loopback && !hasAccounts && !insecure:
 		return problem.New(api.CodeForbidden, "this node has no accounts yet: run 'todod user add NAME' in its container, "+

@@ -46,7 +46,7 @@ type agendaRow struct {
 	mayStartLater bool // it has a start date or a parent, which may have one
 }
 
-// agendaQuery selects the open entries up to a date or, if last is 0, the entries completed since a time.
+// agendaQuery selects the open entries up to a date or, if dueBy is 0, the entries completed since a time.
 type agendaQuery struct {
 	afterID           uint64 // only higher IDs
 	dueBy, timedDueBy uint32 // dateNumbers, for entries without and with a time; timedDueBy is never earlier
@@ -211,13 +211,15 @@ func (a *agenda) apply(delta *fsm.Delta) {
 // scanByAgenda visits entries of the current list through its agenda. That in-memory index finds the open entries up to a
 // date, or those completed since a time. It returns false, and visits nothing, if the query cannot use the agenda.
 func (f *finder) scanByAgenda(q *fsm.Query) bool {
-	if f.agendas == nil || f.matcher == nil || limitsDates(q) { // the index by date has another order
+	// A query with date bounds is paged in date order, but an agenda is in ID order.
+	if f.agendas == nil || f.matcher == nil || limitsDates(q) {
 		return false
 	}
 
 	wanted := agendaQuery{afterID: q.After.ID, completedSince: f.matcher.CompletedSince()}
 	asksForOpen := f.Done != nil && !*f.Done
 	if f.matcher.OnlyOpen() || asksForOpen {
+		// Entries with a time have their own, later bound, because a time zone may move them to another day.
 		_, maxDate := f.matcher.Dates()
 		wanted.dueBy = dateNumber(f.matcher.LastWithoutTime())
 		wanted.timedDueBy = dateNumber(maxDate)
@@ -228,7 +230,7 @@ func (f *finder) scanByAgenda(q *fsm.Query) bool {
 
 	listInfo, _ := f.view.List(f.list)
 	index := f.agendas.forList(f.view.Epoch(), &listInfo, time.Now())
-	if index == nil {
+	if index == nil { // the list is too small or too large for an agenda, or the cache is full
 		return false
 	}
 

@@ -30,6 +30,7 @@ func newDateScan(f *finder) dateScan {
 
 // scanList collects the candidates of a list for a page that is sorted by date. It walks the date index within a budget of
 // rows, and reports whether it found everything that belongs to the page.
+// The budget exists because a row costs about five times as much through the index as in a plain scan.
 func (s *dateScan) scanList(list string) bool {
 	if s.budget == 0 { // the index does not fit this query, or an earlier list used up the budget
 		return false
@@ -37,6 +38,7 @@ func (s *dateScan) scanList(list string) bool {
 
 	f := s.finder
 	q := s.finder.Query
+	// minDate and maxDate are the bounds of the filter expression, or "".
 	q.From = max(q.From, f.minDate, "0001-01-01") // never "", so that the index is used
 	if date, ok := filter.KeyDate(f.after.key); ok {
 		// Resume at the previous page's last date, less the days by which a time zone can shift a date.
@@ -57,7 +59,7 @@ func (s *dateScan) scanList(list string) bool {
 		return s.budget > 0 && f.visit(e)
 	})
 	if f.err != nil {
-		return true // the page has failed
+		return true // the query has failed, so a plain scan would be of no use
 	}
 
 	allowsUndated := q.Date == "" && f.From == "" && f.To == "" && f.minDate == "" && f.maxDate == ""

@@ -298,10 +298,10 @@ func (req *request) readSelection(buf *bytes.Buffer, sel *selection, list, prefi
 		exists = ok
 		listNum = listInfo.Num
 	}
-	if sel.prevCursor.isStale(view.Epoch(), listNum) {
+	if sel.prevCursor.isStale(view.Epoch(), listNum) { // the cursor is from before a restore, or for another list
 		return errStaleCursor
 	}
-	if !sel.expr.Timed() { // otherwise the answer changes with the clock
+	if !sel.expr.Timed() { // a filter that depends on the clock gets no ETag, because its answer changes without a write
 		if err := req.checkPreconditions(view, exists, rev); err != nil {
 			return err
 		}

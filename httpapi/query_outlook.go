@@ -37,7 +37,9 @@ var getOutlook = viewHandler(func(req *request, r *server.Reading) (api.Outlook,
 	return out, nil
 })
 
-// countOutlook adds the entries of one list to out. Days are in zone, or in that of the list if it is nil.
+// countOutlook counts the open entries of one list into out, by when they are due: tomorrow, this week, later or never.
+// An entry whose start date is still to come counts as StartLater instead. Days are in zone, or in that of the list if
+// zone is nil. slot.spend makes long scans take turns, and fails when time is up.
 func countOutlook(out *api.Outlook, view *fsm.View, slot *scanSlot, index *agendas, l *todo.List, zone *time.Location, now time.Time) error {
 	err := slot.spend(listRows)
 	if err != nil || l.Open == 0 {
@@ -67,14 +69,14 @@ func countOutlook(out *api.Outlook, view *fsm.View, slot *scanSlot, index *agend
 
 		more := e.More.Get()
 		day := e.Date
-		if more.Time != "" {
+		if more.Time != "" { // a time of day may fall on another date in zone
 			day, _ = due.Local(e, listZone, zone)
 		}
 		count := &out.Later
 		switch {
 		case day == "":
 			count = &out.NoDate
-		case day <= today:
+		case day <= today: // the outlook begins tomorrow
 			return true
 		case day == tomorrow:
 			count = &out.Tomorrow
@@ -94,6 +96,7 @@ func countOutlook(out *api.Outlook, view *fsm.View, slot *scanSlot, index *agend
 		return true
 	}
 
+	// The in-memory index counts the entries whose date alone decides, and returns the IDs of the others.
 	ids, rowsRead, indexed := index.forList(view.Epoch(), l, time.Now()).outlook(out, view, l.Name, today, nextMonday)
 	if err = slot.spend(rowsRead); err != nil {
 		return err

@@ -26,9 +26,9 @@ func withEscapedPath(r *http.Request) *http.Request {
 		}
 	}
 
-	url := *r.URL
-	url.RawPath = string(escaped)
+	escapedURL := *r.URL
+	escapedURL.RawPath = string(escaped)
 	copied := *r
-	copied.URL = &url
+	copied.URL = &escapedURL
 	return &copied
 }

@@ -58,7 +58,7 @@ func (w *recorder) writeUntil(ctx context.Context, b []byte) (n int, err error) 
 			_ = http.NewResponseController(w.ResponseWriter).SetWriteDeadline(time.Unix(1, 0))
 		})
 		n, err = w.ResponseWriter.Write(b)
-		if stop() {
+		if stop() { // the write has returned without being interrupted
 			return n, err
 		}
 		<-interrupted // the ResponseWriter must not be used after the handler has returned

@@ -244,8 +244,9 @@ func titlesIn(m *fsm.Message) []string {
 // Each scanned entry takes one from *budget, and the scan stops when that is used up.
 func addNextReminders(out *api.Reminders, view *server.Reading, list *todo.List, budget *int) {
 	next := out.Next
-	clock := due.ClockOf(list, view.RemindAt(list.Name))
+	clock := due.ClockOf(list, view.RemindAt(list.Name)) // the list's zone, and the reminder time for entries without a time
 	hasFloating := false
+	// Visit all entries that have reminders to come. rungUpTo marks those that have rung already.
 	view.Ringing(list.Name, 0, func(e *todo.Entry, rungUpTo todo.Watermark) bool {
 		if view.RemindsOther(list.Name, e) { // only another person gets its reminders
 			*budget--
@@ -259,7 +260,7 @@ func addNextReminders(out *api.Reminders, view *server.Reading, list *todo.List,
 				At:    time.UnixMilli(nextAlarm.At).UTC(),
 				Date:  strings.Clone(nextAlarm.Date),
 			})
-			hasFloating = hasFloating || nextAlarm.Wall != 0 // a floating time has no zone of its own
+			hasFloating = hasFloating || nextAlarm.Wall != 0 // a wall-clock time, which takes the zone of the list
 		}
 		if len(next) >= 2*nextReminders { // bounds the memory without sorting after each entry
 			next = earliest(next)
@@ -340,6 +341,7 @@ func chooseAlerts(on bool) handler {
 }
 
 // postRetry resends the caller's undelivered messages.
+// It skips those for targets at their rate limit, and reports their number in Left.
 func postRetry(req *request, _ *nothing) (out api.Retried, err error) {
 	view, err := req.openTimedView(server.ReadOptions{Level: server.Linearizable})
 	if err != nil {
@@ -354,6 +356,7 @@ func postRetry(req *request, _ *nothing) (out api.Retried, err error) {
 			continue
 		}
 
+		// Next and Number together identify the stored message.
 		resend := fsm.Delivery{Next: uint64(message.Next), Number: message.Number, Result: fsm.SendAgain}
 		res, err := req.changeAccounts(resend, req.principal)
 		busy[message.Target] = res.Code == fsm.TargetBusy

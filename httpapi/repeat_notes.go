@@ -21,6 +21,7 @@ func (req *request) addNote(text string) {
 // noteRules explains in the Todod-Note header how a repeating to-do continues after a command has moved its series. It
 // names only the first. A bulk change has no entries in its response, so it also gets a warning about a rule that skips
 // months. items has the result of each operation.
+// scope is the client's choice between moving one occurrence and the whole series, or "".
 func (req *request) noteRules(ops []todo.Op, items []todo.Item, scope ical.Scope, clientZone *time.Location) {
 	isBulk := req.chooseOps != nil
 	bulkWithoutScope := isBulk && scope == ""
@@ -34,6 +35,7 @@ func (req *request) noteRules(ops []todo.Op, items []todo.Item, scope ical.Scope
 		more := entry.More.Get()
 		reschedules := ops[i].Kind == todo.Patch && changedFields != 0
 		repeatsFromDue := more.Repeat != "" && more.RepeatFrom != todo.FromDone
+		// Both notes are about the coming dates of a rule. Those are unknown if the rule counts from the completion.
 		if !reschedules || entry.Done || !repeatsFromDue {
 			continue
 		}
@@ -42,7 +44,7 @@ func (req *request) noteRules(ops []todo.Op, items []todo.Item, scope ical.Scope
 			moved = append(moved, entry)
 		}
 		if isBulk && skipWarning == "" && scope != ical.Occurrence {
-			if _, _, ok := recur.FirstSkipped(entry); ok {
+			if _, _, ok := recur.FirstSkipped(entry); ok { // such as a monthly rule on the 31st
 				skipWarning = fmt.Sprintf("the rule of entry %d skips months that lack its day: change that entry alone", entry.ID)
 			}
 		}

@@ -90,7 +90,7 @@ func (req *request) readPath(res *resource) (err error) {
 		if err != nil {
 			return &todo.Invalid{Field: "list", Reason: "must be escaped as in a URL"}
 		}
-		if owner, given := req.query.lookup("owner"); given {
+		if owner, given := req.query.lookup("owner"); given { // ?owner=alice means her list of that name
 			name = todo.WithOwner(owner, name)
 		}
 		if req.list, err = req.listName(name); err != nil {
@@ -98,7 +98,7 @@ func (req *request) readPath(res *resource) (err error) {
 		}
 	}
 
-	if res.path == keyPath || res.path == valuePath {
+	if res.path == keyPath || res.path == valuePath { // in these two routes, the variable id holds a key
 		req.key, err = parseKey(req.vars.id)
 		return err
 	}

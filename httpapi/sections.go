@@ -171,12 +171,13 @@ func (req *request) renameSection(newName string) (res fsm.Result, err error) {
 	if err != nil {
 		return res, err
 	}
-	req.chooseOps = rename.chooseOps
+	req.chooseOps = rename.chooseOps // write calls it to make the operations, and it sets rename.found
 
-	// A missing section is reported last: a retry finds none either, and must get the result under its idempotency key.
+	// Write even if the section is missing: the retry of a successful rename must get the result stored under its
+	// idempotency key. That result shows a change, or was too large to keep whole (Elided).
 	res, err = req.write(todo.Command{Choice: requestHash})
 	if err == nil && !rename.found && !res.Elided && !(todo.Decision{Items: res.Items}).Changed() {
-		req.applied = false
+		req.applied = false // the error must say that nothing was changed
 		return res, problem.New(api.CodeNotFound, "the list has no section %q", oldName)
 	}
 	return res, err
@@ -188,7 +189,7 @@ func (s *sectionRename) chooseOps(ctx context.Context, view *server.Reading, cmd
 	listName := s.listOp.List
 	change := s.listOp.Section
 	cmd.Ops = []todo.Op{s.listOp}
-	if view.May(listName) < todo.Write { // Apply refuses it
+	if view.May(listName) < todo.Write { // Apply will refuse the operation on the list, so no scan is needed
 		return nil
 	}
 
@@ -203,6 +204,7 @@ func (s *sectionRename) chooseOps(ctx context.Context, view *server.Reading, cmd
 	})
 
 	list, _ := view.List(listName)
+	// The section exists if an entry is in it, or if the list names it.
 	s.found = len(cmd.Ops) > 1 || slices.Contains(list.More.Get().SectionNames(), change.From)
 	switch {
 	case ctx.Err() != nil:

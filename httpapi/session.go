@@ -264,8 +264,9 @@ func (req *request) startSession(signIn fsm.SignIn, person fsm.Person) (out api.
 	if _, err := req.changeAccounts(signIn, noPrincipal); err != nil {
 		return out, err
 	}
-	req.s.metrics.signIns.WithLabelValues("right").Inc()
+	req.s.metrics.signIns.WithLabelValues("right").Inc() // a successful sign-in
 	req.setCookie(sessionCookie, secret, cookieLifetime)
+	// This cookie gives the browser its own limit of wrong passwords. The password's hash signs it.
 	req.setCookie(browserCookie, signin.NewBrowser(signIn.Password), cookieLifetime)
 	out.Person = dir.wirePerson(&person)
 	out.Person.Invited = false // the directory was read before this sign-in
@@ -306,7 +307,7 @@ func postWelcome(req *request, in *api.Welcome) (out api.Session, err error) {
 
 	if in.DisplayName != "" { // first, so that a refusal leaves the link unused
 		setName, err := dir.displayNameCommand(person.ID, in.DisplayName)
-		setName.Link = linkHash
+		setName.Link = linkHash // the link authorises the change, because nobody is signed in yet
 		if err == nil {
 			_, err = req.changeAccounts(setName, noPrincipal)
 		}

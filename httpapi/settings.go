@@ -108,7 +108,7 @@ var getSettings = viewHandler(func(_ *request, r *server.Reading) (api.Settings,
 // settingsOf returns the settings of the cluster in their API form. Optional settings that are not stored stay nil.
 func settingsOf(view *fsm.View) api.Settings {
 	out := api.Settings{TrashDays: view.Settings().TrashDays, EventsMiB: view.Settings().EventsMiB}
-	// The default quota of a new cluster begins with its accounts.
+	// A new cluster stores the default quota, but that applies only once there are accounts. Until then it is left out.
 	if quota, err := strconv.ParseUint(view.Setting(fsm.SettingQuota), 10, 64); err == nil {
 		isDefault := quota == todo.QuotaMiB
 		if view.HasAccounts() || !isDefault {
@@ -120,7 +120,7 @@ func settingsOf(view *fsm.View) api.Settings {
 	}
 	for _, setting := range textSettings {
 		if value := view.Setting(setting.name); value != "" {
-			*setting.in(&out) = &value
+			*setting.in(&out) = &value // in returns the address of the setting's field
 		}
 	}
 	return out
@@ -152,7 +152,7 @@ func namedChanges(in *api.Settings) (changes []fsm.SetSetting, err error) {
 	}
 
 	for _, setting := range textSettings {
-		if value := *setting.in(in); value != nil {
+		if value := *setting.in(in); value != nil { // the patch has this setting's field
 			if *value != "" && !setting.valid(*value) { // "" removes the setting
 				return nil, &todo.Invalid{Field: setting.name, Reason: setting.must}
 			}

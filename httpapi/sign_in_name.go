@@ -16,13 +16,13 @@ const maxTypedName = 64 * todo.MaxDisplayName
 // Similar spellings, such as "Zoë Lee" and "zoe-lee", share a count whether or not somebody has the name. Otherwise a
 // lockout would tell which names exist. For the same reason the loop looks at everybody.
 func (d *directory) resolveSignInName(typed string) (person fsm.Person, lockoutName string) {
-	if len(typed) > maxTypedName {
+	if len(typed) > maxTypedName { // nobody has such a long name, so spend no work on it
 		typed = ""
 	}
 
 	dashed := func(key string) string { return strings.ReplaceAll(key, " ", "-") }
 	accountName, _ := todo.PersonName(typed) // "" matches nobody
-	key := nameKey(typed)
+	key := nameKey(typed)                    // ignores case and accents
 	spelling := dashed(key)
 	lockoutName = spelling
 	for _, p := range d.people {
@@ -32,7 +32,7 @@ func (d *directory) resolveSignInName(typed string) (person fsm.Person, lockoutN
 			lockoutName = p.Name
 		}
 		firstByDisplayName := displayKey == key && key != "" && person.ID == ""
-		if p.Name == accountName || firstByDisplayName {
+		if p.Name == accountName || firstByDisplayName { // an account name wins over a display name
 			person = p
 		}
 	}

@@ -98,11 +98,12 @@ func syncList(req *request) error {
 		return err
 	}
 
+	// This node may be behind the one that made the cursor, so the read waits for the cursor's rev.
 	window, err := req.s.node.Window(req.r.Context(), fsm.Window{})
 	if err != nil {
 		return err
 	}
-	if window.Epoch == epoch { // this node may be behind the one that made the cursor
+	if window.Epoch == epoch { // a rev of another epoch, as from before a restore, may never come
 		opt.MinRev = max(opt.MinRev, from.rev)
 	}
 
@@ -116,6 +117,8 @@ func syncList(req *request) error {
 
 // readSync writes the JSON response of a sync into buf: the changes of a list since the client's position, or a page of all
 // its entries during an initial download. from and epoch come from the client's cursor.
+// from.listNum is the list's internal number, and from.lastID the entry at which an unfinished download stopped, or 0.
+// reset tells the client to discard its copy of the list.
 func (req *request) readSync(buf *bytes.Buffer, opt server.ReadOptions, list string, from syncPoint, epoch uint64, limit int) error {
 	view, err := req.readWithOptions(opt)
 	if err != nil {
@@ -143,7 +146,7 @@ func (req *request) readSync(buf *bytes.Buffer, opt server.ReadOptions, list str
 	default:
 		delta, ok := view.Delta(list, from.rev, limit, maxSyncBytes)
 		switch {
-		case !ok:
+		case !ok: // the changes since from.rev are not known
 			return errSyncExpired
 		case delta.Replaced: // another list has the name now
 			next = out.loadFullPage(view.View, syncPoint{listNum: listInfo.Num, rev: view.Rev()}, limit)

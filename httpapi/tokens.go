@@ -113,7 +113,7 @@ func postCredential(req *request, in *api.NewCredential) (out api.Token, err err
 	}
 
 	switch {
-	case person.ID == "":
+	case person.ID == "": // root on the admin socket
 		return out, problem.New(api.CodeForbidden, "a token belongs to a person: sign in as one")
 	case in.Name == "" || len(in.Name) > maxTokenName:
 		return out, &todo.Invalid{Field: "name", Reason: "must be 1 to 100 bytes long: say which program or device gets the token"}
@@ -133,7 +133,7 @@ func postCredential(req *request, in *api.NewCredential) (out api.Token, err err
 		Token:    true,
 		ReadOnly: in.ReadOnly,
 		Lists:    in.Lists,
-		End:      (time.Duration(in.Days) * 24 * time.Hour).Milliseconds(),
+		End:      (time.Duration(in.Days) * 24 * time.Hour).Milliseconds(), // in a command, End is the lifetime
 	}
 	if in.Days == 0 { // a token without an end expires when it is not used
 		credential.Idle = tokenIdle.Milliseconds()

@@ -152,7 +152,8 @@ func postUndo(req *request) error {
 	if err != nil {
 		return err
 	}
-	// Report no results if the rev had changed nothing. A replayed result that was shortened (Elided) cannot tell.
+	// Report no results if the rev had changed nothing. Elided marks the stored result of a retry that was too large to
+	// keep whole, and so lacks Changed.
 	if !res.Elided && !res.Items[0].Changed {
 		res.Items = nil
 	}

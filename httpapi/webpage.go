@@ -137,12 +137,13 @@ func getPage(req *request) error {
 func getShell(req *request) error {
 	var data pageData
 	view, err := req.openView(req.r.Context(), server.ReadOptions{Level: server.Stale})
-	if err == nil {
+	if err == nil { // without a view the page is still sent, but names no person
 		defer view.Close()
 		data = req.signedInPerson(view)
 		data.Token = "" // it would expire in the cache
 	}
 
+	// A caller who must sign in first does not learn the addresses of the cluster's members.
 	script, _ := req.query.lookup("script")
 	doc, err := req.document(data, documentOptions{showMembers: !isSignedOut(err), linkScript: script == "linked"})
 	if err != nil {

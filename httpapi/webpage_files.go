@@ -91,6 +91,6 @@ func (req *request) sendScript(pick func(*webApp) staticResponse) error {
 			return req.sendStatic(script, []string{"text/javascript; charset=utf-8"})
 		}
 	}
-	// The page tells this answer from a proxy's 404 by its words.
+	// The web page matches the wording of this message to tell it from the 404 of a proxy.
 	return problem.New(api.CodeNotFound, "this node has another release of the web page: reload the page")
 }

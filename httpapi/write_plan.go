@@ -77,11 +77,11 @@ func (e *edits) propose(ctx context.Context) (fsm.Result, error) {
 	mayGuess := level == server.Stale
 	makeAttempt := func(view *server.Reading) (todo.Command, server.WriteOptions, error) {
 		isGuess := mayGuess && view.Level == server.Stale
-		mayGuess = false // a cluster that was replaced calls even its confirmed reads stale
+		mayGuess = false // view.Level cannot decide alone: a cluster with a successor reports all reads as stale
 
 		err := e.plan(ctx, view, isGuess)
 		if err == nil && isGuess {
-			err = e.markAsGuess(view)
+			err = e.markAsGuess(view) // fails if the stale view shows that a plan is needed
 		}
 		return e.lastAttempt, e.opt, err
 	}
@@ -104,6 +104,7 @@ func (e *edits) firstLevel() server.Level {
 
 // plan sets e.lastAttempt to the requested command plus what depends on the stored to-dos: the operations of a bulk
 // change, the next dates of repeats, and calendar data. isGuess says that the view may be stale.
+// e.scope is the client's choice between changing one occurrence of a repeat and the whole series, or "".
 func (e *edits) plan(ctx context.Context, view *server.Reading, isGuess bool) error {
 	if e.scope != "" && view.Version() < scopeVersion {
 		return problem.New(api.CodeVersion, "scope needs cluster version 2: upgrade all nodes first")
@@ -117,7 +118,7 @@ func (e *edits) plan(ctx context.Context, view *server.Reading, isGuess bool) er
 		}
 	}
 
-	const onlyNextOccurrence = false // calendar data follows every edit
+	const onlyNextOccurrence = false // update the stored calendar data for every edit
 	opt := propose.Options{
 		Now:        e.req.s.cfg.Now(),
 		Reader:     e.clientZone,
@@ -164,6 +165,7 @@ func (e *edits) needsNewPlan(res *fsm.Result) bool {
 // checkProgress prevents endless retries of a batch: it fails if the next attempt would be refused like the last one.
 // That happens without any other request, because the planner cannot foresee what the earlier commands of the batch do
 // to a to-do.
+// For example, a command may name a repeating to-do that an earlier command of the same batch adds.
 func (e *edits) checkProgress(next *todo.Command) error {
 	refusal := e.refusal
 	if refusal == nil || e.isBulk() || len(next.Ops) == 1 { // nothing was refused, or it is no batch of the client
@@ -176,6 +178,7 @@ func (e *edits) checkProgress(next *todo.Command) error {
 	if oldOp.At != newOp.At || isPlanned(*oldOp) != isPlanned(*newOp) { // the plan differs, so it may succeed
 		return nil
 	}
+	// An entry with a rev above the cluster's was changed by the refused batch itself.
 	changedByBatch := len(refusal.Items) > 0 && refusal.Items[0].Entry.Rev > refusal.Rev
 	if newOp.At == 0 && !changedByBatch { // another request may have caused the refusal
 		return nil

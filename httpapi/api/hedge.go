@@ -25,6 +25,7 @@ type nodeResponse struct {
 
 // hedged returns a function that sends a read to one node. It reports a silent node as an error, but still accepts a late
 // response while the next node is tried.
+// The function is for tryNodes, which calls it for one node after the other. A successful response is stored in out.
 func (c *Client) hedged(ctx context.Context, req call, out any) func(node string) (Meta, *Error) {
 	answers := make(chan nodeResponse, len(c.nodes))
 	pending := map[string]bool{} // the nodes that were asked and have not responded
@@ -40,11 +41,11 @@ func (c *Client) hedged(ctx context.Context, req call, out any) func(node string
 				a.meta, a.err = c.tryNode(ctx, node, req, nil, a.out.Interface())
 				answers <- a
 			}()
-			if len(pending) == len(c.nodes) {
+			if len(pending) == len(c.nodes) { // no node is left to ask, so allow the time to find a leader
 				silenceLimit = lastSilence
 			}
 			silent = time.After(silenceLimit)
-			silenceLimit = nextSilence
+			silenceLimit = nextSilence // further nodes get less time than the first
 		}
 
 		select {

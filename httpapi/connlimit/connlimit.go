@@ -107,6 +107,7 @@ func (l *Limiter) Sent(r *http.Request) {
 
 // onStateChange is the server's ConnState hook. It admits or closes a new connection, and keeps track of which open
 // connections are idle and so may be evicted.
+// l.open lacks exempt and evicted connections, and moveTo does nothing for the resulting nil.
 func (l *Limiter) onStateChange(conn net.Conn, state http.ConnState) {
 	l.mu.Lock()
 	defer l.mu.Unlock()

@@ -103,14 +103,16 @@ type Status struct {
 	unrenewed bool // it needs an order, and the last one failed; that can happen before it is due
 }
 
+// status returns the state of the ACME certificate of each public host. A certificate is due if it is missing or has less
+// than a third of its lifetime left.
 func (o *orders) status() (all []Status) {
 	for _, host := range o.certs.publicHosts() {
-		plan, leaf := o.state(host)
+		plan, leaf := o.state(host) // the host's schedule, and its certificate or nil
 		s := Status{Host: host, due: true}
 		if leaf != nil {
 			s.Ends, s.due = leaf.NotAfter, isDue(leaf)
 		}
-		if plan.needsOrder(leaf) {
+		if plan.needsOrder(leaf) { // the last order's error matters only while an order is needed
 			s.Error = plan.Error
 			s.unrenewed = plan.Error != ""
 		}
@@ -130,6 +132,7 @@ func (o *orders) find(host string) *tls.Certificate {
 	}
 	defer replica.Close()
 
+	// certmagic stores chain and key as two secrets. With the time 0, the replica's own time decides their expiry.
 	chain, hasChain := replica.Secret(acmePrefix+certmagic.StorageKeys.SiteCert(o.issuer, host), 0)
 	key, hasKey := replica.Secret(acmePrefix+certmagic.StorageKeys.SitePrivateKey(o.issuer, host), 0)
 	if !hasChain || !hasKey {

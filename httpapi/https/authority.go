@@ -174,7 +174,7 @@ func (c *Certificates) lastShared() shared {
 // unreadable stay zero. Running 'todod setup' on any node changes this state.
 func (c *Certificates) readShared() (state shared) {
 	node := c.node.Load()
-	if node == nil {
+	if node == nil { // the node has not started yet
 		return state
 	}
 
@@ -185,7 +185,7 @@ func (c *Certificates) readShared() (state shared) {
 	defer replica.Close()
 
 	state.address = replica.ClusterAddress()
-	state.read = true
+	state.read = true // tells an empty state from a replica that could not be read
 	if names, ok := replica.Secret(fsm.SecretNames, 0); ok {
 		state.names = strings.Split(strings.Clone(names.Value), ",")
 	}
@@ -226,7 +226,8 @@ func (c *Certificates) Prepare(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
-		create := fsm.SetSecret{Key: caKey, Value: caPEM, Compare: true} // another node may have been faster
+		// Compare stores the CA only if there is still none, because another node may have been faster.
+		create := fsm.SetSecret{Key: caKey, Value: caPEM, Compare: true}
 		if _, err = node.SetSecret(ctx, create); err != nil {
 			return err
 		}
@@ -258,10 +259,11 @@ func (c *Certificates) Covers(host string) bool {
 func (c *Certificates) fromClusterCA(hello *tls.ClientHelloInfo) (*tls.Certificate, error) {
 	cluster := c.lastShared()
 	now := c.now()
-	if cluster.authority == nil {
+	if cluster.authority == nil { // this node knows no CA yet
 		return c.selfSigned()
 	}
 
+	// The CA's name constraints permit only private domains and addresses. The requested host chooses the certificate.
 	host := c.requestedHost(cluster, hello)
 	outsideConstraints := !cluster.permits(host)
 
@@ -285,6 +287,7 @@ func (c *Certificates) fromClusterCA(hello *tls.ClientHelloInfo) (*tls.Certifica
 		}
 	}
 
+	// Reuse the cached certificate unless the CA or the names have changed. ips only grows, so its length tells.
 	stillValid := cached != nil && cluster.signed(cached) && isFresh(cached.Leaf, now)
 	if stillValid && slices.Equal(cached.Leaf.DNSNames, names) && len(cached.Leaf.IPAddresses) == len(ips) {
 		return cached, nil

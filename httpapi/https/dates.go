@@ -57,6 +57,7 @@ func isFresh(leaf *x509.Certificate, now time.Time) bool {
 
 // repairDates stores the CA with the fixed dates if it is not valid now. Older releases dated it by one machine's clock. A valid
 // CA stays as it is, because people compare its fingerprint.
+// The fixed dates, caBegins and caEnds, depend on no clock. Valid means that the CA outlasts a certificate issued now.
 func (c *Certificates) repairDates(ctx context.Context) error {
 	ca := c.readShared().authority
 	now := c.now()

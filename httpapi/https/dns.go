@@ -91,10 +91,11 @@ func (c *Certificates) PointName(ctx context.Context, setting server.DNS, token 
 	if err := provider.checkToken(); err != nil {
 		return setting, err
 	}
-	if setting.Provider != server.DNSCommand {
+	if setting.Provider != server.DNSCommand { // Cloudflare or DuckDNS
 		err := provider.setAddress(ctx, ip)
 		return provider.DNS, err
 	}
+	// The provider is the operator's program (--dns-command), which handles only TXT records. Test it with a random one.
 	if !provider.runsHere() {
 		return setting, providerError("this node has no program for DNS records: set TODOD_DNS_COMMAND in /etc/todod.env, and restart todod")
 	}

@@ -50,13 +50,15 @@ func problemOf(all []Status, fromFile bool, now time.Time) (text string, expired
 			why = ": " + status.Error
 		}
 		switch {
-		case !status.due && !status.unrenewed: // another node may have renewed it since this one failed
-		case status.missing():
+		// No problem: a third of the lifetime is left, and no failed order is outstanding. Another node may have renewed
+		// it.
+		case !status.due && !status.unrenewed:
+		case status.missing(): // there is no certificate, and the last order failed
 			missing = status.Host + " has no certificate" + why
 		case status.Ends.IsZero(): // the first order is under way
 		case now.After(status.Ends):
 			return "the certificate for " + status.Host + " expired on " + ends + why, true
-		case status.Error != "" || fileEndsSoon:
+		case status.Error != "" || fileEndsSoon: // the renewal fails, or the operator must replace the file
 			text = "the certificate for " + status.Host + " expires on " + ends + why
 		}
 	}

@@ -92,12 +92,13 @@ func (o *orders) renew(ctx context.Context) {
 	}
 
 	for _, host := range o.certs.publicHosts() {
-		plan, leaf := o.state(host)
+		plan, leaf := o.state(host) // the host's schedule, and its certificate or nil
 		justFailed := plan.Error != "" && time.Since(o.lastAttempt[host]) < minRetry
 		if !plan.hasWork(leaf) || justFailed {
 			continue
 		}
 
+		// A host that needs a DNS program is left to the nodes that have one (runsHere).
 		dns := o.certs.solverFor(host)
 		attempt := func() {
 			if err := o.attempt(ctx, host, dns); err != nil {
@@ -108,8 +109,9 @@ func (o *orders) renew(ctx context.Context) {
 		if dns == nil { // validated on port 443
 			o.lastAttempt[host] = time.Now()
 			attempt()
-		} else if dns.runsHere() && o.dnsOrderRunning.CompareAndSwap(false, true) { // it may take minutes, and must delay nothing else
+		} else if dns.runsHere() && o.dnsOrderRunning.CompareAndSwap(false, true) { // one DNS order at a time
 			o.lastAttempt[host] = time.Now()
+			// A DNS order may take minutes, and must not delay the other hosts.
 			go func() {
 				defer o.dnsOrderRunning.Store(false)
 				attempt()
@@ -120,6 +122,7 @@ func (o *orders) renew(ctx context.Context) {
 
 // attempt orders a host's certificate if that is needed, and otherwise asks the ACME server when to renew it. It stores
 // the outcome in the host's schedule. It does nothing if another node holds the lock or has just done the work.
+// dns answers the DNS-01 challenge, and is nil for a validation on port 443.
 func (o *orders) attempt(ctx context.Context, host string, dns *solver) error {
 	key := schedules + "/" + host
 	if locked, err := o.storage.withLongerLocks(dns.extraTime()).tryLock(ctx, key); !locked {
@@ -130,7 +133,7 @@ func (o *orders) attempt(ctx context.Context, host string, dns *solver) error {
 	if err := o.storage.read(ctx, func(*server.Reading) {}); err != nil { // catch up with the lock's last holder
 		return err
 	}
-	plan, leaf := o.state(host)
+	plan, leaf := o.state(host) // the host's schedule, and its certificate or nil
 	if !plan.hasWork(leaf) {
 		return nil
 	}
@@ -141,6 +144,7 @@ func (o *orders) attempt(ctx context.Context, host string, dns *solver) error {
 	defer cancel()
 	if plan.needsOrder(leaf) {
 		previousError := plan.Error
+		// Only a first attempt names the certificate that it replaces, because that may be why an order was refused.
 		isFirstAttempt := previousError == ""
 		plan.recordOrder(o.order(bounded, host, dns, isFirstAttempt))
 		if plan.Error == "" {

@@ -33,6 +33,7 @@ type exposedKey struct {
 // certificates and deactivate the ACME account. They keep trying while the ACME server is down.
 func (c *Certificates) RevokeAfter(ctx context.Context, remove func() error) error {
 	node := *c.node.Load()
+	// Read the private keys before remove deletes them, because a revocation must be signed with them.
 	var exposed []string
 	if err := newStorage(node).read(ctx, func(r *server.Reading) { exposed = exposedKeys(r) }); err != nil {
 		return err
@@ -40,6 +41,7 @@ func (c *Certificates) RevokeAfter(ctx context.Context, remove func() error) err
 	if err := remove(); err != nil {
 		return err
 	}
+	// Queue each key for revokeExposed. The keys are only in memory now, so the end of ctx must not stop this.
 	for _, value := range exposed {
 		if _, err := node.SetSecret(context.WithoutCancel(ctx), fsm.SetSecret{Key: exposedPrefix + rand.Text(), Value: value}); err != nil {
 			return err

@@ -234,7 +234,7 @@ func limits(s *Schema) string {
 	switch {
 	case s.Minimum != nil && s.Maximum != nil:
 		phrases = append(phrases, fmt.Sprintf("%s to %s", withCommas(*s.Minimum), withCommas(*s.Maximum)))
-	case s.Minimum != nil && *s.Minimum > 0:
+	case s.Minimum != nil && *s.Minimum > 0: // every unsigned number has the minimum 0, which is not worth showing
 		phrases = append(phrases, "from "+withCommas(*s.Minimum))
 	}
 

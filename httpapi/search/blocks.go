@@ -143,7 +143,7 @@ func (s *scan) cacheIfFits(l *cachedList, b *block) {
 	if b == &s.scratch { // the next read overwrites the scratch block
 		b = &block{afterID: b.afterID, lastID: b.lastID, text: slices.Clone(b.text), docs: slices.Clone(b.docs)}
 	}
-	if b.size() > room {
+	if b.size() > room { // the exact size includes overhead and spare capacity; the estimate above only saves a copy
 		return
 	}
 	l.blocks = append(l.blocks, b)

@@ -56,7 +56,7 @@ func (c *Cache) put(l *cachedList) {
 		}
 		c.drop(old)
 	}
-	if len(l.blocks) == 0 {
+	if len(l.blocks) == 0 { // no part of the list was cached
 		return
 	}
 

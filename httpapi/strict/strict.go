@@ -73,6 +73,7 @@ func readItem(dec *jsontext.Decoder, v any) error {
 	}
 	target := reflect.ValueOf(v).Elem()
 	nullable := target.Kind() == reflect.Pointer || target.Type() == reflect.TypeFor[stdjson.RawMessage]()
+	// notNull names the fields that a patch cannot remove, such as "name".
 	if !nullable || slices.Contains(notNull, dec.StackPointer().LastToken()) {
 		return requirementOf(target.Type())
 	}

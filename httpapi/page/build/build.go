@@ -89,6 +89,7 @@ func build(src string) (map[string][]byte, error) {
 		return nil, err
 	}
 
+	// The main script installs the styles, so that a browser has both or neither.
 	out["main.js"] = fmt.Appendf(nil, withStyle, jsString(sheet.style+code.style), code.main)
 	out["sw.js"] = []byte(worker.script)
 	out["screens.js"] = []byte(code.screens)

@@ -21,6 +21,7 @@ var staticImport = regexp.MustCompile(`\b(?:from|import)\s*["'](\.[^"']+)["']`)
 
 // checkLayers returns an error for each module outside the layers, and for each import from a higher layer.
 // It reads the source, because esbuild's metafile omits the imports of types.
+// A layer is a folder of src. layerOf returns its index from the lowest, or len(layers) for a module in no layer.
 func checkLayers(src fs.FS) error {
 	var problems []error
 	err := fs.WalkDir(src, ".", func(module string, _ fs.DirEntry, err error) error {
