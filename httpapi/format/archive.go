@@ -62,6 +62,7 @@ func openArchive(r io.Reader, job *importjob.Job) (*Format, error) {
 		}
 		names[f.Name] = true
 	}
+	// A large file needs the node's permission before it is kept in memory.
 	if unpackedSize >= smallFile || file.Size() >= smallFile {
 		if err := reserveMemory(job); err != nil {
 			return nil, err
@@ -185,6 +186,7 @@ func sheetsOf(file *io.SectionReader, job *importjob.Job) (all []member, err err
 	}
 	for _, sheet := range sheets {
 		m := member{name: sheet.Name, decode: decodeSheet(sheet)}
+		// A default name such as "Sheet1" makes no name for a list.
 		if !firstSheet.MatchString(sheet.Name) {
 			m.list = sheet.Name
 		}

@@ -50,6 +50,7 @@ func hasMostlyBareItems(text string) bool {
 			withBox++
 		case slices.ContainsFunc(indented, bareItem.MatchString) && mayBeHeading(first):
 			withBox++
+		// mayBeHeading is true for a line without the marks of todo.txt, such as a priority or a tag.
 		case i > 0 || !mayBeHeading(first):
 			withoutBox++
 		}

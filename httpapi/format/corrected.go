@@ -36,6 +36,7 @@ var afterCompletion = regexp.MustCompile(
 // that the to-do's date is from the line too. isNew reports that release 0.5.0 could not read the line.
 func (e *Entry) noteRepeat(line string, parseOpt quick.Options, result *quick.Result, givesDate bool) (isNew bool) {
 	origin := &e.origin
+	// That release knew only the phrases in afterCompletion for a repeat that counts from the completion.
 	isNew = result.RepeatFrom != "" && !afterCompletion.MatchString(fold.String(line))
 	if strings.Contains(result.Repeat, "UNTIL=") { // the end may depend on the day of the import, so keep the words
 		origin.Rule = parseOpt.Date + fold.String(line)
@@ -46,6 +47,7 @@ func (e *Entry) noteRepeat(line string, parseOpt quick.Options, result *quick.Re
 
 	origin.Corrected |= todo.FieldRepeat
 	if isNew {
+		// That release put the words into the notes, and took no time from them.
 		origin.Corrected |= wordedFields &^ todo.FieldDate
 	}
 	if !givesDate {

@@ -57,8 +57,10 @@ func openOwnArchive(archive *zip.Reader, export *zip.File, strays []string, job 
 		return nil, fatalFault(1, "%s has more than %d MiB: export fewer lists at a time", importjob.ExportName, maxUnpacked>>20)
 	}
 
+	// The export names an attachment by its size and hash, so the other files are indexed by size.
 	files := &archivedFiles{job: job, unread: map[int64][]*zip.File{}, read: map[string]archivedFile{}}
-	room := job.FileRoom + maxUnpacked // the bytes that possible attachments may unpack to
+	// The possible attachments may unpack to the cluster's quota for files (FileRoom), plus the limit of any archive.
+	room := job.FileRoom + maxUnpacked
 	for _, f := range archive.File {
 		if size := int64(f.UncompressedSize64); f != export && f.UncompressedSize64 <= todo.MaxAttachment {
 			files.unread[size] = append(files.unread[size], f)

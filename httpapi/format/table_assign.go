@@ -96,6 +96,7 @@ func (t *table) assign(programColumns []*column) error {
 				t.match(c, c.headings(), minShare)
 			}
 			if c.name == "title" {
+				// A heading such as "Description" holds the titles only if no better column does.
 				t.match(c, t.vagueTitles(), minShare)
 			}
 		}
@@ -104,7 +105,9 @@ func (t *table) assign(programColumns []*column) error {
 	if t.slot("date") != nil && t.slot("start") == nil { // beside a date, a column "Start" may hold the time of day
 		t.match(&startTime, startTime.headings(), halfFit)
 	}
-	for _, c := range columns { // todod's own names need no evidence: each bad value gets a remark
+	// A heading that todod exports gets its field even if no value fits, so that each bad value gets a remark.
+	// "Completed" is excepted. It is also a heading for the field done.
+	for _, c := range columns {
 		if c.write != nil && c.name != "completed" {
 			t.match(c, []string{foldHeading(c.name)}, headingSuffices)
 		}
@@ -191,6 +194,8 @@ func (t *table) named(heading string) *slot {
 
 // match gives a field to the unassigned column of the file with the earliest of these headings, if at least minShare of
 // its values fit the field. A repeatable field, such as tags, takes all such columns.
+// A slot is a column of the file, and its forms are the spellings of its heading. With the minShare headingSuffices, the
+// values are not tested.
 func (t *table) match(field *column, headings []string, minShare float64) {
 	if field.onlyTodod && !t.in.exportedByTodod() {
 		return
@@ -228,6 +233,7 @@ func (t *table) fit(field *column, s *slot) float64 {
 		return 0.1
 	}
 
+	// Try the field's reader on each sample. Any order of day and month will do, so that 5/6/2026 counts as a date.
 	probe := table{in: t.in, order: intake.DayFirst}
 	accepted := 0
 	for _, cell := range s.samples {

@@ -104,7 +104,10 @@ func findHeader(rows []row, mapped map[string]string) (index int, best headerSco
 			return i, score
 		}
 
-		bestIsOneCell := best.filled == 1 // as a caption is
+		// filled counts a row's cells, known its known headings, and hasTitle says that one of them names the titles. A
+		// wider row wins only with further evidence, because rows of data can be wider than their header. "Task,Due"
+		// beats the caption "My plans", but "Milk,Friday,urgent" does not beat "Task,Due".
+		bestIsOneCell := best.filled == 1
 		knowsMore := score.known > best.known
 		betterTitle := score.hasTitle && (bestIsOneCell || knowsMore)
 		knowsSeveral := knowsMore && score.known > 1

@@ -25,6 +25,7 @@ func (e *Entry) leaveUnread(unread todo.FieldSet) {
 
 // invalidFields returns the fields whose values repair would drop or cut.
 func (e *Entry) invalidFields() (invalid todo.FieldSet) {
+	// Try the repair on a copy. A repair adds a remark whenever it loses something.
 	isValid := func(repair func(*intake.Todo)) bool {
 		trial := intake.Todo{Entry: e.Entry}
 		trial.Date = "2000-01-01" // a reminder is not invalid because the date was removed

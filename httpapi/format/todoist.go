@@ -58,7 +58,8 @@ func (t *todoistEncoder) Encode(e *Entry) error {
 		if i > 0 {
 			row = append(row, ',')
 		}
-		row = appendCell(row, GuardFormula(cell)) // Todoist would show the guard before a number or a date
+		// Only a formula gets a leading ' against spreadsheets. Todoist would show that ' before a number or a date.
+		row = appendCell(row, GuardFormula(cell))
 	}
 	_, err := t.w.Write(append(row, crlf...))
 	return err

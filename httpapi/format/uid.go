@@ -45,6 +45,7 @@ func (n *Namer) UID(e *Entry) string {
 // FormerUID returns the UID that earlier releases derived for the nth to-do with this title and date, counted from 1. They
 // ignored the parent of a subtask, left Obsidian's signs in the title, and took the day that "tomorrow" meant, or no day for
 // "mañana". It returns "" if the UID of e is derived as it always was.
+// A second import needs that UID to find the to-dos of the first. A UID from the file (e.UID) is not derived.
 func (e *Entry) FormerUID(n int) string {
 	if e.formerDigest != "" { // a Markdown title, or that of an ancestor, had Obsidian's fields
 		return nthUID(n, e.formerDigest)
@@ -109,12 +110,14 @@ func (e *Entry) Origin() Origin {
 	o := e.origin
 	o.Updated = e.updatedCell
 	o.Section = todo.NFC(strings.TrimSpace(intake.Clip(cmp.Or(e.section, e.heading))))
+	// Prefer the parent's UID (Above), then the digest of the ancestors' titles (lineage), then the ID in the file.
 	o.Parent = cmp.Or(e.Above, e.lineage, number(e.Parent))
 
 	// Words such as "every monday" stay as written. A date or an instant gets its canonical form.
 	o.Due = e.dueText
 	if o.Due == "" || isDay(o.Due[:min(len(o.Due), len(time.DateOnly))]) {
 		o.Due = e.dueRead.written(e.Date)
+		// Timed says that Due is an instant, which also gave the to-do its time.
 		o.Timed = o.Due != e.Date && !e.dueRead.at.IsZero() && e.dueRead.time == e.Time
 	}
 	if e.Repeat != "" {

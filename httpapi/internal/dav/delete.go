@@ -97,7 +97,8 @@ func removal(r *server.Reading, l *todo.List, e *todo.Entry) (cmd todo.Command, 
 		size += subtask.Size() + len(parent.Above)
 		ops := []todo.Op{{Kind: todo.Patch, List: l.Name, ID: id, At: subtask.Rev, Fields: reparent}}
 
-		// The first batch of the subtask's own DELETE would put to-dos below e, without changing the subtask's revision.
+		// If the subtask is being deleted too and needs several batches, its first batch moves its children below e,
+		// without changing its own revision. An empty patch of its first child makes this batch fail then.
 		if _, fits := removal(r, l, &subtask); !fits {
 			first, _ := r.Entry(l.Name, r.Subtasks(l.Name, id)[0])
 			size += first.Size()

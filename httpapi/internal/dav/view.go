@@ -55,7 +55,8 @@ func davObject(r *server.Reading, l *todo.List, e *todo.Entry) []byte {
 
 // readUpload returns the object of the request as an update of old, which is nil for a new to-do.
 func (p *davPut) readUpload(r *server.Reading, l *todo.List, old *todo.Entry) *ical.Object {
-	// Only a series, or a to-do that clients get in another form than the stored one, needs a second reading.
+	// p.object was parsed without knowing old. A second reading recognises the completion of an occurrence, and undoes
+	// what was changed for clients, such as an added zone. entryForm is "" if nothing was changed for them.
 	if !p.object.Repeats() && (old == nil || entryForm(r, l, old) == "") {
 		return p.object
 	}
@@ -74,6 +75,7 @@ func (p *davPut) readUpload(r *server.Reading, l *todo.List, old *todo.Entry) *i
 }
 
 // dateChanges yields the changes of the date or the last completion in the recent history of a to-do, newest first.
+// Each says whether it was a tick, which completes or skips an occurrence, or took a tick back.
 func dateChanges(r *server.Reading, l *todo.List, e *todo.Entry) iter.Seq[ical.Change] {
 	return func(yield func(ical.Change) bool) {
 		before := *e

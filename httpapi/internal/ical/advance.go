@@ -34,6 +34,7 @@ func (s *todoSet) foldFinished() (completed *component, ended bool) {
 	regular := s.masterSpan()
 	excluded := s.dueDates("EXDATE")
 	finished := s.finishedOverrides()
+	// stopsAt reports whether the occurrence on a date can be the current one.
 	stopsAt := func(date string) bool {
 		if excluded[date] {
 			return false
@@ -60,7 +61,8 @@ func (s *todoSet) foldFinished() (completed *component, ended bool) {
 	var removed []*component
 	for _, day := range slices.Sorted(maps.Keys(finished)) {
 		removed = append(removed, finished[day])
-		if day > date && !excluded[day] { // the master passes the earlier ones
+		// Only later days need an EXDATE, because the master advances past the earlier ones.
+		if day > date && !excluded[day] {
 			exdates = append(exdates, "EXDATE"+regular.movedTo(day).start.String())
 		}
 	}
@@ -96,6 +98,7 @@ func (s *todoSet) finishedOverrides() map[string]*component {
 	if len(rdates) == 0 {
 		return finished
 	}
+	// Stop at the first unfinished date, for which the delete does nothing, or else at the rule's last date.
 	last := regular.due.date()
 	for next := range s.series().After("") {
 		if finished[last] == nil {
@@ -184,8 +187,10 @@ func (s *todoSet) advance(to span, zone *time.Location) {
 	s.shiftAlarms(to.due.instant(zone).Sub(from.due.instant(zone)))
 	s.setSpan(s.master, to)
 	occurs := s.occurrenceTest()
+	// id is the start of the occurrence that an EXDATE or an override names. The zero moment drops that exception.
 	s.remapExceptions(from, func(id moment, isOverride bool) moment {
 		switch date := from.dueDate(id); {
+		// An extra date from an RDATE does not depend on the rule.
 		case rdates[date]:
 			return id
 		case date < to.due.date():
@@ -193,6 +198,7 @@ func (s *todoSet) advance(to span, zone *time.Location) {
 		case isOverride && (date == from.due.date() || !occurs(date)): // its occurrence is over, or does not exist
 			return moment{}
 		default:
+			// The exception keeps its due date, and names it by the start that the master now gives.
 			return to.movedTo(date).start
 		}
 	})
@@ -211,6 +217,7 @@ func (s *todoSet) remapExceptions(from span, mapID func(id moment, override bool
 			exdates = append(exdates, s.line("EXDATE", p, to))
 		}
 	}
+	// If no exclusion has moved, the client's lines keep their spelling.
 	if changed {
 		s.master.set("EXDATE", exdates...)
 	}
@@ -221,6 +228,7 @@ func (s *todoSet) remapExceptions(from span, mapID func(id moment, override bool
 	for _, override := range s.overrides {
 		id := s.recurrenceID(override)
 		to := mapID(id, true)
+		// An occurrence can have only one override, so the first wins.
 		if !to.isSet || taken[to] {
 			removed = append(removed, override)
 			continue
@@ -236,6 +244,7 @@ func (s *todoSet) remapExceptions(from span, mapID func(id moment, override bool
 			s.setSpan(override, span{to, own.due}.normalized())
 		}
 
+		// If the series is no longer due at its start, an override with only a start gets a DUE at the same distance.
 		seriesGotDue := from.start == from.due && regular.start != regular.due
 		if own := s.span(override); seriesGotDue && own.start.isSet && !own.due.isSet {
 			s.setSpan(override, s.overrideSpan(override, regular))

@@ -151,6 +151,8 @@ func (v *vtodo) readAlarms(r *alarmReader, series *recur.Series) {
 	}
 	e.RepairReminders()
 
+	// Both maps have, by reminder, the lines of each of its alarms. propLines has the properties, such as ACTION.
+	// extraLines has a TRIGGER that todod would write differently, and nested components.
 	propLines, extraLines := map[string][][]string{}, map[string][][]string{}
 	series.Triggers = map[string]recur.Trigger{}
 	for i, alarm := range alarms {
@@ -223,6 +225,7 @@ func (c *Encoder) addAlarms(e *intake.Todo, dates []string) {
 		}
 	}
 
+	// Preserved lines are stored by reminder. A reminder whose instant was edited finds its lines under the former one.
 	formerKeys := c.x.formerInstants(e.Remind)
 	for _, remind := range e.Remind {
 		key := cmp.Or(formerKeys[remind], remind)
@@ -262,6 +265,7 @@ func triggerLine(e *intake.Todo, remind string, kept *prop, dates span) string {
 		}
 	case instant.isSet:
 		return kept.raw
+	// A relative trigger fits as long as the object has the date from which it counts.
 	case kept != nil && fromStart(kept) && dates.start.isSet:
 		return kept.raw
 	case kept != nil && !fromStart(kept) && dates.due.isSet:

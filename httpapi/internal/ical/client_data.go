@@ -218,10 +218,12 @@ func withTags(categories, tags []string) (result []string) {
 	oldTags := tagsOf(categories...)
 	covered := map[string]bool{}
 	for _, category := range categories {
+		// Find the tag that stands for the category. It is "" if the category gives no valid tag.
 		tag := category
 		if !slices.Contains(tags, tag) {
 			tag = strings.Join(tagsOf(category), "")
 		}
+		// A category that never became a tag cannot have been removed by the user.
 		removed := !slices.Contains(tags, tag) && slices.Contains(oldTags, tag)
 		if category != "" && !removed {
 			result = append(result, category)

@@ -28,7 +28,9 @@ func (ed *edit) apply(next bool) *intake.Todo {
 		return nil
 	}
 
-	base := *after // only the dates and the status are those of before, because WriteObject follows the other fields
+	// Build the object with the old schedule and status, which the steps below change. The other fields can have their
+	// new values at once, because writing the object applies them.
+	base := *after
 	base.Date, base.Time, base.TZ = before.Date, before.Time, before.TZ
 	base.Start, base.Repeat = before.Start, before.Repeat
 	base.Done, base.Completed = before.Done, before.Completed
@@ -37,12 +39,14 @@ func (ed *edit) apply(next bool) *intake.Todo {
 		return nil
 	}
 
-	// The anchor says which date the rule applies to. A new rule does not inherit it.
+	// The anchor says whether the rule counts from the start or from the due date. A new rule comes from the API
+	// (OwnRule), and does not inherit the anchor.
 	ed.todoSet = object.todos
 	ed.anchor = seriesOf(&base).Anchor
 	if after.Repeat != before.Repeat && !next {
 		ed.anchor = recur.OwnRule
 	}
+	// Unless told otherwise, the VTODOs count their rule from the start.
 	if ed.anchor == recur.DueRule {
 		ed.todoSet.anchor = ed.anchor
 	}
@@ -89,8 +93,11 @@ func (ed *edit) needed(next bool) bool {
 		return false
 	}
 	oldData, newData := icalXOf(before.X), icalXOf(after.X)
+	// rest is the JSON of X with the keys of other programs, which must not affect the comparison.
 	oldData.rest, newData.rest = "", ""
 	if reflect.DeepEqual(newData, icalX{}) { // there is no such data yet, but the edit may have to create it
+		// The anchor says whether the rule counts from the start or the due date. X must record it if the next dates
+		// suggest another one. X must also record the move of a single occurrence (scopeMatters).
 		anchorChanges := next && seriesOf(before).Anchor != seriesOf(after).Anchor
 		return anchorChanges || ed.scopeMatters()
 	}
@@ -119,6 +126,7 @@ func (ed *edit) applyStatus(next bool) {
 		}
 		return id
 	})
+	// Overrides of other occurrences that are finished become EXDATEs.
 	ed.foldFinished()
 }
 
@@ -153,11 +161,14 @@ func (ed *edit) advanceSeries() {
 // fitRule sets the RRULE for new dates of the master, and returns the dates to write with it. Clients apply a rule to
 // DTSTART, so the start becomes the due time if no rule gives the right starts.
 func (ed *edit) fitRule(to span) span {
+	// Build the to-do as it will be. Its anchor says whether the rule counts from the start or from the due date.
 	dates := to.dates()
 	moved := *ed.after
 	moved.Date, moved.Time, moved.TZ, moved.Start = dates.Date, dates.Time, dates.TZ, dates.Start
 	moved.X, _ = intake.Marshal(map[string]any{SeriesField: recur.Series{Anchor: ed.anchor}})
-	if ed.anchor == recur.StartRule && seriesOf(&moved).Anchor == recur.DueRule && moved.RepeatFrom == "" { // it no longer fits the start
+	// A client's rule for the starts may now fit only the due date. Treat it like a rule from the API (OwnRule), which
+	// ruleOfStart rewrites to give the starts.
+	if ed.anchor == recur.StartRule && seriesOf(&moved).Anchor == recur.DueRule && moved.RepeatFrom == "" {
 		ed.anchor = recur.OwnRule
 		return ed.fitRule(to)
 	}
@@ -177,6 +188,7 @@ func (ed *edit) applyDates() {
 		return
 	}
 
+	// The master VTODO has the regular dates. A moved occurrence has its own dates in an override, a second VTODO.
 	from := ed.masterSpan()
 	hadRule := ed.rule() != ""
 	override, current := ed.currentOccurrence()
@@ -191,22 +203,26 @@ func (ed *edit) applyDates() {
 		return
 	}
 
+	// From here on, the whole series changes.
 	postponed := override != nil && ed.onlyPostpones(override)
 	losesDate := before.Date != "" && after.Date == ""
 	endsSeries := after.Repeat == "" && (before.Repeat != "" || losesDate)
 	needsNewRule := after.Repeat != "" && (before.Time != after.Time || before.Repeat == "") // a rule may have the time
+	// set without lines removes a property. If the to-do still repeats, fitRule writes a new RRULE.
 	if endsSeries || needsNewRule {
-		ed.master.set("RRULE") // set without lines removes a property
+		ed.master.set("RRULE")
 		ed.master.set("RECURRENCE-ID")
 	}
 
 	if after.Repeat != "" {
+		// An RRULE needs a DTSTART.
 		to.start = cmp.Or(to.start, to.due)
 		to = ed.fitRule(to)
 	}
 
 	ed.moveAlarms(from, current, to)
 	ed.setSpan(ed.master, to)
+	// The EXDATEs and overrides name the old dates. They are dropped with the series, or else follow it.
 	switch {
 	case endsSeries:
 		ed.master.set("RDATE")
@@ -229,6 +245,7 @@ func (ed *edit) applyDates() {
 func (ed *edit) editedSpan(old span) span {
 	before, after := ed.before, ed.after
 	to := old
+	// Compare to the minute, so that an unedited due time keeps the seconds that a client gave it.
 	if newDue := momentAt(after.Date, after.Time, after.TZ); newDue != momentAt(old.due.date(), old.due.clock(), old.due.tz) {
 		to.due = newDue
 	}
@@ -242,7 +259,7 @@ func (ed *edit) editedSpan(old span) span {
 	switch start := old.start.in(old.due.tz); {
 	case startDay == "":
 		to.start = moment{}
-	// The start equalled the due time, or the start date was removed.
+	// A start that equalled the due time follows it. So does the DTSTART that remains of a removed start date.
 	case startDay == after.Date && (start == old.due || startRemoved):
 		to.start = to.due
 	case !start.isSet:
@@ -251,6 +268,8 @@ func (ed *edit) editedSpan(old span) span {
 		to.start = old.start.addDays(daysBetween(start.date(), startDay))
 	default: // the due time has a new zone, which the start may have to follow
 		to.start = start.addDays(daysBetween(start.date(), startDay))
+		// The start keeps its own zone only if the to-do had no due time, and the start stays on startDay in the new
+		// zone.
 		if to.start.hasTime && to.due.isSet && (old.due.hasTime || to.start.in(to.due.tz).date() != startDay) {
 			to.start.tz = to.due.tz
 		}
@@ -261,6 +280,7 @@ func (ed *edit) editedSpan(old span) span {
 // moveAlarms updates the triggers for the new dates to. An absolute alarm at the due time follows the due time. An alarm
 // whose start was removed counts from the due time. from and current are the old dates of the master and the occurrence.
 func (ed *edit) moveAlarms(from, current, to span) {
+	// An instant that this edit has set as a reminder is meant literally, even if it equals the old due time.
 	isNewInstant := func(instant string) bool {
 		return slices.Contains(ed.after.Remind, instant) && !slices.Contains(ed.before.Remind, instant)
 	}
@@ -274,6 +294,7 @@ func (ed *edit) moveAlarms(from, current, to span) {
 		case remind == "": // the alarm is no reminder
 		case absoluteAtDue && to.due.tz != "":
 			alarm.set("TRIGGER", triggerAt(to.due.instant(time.UTC)))
+		// A due time without a zone is no instant, so the trigger becomes relative to it.
 		case absoluteAtDue && to.due.isSet, fromStart(trigger) && startRemoved:
 			alarm.set("TRIGGER", plainTrigger(remind))
 		}
@@ -291,13 +312,16 @@ func (ed *edit) mapByRule(from, to span, followed bool) func(moment, bool) momen
 
 	return func(id moment, isOverride bool) moment {
 		oldDate := from.dueDate(id)
+		// An extra date from an RDATE does not depend on the rule.
 		if rdates[to.dueDate(id)] {
 			return id
 		}
+		// Past exceptions are dropped, and so is an EXDATE that would hide the occurrence that was just edited.
 		excludesCurrent := !isOverride && oldDate == from.due.date()
 		if !followed || oldDate < from.due.date() || excludesCurrent {
 			return moment{}
 		}
+		// The override of the current occurrence stays with that occurrence.
 		if oldDate == from.due.date() {
 			return to.start
 		}
@@ -305,6 +329,7 @@ func (ed *edit) mapByRule(from, to span, followed bool) func(moment, bool) momen
 		// The occurrence can keep its start day or its due day. The first candidate that the rule gives wins.
 		oldStartDay := momentAt(from.movedTo(oldDate).start.date(), "", "")
 		candidates := []string{to.dueDate(oldStartDay), oldDate}
+		// Prefer the due day if it has not moved and the rule counts from it.
 		if dueMoved == 0 && ed.anchor != recur.StartRule {
 			slices.Reverse(candidates)
 		}
@@ -313,6 +338,7 @@ func (ed *edit) mapByRule(from, to span, followed bool) func(moment, bool) momen
 		}
 		i := slices.IndexFunc(candidates, occurs)
 		date := candidates[max(i, 0)]
+		// An override needs an occurrence to change. An exclusion only has to lie ahead.
 		keepsOverride := isOverride && i >= 0
 		keepsExclusion := !isOverride && date > to.due.date()
 		if keepsOverride || keepsExclusion {
@@ -334,12 +360,14 @@ func (ed *edit) mapByDistance(from, to span) func(moment, bool) moment {
 	}
 	return func(id moment, _ bool) moment {
 		at := id.in(oldStart.tz)
+		// Without an RRULE, only the first occurrence depends on the start.
 		followsStart := hasRule || at == oldStart
 		if !oldStart.isSet || !id.isSet || rdates[at] || !followsStart {
 			return id
 		}
 		at.wall = newStart.wall.Add(at.wall.Sub(oldStart.wall))
 		at.hasTime, at.tz = newStart.hasTime, newStart.tz
+		// An all-day series names its occurrences by plain dates.
 		if !at.hasTime {
 			return momentAt(at.date(), "", "")
 		}
@@ -356,6 +384,7 @@ func (ed *edit) result(o *Object, next bool) *intake.Todo {
 	}
 
 	o.Clock = ed.clock
+	// Read the fields back from the edited object, so that the two agree.
 	parsed := o.read(after)
 	if parsed.todo.Date == "" && len(parsed.todo.Remind) < len(after.Remind) {
 		return nil // the list refuses a reminder that needs a date
@@ -370,6 +399,7 @@ func (ed *edit) result(o *Object, next bool) *intake.Todo {
 	if parsed.todo.Start != "" || leavesMoved {
 		result.Start = parsed.todo.Start
 	}
+	// The object has no start if no RRULE can give the starts. Keep the regular distance to the due date then.
 	if leavesMoved && result.Start == "" && hidesStart(ed.before) {
 		result.Start = intake.Moved(oldSeries.Regular.Start, oldSeries.Regular.Date, result.Date)
 	}
@@ -378,7 +408,8 @@ func (ed *edit) result(o *Object, next bool) *intake.Todo {
 	parsed.series.Anchor = ed.anchor
 	parsed.keepRegularStart(ed.before)
 
-	// The stored lines of the client stay for the texts, and for COMPLETED unless the status has changed.
+	// X keeps a CalDAV client's own lines where todod would write others. The stored ones stay for the texts, and for
+	// COMPLETED unless the status has changed.
 	clientLines := o.clientGroups(parsed, after)
 	for _, group := range []string{"UID", "SUMMARY", "DESCRIPTION", "CATEGORIES", "COMPLETED"} {
 		delete(clientLines, group)

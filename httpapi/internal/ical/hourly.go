@@ -16,6 +16,7 @@ var hourlyRule = regexp.MustCompile(
 
 // AdvanceHourly returns a completed to-do as open at its first time after the completion, if a client gave it a rule in hours or
 // minutes. It returns nil for other to-dos, for a series with overrides or extra dates, and at the end of the series.
+// The field Repeat cannot hold such a rule, so the rule is only in the stored calendar object.
 func AdvanceHourly(done *intake.Todo, clock due.Clock) *intake.Todo {
 	open := *done
 	open.Done = false
@@ -43,12 +44,13 @@ func AdvanceHourly(done *intake.Todo, clock due.Clock) *intake.Todo {
 
 	completedUTC := moment{wall: done.Completed.UTC(), hasTime: true, tz: "UTC", isSet: true}
 	completed := completedUTC.in(cmp.Or(from.due.tz, clock.Zone.String()))
+	// Count the steps to the first due time after the completion, and then past the excluded times.
 	steps := max(0, completed.wall.Sub(from.due.wall)/step) + 1
-	advanced := func(m moment) moment { // by the wall clock (RFC 5545, section 3.3.10)
-		if m.isSet {
-			m.wall = m.wall.Add(steps * step)
+	advanced := func(at moment) moment { // by the wall clock (RFC 5545, section 3.3.10)
+		if at.isSet {
+			at.wall = at.wall.Add(steps * step)
 		}
-		return m
+		return at
 	}
 	for excluded[advanced(first)] {
 		steps++
@@ -74,6 +76,7 @@ func AdvanceHourly(done *intake.Todo, clock due.Clock) *intake.Todo {
 	s.shiftAlarms(to.due.instant(clock.Zone).Sub(from.due.instant(clock.Zone)))
 	s.setSpan(s.master, to)
 	s.master.setStatus("NEEDS-ACTION")
+	// Read the to-do back from the changed object. true says that the series has advanced.
 	ed := edit{todoSet: s, before: &open, after: &open, clock: clock}
 	return ed.result(o, true)
 }

@@ -108,6 +108,8 @@ func (c *Encoder) Encode(e *intake.Todo) error {
 }
 
 // addTodo adds the VTODOs of a to-do, after the VTIMEZONEs that they need.
+// x has the data of other programs from its X field. addTododProp writes an X-TODOD- property, but only in an export and
+// only with a value, so that an import can restore what the standard properties lose.
 func (c *Encoder) addTodo(e *intake.Todo, x icalX) {
 	c.hasTodos = true
 	c.x = x
@@ -116,6 +118,7 @@ func (c *Encoder) addTodo(e *intake.Todo, x icalX) {
 		c.addZone(p.params["TZID"])
 	}
 
+	// plain has the lines that todod generates. byGroup has a CalDAV client's own lines instead, where they still apply.
 	plain := plainLines(e, &x, c.forCalDAV)
 	byGroup := x.linesToWrite(e, plain)
 	add := func(groups ...string) {
@@ -137,6 +140,7 @@ func (c *Encoder) addTodo(e *intake.Todo, x icalX) {
 		c.addTododProp("START", e.Start) // DTSTART does not express it
 	}
 	add("RRULE")
+	// The RRULE may have been rewritten to fit DTSTART.
 	if !slices.Equal(plain["RRULE"], optionalLine("RRULE:", e.Repeat)) {
 		c.addTododProp("REPEAT", e.Repeat)
 	}
@@ -154,6 +158,7 @@ func (c *Encoder) addTodo(e *intake.Todo, x icalX) {
 	c.addAlarms(e, slices.Concat(byGroup["DTSTART"], byGroup["DUE"]))
 	c.lines(x.Parts)
 	c.line("END:", "VTODO")
+	// x.Other has the changed occurrences. A CalDAV client gets them back even if todod cannot follow their series.
 	if len(x.Other) > 0 && (c.forCalDAV || e.Repeat != "") {
 		c.addOverrides(e, byGroup["UID"])
 	}
@@ -392,6 +397,7 @@ func icalXOf(raw json.RawMessage) (x icalX) {
 	}
 
 	x.davX = davXOf(fields)
+	// rest stays "" if the lines and alarms were all of X. An X of {} is kept as such.
 	if len(fields) > 0 || len(x.Lines)+len(x.Alarms) == 0 {
 		text, _ := intake.Marshal(fields)
 		x.rest = string(text)

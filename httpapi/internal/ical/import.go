@@ -91,6 +91,7 @@ func (im *icalImport) flush(all bool) bool {
 }
 
 // emit yields the to-do of a set, after a notice for each override that cannot be kept. It returns false to stop decoding.
+// A set has the VTODOs of one UID: the master with the series, and overrides that change single occurrences.
 func (im *icalImport) emit(s *todoSet) bool {
 	for _, c := range s.overrides {
 		c.cleanOverride()
@@ -100,6 +101,7 @@ func (im *icalImport) emit(s *todoSet) bool {
 	budget := 0
 	if s.master != nil {
 		skipReason = "todod cannot follow its series"
+		// Finished occurrences advance the series or become EXDATEs, and so need no budget.
 		s.foldFinished()
 		if s.rule() != "" {
 			skipReason = "its series has too many"
@@ -134,6 +136,8 @@ func (s *todoSet) imported(clock due.Clock) *intake.Todo {
 		e.Remark("the extra dates of RDATE are kept for other programs: todod does not follow them")
 	}
 
+	// An export may have a rule that was rewritten for DTSTART, so the original comes back. From other programs, the
+	// comments, the place and the link go into the notes, where people see them.
 	if s.isOwnExport {
 		parsed.series.Anchor = exportedX.Series.Anchor
 		parsed.restoreOwnRule()
@@ -142,10 +146,12 @@ func (s *todoSet) imported(clock due.Clock) *intake.Todo {
 	}
 
 	parsed.keepSeries()
-	if parsed.series.Regular.Date != "" { // the master has other dates than the to-do
+	// The current occurrence was moved, so the to-do's fields lack the dates of the series. X keeps those lines.
+	if parsed.series.Regular.Date != "" {
 		e.KeepInX(asField, parsed.differingGroups(dateGroups))
 	}
-	if exportedX.As != nil { // the export holds more of a CalDAV client's data than an import keeps
+	// e.Keep is merged into X later. It must not replace the exported data of a CalDAV client, which is more complete.
+	if exportedX.As != nil {
 		delete(e.Keep, asField)
 		delete(e.Keep, remindField)
 		delete(e.Keep, triggersField)

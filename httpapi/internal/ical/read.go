@@ -199,6 +199,7 @@ func (d *icalDecoder) component(begin *prop) (*component, error) {
 		}
 	}
 
+	// Only the decoder for CalDAV keeps zones. It does not limit the lines: an oversized upload is refused as a whole.
 	isImport := d.zones == nil
 	open := []*component{c}
 	lineCount := 0

@@ -61,6 +61,7 @@ func (z zoneNames) line(name string, old *prop, m moment) string {
 
 // setSpan changes the dates of a VTODO. It keeps a DURATION that still fits, and gives no DUE to a series that needs none.
 func (z zoneNames) setSpan(c *component, to span) {
+	// Some programs give a series or an override only a DTSTART, which then serves as its due time.
 	startOnly := c.get("DTSTART") != nil && !z.span(c).due.isSet && cmp.Or(c.get("RRULE"), c.get("RECURRENCE-ID")) != nil
 	set := func(name string, m moment) {
 		if m.isSet {
@@ -71,8 +72,10 @@ func (z zoneNames) setSpan(c *component, to span) {
 	}
 	set("DTSTART", to.start)
 	needsNoDue := startOnly && to.start == to.due
+	// span reads the due time again, because a DURATION now counts from the new DTSTART.
 	dueFits := to.due.isSet && (z.span(c).due == to.due || needsNoDue)
 	if !dueFits {
+		// A VTODO must not have both DURATION and DUE. set without lines removes a property.
 		c.set("DURATION")
 		set("DUE", to.due)
 	}

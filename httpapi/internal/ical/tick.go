@@ -62,6 +62,8 @@ func (u *upload) restoreDates() {
 		u.dropTick(earlier)
 		return
 	}
+	// restorePostponement handles an upload that keeps or ticks a postponed date. Any other upload of a postponed to-do
+	// starts the series again from the uploaded dates.
 	if u.restorePostponement() || u.present.stored.postponed() {
 		return
 	}
@@ -88,6 +90,7 @@ func (u *upload) restoreDates() {
 //   - A start on a day of the stored rule would make that rule count from the start, and shift all later due dates.
 //   - A new DUE alone would shift all later starts. But if it lies before the start, moveStart moves the whole series.
 func (u *upload) postponeIfSeriesWouldDrift() {
+	// Example: a to-do is due every Friday and starts on Wednesday, so the client has got "every Wednesday".
 	keepsSeries := len(u.uploaded.overrides) == 0 && sameRule(u.present.shown, u.uploaded, compareCount)
 	if !keepsSeries || u.Old.RepeatFrom != "" || !namesOtherDays(u.Old) {
 		return
@@ -99,6 +102,8 @@ func (u *upload) postponeIfSeriesWouldDrift() {
 	moved.X = nil // without the stored anchor
 	isBeforeStart := to.due.date() < to.start.in(to.due.tz).date()
 	shiftsStarts := u.present.movesOnlyDue(u.uploaded) && u.present.keepsTimes(u.uploaded) && !isBeforeStart
+	// The anchor is the date from which the rule would count after the move. In both cases the upload gets the stored
+	// series back, and the uploaded dates go into an override.
 	if shiftsStarts || seriesOf(&moved).Anchor == recur.StartRule {
 		u.present.copySeries(u.object, u.present.stored)
 		u.uploaded.postpone(to)
@@ -144,6 +149,7 @@ func (u *upload) day(at time.Time) string { return at.In(u.Zone).Format(time.Dat
 func (u *upload) isBeforeToday(m moment) bool { return u.day(m.instant(u.Zone)) < u.day(u.Now) }
 
 // lastCompletedOccurrence reports whether the object completes an occurrence whose day has come, and when the last one was completed.
+// A client completes one occurrence with an override, a second VTODO beside the series.
 func (u *upload) lastCompletedOccurrence() (at time.Time, found bool) {
 	if len(u.uploaded.overrides) == 0 || u.uploaded.rule() == "" {
 		return at, false
@@ -152,6 +158,7 @@ func (u *upload) lastCompletedOccurrence() (at time.Time, found bool) {
 	excluded := u.uploaded.dueDates("EXDATE")
 	for date, c := range u.uploaded.finishedOverrides() {
 		hasCome := u.isBeforeToday(u.uploaded.overrideSpan(c, regular).due.addDays(-1)) // due today or earlier
+		// A cancelled occurrence was not done. One that is excluded or lies before the series is no longer part of it.
 		if !hasCome || c.cancelled() || excluded[date] || date < regular.due.date() {
 			continue
 		}
@@ -165,6 +172,8 @@ func (u *upload) lastCompletedOccurrence() (at time.Time, found bool) {
 
 // ticksByDate reports whether the upload ticks (completes) the occurrence p by moving it to its next date, as Tasks.org
 // does. In doubt it is a plain move: a missed tick leaves a chore in sight, but an invented one hides undone work.
+// A move of DUE alone is never a tick, because Tasks.org moves DTSTART too. The next date after a postponement always is
+// one, and returns the series to its regular dates.
 func (u *upload) ticksByDate(p *occurrence) bool {
 	if !u.hasNextDate(p) || p.movesOnlyDue(u.uploaded) {
 		return false
@@ -191,6 +200,7 @@ func (u *upload) ticksByDate(p *occurrence) bool {
 // hasNextDate reports whether the upload is an open series on the date that follows the occurrence p, as Tasks.org or
 // todod computes it.
 func (u *upload) hasNextDate(p *occurrence) bool {
+	// The client has counted from the postponed dates, which has more possible results.
 	if p.stored.postponed() {
 		return p.followedBy(u.uploaded, u.Now)
 	}
@@ -199,10 +209,12 @@ func (u *upload) hasNextDate(p *occurrence) bool {
 	}
 
 	from, to := p.shown.masterSpan().due, u.uploaded.masterSpan().due
+	// An upload on the day that the client was shown has not advanced.
 	if from.in(to.tz).date() == to.date() {
 		return false
 	}
 	isNextInTodod := u.IsNextDate != nil && u.IsNextDate(entryOf(p.entry), to.in(from.tz).date())
+	// leadsTo computes the next date as Tasks.org does.
 	return isNextInTodod || p.leadsTo(to)
 }
 
@@ -268,11 +280,13 @@ func (p *occurrence) keepsTimes(got *todoSet) bool {
 	return sameMoment(was.start, is.start) || (lead(is)-lead(was)).Abs() <= time.Hour
 }
 
-// rewind moves a client's object back to the dates of p, which is not postponed. A new time of day or a new start stays.
+// rewind moves a client's object back to the dates of p, which is not postponed, so that the list can advance the series
+// itself. A new time of day or a new start is the user's edit, and stays.
 func (p *occurrence) rewind(o *Object) {
 	uploaded := o.todos
 	uploadedSpan, shown := uploaded.masterSpan(), p.shown.masterSpan()
 	rewound := uploadedSpan.movedTo(shown.due.in(uploadedSpan.due.tz).date())
+	// A start that the client has not moved forward must not move back.
 	if sameMoment(shown.start, uploadedSpan.start) {
 		rewound.start = uploadedSpan.start
 	}
@@ -282,6 +296,7 @@ func (p *occurrence) rewind(o *Object) {
 	if isEdited {
 		uploaded.setSpan(uploaded.master, rewound.normalized())
 	}
+	// The client may have moved the alarms with an absolute time as far as the due time.
 	p.restoreAlarms(uploaded, uploadedSpan.due.instant(time.UTC).Sub(rewound.due.instant(time.UTC)))
 }
 

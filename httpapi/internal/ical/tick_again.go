@@ -33,6 +33,7 @@ func (u *upload) tickedBefore() *occurrence {
 	if u.Conditional || u.uploaded.rule() == "" || u.onlyEdits() {
 		return nil
 	}
+	// Each change led from the occurrence earlier to the occurrence later.
 	later := u.present
 	ticks := 0
 	var tick Change // the first tick after the occurrence earlier
@@ -52,12 +53,15 @@ func (u *upload) tickedBefore() *occurrence {
 		switch {
 		// The empty cases skip this change, because the upload is an edit: a new rule, a new time, or a new DUE alone.
 		case !sameRule(earlier.shown, u.uploaded, ignoreCount) && !sameRule(u.present.shown, u.uploaded, ignoreCount):
+		// The upload marks the earlier occurrence as completed.
 		case ticks > 0 && u.completesAgain(earlier, later, &tick):
 			return earlier
 		case !earlier.keepsTimes(u.uploaded) && !u.present.keepsTimes(u.uploaded):
 		case !earlier.keepsTimes(u.uploaded) && u.present.movesOnlyDue(u.uploaded):
+		// The upload has the date after the earlier occurrence, which is how Tasks.org ticks.
 		case ticks > 0 && u.advancesAgain(earlier, &tick, ticks == 1):
 			return earlier
+		// The first copy of the upload was recorded as a move, and not as a tick.
 		case !change.Ticked && u.movedTo(earlier, later, ticks) && u.isSentAgain(earlier, &change, ticks == 0):
 			return earlier
 		}
@@ -143,6 +147,8 @@ func (u *upload) movedTo(was, after *occurrence, ticks int) bool {
 func (u *upload) isSentAgain(was *occurrence, change *Change, isLast bool) bool {
 	to := u.uploaded.masterSpan().due
 	modified := u.modified()
+	// The upload may also make sense as a new tick (completion) or a new move of the present occurrence. It then is a
+	// resend only if its time stamp is no newer than the change.
 	mayTickPresent := !u.Old.Done && (u.present.leadsTo(to) || u.ticksByDate(u.present))
 	// The tick of a postponement can have the present start too. Unlike Home Assistant's move, it has a time stamp of its own.
 	mayTickPostponed := was.stored.postponed() && was.entry.Start != "" && modified.After(u.Old.Updated)
@@ -151,6 +157,8 @@ func (u *upload) isSentAgain(was *occurrence, change *Change, isLast bool) bool 
 		return isNoNewerThan(change, modified)
 	}
 	modified = cmp.Or(modified, u.Now)
+	// After the last tick, a newer stamp can still be a resend: a client may update LAST-MODIFIED before it retries, or
+	// its clock may be ahead. And nobody chooses a date in the past.
 	if isLast {
 		return u.isBeforeToday(to) || modified.Before(change.At.Add(resendWindow))
 	}
@@ -166,18 +174,22 @@ func isNoNewerThan(tick *Change, stamp time.Time) bool {
 // the present occurrence. The client's other edits stay.
 func (u *upload) dropTick(earlier *occurrence) {
 	uploaded, stored := u.uploaded, u.present.stored
+	// A client ticks by a completed status (completes), or else by moving the series to its next date.
 	_, completes := u.completion()
-	if completes || u.Old.Done || !u.present.isNamedBy(uploaded) { // a new ETag makes the client fetch the present state
+	// The client's copy is outdated. A higher SEQUENCE changes the ETag, so that the client fetches the present state.
+	if completes || u.Old.Done || !u.present.isNamedBy(uploaded) {
 		sequence, _ := strconv.Atoi(stored.master.upperValue("SEQUENCE"))
 		own, _ := strconv.Atoi(uploaded.master.upperValue("SEQUENCE"))
 		uploaded.master.set("SEQUENCE", fmt.Sprint("SEQUENCE:", max(sequence, own)+1))
 	}
+	// First take the upload back to the regular dates of the earlier occurrence.
 	if earlier.stored.postponed() && (!completes || earlier.returnedBy(uploaded)) {
 		earlier.unflatten(u.object, !completes)
 	} else if !completes {
 		earlier.rewind(u.object)
 	}
 
+	// Then advance it to the present occurrence, so that its alarms and overrides follow.
 	uploaded.advance(uploaded.masterSpan().movedTo(u.present.date()), u.Zone)
 	u.present.copySeries(u.object, stored)
 	for _, name := range []string{"EXDATE", "STATUS", "PERCENT-COMPLETE", "COMPLETED"} {

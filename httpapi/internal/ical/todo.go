@@ -93,6 +93,7 @@ func isGeneratedProp(p *prop) bool {
 
 // readProp records a top-level property of the VTODO.
 func (v *vtodo) readProp(p *prop) {
+	// keepGroup saves the raw line for CalDAV clients. It returns true if nothing else is to be read from the line.
 	if v.keepGroup(p) {
 		return
 	}
@@ -101,10 +102,12 @@ func (v *vtodo) readProp(p *prop) {
 		for _, tag := range p.texts() {
 			v.todo.AddTag(tag)
 		}
+	// The exclusions of a series are read later, with its overrides.
 	case p.name == "EXDATE":
 		if v.master.get("RRULE") == nil {
 			v.remarkDropped(p, "the to-do has no rule")
 		}
+	// A property that todod does not write itself, such as LOCATION, is preserved for other programs.
 	case !isGeneratedProp(p):
 		v.foreign = v.appendKept(v.foreign, p)
 	case strings.TrimSpace(p.value) == "" && p.name != "DESCRIPTION": // an empty value counts as missing
@@ -221,9 +224,12 @@ func (v *vtodo) readSchedule() {
 		e.Remark("the seconds of the time were left out")
 	}
 
+	// A CalDAV client's rule that todod cannot follow gives no repeat. In an import, RepairRepeat reports such a rule.
 	if p := v.props["RRULE"]; p != nil && (!v.fromCalDAV || v.rule() != "") {
 		e.Repeat, e.RepeatFrom = withoutEndlessCount(p.value), v.text(ownPrefix+"REPEAT-FROM")
 		e.RepairRepeat()
+		// StartShift is the days by which the start's own zone changes its date. Anchor says whether the rule counts from
+		// the start or from the due date, which matters only if they are different days.
 		v.series.StartShift = v.startShift()
 		if v.masterSpan().dates().Start != "" {
 			v.series.Anchor = v.todoSet.series().Anchor

@@ -29,6 +29,7 @@ func (v ClientView) open(e *intake.Todo) *Object {
 	if e == nil {
 		return nil
 	}
+	// These cheap tests spare most to-dos the parsing. The exact tests follow it.
 	if !v.addsZone(e) && !HasOverrides(string(e.X)) && !mayHaveStrayStart(e) {
 		return nil
 	}
@@ -37,11 +38,13 @@ func (v ClientView) open(e *intake.Todo) *Object {
 		return nil
 	}
 	aligned := mayHaveStrayStart(e) && o.todos.alignStart()
+	// A postponed to-do is returned even if nothing changes here, because clients get its two VTODOs as one.
 	if !aligned && !v.addsZone(e) && !o.todos.postponed() {
 		return nil
 	}
 	if zone, err := due.Zone(v.Zone); err == nil && v.addsZone(e) {
 		o.todos.rezone("", v.Zone)
+		// A TZID needs its VTIMEZONE, which o.zones holds as unfolded lines.
 		if o.zones[v.Zone] == nil && v.Zone != "UTC" {
 			unfolded := strings.ReplaceAll(string(appendZone(nil, v.Zone, zone)), crlf+" ", "")
 			o.zones[v.Zone] = strings.Split(strings.TrimSpace(unfolded), crlf)
@@ -98,12 +101,14 @@ func (v ClientView) Write(e *intake.Todo) (text []byte) {
 	return text
 }
 
-// Read parses a client's upload, which ReadObject has accepted. It undoes what Write did, and recognises a tick.
+// Read parses a client's upload, which ReadObject has accepted, as an update of to.Old. It undoes what Write did for the
+// client, such as adding a zone, and recognises a tick: the completion of one occurrence of a series.
 func (v ClientView) Read(text []byte, to Target) (*Object, error) {
 	o, err := parseObject(text)
 	if err != nil {
 		return nil, err
 	}
+	// shown is nil if the client has got the stored object unchanged.
 	shown := v.shown(to.Old)
 	if shown != nil && slices.Equal(shown.todos.content(), o.todos.content()) { // the client has changed nothing
 		return ReadObject(WriteObject(to.Old))
@@ -112,6 +117,7 @@ func (v ClientView) Read(text []byte, to Target) (*Object, error) {
 	u := upload{Target: to, view: v, object: o, uploaded: o.todos, present: v.occurrence(to.Old)}
 	o.todos.dropIdleOverrides()
 	u.recogniseTick()
+	// Clients may get a rule that names the start days. If that rule comes back, the stored one for the due days stays.
 	o.todos.keepsRule = u.present != nil && isRewritten(to.Old) && u.returnsRule()
 	if to.Old != nil && v.addsZone(to.Old) && o.todos.masterSpan().due.tz == v.Zone {
 		o.todos.rezone(v.Zone, "") // the zone came from the view, so the times float again

@@ -101,6 +101,7 @@ func (im *Importer) findOriginal(r *server.Reading, it *item) []version {
 		}
 	}
 
+	// A search looks into many lists, so only a few rows of a file may start one.
 	im.searches++
 	if im.searches > maxOriginalSearches {
 		return nil
@@ -142,9 +143,11 @@ type ownRow struct {
 func (im *Importer) readOwnRow(r *server.Reading, it *item, old *todo.Entry, cells hashes) *ownRow {
 	row := &ownRow{mark: it.exportMark(), cells: cells, stored: storedHashes(old), versions: im.versions(r, it.list, old)}
 	row.lastMark = row.stored.exportMark()
+	// The row's time of change names the version in the history that was exported. exportedIn finds that version.
 	original := row.versions
 	if it.exportedIn(original) == nil { // the row may come from a to-do in another list
-		_, err := time.Parse(time.RFC3339, it.origin.Updated) // a spreadsheet may have cut the time
+		// Another time of creation shows that old is a copy. If a spreadsheet has reformatted the times, it may be one.
+		_, err := time.Parse(time.RFC3339, it.origin.Updated)
 		row.isCopy = err != nil || it.source.Created.UnixMilli() != old.Created
 		if row.isCopy {
 			original = im.findOriginal(r, it)
@@ -156,6 +159,8 @@ func (im *Importer) readOwnRow(r *server.Reading, it *item, old *todo.Entry, cel
 		row.exported = hashesOf(v)
 		exportedAt = v.Updated
 	}
+	// first has the row as this export was first imported. previous has the row of the export that was imported last:
+	// from the original's history if that reaches back far enough, or else as it was first imported.
 	row.first = row.firstImport(row.mark)
 	row.previous = row.firstImport(row.lastMark)
 	isLast := func(v *version) bool {
@@ -200,20 +205,26 @@ func (row *ownRow) unsure() bool {
 
 // applies reports whether a cell of a re-imported CSV row replaces the to-do's value. It compares hashes. A cell that was
 // edited in the file applies unless the field was also changed in todod. Other cells only let a copy follow its original.
+// A copy is a to-do that was imported from the export of another to-do, its original. row.mark identifies the export of
+// this row, and row.lastMark the newest export that was imported before.
 func (row *ownRow) applies(f *field) bool {
 	cell := row.cells[f.letter]
 	current := hashOf(f.text(&row.versions[0].Entry))
 	lastImported, wasImported := row.stored[f.letter]
 	untouched := row.touched&f.set == 0
 	switch {
-	case wasImported && lastImported == cell && row.lastMark.id == row.mark.id: // it was imported before
+	// The same cell of the same export was imported before, and must not undo later changes.
+	case wasImported && lastImported == cell && row.lastMark.id == row.mark.id:
 		return false
 	case row.isEdited(f):
 		asExported := row.exported != nil && current == row.exported[f.letter]
 		return untouched || asExported
+	// An unedited cell can only update a copy, and never replaces a change that was made in todod.
 	case !row.isCopy || !untouched:
 		return false
-	case !wasImported: // an empty field may be filled
+	// An empty field may be filled. An older export fills only what a first import may have to leave empty, such as the
+	// assignee (laterFilled). "Open" is not empty, because somebody may have reopened the to-do.
+	case !wasImported:
 		mayFill := !row.mark.before(row.lastMark) || f.set&laterFilled != 0
 		return mayFill && current == "" && f.set != todo.FieldDone
 	}

@@ -24,6 +24,7 @@ const maxNamesakes = 200
 // content. If the item gets another UID, match stores it in the item. pending has the hashes of the batch's later items.
 func (im *Importer) match(r *server.Reading, it *item, parent uint64, pending map[uint64]bool) match {
 	m := im.lookUp(r, it, it.uid)
+	// An earlier file may have had this series under the UID of its template, as Taskwarrior's does.
 	if uid := it.origin.Template; uid != "" && !m.found() && !im.taken(uid) {
 		if m = im.lookUp(r, it, uid); m.found() {
 			it.uid, it.fields.More.UID = uid, uid
@@ -32,6 +33,8 @@ func (im *Importer) match(r *server.Reading, it *item, parent uint64, pending ma
 	if it.source.UID != "" { // a UID from the file is never ambiguous
 		return m
 	}
+	// Rows with the same title and date (namesakes) get numbered UIDs, which shift when rows are added or removed. So the
+	// UID may belong to another row, or to a to-do from another section.
 	claimant := im.takenBy[im.hashIn(it.list, it.uid)]
 	takenByOther := claimant != 0 && claimant != it.hash
 	switch {
@@ -40,6 +43,7 @@ func (im *Importer) match(r *server.Reading, it *item, parent uint64, pending ma
 	case m.found():
 		return m
 	}
+	// An earlier import may have derived another UID from the same row.
 	return im.findFormer(r, it, parent)
 }
 
@@ -75,11 +79,13 @@ func (im *Importer) samePlace(it *item, e *todo.Entry, parent uint64) bool {
 		sectionHash := storedHashes(e)[headingLetter]
 		return sectionHash == "" || origin.Section == "" || sectionHash == hashOf(origin.Section)
 	}
-	// The item's parent has a namesake, and the entry is below another parent.
+	// The item's parent had to take another UID, because a second to-do has its title. An entry below another parent then
+	// belongs to that second to-do.
 	if im.renamed[it.parentHash] && stored.Parent != 0 && stored.Parent != parent {
 		return false
 	}
-	// Without hashes, a tag records the section. So a tag that the item lacks may name another section.
+	// Without hashes, only a tag (origin.Tag) records the section. If the entry lacks that tag, any tag that the item
+	// does not have may name another section.
 	inFile := it.fields.More.Get()
 	sameSection := stored.Section != "" && stored.Section == inFile.Section
 	if origin.Tag == "" || slices.Contains(stored.Tags, origin.Tag) || sameSection {
@@ -97,6 +103,8 @@ func (im *Importer) findNamesake(r *server.Reading, it *item, parent uint64, pen
 		_, inFile := im.known[hash]
 		claimant := im.takenBy[hash]
 		takenByOther := claimant != 0 && claimant != it.hash
+		// A UID that was derived for another row is still available if that row is yet to be matched, or took another
+		// UID.
 		usedByEarlierRow := inFile && hash != it.hash && !pending[hash] && !im.renamed[hash]
 		if takenByOther || usedByEarlierRow {
 			continue
@@ -110,9 +118,11 @@ func (im *Importer) findNamesake(r *server.Reading, it *item, parent uint64, pen
 		}
 	}
 	if uid == "" {
+		// If all candidates are in use, the section makes the UID distinct.
 		uid = cmp.Or(firstFree, hashOf(it.origin.Section)+"-"+it.derivedUID)
 		m = im.lookUp(r, it, uid)
 	}
+	// Claim the UID against later rows, and release the derived one.
 	im.takenBy[im.hashIn(it.list, uid)] = it.hash
 	im.renamed[it.hash] = true
 	it.uid, it.fields.More.UID = uid, uid

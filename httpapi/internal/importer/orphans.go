@@ -50,6 +50,7 @@ func (im *Importer) adoptPart(part []orphan) error {
 			return problem.InHalves(part, &res, im.adoptPart)
 		case todo.Outdated, todo.NoEntry, todo.NoParent, todo.Cycle, todo.TooDeep, todo.TooManyDescendants, todo.Moved:
 			o := &part[orphanOfOp[res.At]]
+			// Without these references to its parent, the next plan skips the subtask.
 			o.item.parentHash, o.item.parentFileID = 0, 0
 			o.line.Remarks = append(o.line.Remarks, "it was left without its parent: "+problem.Refusal(res.Code).Detail)
 		default:
@@ -63,11 +64,13 @@ func (im *Importer) adoptPart(part []orphan) error {
 func (im *Importer) planParents(r *server.Reading, part []orphan) (ops []todo.Op, orphanOfOp []int) {
 	for i := range part {
 		o := &part[i]
+		// The whole file has been read, so the parent's ID in the file now leads to the hash of its UID.
 		if o.item.parentHash == 0 && o.item.parentFileID != 0 {
 			o.item.parentHash = im.ids[o.item.parentFileID]
 		}
 
 		parent := im.known[o.item.parentHash]
+		// The parent's line number is 0 if the file lacks it, and negative if it was refused.
 		parentUnknown, parentRefused := parent.line == 0, parent.line < 0
 		old, exists := r.Entry(o.item.list, o.line.ID)
 		switch {
@@ -103,6 +106,7 @@ func (im *Importer) planParents(r *server.Reading, part []orphan) (ops []todo.Op
 			At:     old.Rev,
 			Fields: todo.Fields{Set: todo.FieldParent, More: &todo.More{Parent: parent.id}},
 		}
+		// Add the parent to the stored hashes, by which the next import tells what the file has changed.
 		if old.More.Get().Imported != "" {
 			storeHashes(&op.Fields, &old, hashes{parentLetter: hashOf(o.item.origin.Parent)})
 		}

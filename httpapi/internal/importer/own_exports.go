@@ -31,6 +31,7 @@ func (h hashes) only(set todo.FieldSet) hashes {
 // adoptZone gives a list that the import of one list has created the time zone that the file names, so that its times keep their
 // instants. A list that existed keeps its zone, and the report says so.
 func (im *Importer) adoptZone() error {
+	// With Split, each list gets its zone when it is created. Several lists that go into one have no single zone.
 	if im.job.Split || len(im.job.Lists) != 1 || im.job.Lists[0].TZ == "" {
 		return nil
 	}
@@ -39,6 +40,7 @@ func (im *Importer) adoptZone() error {
 	if err != nil {
 		return err
 	}
+	// A list that was deleted meanwhile needs no zone.
 	if res.Code != todo.OK && res.Code != todo.NoList {
 		return problem.Refused(&res, false)
 	}
@@ -54,6 +56,7 @@ func (im *Importer) planZone(r *server.Reading, fileList *api.List) []todo.Op {
 		return nil
 	}
 	zone := l.More.Get().TZ
+	// TZChosen says that a person chose the zone. Setting an equal zone then still records that choice.
 	if zone == fileList.TZ && !fileList.TZChosen {
 		return nil
 	}

@@ -24,6 +24,7 @@ func (it *item) keepUnread(old *todo.Entry) (remark string) {
 		more.Notes = it.origin.Notes
 		it.fields.More = more.Normalized()
 	}
+	// Drop the remarks that are untrue for an existing to-do: its notes get no words, and it keeps its date.
 	it.line.Remarks = slices.DeleteFunc(it.line.Remarks, func(remark string) bool {
 		lacksDate := it.origin.Unread&todo.FieldDate != 0 && strings.HasSuffix(remark, "it needs a date")
 		return remark == notedRemark || lacksDate

@@ -281,6 +281,7 @@ func FitSection(text string) (name string, cut bool, err error) {
 }
 
 // repairSection sets a valid section. A subtask gets none from another program, because it is shown with its parent.
+// Section is from an export of todod, and OtherSection is another program's heading or column.
 func (e *Todo) repairSection() {
 	text := e.Section
 	if text == "" && e.Parent == 0 && e.Above == "" {
@@ -295,6 +296,7 @@ func (e *Todo) repairSection() {
 	switch {
 	case err != nil:
 		e.Lost("the section", text, err)
+		// Names has the fields that an import sets even if empty. An invalid name must not clear the stored section.
 		e.Names &^= todo.FieldSection
 	case cut:
 		e.Remark("the name of the section was cut after %d characters", todo.MaxSection)

@@ -76,8 +76,10 @@ func (n Names) Find(text string) (found []todo.Mention) {
 	return found
 }
 
-// longest returns the person whose name begins a text, and its bytes there. The person is "" if that name is ambiguous.
+// longest returns the person with the longest name at the start of text, and the length of that name in text, in bytes.
+// "Ann Lee, hi" prefers "Ann Lee" to "Ann". The person is "" if no name fits, or the name is ambiguous.
 func (n Names) longest(text string) (person string, size int) {
+	// Grow the key by one character at a time, without case and accents, until no name in the sorted n begins with it.
 	var key []byte
 	for end := 0; end < len(text); {
 		_, width := utf8.DecodeRuneInString(text[end:])
@@ -103,6 +105,7 @@ func (n Names) bestMatch(typed string) (person string) {
 		switch {
 		case candidate.key != n[0].key:
 			return person
+		// Keys ignore accents, but an account name ranks highest only if it was typed exactly.
 		case candidate.kind == account && candidate.account != exact:
 		case candidate.kind < bestKind:
 			bestKind, person = candidate.kind, candidate.person

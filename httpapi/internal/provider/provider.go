@@ -252,6 +252,7 @@ func (p *Provider) Verify(ctx context.Context, f *Flow, code string, now time.Ti
 	}
 
 	account.ID = token.Subject
+	// A flow that links a person to the account also needs a name to show. If the token has none, UserInfo may have one.
 	if f.Links() {
 		account.Name = nameIn(token)
 		if account.Name == "" && f.AsksForProfile() && IsSafeURL(discovered.UserInfoEndpoint()) {

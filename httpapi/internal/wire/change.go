@@ -48,7 +48,8 @@ func appendItem(b []byte, epoch uint64, item *todo.Item) []byte {
 		b = appendField(b, `,"uid":`, item.Entry.More.Get().UID)
 	}
 
-	if item.Origin.ID != 0 || item.Left().List != "" { // it came from another entry or list
+	// "from" names the original of a moved or copied entry, or the old name of a renamed list, which Left returns.
+	if item.Origin.ID != 0 || item.Left().List != "" {
 		b = append(b, `,"from":{"list":`...)
 		b = AppendString(b, item.Origin.List)
 		if item.Origin.ID != 0 {
@@ -57,6 +58,7 @@ func appendItem(b []byte, epoch uint64, item *todo.Item) []byte {
 		b = append(b, '}')
 	}
 
+	// The list was not really deleted: the reader has only lost their share.
 	if item.Unshared {
 		b = append(b, `,"unshared":true`...)
 	}

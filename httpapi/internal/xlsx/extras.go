@@ -88,6 +88,7 @@ func (b *workbook) extrasOf(sheet, part string) (extras, error) {
 
 	raw := b.part(part)
 	links := b.targets(part)
+	// Links and merged ranges, such as ref="A2:A5", follow </sheetData>. So the rows need no parsing.
 	afterRows := raw[max(0, bytes.LastIndex(raw, []byte("sheetData>"))):]
 	eachElement(afterRows, func(name string, attr func(string) string) {
 		first, last, _ := strings.Cut(attr("ref"), ":")

@@ -77,9 +77,11 @@ func checkPart(job *importjob.Job, part *zip.File, elements *int) error {
 	depth, rowElements := 0, 0
 	inSheetData := false
 	for {
+		// The decoder holds a whole token in memory, so each token gets its own limit of bytes.
 		limited.N = maxToken
 		token, err := dec.Token()
 		switch {
+		// The part has really ended, and not at the limit. Or it is no XML at all.
 		case err == io.EOF && limited.N > 0, err != nil && !isXML && depth == 0:
 			return nil
 		case limited.N == 0: // the token is too long

@@ -101,6 +101,7 @@ func (b *workbook) cells(rows *excelize.Rows, fill *filler) (cells []string, err
 	if cells, err = rows.Columns(); err != nil {
 		return nil, errDamaged
 	}
+	// The library builds every cell up to the last of a row, so cells far to the right are costly even if they are empty.
 	if excess := len(cells) - maxColumn; excess > 0 {
 		b.excessCells += excess
 		if b.excessCells > maxExcess {
