@@ -5,6 +5,7 @@ import type { Entry } from "../base/types.ts";
 import { effect, h, onCleanup, setProp, signal, untrack } from "../base/view.ts";
 import { pendingKeys, rowKey } from "../data/changes.ts";
 import { draftKey, readDraft, writeDraft } from "../data/drafts.ts";
+import { storedLists } from "../data/store.ts";
 import { toast } from "./toast.ts";
 import "./editor.css";
 
@@ -37,6 +38,23 @@ function fitHeight(field: HTMLElement): void {
 /** leaveField moves the focus from a field to the part around it. Shortcuts work there, and Tab goes on from there. */
 export const leaveField = (field: HTMLElement): void => field.closest<HTMLElement>('[tabindex="-1"]')?.focus();
 
+/** watchName returns a function that reports whether a list has been renamed since. That replaces all its fields. */
+function watchName(list: string): () => boolean {
+  const id = untrack(storedLists).get(list)?.id;
+  return () => Boolean(id) && [...untrack(storedLists).values()].some((l) => l.id === id && l.name !== list);
+}
+
+/** passFocusOn gives the focus and the selection of a field to the field that is about to replace it. */
+function passFocusOn(field: HTMLInputElement | HTMLTextAreaElement, name: string): void {
+  if (document.activeElement !== field) return;
+  const { selectionStart, selectionEnd } = field;
+  queueMicrotask(() => {
+    const successor = document.querySelector<HTMLInputElement>(`[aria-describedby="why-${name}"]`);
+    successor?.focus();
+    successor?.setSelectionRange(selectionStart, selectionEnd);
+  });
+}
+
 /** editor returns a field that saves when it loses the focus, and the line that says why its text is not saved. */
 export function editor(entry: () => Entry, p: Property): [field: HTMLElement, problem: HTMLElement] {
   const { name } = p;
@@ -46,6 +64,7 @@ export function editor(entry: () => Entry, p: Property): [field: HTMLElement, pr
   const now = (): Entry => untrack(entry);
   const savesEarly = (): boolean => !p.mustBeFinished?.(now());
   const key = draftKey(name, now());
+  const isListRenamed = watchName(now().list);
   const problem = signal("");
   let base: Entry | undefined; // set while there is a draft; conflicts are detected against it
   let saving = false;
@@ -113,12 +132,14 @@ export function editor(entry: () => Entry, p: Property): [field: HTMLElement, pr
   });
   const leave = (): void => {
     clearTimeout(timer);
+    if (isListRenamed()) return; // the new field restores the draft
     if (!base) show();
     else if (!untrack(problem)) void save();
   };
   // A field that keeps the focus while the window loses it is still being edited.
   field.addEventListener("blur", () => (savesEarly() || document.activeElement !== field) && leave());
   onCleanup(leave); // not every browser sends blur when the panel closes
+  onCleanup(() => isListRenamed() && passFocusOn(field, name));
   field.addEventListener("keydown", (event) => {
     const { key, ctrlKey, metaKey } = event as KeyboardEvent;
     const enter = key === "Enter" && (name !== "notes" || ctrlKey || metaKey);
