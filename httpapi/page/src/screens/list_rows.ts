@@ -6,8 +6,9 @@ import { pending } from "../data/changes.ts";
 import { get } from "../data/client.ts";
 import { doneRows, heldTest, withDoneRow, withHold } from "../data/holds.ts";
 import { byTime, inList, inOrder, openIn } from "../data/listed.ts";
-import { lastRemoval, lists } from "../data/store.ts";
+import { hasGap, lastRemoval, lists } from "../data/store.ts";
 import { needDoneSubtasks } from "../data/subtasks.ts";
+import { countIn } from "../ui/list_links.ts";
 import type { RowItem } from "../ui/row.ts";
 
 /** tree orders to-dos so that each is followed by its subtasks. */
@@ -73,7 +74,7 @@ export function listRows(list: string, by: string): ListRows {
   const counts = computed(() => {
     const occurrences = completed().filter((e) => !e.done).length;
     const deletable = Math.max(completed().length - occurrences, storedDone());
-    return { open: open(), done: deletable + occurrences, deletable };
+    return { open: hasGap(list) ? countIn(list) : open(), done: deletable + occurrences, deletable };
   });
   return { shown, done, counts };
 }

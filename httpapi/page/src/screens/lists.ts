@@ -5,12 +5,12 @@ import { due, today } from "../base/dates.ts";
 import { t } from "../base/messages.ts";
 import { computed, each, h, icon } from "../base/view.ts";
 import { lastTabPath } from "../data/last_tabs.ts";
-import { countOpen, dueByToday, inOrder, openIn } from "../data/listed.ts";
+import { dueByToday, inOrder, openIn } from "../data/listed.ts";
 import { orderedLists, preferences } from "../data/preferences.ts";
 import { signedInAs } from "../data/session.ts";
 import { isPhone } from "../ui/dock.ts";
 import { listDialog } from "../ui/list_dialog.ts";
-import { countIn, filterLinks, sharedMark } from "../ui/list_links.ts";
+import { countIn, countInAll, filterLinks, sharedMark } from "../ui/list_links.ts";
 import { noAccountsNote } from "../ui/no_accounts.ts";
 import { listDot, listTitle } from "../ui/row.ts";
 import { foldSummary, type ScreenSpec, scroller } from "../ui/screen.ts";
@@ -83,7 +83,7 @@ export function listsScreen(): ScreenSpec {
   );
   return {
     title: () => (isPhone() ? t.Lists : t.AllLists),
-    note: () => (isPhone() ? "" : t.toDo(countOpen())),
+    note: () => (isPhone() ? "" : t.toDo(countInAll())),
     tools: [h("a", { class: "chip", href: "/settings", hidden: () => !isPhone() }, icon("knobs"), t.Settings)],
     rows,
     order: () => [],

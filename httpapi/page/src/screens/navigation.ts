@@ -3,7 +3,7 @@
 import { t } from "../base/messages.ts";
 import { type Child, h, icon } from "../base/view.ts";
 import { lastTabPath } from "../data/last_tabs.ts";
-import { countOpen, countUpcoming } from "../data/listed.ts";
+import { countUpcoming } from "../data/listed.ts";
 import { displayName } from "../data/names.ts";
 import { preferences } from "../data/preferences.ts";
 import { isAdmin } from "../data/role.ts";
@@ -14,7 +14,7 @@ import { avatar } from "../ui/avatar.ts";
 import { nodesDown } from "../ui/cluster.ts";
 import { isPhone } from "../ui/dock.ts";
 import { listDialog } from "../ui/list_dialog.ts";
-import { filterLinks, listLinks } from "../ui/list_links.ts";
+import { countInAll, filterLinks, listLinks } from "../ui/list_links.ts";
 import { noAccountsNote } from "../ui/no_accounts.ts";
 import { renderKeyed } from "../ui/screen.ts";
 import { countMine, mineTitle } from "./mine.ts";
@@ -53,7 +53,7 @@ function sidebarItems(): HTMLElement[] {
     sideLink("upcoming", "next", t.Upcoming, countUpcoming),
     signedInAs() !== "" && sideLink("mine", "person", mineTitle, countMine),
     signedInAs() !== "" && sideLink("news", "news", t.News),
-    sideLink("lists", "all", t.AllLists, countOpen),
+    sideLink("lists", "all", t.AllLists, countInAll),
   );
   return [
     h("a", { class: "find", href: "/search" }, icon("find"), h("span", {}, t.Search), h("kbd", {}, "/")),

@@ -1,6 +1,6 @@
 // The search and filter screens. The node runs the queries. Search shows the loaded to-dos at once, and adds the node's below them.
 
-import { computed, effect, h, icon, onCleanup, signal } from "../base/view.ts";
+import { computed, effect, h, icon, onCleanup, signal, untrack } from "../base/view.ts";
 import { get, outage } from "../data/client.ts";
 import { defaultList } from "../ui/add_field.ts";
 import { entries, findEntry, quickAdd, rowKey } from "../data/changes.ts";
@@ -136,6 +136,12 @@ export function searchScreen(text: string): ScreenSpec {
     if (order()[0]) focusRow(order()[0]);
   });
   ask(true);
+  // Only the node finds the to-dos in a gap. It is asked again after an outage, and after a reload has dropped its hits.
+  effect(() => {
+    if (!hasGaps() || outage()) return;
+    found.set(undefined);
+    search(untrack(typed), true);
+  });
   queueMicrotask(() => input.focus());
   const lacksRows = (): boolean => hasGaps() && Boolean(outage()); // otherwise the node finds the rest
   return { title: () => t.Search, note: () => (found() || order().length ? String(order().length) : ""), tabs: searchTabs("words"), tabsOnPhone: true, field: form, rows, lacksRows, order };

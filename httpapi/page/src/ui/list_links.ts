@@ -5,13 +5,13 @@ import { t } from "../base/messages.ts";
 import { computed, each, effect, h, icon, onCleanup, signal, untrack } from "../base/view.ts";
 import { get } from "../data/client.ts";
 import { lastTabPath } from "../data/last_tabs.ts";
-import { openIn } from "../data/listed.ts";
+import { countOpen, openIn } from "../data/listed.ts";
 import { namesText } from "../data/names.ts";
 import { peopleOf } from "../data/people.ts";
 import { moveList, orderedLists, preferences } from "../data/preferences.ts";
 import { route } from "../data/route.ts";
 import { signedInAs } from "../data/session.ts";
-import { fullyLoaded, hasAllOf, lists, storedEntries } from "../data/store.ts";
+import { fullyLoaded, hasAllOf, hasGaps, lists, storedEntries } from "../data/store.ts";
 import { avatars } from "./avatar.ts";
 import { listDot, listTitle } from "./row.ts";
 import { isShared } from "./sharing.ts";
@@ -22,6 +22,10 @@ const maxCount = 1000; // larger counts of filters are shown as "1000+"
 /** countIn returns how many open to-dos a list has. */
 export const countIn = (list: string): number =>
   hasAllOf(list) ? openIn(list).length : (lists().get(list)?.open ?? 0);
+
+/** countInAll returns how many open to-dos all lists have, including those above the limit of rows. */
+export const countInAll = (): number =>
+  hasGaps() ? [...lists().keys()].reduce((sum, list) => sum + countIn(list), 0) : countOpen();
 
 /** sharedMark returns the avatars of the others who see a list. It is hidden for a private list. */
 export function sharedMark(list: string): HTMLElement {
