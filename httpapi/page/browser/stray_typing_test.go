@@ -121,6 +121,15 @@ func TestTypingAfterATickOrADragChangesNothing(t *testing.T) {
 			b.carry(titleOf(3), column(2))()
 			b.waitText(column(2), "Bins")
 		}},
+		{"a tick in the details", "/list/home/5", func() {
+			b.click("aside .head .tick")
+			b.wait(query("aside .head :checked"))
+		}},
+		{"a tick of a subtask in the details", "/list/home/2", func() {
+			call(t, node, "POST", "/v1/lists/home/entries", object{"title": "Stamp", "parent": 2})
+			b.click("aside .sub .tick")
+			b.wait(query("aside .sub :checked"))
+		}},
 		{"a tick whose row is still there", "/", func() {
 			b.stopClock()
 			b.click(boxOf("Milk"))

@@ -49,6 +49,16 @@ func TestOnlyAFinishedValueIsSaved(t *testing.T) {
 		b.click(".notes + .unsaved button:last-child")
 		want(t, "[db]\r\nport=5432\r\ntls")
 	})
+	b.step(t, "a new name of the list saves nothing, and the typing goes on", func(t *testing.T) {
+		typeAtEnd("13" + kb.ArrowLeft)
+		for _, names := range [][2]string{{"app", "prod"}, {"prod", "app"}} {
+			call(t, node, "PATCH", "/v1/lists/"+names[0], object{"name": names[1]})
+			b.waitText("aside .in-list bdi", names[1])
+		}
+		want(t, "[db]\r\nport=5432\r\ntls")
+		b.keys("." + kb.Tab)
+		want(t, "[db]\r\nport=5432\r\ntls1.3")
+	})
 	b.step(t, "a restored draft does not replace a later put unasked", func(t *testing.T) {
 		typeAtEnd("=on")
 		call(t, node, "PATCH", path, object{"notes": "newer"})
@@ -63,6 +73,21 @@ func TestOnlyAFinishedValueIsSaved(t *testing.T) {
 		b.waitValue("aside .title", "Settings")
 		b.expect("notes", kind, "Notes,true,false")
 	})
+}
+
+func TestNotesAreSavedInARenamedList(t *testing.T) {
+	t.Parallel()
+	node := start(t, 1)[0]
+	add(t, node, "home", "Dentist")
+	b := open(t, node, "/list/home/1")
+
+	b.click("aside .notes")
+	b.keys("Room ")
+	call(t, node, "PATCH", "/v1/lists/home", object{"name": "flat"})
+	b.waitText("aside .in-list bdi", "flat")
+	b.keys("12" + kb.Tab)
+	b.waitQueue(0)
+	waitStored(t, node, "flat", "notes", "Room 12")
 }
 
 func TestDetailsShowALifetime(t *testing.T) {
@@ -100,6 +125,16 @@ func TestHugeListHidesNoOther(t *testing.T) {
 	b := open(t, node, "/")
 	b.waitRows("Renew", "Dentist")
 	b.waitSaved(20_000)
+	waitCount := func(want string) {
+		t.Helper()
+		waitFor(t, want, func() string { return b.evalNow(query("main header p") + `.innerText.replace(/\D/g, "")`) })
+	}
+
+	b.visit("/search?q=19999") // this row is above the limit, and must outlast the catch-up
+	b.wait(query(".updating") + "?.hidden")
+	b.waitRows("To-do 19999")
+	b.followLink("/lists")
+	waitCount("20003")
 
 	b.setOffline(true)
 	b.visit("/")
@@ -109,11 +144,12 @@ func TestHugeListHidesNoOther(t *testing.T) {
 	b.expect("small list", query(strip)+`.innerText.includes("missing")`, "false")
 	b.followLink("/list/app")
 	b.waitText(strip, "Some to-dos may be missing here, because this device keeps only 20,000.")
+	waitCount("20001")
 	b.saveScreenshot("huge list")
 
 	b.setOffline(false)
-	waitFor(t, "20001", func() string { return b.evalNow(query("main header p") + `.innerText.replace(/\D/g, "")`) })
-	b.wait("!" + query(strip+".on"))
+	waitFor(t, "true", func() string { return b.evalNow("!" + query(strip+".on")) })
+	waitCount("20001")
 	b.followLink("/")
 	b.waitRows("Renew", "Dentist")
 	b.followLink("/filter?f=open")

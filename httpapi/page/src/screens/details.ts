@@ -2,11 +2,11 @@
 
 import { t } from "../base/messages.ts";
 import type { Entry } from "../base/types.ts";
-import { computed, effect, h, icon, onCleanup, setProp, signal } from "../base/view.ts";
+import { computed, effect, h, icon, onCleanup, setProp, signal, stable } from "../base/view.ts";
 import { findEntry, rowKey } from "../data/changes.ts";
 import { get } from "../data/client.ts";
 import { backgroundPath, closeEntry, route } from "../data/route.ts";
-import { lists, mayWrite, putEntry, whenChecked } from "../data/store.ts";
+import { hasGap, lists, mayWrite, putEntry, whenChecked } from "../data/store.ts";
 import { focusedKey, moveToList, setFields, toggleDone } from "../ui/actions.ts";
 import { conflictPrompts } from "../ui/conflicts.ts";
 import { isPhone } from "../ui/dock.ts";
@@ -132,20 +132,30 @@ function onEscape(event: KeyboardEvent): void {
   leaveField(target);
 }
 
+/** leaveTickBox takes the focus out of the panel after a tick with the mouse, because typed words would act there. */
+function leaveTickBox(event: PointerEvent): void {
+  const isTick = (event.target as Element).closest(".tick");
+  if (isTick && event.pointerType === "mouse") (document.activeElement as HTMLElement).blur();
+}
+
 /** entryPanel returns the details of a to-do. */
 export function entryPanel(list: string, id: number): HTMLElement {
   const known = computed(() => findEntry(list, id));
   const missing = signal(false);
-  if (!known())
+  const read = (): Promise<void> =>
     whenChecked() // drafts are kept by the id of the list
       .then(() => get<Entry>(`/v1/lists/${encodeURIComponent(list)}/entries/${id}`))
       .then(putEntry, () => missing.set(true));
+  if (!known()) void read();
+  const mayBeLeftOut = stable(() => !known() && hasGap(list)); // a reload drops the to-dos above the limit
+  effect(() => mayBeLeftOut() && read());
   const aimKeys = (e = known()): void => focusedKey.set(e ? rowKey(e) : ""); // shortcuts act on the to-do that the panel shows
   aimKeys();
   const props = { class: "details", tabindex: -1, "aria-label": t.todo };
   const panel = h("aside", {
     ...props,
     onpointerdown: () => aimKeys(),
+    onpointerup: leaveTickBox,
     onfocusin: () => aimKeys(),
     onkeydown: onEscape,
   });
