@@ -194,7 +194,7 @@ func (r *Rule) appendMatches(found []int, first day) []int {
 		}
 	}
 	slices.Sort(selected)
-	return selected
+	return slices.Compact(selected) // two positions may select the same day
 }
 
 // match reports whether a day satisfies every BY part of the rule but BYSETPOS. An absent part allows every day.

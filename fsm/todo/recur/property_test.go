@@ -168,3 +168,12 @@ func FuzzRule(f *testing.F) {
 		}
 	})
 }
+
+// Both positions select the 15th. A recurrence set has each date once (RFC 5545, section 3.8.5.3).
+func TestDayOfTwoPositionsCountsOnce(t *testing.T) {
+	e := repeating("2019-01-15", "FREQ=MONTHLY;COUNT=3;BYMONTHDAY=15;BYSETPOS=1,-1")
+	date, _, ok, err := Next(e, time.Date(2019, 2, 20, 12, 0, 0, 0, time.UTC))
+	if date != "2019-03-15" {
+		t.Errorf("the next date is %q (%t, %v), want the third occurrence, 2019-03-15", date, ok, err)
+	}
+}
