@@ -89,6 +89,35 @@ func TestOneStallKeepsFailoverFast(t *testing.T) {
 	}
 }
 
+// The candidates draw timers of about 20 s or more while their disks are slow, and nobody hears their pre-votes.
+func TestElectionAfterDisksRecover(t *testing.T) {
+	const limit = 9 * time.Second // it leaves time for split votes
+	for _, recoveredSync := range []time.Duration{0, 20 * time.Millisecond} {
+		t.Run(recoveredSync.String(), func(t *testing.T) {
+			withCluster(t, 3, func(t *testing.T, s *sim) {
+				s.setSyncTime(1200*time.Millisecond, s.ids...)
+				for range 3 {
+					s.awaitWrite("n1")
+					time.Sleep(2 * pingEvery)
+				}
+				s.isolate("n1")
+				s.isolate("n2")
+				for _, id := range s.ids {
+					s.await(id+" to stand", func() bool { return s.groupOf(id).raft().State() == raft.Candidate })
+				}
+				s.net.timeOutCutConns()
+
+				s.setSyncTime(recoveredSync, s.ids...)
+				time.Sleep(3 * time.Second)
+				s.net.heal()
+				if took := s.awaitWrite("n2"); took > limit {
+					t.Errorf("the first write took %s, want at most %s", took, limit)
+				}
+			})
+		})
+	}
+}
+
 // Raft accepts no proposal during a sync. The writes wait for it, because a request has 5 s.
 func TestWritesWaitForOneSlowSync(t *testing.T) {
 	withCluster(t, 3, func(t *testing.T, s *sim) {

@@ -83,6 +83,10 @@ func (g *Group) fitElectionTimeout() {
 	g.reloadRaftConfig(func(c *raft.ReloadableConfig) {
 		c.ElectionTimeout = max(timeout, c.HeartbeatTimeout) // the heartbeat timeout of a replaying node never ends
 	})
+
+	if hasFallen := g.timeoutPeak.record(timeout); hasFallen {
+		g.restartCandidateTimer()
+	}
 }
 
 // warnOfFailedElections logs the measured delays, once in each series of failed elections.
