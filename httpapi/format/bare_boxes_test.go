@@ -80,6 +80,29 @@ func TestCheckBoxesBelowAnyHeading(t *testing.T) {
 	})
 }
 
+func TestFewCheckBoxesHideNoPlainTodos(t *testing.T) {
+	const rooms = "Kitchen\n  [x] Mop\nGarden\n  [ ] Mow\n"
+	checkExamples(t, []example{
+		{"TODO\n  Milk\n  Eggs\n  [x] Jam\n", "", "Milk / Eggs / [x] Jam", boxRemark},
+		{"TODO\n  [x] Jam\n  Milk\n", "", "[x] Jam / Milk", boxRemark},
+		{"TODO\n  Milk\n  Eggs\n[x] Jam\n", "", "Milk / Eggs / [x] Jam", boxRemark},
+		{"  Milk\n  Eggs\n  Tea\n  [x] Jam\n", "", "", "plain text"},
+		{rooms + "Shop\n  Milk\n  Eggs\n", "", "", "plain text"},
+		{rooms + "(A) Pay the rent\n", "", "", "plain text"},
+
+		// Notes below a box, and a rare plain line, leave it a checklist.
+		{"Kitchen\n  [x] Mop\n    with soap\n    twice\n", "", `x Mop "with soap\ntwice"`, `"Kitchen" is no to-do`},
+		{"Kitchen\n  daily\n  [x] Mop\n  [ ] Dust\n", "", "x Mop / Dust", `"daily" is no to-do`},
+	})
+}
+
+func TestCheckBoxesInAQuotedCellLeaveATable(t *testing.T) {
+	found, err := Detect([]byte("title\n\"Pack\n[ ] Socks\n[x] Shoes\n[ ] Hat\"\nCall Ann\n"))
+	if err != nil || found != Find(CSV) {
+		t.Errorf("got the format %v and the error %v, want CSV", found, err)
+	}
+}
+
 func TestCheckBoxesWithoutASpace(t *testing.T) {
 	const boxes = "[x]Wash\n[ ]Dry\n[]2 towels\n- [X]Ölen\n"
 	checkExamples(t, []example{

@@ -1,6 +1,7 @@
 package format
 
 import (
+	"math"
 	"slices"
 	"strings"
 	"time"
@@ -42,20 +43,50 @@ func filledLines(text string) []string {
 // indented boxes. A few boxes do not make a checklist, because that would leave out the other lines of a todo.txt. A
 // heading in the first line counts for neither side.
 func hasMostlyBareItems(text string) bool {
+	blocks := indentedBlocks(filledLines(text))
+	hasPlainTodos := slices.ContainsFunc(blocks, holdsPlainTodos)
+
 	withBox, withoutBox := 0, 0
-	for i, block := range indentedBlocks(filledLines(text)) {
-		first, indented := block[0], block[1:]
+	for i, block := range blocks {
 		switch {
-		case bareItem.MatchString(first):
+		case bareItem.MatchString(block[0]):
 			withBox++
-		case slices.ContainsFunc(indented, bareItem.MatchString) && mayBeHeading(first):
+		case hasPlainTodos: // so this line may be a to-do too, and not a heading
+			withoutBox++
+		case len(block) > 1: // a heading of indented boxes
 			withBox++
-		// mayBeHeading is true for a line without the marks of todo.txt, such as a priority or a tag.
-		case i > 0 || !mayBeHeading(first):
+		case i > 0:
 			withoutBox++
 		}
 	}
 	return withBox > withoutBox
+}
+
+// holdsPlainTodos reports whether a block has to-dos without a check box. Either its first line has marks of todo.txt,
+// or at least half of its indented lines lack a box. The lines below a box are its notes, and do not count.
+func holdsPlainTodos(block []string) bool {
+	if bareItem.MatchString(block[0]) {
+		return false
+	}
+	if !mayBeHeading(block[0]) {
+		return true
+	}
+
+	withBox, withoutBox := 0, 0
+	notesIndent := math.MaxInt
+	for _, line := range block[1:] {
+		switch {
+		case indentOf(line) >= notesIndent:
+			continue
+		case bareItem.MatchString(line):
+			withBox++
+			notesIndent = indentOf(line) + 2
+		default:
+			withoutBox++
+			notesIndent = math.MaxInt
+		}
+	}
+	return withoutBox > 0 && withoutBox >= withBox
 }
 
 // indentedBlocks groups each unindented line with the indented lines that follow it.
@@ -84,6 +115,11 @@ func hasColumns(text string, rows []row, header headerScore) bool {
 	}
 	isPhrase := strings.HasPrefix(text, rows[0].cells[0]+", ") // such as "Tasks, Monday"
 	return !isPhrase || header.known > 1 || isRegular(rows, header)
+}
+
+// hasMultilineCell reports whether a row has a quoted cell with a line end, which only a table can have.
+func hasMultilineCell(r row) bool {
+	return slices.ContainsFunc(r.cells, func(cell string) bool { return strings.Contains(cell, "\n") })
 }
 
 // hasHeadings reports whether rows begin with the headings of a table. A row that begins with a check box is a to-do,
