@@ -121,11 +121,21 @@ func (l *line) addWord(from, to int) {
 	}
 
 	core = strings.Replace(core, ".m.", "m", 1) // p.m. becomes pm
-	if core == "a.m" || core == "p.m" {
-		core = strings.Replace(core, ".", "", 1)
+	if amOrPM[core] && l.endsWithTwelveHourTime() {
+		core = strings.Replace(core, ".", "", 1) // so does the p.m of "9 p.m", but "Frankfurt a.M" stays
 	}
 	w.core = correctSpelling(strings.ReplaceAll(core, "’", "'"))
 	l.words = append(l.words, w)
+}
+
+// endsWithTwelveHourTime reports whether the last word so far has an hour from 1 to 12, as in 9, nine, 9:30 or 8-10.
+func (l *line) endsWithTwelveHourTime() bool {
+	lastWord := strings.ReplaceAll(l.bareWord(len(l.words)-1), "–", "-")
+	if _, rangeEnd, isRange := strings.Cut(lastWord, "-"); isRange {
+		lastWord = rangeEnd
+	}
+	hour, _, isTime := parseClockDigits(strings.TrimPrefix(lastWord, "@"), "pm")
+	return isTime && 1 <= hour && hour <= 12
 }
 
 // symbols maps the meaningful words without letters or digits to their cores. Other such words are ignored.
