@@ -198,12 +198,28 @@ func (w *world) checkHashes() {
 // checkWiped checks that a node that lost its folder was not admitted as if it still had its votes.
 func (w *world) checkWiped() {
 	for id := range w.wiped {
+		w.checkNotRecorded(id)
 		if n := w.node(id); n != nil {
 			if state := n.Cluster().State; state == StateMember {
 				w.errorf("%s was readmitted after it had lost its folder", id)
 			}
 			w.kill(id, "")
 			delete(w.dead, id)
+		}
+	}
+}
+
+// checkNotRecorded checks that no member has recorded the new folder of a wiped node. That node's own state does not show
+// every admission, because a later guard may stop the node as an old copy.
+func (w *world) checkNotRecorded(wipedID string) {
+	for _, id := range w.healthy() {
+		n := w.node(id)
+		if n == nil {
+			continue
+		}
+		member, known, err := n.lookUpMember(wipedID)
+		if err == nil && known && member.Folder == w.newFolder {
+			w.errorf("%s readmitted %s, which had lost its folder", id, wipedID)
 		}
 	}
 }

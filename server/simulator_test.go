@@ -237,6 +237,7 @@ type world struct {
 	dead       map[string]bool   // to be started again
 	gone       map[string]bool   // removed permanently
 	wiped      map[string]bool   // came back with an empty folder
+	newFolder  string            // the ID of that folder
 	broken     map[string]bool   // its disk fails
 	spoiled    map[string]bool   // its replica was damaged
 	traps      map[string]*trap  // nodes that will be killed at a step
