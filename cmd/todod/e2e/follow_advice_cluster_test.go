@@ -66,6 +66,11 @@ func stopCluster(t *testing.T, size int, random *rand.Rand) (clean, crashed *sto
 		for range count {
 			title := fmt.Sprint("to-do ", len(state.acked))
 			waitFor(t, "a write", func() error { return addLong(n, title) })
+			// A follower may answer before it applies the write, and /v1/hash would then show an earlier index.
+			waitFor(t, "a read", func() error {
+				_, err := n.entries("home", "linearizable")
+				return err
+			})
 			var at api.Hash
 			must(t, json.Unmarshal([]byte(n.must(200, "GET", "/v1/hash", "").body), &at))
 			state.acked[title] = at.Index
