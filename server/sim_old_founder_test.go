@@ -28,6 +28,7 @@ type growth struct {
 
 	powerCut  bool // the other members restart too, and so forget how far the original got
 	copyFirst bool // after a power cut, the copy starts before them
+	asksLate  bool // with copyFirst, the copy can open no connection to n2 until the others have had a leader for a while
 }
 
 // newGrowth draws a story. An even seed copies a founder that is the sole voter.
@@ -67,6 +68,7 @@ func TestOldFounderIsNoSecondCluster(t *testing.T) {
 		"the voter of a pair":        {size: 2, copiedAt: 2, missing: 11},
 		"a pair after a power cut":   {size: 2, copiedAt: 2, missing: 31, powerCut: true},
 		"the copy overtakes by then": {size: 2, copiedAt: 2, missing: 1, powerCut: true, copyFirst: true},
+		"a newer leader calls first": {size: 3, copiedAt: 2, missing: 12, powerCut: true, copyFirst: true, asksLate: true},
 	} {
 		story.copied = 1
 		story.nonVoter = true
@@ -198,8 +200,16 @@ func (r *growthRun) rollBack() {
 			r.groupOf(r.id).raft().Barrier(time.Second)
 		}
 	}
+	if r.asksLate {
+		r.net.refuseDials(r.id+":70", "n2:70")
+	}
 	for _, id := range restarted {
 		r.mustStart(id, nil)
+	}
+	if r.asksLate {
+		r.awaitReady("n2")
+		time.Sleep(2 * pingEvery)
+		r.net.acceptDials()
 	}
 	if !r.copyFirst {
 		r.restoreImage(r.id, r.image)

@@ -49,7 +49,7 @@ func (g *Group) noteSoleStart() {
 // soleSinceStart returns what noteSoleStart has recorded, or nil if this node is no longer the sole voter.
 func (g *Group) soleSinceStart() *soleStart {
 	start := g.soleStart.Load()
-	if start == nil || !g.isSoleVoter() { // a newer leader may have reached a copy first, and brought it up to date
+	if start == nil || !g.isSoleVoter() { // it may have promoted a member
 		return nil
 	}
 	return start
@@ -71,6 +71,23 @@ func (s checkedStreams) Dial(member raft.ServerAddress, timeout time.Duration) (
 	return s.StreamLayer.Dial(member, timeout)
 }
 
+// Accept returns the next stream of a peer. A sole voter needs no other leader, so it closes the stream, and checks its
+// log again. A copy may have written other entries than its original in the same term, which Raft would take as equal.
+func (s checkedStreams) Accept() (net.Conn, error) {
+	for {
+		stream, err := s.StreamLayer.Accept()
+		if err != nil {
+			return nil, err
+		}
+		start := s.g.soleSinceStart()
+		if start == nil {
+			return stream, nil
+		}
+		_ = stream.Close()
+		s.g.checkWithNonVoters(s.g.ctx, start)
+	}
+}
+
 // mayTakeOffice reports whether this node may act as leader. A sole voter elects itself even on an old copy of its data
 // folder, so it first compares its log with those of the non-voters. Any other node may always lead.
 func (g *Group) mayTakeOffice(ctx context.Context) bool {
@@ -78,16 +95,21 @@ func (g *Group) mayTakeOffice(ctx context.Context) bool {
 	if start == nil {
 		return true
 	}
+	g.learnAddresses(g.configuration())
+	g.checkWithNonVoters(ctx, start)
+	return !start.isOldCopy.Load()
+}
 
+// checkWithNonVoters calls checkOwnLog for each non-voter of the start, and waits briefly for the answers.
+func (g *Group) checkWithNonVoters(ctx context.Context, start *soleStart) {
 	ctx, cancel := context.WithTimeout(ctx, firstCheckTimeout)
 	defer cancel()
-	g.learnAddresses(g.configuration())
+
 	var wg sync.WaitGroup
 	for _, member := range start.members {
 		wg.Go(func() { _ = g.checkOwnLog(ctx, member) }) // a silent member is asked again when it returns
 	}
 	wg.Wait()
-	return !start.isOldCopy.Load()
 }
 
 // checkOwnLog stops a sole voter if a member has log entries that the voter has lost, which proves that the voter runs
