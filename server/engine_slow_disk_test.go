@@ -105,9 +105,6 @@ func TestElectionAfterDisksRecover(t *testing.T) {
 				for _, id := range s.ids {
 					s.await(id+" to stand", func() bool { return s.groupOf(id).raft().State() == raft.Candidate })
 				}
-				s.net.mu.Lock()
-				s.net.timeOutCutConns()
-				s.net.mu.Unlock()
 
 				s.setSyncTime(recoveredSync, s.ids...)
 				time.Sleep(3 * time.Second)
