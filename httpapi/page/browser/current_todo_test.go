@@ -1,8 +1,10 @@
 package browser_test
 
 import (
+	"fmt"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/chromedp/chromedp"
 	"github.com/chromedp/chromedp/kb"
@@ -83,4 +85,35 @@ func TestDetailsShowTheCurrentToDo(t *testing.T) {
 		waitStored(t, node, "home", "done", "true|true|false|false")
 		b.waitCurrent("Soup")
 	})
+}
+
+// Ann goes from Dentist to Bins with the arrows. She has read nothing on the way, and the node is asked for nothing there.
+func TestArrowsPassToDosUnread(t *testing.T) {
+	t.Parallel()
+	node, ann, _ := sharedHome(t)
+	for i, title := range []string{"Dentist", "Parcel", "Soup", "Bins"} {
+		call(t, node, "POST", "/v1/lists/home/entries", object{"title": title})
+		call(t, node, "POST", fmt.Sprintf("/v1/lists/home/entries/%d/comments", i+1), object{"text": "About " + title})
+	}
+	ann.visit("/list/eve%2Fhome")
+	ann.waitNewsMarks(4)
+	ann.stopClock()
+
+	ann.keyOn("Dentist", kb.Enter)
+	ann.waitAll(".comments [data-new] > p", "About Dentist")
+	ann.waitNewsMarks(3)
+
+	ann.eval(`performance.clearResourceTimings()`)
+	for _, title := range []string{"Parcel", "Soup", "Bins"} {
+		ann.advance(200 * time.Millisecond)
+		ann.keys(kb.ArrowDown)
+		ann.waitCurrent(title)
+	}
+	ann.advance(500 * time.Millisecond)
+	ann.waitAll(".comments [data-new] > p", "About Bins")
+	ann.waitAll("li.row:has(.said.new) .content > a", "Parcel", "Soup")
+
+	const parentsAskedForJS = `performance.getEntriesByType("resource")
+		.flatMap((request) => new URL(request.name).searchParams.getAll("parent"))`
+	waitFor(t, "4", func() string { return ann.eval(parentsAskedForJS) })
 }

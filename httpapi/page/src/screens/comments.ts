@@ -41,6 +41,7 @@ import { sheet } from "../ui/sheet.ts";
 import { toast } from "../ui/toast.ts";
 import { fileButton, fileOf, plainName, type ShownFile } from "./comment_files.ts";
 import { commentText, markIfNew } from "./comment_marks.ts";
+import { watchForLook } from "./details_look.ts";
 import "./comments.css";
 
 const words = TEXTS("comments");
@@ -137,9 +138,10 @@ function followThread(e: () => Entry, at: () => Address): { comments(): Comment[
     }
   };
   const rev = stable(() => e().rev);
+  const isLookedAt = watchForLook();
   effect(() => {
     const [, isOnline] = [rev(), connected()];
-    void untrack(() => read(isOnline));
+    if (isLookedAt()) void untrack(() => read(isOnline));
   });
   let handled = untrack(ownChange);
   effect(() => {

@@ -2,7 +2,7 @@
 
 import { dueText } from "../base/dates.ts";
 import type { Entry } from "../base/types.ts";
-import { computed, each, effect, h, icon, type Row } from "../base/view.ts";
+import { computed, each, effect, h, icon, type Row, untrack } from "../base/view.ts";
 import { findEntry, quickAdd } from "../data/changes.ts";
 import { get } from "../data/client.ts";
 import { draftKey, keepTyped } from "../data/drafts.ts";
@@ -14,6 +14,7 @@ import { onPastedLines } from "../ui/add_field.ts";
 import { withLinks } from "../ui/links.ts";
 import { checkbox } from "../ui/row.ts";
 import { factOf } from "./details_facts.ts";
+import { watchForLook } from "./details_look.ts";
 import { textFact } from "./fact.ts";
 
 const words = TEXTS("details");
@@ -58,13 +59,22 @@ function subtaskRow(first: Entry): Row<Entry> {
   return { node, update };
 }
 
+/** readDoneSubtasks adds the done subtasks of a to-do to the store, which holds mostly open to-dos. */
+function readDoneSubtasks(parent: Entry): void {
+  if (parent.id <= 0) return; // the node does not have it yet
+  get<{ entries: Entry[] }>(entriesPath(parent), { parent: String(parent.id), done: "true" }).then(
+    (page) => page.entries.forEach(putEntry),
+    () => {},
+  );
+}
+
 /** subtasks returns the subtasks of a to-do, done ones too, and the field that adds one. */
 export function subtasks(e: () => Entry): HTMLElement {
-  if (e().id > 0)
-    get<{ entries: Entry[] }>(entriesPath(e()), { parent: String(e().id), done: "true" }).then(
-      (page) => page.entries.forEach(putEntry),
-      () => {},
-    );
+  const isLookedAt = watchForLook();
+  effect(() => {
+    if (isLookedAt()) untrack(() => readDoneSubtasks(e()));
+  });
+
   const all = computed(() => inOrder(subtasksOf(e())));
   const list = h("ul", { class: "sub" });
   each(list, all, (o) => keyOf(o.list, o.uid ?? o.id), subtaskRow);
