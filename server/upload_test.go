@@ -5,6 +5,7 @@ import (
 	"context"
 	"crypto/sha256"
 	"io"
+	"os"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -130,4 +131,29 @@ func TestUploadSparesTheDisksOfAMajority(t *testing.T) {
 			}
 		})
 	}
+}
+
+// A node exits soon after its data folder is gone. Until then it must send uploads and backups to another node.
+func TestSpoolsWithoutADataFolder(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := newSim(t)
+		s.startCluster(1)
+		n := s.node("n1")
+		away := n.folder.Dir + ".away"
+		if err := os.Rename(n.folder.Dir, away); err != nil {
+			t.Fatal(err)
+		}
+
+		_, uploadErr := n.Spool()
+		_, backupErr := n.Backup(t.Context(), ReadOptions{Level: Stale})
+		if err := os.Rename(away, n.folder.Dir); err != nil {
+			t.Fatal(err)
+		}
+
+		for what, err := range map[string]error{"an upload": uploadErr, "a backup": backupErr} {
+			if kindOf(err) != nodeerr.Stopping {
+				t.Errorf("%s without a data folder gave %q, want the refusal of a stopping node", what, err)
+			}
+		}
+	})
 }
