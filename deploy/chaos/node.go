@@ -15,8 +15,17 @@ import (
 	"todod/cmd/localnode"
 )
 
-// One node has a small disk, large enough for a run but small enough to fill.
-const smallDisk, smallReserve = "768m", "16MiB"
+// smallReserve is the reserve of the one node that has a small disk.
+const smallReserve = "16MiB"
+
+// smallDiskSize returns a size that is large enough for the run, but small enough to fill. A repair can need room for
+// three replicas: the damaged one, its replacement and a snapshot. Each can have 270 MB after a quarter of an hour.
+func (r *run) smallDiskSize() string {
+	if r.opt.most > 5*time.Minute {
+		return "2g"
+	}
+	return "768m"
+}
 
 // node is a cluster node with a proxy in front of its peer port.
 type node struct {
@@ -53,7 +62,7 @@ func (r *run) newNode() *node {
 	r.all = append(r.all, n)
 	r.must(os.MkdirAll(n.Data, 0o700))
 	if r.smallNode() == nil && !r.without["disk"] {
-		if err := mountSmallDisk(n.Data); err != nil {
+		if err := mountSmallDisk(n.Data, r.smallDiskSize()); err != nil {
 			r.unsupported("disk", "no small disk can be mounted: %v", err)
 		} else {
 			n.small = true

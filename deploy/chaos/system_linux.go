@@ -6,8 +6,8 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-func mountSmallDisk(dir string) error {
-	return unix.Mount("todod-chaos", dir, "tmpfs", 0, "size="+smallDisk)
+func mountSmallDisk(dir, size string) error {
+	return unix.Mount("todod-chaos", dir, "tmpfs", 0, "size="+size)
 }
 
 func detach(dir string) error { return unix.Unmount(dir, unix.MNT_DETACH) }
