@@ -41,7 +41,7 @@ import { sheet } from "../ui/sheet.ts";
 import { toast } from "../ui/toast.ts";
 import { fileButton, fileOf, plainName, type ShownFile } from "./comment_files.ts";
 import { commentText, markIfNew } from "./comment_marks.ts";
-import { watchForLook } from "./details_look.ts";
+import { delayRequests } from "./details_request_delay.ts";
 import "./comments.css";
 
 const words = TEXTS("comments");
@@ -138,10 +138,10 @@ function followThread(e: () => Entry, at: () => Address): { comments(): Comment[
     }
   };
   const rev = stable(() => e().rev);
-  const isLookedAt = watchForLook();
+  const mayRequest = delayRequests();
   effect(() => {
     const [, isOnline] = [rev(), connected()];
-    if (isLookedAt()) void untrack(() => read(isOnline));
+    if (mayRequest()) void untrack(() => read(isOnline));
   });
   let handled = untrack(ownChange);
   effect(() => {

@@ -14,7 +14,7 @@ import { onPastedLines } from "../ui/add_field.ts";
 import { withLinks } from "../ui/links.ts";
 import { checkbox } from "../ui/row.ts";
 import { factOf } from "./details_facts.ts";
-import { watchForLook } from "./details_look.ts";
+import { delayRequests } from "./details_request_delay.ts";
 import { textFact } from "./fact.ts";
 
 const words = TEXTS("details");
@@ -70,9 +70,9 @@ function readDoneSubtasks(parent: Entry): void {
 
 /** subtasks returns the subtasks of a to-do, done ones too, and the field that adds one. */
 export function subtasks(e: () => Entry): HTMLElement {
-  const isLookedAt = watchForLook();
+  const mayRequest = delayRequests();
   effect(() => {
-    if (isLookedAt()) untrack(() => readDoneSubtasks(e()));
+    if (mayRequest()) untrack(() => readDoneSubtasks(e()));
   });
 
   const all = computed(() => inOrder(subtasksOf(e())));

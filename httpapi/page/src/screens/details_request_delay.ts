@@ -2,7 +2,7 @@
 
 import { onCleanup, signal } from "../base/view.ts";
 
-const shortestLookMs = 400;
+const delayMs = 400; // longer than the pause between quick presses of a key
 
 /** isFollowingRow reports whether new details replace open ones while the keyboard is in the rows. */
 function isFollowingRow(): boolean {
@@ -11,14 +11,14 @@ function isFollowingRow(): boolean {
 }
 
 /**
- * watchForLook returns a signal that is true once the user looks at the details that are being made. After an arrow key
- * that takes a pause. Requests wait for the signal, so passed to-dos send none and keep their new comments.
+ * delayRequests returns a signal that is true when new details may load their comments and subtasks. If they follow the
+ * focused row, it becomes true after delayMs. So a to-do that the user passes costs no request, and stays unread.
  */
-export function watchForLook(): () => boolean {
+export function delayRequests(): () => boolean {
   if (!isFollowingRow()) return () => true;
 
-  const isLookedAt = signal(false);
-  const timer = setTimeout(() => isLookedAt.set(true), shortestLookMs);
+  const mayRequest = signal(false);
+  const timer = setTimeout(() => mayRequest.set(true), delayMs);
   onCleanup(() => clearTimeout(timer));
-  return isLookedAt;
+  return mayRequest;
 }
