@@ -10,7 +10,8 @@ import (
 )
 
 // Hintf formats a hint. Each command for this node in format gets its NodeFlags. The arguments stay as they are, so
-// users' text belongs there.
+// users' text belongs there. A command for another machine stays bare if "there" or "on" follows it, as in
+// "'todod token' on a member".
 func Hintf(cmd *cobra.Command, format string, args ...any) string {
 	withFlags := extendCommands(format, func(c advisedCommand) string {
 		return strings.ReplaceAll(NodeFlags(cmd, c.line), "%", "%%")
