@@ -166,7 +166,10 @@ func (r *lockedRun) runCommand(lockCtx context.Context, lockID uint64) error {
 
 	// A lost lock cancels the context a third of the TTL before the key can expire. The child gets half of that to exit.
 	grace := r.ttl / 6
-	code, err := job.Job{Cmd: child, Signals: r.signals, Grace: grace}.Run(lockCtx)
+	onWait := func() {
+		printHint(r.cmd, "todo: waiting for the command's other processes to end; interrupt again to kill them")
+	}
+	code, err := job.Job{Cmd: child, Signals: r.signals, Grace: grace, OnWait: onWait}.Run(lockCtx)
 	switch {
 	case err != nil:
 		return r.startError(err)

@@ -8,13 +8,22 @@ import (
 	"time"
 )
 
-// processGroup is the ID of the group that holds the command and its children.
+// processGroup is the ID of a process group, such as the group of the command and its children.
 type processGroup int
 
-// signal sends a signal to all members, and reports whether there was one.
-func (g processGroup) signal(sig syscall.Signal) bool { return syscall.Kill(-int(g), sig) == nil }
+// initGroup is the group of process 1, which can be a shell or todo in a container. kill(2) cannot name it.
+const initGroup processGroup = 1
 
-func (g processGroup) isEmpty() bool { return !g.signal(0) }
+func ownGroup() processGroup { return processGroup(syscall.Getpgrp()) }
+
+// signal sends a signal to all members.
+func (g processGroup) signal(sig syscall.Signal) {
+	target := -int(g)
+	if g == ownGroup() {
+		target = 0 // this works for initGroup too
+	}
+	_ = syscall.Kill(target, sig) // the group may be empty
+}
 
 // wakeWith sends a signal, and continues stopped members so that they can handle it.
 func (g processGroup) wakeWith(sig syscall.Signal) {

@@ -13,4 +13,5 @@ type Job struct {
 	Cmd     *exec.Cmd        // its input and output must be files
 	Signals <-chan os.Signal // these are forwarded to the command
 	Grace   time.Duration    // the time between SIGTERM and SIGKILL
+	OnWait  func()           // is called once if processes remain after an interrupted command has ended
 }

@@ -28,6 +28,8 @@ func SignalsToCatch() []os.Signal {
 
 // Run runs the command in a process group of its own. It returns the exit code, which is 128 plus the signal's number
 // if a signal ended the command. If ctx ends first, it terminates the group.
+//
+// After an interruption, Run waits until the group is empty. After a normal exit it leaves the other members running.
 func (j Job) Run(ctx context.Context) (int, error) {
 	// Linux sends the signal of endWithParent when the thread that started the command ends.
 	runtime.LockOSThread()
@@ -43,49 +45,20 @@ func (j Job) Run(ctx context.Context) (int, error) {
 	endWithParent(j.Cmd.SysProcAttr)
 	err := j.Cmd.Start()
 
-	// These signals would stop or end this process, which must keep renewing the lock of 'todo lock'. They are ignored
+	// These signals would stop or end this process, which must keep renewing the lock of 'todo lock'. They are handled
 	// only after Start, because the command would inherit the setting.
-	signal.Ignore(syscall.SIGTSTP, syscall.SIGTTIN, syscall.SIGTTOU, syscall.SIGPIPE)
+	signal.Ignore(syscall.SIGTTIN, syscall.SIGTTOU, syscall.SIGPIPE)
+	ctrlZ := make(chan os.Signal, 1)
+	signal.Notify(ctrlZ, syscall.SIGTSTP)
 	if err != nil {
 		return 0, err
 	}
 	defer j.Cmd.Process.Release()
-	return j.supervise(ctx, tty)
-}
 
-// supervise forwards signals and handles stops until the command has ended. It returns the exit code.
-func (j Job) supervise(ctx context.Context, tty *terminal) (int, error) {
 	group := processGroup(j.Cmd.Process.Pid)
-	stopWatching := group.terminateAfter(ctx, j.Grace)
-	defer stopWatching()
-
-	changes := make(chan stateChange)
-	go reportChanges(j.Cmd.Process.Pid, changes)
-
-	var offerTerminal <-chan time.Time // ticks while the command waits for the terminal
-	for {
-		select {
-		case sig := <-j.Signals:
-			group.wakeWith(sig.(syscall.Signal))
-
-		case <-offerTerminal:
-			if tty.lendTo(group) {
-				offerTerminal = nil
-				group.signal(syscall.SIGCONT)
-			}
-
-		case change := <-changes:
-			if change.isFinal() {
-				return change.exitCode(), change.err
-			}
-			switch change.status.StopSignal() {
-			case syscall.SIGTSTP: // after Ctrl-Z, the command would keep both the lock and the terminal
-				group.signal(syscall.SIGCONT)
-			case syscall.SIGTTIN, syscall.SIGTTOU: // the command tried to use the terminal from the background
-				offerTerminal = time.Tick(pollEvery)
-			}
-		}
-	}
+	tty.borrower = group
+	s := supervisor{Job: j, group: group, tty: tty, ctrlZ: ctrlZ}
+	return s.run(ctx)
 }
 
 // stateChange is a result of wait4: a process has stopped or ended.

@@ -2,16 +2,13 @@
 
 package job
 
-import (
-	"syscall"
-
-	"golang.org/x/sys/unix"
-)
+import "golang.org/x/sys/unix"
 
 // terminal is the controlling terminal of this process. Only its foreground process group may read it, and gets Ctrl-C.
 type terminal struct {
-	fd   int  // -1 if there is no terminal
-	lent bool // the command was given the foreground
+	fd       int          // -1 if there is no terminal
+	lent     bool         // the command was given the foreground
+	borrower processGroup // the command's group, once it has started
 }
 
 func openTerminal() *terminal {
@@ -22,26 +19,45 @@ func openTerminal() *terminal {
 	return &terminal{fd: fd}
 }
 
-// isOurs reports whether this process is in the foreground.
-func (t *terminal) isOurs() bool {
-	foreground, err := unix.IoctlGetInt(t.fd, unix.TIOCGPGRP)
-	return err == nil && foreground == syscall.Getpgrp()
+// foreground returns the group that has the terminal, or -1 if there is no terminal.
+func (t *terminal) foreground() processGroup {
+	id, err := unix.IoctlGetInt(t.fd, unix.TIOCGPGRP)
+	if err != nil {
+		return -1
+	}
+	return processGroup(id)
 }
 
-// lendTo gives the foreground to a group. It returns false if this process does not have it, as in a background job.
-func (t *terminal) lendTo(group processGroup) bool {
+// isOurs reports whether this process is in the foreground.
+func (t *terminal) isOurs() bool { return t.foreground() == ownGroup() }
+
+// lend gives the foreground to the command. It returns false if this process does not have it, as in a background job.
+func (t *terminal) lend() bool {
 	if !t.isOurs() {
 		return false
 	}
 	t.lent = true
-	return unix.IoctlSetPointerInt(t.fd, unix.TIOCSPGRP, int(group)) == nil
+	return unix.IoctlSetPointerInt(t.fd, unix.TIOCSPGRP, int(t.borrower)) == nil
+}
+
+// takeBack takes the foreground from the command, or from a group that has ended. Any other group keeps it, because the
+// user's shell takes the terminal when the caller of todo ends, and would exit without it.
+func (t *terminal) takeBack() {
+	if !t.lent {
+		return
+	}
+	t.lent = false
+
+	foreground := t.foreground()
+	abandoned := foreground > initGroup && foreground.isEmpty()
+	if foreground == t.borrower || abandoned {
+		_ = unix.IoctlSetPointerInt(t.fd, unix.TIOCSPGRP, int(ownGroup())) // it fails if the terminal has hung up
+	}
 }
 
 // close takes the foreground back, so that a calling script can read the terminal again.
 func (t *terminal) close() {
-	if t.lent {
-		_ = unix.IoctlSetPointerInt(t.fd, unix.TIOCSPGRP, syscall.Getpgrp()) // it fails if the terminal has hung up
-	}
+	t.takeBack()
 	if t.fd >= 0 {
 		unix.Close(t.fd)
 	}
