@@ -1,4 +1,4 @@
-// Package changes serves the streams of changes, and sync.
+// Package changes has the routes with which clients follow changes of to-dos and keys: event streams and sync.
 package changes
 
 import (
@@ -40,7 +40,7 @@ const eventPrefixDoc = "Only changes of entries whose keys begin with this. " +
 const eventKeyDoc = "Only changes of the entry with exactly this key, which need not exist yet. " +
 	"It follows the rules of prefix, and cannot be combined with it."
 
-var ChangeRoutes = []web.Route{
+var Routes = []web.Route{
 	{Method: http.MethodGet, Path: "/v1/events", Serve: allChanges, Params: eventParams, About: web.About{
 		ID:    "followAll",
 		Who:   web.Person,
@@ -64,7 +64,7 @@ var ChangeRoutes = []web.Route{
 	}},
 }
 
-var ChangeWords = openapi.Words{
+var Words = openapi.Words{
 	"unshared":    {Type: web.Truth, Description: "With delete_list: the list still exists, but is no longer shared with you."},
 	"Change":      {Description: "What one command changed. The kind of the event is the op of its only item, or batch."},
 	"Change.time": {Description: "When it was changed, in UTC."},

@@ -3,6 +3,7 @@ package cluster
 import (
 	"bytes"
 	"context"
+	"crypto/rand"
 	"encoding/json"
 	"errors"
 	"net/http"
@@ -16,7 +17,7 @@ import (
 	"todod/server/events"
 )
 
-var ClusterEventRoutes = []web.Route{
+var EventRoutes = []web.Route{
 	{Method: http.MethodGet, Path: "/v1/cluster/events", Serve: clusterEvents, About: web.About{
 		ID: "clusterEvents", Who: web.Person, Does: "Follow what happens in the cluster, as this node sees it",
 		More: "Kinds include node_down, node_up, leader_changed, " +
@@ -26,7 +27,7 @@ var ClusterEventRoutes = []web.Route{
 	}},
 }
 
-var ClusterEventWords = openapi.Words{
+var EventWords = openapi.Words{
 	"type":              {Description: "The kind of event."},
 	"Event.time":        {Description: "When it happened, in UTC."},
 	"Event.peer":        {Description: "With vote_granted: the candidate. With snapshot_sent and snapshot_installed: the other node."},
@@ -34,6 +35,9 @@ var ClusterEventWords = openapi.Words{
 	"Event.last_index":  {Description: "The last log entry that was dropped, or the last one in the snapshot."},
 	"entry_term":        {Description: "The term of the log entry at last_index."},
 }
+
+// bootID identifies this process in event ids.
+var bootID = web.NewState(func(*web.Server) string { return rand.Text()[:8] })
 
 // clusterEvents streams the events of this node. An id is BOOT.SEQ, because a node numbers its events from 1 after
 // each start. A client with an id of another boot or node gets all events since this start.
@@ -96,14 +100,14 @@ func nextEvents(s *web.Server, ctx context.Context, since uint64) ([]events.Even
 func eventAfter(s *web.Server, id string) uint64 {
 	boot, seq, _ := strings.Cut(id, ".")
 	n, err := strconv.ParseUint(seq, 10, 64)
-	if err != nil || boot != s.BootID {
+	if err != nil || boot != bootID.Of(s) {
 		return 0
 	}
 	return min(n, s.Node.LastEvent())
 }
 
 func appendEvent(s *web.Server, b []byte, e *events.Event) []byte {
-	b = append(append(append(b, "id: "...), s.BootID...), '.')
+	b = append(append(append(b, "id: "...), bootID.Of(s)...), '.')
 	b = strconv.AppendUint(b, e.Seq, 10)
 	b = append(append(append(b, "\nevent: "...), e.Type...), "\ndata: "...)
 	data, err := json.Marshal(api.Event{Type: e.Type, Node: e.Node, Term: e.Term, Time: e.Time.UTC(),

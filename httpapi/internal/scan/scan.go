@@ -1,4 +1,5 @@
-// Package scan finds one page of the to-dos that a filter selects, within limits of rows and time.
+// Package scan finds one page of the to-dos that a filter selects, within limits of rows and time. It also has the
+// cursors of pages and the index for Today. It reads views of the replica, and does not parse or answer requests.
 package scan
 
 import (
@@ -22,7 +23,7 @@ type FoundEntry struct {
 	todo.Entry
 }
 
-// candidate is a candidate for a sorted page.
+// candidate identifies a matching to-do that may belong on a sorted page.
 type candidate struct {
 	list string
 	id   uint64
@@ -39,7 +40,7 @@ type finder struct {
 	view     *fsm.View
 	matcher  *filter.Matcher
 	sorter   *filter.Sorter // nil for an unsorted query
-	scanSlot *ScanSlot
+	scanSlot *Slot
 	Agendas  *Agendas // nil for none
 
 	maxScan, maxSort int
@@ -64,7 +65,7 @@ type finder struct {
 }
 
 // NewFinder returns a finder, which collects one page of the entries that a selection matches.
-func NewFinder(sel *Selection, view *fsm.View, slot *ScanSlot, limits Limits) *finder {
+func NewFinder(sel *Selection, view *fsm.View, slot *Slot, limits Limits) *finder {
 	f := &finder{
 		Selection: sel,
 		view:      view,
@@ -195,7 +196,7 @@ func (f *finder) ScanList(list string) bool {
 
 // scanByIndex visits the entries of the current list through an index. It returns false if the query can use none.
 func (f *finder) scanByIndex(q *fsm.Query) bool {
-	if ScanByKey(f.view, f.list, q, f.matcher, f.visit) || f.scanByAgenda(q) {
+	if ByKey(f.view, f.list, q, f.matcher, f.visit) || f.scanByAgenda(q) {
 		return true
 	}
 	if f.sorter == nil {
@@ -241,7 +242,7 @@ func (f *finder) chargeRows(rows, cost int) bool {
 
 // visit adds a scanned entry to the page if it matches the query, and reports whether the scan should continue.
 func (f *finder) visit(entry *todo.Entry) bool {
-	if !f.chargeRows(1, ScanCost(entry)) { // the scan has reached its limit of rows or time
+	if !f.chargeRows(1, Cost(entry)) { // the scan has reached its limit of rows or time
 		return false
 	}
 

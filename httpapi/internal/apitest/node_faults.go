@@ -1,19 +1,35 @@
 package apitest
 
 import (
-	"encoding/json"
-	"net/http"
+	"context"
 	"testing"
+	"time"
 
-	"todod/httpapi/api"
+	"todod/fsm"
+	"todod/fsm/todo"
 	"todod/httpapi/internal/web"
 	"todod/server"
 	"todod/server/nodeerr"
 )
 
+// SlowNode delays a write, and gives up if the caller cancels.
+type SlowNode struct {
+	*Node
+	Hold time.Duration
+}
+
+func (n *SlowNode) Write(ctx context.Context, cmd todo.Command, opt server.WriteOptions) (fsm.Result, error) {
+	select {
+	case <-time.After(n.Hold):
+		return n.Node.Write(ctx, cmd, opt)
+	case <-ctx.Done():
+		return fsm.Result{}, ctx.Err()
+	}
+}
+
 // FullDiskNode has no room for temporary files beyond some bytes.
 type FullDiskNode struct {
-	*TestNode
+	*Node
 	Dir  string
 	Free int64
 }
@@ -29,16 +45,5 @@ func (n *FullDiskNode) Spool() (*server.Spool, error) {
 }
 
 func WithFreeDisk(t *testing.T, free int64) func(*web.Config) {
-	return func(c *web.Config) { c.Node = &FullDiskNode{c.Node.(*TestNode), t.TempDir(), free} }
-}
-
-func CommentBody(text string) string {
-	body, _ := json.Marshal(api.NewComment{Text: text})
-	return string(body)
-}
-
-func (a *Answer) AsComment() (c api.Comment) {
-	a.T.Helper()
-	a.Want(http.StatusCreated, "").Decode(&c)
-	return c
+	return func(c *web.Config) { c.Node = &FullDiskNode{c.Node.(*Node), t.TempDir(), free} }
 }

@@ -9,9 +9,9 @@ import (
 	"todod/fsm/todo/filter"
 )
 
-// ScanByKey uses the key index to visit the entries of a list that match the filter's "key:" term. It goes in ID order from
+// ByKey uses the key index to visit the entries of a list that match the filter's "key:" term. It goes in ID order from
 // the query's cursor until visit returns false. It reports whether the index was used; if not, nothing was visited.
-func ScanByKey(view *fsm.View, list string, query *fsm.Query, matcher *filter.Matcher, visit func(*todo.Entry) bool) bool {
+func ByKey(view *fsm.View, list string, query *fsm.Query, matcher *filter.Matcher, visit func(*todo.Entry) bool) bool {
 	// A query with date bounds is paged in date order, which this scan cannot give.
 	if matcher == nil || limitsDates(query) {
 		return false

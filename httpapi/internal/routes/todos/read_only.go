@@ -1,4 +1,4 @@
-package web
+package todos
 
 import (
 	"errors"
@@ -12,11 +12,10 @@ import (
 
 	"todod/fsm/todo"
 	"todod/httpapi/openapi"
-	"todod/httpapi/strict"
 )
 
-// ReadOnlyFields has the fields that an entry has only in answers, each with what to do instead of setting it.
-var ReadOnlyFields = map[string]string{
+// readOnlyFields has the fields that an entry has only in answers, each with what to do instead of setting it.
+var readOnlyFields = map[string]string{
 	"list":             "name the list in the path, and change it with POST .../move",
 	"id":               "leave it out, or choose your own key with PUT /v1/lists/{list}/keys/{key}",
 	"rev":              "to guard a change, send the etag in If-Match, or in if_match of a batch",
@@ -46,32 +45,17 @@ var foreignFields = map[string]string{
 	"status":      "done",
 }
 
-const ReadOnlyDoc = "What a GET gives can be sent back: in a body that has id and rev, the read-only fields are ignored."
+const readOnlyDoc = "What a GET gives can be sent back: in a body that has id and rev, the read-only fields are ignored."
 
 // AllowReadOnly lets the schemas of a PUT and a PATCH have the read-only fields. As a pattern, they add nothing to the types of
 // generated clients.
 func AllowReadOnly(schemas openapi.Map[*openapi.Schema]) {
-	pattern := "^(" + strings.Join(slices.Sorted(maps.Keys(ReadOnlyFields)), "|") + ")$"
+	pattern := "^(" + strings.Join(slices.Sorted(maps.Keys(readOnlyFields)), "|") + ")$"
 	for _, name := range []string{"NewEntry", "EntryPatch"} {
 		if schema := schemas.Get(name); schema != nil {
-			schema.ByPattern.Put(pattern, &openapi.Schema{Description: ReadOnlyDoc})
+			schema.ByPattern.Put(pattern, &openapi.Schema{Description: readOnlyDoc})
 		}
 	}
-}
-
-// unmarshalEdit decodes the body of a PUT or a PATCH of an entry. A body with id and rev is an entry that was read before, so
-// its read-only fields are ignored.
-func unmarshalEdit[T any](body []byte, in *T) error {
-	err := strict.Unmarshal(body, in)
-	if err == nil {
-		return nil
-	}
-	settable, wasRead := withoutReadOnly(body)
-	if !wasRead {
-		return ExplainField(err)
-	}
-	*in = *new(T)
-	return strict.Unmarshal(settable, in)
 }
 
 // withoutReadOnly removes the read-only fields from a JSON object that has id and rev. It reports false for any other body.
@@ -80,16 +64,16 @@ func withoutReadOnly(body []byte) (settable []byte, ok bool) {
 	if json.Unmarshal(body, &fields) != nil || fields["id"] == nil || fields["rev"] == nil {
 		return nil, false
 	}
-	for name := range ReadOnlyFields {
+	for name := range readOnlyFields {
 		delete(fields, name)
 	}
 	settable, err := json.Marshal(fields, json.Deterministic(true))
 	return settable, err == nil
 }
 
-// ExplainField adds advice to the refusal of an unknown JSON field, if the field is read-only or has the name that other
+// explainField adds advice to the refusal of an unknown JSON field, if the field is read-only or has the name that other
 // servers use, such as "description" for "notes". It returns other errors unchanged.
-func ExplainField(err error) error {
+func explainField(err error) error {
 	invalid, ok := errors.AsType[*todo.Invalid](err)
 	if !ok || invalid.Reason != "is not a known field" {
 		return err
@@ -101,7 +85,7 @@ func ExplainField(err error) error {
 	if ownName, found := foreignFields[name]; found {
 		return &todo.Invalid{Field: invalid.Field, Reason: invalid.Reason + ": use " + ownName}
 	}
-	advice, readOnly := ReadOnlyFields[name]
+	advice, readOnly := readOnlyFields[name]
 	if !readOnly {
 		return err
 	}

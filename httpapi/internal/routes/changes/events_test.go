@@ -320,7 +320,7 @@ func TestFeedsEndWithTheirFollowers(t *testing.T) {
 			t.Fatalf("the stream gave the revs %v, %v; want %d of them", l.revs, err, round)
 		}
 		cancel()
-		apitest.WaitUntil(t, "the feed to end", func() bool { return w.Srv.Feeds.Followers() == 0 })
+		apitest.WaitUntil(t, "the feed to end", func() bool { return streams.Of(w.Srv).feeds.Followers() == 0 })
 	}
 }
 

@@ -12,8 +12,8 @@ import (
 	"todod/server/languages"
 )
 
-// PageFileRoutes serve the files of the web page. Each file is compressed once, on first use.
-var PageFileRoutes = []web.Route{
+// FileRoutes serve the files of the web page. Each file is compressed once, on first use.
+var FileRoutes = []web.Route{
 	scriptRoute("/main.js", "getMainScript", "The script of the web page, with its styles",
 		func(a *webApp) web.StaticResponse { return a.script() }),
 	scriptRoute("/screens.js", "getScreens", "The script with the rarely used screens of the web page",

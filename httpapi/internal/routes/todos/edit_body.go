@@ -1,0 +1,54 @@
+package todos
+
+import (
+	"bytes"
+	"errors"
+
+	"todod/fsm/todo"
+	"todod/httpapi/api"
+	"todod/httpapi/internal/problem"
+	"todod/httpapi/internal/web"
+	"todod/httpapi/strict"
+)
+
+var errNotTodo = problem.New(api.CodeMediaType, `the body must be JSON: send {"title":"..."}, with Content-Type: application/json`)
+
+// decodeEdit reads the body of a PUT or a PATCH of a to-do.
+func decodeEdit(req *web.Request, in *api.EntryPatch) error {
+	buf := req.Server.Buffer()
+	defer req.Server.Release(buf)
+	return readEdit(req, buf, in)
+}
+
+// readEdit decodes the JSON body of a PUT or a PATCH of a to-do into in, using buf. It fails with errNotTodo if the body
+// was not sent as JSON, and buf then has all that was read of it.
+func readEdit(req *web.Request, buf *bytes.Buffer, in *api.EntryPatch) error {
+	switch err := req.ReadJSON(buf); {
+	case errors.Is(err, web.ErrNotJSON), errors.Is(err, web.ErrNotObject):
+		return errNotTodo
+	case err != nil:
+		return err
+	}
+
+	err := unmarshalEdit(buf.Bytes(), in)
+	isObject := bytes.HasPrefix(bytes.TrimSpace(buf.Bytes()), []byte("{"))
+	if err != nil && !isObject {
+		return &todo.Invalid{Field: "body", Reason: `must be a JSON object: send {"title":"..."}`}
+	}
+	return err
+}
+
+// unmarshalEdit decodes the body of a PUT or a PATCH of an entry. A body with id and rev is an entry that was read before, so
+// its read-only fields are ignored.
+func unmarshalEdit[T any](body []byte, in *T) error {
+	err := strict.Unmarshal(body, in)
+	if err == nil {
+		return nil
+	}
+	settable, wasRead := withoutReadOnly(body)
+	if !wasRead {
+		return explainField(err)
+	}
+	*in = *new(T)
+	return strict.Unmarshal(settable, in)
+}
