@@ -12,7 +12,7 @@ import (
 	"todod/httpapi/api"
 )
 
-// StreamOf opens a stream. Header lines are as in do.
+// StreamOf opens a stream. Header lines are as in Do.
 func (w *World) StreamOf(path, lastID string, header ...string) *bufio.Scanner {
 	w.T.Helper()
 	ctx, cancel := context.WithTimeout(context.Background(), 20*time.Second) // a stream that hangs fails

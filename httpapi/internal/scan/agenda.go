@@ -33,7 +33,7 @@ type Agenda struct {
 	rows     []agendaRow // one for each entry, by ID
 	position listindex.Position
 
-	// These belong to agendas.mu.
+	// These belong to Agendas.mu.
 	size   int
 	usedAt time.Time
 }

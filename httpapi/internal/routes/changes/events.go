@@ -19,7 +19,11 @@ import (
 
 var (
 	eventParams = []string{"since"}
-	added       = api.Change{Rev: 42, Time: web.ExampleTime, Items: []api.BatchChange{{Op: "add", List: "bob", ID: 1, Entry: &web.Dentist}}}
+	added       = api.Change{
+		Rev:   42,
+		Time:  web.ExampleTime,
+		Items: []api.BatchChange{{Op: "add", List: "bob", ID: 1, Entry: &web.Dentist}},
+	}
 )
 
 // streamDoc describes every stream of changes.
@@ -49,23 +53,30 @@ var Routes = []web.Route{
 		How:   web.StreamsChanges | web.SendsIndex,
 		Gives: web.Stream{Of: added},
 	}},
-	{Method: http.MethodGet, Path: "/v1/lists/{list}/events", Serve: listChanges, Params: []string{"since", "prefix", "key"}, About: web.About{
-		ID:   "followList",
-		Who:  web.Person,
-		Does: "Follow the changes of a list",
-		More: streamDoc + "\n\nAfter a rename, follow the list by its new name: the stream then includes its changes under the old one. " +
-			"An open stream keeps its name.",
-		How:   web.StreamsChanges | web.SendsIndex,
-		Gives: web.Stream{Of: added},
-		Words: openapi.Words{
-			"prefix": {Description: eventPrefixDoc, MaxLength: todo.MaxUID},
-			"key":    {Description: eventKeyDoc, MinLength: 1, MaxLength: todo.MaxUID},
+	{
+		Method: http.MethodGet, Path: "/v1/lists/{list}/events",
+		Serve: listChanges, Params: []string{"since", "prefix", "key"},
+		About: web.About{
+			ID:   "followList",
+			Who:  web.Person,
+			Does: "Follow the changes of a list",
+			More: streamDoc + "\n\nAfter a rename, follow the list by its new name: the stream then includes its changes under the old one. " +
+				"An open stream keeps its name.",
+			How:   web.StreamsChanges | web.SendsIndex,
+			Gives: web.Stream{Of: added},
+			Words: openapi.Words{
+				"prefix": {Description: eventPrefixDoc, MaxLength: todo.MaxUID},
+				"key":    {Description: eventKeyDoc, MinLength: 1, MaxLength: todo.MaxUID},
+			},
 		},
-	}},
+	},
 }
 
 var Words = openapi.Words{
-	"unshared":    {Type: web.Truth, Description: "With delete_list: the list still exists, but is no longer shared with you."},
+	"unshared": {
+		Type:        web.Truth,
+		Description: "With delete_list: the list still exists, but is no longer shared with you.",
+	},
 	"Change":      {Description: "What one command changed. The kind of the event is the op of its only item, or batch."},
 	"Change.time": {Description: "When it was changed, in UTC."},
 	"items":       {Description: "The changes, in order. The stream of a list has only the items of that list."},
@@ -114,7 +125,8 @@ func follow(req *web.Request, list string) error {
 
 	req.W.Header()["Todod-Index"] = []string{strconv.FormatUint(window.Rev, 10)}
 	// The client may ask for more frequent heartbeats, but not for fewer.
-	if interval := web.PreferredTime(req.HTTP.Header["Prefer"], "heartbeat"); interval > 0 && interval <= stream.heartbeat {
+	interval := web.PreferredTime(req.HTTP.Header["Prefer"], "heartbeat")
+	if interval > 0 && interval <= stream.heartbeat {
 		stream.heartbeat = interval
 		req.W.Header().Set("Preference-Applied", "heartbeat="+strconv.Itoa(int(interval.Seconds())))
 	}
@@ -238,7 +250,7 @@ func confirmedWindow(req *web.Request) (w fsm.Window, err error) {
 
 // parseSince parses an event ID: "7.42" gives epoch 7 and rev 42, and "42" gives epoch 0. field names it in the error.
 func parseSince(field, text string) (epoch, rev uint64, err error) {
-	// A client may pass the ETag of a read, such as "7.42-HASH". withoutViewer removes that hash of the caller.
+	// A client may pass the ETag of a read, such as "7.42-HASH". web.WithoutViewer removes that hash of the caller.
 	epochText, revText, hasEpoch := strings.Cut(web.WithoutViewer(text), ".")
 	if !hasEpoch {
 		epochText, revText = "", epochText

@@ -23,7 +23,8 @@ var EventRoutes = []web.Route{
 		More: "Kinds include node_down, node_up, leader_changed, " +
 			"member_added, member_removed, vote_granted, entries_dropped, snapshot_sent and snapshot_installed. " +
 			"New kinds may be added.",
-		Gives: web.Stream{Of: api.Event{Type: "node_down", Node: "n2", Term: 3, Time: web.ExampleTime}}, Fails: []api.Code{api.CodeOverloaded},
+		Gives: web.Stream{Of: api.Event{Type: "node_down", Node: "n2", Term: 3, Time: web.ExampleTime}},
+		Fails: []api.Code{api.CodeOverloaded},
 	}},
 }
 

@@ -11,7 +11,8 @@ import (
 	"todod/httpapi/strict"
 )
 
-var errNotTodo = problem.New(api.CodeMediaType, `the body must be JSON: send {"title":"..."}, with Content-Type: application/json`)
+var errNotTodo = problem.New(api.CodeMediaType,
+	`the body must be JSON: send {"title":"..."}, with Content-Type: application/json`)
 
 // decodeEdit reads the body of a PUT or a PATCH of a to-do.
 func decodeEdit(req *web.Request, in *api.EntryPatch) error {

@@ -18,7 +18,9 @@ import (
 // On a full disk an export keeps its view open, and a restore waits for all views.
 // These clients never read, and have an hour to do so.
 func TestRestoreCutsOffSlowDownloads(t *testing.T) {
-	w := apitest.NewWorld(t, apitest.WithFreeDisk(t, 0), func(c *web.Config) { c.StreamTimeout, c.BodyTimeout = time.Hour, time.Hour })
+	w := apitest.NewWorld(t, apitest.WithFreeDisk(t, 0), func(c *web.Config) {
+		c.StreamTimeout, c.BodyTimeout = time.Hour, time.Hour
+	})
 	w.Add("bob", "kept", "")
 	backup := w.Do("GET", "/v1/backup", "").Want(http.StatusOK, "").Body
 	for range 12 { // 19 MB, more than the buffers of the export and of the sockets

@@ -52,7 +52,13 @@ var webApps = byLanguage(func(language string) (*webApp, error) {
 func fileRoute(name, kind, id, does string) web.Route {
 	file := sync.OnceValue(func() web.StaticResponse { return web.NewStaticResponse(page.File(name)) })
 	send := func(req *web.Request) error { return req.SendStatic(file(), []string{kind}) }
-	return web.Route{Method: http.MethodGet, Path: "/" + name, Serve: send, About: web.About{ID: id, Who: web.Anyone, Does: does, How: web.StaticContent, Gives: web.Formats{kind: ""}}}
+	return web.Route{Method: http.MethodGet, Path: "/" + name, Serve: send, About: web.About{
+		ID:    id,
+		Who:   web.Anyone,
+		Does:  does,
+		How:   web.StaticContent,
+		Gives: web.Formats{kind: ""},
+	}}
 }
 
 func getWorker(req *web.Request) error {
@@ -64,7 +70,8 @@ func getWorker(req *web.Request) error {
 }
 
 func scriptRoute(path, id, does string, which func(*webApp) web.StaticResponse) web.Route {
-	return web.Route{Method: http.MethodGet, Path: path, Serve: func(req *web.Request) error { return sendScript(req, which) }, Params: []string{"v"}, About: web.About{
+	send := func(req *web.Request) error { return sendScript(req, which) }
+	return web.Route{Method: http.MethodGet, Path: path, Serve: send, Params: []string{"v"}, About: web.About{
 		ID:    id,
 		Who:   web.Anyone,
 		Does:  does,
