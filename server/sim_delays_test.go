@@ -22,7 +22,7 @@ const (
 )
 
 // failoverWays are the ways in which the line "failover" ends a leadership.
-var failoverWays = []string{"crash", "freeze", "restart", "transfer"}
+var failoverWays = []string{"crash", "freeze", "restart", "transfer", "power-cut"}
 
 // newDelayedScenario returns a story with a sync time for each node, a round trip, a failover and random faults.
 func newDelayedScenario(seed uint64) *scenario {
@@ -44,6 +44,12 @@ func newDelayedScenario(seed uint64) *scenario {
 		"trip "+draw(maxStoryTrip),
 		fmt.Sprintf("pass %dms", r.IntN(3000)), // the nodes may not have measured the delays yet
 		"failover "+failoverWays[r.IntN(len(failoverWays))])
+
+	for i, line := range s.lines {
+		if line == "crash leader" && r.IntN(2) == 0 {
+			s.lines[i] = "kill leader at sync 0"
+		}
+	}
 	return s
 }
 
@@ -80,6 +86,8 @@ func (w *world) failover(way string) {
 	switch way {
 	case "crash":
 		w.kill(leader, "")
+	case "power-cut":
+		w.killDuringSync(leader)
 	case "freeze":
 		w.isolate(leader)
 	case "restart":
@@ -94,6 +102,24 @@ func (w *world) failover(way string) {
 	}
 	w.net.heal()
 	w.revive()
+}
+
+// killDuringSync kills a node just before its next slow sync ends, so that its folder lacks that write. The followers
+// of a leader may hold the entry by then. A node without such a sync is killed after a short wait.
+func (w *world) killDuringSync(id string) {
+	w.do([]string{"kill", id, "at", "sync", "0"})
+	briefly(func() bool { return w.node(id) == nil })
+	w.kill(id, "")
+}
+
+// delayWithTrap returns the delay of a node's log, at whose end the step "sync" may kill the node.
+func (w *world) delayWithTrap(id string, disk *fakeDisk) func(syncs int) {
+	return func(syncs int) {
+		disk.awaitSyncs(syncs)
+		if disk.syncTime.Load() > 0 {
+			w.step(id, "sync")
+		}
+	}
 }
 
 // livenessBound returns the time in which a connected majority must acknowledge a write, with the present delays.

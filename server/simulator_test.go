@@ -277,6 +277,7 @@ func newWorld(t *testing.T, s *scenario) *world {
 		id := c.ID
 		c.Secret = jointoken.Hash("a secret") // without one a cluster with accounts admits nobody
 		c.step = func(_ context.Context, step string) { w.step(id, step) }
+		c.delay = w.delayWithTrap(id, c.disk.(*fakeDisk))
 	}
 	return w
 }

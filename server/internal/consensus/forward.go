@@ -19,10 +19,10 @@ type forwarder struct {
 	mu          sync.Mutex
 	queue       []*pipeline.Request
 	queuedBytes int // of queue
-	slots       chan struct{}
+	drains      int // running calls of drain
 }
 
-// submit queues a command for the leader, and starts a goroutine that drains the queue if a slot for one is free.
+// submit queues a command for the leader, and starts a goroutine that drains the queue unless too many are running.
 // It does not block.
 func (f *forwarder) submit(req *pipeline.Request) {
 	f.mu.Lock()
@@ -33,58 +33,53 @@ func (f *forwarder) submit(req *pipeline.Request) {
 	}
 	f.queue = append(f.queue, req)
 	f.queuedBytes += req.Cmd.Size()
+	mayCall := f.drains < maxForwards || f.mayCallMore()
+	if mayCall { // else a running drain sends the command with its next batch
+		f.drains++
+	}
 	f.mu.Unlock()
-	select {
-	case f.slots <- struct{}{}:
-		if !f.g.tasks.Go(f.drain) { // the group is stopping
-			<-f.slots
-			f.abandon()
-		}
-	default: // a running drain sends it with its next batch
+
+	if mayCall && !f.g.tasks.Go(f.drain) { // the group is stopping
+		f.abandon()
 	}
 }
 
-// abandon fails the waiting commands after the group has stopped.
+// mayCallMore reports whether a slow disk allows a call beyond maxForwards. The caller holds mu.
+func (f *forwarder) mayCallMore() bool { return f.drains < maxSlowForwards && f.g.syncsDominate() }
+
+// abandon takes the place of drain after the group has stopped, and fails the waiting commands.
 func (f *forwarder) abandon() {
 	f.mu.Lock()
 	queue := f.queue
 	f.queue, f.queuedBytes = nil, 0
+	f.drains--
 	f.mu.Unlock()
 	for _, c := range queue {
 		c.Fail(nodeerr.NodeStopping())
 	}
 }
 
-// drain sends batches to the leader until the queue is empty. The caller has taken a slot, which drain releases.
+// drain sends batches to the leader until the queue is empty.
 func (f *forwarder) drain() {
 	for {
 		batch := f.takeBatch()
 		if len(batch) == 0 {
-			<-f.slots
-			if !f.hasWaiting() {
-				return
-			}
-			select { // a command came between takeBatch and the release of the slot
-			case f.slots <- struct{}{}:
-				continue
-			default:
-				return
-			}
+			return
 		}
 		f.send(batch)
 	}
 }
 
-func (f *forwarder) hasWaiting() bool {
-	f.mu.Lock()
-	defer f.mu.Unlock()
-	return len(f.queue) > 0
-}
-
 // takeBatch removes as many commands from the queue as fit in one call. The first command is taken whatever its size.
+// If the queue is empty, the calling drain counts as ended.
 func (f *forwarder) takeBatch() []*pipeline.Request {
 	f.mu.Lock()
 	defer f.mu.Unlock()
+	if len(f.queue) == 0 {
+		f.drains--
+		return nil
+	}
+
 	size, ops, count := 0, 0, 0
 	for count < len(f.queue) {
 		size += f.queue[count].Cmd.Size() + len(f.queue[count].List)
@@ -163,7 +158,7 @@ func (g *Group) handleForward(body []byte, reply func([]byte)) {
 
 	// This node was elected and its first commit is still pending.
 	started := g.tasks.Go(func() {
-		ctx, cancel := context.WithTimeout(g.ctx, ElectionTimeout)
+		ctx, cancel := context.WithTimeout(g.ctx, ElectionTimeout+g.electionTime())
 		defer cancel()
 		l, err := g.AwaitLeadership(ctx)
 		g.acceptBatch(l, err, batch, reply)

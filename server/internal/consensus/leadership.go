@@ -55,7 +55,7 @@ func (g *Group) manageLeadership() {
 func (g *Group) startLeadership() *Leadership {
 	l := &Leadership{g: g, term: g.raft.CurrentTerm(), changing: make(chan struct{}, 1)}
 	l.ctx, l.cancel = context.WithCancel(g.ctx)
-	l.proposer = pipeline.NewProposer(g.raft, l.term, l.timestamp, g.metrics.pipeline)
+	l.proposer = pipeline.NewProposer(singleProposals{g}, l.term, l.timestamp, g.metrics.pipeline)
 	l.registry = pipeline.NewRegistry(l.proposer.Submit, g.cfg.Expiry, g.log, g.metrics.pipeline)
 	g.log.Info("became leader", "term", l.term)
 	l.done.Go(l.run)

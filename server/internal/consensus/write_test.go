@@ -6,6 +6,7 @@ import (
 	"strings"
 	"sync"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/hashicorp/raft"
@@ -84,16 +85,12 @@ func TestFollowerErrors(t *testing.T) {
 		g := s.node(id)
 		s.mustAdd(id, 3) // it has a session
 		withField(&g.forwarder.mu, &g.forwarder.queuedBytes, pipeline.MaxWaitingBytes, func() { s.write(id, nodeerr.Overloaded, nodeerr.NotApplied, "too many writes are waiting") })
-		for range maxForwards { // nothing is sent
-			g.forwarder.slots <- struct{}{}
-		}
+		synctest.Wait() // until the last drain has ended
 		ctx, cancel := context.WithTimeout(context.Background(), 10*time.Millisecond)
 		defer cancel()
-		err := s.add(ctx, id)
-		s.wantError(err, nodeerr.Timeout, nodeerr.NotApplied, "did not start in time")
-		for range maxForwards {
-			<-g.forwarder.slots
-		}
+		withField(&g.forwarder.mu, &g.forwarder.drains, maxForwards, func() { // nothing is sent
+			s.wantError(s.add(ctx, id), nodeerr.Timeout, nodeerr.NotApplied, "did not start in time")
+		})
 		s.mustAdd(id, 1) // also drains the abandoned writes, which are not sent
 
 		// The cluster has closed this number, so this node does not know whether the first copy was applied.
