@@ -13,6 +13,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
+	"todod/server/diskmeter"
 	"todod/server/internal/tick"
 )
 
@@ -204,5 +205,29 @@ func (s *sim) endCandidacy(id string) {
 	s.await(id+" to give up", func() bool {
 		_, err := g.trans().Deliver(&raft.AppendEntriesRequest{RPCHeader: header, Term: g.raft().CurrentTerm()})
 		return err == nil && g.raft().State() == raft.Follower
+	})
+}
+
+// An idle node probes a disk that is known to be slow only every 30 s. The leader still exits if that disk dies.
+func TestIdleSlowDiskRests(t *testing.T) {
+	withDisks(t, 3, func(d *diskSim) {
+		d.slowDisks(300*time.Millisecond, d.ids...)
+		for _, id := range d.ids {
+			d.awaitState(id, diskmeter.Slow)
+			d.disks[id].probes.Store(0)
+		}
+
+		time.Sleep(30 * time.Second)
+		for id, disk := range d.disks {
+			if probes := disk.probes.Load(); probes > 2 {
+				t.Errorf("%s probed its disk %d times in 30 s, want at most 2", id, probes)
+			}
+		}
+
+		d.disks["n1"].hang()
+		d.await("the leader to exit", func() bool { return d.node("n1").Err() != nil })
+		d.disks["n1"].resume()
+		d.crash("n1")
+		d.awaitWrite("n2")
 	})
 }
