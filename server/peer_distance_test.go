@@ -128,3 +128,23 @@ func TestDistantOriginalKeepsItsAddress(t *testing.T) {
 		}
 	})
 }
+
+// The request to stand may need a new connection. Writes stay paused meanwhile, or the chosen node would lose.
+func TestDistantTransferUnderWrites(t *testing.T) {
+	for _, millis := range []time.Duration{100, 120, 140} {
+		withCluster(t, 3, func(t *testing.T, s *sim) {
+			trip := millis * time.Millisecond
+			s.net.setRoundTrip(trip)
+			time.Sleep(5 * time.Second) // until the pings have measured the round trip
+			stop := s.load(2)
+			defer stop()
+
+			for _, next := range []string{"n2", "n3", "n1", "n3"} {
+				time.Sleep(2 * time.Second)
+				if err := s.leader().Transfer(t.Context(), next); err != nil {
+					t.Errorf("the transfer to %s at a round trip of %v failed: %v", next, trip, err)
+				}
+			}
+		})
+	}
+}

@@ -1,7 +1,8 @@
 package raftguard
 
 import (
-	"errors"
+	"context"
+	"fmt"
 	"time"
 
 	"github.com/hashicorp/raft"
@@ -16,10 +17,10 @@ import (
 //
 // Test: TestStories_Slow, with seed_18333146556466230292.txt.
 
-var errNoAnswer = errors.New("the peer does not answer")
+var errNoAnswer = fmt.Errorf("the peer does not answer: %w", context.DeadlineExceeded)
 
 // TimeoutNow tells a node to start an election. It waits for an election timeout at most, because the leader proposes
-// nothing meanwhile.
+// nothing meanwhile. The error then matches context.DeadlineExceeded, and the message may still arrive.
 func (t *Transport) TimeoutNow(id raft.ServerID, to raft.ServerAddress, req *raft.TimeoutNowRequest, resp *raft.TimeoutNowResponse) error {
 	answer := make(chan error, 1)
 	var got raft.TimeoutNowResponse // not resp, which a late answer must not change after the return
