@@ -128,6 +128,8 @@ func TestHandshakeAnswers(t *testing.T) {
 	_, impostor.from.Folder = newKey(t)
 	removed := impostor
 	removed.kind = byte(Removed)
+	newcomer := impostor // it has made a new key since the TLS handshake, because it begins to join
+	newcomer.from.Group = ""
 	other := welcome
 	other.from.Node = "c"
 	stranger := welcome
@@ -140,6 +142,7 @@ func TestHandshakeAnswers(t *testing.T) {
 	}{
 		"another node":    {other.encode(), Node},
 		"another key":     {impostor.encode(), UnknownKey},
+		"begins to join":  {newcomer.encode(), NotYet},
 		"forged removal":  {removed.encode(), UnknownKey},
 		"another cluster": {stranger.encode(), Group},
 		"another version": {newer, Version},
