@@ -53,6 +53,7 @@ type State struct {
 	Term       uint64 // of the last log entry applied
 	Rev, Epoch uint64
 	Time       int64 // the highest leader time applied, Unix ms
+	RevTime    int64 // when Rev was written, Unix ms; 0 if unknown
 	Servers    []raft.Server
 	Members    []Member
 	Cluster    string // "" if the file names none
@@ -73,7 +74,12 @@ func Inspect(dir string) (st State, err error) {
 	if st.Cluster, err = boltstore.Cluster(path); err != nil {
 		return st, err
 	}
-	err = boltstore.Read(path, func(in boltstore.Rows) { st.Members = rows{in}.members() })
+	err = boltstore.Read(path, func(in boltstore.Rows) {
+		st.Members = rows{in}.members()
+		if change := in.Get(numKey(tabChange, st.Rev)); change != nil {
+			st.RevTime = (&reader{unread: change}).int() // a change begins with its time
+		}
+	})
 	return st, err
 }
 

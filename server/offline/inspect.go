@@ -5,6 +5,7 @@ import (
 	"cmp"
 	"errors"
 	"slices"
+	"time"
 
 	"github.com/hashicorp/raft"
 
@@ -54,6 +55,26 @@ func (s *Info) Server(id string) (server raft.Server, ok bool) {
 func (s *Info) Voter(id string) bool {
 	server, ok := s.Server(id)
 	return ok && server.Suffrage == raft.Voter
+}
+
+// LastWrite returns when a list was last written to, in UTC, or the zero time if that is unknown.
+// unapplied counts the writes that are only in the log, as after a crash.
+func (s *Info) LastWrite() (at time.Time, unapplied int) {
+	millis := s.Replica.RevTime
+	for _, entry := range s.entries {
+		header, commands, _ := fsm.DecodeLogEntry(entry.Data) // Raft's own entries have no commands
+		for _, command := range commands {
+			if command.Type == fsm.TypeTodo || command.Type == fsm.TypeRestore {
+				millis = max(millis, header.Time)
+				unapplied++
+			}
+		}
+	}
+
+	if millis == 0 {
+		return time.Time{}, unapplied
+	}
+	return time.UnixMilli(millis).UTC(), unapplied
 }
 
 // Damage says which file keeps the node from starting, or is "".

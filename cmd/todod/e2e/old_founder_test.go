@@ -77,7 +77,7 @@ func oldVoterOfPair(t *testing.T, powerCut bool) {
 	n1.wantExit(73)
 
 	n2.awaitOldCopy("n1")
-	if shown := wantCommand(t, 0, "recover", "--show", "--data", n1.Data); !strings.Contains(shown, "n2 has writes") {
+	if shown := wantCommand(t, 0, "recover", "--show", "--data", n1.Data); !strings.Contains(shown, "n2 may have writes") {
 		t.Errorf("recover --show does not warn of the old copy: %s", shown)
 	}
 	g.recoverAsPrinted(n1.LastLines(1))
