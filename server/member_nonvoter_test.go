@@ -48,3 +48,25 @@ func TestNonVoterNeedsVersion2(t *testing.T) {
 		}
 	})
 }
+
+// A new cluster has version 1 until its first leader has raised it. Until then, the refusal tells the client to try again.
+func TestNonVoterWaitsForAStartingCluster(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := newSim(t)
+		newcomer := s.startAlone("n2")
+		s.mustStart("n1", nil)
+		s.setSyncTime(20*time.Millisecond, "n1")
+
+		s.await("the join", func() bool {
+			err := newcomer.JoinAsNonVoter(t.Context(), "n1:80")
+			if err != nil && kindOf(err) != nodeerr.NoLeader {
+				t.Fatalf("the join gave %v, want a refusal after which clients try again", err)
+			}
+			return err == nil
+		})
+		s.awaitReady("n2")
+		if member := s.node("n1").Cluster().Members[1]; !member.NonVoter {
+			t.Errorf("the new member is %+v, want a non-voter", member)
+		}
+	})
+}

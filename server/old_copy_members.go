@@ -100,7 +100,7 @@ func (g *group) majorityNeeds(id string) bool {
 // node, it is the only problem. Otherwise the problems are the silent members that any member has found to be copies.
 func (g *group) oldCopyProblems() (problems []Problem) {
 	self := g.node.id
-	if claim := g.currentClaim(); claim != nil {
+	if claim := g.node.claim.Load(); claim != nil {
 		problem := oldCopyProblem(self, claim.explain(self))
 		problem.StopsWrites = true
 		return []Problem{problem}
@@ -126,7 +126,7 @@ func oldCopyProblem(id, detail string) Problem {
 // oldCopyAdvice returns the steps that bring back the node old, given the member good. atOld is "here" or such as "on n1".
 // A copy may have acknowledged writes before it was noticed, so the steps begin with a backup.
 func oldCopyAdvice(old, atOld, good string, noMajority bool) string {
-	first := fmt.Sprintf("If %[1]s still runs, save any writes that only it has with 'todod backup FILE' %[2]s. "+
+	first := fmt.Sprintf("The copy may also have writes of its own: if %[1]s still runs, save them with 'todod backup FILE' %[2]s. "+
 		"Then start %[1]s from its newest folder, if that still exists. ", old, atOld)
 	if noMajority {
 		return first + "Otherwise no leader can be elected, so " + datadir.RecoverFromAdvice(good, atOld) + "."

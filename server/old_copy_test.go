@@ -11,6 +11,7 @@ import (
 
 	"todod/fsm"
 	"todod/server/joining"
+	"todod/server/jointoken"
 	"todod/server/nodeerr"
 	"todod/server/nodekey"
 	"todod/server/peer"
@@ -172,20 +173,52 @@ func TestClusterOfACloneStopsNoOriginal(t *testing.T) {
 	})
 }
 
-func TestYieldingEndsWithTheCalls(t *testing.T) {
+// The members stop calling, as after the removal of the copy. Only a restart makes the copy a cluster again.
+func TestYieldingEndsWithTheProcess(t *testing.T) {
 	withCluster(t, 1, func(t *testing.T, s *sim) {
-		member := s.newClaimant(s.claimantOf("n1").secret)
-		s.claim(member)
+		s.claim(s.newClaimant(s.claimantOf("n1").secret))
+		time.Sleep(time.Minute)
 		s.wantYieldsAsOldCopy("n1")
-		time.Sleep(claimLasts + time.Millisecond)
-		s.mustAdd("n1", 1)
 
-		s.claim(member)
 		s.crash("n1")
 		s.mustStart("n1", nil)
 		if took := s.awaitWrite("n1"); took > 50*time.Millisecond {
 			t.Errorf("a single node took %v of virtual time for its first write, want no wait for a caller", took)
 		}
+	})
+}
+
+// An image without to-dos can join as it is. It yields until a cluster has accepted it.
+func TestYieldingEndsWithAJoin(t *testing.T) {
+	withCluster(t, 1, func(t *testing.T, s *sim) {
+		s.claim(s.newClaimant(s.claimantOf("n1").secret))
+		s.startAlone("n2")
+		used := s.token("n2", 1, "")
+		s.wantNoError(s.startAlone("n3").JoinGroup(t.Context(), used))
+
+		if err := s.node("n1").JoinGroup(t.Context(), used); kindOf(err) != nodeerr.Conflict {
+			t.Fatalf("a join with a used token gave %v, want a conflict", err)
+		}
+		s.await("n1 to lead itself", func() bool { return s.groupOf("n1").Leadership() != nil })
+		s.wantYieldsAsOldCopy("n1")
+
+		s.wantNoError(s.node("n1").JoinGroup(t.Context(), s.token("n2", 1, "")))
+		s.awaitReady("n1")
+		s.mustAdd("n1", 1)
+	})
+}
+
+// The first address in a token may be that of the copy, which does not know the token. The new node asks the next member.
+func TestOldCopyRefusesNoJoinToken(t *testing.T) {
+	withCluster(t, 1, func(t *testing.T, s *sim) {
+		s.startAlone("n2")
+		token, err := jointoken.Parse(s.token("n2", 1, ""))
+		s.wantNoError(err)
+		token.Addrs = []string{"n1:80", "n2:80"}
+		s.claim(s.newClaimant(s.claimantOf("n1").secret))
+
+		s.wantNoError(s.startAlone("n3").JoinGroup(t.Context(), token.String()))
+		s.crash("n1")
 	})
 }
 
@@ -204,7 +237,7 @@ func TestImageOfAReplacedFounderYields(t *testing.T) {
 		s.restoreImage("n1", image)
 		time.Sleep(downAfter)
 		s.mustStart("n4", func(c *Config) { c.Join = []string{"n1:80"} })
-		time.Sleep(2 * claimLasts)
+		time.Sleep(10 * time.Second)
 		s.wantYieldsAsOldCopy("n1")
 		s.crash("n1")
 	})

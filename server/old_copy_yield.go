@@ -3,7 +3,6 @@ package server
 import (
 	"fmt"
 	"slices"
-	"time"
 
 	"todod/fsm"
 	"todod/server/datadir"
@@ -13,21 +12,17 @@ import (
 )
 
 // An image from the time when a cluster had one node knows no peer that could refuse it. So the members call it with a
-// joining.Claim, and it yields as to a successor while they keep calling. It stores nothing, so a mistake ends with the calls.
-
-// claimLasts is how long a node yields after a claim. A member repeats its claim about every second.
-const claimLasts = 5 * time.Second
+// joining.Claim, and it yields as to a successor until it joins a cluster. It stores nothing, so a restart ends a mistake.
 
 // acceptedClaim is the last valid claim of a member that this node does not know.
 type acceptedClaim struct {
 	member     string
 	noMajority bool // see joining.Claim
-	at         time.Time
 }
 
 // acceptClaim checks an unknown caller's claim to be a member of this node's cluster, and reports whether it is valid.
 // A valid claim shows a node without peers that its data folder is a copy from before the caller joined. The node then
-// refuses writes for claimLasts.
+// yields.
 func (g *group) acceptClaim(claim *joining.Claim, call peer.Question) bool {
 	n, caller := g.node, call.From
 	if g.Leadership() == nil || !n.hasNoPeers() { // a copy with peers is found out by their refusals instead
@@ -41,12 +36,12 @@ func (g *group) acceptClaim(claim *joining.Claim, call peer.Question) bool {
 		return false
 	}
 
-	accepted := &acceptedClaim{member: caller.Node, noMajority: claim.NoMajority, at: time.Now()}
-	if g.currentClaim() == nil { // claims repeat about every second, so log only the first
+	accepted := &acceptedClaim{member: caller.Node, noMajority: claim.NoMajority}
+	previous := n.claim.Swap(accepted)
+	if previous == nil { // claims repeat about every second, so log only the first
 		n.log.Error("this node runs on an old copy of its data folder, so it refuses writes",
 			"peer", caller.Node, "next", accepted.explain(n.id))
 	}
-	g.claim.Store(accepted)
 	return true
 }
 
@@ -73,23 +68,16 @@ func (g *group) claimSecret() string {
 	return secret.Value
 }
 
-// currentClaim returns the claim to which this node yields, or nil.
-func (g *group) currentClaim() *acceptedClaim {
-	claim := g.claim.Load()
-	if claim == nil || time.Since(claim.at) > claimLasts {
-		return nil
-	}
-	return claim
-}
-
 // explain says why the node with an ID yields, and what to do.
 func (c *acceptedClaim) explain(id string) string {
-	return fmt.Sprintf("Its data folder is from before %s joined. %s", c.member, oldCopyAdvice(id, "here", c.member, c.noMajority))
+	return fmt.Sprintf("Its data folder is from before %s joined. %s "+
+		"To keep this copy as a cluster of its own instead, leave all other nodes stopped, and restart %s.",
+		c.member, oldCopyAdvice(id, "here", c.member, c.noMajority), id)
 }
 
 // checkClaim returns an error while this node yields as an old copy.
 func (g *group) checkClaim() error {
-	claim := g.currentClaim()
+	claim := g.node.claim.Load()
 	if claim == nil {
 		return nil
 	}

@@ -33,7 +33,7 @@ type Proposal struct {
 // What Work builds from a stale view is a guess, which only Apply may refuse. If Work fails there or builds nothing, or if the
 // replica does not know the principal, Propose starts again with a linearizable view.
 func Propose(ctx context.Context, n ReadWriter, p Proposal) (fsm.Result, error) {
-	read := ReadOptions{Level: p.Level, Principal: p.Principal}
+	read := ReadOptions{Level: p.Level, Principal: p.Principal, Strict: true}
 	for try := 1; ; try++ {
 		cmd, opt, err := p.build(ctx, n, read)
 		if err != nil || isEmpty(&cmd) {

@@ -97,7 +97,7 @@ func (story growth) run(t *testing.T) {
 		r.write("n1", r.missing)
 		r.rollBack()
 		if r.copiedAt == 1 {
-			time.Sleep(2 * claimLasts)
+			time.Sleep(10 * time.Second)
 			r.wantYieldsAsOldCopy(r.id)
 		} else {
 			r.wantRefusedStarts()

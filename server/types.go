@@ -32,7 +32,8 @@ type ReadOptions struct {
 	MinRev uint64 // wait until this node has applied this rev; 0: do not wait
 	// Principal is the reader; see fsm.View.As. A cluster with accounts refuses a read without a principal.
 	Principal string
-	// Strict refuses a Linearizable read in a cluster that has met its successor. Without it, such a read reports the level Stale.
+	// Strict refuses a Linearizable read at a node that yields, as an old copy or to a successor.
+	// Without it, such a read reports the level Stale.
 	Strict bool
 }
 

@@ -43,7 +43,7 @@ func (n *Node) Write(ctx context.Context, cmd todo.Command, opt WriteOptions) (f
 func (n *Node) checkCommand(ctx context.Context, cmd *todo.Command, principal string) error {
 	cmd.Accounts = n.hasAccounts()
 	if !cmd.Accounts && principal != "" && cmd.NamesOwner() { // this node may not know the accounts yet
-		v, err := n.Read(ctx, ReadOptions{Level: Linearizable, Principal: fsm.Root})
+		v, err := n.Read(ctx, ReadOptions{Level: Linearizable, Principal: fsm.Root, Strict: true})
 		if err != nil {
 			return err
 		}

@@ -115,6 +115,10 @@ The certificate authority is new, any sign-in provider is removed, and webhooks 
 Everybody should choose a new password: run 'todod user reset NAME' for each person.
 `
 
+// removedOldCopy warns that no member calls a removed node, so nothing makes its old copy yield after a restart.
+const removedOldCopy = "%s runs on an old copy, which may become a second cluster when it restarts. " +
+	"Stop todod on that machine, and either leave it off or run 'todod reset' there.\n"
+
 // removeCommand returns 'todod remove', which removes a member and says what the operator must do next.
 func removeCommand(env func(string) string) *cobra.Command {
 	var conn cli.Connection
@@ -154,6 +158,9 @@ Webhooks for changes are turned off.`,
 			fmt.Fprint(cmd.ErrOrStderr(), cli.Hintf(cmd,
 				"that disk has the DNS token of %s: revoke it at the provider, then run 'sudo todod setup --dns %s' with a new one\n",
 				cli.Safe(dns.Name), cli.Safe(dns.Provider)))
+		}
+		if isOldCopy(before, args[0]) {
+			fmt.Fprintf(cmd.ErrOrStderr(), removedOldCopy, cli.Safe(args[0]))
 		}
 		warnIfTwoVotersRemain(cmd, before, args[0])
 		result := "%s was removed from the cluster"
