@@ -29,7 +29,7 @@ func (a *app) addCommand() *cobra.Command {
 		Use: "add [LIST] TITLE...", Short: "add a to-do",
 		Long: `Adds a to-do. With a default list ('todo config list NAME') all words are the title, and -l names another
 list. Without one the first word is the list. A list is created with its first to-do. At a terminal,
-todo asks before that, and Enter puts all words into the list home.
+todo asks if the name may be a mistake, and Enter puts all words into the list home.
 
 todo understands dates, times, repeats, tags and priorities in the title, and prints what it understood:
 
@@ -349,13 +349,16 @@ func (a *app) askWhereToAdd(
 	if a.list != "" && !cli.Given(cmd.Flag("list")) { // the default list
 		return asTyped, nil
 	}
-	// The name is surely meant as a list if it is from --list, is the home list, or has the form OWNER/LIST.
-	if a.list != "" || asTyped.list == homeList || strings.Contains(asTyped.list, "/") {
-		_, err := a.confirmCreate(ctx, c, cmd, asTyped.list, false)
-		return asTyped, err
-	}
 	if _, _, err := c.List(ctx, asTyped.list, api.ReadOptions{}); !errors.Is(err, api.CodeNotFound) {
 		return asTyped, err
+	}
+
+	// The name is surely meant as a list if it is from --list, is the home list, or has the form OWNER/LIST.
+	if a.list != "" || asTyped.list == homeList || strings.Contains(asTyped.list, "/") {
+		if seesNoList(ctx, c) { // the name cannot be a misspelling of another list
+			return asTyped, nil
+		}
+		return asTyped, askToCreate(ctx, c, cmd, asTyped.list)
 	}
 
 	allAsTitle.list = a.fullListName(ctx, c, homeList)

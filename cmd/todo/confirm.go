@@ -85,7 +85,18 @@ func (a *app) confirmCreate(ctx context.Context, c *api.Client, cmd *cobra.Comma
 	if yes || !interactive(cmd) {
 		return true, nil
 	}
-	return true, askToConfirm(cmd, noSuchList(ctx, c, list)+" Create it?")
+	return true, askToCreate(ctx, c, cmd, list)
+}
+
+// askToCreate returns errDeclined unless the user wants to create the missing list.
+func askToCreate(ctx context.Context, c *api.Client, cmd *cobra.Command, list string) error {
+	return askToConfirm(cmd, noSuchList(ctx, c, list)+" Create it?")
+}
+
+// seesNoList reports whether the user has neither an own nor a shared list. It returns false if the lookup fails.
+func seesNoList(ctx context.Context, c *api.Client) bool {
+	page, _, err := c.Lists(ctx, "", 1, "", api.ReadOptions{})
+	return err == nil && len(page.Lists) == 0 && page.Next == ""
 }
 
 func (a *app) printCreated(cmd *cobra.Command, created bool, list string) {

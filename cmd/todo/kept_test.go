@@ -114,7 +114,7 @@ func TestOfferComesAtOnceIfAllAddressesRefuse(t *testing.T) {
 		must(t, err)
 		h.env["TODO_SERVER"] += "," + stopped.HTTP
 	}
-	h.want("add -l home milk", []string{"y"}, 0, "added home 1")
+	h.want("add -l home milk", nil, 0, "added home 1")
 	h.node.Kill()
 	h.want("add read RFC", enter, 5, "kept: read RFC", "!still trying")
 	h.want("add home tea", enter, 5, "kept: home tea", "!still trying")
