@@ -72,10 +72,6 @@ func shellLines(t *testing.T, path string) (lines []string) {
 // explains the line.
 func TestReadmes(t *testing.T) {
 	needCurl(t)
-	bin, err := programs()
-	if err != nil {
-		t.Fatal(err)
-	}
 	for _, path := range readmes(t) {
 		t.Run(path, func(t *testing.T) {
 			lines := shellLines(t, filepath.Join("../..", path))
@@ -86,15 +82,23 @@ func TestReadmes(t *testing.T) {
 				need.Programs(t, "jq")
 			}
 			t.Parallel()
-			dir := t.TempDir()
-			if err := os.Symlink(bin, filepath.Join(dir, "bin")); err != nil {
-				t.Fatal(err)
-			}
-			env := []string{"HOME=" + dir, "XDG_CONFIG_HOME=", "XDG_STATE_HOME=", "XDG_CACHE_HOME="}
-			addrs := map[string]string{}
-			runLines(t, env, dir, lines, func(text string) string { return withFreeAddrs(t, addrs, unattended.Replace(text)) }, 3*time.Minute)
+			env, dir, moved := newReader(t)
+			runLines(t, env, dir, lines, moved, 3*time.Minute)
 		})
 	}
+}
+
+// newReader returns the environment and the folder of a reader who has built the programs. The function moved gives
+// an example free ports, and replaces its parts that need a person.
+func newReader(t *testing.T) (env []string, dir string, moved func(string) string) {
+	t.Helper()
+	dir = t.TempDir()
+	if err := os.Symlink(filepath.Dir(program(t, "todo")), filepath.Join(dir, "bin")); err != nil {
+		t.Fatal(err)
+	}
+	env = []string{"HOME=" + dir, "XDG_CONFIG_HOME=", "XDG_STATE_HOME=", "XDG_CACHE_HOME="}
+	addrs := map[string]string{}
+	return env, dir, func(text string) string { return withFreeAddrs(t, addrs, unattended.Replace(text)) }
 }
 
 // yearLike2031 returns a year with the calendar of 2031, which the examples use. It is at least two years ahead.
@@ -131,23 +135,33 @@ var makeTargets = map[string]string{
 // runLines runs the lines in one shell, with their addresses moved, and checks what each printed.
 func runLines(t *testing.T, env []string, dir string, lines []string, moved func(string) string, most time.Duration) {
 	t.Helper()
+	r := start(t, env, dir, "bash", "-c", moved(markedScript(lines)))
+	r.wait(most)
+	checkLines(t, r.output(), lines, moved)
+}
+
+// outputComment separates a command from its expected output.
+const outputComment = "    # "
+
+// markedScript returns a script that runs the lines, and marks the output and the exit code of each for checkLine.
+func markedScript(lines []string) string {
 	var script strings.Builder
-	want := map[int]string{}
 	for i, line := range lines {
-		command, says, checked := strings.Cut(line, "    # ")
-		if checked {
-			want[i] = strings.ReplaceAll(says, "|", "\n")
-		}
+		command, _, _ := strings.Cut(line, outputComment)
 		if target, ok := makeTargets[command]; ok {
 			command = target
 		}
 		fmt.Fprintf(&script, "printf '\\n@%d@'\n%s\nprintf '\\n@%d=%%d@' $?\n", i, command, i)
 	}
-	r := start(t, env, dir, "bash", "-c", moved(script.String()))
-	r.wait(most)
-	out := r.output()
+	return script.String()
+}
+
+// checkLines compares the output of a marked script with the comments of its lines.
+func checkLines(t *testing.T, out string, lines []string, moved func(string) string) {
+	t.Helper()
 	for i, line := range lines {
-		checkLine(t, out, i, line, moved(want[i]))
+		_, want, _ := strings.Cut(line, outputComment)
+		checkLine(t, out, i, line, moved(strings.ReplaceAll(want, "|", "\n")))
 	}
 }
 
