@@ -198,6 +198,14 @@ func TestE2ESetupAndJoin_Slow(t *testing.T) {
 	if out, err := m[1].try("todo ls home --server https://10.77.0.2"); err == nil || !strings.Contains(err.Error(), "does not trust") {
 		t.Errorf("without the link: %s, %v", out, err)
 	}
+
+	// A second computer trusts the cluster through ca.pem, or through the used link.
+	token := lineWithPrefix(t, m[2].run("todo token script", ""), "tdd_")
+	script := "env SSL_CERT_FILE=ca.pem TODO_SERVER=https://10.77.0.2 TODO_TOKEN=" + token + " " + program(t, "todo")
+	m[1].run(script+" ls home", "Milk")
+	m[1].run("todo login "+link+" --name ann", "signed in as ann")
+	m[1].run("todo ls home --server https://10.77.0.2", "Milk")
+
 	// The addresses that setup chose survive a restart, and a second setup keeps the accounts.
 	m[0].node.Kill()
 	m[0].start("n1")
