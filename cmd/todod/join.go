@@ -56,11 +56,13 @@ func joinCommand() *cobra.Command {
 	cmd.Flags().BoolVar(&nonVoter, "non-voter", false,
 		"join as a full copy without a vote, whose loss stops nothing; for the second of two machines")
 
-	cmd.RunE = operator.WithClient(&conn, conn.One, func(ctx context.Context, c *api.Client, cmd *cobra.Command, args []string) error {
-		target, err := joinTarget(cmd.InOrStdin(), args)
+	cmd.RunE = operator.WithClient(&conn, conn.One, func(_ context.Context, c *api.Client, cmd *cobra.Command, args []string) error {
+		target, err := joinTarget(cmd, args)
 		if err != nil {
 			return err
 		}
+		ctx, cancel := conn.Bound(cmd.Context()) // --timeout does not count the wait for the token
+		defer cancel()
 
 		var addresses api.Addresses
 		var first api.Cluster // the status before the join, which gives the node a new ID if its own is taken
@@ -75,7 +77,6 @@ func joinCommand() *cobra.Command {
 				return err
 			}
 			defer c.Close()
-			var cancel context.CancelFunc
 			ctx, cancel = conn.Bound(cmd.Context()) // the node may have restarted, so --timeout begins anew
 			defer cancel()
 		}
@@ -174,15 +175,27 @@ func stillJoining(cmd *cobra.Command) error {
 	return &cli.Error{Code: cli.Retry, Err: errors.New(text)}
 }
 
+// joinExamples shows the two forms of 'todod join'.
+const joinExamples = "as in 'todod join todod1-...' on the new machine, " +
+	"or 'todod join 127.0.0.1:5454 --server 127.0.0.1:5455'"
+
 // joinTarget returns the join token or member address that 'todod join' was given, as its argument or else as the first
 // line of stdin.
-func joinTarget(stdin io.Reader, args []string) (to api.JoinAddr, err error) {
+func joinTarget(cmd *cobra.Command, args []string) (to api.JoinAddr, err error) {
 	if len(args) == 0 {
+		stdin := cmd.InOrStdin()
+		if cli.Terminal(stdin) {
+			fmt.Fprint(cmd.ErrOrStderr(), "Paste a join token (todod1-...), or press Enter for examples: ")
+		}
 		line, err := bufio.NewReader(io.LimitReader(stdin, 4096)).ReadString('\n')
 		if err != nil && err != io.EOF {
 			return to, fmt.Errorf("read the token from standard input: %w", err)
 		}
 		args = []string{strings.TrimSpace(line)}
+	}
+
+	if args[0] == "" {
+		return to, cli.UsageError("give a join token or a member's address, %s", joinExamples)
 	}
 	if strings.HasPrefix(args[0], "todod1-") {
 		return api.JoinAddr{Token: args[0]}, nil
