@@ -221,7 +221,7 @@ func assignmentIn(t *todo.Trace, e *todo.Entry) NewsKind {
 	switch {
 	case t.Kind == todo.Add && t.At == e.Created: // a new entry; a moved one was created earlier
 		return NewsAssigned
-	case t.Kind != todo.Patch || t.As != 0: // only an edit assigns; As marks an undo
+	case t.Kind != todo.Patch || t.As != 0: // only an edit assigns; As marks an undo or an imported comment
 		return ""
 	case endsTurn && (assigns || keepsAssignee): // the next turn may go to the same person
 		return NewsTurn

@@ -190,5 +190,5 @@ func (a *app) listAndIDNames(cmd *cobra.Command, args []string, prefix string) (
 		}
 		return names, noFiles
 	}
-	return a.completeIDs(cmd, args[0], prefix), noFiles // the first argument is the list
+	return a.completeIDs(cmd, args[0], prefix), noFiles
 }

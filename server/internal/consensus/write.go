@@ -89,8 +89,8 @@ func (w *write) try(ctx context.Context) (res fsm.Result, err error) {
 	for {
 		leader, waitErr := w.g.awaitLeader(ctx)
 		if waitErr != nil {
-			if err == nil {
-				err = waitErr // the error of an earlier attempt would say more
+			if err == nil { // the error of an earlier attempt would say more
+				err = waitErr
 			}
 			return res, err
 		}
