@@ -19,7 +19,7 @@ var maySleep = regexp.MustCompile(`^(?i)(wait|poll|eventually|bench)`)
 func TestNoSleeping(t *testing.T) {
 	set, packages := token.NewFileSet(), map[string][]*ast.File{}
 	walkFiles(t, func(path string, content []byte) {
-		if strings.HasSuffix(path, "_test.go") {
+		if isTestCode(path) {
 			packages[filepath.Dir(path)] = append(packages[filepath.Dir(path)], parseTest(t, set, path, content))
 		}
 	})

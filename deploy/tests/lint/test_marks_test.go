@@ -61,7 +61,7 @@ func TestSlowTestsHaveATarget(t *testing.T) {
 func TestSeedsHaveOneSource(t *testing.T) {
 	otherSource := regexp.MustCompile(`rapid\.Check\(|"\w+_SEED"`)
 	walkFiles(t, func(path string, content []byte) {
-		if use := otherSource.Find(content); use != nil && strings.HasSuffix(path, "_test.go") {
+		if use := otherSource.Find(content); use != nil && isTestCode(path) {
 			t.Errorf("%s has %s: take the seed from package deploy/testseed", path, use)
 		}
 	})
