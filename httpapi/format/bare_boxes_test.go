@@ -51,6 +51,19 @@ func TestBareCheckBoxesLeaveOtherFilesAlone(t *testing.T) {
 	})
 }
 
+func TestCheckBoxInNotesIsNamed(t *testing.T) {
+	const named = `Book the hotel" went into its notes`
+	checkExamples(t, []example{
+		{"TODO\n[x] Plan\n    [ ] Book the hotel\n[ ] Pack\n", "", `x Plan "[ ] Book the hotel" / Pack`, named},
+		{"- [ ] Plan\n\t[x] Book the hotel\n\t[ ] Pay\n", "", `Plan "[x] Book the hotel\n[ ] Pay"`, named + `.*Pay"`},
+		{"- [ ] Plan\n  - [ ]Book the hotel\n", "", `Plan "- [ ]Book the hotel"`, named},
+
+		// A link and a line of code are ordinary notes.
+		{"- [ ] Plan\n  [x](https://example.org)\n", "", `Plan "[x](https://example.org)"`, ""},
+		{"- [ ] Plan\n  ```\n  [ ] sample\n  ```\n", "", `Plan "[ ] sample"`, ""},
+	})
+}
+
 func TestBareCheckBoxBelowATodoIsANote(t *testing.T) {
 	for _, parent := range []string{"- [ ] Door", "[ ] Door"} {
 		got := importIn(parent + "\n  [x] Buy screws\n")
