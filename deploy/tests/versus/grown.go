@@ -37,6 +37,8 @@ var largePuts = workload{name: "puts of 16 KB", conns: 64}
 type growth struct {
 	keys int
 	puts int // that have replaced their values
+
+	syncDelay time.Duration // added to each sync from the start
 }
 
 func putsAt(state string, conns ...int) (all []workload) {
@@ -125,7 +127,7 @@ func (m match) onNew(ctx context.Context, side side, g growth, measure func(*sto
 
 // open starts a cluster that has this growth, in a new folder within dir.
 func (g growth) open(ctx context.Context, dir string, open opener) (s *store, err error) {
-	s = &store{}
+	s = &store{group: group{syncDelay: g.syncDelay}}
 	if s.dir, err = os.MkdirTemp(dir, "versus-"); err != nil {
 		return nil, fmt.Errorf("make a folder: %w", err)
 	}

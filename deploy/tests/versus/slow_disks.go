@@ -21,6 +21,14 @@ var killedLeaders = []workload{
 	{name: "killed leader, one survivor 400 ms", conns: 1, kills: true, slowNodes: 1, syncDelay: 400 * time.Millisecond},
 }
 
+// slowPuts are the workloads in which all nodes have slow disks.
+var slowPuts = []workload{
+	{name: "puts, each sync 10 ms", conns: 1, syncDelay: 10 * time.Millisecond},
+	{name: "puts, each sync 10 ms", conns: 64, syncDelay: 10 * time.Millisecond},
+	{name: "puts, each sync 50 ms", conns: 1, syncDelay: 50 * time.Millisecond},
+	{name: "puts, each sync 50 ms", conns: 64, syncDelay: 50 * time.Millisecond},
+}
+
 const (
 	// writesBeforeKill is how long the cluster takes writes on its slow disks before the kill.
 	writesBeforeKill = 3 * time.Second
@@ -80,11 +88,26 @@ func (s *store) findLeader(ctx context.Context) (int, error) {
 	return 0, errors.New("the cluster has no leader")
 }
 
+// delayingStrace returns a command of strace that delays each sync. target names a process or a program.
+func delayingStrace(delay time.Duration, target ...string) *exec.Cmd {
+	inject := fmt.Sprint("inject=fsync,fdatasync:delay_exit=", delay.Microseconds())
+	flags := []string{"-f", "-qq", "-o", os.DevNull, "-e", "trace=fsync,fdatasync", "-e", inject}
+	return exec.Command("strace", append(flags, target...)...)
+}
+
+// withSlowSyncs returns a command that runs a node with delayed syncs. Unlike delaySyncs, it slows no other system
+// call. With -D, the command's process is the node itself.
+func withSlowSyncs(node *exec.Cmd, delay time.Duration) *exec.Cmd {
+	traced := delayingStrace(delay, "-D", "--seccomp-bpf")
+	traced.Args = append(traced.Args, node.Args...)
+	traced.Env = node.Env
+	traced.Stderr = node.Stderr
+	return traced
+}
+
 // delaySyncs adds a process of strace that delays each sync of the process pid, and waits until it has attached.
 func (g *group) delaySyncs(ctx context.Context, pid int, delay time.Duration) error {
-	inject := fmt.Sprint("inject=fsync,fdatasync:delay_exit=", delay.Microseconds())
-	strace := exec.Command("strace", "-f", "-qq", "-o", os.DevNull, "-p", strconv.Itoa(pid),
-		"-e", "trace=fsync,fdatasync", "-e", inject)
+	strace := delayingStrace(delay, "-p", strconv.Itoa(pid))
 	strace.Stderr = os.Stderr
 	if err := g.add(strace); err != nil {
 		return err
