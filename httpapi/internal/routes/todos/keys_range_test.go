@@ -1,0 +1,17 @@
+package todos
+
+import (
+	"testing"
+
+	"todod/httpapi/internal/apitest"
+)
+
+// A resumed upload sends only the rest of a text, which must not replace the whole.
+func TestPutOfAPartOfATextIsRefused(t *testing.T) {
+	w := apitest.NewWorld(t)
+	const key = "/v1/lists/bob/keys/k"
+	w.Do("PUT", key, "abcdefghij", "Content-Range: bytes 0-9/10").Want(201, "")
+	w.Do("PUT", key, "ghij", "Content-Range: bytes 6-9/10").Want(400, "")
+	w.Do("PUT", key+"?raw=true", "ghij", "Content-Range: bytes 6-9/10").Want(400, "")
+	w.Do("GET", key, "").Want(200, "").Contains("abcdefghij")
+}
