@@ -87,6 +87,8 @@ type ImportOptions struct {
 	// MediaType is the file's Content-Type, or "". With text/csv, check boxes below a heading such as "Title" are read as a
 	// table of one column, and not as a checklist.
 	MediaType string
+	// FileOrderWins lets Order count only where the dates of the file do not decide. Nodes up to release 0.10.0 ignore it.
+	FileOrderWins bool
 }
 
 // Import imports a file into a list. If format is "", the node detects it. If a node fails, the client resends the file to the
@@ -121,6 +123,9 @@ func (c *Client) importFile(
 	setNonEmpty(req.query, "format", format)
 	setNonEmpty(req.query, "date_order", opt.Order)
 	setNonEmpty(req.query, "tz", opt.TZ)
+	if opt.FileOrderWins {
+		req.header.Set("Prefer", "file-date-order")
+	}
 	if opt.DryRun {
 		req.query.Set("dry_run", "true")
 	}

@@ -21,6 +21,8 @@ type Job struct {
 	Map map[string]string
 	// Split keeps the lists of the file apart. Otherwise their names become tags.
 	Split bool
+	// FileOrderWins says that a given order of day and month counts only where the dates of the file do not decide.
+	FileOrderWins bool
 	// Comments says that the cluster can store comments. Otherwise they go into the notes.
 	Comments bool
 	// Sheets opens an xlsx file. The node supplies it, so that the command-line client does not link a spreadsheet library.
