@@ -79,6 +79,8 @@ func joinCommand() *cobra.Command {
 			defer c.Close()
 			ctx, cancel = conn.Bound(cmd.Context()) // the node may have restarted, so --timeout begins anew
 			defer cancel()
+		} else {
+			cli.RemarkUnused(cmd, "join changes addresses only with a token, and through the admin socket", "proxy", "port")
 		}
 
 		target.NonVoter = nonVoter
@@ -98,6 +100,9 @@ func joinCommand() *cobra.Command {
 // chooseAddresses makes the local node choose the addresses and the ID with which it joins. The node may restart.
 func chooseAddresses(cmd *cobra.Command, conn *cli.Connection, request api.Setup) (api.Addresses, error) {
 	addresses, _, err := setup.Apply(cmd.Context(), conn, request, cmd.ErrOrStderr())
+	if err == nil && !addresses.Restarts {
+		cli.RemarkUnused(cmd, "the node keeps its addresses", "proxy", "port")
+	}
 	host, _ := os.Hostname()
 	if err == nil && addresses.Restarts && addresses.Node == host {
 		// A cloned node may just have taken the host name as its ID. Ask again whether that ID is free.

@@ -39,6 +39,9 @@ If its own machine is to join again, stop the node there, run 'todod reset', and
 	_ = cmd.RegisterFlagCompletionFunc("replace", memberIDs(&conn, env))
 
 	cmd.RunE = operator.WithClient(&conn, conn.Client, func(ctx context.Context, c *api.Client, cmd *cobra.Command, _ []string) error {
+		if request.Nodes == 0 {
+			cli.RemarkUnused(cmd, "a token admits at least one node", "nodes")
+		}
 		token, err := c.MakeToken(ctx, request)
 		if err != nil {
 			return err

@@ -80,11 +80,10 @@ func repeatedValue(cmd *cobra.Command, name string) string {
 // isRepeated reports whether hints repeat a flag of cmd. The next command usually has the same environment, so only the
 // command line counts. A node that starts, joins or is repaired often has an environment of its own, which counts too.
 func isRepeated(cmd *cobra.Command, name string) bool {
-	given := func(name string) bool { return cmd.Flag(name) != nil && Given(cmd.Flag(name)) }
 	switch {
-	case given(name):
+	case Typed(cmd, name):
 		return true
-	case name == "socket" && given("server"), name == "server" && given("socket"): // the command line wins
+	case name == "socket" && Typed(cmd, "server"), name == "server" && Typed(cmd, "socket"): // the command line wins
 		return false
 	}
 	return actsOutsideCluster(cmd) && cmd.Flags().Changed(name)
