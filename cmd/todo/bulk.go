@@ -84,6 +84,9 @@ func (a *app) bulkList(
 	if err != nil {
 		return "", err
 	}
+	if list != a.list && cmd.Flags().Changed("filter") { // without the flag, the caller has resolved the list
+		cli.RemarkUnused(cmd, namesOtherList+list, "list")
+	}
 	hintAtFilter(cmd, flags.filter)
 	a.changedList = a.fullListName(ctx, c, list)
 	return a.changedList, nil

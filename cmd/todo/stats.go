@@ -2,6 +2,7 @@ package main
 
 import (
 	"context"
+	"errors"
 	"io"
 
 	"github.com/spf13/cobra"
@@ -26,6 +27,12 @@ func (a *app) statsCommand() *cobra.Command {
 		if err != nil {
 			return err
 		}
+		if list != "" && len(entries) == 0 {
+			if _, _, err := c.List(ctx, list, opt); errors.Is(err, api.CodeNotFound) {
+				printHint(cmd, "todo: there is no list %q: 'todo lists' shows the names, and 'todo stats' counts all lists", list)
+			}
+		}
+
 		counts := show.Count(entries, a.timeOptions())
 		rows := counts.Rows()
 		return printable[[]string]{

@@ -1,0 +1,106 @@
+package main
+
+import (
+	"regexp"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"todod/cmd/internal/cli"
+)
+
+// checkUnusedFlags runs before each command. It remarks on repeated flags and on an unused --list. It refuses two
+// filters for a change or a feed, because the last filter alone would select too much.
+func (a *app) checkUnusedFlags(cmd *cobra.Command, args []string) error {
+	if err := checkOneFilter(cmd); err != nil {
+		a.noteLastLine(cmd, changedNothing)
+		return err
+	}
+	cli.RemarkRepeated(cmd)
+	if reason := a.whyListIsUnused(cmd, args); reason != "" {
+		cli.RemarkUnused(cmd, reason, "list")
+	}
+	return nil
+}
+
+// checkOneFilter refuses different values of --filter, unless the command only reads.
+func checkOneFilter(cmd *cobra.Command) error {
+	flag := cmd.Flag("filter")
+	onlyReads := cmd.Flag("consistency") != nil
+	if flag == nil || onlyReads || len(cli.LostValues(flag)) == 0 {
+		return nil
+	}
+
+	var terms []string
+	for _, filter := range append(cli.LostValues(flag), flag.Value.String()) {
+		if filter != "" {
+			terms = append(terms, "("+filter+")")
+		}
+	}
+	return cli.UsageError("--filter is given more than once: join the filters, as in --filter %s, or with | for either",
+		quoted(strings.Join(terms, " & ")))
+}
+
+// coversAllLists says why --list does not narrow these commands.
+var coversAllLists = map[string]string{
+	"todo mcp":               "only a token limits an assistant: make one with 'todo token NAME --only LIST'",
+	"todo remind-to":         "a target gets the reminders of all lists: 'todo reminders mute' leaves a list out",
+	"todo reminders retry":   "the reminders of all lists are sent again",
+	"todo reminders remove":  "the target is removed for all lists",
+	"todo reminders at":      settingOfAllLists,
+	"todo reminders default": settingOfAllLists,
+	"todo reminders notices": settingOfAllLists,
+	"todo reminders summary": settingOfAllLists,
+	"todo reminders zone":    settingOfAllLists,
+	"todo news":              "the news are those of all lists",
+	"todo kept discard":      "the kept lines are those of all lists",
+	"todo kept send":         "the kept lines are those of all lists",
+}
+
+const settingOfAllLists = "this setting is for all your lists"
+
+// beginsWithList matches the usage of a command whose first argument is always a list, unlike that of 'todo add'.
+var beginsWithList = regexp.MustCompile(`^\S+ (LIST\b|\[LIST\]$)`)
+
+// whyListIsUnused returns the reason why a command does not use --list, or "" if there is nothing to remark.
+func (a *app) whyListIsUnused(cmd *cobra.Command, args []string) string {
+	name := cmd.Name()
+	all, _ := cmd.Flags().GetBool("all")
+	argIsFilter := (name == "ls" || name == "list") && a.allowsGuessing(cmd) && isFilterWords(args)
+	switch {
+	case name == "export" && all:
+		return "--all exports all your lists"
+	case name == "import" && all, argIsFilter: // the first argument is no list
+		return ""
+	case beginsWithList.MatchString(cmd.Use) && len(args) > 0 && args[0] != a.list:
+		return namesOtherList + args[0]
+	}
+	return coversAllLists[cmd.CommandPath()]
+}
+
+// namesOtherList begins the reason why --list loses to an argument.
+const namesOtherList = "the line names the list "
+
+// isFilterWords reports whether arguments can be a filter, as in 'todo ls today' or 'todo ls done'.
+func isFilterWords(args []string) bool {
+	if len(args) == 0 {
+		return false
+	}
+	_, _, ok := filterOf(args)
+	return ok || args[0] == "done"
+}
+
+// onlyLists returns the lists to which a token, a feed or a webhook is limited: those of --only, or that of a typed
+// --list. The default list does not count.
+func (a *app) onlyLists(cmd *cobra.Command, only []string) ([]string, error) {
+	switch {
+	case !cli.Typed(cmd, "list"):
+		return only, nil
+	case cli.Typed(cmd, "only"):
+		cli.RemarkUnused(cmd, "--only names the lists", "list")
+		return only, nil
+	case a.list == "":
+		return nil, cli.UsageError("--list is empty: name a list, or leave the flag out for all lists")
+	}
+	return []string{a.list}, nil
+}
