@@ -10,7 +10,7 @@ import (
 
 // Watch follows the changes of a list, or of all lists for "". since is the ID of a change or a rev such as
 // Meta.Index; "" starts with the next change. If a node fails, Watch continues at the next one, and every change
-// arrives exactly once.
+// arrives exactly once. Watch also leaves a node that has been unready for about 15 s, if another is ready.
 //
 // It ends with ctx or with an error. CodeGone means that the changes are no longer kept or that a backup was
 // restored: read the lists again, then watch from the Index of that read. CodeUnreachable and similar codes mean that

@@ -25,6 +25,8 @@ type Connection struct {
 	NeedLeader bool
 	// Moved, unless nil, is called when a node could not answer, before the next one is tried.
 	Moved func(node string, err error)
+	// NoneReady is as in api.Options.
+	NoneReady func()
 	// Credentials is the file with the sessions of 'todo login'.
 	Credentials string
 	// Token, unless "", is sent to the nodes of --server in place of those sessions.
@@ -107,6 +109,7 @@ func (c *Connection) Client() (*api.Client, error) {
 		Patience:    c.Timeout,
 		NeedLeader:  c.NeedLeader,
 		Moved:       c.Moved,
+		NoneReady:   c.NoneReady,
 		Tokens:      secrets,
 	})
 	if err != nil {
