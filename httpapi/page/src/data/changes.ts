@@ -14,7 +14,7 @@ import { dbCount, dbDelete, dbDeleteAfter, dbGetAll, dbPut } from "../base/stora
 import { oldValues, same } from "../base/merge.ts";
 import { adoptReminders, withDefaultReminder } from "./default_reminder.ts";
 import { preferences, renameInListOrder } from "./preferences.ts";
-import { connected } from "./stream.ts";
+import { connected, isOutOfDate } from "./stream.ts";
 import { applyEvent, epoch, holdTicked, keyOf, listChanges, mayWrite, putEntry, putList, readWholeList, readLists, setPosition, storedEntries, storedEntry, storedLists, storedPosition } from "./store.ts";
 import type { Entry, Fields, Item, List, Place, Problem, Quick } from "../base/types.ts";
 import { dayAt, zone } from "../base/dates.ts";
@@ -247,10 +247,15 @@ async function followOtherTabs(): Promise<void> {
   void sendQueue();
 }
 
+/** awaitStreamAnswer gives the stream a second to show whether the node is out of date, if changes wait. */
+async function awaitStreamAnswer(): Promise<void> {
+  if (pending().length) await Promise.race([until(() => connected() || isOutOfDate()), sleep(1000)]);
+}
+
 /** resumeQueue loads the changes left by an earlier visit. It sends none before the page knows whether a backup was restored. */
 export async function resumeQueue(known?: Promise<unknown>): Promise<void> {
   await takeUpSaved();
-  void Promise.resolve(known).then(() => ((sending = false), sendQueue()));
+  void Promise.resolve(known).then(awaitStreamAnswer).then(() => ((sending = false), sendQueue()));
   document.addEventListener("visibilitychange", () => document.hidden || followOtherTabs());
   effect(() => void (connected() && followOtherTabs()));
 }
@@ -263,7 +268,8 @@ async function sendQueue(): Promise<void> {
   sending = true;
   for (let c, wasHeld = false; (c = pending()[0]); wasHeld = true) {
     try {
-      await sendOne(c, wasHeld);
+      if (isOutOfDate()) await until(() => !isOutOfDate()); // old data must not decide that a change is dropped
+      else await sendOne(c, wasHeld);
     } catch (error) {
       if (error instanceof Unreachable) await until(connected); // connecting reveals whether a backup was restored meanwhile
       else update(c, { stuck: error instanceof Error ? String(error) : problemText(error) });

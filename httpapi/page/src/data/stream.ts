@@ -3,7 +3,7 @@
 import { effect, signal, until } from "../base/view.ts";
 import { askNodes, attemptTimeout, authHeader, currentNode, outage, raiseMinIndex, renewToken, sleep } from "./client.ts";
 import { steady } from "./steady.ts";
-import type { Item } from "../base/types.ts";
+import type { Item, Problem } from "../base/types.ts";
 
 const idleTimeout = 2000; // ms: a node sends something every second
 const slowIdleTimeout = 15_000; // ms: an older node does so every 10 s
@@ -17,6 +17,17 @@ export interface ChangeEvent {
 
 /** Whether the event stream is open. */
 export const connected = signal(false);
+
+const refusedBy = signal(""); // the origin of a node that has refused the stream since it was last open
+
+/** isOutOfDate reports whether the current node lacks the cluster's data, or has an old copy. Such a node saves nothing. */
+export const isOutOfDate = (): boolean => refusedBy() === currentNode();
+
+/** noteRefusal records a 503 that says that the current node is out of date. */
+async function noteRefusal(origin: string, res: Response): Promise<void> {
+  const problem: Problem | undefined = await res.json().catch(() => undefined);
+  if (problem?.code === "joining" && origin === currentNode() && !connected()) refusedBy.set(origin);
+}
 
 /** When the stream last delivered anything, in ms since 1970; 0 before that. */
 export let lastHeard = 0;
@@ -55,6 +66,7 @@ export function subscribe(subscriber: Subscriber): void {
     const headers = { ...authHeader(), Prefer: "heartbeat=1", ...(subscriber.lastEventId() && { "Last-Event-ID": subscriber.lastEventId() }) };
     const res = await Promise.race([fetch(origin + "/v1/events", { headers, cache: "no-store", credentials: "omit", signal }).catch(() => {}), sleep(attemptTimeout)]);
     if (res?.status === 401) await renewToken();
+    if (res?.status === 503) await noteRefusal(origin, res);
     return res && [200, 400, 410].includes(res.status) ? [origin, res] : undefined;
   };
   /** read follows one stream and reports whether it ended in order. */
@@ -70,6 +82,7 @@ export function subscribe(subscriber: Subscriber): void {
       const resetWatchdog = () => (watchdog = window.setTimeout(() => stop.abort(), res.headers.has("Preference-Applied") ? idleTimeout : slowIdleTimeout));
       resetWatchdog();
       streamNode = origin;
+      refusedBy.set("");
       connected.set(true);
       if (outage() === "offline") outage.set("");
       let event: Record<string, string> = {};

@@ -9,7 +9,7 @@ import { nodeName, outage, signInAt } from "../data/client.ts";
 import { unsentComments } from "../data/comment_counts.ts";
 import { maxEntries } from "../data/row_limit.ts";
 import { currentAt } from "../data/snapshots.ts";
-import { connected } from "../data/stream.ts";
+import { connected, isOutOfDate } from "../data/stream.ts";
 import { isCatchingUp } from "../data/sync.ts";
 import { members, pendingLongerThan } from "./cluster.ts";
 import "./offline_strip.css";
@@ -25,7 +25,8 @@ function warning(): string {
   if (storageError() && waiting + unsentComments()) return storageError();
   const all = members().length;
   if (outage() === "minority") return t.minority({ needed: Math.floor(all / 2) + 1, all });
-  return outage() === "offline" ? t.offline(waiting + unsentComments()) + age() : "";
+  const cannotSave = outage() === "offline" || isOutOfDate();
+  return cannotSave ? t.offline(waiting + unsentComments()) + age() : "";
 }
 
 export function offlineStrip(lacksRows?: () => boolean): HTMLElement {
