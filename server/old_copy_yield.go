@@ -39,7 +39,7 @@ func (g *group) acceptClaim(claim *joining.Claim, call peer.Question) bool {
 	accepted := &acceptedClaim{member: caller.Node, noMajority: claim.NoMajority}
 	previous := n.claim.Swap(accepted)
 	if previous == nil { // claims repeat about every second, so log only the first
-		n.log.Error("this node runs on an old copy of its data folder, so it refuses writes",
+		n.log.Error("this node runs on an old copy of its data folder, so it refuses writes and default reads",
 			"peer", caller.Node, "next", accepted.explain(n.id))
 	}
 	return true

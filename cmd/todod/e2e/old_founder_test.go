@@ -86,12 +86,7 @@ func oldVoterOfPair(t *testing.T, powerCut bool) {
 // imageWithOldWrite adds the to-do "old", and copies the folder of the node during a restart.
 func (n *node) imageWithOldWrite() (image string) {
 	n.add("bob", "old")
-	n.terminate()
-	image = n.t.TempDir()
-	n.copyTo(image)
-	n.start()
-	waitReady(n.t, n)
-	return image
+	return n.takeImage()
 }
 
 func (g *group) joinFounder(id string, flags ...string) *node {
@@ -111,7 +106,7 @@ func (g *group) addNewWrite() {
 // awaitOldCopy returns the status of the node once it says that the member id runs on an old copy.
 func (n *node) awaitOldCopy(id string) (status string) {
 	waitFor(n.t, n.ID+" to name the old copy", func() error {
-		status, _, _ = command(n.t, "status", "--server", n.HTTP)
+		status, _, _ = command(n.t, "status", "--socket", n.socket())
 		if !strings.Contains(status, id+" runs on an old copy") {
 			return errors.New(status)
 		}

@@ -134,7 +134,8 @@ func oldMajorityComesBack(t *testing.T, g *group, best *node) {
 	best.add("ours", "beside them")
 	at := old.leader()
 	at.must(503, "GET", "/v1/lists?consistency=linearizable", "")
-	for _, path := range []string{"/v1/lists", "/v1/lists?consistency=auto", "/v1/backup?consistency=linearizable"} {
+	at.must(503, "GET", "/v1/lists", "")
+	for _, path := range []string{"/v1/export", "/v1/lists?consistency=auto", "/v1/backup?consistency=linearizable"} {
 		if level := at.must(200, "GET", path, "").header.Get("Todod-Consistency"); level != "stale" {
 			t.Errorf("%s in the old cluster is %q", path, level)
 		}

@@ -37,7 +37,7 @@ func readThroughLink(req *web.Request, isFeed bool, read func(*fsm.View, *fsm.Pu
 	h["X-Robots-Tag"] = []string{"noindex"}
 	ctx, cancel := req.TimeoutContext()
 	defer cancel()
-	view, err := req.Server.Node.Read(ctx, server.ReadOptions{Level: server.Linearizable, Principal: fsm.Root})
+	view, err := req.Server.Node.Read(ctx, server.ReadOptions{Level: server.Linearizable, Principal: fsm.Root, Strict: true})
 	if err != nil {
 		return linkUnavailable()
 	}
