@@ -161,6 +161,7 @@ func (s *rollbackStory) mergeFolders(keptID string) {
 	n1, n2 := s.nodes[0], s.join("n2", "--non-voter")
 	s.run("todo add home Both", "")
 	image := n1.takeImage()
+	s.run("todo put app owner n2", "")
 	s.run("todo add home Before", "")
 	s.run("todo ls home --server "+n2.HTTP, "Before")
 	n2.terminate()
@@ -168,6 +169,7 @@ func (s *rollbackStory) mergeFolders(keptID string) {
 	n1.rollBack(image)
 	s.run("todo add home After", "") // it gets the same ID as Before
 	s.run("todo put app color blue", "")
+	s.run("todo put app owner n1", "")
 	n2.start()
 	n1.wantExit(73)
 	if said := n1.LastLines(1); !strings.Contains(said, "exchange the two machines") {
@@ -191,6 +193,7 @@ func (s *rollbackStory) mergeFolders(keptID string) {
 
 	s.bringOver(other)
 	s.run("todo get app color", "blue")
+	s.run("todo get app owner", keptID)
 	listed := s.run("todo ls home", "")
 	for _, title := range []string{"Both", "Before", "After"} {
 		if strings.Count(listed, title) != 1 {
