@@ -23,6 +23,13 @@ import (
 // cannotRun is the exit code for a command that cannot be started. Shells use it for a missing one.
 const cannotRun = 127
 
+const (
+	// lookupPause is the pause between two tries to look up the lock's list.
+	lookupPause = 250 * time.Millisecond
+	// holderTimeout limits how long a message waits for the name of the lock's holder.
+	holderTimeout = 2 * time.Second
+)
+
 // lockCommand returns 'todo lock', which runs a program while it holds a lock in the cluster.
 func (a *app) lockCommand() *cobra.Command {
 	cmd := &cobra.Command{
@@ -31,18 +38,22 @@ func (a *app) lockCommand() *cobra.Command {
 It exits with the command's exit code. The command runs without a shell, and gets the id of the key in TODO_LOCK_ID.
 
 todo renews the key until the command has ended, and forwards signals. If todo dies, the key expires after --ttl.
+After an interruption, todo keeps the lock until the command's children have ended too.
 If the lock is lost, todo ends the command and exits with 4. It sends SIGTERM to the command's process group,
 and SIGKILL after a sixth of --ttl. On Windows it kills the command at once.
 
 The forwarded signals are SIGINT, SIGTERM, SIGHUP, SIGQUIT, SIGUSR1 and SIGUSR2. If a signal ends the command,
 todo exits with 128 plus the signal's number. If todo itself is killed, Linux and FreeBSD kill the command,
 but not its children. On other systems the command goes on without the lock.`,
-		Example: "  todo lock app nightly -- ./backup.sh\n  todo lock app deploy --wait 0 -- sh -c 'make && make install'",
+		Example: "  todo lock app backup -- ./backup.sh\n  todo lock app deploy --wait 0 -- sh -c 'make && make install'",
 		Args:    checkLockWords, ValidArgsFunction: a.listNames,
 		DisableFlagsInUseLine: true, // they would seem to follow the command
 	}
 	ttl := cmd.Flags().String("ttl", "15", "the lock outlasts a dead holder by this `DURATION`, in seconds or as in 2m")
-	cmd.Flags().String("wait", "", "exit with 4 if the lock is still held after `DURATION`; 0 tries once (default: no limit)")
+	cmd.Flags().String("wait", "", "give up if the lock is still held after `DURATION`; 0 tries once (default: no limit)")
+	conflictCode := cmd.Flags().Int("conflict-exit-code", cli.Conflict,
+		"exit with `N` if somebody else still holds the lock after --wait")
+	_ = cmd.RegisterFlagCompletionFunc("conflict-exit-code", cobra.NoFileCompletions)
 	_ = cmd.RegisterFlagCompletionFunc("ttl", cobra.NoFileCompletions)
 	_ = cmd.RegisterFlagCompletionFunc("wait", cobra.NoFileCompletions)
 	cmd.SetFlagErrorFunc(func(cmd *cobra.Command, err error) error {
@@ -50,7 +61,10 @@ but not its children. On other systems the command goes on without the lock.`,
 	})
 
 	cmd.RunE = func(cmd *cobra.Command, args []string) (err error) {
-		r := &lockedRun{cmd: cmd, list: args[0], key: args[1], argv: args[2:]}
+		r := &lockedRun{app: a, cmd: cmd, list: args[0], key: args[1], argv: args[2:], conflictCode: *conflictCode}
+		if r.conflictCode < 0 || r.conflictCode > math.MaxUint8 {
+			return cli.UsageError("--conflict-exit-code must be from 0 to 255")
+		}
 		if r.ttl, err = todo.ParseTTL(*ttl); err != nil {
 			return cli.UsageError("--%w", err)
 		}
@@ -94,13 +108,17 @@ func waitLimit(cmd *cobra.Command) (time.Duration, error) {
 
 // lockedRun is one run of 'todo lock'.
 type lockedRun struct {
-	cmd       *cobra.Command
-	list, key string
-	ttl, wait time.Duration
-	argv      []string // the command with its arguments
+	app          *app
+	cmd          *cobra.Command
+	list, key    string
+	ttl, wait    time.Duration
+	argv         []string // the command with its arguments
+	conflictCode int      // the exit code if somebody else holds the lock
 
-	signals chan os.Signal // for the command
-	started bool           // the lock was taken, and the command's turn has come
+	signals     chan os.Signal // for the command
+	started     bool           // the lock was taken, and the command's turn has come
+	listChecked bool           // checkListOfLock has accepted the list
+	lockID      uint64         // of this run's key, once it has started
 }
 
 // runLocked takes the lock and runs the command. Its error has the exit code.
@@ -129,9 +147,10 @@ func (a *app) runLocked(r *lockedRun) error {
 			return context.Canceled
 		}
 		tries.stopReporting()
-		return r.runCommand(held, id)
+		r.lockID = id
+		return r.runCommand(held)
 	})
-	return r.explain(tries.explain(c, err))
+	return r.explain(c, tries.explain(c, err))
 }
 
 // withLock takes the lock and calls work. The first attempt does not wait, so that a wrong address fails as in any
@@ -140,7 +159,7 @@ func (r *lockedRun) withLock(
 	ctx context.Context, c *api.Client, tries *tries, work func(context.Context, uint64) error,
 ) error {
 	began := time.Now()
-	err := c.TryWithLock(ctx, r.list, r.key, r.ttl, 0, work)
+	err := r.tryFor(ctx, c, 0, work)
 	remaining := r.wait - time.Since(began)
 	if r.started || remaining <= 0 || ctx.Err() != nil { // after r.started, err is about the work, not the lock
 		return err
@@ -150,18 +169,49 @@ func (r *lockedRun) withLock(
 		return err
 	}
 
-	tries.stopReporting()                                   // a long wait is expected from here on
-	if clusterIsBusy || cli.Terminal(r.cmd.ErrOrStderr()) { // a held lock is normal, so only a person is told of it
+	tries.stopReporting() // a long wait is expected from here on
+	if clusterIsBusy {
 		printHint(r.cmd, "todo: waiting for %s: %v", r.key, err)
+	} else if cli.Terminal(r.cmd.ErrOrStderr()) { // a held lock is normal, so only a person is told of it
+		printHint(r.cmd, "todo: waiting for %s: %v%s", r.key, err, r.otherHolder(c))
 	}
-	return c.TryWithLock(ctx, r.list, r.key, r.ttl, remaining, work)
+	return r.tryFor(ctx, c, remaining, work)
+}
+
+// tryFor checks the list's name, takes the lock and calls work. It retries the check and the lock until wait has passed.
+func (r *lockedRun) tryFor(
+	ctx context.Context, c *api.Client, wait time.Duration, work func(context.Context, uint64) error,
+) error {
+	began := time.Now()
+	for !r.listChecked {
+		err := r.app.checkListOfLock(ctx, c, r.cmd, r.list)
+		mayRetry := cli.Code(err) == cli.Retry && time.Since(began) < wait
+		if err == nil {
+			r.listChecked = true
+		} else if !mayRetry || !cli.Sleep(ctx, lookupPause) {
+			return err
+		}
+	}
+	return c.TryWithLock(ctx, r.list, r.key, r.ttl, wait-time.Since(began), work)
+}
+
+// otherHolder returns the end of a message, such as " (locked by shed, process 4711)". It returns "" if no other holder
+// is known. It shows no other value, because the key may hold a secret.
+func (r *lockedRun) otherHolder(c *api.Client) string {
+	ctx, cancel := context.WithTimeout(r.cmd.Context(), holderTimeout)
+	defer cancel()
+	e, _, err := c.GetKey(ctx, r.list, r.key, api.ReadOptions{})
+	if err != nil || e.ID == r.lockID || !strings.HasPrefix(e.Notes, "locked by ") {
+		return ""
+	}
+	return fmt.Sprintf(" (%.300s)", e.Notes)
 }
 
 // runCommand runs the user's program, and stops it when lockCtx ends. If the program fails, the error has its exit
 // code.
-func (r *lockedRun) runCommand(lockCtx context.Context, lockID uint64) error {
+func (r *lockedRun) runCommand(lockCtx context.Context) error {
 	child := exec.Command(r.argv[0], r.argv[1:]...)
-	child.Env = append(os.Environ(), fmt.Sprint("TODO_LOCK_ID=", lockID))
+	child.Env = append(os.Environ(), fmt.Sprint("TODO_LOCK_ID=", r.lockID))
 	child.Stdin, child.Stdout, child.Stderr = os.Stdin, os.Stdout, os.Stderr
 
 	// A lost lock cancels the context a third of the TTL before the key can expire. The child gets half of that to exit.
@@ -191,15 +241,17 @@ func (r *lockedRun) startError(err error) error {
 }
 
 // explain gives the errors of a lock their advice and their exit code.
-func (r *lockedRun) explain(err error) error {
+func (r *lockedRun) explain(c *api.Client, err error) error {
 	switch {
 	case !r.started && len(r.signals) > 0: // a signal has ended the wait for the lock
 		return errors.New("interrupted, so the command was not run")
 	case errors.Is(err, api.ErrLockLost):
 		reason, _, _ := strings.Cut(err.Error(), "\n") // the command's error follows
-		err = fmt.Errorf("%s; check whether the command has finished its work", reason)
+		err = fmt.Errorf("%s%s; check whether the command has finished its work", reason, r.otherHolder(c))
 	case errors.Is(err, api.ErrLockHeld):
-		err = fmt.Errorf("%w, so the command was not run: try again later, or give a longer --wait", err)
+		err = fmt.Errorf("%w%s, so the command was not run: try again later, or give a longer --wait",
+			err, r.otherHolder(c))
+		return &cli.Error{Code: r.conflictCode, Err: err}
 	case errors.Is(err, api.ErrLockPermanent): // the key has no TTL, so it never expires
 		advice := cli.Hintf(r.cmd, "use another key, or delete it with 'todo rm %s key:%s'",
 			cli.ShellWord(r.list), cli.ShellWord(r.key))

@@ -111,7 +111,6 @@ func TestInterruptedJobKeepsTheLock(t *testing.T) {
 	})
 
 	l.run("a zombie does not count", func(l lockLab) {
-		need.Programs(l.t, "setsid")
 		// A parent leaves the group, and never collects its child.
 		parent, _ := l.scriptFile(`sleep 600 & echo parent $$; exec setsid sleep 600`)
 		s := l.lock("", parent+" & wait")

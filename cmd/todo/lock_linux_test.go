@@ -5,6 +5,7 @@ import (
 	"strconv"
 	"syscall"
 	"testing"
+	"time"
 
 	"todod/cmd/localnode"
 	"todod/deploy/need"
@@ -47,6 +48,18 @@ func TestLock(t *testing.T) {
 
 		l.atTerminal(refused.waitFor(`'(todo rm .* --server .*)'`)).wantExit(0, "")
 		l.lock("--wait 0", "echo WORKING").wantExit(0, "WORKING")
+	})
+
+	l.run("the chosen exit code is only for another holder", func(l lockLab) {
+		_, err := l.client.PutValue(l.ctx, "app", l.t.Name(), "secret", api.WriteOptions{TTL: time.Hour})
+		must(l.t, err)
+		l.lock("--wait 0 --conflict-exit-code 0", "echo WORKING").wantExit(0, `^todo: somebody else holds the lock, `)
+		l.lock("--wait 10ms --conflict-exit-code 75", "echo WORKING").wantExit(75, `^todo: somebody else`)
+
+		_, err = l.client.PutValue(l.ctx, "app", l.t.Name(), "permanent", api.WriteOptions{})
+		must(l.t, err)
+		l.lock("--wait 0 --conflict-exit-code 0", "echo WORKING").wantExit(4, `^todo: the key has no ttl`)
+		l.lock("--conflict-exit-code 256", "echo WORKING").wantExit(2, `must be from 0 to 255`)
 	})
 
 	l.run("Ctrl-C ends the command and returns the terminal", func(l lockLab) {

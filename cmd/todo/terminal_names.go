@@ -7,7 +7,6 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"todod/cmd/internal/cli"
 	"todod/httpapi/api"
 )
 
@@ -31,7 +30,7 @@ func isList(ctx context.Context, c *api.Client, name string) bool {
 
 // fullListName returns the full name of a list that the user typed. A shared list of that very name beats one with other capitals.
 func (a *app) fullListName(ctx context.Context, c *api.Client, list string) string {
-	if list != "" && !strings.Contains(list, "/") && (a.Token != "" || len(cli.LoadCredentials(a.Credentials)) > 0) {
+	if a.mayMeanSharedList(list) {
 		list = onlyOtherList(ctx, c, list, sharedAs(list))
 	}
 	return a.resolveCase(ctx, c, list)
