@@ -20,7 +20,7 @@ import (
 const (
 	// kept is how long a step can be undone. It matches the nodes' default retention of changes.
 	kept = 24 * time.Hour
-	// maxSteps limits the file to a few hundred kilobytes.
+	// maxSteps limits the file to a few hundred kilobytes. Heartbeats and other steps are counted apart.
 	maxSteps = 1000
 	// epochTimeout limits how long a finished change waits for its epoch.
 	epochTimeout = 3 * time.Second
@@ -40,6 +40,10 @@ type Step struct {
 
 	Lists   []string `json:"lists,omitempty"`   // all lists of an import of several
 	Created []string `json:"created,omitempty"` // those that it created; undo deletes them if they are empty
+
+	// Heartbeat marks a script's put with a lifetime. Such puts repeat, so they never displace other steps.
+	Heartbeat bool   `json:"heartbeat,omitempty"`
+	NewValue  string `json:"new_value,omitempty"` // the Hash of the value, if a put with a lifetime created its key
 }
 
 // Journal is the file with the steps, newest first. Several programs may use it at the same time.
@@ -47,6 +51,8 @@ type Journal struct {
 	File    string // "" disables the journal
 	Cluster string // undo and redo use only this cluster's steps
 	Now     func() time.Time
+
+	ForScript bool // undo and redo take heartbeats too
 }
 
 // ErrNothing means that there is no step to undo or redo.
@@ -64,10 +70,15 @@ func (j Journal) Steps() []Step {
 	return slices.DeleteFunc(all, func(s Step) bool { return j.Now().Sub(s.At) > kept })
 }
 
-// Add records a change and clears the redo history.
+// Add records a change and clears the redo history. A heartbeat clears only that of other heartbeats.
 func (j Journal) Add(s Step) error {
 	return j.update(func(all []Step) []Step {
-		all = slices.DeleteFunc(all, func(old Step) bool { return old.Cluster == j.Cluster && len(old.Undone) > 0 })
+		all = slices.DeleteFunc(all, func(old Step) bool {
+			if s.Heartbeat && !old.Heartbeat {
+				return false
+			}
+			return old.Cluster == j.Cluster && len(old.Undone) > 0
+		})
 		s.Cluster, s.At = j.Cluster, j.Now().UTC()
 		return slices.Insert(all, 0, s)
 	})
@@ -105,7 +116,7 @@ func (j Journal) Undo(ctx context.Context, c *api.Client, list string, opt api.W
 			return s, api.BatchResult{}, errors.Join(fmt.Errorf("%q cannot be undone", s.What), j.skip(s))
 		}
 
-		res, newRevs, remaining, err := undoRevs(ctx, c, s.Revs, opt)
+		res, newRevs, remaining, err := undoStep(ctx, c, s, opt)
 		newRevs = append(slices.Clone(s.Made), newRevs...) // with those of an interrupted undo
 		if len(remaining) == 0 {                           // last, delete the lists that an import created
 			newRevs = append(newRevs, deleteEmpty(ctx, c, s.Created)...)
@@ -185,6 +196,9 @@ func (j Journal) steps(ctx context.Context, c *api.Client, list string) ([]Step,
 			all = all[:i]
 		}
 	}
+	if !j.ForScript {
+		all = slices.DeleteFunc(all, func(s Step) bool { return s.Heartbeat })
+	}
 	return slices.DeleteFunc(all, func(s Step) bool { return list != "" && s.List != list && !slices.Contains(s.Lists, list) }), nil
 }
 
@@ -248,7 +262,7 @@ func (j Journal) update(change func([]Step) []Step) error {
 	}
 	defer lock.Close()
 	all := change(j.Steps())
-	content, err := json.Marshal(all[:min(len(all), maxSteps)])
+	content, err := json.Marshal(newest(all))
 	if err != nil {
 		return err
 	}
@@ -257,6 +271,15 @@ func (j Journal) update(change func([]Step) []Step) error {
 		return err
 	}
 	return os.Rename(tmp, j.File)
+}
+
+// newest returns the first maxSteps heartbeats and the first maxSteps other steps, in their order.
+func newest(all []Step) []Step {
+	counts := map[bool]int{} // by Step.Heartbeat
+	return slices.DeleteFunc(all, func(s Step) bool {
+		counts[s.Heartbeat]++
+		return counts[s.Heartbeat] > maxSteps
+	})
 }
 
 // Lock creates the folder of a file, and waits until no other process or caller holds the file's lock. Close releases it.

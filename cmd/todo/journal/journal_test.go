@@ -2,7 +2,9 @@ package journal
 
 import (
 	"fmt"
+	"maps"
 	"path/filepath"
+	"slices"
 	"sync"
 	"testing"
 	"time"
@@ -37,5 +39,26 @@ func TestStepsExpire(t *testing.T) {
 	j.Now = func() time.Time { return time.Now().Add(25 * time.Hour) }
 	if steps := j.Steps(); len(steps) != 0 {
 		t.Errorf("after a day: got %v, want no steps", steps)
+	}
+}
+
+// In a full journal, a heartbeat replaces only the oldest heartbeat.
+func TestHeartbeatsDisplaceNoOtherStep(t *testing.T) {
+	j := newJournal(t)
+	heartbeats := slices.Repeat([]Step{{What: "put", Heartbeat: true, At: j.Now()}}, maxSteps)
+	others := slices.Repeat([]Step{{What: "rm", At: j.Now()}}, maxSteps)
+	if err := j.update(func([]Step) []Step { return slices.Concat(heartbeats, others) }); err != nil {
+		t.Fatal(err)
+	}
+	if err := j.Add(Step{What: "new put", Heartbeat: true}); err != nil {
+		t.Fatal(err)
+	}
+
+	got := map[string]int{}
+	for _, s := range j.Steps() {
+		got[s.What]++
+	}
+	if want := map[string]int{"new put": 1, "put": maxSteps - 1, "rm": maxSteps}; !maps.Equal(got, want) {
+		t.Errorf("the journal has the steps %v, want %v", got, want)
 	}
 }
