@@ -2,6 +2,9 @@ package main
 
 import (
 	"errors"
+	"fmt"
+	"os"
+	"regexp"
 	"strconv"
 	"syscall"
 	"testing"
@@ -23,11 +26,14 @@ func TestLock(t *testing.T) {
 	l.run("a loser runs nothing", func(l lockLab) {
 		holder := l.lock("", "echo held; read line; exit 7")
 		holder.waitFor("held")
-		l.lock("--wait 0", "echo WORKING").wantExit(4, `^todo: somebody else holds the lock.*\n$`)
+		host, err := os.Hostname()
+		must(l.t, err)
+		who := regexp.QuoteMeta(fmt.Sprintf("(locked by %s, process %d)", host, holder.Cmd.Process.Pid))
+		l.lock("--wait 0", "echo WORKING").wantExit(4, `^todo: somebody else holds the lock `+who+`.*\n$`)
 		l.lock("--wait 200ms", "echo WORKING").wantExit(4, `^todo: somebody else holds the lock.*\n$`)
 
 		impatient := l.atTerminal("exec todo lock app $KEY -- true")
-		impatient.waitFor("waiting for")
+		impatient.waitFor("waiting for.*" + who)
 		impatient.send(ctrlC)
 		impatient.waitFor("interrupted, so the command was not run")
 		impatient.wantExit(1, "")
@@ -61,6 +67,17 @@ func TestLock(t *testing.T) {
 		l.lock("--wait 0 --conflict-exit-code 0", "echo WORKING").wantExit(4, `^todo: the key has no ttl`)
 		l.lock("--conflict-exit-code 256", "echo WORKING").wantExit(2, `must be from 0 to 255`)
 	})
+
+	for name, edit := range map[string]string{
+		"ticked":    "todo done app key:$KEY",
+		"tagged":    "todo edit app key:$KEY --tag odd",
+		"commented": "todo comment app key:$KEY Whose",
+	} {
+		l.run("a "+name+" key goes to the trash", func(l lockLab) {
+			l.lock("--conflict-exit-code 0", edit).wantExit(4, "the lock was lost")
+			l.lock("--wait 0", "todo trash app").wantExit(0, l.t.Name())
+		})
+	}
 
 	l.run("Ctrl-C ends the command and returns the terminal", func(l lockLab) {
 		s := l.atTerminal(`todo lock app $KEY -- sh -c 'echo held; exec sleep 600'; echo "code $?"; read a; echo "got $a"`)
