@@ -38,13 +38,16 @@ func (a *app) lockCommand() *cobra.Command {
 It exits with the command's exit code. The command runs without a shell, and gets the id of the key in TODO_LOCK_ID.
 
 todo renews the key until the command has ended, and forwards signals. If todo dies, the key expires after --ttl.
-After an interruption, todo keeps the lock until the command's children have ended too.
 If the lock is lost, todo ends the command and exits with 4. It sends SIGTERM to the command's process group,
 and SIGKILL after a sixth of --ttl. On Windows it kills the command at once.
 
 The forwarded signals are SIGINT, SIGTERM, SIGHUP, SIGQUIT, SIGUSR1 and SIGUSR2. If a signal ends the command,
 todo exits with 128 plus the signal's number. If todo itself is killed, Linux and FreeBSD kill the command,
-but not its children. On other systems the command goes on without the lock.`,
+but not its children. On other systems the command goes on without the lock.
+
+After SIGINT or SIGTERM, or if a signal has ended the command, todo keeps the lock until the process group is empty.
+Processes that outlive the command get one SIGTERM, and have no time limit. Another SIGINT or SIGTERM,
+a second or more later, kills them. After a normal exit they keep running without the lock.`,
 		Example: "  todo lock app backup -- ./backup.sh\n  todo lock app deploy --wait 0 -- sh -c 'make && make install'",
 		Args:    checkLockWords, ValidArgsFunction: a.listNames,
 		DisableFlagsInUseLine: true, // they would seem to follow the command

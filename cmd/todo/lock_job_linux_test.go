@@ -90,6 +90,19 @@ func TestInterruptedJobKeepsTheLock(t *testing.T) {
 		})
 	}
 
+	// Some shells wait for their child after Ctrl-C, and others do not.
+	l.run("Ctrl-C with a slow child", func(l lockLab) {
+		child, finish := l.scriptFile(`trap "" TERM; trap "echo cleaning" INT; echo held; gate`)
+		s := l.atTerminal("exec todo lock app $KEY -- sh -c '" + child + "; exit 130'")
+		s.waitFor("held")
+		s.send(ctrlC)
+		s.waitFor("cleaning")
+		l.lock("--wait 0", "echo WORKING").wantExit(4, "somebody else holds the lock")
+		finish()
+		s.wantExit(130, "")
+		l.wantReleased()
+	})
+
 	l.run("only a later Ctrl-C kills the group", func(l lockLab) {
 		child, _ := l.slowChild()
 		s := l.atTerminal("exec todo lock app $KEY -- sh -c '" + child + " & wait'")
