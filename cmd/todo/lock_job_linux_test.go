@@ -22,9 +22,9 @@ const waitsForOthers = "waiting for the command's other processes"
 // scriptFile writes a script, and returns the line that runs it. In the script, the command gate waits for openGate.
 func (l lockLab) scriptFile(script string) (line string, openGate func()) {
 	file := filepath.Join(l.t.TempDir(), "script")
-	const gate = `gate() { until [ -e "$0.open" ]; do sleep 0.1; done; }; `
+	const gate = `gate() { while [ -e "$0" ]; do sleep 0.1; done; }; ` // so no script outlives its test
 	must(l.t, os.WriteFile(file, []byte(gate+script), 0o600))
-	return "sh " + file, func() { must(l.t, os.WriteFile(file+".open", nil, 0o600)) }
+	return "sh " + file, func() { must(l.t, os.Remove(file)) }
 }
 
 // slowChild returns the line of a program that cleans up after SIGTERM, until finish is called.
@@ -138,9 +138,10 @@ func TestInterruptedJobKeepsTheLock(t *testing.T) {
 	})
 
 	l.run("a normal exit spares a daemon", func(l lockLab) {
-		daemon, openGate := l.scriptFile("gate; echo alive")
+		daemon, openGate := l.scriptFile("echo started; gate; echo alive")
 		s := l.lock("", daemon+" & exit 130")
-		s.wantExit(130, "^$")
+		s.waitFor("started")
+		s.wantExit(130, `^started\n$`)
 		l.wantReleased()
 		openGate()
 		s.waitFor("alive")

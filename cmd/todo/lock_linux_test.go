@@ -74,7 +74,7 @@ func TestLock(t *testing.T) {
 		"commented": "todo comment app key:$KEY Whose",
 	} {
 		l.run("a "+name+" key goes to the trash", func(l lockLab) {
-			l.lock("--conflict-exit-code 0", edit).wantExit(4, "the lock was lost")
+			l.lock("", edit).wantExit(4, "the lock was lost")
 			l.lock("--wait 0", "todo trash app").wantExit(0, l.t.Name())
 		})
 	}
@@ -139,7 +139,7 @@ func TestLockOfAPausedHolder_Slow(t *testing.T) {
 		return err
 	}
 
-	paused := l.lock("--ttl 3", script)
+	paused := l.lock("--ttl 3 --conflict-exit-code 0", script)
 	paused.waitFor("id ")
 	paused.Signal(syscall.SIGSTOP)
 	next := l.lock("", script)

@@ -275,10 +275,14 @@ func (j Journal) update(change func([]Step) []Step) error {
 
 // newest returns the first maxSteps heartbeats and the first maxSteps other steps, in their order.
 func newest(all []Step) []Step {
-	counts := map[bool]int{} // by Step.Heartbeat
+	var heartbeats, others int
 	return slices.DeleteFunc(all, func(s Step) bool {
-		counts[s.Heartbeat]++
-		return counts[s.Heartbeat] > maxSteps
+		if s.Heartbeat {
+			heartbeats++
+			return heartbeats > maxSteps
+		}
+		others++
+		return others > maxSteps
 	})
 }
 
