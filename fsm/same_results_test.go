@@ -16,8 +16,8 @@ import (
 )
 
 const (
-	comparedCommit  = "82b9d151" // release 0.9.0
-	comparedVersion = 6          // its highest cluster version
+	comparedCommit  = "06bdd87a" // release 0.10.0
+	comparedVersion = 7          // its highest cluster version
 )
 
 // TestSameResultsAsRelease applies random logs with a release and with this code. It compares the results and hashes

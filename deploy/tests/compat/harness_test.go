@@ -36,17 +36,20 @@ const (
 	format4 release = "f42f5bcc"
 	format5 release = "775bee64"
 	format6 release = "c0264993"
+	format7 release = "06bdd87a" // 0.10.0
 	current release = "current"
 
 	// These releases have format 6 too.
 	release070 release = "6aa9681c"
 	release080 release = "83b66288"
-	latest     release = "82b9d151" // 0.9.0
+	release090 release = "82b9d151"
+
+	latest = format7
 )
 
 var (
 	// formats has the first release of each format, at the index of its cluster version.
-	formats  = []release{format0, format1, format2, format3, format4, format5, format6}
+	formats  = []release{format0, format1, format2, format3, format4, format5, format6, format7}
 	releases = selectReleases()
 	// clusterReleases can share a cluster with this checkout, which format 0 cannot.
 	clusterReleases = slices.DeleteFunc(slices.Clone(releases), func(r release) bool { return r == format0 })
@@ -59,9 +62,9 @@ var (
 // one with a lower cluster version.
 func selectReleases() []release {
 	if os.Getenv("ALL_RELEASES") == "" {
-		return []release{format5, latest}
+		return []release{release090, latest}
 	}
-	return append(slices.Clone(formats), release070, release080, latest)
+	return slices.Insert(slices.Clone(formats), int(format7.version()), release070, release080, release090)
 }
 
 // skipWithout skips a test if this run leaves out its release.
@@ -80,7 +83,7 @@ const (
 
 // version returns the highest cluster version of a release since format 1.
 func (r release) version() uint64 {
-	if r == release070 || r == release080 || r == latest {
+	if r == release070 || r == release080 || r == release090 {
 		return format6.version()
 	}
 	return uint64(slices.Index(formats, r))

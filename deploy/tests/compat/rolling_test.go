@@ -19,6 +19,7 @@ import (
 	"time"
 
 	"todod/cmd/localnode"
+	"todod/deploy/need"
 	"todod/httpapi/api"
 )
 
@@ -235,6 +236,43 @@ func TestRollingUpgrade(t *testing.T) {
 			rollingUpgrade(t, old)
 		})
 	}
+}
+
+// With syncs of 20 ms, a new leader sends its entries ahead, also to old followers. Each node leads after its upgrade,
+// and again after it has gone back.
+func TestRollingUpgradeOnSlowDisks(t *testing.T) {
+	t.Parallel()
+	need.Programs(t, "strace")
+	u := &upgrade{t: t, nodes: start(t, latest, 3, "--mark-interval", "1s")}
+	u.ann = u.addPerson("ann")
+	u.bob = u.addPerson("bob")
+	u.bob.todo(latest, "add home First", "share home ann")
+	for _, n := range u.nodes {
+		delaySyncs(t, n)
+	}
+	stop := u.startLoad()
+	defer stop()
+
+	for _, next := range []release{current, latest} {
+		for _, n := range u.nodes {
+			restart(t, n, next)
+			delaySyncs(t, n)
+			u.lead(n)
+			u.settle(latest.version())
+		}
+	}
+	stop()
+	u.wantAllWrites()
+}
+
+// delaySyncs makes each sync of a node take 20 ms longer, until its process ends.
+func delaySyncs(t *testing.T, n *localnode.Node) {
+	t.Helper()
+	undo, err := localnode.Tamper(t.Context(), n, "delay_exit=20ms")
+	if err != nil {
+		need.Skip(t, need.Root(), err)
+	}
+	t.Cleanup(undo)
 }
 
 func rollingUpgrade(t *testing.T, old release) {

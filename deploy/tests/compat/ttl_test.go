@@ -28,7 +28,7 @@ func (p *person) wantStatus(want int, n *localnode.Node, method, path, body stri
 // Beside 0.9.0, no node stores a value without its lifetime. After the upgrade the same put works, and its key ends.
 func TestLifetimeIsRefusedBesideAnOlderNode(t *testing.T) {
 	t.Parallel()
-	p, nodes := newPerson(t), start(t, latest, 2)
+	p, nodes := newPerson(t), start(t, release090, 2)
 	upgraded, old := nodes[0], nodes[1]
 	restart(t, upgraded, current)
 	const batch = `{"commands":[{"op":"put","list":"app","key":"token","value":"up","ttl":60}]}`
@@ -61,17 +61,17 @@ func TestLifetimeIsRefusedBesideAnOlderNode(t *testing.T) {
 
 func TestOlderReleaseRestoresABackupUntilALifetimeIsUsed(t *testing.T) {
 	t.Parallel()
-	p, from, to := newPerson(t), start(t, current, 1)[0], start(t, latest, 1)[0]
+	p, from, to := newPerson(t), start(t, current, 1)[0], start(t, release090, 1)[0]
 	p.todo(current, "config server "+from.HTTP, "put app token permanent")
 	p.use(current, from, "home")
 	want := p.everything(from)
 
 	p.run(0, current, "todod", "backup", "unused.backup", "--server", from.HTTP)
-	p.run(0, latest, "todod", "restore", "unused.backup", "--server", to.HTTP)
+	p.run(0, release090, "todod", "restore", "unused.backup", "--server", to.HTTP)
 	p.wantEverything(to, want, true)
 
 	p.todo(current, "put app token brief --ttl 1h")
 	p.run(0, current, "todod", "backup", "used.backup", "--server", from.HTTP)
-	wantIn(t, p.run(1, latest, "todod", "restore", "used.backup", "--server", to.HTTP), "version 7")
+	wantIn(t, p.run(1, release090, "todod", "restore", "used.backup", "--server", to.HTTP), "version 7")
 	p.wantEverything(to, want, true)
 }
