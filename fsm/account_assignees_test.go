@@ -10,40 +10,14 @@ import (
 	"todod/fsm/todo"
 )
 
-func choreOp(list, title, assignee string, rotation ...string) todo.Op {
-	op := addReminderOp(list, title)
-	op.Fields.More.Repeat, op.Fields.More.Assignee, op.Fields.More.Rotation = "FREQ=DAILY", assignee, rotation
-	return op
-}
-
-// entryFor returns an entry as a person sees it.
-func (n *node) entryFor(name, list string, id uint64) todo.Entry {
-	n.tb.Helper()
-	v := n.view()
-	defer v.Close()
-	v.As(hashOf(name), testTime+n.elapsed)
-	e, ok := v.Entry(list, id)
-	if !ok {
-		n.tb.Fatalf("%s does not see entry %d of %s", name, id, list)
-	}
-	return e
-}
-
-// tick returns the command with which a person completes a repeating entry.
-func (n *node) tick(name, list string, id uint64, next string) *Command {
-	op := patchDone(list, id)
-	op.At, op.Next = n.entryFor(name, list, id).Rev, &todo.Next{Date: next, Repeat: "FREQ=DAILY"}
-	return as(name, op)
-}
-
 func goldenTurns(n *node) {
 	n.addPeople("ida", "jon")
 	chore := choreOp("chores", "Bins", "ida", "ida", "jon")
 	chore.Fields.More.Section = "Outside"
 	n.do(as("ida", shareOp("chores", "jon", todo.Write)), keyed(as("ida", chore), "the key of a chore"), as("jon", choreOp("ida/chores", "refused", "nobody")))
-	rev := n.do(n.tick("jon", "ida/chores", 1, "2023-11-16"))[0].Rev
+	rev := n.do(n.tickCommand("jon", "ida/chores", 1, "2023-11-16"))[0].Rev
 	n.do(as("ida", todo.Op{Kind: todo.Undo, Rev: rev}))
-	n.do(n.tick("ida", "chores", 1, "2023-11-16"))
+	n.do(n.tickCommand("ida", "chores", 1, "2023-11-16"))
 }
 
 func TestTurnsSurviveCrashAndRestore(t *testing.T) {
@@ -52,7 +26,7 @@ func TestTurnsSurviveCrashAndRestore(t *testing.T) {
 	b := n.backup()
 	n.crash()
 	other := newCurrentNode(t)
-	if code := other.restore(Root, b); code != todo.OK {
+	if code := other.restoreAs(Root, b); code != todo.OK {
 		t.Fatalf("restore: code %d", code)
 	}
 	other.signInAgain("ida")
@@ -63,7 +37,7 @@ func TestTurnsSurviveCrashAndRestore(t *testing.T) {
 		if got := n.activityFor("ida", "chores", 2); got != "ida 3 1, ida 3 1, jon 3 1, ida 1 1" {
 			t.Errorf("the activity is %s", got)
 		}
-		if got := n.do(n.tick("ida", "chores", 1, "2023-11-17"))[0].Items[0].Entry.More.Assignee; got != "ida" {
+		if got := n.do(n.tickCommand("ida", "chores", 1, "2023-11-17"))[0].Items[0].Entry.More.Assignee; got != "ida" {
 			t.Errorf("the turn went to %q, want ida", got)
 		}
 		n.flushAndCheck()
@@ -129,10 +103,10 @@ func TestRemindersGoToAssignee(t *testing.T) {
 	ring := func(what, want string) {
 		t.Helper()
 		for _, m := range n.outbox() {
-			n.do(deliveryCommand(&m, Delivered, 0))
+			n.do(deliveryCommand(&m, Delivered, noRetry))
 		}
 		n.elapsed += 2 * minute
-		n.fire(n.elapsed, "home", 1, 2, 3)
+		n.fireAt(n.elapsed, "home", 1, 2, 3)
 		var got []string
 		for _, m := range n.outbox() {
 			v := n.view()

@@ -29,10 +29,10 @@ func TestInheritedListsStayOutOfAnAdminsViews(t *testing.T) {
 	n.account(hashOf("ann"), SetPerson{Person{ID: idOf("eve"), Role: Dismissed}})
 	n.account(hashOf("ann"), Target{ID: "chosen", Kind: "webhook"}, ChooseChanges{Target: "chosen", On: true, Lists: []string{"eve/mine"}}, ChooseChanges{Target: "ann", On: true})
 	n.addToken("token", "ann", "eve/mine")
-	n.send(0)
+	n.sendAfter(0)
 	since := n.want(todo.OK, as("ann", shareOp("eve/mine", "bob", todo.Write))).Rev
 	n.do(as("bob", addOp("eve/mine", "b")), as("bob", commentOp("eve/mine", 2, "@ann")))
-	n.wantSent(pastWindow, "")
+	n.wantSentAfter(pastWindow, "")
 	if got := n.followedTitles("ann", "", 0) + n.hookTitles(HookID{Target: "ann"}) + n.newsOf("ann"); got != "" {
 		t.Errorf("her events, webhook and news have %q", got)
 	}
@@ -44,7 +44,7 @@ func TestInheritedListsStayOutOfAnAdminsViews(t *testing.T) {
 	}
 	n.want(todo.OK, as("ann", shareOp("eve/mine", "ann", todo.Read)))
 	n.do(as("bob", addOp("eve/mine", "c")), as("bob", commentOp("eve/mine", 3, "now @ann")))
-	n.wantSent(pastWindow, "ann: bob comment c in eve/mine")
+	n.wantSentAfter(pastWindow, "ann: bob comment c in eve/mine")
 	if events, hook := n.followedTitles("ann", "", since), n.hookTitles(HookID{Target: "ann"}); events != "cc" || hook != "cc" || n.newsOf("ann") == "" {
 		t.Errorf("after the share: events %q, webhook %q, news %q", events, hook, n.newsOf("ann"))
 	}

@@ -1,22 +1,17 @@
 package fsm
 
 import (
-	"strings"
 	"testing"
 	"time"
 
 	"todod/fsm/todo"
 )
 
-func named(person, name string) SetDisplayName {
-	return SetDisplayName{Person: idOf(person), Name: name, Key: strings.ToLower(name)}
-}
-
 func goldenProfiles(n *node) {
 	n.addPeople("pia")
-	n.account(Root, addPerson("pat", 0), addPerson("pam", 0), named("pam", "Pam P."))
+	n.account(Root, addPerson("pat", defaultRole), addPerson("pam", defaultRole), setDisplayName("pam", "Pam P."))
 	n.account("", SetDisplayName{Person: idOf("pat"), Name: "Pat P.", Key: "pat p.", Link: hashOf("link of pat")})
-	n.account(hashOf("pia"), named("pia", "Pat P."), named("pia", "Pia P."), Target{ID: "pia", Kind: "push", Address: "https://example.org"},
+	n.account(hashOf("pia"), setDisplayName("pia", "Pat P."), setDisplayName("pia", "Pia P."), Target{ID: "pia", Kind: "push", Address: "https://example.org"},
 		Preference{NewsSeen, "2018-12-19T09:00:00Z"})
 }
 
@@ -30,7 +25,7 @@ func TestDisplayNameRights(t *testing.T) {
 	t.Parallel()
 	n := newCurrentNode(t)
 	n.addPeople("ann", "bob", "tom")
-	n.account(hashOf("ann"), addPerson("eve", 0), SetPerson{Person{ID: idOf("tom"), Link: hashOf("reset"), LinkEnd: 1000}})
+	n.account(hashOf("ann"), addPerson("eve", defaultRole), SetPerson{Person{ID: idOf("tom"), Link: hashOf("reset"), LinkEnd: 1000}})
 	n.account(hashOf("bob"), SignIn{Credential: Credential{Hash: hashOf("token"), Person: idOf("bob"), Token: true}})
 	withLink := func(set SetDisplayName, link string) SetDisplayName { set.Link = hashOf(link); return set }
 	for i, c := range []struct {
@@ -38,20 +33,20 @@ func TestDisplayNameRights(t *testing.T) {
 		set  SetDisplayName
 		want todo.Code
 	}{
-		{hashOf("bob"), named("bob", "Robert"), todo.OK},
-		{hashOf("bob"), named("bob", "ROBERT"), todo.OK},
-		{hashOf("bob"), named("ann", "Annie"), Forbidden},
-		{hashOf("token"), named("bob", "Rob"), Forbidden},
-		{"", named("bob", "Rob"), Forbidden},
-		{hashOf("ann"), named("ann", "Robert"), DisplayNameKnown},
-		{hashOf("ann"), named("ann", "Bob"), DisplayNameKnown},
-		{hashOf("ann"), named("ann", "ANN"), todo.OK},
-		{hashOf("ann"), named("nobody", "Nemo"), NoPerson},
-		{"", withLink(named("eve", "Evie"), "link of eve"), todo.OK},
-		{"", withLink(named("bob", "Bobby"), "link of eve"), LinkInvalid},
-		{"", withLink(named("tom", "Tommy"), "reset"), Forbidden},
-		{hashOf("ann"), named("bob", ""), todo.OK},
-		{hashOf("ann"), named("ann", "Robert"), todo.OK},
+		{hashOf("bob"), setDisplayName("bob", "Robert"), todo.OK},
+		{hashOf("bob"), setDisplayName("bob", "ROBERT"), todo.OK},
+		{hashOf("bob"), setDisplayName("ann", "Annie"), Forbidden},
+		{hashOf("token"), setDisplayName("bob", "Rob"), Forbidden},
+		{"", setDisplayName("bob", "Rob"), Forbidden},
+		{hashOf("ann"), setDisplayName("ann", "Robert"), DisplayNameKnown},
+		{hashOf("ann"), setDisplayName("ann", "Bob"), DisplayNameKnown},
+		{hashOf("ann"), setDisplayName("ann", "ANN"), todo.OK},
+		{hashOf("ann"), setDisplayName("nobody", "Nemo"), NoPerson},
+		{"", withLink(setDisplayName("eve", "Evie"), "link of eve"), todo.OK},
+		{"", withLink(setDisplayName("bob", "Bobby"), "link of eve"), LinkInvalid},
+		{"", withLink(setDisplayName("tom", "Tommy"), "reset"), Forbidden},
+		{hashOf("ann"), setDisplayName("bob", ""), todo.OK},
+		{hashOf("ann"), setDisplayName("ann", "Robert"), todo.OK},
 	} {
 		if got := n.account(c.by, c.set); got != c.want {
 			t.Errorf("step %d, %+v: got code %d, want %d", i, c.set, got, c.want)
@@ -64,7 +59,7 @@ func TestUpgradeFindsWhoNeverSignedIn(t *testing.T) {
 	n := newNode(t)
 	n.do(versionCommand(2))
 	n.addPeople("ann", "bob", "tom")
-	n.account(hashOf("ann"), addPerson("eve", 0), addPerson("sam", 0), SetPerson{Person{ID: idOf("sam"), Role: Dismissed}},
+	n.account(hashOf("ann"), addPerson("eve", defaultRole), addPerson("sam", defaultRole), SetPerson{Person{ID: idOf("sam"), Role: Dismissed}},
 		SetPerson{Person{ID: idOf("tom"), Link: hashOf("reset"), LinkEnd: 1000}})
 	if n.keysOf(string(tabProfile)) != nil {
 		t.Fatal("version 2 has profiles")
@@ -81,9 +76,9 @@ func TestRestoreKeepsTheProfilesOfTheCluster(t *testing.T) {
 	t.Parallel()
 	n, empty := newCurrentNode(t), newCurrentNode(t)
 	n.addPeople("ann")
-	n.account(hashOf("ann"), named("ann", "Annie"), addPerson("eve", 0))
+	n.account(hashOf("ann"), setDisplayName("ann", "Annie"), addPerson("eve", defaultRole))
 	backup := n.backup()
-	n.account(hashOf("ann"), named("ann", ""))
+	n.account(hashOf("ann"), setDisplayName("ann", ""))
 	n.account("", SignIn{Credential: Credential{Hash: hashOf("eve")}, Link: hashOf("link of eve"), Password: "p"})
 	n.restoreFrom(backup)
 	if ann, eve := n.profileOf("ann"), n.profileOf("eve"); ann != (Profile{Stage: Newcomer}) || eve.Stage != Newcomer {
@@ -97,11 +92,11 @@ func TestRestoreKeepsTheProfilesOfTheCluster(t *testing.T) {
 
 func TestMessagesHaveThePresentDisplayNames(t *testing.T) {
 	n := newFamily(t)
-	n.do(as("ann", addOp("l", "bins")), as("ann", assignTo("l", 1, "bob")))
-	n.account(hashOf("ann"), named("ann", "Ann M."))
+	n.do(as("ann", addOp("l", "bins")), as("ann", assignOp("l", 1, "bob")))
+	n.account(hashOf("ann"), setDisplayName("ann", "Ann M."))
 	v := n.view()
 	defer v.Close()
-	_, sent := v.Deliverable(&n.waiting("bob")[0], time.UnixMilli(testTime+n.elapsed))
+	_, sent := v.Deliverable(&n.waitingFor("bob")[0], time.UnixMilli(testTime+n.elapsed))
 	if len(sent.DisplayNames) != 1 || sent.DisplayNames[sent.Notices[0].By] != "Ann M." {
 		t.Errorf("got the names %v for %+v, want Ann's alone", sent.DisplayNames, sent.Notices)
 	}
@@ -111,8 +106,8 @@ func TestMessagesHaveNoDisplayNameThatARestoreMadeAmbiguous(t *testing.T) {
 	t.Parallel()
 	other, n := newCurrentNode(t), newCurrentNode(t)
 	other.addPeople("bob", "eve")
-	other.account(hashOf("bob"), named("bob", "Ann"))
-	other.account(hashOf("eve"), named("eve", "Evie"))
+	other.account(hashOf("bob"), setDisplayName("bob", "Ann"))
+	other.account(hashOf("eve"), setDisplayName("eve", "Evie"))
 	n.addPeople("ann")
 	n.restoreFrom(other.backup())
 	v := n.view()

@@ -13,14 +13,7 @@ func goldenRights(n *node) {
 	n.addToken("of gus", "gus")
 	n.addToken("for l", "gus", "hal/l")
 	n.account(hashOf("of gus"), Target{ID: "t", Kind: "webhook", Address: "https://example.org"}, Preference{TimeZone, "Europe/Berlin"})
-	n.do(as("hal", renameOp("l", "m")), as("hal", shareOp("m", "gus", todo.NoRight)))
-}
-
-func (n *node) addToken(secret, person string, lists ...string) {
-	n.tb.Helper()
-	if code := n.account(hashOf(person), SignIn{Credential: Credential{Hash: hashOf(secret), Person: idOf(person), Token: true, Lists: lists}}); code != todo.OK {
-		n.tb.Fatalf("make a token: code %d", code)
-	}
+	n.do(as("hal", renameListOp("l", "m")), as("hal", shareOp("m", "gus", todo.NoRight)))
 }
 
 // A restore keeps the lower right to a list that the cluster still has, under whatever name. It names the other shares.
@@ -34,13 +27,13 @@ func TestRestoreRaisesNoRight(t *testing.T) {
 	b := n.backup()
 	n.elapsed += 10
 	for _, op := range []todo.Op{shareOp("withdrawn", "bob", todo.NoRight), shareOp("lowered", "bob", todo.Read), shareOp("raised", "bob", todo.Write),
-		renameOp("renamed", "m"), shareOp("m", "bob", todo.NoRight), shareOp("renamed", "bob", todo.Write),
+		renameListOp("renamed", "m"), shareOp("m", "bob", todo.NoRight), shareOp("renamed", "bob", todo.Write),
 		shareOp("trashed", "bob", todo.NoRight), deleteListOp("trashed"), {Kind: todo.PurgeList, List: "purged"}, deleteListOp("diary"), addOp("diary", "new")} {
 		n.do(as("ann", op))
 	}
 	n.addToken("token", "ann", "m", "diary")
 	n.account(Root, SetPerson{Person{ID: idOf("eve"), Role: Dismissed}})
-	n.stage(b)
+	n.stageBackup(b)
 	n.do(restoreCommand(b, 99))
 	if got := n.listsFor("bob", "") + "; " + n.listsFor("token", ""); got != "ann/lowered ann/purged ann/raised ann/same; renamed" {
 		t.Errorf("Bob and the token have the lists %s", got)
@@ -103,7 +96,7 @@ func TestMovesDoNotFollowReusedNames(t *testing.T) {
 		{Kind: todo.Move, List: "p", ID: 1, To: "l"}, deleteListOp("l"), shareOp("l", "bob", todo.Write)} {
 		n.do(as("ann", op))
 	}
-	if res := n.do(as("bob", patchDone("ann/s", 1)))[0]; res.Code != todo.NoEntry || len(res.Items) > 0 {
+	if res := n.do(as("bob", doneOp("ann/s", 1)))[0]; res.Code != todo.NoEntry || len(res.Items) > 0 {
 		t.Errorf("a write gets %+v", res)
 	}
 	v := n.view()

@@ -8,11 +8,6 @@ import (
 	"todod/fsm/todo"
 )
 
-func token(name string, c Credential) SignIn {
-	c.Hash, c.Person, c.Token = hashOf(name), idOf(c.Person), true
-	return SignIn{Credential: c}
-}
-
 // A sequence of steps checks the rights to change accounts.
 // A one-time link is refused when it is used again, or after a dismissal.
 func TestAccountCommandPermissions(t *testing.T) {
@@ -33,14 +28,14 @@ func TestAccountCommandPermissions(t *testing.T) {
 		{"", addPerson("bob", Plain), Forbidden},
 		{"", SignIn{Credential: Credential{Hash: hashOf("ann")}, Link: hashOf("link of ann"), Password: "p"}, ok},
 		{"", SignIn{Credential: Credential{Hash: hashOf("again")}, Link: hashOf("link of ann"), Password: "q"}, LinkInvalid},
-		{"ann", addPerson("bob", 0), ok},
-		{"ann", addPerson("ann", 0), ok}, // the same ID: a reset
-		{"ann", addPerson("eve", 0), SignedOut},
-		{Root, addPerson("eve", 0), ok},
+		{"ann", addPerson("bob", defaultRole), ok},
+		{"ann", addPerson("ann", defaultRole), ok}, // the same ID: a reset
+		{"ann", addPerson("eve", defaultRole), SignedOut},
+		{Root, addPerson("eve", defaultRole), ok},
 		{"", SignIn{Credential: Credential{Hash: hashOf("ann")}, Link: hashOf("link of ann"), Password: "p"}, ok},
 		{"", SignIn{Credential: Credential{Hash: hashOf("bob")}, Link: hashOf("link of bob"), Password: "b", Name: "ann"}, PersonKnown},
 		{"", SignIn{Credential: Credential{Hash: hashOf("bob")}, Link: hashOf("link of bob"), Password: "b", Name: "rob"}, ok},
-		{"bob", addPerson("dan", 0), Forbidden},
+		{"bob", addPerson("dan", defaultRole), Forbidden},
 		{"bob", SetPerson{Person{ID: idOf("bob"), Role: Admin}}, Forbidden},
 		{"bob", link(self("bob"), "own link"), Forbidden},
 		{"bob", SetPerson{Person{ID: idOf("eve"), Name: "x"}}, Forbidden},
@@ -53,10 +48,10 @@ func TestAccountCommandPermissions(t *testing.T) {
 		{"", SignIn{Credential: Credential{Hash: hashOf("bob 2"), Person: idOf("bob")}, Password: "b"}, ok},
 		{"", SignIn{Credential: Credential{Hash: hashOf("bob 3"), Person: idOf("bob")}}, SignedOut},
 		{"ann", SignIn{Credential: Credential{Hash: hashOf("bob 3"), Person: idOf("bob")}}, Forbidden},
-		{"bob", token("token", Credential{Person: "bob"}), ok},
-		{"bob", token("other token", Credential{Person: "bob"}), ok},
-		{"bob", token("no such list", Credential{Person: "bob", Lists: []string{"eve/x"}}), todo.NoList},
-		{"token", token("third", Credential{Person: "bob"}), Forbidden},
+		{"bob", createToken("token", Credential{Person: "bob"}), ok},
+		{"bob", createToken("other token", Credential{Person: "bob"}), ok},
+		{"bob", createToken("no such list", Credential{Person: "bob", Lists: []string{"eve/x"}}), todo.NoList},
+		{"token", createToken("third", Credential{Person: "bob"}), Forbidden},
 		{"token", SetPerson{Person{ID: idOf("bob"), Name: "x"}}, Forbidden},
 		{"token", SignOut{Hash: hashOf("other token")}, Forbidden},
 		{"token", SignOut{Person: idOf("bob")}, Forbidden},
@@ -97,7 +92,7 @@ func TestAccountCommandPermissions(t *testing.T) {
 func TestCredentialsAndLinksExpire(t *testing.T) {
 	n := newNode(t)
 	n.addPeople("ann")
-	n.account(hashOf("ann"), token("an hour", Credential{Person: "ann", End: 3600_000}), token("idle", Credential{Person: "ann", Idle: 180 * dayMS}), addPerson("bob", 0))
+	n.account(hashOf("ann"), createToken("an hour", Credential{Person: "ann", End: 3600_000}), createToken("idle", Credential{Person: "ann", Idle: 180 * dayMS}), addPerson("bob", defaultRole))
 	valid := func(name string) bool {
 		v := n.view()
 		defer v.Close()
@@ -137,7 +132,7 @@ func TestCredentialsAndLinksExpire(t *testing.T) {
 func TestWritesRenewTokens(t *testing.T) {
 	n := newNode(t)
 	n.addPeople("ann")
-	n.account(hashOf("ann"), token("phone", Credential{Person: "ann", Idle: 2 * dayMS}))
+	n.account(hashOf("ann"), createToken("phone", Credential{Person: "ann", Idle: 2 * dayMS}))
 	for day := range 5 {
 		n.elapsed = int64(day) * dayMS * 3 / 2
 		if code := n.do(as("phone", addOp("a", "x")))[0].Code; code != todo.OK {
@@ -156,7 +151,7 @@ func TestTokenScopes(t *testing.T) {
 	n := newNode(t)
 	n.addPeople("ann", "bob")
 	n.do(as("ann", addOp("a", "1")), as("ann", addOp("b", "2")), as("bob", addOp("c", "3")), as("bob", shareOp("c", "ann", todo.Write)))
-	n.account(hashOf("ann"), token("reads", Credential{Person: "ann", ReadOnly: true}), token("some", Credential{Person: "ann", Lists: []string{"a", "bob/c"}}))
+	n.account(hashOf("ann"), createToken("reads", Credential{Person: "ann", ReadOnly: true}), createToken("some", Credential{Person: "ann", Lists: []string{"a", "bob/c"}}))
 	for _, c := range []struct {
 		who  string
 		op   todo.Op
@@ -194,12 +189,12 @@ func TestChangesHideUnreadableLists(t *testing.T) {
 	n := newCurrentNode(t)
 	n.addPeople("ann", "bob")
 	n.do(as("ann", shareOp("open", "bob", todo.Write)), as("ann", addOp("open", "a"), addOp("diary", "secret")), as("ann", todo.Op{Kind: todo.Move, List: "open", ID: 1, To: "diary"}),
-		as("ann", todo.Op{Kind: todo.Copy, List: "diary", ID: 2, To: "open"}), as("bob", patchDone("ann/open", 2)), as("ann", shareOp("open", "bob", todo.Read)))
-	if res := n.do(as("bob", patchDone("ann/open", 1)))[0]; res.Code != Forbidden {
+		as("ann", todo.Op{Kind: todo.Copy, List: "diary", ID: 2, To: "open"}), as("bob", doneOp("ann/open", 2)), as("ann", shareOp("open", "bob", todo.Read)))
+	if res := n.do(as("bob", doneOp("ann/open", 1)))[0]; res.Code != Forbidden {
 		t.Errorf("a patch by a reader gave %+v, want Forbidden", res)
 	}
 	n.do(as("ann", shareOp("open", "bob", todo.Write)))
-	if res := n.do(as("bob", patchDone("ann/open", 1)))[0]; res.Code != todo.NoEntry || len(res.Items) > 0 {
+	if res := n.do(as("bob", doneOp("ann/open", 1)))[0]; res.Code != todo.NoEntry || len(res.Items) > 0 {
 		t.Errorf("an entry that moved to a private list: %+v", res)
 	}
 	n.do(as("ann", shareOp("open", "bob", todo.NoRight)), as("ann", addOp("open", "later")))
@@ -246,7 +241,7 @@ func TestHistoryRecordsCreator(t *testing.T) {
 		return todo.Op{Kind: kind, List: from, ID: id, To: to}
 	}
 	for _, c := range []*Command{
-		as("ann", shareOp("a", "bob", todo.Write)), as("ann", addOp("a", "2")), as("bob", addOp("ann/a", "3"), patchDone("ann/a", 3)), as("ann", titleOp("a", 3, "x")),
+		as("ann", shareOp("a", "bob", todo.Write)), as("ann", addOp("a", "2")), as("bob", addOp("ann/a", "3"), doneOp("ann/a", 3)), as("ann", titleOp("a", 3, "x")),
 		as("bob", move(todo.Copy, "ann/a", 2, "ann/a")), as("bob", move(todo.Move, "ann/a", 2, "b")), as("bob", move(todo.Move, "ann/a", 3, "b")),
 		as("bob", addOp("ann/a", "5"), move(todo.Move, "ann/a", 5, "b")), as("bob", move(todo.Copy, "b", 2, "ann/a")), as("bob", deleteOp("b", 1)),
 	} {

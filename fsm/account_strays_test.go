@@ -86,7 +86,7 @@ func TestStagingDropsStrayShares(t *testing.T) {
 	if staged, _ := io.ReadAll(file); !bytes.Equal(staged, clean) {
 		t.Errorf("staged %q, want %q", staged, clean)
 	}
-	n.want(todo.OK, restoreCommand(clean, 9))
+	n.want(todo.OK, restoreCommand(clean, restoredEpoch))
 	if n.titles("home") != "bins" || n.shareRows() != nil {
 		t.Errorf("restored %q and the rows %q", n.titles("home"), n.shareRows())
 	}
@@ -98,7 +98,7 @@ func TestStagingDropsStrayShares(t *testing.T) {
 // One batch deletes a list and fills a new one of that name. The rise counts such a list from before.
 func TestEveryListHasAPayer(t *testing.T) {
 	for _, version := range []uint64{2, 3, 4} {
-		for _, frees := range []todo.Op{deleteListOp("shop"), renameOp("shop", "old")} {
+		for _, frees := range []todo.Op{deleteListOp("shop"), renameListOp("shop", "old")} {
 			n := newNode(t)
 			n.do(versionCommand(version))
 			n.addPeople("ann", "bob")

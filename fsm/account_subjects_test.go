@@ -24,7 +24,7 @@ func viaProvider(subject, link string) SubjectSignIn {
 
 func goldenSubjects(n *node) {
 	n.addPeople("ola")
-	n.account(Root, testProvider, addPerson("oli", 0), addPerson("oda", 0))
+	n.account(Root, testProvider, addPerson("oli", defaultRole), addPerson("oda", defaultRole))
 	n.account("", viaProvider("1", "oli"), viaProvider("1", "oda"), viaProvider("2", "oda"), viaProvider("1", ""), viaProvider("3", ""))
 	n.account(hashOf("via 1"), SetSubject{}, SetSubject{Subject: subjectOf("1"), Password: "p"}, SetSubject{})
 	n.account(hashOf("ola"), SetSubject{Subject: subjectOf("2")}, SetSubject{Subject: subjectOf("3"), Name: "ola at home"})
@@ -41,7 +41,7 @@ func TestSubjectRules(t *testing.T) {
 	t.Parallel()
 	n := newCurrentNode(t)
 	n.addPeople("ann", "bob")
-	n.account(hashOf("ann"), addPerson("eve", 0), addPerson("tom", 0))
+	n.account(hashOf("ann"), addPerson("eve", defaultRole), addPerson("tom", defaultRole))
 	n.account(hashOf("bob"), SignIn{Credential: Credential{Hash: hashOf("token"), Person: idOf("bob"), Token: true}})
 	otherIssuer := viaProvider("e", "")
 	otherIssuer.Subject.Issuer = "https://other.example.org"
@@ -102,7 +102,7 @@ func TestEndedInvitationLinksNobody(t *testing.T) {
 	t.Parallel()
 	n := newCurrentNode(t)
 	n.addPeople("ann")
-	eve := addPerson("eve", 0)
+	eve := addPerson("eve", defaultRole)
 	n.account(Root, testProvider, eve)
 	n.elapsed += eve.LinkEnd + 1000
 	if got := n.account("", viaProvider("e", "eve")); got != LinkInvalid || n.subjectID("eve") != "" {

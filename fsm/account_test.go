@@ -1,92 +1,12 @@
 package fsm
 
 import (
-	"strings"
 	"testing"
 
 	"todod/fsm/todo"
 )
 
 // In these tests the person NAME has the ID idOf(NAME), and their session the secret NAME.
-
-func idOf(name string) string { return strings.ToUpper(name) + strings.Repeat("A", idSize-len(name)) }
-
-func hashOf(secret string) string { return HashSecret(secret) }
-
-func addPerson(name string, role Role) SetPerson {
-	return SetPerson{Person{ID: idOf(name), Name: name, Role: role, Link: hashOf("link of " + name), LinkEnd: 1000}}
-}
-
-// account applies commands on accounts and returns the code of the last one.
-func (n *node) account(principal string, cmds ...AccountCommand) (code todo.Code) {
-	n.tb.Helper()
-	for _, cmd := range cmds {
-		c := cmd.Command(principal)
-		code = n.do(&c)[0].Code
-	}
-	return code
-}
-
-// addPeople gives the node accounts with sessions. The first one is an admin.
-func (n *node) addPeople(names ...string) {
-	n.tb.Helper()
-	for _, name := range names {
-		if code := n.account(Root, addPerson(name, 0)); code != todo.OK {
-			n.tb.Fatalf("add %s: got code %d, want OK", name, code)
-		}
-		if code := n.account("", SignIn{Credential: Credential{Hash: hashOf(name)}, Link: hashOf("link of " + name), Password: "password of " + name}); code != todo.OK {
-			n.tb.Fatalf("sign in with the link of %s: got code %d, want OK", name, code)
-		}
-	}
-}
-
-// as returns a command of a person.
-func as(name string, ops ...todo.Op) *Command {
-	c := todoCommand(ops...)
-	c.Principal = hashOf(name)
-	return c
-}
-
-func shareOp(list, with string, may todo.Right) todo.Op {
-	return todo.Op{Kind: todo.Share, List: list, To: with, May: may}
-}
-
-// titlesFor returns the titles of a list as a person sees it, "-" if they do not see the list.
-func (n *node) titlesFor(name, list string) string {
-	n.tb.Helper()
-	v := n.view()
-	defer v.Close()
-	if !v.As(hashOf(name), testTime+n.elapsed) {
-		return "signed out"
-	}
-	if _, ok := v.List(list); !ok {
-		return "-"
-	}
-	page, _ := v.Entries(list, Query{Limit: 10})
-	titles := make([]string, len(page))
-	for i := range page {
-		titles[i] = page[i].Title
-	}
-	return strings.Join(titles, " ")
-}
-
-// listsFor returns the lists that a person sees, in pages of one.
-func (n *node) listsFor(name, prefix string) string {
-	n.tb.Helper()
-	v := n.view()
-	defer v.Close()
-	v.As(hashOf(name), testTime+n.elapsed)
-	var names []string
-	for last, more := "", true; more; {
-		var page []todo.List
-		page, more = v.Lists(prefix, last, 1)
-		for _, l := range page {
-			names = append(names, l.Name)
-			last = l.Name
-		}
-	}
-	return strings.Join(names, " ")
-}
 
 // Each right allows exactly the expected operations.
 func TestRights(t *testing.T) {
@@ -104,7 +24,7 @@ func TestRights(t *testing.T) {
 		op                 func(of string) todo.Op // of: the prefix of Ann's list names
 		ann, bob, eve, dan todo.Code
 	}{
-		{"patch", func(of string) todo.Op { return patchDone(of+"shopping", 1) }, ok, ok, Forbidden, no},
+		{"patch", func(of string) todo.Op { return doneOp(of+"shopping", 1) }, ok, ok, Forbidden, no},
 		{"arrange", func(of string) todo.Op {
 			return todo.Op{Kind: todo.Arrange, List: of + "shopping", ID: 1, Where: todo.Where{Rel: todo.Last}}
 		}, ok, ok, Forbidden, no},

@@ -9,14 +9,6 @@ import (
 	"todod/fsm/todo"
 )
 
-func (n *node) restore(principal string, file []byte) todo.Code {
-	n.tb.Helper()
-	n.stage(file)
-	c := restoreCommand(file, 9)
-	c.Principal = principal
-	return n.do(c)[0].Code
-}
-
 // nodeWithAccounts is a node with the lists of three people.
 func nodeWithAccounts(t *testing.T) *node {
 	n := newNode(t)
@@ -47,11 +39,6 @@ func (n *node) describePeople() (all string) {
 	return all
 }
 
-// signInAgain creates a new session for a person with their password.
-func (n *node) signInAgain(name string) todo.Code {
-	return n.account("", SignIn{Credential: Credential{Hash: hashOf(name), Person: idOf(name)}, Password: "password of " + name})
-}
-
 // A backup alone is enough to build a cluster with the same people on new machines.
 func TestRestoreAccountsInNewCluster(t *testing.T) {
 	file := nodeWithAccounts(t).backup()
@@ -61,7 +48,7 @@ func TestRestoreAccountsInNewCluster(t *testing.T) {
 		}
 	}
 	n := newNode(t)
-	if code := n.restore("", file); code != todo.OK {
+	if code := n.restoreAs("", file); code != todo.OK {
 		t.Fatalf("the restore in a new cluster gave code %d, want OK", code)
 	}
 	if got, want := n.describePeople(), "ann:admin:password of ann bob:member:password of bob eve:member:password of eve "; got != want {
@@ -100,7 +87,7 @@ func TestRestoreKeepsAccounts(t *testing.T) {
 	n.account(hashOf("bob"), Preference{"lists", "changed"})
 	before := n.describePeople()
 	for who, want := range map[string]todo.Code{"nobody": SignedOut, "bob": Forbidden, "ann": todo.OK} {
-		if code := n.restore(hashOf(who), file); code != want {
+		if code := n.restoreAs(hashOf(who), file); code != want {
 			t.Errorf("a restore by %s: got %d, want %d", who, code, want)
 		}
 	}
@@ -126,7 +113,7 @@ func TestRestoreRenamesPeople(t *testing.T) {
 	add.ID = idOf("zoe")
 	n.account("", add, SignIn{Credential: Credential{Hash: hashOf("other ann")}, Link: add.Link, Password: "of the other ann"})
 	n.do(as("other ann", addOp("mine", "x")))
-	if code := n.restore(hashOf("other ann"), file); code != todo.OK {
+	if code := n.restoreAs(hashOf("other ann"), file); code != todo.OK {
 		t.Fatalf("the restore by the other ann gave code %d, want OK", code)
 	}
 	if got, want := n.describePeople(), "ann:admin:of the other ann ann-2:admin:password of ann bob:member:password of bob eve:member:password of eve "; got != want {
@@ -160,7 +147,7 @@ func TestRestoreKeepsAuditLogBounded(t *testing.T) {
 	n.account("", namesake)
 	note := Note{AuditBackup, ""}.Command(Root)
 	n.do(slices.Repeat([]*Command{&note}, maxAudit)...)
-	if code := n.restore(Root, nodeWithAccounts(t).backup()); code != todo.OK {
+	if code := n.restoreAs(Root, nodeWithAccounts(t).backup()); code != todo.OK {
 		t.Fatalf("restore: got code %d, want OK", code)
 	}
 	n.do(&note)

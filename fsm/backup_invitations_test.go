@@ -37,7 +37,7 @@ func TestInvitationYieldsToTheBackup(t *testing.T) {
 			n := newNode(t)
 			n.do(versionCommand(c.version))
 			c.prepare(n)
-			if code := n.restore(Root, file); code != todo.OK {
+			if code := n.restoreAs(Root, file); code != todo.OK {
 				t.Fatalf("the restore gave code %d, want OK", code)
 			}
 			v := n.view()

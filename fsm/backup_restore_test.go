@@ -1,14 +1,11 @@
 package fsm
 
 import (
-	"bufio"
 	"bytes"
 	"context"
-	"crypto/sha256"
 	"errors"
 	"os"
 	"path/filepath"
-	"slices"
 	"strings"
 	"testing"
 
@@ -17,22 +14,6 @@ import (
 
 	"todod/fsm/todo"
 )
-
-// restoreCommand returns the command that restores a backup with a new epoch.
-func restoreCommand(b []byte, epoch uint64) *Command {
-	about, err := CheckBackup(bytes.NewReader(b))
-	if err != nil {
-		panic(err)
-	}
-	return &Command{Type: TypeRestore, Version: 1, Payload: RestoreBackup{about.Hash, about.Size, epoch}.Encode()}
-}
-
-func (n *node) stage(b []byte) {
-	n.tb.Helper()
-	if _, err := n.r.StageBackup(bytes.NewReader(b), true); err != nil {
-		n.tb.Fatal(err)
-	}
-}
 
 // backupThenWrite returns a backup, and a node whose cluster continued after it.
 func backupThenWrite(t testing.TB) (b []byte, n *node) {
@@ -50,15 +31,15 @@ func TestRestoreBackup(t *testing.T) {
 	rev, list0 := was.Rev(), first(was.List("list0"))
 	members, conf := was.Members(), n.r.meta.Conf
 	was.Close()
-	n.stage(b)
-	res := n.do(restoreCommand(b, 9))[0]
-	if res.Code != todo.OK || res.Epoch != 9 || res.Rev != rev+1 {
+	n.stageBackup(b)
+	res := n.do(restoreCommand(b, restoredEpoch))[0]
+	if res.Code != todo.OK || res.Epoch != restoredEpoch || res.Rev != rev+1 {
 		t.Fatalf("restore: got %+v, want OK, epoch 9 and the rev after %d", res, rev)
 	}
 	n.flushAndCheck()
 	v := n.view()
 	defer v.Close()
-	if v.Rev() != rev+1 || v.Epoch() != 9 || len(v.Members()) != len(members) || len(members) == 0 || !bytes.Equal(n.r.meta.Conf, conf) {
+	if v.Rev() != rev+1 || v.Epoch() != restoredEpoch || len(v.Members()) != len(members) || len(members) == 0 || !bytes.Equal(n.r.meta.Conf, conf) {
 		t.Errorf("rev %d, epoch %d, members %v", v.Rev(), v.Epoch(), v.Members())
 	}
 	if changes, _, ok := v.Changes("", rev, 5, 1<<20); ok || len(changes) > 0 {
@@ -68,7 +49,7 @@ func TestRestoreBackup(t *testing.T) {
 		t.Error("no changes after the restore")
 	}
 	// All lists match the backup, so a new backup differs only in its description.
-	if again := n.backup(); !bytes.Equal(records(t, again, "new", "list0"), records(t, b, "new", "list0")) {
+	if again := n.backup(); !bytes.Equal(backupRecords(t, again, "new", "list0"), backupRecords(t, b, "new", "list0")) {
 		t.Error("the lists are not those of the backup")
 	}
 	if got := first(v.List("list0")); got.LastID != list0.LastID || got.Entries != list0.Entries-1 {
@@ -79,7 +60,7 @@ func TestRestoreBackup(t *testing.T) {
 	}
 	// No ID is reused, whether or not the list is in the backup.
 	for name, want := range map[string]uint64{"list0": list0.LastID + 1, "new": 3} {
-		if res := n.do(addCommand(name, "x"))[0]; res.Items[0].Entry.ID != want || res.Epoch != 9 {
+		if res := n.do(addCommand(name, "x"))[0]; res.Items[0].Entry.ID != want || res.Epoch != restoredEpoch {
 			t.Errorf("%s gave %+v, want id %d", name, res, want)
 		}
 	}
@@ -87,7 +68,7 @@ func TestRestoreBackup(t *testing.T) {
 	if res := n.do(numbered(addCommand("bob", "x"), 1, 1000, 1000))[0]; res.Code != SessionClosed {
 		t.Errorf("an old session: %+v", res)
 	}
-	if res := n.do(openSession("n1", "boot"))[0]; res.Value != 2 {
+	if res := n.do(sessionCommand("n1", "boot"))[0]; res.Value != 2 {
 		t.Errorf("the next session is %+v", res)
 	}
 	// A key in the backup replays its result. A key used after the backup is free again.
@@ -103,41 +84,10 @@ func TestRestoreBackup(t *testing.T) {
 	n.flushAndCheck()
 }
 
-// records returns the records of a backup, but not the highest ids of some lists.
-func records(t *testing.T, b []byte, but ...string) (all []byte) {
-	t.Helper()
-	r := &backupReader{in: bufio.NewReader(bytes.NewReader(b)), sum: sha256.New()}
-	if err := r.readHead(); err != nil {
-		t.Fatal(err)
-	}
-	for {
-		kind, payload, err := r.nextRecord()
-		if err != nil {
-			t.Fatal(err)
-		}
-		if kind == recEnd {
-			return all
-		}
-		if kind == recList {
-			in := &reader{unread: payload}
-			if name, deleted := in.string(), in.bool(); slices.Contains(but, name) {
-				if deleted {
-					continue
-				}
-				in.uvarint()
-				payload = append([]byte(name), in.unread...)
-			}
-		}
-		all = append(all, payload...)
-	}
-}
-
-func first[A, B any](a A, _ B) A { return a }
-
 // All nodes have the same state after a restore, however they got the backup and whatever was flushed before.
 func TestRestoreIsDeterministic(t *testing.T) {
 	b, n := backupThenWrite(t)
-	cmd := restoreCommand(b, 9)
+	cmd := restoreCommand(b, restoredEpoch)
 	n.append(cmd)
 	n.append(addCommand("bob", "after"))
 	n.append(keyed(addCommand("list0", "after"), "a new key"))
@@ -147,7 +97,7 @@ func TestRestoreIsDeterministic(t *testing.T) {
 		m := newNode(t)
 		m.log = n.log
 		if name != "fetched" {
-			m.stage(b)
+			m.stageBackup(b)
 		}
 		m.fetch = func(_ context.Context, what RestoreBackup) error {
 			if name != "fetched" && name != "by snapshot" {
@@ -211,10 +161,10 @@ func crashInRestoreOfBackup(t *testing.T, b []byte, n *node) {
 	var c crashRecorder
 	c.watch(n)
 	c.at("before")
-	n.stage(b)
-	want.stage(b)
+	n.stageBackup(b)
+	want.stageBackup(b)
 	c.at("staged")
-	for _, cmd := range []*Command{restoreCommand(b, 9), addCommand("bob", "after"), addCommand("list0", "after")} {
+	for _, cmd := range []*Command{restoreCommand(b, restoredEpoch), addCommand("bob", "after"), addCommand("list0", "after")} {
 		want.do(cmd)
 	}
 	log := want.log[len(want.log)-3]
@@ -243,7 +193,7 @@ func TestRestoreWaitsForBackup(t *testing.T) {
 	b, n := backupThenWrite(t)
 	n.do(addCommand("bob", "before"))
 	before := n.r.Hash()
-	for _, log := range []*raft.Log{n.append(restoreCommand(b, 9)), n.append(addCommand("bob", "after"))} {
+	for _, log := range []*raft.Log{n.append(restoreCommand(b, restoredEpoch)), n.append(addCommand("bob", "after"))} {
 		if err, ok := n.r.Apply(log).(error); !ok || !strings.Contains(err.Error(), "backup not found") {
 			t.Fatalf("Apply: got %v, want the error of the fetch", err)
 		}
@@ -276,8 +226,8 @@ func TestReceivedSnapshotCancelsBackupFetch(t *testing.T) {
 	for _, log := range leader.log {
 		n.r.Apply(log)
 	}
-	leader.stage(b)
-	leader.do(restoreCommand(b, 9))
+	leader.stageBackup(b)
+	leader.do(restoreCommand(b, restoredEpoch))
 	leader.do(addCommand("bob", "after"))
 	leader.flush()
 	waits, came := make(chan struct{}), make(chan error)
@@ -318,7 +268,7 @@ func TestReceivedSnapshotCancelsBackupFetch(t *testing.T) {
 // A staged backup that was corrupted is fetched again. After a restart a staged backup is prepared again.
 func TestCorruptStagedBackupIsFetchedAgain(t *testing.T) {
 	b, n := backupThenWrite(t)
-	n.stage(b)
+	n.stageBackup(b)
 	hash := n.r.StagedBackups()[0].Hash
 	path := filepath.Join(n.dir, "restore-"+hash+".backup")
 	damaged := bytes.Clone(b)
@@ -336,7 +286,7 @@ func TestCorruptStagedBackupIsFetchedAgain(t *testing.T) {
 		_, err := n.r.StageBackup(bytes.NewReader(b), false)
 		return err
 	}
-	if res := n.do(restoreCommand(b, 9))[0]; res.Code != todo.OK || !fetched {
+	if res := n.do(restoreCommand(b, restoredEpoch))[0]; res.Code != todo.OK || !fetched {
 		t.Errorf("restore: got %+v, fetched %v, want OK after a fetch", res, fetched)
 	}
 	if all := n.r.StagedBackups(); all[0].Applied != n.log[len(n.log)-1].Index {
@@ -375,9 +325,9 @@ func TestInvalidBackupOrRestoreIsRefused(t *testing.T) {
 		t.Errorf("left: %v, %v", left, err)
 	}
 	for what, c := range map[string]*Command{
-		"batched": restoreCommand(b, 9), "of epoch 0": restoreCommand(b, 0), "numbered": numbered(restoreCommand(b, 9), 1, 1, 1),
+		"batched": restoreCommand(b, restoredEpoch), "of epoch 0": restoreCommand(b, 0), "numbered": numbered(restoreCommand(b, restoredEpoch), 1, 1, 1),
 		"without a hash": {Type: TypeRestore, Version: 1, Payload: RestoreBackup{"x", 1, 9}.Encode()},
-		"cut":            {Type: TypeRestore, Version: 1, Payload: restoreCommand(b, 9).Payload[:9]},
+		"cut":            {Type: TypeRestore, Version: 1, Payload: restoreCommand(b, restoredEpoch).Payload[:9]},
 	} {
 		n := newNode(t)
 		cmds := []*Command{c}
@@ -395,18 +345,18 @@ func TestRestoreEmpty(t *testing.T) {
 	empty := newNode(t)
 	nothing := empty.backup()
 	b, n := backupThenWrite(t)
-	n.stage(nothing)
-	n.do(restoreCommand(nothing, 9))
+	n.stageBackup(nothing)
+	n.do(restoreCommand(nothing, restoredEpoch))
 	n.flushAndCheck()
 	v := n.view()
 	if lists, _ := v.Lists("", "", 5); len(lists) != 0 || v.Empty() {
 		t.Errorf("lists are %+v", lists)
 	}
 	v.Close()
-	empty.stage(b)
-	empty.do(restoreCommand(b, 9))
+	empty.stageBackup(b)
+	empty.do(restoreCommand(b, restoredEpoch))
 	empty.flushAndCheck()
-	if !bytes.Equal(records(t, empty.backup()), records(t, b)) {
+	if !bytes.Equal(backupRecords(t, empty.backup()), backupRecords(t, b)) {
 		t.Error("the restored cluster differs from the backup")
 	}
 	// Damage is also detected in a replica built from a backup.

@@ -40,8 +40,8 @@ func TestBackupOfTrashAndHistory(t *testing.T) {
 	other := newNode(t)
 	other.do(todoCommand(addOp("bob", "another")), todoCommand(deleteOp("bob", 1)))
 	for _, n := range []*node{n, other} {
-		n.stage(b)
-		n.do(restoreCommand(b, 9))
+		n.stageBackup(b)
+		n.do(restoreCommand(b, restoredEpoch))
 		n.flushAndCheck()
 		if got := trashOf(n, "bob") + "|" + trashOf(n, "eve"); got != "1 2|" {
 			t.Errorf("the trash holds %s", got)
@@ -58,12 +58,12 @@ func TestBackupOfTrashAndHistory(t *testing.T) {
 		if res := n.do(todoCommand(todo.Op{Kind: todo.Undo, Rev: 4}))[0]; res.Code != todo.UndoExpired {
 			t.Errorf("undo of a rev before the backup: got code %d, want UndoExpired", res.Code)
 		}
-		if res := n.do(todoCommand(restoreOp("bob", 1)))[0]; res.Code != todo.OK || n.titles("bob") != "a b c3" {
+		if res := n.do(todoCommand(untrashOp("bob", 1)))[0]; res.Code != todo.OK || n.titles("bob") != "a b c3" {
 			t.Errorf("restoring entry 1 from the trash gave code %d and the titles %q, want OK and \"a b c3\"",
 				res.Code, n.titles("bob"))
 		}
 		purgeLists(n, "bob", "eve", "gone")
-		n.sweepAll(2)
+		n.sweepInStepsOf(2)
 		if got := nonEmptyTables(n, listTables...); got != "" || n.r.meta.HistoryBytes != 0 {
 			t.Errorf("rows are left in %s, %d bytes of history", got, n.r.meta.HistoryBytes)
 		}

@@ -2,85 +2,11 @@ package fsm
 
 import (
 	"fmt"
-	"math/rand/v2"
 	"os"
 	"path/filepath"
-	"strings"
 	"testing"
 	"time"
-
-	"github.com/hashicorp/raft"
-
-	"todod/fsm/todo"
 )
-
-// load makes log entries as a leader does: numbered commands of one session, with a few numbers still open.
-type load struct {
-	r       *Replica
-	rng     *rand.Rand
-	lists   int
-	keyed   bool
-	session uint64
-	number  uint64
-	index   uint64
-	by      string // the principal
-}
-
-const inFlight = 256
-
-func newLoad(tb testing.TB, lists int, keyed bool) *load {
-	tb.Helper()
-	r, err := Open(Config{Dir: tb.TempDir(), Fatal: func(err error) { tb.Error(err) }})
-	if err != nil {
-		tb.Fatal(err)
-	}
-	tb.Cleanup(func() {
-		if err := r.Close(); err != nil {
-			tb.Error(err)
-		}
-	})
-	l := &load{r: r, rng: rand.New(rand.NewPCG(1, 2)), lists: lists, keyed: keyed}
-	l.apply(versionCommand(MaxVersion))
-	l.session = l.apply(&Command{Type: TypeSession, Version: 1, Payload: Session{"n1", "boot"}.Encode()})[0].Value
-	return l
-}
-
-func (l *load) apply(cmds ...*Command) []Result {
-	l.index++
-	data := EncodeLogEntry(EntryHeader{Time: 1_700_000_000_000 + int64(l.index)}, cmds)
-	return l.r.Apply(&raft.Log{Index: l.index, Term: 1, Type: raft.LogCommand, Data: data}).([]Result)
-}
-
-var benchTitle = strings.Repeat("Dentist at ten. ", 7)[:100]
-
-// add returns a numbered command that adds a 100-byte title to a random list.
-func (l *load) add() *Command {
-	l.number++
-	list := fmt.Sprintf("list-%d", l.rng.IntN(l.lists))
-	date := fmt.Sprintf("2018-12-%02d", 1+l.rng.IntN(28))
-	c := &Command{Type: TypeTodo, Version: MaxVersion, Principal: l.by, Session: l.session, Number: l.number,
-		Low: uint64(max(1, int64(l.number)-inFlight)), Payload: EncodeTodo(&todo.Command{Ops: []todo.Op{{Kind: todo.Add, List: list,
-			Fields: todo.Fields{Title: benchTitle, Date: date}}}})}
-	if l.keyed {
-		c.Key = fmt.Sprintf("key-%020d", l.number)
-	}
-	return c
-}
-
-// entries encodes n adds as log entries of size commands each.
-func (l *load) entries(n, size int) (logs []*raft.Log) {
-	for n > 0 {
-		cmds := make([]*Command, 0, size)
-		for range min(n, size) {
-			cmds = append(cmds, l.add())
-		}
-		n -= len(cmds)
-		l.index++
-		data := EncodeLogEntry(EntryHeader{Time: 1_700_000_000_000 + int64(l.index)}, cmds)
-		logs = append(logs, &raft.Log{Index: l.index, Term: 1, Type: raft.LogCommand, Data: data})
-	}
-	return logs
-}
 
 // BenchmarkApply measures the cost of one add, with its share of the flush each second and of the last one.
 func BenchmarkApply(b *testing.B) {
@@ -97,9 +23,9 @@ func BenchmarkApply(b *testing.B) {
 func BenchmarkApplyAs(b *testing.B) {
 	for _, who := range []string{"first", "second"} {
 		b.Run(who, func(b *testing.B) {
-			l := newLoad(b, 1000, false)
+			l := newLoad(b, 1000, noIdempotencyKeys)
 			for _, name := range []string{"first", "second"} {
-				person, in := addPerson(name, 0).Command(Root), SignIn{Credential: Credential{Hash: hashOf(name), Idle: 30 * dayMS, Name: "Firefox"}, Link: hashOf("link of " + name)}.Command("")
+				person, in := addPerson(name, defaultRole).Command(Root), SignIn{Credential: Credential{Hash: hashOf(name), Idle: 30 * dayMS, Name: "Firefox"}, Link: hashOf("link of " + name)}.Command("")
 				l.apply(&person, &in)
 			}
 			l.by = hashOf(who)
@@ -122,19 +48,9 @@ func (l *load) measure(b *testing.B, size int) {
 	b.ReportMetric(float64(cpuTime(b)-cpu)/float64(b.N), "cpu-ns/op")
 }
 
-func (l *load) run(b *testing.B, logs []*raft.Log) {
-	for _, log := range logs {
-		for _, res := range l.r.ApplyBatch([]*raft.Log{log})[0].([]Result) {
-			if res.Code != todo.OK {
-				b.Fatalf("a command gave %+v, want OK", res)
-			}
-		}
-	}
-}
-
 // BenchmarkApplyFullWindow measures an add that also deletes an old change.
 func BenchmarkApplyFullWindow(b *testing.B) {
-	l := newLoad(b, 1000, false)
+	l := newLoad(b, 1000, noIdempotencyKeys)
 	l.run(b, l.entries(100_000, 200))
 	if err := l.r.Flush(); err != nil {
 		b.Fatal(err)
@@ -155,7 +71,7 @@ func BenchmarkApplyFullWindow(b *testing.B) {
 func BenchmarkApplyToList(b *testing.B) {
 	for _, size := range []int{0, 900_000} {
 		b.Run(fmt.Sprintf("entries=%d", size), func(b *testing.B) {
-			l := newLoad(b, 1, false)
+			l := newLoad(b, 1, noIdempotencyKeys)
 			for left := size; left > 0; left -= 10_000 {
 				l.run(b, l.entries(10_000, 200))
 			}
@@ -171,7 +87,7 @@ func BenchmarkApplyToList(b *testing.B) {
 
 // BenchmarkView reads pages of five entries by date.
 func BenchmarkView(b *testing.B) {
-	l := newLoad(b, 1000, false)
+	l := newLoad(b, 1000, noIdempotencyKeys)
 	l.run(b, l.entries(100_000, 200))
 	if err := l.r.Flush(); err != nil {
 		b.Fatal(err)
@@ -226,7 +142,7 @@ func BenchmarkView(b *testing.B) {
 // BenchmarkOpen measures the start of a node with 200,000 entries in 1,000 lists: the check of the whole file, and
 // bolt's own work when it opens one.
 func BenchmarkOpen(b *testing.B) {
-	l := newLoad(b, 1000, false)
+	l := newLoad(b, 1000, noIdempotencyKeys)
 	l.run(b, l.entries(200_000, 200))
 	if err := l.r.Flush(); err != nil {
 		b.Fatal(err)

@@ -8,21 +8,6 @@ import (
 	"todod/fsm/todo"
 )
 
-// want applies a command and checks its code. A refusal must leave the rev alone.
-func (n *node) want(code todo.Code, c *Command) Result {
-	n.tb.Helper()
-	_, before := n.r.Applied()
-	res := n.do(c)[0]
-	if _, rev := n.r.Applied(); res.Code != code || code != todo.OK && rev != before {
-		n.tb.Fatalf("got code %d at operation %d, want %d; rev %d became %d", res.Code, res.At, code, before, rev)
-	}
-	return res
-}
-
-func notesOp(kind todo.Kind, list string, id uint64, notes string) todo.Op {
-	return todo.Op{Kind: kind, List: list, ID: id, Fields: todo.Fields{Set: todo.FieldNotes, Title: "x", More: (&todo.More{Notes: notes}).Normalized()}}
-}
-
 // addTree makes a list whose to-do 1 has 999 subtasks, each with so many bytes of notes.
 func (n *node) addTree(list string, notes int) {
 	n.want(todo.OK, addCommand(list, "top"))
@@ -52,7 +37,7 @@ func goldenBounds(n *node) {
 		return c
 	}
 	n.want(todo.OK, keyed(byRoot(notesOp(todo.Add, "t", 0, strings.Repeat("n", 16000))), "a key of root"))
-	n.want(todo.OK, byRoot(patchDone("t", 1)))
+	n.want(todo.OK, byRoot(doneOp("t", 1)))
 	n.want(todo.TooLarge, byRoot(slices.Repeat([]todo.Op{copyTree}, 140)...))
 	n.account(Root, SetSetting{SettingQuota, "1"})
 	n.want(OverQuota, byRoot(slices.Repeat([]todo.Op{copyTree}, 70)...))
@@ -70,7 +55,7 @@ func TestBatchesCountSubtasks(t *testing.T) {
 	if n.r.Hash().Set != before {
 		t.Error("a refused batch changed rows")
 	}
-	n.want(todo.OK, undoOf(n.want(todo.OK, todoCommand(eachID(patchDone("t", 0), 1, 1000)...))))
+	n.want(todo.OK, undoOf(n.want(todo.OK, todoCommand(eachID(doneOp("t", 0), 1, 1000)...))))
 	n.want(todo.OK, undoOf(n.want(todo.OK, todoCommand(eachID(todo.Op{Kind: todo.Move, List: "t", To: "v"}, 2, 1000)...))))
 	n.do(todoCommand(copyTree), todoCommand(deleteOp("t", 1)), todoCommand(deleteOp("u", 1)))
 	n.want(todo.TooMany, todoCommand(todo.Op{Kind: todo.Purge, List: "t", ID: 1}, todo.Op{Kind: todo.Purge, List: "u", ID: 1}))
@@ -79,7 +64,7 @@ func TestBatchesCountSubtasks(t *testing.T) {
 func TestOneTodoWithSubtasksIsExemptFromTheByteBound(t *testing.T) {
 	n := newCurrentNode(t)
 	n.addTree("t", 5000)
-	n.want(todo.TooLarge, todoCommand(eachID(patchDone("t", 0), 2, 500)...))
+	n.want(todo.TooLarge, todoCommand(eachID(doneOp("t", 0), 2, 500)...))
 	n.want(todo.TooLarge, todoCommand(eachID(notesOp(todo.Patch, "t", 0, ""), 2, 500)...))
 	for _, op := range []todo.Op{copyTree, deleteOp("t", 1), {Kind: todo.Move, List: "t", ID: 1, To: "v"}} {
 		n.want(todo.OK, undoOf(n.want(todo.OK, todoCommand(op))))

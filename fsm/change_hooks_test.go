@@ -88,7 +88,7 @@ func TestHookFollowsItsList(t *testing.T) {
 		}
 		do(addOp("z", "before"), addOp("a", "before"))
 		n.account(principal, Target{ID: "h", Kind: "webhook"}, ChooseChanges{Target: "h", On: true, Lists: []string{"z"}})
-		do(addOp("z", "1"), addOp("a", "-"), renameOp("z", "y"), addOp("z", "-"), addOp("y", "2"))
+		do(addOp("z", "1"), addOp("a", "-"), renameListOp("z", "y"), addOp("z", "-"), addOp("y", "2"))
 		backup := n.backup()
 		do(deleteListOp("y"), addOp("y", "-"))
 		want("12")

@@ -135,8 +135,8 @@ func TestEventsMiB(t *testing.T) {
 	if n.r.Hash() != other.r.Hash() {
 		t.Error("the nodes differ")
 	}
-	n.stage(b)
-	n.do(restoreCommand(b, 9))
+	n.stageBackup(b)
+	n.do(restoreCommand(b, restoredEpoch))
 	n.do(sized(2000))
 	v := n.view()
 	defer v.Close()
@@ -243,7 +243,7 @@ func TestDeltaOfARenamedList(t *testing.T) {
 	n.do(addCommand("bob", "a"))
 	n.do(todoCommand(todo.Op{Kind: todo.PatchList, List: "bob", ListFields: &todo.ListFields{Set: todo.ListColour, ListMore: todo.ListMore{Colour: "#ff0000"}}}))
 	n.do(addCommand("bob", "b"))
-	n.do(todoCommand(renameOp("bob", "rob")))
+	n.do(todoCommand(renameListOp("bob", "rob")))
 	n.do(addCommand("bob", "of another list"), addCommand("rob", "c"))
 	v := n.view()
 	defer v.Close()

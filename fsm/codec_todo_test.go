@@ -113,7 +113,7 @@ func TestEntryWithAllFieldsIsStored(t *testing.T) {
 	if res := n.do(todoCommand(add))[0]; res.Code != todo.UIDTaken {
 		t.Errorf("a second entry with the uid: %d", res.Code)
 	}
-	done := patchDone("bob", 1)
+	done := doneOp("bob", 1)
 	done.At, done.Next = res.Rev, &todo.Next{}
 	if res := n.do(todoCommand(done))[0]; res.Items[0].Entry.More.Completed != res.Time {
 		t.Errorf("done: %+v", res.Items[0].Entry.More)

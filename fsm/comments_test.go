@@ -9,20 +9,6 @@ import (
 	"todod/fsm/todo"
 )
 
-func commentOp(list string, id uint64, text string) todo.Op {
-	return todo.Op{Kind: todo.AddComment, List: list, ID: id, Comments: []todo.Comment{{Text: text, Mentions: todo.Mentions(text)}}}
-}
-
-func deleteCommentOp(list string, id, number uint64) todo.Op {
-	return todo.Op{Kind: todo.DeleteComment, List: list, ID: id, Comment: number}
-}
-
-func addWithComments(list string, comments ...todo.Comment) todo.Op {
-	op := addOp(list, "imported")
-	op.Comments = comments
-	return op
-}
-
 // goldenComments leaves comments and files in a list, the trash and the outbox, after moves, an undo and a purge.
 func goldenComments(n *node) {
 	n.account(Root, SetSetting{SettingAttachments, "300"})
@@ -38,34 +24,6 @@ func goldenComments(n *node) {
 	n.want(todo.OK, as("nan", todo.Op{Kind: todo.Undo, Rev: moved.Rev}))
 	n.want(todo.OK, as("nan", deleteOp("talk", 2), deleteOp("talk", 3), todo.Op{Kind: todo.Purge, List: "talk", ID: 3}))
 	n.finishSweeps()
-}
-
-// threadFor returns NUMBER BY TEXT of each comment as a person sees it, or "-". It checks the counts of a live entry.
-func (n *node) threadFor(name, list string, id uint64) string {
-	n.tb.Helper()
-	v := n.view()
-	defer v.Close()
-	v.As(hashOf(name), testTime+n.elapsed)
-	all, ok := v.Comments(list, id)
-	if !ok {
-		return "-"
-	}
-	if e, live := v.Entry(list, id); live && e.More.Get().Thread.Len() != len(all) {
-		n.tb.Fatalf("%s %d counts %+v and has %d comments", list, id, e.More.Get().Thread, len(all))
-	}
-	var lines []string
-	for _, c := range all {
-		text, _ := c.Excerpt()
-		lines = append(lines, fmt.Sprint(c.Number, " ", c.By, " ", text))
-	}
-	return strings.Join(lines, ", ")
-}
-
-func (n *node) wantThread(name, list string, id uint64, want string) {
-	n.tb.Helper()
-	if got := n.threadFor(name, list, id); got != want {
-		n.tb.Fatalf("%s reads in %s %d: %q, want %q", name, list, id, got, want)
-	}
 }
 
 func (n *node) undoLast(name string) Result {
@@ -147,7 +105,7 @@ func TestImportedComments(t *testing.T) {
 			t.Errorf("got %+v", all)
 		}
 	})
-	n.wantSent(pastWindow, "")
+	n.wantSentAfter(pastWindow, "")
 	n.undoLast("bob")
 	if got := n.titlesFor("ann", "l"); got != "" {
 		t.Errorf("the undo left %q", got)
@@ -200,10 +158,10 @@ func TestCommentsTellThoseConcerned(t *testing.T) {
 		t.Helper()
 		n.elapsed += pastWindow
 		n.want(todo.OK, as(name, commentOp("ann/l", 1, text)))
-		n.wantSent(0, sent)
+		n.wantSentAfter(0, sent)
 	}
 	n.do(as("ann", addOp("l", "tap")))
-	n.send(pastWindow)
+	n.sendAfter(pastWindow)
 	say("ann", "to myself, eve@example.org and @dan", "")
 	say("bob", "hello", "ann: bob comment tap in l")
 	say("ann", "Look,\n@Eve.", "bob: ann comment tap in ann/l; eve: ann comment tap in ann/l")
@@ -213,7 +171,7 @@ func TestCommentsTellThoseConcerned(t *testing.T) {
 		}
 	}
 	n.do(as("ann", commentOp("l", 1, "a mistake")), as("ann", deleteCommentOp("l", 1, 4)))
-	n.wantSent(pastWindow, "")
+	n.wantSentAfter(pastWindow, "")
 	n.account(hashOf("bob"), Notify{"ann/l", 0})
 	say("ann", "@bob", "")
 	if got := n.newsOf("bob"); got != "" {
@@ -221,10 +179,10 @@ func TestCommentsTellThoseConcerned(t *testing.T) {
 	}
 
 	n.account(hashOf("bob"), Notify{"ann/l", NoticeAssigned})
-	n.do(as("ann", addOp("l", "bins")), as("ann", assignTo("l", 2, "bob")))
-	n.send(pastWindow)
+	n.do(as("ann", addOp("l", "bins")), as("ann", assignOp("l", 2, "bob")))
+	n.sendAfter(pastWindow)
 	n.do(as("ann", commentOp("l", 2, "one")), as("ann", commentOp("l", 2, "two")))
-	n.wantSent(0, "bob: ann comment bins in ann/l; bob: ann comment bins in ann/l")
+	n.wantSentAfter(0, "bob: ann comment bins in ann/l; bob: ann comment bins in ann/l")
 }
 
 func TestAGuestCannotTakeCommentsAway(t *testing.T) {

@@ -129,7 +129,7 @@ func TestWhatStopsAHook(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			n := newCurrentNode(t)
 			n.addPeople("ann", "bob")
-			n.account(hashOf("bob"), token("token", Credential{Person: "bob", End: dayMS}))
+			n.account(hashOf("bob"), createToken("token", Credential{Person: "bob", End: dayMS}))
 			n.startWebhook(hashOf("token"))
 			n.wantHookActive(id, true)
 
@@ -160,24 +160,24 @@ func TestWhichCommandsQueueNotices(t *testing.T) {
 		n := newCurrentNode(t)
 		n.account("", Target{ID: "hook", Kind: "webhook", Notices: true})
 		n.want(todo.OK, addCommand("l", "milk"))
-		n.wantSent(pastWindow, "")
+		n.wantSentAfter(pastWindow, "")
 	})
 	t.Run("the only reader is not the author", func(t *testing.T) {
 		n := newFamily(t)
 		n.want(todo.OK, as("ann", addOp("private", "milk")))
-		assign := todoCommand(assignTo("private", 1, "ann"))
+		assign := todoCommand(assignOp("private", 1, "ann"))
 		assign.Principal = Root
 		n.want(todo.OK, assign)
-		n.wantSent(pastWindow, "ann:  assigned milk in private") // Root has no name
+		n.wantSentAfter(pastWindow, "ann:  assigned milk in private") // Root has no name
 	})
 	t.Run("an undo", func(t *testing.T) {
 		n := newFamily(t)
-		n.do(as("ann", addOp("l", "milk")), as("ann", assignTo("l", 1, "bob")))
-		n.wantSent(pastWindow, "bob: ann assigned milk in ann/l")
+		n.do(as("ann", addOp("l", "milk")), as("ann", assignOp("l", 1, "bob")))
+		n.wantSentAfter(pastWindow, "bob: ann assigned milk in ann/l")
 
-		n.want(todo.OK, as("ann", assignTo("l", 1, "ann")))
+		n.want(todo.OK, as("ann", assignOp("l", 1, "ann")))
 		n.undoLast("ann")
-		n.wantSent(pastWindow, "")
+		n.wantSentAfter(pastWindow, "")
 	})
 	t.Run("a quiet command, and one of version 1", func(t *testing.T) {
 		n := newFamily(t)
@@ -187,6 +187,6 @@ func TestWhichCommandsQueueNotices(t *testing.T) {
 		n.late = true
 		n.want(todo.OK, as("ann", addOp("l", "late")))
 		n.late = false
-		n.wantSent(pastWindow, "bob: ann added milk in ann/l")
+		n.wantSentAfter(pastWindow, "bob: ann added milk in ann/l")
 	})
 }

@@ -48,14 +48,6 @@ func editRows(t *testing.T, n *node, change func(b *bolt.Bucket) error) {
 	}
 }
 
-func flipBit(key string) func(b *bolt.Bucket) error {
-	return func(b *bolt.Bucket) error {
-		row := append([]byte(nil), b.Get([]byte(key))...)
-		row[len(row)/2] ^= 1
-		return b.Put([]byte(key), row)
-	}
-}
-
 // recoverError calls f and returns the error that a View method panicked with.
 func recoverError(f func()) (err error) {
 	defer func() {
@@ -75,7 +67,7 @@ func TestDamagedRows(t *testing.T) {
 		cmd  func() *Command // nil: only reads access the row
 	}{
 		"entry": {numKey(tabEntry, 1, 1), func(v *View) { v.Entry("bob", 1) },
-			func() *Command { return todoCommand(patchDone("bob", 1)) }},
+			func() *Command { return todoCommand(doneOp("bob", 1)) }},
 		"entry in a page": {numKey(tabEntry, 1, 1), func(v *View) { v.Entries("bob", Query{Limit: 5}) }, nil},
 		"list":            {textKey(tabList, "bob"), func(v *View) { v.List("bob") }, func() *Command { return addCommand("bob", "x") }},
 		"list in a page":  {textKey(tabList, "bob"), func(v *View) { v.Lists("", "", 5) }, nil},
@@ -90,13 +82,13 @@ func TestDamagedRows(t *testing.T) {
 		"folder": {textKey(tabFolder, "f1"), nil, func() *Command {
 			return memberCommand(Member{ID: "n1", Folder: "f1", Status: Known})
 		}},
-		"token": {textKey(tabToken, "t1"), func(v *View) { v.JoinToken("t1") }, func() *Command { return joinToken("t2", time.Hour, 1, "") }},
+		"token": {textKey(tabToken, "t1"), func(v *View) { v.JoinToken("t1") }, func() *Command { return joinTokenCommand("t2", time.Hour, 1, "") }},
 		"key":   {keyHash("", "k1"), nil, func() *Command { return keyed(addCommand("bob", "one"), "k1") }},
 	}
 	for name, c := range cases {
 		damaged := func(t *testing.T) *node {
 			n := newNode(t)
-			n.do(keyed(addCommand("bob", "one"), "k1"), joinToken("t1", time.Hour, 1, ""),
+			n.do(keyed(addCommand("bob", "one"), "k1"), joinTokenCommand("t1", time.Hour, 1, ""),
 				memberCommand(Member{ID: "n1", Folder: "f1", Status: Known}))
 			n.flushAndCheck()
 			if err := n.r.store.DB().Update(func(tx *bolt.Tx) error { return flipBit(c.key)(tx.Bucket(rowsBucket)) }); err != nil {
@@ -172,7 +164,7 @@ func TestDamagedFile(t *testing.T) {
 	for name, c := range cases {
 		t.Run(name, func(t *testing.T) {
 			n := newNode(t)
-			n.do(openSession("n1", "boot"), numbered(addCommand("bob", "one"), 1, 1, 1))
+			n.do(sessionCommand("n1", "boot"), numbered(addCommand("bob", "one"), 1, 1, 1))
 			editRows(t, n, c.change)
 			r, err := Open(Config{Dir: n.dir})
 			if !errors.Is(err, c.want) {
@@ -273,7 +265,7 @@ func TestBadEntriesHalt(t *testing.T) {
 	for name, c := range cases {
 		t.Run(name, func(t *testing.T) {
 			n := newNode(t)
-			n.do(openSession("n1", "boot"), numbered(addCommand("bob", "one"), 1, 1, 1))
+			n.do(sessionCommand("n1", "boot"), numbered(addCommand("bob", "one"), 1, 1, 1))
 			before := n.r.Hash()
 			index, _ := n.r.Applied()
 			bad := &raft.Log{Index: index + 1, Term: 1, Data: c.data}

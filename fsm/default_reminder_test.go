@@ -21,7 +21,7 @@ func goldenDefaultReminders(n *node) {
 	n.addPeople("roz", "rex")
 	n.account(hashOf("rex"), Preference{DefaultRemind, "-PT5M"})
 	n.do(as("roz", shareOp("parcels", "rex", todo.Write)), as("roz", parcelOp("parcels", "rex")), as("roz", parcelOp("parcels", "")),
-		as("roz", askingForReminder(assignTo("parcels", 2, "rex"))))
+		as("roz", askingForReminder(assignOp("parcels", 2, "rex"))))
 }
 
 func TestDefaultReminderIsADuration(t *testing.T) {

@@ -6,8 +6,6 @@ import (
 	"testing"
 )
 
-func markCommand() *Command { return &Command{Type: TypeMark, Version: 1} }
-
 // Every node has the same hashes at a mark: those after its log entry. A replica that replaces another one has no
 // marks.
 func TestHashesAgreeAtMarks(t *testing.T) {

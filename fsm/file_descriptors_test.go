@@ -12,7 +12,7 @@ import (
 // Running out of file descriptors fails the operation, but not the replica, because the disk is fine.
 func TestDescriptorExhaustionIsNotFatal(t *testing.T) {
 	b, n := backupThenWrite(t)
-	n.stage(b)
+	n.stageBackup(b)
 	hash := n.r.StagedBackups()[0].Hash
 	if _, _, ok, err := n.r.staged.takeReplica(hash); !ok || err != nil {
 		t.Fatalf("taking the staged backup gave %v, %v, want true and no error", ok, err)

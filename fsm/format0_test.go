@@ -171,7 +171,7 @@ func TestFormat0FolderEqualsItsBackup(t *testing.T) {
 	}
 	n.elapsed = 3650 * dayMS
 	n.do(&Command{Type: TypePurge, Version: 1, Payload: Purge{maxSweep}.Encode()})
-	n.sweepAll(maxSweep)
+	n.sweepInStepsOf(maxSweep)
 	n.flushAndCheck()
 	if n.r.newest().HistoryBytes != 0 {
 		t.Errorf("%d bytes of history are left after ten years", n.r.newest().HistoryBytes)

@@ -148,12 +148,6 @@ func applyGolden(t *testing.T, dir string, n *node, after uint64) {
 	n.flushAndCheck()
 }
 
-func revAndHashes(n *node) string {
-	h := n.r.Hash()
-	_, rev := n.r.Applied()
-	return fmt.Sprint(rev, " ", h.Chain, " ", h.Set)
-}
-
 // writeGolden makes the folder of a release.
 func writeGolden(t *testing.T, dir string) {
 	if err := os.MkdirAll(dir, 0o755); err != nil {
@@ -179,9 +173,9 @@ func writeGolden(t *testing.T, dir string) {
 			zip(t, replay.r.Path(), filepath.Join(dir, "replica.db.gz"))
 		}
 	}
-	n.stage(backup)
+	n.stageBackup(backup)
 	n.elapsed = 0
-	n.do(restoreCommand(backup, 9))
+	n.do(restoreCommand(backup, restoredEpoch))
 	n.wantNamesakesRestored()
 	for name, text := range map[string]string{"log.txt": out.String(), "lists.backup": string(backup), "restored.txt": revAndHashes(n) + "\n"} {
 		if err := os.WriteFile(filepath.Join(dir, name), []byte(text), 0o644); err != nil {
@@ -211,12 +205,12 @@ func goldenHistory(n *node) {
 	n.do(todoCommand(todo.Op{Kind: todo.UntrashList, List: "list2", To: "back"}), todoCommand(todo.Op{Kind: todo.PurgeList, List: "list2"}),
 		todoCommand(deleteListOp("back")))
 	goldenLists(n)
-	n.do(seedCommands()[4], openSession("n1", "another boot"), openSession("n2", "boot"))
-	n.do(todoCommand(deleteOp("list0", 1)), todoCommand(todo.Op{Kind: todo.Untrash, List: "list0", ID: 1}), todoCommand(patchDone("list0", 2)))
+	n.do(seedCommands()[4], sessionCommand("n1", "another boot"), sessionCommand("n2", "boot"))
+	n.do(todoCommand(deleteOp("list0", 1)), todoCommand(todo.Op{Kind: todo.Untrash, List: "list0", ID: 1}), todoCommand(doneOp("list0", 2)))
 	_, rev := n.r.Applied()
 	n.do(todoCommand(todo.Op{Kind: todo.Undo, Rev: rev}), todoCommand(deleteOp("list0", 2), todo.Op{Kind: todo.Purge, List: "list0", ID: 2}))
 	n.do(&Command{Type: TypeSettings, Version: 1, Payload: Settings{7, 9}.Encode()})
-	n.do(joinToken("t1", time.Hour, 2, ""), memberCommand(Member{"n7", "f7", "http7", "raft7", Known, "t1"}))
+	n.do(joinTokenCommand("t1", time.Hour, 2, ""), memberCommand(Member{"n7", "f7", "http7", "raft7", Known, "t1"}))
 	n.do(&Command{Type: TypePurge, Version: 1, Payload: Purge{10}.Encode()}, sweepCommand(10))
 	goldenReminders(n)
 	n.do(keyed(addCommand("list3", "again"), "a key of its own"), keyed(addCommand("list3", "again"), "a key of its own"))
@@ -233,15 +227,15 @@ func goldenHistory(n *node) {
 // goldenReminders rings alarms, then delivers, postpones, fails and requeues messages.
 func goldenReminders(n *node) {
 	n.do(todoCommand(addReminderOp("rings", "a", "-PT15M"), addReminderOp("rings", "b"), addReminderOp("rings", "c")), targetCommand(Target{ID: "t1", Kind: "webhook", Address: "https://example.org", Secret: "s"}))
-	n.do(deliveryCommand(&n.outbox()[0], Delivered, 0))
+	n.do(deliveryCommand(&n.outbox()[0], Delivered, noRetry))
 	n.elapsed += 1000
-	n.fire(n.elapsed, "rings", 1, 2)
+	n.fireAt(n.elapsed, "rings", 1, 2)
 	n.do(deliveryCommand(&n.outbox()[0], Postponed, testTime+n.elapsed+10))
-	n.do(deliveryCommand(&n.outbox()[0], GivenUp, 0))
+	n.do(deliveryCommand(&n.outbox()[0], GivenUp, noRetry))
 	v := n.view()
 	failed := v.Undelivered()
 	v.Close()
-	n.do(deliveryCommand(&failed[0], SendAgain, 0))
+	n.do(deliveryCommand(&failed[0], SendAgain, noRetry))
 	n.account("", Mute{List: "rings", On: true}, Preference{"lists", `["rings"]`}, Preference{"filters", "[]"}, Preference{"filters", ""})
 	n.do(targetCommand(Target{ID: "t2", Kind: "ntfy", Address: "https://example.org"}), targetCommand(Target{ID: "t2"}))
 }
@@ -297,7 +291,7 @@ func goldenLists(n *node) {
 		todoCommand(todo.Op{Kind: todo.Arrange, List: "whole", ID: 2, Where: todo.Where{Rel: todo.Before, Neighbor: 1}}))
 	n.do(todoCommand(todo.Op{Kind: todo.Copy, List: "whole", ID: 1, To: "copies"}), todoCommand(todo.Op{Kind: todo.Move, List: "copies", ID: 1, To: "moved"}),
 		todoCommand(todo.Op{Kind: todo.Patch, List: "copies", ID: 1, Fields: todo.Fields{Set: todo.FieldTitle, Title: "x"}})) // the entry has moved
-	e := n.do(todoCommand(patchDone("moved", 2)))[0].Items[0].Entry
+	e := n.do(todoCommand(doneOp("moved", 2)))[0].Items[0].Entry
 	n.do(todoCommand(todo.Op{Kind: todo.Patch, List: "whole", ID: 1, At: rev - 1, Next: &todo.Next{Date: "2019-06-19", Repeat: "FREQ=MONTHLY;INTERVAL=6"},
 		Fields: todo.Fields{Set: todo.FieldDone, Done: true}}), todoCommand(todo.Op{Kind: todo.Patch, List: "moved", ID: 2, At: e.Rev - 1, Fields: todo.Fields{Set: todo.FieldDone}}))
 	n.do(todoCommand(todo.Op{Kind: todo.PatchList, List: "moved", To: "renamed", ListFields: &todo.ListFields{Set: 63,
@@ -315,7 +309,7 @@ func goldenLists(n *node) {
 // goldenAccounts applies every command on accounts. They come last: afterwards the others need a principal.
 func goldenAccounts(n *node) {
 	n.account("", addPerson("ann", Admin))
-	n.account(Root, addPerson("bob", 0), addPerson("eve", 0), SignIn{Credential: Credential{Hash: hashOf("ann"), Idle: dayMS}, Link: hashOf("link of ann"), Password: "p"})
+	n.account(Root, addPerson("bob", defaultRole), addPerson("eve", defaultRole), SignIn{Credential: Credential{Hash: hashOf("ann"), Idle: dayMS}, Link: hashOf("link of ann"), Password: "p"})
 	n.account("", SignIn{Credential: Credential{Hash: hashOf("bob"), Lists: []string{"own"}, Token: true, Name: "curl"}, Link: hashOf("link of bob"), Password: "p"})
 	n.do(as("ann", shareOp("list0", "eve", todo.Read)), as("ann", shareOp("list0", "bob", todo.Read)), as("ann", shareOp("new", "bob", todo.Write)), as("bob", addOp("ann/new", "x")), as("bob", addOp("own", "x")))
 	n.setSecret(SetSecret{Key: "ca", Value: "k"})

@@ -48,13 +48,13 @@ func goldenLinkedSweep(n *node) {
 		n.want(todo.OK, as("lina", addOp("swept", "x")))
 		n.want(todo.OK, as("lina", titleOp("swept", id, "y")))
 	}
-	n.want(todo.OK, as("lina", deleteOp("swept", 2), deleteOp("swept", 3), movedOp("swept", 4, "kept")))
+	n.want(todo.OK, as("lina", deleteOp("swept", 2), deleteOp("swept", 3), moveToListOp("swept", 4, "kept")))
 	n.want(todo.OK, as("lina", todo.Op{Kind: todo.Untrash, List: "swept", ID: 3}))
 
 	n.finishSweeps()
 	n.want(todo.OK, as("lina", deleteListOp("swept")))
 	n.want(todo.OK, as("lina", todo.Op{Kind: todo.PurgeList, List: "swept"}))
-	n.sweepAll(1)
+	n.sweepInStepsOf(1)
 }
 
 // goldenMissingTodos has each outcome of Create, MissingOK and Check. It follows goldenDefaultReminders.
@@ -82,7 +82,7 @@ func goldenMissingTodos(n *node) {
 		{todo.Precondition, []todo.Op{{Kind: todo.Check, List: "tickets", Key: "t2", If: exists}}},
 		{todo.NoEntry, []todo.Op{{Kind: todo.Check, List: "tickets", Key: "t2"}}},
 		{todo.Precondition, []todo.Op{{Kind: todo.Delete, List: "tickets", Key: "t2", MissingOK: true, If: exists}}},
-		{todo.OK, []todo.Op{movedOp("tickets", 2, "closed")}},
+		{todo.OK, []todo.Op{moveToListOp("tickets", 2, "closed")}},
 		{todo.OK, []todo.Op{drop("tickets", 2), {Kind: todo.Purge, List: "tickets", IDOf: 1}, drop("closed", 1)}},
 	} {
 		if got := n.do(keyed(as("rex", step.ops...), fmt.Sprint("the key of step ", i)))[0].Code; got != step.want {
@@ -100,14 +100,14 @@ func goldenAuditedMembers(n *node) {
 		return memberCommand(Member{ID: "n20", Folder: folder, HTTP: http, Token: token, Status: status})
 	}
 	for _, c := range []*Command{
-		joinToken("t20", time.Hour, 1, ""),
-		joinToken("t20", time.Hour, 1, ""),
+		joinTokenCommand("t20", time.Hour, 1, ""),
+		joinTokenCommand("t20", time.Hour, 1, ""),
 		member("f20", "a:1", "unknown", Known),
 		member("f20", "a:1", "t20", Known),
 		member("f20", "b:1", "", Known),
 		member("f20", "", "", Removed),
 		member("f20", "", "", Removed),
-		joinToken("t21", time.Hour, 1, "n20"),
+		joinTokenCommand("t21", time.Hour, 1, "n20"),
 		member("f21", "a:1", "t21", Known),
 	} {
 		c.Principal = Root
@@ -132,12 +132,12 @@ func goldenNamesakes(t *testing.T, cluster *node) (backup []byte) {
 	other := newNode(t)
 	goldenHistory(other)
 	for _, name := range []string{"ivy", "uma"} {
-		namesake := addPerson(name, 0)
+		namesake := addPerson(name, defaultRole)
 		namesake.ID = idOf("other" + name)
 		other.want(todo.OK, new(namesake.Command(Root)))
 	}
 
-	cluster.want(todo.OK, new(addPerson("ivy", 0).Command(Root)))
+	cluster.want(todo.OK, new(addPerson("ivy", defaultRole).Command(Root)))
 	cluster.addPeople("uma")
 	return other.backup()
 }

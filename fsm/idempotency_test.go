@@ -11,14 +11,6 @@ import (
 	"todod/fsm/todo"
 )
 
-// doAt is do with a leader time, in ms after testTime.
-func (n *node) doAt(ms int64, c *Command) Result {
-	n.tb.Helper()
-	log := n.append(c)
-	log.Data = EncodeLogEntry(EntryHeader{Time: testTime + ms}, []*Command{c})
-	return n.r.Apply(log).([]Result)[0]
-}
-
 func limitKeys(n *node, keys, bytes uint64) {
 	l := defaultLimits
 	l.keys, l.keyBytes = keys, bytes
@@ -165,7 +157,7 @@ func TestKeysOfComputedCommands(t *testing.T) {
 	n := newNode(t)
 	n.do(todoCommand(todo.Op{Kind: todo.Add, List: "bob", Fields: todo.Fields{Title: "Bins", Date: "2026-11-28", More: &todo.More{Repeat: "FREQ=WEEKLY"}}}))
 	doing := func(at uint64, next *todo.Next) *Command {
-		op := patchDone("bob", 1)
+		op := doneOp("bob", 1)
 		op.At, op.Next = at, next
 		return keyed(todoCommand(op), "done")
 	}
@@ -184,7 +176,7 @@ func TestKeysOfComputedCommands(t *testing.T) {
 			t.Errorf("%+v, want %+v", res, first)
 		}
 	}
-	if res := n.do(keyed(todoCommand(patchDone("bob", 2)), "done"))[0]; res.Code != KeyReused {
+	if res := n.do(keyed(todoCommand(doneOp("bob", 2)), "done"))[0]; res.Code != KeyReused {
 		t.Errorf("another request: %d", res.Code)
 	}
 }

@@ -8,10 +8,6 @@ import (
 	"todod/fsm/todo"
 )
 
-func joinToken(id string, lasts time.Duration, nodes uint64, replace string) *Command {
-	return &Command{Type: TypeToken, Version: 1, Payload: JoinToken{ID: id, Hash: "h-" + id, End: lasts.Milliseconds(), Nodes: nodes, Replace: replace}.Encode()}
-}
-
 // A token admits the given number of nodes, until it expires by the cluster's time.
 func TestJoinTokens(t *testing.T) {
 	n := newNode(t)
@@ -27,13 +23,13 @@ func TestJoinTokens(t *testing.T) {
 	}{
 		{join("n1", "f1", ""), todo.OK},
 		{join("n2", "f2", "t1"), TokenInvalid}, // no such token
-		{joinToken("t1", time.Hour, 2, ""), todo.OK},
+		{joinTokenCommand("t1", time.Hour, 2, ""), todo.OK},
 		{join("n2", "f2", "t1"), todo.OK},
 		{join("n2", "f2", "t1"), todo.OK}, // a retry does not consume a second use
 		{join("n3", "f2", "t1"), MemberKnown},
 		{join("n3", "f3", "t1"), todo.OK},
 		{join("n4", "f4", "t1"), TokenInvalid},
-		{joinToken("t2", time.Hour, 9, "n3"), todo.OK},
+		{joinTokenCommand("t2", time.Hour, 9, "n3"), todo.OK},
 		{join("n3", "f5", "t2"), MemberKnown}, // n3 is still a member
 		{remove("n3", "f3"), todo.OK},
 		{join("n3", "f5", ""), MemberKnown},
@@ -43,7 +39,7 @@ func TestJoinTokens(t *testing.T) {
 		{join("n9", "f3", "t2"), MemberKnown},
 		{remove("n2", "f2"), todo.OK},
 		{join("n2", "f6", "t2"), TokenInvalid}, // the token replaces another node
-		{joinToken("t3", 0, 9, ""), todo.OK},
+		{joinTokenCommand("t3", 0, 9, ""), todo.OK},
 	} {
 		if got := n.do(s.cmd)[0].Code; got != s.want {
 			t.Errorf("step %d: got %d, want %d", i, got, s.want)
@@ -59,7 +55,7 @@ func TestJoinTokens(t *testing.T) {
 	}
 	v.Close()
 	for i := range maxTokens + 5 {
-		n.do(joinToken(fmt.Sprint("many", i), time.Hour, 1, ""))
+		n.do(joinTokenCommand(fmt.Sprint("many", i), time.Hour, 1, ""))
 	}
 	n.elapsed += (keepTokens + 2*time.Hour).Milliseconds()
 	v = n.view()
@@ -67,7 +63,7 @@ func TestJoinTokens(t *testing.T) {
 		t.Errorf("%d tokens are kept", got)
 	}
 	v.Close()
-	n.do(joinToken("last", time.Hour, 1, ""))
+	n.do(joinTokenCommand("last", time.Hour, 1, ""))
 	v = n.view()
 	defer v.Close()
 	if got := v.rows.joinTokens(); len(got) != 1 {

@@ -6,10 +6,6 @@ import (
 	"todod/fsm/todo"
 )
 
-func putKeyOp(list, key, title string) todo.Op {
-	return todo.Op{Kind: todo.Put, List: list, Key: key, Fields: todo.Fields{Title: title}}
-}
-
 func deleteKeyOp(list, key string) todo.Op { return todo.Op{Kind: todo.Delete, List: list, Key: key} }
 
 func goldenKeys(n *node) {

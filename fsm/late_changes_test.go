@@ -22,10 +22,10 @@ func goldenLateChanges(n *node) {
 		return op
 	}
 	n.elapsed += 1000
-	n.want(todo.OK, as("ida", next(patchDone("chores", 1), 0)))
+	n.want(todo.OK, as("ida", next(doneOp("chores", 1), 0)))
 	last := &todo.More{Completed: n.entryFor("ida", "chores", 1).More.Completed}
 	n.want(todo.OK, as("jon", todo.Op{Kind: todo.Patch, List: "ida/chores", ID: 1, Action: todo.Reopen, Fields: todo.Fields{More: last}}))
-	n.want(todo.OK, as("ida", next(patchDone("chores", 1), todo.Skip)))
+	n.want(todo.OK, as("ida", next(doneOp("chores", 1), todo.Skip)))
 	late := addToSectionOp("chores", "B")
 	late.Made = 1
 	for _, op := range []todo.Op{
@@ -44,7 +44,7 @@ func TestHandedTurnsAndFormerSectionsSurviveCrashAndRestore(t *testing.T) {
 	b := n.backup()
 	n.crash()
 	other := newCurrentNode(t)
-	if code := other.restore(Root, b); code != todo.OK {
+	if code := other.restoreAs(Root, b); code != todo.OK {
 		t.Fatalf("restore: code %d", code)
 	}
 	other.signInAgain("ida")

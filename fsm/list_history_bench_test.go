@@ -87,7 +87,7 @@ func activityPage(list string) func(v *View, _ int) int {
 // BenchmarkFullHistory measures puts and pages of 100 changes after the history of 10,000 keys has reached its total limit.
 func BenchmarkFullHistory(b *testing.B) {
 	const keys = 10_000
-	l := newLoad(b, 1, false)
+	l := newLoad(b, 1, noIdempotencyKeys)
 	l.age(b, agedPuts, keys)
 	if l.r.meta.HistoryBytes < l.r.limits.historyBytes-1000 {
 		b.Fatalf("the history has only %d bytes", l.r.meta.HistoryBytes)
@@ -108,7 +108,7 @@ func BenchmarkFullHistory(b *testing.B) {
 // BenchmarkBusyKeys measures puts and pages of 100 changes after each of 50 keys has reached its limit of changes.
 func BenchmarkBusyKeys(b *testing.B) {
 	const keys = 50
-	l := newLoad(b, 1, false)
+	l := newLoad(b, 1, noIdempotencyKeys)
 	l.age(b, keys*todo.MaxTraces*5/4, keys)
 	b.Run("history", func(b *testing.B) {
 		l.measurePages(b, 100, func(v *View, i int) int { return historyPage("list-0", uint64(1+i%keys), v, uint64(600+i%400)) })

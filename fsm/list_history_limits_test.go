@@ -68,7 +68,7 @@ func goldenAnchors(n *node) {
 	for i := range anchorEvery + 2 {
 		send(titleOp("busy", 1, fmt.Sprint(i)))
 	}
-	send(purgeOps("busy", 1)...)
+	send(deleteAndPurgeOps("busy", 1)...)
 	n.do(sweepCommand(2))
 }
 
@@ -146,10 +146,10 @@ func TestCursorsWorkAcrossTheRise(t *testing.T) {
 // No backup has the old titles of a purged to-do or list, and the sweeps erase them.
 func TestPurgeErasesOldTitles(t *testing.T) {
 	for name, purge := range map[string]func(n *node){
-		"to-do": func(n *node) { n.do(todoCommand(purgeOps("l", 1)...)) },
+		"to-do": func(n *node) { n.do(todoCommand(deleteAndPurgeOps("l", 1)...)) },
 		"list":  func(n *node) { n.do(todoCommand(todo.Op{Kind: todo.PurgeList, List: "l"})) },
 		"moved to-do": func(n *node) {
-			n.do(todoCommand(movedOp("l", 1, "other")), todoCommand(purgeOps("other", 2)...))
+			n.do(todoCommand(moveToListOp("l", 1, "other")), todoCommand(deleteAndPurgeOps("other", 2)...))
 		},
 		"old trash": func(n *node) {
 			n.do(todoCommand(deleteOp("l", 1)))
@@ -270,7 +270,7 @@ func TestActivityAcrossSpans(t *testing.T) {
 		}
 	}
 	wantActivity("3 1", "3 0", "2 1", "2 0", "1 1", "1 0", "0 1", "0 0")
-	n.do(todoCommand(purgeOps("quiet", 2)...))
+	n.do(todoCommand(deleteAndPurgeOps("quiet", 2)...))
 	n.finishSweeps()
 	wantActivity("3 1", "3 0", "2 1", "2 0", "0 1", "0 0")
 }

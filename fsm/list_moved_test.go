@@ -11,19 +11,11 @@ import (
 
 func goldenPurges(n *node) {
 	n.addPeople("pam")
-	n.do(as("pam", addOp("a", "x"), addOp("a", "y")), as("pam", movedOp("a", 1, "b"), movedOp("a", 2, "b")), as("pam", purgeOps("b", 1)...))
+	n.do(as("pam", addOp("a", "x"), addOp("a", "y")), as("pam", moveToListOp("a", 1, "b"), moveToListOp("a", 2, "b")), as("pam", deleteAndPurgeOps("b", 1)...))
 	n.account(hashOf("pam"), EraseMoved{"a", []uint64{2}})
 	rev := n.do(as("pam", deleteListOp("b")), as("pam", addOp("b", "z")))[0].Rev
 	n.account(hashOf("pam"), PurgeDeleted{"b", rev})
 	n.do(sweepCommand(100))
-}
-
-func movedOp(list string, id uint64, to string) todo.Op {
-	return todo.Op{Kind: todo.Move, List: list, ID: id, To: to}
-}
-
-func purgeOps(list string, id uint64) []todo.Op {
-	return []todo.Op{deleteOp(list, id), {Kind: todo.Purge, List: list, ID: id}}
 }
 
 // secretTrail returns a node at a version on which ann's to-do "secret", once "secret too", has moved from a over b to c.
@@ -31,15 +23,8 @@ func secretTrail(t *testing.T, version uint64) *node {
 	n := newNode(t)
 	n.do(versionCommand(version))
 	n.addPeople("ann", "bob")
-	n.do(as("ann", addOp("a", "secret too")), as("ann", titleOp("a", 1, "secret")), as("ann", movedOp("a", 1, "b")), as("ann", movedOp("b", 1, "c")))
+	n.do(as("ann", addOp("a", "secret too")), as("ann", titleOp("a", 1, "secret")), as("ann", moveToListOp("a", 1, "b")), as("ann", moveToListOp("b", 1, "c")))
 	return n
-}
-
-func (n *node) viewAs(name string, read func(v *View)) {
-	v := n.view()
-	defer v.Close()
-	v.As(hashOf(name), testTime+n.elapsed)
-	read(v)
 }
 
 func (n *node) activityTitles(name, list string) string {
@@ -75,15 +60,15 @@ func (n *node) wantNoCopies() {
 
 func TestPurgeDeletesTheCopiesOfAMovedTodo(t *testing.T) {
 	for name, purge := range map[string]func(n *node){
-		"of the to-do": func(n *node) { n.do(as("ann", purgeOps("c", 1)...)) },
+		"of the to-do": func(n *node) { n.do(as("ann", deleteAndPurgeOps("c", 1)...)) },
 		"of its list":  func(n *node) { n.do(as("ann", todo.Op{Kind: todo.PurgeList, List: "c"})) },
 		"of its deleted list": func(n *node) {
 			n.account(hashOf("ann"), PurgeDeleted{"c", n.do(as("ann", deleteListOp("c")))[0].Rev})
 		},
-		"after a restore": func(n *node) { n.restoreFrom(n.backup()); n.do(as("ann", purgeOps("c", 1)...)) },
+		"after a restore": func(n *node) { n.restoreFrom(n.backup()); n.do(as("ann", deleteAndPurgeOps("c", 1)...)) },
 		"while one is erased": func(n *node) {
 			n.account(hashOf("ann"), EraseMoved{"b", []uint64{1}})
-			n.do(as("ann", purgeOps("c", 1)...))
+			n.do(as("ann", deleteAndPurgeOps("c", 1)...))
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -108,7 +93,7 @@ func TestPurgeDeletesTheCopiesOfAMovedTodo(t *testing.T) {
 func TestOlderCopiesAreHiddenAtOnceAndFreedLater(t *testing.T) {
 	n := secretTrail(t, 2)
 	backup := n.backup()
-	n.do(as("ann", purgeOps("c", 1)...))
+	n.do(as("ann", deleteAndPurgeOps("c", 1)...))
 	n.sweepSlowly()
 	n.viewAs("ann", func(v *View) {
 		if _, ok := v.Moved("a", 1); ok || !v.Purged("a", 1) || n.activityTitles("ann", "a") != "" {
@@ -121,7 +106,7 @@ func TestOlderCopiesAreHiddenAtOnceAndFreedLater(t *testing.T) {
 	n.do(versionCommand(3))
 	n.wantNoCopies()
 	n.restoreFrom(backup)
-	n.do(as("ann", purgeOps("c", 1)...)) // before the copies are indexed
+	n.do(as("ann", deleteAndPurgeOps("c", 1)...)) // before the copies are indexed
 	n.wantNoCopies()
 }
 
@@ -144,13 +129,13 @@ func TestErasedCopyKeepsItsPointer(t *testing.T) {
 	}
 	for range 2 {
 		n.sweepSlowly()
-		if res := n.do(as("ann", patchDone("a", 1)))[0]; res.Code != todo.Moved || res.Items[0].List != "c" || n.activityTitles("ann", "a") != "" {
+		if res := n.do(as("ann", doneOp("a", 1)))[0]; res.Code != todo.Moved || res.Items[0].List != "c" || n.activityTitles("ann", "a") != "" {
 			t.Fatalf("a request for the first place gets %+v", res)
 		}
 		n.restoreFrom(backup)
 	}
 	n.do(as("ann", deleteOp("c", 1)))
-	if got := n.do(as("ann", patchDone("a", 1)))[0].Code; got != todo.NoEntry {
+	if got := n.do(as("ann", doneOp("a", 1)))[0].Code; got != todo.NoEntry {
 		t.Errorf("after its deletion a request for the first place has code %d", got)
 	}
 }
@@ -159,12 +144,12 @@ func TestGuestSeesNothingOfATodoThatLeftBeforeTheShare(t *testing.T) {
 	for _, version := range []uint64{2, MaxVersion} {
 		n := secretTrail(t, version)
 		n.do(as("ann", addOp("a", "stays")), as("ann", titleOp("a", 2, "stayed")), as("ann", shareOp("a", "bob", todo.Write)))
-		rev := n.do(as("ann", movedOp("c", 1, "a")))[0].Rev
+		rev := n.do(as("ann", moveToListOp("c", 1, "a")))[0].Rev
 		n.do(as("ann", todo.Op{Kind: todo.Undo, Rev: rev}))
 		if got := n.activityTitles("bob", "ann/a"); got != "stayed" {
 			t.Errorf("version %d: the guest sees %q", version, got)
 		}
-		n.do(as("ann", movedOp("a", 2, "c")))
+		n.do(as("ann", moveToListOp("a", 2, "c")))
 		n.restoreFrom(n.backup())
 		want := ""
 		if n.r.meta.has(rule.MovedIndex) {
@@ -179,7 +164,7 @@ func TestGuestSeesNothingOfATodoThatLeftBeforeTheShare(t *testing.T) {
 func TestUndoNamesNoTodoThatHasLeft(t *testing.T) {
 	n := secretTrail(t, MaxVersion)
 	rev := n.do(as("ann", addOp("l", "secret"), addOp("l", "milk")))[0].Rev
-	n.do(as("ann", movedOp("l", 1, "c")), as("ann", shareOp("l", "bob", todo.Write)))
+	n.do(as("ann", moveToListOp("l", 1, "c")), as("ann", shareOp("l", "bob", todo.Write)))
 	res := n.do(as("bob", todo.Op{Kind: todo.Undo, Rev: rev}))[0]
 	if len(res.Items) != 2 || res.Items[1].Entry.ID != 1 || res.Items[1].Entry.Title != "" {
 		t.Errorf("the guest's undo returns %+v", res)
@@ -191,11 +176,11 @@ func TestActivityEndsAtTheFirstChangeOfItsList(t *testing.T) {
 	add, done := make([]todo.Op, 1000), make([]todo.Op, 1000)
 	for round := range uint64(maxActivityScan/1000 + 1) {
 		for i := range add {
-			add[i], done[i] = addOp("busy", "x"), patchDone("busy", round*1000+uint64(i)+1)
+			add[i], done[i] = addOp("busy", "x"), doneOp("busy", round*1000+uint64(i)+1)
 		}
 		n.do(todoCommand(add...), todoCommand(done...))
 	}
-	n.do(addCommand("new", "x"), todoCommand(patchDone("new", 1)), addCommand("quiet", "x"))
+	n.do(addCommand("new", "x"), todoCommand(doneOp("new", 1)), addCommand("quiet", "x"))
 	v := n.view()
 	defer v.Close()
 	for list, want := range map[string]int{"new": 1, "quiet": 0} {
@@ -210,13 +195,13 @@ func TestUndoOfAMoveAfterAnotherStep(t *testing.T) {
 	onward := todo.Op{Kind: todo.Move, List: "m", IDOf: 1, To: "n"}
 	n := newCurrentNode(t)
 	n.do(undoOf(n.want(todo.OK, todoCommand(addWithComments("m", todo.Comment{Text: "hello"}), onward))))
-	n.want(todo.OK, todoCommand(restoreOp("n", 1)))
+	n.want(todo.OK, todoCommand(untrashOp("n", 1)))
 	n.wantThread("", "n", 1, "1  hello")
-	n.want(todo.OK, todoCommand(purgeOps("n", 1)...))
+	n.want(todo.OK, todoCommand(deleteAndPurgeOps("n", 1)...))
 
 	n.do(addCommand("l", "secret"))
-	n.do(undoOf(n.want(todo.OK, todoCommand(movedOp("l", 1, "m"), onward))))
-	n.want(todo.OK, todoCommand(purgeOps("l", 1)...))
+	n.do(undoOf(n.want(todo.OK, todoCommand(moveToListOp("l", 1, "m"), onward))))
+	n.want(todo.OK, todoCommand(deleteAndPurgeOps("l", 1)...))
 	if backup := n.backup(); bytes.Contains(backup, []byte("secret")) {
 		t.Error("a backup before the sweep has the text")
 	}

@@ -13,8 +13,6 @@ import (
 	"todod/fsm/todo"
 )
 
-func renameOp(list, to string) todo.Op { return todo.Op{Kind: todo.PatchList, List: list, To: to} }
-
 // namedList is a list, under whatever name.
 type namedList struct {
 	revs    []uint64 // revs sent to its followers, including those of an earlier list with its first name
@@ -106,7 +104,7 @@ func (m *namesModel) writeAtRandom(rt *rapid.T, n *node) {
 		if list == other {
 			return
 		}
-		ops = []todo.Op{renameOp(list, other)}
+		ops = []todo.Op{renameListOp(list, other)}
 		if rapid.Bool().Draw(rt, "batch") {
 			ops = append(ops, addOp(other, "y"), addOp(list, "begun anew"))
 		}
@@ -186,7 +184,7 @@ func TestFormerNamesAreBounded(t *testing.T) {
 	n := newNode(t)
 	n.do(addCommand("a", "x"))
 	for range maxNames {
-		n.do(todoCommand(renameOp("a", "b"), renameOp("b", "a")))
+		n.do(todoCommand(renameListOp("a", "b"), renameListOp("b", "a")))
 	}
 	v := n.view()
 	defer v.Close()
@@ -209,7 +207,7 @@ func TestFormerNamesAreBounded(t *testing.T) {
 // The names of a deleted list are swept.
 func TestFormerNamesAreSwept(t *testing.T) {
 	n := newNode(t)
-	n.do(addCommand("bob", "x"), todoCommand(renameOp("bob", "rob")))
+	n.do(addCommand("bob", "x"), todoCommand(renameListOp("bob", "rob")))
 	if got := nonEmptyTables(n, tabNames); got == "" {
 		t.Error("no name is kept")
 	}
@@ -226,12 +224,12 @@ func TestMovedEntriesAreFoundAfterRestore(t *testing.T) {
 	n.do(addCommand("mid", "a"), addCommand("mid", "b"), addCommand("mid", "c"), addCommand("mid", "d"), addCommand("zoe", "z"))
 	n.do(todoCommand(todo.Op{Kind: todo.Move, List: "mid", ID: 1, To: "ann"}, todo.Op{Kind: todo.Move, List: "mid", ID: 2, To: "zoe"},
 		todo.Op{Kind: todo.Move, List: "mid", ID: 3, To: "gone"}, todo.Op{Kind: todo.Move, List: "ann", ID: 1, To: "zoe"}))
-	n.do(todoCommand(renameOp("zoe", "zack"), deleteListOp("gone")))
+	n.do(todoCommand(renameListOp("zoe", "zack"), deleteListOp("gone")))
 	b := n.backup()
 	other := newCurrentNode(t)
 	for _, n := range []*node{n, other} {
-		n.stage(b)
-		n.do(restoreCommand(b, 9))
+		n.stageBackup(b)
+		n.do(restoreCommand(b, restoredEpoch))
 		n.finishSweeps()
 		n.flushAndCheck()
 		where := func(id uint64) string {
@@ -245,7 +243,7 @@ func TestMovedEntriesAreFoundAfterRestore(t *testing.T) {
 			want string
 		}{
 			{addOp("new", "x"), "zack 3 a true, zack 2 b true, gone 1 c true"},
-			{renameOp("zack", "tom"), "tom 3 a true, tom 2 b true, gone 1 c true"},
+			{renameListOp("zack", "tom"), "tom 3 a true, tom 2 b true, gone 1 c true"},
 			{addOp("zack", "of another list"), "tom 3 a true, tom 2 b true, gone 1 c true"},
 			{addOp("gone", "of another list"), "tom 3 a true, tom 2 b true, gone 1 c true"},
 		} {
@@ -278,7 +276,7 @@ func TestFormerNamesAreStoredSeparately(t *testing.T) {
 		n.do(addCommand(name, "x"))
 	}
 	n.do(todoCommand(deleteListOp("bob")))
-	n.do(todoCommand(renameOp("carl", "dora")))
+	n.do(todoCommand(renameListOp("carl", "dora")))
 	if got := stored(); got != "lann ldora jbob jcarl" {
 		t.Errorf("stored %s", got)
 	}

@@ -11,7 +11,7 @@ func movedAndBack(n *node, who string) uint64 {
 	subtask := addOp("l", "sub")
 	subtask.Fields.More = &todo.More{Parent: 1}
 	n.do(as(who, addOp("l", "top"), subtask))
-	rev := n.do(as(who, movedOp("l", 1, "m")))[0].Rev
+	rev := n.do(as(who, moveToListOp("l", 1, "m")))[0].Rev
 	return n.do(as(who, todo.Op{Kind: todo.Undo, Rev: rev}))[0].Rev
 }
 
@@ -26,7 +26,7 @@ func TestRedoneMoveIsAMove(t *testing.T) {
 		if res := n.do(as("ann", titleOp(other, 1, "late")))[0]; res.Code != todo.Moved {
 			t.Errorf("an edit in %s has code %d", other, res.Code)
 		}
-		if res := n.do(as("ann", restoreOp(other, 1)))[0]; res.Code == todo.OK {
+		if res := n.do(as("ann", untrashOp(other, 1)))[0]; res.Code == todo.OK {
 			t.Fatalf("the trash of %s has a second copy", other)
 		}
 		n.flushAndCheck()
@@ -42,7 +42,7 @@ func TestMoveIsRedoneWholeOrNotAtAll(t *testing.T) {
 		"purged list":   {as("ann", todo.Op{Kind: todo.PurgeList, List: "m"}), "top sub", "-"},
 		"emptied trash": {new(EraseMoved{"m", []uint64{1, 2}}.Command(hashOf("ann"))), "top sub", ""},
 		"edited":        {as("ann", titleOp("l", 1, "new"), titleOp("l", 2, "too")), "new too", ""},
-		"moved on":      {as("ann", movedOp("l", 1, "third")), "", ""},
+		"moved on":      {as("ann", moveToListOp("l", 1, "third")), "", ""},
 	} {
 		t.Run(name, func(t *testing.T) {
 			n := newFamily(t)

@@ -8,92 +8,6 @@ import (
 	"todod/fsm/todo"
 )
 
-func deleteOp(list string, id uint64) todo.Op {
-	return todo.Op{Kind: todo.Delete, List: list, ID: id}
-}
-func restoreOp(list string, id uint64) todo.Op {
-	return todo.Op{Kind: todo.Untrash, List: list, ID: id}
-}
-func purgeOp(list string, id uint64) todo.Op { return todo.Op{Kind: todo.Purge, List: list, ID: id} }
-
-func titleOp(list string, id uint64, title string) todo.Op {
-	return todo.Op{Kind: todo.Patch, List: list, ID: id, Fields: todo.Fields{Set: todo.FieldTitle, Title: title}}
-}
-
-func purgeCommand(rows uint64) *Command {
-	return &Command{Type: TypePurge, Version: 1, Payload: Purge{rows}.Encode()}
-}
-
-func sweepCommand(rows uint64) *Command {
-	return &Command{Type: TypeSweep, Version: 1, Payload: Sweep{rows}.Encode()}
-}
-
-// purgeLists permanently deletes all lists with the names, those in the trash too.
-func purgeLists(n *node, names ...string) {
-	n.tb.Helper()
-	for _, name := range names {
-		for n.do(todoCommand(todo.Op{Kind: todo.PurgeList, List: name}))[0].Code == todo.OK {
-		}
-	}
-}
-
-// trashOf returns the IDs in the trash of a list, read in pages of two.
-func trashOf(n *node, list string) string {
-	n.tb.Helper()
-	v := n.view()
-	defer v.Close()
-	var ids []string
-	for from := uint64(0); ; {
-		page, more := v.Trash(list, from, 2)
-		for i := range page {
-			from = page[i].Entry.ID
-			ids = append(ids, fmt.Sprint(from))
-		}
-		if !more {
-			return strings.Join(ids, " ")
-		}
-	}
-}
-
-// historyOf returns the changes of an entry after it was added, the newest first, read in pages of two.
-func historyOf(n *node, list string, id uint64) string {
-	n.tb.Helper()
-	v := n.view()
-	defer v.Close()
-	var all []string
-	for below := uint64(0); ; {
-		page, more, ok := v.History(list, id, below, 2)
-		if !ok {
-			return "none"
-		}
-		for i := range page {
-			if below = page[i].Count; below == 0 {
-				break
-			}
-			all = append(all, fmt.Sprintf("%d:%d %s>%s", page[i].Rev, page[i].Kind, page[i].From.Title, page[i].To.Title))
-		}
-		if !more {
-			return strings.Join(all, " ")
-		}
-	}
-}
-
-// nonEmptyTables returns the letters of the tables that have rows.
-func nonEmptyTables(n *node, tables ...byte) string {
-	n.tb.Helper()
-	v := n.view()
-	defer v.Close()
-	var rows []byte
-	for _, table := range tables {
-		if v.rows.firstKey(string(table)) != "" {
-			rows = append(rows, table)
-		}
-	}
-	return string(rows)
-}
-
-var listTables = []byte{tabEntry, tabDate, tabUID, tabParent, tabTrash, tabTrashByAge, tabHistory, tabTraces, tabGarbage}
-
 // A deleted entry stays in the trash over a flush, a crash and a snapshot, comes back with its ID, and is gone with its
 // list.
 func TestTrashIsKept(t *testing.T) {
@@ -101,7 +15,7 @@ func TestTrashIsKept(t *testing.T) {
 	n.do(todoCommand(addOp("bob", "a"), addOp("bob", "b"), addOp("bob", "c")))
 	n.do(todoCommand(titleOp("bob", 2, "b2")))
 	n.do(todoCommand(deleteOp("bob", 1), deleteOp("bob", 2)))
-	n.do(todoCommand(restoreOp("bob", 1)))
+	n.do(todoCommand(untrashOp("bob", 1)))
 	check := func(n *node) {
 		t.Helper()
 		if got := n.titles("bob") + "|" + trashOf(n, "bob"); got != "a c|2" {
@@ -132,7 +46,7 @@ func TestTrashIsKept(t *testing.T) {
 		t.Errorf("recreated list: got trash %s, want none", got)
 	}
 	purgeLists(n, "bob")
-	n.sweepAll(1)
+	n.sweepInStepsOf(1)
 	if got := nonEmptyTables(n, listTables...); got != "" {
 		t.Errorf("rows are left in %s", got)
 	}
@@ -157,7 +71,7 @@ func TestPurgeLeavesNothing(t *testing.T) {
 		t.Errorf("the history of the purged entry is %q, want none", got)
 	}
 	n.flushAndCheck()
-	n.sweepAll(1)
+	n.sweepInStepsOf(1)
 	if got := nonEmptyTables(n, listTables...); got != "" {
 		t.Errorf("rows are left in %s", got)
 	}
@@ -226,8 +140,8 @@ func TestTrashDays(t *testing.T) {
 	if got := trashOf(n, "bob"); got != "" {
 		t.Errorf("after 7 days: %s", got)
 	}
-	n.stage(b)
-	n.do(restoreCommand(b, 9))
+	n.stageBackup(b)
+	n.do(restoreCommand(b, restoredEpoch))
 	n.do(&Command{Type: TypeSettings, Version: 1, Payload: Settings{}.Encode()})
 	v := n.view()
 	defer v.Close()

@@ -8,7 +8,7 @@ import (
 
 func goldenCalendars(n *node) {
 	moveToWaitingSubtask(n)
-	op := patchDone("dav to", 1)
+	op := doneOp("dav to", 1)
 	op.Derived = &todo.Fields{Set: todo.FieldDate | todo.FieldX, Date: "2031-03-04", More: &todo.More{X: `{"dtstart":""}`}}
 	n.do(new(TodoCommand(&todo.Command{Ops: []todo.Op{op}})))
 }

@@ -6,15 +6,6 @@ import (
 	"todod/fsm/todo"
 )
 
-func deleteListOp(list string) todo.Op { return todo.Op{Kind: todo.DeleteList, List: list} }
-
-func untrashListOp(list, to string) todo.Op {
-	return todo.Op{Kind: todo.UntrashList, List: list, To: to}
-}
-
-// code applies an operation and returns its code.
-func (n *node) code(op todo.Op) todo.Code { return n.do(todoCommand(op))[0].Code }
-
 // nodeWithDeletedLists returns a node with two deleted lists of one name. The older one has settings, trash and history.
 func nodeWithDeletedLists(t *testing.T) *node {
 	n := newNode(t)
@@ -40,8 +31,8 @@ func TestUntrashList(t *testing.T) {
 		"from a backup": func(t *testing.T, n *node) *node {
 			b, other := n.backup(), newNode(t)
 			other.do(addCommand("bob", "x"), todoCommand(deleteListOp("bob")))
-			other.stage(b)
-			other.do(restoreCommand(b, 9))
+			other.stageBackup(b)
+			other.do(restoreCommand(b, restoredEpoch))
 			return other
 		},
 	} {
@@ -54,13 +45,13 @@ func TestUntrashList(t *testing.T) {
 				t.Errorf("deleted lists are shown: %+v", lists)
 			}
 			v.Close()
-			if code := n.code(untrashListOp("bob", "new")); code != todo.OK || n.titles("new") != "d" {
+			if code := n.codeOf(untrashListOp("bob", "new")); code != todo.OK || n.titles("new") != "d" {
 				t.Fatalf("the newest: code %d, %s", code, n.titles("new"))
 			}
-			if code := n.code(untrashListOp("bob", "new")); code != todo.NameTaken {
+			if code := n.codeOf(untrashListOp("bob", "new")); code != todo.NameTaken {
 				t.Errorf("under the name of another list: code %d", code)
 			}
-			if code := n.code(untrashListOp("bob", "")); code != todo.OK || n.titles("bob") != "a2 b" || trashOf(n, "bob") != "3" || historyOf(n, "bob", 1) != "2:3 a>a2" {
+			if code := n.codeOf(untrashListOp("bob", "")); code != todo.OK || n.titles("bob") != "a2 b" || trashOf(n, "bob") != "3" || historyOf(n, "bob", 1) != "2:3 a>a2" {
 				t.Errorf("the older one: code %d, %s, trash %s, history %s", code, n.titles("bob"), trashOf(n, "bob"), historyOf(n, "bob", 1))
 			}
 			v = n.view()
@@ -68,7 +59,7 @@ func TestUntrashList(t *testing.T) {
 				t.Errorf("the list is %+v with %+v", l, l.More)
 			}
 			v.Close()
-			if code := n.code(untrashListOp("bob", "")); code != todo.NoTrashedList {
+			if code := n.codeOf(untrashListOp("bob", "")); code != todo.NoTrashedList {
 				t.Errorf("when none is left: code %d", code)
 			}
 			n.flushAndCheck()
@@ -81,15 +72,15 @@ func TestDeletedListsExpire(t *testing.T) {
 	n := nodeWithDeletedLists(t)
 	n.doAt(29*dayMS, purgeCommand(100))
 	n.do(sweepCommand(100))
-	if code := n.code(untrashListOp("bob", "")); code != todo.OK || n.titles("bob") != "d" {
+	if code := n.codeOf(untrashListOp("bob", "")); code != todo.OK || n.titles("bob") != "d" {
 		t.Fatalf("on day 29: code %d, %s", code, n.titles("bob"))
 	}
 	n.doAt(30*dayMS, purgeCommand(100))
-	if code := n.code(untrashListOp("bob", "older")); code != todo.NoTrashedList || n.titles("bob") != "d" {
+	if code := n.codeOf(untrashListOp("bob", "older")); code != todo.NoTrashedList || n.titles("bob") != "d" {
 		t.Errorf("on day 30: code %d, %s", code, n.titles("bob"))
 	}
 	purgeLists(n, "bob")
-	n.sweepAll(2)
+	n.sweepInStepsOf(2)
 	if got := nonEmptyTables(n, listTables...); got != "" {
 		t.Errorf("rows are left in %s", got)
 	}
@@ -100,7 +91,7 @@ func TestDeletedListsExpire(t *testing.T) {
 func TestUndoOfDeletedList(t *testing.T) {
 	n := newNode(t)
 	n.do(addCommand("bob", "a"), todoCommand(deleteListOp("bob")))
-	undo := func(rev uint64) todo.Code { return n.code(todo.Op{Kind: todo.Undo, Rev: rev}) }
+	undo := func(rev uint64) todo.Code { return n.codeOf(todo.Op{Kind: todo.Undo, Rev: rev}) }
 	if code := undo(2); code != todo.OK || n.titles("bob") != "a" {
 		t.Fatalf("undo: code %d, %s", code, n.titles("bob"))
 	}

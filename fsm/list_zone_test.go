@@ -9,13 +9,6 @@ import (
 
 const newYork, berlin, tokyo = "America/New_York", "Europe/Berlin", "Asia/Tokyo"
 
-// from returns a person's command, sent from a time zone.
-func from(zone, name string, ops ...todo.Op) *Command {
-	c := TodoCommand(&todo.Command{Ops: ops, Zone: zone})
-	c.Principal = hashOf(name)
-	return &c
-}
-
 func zoneOp(list, zone string) todo.Op {
 	return todo.Op{Kind: todo.PatchList, List: list, ListFields: &todo.ListFields{Set: todo.ListTZ, ListMore: todo.ListMore{TZ: zone}}}
 }
@@ -36,8 +29,8 @@ func goldenZones(n *node) {
 	n.account(hashOf("zia"), Preference{TimeZone, newYork})
 	n.do(as("zia", shareOp("shared", "zed", todo.Write)), as("zia", addOp("chosen", "a")), as("zia", zoneOp("chosen", tokyo)))
 	n.do(as("zia", addOp("private", "a")), as("zia", chosenOp("private", true)), as("zia", chosenOp("private", false)))
-	n.do(from(berlin, "zia", addOp("shared", "b"), addOp("chosen", "b"), addOp("private", "b")))
-	n.do(from(berlin, "zia", timedOp("private", "")), from(berlin, "zia", todo.Op{Kind: todo.Move, List: "private", ID: 3, To: "chosen"}))
+	n.do(fromZone(berlin, "zia", addOp("shared", "b"), addOp("chosen", "b"), addOp("private", "b")))
+	n.do(fromZone(berlin, "zia", timedOp("private", "")), fromZone(berlin, "zia", todo.Op{Kind: todo.Move, List: "private", ID: 3, To: "chosen"}))
 	n.do(as("zed", shareOp("none", "zia", todo.Read)))
 	n.account(hashOf("zed"), Preference{TimeZone, berlin})
 }
@@ -60,9 +53,9 @@ func TestOnlyPrivateListsFollowTheirOwner(t *testing.T) {
 	t.Parallel()
 	n := newCurrentNode(t)
 	n.addPeople("ann", "eve")
-	n.do(from(newYork, "ann", addOp("shared", "a"), addOp("private", "a"), addOp("chosen", "a")))
+	n.do(fromZone(newYork, "ann", addOp("shared", "a"), addOp("private", "a"), addOp("chosen", "a")))
 	n.do(as("ann", shareOp("shared", "eve", todo.Write)), as("ann", zoneOp("chosen", tokyo)))
-	trip := n.do(from(berlin, "ann", patchDone("shared", 1), patchDone("private", 1), patchDone("chosen", 1)))[0]
+	trip := n.do(fromZone(berlin, "ann", doneOp("shared", 1), doneOp("private", 1), doneOp("chosen", 1)))[0]
 	n.wantZone("on a journey", "shared", newYork, false)
 	n.wantZone("on a journey", "private", berlin, false)
 	n.wantZone("on a journey", "chosen", tokyo, true)
@@ -79,7 +72,7 @@ func TestOnlyPrivateListsFollowTheirOwner(t *testing.T) {
 	n.wantZone("after the undo of a tick", "private", berlin, false)
 
 	n.do(as("ann", chosenOp("chosen", false)), as("ann", shareOp("shared", "eve", todo.NoRight)))
-	n.do(from(berlin, "ann", addOp("shared", "b"), addOp("chosen", "b")))
+	n.do(fromZone(berlin, "ann", addOp("shared", "b"), addOp("chosen", "b")))
 	n.wantZone("when nobody shares it", "shared", berlin, false)
 	n.wantZone("when the choice is withdrawn", "chosen", berlin, false)
 	n.flushAndCheck()
@@ -105,9 +98,9 @@ func TestMovedTimeKeepsItsInstant(t *testing.T) {
 			n.do(versionCommand(c.version))
 			n.addPeople("ann", "eve")
 			n.account(hashOf("ann"), Preference{TimeZone, berlin})
-			n.do(as("ann", shareOp("home", "eve", todo.Write)), as("ann", shareOp("work", "eve", todo.Write)), from(tokyo, "eve", addOp("old", "a")))
-			n.do(from(newYork, "eve", timedOp(c.from, c.tz)), from(newYork, "eve", addOp(c.from, "no time")))
-			res := n.do(from(newYork, "eve", todo.Op{Kind: kind, List: c.from, ID: 1, To: c.to}, todo.Op{Kind: kind, List: c.from, ID: 2, To: c.to}))[0]
+			n.do(as("ann", shareOp("home", "eve", todo.Write)), as("ann", shareOp("work", "eve", todo.Write)), fromZone(tokyo, "eve", addOp("old", "a")))
+			n.do(fromZone(newYork, "eve", timedOp(c.from, c.tz)), fromZone(newYork, "eve", addOp(c.from, "no time")))
+			res := n.do(fromZone(newYork, "eve", todo.Op{Kind: kind, List: c.from, ID: 1, To: c.to}, todo.Op{Kind: kind, List: c.from, ID: 2, To: c.to}))[0]
 			if res.Code != todo.OK {
 				t.Fatalf("%+v: code %d", c, res.Code)
 			}
@@ -157,7 +150,7 @@ func TestSharedListWithoutAZoneTakesTheFirst(t *testing.T) {
 	n := newCurrentNode(t)
 	n.addPeople("ann", "eve")
 	n.do(as("ann", shareOp("a", "eve", todo.Write)), as("ann", shareOp("b", "eve", todo.Write)))
-	n.do(from(tokyo, "eve", addOp("ann/a", "x")), from(berlin, "ann", addOp("a", "y")), from(tokyo, "ann", addOp("a", "z")))
+	n.do(fromZone(tokyo, "eve", addOp("ann/a", "x")), fromZone(berlin, "ann", addOp("a", "y")), fromZone(tokyo, "ann", addOp("a", "z")))
 	n.wantZone("after three writes", "a", berlin, false)
 	n.account(hashOf("ann"), Preference{TimeZone, newYork}, Preference{TimeZone, tokyo})
 	n.wantZone("after two preferences", "b", newYork, false)
@@ -170,7 +163,7 @@ func TestRiseToVersion3StoresTheZonesOfSharedLists(t *testing.T) {
 	n.addPeople("ann", "eve")
 	n.account(hashOf("ann"), Preference{TimeZone, newYork})
 	n.do(as("ann", shareOp("none", "eve", todo.Read)), as("ann", shareOp("own", "eve", todo.Read)), as("ann", addOp("private", "a")))
-	n.do(as("ann", zoneOp("own", tokyo)), from(berlin, "ann", addOp("own", "a")))
+	n.do(as("ann", zoneOp("own", tokyo)), fromZone(berlin, "ann", addOp("own", "a")))
 	n.wantZone("at version 2", "own", berlin, false)
 	n.wantZone("at version 2", "none", "", false)
 	n.do(versionCommand(3))

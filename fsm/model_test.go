@@ -3,7 +3,6 @@ package fsm
 import (
 	"bytes"
 	"maps"
-	"os"
 	"slices"
 	"strings"
 	"testing"
@@ -242,7 +241,7 @@ func TestModel(t *testing.T) {
 				}
 				pack()
 				for _, n := range []*node{plain, packed} {
-					n.stage(file.Bytes())
+					n.stageBackup(file.Bytes())
 					n.do(restoreCommand(file.Bytes(), 7))
 				}
 				m = m.restored(saved)
@@ -264,7 +263,7 @@ func checkDeleteAll(t *rapid.T, n *node, m *model) {
 		n.do(todoCommand(deleteListOp(name)))
 	}
 	n.doAt(30*dayMS, purgeCommand(1000))
-	n.sweepAll(3)
+	n.sweepInStepsOf(3)
 	v := n.view()
 	defer v.Close()
 	for _, table := range []byte{tabEntry, tabDate, tabGarbage} {
@@ -272,16 +271,6 @@ func checkDeleteAll(t *rapid.T, n *node, m *model) {
 			t.Fatalf("row %q is left", key)
 		}
 	}
-}
-
-func rapidNode(t *rapid.T, parent string) *node {
-	dir, err := os.MkdirTemp(parent, "node")
-	if err != nil {
-		t.Fatal(err)
-	}
-	n := &node{tb: t, dir: dir}
-	n.open()
-	return n
 }
 
 // compare checks the node against the model with every kind of read.
@@ -356,7 +345,7 @@ func selectEntries(all []todo.Entry, q Query) (chosen []todo.Entry) {
 // The same commands give the same state, however they are packed into log entries and batches, and whenever flushes
 // happen.
 func TestBatchingIndependence(t *testing.T) {
-	l := newLoad(t, 5, true)
+	l := newLoad(t, 5, withIdempotencyKeys)
 	var cmds []*Command
 	for i := range 600 {
 		c := l.add()
@@ -370,7 +359,7 @@ func TestBatchingIndependence(t *testing.T) {
 	for _, size := range []int{1, 3, 50, 600} {
 		for _, together := range []int{1, 64} {
 			n := newNode(t)
-			n.do(openSession("n1", "boot1"))
+			n.do(sessionCommand("n1", "boot1"))
 			before := len(n.log)
 			for chunk := range slices.Chunk(cmds, size) {
 				n.append(chunk...)

@@ -15,7 +15,7 @@ import (
 func TestForceNewCluster(t *testing.T) {
 	n := newNode(t)
 	applyWorkload(n, 0, 60)
-	n.do(openSession("n2", "other boot"))
+	n.do(sessionCommand("n2", "other boot"))
 	for _, id := range []string{"n1", "n2"} {
 		n.do(memberCommand(Member{ID: id, Folder: "F" + id, HTTP: id + ":80", Status: Known}))
 	}
@@ -70,7 +70,7 @@ func TestForceNewCluster(t *testing.T) {
 	if res := n.do(again)[0]; !res.Replayed || res.Rev != first.Rev {
 		t.Errorf("retry with an idempotency key: got %+v, want a replay of %+v", res, first)
 	}
-	if res := n.do(openSession("n1", "boot"))[0]; res.Value <= 2 {
+	if res := n.do(sessionCommand("n1", "boot"))[0]; res.Value <= 2 {
 		t.Errorf("session number %d of the old cluster was reused", res.Value)
 	}
 	if res := n.do(addCommand("bob", "three"))[0]; res.Rev != rev+1 || res.Epoch != epoch+1 {

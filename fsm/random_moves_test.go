@@ -47,14 +47,14 @@ func TestWaitingReminderOutlastsRandomMoves(t *testing.T) {
 			n, r := newFamily(t), rand.New(rand.NewPCG(seed, 5))
 			n.do(as("ann", addReminderOp("l", "Pills")))
 			n.elapsed += 1000
-			n.fire(n.elapsed, "l", 1)
+			n.fireAt(n.elapsed, "l", 1)
 			list, id, moved, steps := "l", uint64(1), uint64(0), []string{}
 			do := func(ops ...todo.Op) Result { return n.do(as("ann", ops...))[0] }
 			for range 25 {
 				other, step := string("labc"[r.IntN(4)]), []string{"move", "move", "undo", "erase", "purge", "delete list", "purge list", "sweep"}[r.IntN(8)]
 				switch {
 				case step == "move" && other != list:
-					res := do(movedOp(list, id, other))
+					res := do(moveToListOp(list, id, other))
 					list, id, moved = other, res.Items[0].Entry.ID, res.Rev
 				case step == "undo" && moved > 0:
 					if res := do(todo.Op{Kind: todo.Undo, Rev: moved}); res.Code == todo.OK { // it is refused if the old list is gone
@@ -64,7 +64,7 @@ func TestWaitingReminderOutlastsRandomMoves(t *testing.T) {
 				case step == "erase":
 					n.account(hashOf("ann"), EraseMoved{other, []uint64{1, 2, 3, 4}})
 				case step == "purge":
-					do(purgeOps(other, do(addOp(other, "x")).Items[0].Entry.ID)...)
+					do(deleteAndPurgeOps(other, do(addOp(other, "x")).Items[0].Entry.ID)...)
 				case step == "delete list" && other != list:
 					do(deleteListOp(other))
 				case step == "purge list" && other != list:
@@ -75,7 +75,7 @@ func TestWaitingReminderOutlastsRandomMoves(t *testing.T) {
 					continue
 				}
 				steps = append(steps, step+" "+other)
-				if all := n.waiting("ann"); len(all) != 1 || len(all[0].Reminders) != 1 || placeOf(&all[0].Reminders[0]) != fmt.Sprint("Pills ", list, " ", id) {
+				if all := n.waitingFor("ann"); len(all) != 1 || len(all[0].Reminders) != 1 || placeOf(&all[0].Reminders[0]) != fmt.Sprint("Pills ", list, " ", id) {
 					t.Fatalf("after %s, it is %d in %s: %+v", strings.Join(steps, ", "), id, list, all)
 				}
 			}
@@ -104,9 +104,9 @@ func TestFailedReminderFollowsItsToDoOutOfADeletedList(t *testing.T) {
 	n := newFamily(t)
 	n.do(as("ann", addReminderOp("l", "Pills")), as("ann", addOp("a", "x")), as("ann", shareOp("a", "eve", todo.Read)))
 	n.elapsed += 1000
-	n.fire(n.elapsed, "l", 1)
+	n.fireAt(n.elapsed, "l", 1)
 	n.failAll()
-	n.do(as("ann", movedOp("l", 1, "a")), as("ann", todo.Op{Kind: todo.PurgeList, List: "l"}))
+	n.do(as("ann", moveToListOp("l", 1, "a")), as("ann", todo.Op{Kind: todo.PurgeList, List: "l"}))
 	for _, when := range []string{"before the sweep", "after it"} {
 		for name, want := range map[string]string{"ann": "Pills a 2", "eve": "Pills ann/a 2", "bob": ""} {
 			got := ""
@@ -127,9 +127,9 @@ func TestMovedReminderKeepsItsZone(t *testing.T) {
 	n := newFamily(t)
 	n.do(as("ann", zoneOp("l", berlin)), as("ann", addOp("a", "x")), as("ann", zoneOp("a", tokyo)), as("ann", timedReminderOp("l")))
 	n.elapsed += 1000
-	n.fire(n.elapsed, "l", 1)
-	n.do(as("ann", movedOp("l", 1, "a")))
-	if x := n.waiting("ann")[0].Reminders[0]; x.List != "a" || x.Time != "21:00" || cmp.Or(x.TZ, x.ListTZ) != berlin {
+	n.fireAt(n.elapsed, "l", 1)
+	n.do(as("ann", moveToListOp("l", 1, "a")))
+	if x := n.waitingFor("ann")[0].Reminders[0]; x.List != "a" || x.Time != "21:00" || cmp.Or(x.TZ, x.ListTZ) != berlin {
 		t.Errorf("21:00 in Berlin is sent as %+v", x)
 	}
 }
@@ -147,9 +147,9 @@ func goldenMovedReminders(n *node) {
 	n.elapsed += 1000
 	var stored string
 	n.viewAs("mo", func(v *View) { stored = v.Stored("old") })
-	n.fire(n.elapsed, stored, 1)
-	n.do(as("mo", movedOp("old", 1, "new")), as("mo", todo.Op{Kind: todo.PurgeList, List: "old"}), sweepCommand(maxSweep))
-	if all := n.waiting("mo"); len(all) != 2 || placeOf(&all[1].Reminders[0]) != "Call new 1" {
+	n.fireAt(n.elapsed, stored, 1)
+	n.do(as("mo", moveToListOp("old", 1, "new")), as("mo", todo.Op{Kind: todo.PurgeList, List: "old"}), sweepCommand(maxSweep))
+	if all := n.waitingFor("mo"); len(all) != 2 || placeOf(&all[1].Reminders[0]) != "Call new 1" {
 		n.tb.Fatalf("the greeting and the reminder are %+v", all)
 	}
 }

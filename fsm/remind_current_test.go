@@ -4,22 +4,9 @@ import (
 	"fmt"
 	"slices"
 	"testing"
-	"time"
 
 	"todod/fsm/todo"
 )
-
-// waiting returns the messages for a target as they would be sent.
-func (n *node) waiting(target string) (all []Message) {
-	v := n.view()
-	defer v.Close()
-	for _, m := range n.outbox() {
-		if to, send := v.Deliverable(&m, time.UnixMilli(testTime+n.elapsed)); to.ID == target {
-			all = append(all, send)
-		}
-	}
-	return all
-}
 
 func TestNoticesThatWereTakenBackAreNotCounted(t *testing.T) {
 	n := newFamily(t)
@@ -36,15 +23,15 @@ func TestNoticesThatWereTakenBackAreNotCounted(t *testing.T) {
 		n.do(as("ann", addOp("l", "milk")))
 		addAndUndo(300)
 		n.crash()
-		if all := n.waiting("bob"); len(all) != 1 || all[0].More != 0 {
+		if all := n.waitingFor("bob"); len(all) != 1 || all[0].More != 0 {
 			t.Fatalf("after %d: %+v", before, all)
 		}
-		n.wantSent(pastWindow, "bob: ann added milk in ann/l")
+		n.wantSentAfter(pastWindow, "bob: ann added milk in ann/l")
 	}
 	for range 3 { // more than are checked
 		n.do(as("ann", slices.Repeat([]todo.Op{addOp("big", "x")}, 1000)...))
 	}
-	if all := n.waiting("bob"); len(all) != 1 || len(all[0].Notices) != 50 || all[0].More != 2950 {
+	if all := n.waitingFor("bob"); len(all) != 1 || len(all[0].Notices) != 50 || all[0].More != 2950 {
 		t.Errorf("3,000 notices are sent as %d and %d more", len(all[0].Notices), all[0].More)
 	}
 }
@@ -58,8 +45,8 @@ func TestWaitingNoticesAreTrue(t *testing.T) {
 		"deleted list":     {[]todo.Op{deleteListOp("l")}, ""},
 		"renamed list":     {[]todo.Op{rename}, "eve: ann added Gift in ann/home"},
 		"new title":        {[]todo.Op{titleOp("l", 1, "Call")}, "eve: ann added Call in ann/l"},
-		"done and deleted": {[]todo.Op{patchDone("l", 1), deleteOp("l", 1)}, "eve: ann done Gift in ann/l"},
-		"done and purged":  {append([]todo.Op{patchDone("l", 1)}, purgeOps("l", 1)...), ""},
+		"done and deleted": {[]todo.Op{doneOp("l", 1), deleteOp("l", 1)}, "eve: ann done Gift in ann/l"},
+		"done and purged":  {append([]todo.Op{doneOp("l", 1)}, deleteAndPurgeOps("l", 1)...), ""},
 	} {
 		t.Run(name, func(t *testing.T) {
 			n := newFamily(t)
@@ -68,7 +55,7 @@ func TestWaitingNoticesAreTrue(t *testing.T) {
 			for _, op := range c.ops {
 				n.do(as("ann", op))
 			}
-			n.wantSent(pastWindow, c.want)
+			n.wantSentAfter(pastWindow, c.want)
 		})
 	}
 }
@@ -77,69 +64,69 @@ func TestWaitingAssignmentIsSentOnceAndOnlyToAWriter(t *testing.T) {
 	n := newFamily(t)
 	n.do(as("ann", addOp("l", "x")))
 	for range maxPerMinute + 4 {
-		n.do(as("ann", assignTo("l", 1, "ann")), as("ann", assignTo("l", 1, "bob")))
-		n.send(0)
+		n.do(as("ann", assignOp("l", 1, "ann")), as("ann", assignOp("l", 1, "bob")))
+		n.sendAfter(0)
 	}
-	if all := n.waiting("bob"); len(all) != 1 || len(all[0].Notices) != 1 || all[0].More != 0 {
+	if all := n.waitingFor("bob"); len(all) != 1 || len(all[0].Notices) != 1 || all[0].More != 0 {
 		t.Errorf("four equal assignments are sent as %+v", all)
 	}
 	n.do(as("ann", shareOp("l", "bob", todo.Read)))
-	n.wantSent(pastWindow, "")
+	n.wantSentAfter(pastWindow, "")
 }
 
 func TestTurnIsAnnouncedWithItsDate(t *testing.T) {
 	n := newFamily(t)
 	n.do(as("ann", shareOp("l", "eve", todo.Write)), as("ann", choreOp("l", "Bins", "eve", "eve", "bob")))
-	n.send(0)
+	n.sendAfter(0)
 	for _, date := range []string{"2030-01-02", "2030-01-03"} {
 		n.elapsed += 1000
-		n.do(n.tick("ann", "l", 1, date))
-		if all := n.waiting("bob"); len(all) != 1 || !all[0].Notices[0].Turn || all[0].Notices[0].Due.Date != date {
+		n.do(n.tickCommand("ann", "l", 1, date))
+		if all := n.waitingFor("bob"); len(all) != 1 || !all[0].Notices[0].Turn || all[0].Notices[0].Due.Date != date {
 			t.Fatalf("the turn on %s is sent as %+v", date, all)
 		}
-		n.send(0)
+		n.sendAfter(0)
 		n.do(as("ann", shareOp("l", "eve", todo.NoRight))) // so the next turn is Bob's again
 	}
 }
 
 func TestReminderNamesAnotherAssignee(t *testing.T) {
 	n := newFamily(t)
-	n.do(as("ann", addReminderOp("l", "Pick up Tom")), as("ann", assignTo("l", 1, "ann")))
+	n.do(as("ann", addReminderOp("l", "Pick up Tom")), as("ann", assignOp("l", 1, "ann")))
 	n.account(hashOf("ann"), Target{ID: "ann"}) // no message would reach her
 	n.elapsed += 1000
-	n.fire(n.elapsed, "l", 1)
-	if all := n.waiting("eve"); len(all) != 1 || all[0].Reminders[0].Assignee != "ann" {
+	n.fireAt(n.elapsed, "l", 1)
+	if all := n.waitingFor("eve"); len(all) != 1 || all[0].Reminders[0].Assignee != "ann" {
 		t.Fatalf("the reminder is sent as %+v", all)
 	}
-	n.do(as("ann", purgeOps("l", 1)...))
-	n.wantSent(0, "")
+	n.do(as("ann", deleteAndPurgeOps("l", 1)...))
+	n.wantSentAfter(0, "")
 }
 
 func TestReminderOutlastsTheTrashOfItsOldList(t *testing.T) {
 	n := newFamily(t)
 	n.do(as("ann", addReminderOp("l", "Pills")))
 	n.elapsed += 1000
-	n.fire(n.elapsed, "l", 1)
-	n.do(as("ann", movedOp("l", 1, "a")), as("ann", movedOp("a", 1, "b")), as("ann", titleOp("b", 1, "Private")))
+	n.fireAt(n.elapsed, "l", 1)
+	n.do(as("ann", moveToListOp("l", 1, "a")), as("ann", moveToListOp("a", 1, "b")), as("ann", titleOp("b", 1, "Private")))
 	n.do(as("ann", todo.Op{Kind: todo.PatchList, List: "b", To: "c"}), as("ann", shareOp("c", "eve", todo.Read)))
 	n.do(as("ann", shareOp("b", "bob", todo.Read))) // another list with the old name
 	n.account(hashOf("ann"), EraseMoved{"l", []uint64{1}})
 	for name, want := range map[string][]string{"ann": {"Private"}, "eve": {"Private"}, "bob": nil} {
 		var got []string
-		for _, m := range n.waiting(name) {
+		for _, m := range n.waitingFor(name) {
 			got = append(got, m.Reminders[0].Title)
 		}
 		if !slices.Equal(got, want) {
 			t.Errorf("%s is reminded of %q, want %q", name, got, want)
 		}
 	}
-	n.do(as("ann", purgeOps("c", 1)...))
-	n.wantSent(0, "")
+	n.do(as("ann", deleteAndPurgeOps("c", 1)...))
+	n.wantSentAfter(0, "")
 }
 
 func (n *node) failAll() {
 	for _, m := range n.outbox() {
-		n.do(deliveryCommand(&m, GivenUp, 0))
+		n.do(deliveryCommand(&m, GivenUp, noRetry))
 	}
 }
 

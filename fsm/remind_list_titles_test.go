@@ -8,10 +8,10 @@ import (
 
 func TestMessagesNameTheOwnerOnlyOfNamesakes(t *testing.T) {
 	n := newFamily(t)
-	n.do(as("ann", addOp("l", "bins")), as("ann", assignTo("l", 1, "bob")))
+	n.do(as("ann", addOp("l", "bins")), as("ann", assignOp("l", 1, "bob")))
 	want := func(when, title string) {
 		t.Helper()
-		m := n.waiting("bob")[0]
+		m := n.waitingFor("bob")[0]
 		if got := m.ListTitles["ann/l"]; got != title || m.Notices[0].List != "ann/l" {
 			t.Errorf("%s: the list %s has the title %q, want %q", when, m.Notices[0].List, got, title)
 		}
@@ -26,7 +26,7 @@ func TestMessagesNameTheOwnerOnlyOfNamesakes(t *testing.T) {
 	n.do(as("ann", retitle("l", "Home")))
 	want("with a title", "Home")
 	n.do(as("bob", addOp("home", "milk")))
-	n.account(hashOf("ann"), named("ann", "Ann M."))
+	n.account(hashOf("ann"), setDisplayName("ann", "Ann M."))
 	want("beside Bob's own list", "Home (Ann M.)")
 	n.do(as("bob", deleteListOp("home")))
 	want("beside a deleted list", "Home")

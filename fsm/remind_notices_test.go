@@ -1,11 +1,9 @@
 package fsm
 
 import (
-	"fmt"
 	"slices"
 	"strings"
 	"testing"
-	"time"
 
 	"todod/fsm/todo"
 )
@@ -15,7 +13,7 @@ func goldenNotices(n *node) {
 	n.do(as("nan", shareOp("chores", "ned", todo.Write)))
 	n.account(hashOf("ned"), Target{ID: "n1", Kind: "ntfy", Notices: true}, Target{ID: "n2", Kind: "mail"}, ChooseNotices{"n2", true},
 		Notify{"nan/chores", listNotices}, Preference{SummaryAt, "07:00"})
-	n.do(as("nan", addOp("chores", "a")), as("nan", addOp("chores", "b")), as("nan", assignTo("chores", 1, "ned")), as("nan", patchDone("chores", 2)))
+	n.do(as("nan", addOp("chores", "a")), as("nan", addOp("chores", "b")), as("nan", assignOp("chores", 1, "ned")), as("nan", doneOp("chores", 2)))
 	n.do(quietly(as("nan", addOp("chores", "imported"))))
 	n.account(hashOf("ned"), n.snoozeFor("nan/chores", 1, 10), n.snoozeFor("nan/chores", 3, dayMS))
 	n.do(as("nan", todo.Op{Kind: todo.Move, List: "chores", ID: 3, To: "private"}))
@@ -23,10 +21,6 @@ func goldenNotices(n *node) {
 	summary := Summary{Owner: idOf("ned"), Date: "2023-11-15"}
 	summary.Add(&todo.List{Name: "nan/chores", Num: 1}, &todo.Entry{ID: 1, Title: "a"}, "2023-11-14", "08:00")
 	n.do(new(TypeWake.Command(nil)), new(TypeSummary.Command(summary.Encode())))
-}
-
-func assignTo(list string, id uint64, person string) todo.Op {
-	return todo.Op{Kind: todo.Patch, List: list, ID: id, Fields: todo.Fields{Set: todo.FieldAssignee, More: &todo.More{Assignee: person}}}
 }
 
 func quietly(c *Command) *Command {
@@ -37,73 +31,20 @@ func quietly(c *Command) *Command {
 	return &quiet
 }
 
-// send delivers the messages that are due after some more ms, as a leader would. It returns one text for each, sorted.
-func (n *node) send(after int64) string {
-	n.tb.Helper()
-	n.elapsed += after
-	var all []string
-	for _, m := range n.outbox() {
-		if m.Next > testTime+n.elapsed {
-			break
-		}
-		v := n.view()
-		to, sent := v.Deliverable(&m, time.UnixMilli(testTime+n.elapsed))
-		v.Close()
-		var parts []string
-		for _, x := range sent.Reminders {
-			parts = append(parts, fmt.Sprintf("%s %d %s", x.List, x.ID, x.Title))
-		}
-		for _, x := range sent.Notices {
-			parts = append(parts, fmt.Sprintf("%s %s %s in %s", x.By, x.What, x.Title, x.List))
-		}
-		if to.Kind != "" && parts != nil {
-			all = append(all, to.ID+": "+strings.Join(parts, ", "))
-		}
-		n.do(new(Delivery{Next: uint64(m.Next), Number: m.Number, Result: Delivered, Named: uint64(len(m.Reminders) + len(m.Notices))}.Command("")))
-	}
-	slices.Sort(all)
-	return strings.Join(all, "; ")
-}
-
-func (n *node) wantSent(after int64, want string) {
-	n.tb.Helper()
-	if got := n.send(after); got != want {
-		n.tb.Fatalf("sent %q, want %q", got, want)
-	}
-}
-
-// pastWindow is the time after which collected notices are due.
-const pastWindow = minute + minuteMargin
-
-// newFamily returns a node on which ann shares the list l with bob, who writes, and eve, who reads. Each has a target of their name
-// that gets notices. Bob also has the target old, which does not.
-func newFamily(t *testing.T) *node {
-	t.Parallel()
-	n := newCurrentNode(t)
-	n.addPeople("ann", "bob", "eve")
-	n.do(as("ann", shareOp("l", "bob", todo.Write)), as("ann", shareOp("l", "eve", todo.Read)))
-	for _, name := range []string{"ann", "bob", "eve"} {
-		n.account(hashOf(name), Target{ID: name, Kind: "webhook", Notices: true})
-	}
-	n.account(hashOf("bob"), Target{ID: "old", Kind: "ntfy"})
-	n.send(0)
-	return n
-}
-
 func TestNoticesAreCollectedForAMinute(t *testing.T) {
 	n := newFamily(t)
 	n.do(as("ann", addOp("l", "unseen")))
-	n.wantSent(pastWindow, "")
+	n.wantSentAfter(pastWindow, "")
 	n.account(hashOf("ann"), Notify{"l", NoticeDone})
 	n.account(hashOf("bob"), Notify{"ann/l", NoticeAdded | NoticeDone})
 	n.account(hashOf("eve"), Notify{"ann/l", NoticeAdded})
 	n.do(as("ann", addOp("l", "milk")), as("bob", addOp("ann/l", "eggs")), as("ann", titleOp("l", 1, "renamed")))
-	n.wantSent(30_000, "")
+	n.wantSentAfter(30_000, "")
 	n.crash()
-	n.do(as("bob", patchDone("ann/l", 2)))
-	n.wantSent(pastWindow-30_000, "bob: ann added milk in ann/l; eve: ann added milk in ann/l, bob added eggs in ann/l")
-	n.wantSent(30_000, "ann: bob done milk in l")
-	n.wantSent(pastWindow, "")
+	n.do(as("bob", doneOp("ann/l", 2)))
+	n.wantSentAfter(pastWindow-30_000, "bob: ann added milk in ann/l; eve: ann added milk in ann/l, bob added eggs in ann/l")
+	n.wantSentAfter(30_000, "ann: bob done milk in l")
+	n.wantSentAfter(pastWindow, "")
 	n.flushAndCheck()
 }
 
@@ -113,19 +54,19 @@ func TestAssignmentsAreSentAtOnce(t *testing.T) {
 		More: &todo.More{Repeat: "FREQ=DAILY", Assignee: "bob", Rotation: []string{"bob", "ann"}}}}
 	n.account(hashOf("eve"), Notify{"ann/l", NoticeDone})
 	rev := n.do(as("ann", add))[0].Rev
-	n.wantSent(0, "bob: ann assigned bins in ann/l")
+	n.wantSentAfter(0, "bob: ann assigned bins in ann/l")
 
-	tick := patchDone("ann/l", 1)
+	tick := doneOp("ann/l", 1)
 	tick.At, tick.Next = rev, &todo.Next{Date: "2023-11-16", Repeat: "FREQ=DAILY"}
 	rev = n.do(as("bob", tick))[0].Rev
-	n.wantSent(0, "ann: bob assigned bins in l")
-	n.wantSent(pastWindow, "eve: bob done bins in ann/l")
+	n.wantSentAfter(0, "ann: bob assigned bins in l")
+	n.wantSentAfter(pastWindow, "eve: bob done bins in ann/l")
 
 	n.do(as("ann", todo.Op{Kind: todo.Undo, Rev: rev})) // it is Bob's turn again
-	n.do(as("ann", shareOp("m", "bob", todo.Write)), as("ann", todo.Op{Kind: todo.Move, List: "l", ID: 1, To: "m"}), as("ann", assignTo("m", 1, "ann")))
+	n.do(as("ann", shareOp("m", "bob", todo.Write)), as("ann", todo.Op{Kind: todo.Move, List: "l", ID: 1, To: "m"}), as("ann", assignOp("m", 1, "ann")))
 	n.account(hashOf("bob"), Notify{"ann/m", 0})
-	n.do(as("ann", assignTo("m", 1, "bob")))
-	n.wantSent(pastWindow, "")
+	n.do(as("ann", assignOp("m", 1, "bob")))
+	n.wantSentAfter(pastWindow, "")
 }
 
 // Notices have their own five messages a minute, so they use up none of those for reminders.
@@ -133,13 +74,13 @@ func TestNoticesDoNotDelayReminders(t *testing.T) {
 	n := newFamily(t)
 	n.account(hashOf("bob"), Target{ID: "old"})
 	for id := range uint64(7) {
-		n.do(as("ann", addOp("l", "x")), as("ann", assignTo("l", id+1, "bob")))
+		n.do(as("ann", addOp("l", "x")), as("ann", assignOp("l", id+1, "bob")))
 	}
 	n.account(hashOf("bob"), n.snoozeFor("ann/l", 1, 10))
-	n.wake(10)
+	n.wakeAfter(10)
 	const one = "ann assigned x in ann/l"
-	n.wantSent(0, strings.Repeat("bob: "+one+"; ", 5)+"bob: ann/l 1 x")
-	n.wantSent(pastWindow, "bob: "+one+", "+one)
+	n.wantSentAfter(0, strings.Repeat("bob: "+one+"; ", 5)+"bob: ann/l 1 x")
+	n.wantSentAfter(pastWindow, "bob: "+one+", "+one)
 }
 
 func TestChangesWithoutNotices(t *testing.T) {
@@ -147,7 +88,7 @@ func TestChangesWithoutNotices(t *testing.T) {
 	n.account(hashOf("eve"), Notify{"ann/l", listNotices})
 	n.do(quietly(as("ann", addOp("l", "imported"), addOp("l", "deleted"))))
 	rev := n.do(as("ann", deleteOp("l", 2)))[0].Rev
-	n.do(as("ann", todo.Op{Kind: todo.Undo, Rev: rev}), as("ann", deleteOp("l", 2)), as("ann", restoreOp("l", 2)))
+	n.do(as("ann", todo.Op{Kind: todo.Undo, Rev: rev}), as("ann", deleteOp("l", 2)), as("ann", untrashOp("l", 2)))
 	n.account(hashOf("eve"), Mute{"ann/l", true})
 	n.do(as("ann", addOp("l", "muted")))
 	n.account(hashOf("eve"), Mute{"ann/l", false})
@@ -155,9 +96,9 @@ func TestChangesWithoutNotices(t *testing.T) {
 		t.Errorf("queued %+v", waiting)
 	}
 	n.do(as("ann", addOp("l", "a present for eve")), as("ann", todo.Op{Kind: todo.Move, List: "l", ID: 4, To: "private"}))
-	n.do(as("ann", assignTo("l", 1, "bob")), as("ann", assignTo("l", 1, "ann")))
-	n.do(as("ann", patchDone("l", 1)), as("ann", todo.Op{Kind: todo.Patch, List: "l", ID: 1, Fields: todo.Fields{Set: todo.FieldDone}}))
-	n.wantSent(pastWindow, "")
+	n.do(as("ann", assignOp("l", 1, "bob")), as("ann", assignOp("l", 1, "ann")))
+	n.do(as("ann", doneOp("l", 1)), as("ann", todo.Op{Kind: todo.Patch, List: "l", ID: 1, Fields: todo.Fields{Set: todo.FieldDone}}))
+	n.wantSentAfter(pastWindow, "")
 }
 
 // A waiting notice is not sent once its share or token has ended.
@@ -172,12 +113,12 @@ func TestRightsAreCheckedBeforeNoticesAreSent(t *testing.T) {
 	n.account(hashOf("scoped"), Notify{"ann/l", NoticeAdded})
 	n.account(hashOf("eve"), Notify{"ann/l", NoticeAdded})
 	n.do(as("ann", addOp("l", "a")))
-	n.wantSent(pastWindow, "bob: ann added a in ann/l; eve: ann added a in ann/l; of token: ann added a in ann/l")
+	n.wantSentAfter(pastWindow, "bob: ann added a in ann/l; eve: ann added a in ann/l; of token: ann added a in ann/l")
 
 	n.do(as("ann", addOp("l", "b")), as("ann", shareOp("l", "eve", todo.NoRight)))
 	n.account(hashOf("token"), SignOut{Hash: hashOf("token")})
 	n.account(hashOf("bob"), ChooseNotices{"bob", false})
-	n.wantSent(pastWindow, "")
+	n.wantSentAfter(pastWindow, "")
 	if got := n.account(hashOf("eve"), Notify{"ann/l", NoticeDone}); got != todo.NoList {
 		t.Errorf("a stranger subscribed: code %d", got)
 	}
@@ -190,12 +131,12 @@ func TestNoticeThatArrivesDuringTheDeliveryIsNotLost(t *testing.T) {
 	n.do(as("ann", addOp("l", "a")), as("ann", addOp("l", "b")))
 	m := n.outbox()[0]
 	n.do(new(Delivery{Next: uint64(m.Next), Number: m.Number, Result: Delivered, Named: 1}.Command("")))
-	n.wantSent(0, "eve: ann added b in ann/l")
+	n.wantSentAfter(0, "eve: ann added b in ann/l")
 
 	n.elapsed += pastWindow
 	batch := slices.Repeat([]todo.Op{addOp("l", "x")}, 60)
 	n.do(as("ann", batch...), as("ann", batch...))
-	if all := n.waiting("eve"); len(all) != 1 || len(all[0].Notices) != 50 || all[0].More != 70 {
+	if all := n.waitingFor("eve"); len(all) != 1 || len(all[0].Notices) != 50 || all[0].More != 70 {
 		t.Errorf("120 notices are queued as %+v", all)
 	}
 }
@@ -207,21 +148,21 @@ func TestChoiceOfNoticesSurvivesTrashAndRestore(t *testing.T) {
 	n.do(as("ann", addOp("a", "x")), as("ann", deleteListOp("l")))
 	n.restoreFrom(n.backup())
 	n.do(as("ann", todo.Op{Kind: todo.UntrashList, List: "l", To: "back"}), as("ann", addOp("back", "milk")))
-	n.wantSent(pastWindow, "eve: ann added milk in ann/back")
+	n.wantSentAfter(pastWindow, "eve: ann added milk in ann/back")
 }
 
 func TestTickThatWasTakenBackIsNotAnnounced(t *testing.T) {
 	n := newFamily(t)
 	n.account(hashOf("eve"), Notify{"ann/l", NoticeDone})
 	n.do(as("ann", choreOp("l", "Bins", ""), addOp("l", "Milk")))
-	n.do(n.tick("ann", "l", 1, "2030-01-02"))
-	n.wantSent(pastWindow, "eve: ann done Bins in ann/l")
+	n.do(n.tickCommand("ann", "l", 1, "2030-01-02"))
+	n.wantSentAfter(pastWindow, "eve: ann done Bins in ann/l")
 
-	rev := n.do(n.tick("ann", "l", 1, "2030-01-03"))[0].Rev
+	rev := n.do(n.tickCommand("ann", "l", 1, "2030-01-03"))[0].Rev
 	n.do(as("ann", todo.Op{Kind: todo.Undo, Rev: rev}))
-	n.do(as("ann", patchDone("l", 2)), as("ann", todo.Op{Kind: todo.Patch, List: "l", ID: 2, Fields: todo.Fields{Set: todo.FieldDone}}))
+	n.do(as("ann", doneOp("l", 2)), as("ann", todo.Op{Kind: todo.Patch, List: "l", ID: 2, Fields: todo.Fields{Set: todo.FieldDone}}))
 	n.elapsed += 1000
-	n.do(as("bob", patchDone("ann/l", 2)))
+	n.do(as("bob", doneOp("ann/l", 2)))
 	n.crash()
-	n.wantSent(pastWindow, "eve: bob done Milk in ann/l")
+	n.wantSentAfter(pastWindow, "eve: bob done Milk in ann/l")
 }

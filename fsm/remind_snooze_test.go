@@ -9,15 +9,6 @@ import (
 	"todod/fsm/todo"
 )
 
-func (n *node) snoozeFor(list string, id uint64, ms int64) Snooze {
-	return Snooze{list, id, testTime + n.elapsed + ms}
-}
-
-func (n *node) wake(after int64) {
-	n.elapsed += after
-	n.do(new(TypeWake.Command(nil)))
-}
-
 func (n *node) wantSnoozed(principal, want string) {
 	n.tb.Helper()
 	v := n.view()
@@ -38,12 +29,12 @@ func TestSnoozeRingsOnceForOnePerson(t *testing.T) {
 	n.account(hashOf("eve"), Mute{"ann/l", true}, n.snoozeFor("ann/l", 1, 500), n.snoozeFor("ann/l", 1, 1000))
 	n.wantSnoozed("eve", "ann/l 1")
 	n.wantSnoozed("ann", "")
-	n.wake(999)
-	n.wantSent(0, "")
+	n.wakeAfter(999)
+	n.wantSentAfter(0, "")
 	n.crash()
-	n.wake(1)
-	n.wake(0)
-	n.wantSent(0, "eve: ann/l 1 a")
+	n.wakeAfter(1)
+	n.wakeAfter(0)
+	n.wantSentAfter(0, "eve: ann/l 1 a")
 	if _, now := n.r.Applied(); now != rev || nonEmptyTables(n, tabSnooze, tabSnoozer, tabWake) != "" {
 		t.Errorf("the rev went from %d to %d, and these tables have rows: %s", rev, now, nonEmptyTables(n, tabSnooze, tabSnoozer, tabWake))
 	}
@@ -59,19 +50,19 @@ func TestSnoozeFollowsItsEntry(t *testing.T) {
 	move := func(list string, id uint64, to string) todo.Op {
 		return todo.Op{Kind: todo.Move, List: list, ID: id, To: to}
 	}
-	n.do(as("ann", patchDone("l", 1), deleteOp("l", 2), todo.Op{Kind: todo.Patch, List: "l", ID: 3, Fields: todo.Fields{Set: todo.FieldDate, Date: "2023-12-01"}},
+	n.do(as("ann", doneOp("l", 1), deleteOp("l", 2), todo.Op{Kind: todo.Patch, List: "l", ID: 3, Fields: todo.Fields{Set: todo.FieldDate, Date: "2023-12-01"}},
 		titleOp("l", 4, "y"), move("l", 5, "private"), move("private", 1, "m"), move("l", 6, "private")))
 	rev := n.do(as("ann", move("l", 7, "m")))[0].Rev
 	n.wantSnoozed("eve", "ann/l 4, ann/m 1, ann/m 2")
-	n.do(as("ann", todo.Op{Kind: todo.Undo, Rev: rev}), as("ann", restoreOp("l", 2)), as("ann", renameOp("m", "n")))
+	n.do(as("ann", todo.Op{Kind: todo.Undo, Rev: rev}), as("ann", untrashOp("l", 2)), as("ann", renameListOp("m", "n")))
 	n.wantSnoozed("eve", "ann/l 4, ann/l 7, ann/n 1")
 	n.addToken("scoped", "eve", "ann/n")
 	n.wantSnoozed("scoped", "ann/n 1")
 	n.do(as("ann", deleteListOp("l")))
 	n.wantSnoozed("eve", "ann/n 1")
 	n.do(as("ann", todo.Op{Kind: todo.UntrashList, List: "l", To: "back"}))
-	n.wake(1000)
-	n.wantSent(0, "eve: ann/back 4 y; eve: ann/back 7 x; eve: ann/n 1 x")
+	n.wakeAfter(1000)
+	n.wantSentAfter(0, "eve: ann/back 4 y; eve: ann/back 7 x; eve: ann/n 1 x")
 	n.flushAndCheck()
 }
 
@@ -80,7 +71,7 @@ func TestSnoozeEndsWithATickThatKeepsTheDate(t *testing.T) {
 	n.do(as("ann", choreOp("l", "Bins", "")))
 	n.account(hashOf("eve"), n.snoozeFor("ann/l", 1, 1000))
 	n.wantSnoozed("eve", "ann/l 1")
-	n.do(n.tick("ann", "l", 1, n.entryFor("ann", "l", 1).Date))
+	n.do(n.tickCommand("ann", "l", 1, n.entryFor("ann", "l", 1).Date))
 	n.wantSnoozed("eve", "")
 }
 
@@ -89,16 +80,16 @@ func TestSnoozeEndsWithTheRightAndWithARestore(t *testing.T) {
 	n.do(as("ann", addOp("l", "a")))
 	n.account(hashOf("eve"), n.snoozeFor("ann/l", 1, 1000))
 	n.account(hashOf("ann"), n.snoozeFor("l", 1, dayMS))
-	n.wake(1000)
+	n.wakeAfter(1000)
 	n.do(as("ann", shareOp("l", "eve", todo.NoRight)))
-	n.wantSent(0, "")
+	n.wantSentAfter(0, "")
 	n.restoreFrom(n.backup())
 	n.wantSnoozed("ann", "")
 }
 
 func TestLimitsOfSnoozes(t *testing.T) {
 	n := newFamily(t)
-	n.do(as("ann", slices.Repeat([]todo.Op{addOp("l", "x")}, 102)...), as("ann", patchDone("l", 102)), as("ann", addOp("private", "x")), as("eve", addOp("own", "x")))
+	n.do(as("ann", slices.Repeat([]todo.Op{addOp("l", "x")}, 102)...), as("ann", doneOp("l", 102)), as("ann", addOp("private", "x")), as("eve", addOp("own", "x")))
 	for id := range uint64(100) {
 		n.account(hashOf("eve"), n.snoozeFor("ann/l", id+1, 1000))
 	}

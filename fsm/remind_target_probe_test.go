@@ -15,7 +15,7 @@ func TestProbeTarget(t *testing.T) {
 	n.addPeople("ann", "eve")
 	probe := func(person string) todo.Code { return n.do(new(ProbeTarget{"a"}.Command(hashOf(person))))[0].Code }
 	n.account(hashOf("eve"), Target{ID: "a", Kind: "ntfy"})
-	n.do(deliveryCommand(&n.outbox()[0], TargetOff, 0))
+	n.do(deliveryCommand(&n.outbox()[0], TargetOff, noRetry))
 	if code := probe("ann"); code != NoTarget {
 		t.Errorf("the target of somebody else: %v", code)
 	}

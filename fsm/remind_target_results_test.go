@@ -41,7 +41,7 @@ func TestEndedPushTargetsAreDeleted(t *testing.T) {
 	}
 	for i := range MaxTargets {
 		add(fmt.Sprint(i), "push", fmt.Sprint(i))
-		n.do(deliveryCommand(&n.outbox()[0], TargetOff, 0))
+		n.do(deliveryCommand(&n.outbox()[0], TargetOff, noRetry))
 	}
 	if code := add("a", "push", "phone"); code != TargetsFull {
 		t.Errorf("version 1 changed its result to %v", code)
@@ -55,7 +55,7 @@ func TestEndedPushTargetsAreDeleted(t *testing.T) {
 	}
 	add("a", "push", "phone")
 	want("after a new subscription", "a:;")
-	n.do(deliveryCommand(&n.outbox()[0], TargetOff, 0))
+	n.do(deliveryCommand(&n.outbox()[0], TargetOff, noRetry))
 	want("after a 410", "")
 	add("b", "push", "laptop")
 	add("c", "push", "laptop")
@@ -83,7 +83,7 @@ func TestPostponedMessagesFollowRights(t *testing.T) {
 	}
 	record(Delivered, "")
 	n.elapsed = 1000
-	n.fire(1000, "diary", 1)
+	n.fireAt(1000, "diary", 1)
 	record(Postponed, "no answer")
 	for secret, want := range map[string]int{"bob": 1, "ann": 0, "scoped": 0} {
 		if got := viewOf(secret).Postponed(10); len(got) != want {

@@ -9,36 +9,6 @@ import (
 	"todod/fsm/todo"
 )
 
-func addReminderOp(list, title string, minutesBefore ...string) todo.Op {
-	return todo.Op{Kind: todo.Add, List: list, Fields: todo.Fields{Title: title, Date: "2023-11-15", More: &todo.More{Remind: append([]string{"PT0S"}, minutesBefore...)}}}
-}
-
-// fire rings the entries of a list at an instant, as a leader with the newest state would.
-func (n *node) fire(at int64, list string, ids ...uint64) Result {
-	n.tb.Helper()
-	v := n.view()
-	f := Fire{List: list, Num: first(v.List(list)).Num}
-	for _, id := range ids {
-		e, _ := v.Entry(list, id)
-		f.Alarms = append(f.Alarms, EntryAlarm{id, e.Rev, todo.Alarm{At: testTime + at, Date: e.Date}})
-	}
-	v.Close()
-	return n.do(fireCommand(f))[0]
-}
-
-func fireCommand(f Fire) *Command { return &Command{Type: TypeFire, Version: 1, Payload: f.Encode()} }
-
-func targetCommand(t Target) *Command {
-	c := t.Command("")
-	return &c
-}
-
-func deliveryCommand(m *Message, result DeliveryResult, again int64) *Command {
-	d := Delivery{Next: uint64(m.Next), Number: m.Number, Result: result, Named: uint64(len(m.Reminders)), Again: again, Error: "no answer"}
-	c := d.Command("")
-	return &c
-}
-
 // marks returns the alarm watermark of each entry of a list, in ms after testTime.
 func (n *node) marks(list string) string {
 	n.tb.Helper()
@@ -51,17 +21,6 @@ func (n *node) marks(list string) string {
 	return strings.Join(all, ", ")
 }
 
-func (n *node) outbox() (all []Message) {
-	n.tb.Helper()
-	v := n.view()
-	defer v.Close()
-	v.Outbox(func(m *Message) bool { all = append(all, *m); return true })
-	if state, _ := n.r.Reminders(); state.Outbox != uint64(len(all)) {
-		n.tb.Fatalf("outbox counter: got %d, want %d", state.Outbox, len(all))
-	}
-	return all
-}
-
 // An alarm that is fired twice, early or after a change rings once, as the entry is then.
 func TestAlarmsRingOnce(t *testing.T) {
 	n := newNode(t)
@@ -70,7 +29,7 @@ func TestAlarmsRingOnce(t *testing.T) {
 	before := n.view()
 	rev, list := before.Rev(), first(before.List("bob"))
 	before.Close()
-	if res := n.fire(1000, "bob", 1, 2, 4); res.Code != todo.OK || res.Value != 2 || res.Rev != rev+1 {
+	if res := n.fireAt(1000, "bob", 1, 2, 4); res.Code != todo.OK || res.Value != 2 || res.Rev != rev+1 {
 		t.Fatalf("firing the alarms gave %+v, want two that ring at rev %d", res, rev+1)
 	}
 	v := n.view()
@@ -90,13 +49,13 @@ func TestAlarmsRingOnce(t *testing.T) {
 	}
 	// These alarms stay silent, because they already rang, are not due yet, or are stale.
 	stale := Fire{List: "bob", Num: list.Num, Alarms: []EntryAlarm{{3, rev - 1, todo.Alarm{At: testTime + 1000}}, {99, rev, todo.Alarm{At: testTime + 1000}}}}
-	for what, res := range map[string]Result{"again": n.fire(1000, "bob", 1), "early": n.fire(1001, "bob", 3), "stale": n.do(fireCommand(stale))[0]} {
+	for what, res := range map[string]Result{"again": n.fireAt(1000, "bob", 1), "early": n.fireAt(1001, "bob", 3), "stale": n.do(fireCommand(stale))[0]} {
 		if res.Code != todo.OK || res.Value != 0 || res.Rev != rev+1 {
 			t.Errorf("firing %s gave %+v, want OK, no alarm and no new rev", what, res)
 		}
 	}
-	n.do(todoCommand(patchDone("bob", 3)))
-	if res := n.fire(1000, "bob", 3); res.Value != 0 {
+	n.do(todoCommand(doneOp("bob", 3)))
+	if res := n.fireAt(1000, "bob", 3); res.Value != 0 {
 		t.Errorf("done: %+v", res)
 	}
 	if res := n.do(fireCommand(Fire{List: "bob", Num: list.Num + 1}))[0]; res.Code != todo.NoList {
@@ -125,10 +84,10 @@ func TestPastAlarmsStaySilent(t *testing.T) {
 	step("A 10, b 10", titleOp("bob", 1, "A"))
 	step("A 30, b 10", set(1, todo.Fields{Set: todo.FieldDate, Date: "2023-11-16"}))
 	step("A 30, b 40", set(2, todo.Fields{Set: todo.FieldRemind, More: &todo.More{Remind: []string{"-PT5M"}}}))
-	step("b 40", patchDone("bob", 1))
+	step("b 40", doneOp("bob", 1))
 	step("A 60, b 40", set(1, todo.Fields{Set: todo.FieldDone}))
 	step("b 40", deleteOp("bob", 1))
-	step("A 80, b 40", restoreOp("bob", 1))
+	step("A 80, b 40", untrashOp("bob", 1))
 	n.elapsed += 10
 	n.do(todoCommand(deleteListOp("bob")))
 	step("A 100, b 100", todo.Op{Kind: todo.UntrashList, List: "bob"})
@@ -141,7 +100,7 @@ func TestPastAlarmsStaySilent(t *testing.T) {
 		t.Errorf("after a crash: %s", got)
 	}
 	n.do(todoCommand(todo.Op{Kind: todo.PurgeList, List: "bob"}), todoCommand(todo.Op{Kind: todo.PurgeList, List: "eve"}))
-	n.sweepAll(1)
+	n.sweepInStepsOf(1)
 	if got := nonEmptyTables(n, tabWatermark); got != "" {
 		t.Errorf("rows are left in %s", got)
 	}
@@ -157,14 +116,14 @@ func TestRestoreSilencesEarlierAlarms(t *testing.T) {
 		t.Error("the backup has the secret of a target")
 	}
 	n.elapsed = 500
-	n.fire(500, "bob", 1)
-	n.stage(b)
+	n.fireAt(500, "bob", 1)
+	n.stageBackup(b)
 	n.elapsed = 900
-	n.do(restoreCommand(b, 9))
+	n.do(restoreCommand(b, restoredEpoch))
 	if got := n.marks("bob"); got != "a 900" {
 		t.Errorf("restored: %s", got)
 	}
-	if res := n.fire(800, "bob", 1); res.Value != 0 {
+	if res := n.fireAt(800, "bob", 1); res.Value != 0 {
 		t.Errorf("an alarm from before the restore rang: %+v", res)
 	}
 	v := n.view()
@@ -198,18 +157,18 @@ func TestMessagesAreRateLimited(t *testing.T) {
 	}
 	n.do(todoCommand(ops...), todoCommand(addReminderOp("eve", "x")))
 	n.elapsed = 1000
-	n.fire(1000, "bob", 1, 2)
-	n.fire(1000, "bob", 3, 4)
-	n.fire(1000, "eve", 1)
-	n.fire(1000, "bob", 5)
+	n.fireAt(1000, "bob", 1, 2)
+	n.fireAt(1000, "bob", 3, 4)
+	n.fireAt(1000, "eve", 1)
+	n.fireAt(1000, "bob", 5)
 	n.elapsed = 60_999
-	n.fire(2000, "bob", 6, 7)
+	n.fireAt(2000, "bob", 6, 7)
 	if got, want := describeMessages(n.outbox()), "0: 1000:1 1000:2 1000:3 1000:4 1000:x 62000:5+6+7"; got != want {
 		t.Errorf("%s, want %s", got, want)
 	}
 	n.elapsed = 61_000
-	n.fire(61_000, "bob", 1, 2, 3, 4, 5, 6, 7, 8, 9)
-	n.fire(61_000, "eve", 1)
+	n.fireAt(61_000, "bob", 1, 2, 3, 4, 5, 6, 7, 8, 9)
+	n.fireAt(61_000, "eve", 1)
 	if got, want := describeMessages(n.outbox()[7:]), "61000:x 62000:5+6+7"; got != want {
 		t.Errorf("%s, want %s", got, want)
 	}
@@ -225,9 +184,9 @@ func TestMessagesAreRateLimited(t *testing.T) {
 	}
 	n.account("", Mute{List: "eve", On: true})
 	n.elapsed = 200_000
-	n.fire(200_000, "eve", 1)
+	n.fireAt(200_000, "eve", 1)
 	n.elapsed += 2 * dayMS
-	n.fire(200_000, "bob", 1) // rings two days late
+	n.fireAt(200_000, "bob", 1) // rings two days late
 	if all := n.outbox(); len(all) != 9 {
 		t.Errorf("a muted list, or a late alarm, made a message: %s", describeMessages(all))
 	}
@@ -240,8 +199,8 @@ func TestDeliveries(t *testing.T) {
 	n.do(targetCommand(Target{ID: "t1", Kind: "webhook", Address: "https://example.org"}), todoCommand(addReminderOp("bob", "a"), addReminderOp("bob", "b"), addReminderOp("bob", "c")))
 	greeting := n.outbox()[0]
 	n.elapsed = 10
-	n.fire(10, "bob", 1, 2)
-	n.do(deliveryCommand(&greeting, Delivered, 0))
+	n.fireAt(10, "bob", 1, 2)
+	n.do(deliveryCommand(&greeting, Delivered, noRetry))
 	if describeMessages(n.outbox()) != "10:a 10:b" {
 		t.Errorf("delivered: %s", describeMessages(n.outbox()))
 	}
@@ -250,12 +209,12 @@ func TestDeliveries(t *testing.T) {
 	if all := n.outbox(); describeMessages(all) != "10:b 500:a" || all[1].ID != a.ID || all[1].Tries != 1 || all[1].Error != "no answer" {
 		t.Errorf("postponed: %+v", all)
 	}
-	if res := n.do(deliveryCommand(&a, Delivered, 0))[0]; res.Code != NoMessage {
+	if res := n.do(deliveryCommand(&a, Delivered, noRetry))[0]; res.Code != NoMessage {
 		t.Errorf("the old attempt: %+v", res)
 	}
 	b := n.outbox()[0]
-	n.do(deliveryCommand(&b, TargetOff, 0))
-	n.fire(10, "bob", 3)
+	n.do(deliveryCommand(&b, TargetOff, noRetry))
+	n.fireAt(10, "bob", 3)
 	if got := describeMessages(n.outbox()); got != "500:a" {
 		t.Errorf("after the target is off: %s", got)
 	}
@@ -267,7 +226,7 @@ func TestDeliveries(t *testing.T) {
 			failed, v.Targets())
 	}
 	n.elapsed = 2000
-	n.do(deliveryCommand(&failed[0], SendAgain, 0))
+	n.do(deliveryCommand(&failed[0], SendAgain, noRetry))
 	if all := n.outbox(); describeMessages(all) != "500:a 2000:b" || all[1].ID != b.ID || all[1].Tries != 0 {
 		t.Errorf("sent again: %+v", all)
 	}
@@ -285,11 +244,11 @@ func TestReminderAddedDuringDeliveryGetsNewMessage(t *testing.T) {
 	n.do(todoCommand(ops...))
 	n.elapsed = 10
 	for id := range uint64(6) {
-		n.fire(10, "bob", id+1)
+		n.fireAt(10, "bob", id+1)
 	}
 	last := n.outbox()[6]
-	n.fire(10, "bob", 7)
-	n.do(deliveryCommand(&last, Delivered, 0))
+	n.fireAt(10, "bob", 7)
+	n.do(deliveryCommand(&last, Delivered, noRetry))
 	if all := n.outbox(); len(all) != 7 || describeMessages(all[6:]) != "10:7" || all[6].ID == last.ID {
 		t.Errorf("the outbox is %s, want a seventh message 10:7 with a new ID", describeMessages(all))
 	}
@@ -311,7 +270,7 @@ func TestTargetsAreLimited(t *testing.T) {
 	for range maxFailed + 5 {
 		m := n.outbox()[0]
 		failed = m
-		n.do(deliveryCommand(&m, GivenUp, 0))
+		n.do(deliveryCommand(&m, GivenUp, noRetry))
 		n.do(targetCommand(Target{ID: "1", Kind: "ntfy", Address: "https://example.org"}))
 	}
 	if state, _ := n.r.Reminders(); state.Failed != maxFailed || failed.Number < maxFailed {
@@ -331,20 +290,20 @@ func TestRemindersReachReadersOfList(t *testing.T) {
 		}
 	}
 	for _, m := range n.outbox() {
-		n.do(deliveryCommand(&m, Delivered, 0))
+		n.do(deliveryCommand(&m, Delivered, noRetry))
 	}
 	n.do(as("eve", addReminderOp("home", "a")), as("eve", shareOp("home", "ann", todo.Read)), as("eve", shareOp("home", "joe", todo.Write)))
 	recipients := func() (all []string) {
 		for _, m := range n.outbox() {
 			all = append(all, m.Target+" "+m.Reminders[0].List)
-			n.do(deliveryCommand(&m, GivenUp, 0))
+			n.do(deliveryCommand(&m, GivenUp, noRetry))
 		}
 		slices.Sort(all)
 		return all
 	}
 	stored := ownedPrefix + idOf("eve") + "/home"
 	n.elapsed = 10
-	n.fire(10, stored, 1)
+	n.fireAt(10, stored, 1)
 	if got := recipients(); !slices.Equal(got, []string{"t of ann eve/home", "t of eve home", "t of joe eve/home"}) {
 		t.Errorf("the recipients are %q, want ann, eve and joe, each with their name for the list", got)
 	}
@@ -353,7 +312,7 @@ func TestRemindersReachReadersOfList(t *testing.T) {
 	}
 	n.do(as("eve", shareOp("home", "joe", todo.NoRight)))
 	n.elapsed = 20
-	n.fire(20, stored, 1)
+	n.fireAt(20, stored, 1)
 	if got := recipients(); !slices.Equal(got, []string{"t of eve home"}) {
 		t.Errorf("after a mute and a revoked share: got recipients %q, want only eve", got)
 	}

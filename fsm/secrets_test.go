@@ -64,7 +64,7 @@ func TestSecretsAreNotBackedUp(t *testing.T) {
 	if b := n.backup(); bytes.Contains(b, []byte("known")) {
 		t.Error("a backup has a secret")
 	} else {
-		n.restore(Root, b)
+		n.restoreAs(Root, b)
 	}
 	v := n.view()
 	defer v.Close()

@@ -19,7 +19,7 @@ func TestShrink(t *testing.T) {
 	if err := n.r.Shrink(); err != nil || full.Size < 7<<20 || n.r.Space() != full {
 		t.Fatalf("a full file of %+v became %+v, %v", full, n.r.Space(), err)
 	}
-	n.want(todo.OK, as("ann", purgeOps("l", 2)...))
+	n.want(todo.OK, as("ann", deleteAndPurgeOps("l", 2)...))
 	n.finishSweeps()
 	n.flush()
 	if n.r.Space().Reclaimable() < 6<<20 {

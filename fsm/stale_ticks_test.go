@@ -7,7 +7,7 @@ import (
 )
 
 func seenTick(list string, id, seen uint64) todo.Op {
-	op := patchDone(list, id)
+	op := doneOp(list, id)
 	op.Seen = seen
 	return op
 }
@@ -19,14 +19,14 @@ func untickOp(list string, id uint64) todo.Op {
 // goldenStaleTick sends a tick that is dropped, and one that counts.
 func goldenStaleTick(n *node) {
 	seen := n.want(todo.OK, as("ida", addOp("ticks", "Butter"), addOp("ticks", "Jam"))).Rev
-	n.want(todo.OK, as("ida", patchDone("ticks", 1)))
+	n.want(todo.OK, as("ida", doneOp("ticks", 1)))
 	n.want(todo.OK, as("ida", untickOp("ticks", 1)))
 	n.want(todo.OK, as("ida", seenTick("ticks", 1, seen), seenTick("ticks", 2, seen)))
 }
 
 // Butter has the subtask Salted. Each case changes the list after the user saw it, and then ticks Butter, Salted and Jam in one batch.
 func TestStaleTicks(t *testing.T) {
-	tick, untick := patchDone("shop", 1), untickOp("shop", 1)
+	tick, untick := doneOp("shop", 1), untickOp("shop", 1)
 	title := func(text string) todo.Op {
 		return todo.Op{Kind: todo.Patch, List: "shop", ID: 1, Fields: todo.Fields{Set: todo.FieldTitle, Title: text}}
 	}
@@ -42,7 +42,7 @@ func TestStaleTicks(t *testing.T) {
 		"completed and undone": {[]todo.Op{tick, {Kind: todo.Undo, Rev: 2}}, 0, false, false},
 		"reopened and changed": {[]todo.Op{tick, untick, title("Ghee"), commentOp("shop", 1, "Two"), deleteOp("shop", 1),
 			{Kind: todo.Untrash, List: "shop", ID: 1}}, 0, false, false},
-		"the subtask was reopened": {[]todo.Op{patchDone("shop", 2), untickOp("shop", 2)}, 0, true, false},
+		"the subtask was reopened": {[]todo.Op{doneOp("shop", 2), untickOp("shop", 2)}, 0, true, false},
 		"the history was trimmed":  {[]todo.Op{tick, untick, title("Ghee"), title("Lard")}, 2, true, true},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -110,7 +110,7 @@ func TestStaleTickOfAPastOccurrence(t *testing.T) {
 			bins.Fields.Date, bins.Fields.More = "2023-11-16", &todo.More{Repeat: "FREQ=DAILY"}
 			paper.ParentOf, boxes.ParentOf = 1, 2
 			seen := n.want(todo.OK, todoCommand(bins, paper, boxes)).Rev
-			first := patchDone("home", 1)
+			first := doneOp("home", 1)
 			first.Action, first.At, first.Next = c.action, seen, &todo.Next{Date: "2023-11-17", Repeat: "FREQ=DAILY"}
 			res := n.want(todo.OK, todoCommand(first))
 			late := seenTick("home", c.id, seen)
@@ -129,7 +129,7 @@ func TestStaleTickOfAPastOccurrence(t *testing.T) {
 func TestStaleTickAfterAMove(t *testing.T) {
 	n := newCurrentNode(t)
 	seen := n.want(todo.OK, todoCommand(addOp("shop", "Butter"), addOp("shop", "Jam"))).Rev
-	n.want(todo.OK, todoCommand(patchDone("shop", 1)))
+	n.want(todo.OK, todoCommand(doneOp("shop", 1)))
 	n.want(todo.OK, todoCommand(todo.Op{Kind: todo.Move, List: "shop", ID: 1, To: "market"}, todo.Op{Kind: todo.Move, List: "shop", ID: 2, To: "market"}))
 	n.want(todo.OK, todoCommand(untickOp("market", 1)))
 	items := n.want(todo.OK, todoCommand(seenTick("market", 1, seen), seenTick("market", 2, seen))).Items

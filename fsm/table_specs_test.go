@@ -78,12 +78,6 @@ func (n *node) plant(keys ...string) {
 	}
 }
 
-func (n *node) keysOf(prefix string) []string {
-	v := n.view()
-	defer v.Close()
-	return v.rows.Keys(prefix, prefixEnd(prefix), 1<<20)
-}
-
 func TestSweepEmptiesEveryTableOfAList(t *testing.T) {
 	n := newCurrentNode(t)
 	n.do(addCommand("l", "a"), addCommand("l", "b"), todoCommand(commentOp("l", 1, "c")), todoCommand(deleteOp("l", 2)), todoCommand(todo.Op{Kind: todo.PurgeList, List: "l"}))
@@ -92,7 +86,7 @@ func TestSweepEmptiesEveryTableOfAList(t *testing.T) {
 			n.plant(numKey(table.letter, 1, 1))
 		}
 	}
-	n.sweepAll(2)
+	n.sweepInStepsOf(2)
 	for _, table := range tableSpecs {
 		if table.inList() && n.keysOf(numKey(table.letter, 1)) != nil {
 			t.Errorf("table %c keeps rows of the list", table.letter)
@@ -128,7 +122,7 @@ func TestNewTableIsBackedUpAndSwept(t *testing.T) {
 	n.plant(numKey('#', 1, 1)+"comment", numKey('#', 1, 2)+"comment", "~ann")
 	n.do(todoCommand(deleteOp("b", 2), todo.Op{Kind: todo.Purge, List: "b", ID: 2}))
 	backup, other := n.backup(), newCurrentNode(t)
-	n.sweepAll(1)
+	n.sweepInStepsOf(1)
 	other.plant("~bob")
 	other.restoreFrom(backup)
 	got := slices.Concat(n.keysOf("#"), other.keysOf("#"), other.keysOf("~"))

@@ -89,7 +89,7 @@ func goldenToDosNeverExpire(n *node) {
 // goldenTravellingValues follows a TTL through an undo, the trash, a copy and a move.
 func goldenTravellingValues(n *node) {
 	n.want(todo.OK, as("val", valueOp("here", "k", "up", todo.MaxTTL)))
-	for _, change := range []todo.Op{valueOp("here", "k", "up", 0), patchDone("here", 1), deleteOp("here", 1)} {
+	for _, change := range []todo.Op{valueOp("here", "k", "up", 0), doneOp("here", 1), deleteOp("here", 1)} {
 		changed := n.want(todo.OK, as("val", change))
 		n.wantExpiring("here")
 		n.want(todo.OK, as("val", todo.Op{Kind: todo.Undo, Rev: changed.Rev}))
@@ -98,7 +98,7 @@ func goldenTravellingValues(n *node) {
 
 	n.want(todo.OK, as("val", todo.Op{Kind: todo.Copy, List: "here", ID: 1, To: "copied"}))
 	n.wantExpiring("copied")
-	n.want(todo.OK, as("val", movedOp("here", 1, "there")))
+	n.want(todo.OK, as("val", moveToListOp("here", 1, "there")))
 	n.wantExpiring("here")
 	n.wantExpiring("there", "k")
 }
@@ -114,7 +114,7 @@ func TestBackupNeedsVersion7OnlyAfterATTL(t *testing.T) {
 		}
 	}
 	restore := func(file []byte, epoch uint64) {
-		n.stage(file)
+		n.stageBackup(file)
 		n.want(todo.OK, restoreCommand(file, epoch))
 		n.flushAndCheck()
 	}

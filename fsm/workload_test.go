@@ -15,7 +15,7 @@ func applyWorkload(n *node, from, to int) {
 	for i := from; i < to; i++ {
 		switch {
 		case i == 0:
-			n.do(openSession("n1", "boot"), &Command{Type: TypeTerm, Version: 1, Payload: Term{"n1", 7}.Encode()})
+			n.do(sessionCommand("n1", "boot"), &Command{Type: TypeTerm, Version: 1, Payload: Term{"n1", 7}.Encode()})
 		case i%10 == 7:
 			conf := raft.Configuration{Servers: []raft.Server{{ID: "n1", Address: raft.ServerAddress(fmt.Sprint("host:", i))}}}
 			last := n.log[len(n.log)-1].Index
@@ -65,7 +65,7 @@ var trashSteps = []func(n *node, i int) []*Command{
 		return []*Command{todoCommand(titleOp("a", newestID(n, "a"), fmt.Sprint("title ", i)))}
 	},
 	func(n *node, _ int) []*Command { return []*Command{todoCommand(deleteOp("a", newestParentID(n, "a")))} },
-	func(n *node, _ int) []*Command { return []*Command{todoCommand(restoreOp("a", lastTrashedID(n, "a")))} },
+	func(n *node, _ int) []*Command { return []*Command{todoCommand(untrashOp("a", lastTrashedID(n, "a")))} },
 	func(n *node, _ int) []*Command { return []*Command{undoLast(n)} }, // the restore: both are in the trash again
 	func(n *node, _ int) []*Command {
 		first := slices.Min(matchingIDs(n, "a", func(*todo.Entry) bool { return true }))

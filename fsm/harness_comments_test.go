@@ -1,0 +1,143 @@
+package fsm
+
+import (
+	"crypto/sha256"
+	"fmt"
+	"math/rand/v2"
+	"slices"
+	"strings"
+
+	"todod/fsm/todo"
+)
+
+// commentOp adds a comment to an entry, with the mentions in its text.
+func commentOp(list string, id uint64, text string) todo.Op {
+	return todo.Op{Kind: todo.AddComment, List: list, ID: id,
+		Comments: []todo.Comment{{Text: text, Mentions: todo.Mentions(text)}}}
+}
+
+// deleteCommentOp deletes the comment with a number from an entry.
+func deleteCommentOp(list string, id, number uint64) todo.Op {
+	return todo.Op{Kind: todo.DeleteComment, List: list, ID: id, Comment: number}
+}
+
+// addWithComments adds an entry that already has comments, as an import does.
+func addWithComments(list string, comments ...todo.Comment) todo.Op {
+	op := addOp(list, "imported")
+	op.Comments = comments
+	return op
+}
+
+// attachOp attaches data to an entry. file is the ID of the upload, or "" before the upload.
+func attachOp(list string, id uint64, data []byte, file string) todo.Op {
+	f := &todo.Attachment{Name: "tap.jpg", Type: "image/jpeg", Size: int64(len(data)),
+		SHA256: sha256.Sum256(data), ID: file}
+	return todo.Op{Kind: todo.AddComment, List: list, ID: id, Comments: []todo.Comment{{File: f}}}
+}
+
+// chunkCommand returns the command that uploads a part of a file.
+func chunkCommand(file string, offset int, data []byte) *Command {
+	return new(Chunk{file, int64(offset), data}.Command(""))
+}
+
+// randomBytes returns pseudo-random bytes, which are the same for the same size.
+func randomBytes(size int) []byte {
+	data := make([]byte, size)
+	rand.NewChaCha8([32]byte{byte(size)}).Read(data)
+	return data
+}
+
+// upload sends the chunks of a file, and returns its ID.
+func (n *node) upload(data []byte) (file string) {
+	n.tb.Helper()
+	file = fmt.Sprintf("file %11d", len(n.log))
+	for at := 0; at < len(data); at += ChunkSize {
+		n.want(todo.OK, chunkCommand(file, at, data[at:min(at+ChunkSize, len(data))]))
+	}
+	return file
+}
+
+// attach attaches data to an entry as a person. The first attempt, before the upload, must be refused with NoBytes.
+func (n *node) attach(name, list string, id uint64, data []byte) Result {
+	n.tb.Helper()
+	n.want(NoBytes, as(name, attachOp(list, id, data, "")))
+	return n.want(todo.OK, as(name, attachOp(list, id, data, n.upload(data))))
+}
+
+// threadFor returns NUMBER BY TEXT of each comment as a person sees it, or "-". It checks the counts of a live entry.
+func (n *node) threadFor(name, list string, id uint64) string {
+	n.tb.Helper()
+	v := n.view()
+	defer v.Close()
+	v.As(hashOf(name), testTime+n.elapsed)
+	all, ok := v.Comments(list, id)
+	if !ok {
+		return "-"
+	}
+	if e, live := v.Entry(list, id); live && e.More.Get().Thread.Len() != len(all) {
+		n.tb.Fatalf("%s %d counts %+v and has %d comments", list, id, e.More.Get().Thread, len(all))
+	}
+	var lines []string
+	for _, c := range all {
+		text, _ := c.Excerpt()
+		lines = append(lines, fmt.Sprint(c.Number, " ", c.By, " ", text))
+	}
+	return strings.Join(lines, ", ")
+}
+
+// wantThread checks the comments that a person sees on an entry, in the format of threadFor.
+func (n *node) wantThread(name, list string, id uint64, want string) {
+	n.tb.Helper()
+	if got := n.threadFor(name, list, id); got != want {
+		n.tb.Fatalf("%s reads in %s %d: %q, want %q", name, list, id, got, want)
+	}
+}
+
+// checkComments lets unfinished uploads expire, and runs checkUsage and checkThreads. It returns the bytes of all
+// attachments.
+func (n *node) checkComments() (used int64) {
+	n.tb.Helper()
+	n.elapsed += uploadLife
+	n.do(markCommand())
+	n.checkUsage()
+	return n.checkThreads()
+}
+
+// checkThreads checks that each entry counts its comments and files correctly, and that no comment or chunk of a file
+// is left without an entry. It returns the bytes of all attachments. The node must have finished its sweeps.
+func (n *node) checkThreads() (used int64) {
+	n.tb.Helper()
+	v := n.view()
+	defer v.Close()
+	v.rows.checkFiles()
+	comments, chunks := 0, 0
+	for _, key := range slices.Concat(n.keysOf(string(tabEntry)), n.keysOf(string(tabTrash))) {
+		if len(key) != 1+2*8 || key[0] == tabTrash && isMovedCopy(v.rows.Get(key)) {
+			continue
+		}
+		num, id := lastNum(key[:1+8]), lastNum(key)
+		e, live := v.rows.entry(num, id)
+		if t, _ := v.rows.trashed(num, id); !live {
+			e = t.Entry
+		}
+		want := todo.Thread{Last: e.More.Get().Thread.Last}
+		for _, c := range v.rows.thread(num, id) {
+			comments++
+			if c.File == nil {
+				want.Texts++
+			} else {
+				want.Files, used, chunks = want.Files+1, used+c.File.Size, chunks+(c.FileSize()+ChunkSize-1)/ChunkSize
+			}
+			want.Last = max(want.Last, c.Number)
+		}
+		if got := e.More.Get().Thread; got != want {
+			n.tb.Fatalf("entry %d of list %d counts %+v, and has %+v", id, num, got, want)
+		}
+	}
+	total, _ := v.AttachmentUsage()
+	got := fmt.Sprint(len(n.keysOf(string(tabComment))), len(n.keysOf(string(tabChunk))), len(n.keysOf(string(tabLoose))), total)
+	if want := fmt.Sprint(comments, chunks+min(chunks, 1), 0, used); got != want {
+		n.tb.Fatalf("comments, chunks with their total, loose files and bytes: got %s, want %s", got, want)
+	}
+	return used
+}

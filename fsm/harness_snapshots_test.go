@@ -1,0 +1,64 @@
+package fsm
+
+import (
+	"fmt"
+	"io"
+
+	"github.com/hashicorp/raft"
+)
+
+// installSnapshot installs a snapshot of one node on another, as Raft does.
+func installSnapshot(from, to *node) error {
+	sink, err := receiveSnapshot(from, to)
+	if err != nil {
+		return err
+	}
+	_, rc, err := to.r.Snapshots().Open(sink.ID())
+	if err != nil {
+		return err
+	}
+	return to.r.Restore(rc)
+}
+
+// receiveSnapshot is installSnapshot without the last step: the snapshot is received and not installed.
+func receiveSnapshot(from, to *node) (raft.SnapshotSink, error) {
+	meta, rc, err := from.r.Snapshots().Open(replicaID)
+	if err != nil {
+		return nil, err
+	}
+	defer rc.Close()
+	sink, err := to.r.Snapshots().Create(meta.Version, meta.Index, meta.Term, meta.Configuration, meta.ConfigurationIndex, nil)
+	if err != nil {
+		return nil, err
+	}
+	if size, err := io.Copy(sink, rc); err != nil || size != meta.Size {
+		sink.Cancel()
+		return nil, fmt.Errorf("sent %d of %d bytes: %w", size, meta.Size, err)
+	}
+	return sink, sink.Close()
+}
+
+// snapshot takes a node's own snapshot of all entries up to index, as Raft does. The last may be barriers that never
+// reached the replica.
+func (n *node) snapshot(index uint64) error {
+	snap, err := n.r.Snapshot()
+	if err != nil {
+		return err
+	}
+	defer snap.Release()
+	sink, err := n.r.Snapshots().Create(raft.SnapshotVersionMax, index, 1, raft.Configuration{}, 0, nil)
+	if err != nil {
+		return err
+	}
+	if err := snap.Persist(sink); err != nil {
+		return err
+	}
+	return sink.Close()
+}
+
+// truncate drops the log up to an index, as Raft does after a snapshot.
+func (n *node) truncate(index uint64) {
+	for len(n.log) > 0 && n.log[0].Index <= index {
+		n.log = n.log[1:]
+	}
+}
