@@ -8,16 +8,16 @@ import (
 func TestAlertForALinkThatIsDown(t *testing.T) {
 	for name, cut := range map[string]func(*simNet){
 		"dropped packets":        func(n *simNet) { n.cutOff("n2:70", []string{"n3:70"}) },
-		"a firewall on one side": func(n *simNet) { n.refuseDials("n2:70", "n3:70"); n.sever("n2:70", "n3:70") },
+		"a firewall on one side": func(n *simNet) { n.refuseDials("n2:70", "n3:70"); n.closeStreams("n2:70", "n3:70") },
 	} {
 		t.Run(name, func(t *testing.T) {
 			withAlerts(t, 3, func(*Config) {}, func(s *alertSim) {
 				cut(s.net)
-				s.within(18*time.Second, "node n3 has no link to another voter")
+				s.wantAlertsWithin(18*time.Second, "node n3 has no link to another voter")
 				s.wantDiagnosis("n1", "no link between n3 and n2")
 
 				s.net.heal()
-				s.within(14*time.Second, "node n3 is no longer cut off")
+				s.wantAlertsWithin(14*time.Second, "node n3 is no longer cut off")
 			})
 		})
 	}

@@ -20,19 +20,19 @@ func TestAlertForBackupsThatAreGone(t *testing.T) {
 			c.BackupDir = dir
 		}
 	}, func(s *alertSim) {
-		s.mustAdd("n1", 1)
-		s.within(2 * time.Second)
-		if err := os.Remove(filepath.Join(dir, names(t, dir)[0])); err != nil {
+		s.mustAddEntries("n1", 1)
+		s.wantAlertsWithin(2 * time.Second)
+		if err := os.Remove(filepath.Join(dir, backupNames(t, dir)[0])); err != nil {
 			s.t.Fatal(err)
 		}
-		s.within(12*time.Second, "the backups of node n2 are gone")
+		s.wantAlertsWithin(12*time.Second, "the backups of node n2 are gone")
 		if err := s.node("n1").Dismiss(s.t.Context(), "backups_gone", fsm.Root); err == nil || !strings.Contains(err.Error(), "run this on node n2") {
 			s.t.Errorf("at another node: %v", err)
 		}
 		if err := s.node("n2").Dismiss(s.t.Context(), "backups_gone", fsm.Root); err != nil {
 			s.t.Fatal(err)
 		}
-		s.within(4*time.Second, "no longer missed")
+		s.wantAlertsWithin(4*time.Second, "no longer missed")
 	})
 }
 
@@ -46,18 +46,18 @@ func TestAlertsForOffSiteCopies(t *testing.T) {
 			c.BackupDir, c.BackupEvery, c.BackupCommand = dir, 10*time.Second, program
 		}
 	}, func(s *alertSim) {
-		s.within(40 * time.Second) // an empty cluster makes no copy, and misses none
-		s.mustAdd("n1", 1)
-		s.within(12*time.Second, "n3 has a warning. Its program says: old snapshots stay")
+		s.wantAlertsWithin(40 * time.Second) // an empty cluster makes no copy, and misses none
+		s.mustAddEntries("n1", 1)
+		s.wantAlertsWithin(12*time.Second, "n3 has a warning. Its program says: old snapshots stay")
 		program = "" // as on a new machine without the old one's settings
 		s.crash("n3")
 		s.mustStart("n3", nil)
-		s.within(20*time.Second, "no warning any more")
-		s.within(25*time.Second, "off-site copies are overdue")
+		s.wantAlertsWithin(20*time.Second, "no warning any more")
+		s.wantAlertsWithin(25*time.Second, "off-site copies are overdue")
 		if err := s.node("n3").Dismiss(s.t.Context(), "off_site_overdue", fsm.Root); err != nil {
 			s.t.Fatal(err)
 		}
-		s.within(45*time.Second, "no longer overdue")
+		s.wantAlertsWithin(45*time.Second, "no longer overdue")
 	})
 }
 
@@ -68,7 +68,7 @@ func TestBackupNeedsRoomOnlyForTheData(t *testing.T) {
 		s.set = func(c *Config) { c.DiskReserve = 1 << 20 }
 		s.startCluster(1)
 		n := s.node("n1")
-		s.mustAdd("n1", 20)
+		s.mustAddEntries("n1", 20)
 		size := int64(len(s.backup("n1")))
 		file, err := os.Stat(n.group().replica.Path())
 		if err != nil || file.Size() < size+16<<10 {
@@ -81,7 +81,7 @@ func TestBackupNeedsRoomOnlyForTheData(t *testing.T) {
 		s.disks["n1"].free.Store(1<<20 + size + 8<<10)
 		content := s.backup("n1")
 		s.disks["n1"].free.Store(1<<20 - 1)
-		if _, err := s.restore("n1", content, false); kindOf(err) != nodeerr.DiskFull || !strings.Contains(err.Error(), "4 times the size of the backup") {
+		if _, err := s.restore("n1", content); kindOf(err) != nodeerr.DiskFull || !strings.Contains(err.Error(), "4 times the size of the backup") {
 			t.Errorf("a restore without room: %v", err)
 		}
 	})
@@ -93,10 +93,10 @@ func TestRestoreNamesTheVoterWithoutRoom(t *testing.T) {
 		s := newSim(t)
 		s.set = func(c *Config) { c.DiskReserve = 1 << 20 }
 		s.startCluster(2)
-		s.mustAdd("n1", 20)
+		s.mustAddEntries("n1", 20)
 		content := s.backup("n1")
 		s.disks["n2"].free.Store(1<<20 + int64(len(content)))
-		if _, err := s.restore("n1", content, false); err == nil || !strings.Contains(err.Error(), "n2 needs free disk space for 4 times the size of the backup") {
+		if _, err := s.restore("n1", content); err == nil || !strings.Contains(err.Error(), "n2 needs free disk space for 4 times the size of the backup") {
 			t.Errorf("a restore without room on n2: %v", err)
 		}
 	})

@@ -27,31 +27,6 @@ func startWithSchedule(s *sim, dir string) (*Node, func(*Config)) {
 	return n, set
 }
 
-// names lists a folder of backups. It first lets a backup finish that began at this instant of virtual time.
-func names(t *testing.T, dir string) (names []string) {
-	t.Helper()
-	synctest.Wait()
-	files, err := os.ReadDir(dir)
-	if err != nil {
-		t.Fatal(err)
-	}
-	for _, f := range files {
-		names = append(names, f.Name())
-	}
-	return names
-}
-
-// countEvents counts the events of a type.
-func (n *Node) countEvents(typ string) (times int) {
-	got, _ := n.events.Since(0)
-	for _, e := range got {
-		if e.Type == typ {
-			times++
-		}
-	}
-	return times
-}
-
 func TestScheduledBackupsRotate(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newSim(t)
@@ -59,7 +34,7 @@ func TestScheduledBackupsRotate(t *testing.T) {
 		n, set := startWithSchedule(s, dir)
 		s.addRoundRobin(3)
 		time.Sleep(time.Second)
-		first := names(t, dir)
+		first := backupNames(t, dir)
 		if len(first) != 1 {
 			t.Fatalf("after the start there are %v", first)
 		}
@@ -105,7 +80,7 @@ func TestScheduledBackupsRotate(t *testing.T) {
 			}
 			_ = os.Remove(filepath.Join(dir, name))
 		}
-		now := names(t, dir)
+		now := backupNames(t, dir)
 		for name := range mine {
 			if !slices.Contains(now, name) {
 				t.Errorf("%s is gone", name)
@@ -132,16 +107,16 @@ func TestScheduledBackupsRotate(t *testing.T) {
 		s.crash("n1")
 		s.mustStart("n1", set)
 		time.Sleep(2 * time.Second)
-		if again := names(t, dir); fmt.Sprint(again) != fmt.Sprint(now) {
+		if again := backupNames(t, dir); fmt.Sprint(again) != fmt.Sprint(now) {
 			t.Errorf("after the restart there are %v, were %v", again, now)
 		}
 		time.Sleep(8 * time.Second)
-		if again := names(t, dir); fmt.Sprint(again) == fmt.Sprint(now) {
+		if again := backupNames(t, dir); fmt.Sprint(again) == fmt.Sprint(now) {
 			t.Errorf("no backup came after the restart: %v", again)
 		}
 		// An unfinished backup does not count as the last one.
 		s.crash("n1")
-		before := names(t, dir)
+		before := backupNames(t, dir)
 		newest := ""
 		for _, name := range before {
 			if strings.HasPrefix(name, "todod-n1-2") {
@@ -153,7 +128,7 @@ func TestScheduledBackupsRotate(t *testing.T) {
 		}
 		s.mustStart("n1", set)
 		time.Sleep(2 * time.Second)
-		if again := names(t, dir); len(again) != len(before) || slices.Contains(again, "."+newest+".tmp") {
+		if again := backupNames(t, dir); len(again) != len(before) || slices.Contains(again, "."+newest+".tmp") {
 			t.Errorf("after the restart there are %v, were %v", again, before)
 		}
 	})
@@ -167,7 +142,7 @@ func TestFailedScheduledBackupIsRetried(t *testing.T) {
 		n, _ := startWithSchedule(s, dir)
 		s.addRoundRobin(3)
 		time.Sleep(time.Second)
-		before := names(t, dir)
+		before := backupNames(t, dir)
 		if err := os.Rename(dir, dir+".away"); err != nil {
 			t.Fatal(err)
 		}
@@ -185,11 +160,11 @@ func TestFailedScheduledBackupIsRetried(t *testing.T) {
 			t.Fatal(err)
 		}
 		time.Sleep(11 * time.Second)
-		after := names(t, dir)
+		after := backupNames(t, dir)
 		if len(after) != len(before)+1 || strings.Contains(fmt.Sprint(after), ".tmp") {
 			t.Errorf("there are %v, were %v", after, before)
 		}
-		s.check()
+		s.checkAckedWrites()
 	})
 	file := filepath.Join(t.TempDir(), "file")
 	if err := os.WriteFile(file, nil, 0o600); err != nil {

@@ -5,9 +5,6 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"runtime"
-	"sync"
-	"sync/atomic"
-	"syscall"
 	"testing"
 	"time"
 
@@ -15,36 +12,13 @@ import (
 	"todod/fsm/todo"
 )
 
-// benchCluster starts a cluster of real nodes with sockets, files and fsync.
-func benchCluster(b *testing.B, size int) []*Node {
-	b.Helper()
-	nodes := make([]*Node, size)
-	for i := range nodes {
-		id := fmt.Sprintf("n%d", i+1)
-		cfg := Config{ID: id, Data: b.TempDir(), Raft: "127.0.0.1:0", AdvertiseHTTP: id + ":80"}
-		if i > 0 {
-			cfg.Join = []string{nodes[0].advertisedRaft}
-		}
-		n, err := Open(cfg)
-		if err != nil {
-			b.Fatal(err)
-		}
-		nodes[i] = n
-		b.Cleanup(func() { n.Close() })
-	}
-	for len(voters(nodes[0].group().configuration())) < size {
-		time.Sleep(5 * time.Millisecond)
-	}
-	return nodes
-}
-
 // BenchmarkWrite measures durable adds of 100-byte titles through all three nodes, over 1,000 lists.
 func BenchmarkWrite(b *testing.B) {
 	for _, callers := range []int{1, 64, 256} {
 		b.Run(fmt.Sprintf("callers=%d", callers), func(b *testing.B) {
 			nodes := benchCluster(b, 3)
 			title := fmt.Sprintf("%0100d", 1)
-			drive(b, callers, func(n int, r *rand.Rand) error {
+			runCallers(b, callers, func(n int, r *rand.Rand) error {
 				_, err := nodes[n%3].Write(context.Background(), addCommand(fmt.Sprintf("l%d", r.IntN(1000)), title), WriteOptions{})
 				return err
 			})
@@ -62,7 +36,7 @@ func BenchmarkWriteAs(b *testing.B) {
 		b.Fatal(err)
 	}
 	title := fmt.Sprintf("%0100d", 1)
-	drive(b, 64, func(n int, r *rand.Rand) error {
+	runCallers(b, 64, func(n int, r *rand.Rand) error {
 		res, err := nodes[n%3].Write(context.Background(), addCommand(fmt.Sprintf("l%d", r.IntN(1000)), title), WriteOptions{Principal: fsm.HashSecret("eve")})
 		if err == nil && res.Code != todo.OK {
 			err = fmt.Errorf("refused with %d", res.Code)
@@ -82,7 +56,7 @@ func BenchmarkRead(b *testing.B) {
 						b.Fatal(err)
 					}
 				}
-				drive(b, callers, func(n int, _ *rand.Rand) error {
+				runCallers(b, callers, func(n int, _ *rand.Rand) error {
 					v, err := nodes[n%3].Read(context.Background(), ReadOptions{Level: level})
 					if err != nil {
 						return err
@@ -102,7 +76,7 @@ func BenchmarkRead(b *testing.B) {
 func BenchmarkIdle(b *testing.B) {
 	for _, groups := range []int{1, 8} {
 		b.Run(fmt.Sprintf("groups=%d", groups), func(b *testing.B) {
-			before := heap()
+			before := liveHeapBytes()
 			for range groups {
 				nodes := benchCluster(b, 3)
 				if _, err := nodes[0].Write(context.Background(), addCommand("bob", "Dentist"), WriteOptions{}); err != nil {
@@ -110,52 +84,13 @@ func BenchmarkIdle(b *testing.B) {
 				}
 			}
 			time.Sleep(3 * time.Second) // let the work from the first writes finish
-			took, began := cpu(), time.Now()
+			took, began := cpuTime(), time.Now()
 			for b.Loop() {
 				time.Sleep(10 * time.Second)
 			}
-			b.ReportMetric((cpu()-took).Seconds()/time.Since(began).Seconds(), "cores")
-			b.ReportMetric(float64(heap()-before)/1e6/float64(3*groups), "MB/node")
+			b.ReportMetric((cpuTime()-took).Seconds()/time.Since(began).Seconds(), "cores")
+			b.ReportMetric(float64(liveHeapBytes()-before)/1e6/float64(3*groups), "MB/node")
 			b.ReportMetric(float64(runtime.NumGoroutine())/float64(3*groups), "goroutines/node")
 		})
 	}
-}
-
-// heap returns the size of the live heap.
-func heap() uint64 {
-	runtime.GC()
-	var m runtime.MemStats
-	runtime.ReadMemStats(&m)
-	return m.HeapAlloc
-}
-
-// drive spreads b.N operations over callers and reports the CPU time of the process.
-func drive(b *testing.B, callers int, op func(n int, r *rand.Rand) error) {
-	var next atomic.Int64
-	var all sync.WaitGroup
-	before := cpu()
-	b.ResetTimer()
-	for i := range callers {
-		all.Go(func() {
-			r := rand.New(rand.NewPCG(uint64(i), 1))
-			for n := next.Add(1); n <= int64(b.N); n = next.Add(1) {
-				if err := op(int(n), r); err != nil {
-					b.Error(err)
-					return
-				}
-			}
-		})
-	}
-	all.Wait()
-	b.StopTimer()
-	b.ReportMetric(float64(b.N)/b.Elapsed().Seconds(), "ops/s")
-	b.ReportMetric((cpu()-before).Seconds()/float64(b.N)*1000, "cpu-s/1000")
-}
-
-func cpu() time.Duration {
-	var u syscall.Rusage
-	if err := syscall.Getrusage(syscall.RUSAGE_SELF, &u); err != nil {
-		return 0
-	}
-	return time.Duration(u.Utime.Nano() + u.Stime.Nano())
 }

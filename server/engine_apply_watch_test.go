@@ -2,27 +2,12 @@ package server
 
 import (
 	"strings"
-	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
 
 	"github.com/hashicorp/raft"
 )
-
-// pausingMachine waits for resume while paused is set.
-type pausingMachine struct {
-	raft.BatchingFSM
-	paused atomic.Bool
-	resume chan struct{}
-}
-
-func (m *pausingMachine) ApplyBatch(logs []*raft.Log) []any {
-	if m.paused.Load() {
-		<-m.resume
-	}
-	return m.BatchingFSM.ApplyBatch(logs)
-}
 
 func TestNodeThatAppliesNothingIsNotReady(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
@@ -34,7 +19,7 @@ func TestNodeThatAppliesNothingIsNotReady(t *testing.T) {
 		})
 		v.await("n2 is ready", func() bool { return v.node("n2").Ready() == nil })
 		m.paused.Store(true)
-		v.adds("n1")
+		v.wantAddsSucceed("n1")
 		v.await("n1 reports that n2 is stuck", func() bool { return v.node("n1").Cluster().Members[1].Stuck >= 5*time.Second })
 		if err := v.node("n2").Ready(); err == nil || !strings.Contains(err.Error(), "applying the same log entries") {
 			t.Errorf("the stuck node: %v", err)

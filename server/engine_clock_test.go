@@ -19,7 +19,7 @@ func TestNoTimestampAfterClockJump_Slow(t *testing.T) {
 		t.Run(fmt.Sprint(phase), func(t *testing.T) {
 			withCluster(t, 3, func(t *testing.T, s *sim) {
 				ahead := s.resolve("leader")
-				s.mustAdd(ahead, 1)
+				s.mustAddEntries(ahead, 1)
 				time.Sleep(time.Second + phase)
 				s.skew[ahead].Store(int64(step))
 				for began := time.Now(); time.Since(began) < time.Second; time.Sleep(25 * time.Millisecond) {

@@ -37,7 +37,7 @@ func withHome(t *testing.T, size int, set func(*Config), test func(*home)) {
 		h.write(todo.Op{Kind: todo.Delete, List: "bob", ID: 1})
 		time.Sleep(2 * time.Second)
 		test(h)
-		h.settle()
+		h.awaitEqualReplicas()
 	})
 }
 
@@ -164,7 +164,7 @@ func TestOneBootWithAFutureDateDoesNoHarm(t *testing.T) {
 		if age := time.Since(time.UnixMilli(h.any().schedule.Last())); age < 0 || age > 11*time.Second {
 			t.Errorf("the last backup is %s old", age)
 		}
-		if files := names(t, dir); len(files) != 2 || !strings.Contains(files[1], "-20000101T") {
+		if files := backupNames(t, dir); len(files) != 2 || !strings.Contains(files[1], "-20000101T") {
 			t.Errorf("the backups are %q, want two of today", files)
 		}
 	})
@@ -184,7 +184,7 @@ func TestClockBehindAfterABootDoesNoHarm(t *testing.T) {
 			}
 			made := h.any().countEvents(events.BackupMade)
 			h.wantSent(15*time.Second, "time of the cluster differs")
-			if h.any().countEvents(events.BackupMade) == made || len(names(t, dir)) != 1 {
+			if h.any().countEvents(events.BackupMade) == made || len(backupNames(t, dir)) != 1 {
 				t.Error("no backup is made while the cluster's time stands still")
 			}
 			h.correctClocks()

@@ -4,103 +4,14 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"slices"
-	"sync"
-	"sync/atomic"
 	"syscall"
 	"testing"
-	"testing/synctest"
 	"time"
 
 	"todod/deploy/need"
 	"todod/server/diskmeter"
 	"todod/server/nodeerr"
 )
-
-// fakeDisk is a disk that can be made to hang, to fill up and to fail.
-type fakeDisk struct {
-	free   atomic.Int64
-	probes atomic.Int64
-	mu     sync.Mutex
-	hung   chan struct{} // closed when the disk answers again; nil while it does
-	slow   time.Duration // duration of each write
-	err    error
-
-	syncTime  atomic.Int64 // of probes and of the log, in ns
-	nextStall atomic.Int64 // added once to the next sync, in ns
-}
-
-const plenty = 1 << 40
-
-func newFakeDisk() *fakeDisk {
-	d := &fakeDisk{}
-	d.free.Store(plenty)
-	return d
-}
-
-func (d *fakeDisk) Room() (free, size int64, err error) { return d.free.Load(), 2 * plenty, nil }
-func (d *fakeDisk) Close() error                        { return nil }
-
-func (d *fakeDisk) Probe() error {
-	d.probes.Add(1)
-	d.mu.Lock()
-	hung, slow, err := d.hung, d.slow, d.err
-	d.mu.Unlock()
-	time.Sleep(slow)
-	d.awaitSyncs(1)
-	if hung != nil {
-		<-hung
-	}
-	return err
-}
-
-func (d *fakeDisk) hang() {
-	d.mu.Lock()
-	defer d.mu.Unlock()
-	d.hung = make(chan struct{})
-}
-
-func (d *fakeDisk) resume() {
-	d.mu.Lock()
-	defer d.mu.Unlock()
-	if d.hung != nil {
-		close(d.hung)
-	}
-	d.hung = nil
-}
-
-func (d *fakeDisk) fail(err error) {
-	d.mu.Lock()
-	defer d.mu.Unlock()
-	d.err = err
-}
-
-// diskSim is a sim in which disks fail.
-type diskSim struct{ *sim }
-
-// withDisks runs a test with a cluster on fake disks in virtual time.
-func withDisks(t *testing.T, size int, test func(*diskSim)) {
-	synctest.Test(t, func(t *testing.T) {
-		d := &diskSim{newSim(t)}
-		d.startCluster(size)
-		time.Sleep(time.Second) // until all nodes know each other's disk state
-		test(d)
-		for _, disk := range d.disks {
-			disk.resume()
-		}
-	})
-}
-
-// state returns what a node reports about its disk.
-func (d *diskSim) state(id string) diskmeter.State {
-	members := d.groupOf(id).Members()
-	return members[slices.IndexFunc(members, func(m Member) bool { return m.ID == id })].Disk
-}
-
-func (d *diskSim) awaitState(id string, want diskmeter.State) {
-	d.t.Helper()
-	d.await(id+"'s disk to be "+string(want), func() bool { return d.state(id) == want })
-}
 
 // awaitSeen waits until a node shows the disk of another one as want.
 func (d *diskSim) awaitSeen(at, about string, want diskmeter.State) {
@@ -113,16 +24,6 @@ func (d *diskSim) awaitSeen(at, about string, want diskmeter.State) {
 		}
 		return false
 	})
-}
-
-// wantNoExit fails the test if a node has exited.
-func (d *diskSim) wantNoExit() {
-	d.t.Helper()
-	for _, id := range d.running() {
-		if why := d.node(id).Err(); why != nil {
-			d.t.Errorf("%s exited with %d: %s", id, why.Code, why.Reason)
-		}
-	}
 }
 
 // mustRefuse adds an entry at a node, which must refuse it as not applied.
@@ -143,23 +44,12 @@ func (d *diskSim) mustRead(id string, level Level) {
 	v.Close()
 }
 
-// other returns a node that is not in but.
-func (s *sim) other(but ...string) string {
-	for _, id := range s.running() {
-		if !slices.Contains(but, id) {
-			return id
-		}
-	}
-	s.t.Fatal("no other node")
-	return ""
-}
-
 func TestStalledLeaderExits(t *testing.T) {
 	for _, size := range []int{3, 5} {
 		t.Run(fmt.Sprint(size), func(t *testing.T) {
 			withDisks(t, size, func(d *diskSim) {
 				old := d.leader()
-				d.mustAdd(old.id, 1)
+				d.mustAddEntries(old.id, 1)
 				d.disks[old.id].hang()
 				probes := d.disks[old.id].probes.Load()
 				d.await("a write to hang", func() bool { return d.disks[old.id].probes.Load() > probes })
@@ -171,12 +61,12 @@ func TestStalledLeaderExits(t *testing.T) {
 				d.disks[old.id].resume()
 				d.crash(old.id)
 				d.await("another leader", func() bool { return d.leader() != nil })
-				d.mustAdd(d.leader().id, 1)
+				d.mustAddEntries(d.leader().id, 1)
 				if took := time.Since(began); took < 2900*time.Millisecond || took > 4*time.Second {
 					t.Errorf("the stall cost %v, want 3 to 4 s", took)
 				}
 				d.wantNoExit()
-				d.check()
+				d.checkAckedWrites()
 			})
 		})
 	}
@@ -213,9 +103,9 @@ func TestSharedDiskStallStopsNoNode_Slow(t *testing.T) {
 			for _, id := range d.running() {
 				d.awaitState(id, diskmeter.OK)
 			}
-			d.mustAdd(leader, 1)
+			d.mustAddEntries(leader, 1)
 			d.wantNoExit()
-			d.check()
+			d.checkAckedWrites()
 		})
 	}
 }
@@ -233,8 +123,8 @@ func TestStalledLeaderOfTwoWaits_Slow(t *testing.T) {
 			d.mustRefuse(leader.id, nodeerr.DiskStalled)
 			d.disks[leader.id].resume()
 			d.awaitState(leader.id, diskmeter.OK)
-			d.mustAdd(leader.id, 1)
-			d.check()
+			d.mustAddEntries(leader.id, 1)
+			d.checkAckedWrites()
 		})
 	}
 }
@@ -243,14 +133,14 @@ func TestStalledFollowerWaits_Slow(t *testing.T) {
 	need.Target(t, "slow-test")
 	withDisks(t, 3, func(d *diskSim) {
 		leader := d.leader().id
-		slow := d.other(leader)
-		third := d.other(leader, slow)
+		slow := d.runningExcept(leader)
+		third := d.runningExcept(leader, slow)
 		since := d.node(third).LastEvent()
 		d.disks[slow].hang()
 		d.awaitState(slow, diskmeter.Stalled)
 		d.awaitSeen(third, slow, diskmeter.Stalled)
 		d.mustRefuse(slow, nodeerr.DiskStalled)
-		d.mustAdd(third, 1)
+		d.mustAddEntries(third, 1)
 		if d.node(slow).Ready() == nil || d.node(third).Ready() != nil {
 			t.Error("want only the stalled node to be unready")
 		}
@@ -259,12 +149,12 @@ func TestStalledFollowerWaits_Slow(t *testing.T) {
 		d.disks[slow].resume()
 		d.awaitSeen(third, slow, diskmeter.OK)
 		d.awaitState(slow, diskmeter.OK)
-		d.mustAdd(slow, 1)
+		d.mustAddEntries(slow, 1)
 		got, err := d.node(third).Events(context.Background(), since)
 		if err != nil || len(got) != 2 || got[0].Type != "disk_stalled" || got[1].Type != "disk_ok" || got[0].Node != slow {
 			t.Errorf("events %+v, %v", got, err)
 		}
-		d.check()
+		d.checkAckedWrites()
 	})
 }
 
@@ -273,7 +163,7 @@ func TestStalledLeaderNeedsHealthyMajority_Slow(t *testing.T) {
 	need.Target(t, "slow-test")
 	withDisks(t, 3, func(d *diskSim) {
 		leader := d.leader()
-		slow := d.other(leader.id)
+		slow := d.runningExcept(leader.id)
 		d.disks[slow].hang()
 		d.awaitState(slow, diskmeter.Stalled)
 		d.disks[leader.id].hang()
@@ -285,14 +175,14 @@ func TestStalledLeaderNeedsHealthyMajority_Slow(t *testing.T) {
 		d.disks[leader.id].resume()
 		d.crash(leader.id)
 		d.await("another leader", func() bool { return d.leader() != nil })
-		d.mustAdd(slow, 1)
-		d.check()
+		d.mustAddEntries(slow, 1)
+		d.checkAckedWrites()
 	})
 }
 
 func TestFailedDiskProbeStopsNode(t *testing.T) {
 	withDisks(t, 3, func(d *diskSim) {
-		broken := d.other(d.leader().id)
+		broken := d.runningExcept(d.leader().id)
 		d.disks[broken].fail(syscall.EIO)
 		d.await("the node to exit", func() bool { return d.node(broken).Err() != nil })
 		if code := d.node(broken).Err().Code; code != nodeerr.ExitStorage {
@@ -305,7 +195,7 @@ func TestFailedDiskProbeStopsNode(t *testing.T) {
 func TestSlowDisk(t *testing.T) {
 	withDisks(t, 3, func(d *diskSim) {
 		leader := d.leader().id
-		slow := d.other(leader)
+		slow := d.runningExcept(leader)
 		set := func(took time.Duration) {
 			d.disks[slow].mu.Lock()
 			defer d.disks[slow].mu.Unlock()
@@ -321,7 +211,7 @@ func TestSlowDisk(t *testing.T) {
 		}
 		set(2 * diskmeter.SlowWrite)
 		d.awaitSeen(leader, slow, diskmeter.Slow)
-		d.mustAdd(slow, 1)
+		d.mustAddEntries(slow, 1)
 		set(0)
 		d.awaitSeen(leader, slow, diskmeter.OK)
 		d.wantNoExit()
@@ -343,18 +233,18 @@ func TestResourceExhaustionIsNotDiskFailure(t *testing.T) {
 			}
 		}
 		d.wantNoExit()
-		d.mustAdd("n1", 1)
+		d.mustAddEntries("n1", 1)
 	})
 }
 
 func TestFullDiskTransfersLeadership(t *testing.T) {
 	withDisks(t, 3, func(d *diskSim) {
 		old := d.leader().id
-		full := d.other(old) // a second node with a full disk
-		roomy := d.other(old, full)
+		full := d.runningExcept(old) // a second node with a full disk
+		roomy := d.runningExcept(old, full)
 		d.disks[full].free.Store(1 << 20)
 		d.awaitSeen(old, full, diskmeter.Low)
-		d.mustAdd(old, 1) // two of three have room
+		d.mustAddEntries(old, 1) // two of three have room
 		d.disks[old].free.Store(1 << 20)
 		d.await("the node with room to lead", func() bool { l := d.leader(); return l != nil && l.id == roomy })
 		d.awaitSeen(roomy, old, diskmeter.Low)
@@ -366,21 +256,21 @@ func TestFullDiskTransfersLeadership(t *testing.T) {
 				t.Errorf("%s is not ready: %v", id, err)
 			}
 		}
-		d.disks[full].free.Store(plenty)
+		d.disks[full].free.Store(plentyOfSpace)
 		d.await("writes to resume", func() bool { _, err := d.add(roomy, "bob", WriteOptions{}); return err == nil })
-		d.mustAdd(old, 1)
+		d.mustAddEntries(old, 1)
 		if l := d.leader().id; l != roomy {
 			t.Errorf("%s leads, which has no room", l)
 		}
 		d.wantNoExit()
-		d.check()
+		d.checkAckedWrites()
 	})
 }
 
 // All disks are full: the leader keeps leading, everything except writes works, and no node exits.
 func TestAllDisksFull(t *testing.T) {
 	withDisks(t, 3, func(d *diskSim) {
-		d.mustAdd("n1", 1)
+		d.mustAddEntries("n1", 1)
 		leader := d.leader().id
 		for _, disk := range d.disks {
 			disk.free.Store(0)
@@ -396,18 +286,18 @@ func TestAllDisksFull(t *testing.T) {
 			}
 			time.Sleep(time.Second)
 		}
-		if err := d.node(leader).Transfer(context.Background(), d.other(d.leader().id)); err != nil {
+		if err := d.node(leader).Transfer(context.Background(), d.runningExcept(d.leader().id)); err != nil {
 			t.Errorf("leadership could not be transferred: %v", err)
 		}
 		if err := d.node(d.resolve("leader")).group().raft().Snapshot().Error(); err != nil {
 			t.Errorf("the log could not be truncated: %v", err)
 		}
 		for _, disk := range d.disks {
-			disk.free.Store(plenty)
+			disk.free.Store(plentyOfSpace)
 		}
 		d.await("writes to resume", func() bool { _, err := d.add("n1", "bob", WriteOptions{}); return err == nil })
 		d.wantNoExit()
-		d.check()
+		d.checkAckedWrites()
 	})
 }
 
@@ -415,11 +305,11 @@ func TestAllDisksFull(t *testing.T) {
 func TestDeadNodeDoesNotCountAsFull(t *testing.T) {
 	withDisks(t, 3, func(d *diskSim) {
 		leader := d.leader().id
-		dead := d.other(leader)
-		last := d.other(leader, dead)
+		dead := d.runningExcept(leader)
+		last := d.runningExcept(leader, dead)
 		d.crash(dead)
 		d.awaitSeen(leader, dead, "")
-		d.mustAdd(last, 1)
+		d.mustAddEntries(last, 1)
 		d.disks[last].free.Store(0)
 		d.await("writes to be refused", d.disksFull)
 		d.mustRefuse(last, nodeerr.DiskFull)
@@ -429,10 +319,10 @@ func TestDeadNodeDoesNotCountAsFull(t *testing.T) {
 			t.Errorf("without a majority: %v", err)
 		}
 		for _, id := range []string{dead, last} {
-			d.disks[id].free.Store(plenty)
+			d.disks[id].free.Store(plentyOfSpace)
 			d.mustStart(id, nil)
 		}
 		d.await("writes to resume", func() bool { _, err := d.add(leader, "bob", WriteOptions{}); return err == nil })
-		d.check()
+		d.checkAckedWrites()
 	})
 }

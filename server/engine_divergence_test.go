@@ -133,17 +133,6 @@ func (s *faultySim) diverge(wrong func(*fsm.EntryHeader, *fsm.Command) bool, ids
 	}
 }
 
-// awaitAgreement waits until a node has agreed with a majority at a mark after a log entry.
-func (s *sim) awaitAgreement(id string, index uint64) {
-	s.t.Helper()
-	s.await(id+" to agree with a majority", func() bool { return s.node(id).group().hooks().Agreed() > index })
-}
-
-func (s *sim) applied(id string) uint64 {
-	index, _ := s.node(id).group().replica.Applied()
-	return index
-}
-
 // A node whose data diverged is found within two marks. It exits with 70, records the difference in its folder, and does not
 // start again. The other nodes keep running.
 func TestDivergedNodeIsFenced_Slow(t *testing.T) {
@@ -183,14 +172,14 @@ func TestDivergedNodeIsFenced_Slow(t *testing.T) {
 			if _, err := s.start(wrong, nil); !errors.As(err, &why) || why.Code != nodeerr.ExitFenced {
 				t.Errorf("started again: %v", err)
 			}
-			now := s.applied(s.resolve("leader"))
+			now := s.appliedIndex(s.resolve("leader"))
 			for _, id := range s.running() {
 				s.awaitAgreement(id, now)
 				if why := s.node(id).Err(); why != nil {
 					t.Errorf("%s exited: %s", id, why)
 				}
 			}
-			s.settle()
+			s.awaitEqualReplicas()
 		})
 	}
 }
@@ -261,7 +250,7 @@ func TestDivergenceWithoutMajority_Slow(t *testing.T) {
 			s := newFaultySim(t, 5, 5*time.Second)
 			s.diverge(applyFaults[0], "n1", "n2")
 			s.diverge(applyFaults[1], "n3")
-			now := s.applied(s.resolve("leader"))
+			now := s.appliedIndex(s.resolve("leader"))
 			for _, id := range s.ids {
 				s.await(id+" to have all five hashes", func() bool {
 					d := s.node(id).Cluster().Diverged

@@ -18,12 +18,12 @@ func TestSilentLeaderIsReplaced(t *testing.T) {
 	}{{3, 0, false}, {3, 0, true}, {3, 2, false}, {5, 0, false}} {
 		t.Run(fmt.Sprintf("%+v", c), func(t *testing.T) {
 			withCluster(t, c.size, func(t *testing.T, s *sim) {
-				defer s.load(c.writers)()
+				defer s.startWriters(c.writers)()
 				old, at := s.leader(), s.followers()[c.size-2]
 				term, began := old.Cluster().Term, time.Now()
 				s.isolate(old.id)
 				if !c.read {
-					s.mustAdd(at, 1)
+					s.mustAddEntries(at, 1)
 				} else if _, err := s.titles(at, Linearizable); err != nil {
 					t.Fatal(err)
 				}
@@ -76,7 +76,7 @@ func TestSuspicionsDoNotAddUp(t *testing.T) {
 func TestShortSilenceKeepsTheLeader(t *testing.T) {
 	for oneWay, silence := range map[time.Duration]time.Duration{0: 190 * time.Millisecond, 40 * time.Millisecond: 280 * time.Millisecond} {
 		withCluster(t, 3, func(t *testing.T, s *sim) {
-			s.net.slow(func() time.Duration { return oneWay })
+			s.net.setLatency(func() time.Duration { return oneWay })
 			time.Sleep(3 * pingEvery)
 			s.wantNoElection(func(leader string) {
 				s.isolate(leader)

@@ -6,114 +6,14 @@ import (
 	"strings"
 	"sync"
 	"testing"
-	"testing/synctest"
 	"time"
 
 	"github.com/hashicorp/raft"
-	"github.com/prometheus/client_golang/prometheus"
 
 	"todod/deploy/need"
 	"todod/server/events"
-	"todod/server/internal/tick"
 	"todod/server/nodeerr"
 )
-
-// counter returns the sum of a counter or a gauge of a node.
-func (s *sim) counter(id, name string) (sum float64) {
-	s.t.Helper()
-	families, err := s.node(id).cfg.Metrics.(prometheus.Gatherer).Gather()
-	if err != nil {
-		s.t.Fatal(err)
-	}
-	for _, f := range families {
-		if f.GetName() == name {
-			for _, m := range f.GetMetric() {
-				sum += m.GetCounter().GetValue() + m.GetGauge().GetValue()
-			}
-		}
-	}
-	return sum
-}
-
-// elections returns how many elections the running nodes have started.
-func (s *sim) elections() (sum float64) {
-	for _, id := range s.running() {
-		sum += s.counter(id, "todod_campaigns_total")
-	}
-	return sum
-}
-
-// wantNoElection does something under load that must not cause an election.
-func (s *sim) wantNoElection(disturb func(leader string)) {
-	s.t.Helper()
-	stop := s.load(4)
-	defer stop()
-	leader := s.leader()
-	term, before := leader.group().raft().CurrentTerm(), s.elections()
-	disturb(leader.id)
-	time.Sleep(4 * electionTimeout)
-	now := s.leader()
-	if now != leader || now.group().raft().CurrentTerm() != term {
-		s.t.Errorf("%s led in term %d; now %s in term %d", leader.id, term, s.resolve("leader"), s.leader().group().raft().CurrentTerm())
-	}
-	if n := s.elections() - before; n != 0 {
-		s.t.Errorf("got %v unexpected elections", n)
-	}
-}
-
-// load starts writers at every node. stop ends them.
-func (s *sim) load(writers int) (stop func()) {
-	ctx, cancel := context.WithCancel(context.Background())
-	var all sync.WaitGroup
-	ids := append([]string(nil), s.ids...)
-	for i := range writers {
-		all.Go(func() {
-			for n := 0; tick.Wait(ctx, 5*time.Millisecond); n++ {
-				_, _ = s.add(ids[(i+n)%len(ids)], fmt.Sprintf("l%d", n%7), WriteOptions{}) // add records the outcome
-			}
-		})
-	}
-	return func() { cancel(); all.Wait() }
-}
-
-// awaitWrite returns how long a node takes to acknowledge a write.
-func (s *sim) awaitWrite(id string) time.Duration {
-	s.t.Helper()
-	began := time.Now()
-	for {
-		_, err := s.add(id, "bob", WriteOptions{})
-		if err == nil {
-			return time.Since(began)
-		}
-		if time.Since(began) > time.Minute {
-			s.t.Fatalf("no write was acknowledged for a minute: %v\n%s", err, s.describe())
-		}
-	}
-}
-
-// followers returns the running nodes that do not lead.
-func (s *sim) followers() (ids []string) {
-	s.t.Helper()
-	leader := s.resolve("leader")
-	for _, id := range s.running() {
-		if id != leader {
-			ids = append(ids, id)
-		}
-	}
-	return ids
-}
-
-func withCluster(t *testing.T, size int, f func(t *testing.T, s *sim)) {
-	t.Helper()
-	synctest.Test(t, func(t *testing.T) {
-		s := newSim(t)
-		s.startCluster(size)
-		time.Sleep(2 * pingEvery) // until all nodes have pinged each other
-		f(t, s)
-		s.net.heal()
-		s.check()
-	})
-}
 
 // The leader exits as with kill -9. This measures the time to the next acknowledged write.
 func TestFailoverTime_Slow(t *testing.T) {
@@ -123,7 +23,7 @@ func TestFailoverTime_Slow(t *testing.T) {
 		for _, writers := range []int{0, 16} {
 			t.Run(fmt.Sprintf("%d nodes, %d writers", size, writers), func(t *testing.T) {
 				withCluster(t, size, func(t *testing.T, s *sim) {
-					stop := s.load(writers)
+					stop := s.startWriters(writers)
 					defer stop()
 					var longest time.Duration
 					for range 5 {
@@ -151,7 +51,7 @@ func TestFailoverFalseAlarm_Slow(t *testing.T) {
 		t.Run(fmt.Sprint(size), func(t *testing.T) {
 			withCluster(t, size, func(t *testing.T, s *sim) {
 				for range 5 {
-					s.wantNoElection(func(leader string) { s.net.sever(leader+":70", "") })
+					s.wantNoElection(func(leader string) { s.net.closeStreams(leader+":70", "") })
 					if testing.Short() {
 						break
 					}
@@ -169,7 +69,7 @@ func TestFailoverConcurrentElections_Slow(t *testing.T) {
 	for _, dead := range []bool{false, true} {
 		t.Run(fmt.Sprintf("leader dead: %v", dead), func(t *testing.T) {
 			withCluster(t, 5, func(t *testing.T, s *sim) {
-				stop := s.load(8)
+				stop := s.startWriters(8)
 				defer stop()
 				for range 5 {
 					old := s.resolve("leader")
@@ -208,7 +108,7 @@ func TestFailoverLeaderRestarted_Slow(t *testing.T) {
 	for _, size := range []int{3, 5} {
 		t.Run(fmt.Sprint(size), func(t *testing.T) {
 			withCluster(t, size, func(t *testing.T, s *sim) {
-				stop := s.load(4)
+				stop := s.startWriters(4)
 				defer stop()
 				for range 5 {
 					old := s.resolve("leader")
@@ -229,13 +129,13 @@ func TestFailoverListenerGone(t *testing.T) {
 	withCluster(t, 3, func(t *testing.T, s *sim) {
 		s.wantNoElection(func(leader string) { s.net.closeListener(leader + ":70") })
 		// One follower loses its stream and is refused. The other still has its own, so there is no majority.
-		s.wantNoElection(func(leader string) { s.net.sever(s.followers()[0]+":70", leader+":70") })
+		s.wantNoElection(func(leader string) { s.net.closeStreams(s.followers()[0]+":70", leader+":70") })
 		// All followers are refused. A majority considers the leader dead, and the leader steps down. That is one election, and
 		// nothing is lost.
 		old := s.resolve("leader")
-		stop := s.load(4)
+		stop := s.startWriters(4)
 		defer stop()
-		s.net.sever(old+":70", "")
+		s.net.closeStreams(old+":70", "")
 		s.await("another leader", func() bool { l := s.leader(); return l != nil && l.id != old })
 		stop()
 		s.crash(old) // nobody reaches it
@@ -251,7 +151,7 @@ func TestFailoverDisagreement(t *testing.T) {
 				s.wantNoElection(func(leader string) {
 					for _, id := range s.followers()[:blind] {
 						s.net.refuseDials(id+":70", leader+":70")
-						s.net.sever(id+":70", leader+":70")
+						s.net.closeStreams(id+":70", leader+":70")
 					}
 				})
 			})
@@ -266,7 +166,7 @@ func TestFailoverSurvivorsPartitioned(t *testing.T) {
 		s.net.cutOff(ids[0]+":70", []string{ids[1] + ":70"})
 		s.crash(old)
 		time.Sleep(3 * time.Second)
-		if n := s.elections(); n > 1 { // the first node started one when it created the cluster
+		if n := s.electionCount(); n > 1 { // the first node started one when it created the cluster
 			t.Errorf("got %v unexpected elections", n)
 		}
 		if s.leader() != nil {
@@ -335,7 +235,7 @@ func TestFailoverNonvoter(t *testing.T) {
 		})
 		leader, nonvoter := s.node("n1").group(), s.node("n4").group()
 		isNonvoter := func() bool {
-			server, _ := find(nonvoter.configuration(), "n4")
+			server, _ := findServer(nonvoter.configuration(), "n4")
 			return server.Suffrage == raft.Nonvoter
 		}
 		s.await("n4 has no vote", func() bool { // the leader soon promotes it again
@@ -343,7 +243,7 @@ func TestFailoverNonvoter(t *testing.T) {
 		})
 		s.crash("n1")
 		s.await("another leader", func() bool { return s.leader() != nil })
-		if n := s.counter("n4", "todod_campaigns_total"); n != 0 {
+		if n := s.metricSum("n4", "todod_campaigns_total"); n != 0 {
 			t.Errorf("a member without a vote began %v elections", n)
 		}
 		if took := s.awaitWrite("n4"); took > 2*rankPause {

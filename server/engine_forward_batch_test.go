@@ -42,6 +42,6 @@ func TestLargeForwardRepliesKeepStreamOpen(t *testing.T) {
 			})
 		}
 		all.Wait()
-		s.settle()
+		s.awaitEqualReplicas()
 	})
 }

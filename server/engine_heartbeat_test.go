@@ -33,7 +33,7 @@ func TestHeartbeatOfANewerTerm(t *testing.T) {
 		term := g.raft().CurrentTerm()
 		others.Go(func() {
 			answer := make(chan raft.RPCResponse, 1)
-			g.trans().Heartbeat(raft.RPC{RespChan: answer, Command: &raft.AppendEntriesRequest{
+			g.transport().Heartbeat(raft.RPC{RespChan: answer, Command: &raft.AppendEntriesRequest{
 				RPCHeader: raft.RPCHeader{ProtocolVersion: raft.ProtocolVersionMax, ID: []byte("x"), Addr: []byte("127.0.0.1:1")},
 				Term:      term + 100,
 			}})

@@ -7,13 +7,13 @@ import (
 
 func TestIdleClusterIsQuiet(t *testing.T) {
 	withCluster(t, 3, func(t *testing.T, s *sim) {
-		s.mustAdd("n1", 1)
+		s.mustAddEntries("n1", 1)
 		time.Sleep(2 * time.Second)
 		follower := s.groupOf(s.followers()[0])
 		messages, longest := 0, time.Duration(0)
 		for range 60_000 {
 			time.Sleep(time.Millisecond)
-			quiet := follower.trans().LastContact()
+			quiet := follower.transport().LastContact()
 			longest = max(longest, quiet)
 			if quiet < time.Millisecond {
 				messages++
@@ -27,7 +27,7 @@ func TestIdleClusterIsQuiet(t *testing.T) {
 				t.Errorf("%s probed its disk %d times in a minute", id, n)
 			}
 		}
-		s.mustAdd(s.leader().id, 1)
+		s.mustAddEntries(s.leader().id, 1)
 		time.Sleep(2 * commitTimeout)
 		if got, err := s.titles(follower.node.id, Stale); err != nil || len(got) != 2 {
 			t.Errorf("after the next write the follower has %v, %v", got, err)
@@ -39,7 +39,7 @@ func TestIdleClusterIsQuiet(t *testing.T) {
 func TestIdleFollowerRestarts(t *testing.T) {
 	withCluster(t, 3, func(t *testing.T, s *sim) {
 		id := s.followers()[0]
-		s.mustAdd(id, 1)
+		s.mustAddEntries(id, 1)
 		time.Sleep(3 * time.Second)
 		s.crash(id)
 		s.mustStart(id, nil)

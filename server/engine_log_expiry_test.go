@@ -30,21 +30,14 @@ func (s *sim) addPrivate(at string) {
 	if res, err := NewUploader(s.node(at)).Attach(context.Background(), cmd, WriteOptions{}, bytes.NewReader(data), 5*time.Second); err != nil || res.Code != todo.OK {
 		s.t.Fatalf("attaching the file gave %+v, %v, want OK", res, err)
 	}
-	s.settle()
-}
-
-func (s *sim) mustWrite(at string, op todo.Op) {
-	s.t.Helper()
-	if res, err := s.node(at).Write(context.Background(), todo.Command{Ops: []todo.Op{op}}, WriteOptions{}); err != nil || res.Code != todo.OK {
-		s.t.Fatalf("the write gave %+v, %v, want OK", res, err)
-	}
+	s.awaitEqualReplicas()
 }
 
 // filesWithPrivateText searches the files of a node, except its replica, whose unused pages keep old bytes.
 func (s *sim) filesWithPrivateText(id string) (found []string) {
 	s.t.Helper()
-	top, _ := filepath.Glob(filepath.Join(s.data(id), id, "*"))
-	log, _ := filepath.Glob(filepath.Join(s.data(id), id, datadir.LogFolder, "*"))
+	top, _ := filepath.Glob(filepath.Join(s.dataDir(id), id, "*"))
+	log, _ := filepath.Glob(filepath.Join(s.dataDir(id), id, datadir.LogFolder, "*"))
 	for _, path := range append(top, log...) {
 		if b, _ := os.ReadFile(path); bytes.Contains(b, []byte(privateText)) && filepath.Base(path) != datadir.ReplicaFile {
 			found = append(found, filepath.Base(path))
@@ -98,7 +91,7 @@ func TestDeletedBytesLeaveTheLog_Slow(t *testing.T) {
 				}
 				s.mustStart("n4", func(c *Config) { c.Join = []string{"n1:80"} })
 				s.awaitWrite("n4")
-				s.check()
+				s.checkAckedWrites()
 				for _, id := range s.ids {
 					if found := s.filesWithPrivateText(id); found != nil {
 						t.Errorf("%s has the photo in %q", id, found)
@@ -116,7 +109,7 @@ func TestNodeThatWasOffCatchesUpByTheLog(t *testing.T) {
 		s.markEvery = time.Second
 		s.startCluster(3)
 		s.addRoundRobin(3)
-		s.settle()
+		s.awaitEqualReplicas()
 		away := s.followers()[0]
 		next := s.groupOf(away).raft().LastIndex() + 1
 		s.crash(away)
@@ -129,7 +122,7 @@ func TestNodeThatWasOffCatchesUpByTheLog(t *testing.T) {
 		}
 
 		s.mustStart(away, nil)
-		s.check()
+		s.checkAckedWrites()
 		if sent := s.leader().group().hooks().SnapshotsSent(away); len(sent) != 0 {
 			t.Errorf("got %d snapshots, want none", len(sent))
 		}
@@ -151,10 +144,10 @@ func TestRestoredBytesLeaveTheFolder_Slow(t *testing.T) {
 		leader := s.resolve("leader")
 		without := s.backup(leader)
 		s.addPrivate(leader)
-		with, away, restarted := s.backup(leader), s.others(leader)[0], s.others(leader)[1]
+		with, away, restarted := s.backup(leader), s.allBut(leader)[0], s.allBut(leader)[1]
 		s.crash(away)
 		for _, b := range [][]byte{with, without} {
-			if _, err := s.restore(leader, b, false); err != nil {
+			if _, err := s.restore(leader, b); err != nil {
 				t.Fatal(err)
 			}
 		}
@@ -166,11 +159,11 @@ func TestRestoredBytesLeaveTheFolder_Slow(t *testing.T) {
 			t.Fatalf("the photo is only in %q", found)
 		}
 		s.passHours(24, func() {})
-		s.wantStagedDeleted(false)
+		s.wantStagedBackups(stagedKept)
 		s.mustStart(away, nil)
-		s.check()
+		s.checkAckedWrites()
 		s.passHours(24, func() {})
-		s.wantStagedDeleted(true)
+		s.wantStagedBackups(stagedDeleted)
 		for _, id := range s.ids {
 			if found := s.filesWithPrivateText(id); found != nil {
 				t.Errorf("%s has the photo in %q", id, found)

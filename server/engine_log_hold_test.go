@@ -1,40 +1,16 @@
 package server
 
 import (
-	"context"
-	"net"
 	"testing"
 	"testing/synctest"
 	"time"
 )
 
-// withSlowSnapshots returns a cluster of three that truncates its logs often and sends snapshots slowly, after a node was away
-// for too long. Writers run until stop is called.
-func withSlowSnapshots(t *testing.T) (s *sim, away string, stop func()) {
-	t.Helper()
-	s = newSim(t)
-	s.set = func(c *Config) {
-		c.SnapshotEntries, c.TrailingLogs = 64, 16
-		dial := c.Dial
-		c.Dial = func(ctx context.Context, addr string) (net.Conn, error) {
-			conn, err := dial(ctx, addr)
-			return &hookConn{Conn: conn, onLargeWrite: func() { time.Sleep(snapshotSilence / 2) }}, err
-		}
-	}
-	s.startCluster(3)
-	away = s.followers()[0]
-	time.Sleep(time.Second) // the log is held for a minute for a node that dies before it has caught up
-	s.crash(away)
-	s.addAtLeader(500)
-	s.await("the log to be truncated", func() bool { return first(s.leader().group().logs().FirstIndex()) > 300 })
-	return s, away, s.load(4)
-}
-
 // A node that receives a snapshot also gets the entries after it, however long that takes: the log is not truncated before.
 // Otherwise the node would need the next snapshot, for as long as clients write.
 func TestSnapshotInstallDelaysTruncation(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		s, away, stop := withSlowSnapshots(t)
+		s, away, stop := startWithSlowSnapshots(t)
 		began, at := time.Now(), s.leader().group().raft().LastIndex()
 		n, err := s.start(away, nil)
 		if err != nil {
@@ -53,6 +29,6 @@ func TestSnapshotInstallDelaysTruncation(t *testing.T) {
 		}
 		s.await("the log to be truncated again", func() bool { return first(g.logs().FirstIndex()) > at+16 })
 		stop()
-		s.check()
+		s.checkAckedWrites()
 	})
 }

@@ -23,7 +23,7 @@ func TestLogIsTruncatedDespiteRestarts(t *testing.T) {
 		for round := range most/each + 5 {
 			s.mustStart("n1", nil)
 			s.awaitWrite("n1")
-			s.mustAdd("n1", each)
+			s.mustAddEntries("n1", each)
 			time.Sleep(2 * compactEvery)
 			logs := s.node("n1").group().logs()
 			first, _ := logs.FirstIndex()
@@ -37,7 +37,7 @@ func TestLogIsTruncatedDespiteRestarts(t *testing.T) {
 			s.crash("n1")
 		}
 		s.mustStart("n1", nil)
-		s.check()
+		s.checkAckedWrites()
 	})
 }
 

@@ -144,22 +144,10 @@ func TestReadsAcrossElections(t *testing.T) {
 				}
 				stop()
 				stop = func() {}
-				w.check()
+				w.checkAckedWrites()
 			})
 		})
 	}
-}
-
-// lockedRand is a source of random numbers for many goroutines.
-type lockedRand struct {
-	mu sync.Mutex
-	r  *rand.Rand
-}
-
-func (l *lockedRand) intN(below int) int {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	return l.r.IntN(below)
 }
 
 // An isolated node refuses each read after readTimeout, however many others are waiting.

@@ -25,7 +25,7 @@ func TestSoleNodeSaysWhatAReadWaitedFor(t *testing.T) {
 				}
 			})
 			if started {
-				s.mustAdd("n1", 1)
+				s.mustAddEntries("n1", 1)
 				machine.paused.Store(true)
 				go func() { _, _ = s.add("n1", "bob", WriteOptions{}) }() // it is committed, and waits to be applied
 			}

@@ -64,7 +64,7 @@ func (s *sim) wantProblems(at string, nodes ...string) {
 func TestMemberWithoutProgressIsAProblem(t *testing.T) {
 	var link narrowLink
 	withAlerts(t, 3, link.configure, func(s *alertSim) {
-		s.within(20 * time.Second) // an idle member makes no progress either
+		s.wantAlertsWithin(20 * time.Second) // an idle member makes no progress either
 		s.wantProblems("n1")
 		link.mtu.Store(2000)
 		long := addCommand("bob", strings.Repeat("x", 500))
@@ -78,10 +78,10 @@ func TestMemberWithoutProgressIsAProblem(t *testing.T) {
 		}
 		s.wantProblems("n1", "n3")
 		s.wantProblems("n2", "n3")
-		s.within(10*time.Second, "node n3 is not ready")
+		s.wantAlertsWithin(10*time.Second, "node n3 is not ready")
 		link.mtu.Store(0)
 		s.await("n3 to be ready", func() bool { return s.node("n3").Ready() == nil })
-		s.within(12*time.Second, "node n3 is ready again")
+		s.wantAlertsWithin(12*time.Second, "node n3 is ready again")
 		s.wantProblems("n1")
 	})
 }
@@ -91,9 +91,9 @@ func TestNodeFarBehindIsNeverReady(t *testing.T) {
 	withCluster(t, 3, func(t *testing.T, s *sim) {
 		id := s.followers()[0]
 		s.crash(id)
-		s.mustAdd(s.leader().id, 3*maxLag)
+		s.mustAddEntries(s.leader().id, 3*maxLag)
 		goal := s.leader().Cluster().Applied
-		s.net.slow(func() time.Duration { return 20 * time.Millisecond })
+		s.net.setLatency(func() time.Duration { return 20 * time.Millisecond })
 		s.mustStart(id, nil)
 		led := false
 		s.await(id+" to be ready", func() bool {
@@ -155,12 +155,12 @@ func TestDiagnosisCountsAlertTargets(t *testing.T) {
 		want(1, 0)
 		s.offline.Store(true)
 		s.crash("n3")
-		s.within(12 * time.Second)
+		s.wantAlertsWithin(12 * time.Second)
 		want(1, 1)
 		if err := adminError(s.node("n1").ChangeAccounts(s.t.Context(), fsm.ChooseAlerts{Target: "t"}, fsm.Root)); err != nil {
 			s.t.Fatal(err)
 		}
-		s.within(time.Second)
+		s.wantAlertsWithin(time.Second)
 		want(0, 0)
 	})
 }

@@ -18,17 +18,6 @@ import (
 // cardSync is the sync time of a slow memory card.
 const cardSync = 50 * time.Millisecond
 
-// slowDisks sets the sync time of some nodes, and waits until all nodes have measured their disks and links.
-// Each node has a client session afterwards.
-func (s *sim) slowDisks(syncTime time.Duration, ids ...string) {
-	s.t.Helper()
-	s.setSyncTime(syncTime, ids...)
-	for _, id := range s.running() {
-		s.mustAdd(id, 2)
-	}
-	time.Sleep(4 * pingEvery)
-}
-
 // lastIndex returns the index of the last entry that a node has stored.
 func (s *sim) lastIndex(id string) uint64 { return s.groupOf(id).raft().LastIndex() }
 
@@ -132,11 +121,11 @@ func TestWhoGetsEntriesAhead(t *testing.T) {
 func (s *sim) losePower(id string) {
 	s.t.Helper()
 	image := filepath.Join(s.dir, "image")
-	if err := copyRunningFolder(image, s.data(id)); err != nil {
+	if err := copyRunningFolder(image, s.dataDir(id)); err != nil {
 		s.t.Fatal(err)
 	}
 	s.crash(id)
-	if err := errors.Join(os.RemoveAll(s.data(id)), os.Rename(image, s.data(id))); err != nil {
+	if err := errors.Join(os.RemoveAll(s.dataDir(id)), os.Rename(image, s.dataDir(id))); err != nil {
 		s.t.Fatal(err)
 	}
 }
@@ -192,11 +181,11 @@ func (s *sim) checkLostEntry(writer string, fail func(*sim, string)) {
 	if err := <-outcome; err != nil && nodeerr.As(err).Outcome != nodeerr.Unknown {
 		s.t.Errorf("the write was reported as not applied: %v", err)
 	}
-	s.settle()
+	s.awaitEqualReplicas()
 	if titles, err := s.titles("n1", Stale); len(titles) != wantTitles {
 		s.t.Errorf("n1 has %d to-dos (%v), want %d", len(titles), err, wantTitles)
 	}
-	s.lead("n1")
+	s.makeLeader("n1")
 	s.awaitWrite("n1")
 	(&diskSim{s}).wantNoExit()
 }
@@ -206,7 +195,7 @@ func (s *sim) checkLostEntry(writer string, fail func(*sim, string)) {
 func TestSoleVoterAfterLostEntry(t *testing.T) {
 	withCluster(t, 2, func(t *testing.T, s *sim) {
 		s.checkLostEntry("n1", (*sim).losePower)
-		s.atLeader("remove n2", func(leader *Node) error { return leader.RemoveMember(t.Context(), "n2") })
+		s.retryAtLeader("remove n2", func(leader *Node) error { return leader.RemoveMember(t.Context(), "n2") })
 		s.crash("n2")
 
 		outcome := s.addDuringStall("n1")

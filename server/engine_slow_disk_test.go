@@ -25,7 +25,7 @@ func TestElectionOnSlowDisks(t *testing.T) {
 			withCluster(t, 3, func(t *testing.T, s *sim) {
 				s.setSyncTime(syncTime, strings.Fields(slow)...)
 				for range 3 { // each node measures its disk, and tells the others
-					s.mustAdd("n2", 1)
+					s.mustAddEntries("n2", 1)
 					time.Sleep(2 * pingEvery)
 				}
 
@@ -66,8 +66,8 @@ func TestOneStallKeepsFailoverFast(t *testing.T) {
 
 					armed.Store(true)
 					s.disks["n1"].nextStall.Store(int64(10 * time.Millisecond)) // so that n3 votes before n2 wins
-					s.lead("n2")
-					s.mustAdd("n1", 2)
+					s.makeLeader("n2")
+					s.mustAddEntries("n1", 2)
 					time.Sleep(stall + 2*pingEvery)
 					if armed.Load() || s.disks["n3"].nextStall.Load() != 0 {
 						t.Fatal("setup: the disk has not stalled")
@@ -121,7 +121,7 @@ func TestElectionAfterDisksRecover(t *testing.T) {
 // Raft accepts no proposal during a sync. The writes wait for it, because a request has 5 s.
 func TestWritesWaitForOneSlowSync(t *testing.T) {
 	withCluster(t, 3, func(t *testing.T, s *sim) {
-		s.mustAdd("n1", 1)
+		s.mustAddEntries("n1", 1)
 		s.disks["n1"].nextStall.Store(int64(2500 * time.Millisecond))
 
 		var writers sync.WaitGroup
@@ -179,7 +179,7 @@ func TestFailedElectionsWarnOnce(t *testing.T) {
 		s.startCluster(3)
 		s.setSyncTime(30*time.Millisecond, s.ids...)
 		s.net.setRoundTrip(20 * time.Millisecond)
-		s.mustAdd("n2", 3)
+		s.mustAddEntries("n2", 3)
 		time.Sleep(3 * pingEvery)
 
 		s.isolate("n2")
@@ -203,7 +203,7 @@ func (s *sim) endCandidacy(id string) {
 	g := s.groupOf(id)
 	header := raft.RPCHeader{ProtocolVersion: raft.ProtocolVersionMax}
 	s.await(id+" to give up", func() bool {
-		_, err := g.trans().Deliver(&raft.AppendEntriesRequest{RPCHeader: header, Term: g.raft().CurrentTerm()})
+		_, err := g.transport().Deliver(&raft.AppendEntriesRequest{RPCHeader: header, Term: g.raft().CurrentTerm()})
 		return err == nil && g.raft().State() == raft.Follower
 	})
 }

@@ -20,11 +20,6 @@ import (
 	"todod/server/nodeerr"
 )
 
-const (
-	megabit = 1_000_000 / 8 // bytes a second
-	mib     = 1 << 20
-)
-
 // slowSim is a cluster of three with a to-do. The follower far can be put behind a slow link.
 type slowSim struct {
 	*sim
@@ -41,20 +36,20 @@ func withSlowSim(t *testing.T, f func(s *slowSim)) {
 		s.keepShortLogs()
 		s.startCluster(3)
 		s.lead, s.near, s.far = s.resolve("leader"), s.followers()[0], s.followers()[1]
-		s.mustAdd(s.lead, 1)
+		s.mustAddEntries(s.lead, 1)
 		time.Sleep(2 * time.Second)
 		s.term = s.node(s.lead).Cluster().Term
 		f(s)
 		s.net.heal()
-		s.check()
+		s.checkAckedWrites()
 	})
 }
 
 // slowDown puts a node behind a link with a rate and a round trip, and starts the clock.
 func (s *slowSim) slowDown(id string, rate int, trip time.Duration) {
 	others := slices.DeleteFunc(slices.Clone(s.ids), func(other string) bool { return other == id })
-	s.narrow(others, []string{id}, rate, trip/2)
-	s.narrow([]string{id}, others, rate, trip/2)
+	s.limitBandwidth(others, []string{id}, rate, trip/2)
+	s.limitBandwidth([]string{id}, others, rate, trip/2)
 	s.rate, s.began = rate, time.Now()
 }
 
@@ -120,7 +115,7 @@ func (s *slowSim) wantSaid(said, what string, at ...string) {
 // truncateLeaderLog leaves the leader's log without the entries that a stopped node lacks. It returns the size of its replica.
 func (s *slowSim) truncateLeaderLog() int {
 	s.t.Helper()
-	s.mustAdd(s.lead, simTrailing+10)
+	s.mustAddEntries(s.lead, simTrailing+10)
 	if err := s.groupOf(s.lead).hooks().Raft.Snapshot().Error(); err != nil {
 		s.t.Fatal(err)
 	}
@@ -154,7 +149,7 @@ func TestSlowFollowerCatchesUp_Slow(t *testing.T) {
 			s.crash(s.near)
 			said := s.awaitLevel(s.far, c.size)
 			s.wantSaid(said, s.far+` is catching up: \d+ of \d+ log entries`, s.far, s.lead)
-			s.mustAdd(s.far, 1)
+			s.mustAddEntries(s.far, 1)
 		})
 	}
 }
@@ -204,7 +199,7 @@ func TestOnlyReceivedEntriesCommit(t *testing.T) {
 		s.crash(s.near)
 		before := s.node(s.lead).Cluster().Commit
 		go func() { _, _ = s.add(s.lead, "bob", WriteOptions{}) }() // add records the outcome
-		s.net.sever(s.far+":70", "")                                // the next message holds the photo and the new entry
+		s.net.closeStreams(s.far+":70", "")                         // the next message holds the photo and the new entry
 		s.await("the write to commit", func() bool { return s.node(s.lead).Cluster().Commit > before })
 		if commit, has := s.node(s.lead).Cluster().Commit, s.groupOf(s.far).hooks().Raft.LastIndex(); has < commit {
 			s.t.Fatalf("entry %d is committed, and only the leader has it: the follower's log ends at %d", commit, has)
@@ -307,7 +302,7 @@ func TestRepairOverSlowLink_Slow(t *testing.T) {
 	need.Target(t, "slow-test")
 	withSlowSim(t, func(s *slowSim) {
 		s.attach(s.lead, 3*mib)
-		s.settle()
+		s.awaitEqualReplicas()
 		s.crash(s.far)
 		if err := os.WriteFile(s.replicaPath(s.far), bytes.Repeat([]byte("damaged"), 10_000), 0o600); err != nil {
 			s.t.Fatal(err)
@@ -331,9 +326,9 @@ func TestNodeUnderRepairIsNotDead_Slow(t *testing.T) {
 			s.set = func(c *Config) { c.RemoveDeadAfter = minRemoveDeadAfter }
 			s.startCluster(3)
 			s.lead, s.far = s.resolve("leader"), s.followers()[0]
-			s.mustAdd(s.lead, 1)
+			s.mustAddEntries(s.lead, 1)
 			s.attach(s.lead, 3*mib)
-			s.settle()
+			s.awaitEqualReplicas()
 			s.crash(s.far)
 			if err := os.WriteFile(s.replicaPath(s.far), bytes.Repeat([]byte("damaged"), 10_000), 0o600); err != nil {
 				t.Fatal(err)
@@ -349,7 +344,7 @@ func TestNodeUnderRepairIsNotDead_Slow(t *testing.T) {
 				t.Fatalf("%s died: %v, and the members are %v", s.far, dies, members)
 			}
 			s.net.heal()
-			s.check()
+			s.checkAckedWrites()
 		})
 	}
 }
@@ -360,10 +355,10 @@ func TestRestoreOverSlowLink_Slow(t *testing.T) {
 	for crossings := 1; crossings <= 2; crossings++ {
 		withSlowSim(t, func(s *slowSim) {
 			s.attach(s.lead, 3*mib)
-			s.settle()
+			s.awaitEqualReplicas()
 			backup := s.backup(s.lead)
 			s.slowDown(s.far, megabit, 200*time.Millisecond)
-			if _, err := s.restore([]string{s.lead, s.far}[crossings-1], backup, false); err != nil {
+			if _, err := s.restore([]string{s.lead, s.far}[crossings-1], backup); err != nil {
 				s.t.Fatal(err)
 			}
 			if said := s.awaitLevel(s.far, crossings*len(backup)); crossings == 1 {
@@ -402,7 +397,7 @@ func TestNoSnapshotForNodeThatIsDown(t *testing.T) {
 		}
 		s.mustStart(s.far, nil)
 		began := time.Now()
-		s.check()
+		s.checkAckedWrites()
 		if n, took := opened.lines.Load(), time.Since(began); n != 1 || took > time.Second {
 			s.t.Errorf("its return took %d snapshots and %v", n, took)
 		}
@@ -417,7 +412,7 @@ func TestDistantFollowerNeedsOneSnapshot_Slow(t *testing.T) {
 		s.set = func(c *Config) { c.SnapshotEntries, c.TrailingLogs = 32, 128 }
 		s.startCluster(3)
 		s.lead, s.far = s.resolve("leader"), s.followers()[0]
-		s.mustAdd(s.lead, 1)
+		s.mustAddEntries(s.lead, 1)
 		time.Sleep(time.Second) // the log is held for a minute for a node that dies before it has caught up
 		s.crash(s.far)
 		s.attach(s.lead, mib)
@@ -426,12 +421,12 @@ func TestDistantFollowerNeedsOneSnapshot_Slow(t *testing.T) {
 		s.slowDown(s.far, 4*megabit, 200*time.Millisecond)
 		s.mustStart(s.far, nil)
 		for end := time.Now().Add(20 * time.Second); time.Now().Before(end); time.Sleep(5 * time.Millisecond) {
-			s.mustAdd(s.lead, 1)
+			s.mustAddEntries(s.lead, 1)
 		}
 		if count := len(s.leader().group().hooks().SnapshotsSent(s.far)); count != 1 {
 			t.Errorf("it got %d snapshots, want 1", count)
 		}
 		s.net.heal()
-		s.check()
+		s.checkAckedWrites()
 	})
 }

@@ -53,7 +53,7 @@ func TestFailingSnapshotsAreAProblem(t *testing.T) {
 		s.await("the loop to be reported", func() bool { return s.countEventsAbout(events.SnapshotLoop, away) == 1 })
 
 		flaky.Store(false)
-		s.check()
+		s.checkAckedWrites()
 		for _, id := range s.ids {
 			s.await("the problem to end at "+id, func() bool { return len(s.node(id).Diagnose().Problems) == 0 })
 		}

@@ -22,7 +22,7 @@ func TestOlderSnapshotKeepsLog(t *testing.T) {
 		s.startCluster(3)
 		leader, follower := s.node(s.resolve("leader")).group(), s.node(s.resolve("follower")).group()
 		add := func() {
-			s.mustAdd(leader.node.id, 1)
+			s.mustAddEntries(leader.node.id, 1)
 		}
 		add()
 		if err := leader.raft().Snapshot().Error(); err != nil {
@@ -36,13 +36,13 @@ func TestOlderSnapshotKeepsLog(t *testing.T) {
 		for range 5 {
 			add()
 		}
-		s.settle()
+		s.awaitEqualReplicas()
 		req := &raft.InstallSnapshotRequest{RPCHeader: raft.RPCHeader{ProtocolVersion: raft.ProtocolVersionMax,
 			ID: []byte(leader.node.id), Addr: []byte(leader.node.advertisedRaft)}, SnapshotVersion: meta.Version, Term: leader.raft().CurrentTerm(),
 			Leader: []byte(leader.node.advertisedRaft), LastLogIndex: meta.Index, LastLogTerm: meta.Term, Size: meta.Size,
 			Configuration: raft.EncodeConfiguration(meta.Configuration), ConfigurationIndex: meta.ConfigurationIndex}
 		var resp raft.InstallSnapshotResponse
-		if err := leader.trans().InstallSnapshot(raft.ServerID(follower.node.id), raft.ServerAddress(follower.node.id), req, &resp, replica); err != nil {
+		if err := leader.transport().InstallSnapshot(raft.ServerID(follower.node.id), raft.ServerAddress(follower.node.id), req, &resp, replica); err != nil {
 			t.Fatal(err)
 		}
 		if !resp.Success {
@@ -52,7 +52,7 @@ func TestOlderSnapshotKeepsLog(t *testing.T) {
 			t.Errorf("the follower's log ends at %d of %d, %v", last, leader.raft().LastIndex(), err)
 		}
 		add()
-		s.check()
+		s.checkAckedWrites()
 	})
 }
 
@@ -63,8 +63,8 @@ func TestLogTruncatedUpToDivergentEntry(t *testing.T) {
 		s := newSim(t)
 		s.startCluster(3)
 		old := s.node(s.resolve("leader"))
-		s.mustAdd(old.id, 1)
-		s.settle()
+		s.mustAddEntries(old.id, 1)
+		s.awaitEqualReplicas()
 		r := old.group().raft()
 		s.isolate(old.id)
 		var tried sync.WaitGroup
@@ -79,22 +79,22 @@ func TestLogTruncatedUpToDivergentEntry(t *testing.T) {
 			t.Fatalf("the log begins at %d, want the first uncommitted entry, %v", first, err)
 		}
 		s.await("another leader", func() bool { l := s.leader(); return l != nil && l != old })
-		s.mustAdd(s.leader().id, 1)
+		s.mustAddEntries(s.leader().id, 1)
 		s.net.heal()
 		tried.Wait()
-		s.check()
+		s.checkAckedWrites()
 	})
 }
 
 // A node crashed after it received a snapshot and before it cleared its log. It discards that log, which may have entries of a
 // deposed leader. New entries would leave a gap, which counts as damage.
 func TestCrashAfterSnapshotDiscardsOldLog(t *testing.T) {
-	for name, prepare := range map[string]func(*testing.T) (*sim, string){"behind": withLaggingFollower, "another term": withDivergentLog} {
+	for name, prepare := range map[string]func(*testing.T) (*sim, string){"behind": withLaggingFollower, "another term": startWithDivergentLog} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				s, id := prepare(t)
 				r := s.leaderSnapshot(t)
-				dir := filepath.Join(s.data(id), id)
+				dir := filepath.Join(s.dataDir(id), id)
 				log := openLog(t, dir)
 				err := errors.Join(log.ExpectReplica(), log.Close(), os.WriteFile(filepath.Join(dir, datadir.ReplicaFile), r.data, 0o600))
 				if err != nil {
@@ -107,10 +107,10 @@ func TestCrashAfterSnapshotDiscardsOldLog(t *testing.T) {
 				if first, err := n.group().logs().FirstIndex(); err != nil || first != 0 && first <= r.req.LastLogIndex {
 					t.Errorf("the log begins at %d, the replica ends at %d: %v", first, r.req.LastLogIndex, err)
 				}
-				s.mustAdd(s.resolve("leader"), 1)
-				s.check()
+				s.mustAddEntries(s.resolve("leader"), 1)
+				s.checkAckedWrites()
 				s.crash(id)
-				if _, err := offline.Verify(s.data(id), id); err != nil {
+				if _, err := offline.Verify(s.dataDir(id), id); err != nil {
 					t.Error(err)
 				}
 			})
@@ -123,7 +123,7 @@ func withLaggingFollower(t *testing.T) (s *sim, behind string) {
 	s = newSim(t)
 	s.keepShortLogs()
 	s.startCluster(3)
-	s.settle()
+	s.awaitEqualReplicas()
 	behind = s.resolve("follower")
 	s.crash(behind)
 	s.addAtLeader(simTrailing + 50)

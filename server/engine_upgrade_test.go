@@ -3,7 +3,6 @@ package server
 import (
 	"context"
 	"errors"
-	"fmt"
 	"slices"
 	"strings"
 	"testing"
@@ -14,82 +13,6 @@ import (
 	"todod/fsm/todo"
 	"todod/server/nodeerr"
 )
-
-// versionSim is a sim whose nodes are programs that support different cluster versions.
-type versionSim struct {
-	*sim
-	program map[string]uint64
-}
-
-// withVersions runs a test with a cluster of three old programs.
-func withVersions(t *testing.T, test func(v *versionSim)) {
-	synctest.Test(t, func(t *testing.T) {
-		v := &versionSim{newSim(t), map[string]uint64{}}
-		for i := 1; i <= 3; i++ {
-			if err := v.run(fmt.Sprintf("n%d", i), 1); err != nil {
-				t.Fatal(err)
-			}
-		}
-		v.awaitVoters(3)
-		test(v)
-	})
-}
-
-// run starts a node with a program.
-func (v *versionSim) run(id string, reads uint64) error {
-	v.program[id] = reads
-	_, err := v.start(id, func(c *Config) {
-		c.reads = reads
-		if id != "n1" {
-			c.Join = []string{"n1:80", "n2:80"}
-		}
-	})
-	return err
-}
-
-// replace restarts a node with another program.
-func (v *versionSim) replace(id string, reads uint64) {
-	v.t.Helper()
-	v.crash(id)
-	if err := v.run(id, reads); err != nil {
-		v.t.Fatal(err)
-	}
-}
-
-func (v *versionSim) version() uint64 {
-	v.t.Helper()
-	v.settle()
-	return v.leader().Cluster().GroupVersion
-}
-
-// remains checks that the cluster version stays the same for a while.
-func (v *versionSim) remains(version uint64, why string) {
-	v.t.Helper()
-	time.Sleep(15 * time.Second)
-	if got := v.version(); got != version {
-		v.t.Fatalf("%s: the cluster is at version %d", why, got)
-	}
-}
-
-func (v *versionSim) becomes(version uint64) {
-	v.t.Helper()
-	v.await(fmt.Sprint("version ", version), func() bool {
-		l := v.leader()
-		return l != nil && l.Cluster().GroupVersion == version
-	})
-	if got := v.version(); got != version {
-		v.t.Errorf("the others are at version %d", got)
-	}
-}
-
-func (v *versionSim) adds(ids ...string) {
-	v.t.Helper()
-	for _, id := range ids {
-		if _, err := v.add(id, "bob", WriteOptions{}); err != nil {
-			v.t.Errorf("add at %s: %v", id, err)
-		}
-	}
-}
 
 func wantExit(t *testing.T, err error, code int, says string) {
 	t.Helper()
@@ -103,17 +26,17 @@ func wantExit(t *testing.T, err error, code int, says string) {
 // old program, and afterwards none can.
 func TestRollingUpgrade(t *testing.T) {
 	withVersions(t, func(v *versionSim) {
-		v.replace("n1", 2)
-		v.replace("n2", 2)
-		v.adds("n1", "n2", "n3")
-		v.remains(1, "n3 is old")
-		v.replace("n1", 1) // downgrade
-		v.adds("n1", "n2", "n3")
-		v.replace("n3", 3)
-		v.remains(1, "n1 is old again")
-		v.replace("n1", 2)
-		v.becomes(2) // n3 supports 3
-		v.adds("n1", "n2", "n3")
+		v.restartWithVersion("n1", 2)
+		v.restartWithVersion("n2", 2)
+		v.wantAddsSucceed("n1", "n2", "n3")
+		v.wantVersionStays(1, "n3 is old")
+		v.restartWithVersion("n1", 1) // downgrade
+		v.wantAddsSucceed("n1", "n2", "n3")
+		v.restartWithVersion("n3", 3)
+		v.wantVersionStays(1, "n1 is old again")
+		v.restartWithVersion("n1", 2)
+		v.awaitVersion(2) // n3 supports 3
+		v.wantAddsSucceed("n1", "n2", "n3")
 		for _, m := range v.leader().Cluster().Members {
 			if m.Reads != v.program[m.ID] {
 				v.t.Errorf("%s: got supported version %d, want %d", m.ID, m.Reads, v.program[m.ID])
@@ -121,24 +44,24 @@ func TestRollingUpgrade(t *testing.T) {
 		}
 		for _, id := range []string{"n1", "n2", "n3"} {
 			v.crash(id)
-			wantExit(v.t, v.run(id, 1), nodeerr.ExitFolderRefused, "the cluster is at version 2 and this todod reads up to 1: run a newer todod")
-			if err := v.run(id, 2); err != nil {
+			wantExit(v.t, v.startWithVersion(id, 1), nodeerr.ExitFolderRefused, "the cluster is at version 2 and this todod reads up to 1: run a newer todod")
+			if err := v.startWithVersion(id, 2); err != nil {
 				v.t.Fatal(err)
 			}
 		}
-		v.check()
+		v.checkAckedWrites()
 	})
 }
 
 // A member that does not answer keeps the cluster version down, whatever it reported before.
 func TestUpgradeWaitsForEveryMember(t *testing.T) {
 	withVersions(t, func(v *versionSim) {
-		v.replace("n1", 2)
-		v.replace("n2", 2)
+		v.restartWithVersion("n1", 2)
+		v.restartWithVersion("n2", 2)
 		v.crash("n3")
-		v.remains(1, "n3 is down")
+		v.wantVersionStays(1, "n3 is down")
 		v.isolate("n3")
-		if err := v.run("n3", 2); err != nil {
+		if err := v.startWithVersion("n3", 2); err != nil {
 			v.t.Fatal(err)
 		}
 		time.Sleep(15 * time.Second)
@@ -146,22 +69,22 @@ func TestUpgradeWaitsForEveryMember(t *testing.T) {
 			v.t.Fatalf("n3 is cut off: the cluster is at version %d", got)
 		}
 		v.net.heal()
-		v.becomes(2)
-		v.check()
+		v.awaitVersion(2)
+		v.checkAckedWrites()
 	})
 }
 
 // When old members are removed, the cluster version can rise.
 func TestUpgradeWithoutARemovedMember(t *testing.T) {
 	withVersions(t, func(v *versionSim) {
-		v.replace("n1", 2)
-		v.replace("n2", 2)
+		v.restartWithVersion("n1", 2)
+		v.restartWithVersion("n2", 2)
 		v.crash("n3")
-		v.remains(1, "n3 is old and down")
+		v.wantVersionStays(1, "n3 is old and down")
 		if err := v.leader().RemoveMember(context.Background(), "n3"); err != nil {
 			v.t.Fatal(err)
 		}
-		v.becomes(2)
+		v.awaitVersion(2)
 	})
 }
 
@@ -169,19 +92,19 @@ func TestUpgradeWithoutARemovedMember(t *testing.T) {
 func TestUpgradeJoin(t *testing.T) {
 	withVersions(t, func(v *versionSim) {
 		for _, id := range []string{"n1", "n2", "n3"} {
-			v.replace(id, 2)
+			v.restartWithVersion(id, 2)
 		}
-		v.becomes(2)
-		if err := v.run("n4", 1); err != nil {
+		v.awaitVersion(2)
+		if err := v.startWithVersion("n4", 1); err != nil {
 			v.t.Fatal(err)
 		}
 		v.await("n4 to exit", func() bool { return v.node("n4").Err() != nil })
 		wantExit(v.t, v.node("n4").Err(), nodeerr.ExitFolderRefused, "the cluster is at version 2 and the todod of node n4 reads up to 1: start the node with a newer todod")
-		if err := v.run("n5", 3); err != nil {
+		if err := v.startWithVersion("n5", 3); err != nil {
 			v.t.Fatal(err)
 		}
 		v.await("n5 to vote", func() bool { return len(voters(v.leader().group().configuration())) == 4 })
-		v.adds("n5")
+		v.wantAddsSucceed("n5")
 	})
 }
 
@@ -189,8 +112,8 @@ func TestUpgradeJoin(t *testing.T) {
 // before it applies anything.
 func TestUpgradeRacesWithDowngrade(t *testing.T) {
 	withVersions(t, func(v *versionSim) {
-		v.replace("n1", 2)
-		v.replace("n2", 2)
+		v.restartWithVersion("n1", 2)
+		v.restartWithVersion("n2", 2)
 		v.await("a node other than n3 to lead", func() bool {
 			l := v.leader()
 			if l != nil && l.id == "n3" {
@@ -198,16 +121,16 @@ func TestUpgradeRacesWithDowngrade(t *testing.T) {
 			}
 			return l != nil && l.id != "n3"
 		})
-		v.settle() // the last transfer is over
+		v.awaitEqualReplicas() // the last transfer is over
 		g := v.leader().group()
 		release := v.holdMembers() // another change of the cluster keeps the version from being raised
-		v.replace("n3", 2)
+		v.restartWithVersion("n3", 2)
 		v.await("n3 to report its version", func() bool {
 			return !slices.ContainsFunc(g.Members(), func(m Member) bool { return !*m.Alive || m.Reads != 2 })
 		})
 		v.isolate("n3") // silent, not refusing: the leader does not know
 		v.crash("n3")
-		if err := v.run("n3", 1); err != nil {
+		if err := v.startWithVersion("n3", 1); err != nil {
 			v.t.Fatal(err)
 		}
 		release()
@@ -218,19 +141,19 @@ func TestUpgradeRacesWithDowngrade(t *testing.T) {
 		v.net.heal()
 		v.await("n3 to exit", func() bool { return v.node("n3").Err() != nil })
 		wantExit(v.t, v.node("n3").Err(), nodeerr.ExitFolderRefused, "the cluster is at version 2 and this todod reads up to 1")
-		v.adds("n1", "n2")
+		v.wantAddsSucceed("n1", "n2")
 		v.crash("n3")
-		err := v.run("n3", 1) // again, now with the new version only in its log
+		err := v.startWithVersion("n3", 1) // again, now with the new version only in its log
 		if err == nil {
 			v.await("n3 to end again", func() bool { return v.node("n3").Err() != nil })
 			err = v.node("n3").Err()
 			v.crash("n3")
 		}
 		wantExit(v.t, err, nodeerr.ExitFolderRefused, "the cluster is at version 2")
-		if err := v.run("n3", 2); err != nil {
+		if err := v.startWithVersion("n3", 2); err != nil {
 			v.t.Fatal(err)
 		}
-		v.check()
+		v.checkAckedWrites()
 	})
 }
 
@@ -256,8 +179,8 @@ func TestUnknownCommandIsNotProposed(t *testing.T) {
 				}
 			}
 		}
-		v.adds("n1", "n2", "n3")
-		v.check()
+		v.wantAddsSucceed("n1", "n2", "n3")
+		v.checkAckedWrites()
 		for _, id := range v.running() {
 			if err := v.node(id).Err(); err != nil {
 				v.t.Errorf("%s exited: %v", id, err)
@@ -271,20 +194,20 @@ func TestHoldVersion(t *testing.T) {
 	withVersions(t, func(v *versionSim) {
 		v.crash("n1")
 		v.mustStart("n1", func(c *Config) { c.reads, c.HoldVersion = 2, true })
-		v.replace("n2", 2)
-		v.replace("n3", 2)
+		v.restartWithVersion("n2", 2)
+		v.restartWithVersion("n3", 2)
 		for _, id := range []string{"n1", "n2"} {
 			v.await(id+" leads", func() bool {
 				l := v.leader()
 				return l != nil && (l.id == id || l.Transfer(context.Background(), id) == nil)
 			})
-			v.remains(1, id+" leads")
+			v.wantVersionStays(1, id+" leads")
 		}
-		v.adds("n1", "n2", "n3")
-		v.replace("n1", 1) // a rollback
-		v.adds("n1")
-		v.replace("n1", 2)
-		v.becomes(2)
+		v.wantAddsSucceed("n1", "n2", "n3")
+		v.restartWithVersion("n1", 1) // a rollback
+		v.wantAddsSucceed("n1")
+		v.restartWithVersion("n1", 2)
+		v.awaitVersion(2)
 	})
 }
 

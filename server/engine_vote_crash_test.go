@@ -56,7 +56,7 @@ func TestHalfWrittenVote(t *testing.T) {
 					t.Fatalf("n2 asks in term %d, not in %d", term, next)
 				}
 				s.awaitWrite("n3")
-				s.check()
+				s.checkAckedWrites()
 			})
 		})
 	}
@@ -67,19 +67,19 @@ func TestHalfWrittenVote(t *testing.T) {
 func (s *sim) leaveOldCandidateBehind() {
 	s.startCluster(3)
 	time.Sleep(2 * pingEvery) // until all nodes have pinged each other
-	s.settle()
+	s.awaitEqualReplicas()
 	s.crash("n1") // of equal logs the lower ID stands, and needs the vote of n3
 	s.awaitWrite("n2")
 	s.mustStart("n1", nil)
-	s.settle()
+	s.awaitEqualReplicas()
 	s.crash("n3")
 	s.groupOf("n1").startElection("a test")
 	s.await("n1 to lead", func() bool { return s.leader() == s.node("n1") })
 	s.mustStart("n3", nil)
-	s.mustAdd("n1", 1)
-	s.settle()
+	s.mustAddEntries("n1", 1)
+	s.awaitEqualReplicas()
 	s.crash("n2")
-	s.mustAdd("n1", 3)
+	s.mustAddEntries("n1", 3)
 	s.crash("n1")
 }
 

@@ -26,7 +26,7 @@ func TestLeaderCrashesDuringPromotion_Slow(t *testing.T) {
 				t.Errorf("a write took %s", took)
 			}
 			s.mustStart("n1", nil)
-			s.check()
+			s.checkAckedWrites()
 		})
 	}
 }
@@ -73,7 +73,7 @@ func TestVoteDependsOnLogOnly(t *testing.T) {
 						ID: []byte(candidate), Addr: []byte(candidate + ":70")}, Term: next, LastLogTerm: term,
 						LastLogIndex: index - behind, LeadershipTransfer: true}
 					var resp raft.RequestVoteResponse
-					if err := s.leader().group().trans().RequestVote(raft.ServerID(id), raft.ServerAddress(id), req, &resp); err != nil {
+					if err := s.leader().group().transport().RequestVote(raft.ServerID(id), raft.ServerAddress(id), req, &resp); err != nil {
 						t.Fatalf("%s: the request for a vote failed: %v", name, err)
 					}
 					if resp.Granted != (behind == 0) {

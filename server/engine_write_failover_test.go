@@ -14,7 +14,7 @@ func TestWritesGoToTheNewLeaderWhenTheOldIsPaused(t *testing.T) {
 	withCluster(t, 3, func(t *testing.T, s *sim) {
 		old, ids := s.resolve("leader"), s.followers()
 		for _, id := range ids { // each has a session, and a stream to the leader
-			s.mustAdd(id, 1)
+			s.mustAddEntries(id, 1)
 		}
 		s.await("both have all of the log", func() bool { // else one of them cannot win
 			end := s.node(old).group().raft().LastIndex()

@@ -22,7 +22,7 @@ func BenchmarkPlainPut(b *testing.B) {
 		b.Run(fmt.Sprint("other=", otherTTL), func(b *testing.B) {
 			nodes := benchCluster(b, 3)
 			mustWrite(b, nodes[0], putCommand("app", "other", otherTTL))
-			drive(b, 64, func(n int, r *rand.Rand) error {
+			runCallers(b, 64, func(n int, r *rand.Rand) error {
 				put := putCommand("app", fmt.Sprint(r.IntN(10_000)), 0)
 				put.Ops[0].Fields.More.Notes = fmt.Sprintf("%0100d", n)
 				_, err := nodes[n%3].Write(b.Context(), put, WriteOptions{})
@@ -35,7 +35,7 @@ func BenchmarkPlainPut(b *testing.B) {
 // BenchmarkRenewal renews one key. The live heap afterwards must not depend on b.N.
 func BenchmarkRenewal(b *testing.B) {
 	n := benchCluster(b, 1)[0]
-	drive(b, 64, func(int, *rand.Rand) error {
+	runCallers(b, 64, func(int, *rand.Rand) error {
 		_, err := n.Write(b.Context(), putCommand("app", "k", time.Hour), WriteOptions{})
 		return err
 	})
@@ -45,8 +45,8 @@ func BenchmarkRenewal(b *testing.B) {
 // benchHeapMB returns the live heap after the replica has written its rows.
 func benchHeapMB() float64 {
 	time.Sleep(3 * time.Second)
-	heap() // a pool keeps its buffers for one more collection
-	return float64(heap()) / 1e6
+	liveHeapBytes() // a pool keeps its buffers for one more collection
+	return float64(liveHeapBytes()) / 1e6
 }
 
 // BenchmarkExpiry gives 100,000 keys a lifetime, and reports how much the live heap grows. It then writes while they expire.

@@ -10,30 +10,6 @@ import (
 	"todod/fsm/todo"
 )
 
-// putCommand returns the put of a value. A ttl of 0 makes it permanent.
-func putCommand(list, key string, ttl time.Duration) todo.Command {
-	fields := todo.Fields{Set: todo.FieldTitle | todo.FieldNotes, Title: key, More: &todo.More{Notes: "up"}}
-	if ttl != 0 {
-		fields.Set |= todo.FieldTTL
-		fields.More.TTL = uint64(ttl.Seconds())
-	}
-	return todo.Command{Ops: []todo.Op{{Kind: todo.Patch, List: list, Key: key, Create: true, Fields: fields}}}
-}
-
-// listAtLeader returns a list as the leader's replica has it. It reports false if the list or a leader is missing.
-func (s *sim) listAtLeader(name string) (todo.List, bool) {
-	leader := s.leader()
-	if leader == nil {
-		return todo.List{}, false
-	}
-	v, err := leader.Read(s.t.Context(), ReadOptions{Level: Stale, Principal: fsm.Root})
-	if err != nil {
-		return todo.List{}, false
-	}
-	defer v.Close()
-	return v.List(name)
-}
-
 // writeAsEve applies each operation as a command of Eve at n1.
 func (s *sim) writeAsEve(ops ...todo.Op) {
 	s.t.Helper()

@@ -1,24 +1,10 @@
 package server
 
 import (
-	"bytes"
 	"log/slog"
-	"sync"
 	"testing"
 	"testing/synctest"
 )
-
-// lockedBuffer is a buffer for the logs of several nodes.
-type lockedBuffer struct {
-	mu sync.Mutex
-	bytes.Buffer
-}
-
-func (b *lockedBuffer) Write(p []byte) (int, error) {
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	return b.Buffer.Write(p)
-}
 
 // Nodes that start, serve and stop normally log no warnings and no errors.
 func TestHealthyNodesLogNoWarnings(t *testing.T) {
@@ -31,9 +17,9 @@ func TestHealthyNodesLogNoWarnings(t *testing.T) {
 			}
 			s.startCluster(size)
 			for _, id := range s.ids {
-				s.mustAdd(id, 1)
+				s.mustAddEntries(id, 1)
 			}
-			s.settle()
+			s.awaitEqualReplicas()
 			for _, id := range s.ids { // as SIGTERM does, one after the other
 				n := s.node(id)
 				n.HandOver(t.Context())

@@ -14,7 +14,6 @@ import (
 	"todod/server/datadir"
 	"todod/server/nodeerr"
 	"todod/server/offline"
-	"todod/server/raftlog"
 	"todod/server/raftlog/raftlogtest"
 )
 
@@ -40,15 +39,6 @@ func logFolder(t *testing.T, first, last uint64) (data, dir string) {
 		t.Fatal(err)
 	}
 	return data, dir
-}
-
-func openLog(t *testing.T, dir string) *raftlog.Log {
-	t.Helper()
-	l, err := raftlog.Open(dir, raftlog.Options{NoSync: true, Fatal: func(err error) { t.Errorf("fatal log error: %v", err) }})
-	if err != nil {
-		t.Fatal(err)
-	}
-	return l
 }
 
 // wantRefused opens the node and compares the error.
@@ -121,7 +111,7 @@ func TestAdviceForALogThatIsDamagedWhileRunning(t *testing.T) {
 			if err := s.joinAsNonVoter("n4"); err != nil {
 				t.Fatal(err)
 			}
-			s.settle()
+			s.awaitEqualReplicas()
 			for id, want := range map[string]string{"n1": advice, "n4": "todod reset"} {
 				damaged := &Node{id: id, log: s.log, ended: make(chan struct{}), folder: s.node(id).folder}
 				damaged.current.Store(s.groupOf(id))

@@ -26,7 +26,7 @@ func TestJoinSurvivesFailedCallBack(t *testing.T) {
 	cutOff := func(from ...string) func(*sim, time.Duration) error {
 		return func(s *sim, since time.Duration) error {
 			if since == 0 {
-				s.net.cutOff("n1:70", addrs(from))
+				s.net.cutOff("n1:70", peerAddrs(from))
 				time.AfterFunc(downAfter+calls.Timeout+time.Millisecond, s.net.heal) // the answer still arrives in time
 			}
 			return nil
@@ -58,7 +58,7 @@ func TestJoinSurvivesFailedCallBack(t *testing.T) {
 					}
 				}
 				s.startCluster(3)
-				token := s.token("n1", 1, c.replace)
+				token := s.createToken("n1", 1, c.replace)
 				s.mustStart("n4", func(cfg *Config) { cfg.Join = []string{token} })
 				n := s.node("n4")
 				s.await("the answer", func() bool { return n.Err() != nil || n.group() != nil })

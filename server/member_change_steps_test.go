@@ -202,7 +202,7 @@ func (c *crashSim) run(change string) {
 	c.checkMembers(size, gone)
 	stop()
 	c.load.Wait()
-	c.check()
+	c.checkAckedWrites()
 }
 
 // joinByCommand makes n9, a cluster of one, join by command. To be refused it uses an address of another node.
@@ -249,7 +249,7 @@ func (c *crashSim) checkMembers(size int, gone map[string]bool) {
 	})
 	conf := c.leader().group().configuration()
 	for id := range gone {
-		if _, in := find(conf, id); in {
+		if _, in := findServer(conf, id); in {
 			c.t.Errorf("%s was removed and is in the cluster", id)
 		}
 		if n := c.node(id); n != nil { // it learns of the removal now or after its restart

@@ -14,10 +14,10 @@ func TestSecondJoinOfALaggingMember(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newSim(t)
 		s.startCluster(1)
-		s.mustAdd("n1", 600)
+		s.mustAddEntries("n1", 600)
 		s.mustStart("n2", func(c *Config) { c.Join = []string{"n1:80"} })
 		s.awaitVoters(2)
-		s.narrow([]string{"n1"}, []string{"n3"}, megabit/4, 10*time.Millisecond)
+		s.limitBandwidth([]string{"n1"}, []string{"n3"}, megabit/4, 10*time.Millisecond)
 		n3 := s.startAlone("n3")
 		if err := n3.JoinGroup(t.Context(), "n2:80"); err != nil {
 			t.Fatal(err)

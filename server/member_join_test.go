@@ -51,7 +51,7 @@ func TestInterruptedBootstrapResumes(t *testing.T) {
 		if got := s.node("n1").clusterName(); got != "G" {
 			t.Errorf("got cluster %s, want G", got)
 		}
-		s.check()
+		s.checkAckedWrites()
 	})
 }
 

@@ -9,22 +9,16 @@ import (
 	"todod/server/nodeerr"
 )
 
-func (s *sim) joinAsNonVoter(id string) error {
-	s.mustStart(id, nil)
-	s.await(id+" to lead itself", func() bool { return s.groupOf(id).Leadership() != nil })
-	return s.node(id).JoinAsNonVoter(s.t.Context(), "n1:80")
-}
-
 func TestNonVoterKeepsItsRole(t *testing.T) {
 	withCluster(t, 3, func(t *testing.T, s *sim) {
 		if err := s.joinAsNonVoter("n4"); err != nil {
 			t.Fatal(err)
 		}
-		s.mustAdd("n4", 1)
+		s.mustAddEntries("n4", 1)
 		s.crash("n4")
 		s.crash("n1") // two of four voters would be no majority
 		s.awaitWrite("n2")
-		s.move(map[string]string{"n4": "elsewhere"})
+		s.moveToHosts(map[string]string{"n4": "elsewhere"})
 		s.mustStart("n4", nil)
 		s.mustStart("n1", nil)
 		time.Sleep(5 * time.Second)
@@ -42,7 +36,7 @@ func TestNonVoterNeedsVersion2(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newSim(t)
 		s.mustStart("n1", func(c *Config) { c.reads = 1 })
-		s.mustAdd("n1", 1)
+		s.mustAddEntries("n1", 1)
 		if err := s.joinAsNonVoter("n2"); kindOf(err) != nodeerr.Conflict || len(s.node("n1").Cluster().Members) != 1 {
 			t.Errorf("got %v, and the members %+v", err, s.node("n1").Cluster().Members)
 		}

@@ -22,7 +22,7 @@ func TestJoinContinuesAfterACrashAtEachStep_Slow(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			s := newSim(t)
 			s.startCluster(2)
-			s.mustAdd("n1", 70) // more than one message of the leader holds
+			s.mustAddEntries("n1", 70) // more than one message of the leader holds
 
 			reached = s.crashWhileJoining("n3", step)
 			if !reached && step < 8 {
@@ -30,8 +30,8 @@ func TestJoinContinuesAfterACrashAtEachStep_Slow(t *testing.T) {
 			}
 
 			s.awaitVoter("n3")
-			s.mustAdd("n3", 1)
-			s.check()
+			s.mustAddEntries("n3", 1)
+			s.checkAckedWrites()
 		})
 	}
 }
@@ -39,7 +39,7 @@ func TestJoinContinuesAfterACrashAtEachStep_Slow(t *testing.T) {
 // crashWhileJoining lets a new node join, crashes it at the given step, and starts it again. It returns false if the node
 // got its vote in fewer steps.
 func (s *sim) crashWhileJoining(id string, step int64) bool {
-	folder, image := filepath.Join(s.data(id), id), filepath.Join(s.dir, "image")
+	folder, image := filepath.Join(s.dataDir(id), id), filepath.Join(s.dir, "image")
 	var left atomic.Int64
 	var crashed atomic.Bool
 	s.mustStart(id, func(c *Config) {
@@ -57,7 +57,7 @@ func (s *sim) crashWhileJoining(id string, step int64) bool {
 	s.await(id+" to lead itself", func() bool { return s.groupOf(id).Leadership() != nil })
 	time.Sleep(time.Second) // the cluster of one comes to rest
 
-	token := s.token("n1", 1, "")
+	token := s.joinToken("n1")
 	left.Store(step)
 	ctx, cancel := context.WithTimeout(s.t.Context(), time.Second)
 	defer cancel()
@@ -99,7 +99,7 @@ func TestCopyCannotJoinWhileTheOriginalAnswers(t *testing.T) {
 		image, deliver := s.imageOfAcceptedNode("n3")
 
 		copied := s.startCopy("n3", image)
-		s.awaitRefusal(copied, downAfter)
+		s.awaitFolderRefused(copied, downAfter)
 		if why := copied.Err().Error(); !strings.Contains(why, "already running at n3:70") {
 			t.Errorf("the copy exited with %q, want the address of the original", why)
 		}
@@ -115,7 +115,7 @@ func (s *sim) imageOfAcceptedNode(id string) (data string, deliver func()) {
 	var accepted atomic.Bool
 	delivered := make(chan struct{})
 	s.mustStart(id, func(c *Config) {
-		c.Join = []string{s.token("n1", 1, "")}
+		c.Join = []string{s.joinToken("n1")}
 		c.step = func(ctx context.Context, at string) {
 			if at != "join: accepted" {
 				return
@@ -129,5 +129,5 @@ func (s *sim) imageOfAcceptedNode(id string) (data string, deliver func()) {
 	})
 
 	s.await(id+" to be accepted", accepted.Load)
-	return s.copyOf(id), func() { close(delivered) }
+	return s.copyDataDir(id), func() { close(delivered) }
 }

@@ -2,7 +2,6 @@ package server
 
 import (
 	"crypto/tls"
-	"os"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -10,58 +9,19 @@ import (
 	"todod/server/peer"
 )
 
-// replaceDead gives the ID of a member to a new machine, and waits for its vote.
-func (s *sim) replaceDead(id string) {
-	s.t.Helper()
-	token := s.discard(id)
-	s.mustStart(id, func(c *Config) { c.Join = []string{token} })
-	s.awaitVoter(id)
-}
-
-// startWithoutN5 starts a cluster, and stops n5 once it has stored the members.
-func startWithoutN5(t *testing.T, size int) *sim {
-	s := newSim(t)
-	s.startCluster(size)
-	s.settle()
-	time.Sleep(2 * time.Second)
-	s.crash("n5")
-	return s
-}
-
-// keepReplica flushes a node's replica and keeps the file. Once the node is down, undoFlushes puts the file back.
-// A crash alone does not leave later entries unapplied, because a background flush may come just before it.
-func (s *sim) keepReplica(id string) (undoFlushes func()) {
-	s.t.Helper()
-	synctest.Wait() // no flush may change the file while it is read
-	if err := s.groupOf(id).replica.Flush(); err != nil {
-		s.t.Fatal(err)
-	}
-
-	file, err := os.ReadFile(s.replicaPath(id))
-	if err != nil {
-		s.t.Fatal(err)
-	}
-
-	return func() {
-		if err := os.WriteFile(s.replicaPath(id), file, 0o600); err != nil {
-			s.t.Fatal(err)
-		}
-	}
-}
-
 // The first log entries name the founder as the only voter. Its replacement must not lead a cluster of its own with them.
 func TestReplacedFounderDoesNotElectItself(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newSim(t)
 		s.startAlone("n1")
-		s.mustAdd("n1", 200)
+		s.mustAddEntries("n1", 200)
 		for _, id := range []string{"n2", "n3"} {
 			s.mustStart(id, func(c *Config) { c.Join = []string{"n1:80"} })
 		}
 		s.awaitVoters(3)
-		s.settle()
+		s.awaitEqualReplicas()
 
-		s.joinUntil("n1", s.discard("n1"), "log: stored")
+		s.joinUntil("n1", s.discardMachine("n1"), "log: stored")
 		s.checkNoCandidate("n1")
 		if g := s.groupOf("n1"); len(g.VoterIDs()) != 1 || g.LeaderID() != "" {
 			t.Errorf("voters %v and leader %q, want only n1 and no leader", g.VoterIDs(), g.LeaderID())
@@ -75,8 +35,8 @@ func TestReplacedFounderDoesNotElectItself(t *testing.T) {
 		if got := s.groupOf("n1").raft().ReloadableConfig().HeartbeatTimeout; got != electionTimeout {
 			t.Errorf("the new voter would miss its leader after %s", got)
 		}
-		s.mustAdd("n1", 1)
-		s.check()
+		s.mustAddEntries("n1", 1)
+		s.checkAckedWrites()
 	})
 }
 
@@ -86,8 +46,8 @@ func TestReturningNodeAdmitsOnlyTheReplacement(t *testing.T) {
 		s := startWithoutN5(t, 5)
 		original := s.node("n3")
 		s.replaceDead("n3")
-		s.lead("n3")
-		s.mustAdd("n3", 5)
+		s.makeLeader("n3")
+		s.mustAddEntries("n3", 5)
 		time.Sleep(2 * pingEvery)
 		s.withholdLog("n5")
 		s.mustStart("n5", nil)
@@ -118,7 +78,7 @@ func TestReturningNodeAdmitsOnlyTheReplacement(t *testing.T) {
 
 		s.net.acceptDials()
 		s.await("n5 to follow n3", func() bool { return s.groupOf("n5").LeaderID() == "n3" })
-		s.check()
+		s.checkAckedWrites()
 	})
 }
 
@@ -127,11 +87,11 @@ func TestReportedRemovalBeatsConfirmation(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := startWithoutN5(t, 6)
 		s.replaceDead("n3")
-		s.settle()
+		s.awaitEqualReplicas()
 
 		removed := s.node("n3")
-		s.net.cutOff("n4:70", addrs([]string{"n1", "n2", "n3", "n6"}))
-		s.atLeader("remove n3", func(l *Node) error { return l.RemoveMember(t.Context(), "n3") })
+		s.net.cutOff("n4:70", peerAddrs([]string{"n1", "n2", "n3", "n6"}))
+		s.retryAtLeader("remove n3", func(l *Node) error { return l.RemoveMember(t.Context(), "n3") })
 		s.withholdLog("n5")
 		s.mustStart("n5", nil)
 		if s.pingAs("n5", removed.folder.Key, removed.identity()) == peer.Welcome {
@@ -145,7 +105,7 @@ func TestUnappliedReplacementIsAdmitted(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newSim(t)
 		s.startCluster(3)
-		s.settle()
+		s.awaitEqualReplicas()
 		undoFlushes := s.keepReplica("n2")
 
 		old := s.node("n3")
@@ -163,7 +123,7 @@ func TestUnappliedReplacementIsAdmitted(t *testing.T) {
 			t.Errorf("the replaced machine: reason %d", got)
 		}
 		s.mustStart("n3", nil)
-		s.mustAdd(s.resolve("leader"), 1)
-		s.check()
+		s.mustAddEntries(s.resolve("leader"), 1)
+		s.checkAckedWrites()
 	})
 }

@@ -51,7 +51,7 @@ func TestReportedChangeSurvivesTheLeader(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				s := newSim(t)
 				s.startCluster(c.size)
-				s.net.slow(func() time.Duration { return 20 * time.Millisecond })
+				s.net.setLatency(func() time.Duration { return 20 * time.Millisecond })
 				c.change(s)
 				for end := time.Now().Add(time.Minute); !c.reported(s); time.Sleep(time.Millisecond) {
 					if time.Now().After(end) {

@@ -68,17 +68,6 @@ func (s *sim) isolateOnVoteRequest() {
 	}
 }
 
-// startForTransfer starts three nodes. It returns the leader and a follower once both followers count as alive.
-func (s *sim) startForTransfer() (leader, next string) {
-	s.startCluster(3)
-	leader = s.resolve("leader")
-
-	for _, id := range s.followers() {
-		s.await(id+" to be alive", func() bool { return s.groupOf(leader).Alive(id) })
-	}
-	return leader, s.resolve("follower")
-}
-
 // An election stores terms and votes, so it takes long on slow disks. The transfer has still succeeded.
 func TestSlowElectionEndsTransfer(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
@@ -142,16 +131,16 @@ func TestOtherWinnerFailsTransfer(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newSim(t)
 		leader, next := s.startForTransfer()
-		other := s.other(leader, next)
+		other := s.runningExcept(leader, next)
 		lost := s.isolateOnCandidacy(next)
 
 		answer := make(chan error, 1)
 		go func() { answer <- s.node(leader).Transfer(t.Context(), next) }()
 		<-lost
-		s.mustAdd(leader, 1) // returns once the leader has resumed its writes
+		s.mustAddEntries(leader, 1) // returns once the leader has resumed its writes
 
 		stand := &raft.TimeoutNowRequest{RPCHeader: raft.RPCHeader{ProtocolVersion: raft.ProtocolVersionMax}}
-		transport := s.groupOf(leader).trans()
+		transport := s.groupOf(leader).transport()
 		err := transport.TimeoutNow(raft.ServerID(other), raft.ServerAddress(other), stand, &raft.TimeoutNowResponse{})
 		if err != nil {
 			t.Fatalf("%s was not told to start an election: %v", other, err)

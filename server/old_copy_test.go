@@ -68,8 +68,8 @@ func (s *sim) claim(c claimant) bool {
 // withPair runs a test on the voter n1 and the non-voter n2.
 func withPair(t *testing.T, test func(*sim)) {
 	withCluster(t, 1, func(_ *testing.T, s *sim) {
-		s.mustAdd("n1", 1)
-		s.joinByToken("n2", true)
+		s.mustAddEntries("n1", 1)
+		s.joinByToken("n2", asNonVoter)
 		time.Sleep(2 * pingEvery)
 		test(s)
 	})
@@ -79,7 +79,7 @@ func withPair(t *testing.T, test func(*sim)) {
 func (s *sim) wantKeepsWriting(id string) {
 	s.t.Helper()
 	for range 6 {
-		s.mustAdd(id, 1)
+		s.mustAddEntries(id, 1)
 		time.Sleep(pingEvery)
 	}
 }
@@ -108,7 +108,7 @@ func TestNoCallerStopsAHealthySingleNode(t *testing.T) {
 		"a removed member, also after a restore": func(s *sim, n2 claimant) claimant {
 			backup := s.backup("n1")
 			remove(s)
-			_, err := s.restore("n1", backup, false)
+			_, err := s.restore("n1", backup)
 			s.wantNoError(err)
 			return n2
 		},
@@ -128,9 +128,9 @@ func TestNoCallerStopsAHealthySingleNode(t *testing.T) {
 		"the cluster whose backup was restored": func(s *sim, n2 claimant) claimant {
 			backup := s.backup("n1")
 			s.crash("n1")
-			s.wantNoError(os.RemoveAll(s.data("n1")))
+			s.wantNoError(os.RemoveAll(s.dataDir("n1")))
 			s.startAlone("n1")
-			_, err := s.restore("n1", backup, true)
+			_, err := s.restoreForeign("n1", backup)
 			s.wantNoError(err)
 			return n2
 		},
@@ -150,7 +150,7 @@ func TestNoCallerStopsAHealthySingleNode(t *testing.T) {
 				if s.claim(caller) {
 					s.t.Error("n1 yields to the caller")
 				}
-				s.mustAdd("n1", 1)
+				s.mustAddEntries("n1", 1)
 				if !s.claim(s.newClaimant(s.claimantOf("n1").secret)) {
 					s.t.Error("n1 ignores a true claim too, so this case shows nothing")
 				}
@@ -163,7 +163,7 @@ func TestNoCallerStopsAHealthySingleNode(t *testing.T) {
 func TestClusterOfACloneStopsNoOriginal(t *testing.T) {
 	withCluster(t, 1, func(t *testing.T, s *sim) {
 		s.wantKeepsWriting("n1")
-		copyTree(t, s.data("clone"), s.takeImage("n1"))
+		copyTree(t, s.dataDir("clone"), s.takeImage("n1"))
 		s.mustStart("clone", func(c *Config) { c.ID = "n1" })
 		s.awaitReady("clone")
 		s.wantNoError(s.startAlone("n2").JoinAsNonVoter(t.Context(), "clone:80"))
@@ -193,7 +193,7 @@ func TestYieldingEndsWithAJoin(t *testing.T) {
 	withCluster(t, 1, func(t *testing.T, s *sim) {
 		s.claim(s.newClaimant(s.claimantOf("n1").secret))
 		s.startAlone("n2")
-		used := s.token("n2", 1, "")
+		used := s.joinToken("n2")
 		s.wantNoError(s.startAlone("n3").JoinGroup(t.Context(), used))
 
 		if err := s.node("n1").JoinGroup(t.Context(), used); kindOf(err) != nodeerr.Conflict {
@@ -202,9 +202,9 @@ func TestYieldingEndsWithAJoin(t *testing.T) {
 		s.await("n1 to lead itself", func() bool { return s.groupOf("n1").Leadership() != nil })
 		s.wantYieldsAsOldCopy("n1")
 
-		s.wantNoError(s.node("n1").JoinGroup(t.Context(), s.token("n2", 1, "")))
+		s.wantNoError(s.node("n1").JoinGroup(t.Context(), s.joinToken("n2")))
 		s.awaitReady("n1")
-		s.mustAdd("n1", 1)
+		s.mustAddEntries("n1", 1)
 	})
 }
 
@@ -212,7 +212,7 @@ func TestYieldingEndsWithAJoin(t *testing.T) {
 func TestOldCopyRefusesNoJoinToken(t *testing.T) {
 	withCluster(t, 1, func(t *testing.T, s *sim) {
 		s.startAlone("n2")
-		token, err := jointoken.Parse(s.token("n2", 1, ""))
+		token, err := jointoken.Parse(s.joinToken("n2"))
 		s.wantNoError(err)
 		token.Addrs = []string{"n1:80", "n2:80"}
 		s.claim(s.newClaimant(s.claimantOf("n1").secret))
@@ -227,9 +227,9 @@ func TestImageOfAReplacedFounderYields(t *testing.T) {
 	withCluster(t, 1, func(_ *testing.T, s *sim) {
 		s.wantKeepsWriting("n1")
 		image := s.takeImage("n1")
-		s.joinByToken("n2", false)
-		s.joinByToken("n3", false)
-		token := s.discard("n1")
+		s.joinByToken("n2", asVoter)
+		s.joinByToken("n3", asVoter)
+		token := s.discardMachine("n1")
 		s.mustStart("n1", func(c *Config) { c.Join = []string{token} })
 		s.awaitVoter("n1")
 
@@ -246,7 +246,7 @@ func TestImageOfAReplacedFounderYields(t *testing.T) {
 func TestIntactSoleVoterKeepsRunning(t *testing.T) {
 	withPair(t, func(s *sim) {
 		for _, id := range []string{"n1", "n2", "n1"} {
-			stop := s.load(2)
+			stop := s.startWriters(2)
 			time.Sleep(20 * time.Millisecond)
 			s.crash(id)
 			stop()
@@ -262,9 +262,9 @@ func TestIntactSoleVoterKeepsRunning(t *testing.T) {
 			s.wantKeepsWriting("n1")
 		}
 
-		s.joinByToken("n3", false) // n2 gets entries of another leader
-		s.lead("n3")
-		s.mustAdd("n3", 3)
+		s.joinByToken("n3", asVoter) // n2 gets entries of another leader
+		s.makeLeader("n3")
+		s.mustAddEntries("n3", 3)
 		s.wantNoError(s.node("n1").RemoveMember(s.t.Context(), "n3"))
 		s.wantKeepsWriting("n1")
 	})
@@ -279,7 +279,7 @@ func TestRecoveryLiftsTheVerdict(t *testing.T) {
 		s.acked = inImage // the later writes are given up
 		s.crash("n1")
 		s.restoreImage("n1", image)
-		s.awaitRefusal(s.node("n1"), time.Second)
+		s.awaitFolderRefused(s.node("n1"), time.Second)
 		s.crash("n1")
 		s.crash("n2")
 		if _, err := s.start("n1", nil); err == nil || !strings.Contains(err.Error(), "'todod recover' on n2") {
@@ -302,7 +302,7 @@ func TestOvertakenNonVoterKeepsItsFolder(t *testing.T) {
 		s.crash("n2")
 		s.restoreImage("n1", image)
 		beforeRollback := s.acked
-		s.mustAdd("n1", 20)
+		s.mustAddEntries("n1", 20)
 		s.crash("n1")
 		s.mustStart("n1", nil)
 		s.mustStart("n2", nil)

@@ -101,7 +101,7 @@ func TestBeatsFollowTheSettingAndTheDisks(t *testing.T) {
 		s.hangs.Store(true)
 		s.setURL("b")
 		s.within(3*time.Second, "n1 b")
-		s.mustAdd("n1", 1)
+		s.mustAddEntries("n1", 1)
 		s.within(10*time.Second, "heartbeat failed, check")
 		s.within(43 * time.Second) // no retry
 		s.within(20*time.Second, "n1 b")
@@ -110,7 +110,7 @@ func TestBeatsFollowTheSettingAndTheDisks(t *testing.T) {
 
 		s.fillDisks(1 << 20)
 		s.within(70 * time.Second)
-		s.fillDisks(plenty)
+		s.fillDisks(plentyOfSpace)
 		s.within(15*time.Second, "n1 b")
 		s.setURL("")
 		s.within(70 * time.Second)

@@ -24,10 +24,10 @@ func TestDistantNodesJoinAndFailOver(t *testing.T) {
 
 		s.crash("n1")
 		s.awaitWrite("n2")
-		s.move(map[string]string{"n1": "elsewhere"})
+		s.moveToHosts(map[string]string{"n1": "elsewhere"})
 		s.mustStart("n1", nil)
 		s.await("the new address of n1", func() bool { return s.node("n2").Cluster().Members[0].Raft == "elsewhere:70" })
-		s.check()
+		s.checkAckedWrites()
 	})
 }
 
@@ -66,7 +66,7 @@ func TestDistantMembersReportARemoval(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := startWithoutN5(t, 5)
 		removed := s.node("n3")
-		s.atLeader("remove n3", func(l *Node) error { return l.RemoveMember(t.Context(), "n3") })
+		s.retryAtLeader("remove n3", func(l *Node) error { return l.RemoveMember(t.Context(), "n3") })
 		s.crash("n3")
 
 		s.withholdLog("n5")
@@ -89,12 +89,12 @@ func TestDistantMembersJudgeAReplacement(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			s := startWithoutN5(t, 6)
 			s.replaceDead("n3")
-			s.settle()
+			s.awaitEqualReplicas()
 
 			replacement := s.node("n3")
 			if isRemoved {
-				s.net.cutOff("n4:70", addrs([]string{"n1", "n2", "n3", "n6"}))
-				s.atLeader("remove n3", func(l *Node) error { return l.RemoveMember(t.Context(), "n3") })
+				s.net.cutOff("n4:70", peerAddrs([]string{"n1", "n2", "n3", "n6"}))
+				s.retryAtLeader("remove n3", func(l *Node) error { return l.RemoveMember(t.Context(), "n3") })
 			}
 			s.withholdLog("n5")
 			s.net.setRoundTrip(longestTrip)
@@ -120,7 +120,7 @@ func TestDistantOriginalKeepsItsAddress(t *testing.T) {
 		fromCopy := s.node("n3").joinRequest()
 		fromCopy.Raft = "copy:70"
 		fromCopy.Boot = "another process"
-		s.net.sever("n1:70", "n3:70")
+		s.net.closeStreams("n1:70", "n3:70")
 		synctest.Wait()
 		err := s.groupOf("n1").AddMember(t.Context(), fromCopy)
 		if err == nil || !strings.Contains(err.Error(), "already running") {
@@ -136,7 +136,7 @@ func TestDistantTransferUnderWrites(t *testing.T) {
 			trip := millis * time.Millisecond
 			s.net.setRoundTrip(trip)
 			time.Sleep(5 * time.Second) // until the pings have measured the round trip
-			stop := s.load(2)
+			stop := s.startWriters(2)
 			defer stop()
 
 			for _, next := range []string{"n2", "n3", "n1", "n3"} {

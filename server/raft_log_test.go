@@ -48,8 +48,8 @@ func TestVotesAndDroppedEntriesAreReported(t *testing.T) {
 		s.set = func(c *Config) { c.Logger = slog.New(slog.NewTextHandler(&out, nil)) }
 		s.startCluster(3)
 		old := s.resolve("leader")
-		s.mustAdd(old, 1)
-		s.settle()
+		s.mustAddEntries(old, 1)
+		s.awaitEqualReplicas()
 		before := s.describeLog(old, 0, 1)
 
 		s.isolate(old)
@@ -77,7 +77,7 @@ func TestVotesAndDroppedEntriesAreReported(t *testing.T) {
 		}
 
 		s.net.heal()
-		s.settle()
+		s.awaitEqualReplicas()
 		want := events.Event{Type: events.EntriesDropped, Node: old, Term: term, First: alone.Last, Last: alone.Last, EntryTerm: before.Term}
 		if got := s.eventsOf(old, events.EntriesDropped); !slices.Equal(got, []events.Event{want}) {
 			t.Errorf("got %+v, want %+v", got, want)
@@ -101,10 +101,10 @@ func TestSnapshotOnRequestNamesWhoNeedsIt(t *testing.T) {
 			s.markEvery = time.Hour
 			s.startCluster(3)
 			leader, away := s.resolve("leader"), s.followers()[0]
-			s.mustAdd(leader, 3)
+			s.mustAddEntries(leader, 3)
 			time.Sleep(2 * time.Second) // for a pong
 			s.crash(away)
-			s.mustAdd(leader, missed)
+			s.mustAddEntries(leader, missed)
 			time.Sleep(time.Second)
 			before := s.describeLog(leader, 0, 1)
 
@@ -125,7 +125,7 @@ func TestSnapshotOnRequestNamesWhoNeedsIt(t *testing.T) {
 			}
 
 			s.mustStart(away, nil)
-			s.settle()
+			s.awaitEqualReplicas()
 			time.Sleep(time.Second)
 			if got := s.eventsOf(leader, events.SnapshotSent); !slices.Equal(got, sent) {
 				t.Errorf("missed %d: got %+v, want %+v", missed, got, sent)
@@ -139,15 +139,15 @@ func TestSnapshotOnRequestNamesWhoNeedsIt(t *testing.T) {
 			if n := s.countEventsAbout(events.EntriesDropped, leader) + s.countEventsAbout(events.EntriesDropped, away); n != 0 {
 				t.Errorf("a snapshot was reported as %d drops", n)
 			}
-			s.mustAdd(away, 1)
-			s.check()
+			s.mustAddEntries(away, 1)
+			s.checkAckedWrites()
 		})
 	}
 }
 
 func TestSnapshotOnRequestLeavesAHeldLogAlone(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		s, away, stop := withSlowSnapshots(t)
+		s, away, stop := startWithSlowSnapshots(t)
 		leader := s.leader()
 		s.mustStart(away, nil)
 		s.await("the transfer to begin", func() bool { return s.groupOf(away).SnapshotSize() > 0 })
@@ -168,7 +168,7 @@ func TestSnapshotOnRequestLeavesAHeldLogAlone(t *testing.T) {
 			t.Errorf("got %v after the node died", err)
 		}
 		s.mustStart(away, nil)
-		s.check()
+		s.checkAckedWrites()
 	})
 }
 
@@ -177,7 +177,7 @@ func TestLogDescriptionIsBounded(t *testing.T) {
 		s := newSim(t)
 		s.startCluster(1)
 		id := s.resolve("leader")
-		s.mustAdd(id, 1)
+		s.mustAddEntries(id, 1)
 		small := s.describeLog(id, 0, 1).Last
 
 		// Each of these entries has a little over 1 MiB, so the fourth one reaches the bound of 4 MiB.

@@ -25,47 +25,22 @@ import (
 	"todod/server/raftlog/raftlogtest"
 )
 
-// survivors creates a cluster of three whose leader crashed last, with writes in progress. Only the leader has these
-// entries, and nobody acknowledged them.
-func survivors(t *testing.T) (s *sim, best string) {
-	s = newSim(t)
-	s.startCluster(3)
-	for _, id := range s.ids {
-		s.mustAdd(id, 20)
-	}
-	s.settle()
-	best = s.resolve("leader")
-	st := &story{sim: s, aliases: map[string]string{}}
-	for _, id := range s.others(best) {
-		s.crash(id)
-	}
-	st.tryMany(best, "ann", 50)
-	s.crash(best)
-	return s, best
-}
-
-func (s *sim) data(id string) string { return filepath.Join(s.dir, id) }
-
-func (s *sim) others(id string) (others []string) {
-	return slices.DeleteFunc(slices.Clone(s.ids), func(o string) bool { return o == id })
-}
-
 // Recovery continues with the newest log among the survivors, including its uncommitted entries. Returning nodes of the old
 // cluster are refused until their files are moved away.
 func TestRecover(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		s, best := survivors(t)
-		rest := s.others(best)
-		inspected, err := offline.Inspect(s.data(best), "")
+		s, best := crashedCluster(t)
+		rest := s.allBut(best)
+		inspected, err := offline.Inspect(s.dataDir(best), "")
 		if err != nil {
 			t.Fatal(err)
 		}
 		for _, id := range rest {
-			if other, err := offline.Inspect(s.data(id), id); err != nil || cmp.Or(cmp.Compare(inspected.LastTerm, other.LastTerm), cmp.Compare(inspected.LastIndex, other.LastIndex)) <= 0 || len(other.Servers) != 3 {
+			if other, err := offline.Inspect(s.dataDir(id), id); err != nil || cmp.Or(cmp.Compare(inspected.LastTerm, other.LastTerm), cmp.Compare(inspected.LastIndex, other.LastIndex)) <= 0 || len(other.Servers) != 3 {
 				t.Errorf("%s: %+v, %v; the best: %+v", id, other, err, inspected)
 			}
 		}
-		done, err := new(offline.Recovery).Do(s.data(best), best, nil)
+		done, err := new(offline.Recovery).Do(s.dataDir(best), best, nil)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -73,7 +48,7 @@ func TestRecover(t *testing.T) {
 			t.Errorf("the recovery gave %+v, want a new cluster and the old files in before-recover-1", done)
 		}
 		for _, name := range []string{datadir.HardStateFile, datadir.LogFolder, datadir.ReplicaFile, datadir.StateFile} {
-			if _, err := os.Stat(filepath.Join(s.data(best), best, done.Aside, name)); err != nil {
+			if _, err := os.Stat(filepath.Join(s.dataDir(best), best, done.Aside, name)); err != nil {
 				t.Errorf("not kept aside: %v", err)
 			}
 		}
@@ -94,11 +69,11 @@ func TestRecover(t *testing.T) {
 		if err != nil || len(titles) <= 61 {
 			t.Errorf("%d entries, %v: the uncommitted ones are gone", len(titles), err)
 		}
-		s.check()
+		s.checkAckedWrites()
 		restartOldCluster(t, s, best, inspected.Group)
 
 		for _, id := range rest {
-			if done, err := new(offline.Recovery).Do(s.data(id), id, []string{best + ":80"}); err != nil || done.Aside != "before-recover-1" {
+			if done, err := new(offline.Recovery).Do(s.dataDir(id), id, []string{best + ":80"}); err != nil || done.Aside != "before-recover-1" {
 				t.Fatalf("the recovery to join gave %+v, %v, want the old files in before-recover-1", done, err)
 			}
 			s.mustStart(id, nil)
@@ -107,13 +82,13 @@ func TestRecover(t *testing.T) {
 		for _, id := range s.ids {
 			s.awaitWrite(id)
 		}
-		s.check()
+		s.checkAckedWrites()
 	})
 }
 
 // restartOldCluster starts the lost nodes, a majority of the old cluster, beside the new one.
 func restartOldCluster(t *testing.T, s *sim, best, old string) {
-	rest := s.others(best)
+	rest := s.allBut(best)
 	for _, id := range rest {
 		s.mustStart(id, nil)
 	}
@@ -139,7 +114,7 @@ func restartOldCluster(t *testing.T, s *sim, best, old string) {
 // Recovery refuses a folder that is not a survivor's, and does not change it.
 func TestRecoverRefusals(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		s, best := survivors(t)
+		s, best := crashedCluster(t)
 		set := func(phase string) func(string) {
 			return func(dir string) {
 				f, err := datadir.OpenStopped(filepath.Dir(dir), best)
@@ -184,7 +159,7 @@ func TestRecoverRefusals(t *testing.T) {
 		} {
 			data := t.TempDir()
 			dir := filepath.Join(data, best)
-			copyTree(t, dir, filepath.Join(s.data(best), best))
+			copyTree(t, dir, filepath.Join(s.dataDir(best), best))
 			c.prepare(dir)
 			before := tree(t, dir)
 			_, err := new(offline.Recovery).Do(data, best, nil)
@@ -198,22 +173,15 @@ func TestRecoverRefusals(t *testing.T) {
 		}
 		s.mustStart(best, nil)
 		for _, call := range []func() error{
-			func() error { _, err := offline.Inspect(s.data(best), best); return err },
-			func() error { _, err := new(offline.Recovery).Do(s.data(best), best, nil); return err },
-			func() error { _, err := new(offline.Recovery).Do(s.data(best), best, []string{"n2:80"}); return err },
+			func() error { _, err := offline.Inspect(s.dataDir(best), best); return err },
+			func() error { _, err := new(offline.Recovery).Do(s.dataDir(best), best, nil); return err },
+			func() error { _, err := new(offline.Recovery).Do(s.dataDir(best), best, []string{"n2:80"}); return err },
 		} {
 			if err := call(); err == nil || nodeerr.AsExit(err).Code != nodeerr.ExitFailed {
 				t.Errorf("on a running node: %v", err)
 			}
 		}
 	})
-}
-
-func copyTree(t *testing.T, to, from string) {
-	t.Helper()
-	if err := os.CopyFS(to, os.DirFS(from)); err != nil {
-		t.Fatal(err)
-	}
 }
 
 // skipEntries replaces the log by one that begins later.
@@ -256,12 +224,12 @@ func TestRecoverKeepsTheOwner(t *testing.T) {
 		need.Skip(t, need.Root())
 	}
 	synctest.Test(t, func(t *testing.T) {
-		s, best := survivors(t)
-		dir := filepath.Join(s.data(best), best)
+		s, best := crashedCluster(t)
+		dir := filepath.Join(s.dataDir(best), best)
 		if err := os.Chown(dir, 65534, 65534); err != nil {
 			t.Fatal(err)
 		}
-		if _, err := new(offline.Recovery).Do(s.data(best), best, nil); err != nil {
+		if _, err := new(offline.Recovery).Do(s.dataDir(best), best, nil); err != nil {
 			t.Fatal(err)
 		}
 		err := filepath.Walk(dir, func(path string, info os.FileInfo, err error) error {
@@ -324,8 +292,8 @@ func TestRecoverAtEveryStep_Slow(t *testing.T) {
 		var best string
 		original := t.TempDir()
 		synctest.Test(t, func(t *testing.T) {
-			from, best = survivors(t)
-			copyTree(t, original, from.data(best))
+			from, best = crashedCluster(t)
+			copyTree(t, original, from.dataDir(best))
 		})
 		fresh := func() string {
 			data := t.TempDir()
@@ -395,7 +363,7 @@ func checkRecovered(t *testing.T, from *sim, data, id, target string) {
 		s := newSim(t)
 		s.acked, s.unknown = slices.Clone(from.acked), slices.Clone(from.unknown)
 		s.next.Store(1000)
-		copyTree(t, s.data(id), data)
+		copyTree(t, s.dataDir(id), data)
 		if target != "" { // it joins a cluster that does not have its data
 			s.acked = nil
 			s.mustStart("n9", nil)
@@ -407,6 +375,6 @@ func checkRecovered(t *testing.T, from *sim, data, id, target string) {
 		}
 		s.await("the node to be ready", func() bool { return n.Ready() == nil })
 		s.awaitWrite(id)
-		s.check()
+		s.checkAckedWrites()
 	})
 }

@@ -22,10 +22,10 @@ func (s *sim) wantRefusal(id string, texts ...string) {
 
 func TestRepairWithoutAnyReplicaNamesRecover(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		s := withTruncatedLogs(t, 3)
+		s := startWithTruncatedLogs(t, 3)
 		for _, id := range s.ids {
 			s.crash(id)
-			damage(t, testseed.Rand(t, 1), 2, s.replicaPath(id))
+			damageFile(t, testseed.Rand(t, 1), fillWithGarbage, s.replicaPath(id))
 		}
 		for _, id := range s.ids {
 			s.mustStart(id, nil)
@@ -37,7 +37,7 @@ func TestRepairWithoutAnyReplicaNamesRecover(t *testing.T) {
 // The only other node that runs is too far behind. It copies its whole replica for each attempt, so those become rare.
 func TestRepairFromAnOldReplicaSlowsDown(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		s := withTruncatedLogs(t, 5)
+		s := startWithTruncatedLogs(t, 5)
 		behind, damaged := s.followers()[0], s.followers()[1]
 		time.Sleep(time.Second) // the log is held for a minute for a node that dies before it has caught up
 		next := s.groupOf(damaged).raft().LastIndex() + 1
@@ -46,14 +46,14 @@ func TestRepairFromAnOldReplicaSlowsDown(t *testing.T) {
 		s.addAtLeader(60)
 		s.await("the log to be truncated", func() bool { return s.leader().group().Compacted(next) })
 		s.mustStart(damaged, nil) // it gets a snapshot, and its log begins after that
-		s.settle()
+		s.awaitEqualReplicas()
 		s.addAtLeader(1)
-		s.settle()
+		s.awaitEqualReplicas()
 		leader := s.resolve("leader")
 		for _, id := range s.running() {
 			s.crash(id)
 		}
-		damage(t, testseed.Rand(t, 1), 2, s.replicaPath(damaged))
+		damageFile(t, testseed.Rand(t, 1), fillWithGarbage, s.replicaPath(damaged))
 		s.mustStart(damaged, nil)
 		s.mustStart(behind, nil)
 
@@ -73,6 +73,6 @@ func TestRepairFromAnOldReplicaSlowsDown(t *testing.T) {
 
 		s.mustStart(leader, nil)
 		s.await("the repair", func() bool { return s.node(damaged).group() != nil })
-		s.check()
+		s.checkAckedWrites()
 	})
 }

@@ -12,10 +12,10 @@ import (
 // any leader reaches it. Otherwise a deposed one would count as current, and could stop the node by contradicting the replica.
 func TestRepairLearnsTheTerm(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		s := withTruncatedLogs(t, 3)
+		s := startWithTruncatedLogs(t, 3)
 		damaged, next := s.followers()[0], s.followers()[1]
 		s.crash(damaged)
-		damage(t, testseed.Rand(t, 1), 2, s.replicaPath(damaged))
+		damageFile(t, testseed.Rand(t, 1), fillWithGarbage, s.replicaPath(damaged))
 		s.groupOf(next).startElection("forced by the test")
 		s.await("the next leader", func() bool { return s.leader() == s.node(next) })
 		term := s.groupOf(next).raft().CurrentTerm()

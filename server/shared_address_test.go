@@ -10,8 +10,6 @@ import (
 	"time"
 )
 
-const testShared = "10.0.0.250"
-
 // homeSim is a cluster of three with a shared address. The test sets the addresses of its machines.
 type homeSim struct {
 	*alertSim
@@ -38,7 +36,7 @@ func withSharedAddress(t *testing.T, test func(*homeSim)) {
 		}
 	}, func(s *alertSim) {
 		h.alertSim = s
-		h.share(testShared)
+		h.share(testSharedAddress)
 		test(h)
 	})
 }
@@ -54,7 +52,7 @@ func (h *homeSim) check(seconds int, priority bool, ids ...string) {
 	for range seconds {
 		time.Sleep(time.Second)
 		for _, id := range ids {
-			_ = h.node(id).ShouldServe(h.t.Context(), testShared)
+			_ = h.node(id).ShouldServe(h.t.Context(), testSharedAddress)
 			if priority {
 				_ = h.node(id).ShouldBePreferred()
 			}
@@ -75,20 +73,20 @@ func TestAlertsForTheSharedAddress(t *testing.T) {
 	withSharedAddress(t, func(h *homeSim) {
 		h.check(12, true, "n1", "n2", "n3") // keepalived runs, but its network device was renamed
 		h.want(SharedAddress{Problem: AddressDown})
-		h.within(0, "no machine holds the shared address")
+		h.wantAlertsWithin(0, "no machine holds the shared address")
 
 		h.addrs.Store("n3", "10.0.0.3/24 10.0.0.250/32")
-		h.within(12*time.Second, "the cluster's address works again")
+		h.wantAlertsWithin(12*time.Second, "the cluster's address works again")
 		h.want(SharedAddress{Holders: []string{"n3"}})
 
 		h.addrs.Store("n1", "10.0.0.1/24 10.0.0.250/32") // a firewall drops VRRP
-		h.within(12*time.Second, "several machines hold the shared address. It is on n1, n3,")
+		h.wantAlertsWithin(12*time.Second, "several machines hold the shared address. It is on n1, n3,")
 		h.want(SharedAddress{Holders: []string{"n1", "n3"}, Problem: AddressConflict})
 		h.addrs.Store("n1", "10.0.0.1/24")
-		h.within(12*time.Second, "one machine holds the shared address again")
+		h.wantAlertsWithin(12*time.Second, "one machine holds the shared address again")
 
 		h.addrs.Store("n3", "127.0.0.1/8 192.168.0.3/24 10.0.0.250/32") // a new router
-		h.within(12*time.Second, "the shared address is outside the network")
+		h.wantAlertsWithin(12*time.Second, "the shared address is outside the network")
 		h.want(SharedAddress{Holders: []string{"n3"}, Problem: AddressOutside})
 
 		h.share("192.168.0.250")
@@ -96,7 +94,7 @@ func TestAlertsForTheSharedAddress(t *testing.T) {
 			h.t.Errorf("%v hold the new address by a report on the old one", got.Holders)
 		}
 		h.addrs.Store("n3", "192.168.0.3/24 192.168.0.250/32")
-		h.within(12*time.Second, "the shared address is in the network again")
+		h.wantAlertsWithin(12*time.Second, "the shared address is in the network again")
 		h.crash("n3")
 		time.Sleep(3 * time.Second)
 		h.want(SharedAddress{Problem: AddressDown})
@@ -119,8 +117,8 @@ func TestReadyNodeIsPreferred(t *testing.T) {
 	withSharedAddress(t, func(h *homeSim) {
 		h.isolate("n1")
 		time.Sleep(5 * time.Second)
-		if n := h.node("n1"); n.ShouldServe(h.t.Context(), testShared) != nil || n.ShouldBePreferred() == nil || h.node("n2").ShouldBePreferred() != nil {
-			h.t.Errorf("n1 serves: %v; preferred: n1 %v, n2 %v", n.ShouldServe(h.t.Context(), testShared), n.ShouldBePreferred(), h.node("n2").ShouldBePreferred())
+		if n := h.node("n1"); n.ShouldServe(h.t.Context(), testSharedAddress) != nil || n.ShouldBePreferred() == nil || h.node("n2").ShouldBePreferred() != nil {
+			h.t.Errorf("n1 serves: %v; preferred: n1 %v, n2 %v", n.ShouldServe(h.t.Context(), testSharedAddress), n.ShouldBePreferred(), h.node("n2").ShouldBePreferred())
 		}
 	})
 }
@@ -129,8 +127,8 @@ func TestAlertAfterAllMachinesMoved(t *testing.T) {
 	withAlerts(t, 2, func(*Config) {}, func(s *alertSim) {
 		s.crash("n1")
 		s.crash("n2")
-		s.move(map[string]string{"n1": "new1", "n2": "new2"})
+		s.moveToHosts(map[string]string{"n1": "new1", "n2": "new2"})
 		s.mustStart("n1", nil)
-		s.within(14*time.Second, "voters up. This machine has a new address. If all machines have moved, add TODOD_JOIN=new1:70")
+		s.wantAlertsWithin(14*time.Second, "voters up. This machine has a new address. If all machines have moved, add TODOD_JOIN=new1:70")
 	})
 }

@@ -40,6 +40,7 @@ func (w *world) createAccounts() {
 	w.guests = guests{person: w.signIn("n1", guest), ends: map[int64]int64{}, revoked: map[int64]uint64{}, acked: map[string]bool{}}
 }
 
+// runGuest lets the guest write until the story ends, while the guest's tokens and right are granted and withdrawn.
 func (w *world) runGuest() {
 	var writers sync.WaitGroup
 	defer writers.Wait()

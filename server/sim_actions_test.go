@@ -70,12 +70,13 @@ func (w *world) join() {
 	}
 	w.lifecycle <- struct{}{}
 	defer func() { <-w.lifecycle }()
-	if _, err := w.start(fresh, w.joins); err != nil {
+	if _, err := w.start(fresh, w.joinViaAllNodes); err != nil {
 		w.errorf("%s does not start: %v", fresh, err)
 	}
 }
 
-func (w *world) joins(c *Config) {
+// joinViaAllNodes adds the client address of every node to Config.Join.
+func (w *world) joinViaAllNodes(c *Config) {
 	for _, id := range w.ids {
 		c.Join = append(c.Join, w.hostOf(id)+":80")
 	}

@@ -47,7 +47,7 @@ func (w *world) recordLeader(term uint64, id string) {
 func (w *world) members() (ids []string) {
 	conf := w.node(w.resolve("leader")).group().configuration()
 	for _, id := range w.running() {
-		if _, in := find(conf, id); in {
+		if _, in := findServer(conf, id); in {
 			ids = append(ids, id)
 		}
 	}
@@ -57,7 +57,7 @@ func (w *world) members() (ids []string) {
 // check compares the data of each member with the answers that clients got.
 func (w *world) check() {
 	defer w.describe()
-	w.settle()
+	w.awaitEqualReplicas()
 	for _, id := range w.members() {
 		w.read(9, id)
 	}
@@ -248,7 +248,7 @@ func (w *world) checkUnknownEntry() {
 	time.Sleep(time.Second)
 	for _, id := range w.running() {
 		n := w.node(id)
-		if _, in := find(l.group().configuration(), id); !in {
+		if _, in := findServer(l.group().configuration(), id); !in {
 			continue
 		}
 		if why := n.Err(); why == nil || why.Code != nodeerr.ExitUnknownEntry {

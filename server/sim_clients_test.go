@@ -22,6 +22,7 @@ import (
 // has deletes.
 const register = "reg"
 
+// simLists are the lists that the simulator's clients use.
 var simLists = []string{"ann", "bob", "cat"}
 
 const deleteList = "cat"
@@ -41,6 +42,7 @@ type history struct {
 	findings  []string
 }
 
+// newHistory returns an empty history that reports violations to errorf.
 func newHistory(errorf func(string, ...any)) *history {
 	return &history{errorf: errorf, byList: map[string][]porcupine.Operation{}, revs: map[uint64]string{}}
 }
@@ -97,6 +99,7 @@ func (h *history) putOf(client int) []todo.Op {
 	return []todo.Op{{Kind: todo.Put, List: register, ID: 1, Fields: todo.Fields{Title: h.title(client)}}}
 }
 
+// addOf returns an operation with which a client adds a new title to a list.
 func (h *history) addOf(client int, list string) todo.Op {
 	return todo.Op{Kind: todo.Add, List: list, Fields: todo.Fields{Title: h.title(client), Date: "2018-12-19"}}
 }
@@ -232,6 +235,7 @@ func (h *history) recordRev(floor, rev uint64, who string, again bool) {
 	h.observeRev(rev)
 }
 
+// observeRev raises the highest rev that any client has seen.
 func (h *history) observeRev(rev uint64) {
 	for now := h.rev.Load(); rev > now && !h.rev.CompareAndSwap(now, rev); now = h.rev.Load() {
 	}

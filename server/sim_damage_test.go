@@ -31,7 +31,7 @@ func (w *world) zeroAppliedEntry(id string) {
 		return
 	}
 	end := g.raft().LastIndex()
-	briefly(func() bool { return g.raft().LastIndex() > end }) // a log is not checked between a snapshot and the next write
+	awaitBriefly(func() bool { return g.raft().LastIndex() > end }) // a log is not checked between a snapshot and the next write
 	w.stateMu.Lock()
 	delete(w.traps, id)
 	w.stateMu.Unlock()

@@ -108,7 +108,7 @@ func (w *world) failover(way string) {
 // of a leader may hold the entry by then. A node without such a sync is killed after a short wait.
 func (w *world) killDuringSync(id string) {
 	w.do([]string{"kill", id, "at", "sync", "0"})
-	briefly(func() bool { return w.node(id) == nil })
+	awaitBriefly(func() bool { return w.node(id) == nil })
 	w.kill(id, "")
 }
 
@@ -143,22 +143,8 @@ func (s *sim) endDelays() {
 	time.Sleep(2*maxStorySync + maxStoryTrip)
 }
 
-// setSyncTime sets how long each sync of some nodes takes, also after their restart.
-func (s *sim) setSyncTime(d time.Duration, ids ...string) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	for _, id := range ids {
-		s.disks[id].syncTime.Store(int64(d))
-	}
-}
-
-// awaitSyncs takes as long as a number of syncs on this disk.
-func (d *fakeDisk) awaitSyncs(count int) {
-	time.Sleep(time.Duration(d.nextStall.Swap(0)))
-	time.Sleep(time.Duration(count) * time.Duration(d.syncTime.Load()))
-}
-
 // setRoundTrip sets the round trip between any two nodes.
 func (n *simNet) setRoundTrip(d time.Duration) { n.trip.Store(int64(d)) }
 
+// roundTrip returns the time that setRoundTrip has set.
 func (n *simNet) roundTrip() time.Duration { return time.Duration(n.trip.Load()) }

@@ -130,7 +130,7 @@ func (w *world) tellOfLeader(n, leader *Node) {
 		return
 	}
 	from := raft.RPCHeader{ProtocolVersion: raft.ProtocolVersionMax, ID: []byte(leader.id), Addr: []byte(leader.id)}
-	_, _ = n.group().trans().Deliver(&raft.AppendEntriesRequest{RPCHeader: from, Term: leader.group().raft().CurrentTerm()})
+	_, _ = n.group().transport().Deliver(&raft.AppendEntriesRequest{RPCHeader: from, Term: leader.group().raft().CurrentTerm()})
 	time.Sleep(time.Millisecond)
 }
 
@@ -144,7 +144,7 @@ func (w *world) wantLostWrites(err error) {
 // wantWritesRecovered recovers the fenced folder of a node, and counts the lost writes in it.
 func (w *world) wantWritesRecovered(id string) {
 	w.isolate(id)
-	if _, err := new(offline.Recovery).Do(w.data(id), id, nil); err != nil {
+	if _, err := new(offline.Recovery).Do(w.dataDir(id), id, nil); err != nil {
 		w.t.Fatal(err)
 	}
 	w.mustStart(id, nil)

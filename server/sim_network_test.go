@@ -34,6 +34,7 @@ type simNet struct {
 	beforeSend func(addr string)    // called before an address sends; optional
 }
 
+// newSimNet returns a network without listeners or faults.
 func newSimNet() *simNet {
 	n := &simNet{names: map[string][]string{}, moved: map[string]string{}, listeners: map[string]*simListener{}, dead: map[string]bool{}, cut: map[[2]string]bool{}, refuse: map[[2]string]bool{}, conns: map[*simConn]bool{},
 		narrow: map[[2]string]*simLink{}}
@@ -48,6 +49,7 @@ type simListener struct {
 	closed bool
 }
 
+// listen opens a listener at an address, which then no longer counts as killed.
 func (n *simNet) listen(addr string) *simListener {
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -199,8 +201,8 @@ func (n *simNet) timeOutCutConns() {
 	}
 }
 
-// sever closes every stream between two addresses, "" for any. Both sides may dial again.
-func (n *simNet) sever(addr, other string) {
+// closeStreams closes every stream between two addresses, "" for any. Both sides may dial again.
+func (n *simNet) closeStreams(addr, other string) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	for c := range n.conns {
@@ -240,8 +242,8 @@ func (n *simNet) acceptDials() {
 	clear(n.refuse)
 }
 
-// slow sets the latency of all data sent from now on.
-func (n *simNet) slow(latency func() time.Duration) {
+// setLatency sets the latency of all data sent from now on.
+func (n *simNet) setLatency(latency func() time.Duration) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	n.latency = latency
@@ -255,6 +257,7 @@ func (n *simNet) closeListener(addr string) {
 	_ = l.Close()
 }
 
+// heal ends all cuts, refused dials, bandwidth limits and the latency of setLatency.
 func (n *simNet) heal() {
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -379,7 +382,7 @@ func (c *simConn) Read(b []byte) (int, error) {
 			return 0, net.ErrClosed
 		case c.broken:
 			return 0, syscall.ECONNRESET
-		case past(c.readBy):
+		case deadlinePassed(c.readBy):
 			return 0, os.ErrDeadlineExceeded
 		case link && len(c.buf) > 0:
 			n := copy(b, c.buf)
@@ -402,7 +405,7 @@ func (c *simConn) Write(b []byte) (int, error) {
 	}
 	c.net.mu.Lock()
 	defer c.net.mu.Unlock()
-	for len(c.peer.buf) > simBuffer && !c.closed && !c.broken && !c.peer.closed && !past(c.wrBy) {
+	for len(c.peer.buf) > simBuffer && !c.closed && !c.broken && !c.peer.closed && !deadlinePassed(c.wrBy) {
 		c.changed.Wait()
 	}
 	switch {
@@ -410,7 +413,7 @@ func (c *simConn) Write(b []byte) (int, error) {
 		return 0, net.ErrClosed
 	case c.broken:
 		return 0, syscall.ECONNRESET
-	case past(c.wrBy):
+	case deadlinePassed(c.wrBy):
 		return 0, os.ErrDeadlineExceeded
 	case c.peer.closed && !c.net.cut[[2]string{c.local, c.remote}]:
 		return 0, syscall.EPIPE
@@ -422,7 +425,8 @@ func (c *simConn) Write(b []byte) (int, error) {
 	return len(b), nil
 }
 
-func past(t time.Time) bool { return !t.IsZero() && !time.Now().Before(t) }
+// deadlinePassed reports whether a deadline is set and has been reached.
+func deadlinePassed(t time.Time) bool { return !t.IsZero() && !time.Now().Before(t) }
 
 func (c *simConn) Close() error {
 	c.net.mu.Lock()

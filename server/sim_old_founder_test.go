@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"os"
-	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
@@ -105,7 +104,7 @@ func (story growth) run(t *testing.T) {
 
 		r.followAdvice(r.adviceOfMembers())
 		r.write(r.id, 1)
-		r.check()
+		r.checkAckedWrites()
 		if problems := r.node(r.good).Diagnose().Problems; len(problems) > 0 {
 			t.Errorf("%s reports %+v in the end, want no problem", r.good, problems)
 		}
@@ -119,7 +118,7 @@ func (r *growthRun) write(at string, times int) {
 			r.t.Fatalf("a write at %s gave code %d, %v, want OK", at, res.Code, err)
 		}
 	}
-	r.settle()
+	r.awaitEqualReplicas()
 	time.Sleep(2 * pingEvery)
 }
 
@@ -147,40 +146,6 @@ func (r *growthRun) grow() {
 			r.image = r.takeImage(r.id)
 		}
 	}
-}
-
-// joinByToken lets a new node join the cluster of n1.
-func (s *sim) joinByToken(id string, nonVoter bool) {
-	token := s.token("n1", 1, "")
-	if err := s.startAlone(id).joinGroup(s.t.Context(), token, nonVoter); err != nil {
-		s.t.Fatalf("the join of %s: %v", id, err)
-	}
-	s.awaitReady(id)
-}
-
-func (s *sim) awaitReady(id string) {
-	s.t.Helper()
-	s.await(id+" to be ready", func() bool { return s.node(id).Ready() == nil })
-}
-
-// takeImage stops a node, copies its folder, and starts it again. So the copy of a sole voter leads the same term as its original.
-func (s *sim) takeImage(id string) (image string) {
-	s.crash(id)
-	image = filepath.Join(s.dir, "image")
-	copyTree(s.t, image, s.data(id))
-	s.mustStart(id, nil)
-	time.Sleep(downAfter)
-	s.awaitReady(id)
-	return image
-}
-
-// restoreImage puts an image in the place of a stopped node's folder, and starts the node.
-func (s *sim) restoreImage(id, image string) {
-	if err := os.RemoveAll(s.data(id)); err != nil {
-		s.t.Fatal(err)
-	}
-	copyTree(s.t, s.data(id), image)
-	s.mustStart(id, nil)
 }
 
 func (r *growthRun) rollBack() {
@@ -216,24 +181,6 @@ func (r *growthRun) rollBack() {
 	}
 }
 
-// wantYieldsAsOldCopy checks that a node refuses writes and strict reads, invites no clients, and says why.
-func (s *sim) wantYieldsAsOldCopy(id string) {
-	s.t.Helper()
-	n, ctx := s.node(id), s.t.Context()
-	_, writeErr := n.Write(ctx, addCommand("bob", "refused"), WriteOptions{Principal: fsm.Root})
-	reading, readErr := n.Read(ctx, ReadOptions{Level: Linearizable, Strict: true, Principal: fsm.Root})
-	if readErr == nil {
-		reading.Close()
-	}
-
-	for what, err := range map[string]error{"a write": writeErr, "a read": readErr, "the health check": n.ShouldServe(ctx, "")} {
-		if err == nil || !strings.Contains(err.Error(), "runs on an old copy") {
-			s.t.Fatalf("%s at %s gave %v, want a refusal as an old copy", what, id, err)
-		}
-	}
-	s.wantDiagnosis(id, id+" runs on an old copy")
-}
-
 // wantRefusedStarts checks that the copy exits with 73 at each of twenty starts, and acknowledges nothing.
 func (r *growthRun) wantRefusedStarts() {
 	if r.copyLeads() && !r.copyFirst {
@@ -241,13 +188,13 @@ func (r *growthRun) wantRefusedStarts() {
 			r.t.Error("the copy has acknowledged a write, although it reaches a member")
 		}
 	}
-	r.awaitRefusal(r.node(r.id), duplicateFor)
+	r.awaitFolderRefused(r.node(r.id), duplicateFor)
 	r.crash(r.id)
 
 	for range 19 {
 		n, err := r.start(r.id, nil)
 		if err == nil {
-			r.awaitRefusal(n, duplicateFor)
+			r.awaitFolderRefused(n, duplicateFor)
 			r.crash(r.id)
 		} else if !r.copyLeads() || nodeerr.AsExit(err).Code != nodeerr.ExitFolderRefused {
 			r.t.Fatalf("a start gave %v, want a stored verdict with 73 only for a sole voter", err)
@@ -283,15 +230,15 @@ func (r *growthRun) followAdvice(advice string) {
 		r.crash(r.good)
 		r.recoverAs(r.good, r.good)
 		recovery := offline.Recovery{NonVoter: true}
-		if _, err := recovery.Do(r.data(r.id), r.id, []string{r.token(r.good, 1, "")}); err != nil {
+		if _, err := recovery.Do(r.dataDir(r.id), r.id, []string{r.joinToken(r.good)}); err != nil {
 			r.t.Fatal(err)
 		}
 		r.mustStart(r.id, nil)
 	} else {
-		if err := os.RemoveAll(r.data(r.id)); err != nil {
+		if err := os.RemoveAll(r.dataDir(r.id)); err != nil {
 			r.t.Fatal(err)
 		}
-		token := r.token(r.good, 1, r.id)
+		token := r.replacementToken(r.good, r.id)
 		r.mustStart(r.id, func(c *Config) { c.Join = []string{token} })
 	}
 	r.awaitReady(r.id)

@@ -4,17 +4,13 @@ import (
 	"context"
 	"fmt"
 	"math/rand/v2"
-	"os"
 	"slices"
 	"strings"
 	"testing"
 	"time"
 
-	"github.com/hashicorp/raft"
-
 	"todod/deploy/need"
 	"todod/server/internal/calls"
-	"todod/server/internal/consensus"
 )
 
 // TestReplacements_Slow runs random stories in which new machines take the IDs of old ones, also while a node is away, and until no
@@ -79,7 +75,7 @@ func (w *world) doForReplacements(words []string) bool {
 	case "replace":
 		w.replace(words[1], words[2])
 	case "lead":
-		w.lead(words[1])
+		w.makeLeader(words[1])
 	case "return":
 		w.comeBack()
 	}
@@ -92,7 +88,7 @@ func (w *world) goAway(id, how string) {
 	for _, other := range w.allBut(id) {
 		w.away.knows[other] = true
 	}
-	w.lead(w.allBut(id)[0])
+	w.makeLeader(w.allBut(id)[0])
 	if how == "down" {
 		w.crash(id)
 	} else {
@@ -103,13 +99,13 @@ func (w *world) goAway(id, how string) {
 // replace gives the ID of a member to a new machine, and waits for its vote.
 func (w *world) replace(id, way string) {
 	if way == "removed" {
-		w.atLeader("remove "+id, func(l *Node) error { return l.RemoveMember(context.Background(), id) })
+		w.retryAtLeader("remove "+id, func(l *Node) error { return l.RemoveMember(context.Background(), id) })
 		time.Sleep(time.Duration(w.intN(1000)) * time.Millisecond)
 	}
-	token := w.discard(id)
+	token := w.discardMachine(id)
 	delete(w.away.knows, id)
 	if way == "moved" {
-		w.move(map[string]string{id: w.hostOf(id) + "x"})
+		w.moveToHosts(map[string]string{id: w.hostOf(id) + "x"})
 	}
 
 	switch way {
@@ -186,102 +182,6 @@ func (w *world) warning(a, b string) string {
 		}
 	}
 	return ""
-}
-
-func (s *sim) allBut(id string) []string {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	return slices.DeleteFunc(slices.Clone(s.ids), func(other string) bool { return other == id })
-}
-
-// atLeader repeats an operator's request until it succeeds.
-func (s *sim) atLeader(what string, request func(*Node) error) {
-	s.t.Helper()
-	var err error
-	for range 20 {
-		err = request(s.node(s.resolve("leader")))
-		if err == nil {
-			return
-		}
-		time.Sleep(pingEvery)
-	}
-	s.t.Fatalf("%s failed 20 times at the leader, last with %v\n%s", what, err, s.describe())
-}
-
-// lead makes a voter the leader.
-func (s *sim) lead(id string) {
-	s.t.Helper()
-	s.atLeader("transfer to "+id, func(l *Node) error {
-		if l.id == id {
-			return nil
-		}
-		return l.Transfer(context.Background(), id)
-	})
-}
-
-// discard destroys the machine of a node, and returns a token for its replacement.
-func (s *sim) discard(id string) string {
-	s.t.Helper()
-	s.crash(id)
-	if err := os.RemoveAll(s.data(id)); err != nil {
-		s.t.Fatal(err)
-	}
-	var token NewToken
-	s.atLeader("a token for "+id, func(l *Node) (err error) {
-		token, err = l.CreateToken(context.Background(), 1, id)
-		return err
-	})
-	return token.Token
-}
-
-// joinUntil starts a new machine, which gets no more log entries once it has reached a step.
-func (s *sim) joinUntil(id, token, step string) {
-	s.t.Helper()
-	reached, stop := context.WithCancel(context.Background())
-	defer stop()
-	s.mustStart(id, func(c *Config) {
-		c.Join = []string{token}
-		c.step = func(_ context.Context, at string) {
-			if at == step && reached.Err() == nil {
-				s.withholdLog(id)
-				stop()
-			}
-		}
-	})
-	s.await(id+" to reach "+step, func() bool { return reached.Err() != nil && s.groupOf(id) != nil })
-}
-
-// withholdLog keeps the running nodes from calling a node until simNet.acceptDials. That node can still call them.
-func (s *sim) withholdLog(id string) {
-	for _, other := range s.running() {
-		s.net.refuseDials(other+":70", id+":70")
-	}
-	s.net.sever(id+":70", "")
-}
-
-// checkNoCandidate watches a replacement that has no vote yet. The start of the log may list its ID as a voter.
-func (s *sim) checkNoCandidate(id string) {
-	s.t.Helper()
-	for range 4 {
-		time.Sleep(electionTimeout)
-		if l := s.leader(); l != nil && l.id != id && slices.Contains(l.group().VoterIDs(), id) {
-			return // a snapshot gave it all the data, so it was promoted before its first log entry
-		}
-		if state := s.groupOf(id).raft().State(); state != raft.Follower {
-			s.t.Fatalf("the replacement of %s takes itself for the old voter, and is a %s", id, state)
-		}
-	}
-}
-
-// awaitVoter waits until a replacement has its vote, as 'todod join' does.
-func (s *sim) awaitVoter(id string) {
-	s.t.Helper()
-	s.await("the new "+id+" to have its vote", func() bool {
-		if s.node(id).CheckData() != nil {
-			return false
-		}
-		return slices.ContainsFunc(s.groupOf(id).Members(), func(m consensus.Member) bool { return m.ID == id && m.Voter })
-	})
 }
 
 // awaitCaughtUp waits until a node has applied all that the leader has applied by now.

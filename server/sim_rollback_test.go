@@ -132,7 +132,7 @@ func (story rollback) run(t *testing.T) {
 		r.dir, r.image = dir, filepath.Join(dir, "image")
 
 		r.startCluster(r.size - 1)
-		r.mustAdd("n1", r.before)
+		r.mustAddEntries("n1", r.before)
 		r.liveOriginal()
 		r.letMembersLag()
 
@@ -144,7 +144,7 @@ func (story rollback) run(t *testing.T) {
 
 		r.loseLeader()
 		r.followAdvice()
-		r.check()
+		r.checkAckedWrites()
 	})
 }
 
@@ -153,7 +153,7 @@ func (r *rollbackRun) liveOriginal() {
 	var once sync.Once
 	takeImage := func() {
 		once.Do(func() {
-			if err := copyRunningFolder(r.image, filepath.Join(r.data(r.id), r.id)); err != nil {
+			if err := copyRunningFolder(r.image, filepath.Join(r.dataDir(r.id), r.id)); err != nil {
 				r.t.Errorf("copy the folder of %s: %v", r.id, err)
 			}
 		})
@@ -168,7 +168,7 @@ func (r *rollbackRun) liveOriginal() {
 		}
 	}
 
-	token := r.token("n1", 1, "")
+	token := r.joinToken("n1")
 	if r.byFlag {
 		r.mustStart(r.id, func(c *Config) {
 			watch(c)
@@ -186,7 +186,7 @@ func (r *rollbackRun) liveOriginal() {
 	}
 	r.awaitVoter(r.id)
 	r.key = r.node(r.id).identity().Folder
-	r.lead("n1")
+	r.makeLeader("n1")
 
 	switch r.stage {
 	case stageVoting:
@@ -198,8 +198,8 @@ func (r *rollbackRun) liveOriginal() {
 		}
 		r.mustStart(r.id, watch)
 	}
-	r.mustAdd("n1", 3)
-	r.settle()
+	r.mustAddEntries("n1", 3)
+	r.awaitEqualReplicas()
 	time.Sleep(2 * pingEvery) // all members see the original go further
 }
 
@@ -218,10 +218,10 @@ func (r *rollbackRun) letMembersLag() {
 	if r.lag == "slow link" {
 		r.addBacklog()
 	}
-	r.mustAdd("n1", 3)
+	r.mustAddEntries("n1", 3)
 
 	if r.lag == "slow link" { // the leader keeps its majority without the original
-		r.narrow([]string{"n1"}, r.lagging, megabit, time.Millisecond)
+		r.limitBandwidth([]string{"n1"}, r.lagging, megabit, time.Millisecond)
 		for _, id := range r.lagging {
 			r.mustStart(id, nil)
 		}
@@ -265,9 +265,9 @@ func (r *rollbackRun) startImage() {
 	token := ""
 	switch r.rejoins {
 	case "plain":
-		token = r.token("n1", 1, "")
+		token = r.joinToken("n1")
 	case "replace":
-		token = r.token("n1", 1, r.id)
+		token = r.replacementToken("n1", r.id)
 	}
 
 	r.machine = r.id + "b"
@@ -276,7 +276,7 @@ func (r *rollbackRun) startImage() {
 		r.crash(r.id)
 	}
 	r.emptyMachine()
-	if err := os.Rename(r.image, filepath.Join(r.data(r.machine), r.id)); err != nil {
+	if err := os.Rename(r.image, filepath.Join(r.dataDir(r.machine), r.id)); err != nil {
 		r.t.Fatal(err)
 	}
 
@@ -324,10 +324,10 @@ func (r *rollbackRun) checkJoin() {
 }
 
 func (r *rollbackRun) emptyMachine() {
-	if err := os.RemoveAll(r.data(r.machine)); err != nil {
+	if err := os.RemoveAll(r.dataDir(r.machine)); err != nil {
 		r.t.Fatal(err)
 	}
-	if err := os.MkdirAll(r.data(r.machine), 0o700); err != nil {
+	if err := os.MkdirAll(r.dataDir(r.machine), 0o700); err != nil {
 		r.t.Fatal(err)
 	}
 }
@@ -389,13 +389,13 @@ func (r *rollbackRun) followAdvice() {
 		r.crash(r.machine)
 	}
 	if !r.isMember(r.id) {
-		token := r.discard(r.id)
+		token := r.discardMachine(r.id)
 		r.mustStart(r.id, func(c *Config) { c.Join = []string{token} })
 	}
 
 	r.awaitVoter(r.id)
 	r.awaitVoters(r.size)
-	r.mustAdd(r.id, 1)
+	r.mustAddEntries(r.id, 1)
 }
 
 // mayExit reports whether the node on a machine has a reason to exit.

@@ -19,8 +19,8 @@ const (
 	simQueue = time.Second
 )
 
-// narrow sends all data from some nodes to others through one queue.
-func (s *sim) narrow(from, to []string, rate int, delay time.Duration) {
+// limitBandwidth sends all data from some nodes to others through one queue.
+func (s *sim) limitBandwidth(from, to []string, rate int, delay time.Duration) {
 	s.net.mu.Lock()
 	defer s.net.mu.Unlock()
 	link := &simLink{rate: rate, delay: delay, empty: time.Now()}
@@ -39,7 +39,7 @@ func (l *simLink) write(c *simConn, b []byte) (int, error) {
 			time.Sleep(full)
 			c.net.mu.Lock()
 		}
-		if c.closed || c.broken || past(c.wrBy) {
+		if c.closed || c.broken || deadlinePassed(c.wrBy) {
 			return 0, net.ErrClosed
 		}
 		leaves := max(time.Until(l.empty), 0) + time.Duration(len(data)+64)*time.Second/time.Duration(l.rate) // with its headers
@@ -48,3 +48,8 @@ func (l *simLink) write(c *simConn, b []byte) (int, error) {
 	}
 	return len(b), nil
 }
+
+const (
+	megabit = 1_000_000 / 8 // bytes a second
+	mib     = 1 << 20
+)

@@ -18,6 +18,7 @@ type stream struct {
 	got  []streamEvent
 }
 
+// streamEvent is one change that a stream has received.
 type streamEvent struct {
 	rev  uint64
 	text string

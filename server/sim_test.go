@@ -3,7 +3,6 @@ package server
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"log/slog"
 	"maps"
@@ -15,10 +14,6 @@ import (
 	"sync/atomic"
 	"testing"
 	"time"
-
-	"todod/fsm"
-	"todod/fsm/todo"
-	"todod/server/nodeerr"
 )
 
 // sim is a cluster of real nodes in one process with a network in memory, for tests in virtual time.
@@ -42,6 +37,7 @@ type sim struct {
 	next    atomic.Int64
 }
 
+// newSim returns a sim without nodes, which is closed when the test ends. SIM_LOG=1 shows the logs of its nodes.
 func newSim(t *testing.T) *sim {
 	level := slog.LevelError + 4
 	if os.Getenv("SIM_LOG") != "" {
@@ -53,6 +49,7 @@ func newSim(t *testing.T) *sim {
 	return s
 }
 
+// close ends the faults of the network and the delays, and closes the running nodes.
 func (s *sim) close() {
 	s.net.heal()
 	s.endDelays()
@@ -63,6 +60,7 @@ func (s *sim) close() {
 	}
 }
 
+// running returns the nodes that are up, in the order of their first start.
 func (s *sim) running() (ids []string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -74,6 +72,7 @@ func (s *sim) running() (ids []string) {
 	return ids
 }
 
+// node returns a running node, or nil if the node is down.
 func (s *sim) node(id string) *Node {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -95,8 +94,8 @@ func (s *sim) hostOf(id string) string {
 	return cmp.Or(s.host[id], id)
 }
 
-// move gives stopped nodes the addresses of other hosts. Their old addresses stop answering.
-func (s *sim) move(hosts map[string]string) {
+// moveToHosts gives stopped nodes the addresses of other hosts. Their old addresses stop answering.
+func (s *sim) moveToHosts(hosts map[string]string) {
 	for id := range hosts {
 		s.net.reroute(s.hostOf(id)+":70", "")
 	}
@@ -106,14 +105,6 @@ func (s *sim) move(hosts map[string]string) {
 	for id, host := range hosts {
 		s.net.reroute(host+":70", id+":70")
 	}
-}
-
-// fillDisks sets the free space of all disks, and waits until the nodes have noticed.
-func (s *sim) fillDisks(free int64) {
-	for _, disk := range s.disks {
-		disk.free.Store(free)
-	}
-	time.Sleep(time.Second)
 }
 
 // start starts or restarts a node.
@@ -160,6 +151,7 @@ func (s *sim) mustStart(id string, set func(*Config)) {
 	}
 }
 
+// dialFrom returns the Config.Dial of the node with the given address.
 func (s *sim) dialFrom(from string) func(context.Context, string) (net.Conn, error) {
 	return func(ctx context.Context, addr string) (net.Conn, error) { return s.net.dial(ctx, from, addr) }
 }
@@ -201,8 +193,6 @@ func (s *sim) awaitVoters(n int) {
 		return l != nil && len(voters(l.group().configuration())) == n && l.group().configCommitted()
 	})
 }
-
-func first[A, B any](a A, _ B) A { return a }
 
 // await waits in virtual time until a condition holds.
 func (s *sim) await(what string, holds func() bool) {
@@ -306,64 +296,8 @@ func (s *sim) isolate(id string) {
 	s.net.cutOff(id+":70", others)
 }
 
-// add adds an entry with a unique title at a node and records the answer.
-func (s *sim) add(id, list string, opt WriteOptions) (fsm.Result, error) {
-	title := fmt.Sprintf("t%d", s.next.Add(1))
-	n := s.node(id)
-	if n == nil {
-		return fsm.Result{}, errors.New("the node is down")
-	}
-	res, err := n.Write(context.Background(), addCommand(list, title), opt)
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	switch {
-	case err == nil && res.Code == todo.OK:
-		s.acked = append(s.acked, title)
-	case err != nil && nodeerr.As(err).Outcome == nodeerr.Unknown:
-		s.unknown = append(s.unknown, title)
-	}
-	return res, err
-}
-
-// mustAdd adds entries at a node, and fails the test on an error.
-func (s *sim) mustAdd(id string, times int) {
-	s.t.Helper()
-	for range times {
-		if _, err := s.add(id, "bob", WriteOptions{}); err != nil {
-			s.t.Fatalf("add at %s: %v", id, err)
-		}
-	}
-}
-
-func addCommand(list, title string) todo.Command {
-	return todo.Command{Ops: []todo.Op{{Kind: todo.Add, List: list, Fields: todo.Fields{Title: title, Date: "2018-12-19"}}}}
-}
-
-// titles returns the titles of all entries at a node, read at a level.
-func (s *sim) titles(id string, level Level) (titles []string, err error) {
-	v, err := s.node(id).Read(context.Background(), ReadOptions{Level: level, Principal: fsm.Root})
-	if err != nil {
-		return nil, err
-	}
-	defer v.Close()
-	lists, _ := v.Lists("", "", todo.MaxPage)
-	for _, l := range lists {
-		page, more := v.Entries(l.Name, fsm.Query{Limit: 1 << 20})
-		if more {
-			return nil, errors.New("more than a page")
-		}
-		for i, e := range page {
-			if i > 0 && e.ID <= page[i-1].ID {
-				return nil, fmt.Errorf("ids out of order in %s", l.Name)
-			}
-			titles = append(titles, e.Title)
-		}
-	}
-	return titles, nil
-}
-
-// settle waits until every running member has applied the same entries.
-func (s *sim) settle() {
+// awaitEqualReplicas waits until every running member has applied the same entries.
+func (s *sim) awaitEqualReplicas() {
 	s.t.Helper()
 	s.await("replicas that are equal", func() bool {
 		l := s.leader()
@@ -373,7 +307,7 @@ func (s *sim) settle() {
 		conf := l.group().configuration()
 		for _, id := range s.running() {
 			g := s.node(id).group()
-			if _, in := find(conf, id); in && (g == nil || g.replica.Hash() != l.group().replica.Hash()) {
+			if _, in := findServer(conf, id); in && (g == nil || g.replica.Hash() != l.group().replica.Hash()) {
 				return false
 			}
 		}
@@ -381,13 +315,14 @@ func (s *sim) settle() {
 	})
 }
 
-// check compares all acknowledged adds with the data of each node.
-func (s *sim) check() {
+// checkAckedWrites waits until the replicas are equal. Each running member must then hold every acknowledged add once,
+// and no refused add.
+func (s *sim) checkAckedWrites() {
 	s.t.Helper()
-	s.settle()
+	s.awaitEqualReplicas()
 	conf := s.leader().group().configuration()
 	for _, id := range s.running() {
-		if _, in := find(conf, id); !in {
+		if _, in := findServer(conf, id); !in {
 			continue
 		}
 		titles, err := s.titles(id, Stale)
@@ -413,12 +348,4 @@ func (s *sim) check() {
 			}
 		}
 	}
-}
-
-func kindOf(err error) nodeerr.Kind {
-	var e *nodeerr.Error
-	if errors.As(err, &e) {
-		return e.Kind
-	}
-	return 0
 }

@@ -123,6 +123,7 @@ var simActions = []struct {
 	{2, "zero WHO"},
 }
 
+// newScenario draws a story of faults from a seed. One story in six has five nodes, and the others have three.
 func newScenario(seed uint64) *scenario {
 	r := rand.New(rand.NewPCG(seed, 1))
 	s := &scenario{seed: seed, size: 3}
@@ -253,16 +254,7 @@ type world struct {
 	warnings   lockedBuffer // logged by any node
 }
 
-// memoryDir returns a folder in memory if there is one. The nodes of a simulator do not sync anyway.
-func memoryDir(t *testing.T) string {
-	dir, err := os.MkdirTemp("/dev/shm", "todod-sim-")
-	if err != nil {
-		return t.TempDir()
-	}
-	t.Cleanup(func() { os.RemoveAll(dir) })
-	return dir
-}
-
+// newWorld prepares the simulator for a scenario. It starts no nodes.
 func newWorld(t *testing.T, s *scenario) *world {
 	dir := memoryDir(t) // removed after its nodes have stopped
 	w := &world{sim: newSim(t), lockedRand: &lockedRand{r: rand.New(rand.NewPCG(s.seed, 2))}, scenario: s,
@@ -290,12 +282,14 @@ func (w *world) errorf(format string, args ...any) {
 	w.t.Errorf(format, args...)
 }
 
+// tracef adds a line to the story's trace, with the virtual time since the start.
 func (w *world) tracef(format string, args ...any) {
 	w.stateMu.Lock()
 	defer w.stateMu.Unlock()
 	w.trace = append(w.trace, fmt.Sprintf("%s %s", time.Since(time.Unix(946684800, 0)), fmt.Sprintf(format, args...)))
 }
 
+// pick returns a random element.
 func (w *world) pick(of []string) string { return of[w.intN(len(of))] }
 
 func (w *world) run() {
@@ -388,11 +382,3 @@ func (w *world) wantWrites(ids []string) {
 
 // path returns the folder of a node.
 func (w *world) path(id string) string { return filepath.Join(w.dir, id, id) }
-
-// skipInShort leaves a long test out of 'make race': the race detector takes four times as long, and others run the same code.
-func skipInShort(t *testing.T) {
-	t.Helper()
-	if testing.Short() {
-		t.Skip("left out of the short run")
-	}
-}

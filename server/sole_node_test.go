@@ -29,27 +29,27 @@ func TestSoleNodeRecoversFromForeignFiles(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				other, s := newSim(t), newSim(t)
 				other.startCluster(1)
-				other.mustAdd("n1", 1)
+				other.mustAddEntries("n1", 1)
 				if c.truncated {
-					s = withTruncatedLogs(t, 1)
+					s = startWithTruncatedLogs(t, 1)
 				} else {
 					s.startCluster(1)
 				}
-				s.mustAdd("n1", 3)
+				s.mustAddEntries("n1", 3)
 				err := cmp.Or(other.node("n1").Close(), s.node("n1").Close())
 				other.crash("n1")
 				s.crash("n1")
-				dir := filepath.Join(s.data("n1"), "n1")
+				dir := filepath.Join(s.dataDir("n1"), "n1")
 				for _, name := range c.removed {
 					err = cmp.Or(err, os.RemoveAll(filepath.Join(dir, name)))
 				}
 				if c.foreign != "" {
-					err = cmp.Or(err, os.Rename(filepath.Join(other.data("n1"), "n1", c.foreign), filepath.Join(dir, c.foreign)))
+					err = cmp.Or(err, os.Rename(filepath.Join(other.dataDir("n1"), "n1", c.foreign), filepath.Join(dir, c.foreign)))
 				}
 				if err != nil {
 					t.Fatal(err)
 				}
-				_, verified := offline.Verify(s.data("n1"), "n1")
+				_, verified := offline.Verify(s.dataDir("n1"), "n1")
 				_, started := s.start("n1", nil)
 				for _, err := range []error{verified, started} {
 					if err == nil || nodeerr.AsExit(err).Code != nodeerr.ExitFolderRefused || strings.Contains(err.Error(), "join") ||
@@ -57,11 +57,11 @@ func TestSoleNodeRecoversFromForeignFiles(t *testing.T) {
 						t.Fatalf("verify says %v\nthe start says %v", verified, started)
 					}
 				}
-				if _, err = new(offline.Recovery).Do(s.data("n1"), "n1", nil); err != nil {
+				if _, err = new(offline.Recovery).Do(s.dataDir("n1"), "n1", nil); err != nil {
 					t.Fatal(err)
 				}
 				s.mustStart("n1", nil)
-				s.check()
+				s.checkAckedWrites()
 			})
 		})
 	}

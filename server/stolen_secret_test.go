@@ -14,14 +14,14 @@ import (
 func TestRevokedSecretStaysRevoked(t *testing.T) {
 	for name, then := range map[string]func(s *sim, backup []byte){
 		"a restore": func(s *sim, backup []byte) {
-			if _, err := s.restore("n1", backup, false); err != nil {
+			if _, err := s.restore("n1", backup); err != nil {
 				s.t.Fatal(err)
 			}
 		},
 		"a recovery": func(s *sim, _ []byte) {
 			s.crash("n1")
 			s.crash("n2")
-			if _, err := new(offline.Recovery).Do(s.data("n1"), "n1", nil); err != nil {
+			if _, err := new(offline.Recovery).Do(s.dataDir("n1"), "n1", nil); err != nil {
 				s.t.Fatal(err)
 			}
 			s.mustStart("n1", withSecret)
@@ -46,7 +46,7 @@ func TestRevokedSecretStaysRevoked(t *testing.T) {
 				if err != nil {
 					t.Fatal(err)
 				}
-				s.awaitRefusal(thief, 10*time.Second)
+				s.awaitFolderRefused(thief, 10*time.Second)
 				if !strings.Contains(thief.Err().Reason, "secret has ended") {
 					t.Errorf("refused with %v", thief.Err())
 				}

@@ -28,17 +28,12 @@ func (r readerWithStep) ReadAt(b []byte, offset int64) (int, error) {
 	return r.ReaderAt.ReadAt(b, offset)
 }
 
-func (s *sim) attachmentBytes(id string) (used int64) {
-	_ = s.node(id).group().replica.Read(func(v *fsm.View) { used, _ = v.AttachmentUsage() })
-	return used
-}
-
 // An upload survives the death of the leader. One that meets full disks ends, and the sweep leaves nothing of it.
 func TestUploadThroughFaults(t *testing.T) {
 	withDisks(t, 3, func(d *diskSim) {
 		leader := d.leader().id
-		at, data := d.other(leader), bytes.Repeat([]byte("photo"), fsm.ChunkSize)
-		d.mustAdd(at, 1)
+		at, data := d.runningExcept(leader), bytes.Repeat([]byte("photo"), fsm.ChunkSize)
+		d.mustAddEntries(at, 1)
 		attach := func(midway func()) (fsm.Result, error) {
 			file := &todo.Attachment{Name: "a", Type: "image/jpeg", Size: int64(len(data)), SHA256: sha256.Sum256(data)}
 			cmd := todo.Command{Ops: []todo.Op{{Kind: todo.AddComment, List: "bob", ID: 1, Comments: []todo.Comment{{File: file}}}}}
@@ -80,8 +75,8 @@ func TestUploadThroughFaults(t *testing.T) {
 // There is room for one file. Other uploads begin in the middle of the first.
 func TestUploadsReserveTheirRoom(t *testing.T) {
 	withDisks(t, 3, func(d *diskSim) {
-		at, data := d.other(d.leader().id), bytes.Repeat([]byte("photo"), 3*fsm.ChunkSize)
-		d.mustAdd(at, 1)
+		at, data := d.runningExcept(d.leader().id), bytes.Repeat([]byte("photo"), 3*fsm.ChunkSize)
+		d.mustAddEntries(at, 1)
 		if _, err := d.node(at).ChangeAccounts(context.Background(), fsm.SetSetting{Name: fsm.SettingAttachments, Value: "1"}, fsm.Root); err != nil {
 			t.Fatal(err)
 		}
@@ -119,7 +114,7 @@ func TestUploadSparesTheDisksOfAMajority(t *testing.T) {
 			s := newSim(t)
 			s.set = func(c *Config) { c.DiskReserve = 1 << 10 }
 			s.startCluster(voters)
-			s.mustAdd("n1", 1)
+			s.mustAddEntries("n1", 1)
 			data := bytes.Repeat([]byte("photo"), 10_000)
 			s.disks["n2"].free.Store(int64(len(data)))
 			s.await("n1 to learn the free space of n2", func() bool { return s.node("n1").Cluster().Members[1].Free == int64(len(data)) })

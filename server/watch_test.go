@@ -13,7 +13,7 @@ import (
 
 // openStreams starts a stream of the coming changes at each of some nodes.
 func (s *sim) openStreams(ids ...string) (streams []*stream) {
-	s.settle()
+	s.awaitEqualReplicas()
 	_, since := s.leader().group().replica.Applied()
 	var running sync.WaitGroup
 	for _, id := range ids {
@@ -29,7 +29,7 @@ func (s *sim) openStreams(ids ...string) (streams []*stream) {
 func (s *sim) wantPromptEvents(streams []*stream, within time.Duration) {
 	s.t.Helper()
 	for i := range 5 {
-		s.mustAdd(s.resolve("leader"), 1+i%2)
+		s.mustAddEntries(s.resolve("leader"), 1+i%2)
 		answered := time.Now()
 		_, rev := s.leader().group().replica.Applied()
 		for _, st := range streams {
@@ -53,7 +53,7 @@ func TestEventsArePromptAtFollowers(t *testing.T) {
 		for _, delay := range []time.Duration{0, 3 * time.Millisecond} {
 			t.Run(fmt.Sprintf("%d voters, %s apart", size, delay), func(t *testing.T) {
 				withCluster(t, size, func(t *testing.T, s *sim) {
-					s.net.slow(func() time.Duration { return delay })
+					s.net.setLatency(func() time.Duration { return delay })
 					// A question and the leader's round take four messages. The one before may just miss the commit.
 					s.wantPromptEvents(s.openStreams(s.ids...), 3*time.Millisecond+8*delay)
 				})
@@ -66,7 +66,7 @@ func TestEventsArePromptAtFollowers(t *testing.T) {
 func TestEventsArePromptAfterABurst(t *testing.T) {
 	withCluster(t, 2, func(t *testing.T, s *sim) {
 		st := s.openStreams(s.followers()...)[0]
-		s.net.slow(func() time.Duration { return time.Millisecond })
+		s.net.setLatency(func() time.Duration { return time.Millisecond })
 		var writers sync.WaitGroup
 		for range 100 {
 			writers.Go(func() { _, _ = s.add(s.leader().id, "bob", WriteOptions{}) }) // a failed one has no event
@@ -97,7 +97,7 @@ func TestEventsArePromptAfterASlowCommit(t *testing.T) {
 				for _, id := range followers[1:] {
 					s.crash(id)
 					s.mustStart(id, withSlowLog(flush))
-					s.settle()
+					s.awaitEqualReplicas()
 				}
 				time.Sleep(time.Second)
 				s.wantPromptEvents(s.openStreams(followers[0]), flush/4+2*time.Millisecond)
@@ -118,11 +118,11 @@ func withSlowLog(flush time.Duration) func(*Config) {
 
 func TestStreamThatOpensAfterTheEntryIsPrompt(t *testing.T) {
 	withCluster(t, 2, func(t *testing.T, s *sim) {
-		s.mustAdd(s.leader().id, 1)
-		s.settle()
+		s.mustAddEntries(s.leader().id, 1)
+		s.awaitEqualReplicas()
 		n := s.node(s.followers()[0])
 		before, _ := n.group().replica.Window()
-		s.mustAdd(s.leader().id, 1)
+		s.mustAddEntries(s.leader().id, 1)
 		time.Sleep(2 * time.Millisecond)
 
 		began := time.Now()
@@ -137,10 +137,10 @@ func TestDroppedEntryHasNoEvent(t *testing.T) {
 	withCluster(t, 5, func(t *testing.T, s *sim) {
 		old, followers := s.leader().id, s.followers()
 		near, majority := followers[0], followers[1:]
-		s.mustAdd(old, 1)
+		s.mustAddEntries(old, 1)
 		streams := s.openStreams(s.ids...)
-		s.net.cutOff(old+":70", addrs(majority))
-		s.net.cutOff(near+":70", addrs(majority))
+		s.net.cutOff(old+":70", peerAddrs(majority))
+		s.net.cutOff(near+":70", peerAddrs(majority))
 
 		if _, err := s.add(old, "bob", WriteOptions{}); err == nil {
 			t.Fatal("a minority acknowledged a write")
@@ -151,7 +151,7 @@ func TestDroppedEntryHasNoEvent(t *testing.T) {
 			}
 		}
 
-		s.mustAdd(majority[0], 2)
+		s.mustAddEntries(majority[0], 2)
 		s.net.heal()
 		for _, st := range streams {
 			s.await("two events at "+st.node, func() bool { return len(st.events()) == 2 })

@@ -11,13 +11,13 @@ func TestOneNode(t *testing.T) {
 		s := newSim(t)
 		began := time.Now()
 		s.startCluster(1)
-		s.mustAdd("n1", 10)
+		s.mustAddEntries("n1", 10)
 		t.Log("up and written after", time.Since(began))
 		titles, err := s.titles("n1", Linearizable)
 		if err != nil || len(titles) != 10 {
 			t.Fatalf("the node has the titles %v, %v, want 10", titles, err)
 		}
-		s.check()
+		s.checkAckedWrites()
 	})
 }
 
@@ -28,7 +28,7 @@ func TestThreeNodes(t *testing.T) {
 		s.startCluster(3)
 		t.Log("three vote after", time.Since(began))
 		for _, id := range s.ids {
-			s.mustAdd(id, 10)
+			s.mustAddEntries(id, 10)
 			titles, err := s.titles(id, Linearizable)
 			if err != nil || len(titles) != len(s.acked) {
 				t.Fatalf("the titles are %v, %v, want the %d that were acknowledged", titles, err, len(s.acked))
@@ -36,9 +36,9 @@ func TestThreeNodes(t *testing.T) {
 		}
 		s.crash("n1")
 		began = time.Now()
-		s.mustAdd("n2", 1)
+		s.mustAddEntries("n2", 1)
 		t.Log("written after a crash in", time.Since(began))
 		s.mustStart("n1", nil)
-		s.check()
+		s.checkAckedWrites()
 	})
 }

@@ -1,0 +1,68 @@
+package server
+
+import (
+	"context"
+	"crypto/tls"
+	"errors"
+	"io"
+	"log/slog"
+	"testing"
+
+	"todod/server/internal/calls"
+	"todod/server/nodekey"
+	"todod/server/peer"
+)
+
+// testSharedAddress is the address that the nodes of a test cluster share.
+const testSharedAddress = "10.0.0.250"
+
+// peerAddrs returns the usual peer addresses of nodes. Port 70 is for peers, and port 80 for clients.
+func peerAddrs(ids []string) (addrs []string) {
+	for _, id := range ids {
+		addrs = append(addrs, id+":70")
+	}
+	return addrs
+}
+
+// withholdLog keeps the running nodes from calling a node until simNet.acceptDials. That node can still call them.
+func (s *sim) withholdLog(id string) {
+	for _, other := range s.running() {
+		s.net.refuseDials(other+":70", id+":70")
+	}
+	s.net.closeStreams(id+":70", "")
+}
+
+// newKey returns a key that no cluster knows.
+func newKey(t *testing.T) (key tls.Certificate, folder string) {
+	b, err := nodekey.New()
+	if err == nil {
+		key, folder, err = nodekey.Parse(b)
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	return key, folder
+}
+
+// pingAs pings a node with the given key and claimed identity, and returns the reason for the refusal.
+func (s *sim) pingAs(to string, key tls.Certificate, claims peer.Identity) peer.Reason {
+	s.t.Helper()
+	const at = "stranger:70"
+	p := peer.NewPort(peer.Config{Listener: s.net.listen(at), Lookup: s.net.lookup, Dial: s.dialFrom(at), Key: key,
+		Log:  slog.New(slog.NewTextHandler(io.Discard, nil)),
+		Self: func() peer.Identity { return claims }, Admit: func(context.Context, peer.Identity, bool) *peer.Refused { return nil }})
+	defer p.Close()
+	p.Learn(to, peer.Logged, s.hostOf(to)+":70")
+	err := peer.ErrBroken // the node has just learned that this one was removed
+	for errors.Is(err, peer.ErrBroken) || errors.Is(err, io.EOF) {
+		_, err = p.Client(to).Call(context.Background(), calls.Ping, nil)
+	}
+	var refused *peer.Refused
+	if err != nil && !errors.As(err, &refused) {
+		s.t.Fatalf("the error is %v, want none or a refusal", err)
+	}
+	if refused == nil {
+		return peer.Welcome
+	}
+	return refused.Reason
+}

@@ -1,0 +1,187 @@
+package server
+
+import (
+	"bytes"
+	"context"
+	"io"
+	"net"
+	"path/filepath"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/hashicorp/raft"
+
+	"todod/fsm"
+)
+
+// startWithTruncatedLogs starts a cluster that truncates its logs early, so that a lost replica cannot be rebuilt from
+// them.
+func startWithTruncatedLogs(t *testing.T, size int) *sim {
+	s := newSim(t)
+	s.scrubEvery = 2 * time.Second
+	s.set = func(c *Config) { c.SnapshotEntries, c.TrailingLogs = 20, 10 }
+	s.startCluster(size)
+	s.addAtLeader(60)
+	for _, id := range s.ids {
+		s.await("the log of "+id+" to be truncated", func() bool { return first(s.node(id).group().logs().FirstIndex()) > 1 })
+		s.await(id+" to know of the others", func() bool { return len(s.node(id).folder.KnownPeers()) == size-1 })
+	}
+	return s
+}
+
+// startWithSlowSnapshots starts a cluster of three that truncates its logs often and sends snapshots slowly. The node
+// away is down, and needs a snapshot. Writers run until stop is called.
+func startWithSlowSnapshots(t *testing.T) (s *sim, away string, stop func()) {
+	t.Helper()
+	s = newSim(t)
+	s.set = func(c *Config) {
+		c.SnapshotEntries, c.TrailingLogs = 64, 16
+		dial := c.Dial
+		c.Dial = func(ctx context.Context, addr string) (net.Conn, error) {
+			conn, err := dial(ctx, addr)
+			return &hookConn{Conn: conn, onLargeWrite: func() { time.Sleep(snapshotSilence / 2) }}, err
+		}
+	}
+	s.startCluster(3)
+	away = s.followers()[0]
+	time.Sleep(time.Second) // the log is held for a minute for a node that dies before it has caught up
+	s.crash(away)
+	s.addAtLeader(500)
+	s.await("the log to be truncated", func() bool { return first(s.leader().group().logs().FirstIndex()) > 300 })
+	return s, away, s.startWriters(4)
+}
+
+// startWithDivergentLog creates a cluster of three whose first leader, n1, crashed after it had appended entries alone
+// for a long time. Its log differs from the others' from the same index on, and reaches beyond the beginning of theirs.
+func startWithDivergentLog(t *testing.T) (s *sim, old string) {
+	s = newSim(t)
+	return s, s.divergeLeader()
+}
+
+// divergeLeader starts a cluster of three, and leaves its first leader down with log entries that no other node has. It
+// returns that node.
+func (s *sim) divergeLeader() (old string) {
+	t := s.t
+	t.Helper()
+	s.keepShortLogs()
+	s.startCluster(3)
+	s.awaitEqualReplicas()
+	old = s.resolve("leader")
+	term := s.node(old).group().raft().CurrentTerm()
+	s.crash(old)
+	logs := openLog(t, filepath.Join(s.dataDir(old), old))
+	last, err := logs.LastIndex()
+	if err != nil {
+		t.Fatal(err)
+	}
+	for i := range uint64(2 * simTrailing) { // as it would have appended them
+		l := &raft.Log{Index: last + 1 + i, Term: term, Data: fsm.EncodeLogEntry(fsm.EntryHeader{Term: term}, nil)}
+		if err := logs.StoreLog(l); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if err := logs.Close(); err != nil {
+		t.Fatal(err)
+	}
+	at := s.resolve("leader")
+	s.mustAddEntries(at, simTrailing+50)
+	if err := s.node(at).group().raft().Snapshot().Error(); err != nil {
+		t.Fatal(err)
+	}
+	if first, _ := s.node(at).group().logs().FirstIndex(); first <= last {
+		t.Fatalf("the log begins at %d, the old leader's was left at %d", first, last)
+	}
+	return old
+}
+
+// interruptSnapshot stops the next snapshot in the middle, as when the leader's machine loses power. It returns the isolated
+// leader and the follower that waits for the rest.
+func interruptSnapshot(t *testing.T, s *sim) (leader, behind string) {
+	t.Helper()
+	var armed atomic.Bool
+	cut := make(chan struct{})
+	s.set = func(c *Config) {
+		dial := c.Dial
+		c.Dial = func(ctx context.Context, addr string) (net.Conn, error) {
+			conn, err := dial(ctx, addr)
+			return &hookConn{Conn: conn, onLargeWrite: func() {
+				if armed.Swap(false) {
+					time.Sleep(10 * time.Millisecond) // the follower reads what was sent so far
+					s.isolate(leader)
+					close(cut)
+				}
+			}}, err
+		}
+	}
+	s.startCluster(3)
+	leader = s.resolve("leader")
+	behind = s.followers()[0]
+	time.Sleep(time.Second) // the log is held for a minute for a node that dies before it has caught up
+	s.crash(behind)
+	s.mustAddEntries(leader, trailingLogs+300)
+	s.awaitEqualReplicas()
+	if err := s.node(leader).group().raft().Snapshot().Error(); err != nil {
+		t.Fatal(err)
+	}
+	s.await("the log to be truncated", func() bool { return s.node(leader).group().Compacted(200) })
+	armed.Store(true)
+	s.mustStart(behind, nil)
+	<-cut
+	return leader, behind
+}
+
+// hookConn calls onLargeWrite after the first 64 KiB of a message, and then after every 256 KiB. Only snapshots are that long here.
+type hookConn struct {
+	net.Conn
+	onLargeWrite func()
+	run          atomic.Int64 // bytes since the last answer
+}
+
+func (h *hookConn) Read(b []byte) (int, error) {
+	defer h.run.Store(0)
+	return h.Conn.Read(b)
+}
+
+func (h *hookConn) Write(b []byte) (int, error) {
+	const first, every = 64 << 10, 256 << 10
+	if end := h.run.Add(int64(len(b))) + every - first; end/every > (end-int64(len(b)))/every {
+		h.onLargeWrite()
+	}
+	return h.Conn.Write(b)
+}
+
+// sentSnapshot is a snapshot as a leader sends it.
+type sentSnapshot struct {
+	req  raft.InstallSnapshotRequest
+	data []byte
+}
+
+// leaderSnapshot returns the leader's current snapshot with the request that would install it.
+func (s *sim) leaderSnapshot(t *testing.T) sentSnapshot {
+	t.Helper()
+	g := s.leader().group()
+	if err := g.replica.Flush(); err != nil {
+		t.Fatal(err)
+	}
+	meta, rc, err := g.replica.Snapshots().Open("replica")
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer rc.Close()
+	data, err := io.ReadAll(rc)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return sentSnapshot{data: data, req: raft.InstallSnapshotRequest{
+		RPCHeader:       raft.RPCHeader{ProtocolVersion: raft.ProtocolVersionMax, ID: []byte(g.node.id), Addr: []byte(g.node.advertisedRaft)},
+		SnapshotVersion: meta.Version, Term: g.raft().CurrentTerm(), LastLogIndex: meta.Index, LastLogTerm: meta.Term, Size: meta.Size,
+		Configuration: raft.EncodeConfiguration(meta.Configuration), ConfigurationIndex: meta.ConfigurationIndex}}
+}
+
+// sendTo sends the snapshot to n as from would.
+func (r *sentSnapshot) sendTo(n, from *Node) (success bool) {
+	var resp raft.InstallSnapshotResponse
+	err := from.group().transport().InstallSnapshot(raft.ServerID(n.id), raft.ServerAddress(n.id), &r.req, &resp, bytes.NewReader(r.data))
+	return err == nil && resp.Success
+}
