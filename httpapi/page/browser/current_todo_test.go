@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/chromedp/cdproto/input"
 	"github.com/chromedp/chromedp"
 	"github.com/chromedp/chromedp/kb"
 )
@@ -66,10 +67,29 @@ func TestDetailsShowTheCurrentToDo(t *testing.T) {
 		b.eval(`history.back()`)
 		b.wait("!" + query("aside.details"))
 	})
-	b.step(t, "they follow when the row leaves the screen", func(t *testing.T) {
+	b.step(t, "they keep their to-do when its row leaves the screen", func(t *testing.T) {
 		b.followLink("/")
 		b.keyOn("Soup", kb.Enter+kb.ArrowDown+"t")
 		b.enterWords("tomorrow")
+		b.waitRows("Dentist", "Parcel", "Soup")
+		b.keys("3")
+		waitStored(t, node, "home", "priority", "<nil>|<nil>|<nil>|3")
+		b.keys(kb.ArrowUp)
+		b.waitCurrent("Soup")
+	})
+	b.step(t, "End and Home scroll after a click, and k still moves on", func(t *testing.T) {
+		b.click("aside .top")
+		b.keys(kb.End)
+		b.wait(`((e) => e.scrollTop + e.clientHeight >= e.scrollHeight - 1)(` + query("aside.details") + `)`)
+		b.keys(kb.Home)
+		b.wait(query("aside.details") + ".scrollTop === 0")
+		b.waitCurrent("Soup")
+		b.keys("k")
+		b.waitCurrent("Parcel")
+	})
+	b.step(t, "an arrow moves on from clicked details that cannot scroll", func(t *testing.T) {
+		b.click("aside .top")
+		b.keys(kb.ArrowDown)
 		b.waitCurrent("Soup")
 	})
 	b.step(t, "Space scrolls after a click", func(t *testing.T) {
@@ -85,6 +105,121 @@ func TestDetailsShowTheCurrentToDo(t *testing.T) {
 		waitStored(t, node, "home", "done", "true|true|false|false")
 		b.waitCurrent("Soup")
 	})
+}
+
+// One arrow leads from a to-do that was sent elsewhere to the next row at its old place, also if the details can scroll.
+func TestTriageWithOpenDetails(t *testing.T) {
+	t.Parallel()
+	node := start(t, 1)[0]
+	for _, title := range []string{"Dentist", "Parcel", "Soup", "Bins", "Rent", "Milk"} {
+		addItems(t, node, "home", []object{{"title": title, "date": day(0), "notes": strings.Repeat("Stir.\n", 60)}})
+	}
+	b := open(t, node, "/upcoming?by=week")
+	b.click(cardOf("home", 2) + " a")
+	b.waitCurrent("Parcel")
+
+	// Parcel is postponed twice, and stays on the screen.
+	for _, days := range []int{1, 2} {
+		b.keys("t")
+		b.enterWords(day(days))
+		b.waitText(column(days), "Parcel")
+		b.waitCurrent("Parcel")
+	}
+	b.saveScreenshot("postponed")
+	b.keys(kb.ArrowDown)
+	b.waitCurrent("Soup")
+
+	// Soup goes to another list.
+	b.keys("m")
+	b.retype("dialog input", "kitchen")
+	waitStored(t, node, "kitchen", "title", "Soup")
+	b.waitFocusOn("aside.details")
+	b.saveScreenshot("moved")
+	b.keys(kb.ArrowDown)
+	b.waitCurrent("Bins")
+
+	// A delete needs no arrow, by its key or in the palette.
+	b.keys(kb.Delete)
+	b.waitCurrent("Rent")
+	b.keysWith(chromedp.ModifierCtrl, "k")
+	b.retype("dialog input", "Delete")
+	b.waitCurrent("Milk")
+}
+
+func TestDeleteInTheDetails(t *testing.T) {
+	t.Parallel()
+	node := start(t, 1)[0]
+	addItems(t, node, "home", []object{
+		{"title": "Dentist", "date": day(0)},
+		{"title": "Parcel", "date": day(0)},
+		{"title": "Tape", "parent": 2},
+		{"title": "Label", "parent": 2},
+		{"title": "Bins", "date": day(0)},
+	})
+	call(t, node, "POST", "/v1/lists/home/entries/2/comments", object{"text": "Bring ID"})
+	b := open(t, node, "/")
+
+	// Delete on a subtask or a comment only gives a hint.
+	b.keyOn("Parcel", kb.Enter)
+	b.waitFocusOn("aside.details")
+	b.eval(query("aside .sub input") + ".focus()")
+	b.keys(kb.Delete)
+	b.waitText(".toasts", "use their menu")
+	b.click(".comments li > p")
+	b.keys(kb.Delete)
+	b.saveScreenshot("hint")
+	b.waitQueue(0)
+	waitStored(t, node, "home", "title", "Dentist|Parcel|Tape|Label|Bins")
+
+	// Tape has no row on Today, so a second Delete finds no neighbour.
+	b.eval(query("aside .sub a") + ".focus()")
+	b.keys(kb.Enter)
+	b.waitValue("aside .title", "Tape")
+	b.keys(kb.Delete + kb.Delete)
+	b.waitQueue(0)
+	waitStored(t, node, "home", "title", "Dentist|Parcel|Label|Bins")
+
+	// In the list, the details pass the row of the subtask that goes with its parent.
+	b.followLink("/list/home")
+	b.keyOn("Parcel", kb.Enter)
+	b.waitFocusOn("aside.details")
+	b.keys(kb.Delete)
+	waitStored(t, node, "home", "title", "Dentist|Bins")
+	b.waitCurrent("Bins")
+}
+
+// holdKey presses a key, lets it repeat three times, and releases it.
+func (b *tab) holdKey(key string) {
+	b.t.Helper()
+	events := kb.Encode([]rune(key)[0])
+	down := *events[0]
+	for range 4 {
+		b.settle()
+		devTools(b, input.DispatchKeyEvent, down)
+		down.AutoRepeat = new(true)
+	}
+	devTools(b, input.DispatchKeyEvent, *events[len(events)-1])
+}
+
+func TestHeldKeyChangesOneToDo(t *testing.T) {
+	t.Parallel()
+	node := start(t, 1)[0]
+	addItems(t, node, "home", []object{{"title": "Milk"}, {"title": "Tea"}, {"title": "Jam"}, {"title": "Rice"}})
+	b := open(t, node, "/list/home")
+
+	// Space is held in the details.
+	b.keyOn("Milk", kb.Enter)
+	b.waitFocusOn("aside.details")
+	b.holdKey(" ")
+	b.waitCurrent("Tea")
+
+	// Space and Delete are held in a row.
+	b.holdKey(" ")
+	b.waitCurrent("Jam")
+	b.holdKey(kb.Delete)
+	b.waitQueue(0)
+	waitStored(t, node, "home", "title", "Milk|Tea|Rice")
+	waitStored(t, node, "home", "done", "true|true|false")
 }
 
 // Ann goes from Dentist to Bins with the arrows. She has read nothing on the way, and the node is asked for nothing there.

@@ -175,7 +175,9 @@ func TestBackAndShortcuts(t *testing.T) {
 	b.step(t, "Delete deletes the subtask that the panel shows", func(t *testing.T) {
 		b.click(`.side a[href="/list/home"]`)
 		b.click(`li.row .tick + .content a[href="/list/home/1"]`)
-		b.click(`aside .sub a`)
+		b.wait(query("aside .sub a"))
+		b.eval(query("aside .sub a") + ".focus()")
+		b.keys(kb.Enter)
 		b.waitValue("aside .title", "Tiles")
 		b.keys(kb.Delete)
 		waitStored(t, node, "home", "title", "Renovate|Milk")

@@ -149,7 +149,9 @@ export function entryPanel(list: string, id: number): HTMLElement {
   if (!known()) void read();
   const mayBeLeftOut = stable(() => !known() && hasGap(list)); // a reload drops the to-dos above the limit
   effect(() => mayBeLeftOut() && read());
-  const aimKeys = (e = known()): void => focusedKey.set(e ? rowKey(e) : ""); // shortcuts act on the to-do that the panel shows
+  let last: Entry | undefined; // the last known state, in case the to-do is deleted
+  // Shortcuts act on the to-do that the panel shows, and the arrows go on from its place.
+  const aimKeys = (e = known() ?? last): void => focusedKey.set(e ? rowKey(e) : "");
   aimKeys();
   const props = { class: "details", tabindex: -1, "aria-label": t.todo };
   const panel = h("aside", {
@@ -159,7 +161,6 @@ export function entryPanel(list: string, id: number): HTMLElement {
     onfocusin: () => aimKeys(),
     onkeydown: onEscape,
   });
-  let last: Entry | undefined; // the last known state, in case the to-do is deleted
   const state = (): string => {
     last = known() ?? last;
     return known() ? "there" : last || missing() ? "gone" : "loading";

@@ -6,7 +6,7 @@ import { t } from "../base/messages.ts";
 import type { Entry } from "../base/types.ts";
 import { effect, flush, h, icon } from "../base/view.ts";
 import { rowKey } from "../data/changes.ts";
-import { setLayer } from "../data/route.ts";
+import { route, setLayer } from "../data/route.ts";
 import { mayWrite } from "../data/store.ts";
 import {
   deleteEntries,
@@ -58,7 +58,7 @@ function laterTray(row: HTMLElement, hasDate: boolean): HTMLElement {
     const onclick = (): void => {
       const e = rowEntries.get(row);
       settle(row);
-      row.querySelector("input")?.focus({ preventScroll: true }); // a sheet gives the focus back to it
+      if (!route().open) row.querySelector("input")?.focus({ preventScroll: true }); // a sheet gives the focus back to it
       if (e) act(e);
     };
     return h("button", { name: symbol, onclick }, icon(symbol), label);

@@ -20,6 +20,7 @@ import { signedInAs } from "../data/session.ts";
 import { theme } from "../ui/theme.ts";
 import { signOut } from "./sign_out.ts";
 import { reschedule } from "./when_picker.ts";
+import { deleteAndMoveOn } from "./keys.ts";
 import { mineTitle } from "./mine.ts";
 import { t } from "../base/messages.ts";
 import type { Entry } from "../base/types.ts";
@@ -82,6 +83,7 @@ const themes = ["", "light", "dark"];
 
 export function palette(): void {
   const todos = actionTargets();
+  const remove = document.activeElement?.closest("li.row.open") ? deleteAndMoveOn : deleteEntries;
   const entryCommands: Command[] = todos.length
     ? [
         { text: t.Done, hint: isSelecting() ? undefined : "space", run: () => toggleDone(todos) },
@@ -89,7 +91,7 @@ export function palette(): void {
         { text: t.setList, hint: "m", run: () => chooseList(todos) },
         ...(signedInAs() ? [{ text: words.assign, hint: "@", run: () => chooseAssignee(todos) }] : []),
         { text: words.section, run: () => chooseSection(todos) },
-        { text: t.Delete, hint: TEXTS("keyHelp").deleteKey, run: () => deleteEntries(todos) },
+        { text: t.Delete, hint: TEXTS("keyHelp").deleteKey, run: () => remove(todos) },
       ]
     : [];
   const { view, list } = route();

@@ -6,6 +6,7 @@ import { t } from "../base/messages.ts";
 import type { Entry } from "../base/types.ts";
 import { computed, h, icon, signal } from "../base/view.ts";
 import { findEntry } from "../data/changes.ts";
+import { route } from "../data/route.ts";
 import { mayWrite } from "../data/store.ts";
 import { setFields } from "../ui/actions.ts";
 import { rowEntries } from "../ui/row.ts";
@@ -29,7 +30,8 @@ export function offerRowButtons(main: HTMLElement): void {
     return h("button", props, icon(symbol));
   };
   const openWhen = (e: Entry): void => {
-    buttons.parentElement?.querySelector("input")?.focus({ preventScroll: true }); // the sheet gives the focus back to it
+    // The sheet gives the focus back to the row. While details are open, the keys stay with their to-do.
+    if (!route().open) buttons.parentElement?.querySelector("input")?.focus({ preventScroll: true });
     pickWhen([e]);
   };
   const isDue = (e: Entry): boolean => due(e).day <= today(); // or it has no date

@@ -17,6 +17,7 @@ import {
   selectedKeys,
   toggleDone,
 } from "../ui/actions.ts";
+import { returnToDetails } from "../ui/current.ts";
 import { selectableKeys } from "../ui/row.ts";
 import { isShared } from "../ui/sharing.ts";
 import { toast } from "../ui/toast.ts";
@@ -76,7 +77,9 @@ export function selectionBar(): HTMLElement {
     if (selectedKeys().size > 0 && selected().length === 0) endSelection(); // all its rows have left the screen
   });
   effect(() => {
-    const losesFocus = !isSelecting() && document.activeElement?.closest(".selection");
+    if (isSelecting()) return;
+    if (document.activeElement?.closest("li.row")) queueMicrotask(returnToDetails);
+    const losesFocus = document.activeElement?.closest(".selection");
     if (losesFocus) document.querySelector<HTMLElement>("main .rows")?.focus({ preventScroll: true });
   });
   const disabled = (): boolean => !selected().some((e) => mayWrite(e.list));

@@ -22,6 +22,12 @@ export function followInDetails(e: Entry): void {
   focusedKey.set(rowKey(e)); // the row of a past date has another key than its to-do
 }
 
+/** returnToDetails aims the keys at the open to-do again, after the focus was left in a row that the user did not open. */
+export function returnToDetails(): void {
+  const isAstray = document.activeElement?.closest(".rows") && !document.activeElement.closest("li.row.open");
+  if (isAstray) document.querySelector<HTMLElement>("aside.details")?.focus({ preventScroll: true });
+}
+
 /** leaveRow takes the focus out of a row that the mouse ticks or drags, because typed words would act there. */
 export function leaveRow(row: HTMLElement): void {
   row.closest<HTMLElement>(".rows")?.focus({ preventScroll: true });
