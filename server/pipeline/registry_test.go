@@ -11,8 +11,6 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/prometheus/client_golang/prometheus"
-
 	"todod/fsm"
 	"todod/server/nodeerr"
 )
@@ -28,35 +26,37 @@ type testRegistry struct {
 }
 
 func newTestRegistry(expiry time.Duration) *testRegistry {
-	d := &testRegistry{panics: map[string]int{}}
+	r := &testRegistry{panics: map[string]int{}}
 	quiet := slog.New(slog.NewTextHandler(io.Discard, nil))
-	d.Registry = NewRegistry(d.take, expiry, quiet, testMetrics())
-	return d
+	r.Registry = NewRegistry(r.take, expiry, quiet, testMetrics())
+	return r
 }
 
-func (d *testRegistry) take(c *Request) {
-	if d.hold != nil {
-		<-d.hold
+// take stands for the proposer. It panics for a command as often as r.panics says.
+func (r *testRegistry) take(c *Request) {
+	if r.hold != nil {
+		<-r.hold
 	}
-	d.mu.Lock()
-	defer d.mu.Unlock()
-	if d.panics[c.Cmd.Key] > 0 {
-		d.panics[c.Cmd.Key]--
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if r.panics[c.Cmd.Key] > 0 {
+		r.panics[c.Cmd.Key]--
 		panic("forced by the test")
 	}
-	d.passed = append(d.passed, c.Cmd.Key)
+	r.passed = append(r.passed, c.Cmd.Key)
 }
 
-func (d *testRegistry) put(list, id string) error {
-	return d.Send(&Request{List: list, Cmd: fsm.Command{Key: id}, Done: func(_ fsm.Result, err error) {
-		d.mu.Lock()
-		defer d.mu.Unlock()
-		d.failed = append(d.failed, err)
+// put sends a command with an ID to the process of a list.
+func (r *testRegistry) put(list, id string) error {
+	return r.Send(&Request{List: list, Cmd: fsm.Command{Key: id}, Done: func(_ fsm.Result, err error) {
+		r.mu.Lock()
+		defer r.mu.Unlock()
+		r.failed = append(r.failed, err)
 	}})
 }
 
-func (d *testRegistry) lists() (names []string) {
-	for _, p := range d.Processes() {
+func (r *testRegistry) lists() (names []string) {
+	for _, p := range r.Processes() {
 		names = append(names, p.List)
 	}
 	return names
@@ -70,45 +70,54 @@ func kindOf(err error) nodeerr.Kind {
 	return 0
 }
 
-func withRegistry(t *testing.T, expiry time.Duration, f func(d *testRegistry)) {
+// withRegistry runs a test in virtual time with a registry whose processes end after being idle for expiry.
+func withRegistry(t *testing.T, expiry time.Duration, f func(r *testRegistry)) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
-		d := newTestRegistry(expiry)
-		f(d)
-		d.Close()
-		if n := len(d.Processes()); n != 0 {
+		r := newTestRegistry(expiry)
+		f(r)
+		r.Close()
+		if n := len(r.Processes()); n != 0 {
 			t.Errorf("%d processes after close", n)
 		}
 	})
 }
 
+// The process of a list, a goroutine that passes on its commands in order, starts with the first write. It ends after a
+// minute without a write, and the next write starts another.
 func TestProcessLifetime(t *testing.T) {
-	withRegistry(t, time.Minute, func(d *testRegistry) {
-		if d.Alive("bob") {
+	withRegistry(t, time.Minute, func(r *testRegistry) {
+		if r.Alive("bob") {
 			t.Error("a process before the first write")
 		}
+
 		for i := range 3 {
-			if err := d.put("bob", fmt.Sprint(i)); err != nil {
+			if err := r.put("bob", fmt.Sprint(i)); err != nil {
 				t.Fatal(err)
 			}
 		}
 		synctest.Wait()
-		if p := d.Processes(); len(p) != 1 || p[0].Handled != 3 || p[0].Waiting != 0 || !slices.Equal(d.passed, []string{"0", "1", "2"}) {
-			t.Fatalf("%+v, passed %v", p, d.passed)
+		p := r.Processes()
+		if len(p) != 1 || p[0].Handled != 3 || p[0].Waiting != 0 || !slices.Equal(r.passed, []string{"0", "1", "2"}) {
+			t.Fatalf("got the processes %+v and the commands %v, want one process that has passed on 0, 1 and 2", p, r.passed)
 		}
+
 		time.Sleep(50 * time.Second)
-		_ = d.put("bob", "4") // resets the idle timeout of one minute
+		_ = r.put("bob", "4") // resets the idle timeout of one minute
 		time.Sleep(59 * time.Second)
 		synctest.Wait()
-		if !d.Alive("bob") {
+		if !r.Alive("bob") {
 			t.Error("the process expired early")
 		}
+
 		time.Sleep(2 * time.Second)
 		synctest.Wait()
-		if d.Alive("bob") {
+		if r.Alive("bob") {
 			t.Error("the process did not expire")
 		}
-		if err := d.put("bob", "5"); err != nil || !d.Alive("bob") {
+
+		err := r.put("bob", "5")
+		if err != nil || !r.Alive("bob") {
 			t.Errorf("restarting the process: %v", err)
 		}
 	})
@@ -116,72 +125,83 @@ func TestProcessLifetime(t *testing.T) {
 
 // At the limit, the longest-idle process is evicted. If none is idle, the command is refused.
 func TestProcessCap(t *testing.T) {
-	withRegistry(t, time.Hour, func(d *testRegistry) {
-		d.maxProcesses = 3
-		for _, list := range []string{"a", "b", "c", "a"} {
-			_ = d.put(list, list)
+	withRegistry(t, time.Hour, func(r *testRegistry) {
+		r.maxProcesses = 3
+		for _, list := range []string{"a", "b", "c", "a"} { // b is idle longest
+			_ = r.put(list, list)
 			synctest.Wait()
 			time.Sleep(time.Second)
 		}
-		if err := d.put("d", "d"); err != nil || !slices.Equal(d.lists(), []string{"a", "c", "d"}) {
-			t.Errorf("a fourth list gave %v and the processes %v, want a, c and d", err, d.lists())
+		err := r.put("d", "d")
+		if err != nil || !slices.Equal(r.lists(), []string{"a", "c", "d"}) {
+			t.Errorf("a fourth list gave %v and the processes %v, want a, c and d", err, r.lists())
+		}
+
+		// Block each process in the middle of a command.
+		synctest.Wait()
+		r.hold = make(chan struct{})
+		for _, list := range r.lists() {
+			_ = r.put(list, "busy")
 		}
 		synctest.Wait()
-		d.hold = make(chan struct{})
-		for _, list := range d.lists() {
-			_ = d.put(list, "busy")
+		err = r.put("e", "e")
+		if kindOf(err) != nodeerr.Overloaded || nodeerr.As(err).Outcome != nodeerr.NotApplied {
+			t.Errorf("with all processes busy: got %v, want Overloaded and not applied", err)
 		}
-		synctest.Wait()
-		if err := d.put("e", "e"); kindOf(err) != nodeerr.Overloaded || nodeerr.As(err).Outcome != nodeerr.NotApplied {
-			t.Errorf("all are busy: %v", err)
-		}
-		close(d.hold)
+		close(r.hold)
 	})
 }
 
+// A list whose process is blocked queues MaxMailbox commands and refuses the next. Other lists still take commands.
 func TestMailboxFull(t *testing.T) {
-	withRegistry(t, time.Hour, func(d *testRegistry) {
-		d.hold = make(chan struct{})
-		_ = d.put("bob", "first") // is being passed on
+	withRegistry(t, time.Hour, func(r *testRegistry) {
+		r.hold = make(chan struct{}) // blocks the processes until it is closed
+		_ = r.put("bob", "first")    // is being passed on
 		synctest.Wait()
 		for i := range MaxMailbox {
-			if err := d.put("bob", fmt.Sprint(i)); err != nil {
+			if err := r.put("bob", fmt.Sprint(i)); err != nil {
 				t.Fatalf("request %d was refused, though the mailbox has room: %v", i, err)
 			}
 		}
-		if err := d.put("bob", "x"); kindOf(err) != nodeerr.MailboxFull {
+
+		if err := r.put("bob", "x"); kindOf(err) != nodeerr.MailboxFull {
 			t.Errorf("a full mailbox: %v", err)
 		}
-		if err := d.put("ann", "y"); err != nil {
+		if err := r.put("ann", "y"); err != nil {
 			t.Errorf("another list: %v", err)
 		}
-		close(d.hold)
+
+		close(r.hold)
 		synctest.Wait()
-		if len(d.passed) != MaxMailbox+2 {
-			t.Errorf("%d commands were passed on", len(d.passed))
+		if len(r.passed) != MaxMailbox+2 { // with "first" and "y"
+			t.Errorf("%d commands were passed on", len(r.passed))
 		}
 	})
 }
 
 // A panic kills only its process, and a new process continues in order. A command that kills two processes is refused.
 func TestProcessPanics(t *testing.T) {
-	for times, want := range map[int][]string{1: {"0", "1", "2", "3", "4"}, 2: {"0", "1", "3", "4"}} {
-		t.Run(fmt.Sprint(times), func(t *testing.T) {
-			withRegistry(t, time.Hour, func(d *testRegistry) {
-				d.panics["2"] = times
+	for panics, want := range map[int][]string{1: {"0", "1", "2", "3", "4"}, 2: {"0", "1", "3", "4"}} {
+		t.Run(fmt.Sprint(panics), func(t *testing.T) {
+			withRegistry(t, time.Hour, func(r *testRegistry) {
+				r.panics["2"] = panics // how often the command "2" panics
 				for i := range 5 {
-					_ = d.put("bob", fmt.Sprint(i))
+					_ = r.put("bob", fmt.Sprint(i))
 				}
-				_ = d.put("ann", "a")
+				_ = r.put("ann", "a") // another list, which must not be affected
 				synctest.Wait()
-				got := slices.DeleteFunc(slices.Clone(d.passed), func(id string) bool { return id == "a" })
-				if !slices.Equal(got, want) || len(d.passed) != len(want)+1 || len(d.failed) != times-1 {
-					t.Errorf("passed %v, failed %v", d.passed, d.failed)
+
+				got := slices.DeleteFunc(slices.Clone(r.passed), func(id string) bool { return id == "a" })
+				wantRefused := panics - 1
+				if !slices.Equal(got, want) || len(r.passed) != len(want)+1 || len(r.failed) != wantRefused {
+					t.Errorf("passed %v and refused %v, want %v and a, and %d refused", r.passed, r.failed, want, wantRefused)
 				}
-				if times == 2 && (kindOf(d.failed[0]) != nodeerr.Internal || nodeerr.As(d.failed[0]).Outcome != nodeerr.NotApplied) {
-					t.Errorf("refused with %v", d.failed[0])
+				for _, err := range r.failed {
+					if kindOf(err) != nodeerr.Internal || nodeerr.As(err).Outcome != nodeerr.NotApplied {
+						t.Errorf("refused with %v, want Internal and not applied", err)
+					}
 				}
-				if !d.Alive("bob") {
+				if !r.Alive("bob") {
 					t.Error("no process took over")
 				}
 			})
@@ -192,33 +212,33 @@ func TestProcessPanics(t *testing.T) {
 // Close refuses queued and later commands. No command is both passed on and refused.
 func TestRegistryClose(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		d := newTestRegistry(time.Hour)
-		d.hold = make(chan struct{})
-		_ = d.put("bob", "under way")
+		r := newTestRegistry(time.Hour)
+
+		// The process blocks in one command, and ten more are queued.
+		r.hold = make(chan struct{})
+		_ = r.put("bob", "under way")
 		synctest.Wait()
 		for i := range 10 {
-			_ = d.put("bob", fmt.Sprint(i))
+			_ = r.put("bob", fmt.Sprint(i))
 		}
+
+		// Close waits for that process, but refuses new commands at once.
 		closed := make(chan struct{})
-		go func() { d.Close(); close(closed) }()
+		go func() { r.Close(); close(closed) }()
 		synctest.Wait()
-		if err := d.put("ann", "late"); kindOf(err) != nodeerr.NoLeader {
+		if err := r.put("ann", "late"); kindOf(err) != nodeerr.NoLeader {
 			t.Errorf("after the end: %v", err)
 		}
-		close(d.hold)
+
+		close(r.hold)
 		<-closed
-		if len(d.passed)+len(d.failed) != 11 {
-			t.Errorf("passed %v, failed %v", d.passed, d.failed)
+		if len(r.passed)+len(r.failed) != 11 {
+			t.Errorf("passed %v and refused %v, want 11 commands in all", r.passed, r.failed)
 		}
-		for _, err := range d.failed {
+		for _, err := range r.failed {
 			if kindOf(err) != nodeerr.NoLeader || nodeerr.As(err).Outcome != nodeerr.NotApplied {
 				t.Errorf("refused with %v", err)
 			}
 		}
 	})
-}
-
-func testMetrics() Metrics {
-	return Metrics{Processes: prometheus.NewGauge(prometheus.GaugeOpts{}), Commands: prometheus.NewCounter(prometheus.CounterOpts{}),
-		Entries: prometheus.NewCounter(prometheus.CounterOpts{}), Commits: prometheus.NewHistogram(prometheus.HistogramOpts{})}
 }

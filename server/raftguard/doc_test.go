@@ -8,7 +8,8 @@ import (
 	"testing"
 )
 
-// Each workaround names a test that shows it.
+// Each source file of this package works around a fault of the Raft library. It must name an existing test that shows
+// it.
 func TestEachFileNamesItsTest(t *testing.T) {
 	var tests strings.Builder
 	for _, pattern := range []string{"*_test.go", "../*_test.go", "../internal/consensus/*_test.go"} {
@@ -24,13 +25,14 @@ func TestEachFileNamesItsTest(t *testing.T) {
 			tests.Write(b)
 		}
 	}
+
 	paths, err := filepath.Glob("*.go")
 	if err != nil {
 		t.Fatal(err)
 	}
 	for _, path := range paths {
 		if path == "doc.go" || path == "transport.go" || strings.HasSuffix(path, "_test.go") {
-			continue
+			continue // these files hold no workaround
 		}
 		b, err := os.ReadFile(path)
 		if err != nil {

@@ -13,28 +13,36 @@ import (
 func TestLogCache(t *testing.T) {
 	store := raft.NewInmemStore()
 	c := NewLogCache(store)
+
+	// Store more than the cache holds. Odd entries are large, and even entries have one byte.
 	const logs, size = 3 * cachedLogs, 64 << 10
 	data := make([]byte, size)
 	var entries []weak.Pointer[raft.Log]
 	for i := uint64(1); i <= logs; i += 2 {
-		a, b := &raft.Log{Index: i, Term: 1, Data: data}, &raft.Log{Index: i + 1, Term: 1, Data: data[:1]}
-		if err := c.StoreLogs([]*raft.Log{a, b}); err != nil {
+		large := &raft.Log{Index: i, Term: 1, Data: data}
+		small := &raft.Log{Index: i + 1, Term: 1, Data: data[:1]}
+		if err := c.StoreLogs([]*raft.Log{large, small}); err != nil {
 			t.Fatal(err)
 		}
-		entries = append(entries, weak.Make(a))
+		entries = append(entries, weak.Make(large))
 	}
-	store.DeleteRange(1, logs-10) // now only the cache can have these
-	cached, most := 0, 0
+
+	// Delete all but the last ten from the store. An earlier entry that is still found comes from the cache.
+	store.DeleteRange(1, logs-10)
+	found, foundBytes := 0, 0
 	for i := range uint64(logs - 10) {
 		var l raft.Log
 		if c.GetLog(i+1, &l) == nil {
-			cached++
-			most += len(l.Data)
+			found++
+			foundBytes += len(l.Data)
 		}
 	}
-	if cached == 0 || cached > cachedLogs || most > cachedBytes || most < cachedBytes-11*size {
-		t.Errorf("%d entries with %d bytes are cached", cached, most)
+	nearlyFull := foundBytes >= cachedBytes-11*size // allows for the last ten, and one that did not fit
+	if found == 0 || found > cachedLogs || foundBytes > cachedBytes || !nearlyFull {
+		t.Errorf("%d entries with %d bytes are cached", found, foundBytes)
 	}
+
+	// The cache finds the last entry, and no entry that is missing or was deleted through it.
 	var l raft.Log
 	if err := c.GetLog(logs, &l); err != nil || l.Index != logs || len(l.Data) != 1 {
 		t.Errorf("the last entry: %+v, %v", l, err)
@@ -48,6 +56,8 @@ func TestLogCache(t *testing.T) {
 	if err := c.GetLog(logs, &l); err == nil {
 		t.Error("a deleted entry is still there")
 	}
+
+	// The cache alone keeps none of the original entries alive.
 	store.DeleteRange(1, logs) // the store keeps pointers itself
 	runtime.GC()
 	for _, e := range entries {

@@ -23,7 +23,10 @@ func TestRepeatedRaftMessagesAreSuppressed(t *testing.T) {
 	log.Warn("failed to contact quorum of nodes, stepping down")
 	log.Error("failed to take snapshot")
 	log.Error("failed to take snapshot", "error", raft.ErrNothingNewToSnapshot)
-	if got := out.String(); strings.Count(got, "\n") != 3 || !strings.Contains(got, "starting election") || !strings.Contains(got, "quorum") || !strings.Contains(got, "level=ERROR msg=\"failed to take snapshot\"") {
+
+	got := out.String()
+	if strings.Count(got, "\n") != 3 || !strings.Contains(got, "starting election") || !strings.Contains(got, "quorum") ||
+		!strings.Contains(got, `level=ERROR msg="failed to take snapshot"`) {
 		t.Errorf("the log is %q, want one line each for the election, the quorum and the failed snapshot", got)
 	}
 }
@@ -38,6 +41,8 @@ func TestHandoverAndRestartLogNoWarning(t *testing.T) {
 	}
 }
 
+// The logger renames Raft's attributes to the keys of todod's own log, whether they come with the message or through
+// With.
 func TestLoggerUsesStandardKeys(t *testing.T) {
 	for want, args := range map[string][]any{
 		"peer=n2 err=EOF": {"peer", raft.Server{ID: "n2", Address: "b:1"}, "error", "EOF"},

@@ -8,15 +8,11 @@ import (
 	"todod/server/raftlog"
 )
 
-// fakeReplica holds all entries up to index.
-type fakeReplica struct{ index, term uint64 }
-
-func (r fakeReplica) LastEntry() (index, term uint64) { return r.index, r.term }
-func (r fakeReplica) Applied() (index, rev uint64)    { return r.index, r.index }
-
-// A leader's message is compared from where this node's log begins, and commits no more than it covers.
+// A leader's message may begin before this node's truncated log. fitEntries then makes it begin after the last applied
+// entry. It also lowers the commit index to the last entry that the message covers.
 func TestFitEntries(t *testing.T) {
-	const first, at, term = 5, 6, 1
+	const first, applied, term = 5, 6, 1 // the log has the entries 5 and 6 of term 1, and both are applied
+	const sentTerm = 7                   // the PrevLogTerm of each message
 	log, err := raftlog.Open(t.TempDir(), raftlog.Options{NoSync: true})
 	if err != nil {
 		t.Fatal(err)
@@ -25,12 +21,13 @@ func TestFitEntries(t *testing.T) {
 	if err := log.Claim("F", "G", true); err != nil {
 		t.Fatal(err)
 	}
-	for i := uint64(first); i <= at; i++ {
+	for i := uint64(first); i <= applied; i++ {
 		if err := log.StoreLog(&raft.Log{Index: i, Term: term}); err != nil {
 			t.Fatal(err)
 		}
 	}
-	trans := &Transport{cfg: Config{Log: log, Replica: fakeReplica{at, term}}}
+	trans := &Transport{cfg: Config{Log: log, Replica: fakeReplica{applied, term}}}
+
 	entries := func(from, to uint64) (all []*raft.Log) {
 		for i := from; i <= to; i++ {
 			all = append(all, &raft.Log{Index: i})
@@ -39,23 +36,30 @@ func TestFitEntries(t *testing.T) {
 	}
 	for _, c := range []struct {
 		name                string
-		prev, to, committed uint64
+		prev, to, committed uint64 // the message's previous index, last index and commit index
 		wantPrev, wantTerm  uint64
 		wantFirst           uint64 // of the entries left; 0 for none
 		wantCommitted       uint64
 	}{
-		{"a heartbeat", 0, 0, 0, 0, 7, 0, 0},
-		{"entries that follow", at, at + 3, at + 9, at, 7, at + 1, at + 3},
-		{"entries from the start of the log", first - 1, at + 1, at, first - 1, 7, first, at},
-		{"some were truncated", first - 2, at + 2, at + 9, at, term, at + 1, at + 2},
-		{"all were truncated", 0, first - 1, at + 9, at, term, 0, at},
+		{name: "a heartbeat", wantTerm: sentTerm},
+		{name: "entries that follow", prev: applied, to: applied + 3, committed: applied + 9,
+			wantPrev: applied, wantTerm: sentTerm, wantFirst: applied + 1, wantCommitted: applied + 3},
+		{name: "entries from the start of the log", prev: first - 1, to: applied + 1, committed: applied,
+			wantPrev: first - 1, wantTerm: sentTerm, wantFirst: first, wantCommitted: applied},
+		{name: "some were truncated", prev: first - 2, to: applied + 2, committed: applied + 9,
+			wantPrev: applied, wantTerm: term, wantFirst: applied + 1, wantCommitted: applied + 2},
+		{name: "all were truncated", prev: 0, to: first - 1, committed: applied + 9,
+			wantPrev: applied, wantTerm: term, wantCommitted: applied},
 	} {
-		got := trans.fitEntries(&raft.AppendEntriesRequest{PrevLogEntry: c.prev, PrevLogTerm: 7, Entries: entries(c.prev+1, c.to), LeaderCommitIndex: c.committed})
-		var left uint64
+		got := trans.fitEntries(&raft.AppendEntriesRequest{
+			PrevLogEntry: c.prev, PrevLogTerm: sentTerm, Entries: entries(c.prev+1, c.to), LeaderCommitIndex: c.committed,
+		})
+		var gotFirst uint64
 		if len(got.Entries) > 0 {
-			left = got.Entries[0].Index
+			gotFirst = got.Entries[0].Index
 		}
-		if got.PrevLogEntry != c.wantPrev || got.PrevLogTerm != c.wantTerm || left != c.wantFirst || got.LeaderCommitIndex != c.wantCommitted {
+		if got.PrevLogEntry != c.wantPrev || got.PrevLogTerm != c.wantTerm ||
+			gotFirst != c.wantFirst || got.LeaderCommitIndex != c.wantCommitted {
 			t.Errorf("%s: the fitted request is %+v, want previous entry %d of term %d, first entry %d and commit index %d",
 				c.name, got, c.wantPrev, c.wantTerm, c.wantFirst, c.wantCommitted)
 		}

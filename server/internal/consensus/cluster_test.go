@@ -50,7 +50,8 @@ func (d *fakeDisk) Room() (free, size int64, err error) { return d.Load(), 2 * p
 func (d *fakeDisk) Probe() error                        { return nil }
 func (d *fakeDisk) Close() error                        { return nil }
 
-// withCluster runs a test with a cluster of voters, and then compares the answers to its writes with the replicas.
+// withCluster runs a test in virtual time with the voters n1 to nSIZE, of which n1 leads. Afterwards it heals the
+// network, and compares the answers to the test's writes with the replicas.
 func withCluster(t *testing.T, size int, test func(*testing.T, *sim)) {
 	synctest.Test(t, func(t *testing.T) {
 		s := &sim{t: t, net: newPipes(), groups: map[string]*Group{}, outcome: map[string]nodeerr.Outcome{}}
@@ -60,28 +61,34 @@ func withCluster(t *testing.T, size int, test func(*testing.T, *sim)) {
 		for i := range size {
 			s.ids = append(s.ids, fmt.Sprint("n", i+1))
 		}
+
+		// n1 creates the cluster, and adds each node to it.
 		for _, id := range s.ids {
 			s.groups[id] = s.start(id)
-			req := joining.Request{ID: id, HTTP: id + ":80", Raft: id + ":70", Folder: s.node(id).cfg.Folder.State.Folder, Reads: fsm.MaxVersion}
+			folder := s.node(id).cfg.Folder.State.Folder
+			req := joining.Request{ID: id, HTTP: id + ":80", Raft: id + ":70", Folder: folder, Reads: fsm.MaxVersion}
 			if err := s.node("n1").AddMember(t.Context(), req); err != nil {
 				t.Fatal(err)
 			}
 		}
 		s.await("all to vote", func() bool { return len(s.node("n1").VoterIDs()) == size })
 		time.Sleep(2 * PingEvery) // until all nodes have pinged each other
+
 		test(t, s)
 		s.net.heal()
 		s.check()
 	})
 }
 
-// start starts a group with an application that does nothing. n1 creates the cluster.
+// start starts the Raft engine of a node, with an application that does nothing. n1 creates the cluster.
 func (s *sim) start(id string) *Group {
 	t, log := s.t, slog.New(slog.DiscardHandler)
 	folder, err := datadir.Open(t.TempDir(), id)
 	if err != nil {
 		t.Fatal(err)
 	}
+
+	// The port admits every peer, and passes its calls to the engine once that runs.
 	var running atomic.Pointer[Group]
 	port := peer.NewPort(peer.Config{
 		Listener: s.net.listen(id + ":70"), Dial: s.net.dialFrom(id + ":70"), Log: log, Key: folder.Key,
@@ -93,9 +100,9 @@ func (s *sim) start(id string) *Group {
 		Lost:  func(peer.Identity) {}, Refused: func(*peer.Refused) {},
 		Handle: func(from peer.Identity, kind uint8, body []byte, reply func([]byte)) {
 			if kind == calls.ReadIndex {
-				s.readIndexCalls.Add(1)
+				s.readIndexCalls.Add(1) // tests check how often followers ask for the commit index
 				if s.ignoreNames.Load() {
-					body = nil
+					body = nil // without the entry to wait for, the leader answers at once
 				}
 			}
 			if g := running.Load(); g != nil {
@@ -105,6 +112,8 @@ func (s *sim) start(id string) *Group {
 			}
 		},
 	})
+
+	// A callback that reports a fault fails the test. The others do nothing.
 	g, err := Open(Config{
 		ID: id, Cluster: "G", MaxVersion: fsm.MaxVersion, Folder: folder, Port: port, Log: log, Now: time.Now,
 		Metrics:        NewMetrics(prometheus.NewRegistry(), running.Load),
@@ -128,6 +137,7 @@ func (s *sim) start(id string) *Group {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	t.Cleanup(func() {
 		if err := errors.Join(g.Close(), port.Close(), folder.Close()); err != nil {
 			t.Errorf("close %s: %v", id, err)
@@ -151,6 +161,7 @@ func (s *sim) fillDisks(free int64) {
 	time.Sleep(time.Second)
 }
 
+// await waits until a condition holds, and fails the test after a minute.
 func (s *sim) await(what string, holds func() bool) {
 	s.t.Helper()
 	for began := time.Now(); !holds(); time.Sleep(time.Millisecond) {
@@ -175,11 +186,13 @@ func (s *sim) leader() (leader *Group) {
 	return leader
 }
 
+// followers waits for a leader, and returns the IDs of the other nodes.
 func (s *sim) followers() []string {
 	leader := s.leader().id
 	return slices.DeleteFunc(slices.Clone(s.ids), func(id string) bool { return id == leader })
 }
 
+// addCommand returns the command that adds a to-do to a list.
 func addCommand(list, title string) todo.Command {
 	return todo.Command{Ops: []todo.Op{{Kind: todo.Add, List: list, Fields: todo.Fields{Title: title}}}}
 }
@@ -197,6 +210,7 @@ func (s *sim) add(ctx context.Context, id string) error {
 	return err
 }
 
+// mustAdd adds a number of to-dos at a node, and fails the test at the first error.
 func (s *sim) mustAdd(id string, times int) {
 	s.t.Helper()
 	for range times {
@@ -210,8 +224,10 @@ func (s *sim) mustAdd(id string, times int) {
 func (s *sim) check() {
 	s.t.Helper()
 	s.await("equal replicas", func() bool {
-		return !slices.ContainsFunc(s.ids, func(id string) bool { return s.node(id).replica.Hash() != s.node("n1").replica.Hash() })
+		differs := func(id string) bool { return s.node(id).replica.Hash() != s.node("n1").replica.Hash() }
+		return !slices.ContainsFunc(s.ids, differs)
 	})
+
 	count := map[string]int{}
 	if err := s.node("n1").replica.Read(func(v *fsm.View) {
 		for _, e := range first(v.Entries("bob", fsm.Query{Limit: 1 << 20})) {
@@ -220,11 +236,29 @@ func (s *sim) check() {
 	}); err != nil {
 		s.t.Fatal(err)
 	}
+
 	for title, outcome := range s.outcome {
-		if n := count[title]; n > 1 || outcome == nodeerr.Applied && n == 0 || outcome == nodeerr.NotApplied && n > 0 {
+		n := count[title]
+		lost := outcome == nodeerr.Applied && n == 0
+		storedThoughRefused := outcome == nodeerr.NotApplied && n > 0
+		if n > 1 || lost || storedThoughRefused {
 			s.t.Errorf("%s is stored %d times, and its outcome was %s", title, n, outcome)
 		}
 	}
 }
 
+// first drops the second result of a call.
 func first[A, B any](a A, _ B) A { return a }
+
+// questionsAfter counts the ReadIndex calls during an action and in the two seconds after it.
+func (s *sim) questionsAfter(action func()) int64 {
+	before := s.readIndexCalls.Load()
+	action()
+	time.Sleep(2 * time.Second)
+	return s.readIndexCalls.Load() - before
+}
+
+// fsmCommand wraps a command for the log, with an arbitrary client session and number.
+func fsmCommand(cmd *todo.Command) fsm.Command {
+	return fsm.Command{Type: fsm.TypeTodo, Version: 1, Session: 3, Number: 9, Low: 8, Payload: fsm.EncodeTodo(cmd)}
+}

@@ -36,6 +36,8 @@ func (s *sim) wantPromptCommits(follower string, within time.Duration) {
 	}
 }
 
+// A follower asks the leader whether a new entry is committed, and the leader holds its answer until it is. So the
+// follower learns of a commit after only the delay of the messages.
 func TestHeldQuestionIsAnsweredAtTheCommit(t *testing.T) {
 	const slack = pausePerCommand / 2 // for minCatchUpPause, and too short for a poll
 	cases := []struct {
@@ -43,10 +45,10 @@ func TestHeldQuestionIsAnsweredAtTheCommit(t *testing.T) {
 		delay    time.Duration
 		messages time.Duration // in a row, from the commit on
 	}{
-		{3, 0, 1},
-		{3, 15 * time.Millisecond, 1},
-		{5, 0, 3}, // a majority confirms the leader before it answers
-		{5, 15 * time.Millisecond, 3},
+		{voters: 3, delay: 0, messages: 1},
+		{voters: 3, delay: 15 * time.Millisecond, messages: 1},
+		{voters: 5, delay: 0, messages: 3}, // a majority confirms the leader before it answers
+		{voters: 5, delay: 15 * time.Millisecond, messages: 3},
 	}
 
 	for _, c := range cases {
@@ -100,6 +102,8 @@ func TestLeaderHoldsQuestionForLimitedTime(t *testing.T) {
 	})
 }
 
+// The leader holds n2's question about an entry that never commits, and then hands over to n3. It must not answer with
+// a commit index any more, and n2 learns of later commits from n3 without delay.
 func TestLeaderStepsDownWhileItHoldsQuestion(t *testing.T) {
 	withCluster(t, 3, func(t *testing.T, s *sim) {
 		replies := s.askAbout(farIndex)
@@ -117,9 +121,12 @@ func TestLeaderStepsDownWhileItHoldsQuestion(t *testing.T) {
 	})
 }
 
+// While the leader holds n2's question about an entry that never commits, a linearizable read at any node does not
+// wait.
 func TestHeldQuestionDelaysNoRead(t *testing.T) {
 	for _, voters := range []int{3, 5} {
 		withCluster(t, voters, func(t *testing.T, s *sim) {
+			// n2 believes that it has stored such an entry, so it asks for the commit index.
 			defer s.node("n2").WatchCommits()()
 			before := s.readIndexCalls.Load()
 			s.node("n2").commitPoll.noteWrite(farIndex, 1)

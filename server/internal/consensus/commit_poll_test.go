@@ -7,18 +7,12 @@ import (
 	"todod/fsm"
 )
 
-// questionsAfter counts the ReadIndex calls during an action and in the two seconds after it.
-func (s *sim) questionsAfter(action func()) int64 {
-	before := s.readIndexCalls.Load()
-	action()
-	time.Sleep(2 * time.Second)
-	return s.readIndexCalls.Load() - before
-}
-
+// A follower asks the leader for the commit index (a question) only while it has a watcher and an uncommitted write. n1
+// leads, and n2 follows.
 func TestFollowerAsksOnlyForWatchedWrites(t *testing.T) {
 	withCluster(t, 3, func(t *testing.T, s *sim) {
 		write := func() { s.mustAdd("n1", 1) }
-		mark := func() {
+		mark := func() { // an entry at which the nodes compare hashes; it is no write
 			if _, err := s.node("n1").Leadership().propose(t.Context(), fsm.TypeMark, nil); err != nil {
 				t.Fatal(err)
 			}
@@ -38,11 +32,13 @@ func TestFollowerAsksOnlyForWatchedWrites(t *testing.T) {
 		}
 
 		atMost("a write without watchers", write, 0)
+
 		stopFirst := s.node("n2").WatchCommits()
 		stopSecond := s.node("n2").WatchCommits()
 		atMost("an idle cluster's mark", mark, 0)
 		atMost("a write with two watchers", watchedWrite, 1)
 		atMost("twenty writes in a row", func() { s.mustAdd("n1", 20) }, 2) // about the first and the last
+
 		stopFirst()
 		atMost("a write with one watcher", watchedWrite, 1)
 		stopSecond()
@@ -50,19 +46,22 @@ func TestFollowerAsksOnlyForWatchedWrites(t *testing.T) {
 	})
 }
 
-// The leader answers, but never commits the entry.
+// The leader answers a follower's polls for the commit index, but never commits the entry. The follower polls less and
+// less often, and gives up when the entry is 500 ms old.
 func TestFollowerStopsAsking(t *testing.T) {
 	withCluster(t, 3, func(t *testing.T, s *sim) {
 		g := s.node("n2")
-		g.commitPoll.newest.Store(&storedWrite{index: 1 << 40, at: time.Now(), minPause: time.Millisecond})
+		g.commitPoll.newest.Store(&storedWrite{index: farIndex, at: time.Now(), minPause: time.Millisecond})
 
 		var stop func()
 		watch := func() { stop = g.WatchCommits() }
-		// Four pauses of 1 ms, and then 21 that each add a quarter to the age, fit into 500 ms.
+		// A pause is a quarter of the entry's age, and at least 1 ms. Four of 1 ms and 21 longer ones fit into 500 ms.
 		if got := s.questionsAfter(watch); got != 25 {
 			t.Errorf("%d questions, want 25", got)
 		}
 		stop()
+
+		// A new watcher does not restart the polls for that entry.
 		if got := s.questionsAfter(watch); got != 0 {
 			t.Errorf("a new watcher caused %d more questions", got)
 		}
@@ -70,6 +69,8 @@ func TestFollowerStopsAsking(t *testing.T) {
 	})
 }
 
+// The leader n1 and the watched follower n2 lose the other three voters. n2 polls for the commit index a limited number
+// of times, and not at all once n1 has stepped down.
 func TestMinorityWithWatchersIsQuiet(t *testing.T) {
 	withCluster(t, 5, func(t *testing.T, s *sim) {
 		defer s.node("n2").WatchCommits()()
@@ -79,7 +80,7 @@ func TestMinorityWithWatchersIsQuiet(t *testing.T) {
 
 		write := func() { _ = s.add(t.Context(), "n1") } // the cluster's check compares its outcome
 		if got := s.questionsAfter(write); got < 1 || got > 25 {
-			t.Errorf("%d questions about the last entry, want 1 to 25", got)
+			t.Errorf("%d questions about the last entry, want 1 to 25", got) // 25 polls fit before a follower gives up
 		}
 		if got := s.questionsAfter(write); got != 0 {
 			t.Errorf("%d questions without a leader", got)

@@ -7,6 +7,8 @@ import (
 	"time"
 )
 
+// The election timeout follows the speed of the disks. A running timer is restarted only when the timeout has fallen
+// far below its peak, and has stayed there for twice its new value.
 func TestOnlyALastingFallRestartsTheTimer(t *testing.T) {
 	const fast, slow = 500 * time.Millisecond, 10 * time.Second
 	for _, c := range []struct {
@@ -23,7 +25,8 @@ func TestOnlyALastingFallRestartsTheTimer(t *testing.T) {
 			var peak timeoutPeak
 			var got []int
 			for i, timeout := range c.timeouts {
-				if peak.record(timeout) {
+				restarts := peak.record(timeout)
+				if restarts {
 					got = append(got, i)
 				}
 				time.Sleep(400 * time.Millisecond)

@@ -10,41 +10,45 @@ import (
 	"todod/server/internal/calls"
 )
 
-// The conditions are checked again just before an election starts.
+// A follower that sees the leader's process exit starts an election early. Just before, it checks again that it still
+// follows that leader in the same term.
 func TestFailoverGuards(t *testing.T) {
 	withCluster(t, 3, func(t *testing.T, s *sim) {
-		leader, ids := s.leader().id, s.followers()
-		h := s.node(ids[0]).peers
-		term := h.g.raft.CurrentTerm()
+		leader, followers := s.leader().id, s.followers()
+		health := s.node(followers[0]).peers
+		term := health.g.raft.CurrentTerm()
 		cases := []struct {
 			name   string
-			h      *peerHealth
-			leader string
+			health *peerHealth
+			leader string // the node that has exited
 			term   uint64
 			want   bool
 		}{
-			{"follower of the dead leader", h, leader, term, true},
-			{"another leads", h, ids[1], term, false},
-			{"the term moved on", h, leader, term - 1, false},
+			{"follower of the dead leader", health, leader, term, true},
+			{"another leads", health, followers[1], term, false},
+			{"the term moved on", health, leader, term - 1, false},
 			{"this node leads", s.node(leader).peers, leader, term, false},
 		}
 		for _, c := range cases {
-			if got := c.h.mayReplaceLeader(c.leader, c.term); got != c.want {
+			if got := c.health.mayReplaceLeader(c.leader, c.term); got != c.want {
 				t.Errorf("%s: mayReplaceLeader = %v, want %v", c.name, got, c.want)
 			}
 		}
-		// There is one attempt for each process of a peer.
-		h.mu.Lock()
-		p := h.nodes[leader]
-		p.exitedBoot, p.replacedBoot = p.bootID, p.bootID
-		h.mu.Unlock()
-		other := s.node(ids[1]).peers // it would agree
+
+		// There is one attempt for each process of a peer, which its boot ID names. Mark that attempt as made, and
+		// report the exit again.
+		health.mu.Lock()
+		leaderState := health.nodes[leader]
+		leaderState.exitedBoot, leaderState.replacedBoot = leaderState.bootID, leaderState.bootID
+		health.mu.Unlock()
+		other := s.node(followers[1]).peers // this voter has seen the exit too, so it would agree
 		other.mu.Lock()
 		other.nodes[leader].exitedBoot = other.nodes[leader].bootID
 		other.mu.Unlock()
-		h.onPeerExit(p)
+
+		health.onPeerExit(leaderState)
 		time.Sleep(time.Second)
-		if h.g.raft.CurrentTerm() != term {
+		if health.g.raft.CurrentTerm() != term {
 			t.Error("a second election started for the same boot ID")
 		}
 	})
@@ -59,6 +63,7 @@ func TestNonvoterDoesNotReplaceLeader(t *testing.T) {
 			t.Fatal(err)
 		}
 		defer release()
+
 		if err := leader.raft.DemoteVoter(raft.ServerID(g.id), 0, 0).Error(); err != nil {
 			t.Fatal(err)
 		}
@@ -69,6 +74,8 @@ func TestNonvoterDoesNotReplaceLeader(t *testing.T) {
 	})
 }
 
+// A candidate asks a voter whether the leader is silent. The voter agrees only after its own probe of the leader got no
+// answer, only for the current term, and only for a short time.
 func TestSuspicionHoldsForOneTerm(t *testing.T) {
 	withCluster(t, 3, func(t *testing.T, s *sim) {
 		leader, g := s.leader().id, s.node(s.followers()[0])
@@ -76,14 +83,19 @@ func TestSuspicionHoldsForOneTerm(t *testing.T) {
 		agrees := func(term uint64) bool {
 			return g.peers.handleSilenceQuery(calls.JSON(silenceQuery{leader, term})).Exited
 		}
+
+		// The first question starts the probe, which cannot reach the leader.
 		s.isolate(g.id)
 		if agrees(term) {
 			t.Error("the voter agreed before its own probe")
 		}
+
 		time.Sleep(minProbeWait + silenceTick)
-		if before, same, after := agrees(term-1), agrees(term), agrees(term+1); before || !same || after {
+		before, same, after := agrees(term-1), agrees(term), agrees(term+1)
+		if before || !same || after {
 			t.Errorf("agreed for the term before: %v, this term: %v, the next: %v", before, same, after)
 		}
+
 		time.Sleep(2 * pollTimeout)
 		if agrees(term) {
 			t.Error("the suspicion did not expire")

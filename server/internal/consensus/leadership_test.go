@@ -10,16 +10,21 @@ import (
 func TestEndedLeadershipIsUnpublished(t *testing.T) {
 	withCluster(t, 1, func(t *testing.T, s *sim) {
 		g := s.node("n1")
-		led := g.leadership.Load()
-		defer g.leadership.Store(led)
+		original := g.leadership.Load()
+		defer g.leadership.Store(original)
+
+		// Start a second leadership and take it back, as if it had not yet published itself.
 		lost := g.startLeadership()
 		s.await("usable", func() bool { return g.leadership.Load() == lost })
 		g.leadership.Store(nil)
-		lost.done.Go(func() { // imitates a run that checked its context just before the cancellation
+
+		// Its goroutine has checked the context just before the cancellation, and publishes the leadership after it.
+		lost.done.Go(func() {
 			<-lost.ctx.Done()
 			time.Sleep(time.Millisecond)
 			g.leadership.Store(lost)
 		})
+
 		g.endLeadership(lost)
 		if g.leadership.Load() == lost {
 			t.Error("the ended leadership is still published")

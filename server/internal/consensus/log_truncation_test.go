@@ -7,43 +7,51 @@ import (
 	"todod/server/raftguard"
 )
 
-// The log is truncated anyway if it has grown too much, if the disk is full, or if the node has had enough time.
+// A leader delays log truncation while a follower gets a snapshot and catches up. It truncates anyway if the log has
+// grown too much, if the disk is full, or if the follower has had enough time.
 func TestLogHoldIsBounded(t *testing.T) {
 	withCluster(t, 3, func(t *testing.T, s *sim) {
 		g := s.leader()
-		_, rc, err := g.logHold.Snapshots(g.replica.Snapshots()).Open("replica")
+		_, snapshot, err := g.logHold.Snapshots(g.replica.Snapshots()).Open("replica") // as Raft does to send a snapshot
 		if err != nil {
 			t.Fatal(err)
 		}
-		keeps := func(want bool, why string) {
+		const held, released = true, false
+		wantLog := func(want bool, why string) {
 			t.Helper()
 			if got := g.holdsLog(); got != want {
-				t.Errorf("%s: kept %v", why, got)
+				t.Errorf("%s: holdsLog = %v, want %v", why, got, want)
 			}
 		}
-		keeps(true, "a snapshot is being sent")
-		g.logs.Snapshotted(-maxHeldLog)
-		keeps(false, "the log reached maxHeldLog")
+		wantLog(held, "a snapshot is being sent")
+
+		// A lack of room ends the hold.
+		g.logs.Snapshotted(-maxHeldLog) // a negative size makes the log count as larger
+		wantLog(released, "the log reached maxHeldLog")
 		g.logs.Snapshotted(maxHeldLog)
 		s.fillDisks(0)
-		keeps(false, "the disk is full")
+		wantLog(released, "the disk is full")
 		s.fillDisks(plenty)
-		keeps(true, "there is room again")
+		wantLog(held, "there is room again")
+
+		// After the transfer, the hold lasts for HoldFor, or until the follower has caught up.
 		g.logHold.Installed("n9") // a node that never reports progress
-		if err := rc.Close(); err != nil {
+		if err := snapshot.Close(); err != nil {
 			t.Error(err)
 		}
 		time.Sleep(raftguard.HoldFor - time.Second)
-		keeps(true, "the follower is still behind")
+		wantLog(held, "the follower is still behind")
 		time.Sleep(time.Second)
-		keeps(false, "the hold expired")
+		wantLog(released, "the hold expired")
 		g.logHold.Installed("n9")
-		keeps(true, "the follower installed another snapshot")
+		wantLog(held, "the follower installed another snapshot")
 		g.logHold.CaughtUp("n9")
-		keeps(false, "the follower caught up")
+		wantLog(released, "the follower caught up")
+
+		// A snapshot that fails to open holds nothing.
 		if _, _, err := g.logHold.Snapshots(g.replica.Snapshots()).Open("received"); err == nil {
 			t.Error("opened a snapshot that does not exist")
 		}
-		keeps(false, "nothing was opened")
+		wantLog(released, "nothing was opened")
 	})
 }

@@ -7,18 +7,22 @@ import (
 	"todod/server/peer"
 )
 
-// A node answers pings before its log is open, and does not name the end of its log until then.
+// A node that restarts on an old copy of its data folder is refused, because its log ends before an entry that it had
+// applied. That also holds if the new process has reported its lower applied index in a ping before its log was open.
 func TestOldCopyThatAnsweredEarlyIsRefused(t *testing.T) {
+	const inbound = true
 	g := &Group{peers: &peerHealth{progress: map[string]Progress{}}}
-	g.peers.recordProgress("key", "first", 39)
+	g.peers.recordProgress("key", "first", 39) // the folder, the process and its applied index
 	g.peers.recordProgress("key", "second", 33)
-	if r := g.AdmitProcess(peer.Identity{Node: "n2", Folder: "key", Boot: "second", Last: 33}, true); r == nil || r.Reason != peer.Older {
+	oldCopy := peer.Identity{Node: "n2", Folder: "key", Boot: "second", Last: 33}
+	if r := g.AdmitProcess(oldCopy, inbound); r == nil || r.Reason != peer.Older {
 		t.Errorf("a log that ends at 33 after 39 was applied: got %v, want a refusal", r)
 	}
+
 	// An intact folder has a replica that lags, and later passes the end that its log had at the start.
 	for _, applied := range []uint64{30, 50} {
 		g.peers.recordProgress("key", "third", applied)
-		if r := g.AdmitProcess(peer.Identity{Node: "n2", Folder: "key", Boot: "third", Last: 39}, true); r != nil {
+		if r := g.AdmitProcess(peer.Identity{Node: "n2", Folder: "key", Boot: "third", Last: 39}, inbound); r != nil {
 			t.Errorf("an intact folder at %d: %v", applied, r)
 		}
 	}
@@ -26,10 +30,11 @@ func TestOldCopyThatAnsweredEarlyIsRefused(t *testing.T) {
 
 // A node that is behind may still hear the old member. A refusal as its copy would stop the healthy replacement.
 func TestReplacementIsNoCopy(t *testing.T) {
+	const inbound = true
 	old := &peerState{folder: "old key", bootID: "first", lastHeard: time.Now()}
 	g := &Group{peers: &peerHealth{progress: map[string]Progress{}, nodes: map[string]*peerState{"n2": old}}}
 	g.peers.recordProgress("old key", "first", 900)
-	if r := g.AdmitProcess(peer.Identity{Node: "n2", Folder: "new key", Boot: "second", Last: 64}, true); r != nil {
+	if r := g.AdmitProcess(peer.Identity{Node: "n2", Folder: "new key", Boot: "second", Last: 64}, inbound); r != nil {
 		t.Errorf("a replacement with a new folder was refused: %v", r)
 	}
 }

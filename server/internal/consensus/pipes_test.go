@@ -57,6 +57,8 @@ func (p *pipes) listen(addr string) net.Listener {
 	return p.listeners[addr]
 }
 
+// dialFrom returns the dial function of the node at an address. Each connection is two pipes with a relay between them,
+// which delays or holds the data.
 func (p *pipes) dialFrom(from string) func(context.Context, string) (net.Conn, error) {
 	return func(_ context.Context, to string) (net.Conn, error) {
 		p.mu.Lock()
@@ -65,15 +67,16 @@ func (p *pipes) dialFrom(from string) func(context.Context, string) (net.Conn, e
 		if l == nil {
 			return nil, syscall.EHOSTUNREACH
 		}
-		client, a := net.Pipe()
-		b, server := net.Pipe()
+
+		client, clientSide := net.Pipe()
+		serverSide, server := net.Pipe()
 		select {
 		case l.conns <- server:
 		case <-l.closed:
 			return nil, syscall.ECONNREFUSED
 		}
-		go p.relay(a, b, from, to)
-		go p.relay(b, a, from, to)
+		go p.relay(clientSide, serverSide, from, to)
+		go p.relay(serverSide, clientSide, from, to)
 		return client, nil
 	}
 }
@@ -84,14 +87,18 @@ func (p *pipes) relay(in, out net.Conn, addr1, addr2 string) {
 	queue := make(chan packet, 4096)
 	go func() {
 		defer close(queue)
-		for b := make([]byte, 32<<10); ; {
+		b := make([]byte, 32<<10)
+		for {
 			n, err := in.Read(b)
 			if err != nil {
 				return
 			}
-			queue <- packet{slices.Clone(b[:n]), time.Now().Add(time.Duration(p.delay.Load()))}
+			arrives := time.Now().Add(time.Duration(p.delay.Load()))
+			queue <- packet{slices.Clone(b[:n]), arrives}
 		}
 	}()
+
+	// Deliver each packet after its delay, and only while neither end is cut off.
 	for next := range queue {
 		next.waitForArrival()
 		p.mu.Lock()
