@@ -20,7 +20,8 @@ func writeReplica(t *testing.T, dir, cluster string, index uint64) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	r.Apply(&raft.Log{Index: index, Term: 1, Type: raft.LogCommand, Data: fsm.EncodeLogEntry(fsm.EntryHeader{Time: 1, Term: 1}, nil)})
+	emptyEntry := fsm.EncodeLogEntry(fsm.EntryHeader{Time: 1, Term: 1}, nil)
+	r.Apply(&raft.Log{Index: index, Term: 1, Type: raft.LogCommand, Data: emptyEntry})
 	if err := r.Close(); err != nil {
 		t.Fatal(err)
 	}
@@ -40,32 +41,38 @@ func zeroFrom(t *testing.T, path string, offset int) []byte {
 	return b
 }
 
-// An entry is durable before it is applied, so a crash cannot tear one that the replica has.
+// The last entry of a crashed log, entry 5, is partly zeros. That is a harmless torn write, unless the replica has
+// applied the entry: an entry is durable before it is applied, so then the log is damaged.
 func TestTornEntryThatWasAppliedIsDamage(t *testing.T) {
-	const inEntry5 = 36 << 10
+	const inEntry5 = 36 << 10 // an offset in the newest segment
 	for _, c := range []struct {
 		name    string
-		zeros   int
 		cluster string // of the replica
-		applied uint64
-		lost    uint64 // 0 if the log is not damaged
+		applied uint64 // the replica's last entry
+		lost    uint64 // the first entry that Salvage reports as lost; 0 if the log is not damaged
 	}{
-		{"not applied", inEntry5, "G", 4, 0},
-		{"applied", inEntry5, "G", 5, 6},
-		{"later ones applied too", inEntry5, "G", 9, 10},
-		{"the replica of another cluster", inEntry5, "other", 9, 0},
+		{"not applied", testCluster, 4, 0},
+		{"applied", testCluster, 5, 6},
+		{"later ones applied too", testCluster, 9, 10},
+		{"the replica of another cluster", "other", 9, 0},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			dir, newest := crashedLog(t)
 			writeReplica(t, dir, c.cluster, c.applied)
-			before := zeroFrom(t, newest, c.zeros)
+			before := zeroFrom(t, newest, inEntry5)
 			damaged := c.lost != 0
 
-			if c.cluster == "G" {
-				r, err := Salvage(dir, "F", "G", c.applied, 1)
+			if c.cluster == testCluster { // Salvage takes the applied index on trust
+				r, err := Salvage(dir, testFolder, testCluster, c.applied, 1)
 				if err != nil || r.Lost != c.lost || r.LostTo != 0 || (r.Damage != nil) != damaged {
 					t.Errorf("Salvage: lost %d to %d, damage %v, %v", r.Lost, r.LostTo, r.Damage, err)
 				}
+			}
+
+			// Each way of opening gives the same verdict, also at a second start.
+			var wantErr error
+			if damaged {
+				wantErr = fsm.ErrDamaged
 			}
 			start := func(dir string) (*Log, error) { return Open(dir, Options{NoSync: true}) }
 			for i, open := range []func(string) (*Log, error){OpenReadOnly, start, start} {
@@ -73,8 +80,8 @@ func TestTornEntryThatWasAppliedIsDamage(t *testing.T) {
 				if err == nil {
 					_ = l.Close()
 				}
-				if damaged && !errors.Is(err, fsm.ErrDamaged) || !damaged && err != nil {
-					t.Errorf("opening %d: %v", i, err)
+				if !errors.Is(err, wantErr) {
+					t.Errorf("opening %d gave %v, want %v", i, err, wantErr)
 				}
 			}
 			if after, _ := os.ReadFile(newest); damaged && !bytes.Equal(before, after) {
@@ -84,22 +91,27 @@ func TestTornEntryThatWasAppliedIsDamage(t *testing.T) {
 	}
 }
 
-// The first segment after a snapshot does not name its first entry.
+// A snapshot empties the log, and the next entry, 10, is torn. That is damage only if the replica has applied entry 10.
+// Salvage must tell so although the first segment after a snapshot does not name its first entry.
 func TestTornFirstEntryAfterASnapshot(t *testing.T) {
 	for applied, damaged := range map[uint64]bool{9: false, 10: true} {
 		dir, _ := newLog(t, 5)
 		l := openLog(t, dir)
-		err := l.DeleteRange(1, 5)
+
+		// Empty the log, and crash during the write of entry 10. Only a finished write changes the manifest, so put the
+		// earlier manifest back.
+		mustDo(t, l.DeleteRange(1, 5))
 		manifest := filepath.Join(dir, datadir.LogFolder, "manifest")
-		unfinished, readErr := os.ReadFile(manifest) // only a finished write changes it
-		err = errors.Join(err, readErr, l.StoreLog(&raft.Log{Index: 10, Term: 1, Data: bytes.Repeat([]byte{1}, 6000)}))
-		l.failed.Store(true)
-		if err := errors.Join(err, l.Close(), os.WriteFile(manifest, unfinished, 0o600)); err != nil {
-			t.Fatal(err)
-		}
-		writeReplica(t, dir, "G", applied)
-		zeroFrom(t, filepath.Join(dir, datadir.LogFolder, "0000000000000002.log"), 4096)
-		if r, err := Salvage(dir, "F", "G", applied, 1); err != nil || (r.Damage != nil) != damaged || (r.Lost != 0) != damaged {
+		beforeWrite, err := os.ReadFile(manifest)
+		mustDo(t, err)
+		mustDo(t, l.StoreLog(&raft.Log{Index: 10, Term: 1, Data: bytes.Repeat([]byte{1}, 6000)}))
+		mustDo(t, closeAsCrash(l))
+		mustDo(t, os.WriteFile(manifest, beforeWrite, 0o600))
+		writeReplica(t, dir, testCluster, applied)
+		zeroFrom(t, filepath.Join(dir, datadir.LogFolder, "0000000000000002.log"), 4096) // within entry 10
+
+		r, err := Salvage(dir, testFolder, testCluster, applied, 1)
+		if err != nil || (r.Damage != nil) != damaged || (r.Lost != 0) != damaged {
 			t.Errorf("applied %d: lost %d, damage %v, %v", applied, r.Lost, r.Damage, err)
 		}
 	}

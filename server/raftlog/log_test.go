@@ -43,6 +43,7 @@ func TestLogReportsFaults(t *testing.T) {
 		if err := use(l); err != nil || len(reported) > 0 {
 			t.Errorf("%s: %v, reported %v", what, err, reported)
 		}
+
 		truncateFiles(t, dir, 512)
 		if err := use(l); err == nil || len(reported) != 1 {
 			t.Errorf("%s from a damaged disk: %v, reported %v", what, err, reported)
@@ -76,22 +77,21 @@ func TestClosedLogIsNotFatal(t *testing.T) {
 // Open refuses a hard state with any damaged page, or reads what was stored. bolt's panics never end the program.
 func TestDamagedPages(t *testing.T) {
 	dir, path := newLog(t, 3)
-	l := openLog(t, dir)
-	if err := errors.Join(l.SetUint64(termKey, testTerm), l.SetUint64(voteTermKey, testTerm), l.Set(voteKey, []byte(testCandidate)), l.Close()); err != nil {
-		t.Fatal(err)
-	}
+	storeTestVote(t, dir)
 	whole, err := os.ReadFile(path)
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	const page = 4096
 	damage := map[string]func(b []byte, at int){
 		"zeros":           func(b []byte, at int) { clear(b[at : at+page]) },
 		"ones":            func(b []byte, at int) { copy(b[at:at+page], strings.Repeat("\xff", page)) },
 		"the page before": func(b []byte, at int) { copy(b[at:at+page], whole[max(0, at-page):]) },
-		"its header":      func(b []byte, at int) { binary.LittleEndian.PutUint64(b[at:], uint64(at)+1) },
-		"a count":         func(b []byte, at int) { binary.LittleEndian.PutUint16(b[at+10:], 0xfff0) },
+		"its header":      func(b []byte, at int) { binary.LittleEndian.PutUint64(b[at:], uint64(at)+1) }, // the page's ID
+		"a count":         func(b []byte, at int) { binary.LittleEndian.PutUint16(b[at+10:], 0xfff0) },    // of the page's elements
 	}
+
 	refused := 0
 	for at := 0; at+page <= len(whole); at += page {
 		for name, change := range damage {
@@ -100,6 +100,7 @@ func TestDamagedPages(t *testing.T) {
 			if err := os.WriteFile(path, b, 0o600); err != nil {
 				t.Fatal(err)
 			}
+
 			l, err := OpenReadOnly(dir)
 			if err != nil {
 				if !errors.Is(err, fsm.ErrDamaged) {
@@ -124,24 +125,22 @@ func TestEndOfLog(t *testing.T) {
 	for _, clean := range []bool{true, false} {
 		dir, _ := newLog(t, 3)
 		if !clean { // a crash: the record of the last stop is gone
-			l := openLog(t, dir)
-			l.failed.Store(true)
-			if err := l.Close(); err != nil {
-				t.Fatal(err)
-			}
+			mustDo(t, closeAsCrash(openLog(t, dir)))
 		}
+
 		files, _ := filepath.Glob(filepath.Join(dir, datadir.LogFolder, "*.log"))
 		b, err := os.ReadFile(files[0])
 		if err != nil {
 			t.Fatal(err)
 		}
-		clear(b[512:]) // the entries never reached the disk
+		clear(b[headerBytes:]) // the entries never reached the disk
 		if err := os.WriteFile(files[0], b, 0o600); err != nil {
 			t.Fatal(err)
 		}
+
 		l, err := Open(dir, Options{NoSync: true})
 		if clean != errors.Is(err, fsm.ErrDamaged) {
-			t.Errorf("clean stop %v: %v", clean, err)
+			t.Errorf("clean stop %v: got %v, want ErrDamaged only after a clean stop", clean, err)
 		}
 		if err == nil {
 			_ = l.Close()
@@ -153,13 +152,13 @@ func TestEndOfLog(t *testing.T) {
 func TestUndamagedLogOpens(t *testing.T) {
 	r := testseed.Rand(t, 1)
 	dir := t.TempDir()
-	first, last := uint64(1), uint64(0)
+	first, last := uint64(1), uint64(0) // the entries that the log should hold
 	for range 40 {
-		l := openLog(t, dir)
+		l := openLog(t, dir) // fails the test if it finds damage
 		for range r.IntN(30) {
 			var err error
 			switch n := r.IntN(10); {
-			case n < 6:
+			case n < 6: // append a batch, with entries of up to 16 KiB
 				var logs []*raft.Log
 				for range 1 + r.IntN(64) {
 					last++
@@ -168,7 +167,8 @@ func TestUndamagedLogOpens(t *testing.T) {
 				err = l.StoreLogs(logs)
 			case n < 7 && first < last: // a snapshot truncates the front
 				to := first + r.Uint64N(last-first)
-				if first, err = l.FirstIndex(); err == nil {
+				first, err = l.FirstIndex()
+				if err == nil {
 					err = l.DeleteRange(first, to)
 				}
 				first = to + 1
@@ -176,9 +176,9 @@ func TestUndamagedLogOpens(t *testing.T) {
 				from := first + r.Uint64N(last-first)
 				err = l.DeleteRange(from, last)
 				last = from - 1
-			case n < 9:
+			case n < 9: // a vote
 				err = errors.Join(l.SetUint64(voteTermKey, r.Uint64()), l.Set(voteKey, []byte("n1:70")))
-			default:
+			default: // a new term
 				err = l.SetUint64(termKey, r.Uint64())
 			}
 			if err != nil {
@@ -189,12 +189,14 @@ func TestUndamagedLogOpens(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
+
 	l, err := OpenReadOnly(dir)
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer l.Close()
-	if at, err := l.LastIndex(); err != nil || at != last && first <= last {
+	hasEntries := first <= last
+	if at, err := l.LastIndex(); err != nil || (hasEntries && at != last) {
 		t.Errorf("it ends at %d, want %d, %v", at, last, err)
 	}
 }
@@ -212,6 +214,8 @@ func TestDescriptorExhaustionIsNotFatal(t *testing.T) {
 	entry := func(index uint64) *raft.Log {
 		return &raft.Log{Index: index, Term: 1, Type: raft.LogCommand, Data: make([]byte, 30<<10)} // two fit a segment
 	}
+
+	// From here on, the process can open no file.
 	var limit syscall.Rlimit
 	if err := syscall.Getrlimit(syscall.RLIMIT_NOFILE, &limit); err != nil {
 		t.Fatal(err)
@@ -220,17 +224,26 @@ func TestDescriptorExhaustionIsNotFatal(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer syscall.Setrlimit(syscall.RLIMIT_NOFILE, &limit)
+
+	// Append until a new segment is needed. That failure is not fatal.
 	last := uint64(1)
-	for err = l.StoreLog(entry(last + 1)); err == nil && last < 100; err = l.StoreLog(entry(last + 1)) {
+	for {
+		err = l.StoreLog(entry(last + 1))
+		if err != nil || last >= 100 {
+			break
+		}
 		last++
 	}
 	if !fsm.Exhausted(err) || len(reported) > 0 {
 		t.Fatalf("after %d entries: %v, reported %v", last, err, reported)
 	}
+
+	// The same failure is fatal after a deletion.
 	if err := l.DeleteRange(last, last); err != nil {
 		t.Fatal(err)
 	}
-	if err := l.StoreLogs([]*raft.Log{entry(last), entry(last + 1)}); !fsm.Exhausted(err) || len(reported) != 1 {
-		t.Errorf("instead of a deleted entry: %v, reported %v", err, reported)
+	err = l.StoreLogs([]*raft.Log{entry(last), entry(last + 1)})
+	if !fsm.Exhausted(err) || len(reported) != 1 {
+		t.Errorf("replacing a deleted entry gave %v and the fatal errors %v, want one fatal lack of descriptors", err, reported)
 	}
 }

@@ -1,7 +1,6 @@
 package raftlog
 
 import (
-	"bytes"
 	"errors"
 	"log/slog"
 	"os"
@@ -9,55 +8,34 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/hashicorp/raft"
 	raftboltdb "github.com/hashicorp/raft-boltdb/v2"
 
 	"todod/fsm"
 	"todod/server/datadir"
 )
 
-const (
-	headerBytes = 512
-	recordBytes = 29 + 20_000 // three fit in a segment
-)
-
-// crashedLog returns a log with the entries 1 to 5 in two segments, whose node has voted and then crashed.
-func crashedLog(t *testing.T) (dir, newest string) {
-	t.Helper()
-	dir = t.TempDir()
-	l := openLog(t, dir)
-	var err error
-	for i := uint64(1); i <= 5; i++ {
-		err = errors.Join(err, l.StoreLog(&raft.Log{Index: i, Term: 1, Data: bytes.Repeat([]byte{1}, 20_000)}))
-	}
-	err = errors.Join(err, l.SetTerm(2), l.SetUint64(voteTermKey, 2), l.Set(voteKey, []byte("n2")))
-	l.failed.Store(true)
-	if err := errors.Join(err, l.Close()); err != nil {
-		t.Fatal(err)
-	}
-	return dir, filepath.Join(dir, datadir.LogFolder, "0000000000000002.log")
-}
-
-// After a crash, a short or missing segment is damage, at each start. Only an earlier release may leave one that ends at a record.
+// After a crash the newest segment, which holds the entries 4 and 5, is cut short or missing. That is damage, at each
+// start. But earlier releases cut files at a record and removed them, so such a log opens if one of them ran last.
 func TestLostEndIsDamage(t *testing.T) {
+	const applied, appliedTerm = 3, 1 // the replica's last entry
 	for _, c := range []struct {
 		name    string
-		size    int64 // -1 removes the file
-		earlier bool  // an earlier release ran last
-		last    uint64
-		lost    uint64 // the first entry that Salvage names
+		size    int64  // -1 removes the file
+		earlier bool   // an earlier release ran last
+		last    uint64 // the last entry of the opened log; 0 if the log is damaged
+		lost    uint64 // the first entry that Salvage reports as lost, or 0
 	}{
-		{"at a record", headerBytes + recordBytes, false, 0, 5},
-		{"at a sector", 4096, false, 0, 4},
-		{"after the last record", headerBytes + 2*recordBytes + 100, false, 0, 0},
-		{"missing", -1, false, 0, 4},
-		{"at a record, by an earlier release", headerBytes + recordBytes, true, 4, 0},
-		{"at a sector, after an earlier release", 4096, true, 0, 4},
-		{"removed by an earlier release", -1, true, 3, 0},
+		{name: "at a record", size: headerBytes + recordBytes, lost: 5},
+		{name: "at a sector", size: 4096, lost: 4},
+		{name: "after the last record", size: headerBytes + 2*recordBytes + 100},
+		{name: "missing", size: -1, lost: 4},
+		{name: "at a record, by an earlier release", size: headerBytes + recordBytes, earlier: true, last: 4},
+		{name: "at a sector, after an earlier release", size: 4096, earlier: true, lost: 4},
+		{name: "removed by an earlier release", size: -1, earlier: true, last: 3},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			dir, newest := crashedLog(t)
-			if c.earlier { // each release opens raft.db like this
+			if c.earlier { // its start adds a transaction to raft.db, which the log notices
 				db, err := raftboltdb.New(raftboltdb.Options{Path: filepath.Join(dir, datadir.HardStateFile), NoSync: true})
 				if err := errors.Join(err, db.Close()); err != nil {
 					t.Fatal(err)
@@ -70,12 +48,15 @@ func TestLostEndIsDamage(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			if r, err := Salvage(dir, "F", "G", 3, 1); err != nil || r.Lost != c.lost || r.LostTo != 0 || (r.Damage == nil) != (c.last != 0) {
+
+			damaged := c.last == 0
+			r, err := Salvage(dir, testFolder, testCluster, applied, appliedTerm)
+			if err != nil || r.Lost != c.lost || r.LostTo != 0 || (r.Damage != nil) != damaged {
 				t.Errorf("salvaged up to %d, damage %v, %v", r.Lost, r.Damage, err)
 			}
 			for start := range 3 {
 				l, err := Open(dir, Options{NoSync: true})
-				if c.last == 0 {
+				if damaged {
 					if !errors.Is(err, fsm.ErrDamaged) {
 						t.Fatalf("start %d: %v", start, err)
 					}
@@ -93,6 +74,7 @@ func TestLostEndIsDamage(t *testing.T) {
 	}
 }
 
+// A crash has torn the last entry, 5. The first start drops it and logs its size. The second has nothing to drop.
 func TestDroppedTailIsLogged(t *testing.T) {
 	dir, newest := crashedLog(t)
 	b, err := os.ReadFile(newest)
@@ -103,15 +85,16 @@ func TestDroppedTailIsLogged(t *testing.T) {
 	if err := os.WriteFile(newest, b, 0o600); err != nil {
 		t.Fatal(err)
 	}
-	var said strings.Builder
+
+	var logged strings.Builder
 	for range 2 {
-		l, err := Open(dir, Options{NoSync: true, Logger: slog.New(slog.NewTextHandler(&said, nil))})
+		l, err := Open(dir, Options{NoSync: true, Logger: slog.New(slog.NewTextHandler(&logged, nil))})
 		if err != nil {
 			t.Fatal(err)
 		}
 		_ = l.Close()
 	}
-	if strings.Count(said.String(), "dropped") != 1 || !strings.Contains(said.String(), "last_index=4 bytes=20029") {
-		t.Errorf("logged: %s", said.String())
+	if strings.Count(logged.String(), "dropped") != 1 || !strings.Contains(logged.String(), "last_index=4 bytes=20029") {
+		t.Errorf("logged %q, want one line about the 20029 bytes dropped after entry 4", logged.String())
 	}
 }

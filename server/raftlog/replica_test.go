@@ -16,7 +16,8 @@ import (
 	"todod/server/raftlog/raftlogtest"
 )
 
-// startAndCrash opens a log as a node does whose replica has applied an index. It stores entries, and leaves the log as a crash does.
+// startAndCrash opens a log as a node does whose replica has applied an index. It stores entries, and leaves the log as
+// a crash does.
 func startAndCrash(dir string, applied uint64, indexes ...uint64) error {
 	l, err := Open(dir, Options{NoSync: true})
 	if err != nil {
@@ -28,28 +29,32 @@ func startAndCrash(dir string, applied uint64, indexes ...uint64) error {
 	for _, index := range indexes {
 		err = errors.Join(err, l.StoreLog(&raft.Log{Index: index, Term: 1, Data: entryData(index)}))
 	}
-	l.failed.Store(true)
-	return errors.Join(err, l.Close())
+	return errors.Join(err, closeAsCrash(l))
 }
 
-// wantLoss checks two starts and a recovery. If the log is damaged, the recovery must say that any later entry may be lost.
-func wantLoss(t *testing.T, what, dir string, applied uint64, damaged bool) {
+// The verdicts that wantVerdict can expect.
+const logDamaged, logIntact = true, false
+
+// wantVerdict checks that Salvage and a start find a log damaged, or both do not, beside a replica that has applied an
+// index. It checks twice, because a start must not change the verdict.
+func wantVerdict(t *testing.T, what, dir string, applied uint64, damaged bool) {
 	t.Helper()
+	var wantErr error
+	if damaged {
+		wantErr = fsm.ErrDamaged
+	}
+
 	for start := range 2 {
-		r, err := Salvage(dir, "F", "G", applied, 1)
+		r, err := Salvage(dir, testFolder, testCluster, applied, 1)
+
+		// After damage, any entry after the applied one may be lost, so the loss has no known end.
 		if err != nil || (r.Damage != nil) != damaged || (r.Lost == applied+1) != damaged || r.LostTo != 0 {
 			t.Errorf("%s, before start %d: lost %d to %d, damage %v, %v", what, start, r.Lost, r.LostTo, r.Damage, err)
 		}
-		if err := startAndCrash(dir, applied); damaged && !errors.Is(err, fsm.ErrDamaged) || !damaged && err != nil {
-			t.Errorf("%s, start %d: %v", what, start, err)
+		err = startAndCrash(dir, applied)
+		if !errors.Is(err, wantErr) {
+			t.Errorf("%s, start %d: got %v, want %v", what, start, err, wantErr)
 		}
-	}
-}
-
-func mustDo(t *testing.T, errs ...error) {
-	t.Helper()
-	if err := errors.Join(errs...); err != nil {
-		t.Fatal(err)
 	}
 }
 
@@ -57,59 +62,69 @@ func mustDo(t *testing.T, errs ...error) {
 func TestLogThatEndsBeforeItsReplica(t *testing.T) {
 	for from := uint64(4); from <= 5; from++ {
 		for applied := uint64(0); applied <= 5; applied++ {
-			dir, _ := crashedLog(t)
+			dir, _ := crashedLog(t) // with the entries 1 to 5
 			mustDo(t, raftlogtest.ZeroFrom(dir, from))
-			wantLoss(t, "zeros", dir, applied, applied >= from)
+			wantVerdict(t, "zeros", dir, applied, applied >= from)
 		}
 	}
 
+	// The log ends at entry 5, but the replica has applied entry 6.
 	dir, _ := newLog(t, 5)
-	wantLoss(t, "an old copy of the log after a clean stop", dir, 6, true)
+	wantVerdict(t, "an old copy of the log after a clean stop", dir, 6, logDamaged)
 
+	// The node installs a snapshot at index 9, stores the entries 10 and 11, and loses both.
 	dir, _ = newLog(t, 5)
 	l := openLog(t, dir)
-	mustDo(t, l.ExpectReplica(), l.Close(), startAndCrash(dir, 9, 10, 11), raftlogtest.ZeroFrom(dir, 10))
-	wantLoss(t, "all entries since a snapshot", dir, 9, true)
+	mustDo(t, l.ExpectReplica(), l.Close())
+	mustDo(t, startAndCrash(dir, 9, 10, 11))
+	mustDo(t, raftlogtest.ZeroFrom(dir, 10))
+	wantVerdict(t, "all entries since a snapshot", dir, 9, logDamaged)
 }
 
-// Each step of these operations leaves a log that starts, although some leave it shorter than the replica.
+// A crash at any step of these operations leaves a log that starts, although some leave it shorter than the replica.
+// Each begins with the entries 1 to 5, of which 3 are applied. ExpectReplica announces a snapshot, and install puts the
+// snapshot in place at an index.
 func TestNoFalseAlarmAtAnyStep(t *testing.T) {
-	next := func(l *Log, index uint64) error { return l.StoreLog(&raft.Log{Index: index, Term: 1}) }
-	for name, operation := range map[string]func(l *Log, apply func(uint64)) error{
-		"a snapshot": func(l *Log, apply func(uint64)) error {
+	store := func(l *Log, index uint64) error { return l.StoreLog(&raft.Log{Index: index, Term: 1}) }
+	for name, operation := range map[string]func(l *Log, install func(uint64)) error{
+		"a snapshot": func(l *Log, install func(uint64)) error {
 			err := l.ExpectReplica()
-			apply(9)
-			return errors.Join(err, l.DeleteRange(1, 5), next(l, 10))
+			install(9)
+			return errors.Join(err, l.DeleteRange(1, 5), store(l, 10))
 		},
-		"two snapshots in a row": func(l *Log, apply func(uint64)) error {
+		"two snapshots in a row": func(l *Log, install func(uint64)) error {
 			err := l.ExpectReplica()
-			apply(9)
+			install(9)
 			err = errors.Join(err, l.DeleteRange(1, 5), l.ExpectReplica())
-			apply(20)
-			return errors.Join(err, next(l, 21))
+			install(20)
+			return errors.Join(err, store(l, 21))
 		},
 		"a leader replaces all that a snapshot has left": func(l *Log, _ func(uint64)) error {
-			return errors.Join(l.DeleteRange(1, 3), l.DeleteRange(4, 5), next(l, 4))
+			return errors.Join(l.DeleteRange(1, 3), l.DeleteRange(4, 5), store(l, 4))
 		},
 		"a snapshot deletes all that a leader has left": func(l *Log, _ func(uint64)) error {
-			return errors.Join(l.DeleteRange(4, 5), l.DeleteRange(1, 3), next(l, 4))
+			return errors.Join(l.DeleteRange(4, 5), l.DeleteRange(1, 3), store(l, 4))
 		},
 	} {
 		dir, _ := newLog(t, 5)
 		applied := uint64(3)
-		crash := func(step string) {
+		checkCrash := func(step string) { // checks a copy of the files as they are now
 			image := t.TempDir()
 			mustDo(t, os.CopyFS(image, os.DirFS(dir)))
-			wantLoss(t, name+", at "+step, image, applied, false)
+			wantVerdict(t, name+", at "+step, image, applied, logIntact)
 		}
-		l, err := Open(dir, Options{NoSync: true, Step: crash})
+		l, err := Open(dir, Options{NoSync: true, Step: checkCrash})
 		mustDo(t, err)
-		mustDo(t, operation(l, func(index uint64) { applied = index; crash("the new replica") }), l.Close())
+		install := func(index uint64) {
+			applied = index
+			checkCrash("the new replica")
+		}
+		mustDo(t, operation(l, install), l.Close())
 	}
 }
 
-// runAsRelease5 changes a log as a start of release 0.5.0 does. That adds a transaction to raft.db, and writes the first 28 bytes of
-// the manifest with a higher stamp.
+// runAsRelease5 changes a log as a start of release 0.5.0 does. That adds a transaction to raft.db, and writes the
+// first 28 bytes of the manifest with a higher stamp.
 func runAsRelease5(t *testing.T, dir string) {
 	t.Helper()
 	db, err := raftboltdb.New(raftboltdb.Options{Path: filepath.Join(dir, datadir.HardStateFile), NoSync: true})
@@ -126,14 +141,14 @@ func runAsRelease5(t *testing.T, dir string) {
 func TestMarkAcrossReleases(t *testing.T) {
 	dir, _ := crashedLog(t)
 	mustDo(t, os.Truncate(filepath.Join(dir, datadir.LogFolder, "manifest"), 28))
-	wantLoss(t, "the first upgrade", dir, 9, false)
+	wantVerdict(t, "the first upgrade", dir, 9, logIntact)
 
 	mustDo(t, startAndCrash(dir, 9, 10))
-	wantLoss(t, "after a write", dir, 20, true)
+	wantVerdict(t, "after a write", dir, 20, logDamaged)
 
 	runAsRelease5(t, dir)
-	wantLoss(t, "the second upgrade", dir, 20, false)
+	wantVerdict(t, "the second upgrade", dir, 20, logIntact)
 
 	mustDo(t, startAndCrash(dir, 20, 21))
-	wantLoss(t, "after another write", dir, 30, true)
+	wantVerdict(t, "after another write", dir, 30, logDamaged)
 }

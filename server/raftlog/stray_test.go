@@ -16,7 +16,7 @@ func TestFilesThatAreNoSegmentsAreIgnored(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	if r, err := Salvage(dir, "F", "G", 0, 0); err != nil || r.Damage != nil || len(r.Entries) != 5 {
+	if r, err := Salvage(dir, testFolder, testCluster, 0, 0); err != nil || r.Damage != nil || len(r.Entries) != 5 {
 		t.Errorf("salvaged %d entries, damage %v, %v", len(r.Entries), r.Damage, err)
 	}
 	if last, _ := openLog(t, dir).LastIndex(); last != 5 {

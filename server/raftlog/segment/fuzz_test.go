@@ -21,6 +21,7 @@ type smallLog struct {
 	files [][]byte
 }
 
+// newSmallLog writes 18 entries into at least three segments, and keeps the files as they are before the log is closed.
 func newSmallLog(f *testing.F) *smallLog {
 	s, dir := &smallLog{all: commands(1, 18, 0)}, f.TempDir()
 	l := open(f, dir, Options{Size: 3 * sector})
@@ -30,7 +31,8 @@ func newSmallLog(f *testing.F) *smallLog {
 	s.end = l.End()
 	paths, _ := filepath.Glob(filepath.Join(dir, "*"+suffix))
 	for _, path := range append(paths, filepath.Join(dir, manifestName)) {
-		s.names, s.files = append(s.names, filepath.Base(path)), append(s.files, read(f, path))
+		s.names = append(s.names, filepath.Base(path))
+		s.files = append(s.files, readFile(f, path))
 	}
 	if err := l.Close(); err != nil || len(paths) < 3 {
 		f.Fatalf("%d segments, %v", len(paths), err)
@@ -45,13 +47,13 @@ func (s *smallLog) copyWith(t *testing.T, file int, content []byte) string {
 		if i == file {
 			b = content
 		}
-		write(t, filepath.Join(dir, s.names[i]), b)
+		writeFile(t, filepath.Join(dir, s.names[i]), b)
 	}
 	return dir
 }
 
-// FuzzSalvage overwrites and cuts one file. Salvage returns only entries that were written, in order. It finds the files after the
-// damaged one, and hides no lost end that a crash cannot explain.
+// FuzzSalvage overwrites a part of one file with a patch, and cuts bytes off its end. Salvage returns only entries that
+// were written, in order. It finds the files after the damaged one, and hides no lost end that a crash cannot explain.
 func FuzzSalvage(f *testing.F) {
 	s := newSmallLog(f)
 	f.Add(uint8(0), uint16(0), []byte{}, uint16(0), false)
@@ -61,19 +63,22 @@ func FuzzSalvage(f *testing.F) {
 	f.Add(uint8(0), uint16(headerSize-8), make([]byte, 16), uint16(0), true) // the header and the first record
 	f.Add(uint8(1), uint16(0), make([]byte, headerSize), uint16(0), true)
 	f.Add(uint8(2), uint16(0), []byte{}, uint16(900), false)
-	f.Fuzz(func(t *testing.T, file uint8, at uint16, with []byte, cut uint16, stopped bool) {
+
+	f.Fuzz(func(t *testing.T, file uint8, at uint16, patch []byte, cut uint16, cleanStop bool) {
 		i := int(file) % len(s.files)
 		b := bytes.Clone(s.files[i])
-		copy(b[int(at)%len(b):], with)
+		copy(b[int(at)%len(b):], patch)
 		b = b[:len(b)-int(cut)%(len(b)+1)]
+
 		opt := Options{Owner: "n1", Stamp: 1}
-		if stopped {
+		if cleanStop {
 			opt.End = &s.end
 		}
 		got, err := Salvage(s.copyWith(t, i, b), 0, opt)
 		if err != nil {
 			t.Fatal(err)
 		}
+
 		last := uint64(0)
 		for _, e := range got.Entries {
 			if e.Index <= last || e.Index > s.end.Index || !equal([]*raft.Log{e}, s.all[e.Index-1:e.Index]) {
@@ -81,43 +86,60 @@ func FuzzSalvage(f *testing.F) {
 			}
 			last = e.Index
 		}
-		newest := len(s.files) - 2
-		mayBeTorn := i == newest && !stopped && len(with) > 0
-		if !mayBeTorn && !got.Open && got.Last != s.end.Index || i < newest && last != s.end.Index || bytes.Equal(b, s.files[i]) && len(got.Entries) != len(s.all) {
+
+		newest := len(s.files) - 2                                      // the newest segment; the manifest follows it
+		mayBeTorn := i == newest && !cleanStop && len(patch) > 0        // looks like a write that a crash interrupted
+		hidesLoss := !mayBeTorn && !got.Open && got.Last != s.end.Index // Open admits that the end is unknown
+		missesLaterFiles := i < newest && last != s.end.Index
+		losesWithoutDamage := bytes.Equal(b, s.files[i]) && len(got.Entries) != len(s.all)
+		if hidesLoss || missesLaterFiles || losesWithoutDamage {
 			t.Fatalf("%d entries up to %d, last %d, open %v", len(got.Entries), last, got.Last, got.Open)
 		}
 	})
 }
 
-// FuzzManifest gives an intact log any manifest. Open refuses the log or keeps every entry, and a manifest without its checksum has no
-// effect.
+// FuzzManifest gives an intact log any manifest, the file that names the newest segment. Open refuses the log if a
+// current manifest names a missing segment. Otherwise it keeps every entry.
 func FuzzManifest(f *testing.F) {
 	s := newSmallLog(f)
-	file := len(s.files) - 1
-	f.Add(s.files[file], false, uint64(0), uint64(0), int64(0))
-	f.Add(s.files[file][:9], false, uint64(0), uint64(0), int64(0))
-	f.Add([]byte{}, true, uint64(1), uint64(file), int64(headerSize))
-	f.Add([]byte{}, true, uint64(1), uint64(file+1), int64(-1))
+	segments := len(s.files) - 1
+	manifestAt := segments // its place in s.files
+	f.Add(s.files[manifestAt], false, uint64(0), uint64(0), int64(0))
+	f.Add(s.files[manifestAt][:9], false, uint64(0), uint64(0), int64(0))
+	f.Add([]byte{}, true, uint64(1), uint64(segments), int64(headerSize))
+	f.Add([]byte{}, true, uint64(1), uint64(segments+1), int64(-1))
 	f.Fuzz(func(t *testing.T, raw []byte, valid bool, stamp, newest uint64, cut int64) {
-		dir, want := s.copyWith(t, file, raw), manifest{stamp, newest, cut, newest%2 == 1}
+		// The manifest is the raw bytes or, if valid is set, the other arguments with a right checksum.
+		dir := s.copyWith(t, manifestAt, raw)
+		want := manifest{stamp: stamp, newestNumber: newest, cutOffset: cut, attached: newest%2 == 1}
 		if valid {
 			out, err := os.OpenFile(filepath.Join(dir, manifestName), os.O_WRONLY, 0)
-			if err = errors.Join(err, (&manifestFile{file: out, manifest: want}).write(), out.Close()); err != nil {
+			err = errors.Join(err, (&manifestFile{file: out, manifest: want}).write(), out.Close())
+			if err != nil {
 				t.Fatal(err)
 			}
 		}
+
 		m, err := readManifest(dir)
 		if err != nil || valid && m != want {
 			t.Fatalf("%+v became %+v, %v", want, m, err)
 		}
+
+		// A manifest is current if its stamp is that of the options.
 		l, err := tryOpen(dir, Options{Stamp: 1})
-		if missing := m.stamp == 1 && m.newestNumber > uint64(file); missing != errors.Is(err, fsm.ErrDamaged) || !missing && err != nil {
+		missing := m.stamp == 1 && m.newestNumber > uint64(segments)
+		var wantErr error
+		if missing {
+			wantErr = fsm.ErrDamaged
+		}
+		if !errors.Is(err, wantErr) {
 			t.Fatalf("opening with the manifest %+v gave %v, want ErrDamaged only if it names a missing segment", m, err)
-		} else if missing {
+		}
+		if missing {
 			return
 		}
 		defer l.Close()
-		if got := content(t, l); !equal(got, s.all) {
+		if got := readEntries(t, l); !equal(got, s.all) {
 			t.Fatalf("%+v left %d entries", m, len(got))
 		}
 	})

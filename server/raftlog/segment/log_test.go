@@ -18,61 +18,6 @@ import (
 	"todod/fsm"
 )
 
-const testSize = 4096
-
-func open(t testing.TB, dir string, opt Options) *Log {
-	t.Helper()
-	l, err := tryOpen(dir, opt)
-	if err != nil {
-		t.Fatal(err)
-	}
-	return l
-}
-
-func tryOpen(dir string, opt Options) (*Log, error) {
-	opt.Owner, opt.Create, opt.NoSync = "n1", true, true
-	if opt.Size == 0 {
-		opt.Size = testSize
-	}
-	return Open(dir, opt)
-}
-
-func entries(first, n, term uint64) (logs []*raft.Log) {
-	for i := first; i < first+n; i++ {
-		data := bytes.Repeat([]byte{byte(i)}, int(i*7%300))
-		logs = append(logs, &raft.Log{Index: i, Term: term, Type: raft.LogCommand, Data: data})
-	}
-	return logs
-}
-
-func store(t testing.TB, l *Log, logs []*raft.Log) {
-	t.Helper()
-	if err := l.StoreLogs(logs); err != nil {
-		t.Fatal(err)
-	}
-}
-
-// content reads the whole log and checks that it has no gap.
-func content(t testing.TB, l *Log) (logs []*raft.Log) {
-	t.Helper()
-	first, _ := l.FirstIndex()
-	last, _ := l.LastIndex()
-	for i := first; i != 0 && i <= last; i++ {
-		e := new(raft.Log)
-		if err := l.GetLog(i, e); err != nil {
-			t.Fatalf("entry %d of %d to %d: %v", i, first, last, err)
-		}
-		logs = append(logs, e)
-	}
-	return logs
-}
-
-func equal(a, b []*raft.Log) bool {
-	return slices.EqualFunc(a, b, func(x, y *raft.Log) bool {
-		return x.Index == y.Index && x.Term == y.Term && x.Type == y.Type && bytes.Equal(x.Data, y.Data)
-	})
-}
-
 // A long random sequence of writes, truncations, clean stops and crashes leaves the log that a plain slice would hold. Only
 // the front may hold more after a restart, since whole files are deleted there.
 func TestLogMatchesModel(t *testing.T) {
@@ -84,7 +29,7 @@ func TestLogMatchesModel(t *testing.T) {
 		next, term := uint64(1), uint64(1)
 		for range 300 {
 			switch r.IntN(12) {
-			default:
+			default: // append a batch
 				logs := entries(next, 1+r.Uint64N(9), term)
 				store(t, l, logs)
 				model = append(model, logs...)
@@ -97,7 +42,8 @@ func TestLogMatchesModel(t *testing.T) {
 				if err := l.DeleteRange(model[n].Index, next-1); err != nil {
 					t.Fatal(err)
 				}
-				next, model, term = model[n].Index, model[:n:n], term+1
+				next, model = model[n].Index, model[:n:n]
+				term++
 			case 2: // a snapshot truncates the front
 				if len(model) < 20 {
 					continue
@@ -115,9 +61,9 @@ func TestLogMatchesModel(t *testing.T) {
 					t.Fatal(err)
 				}
 				next, model = next+r.Uint64N(100), nil
-			case 4:
+			case 4: // a restart
 				var end *End
-				if r.IntN(2) == 0 {
+				if r.IntN(2) == 0 { // a clean stop records the end, and a crash does not
 					e := l.End()
 					end = &e
 				}
@@ -125,45 +71,20 @@ func TestLogMatchesModel(t *testing.T) {
 					t.Fatal(err)
 				}
 				l = open(t, dir, Options{End: end})
+				// Truncated entries may be back at the front. Delete them again.
 				if first, _ := l.FirstIndex(); len(model) > 0 && first > 0 && first < model[0].Index {
 					if err := l.DeleteRange(first, model[0].Index-1); err != nil {
 						t.Fatal(err)
 					}
 				}
 			}
-			if got := content(t, l); !equal(got, model) {
+			if got := readEntries(t, l); !equal(got, model) {
 				t.Fatalf("seed %d: the log holds %d entries, want %d", seed, len(got), len(model))
 			}
 		}
 		if err := l.Close(); err != nil {
 			t.Fatal(err)
 		}
-	}
-}
-
-// newest returns the file that is written to.
-func newest(t testing.TB, dir string) string {
-	t.Helper()
-	files, err := filepath.Glob(filepath.Join(dir, "*"+suffix))
-	if err != nil || len(files) == 0 {
-		t.Fatal("no segment", err)
-	}
-	return slices.Max(files)
-}
-
-func read(t testing.TB, path string) []byte {
-	t.Helper()
-	b, err := os.ReadFile(path)
-	if err != nil {
-		t.Fatal(err)
-	}
-	return b
-}
-
-func write(t testing.TB, path string, b []byte) {
-	t.Helper()
-	if err := os.WriteFile(path, b, 0o600); err != nil {
-		t.Fatal(err)
 	}
 }
 
@@ -175,27 +96,32 @@ func TestPowerCutDuringWrite(t *testing.T) {
 		l := open(t, dir, Options{Size: 1 << 16})
 		before := entries(1, 1+r.Uint64N(20), 1)
 		store(t, l, before)
-		path := newest(t, dir)
-		old := read(t, path)
+		path := newestSegment(t, dir)
+		old := readFile(t, path)
+
+		// Write again, and give a random half of the sectors their old content back.
 		store(t, l, entries(uint64(len(before))+1, 1+r.Uint64N(20), 1))
-		cut := read(t, path)
-		for at := 0; at < len(cut); at += 512 {
+		torn := readFile(t, path)
+		for at := 0; at < len(torn); at += sector {
 			if r.IntN(2) == 0 {
-				copy(cut[at:at+512], old[at:])
+				copy(torn[at:at+sector], old[at:])
 			}
 		}
 		_ = l.Close()
-		write(t, path, cut)
+		writeFile(t, path, torn)
+
 		l = open(t, dir, Options{Size: 1 << 16})
-		got := content(t, l)
+		got := readEntries(t, l)
 		if len(got) < len(before) || !equal(got[:len(before)], before) {
 			t.Fatalf("%d entries are left of %d", len(got), len(before))
 		}
+
+		// The log takes new entries, and keeps them over a restart.
 		more := entries(uint64(len(got))+1, 5, 2)
 		store(t, l, more)
 		_ = l.Close()
 		l = open(t, dir, Options{Size: 1 << 16})
-		if again := content(t, l); !equal(again, append(got, more...)) {
+		if again := readEntries(t, l); !equal(again, append(got, more...)) {
 			t.Fatal("entries written after the crash are missing")
 		}
 		_ = l.Close()
@@ -205,43 +131,49 @@ func TestPowerCutDuringWrite(t *testing.T) {
 // A flipped bit is detected anywhere in an entry. After a crash, a flip in the last write is mistaken for a torn write if its
 // record has an all-zero sector.
 func TestFlippedBit(t *testing.T) {
+	// Five writes of three entries each go into one segment.
 	dir := t.TempDir()
 	l := open(t, dir, Options{Size: 1 << 16})
 	for i := range uint64(5) {
 		store(t, l, entries(1+3*i, 3, 1))
 	}
-	last := l.segments[0].start(12)
-	used := l.segments[0].start(15)
+	lastWrite := l.segments[0].start(12) // the offset of the fifth write
+	used := l.segments[0].start(15)      // the offset of its end
 	end := l.End()
 	_ = l.Close()
-	path := newest(t, dir)
-	good, missed := read(t, path), 0
+
+	// Flip a bit in every third byte. Open the log as after a crash (no End), and as after a clean stop.
+	path := newestSegment(t, dir)
+	good, missed := readFile(t, path), 0
 	for at := int64(0); at < used; at += 3 {
 		bad := slices.Clone(good)
 		bad[at] ^= 1 << (at % 8)
-		write(t, path, bad)
+		writeFile(t, path, bad)
 		for _, end := range []*End{nil, &end} {
 			l, err := tryOpen(dir, Options{Size: 1 << 16, End: end})
 			switch {
-			case err == nil && (end != nil || at < last):
+			case err == nil && (end != nil || at < lastWrite):
 				t.Fatalf("the flipped bit at %d of %d was not found", at, used)
-			case err == nil:
-				if got := content(t, l); len(got) < 12 {
+			case err == nil: // the last write was dropped as torn
+				if got := readEntries(t, l); len(got) < 12 {
 					t.Fatalf("the flipped bit at %d lost earlier writes: %d entries are left", at, len(got))
 				}
 				_ = l.Close()
-				write(t, path, bad)
+				writeFile(t, path, bad) // Open has changed the file
 				missed++
 			case !errors.Is(err, fsm.ErrDamaged) && !errors.Is(err, ErrForeign):
 				t.Fatalf("the flipped bit at %d: %v", at, err)
 			}
 		}
 	}
-	if missed > int(used-last)/3/10 {
+
+	flipsInLastWrite := int(used-lastWrite) / 3
+	if missed > flipsInLastWrite/10 {
 		t.Errorf("%d flipped bits in the last write were taken for a power failure", missed)
 	}
 }
 
+// Open refuses a log whose segment files are incomplete, out of order, or those of another node.
 func TestOpenRefuses(t *testing.T) {
 	for _, c := range []struct {
 		name   string
@@ -252,9 +184,9 @@ func TestOpenRefuses(t *testing.T) {
 		{"a segment cut short", func(t *testing.T, _ string, files []string) { truncate(t, files[1], 1000) }, fsm.ErrDamaged},
 		{"an empty segment", func(t *testing.T, _ string, files []string) { truncate(t, files[1], 0) }, fsm.ErrDamaged},
 		{"two segments exchanged", func(t *testing.T, _ string, files []string) {
-			a, b := read(t, files[1]), read(t, files[2])
-			write(t, files[1], b)
-			write(t, files[2], a)
+			a, b := readFile(t, files[1]), readFile(t, files[2])
+			writeFile(t, files[1], b)
+			writeFile(t, files[2], a)
 		}, fsm.ErrDamaged},
 		{"the log of another node", func(t *testing.T, dir string, files []string) {
 			other := t.TempDir()
@@ -266,7 +198,7 @@ func TestOpenRefuses(t *testing.T) {
 			for _, f := range files {
 				remove(t, f)
 			}
-			write(t, filepath.Join(dir, filepath.Base(newest(t, other))), read(t, newest(t, other)))
+			writeFile(t, filepath.Join(dir, filepath.Base(newestSegment(t, other))), readFile(t, newestSegment(t, other)))
 		}, ErrForeign},
 	} {
 		t.Run(c.name, func(t *testing.T) {
@@ -281,32 +213,22 @@ func TestOpenRefuses(t *testing.T) {
 			if len(files) < 4 {
 				t.Fatalf("only %d segments", len(files))
 			}
+
 			c.change(t, dir, files)
 			if _, err := tryOpen(dir, Options{}); !errors.Is(err, c.want) {
 				t.Errorf("got %v, want %v", err, c.want)
 			}
 		})
 	}
+
+	// Without the option Create, a missing log is damage too.
 	if _, err := Open(t.TempDir(), Options{Owner: "n1"}); !errors.Is(err, fsm.ErrDamaged) {
 		t.Errorf("an empty folder: %v", err)
 	}
 }
 
-func remove(t *testing.T, path string) {
-	t.Helper()
-	if err := os.Remove(path); err != nil {
-		t.Fatal(err)
-	}
-}
-
-func truncate(t *testing.T, path string, size int64) {
-	t.Helper()
-	if err := os.Truncate(path, size); err != nil {
-		t.Fatal(err)
-	}
-}
-
-// A crash between the steps of clear leaves the new segment beside some of the old ones: the log is empty.
+// Deleting all entries creates a new segment, and then removes the old ones. A crash in between leaves the new segment
+// beside some old ones. The log then opens empty, and takes entries at any index.
 func TestCrashDuringClear(t *testing.T) {
 	dir := t.TempDir()
 	l := open(t, dir, Options{})
@@ -314,35 +236,43 @@ func TestCrashDuringClear(t *testing.T) {
 	old := map[string][]byte{}
 	files, _ := filepath.Glob(filepath.Join(dir, "*"+suffix))
 	for _, f := range files {
-		old[f] = read(t, f)
+		old[f] = readFile(t, f)
 	}
+
+	// Delete all entries, and put back each old file but the first.
 	if err := l.DeleteRange(1, 60); err != nil {
 		t.Fatal(err)
 	}
 	_ = l.Close()
 	slices.Sort(files)
 	for _, f := range files[1:] { // they are deleted oldest first
-		write(t, f, old[f])
+		writeFile(t, f, old[f])
 	}
+
 	l = open(t, dir, Options{})
-	if got := content(t, l); len(got) != 0 {
+	if got := readEntries(t, l); len(got) != 0 {
 		t.Fatalf("%d entries are back", len(got))
 	}
 	store(t, l, entries(200, 3, 2))
-	if got := content(t, l); !equal(got, entries(200, 3, 2)) {
-		t.Fatalf("%d entries", len(got))
+	if got := readEntries(t, l); !equal(got, entries(200, 3, 2)) {
+		t.Fatalf("got %d entries, want the entries 200 to 202", len(got))
 	}
 	_ = l.Close()
 }
 
+// A write fails as a whole if its new segment cannot be created. Earlier entries stay, and no gap can follow them.
 func TestStoreLogsWithoutRoom(t *testing.T) {
 	l := open(t, t.TempDir(), Options{})
 	store(t, l, entries(1, 10, 1))
+
+	// Replace the spare segment, which the log prepares in the background, with an error.
 	<-l.spare
 	if err := os.RemoveAll(l.dir); err != nil { // no file can be created there any more
 		t.Fatal(err)
 	}
 	l.spare <- spare{err: errors.New("no room")}
+
+	// Write until the current segment is full.
 	next := uint64(11)
 	for {
 		if err := l.StoreLogs(entries(next, 10, 1)); err != nil {
@@ -350,7 +280,7 @@ func TestStoreLogsWithoutRoom(t *testing.T) {
 		}
 		next += 10
 	}
-	if got := content(t, l); len(got) != int(next)-1 {
+	if got := readEntries(t, l); len(got) != int(next)-1 {
 		t.Errorf("%d entries after a refused write, want %d", len(got), next-1)
 	}
 	if err := l.StoreLogs(entries(next+5, 1, 1)); err == nil {
@@ -366,7 +296,8 @@ func TestReadWhileTruncating(t *testing.T) {
 	done := make(chan struct{})
 	for range 2 {
 		readers.Go(func() {
-			for r := testseed.Rand(t, 1); ; {
+			r := testseed.Rand(t, 1)
+			for {
 				select {
 				case <-done:
 					return
@@ -374,16 +305,20 @@ func TestReadWhileTruncating(t *testing.T) {
 				}
 				index := 1 + r.Uint64N(600)
 				e := new(raft.Log)
-				if err := l.GetLog(index, e); err != nil && !errors.Is(err, raft.ErrLogNotFound) {
+				err := l.GetLog(index, e)
+				if err != nil && !errors.Is(err, raft.ErrLogNotFound) {
 					t.Errorf("GetLog(%d) gave %v, want the entry or ErrLogNotFound", index, err)
 					return
-				} else if err == nil && (e.Index != index || !bytes.Equal(e.Data, entries(index, 1, 1)[0].Data)) {
+				}
+				if err == nil && (e.Index != index || !bytes.Equal(e.Data, entries(index, 1, 1)[0].Data)) {
 					t.Errorf("entry %d is wrong", index)
 					return
 				}
 			}
 		})
 	}
+
+	// Each round appends 600 entries while it keeps the newest 300. Then it deletes the end, and then the rest.
 	for range 3 {
 		for next := uint64(1); next < 600; next += 10 {
 			store(t, l, entries(next, 10, 1))
@@ -402,16 +337,19 @@ func TestReadWhileTruncating(t *testing.T) {
 	readers.Wait()
 }
 
-// FuzzOpen gives Open arbitrary content after a valid header.
+// FuzzOpen gives Open a segment with arbitrary content after a valid header. Open reports damage, or returns a log that
+// takes further entries.
 func FuzzOpen(f *testing.F) {
-	b, sum := appendRecord(nil, entries(1, 1, 1)[0], 7, 0, true)
-	b, _ = appendRecord(b, entries(2, 1, 1)[0], 7, sum, true)
+	// The seeds are two valid records, whole and cut short.
+	const salt, startsAWrite = 7, true
+	b, sum := appendRecord(nil, entries(1, 1, 1)[0], salt, 0, startsAWrite)
+	b, _ = appendRecord(b, entries(2, 1, 1)[0], salt, sum, startsAWrite)
 	f.Add(b)
 	f.Add(b[:50])
 	f.Fuzz(func(t *testing.T, content []byte) {
 		dir := t.TempDir()
-		s := segment{salt: 7, size: headerSize + int64(len(content))}
-		write(t, filepath.Join(dir, fmt.Sprintf("%016d%s", 1, suffix)), append(s.header("n1"), content...))
+		s := segment{salt: salt, size: headerSize + int64(len(content))}
+		writeFile(t, filepath.Join(dir, fmt.Sprintf("%016d%s", 1, suffix)), append(s.header("n1"), content...))
 		l, err := tryOpen(dir, Options{})
 		if err != nil {
 			if !errors.Is(err, fsm.ErrDamaged) {
@@ -450,9 +388,13 @@ func BenchmarkStoreLogs(b *testing.B) {
 func TestNoDescriptorForTheNextSegment(t *testing.T) {
 	l := open(t, t.TempDir(), Options{})
 	defer l.Close()
-	next := <-l.spare // as if it could not be created ahead
+
+	// Discard the spare segment, as if the log had failed to prepare it in the background.
+	next := <-l.spare
 	next.file.Close()
 	l.spare <- spare{err: syscall.EMFILE}
+
+	// Write while the process can open no file, until the current segment is full.
 	var limit syscall.Rlimit
 	if err := syscall.Getrlimit(syscall.RLIMIT_NOFILE, &limit); err != nil {
 		t.Fatal(err)
@@ -463,7 +405,8 @@ func TestNoDescriptorForTheNextSegment(t *testing.T) {
 	stored := uint64(0)
 	var err error
 	for err == nil && stored < 1000 {
-		if err = l.StoreLogs(entries(stored+1, 1, 1)); err == nil {
+		err = l.StoreLogs(entries(stored+1, 1, 1))
+		if err == nil {
 			stored++
 		}
 	}
@@ -471,10 +414,12 @@ func TestNoDescriptorForTheNextSegment(t *testing.T) {
 		t.Fatal(err)
 	}
 	if !fsm.Exhausted(err) || l.Broken() {
-		t.Fatalf("after %d entries: %v", stored, err)
+		t.Fatalf("after %d entries: got %v, want a lack of descriptors that leaves the log usable", stored, err)
 	}
+
+	// With descriptors again, the log continues where it was.
 	store(t, l, entries(stored+1, 100, 1))
-	if got := content(t, l); !equal(got, entries(1, stored+100, 1)) {
+	if got := readEntries(t, l); !equal(got, entries(1, stored+100, 1)) {
 		t.Errorf("the log holds %d entries, %d were stored", len(got), stored+100)
 	}
 }

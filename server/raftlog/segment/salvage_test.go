@@ -25,7 +25,7 @@ func TestSalvageOfZeroedSegment(t *testing.T) {
 		t.Fatal(err)
 	}
 	clear(b[:4096])
-	write(t, path, b)
+	writeFile(t, path, b)
 
 	if r, err := Salvage(dir, 1, Options{Owner: "n1"}); err != nil || !r.Open {
 		t.Errorf("after a crash: %+v, %v; want an unknown end", r, err)
