@@ -21,14 +21,17 @@ func dropPackets(t *testing.T, conn net.Conn) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	nothing := []unix.SockFilter{{Code: unix.BPF_RET | unix.BPF_K}}
-	var failed error
-	if err := raw.Control(func(fd uintptr) {
-		failed = unix.SetsockoptSockFprog(int(fd), unix.SOL_SOCKET, unix.SO_ATTACH_FILTER, &unix.SockFprog{Len: 1, Filter: &nothing[0]})
-	}); errors.Is(failed, unix.EPERM) {
+
+	dropAll := []unix.SockFilter{{Code: unix.BPF_RET | unix.BPF_K}} // "return 0" keeps no byte of a packet
+	program := &unix.SockFprog{Len: 1, Filter: &dropAll[0]}
+	var attachErr error
+	err = raw.Control(func(fd uintptr) {
+		attachErr = unix.SetsockoptSockFprog(int(fd), unix.SOL_SOCKET, unix.SO_ATTACH_FILTER, program)
+	})
+	if errors.Is(attachErr, unix.EPERM) {
 		need.Skip(t, need.Root())
-	} else if err != nil || failed != nil {
-		t.Fatalf("attaching the filter that drops packets failed: %v, %v", err, failed)
+	} else if err != nil || attachErr != nil {
+		t.Fatalf("attaching the filter that drops packets failed: %v, %v", err, attachErr)
 	}
 }
 
@@ -40,7 +43,9 @@ func TestDeadPath(t *testing.T) {
 	}
 	defer l.Close()
 	for name, c := range map[string]struct{ sends, dies bool }{
-		"sends": {true, true}, "waits": {false, true}, "sends to a peer that does not read": {true, false},
+		"sends":                              {sends: true, dies: true},
+		"waits":                              {dies: true},
+		"sends to a peer that does not read": {sends: true},
 	} {
 		t.Run(name, func(t *testing.T) {
 			here, err := net.Dial("tcp", l.Addr().String())
@@ -53,6 +58,7 @@ func TestDeadPath(t *testing.T) {
 			}
 			t.Cleanup(func() { here.Close(); there.Close() })
 			t.Parallel() // from here on they wait
+
 			if err := watchPath(here); err != nil {
 				t.Fatal(err)
 			}
@@ -64,22 +70,24 @@ func TestDeadPath(t *testing.T) {
 					t.Fatal(err)
 				}
 			}
-			wait := time.Minute
+
+			// The kernel ends a read on a dead path. On a live path, the read lasts until its own deadline.
+			wait, want := time.Minute, error(syscall.ETIMEDOUT)
 			if !c.dies {
-				wait = 2 * (probeEvery + pathTimeout)
+				wait, want = 2*(probeEvery+pathTimeout), os.ErrDeadlineExceeded
 			}
 			here.SetReadDeadline(time.Now().Add(wait))
 			_, err = here.Read(make([]byte, 1))
-			if c.dies && !errors.Is(err, syscall.ETIMEDOUT) || !c.dies && !errors.Is(err, os.ErrDeadlineExceeded) {
-				t.Errorf("it ended with %v", err)
+			if !errors.Is(err, want) {
+				t.Errorf("the read ended with %v, want %v", err, want)
 			}
 		})
 	}
 }
 
-// The pacer sees the bytes that wait in the socket below TLS.
+// unsentBytes, by which large writes are paced, sees the bytes that wait in the TCP socket below a TLS connection.
 func TestUnsentBytes(t *testing.T) {
-	b, a := port(t, named("b"), nil), port(t, named("a"), nil)
+	b, a := openPort(t, named("b"), nil), openPort(t, named("a"), nil)
 	b.RaftLayer() // it accepts and reads nothing
 	a.Learn("b", Logged, b.cfg.Self().Addr)
 	stream, err := a.RaftLayer().Dial("b", time.Minute)
@@ -87,9 +95,12 @@ func TestUnsentBytes(t *testing.T) {
 		t.Fatal(err)
 	}
 	conn := newCallConn(stream.(*dialled).Conn, named("b")).Conn
+
 	if n := unsentBytes(conn); n != 0 {
 		t.Errorf("%d bytes before a write", n)
 	}
+
+	// b reads nothing, so bytes must pile up. If unsentBytes missed them, a write would block and fail the test.
 	for unsentBytes(conn) == 0 {
 		if _, err := conn.Write(make([]byte, minPiece)); err != nil {
 			t.Fatal(err)
@@ -97,9 +108,9 @@ func TestUnsentBytes(t *testing.T) {
 	}
 }
 
-// The kernels watch the socket below TLS.
+// Both ends of a TLS connection between peers set the TCP options with which the kernel detects a dead path.
 func TestPathsAreWatchedBelowTLS(t *testing.T) {
-	b, a := port(t, named("b"), nil), port(t, named("a"), nil)
+	b, a := openPort(t, named("b"), nil), openPort(t, named("a"), nil)
 	called := b.RaftLayer()
 	a.Learn("b", Logged, b.cfg.Self().Addr)
 	if _, err := a.RaftLayer().Dial("b", time.Minute); err != nil {
@@ -108,6 +119,7 @@ func TestPathsAreWatchedBelowTLS(t *testing.T) {
 	if _, err := called.Accept(); err != nil {
 		t.Fatal(err)
 	}
+
 	for _, p := range []*Port{a, b} {
 		p.mu.Lock()
 		defer p.mu.Unlock()

@@ -7,79 +7,23 @@ import (
 	"encoding/binary"
 	"errors"
 	"io"
-	"log/slog"
 	"net"
 	"runtime"
 	"strings"
 	"sync"
 	"testing"
 	"time"
-
-	"todod/server/dial"
-	"todod/server/nodekey"
 )
-
-var quiet = slog.New(slog.NewTextHandler(io.Discard, nil))
-
-// port opens a port on loopback. set adjusts its configuration.
-func port(t *testing.T, self Identity, set func(*Config)) *Port {
-	t.Helper()
-	l, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	self.Addr = l.Addr().String()
-	key, folder := newKey(t)
-	self.Folder = folder
-	cfg := Config{Listener: l, Key: key, Log: quiet, Lookup: dial.Lookup,
-		Dial: func(ctx context.Context, addr string) (net.Conn, error) {
-			return new(net.Dialer).DialContext(ctx, "tcp", addr)
-		},
-		Self:  func() Identity { return self },
-		Admit: func(context.Context, Identity, bool) *Refused { return nil },
-		Handle: func(_ Identity, kind uint8, body []byte, reply func([]byte)) {
-			reply(append([]byte{kind}, body...))
-		},
-	}
-	if set != nil {
-		set(&cfg)
-	}
-	p := NewPort(cfg)
-	t.Cleanup(func() { p.Close() })
-	return p
-}
-
-// client returns a's client for node id, which a expects at the address of b.
-func client(a *Port, id string, b *Port) *Client {
-	a.Learn(id, Logged, b.cfg.Self().Addr)
-	return a.Client(id)
-}
-
-func newKey(t *testing.T) (key tls.Certificate, folder string) {
-	t.Helper()
-	b, err := nodekey.New()
-	if err == nil {
-		key, folder, err = nodekey.Parse(b)
-	}
-	if err != nil {
-		t.Fatal(err)
-	}
-	return key, folder
-}
-
-func named(node string) Identity {
-	return Identity{Group: "g", Node: node, Boot: "b-" + node}
-}
 
 // Each reason to refuse a peer, as the caller sees it.
 func TestHandshake(t *testing.T) {
 	cases := []struct {
-		name   string
-		caller Identity
-		called Identity
-		admit  *Refused
-		want   string // the node that is called
-		reason Reason
+		name    string
+		caller  Identity
+		called  Identity
+		admit   *Refused // the called node's verdict on the caller; nil admits it
+		dialled string   // the ID that the caller expects at the address
+		reason  Reason
 	}{
 		{"welcome", named("a"), named("b"), nil, "b", Welcome},
 		{"another cluster", Identity{Group: "h", Node: "a"}, named("b"), nil, "b", Group},
@@ -92,19 +36,24 @@ func TestHandshake(t *testing.T) {
 	}
 	for _, c := range cases {
 		t.Run(c.name, func(t *testing.T) {
-			b := port(t, c.called, func(cfg *Config) { cfg.Admit = func(context.Context, Identity, bool) *Refused { return c.admit } })
+			b := openPort(t, c.called, func(cfg *Config) {
+				cfg.Admit = func(context.Context, Identity, bool) *Refused { return c.admit }
+			})
 			refusals := make(chan *Refused, 1)
-			a := port(t, c.caller, func(cfg *Config) { cfg.Refused = func(r *Refused) { refusals <- r } })
-			got, err := client(a, c.want, b).Call(t.Context(), 7, []byte("x"))
+			a := openPort(t, c.caller, func(cfg *Config) { cfg.Refused = func(r *Refused) { refusals <- r } })
+			got, err := clientFor(a, c.dialled, b).Call(t.Context(), 7, []byte("x"))
+
 			if c.reason == Welcome {
 				if err != nil || string(got) != "\x07x" {
 					t.Fatalf("the call gave %q, %v, want its kind and body echoed", got, err)
 				}
 				return
 			}
+
+			// A refused call was not sent. The caller's Refused callback gets the refusal too.
 			var refused *Refused
 			if !errors.As(err, &refused) || refused.Reason != c.reason || refused.Detail == "" || Sent(err) {
-				t.Fatalf("%+v, sent %v", err, Sent(err))
+				t.Fatalf("got %+v, sent %v, want an unsent call with the refusal %v", err, Sent(err), c.reason)
 			}
 			if c.caller.Group != c.called.Group { // a non-member's refusal is ignored
 				if len(refusals) > 0 {
@@ -121,6 +70,7 @@ func TestHandshake(t *testing.T) {
 
 // The dialer also verifies the answer, because another node may have taken over the address.
 func TestHandshakeAnswers(t *testing.T) {
+	// Each case changes b's valid answer. Its folder ID must be that of the key in the TLS handshake.
 	key, folder := newKey(t)
 	welcome := hello{kind: byte(Welcome), from: named("b")}
 	welcome.from.Folder = folder
@@ -135,10 +85,11 @@ func TestHandshakeAnswers(t *testing.T) {
 	stranger := welcome
 	stranger.from.Group = "h"
 	newer := welcome.encode()
-	newer[len(magic)] = 9
+	newer[len(magic)] = 9 // the protocol version
+
 	cases := map[string]struct {
 		answer []byte
-		reason Reason
+		reason Reason // 0 for an error that is no refusal
 	}{
 		"another node":    {other.encode(), Node},
 		"another key":     {impostor.encode(), UnknownKey},
@@ -152,6 +103,7 @@ func TestHandshakeAnswers(t *testing.T) {
 	}
 	for name, c := range cases {
 		t.Run(name, func(t *testing.T) {
+			// A fake node reads the caller's hello, and sends the answer.
 			l, err := net.Listen("tcp", "127.0.0.1:0")
 			if err != nil {
 				t.Fatal(err)
@@ -165,11 +117,14 @@ func TestHandshakeAnswers(t *testing.T) {
 					conn.Close()
 				}
 			}()
-			a := port(t, named("a"), nil)
+
+			a := openPort(t, named("a"), nil)
 			a.Learn("b", Logged, l.Addr().String())
 			_, err = a.Client("b").Call(t.Context(), 1, nil)
 			var refused *Refused
-			if err == nil || errors.As(err, &refused) != (c.reason != 0) || refused != nil && refused.Reason != c.reason {
+			isRefusal := errors.As(err, &refused)
+			wrongReason := isRefusal && refused.Reason != c.reason
+			if err == nil || isRefusal != (c.reason != 0) || wrongReason {
 				t.Errorf("the call gave %v, want an error with the refusal %v", err, c.reason)
 			}
 		})
@@ -178,11 +133,14 @@ func TestHandshakeAnswers(t *testing.T) {
 
 // A connection that does not speak the protocol is closed without affecting others.
 func TestMalformedHelloIsRejected(t *testing.T) {
-	b := port(t, named("b"), nil)
+	b := openPort(t, named("b"), nil)
 	key, folder := newKey(t)
 	a := named("a")
 	a.Folder = folder
 	valid := (&hello{kind: streamCalls, from: a, text: "b"}).encode()
+
+	// The offsets of the fields of a hello, the first message on a connection. Its body is texts with their lengths.
+	const versionAt, kindAt, lengthAt, bodyAt = len(magic), len(magic) + 1, len(magic) + 2, len(magic) + 4
 	edit := func(f func(b []byte) []byte) []byte { return f(bytes.Clone(valid)) }
 	cases := map[string]struct {
 		sent     []byte
@@ -190,15 +148,15 @@ func TestMalformedHelloIsRejected(t *testing.T) {
 	}{
 		"http":            {[]byte("GET / HTTP/1.1\r\nHost: x\r\n\r\n"), false},
 		"zeros":           {make([]byte, 64), false},
-		"another version": {edit(func(b []byte) []byte { b[len(magic)] = 2; return b }), true},
-		"another stream":  {edit(func(b []byte) []byte { b[len(magic)+1] = 'x'; return b }), true},
+		"another version": {edit(func(b []byte) []byte { b[versionAt] = 2; return b }), true},
+		"another stream":  {edit(func(b []byte) []byte { b[kindAt] = 'x'; return b }), true},
 		"too long": {edit(func(b []byte) []byte {
-			binary.BigEndian.PutUint16(b[len(magic)+2:], maxHello+1)
+			binary.BigEndian.PutUint16(b[lengthAt:], maxHello+1)
 			return b
 		}), false},
-		"texts too long": {edit(func(b []byte) []byte { b[len(magic)+4] = 0x7f; return b }), false},
+		"texts too long": {edit(func(b []byte) []byte { b[bodyAt] = 0x7f; return b }), false},
 		"something left": {append(edit(func(b []byte) []byte {
-			binary.BigEndian.PutUint16(b[len(magic)+2:], uint16(len(b)-len(magic)-4+1))
+			binary.BigEndian.PutUint16(b[lengthAt:], uint16(len(b)-bodyAt+1))
 			return b
 		}), 0), false},
 		"half, then closed": {valid[:9], false},
@@ -214,9 +172,10 @@ func TestMalformedHelloIsRejected(t *testing.T) {
 				t.Fatal(err)
 			}
 			conn.CloseWrite()
+
 			got, _ := io.ReadAll(conn) // a reset counts as closed
 			if (len(got) > 0) != c.answered {
-				t.Fatalf("answered %q", got)
+				t.Fatalf("got the answer %q, want an answer: %v", got, c.answered)
 			}
 			if c.answered {
 				if h, err := readHello(bytes.NewReader(got), maxHello); err != nil || Reason(h.kind) == Welcome || h.text == "" {
@@ -225,16 +184,20 @@ func TestMalformedHelloIsRejected(t *testing.T) {
 			}
 		})
 	}
-	if _, err := client(port(t, named("a"), nil), "b", b).Call(t.Context(), 1, nil); err != nil {
+
+	// The port still serves a real peer.
+	if _, err := clientFor(openPort(t, named("a"), nil), "b", b).Call(t.Context(), 1, nil); err != nil {
 		t.Errorf("after the strangers: %v", err)
 	}
 }
 
+// The error of a failed call says whether the call was sent, and so whether the peer may have acted on it.
 func TestCallOutcomes(t *testing.T) {
-	held := make(chan func([]byte), 1)
-	b := port(t, named("b"), func(cfg *Config) {
+	const holdReply, echo = 1, 2       // the kinds of calls
+	held := make(chan func([]byte), 1) // gets the reply function of a call that b leaves unanswered
+	b := openPort(t, named("b"), func(cfg *Config) {
 		cfg.Handle = func(_ Identity, kind uint8, body []byte, reply func([]byte)) {
-			if kind == 1 {
+			if kind == holdReply {
 				held <- reply
 				return
 			}
@@ -242,18 +205,19 @@ func TestCallOutcomes(t *testing.T) {
 		}
 	})
 	lost := make(chan Identity, 1)
-	a := port(t, named("a"), func(cfg *Config) { cfg.Lost = func(id Identity) { lost <- id } })
-	client := client(a, "b", b)
+	a := openPort(t, named("a"), func(cfg *Config) { cfg.Lost = func(id Identity) { lost <- id } })
+	client := clientFor(a, "b", b)
 
 	// The context ends first, and the late reply is dropped.
 	ctx, cancel := context.WithCancel(t.Context())
 	late := make(chan func([]byte), 1)
 	go func() { late <- <-held; cancel() }()
-	if _, err := client.Call(ctx, 1, nil); !errors.Is(err, context.Canceled) || !Sent(err) {
-		t.Errorf("%v, sent %v", err, Sent(err))
+	if _, err := client.Call(ctx, holdReply, nil); !errors.Is(err, context.Canceled) || !Sent(err) {
+		t.Errorf("got %v, sent %v, want a cancelled call that was sent", err, Sent(err))
 	}
-	(<-late)([]byte("late"))
-	if got, err := client.Call(t.Context(), 2, []byte("next")); err != nil || string(got) != "next" {
+	replyLate := <-late
+	replyLate([]byte("late"))
+	if got, err := client.Call(t.Context(), echo, []byte("next")); err != nil || string(got) != "next" {
 		t.Errorf("after a late reply: %q, %v", got, err)
 	}
 	if who, up := client.Peer(); who != b.cfg.Self() || !up {
@@ -262,19 +226,22 @@ func TestCallOutcomes(t *testing.T) {
 
 	// The connection breaks while a call waits.
 	go func() { <-held; b.Close() }()
-	if _, err := client.Call(t.Context(), 1, nil); !errors.Is(err, ErrBroken) || !Sent(err) {
-		t.Errorf("%v, sent %v", err, Sent(err))
+	if _, err := client.Call(t.Context(), holdReply, nil); !errors.Is(err, ErrBroken) || !Sent(err) {
+		t.Errorf("got %v, sent %v, want ErrBroken for a call that was sent", err, Sent(err))
 	}
 	if id := <-lost; id != b.cfg.Self() {
 		t.Errorf("lost %+v", id)
 	}
+
 	// Nobody listens any more.
-	if _, err := client.Call(t.Context(), 2, nil); err == nil || Sent(err) {
-		t.Errorf("%v, sent %v", err, Sent(err))
+	if _, err := client.Call(t.Context(), echo, nil); err == nil || Sent(err) {
+		t.Errorf("got %v, sent %v, want a failed call that was not sent", err, Sent(err))
 	}
+
+	// Forgetting the peer closes its client.
 	a.Forget("b")
-	if _, err := client.Call(t.Context(), 2, nil); !errors.Is(err, net.ErrClosed) || Sent(err) {
-		t.Errorf("%v, sent %v", err, Sent(err))
+	if _, err := client.Call(t.Context(), echo, nil); !errors.Is(err, net.ErrClosed) || Sent(err) {
+		t.Errorf("got %v, sent %v, want ErrClosed for a call that was not sent", err, Sent(err))
 	}
 }
 
@@ -282,8 +249,10 @@ func TestCallOutcomes(t *testing.T) {
 func TestCloseUnderLoad(t *testing.T) {
 	before := runtime.NumGoroutine()
 	for range 5 {
-		b, a := port(t, named("b"), nil), port(t, named("a"), nil)
-		client := client(a, "b", b)
+		b, a := openPort(t, named("b"), nil), openPort(t, named("a"), nil)
+		client := clientFor(a, "b", b)
+
+		// Each caller calls until the port is closed. The first answer shows that the load has begun.
 		var callers sync.WaitGroup
 		answered := make(chan struct{}, 1)
 		for range 32 {
@@ -308,6 +277,7 @@ func TestCloseUnderLoad(t *testing.T) {
 			t.Error(err)
 		}
 	}
+
 	deadline := time.After(5 * time.Second)
 	for runtime.NumGoroutine() > before { // the runtime's timer goroutines exit by themselves
 		select {
@@ -343,10 +313,12 @@ type readOnly struct {
 
 func (r readOnly) Read(b []byte) (int, error) { return r.Reader.Read(b) }
 
+// Reading frames from any input never panics, and never returns more bytes than the input has. A frame is a length (4
+// bytes), a call number (8), a kind (1) and a body.
 func FuzzFrame(f *testing.F) {
-	f.Add([]byte{0, 0, 0, 10, 0, 0, 0, 0, 0, 0, 0, 1, 2, 'x'})
-	f.Add([]byte{0, 0, 0, 8, 0, 0, 0, 0, 0, 0, 0, 1})
-	f.Add([]byte{1, 0, 0, 1, 0, 0, 0, 0, 0, 0, 0, 1, 2})
+	f.Add([]byte{0, 0, 0, 10, 0, 0, 0, 0, 0, 0, 0, 1, 2, 'x'}) // valid
+	f.Add([]byte{0, 0, 0, 8, 0, 0, 0, 0, 0, 0, 0, 1})          // too short for its kind
+	f.Add([]byte{1, 0, 0, 1, 0, 0, 0, 0, 0, 0, 0, 1, 2})       // far longer than the input
 	f.Fuzz(func(t *testing.T, b []byte) {
 		w := newWire(readOnly{Reader: bytes.NewReader(b)})
 		for read := 0; ; {
@@ -354,7 +326,8 @@ func FuzzFrame(f *testing.F) {
 			if err != nil {
 				return
 			}
-			if read += frameHead + len(body); read > len(b) {
+			read += frameHead + len(body)
+			if read > len(b) {
 				t.Fatalf("%d bytes out of %d", read, len(b))
 			}
 		}

@@ -10,8 +10,8 @@ import (
 	"time"
 )
 
-// connected returns a client and the far end of its connection.
-func connected(t *testing.T) (c *Client, far net.Conn) {
+// pipeClient returns a client and the far end of its connection.
+func pipeClient(t *testing.T) (c *Client, far net.Conn) {
 	near, far := net.Pipe()
 	t.Cleanup(func() { far.Close() })
 	conn := newCallConn(near, named("b"))
@@ -35,8 +35,8 @@ func readCalls(far net.Conn) <-chan uint64 {
 	return calls
 }
 
-// ping makes unanswered calls with a one-second timeout until the test ends.
-func ping(t *testing.T, c *Client) {
+// keepPinging makes unanswered calls with a one-second timeout until the test ends.
+func keepPinging(t *testing.T, c *Client) {
 	done := make(chan struct{})
 	t.Cleanup(func() { <-done })
 	go func() {
@@ -53,20 +53,25 @@ func ping(t *testing.T, c *Client) {
 // A long reply that trickles in over a slow link counts as activity. Calls that time out behind it do not close the stream.
 func TestSlowReplyKeepsStreamOpen(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		c, far := connected(t)
+		c, far := pipeClient(t)
 		calls := readCalls(far)
+		const bodySize = 50_000
 		got := make(chan error, 1)
 		go func() {
 			b, err := c.Call(context.Background(), 1, nil)
-			if err == nil && len(b) != 50_000 {
+			if err == nil && len(b) != bodySize {
 				err = errors.New("cut short")
 			}
 			got <- err
 		}()
-		reply := binary.BigEndian.AppendUint32(nil, 50_000+frameHead-4)
+
+		// The reply is one frame: its length, the number of the call, a kind and the body.
+		reply := binary.BigEndian.AppendUint32(nil, bodySize+frameHead-lengthSize)
 		reply = append(binary.BigEndian.AppendUint64(reply, <-calls), 0)
-		reply = append(reply, make([]byte, 50_000)...)
-		ping(t, c)
+		reply = append(reply, make([]byte, bodySize)...)
+
+		// Send it in small pieces, while pings with a timeout of one second get no answer.
+		keepPinging(t, c)
 		for len(reply) > 0 { // 5 seconds
 			n := min(1000, len(reply))
 			if _, err := far.Write(reply[:n]); err != nil {
@@ -84,13 +89,13 @@ func TestSlowReplyKeepsStreamOpen(t *testing.T) {
 // On a silent connection, the first call that times out closes the connection. The other pending calls then fail.
 func TestStalledStreamIsClosed(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		c, far := connected(t)
+		c, far := pipeClient(t)
 		readCalls(far)
 		time.Sleep(time.Millisecond) // connecting also counts as activity
-		ping(t, c)
+		keepPinging(t, c)
 		began := time.Now()
 		if _, err := c.Call(context.Background(), 1, nil); !errors.Is(err, ErrBroken) || !Sent(err) {
-			t.Errorf("%v, sent %v", err, Sent(err))
+			t.Errorf("got %v, sent %v, want ErrBroken for a call that was sent", err, Sent(err))
 		}
 		if took := time.Since(began); took > time.Second {
 			t.Errorf("closed after %s", took)
@@ -101,7 +106,7 @@ func TestStalledStreamIsClosed(t *testing.T) {
 // A call with a very short deadline does not close the stream.
 func TestShortDeadlineKeepsStreamOpen(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		c, far := connected(t)
+		c, far := pipeClient(t)
 		readCalls(far)
 		for range 100 {
 			ctx, cancel := context.WithTimeout(context.Background(), stallTimeout/2)
@@ -122,6 +127,8 @@ func TestBlockedWriteTimesOut(t *testing.T) {
 		near, far := net.Pipe()
 		defer far.Close()
 		d := &dialled{Conn: near, port: &Port{}}
+
+		// Writes succeed while the peer reads each just before the timeout.
 		go func() {
 			for range 10 {
 				time.Sleep(streamTimeout - time.Second) // slow, and alive
@@ -135,12 +142,14 @@ func TestBlockedWriteTimesOut(t *testing.T) {
 				t.Fatal(err)
 			}
 		}
+
+		// The peer reads no more. The next write times out, and closes the stream.
 		began := time.Now()
 		if n, err := d.Write([]byte{1}); err == nil {
 			t.Errorf("wrote %d bytes, want a timeout", n)
 		}
 		if took := time.Since(began); took != streamTimeout {
-			t.Errorf("closed after %s", took)
+			t.Errorf("the write failed after %s, want %s", took, streamTimeout)
 		}
 		if _, err := far.Read(make([]byte, 1)); err == nil {
 			t.Error("the stream is still open")
@@ -151,18 +160,25 @@ func TestBlockedWriteTimesOut(t *testing.T) {
 // A download takes as long as its reply keeps arriving, and ends after streamTimeout of silence.
 func TestDownloadFollowsProgress(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		bulk, far := connected(t)
+		bulk, far := pipeClient(t)
 		c, calls := &Client{bulk: bulk}, readCalls(far)
+
+		// Each byte of the reply arrives just before the timeout.
+		const bodySize = 10
 		go func() {
-			reply := binary.BigEndian.AppendUint32(nil, 10+frameHead-4)
-			for _, b := range append(binary.BigEndian.AppendUint64(reply, <-calls), make([]byte, 1+10)...) {
+			reply := binary.BigEndian.AppendUint32(nil, bodySize+frameHead-lengthSize)
+			reply = binary.BigEndian.AppendUint64(reply, <-calls) // the number of the call
+			reply = append(reply, make([]byte, 1+bodySize)...)    // the kind and the body
+			for _, b := range reply {
 				time.Sleep(streamTimeout - time.Second)
 				_, _ = far.Write([]byte{b}) // Download reports a failure
 			}
 		}()
-		if b, err := c.Download(t.Context(), 1, nil); err != nil || len(b) != 10 {
+		if b, err := c.Download(t.Context(), 1, nil); err != nil || len(b) != bodySize {
 			t.Fatalf("%d bytes, %v", len(b), err)
 		}
+
+		// The second download gets no reply.
 		time.Sleep(time.Second)
 		began := time.Now()
 		if _, err := c.Download(t.Context(), 1, nil); err == nil || time.Since(began) != streamTimeout {
@@ -174,7 +190,7 @@ func TestDownloadFollowsProgress(t *testing.T) {
 // A peer that hangs gets one window of a large write, which then fails as a blocked one does.
 func TestPacedWriteToHungPeer(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		c, far := connected(t)
+		c, far := pipeClient(t)
 		c.port = &Port{ctx: t.Context()}
 		readCalls(far)
 		began := time.Now()

@@ -15,7 +15,7 @@ import (
 // be checked again.
 func TestRemovedNodeResumesNoSession(t *testing.T) {
 	var removed atomic.Bool
-	b := port(t, named("b"), func(cfg *Config) {
+	b := openPort(t, named("b"), func(cfg *Config) {
 		cfg.Admit = func(context.Context, Identity, bool) *Refused {
 			if removed.Load() {
 				return refuse(Removed, "node a was removed")
@@ -23,11 +23,17 @@ func TestRemovedNodeResumesNoSession(t *testing.T) {
 			return nil
 		}
 	})
+
+	// Unlike a real node, this caller offers to resume sessions.
 	key, folder := newKey(t)
 	cfg := tlsConfig(key)
-	cfg.SessionTicketsDisabled, cfg.ClientSessionCache, cfg.ServerName = false, tls.NewLRUClientSessionCache(1), "b"
+	cfg.SessionTicketsDisabled = false
+	cfg.ClientSessionCache = tls.NewLRUClientSessionCache(1)
+	cfg.ServerName = "b"
 	from := named("a")
 	from.Folder = folder
+
+	// It connects twice, and is removed in between.
 	for _, want := range []Reason{Welcome, Removed} {
 		conn, err := tls.Dial("tcp", b.cfg.Self().Addr, cfg)
 		if err != nil {
@@ -37,7 +43,9 @@ func TestRemovedNodeResumesNoSession(t *testing.T) {
 		if _, err := conn.Write((&hello{kind: streamCalls, from: from, text: "b"}).encode()); err != nil {
 			t.Fatal(err)
 		}
-		if h, err := readHello(conn, maxHello); err != nil || Reason(h.kind) != want || conn.ConnectionState().DidResume {
+
+		h, err := readHello(conn, maxHello)
+		if err != nil || Reason(h.kind) != want || conn.ConnectionState().DidResume {
 			t.Errorf("want reason %d: %+v, %v, resumed %v", want, h, err, conn.ConnectionState().DidResume)
 		}
 		removed.Store(true)
@@ -46,11 +54,12 @@ func TestRemovedNodeResumesNoSession(t *testing.T) {
 
 // A removal between the handshake and the first use of a stream ends that stream, too.
 func TestRemovedDuringTheHandshake(t *testing.T) {
-	b := port(t, named("b"), nil)
+	b := openPort(t, named("b"), nil)
 	asked := 0
-	a := port(t, named("a"), func(cfg *Config) {
+	a := openPort(t, named("a"), func(cfg *Config) {
 		cfg.Admit = func(context.Context, Identity, bool) *Refused {
-			if asked++; asked == 1 {
+			asked++
+			if asked == 1 { // in the handshake; the second check follows it
 				return nil
 			}
 			return refuse(Removed, "node b was removed")
@@ -70,23 +79,23 @@ func TestKeysDoNotExpire(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer l.Close()
-	at := func(year int) *tls.Config {
+	configInYear := func(year int) *tls.Config {
 		key, _ := newKey(t)
 		cfg := tlsConfig(key)
 		cfg.Time = func() time.Time { return time.Date(year, 1, 1, 0, 0, 0, 0, time.UTC) }
 		return cfg
 	}
-	for _, years := range [][2]int{{1960, 2026}, {2026, 12000}} {
-		called := make(chan error, 1)
+	for _, years := range [][2]int{{1960, 2026}, {2026, 12000}} { // of the server and the client
+		accepted := make(chan error, 1)
 		go func() {
 			conn, err := l.Accept()
 			if err == nil {
-				err = tls.Server(conn, at(years[0])).Handshake()
+				err = tls.Server(conn, configInYear(years[0])).Handshake()
 			}
-			called <- err
+			accepted <- err
 		}()
-		conn, err := tls.Dial("tcp", l.Addr().String(), at(years[1]))
-		if err := errors.Join(err, <-called); err != nil {
+		conn, err := tls.Dial("tcp", l.Addr().String(), configInYear(years[1]))
+		if err := errors.Join(err, <-accepted); err != nil {
 			t.Errorf("the handshake between the years %d failed: %v", years, err)
 			continue
 		}
@@ -94,10 +103,11 @@ func TestKeysDoNotExpire(t *testing.T) {
 	}
 }
 
-// Strangers replace each other, and never a caller from the host of a member.
+// Pending handshakes are limited for each unknown host, and in total. At a limit, strangers replace each other, and
+// never a caller from the host of a member.
 func TestUnknownHostsDoNotEvictMembers(t *testing.T) {
 	p := &Port{memberHosts: map[string]string{"member": "n1"}}
-	call := func(host string) bool {
+	call := func(host string) bool { // begins a handshake, and reports whether there was room
 		conn, far := net.Pipe()
 		t.Cleanup(func() { far.Close() })
 		ok := p.makeRoom(host)
@@ -107,13 +117,15 @@ func TestUnknownHostsDoNotEvictMembers(t *testing.T) {
 		return ok
 	}
 	count := func(host string) (n int) {
-		for _, g := range p.pending {
-			if g.host == host {
+		for _, pending := range p.pending {
+			if pending.host == host {
 				n++
 			}
 		}
 		return n
 	}
+
+	// The limit for one host applies only to strangers.
 	for range 2 * maxPerHost {
 		call("stranger")
 		call("member")
@@ -121,12 +133,16 @@ func TestUnknownHostsDoNotEvictMembers(t *testing.T) {
 	if got := count("stranger"); got != maxPerHost || count("member") != 2*maxPerHost {
 		t.Errorf("%d handshakes of one stranger and %d of a member", got, count("member"))
 	}
+
+	// Many different strangers fill the table, and evict no member.
 	for i := range 2 * maxHandshakes {
 		call(fmt.Sprint("stranger", i))
 	}
 	if len(p.pending) != maxHandshakes || count("member") != 2*maxPerHost {
 		t.Errorf("%d handshakes, %d of a member", len(p.pending), count("member"))
 	}
+
+	// The member evicts all strangers. Then only the member finds room.
 	for range maxHandshakes {
 		if !call("member") {
 			t.Fatal("strangers keep a member out")
