@@ -7,48 +7,33 @@ import (
 	"strings"
 	"sync/atomic"
 	"testing"
-	"testing/synctest"
 	"time"
 
 	"todod/fsm"
 )
 
-func (c *cluster) target(id, address string) {
-	c.t.Helper()
-	c.apply(fsm.Target{ID: id, Kind: "webhook", Address: address}.Command(""))
-}
-
-// attempts returns the sent messages, without the first message of each target.
-func (c *cluster) attempts() (all []string) {
-	synctest.Wait()
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	for _, line := range c.sent {
-		if !strings.HasSuffix(line, " ") {
-			all = append(all, line)
-		}
-	}
-	return all
-}
-
 // A message that cannot be delivered is retried for a day, always with the same ID, and then abandoned.
 func TestFailedDeliveryIsRetried(t *testing.T) {
 	inCluster(t, func(c *cluster) {
-		c.target("t1", "https://example.org/a")
-		c.lead()
-		time.Sleep(time.Second)
-		c.answers(func(*fsm.Message) error { return errors.New("it answered 500") })
-		c.do(add("bob", "a", "2000-01-01", "08:00"))
+		c.addWebhook("t1", "https://example.org/a")
+		c.startLeader()
+		time.Sleep(time.Second) // the new target gets its greeting
+
+		c.answerWith(func(*fsm.Message) error { return errors.New("it answered 500") })
+		c.do(addWithAlarm("bob", "a", "2000-01-01", "08:00"))
 		time.Sleep(48 * time.Hour)
+
 		all := c.attempts()
 		times, ids := []string{}, map[string]bool{}
 		for _, line := range all {
-			f := strings.Fields(line)
-			times, ids[f[2]] = append(times, f[0]), true
+			fields := strings.Fields(line) // the day and time, the target, the message's ID
+			times = append(times, fields[0])
+			ids[fields[2]] = true
 		}
-		expect(t, "attempts", strings.Join(times, " "), "01T08:00:00 01T08:00:10 01T08:01:10 01T08:06:10 01T08:36:10 01T10:36:10 01T16:36:10 02T04:36:10")
+		expect(t, "attempts", strings.Join(times, " "),
+			"01T08:00:00 01T08:00:10 01T08:01:10 01T08:06:10 01T08:36:10 01T10:36:10 01T16:36:10 02T04:36:10")
 		if len(ids) != 1 {
-			t.Errorf("%d IDs", len(ids))
+			t.Errorf("the attempts have %d IDs, want 1", len(ids))
 		}
 		if state, _ := c.replica.Reminders(); state.Outbox != 0 || state.Failed != 1 {
 			t.Errorf("the state is %+v, want an empty outbox and one failed message", state)
@@ -56,11 +41,13 @@ func TestFailedDeliveryIsRetried(t *testing.T) {
 	})
 }
 
+// A target's error decides how often a reminder is tried in the two hours after its alarm, and whether the target is
+// turned off. The usual pauses allow five attempts, and a target can only lengthen them.
 func TestTargetErrorControlsRetries(t *testing.T) {
 	for what, test := range map[string]struct {
 		err      error
 		attempts int
-		off      string
+		off      string // why the target is turned off, if it is
 	}{
 		"refused":         {&Failed{Reason: "it answered 400", Final: true}, 1, ""},
 		"gone":            {&Failed{Reason: "it answered 410", Gone: true}, 1, "it answered 410"},
@@ -70,11 +57,12 @@ func TestTargetErrorControlsRetries(t *testing.T) {
 	} {
 		t.Run(what, func(t *testing.T) {
 			inCluster(t, func(c *cluster) {
-				c.target("t1", "https://example.org/a")
-				c.lead()
-				time.Sleep(time.Second)
-				c.answers(func(*fsm.Message) error { return test.err })
-				c.do(add("bob", "a", "2000-01-01", "08:00"))
+				c.addWebhook("t1", "https://example.org/a")
+				c.startLeader()
+				time.Sleep(time.Second) // the new target gets its greeting
+
+				c.answerWith(func(*fsm.Message) error { return test.err })
+				c.do(addWithAlarm("bob", "a", "2000-01-01", "08:00"))
 				time.Sleep(10 * time.Hour)
 				if all := c.attempts(); len(all) != test.attempts {
 					t.Errorf("%d attempts: %v", len(all), all)
@@ -87,27 +75,29 @@ func TestTargetErrorControlsRetries(t *testing.T) {
 	}
 }
 
-// A target that hangs does not delay the others, and gets two messages at a time.
+// A target that hangs does not delay the others, and gets one message at a time.
 func TestHungTargetDoesNotDelayOthers(t *testing.T) {
 	inCluster(t, func(c *cluster) {
-		c.target("good", "https://good.example")
-		c.target("hangs", "https://hangs.example")
-		c.lead()
-		time.Sleep(time.Second)
-		c.answers(func(m *fsm.Message) error {
+		c.addWebhook("good", "https://good.example")
+		c.addWebhook("hangs", "https://hangs.example")
+		c.startLeader()
+		time.Sleep(time.Second) // the new targets get their greetings
+
+		c.answerWith(func(m *fsm.Message) error {
 			if m.Target != "hangs" {
 				return nil
 			}
-			c.mu.Unlock()
-			time.Sleep(10 * time.Second)
-			c.mu.Lock()
+			c.delayAnswer(10 * time.Second)
 			return errors.New("no answer")
 		})
-		c.do(add("bob", "a", "2000-01-01", "08:00"), add("bob", "b", "2000-01-01", "08:00"), add("bob", "c", "2000-01-01", "08:00"))
-		time.Sleep(8*time.Hour + time.Second)
+		c.do(addWithAlarm("bob", "a", "2000-01-01", "08:00"), addWithAlarm("bob", "b", "2000-01-01", "08:00"),
+			addWithAlarm("bob", "c", "2000-01-01", "08:00"))
+		time.Sleep(8*time.Hour + time.Second) // until just after the alarms
+
 		counts := map[string]int{}
 		for _, line := range c.attempts() {
-			counts[strings.Fields(line)[1]]++
+			target := strings.Fields(line)[1]
+			counts[target]++
 		}
 		if counts["good"] != 3 || counts["hangs"] != 1 {
 			t.Errorf("the attempts by target are %v, want 3 for good and 1 for hangs", counts)
@@ -118,19 +108,23 @@ func TestHungTargetDoesNotDelayOthers(t *testing.T) {
 // If a leader stops while sending or before the outcome is recorded, the next leader resends the message with the same ID.
 func TestNextLeaderSendsAgain(t *testing.T) {
 	inCluster(t, func(c *cluster) {
-		c.target("t1", "https://example.org/a")
-		c.lead()
-		time.Sleep(time.Second)
-		c.do(add("bob", "a", "2000-01-01", "08:00"))
-		c.answers(func(*fsm.Message) error { c.refuse.Store(true); return nil })
+		c.addWebhook("t1", "https://example.org/a")
+		c.startLeader()
+		time.Sleep(time.Second) // the new target gets its greeting
+		c.do(addWithAlarm("bob", "a", "2000-01-01", "08:00"))
+
+		// The target takes the message, but the cluster refuses the command that records this.
+		c.answerWith(func(*fsm.Message) error { c.refuse.Store(true); return nil })
 		time.Sleep(8*time.Hour + time.Second)
-		c.end()
+
+		c.stopLeader()
 		c.refuse.Store(false)
-		c.answers(nil)
-		c.lead()
+		c.answerWith(nil)
+		c.startLeader()
 		time.Sleep(time.Minute)
 		all := c.attempts()
-		if len(all) != 2 || strings.Fields(all[0])[2] != strings.Fields(all[1])[2] {
+		messageID := func(attempt string) string { return strings.Fields(attempt)[2] }
+		if len(all) != 2 || messageID(all[0]) != messageID(all[1]) {
 			t.Errorf("the attempts are %v, want two with the same ID", all)
 		}
 		expect(t, "it rang", c.rang(), "01T08:00 a")
@@ -141,17 +135,18 @@ func TestNextLeaderSendsAgain(t *testing.T) {
 func TestDeliveriesAreLimited(t *testing.T) {
 	inCluster(t, func(c *cluster) {
 		for i := range maxSends {
-			c.target(fmt.Sprint("t", i), fmt.Sprintf("https://%d.example", i))
+			c.addWebhook(fmt.Sprint("t", i), fmt.Sprintf("https://%d.example", i))
 		}
-		c.lead()
-		time.Sleep(time.Second)
-		c.answers(func(*fsm.Message) error {
-			c.mu.Unlock()
-			time.Sleep(3 * time.Minute)
-			c.mu.Lock()
+		c.startLeader()
+		time.Sleep(time.Second) // the new targets get their greetings
+
+		// The deliveries of 08:00 take three minutes, so they still run when the test counts at 08:02.
+		c.answerWith(func(*fsm.Message) error {
+			c.delayAnswer(3 * time.Minute)
 			return nil
 		})
-		c.do(add("bob", "a", "2000-01-01", "08:00"), add("bob", "b", "2000-01-01", "08:00"), add("bob", "c", "2000-01-01", "08:01"))
+		c.do(addWithAlarm("bob", "a", "2000-01-01", "08:00"), addWithAlarm("bob", "b", "2000-01-01", "08:00"),
+			addWithAlarm("bob", "c", "2000-01-01", "08:01"))
 		time.Sleep(8*time.Hour + 2*time.Minute)
 		if n := len(c.attempts()); n != maxSends {
 			t.Errorf("%d messages are being sent, want %d", n, maxSends)
@@ -171,8 +166,10 @@ func TestDeliveredMessageIsNotResent(t *testing.T) {
 				reply(c.apply(fsm.Command{Type: typ, Version: 1, Payload: payload}), nil)
 			},
 		})
+
+		// Read the outbox in a tight loop, to race with the end of each delivery.
 		for i := range messages {
-			c.target("t1", fmt.Sprint("https://example.org/", i)) // queues a first message
+			c.addWebhook("t1", fmt.Sprint("https://example.org/", i)) // a new address queues a greeting
 			for state, _ := c.replica.Reminders(); state.Outbox > 0; state, _ = c.replica.Reminders() {
 				p.deliver(context.Background())
 			}
@@ -184,29 +181,30 @@ func TestDeliveredMessageIsNotResent(t *testing.T) {
 	})
 }
 
-// Everybody's targets are at one service. Three people have 16 that hang.
+// Everybody's targets are at one service. Three people have the most targets allowed, and all of those hang from 08:00
+// on. Bob's reminder of 08:01 is still sent on time.
 func TestHungTargetsDelayNoOtherPerson(t *testing.T) {
 	inCluster(t, func(c *cluster) {
 		c.addPeople("ann", "eve", "tom", "bob")
 		for _, name := range []string{"ann", "eve", "tom"} {
 			for i := range fsm.MaxTargets {
-				c.apply(fsm.Target{ID: fmt.Sprint(name, i), Kind: "webhook", Address: "https://example.org/hangs"}.Command(fsm.HashSecret(name)))
+				hung := fsm.Target{ID: fmt.Sprint(name, i), Kind: "webhook", Address: "https://example.org/hangs"}
+				c.apply(hung.Command(fsm.HashSecret(name)))
 			}
 			for range 4 {
-				c.doAs(name, add("l", name, "2000-01-01", "08:00"))
+				c.doAs(name, addWithAlarm("l", name, "2000-01-01", "08:00"))
 			}
 		}
 		c.apply(fsm.Target{ID: "good", Kind: "webhook", Address: "https://example.org/good"}.Command(fsm.HashSecret("bob")))
-		c.doAs("bob", add("l", "bob", "2000-01-01", "08:01"))
-		c.lead()
-		time.Sleep(time.Minute)
-		c.answers(func(m *fsm.Message) error {
+		c.doAs("bob", addWithAlarm("l", "bob", "2000-01-01", "08:01"))
+		c.startLeader()
+		time.Sleep(time.Minute) // the new targets get their greetings
+
+		c.answerWith(func(m *fsm.Message) error {
 			if m.Target == "good" {
 				return nil
 			}
-			c.mu.Unlock()
-			time.Sleep(postTimeout - time.Second)
-			c.mu.Lock()
+			c.delayAnswer(postTimeout - time.Second)
 			return errors.New("no answer")
 		})
 		time.Sleep(8*time.Hour + time.Second)

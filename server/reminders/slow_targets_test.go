@@ -52,6 +52,8 @@ func (c *cluster) leadFor(s *slowTarget) {
 	})
 }
 
+// An attempt may take a minute by mail, and 30 s by webhook. A target that confirms in that time gets the message once.
+// A slower target gets it again.
 func TestSlowTargetGetsAMessageOnce(t *testing.T) {
 	for _, try := range []struct {
 		kind  string
@@ -64,7 +66,7 @@ func TestSlowTargetGetsAMessageOnce(t *testing.T) {
 		{"webhook", 31 * time.Second, false},
 	} {
 		inCluster(t, func(c *cluster) {
-			c.apply(fsm.Target{ID: "t1", Kind: try.kind, Address: "slow"}.Command("")) // queues a first message
+			c.apply(fsm.Target{ID: "t1", Kind: try.kind, Address: "slow"}.Command("")) // queues a greeting
 			target := &slowTarget{delay: try.delay}
 			c.leadFor(target)
 
@@ -75,15 +77,16 @@ func TestSlowTargetGetsAMessageOnce(t *testing.T) {
 	}
 }
 
+// A webhook that subscribes to changes, and confirms just within the limit of 30 s, gets a change only once.
 func TestSlowHookGetsAChangeOnce(t *testing.T) {
 	inCluster(t, func(c *cluster) {
-		c.upgrade()
+		c.upgradeToVersion2()
 		c.apply(fsm.TypeVersion.Command(fsm.Version{Group: hookVersion}.Encode()))
-		c.target("t1", "https://example.org/a")
+		c.addWebhook("t1", "https://example.org/a")
 		if res := c.apply(fsm.ChooseChanges{Target: "t1", On: true}.Command("")); res.Code != todo.OK {
 			t.Fatalf("turning changes on gave the code %d", res.Code)
 		}
-		c.do(add("bob", "a", "2000-01-02", "08:00"))
+		c.do(addWithAlarm("bob", "a", "2000-01-02", "08:00"))
 
 		target := &slowTarget{delay: 29 * time.Second}
 		c.leadFor(target)

@@ -9,6 +9,8 @@ import (
 	"todod/fsm"
 )
 
+// The notice of a comment or an attached file names its author. A comment stays plain text, even if it looks like a
+// placeholder or a mention in a chat.
 func TestCommentNotices(t *testing.T) {
 	remark := fsm.Notice{What: fsm.NoticeComment, List: "home", Title: "Tap", By: "eve", Text: "Ask {by} <!channel>"}
 	photo := fsm.Notice{What: fsm.NoticeComment, List: "home", Title: "Tap", By: "eve", Text: "tap.jpg", FileType: "image/jpeg"}
@@ -20,11 +22,13 @@ func TestCommentNotices(t *testing.T) {
 			t.Errorf("got  %q\nwant %q", got, want)
 		}
 	}
+
 	m := &fsm.Message{Notices: []fsm.Notice{remark, photo}}
 	if slack := chatFieldsOf(textOf(m, "")).Text; !strings.Contains(slack, "Ask {by} &lt;!channel&gt;") {
 		t.Errorf("a comment is markup in a chat: %q", slack)
 	}
-	if body := string(bodyOf(m, time.Time{}, "", nil)); !strings.Contains(body, `"what":"comment","by":"eve","text":"tap.jpg","file_type":"image/jpeg"}`) {
+	body := string(bodyOf(m, time.Time{}, "", nil))
+	if !strings.Contains(body, `"what":"comment","by":"eve","text":"tap.jpg","file_type":"image/jpeg"}`) {
 		t.Errorf("a webhook gets %s", body)
 	}
 }

@@ -16,14 +16,15 @@ func TestMailServerAtAnIPv6Address(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer l.Close()
-	go func() {
+	go func() { // a server that refuses everybody; its text proves that it was reached
 		if conn, err := l.Accept(); err == nil {
 			fmt.Fprint(conn, "554 closed for the holidays\r\n")
 			conn.Close()
 		}
 	}()
+
 	server := fmt.Sprintf("smtp://[::ffff:127.0.0.1]:%d", l.Addr().(*net.TCPAddr).Port)
-	err = courier(true).Send(t.Context(), &fsm.Target{Kind: Mail, Address: "bob@example.org", Secret: server}, message)
+	err = newClient(allowPrivate).Send(t.Context(), &fsm.Target{Kind: Mail, Address: "bob@example.org", Secret: server}, message)
 	if err == nil || !strings.Contains(err.Error(), "closed for the holidays") {
 		t.Errorf("got %v, want the server's own refusal", err)
 	}

@@ -3,55 +3,17 @@ package deliver
 import (
 	"bufio"
 	"cmp"
-	"crypto/x509"
-	"encoding/pem"
-	"errors"
 	"fmt"
 	"net"
-	"net/http/httptest"
-	"os"
-	"os/exec"
-	"path/filepath"
 	"strings"
 	"testing"
 
-	"todod/deploy/need"
 	"todod/fsm"
 	"todod/server/reminders"
 )
 
-// mailbox is Debian's aiosmtpd on loopback, as testdata/smtpd.py configures it.
-type mailbox struct {
-	*Client // trusts the server
-	dir     string
-	hosts   *strings.Replacer // replaces IMPLICIT, STARTTLS, PLAIN and LATE with addresses
-}
-
-func newMailbox(t *testing.T) *mailbox {
-	t.Helper()
-	need.Python(t, "aiosmtpd")
-	web := httptest.NewTLSServer(nil) // for its certificate
-	defer web.Close()
-	box := &mailbox{Client: courier(true), dir: t.TempDir()}
-	box.roots = x509.NewCertPool()
-	box.roots.AddCert(web.Certificate())
-	key, err := x509.MarshalPKCS8PrivateKey(web.TLS.Certificates[0].PrivateKey)
-	both := append(pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: key}), pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: web.Certificate().Raw})...)
-	server := exec.CommandContext(t.Context(), "/usr/bin/python3", "testdata/smtpd.py", box.dir)
-	server.Stderr = t.Output()
-	out, piped := server.StdoutPipe()
-	if err := errors.Join(err, piped, os.WriteFile(filepath.Join(box.dir, "tls.pem"), both, 0o600), server.Start()); err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() { _ = server.Wait() })
-	var implicit, starttls, plain, late string
-	if _, err := fmt.Fscan(out, &implicit, &starttls, &plain, &late); err != nil {
-		t.Fatal(err)
-	}
-	box.hosts = strings.NewReplacer("IMPLICIT", implicit, "STARTTLS", starttls, "PLAIN", plain, "LATE", late)
-	return box
-}
-
+// Mail reaches a real server over both kinds of TLS. IMPLICIT and STARTTLS in a URL stand for the server's addresses.
+// The server treats the recipients hangup, unknown and busy as their names say.
 func TestMail(t *testing.T) {
 	box := newMailbox(t)
 	t.Run("international domains", box.checkInternationalDomains)
@@ -61,9 +23,10 @@ func TestMail(t *testing.T) {
 	box.Address = func() string { return "https://todo.example.org" }
 	for _, c := range []struct {
 		to, server   string
-		from, reason string
-		final        bool
+		from, reason string // the expected sender, or else a part of the failure
+		final        bool   // the failure allows no retry
 	}{
+		// The sender is the parameter from, or else the user name if that is an address, or else the recipient.
 		{to: "a", server: "smtps://ann%40example.org:two%20words@IMPLICIT", from: "ann"},
 		{to: "b", server: "smtp://ann@example.org:two%20words@STARTTLS", from: "ann"},
 		{to: "c", server: "smtps://ann:two%20words@IMPLICIT", from: "c"},
@@ -71,7 +34,10 @@ func TestMail(t *testing.T) {
 		{to: "plus", server: "smtps://ann:two%20words@IMPLICIT?from=ann+todo@example.org", from: "ann+todo"},
 		{to: "name", server: "smtps://ann:two%20words@IMPLICIT?from=Ann+Lee+%3Cann%2Btodo@example.org%3E", from: "ann+todo"},
 		{to: "hangup", server: "smtps://ann:two%20words@IMPLICIT", from: "hangup"},
-		{to: "e", server: "smtps://ann:guess@IMPLICIT", reason: "535: 5.7.8 Authentication credentials invalid: check", final: true},
+
+		// A 5xx reply is final, and a 4xx reply is not.
+		{to: "e", server: "smtps://ann:guess@IMPLICIT",
+			reason: "535: 5.7.8 Authentication credentials invalid: check", final: true},
 		{to: "f", server: "smtp://STARTTLS", reason: "530: 5.7.0 Authentication required", final: true},
 		{to: "unknown", server: "smtp://ann:two%20words@STARTTLS", reason: "550: … is not here", final: true},
 		{to: "busy", server: "smtps://ann:two%20words@IMPLICIT", reason: "451: try later"},
@@ -84,10 +50,12 @@ func TestMail(t *testing.T) {
 			}
 			continue
 		}
-		text, _ := os.ReadFile(filepath.Join(box.dir, to.Address))
-		want := fmt.Sprintf("%s@example.org\n<%s@todod.invalid>\nZähne putzen\nThu 24 Dec 08:00, bob\nhttps://todo.example.org/list/bob/1\n", c.from, message.ID)
-		if err != nil || string(text) != want {
-			t.Errorf("%s got %q: %v", c.to, text, err)
+
+		text := box.stored(to.Address) // the sender, the message ID, the subject and the body
+		want := fmt.Sprintf("%s@example.org\n<%s@todod.invalid>\nZähne putzen\n"+
+			"Thu 24 Dec 08:00, bob\nhttps://todo.example.org/list/bob/1\n", c.from, message.ID)
+		if err != nil || text != want {
+			t.Errorf("%s got %q, %v, want %q", c.to, text, err, want)
 		}
 	}
 }
@@ -100,7 +68,8 @@ func TestMailServerIsChecked(t *testing.T) {
 		"smtps://ann:pw@localhost?from=ann": "?from=",
 		"smtps://ann%40:pw@localhost":       "?from=",
 	} {
-		if err := Check(&fsm.Target{Kind: Mail, Address: "ann@example.org", Secret: server}); err == nil || !strings.Contains(err.Error(), want) {
+		err := Check(&fsm.Target{Kind: Mail, Address: "ann@example.org", Secret: server})
+		if err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("the mail server %s gave %v, want an error with %q", server, err, want)
 		}
 	}
@@ -113,6 +82,8 @@ func TestMailNeedsTLS(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer l.Close()
+
+	// The server offers a login but no STARTTLS, and records all that the client says.
 	heard := make(chan string, 1)
 	go func() {
 		conn, err := l.Accept()
@@ -128,8 +99,10 @@ func TestMailNeedsTLS(t *testing.T) {
 		}
 		heard <- all
 	}()
-	err = courier(true).Send(t.Context(), &fsm.Target{Kind: Mail, Address: "bob@example.org", Secret: "smtp://ann%40example.org:pw@" + l.Addr().String()}, message)
+
+	to := &fsm.Target{Kind: Mail, Address: "bob@example.org", Secret: "smtp://ann%40example.org:pw@" + l.Addr().String()}
+	err = newClient(allowPrivate).Send(t.Context(), to, message)
 	if said := <-heard; err == nil || strings.Contains(said, "AUTH") || strings.Contains(said, "MAIL") {
-		t.Errorf("%v, it heard %q", err, said)
+		t.Errorf("sending gave %v and the server heard %q, want an error, and neither AUTH nor MAIL", err, said)
 	}
 }

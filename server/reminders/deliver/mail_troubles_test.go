@@ -2,31 +2,13 @@ package deliver
 
 import (
 	"context"
-	"os"
-	"path/filepath"
 	"strings"
 	"sync"
 	"testing"
 	"time"
 
 	"todod/deploy/need"
-	"todod/fsm"
-	"todod/server/reminders"
 )
-
-// sendTo makes one attempt through the server of that scheme and name, within the dispatcher's limit.
-func (box *mailbox) sendTo(ctx context.Context, address, scheme, server string) error {
-	to := &fsm.Target{Kind: Mail, Address: address, Secret: scheme + "://ann:two%20words@" + box.hosts.Replace(server)}
-	ctx, cancel := context.WithTimeout(ctx, reminders.Timeout(to))
-	defer cancel()
-	return box.Send(ctx, to, message)
-}
-
-// stored returns the mails that the server has for an address.
-func (box *mailbox) stored(address string) string {
-	text, _ := os.ReadFile(filepath.Join(box.dir, address))
-	return string(text)
-}
 
 // The server offers no SMTPUTF8. The ASCII forms are those of the Python package idna.
 func (box *mailbox) checkInternationalDomains(t *testing.T) {
@@ -65,7 +47,8 @@ func TestSilentMailServerNamesImplicitTLS_Slow(t *testing.T) {
 	}
 }
 
-// A shutdown and a change of leader end the context, and wait for the attempt.
+// checkCancellation checks that an attempt ends with its context, because a shutdown and a change of leader wait for
+// it. The server stores a mail to "stuck", but does not confirm it.
 func (box *mailbox) checkCancellation(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	defer cancel()
@@ -84,16 +67,8 @@ func (box *mailbox) checkCancellation(t *testing.T) {
 	}
 }
 
-func (box *mailbox) waitForMail(t *testing.T, address string) {
-	t.Helper()
-	for end := time.Now().Add(time.Minute); box.stored(address) == ""; time.Sleep(5 * time.Millisecond) {
-		if time.Now().After(end) {
-			t.Fatalf("the server got no mail for %s", address)
-		}
-	}
-}
-
-// RFC 5321, section 4.5.3.2, lets a server delay its greeting and its confirmation. A failed attempt would be repeated.
+// A server may delay its greeting (at the address LATE) or its confirmation (for the recipient "slow"): see RFC 5321,
+// section 4.5.3.2. The attempt must wait for both, because a failed attempt would be repeated.
 func TestSlowMailServerGetsOneMail_Slow(t *testing.T) {
 	need.Target(t, "slow-test")
 	t.Parallel()
