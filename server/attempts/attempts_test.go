@@ -8,7 +8,8 @@ import (
 
 var start = time.Date(2026, 12, 24, 12, 0, 0, 0, time.UTC)
 
-// A name allows ten guesses, followed by pauses that double up to 15 minutes.
+// An account's name allows ten guesses of the password, followed by pauses that double up to 15 minutes. Count records
+// an attempt, or returns the pause that must pass first.
 func TestPausesGrow(t *testing.T) {
 	var table Table
 	now := start
@@ -23,6 +24,8 @@ func TestPausesGrow(t *testing.T) {
 			t.Fatalf("attempt %d is refused after its pause", i+1)
 		}
 	}
+
+	// The pause affects neither another name nor a browser that Ann has used before.
 	if table.Count(now, Attempt{Name: "eve", Network: "10.0.0.1"}) != 0 {
 		t.Error("guessing the password of ann locks out eve")
 	}
@@ -30,6 +33,8 @@ func TestPausesGrow(t *testing.T) {
 	if table.Count(now, own) != 0 {
 		t.Error("guessing the password of ann locks her out of her own browser")
 	}
+
+	// Her right password does not end the pause for others, but a day does.
 	own.Right = true
 	table.Count(now, own)
 	if table.Count(now, Attempt{Name: "ann", Network: "10.0.0.99"}) == 0 {
@@ -63,6 +68,7 @@ func TestLimitPerNetwork(t *testing.T) {
 			t.Fatalf("attempt %d: a pause of %s", i+1, pause)
 		}
 	}
+
 	if pause := try(0, 100); pause != 2*time.Minute {
 		t.Errorf("one more: a pause of %s, want 2 min", pause)
 	}

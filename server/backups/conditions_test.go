@@ -14,8 +14,11 @@ import (
 	"todod/fsm"
 )
 
+// A daily schedule attempts no backup while it is paused. The extra backup after a restore waits until the node has
+// caught up, but a regular backup does not. A failed attempt is repeated after a minute.
 func TestWhenABackupIsAttempted(t *testing.T) {
 	withMachine(t, func(m *machine) {
+		// Replace the schedule with one that the test can pause, and that deletes no file.
 		var paused, catchingUp atomic.Bool
 		m.stop()
 		m.Schedule = &Schedule{Config: m.Config}
@@ -28,10 +31,11 @@ func TestWhenABackupIsAttempted(t *testing.T) {
 		defer running.Wait()
 		defer cancel()
 
+		// wantAttempts lets time pass, and counts the new files and failures.
 		attempts := 0
 		wantAttempts := func(when string, wait time.Duration, want int) {
 			m.t.Helper()
-			m.pass(wait)
+			m.passTime(wait)
 			before := attempts
 			attempts = len(m.files()) + int(m.Failures())
 			if got := attempts - before; got != want {
@@ -39,7 +43,7 @@ func TestWhenABackupIsAttempted(t *testing.T) {
 			}
 		}
 
-		m.add()
+		m.addTodo()
 		wantAttempts("after the first write", 0, 1)
 		wantAttempts("within the interval", time.Hour, 0)
 
@@ -95,18 +99,20 @@ func classifyFile(t *testing.T, name string, header *fsm.BackupInfo, age time.Du
 	return "ignored"
 }
 
+// The schedule of node n1 in cluster c1 tells files apart by name and header: its own backups, unfinished files that it
+// left behind, and scheduled backups of another cluster (foreign). It ignores all others.
 func TestWhichFilesBelongToTheSchedule(t *testing.T) {
-	const finished = "todod-n1-19700101T000000Z-7.backup"
+	const finished = "todod-n1-19700101T000000Z-7.backup" // the node, the time and the revision
 	const temporary = "." + finished + ".tmp"
-	scheduled := func(cluster, node string, rev, needs uint64) *fsm.BackupInfo {
-		return &fsm.BackupInfo{Scheduled: true, Group: cluster, Node: node, Rev: rev, Needs: needs}
+	scheduled := func(cluster, node string, rev, needsVersion uint64) *fsm.BackupInfo {
+		return &fsm.BackupInfo{Scheduled: true, Group: cluster, Node: node, Rev: rev, Needs: needsVersion}
 	}
 	own := scheduled("c1", "n1", 7, 0)
 	foreign := scheduled("c2", "n1", 7, 0)
 
 	for _, c := range []struct {
 		name, file string
-		header     *fsm.BackupInfo
+		header     *fsm.BackupInfo // nil for an empty file
 		age        time.Duration
 		want       string
 	}{

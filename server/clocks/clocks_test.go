@@ -6,13 +6,15 @@ import (
 	"time"
 )
 
+// Compare takes the median of the clocks as the time, if a majority of them is known, and otherwise the node's own
+// clock. That time keeps running, and Step measures a later jump of the node's clock.
 func TestCompare(t *testing.T) {
 	const year = 365 * 24 * time.Hour
 	for name, c := range map[string]struct {
-		off   time.Duration // of the node's clock
-		ahead []time.Duration
-		all   int
-		now   time.Duration // how far the median is off
+		ownError  time.Duration   // of the node's clock, against the true time
+		ahead     []time.Duration // each known clock against the node's, which comes first
+		clocks    int             // known or not
+		wantError time.Duration   // of the resulting time
 	}{
 		"all agree":                 {0, []time.Duration{0, 0, 0}, 3, 0},
 		"the node's is ahead":       {year, []time.Duration{0, -year, -year}, 3, 0},
@@ -22,12 +24,12 @@ func TestCompare(t *testing.T) {
 		"the node's is one of four": {time.Hour, []time.Duration{0, -time.Hour, -time.Hour}, 4, 0},
 	} {
 		synctest.Test(t, func(t *testing.T) {
-			got := Compare(time.Now().Add(c.off), c.ahead, c.all)
+			got := Compare(time.Now().Add(c.ownError), c.ahead, c.clocks)
 			time.Sleep(time.Minute)
-			if off := time.Until(got.Now()); off != c.now {
-				t.Errorf("%s: the median is off by %s, want %s", name, off, c.now)
+			if off := time.Until(got.Now()); off != c.wantError {
+				t.Errorf("%s: the median is off by %s, want %s", name, off, c.wantError)
 			}
-			if step := got.Step(time.Now().Add(c.off + time.Second)); step != time.Second {
+			if step := got.Step(time.Now().Add(c.ownError + time.Second)); step != time.Second {
 				t.Errorf("%s: the clock was set by %s, want a second", name, step)
 			}
 		})

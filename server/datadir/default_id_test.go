@@ -8,6 +8,8 @@ import (
 	"testing"
 )
 
+// A data folder holds three nodes. A start without an ID opens the node that has the default ID, the host's name. An
+// offline command refuses to choose.
 func TestSeveralNodesInOneFolder(t *testing.T) {
 	data := t.TempDir()
 	create := func(id string) string {
@@ -16,12 +18,12 @@ func TestSeveralNodesInOneFolder(t *testing.T) {
 			t.Fatal(err)
 		}
 		defer f.Close()
-		if err := f.Change(func(*State) {}); err != nil {
+		if err := f.Change(func(*State) {}); err != nil { // writes node.json
 			t.Fatal(err)
 		}
 		return f.Dir
 	}
-	first := create("")
+	hostNode := create("")
 	create("second-node")
 	create("third-node")
 
@@ -30,17 +32,18 @@ func TestSeveralNodesInOneFolder(t *testing.T) {
 		t.Fatal(err)
 	}
 	f.Close()
-	if f.Dir != first || Find(data, "") != first {
-		t.Errorf("a start without an ID opens %s and finds %s, want %s", f.Dir, Find(data, ""), first)
+	if f.Dir != hostNode || Find(data, "") != hostNode {
+		t.Errorf("a start without an ID opens %s and finds %s, want %s", f.Dir, Find(data, ""), hostNode)
 	}
 	if got := f.Neighbours(); !slices.Equal(got, []string{"second-node", "third-node"}) {
 		t.Errorf("the neighbours are %q", got)
 	}
-	if _, err := OpenStopped(data, ""); err == nil || !strings.Contains(err.Error(), filepath.Base(first)) {
+	if _, err := OpenStopped(data, ""); err == nil || !strings.Contains(err.Error(), filepath.Base(hostNode)) {
 		t.Errorf("a command on a stopped node must list the nodes and choose none: %v", err)
 	}
 
-	if err := os.RemoveAll(first); err != nil {
+	// Without the host's node, a start does not choose either.
+	if err := os.RemoveAll(hostNode); err != nil {
 		t.Fatal(err)
 	}
 	if _, err := Open(data, ""); err == nil || !strings.Contains(err.Error(), "(second-node, third-node)") {

@@ -25,6 +25,8 @@ func TestFolderOfAnotherUser(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
+
+	// Root owns both folders. open runs as the user nobody, which Setfsuid sets for one thread only.
 	opened := make(chan error)
 	open := func() {
 		runtime.LockOSThread() // the thread ends with the goroutine
@@ -35,14 +37,17 @@ func TestFolderOfAnotherUser(t *testing.T) {
 		opened <- err
 	}
 	go open()
-	if err := <-opened; err == nil || !strings.Contains(err.Error(), "the folder n1 in the data folder, which belongs to user ID 0, cannot be read") {
-		t.Errorf("got %v", err)
+	const want = "the folder n1 in the data folder, which belongs to user ID 0, cannot be read"
+	if err := <-opened; err == nil || !strings.Contains(err.Error(), want) {
+		t.Errorf("got %v, want %q", err, want)
 	}
+
+	// lost+found is no node's folder. So Open now tries to create one, and lacks the permission.
 	if err := os.Remove(filepath.Join(data, "n1")); err != nil {
 		t.Fatal(err)
 	}
 	go open()
-	if err := <-opened; err == nil || !strings.Contains(err.Error(), "permission denied") { // lost+found is not a node folder
+	if err := <-opened; err == nil || !strings.Contains(err.Error(), "permission denied") {
 		t.Errorf("without it: %v", err)
 	} else if text := err.Error(); !strings.Contains(text, data) || !strings.Contains(text, "give the folder to user") {
 		t.Errorf("the error does not name the folder and the user: %v", err)

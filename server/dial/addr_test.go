@@ -10,12 +10,14 @@ import (
 )
 
 func TestCheckAdvertised(t *testing.T) {
-	for _, addr := range []string{"n1:5454", "10.0.0.1:1", "[fe80::1%eth0]:65535", "localhost:80", "https://todo.example", "https://10.0.0.1:8443", "https://[::1]"} {
+	for _, addr := range []string{"n1:5454", "10.0.0.1:1", "[fe80::1%eth0]:65535", "localhost:80",
+		"https://todo.example", "https://10.0.0.1:8443", "https://[::1]"} {
 		if err := CheckAdvertised("--advertise-raft", addr); err != nil {
 			t.Error(err)
 		}
 	}
-	for _, addr := range []string{"0.0.0.0:7454", "[::]:7454", "[::ffff:0.0.0.0]:7454", ":7454", "n1", "n1:", "n1:0", "n1:65536", "n1:-1", "n1:x", "n1:80/x", "http://n1:80", "a/b:80", ""} {
+	for _, addr := range []string{"0.0.0.0:7454", "[::]:7454", "[::ffff:0.0.0.0]:7454", ":7454", "n1", "n1:",
+		"n1:0", "n1:65536", "n1:-1", "n1:x", "n1:80/x", "http://n1:80", "a/b:80", ""} {
 		if err := CheckAdvertised("--advertise-raft", addr); err == nil || !strings.Contains(err.Error(), "--advertise-raft") {
 			t.Errorf("CheckAdvertised(%q) gave %v, want an error that names the flag", addr, err)
 		}
@@ -37,6 +39,8 @@ func TestURL(t *testing.T) {
 	}
 }
 
+// A node advertises the host that it was given, with the port that it has bound. The machine's name replaces a
+// wildcard.
 func TestAdvertised(t *testing.T) {
 	host, err := os.Hostname()
 	if err != nil {
@@ -60,7 +64,8 @@ func TestAdvertised(t *testing.T) {
 func TestWarnLoopback(t *testing.T) {
 	for given, warns := range map[string]bool{"n1:5454": true, "localhost:5454": false, "127.0.0.1:5454": false, "": false} {
 		var log bytes.Buffer
-		WarnLoopback(slog.New(slog.NewTextHandler(&log, nil)), "--http", given, &net.TCPAddr{IP: net.IPv4(127, 0, 1, 1), Port: 5454})
+		WarnLoopback(slog.New(slog.NewTextHandler(&log, nil)), "--http", given,
+			&net.TCPAddr{IP: net.IPv4(127, 0, 1, 1), Port: 5454})
 		if warned := strings.Contains(log.String(), "127.0.1.1"); warned != warns {
 			t.Errorf("the log for %s is %q, want a warning: %v", given, &log, warns)
 		}

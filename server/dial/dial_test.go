@@ -18,21 +18,24 @@ type attempt struct {
 
 func (a *attempt) Close() error { a.closed = true; return nil }
 
+// First dials the addresses in order, and returns the first connection. The next attempt begins after Stagger, or as
+// soon as an attempt fails. Plain numbers in the table are nanoseconds of virtual time.
 func TestFirst(t *testing.T) {
 	refused := errors.New("refused")
 	const never = time.Hour
+	type outcomes = map[string]*attempt // by address
 	for name, c := range map[string]struct {
-		addrs map[string]*attempt
-		want  string
+		addrs outcomes
+		want  string // the winner; "" for an error
 		took  time.Duration
 	}{
-		"the only one":           {map[string]*attempt{"a": {after: time.Second}}, "a", time.Second},
-		"the first is dead":      {map[string]*attempt{"a": {after: never}, "b": {after: 10}}, "b", Stagger + 10},
-		"the first refuses":      {map[string]*attempt{"a": {after: 5, err: refused}, "b": {after: 10}}, "b", 15},
-		"two are dead":           {map[string]*attempt{"a": {after: never}, "b": {after: never}, "c": {after: 10}}, "c", 2*Stagger + 10},
-		"the slow one is faster": {map[string]*attempt{"a": {after: Stagger + 5}, "b": {after: 10}}, "a", Stagger + 5},
-		"all refuse":             {map[string]*attempt{"a": {after: 5, err: refused}, "b": {after: 5, err: refused}}, "", 10},
-		"none answers":           {map[string]*attempt{"a": {after: never}, "b": {after: never}}, "", 2 * time.Second},
+		"the only one":           {outcomes{"a": {after: time.Second}}, "a", time.Second},
+		"the first is dead":      {outcomes{"a": {after: never}, "b": {after: 10}}, "b", Stagger + 10},
+		"the first refuses":      {outcomes{"a": {after: 5, err: refused}, "b": {after: 10}}, "b", 15},
+		"two are dead":           {outcomes{"a": {after: never}, "b": {after: never}, "c": {after: 10}}, "c", 2*Stagger + 10},
+		"the slow one is faster": {outcomes{"a": {after: Stagger + 5}, "b": {after: 10}}, "a", Stagger + 5},
+		"all refuse":             {outcomes{"a": {after: 5, err: refused}, "b": {after: 5, err: refused}}, "", 10},
+		"none answers":           {outcomes{"a": {after: never}, "b": {after: never}}, "", 2 * time.Second},
 		"there is none":          {nil, "", 0},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -45,6 +48,7 @@ func TestFirst(t *testing.T) {
 						addrs = append(addrs, addr)
 					}
 				}
+
 				began := time.Now()
 				got, err := First(ctx, addrs, func(ctx context.Context, addr string) (*attempt, error) {
 					a := c.addrs[addr]
@@ -55,10 +59,12 @@ func TestFirst(t *testing.T) {
 						return nil, ctx.Err()
 					}
 				})
+
 				if took := time.Since(began); took != c.took {
 					t.Errorf("it took %s, want %s", took, c.took)
 				}
 				if c.want == "" {
+					// No case has just one refusal, so a count of 1 means that the error has dropped another.
 					if err == nil || strings.Count(err.Error(), refused.Error()) == 1 {
 						t.Errorf("First gave %v, want an error that does not name just one refused address", err)
 					}

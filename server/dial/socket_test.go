@@ -8,6 +8,8 @@ import (
 	"testing"
 )
 
+// A Unix socket is private to its owner, cannot be taken while it is in use, and is removed by Close. That also holds
+// for a path that is too long for a socket address.
 func TestSocket(t *testing.T) {
 	long := filepath.Join(t.TempDir(), strings.Repeat("long", 40))
 	if err := os.Mkdir(long, 0o700); err != nil {
@@ -41,13 +43,15 @@ func TestSocketLeftBehind(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if err := l.(*socketListener).Listener.Close(); err != nil {
+	if err := l.(*socketListener).Listener.Close(); err != nil { // leaves the file, as a kill does
 		t.Fatal(err)
 	}
-	if l, err = ListenSocket(path); err != nil {
+	l, err = ListenSocket(path)
+	if err != nil {
 		t.Fatal(err)
 	}
 	defer l.Close()
+
 	file := filepath.Join(t.TempDir(), "notes")
 	if err := os.WriteFile(file, []byte("x"), 0o600); err != nil {
 		t.Fatal(err)
@@ -57,21 +61,24 @@ func TestSocketLeftBehind(t *testing.T) {
 	}
 }
 
+// Without /proc, a path that is too long for a socket is reached through a temporary link. The socket outlives the
+// link.
 func TestLongSocketPathWithoutProc(t *testing.T) {
 	path := filepath.Join(t.TempDir(), strings.Repeat("long", 40), "admin.sock")
 	if err := os.Mkdir(filepath.Dir(path), 0o700); err != nil {
 		t.Fatal(err)
 	}
-	short, done, err := shortenByLink(path)
+	short, removeLink, err := shortenByLink(path)
 	if err != nil {
 		t.Fatal(err)
 	}
 	l, err := listenPrivately(short)
-	done()
+	removeLink()
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer l.Close()
+
 	if _, err := os.Lstat(filepath.Dir(short)); !os.IsNotExist(err) || !Answers(path) {
 		t.Errorf("the link stays (%v), or the socket went with it", err)
 	}

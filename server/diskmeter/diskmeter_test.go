@@ -2,7 +2,8 @@ package diskmeter
 
 import "testing"
 
-// Free space that moves around the limit does not make the state flap.
+// The disk is low when its free space falls below the reserve, and stays low until an eighth more is free. So free
+// space that moves around the limit does not make the state flap.
 func TestReserve(t *testing.T) {
 	d := &Meter{cfg: Config{Reserve: 80}}
 	for _, c := range []struct {
@@ -14,6 +15,7 @@ func TestReserve(t *testing.T) {
 			t.Errorf("at %d: low is %v", c.free, !c.low)
 		}
 	}
+
 	none := &Meter{cfg: Config{Reserve: -1}}
 	none.setFree(0)
 	if none.low.Load() {

@@ -6,6 +6,7 @@ import (
 	"time"
 )
 
+// The sync time is the shorter of the last two writes. Writes that overlap in one stall count once.
 func TestSyncTimeIgnoresOneStall(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var m Meter

@@ -8,10 +8,14 @@ import (
 	"todod/server/peer"
 )
 
+// n1 wants to create a cluster of three, and has heard from n3 at the address a. Each case changes the good answer of
+// n2, and Obstacle must name what now prevents the cluster.
 func TestObstacle(t *testing.T) {
 	ids := []string{"n1", "n2", "n3"}
-	n2, good := peer.Identity{Node: "n2", Folder: "f2"}, Answer{State: "empty", Expect: 3, Sees: ids}
-	for want, f := range map[string]func(*Founder){
+	const expect = 3 // --bootstrap-expect
+	n2 := peer.Identity{Node: "n2", Folder: "f2"}
+	good := Answer{State: "empty", Expect: expect, Sees: ids}
+	for want, change := range map[string]func(*Founder){
 		"":                   func(*Founder) {},
 		"--secret-file":      func(f *Founder) { f.Err = ErrOtherSecret },
 		"does not answer":    func(f *Founder) { *f = Founder{Addr: f.Addr, Err: errors.New("refused")} },
@@ -21,13 +25,16 @@ func TestObstacle(t *testing.T) {
 		"the same --join":    func(f *Founder) { f.Sees = ids[:2] },
 	} {
 		other := Founder{Addr: "b", Identity: n2, Answer: good}
-		f(&other)
+		change(&other)
 		before := []Founder{{Addr: "a", Identity: peer.Identity{Node: "n3", Folder: "f3"}}}
-		if got := other.Obstacle("n1", 3, ids, before); (got == "") != (want == "") || !strings.Contains(got, want) {
-			t.Errorf("%q, want %q", got, want)
+		got := other.Obstacle("n1", expect, ids, before)
+		if (got == "") != (want == "") || !strings.Contains(got, want) {
+			t.Errorf("the obstacle is %q, want %q", got, want)
 		}
 	}
-	if got := (Founder{Identity: n2, Answer: good}).Obstacle("n1", 3, append(ids, "n4"), nil); !strings.Contains(got, "more nodes") {
+
+	got := Founder{Identity: n2, Answer: good}.Obstacle("n1", expect, append(ids, "n4"), nil)
+	if !strings.Contains(got, "more nodes") {
 		t.Errorf("the obstacle for a fourth node is %q, want it to say \"more nodes\"", got)
 	}
 }

@@ -6,6 +6,7 @@ import (
 	"testing"
 )
 
+// A join token holds a random secret and at most maxAddrs addresses. Its text parses back, also in upper case.
 func TestToken(t *testing.T) {
 	token := New([]string{"10.0.0.1:7454", "[::1]:7454", "n3:7454", "n4:7454"})
 	text := token.String()
@@ -17,15 +18,19 @@ func TestToken(t *testing.T) {
 	if New(token.Addrs).Secret == token.Secret {
 		t.Error("two tokens have the same secret")
 	}
-	for i := range text { // each typing error is noticed
+
+	// Each typing error is noticed, and the error does not reveal the token.
+	for i := range text {
 		changed := []byte(text)
-		if changed[i]++; changed[i] == '8' { // 7 is the last digit
+		changed[i]++
+		if changed[i] == '8' { // base32 has only the digits 2 to 7
 			changed[i] = '2'
 		}
 		if _, err := Parse(string(changed)); err == nil || strings.Contains(err.Error(), text[20:]) {
 			t.Errorf("with another character %d: %v", i, err)
 		}
 	}
+
 	for _, bad := range []string{"", Prefix, text[:len(text)-1], text + "a", "10.0.0.1:5454"} {
 		if _, err := Parse(bad); err == nil {
 			t.Errorf("%q was accepted", bad)
@@ -33,6 +38,8 @@ func TestToken(t *testing.T) {
 	}
 }
 
+// ParseSecret returns the hash of a generated secret, and ignores white space around it. It refuses any other text,
+// even with a single typing error.
 func TestSecret(t *testing.T) {
 	text := NewSecret()
 	hash, err := ParseSecret("\n" + text + "\n")
@@ -42,6 +49,7 @@ func TestSecret(t *testing.T) {
 	if other, _ := ParseSecret(NewSecret()); other == hash {
 		t.Error("two secrets are equal")
 	}
+
 	typo := text[:20] + "z" + text[21:]
 	if typo == text {
 		typo = text[:20] + "y" + text[21:]
@@ -60,7 +68,8 @@ func TestProof(t *testing.T) {
 		t.Error("a right proof is refused")
 	}
 	if Proves(proof, hash, Member, []byte("this connection")) || Proves(proof, hash, Newcomer, []byte("another one")) ||
-		Proves(proof, Hash("guess"), Newcomer, []byte("this connection")) || Proves(nil, hash, Newcomer, []byte("this connection")) {
+		Proves(proof, Hash("guess"), Newcomer, []byte("this connection")) ||
+		Proves(nil, hash, Newcomer, []byte("this connection")) {
 		t.Error("a wrong proof is accepted")
 	}
 }

@@ -7,26 +7,29 @@ import (
 	"testing"
 )
 
-// compare returns the mistakes of a translation, and the paths of the texts that it lacks.
+// compare returns the mistakes of a translation, and the paths of the texts that it lacks. A Text is a node of a tree:
+// either a message, perhaps with plural forms, or a group of further texts.
 func compare(path string, english, translation *Text) (mistakes, missing []string) {
 	mistake := func(format string, args ...any) { mistakes = append(mistakes, path+": "+fmt.Sprintf(format, args...)) }
 	switch {
 	case translation == nil:
 		return nil, []string{path}
-	case english.isMessage() != translation.isMessage() || !english.isMessage() && english.Kind != translation.Kind:
+	case english.isMessage() != translation.isMessage(),
+		!english.isMessage() && english.Kind != translation.Kind: // such as a list in place of an object
 		mistake("has another shape than in English")
 	case english.isMessage():
 		if want, got := english.placeholders(), translation.placeholders(); !slices.Equal(got, want) {
 			mistake("has the placeholders %v, want %v", got, want)
 		}
-		for _, form := range append([]*Text{translation}, translation.Items...) {
+		for _, form := range append([]*Text{translation}, translation.Items...) { // the message and its plural forms
 			for _, found := range Placeholder.FindAllStringSubmatch(form.Value, -1) {
-				if !slices.Contains([]string{"", "number", "lower"}, found[2]) {
+				style := found[2] // as in {name,lower}
+				if !slices.Contains([]string{"", "number", "lower"}, style) {
 					mistake("has the unknown style %s", found[0])
 				}
 			}
 		}
-	default:
+	default: // a group
 		for _, item := range translation.Items {
 			if english.Get(item.Key) == nil {
 				mistake("has the unknown key %q", item.Key)
@@ -66,8 +69,10 @@ func mustParse(t *testing.T, text string) *Text {
 	return parsed
 }
 
-const sample = `{"s": {"hello": "Hello {name}", "days": ["Mon", "Tue"], "left": {"0": "none", "one": "{n} item", "other": "{n} items"}}}`
+const sample = `{"s": {"hello": "Hello {name}", "days": ["Mon", "Tue"], ` +
+	`"left": {"0": "none", "one": "{n} item", "other": "{n} items"}}}`
 
+// compare names each kind of mistake in a translation of the English sample, with the path of the text.
 func TestMistakesAreNamed(t *testing.T) {
 	for translation, want := range map[string]string{
 		`{"s": {"hello": "Salut {name,lower}", "left": "{n} objet(s)"}}`: "",
@@ -87,29 +92,32 @@ func TestMistakesAreNamed(t *testing.T) {
 	}
 }
 
-// French counts 0 as singular. Polish has a form for 2 to 4, and for 22, but not for 12. A gap is English, with English rules.
+// Say picks the plural form by the rules of the language. French counts 0 as singular. Polish has a form for 2 to 4,
+// and for 22, but not for 12. A text that is not translated comes from the English sample, with English rules.
 func TestSay(t *testing.T) {
 	in := func(code, text string) *Text { return translate(mustParse(t, sample), mustParse(t, text), code) }
 	french := in("fr", `{"s": {"left": {"one": "{n} objet", "other": "{n} objets"}, "days": ["lun"]}}`)
 	polish := in("pl", `{"s": {"left": {"one": "{n} plik", "few": "{n} pliki", "other": "{n} plików"}}}`)
-	for _, c := range [][2]string{
+	for _, c := range []struct{ got, want string }{
 		{french.Say("s.left", "n", 0), "0 objet"},
 		{french.Say("s.left", "n", 2), "2 objets"},
 		{french.Say("s.days.0") + french.Say("s.days.1"), "lunTue"},
-		{french.Say("s.hello", "name", "{name} $1"), "Hello {name} $1"},
+		{french.Say("s.hello", "name", "{name} $1"), "Hello {name} $1"}, // a value is not expanded again
 		{polish.Say("s.left", "n", 22), "22 pliki"},
 		{polish.Say("s.left", "n", 12), "12 plików"},
 		{in("ru", `{}`).Say("s.left", "n", 21), "21 items"},
 		{in("ru", `{}`).Say("s.left", "n", 0), "none"},
 	} {
-		if c[0] != c[1] {
-			t.Errorf("got %q, want %q", c[0], c[1])
+		if c.got != c.want {
+			t.Errorf("got %q, want %q", c.got, c.want)
 		}
 	}
 }
 
 func TestMatch(t *testing.T) {
-	for header, want := range map[string]string{"": "en", "*": "en", "DE-at": "de", "en-US,de;q=0.9": "en", "tlh, de;q=0.8": "de", "dev": "en"} {
+	for header, want := range map[string]string{
+		"": "en", "*": "en", "DE-at": "de", "en-US,de;q=0.9": "en", "tlh, de;q=0.8": "de", "dev": "en",
+	} {
 		if got := Match(header); got != want {
 			t.Errorf("Match(%q) = %q, want %q", header, got, want)
 		}

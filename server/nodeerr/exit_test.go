@@ -15,7 +15,8 @@ func TestStorageExit(t *testing.T) {
 		syscall.EMFILE: "1 this process has no file descriptors or no memory left: raise its limits (too many open files)",
 		syscall.EACCES: "1 start the node as the owner of its data folder (open raft.db: permission denied)",
 	} {
-		exit := StorageExit(fmt.Errorf("wrapped: %w", &fs.PathError{Op: "open", Path: "raft.db", Err: errno}), "the log cannot be opened")
+		cause := fmt.Errorf("wrapped: %w", &fs.PathError{Op: "open", Path: "raft.db", Err: errno})
+		exit := StorageExit(cause, "the log cannot be opened")
 		if got := fmt.Sprint(exit.Code, " ", exit.Reason); got != want {
 			t.Errorf("%v: %s, want %s", errno, got, want)
 		}

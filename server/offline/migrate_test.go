@@ -37,34 +37,45 @@ func wantFiles(t *testing.T, dir string, files map[string][]byte) {
 	}
 }
 
+// The migration of a folder of format 0 is interrupted at each step in turn, and run again. The result has both writes,
+// of which one was only in the old log, and the same cluster and epoch. The old files are kept unchanged.
 func TestInterruptedMigrationResumes(t *testing.T) {
-	for stopAt, stopped := 1, any(true); stopped != nil; stopAt++ {
+	for stopAt := 1; ; stopAt++ {
 		data, files := oldFolder(t)
 		before, err := Verify(data, "")
 		if err != nil || before.Replica.Rev != 1 {
 			t.Fatalf("verifying the old folder gave %+v, %v, want rev 1", before, err)
 		}
+
+		// A panic in the step's hook stands for a crash.
+		var stopped any // the name of that step
 		func() {
 			defer func() { stopped = recover() }()
 			steps := 0
 			_, err = (&Recovery{Step: func(step string) {
-				if steps++; steps == stopAt {
+				steps++
+				if steps == stopAt {
 					panic(step)
 				}
 			}}).Migrate(data, "")
 		}()
-		_, again := new(Recovery).Migrate(data, "")
-		after, unsound := Verify(data, "")
-		if err := errors.Join(err, again, unsound); err != nil {
+
+		_, resumeErr := new(Recovery).Migrate(data, "")
+		after, verifyErr := Verify(data, "")
+		if err := errors.Join(err, resumeErr, verifyErr); err != nil {
 			t.Fatalf("stopped at %v: %v", stopped, err)
 		}
 		if after.Format0() || after.Replica.Rev != 2 || after.Group != before.Group || after.Replica.Epoch != before.Replica.Epoch {
 			t.Errorf("stopped at %v: %+v", stopped, after.Info)
 		}
 		wantFiles(t, data+"/n1/before-upgrade-1", files)
+		if stopped == nil { // the migration has fewer steps
+			break
+		}
 	}
 }
 
+// A changed title in the log or the replica of an old folder is damage. The migration fails, and changes no file.
 func TestDamagedOldFolderStaysAsItIs(t *testing.T) {
 	for _, c := range []struct {
 		file, title string
@@ -84,11 +95,12 @@ func TestDamagedOldFolderStaysAsItIs(t *testing.T) {
 
 func TestOldFolderWithoutClusterKeepsItsPhase(t *testing.T) {
 	for phase, rest := range map[string]string{"empty": ``, "joining": `,"targets":["127.0.0.1:1"],"peers":{"127.0.0.1:2":"n2"}`} {
-		data, state := t.TempDir(), `{"version":1,"id":"n1","folder":"F","phase":"`+phase+`"`+rest+`}`
+		data := t.TempDir()
+		state := `{"version":1,"id":"n1","folder":"F","phase":"` + phase + `"` + rest + `}`
 		written := errors.Join(os.Mkdir(data+"/n1", 0o700), os.WriteFile(data+"/n1/node.json", []byte(state), 0o600))
 		_, err := new(Recovery).Migrate(data, "")
-		v, unsound := Verify(data, "")
-		if err := errors.Join(written, err, unsound); err != nil || v.Phase != phase || v.Folder == "F" {
+		v, verifyErr := Verify(data, "")
+		if err := errors.Join(written, err, verifyErr); err != nil || v.Phase != phase || v.Folder == "F" {
 			t.Errorf("the migrated folder in phase %s is %+v, %v, want the same phase and a new key", phase, v, err)
 		}
 	}

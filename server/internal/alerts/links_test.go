@@ -8,12 +8,13 @@ import (
 	"todod/server/internal/consensus"
 )
 
-// For every set of cut links among five voters, any promised loss leaves a voter that reaches a majority.
+// findCutLinks marks voters as unfit, and the status derives from their number how many more nodes the cluster can
+// lose. For every set of cut links among five voters, any such loss must leave a voter that reaches a majority.
 func TestCanLoseHoldsForAllCutLinks(t *testing.T) {
 	const voters, majority, links = 5, 3, 10
-	for cuts := range 1 << links {
+	for cuts := range 1 << links { // one bit for each link
 		members := make([]consensus.Member, voters)
-		var reaches [voters]uint // one bit for each voter
+		var reaches [voters]uint // the set of voters that each reaches, as bits
 		link := 0
 		for i := range members {
 			members[i] = consensus.Member{ID: fmt.Sprint("n", i), Voter: true, Alive: new(true)}
@@ -29,16 +30,17 @@ func TestCanLoseHoldsForAllCutLinks(t *testing.T) {
 			}
 		}
 
+		// Any cut gives at least one problem, and each cut gives at most one.
 		problems := findCutLinks(members)
 		if cutCount := bits.OnesCount(uint(cuts)); len(problems) < min(cutCount, 1) || len(problems) > cutCount {
 			t.Fatalf("the cuts %010b give %d problems", cuts, len(problems))
 		}
 
 		canLose := voters - len(problems) - majority
-		for lost := range uint(1 << voters) {
+		for lost := range uint(1 << voters) { // each set of lost voters
 			mostVotes := 0
 			for i := range voters {
-				if lost&(1<<i) == 0 {
+				if lost&(1<<i) == 0 { // voter i survives, and gets the votes of the survivors that it reaches
 					mostVotes = max(mostVotes, bits.OnesCount(reaches[i]&^lost))
 				}
 			}

@@ -81,6 +81,7 @@ func (l leader) send(req *raft.AppendEntriesRequest) {
 	}
 }
 
+// offer hands the pipeline an entry that the leader is still syncing, so that it can be sent ahead.
 func (l leader) offer(index, term uint64) {
 	l.pipeline.offer(raft.Log{Index: index, Term: term}, index-1)
 	synctest.Wait()
@@ -104,12 +105,13 @@ func (l leader) wantSent(want ...string) {
 	}
 }
 
-// An entry travels once, and Raft gets the answer only after it has stored the entry and asks to send it.
+// The leader sends entry 11 ahead, while it still syncs the entry to its own disk. The entry travels once, and Raft
+// gets the follower's answer only after it has stored the entry and asks to send it.
 func TestAnswerWaitsForLeadersSync(t *testing.T) {
 	withLeader(t, func(l leader) {
 		l.offer(11, leaderTerm)
 		l.send(messageAfter(10)) // Raft repeats its commit index during the sync
-		l.wantSent("10 [11]")
+		l.wantSent("10 [11]")    // one message: entry 11 after entry 10
 		if l.takeAnswer() {
 			l.t.Fatal("Raft got an answer during its sync")
 		}

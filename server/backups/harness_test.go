@@ -1,0 +1,184 @@
+package backups
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"io"
+	"log/slog"
+	"os"
+	"path/filepath"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/hashicorp/raft"
+
+	"todod/fsm"
+	"todod/fsm/todo"
+)
+
+// script writes a shell script, with a space in its name, and returns its path.
+func script(t *testing.T, text string) string {
+	t.Helper()
+	path := filepath.Join(t.TempDir(), "a program")
+	if err := os.WriteFile(path, []byte("#!/bin/sh\n"+text), 0o700); err != nil {
+		t.Fatal(err)
+	}
+	return path
+}
+
+const day = 24 * time.Hour
+
+// machine runs a daily schedule that keeps two backups of a real replica.
+type machine struct {
+	*Schedule
+	t         *testing.T
+	data, dir string // the node's data folder, and the folder of the backups
+	copyTo    func(context.Context, string) error
+	stop      func()
+
+	replica         *fsm.Replica
+	index           uint64
+	hangs           atomic.Bool  // a backup blocks until it is cancelled
+	full, joined    atomic.Bool  // the disk is full; the node has just joined its cluster
+	writes, spooled atomic.Int64 // all attempts, and those that went through a buffer
+	skipped         atomic.Int64 // see passTime
+}
+
+// withMachine runs a test in virtual time, with an empty replica and a running schedule.
+func withMachine(t *testing.T, test func(*machine)) {
+	synctest.Test(t, func(t *testing.T) {
+		m := &machine{t: t, data: t.TempDir(), dir: t.TempDir(), stop: func() {}}
+		var err error
+		m.replica, err = fsm.Open(fsm.Config{Dir: m.data, NoSync: true})
+		m.must(err)
+		defer m.replica.Close()
+		m.apply(fsm.TypeTerm.Command(fsm.Term{Node: "n1", Epoch: 1}.Encode()))
+		m.restart()
+		defer func() { m.stop() }()
+		test(m)
+	})
+}
+
+// must fails the test if any of the steps has failed.
+func (m *machine) must(errs ...error) {
+	m.t.Helper()
+	if err := errors.Join(errs...); err != nil {
+		m.t.Fatal(err)
+	}
+}
+
+// apply applies a command as the next log entry.
+func (m *machine) apply(c fsm.Command) {
+	m.index++
+	data := fsm.EncodeLogEntry(fsm.EntryHeader{Time: time.Now().UnixMilli()}, []*fsm.Command{&c})
+	m.replica.Apply(&raft.Log{Index: m.index, Term: 1, Type: raft.LogCommand, Data: data})
+}
+
+// addTodo adds one to-do to the replica.
+func (m *machine) addTodo() {
+	op := todo.Op{Kind: todo.Add, List: "home", Fields: todo.Fields{Title: "Milk"}}
+	m.apply(fsm.TypeTodo.Command(fsm.EncodeTodo(&todo.Command{Ops: []todo.Op{op}})))
+}
+
+// restore replaces the replica's data with a backup file.
+func (m *machine) restore(path string) {
+	content, err := os.ReadFile(path)
+	m.must(err)
+	about, err := m.replica.StageBackup(bytes.NewReader(content), true)
+	m.must(err)
+	m.apply(fsm.TypeRestore.Command(fsm.RestoreBackup{Hash: about.Hash, Size: about.Size, Epoch: fsm.NewEpoch()}.Encode()))
+}
+
+// backup writes a backup of the replica, unless the test makes it hang or fail.
+func (m *machine) backup(ctx context.Context, to io.Writer) (fsm.BackupInfo, error) {
+	if m.hangs.Load() {
+		<-ctx.Done()
+	}
+	m.writes.Add(1)
+	if m.full.Load() {
+		return fsm.BackupInfo{}, errors.New("no room")
+	}
+	return m.replica.Backup(to, fsm.BackupInfo{Group: "c1", Node: "n1", Made: m.Now().UnixMilli(), Scheduled: true})
+}
+
+// passTime moves the cluster's time, and lets the schedule notice. Sleeping through days would take a step for each second.
+func (m *machine) passTime(d time.Duration) {
+	m.skipped.Add(int64(d))
+	time.Sleep(2 * time.Second)
+	synctest.Wait()
+}
+
+// letScheduleRun gives the schedule the two seconds that it needs to act on a change.
+func (m *machine) letScheduleRun() { m.passTime(0) }
+
+// restart replaces the running schedule with a new one on the same folders, as a restart of the node does.
+func (m *machine) restart() {
+	m.stop()
+	m.Schedule = &Schedule{Config: Config{
+		Dir: m.dir, Data: m.data, Every: day, Keep: 2, Node: "n1",
+		Cluster: func() string { return "c1" },
+		Now:     func() time.Time { return time.Now().Add(time.Duration(m.skipped.Load())) },
+		Ready:   func() bool { return true },
+		Event:   func(bool) {},
+		Log:     slog.New(slog.DiscardHandler),
+		Copy:    m.copyTo,
+		Joined:  m.joined.Load,
+		Write:   m.backup,
+		Room: func() (size, reserve int64, err error) {
+			if m.full.Load() {
+				return 1 << 60, 0, nil // a backup that fits on no disk
+			}
+			return 1, 0, nil
+		},
+		Epoch: func() (epoch uint64) { // 0 before the first write; a restore changes it
+			_ = m.replica.Read(func(v *fsm.View) {
+				if !v.Empty() {
+					epoch = v.Epoch()
+				}
+			})
+			return epoch
+		},
+		Make: func(ctx context.Context) (fsm.BackupInfo, io.ReadCloser, error) { // used in place of Write for another disk
+			m.spooled.Add(1)
+			var b bytes.Buffer
+			about, err := m.backup(ctx, &b)
+			return about, io.NopCloser(&b), err
+		},
+	}}
+
+	ctx, cancel := context.WithCancel(m.t.Context())
+	var done sync.WaitGroup
+	done.Go(func() { m.Run(ctx) })
+	m.stop = func() {
+		cancel()
+		done.Wait()
+	}
+	m.letScheduleRun()
+}
+
+// files returns the paths of the backups, oldest first.
+func (m *machine) files() []string {
+	files, _ := filepath.Glob(m.dir + "/*.backup")
+	return files
+}
+
+// backupState is what a test expects of the backup folder and the schedule.
+type backupState struct {
+	files           int
+	todosInLastGood uint64 // in the newest intact backup; 0 if there is none
+	gone            bool   // the schedule reports that its earlier backups have disappeared
+}
+
+// want ends the test unless the backups are in the given state.
+func (m *machine) want(when string, want backupState) {
+	m.t.Helper()
+	got := backupState{files: len(m.files()), todosInLastGood: m.LastEntries(), gone: m.Gone()}
+	if got != want || (m.Last() == 0) != (want.todosInLastGood == 0) {
+		m.t.Fatalf("%s: got %+v, want %+v; last backup at %d, files %q, failure %q",
+			when, got, want, m.Last(), m.files(), m.Failure())
+	}
+}
