@@ -29,54 +29,67 @@ func TestShareNeedsAccounts(t *testing.T) {
 	n.do(addCommand("home", "bins"))
 	n.want(NoAccounts, todoCommand(shareOp("home", "bob", todo.Read)))
 	n.want(todo.OK, todoCommand(shareOp("home", "bob", todo.NoRight)))
-	n.late = true
+	n.late = true // a command of version 1 is accepted, but stores nothing
 	n.want(todo.OK, todoCommand(shareOp("home", "bob", todo.Read)))
 	if rows := n.shareRows(); rows != nil {
-		t.Errorf("got the rows %q", rows)
+		t.Errorf("got the rows %q, want none", rows)
 	}
 }
 
+// Versions 1 to 3 stored shares that were made before there were accounts. Such a stray share gives nothing to a later
+// account of that name, and the upgrade to version 4 deletes it.
 func TestStraySharesGrantNothingAndEnd(t *testing.T) {
 	for version := uint64(1); version < 4; version++ {
 		n := nodeWithStrayShare(t, version)
 		n.want(todo.OK, todoCommand(shareOp("home", "bob", todo.NoRight)))
-		n.do(todoCommand(shareOp("home", "bob", todo.Write)), todoCommand(shareOp("gone", "bobby", todo.Read)), todoCommand(todo.Op{Kind: todo.PurgeList, List: "gone"}))
+		n.do(todoCommand(shareOp("home", "bob", todo.Write)), todoCommand(shareOp("gone", "bobby", todo.Read)),
+			todoCommand(todo.Op{Kind: todo.PurgeList, List: "gone"}))
 		n.addPeople("ann", "bob", "eve")
-		n.want(todo.OK, as("ann", shareOp("home", "eve", todo.Read)))
+		n.want(todo.OK, as("ann", shareOp("home", "eve", todo.Read))) // a real share
+
+		// Before and after the upgrade, only eve has access, and the backup is valid.
 		for _, step := range []func(){func() {}, func() { n.do(versionCommand(4)) }} {
 			step()
 			n.viewAs("ann", func(v *View) {
 				if got := v.Shares("home"); !slices.Equal(got, []Share{{"eve", todo.Read}}) {
-					t.Errorf("version %d: the shares are %v", v.Version(), got)
+					t.Errorf("version %d: the shares are %v, want only eve's", v.Version(), got)
 				}
 			})
-			if _, err := CheckBackup(bytes.NewReader(n.backup())); err != nil || n.titlesFor("bob", "ann/home") != "-" || n.titlesFor("eve", "ann/home") != "bins" {
-				t.Errorf("version %d: backup: %v; bob sees %q", version, err, n.titlesFor("bob", "ann/home"))
+			_, err := CheckBackup(bytes.NewReader(n.backup()))
+			bobSees, eveSees := n.titlesFor("bob", "ann/home"), n.titlesFor("eve", "ann/home")
+			if err != nil || bobSees != "-" || eveSees != "bins" {
+				t.Errorf("version %d: backup: %v; bob sees %q, eve %q, want - and bins", version, err, bobSees, eveSees)
 			}
 		}
 		if rows := n.shareRows(); len(rows) < 2 || strings.Contains(strings.Join(rows, ""), "bob") {
-			t.Errorf("version %d: the rise left the rows %q", version, rows)
+			t.Errorf("version %d: the upgrade left the rows %q, want only those of eve's share", version, rows)
 		}
 	}
 }
 
-// Release 0.3.0 wrote the two records of a stray share. Members at that release refuse them, so staging must drop them.
+// A stray share was made before there were accounts, and has a name in place of an account ID. Release 0.3.0 wrote two
+// records for it into backups. Members at that release refuse them, so staging must drop them.
 func TestStagingDropsStrayShares(t *testing.T) {
 	clean := nodeWithStrayShare(t, 3).backup()
 	end := bytes.LastIndex(clean[:len(clean)-sha256.Size], []byte{recEnd, recordVersion})
+	// withShare inserts the two records before the end record, and corrects the hash. person has three letters.
 	withShare := func(person string) []byte {
-		body := slices.Concat(clean[:end], []byte("s\x01\x05\x03"+person+"\x02"), []byte("r\x01\x072\x03"+person+"\x01\x02"), clean[end:len(clean)-sha256.Size])
+		shareRecord := []byte("s\x01\x05\x03" + person + "\x02")
+		sharedAtRecord := []byte("r\x01\x072\x03" + person + "\x01\x02")
+		body := slices.Concat(clean[:end], shareRecord, sharedAtRecord, clean[end:len(clean)-sha256.Size])
 		sum := sha256.Sum256(body)
 		return append(body, sum[:]...)
 	}
 	old, n := withShare("bob"), newCurrentNode(t)
 	hash := hex.EncodeToString(old[len(old)-sha256.Size:])
 	if about, err := CheckBackup(bytes.NewReader(old)); err != nil || about.Hash != hash {
-		t.Fatalf("got the hash %s, %v", about.Hash, err)
+		t.Fatalf("got the hash %s, %v, want %s", about.Hash, err, hash)
 	}
-	about, err := n.r.StageBackup(bytes.NewReader(old), true)
+
+	// Staging turns the old backup into the clean one, which restores without a share.
+	about, err := n.r.StageBackup(bytes.NewReader(old), stagedByClient)
 	if err != nil || about.Original != hash || about.Size != int64(len(clean)) {
-		t.Fatalf("got %+v, %v", about, err)
+		t.Fatalf("got %+v, %v, want the original hash %s and the size %d", about, err, hash, len(clean))
 	}
 	file, err := n.r.OpenStaged(about.Hash)
 	if err != nil {
@@ -88,23 +101,28 @@ func TestStagingDropsStrayShares(t *testing.T) {
 	}
 	n.want(todo.OK, restoreCommand(clean, restoredEpoch))
 	if n.titles("home") != "bins" || n.shareRows() != nil {
-		t.Errorf("restored %q and the rows %q", n.titles("home"), n.shareRows())
+		t.Errorf("restored %q and the rows %q, want bins and no rows", n.titles("home"), n.shareRows())
 	}
+
+	// Capital letters are no account name, so this share is damage.
 	if _, err := CheckBackup(bytes.NewReader(withShare("BOB"))); err == nil {
 		t.Error("a share with an unknown ID is accepted")
 	}
 }
 
-// One batch deletes a list and fills a new one of that name. The rise counts such a list from before.
+// One batch deletes or renames a list, and fills a new list of that name. The new list counts against its owner's
+// quota. Versions 2 and 3 missed such a list, so the upgrade to version 4 counts it.
 func TestEveryListHasAPayer(t *testing.T) {
 	for _, version := range []uint64{2, 3, 4} {
-		for _, frees := range []todo.Op{deleteListOp("shop"), renameListOp("shop", "old")} {
+		for _, freeName := range []todo.Op{deleteListOp("shop"), renameListOp("shop", "old")} {
 			n := newNode(t)
 			n.do(versionCommand(version))
 			n.addPeople("ann", "bob")
 			n.account(Root, SetSetting{SettingQuota, "1"})
 			n.do(as("bob", addOp("shop", "x")))
-			n.want(todo.OK, as("bob", frees, addOp("shop", "y")))
+			n.want(todo.OK, as("bob", freeName, addOp("shop", "y")))
+
+			// The quota of 1 MiB has room for 600 kB only once.
 			large := as("bob", slices.Repeat([]todo.Op{notesOp(todo.Add, "shop", 0, strings.Repeat("n", 10_000))}, 60)...)
 			n.want(todo.OK, large)
 			n.do(versionCommand(4))

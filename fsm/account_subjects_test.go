@@ -22,10 +22,12 @@ func viaProvider(subject, link string) SubjectSignIn {
 	return s
 }
 
+// goldenSubjects links accounts to an identity provider and unlinks them. Some of the commands are refused.
 func goldenSubjects(n *node) {
 	n.addPeople("ola")
 	n.account(Root, testProvider, addPerson("oli", defaultRole), addPerson("oda", defaultRole))
-	n.account("", viaProvider("1", "oli"), viaProvider("1", "oda"), viaProvider("2", "oda"), viaProvider("1", ""), viaProvider("3", ""))
+	n.account("", viaProvider("1", "oli"), viaProvider("1", "oda"), viaProvider("2", "oda"),
+		viaProvider("1", ""), viaProvider("3", ""))
 	n.account(hashOf("via 1"), SetSubject{}, SetSubject{Subject: subjectOf("1"), Password: "p"}, SetSubject{})
 	n.account(hashOf("ola"), SetSubject{Subject: subjectOf("2")}, SetSubject{Subject: subjectOf("3"), Name: "ola at home"})
 	n.account(Root, SetPerson{Person{ID: idOf("oda"), Link: hashOf("reset of oda"), LinkEnd: 1000}}, SetProvider{})
@@ -37,19 +39,22 @@ func (n *node) subjectID(name string) string {
 	return v.Subject(idOf(name)).ID
 }
 
+// A subject is a person's ID at an identity provider. It signs in only to the one account that an invitation or a
+// session has linked it to. The steps build on each other.
 func TestSubjectRules(t *testing.T) {
 	t.Parallel()
 	n := newCurrentNode(t)
 	n.addPeople("ann", "bob")
 	n.account(hashOf("ann"), addPerson("eve", defaultRole), addPerson("tom", defaultRole))
-	n.account(hashOf("bob"), SignIn{Credential: Credential{Hash: hashOf("token"), Person: idOf("bob"), Token: true}})
+	n.account(hashOf("bob"), createToken("token", Credential{Person: "bob"}))
 	otherIssuer := viaProvider("e", "")
 	otherIssuer.Subject.Issuer = "https://other.example.org"
 	for i, c := range []struct {
-		by   string
+		by   string // the secret of a session or token, Root, or "" for nobody
 		cmd  AccountCommand
 		want todo.Code
 	}{
+		// viaProvider takes a subject, and the person whose invitation it uses. An invitation works once.
 		{"", viaProvider("e", "eve"), NoSubject}, // there is no provider
 		{"bob", testProvider, Forbidden},
 		{"ann", testProvider, todo.OK},
@@ -63,6 +68,7 @@ func TestSubjectRules(t *testing.T) {
 		{"", viaProvider("e", ""), todo.OK},
 		{"", otherIssuer, NoSubject},
 
+		// Only a valid session links a subject. An empty SetSubject unlinks it.
 		{"", SetSubject{Subject: subjectOf("b")}, Forbidden},
 		{"token", SetSubject{Subject: subjectOf("b")}, Forbidden},
 		{"ended", SetSubject{Subject: subjectOf("b")}, SignedOut},
@@ -72,6 +78,7 @@ func TestSubjectRules(t *testing.T) {
 		{"bob", SetSubject{}, todo.OK},
 		{"", viaProvider("b", ""), NoSubject},
 
+		// Eve, in her session "via e", needs a password before she may unlink. A reset unlinks her too.
 		{"via e", SetSubject{}, NoPassword},
 		{"via e", SetSubject{Subject: subjectOf("t"), Password: "first"}, NoSubject},
 		{"via e", SetSubject{Subject: subjectOf("e"), Password: "first"}, todo.OK},
@@ -79,6 +86,7 @@ func TestSubjectRules(t *testing.T) {
 		{"ann", SetPerson{Person{ID: idOf("eve"), Link: hashOf("reset"), LinkEnd: 1000}}, todo.OK},
 		{"", viaProvider("e", ""), NoSubject},
 
+		// Signing everybody out deletes the provider, but keeps the subjects. A dismissed person cannot sign in.
 		{Root, SignOut{}, todo.OK}, // as after a theft
 		{"", viaProvider("t", ""), NoSubject},
 		{Root, testProvider, todo.OK},
@@ -106,10 +114,11 @@ func TestEndedInvitationLinksNobody(t *testing.T) {
 	n.account(Root, testProvider, eve)
 	n.elapsed += eve.LinkEnd + 1000
 	if got := n.account("", viaProvider("e", "eve")); got != LinkInvalid || n.subjectID("eve") != "" {
-		t.Errorf("got code %d and the subject %q", got, n.subjectID("eve"))
+		t.Errorf("got code %d and the subject %q, want LinkInvalid and none", got, n.subjectID("eve"))
 	}
 }
 
+// A subject is a person's ID at an identity provider. In a restore, the cluster's subjects win over the backup's.
 func TestRestoreKeepsTheSubjectsOfTheCluster(t *testing.T) {
 	t.Parallel()
 	n, other := newCurrentNode(t), newCurrentNode(t)
@@ -121,17 +130,23 @@ func TestRestoreKeepsTheSubjectsOfTheCluster(t *testing.T) {
 	if bytes.Contains(backup, []byte(testProvider.Value)) {
 		t.Error("the backup has the client secret")
 	}
+
+	// After the backup ann unlinks her subject, and eve links one. The restore undoes neither.
 	n.account(hashOf("ann"), SetSubject{})
 	n.account(hashOf("eve"), SetSubject{Subject: subjectOf("e")})
 	n.restoreFrom(backup)
-	if got := [3]string{n.subjectID("ann"), n.subjectID("bob"), n.subjectID("eve")}; got != [3]string{"", "b", "e"} {
-		t.Errorf("the same cluster has %q", got)
+	got := [3]string{n.subjectID("ann"), n.subjectID("bob"), n.subjectID("eve")}
+	if want := [3]string{"", "b", "e"}; got != want {
+		t.Errorf("the same cluster has %q, want %q", got, want)
 	}
+
+	// In another cluster tom already has bob's subject, so bob is restored without it.
 	other.addPeople("tom")
 	other.account(Root, testProvider)
 	other.account(hashOf("tom"), SetSubject{Subject: subjectOf("b")})
 	other.restoreFrom(backup)
-	if got := [3]string{other.subjectID("ann"), other.subjectID("bob"), other.subjectID("tom")}; got != [3]string{"a", "", "b"} {
-		t.Errorf("another cluster has %q", got)
+	got = [3]string{other.subjectID("ann"), other.subjectID("bob"), other.subjectID("tom")}
+	if want := [3]string{"a", "", "b"}; got != want {
+		t.Errorf("another cluster has %q, want %q", got, want)
 	}
 }

@@ -23,7 +23,7 @@ func (n *node) sendChunks(file string, data []byte) {
 	}
 }
 
-// goldenReservations leaves a reservation, a comment with a keeper, and the rev of a renaming.
+// goldenReservations adds the commands of upload reservations to the golden log, whose results must never change.
 func goldenReservations(n *node) {
 	if n.r.GroupVersion() < reservationsVersion {
 		return
@@ -31,26 +31,35 @@ func goldenReservations(n *node) {
 	data := []byte("a reserved file")
 	n.want(todo.OK, as("nan", addOp("reserved", "tap")))
 	n.want(todo.OK, as("nan", shareOp("reserved", "ned", todo.Write)))
+
+	// A retry with the idempotency key k replaces the first upload, and is attached.
 	n.sendChunks(n.reserve(todo.OK, "nan", "reserved", "k", len(data)), data)
 	file := n.reserve(todo.OK, "nan", "reserved", "k", len(data))
 	n.sendChunks(file, data)
 	n.want(todo.OK, as("nan", attachOp("reserved", 1, data, file)))
+
+	// One reservation of 9 bytes is ended, and another stays open.
 	n.want(todo.OK, new(Reservation{File: n.reserve(todo.OK, "nan", "reserved", "", 9)}.Command("")))
 	n.reserve(todo.OK, "ned", "nan/reserved", "k", 9)
+
+	// A guest's move records who keeps the right to the comment. Renaming an account records a rev.
 	n.want(todo.OK, as("ned", todo.Op{Kind: todo.Move, List: "nan/reserved", ID: 1, To: "taken"}))
 	n.account(Root, SetPerson{Person{ID: idOf("ned"), Name: "nick"}}, SetPerson{Person{ID: idOf("ned"), Name: "ned"}})
 }
 
+// An upload reserves its size within the cluster's limit for attachments, so that no other upload takes its room.
 func TestReservedRoom(t *testing.T) {
 	n := newFamily(t)
 	n.do(as("ann", addOp("l", "tap")))
-	n.account(Root, SetSetting{SettingAttachments, "1"})
-	data := randomBytes(10 * ChunkSize) // one fits, and two do not
+	n.account(Root, SetSetting{SettingAttachments, "1"}) // MiB
+	data := randomBytes(10 * ChunkSize)                  // one fits, and two do not
+
+	// Only a writer of the list may reserve. Bob does, with the idempotency key k, and sends all but one chunk.
 	n.reserve(Forbidden, "eve", "ann/l", "", 1)
 	n.reserve(todo.NoList, "eve", "bob/l", "", 1)
 	first := n.reserve(todo.OK, "bob", "ann/l", "k", len(data))
-	n.reserve(AttachmentsFull, "ann", "l", "k", len(data)) // another person's key
-	n.want(Forbidden, new(Reservation{File: first}.Command(hashOf("ann"))))
+	n.reserve(AttachmentsFull, "ann", "l", "k", len(data))                  // another person's key
+	n.want(Forbidden, new(Reservation{File: first}.Command(hashOf("ann")))) // only nodes end an upload
 	n.sendChunks(first, data[:9*ChunkSize])
 	n.crash()
 
@@ -58,12 +67,12 @@ func TestReservedRoom(t *testing.T) {
 	n.want(NoBytes, keyed(as("bob", attachOp("ann/l", 1, data, "")), "k"))
 	retry := n.reserve(todo.OK, "bob", "ann/l", "k", len(data))
 	n.want(NoBytes, chunkCommand(first, 9*ChunkSize, data[:ChunkSize]))
-	n.upload(data[:6*ChunkSize]) // began before version 4, and takes the rest
+	n.upload(data[:6*ChunkSize]) // has no reservation, as before version 4, and takes the remaining room
 	n.want(AttachmentsFull, chunkCommand(NewFileID(), 0, data[:1]))
 	n.sendChunks(retry, data)
-	n.want(NoBytes, chunkCommand(retry, len(data), data[:1]))
+	n.want(NoBytes, chunkCommand(retry, len(data), data[:1])) // beyond the reserved size
 	n.want(todo.OK, keyed(as("bob", attachOp("ann/l", 1, data, retry)), "k"))
-	n.reserve(NoBytes, "bob", "ann/l", "k", len(data))
+	n.reserve(NoBytes, "bob", "ann/l", "k", len(data)) // the key already has a result
 
 	// An upload that expires or is ended frees its room before any sweep.
 	n.elapsed += uploadLife
@@ -73,10 +82,11 @@ func TestReservedRoom(t *testing.T) {
 	n.want(todo.OK, new(Reservation{File: ended}.Command("")))
 	n.reserve(todo.OK, "ann", "l", "", 6*ChunkSize)
 	if used := n.checkComments(); used != int64(len(data)) {
-		t.Errorf("%d bytes are stored", used)
+		t.Errorf("%d bytes are stored, want %d", used, len(data))
 	}
 }
 
+// A reservation counts against the quota of the list's owner. Here it leaves ann under 3,000 bytes of her 1 MiB.
 func TestReservedQuota(t *testing.T) {
 	n := newFamily(t)
 	n.do(as("ann", addOp("l", "tap")), as("bob", addOp("own", "tap")))

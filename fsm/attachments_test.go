@@ -15,11 +15,15 @@ import (
 	"todod/fsm/todo"
 )
 
+// A file is uploaded in chunks, and then attached by a comment. The comment needs a complete, unexpired and unused
+// upload. Otherwise it gets NoBytes, which asks for the upload.
 func TestUploadSteps(t *testing.T) {
 	n := newFamily(t)
 	n.do(as("ann", addOp("l", "tap")))
-	data := randomBytes(20*ChunkSize + 5)
+	data := randomBytes(20*ChunkSize + 5) // 21 chunks, about 1.3 MiB
 	attach := func(file string) *Command { return keyed(as("bob", attachOp("ann/l", 1, data, file)), "k") }
+
+	// The upload is missing, incomplete or expired.
 	n.want(NoBytes, attach(""))
 	n.want(NoBytes, attach(n.upload(data[:ChunkSize])))
 	late := n.upload(data)
@@ -28,17 +32,20 @@ func TestUploadSteps(t *testing.T) {
 	n.do(sweepCommand(10))
 	n.want(NoBytes, attach(late)) // half swept
 
-	won, lost := n.upload(data), n.upload(data)
-	n.want(NoBytes, chunkCommand(won, 0, data[:5]))
+	// Of two complete uploads, one is attached. Chunks must come in order, and only from a node.
+	attached, spare := n.upload(data), n.upload(data)
+	n.want(NoBytes, chunkCommand(attached, 0, data[:5]))
 	n.want(NoBytes, chunkCommand(NewFileID(), ChunkSize, data[:5]))
 	n.want(Forbidden, new(Chunk{NewFileID(), 0, data[:5]}.Command(hashOf("ann"))))
-	n.want(todo.OK, attach(won))
-	n.want(NoBytes, chunkCommand(won, 0, data[:5]))
-	n.want(NoBytes, as("bob", attachOp("ann/l", 1, data, won)))
+	n.want(todo.OK, attach(attached))
+	n.want(NoBytes, chunkCommand(attached, 0, data[:5]))
+	n.want(NoBytes, as("bob", attachOp("ann/l", 1, data, attached)))
+
+	// With attachments turned off, a retry still gets its first result. New files are refused.
 	n.account(Root, SetSetting{SettingAttachments, "0"})
-	for _, file := range []string{lost, ""} {
+	for _, file := range []string{spare, ""} {
 		if res := n.want(todo.OK, attach(file)); !res.Replayed || res.Items[0].Comment != 1 {
-			t.Errorf("a retry got %+v", res)
+			t.Errorf("a retry got %+v, want comment 1 replayed", res)
 		}
 	}
 	n.want(KeyReused, keyed(as("bob", attachOp("ann/l", 1, data[1:], "")), "k"))
@@ -46,52 +53,61 @@ func TestUploadSteps(t *testing.T) {
 	n.want(AttachmentsFull, other)
 	n.want(AttachmentsFull, chunkCommand(NewFileID(), 0, data[:5]))
 	if used := n.checkComments(); used != int64(len(data)) {
-		t.Errorf("%d bytes are stored", used)
+		t.Errorf("%d bytes are stored, want %d", used, len(data))
 	}
+
+	// A second copy fits the cluster's 3 MiB, but not the owner's 2 MiB.
 	n.account(Root, SetSetting{SettingAttachments, "3"}, SetSetting{SettingQuota, "2"})
 	n.want(OverQuota, other)
+
+	// Deleting the comment frees the room. Its chunks cannot be attached again, and are swept in steps.
 	n.want(todo.OK, as("bob", deleteCommentOp("ann/l", 1, 1)))
-	n.want(NoBytes, as("bob", attachOp("ann/l", 1, data, won)))
+	n.want(NoBytes, as("bob", attachOp("ann/l", 1, data, attached)))
 	n.do(sweepCommand(1000))
-	if left := len(n.keysOf(textKey(tabChunk, won))); left != 21-sweepChunks {
-		t.Errorf("one sweep left %d of 21 chunks", left)
+	if left := len(n.keysOf(textKey(tabChunk, attached))); left != 21-sweepChunks {
+		t.Errorf("one sweep left %d of 21 chunks, want %d", left, 21-sweepChunks)
 	}
 	n.want(NoBytes, other)
 	if used := n.checkComments(); used != 0 {
-		t.Errorf("%d bytes are left", used)
+		t.Errorf("%d bytes are left, want 0", used)
 	}
 }
 
+// A backup holds only the files that are attached to a comment. It is refused if such a file is not intact.
 func TestBackupHasWholeAttachmentsOnly(t *testing.T) {
 	n, other := newFamily(t), newCurrentNode(t)
 	data := randomBytes(70*ChunkSize + 1) // more than one transaction of the builder
 	n.do(as("ann", addOp("l", "stays"), addOp("l", "goes"), addOp("a", "gets the first number")))
 	n.attach("bob", "ann/l", 1, data)
 	n.attach("bob", "ann/l", 2, []byte("a purged file"))
-	n.do(as("ann", deleteOp("l", 2), todo.Op{Kind: todo.Purge, List: "l", ID: 2}))
+	n.do(as("ann", deleteOp("l", 2), purgeOp("l", 2)))
 	n.upload([]byte("a loose file"))
 	n.account(Root, SetSetting{SettingAttachments, "1"})
 	backup := n.backup()
 	if bytes.Contains(backup, []byte("a purged file")) || bytes.Contains(backup, []byte("a loose file")) {
 		t.Error("the backup has a file without a comment")
 	}
+
+	// The restore brings the whole file, although it exceeds the limit of 1 MiB.
 	other.upload([]byte("lost in the restore"))
 	other.restoreFrom(backup)
 	if used := other.checkComments(); used != int64(len(data)) || other.setting(SettingAttachments) != "1" {
 		t.Errorf("the restore brought %d bytes and the limit %q", used, other.setting(SettingAttachments))
 	}
 
-	// Each of these backups has the right hash as a whole.
+	// The file gets a changed byte, loses its last chunk, or has that chunk twice. The backup's own hash is right.
 	body := backup[:len(backup)-sha256.Size]
-	last := bytes.Index(body, data[70*ChunkSize-8:70*ChunkSize]) + 8
-	for says, changed := range map[string][]byte{
+	last := bytes.Index(body, data[70*ChunkSize-8:70*ChunkSize]) + 8 // where the last chunk's record begins
+	const recordSize = 4                                             // a header, and the file's last byte
+	for message, changed := range map[string][]byte{
 		"another SHA-256": slices.Concat(body[:last-1], []byte{^body[last-1]}, body[last:]),
-		"lacks a part":    slices.Concat(body[:last], body[last+4:]),
-		"out of place":    slices.Concat(body[:last+4], body[last:]),
+		"lacks a part":    slices.Concat(body[:last], body[last+recordSize:]),
+		"out of place":    slices.Concat(body[:last+recordSize], body[last:]),
 	} {
 		sum := sha256.Sum256(changed)
-		if _, err := CheckBackup(bytes.NewReader(append(changed, sum[:]...))); !errors.Is(err, ErrDamaged) || !strings.Contains(err.Error(), says) {
-			t.Errorf("want %q, got %v", says, err)
+		_, err := CheckBackup(bytes.NewReader(append(changed, sum[:]...)))
+		if !errors.Is(err, ErrDamaged) || !strings.Contains(err.Error(), message) {
+			t.Errorf("got %v, want ErrDamaged with %q", err, message)
 		}
 	}
 }
@@ -107,92 +123,114 @@ func TestCheckComparesTheHashOfAttachments(t *testing.T) {
 	n.want(todo.OK, as("ann", attachOp("l", 1, []byte("right"), n.upload([]byte("wrong")))))
 	n.flush()
 	if err := Check(copyDir(t, n.dir)); !errors.Is(err, ErrCorrupt) || !strings.Contains(err.Error(), "tap.jpg") {
-		t.Errorf("got %v", err)
+		t.Errorf("got %v, want ErrCorrupt with the file's name", err)
 	}
 }
 
-// readableComments returns the titles of the to-dos by the texts or file hashes of their comments, in lists and in their trash.
+// readableComments maps each comment's text, or its file's hash, to the title of its to-do. It covers the to-dos in
+// lists and in their trash.
 func (n *node) readableComments() map[string]string {
 	v := n.view()
 	defer v.Close()
 	all := map[string]string{}
 	for _, key := range n.keysOf(string(tabComment)) {
-		num, id, c := lastNum(key[:1+8]), lastNum(key[:1+2*8]), decodeComment(key, v.rows.Get(key))
-		e, live := v.rows.entry(num, id)
-		if t, _ := v.rows.trashed(num, id); !live && t.Kind == todo.Deleted {
+		listNum, id := lastNum(key[:1+8]), lastNum(key[:1+2*8]) // a table's letter, then numbers of 8 bytes
+		c := decodeComment(key, v.rows.Get(key))
+		e, live := v.rows.entry(listNum, id)
+		if t, _ := v.rows.trashed(listNum, id); !live && t.Kind == todo.Deleted {
 			e = t.Entry
 		}
 		if c.File != nil {
 			c.Text = string(c.File.SHA256[:])
 		}
-		if e.ID != 0 && v.rows.exists(num, id) {
+		if e.ID != 0 && v.rows.exists(listNum, id) { // purged to-dos keep their comment rows until a sweep
 			all[c.Text] = e.Title
 		}
 	}
 	return all
 }
 
-// randomCommentCommand returns a command of bob, who may write all three lists, and how many comments it adds.
+// randomCommentCommand returns random operations for bob, who may write all three lists. adds is 1 if they add a
+// comment, -1 if they delete one, and otherwise 0.
 func (n *node) randomCommentCommand(random *rand.Rand) (ops []todo.Op, adds int) {
 	lists := []string{"ann/l", "ann/m", "own"}
-	list, to, unique := lists[random.IntN(3)], lists[random.IntN(3)], fmt.Sprint("text ", len(n.log))
+	list, to := lists[random.IntN(3)], lists[random.IntN(3)]
+	unique := fmt.Sprint("text ", len(n.log))
 	id := uint64(1)
 	n.viewAs("bob", func(v *View) {
 		l, _ := v.List(list)
-		id = max(1, l.LastID-min(l.LastID, random.Uint64N(4)))
+		id = max(1, l.LastID-min(l.LastID, random.Uint64N(4))) // one of the four newest IDs
 	})
 	move := todo.Op{Kind: todo.Move, List: list, ID: id, To: to}
+
 	switch roll := random.IntN(40); {
-	case roll < 5:
+	case roll < 5: // a new to-do with a comment
 		add := addWithComments(list, todo.Comment{Text: unique})
-		add.Fields.Title, add.Fields.More = unique, (&todo.More{Parent: id * uint64(roll/4)}).Normalized()
+		add.Fields.Title = unique
+		if roll == 4 { // as a subtask
+			add.Fields.More = &todo.More{Parent: id}
+		}
 		return []todo.Op{add}, 1
 	case roll < 9:
 		return []todo.Op{commentOp(list, id, unique)}, 1
-	case roll < 13:
+	case roll < 13: // a file; one in four has two chunks
 		data := append(make([]byte, random.IntN(4)/3*ChunkSize), unique...)
 		return []todo.Op{attachOp(list, id, data, n.upload(data))}, 1
 	case roll < 15:
 		return []todo.Op{deleteCommentOp(list, id, 1+random.Uint64N(3))}, -1
 	case roll < 20:
 		return []todo.Op{move}, 0
-	case roll < 23:
-		return []todo.Op{move, {Kind: []todo.Kind{todo.Move, todo.Delete}[roll/22], List: to, IDOf: 1, To: lists[random.IntN(3)]}}, 0
-	case roll < 33:
+	case roll < 23: // one batch moves a to-do, and then moves it on or deletes it
+		second := todo.Op{Kind: todo.Move, List: to, IDOf: 1, To: lists[random.IntN(3)]}
+		if roll == 22 {
+			second.Kind = todo.Delete
+		}
+		return []todo.Op{move, second}, 0
+	case roll < 33: // an undo of one of the last three revs
 		return []todo.Op{{Kind: todo.Undo, Rev: n.r.meta.Rev - random.Uint64N(5)/2}}, 0
 	case roll == 33:
 		return []todo.Op{{Kind: todo.PurgeList, List: "own"}}, 0
 	}
-	move.Kind = []todo.Kind{todo.Delete, todo.Delete, todo.Untrash, todo.Purge, todo.Copy}[random.IntN(5)]
-	return []todo.Op{move}, 0
+	kinds := []todo.Kind{todo.Delete, todo.Delete, todo.Untrash, todo.Purge, todo.Copy}
+	return []todo.Op{{Kind: kinds[random.IntN(len(kinds))], List: list, ID: id, To: to}}, 0
 }
 
-// Only a deletion or a purge loses a comment, and none changes its to-do. A node that crashes often agrees.
+// Under random commands, each comment stays with its to-do until the comment is deleted or the to-do is purged. A node
+// that crashes often agrees, and a restore keeps all comments.
 func TestCommentsAgainstAModel(t *testing.T) {
 	for _, seed := range testseed.Cases(t, 4) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
-			n, twin, random := newFamily(t), newNode(t), rand.New(rand.NewPCG(seed, 39))
+			n, twin := newFamily(t), newNode(t)
+			random := rand.New(rand.NewPCG(seed, 39))
 			n.do(as("ann", shareOp("m", "bob", todo.Write)))
-			model := map[string]string{}
+			model := map[string]string{} // the title of each comment's to-do, before the step
 			for step := range 400 {
-				ops, adds := n.randomCommentCommand(random)
-				if n.do(as("bob", ops...), sweepCommand(random.Uint64N(3)))[0].Code != todo.OK {
+				ops, adds := n.randomCommentCommand(random) // adds is -1 for a deleted comment
+				res := n.do(as("bob", ops...), sweepCommand(random.Uint64N(3)))[0]
+				if res.Code != todo.OK {
 					adds = 0
 				}
+
 				now, kept := n.readableComments(), 0
 				for text, title := range model {
 					if now[text] == title {
 						kept++
 					}
 				}
-				if purges := ops[0].Kind == todo.Purge || ops[0].Kind == todo.PurgeList; len(now) != kept+max(adds, 0) || !purges && kept != len(model)+min(adds, 0) {
-					t.Fatalf("step %d, %+v: of %d comments %d stayed, and there are %d", step, ops, len(model), kept, len(now))
+				added, deleted := max(adds, 0), max(-adds, 0)
+				purges := ops[0].Kind == todo.Purge || ops[0].Kind == todo.PurgeList
+				wrongLoss := !purges && kept != len(model)-deleted
+				if len(now) != kept+added || wrongLoss {
+					t.Fatalf("step %d, %+v: of %d comments %d stayed, and there are %d",
+						step, ops, len(model), kept, len(now))
 				}
 				model = now
 				if step%50 == 49 {
 					n.checkComments()
 				}
 			}
+
+			// The twin applies the same log, with restarts.
 			for i, log := range n.log {
 				twin.r.Apply(log)
 				if i%101 == 0 {
@@ -201,6 +239,7 @@ func TestCommentsAgainstAModel(t *testing.T) {
 				}
 			}
 			wantSameState(t, n, twin)
+
 			n.restoreFrom(n.backup())
 			n.checkComments()
 			if !maps.Equal(n.readableComments(), model) || len(model) == 0 {

@@ -13,7 +13,8 @@ import (
 func nodeWithAccounts(t *testing.T) *node {
 	n := newNode(t)
 	n.addPeople("ann", "bob", "eve")
-	n.do(as("ann", addOp("shopping", "milk")), as("bob", addOp("shopping", "beer")), as("eve", addOp("diary", "secret")), as("eve", addOp("gone", "x")))
+	n.do(as("ann", addOp("shopping", "milk")), as("bob", addOp("shopping", "beer")),
+		as("eve", addOp("diary", "secret")), as("eve", addOp("gone", "x")))
 	n.do(as("ann", shareOp("shopping", "bob", todo.Write)), as("eve", shareOp("gone", "ann", todo.Read)))
 	n.do(as("eve", deleteListOp("gone")))
 	n.account(hashOf("ann"), Mute{"shopping", true})
@@ -47,28 +48,40 @@ func TestRestoreAccountsInNewCluster(t *testing.T) {
 			t.Error("the backup holds a session or a link")
 		}
 	}
+
+	// Accounts and passwords come back, but sessions do not.
 	n := newNode(t)
 	if code := n.restoreAs("", file); code != todo.OK {
 		t.Fatalf("the restore in a new cluster gave code %d, want OK", code)
 	}
-	if got, want := n.describePeople(), "ann:admin:password of ann bob:member:password of bob eve:member:password of eve "; got != want {
-		t.Errorf("people are %q", got)
+	want := "ann:admin:password of ann bob:member:password of bob eve:member:password of eve "
+	if got := n.describePeople(); got != want {
+		t.Errorf("people are %q, want %q", got, want)
 	}
 	if n.titlesFor("ann", "shopping") != "signed out" {
 		t.Error("the old session is valid")
 	}
 	for _, name := range []string{"ann", "bob", "eve"} {
 		if code := n.signInAgain(name); code != todo.OK {
-			t.Errorf("%s signs in with %d", name, code)
+			t.Errorf("%s signs in with code %d, want OK", name, code)
 		}
 	}
-	if got := n.settings("ann", "shopping") + ", " + n.settings("bob", "ann/shopping") + ", " + n.settings("bob", "shopping"); got != " true, of bob true, of bob false" {
-		t.Errorf("their settings are %q", got)
+
+	// Each person has their preference and their muted lists. Both had muted ann's list, and only bob has a preference.
+	got := n.settings("ann", "shopping") + ", " + n.settings("bob", "ann/shopping") + ", " +
+		n.settings("bob", "shopping")
+	if want := " true, of bob true, of bob false"; got != want {
+		t.Errorf("their settings are %q, want %q", got, want)
 	}
+
+	// Lists keep their owners and shares, even in the trash. "-" means that the person does not see the list.
 	n.do(as("eve", todo.Op{Kind: todo.UntrashList, List: "gone"}))
-	for _, c := range [][3]string{{"ann", "shopping", "milk"}, {"bob", "shopping", "beer"}, {"bob", "ann/shopping", "milk"}, {"eve", "diary", "secret"}, {"ann", "eve/gone", "x"}, {"ann", "eve/diary", "-"}} {
-		if got := n.titlesFor(c[0], c[1]); got != c[2] {
-			t.Errorf("%s sees %q in %s", c[0], got, c[1])
+	for _, c := range []struct{ who, list, want string }{
+		{"ann", "shopping", "milk"}, {"bob", "shopping", "beer"}, {"bob", "ann/shopping", "milk"},
+		{"eve", "diary", "secret"}, {"ann", "eve/gone", "x"}, {"ann", "eve/diary", "-"},
+	} {
+		if got := n.titlesFor(c.who, c.list); got != c.want {
+			t.Errorf("%s sees %q in %s, want %q", c.who, got, c.list, c.want)
 		}
 	}
 	n.flushAndCheck()
@@ -78,6 +91,9 @@ func TestRestoreAccountsInNewCluster(t *testing.T) {
 func TestRestoreKeepsAccounts(t *testing.T) {
 	n := nodeWithAccounts(t)
 	file := n.backup()
+
+	// After the backup the accounts change. Ann takes the name bob, so her list becomes bob/shopping. The test still
+	// calls each session by the person's original name.
 	n.account(hashOf("bob"), SetPerson{Person{ID: idOf("bob"), Password: "new"}})
 	n.account(hashOf("ann"), SetPerson{Person{ID: idOf("eve"), Role: Dismissed}})
 	n.account(hashOf("ann"), SetPerson{Person{ID: idOf("bob"), Name: "rob"}}, SetPerson{Person{ID: idOf("ann"), Name: "bob"}})
@@ -86,6 +102,8 @@ func TestRestoreKeepsAccounts(t *testing.T) {
 	n.account(hashOf("dan"), Preference{"lists", "of dan"})
 	n.account(hashOf("bob"), Preference{"lists", "changed"})
 	before := n.describePeople()
+
+	// Only the admin may restore.
 	for who, want := range map[string]todo.Code{"nobody": SignedOut, "bob": Forbidden, "ann": todo.OK} {
 		if code := n.restoreAs(hashOf(who), file); code != want {
 			t.Errorf("a restore by %s: got %d, want %d", who, code, want)
@@ -94,47 +112,67 @@ func TestRestoreKeepsAccounts(t *testing.T) {
 	if got := n.describePeople(); got != before {
 		t.Errorf("people were %q and are %q", before, got)
 	}
-	if got := n.settings("dan", "new") + ", " + n.settings("bob", "bob/shopping"); got != "of dan false, of bob true" {
-		t.Errorf("their settings are %q", got)
+
+	// Dan keeps his preference. Bob gets back the preference from the backup, and the list is still muted.
+	got := n.settings("dan", "new") + ", " + n.settings("bob", "bob/shopping")
+	if want := "of dan false, of bob true"; got != want {
+		t.Errorf("their settings are %q, want %q", got, want)
 	}
-	for _, c := range [][3]string{{"ann", "shopping", "milk"}, {"bob", "bob/shopping", "milk"}, {"ann", "eve/diary", "secret"}, {"eve", "diary", "signed out"}, {"dan", "new", "-"}} {
-		if got := n.titlesFor(c[0], c[1]); got != c[2] {
-			t.Errorf("%s sees %q in %s", c[0], got, c[1])
+
+	// The lists are those of the backup, so dan's is gone. The admin sees the list of the dismissed eve.
+	for _, c := range []struct{ who, list, want string }{
+		{"ann", "shopping", "milk"}, {"bob", "bob/shopping", "milk"}, {"ann", "eve/diary", "secret"},
+		{"eve", "diary", "signed out"}, {"dan", "new", "-"},
+	} {
+		if got := n.titlesFor(c.who, c.list); got != c.want {
+			t.Errorf("%s sees %q in %s, want %q", c.who, got, c.list, c.want)
 		}
 	}
 	n.flushAndCheck()
 }
 
-// Two people with one name stay two people.
+// The cluster and the backup each have an ann, with different IDs. They stay two people: the backup's becomes ann-2.
 func TestRestoreRenamesPeople(t *testing.T) {
 	file := nodeWithAccounts(t).backup()
 	n := newNode(t)
 	add := addPerson("ann", Admin)
 	add.ID = idOf("zoe")
-	n.account("", add, SignIn{Credential: Credential{Hash: hashOf("other ann")}, Link: add.Link, Password: "of the other ann"})
+	n.account("", add,
+		SignIn{Credential: Credential{Hash: hashOf("other ann")}, Link: add.Link, Password: "of the other ann"})
 	n.do(as("other ann", addOp("mine", "x")))
 	if code := n.restoreAs(hashOf("other ann"), file); code != todo.OK {
 		t.Fatalf("the restore by the other ann gave code %d, want OK", code)
 	}
-	if got, want := n.describePeople(), "ann:admin:of the other ann ann-2:admin:password of ann bob:member:password of bob eve:member:password of eve "; got != want {
-		t.Errorf("people are %q", got)
+	want := "ann:admin:of the other ann ann-2:admin:password of ann " +
+		"bob:member:password of bob eve:member:password of eve "
+	if got := n.describePeople(); got != want {
+		t.Errorf("people are %q, want %q", got, want)
 	}
+
+	// Only the backup's ann sees the restored list ("-" stands for no list). The other can make her own.
 	n.signInAgain("ann")
-	if got := n.titlesFor("ann", "shopping") + n.titlesFor("other ann", "shopping") + n.titlesFor("other ann", "ann-2/shopping"); got != "milk--" {
-		t.Errorf("they see %q", got)
+	got := n.titlesFor("ann", "shopping") + n.titlesFor("other ann", "shopping") +
+		n.titlesFor("other ann", "ann-2/shopping")
+	if got != "milk--" {
+		t.Errorf("they see %q, want milk--", got)
 	}
 	n.do(as("other ann", addOp("shopping", "her own")))
 	if got := n.titlesFor("ann", "shopping") + ", " + n.titlesFor("other ann", "shopping"); got != "milk, her own" {
-		t.Errorf("they see %q", got)
+		t.Errorf("they see %q, want milk and her own", got)
 	}
+
+	// The new name is reported, and recorded in the audit log.
 	v := n.view()
 	defer v.Close()
 	v.As(Root, 0)
 	if names := v.NewNames(); len(names) != 1 || names["ann"] != "ann-2" {
-		t.Errorf("the new names are %v", names)
+		t.Errorf("the new names are %v, want ann-2 for ann", names)
 	}
-	if log, _ := v.Audit(0, 2); log[0].Action != AuditRename || log[0].Person != "ann-2" || log[0].Of != "ann" || log[1].Action != AuditRestore || log[1].Who != "ann" {
-		t.Errorf("the audit ends with %+v", log)
+	log, _ := v.Audit(0, 2) // newest first
+	hasRename := log[0].Action == AuditRename && log[0].Person == "ann-2" && log[0].Of == "ann"
+	hasRestore := log[1].Action == AuditRestore && log[1].Who == "ann"
+	if !hasRename || !hasRestore {
+		t.Errorf("the audit ends with %+v, want the rename after ann's restore", log)
 	}
 	n.flushAndCheck()
 }

@@ -16,19 +16,22 @@ import (
 // log entries wait for the restore.
 func BenchmarkBackup(b *testing.B) {
 	n := newNode(b)
+	const title = "an entry with a title of some length, number %d %d %d, as people write them who have the time"
 	for i := range 1000 {
 		logs := make([]*raft.Log, 10)
 		for j := range logs {
 			ops := make([]todo.Op, 100)
 			for k := range ops {
-				ops[k] = addOp(fmt.Sprint("list", i), fmt.Sprintf("an entry with a title of some length, number %d %d %d, as people write them who have the time", i, j, k))
+				ops[k] = addOp(fmt.Sprint("list", i), fmt.Sprintf(title, i, j, k))
 				ops[k].Fields.Date = fmt.Sprintf("20%02d-%02d-%02d", (i+j+k)%40+10, k%12+1, (j*k)%28+1)
 			}
 			logs[j] = n.append(todoCommand(ops...))
 		}
 		n.r.ApplyBatch(logs)
-		n.log = n.log[len(n.log)-1:]
+		n.log = n.log[len(n.log)-1:] // saves memory; only the last index is needed
 	}
+
+	// Each step uses what the steps before it have left.
 	path := filepath.Join(b.TempDir(), "lists.backup")
 	b.Run("make", func(b *testing.B) {
 		for b.Loop() {
@@ -65,7 +68,7 @@ func BenchmarkBackup(b *testing.B) {
 	b.Run("stage", func(b *testing.B) {
 		for b.Loop() {
 			f := open(b)
-			if _, err := n.r.StageBackup(f, true); err != nil {
+			if _, err := n.r.StageBackup(f, stagedByClient); err != nil {
 				b.Fatal(err)
 			}
 			f.Close()

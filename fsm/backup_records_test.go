@@ -16,6 +16,9 @@ const (
 	craftedLastID = 5 // of its list
 )
 
+// The cluster versions of crafted backups.
+const atVersion2, atVersion3, atVersion4, atVersion6 = 2, 3, 4, 6
+
 type craftedRecord struct {
 	kind    byte
 	payload []byte
@@ -45,6 +48,7 @@ func (b craftedBackup) encode(t *testing.T, version uint64) *bytes.Buffer {
 	return &file
 }
 
+// wantGoodBackup checks that a backup of a cluster version with the records is accepted.
 func wantGoodBackup(t *testing.T, version uint64, records ...craftedRecord) {
 	t.Helper()
 	if _, err := CheckBackup(craftedBackup(records).encode(t, version)); err != nil {
@@ -52,6 +56,7 @@ func wantGoodBackup(t *testing.T, version uint64, records ...craftedRecord) {
 	}
 }
 
+// wantDamagedBackups checks that each backup of a cluster version is refused as damaged, with the message.
 func wantDamagedBackups(t *testing.T, version uint64, message string, cases map[string]craftedBackup) {
 	t.Helper()
 	for name, backup := range cases {
@@ -72,6 +77,7 @@ func craftPerson(name string) craftedRecord {
 	return craftedRecord{recPerson, person.append(appendBytes(isFirst, person.ID))}
 }
 
+// craftList returns the record of a list that claims to have so many entries, and so many open ones.
 func craftList(entries, open uint64) craftedRecord {
 	list := todo.List{Name: "home", Num: 1, Identity: 1, Rev: 1, LastID: craftedLastID, Entries: entries, Open: open}
 	return craftedRecord{recList, appendBackupList(nil, &list)}
@@ -83,14 +89,16 @@ func craftIdempotencyKey() craftedRecord {
 	return craftedRecord{recKey, appendBytes(payload, AppendResult(nil, &Result{}))}
 }
 
+// In a backup, the entries of a list have rising IDs, and match the list's counts of all and of open entries, which are
+// the arguments of craftList.
 func TestRecordOfAnEntry(t *testing.T) {
 	open := func(id, rev uint64) craftedRecord {
 		return craftedRecord{recEntry, appendEntry(nil, &todo.Entry{ID: id, Rev: rev, Title: "Milk"})}
 	}
 	done := craftedRecord{recEntry, appendEntry(nil, &todo.Entry{ID: craftedLastID, Title: "Tea", Done: true})}
 
-	wantGoodBackup(t, 6, craftList(2, 1), open(1, craftedRev), done)
-	wantDamagedBackups(t, 6, "an entry cannot be read", map[string]craftedBackup{
+	wantGoodBackup(t, atVersion6, craftList(2, 1), open(1, craftedRev), done)
+	wantDamagedBackups(t, atVersion6, "an entry cannot be read", map[string]craftedBackup{
 		"an extra byte":                  {craftList(1, 1), open(1, 1).withExtraByte()},
 		"more entries than counted":      {craftList(0, 0), done},
 		"more open entries than counted": {craftList(1, 0), open(1, 1)},
@@ -105,14 +113,15 @@ func craftTrash(trashed todo.Trashed) craftedRecord {
 	return craftedRecord{recTrash, appendTrashed(nil, &trashed)}
 }
 
+// In a backup, a list's trash comes before its history, with rising IDs that the list has assigned.
 func TestRecordOfADeletedEntry(t *testing.T) {
 	list := craftList(0, 0)
 	deleted := func(id, rev uint64) craftedRecord {
 		return craftTrash(todo.Trashed{Kind: todo.Deleted, Rev: rev, Entry: todo.Entry{ID: id, Title: "Milk"}})
 	}
 
-	wantGoodBackup(t, 6, list, deleted(1, 1), deleted(craftedLastID, craftedRev))
-	wantDamagedBackups(t, 6, "an entry in the trash cannot be read", map[string]craftedBackup{
+	wantGoodBackup(t, atVersion6, list, deleted(1, 1), deleted(craftedLastID, craftedRev))
+	wantDamagedBackups(t, atVersion6, "an entry in the trash cannot be read", map[string]craftedBackup{
 		"an extra byte":               {list, deleted(1, 1).withExtraByte()},
 		"an ID twice":                 {list, deleted(1, 1), deleted(1, 1)},
 		"falling IDs":                 {list, deleted(2, 1), deleted(1, 1)},
@@ -123,6 +132,8 @@ func TestRecordOfADeletedEntry(t *testing.T) {
 	})
 }
 
+// An entry that moved to another list leaves a record in the trash. Its title may be erased, but its other fields must
+// be valid.
 func TestRecordOfAMovedEntry(t *testing.T) {
 	list := craftList(0, 0)
 	moved := func(toList, title, date string) craftedRecord {
@@ -131,17 +142,17 @@ func TestRecordOfAMovedEntry(t *testing.T) {
 	}
 	const erased = ""
 
-	wantGoodBackup(t, 6, list, moved("work", "Milk", ""))
-	wantGoodBackup(t, 6, list, moved("work", erased, ""))
-	wantDamagedBackups(t, 6, "an entry in the trash has an invalid field", map[string]craftedBackup{
+	wantGoodBackup(t, atVersion6, list, moved("work", "Milk", ""))
+	wantGoodBackup(t, atVersion6, list, moved("work", erased, ""))
+	wantDamagedBackups(t, atVersion6, "an entry in the trash has an invalid field", map[string]craftedBackup{
 		"a list without a name":        {list, moved("", "Milk", "")},
 		"a title that is not UTF-8":    {list, moved("work", "\xff", "")},
 		"erased, with an invalid date": {list, moved("work", erased, "2023-13-01")},
 	})
 
 	// The rules for texts differ between releases, so a node skips them for a backup that the log already names.
-	file := craftedBackup{list, moved("", "\xff", "")}.encode(t, 6)
-	if _, err := newNode(t).r.StageBackup(file, false); err != nil {
+	file := craftedBackup{list, moved("", "\xff", "")}.encode(t, atVersion6)
+	if _, err := newNode(t).r.StageBackup(file, stagedByPeer); err != nil {
 		t.Errorf("staging without the rules for texts failed: %v", err)
 	}
 }
@@ -151,11 +162,14 @@ func craftChange(entryID, count, rev uint64) craftedRecord {
 	return craftedRecord{recTrace, appendTrace(place, &todo.Trace{Kind: todo.Patch, Rev: rev})}
 }
 
+// In a backup, history records are ordered by entry ID, and for each entry from the newest to the oldest. craftChange
+// takes the entry's ID, the change's count within that entry's history, and its rev.
 func TestRecordOfAChange(t *testing.T) {
 	list := craftList(0, 0)
 
-	wantGoodBackup(t, 6, list, craftChange(1, 2, 2), craftChange(1, 1, 1), craftChange(craftedLastID, 1, craftedRev))
-	wantDamagedBackups(t, 6, "a change of an entry cannot be read", map[string]craftedBackup{
+	wantGoodBackup(t, atVersion6, list,
+		craftChange(1, 2, 2), craftChange(1, 1, 1), craftChange(craftedLastID, 1, craftedRev))
+	wantDamagedBackups(t, atVersion6, "a change of an entry cannot be read", map[string]craftedBackup{
 		"an extra byte":               {list, craftChange(1, 1, 1).withExtraByte()},
 		"falling IDs":                 {list, craftChange(2, 1, 1), craftChange(1, 1, 1)},
 		"a count twice":               {list, craftChange(1, 1, 1), craftChange(1, 1, 1)},
@@ -170,6 +184,8 @@ func TestRecordOfAChange(t *testing.T) {
 	})
 }
 
+// In a backup, shares follow their list in the order of account IDs. Each lets a known person (ann or bob) read or
+// write. Only backups up to version 3 may have a stray share, which was made before there were accounts.
 func TestRecordOfAShare(t *testing.T) {
 	list := craftList(0, 0)
 	share := func(personID string, right todo.Right) craftedRecord {
@@ -179,9 +195,9 @@ func TestRecordOfAShare(t *testing.T) {
 	withBob := share(idOf("bob"), todo.Write)
 	stray := share("eve", todo.Read) // it has a name in place of an ID
 
-	wantGoodBackup(t, 6, list, withAnn, withBob)
-	wantGoodBackup(t, 3, list, stray)
-	wantDamagedBackups(t, 4, "a share cannot be read", map[string]craftedBackup{
+	wantGoodBackup(t, atVersion6, list, withAnn, withBob)
+	wantGoodBackup(t, atVersion3, list, stray)
+	wantDamagedBackups(t, atVersion4, "a share cannot be read", map[string]craftedBackup{
 		"an extra byte":            {list, withBob.withExtraByte()},
 		"before the first list":    {withBob},
 		"after an idempotency key": {list, craftIdempotencyKey(), withBob},
@@ -194,6 +210,8 @@ func TestRecordOfAShare(t *testing.T) {
 	})
 }
 
+// In a backup, preferences come before the lists. Each has a name and a value, and belongs to a known person (ann or
+// bob) or to nobody.
 func TestRecordOfAPreference(t *testing.T) {
 	preference := func(personID, name string, size int) craftedRecord {
 		key := appendBytes(nil, personID+"/"+name)
@@ -201,8 +219,8 @@ func TestRecordOfAPreference(t *testing.T) {
 	}
 	bob := idOf("bob")
 
-	wantGoodBackup(t, 6, preference("", "theme", 1), preference(bob, "theme", MaxPreference))
-	wantDamagedBackups(t, 6, "a preference cannot be read", map[string]craftedBackup{
+	wantGoodBackup(t, atVersion6, preference("", "theme", 1), preference(bob, "theme", MaxPreference))
+	wantDamagedBackups(t, atVersion6, "a preference cannot be read", map[string]craftedBackup{
 		"an extra byte":     {preference(bob, "theme", 1).withExtraByte()},
 		"after a list":      {craftList(0, 0), preference(bob, "theme", 1)},
 		"an unknown person": {preference(idOf("eve"), "theme", 1)},
@@ -212,19 +230,21 @@ func TestRecordOfAPreference(t *testing.T) {
 	})
 }
 
+// A row record copies one stored row into a backup. Its table must be one that backups of that version hold, and its
+// key and payload must be valid for the table.
 func TestRecordOfARow(t *testing.T) {
 	list := craftList(0, 0)
 	row := func(table byte, key string, payload ...byte) craftedRecord {
 		return craftedRecord{recRow, appendBytes(appendBytes([]byte{table}, key), payload)}
 	}
 	subscription := row(tabNotify, "", byte(NoticeAdded))
-	sharedAt := row(tabSharedAt, idOf("bob"), 1)
-	stray := row(tabSharedAt, "eve", 1)
+	sharedAt := row(tabSharedAt, idOf("bob"), 1) // the rev at which the list was shared
+	stray := row(tabSharedAt, "eve", 1)          // a name in place of an ID, which is tolerated only in this table
 	const message = "a row cannot be read"
 
-	wantGoodBackup(t, 3, list, subscription, sharedAt, stray)
-	wantDamagedBackups(t, 2, message, map[string]craftedBackup{"a table of version 3": {list, sharedAt}})
-	wantDamagedBackups(t, 3, message, map[string]craftedBackup{
+	wantGoodBackup(t, atVersion3, list, subscription, sharedAt, stray)
+	wantDamagedBackups(t, atVersion2, message, map[string]craftedBackup{"a table of version 3": {list, sharedAt}})
+	wantDamagedBackups(t, atVersion3, message, map[string]craftedBackup{
 		"an extra byte":                     {list, subscription.withExtraByte()},
 		"a table that backups omit":         {row(tabCredential, "hash", 1)},
 		"before the first list":             {subscription},
@@ -238,6 +258,7 @@ func TestRecordOfARow(t *testing.T) {
 		"a key without an entry's ID": {list, row(tabComment, "short", 1)},
 	})
 
+	// A comment is valid with a full key: the entry's ID and the comment's number.
 	comment := row(tabComment, numKey(tabComment, 1, 1)[1:], appendComment(nil, &todo.Comment{Text: "Oat milk"})...)
-	wantGoodBackup(t, 3, list, comment)
+	wantGoodBackup(t, atVersion3, list, comment)
 }

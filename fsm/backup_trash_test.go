@@ -25,6 +25,8 @@ func nodeWithTrash(t *testing.T) *node {
 
 // A backup restores trash and history, which then continue. Permanently deleted entries stay deleted.
 func TestBackupOfTrashAndHistory(t *testing.T) {
+	// In the list bob, entries 2 and 3 were retitled, rev 4 deleted entry 1 with its subtask 2, and entry 4 moved away.
+	// The entry "secret" of the list eve was purged.
 	n := nodeWithTrash(t)
 	b := n.backup()
 	if !bytes.HasPrefix(b, []byte("todod backup 1\n")) {
@@ -37,23 +39,26 @@ func TestBackupOfTrashAndHistory(t *testing.T) {
 	if err != nil || about.Needs != 0 || about.Trash != 4 || about.Traces != 7 {
 		t.Errorf("CheckBackup: got %+v, %v, want 4 trashed entries and 7 traces", about, err)
 	}
+
+	// Restore in the same cluster, and in one with other trash.
 	other := newNode(t)
 	other.do(todoCommand(addOp("bob", "another")), todoCommand(deleteOp("bob", 1)))
 	for _, n := range []*node{n, other} {
 		n.stageBackup(b)
 		n.do(restoreCommand(b, restoredEpoch))
 		n.flushAndCheck()
-		if got := trashOf(n, "bob") + "|" + trashOf(n, "eve"); got != "1 2|" {
-			t.Errorf("the trash holds %s", got)
+		if got, want := trashOf(n, "bob")+"|"+trashOf(n, "eve"), "1 2|"; got != want {
+			t.Errorf("the trash holds %q, want %q", got, want)
 		}
-		if got := historyOf(n, "bob", 3); got != "3:3 c2>c3 2:3 c>c2" {
-			t.Errorf("the history is %s", got)
+		// Each change is REV:KIND OLD>NEW, newest first. Kind 3 is a patch, and kind 4 a deletion.
+		if got, want := historyOf(n, "bob", 3), "3:3 c2>c3 2:3 c>c2"; got != want {
+			t.Errorf("the history is %q, want %q", got, want)
 		}
-		if got := historyOf(n, "bob", 2); got != "4:4 > 2:3 below>b" {
-			t.Errorf("the history in the trash is %s", got)
+		if got, want := historyOf(n, "bob", 2), "4:4 > 2:3 below>b"; got != want {
+			t.Errorf("the history in the trash is %q, want %q", got, want)
 		}
 		if res := n.do(todoCommand(deleteOp("bob", 4)))[0]; res.Code != todo.Moved {
-			t.Errorf("the entry that moved: %d", res.Code)
+			t.Errorf("the entry that moved: got code %d, want Moved", res.Code)
 		}
 		if res := n.do(todoCommand(todo.Op{Kind: todo.Undo, Rev: 4}))[0]; res.Code != todo.UndoExpired {
 			t.Errorf("undo of a rev before the backup: got code %d, want UndoExpired", res.Code)
@@ -62,6 +67,8 @@ func TestBackupOfTrashAndHistory(t *testing.T) {
 			t.Errorf("restoring entry 1 from the trash gave code %d and the titles %q, want OK and \"a b c3\"",
 				res.Code, n.titles("bob"))
 		}
+
+		// Purging all lists leaves nothing, so the restored indexes and counts were right.
 		purgeLists(n, "bob", "eve", "gone")
 		n.sweepInStepsOf(2)
 		if got := nonEmptyTables(n, listTables...); got != "" || n.r.meta.HistoryBytes != 0 {
@@ -92,13 +99,15 @@ func TestInconsistentTrashInBackupIsRefused(t *testing.T) {
 			w.info.Trash++
 		}
 	}
+	// trace writes a history record. count numbers the changes of one entry.
 	trace := func(id, count uint64, t todo.Trace) func(*backupWriter) {
 		return func(w *backupWriter) {
 			w.writeRecord(recTrace, appendTrace(appendUvarints(nil, id, count), &t))
 			w.info.Traces++
 		}
 	}
-	made := func(parts ...func(w *backupWriter)) []byte {
+	// build returns a backup at rev 3 with the list, its live entry 1, and the parts.
+	build := func(parts ...func(w *backupWriter)) []byte {
 		var b bytes.Buffer
 		w := newBackupWriter(&b, &BackupInfo{Rev: 3})
 		w.writeRecord(recList, appendBackupList(nil, &list))
@@ -113,24 +122,28 @@ func TestInconsistentTrashInBackupIsRefused(t *testing.T) {
 		}
 		return b.Bytes()
 	}
-	good := []func(*backupWriter){trash(2), trash(3), trace(1, 2, todo.Trace{Rev: 2}), trace(1, 1, todo.Trace{Rev: 1}), trace(2, 1, todo.Trace{Rev: 3})}
+
+	// The valid order is trash before history, rising IDs, and an entry's newest change first.
+	good := []func(*backupWriter){trash(2), trash(3),
+		trace(1, 2, todo.Trace{Rev: 2}), trace(1, 1, todo.Trace{Rev: 1}), trace(2, 1, todo.Trace{Rev: 3})}
 	n := newNode(t)
-	if _, err := n.r.StageBackup(bytes.NewReader(made(good...)), true); err != nil {
+	if _, err := n.r.StageBackup(bytes.NewReader(build(good...)), stagedByClient); err != nil {
 		t.Fatal(err)
 	}
 	for what, b := range map[string][]byte{
-		"twice in the trash":      made(trash(2), trash(2)),
-		"out of order":            made(trash(3), trash(2)),
-		"an unassigned id":        made(trash(4)),
-		"both live and trashed":   made(trash(1)),
-		"trash after history":     made(trace(1, 1, todo.Trace{}), trash(2)),
-		"a change of a later rev": made(trace(1, 1, todo.Trace{Rev: 4})),
-		"changes out of order":    made(trace(1, 1, todo.Trace{}), trace(1, 2, todo.Trace{})),
-		"the history of no entry": made(trace(0, 1, todo.Trace{})),
-		"an invalid title":        made(trace(1, 1, todo.Trace{From: todo.Fields{Title: "a\x07"}})),
-		"a wrong count":           made(func(w *backupWriter) { w.info.Trash++ }),
+		"twice in the trash":      build(trash(2), trash(2)),
+		"out of order":            build(trash(3), trash(2)),
+		"an unassigned id":        build(trash(4)),
+		"both live and trashed":   build(trash(1)),
+		"trash after history":     build(trace(1, 1, todo.Trace{}), trash(2)),
+		"a change of a later rev": build(trace(1, 1, todo.Trace{Rev: 4})),
+		"changes out of order":    build(trace(1, 1, todo.Trace{}), trace(1, 2, todo.Trace{})),
+		"the history of no entry": build(trace(0, 1, todo.Trace{})),
+		"an invalid title":        build(trace(1, 1, todo.Trace{From: todo.Fields{Title: "a\x07"}})),
+		"a wrong count":           build(func(w *backupWriter) { w.info.Trash++ }),
 	} {
-		if _, err := n.r.StageBackup(bytes.NewReader(b), true); !errors.Is(err, ErrDamaged) && !errors.Is(err, ErrUnknown) {
+		_, err := n.r.StageBackup(bytes.NewReader(b), stagedByClient)
+		if !errors.Is(err, ErrDamaged) && !errors.Is(err, ErrUnknown) {
 			t.Errorf("staging a backup with %s gave %v, want ErrDamaged or ErrUnknown", what, err)
 		}
 	}

@@ -19,14 +19,17 @@ func BenchmarkApply(b *testing.B) {
 	}
 }
 
-// BenchmarkApplyAs is BenchmarkApply in a cluster with accounts. The lists of the first person have no owner in their stored names.
+// BenchmarkApplyAs is BenchmarkApply in a cluster with accounts. It measures two people, because only the lists of the
+// first have no owner in their stored names.
 func BenchmarkApplyAs(b *testing.B) {
 	for _, who := range []string{"first", "second"} {
 		b.Run(who, func(b *testing.B) {
 			l := newLoad(b, 1000, noIdempotencyKeys)
 			for _, name := range []string{"first", "second"} {
-				person, in := addPerson(name, defaultRole).Command(Root), SignIn{Credential: Credential{Hash: hashOf(name), Idle: 30 * dayMS, Name: "Firefox"}, Link: hashOf("link of " + name)}.Command("")
-				l.apply(&person, &in)
+				add := addPerson(name, defaultRole).Command(Root)
+				session := Credential{Hash: hashOf(name), Idle: 30 * dayMS, Name: "Firefox"}
+				signIn := SignIn{Credential: session, Link: hashOf("link of " + name)}.Command("")
+				l.apply(&add, &signIn)
 			}
 			l.by = hashOf(who)
 			l.measure(b, 200)
@@ -55,7 +58,7 @@ func BenchmarkApplyFullWindow(b *testing.B) {
 	if err := l.r.Flush(); err != nil {
 		b.Fatal(err)
 	}
-	l.r.limits.changeBytes = l.r.meta.ChangeBytes
+	l.r.limits.changeBytes = l.r.meta.ChangeBytes // the stored changes are now at their limit
 	logs := l.entries(b.N, 200)
 	b.ReportAllocs()
 	b.ResetTimer()

@@ -26,10 +26,12 @@ func eachID(op todo.Op, first, last uint64) (ops []todo.Op) {
 	return ops
 }
 
+// undoOf returns the command that undoes the change with a result.
 func undoOf(res Result) *Command { return todoCommand(todo.Op{Kind: todo.Undo, Rev: res.Rev}) }
 
 var copyTree = todo.Op{Kind: todo.Copy, List: "t", ID: 1, To: "u"}
 
+// goldenBounds sends a batch of copies that has too many bytes, and one that exceeds the quota.
 func goldenBounds(n *node) {
 	byRoot := func(ops ...todo.Op) *Command {
 		c := todoCommand(ops...)
@@ -43,27 +45,37 @@ func goldenBounds(n *node) {
 	n.want(OverQuota, byRoot(slices.Repeat([]todo.Op{copyTree}, 70)...))
 }
 
-// A batch that is too large, counting subtasks, is refused at once.
+// A batch may change 1,000 to-dos, counting subtasks. It is refused at the first operation that exceeds the limit.
 func TestBatchesCountSubtasks(t *testing.T) {
 	n := newCurrentNode(t)
-	n.addTree("t", 1)
+	n.addTree("t", 1) // to-do 1 with 999 subtasks
+
+	// The tree alone reaches the limit, so a second copy or one more add is too much.
 	before := n.r.Hash().Set
 	if res := n.want(todo.TooMany, todoCommand(slices.Repeat([]todo.Op{copyTree}, 1000)...)); res.At != 1 {
-		t.Errorf("refused only at operation %d", res.At)
+		t.Errorf("refused at operation %d, want 1", res.At)
 	}
-	n.want(todo.TooMany, todoCommand(addOp("t", "x"), todo.Op{Kind: todo.Move, List: "t", ID: 1, To: "u"}))
+	n.want(todo.TooMany, todoCommand(addOp("t", "x"), moveToListOp("t", 1, "u")))
 	if n.r.Hash().Set != before {
 		t.Error("a refused batch changed rows")
 	}
-	n.want(todo.OK, undoOf(n.want(todo.OK, todoCommand(eachID(doneOp("t", 0), 1, 1000)...))))
-	n.want(todo.OK, undoOf(n.want(todo.OK, todoCommand(eachID(todo.Op{Kind: todo.Move, List: "t", To: "v"}, 2, 1000)...))))
+
+	// Batches within the limit pass, and can be undone.
+	completed := n.want(todo.OK, todoCommand(eachID(doneOp("t", 0), 1, 1000)...))
+	n.want(todo.OK, undoOf(completed))
+	moved := n.want(todo.OK, todoCommand(eachID(moveToListOp("t", 0, "v"), 2, 1000)...))
+	n.want(todo.OK, undoOf(moved))
+
+	// Subtasks in the trash count too.
 	n.do(todoCommand(copyTree), todoCommand(deleteOp("t", 1)), todoCommand(deleteOp("u", 1)))
-	n.want(todo.TooMany, todoCommand(todo.Op{Kind: todo.Purge, List: "t", ID: 1}, todo.Op{Kind: todo.Purge, List: "u", ID: 1}))
+	n.want(todo.TooMany, todoCommand(purgeOp("t", 1), purgeOp("u", 1)))
 }
 
+// A batch may touch 2 MiB of to-dos, which half of these subtasks exceed. One operation on their parent still passes,
+// and so does its undo.
 func TestOneTodoWithSubtasksIsExemptFromTheByteBound(t *testing.T) {
 	n := newCurrentNode(t)
-	n.addTree("t", 5000)
+	n.addTree("t", 5000) // to-do 1 with 999 subtasks of 5,000 bytes each
 	n.want(todo.TooLarge, todoCommand(eachID(doneOp("t", 0), 2, 500)...))
 	n.want(todo.TooLarge, todoCommand(eachID(notesOp(todo.Patch, "t", 0, ""), 2, 500)...))
 	for _, op := range []todo.Op{copyTree, deleteOp("t", 1), {Kind: todo.Move, List: "t", ID: 1, To: "v"}} {
@@ -72,15 +84,17 @@ func TestOneTodoWithSubtasksIsExemptFromTheByteBound(t *testing.T) {
 		last, _ := v.Entry("t", 1000)
 		v.Close()
 		if last.More.Get().Parent != 1 {
-			t.Fatalf("after the undo of kind %d, the last subtask has parent %d", op.Kind, last.More.Get().Parent)
+			t.Fatalf("after the undo of kind %d, the last subtask has parent %d, want 1", op.Kind, last.More.Get().Parent)
 		}
 	}
 }
 
+// In version 1, Apply accepts a batch of any size, so a node checks it with Exceeds before proposing it. From version
+// 2, Apply enforces the bounds.
 func TestVersion1IsBoundedBeforeProposing(t *testing.T) {
 	n := newNode(t)
-	n.addTree("t", 1)
-	n.addTree("big", 5000)
+	n.addTree("t", 1)      // 1,000 small to-dos, which copyTree copies
+	n.addTree("big", 5000) // 1,000 to-dos with 5 MB of notes
 	exceeds := func(c *Command) bool {
 		v := n.view()
 		defer v.Close()
@@ -90,13 +104,17 @@ func TestVersion1IsBoundedBeforeProposing(t *testing.T) {
 	}
 	copies := keyed(todoCommand(copyTree, copyTree, copyTree), "a key")
 	if !exceeds(copies) || exceeds(todoCommand(addOp("t", "a"), addOp("t", "b"))) {
-		t.Error("the check is wrong")
+		t.Error("want three copies of the tree to exceed the bounds, and two adds to pass")
 	}
+
+	// Apply accepts oversized batches, and a retry then passes the check.
 	many := n.want(todo.OK, copies) // an older node proposed it
 	large := n.want(todo.OK, todoCommand(eachID(todo.Op{Kind: todo.Copy, List: "big", To: "flat"}, 2, 1000)...))
 	if exceeds(copies) {
 		t.Error("the retry of an applied command is refused")
 	}
+
+	// After the upgrade their undos are refused, but a command that still has version 1 is not.
 	n.do(versionCommand(2))
 	if !n.want(todo.OK, copies).Replayed {
 		t.Error("the retry after the upgrade was not replayed")

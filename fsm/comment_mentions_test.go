@@ -14,6 +14,7 @@ func resolve(v *View, op *todo.Op) {
 	c.Time, c.Mentions, c.Resolved = 0, nil, true
 }
 
+// mentionOp returns an operation that adds a person's comment, with its mentions resolved to accounts.
 func (n *node) mentionOp(name, list string, id uint64, text string) todo.Op {
 	op := todo.Op{Kind: todo.AddComment, List: list, ID: id, Comments: []todo.Comment{{Text: text}}}
 	n.viewAs(name, func(v *View) { resolve(v, &op) })
@@ -34,7 +35,7 @@ func TestARetryMayHaveOtherMentions(t *testing.T) {
 	n.do(as("ann", addOp("l", "tap")))
 	op := n.mentionOp("ann", "l", 1, "@eve")
 	if since := (&todo.Command{Ops: []todo.Op{op}}).Since(); since != 4 {
-		t.Errorf("it needs version %d", since)
+		t.Errorf("it needs version %d, want 4", since)
 	}
 	n.want(todo.OK, keyed(as("ann", op), "k"))
 	n.want(todo.OK, keyed(as("ann", commentOp("l", 1, "@eve")), "k"))
@@ -45,7 +46,7 @@ func TestAMentionOutsideItsTextIsDamage(t *testing.T) {
 	for to, want := range map[int]bool{4: true, 5: false, 0: false} {
 		c := todo.Comment{Text: "@eve", Resolved: true, Meant: []todo.Mention{{Person: "id", To: to}}}
 		if got := validComment(numKey(tabComment, 1, 1)[1:], appendComment(nil, &c)); got != want {
-			t.Errorf("a mention up to byte %d is valid: %v", to, got)
+			t.Errorf("a mention up to byte %d is valid: got %v, want %v", to, got, want)
 		}
 	}
 }

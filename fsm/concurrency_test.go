@@ -21,11 +21,12 @@ func TestConcurrency(t *testing.T) {
 	if testing.Short() {
 		rounds = 30
 	}
+	const onlyForward, mayGoBack = true, false // a snapshot can take the follower to an earlier rev
 	var stop atomic.Bool
 	var readers, others sync.WaitGroup
 	for i := range 4 {
-		readers.Go(func() { readPairs(t, leader.r, &stop, i, true) })
-		readers.Go(func() { readPairs(t, follower.r, &stop, i, false) })
+		readers.Go(func() { readPairs(t, leader.r, &stop, i, onlyForward) })
+		readers.Go(func() { readPairs(t, follower.r, &stop, i, mayGoBack) })
 	}
 	others.Go(func() {
 		for !stop.Load() {
@@ -53,6 +54,8 @@ func TestConcurrency(t *testing.T) {
 			}
 		}
 	})
+
+	// Meanwhile apply 20 log entries a round. Each adds a pair to one of seven lists.
 	waiter := make(chan error, 1)
 	go func() { waiter <- leader.r.WaitRev(context.Background(), uint64(rounds*20)) }()
 	for i := range rounds {
@@ -66,6 +69,8 @@ func TestConcurrency(t *testing.T) {
 	if err := <-waiter; err != nil {
 		t.Error(err)
 	}
+
+	// After a last snapshot, both nodes have the same state.
 	stop.Store(true)
 	readers.Wait()
 	others.Wait()
@@ -77,10 +82,11 @@ func TestConcurrency(t *testing.T) {
 	follower.flushAndCheck()
 }
 
-// readPairs reads until it is stopped. Set forward if no restore takes the replica back.
-func readPairs(t *testing.T, r *Replica, stop *atomic.Bool, seed int, forward bool) {
-	last := uint64(0)
-	for i := seed; !stop.Load(); i++ {
+// readPairs reads seven lists in turn until it is stopped. Entries are only added, and in pairs, so each view must have
+// an even number that matches the list's counters. If forward is set, the rev must never fall.
+func readPairs(t *testing.T, r *Replica, stop *atomic.Bool, firstList int, forward bool) {
+	lastRev := uint64(0)
+	for i := firstList; !stop.Load(); i++ {
 		v, err := r.View()
 		if err != nil {
 			t.Error(err)
@@ -88,22 +94,22 @@ func readPairs(t *testing.T, r *Replica, stop *atomic.Bool, seed int, forward bo
 		}
 		name := fmt.Sprint("list", i%7)
 		list, ok := v.List(name)
-		n := 0
+		count := 0
 		for q := (Query{Limit: 100, Date: "2018-12-19"}); ; {
 			page, more := v.Entries(name, q)
-			n += len(page)
+			count += len(page)
 			if !more {
 				break
 			}
 			q.After = Position{page[len(page)-1].Date, page[len(page)-1].ID}
 		}
-		if ok && (list.Entries != uint64(n) || n%2 != 0 || list.LastID != uint64(n)) {
-			t.Errorf("%s has %d entries and counts %d", name, n, list.Entries)
+		if ok && (list.Entries != uint64(count) || count%2 != 0 || list.LastID != uint64(count)) {
+			t.Errorf("%s has %d entries and counts %d, want the same even number", name, count, list.Entries)
 		}
-		if forward && v.Rev() < last {
-			t.Errorf("rev %d after %d", v.Rev(), last)
+		if forward && v.Rev() < lastRev {
+			t.Errorf("rev %d after %d", v.Rev(), lastRev)
 		}
-		last = v.Rev()
+		lastRev = v.Rev()
 		v.Close()
 	}
 }
@@ -115,7 +121,8 @@ func TestFlushLoop(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer r.Close()
-	r.Apply(&raft.Log{Index: 5, Term: 2, Data: EncodeLogEntry(EntryHeader{Time: testTime}, []*Command{addCommand("bob", "one")})})
+	data := EncodeLogEntry(EntryHeader{Time: testTime}, []*Command{addCommand("bob", "one")})
+	r.Apply(&raft.Log{Index: 5, Term: 2, Data: data})
 	timeout := time.After(20 * flushEvery)
 	for {
 		_, next := r.store.Newest() // closed when a flush ends, too
@@ -134,6 +141,7 @@ func TestFlushLoop(t *testing.T) {
 	}
 }
 
+// A wait ends when its rev is applied, when its context is cancelled, or when the replica halts.
 func TestWaitRevAndWaitIndex(t *testing.T) {
 	n := newNode(t)
 	ctx, cancel := context.WithCancel(context.Background())
@@ -143,11 +151,15 @@ func TestWaitRevAndWaitIndex(t *testing.T) {
 	if err := <-done; err != nil {
 		t.Error(err)
 	}
+
+	// Index 99 is never reached.
 	go func() { done <- n.r.WaitIndex(ctx, 99) }()
 	cancel()
 	if err := <-done; err != context.Canceled {
 		t.Errorf("cancelled wait: got %v, want context.Canceled", err)
 	}
+
+	// An unreadable log entry halts the replica.
 	go func() { done <- n.r.WaitIndex(context.Background(), 99) }()
 	n.r.Apply(&raft.Log{Index: 2, Data: []byte("garbage")})
 	if err := <-done; err == nil {
@@ -159,9 +171,11 @@ func TestWaitRevAndWaitIndex(t *testing.T) {
 func TestViewIsFrozen(t *testing.T) {
 	n := newNode(t)
 	n.do(addCommand("bob", "one"))
-	views := []*View{n.view()}
+	views := []*View{n.view()} // one view before a flush, and one after it
 	n.flushAndCheck()
 	views = append(views, n.view())
+
+	// A new view in the middle of the next flush shows the later commands.
 	n.do(addCommand("bob", "two"), todoCommand(titleOp("bob", 1, "uno")))
 	n.r.store.Step = func(step string) {
 		if v := n.view(); step == "flush: the rows are frozen" || step == "flush: the rows are in the file" {
@@ -172,10 +186,12 @@ func TestViewIsFrozen(t *testing.T) {
 		}
 	}
 	n.flushAndCheck()
+
+	// The two old views do not.
 	for i, v := range views {
 		page, _ := v.Entries("bob", Query{Limit: 9})
 		if e, ok := v.Entry("bob", 1); v.Rev() != 1 || len(page) != 1 || !ok || e.Title != "one" || page[0] != e {
-			t.Errorf("view %d at rev %d shows %+v", i, v.Rev(), page)
+			t.Errorf("view %d at rev %d shows %+v, want rev 1 and only the entry one", i, v.Rev(), page)
 		}
 		v.Close()
 	}

@@ -8,6 +8,8 @@ import (
 
 // Each test here is about one long condition, and has a case for each of its clauses.
 
+// Bob's account may be changed by an admin's session. Bob may rename it, but cannot give himself a role or a sign-in
+// link.
 func TestWhoMayChangeAPerson(t *testing.T) {
 	bob := idOf("bob")
 	newName := Person{ID: bob, Name: "rob"}
@@ -33,6 +35,7 @@ func TestWhoMayChangeAPerson(t *testing.T) {
 	}
 }
 
+// A sweep is a command that does a step of background work. Each kind of work makes NeedsSweep true until it is done.
 func TestWhenASweepIsNeeded(t *testing.T) {
 	n := newNode(t)
 	wantOneSweep := func(work string) {
@@ -62,6 +65,7 @@ func TestWhenASweepIsNeeded(t *testing.T) {
 	wantOneSweep("the first count of storage")
 }
 
+// An owner who is over the quota may still complete a to-do, or advance a repeating one, if its notes stay the same.
 func TestWhatTheQuotaCountsAsCompleting(t *testing.T) {
 	open := todo.Entry{Date: "2023-11-15"}
 	done := todo.Entry{Date: "2023-11-15", Done: true}
@@ -114,6 +118,7 @@ func (n *node) deleteRow(key string) {
 	}
 }
 
+// A hook sends changes to a webhook. Each case alone stops the messages of a hook that bob made with a token.
 func TestWhatStopsAHook(t *testing.T) {
 	id := HookID{Owner: idOf("bob"), Target: "hook"}
 	gone := HookCursor{HookID: id, Tried: true, Error: "it answered 410", Gone: true}
@@ -154,6 +159,8 @@ func TestHookStopsIfARestoredOwnerIsDismissed(t *testing.T) {
 	n.wantHookActive(HookID{Target: "hook"}, false)
 }
 
+// Notices tell people what others did in their lists. There are none without accounts, and none for an undo, a quiet
+// command or a command of version 1. A sent notice reads "RECIPIENT: AUTHOR ACTION TITLE in LIST".
 // No case shows the shortcut for a list that only the author reads, because authors never get their own notices.
 func TestWhichCommandsQueueNotices(t *testing.T) {
 	t.Run("without accounts", func(t *testing.T) {
@@ -176,7 +183,7 @@ func TestWhichCommandsQueueNotices(t *testing.T) {
 		n.wantSentAfter(pastWindow, "bob: ann assigned milk in ann/l")
 
 		n.want(todo.OK, as("ann", assignOp("l", 1, "ann")))
-		n.undoLast("ann")
+		n.undoLast("ann") // assigns it to bob again
 		n.wantSentAfter(pastWindow, "")
 	})
 	t.Run("a quiet command, and one of version 1", func(t *testing.T) {
@@ -184,7 +191,7 @@ func TestWhichCommandsQueueNotices(t *testing.T) {
 		n.account(hashOf("bob"), Notify{"ann/l", NoticeAdded})
 		n.want(todo.OK, as("ann", addOp("l", "milk")))
 		n.want(todo.OK, quietly(as("ann", addOp("l", "quiet"))))
-		n.late = true
+		n.late = true // the command keeps version 1
 		n.want(todo.OK, as("ann", addOp("l", "late")))
 		n.late = false
 		n.wantSentAfter(pastWindow, "bob: ann added milk in ann/l")

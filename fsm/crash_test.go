@@ -27,16 +27,19 @@ type crashImage struct {
 	fetch     []byte // a backup that other nodes have
 }
 
+// at records what a crash at this step would leave.
 func (c *crashRecorder) at(step string) {
 	c.images = append(c.images, crashImage{step, copyDir(c.n.tb.(testing.TB), c.n.dir), c.n.log, nil})
 }
 
+// watch records a crash at each step that the node's store reports.
 func (c *crashRecorder) watch(n *node) {
 	c.n = n
 	n.r.store.Step = c.at
 }
 
-// check starts every copy, replays the log and expects the state of a node without crashes.
+// check starts a node from every recorded copy of the folder, and replays the log. Each must reach the state of want,
+// which never crashed, and leave no temporary files. There must be a copy for each of the steps.
 func (c *crashRecorder) check(t *testing.T, want *node, steps ...string) {
 	t.Helper()
 	seen := map[string]bool{}
@@ -45,7 +48,7 @@ func (c *crashRecorder) check(t *testing.T, want *node, steps ...string) {
 		t.Run(fmt.Sprintf("%d %s", i, img.step), func(t *testing.T) {
 			n := openNode(t, img.dir, img.log)
 			n.fetch = func(context.Context, RestoreBackup) error {
-				_, err := n.r.StageBackup(bytes.NewReader(img.fetch), false)
+				_, err := n.r.StageBackup(bytes.NewReader(img.fetch), stagedByPeer)
 				return err
 			}
 			n.replay()
@@ -85,9 +88,8 @@ func TestCrashInFlush(t *testing.T) {
 	c.check(t, want, "applied", "flush: the rows are frozen", "flush: the rows are in the file")
 }
 
-// Raft truncates as much of its log as it may after each snapshot. The snapshot's index counts a barrier that the state
-// machine never sees.
-// After a crash at any step of a snapshot, the file is never behind the log.
+// After a crash at any step of a snapshot, the file and the remaining log give the whole state. The log is truncated
+// after each snapshot, as Raft does. c.at copies the folder as a crash would leave it, and c.check restarts each copy.
 func TestCrashInSnapshot(t *testing.T) {
 	n, want := newNode(t), newNode(t)
 	applyTrashWorkload(want, 0, 80)
@@ -117,10 +119,11 @@ func TestSnapshotCountsBarriers(t *testing.T) {
 		t.Fatal(err)
 	}
 	n.truncate(barrier.Index)
-	n.log = append(n.log, &raft.Log{Index: barrier.Index + 1, Term: 1, Data: EncodeLogEntry(EntryHeader{Time: testTime}, []*Command{addCommand("bob", "two")})})
+	data := EncodeLogEntry(EntryHeader{Time: testTime}, []*Command{addCommand("bob", "two")})
+	n.log = append(n.log, &raft.Log{Index: barrier.Index + 1, Term: 1, Data: data})
 	n.crash() // the log begins above the barrier, so the replica must include it
 	if got := n.titles("bob"); got != "one two" {
-		t.Errorf("bob has %q", got)
+		t.Errorf("bob has %q, want one two", got)
 	}
 }
 
@@ -134,6 +137,8 @@ func TestCrashInSnapshotInstall(t *testing.T) {
 	n.flush()
 	applyTrashWorkload(n, 25, 45) // applied and not flushed when the replica arrives
 	n.log = leader.log
+
+	// Copy the follower's folder at each step of the installation.
 	var c crashRecorder
 	c.watch(n)
 	if err := installSnapshot(leader, n); err != nil {
@@ -141,15 +146,20 @@ func TestCrashInSnapshotInstall(t *testing.T) {
 	}
 	c.at("restored")
 	wantSameState(t, leader, n)
-	if conf, want := n.r.meta.snapshot(), leader.r.meta.snapshot(); conf.ConfigurationIndex != want.ConfigurationIndex ||
-		fmt.Sprint(conf.Configuration) != fmt.Sprint(want.Configuration) || conf.Index != want.Index || conf.Term != want.Term {
-		t.Errorf("restored %+v, sent %+v", conf, want)
+	got, want := n.r.meta.snapshot(), leader.r.meta.snapshot()
+	sameConfiguration := got.ConfigurationIndex == want.ConfigurationIndex &&
+		fmt.Sprint(got.Configuration) == fmt.Sprint(want.Configuration)
+	if !sameConfiguration || got.Index != want.Index || got.Term != want.Term {
+		t.Errorf("restored %+v, sent %+v", got, want)
 	}
-	c.check(t, leader, "receive: some is written", "receive: all is written", "receive: the file is durable", "receive: the file is checked",
+
+	// Each copy restarts, and reaches the leader's state with the log.
+	c.check(t, leader, "receive: some is written", "receive: all is written",
+		"receive: the file is durable", "receive: the file is checked",
 		"restore: the old file is closed", "restore: the new file is in place", "restore: the new file is open", "restored")
 }
 
-// A crash while the file is created leaves only a temporary file, which the next start deletes.
+// A crash while the file is created leaves only a temporary file, which does not hinder the next start.
 func TestCrashInCreate(t *testing.T) {
 	dir := t.TempDir()
 	if err := os.WriteFile(filepath.Join(dir, "replica-new.tmp"), []byte("half of a file"), 0o600); err != nil {
@@ -174,9 +184,12 @@ func TestInstalledSnapshotUsesRaftMetadata(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+
+	// install gives n the leader's file, with metadata that differs from the file's own.
+	const term, confIndex = 5, 3
 	conf := raft.Configuration{Servers: []raft.Server{{ID: "n9", Address: "host:9"}}}
 	install := func(index uint64) error {
-		sink, err := n.r.Snapshots().Create(raft.SnapshotVersionMax, index, 5, conf, 3, nil)
+		sink, err := n.r.Snapshots().Create(raft.SnapshotVersionMax, index, term, conf, confIndex, nil)
 		if err != nil {
 			return err
 		}
@@ -184,18 +197,25 @@ func TestInstalledSnapshotUsesRaftMetadata(t *testing.T) {
 		if err := sink.Close(); err != nil {
 			return err
 		}
-		return n.r.Restore(io.NopCloser(eof{}))
+		return n.r.Restore(io.NopCloser(eof{})) // installs the received file, so the reader can be empty
 	}
 	if err := install(100); err != nil {
 		t.Fatal(err)
 	}
 	n.crash()
 	list, err := n.r.Snapshots().List()
-	if err != nil || len(list) != 1 || list[0].Index != 100 || list[0].Term != 5 || list[0].ConfigurationIndex != 3 || list[0].Configuration.Servers[0].ID != "n9" {
-		t.Errorf("List gives %+v, %v", list, err)
+	if err != nil || len(list) != 1 {
+		t.Fatalf("List gives %+v, %v, want one snapshot", list, err)
 	}
+	got := list[0]
+	sameConfiguration := got.ConfigurationIndex == confIndex && got.Configuration.Servers[0].ID == "n9"
+	if got.Index != 100 || got.Term != term || !sameConfiguration {
+		t.Errorf("got %+v, want the metadata that the snapshot was installed with", got)
+	}
+
+	// The file has applied more than three entries, so it cannot be the snapshot at index 3.
 	if err := install(3); !errors.Is(err, ErrStorage) {
-		t.Errorf("a file ahead of its index: %v", err)
+		t.Errorf("a file ahead of its index: got %v, want ErrStorage", err)
 	}
 }
 
@@ -216,23 +236,26 @@ func TestDamagedSnapshotIsRefused(t *testing.T) {
 		"one page": whole[:4096],
 		"no rows":  emptyBolt(t),
 	}
-	for at := 0; at < len(whole); at += 1021 {
+	for at := 0; at < len(whole); at += 1021 { // a prime step hits other places in each page
 		damaged := bytes.Clone(whole)
 		damaged[at] ^= 0x10
 		files[fmt.Sprint("bit at ", at)] = damaged
 	}
+
+	// A follower receives each file. Closing the sink checks it.
 	n := newNode(t)
 	applyWorkload(n, 0, 5)
 	before := n.r.Hash()
-	taken := 0
+	accepted := 0
 	for name, file := range files {
 		sink, err := n.r.Snapshots().Create(raft.SnapshotVersionMax, 1000, 1, raft.Configuration{}, 0, nil)
 		if err != nil {
 			t.Fatal(err)
 		}
 		io.Copy(sink, bytes.NewReader(file))
-		if sink.Close() == nil && len(file) > 0 {
-			taken++ // the bit was in a page that is not in use
+		err = sink.Close()
+		if err == nil && len(file) > 0 { // a sink without bytes has received no replica
+			accepted++ // the bit was in a page that is not in use
 			if !strings.HasPrefix(name, "bit") {
 				t.Errorf("%s was accepted", name)
 			}
@@ -241,13 +264,13 @@ func TestDamagedSnapshotIsRefused(t *testing.T) {
 			}
 		}
 	}
-	if refused := len(files) - taken; refused < 10 {
-		t.Errorf("%d of %d damaged files were refused", refused, len(files))
+	if refused := len(files) - accepted; refused < 10 {
+		t.Errorf("%d of %d damaged files were refused, want at least 10", refused, len(files))
 	}
 	if n.r.Hash() != before || len(n.fatal) > 0 {
 		t.Errorf("the node changed: %v", n.fatal)
 	}
-	if left, _ := filepath.Glob(filepath.Join(n.dir, "*.tmp")); len(left) > 1 {
+	if left, _ := filepath.Glob(filepath.Join(n.dir, "*.tmp")); len(left) > 1 { // the last accepted file may stay
 		t.Errorf("got %d temporary files, want at most 1", len(left))
 	}
 }
@@ -263,6 +286,8 @@ func TestSnapshotInstallAbortsOutgoingStream(t *testing.T) {
 	if err := errors.Join(leader.r.Flush(), n.r.Flush()); err != nil {
 		t.Fatal(err)
 	}
+
+	// n begins to send a snapshot that nobody reads. Then the leader's snapshot arrives.
 	_, stream, err := n.r.Snapshots().Open(replicaID)
 	if err != nil {
 		t.Fatal(err)
@@ -294,11 +319,13 @@ func TestSnapshotInstallAbortsOutgoingStream(t *testing.T) {
 func TestPersistFailsAfterSnapshotInstall(t *testing.T) {
 	leader, n := newNode(t), newNode(t)
 	applyWorkload(leader, 0, 20)
-	leader.flush()
+	leader.flush() // the leader's snapshot ends here, and n gets further
 	applyWorkload(leader, 20, 30)
 	for _, log := range leader.log {
 		n.r.Apply(log)
 	}
+
+	// n begins its own snapshot, and installs the leader's before it persists its own.
 	snap, err := n.r.Snapshot()
 	if err != nil {
 		t.Fatal(err)
@@ -314,18 +341,21 @@ func TestPersistFailsAfterSnapshotInstall(t *testing.T) {
 	if err := snap.Persist(own); err == nil {
 		t.Error("Persist succeeded after the replica was replaced")
 	}
+
+	// After a restart, n applies the entries that the installed snapshot lacks.
 	n.log = leader.log
 	n.crash()
 	wantSameState(t, leader, n)
 	n.flushAndCheck()
 }
 
-// Two snapshots that are taken at once are both good.
+// A snapshot begins, and a later one is completed before the first is persisted. Both succeed, and the older one does
+// not take the durable index back.
 func TestOverlappingSnapshots(t *testing.T) {
 	n := newNode(t)
 	applyWorkload(n, 0, 12)
 	index, _ := n.r.Applied()
-	one, err := n.r.Snapshot()
+	older, err := n.r.Snapshot()
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -333,11 +363,12 @@ func TestOverlappingSnapshots(t *testing.T) {
 	if err := n.snapshot(index + 2); err != nil {
 		t.Fatal(err)
 	}
+
 	sink, err := n.r.Snapshots().Create(raft.SnapshotVersionMax, index, 1, raft.Configuration{}, 0, nil)
 	if err != nil {
 		t.Fatal(err)
 	}
-	if err := errors.Join(one.Persist(sink), sink.Close()); err != nil {
+	if err := errors.Join(older.Persist(sink), sink.Close()); err != nil {
 		t.Fatal(err)
 	}
 	if sink.ID() != replicaID {
@@ -345,7 +376,7 @@ func TestOverlappingSnapshots(t *testing.T) {
 	}
 	now, _ := n.r.Applied()
 	if durable, _, err := n.r.Durable(); err != nil || durable != now {
-		t.Errorf("durable is %d of %d, %v", durable, now, err)
+		t.Errorf("durable is %d, want %d, %v", durable, now, err)
 	}
 	n.flushAndCheck()
 }

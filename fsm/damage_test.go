@@ -15,6 +15,7 @@ import (
 	"todod/fsm/boltstore"
 )
 
+// emptyBolt returns the bytes of a valid bolt file without buckets.
 func emptyBolt(t *testing.T) []byte {
 	t.Helper()
 	path := filepath.Join(t.TempDir(), "empty.db")
@@ -48,6 +49,14 @@ func editRows(t *testing.T, n *node, change func(b *bolt.Bucket) error) {
 	}
 }
 
+// damageOpenFile changes the rows in the file of a running node, without its replica knowing.
+func (n *node) damageOpenFile(damage func(b *bolt.Bucket) error) {
+	n.tb.Helper()
+	if err := n.r.store.DB().Update(func(tx *bolt.Tx) error { return damage(tx.Bucket(rowsBucket)) }); err != nil {
+		n.tb.Fatal(err)
+	}
+}
+
 // recoverError calls f and returns the error that a View method panicked with.
 func recoverError(f func()) (err error) {
 	defer func() {
@@ -69,9 +78,11 @@ func TestDamagedRows(t *testing.T) {
 		"entry": {numKey(tabEntry, 1, 1), func(v *View) { v.Entry("bob", 1) },
 			func() *Command { return todoCommand(doneOp("bob", 1)) }},
 		"entry in a page": {numKey(tabEntry, 1, 1), func(v *View) { v.Entries("bob", Query{Limit: 5}) }, nil},
-		"list":            {textKey(tabList, "bob"), func(v *View) { v.List("bob") }, func() *Command { return addCommand("bob", "x") }},
-		"list in a page":  {textKey(tabList, "bob"), func(v *View) { v.Lists("", "", 5) }, nil},
-		"date":            {dateKey(1, "2018-12-19", 1), func(v *View) { v.Entries("bob", Query{Date: "2018-12-19", Limit: 5}) }, nil},
+		"list": {textKey(tabList, "bob"), func(v *View) { v.List("bob") },
+			func() *Command { return addCommand("bob", "x") }},
+		"list in a page": {textKey(tabList, "bob"), func(v *View) { v.Lists("", "", 5) }, nil},
+		"date": {dateKey(1, "2018-12-19", 1),
+			func(v *View) { v.Entries("bob", Query{Date: "2018-12-19", Limit: 5}) }, nil},
 		"date index of a deleted entry": {dateKey(1, "2018-12-19", 1), nil,
 			func() *Command { return todoCommand(deleteOp("bob", 1)) }},
 		"change": {numKey(tabChange, 1), func(v *View) { v.Changes("", 0, 5, 1<<20) }, nil},
@@ -82,23 +93,27 @@ func TestDamagedRows(t *testing.T) {
 		"folder": {textKey(tabFolder, "f1"), nil, func() *Command {
 			return memberCommand(Member{ID: "n1", Folder: "f1", Status: Known})
 		}},
-		"token": {textKey(tabToken, "t1"), func(v *View) { v.JoinToken("t1") }, func() *Command { return joinTokenCommand("t2", time.Hour, 1, "") }},
-		"key":   {keyHash("", "k1"), nil, func() *Command { return keyed(addCommand("bob", "one"), "k1") }},
+		"token": {textKey(tabToken, "t1"), func(v *View) { v.JoinToken("t1") },
+			func() *Command { return joinTokenCommand("t2", time.Hour, 1, "") }},
+		"key": {keyHash("", "k1"), nil, func() *Command { return keyed(addCommand("bob", "one"), "k1") }},
 	}
 	for name, c := range cases {
+		// damaged returns a node with a flipped bit in the row of this case.
 		damaged := func(t *testing.T) *node {
 			n := newNode(t)
 			n.do(keyed(addCommand("bob", "one"), "k1"), joinTokenCommand("t1", time.Hour, 1, ""),
 				memberCommand(Member{ID: "n1", Folder: "f1", Status: Known}))
 			n.flushAndCheck()
-			if err := n.r.store.DB().Update(func(tx *bolt.Tx) error { return flipBit(c.key)(tx.Bucket(rowsBucket)) }); err != nil {
-				t.Fatal(err)
-			}
+			n.damageOpenFile(flipBit(c.key))
 			return n
 		}
-		ended := func(t *testing.T, n *node) {
+		// wantHalted checks that the node blamed its own storage, once, and refuses all further work.
+		wantHalted := func(t *testing.T, n *node) {
 			t.Helper()
-			if len(n.fatal) != 1 || !errors.Is(n.fatal[0], ErrCorrupt) || !errors.Is(n.fatal[0], ErrStorage) || errors.Is(n.fatal[0], ErrDamaged) || errors.Is(n.fatal[0], ErrUnknown) {
+			fatal := errors.Join(n.fatal...)
+			blamesStorage := errors.Is(fatal, ErrCorrupt) && errors.Is(fatal, ErrStorage)
+			blamesLog := errors.Is(fatal, ErrDamaged) || errors.Is(fatal, ErrUnknown)
+			if len(n.fatal) != 1 || !blamesStorage || blamesLog {
 				t.Errorf("got fatal errors %v, want exactly one of the expected kind", n.fatal)
 			}
 			if _, err := n.r.View(); !errors.Is(err, ErrStorage) {
@@ -127,7 +142,7 @@ func TestDamagedRows(t *testing.T) {
 				if !errors.Is(err, ErrStorage) {
 					t.Errorf("read: got %v, want ErrStorage", err)
 				}
-				ended(t, n)
+				wantHalted(t, n)
 			})
 		}
 		if c.cmd != nil {
@@ -136,14 +151,16 @@ func TestDamagedRows(t *testing.T) {
 				if err, ok := n.r.Apply(n.append(c.cmd())).(error); !ok || !errors.Is(err, ErrStorage) {
 					t.Errorf("Apply: got %v, want ErrStorage", err)
 				}
-				ended(t, n)
+				wantHalted(t, n)
 			})
 		}
 	}
 }
 
-// Open fails if the file is damaged or newer.
+// Open and Check fail if the replica's file is damaged or newer. An intact file passes, and a file in use is not taken
+// for a damaged one.
 func TestDamagedFile(t *testing.T) {
+	// newer raises the format version of the meta row, and gives the row a valid checksum.
 	newer := func(b *bolt.Bucket) error {
 		row := append([]byte(nil), b.Get(metaKey)...)
 		row[0] = rowVersion + 1
@@ -217,7 +234,7 @@ func TestTruncatedFile(t *testing.T) {
 		n.do(addCommand("bob", strings.Repeat("x", 500)))
 	}
 	n.flushAndCheck()
-	if err := os.Truncate(filepath.Join(n.dir, FileName), 2*4096); err != nil {
+	if err := os.Truncate(filepath.Join(n.dir, FileName), 2*4096); err != nil { // leaves bolt's two meta pages
 		t.Fatal(err)
 	}
 	_, err := n.r.View()
@@ -234,13 +251,15 @@ func TestBadEntriesHalt(t *testing.T) {
 	good := EncodeLogEntry(EntryHeader{Time: testTime}, []*Command{addCommand("bob", "x")})
 	flipped := append([]byte(nil), good...)
 	flipped[len(flipped)/2] ^= 1
-	version := append([]byte(nil), good[:len(good)-crcSize]...)
-	version[2] = logEntryVersion + 1
-	one := func(c *Command) []byte {
+	newer := append([]byte(nil), good[:len(good)-crcSize]...)
+	newer[2] = logEntryVersion + 1 // the byte of the format version
+	// afterAdd returns a log entry in which c follows a valid add.
+	afterAdd := func(c *Command) []byte {
 		return EncodeLogEntry(EntryHeader{Time: testTime}, []*Command{addCommand("bob", "x"), c})
 	}
+	payload := addCommand("bob", "x").Payload
 	unknownOp := todoCommand(addOp("bob", "x"))
-	unknownOp.Payload[2] = 99
+	unknownOp.Payload[2] = 99 // the byte of the operation's kind
 	cases := map[string]struct {
 		data []byte
 		want error
@@ -249,18 +268,18 @@ func TestBadEntriesHalt(t *testing.T) {
 		"garbage":             {[]byte(strings.Repeat("x", 64)), ErrDamaged},
 		"flipped bit":         {flipped, ErrDamaged},
 		"cut":                 {good[:len(good)-1], ErrDamaged},
-		"a newer log entry":   {appendChecksum(version), ErrUnknown},
-		"an unknown type":     {one(&Command{Type: 99, Version: 1}), ErrUnknown},
-		"a newer command":     {one(&Command{Type: TypeTodo, Version: 9, Payload: addCommand("bob", "x").Payload}), ErrUnknown},
-		"an unknown flag":     {one(&Command{Type: TypeTodo, Version: 1, Flags: 1, Payload: addCommand("bob", "x").Payload}), ErrUnknown},
-		"an unknown kind":     {one(unknownOp), ErrUnknown},
-		"a damaged payload":   {one(&Command{Type: TypeTodo, Version: 1, Payload: []byte{9, 9, 9}}), ErrDamaged},
-		"a damaged session":   {one(&Command{Type: TypeSession, Version: 1, Payload: []byte{200}}), ErrDamaged},
-		"a damaged term":      {one(&Command{Type: TypeTerm, Version: 1}), ErrDamaged},
-		"a damaged member":    {one(&Command{Type: TypeMember, Version: 1, Payload: []byte{1, 1}}), ErrDamaged},
-		"an unknown status":   {one(memberCommand(Member{ID: "a", Folder: "b", Status: 3})), ErrUnknown},
-		"a cut version":       {one(&Command{Type: TypeVersion, Version: 1}), ErrDamaged},
-		"trailing in a sweep": {one(&Command{Type: TypeSweep, Version: 1, Payload: []byte{1, 1}}), ErrDamaged},
+		"a newer log entry":   {appendChecksum(newer), ErrUnknown},
+		"an unknown type":     {afterAdd(&Command{Type: 99, Version: 1}), ErrUnknown},
+		"a newer command":     {afterAdd(&Command{Type: TypeTodo, Version: 9, Payload: payload}), ErrUnknown},
+		"an unknown flag":     {afterAdd(&Command{Type: TypeTodo, Version: 1, Flags: 1, Payload: payload}), ErrUnknown},
+		"an unknown kind":     {afterAdd(unknownOp), ErrUnknown},
+		"a damaged payload":   {afterAdd(&Command{Type: TypeTodo, Version: 1, Payload: []byte{9, 9, 9}}), ErrDamaged},
+		"a damaged session":   {afterAdd(&Command{Type: TypeSession, Version: 1, Payload: []byte{200}}), ErrDamaged},
+		"a damaged term":      {afterAdd(&Command{Type: TypeTerm, Version: 1}), ErrDamaged},
+		"a damaged member":    {afterAdd(&Command{Type: TypeMember, Version: 1, Payload: []byte{1, 1}}), ErrDamaged},
+		"an unknown status":   {afterAdd(memberCommand(Member{ID: "a", Folder: "b", Status: 3})), ErrUnknown},
+		"a cut version":       {afterAdd(&Command{Type: TypeVersion, Version: 1}), ErrDamaged},
+		"trailing in a sweep": {afterAdd(&Command{Type: TypeSweep, Version: 1, Payload: []byte{1, 1}}), ErrDamaged},
 	}
 	for name, c := range cases {
 		t.Run(name, func(t *testing.T) {
@@ -268,6 +287,8 @@ func TestBadEntriesHalt(t *testing.T) {
 			n.do(sessionCommand("n1", "boot"), numbered(addCommand("bob", "one"), 1, 1, 1))
 			before := n.r.Hash()
 			index, _ := n.r.Applied()
+
+			// Both the bad entry and a good one after it fail.
 			bad := &raft.Log{Index: index + 1, Term: 1, Data: c.data}
 			for i, res := range n.r.ApplyBatch([]*raft.Log{bad, {Index: index + 2, Term: 1, Data: good}}) {
 				if err, ok := res.(error); !ok || !errors.Is(err, c.want) {
@@ -286,6 +307,8 @@ func TestBadEntriesHalt(t *testing.T) {
 			if err := n.r.Close(); err == nil {
 				t.Error("the close flushed")
 			}
+
+			// A restart without the bad entry gives the earlier state.
 			n.open()
 			n.replay()
 			if n.r.Hash() != before {
@@ -310,6 +333,8 @@ func TestForeignReplica(t *testing.T) {
 	if err := n.r.Close(); err != nil {
 		t.Fatal(err)
 	}
+
+	// The first Open with a cluster ID (Group) claims the file. An Open without one accepts any file.
 	for _, c := range []struct {
 		group string
 		want  error
@@ -318,6 +343,8 @@ func TestForeignReplica(t *testing.T) {
 			t.Errorf("opened for group %q: %v, want %v", c.group, err, c.want)
 		}
 	}
+
+	// The file of cluster A arrives as a snapshot.
 	sent, err := os.ReadFile(filepath.Join(n.dir, FileName))
 	if err != nil {
 		t.Fatal(err)
@@ -349,15 +376,18 @@ func TestReadReturnsStorageErrors(t *testing.T) {
 	n.do(addCommand("bob", "one"))
 	n.flushAndCheck()
 	title := ""
-	if err := n.r.Read(func(v *View) { e, _ := v.Entry("bob", 1); title = e.Title }); err != nil || title != "one" {
+	err := n.r.Read(func(v *View) { title = first(v.Entry("bob", 1)).Title })
+	if err != nil || title != "one" {
 		t.Errorf("Read: got %q, %v, want the title one", title, err)
 	}
-	if err := recoverError(func() { _ = n.r.Read(func(*View) { panic(errors.ErrUnsupported) }) }); err != errors.ErrUnsupported {
+
+	err = recoverError(func() { _ = n.r.Read(func(*View) { panic(errors.ErrUnsupported) }) })
+	if err != errors.ErrUnsupported {
 		t.Errorf("got panic %v, want ErrUnsupported", err)
 	}
-	if err := n.r.store.DB().Update(func(tx *bolt.Tx) error { return flipBit(numKey(tabEntry, 1, 1))(tx.Bucket(rowsBucket)) }); err != nil {
-		t.Fatal(err)
-	}
+
+	// With a damaged row each read fails, but only the first reports a fatal error.
+	n.damageOpenFile(flipBit(numKey(tabEntry, 1, 1)))
 	n.do(addCommand("bob", "two"))
 	n.flush() // ends the transactions that would not see the damage
 	for range 2 {
