@@ -11,29 +11,30 @@ import (
 
 // The actions of the simulator's stories that take some time.
 
-// doAsync starts an action in a goroutine.
+// doAsync starts the action that a word of a story names, for the node id, and does not wait for its outcome. An action
+// that needs a leader is skipped if there is none.
 func (w *world) doAsync(word, id string) {
-	l := w.sim.leader()
+	leader := w.sim.leader()
 	switch word {
 	case "usurp":
 		w.usurp(id)
 	case "join":
 		w.join()
 	case "remove":
-		at := w.node(w.pick(append(w.running(), id)))
-		if at != nil && len(w.gone)+len(w.wiped) == 0 { // at most once per story
+		asked := w.node(w.pick(append(w.running(), id)))   // any node may get the request
+		if asked != nil && len(w.gone)+len(w.wiped) == 0 { // at most once per story
 			w.gone[id] = true
-			w.background.Go(func() { w.tracef("remove: %s", errorDetail(at.RemoveMember(context.Background(), id))) })
+			w.background.Go(func() { w.tracef("remove: %s", errorDetail(asked.RemoveMember(context.Background(), id))) })
 		}
 	case "transfer":
-		if l != nil {
-			w.background.Go(func() { w.tracef("transfer: %s", errorDetail(l.Transfer(context.Background(), ""))) })
+		if leader != nil {
+			w.background.Go(func() { w.tracef("transfer: %s", errorDetail(leader.Transfer(context.Background(), ""))) })
 		}
 	case "snapshot":
 		w.background.Go(func() { w.snapshot(id) })
 	case "session":
-		if l != nil {
-			w.background.Go(func() { w.loseSession(l, id) })
+		if leader != nil {
+			w.background.Go(func() { w.loseSession(leader, id) })
 		}
 	case "late":
 		w.background.Go(func() { w.forwardDuplicates(id) })
@@ -45,24 +46,27 @@ func (w *world) doAsync(word, id string) {
 }
 
 // usurp elects another leader while the old one is isolated and has not noticed, as after a pause of its process.
+// The node id stands for election. Nothing happens if there is no leader, or no other node that runs Raft.
 func (w *world) usurp(id string) {
-	l := w.sim.leader()
-	n := w.node(id)
-	if l == nil || n == nil || n.group() == nil {
+	leader := w.sim.leader()
+	usurper := w.node(id)
+	if leader == nil || usurper == nil || usurper.group() == nil {
 		return
 	}
 	for _, other := range w.running() {
-		if l.id == id && other != id {
-			n = w.node(other)
+		if leader.id == id && other != id { // id names the leader itself, so take another node
+			usurper = w.node(other)
 		}
 	}
-	if n == l || n.group() == nil {
+	if usurper == leader || usurper.group() == nil {
 		return
 	}
-	w.isolate(l.id)
-	w.background.Go(func() { n.group().startElection("forced by the story") })
+
+	w.isolate(leader.id)
+	w.background.Go(func() { usurper.group().startElection("forced by the story") })
 }
 
+// join starts one more node, at most once in a story.
 func (w *world) join() {
 	fresh := fmt.Sprintf("n%d", len(w.ids)+1)
 	if len(w.ids) > w.size {
@@ -106,11 +110,13 @@ func (w *world) loseSession(leader *Node, id string) {
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), time.Second)
 	defer cancel()
-	_, err := l.Propose(ctx, fsm.Command{Type: fsm.TypeSession, Version: 1, Payload: fsm.Session{Node: id, Boot: "another"}.Encode()})
+	session := fsm.Session{Node: id, Boot: "another"}
+	_, err := l.Propose(ctx, fsm.Command{Type: fsm.TypeSession, Version: 1, Payload: session.Encode()})
 	w.tracef("session of %s: %s", id, errorDetail(err))
 }
 
-// forwardDuplicates forwards one add three times: twice at about the same time, and again when its number is closed.
+// forwardDuplicates makes a node forward one add to the leader three times, under the same sequence number of its
+// client session. All copies that get an answer must get the same one. The history records them as one write.
 func (w *world) forwardDuplicates(id string) {
 	g := w.groupOf(id)
 	if g == nil {
@@ -118,34 +124,43 @@ func (w *world) forwardDuplicates(id string) {
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), 5*time.Second)
 	defer cancel()
-	call, floor := w.history.clock.Add(1), w.rev.Load()
-	op := w.addOf(8, simLists[0])
+
+	call := w.history.clock.Add(1)
+	seenRev := w.rev.Load()
+	op := w.addOf(duplicatingClient, simLists[0])
 	cmd := todo.Command{Ops: []todo.Op{op}}
-	send, done, err := g.hooks().Duplicate(ctx, fsm.Command{Type: fsm.TypeTodo, Version: 1, Principal: fsm.HashSecret(owner), Payload: fsm.EncodeTodo(&cmd)}, op.List)
+	proposal := fsm.Command{Type: fsm.TypeTodo, Version: 1, Principal: fsm.HashSecret(owner), Payload: fsm.EncodeTodo(&cmd)}
+	send, finishNumber, err := g.hooks().Duplicate(ctx, proposal, op.List)
 	if err != nil {
 		return
 	}
+
 	type answer struct {
 		res fsm.Result
 		err error
 	}
-	forward := func(within int) answer {
-		time.Sleep(time.Duration(w.intN(within)) * time.Millisecond)
+	forward := func(maxDelayMS int) answer {
+		time.Sleep(time.Duration(w.intN(maxDelayMS)) * time.Millisecond)
 		res, err := send()
 		return answer{res, err}
 	}
+
+	// Two copies go at about the same time. The third goes after the node has marked the number as finished.
 	twin := make(chan answer, 1)
 	go func() { twin <- forward(30) }()
-	got, other := forward(30), <-twin
-	done()
-	for _, a := range []answer{other, forward(600)} {
+	got := forward(30)
+	other := <-twin
+	finishNumber()
+	late := forward(600)
+
+	for _, a := range []answer{other, late} {
 		switch {
-		case a.err != nil:
-		case got.err != nil:
+		case a.err != nil: // nothing to compare
+		case got.err != nil: // a is the first answer
 			got = a
 		case a.res.Code != got.res.Code || a.res.Rev != got.res.Rev:
 			w.errorf("one number was answered with %+v and with %+v", got.res, a.res)
 		}
 	}
-	w.recordWrite(8, call, floor, id, cmd.Ops, got.res, got.err)
+	w.recordWrite(duplicatingClient, call, seenRev, id, cmd.Ops, got.res, got.err)
 }

@@ -33,6 +33,7 @@ func (w *world) observeLeaders() {
 	}
 }
 
+// recordLeader notes who led a term, and reports a second leader of that term.
 func (w *world) recordLeader(term uint64, id string) {
 	w.stateMu.Lock()
 	other, known := w.terms[term]
@@ -54,13 +55,14 @@ func (w *world) members() (ids []string) {
 	return ids
 }
 
-// check compares the data of each member with the answers that clients got.
+// check runs at the end of a story. It compares the data of the members with the answers that clients got.
 func (w *world) check() {
 	defer w.describe()
 	w.awaitEqualReplicas()
 	for _, id := range w.members() {
-		w.read(9, id)
+		w.read(storyClient, id) // the history gets each member's final state
 	}
+
 	v, err := w.node(w.resolve("leader")).Read(context.Background(), ReadOptions{Level: Linearizable, Principal: fsm.Root})
 	if err != nil {
 		w.t.Fatal(err)
@@ -82,15 +84,17 @@ func (w *world) describe() {
 			last, term := g.lastLog()
 			first, _ := g.logs().FirstIndex()
 			end, _ := g.logs().LastIndex()
-			w.tracef("%s: %+v, term %d, commit %d, log %d-%d, as Raft has it %d (%d) of term %d, follows %q, %v", id, g.replica.Hash(), g.raft().CurrentTerm(),
-				g.raft().CommitIndex(), first, end, g.raft().LastIndex(), last, term, g.LeaderID(), g.configuration())
+			w.tracef("%s: %+v, term %d, commit %d, log %d-%d, as Raft has it %d (%d) of term %d, follows %q, %v",
+				id, g.replica.Hash(), g.raft().CurrentTerm(), g.raft().CommitIndex(), first, end,
+				g.raft().LastIndex(), last, term, g.LeaderID(), g.configuration())
 		}
 	}
 }
 
-// checkList finds out which writes of unknown outcome were applied, and compares the others with the list.
+// checkList compares the final state of a list with the clients' history. No acknowledged add may be lost, and no
+// refused add stored. It also drops from the history the writes of unknown outcome (noReturn) that were never applied.
 func (w *world) checkList(v *fsm.View, list string) {
-	stored := map[string]uint64{}
+	stored := map[string]uint64{} // entry IDs by title; each add has a unique title
 	page, _ := v.Entries(list, fsm.Query{Limit: 1 << 20})
 	for _, e := range page {
 		if stored[e.Title] != 0 {
@@ -98,9 +102,11 @@ func (w *world) checkList(v *fsm.View, list string) {
 		}
 		stored[e.Title] = e.ID
 	}
+
 	w.history.mu.Lock()
 	defer w.history.mu.Unlock()
-	submitted := map[string]bool{}
+
+	// Deletes: if the entry still exists, a delete of unknown outcome had no effect.
 	removed := map[string]bool{}
 	w.byList[list] = slices.DeleteFunc(w.byList[list], func(o porcupine.Operation) bool {
 		in := o.Input.(opInput)
@@ -110,6 +116,9 @@ func (w *world) checkList(v *fsm.View, list string) {
 		removed[in.title] = removed[in.title] || in.kind == todo.Delete
 		return false
 	})
+
+	// Adds: the list shows whether an add of unknown outcome was applied, and which ID it got.
+	submitted := map[string]bool{}
 	ops := w.byList[list][:0]
 	for _, o := range w.byList[list] {
 		in := o.Input.(opInput)
@@ -128,6 +137,7 @@ func (w *world) checkList(v *fsm.View, list string) {
 		ops = append(ops, o)
 	}
 	w.byList[list] = ops
+
 	for title := range stored {
 		if !submitted[title] {
 			w.errorf("%s holds %s, which was refused", list, title)
@@ -135,34 +145,36 @@ func (w *world) checkList(v *fsm.View, list string) {
 	}
 }
 
-// checkLogs compares the applied parts of all logs, and looks for a term with two leaders.
+// checkLogs checks that the members' logs have the same entry at each applied index, and that no term has two leaders.
 func (w *world) checkLogs() {
-	first := map[uint64]*raft.Log{}
-	by := map[uint64]string{}
+	firstSeen := map[uint64]*raft.Log{} // by index
+	seenAt := map[uint64]string{}       // the member that had that entry
 	for _, id := range w.members() {
 		g := w.node(id).group()
-		from, _ := g.logs().FirstIndex()
-		to, _ := g.replica.Applied()
-		for i := max(1, from); i <= to; i++ {
-			l := new(raft.Log)
-			if err := g.logs().GetLog(i, l); err != nil {
-				if from != 0 && i < to {
-					w.errorf("the log of %s from %d on: entry %d: %v", id, from, i, err)
+		firstIndex, _ := g.logs().FirstIndex()
+		applied, _ := g.replica.Applied()
+		for i := max(1, firstIndex); i <= applied; i++ {
+			entry := new(raft.Log)
+			if err := g.logs().GetLog(i, entry); err != nil {
+				if firstIndex != 0 && i < applied { // after a snapshot, the log may be empty or lack the last applied entry
+					w.errorf("the log of %s from %d on: entry %d: %v", id, firstIndex, i, err)
 				}
 				break
 			}
-			if l.Type == raft.LogCommand {
-				w.checkTerm(l)
+			if entry.Type == raft.LogCommand {
+				w.checkTerm(entry)
 			}
-			if o := first[i]; o == nil {
-				first[i], by[i] = l, id
-			} else if o.Term != l.Term || string(o.Data) != string(l.Data) {
-				w.errorf("entry %d at %s is of term %d, at %s of term %d, or they differ", i, by[i], o.Term, id, l.Term)
+			if other := firstSeen[i]; other == nil {
+				firstSeen[i], seenAt[i] = entry, id
+			} else if other.Term != entry.Term || string(other.Data) != string(entry.Data) {
+				w.errorf("entry %d at %s is of term %d, at %s of term %d, or they differ",
+					i, seenAt[i], other.Term, id, entry.Term)
 			}
 		}
 	}
 }
 
+// checkTerm records the leader that announces its term in a log entry.
 func (w *world) checkTerm(l *raft.Log) {
 	_, cmds, err := fsm.DecodeLogEntry(l.Data)
 	if err != nil {
@@ -170,21 +182,24 @@ func (w *world) checkTerm(l *raft.Log) {
 	}
 	for _, c := range cmds {
 		if c.Type == fsm.TypeTerm && len(c.Payload) > 0 {
-			w.recordLeader(l.Term, string(c.Payload[1:1+c.Payload[0]]))
+			idLen := c.Payload[0] // the payload begins with the leader's ID, after its length
+			w.recordLeader(l.Term, string(c.Payload[1:1+idLen]))
 		}
 	}
 }
 
-// checkHashes makes all members reach another mark, at which they must agree. A node with a false alarm before that would have
-// exited or reported it.
+// checkHashes waits until all members have agreed at another mark, a log entry at which they compare hashes of their
+// data. No node may have raised a false alarm until then, by an exit or by an event.
 func (w *world) checkHashes() {
 	index, _ := w.node(w.resolve("leader")).group().replica.Applied()
 	for _, id := range w.members() {
 		w.await(id+" to agree with a majority", func() bool {
-			return w.gone[id] && w.node(id).Err() != nil || w.node(id).group().hooks().Agreed() > index // a removal may take effect late
+			exitedAsRemoved := w.gone[id] && w.node(id).Err() != nil // a removal may take effect late
+			return exitedAsRemoved || w.node(id).group().hooks().Agreed() > index
 		})
 	}
-	w.reap()
+
+	w.reap() // reports unexpected exits
 	for _, id := range w.running() {
 		seen, _ := w.node(id).events.Since(0)
 		for _, e := range seen {
@@ -224,8 +239,8 @@ func (w *world) checkNotRecorded(wipedID string) {
 	}
 }
 
-// checkFolders compares every row in the folders with its checksum and the sum of all. Unless the story has damaged it, a node
-// that needed another replica damaged its own.
+// checkFolders verifies the checksums in the folder of each stopped node. A node may have put its replica aside as
+// damaged only if the story caused the damage.
 func (w *world) checkFolders() {
 	for _, id := range w.ids {
 		if w.wiped[id] {
@@ -243,12 +258,14 @@ func (w *world) checkFolders() {
 // checkUnknownEntry appends a log entry of a newer program. Every node must exit with that reason.
 func (w *world) checkUnknownEntry() {
 	l := w.sim.leader()
-	cmd := &fsm.Command{Type: 250, Version: 1}
+	const unknownType = 250
+	cmd := &fsm.Command{Type: unknownType, Version: 1}
 	l.group().raft().Apply(fsm.EncodeLogEntry(fsm.EntryHeader{}, []*fsm.Command{cmd}), time.Second)
 	time.Sleep(time.Second)
+
 	for _, id := range w.running() {
 		n := w.node(id)
-		if _, in := findServer(l.group().configuration(), id); !in {
+		if _, in := findServer(l.group().configuration(), id); !in { // a removed node does not get the entry
 			continue
 		}
 		if why := n.Err(); why == nil || why.Code != nodeerr.ExitUnknownEntry {

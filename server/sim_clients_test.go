@@ -27,6 +27,12 @@ var simLists = []string{"ann", "bob", "cat"}
 
 const deleteList = "cat"
 
+// The random clients have the numbers from 0. These numbers stand for the other senders in the history.
+const (
+	duplicatingClient = 8
+	storyClient       = 9 // the story's own actions and checks
+)
+
 // history has the operations of the clients and their answers.
 type history struct {
 	errorf   func(string, ...any)
@@ -120,29 +126,31 @@ func (h *history) removal() []todo.Op {
 
 // createLists creates the lists of a story.
 func (w *world) createLists() {
-	if err := w.write(9, "n1", "", []todo.Op{w.addOf(9, register)}); err != nil {
+	if err := w.write(storyClient, "n1", "", []todo.Op{w.addOf(storyClient, register)}); err != nil {
 		w.t.Fatal(err)
 	}
 	w.byList[register] = nil // the register begins with the first put
-	if err := w.write(9, "n1", "", w.putOf(9)); err != nil {
+	if err := w.write(storyClient, "n1", "", w.putOf(storyClient)); err != nil {
 		w.t.Fatal(err)
 	}
 }
 
-// request runs the next operation of a client.
+// request sends a client's next random operation to a random node: an add, a batch, a delete, a put or a read.
 func (w *world) request(client int) {
 	ids := w.running()
 	if len(ids) == 0 {
 		return
 	}
 	id := w.pick(ids)
+
 	var ops []todo.Op
 	key := ""
 	switch w.intN(20) {
 	case 0, 1, 2, 3:
 		ops = []todo.Op{w.addOf(client, w.pick(simLists))}
-	case 4, 5, 6:
-		ops, key = []todo.Op{w.addOf(client, w.pick(simLists))}, fmt.Sprintf("a key for %12d", w.clock.Add(1))
+	case 4, 5, 6: // an add with an idempotency key, which allows retries
+		ops = []todo.Op{w.addOf(client, w.pick(simLists))}
+		key = fmt.Sprintf("a key for %12d", w.clock.Add(1))
 	case 7, 8: // a batch: all or nothing
 		ops = []todo.Op{w.addOf(client, simLists[0]), w.addOf(client, simLists[1]), w.addOf(client, simLists[1])}
 	case 9:
@@ -150,19 +158,23 @@ func (w *world) request(client int) {
 	case 10, 11, 12, 13:
 		ops = w.putOf(client)
 	}
-	if len(ops) == 0 {
+
+	if len(ops) == 0 { // the other six draws, or there is nothing to delete
 		w.read(client, id)
 		return
 	}
 	_ = w.write(client, id, key, ops) // the history records the outcome
 }
 
-// write sends a command, with a key up to four times to different nodes, and records the answer.
+// write sends a command to the node id, and records it in the history unless it was surely not applied. A command with
+// an idempotency key is retried at random nodes.
 func (w *world) write(client int, id, key string, ops []todo.Op) error {
-	call, floor := w.clock.Add(1), w.rev.Load()
+	const maxRetries = 3
+	call := w.clock.Add(1)
+	seenRev := w.rev.Load()
 	var res fsm.Result
 	var err error
-	unknown := false
+	maybeApplied := false
 	for tries := 0; ; tries++ {
 		n := w.node(id)
 		if n == nil {
@@ -175,43 +187,50 @@ func (w *world) write(client int, id, key string, ops []todo.Op) error {
 		if err == nil {
 			break
 		}
-		unknown = unknown || nodeerr.As(err).Outcome == nodeerr.Unknown
-		if ids := w.running(); key == "" || tries == 3 || len(ids) == 0 {
+		maybeApplied = maybeApplied || nodeerr.As(err).Outcome == nodeerr.Unknown
+		ids := w.running()
+		if key == "" || tries == maxRetries || len(ids) == 0 {
 			break
-		} else {
-			id = w.pick(ids)
 		}
+		id = w.pick(ids)
 		time.Sleep(time.Duration(w.intN(50)) * time.Millisecond)
 	}
-	if err != nil && !unknown {
+
+	if err != nil && !maybeApplied {
 		return err
 	}
-	w.recordWrite(client, call, floor, id, ops, res, err)
+	w.recordWrite(client, call, seenRev, id, ops, res, err)
 	return err
 }
 
-// recordWrite records the result of a write. After an error it is not known.
-func (h *history) recordWrite(client int, call int64, floor uint64, id string, ops []todo.Op, res fsm.Result, err error) {
-	back := h.clock.Add(1)
+// recordWrite adds the operations of a write at the node id to the history. An error means that the outcome is unknown.
+// call is the logical time of the request, and seenRev the newest revision that any client had seen by then.
+func (h *history) recordWrite(client int, call int64, seenRev uint64, id string, ops []todo.Op, res fsm.Result, err error) {
+	returned := h.clock.Add(1)
 	if err == nil {
 		h.answered.Add(1)
 		if res.Code != todo.OK || len(res.Items) != len(ops) {
 			h.errorf("%s answered %s with %+v", id, ops[0].Fields.Title, res)
 			return
 		}
-		h.recordRev(floor, res.Rev, fmt.Sprint(ops[0]), res.Replayed)
+		h.recordRev(seenRev, res.Rev, fmt.Sprint(ops[0]), res.Replayed)
 	}
+
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	for i, op := range ops {
-		o := porcupine.Operation{ClientId: client, Input: opInput{op.Kind, op.Fields.Title, op.ID}, Call: call, Output: opOutput{}, Return: back}
+		o := porcupine.Operation{
+			ClientId: client, Call: call, Return: returned,
+			Input: opInput{kind: op.Kind, title: op.Fields.Title, id: op.ID}, Output: opOutput{},
+		}
 		if err != nil {
-			o.Return = noReturn
+			o.Return = noReturn // it may take effect at any later time
 		} else if op.Kind == todo.Add {
 			e := res.Items[i].Entry
 			o.Output = opOutput{id: e.ID}
-			if op.List == deleteList {
-				h.deletable = append(h.deletable, todo.Op{Kind: todo.Delete, List: deleteList, ID: e.ID, Fields: todo.Fields{Title: e.Title}})
+			if op.List == deleteList { // a client may now delete this entry
+				deletion := todo.Op{Kind: todo.Delete, List: deleteList, ID: e.ID, Fields: todo.Fields{Title: e.Title}}
+				h.deletable = append(h.deletable, deletion)
 			}
 		}
 		h.byList[op.List] = append(h.byList[op.List], o)
@@ -222,15 +241,15 @@ func (h *history) recordWrite(client int, call int64, floor uint64, id string, o
 const noReturn = 1 << 60
 
 // recordRev records the newest rev that a client saw, and which write has which rev.
-func (h *history) recordRev(floor, rev uint64, who string, again bool) {
+func (h *history) recordRev(seenRev, rev uint64, write string, replayed bool) {
 	h.mu.Lock()
-	if old, taken := h.revs[rev]; taken && old != who {
-		h.errorf("rev %d was taken by %s and by %s", rev, old, who)
+	if old, taken := h.revs[rev]; taken && old != write {
+		h.errorf("rev %d was taken by %s and by %s", rev, old, write)
 	}
-	h.revs[rev] = who
+	h.revs[rev] = write
 	h.mu.Unlock()
-	if rev <= floor && !again {
-		h.errorf("%s took rev %d after a client saw rev %d", who, rev, floor)
+	if rev <= seenRev && !replayed {
+		h.errorf("%s took rev %d after a client saw rev %d", write, rev, seenRev)
 	}
 	h.observeRev(rev)
 }
@@ -241,34 +260,41 @@ func (h *history) observeRev(rev uint64) {
 	}
 }
 
-// read reads a list at a node.
+// read reads all lists linearizably at a node, and records their states in the history. The read must not see an older
+// revision than any client saw before it. A failed read is not recorded.
 func (w *world) read(client int, id string) {
 	n := w.node(id)
 	if n == nil {
 		return
 	}
-	call, floor := w.clock.Add(1), w.rev.Load()
+	call := w.clock.Add(1)
+	seenRev := w.rev.Load()
 	v, err := n.Read(context.Background(), ReadOptions{Level: Linearizable, Principal: fsm.HashSecret(owner)})
 	if err != nil {
 		return
 	}
 	defer v.Close()
+
 	w.answered.Add(1)
-	if v.Rev() < floor {
-		w.errorf("a read at %s saw rev %d after a client saw rev %d", id, v.Rev(), floor)
+	if v.Rev() < seenRev {
+		w.errorf("a read at %s saw rev %d after a client saw rev %d", id, v.Rev(), seenRev)
 	}
 	w.observeRev(v.Rev())
+
 	states := map[string]listState{}
 	for _, list := range simLists {
 		states[list] = listOf(v.View, list)
 	}
-	e, _ := v.Entry(register, 1)
+	e, _ := v.Entry(register, 1) // the register is the title of this list's only entry
 	states[register] = listState{title: e.Title}
-	back := w.clock.Add(1)
+
+	returned := w.clock.Add(1)
 	w.history.mu.Lock()
 	defer w.history.mu.Unlock()
 	for list, s := range states {
-		w.byList[list] = append(w.byList[list], porcupine.Operation{ClientId: client, Input: opInput{}, Call: call, Output: opOutput{state: s}, Return: back})
+		w.byList[list] = append(w.byList[list], porcupine.Operation{
+			ClientId: client, Input: opInput{}, Call: call, Output: opOutput{state: s}, Return: returned,
+		})
 	}
 }
 

@@ -27,7 +27,7 @@ var failoverWays = []string{"crash", "freeze", "restart", "transfer", "power-cut
 // newDelayedScenario returns a story with a sync time for each node, a round trip, a failover and random faults.
 func newDelayedScenario(seed uint64) *scenario {
 	r := rand.New(rand.NewPCG(seed, 3))
-	draw := func(limit time.Duration) string {
+	drawDelay := func(limit time.Duration) string {
 		if r.IntN(4) == 0 {
 			return "0s"
 		}
@@ -37,14 +37,15 @@ func newDelayedScenario(seed uint64) *scenario {
 	s := newScenario(seed)
 	syncs := []string{"syncs"}
 	for range s.size {
-		syncs = append(syncs, draw(maxStorySync))
+		syncs = append(syncs, drawDelay(maxStorySync))
 	}
 	s.lines = slices.Insert(s.lines, 0,
 		strings.Join(syncs, " "),
-		"trip "+draw(maxStoryTrip),
+		"trip "+drawDelay(maxStoryTrip),
 		fmt.Sprintf("pass %dms", r.IntN(3000)), // the nodes may not have measured the delays yet
 		"failover "+failoverWays[r.IntN(len(failoverWays))])
 
+	// Half of the leader's crashes become power cuts, which lose the write that is being synced.
 	for i, line := range s.lines {
 		if line == "crash leader" && r.IntN(2) == 0 {
 			s.lines[i] = "kill leader at sync 0"
@@ -88,7 +89,7 @@ func (w *world) failover(way string) {
 		w.kill(leader, "")
 	case "power-cut":
 		w.killDuringSync(leader)
-	case "freeze":
+	case "freeze": // to the others, a frozen process looks like an isolated one
 		w.isolate(leader)
 	case "restart":
 		w.do([]string{"restart"})

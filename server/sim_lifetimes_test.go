@@ -60,7 +60,7 @@ func (w *world) hold(key string) {
 			sent = time.Now()
 			return n.Write(context.Background(), putCommand(heldList, key, heldTTL), asOwner(""))
 		})
-		if !ok {
+		if !ok { // the story is over
 			return
 		}
 

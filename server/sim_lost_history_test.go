@@ -33,8 +33,9 @@ var lostHistoryWays = []string{"entries", "snapshot", "read"}
 // lostWrites is how many writes a story loses. The new leader's log stays shorter than that, unless it is told to grow.
 const lostWrites = 12
 
-// checkLostHistory ends a story of three voters with lost writes. The node that has them must stop, and answer no linearizable read.
-// It returns false if the story has already failed, or has left another cluster.
+// checkLostHistory ends a story of three voters: two of them lose acknowledged writes, and elect a leader. The intact
+// node, which has the writes, must then stop, and answer no linearizable read. way says how it notices: by the leader's
+// "entries", its "snapshot" or a "read". The result is false if the story has already failed or changed its members.
 func (w *world) checkLostHistory(way string) bool {
 	if w.t.Failed() || len(w.ids) != 3 || len(w.gone)+len(w.wiped) > 0 {
 		return false
@@ -44,6 +45,7 @@ func (w *world) checkLostHistory(way string) bool {
 	others := slices.DeleteFunc(w.members(), func(id string) bool { return id == intact })
 	w.loseWrites(intact, others[0], others[1])
 
+	// The other two go on without the writes.
 	for _, id := range others {
 		w.mustStart(id, func(c *Config) {
 			if way == "read" { // the leader can answer the intact node, but not send it entries
@@ -54,11 +56,12 @@ func (w *world) checkLostHistory(way string) bool {
 	leader := w.resolve("leader")
 	switch way {
 	case "entries":
-		w.mustWriteAt(leader, w.intN(2*lostWrites))
+		w.mustWriteAt(leader, w.intN(2*lostWrites)) // its log may end before or after that of the intact node
 	case "snapshot":
 		w.snapshot(leader)
 	}
 
+	// The intact node returns, and stops.
 	w.mustStart(intact, nil)
 	n := w.node(intact)
 	w.await(intact+" to stop", func() bool {
@@ -72,6 +75,8 @@ func (w *world) checkLostHistory(way string) bool {
 		return n.Err() != nil
 	})
 	w.wantLostWrites(n.Err())
+
+	// It also refuses to restart, but a recovery of its folder saves the writes.
 	w.crash(intact)
 	_, err := w.start(intact, nil)
 	w.wantLostWrites(err)
@@ -115,7 +120,11 @@ func (w *world) mustWriteAt(id string, times int) {
 	}
 }
 
-func dialAllBut(dial func(context.Context, string) (net.Conn, error), host string) func(context.Context, string) (net.Conn, error) {
+// dialAllBut wraps dial, so that dials to one host fail.
+func dialAllBut(
+	dial func(context.Context, string) (net.Conn, error),
+	host string,
+) func(context.Context, string) (net.Conn, error) {
 	return func(ctx context.Context, addr string) (net.Conn, error) {
 		if strings.HasPrefix(addr, host+":") {
 			return nil, errors.New("no route")
@@ -141,7 +150,7 @@ func (w *world) wantLostWrites(err error) {
 	}
 }
 
-// wantWritesRecovered recovers the fenced folder of a node, and counts the lost writes in it.
+// wantWritesRecovered recovers a stopped node as a cluster of its own. It must have all writes that the others lost.
 func (w *world) wantWritesRecovered(id string) {
 	w.isolate(id)
 	if _, err := new(offline.Recovery).Do(w.dataDir(id), id, nil); err != nil {

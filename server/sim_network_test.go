@@ -1,13 +1,9 @@
 package server
 
 import (
-	"cmp"
 	"context"
-	"errors"
-	"io"
 	"net"
 	"os"
-	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -36,8 +32,16 @@ type simNet struct {
 
 // newSimNet returns a network without listeners or faults.
 func newSimNet() *simNet {
-	n := &simNet{names: map[string][]string{}, moved: map[string]string{}, listeners: map[string]*simListener{}, dead: map[string]bool{}, cut: map[[2]string]bool{}, refuse: map[[2]string]bool{}, conns: map[*simConn]bool{},
-		narrow: map[[2]string]*simLink{}}
+	n := &simNet{
+		names:     map[string][]string{},
+		moved:     map[string]string{},
+		listeners: map[string]*simListener{},
+		dead:      map[string]bool{},
+		cut:       map[[2]string]bool{},
+		refuse:    map[[2]string]bool{},
+		narrow:    map[[2]string]*simLink{},
+		conns:     map[*simConn]bool{},
+	}
 	n.changed = sync.NewCond(&n.mu)
 	return n
 }
@@ -117,26 +121,31 @@ func (n *simNet) reroute(addr, to string) {
 
 // dial connects two addresses. It is refused if nobody listens, and blocks if the link has failed.
 func (n *simNet) dial(ctx context.Context, from, addr string) (net.Conn, error) {
-	stop := context.AfterFunc(ctx, func() {
+	stop := context.AfterFunc(ctx, func() { // wakes the wait below
 		n.mu.Lock()
 		defer n.mu.Unlock()
 		n.changed.Broadcast()
 	})
 	defer stop()
-	time.Sleep(n.roundTrip()) // TCP's handshake
+
+	// TCP's handshake takes a round trip. On a link with little bandwidth, it also waits for the queue.
+	time.Sleep(n.roundTrip())
 	n.mu.Lock()
-	if link := n.narrow[[2]string{from, addr}]; link != nil { // TCP's handshake
+	if link := n.narrow[[2]string{from, addr}]; link != nil {
 		trip := 2*link.delay + max(time.Until(link.empty), 0)
 		n.mu.Unlock()
 		time.Sleep(trip)
 		n.mu.Lock()
 	}
 	defer n.mu.Unlock()
+
+	// The address may have moved to another node, or to none ("").
 	to, moved := n.moved[addr]
 	if !moved {
 		to = addr
 	}
-	for (to == "" || n.cut[[2]string{from, to}] || n.cut[[2]string{to, from}]) && ctx.Err() == nil && !n.dead[from] {
+	unreachable := func() bool { return to == "" || n.cut[[2]string{from, to}] || n.cut[[2]string{to, from}] }
+	for unreachable() && ctx.Err() == nil && !n.dead[from] {
 		n.changed.Wait()
 	}
 	if ctx.Err() != nil {
@@ -146,12 +155,14 @@ func (n *simNet) dial(ctx context.Context, from, addr string) (net.Conn, error) 
 	if l == nil || n.dead[from] || n.refuse[[2]string{from, to}] {
 		return nil, &net.OpError{Op: "dial", Net: "sim", Err: os.NewSyscallError("connect", syscall.ECONNREFUSED)}
 	}
-	a, b := n.conn(from, to), n.conn(to, from)
-	a.peer, b.peer, a.dialled = b, a, addr
-	n.conns[a], n.conns[b] = true, true
-	l.queue = append(l.queue, b)
+
+	client, server := n.conn(from, to), n.conn(to, from)
+	client.peer, server.peer = server, client
+	client.dialled = addr
+	n.conns[client], n.conns[server] = true, true
+	l.queue = append(l.queue, server)
 	n.changed.Broadcast()
-	return a, nil
+	return client, nil
 }
 
 func (n *simNet) conn(local, remote string) *simConn {
@@ -293,189 +304,4 @@ func (n *simNet) killed(addr string) bool {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	return n.dead[addr]
-}
-
-// simConn is one end of a connection. buf has the data that can be read.
-type simConn struct {
-	net           *simNet
-	peer          *simConn
-	local, remote string
-	dialled       string // the address by which the remote end was reached, at the end that dialled
-
-	// guarded by net.mu
-	buf           []byte
-	inFlight      []packet // in flight to this end
-	closed        bool
-	broken        bool          // reset by the network
-	stalled       bool          // silently delivers nothing
-	deadAfter     time.Duration // the kernel's timeout for a dead path; 0 for none
-	readBy, wrBy  time.Time
-	readT, writeT *time.Timer
-	changed       *sync.Cond
-}
-
-// packet is the data of one Write.
-type packet struct {
-	at   time.Time
-	data []byte
-}
-
-// deliver delivers data to this end, in order, once its delay is over. The caller holds net.mu.
-func (c *simConn) deliver() {
-	for len(c.inFlight) > 0 && !time.Now().Before(c.inFlight[0].at) {
-		c.buf = append(c.buf, c.inFlight[0].data...)
-		c.inFlight = c.inFlight[1:]
-	}
-}
-
-// receive is called when the other end sends data. The caller holds net.mu.
-func (c *simConn) receive(b []byte, latency time.Duration) {
-	latency += c.net.roundTrip() / 2
-	if c.net.latency != nil {
-		latency += c.net.latency()
-	}
-	if latency == 0 && len(c.inFlight) == 0 {
-		c.buf = append(c.buf, b...)
-		c.wake()
-		return
-	}
-	at := time.Now().Add(latency)
-	if n := len(c.inFlight); n > 0 && at.Before(c.inFlight[n-1].at) {
-		at = c.inFlight[n-1].at
-	}
-	c.inFlight = append(c.inFlight, packet{at, slices.Clone(b)})
-	time.AfterFunc(time.Until(at), func() {
-		c.net.mu.Lock()
-		defer c.net.mu.Unlock()
-		c.deliver()
-		c.wake()
-	})
-}
-
-// SetKeepAliveConfig enables the kernel's timeout.
-func (c *simConn) SetKeepAliveConfig(k net.KeepAliveConfig) error {
-	c.net.mu.Lock()
-	defer c.net.mu.Unlock()
-	c.deadAfter = k.Idle + time.Duration(k.Count)*k.Interval
-	return nil
-}
-
-// reset closes both ends. The caller holds net.mu.
-func (c *simConn) reset() {
-	c.broken, c.peer.broken = true, true
-	c.wake()
-}
-
-// wake wakes both ends. The caller holds net.mu.
-func (c *simConn) wake() {
-	c.changed.Broadcast()
-	c.peer.changed.Broadcast()
-}
-
-func (c *simConn) Read(b []byte) (int, error) {
-	c.net.mu.Lock()
-	defer c.net.mu.Unlock()
-	for {
-		link := !c.net.cut[[2]string{c.remote, c.local}] && !c.stalled
-		switch {
-		case c.closed:
-			return 0, net.ErrClosed
-		case c.broken:
-			return 0, syscall.ECONNRESET
-		case deadlinePassed(c.readBy):
-			return 0, os.ErrDeadlineExceeded
-		case link && len(c.buf) > 0:
-			n := copy(b, c.buf)
-			c.buf = c.buf[n:]
-			c.wake()
-			return n, nil
-		case link && c.peer.closed && len(c.inFlight) == 0:
-			return 0, io.EOF
-		}
-		c.changed.Wait()
-	}
-}
-
-// simBuffer is how much data a connection holds before writers block.
-const simBuffer = 1 << 20
-
-func (c *simConn) Write(b []byte) (int, error) {
-	if hook := c.net.beforeSend; hook != nil {
-		hook(c.local)
-	}
-	c.net.mu.Lock()
-	defer c.net.mu.Unlock()
-	for len(c.peer.buf) > simBuffer && !c.closed && !c.broken && !c.peer.closed && !deadlinePassed(c.wrBy) {
-		c.changed.Wait()
-	}
-	switch {
-	case c.closed:
-		return 0, net.ErrClosed
-	case c.broken:
-		return 0, syscall.ECONNRESET
-	case deadlinePassed(c.wrBy):
-		return 0, os.ErrDeadlineExceeded
-	case c.peer.closed && !c.net.cut[[2]string{c.local, c.remote}]:
-		return 0, syscall.EPIPE
-	}
-	if link := c.net.narrow[[2]string{c.local, c.remote}]; link != nil {
-		return link.write(c, b)
-	}
-	c.peer.receive(b, 0)
-	return len(b), nil
-}
-
-// deadlinePassed reports whether a deadline is set and has been reached.
-func deadlinePassed(t time.Time) bool { return !t.IsZero() && !time.Now().Before(t) }
-
-func (c *simConn) Close() error {
-	c.net.mu.Lock()
-	defer c.net.mu.Unlock()
-	if c.closed {
-		return errors.New("closed twice")
-	}
-	c.closed = true
-	delete(c.net.conns, c)
-	for _, t := range []*time.Timer{c.readT, c.writeT} {
-		if t != nil {
-			t.Stop()
-		}
-	}
-	c.wake()
-	return nil
-}
-
-func (c *simConn) LocalAddr() net.Addr  { return simAddr(c.local) }
-func (c *simConn) RemoteAddr() net.Addr { return simAddr(cmp.Or(c.dialled, c.remote)) }
-
-func (c *simConn) SetDeadline(t time.Time) error {
-	return errors.Join(c.SetReadDeadline(t), c.SetWriteDeadline(t))
-}
-
-func (c *simConn) SetReadDeadline(t time.Time) error {
-	c.setDeadline(&c.readBy, &c.readT, t)
-	return nil
-}
-
-func (c *simConn) SetWriteDeadline(t time.Time) error {
-	c.setDeadline(&c.wrBy, &c.writeT, t)
-	return nil
-}
-
-func (c *simConn) setDeadline(at *time.Time, timer **time.Timer, t time.Time) {
-	c.net.mu.Lock()
-	defer c.net.mu.Unlock()
-	*at = t
-	if *timer != nil {
-		(*timer).Stop()
-		*timer = nil
-	}
-	if !t.IsZero() && !c.closed {
-		*timer = time.AfterFunc(time.Until(t), func() {
-			c.net.mu.Lock()
-			defer c.net.mu.Unlock()
-			c.wake()
-		})
-	}
-	c.wake()
 }

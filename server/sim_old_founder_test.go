@@ -30,7 +30,8 @@ type growth struct {
 	asksLate  bool // with copyFirst, the copy can open no connection to n2 until the others have had a leader for a while
 }
 
-// newGrowth draws a story. An even seed copies a founder that is the sole voter.
+// newGrowth draws a story in which a cluster grows, and a member is rolled back to a copy of its folder. An even seed
+// copies the founder, n1, while it is the sole voter: alone, or beside a non-voter.
 func newGrowth(seed uint64) growth {
 	r := rand.New(rand.NewPCG(seed, 5))
 	story := growth{size: 2 + r.IntN(4), nonVoter: r.IntN(2) == 0, accounts: r.IntN(2) == 0, missing: 1 + r.IntN(12)}
@@ -42,7 +43,8 @@ func newGrowth(seed uint64) growth {
 		story.nonVoter = story.nonVoter || story.copiedAt == 2
 	}
 
-	story.powerCut = story.copyLeads() && r.IntN(2) == 0 // only the members' memory notices other copies
+	// A copy that cannot lead by itself is noticed only by what the running members remember, which a power cut erases.
+	story.powerCut = story.copyLeads() && r.IntN(2) == 0
 	story.copyFirst = story.powerCut && r.IntN(2) == 0
 	return story
 }
@@ -60,6 +62,8 @@ func (story growth) needsRecovery() bool {
 	return story.size == 2 && !copiesNonVoter
 }
 
+// The founder is rolled back to a copy from the time when it was the sole voter, so the copy can elect itself. It must
+// not serve as a second cluster.
 func TestOldFounderIsNoSecondCluster(t *testing.T) {
 	for name, story := range map[string]growth{
 		"alone, and then three":      {size: 3, copiedAt: 1, missing: 1, accounts: true},
@@ -84,6 +88,8 @@ type growthRun struct {
 	writer   WriteOptions
 }
 
+// run grows a cluster, and rolls one member back to an old copy of its folder. The copy must not serve, and the advice
+// of the other members must lead to a healthy cluster with all acknowledged writes.
 func (story growth) run(t *testing.T) {
 	t.Logf("the story: %+v", story)
 	synctest.Test(t, func(t *testing.T) {
@@ -92,10 +98,10 @@ func (story growth) run(t *testing.T) {
 		r.dir = dir
 
 		r.grow()
-		r.good = r.allBut(r.id)[0]
-		r.write("n1", r.missing)
+		r.good = r.allBut(r.id)[0] // a member that is not rolled back
+		r.write("n1", r.missing)   // the copy lacks these writes
 		r.rollBack()
-		if r.copiedAt == 1 {
+		if r.copiedAt == 1 { // a copy from before the first join runs on, but refuses clients
 			time.Sleep(10 * time.Second)
 			r.wantYieldsAsOldCopy(r.id)
 		} else {
@@ -122,7 +128,7 @@ func (r *growthRun) write(at string, times int) {
 	time.Sleep(2 * pingEvery)
 }
 
-// grow adds one member after the other, and copies the folder on the way.
+// grow adds one member after the other, with a write at each size. At the size copiedAt, it copies the folder of r.id.
 func (r *growthRun) grow() {
 	r.startCluster(1)
 	if r.accounts {
@@ -132,9 +138,10 @@ func (r *growthRun) grow() {
 
 	for size := 1; size <= r.size; size++ {
 		if size > 1 {
-			r.joinByToken(fmt.Sprint("n", size), size == 2 && r.nonVoter)
+			withoutVote := size == 2 && r.nonVoter
+			r.joinByToken(fmt.Sprint("n", size), withoutVote)
 		}
-		if size == 3 && r.nonVoter {
+		if size == 3 && r.nonVoter { // n2 gets its vote once there is a third member
 			if err := adminError(r.node("n1").ChangeAccounts(r.t.Context(), fsm.Promote{ID: "n2"}, fsm.Root)); err != nil {
 				r.t.Fatal(err)
 			}
@@ -148,6 +155,8 @@ func (r *growthRun) grow() {
 	}
 }
 
+// rollBack restarts the member r.id on the old copy of its folder. With powerCut the other members restart too, and
+// copyFirst says whether the copy starts before or after them.
 func (r *growthRun) rollBack() {
 	r.crash(r.id)
 	var restarted []string
@@ -165,7 +174,7 @@ func (r *growthRun) rollBack() {
 			r.groupOf(r.id).raft().Barrier(time.Second)
 		}
 	}
-	if r.asksLate {
+	if r.asksLate { // the copy cannot ask n2 until the others have had a leader for a while
 		r.net.refuseDials(r.id+":70", "n2:70")
 	}
 	for _, id := range restarted {
@@ -181,8 +190,9 @@ func (r *growthRun) rollBack() {
 	}
 }
 
-// wantRefusedStarts checks that the copy exits with 73 at each of twenty starts, and acknowledges nothing.
+// wantRefusedStarts checks that the node on the old copy exits with ExitFolderRefused (73) at each of twenty starts.
 func (r *growthRun) wantRefusedStarts() {
+	// Even a copy that is a majority by itself must acknowledge nothing, if the other members ran at its start.
 	if r.copyLeads() && !r.copyFirst {
 		if _, err := r.add(r.id, "bob", r.writer); err == nil {
 			r.t.Error("the copy has acknowledged a write, although it reaches a member")
@@ -191,6 +201,7 @@ func (r *growthRun) wantRefusedStarts() {
 	r.awaitFolderRefused(r.node(r.id), duplicateFor)
 	r.crash(r.id)
 
+	// A later start exits in the same way. Only a sole voter may have stored the verdict, and so fail at once.
 	for range 19 {
 		n, err := r.start(r.id, nil)
 		if err == nil {
@@ -216,10 +227,13 @@ func (r *growthRun) adviceOfMembers() (advice string) {
 	return advice
 }
 
+// followAdvice checks and follows the members' advice about the node r.id, which ran on an old copy of its folder. If
+// they have no majority without it, the intact member r.good is recovered as a new cluster, which the node joins.
+// Otherwise the node is reset, and joins as its own replacement.
 func (r *growthRun) followAdvice(advice string) {
 	recovers := strings.Contains(advice, "'todod recover' on "+r.good)
 	resets := strings.Contains(advice, "'todod reset'")
-	if recovers != r.needsRecovery() || resets == recovers {
+	if recovers != r.needsRecovery() || resets == recovers { // exactly one of the two must be advised
 		r.t.Fatalf("the advice is %q, want a recovery if no leader can exist, and else a reset", advice)
 	}
 	if r.node(r.id) != nil {

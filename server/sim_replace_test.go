@@ -25,11 +25,13 @@ func TestReplacements_Slow(t *testing.T) {
 	simulateMany(t, 6, newReplacements)
 }
 
+// newReplacements draws a story in which new machines replace members one by one. After each replacement comes a small
+// disturbance, and then one of the new machines leads. Odd seeds have five nodes, of which one is away meanwhile.
 func newReplacements(seed uint64) *scenario {
 	r := rand.New(rand.NewPCG(seed, 3))
 	s := &scenario{seed: seed, size: 3 + 2*int(seed%2)}
 	pick := func(of ...string) string { return of[r.IntN(len(of))] }
-	say := func(words ...string) { s.lines = append(s.lines, strings.Join(words, " ")) }
+	addLine := func(words ...string) { s.lines = append(s.lines, strings.Join(words, " ")) }
 
 	var ids []string
 	for _, i := range r.Perm(s.size) {
@@ -38,21 +40,21 @@ func newReplacements(seed uint64) *scenario {
 	ways := []string{"dead", "removed", "moved", "interrupted"}
 	if s.size == 5 { // a cluster of three cannot spare a second node
 		how := pick("down", "down", "isolated")
-		say("away", ids[0], how)
-		ids = ids[1 : 2+r.IntN(4)]
-		if how == "down" {
+		addLine("away", ids[0], how)
+		ids = ids[1 : 2+r.IntN(4)] // one to four of the others are replaced
+		if how == "down" {         // "empty" restarts the absent node while the replacement has no data yet
 			ways = append(ways, "empty", "empty")
 		}
 	}
-	ids = append(ids, pick(ids...))
+	ids = append(ids, pick(ids...)) // one ID is replaced twice
 
 	for i, id := range ids {
-		say("replace", id, pick(ways...))
-		say(pick("restart", "snapshot leader", "sever leader", "slow 10ms", "pass 300ms", "pass 1ms"))
-		say("lead", pick(ids[:i+1]...))
+		addLine("replace", id, pick(ways...))
+		addLine(pick("restart", "snapshot leader", "sever leader", "slow 10ms", "pass 300ms", "pass 1ms"))
+		addLine("lead", pick(ids[:i+1]...))
 	}
 	if s.size == 5 {
-		say("return")
+		addLine("return")
 	}
 	return s
 }
@@ -82,6 +84,7 @@ func (w *world) doForReplacements(words []string) bool {
 	return true
 }
 
+// goAway crashes or isolates a node that has caught up, after another node has taken the lead.
 func (w *world) goAway(id, how string) {
 	w.awaitCaughtUp(id)
 	w.away = absence{id: id, knows: map[string]bool{}}
@@ -96,23 +99,24 @@ func (w *world) goAway(id, how string) {
 	}
 }
 
-// replace gives the ID of a member to a new machine, and waits for its vote.
+// replace gives the ID of a member to a new machine, and waits for its vote. way adds a complication, or none for
+// "dead".
 func (w *world) replace(id, way string) {
-	if way == "removed" {
+	if way == "removed" { // the operator removes the member first
 		w.retryAtLeader("remove "+id, func(l *Node) error { return l.RemoveMember(context.Background(), id) })
 		time.Sleep(time.Duration(w.intN(1000)) * time.Millisecond)
 	}
 	token := w.discardMachine(id)
-	delete(w.away.knows, id)
-	if way == "moved" {
+	delete(w.away.knows, id) // a node that is away does not know the new machine's key
+	if way == "moved" {      // the new machine has another address
 		w.moveToHosts(map[string]string{id: w.hostOf(id) + "x"})
 	}
 
 	switch way {
-	case "empty":
+	case "empty": // the join stalls before the first log entry
 		w.joinUntil(id, token, "join: accepted")
 		w.checkNotCounted(id)
-	case "interrupted":
+	case "interrupted": // the join stalls after the first log entries, and the machine may restart
 		w.joinUntil(id, token, "log: stored")
 		if w.intN(2) == 0 {
 			w.crash(id)
@@ -122,7 +126,7 @@ func (w *world) replace(id, way string) {
 	default:
 		w.mustStart(id, func(c *Config) { c.Join = []string{token} })
 	}
-	w.net.acceptDials()
+	w.net.acceptDials() // a stalled join goes on
 	w.awaitVoter(id)
 }
 
@@ -140,7 +144,8 @@ func (w *world) checkNotCounted(empty string) {
 	w.crash(w.away.id)
 }
 
-// comeBack ends the absence of a node. If it knows no member any more, it is replaced too.
+// comeBack ends the absence of the node that missed the replacements. It must catch up if it still knows the key of a
+// member.
 func (w *world) comeBack() {
 	id := w.away.id
 	missed := w.node(w.resolve("leader")).group().raft().LastIndex()
@@ -153,6 +158,7 @@ func (w *world) comeBack() {
 		return
 	}
 
+	// All members that it knew were replaced. It must refuse their log and say why, and is then replaced too.
 	time.Sleep(2 * downAfter)
 	if w.groupOf(id).raft().LastIndex() >= missed {
 		w.errorf("%s follows a leader whose key nobody has confirmed", id)

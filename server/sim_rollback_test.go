@@ -56,7 +56,8 @@ type rollback struct {
 	pause   time.Duration
 }
 
-// newRollback draws a story. 36 consecutive seeds have each stage in each place with each token.
+// newRollback draws a story in which an old copy of a member's folder is started. The seed itself counts through the 6
+// stages of the copy, its 2 places and its 3 kinds of token, so 36 consecutive seeds have each combination.
 func newRollback(seed uint64) rollback {
 	r := rand.New(rand.NewPCG(seed, 4))
 	pick := func(of ...string) string { return of[r.IntN(len(of))] }
@@ -64,17 +65,17 @@ func newRollback(seed uint64) rollback {
 	story := rollback{
 		size:    []int{3, 3, 3, 5}[r.IntN(4)],
 		stage:   rollbackStages[seed%6],
-		before:  []int{1, 10, 150}[r.IntN(3)],
-		beside:  seed/6%2 == 1,
+		before:  []int{1, 10, 150}[r.IntN(3)], // writes before the member joins
+		beside:  seed/6%2 == 1,                // on another machine, or in the original's place
 		rejoins: []string{"none", "plain", "replace"}[(seed+seed/12)%3],
 		lag:     pick("down", "cut off", "slow link"),
-		starves: pick("start", "join: accepted", "log: stored", "never"),
+		starves: pick("start", "join: accepted", "log: stored", "never"), // from when the copy gets no log
 		pause:   time.Second + time.Duration(r.IntN(2000))*time.Millisecond,
 	}
 	if steps := stageSteps[story.stage]; steps != nil {
 		story.step = pick(steps...)
 	}
-	story.byFlag = story.stage != stageUnused && r.IntN(2) == 0
+	story.byFlag = story.stage != stageUnused && r.IntN(2) == 0 // a node started with --join is never unused
 	return story
 }
 
@@ -100,6 +101,8 @@ func TestRollbacks_Slow(t *testing.T) {
 	}
 }
 
+// An early copy of a member's folder is started, and the leader dies. The copy must not help a lagging member to win,
+// which would lose acknowledged writes.
 func TestRolledBackMachineDoesNotVote(t *testing.T) {
 	for name, story := range map[string]rollback{
 		"the image from before the join": {stage: stageUnused, rejoins: "replace", starves: "join: accepted"},
@@ -107,7 +110,10 @@ func TestRolledBackMachineDoesNotVote(t *testing.T) {
 		"an image that was asking":       {stage: stageAsking, step: "join: started", starves: "join: accepted"},
 		"an image with an empty log":     {stage: stageAccepted, step: "join: member", starves: "start"},
 	} {
-		story.size, story.before, story.lag, story.pause = 3, 1, "slow link", time.Second
+		story.size = 3
+		story.before = 1
+		story.lag = "slow link"
+		story.pause = time.Second
 		t.Run(name, story.run)
 	}
 }
@@ -124,6 +130,8 @@ type rollbackRun struct {
 	starve  sync.Once
 }
 
+// run plays the story. An old copy of a member's folder must not act as that member, and no acknowledged write may be
+// lost.
 func (story rollback) run(t *testing.T) {
 	t.Logf("the story: %+v", story)
 	synctest.Test(t, func(t *testing.T) {
@@ -131,24 +139,28 @@ func (story rollback) run(t *testing.T) {
 		r := &rollbackRun{sim: newSim(t), rollback: story, id: fmt.Sprint("n", story.size)}
 		r.dir, r.image = dir, filepath.Join(dir, "image")
 
+		// The last member joins, and its folder is copied. It then stores writes that some members miss.
 		r.startCluster(r.size - 1)
 		r.mustAddEntries("n1", r.before)
 		r.liveOriginal()
 		r.letMembersLag()
 
+		// The copy starts.
 		stopWatching := r.watchAddress()
 		r.startImage()
 		time.Sleep(r.pause)
 		stopWatching()
 		r.checkJoin()
 
+		// With the vote of the copy, the lagging members would have a majority.
 		r.loseLeader()
 		r.followAdvice()
 		r.checkAckedWrites()
 	})
 }
 
-// liveOriginal lets the original join and work, and copies its folder on the way.
+// liveOriginal lets the node r.id, the original, join and work. It copies the node's folder once, at the story's stage.
+// Some stages are reached at a named step inside the node, where a hook takes the copy.
 func (r *rollbackRun) liveOriginal() {
 	var once sync.Once
 	takeImage := func() {
@@ -159,23 +171,26 @@ func (r *rollbackRun) liveOriginal() {
 		})
 	}
 	var joining atomic.Bool // the cluster of one passes some of the steps too
-	watch := func(c *Config) {
+	copyAtStep := func(c *Config) {
 		c.step = func(_ context.Context, at string) {
-			joining.CompareAndSwap(false, at == "join: started")
+			if at == "join: started" {
+				joining.Store(true)
+			}
 			if at == r.step && joining.Load() {
 				takeImage()
 			}
 		}
 	}
 
+	// The node joins at its start, as with --join, or after it has run alone.
 	token := r.joinToken("n1")
 	if r.byFlag {
 		r.mustStart(r.id, func(c *Config) {
-			watch(c)
+			copyAtStep(c)
 			c.Join = []string{token}
 		})
 	} else {
-		r.mustStart(r.id, watch)
+		r.mustStart(r.id, copyAtStep)
 		r.await(r.id+" to lead itself", func() bool { return r.groupOf(r.id).Leadership() != nil })
 		if r.stage == stageUnused {
 			takeImage()
@@ -188,22 +203,26 @@ func (r *rollbackRun) liveOriginal() {
 	r.key = r.node(r.id).identity().Folder
 	r.makeLeader("n1")
 
+	// These stages come after the join.
 	switch r.stage {
 	case stageVoting:
 		takeImage()
-	case stageRepairing:
+	case stageRepairing: // a damaged replica makes the node fetch a new one
 		r.crash(r.id)
 		if err := os.WriteFile(r.replicaPath(r.id), []byte("no bolt file"), 0o600); err != nil {
 			r.t.Fatal(err)
 		}
-		r.mustStart(r.id, watch)
+		r.mustStart(r.id, copyAtStep)
 	}
+
 	r.mustAddEntries("n1", 3)
 	r.awaitEqualReplicas()
-	time.Sleep(2 * pingEvery) // all members see the original go further
+	time.Sleep(2 * pingEvery) // all members see that the original is ahead of the copy
 }
 
-// letMembersLag acknowledges writes with the smallest majority that includes the original.
+// letMembersLag makes the largest possible minority, from n2 on, miss some acknowledged writes. The original, whose
+// folder was copied, is thus needed for their majority. On a "slow link" the minority returns, but a backlog keeps it
+// behind.
 func (r *rollbackRun) letMembersLag() {
 	for i := range r.size / 2 {
 		id := fmt.Sprint("n", 2+i)
@@ -240,7 +259,8 @@ func (r *rollbackRun) addBacklog() {
 	}
 }
 
-// watchAddress checks that the copy does not take over the member of a running original, until stop is called.
+// watchAddress checks, until stop is called, that the leader never records another address for the key of the member
+// r.id. That would mean that a copy of its folder on another machine has taken the member over.
 func (r *rollbackRun) watchAddress() (stop func()) {
 	leader := r.groupOf("n1")
 	ctx, cancel := context.WithCancel(r.t.Context())
@@ -260,7 +280,7 @@ func (r *rollbackRun) watchAddress() (stop func()) {
 	}
 }
 
-// startImage starts the copy, and lets it join again if the story says so.
+// startImage starts the old copy of the member's folder, and lets it join again if the story gives it a token.
 func (r *rollbackRun) startImage() {
 	token := ""
 	switch r.rejoins {
@@ -270,6 +290,7 @@ func (r *rollbackRun) startImage() {
 		token = r.replacementToken("n1", r.id)
 	}
 
+	// The copy runs on a second machine beside the original, or in the original's place.
 	r.machine = r.id + "b"
 	if !r.beside {
 		r.machine = r.id
@@ -280,6 +301,7 @@ func (r *rollbackRun) startImage() {
 		r.t.Fatal(err)
 	}
 
+	// From the step r.starves on, the copy gets no log entries, so it cannot catch up.
 	if r.starves == "start" {
 		r.withholdLog(r.machine)
 	}
@@ -294,6 +316,7 @@ func (r *rollbackRun) startImage() {
 			}
 		}
 	})
+
 	copied := r.node(r.machine)
 	go func() { // a real process ends when its node exits
 		select {
@@ -302,7 +325,7 @@ func (r *rollbackRun) startImage() {
 		case <-copied.ctx.Done():
 		}
 	}()
-	if r.byFlag || token == "" {
+	if r.byFlag || token == "" { // no join command is needed
 		return
 	}
 
@@ -332,7 +355,8 @@ func (r *rollbackRun) emptyMachine() {
 	}
 }
 
-// loseLeader leaves only the copy and the lagging members. Whoever they elect must have all acknowledged writes.
+// loseLeader leaves only the old copy (on r.machine) and the lagging members running for a while. If a lagging member
+// wins an election, it must have all acknowledged writes.
 func (r *rollbackRun) loseLeader() {
 	var dead []string
 	for _, id := range r.running() {
@@ -342,7 +366,9 @@ func (r *rollbackRun) loseLeader() {
 			dead = append(dead, id)
 		}
 	}
-	r.starve.Do(func() {})
+
+	// End all faults among the remaining nodes, and give them time for an election.
+	r.starve.Do(func() {}) // uses up the Once, so that the log is not withheld from the copy later
 	r.net.heal()
 	for _, id := range r.lagging {
 		if r.node(id) == nil {
@@ -356,6 +382,8 @@ func (r *rollbackRun) loseLeader() {
 			r.wantAcknowledged(id)
 		}
 	}
+
+	// The others return, and have time to notice the copy.
 	for _, id := range dead {
 		r.mustStart(id, nil)
 	}
@@ -374,7 +402,8 @@ func (r *rollbackRun) wantAcknowledged(leader string) {
 	}
 }
 
-// followAdvice checks who has exited. It then resets the machine of the member if need be, and lets it replace the member.
+// followAdvice checks that no node has exited without reason, and then repairs the cluster as an operator would. In the
+// end all members must vote, and the copied member r.id must accept a write.
 func (r *rollbackRun) followAdvice() {
 	for _, id := range r.running() {
 		if why := r.node(id).Err(); why != nil && !r.mayExit(id, why) {
@@ -382,13 +411,13 @@ func (r *rollbackRun) followAdvice() {
 		}
 	}
 
-	if r.beside {
+	if r.beside { // the copy ran on a second machine, which is now turned off
 		if r.isMember(r.id) && r.isMember(r.machine) {
 			r.t.Fatalf("both machines run as the member %s\n%s", r.id, r.describe())
 		}
 		r.crash(r.machine)
 	}
-	if !r.isMember(r.id) {
+	if !r.isMember(r.id) { // it was refused or replaced, so it joins again with an empty folder
 		token := r.discardMachine(r.id)
 		r.mustStart(r.id, func(c *Config) { c.Join = []string{token} })
 	}

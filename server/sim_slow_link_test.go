@@ -31,20 +31,23 @@ func (s *sim) limitBandwidth(from, to []string, rate int, delay time.Duration) {
 	}
 }
 
-// write queues data, and blocks while the queue is full. The caller holds net.mu.
+// write sends data over the link in packets, and blocks while the queue is full. The caller holds net.mu.
 func (l *simLink) write(c *simConn, b []byte) (int, error) {
 	for data := range slices.Chunk(b, simPacket) {
-		if full := time.Until(l.empty) - simQueue; full > 0 {
+		if excess := time.Until(l.empty) - simQueue; excess > 0 {
 			c.net.mu.Unlock()
-			time.Sleep(full)
+			time.Sleep(excess)
 			c.net.mu.Lock()
 		}
 		if c.closed || c.broken || deadlinePassed(c.wrBy) {
 			return 0, net.ErrClosed
 		}
-		leaves := max(time.Until(l.empty), 0) + time.Duration(len(data)+64)*time.Second/time.Duration(l.rate) // with its headers
-		l.empty = time.Now().Add(leaves)
-		c.peer.receive(data, leaves+l.delay)
+
+		const headerBytes = 64
+		sendTime := time.Duration(len(data)+headerBytes) * time.Second / time.Duration(l.rate)
+		leavesIn := max(time.Until(l.empty), 0) + sendTime // after the packets that are queued already
+		l.empty = time.Now().Add(leavesIn)
+		c.peer.receive(data, leavesIn+l.delay)
 	}
 	return len(b), nil
 }

@@ -43,6 +43,7 @@ func startWithSlowSnapshots(t *testing.T) (s *sim, away string, stop func()) {
 			return &hookConn{Conn: conn, onLargeWrite: func() { time.Sleep(snapshotSilence / 2) }}, err
 		}
 	}
+
 	s.startCluster(3)
 	away = s.followers()[0]
 	time.Sleep(time.Second) // the log is held for a minute for a node that dies before it has caught up
@@ -70,13 +71,15 @@ func (s *sim) divergeLeader() (old string) {
 	old = s.resolve("leader")
 	term := s.node(old).group().raft().CurrentTerm()
 	s.crash(old)
+
+	// Append entries of its term to its log, as if it had led on alone.
 	logs := openLog(t, filepath.Join(s.dataDir(old), old))
-	last, err := logs.LastIndex()
+	lastShared, err := logs.LastIndex()
 	if err != nil {
 		t.Fatal(err)
 	}
-	for i := range uint64(2 * simTrailing) { // as it would have appended them
-		l := &raft.Log{Index: last + 1 + i, Term: term, Data: fsm.EncodeLogEntry(fsm.EntryHeader{Term: term}, nil)}
+	for i := range uint64(2 * simTrailing) {
+		l := &raft.Log{Index: lastShared + 1 + i, Term: term, Data: fsm.EncodeLogEntry(fsm.EntryHeader{Term: term}, nil)}
 		if err := logs.StoreLog(l); err != nil {
 			t.Fatal(err)
 		}
@@ -84,13 +87,15 @@ func (s *sim) divergeLeader() (old string) {
 	if err := logs.Close(); err != nil {
 		t.Fatal(err)
 	}
-	at := s.resolve("leader")
-	s.mustAddEntries(at, simTrailing+50)
-	if err := s.node(at).group().raft().Snapshot().Error(); err != nil {
+
+	// The new leader writes other entries, and truncates its log beyond the last entry that both share.
+	newLeader := s.resolve("leader")
+	s.mustAddEntries(newLeader, simTrailing+50)
+	if err := s.node(newLeader).group().raft().Snapshot().Error(); err != nil {
 		t.Fatal(err)
 	}
-	if first, _ := s.node(at).group().logs().FirstIndex(); first <= last {
-		t.Fatalf("the log begins at %d, the old leader's was left at %d", first, last)
+	if first, _ := s.node(newLeader).group().logs().FirstIndex(); first <= lastShared {
+		t.Fatalf("the new leader's log begins at %d, want it to begin after %d", first, lastShared)
 	}
 	return old
 }
@@ -101,6 +106,7 @@ func interruptSnapshot(t *testing.T, s *sim) (leader, behind string) {
 	t.Helper()
 	var armed atomic.Bool
 	cut := make(chan struct{})
+	// Only a snapshot makes a large write. Once armed, the first such write isolates the leader.
 	s.set = func(c *Config) {
 		dial := c.Dial
 		c.Dial = func(ctx context.Context, addr string) (net.Conn, error) {
@@ -114,6 +120,8 @@ func interruptSnapshot(t *testing.T, s *sim) (leader, behind string) {
 			}}, err
 		}
 	}
+
+	// A follower misses more entries than the leader's log keeps.
 	s.startCluster(3)
 	leader = s.resolve("leader")
 	behind = s.followers()[0]
@@ -125,6 +133,8 @@ func interruptSnapshot(t *testing.T, s *sim) (leader, behind string) {
 		t.Fatal(err)
 	}
 	s.await("the log to be truncated", func() bool { return s.node(leader).group().Compacted(200) })
+
+	// So it needs a snapshot when it returns.
 	armed.Store(true)
 	s.mustStart(behind, nil)
 	<-cut
@@ -145,7 +155,9 @@ func (h *hookConn) Read(b []byte) (int, error) {
 
 func (h *hookConn) Write(b []byte) (int, error) {
 	const first, every = 64 << 10, 256 << 10
-	if end := h.run.Add(int64(len(b))) + every - first; end/every > (end-int64(len(b)))/every {
+	end := h.run.Add(int64(len(b))) + every - first // shifted, so that the hook is due at each multiple of every
+	start := end - int64(len(b))
+	if end/every > start/every {
 		h.onLargeWrite()
 	}
 	return h.Conn.Write(b)
@@ -173,15 +185,25 @@ func (s *sim) leaderSnapshot(t *testing.T) sentSnapshot {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	return sentSnapshot{data: data, req: raft.InstallSnapshotRequest{
-		RPCHeader:       raft.RPCHeader{ProtocolVersion: raft.ProtocolVersionMax, ID: []byte(g.node.id), Addr: []byte(g.node.advertisedRaft)},
-		SnapshotVersion: meta.Version, Term: g.raft().CurrentTerm(), LastLogIndex: meta.Index, LastLogTerm: meta.Term, Size: meta.Size,
-		Configuration: raft.EncodeConfiguration(meta.Configuration), ConfigurationIndex: meta.ConfigurationIndex}}
+		RPCHeader: raft.RPCHeader{
+			ProtocolVersion: raft.ProtocolVersionMax, ID: []byte(g.node.id), Addr: []byte(g.node.advertisedRaft),
+		},
+		SnapshotVersion:    meta.Version,
+		Term:               g.raft().CurrentTerm(),
+		LastLogIndex:       meta.Index,
+		LastLogTerm:        meta.Term,
+		Size:               meta.Size,
+		Configuration:      raft.EncodeConfiguration(meta.Configuration),
+		ConfigurationIndex: meta.ConfigurationIndex,
+	}}
 }
 
 // sendTo sends the snapshot to n as from would.
 func (r *sentSnapshot) sendTo(n, from *Node) (success bool) {
 	var resp raft.InstallSnapshotResponse
-	err := from.group().transport().InstallSnapshot(raft.ServerID(n.id), raft.ServerAddress(n.id), &r.req, &resp, bytes.NewReader(r.data))
+	err := from.group().transport().InstallSnapshot(raft.ServerID(n.id), raft.ServerAddress(n.id),
+		&r.req, &resp, bytes.NewReader(r.data))
 	return err == nil && resp.Success
 }

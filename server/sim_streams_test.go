@@ -53,7 +53,8 @@ func (st *stream) run(ctx context.Context, s *sim, since uint64) {
 // follow collects events until there is an error, and returns the rev that it reached.
 func (st *stream) follow(ctx context.Context, n *Node, since uint64) uint64 {
 	for {
-		changes, _, window, err := n.Changes("", since, todo.MaxPage, 1<<20)
+		const allLists, maxBytes = "", 1 << 20
+		changes, _, window, err := n.Changes(allLists, since, todo.MaxPage, maxBytes)
 		if err != nil {
 			return since
 		}
@@ -65,7 +66,7 @@ func (st *stream) follow(ctx context.Context, n *Node, since uint64) uint64 {
 		}
 		st.mu.Unlock()
 
-		if len(changes) == 0 {
+		if len(changes) == 0 { // wait until the node has a newer state
 			if _, err := n.Window(ctx, window); err != nil {
 				return since
 			}
@@ -79,7 +80,8 @@ func (st *stream) compare(v *fsm.View) error {
 	if len(got) == 0 {
 		return nil
 	}
-	committed, _, _ := v.Changes("", got[0].rev-1, len(got), 1<<30)
+	const allLists, maxBytes = "", 1 << 30
+	committed, _, _ := v.Changes(allLists, got[0].rev-1, len(got), maxBytes)
 	for i, e := range got {
 		if i >= len(committed) {
 			return fmt.Errorf("a stream at %s got %s, which was never committed", st.node, e.text)

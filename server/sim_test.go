@@ -39,12 +39,20 @@ type sim struct {
 
 // newSim returns a sim without nodes, which is closed when the test ends. SIM_LOG=1 shows the logs of its nodes.
 func newSim(t *testing.T) *sim {
-	level := slog.LevelError + 4
+	level := slog.LevelError + 4 // above all levels, so nothing is logged
 	if os.Getenv("SIM_LOG") != "" {
 		level = slog.LevelDebug
 	}
-	s := &sim{t: t, net: newSimNet(), dir: t.TempDir(), live: map[string]*Node{}, host: map[string]string{}, skew: map[string]*atomic.Int64{}, disks: map[string]*fakeDisk{},
-		log: slog.New(slog.NewTextHandler(os.Stderr, &slog.HandlerOptions{Level: level}))}
+	s := &sim{
+		t:     t,
+		net:   newSimNet(),
+		dir:   t.TempDir(),
+		live:  map[string]*Node{},
+		host:  map[string]string{},
+		skew:  map[string]*atomic.Int64{},
+		disks: map[string]*fakeDisk{},
+		log:   slog.New(slog.NewTextHandler(os.Stderr, &slog.HandlerOptions{Level: level})),
+	}
 	t.Cleanup(s.close)
 	return s
 }
@@ -107,18 +115,19 @@ func (s *sim) moveToHosts(hosts map[string]string) {
 	}
 }
 
-// start starts or restarts a node.
+// start starts or restarts a node on the simulated network. s.set and then set change its Config, unless they are nil.
 func (s *sim) start(id string, set func(*Config)) (*Node, error) {
 	s.mu.Lock()
-	if s.skew[id] == nil {
+	if s.skew[id] == nil { // the first start; the clock's offset and the disk outlast restarts
 		s.skew[id], s.disks[id] = new(atomic.Int64), newFakeDisk()
 		s.ids = append(s.ids, id)
 	}
 	skew, disk := s.skew[id], s.disks[id]
 	s.mu.Unlock()
-	at := s.hostOf(id)
+
+	host := s.hostOf(id)
 	cfg := Config{
-		ID: id, Data: filepath.Join(s.dir, id), AdvertiseHTTP: at + ":80", AdvertiseRaft: at + ":70",
+		ID: id, Data: filepath.Join(s.dir, id), AdvertiseHTTP: host + ":80", AdvertiseRaft: host + ":70",
 		Insecure: true, Logger: s.log, NoSync: true, Version: "test", MarkInterval: s.markEvery, ScrubInterval: s.scrubEvery,
 		disk:     disk,
 		delay:    disk.awaitSyncs,
@@ -132,9 +141,10 @@ func (s *sim) start(id string, set func(*Config)) (*Node, error) {
 			set(&cfg)
 		}
 	}
+
 	n, err := Open(cfg)
 	if err != nil {
-		s.net.kill(id + ":70")
+		s.net.kill(id + ":70") // closes the listener
 		return nil, err
 	}
 	s.mu.Lock()
@@ -212,7 +222,8 @@ func (s *sim) describe() (text string) {
 		n := s.node(id)
 		text += fmt.Sprintf("%s: knows %v", id, slices.Sorted(maps.Keys(n.folder.KnownPeers())))
 		if g := n.group(); g != nil {
-			text += fmt.Sprintf(", %s in term %d, log ends at %d, members %v", g.raft().State(), g.raft().CurrentTerm(), g.raft().LastIndex(), g.configuration().Servers)
+			text += fmt.Sprintf(", %s in term %d, log ends at %d, members %v",
+				g.raft().State(), g.raft().CurrentTerm(), g.raft().LastIndex(), g.configuration().Servers)
 		}
 		if why := n.Err(); why != nil {
 			text += fmt.Sprintf(", ended: %v", why)
@@ -222,7 +233,7 @@ func (s *sim) describe() (text string) {
 	return text
 }
 
-// leader returns the node with a usable term, or the newer one of two.
+// leader returns the running node that leads, or nil. If two nodes believe that they lead, the newer term wins.
 func (s *sim) leader() (leader *Node) {
 	var newest uint64
 	for _, id := range s.running() {
@@ -272,7 +283,7 @@ func (s *sim) crash(id string) {
 	delete(s.live, id)
 	s.mu.Unlock()
 	s.net.kill(id + ":70")
-	n.closed.Do(func() {
+	n.closed.Do(func() { // takes the place of Node.Close, which would shut down in order
 		n.cancel()
 		n.tasks.Close()
 		if g := n.group(); g != nil {
@@ -307,7 +318,8 @@ func (s *sim) awaitEqualReplicas() {
 		conf := l.group().configuration()
 		for _, id := range s.running() {
 			g := s.node(id).group()
-			if _, in := findServer(conf, id); in && (g == nil || g.replica.Hash() != l.group().replica.Hash()) {
+			_, isMember := findServer(conf, id)
+			if isMember && (g == nil || g.replica.Hash() != l.group().replica.Hash()) {
 				return false
 			}
 		}
@@ -329,6 +341,7 @@ func (s *sim) checkAckedWrites() {
 		if err != nil {
 			s.t.Fatal(err)
 		}
+
 		count := map[string]int{}
 		for _, title := range titles {
 			count[title]++
@@ -342,7 +355,7 @@ func (s *sim) checkAckedWrites() {
 			}
 			delete(count, title)
 		}
-		for title := range count {
+		for title := range count { // what is left must come from adds of unknown outcome
 			if !slices.Contains(s.unknown, title) {
 				s.t.Errorf("%s holds %s, which was refused", id, title)
 			}

@@ -45,11 +45,12 @@ const delayedEvery = 5
 // simRuns is the usual number of stories.
 const simRuns = 40
 
-// simulateMany runs the stories of consecutive seeds within simBudget.
+// simulateMany runs the stories of consecutive seeds in parallel, until one fails or simBudget is used up.
 func simulateMany(t *testing.T, usual int64, generate func(seed uint64) *scenario) {
 	runs, until := simBudget(t, usual)
 	seed := testseed.Get(t)
-	defer debug.SetGCPercent(debug.SetGCPercent(400))
+	defer debug.SetGCPercent(debug.SetGCPercent(400)) // trades memory for speed
+
 	began := time.Now()
 	var finished, answered, next atomic.Int64
 	var workers sync.WaitGroup
@@ -67,9 +68,13 @@ func simulateMany(t *testing.T, usual int64, generate func(seed uint64) *scenari
 		})
 	}
 	workers.Wait()
-	t.Logf("%d stories in %s, %.0f a minute; %d requests were answered", finished.Load(), time.Since(began).Round(time.Millisecond),
+
+	t.Logf("%d stories in %s, %.0f a minute; %d requests were answered",
+		finished.Load(), time.Since(began).Round(time.Millisecond),
 		float64(finished.Load())/time.Since(began).Minutes(), answered.Load())
-	if !t.Failed() && finished.Load() > 10 && answered.Load() < 20*finished.Load() {
+	// Stories in which hardly any request succeeds prove nothing. The average counts only over enough stories.
+	const minAnswersPerStory = 20
+	if !t.Failed() && finished.Load() > 10 && answered.Load() < minAnswersPerStory*finished.Load() {
 		t.Errorf("only %d requests were answered in %d stories", answered.Load(), finished.Load())
 	}
 }
@@ -89,7 +94,7 @@ func simBudget(t *testing.T, usual int64) (runs int64, until time.Time) {
 		if err != nil {
 			t.Fatal("SIM_TIME:", err)
 		}
-		runs, until = 1<<40, time.Now().Add(d)
+		runs, until = 1<<40, time.Now().Add(d) // only the time limits the runs
 	}
 	if s := os.Getenv("SIM_RUNS"); s != "" {
 		if runs, err = strconv.ParseInt(s, 10, 64); err != nil {
@@ -116,8 +121,10 @@ var simActions = []struct {
 	share int
 	line  string
 }{
-	{3, "crash WHO"}, {3, "kill WHO at send N"}, {3, "kill WHO at flush N"}, {2, "kill WHO at receive N"}, {2, "kill WHO at restore N"},
-	{6, "revive"}, {1, "restart"}, {2, "rotate"}, {3, "isolate WHO"}, {3, "cut WHO WHO"}, {2, "split"}, {5, "heal"}, {2, "sever WHO"},
+	{3, "crash WHO"}, {3, "kill WHO at send N"}, {3, "kill WHO at flush N"},
+	{2, "kill WHO at receive N"}, {2, "kill WHO at restore N"},
+	{6, "revive"}, {1, "restart"}, {2, "rotate"},
+	{3, "isolate WHO"}, {3, "cut WHO WHO"}, {2, "split"}, {5, "heal"}, {2, "sever WHO"},
 	{1, "stall"}, {2, "slow Nms"}, {5, "usurp WHO"}, {2, "transfer"}, {2, "clock WHO Ns"}, {1, "join"}, {1, "remove WHO"},
 	{6, "snapshot WHO"}, {2, "session WHO"}, {2, "late WHO"}, {1, "fail WHO"}, {1, "wipe WHO"}, {3, "upload WHO"},
 	{2, "zero WHO"},
@@ -134,34 +141,42 @@ func newScenario(seed uint64) *scenario {
 	return s
 }
 
-// addFaults appends random actions to the story.
+// addFaults appends three to seven random actions to the story, each followed by a pause, and sometimes a special
+// ending.
 func (s *scenario) addFaults(r *rand.Rand) {
 	shares := 0
 	for _, d := range simActions {
 		shares += d.share
 	}
+
 	for range 3 + r.IntN(5) {
-		i, at := 0, r.IntN(shares)
-		for ; at >= simActions[i].share; i++ {
-			at -= simActions[i].share
+		// Draw an action by its weight, and fill in its placeholders: WHO is a node, and N a number.
+		i, ticket := 0, r.IntN(shares)
+		for ; ticket >= simActions[i].share; i++ {
+			ticket -= simActions[i].share
 		}
 		line := simActions[i].line
 		for strings.Contains(line, "WHO") {
-			line = strings.Replace(line, "WHO", []string{"leader", "leader", "follower", "follower", fmt.Sprint("n", 1+r.IntN(s.size))}[r.IntN(5)], 1)
+			nodes := []string{"leader", "leader", "follower", "follower", fmt.Sprint("n", 1+r.IntN(s.size))}
+			line = strings.Replace(line, "WHO", nodes[r.IntN(len(nodes))], 1)
 		}
 		line = strings.Replace(line, "N", fmt.Sprint(1+r.IntN(25)), 1)
-		pause := r.IntN(60)
+
+		pauseMS := r.IntN(60)
 		switch r.IntN(4) {
 		case 0:
-			pause = 400 + r.IntN(1200) // an election
+			pauseMS = 400 + r.IntN(1200) // long enough for an election
 		case 1:
-			pause = r.IntN(400)
+			pauseMS = r.IntN(400)
 		}
-		s.lines = append(s.lines, line, fmt.Sprintf("pass %dms", pause))
+		s.lines = append(s.lines, line, fmt.Sprintf("pass %dms", pauseMS))
 	}
+
+	// The endings: a minority is cut off, and then a log entry of a newer program comes, or a majority loses writes.
 	newer := r.IntN(8) == 0
 	if r.IntN(2) == 0 {
-		who, way := []string{"leader", "leader", "follower"}[r.IntN(3)], []string{"both", "in", "out", "one"}[r.IntN(4)]
+		who := []string{"leader", "leader", "follower"}[r.IntN(3)]
+		way := []string{"both", "in", "out", "one"}[r.IntN(4)]
 		s.lines = append(s.lines, fmt.Sprintf("minority %s %s", who, way))
 	}
 	if newer {
@@ -171,7 +186,8 @@ func (s *scenario) addFaults(r *rand.Rand) {
 	}
 }
 
-// simulate runs the story and keeps it if a check fails. It returns how many requests were answered.
+// simulate runs the story in virtual time, and saves it as a file if a check fails. It returns how many requests were
+// answered.
 func (s *scenario) simulate(t *testing.T) int64 {
 	var w *world
 	defer func() { // also when the story ended early
@@ -189,6 +205,7 @@ func (s *scenario) simulate(t *testing.T) int64 {
 		panic(fmt.Sprintf("%s (seed %d)", finding, s.seed))
 	})
 	defer watchdog.Stop()
+
 	synctest.Test(t, func(t *testing.T) {
 		w = newWorld(t, s)
 		w.run()
@@ -202,6 +219,7 @@ func (s *scenario) String() string {
 	return fmt.Sprintf("simulate %d %d\n%s\n----\nok\n", s.size, s.seed, strings.Join(s.lines, "\n"))
 }
 
+// save writes the story to testdata/stories, with the findings as a comment.
 func (s *scenario) save(found []string) error {
 	head := fmt.Sprintf("# The simulator found with seed %d:\n", s.seed)
 	for _, f := range found {
@@ -260,10 +278,15 @@ func newWorld(t *testing.T, s *scenario) *world {
 	w := &world{sim: newSim(t), lockedRand: &lockedRand{r: rand.New(rand.NewPCG(s.seed, 2))}, scenario: s,
 		lifecycle: make(chan struct{}, 1), dead: map[string]bool{}, gone: map[string]bool{}, wiped: map[string]bool{},
 		broken: map[string]bool{}, spoiled: map[string]bool{}, traps: map[string]*trap{}, terms: map[uint64]string{}}
+
 	warnings := slog.NewTextHandler(&w.warnings, &slog.HandlerOptions{Level: slog.LevelWarn})
 	w.log = slog.New(slog.NewMultiHandler(w.log.Handler(), warnings))
 	w.history = newHistory(w.errorf)
-	w.dir, w.markEvery, w.scrubEvery = dir, time.Second, 3*time.Second
+	w.dir = dir
+	w.markEvery = time.Second
+	w.scrubEvery = 3 * time.Second
+
+	// Sends, durable writes and slow syncs are reported to w.step, which may crash the node there.
 	w.net.beforeSend = func(addr string) { w.step(strings.TrimSuffix(addr, ":70"), "send") }
 	w.set = func(c *Config) {
 		id := c.ID
@@ -286,12 +309,15 @@ func (w *world) errorf(format string, args ...any) {
 func (w *world) tracef(format string, args ...any) {
 	w.stateMu.Lock()
 	defer w.stateMu.Unlock()
-	w.trace = append(w.trace, fmt.Sprintf("%s %s", time.Since(time.Unix(946684800, 0)), fmt.Sprintf(format, args...)))
+	start := time.Unix(946684800, 0) // virtual time begins with the year 2000
+	w.trace = append(w.trace, fmt.Sprintf("%s %s", time.Since(start), fmt.Sprintf(format, args...)))
 }
 
 // pick returns a random element.
 func (w *world) pick(of []string) string { return of[w.intN(len(of))] }
 
+// run starts the cluster, and plays the story's lines while clients send requests. It then repairs all faults, and
+// checks the invariants.
 func (w *world) run() {
 	w.startCluster(w.size)
 	var cancel context.CancelFunc
@@ -302,23 +328,26 @@ func (w *world) run() {
 		w.mustFinish("clients", clients.Wait)
 		w.disarmTraps()
 	}()
+
 	w.createAccounts()
 	w.createLists()
-	if !slices.Contains(w.lines, "clients") {
+	if !slices.Contains(w.lines, "clients") { // else they start at that line
 		w.startClients(&clients)
 	}
 	for _, line := range w.lines {
-		w.reap()
+		w.reap() // deals with nodes that have exited
 		switch line {
 		case "clients":
 			w.startClients(&clients)
-		case "lifetimes":
+		case "lifetimes": // clients that renew expiring keys
 			w.startHolders(&clients)
 		case "newer", "lost " + w.lostHistoryWay(): // checked last
 		default:
 			w.do(strings.Fields(line))
 		}
 	}
+
+	// End the faults and the clients, and check what they have left.
 	w.disarmTraps()
 	w.repairAll()
 	w.endDelays()
@@ -330,6 +359,9 @@ func (w *world) run() {
 	w.check()
 	w.checkHashes()
 	w.checkAdvice()
+
+	// Two endings stop nodes permanently: a log entry of a newer program, and writes that a majority loses. The folders
+	// are checked only without them.
 	if slices.Contains(w.lines, "newer") {
 		w.checkUnknownEntry()
 		return
@@ -355,21 +387,27 @@ func (w *world) startClients(clients *sync.WaitGroup) {
 	}
 }
 
-// repairAll repairs everything.
+// repairAll ends the faults of the network and the nodes, and checks that each healthy node acknowledges a write in
+// time.
 func (w *world) repairAll() {
 	w.tracef("all faults repaired")
 	w.net.heal()
 	w.repairNodes()
-	// A new node may have asked the removed one, which takes a request's time limit to answer.
-	well := slices.DeleteFunc(w.healthy(), func(id string) bool { return len(w.gone) > 0 && w.node(id).Cluster().State != StateMember })
+
+	// After a removal, only members are checked. A joining node may have asked the removed one, and then waits for the
+	// request's time limit.
+	mustAnswer := slices.DeleteFunc(w.healthy(), func(id string) bool {
+		return len(w.gone) > 0 && w.node(id).Cluster().State != StateMember
+	})
+
 	// A join request on a stalled connection takes that time limit too. So the members are checked first.
-	joining := slices.IndexFunc(well, func(id string) bool { return w.groupOf(id) == nil })
+	joining := slices.IndexFunc(mustAnswer, func(id string) bool { return w.groupOf(id) == nil })
 	if joining >= 0 && slices.Contains(w.lines, "stall") {
-		askedAgain := time.After(w.node(well[joining]).cfg.RequestTimeout)
-		w.wantWrites(slices.Delete(slices.Clone(well), joining, joining+1))
+		askedAgain := time.After(w.node(mustAnswer[joining]).cfg.RequestTimeout)
+		w.wantWrites(slices.Delete(slices.Clone(mustAnswer), joining, joining+1))
 		<-askedAgain
 	}
-	w.wantWrites(well)
+	w.wantWrites(mustAnswer)
 }
 
 // wantWrites checks that each of the repaired nodes acknowledges a write in time.

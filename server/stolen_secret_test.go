@@ -10,9 +10,10 @@ import (
 	"todod/server/offline"
 )
 
-// The stolen disk has the file with the secret, and so does the node that stays.
+// All nodes share a secret for joining, which the removal of a stolen node revokes. Neither the restore of an older
+// backup nor a recovery makes it valid again, although the remaining node is still configured with it.
 func TestRevokedSecretStaysRevoked(t *testing.T) {
-	for name, then := range map[string]func(s *sim, backup []byte){
+	for name, afterRemoval := range map[string]func(s *sim, backup []byte){
 		"a restore": func(s *sim, backup []byte) {
 			if _, err := s.restore("n1", backup); err != nil {
 				s.t.Fatal(err)
@@ -30,25 +31,33 @@ func TestRevokedSecretStaysRevoked(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				s, joins := newSim(t), func(c *Config) { withSecret(c); c.Join = []string{"n1:80"} }
+				s := newSim(t)
+				joins := func(c *Config) {
+					withSecret(c)
+					c.Join = []string{"n1:80"}
+				}
 				s.mustStart("n1", withSecret)
 				s.mustStart("n2", joins)
 				s.mustStart("n3", joins)
 				s.awaitVoters(3)
 				s.addRoundRobin(3)
 				backup := s.backup("n1")
+
+				// n3 is stolen.
 				s.crash("n3")
 				if err := s.node("n1").RemoveStolen(t.Context(), "n3", ""); err != nil {
 					t.Fatal(err)
 				}
-				then(s, backup)
+				afterRemoval(s, backup)
+
+				// The thief tries to join with the secret from its disk.
 				thief, err := s.start("thief", joins)
 				if err != nil {
 					t.Fatal(err)
 				}
 				s.awaitFolderRefused(thief, 10*time.Second)
 				if !strings.Contains(thief.Err().Reason, "secret has ended") {
-					t.Errorf("refused with %v", thief.Err())
+					t.Errorf("the thief was refused with %v, want it to say that the secret has ended", thief.Err())
 				}
 			})
 		})

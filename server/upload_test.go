@@ -28,21 +28,33 @@ func (r readerWithStep) ReadAt(b []byte, offset int64) (int, error) {
 	return r.ReaderAt.ReadAt(b, offset)
 }
 
-// An upload survives the death of the leader. One that meets full disks ends, and the sweep leaves nothing of it.
+// attachPhotoCommand returns the command that attaches a file with this content to the first to-do of the list bob.
+func attachPhotoCommand(data []byte) todo.Command {
+	file := &todo.Attachment{Name: "a", Type: "image/jpeg", Size: int64(len(data)), SHA256: sha256.Sum256(data)}
+	return todo.Command{Ops: []todo.Op{{Kind: todo.AddComment, List: "bob", ID: 1, Comments: []todo.Comment{{File: file}}}}}
+}
+
+// An upload survives the death of the leader. An upload that meets full disks fails, and the periodic sweep deletes its
+// chunks.
 func TestUploadThroughFaults(t *testing.T) {
 	withDisks(t, 3, func(d *diskSim) {
 		leader := d.leader().id
-		at, data := d.runningExcept(leader), bytes.Repeat([]byte("photo"), fsm.ChunkSize)
+		at := d.runningExcept(leader)
+		data := bytes.Repeat([]byte("photo"), fsm.ChunkSize) // five chunks
 		d.mustAddEntries(at, 1)
-		attach := func(midway func()) (fsm.Result, error) {
-			file := &todo.Attachment{Name: "a", Type: "image/jpeg", Size: int64(len(data)), SHA256: sha256.Sum256(data)}
-			cmd := todo.Command{Ops: []todo.Op{{Kind: todo.AddComment, List: "bob", ID: 1, Comments: []todo.Comment{{File: file}}}}}
-			return NewUploader(d.node(at)).Attach(context.Background(), cmd, WriteOptions{}, readerWithStep{bytes.NewReader(data), midway}, 5*time.Second)
+		attach := func(midway func()) (fsm.Result, error) { // midway runs after two chunks
+			cmd := attachPhotoCommand(data)
+			content := readerWithStep{bytes.NewReader(data), midway}
+			return NewUploader(d.node(at)).Attach(context.Background(), cmd, WriteOptions{}, content, 5*time.Second)
 		}
+
+		// The leader dies during the first upload.
 		if res, err := attach(func() { d.crash(leader) }); err != nil || res.Code != todo.OK {
-			t.Fatalf("code %d, %v", res.Code, err)
+			t.Fatalf("the upload through a failover gave code %d, %v, want OK", res.Code, err)
 		}
 		d.mustStart(leader, nil)
+
+		// All disks fill up during the second upload.
 		_, err := attach(func() {
 			for _, disk := range d.disks {
 				disk.free.Store(0)
@@ -50,20 +62,24 @@ func TestUploadThroughFaults(t *testing.T) {
 			time.Sleep(10 * time.Second)
 		})
 		if e := nodeerr.As(err); err == nil || e.Kind != nodeerr.DiskFull || e.Outcome != nodeerr.NotApplied {
-			t.Errorf("on full disks: %v", err)
+			t.Errorf("the upload on full disks gave %v, want DiskFull and NotApplied", err)
 		}
+
+		// The spool, a temporary file for an incoming upload, takes no data either.
 		spool, err := d.node(at).Spool()
 		if err != nil {
 			t.Fatal(err)
 		}
 		defer spool.Close()
 		if _, err := spool.Write(data); err == nil || nodeerr.As(err).Kind != nodeerr.DiskFull {
-			t.Errorf("a spool on a full disk: %v", err)
+			t.Errorf("a write to a spool on a full disk gave %v, want DiskFull", err)
 		}
+
+		// Two chunks of the failed upload are stored beside the first file, until the sweep.
 		if used := d.attachmentBytes(at); used != int64(len(data)+2*fsm.ChunkSize) {
-			t.Errorf("%d bytes before the sweep", used)
+			t.Errorf("%d bytes are stored before the sweep, want %d and two chunks", used, len(data))
 		}
-		time.Sleep(5 * time.Second) // the upload has ended itself
+		time.Sleep(5 * time.Second) // the upload has given up its reservation, so the sweep waits for no timeout
 		for _, id := range d.running() {
 			if used := d.attachmentBytes(id); used != int64(len(data)) {
 				t.Errorf("%s has %d bytes after the sweep, want %d", id, used, len(data))
@@ -72,44 +88,54 @@ func TestUploadThroughFaults(t *testing.T) {
 	})
 }
 
-// There is room for one file. Other uploads begin in the middle of the first.
+// There is room for one file. An upload reserves that room at its start, so another upload is refused before it sends
+// chunks. A retry with the same idempotency key is not refused, and the file is stored once.
 func TestUploadsReserveTheirRoom(t *testing.T) {
 	withDisks(t, 3, func(d *diskSim) {
-		at, data := d.runningExcept(d.leader().id), bytes.Repeat([]byte("photo"), 3*fsm.ChunkSize)
+		at := d.runningExcept(d.leader().id)
+		data := bytes.Repeat([]byte("photo"), 3*fsm.ChunkSize)
 		d.mustAddEntries(at, 1)
-		if _, err := d.node(at).ChangeAccounts(context.Background(), fsm.SetSetting{Name: fsm.SettingAttachments, Value: "1"}, fsm.Root); err != nil {
+		oneMiB := fsm.SetSetting{Name: fsm.SettingAttachments, Value: "1"}
+		if _, err := d.node(at).ChangeAccounts(context.Background(), oneMiB, fsm.Root); err != nil {
 			t.Fatal(err)
 		}
-		attach := func(ctx context.Context, key string, midway func()) (fsm.Result, error) {
-			file := &todo.Attachment{Name: "a", Type: "image/jpeg", Size: int64(len(data)), SHA256: sha256.Sum256(data)}
-			cmd := todo.Command{Ops: []todo.Op{{Kind: todo.AddComment, List: "bob", ID: 1, Comments: []todo.Comment{{File: file}}}}}
-			return NewUploader(d.node(at)).Attach(ctx, cmd, WriteOptions{Key: key}, readerWithStep{bytes.NewReader(data), midway}, 5*time.Second)
+		attach := func(ctx context.Context, key string, midway func()) (fsm.Result, error) { // midway runs after two chunks
+			cmd := attachPhotoCommand(data)
+			content := readerWithStep{bytes.NewReader(data), midway}
+			return NewUploader(d.node(at)).Attach(ctx, cmd, WriteOptions{Key: key}, content, 5*time.Second)
 		}
+
+		// A cancelled upload must give its room back, or the next one would fail.
 		ctx, leave := context.WithCancel(context.Background())
 		if _, err := attach(ctx, "a client that leaves", leave); err == nil {
-			t.Fatal("the upload went on")
+			t.Fatal("the cancelled upload succeeded, want an error")
 		}
+
+		// Another upload and a retry run in the middle of the first. The retry finishes, so the first gets its result.
 		first, err := attach(context.Background(), "first", func() {
-			if res, err := attach(context.Background(), "second", func() { t.Error("it sent chunks") }); err != nil || res.Code != fsm.AttachmentsFull {
-				t.Errorf("another upload: code %d, %v", res.Code, err)
+			res, err := attach(context.Background(), "second", func() { t.Error("the second upload sent chunks") })
+			if err != nil || res.Code != fsm.AttachmentsFull {
+				t.Errorf("the second upload gave code %d, %v, want AttachmentsFull", res.Code, err)
 			}
 			if res, err := attach(context.Background(), "first", func() {}); err != nil || res.Code != todo.OK {
-				t.Errorf("a retry: code %d, %v", res.Code, err)
+				t.Errorf("the retry gave code %d, %v, want OK", res.Code, err)
 			}
 		})
 		if err != nil || first.Code != todo.OK || !first.Replayed {
-			t.Errorf("the first attempt: %+v, %v", first, err)
+			t.Errorf("the first attempt gave %+v, %v, want a replayed OK", first, err)
 		}
-		time.Sleep(5 * time.Second)
+
+		time.Sleep(5 * time.Second) // the sweep deletes the unused chunks
 		if used := d.attachmentBytes(at); used != int64(len(data)) {
 			t.Errorf("%d bytes are stored, want %d", used, len(data))
 		}
 	})
 }
 
-// A file that is larger than a small disk's reserve would stop that node. It is refused if the cluster needs the node.
+// A file would fill the disk of n2, and so stop that node. Two voters need n2 for a majority, so they refuse the file
+// and store nothing. Three voters accept it.
 func TestUploadSparesTheDisksOfAMajority(t *testing.T) {
-	for voters, refused := range map[int]bool{2: true, 3: false} {
+	for voters, wantRefusal := range map[int]bool{2: true, 3: false} {
 		synctest.Test(t, func(t *testing.T) {
 			s := newSim(t)
 			s.set = func(c *Config) { c.DiskReserve = 1 << 10 }
@@ -117,12 +143,19 @@ func TestUploadSparesTheDisksOfAMajority(t *testing.T) {
 			s.mustAddEntries("n1", 1)
 			data := bytes.Repeat([]byte("photo"), 10_000)
 			s.disks["n2"].free.Store(int64(len(data)))
-			s.await("n1 to learn the free space of n2", func() bool { return s.node("n1").Cluster().Members[1].Free == int64(len(data)) })
-			file := &todo.Attachment{Name: "a", Type: "image/jpeg", Size: int64(len(data)), SHA256: sha256.Sum256(data)}
-			cmd := todo.Command{Ops: []todo.Op{{Kind: todo.AddComment, List: "bob", ID: 1, Comments: []todo.Comment{{File: file}}}}}
+			s.await("n1 to learn the free space of n2", func() bool {
+				return s.node("n1").Cluster().Members[1].Free == int64(len(data))
+			})
+
+			cmd := attachPhotoCommand(data)
 			_, err := NewUploader(s.node("n1")).Attach(t.Context(), cmd, WriteOptions{}, bytes.NewReader(data), 5*time.Second)
-			if (err != nil) != refused || refused && (nodeerr.As(err).Kind != nodeerr.DiskFull || s.attachmentBytes("n1") != 0) {
-				t.Errorf("%d voters: got %v and %d stored bytes, want a refusal: %v", voters, err, s.attachmentBytes("n1"), refused)
+			asWanted := err == nil
+			if wantRefusal {
+				asWanted = err != nil && nodeerr.As(err).Kind == nodeerr.DiskFull && s.attachmentBytes("n1") == 0
+			}
+			if !asWanted {
+				t.Errorf("%d voters: got %v and %d stored bytes, want a refusal: %v",
+					voters, err, s.attachmentBytes("n1"), wantRefusal)
 			}
 		})
 	}

@@ -29,7 +29,7 @@ func (s *sim) openStreams(ids ...string) (streams []*stream) {
 func (s *sim) wantPromptEvents(streams []*stream, within time.Duration) {
 	s.t.Helper()
 	for i := range 5 {
-		s.mustAddEntries(s.resolve("leader"), 1+i%2)
+		s.mustAddEntries(s.resolve("leader"), 1+i%2) // one or two writes in a row
 		answered := time.Now()
 		_, rev := s.leader().group().replica.Applied()
 		for _, st := range streams {
@@ -41,7 +41,7 @@ func (s *sim) wantPromptEvents(streams []*stream, within time.Duration) {
 				s.t.Errorf("the event came to %s %s after the answer, want at most %s", st.node, late, within)
 			}
 		}
-		time.Sleep(time.Duration(i) * 400 * time.Millisecond)
+		time.Sleep(time.Duration(i) * 400 * time.Millisecond) // the streams are idle for longer each time
 	}
 	if err := s.compareStreams(streams); err != nil {
 		s.t.Error(err)
@@ -62,7 +62,8 @@ func TestEventsArePromptAtFollowers(t *testing.T) {
 	}
 }
 
-// A follower waits longer after an entry of many commands, but at most 20 ms.
+// After a log entry with many commands, a follower waits longer before it asks the leader for the commit, but at most
+// 20 ms. So its stream has all events of a burst 25 ms after the last answer.
 func TestEventsArePromptAfterABurst(t *testing.T) {
 	withCluster(t, 2, func(t *testing.T, s *sim) {
 		st := s.openStreams(s.followers()...)[0]
@@ -88,7 +89,8 @@ func TestEventsArePromptAfterAFailover(t *testing.T) {
 	})
 }
 
-// One follower has the entry at once, but the commit needs one of three slow disks.
+// One follower of five voters has the entry at once, but the commit needs one of three slow disks. The event must reach
+// the fast follower's stream within about a quarter of the slow flush after the answer.
 func TestEventsArePromptAfterASlowCommit(t *testing.T) {
 	for _, flush := range []time.Duration{10 * time.Millisecond, 40 * time.Millisecond, 120 * time.Millisecond} {
 		t.Run(flush.String(), func(t *testing.T) {
@@ -106,6 +108,7 @@ func TestEventsArePromptAfterASlowCommit(t *testing.T) {
 	}
 }
 
+// withSlowLog makes each write to a node's log take the given time.
 func withSlowLog(flush time.Duration) func(*Config) {
 	return func(c *Config) {
 		c.step = func(_ context.Context, step string) {
@@ -116,6 +119,8 @@ func withSlowLog(flush time.Duration) func(*Config) {
 	}
 }
 
+// A stream begins to wait at a follower that has stored an entry, but may not know of its commit. The change comes
+// within 2 ms.
 func TestStreamThatOpensAfterTheEntryIsPrompt(t *testing.T) {
 	withCluster(t, 2, func(t *testing.T, s *sim) {
 		s.mustAddEntries(s.leader().id, 1)
@@ -127,22 +132,23 @@ func TestStreamThatOpensAfterTheEntryIsPrompt(t *testing.T) {
 
 		began := time.Now()
 		if _, err := n.Window(t.Context(), before); err != nil || time.Since(began) > 2*time.Millisecond {
-			t.Errorf("the change came after %s: %v", time.Since(began), err)
+			t.Errorf("the change came after %s with the error %v, want it within 2ms", time.Since(began), err)
 		}
 	})
 }
 
-// The leader and one follower of five voters store an entry, which the majority then replaces.
+// The leader and one follower of five voters store an entry, which the majority then replaces. No stream of changes may
+// get an event for that entry.
 func TestDroppedEntryHasNoEvent(t *testing.T) {
 	withCluster(t, 5, func(t *testing.T, s *sim) {
-		old, followers := s.leader().id, s.followers()
-		near, majority := followers[0], followers[1:]
-		s.mustAddEntries(old, 1)
+		oldLeader, followers := s.leader().id, s.followers()
+		withLeader, majority := followers[0], followers[1:]
+		s.mustAddEntries(oldLeader, 1)
 		streams := s.openStreams(s.ids...)
-		s.net.cutOff(old+":70", peerAddrs(majority))
-		s.net.cutOff(near+":70", peerAddrs(majority))
+		s.net.cutOff(oldLeader+":70", peerAddrs(majority))
+		s.net.cutOff(withLeader+":70", peerAddrs(majority))
 
-		if _, err := s.add(old, "bob", WriteOptions{}); err == nil {
+		if _, err := s.add(oldLeader, "bob", WriteOptions{}); err == nil {
 			t.Fatal("a minority acknowledged a write")
 		}
 		for _, st := range streams {
@@ -151,6 +157,7 @@ func TestDroppedEntryHasNoEvent(t *testing.T) {
 			}
 		}
 
+		// The majority commits two other writes, and all streams get just those.
 		s.mustAddEntries(majority[0], 2)
 		s.net.heal()
 		for _, st := range streams {
@@ -159,9 +166,11 @@ func TestDroppedEntryHasNoEvent(t *testing.T) {
 		if err := s.compareStreams(streams); err != nil {
 			t.Error(err)
 		}
-		seen, _ := s.node(near).events.Since(0)
+
+		// The follower in the minority really had the entry, and dropped it.
+		seen, _ := s.node(withLeader).events.Since(0)
 		if !slices.ContainsFunc(seen, func(e events.Event) bool { return e.Type == events.EntriesDropped }) {
-			t.Errorf("%s dropped no entry", near)
+			t.Errorf("%s dropped no entry", withLeader)
 		}
 	})
 }

@@ -21,12 +21,14 @@ func TestOneNode(t *testing.T) {
 	})
 }
 
+// Each of three nodes accepts writes, and reads all earlier ones. No acknowledged write is lost when a node crashes.
 func TestThreeNodes(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newSim(t)
 		began := time.Now()
 		s.startCluster(3)
 		t.Log("three vote after", time.Since(began))
+
 		for _, id := range s.ids {
 			s.mustAddEntries(id, 10)
 			titles, err := s.titles(id, Linearizable)
@@ -34,6 +36,8 @@ func TestThreeNodes(t *testing.T) {
 				t.Fatalf("the titles are %v, %v, want the %d that were acknowledged", titles, err, len(s.acked))
 			}
 		}
+
+		// The other two go on without n1, which catches up after its restart.
 		s.crash("n1")
 		began = time.Now()
 		s.mustAddEntries("n2", 1)
