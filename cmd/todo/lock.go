@@ -47,7 +47,8 @@ but not its children. On other systems the command goes on without the lock.
 
 After SIGINT or SIGTERM, or if a signal has ended the command, todo keeps the lock until the process group is empty.
 Processes that outlive the command get one SIGTERM, and have no time limit. Another SIGINT or SIGTERM,
-a second or more later, kills them. After a normal exit they keep running without the lock.`,
+a second or more later, kills them. After a normal exit they keep running without the lock.
+At a terminal, a script that traps Ctrl-C must exit with 130, or its exit counts as normal.`,
 		Example: "  todo lock app backup -- ./backup.sh\n  todo lock app deploy --wait 0 -- sh -c 'make && make install'",
 		Args:    checkLockWords, ValidArgsFunction: a.listNames,
 		DisableFlagsInUseLine: true, // they would seem to follow the command
