@@ -43,6 +43,7 @@ type Step struct {
 
 	// Heartbeat marks a script's put with a lifetime. Such puts repeat, so they never displace other steps.
 	Heartbeat bool   `json:"heartbeat,omitempty"`
+	Callers   []int  `json:"callers,omitempty"`   // the result of Callers, if a heartbeat had a terminal
 	NewValue  string `json:"new_value,omitempty"` // the Hash of the value, if a put with a lifetime created its key
 }
 
@@ -52,7 +53,7 @@ type Journal struct {
 	Cluster string // undo and redo use only this cluster's steps
 	Now     func() time.Time
 
-	ForScript bool // undo and redo take heartbeats too
+	ForScript bool // undo and redo take all heartbeats too
 }
 
 // ErrNothing means that there is no step to undo or redo.
@@ -197,7 +198,7 @@ func (j Journal) steps(ctx context.Context, c *api.Client, list string) ([]Step,
 		}
 	}
 	if !j.ForScript {
-		all = slices.DeleteFunc(all, func(s Step) bool { return s.Heartbeat })
+		all = slices.DeleteFunc(all, Step.IsForeignHeartbeat)
 	}
 	return slices.DeleteFunc(all, func(s Step) bool { return list != "" && s.List != list && !slices.Contains(s.Lists, list) }), nil
 }

@@ -5,6 +5,7 @@ import (
 	"crypto/sha256"
 	"encoding/hex"
 	"errors"
+	"slices"
 
 	"todod/httpapi/api"
 )
@@ -13,6 +14,12 @@ import (
 func Hash(value string) string {
 	sum := sha256.Sum256([]byte(value))
 	return hex.EncodeToString(sum[:8])
+}
+
+// IsForeignHeartbeat reports whether s is a heartbeat that did not come from the script or shell of this process.
+func (s Step) IsForeignHeartbeat() bool {
+	sameCaller := slices.ContainsFunc(Callers(), func(id int) bool { return slices.Contains(s.Callers, id) })
+	return s.Heartbeat && !sameCaller
 }
 
 // undoStep is undoRevs for a step. A node refuses to undo the creation of a key that was renewed since, so undoStep
