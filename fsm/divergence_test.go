@@ -6,31 +6,38 @@ import (
 	"testing"
 )
 
-// Every node has the same hashes at a mark: those after its log entry. A replica that replaces another one has no
-// marks.
+// A mark is a command at which each node records its hashes, as they are after the whole log entry. Nodes agree on
+// them, keep the newest maxMarks, and forget them when they install a snapshot.
 func TestHashesAgreeAtMarks(t *testing.T) {
+	const dropped = 3 // marks beyond the limit
 	a, b := newNode(t), newNode(t)
-	for i := range maxMarks + 3 {
+	for i := range maxMarks + dropped {
 		a.do(addCommand("bob", "one"), markCommand(), addCommand("bob", "two"))
 		h, err := a.r.NextHash(t.Context(), uint64(i))
 		if err != nil || h != a.r.Hash() {
-			t.Fatalf("mark %+v, state %+v, %v", h, a.r.Hash(), err)
+			t.Fatalf("the mark has %+v, %v, want the hashes after its log entry, %+v", h, err, a.r.Hash())
 		}
 		b.r.Apply(a.log[i])
 	}
-	last := uint64(maxMarks + 3)
+
+	// Both nodes have dropped the oldest marks, and agree on the others.
+	last := uint64(maxMarks + dropped)
 	for i := range last + 1 {
-		ha, ok := a.r.HashAt(i)
-		hb, okB := b.r.HashAt(i)
-		if ok != (i > 3) || ok != okB || ha != hb {
-			t.Errorf("mark %d: %+v and %+v", i, ha, hb)
+		hashA, keptA := a.r.HashAt(i)
+		hashB, keptB := b.r.HashAt(i)
+		if wantKept := i > dropped; keptA != wantKept || keptB != wantKept || hashA != hashB {
+			t.Errorf("mark %d: got %+v, %t and %+v, %t, want equal hashes, %t", i, hashA, keptA, hashB, keptB, wantKept)
 		}
 	}
+
+	// The wait for a further mark ends with its context.
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
 	if _, err := a.r.NextHash(ctx, last); !errors.Is(err, context.Canceled) {
-		t.Errorf("a mark after the last one: %v", err)
+		t.Errorf("a mark after the last one: got %v, want context.Canceled", err)
 	}
+
+	// b gets ahead, and a installs its snapshot.
 	b.log = append(b.log, a.log...)
 	b.do(addCommand("bob", "three"))
 	if err := errors.Join(b.r.Flush(), installSnapshot(b, a)); err != nil {
@@ -41,21 +48,23 @@ func TestHashesAgreeAtMarks(t *testing.T) {
 	}
 }
 
-// A replica in quarantine is neither sent nor replaced by a received one.
+// A snapshot transfer fails while the sender or the receiver is in quarantine, and works once the quarantine is lifted.
 func TestQuarantine(t *testing.T) {
-	a, b := newNode(t), newNode(t)
-	a.do(addCommand("bob", "one"))
-	a.flush()
+	sender, receiver := newNode(t), newNode(t)
+	sender.do(addCommand("bob", "one"))
+	sender.flush()
+
 	why := errors.New("hashes differ")
-	for _, n := range []*node{a, b} {
+	for _, n := range []*node{sender, receiver} {
 		n.r.Quarantine(why)
-		if err := installSnapshot(a, b); !errors.Is(err, why) {
-			t.Errorf("sent: %v", err)
+		if err := installSnapshot(sender, receiver); !errors.Is(err, why) {
+			t.Errorf("a transfer in quarantine gave %v, want %v", err, why)
 		}
-		n.r.Quarantine(nil)
+		n.r.Quarantine(nil) // lifts it
 	}
-	if err := installSnapshot(a, b); err != nil || a.r.Quarantined() != nil {
-		t.Errorf("installing the snapshot gave %v and the quarantine %v, want neither", err, a.r.Quarantined())
+
+	if err := installSnapshot(sender, receiver); err != nil || sender.r.Quarantined() != nil {
+		t.Errorf("installing the snapshot gave %v and the quarantine %v, want neither", err, sender.r.Quarantined())
 	}
-	wantSameState(t, a, b)
+	wantSameState(t, sender, receiver)
 }

@@ -11,12 +11,13 @@ import (
 	"todod/fsm/todo"
 )
 
-// newBusyFamily has three changes of Ann's to-do, which is assigned to Bob. Each is followed by some changes of a private
-// list of Eve. It returns the numbers of both lists.
-func newBusyFamily(t *testing.T) (n *node, anns, eves uint64) {
+// newBusyFamily returns a node with three edits of Ann's to-do, which is assigned to Bob. Each is followed by 20 edits
+// in a private list of Eve. It also returns the internal numbers of both lists.
+func newBusyFamily(t *testing.T) (n *node, annsList, evesList uint64) {
 	n = newFamily(t)
 	n.want(todo.OK, as("eve", addOp("private", "x")))
 	n.want(todo.OK, as("ann", choreOp("l", "bins", "bob")))
+
 	for round := range 3 {
 		n.want(todo.OK, as("ann", titleOp("l", 1, fmt.Sprint("bins ", round))))
 		var cmds []*Command
@@ -26,9 +27,10 @@ func newBusyFamily(t *testing.T) (n *node, anns, eves uint64) {
 		n.do(cmds...)
 	}
 	n.flushAndCheck()
-	n.viewAs("ann", func(v *View) { anns = v.list("l").Num })
-	n.viewAs("eve", func(v *View) { eves = v.list("private").Num })
-	return n, anns, eves
+
+	n.viewAs("ann", func(v *View) { annsList = v.list("l").Num })
+	n.viewAs("eve", func(v *View) { evesList = v.list("private").Num })
+	return n, annsList, evesList
 }
 
 // damageHistory flips a bit in each change of a list. A read that checks one of them fails.
@@ -75,6 +77,7 @@ func TestForeignChangesAreNotRead(t *testing.T) {
 	}
 }
 
+// News and activity report damage in the changes that they do read.
 func TestOwnChangesAreChecked(t *testing.T) {
 	for name, c := range historyReads {
 		t.Run(name, func(t *testing.T) {

@@ -36,7 +36,11 @@ func TestGoldenLogs(t *testing.T) {
 
 // The golden logs have every version of every command that this program can apply.
 func TestGoldenLogsHoldEveryCommand(t *testing.T) {
-	logged := map[[2]uint8]bool{}
+	type typeAndVersion struct {
+		typ     Type
+		version uint8
+	}
+	logged := map[typeAndVersion]bool{}
 	eachRelease(t, func(t *testing.T, dir string) {
 		b, err := os.ReadFile(filepath.Join(dir, "log.txt"))
 		if err != nil {
@@ -44,7 +48,7 @@ func TestGoldenLogsHoldEveryCommand(t *testing.T) {
 		}
 		for line := range strings.Lines(string(b)) {
 			text, ok := strings.CutPrefix(strings.TrimSpace(line), "entry ")
-			if !ok {
+			if !ok { // a Raft configuration or a recorded state
 				continue
 			}
 			data, err := hex.DecodeString(text)
@@ -56,14 +60,20 @@ func TestGoldenLogsHoldEveryCommand(t *testing.T) {
 				t.Fatal(err)
 			}
 			for i := range cmds {
-				logged[[2]uint8{uint8(cmds[i].Type), cmds[i].Version}] = true
+				logged[typeAndVersion{cmds[i].Type, cmds[i].Version}] = true
 			}
 		}
 	})
+
 	for typ, spec := range commandTable {
-		// restored.txt covers TypeRestore, which needs a backup as well as the log.
-		for v := spec.since; v != 0 && v <= releaseVersion && Type(typ) != TypeRestore; v++ {
-			if !logged[[2]uint8{uint8(typ), v}] {
+		if spec.since == 0 { // no command has this number
+			continue
+		}
+		if Type(typ) == TypeRestore { // it needs a backup as well as the log, so restored.txt covers it
+			continue
+		}
+		for v := spec.since; v <= releaseVersion; v++ {
+			if !logged[typeAndVersion{Type(typ), v}] {
 				t.Errorf("no golden log has a command of type %d, version %d: add it to goldenSteps", typ, v)
 			}
 		}
@@ -78,9 +88,10 @@ func TestGoldenReplicas(t *testing.T) {
 		unzip(t, filepath.Join(dir, "replica.db.gz"), filepath.Join(own, FileName))
 		n := openNode(t, own, nil)
 		from, _ := n.r.Applied()
-		if from < 10 || from%10 != 0 {
-			t.Fatalf("the replica is at entry %d", from)
+		if from < 10 || from%10 != 0 { // the golden log records the state after every tenth entry
+			t.Fatalf("the replica is at entry %d, want a positive multiple of 10", from)
 		}
+
 		other := newNode(t)
 		if err := installSnapshot(n, other); err != nil {
 			t.Fatal(err)
@@ -90,6 +101,8 @@ func TestGoldenReplicas(t *testing.T) {
 	})
 }
 
+// eachRelease runs check on the golden folder of each cluster version. If the newest has none yet, it writes a
+// temporary folder, or the real one if the variable GOLDEN names that version.
 func eachRelease(t *testing.T, check func(t *testing.T, dir string)) {
 	for version := 1; version <= releaseVersion; version++ {
 		name := fmt.Sprint("v", version)
@@ -104,7 +117,8 @@ func eachRelease(t *testing.T, check func(t *testing.T, dir string)) {
 	}
 }
 
-// applyGolden applies the rest of a release's log to a node.
+// applyGolden applies a release's log to a node that already has the entries up to the index after. A line of the log
+// is "entry HEX", "conf HEX" for a Raft configuration, or "state REV HASHES", which the node must match at that point.
 func applyGolden(t *testing.T, dir string, n *node, after uint64) {
 	t.Helper()
 	f, err := os.Open(filepath.Join(dir, "log.txt"))
@@ -112,13 +126,14 @@ func applyGolden(t *testing.T, dir string, n *node, after uint64) {
 		t.Fatal(err)
 	}
 	defer f.Close()
+
 	index, states := uint64(0), 0
 	lines := bufio.NewScanner(f)
 	lines.Buffer(nil, 1<<20)
 	for lines.Scan() {
 		kind, rest, _ := strings.Cut(lines.Text(), " ")
 		if kind == "state" {
-			if index < after {
+			if index < after { // the node is already beyond this state
 				continue
 			}
 			states++
@@ -127,28 +142,33 @@ func applyGolden(t *testing.T, dir string, n *node, after uint64) {
 			}
 			continue
 		}
+
 		data, err := hex.DecodeString(rest)
 		if err != nil {
 			t.Fatal(err)
 		}
-		if index++; index <= after {
+		index++
+		if index <= after {
 			continue
 		}
 		log := &raft.Log{Index: index, Term: 1, Data: data}
 		if kind == "conf" {
 			log.Type = raft.LogConfiguration
 		}
-		if err, ok := n.r.Apply(log).(error); ok {
+		res := n.r.Apply(log)
+		if err, halted := res.(error); halted {
 			t.Fatalf("entry %d: %v", index, err)
 		}
 	}
+
 	if err := lines.Err(); err != nil || states < 2 {
-		t.Fatalf("%d states, %v", states, err)
+		t.Fatalf("compared %d states with the error %v, want at least 2 and no error", states, err)
 	}
 	n.flushAndCheck()
 }
 
-// writeGolden makes the folder of a release.
+// writeGolden writes the golden files of this release to dir: a log, a replica at the middle of that log, a backup,
+// and the state after the restore of that backup.
 func writeGolden(t *testing.T, dir string) {
 	if err := os.MkdirAll(dir, 0o755); err != nil {
 		t.Fatal(err)
@@ -156,8 +176,13 @@ func writeGolden(t *testing.T, dir string) {
 	n := newNode(t)
 	goldenHistory(n)
 	backup := goldenNamesakes(t, n)
-	replay, out := newNode(t), &strings.Builder{}
-	half := len(n.log) / 20 * 10
+
+	// Replay the log on a second node, to record the state after every tenth entry and after the last.
+	const stateEvery = 10
+	replay := newNode(t)
+	out := &strings.Builder{}
+	half := len(n.log) / 2
+	half -= half % stateEvery // the saved replica must be at a recorded state
 	for i, log := range n.log {
 		kind := "entry"
 		if log.Type == raft.LogConfiguration {
@@ -165,7 +190,7 @@ func writeGolden(t *testing.T, dir string) {
 		}
 		fmt.Fprintln(out, kind, hex.EncodeToString(log.Data))
 		replay.r.Apply(log)
-		if i%10 == 9 || i == len(n.log)-1 {
+		if (i+1)%stateEvery == 0 || i == len(n.log)-1 {
 			fmt.Fprintln(out, "state", revAndHashes(replay))
 		}
 		if i+1 == half {
@@ -173,11 +198,17 @@ func writeGolden(t *testing.T, dir string) {
 			zip(t, replay.r.Path(), filepath.Join(dir, "replica.db.gz"))
 		}
 	}
+
 	n.stageBackup(backup)
-	n.elapsed = 0
+	n.elapsed = 0 // the test that reads restored.txt restores at this time too
 	n.do(restoreCommand(backup, restoredEpoch))
 	n.wantNamesakesRestored()
-	for name, text := range map[string]string{"log.txt": out.String(), "lists.backup": string(backup), "restored.txt": revAndHashes(n) + "\n"} {
+
+	for name, text := range map[string]string{
+		"log.txt":      out.String(),
+		"lists.backup": string(backup),
+		"restored.txt": revAndHashes(n) + "\n",
+	} {
 		if err := os.WriteFile(filepath.Join(dir, name), []byte(text), 0o644); err != nil {
 			t.Fatal(err)
 		}
@@ -194,26 +225,37 @@ var goldenSteps = []func(n *node){
 }
 
 // goldenHistory applies a command of every type and version that this release proposes.
+// Its log becomes the golden log, from which later releases must reach the same state. The values are arbitrary.
 func goldenHistory(n *node) {
 	goldenUpgrade(n)
 	n.do(versionCommand(releaseVersion)) // this one is stamped with the new version
 	applyWorkload(n, 0, 50)
 	n.do(markCommand())
-	n.do(todoCommand(addOp("list0", "x"), todo.Op{Kind: todo.Put, List: "list0", ID: 1, Fields: todo.Fields{Title: "y", Done: true}},
-		todo.Op{Kind: todo.Patch, List: "list0", ID: 2, Fields: todo.Fields{Set: todo.FieldDate}}, deleteOp("list1", 1)))
+
+	// Edit entries of the workload's lists. Then delete, recreate, restore and purge a list.
+	n.do(todoCommand(addOp("list0", "x"),
+		todo.Op{Kind: todo.Put, List: "list0", ID: 1, Fields: todo.Fields{Title: "y", Done: true}},
+		todo.Op{Kind: todo.Patch, List: "list0", ID: 2, Fields: todo.Fields{Set: todo.FieldDate}},
+		deleteOp("list1", 1)))
 	n.do(todoCommand(deleteListOp("list2")), addCommand("list2", "anew"), todoCommand(deleteOp("none", 1)))
-	n.do(todoCommand(todo.Op{Kind: todo.UntrashList, List: "list2", To: "back"}), todoCommand(todo.Op{Kind: todo.PurgeList, List: "list2"}),
+	n.do(todoCommand(untrashListOp("list2", "back")), todoCommand(todo.Op{Kind: todo.PurgeList, List: "list2"}),
 		todoCommand(deleteListOp("back")))
 	goldenLists(n)
-	n.do(seedCommands()[4], sessionCommand("n1", "another boot"), sessionCommand("n2", "boot"))
-	n.do(todoCommand(deleteOp("list0", 1)), todoCommand(todo.Op{Kind: todo.Untrash, List: "list0", ID: 1}), todoCommand(doneOp("list0", 2)))
+
+	// A sweep and client sessions, then the trash and an undo.
+	n.do(sweepCommand(1000), sessionCommand("n1", "another boot"), sessionCommand("n2", "boot"))
+	n.do(todoCommand(deleteOp("list0", 1)), todoCommand(untrashOp("list0", 1)), todoCommand(doneOp("list0", 2)))
 	_, rev := n.r.Applied()
-	n.do(todoCommand(todo.Op{Kind: todo.Undo, Rev: rev}), todoCommand(deleteOp("list0", 2), todo.Op{Kind: todo.Purge, List: "list0", ID: 2}))
-	n.do(&Command{Type: TypeSettings, Version: 1, Payload: Settings{7, 9}.Encode()})
+	n.do(todoCommand(todo.Op{Kind: todo.Undo, Rev: rev}), todoCommand(deleteOp("list0", 2), purgeOp("list0", 2)))
+
+	// Settings, a new member, cleanup, reminders, and a retry with an idempotency key.
+	n.do(&Command{Type: TypeSettings, Version: 1, Payload: Settings{TrashDays: 7, EventsMiB: 9}.Encode()})
 	n.do(joinTokenCommand("t1", time.Hour, 2, ""), memberCommand(Member{"n7", "f7", "http7", "raft7", Known, "t1"}))
-	n.do(&Command{Type: TypePurge, Version: 1, Payload: Purge{10}.Encode()}, sweepCommand(10))
+	n.do(purgeCommand(10), sweepCommand(10))
 	goldenReminders(n)
 	n.do(keyed(addCommand("list3", "again"), "a key of its own"), keyed(addCommand("list3", "again"), "a key of its own"))
+
+	// Accounts, and the features of later versions.
 	goldenAccounts(n)
 	n.account(Root, SetSetting{SettingAddress, "https://todo.example.org"}, SetSetting{SettingQuota, "100"})
 	n.account(Root, SetSetting{SettingOffSite, `{"last":1,"every":86400000}`}, SetSetting{SettingRestored, "1"})
@@ -226,8 +268,11 @@ func goldenHistory(n *node) {
 
 // goldenReminders rings alarms, then delivers, postpones, fails and requeues messages.
 func goldenReminders(n *node) {
-	n.do(todoCommand(addReminderOp("rings", "a", "-PT15M"), addReminderOp("rings", "b"), addReminderOp("rings", "c")), targetCommand(Target{ID: "t1", Kind: "webhook", Address: "https://example.org", Secret: "s"}))
-	n.do(deliveryCommand(&n.outbox()[0], Delivered, noRetry))
+	n.do(todoCommand(addReminderOp("rings", "a", "-PT15M"), addReminderOp("rings", "b"), addReminderOp("rings", "c")),
+		targetCommand(Target{ID: "t1", Kind: "webhook", Address: "https://example.org", Secret: "s"}))
+	n.do(deliveryCommand(&n.outbox()[0], Delivered, noRetry)) // the message that a new target gets
+
+	// Entries 1 and 2 ring. Their message is postponed, given up and sent again.
 	n.elapsed += 1000
 	n.fireAt(n.elapsed, "rings", 1, 2)
 	n.do(deliveryCommand(&n.outbox()[0], Postponed, testTime+n.elapsed+10))
@@ -236,15 +281,20 @@ func goldenReminders(n *node) {
 	failed := v.Undelivered()
 	v.Close()
 	n.do(deliveryCommand(&failed[0], SendAgain, noRetry))
-	n.account("", Mute{List: "rings", On: true}, Preference{"lists", `["rings"]`}, Preference{"filters", "[]"}, Preference{"filters", ""})
+
+	// Mute the list, set and clear preferences, and add and remove a second target.
+	n.account("", Mute{List: "rings", On: true},
+		Preference{"lists", `["rings"]`}, Preference{"filters", "[]"}, Preference{"filters", ""})
 	n.do(targetCommand(Target{ID: "t2", Kind: "ntfy", Address: "https://example.org"}), targetCommand(Target{ID: "t2"}))
 }
 
-// The commands of goldenHistory succeed, so that the golden log tests their effects.
+// goldenHistory, from which the golden log is written, uses every kind of operation. Two of its lists serve as a sample
+// that the operations take effect.
 func TestGoldenHistory(t *testing.T) {
 	n := newNode(t)
 	goldenHistory(n)
 	n.flushAndCheck()
+
 	logged := map[todo.Kind]bool{}
 	for _, log := range n.log {
 		_, cmds, err := DecodeLogEntry(log.Data)
@@ -269,6 +319,8 @@ func TestGoldenHistory(t *testing.T) {
 			t.Errorf("no operation of kind %d: use one in goldenSteps", kind)
 		}
 	}
+
+	// goldenLists leaves one entry in each of these lists.
 	if got := n.titles("whole"); got != "done" {
 		t.Errorf("list whole: got %q, want done", got)
 	}
@@ -277,43 +329,25 @@ func TestGoldenHistory(t *testing.T) {
 	}
 }
 
-// goldenLists applies every kind of operation with every operand.
-func goldenLists(n *node) {
-	more := allFields
-	more.Completed, more.Place, more.Parent = 0, todo.Place{}, 0
-	add := todo.Op{Kind: todo.Add, List: "whole", Fields: todo.Fields{Title: "Dentist", Date: "2018-12-19", More: &more}}
-	below := todo.Op{Kind: todo.Add, List: "whole", ParentOf: 1, Fields: todo.Fields{Title: "bring the card"}}
-	note := todo.Op{Kind: todo.Patch, List: "whole", IDOf: 2, Fields: todo.Fields{Set: todo.FieldNotes, More: &todo.More{Notes: "n"}}}
-	n.do(todoCommand(add, below, note))
-	rev := n.do(todoCommand(todo.Op{Kind: todo.Add, List: "whole", Fields: todo.Fields{Title: "done", Done: true}}))[0].Rev
-	n.do(todoCommand(todo.Op{Kind: todo.Undo, Rev: rev}), todoCommand(todo.Op{Kind: todo.Untrash, List: "whole", ID: 3}))
-	n.do(todoCommand(todo.Op{Kind: todo.Arrange, List: "whole", ID: 3, Where: todo.Where{Rel: todo.First}}),
-		todoCommand(todo.Op{Kind: todo.Arrange, List: "whole", ID: 2, Where: todo.Where{Rel: todo.Before, Neighbor: 1}}))
-	n.do(todoCommand(todo.Op{Kind: todo.Copy, List: "whole", ID: 1, To: "copies"}), todoCommand(todo.Op{Kind: todo.Move, List: "copies", ID: 1, To: "moved"}),
-		todoCommand(todo.Op{Kind: todo.Patch, List: "copies", ID: 1, Fields: todo.Fields{Set: todo.FieldTitle, Title: "x"}})) // the entry has moved
-	e := n.do(todoCommand(doneOp("moved", 2)))[0].Items[0].Entry
-	n.do(todoCommand(todo.Op{Kind: todo.Patch, List: "whole", ID: 1, At: rev - 1, Next: &todo.Next{Date: "2019-06-19", Repeat: "FREQ=MONTHLY;INTERVAL=6"},
-		Fields: todo.Fields{Set: todo.FieldDone, Done: true}}), todoCommand(todo.Op{Kind: todo.Patch, List: "moved", ID: 2, At: e.Rev - 1, Fields: todo.Fields{Set: todo.FieldDone}}))
-	n.do(todoCommand(todo.Op{Kind: todo.PatchList, List: "moved", To: "renamed", ListFields: &todo.ListFields{Set: 63,
-		ListMore: todo.ListMore{Title: "Bob's", Colour: "#3366cc", Archived: true, Sort: "due", TZ: "Europe/Zurich", Props: "{}"}}}))
-	n.do(todoCommand(todo.Op{Kind: todo.AddList, List: "Errands", ListFields: &todo.ListFields{Set: todo.ListColour, ListMore: todo.ListMore{Colour: "#3366cc", Address: "9f86d081"}}}))
-	rev = n.do(todoCommand(todo.Op{Kind: todo.PatchList, List: "renamed", ListFields: &todo.ListFields{Set: todo.ListTitle}}))[0].Rev
-	n.do(todoCommand(todo.Op{Kind: todo.Undo, Rev: rev}), todoCommand(todo.Op{Kind: todo.Undo, Rev: rev - 1})) // the latter rev renamed the list
-	choice := &Command{Type: TypeTodo, Version: 1, Key: "a key of a choice", Payload: EncodeTodo(&todo.Command{Batch: true, Zone: "Europe/Zurich", Choice: "all that is done",
-		Ops: []todo.Op{{Kind: todo.Patch, List: "renamed", ID: 2, Fields: todo.Fields{Set: todo.FieldTags, More: &todo.More{Tags: []string{"a"}}}}}})}
-	again := *choice
-	n.do(choice, &again)
-	n.do(todoCommand(deleteOp("whole", 1)), todoCommand(todo.Op{Kind: todo.Purge, List: "whole", ID: 1}), todoCommand(deleteOp("renamed", 2)))
-}
-
 // goldenAccounts applies every command on accounts. They come last: afterwards the others need a principal.
 func goldenAccounts(n *node) {
+	// ann signs in with a session, and bob asks for a token that is limited to one list.
 	n.account("", addPerson("ann", Admin))
-	n.account(Root, addPerson("bob", defaultRole), addPerson("eve", defaultRole), SignIn{Credential: Credential{Hash: hashOf("ann"), Idle: dayMS}, Link: hashOf("link of ann"), Password: "p"})
-	n.account("", SignIn{Credential: Credential{Hash: hashOf("bob"), Lists: []string{"own"}, Token: true, Name: "curl"}, Link: hashOf("link of bob"), Password: "p"})
-	n.do(as("ann", shareOp("list0", "eve", todo.Read)), as("ann", shareOp("list0", "bob", todo.Read)), as("ann", shareOp("new", "bob", todo.Write)), as("bob", addOp("ann/new", "x")), as("bob", addOp("own", "x")))
+	n.account(Root, addPerson("bob", defaultRole), addPerson("eve", defaultRole),
+		SignIn{Credential: Credential{Hash: hashOf("ann"), Idle: dayMS}, Link: hashOf("link of ann"), Password: "p"})
+	n.account("", SignIn{Credential: Credential{Hash: hashOf("bob"), Lists: []string{"own"}, Token: true, Name: "curl"},
+		Link: hashOf("link of bob"), Password: "p"})
+
+	n.do(as("ann", shareOp("list0", "eve", todo.Read)),
+		as("ann", shareOp("list0", "bob", todo.Read)),
+		as("ann", shareOp("new", "bob", todo.Write)),
+		as("bob", addOp("ann/new", "x")),
+		as("bob", addOp("own", "x")))
 	n.setSecret(SetSecret{Key: "ca", Value: "k"})
-	n.account(hashOf("ann"), Seen{}, Note{AuditBackup, "f"}, SetPerson{Person{ID: idOf("bob"), Name: "rob", Role: Dismissed}}, SignOut{})
+
+	// ann records a backup in the audit log, renames and dismisses bob, and signs out.
+	n.account(hashOf("ann"), Seen{}, Note{AuditBackup, "f"},
+		SetPerson{Person{ID: idOf("bob"), Name: "rob", Role: Dismissed}}, SignOut{})
 }
 
 // goldenReplayedReminder retries an add after the default reminder that it got has changed.
@@ -326,17 +360,21 @@ func goldenReplayedReminder(n *node) {
 	}
 }
 
-// goldenIdleToken lets a token that made a target pass its idle timeout. The next token and the next target leave both in place.
+// goldenIdleToken lets an API token pass its idle timeout after it has made a target, which is a destination for
+// reminders. Adding a second token with a second target must not delete the first target.
 func goldenIdleToken(n *node) {
+	const idleTimeout = 1000 // ms
 	n.addPeople("idris")
 	addToken := func(secret string) {
-		token := Credential{Hash: hashOf(secret), Person: idOf("idris"), Token: true, Idle: 1000}
+		token := Credential{Hash: hashOf(secret), Person: idOf("idris"), Token: true, Idle: idleTimeout}
 		n.want(todo.OK, new(SignIn{Credential: token}.Command(hashOf("idris"))))
-		n.want(todo.OK, new(Target{ID: secret, Kind: "ntfy", Address: "https://example.org/" + secret}.Command(token.Hash)))
+		target := Target{ID: secret, Kind: "ntfy", Address: "https://example.org/" + secret}
+		n.want(todo.OK, new(target.Command(token.Hash)))
 	}
 	addToken("idle")
-	n.elapsed += 2000
+	n.elapsed += 2 * idleTimeout
 	addToken("fresh")
+
 	v := n.view()
 	defer v.Close()
 	if got := v.rows.targets(idOf("idris")); len(got) != 2 {
@@ -344,6 +382,7 @@ func goldenIdleToken(n *node) {
 	}
 }
 
+// zip writes a copy of a file, compressed with gzip.
 func zip(t *testing.T, from, to string) {
 	t.Helper()
 	b, err := os.ReadFile(from)
@@ -364,6 +403,7 @@ func zip(t *testing.T, from, to string) {
 	}
 }
 
+// unzip writes the contents of a gzip file to another file.
 func unzip(t *testing.T, from, to string) {
 	t.Helper()
 	f, err := os.Open(from)

@@ -23,7 +23,9 @@ func goldenUpgrade(n *node) {
 	n.wantTitles("early", 1, 0, []string{"first", "second", "third", "second"})
 }
 
-// goldenFullHistory changes the to-do of goldenUpgrade until it has lost its indexed changes, and linked ones beyond an anchor.
+// goldenFullHistory edits the to-do of goldenUpgrade more often than its history has room for. So the golden log covers
+// the eviction of changes in the old layout, and in the new layout beyond an anchor (an index row for every
+// anchorEvery changes).
 func goldenFullHistory(n *node) {
 	const changes = todo.MaxTraces + anchorEvery + 2
 	var cmds []*Command
@@ -32,8 +34,8 @@ func goldenFullHistory(n *node) {
 		c.Principal = Root
 		cmds = append(cmds, c)
 	}
-	for entry := range slices.Chunk(cmds, 100) {
-		for _, res := range n.do(entry...) {
+	for logEntry := range slices.Chunk(cmds, 100) {
+		for _, res := range n.do(logEntry...) {
 			if res.Code != todo.OK {
 				n.tb.Fatalf("a change of the full history got code %d", res.Code)
 			}
@@ -41,7 +43,8 @@ func goldenFullHistory(n *node) {
 	}
 }
 
-// goldenLinkedSweep sweeps a list row by row. It has changes of a live, a deleted, a restored and a moved to-do.
+// goldenLinkedSweep purges a list for the golden log, and deletes its rows one by one. Its history has changes of a
+// live to-do (1), a deleted one (2), a restored one (3) and a moved one (4).
 func goldenLinkedSweep(n *node) {
 	n.addPeople("lina")
 	for id := uint64(1); id <= 4; id++ {
@@ -49,15 +52,16 @@ func goldenLinkedSweep(n *node) {
 		n.want(todo.OK, as("lina", titleOp("swept", id, "y")))
 	}
 	n.want(todo.OK, as("lina", deleteOp("swept", 2), deleteOp("swept", 3), moveToListOp("swept", 4, "kept")))
-	n.want(todo.OK, as("lina", todo.Op{Kind: todo.Untrash, List: "swept", ID: 3}))
+	n.want(todo.OK, as("lina", untrashOp("swept", 3)))
 
-	n.finishSweeps()
+	n.finishSweeps() // of earlier steps, so that only this list is swept row by row
 	n.want(todo.OK, as("lina", deleteListOp("swept")))
 	n.want(todo.OK, as("lina", todo.Op{Kind: todo.PurgeList, List: "swept"}))
 	n.sweepInStepsOf(1)
 }
 
-// goldenMissingTodos has each outcome of Create, MissingOK and Check. It follows goldenDefaultReminders.
+// goldenMissingTodos applies each outcome of the operations that allow for a missing to-do: a patch with Create, a
+// delete with MissingOK, and Check. It follows goldenDefaultReminders, which gives rex a default reminder.
 func goldenMissingTodos(n *node) {
 	exists := todo.Condition{Match: []todo.ETag{todo.AnyETag}}
 	absent := todo.Condition{NoneMatch: []todo.ETag{todo.AnyETag}}
@@ -65,27 +69,34 @@ func goldenMissingTodos(n *node) {
 		return todo.Op{Kind: todo.Delete, List: list, ID: id, MissingOK: true}
 	}
 	create := parcelOp("tickets", "")
-	create.Kind, create.Key, create.Create = todo.Patch, "t1", true
+	create.Kind = todo.Patch
+	create.Key = "t1"
+	create.Create = true
 	create.Fields.Set = todo.FieldTitle | todo.FieldDate | todo.FieldTime
-	untitled := create
+	untitled := create // without a title, a patch cannot create the to-do
 	untitled.Fields.Set &^= todo.FieldTitle
 
 	for i, step := range []struct {
 		want todo.Code
 		ops  []todo.Op
 	}{
+		// The list does not exist yet.
 		{todo.OK, []todo.Op{drop("tickets", 1), {Kind: todo.Check, List: "tickets", Key: "t1", If: absent}}},
 		{todo.NoList, []todo.Op{untitled}},
+		// Create to-do 1 with the key t1, and its subtask 2.
 		{todo.OK, []todo.Op{create, {Kind: todo.Add, List: "tickets", ParentOf: 1, Fields: todo.Fields{Title: "Sign"}}}},
 		{todo.OK, []todo.Op{{Kind: todo.Check, List: "tickets", ID: 1, If: exists}, untitled}},
 		{todo.Precondition, []todo.Op{{Kind: todo.Check, List: "tickets", ID: 1, If: absent}}},
+		// No to-do has the key t2.
 		{todo.Precondition, []todo.Op{{Kind: todo.Check, List: "tickets", Key: "t2", If: exists}}},
 		{todo.NoEntry, []todo.Op{{Kind: todo.Check, List: "tickets", Key: "t2"}}},
 		{todo.Precondition, []todo.Op{{Kind: todo.Delete, List: "tickets", Key: "t2", MissingOK: true, If: exists}}},
+		// A to-do that has moved away counts as missing.
 		{todo.OK, []todo.Op{moveToListOp("tickets", 2, "closed")}},
 		{todo.OK, []todo.Op{drop("tickets", 2), {Kind: todo.Purge, List: "tickets", IDOf: 1}, drop("closed", 1)}},
 	} {
-		if got := n.do(keyed(as("rex", step.ops...), fmt.Sprint("the key of step ", i)))[0].Code; got != step.want {
+		res := n.do(keyed(as("rex", step.ops...), fmt.Sprint("the key of step ", i)))[0]
+		if got := res.Code; got != step.want {
 			n.tb.Fatalf("step %d: got code %d, want %d", i, got, step.want)
 		}
 	}
@@ -94,20 +105,21 @@ func goldenMissingTodos(n *node) {
 	}
 }
 
-// goldenAuditedMembers lets a node join, change its address, leave and be replaced. Repeats and refusals leave no record.
+// goldenAuditedMembers lets a node join, change its address, leave and be replaced. The audit log records only the join
+// tokens, the joins and the removal.
 func goldenAuditedMembers(n *node) {
 	member := func(folder, http, token string, status Status) *Command {
 		return memberCommand(Member{ID: "n20", Folder: folder, HTTP: http, Token: token, Status: status})
 	}
 	for _, c := range []*Command{
 		joinTokenCommand("t20", time.Hour, 1, ""),
-		joinTokenCommand("t20", time.Hour, 1, ""),
-		member("f20", "a:1", "unknown", Known),
-		member("f20", "a:1", "t20", Known),
-		member("f20", "b:1", "", Known),
+		joinTokenCommand("t20", time.Hour, 1, ""), // a repeat
+		member("f20", "a:1", "unknown", Known),    // refused for its token
+		member("f20", "a:1", "t20", Known),        // joins
+		member("f20", "b:1", "", Known),           // a new address
 		member("f20", "", "", Removed),
-		member("f20", "", "", Removed),
-		joinTokenCommand("t21", time.Hour, 1, "n20"),
+		member("f20", "", "", Removed),               // a repeat
+		joinTokenCommand("t21", time.Hour, 1, "n20"), // allows a replacement of n20
 		member("f21", "a:1", "t21", Known),
 	} {
 		c.Principal = Root
@@ -116,7 +128,7 @@ func goldenAuditedMembers(n *node) {
 
 	v := n.view()
 	defer v.Close()
-	records, _ := v.Audit(0, 5)
+	records, _ := v.Audit(0, 5) // the newest five, newest first
 	var got []string
 	for _, a := range slices.Backward(records) {
 		got = append(got, a.Action)
@@ -126,8 +138,9 @@ func goldenAuditedMembers(n *node) {
 	}
 }
 
-// goldenNamesakes lets two nodes with the same history each add an Ivy and a Uma, and returns the backup of the other node.
-// In the cluster, Uma has signed in and Ivy is only invited. So the restore removes that Ivy, and renames the backup's Uma.
+// goldenNamesakes lets two nodes with the same history each add an Ivy and a Uma, and returns the backup of the other
+// node. In the cluster, Uma has signed in and Ivy is only invited. So the restore removes that Ivy, and renames the
+// backup's Uma.
 func goldenNamesakes(t *testing.T, cluster *node) (backup []byte) {
 	other := newNode(t)
 	goldenHistory(other)

@@ -55,7 +55,8 @@ func (n *node) account(principal string, cmds ...AccountCommand) (code todo.Code
 	return code
 }
 
-// addPeople gives the node accounts with sessions. The first one is an admin.
+// addPeople creates accounts, and signs each person in with their invitation link. The secret of the new session is
+// the person's name. The first account of a node is an admin.
 func (n *node) addPeople(names ...string) {
 	n.tb.Helper()
 	for _, name := range names {
@@ -135,7 +136,7 @@ func (n *node) titlesFor(name, list string) string {
 	return strings.Join(titles, " ")
 }
 
-// listsFor returns the lists that a person sees, in pages of one.
+// listsFor returns the names of the lists with a prefix that a person sees. It reads pages of one, to test the cursor.
 func (n *node) listsFor(name, prefix string) string {
 	n.tb.Helper()
 	v := n.view()

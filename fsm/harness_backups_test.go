@@ -63,8 +63,8 @@ func (n *node) restoreFrom(backup []byte) {
 	n.want(todo.OK, restoreCommand(backup, uint64(len(n.log))+restoredEpoch))
 }
 
-// backupRecords returns the joined payloads of a backup's records, for comparing two backups. It leaves out the highest entry
-// ID of each list in ignoreIDsOf.
+// backupRecords returns the joined payloads of a backup's records, for comparing two backups. It leaves out the highest
+// entry ID of each list in ignoreIDsOf.
 func backupRecords(t *testing.T, b []byte, ignoreIDsOf ...string) (all []byte) {
 	t.Helper()
 	r := &backupReader{in: bufio.NewReader(bytes.NewReader(b)), sum: sha256.New()}
@@ -79,7 +79,7 @@ func backupRecords(t *testing.T, b []byte, ignoreIDsOf ...string) (all []byte) {
 		if kind == recEnd {
 			return all
 		}
-		if kind == recList {
+		if kind == recList { // a name, a flag for deleted lists, the highest entry ID, and further fields
 			in := &reader{unread: payload}
 			name := in.string()
 			deleted := in.bool()

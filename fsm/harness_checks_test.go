@@ -8,7 +8,8 @@ import (
 	"strings"
 )
 
-// flushAndCheck flushes the store and checks its counts and hashes.
+// flushAndCheck flushes the store and checks its integrity: its running count of unflushed bytes, the contents of its
+// file, and that the replica has reported no fatal error.
 func (n *node) flushAndCheck() {
 	n.tb.Helper()
 	bytes := 0
@@ -19,10 +20,13 @@ func (n *node) flushAndCheck() {
 	if counted != bytes {
 		n.tb.Fatalf("unflushed bytes: got %d, want %d", counted, bytes)
 	}
+
 	n.flush()
-	if tx, _, err := n.r.store.BeginChecked(); err != nil {
+	tx, _, err := n.r.store.BeginChecked() // fails if the file is damaged
+	if err != nil {
 		n.tb.Fatal(err)
-	} else if err := tx.Rollback(); err != nil {
+	}
+	if err := tx.Rollback(); err != nil {
 		n.tb.Fatal(err)
 	}
 	if len(n.fatal) > 0 {
@@ -53,6 +57,7 @@ func revAndHashes(n *node) string {
 func (n *node) checkUsage() {
 	n.tb.Helper()
 	n.finishSweeps()
+
 	v := n.view()
 	defer v.Close()
 	each := func(prefix string, visit func(key string)) {
@@ -62,32 +67,47 @@ func (n *node) checkUsage() {
 	for id := range want {
 		want[id].held = map[string]usage{}
 	}
-	payers := -1 // without the cursor
-	each(string(tabPayer), func(string) { payers++ })
+
+	// The owner of a list pays for the list, its entries, its trash, and its comments with their files.
+	const rowOverhead = 100 // bytes
+	charge := func(key string) int { return len(v.rows.Raw(key)) + rowOverhead }
+	lists := 0
 	each(string(tabList), func(key string) {
-		payers--
-		payer, num := payerOf(key[1:]), v.rows.list(key[1:]).Num
-		want[poolStorage].add(payer, 1, len(key)+len(v.rows.Raw(key))+100)
+		lists++
+		name := trimTable(key)
+		owner := payerOf(name)
+		listNum := v.rows.list(name).Num
+		want[poolStorage].add(owner, 1, len(key)+charge(key))
 		for _, table := range []byte{tabEntry, tabTrash} {
-			each(numKey(table, num), func(key string) { want[poolStorage].add(payer, 1, len(v.rows.Raw(key))+100) })
+			each(numKey(table, listNum), func(key string) { want[poolStorage].add(owner, 1, charge(key)) })
 		}
-		each(numKey(tabComment, num), func(key string) {
-			want[poolStorage].add(payer, 1, len(v.rows.Raw(key))+100+new(decodeComment(key, v.rows.Get(key))).FileSize())
+		each(numKey(tabComment, listNum), func(key string) {
+			comment := decodeComment(key, v.rows.Get(key))
+			want[poolStorage].add(owner, 1, charge(key)+comment.FileSize())
 		})
 	})
+	if got := len(n.keysOf(string(tabPayer))); got != lists+1 {
+		n.tb.Fatalf("got %d rows of payers, want one for each of %d lists and one for the cursor", got, lists)
+	}
+
+	// The result under an idempotency key counts for the person who sent the request, if any.
 	each(string(tabKey), func(key string) {
 		if row := decodeKeyRow(v.rows.Get(key)); row.holder != nobody {
 			want[poolKeys].add(row.holder, 1, len(row.result))
 		}
 	})
+
+	// A change in the history counts for its author. tabHeld lists the changes as PERSON/KEY.
+	const changeOverhead = 64 // bytes
 	each(string([]byte{tabHeld, poolHistory}), func(key string) {
-		_, item, _ := strings.Cut(key, "/")
-		row := v.rows.traceByRev(placeOfTrace(item), v.rows.Get(item)).body
-		want[poolHistory].add(decodeTrace(row).Who, 1, len(row)+64)
+		_, changeKey, _ := strings.Cut(key, "/")
+		row := v.rows.traceByRev(placeOfTrace(changeKey), v.rows.Get(changeKey)).body
+		want[poolHistory].add(decodeTrace(row).Who, 1, len(row)+changeOverhead)
 	})
+
 	for id := range want {
-		if got := n.r.pools[id].held; !maps.Equal(got, want[id].held) || payers != 0 {
-			n.tb.Fatalf("pool %d: got %v, want %v; %d payers too many", id, got, want[id].held, payers)
+		if got := n.r.pools[id].held; !maps.Equal(got, want[id].held) {
+			n.tb.Fatalf("pool %d: got %v, want %v", id, got, want[id].held)
 		}
 	}
 }
@@ -98,14 +118,17 @@ func (n *node) checkHistory() {
 	n.tb.Helper()
 	v := n.view()
 	defer v.Close()
-	byEntry, spans := map[tracePlace][]uint64{}, map[string]uint64{}
+
+	// Scan all changes (traces), newest first. A change's count is its number in the history of its entry.
+	countsByEntry := map[tracePlace][]uint64{}
+	wantSpans := map[string]uint64{} // the number of changes for each list and range of revs
 	v.rows.ScanBack(prefixEnd(string(tabTraces)), string(tabTraces), func(key string, payload []byte) bool {
 		t := v.rows.traceByRev(placeOfTrace(key), payload)
 		e, _ := v.rows.entry(t.listNum, t.entryID)
 		entry := tracePlace{e.Rev, t.listNum, t.entryID}
-		byEntry[entry] = append(byEntry[entry], t.count)
-		if t.linked {
-			spans[spanKey(t.tracePlace)]++
+		countsByEntry[entry] = append(countsByEntry[entry], t.count)
+		if t.linked { // the older layout has no spans
+			wantSpans[spanKey(t.tracePlace)]++
 		}
 		if from := v.rows.firstTraceRev(t.listNum); t.rev < from {
 			n.tb.Fatalf("the activity of list %d ends at %d, before the change %v", t.listNum, from, t.tracePlace)
@@ -113,12 +136,14 @@ func (n *node) checkHistory() {
 		return true
 	})
 
-	for entry, want := range byEntry {
+	// Read each history from its newest, its middle and its oldest change.
+	for entry, want := range countsByEntry {
 		for _, skip := range []int{0, len(want) / 2, len(want) - 1} {
-			upto, got := want[skip], []uint64(nil)
+			upto := want[skip]
 			if skip == 0 {
-				upto = math.MaxUint64
+				upto = math.MaxUint64 // no cursor
 			}
+			var got []uint64
 			for t := range v.rows.history(entry, upto) {
 				got = append(got, t.count)
 			}
@@ -128,14 +153,17 @@ func (n *node) checkHistory() {
 		}
 	}
 
-	counted := map[string]uint64{}
+	// The stored spans agree with the scan.
+	gotSpans := map[string]uint64{}
 	v.rows.Scan(string(tabSpans), prefixEnd(string(tabSpans)), func(key string, payload []byte) bool {
-		counted[key] = decodeSpan(payload).changes
+		gotSpans[key] = decodeSpan(payload).changes
 		return true
 	})
-	if !maps.Equal(counted, spans) {
-		n.tb.Fatalf("the spans count %v, want %v", counted, spans)
+	if !maps.Equal(gotSpans, wantSpans) {
+		n.tb.Fatalf("the spans count %v, want %v", gotSpans, wantSpans)
 	}
+
+	// Each row of the index by entry leads to the change that its key names.
 	v.rows.Scan(string(tabHistory), prefixEnd(string(tabHistory)), func(key string, payload []byte) bool {
 		if t := v.rows.traceByEntry(key, payload); t.historyKey() != key {
 			n.tb.Fatalf("the anchor %q leads to the count %d", key, t.count)

@@ -24,8 +24,8 @@ func memberCommand(m Member) *Command {
 	return &Command{Type: TypeMember, Version: 1, Payload: m.Encode()}
 }
 
-// joinTokenCommand returns the command that stores a join token for a number of nodes, with the hash "h-" + id. replace is the
-// removed member whose ID a new node may take, or "".
+// joinTokenCommand returns the command that stores a join token for a number of nodes, with the hash "h-" + id.
+// replace is the removed member whose ID a new node may take, or "".
 func joinTokenCommand(id string, lasts time.Duration, nodes uint64, replace string) *Command {
 	token := JoinToken{ID: id, Hash: "h-" + id, End: lasts.Milliseconds(), Nodes: nodes, Replace: replace}
 	return &Command{Type: TypeToken, Version: 1, Payload: token.Encode()}

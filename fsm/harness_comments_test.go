@@ -64,7 +64,8 @@ func (n *node) attach(name, list string, id uint64, data []byte) Result {
 	return n.want(todo.OK, as(name, attachOp(list, id, data, n.upload(data))))
 }
 
-// threadFor returns NUMBER BY TEXT of each comment as a person sees it, or "-". It checks the counts of a live entry.
+// threadFor returns "NUMBER AUTHOR TEXT" for each comment that a person sees on an entry, or "-" if they do not see the
+// entry. Unless the entry is in the trash, it also checks the entry's own count of its comments.
 func (n *node) threadFor(name, list string, id uint64) string {
 	n.tb.Helper()
 	v := n.view()
@@ -110,23 +111,31 @@ func (n *node) checkThreads() (used int64) {
 	v := n.view()
 	defer v.Close()
 	v.rows.checkFiles()
+
 	comments, chunks := 0, 0
 	for _, key := range slices.Concat(n.keysOf(string(tabEntry)), n.keysOf(string(tabTrash))) {
-		if len(key) != 1+2*8 || key[0] == tabTrash && isMovedCopy(v.rows.Get(key)) {
+		if len(key) != keyLen(2) { // the counter of a list's trash, which has no entry ID
 			continue
 		}
-		num, id := lastNum(key[:1+8]), lastNum(key)
-		e, live := v.rows.entry(num, id)
-		if t, _ := v.rows.trashed(num, id); !live {
-			e = t.Entry
+		if key[0] == tabTrash && isMovedCopy(v.rows.Get(key)) { // the comments have moved with the entry
+			continue
 		}
-		want := todo.Thread{Last: e.More.Get().Thread.Last}
+		num, id := firstNum(key), lastNum(key)
+		e, live := v.rows.entry(num, id)
+		if !live {
+			trashed, _ := v.rows.trashed(num, id)
+			e = trashed.Entry
+		}
+
+		want := todo.Thread{Last: e.More.Get().Thread.Last} // the comment with the last number may have been deleted
 		for _, c := range v.rows.thread(num, id) {
 			comments++
 			if c.File == nil {
 				want.Texts++
 			} else {
-				want.Files, used, chunks = want.Files+1, used+c.File.Size, chunks+(c.FileSize()+ChunkSize-1)/ChunkSize
+				want.Files++
+				used += c.File.Size
+				chunks += (c.FileSize() + ChunkSize - 1) / ChunkSize
 			}
 			want.Last = max(want.Last, c.Number)
 		}
@@ -134,9 +143,15 @@ func (n *node) checkThreads() (used int64) {
 			n.tb.Fatalf("entry %d of list %d counts %+v, and has %+v", id, num, got, want)
 		}
 	}
+
+	// The tables hold only what the entries account for. A loose file is an upload that no comment has.
+	if chunks > 0 {
+		chunks++ // the row with the total size
+	}
+	rowsIn := func(table byte) int { return len(n.keysOf(string(table))) }
 	total, _ := v.AttachmentUsage()
-	got := fmt.Sprint(len(n.keysOf(string(tabComment))), len(n.keysOf(string(tabChunk))), len(n.keysOf(string(tabLoose))), total)
-	if want := fmt.Sprint(comments, chunks+min(chunks, 1), 0, used); got != want {
+	got := fmt.Sprint(rowsIn(tabComment), rowsIn(tabChunk), rowsIn(tabLoose), total)
+	if want := fmt.Sprint(comments, chunks, 0, used); got != want {
 		n.tb.Fatalf("comments, chunks with their total, loose files and bytes: got %s, want %s", got, want)
 	}
 	return used

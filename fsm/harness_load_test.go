@@ -45,6 +45,8 @@ func newLoad(tb testing.TB, lists int, keyed bool) *load {
 			tb.Error(err)
 		}
 	})
+
+	// Raise the cluster version, and open the client session in which the commands are numbered.
 	l := &load{r: r, rng: rand.New(rand.NewPCG(1, 2)), lists: lists, keyed: keyed}
 	l.apply(versionCommand(MaxVersion))
 	l.session = l.apply(sessionCommand("n1", "boot"))[0].Value

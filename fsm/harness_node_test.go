@@ -123,7 +123,7 @@ func (n *node) replay() {
 	}
 	for i, log := range n.log {
 		if log.Index > from {
-			if i == 0 && log.Index != from+1 {
+			if i == 0 && log.Index != from+1 { // the log was truncated beyond the snapshot
 				n.tb.Fatalf("the log begins at %d, the replica is at %d", log.Index, from)
 			}
 			n.r.Apply(log)
@@ -174,7 +174,9 @@ func (n *node) want(code todo.Code, c *Command) Result {
 	n.tb.Helper()
 	_, before := n.r.Applied()
 	res := n.do(c)[0]
-	if _, rev := n.r.Applied(); res.Code != code || code != todo.OK && rev != before {
+	_, rev := n.r.Applied()
+	refusalTookRev := code != todo.OK && rev != before
+	if res.Code != code || refusalTookRev {
 		n.tb.Fatalf("got code %d at operation %d, want %d; rev %d became %d", res.Code, res.At, code, before, rev)
 	}
 	return res

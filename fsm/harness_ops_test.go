@@ -83,6 +83,8 @@ func addReminderOp(list, title string, further ...string) todo.Op {
 // choreOp adds a daily entry with a reminder and an assignee. The people in rotation take turns.
 func choreOp(list, title, assignee string, rotation ...string) todo.Op {
 	op := addReminderOp(list, title)
-	op.Fields.More.Repeat, op.Fields.More.Assignee, op.Fields.More.Rotation = "FREQ=DAILY", assignee, rotation
+	op.Fields.More.Repeat = "FREQ=DAILY"
+	op.Fields.More.Assignee = assignee
+	op.Fields.More.Rotation = rotation
 	return op
 }

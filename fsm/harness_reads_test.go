@@ -56,6 +56,7 @@ func trashOf(n *node, list string) string {
 }
 
 // historyOf returns the changes of an entry after it was added, the newest first, read in pages of two.
+// Each is "REV:KIND OLD>NEW", with the titles if they changed. It returns "none" if the entry does not exist.
 func historyOf(n *node, list string, id uint64) string {
 	n.tb.Helper()
 	v := n.view()
@@ -66,11 +67,12 @@ func historyOf(n *node, list string, id uint64) string {
 		if !ok {
 			return "none"
 		}
-		for i := range page {
-			if below = page[i].Count; below == 0 {
+		for _, change := range page {
+			below = change.Count   // the cursor for the next page
+			if change.Count == 0 { // the creation of the entry
 				break
 			}
-			all = append(all, fmt.Sprintf("%d:%d %s>%s", page[i].Rev, page[i].Kind, page[i].From.Title, page[i].To.Title))
+			all = append(all, fmt.Sprintf("%d:%d %s>%s", change.Rev, change.Kind, change.From.Title, change.To.Title))
 		}
 		if !more {
 			return strings.Join(all, " ")

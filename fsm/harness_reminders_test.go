@@ -96,8 +96,8 @@ func (n *node) waitingFor(target string) (all []Message) {
 	return all
 }
 
-// sendAfter lets some ms pass, and delivers the messages that are then due, as a leader would. It returns "TARGET: CONTENTS"
-// for each, sorted and joined by "; ".
+// sendAfter lets some ms pass, and delivers the messages that are then due, as a leader would. It returns
+// "TARGET: CONTENTS" for each, sorted and joined by "; ".
 func (n *node) sendAfter(after int64) string {
 	n.tb.Helper()
 	n.elapsed += after
@@ -121,6 +121,7 @@ func (n *node) sendAfter(after int64) string {
 			all = append(all, to.ID+": "+strings.Join(parts, ", "))
 		}
 
+		// Record the delivery, so that the message leaves the outbox.
 		items := uint64(len(m.Reminders) + len(m.Notices))
 		delivery := Delivery{Next: uint64(m.Next), Number: m.Number, Result: Delivered, Named: items}
 		n.do(new(delivery.Command("")))

@@ -27,7 +27,8 @@ func receiveSnapshot(from, to *node) (raft.SnapshotSink, error) {
 		return nil, err
 	}
 	defer rc.Close()
-	sink, err := to.r.Snapshots().Create(meta.Version, meta.Index, meta.Term, meta.Configuration, meta.ConfigurationIndex, nil)
+	sink, err := to.r.Snapshots().Create(meta.Version, meta.Index, meta.Term,
+		meta.Configuration, meta.ConfigurationIndex, nil)
 	if err != nil {
 		return nil, err
 	}
@@ -46,7 +47,8 @@ func (n *node) snapshot(index uint64) error {
 		return err
 	}
 	defer snap.Release()
-	sink, err := n.r.Snapshots().Create(raft.SnapshotVersionMax, index, 1, raft.Configuration{}, 0, nil)
+	const term = 1
+	sink, err := n.r.Snapshots().Create(raft.SnapshotVersionMax, index, term, raft.Configuration{}, 0, nil)
 	if err != nil {
 		return err
 	}

@@ -34,64 +34,76 @@ func (k *keyTable) rows() (keys []string) {
 	defer v.Close()
 	v.rows.Scan(string(tabKeyOrder), prefixEnd(string(tabKeyOrder)), func(_ string, row []byte) bool {
 		in := &reader{unread: row}
-		in.int()
+		in.int() // skip the time
 		keys = append(keys, string(in.unread))
 		return true
 	})
 	return keys
 }
 
-// send sends a request with a key, and checks the result and the table.
+// send applies a request with an idempotency key, compares the outcome with the model in k.kept, and updates the model.
 func (k *keyTable) send(t *rapid.T, key, request string, c *Command) {
 	limits := k.n.r.limits
 	before := k.n.r.meta
 	res := k.n.doAt(k.now, keyed(c, key))
-	m := k.n.r.meta
+	after := k.n.r.meta
+
+	// Until a key expires, the same request gets its first result, and any other request is refused.
 	at := slices.IndexFunc(k.kept, func(e modelKey) bool { return e.key == key })
-	young := at >= 0 && k.now-k.kept[at].time < limits.keyLife
+	live := at >= 0 && k.now-k.kept[at].time < limits.keyLife
 	switch {
-	case young && k.kept[at].request == request:
+	case live && k.kept[at].request == request:
 		want := k.kept[at].first
 		want.Replayed = true
 		if !reflect.DeepEqual(res, want) {
 			t.Fatalf("replay: got %+v, want %+v", res, want)
 		}
-	case young:
+	case live:
 		if res.Code != KeyReused {
 			t.Fatalf("different request with the same key: got %+v, want KeyReused", res)
 		}
 	case res.Replayed || res.Code == KeyReused:
 		t.Fatalf("new or expired key: got %+v, want a fresh result", res)
 	}
-	if young && (m.Rev != before.Rev || m.Keys != before.Keys || m.Set != before.Set) {
-		t.Fatal("a replay, or another request under the key, changed something")
-	}
-	if young {
+	if live {
+		if after.Rev != before.Rev || after.Keys != before.Keys || after.Set != before.Set { // Set hashes all rows
+			t.Fatal("a replay, or another request under the key, changed something")
+		}
 		return
 	}
-	if at >= 0 {
+
+	// The key is stored anew, which may evict others. Only a full table may refuse it, and then nothing is written.
+	if at >= 0 { // it had expired
 		k.kept = slices.Delete(k.kept, at, at+1)
 	}
 	k.checkEvictions(t)
 	if res.Code == KeysFull {
-		full := m.Keys >= limits.keys || m.KeyBytes >= limits.keyBytes
-		if !full || m.Rev != before.Rev {
-			t.Fatalf("refused with %d keys of %d bytes, rev %d after %d", m.Keys, m.KeyBytes, m.Rev, before.Rev)
+		full := after.Keys >= limits.keys || after.KeyBytes >= limits.keyBytes
+		if !full || after.Rev != before.Rev {
+			t.Fatalf("refused with %d keys of %d bytes, rev %d after %d",
+				after.Keys, after.KeyBytes, after.Rev, before.Rev)
 		}
 		return
 	}
 	k.kept = append(k.kept, modelKey{key, request, k.now, res})
 }
 
-// checkEvictions checks which keys were deleted: the oldest, two at most, and none before its time.
+// checkEvictions checks which idempotency keys the last command has deleted, and drops them from the model. Only the
+// two oldest may go. A key stays for keyLife, or for keyMinLife if the table is full.
 func (k *keyTable) checkEvictions(t *rapid.T) {
 	limits := k.n.r.limits
 	rows := k.rows()
+
 	gone := 0
 	for gone < len(k.kept) && !slices.Contains(rows, keyHash("", k.kept[gone].key)) {
 		e := k.kept[gone]
-		full := uint64(len(k.kept)-gone) >= limits.keys || limits.keyBytes < 1<<20
-		if age := k.now - e.time; age < limits.keyMinLife || age < limits.keyLife && !full {
+		// The model does not count bytes, so a table with a small limit in bytes may be full at any time.
+		mayBeFull := uint64(len(k.kept)-gone) >= limits.keys || limits.keyBytes < 1<<20
+		minAge := limits.keyLife
+		if mayBeFull {
+			minAge = limits.keyMinLife
+		}
+		if age := k.now - e.time; age < minAge {
 			t.Fatalf("%s was evicted early, after %d ms and with %d keys stored", e.key, age, len(k.kept)-gone)
 		}
 		gone++
@@ -99,6 +111,7 @@ func (k *keyTable) checkEvictions(t *rapid.T) {
 	if gone > 2 {
 		t.Fatalf("one command evicted %d keys, want at most 2", gone)
 	}
+
 	k.kept = k.kept[gone:]
 	for _, e := range k.kept {
 		if !slices.Contains(rows, keyHash("", e.key)) {
@@ -107,19 +120,25 @@ func (k *keyTable) checkEvictions(t *rapid.T) {
 	}
 }
 
-// The table of keys follows the contract and its limits, for any sequence and timing of requests.
+// The table of idempotency keys agrees with a model and keeps its limits, for any sequence of requests, pauses, flushes
+// and crashes. keyTable.send checks each result.
 func TestIdempotencyKeyModel(t *testing.T) {
 	dir := t.TempDir()
 	testseed.Check(t, func(t *rapid.T) {
 		n := rapidNode(t, dir)
-		l := defaultLimits
-		l.keys, l.keyBytes, l.keyLife, l.keyMinLife = rapid.Uint64Range(2, 8).Draw(t, "keys"), 1<<20, 1000, 100
+
+		// The table soon fills up, either by its number of keys or by the bytes of their results.
+		small := defaultLimits
+		small.keys = rapid.Uint64Range(2, 8).Draw(t, "keys")
+		small.keyBytes = 1 << 20
+		small.keyLife, small.keyMinLife = 1000, 100 // ms
 		if rapid.Bool().Draw(t, "few bytes") {
-			l.keys, l.keyBytes = 1000, 1500
+			small.keys, small.keyBytes = 1000, 1500
 		}
-		n.limit, n.r.limits = &l, l
+		n.limit, n.r.limits = &small, small
 		defer func() { n.r.Abandon() }()
-		k := &keyTable{n: n}
+
+		model := &keyTable{n: n}
 		n.do(addCommand("bob", "x"))
 		t.Repeat(map[string]func(*rapid.T){
 			"send": func(t *rapid.T) {
@@ -129,24 +148,28 @@ func TestIdempotencyKeyModel(t *testing.T) {
 				op := addOp("bob", title)
 				switch what {
 				case "patch":
-					op = todo.Op{Kind: todo.Patch, List: "bob", ID: 1, Fields: todo.Fields{Set: todo.FieldTitle, Title: title}}
-				case "missing":
+					op = titleOp("bob", 1, title)
+				case "missing": // refused: no such entry
 					op = deleteOp("bob", 9999)
-				case "condition":
-					op = todo.Op{Kind: todo.Delete, List: "bob", ID: 1, If: todo.Condition{Match: []todo.ETag{{Epoch: 9, Rev: 9}}}}
+				case "condition": // refused: a wrong ETag
+					op = deleteOp("bob", 1)
+					op.If.Match = []todo.ETag{{Epoch: 9, Rev: 9}}
 				}
-				k.send(t, key, string(todoCommand(op).Payload), todoCommand(op))
+				model.send(t, key, string(todoCommand(op).Payload), todoCommand(op))
 			},
-			"time":  func(t *rapid.T) { k.now += rapid.SampledFrom([]int64{1, 40, 100, 999, 1000}).Draw(t, "ms") },
+			"time":  func(t *rapid.T) { model.now += rapid.SampledFrom([]int64{1, 40, 100, 999, 1000}).Draw(t, "ms") },
 			"flush": func(*rapid.T) { n.flushAndCheck() },
 			"crash": func(*rapid.T) { n.crash() },
-			"": func(t *rapid.T) {
+			"": func(t *rapid.T) { // runs after each action
 				m := n.r.meta
-				if m.Keys > l.keys || m.KeyBytes > l.keyBytes+uint64(l.keyBody)+64 || m.Keys != uint64(len(k.kept)) {
-					t.Fatalf("%d keys of %d bytes, of %d and %d, and %d were kept", m.Keys, m.KeyBytes, l.keys, l.keyBytes, len(k.kept))
+				maxBytes := small.keyBytes + uint64(small.keyBody) + 64 // the last result may cross the limit
+				if m.Keys > small.keys || m.KeyBytes > maxBytes || m.Keys != uint64(len(model.kept)) {
+					t.Fatalf("got %d keys of %d bytes, want the model's %d, and at most %d keys of %d bytes",
+						m.Keys, m.KeyBytes, len(model.kept), small.keys, maxBytes)
 				}
 			},
 		})
+
 		n.flushAndCheck()
 		if err := os.RemoveAll(n.dir); err != nil {
 			t.Fatal(err)
@@ -156,8 +179,11 @@ func TestIdempotencyKeyModel(t *testing.T) {
 
 // The limits are those of the contract.
 func TestKeyLimits(t *testing.T) {
-	if l := defaultLimits; l.keys != 1_000_000 || l.keyBytes != 128<<20 || l.keyLife != 24*3600_000 || l.keyMinLife != 60_000 || l.keyBody != 4096 {
-		t.Errorf("the default limits are %+v, want 1,000,000 keys of 128 MiB, kept from a minute to a day, with bodies of 4096 bytes",
-			l)
+	l := defaultLimits
+	if l.keys != 1_000_000 || l.keyBytes != 128<<20 || l.keyBody != 4096 {
+		t.Errorf("the default limits are %+v, want 1,000,000 keys of 128 MiB, with bodies of 4096 bytes", l)
+	}
+	if l.keyMinLife != 60_000 || l.keyLife != 24*3600_000 {
+		t.Errorf("keys are kept from %d to %d ms, want from a minute to a day", l.keyMinLife, l.keyLife)
 	}
 }

@@ -16,7 +16,7 @@ import (
 // namedList is a list, under whatever name.
 type namedList struct {
 	revs    []uint64 // revs sent to its followers, including those of an earlier list with its first name
-	renamed []uint64
+	renamed []uint64 // the revs of its renames
 }
 
 // namesModel is what TestChangesFollowRenamedLists expects.
@@ -33,6 +33,7 @@ func appendUnique(revs []uint64, rev uint64) []uint64 {
 	return append(revs, rev)
 }
 
+// touch records that a rev changed the named lists. A new list inherits the earlier revs of its name.
 func (m *namesModel) touch(rev uint64, names ...string) {
 	for _, name := range names {
 		l := m.lists[name]
@@ -40,7 +41,8 @@ func (m *namesModel) touch(rev uint64, names ...string) {
 			l = &namedList{revs: slices.Clone(m.revsByName[name])}
 			m.lists[name] = l
 		}
-		l.revs, m.revsByName[name] = appendUnique(l.revs, rev), appendUnique(m.revsByName[name], rev)
+		l.revs = appendUnique(l.revs, rev)
+		m.revsByName[name] = appendUnique(m.revsByName[name], rev)
 	}
 }
 
@@ -62,10 +64,11 @@ func TestChangesFollowRenamedLists(t *testing.T) {
 	testseed.Check(t, func(rt *rapid.T) {
 		n := newNode(t)
 		n.tb = rt
-		m := &namesModel{map[string]*namedList{}, map[string][]uint64{}, "home"}
+		m := &namesModel{lists: map[string]*namedList{}, revsByName: map[string][]uint64{}, home: "home"}
 		n.do(addCommand("home", "x"))
-		m.touch(1, "home")
+		m.touch(1, "home") // at rev 1
 
+		// The client follows that list, whose current name is m.home. It syncs a page now and then, and the rest at the end.
 		client := syncedCopy{entries: map[uint64]string{}}
 		for range rapid.IntRange(1, 60).Draw(rt, "steps") {
 			m.writeAtRandom(rt, n)
@@ -93,7 +96,7 @@ func TestChangesFollowRenamedLists(t *testing.T) {
 
 // writeAtRandom applies a random command to the node, and records in the model which lists it changed.
 func (m *namesModel) writeAtRandom(rt *rapid.T, n *node) {
-	pool := []string{"home", "a", "b", "c", "ho"}
+	pool := []string{"home", "a", "b", "c", "ho"} // "ho" is a prefix of another name
 	list := rapid.SampledFrom(pool).Draw(rt, "list")
 	other := rapid.SampledFrom(pool).Draw(rt, "other")
 	ops := []todo.Op{addOp(list, "x")}
@@ -105,25 +108,25 @@ func (m *namesModel) writeAtRandom(rt *rapid.T, n *node) {
 			return
 		}
 		ops = []todo.Op{renameListOp(list, other)}
-		if rapid.Bool().Draw(rt, "batch") {
+		if rapid.Bool().Draw(rt, "batch") { // also write to the new name, and create a list under the old one
 			ops = append(ops, addOp(other, "y"), addOp(list, "begun anew"))
 		}
 	case "delete":
 		ops = []todo.Op{{Kind: todo.DeleteList, List: list}}
-		if list == m.home {
+		if list == m.home { // the client follows this list to the end
 			return
 		}
 	}
 
 	res := n.do(todoCommand(ops...))[0]
-	if res.Code != todo.OK || !res.Items[0].Changed {
+	if res.Code != todo.OK || !res.Items[0].Changed { // refused, or without effect
 		return
 	}
 
 	switch ops[0].Kind {
 	case todo.PatchList:
 		m.rename(res.Rev, list, other)
-		if len(ops) > 1 {
+		if len(ops) > 1 { // the batch
 			m.touch(res.Rev, other, list)
 		}
 	case todo.Move:
@@ -142,7 +145,7 @@ type syncedCopy struct {
 	since   uint64
 }
 
-// syncPage applies the next few changes, and reports whether more are left.
+// syncPage fetches the next few changes of a list, applies them to the client's copy, and reports whether more are left.
 func (c *syncedCopy) syncPage(rt *rapid.T, n *node, list string) (more bool) {
 	v := n.view()
 	defer v.Close()
@@ -166,7 +169,8 @@ func (m *namesModel) checkChanges(rt *rapid.T, v *View) {
 		for since := range v.Rev() + 1 {
 			changes, _, ok := v.Changes(name, since, 1000, 1<<20)
 			want := slices.DeleteFunc(slices.Clone(l.revs), func(rev uint64) bool { return rev <= since })
-			if dropped := len(l.renamed) - maxNames; dropped > 0 && since < l.renamed[dropped-1] {
+			// Only maxNames former names are kept. A read from before the last forgotten rename must be refused.
+			if forgotten := len(l.renamed) - maxNames; forgotten > 0 && since < l.renamed[forgotten-1] {
 				if ok {
 					rt.Fatalf("%s after %d: got changes from before its oldest stored name", name, since)
 				}
@@ -179,27 +183,34 @@ func (m *namesModel) checkChanges(rt *rapid.T, v *View) {
 	}
 }
 
-// Only the newest names of a list are kept.
+// A list keeps only its last maxNames former names. Its changes and names cannot be read from an earlier rev.
 func TestFormerNamesAreBounded(t *testing.T) {
 	n := newNode(t)
 	n.do(addCommand("a", "x"))
 	for range maxNames {
 		n.do(todoCommand(renameListOp("a", "b"), renameListOp("b", "a")))
 	}
+
 	v := n.view()
 	defer v.Close()
 	rev := v.Rev()
-	oldest := rev - maxNames/2
-	for since, ok := range map[uint64]bool{0: false, oldest - 1: false, oldest: true, rev: true} {
-		if changes, _, is := v.Changes("a", since, 1000, 1<<20); is != ok || ok && len(changes) != int(rev-since) {
-			t.Errorf("after %d of %d: %d changes, %v", since, rev, len(changes), is)
+	oldest := rev - maxNames/2 // each rev renamed the list twice
+	for since, wantOK := range map[uint64]bool{0: false, oldest - 1: false, oldest: true, rev: true} {
+		changes, _, ok := v.Changes("a", since, 1000, 1<<20)
+		if ok != wantOK {
+			t.Errorf("changes after rev %d of %d: got ok %v, want %v", since, rev, ok, wantOK)
 		}
-		if _, is := v.Names("a", since); is != ok {
-			t.Errorf("after %d of %d its names are known: %v", since, rev, is)
+		if wantOK && len(changes) != int(rev-since) {
+			t.Errorf("after rev %d of %d: got %d changes, want one for each rev", since, rev, len(changes))
+		}
+		if _, ok := v.Names("a", since); ok != wantOK {
+			t.Errorf("names after rev %d of %d: got ok %v, want %v", since, rev, ok, wantOK)
 		}
 	}
-	if size := len(v.rows.Get(numKey(tabNames, 1))); size > 8*maxNames {
-		t.Errorf("the names take %d bytes", size)
+
+	const listNum, bytesPerName = 1, 8
+	if size := len(v.rows.Get(numKey(tabNames, listNum))); size > bytesPerName*maxNames {
+		t.Errorf("the names take %d bytes, want at most %d", size, bytesPerName*maxNames)
 	}
 	n.flushAndCheck()
 }
@@ -221,10 +232,16 @@ func TestFormerNamesAreSwept(t *testing.T) {
 // The new place of a moved entry is found after a restore, even if its list is renamed later.
 func TestMovedEntriesAreFoundAfterRestore(t *testing.T) {
 	n := newCurrentNode(t)
-	n.do(addCommand("mid", "a"), addCommand("mid", "b"), addCommand("mid", "c"), addCommand("mid", "d"), addCommand("zoe", "z"))
-	n.do(todoCommand(todo.Op{Kind: todo.Move, List: "mid", ID: 1, To: "ann"}, todo.Op{Kind: todo.Move, List: "mid", ID: 2, To: "zoe"},
-		todo.Op{Kind: todo.Move, List: "mid", ID: 3, To: "gone"}, todo.Op{Kind: todo.Move, List: "ann", ID: 1, To: "zoe"}))
+	n.do(addCommand("mid", "a"), addCommand("mid", "b"), addCommand("mid", "c"), addCommand("mid", "d"),
+		addCommand("zoe", "z"))
+	n.do(todoCommand(
+		moveToListOp("mid", 1, "ann"),
+		moveToListOp("mid", 2, "zoe"),  // b gets ID 2
+		moveToListOp("mid", 3, "gone"), // c gets ID 1
+		moveToListOp("ann", 1, "zoe"))) // a moves again, and gets ID 3
 	n.do(todoCommand(renameListOp("zoe", "zack"), deleteListOp("gone")))
+
+	// Restore on the same node and on a new one.
 	b := n.backup()
 	other := newCurrentNode(t)
 	for _, n := range []*node{n, other} {
@@ -232,6 +249,8 @@ func TestMovedEntriesAreFoundAfterRestore(t *testing.T) {
 		n.do(restoreCommand(b, restoredEpoch))
 		n.finishSweeps()
 		n.flushAndCheck()
+
+		// where returns "LIST ID TITLE FOUND" for an entry that was in mid.
 		where := func(id uint64) string {
 			v := n.view()
 			defer v.Close()
@@ -244,10 +263,12 @@ func TestMovedEntriesAreFoundAfterRestore(t *testing.T) {
 		}{
 			{addOp("new", "x"), "zack 3 a true, zack 2 b true, gone 1 c true"},
 			{renameListOp("zack", "tom"), "tom 3 a true, tom 2 b true, gone 1 c true"},
+			// New lists that take the old names change nothing.
 			{addOp("zack", "of another list"), "tom 3 a true, tom 2 b true, gone 1 c true"},
 			{addOp("gone", "of another list"), "tom 3 a true, tom 2 b true, gone 1 c true"},
 		} {
-			if res := n.do(todoCommand(c.do))[0]; res.Code != todo.OK {
+			res := n.do(todoCommand(c.do))[0]
+			if res.Code != todo.OK {
 				t.Fatalf("the operation %+v gave %+v, want OK", c.do, res)
 			}
 			if got := where(1) + ", " + where(2) + ", " + where(3); got != c.want {
@@ -266,26 +287,32 @@ func TestMovedEntriesAreFoundAfterRestore(t *testing.T) {
 // Former names are stored apart from lists, so they do not slow down a scan of all lists.
 func TestFormerNamesAreStoredSeparately(t *testing.T) {
 	n := newNode(t)
+	// stored returns the row keys of live lists, which begin with l, and of former names, which begin with j.
 	stored := func() string {
 		v := n.view()
 		defer v.Close()
-		lists := v.rows.Keys(prefixEnd(textKey(tabList, todo.TrashPrefix)), prefixEnd(string(tabList)), 10)
+		afterTrash := prefixEnd(textKey(tabList, todo.TrashPrefix))
+		lists := v.rows.Keys(afterTrash, prefixEnd(string(tabList)), 10)
 		return strings.Join(append(lists, v.rows.Keys(string(tabFormer), prefixEnd(string(tabFormer)), 10)...), " ")
 	}
+
 	for _, name := range []string{"ann", "bob", "carl"} {
 		n.do(addCommand(name, "x"))
 	}
 	n.do(todoCommand(deleteListOp("bob")))
 	n.do(todoCommand(renameListOp("carl", "dora")))
-	if got := stored(); got != "lann ldora jbob jcarl" {
-		t.Errorf("stored %s", got)
+	if got, want := stored(), "lann ldora jbob jcarl"; got != want {
+		t.Errorf("stored %s, want %s", got, want)
 	}
 	n.flushAndCheck()
-	if res := n.do(addCommand("bob", "anew"))[0]; res.Items[0].Entry.ID != 2 {
+
+	// A new list takes over the row of a former name, and continues its entry IDs.
+	res := n.do(addCommand("bob", "anew"))[0]
+	if res.Items[0].Entry.ID != 2 {
 		t.Errorf("recreated list: got ID %d, want 2", res.Items[0].Entry.ID)
 	}
-	if got := stored(); got != "lann lbob ldora jcarl" {
-		t.Errorf("stored %s", got)
+	if got, want := stored(), "lann lbob ldora jcarl"; got != want {
+		t.Errorf("stored %s, want %s", got, want)
 	}
 	n.flushAndCheck()
 }

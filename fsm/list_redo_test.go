@@ -1,12 +1,13 @@
 package fsm
 
 import (
+	"fmt"
 	"testing"
 
 	"todod/fsm/todo"
 )
 
-// movedAndBack moves a to-do with a subtask from l to m, and returns the rev of the undo.
+// movedAndBack moves a to-do with a subtask from l to m, undoes the move, and returns the rev of the undo.
 func movedAndBack(n *node, who string) uint64 {
 	subtask := addOp("l", "sub")
 	subtask.Fields.More = &todo.More{Parent: 1}
@@ -15,28 +16,37 @@ func movedAndBack(n *node, who string) uint64 {
 	return n.do(as(who, todo.Op{Kind: todo.Undo, Rev: rev}))[0].Rev
 }
 
+// A move from l to m was undone. Each undo of the last undo is a real move again: a snooze follows the subtask, and the
+// old list points to the new place and has nothing to restore from its trash.
 func TestRedoneMoveIsAMove(t *testing.T) {
+	const parent, subtask = 1, 2 // entry IDs in both lists
 	n := newFamily(t)
 	rev := movedAndBack(n, "ann")
-	n.account(hashOf("ann"), n.snoozeFor("l", 2, 1000))
-	for _, list := range []string{"m", "l", "m", "l"} {
+	n.account(hashOf("ann"), n.snoozeFor("l", subtask, 1000))
+
+	from, to := "l", "m"
+	for range 4 {
 		rev = n.do(as("ann", todo.Op{Kind: todo.Undo, Rev: rev}))[0].Rev
-		n.wantSnoozed("ann", list+" 2")
-		other := map[string]string{"l": "m", "m": "l"}[list]
-		if res := n.do(as("ann", titleOp(other, 1, "late")))[0]; res.Code != todo.Moved {
-			t.Errorf("an edit in %s has code %d", other, res.Code)
+		n.wantSnoozed("ann", fmt.Sprint(to, " ", subtask))
+		edit := n.do(as("ann", titleOp(from, parent, "late")))[0]
+		if edit.Code != todo.Moved {
+			t.Errorf("an edit in %s has code %d, want Moved", from, edit.Code)
 		}
-		if res := n.do(as("ann", untrashOp(other, 1)))[0]; res.Code == todo.OK {
-			t.Fatalf("the trash of %s has a second copy", other)
+		untrash := n.do(as("ann", untrashOp(from, parent)))[0]
+		if untrash.Code == todo.OK {
+			t.Fatalf("the trash of %s has a second copy", from)
 		}
 		n.flushAndCheck()
+		from, to = to, from
 	}
 }
 
+// The to-do "top" and its subtask "sub" were moved from list l to m, and the move was undone. If a command then changes
+// either side, the redo is refused and moves neither of them.
 func TestMoveIsRedoneWholeOrNotAtAll(t *testing.T) {
 	for name, c := range map[string]struct {
-		between *Command
-		l, m    string
+		between *Command // applied between the undo and the redo
+		l, m    string   // the wanted titles in each list, "-" if the list is gone
 	}{
 		"deleted list":  {as("ann", deleteListOp("m")), "top sub", "-"},
 		"purged list":   {as("ann", todo.Op{Kind: todo.PurgeList, List: "m"}), "top sub", "-"},
@@ -56,6 +66,7 @@ func TestMoveIsRedoneWholeOrNotAtAll(t *testing.T) {
 	}
 }
 
+// goldenRedoneMoves redoes a move, and tries to undo it again after the first list is deleted.
 func goldenRedoneMoves(n *node) {
 	n.addPeople("red")
 	rev := movedAndBack(n, "red")

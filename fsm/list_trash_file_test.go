@@ -13,36 +13,45 @@ func goldenCalendars(n *node) {
 	n.do(new(TodoCommand(&todo.Command{Ops: []todo.Op{op}})))
 }
 
+// moveToWaitingSubtask moves an entry with a CalDAV file name into a list where a subtask already names it as parent.
 func moveToWaitingSubtask(n *node) {
 	parent, child := addOp("dav from", "parent"), addOp("dav to", "child")
-	parent.Fields.More, child.Fields.More = &todo.More{UID: "p", File: "name"}, &todo.More{Above: "p"}
-	n.do(todoCommand(parent), todoCommand(child), todoCommand(todo.Op{Kind: todo.Move, List: "dav from", ID: 1, To: "dav to"}))
+	parent.Fields.More = &todo.More{UID: "p", File: "name"}
+	child.Fields.More = &todo.More{Above: "p"}
+	n.do(todoCommand(parent), todoCommand(child), todoCommand(moveToListOp("dav from", 1, "dav to")))
 }
 
-// Only under the rules of version 2 does a moved entry keep its file name and get its waiting subtasks.
+// An entry with the CalDAV file name "name" moves to a list in which a subtask waits for it as its parent. Only from
+// cluster version 2 does it keep the file name and adopt the subtask. The old list always points to its new ID.
 func TestMovedFile(t *testing.T) {
-	old := newNode(t)
+	const childID, movedID = 1, 2 // in the new list
+	old := newNode(t)             // at version 1
 	for _, n := range []*node{old, newCurrentNode(t)} {
 		current := n != old
 		moveToWaitingSubtask(n)
+
 		v := n.view()
-		child, _ := v.Entry("dav to", 1)
-		_, named := v.File("dav to", "name")
-		if named != current || (child.More.Parent == 2) != current {
-			t.Errorf("at version %d the name stayed: %v; the subtask has %+v", v.Version(), named, child.More)
+		child, _ := v.Entry("dav to", childID)
+		adopted := child.More.Parent == movedID
+		_, keptName := v.File("dav to", "name")
+		if keptName != current || adopted != current {
+			t.Errorf("version %d: kept the name %v, adopted %v, want both %v", v.Version(), keptName, adopted, current)
 		}
-		if row, ok := v.TrashedFile("dav from", "name"); !ok || row.ID != 2 {
-			t.Errorf("the old list has %+v", row)
+		if row, ok := v.TrashedFile("dav from", "name"); !ok || row.ID != movedID {
+			t.Errorf("the old list has %+v, want a pointer to entry %d", row, movedID)
 		}
 		v.Close()
 	}
 }
 
-// The row that counts a list's trash is no entry, even if its key or its bytes match the name.
+// TrashedFile searches the rows of a list's trash for a CalDAV file name. One of those rows only counts the trash. It
+// must not be taken for an entry, even if its bytes or its key match the name.
 func TestTrashedFileSkipsTheCount(t *testing.T) {
 	n := newCurrentNode(t)
+	// Delete 97 entries, so that the count is stored as the byte "a".
 	for id := range uint64('a') {
-		n.do(todoCommand(todo.Op{Kind: todo.Add, List: "home", Fields: todo.Fields{Title: "x"}}), todoCommand(deleteOp("home", id+1)))
+		n.do(todoCommand(todo.Op{Kind: todo.Add, List: "home", Fields: todo.Fields{Title: "x"}}),
+			todoCommand(deleteOp("home", id+1)))
 	}
 	v := n.view()
 	defer v.Close()
@@ -51,7 +60,9 @@ func TestTrashedFileSkipsTheCount(t *testing.T) {
 			t.Errorf("%s is entry %d", file, row.Entry.ID)
 		}
 	}
-	l := v.list("home") // the first list has number 1, like its first entry
+
+	// The key of the count ends with the list's number, 1, which is also the ID of the first entry.
+	l := v.list("home")
 	first, _ := v.Trashed("home", 1)
 	if row, ok := v.TrashedFile("home", l.File(&first.Entry)); !ok || row.Entry.ID != 1 {
 		t.Errorf("the file of entry 1: entry %d, %t", row.Entry.ID, ok)
