@@ -109,7 +109,7 @@ func TestPurgeByAge(t *testing.T) {
 		{day: 31, rows: 100, trash: "2", history: edit},
 		{day: 32, rows: 100, trash: "", history: edit},
 		{day: 89, rows: 100, trash: "", history: edit},
-		{day: 90, rows: 100, trash: "", history: "", behind: true},
+		{day: 90, rows: 100, trash: "", history: ""},
 	} {
 		n.doAt(c.day*dayMS, purgeCommand(c.rows))
 		if got := trashOf(n, "bob"); got != c.trash {
@@ -118,7 +118,7 @@ func TestPurgeByAge(t *testing.T) {
 		if got := historyOf(n, "bob", 4); got != c.history {
 			t.Errorf("day %d: the history is %q, want %q", c.day, got, c.history)
 		}
-		if c.day < 90 && n.r.HasExpired(testTime+c.day*dayMS) != c.behind {
+		if n.r.HasExpired(testTime+c.day*dayMS) != c.behind {
 			t.Errorf("day %d: HasExpired wrongly returned %t", c.day, !c.behind)
 		}
 		n.flushAndCheck()
