@@ -55,6 +55,14 @@ func (n *node) account(principal string, cmds ...AccountCommand) (code todo.Code
 	return code
 }
 
+// wantOKFromRoot applies operations in one command of the principal Root. The command must succeed.
+func (n *node) wantOKFromRoot(ops ...todo.Op) {
+	n.tb.Helper()
+	c := todoCommand(ops...)
+	c.Principal = Root
+	n.want(todo.OK, c)
+}
+
 // addPeople creates accounts, and signs each person in with their invitation link. The secret of the new session is
 // the person's name. The first account of a node is an admin.
 func (n *node) addPeople(names ...string) {

@@ -15,12 +15,13 @@ func importedOp(kind todo.Kind, id uint64, hashes string) todo.Op {
 
 // goldenImports leaves the hashes of imported fields in a list, a history and the trash.
 func goldenImports(n *node) {
-	n.do(todoCommand(importedOp(todo.Add, 0, "first"), importedOp(todo.Add, 0, "other")),
-		todoCommand(importedOp(todo.Patch, 1, "second")))
-	n.do(todoCommand(todo.Op{Kind: todo.Copy, List: "imported", ID: 1, To: "imported"}), todoCommand(deleteOp("imported", 2)))
-	n.do(todoCommand(todo.Op{Kind: todo.Add, List: "imported",
+	n.wantOKFromRoot(importedOp(todo.Add, 0, "first"), importedOp(todo.Add, 0, "other"))
+	n.wantOKFromRoot(importedOp(todo.Patch, 1, "second"))
+	n.wantOKFromRoot(todo.Op{Kind: todo.Copy, List: "imported", ID: 1, To: "imported"})
+	n.wantOKFromRoot(deleteOp("imported", 2))
+	n.wantOKFromRoot(todo.Op{Kind: todo.Add, List: "imported",
 		Fields:  todo.Fields{Title: "Bins", Date: "2431-03-04", More: &todo.More{Repeat: "FREQ=WEEKLY"}},
-		Derived: &todo.Fields{Set: todo.FieldCompleted, More: &todo.More{Completed: 77}}}))
+		Derived: &todo.Fields{Set: todo.FieldCompleted, More: &todo.More{Completed: 77}}})
 }
 
 // An import stores hashes of the values that it has read with each entry. An undo reverts them. They survive a put, the

@@ -64,16 +64,11 @@ func (n *node) wantTitles(list string, id, below uint64, want []string) {
 
 // goldenAnchors gives a to-do a regular anchor, and sweeps its history in steps.
 func goldenAnchors(n *node) {
-	send := func(ops ...todo.Op) {
-		c := todoCommand(ops...)
-		c.Principal = Root
-		n.want(todo.OK, c)
-	}
-	send(addOp("busy", "x"))
+	n.wantOKFromRoot(addOp("busy", "x"))
 	for i := range anchorEvery + 2 {
-		send(titleOp("busy", 1, fmt.Sprint(i)))
+		n.wantOKFromRoot(titleOp("busy", 1, fmt.Sprint(i)))
 	}
-	send(deleteAndPurgeOps("busy", 1)...)
+	n.wantOKFromRoot(deleteAndPurgeOps("busy", 1)...)
 	n.do(sweepCommand(2))
 }
 

@@ -6,19 +6,23 @@ import (
 	"todod/fsm/todo"
 )
 
+// goldenCalendars moves an entry with a CalDAV file name, and completes another with fields that its node has computed.
 func goldenCalendars(n *node) {
-	moveToWaitingSubtask(n)
+	for _, op := range moveToWaitingSubtask() {
+		n.wantOKFromRoot(op)
+	}
 	op := doneOp("dav to", 1)
 	op.Derived = &todo.Fields{Set: todo.FieldDate | todo.FieldX, Date: "2031-03-04", More: &todo.More{X: `{"dtstart":""}`}}
-	n.do(new(TodoCommand(&todo.Command{Ops: []todo.Op{op}})))
+	n.wantOKFromRoot(op)
 }
 
-// moveToWaitingSubtask moves an entry with a CalDAV file name into a list where a subtask already names it as parent.
-func moveToWaitingSubtask(n *node) {
+// moveToWaitingSubtask returns operations that move an entry with a CalDAV file name into a list where a
+// subtask already names it as parent.
+func moveToWaitingSubtask() []todo.Op {
 	parent, child := addOp("dav from", "parent"), addOp("dav to", "child")
 	parent.Fields.More = &todo.More{UID: "p", File: "name"}
 	child.Fields.More = &todo.More{Above: "p"}
-	n.do(todoCommand(parent), todoCommand(child), todoCommand(moveToListOp("dav from", 1, "dav to")))
+	return []todo.Op{parent, child, moveToListOp("dav from", 1, "dav to")}
 }
 
 // An entry with the CalDAV file name "name" moves to a list in which a subtask waits for it as its parent. Only from
@@ -28,7 +32,9 @@ func TestMovedFile(t *testing.T) {
 	old := newNode(t)             // at version 1
 	for _, n := range []*node{old, newCurrentNode(t)} {
 		current := n != old
-		moveToWaitingSubtask(n)
+		for _, op := range moveToWaitingSubtask() {
+			n.do(todoCommand(op))
+		}
 
 		v := n.view()
 		child, _ := v.Entry("dav to", childID)
