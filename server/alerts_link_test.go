@@ -5,6 +5,8 @@ import (
 	"time"
 )
 
+// Two followers lose the link between them, while both still reach the leader. One alert reports the loss, and one its
+// end.
 func TestAlertForALinkThatIsDown(t *testing.T) {
 	for name, cut := range map[string]func(*simNet){
 		"dropped packets":        func(n *simNet) { n.cutOff("n2:70", []string{"n3:70"}) },
@@ -23,11 +25,11 @@ func TestAlertForALinkThatIsDown(t *testing.T) {
 	}
 }
 
-// The nodes notice the loss and the return of a member at different moments.
+// The nodes notice the loss and the return of a member at different moments. None may report that as a broken link.
 func TestRestartsAreNoLinkProblem(t *testing.T) {
 	withCluster(t, 3, func(t *testing.T, s *sim) {
 		s.net.setRoundTrip(200 * time.Millisecond)
-		watch := func(d time.Duration) {
+		wantNoLinkDownFor := func(d time.Duration) {
 			for end := time.Now().Add(d); time.Now().Before(end); time.Sleep(100 * time.Millisecond) {
 				for _, id := range s.running() {
 					for _, p := range s.node(id).Diagnose().Problems {
@@ -39,15 +41,16 @@ func TestRestartsAreNoLinkProblem(t *testing.T) {
 			}
 		}
 
+		// Each node restarts in turn: the first at once, the others after a power cut of 4 s and 8 s.
 		for i, id := range s.ids {
 			if i > 0 { // a machine without power refuses no connection
 				s.isolate(id)
 			}
 			s.crash(id)
-			watch(time.Duration(i) * 4 * time.Second)
+			wantNoLinkDownFor(time.Duration(i) * 4 * time.Second)
 			s.net.heal()
 			s.mustStart(id, nil)
-			watch(6 * time.Second)
+			wantNoLinkDownFor(6 * time.Second)
 		}
 	})
 }

@@ -19,7 +19,8 @@ func BenchmarkWrite(b *testing.B) {
 			nodes := benchCluster(b, 3)
 			title := fmt.Sprintf("%0100d", 1)
 			runCallers(b, callers, func(n int, r *rand.Rand) error {
-				_, err := nodes[n%3].Write(context.Background(), addCommand(fmt.Sprintf("l%d", r.IntN(1000)), title), WriteOptions{})
+				add := addCommand(fmt.Sprintf("l%d", r.IntN(1000)), title)
+				_, err := nodes[n%3].Write(context.Background(), add, WriteOptions{})
 				return err
 			})
 		})
@@ -37,7 +38,8 @@ func BenchmarkWriteAs(b *testing.B) {
 	}
 	title := fmt.Sprintf("%0100d", 1)
 	runCallers(b, 64, func(n int, r *rand.Rand) error {
-		res, err := nodes[n%3].Write(context.Background(), addCommand(fmt.Sprintf("l%d", r.IntN(1000)), title), WriteOptions{Principal: fsm.HashSecret("eve")})
+		add := addCommand(fmt.Sprintf("l%d", r.IntN(1000)), title)
+		res, err := nodes[n%3].Write(context.Background(), add, WriteOptions{Principal: fsm.HashSecret("eve")})
 		if err == nil && res.Code != todo.OK {
 			err = fmt.Errorf("refused with %d", res.Code)
 		}
@@ -45,7 +47,7 @@ func BenchmarkWriteAs(b *testing.B) {
 	})
 }
 
-// BenchmarkRead measures linearizable reads of five entries through all three nodes.
+// BenchmarkRead measures linearizable and stale reads of five entries through all three nodes.
 func BenchmarkRead(b *testing.B) {
 	for _, level := range []Level{Linearizable, Stale} {
 		for _, callers := range []int{1, 64, 256} {
@@ -62,8 +64,9 @@ func BenchmarkRead(b *testing.B) {
 						return err
 					}
 					defer v.Close()
-					if got, _ := v.Entries("bob", fsm.Query{Date: "2018-12-19", Limit: 100}); level == Linearizable && len(got) != 5 {
-						return fmt.Errorf("%d entries", len(got))
+					got, _ := v.Entries("bob", fsm.Query{Date: "2018-12-19", Limit: 100})
+					if level == Linearizable && len(got) != 5 { // a stale read may lack some
+						return fmt.Errorf("got %d entries, want 5", len(got))
 					}
 					return nil
 				})
@@ -76,7 +79,7 @@ func BenchmarkRead(b *testing.B) {
 func BenchmarkIdle(b *testing.B) {
 	for _, groups := range []int{1, 8} {
 		b.Run(fmt.Sprintf("groups=%d", groups), func(b *testing.B) {
-			before := liveHeapBytes()
+			heapBefore := liveHeapBytes()
 			for range groups {
 				nodes := benchCluster(b, 3)
 				if _, err := nodes[0].Write(context.Background(), addCommand("bob", "Dentist"), WriteOptions{}); err != nil {
@@ -84,12 +87,13 @@ func BenchmarkIdle(b *testing.B) {
 				}
 			}
 			time.Sleep(3 * time.Second) // let the work from the first writes finish
-			took, began := cpuTime(), time.Now()
+
+			cpuBefore, began := cpuTime(), time.Now()
 			for b.Loop() {
 				time.Sleep(10 * time.Second)
 			}
-			b.ReportMetric((cpuTime()-took).Seconds()/time.Since(began).Seconds(), "cores")
-			b.ReportMetric(float64(liveHeapBytes()-before)/1e6/float64(3*groups), "MB/node")
+			b.ReportMetric((cpuTime()-cpuBefore).Seconds()/time.Since(began).Seconds(), "cores")
+			b.ReportMetric(float64(liveHeapBytes()-heapBefore)/1e6/float64(3*groups), "MB/node")
 			b.ReportMetric(float64(runtime.NumGoroutine())/float64(3*groups), "goroutines/node")
 		})
 	}

@@ -15,12 +15,17 @@ func TestBootstrapLogsEachObstacleOnce(t *testing.T) {
 		s := newSim(t)
 		var log bytes.Buffer
 		s.log = slog.New(slog.NewTextHandler(&log, &slog.HandlerOptions{Level: slog.LevelWarn}))
+		// The two nodes expect clusters of different sizes, 3 and 2, and n3 never starts.
 		for i, id := range []string{"n1", "n2"} {
 			s.mustStart(id, func(c *Config) { c.Join, c.BootstrapExpect = []string{"n1:80", "n2:80", "n3:80"}, 3-i })
 		}
 		time.Sleep(2 * time.Minute)
 		synctest.Wait()
-		for _, reason := range []string{"it has --bootstrap-expect 3, and this node 2", "it has --bootstrap-expect 2, and this node 3"} {
+
+		for _, reason := range []string{
+			"it has --bootstrap-expect 3, and this node 2",
+			"it has --bootstrap-expect 2, and this node 3",
+		} {
 			if strings.Count(log.String(), reason) != 1 {
 				t.Errorf("%q is not logged once:\n%s", reason, &log)
 			}

@@ -44,20 +44,24 @@ func (d *diskSim) mustRead(id string, level Level) {
 	v.Close()
 }
 
+// A leader whose disk hangs exits after about 3 s, so that a node with a healthy disk can take over.
 func TestStalledLeaderExits(t *testing.T) {
 	for _, size := range []int{3, 5} {
 		t.Run(fmt.Sprint(size), func(t *testing.T) {
 			withDisks(t, size, func(d *diskSim) {
 				old := d.leader()
 				d.mustAddEntries(old.id, 1)
+
+				// The time counts from the first probe, a test write, that hangs.
 				d.disks[old.id].hang()
 				probes := d.disks[old.id].probes.Load()
 				d.await("a write to hang", func() bool { return d.disks[old.id].probes.Load() > probes })
 				began := time.Now()
 				d.await("the leader to exit", func() bool { return old.Err() != nil })
 				if old.Err().Code != nodeerr.ExitStorage {
-					t.Errorf("the node exited with %d: %s", old.Err().Code, old.Err().Reason)
+					t.Errorf("the node exited with %d: %s, want ExitStorage", old.Err().Code, old.Err().Reason)
 				}
+
 				d.disks[old.id].resume()
 				d.crash(old.id)
 				d.await("another leader", func() bool { return d.leader() != nil })
@@ -80,7 +84,7 @@ func TestSharedDiskStallStopsNoNode_Slow(t *testing.T) {
 			leader := d.leader().id
 			d.disks[leader].hang() // it may notice first
 			time.Sleep(apart)
-			for _, disk := range d.disks {
+			for _, disk := range d.disks { // hang the other disks, and keep the channel on which the leader may already wait
 				disk.mu.Lock()
 				disk.hung = cmp.Or(disk.hung, make(chan struct{}))
 				disk.mu.Unlock()
@@ -88,6 +92,7 @@ func TestSharedDiskStallStopsNoNode_Slow(t *testing.T) {
 			for _, id := range d.running() {
 				d.awaitState(id, diskmeter.Stalled)
 			}
+
 			time.Sleep(time.Minute)
 			d.wantNoExit()
 			for _, id := range d.running() {
@@ -97,6 +102,7 @@ func TestSharedDiskStallStopsNoNode_Slow(t *testing.T) {
 				d.mustRefuse(id, nodeerr.DiskStalled)
 				d.mustRead(id, Stale)
 			}
+
 			for _, disk := range d.disks {
 				disk.resume()
 			}
@@ -129,6 +135,8 @@ func TestStalledLeaderOfTwoWaits_Slow(t *testing.T) {
 	}
 }
 
+// A follower whose disk hangs refuses writes and is not ready, but does not exit. Another node reports the stall and
+// its end as events.
 func TestStalledFollowerWaits_Slow(t *testing.T) {
 	need.Target(t, "slow-test")
 	withDisks(t, 3, func(d *diskSim) {
@@ -136,6 +144,7 @@ func TestStalledFollowerWaits_Slow(t *testing.T) {
 		slow := d.runningExcept(leader)
 		third := d.runningExcept(leader, slow)
 		since := d.node(third).LastEvent()
+
 		d.disks[slow].hang()
 		d.awaitState(slow, diskmeter.Stalled)
 		d.awaitSeen(third, slow, diskmeter.Stalled)
@@ -146,13 +155,14 @@ func TestStalledFollowerWaits_Slow(t *testing.T) {
 		}
 		time.Sleep(time.Minute)
 		d.wantNoExit()
+
 		d.disks[slow].resume()
 		d.awaitSeen(third, slow, diskmeter.OK)
 		d.awaitState(slow, diskmeter.OK)
 		d.mustAddEntries(slow, 1)
 		got, err := d.node(third).Events(context.Background(), since)
 		if err != nil || len(got) != 2 || got[0].Type != "disk_stalled" || got[1].Type != "disk_ok" || got[0].Node != slow {
-			t.Errorf("events %+v, %v", got, err)
+			t.Errorf("got the events %+v, %v, want disk_stalled and disk_ok of the stalled node", got, err)
 		}
 		d.checkAckedWrites()
 	})
@@ -170,6 +180,7 @@ func TestStalledLeaderNeedsHealthyMajority_Slow(t *testing.T) {
 		d.awaitState(leader.id, diskmeter.Stalled)
 		time.Sleep(time.Minute)
 		d.wantNoExit()
+
 		d.disks[slow].resume() // now two disks are healthy
 		d.await("the leader to exit", func() bool { return leader.Err() != nil })
 		d.disks[leader.id].resume()
@@ -186,33 +197,37 @@ func TestFailedDiskProbeStopsNode(t *testing.T) {
 		d.disks[broken].fail(syscall.EIO)
 		d.await("the node to exit", func() bool { return d.node(broken).Err() != nil })
 		if code := d.node(broken).Err().Code; code != nodeerr.ExitStorage {
-			t.Errorf("the node exited with %d", code)
+			t.Errorf("the node exited with %d, want ExitStorage", code)
 		}
 	})
 }
 
-// A slow disk is reported before it stalls. One or two slow writes are not enough.
+// A disk whose probes (test writes) stay slow is reported as slow, and its node keeps working.
 func TestSlowDisk(t *testing.T) {
 	withDisks(t, 3, func(d *diskSim) {
 		leader := d.leader().id
 		slow := d.runningExcept(leader)
-		set := func(took time.Duration) {
+		setProbeTime := func(took time.Duration) {
 			d.disks[slow].mu.Lock()
 			defer d.disks[slow].mu.Unlock()
 			d.disks[slow].slow = took
 		}
-		set(2 * diskmeter.SlowWrite)
+
+		// One slow probe is not enough.
+		setProbeTime(2 * diskmeter.SlowWrite)
 		probes := d.disks[slow].probes.Load()
 		d.await("a probe", func() bool { return d.disks[slow].probes.Load() > probes })
-		set(0)
+		setProbeTime(0)
 		time.Sleep(diskmeter.SlowTicks * diskmeter.TickEvery)
 		if got := d.state(slow); got != diskmeter.OK {
-			t.Errorf("after one late write the disk is %s", got)
+			t.Errorf("after one late write the disk is %s, want ok", got)
 		}
-		set(2 * diskmeter.SlowWrite)
+
+		// The leader sees lasting slowness, and its end.
+		setProbeTime(2 * diskmeter.SlowWrite)
 		d.awaitSeen(leader, slow, diskmeter.Slow)
 		d.mustAddEntries(slow, 1)
-		set(0)
+		setProbeTime(0)
 		d.awaitSeen(leader, slow, diskmeter.OK)
 		d.wantNoExit()
 	})
@@ -227,7 +242,7 @@ func TestResourceExhaustionIsNotDiskFailure(t *testing.T) {
 			}
 			probes := d.disks["n1"].probes.Load()
 			d.await("a probe", func() bool { return d.disks["n1"].probes.Load() > probes })
-			time.Sleep(2 * diskmeter.StallTicks * diskmeter.TickEvery)
+			time.Sleep(2 * diskmeter.StallTicks * diskmeter.TickEvery) // twice as long as it takes to notice a stall
 			for id := range d.disks {
 				d.awaitState(id, diskmeter.OK)
 			}
@@ -237,15 +252,20 @@ func TestResourceExhaustionIsNotDiskFailure(t *testing.T) {
 	})
 }
 
+// A leader whose disk is almost full hands over to the voter with room. While no majority has room, writes are refused,
+// but reads work and all nodes stay ready.
 func TestFullDiskTransfersLeadership(t *testing.T) {
+	const almostNoSpace = 1 << 20
 	withDisks(t, 3, func(d *diskSim) {
 		old := d.leader().id
 		full := d.runningExcept(old) // a second node with a full disk
 		roomy := d.runningExcept(old, full)
-		d.disks[full].free.Store(1 << 20)
+		d.disks[full].free.Store(almostNoSpace)
 		d.awaitSeen(old, full, diskmeter.Low)
 		d.mustAddEntries(old, 1) // two of three have room
-		d.disks[old].free.Store(1 << 20)
+
+		// The leader's disk fills up too.
+		d.disks[old].free.Store(almostNoSpace)
 		d.await("the node with room to lead", func() bool { l := d.leader(); return l != nil && l.id == roomy })
 		d.awaitSeen(roomy, old, diskmeter.Low)
 		d.await("the leader to know that too few have room", d.disksFull)
@@ -256,6 +276,8 @@ func TestFullDiskTransfersLeadership(t *testing.T) {
 				t.Errorf("%s is not ready: %v", id, err)
 			}
 		}
+
+		// A majority has room again.
 		d.disks[full].free.Store(plentyOfSpace)
 		d.await("writes to resume", func() bool { _, err := d.add(roomy, "bob", WriteOptions{}); return err == nil })
 		d.mustAddEntries(old, 1)
@@ -272,6 +294,7 @@ func TestAllDisksFull(t *testing.T) {
 	withDisks(t, 3, func(d *diskSim) {
 		d.mustAddEntries("n1", 1)
 		leader := d.leader().id
+
 		for _, disk := range d.disks {
 			disk.free.Store(0)
 		}
@@ -286,12 +309,14 @@ func TestAllDisksFull(t *testing.T) {
 			}
 			time.Sleep(time.Second)
 		}
+
 		if err := d.node(leader).Transfer(context.Background(), d.runningExcept(d.leader().id)); err != nil {
 			t.Errorf("leadership could not be transferred: %v", err)
 		}
 		if err := d.node(d.resolve("leader")).group().raft().Snapshot().Error(); err != nil {
 			t.Errorf("the log could not be truncated: %v", err)
 		}
+
 		for _, disk := range d.disks {
 			disk.free.Store(plentyOfSpace)
 		}
@@ -301,23 +326,31 @@ func TestAllDisksFull(t *testing.T) {
 	})
 }
 
-// A dead node does not count as one with a full disk.
+// Writes are refused with DiskFull only if a running voter lacks room. A dead node does not count as having a full
+// disk.
 func TestDeadNodeDoesNotCountAsFull(t *testing.T) {
 	withDisks(t, 3, func(d *diskSim) {
 		leader := d.leader().id
 		dead := d.runningExcept(leader)
 		last := d.runningExcept(leader, dead)
+
+		// One follower dies, and the state of its disk becomes unknown. Writes go on.
 		d.crash(dead)
 		d.awaitSeen(leader, dead, "")
 		d.mustAddEntries(last, 1)
+
+		// The other follower is needed for the majority, so its full disk stops the writes.
 		d.disks[last].free.Store(0)
 		d.await("writes to be refused", d.disksFull)
 		d.mustRefuse(last, nodeerr.DiskFull)
+
+		// Once that follower is dead too, the refusal no longer blames a disk.
 		d.crash(last)
 		_, err := d.add(leader, "bob", WriteOptions{})
 		if err == nil || nodeerr.As(err).Kind == nodeerr.DiskFull {
-			t.Errorf("without a majority: %v", err)
+			t.Errorf("a write without a majority gave %v, want an error other than DiskFull", err)
 		}
+
 		for _, id := range []string{dead, last} {
 			d.disks[id].free.Store(plentyOfSpace)
 			d.mustStart(id, nil)

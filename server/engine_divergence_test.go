@@ -40,6 +40,8 @@ func (p *faultyFSM) ApplyBatch(logs []*raft.Log) []any {
 	return p.BatchingFSM.ApplyBatch(logs)
 }
 
+// corrupt returns the log entry to apply in place of log. It tries the injected fault on each to-do command, and
+// disarms the fault once it has changed something. The original entry stays intact.
 func (p *faultyFSM) corrupt(log *raft.Log) *raft.Log {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -47,9 +49,10 @@ func (p *faultyFSM) corrupt(log *raft.Log) *raft.Log {
 		return log
 	}
 	stamp, cmds, err := fsm.DecodeLogEntry(log.Data)
-	if err != nil {
+	if err != nil { // the real state machine deals with it
 		return log
 	}
+
 	var all []*fsm.Command
 	for i := range cmds {
 		if p.fault != nil && cmds[i].Type == fsm.TypeTodo && p.fault(&stamp, &cmds[i]) {
@@ -57,9 +60,10 @@ func (p *faultyFSM) corrupt(log *raft.Log) *raft.Log {
 		}
 		all = append(all, &cmds[i])
 	}
-	other := *log
-	other.Data = fsm.EncodeLogEntry(stamp, all)
-	return &other
+
+	corrupted := *log
+	corrupted.Data = fsm.EncodeLogEntry(stamp, all)
+	return &corrupted
 }
 
 func (p *faultyFSM) inject(wrong func(*fsm.EntryHeader, *fsm.Command) bool) {
@@ -75,19 +79,25 @@ func (p *faultyFSM) faultIndex() uint64 {
 	return p.at
 }
 
-// applyFaults are the faults that can be injected into a state machine.
-var applyFaults = []func(*fsm.EntryHeader, *fsm.Command) bool{
-	func(_ *fsm.EntryHeader, c *fsm.Command) bool { // another title
-		spoiled := bytes.Replace(c.Payload, []byte("t"), []byte("T"), 1)
-		changed := !bytes.Equal(spoiled, c.Payload)
-		c.Payload = spoiled
-		return changed
-	},
-	func(s *fsm.EntryHeader, _ *fsm.Command) bool { s.Time += 1000; return true }, // its own clock
-	func(_ *fsm.EntryHeader, c *fsm.Command) bool { // a command left out
-		c.Type, c.Version, c.Payload = fsm.TypeSweep, 1, fsm.Sweep{}.Encode()
-		return true
-	},
+// applyFaults are the faults that can be injected into a state machine. Each reports whether it changed something.
+var applyFaults = []func(*fsm.EntryHeader, *fsm.Command) bool{applyOtherTitle, applyOtherTime, applyEmptySweep}
+
+func applyOtherTitle(_ *fsm.EntryHeader, c *fsm.Command) bool {
+	spoiled := bytes.Replace(c.Payload, []byte("t"), []byte("T"), 1)
+	changed := !bytes.Equal(spoiled, c.Payload)
+	c.Payload = spoiled
+	return changed
+}
+
+func applyOtherTime(header *fsm.EntryHeader, _ *fsm.Command) bool {
+	header.Time += 1000
+	return true
+}
+
+// applyEmptySweep leaves the command out, by putting one without effect in its place.
+func applyEmptySweep(_ *fsm.EntryHeader, c *fsm.Command) bool {
+	c.Type, c.Version, c.Payload = fsm.TypeSweep, 1, fsm.Sweep{}.Encode()
+	return true
 }
 
 // faultySim is a cluster whose nodes can be made to apply entries wrongly.
@@ -96,9 +106,10 @@ type faultySim struct {
 	machines map[string]*faultyFSM
 }
 
-func newFaultySim(t *testing.T, size int, every time.Duration) *faultySim {
+// newFaultySim starts a cluster whose nodes compare the hashes of their data at the interval markEvery.
+func newFaultySim(t *testing.T, size int, markEvery time.Duration) *faultySim {
 	s := &faultySim{sim: newSim(t), machines: map[string]*faultyFSM{}}
-	s.markEvery = every
+	s.markEvery = markEvery
 	for i := range size {
 		s.startNode(fmt.Sprintf("n%d", i+1))
 	}
@@ -133,8 +144,9 @@ func (s *faultySim) diverge(wrong func(*fsm.EntryHeader, *fsm.Command) bool, ids
 	}
 }
 
-// A node whose data diverged is found within two marks. It exits with 70, records the difference in its folder, and does not
-// start again. The other nodes keep running.
+// The nodes compare the hashes of their data at marks in the log. A node whose data diverged is found within two marks,
+// and is fenced: it exits, records the difference in its folder, and does not start again. The other nodes keep
+// running.
 func TestDivergedNodeIsFenced_Slow(t *testing.T) {
 	need.Target(t, "slow-test")
 	seed, runs := testseed.Get(t), uint64(15)
@@ -144,10 +156,12 @@ func TestDivergedNodeIsFenced_Slow(t *testing.T) {
 	for run := range runs {
 		synctest.Test(t, func(t *testing.T) {
 			r := rand.New(rand.NewPCG(seed+run, 2))
-			every := time.Duration(1+r.IntN(30)) * time.Second
-			s := newFaultySim(t, 3+2*r.IntN(2), every)
+			markEvery := time.Duration(1+r.IntN(30)) * time.Second
+			s := newFaultySim(t, 3+2*r.IntN(2), markEvery) // three or five nodes
 			s.addAtLeader(r.IntN(10))
 			s.awaitAgreement("n1", 0)
+
+			// A random node applies one write wrongly.
 			wrong := fmt.Sprintf("n%d", 1+r.IntN(len(s.ids)))
 			kind := r.IntN(len(applyFaults))
 			began := time.Now()
@@ -157,21 +171,28 @@ func TestDivergedNodeIsFenced_Slow(t *testing.T) {
 			if why := s.node(wrong).Err(); why.Code != nodeerr.ExitFenced {
 				t.Fatalf("seed %d: %s exited with %d: %s", seed+run, wrong, why.Code, why)
 			}
-			if took > 2*every+markTimeout {
-				t.Errorf("seed %d: found after %v, with a mark every %v", seed+run, took, every)
+			if took > 2*markEvery+markTimeout {
+				t.Errorf("seed %d: found after %v, with a mark every %v", seed+run, took, markEvery)
 			}
 			if _, err := s.node(wrong).Read(t.Context(), ReadOptions{Level: Stale}); err == nil {
 				t.Errorf("%s still serves", wrong)
 			}
+
+			// Its report places the fault after the last agreement, and no later than the mark that differed.
 			report := s.report(wrong)
-			if report.Index < s.machines[wrong].faultIndex() || report.Agreed >= s.machines[wrong].faultIndex() || !report.History || report.Node != wrong {
-				t.Errorf("seed %d: wrong at %d, kind %d, reported as %+v", seed+run, s.machines[wrong].faultIndex(), kind, report)
+			faultIndex := s.machines[wrong].faultIndex()
+			enclosesFault := report.Agreed < faultIndex && faultIndex <= report.Index
+			if !enclosesFault || !report.History || report.Node != wrong {
+				t.Errorf("seed %d: wrong at %d, kind %d, reported as %+v", seed+run, faultIndex, kind, report)
 			}
+
 			s.crash(wrong)
 			var why *nodeerr.Exit
 			if _, err := s.start(wrong, nil); !errors.As(err, &why) || why.Code != nodeerr.ExitFenced {
-				t.Errorf("started again: %v", err)
+				t.Errorf("the next start gave %v, want ExitFenced", err)
 			}
+
+			// The others agree at a later mark.
 			now := s.appliedIndex(s.resolve("leader"))
 			for _, id := range s.running() {
 				s.awaitAgreement(id, now)
@@ -191,6 +212,7 @@ type fenceReport struct {
 	Divergence
 }
 
+// report reads the file that a fenced node has left in its folder.
 func (s *faultySim) report(id string) (r fenceReport) {
 	s.t.Helper()
 	b, err := os.ReadFile(filepath.Join(s.dir, id, id, datadir.FenceFile))
@@ -218,22 +240,26 @@ func TestDivergenceWithoutMajority_Slow(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			s := newFaultySim(t, 2, 5*time.Second)
 			s.awaitAgreement("n1", 0)
-			s.diverge(applyFaults[0], "n2")
+			s.diverge(applyOtherTitle, "n2")
 			for _, id := range s.ids {
 				d := s.awaitDivergence(id)
 				if len(d.Hashes) != 2 || d.Hashes["n1"] == d.Hashes["n2"] || d.Agreed == 0 {
-					t.Errorf("%s reports %+v", id, d)
+					t.Errorf("%s reports %+v, want two different hashes after an agreement", id, d)
 				}
-				if _, _, err := s.node(id).group().replica.Snapshots().Open("replica"); err == nil || !strings.Contains(err.Error(), "no majority agrees") {
+				_, _, err := s.node(id).group().replica.Snapshots().Open("replica")
+				if err == nil || !strings.Contains(err.Error(), "no majority agrees") {
 					t.Errorf("%s opening a snapshot: got %v, want a refusal", id, err)
 				}
-				if _, err := s.node(id).Backup(t.Context(), ReadOptions{Level: Stale}); err == nil || nodeerr.As(err).Kind != nodeerr.Conflict {
-					t.Errorf("%s makes a backup: %v", id, err)
+				_, err = s.node(id).Backup(t.Context(), ReadOptions{Level: Stale})
+				if err == nil || nodeerr.As(err).Kind != nodeerr.Conflict {
+					t.Errorf("a backup at %s gave %v, want Conflict", id, err)
 				}
 				if err := s.node(id).Ready(); err != nil {
 					t.Errorf("%s is not ready: %v", id, err)
 				}
 			}
+
+			// Without n2, n1 is a majority by itself.
 			if err := s.node("n1").RemoveMember(t.Context(), "n2"); err != nil {
 				t.Fatal(err)
 			}
@@ -245,11 +271,12 @@ func TestDivergenceWithoutMajority_Slow(t *testing.T) {
 			}
 		})
 	})
+
 	t.Run("2-2-1", func(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			s := newFaultySim(t, 5, 5*time.Second)
-			s.diverge(applyFaults[0], "n1", "n2")
-			s.diverge(applyFaults[1], "n3")
+			s.diverge(applyOtherTitle, "n1", "n2")
+			s.diverge(applyOtherTime, "n3")
 			now := s.appliedIndex(s.resolve("leader"))
 			for _, id := range s.ids {
 				s.await(id+" to have all five hashes", func() bool {
@@ -264,15 +291,18 @@ func TestDivergenceWithoutMajority_Slow(t *testing.T) {
 			}
 		})
 	})
+
 	t.Run("one is away", func(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			s := newFaultySim(t, 3, 5*time.Second)
 			s.resolve("leader")
 			away, wrong := s.followers()[0], s.followers()[1]
 			s.crash(away)
-			s.diverge(applyFaults[2], wrong)
+			s.diverge(applyEmptySweep, wrong)
 			s.awaitDivergence(s.leader().id)
 			s.awaitDivergence(wrong)
+
+			// The third node returns, and breaks the tie.
 			s.startNode(away)
 			s.await(wrong+" to exit", func() bool { return s.node(wrong).Err() != nil })
 			if why := s.node(wrong).Err(); why.Code != nodeerr.ExitFenced {
@@ -280,7 +310,8 @@ func TestDivergenceWithoutMajority_Slow(t *testing.T) {
 			}
 			for _, id := range []string{s.leader().id, away} {
 				s.await(id+" to clear the divergence", func() bool {
-					return s.node(id).Cluster().Diverged == nil && s.node(id).group().hooks().Agreed() > s.machines[wrong].faultIndex()
+					return s.node(id).Cluster().Diverged == nil &&
+						s.node(id).group().hooks().Agreed() > s.machines[wrong].faultIndex()
 				})
 			}
 		})

@@ -10,36 +10,43 @@ import (
 	"todod/server/internal/calls"
 )
 
-// Raft alone needs at least electionTimeout. The request comes through the voter that loses a tie, so another one must stand.
+// A leader falls silent while a read or write waits. It is replaced in one election, and sooner than the
+// electionTimeout that Raft alone needs. The request comes through the last follower, which loses a tie, so another
+// voter must campaign.
 func TestSilentLeaderIsReplaced(t *testing.T) {
 	for _, c := range []struct {
 		size, writers int
 		read          bool
-	}{{3, 0, false}, {3, 0, true}, {3, 2, false}, {5, 0, false}} {
+	}{{size: 3}, {size: 3, read: true}, {size: 3, writers: 2}, {size: 5}} {
 		t.Run(fmt.Sprintf("%+v", c), func(t *testing.T) {
 			withCluster(t, c.size, func(t *testing.T, s *sim) {
-				defer s.startWriters(c.writers)()
-				old, at := s.leader(), s.followers()[c.size-2]
+				stop := s.startWriters(c.writers)
+				defer stop()
+				old := s.leader()
+				lastFollower := s.followers()[c.size-2]
 				term, began := old.Cluster().Term, time.Now()
+
 				s.isolate(old.id)
 				if !c.read {
-					s.mustAddEntries(at, 1)
-				} else if _, err := s.titles(at, Linearizable); err != nil {
+					s.mustAddEntries(lastFollower, 1)
+				} else if _, err := s.titles(lastFollower, Linearizable); err != nil {
 					t.Fatal(err)
 				}
 				if took := time.Since(began); took > 300*time.Millisecond {
-					t.Errorf("the request took %s", took)
+					t.Errorf("the request took %s, want at most 300ms", took)
 				}
+
 				s.net.heal()
 				time.Sleep(2 * pingEvery)
 				if got := old.Cluster().Term; got != term+1 {
-					t.Errorf("the term went from %d to %d", term, got)
+					t.Errorf("the term went from %d to %d, want one election", term, got)
 				}
 			})
 		})
 	}
 }
 
+// Some followers, which are no majority, lose the leader for less than Raft's election timeout. No election follows.
 func TestSilenceSeenByAMinority_Slow(t *testing.T) {
 	need.Target(t, "slow-test")
 	for size, cut := range map[int]int{2: 1, 3: 1, 5: 2} {
@@ -55,13 +62,14 @@ func TestSilenceSeenByAMinority_Slow(t *testing.T) {
 	}
 }
 
-// Each follower finds the leader silent, but never both at once.
+// Each follower finds the leader silent, but never both at once. No election follows.
 func TestSuspicionsDoNotAddUp(t *testing.T) {
 	withCluster(t, 3, func(t *testing.T, s *sim) {
 		s.wantNoElection(func(leader string) {
 			for _, id := range s.followers() {
 				s.net.cutOff(leader+":70", []string{id + ":70"})
 				s.await("a suspicion", func() bool {
+					// Ask the follower, as a peer would, whether it considers the leader gone.
 					var says struct{ Gone bool }
 					reply := s.node(id).call(calls.Silent, map[string]any{"leader": leader, "term": s.groupOf(id).Status().Term})
 					return json.Unmarshal(reply, &says) == nil && says.Gone
@@ -72,12 +80,15 @@ func TestSuspicionsDoNotAddUp(t *testing.T) {
 	})
 }
 
-// The silence that is tolerated grows with the round trips.
+// A short silence of the leader causes no election. The silence that is tolerated grows with the latency.
 func TestShortSilenceKeepsTheLeader(t *testing.T) {
-	for oneWay, silence := range map[time.Duration]time.Duration{0: 190 * time.Millisecond, 40 * time.Millisecond: 280 * time.Millisecond} {
+	for oneWay, silence := range map[time.Duration]time.Duration{
+		0:                     190 * time.Millisecond,
+		40 * time.Millisecond: 280 * time.Millisecond,
+	} {
 		withCluster(t, 3, func(t *testing.T, s *sim) {
 			s.net.setLatency(func() time.Duration { return oneWay })
-			time.Sleep(3 * pingEvery)
+			time.Sleep(3 * pingEvery) // the pings measure the round trips
 			s.wantNoElection(func(leader string) {
 				s.isolate(leader)
 				time.Sleep(silence)

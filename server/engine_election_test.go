@@ -15,7 +15,7 @@ import (
 	"todod/server/nodeerr"
 )
 
-// The leader exits as with kill -9. This measures the time to the next acknowledged write.
+// The leader exits as with kill -9, five times in a row. Each time a write is acknowledged within 100 ms.
 func TestFailoverTime_Slow(t *testing.T) {
 	need.Target(t, "slow-test")
 	skipInShort(t)
@@ -36,7 +36,7 @@ func TestFailoverTime_Slow(t *testing.T) {
 						time.Sleep(2 * pingEvery)
 					}
 					if longest > 100*time.Millisecond {
-						t.Errorf("up to %s passed until a write was acknowledged", longest)
+						t.Errorf("up to %s passed until a write was acknowledged, want at most 100ms", longest)
 					}
 					t.Log("at most", longest)
 				})
@@ -45,6 +45,8 @@ func TestFailoverTime_Slow(t *testing.T) {
 	}
 }
 
+// All streams of a healthy leader break, as they would at its death. The followers can dial again, so no election
+// follows.
 func TestFailoverFalseAlarm_Slow(t *testing.T) {
 	need.Target(t, "slow-test")
 	for _, size := range []int{3, 5} {
@@ -78,6 +80,7 @@ func TestFailoverConcurrentElections_Slow(t *testing.T) {
 					if dead {
 						s.crash(old)
 					}
+
 					var both sync.WaitGroup
 					for _, id := range ids[:2] {
 						both.Go(func() { s.node(id).group().startElection("forced by the test") })
@@ -88,8 +91,9 @@ func TestFailoverConcurrentElections_Slow(t *testing.T) {
 						return l != nil && l.group().raft().CurrentTerm() > term
 					})
 					if took := s.awaitWrite(ids[0]); took > 3*time.Second {
-						t.Errorf("a write took %s", took)
+						t.Errorf("a write took %s, want at most 3s", took)
 					}
+
 					if dead {
 						s.mustStart(old, nil)
 					}
@@ -115,6 +119,7 @@ func TestFailoverLeaderRestarted_Slow(t *testing.T) {
 					at := s.followers()[0]
 					s.crash(old)
 					s.mustStart(old, nil)
+					// rankPause is the delay between the campaigns of two followers.
 					if took := s.awaitWrite(at); took > 2*rankPause {
 						t.Errorf("a write took %s after the leader was restarted", took)
 					}
@@ -125,11 +130,16 @@ func TestFailoverLeaderRestarted_Slow(t *testing.T) {
 	}
 }
 
+// A running leader stops accepting connections. It is replaced only when a majority has lost its streams and is
+// refused.
 func TestFailoverListenerGone(t *testing.T) {
 	withCluster(t, 3, func(t *testing.T, s *sim) {
+		// The open streams still work.
 		s.wantNoElection(func(leader string) { s.net.closeListener(leader + ":70") })
+
 		// One follower loses its stream and is refused. The other still has its own, so there is no majority.
 		s.wantNoElection(func(leader string) { s.net.closeStreams(s.followers()[0]+":70", leader+":70") })
+
 		// All followers are refused. A majority considers the leader dead, and the leader steps down. That is one election, and
 		// nothing is lost.
 		old := s.resolve("leader")
@@ -143,13 +153,13 @@ func TestFailoverListenerGone(t *testing.T) {
 	})
 }
 
-// The leader refuses some followers while others see it alive.
+// The leader refuses the connections of a minority, while the other followers see it alive. No election follows.
 func TestFailoverDisagreement(t *testing.T) {
-	for size, blind := range map[int]int{3: 1, 5: 2} {
-		t.Run(fmt.Sprintf("%d of %d", blind, size), func(t *testing.T) {
+	for size, refused := range map[int]int{3: 1, 5: 2} {
+		t.Run(fmt.Sprintf("%d of %d", refused, size), func(t *testing.T) {
 			withCluster(t, size, func(t *testing.T, s *sim) {
 				s.wantNoElection(func(leader string) {
-					for _, id := range s.followers()[:blind] {
+					for _, id := range s.followers()[:refused] {
 						s.net.refuseDials(id+":70", leader+":70")
 						s.net.closeStreams(id+":70", leader+":70")
 					}
@@ -172,38 +182,44 @@ func TestFailoverSurvivorsPartitioned(t *testing.T) {
 		if s.leader() != nil {
 			t.Errorf("%s leads alone", s.leader().id)
 		}
+
 		s.net.heal()
 		s.mustStart(old, nil)
 	})
 }
 
+// Three of five voters crash, including the leader. A write waits for a leader, and fails. Writes resume when one voter
+// returns.
 func TestFailoverThreeOfFive(t *testing.T) {
 	withCluster(t, 5, func(t *testing.T, s *sim) {
-		old, ids := s.resolve("leader"), s.followers()
-		s.crash(ids[0])
-		s.crash(ids[1])
+		old, followers := s.resolve("leader"), s.followers()
+		s.crash(followers[0])
+		s.crash(followers[1])
 		s.crash(old)
+
 		began := time.Now()
-		_, err := s.add(ids[2], "bob", WriteOptions{})
+		_, err := s.add(followers[2], "bob", WriteOptions{})
 		if err == nil || time.Since(began) < 4*time.Second {
-			t.Fatalf("a write with two of five alive: %v after %s", err, time.Since(began))
+			t.Fatalf("a write with two of five alive gave %v after %s, want an error after 4s or more", err, time.Since(began))
 		}
 		if f := nodeerr.As(err); f.Outcome != nodeerr.NotApplied && f.Outcome != nodeerr.Unknown {
-			t.Errorf("outcome %s", f.Outcome)
+			t.Errorf("got the outcome %s, want not applied or unknown", f.Outcome)
 		}
 		if s.leader() != nil {
 			t.Errorf("%s leads two of five", s.leader().id)
 		}
+
 		s.mustStart(old, nil)
-		if took := s.awaitWrite(ids[3]); took > 5*time.Second {
-			t.Errorf("with three of five alive again a write took %s", took)
+		if took := s.awaitWrite(followers[3]); took > 5*time.Second {
+			t.Errorf("with three of five alive again a write took %s, want at most 5s", took)
 		}
-		for _, id := range ids[:2] {
+		for _, id := range followers[:2] {
 			s.mustStart(id, nil)
 		}
 	})
 }
 
+// The death of a follower causes no election. Each other node reports exactly that follower as down, once.
 func TestFailoverFollowerDead(t *testing.T) {
 	withCluster(t, 3, func(t *testing.T, s *sim) {
 		dead := s.followers()[0]
@@ -216,7 +232,7 @@ func TestFailoverFollowerDead(t *testing.T) {
 				}
 			}
 			if strings.Join(down, " ") != dead {
-				t.Errorf("%s reported as down: %q", id, down)
+				t.Errorf("%s reported %q as down, want only %s", id, down, dead)
 			}
 		}
 		s.mustStart(dead, nil)
@@ -233,6 +249,8 @@ func TestFailoverNonvoter(t *testing.T) {
 			}
 			return l != nil && l.id == "n1"
 		})
+
+		// Take the vote from n4, and crash the leader as soon as n4 knows that.
 		leader, nonvoter := s.node("n1").group(), s.node("n4").group()
 		isNonvoter := func() bool {
 			server, _ := findServer(nonvoter.configuration(), "n4")
@@ -242,12 +260,13 @@ func TestFailoverNonvoter(t *testing.T) {
 			return leader.raft().DemoteVoter("n4", 0, 0).Error() == nil && isNonvoter()
 		})
 		s.crash("n1")
+
 		s.await("another leader", func() bool { return s.leader() != nil })
 		if n := s.metricSum("n4", "todod_campaigns_total"); n != 0 {
 			t.Errorf("a member without a vote began %v elections", n)
 		}
 		if took := s.awaitWrite("n4"); took > 2*rankPause {
-			t.Errorf("a write took %s", took)
+			t.Errorf("a write took %s, want at most %s", took, 2*rankPause)
 		}
 		s.mustStart("n1", nil)
 	})

@@ -16,29 +16,32 @@ func TestLargeForwardRepliesKeepStreamOpen(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newSim(t)
 		s.startCluster(3)
-		leader, id := s.resolve("leader"), s.followers()[0]
+		leader, follower := s.resolve("leader"), s.followers()[0]
 		write := func(at string, ops []todo.Op) {
 			res, err := s.node(at).Write(context.Background(), todo.Command{Ops: ops, Batch: true}, WriteOptions{})
 			if err != nil || res.Code != todo.OK || len(res.Items) != len(ops) {
 				t.Errorf("code %d, %d results of %d, %v", res.Code, len(res.Items), len(ops), err)
 			}
 		}
+
+		// Add entries with the longest title.
 		title := strings.Repeat("\U0001F600", todo.MaxTitle) // 4 bytes per character, the maximum
-		for range entries / 200 {
-			var ops []todo.Op
-			for range 200 {
-				ops = append(ops, todo.Op{Kind: todo.Add, List: "long", Fields: todo.Fields{Title: title}})
-			}
-			write(leader, ops)
+		var adds []todo.Op
+		for range entries {
+			adds = append(adds, todo.Op{Kind: todo.Add, List: "long", Fields: todo.Fields{Title: title}})
 		}
+		write(leader, adds)
+
+		// The follower forwards many small batches at once. Each answer holds all the long entries.
+		done := todo.Fields{Done: true, Set: todo.FieldDone}
 		var all sync.WaitGroup
 		for range batches {
 			all.Go(func() {
 				var ops []todo.Op
 				for i := range entries {
-					ops = append(ops, todo.Op{Kind: todo.Patch, List: "long", ID: uint64(i + 1), Fields: todo.Fields{Done: true, Set: todo.FieldDone}})
+					ops = append(ops, todo.Op{Kind: todo.Patch, List: "long", ID: uint64(i + 1), Fields: done})
 				}
-				write(id, ops)
+				write(follower, ops)
 			})
 		}
 		all.Wait()

@@ -27,7 +27,8 @@ func (s *sim) addPrivate(at string) {
 	data := bytes.Repeat([]byte(privateText), 1000)
 	file := &todo.Attachment{Name: "a", Type: "image/jpeg", Size: int64(len(data)), SHA256: sha256.Sum256(data)}
 	cmd := todo.Command{Ops: []todo.Op{{Kind: todo.AddComment, List: "private", ID: 1, Comments: []todo.Comment{{File: file}}}}}
-	if res, err := NewUploader(s.node(at)).Attach(context.Background(), cmd, WriteOptions{}, bytes.NewReader(data), 5*time.Second); err != nil || res.Code != todo.OK {
+	res, err := NewUploader(s.node(at)).Attach(context.Background(), cmd, WriteOptions{}, bytes.NewReader(data), 5*time.Second)
+	if err != nil || res.Code != todo.OK {
 		s.t.Fatalf("attaching the file gave %+v, %v, want OK", res, err)
 	}
 	s.awaitEqualReplicas()
@@ -46,7 +47,8 @@ func (s *sim) filesWithPrivateText(id string) (found []string) {
 	return found
 }
 
-// passHours advances all clocks by an hour at a time. Nobody writes, so only marks reach the log.
+// passHours advances all clocks by an hour at a time, and calls each after every hour. Nobody writes, so only the marks
+// at which the nodes compare their hashes reach the log.
 func (s *sim) passHours(hours int, each func()) {
 	for range hours {
 		for _, skew := range s.skew {
@@ -71,6 +73,9 @@ func TestDeletedBytesLeaveTheLog_Slow(t *testing.T) {
 				s.mustWrite("n1", todo.Op{Kind: todo.Delete, List: "private", ID: 1})
 				s.mustWrite("n1", todo.Op{Kind: todo.Purge, List: "private", ID: 1})
 				s.addRoundRobin(3)
+
+				// Either n3 is down all day, or n2 restarts hourly later on. After 10 hours the photo is still in the
+				// log.
 				if !restarts {
 					s.crash("n3")
 				}
@@ -78,6 +83,8 @@ func TestDeletedBytesLeaveTheLog_Slow(t *testing.T) {
 				if len(s.filesWithPrivateText("n2")) == 0 {
 					t.Fatal("the log is truncated too early, or the search finds nothing")
 				}
+
+				// The rest of the day passes.
 				time.Sleep(30 * time.Second)
 				s.passHours(14, func() {
 					if restarts {
@@ -89,6 +96,7 @@ func TestDeletedBytesLeaveTheLog_Slow(t *testing.T) {
 					s.mustStart("n3", nil)
 					time.Sleep(10 * time.Second)
 				}
+
 				s.mustStart("n4", func(c *Config) { c.Join = []string{"n1:80"} })
 				s.awaitWrite("n4")
 				s.checkAckedWrites()
@@ -111,13 +119,15 @@ func TestNodeThatWasOffCatchesUpByTheLog(t *testing.T) {
 		s.addRoundRobin(3)
 		s.awaitEqualReplicas()
 		away := s.followers()[0]
-		next := s.groupOf(away).raft().LastIndex() + 1
+		firstMissed := s.groupOf(away).raft().LastIndex() + 1
 		s.crash(away)
+
+		// Log entries normally expire within a day, but all nodes keep those that the absent node lacks.
 		s.addAtLeader(12)
 		s.passHours(48, func() {})
 		for _, id := range s.running() {
-			if s.groupOf(id).Compacted(next) {
-				t.Errorf("%s no longer has log entry %d, which %s lacks", id, next, away)
+			if s.groupOf(id).Compacted(firstMissed) {
+				t.Errorf("%s no longer has log entry %d, which %s lacks", id, firstMissed, away)
 			}
 		}
 
@@ -127,13 +137,14 @@ func TestNodeThatWasOffCatchesUpByTheLog(t *testing.T) {
 			t.Errorf("got %d snapshots, want none", len(sent))
 		}
 		for _, id := range s.ids {
-			s.await("the old entries of "+id+" to expire", func() bool { return s.groupOf(id).Compacted(next) })
+			s.await("the old entries of "+id+" to expire", func() bool { return s.groupOf(id).Compacted(firstMissed) })
 		}
 	})
 }
 
-// A day after a restore, neither the log nor a staged backup has the bytes of a photo that the next restore dropped. That also
-// holds at a follower that restarted and so has forgotten that the restore was applied. A member that is down delays it until its return.
+// A day after a restore, neither the log nor a staged backup has the bytes of a photo that the next restore dropped.
+// That also holds at a follower that restarted and so has forgotten that the restore was applied. A member that is down
+// delays it until its return.
 func TestRestoredBytesLeaveTheFolder_Slow(t *testing.T) {
 	need.Target(t, "slow-test")
 	synctest.Test(t, func(t *testing.T) {
@@ -142,11 +153,14 @@ func TestRestoredBytesLeaveTheFolder_Slow(t *testing.T) {
 		s.startCluster(5)
 		s.addRoundRobin(3)
 		leader := s.resolve("leader")
-		without := s.backup(leader)
+		withoutPhoto := s.backup(leader)
 		s.addPrivate(leader)
-		with, away, restarted := s.backup(leader), s.allBut(leader)[0], s.allBut(leader)[1]
+		withPhoto := s.backup(leader)
+
+		// One follower misses both restores, and another restarts after them.
+		away, restarted := s.allBut(leader)[0], s.allBut(leader)[1]
 		s.crash(away)
-		for _, b := range [][]byte{with, without} {
+		for _, b := range [][]byte{withPhoto, withoutPhoto} {
 			if _, err := s.restore(leader, b); err != nil {
 				t.Fatal(err)
 			}
@@ -156,8 +170,10 @@ func TestRestoredBytesLeaveTheFolder_Slow(t *testing.T) {
 		s.mustStart(restarted, nil)
 		time.Sleep(time.Minute)
 		if found := s.filesWithPrivateText(restarted); len(found) < 2 || !slices.ContainsFunc(found, fsm.IsStagedName) {
-			t.Fatalf("the photo is only in %q", found)
+			t.Fatalf("setup: the photo is only in %q, want it in a staged backup and another file", found)
 		}
+
+		// The staged backups stay for the absent member, and are gone a day after its return.
 		s.passHours(24, func() {})
 		s.wantStagedBackups(stagedKept)
 		s.mustStart(away, nil)

@@ -25,7 +25,7 @@ type readChecker struct {
 // write adds an entry at a node and records it once it is acknowledged.
 func (w *readChecker) write(id string) error {
 	res, err := w.add(id, "bob", WriteOptions{})
-	for err == nil {
+	for err == nil { // raise newest, unless another writer has a later rev
 		old := w.newest.Load()
 		if res.Rev <= old || w.newest.CompareAndSwap(old, res.Rev) {
 			break
@@ -46,11 +46,14 @@ func (w *readChecker) read(ctx context.Context, id string) error {
 	if v.Rev() < acked {
 		w.t.Errorf("a linearizable read at %s saw rev %d after rev %d was acknowledged", id, v.Rev(), acked)
 	}
+
+	// Count the answered read.
 	count, _ := w.reads.LoadOrStore(id, new(atomic.Int64))
 	count.(*atomic.Int64).Add(1)
 	return nil
 }
 
+// answered returns how many reads a node has answered.
 func (w *readChecker) answered(id string) int64 {
 	if count, ok := w.reads.Load(id); ok {
 		return count.(*atomic.Int64).Load()
@@ -58,7 +61,8 @@ func (w *readChecker) answered(id string) int64 {
 	return 0
 }
 
-// startReads makes every node read and write until stop is called.
+// startReads runs two readers and one slower writer at every node until stop is called. pause gives the time between
+// reads.
 func (w *readChecker) startReads(pause func() time.Duration) (stop func()) {
 	ctx, cancel := context.WithCancel(context.Background())
 	var all sync.WaitGroup
@@ -79,13 +83,21 @@ func (w *readChecker) startReads(pause func() time.Duration) (stop func()) {
 	return func() { cancel(); all.Wait() }
 }
 
+// The ways in which freeze cuts the links of a node.
+const (
+	_ = iota // both directions
+	freezeOnlyOutgoing
+	freezeOnlyIncoming
+	freezeWays // their number
+)
+
 // freeze isolates a node as a pause of its process would, or in one direction only.
 func (w *readChecker) freeze(id string, way int) {
 	for _, o := range w.ids {
-		if o != id && way != 1 {
+		if o != id && way != freezeOnlyOutgoing {
 			w.net.cutOneWay(o+":70", id+":70")
 		}
-		if o != id && way != 2 {
+		if o != id && way != freezeOnlyIncoming {
 			w.net.cutOneWay(id+":70", o+":70")
 		}
 	}
@@ -95,7 +107,7 @@ func (w *readChecker) freeze(id string, way int) {
 // 200 elections no linearizable read at any node misses a write that was acknowledged before. Without the round that
 // confirms the leader this test fails.
 func TestReadsAcrossElections(t *testing.T) {
-	for _, c := range []struct{ size, elections int }{{3, 130}, {5, 70}} {
+	for _, c := range []struct{ size, elections int }{{size: 3, elections: 130}, {size: 5, elections: 70}} {
 		t.Run(fmt.Sprint(c.size), func(t *testing.T) {
 			seed := testseed.Get(t)
 			synctest.Test(t, func(t *testing.T) {
@@ -104,12 +116,13 @@ func TestReadsAcrossElections(t *testing.T) {
 				time.Sleep(2 * pingEvery) // until all nodes have pinged each other
 				rng := &lockedRand{r: rand.New(rand.NewPCG(seed, uint64(c.size)))}
 				stop := w.startReads(func() time.Duration { return time.Duration(1+rng.intN(20)) * time.Millisecond })
-				defer func() { stop() }()
+				defer func() { stop() }() // stop is replaced once it has been called
+
 				for elections := 0; elections < c.elections; {
 					old := w.resolve("leader")
 					term := w.node(old).group().raft().CurrentTerm()
-					before := w.answered(old)
-					w.freeze(old, rng.intN(3))
+					answeredBefore := w.answered(old)
+					w.freeze(old, rng.intN(freezeWays))
 					if rng.intN(8) == 0 { // back before anyone noticed
 						time.Sleep(time.Duration(rng.intN(500)) * time.Millisecond)
 						w.net.heal()
@@ -119,29 +132,35 @@ func TestReadsAcrossElections(t *testing.T) {
 						w.node(w.followers()[0]).group().startElection("forced by the test")
 					}
 					w.await("another leader", func() bool { l := w.leader(); return l != nil && l.id != old })
-					fresh := w.resolve("leader")
-					var after sync.WaitGroup
+					newLeader := w.resolve("leader")
+
+					// Every node tries to read while the new leader writes. w.read fails the test on stale data.
+					var readers sync.WaitGroup
 					for _, id := range w.ids {
-						after.Go(func() {
+						readers.Go(func() {
 							for tries := 0; w.read(context.Background(), id) != nil && tries < 30; tries++ {
+								// Retry until the read is answered.
 							}
 						})
 					}
 					for range 1 + rng.intN(3) {
-						if err := w.write(fresh); err != nil {
+						if err := w.write(newLeader); err != nil {
 							t.Errorf("the new leader: %v", err)
 						}
 					}
+
+					// The old leader returns, and must answer reads again.
 					time.Sleep(time.Duration(rng.intN(30)) * time.Millisecond)
 					w.net.heal()
-					after.Wait()
-					if w.answered(old) == before {
+					readers.Wait()
+					if w.answered(old) == answeredBefore {
 						t.Errorf("no read at %s, which was back", old)
 					}
-					if now := w.node(fresh).group().raft().CurrentTerm(); now > term {
+					if now := w.node(newLeader).group().raft().CurrentTerm(); now > term {
 						elections++
 					}
 				}
+
 				stop()
 				stop = func() {}
 				w.checkAckedWrites()
@@ -165,7 +184,7 @@ func TestReadsTimeOutWhileIsolated(t *testing.T) {
 						return // the leader's lease had not ended
 					}
 					if took := time.Since(began); nodeerr.As(err).Kind != nodeerr.NoLeader || took != readTimeout {
-						t.Errorf("after %s: %v", took, err)
+						t.Errorf("the read gave %v after %s, want NoLeader after %s", err, took, readTimeout)
 					}
 				})
 				time.Sleep(70 * time.Millisecond)
@@ -195,7 +214,7 @@ func TestMinRevReadDoesNotWaitForHeartbeat(t *testing.T) {
 					t.Fatal(err)
 				}
 				r.Close()
-				if took := time.Since(began); took > 2*maxCatchUpPause {
+				if took := time.Since(began); took > 2*maxCatchUpPause { // far less than the time between heartbeats
 					t.Fatalf("%s took %s to read rev %d", id, took, res.Rev)
 				}
 			}
@@ -205,16 +224,17 @@ func TestMinRevReadDoesNotWaitForHeartbeat(t *testing.T) {
 
 // The leader answers reads with either follower silent, and none when both are.
 func TestReadToleratesSilentFollower(t *testing.T) {
-	for first := range 2 {
+	for silentFirst := range 2 {
 		withCluster(t, 3, func(t *testing.T, s *sim) {
 			time.Sleep(pingEvery)
 			leader, followers := s.resolve("leader"), s.followers()
-			s.isolate(followers[first])
+			s.isolate(followers[silentFirst])
 			began := time.Now()
+			// The leader may wait nearTimeout for the silent follower before it asks the other.
 			if _, err := s.titles(leader, Linearizable); err != nil || time.Since(began) > 2*nearTimeout {
 				t.Errorf("with one follower: %v after %s", err, time.Since(began))
 			}
-			s.isolate(followers[1-first])
+			s.isolate(followers[1-silentFirst])
 			if _, err := s.titles(leader, Linearizable); err == nil {
 				t.Error("the leader answered without a follower")
 			}

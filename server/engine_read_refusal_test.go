@@ -16,6 +16,7 @@ func TestSoleNodeSaysWhatAReadWaitedFor(t *testing.T) {
 		"this node did not apply the latest writes in time: try again": true,
 	} {
 		synctest.Test(t, func(t *testing.T) {
+			// The state machine hangs either from the start, or after one write.
 			s, machine := newSim(t), &pausingMachine{resume: make(chan struct{})}
 			machine.paused.Store(!started)
 			s.mustStart("n1", func(c *Config) {

@@ -26,6 +26,7 @@ type narrowConn struct {
 	blocked atomic.Bool
 }
 
+// configure routes a node's connections to n3 through the link.
 func (l *narrowLink) configure(c *Config) {
 	dial := c.Dial
 	c.Dial = func(ctx context.Context, addr string) (net.Conn, error) {
@@ -47,7 +48,8 @@ func (c *narrowConn) Write(b []byte) (int, error) {
 	return c.Conn.Write(b)
 }
 
-func (s *sim) wantProblems(at string, nodes ...string) {
+// wantNotReadyAt checks that the node at finds exactly these nodes not ready, and no other problem.
+func (s *sim) wantNotReadyAt(at string, nodes ...string) {
 	s.t.Helper()
 	got := s.node(at).Diagnose().Problems
 	if len(got) != len(nodes) {
@@ -60,12 +62,15 @@ func (s *sim) wantProblems(at string, nodes ...string) {
 	}
 }
 
-// A follower answers every ping and is only one entry behind, but that entry never arrives.
+// A follower answers every ping and is only one entry behind, but that entry never arrives. The other nodes report it
+// as not ready, and an alert is sent.
 func TestMemberWithoutProgressIsAProblem(t *testing.T) {
 	var link narrowLink
 	withAlerts(t, 3, link.configure, func(s *alertSim) {
 		s.wantAlertsWithin(20 * time.Second) // an idle member makes no progress either
-		s.wantProblems("n1")
+		s.wantNotReadyAt("n1")
+
+		// The link to n3 now loses large packets, such as this write of 5,000 bytes.
 		link.mtu.Store(2000)
 		long := addCommand("bob", strings.Repeat("x", 500))
 		long.Ops = slices.Repeat(long.Ops, 10)
@@ -76,36 +81,43 @@ func TestMemberWithoutProgressIsAProblem(t *testing.T) {
 		if s.node("n3").Ready() == nil || !*s.node("n1").Cluster().Members[2].Alive {
 			s.t.Fatalf("want n3 alive and not ready: %s", s.describe())
 		}
-		s.wantProblems("n1", "n3")
-		s.wantProblems("n2", "n3")
+		s.wantNotReadyAt("n1", "n3")
+		s.wantNotReadyAt("n2", "n3")
 		s.wantAlertsWithin(10*time.Second, "node n3 is not ready")
+
+		// The link is repaired.
 		link.mtu.Store(0)
 		s.await("n3 to be ready", func() bool { return s.node("n3").Ready() == nil })
 		s.wantAlertsWithin(12*time.Second, "node n3 is ready again")
-		s.wantProblems("n1")
+		s.wantNotReadyAt("n1")
 	})
 }
 
-// One heartbeat gives a restarted node a leader, and its own commit index says nothing about the entries that it lacks.
+// A restarted node is not ready while it lacks more than maxLag entries. One heartbeat already gives it a leader, and
+// its own commit index says nothing about the entries that it lacks.
 func TestNodeFarBehindIsNeverReady(t *testing.T) {
 	withCluster(t, 3, func(t *testing.T, s *sim) {
 		id := s.followers()[0]
 		s.crash(id)
 		s.mustAddEntries(s.leader().id, 3*maxLag)
 		goal := s.leader().Cluster().Applied
+
+		// The latency makes the node catch up slowly enough to be watched.
 		s.net.setLatency(func() time.Duration { return 20 * time.Millisecond })
 		s.mustStart(id, nil)
-		led := false
+		seenBehindWithLeader := false
 		s.await(id+" to be ready", func() bool {
 			ready := s.node(id).Ready() == nil
 			c := s.node(id).Cluster()
 			if ready && c.Applied+maxLag < goal {
 				t.Fatalf("ready with %d of %d entries", c.Applied, goal)
 			}
-			led = led || !ready && c.Leader != ""
+			if !ready && c.Leader != "" {
+				seenBehindWithLeader = true
+			}
 			return ready
 		})
-		if !led {
+		if !seenBehindWithLeader {
 			t.Error("the node was never seen with a leader and far behind")
 		}
 	})
@@ -122,14 +134,16 @@ func TestFailoverIsNoProblem(t *testing.T) {
 		s.mustStart(rest[0], nil)
 		for range 100 {
 			time.Sleep(100 * time.Millisecond)
-			s.wantProblems(rest[1])
+			s.wantNotReadyAt(rest[1])
 		}
 	})
 }
 
+// The ping reply of an older release lacks the newer fields. No health check may take their absence for a problem.
 func TestOlderMemberReportsNoProblem(t *testing.T) {
 	var older report.Notes
-	if err := json.Unmarshal([]byte(`{"now":1,"term":2,"applied":7,"leader":"n1","reads":2,"disk":{"state":"ok"}}`), &older); err != nil {
+	const reply = `{"now":1,"term":2,"applied":7,"leader":"n1","reads":2,"disk":{"state":"ok"}}`
+	if err := json.Unmarshal([]byte(reply), &older); err != nil {
 		t.Fatal(err)
 	}
 	withCluster(t, 3, func(t *testing.T, s *sim) {
@@ -138,12 +152,14 @@ func TestOlderMemberReportsNoProblem(t *testing.T) {
 		members[2].Report = older.Report
 		for _, c := range g.checks() {
 			if found := c.Find(members); len(found) > 0 {
-				t.Errorf("%s finds %+v", c.Kind, found)
+				t.Errorf("%s finds %+v, want nothing", c.Kind, found)
 			}
 		}
 	})
 }
 
+// The diagnosis says how many targets receive alerts, and how many of them fail. The cluster begins with one target,
+// "t".
 func TestDiagnosisCountsAlertTargets(t *testing.T) {
 	withAlerts(t, 3, func(*Config) {}, func(s *alertSim) {
 		want := func(targets, failing int) {
@@ -153,10 +169,14 @@ func TestDiagnosisCountsAlertTargets(t *testing.T) {
 			}
 		}
 		want(1, 0)
+
+		// The alert about n3 cannot be delivered.
 		s.offline.Store(true)
 		s.crash("n3")
 		s.wantAlertsWithin(12 * time.Second)
 		want(1, 1)
+
+		// Alerts are turned off for the target.
 		if err := adminError(s.node("n1").ChangeAccounts(s.t.Context(), fsm.ChooseAlerts{Target: "t"}, fsm.Root)); err != nil {
 			s.t.Fatal(err)
 		}

@@ -79,7 +79,8 @@ func TestBusyWriteTakesTwoSyncs(t *testing.T) {
 	})
 }
 
-// A voter gets an entry ahead only while the leader's disk is slow, and slower than the link. A non-voter never does.
+// A leader may send an entry ahead, before its own sync has ended. A voter gets an entry ahead only while the leader's
+// disk is slow, and slower than the link. A non-voter never does.
 func TestWhoGetsEntriesAhead(t *testing.T) {
 	for name, c := range map[string]struct {
 		voters              int
@@ -162,7 +163,9 @@ func TestLeaderLosesEntryThatWasSentAhead(t *testing.T) {
 	}
 }
 
-// checkLostEntry plays one case of TestLeaderLosesEntryThatWasSentAhead, beside a non-voter.
+// checkLostEntry starts a write at the node writer, and stops the leader n1 with fail when only the followers have
+// stored the entry. The write must be applied once, and n1 must be able to lead again. A non-voter, "spare", joins
+// first.
 func (s *sim) checkLostEntry(writer string, fail func(*sim, string)) {
 	if err := s.joinAsNonVoter("spare"); err != nil {
 		s.t.Fatal(err)
@@ -178,6 +181,7 @@ func (s *sim) checkLostEntry(writer string, fail func(*sim, string)) {
 		s.t.Fatalf("setup: n1 returned with %d entries, want one less than the %d of n2", logEnd, sentAhead)
 	}
 
+	// The client may get a success or an unknown outcome.
 	if err := <-outcome; err != nil && nodeerr.As(err).Outcome != nodeerr.Unknown {
 		s.t.Errorf("the write was reported as not applied: %v", err)
 	}
@@ -198,6 +202,7 @@ func TestSoleVoterAfterLostEntry(t *testing.T) {
 		s.retryAtLeader("remove n2", func(leader *Node) error { return leader.RemoveMember(t.Context(), "n2") })
 		s.crash("n2")
 
+		// n1 loses another unsynced entry, now as the sole voter. No node may exit after its restart.
 		outcome := s.addDuringStall("n1")
 		s.losePower("n1")
 		<-outcome

@@ -17,7 +17,8 @@ import (
 	"todod/server/internal/tick"
 )
 
-// An election takes 12 syncs at most, and the first write a few more. A second election would exceed the limit.
+// The leader crashes while some disks are slow, and one election must suffice. An election takes 12 syncs at most, and
+// the first write a few more. A second election would exceed the limit.
 func TestElectionOnSlowDisks(t *testing.T) {
 	const syncTime, limit = 400 * time.Millisecond, 9 * time.Second
 	for _, slow := range []string{"n2", "n3", "n1 n2 n3"} {
@@ -41,29 +42,32 @@ func TestElectionOnSlowDisks(t *testing.T) {
 // One long stall says nothing about the next write, so it must leave the timers of a fast disk as they are.
 func TestOneStallKeepsFailoverFast(t *testing.T) {
 	const stall = 2500 * time.Millisecond
-	for _, after := range []string{"log: stored", "hard state: stored CurrentTerm", "hard state: stored LastVoteCand"} {
+	for _, stallAfter := range []string{"log: stored", "hard state: stored CurrentTerm", "hard state: stored LastVoteCand"} {
 		for way, limit := range map[string]time.Duration{"crash": 50 * time.Millisecond, "freeze": 400 * time.Millisecond} {
-			t.Run(after+", "+way, func(t *testing.T) {
+			t.Run(stallAfter+", "+way, func(t *testing.T) {
 				synctest.Test(t, func(t *testing.T) {
 					s := newSim(t)
 					var armed atomic.Bool
-					var longestTimeout atomic.Int64
+					var raisedTimeout atomic.Int64
 					s.set = func(c *Config) {
+						// At each step of n3, record a raised election timeout. Once armed, stall the sync that follows
+						// the step stallAfter.
 						c.step = func(_ context.Context, step string) {
 							g := s.groupOf("n3")
 							if c.ID != "n3" || g == nil || g.Replaying() {
 								return
 							}
 							if timeout := g.raft().ReloadableConfig().ElectionTimeout; timeout > electionTimeout {
-								longestTimeout.Store(int64(timeout))
+								raisedTimeout.Store(int64(timeout))
 							}
-							if step == after && armed.Swap(false) {
+							if step == stallAfter && armed.Swap(false) {
 								s.disks["n3"].nextStall.Store(int64(stall))
 							}
 						}
 					}
 					s.startForTransfer()
 
+					// An election and two writes take n3 through that step.
 					armed.Store(true)
 					s.disks["n1"].nextStall.Store(int64(10 * time.Millisecond)) // so that n3 votes before n2 wins
 					s.makeLeader("n2")
@@ -73,6 +77,7 @@ func TestOneStallKeepsFailoverFast(t *testing.T) {
 						t.Fatal("setup: the disk has not stalled")
 					}
 
+					// The new leader fails, so the next election needs n3.
 					if way == "crash" {
 						s.crash("n2")
 					} else {
@@ -81,7 +86,7 @@ func TestOneStallKeepsFailoverFast(t *testing.T) {
 					if took := s.awaitWrite("n1"); took > limit {
 						t.Errorf("the first write took %s, want at most %s", took, limit)
 					}
-					if timeout := time.Duration(longestTimeout.Load()); timeout != 0 {
+					if timeout := time.Duration(raisedTimeout.Load()); timeout != 0 {
 						t.Errorf("the election timeout rose to %s", timeout)
 					}
 				})
@@ -90,14 +95,15 @@ func TestOneStallKeepsFailoverFast(t *testing.T) {
 	}
 }
 
-// The candidates draw timers of about 20 s or more while their disks are slow, and nobody hears their pre-votes.
+// The candidates draw timers of about 20 s or more while their disks are slow, and nobody hears their pre-votes. Once
+// disks and network have recovered, they must elect a leader without waiting for those timers.
 func TestElectionAfterDisksRecover(t *testing.T) {
 	const limit = 9 * time.Second // it leaves time for split votes
 	for _, recoveredSync := range []time.Duration{0, 20 * time.Millisecond} {
 		t.Run(recoveredSync.String(), func(t *testing.T) {
 			withCluster(t, 3, func(t *testing.T, s *sim) {
 				s.setSyncTime(1200*time.Millisecond, s.ids...)
-				for range 3 {
+				for range 3 { // each node measures its disk, and tells the others
 					s.awaitWrite("n1")
 					time.Sleep(2 * pingEvery)
 				}
@@ -137,7 +143,8 @@ func TestWritesWaitForOneSlowSync(t *testing.T) {
 	})
 }
 
-// After an outage, the oldest waiting request always has less time left than a commit takes.
+// Requests keep arriving at a node during an outage. Afterwards the oldest waiting request always has less time left
+// than a commit takes. The node must still get a write through.
 func TestSteadyRequestsLetANodeWrite(t *testing.T) {
 	withCluster(t, 3, func(t *testing.T, s *sim) {
 		for _, id := range s.ids {
@@ -146,6 +153,7 @@ func TestSteadyRequestsLetANodeWrite(t *testing.T) {
 		s.setSyncTime(40*time.Millisecond, s.ids...)
 		s.mustStart("n3", nil)
 
+		// Start a write every 50 ms, until one is acknowledged or 20 s have passed.
 		ctx, stop := context.WithTimeout(t.Context(), 20*time.Second)
 		defer stop()
 		var acknowledged atomic.Bool
@@ -161,6 +169,7 @@ func TestSteadyRequestsLetANodeWrite(t *testing.T) {
 			}
 		})
 
+		// The majority returns after the first requests have timed out.
 		time.Sleep(6 * time.Second)
 		s.mustStart("n1", nil)
 		s.mustStart("n2", nil)
@@ -171,6 +180,8 @@ func TestSteadyRequestsLetANodeWrite(t *testing.T) {
 	})
 }
 
+// An isolated node campaigns again and again. After three failed elections it logs one warning, with the sync times and
+// the round trip that it has measured.
 func TestFailedElectionsWarnOnce(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newSim(t)
@@ -183,7 +194,7 @@ func TestFailedElectionsWarnOnce(t *testing.T) {
 		time.Sleep(3 * pingEvery)
 
 		s.isolate("n2")
-		for failed, want := range []int{0, 0, 0, 1, 1, 1} {
+		for failed, want := range []int{0, 0, 0, 1, 1, 1} { // warnings so far, by the number of earlier elections
 			s.groupOf("n2").startElection("the test says so")
 			time.Sleep(200 * time.Millisecond)
 			s.endCandidacy("n2")

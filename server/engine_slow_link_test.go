@@ -24,11 +24,12 @@ import (
 type slowSim struct {
 	*sim
 	lead, near, far string
-	rate            int
-	term            uint64
-	began           time.Time
+	rate            int       // of the slow link, in bytes a second
+	term            uint64    // before the test's faults
+	began           time.Time // when the link became slow
 }
 
+// withSlowSim runs a test on a slowSim in virtual time. Afterwards it checks that no acknowledged add was lost.
 func withSlowSim(t *testing.T, f func(s *slowSim)) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
@@ -53,6 +54,7 @@ func (s *slowSim) slowDown(id string, rate int, trip time.Duration) {
 	s.rate, s.began = rate, time.Now()
 }
 
+// attach uploads a photo of size random bytes through a node.
 func (s *slowSim) attach(at string, size int) {
 	s.t.Helper()
 	data := make([]byte, size)
@@ -65,20 +67,23 @@ func (s *slowSim) attach(at string, size int) {
 	}
 }
 
-// awaitLevel waits until a node has the leader's data. That must take at most twice the time that size bytes need on the slow
-// link, with no election. It returns what the nodes said meanwhile, as lines such as "n1: n3 not ready".
-func (s *slowSim) awaitLevel(id string, size int) (said string) {
+// awaitTransfer waits until a node has the leader's data. That must take at most twice the time that size bytes need on
+// the slow link, with no election. It returns the distinct problems that the nodes reported meanwhile, as lines such as
+// "n1: n3 not ready".
+func (s *slowSim) awaitTransfer(id string, size int) (said string) {
 	s.t.Helper()
-	needs := time.Duration(size) * time.Second / time.Duration(s.rate)
+	linkTime := time.Duration(size) * time.Second / time.Duration(s.rate)
 	note := func(line string) {
 		if !strings.Contains(said, line+"\n") {
 			said += line + "\n"
 		}
 	}
-	for ; ; time.Sleep(20 * time.Millisecond) {
+
+	for {
 		for _, at := range s.running() {
 			c := s.node(at).Cluster()
-			if c.Term > s.term || at == s.lead && c.Leader != at {
+			leaderSteppedDown := at == s.lead && c.Leader != at
+			if c.Term > s.term || leaderSteppedDown {
 				s.t.Fatalf("an election after %v:\n%s", time.Since(s.began), s.describe())
 			}
 			if d := s.node(at).Diagnose(); d != nil {
@@ -90,20 +95,22 @@ func (s *slowSim) awaitLevel(id string, size int) (said string) {
 				note("readyz of " + at + ": " + err.Error())
 			}
 		}
+
 		took := time.Since(s.began)
+		if took > 2*linkTime {
+			s.t.Fatalf("%s is at entry %d of %d after %v, and the bytes need %v\n%s",
+				id, s.node(id).Cluster().Applied, s.node(s.lead).Cluster().Applied, took, linkTime, said)
+		}
 		if s.node(id).Hash() == s.node(s.lead).Hash() {
-			s.t.Logf("%v for bytes that need %v", took, needs)
-		} else if took <= 2*needs {
-			continue
+			s.t.Logf("%v for bytes that need %v", took, linkTime)
+			return said
 		}
-		if took > 2*needs {
-			s.t.Fatalf("%s is at entry %d of %d after %v, and the bytes need %v\n%s", id, s.node(id).Cluster().Applied, s.node(s.lead).Cluster().Applied, took, needs, said)
-		}
-		return said
+		time.Sleep(20 * time.Millisecond)
 	}
 }
 
-func (s *slowSim) wantSaid(said, what string, at ...string) {
+// wantProgress checks that each source in at has two or more lines in said that match the pattern what.
+func (s *slowSim) wantProgress(said, what string, at ...string) {
 	s.t.Helper()
 	for _, id := range at {
 		if found := regexp.MustCompile("(?m)^"+id+": "+what+"$").FindAllString(said, -1); len(found) < 2 {
@@ -122,6 +129,7 @@ func (s *slowSim) truncateLeaderLog() int {
 	return s.replicaSize()
 }
 
+// replicaSize returns the bytes of a snapshot of the leader's replica.
 func (s *slowSim) replicaSize() int {
 	s.t.Helper()
 	replica := s.groupOf(s.lead).Replica()
@@ -136,19 +144,24 @@ func (s *slowSim) replicaSize() int {
 	return int(meta.Size)
 }
 
-// After the upload the other follower dies, so the leader depends on heartbeats that share the link with the photo.
+// A follower behind a slow link receives a photo without an election, and its progress is shown. After the upload the
+// other follower dies, so the leader depends on heartbeats that share the link with the photo.
 func TestSlowFollowerCatchesUp_Slow(t *testing.T) {
 	need.Target(t, "slow-test")
 	for _, c := range []struct {
 		size, rate int
 		trip       time.Duration
-	}{{10 * mib, megabit, 200 * time.Millisecond}, {5 * mib, 3 * megabit, 0}, {mib, megabit / 2, 60 * time.Millisecond}} {
+	}{
+		{size: 10 * mib, rate: megabit, trip: 200 * time.Millisecond},
+		{size: 5 * mib, rate: 3 * megabit},
+		{size: mib, rate: megabit / 2, trip: 60 * time.Millisecond},
+	} {
 		withSlowSim(t, func(s *slowSim) {
 			s.slowDown(s.far, c.rate, c.trip)
 			s.attach(s.lead, c.size)
 			s.crash(s.near)
-			said := s.awaitLevel(s.far, c.size)
-			s.wantSaid(said, s.far+` is catching up: \d+ of \d+ log entries`, s.far, s.lead)
+			said := s.awaitTransfer(s.far, c.size)
+			s.wantProgress(said, s.far+` is catching up: \d+ of \d+ log entries`, s.far, s.lead)
 			s.mustAddEntries(s.far, 1)
 		})
 	}
@@ -159,13 +172,15 @@ func TestDistantFollowerCatchesUp(t *testing.T) {
 	withSlowSim(t, func(s *slowSim) {
 		s.slowDown(s.far, 20*megabit, 100*time.Millisecond)
 		s.attach(s.lead, 10*mib)
-		s.awaitLevel(s.far, 10*mib)
+		s.awaitTransfer(s.far, 10*mib)
 	})
 }
 
-// A round trip of 450 ms and Raft's pause after it are longer than the election timeout.
+// A round trip of 450 ms and Raft's pause after it are longer than the election timeout. The leader still stays for 20
+// s with only that distant follower.
 func TestLongRoundTripKeepsLeader(t *testing.T) {
 	withSlowSim(t, func(s *slowSim) {
+		// The round trip grows in two steps, each of which the nodes can measure.
 		s.slowDown(s.far, 100*megabit, 200*time.Millisecond)
 		time.Sleep(time.Second)
 		s.slowDown(s.far, 100*megabit, 450*time.Millisecond)
@@ -185,10 +200,12 @@ func TestSlowLeaderStaysInOffice(t *testing.T) {
 	withSlowSim(t, func(s *slowSim) {
 		s.slowDown(s.lead, megabit, 200*time.Millisecond)
 		s.attach(s.lead, 2*mib)
-		s.awaitLevel(s.far, 2*2*mib)
+		s.awaitTransfer(s.far, 2*2*mib)
 	})
 }
 
+// The leader depends on one follower, which is still receiving a photo over a slow link. A new entry behind the photo
+// must not commit before that follower has it.
 func TestOnlyReceivedEntriesCommit(t *testing.T) {
 	withSlowSim(t, func(s *slowSim) {
 		s.crash(s.far)
@@ -197,6 +214,7 @@ func TestOnlyReceivedEntriesCommit(t *testing.T) {
 		s.mustStart(s.far, nil)
 		s.await("the follower to hear the leader", func() bool { return s.node(s.far).Cluster().Leader != "" })
 		s.crash(s.near)
+
 		before := s.node(s.lead).Cluster().Commit
 		go func() { _, _ = s.add(s.lead, "bob", WriteOptions{}) }() // add records the outcome
 		s.net.closeStreams(s.far+":70", "")                         // the next message holds the photo and the new entry
@@ -207,27 +225,35 @@ func TestOnlyReceivedEntriesCommit(t *testing.T) {
 	})
 }
 
-// A command of 1 MiB takes longer than a request may, and at 1 Mbit/s about as long as Raft allows a message.
+// A command of 1 MiB takes longer on a slow link than a request may, and at 1 Mbit/s about as long as Raft allows a
+// message. It must succeed all the same, without an election.
 func TestLargeCommandOverSlowLink(t *testing.T) {
+	const adds, noteBytes = 130, 8000
 	for _, c := range []struct {
 		at        string
 		rate      int
-		crossings int // forwarded, it comes back in the log and in the answer
-	}{{"leader", megabit / 2, 1}, {"follower", megabit, 3}} {
+		crossings int // of the link; a forwarded command comes back in the log and in the answer
+	}{
+		{at: "leader", rate: megabit / 2, crossings: 1},
+		{at: "follower", rate: megabit, crossings: 3},
+	} {
 		withSlowSim(t, func(s *slowSim) {
-			s.crash(s.near)
+			s.crash(s.near) // so the commit needs the slow link
 			s.slowDown(s.far, c.rate, 200*time.Millisecond)
 			cmd := todo.Command{Batch: true}
-			for i := range 130 {
+			for i := range adds {
 				title := fmt.Sprint("large", i)
 				s.acked = append(s.acked, title)
-				cmd.Ops = append(cmd.Ops, todo.Op{Kind: todo.Add, List: "bob", Fields: todo.Fields{Title: title, Date: "2018-12-19"}})
-				cmd.Ops[i].Fields.More = &todo.More{Notes: strings.Repeat("n", 8000)}
+				fields := todo.Fields{Title: title, Date: "2018-12-19"}
+				fields.More = &todo.More{Notes: strings.Repeat("n", noteBytes)}
+				cmd.Ops = append(cmd.Ops, todo.Op{Kind: todo.Add, List: "bob", Fields: fields})
 			}
-			if res, err := s.node(s.resolve(c.at)).Write(s.t.Context(), cmd, WriteOptions{}); err != nil || res.Code != todo.OK {
+
+			res, err := s.node(s.resolve(c.at)).Write(s.t.Context(), cmd, WriteOptions{})
+			if err != nil || res.Code != todo.OK {
 				s.t.Fatalf("at the %s after %v: code %d, %v", c.at, time.Since(s.began), res.Code, err)
 			}
-			s.awaitLevel(s.far, c.crossings*130*8000)
+			s.awaitTransfer(s.far, c.crossings*adds*noteBytes)
 		})
 	}
 }
@@ -242,7 +268,7 @@ func TestLargeCommandOverDeadLink(t *testing.T) {
 		time.AfterFunc(time.Second, func() { s.isolate(s.far) })
 		_, err := s.node(s.far).Write(s.t.Context(), cmd, WriteOptions{})
 		if took := time.Since(s.began); err == nil || nodeerr.As(err).Outcome != nodeerr.Unknown || took > 5*time.Second {
-			s.t.Errorf("after %v: %v", took, err)
+			s.t.Errorf("after %v the write gave %v, want an unknown outcome within 5s", took, err)
 		}
 	})
 }
@@ -254,11 +280,13 @@ func TestUploadForwardedOverSlowLink_Slow(t *testing.T) {
 		withSlowSim(t, func(s *slowSim) {
 			s.slowDown(s.far, rate, 200*time.Millisecond)
 			s.attach(s.far, 3*mib)
-			s.awaitLevel(s.far, 3*mib)
+			s.awaitTransfer(s.far, 3*mib)
 		})
 	}
 }
 
+// A snapshot crosses a slow link without an election, although the other follower dies meanwhile. Its progress is
+// shown.
 func TestSnapshotOverSlowLink(t *testing.T) {
 	withSlowSim(t, func(s *slowSim) {
 		s.crash(s.far)
@@ -267,37 +295,41 @@ func TestSnapshotOverSlowLink(t *testing.T) {
 		s.slowDown(s.far, megabit, 200*time.Millisecond)
 		s.mustStart(s.far, nil)
 		time.AfterFunc(5*time.Second, func() { s.net.kill(s.near + ":70") })
-		s.wantSaid(s.awaitLevel(s.far, size), s.far+` receives the data: \d+ of \d+ MiB`, s.far, s.lead)
+		s.wantProgress(s.awaitTransfer(s.far, size), s.far+` receives the data: \d+ of \d+ MiB`, s.far, s.lead)
 		s.crash(s.near)
 	})
 }
 
-// A new node is no member in its own eyes until the snapshot or the log is whole, and still reports its progress.
+// A node joins over a slow link, by a snapshot or by the log. It does not know that it is a member until it has all the
+// data, but every node shows its progress meanwhile.
 func TestJoinOverSlowLink_Slow(t *testing.T) {
 	need.Target(t, "slow-test")
 	for _, snapshot := range []bool{true, false} {
 		withSlowSim(t, func(s *slowSim) {
-			size, says := 2*mib, `n4 is catching up: \d+ of \d+ log entries`
+			size, progress := 2*mib, `n4 is catching up: \d+ of \d+ log entries`
 			s.attach(s.lead, size)
 			if snapshot {
-				size, says = s.truncateLeaderLog(), `n4 receives the data: \d+ of \d+ MiB`
+				size, progress = s.truncateLeaderLog(), `n4 receives the data: \d+ of \d+ MiB`
 			}
+
 			s.slowDown("n4", megabit, 200*time.Millisecond)
 			s.mustStart("n4", func(c *Config) { c.Join = []string{s.lead + ":80"} })
 			before := s.node(s.lead).Cluster().Commit
-			said := s.awaitLevel("n4", size)
-			s.wantSaid(said, says, s.ids...)
+			said := s.awaitTransfer("n4", size)
+			s.wantProgress(said, progress, s.ids...)
 			if snapshot {
-				s.wantSaid(said, `this node receives the data: \d+ of \d+ MiB`, "readyz of n4")
+				s.wantProgress(said, `this node receives the data: \d+ of \d+ MiB`, "readyz of n4")
 			}
+
 			s.awaitVoters(4)
 			if grown := s.node(s.lead).Cluster().Commit - before; grown > 10 { // its row, its session and two configurations
-				s.t.Errorf("the join took %d log entries", grown)
+				s.t.Errorf("the join took %d log entries, want at most 10", grown)
 			}
 		})
 	}
 }
 
+// A follower with a damaged replica downloads a new one over a slow link. All nodes show its progress until it is done.
 func TestRepairOverSlowLink_Slow(t *testing.T) {
 	need.Target(t, "slow-test")
 	withSlowSim(t, func(s *slowSim) {
@@ -307,17 +339,20 @@ func TestRepairOverSlowLink_Slow(t *testing.T) {
 		if err := os.WriteFile(s.replicaPath(s.far), bytes.Repeat([]byte("damaged"), 10_000), 0o600); err != nil {
 			s.t.Fatal(err)
 		}
+
 		size := s.replicaSize()
 		s.slowDown(s.far, megabit, 200*time.Millisecond)
 		s.mustStart(s.far, nil)
-		said := s.awaitLevel(s.far, size)
-		s.wantSaid(said, s.far+` receives the data: \d+ of \d+ MiB`, s.ids...)
-		s.wantSaid(said, `this node replaces its damaged replica and receives the data: \d+ of \d+ MiB; ask another node`, "readyz of "+s.far)
+		said := s.awaitTransfer(s.far, size)
+		s.wantProgress(said, s.far+` receives the data: \d+ of \d+ MiB`, s.ids...)
+		s.wantProgress(said, `this node replaces its damaged replica and receives the data: \d+ of \d+ MiB; ask another node`,
+			"readyz of "+s.far)
 		s.await("the repair to leave the status", func() bool { return len(s.node(s.lead).Diagnose().Problems) == 0 })
 	})
 }
 
-// The download takes about 100 s. A node that dies during it is removed as usual.
+// A follower downloads a replica in place of its damaged one. That takes about 100 s, longer than RemoveDeadAfter, but
+// the node stays a member. A node that dies during the download is removed as usual.
 func TestNodeUnderRepairIsNotDead_Slow(t *testing.T) {
 	need.Target(t, "slow-test")
 	for _, dies := range []bool{false, true} {
@@ -329,6 +364,7 @@ func TestNodeUnderRepairIsNotDead_Slow(t *testing.T) {
 			s.mustAddEntries(s.lead, 1)
 			s.attach(s.lead, 3*mib)
 			s.awaitEqualReplicas()
+
 			s.crash(s.far)
 			if err := os.WriteFile(s.replicaPath(s.far), bytes.Repeat([]byte("damaged"), 10_000), 0o600); err != nil {
 				t.Fatal(err)
@@ -339,8 +375,10 @@ func TestNodeUnderRepairIsNotDead_Slow(t *testing.T) {
 			if dies {
 				s.crash(s.far)
 			}
+
 			time.Sleep(2 * minRemoveDeadAfter)
-			if members := s.leader().group().MemberIDs(); slices.Contains(members, s.far) == dies {
+			members := s.leader().group().MemberIDs()
+			if removed := !slices.Contains(members, s.far); removed != dies {
 				t.Fatalf("%s died: %v, and the members are %v", s.far, dies, members)
 			}
 			s.net.heal()
@@ -349,7 +387,8 @@ func TestNodeUnderRepairIsNotDead_Slow(t *testing.T) {
 	}
 }
 
-// A backup crosses the slow link to the follower, or from it to the two others.
+// A restore succeeds although one follower is behind a slow link. From the leader, the backup crosses that link once.
+// From the slow follower it crosses twice, once for each other node.
 func TestRestoreOverSlowLink_Slow(t *testing.T) {
 	need.Target(t, "slow-test")
 	for crossings := 1; crossings <= 2; crossings++ {
@@ -358,12 +397,17 @@ func TestRestoreOverSlowLink_Slow(t *testing.T) {
 			s.awaitEqualReplicas()
 			backup := s.backup(s.lead)
 			s.slowDown(s.far, megabit, 200*time.Millisecond)
-			if _, err := s.restore([]string{s.lead, s.far}[crossings-1], backup); err != nil {
+			at := s.lead
+			if crossings == 2 {
+				at = s.far
+			}
+			if _, err := s.restore(at, backup); err != nil {
 				s.t.Fatal(err)
 			}
-			if said := s.awaitLevel(s.far, crossings*len(backup)); crossings == 1 {
-				s.wantSaid(said, s.far+` receives a backup: \d+ of \d+ MiB`, s.ids...)
-				s.wantSaid(said, `this node receives a backup: \d+ of \d+ MiB`, "readyz of "+s.far)
+			said := s.awaitTransfer(s.far, crossings*len(backup))
+			if crossings == 1 { // the slow follower is the receiver
+				s.wantProgress(said, s.far+` receives a backup: \d+ of \d+ MiB`, s.ids...)
+				s.wantProgress(said, `this node receives a backup: \d+ of \d+ MiB`, "readyz of "+s.far)
 			}
 		})
 	}
@@ -380,7 +424,8 @@ func (c *lineCounter) Write(line []byte) (int, error) {
 	return len(line), nil
 }
 
-// Opening a snapshot reads the whole replica. A node that returns gets one at once.
+// The leader opens no snapshot for a node that is down, because opening one reads the whole replica. The node gets one
+// as soon as it returns.
 func TestNoSnapshotForNodeThatIsDown(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s, opened := &slowSim{sim: newSim(t)}, &lineCounter{text: "opening snapshot"}
@@ -395,16 +440,18 @@ func TestNoSnapshotForNodeThatIsDown(t *testing.T) {
 		if n := opened.lines.Load(); n != 0 {
 			s.t.Errorf("%d snapshots were opened for a node that is down", n)
 		}
+
 		s.mustStart(s.far, nil)
 		began := time.Now()
 		s.checkAckedWrites()
 		if n, took := opened.lines.Load(), time.Since(began); n != 1 || took > time.Second {
-			s.t.Errorf("its return took %d snapshots and %v", n, took)
+			s.t.Errorf("its return took %d snapshots and %v, want 1 snapshot within 1s", n, took)
 		}
 	})
 }
 
-// Raft starts its pipeline while a distant follower still lacks the writes of several seconds. They must stay in the log.
+// After a snapshot, Raft starts to pipeline entries while a distant follower still lacks the writes of several seconds.
+// They must stay in the leader's log, or the follower would need a second snapshot.
 func TestDistantFollowerNeedsOneSnapshot_Slow(t *testing.T) {
 	need.Target(t, "slow-test")
 	synctest.Test(t, func(t *testing.T) {
@@ -414,10 +461,14 @@ func TestDistantFollowerNeedsOneSnapshot_Slow(t *testing.T) {
 		s.lead, s.far = s.resolve("leader"), s.followers()[0]
 		s.mustAddEntries(s.lead, 1)
 		time.Sleep(time.Second) // the log is held for a minute for a node that dies before it has caught up
+
+		// The follower misses so much that it needs a snapshot.
 		s.crash(s.far)
 		s.attach(s.lead, mib)
 		s.addAtLeader(200)
 		s.await("the log to be truncated", func() bool { return first(s.leader().group().logs().FirstIndex()) > 50 })
+
+		// It returns behind a slow link, under steady writes.
 		s.slowDown(s.far, 4*megabit, 200*time.Millisecond)
 		s.mustStart(s.far, nil)
 		for end := time.Now().Add(20 * time.Second); time.Now().Before(end); time.Sleep(5 * time.Millisecond) {

@@ -28,13 +28,15 @@ func TestFailingSnapshotsAreAProblem(t *testing.T) {
 			c.Dial = func(ctx context.Context, addr string) (net.Conn, error) {
 				conn, err := dial(ctx, addr)
 				return &hookConn{Conn: conn, onLargeWrite: func() {
-					if flaky.Load() {
+					if flaky.Load() { // stall the snapshot until its receiver gives up
 						time.Sleep(snapshotSilence + time.Second)
 					}
 				}}, err
 			}
 		}
 		s.startCluster(3)
+
+		// A follower misses so much that it needs a snapshot.
 		away := s.followers()[0]
 		time.Sleep(time.Second) // the log is held for a minute for a node that dies before it has caught up
 		s.crash(away)
@@ -60,14 +62,17 @@ func TestFailingSnapshotsAreAProblem(t *testing.T) {
 	})
 }
 
+// The disk fills up while a node receives a snapshot. Its exit message says how much room the snapshot needs.
 func TestNodeWithoutRoomForASnapshotNamesItsSize(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newSim(t)
 		_, behind := interruptSnapshot(t, s)
 		synctest.Wait()
 		n := s.node(behind)
-		n.storageFailed(fmt.Errorf("receive a replica: %w", &os.PathError{Op: "write", Path: "/data/received", Err: syscall.ENOSPC}))
-		want := "the disk is full: this node needs at least 1 MiB of free room to receive the data; free some, then start the node again"
+		noSpace := &os.PathError{Op: "write", Path: "/data/received", Err: syscall.ENOSPC}
+		n.storageFailed(fmt.Errorf("receive a replica: %w", noSpace))
+		want := "the disk is full: this node needs at least 1 MiB of free room to receive the data; " +
+			"free some, then start the node again"
 		if why := n.Err(); why.Code != nodeerr.ExitStorage || !strings.HasPrefix(why.Reason, want) {
 			t.Errorf("got %d %q, want %q", why.Code, why.Reason, want)
 		}

@@ -13,7 +13,8 @@ import (
 	"todod/server/internal/tick"
 )
 
-// A node with a diverged log installs a snapshot once.
+// A former leader returns with log entries that no other node has. It installs a snapshot, restarts its Raft instance,
+// and then follows by the log. At most two snapshots are sent.
 func TestSnapshotReplacesDivergentLog(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s, old := startWithDivergentLog(t)
@@ -21,9 +22,10 @@ func TestSnapshotReplacesDivergentLog(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		g := n.group()
-		s.await("Raft to restart", func() bool { return n.group() != nil && n.group() != g })
+		firstGroup := n.group()
+		s.await("Raft to restart", func() bool { return n.group() != nil && n.group() != firstGroup })
 		s.checkAckedWrites()
+
 		s.mustAddEntries(old, 50)
 		time.Sleep(10 * time.Second)
 		s.checkAckedWrites()
@@ -33,14 +35,15 @@ func TestSnapshotReplacesDivergentLog(t *testing.T) {
 		if s.countEventsAbout(events.SnapshotLoop, old) > 0 {
 			t.Error("got a snapshot loop event, want none")
 		}
+
 		s.crash(old) // its files must be intact too
 		s.mustStart(old, nil)
 		s.checkAckedWrites()
 	})
 }
 
-// A restarted Raft may be needed for the majority. Writes in progress at its node wait for that majority, so the restart
-// must not wait for them.
+// A node with a diverged log restarts its Raft instance after a snapshot, and may be needed for the majority. Writes in
+// progress at that node wait for that majority, so the restart must not wait for them.
 func TestRaftRestartsWhileWritesWait(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s, old := startWithDivergentLog(t)
@@ -52,24 +55,27 @@ func TestRaftRestartsWhileWritesWait(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		g := n.group()
+
+		// Keep writes in progress until the restart, which replaces the node's group.
+		firstGroup := n.group()
 		var writers sync.WaitGroup
 		for range 3 {
 			writers.Go(func() {
-				for n.group() == g {
+				for n.group() == firstGroup {
 					if _, err := s.add(old, "bob", WriteOptions{}); err != nil {
 						tick.Wait(n.ctx, 10*time.Millisecond)
 					}
 				}
 			})
 		}
-		s.await("Raft to restart", func() bool { return n.group() != nil && n.group() != g })
+
+		s.await("Raft to restart", func() bool { return n.group() != nil && n.group() != firstGroup })
 		s.await("a write", func() bool {
 			_, err := s.add(old, "bob", WriteOptions{})
 			return err == nil
 		})
 		if took := time.Since(began); took > 3*time.Second {
-			t.Errorf("a majority took %s to acknowledge a write", took)
+			t.Errorf("a majority took %s to acknowledge a write, want at most 3s", took)
 		}
 		writers.Wait()
 		s.checkAckedWrites()
@@ -90,7 +96,8 @@ func TestUnsentSnapshotIsNotALoop(t *testing.T) {
 	})
 }
 
-// Without the workaround Raft sends snapshots in a loop. The third within five minutes is reported, once in that time.
+// keepStuck turns off the workaround for a diverged log, so Raft sends snapshots in a loop. The third within five
+// minutes is reported, once in that time.
 func TestSnapshotLoopIsReported(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s, old := startWithDivergentLog(t)
@@ -99,11 +106,12 @@ func TestSnapshotLoopIsReported(t *testing.T) {
 		s.await("the loop to be reported", func() bool { return s.countEventsAbout(events.SnapshotLoop, old) > 0 })
 		s.await("the loop to continue", func() bool { return len(g.hooks().SnapshotsSent(old)) > loopCount+1 })
 		if n := s.metricSum(g.node.id, "todod_snapshot_loops"); n != 1 {
-			t.Errorf("%v loops", n)
+			t.Errorf("the metric shows %v loops, want 1", n)
 		}
 		if got := s.countEventsAbout(events.SnapshotLoop, old); got != 1 {
 			t.Errorf("got %d loop events, want 1", got)
 		}
+
 		s.crash(old) // a restart ends the loop
 		s.mustStart(old, nil)
 		s.checkAckedWrites()
@@ -114,46 +122,54 @@ func TestSnapshotLoopIsReported(t *testing.T) {
 // exit of the leader.
 func TestSnapshotLoopIsSlowed(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		s, old := newSim(t), ""
-		var pieces atomic.Int32
+		s := newSim(t)
+		var old string // the former leader, which gets the snapshots
+		var largeWrites atomic.Int32
 		s.set = func(c *Config) {
 			dial := c.Dial
 			c.Dial = func(ctx context.Context, addr string) (net.Conn, error) {
 				conn, err := dial(ctx, addr)
 				return &hookConn{Conn: conn, onLargeWrite: func() {
-					if pieces.Add(1) == 30 { // without a pause, the loop would spin forever in virtual time
+					if largeWrites.Add(1) == 30 { // without a pause, the loop would spin forever in virtual time
 						s.isolate(old)
 					}
 				}}, err
 			}
 		}
+
+		// keepStuck turns off the workaround for a diverged log, so the leader sends snapshot after snapshot.
 		old = s.divergeLeader()
 		s.mustStart(old, func(c *Config) { c.keepStuck = true })
-		n := s.leader()
-		hooks := n.group().hooks()
+		leader := s.leader()
+		hooks := leader.group().hooks()
 		s.await("the loop", func() bool {
 			began := time.Now()
-			s.mustAddEntries(n.id, 1)
+			s.mustAddEntries(leader.id, 1)
 			if took := time.Since(began); took >= loopPause {
 				t.Errorf("a write waited for %v", took)
 			}
 			return len(hooks.SnapshotsSent(old)) > 2*loopCount
 		})
+
 		sent := hooks.SnapshotsSent(old)
 		for i, at := range sent[1:] {
-			if gap := at.Sub(sent[i]); (gap >= loopPause) != (i+1 >= loopCount) {
-				t.Errorf("snapshot %d came %v after the one before", i+2, gap)
+			gap := at.Sub(sent[i])
+			paused, wantPause := gap >= loopPause, i+1 >= loopCount
+			if paused != wantPause {
+				t.Errorf("snapshot %d came %v after the one before, want a pause: %v", i+2, gap, wantPause)
 			}
 		}
-		began := time.Now() // in the middle of a pause
+
+		// Take the leader out of the simulator, and close it in the middle of a pause.
+		began := time.Now()
 		s.mu.Lock()
-		delete(s.live, n.id)
+		delete(s.live, leader.id)
 		s.mu.Unlock()
-		if err := n.Close(); err != nil {
+		if err := leader.Close(); err != nil {
 			t.Error(err)
 		}
 		if took := time.Since(began); took >= loopPause {
-			t.Errorf("it took %v to exit", took)
+			t.Errorf("it took %v to exit, want less than %v", took, loopPause)
 		}
 	})
 }
@@ -167,25 +183,29 @@ func TestLateSnapshotIsIgnored(t *testing.T) {
 			s.awaitEqualReplicas()
 		}
 		add(50)
-		r := s.leaderSnapshot(t)
+		oldSnapshot := s.leaderSnapshot(t)
 		add(50)
-		n := s.node(s.followers()[0])
-		before := n.group().replica.Hash()
-		if !r.sendTo(n, s.leader()) {
+		follower := s.node(s.followers()[0])
+
+		// While its log reaches back to the snapshot, the follower reports success and changes nothing.
+		before := follower.group().replica.Hash()
+		if !oldSnapshot.sendTo(follower, s.leader()) {
 			t.Error("a snapshot whose end the log still holds was refused: the leader could not continue")
 		}
-		if after := n.group().replica.Hash(); after != before {
+		if after := follower.group().replica.Hash(); after != before {
 			t.Errorf("the state changed from %+v to %+v", before, after)
 		}
+
+		// Once its log is truncated beyond the snapshot, the follower refuses it.
 		add(trailingLogs + 50)
-		if err := n.group().raft().Snapshot().Error(); err != nil {
+		if err := follower.group().raft().Snapshot().Error(); err != nil {
 			t.Fatal(err)
 		}
-		before = n.group().replica.Hash()
-		if r.sendTo(n, s.leader()) {
+		before = follower.group().replica.Hash()
+		if oldSnapshot.sendTo(follower, s.leader()) {
 			t.Error("a snapshot older than the log was accepted")
 		}
-		if after := n.group().replica.Hash(); after != before {
+		if after := follower.group().replica.Hash(); after != before {
 			t.Errorf("the state changed from %+v to %+v", before, after)
 		}
 		s.checkAckedWrites()
@@ -202,6 +222,7 @@ func TestLeaderLostDuringSnapshotInstall(t *testing.T) {
 		if took := time.Since(began); took > snapshotSilence+3*time.Second {
 			t.Errorf("another leads after %s", took)
 		}
+
 		s.net.heal()
 		s.checkAckedWrites()
 		if s.node(behind).Ready() != nil {
@@ -215,6 +236,8 @@ func TestStopDuringSnapshotInstall(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newSim(t)
 		_, behind := interruptSnapshot(t, s)
+
+		// Take the receiver out of the simulator, and close it.
 		began := time.Now()
 		n := s.node(behind)
 		s.mu.Lock()
@@ -224,8 +247,9 @@ func TestStopDuringSnapshotInstall(t *testing.T) {
 			t.Error(err)
 		}
 		if took := time.Since(began); took > time.Second {
-			t.Errorf("it took %s to exit", took)
+			t.Errorf("it took %s to exit, want at most 1s", took)
 		}
+
 		s.net.heal()
 		s.mustStart(behind, nil)
 		s.checkAckedWrites()

@@ -15,7 +15,7 @@ import (
 )
 
 // A leader whose streams were blocked does not know a follower's progress, and may send a snapshot that is older than the
-// follower's log. The entries after it were acknowledged.
+// follower's log. The entries after it were acknowledged, so the follower must keep them.
 func TestOlderSnapshotKeepsLog(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newSim(t)
@@ -24,6 +24,8 @@ func TestOlderSnapshotKeepsLog(t *testing.T) {
 		add := func() {
 			s.mustAddEntries(leader.node.id, 1)
 		}
+
+		// Open a snapshot, and let the logs grow beyond it.
 		add()
 		if err := leader.raft().Snapshot().Error(); err != nil {
 			t.Fatal(err)
@@ -37,14 +39,28 @@ func TestOlderSnapshotKeepsLog(t *testing.T) {
 			add()
 		}
 		s.awaitEqualReplicas()
-		req := &raft.InstallSnapshotRequest{RPCHeader: raft.RPCHeader{ProtocolVersion: raft.ProtocolVersionMax,
-			ID: []byte(leader.node.id), Addr: []byte(leader.node.advertisedRaft)}, SnapshotVersion: meta.Version, Term: leader.raft().CurrentTerm(),
-			Leader: []byte(leader.node.advertisedRaft), LastLogIndex: meta.Index, LastLogTerm: meta.Term, Size: meta.Size,
-			Configuration: raft.EncodeConfiguration(meta.Configuration), ConfigurationIndex: meta.ConfigurationIndex}
+
+		// Send the old snapshot as the leader would.
+		leaderAddr := []byte(leader.node.advertisedRaft)
+		header := raft.RPCHeader{ProtocolVersion: raft.ProtocolVersionMax, ID: []byte(leader.node.id), Addr: leaderAddr}
+		req := &raft.InstallSnapshotRequest{
+			RPCHeader:          header,
+			SnapshotVersion:    meta.Version,
+			Term:               leader.raft().CurrentTerm(),
+			Leader:             leaderAddr,
+			LastLogIndex:       meta.Index,
+			LastLogTerm:        meta.Term,
+			Size:               meta.Size,
+			Configuration:      raft.EncodeConfiguration(meta.Configuration),
+			ConfigurationIndex: meta.ConfigurationIndex,
+		}
 		var resp raft.InstallSnapshotResponse
-		if err := leader.transport().InstallSnapshot(raft.ServerID(follower.node.id), raft.ServerAddress(follower.node.id), req, &resp, replica); err != nil {
+		to := follower.node.id
+		err = leader.transport().InstallSnapshot(raft.ServerID(to), raft.ServerAddress(to), req, &resp, replica)
+		if err != nil {
 			t.Fatal(err)
 		}
+
 		if !resp.Success {
 			t.Error("the follower refused a snapshot that its log covers: the leader would send it again and again")
 		}
@@ -65,6 +81,8 @@ func TestLogTruncatedUpToDivergentEntry(t *testing.T) {
 		old := s.node(s.resolve("leader"))
 		s.mustAddEntries(old.id, 1)
 		s.awaitEqualReplicas()
+
+		// The isolated leader appends an entry, and truncates all entries before it.
 		r := old.group().raft()
 		s.isolate(old.id)
 		var tried sync.WaitGroup
@@ -78,6 +96,8 @@ func TestLogTruncatedUpToDivergentEntry(t *testing.T) {
 		if first, err := old.group().logs().FirstIndex(); err != nil || first != r.CommitIndex()+1 {
 			t.Fatalf("the log begins at %d, want the first uncommitted entry, %v", first, err)
 		}
+
+		// The next leader fills the same index, and the old leader returns.
 		s.await("another leader", func() bool { l := s.leader(); return l != nil && l != old })
 		s.mustAddEntries(s.leader().id, 1)
 		s.net.heal()
@@ -89,24 +109,35 @@ func TestLogTruncatedUpToDivergentEntry(t *testing.T) {
 // A node crashed after it received a snapshot and before it cleared its log. It discards that log, which may have entries of a
 // deposed leader. New entries would leave a gap, which counts as damage.
 func TestCrashAfterSnapshotDiscardsOldLog(t *testing.T) {
-	for name, prepare := range map[string]func(*testing.T) (*sim, string){"behind": withLaggingFollower, "another term": startWithDivergentLog} {
+	for name, prepare := range map[string]func(*testing.T) (*sim, string){
+		"behind":       withLaggingFollower,
+		"another term": startWithDivergentLog,
+	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				s, id := prepare(t)
-				r := s.leaderSnapshot(t)
+
+				// Leave the stopped node's folder as that crash would: the new replica beside the old log.
+				snapshot := s.leaderSnapshot(t)
 				dir := filepath.Join(s.dataDir(id), id)
 				log := openLog(t, dir)
-				err := errors.Join(log.ExpectReplica(), log.Close(), os.WriteFile(filepath.Join(dir, datadir.ReplicaFile), r.data, 0o600))
+				err := errors.Join(log.ExpectReplica(), log.Close(),
+					os.WriteFile(filepath.Join(dir, datadir.ReplicaFile), snapshot.data, 0o600))
 				if err != nil {
 					t.Fatal(err)
 				}
+
 				n, err := s.start(id, nil)
 				if err != nil {
 					t.Fatal(err)
 				}
-				if first, err := n.group().logs().FirstIndex(); err != nil || first != 0 && first <= r.req.LastLogIndex {
-					t.Errorf("the log begins at %d, the replica ends at %d: %v", first, r.req.LastLogIndex, err)
+				first, err := n.group().logs().FirstIndex() // 0 for an empty log
+				hasOldEntries := first != 0 && first <= snapshot.req.LastLogIndex
+				if err != nil || hasOldEntries {
+					t.Errorf("the log begins at %d, the replica ends at %d: %v", first, snapshot.req.LastLogIndex, err)
 				}
+
+				// After a new entry, the folder must show no damage.
 				s.mustAddEntries(s.resolve("leader"), 1)
 				s.checkAckedWrites()
 				s.crash(id)

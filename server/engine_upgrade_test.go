@@ -14,6 +14,7 @@ import (
 	"todod/server/nodeerr"
 )
 
+// wantExit checks that err is the exit of a node with a code, and with says in its reason.
 func wantExit(t *testing.T, err error, code int, says string) {
 	t.Helper()
 	var why *nodeerr.Exit
@@ -26,6 +27,7 @@ func wantExit(t *testing.T, err error, code int, says string) {
 // old program, and afterwards none can.
 func TestRollingUpgrade(t *testing.T) {
 	withVersions(t, func(v *versionSim) {
+		// The number is the highest cluster version that the node's program supports. All begin with 1.
 		v.restartWithVersion("n1", 2)
 		v.restartWithVersion("n2", 2)
 		v.wantAddsSucceed("n1", "n2", "n3")
@@ -34,6 +36,8 @@ func TestRollingUpgrade(t *testing.T) {
 		v.wantAddsSucceed("n1", "n2", "n3")
 		v.restartWithVersion("n3", 3)
 		v.wantVersionStays(1, "n1 is old again")
+
+		// The last old program is replaced.
 		v.restartWithVersion("n1", 2)
 		v.awaitVersion(2) // n3 supports 3
 		v.wantAddsSucceed("n1", "n2", "n3")
@@ -42,9 +46,12 @@ func TestRollingUpgrade(t *testing.T) {
 				v.t.Errorf("%s: got supported version %d, want %d", m.ID, m.Reads, v.program[m.ID])
 			}
 		}
+
+		// No node starts with the old program any more.
 		for _, id := range []string{"n1", "n2", "n3"} {
 			v.crash(id)
-			wantExit(v.t, v.startWithVersion(id, 1), nodeerr.ExitFolderRefused, "the cluster is at version 2 and this todod reads up to 1: run a newer todod")
+			wantExit(v.t, v.startWithVersion(id, 1), nodeerr.ExitFolderRefused,
+				"the cluster is at version 2 and this todod reads up to 1: run a newer todod")
 			if err := v.startWithVersion(id, 2); err != nil {
 				v.t.Fatal(err)
 			}
@@ -60,14 +67,17 @@ func TestUpgradeWaitsForEveryMember(t *testing.T) {
 		v.restartWithVersion("n2", 2)
 		v.crash("n3")
 		v.wantVersionStays(1, "n3 is down")
+
+		// n3 runs the new program, but cannot tell the leader.
 		v.isolate("n3")
 		if err := v.startWithVersion("n3", 2); err != nil {
 			v.t.Fatal(err)
 		}
 		time.Sleep(15 * time.Second)
 		if got := v.leader().Cluster().GroupVersion; got != 1 {
-			v.t.Fatalf("n3 is cut off: the cluster is at version %d", got)
+			v.t.Fatalf("n3 is cut off: the cluster is at version %d, want 1", got)
 		}
+
 		v.net.heal()
 		v.awaitVersion(2)
 		v.checkAckedWrites()
@@ -95,11 +105,14 @@ func TestUpgradeJoin(t *testing.T) {
 			v.restartWithVersion(id, 2)
 		}
 		v.awaitVersion(2)
+
 		if err := v.startWithVersion("n4", 1); err != nil {
 			v.t.Fatal(err)
 		}
 		v.await("n4 to exit", func() bool { return v.node("n4").Err() != nil })
-		wantExit(v.t, v.node("n4").Err(), nodeerr.ExitFolderRefused, "the cluster is at version 2 and the todod of node n4 reads up to 1: start the node with a newer todod")
+		wantExit(v.t, v.node("n4").Err(), nodeerr.ExitFolderRefused,
+			"the cluster is at version 2 and the todod of node n4 reads up to 1: start the node with a newer todod")
+
 		if err := v.startWithVersion("n5", 3); err != nil {
 			v.t.Fatal(err)
 		}
@@ -122,12 +135,16 @@ func TestUpgradeRacesWithDowngrade(t *testing.T) {
 			return l != nil && l.id != "n3"
 		})
 		v.awaitEqualReplicas() // the last transfer is over
+
+		// The leader learns that all members support version 2, but cannot raise the version yet.
 		g := v.leader().group()
 		release := v.holdMembers() // another change of the cluster keeps the version from being raised
 		v.restartWithVersion("n3", 2)
 		v.await("n3 to report its version", func() bool {
 			return !slices.ContainsFunc(g.Members(), func(m Member) bool { return !*m.Alive || m.Reads != 2 })
 		})
+
+		// n3 returns to the old program unnoticed, and the leader raises the version.
 		v.isolate("n3") // silent, not refusing: the leader does not know
 		v.crash("n3")
 		if err := v.startWithVersion("n3", 1); err != nil {
@@ -138,10 +155,13 @@ func TestUpgradeRacesWithDowngrade(t *testing.T) {
 			l := v.leader()
 			return l != nil && l.Cluster().GroupVersion == 2
 		})
+
 		v.net.heal()
 		v.await("n3 to exit", func() bool { return v.node("n3").Err() != nil })
 		wantExit(v.t, v.node("n3").Err(), nodeerr.ExitFolderRefused, "the cluster is at version 2 and this todod reads up to 1")
 		v.wantAddsSucceed("n1", "n2")
+
+		// The old program is refused again, either at its start or when it reaches the log entry.
 		v.crash("n3")
 		err := v.startWithVersion("n3", 1) // again, now with the new version only in its log
 		if err == nil {
@@ -150,6 +170,8 @@ func TestUpgradeRacesWithDowngrade(t *testing.T) {
 			v.crash("n3")
 		}
 		wantExit(v.t, err, nodeerr.ExitFolderRefused, "the cluster is at version 2")
+
+		// The new program works.
 		if err := v.startWithVersion("n3", 2); err != nil {
 			v.t.Fatal(err)
 		}
@@ -165,20 +187,22 @@ func TestUnknownCommandIsNotProposed(t *testing.T) {
 		for _, id := range []string{v.leader().id, v.followers()[0]} {
 			n := v.node(id)
 			for _, cmd := range []fsm.Command{
-				{Type: fsm.TypeTodo, Version: 9, Payload: fsm.EncodeTodo(&add)},
-				{Type: 99, Version: 1},
+				{Type: fsm.TypeTodo, Version: 9, Payload: fsm.EncodeTodo(&add)}, // an unknown version
+				{Type: 99, Version: 1}, // an unknown type
 			} {
 				began := time.Now()
 				_, err := n.group().Write(context.Background(), cmd, "bob", 1)
 				failed := nodeerr.As(err)
-				if err == nil || failed.Kind != nodeerr.Version || failed.Outcome != nodeerr.NotApplied || !strings.Contains(failed.Detail, "on every node of the cluster first") {
-					v.t.Errorf("at %s, type %d: %v", id, cmd.Type, err)
+				refused := err != nil && failed.Kind == nodeerr.Version && failed.Outcome == nodeerr.NotApplied
+				if !refused || !strings.Contains(failed.Detail, "on every node of the cluster first") {
+					v.t.Errorf("at %s, type %d gave %v, want a refusal that advises an upgrade", id, cmd.Type, err)
 				}
 				if took := time.Since(began); took > 100*time.Millisecond {
-					v.t.Errorf("the refusal took %v", took)
+					v.t.Errorf("the refusal took %v, want at most 100ms", took)
 				}
 			}
 		}
+
 		v.wantAddsSucceed("n1", "n2", "n3")
 		v.checkAckedWrites()
 		for _, id := range v.running() {
@@ -189,7 +213,8 @@ func TestUnknownCommandIsNotProposed(t *testing.T) {
 	})
 }
 
-// One node holds the version, whether it leads or follows.
+// All programs support version 2, but n1 has HoldVersion set. The cluster stays at version 1, whether n1 leads or
+// follows.
 func TestHoldVersion(t *testing.T) {
 	withVersions(t, func(v *versionSim) {
 		v.crash("n1")
@@ -204,7 +229,9 @@ func TestHoldVersion(t *testing.T) {
 			v.wantVersionStays(1, id+" leads")
 		}
 		v.wantAddsSucceed("n1", "n2", "n3")
-		v.restartWithVersion("n1", 1) // a rollback
+
+		// So n1 can still return to the old program. Without the setting, the version rises.
+		v.restartWithVersion("n1", 1)
 		v.wantAddsSucceed("n1")
 		v.restartWithVersion("n1", 2)
 		v.awaitVersion(2)
@@ -219,11 +246,13 @@ func TestNewClusterBeginsAtTheNewestVersion(t *testing.T) {
 		}
 		s.await("the first write", func() bool { _, err := s.add("n1", "bob", WriteOptions{}); return err == nil })
 		if got := s.leader().Cluster().GroupVersion; got != fsm.MaxVersion {
-			t.Errorf("the first write was at version %d", got)
+			t.Errorf("the first write was at version %d, want %d", got, fsm.MaxVersion)
 		}
 	})
 }
 
+// A batch that copies a tree of 1,000 to-dos three times is too large. A cluster at version 1 refuses it too, and its
+// rev stays the same.
 func TestLargeBatchIsNotProposedAtVersion1(t *testing.T) {
 	withVersions(t, func(v *versionSim) {
 		ctx, follower := context.Background(), v.node(v.followers()[0])
@@ -233,9 +262,11 @@ func TestLargeBatchIsNotProposedAtVersion1(t *testing.T) {
 		if err != nil || made.Code != todo.OK {
 			v.t.Fatalf("adding the tree of 1,000 to-dos gave code %d, %v, want OK", made.Code, err)
 		}
+
 		copies := todo.Command{Batch: true, Ops: slices.Repeat([]todo.Op{{Kind: todo.Copy, List: "t", ID: 1, To: "u"}}, 3)}
-		if res, err := follower.Write(ctx, copies, WriteOptions{}); err != nil || res.Code != todo.TooMany || res.Rev != made.Rev {
-			v.t.Errorf("code %d at rev %d, %v", res.Code, res.Rev, err)
+		res, err := follower.Write(ctx, copies, WriteOptions{})
+		if err != nil || res.Code != todo.TooMany || res.Rev != made.Rev {
+			v.t.Errorf("the copies gave code %d at rev %d, %v, want TooMany at rev %d", res.Code, res.Rev, err, made.Rev)
 		}
 	})
 }

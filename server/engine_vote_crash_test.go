@@ -18,42 +18,53 @@ import (
 // term of the unfinished vote. It must not win.
 func TestHalfWrittenVote(t *testing.T) {
 	const olderRelease = "an older release stored only the term"
-	for _, at := range []string{olderRelease, "hard state: stored CurrentTerm", "hard state: stored LastVoteCand", "hard state: stored LastVoteTerm"} {
-		t.Run(at, func(t *testing.T) {
+	for _, crashStep := range []string{
+		olderRelease,
+		"hard state: stored CurrentTerm",
+		"hard state: stored LastVoteCand",
+		"hard state: stored LastVoteTerm",
+	} {
+		t.Run(crashStep, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				s, armed, images := newSim(t), new(atomic.Bool), make(chan []byte, 1)
+				s := newSim(t)
+				var armed atomic.Bool
+				hardStates := make(chan []byte, 1) // once armed, gets n3's file of term and vote as it is at crashStep
 				dir := filepath.Join(s.dir, "n3", "n3")
 				path := filepath.Join(dir, datadir.HardStateFile)
 				s.set = func(c *Config) {
 					id := c.ID
 					c.step = func(_ context.Context, step string) {
-						if id == "n3" && step == at && armed.CompareAndSwap(true, false) {
-							images <- first(os.ReadFile(path)) // an empty file fails the next start
+						if id == "n3" && step == crashStep && armed.CompareAndSwap(true, false) {
+							hardStates <- first(os.ReadFile(path)) // an empty file fails the next start
 						}
 					}
 				}
 				s.leaveOldCandidateBehind()
-				next := s.groupOf("n3").raft().CurrentTerm() + 1
+
+				// Leave n3 stopped, with a half-written vote in the next term.
+				voteTerm := s.groupOf("n3").raft().CurrentTerm() + 1
 				var err error
-				if at == olderRelease {
+				if crashStep == olderRelease {
 					s.crash("n3")
-					err = storeOnlyVoteTerm(dir, next)
+					err = storeOnlyVoteTerm(dir, voteTerm)
 				} else {
 					armed.Store(true)
 					s.groupOf("n3").startElection("a test")
-					image := <-images
+					halfWritten := <-hardStates
 					s.crash("n3")
-					err = os.WriteFile(path, image, 0o600)
+					err = os.WriteFile(path, halfWritten, 0o600)
 				}
 				if err != nil {
 					t.Fatal(err)
 				}
+
+				// n2 campaigns in that term. If it won, the acknowledged writes would be lost.
 				s.mustStart("n3", nil)
 				s.mustStart("n2", nil)
 				s.groupOf("n2").startElection("a test")
 				synctest.Wait()
-				if term := s.groupOf("n2").raft().CurrentTerm(); term != next {
-					t.Fatalf("n2 asks in term %d, not in %d", term, next)
+				if term := s.groupOf("n2").raft().CurrentTerm(); term != voteTerm {
+					t.Fatalf("n2 asks in term %d, not in %d", term, voteTerm)
 				}
 				s.awaitWrite("n3")
 				s.checkAckedWrites()
@@ -68,16 +79,22 @@ func (s *sim) leaveOldCandidateBehind() {
 	s.startCluster(3)
 	time.Sleep(2 * pingEvery) // until all nodes have pinged each other
 	s.awaitEqualReplicas()
-	s.crash("n1") // of equal logs the lower ID stands, and needs the vote of n3
+
+	// n3 votes for n2: of two nodes with equal logs, the one with the lower ID campaigns.
+	s.crash("n1")
 	s.awaitWrite("n2")
 	s.mustStart("n1", nil)
 	s.awaitEqualReplicas()
+
+	// n1 is elected while n3 is down, so n3 casts no newer vote.
 	s.crash("n3")
 	s.groupOf("n1").startElection("a test")
 	s.await("n1 to lead", func() bool { return s.leader() == s.node("n1") })
 	s.mustStart("n3", nil)
 	s.mustAddEntries("n1", 1)
 	s.awaitEqualReplicas()
+
+	// n2 misses three writes.
 	s.crash("n2")
 	s.mustAddEntries("n1", 3)
 	s.crash("n1")
@@ -93,5 +110,6 @@ func storeOnlyVoteTerm(dir string, term uint64) error {
 	if err == nil && string(candidate) != "n2" {
 		err = errors.New("the last vote is not for n2")
 	}
-	return errors.Join(err, l.SetTerm(term), l.SetUint64([]byte("LastVoteTerm"), term), l.Set([]byte("LastVoteCand"), candidate), l.Close())
+	return errors.Join(err, l.SetTerm(term), l.SetUint64([]byte("LastVoteTerm"), term),
+		l.Set([]byte("LastVoteCand"), candidate), l.Close())
 }

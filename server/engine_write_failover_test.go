@@ -20,6 +20,8 @@ func TestWritesGoToTheNewLeaderWhenTheOldIsPaused(t *testing.T) {
 			end := s.node(old).group().raft().LastIndex()
 			return s.node(ids[0]).group().raft().LastIndex() == end && s.node(ids[1]).group().raft().LastIndex() == end
 		})
+
+		// One follower forwards writes to the silent leader, and has more waiting. The other follower then campaigns.
 		s.isolate(old)
 		var all sync.WaitGroup
 		for range 2 * maxForwards {

@@ -70,11 +70,11 @@ func BenchmarkExpiry(b *testing.B) {
 		return count
 	}
 
-	putAll(0)
+	putAll(0) // no lifetime
 	permanent := benchHeapMB()
 	putAll(20 * time.Second)
 	b.ReportMetric(benchHeapMB()-permanent, "more-MB")
-	for keysLeft() == keys {
+	for keysLeft() == keys { // until the first key expires
 		time.Sleep(time.Millisecond)
 	}
 

@@ -14,7 +14,8 @@ import (
 func (s *sim) writeAsEve(ops ...todo.Op) {
 	s.t.Helper()
 	for _, op := range ops {
-		res, err := s.node("n1").Write(s.t.Context(), todo.Command{Ops: []todo.Op{op}}, WriteOptions{Principal: fsm.HashSecret("eve")})
+		asEve := WriteOptions{Principal: fsm.HashSecret("eve")}
+		res, err := s.node("n1").Write(s.t.Context(), todo.Command{Ops: []todo.Op{op}}, asEve)
 		if err != nil || res.Code != todo.OK {
 			s.t.Fatalf("%+v gave code %d and %v, want OK", op, res.Code, err)
 		}
@@ -35,7 +36,8 @@ func (s *sim) wantEndAfter(name string, d time.Duration) {
 	}
 }
 
-// Each case begins two seconds after Eve, who is not the first person, has put a key for five seconds.
+// A key ends when its TTL has passed. Each case begins two seconds after Eve, who is not the first person, has put a
+// key for five seconds. Its timer either runs on (left) or starts again (ttl).
 func TestValuesExpire(t *testing.T) {
 	const ttl, left = 5 * time.Second, 3 * time.Second
 	put := func(key string, ttl time.Duration) todo.Op { return putCommand("app", key, ttl).Ops[0] }

@@ -22,12 +22,13 @@ func (s *sim) signIn(id, name string) (person string) {
 	return person
 }
 
-// signIn adds a person with a session whose secret is the name.
+// signIn adds a person with a sign-in link, and uses the link to open a session whose secret is the name.
 func signIn(n *Node, name string) (person string, err error) {
 	person = fsm.NewID()
+	link := fsm.HashSecret("link of " + name)
 	for _, cmd := range []fsm.AccountCommand{
-		fsm.SetPerson{Person: fsm.Person{ID: person, Name: name, Link: fsm.HashSecret("link of " + name), LinkEnd: time.Hour.Milliseconds()}},
-		fsm.SignIn{Credential: fsm.Credential{Hash: fsm.HashSecret(name)}, Link: fsm.HashSecret("link of " + name), Password: passwordHash},
+		fsm.SetPerson{Person: fsm.Person{ID: person, Name: name, Link: link, LinkEnd: time.Hour.Milliseconds()}},
+		fsm.SignIn{Credential: fsm.Credential{Hash: fsm.HashSecret(name)}, Link: link, Password: passwordHash},
 	} {
 		if res, err := n.ChangeAccounts(context.Background(), cmd, fsm.Root); err != nil || res.Code != todo.OK {
 			return "", fmt.Errorf("%T for %s: got code %d, %v", cmd, name, res.Code, err)

@@ -30,8 +30,12 @@ func withAlerts(t *testing.T, size int, set func(*Config), test func(*alertSim))
 		s := &alertSim{sim: newSim(t)}
 		s.set = func(c *Config) {
 			set(c)
+			// send stands for the alerts' target, which a test can make slow or unreachable.
 			c.send = func(ctx context.Context, _ *fsm.Target, m *fsm.Message) error {
-				if delay := time.Duration(s.delay.Load()); delay > 0 && m.Alert != nil {
+				if m.Alert == nil { // other messages are not recorded
+					return nil
+				}
+				if delay := time.Duration(s.delay.Load()); delay > 0 {
 					select {
 					case <-time.After(delay):
 					case <-ctx.Done():
@@ -41,16 +45,19 @@ func withAlerts(t *testing.T, size int, set func(*Config), test func(*alertSim))
 
 				s.mu.Lock()
 				defer s.mu.Unlock()
-				if m.Alert != nil && s.offline.Load() {
+				if s.offline.Load() {
 					return errors.New("no route")
-				} else if m.Alert != nil {
-					s.got = append(s.got, fmt.Sprintf("%s: %s. %s", c.ID, m.Alert.Title, m.Alert.Text))
 				}
+				s.got = append(s.got, fmt.Sprintf("%s: %s. %s", c.ID, m.Alert.Title, m.Alert.Text))
 				return nil
 			}
 		}
+
 		s.startCluster(size)
-		for _, cmd := range []fsm.AccountCommand{fsm.Target{ID: "t", Kind: "ntfy"}, fsm.SetSetting{Name: fsm.SettingAlertAfter, Value: "8s"}} {
+		for _, cmd := range []fsm.AccountCommand{
+			fsm.Target{ID: "t", Kind: "ntfy"},
+			fsm.SetSetting{Name: fsm.SettingAlertAfter, Value: "8s"},
+		} {
 			if err := adminError(s.node("n1").ChangeAccounts(t.Context(), cmd, fsm.Root)); err != nil {
 				t.Fatal(err)
 			}

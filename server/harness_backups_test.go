@@ -48,7 +48,7 @@ func (s *sim) wantStagedBackups(wantDeleted bool) {
 	time.Sleep(5 * time.Second)
 	for _, id := range s.running() {
 		if staged := s.node(id).group().replica.StagedBackups(); (len(staged) == 0) != wantDeleted {
-			s.t.Errorf("%s keeps %+v", id, staged)
+			s.t.Errorf("%s has the staged backups %+v, want deleted: %v", id, staged, wantDeleted)
 		}
 	}
 }
@@ -58,7 +58,7 @@ func (s *sim) wantStagedBackupsAt(n *Node, wantDeleted bool) {
 	s.t.Helper()
 	time.Sleep(5 * time.Second)
 	if staged := n.group().replica.StagedBackups(); (len(staged) == 0) != wantDeleted {
-		s.t.Errorf("%s keeps %+v", n.id, staged)
+		s.t.Errorf("%s has the staged backups %+v, want deleted: %v", n.id, staged, wantDeleted)
 	}
 }
 

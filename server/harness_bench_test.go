@@ -34,7 +34,8 @@ func benchCluster(b *testing.B, size int) []*Node {
 	return nodes
 }
 
-// runCallers spreads b.N operations over callers and reports the CPU time of the process.
+// runCallers spreads b.N operations over concurrent callers. op gets the number of the operation, and its caller's
+// random source. It reports the operations per second, and the CPU seconds of the process per 1,000 operations.
 func runCallers(b *testing.B, callers int, op func(n int, r *rand.Rand) error) {
 	var next atomic.Int64
 	var all sync.WaitGroup
@@ -53,6 +54,7 @@ func runCallers(b *testing.B, callers int, op func(n int, r *rand.Rand) error) {
 	}
 	all.Wait()
 	b.StopTimer()
+
 	b.ReportMetric(float64(b.N)/b.Elapsed().Seconds(), "ops/s")
 	b.ReportMetric((cpuTime()-before).Seconds()/float64(b.N)*1000, "cpu-s/1000")
 }

@@ -106,7 +106,7 @@ func (s *sim) awaitFolderRefused(n *Node, within time.Duration) {
 		s.t.Fatal("the node did not exit")
 	}
 	if took := time.Since(began); n.Err().Code != nodeerr.ExitFolderRefused || took > within {
-		s.t.Errorf("ended after %s with %+v", took, n.Err())
+		s.t.Errorf("the node ended after %s with %+v, want ExitFolderRefused within %s", took, n.Err(), within)
 	}
 }
 
@@ -122,20 +122,24 @@ func (s *sim) awaitAgreement(id string, index uint64) {
 	s.await(id+" to agree with a majority", func() bool { return s.node(id).group().hooks().Agreed() > index })
 }
 
-// wantNoElection does something under load that must not cause an election.
+// wantNoElection calls disturb under load. Four election timeouts later, the same node must lead the same term, and no
+// node may have campaigned.
 func (s *sim) wantNoElection(disturb func(leader string)) {
 	s.t.Helper()
 	stop := s.startWriters(4)
 	defer stop()
 	leader := s.leader()
-	term, before := leader.group().raft().CurrentTerm(), s.electionCount()
+	term, electionsBefore := leader.group().raft().CurrentTerm(), s.electionCount()
+
 	disturb(leader.id)
 	time.Sleep(4 * electionTimeout)
+
 	now := s.leader()
 	if now != leader || now.group().raft().CurrentTerm() != term {
-		s.t.Errorf("%s led in term %d; now %s in term %d", leader.id, term, s.resolve("leader"), s.leader().group().raft().CurrentTerm())
+		s.t.Errorf("%s led in term %d; now %s in term %d",
+			leader.id, term, s.resolve("leader"), s.leader().group().raft().CurrentTerm())
 	}
-	if n := s.electionCount() - before; n != 0 {
+	if n := s.electionCount() - electionsBefore; n != 0 {
 		s.t.Errorf("got %v unexpected elections", n)
 	}
 }
