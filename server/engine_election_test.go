@@ -176,7 +176,7 @@ func TestFailoverSurvivorsPartitioned(t *testing.T) {
 		s.net.cutOff(ids[0]+":70", []string{ids[1] + ":70"})
 		s.crash(old)
 		time.Sleep(3 * time.Second)
-		if n := s.electionCount(); n > 1 { // the first node started one when it created the cluster
+		if n := s.electionCount(); n != 0 { // it counts only the running nodes
 			t.Errorf("got %v unexpected elections", n)
 		}
 		if s.leader() != nil {
