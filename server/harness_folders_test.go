@@ -38,7 +38,8 @@ func memoryDir(t *testing.T) string {
 // openLog opens the Raft log in the folder of a stopped node. The caller closes the log.
 func openLog(t *testing.T, dir string) *raftlog.Log {
 	t.Helper()
-	l, err := raftlog.Open(dir, raftlog.Options{NoSync: true, Fatal: func(err error) { t.Errorf("fatal log error: %v", err) }})
+	onFatal := func(err error) { t.Errorf("fatal log error: %v", err) }
+	l, err := raftlog.Open(dir, raftlog.Options{NoSync: true, Fatal: onFatal})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -58,13 +59,14 @@ func copyRunningFolder(to, from string) (err error) {
 	var files, before map[string][]byte
 	for before == nil || !maps.EqualFunc(files, before, bytes.Equal) {
 		before = files
-		if files, err = readFolder(from); err != nil {
+		files, err = readFolder(from)
+		if err != nil {
 			return err
 		}
 	}
 
 	for _, name := range slices.Sorted(maps.Keys(files)) {
-		if files[name] == nil {
+		if files[name] == nil { // a folder, which sorts before its files
 			err = errors.Join(err, os.MkdirAll(filepath.Join(to, name), 0o700))
 		} else {
 			err = errors.Join(err, os.WriteFile(filepath.Join(to, name), files[name], 0o600))
@@ -83,12 +85,16 @@ func (s *sim) copyDataDir(id string) (data string) {
 	return data
 }
 
-// startCopy starts a process with a copy of a node's folder at another address.
+// startCopy starts a second process with a node's ID on data, a copy of the node's folder. The copy of n1 runs on the
+// host n1b. It is closed when the test ends.
 func (s *sim) startCopy(id, data string) *Node {
 	s.t.Helper()
-	other := id + "b"
-	n, err := Open(Config{ID: id, Data: data, AdvertiseHTTP: other + ":80", AdvertiseRaft: other + ":70", Insecure: true,
-		Logger: s.log, NoSync: true, Version: "test", Listener: s.net.listen(other + ":70"), Lookup: s.net.lookup, Dial: s.dialFrom(other + ":70")})
+	host := id + "b"
+	n, err := Open(Config{
+		ID: id, Data: data, AdvertiseHTTP: host + ":80", AdvertiseRaft: host + ":70",
+		Insecure: true, Logger: s.log, NoSync: true, Version: "test",
+		Listener: s.net.listen(host + ":70"), Lookup: s.net.lookup, Dial: s.dialFrom(host + ":70"),
+	})
 	if err != nil {
 		s.t.Fatal(err)
 	}
@@ -100,7 +106,8 @@ func (s *sim) startCopy(id, data string) *Node {
 	return n
 }
 
-// takeImage stops a node, copies its folder, and starts it again. So the copy of a sole voter leads the same term as its original.
+// takeImage stops a node, copies its folder, and starts it again. So the copy of a sole voter leads the same term as
+// its original.
 func (s *sim) takeImage(id string) (image string) {
 	s.crash(id)
 	image = filepath.Join(s.dir, "image")
@@ -151,13 +158,13 @@ const (
 )
 
 // damageFile damages a file in one of several ways.
-func damageFile(t *testing.T, r *rand.Rand, what int, path string) {
+func damageFile(t *testing.T, r *rand.Rand, kind int, path string) {
 	t.Helper()
 	b, err := os.ReadFile(path)
 	if err != nil {
 		t.Fatal(err)
 	}
-	switch what {
+	switch kind {
 	case flipBits: // all pages except the first ones, which identify a bolt file
 		for i := 2 * 4096; i < len(b); i += 1 + r.IntN(100) {
 			b[i] ^= 1 << r.IntN(8)
@@ -177,26 +184,28 @@ func damageFile(t *testing.T, r *rand.Rand, what int, path string) {
 	}
 }
 
-// breakFile replaces the open file by one that cannot be written.
+// breakFile makes all further writes to an open file fail. It replaces each descriptor that this process has for the
+// path by a read-only descriptor.
 func breakFile(path string) error {
 	fds, err := os.ReadDir("/proc/self/fd")
 	if err != nil {
 		return err
 	}
+
 	for _, f := range fds {
-		if to, err := os.Readlink("/proc/self/fd/" + f.Name()); err != nil || to != path {
+		if target, err := os.Readlink("/proc/self/fd/" + f.Name()); err != nil || target != path {
 			continue
 		}
 		fd, err := strconv.Atoi(f.Name())
 		if err != nil {
 			return err
 		}
-		other, err := os.Open(path)
+		readOnly, err := os.Open(path)
 		if err != nil {
 			return err
 		}
-		defer other.Close()
-		if err := unix.Dup2(int(other.Fd()), fd); err != nil {
+		defer readOnly.Close()
+		if err := unix.Dup2(int(readOnly.Fd()), fd); err != nil {
 			return err
 		}
 	}

@@ -44,19 +44,25 @@ func newKey(t *testing.T) (key tls.Certificate, folder string) {
 	return key, folder
 }
 
-// pingAs pings a node with the given key and claimed identity, and returns the reason for the refusal.
+// pingAs pings a node with the given key and claimed identity. It returns the reason for the refusal, or peer.Welcome.
 func (s *sim) pingAs(to string, key tls.Certificate, claims peer.Identity) peer.Reason {
 	s.t.Helper()
 	const at = "stranger:70"
-	p := peer.NewPort(peer.Config{Listener: s.net.listen(at), Lookup: s.net.lookup, Dial: s.dialFrom(at), Key: key,
-		Log:  slog.New(slog.NewTextHandler(io.Discard, nil)),
-		Self: func() peer.Identity { return claims }, Admit: func(context.Context, peer.Identity, bool) *peer.Refused { return nil }})
-	defer p.Close()
-	p.Learn(to, peer.Logged, s.hostOf(to)+":70")
-	err := peer.ErrBroken // the node has just learned that this one was removed
+	port := peer.NewPort(peer.Config{
+		Listener: s.net.listen(at), Lookup: s.net.lookup, Dial: s.dialFrom(at), Key: key,
+		Log:   slog.New(slog.NewTextHandler(io.Discard, nil)),
+		Self:  func() peer.Identity { return claims },
+		Admit: func(context.Context, peer.Identity, bool) *peer.Refused { return nil },
+	})
+	defer port.Close()
+	port.Learn(to, peer.Logged, s.hostOf(to)+":70")
+
+	// Call until there is an answer. A node breaks the connection if it has just learned of the caller's removal.
+	err := peer.ErrBroken
 	for errors.Is(err, peer.ErrBroken) || errors.Is(err, io.EOF) {
-		_, err = p.Client(to).Call(context.Background(), calls.Ping, nil)
+		_, err = port.Client(to).Call(context.Background(), calls.Ping, nil)
 	}
+
 	var refused *peer.Refused
 	if err != nil && !errors.As(err, &refused) {
 		s.t.Fatalf("the error is %v, want none or a refusal", err)

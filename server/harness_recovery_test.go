@@ -12,6 +12,7 @@ import (
 
 // crashedCluster creates a cluster of three whose leader crashed last, with writes in progress. Only the leader has
 // these entries, and nobody acknowledged them.
+// best is that leader, which has the newest log.
 func crashedCluster(t *testing.T) (s *sim, best string) {
 	s = newSim(t)
 	s.startCluster(3)
@@ -19,12 +20,13 @@ func crashedCluster(t *testing.T) (s *sim, best string) {
 		s.mustAddEntries(id, 20)
 	}
 	s.awaitEqualReplicas()
+
 	best = s.resolve("leader")
 	st := &story{sim: s, aliases: map[string]string{}}
 	for _, id := range s.allBut(best) {
 		s.crash(id)
 	}
-	st.tryMany(best, "ann", 50)
+	st.tryMany(best, "ann", 50) // without a majority, these adds are stored but not committed
 	s.crash(best)
 	return s, best
 }
@@ -42,7 +44,8 @@ func (s *sim) recoverAs(id, host string) {
 	s.await("the recovered node", func() bool { return s.node(host).Ready() == nil })
 }
 
-// withRecoveredCopy runs a test on two machines. The voter n1 is off, and the non-voter n2 was recovered.
+// withRecoveredCopy runs a test on two machines. The voter n1 is off, and its non-voter n2 was recovered: it runs as a
+// new cluster with the same data.
 func withRecoveredCopy(t *testing.T, test func(*alertSim)) {
 	withAlerts(t, 1, func(c *Config) { c.RemoveDeadAfter = minRemoveDeadAfter }, func(s *alertSim) {
 		s.mustAddEntries("n1", 3)
@@ -52,6 +55,7 @@ func withRecoveredCopy(t *testing.T, test func(*alertSim)) {
 			s.t.Fatal(err)
 		}
 		time.Sleep(2 * time.Second)
+
 		s.crash("n1")
 		s.crash("n2")
 		s.recoverAs("n2", "n2")
@@ -59,34 +63,45 @@ func withRecoveredCopy(t *testing.T, test func(*alertSim)) {
 	})
 }
 
-// wantYields checks that a node refuses a write, is not ready, and gives up the cluster's address.
-func (s *sim) wantYields(id, to string) {
+// wantYields checks that a node has given way to its successor, a member that was recovered as a new cluster. The node
+// refuses changes, invites no clients, and serves only stale reads.
+func (s *sim) wantYields(id, successor string) {
 	s.t.Helper()
 	n := s.node(id)
+	advisesRejoin := func(err error) bool {
+		return err != nil && nodeerr.As(err).Outcome == nodeerr.NotApplied &&
+			strings.Contains(err.Error(), "recover --join")
+	}
+
 	_, err := n.Write(s.t.Context(), addCommand("old", "x"), WriteOptions{})
-	if err == nil || nodeerr.As(err).Outcome != nodeerr.NotApplied || !strings.Contains(err.Error(), "recover --join") || !strings.Contains(err.Error(), "todod remove "+to) {
-		s.t.Errorf("a write at %s: %v", id, err)
+	if !advisesRejoin(err) || !strings.Contains(err.Error(), "todod remove "+successor) {
+		s.t.Errorf("a write at %s gave %v, want the advice to rejoin or to remove %s", id, err, successor)
 	}
 	if n.Ready() == nil || n.ShouldServe(s.t.Context(), "") == nil {
 		s.t.Errorf("%s still invites clients", id)
 	}
-	s.wantDiagnosis(id, to+" was recovered as a new cluster")
-	if _, err := n.Read(s.t.Context(), ReadOptions{Level: Linearizable, Strict: true}); err == nil || !strings.Contains(err.Error(), "ask "+to) {
-		s.t.Errorf("a strict read at %s: %v", id, err)
+	s.wantDiagnosis(id, successor+" was recovered as a new cluster")
+
+	// A read that insists on being linearizable is refused. The others fall back to stale data.
+	_, err = n.Read(s.t.Context(), ReadOptions{Level: Linearizable, Strict: true})
+	if err == nil || !strings.Contains(err.Error(), "ask "+successor) {
+		s.t.Errorf("a strict read at %s gave %v, want the advice to ask %s", id, err, successor)
 	}
 	for _, opt := range []ReadOptions{{Level: Linearizable}, {Level: Auto, Strict: true}, {Level: Stale, Strict: true}} {
 		r, err := n.Read(s.t.Context(), opt)
 		if err != nil || r.Level != Stale {
-			s.t.Fatalf("a read at %s with %+v: %+v, %v", id, opt, r, err)
+			s.t.Fatalf("a read at %s with %+v gave %+v, %v, want a stale read", id, opt, r, err)
 		}
 		r.Close()
 	}
-	if _, err := s.restore(id, s.backup(id)); err == nil || nodeerr.As(err).Outcome != nodeerr.NotApplied || !strings.Contains(err.Error(), "recover --join") {
-		s.t.Errorf("a restore at %s: %v", id, err)
+
+	if _, err := s.restore(id, s.backup(id)); !advisesRejoin(err) {
+		s.t.Errorf("a restore at %s gave %v, want the advice to rejoin", id, err)
 	}
 }
 
-// wantYieldsAsOldCopy checks that a node refuses writes and strict reads, invites no clients, and says why.
+// wantYieldsAsOldCopy checks that a node knows that it runs on an outdated copy of its folder. It refuses writes and
+// strict reads, invites no clients, and says why.
 func (s *sim) wantYieldsAsOldCopy(id string) {
 	s.t.Helper()
 	n, ctx := s.node(id), s.t.Context()
@@ -96,7 +111,8 @@ func (s *sim) wantYieldsAsOldCopy(id string) {
 		reading.Close()
 	}
 
-	for what, err := range map[string]error{"a write": writeErr, "a read": readErr, "the health check": n.ShouldServe(ctx, "")} {
+	refusals := map[string]error{"a write": writeErr, "a read": readErr, "the health check": n.ShouldServe(ctx, "")}
+	for what, err := range refusals {
 		if err == nil || !strings.Contains(err.Error(), "runs on an old copy") {
 			s.t.Fatalf("%s at %s gave %v, want a refusal as an old copy", what, id, err)
 		}

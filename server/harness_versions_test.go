@@ -13,7 +13,7 @@ type versionSim struct {
 	program map[string]uint64
 }
 
-// withVersions runs a test with a cluster of three old programs.
+// withVersions runs a test with a cluster of three old programs, which support only cluster version 1.
 func withVersions(t *testing.T, test func(v *versionSim)) {
 	synctest.Test(t, func(t *testing.T) {
 		v := &versionSim{newSim(t), map[string]uint64{}}
@@ -60,7 +60,7 @@ func (v *versionSim) wantVersionStays(version uint64, why string) {
 	v.t.Helper()
 	time.Sleep(15 * time.Second)
 	if got := v.clusterVersion(); got != version {
-		v.t.Fatalf("%s: the cluster is at version %d", why, got)
+		v.t.Fatalf("%s: the cluster is at version %d, want %d", why, got, version)
 	}
 }
 
@@ -72,7 +72,7 @@ func (v *versionSim) awaitVersion(version uint64) {
 		return l != nil && l.Cluster().GroupVersion == version
 	})
 	if got := v.clusterVersion(); got != version {
-		v.t.Errorf("the others are at version %d", got)
+		v.t.Errorf("the others are at version %d, want %d", got, version)
 	}
 }
 

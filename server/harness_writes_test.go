@@ -13,7 +13,8 @@ import (
 	"todod/server/nodeerr"
 )
 
-// add adds an entry with a unique title at a node and records the answer.
+// add adds an entry with a unique title at a node. It records the title for checkAckedWrites: an acknowledged entry must
+// be stored, and an entry with an unknown outcome may be.
 func (s *sim) add(id, list string, opt WriteOptions) (fsm.Result, error) {
 	title := fmt.Sprintf("t%d", s.next.Add(1))
 	n := s.node(id)
@@ -21,6 +22,7 @@ func (s *sim) add(id, list string, opt WriteOptions) (fsm.Result, error) {
 		return fsm.Result{}, errors.New("the node is down")
 	}
 	res, err := n.Write(context.Background(), addCommand(list, title), opt)
+
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	switch {
@@ -79,7 +81,8 @@ func (s *sim) awaitWrite(id string) time.Duration {
 // mustWrite writes one operation at a node, and fails the test unless the result is OK.
 func (s *sim) mustWrite(at string, op todo.Op) {
 	s.t.Helper()
-	if res, err := s.node(at).Write(context.Background(), todo.Command{Ops: []todo.Op{op}}, WriteOptions{}); err != nil || res.Code != todo.OK {
+	res, err := s.node(at).Write(context.Background(), todo.Command{Ops: []todo.Op{op}}, WriteOptions{})
+	if err != nil || res.Code != todo.OK {
 		s.t.Fatalf("the write gave %+v, %v, want OK", res, err)
 	}
 }
@@ -115,12 +118,14 @@ func putCommand(list, key string, ttl time.Duration) todo.Command {
 }
 
 // titles returns the titles of all entries at a node, read at a level.
+// It fails if a list does not fit one page, or if its IDs do not ascend.
 func (s *sim) titles(id string, level Level) (titles []string, err error) {
 	v, err := s.node(id).Read(context.Background(), ReadOptions{Level: level, Principal: fsm.Root})
 	if err != nil {
 		return nil, err
 	}
 	defer v.Close()
+
 	lists, _ := v.Lists("", "", todo.MaxPage)
 	for _, l := range lists {
 		page, more := v.Entries(l.Name, fsm.Query{Limit: 1 << 20})

@@ -13,13 +13,15 @@ func TestHealthyNodesLogNoWarnings(t *testing.T) {
 			var out lockedBuffer
 			s := newSim(t)
 			s.set = func(c *Config) {
-				c.Logger = slog.New(slog.NewTextHandler(&out, &slog.HandlerOptions{Level: slog.LevelWarn})).With("node", c.ID)
+				warnings := slog.NewTextHandler(&out, &slog.HandlerOptions{Level: slog.LevelWarn})
+				c.Logger = slog.New(warnings).With("node", c.ID)
 			}
 			s.startCluster(size)
 			for _, id := range s.ids {
 				s.mustAddEntries(id, 1)
 			}
 			s.awaitEqualReplicas()
+
 			for _, id := range s.ids { // as SIGTERM does, one after the other
 				n := s.node(id)
 				n.HandOver(t.Context())

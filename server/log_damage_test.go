@@ -17,7 +17,14 @@ import (
 	"todod/server/raftlog/raftlogtest"
 )
 
+// entryWithoutCommands returns a valid log entry of term 1 that changes nothing.
+func entryWithoutCommands(index uint64) *raft.Log {
+	data := fsm.EncodeLogEntry(fsm.EntryHeader{Time: int64(index), Term: 1}, nil)
+	return &raft.Log{Index: index, Term: 1, Type: raft.LogCommand, Data: data}
+}
+
 // logFolder creates the folder of a member of cluster G with a log of the entries first to last.
+// It returns the node's Config.Data, and the node's own folder in it.
 func logFolder(t *testing.T, first, last uint64) (data, dir string) {
 	t.Helper()
 	data = t.TempDir()
@@ -26,14 +33,16 @@ func logFolder(t *testing.T, first, last uint64) (data, dir string) {
 		t.Fatal(err)
 	}
 	dir = f.Dir
-	if err := errors.Join(f.Change(func(s *datadir.State) { s.Group, s.Phase = "G", datadir.Member }), f.Close()); err != nil {
+	err = f.Change(func(s *datadir.State) { s.Group, s.Phase = "G", datadir.Member })
+	if err := errors.Join(err, f.Close()); err != nil {
 		t.Fatal(err)
 	}
+
 	l := openLog(t, dir)
-	err = l.Claim(f.State.Folder, "G", true)
+	const fresh = true // the log has no owner yet
+	err = l.Claim(f.State.Folder, "G", fresh)
 	for i := first; i <= last; i++ {
-		entry := &raft.Log{Index: i, Term: 1, Type: raft.LogCommand, Data: fsm.EncodeLogEntry(fsm.EntryHeader{Time: int64(i), Term: 1}, nil)}
-		err = errors.Join(err, l.StoreLog(entry))
+		err = errors.Join(err, l.StoreLog(entryWithoutCommands(i)))
 	}
 	if err := errors.Join(err, l.Close()); err != nil {
 		t.Fatal(err)
@@ -41,7 +50,7 @@ func logFolder(t *testing.T, first, last uint64) (data, dir string) {
 	return data, dir
 }
 
-// wantRefused opens the node and compares the error.
+// wantRefused checks that n1 does not start on data. The error has the exit code and the text, but not the path.
 func wantRefused(t *testing.T, data string, code int, says string) {
 	t.Helper()
 	n, err := Open(Config{ID: "n1", Data: data, Raft: "127.0.0.1:0", AdvertiseHTTP: "127.0.0.1:1", NoSync: true})
@@ -61,19 +70,23 @@ func TestReplicaBehindTheLog(t *testing.T) {
 		name        string
 		first, last uint64
 	}{
-		{"the log was truncated", 5, 8},
-		{"the log is empty: a snapshot cleared it", 1, 0},
+		{name: "the log was truncated", first: 5, last: 8},
+		{name: "the log is empty: a snapshot cleared it", first: 1, last: 0},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			data, _ := logFolder(t, c.first, c.last)
 			wantRefused(t, data, nodeerr.ExitStorage, "replica is damaged")
-			if _, err := (&offline.Recovery{AcceptLoss: true}).Do(data, "n1", nil); err == nil || !strings.Contains(err.Error(), "since the last backup are lost") {
-				t.Errorf("recover: %v", err)
+			_, err := (&offline.Recovery{AcceptLoss: true}).Do(data, "n1", nil)
+			if err == nil || !strings.Contains(err.Error(), "since the last backup are lost") {
+				t.Errorf("the recovery gave %v, want a refusal that names the last backup", err)
 			}
 		})
 	}
+
 	t.Run("an old replica was restored", func(t *testing.T) {
 		data, _ := logFolder(t, 5, 8)
+
+		// An empty replica stands for the old one. It lacks the entries 1 to 4.
 		r, err := fsm.Open(fsm.Config{Dir: filepath.Join(data, "n1"), NoSync: true})
 		if err := errors.Join(err, r.Close()); err != nil {
 			t.Fatal(err)
@@ -86,25 +99,27 @@ func TestReplicaBehindTheLog(t *testing.T) {
 // another node needs it.
 func TestDamagedAppliedEntryIsDetected(t *testing.T) {
 	data, dir := logFolder(t, 1, 8)
-	r, err := fsm.Open(fsm.Config{Dir: filepath.Join(data, "n1"), NoSync: true, Group: "G"})
+	replica, err := fsm.Open(fsm.Config{Dir: filepath.Join(data, "n1"), NoSync: true, Group: "G"})
 	if err != nil {
 		t.Fatal(err)
 	}
 	for i := uint64(1); i <= 8; i++ {
-		entry := raft.Log{Index: i, Term: 1, Type: raft.LogCommand, Data: fsm.EncodeLogEntry(fsm.EntryHeader{Time: int64(i), Term: 1}, nil)}
-		r.Apply(&entry)
+		replica.Apply(entryWithoutCommands(i))
 	}
-	if err := errors.Join(r.Close(), raftlogtest.FlipEntry(dir, testseed.Rand(t, 1), func(i uint64) bool { return i == 3 })); err != nil {
+	isThird := func(index uint64) bool { return index == 3 }
+	if err := errors.Join(replica.Close(), raftlogtest.FlipEntry(dir, testseed.Rand(t, 1), isThird)); err != nil {
 		t.Fatal(err)
 	}
+
 	wantRefused(t, data, nodeerr.ExitUnknownEntry, "log entry 3")
 	var why *nodeerr.Exit
 	if _, err := offline.Verify(data, "n1"); !errors.As(err, &why) || why.Code != nodeerr.ExitUnknownEntry {
-		t.Errorf("verify: %v", err)
+		t.Errorf("Verify gave %v, want ExitUnknownEntry", err)
 	}
 }
 
 // A running node that finds a damaged entry is told to start over only if the other nodes can remove it.
+// That takes three voters for the voter n1, and is always possible for the non-voter n4.
 func TestAdviceForALogThatIsDamagedWhileRunning(t *testing.T) {
 	for voters, advice := range map[int]string{1: "todod recover --help", 2: "todod recover --help", 3: "todod reset"} {
 		withCluster(t, voters, func(t *testing.T, s *sim) {
@@ -112,12 +127,14 @@ func TestAdviceForALogThatIsDamagedWhileRunning(t *testing.T) {
 				t.Fatal(err)
 			}
 			s.awaitEqualReplicas()
+
 			for id, want := range map[string]string{"n1": advice, "n4": "todod reset"} {
+				// A stand-in with the node's state gets the failure, so that the real node keeps running.
 				damaged := &Node{id: id, log: s.log, ended: make(chan struct{}), folder: s.node(id).folder}
 				damaged.current.Store(s.groupOf(id))
 				damaged.storageFailed(fsm.ErrDamaged)
 				if why := damaged.Err(); why.Code != nodeerr.ExitUnknownEntry || !strings.Contains(why.Reason, want) {
-					t.Errorf("%s in a cluster of %d voters: %d %q", id, voters, why.Code, why.Reason)
+					t.Errorf("%s with %d voters: got %d %q, want the advice %q", id, voters, why.Code, why.Reason, want)
 				}
 			}
 		})
@@ -132,16 +149,21 @@ func TestLogOwner(t *testing.T) {
 		t.Fatal(err)
 	}
 	folder := f.State.Folder
-	if err := errors.Join(f.Change(func(s *datadir.State) { s.Peers = map[string]datadir.Peer{"n2": {}} }), f.Close()); err != nil {
-		t.Fatal(err) // a sole node would be told to recover instead
+	// The node needs a peer, because a sole node would be told to recover instead.
+	err = f.Change(func(s *datadir.State) { s.Peers = map[string]datadir.Peer{"n2": {}} })
+	if err := errors.Join(err, f.Close()); err != nil {
+		t.Fatal(err)
 	}
-	edit := func(change func(b *bolt.Bucket) error) {
+
+	// The log records its owner beside Raft's term and vote. Each case overwrites that record.
+	editHardState := func(change func(b *bolt.Bucket) error) {
 		t.Helper()
 		db, err := bolt.Open(filepath.Join(dir, datadir.HardStateFile), 0o600, nil)
 		if err != nil {
 			t.Fatal(err)
 		}
-		if err := errors.Join(db.Update(func(tx *bolt.Tx) error { return change(tx.Bucket([]byte("conf"))) }), db.Close()); err != nil {
+		err = db.Update(func(tx *bolt.Tx) error { return change(tx.Bucket([]byte("conf"))) })
+		if err := errors.Join(err, db.Close()); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -156,7 +178,7 @@ func TestLogOwner(t *testing.T) {
 		{`{"version":`, nodeerr.ExitUnknownEntry, "log is damaged"},
 		{"", nodeerr.ExitUnknownEntry, "log is damaged"},
 	} {
-		edit(func(b *bolt.Bucket) error {
+		editHardState(func(b *bolt.Bucket) error {
 			if c.owner == "" {
 				return b.Delete([]byte("Owner"))
 			}

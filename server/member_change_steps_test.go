@@ -62,7 +62,7 @@ func TestCrashDuringMembershipChange_Slow(t *testing.T) {
 		t.Run(st.change+"/"+st.at, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				c := &crashSim{sim: newSim(t), at: st.at, joiner: st.joiner}
-				c.startCluster(3 + 2*(i%2))
+				c.startCluster(3 + 2*(i%2)) // three and five nodes in turn
 				c.run(st.change)
 			})
 		})
@@ -72,10 +72,10 @@ func TestCrashDuringMembershipChange_Slow(t *testing.T) {
 // crashSim is a sim that kills one node when it reaches a step.
 type crashSim struct {
 	*sim
-	at     string
-	joiner bool
-	armed  atomic.Bool
-	hit    atomic.Bool
+	at     string      // the step
+	joiner bool        // kill the joining node n9, and not a member
+	armed  atomic.Bool // the next node to reach the step is killed
+	hit    atomic.Bool // the kill has happened
 	killed sync.WaitGroup
 	load   sync.WaitGroup
 }
@@ -88,6 +88,7 @@ func (c *crashSim) startCluster(size int) {
 	c.await("all vote", func() bool { return c.voters() == size && c.leader().group().configCommitted() })
 }
 
+// startNode starts a node that reports each of its steps to reached. Unless it joins, it creates a cluster of one.
 func (c *crashSim) startNode(id string, joins bool) {
 	c.t.Helper()
 	_, err := c.start(id, func(cfg *Config) {
@@ -101,11 +102,18 @@ func (c *crashSim) startNode(id string, joins bool) {
 	}
 }
 
-// reached kills a node. The goroutine that reached the step does not continue.
+// reached is called at each step of each node. The first time that the chosen kind of node reaches the chosen step, it
+// crashes that node and restarts it later. The goroutine that reached the step does not continue.
 func (c *crashSim) reached(id, at string) {
-	if at != c.at || c.joiner != (id == "n9") || !c.armed.CompareAndSwap(true, false) {
+	isJoiner := id == "n9"
+	if at != c.at || isJoiner != c.joiner {
 		return
 	}
+	wasArmed := c.armed.Swap(false)
+	if !wasArmed {
+		return
+	}
+
 	c.killed.Go(func() {
 		for c.node(id) == nil { // Open has not returned yet
 			time.Sleep(time.Millisecond)
@@ -132,15 +140,18 @@ func (c *crashSim) retryChange(do func(n *Node) error) {
 	c.await("the change", func() bool {
 		for _, id := range c.running() {
 			n := c.node(id)
-			if id == "n9" || n == nil || n.Err() != nil {
+			if id == "n9" || n == nil || n.Err() != nil { // ask only old members that still run
 				continue
 			}
+
+			// The request needs its own goroutine, because a kill ends the goroutine that reaches the step.
 			done := make(chan error, 1)
 			go func() {
-				defer close(done) // also when the goroutine is ended at a step
+				defer close(done) // without an answer after a kill
 				done <- do(n)
 			}()
-			if err, answered := <-done; answered && err == nil {
+			err, answered := <-done
+			if answered && err == nil {
 				return true
 			}
 		}
@@ -148,7 +159,8 @@ func (c *crashSim) retryChange(do func(n *Node) error) {
 	})
 }
 
-// run makes a change under load. The node that is killed on the way is started again.
+// run makes a membership change under load, and checks the members and the writes afterwards. The node that is killed
+// on the way is started again. A joining node is always n9.
 func (c *crashSim) run(change string) {
 	ctx, stop := context.WithCancel(context.Background())
 	defer c.load.Wait()
@@ -166,58 +178,64 @@ func (c *crashSim) run(change string) {
 		defer c.mu.Unlock()
 		return len(c.acked) > 30
 	})
-	size := c.voters()
-	old := c.resolve("leader")
+
+	// Arm the kill, make the change, and note which members it should leave.
+	wantVoters := c.voters()
+	oldLeader := c.resolve("leader")
 	c.armed.Store(true)
-	gone := map[string]bool{}
+	removed := map[string]bool{}
 	switch change {
 	case "join":
 		c.startNode("n9", true)
-		size++
-	case "command", "refusal":
+		wantVoters++
+	case "command", "refusal": // n9 already runs when it is told to join
 		c.joinByCommand(change == "refusal")
 		if change == "command" {
-			size++
+			wantVoters++
 		}
 	case "remove":
-		out := c.followers()[0]
-		c.retryChange(func(n *Node) error { return n.RemoveMember(context.Background(), out) })
-		gone[out] = true
-		size--
+		follower := c.followers()[0]
+		c.retryChange(func(n *Node) error { return n.RemoveMember(context.Background(), follower) })
+		removed[follower] = true
+		wantVoters--
 	case "remove leader":
-		c.retryChange(func(n *Node) error { return n.RemoveMember(context.Background(), old) })
-		gone[old] = true
-		size--
+		c.retryChange(func(n *Node) error { return n.RemoveMember(context.Background(), oldLeader) })
+		removed[oldLeader] = true
+		wantVoters--
 	case "transfer":
 		c.retryChange(func(n *Node) error { return n.Transfer(context.Background(), "") })
 	case "replace":
-		out := c.followers()[0]
-		c.crash(out)
+		follower := c.followers()[0]
+		c.crash(follower)
 		c.startNode("n9", true)
-		c.retryChange(func(n *Node) error { return n.RemoveMember(context.Background(), out) })
-		gone[out] = true
+		c.retryChange(func(n *Node) error { return n.RemoveMember(context.Background(), follower) })
+		removed[follower] = true
 	}
+
 	c.await("the kill at "+c.at, c.hit.Load)
 	c.killed.Wait()
-	c.checkMembers(size, gone)
+	c.checkMembers(wantVoters, removed)
 	stop()
 	c.load.Wait()
 	c.checkAckedWrites()
 }
 
 // joinByCommand makes n9, a cluster of one, join by command. To be refused it uses an address of another node.
+// The result is only logged, because n9 may be killed before it has an answer.
 func (c *crashSim) joinByCommand(refused bool) {
 	c.startNode("n9", false)
 	c.await("a cluster of one", func() bool { return c.node("n9").Ready() == nil })
 	if refused {
 		c.node("n9").cfg.AdvertiseHTTP = "n2:80"
 	}
+
+	// Each attempt needs its own goroutine, because a kill ends the goroutine that reaches the step.
 	var err error
 	for range 20 {
 		asked := make(chan struct{})
 		go func(n *Node) {
-			defer close(asked) // also when the goroutine is ended at a step
-			err = errors.New("killed")
+			defer close(asked)
+			err = errors.New("killed") // stays if JoinGroup never returns
 			err = n.JoinGroup(context.Background(), "n1:80")
 		}(c.node("n9"))
 		<-asked
@@ -229,37 +247,40 @@ func (c *crashSim) joinByCommand(refused bool) {
 	c.t.Log("the join by command:", err)
 }
 
-// checkMembers restarts the killed node and checks the members.
-func (c *crashSim) checkMembers(size int, gone map[string]bool) {
+// checkMembers restarts all nodes that are down or have exited. It checks that the cluster then has size members, which
+// all vote and take writes, and that the removed nodes exit.
+func (c *crashSim) checkMembers(size int, removed map[string]bool) {
 	c.t.Helper()
 	for _, id := range c.ids {
 		if n := c.node(id); n != nil && n.Err() != nil {
-			c.crash(id)
+			c.crash(id) // clears the exited node away
 		}
 		if c.node(id) != nil {
 			continue
 		}
-		if _, err := c.start(id, nil); err != nil && !gone[id] {
+		if _, err := c.start(id, nil); err != nil && !removed[id] {
 			c.t.Errorf("start %s: %v", id, err)
 		}
 	}
+
 	c.await(fmt.Sprint(size, " voters"), func() bool {
 		l := c.leader()
 		return l != nil && c.voters() == size && len(l.group().configuration().Servers) == size
 	})
 	conf := c.leader().group().configuration()
-	for id := range gone {
+	for id := range removed {
 		if _, in := findServer(conf, id); in {
 			c.t.Errorf("%s was removed and is in the cluster", id)
 		}
 		if n := c.node(id); n != nil { // it learns of the removal now or after its restart
 			<-n.Done()
 			if code := n.Err().Code; code != 0 && code != nodeerr.ExitFolderRefused {
-				c.t.Errorf("%s exited with %+v", id, n.Err())
+				c.t.Errorf("%s exited with %+v, want code 0 or ExitFolderRefused", id, n.Err())
 			}
 			c.crash(id)
 		}
 	}
+
 	for _, s := range conf.Servers {
 		if s.Suffrage != raft.Voter || c.node(string(s.ID)) == nil {
 			c.t.Errorf("%s has no vote, or does not run", s.ID)

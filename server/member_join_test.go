@@ -21,6 +21,8 @@ import (
 func TestInterruptedBootstrapResumes(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newSim(t)
+
+		// Build the folder that the crash leaves, for a cluster with the ID G.
 		f, err := datadir.Open(filepath.Join(s.dir, "n1"), "n1")
 		if err != nil {
 			t.Fatal(err)
@@ -44,9 +46,11 @@ func TestInterruptedBootstrapResumes(t *testing.T) {
 		if err := f.Close(); err != nil {
 			t.Fatal(err)
 		}
+
+		// The node finishes that cluster, and takes writes at once.
 		s.mustStart("n1", nil)
 		if took := s.awaitWrite("n1"); took > time.Second {
-			t.Errorf("a write took %s", took)
+			t.Errorf("a write took %s, want at most 1 s", took)
 		}
 		if got := s.node("n1").clusterName(); got != "G" {
 			t.Errorf("got cluster %s, want G", got)
@@ -61,36 +65,39 @@ func TestJoinIsRefusedAfterGainingMember(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newSim(t)
 		s.startCluster(1)
-		asked, answer := make(chan struct{}), make(chan struct{})
-		if _, err := s.start("n2", func(c *Config) {
-			dial, first := c.Dial, sync.OnceFunc(func() {
-				close(asked)
-				<-answer
+
+		// n2 begins to join n1, and its first dial is held up.
+		dialing, resume := make(chan struct{}), make(chan struct{})
+		s.mustStart("n2", func(c *Config) {
+			dial := c.Dial
+			holdFirstDial := sync.OnceFunc(func() {
+				close(dialing)
+				<-resume
 			})
 			c.Dial = func(ctx context.Context, addr string) (net.Conn, error) {
 				if addr == "n1:70" {
-					first()
+					holdFirstDial()
 				}
 				return dial(ctx, addr)
 			}
-		}); err != nil {
-			t.Fatal(err)
-		}
+		})
 		s.await("a cluster of one", func() bool { return s.node("n2").Ready() == nil })
 		joined := make(chan error)
 		go func() { joined <- s.node("n2").JoinGroup(context.Background(), "n1:80") }()
-		<-asked
+		<-dialing
+
+		// Meanwhile n3 joins n2.
 		s.mustStart("n3", func(c *Config) { c.Join = []string{"n2:80"} })
 		s.await("n3 is in", func() bool { return s.node("n3").clusterName() != "" })
-		close(answer)
+		close(resume)
 		if err := <-joined; kindOf(err) != nodeerr.Conflict {
 			t.Errorf("JoinGroup after gaining a member: got %v, want Conflict", err)
 		}
 		if took := s.awaitWrite("n3"); took > 5*time.Second {
-			t.Errorf("a write at n3 took %s", took)
+			t.Errorf("a write at n3 took %s, want at most 5 s", took)
 		}
 		if a, b := s.node("n2").clusterName(), s.node("n3").clusterName(); a != b {
-			t.Errorf("n2 is in cluster %s, n3 of %s", a, b)
+			t.Errorf("n2 is in cluster %s, n3 in %s, want the same", a, b)
 		}
 	})
 }

@@ -9,12 +9,14 @@ import (
 	"todod/server/nodeerr"
 )
 
+// A node that joined as a non-voter gets no vote from a new leader, a restart or a new address, but only by a promotion.
 func TestNonVoterKeepsItsRole(t *testing.T) {
 	withCluster(t, 3, func(t *testing.T, s *sim) {
 		if err := s.joinAsNonVoter("n4"); err != nil {
 			t.Fatal(err)
 		}
 		s.mustAddEntries("n4", 1)
+
 		s.crash("n4")
 		s.crash("n1") // two of four voters would be no majority
 		s.awaitWrite("n2")
@@ -23,8 +25,9 @@ func TestNonVoterKeepsItsRole(t *testing.T) {
 		s.mustStart("n1", nil)
 		time.Sleep(5 * time.Second)
 		if m := s.leader().Cluster().Members[3]; m.Voter || !m.NonVoter || m.Raft != "elsewhere:70" {
-			t.Errorf("after a new leader, a restart and a new address: %+v", m)
+			t.Errorf("n4 is %+v, want a non-voter at elsewhere:70", m)
 		}
+
 		if err := adminError(s.node("n4").ChangeAccounts(t.Context(), fsm.Promote{ID: "n4"}, fsm.Root)); err != nil {
 			t.Fatal(err)
 		}
@@ -35,10 +38,10 @@ func TestNonVoterKeepsItsRole(t *testing.T) {
 func TestNonVoterNeedsVersion2(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newSim(t)
-		s.mustStart("n1", func(c *Config) { c.reads = 1 })
+		s.mustStart("n1", func(c *Config) { c.reads = 1 }) // a program that supports only cluster version 1
 		s.mustAddEntries("n1", 1)
 		if err := s.joinAsNonVoter("n2"); kindOf(err) != nodeerr.Conflict || len(s.node("n1").Cluster().Members) != 1 {
-			t.Errorf("got %v, and the members %+v", err, s.node("n1").Cluster().Members)
+			t.Errorf("got %v, and the members %+v, want Conflict and only n1", err, s.node("n1").Cluster().Members)
 		}
 	})
 }
@@ -49,7 +52,7 @@ func TestNonVoterWaitsForAStartingCluster(t *testing.T) {
 		s := newSim(t)
 		newcomer := s.startAlone("n2")
 		s.mustStart("n1", nil)
-		s.setSyncTime(20*time.Millisecond, "n1")
+		s.setSyncTime(20*time.Millisecond, "n1") // slows the start down
 
 		s.await("the join", func() bool {
 			err := newcomer.JoinAsNonVoter(t.Context(), "n1:80")

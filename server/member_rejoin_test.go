@@ -18,7 +18,9 @@ func TestJoinContinuesAfterACrashAtEachStep_Slow(t *testing.T) {
 	need.Target(t, "slow-test")
 	skipInShort(t)
 
-	for step, reached := int64(1), true; reached && !t.Failed(); step++ {
+	// Each run crashes one step later, until the join ends before it reaches that step.
+	reached := true
+	for step := int64(1); reached && !t.Failed(); step++ {
 		synctest.Test(t, func(t *testing.T) {
 			s := newSim(t)
 			s.startCluster(2)
@@ -39,12 +41,14 @@ func TestJoinContinuesAfterACrashAtEachStep_Slow(t *testing.T) {
 // crashWhileJoining lets a new node join, crashes it at the given step, and starts it again. It returns false if the node
 // got its vote in fewer steps.
 func (s *sim) crashWhileJoining(id string, step int64) bool {
+	// A node cannot be stopped from within a step. So the step cuts its connections and copies its folder to image.
 	folder, image := filepath.Join(s.dataDir(id), id), filepath.Join(s.dir, "image")
-	var left atomic.Int64
+	var stepsLeft atomic.Int64 // counts down to the crash, and is negative when no crash is planned
 	var crashed atomic.Bool
 	s.mustStart(id, func(c *Config) {
 		c.step = func(context.Context, string) {
-			if left.Add(-1) != 0 {
+			remaining := stepsLeft.Add(-1)
+			if remaining != 0 {
 				return
 			}
 			s.net.kill(id + ":70")
@@ -58,15 +62,17 @@ func (s *sim) crashWhileJoining(id string, step int64) bool {
 	time.Sleep(time.Second) // the cluster of one comes to rest
 
 	token := s.joinToken("n1")
-	left.Store(step)
+	stepsLeft.Store(step)
 	ctx, cancel := context.WithTimeout(s.t.Context(), time.Second)
 	defer cancel()
 	_ = s.node(id).JoinGroup(ctx, token) // it fails if the node has crashed
 	s.await("a crash or a vote", func() bool { return crashed.Load() || len(s.groupOf("n1").VoterIDs()) == 3 })
-	if left.Swap(-1) > 0 {
+	unreached := stepsLeft.Swap(-1) // also calls the crash off
+	if unreached > 0 {
 		return false
 	}
 
+	// Restart the node on its folder as it was at the step.
 	s.await("the image", crashed.Load)
 	s.crash(id)
 	if err := os.RemoveAll(folder); err != nil {
@@ -93,7 +99,7 @@ func TestJoinIsRepeatedOnAnotherMachine(t *testing.T) {
 	})
 }
 
-// Two machines ask with one key, and the first has no vote and no log yet.
+// A node's folder is copied while it joins, before it has a vote or a log. The copy is refused, and the original joins.
 func TestCopyCannotJoinWhileTheOriginalAnswers(t *testing.T) {
 	withCluster(t, 2, func(t *testing.T, s *sim) {
 		image, deliver := s.imageOfAcceptedNode("n3")

@@ -7,12 +7,13 @@ import (
 	"time"
 )
 
-// A change of the members shows only when the loss of the leader cannot undo it. On a slow link the leader's log has the change
-// long before any other log, so the leader loses power in the first millisecond in which a node reports the change.
+// A change of the members shows only when the loss of the leader cannot undo it. On a slow link the leader's log has the
+// change long before any other log. The leader n1 loses power in the first millisecond in which a node reports the change.
 func TestReportedChangeSurvivesTheLeader(t *testing.T) {
 	hasThreeVoters := func(id string) func(*sim) bool {
 		return func(s *sim) bool {
-			members, voters := s.node(id).Cluster().Members, 0
+			members := s.node(id).Cluster().Members
+			voters := 0
 			for _, m := range members {
 				if m.Voter {
 					voters++
@@ -37,7 +38,7 @@ func TestReportedChangeSurvivesTheLeader(t *testing.T) {
 
 	for _, c := range []struct {
 		name     string
-		size     int
+		size     int // before the change, which always leaves n1, n2 and n3
 		change   func(*sim)
 		reported func(*sim) bool
 	}{
@@ -59,6 +60,7 @@ func TestReportedChangeSurvivesTheLeader(t *testing.T) {
 					}
 				}
 
+				// n2 and n3 can elect a leader only if the change has survived.
 				s.isolate("n1")
 				s.crash("n1")
 				if s.node("n4") != nil {

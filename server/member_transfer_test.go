@@ -63,7 +63,7 @@ func (s *sim) isolateOnVoteRequest() {
 					close(lost)
 				})
 			}
-			<-lost
+			<-lost // blocks this node's Raft, and so its vote, until the candidate is cut off
 		})
 	}
 }
@@ -139,6 +139,7 @@ func TestOtherWinnerFailsTransfer(t *testing.T) {
 		<-lost
 		s.mustAddEntries(leader, 1) // returns once the leader has resumed its writes
 
+		// Raft's TimeoutNow message makes the third node start an election, while the transfer still waits.
 		stand := &raft.TimeoutNowRequest{RPCHeader: raft.RPCHeader{ProtocolVersion: raft.ProtocolVersionMax}}
 		transport := s.groupOf(leader).transport()
 		err := transport.TimeoutNow(raft.ServerID(other), raft.ServerAddress(other), stand, &raft.TimeoutNowResponse{})

@@ -17,7 +17,8 @@ import (
 	"todod/server/peer"
 )
 
-// claimant is a caller that claims to be n2 in the cluster of n1.
+// claimant is a caller that claims to be n2 in the cluster of n1. A claim proves with the cluster's secret that the
+// caller is a member. A single node that does not know this member must be an old copy, so it yields: it refuses writes.
 type claimant struct {
 	key            tls.Certificate
 	folder, secret string
@@ -44,15 +45,17 @@ func (s *sim) newClaimant(secret string) claimant {
 	return claimant{key: key, folder: folder, secret: secret}
 }
 
-// claim sends a claim to n1, and reports whether n1 yields to it.
+// claim calls n1 as its member n2, with the claimant's key and a proof of the claimant's secret. It reports whether n1
+// yields, which means that n1 takes itself for an old copy of its folder.
 func (s *sim) claim(c claimant) bool {
 	called := s.node("n1").identity()
 	cfg := peer.Config{Key: c.key, Lookup: s.net.lookup, Dial: s.dialFrom("caller:70"),
 		Self: func() peer.Identity { return peer.Identity{Group: called.Group, Node: "n2", Folder: c.folder} }}
 
+	// The proof is computed from the binding, a value that is unique to each connection.
 	ask := func(ctx context.Context, addr string, question func([]byte) string) (peer.Identity, string, []byte, error) {
 		who, answer, binding, err := peer.Ask(ctx, &cfg, addr, func(binding []byte) string {
-			if c.binding != nil {
+			if c.binding != nil { // replay the proof of another connection
 				return question(c.binding)
 			}
 			return question(binding)
@@ -62,7 +65,8 @@ func (s *sim) claim(c claimant) bool {
 		}
 		return who, answer, binding, nil
 	}
-	return joining.Asker(ask).Claim(s.t.Context(), "n1:70", called, c.secret, false)
+	const noMajority = false
+	return joining.Asker(ask).Claim(s.t.Context(), "n1:70", called, c.secret, noMajority)
 }
 
 // withPair runs a test on the voter n1 and the non-voter n2.
@@ -91,7 +95,9 @@ func (s *sim) wantNoError(err error) {
 	}
 }
 
-// Each case leaves n1 as a healthy single node while n2 is off. Then n2 returns, and another caller claims with what n2 holds.
+// A single node yields, and refuses writes, if an unknown member proves with the cluster's secret that the node is an
+// old copy. No other caller may cause that. Each case leaves n1 as a healthy single node while its non-voter n2 is off,
+// and returns the false caller. It may use the key and the secret from n2's disk.
 func TestNoCallerStopsAHealthySingleNode(t *testing.T) {
 	remove := func(s *sim) { s.wantNoError(s.node("n1").RemoveMember(s.t.Context(), "n2")) }
 	for name, prepare := range map[string]func(s *sim, n2 claimant) claimant{
@@ -117,7 +123,7 @@ func TestNoCallerStopsAHealthySingleNode(t *testing.T) {
 			if s.claim(s.newClaimant("")) {
 				s.t.Error("n1 yields to an empty secret before it has made a new one")
 			}
-			time.Sleep(pushKeyCheck)
+			time.Sleep(pushKeyCheck) // until n1 has made a new secret
 			return s.newClaimant(n2.secret)
 		},
 		"a member from before a recovery": func(s *sim, n2 claimant) claimant {
@@ -151,6 +157,8 @@ func TestNoCallerStopsAHealthySingleNode(t *testing.T) {
 					s.t.Error("n1 yields to the caller")
 				}
 				s.mustAddEntries("n1", 1)
+
+				// As a control, an unknown key with the current secret does make n1 yield.
 				if !s.claim(s.newClaimant(s.claimantOf("n1").secret)) {
 					s.t.Error("n1 ignores a true claim too, so this case shows nothing")
 				}
@@ -160,6 +168,7 @@ func TestNoCallerStopsAHealthySingleNode(t *testing.T) {
 }
 
 // A clone of a single node founds a cluster at another address, and is then switched off.
+// The original takes writes throughout.
 func TestClusterOfACloneStopsNoOriginal(t *testing.T) {
 	withCluster(t, 1, func(t *testing.T, s *sim) {
 		s.wantKeepsWriting("n1")
@@ -173,7 +182,8 @@ func TestClusterOfACloneStopsNoOriginal(t *testing.T) {
 	})
 }
 
-// The members stop calling, as after the removal of the copy. Only a restart makes the copy a cluster again.
+// A member's claim has shown n1 that it is an old copy, so n1 refuses writes. The members then stop calling, as after the
+// removal of the copy. Only a restart makes the copy a cluster again.
 func TestYieldingEndsWithTheProcess(t *testing.T) {
 	withCluster(t, 1, func(t *testing.T, s *sim) {
 		s.claim(s.newClaimant(s.claimantOf("n1").secret))
@@ -188,14 +198,15 @@ func TestYieldingEndsWithTheProcess(t *testing.T) {
 	})
 }
 
-// An image without to-dos can join as it is. It yields until a cluster has accepted it.
+// A node that runs on an old copy without to-dos can join as it is. It refuses writes until a cluster has accepted it.
 func TestYieldingEndsWithAJoin(t *testing.T) {
 	withCluster(t, 1, func(t *testing.T, s *sim) {
-		s.claim(s.newClaimant(s.claimantOf("n1").secret))
+		s.claim(s.newClaimant(s.claimantOf("n1").secret)) // convinces n1 that it is an old copy
 		s.startAlone("n2")
 		used := s.joinToken("n2")
 		s.wantNoError(s.startAlone("n3").JoinGroup(t.Context(), used))
 
+		// A refused join changes nothing.
 		if err := s.node("n1").JoinGroup(t.Context(), used); kindOf(err) != nodeerr.Conflict {
 			t.Fatalf("a join with a used token gave %v, want a conflict", err)
 		}
@@ -215,24 +226,28 @@ func TestOldCopyRefusesNoJoinToken(t *testing.T) {
 		token, err := jointoken.Parse(s.joinToken("n2"))
 		s.wantNoError(err)
 		token.Addrs = []string{"n1:80", "n2:80"}
-		s.claim(s.newClaimant(s.claimantOf("n1").secret))
+		s.claim(s.newClaimant(s.claimantOf("n1").secret)) // convinces n1 that it is an old copy
 
 		s.wantNoError(s.startAlone("n3").JoinGroup(t.Context(), token.String()))
 		s.crash("n1")
 	})
 }
 
-// The image returns after its node was replaced. A new node asks it to join, which would give it a peer.
+// A disk image from the time when n1 was alone returns after n1 was replaced. It refuses writes as an old copy, although
+// a new node asks to join it, which would give it a peer.
 func TestImageOfAReplacedFounderYields(t *testing.T) {
 	withCluster(t, 1, func(_ *testing.T, s *sim) {
 		s.wantKeepsWriting("n1")
 		image := s.takeImage("n1")
+
+		// The cluster grows, and a new machine replaces n1.
 		s.joinByToken("n2", asVoter)
 		s.joinByToken("n3", asVoter)
 		token := s.discardMachine("n1")
 		s.mustStart("n1", func(c *Config) { c.Join = []string{token} })
 		s.awaitVoter("n1")
 
+		// The image starts in place of that machine.
 		s.crash("n1")
 		s.restoreImage("n1", image)
 		time.Sleep(downAfter)
@@ -243,8 +258,10 @@ func TestImageOfAReplacedFounderYields(t *testing.T) {
 	})
 }
 
+// The only voter n1 stops as an old copy if its non-voter n2 is ahead of it. Ordinary events must not look like that.
 func TestIntactSoleVoterKeepsRunning(t *testing.T) {
 	withPair(t, func(s *sim) {
+		// Each node crashes during writes.
 		for _, id := range []string{"n1", "n2", "n1"} {
 			stop := s.startWriters(2)
 			time.Sleep(20 * time.Millisecond)
@@ -254,7 +271,8 @@ func TestIntactSoleVoterKeepsRunning(t *testing.T) {
 			s.wantKeepsWriting("n1")
 		}
 
-		for _, id := range []string{"n2", "n1"} { // a repair brings a replica that is ahead of the node's own
+		// Each node repairs a damaged replica. The download may be ahead of the node's own replica.
+		for _, id := range []string{"n2", "n1"} {
 			s.crash(id)
 			s.wantNoError(os.WriteFile(s.replicaPath(id), []byte("no bolt file"), 0o600))
 			s.mustStart(id, nil)
@@ -262,7 +280,8 @@ func TestIntactSoleVoterKeepsRunning(t *testing.T) {
 			s.wantKeepsWriting("n1")
 		}
 
-		s.joinByToken("n3", asVoter) // n2 gets entries of another leader
+		// n2 gets entries of another leader, and then n1 is the only voter again.
+		s.joinByToken("n3", asVoter)
 		s.makeLeader("n3")
 		s.mustAddEntries("n3", 3)
 		s.wantNoError(s.node("n1").RemoveMember(s.t.Context(), "n3"))
@@ -270,7 +289,8 @@ func TestIntactSoleVoterKeepsRunning(t *testing.T) {
 	})
 }
 
-// Somebody wants the old state, and recovers the refused copy itself.
+// The voter n1 is rolled back to an old disk image, and is refused because its non-voter n2 has newer data. An operator
+// who wants the old state can recover the refused folder, which then takes writes again.
 func TestRecoveryLiftsTheVerdict(t *testing.T) {
 	withPair(t, func(s *sim) {
 		image := s.takeImage("n1")
@@ -280,26 +300,32 @@ func TestRecoveryLiftsTheVerdict(t *testing.T) {
 		s.crash("n1")
 		s.restoreImage("n1", image)
 		s.awaitFolderRefused(s.node("n1"), time.Second)
+
+		// The refusal lasts even while n2 is off.
 		s.crash("n1")
 		s.crash("n2")
 		if _, err := s.start("n1", nil); err == nil || !strings.Contains(err.Error(), "'todod recover' on n2") {
 			s.t.Fatalf("a start without the member gave %v, want the advice to recover it", err)
 		}
 
+		// After the recovery, n2 no longer stops n1.
 		s.recoverAs("n1", "n1")
 		s.mustStart("n2", nil)
 		s.wantKeepsWriting("n1")
 	})
 }
 
-// The copy overtakes the non-voter in the same term, and restarts before they meet. Only the hashes show the difference then.
+// The voter n1 is rolled back to an old disk image. It overtakes its non-voter n2 in the same term, and restarts before
+// they meet, so only the hashes of the replicas differ. n2 stops, but keeps the writes that n1 has lost.
 func TestOvertakenNonVoterKeepsItsFolder(t *testing.T) {
 	withPair(t, func(s *sim) {
-		s.markEvery = 10 * time.Second
+		s.markEvery = 10 * time.Second // how often the hashes are compared
 		image := s.takeImage("n1")
 		s.wantKeepsWriting("n1")
 		s.crash("n1")
 		s.crash("n2")
+
+		// While n2 is off, the old image writes more entries than it has lost.
 		s.restoreImage("n1", image)
 		beforeRollback := s.acked
 		s.mustAddEntries("n1", 20)
@@ -311,6 +337,8 @@ func TestOvertakenNonVoterKeepsItsFolder(t *testing.T) {
 		if why := s.node("n2").Err(); why.Code != nodeerr.ExitFenced || strings.Contains(why.Reason, "reset") {
 			s.t.Errorf("n2 exited with %d and %q, want 70 without the advice to reset it", why.Code, why)
 		}
+
+		// A recovery of n2 brings the lost writes back.
 		s.crash("n2")
 		s.crash("n1")
 		s.recoverAs("n2", "n2")

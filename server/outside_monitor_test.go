@@ -39,11 +39,13 @@ func (s *beatSim) Write(line []byte) (int, error) {
 	return len(line), nil
 }
 
+// withBeats runs a test on a cluster whose beats, the leader's regular calls to an outside monitor, are recorded instead
+// of sent. While s.hangs is set, each beat times out.
 func withBeats(t *testing.T, size int, test func(*beatSim)) {
 	synctest.Test(t, func(t *testing.T) {
 		s := &beatSim{sim: newSim(t)}
 		s.set = func(c *Config) {
-			c.Logger = slog.New(slog.NewTextHandler(s, nil))
+			c.Logger = slog.New(slog.NewTextHandler(s, nil)) // s records the log lines about beats too
 			c.beat = func(ctx context.Context, to string) error {
 				s.record(c.ID + " " + to)
 				if !s.hangs.Load() {
@@ -54,20 +56,21 @@ func withBeats(t *testing.T, size int, test func(*beatSim)) {
 			}
 		}
 		s.startCluster(size)
-		s.within(3 * time.Second)
+		s.wantRecordsWithin(3 * time.Second) // no beat without a URL
 		test(s)
 	})
 }
 
 func (s *beatSim) setURL(url string) {
 	s.t.Helper()
-	if err := adminError(s.leader().ChangeAccounts(s.t.Context(), fsm.SetSetting{Name: fsm.SettingHeartbeatURL, Value: url}, fsm.Root)); err != nil {
+	setting := fsm.SetSetting{Name: fsm.SettingHeartbeatURL, Value: url}
+	if err := adminError(s.leader().ChangeAccounts(s.t.Context(), setting, fsm.Root)); err != nil {
 		s.t.Fatal(err)
 	}
 }
 
-// within waits, and expects exactly these new records.
-func (s *beatSim) within(wait time.Duration, want ...string) {
+// wantRecordsWithin waits, and expects exactly these new records.
+func (s *beatSim) wantRecordsWithin(wait time.Duration, want ...string) {
 	s.t.Helper()
 	time.Sleep(wait)
 	synctest.Wait() // a tick may fall on this instant
@@ -79,40 +82,51 @@ func (s *beatSim) within(wait time.Duration, want ...string) {
 	s.got = nil
 }
 
+// The leader calls an outside monitor every minute, but only while it has a majority. A call is recorded as "SENDER URL".
 func TestBeatsComeFromALeaderWithAMajority(t *testing.T) {
 	withBeats(t, 3, func(s *beatSim) {
 		old := s.leader().id
 		s.setURL("a")
-		s.within(3*time.Second, old+" a")
+		s.wantRecordsWithin(3*time.Second, old+" a")
+
 		s.isolate(old)
 		s.await("a new leader", func() bool { l := s.leader(); return l != nil && l.id != old })
 		heir := s.leader().id
-		s.within(3*time.Second, heir+" a")
-		s.within(60*time.Second, heir+" a") // a degraded cluster still beats
+		s.wantRecordsWithin(3*time.Second, heir+" a")
+		s.wantRecordsWithin(60*time.Second, heir+" a") // a degraded cluster still beats
+
+		// No majority is left, so nobody calls.
 		s.isolate(heir)
-		s.within(62 * time.Second)
+		s.wantRecordsWithin(62 * time.Second)
 	})
 }
 
+// The leader calls an outside monitor every minute, while a URL is set and the disks take writes. The records are
+// "SENDER URL" for a call, and the log lines about calls.
 func TestBeatsFollowTheSettingAndTheDisks(t *testing.T) {
 	withBeats(t, 1, func(s *beatSim) {
 		s.setURL("a")
-		s.within(3*time.Second, "n1 a")
+		s.wantRecordsWithin(3*time.Second, "n1 a")
+
+		// A new URL is called at once. A monitor that hangs blocks no write, and its failure is logged only once.
 		s.hangs.Store(true)
 		s.setURL("b")
-		s.within(3*time.Second, "n1 b")
+		s.wantRecordsWithin(3*time.Second, "n1 b")
 		s.mustAddEntries("n1", 1)
-		s.within(10*time.Second, "heartbeat failed, check")
-		s.within(43 * time.Second) // no retry
-		s.within(20*time.Second, "n1 b")
+		s.wantRecordsWithin(10*time.Second, "heartbeat failed, check")
+		s.wantRecordsWithin(43 * time.Second) // no retry before the minute is over
+		s.wantRecordsWithin(20*time.Second, "n1 b")
 		s.hangs.Store(false)
-		s.within(50*time.Second, "n1 b", "heartbeat works again")
+		s.wantRecordsWithin(50*time.Second, "n1 b", "heartbeat works again")
 
+		// The calls pause while the disk is nearly full.
 		s.fillDisks(1 << 20)
-		s.within(70 * time.Second)
+		s.wantRecordsWithin(70 * time.Second)
 		s.fillDisks(plentyOfSpace)
-		s.within(15*time.Second, "n1 b")
+		s.wantRecordsWithin(15*time.Second, "n1 b")
+
+		// Without a URL, the calls end.
 		s.setURL("")
-		s.within(70 * time.Second)
+		s.wantRecordsWithin(70 * time.Second)
 	})
 }

@@ -12,6 +12,7 @@ import (
 // longestTrip is the longest supported round trip. A question over a new connection takes three of them.
 const longestTrip = 300 * time.Millisecond
 
+// At the longest supported round trip, a node can join, a new leader is elected, and a member can change its address.
 func TestDistantNodesJoinAndFailOver(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newSim(t)
@@ -31,6 +32,7 @@ func TestDistantNodesJoinAndFailOver(t *testing.T) {
 	})
 }
 
+// A failed join names the longest supported round trip, 300 ms, only if the connection timed out.
 func TestTooDistantJoinNamesTheLimit(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newSim(t)
@@ -47,6 +49,8 @@ func TestTooDistantJoinNamesTheLimit(t *testing.T) {
 	})
 }
 
+// n1 returns after the distant n2 was recovered as a new cluster. Its start does not wait for the slow answer, but n1
+// gives way to n2 as soon as the answer arrives, after three round trips.
 func TestDistantSuccessorIsFound(t *testing.T) {
 	withRecoveredCopy(t, func(s *alertSim) {
 		s.net.setRoundTrip(longestTrip)
@@ -62,6 +66,8 @@ func TestDistantSuccessorIsFound(t *testing.T) {
 	})
 }
 
+// n3 is removed while n5 is away. After its return, n5 learns from distant members that it must refuse n3. Their slow
+// answers delay the admission of the member n2 by at most 500 ms.
 func TestDistantMembersReportARemoval(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := startWithoutN5(t, 5)
@@ -69,11 +75,12 @@ func TestDistantMembersReportARemoval(t *testing.T) {
 		s.retryAtLeader("remove n3", func(l *Node) error { return l.RemoveMember(t.Context(), "n3") })
 		s.crash("n3")
 
-		s.withholdLog("n5")
+		s.withholdLog("n5") // so that n5 has to ask
 		s.net.setRoundTrip(longestTrip)
 		began := time.Now()
 		s.mustStart("n5", nil)
-		s.node("n5").admit(t.Context(), s.node("n2").identity(), true)
+		const inbound = true
+		s.node("n5").admit(t.Context(), s.node("n2").identity(), inbound)
 		if took := time.Since(began); took > 500*time.Millisecond {
 			t.Errorf("the first admission waited for %s, want at most 500 ms", took)
 		}
@@ -83,7 +90,8 @@ func TestDistantMembersReportARemoval(t *testing.T) {
 	})
 }
 
-// One member has missed the removal of the replacement, and confirms its key. The reports of the others come late.
+// n3 is replaced while n5 is away, so n5 has to ask distant members about the new key. It admits the replacement unless
+// that was removed in turn, even though the reports of the removal come late.
 func TestDistantMembersJudgeAReplacement(t *testing.T) {
 	for _, isRemoved := range []bool{false, true} {
 		synctest.Test(t, func(t *testing.T) {
@@ -92,7 +100,7 @@ func TestDistantMembersJudgeAReplacement(t *testing.T) {
 			s.awaitEqualReplicas()
 
 			replacement := s.node("n3")
-			if isRemoved {
+			if isRemoved { // n4 misses the removal, and still confirms the key
 				s.net.cutOff("n4:70", peerAddrs([]string{"n1", "n2", "n3", "n6"}))
 				s.retryAtLeader("remove n3", func(l *Node) error { return l.RemoveMember(t.Context(), "n3") })
 			}
@@ -101,8 +109,9 @@ func TestDistantMembersJudgeAReplacement(t *testing.T) {
 			s.mustStart("n5", nil)
 			time.Sleep(5 * longestTrip) // until it has connections to the members
 
-			admits := func() bool { return s.node("n5").admit(t.Context(), replacement.identity(), true) == nil }
-			admits()
+			const inbound = true
+			admits := func() bool { return s.node("n5").admit(t.Context(), replacement.identity(), inbound) == nil }
+			admits() // makes n5 ask; only its decision after the answers counts
 			time.Sleep(4 * longestTrip)
 			if admitted := admits(); admitted == isRemoved {
 				t.Errorf("the replacement was removed: %t, and admitted: %t", isRemoved, admitted)
@@ -111,7 +120,8 @@ func TestDistantMembersJudgeAReplacement(t *testing.T) {
 	}
 }
 
-// The leader needs a new connection to find out that the original still runs.
+// A copy of n3 announces another address. The leader n1 refuses that, even if it needs a new connection over a slow link
+// to find out that the original still runs.
 func TestDistantOriginalKeepsItsAddress(t *testing.T) {
 	withCluster(t, 3, func(t *testing.T, s *sim) {
 		s.net.setRoundTrip(longestTrip)
@@ -129,7 +139,8 @@ func TestDistantOriginalKeepsItsAddress(t *testing.T) {
 	})
 }
 
-// The request to stand may need a new connection. Writes stay paused meanwhile, or the chosen node would lose.
+// Leadership transfers succeed under load on slow links. The request to start an election may need a new connection.
+// Writes stay paused meanwhile, or the chosen node would fall behind and lose.
 func TestDistantTransferUnderWrites(t *testing.T) {
 	for _, millis := range []time.Duration{100, 120, 140} {
 		withCluster(t, 3, func(t *testing.T, s *sim) {

@@ -9,6 +9,7 @@ import (
 )
 
 // The new node reaches the leader's client port, but not its Raft port.
+// Its status names the blocked port, and the join completes once the port is open.
 func TestJoinThroughHalfOpenFirewallNamesThePort(t *testing.T) {
 	withCluster(t, 1, func(t *testing.T, s *sim) {
 		var isOpen atomic.Bool

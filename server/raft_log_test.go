@@ -25,6 +25,7 @@ func (s *sim) eventsOf(id, typ string) (found []events.Event) {
 	return found
 }
 
+// describeLog describes a node's log with up to limit entries from an index on, or with the last entries if from is 0.
 func (s *sim) describeLog(id string, from uint64, limit int) LogDescription {
 	s.t.Helper()
 	d, err := s.node(id).DescribeLog(from, limit)
@@ -32,6 +33,12 @@ func (s *sim) describeLog(id string, from uint64, limit int) LogDescription {
 		s.t.Fatal(err)
 	}
 	return d
+}
+
+// describeLogEnd describes a node's log with only its last entry.
+func (s *sim) describeLogEnd(id string) LogDescription {
+	s.t.Helper()
+	return s.describeLog(id, 0, 1)
 }
 
 // A leader that is cut off stores an entry, stays quiet, and reports that it drops the entry when it returns.
@@ -44,31 +51,36 @@ func TestVotesAndDroppedEntriesAreReported(t *testing.T) {
 			return out.String()
 		}
 		s := newSim(t)
-		s.markEvery = time.Hour
+		s.markEvery = time.Hour // so that no audit adds entries to the log
 		s.set = func(c *Config) { c.Logger = slog.New(slog.NewTextHandler(&out, nil)) }
 		s.startCluster(3)
 		old := s.resolve("leader")
 		s.mustAddEntries(old, 1)
 		s.awaitEqualReplicas()
-		before := s.describeLog(old, 0, 1)
+		before := s.describeLogEnd(old)
 
+		// The isolated leader stores an entry that it cannot commit.
 		s.isolate(old)
 		if _, err := s.add(old, "bob", WriteOptions{}); err == nil {
 			t.Fatal("a node that is cut off acknowledged a write")
 		}
-		alone := s.describeLog(old, 0, 1)
+		alone := s.describeLogEnd(old)
 		if alone.Last != before.Last+1 || alone.Commit != before.Last || alone.Entries[0].Operations[todo.Add] != 1 {
 			t.Fatalf("got %+v, want one uncommitted add after entry %d", alone, before.Last)
 		}
+
+		// Both other nodes report their votes for the next leader.
 		next := s.resolve("leader")
-		term := s.describeLog(next, 0, 1).Term
+		term := s.describeLogEnd(next).Term
 		for _, id := range slices.DeleteFunc(s.running(), func(id string) bool { return id == old }) {
 			want := events.Event{Type: events.VoteGranted, Node: id, Term: term, Peer: next}
-			if got := s.eventsOf(id, events.VoteGranted); !slices.Contains(got, want) || s.describeLog(id, 0, 1).Vote != next {
+			got := s.eventsOf(id, events.VoteGranted)
+			if !slices.Contains(got, want) || s.describeLogEnd(id).Vote != next {
 				t.Errorf("%s reports the votes %+v, want %+v", id, got, want)
 			}
 		}
 
+		// Nothing is logged in the second minute of the partition.
 		time.Sleep(time.Minute)
 		quiet := logged()
 		time.Sleep(time.Minute)
@@ -76,13 +88,16 @@ func TestVotesAndDroppedEntriesAreReported(t *testing.T) {
 			t.Errorf("the nodes keep logging during a partition:\n%s", more)
 		}
 
+		// The old leader returns, and drops its uncommitted entry.
 		s.net.heal()
 		s.awaitEqualReplicas()
-		want := events.Event{Type: events.EntriesDropped, Node: old, Term: term, First: alone.Last, Last: alone.Last, EntryTerm: before.Term}
+		want := events.Event{
+			Type: events.EntriesDropped, Node: old, Term: term, First: alone.Last, Last: alone.Last, EntryTerm: before.Term,
+		}
 		if got := s.eventsOf(old, events.EntriesDropped); !slices.Equal(got, []events.Event{want}) {
 			t.Errorf("got %+v, want %+v", got, want)
 		}
-		if vote := s.describeLog(old, 0, 1).Vote; vote != "" {
+		if vote := s.describeLogEnd(old).Vote; vote != "" {
 			t.Errorf("%s missed the election, but reports a vote for %s", old, vote)
 		}
 		for _, line := range []string{`msg="vote granted"`, `msg="entries dropped" node=` + old} {
@@ -93,51 +108,64 @@ func TestVotesAndDroppedEntriesAreReported(t *testing.T) {
 	})
 }
 
-// TakeSnapshot names a member exactly if it is then sent the snapshot.
+// A follower is down and misses 0, 1 or 2 entries before the leader takes a snapshot and cuts its log. TakeSnapshot names
+// the follower as behind exactly if the follower is later sent the snapshot.
 func TestSnapshotOnRequestNamesWhoNeedsIt(t *testing.T) {
 	for missed := range 3 {
 		synctest.Test(t, func(t *testing.T) {
 			s := newSim(t)
-			s.markEvery = time.Hour
+			s.markEvery = time.Hour // so that no audit adds entries to the log
 			s.startCluster(3)
 			leader, away := s.resolve("leader"), s.followers()[0]
 			s.mustAddEntries(leader, 3)
-			time.Sleep(2 * time.Second) // for a pong
+			time.Sleep(2 * time.Second) // until a ping has told the leader where the follower's log ends
 			s.crash(away)
 			s.mustAddEntries(leader, missed)
 			time.Sleep(time.Second)
-			before := s.describeLog(leader, 0, 1)
+			before := s.describeLogEnd(leader)
 
 			got, err := s.node(leader).TakeSnapshot(t.Context())
 			if err != nil || got.Index != before.Last || got.First != before.Last || got.Deleted != before.Last-1 {
 				t.Fatalf("got %+v, %v, want a log of only entry %d", got, err, before.Last)
 			}
-			var behind []MemberBehind
-			var sent, installed []events.Event
+
+			// All three stay empty if the follower has missed nothing.
+			var wantBehind []MemberBehind
+			var wantSent, wantInstalled []events.Event
 			if missed > 0 {
-				behind = []MemberBehind{{ID: away, Last: before.Last - uint64(missed)}}
-				sent = []events.Event{{Type: events.SnapshotSent, Node: leader, Peer: away, Term: before.Term, Last: before.Last, EntryTerm: before.Term}}
-				installed = slices.Clone(sent)
-				installed[0].Type, installed[0].Node, installed[0].Peer = events.SnapshotInstalled, away, leader
+				wantBehind = []MemberBehind{{ID: away, Last: before.Last - uint64(missed)}}
+				event := events.Event{
+					Type: events.SnapshotSent, Node: leader, Peer: away,
+					Term: before.Term, Last: before.Last, EntryTerm: before.Term,
+				}
+				wantSent = []events.Event{event}
+				event.Type, event.Node, event.Peer = events.SnapshotInstalled, away, leader
+				wantInstalled = []events.Event{event}
 			}
-			if !slices.Equal(got.Behind, behind) {
-				t.Errorf("missed %d: got %+v, want %+v", missed, got.Behind, behind)
+			if !slices.Equal(got.Behind, wantBehind) {
+				t.Errorf("missed %d: got %+v, want %+v", missed, got.Behind, wantBehind)
 			}
 
+			// The follower returns and catches up.
 			s.mustStart(away, nil)
 			s.awaitEqualReplicas()
 			time.Sleep(time.Second)
-			if got := s.eventsOf(leader, events.SnapshotSent); !slices.Equal(got, sent) {
-				t.Errorf("missed %d: got %+v, want %+v", missed, got, sent)
+			if got := s.eventsOf(leader, events.SnapshotSent); !slices.Equal(got, wantSent) {
+				t.Errorf("missed %d: got %+v, want %+v", missed, got, wantSent)
 			}
-			if got := s.eventsOf(away, events.SnapshotInstalled); !slices.Equal(got, installed) {
-				t.Errorf("missed %d: got %+v, want %+v", missed, got, installed)
+			if got := s.eventsOf(away, events.SnapshotInstalled); !slices.Equal(got, wantInstalled) {
+				t.Errorf("missed %d: got %+v, want %+v", missed, got, wantInstalled)
 			}
-			if d := s.describeLog(away, 0, 5); missed > 0 && (d.First != d.Last+1 || d.Commit != before.Last || d.Entries != nil) {
+
+			// A snapshot empties the follower's log, which does not count as dropping entries.
+			d := s.describeLog(away, 0, 5)
+			emptied := d.First == d.Last+1 && d.Commit == before.Last && d.Entries == nil
+			if missed > 0 && !emptied {
 				t.Errorf("got %+v, want an empty log after entry %d", d, before.Last)
 			}
-			if n := s.countEventsAbout(events.EntriesDropped, leader) + s.countEventsAbout(events.EntriesDropped, away); n != 0 {
-				t.Errorf("a snapshot was reported as %d drops", n)
+			drops := s.countEventsAbout(events.EntriesDropped, leader) + s.countEventsAbout(events.EntriesDropped, away)
+			if drops != 0 {
+				t.Errorf("a snapshot was reported as %d drops", drops)
 			}
 			s.mustAddEntries(away, 1)
 			s.checkAckedWrites()
@@ -145,24 +173,26 @@ func TestSnapshotOnRequestNamesWhoNeedsIt(t *testing.T) {
 	}
 }
 
+// A follower that receives a snapshot needs the log entries after it. So the leader refuses a request for a new snapshot
+// meanwhile, and does not cut its log.
 func TestSnapshotOnRequestLeavesAHeldLogAlone(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		s, away, stop := startWithSlowSnapshots(t)
+		s, away, stopWriters := startWithSlowSnapshots(t)
 		leader := s.leader()
 		s.mustStart(away, nil)
 		s.await("the transfer to begin", func() bool { return s.groupOf(away).SnapshotSize() > 0 })
-		before := s.describeLog(leader.id, 0, 1).First
+		before := s.describeLogEnd(leader.id).First
 		if _, err := leader.TakeSnapshot(t.Context()); kindOf(err) != nodeerr.Conflict {
 			t.Errorf("got %v, want a conflict", err)
 		}
-		if after := s.describeLog(leader.id, 0, 1).First; after != before {
+		if after := s.describeLogEnd(leader.id).First; after != before {
 			t.Errorf("the log began at %d, and now at %d", before, after)
 		}
 
-		// A transfer to a node that has died no longer runs.
+		// The log is no longer held for a follower that has died.
 		s.await("the snapshot to arrive", func() bool { return s.eventsOf(leader.id, events.SnapshotSent) != nil })
 		s.crash(away)
-		stop()
+		stopWriters()
 		time.Sleep(3 * time.Second)
 		if _, err := leader.TakeSnapshot(t.Context()); err != nil {
 			t.Errorf("got %v after the node died", err)
@@ -172,13 +202,14 @@ func TestSnapshotOnRequestLeavesAHeldLogAlone(t *testing.T) {
 	})
 }
 
+// DescribeLog stops at the limit of entries or after 4 MiB, whichever comes first.
 func TestLogDescriptionIsBounded(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newSim(t)
 		s.startCluster(1)
 		id := s.resolve("leader")
 		s.mustAddEntries(id, 1)
-		small := s.describeLog(id, 0, 1).Last
+		small := s.describeLogEnd(id).Last // the index before the six large entries
 
 		// Each of these entries has a little over 1 MiB, so the fourth one reaches the bound of 4 MiB.
 		large := todo.Command{Batch: true}
@@ -195,9 +226,9 @@ func TestLogDescriptionIsBounded(t *testing.T) {
 		}
 
 		for _, c := range []struct {
-			from  uint64
+			from  uint64 // the first index, or 0 for the end of the log
 			limit int
-			want  []uint64
+			want  []uint64 // indexes
 		}{
 			{0, 2, []uint64{small + 5, small + 6}},
 			{0, 100, []uint64{small + 3, small + 4, small + 5, small + 6}},

@@ -31,15 +31,24 @@ func TestRecover(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s, best := crashedCluster(t)
 		rest := s.allBut(best)
+
+		// Inspect shows which node has the newest log.
 		inspected, err := offline.Inspect(s.dataDir(best), "")
 		if err != nil {
 			t.Fatal(err)
 		}
 		for _, id := range rest {
-			if other, err := offline.Inspect(s.dataDir(id), id); err != nil || cmp.Or(cmp.Compare(inspected.LastTerm, other.LastTerm), cmp.Compare(inspected.LastIndex, other.LastIndex)) <= 0 || len(other.Servers) != 3 {
-				t.Errorf("%s: %+v, %v; the best: %+v", id, other, err, inspected)
+			other, err := offline.Inspect(s.dataDir(id), id)
+			if err != nil {
+				t.Fatal(err)
+			}
+			order := cmp.Or(cmp.Compare(inspected.LastTerm, other.LastTerm), cmp.Compare(inspected.LastIndex, other.LastIndex))
+			if order <= 0 || len(other.Servers) != 3 {
+				t.Errorf("%s has %+v, want three servers and an older log than %+v", id, other, inspected)
 			}
 		}
+
+		// The recovery makes that node a new cluster, and keeps the old files.
 		done, err := new(offline.Recovery).Do(s.dataDir(best), best, nil)
 		if err != nil {
 			t.Fatal(err)
@@ -52,6 +61,8 @@ func TestRecover(t *testing.T) {
 				t.Errorf("not kept aside: %v", err)
 			}
 		}
+
+		// The node starts in a new epoch, with its uncommitted entries applied.
 		n, err := s.start(best, nil)
 		if err != nil {
 			t.Fatal(err)
@@ -62,18 +73,22 @@ func TestRecover(t *testing.T) {
 			t.Fatal(err)
 		}
 		if v.Epoch() == inspected.Replica.Epoch || v.Rev() <= inspected.Replica.Rev {
-			t.Errorf("at %d.%d, was at %d.%d", v.Epoch(), v.Rev(), inspected.Replica.Epoch, inspected.Replica.Rev)
+			t.Errorf("got epoch %d and rev %d, want another epoch than %d and a rev after %d",
+				v.Epoch(), v.Rev(), inspected.Replica.Epoch, inspected.Replica.Rev)
 		}
 		v.Close()
+		const acknowledged = 61 // 60 before the crash, and one since
 		titles, err := s.titles(best, Stale)
-		if err != nil || len(titles) <= 61 {
+		if err != nil || len(titles) <= acknowledged {
 			t.Errorf("%d entries, %v: the uncommitted ones are gone", len(titles), err)
 		}
 		s.checkAckedWrites()
 		restartOldCluster(t, s, best, inspected.Group)
 
+		// The other nodes set their files aside, and join the new cluster.
 		for _, id := range rest {
-			if done, err := new(offline.Recovery).Do(s.dataDir(id), id, []string{best + ":80"}); err != nil || done.Aside != "before-recover-1" {
+			done, err := new(offline.Recovery).Do(s.dataDir(id), id, []string{best + ":80"})
+			if err != nil || done.Aside != "before-recover-1" {
 				t.Fatalf("the recovery to join gave %+v, %v, want the old files in before-recover-1", done, err)
 			}
 			s.mustStart(id, nil)
@@ -86,28 +101,31 @@ func TestRecover(t *testing.T) {
 	})
 }
 
-// restartOldCluster starts the lost nodes, a majority of the old cluster, beside the new one.
-func restartOldCluster(t *testing.T, s *sim, best, old string) {
-	rest := s.allBut(best)
-	for _, id := range rest {
+// restartOldCluster starts the lost nodes, a majority of the old cluster, beside the recovered node. It checks that they
+// refuse writes and do not disturb the new cluster, and stops them again.
+func restartOldCluster(t *testing.T, s *sim, recovered, oldCluster string) {
+	lost := s.allBut(recovered)
+	for _, id := range lost {
 		s.mustStart(id, nil)
 	}
 	time.Sleep(3 * time.Second)
-	for _, id := range rest {
-		s.wantYields(id, best)
+	for _, id := range lost {
+		s.wantYields(id, recovered)
 	}
+
+	// After ten seconds of writes, the two clusters are still separate.
 	for range 20 {
-		s.awaitWrite(best)
+		s.awaitWrite(recovered)
 		time.Sleep(500 * time.Millisecond)
 	}
-	for _, id := range rest {
-		if got := s.node(id).clusterName(); got != old {
-			t.Errorf("%s is in cluster %s", id, got)
+	for _, id := range lost {
+		if got := s.node(id).clusterName(); got != oldCluster {
+			t.Errorf("%s is in cluster %s, want %s", id, got, oldCluster)
 		}
 		s.crash(id)
 	}
-	if m := s.node(best).Cluster().Members; len(m) != 1 {
-		t.Errorf("members %+v", m)
+	if m := s.node(recovered).Cluster().Members; len(m) != 1 {
+		t.Errorf("the new cluster has the members %+v, want one", m)
 	}
 }
 
@@ -115,13 +133,14 @@ func restartOldCluster(t *testing.T, s *sim, best, old string) {
 func TestRecoverRefusals(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s, best := crashedCluster(t)
-		set := func(phase string) func(string) {
+		setPhase := func(phase string) func(string) {
 			return func(dir string) {
 				f, err := datadir.OpenStopped(filepath.Dir(dir), best)
 				if err != nil {
 					t.Fatal(err)
 				}
-				if err := errors.Join(f.Change(func(st *datadir.State) { st.Phase = phase }), f.Close()); err != nil {
+				err = f.Change(func(st *datadir.State) { st.Phase = phase })
+				if err := errors.Join(err, f.Close()); err != nil {
 					t.Fatal(err)
 				}
 			}
@@ -135,24 +154,31 @@ func TestRecoverRefusals(t *testing.T) {
 				}
 			}
 		}
+
+		// Each case spoils its own copy of a good folder.
 		for _, c := range []struct {
 			name    string
 			prepare func(dir string)
 			code    int
 			says    string
 		}{
-			{"not a member yet", set(datadir.Joining), nodeerr.ExitFolderRefused, "does not belong to a cluster (joining)"},
-			{"removed", set(datadir.Removed), nodeerr.ExitFolderRefused, "does not belong to a cluster (removed)"},
-			{"holds nothing", remove(datadir.HardStateFile, datadir.LogFolder, datadir.ReplicaFile), nodeerr.ExitFolderRefused, "has no data of its cluster"},
+			{"not a member yet", setPhase(datadir.Joining),
+				nodeerr.ExitFolderRefused, "does not belong to a cluster (joining)"},
+			{"removed", setPhase(datadir.Removed),
+				nodeerr.ExitFolderRefused, "does not belong to a cluster (removed)"},
+			{"holds nothing", remove(datadir.HardStateFile, datadir.LogFolder, datadir.ReplicaFile),
+				nodeerr.ExitFolderRefused, "has no data of its cluster"},
 			{"no node", remove(datadir.StateFile, datadir.ReplicaFile), nodeerr.ExitFailed, "has no folder here"},
 			{"a gap", func(dir string) {
 				remove(datadir.ReplicaFile)(dir)
 				skipEntries(t, dir)
 			}, nodeerr.ExitStorage, "entries are missing"},
-			{"a damaged entry that the replica lacks", func(dir string) { damageLog(t, dir) }, nodeerr.ExitUnknownEntry, "A recovery loses log entr"},
+			{"a damaged entry that the replica lacks", func(dir string) { damageLog(t, dir) },
+				nodeerr.ExitUnknownEntry, "A recovery loses log entr"},
 			{"a damaged replica, and a truncated log", func(dir string) {
 				skipEntries(t, dir)
-				if err := os.WriteFile(filepath.Join(dir, datadir.ReplicaFile), []byte(strings.Repeat("x", 1<<16)), 0o600); err != nil {
+				garbage := []byte(strings.Repeat("x", 1<<16))
+				if err := os.WriteFile(filepath.Join(dir, datadir.ReplicaFile), garbage, 0o600); err != nil {
 					t.Fatal(err)
 				}
 			}, nodeerr.ExitStorage, "the replica is damaged"},
@@ -164,13 +190,16 @@ func TestRecoverRefusals(t *testing.T) {
 			before := tree(t, dir)
 			_, err := new(offline.Recovery).Do(data, best, nil)
 			var e *nodeerr.Exit
-			if !errors.As(err, &e) || e.Code != c.code || !strings.Contains(e.Reason, c.says) || strings.Contains(e.Reason, data) {
+			if !errors.As(err, &e) || e.Code != c.code ||
+				!strings.Contains(e.Reason, c.says) || strings.Contains(e.Reason, data) {
 				t.Errorf("%s: the recovery gave %v, want exit code %d and %q without the path", c.name, err, c.code, c.says)
 			}
 			if after := tree(t, dir); after != before {
 				t.Errorf("%s: before\n%s\nafter\n%s", c.name, before, after)
 			}
 		}
+
+		// The folder of a running node can be neither inspected nor recovered.
 		s.mustStart(best, nil)
 		for _, call := range []func() error{
 			func() error { _, err := offline.Inspect(s.dataDir(best), best); return err },
@@ -178,7 +207,7 @@ func TestRecoverRefusals(t *testing.T) {
 			func() error { _, err := new(offline.Recovery).Do(s.dataDir(best), best, []string{"n2:80"}); return err },
 		} {
 			if err := call(); err == nil || nodeerr.AsExit(err).Code != nodeerr.ExitFailed {
-				t.Errorf("on a running node: %v", err)
+				t.Errorf("on a running node: got %v, want ExitFailed", err)
 			}
 		}
 	})
@@ -189,20 +218,23 @@ func skipEntries(t *testing.T, dir string) {
 	t.Helper()
 	log := openLog(t, dir)
 	last, err := log.LastIndex()
-	if err := errors.Join(err, log.DeleteRange(1, last), log.StoreLog(&raft.Log{Index: last + 5, Term: 9}), log.Close()); err != nil {
+	afterGap := &raft.Log{Index: last + 5, Term: 9}
+	if err := errors.Join(err, log.DeleteRange(1, last), log.StoreLog(afterGap), log.Close()); err != nil {
 		t.Fatal(err)
 	}
 }
 
+// damageLog flips a bit in a log entry that the replica has not applied.
 func damageLog(t *testing.T, dir string) {
 	t.Helper()
 	replica, err := fsm.Inspect(dir)
-	if err := errors.Join(err, raftlogtest.FlipEntry(dir, testseed.Rand(t, 1), func(i uint64) bool { return i > replica.Index })); err != nil {
+	unapplied := func(index uint64) bool { return index > replica.Index }
+	if err := errors.Join(err, raftlogtest.FlipEntry(dir, testseed.Rand(t, 1), unapplied)); err != nil {
 		t.Fatal(err)
 	}
 }
 
-// tree returns the files below a folder except the lock.
+// tree lists the names and sizes of the files below a folder, except the lock.
 func tree(t *testing.T, dir string) string {
 	t.Helper()
 	var all strings.Builder
@@ -223,17 +255,18 @@ func TestRecoverKeepsTheOwner(t *testing.T) {
 	if os.Geteuid() != 0 {
 		need.Skip(t, need.Root())
 	}
+	const serviceUser = 65534 // nobody
 	synctest.Test(t, func(t *testing.T) {
 		s, best := crashedCluster(t)
 		dir := filepath.Join(s.dataDir(best), best)
-		if err := os.Chown(dir, 65534, 65534); err != nil {
+		if err := os.Chown(dir, serviceUser, serviceUser); err != nil {
 			t.Fatal(err)
 		}
 		if _, err := new(offline.Recovery).Do(s.dataDir(best), best, nil); err != nil {
 			t.Fatal(err)
 		}
 		err := filepath.Walk(dir, func(path string, info os.FileInfo, err error) error {
-			if err == nil && info.Sys().(*syscall.Stat_t).Uid != 65534 {
+			if err == nil && info.Sys().(*syscall.Stat_t).Uid != serviceUser {
 				t.Errorf("%s is root's", info.Name())
 			}
 			return err
@@ -247,22 +280,24 @@ func TestRecoverKeepsTheOwner(t *testing.T) {
 // recoverEnv tells a child process what to recover, and at which step to exit.
 const recoverEnv = "TODOD_TEST_RECOVER"
 
-// TestRecoverChild runs in the child process.
+// TestRecoverChild is the child process of dieAt. It recovers a folder, and exits at the given step as if it were killed.
 func TestRecoverChild(t *testing.T) {
 	params := strings.Split(os.Getenv(recoverEnv), "|")
 	if len(params) != 4 {
 		t.Skip("it is started by TestRecoverAtEveryStep_Slow")
 	}
+	data, id, joinTarget, fatalStep := params[0], params[1], params[2], params[3]
+
 	r := &offline.Recovery{Step: func(step string) {
-		if step == params[3] {
+		if step == fatalStep {
 			os.Exit(137)
 		}
 	}}
 	var targets []string
-	if params[2] != "" {
-		targets = []string{params[2]}
+	if joinTarget != "" {
+		targets = []string{joinTarget}
 	}
-	if _, err := r.Do(params[0], params[1], targets); err != nil {
+	if _, err := r.Do(data, id, targets); err != nil {
 		t.Fatal(err)
 	}
 }
@@ -282,25 +317,26 @@ func dieAt(t *testing.T, data, id, target, step string) {
 	}
 }
 
-// The process exits at each step of a recovery, and at each later step when it is repeated. Until the swap is recorded, the
-// folder belongs to the old cluster. After that it cannot start before the recovery is complete. Nothing is lost.
+// The process exits at each step of a recovery, and at each later step when it is repeated. Until the swap of old and new
+// files is recorded, the folder belongs to the old cluster. After that it cannot start before the recovery is complete.
+// Nothing is lost.
 func TestRecoverAtEveryStep_Slow(t *testing.T) {
 	need.Target(t, "slow-test")
 	skipInShort(t)
-	for _, target := range []string{"", "n9:80"} {
-		var from *sim
+	for _, target := range []string{"", "n9:80"} { // recover as a new cluster, or in order to join n9
+		var crashed *sim
 		var best string
 		original := t.TempDir()
 		synctest.Test(t, func(t *testing.T) {
-			from, best = crashedCluster(t)
-			copyTree(t, original, from.dataDir(best))
+			crashed, best = crashedCluster(t)
+			copyTree(t, original, crashed.dataDir(best))
 		})
-		fresh := func() string {
+		freshCopy := func() string {
 			data := t.TempDir()
 			copyTree(t, data, original)
 			return data
 		}
-		again := func(data string, step func(string)) *offline.Recovered {
+		recoverFully := func(data string, step func(string)) *offline.Recovered {
 			t.Helper()
 			var targets []string
 			if target != "" {
@@ -312,30 +348,36 @@ func TestRecoverAtEveryStep_Slow(t *testing.T) {
 			}
 			return done
 		}
+
+		// An undisturbed recovery lists the steps.
 		var steps []string
-		again(fresh(), func(step string) { steps = append(steps, step) })
+		recoverFully(freshCopy(), func(step string) { steps = append(steps, step) })
 		if want := map[string]int{"": 13, "n9:80": 7}[target]; len(steps) != want {
 			t.Errorf("%d steps, want %d: %q", len(steps), want, steps)
 		}
-		written := slices.Index(steps, "recover: swap recorded")
+
+		swapStep := slices.Index(steps, "recover: swap recorded")
 		for i, step := range steps {
-			data := fresh()
+			data := freshCopy()
 			dieAt(t, data, best, target, step)
-			checkStart(t, data, best, i < written, step == steps[len(steps)-1])
-			if i < len(steps)-1 { // the last one leaves nothing to do
-				for _, next := range steps[max(i, written)+1:] {
+			untouched := i < swapStep
+			complete := i == len(steps)-1
+			checkStart(t, data, best, untouched, complete)
+			if !complete {
+				// A second attempt dies at each step that remains after the swap was recorded, each time in a copy.
+				for _, next := range steps[max(i, swapStep)+1:] {
 					twice := t.TempDir()
 					copyTree(t, twice, data)
 					dieAt(t, twice, best, target, next)
 				}
-				again(data, nil)
+				recoverFully(data, nil)
 			}
-			checkRecovered(t, from, data, best, target)
+			checkRecovered(t, crashed, data, best, target)
 		}
 	}
 }
 
-// checkStart checks whether a folder can be started after an interrupted recovery.
+// checkStart checks that a folder opens after an interrupted recovery exactly if it is untouched or the recovery is done.
 func checkStart(t *testing.T, data, id string, untouched, done bool) {
 	t.Helper()
 	f, err := datadir.Open(data, id)
@@ -349,20 +391,22 @@ func checkStart(t *testing.T, data, id string, untouched, done bool) {
 	}
 }
 
-// checkRecovered starts the recovered node.
-func checkRecovered(t *testing.T, from *sim, data, id, target string) {
+// checkRecovered checks that a recovery has kept the old files and left no temporary files. It then starts the node, which
+// must have the acknowledged writes of the crashed cluster, unless it was recovered to join a target.
+func checkRecovered(t *testing.T, crashed *sim, data, id, target string) {
 	t.Helper()
 	kept, err := filepath.Glob(filepath.Join(data, id, "before-recover-*", "*"))
 	if err != nil || len(kept) != 5 {
-		t.Errorf("kept aside: %q, %v", kept, err)
+		t.Errorf("kept aside: %q, %v, want 5 files", kept, err)
 	}
 	if left, _ := filepath.Glob(filepath.Join(data, id, "*.tmp")); len(left) > 0 {
 		t.Errorf("leftover files: %q", left)
 	}
+
 	synctest.Test(t, func(t *testing.T) {
 		s := newSim(t)
-		s.acked, s.unknown = slices.Clone(from.acked), slices.Clone(from.unknown)
-		s.next.Store(1000)
+		s.acked, s.unknown = slices.Clone(crashed.acked), slices.Clone(crashed.unknown)
+		s.next.Store(1000) // so that new titles differ from those of the crashed cluster
 		copyTree(t, s.dataDir(id), data)
 		if target != "" { // it joins a cluster that does not have its data
 			s.acked = nil

@@ -34,21 +34,26 @@ func TestRepairWithoutAnyReplicaNamesRecover(t *testing.T) {
 	})
 }
 
-// The only other node that runs is too far behind. It copies its whole replica for each attempt, so those become rare.
+// A node needs a new replica, but the only other running node is too far behind. That node copies its whole replica for
+// each attempt, so the attempts become rare. The repair succeeds once a current node returns.
 func TestRepairFromAnOldReplicaSlowsDown(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := startWithTruncatedLogs(t, 5)
 		behind, damaged := s.followers()[0], s.followers()[1]
 		time.Sleep(time.Second) // the log is held for a minute for a node that dies before it has caught up
-		next := s.groupOf(damaged).raft().LastIndex() + 1
+
+		// Open a gap between the replica of one follower and the start of the other's log.
+		firstMissed := s.groupOf(damaged).raft().LastIndex() + 1
 		s.crash(behind)
 		s.crash(damaged)
 		s.addAtLeader(60)
-		s.await("the log to be truncated", func() bool { return s.leader().group().Compacted(next) })
+		s.await("the log to be truncated", func() bool { return s.leader().group().Compacted(firstMissed) })
 		s.mustStart(damaged, nil) // it gets a snapshot, and its log begins after that
 		s.awaitEqualReplicas()
 		s.addAtLeader(1)
 		s.awaitEqualReplicas()
+
+		// Only these two return after a crash of all nodes.
 		leader := s.resolve("leader")
 		for _, id := range s.running() {
 			s.crash(id)
@@ -57,7 +62,9 @@ func TestRepairFromAnOldReplicaSlowsDown(t *testing.T) {
 		s.mustStart(damaged, nil)
 		s.mustStart(behind, nil)
 
-		copies, seen := s.groupOf(behind).copies, map[any]bool{}
+		// For a minute, count the different copies that are made for the damaged node.
+		copies := s.groupOf(behind).copies
+		seen := map[any]bool{}
 		for range 600 {
 			time.Sleep(100 * time.Millisecond)
 			copies.mu.Lock()

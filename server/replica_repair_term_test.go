@@ -8,8 +8,9 @@ import (
 	"todod/deploy/testseed"
 )
 
-// A downloaded replica may hold entries that were committed in terms which the node has missed. It must know those terms before
-// any leader reaches it. Otherwise a deposed one would count as current, and could stop the node by contradicting the replica.
+// A downloaded replica may hold entries that were committed in terms which the node has missed. It must know those terms
+// before any leader reaches it. Otherwise a deposed leader would count as current, and could stop the node by
+// contradicting the replica.
 func TestRepairLearnsTheTerm(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := startWithTruncatedLogs(t, 3)
@@ -20,6 +21,7 @@ func TestRepairLearnsTheTerm(t *testing.T) {
 		s.await("the next leader", func() bool { return s.leader() == s.node(next) })
 		term := s.groupOf(next).raft().CurrentTerm()
 
+		// The node is cut off right after the download, so only the repair can have told it the new term.
 		s.mustStart(damaged, func(c *Config) {
 			c.step = func(_ context.Context, step string) {
 				if step == "repair: the new file is in place" {

@@ -16,12 +16,15 @@ type homeSim struct {
 	addrs sync.Map // node ID -> its machine's addresses in CIDR notation; without an entry they cannot be listed
 }
 
+// withSharedAddress runs a test on three nodes with a shared address, the IP address that keepalived moves between their
+// machines. The nodes read the addresses of their machines from h.addrs. At first no machine holds the shared address.
 func withSharedAddress(t *testing.T, test func(*homeSim)) {
 	h := &homeSim{}
 	for _, id := range []string{"n1", "n2", "n3"} {
 		h.addrs.Store(id, "10.0.0.1/24")
 	}
-	withAlerts(t, 3, func(c *Config) {
+
+	fakeInterfaces := func(c *Config) {
 		id := c.ID
 		c.interfaceAddrs = func() (all []net.Addr, err error) {
 			text, listed := h.addrs.Load(id)
@@ -34,22 +37,30 @@ func withSharedAddress(t *testing.T, test func(*homeSim)) {
 			}
 			return all, nil
 		}
-	}, func(s *alertSim) {
+	}
+	withAlerts(t, 3, fakeInterfaces, func(s *alertSim) {
 		h.alertSim = s
 		h.share(testSharedAddress)
 		test(h)
 	})
 }
 
+// share makes an IP address the cluster's shared address.
 func (h *homeSim) share(ip string) {
 	if err := h.node("n1").SetClusterAddress(h.t.Context(), ClusterAddress{URL: "https://" + ip, Shared: ip}); err != nil {
 		h.t.Fatal(err)
 	}
 }
 
-// check calls nodes as keepalived does. The configuration of release 0.2.0 does not ask for a priority.
-func (h *homeSim) check(seconds int, priority bool, ids ...string) {
-	for range seconds {
+// These values say whether keepalived asks a node for its priority. The configuration of release 0.2.0 does not.
+const (
+	asksForPriority = true
+	ignoresPriority = false
+)
+
+// runKeepalived calls the health checks of nodes once a second, as keepalived does.
+func (h *homeSim) runKeepalived(duration time.Duration, priority bool, ids ...string) {
+	for range duration / time.Second {
 		time.Sleep(time.Second)
 		for _, id := range ids {
 			_ = h.node(id).ShouldServe(h.t.Context(), testSharedAddress)
@@ -60,6 +71,7 @@ func (h *homeSim) check(seconds int, priority bool, ids ...string) {
 	}
 }
 
+// want checks what each running node reports about the shared address.
 func (h *homeSim) want(state SharedAddress) {
 	h.t.Helper()
 	for _, id := range h.running() {
@@ -69,9 +81,12 @@ func (h *homeSim) want(state SharedAddress) {
 	}
 }
 
+// Exactly one machine should hold the shared address 10.0.0.250, inside its own network. Each other state shows in the
+// status and raises an alert, and so does its end. h.addrs sets the addresses of a machine.
 func TestAlertsForTheSharedAddress(t *testing.T) {
 	withSharedAddress(t, func(h *homeSim) {
-		h.check(12, true, "n1", "n2", "n3") // keepalived runs, but its network device was renamed
+		// keepalived runs, but its network device was renamed.
+		h.runKeepalived(12*time.Second, asksForPriority, "n1", "n2", "n3")
 		h.want(SharedAddress{Problem: AddressDown})
 		h.wantAlertsWithin(0, "no machine holds the shared address")
 
@@ -89,12 +104,15 @@ func TestAlertsForTheSharedAddress(t *testing.T) {
 		h.wantAlertsWithin(12*time.Second, "the shared address is outside the network")
 		h.want(SharedAddress{Holders: []string{"n3"}, Problem: AddressOutside})
 
+		// The operator chooses an address in the new network.
 		h.share("192.168.0.250")
 		if got := h.node("n1").SharedAddress(); got.Holders != nil {
 			h.t.Errorf("%v hold the new address by a report on the old one", got.Holders)
 		}
 		h.addrs.Store("n3", "192.168.0.3/24 192.168.0.250/32")
 		h.wantAlertsWithin(12*time.Second, "the shared address is in the network again")
+
+		// The holder dies.
 		h.crash("n3")
 		time.Sleep(3 * time.Second)
 		h.want(SharedAddress{Problem: AddressDown})
@@ -105,9 +123,9 @@ func TestAlertsForTheSharedAddress(t *testing.T) {
 func TestUnknownHolderIsNoProblem(t *testing.T) {
 	withSharedAddress(t, func(h *homeSim) {
 		h.addrs.Delete("n3")
-		h.check(12, false, "n2", "n3")
+		h.runKeepalived(12*time.Second, ignoresPriority, "n2", "n3")
 		h.want(SharedAddress{Outdated: []string{"n2"}})
-		h.check(7, true, "n2")
+		h.runKeepalived(7*time.Second, asksForPriority, "n2")
 		h.want(SharedAddress{Problem: AddressDown})
 	})
 }
@@ -117,8 +135,14 @@ func TestReadyNodeIsPreferred(t *testing.T) {
 	withSharedAddress(t, func(h *homeSim) {
 		h.isolate("n1")
 		time.Sleep(5 * time.Second)
-		if n := h.node("n1"); n.ShouldServe(h.t.Context(), testSharedAddress) != nil || n.ShouldBePreferred() == nil || h.node("n2").ShouldBePreferred() != nil {
-			h.t.Errorf("n1 serves: %v; preferred: n1 %v, n2 %v", n.ShouldServe(h.t.Context(), testSharedAddress), n.ShouldBePreferred(), h.node("n2").ShouldBePreferred())
+		if err := h.node("n1").ShouldServe(h.t.Context(), testSharedAddress); err != nil {
+			h.t.Errorf("the isolated n1 does not serve: %v", err)
+		}
+		if h.node("n1").ShouldBePreferred() == nil {
+			h.t.Error("the isolated n1 is preferred")
+		}
+		if err := h.node("n2").ShouldBePreferred(); err != nil {
+			h.t.Errorf("the ready n2 is not preferred: %v", err)
 		}
 	})
 }
@@ -129,6 +153,7 @@ func TestAlertAfterAllMachinesMoved(t *testing.T) {
 		s.crash("n2")
 		s.moveToHosts(map[string]string{"n1": "new1", "n2": "new2"})
 		s.mustStart("n1", nil)
-		s.wantAlertsWithin(14*time.Second, "voters up. This machine has a new address. If all machines have moved, add TODOD_JOIN=new1:70")
+		s.wantAlertsWithin(14*time.Second,
+			"voters up. This machine has a new address. If all machines have moved, add TODOD_JOIN=new1:70")
 	})
 }

@@ -24,20 +24,26 @@ const (
 
 // guests records the guest's rights and tokens over time.
 type guests struct {
-	person string // ID
-	token  atomic.Int64
+	person string       // ID
+	token  atomic.Int64 // the number of the current token, 0 before the first
 
 	mu       sync.Mutex
 	ends     map[int64]int64  // expiry by token, Unix ms
 	revoked  map[int64]uint64 // by token: the newest rev when it was revoked
-	unshared [][2]uint64      // the list was not shared after the first rev of each pair and up to the second
-	acked    map[string]bool  // titles
+	unshared []unsharedSpan
+	acked    map[string]bool // titles
 }
+
+// unsharedSpan is a range of revs in which the list was not shared with the guest.
+type unsharedSpan struct{ after, upTo uint64 }
 
 // createAccounts creates the accounts of a story.
 func (w *world) createAccounts() {
 	w.signIn("n1", owner)
-	w.guests = guests{person: w.signIn("n1", guest), ends: map[int64]int64{}, revoked: map[int64]uint64{}, acked: map[string]bool{}}
+	w.guests = guests{
+		person: w.signIn("n1", guest),
+		ends:   map[int64]int64{}, revoked: map[int64]uint64{}, acked: map[string]bool{},
+	}
 }
 
 // runGuest lets the guest write until the story ends, while the guest's tokens and right are granted and withdrawn.
@@ -51,14 +57,17 @@ func (w *world) runGuest() {
 			}
 		})
 	}
+
+	// Each round makes a token, shares the list, and withdraws the right again. A step fails when the story ends.
 	for w.newToken() && w.share(todo.Write) && w.pause() {
-		switch w.intN(3) {
+		switch w.intN(3) { // in the third case, the right is withdrawn at once
 		case 0: // the token may expire
 			w.pause()
-		case 1:
+		case 1: // the owner revokes the token
 			token := w.guests.token.Load()
 			res, ok := w.retryUntilKnown(func(n *Node) (fsm.Result, error) {
-				return n.ChangeAccounts(context.Background(), fsm.SignOut{Hash: fsm.HashSecret(secretOf(token))}, fsm.HashSecret(owner))
+				revoke := fsm.SignOut{Hash: fsm.HashSecret(secretOf(token))}
+				return n.ChangeAccounts(context.Background(), revoke, fsm.HashSecret(owner))
 			})
 			if !ok {
 				return
@@ -74,11 +83,13 @@ func (w *world) runGuest() {
 	}
 }
 
+// pause waits for a random time. It returns false if the story has ended.
 func (w *world) pause() bool { return tick.Wait(w.ctx, time.Duration(w.intN(700))*time.Millisecond) }
 
 func secretOf(token int64) string { return fmt.Sprint("token ", token) }
 
-// retryUntilKnown repeats a request until its outcome is known.
+// retryUntilKnown repeats a request at random running nodes until it has a result. It returns false if the simulation
+// ends first, or if the result is a refusal, which fails the test.
 func (w *world) retryUntilKnown(do func(*Node) (fsm.Result, error)) (res fsm.Result, ok bool) {
 	for tick.Wait(w.ctx, time.Duration(w.intN(30))*time.Millisecond) {
 		ids := w.running()
@@ -86,9 +97,10 @@ func (w *world) retryUntilKnown(do func(*Node) (fsm.Result, error)) (res fsm.Res
 			continue
 		}
 		n := w.node(w.pick(ids))
-		if n == nil {
+		if n == nil { // it has just crashed
 			continue
 		}
+
 		res, err := do(n)
 		if err != nil {
 			continue
@@ -106,37 +118,45 @@ func (w *world) retryUntilKnown(do func(*Node) (fsm.Result, error)) (res fsm.Res
 // newToken makes a token for the guest that expires soon. Each attempt has its own secret, as each request of the API does.
 // Otherwise an attempt with an unknown outcome could be applied after its retry, and prolong the token.
 func (w *world) newToken() bool {
-	token, lasts := w.guests.token.Load(), int64(200+w.intN(1500))
+	token := w.guests.token.Load() // a number, from which the secret is derived
+	lifetimeMillis := int64(200 + w.intN(1500))
 	res, ok := w.retryUntilKnown(func(n *Node) (fsm.Result, error) {
 		token++
-		cmd := fsm.SignIn{Credential: fsm.Credential{Hash: fsm.HashSecret(secretOf(token)), Person: w.guests.person, Token: true, End: lasts}, Password: passwordHash}
+		credential := fsm.Credential{
+			Hash: fsm.HashSecret(secretOf(token)), Person: w.guests.person, Token: true, End: lifetimeMillis,
+		}
+		cmd := fsm.SignIn{Credential: credential, Password: passwordHash}
 		return n.ChangeAccounts(context.Background(), cmd, "")
 	})
 	if !ok {
 		return false
 	}
+
+	// Record the expiry for checkGuest, and hand the token to the writers.
 	w.guests.mu.Lock()
-	w.guests.ends[token] = res.Time + lasts
+	w.guests.ends[token] = res.Time + lifetimeMillis
 	w.guests.mu.Unlock()
 	w.guests.token.Store(token)
 	return true
 }
 
-// share grants or revokes the guest's right to write to the list.
-func (w *world) share(may todo.Right) bool {
-	before := w.rev.Load()
-	op := todo.Op{Kind: todo.Share, List: guestList, To: guest, May: may}
+// share grants or revokes the guest's right to write to the list, and reports whether that succeeded. For checkGuest, it
+// records the spans of revisions in which the guest certainly had no right.
+func (w *world) share(right todo.Right) bool {
+	revBefore := w.rev.Load()
+	op := todo.Op{Kind: todo.Share, List: guestList, To: guest, May: right}
 	res, ok := w.retryUntilKnown(func(n *Node) (fsm.Result, error) {
 		return n.Write(context.Background(), todo.Command{Ops: []todo.Op{op}}, asOwner(""))
 	})
+
 	w.guests.mu.Lock()
 	defer w.guests.mu.Unlock()
 	last := len(w.guests.unshared) - 1
 	switch {
-	case may == todo.NoRight && ok:
-		w.guests.unshared = append(w.guests.unshared, [2]uint64{res.Rev, 1 << 60})
-	case may != todo.NoRight && last >= 0: // also if it failed: it may have been applied
-		w.guests.unshared[last][1] = min(w.guests.unshared[last][1], before)
+	case right == todo.NoRight && ok: // a revocation opens a span without an end
+		w.guests.unshared = append(w.guests.unshared, unsharedSpan{after: res.Rev, upTo: 1 << 60})
+	case right != todo.NoRight && last >= 0: // a grant ends the span, even a failed one: it may have been applied
+		w.guests.unshared[last].upTo = min(w.guests.unshared[last].upTo, revBefore)
 	}
 	return ok
 }
@@ -146,21 +166,24 @@ func asOwner(key string) WriteOptions {
 	return WriteOptions{Key: key, Principal: fsm.HashSecret(owner)}
 }
 
-// writeAsGuest adds an entry, which may be refused. Its title begins with the number of the token.
+// writeAsGuest adds an entry with the guest's current token at a random node, and records an acknowledgement. The title
+// begins with the number of the token. The write may be refused because the list is not shared or the token has ended.
 func (w *world) writeAsGuest(title string) {
 	ids := w.running()
 	token := w.guests.token.Load()
-	if len(ids) == 0 || token == 0 {
+	if len(ids) == 0 || token == 0 { // no node runs, or the guest has no token yet
 		return
 	}
 	n := w.node(w.pick(ids))
 	if n == nil {
 		return
 	}
+
 	title = fmt.Sprintf("%d.%s", token, title)
-	res, err := n.Write(context.Background(), addCommand(owner+"/"+guestList, title), WriteOptions{Principal: fsm.HashSecret(secretOf(token))})
+	asGuest := WriteOptions{Principal: fsm.HashSecret(secretOf(token))}
+	res, err := n.Write(context.Background(), addCommand(owner+"/"+guestList, title), asGuest)
 	switch {
-	case err != nil:
+	case err != nil: // faults may fail any write
 	case res.Code == todo.OK:
 		w.guests.mu.Lock()
 		w.guests.acked[title] = true
@@ -170,26 +193,28 @@ func (w *world) writeAsGuest(title string) {
 	}
 }
 
-// checkGuest checks the guest's applied writes against the rights, the token lifetimes and the answers.
+// checkGuest checks that each entry of the guest was written with a valid token while the list was shared, and that no
+// acknowledged entry is missing.
 func (w *world) checkGuest(v *fsm.View) {
 	page, _ := v.Entries(guestList, fsm.Query{Limit: 1 << 20})
 	w.guests.mu.Lock()
 	defer w.guests.mu.Unlock()
 	for _, e := range page {
-		var token int64
+		var token int64 // the title begins with the token's number and a dot
 		if _, err := fmt.Sscan(strings.Replace(e.Title, ".", " ", 1), &token); err != nil {
 			w.errorf("the guest's list holds %q", e.Title)
 		}
-		delete(w.guests.acked, e.Title)
+		delete(w.guests.acked, e.Title) // what remains in the end was lost
 		if end, ok := w.guests.ends[token]; ok && e.Created >= end {
 			w.errorf("%s was written %d ms after its token expired", e.Title, e.Created-end)
 		}
 		if rev, ok := w.guests.revoked[token]; ok && e.Rev > rev {
 			w.errorf("%s took rev %d after its token was revoked at %d", e.Title, e.Rev, rev)
 		}
-		for _, shut := range w.guests.unshared {
-			if e.Rev > shut[0] && e.Rev <= shut[1] {
-				w.errorf("%s took rev %d while the list was not shared, from %d to %d", e.Title, e.Rev, shut[0], shut[1])
+		for _, span := range w.guests.unshared {
+			if e.Rev > span.after && e.Rev <= span.upTo {
+				w.errorf("%s took rev %d while the list was not shared, from %d to %d",
+					e.Title, e.Rev, span.after, span.upTo)
 			}
 		}
 	}
