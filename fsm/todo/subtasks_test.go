@@ -2,23 +2,6 @@ package todo
 
 import "testing"
 
-func under(parent uint64) *More {
-	if parent == 0 {
-		return nil
-	}
-	return &More{Parent: parent}
-}
-
-func addUnder(parent uint64) Op {
-	return Op{Kind: Add, List: "bob", Fields: Fields{Title: "x", More: under(parent)}}
-}
-
-func moveUnder(id, parent uint64) Op {
-	return Op{Kind: Patch, List: "bob", ID: id, Fields: Fields{Set: FieldParent, More: under(parent)}}
-}
-
-func command(ops ...Op) Command { return Command{Ops: ops, Batch: len(ops) > 1} }
-
 func TestParents(t *testing.T) {
 	for name, c := range map[string]struct {
 		ops  []Op

@@ -2,67 +2,8 @@ package todo
 
 import (
 	"fmt"
-	"slices"
-	"strings"
 	"testing"
 )
-
-func restore(id uint64) Op { return Op{Kind: Untrash, List: "bob", ID: id} }
-func purge(id uint64) Op   { return Op{Kind: Purge, List: "bob", ID: id} }
-
-func withUID(uid string) Op {
-	return Op{Kind: Add, List: "bob", Fields: Fields{Title: "x", More: &More{UID: uid}}}
-}
-
-// shape describes the list bob: for each entry its ID, its parent after <, and * if it is done. Those in the trash follow
-// after a bar.
-func (m *memory) shape() string {
-	var live, trash []string
-	num := m.List("bob").Num
-	for key, e := range m.entries {
-		if key.num == num {
-			live = append(live, shapeOf(&e))
-		}
-	}
-	for key, t := range m.trash {
-		if key.num == num {
-			trash = append(trash, shapeOf(&t.Entry))
-		}
-	}
-	slices.Sort(live)
-	slices.Sort(trash)
-	return strings.Join(live, " ") + "|" + strings.Join(trash, " ")
-}
-
-func shapeOf(e *Entry) string {
-	text := fmt.Sprint(e.ID)
-	if parent := e.More.Get().Parent; parent != 0 {
-		text += fmt.Sprint("<", parent)
-	}
-	if e.Done {
-		text += "*"
-	}
-	return text
-}
-
-// checkCounts fails if the counts of a list are wrong.
-func (m *memory) checkCounts(t *testing.T) {
-	t.Helper()
-	for name, l := range m.lists {
-		var entries, open uint64
-		for key, e := range m.entries {
-			if key.num == l.Num {
-				entries++
-				if !e.Done {
-					open++
-				}
-			}
-		}
-		if l.Num != 0 && (l.Entries != entries || l.Open != open) {
-			t.Errorf("list %s counts %+v, and has %d entries, %d open", name, l, entries, open)
-		}
-	}
-}
 
 // Every case starts with this list: 1, 2 below 1, 3 below 2, and 4.
 func TestTrash(t *testing.T) {
@@ -179,10 +120,6 @@ func TestFindMovedEntry(t *testing.T) {
 		t.Errorf("restoring a moved entry: got code %d, want NotInTrash", out.Code)
 	}
 }
-
-func move(list string, id uint64, to string) Op { return Op{Kind: Move, List: list, ID: id, To: to} }
-
-func rename(list, to string) Op { return Op{Kind: PatchList, List: list, To: to} }
 
 // A moved entry is found after several moves and renamings, even if another list has the old name.
 func TestFollowMoves(t *testing.T) {

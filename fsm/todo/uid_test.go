@@ -13,13 +13,6 @@ func (m *memory) uidOf(t *testing.T, list string, id uint64) string {
 	return l.UID(&e)
 }
 
-func (m *memory) must(t *testing.T, ops ...Op) {
-	t.Helper()
-	if out := m.do(command(ops...)); out.Code != OK {
-		t.Fatalf("%+v: code %d", ops, out.Code)
-	}
-}
-
 func TestUIDIsStable(t *testing.T) {
 	put := Op{Kind: Put, List: "bob", ID: 1, Fields: Fields{Title: "y"}}
 	for name, c := range map[string]struct {

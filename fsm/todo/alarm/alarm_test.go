@@ -10,53 +10,6 @@ import (
 	"todod/fsm/todo/due"
 )
 
-func zone(t testing.TB, name string) *time.Location {
-	t.Helper()
-	z, err := due.Zone(name)
-	if err != nil {
-		t.Fatal(err)
-	}
-	return z
-}
-
-// clockIn returns a clock for a zone, with the default morning time.
-func clockIn(t testing.TB, name string) due.Clock {
-	return due.Clock{Zone: zone(t, name), Morning: 9 * time.Hour}
-}
-
-func instant(t testing.TB, text string) time.Time {
-	t.Helper()
-	at, err := time.Parse(time.RFC3339, text)
-	if err != nil {
-		t.Fatal(err)
-	}
-	return at
-}
-
-// entry reads a to-do like "2026-12-24 08:00 Europe/Berlin remind=-PT15M,PT0S repeat=FREQ=DAILY".
-func entry(text string) *todo.Entry {
-	e := &todo.Entry{More: &todo.More{}}
-	for _, word := range strings.Fields(text) {
-		switch name, value, _ := strings.Cut(word, "="); {
-		case name == "remind":
-			e.More.Remind = strings.Split(value, ",")
-		case name == "repeat":
-			e.More.Repeat = value
-		case name == "from-done":
-			e.More.RepeatFrom = todo.FromDone
-		case name == "done":
-			e.Done = true
-		case strings.Contains(word, "/"):
-			e.More.TZ = word
-		case strings.Contains(word, ":"):
-			e.More.Time = word
-		default:
-			e.Date = word
-		}
-	}
-	return e
-}
-
 // TestNext checks the alarm rules. Each row has a to-do, its watermark, and the expected alarms. The list is in Berlin.
 func TestNext(t *testing.T) {
 	for _, c := range []struct{ entry, after, want string }{

@@ -3,11 +3,7 @@ package quick
 import (
 	"strings"
 	"testing"
-	"time"
 )
-
-// wednesday is the time of typing in checkLines.
-var wednesday = time.Date(2031, 3, 5, 10, 0, 0, 0, time.UTC)
 
 func TestPriceAfterSchedule(t *testing.T) {
 	prices := []string{"$1200", "$1,200.50", "€12,50", "12€", "50 €", "€ 50", "£9.99/month", "EUR 420", "50 EUR", "420EUR", "12 Euro", "1.200,- €", "CHF 1'200.-",

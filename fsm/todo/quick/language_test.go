@@ -1,27 +1,6 @@
 package quick
 
-import (
-	"strings"
-	"testing"
-	"time"
-)
-
-// checkLines checks lines of the form "typed => result", typed on Wednesday, 5 March 2031, at 10:00. A line without a result must
-// stay the title.
-func checkLines(t *testing.T, lang, table string) {
-	t.Helper()
-	for line := range strings.Lines(strings.TrimSpace(table)) {
-		typed, want, changed := strings.Cut(strings.TrimSpace(line), " => ")
-		if !changed {
-			want = typed
-		}
-		res := Parse(typed, Options{At: time.Date(2031, 3, 5, 10, 0, 0, 0, time.UTC), Lang: lang})
-		res.Remarks = nil
-		if got := brief(res); got != want {
-			t.Errorf("%s (%q)\n got %s\nwant %s", typed, lang, got, want)
-		}
-	}
-}
+import "testing"
 
 func TestPhraseIsReadWholeOrKept(t *testing.T) {
 	for _, lang := range []string{"", "de"} {

@@ -7,27 +7,6 @@ import (
 	"time"
 )
 
-// checkRemarks checks lines of the form "typed => result". A line without a result must stay the title, without a remark.
-// With the result "!" it must stay the title, with a remark. It returns the number of lines, and of those without a result.
-func checkRemarks(t *testing.T, o Options, table string) (lines, undated int) {
-	t.Helper()
-	for line := range strings.Lines(strings.TrimSpace(table)) {
-		typed, want, changed := strings.Cut(strings.TrimSpace(line), " => ")
-		if strings.HasPrefix(typed, "//") {
-			continue
-		}
-		lines++
-		if !changed {
-			want, undated = typed, undated+1
-		}
-		got := brief(Parse(typed, o))
-		if got != want && (want != "!" || !strings.HasPrefix(got, typed+" | ! ")) {
-			t.Errorf("%s (%q)\n got %s\nwant %s", typed, o.Lang, got, want)
-		}
-	}
-	return lines, undated
-}
-
 func TestOrdinaryLines(t *testing.T) {
 	for _, lang := range []string{"en", "de", "fr", "es"} {
 		table, err := os.ReadFile("testdata/ordinary_" + lang + ".txt")
@@ -50,9 +29,6 @@ func TestHardLines(t *testing.T) {
 		checkRemarks(t, Options{At: time.Date(2031, 3, 5, 10, 0, 0, 0, time.UTC), Lang: lang, Order: "dmy"}, string(table))
 	}
 }
-
-// saturday is 26 December 2026 at 17:00.
-var saturday = time.Date(2026, 12, 26, 17, 0, 0, 0, time.UTC)
 
 func TestForeignDayIsNeverDropped(t *testing.T) {
 	for own, table := range map[string]string{

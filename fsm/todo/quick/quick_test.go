@@ -14,33 +14,6 @@ import (
 	"todod/fsm/todo/recur"
 )
 
-// A Wednesday morning.
-var now = time.Date(2018, 12, 12, 10, 0, 0, 0, time.FixedZone("CET", 3600))
-
-// brief formats a result as in testdata/phrases.txt.
-func brief(e Result) string {
-	parts := []string{e.Title}
-	add := func(s string) {
-		if s = strings.TrimSpace(s); s != "" {
-			parts = append(parts, s)
-		}
-	}
-	add(e.Date + " " + e.Time)
-	if e.Priority > 0 {
-		add("p" + string(rune('0'+e.Priority)))
-	}
-	if len(e.Tags) > 0 {
-		add("#" + strings.Join(e.Tags, " #"))
-	}
-	if e.Repeat != "" {
-		add(e.Repeat + " " + strings.Replace(e.RepeatFrom, "done", "from done", 1))
-	}
-	for _, remark := range e.Remarks {
-		add("! " + remark)
-	}
-	return strings.Join(parts, " | ")
-}
-
 // Each input in the file is followed by its expected result. QUICK=update rewrites the file; review the diff.
 func TestPhrases(t *testing.T) {
 	const file = "testdata/phrases.txt"

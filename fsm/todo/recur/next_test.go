@@ -11,13 +11,6 @@ import (
 	"todod/fsm/todo"
 )
 
-// early precedes all dates, so a to-do completed then is never late.
-var early = time.Time{}
-
-func repeating(date, repeat string) *todo.Entry {
-	return &todo.Entry{Date: date, More: &todo.More{Repeat: repeat}}
-}
-
 // The table was made by another library; see occurrences.py beside it. Each date is computed from the previous date and
 // rule.
 func TestOccurrencesMatchDateutil(t *testing.T) {

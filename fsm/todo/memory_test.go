@@ -1,0 +1,245 @@
+package todo
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"testing"
+)
+
+// memory is a View over maps. It stores changes as package fsm does.
+type memory struct {
+	lists   map[string]List
+	entries map[entryKey]Entry
+	trash   map[entryKey]Trashed
+	traces  map[traceKey]Trace
+	changes map[uint64][]Item
+	called  map[uint64]string
+	shared  map[Sharing]Right // by list and person
+	next    uint64
+	rev     uint64
+	rules   uint64
+}
+
+func newMemory() *memory {
+	return &memory{lists: map[string]List{}, entries: map[entryKey]Entry{}, trash: map[entryKey]Trashed{},
+		traces: map[traceKey]Trace{}, changes: map[uint64][]Item{}, called: map[uint64]string{}, shared: map[Sharing]Right{}, next: 1}
+}
+
+func (m *memory) UID(num uint64, uid string) uint64 {
+	for key, e := range m.entries {
+		if key.num == num && e.More.Get().UID == uid {
+			return key.id
+		}
+	}
+	return 0
+}
+
+func (m *memory) File(num uint64, file string) uint64 {
+	for key, e := range m.entries {
+		if key.num == num && e.More.Get().File == file {
+			return key.id
+		}
+	}
+	return 0
+}
+
+func (m *memory) Waiting(num uint64, uid string) (ids []uint64) {
+	for key, e := range m.entries {
+		if key.num == num && e.More.Get().Above == uid {
+			ids = append(ids, key.id)
+		}
+	}
+	slices.Sort(ids)
+	return ids
+}
+
+func (m *memory) Addressed(address string) (name string) {
+	for _, l := range m.lists {
+		if l.More.Get().Address == address {
+			name = max(name, l.Name)
+		}
+	}
+	return name
+}
+
+func (m *memory) Children(num, parent uint64, limit int) (ids []uint64) {
+	for key, e := range m.entries {
+		if key.num == num && e.More.Get().Parent == parent {
+			ids = append(ids, key.id)
+		}
+	}
+	slices.Sort(ids)
+	return ids[:min(limit, len(ids))]
+}
+
+func (m *memory) Around(num uint64, at Position, back bool, limit int) (found []Position, edge Position, more bool) {
+	for key, e := range m.entries {
+		if p := e.Position(); key.num == num && beyond(at, p, back) {
+			found = append(found, p)
+		}
+	}
+	slices.SortFunc(found, func(a, b Position) int {
+		if back {
+			a, b = b, a
+		}
+		return a.Compare(b)
+	})
+	if len(found) <= limit {
+		return found, edge, false
+	}
+	return found[:limit], found[limit-1], true
+}
+
+func (m *memory) NextNum() uint64 { return m.next }
+
+func (m *memory) TrashedList(name string) (newest List) {
+	for at, l := range m.lists {
+		if strings.HasPrefix(at, TrashedNames(name)) && l.Num != 0 && (newest.Num == 0 || at < newest.Name) {
+			newest = l
+		}
+	}
+	return newest
+}
+
+func (m *memory) CurrentName(num uint64) string { return m.called[num] }
+
+func (m *memory) Shared(num uint64, person string) Right {
+	return m.shared[Sharing{Num: num, Person: person}]
+}
+
+func (m *memory) Epoch() uint64 { return 7 }
+
+func (m *memory) List(name string) List {
+	l := m.lists[name]
+	l.Name = name
+	return l
+}
+
+func (m *memory) Entry(num, id uint64) (Entry, bool) {
+	e, ok := m.entries[entryKey{num, id}]
+	return e, ok
+}
+
+func (m *memory) Trashed(num, id uint64) (Trashed, bool) {
+	t, ok := m.trash[entryKey{num, id}]
+	return t, ok
+}
+
+type traceKey struct{ num, id, rev uint64 }
+
+func (m *memory) Trace(num, id, rev uint64) (Trace, bool) {
+	t, ok := m.traces[traceKey{num, id, rev}]
+	return t, ok
+}
+
+func (m *memory) Change(rev uint64) ([]Item, bool) {
+	items, ok := m.changes[rev]
+	return slices.Clone(items), ok
+}
+
+// now returns the time of the last change. Each takes a millisecond.
+func (m *memory) now() int64 { return 999 + int64(m.rev) }
+
+func (m *memory) do(cmd Command) Decision {
+	s := NewTxn(m)
+	s.Rules = m.rules
+	now := m.now() + 1
+	out := s.Do(cmd, now, m.rev+1)
+	if out.Code != OK || !out.Changed() {
+		return out
+	}
+	m.rev++
+	m.next = s.NextNum()
+	for _, l := range s.Lists {
+		m.lists[l.Name] = l
+	}
+	for _, e := range s.Entries {
+		m.entries[entryKey{e.Num, e.Entry.ID}] = e.Entry
+		if e.Gone {
+			delete(m.entries, entryKey{e.Num, e.Entry.ID})
+		}
+		if t, ok := e.Trace(m.rev); ok {
+			t.At = now
+			m.traces[traceKey{e.Num, e.Entry.ID, m.rev}] = t
+		}
+	}
+	for _, t := range s.Trash {
+		m.trash[entryKey{t.Num, t.Now.Entry.ID}] = t.Now
+		if t.Gone {
+			delete(m.trash, entryKey{t.Num, t.Now.Entry.ID})
+		}
+	}
+	for _, r := range s.Renamed {
+		m.called[r.Num] = r.To
+	}
+	m.changes[m.rev] = out.Items
+	if out.Changes != nil {
+		m.changes[m.rev] = slices.DeleteFunc(slices.Clone(out.Changes), func(it Item) bool { return !it.Changed })
+	}
+	return out
+}
+
+func (m *memory) must(t *testing.T, ops ...Op) {
+	t.Helper()
+	if out := m.do(command(ops...)); out.Code != OK {
+		t.Fatalf("%+v: code %d", ops, out.Code)
+	}
+}
+
+func (m *memory) clone() *memory {
+	c := *m
+	c.lists, c.called, c.entries, c.trash, c.traces, c.changes = maps.Clone(m.lists), maps.Clone(m.called), maps.Clone(m.entries), maps.Clone(m.trash), maps.Clone(m.traces), maps.Clone(m.changes)
+	return &c
+}
+
+// shape describes the list bob: for each entry its ID, its parent after <, and * if it is done. Those in the trash follow
+// after a bar.
+func (m *memory) shape() string {
+	var live, trash []string
+	num := m.List("bob").Num
+	for key, e := range m.entries {
+		if key.num == num {
+			live = append(live, shapeOf(&e))
+		}
+	}
+	for key, t := range m.trash {
+		if key.num == num {
+			trash = append(trash, shapeOf(&t.Entry))
+		}
+	}
+	slices.Sort(live)
+	slices.Sort(trash)
+	return strings.Join(live, " ") + "|" + strings.Join(trash, " ")
+}
+
+func shapeOf(e *Entry) string {
+	text := fmt.Sprint(e.ID)
+	if parent := e.More.Get().Parent; parent != 0 {
+		text += fmt.Sprint("<", parent)
+	}
+	if e.Done {
+		text += "*"
+	}
+	return text
+}
+
+// checkCounts fails if the counts of a list are wrong.
+func (m *memory) checkCounts(t *testing.T) {
+	t.Helper()
+	for name, l := range m.lists {
+		var entries, open uint64
+		for key, e := range m.entries {
+			if key.num == l.Num {
+				entries++
+				if !e.Done {
+					open++
+				}
+			}
+		}
+		if l.Num != 0 && (l.Entries != entries || l.Open != open) {
+			t.Errorf("list %s counts %+v, and has %d entries, %d open", name, l, entries, open)
+		}
+	}
+}

@@ -1,0 +1,14 @@
+package recur
+
+import (
+	"time"
+
+	"todod/fsm/todo"
+)
+
+// early precedes all dates, so a to-do completed then is never late.
+var early = time.Time{}
+
+func repeating(date, repeat string) *todo.Entry {
+	return &todo.Entry{Date: date, More: &todo.More{Repeat: repeat}}
+}
