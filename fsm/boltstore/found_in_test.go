@@ -6,11 +6,13 @@ import (
 	"testing"
 )
 
+// The panic for a damaged row names the function that found the damage.
 func TestDamageNamesItsReader(t *testing.T) {
 	defer func() {
 		err := AsError(recover())
 		var found foundIn
-		if !errors.Is(err, ErrCorrupt) || !errors.As(err, &found) || !strings.HasPrefix(found.FoundIn(), "fsm/boltstore.mustUnseal < ") {
+		if !errors.Is(err, ErrCorrupt) || !errors.As(err, &found) ||
+			!strings.HasPrefix(found.FoundIn(), "fsm/boltstore.mustUnseal < ") {
 			t.Errorf("%v, found in %q", err, found.FoundIn())
 		}
 	}()

@@ -12,6 +12,8 @@ func (viewWithDefaults) MayBeAssigned(*List, string) bool { return true }
 
 func (viewWithDefaults) DefaultReminder(string) string { return "-PT5M" }
 
+// An open to-do with a time and without reminders gets the person's default reminder when it is new, first gets a time,
+// or gets another assignee.
 func TestWhenTheDefaultReminderIsAdded(t *testing.T) {
 	defaults := viewWithDefaults{newMemory()}
 	timed := &Entry{More: &More{Time: "17:00"}}

@@ -14,17 +14,19 @@ type memory struct {
 	entries map[entryKey]Entry
 	trash   map[entryKey]Trashed
 	traces  map[traceKey]Trace
-	changes map[uint64][]Item
-	called  map[uint64]string
+	changes map[uint64][]Item // by rev
+	called  map[uint64]string // the names of renamed lists, by their numbers
 	shared  map[Sharing]Right // by list and person
-	next    uint64
+	next    uint64            // the number of the next new list
 	rev     uint64
-	rules   uint64
+	rules   uint64 // the cluster version whose rules apply
 }
 
+// newMemory returns a state without lists.
 func newMemory() *memory {
 	return &memory{lists: map[string]List{}, entries: map[entryKey]Entry{}, trash: map[entryKey]Trashed{},
-		traces: map[traceKey]Trace{}, changes: map[uint64][]Item{}, called: map[uint64]string{}, shared: map[Sharing]Right{}, next: 1}
+		traces: map[traceKey]Trace{}, changes: map[uint64][]Item{}, called: map[uint64]string{},
+		shared: map[Sharing]Right{}, next: 1}
 }
 
 func (m *memory) UID(num uint64, uid string) uint64 {
@@ -74,6 +76,8 @@ func (m *memory) Children(num, parent uint64, limit int) (ids []uint64) {
 	return ids[:min(limit, len(ids))]
 }
 
+// Around returns up to limit positions of the list num that follow at, or precede it if back is set, nearest first.
+// If there are more, edge is the last position returned.
 func (m *memory) Around(num uint64, at Position, back bool, limit int) (found []Position, edge Position, more bool) {
 	for key, e := range m.entries {
 		if p := e.Position(); key.num == num && beyond(at, p, back) {
@@ -109,7 +113,7 @@ func (m *memory) Shared(num uint64, person string) Right {
 	return m.shared[Sharing{Num: num, Person: person}]
 }
 
-func (m *memory) Epoch() uint64 { return 7 }
+func (m *memory) Epoch() uint64 { return testEpoch }
 
 func (m *memory) List(name string) List {
 	l := m.lists[name]
@@ -139,41 +143,51 @@ func (m *memory) Change(rev uint64) ([]Item, bool) {
 	return slices.Clone(items), ok
 }
 
-// now returns the time of the last change. Each takes a millisecond.
-func (m *memory) now() int64 { return 999 + int64(m.rev) }
+// testEpoch is the epoch in the ETags of a memory.
+const testEpoch = 7
 
+// firstChangeAt is the time of rev 1, in Unix ms.
+const firstChangeAt = 1000
+
+// now returns the time of the last change. Each takes a millisecond.
+func (m *memory) now() int64 { return firstChangeAt - 1 + int64(m.rev) }
+
+// do runs a command. If the command is accepted and changes something, do stores its changes under the next rev.
 func (m *memory) do(cmd Command) Decision {
-	s := NewTxn(m)
-	s.Rules = m.rules
+	txn := NewTxn(m)
+	txn.Rules = m.rules
 	now := m.now() + 1
-	out := s.Do(cmd, now, m.rev+1)
+	out := txn.Do(cmd, now, m.rev+1)
 	if out.Code != OK || !out.Changed() {
 		return out
 	}
+
 	m.rev++
-	m.next = s.NextNum()
-	for _, l := range s.Lists {
+	m.next = txn.NextNum()
+	for _, l := range txn.Lists {
 		m.lists[l.Name] = l
 	}
-	for _, e := range s.Entries {
+	for _, e := range txn.Entries {
 		m.entries[entryKey{e.Num, e.Entry.ID}] = e.Entry
 		if e.Gone {
 			delete(m.entries, entryKey{e.Num, e.Entry.ID})
 		}
-		if t, ok := e.Trace(m.rev); ok {
-			t.At = now
-			m.traces[traceKey{e.Num, e.Entry.ID, m.rev}] = t
+		if trace, ok := e.Trace(m.rev); ok { // the entry's history record
+			trace.At = now
+			m.traces[traceKey{e.Num, e.Entry.ID, m.rev}] = trace
 		}
 	}
-	for _, t := range s.Trash {
+	for _, t := range txn.Trash {
 		m.trash[entryKey{t.Num, t.Now.Entry.ID}] = t.Now
 		if t.Gone {
 			delete(m.trash, entryKey{t.Num, t.Now.Entry.ID})
 		}
 	}
-	for _, r := range s.Renamed {
+	for _, r := range txn.Renamed {
 		m.called[r.Num] = r.To
 	}
+
+	// An undo needs the list of changes. Changes is set only if Items lacks some, such as those of subtasks.
 	m.changes[m.rev] = out.Items
 	if out.Changes != nil {
 		m.changes[m.rev] = slices.DeleteFunc(slices.Clone(out.Changes), func(it Item) bool { return !it.Changed })
@@ -181,16 +195,24 @@ func (m *memory) do(cmd Command) Decision {
 	return out
 }
 
+// must runs the operations as one command, and ends the test if it is refused.
 func (m *memory) must(t *testing.T, ops ...Op) {
 	t.Helper()
-	if out := m.do(command(ops...)); out.Code != OK {
-		t.Fatalf("%+v: code %d", ops, out.Code)
+	out := m.do(command(ops...))
+	if out.Code != OK {
+		t.Fatalf("%+v: got code %d, want OK", ops, out.Code)
 	}
 }
 
+// clone returns a copy that later commands do not affect.
 func (m *memory) clone() *memory {
 	c := *m
-	c.lists, c.called, c.entries, c.trash, c.traces, c.changes = maps.Clone(m.lists), maps.Clone(m.called), maps.Clone(m.entries), maps.Clone(m.trash), maps.Clone(m.traces), maps.Clone(m.changes)
+	c.lists = maps.Clone(m.lists)
+	c.called = maps.Clone(m.called)
+	c.entries = maps.Clone(m.entries)
+	c.trash = maps.Clone(m.trash)
+	c.traces = maps.Clone(m.traces)
+	c.changes = maps.Clone(m.changes)
 	return &c
 }
 
@@ -214,6 +236,7 @@ func (m *memory) shape() string {
 	return strings.Join(live, " ") + "|" + strings.Join(trash, " ")
 }
 
+// shapeOf describes one entry for shape.
 func shapeOf(e *Entry) string {
 	text := fmt.Sprint(e.ID)
 	if parent := e.More.Get().Parent; parent != 0 {
@@ -225,7 +248,7 @@ func shapeOf(e *Entry) string {
 	return text
 }
 
-// checkCounts fails if the counts of a list are wrong.
+// checkCounts fails if the stored counts of a list differ from the entries that it has.
 func (m *memory) checkCounts(t *testing.T) {
 	t.Helper()
 	for name, l := range m.lists {
@@ -238,7 +261,8 @@ func (m *memory) checkCounts(t *testing.T) {
 				}
 			}
 		}
-		if l.Num != 0 && (l.Entries != entries || l.Open != open) {
+		exists := l.Num != 0
+		if exists && (l.Entries != entries || l.Open != open) {
 			t.Errorf("list %s counts %+v, and has %d entries, %d open", name, l, entries, open)
 		}
 	}

@@ -7,21 +7,30 @@ import (
 	"testing"
 )
 
-// These numbers are in logs of version 1.
+// Raft logs of cluster version 1 store fields and kinds of operations as numbers, so these numbers must never change.
 func TestVersion1Numbers(t *testing.T) {
+	// Each field of a to-do or a list has its bit.
 	if AllFields != 0x7fff || davFields != 0x38000 {
-		t.Errorf("the masks are %#x and %#x", AllFields, davFields)
+		t.Errorf("the masks are %#x and %#x, want 0x7fff and 0x38000", AllFields, davFields)
 	}
-	for i, field := range []FieldSet{FieldTitle, FieldDate, FieldDone, FieldTime, FieldTZ, FieldPriority, FieldTags, FieldNotes, FieldParent,
-		FieldRepeat, FieldRepeatFrom, FieldRemind, FieldUID, FieldX, FieldStart, FieldFile, FieldAbove, FieldCompleted} {
+	for i, field := range []FieldSet{
+		FieldTitle, FieldDate, FieldDone, FieldTime, FieldTZ, FieldPriority, FieldTags, FieldNotes, FieldParent,
+		FieldRepeat, FieldRepeatFrom, FieldRemind, FieldUID, FieldX, FieldStart, FieldFile, FieldAbove, FieldCompleted,
+	} {
 		if field != 1<<i {
-			t.Errorf("field %d has the bit %#x", i, field)
+			t.Errorf("field %d has the bit %#x, want %#x", i, field, 1<<i)
 		}
 	}
-	if got := []ListSet{ListTitle, ListColour, ListArchived, ListSort, ListTZ, ListProps}; !slices.Equal(got, []ListSet{1, 2, 4, 8, 16, 32}) {
+	got := []ListSet{ListTitle, ListColour, ListArchived, ListSort, ListTZ, ListProps}
+	if !slices.Equal(got, []ListSet{1, 2, 4, 8, 16, 32}) {
 		t.Errorf("the list fields are %v", got)
 	}
-	kinds := []Kind{Add, Put, Patch, Delete, DeleteList, Untrash, Purge, Undo, Move, Copy, PatchList, Arrange, UntrashList, PurgeList, Share, AddList, Ring}
+
+	// Each kind has its number. In kindSince, exactly the kinds 1 to 16 have version 1.
+	kinds := []Kind{
+		Add, Put, Patch, Delete, DeleteList, Untrash, Purge, Undo, Move, Copy, PatchList, Arrange, UntrashList,
+		PurgeList, Share, AddList, Ring,
+	}
 	if !slices.Equal(kinds, []Kind{1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16, 30}) {
 		t.Errorf("the kinds are %v", kinds)
 	}
@@ -30,9 +39,15 @@ func TestVersion1Numbers(t *testing.T) {
 			t.Errorf("kind %d is of version %d", kind, since)
 		}
 	}
+
+	// FieldTable begins with the fields of version 1, in this order.
 	names := strings.Fields("time tz priority tags notes parent repeat repeat_from remind uid x start file above")
 	for i, f := range FieldTable {
-		if old := i < len(names); old && (f.Name != names[i] || f.Since != 1) || !old && f.Since < 2 {
+		inPlace := f.Since >= 2
+		if i < len(names) {
+			inPlace = f.Name == names[i] && f.Since == 1
+		}
+		if !inPlace {
 			t.Errorf("row %d of FieldTable is %s of version %d: a new field goes last and needs Since", i, f.Name, f.Since)
 		}
 	}
@@ -47,6 +62,8 @@ func TestKeptFieldsAreThoseAfterVersion1(t *testing.T) {
 	}
 }
 
+// Each struct field of a command either existed in cluster version 1 or has its version in the table laterParts.
+// Otherwise a command could use a new field while older nodes cannot apply it.
 func TestEveryPartHasAVersion(t *testing.T) {
 	for typ, version1 := range map[reflect.Type]string{
 		reflect.TypeFor[Command]():   "Ops Batch Choice Zone Accounts",
@@ -58,8 +75,9 @@ func TestEveryPartHasAVersion(t *testing.T) {
 	} {
 		for _, field := range reflect.VisibleFields(typ) {
 			name := typ.Name() + "." + field.Name
-			listed := slices.ContainsFunc(laterParts, func(p laterPart) bool { return p.name == name && p.since > 1 })
-			if listed == slices.Contains(strings.Fields(version1), field.Name) {
+			isLater := slices.ContainsFunc(laterParts, func(p laterPart) bool { return p.name == name && p.since > 1 })
+			isOriginal := slices.Contains(strings.Fields(version1), field.Name)
+			if isLater == isOriginal {
 				t.Errorf("%s must be either of version 1 or in laterParts", name)
 			}
 		}
@@ -105,17 +123,19 @@ func TestListFieldsNeedTheirVersion(t *testing.T) {
 	}
 }
 
-// The test turns start into a field of version 3, with a new bit.
+// An operation that sets or clears a newer field needs that field's cluster version. An operation that does not know
+// the field needs only version 1, and keeps its value. The test pretends that start came with version 3 and a new bit.
 func TestLaterField(t *testing.T) {
-	const later = fieldsEnd
+	const later = fieldsEnd // the first unused bit
 	start := &FieldTable[11]
 	defer func(was Field) { *start = was }(*start)
 	start.Set, start.Since = later, 3
+
 	old := Entry{Title: "x", More: &More{Start: "2430-01-01"}}
 	for name, c := range map[string]struct {
 		op    Op
-		since uint8
-		keeps bool
+		since uint8 // the version that the command needs
+		keeps bool  // the entry still has a start afterwards
 	}{
 		"an add with a value":   {Op{Kind: Add, Fields: Fields{More: old.More}}, 3, true},
 		"a patch that clears":   {Op{Kind: Patch, Fields: Fields{Set: later}}, 3, false},
@@ -123,9 +143,11 @@ func TestLaterField(t *testing.T) {
 		"an older client's put": {Op{Kind: Put}, 1, true},
 		"an import or a phone":  {Op{Kind: Patch, Fields: Fields{Set: AllFields | davFields}}, 1, true},
 	} {
-		since, e := (&Command{Ops: []Op{{Kind: Delete}, c.op}}).Since(), Changed(&c.op, &old, 0)
-		if since != c.since || (e.More.Get().Start != "") != c.keeps {
-			t.Errorf("%s needs version %d and leaves %q", name, since, e.More.Get().Start)
+		cmd := Command{Ops: []Op{{Kind: Delete}, c.op}} // a delete needs only version 1
+		since := cmd.Since()
+		hasStart := Changed(&c.op, &old, 0).More.Get().Start != ""
+		if since != c.since || hasStart != c.keeps {
+			t.Errorf("%s needs version %d and keeps the start: %t, want %d and %t", name, since, hasStart, c.since, c.keeps)
 		}
 	}
 }

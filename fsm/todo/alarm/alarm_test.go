@@ -3,19 +3,20 @@ package alarm
 import (
 	"strings"
 	"testing"
-	"time"
 	_ "time/tzdata"
 
 	"todod/fsm/todo"
 	"todod/fsm/todo/due"
 )
 
-// TestNext checks the alarm rules. Each row has a to-do, its watermark, and the expected alarms. The list is in Berlin.
+// Next yields the alarms of a to-do in order. Each row has a to-do, its watermark (the time up to which alarms are
+// over), and all later alarms. The list is in Berlin.
 func TestNext(t *testing.T) {
 	for _, c := range []struct{ entry, after, want string }{
 		// A time of day: before, at and after it.
 		{"2026-12-24 08:00 remind=PT0S", "2026-12-20T00:00:00Z", "2026-12-24T07:00:00Z"},
-		{"2026-12-24 08:00 remind=-PT15M,PT0S,PT1H", "2026-12-20T00:00:00Z", "2026-12-24T06:45:00Z 2026-12-24T07:00:00Z 2026-12-24T08:00:00Z"},
+		{"2026-12-24 08:00 remind=-PT15M,PT0S,PT1H", "2026-12-20T00:00:00Z",
+			"2026-12-24T06:45:00Z 2026-12-24T07:00:00Z 2026-12-24T08:00:00Z"},
 		{"2026-12-24 08:00 remind=-P1D", "2026-12-20T00:00:00Z", "2026-12-23T07:00:00Z"},
 		{"2026-12-24 08:00 Asia/Tokyo remind=PT0S", "2026-12-20T00:00:00Z", "2026-12-23T23:00:00Z"},
 		// A date only: whole days count from 9:00, hours and minutes from midnight.
@@ -37,20 +38,29 @@ func TestNext(t *testing.T) {
 		{"2026-12-24 08:00 remind=PT0S done", "2026-12-20T00:00:00Z", ""},
 		{"2026-12-24 08:00", "2026-12-20T00:00:00Z", ""},
 		// A repeat rings at every later date, however long ago it was due.
-		{"2026-12-24 08:00 remind=PT0S repeat=FREQ=DAILY;COUNT=3", "2026-12-20T00:00:00Z", "2026-12-24T07:00:00Z 2026-12-25T07:00:00Z 2026-12-26T07:00:00Z"},
-		{"2026-12-24 08:00 remind=PT0S repeat=FREQ=DAILY;UNTIL=20261225", "2026-12-20T00:00:00Z", "2026-12-24T07:00:00Z 2026-12-25T07:00:00Z"},
-		{"2016-12-24 08:00 remind=-P1D,PT0S repeat=FREQ=WEEKLY;INTERVAL=2;UNTIL=20270110", "2026-12-20T00:00:00Z", "2026-12-25T07:00:00Z 2026-12-26T07:00:00Z 2027-01-08T07:00:00Z 2027-01-09T07:00:00Z"},
-		{"2026-10-24 02:30 remind=PT0S repeat=FREQ=DAILY;COUNT=3", "2026-10-01T00:00:00Z", "2026-10-24T00:30:00Z 2026-10-25T00:30:00Z 2026-10-26T01:30:00Z"},
+		{"2026-12-24 08:00 remind=PT0S repeat=FREQ=DAILY;COUNT=3", "2026-12-20T00:00:00Z",
+			"2026-12-24T07:00:00Z 2026-12-25T07:00:00Z 2026-12-26T07:00:00Z"},
+		{"2026-12-24 08:00 remind=PT0S repeat=FREQ=DAILY;UNTIL=20261225", "2026-12-20T00:00:00Z",
+			"2026-12-24T07:00:00Z 2026-12-25T07:00:00Z"},
+		{"2016-12-24 08:00 remind=-P1D,PT0S repeat=FREQ=WEEKLY;INTERVAL=2;UNTIL=20270110", "2026-12-20T00:00:00Z",
+			"2026-12-25T07:00:00Z 2026-12-26T07:00:00Z 2027-01-08T07:00:00Z 2027-01-09T07:00:00Z"},
+		{"2026-10-24 02:30 remind=PT0S repeat=FREQ=DAILY;COUNT=3", "2026-10-01T00:00:00Z",
+			"2026-10-24T00:30:00Z 2026-10-25T00:30:00Z 2026-10-26T01:30:00Z"},
 		{"2026-12-24 remind=-P30D repeat=FREQ=DAILY;COUNT=2", "2026-11-24T09:00:00Z", "2026-11-25T08:00:00Z"},
-		{"2026-12-24 08:00 remind=PT0S,2026-12-24T12:00:00Z repeat=FREQ=DAILY;COUNT=2", "2026-12-20T00:00:00Z", "2026-12-24T07:00:00Z 2026-12-24T12:00:00Z 2026-12-25T07:00:00Z"},
+		{"2026-12-24 08:00 remind=PT0S,2026-12-24T12:00:00Z repeat=FREQ=DAILY;COUNT=2", "2026-12-20T00:00:00Z",
+			"2026-12-24T07:00:00Z 2026-12-24T12:00:00Z 2026-12-25T07:00:00Z"},
 		// A to-do that repeats from its completion has no later dates yet.
 		{"2026-12-24 08:00 remind=PT0S repeat=FREQ=DAILY from-done", "2026-12-20T00:00:00Z", "2026-12-24T07:00:00Z"},
 	} {
 		var got []string
-		m := todo.Watermark{At: instant(t, c.after).UnixMilli()}
-		for a, ok := Next(entry(c.entry), m, clockIn(t, "Europe/Berlin")); ok && len(got) < 10; a, ok = Next(entry(c.entry), m, clockIn(t, "Europe/Berlin")) {
-			got = append(got, time.UnixMilli(a.At).UTC().Format(time.RFC3339))
-			m = m.Rang(a)
+		mark := todo.Watermark{At: instant(t, c.after).UnixMilli()}
+		for len(got) < 10 { // a series that wrongly goes on must not hang the test
+			a, ok := Next(entry(c.entry), mark, clockIn(t, "Europe/Berlin"))
+			if !ok {
+				break
+			}
+			got = append(got, utcText(a))
+			mark = mark.Rang(a)
 		}
 		if text := strings.Join(got, " "); text != c.want {
 			t.Errorf("%s after %s: %s, want %s", c.entry, c.after, text, c.want)
@@ -61,10 +71,14 @@ func TestNext(t *testing.T) {
 // A list that moves to another time zone does not ring twice for one time of day.
 func TestNextInAnotherZone(t *testing.T) {
 	pill := entry("2026-12-24 08:00 remind=PT0S repeat=FREQ=DAILY")
-	for place, want := range map[string]string{"America/New_York": "2026-12-25T13:00:00Z", "Asia/Tokyo": "2026-12-24T23:00:00Z", "Europe/Berlin": "2026-12-25T07:00:00Z"} {
+	for place, want := range map[string]string{
+		"America/New_York": "2026-12-25T13:00:00Z",
+		"Asia/Tokyo":       "2026-12-24T23:00:00Z",
+		"Europe/Berlin":    "2026-12-25T07:00:00Z",
+	} {
 		rang, _ := Next(pill, todo.Watermark{}, clockIn(t, "Europe/Berlin"))
 		a, ok := Next(pill, todo.Watermark{}.Rang(rang), clockIn(t, place))
-		if got := time.UnixMilli(a.At).UTC().Format(time.RFC3339); !ok || got != want || a.Date != "2026-12-25" {
+		if got := utcText(a); !ok || got != want || a.Date != "2026-12-25" {
 			t.Errorf("%s: %s of %s, want %s", place, got, a.Date, want)
 		}
 	}
@@ -73,7 +87,7 @@ func TestNextInAnotherZone(t *testing.T) {
 // After an outage of all nodes, each alarm of the last day rings, and of the older ones only the newest.
 func TestDue(t *testing.T) {
 	pill := entry("2026-12-01 08:00 remind=-PT1H,PT0S repeat=FREQ=DAILY")
-	made := todo.Watermark{At: instant(t, "2026-12-01T00:00:00Z").UnixMilli()}
+	made := todo.Watermark{At: instant(t, "2026-12-01T00:00:00Z").UnixMilli()} // nothing has rung since
 	for _, c := range []struct{ now, want, next string }{
 		{"2026-12-01T05:59:59Z", "", "2026-12-01T06:00:00Z"},
 		{"2026-12-01T06:00:00Z", "2026-12-01T06:00:00Z", "2026-12-01T07:00:00Z"},
@@ -83,10 +97,10 @@ func TestDue(t *testing.T) {
 		rings, next, ok := Due(pill, made, instant(t, c.now), clockIn(t, "Europe/Berlin"))
 		var got []string
 		for _, a := range rings {
-			got = append(got, time.UnixMilli(a.At).UTC().Format(time.RFC3339))
+			got = append(got, utcText(a))
 		}
-		if text := strings.Join(got, " "); text != c.want || !ok || time.UnixMilli(next.At).UTC().Format(time.RFC3339) != c.next {
-			t.Errorf("at %s: %s, then %s", c.now, text, time.UnixMilli(next.At).UTC())
+		if text := strings.Join(got, " "); text != c.want || !ok || utcText(next) != c.next {
+			t.Errorf("at %s: got %q and then %s, want %q and then %s", c.now, text, utcText(next), c.want, c.next)
 		}
 	}
 }
@@ -97,21 +111,23 @@ func FuzzNext(f *testing.F) {
 	f.Add("9999-12-30", "", "P1W", "FREQ=DAILY", int64(253_402_300_000_000))
 	f.Add("0001-01-01", "00:00", "-P3660D", "FREQ=MONTHLY;BYDAY=FR;BYMONTHDAY=13", int64(0))
 	f.Fuzz(func(t *testing.T, date, clock, remind, repeat string, after int64) {
-		e := &todo.Entry{Date: date, More: &todo.More{Time: clock, Repeat: repeat}}
-		var err error
-		if e.More.Remind, err = due.Reminds([]string{remind}); err != nil || after < 0 || after > 253_402_300_799_000 {
+		const endOfYear9999 = 253_402_300_799_000 // Unix ms
+		reminds, err := due.Reminds([]string{remind})
+		if err != nil || after < 0 || after > endOfYear9999 {
 			return
 		}
-		m := todo.Watermark{At: after}
+
+		e := &todo.Entry{Date: date, More: &todo.More{Time: clock, Repeat: repeat, Remind: reminds}}
+		mark := todo.Watermark{At: after} // alarms up to this time are over
 		for range 5 {
-			a, ok := Next(e, m, clockIn(t, "Europe/Berlin"))
+			a, ok := Next(e, mark, clockIn(t, "Europe/Berlin"))
 			if !ok {
 				return
 			}
-			if a.At <= m.At {
-				t.Fatalf("%+v after %+v", a, m)
+			if a.At <= mark.At {
+				t.Fatalf("got the alarm %+v, want it later than %+v", a, mark)
 			}
-			m = m.Rang(a)
+			mark = mark.Rang(a)
 		}
 	})
 }

@@ -9,6 +9,7 @@ import (
 	"todod/fsm/todo/due"
 )
 
+// zone loads a time zone, or ends the test.
 func zone(t testing.TB, name string) *time.Location {
 	t.Helper()
 	z, err := due.Zone(name)
@@ -23,6 +24,7 @@ func clockIn(t testing.TB, name string) due.Clock {
 	return due.Clock{Zone: zone(t, name), Morning: 9 * time.Hour}
 }
 
+// instant parses a time in RFC 3339, or ends the test.
 func instant(t testing.TB, text string) time.Time {
 	t.Helper()
 	at, err := time.Parse(time.RFC3339, text)
@@ -31,6 +33,9 @@ func instant(t testing.TB, text string) time.Time {
 	}
 	return at
 }
+
+// utcText formats the time of an alarm in RFC 3339.
+func utcText(a todo.Alarm) string { return time.UnixMilli(a.At).UTC().Format(time.RFC3339) }
 
 // entry reads a to-do like "2026-12-24 08:00 Europe/Berlin remind=-PT15M,PT0S repeat=FREQ=DAILY".
 func entry(text string) *todo.Entry {

@@ -7,8 +7,8 @@ import (
 	"todod/fsm/todo"
 )
 
-// No input shows two shortcuts of the search. A to-do without a rule has no later occurrences, and those of a series
-// ring after the current one unless they were moved.
+// Alarms up to 20 December are over. The next alarm belongs to the earliest occurrence after that, even if a calendar
+// program moved it, which the field X records. Only a to-do with a date and a fixed schedule has later occurrences.
 func TestWhichOccurrenceRingsNext(t *testing.T) {
 	const weekly = " 08:00 remind=PT0S repeat=FREQ=WEEKLY"
 	const movedEarlier = `{"ical_other":{},"ical_series":{"moved":{"2026-12-31":{"date":"2026-12-22","time":"08:00"}}}}`
@@ -30,7 +30,8 @@ func TestWhichOccurrenceRingsNext(t *testing.T) {
 	}
 }
 
-// An instant is the same for all occurrences, so a search for a later alarm would walk through the whole series.
+// An absolute reminder is the same for all occurrences. Once it is past, Next must not walk through the series in
+// search of a later alarm. The number of allocations shows whether it did.
 func TestPastInstantSearchesNoOccurrences(t *testing.T) {
 	const occurrences = 900
 	e := entry(fmt.Sprint("2026-12-24 remind=2026-12-19T07:00:00Z repeat=FREQ=DAILY;COUNT=", occurrences))

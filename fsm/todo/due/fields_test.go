@@ -15,13 +15,17 @@ func TestTime(t *testing.T) {
 			t.Errorf("Time(%q) gave %v, want no error", ok, err)
 		}
 	}
-	for _, bad := range []string{"", "9:30", "24:00", "12:60", "12:30:00", "1230", "12.30", "-1:30", "12:3a", "\u0661\u0662:30", "+1:30"} {
+	for _, bad := range []string{
+		"", "9:30", "24:00", "12:60", "12:30:00", "1230", "12.30", "-1:30", "12:3a", "\u0661\u0662:30", "+1:30",
+	} {
 		if err := Time(bad); err == nil || err.Error() != "time must be a time of day like 09:30" {
 			t.Errorf("Time(%q) gave %v, want it refused as no time of day", bad, err)
 		}
 	}
 }
 
+// Reminds gives durations and instants one canonical form, sorts them and drops duplicates. A second call changes
+// nothing.
 func TestReminds(t *testing.T) {
 	for _, c := range []struct{ in, want string }{
 		{"", ""},
@@ -54,6 +58,7 @@ func TestReminds(t *testing.T) {
 	}
 }
 
+// Reminds refuses a malformed or out-of-range reminder, and gives the reason.
 func TestBadReminds(t *testing.T) {
 	const form = "must hold durations like -PT15M or instants like 2018-12-19T08:00:00Z"
 	for in, reason := range map[string]string{
@@ -94,6 +99,7 @@ func TestBadReminds(t *testing.T) {
 			t.Errorf("Reminds(%.40q) gave %v, want an invalid remind that %s", in, err, reason)
 		}
 	}
+
 	if _, err := Reminds(make([]string, todo.MaxReminds+1)); err == nil || err.Error() != "remind must be at most 8" {
 		t.Errorf("too many reminders gave %v, want a refusal that names the limit of 8", err)
 	}
@@ -101,7 +107,9 @@ func TestBadReminds(t *testing.T) {
 
 // FuzzReminds checks that an accepted reminder has one canonical form with the same meaning.
 func FuzzReminds(f *testing.F) {
-	for _, in := range []string{"-PT15M", "P1W", "-P1DT2H3M4S", "PT0S", "+P0W", "2018-12-19T08:00:00+02:00", "PT99999H", "P1DT", "PTS"} {
+	for _, in := range []string{
+		"-PT15M", "P1W", "-P1DT2H3M4S", "PT0S", "+P0W", "2018-12-19T08:00:00+02:00", "PT99999H", "P1DT", "PTS",
+	} {
 		f.Add(in)
 	}
 	f.Fuzz(func(t *testing.T, in string) {
@@ -112,21 +120,26 @@ func FuzzReminds(f *testing.F) {
 			}
 			return
 		}
+
+		// The canonical form is short and stable.
 		again, err := Reminds(got)
 		if err != nil || !slices.Equal(again, got) || len(got) != 1 || len(got[0]) > 40 {
 			t.Fatalf("%q became %q and then %q, %v", in, got, again, err)
 		}
-		if got[0][0] >= '0' && got[0][0] <= '9' {
-			a, _ := time.Parse(time.RFC3339, in)
-			b, err := time.Parse(time.RFC3339, got[0])
-			if err != nil || !a.Equal(b) {
+
+		// It means the same instant, or the same duration.
+		isInstant := got[0][0] >= '0' && got[0][0] <= '9'
+		if isInstant {
+			given, _ := time.Parse(time.RFC3339, in)
+			canonical, err := time.Parse(time.RFC3339, got[0])
+			if err != nil || !given.Equal(canonical) {
 				t.Fatalf("%q became %q", in, got)
 			}
 			return
 		}
-		a, _ := parseDuration(in)
-		if b, ok := parseDuration(got[0]); !ok || a != b {
-			t.Fatalf("%q is %+v, %q is %+v", in, a, got, b)
+		given, _ := parseDuration(in)
+		if canonical, ok := parseDuration(got[0]); !ok || given != canonical {
+			t.Fatalf("%q is %+v, %q is %+v", in, given, got, canonical)
 		}
 	})
 }

@@ -5,6 +5,7 @@ import (
 	"time"
 )
 
+// zone loads a time zone, or ends the test.
 func zone(t testing.TB, name string) *time.Location {
 	t.Helper()
 	z, err := Zone(name)

@@ -12,6 +12,6 @@ func TestZoneKeepsItsName(t *testing.T) {
 	zone(t, unsafe.String(&row[0], len(row)))
 	clear(row)
 	if got := zone(t, name).String(); got != name {
-		t.Errorf("the zone is called %q", got)
+		t.Errorf("the zone is called %q, want %q", got, name)
 	}
 }

@@ -11,6 +11,7 @@ import (
 	"todod/fsm/todo"
 )
 
+// matchingIDs returns the IDs of the entries of sampleList that match, one digit for each.
 func matchingIDs(tb testing.TB, e *Expr) string {
 	tb.Helper()
 	list, c := sampleList(tb)
@@ -24,6 +25,7 @@ func matchingIDs(tb testing.TB, e *Expr) string {
 	return ids
 }
 
+// Each filter has a canonical form that parses to the same filter, and selects these entries of sampleList.
 func TestFilters(t *testing.T) {
 	for _, try := range []struct{ filter, canonical, ids string }{
 		{"done", "done", "3"},
@@ -136,11 +138,12 @@ func TestFilters(t *testing.T) {
 	}
 }
 
+// A malformed filter is refused with a reason and the column of the mistake, counted in characters from 1.
 func TestErrorsPointAtTheColumn(t *testing.T) {
 	for _, try := range []struct {
 		filter string
 		column int
-		says   string
+		says   string // a part of the reason; "" if the filter is valid
 	}{
 		{"", 1, "nothing to look for"},
 		{"   ", 1, "nothing to look for"},
@@ -222,12 +225,14 @@ func TestErrorsPointAtTheColumn(t *testing.T) {
 			t.Errorf("%.60q: column %d, %s; want %d, %s", try.filter, wrong.Column, wrong.Reason, try.column, try.says)
 		}
 		inv, ok := errors.AsType[*todo.Invalid](err)
-		if !ok || inv.Error() != err.Error() || !strings.HasPrefix(err.Error(), fmt.Sprintf("filter, column %d: ", try.column)) {
+		if !ok || inv.Error() != err.Error() ||
+			!strings.HasPrefix(err.Error(), fmt.Sprintf("filter, column %d: ", try.column)) {
 			t.Errorf("%.60q: got %q, want a *todo.Invalid with the same text: %v", try.filter, err, inv)
 		}
 	}
 }
 
+// Param turns a query parameter of a URL, such as due=today, into a filter.
 func TestParameters(t *testing.T) {
 	for _, try := range []struct{ name, value, canonical string }{
 		{"q", "oat milk", `"oat milk"`},
@@ -251,12 +256,24 @@ func TestParameters(t *testing.T) {
 			t.Errorf("%s=%s is %s, %v; want %s", try.name, try.value, e, err, try.canonical)
 		}
 	}
+
+	// The error for a bad value says what is wrong, or where.
 	for _, try := range []struct{ name, value, says string }{
-		{"q", "", "q must not be empty"}, {"tag", "", "tag must not be empty"}, {"q", "a\x00", "q, column 2: it must not contain control"},
-		{"q", strings.Repeat("a", MaxBytes+1), "at most 4096 bytes"}, {"overdue", "1", "overdue must be true or false"},
-		{"due", "today | done", `due, column 7: "|" comes after the value`}, {"due", "", "due, column 1: expected a day"}, {"due", "<", "due, column 2: expected a day"},
-		{"priority", "10", "priority, column 1: expected a whole number"}, {"priority", "1 p2", "priority, column 3"}, {"parent", "<3", "parent, column 2: parent has no order"},
-		{"has", "", "has, column 1"}, {"has", "notes,", "has, column 7"}, {"has", "notes, date", "has, column 7"}, {"has", "notes date", "has, column 6: expected a comma"},
+		{"q", "", "q must not be empty"},
+		{"tag", "", "tag must not be empty"},
+		{"q", "a\x00", "q, column 2: it must not contain control"},
+		{"q", strings.Repeat("a", MaxBytes+1), "at most 4096 bytes"},
+		{"overdue", "1", "overdue must be true or false"},
+		{"due", "today | done", `due, column 7: "|" comes after the value`},
+		{"due", "", "due, column 1: expected a day"},
+		{"due", "<", "due, column 2: expected a day"},
+		{"priority", "10", "priority, column 1: expected a whole number"},
+		{"priority", "1 p2", "priority, column 3"},
+		{"parent", "<3", "parent, column 2: parent has no order"},
+		{"has", "", "has, column 1"},
+		{"has", "notes,", "has, column 7"},
+		{"has", "notes, date", "has, column 7"},
+		{"has", "notes date", "has, column 6: expected a comma"},
 		{"has", strings.Repeat("notes,", 100), "no more than"},
 	} {
 		if e, err := Param(try.name, try.value); err == nil || !strings.Contains(err.Error(), try.says) {
@@ -265,6 +282,7 @@ func TestParameters(t *testing.T) {
 	}
 }
 
+// All joins filters with "and". It skips nil filters, and the limit on terms applies to the result.
 func TestAll(t *testing.T) {
 	parse := func(text string) *Expr {
 		e, err := Parse(text)
@@ -285,8 +303,15 @@ func TestAll(t *testing.T) {
 	}
 }
 
+// A filter is timed if its result depends on the current time.
 func TestTimed(t *testing.T) {
-	for text, want := range map[string]bool{"done & p1": false, "due<2026-11-28": false, "p1 | !(done & due<friday)": true, "!overdue": true, "created>today": true} {
+	for text, want := range map[string]bool{
+		"done & p1":                 false,
+		"due<2026-11-28":            false,
+		"p1 | !(done & due<friday)": true,
+		"!overdue":                  true,
+		"created>today":             true,
+	} {
 		e, err := Parse(text)
 		if err != nil || e.Timed() != want {
 			t.Errorf("%s: %v, want %v; %v", text, e.Timed(), want, err)

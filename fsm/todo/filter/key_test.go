@@ -8,6 +8,8 @@ import (
 	"todod/fsm/todo"
 )
 
+// A key: term compares the key of an entry, its UID, without folding case or Unicode forms. An unquoted * at the end
+// matches a prefix. The canonical spelling of each filter selects the same keys.
 func TestKeysAreComparedByteForByte(t *testing.T) {
 	const composed, decomposed = "Zo\u00eb", "Zoe\u0308"
 	keys := []string{"", "gh-", "gh-1", "gh-12", "GH-12", "gh-*", "a*b", "a b", `a "b"`, "https://x/1", composed, decomposed}
@@ -47,7 +49,11 @@ func TestKeysAreComparedByteForByte(t *testing.T) {
 
 func TestMistakesWithKeysAreExplained(t *testing.T) {
 	for text, says := range map[string]string{
-		`key:`: "expected a key", `key:""`: "expected a key", `key<a`: "no order", `key:"a`: "never closed", `uid:gh-12`: "key:gh-12",
+		`key:`:      "expected a key",
+		`key:""`:    "expected a key",
+		`key<a`:     "no order",
+		`key:"a`:    "never closed",
+		`uid:gh-12`: "key:gh-12",
 	} {
 		if _, err := Parse(text); err == nil || !strings.Contains(err.Error(), says) {
 			t.Errorf("%s: got %v, want %q", text, err, says)

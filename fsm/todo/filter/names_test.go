@@ -13,6 +13,8 @@ func TestNameListsMatchTheParser(t *testing.T) {
 	if got, want := slices.Sorted(slices.Values(SortNames())), slices.Sorted(maps.Keys(sortable)); !slices.Equal(got, want) {
 		t.Errorf("SortNames: got %v, want %v", got, want)
 	}
+
+	// HasNames lists the fields that may follow "has:".
 	listed := map[field]bool{}
 	for _, name := range HasNames() {
 		f, ok := fieldNamed(name)
@@ -28,12 +30,18 @@ func TestNameListsMatchTheParser(t *testing.T) {
 	}
 }
 
+// A label is a field with a short name, such as a section. A filter ignores its case and accents, but does not match
+// a part of it. The canonical spelling of each filter gives the same result.
 func TestEveryLabelIsComparedAsAWhole(t *testing.T) {
 	for _, f := range todo.Labels() {
 		e := todo.Entry{Title: "x", More: &todo.More{}}
-		*f.Of(e.More).(*string) = "Crème fraîche"
+		*f.Of(e.More).(*string) = "Crème fraîche" // Of points to the field
 		for text, want := range map[string]bool{
-			f.Name + `:"creme FRAICHE"`: true, f.Name + ":creme": false, f.Name + "!=creme": true, "has:" + f.Name: true, "no:" + f.Name: false,
+			f.Name + `:"creme FRAICHE"`: true,
+			f.Name + ":creme":           false,
+			f.Name + "!=creme":          true,
+			"has:" + f.Name:             true,
+			"no:" + f.Name:              false,
 		} {
 			expr, err := Parse(text)
 			if err != nil {

@@ -7,27 +7,29 @@ import (
 	"todod/fsm/todo"
 )
 
-// On each day of a week, a filter selects the days of December 2026 that a calendar shows. The 7th and the 14th are Mondays.
+// For past events (created, updated, completed), a weekday means the last such day. For due, and in a filter that
+// subtracts days from the weekday, it means the coming one. Today counts as both.
+// The numbers are days of December 2026: the 14th and 21st are Mondays, and the 11th and 18th are Fridays.
 func TestWeekdaysOfPastEvents(t *testing.T) {
 	noon := func(day int) time.Time { return time.Date(2026, 12, day, 12, 0, 0, 0, time.UTC) }
 	for today := 14; today <= 20; today++ {
-		coming, lastFriday := 21, 11
+		comingMonday, lastFriday := 21, 11
 		if today == 14 {
-			coming = 14
+			comingMonday = 14
 		}
 		if today >= 18 {
 			lastFriday = 18
 		}
 
-		for text, want := range map[string][2]int{
+		for text, want := range map[string]struct{ first, last int }{
 			"completed>=monday":                      {14, 31},
 			"created=monday":                         {14, 14},
 			"updated<monday":                         {1, 13},
 			"created=fri":                            {lastFriday, lastFriday},
 			"completed>=monday & completed<monday+7": {14, 20},
-			"completed>=monday-7":                    {coming - 7, 31},
-			"completed>=monday-7 & completed<monday": {coming - 7, coming - 1},
-			"due=monday":                             {coming, coming},
+			"completed>=monday-7":                    {comingMonday - 7, 31},
+			"completed>=monday-7 & completed<monday": {comingMonday - 7, comingMonday - 1},
+			"due=monday":                             {comingMonday, comingMonday},
 		} {
 			expr, err := Parse(text)
 			if err != nil {
@@ -37,8 +39,9 @@ func TestWeekdaysOfPastEvents(t *testing.T) {
 			for day := 1; day <= 31; day++ {
 				at := noon(day).UnixMilli()
 				e := todo.Entry{Date: dateOf(noon(day)), Created: at, Updated: at, More: &todo.More{Completed: at}}
-				if got := m.Match(&e); got != (day >= want[0] && day <= want[1]) {
-					t.Errorf("on the %dth, %s gives %t for the %dth", today, text, got, day)
+				inRange := day >= want.first && day <= want.last
+				if got := m.Match(&e); got != inRange {
+					t.Errorf("on the %dth, %s gives %t for the %dth, want %t", today, text, got, day, inRange)
 				}
 			}
 		}

@@ -7,7 +7,8 @@ import (
 	"todod/deploy/testseed"
 )
 
-// Append agrees with its slow path, which has no case for ASCII, wherever a character stands among eight bytes.
+// Append folds ASCII eight bytes at a time. On random ASCII with a few other characters, it agrees with
+// appendOrdered, the slow path without that shortcut.
 func TestAppendAgreesWithSlowPath(t *testing.T) {
 	r := testseed.Rand(t, 2)
 	others := []rune("ÄéßŁ’ﬁ日\u0301")

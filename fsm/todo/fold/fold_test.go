@@ -11,6 +11,8 @@ import (
 	"todod/deploy/testseed"
 )
 
+// Folding for search removes case, accents and compatibility forms. Marks that make another letter, as in Japanese,
+// Hindi and Thai, stay.
 func TestFold(t *testing.T) {
 	for text, want := range map[string]string{
 		"":                      "",

@@ -17,6 +17,7 @@ func TestWords(t *testing.T) {
 	}
 }
 
+// Marks finds the parts of a text to highlight for a search, shown here in brackets. It ignores case and accents.
 func TestMarks(t *testing.T) {
 	for _, try := range []struct{ text, query, want string }{
 		{"Oat milk", "mi", "Oat [mi]lk"},
@@ -37,11 +38,12 @@ func TestMarks(t *testing.T) {
 		{"", "x", ""},
 	} {
 		if got := marked(try.text, Marks(try.text, Words(try.query))); got != try.want {
-			t.Errorf("%q in %q: %q", try.query, try.text, got)
+			t.Errorf("%q in %q: got %q, want %q", try.query, try.text, got, try.want)
 		}
 	}
 }
 
+// marked puts brackets around the byte ranges of a text.
 func marked(text string, marks [][2]int) string {
 	var b strings.Builder
 	at := 0
@@ -52,8 +54,8 @@ func marked(text string, marks [][2]int) string {
 	return b.String() + text[at:]
 }
 
-// FuzzWords checks that query words are limited in number and length, valid UTF-8 and folded. Marks must be within the
-// text, sorted, and at the start of a word.
+// FuzzWords checks that the words of a query are limited in number and length. The marks, which are the byte ranges to
+// highlight, must lie in order within the text, and each must contain a word of the query.
 func FuzzWords(f *testing.F) {
 	f.Add("Oat-Milk é漢字 \xff", "MILK e 漢")
 	f.Add("½ ﬁ 각 हि", "2 i")
@@ -67,13 +69,17 @@ func FuzzWords(f *testing.F) {
 				t.Fatalf("the query has the word %q, want 1 to %d bytes", w, MaxWord)
 			}
 		}
-		at := 0
-		for _, m := range Marks(text, words) {
-			if m[0] < at || m[1] <= m[0] || m[1] > len(text) {
-				t.Fatalf("%v behind %d of %q", m, at, text)
+
+		previousEnd := 0
+		for _, mark := range Marks(text, words) {
+			start, end := mark[0], mark[1]
+			if start < previousEnd || end <= start || end > len(text) {
+				t.Fatalf("got the mark %v, want a range from byte %d on within %q", mark, previousEnd, text)
 			}
-			at = m[1]
-			if part := String(text[m[0]:m[1]]); utf8.ValidString(text) && !slices.ContainsFunc(words, func(w string) bool { return strings.Contains(part, w) }) {
+			previousEnd = end
+			part := String(text[start:end]) // folded, as the words are
+			hasWord := slices.ContainsFunc(words, func(w string) bool { return strings.Contains(part, w) })
+			if utf8.ValidString(text) && !hasWord {
 				t.Fatalf("%q of %q has none of %q", part, text, words)
 			}
 		}

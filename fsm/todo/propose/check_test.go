@@ -8,14 +8,21 @@ import (
 	"todod/fsm/todo"
 )
 
+// Check puts the rule and the reminders of a command into canonical form. It leaves the caller's More as it is, and a
+// second check changes nothing.
 func TestCheckNormalisesFields(t *testing.T) {
-	shared := &todo.More{Time: "09:30", TZ: "Europe/Berlin", Repeat: "byday=th,mo;freq=weekly", Remind: []string{"PT0M", "-PT90M"}}
+	shared := &todo.More{Time: "09:30", TZ: "Europe/Berlin", Repeat: "byday=th,mo;freq=weekly",
+		Remind: []string{"PT0M", "-PT90M"}}
 	before := *shared
-	cmd := todo.Command{Ops: []todo.Op{{Kind: todo.Add, List: "bob", Fields: todo.Fields{Title: "a", Date: "2026-11-28", More: shared}}}}
+	cmd := todo.Command{Ops: []todo.Op{{Kind: todo.Add, List: "bob",
+		Fields: todo.Fields{Title: "a", Date: "2026-11-28", More: shared}}}}
 	if err := Check(&cmd); err != nil {
 		t.Fatal(err)
 	}
-	got, want := cmd.Ops[0].Fields.More, todo.More{Time: "09:30", TZ: "Europe/Berlin", Repeat: "FREQ=WEEKLY;BYDAY=MO,TH", Remind: []string{"-PT1H30M", "PT0S"}}
+
+	got := cmd.Ops[0].Fields.More
+	want := todo.More{Time: "09:30", TZ: "Europe/Berlin", Repeat: "FREQ=WEEKLY;BYDAY=MO,TH",
+		Remind: []string{"-PT1H30M", "PT0S"}}
 	if !reflect.DeepEqual(*got, want) {
 		t.Errorf("the checked fields are %+v, want %+v", *got, want)
 	}
@@ -27,6 +34,7 @@ func TestCheckNormalisesFields(t *testing.T) {
 	}
 }
 
+// The error for a bad value names its field, and in a batch also the index of its operation.
 func TestCheckNamesTheField(t *testing.T) {
 	for want, m := range map[string]todo.More{
 		"time must be a time of day like 09:30":                       {Time: "25:00"},
@@ -34,7 +42,7 @@ func TestCheckNamesTheField(t *testing.T) {
 		"repeat must have a FREQ of DAILY, WEEKLY, MONTHLY or YEARLY": {Repeat: "FREQ=MINUTELY"},
 		"remind must hold instants of whole seconds":                  {Remind: []string{"2026-11-28T09:00:00.5Z"}},
 	} {
-		op := todo.Op{Kind: todo.Patch, List: "bob", ID: 1, Fields: todo.Fields{Set: todo.FieldTime | todo.FieldTZ | todo.FieldRepeat | todo.FieldRemind, More: &m}}
+		op := patch(1, todo.Fields{Set: todo.FieldTime | todo.FieldTZ | todo.FieldRepeat | todo.FieldRemind, More: &m})
 		if err := Check(&todo.Command{Ops: []todo.Op{op}}); err == nil || err.Error() != want {
 			t.Errorf("%v, want %s", err, want)
 		}

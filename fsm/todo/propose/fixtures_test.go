@@ -2,10 +2,12 @@ package propose
 
 import "todod/fsm/todo"
 
+// patch changes the fields that f.Set names, in an entry of the list bob.
 func patch(id uint64, f todo.Fields) todo.Op {
 	return todo.Op{Kind: todo.Patch, List: "bob", ID: id, Fields: f}
 }
 
+// complete ticks an entry of the list bob.
 func complete(id uint64) todo.Op { return patch(id, todo.Fields{Set: todo.FieldDone, Done: true}) }
 
 // replica has the entries of the list bob, whose time zone is that of Samoa.

@@ -7,21 +7,24 @@ import (
 )
 
 // plannedRule returns the repeat rule that Plan gives an edited to-do, before any completion advances it.
-func plannedRule(t *testing.T, stored todo.Entry, op todo.Op, series bool) (rule string) {
+func plannedRule(t *testing.T, stored todo.Entry, op todo.Op, options Options) (rule string) {
 	t.Helper()
-	observe := func(_ string, _, after *todo.Entry, next bool) *todo.Entry {
-		if !next {
+	options.Derive = func(_ string, _, after *todo.Entry, advanced bool) *todo.Entry {
+		if !advanced {
 			rule = after.More.Get().Repeat
 		}
 		return nil
 	}
 	command := todo.Command{Ops: []todo.Op{op}}
-	if err := Plan(&command, replica{stored}, Options{Series: series, Derive: observe}); err != nil {
+	if err := Plan(&command, replica{stored}, options); err != nil {
 		t.Fatal(err)
 	}
 	return rule
 }
 
+// With Options.Series, an edit applies to the whole series. A rule for Mondays becomes one for Tuesdays if the edit
+// moves the to-do there, or if this occurrence was postponed to that day, which X records. The rule stays if the
+// operation names a rule itself, or only completes or hands over the occurrence.
 func TestWhenTheRuleFollowsTheDate(t *testing.T) {
 	const mondays, tuesdays = "FREQ=WEEKLY;BYDAY=MO", "FREQ=WEEKLY;BYDAY=TU"
 	const monday, tuesday = "2026-11-23", "2026-11-24"
@@ -52,15 +55,13 @@ func TestWhenTheRuleFollowsTheDate(t *testing.T) {
 		{"a put of a postponed to-do", postponed, put, mondays},
 		{"a handover of a postponed to-do", postponed, handOver, mondays},
 		{"a tick of a postponed to-do", postponed, complete(1), mondays},
-
-		// No input shows the shortcut for this case, because recur.Fit also adds no rule.
 		{"no rule", todo.Entry{Date: monday}, newDate, ""},
 	} {
-		if got := plannedRule(t, c.stored, c.op, true); got != c.want {
+		if got := plannedRule(t, c.stored, c.op, Options{Series: true}); got != c.want {
 			t.Errorf("%s: got the rule %q, want %q", c.name, got, c.want)
 		}
 	}
-	if got := plannedRule(t, regular, newDate, false); got != mondays {
+	if got := plannedRule(t, regular, newDate, Options{}); got != mondays {
 		t.Errorf("a new date without Options.Series: got the rule %q, want %q", got, mondays)
 	}
 }

@@ -5,9 +5,14 @@ import (
 	"testing"
 )
 
+// A price stays in the title, and does not disturb the date or repeat beside it.
+// Rows are "typed => title | date | more", typed on Wednesday, 5 March 2031. A row without => must stay the title.
 func TestPriceAfterSchedule(t *testing.T) {
-	prices := []string{"$1200", "$1,200.50", "€12,50", "12€", "50 €", "€ 50", "£9.99/month", "EUR 420", "50 EUR", "420EUR", "12 Euro", "1.200,- €", "CHF 1'200.-",
-		"Fr. 1200.-", "R$ 50", "US$20", "¥5000", "₹ 900", "90 zł", "250 kr", "20 dollars", "~$20", "($20)", "$10-20", "$1.2k", "9.30 €", "ca. 20 €", "2040 USD"}
+	prices := []string{
+		"$1200", "$1,200.50", "€12,50", "12€", "50 €", "€ 50", "£9.99/month", "EUR 420", "50 EUR", "420EUR", "12 Euro",
+		"1.200,- €", "CHF 1'200.-", "Fr. 1200.-", "R$ 50", "US$20", "¥5000", "₹ 900", "90 zł", "250 kr", "20 dollars",
+		"~$20", "($20)", "$10-20", "$1.2k", "9.30 €", "ca. 20 €", "2040 USD",
+	}
 	for _, price := range prices {
 		for _, lang := range []string{"", "de"} {
 			checkLines(t, lang, strings.ReplaceAll(`
@@ -20,6 +25,8 @@ func TestPriceAfterSchedule(t *testing.T) {
 				Cancel weekly PRICE subscription`, "PRICE", price))
 		}
 	}
+
+	// A number beside a currency or a schedule may be an amount, a day, a year or a time.
 	checkLines(t, "de", `
 		Miete jeden 1. 850 € => Miete 850 € | 2031-04-01 | FREQ=MONTHLY;BYMONTHDAY=1
 		Miete morgen 850 Euro überweisen => Miete 850 Euro überweisen | 2031-03-06
@@ -36,19 +43,28 @@ func TestPriceAfterSchedule(t *testing.T) {
 		Meet tomorrow at 9 Euro Disney => Meet Euro Disney | 2031-03-06 09:00
 		Tickets for friday $20
 		Pills every day 8.30`)
-	if res := Parse("Rent every 1st 1200", Options{At: wednesday}); res.Date != "" || len(res.Remarks) != 1 || !strings.Contains(res.Remarks[0], "add a currency") {
-		t.Errorf("a number that may be a time: %s", brief(res))
+
+	// A bare 1200 may be a price or a time, so the user is asked.
+	res := Parse("Rent every 1st 1200", Options{At: wednesday})
+	if res.Date != "" || len(res.Remarks) != 1 || !strings.Contains(res.Remarks[0], "add a currency") {
+		t.Errorf("got %s, want no date and the advice to add a currency", brief(res))
 	}
 }
 
+// A fraction that gives a quantity stays in the title, in any order of day and month. Today is 5 March 2031.
 func TestFractionIsNoDate(t *testing.T) {
 	for _, o := range []Options{{}, {Order: "dmy"}, {Order: "mdy"}, {Order: "dmy", Lang: "de"}} {
 		o.At = wednesday
-		for _, title := range []string{"1/2 cup sugar", "- 1/2 cup sugar", "3/4 onion", "2/3 cup milk", "1/8 tsp salt", "5/16 inch drill", "1/10 l cream", "1 1/2 cups flour",
-			"1/2 and 1/2", "1/4 TL Salz", "1/2 Zwiebel", "1.5 kg Mehl", "½ cup sugar", "1/2 of the rent"} {
+		for _, title := range []string{
+			"1/2 cup sugar", "- 1/2 cup sugar", "3/4 onion", "2/3 cup milk", "1/8 tsp salt", "5/16 inch drill",
+			"1/10 l cream", "1 1/2 cups flour", "1/2 and 1/2", "1/4 TL Salz", "1/2 Zwiebel", "1.5 kg Mehl",
+			"½ cup sugar", "1/2 of the rent",
+		} {
 			if got := brief(Parse(title, o)); got != title {
 				t.Errorf("%+v: %s became %s", o, title, got)
 			}
+
+			// A real date after the quantity is still read. Two of the titles are checked only alone.
 			if title[0] == '-' || title == "1/2 and 1/2" {
 				continue
 			}
@@ -57,14 +73,21 @@ func TestFractionIsNoDate(t *testing.T) {
 			}
 		}
 	}
-	for line, want := range map[string]string{"Dentist 3/4": "2031-04-03", "on 3/4 Dentist": "2031-04-03", "3/4: Dentist": "2031-04-03", "3/4 - Dentist": "2031-04-03",
-		"03/04 Dentist": "2031-04-03", "3/4 9am Dentist": "2031-04-03 09:00", "5/6 Dentist": "2031-06-05", "24/12 Dentist": "2031-12-24"} {
+
+	// Where the numbers do not look like a quantity, they are a date.
+	for line, want := range map[string]string{
+		"Dentist 3/4": "2031-04-03", "on 3/4 Dentist": "2031-04-03", "3/4: Dentist": "2031-04-03",
+		"3/4 - Dentist": "2031-04-03", "03/04 Dentist": "2031-04-03", "3/4 9am Dentist": "2031-04-03 09:00",
+		"5/6 Dentist": "2031-06-05", "24/12 Dentist": "2031-12-24",
+	} {
 		if got := brief(Parse(line, Options{At: wednesday, Order: "dmy"})); got != "Dentist | "+want {
 			t.Errorf("%s: got %s, want %s", line, got, want)
 		}
 	}
 }
 
+// A range of days stays in the title, and its first day becomes the date. "bis" (until) alone gives a deadline.
+// Rows are "typed => title | date | more", typed on Wednesday, 5 March 2031. A row without => must stay the title.
 func TestRangeOfDays(t *testing.T) {
 	checkLines(t, "de", `
 		Messe vom 12. bis 14. Juni => Messe vom 12. bis 14. Juni | 2031-06-12
@@ -83,6 +106,7 @@ func TestRangeOfDays(t *testing.T) {
 		Move the meeting from 12 to 14 June`)
 }
 
+// An ambiguous hour is in the evening if the to-do is an evening event, but not if it only prepares for one.
 func TestEveningEvent(t *testing.T) {
 	checkLines(t, "", `
 		Dinner friday at 7 => Dinner | 2031-03-07 19:00
@@ -100,6 +124,8 @@ func TestEveningEvent(t *testing.T) {
 		Kino morgen um 9 buchen => Kino buchen | 2031-03-06 09:00`)
 }
 
+// Taskwarrior's attributes due:, recur: and priority: are read.
+// Rows are "typed => title | date | more", typed on Wednesday, 5 March 2031. A row without => must stay the title.
 func TestAttributes(t *testing.T) {
 	for _, lang := range []string{"", "de"} {
 		checkLines(t, lang, `
@@ -119,8 +145,12 @@ func TestAttributes(t *testing.T) {
 			Tax due:friday wait:monday => Tax wait:monday | 2031-03-07
 			Read "recur:weekly"`)
 	}
-	for word, hint := range map[string]string{"project:home": "-l NAME", "wait:monday": "--start", "scheduled:1d": "--start", "until:eoy": "until 31 Jan", "depends:3": "--parent",
-		"recur:hourly": "recur:weekly", "priority:X": "p1", "due:someday": "due:friday"} {
+
+	// Other attributes and unknown values stay in the title, with a hint at what to type instead.
+	for word, hint := range map[string]string{
+		"project:home": "-l NAME", "wait:monday": "--start", "scheduled:1d": "--start", "until:eoy": "until 31 Jan",
+		"depends:3": "--parent", "recur:hourly": "recur:weekly", "priority:X": "p1", "due:someday": "due:friday",
+	} {
 		res := Parse("Tax "+word, Options{At: wednesday})
 		if res.Title != "Tax "+word || res.Date != "" || len(res.Remarks) != 1 || !strings.Contains(res.Remarks[0], hint) {
 			t.Errorf("%s: got %s, want the hint %s", word, brief(res), hint)

@@ -6,16 +6,16 @@ import (
 	"time"
 )
 
-// A Wednesday morning.
+// now is Wednesday, 12 December 2018, at 10:00.
 var now = time.Date(2018, 12, 12, 10, 0, 0, 0, time.FixedZone("CET", 3600))
 
-// wednesday is the time of typing in checkLines.
+// wednesday is 5 March 2031 at 10:00, the time of typing in checkLines.
 var wednesday = time.Date(2031, 3, 5, 10, 0, 0, 0, time.UTC)
 
 // saturday is 26 December 2026 at 17:00.
 var saturday = time.Date(2026, 12, 26, 17, 0, 0, 0, time.UTC)
 
-// brief formats a result as in testdata/phrases.txt.
+// brief formats a result as "title | date time | p1 | #tag | rule from done | ! remark", without the empty parts.
 func brief(e Result) string {
 	parts := []string{e.Title}
 	add := func(s string) {
@@ -39,8 +39,8 @@ func brief(e Result) string {
 	return strings.Join(parts, " | ")
 }
 
-// checkLines checks lines of the form "typed => result", typed on Wednesday, 5 March 2031, at 10:00. A line without a result must
-// stay the title.
+// checkLines parses each row "typed => result" as typed on Wednesday, 5 March 2031, at 10:00. It ignores remarks.
+// A row without a result must stay the title.
 func checkLines(t *testing.T, lang, table string) {
 	t.Helper()
 	for line := range strings.Lines(strings.TrimSpace(table)) {
@@ -48,7 +48,7 @@ func checkLines(t *testing.T, lang, table string) {
 		if !changed {
 			want = typed
 		}
-		res := Parse(typed, Options{At: time.Date(2031, 3, 5, 10, 0, 0, 0, time.UTC), Lang: lang})
+		res := Parse(typed, Options{At: wednesday, Lang: lang})
 		res.Remarks = nil
 		if got := brief(res); got != want {
 			t.Errorf("%s (%q)\n got %s\nwant %s", typed, lang, got, want)
@@ -56,21 +56,24 @@ func checkLines(t *testing.T, lang, table string) {
 	}
 }
 
-// checkRemarks checks lines of the form "typed => result". A line without a result must stay the title, without a remark.
-// With the result "!" it must stay the title, with a remark. It returns the number of lines, and of those without a result.
+// checkRemarks parses each row "typed => result" of a table. A row without a result must stay the title, without a
+// remark to the user. With the result "!" it must stay the title, with any remark.
+// It returns the number of rows, and of those without a result.
 func checkRemarks(t *testing.T, o Options, table string) (lines, undated int) {
 	t.Helper()
 	for line := range strings.Lines(strings.TrimSpace(table)) {
-		typed, want, changed := strings.Cut(strings.TrimSpace(line), " => ")
+		typed, want, hasResult := strings.Cut(strings.TrimSpace(line), " => ")
 		if strings.HasPrefix(typed, "//") {
 			continue
 		}
 		lines++
-		if !changed {
-			want, undated = typed, undated+1
+		if !hasResult {
+			want = typed
+			undated++
 		}
 		got := brief(Parse(typed, o))
-		if got != want && (want != "!" || !strings.HasPrefix(got, typed+" | ! ")) {
+		remarkedAsWanted := want == "!" && strings.HasPrefix(got, typed+" | ! ")
+		if got != want && !remarkedAsWanted {
 			t.Errorf("%s (%q)\n got %s\nwant %s", typed, o.Lang, got, want)
 		}
 	}

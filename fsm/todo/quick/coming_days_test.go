@@ -6,25 +6,29 @@ import (
 	"time"
 )
 
-// comingPhrases returns the fixed phrases and those with a weekday. For another language it adds every word and idiom of its table.
+// comingPhrases returns phrases that may name a coming day, from the parser's own tables. For English (""), these are
+// the relative days and the phrases with a weekday. For another language, they are all its words and idioms, its
+// weekdays with "this week", and the weekend.
 func comingPhrases(lang string) (phrases []string) {
 	if lang == "" {
 		for _, name := range relativeDays {
 			phrases = append(phrases, name.texts...)
 		}
 		for day := range weekdays {
-			phrases = append(phrases, day, "this "+day, "next "+day, "coming "+day, day+" this week", "this week on "+day, day+" next week")
+			phrases = append(phrases, day, "this "+day, "next "+day, "coming "+day, day+" this week", "this week on "+day,
+				day+" next week")
 		}
 		return phrases
 	}
+
 	var days []string
-	for word, means := range languages[lang].words {
-		if _, isWeekday := weekdays[means]; isWeekday {
+	for word, english := range languages[lang].words {
+		if _, isWeekday := weekdays[english]; isWeekday {
 			days = append(days, word)
 		}
 		phrases = append(phrases, word)
 	}
-	for _, idiom := range languages[lang].idioms {
+	for _, idiom := range languages[lang].idioms { // one wording of each is enough
 		var words []string
 		for _, alternatives := range idiom.pattern {
 			words = append(words, alternatives[0])
@@ -41,7 +45,7 @@ func comingPhrases(lang string) (phrases []string) {
 func TestNoPhraseForAComingDayGivesAPastOne(t *testing.T) {
 	for _, lang := range []string{"", "de", "es", "fr"} {
 		for _, phrase := range comingPhrases(lang) {
-			for i := range 14 {
+			for i := range 14 { // each day of a week, at 07:30 and at 23:30
 				at := time.Date(2026, 12, 21+i/2, 7+16*(i%2), 30, 0, 0, time.UTC)
 				got := Parse("Mow "+phrase, Options{At: at, Lang: lang})
 				if got.Date != "" && got.Date < at.Format(time.DateOnly) {

@@ -2,6 +2,8 @@ package quick
 
 import "testing"
 
+// A phrase for a date, time or repeat is read whole or stays in the title, since a part of it would give a wrong date.
+// Rows are "typed => title | date | more", typed on Wednesday, 5 March 2031. A row without => must stay the title.
 func TestPhraseIsReadWholeOrKept(t *testing.T) {
 	for _, lang := range []string{"", "de"} {
 		checkLines(t, lang, `
@@ -70,6 +72,8 @@ func TestPhraseIsReadWholeOrKept(t *testing.T) {
 	}
 }
 
+// German dates, times and repeats are read, but only if German is the chosen language.
+// Rows are "typed => title | date | more", typed on Wednesday, 5 March 2031. A row without => must stay the title.
 func TestGerman(t *testing.T) {
 	checkLines(t, "de", `
 		Zahnarzt morgen 9 Uhr => Zahnarzt | 2031-03-06 09:00

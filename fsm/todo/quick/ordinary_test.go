@@ -4,7 +4,6 @@ import (
 	"os"
 	"strings"
 	"testing"
-	"time"
 )
 
 func TestOrdinaryLines(t *testing.T) {
@@ -13,9 +12,9 @@ func TestOrdinaryLines(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		lines, undated := checkRemarks(t, Options{At: time.Date(2031, 3, 5, 10, 0, 0, 0, time.UTC), Lang: lang}, string(table))
+		lines, undated := checkRemarks(t, Options{At: wednesday, Lang: lang}, string(table))
 		if lines < 60 || undated < 20 {
-			t.Errorf("%s has %d lines, %d of them without a date", lang, lines, undated)
+			t.Errorf("%s has %d lines, %d of them without a date, want at least 60 and 20", lang, lines, undated)
 		}
 	}
 }
@@ -26,10 +25,12 @@ func TestHardLines(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		checkRemarks(t, Options{At: time.Date(2031, 3, 5, 10, 0, 0, 0, time.UTC), Lang: lang, Order: "dmy"}, string(table))
+		checkRemarks(t, Options{At: wednesday, Lang: lang, Order: "dmy"}, string(table))
 	}
 }
 
+// A line names its day in a language that was not chosen. Reading only its time or repeat would give a wrong day, so
+// the whole line stays the title, with a remark. The result "=> !" stands for that.
 func TestForeignDayIsNeverDropped(t *testing.T) {
 	for own, table := range map[string]string{
 		"es": `Reunión el martes 17:00
@@ -68,6 +69,8 @@ func TestForeignDayIsNeverDropped(t *testing.T) {
 	}
 }
 
+// Words that narrow down the day are never ignored. Either they are read, or the whole line stays the title with a
+// remark, written as "=> !". Today is Saturday, 26 December 2026.
 func TestWordsThatSayWhichDay(t *testing.T) {
 	for _, lang := range []string{"", "de", "fr", "es"} {
 		checkRemarks(t, Options{At: saturday, Lang: lang}, `
@@ -88,11 +91,15 @@ func TestWordsThatSayWhichDay(t *testing.T) {
 			Tax every January on the 15th => Tax | 2027-01-15 | FREQ=YEARLY;BYMONTH=1;BYMONTHDAY=15
 			Fair every May on the last Friday => Fair | 2027-05-28 | FREQ=YEARLY;BYMONTH=5;BYDAY=-1FR`)
 	}
+
+	// Such a rule is also described correctly.
 	if got := Words("FREQ=MONTHLY;BYDAY=-2FR", ""); got != "every month on the 2nd last Friday" {
 		t.Errorf("the rule in words is %q, want \"every month on the 2nd last Friday\"", got)
 	}
 }
 
+// It is 17:00 on 26 December 2026. "Today at 6" means 18:00, because 06:00 has passed. A clear morning time stays, and
+// so does any time with Options.Past, which is for imported files. Rows are "typed => title | date and time".
 func TestTodayIsNotInThePast(t *testing.T) {
 	checkRemarks(t, Options{At: saturday, Lang: "de"}, `
 		Call mum today at 6 => Call mum | 2026-12-26 18:00
@@ -113,6 +120,7 @@ func TestTodayIsNotInThePast(t *testing.T) {
 	checkRemarks(t, Options{At: saturday, Lang: "fr"}, "Appeler aujourd'hui à 6h => Appeler | 2026-12-26 18:00")
 }
 
+// On 26 December, "due 23 Dec" is overdue. Without "due" it is next year's day, with a remark unless it is yearly.
 func TestDateThatHasJustPassed(t *testing.T) {
 	checkRemarks(t, Options{At: saturday, Lang: "de"}, `
 		Pay invoice due 23 Dec => Pay invoice | 2026-12-23
@@ -124,7 +132,9 @@ func TestDateThatHasJustPassed(t *testing.T) {
 		Anniversary 29 Feb every year => Anniversary | 2027-02-28 | FREQ=YEARLY;BYMONTH=2;BYMONTHDAY=28,29;BYSETPOS=-1`)
 }
 
-// The lines are model-written.
+// The parser cannot know the day of an occasion such as payday, and must not use today instead. The line stays the
+// title with a remark, written as "=> !". An occasion that does not give the day is ordinary text.
+// It is 17:00 on Saturday, 26 December 2026. The lines are model-written.
 func TestOccasionsAreNotToday(t *testing.T) {
 	for lang, table := range map[string]string{
 		"en": `Save every month on payday => !

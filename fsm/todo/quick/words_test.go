@@ -11,6 +11,7 @@ import (
 	"todod/fsm/todo/recur"
 )
 
+// Words describes a valid RRULE in English, and returns the rule itself if it has no words for it.
 func TestWords(t *testing.T) {
 	for rule, want := range map[string]string{
 		"FREQ=DAILY":                                         "every day",
@@ -44,6 +45,8 @@ func TestWords(t *testing.T) {
 			t.Error(err)
 		}
 	}
+
+	// "every!" marks a repeat that counts from its completion.
 	if got := Words("FREQ=DAILY;INTERVAL=3", "done"); got != "every! 3 days" {
 		t.Errorf("the rule in words is %q, want \"every! 3 days\"", got)
 	}
@@ -56,7 +59,7 @@ func TestWordsRoundTrip(t *testing.T) {
 	testseed.Check(t, func(t *rapid.T) {
 		n := rapid.IntRange(1, 12).Draw(t, "interval")
 		day := nth(rapid.IntRange(1, 31).Draw(t, "day"))
-		text := fmt.Sprintf("every %d ", n) + rapid.SampledFrom([]string{
+		period := rapid.SampledFrom([]string{
 			"days", "weeks", "months", "years",
 			"weeks on " + weekday.Draw(t, "weekday"),
 			"weeks on " + weekday.Draw(t, "one") + " and " + weekday.Draw(t, "other"),
@@ -65,14 +68,18 @@ func TestWordsRoundTrip(t *testing.T) {
 			"months on the " + place.Draw(t, "place") + " " + weekday.Draw(t, "weekday"),
 			"months on the last day",
 			"years on the " + place.Draw(t, "place") + " " + weekday.Draw(t, "weekday") + " of may",
-		}).Draw(t, "what") + rapid.SampledFrom([]string{"", " 5 times", " until 2030-01-31"}).Draw(t, "end")
+		}).Draw(t, "what")
+		end := rapid.SampledFrom([]string{"", " 5 times", " until 2030-01-31"}).Draw(t, "end")
+		text := fmt.Sprintf("every %d %s%s", n, period, end)
+
 		rule, _, ok := ParseRepeat(text, Options{At: now})
 		if !ok {
 			t.Fatalf("%q is not understood", text)
 		}
 		words := Words(rule, "")
 		back, _, _ := ParseRepeat(words, Options{At: now})
-		if back != rule || strings.HasPrefix(words, "FREQ") {
+		undescribed := strings.HasPrefix(words, "FREQ") // Words fell back to the rule itself
+		if back != rule || undescribed {
 			t.Fatalf("%q is %s, shown as %q, which is %s", text, rule, words, back)
 		}
 	})

@@ -14,7 +14,8 @@ var yearlessForms = []struct {
 	lang, on, fortnightly, yearly string
 	months                        []string // nil for numbers
 }{
-	{"", "%d %s", "every 2 weeks starting", "every year starting", strings.Fields("Jan Feb Mar Apr May Jun Jul Aug Sep Oct Nov Dec")},
+	{"", "%d %s", "every 2 weeks starting", "every year starting",
+		strings.Fields("Jan Feb Mar Apr May Jun Jul Aug Sep Oct Nov Dec")},
 	{"de", "%d.%s.", "alle 2 Wochen ab", "jedes Jahr ab", nil},
 	{"fr", "%d %s", "toutes les 2 semaines à partir du", "tous les ans à partir du",
 		strings.Fields("janvier février mars avril mai juin juillet août septembre octobre novembre décembre")},
@@ -22,7 +23,8 @@ var yearlessForms = []struct {
 		strings.Fields("enero febrero marzo abril mayo junio julio agosto septiembre octubre noviembre diciembre")},
 }
 
-// The year has a 29 February, and its days meet those of the years before and after it.
+// A day such as "5 Mar" is typed without a year, and the context decides which year it gets. The test types past and
+// coming days on each day of a leap year, with the languages taking turns.
 func TestDaysWithoutAYearOverAWholeYear_Slow(t *testing.T) {
 	need.Target(t, "slow-test")
 	for n := range 366 {
@@ -34,40 +36,55 @@ func TestDaysWithoutAYearOverAWholeYear_Slow(t *testing.T) {
 			if form.months != nil {
 				month = form.months[meant.Month()-1]
 			}
-			day, o := fmt.Sprintf(form.on, meant.Day(), month), Options{At: today.Add(10 * time.Hour), Lang: form.lang}
-			coming := meant
+			day := fmt.Sprintf(form.on, meant.Day(), month)
+			o := Options{At: today.Add(10 * time.Hour), Lang: form.lang}
+			coming := meant // the first such day from today on; 29 February waits for a leap year
 			for years := 1; coming.Before(today) || coming.Day() != meant.Day(); years++ {
 				coming = meant.AddDate(years, 0, 0)
 			}
 			want := func(what string, got Result, date time.Time, remark bool) {
 				t.Helper()
 				if got.Date != date.Format(time.DateOnly) || (got.Remarks != nil) != remark {
-					t.Fatalf("%s %q on %s: %s, want %s, remark %v", what, day, today.Format(time.DateOnly), brief(got), date, remark)
+					t.Fatalf("%s %q on %s: %s, want %s, remark %v",
+						what, day, today.Format(time.DateOnly), brief(got), date, remark)
 				}
 			}
+			const noRemark = false
+			justPassed := -31 <= ahead && ahead < 0
+			longPassed := ahead < -31
 
-			justPassed, running := -31 <= ahead && ahead < 0, coming
-			if justPassed {
-				running = meant
-			}
+			// A due date is the coming day, with a remark if that day has just passed.
 			flag, _ := ParseDue(day, o)
 			want("a flag", flag, coming, justPassed)
 			want("a line", Parse("Bins "+day, o), coming, justPassed)
-			want("a short repeat", Parse("Bins "+form.fortnightly+" "+day, o), running, ahead < -31)
-			start, _ := ParseStart(day, o)
-			want("a start without a date", Result{Date: start}, running, false)
 
-			known, file, due := o, o, o
-			known.Repeat, file.Past = "FREQ=MONTHLY;INTERVAL=11", true
-			flag, _ = ParseDue(day, known)
-			want("a flag beside a repeat", flag, running, ahead < -31)
-			want("a short repeat in a file", Parse("Bins "+form.fortnightly+" "+day, file), meant, false)
-			due.Date = meant.AddDate(0, 0, n%341-170).Format(time.DateOnly)
-			start, _ = ParseStart(day, due)
-			want("a start for "+due.Date, Result{Date: start}, meant, false)
-			if meant.Format("01-02") != "02-29" { // such a birthday does not wait for a leap year
-				want("a yearly repeat", Parse("Bins "+form.yearly+" "+day, o), coming, false)
-				want("a yearly repeat in a file", Parse("Bins "+form.yearly+" "+day, file), coming, false)
+			// A start, or a repeat of less than a year, may have just begun. A repeat that moves to next year gets a
+			// remark.
+			begins := coming
+			if justPassed {
+				begins = meant
+			}
+			want("a short repeat", Parse("Bins "+form.fortnightly+" "+day, o), begins, longPassed)
+			start, _ := ParseStart(day, o)
+			want("a start without a date", Result{Date: start}, begins, noRemark)
+			withRepeat := o
+			withRepeat.Repeat = "FREQ=MONTHLY;INTERVAL=11"
+			flag, _ = ParseDue(day, withRepeat)
+			want("a flag beside a repeat", flag, begins, longPassed)
+
+			// In an imported file, a short repeat takes the nearest year. A start takes the year nearest to its due date.
+			inFile := o
+			inFile.Past = true
+			want("a short repeat in a file", Parse("Bins "+form.fortnightly+" "+day, inFile), meant, noRemark)
+			withDue := o
+			withDue.Date = meant.AddDate(0, 0, n%341-170).Format(time.DateOnly) // up to 170 days before or after
+			start, _ = ParseStart(day, withDue)
+			want("a start for "+withDue.Date, Result{Date: start}, meant, noRemark)
+
+			// A yearly repeat begins on the coming day, except that 29 February does not wait for a leap year.
+			if meant.Format("01-02") != "02-29" {
+				want("a yearly repeat", Parse("Bins "+form.yearly+" "+day, o), coming, noRemark)
+				want("a yearly repeat in a file", Parse("Bins "+form.yearly+" "+day, inFile), coming, noRemark)
 			}
 		}
 	}
@@ -88,6 +105,8 @@ func TestComingStartStaysBeforeItsDueDate(t *testing.T) {
 	}
 }
 
+// Today is 26 December 2026, and each line names a day that has just passed. A repeat of less than a year begins in the
+// past, unless a year or weekday says otherwise. Other days move to 2027, with a remark unless they come every year.
 func TestOtherFormsWithoutAYear(t *testing.T) {
 	const nextYear = " has just passed, so it was read as %s 2027: add the year if you mean the past"
 	remark := func(day string) string { return " | ! " + day + fmt.Sprintf(nextYear, day) }
@@ -108,15 +127,20 @@ func TestOtherFormsWithoutAYear(t *testing.T) {
 		Club every 4 weeks starting first monday of december => Club | 2026-12-07 | FREQ=WEEKLY;INTERVAL=4`)
 }
 
-// The end is the first such day from the start on, whenever the line is typed.
+// The end of a repeat that is typed without a year is the first such day from the start on, whenever the line is typed.
 func TestEndOfARepeatTakesItsYearFromTheStart(t *testing.T) {
 	for n := 0; n < 365; n += 3 {
 		o := Options{At: time.Date(2031, 1, 1+n, 10, 0, 0, 0, time.UTC)}
+
+		// The start has no year either.
 		got := Parse("Swim every day from 6 Sep until 20 June", o)
 		start, err := time.Parse(time.DateOnly, got.Date)
-		if want := fmt.Sprintf("FREQ=DAILY;UNTIL=%d0620", start.Year()+1); err != nil || got.Title != "Swim" || got.Repeat != want {
+		want := fmt.Sprintf("FREQ=DAILY;UNTIL=%d0620", start.Year()+1)
+		if err != nil || got.Title != "Swim" || got.Repeat != want {
 			t.Fatalf("on %s: %s, want %s", o.At, brief(got), want)
 		}
+
+		// The start has a year.
 		for line, want := range map[string]string{
 			"Swim every day from 6 Sep 2034 until 20 June":      "20350620",
 			"Swim every day from 6 Sep 2034 until 6 Sep":        "20340906",
@@ -128,6 +152,7 @@ func TestEndOfARepeatTakesItsYearFromTheStart(t *testing.T) {
 			}
 		}
 
+		// The start is the known date of the to-do.
 		o.Date = "2034-09-06"
 		rule, _, _ := ParseRepeat("every day until 20 June", o)
 		if line := Parse("Swim every day until 20 June", o); rule != "FREQ=DAILY;UNTIL=20350620" || line.Repeat != rule {
@@ -136,10 +161,14 @@ func TestEndOfARepeatTakesItsYearFromTheStart(t *testing.T) {
 	}
 }
 
+// The parser does not understand "of next year" or "in even weeks". Reading the rest could give a wrong date, so the
+// whole line stays the title, with a remark.
 func TestUnreadYearOrWeekGetsARemark(t *testing.T) {
 	for lang, lines := range map[string][]string{
-		"es": {"ITV el 15 de marzo del año que viene", "ITV el 15 de marzo del próximo año", "ITV el 15 de marzo del año pasado"},
-		"de": {"Müll montags in geraden Kalenderwochen", "Müll jeden Montag in ungeraden Kalenderwochen", "TÜV am 15. März nächsten Jahres"},
+		"es": {"ITV el 15 de marzo del año que viene", "ITV el 15 de marzo del próximo año",
+			"ITV el 15 de marzo del año pasado"},
+		"de": {"Müll montags in geraden Kalenderwochen", "Müll jeden Montag in ungeraden Kalenderwochen",
+			"TÜV am 15. März nächsten Jahres"},
 		"fr": {"Contrôle le 15 mars de l'année prochaine"},
 		"":   {"MOT on 15 March of next year", "MOT 15 March next year"},
 	} {
@@ -150,7 +179,10 @@ func TestUnreadYearOrWeekGetsARemark(t *testing.T) {
 			}
 		}
 	}
-	if got := Parse("Pay for the school year on 15 March", Options{At: time.Date(2031, 1, 10, 10, 0, 0, 0, time.UTC)}); got.Date != "2031-03-15" {
-		t.Errorf("a year in the title: %s", brief(got))
+
+	// The word "year" elsewhere in the title does no harm.
+	got := Parse("Pay for the school year on 15 March", Options{At: time.Date(2031, 1, 10, 10, 0, 0, 0, time.UTC)})
+	if got.Date != "2031-03-15" {
+		t.Errorf("a year in the title: got %s, want the date 2031-03-15", brief(got))
 	}
 }

@@ -8,7 +8,8 @@ import (
 	"todod/fsm/todo"
 )
 
-// 1 January 2027 is a Friday.
+// A series moves from Friday, 1 January 2027, to another date. Fit rewrites a rule that names one day of the week or
+// month so that it gives the new date. A rule that names several days, or cannot be adapted, stays.
 func TestFit(t *testing.T) {
 	for _, c := range []struct{ rule, to, want string }{ // "": the rule stays
 		{"FREQ=WEEKLY;INTERVAL=2;COUNT=4;BYDAY=FR", "2027-01-05", "FREQ=WEEKLY;INTERVAL=2;COUNT=4;BYDAY=TU"},
@@ -34,6 +35,7 @@ func TestFit(t *testing.T) {
 	}
 }
 
+// A to-do that repeats from its completion is done on 31 January. If February lacks the rule's day, its last day counts.
 func TestGivenRuleAfterCompletionSkipsNoMonth(t *testing.T) {
 	for rule, want := range map[string]string{
 		"FREQ=MONTHLY;BYMONTHDAY=31":          "2027-02-28",
@@ -49,6 +51,8 @@ func TestGivenRuleAfterCompletionSkipsNoMonth(t *testing.T) {
 	}
 }
 
+// FirstSkipped finds the first month or year that lacks the day of a series, as February lacks the 31st. It finds none
+// ("") if the rule leaves out such months anyway, or ends before them.
 func TestFirstSkipped(t *testing.T) {
 	for _, c := range []struct{ date, rule, want string }{
 		{"2030-01-31", "FREQ=MONTHLY", "2030-02"},

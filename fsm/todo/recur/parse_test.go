@@ -7,6 +7,8 @@ import (
 	"todod/fsm/todo"
 )
 
+// Check gives a rule one spelling: upper case, parts and values in order, and no defaults or duplicates.
+// A second call changes nothing.
 func TestCanonicalForm(t *testing.T) {
 	for in, want := range map[string]string{
 		"FREQ=DAILY":                             "FREQ=DAILY",
@@ -28,7 +30,8 @@ func TestCanonicalForm(t *testing.T) {
 		"FREQ=DAILY;UNTIL=20261128":              "FREQ=DAILY;UNTIL=20261128",
 		"freq=daily;until=20261128t090000z":      "FREQ=DAILY;UNTIL=20261128T090000Z",
 		"FREQ=DAILY;UNTIL=20261128T090000":       "FREQ=DAILY;UNTIL=20261128T090000",
-		"WKST=SU;BYSETPOS=1;BYDAY=MO;BYMONTHDAY=1;BYYEARDAY=1;BYMONTH=1;UNTIL=20300101;INTERVAL=3;FREQ=YEARLY": "FREQ=YEARLY;INTERVAL=3;UNTIL=20300101;" +
+		"WKST=SU;BYSETPOS=1;BYDAY=MO;BYMONTHDAY=1;BYYEARDAY=1;BYMONTH=1;" +
+			"UNTIL=20300101;INTERVAL=3;FREQ=YEARLY": "FREQ=YEARLY;INTERVAL=3;UNTIL=20300101;" +
 			"BYMONTH=1;BYYEARDAY=1;BYMONTHDAY=1;BYDAY=MO;BYSETPOS=1;WKST=SU",
 	} {
 		got, err := Check(in)
@@ -41,6 +44,7 @@ func TestCanonicalForm(t *testing.T) {
 	}
 }
 
+// Check refuses a rule that is malformed, is not supported or never matches a day, and gives the reason.
 func TestBadRules(t *testing.T) {
 	const form = "must be an RRULE like FREQ=WEEKLY;BYDAY=MO,TH"
 	const never = "must match a day: no year has one like that"

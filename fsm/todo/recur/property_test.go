@@ -16,7 +16,9 @@ import (
 func rules(t *rapid.T) string {
 	freq := rapid.SampledFrom(freqNames[:]).Draw(t, "freq")
 	parts := []string{"FREQ=" + freq}
-	some := func(name string, least, most, odds int, suffix ...string) {
+	// maybeAdd adds a part with 1 to 5 numbers from least to most, except 0. The odds against adding it are odds to 1.
+	// If there are suffixes, each number gets one, as in BYDAY=2MO.
+	maybeAdd := func(name string, least, most, odds int, suffix ...string) {
 		if rapid.IntRange(0, odds).Draw(t, name+" or not") > 0 {
 			return
 		}
@@ -30,35 +32,37 @@ func rules(t *rapid.T) string {
 		}
 		parts = append(parts, name+"="+strings.Join(texts, ","))
 	}
-	some("INTERVAL", 1, 12, 1)
-	if i := len(parts) - 1; strings.HasPrefix(parts[i], "INTERVAL") {
+
+	maybeAdd("INTERVAL", 1, 12, 1)
+	if i := len(parts) - 1; strings.HasPrefix(parts[i], "INTERVAL") { // it takes only one number
 		parts[i], _, _ = strings.Cut(parts[i], ",")
 	}
-	some("BYMONTH", 1, 12, 2)
-	switch freq {
+	maybeAdd("BYMONTH", 1, 12, 2)
+	switch freq { // each frequency allows other parts
 	case "YEARLY":
-		some("BYYEARDAY", -366, 366, 4)
-		some("BYMONTHDAY", -31, 31, 3)
-		some("BYDAY", -6, 6, 3, dayNames[:]...)
+		maybeAdd("BYYEARDAY", -366, 366, 4)
+		maybeAdd("BYMONTHDAY", -31, 31, 3)
+		maybeAdd("BYDAY", -6, 6, 3, dayNames[:]...)
 	case "MONTHLY":
-		some("BYMONTHDAY", -31, 31, 2)
-		some("BYDAY", -5, 5, 2, dayNames[:]...)
+		maybeAdd("BYMONTHDAY", -31, 31, 2)
+		maybeAdd("BYDAY", -5, 5, 2, dayNames[:]...)
 	case "WEEKLY":
 		days := rapid.SliceOfN(rapid.SampledFrom(dayNames[:]), 1, 4).Draw(t, "days")
 		parts = append(parts, "BYDAY="+strings.Join(days, ","), "WKST="+rapid.SampledFrom(dayNames[:]).Draw(t, "week start"))
 	}
-	if strings.Contains(strings.Join(parts, ";"), ";BY") {
-		some("BYSETPOS", -3, 3, 3)
+	if strings.Contains(strings.Join(parts, ";"), ";BY") { // BYSETPOS needs another BY part
+		maybeAdd("BYSETPOS", -3, 3, 3)
 	}
 	return strings.Join(parts, ";")
 }
 
+// dates draws a midnight in UTC between 1887 and 2106.
 func dates(t *rapid.T, name string) time.Time {
 	return time.Unix(int64(rapid.IntRange(-30_000, 50_000).Draw(t, name))*secondsADay, 0).UTC()
 }
 
-// The next date is a later match of the rule, and the first one unless the rule has INTERVAL or BYSETPOS. Starting from
-// a skipped day leads to the same date.
+// For a random rule and start, the next date is later and matches the rule. No day between them matches, unless the
+// rule has INTERVAL or BYSETPOS, which leave out matching days on purpose.
 func TestNextIsTheFirstMatch(t *testing.T) {
 	testseed.Check(t, func(t *rapid.T) {
 		r, err := Parse(rules(t))
@@ -68,44 +72,51 @@ func TestNextIsTheFirstMatch(t *testing.T) {
 		from := dates(t, "from")
 		next, _, ok := r.next(from, early, nil)
 		if !ok {
-			t.SkipNow()
+			t.SkipNow() // it has no date after this start
 		}
 		if !next.After(from) {
 			t.Fatalf("%s: %s comes after %s", r, next, from)
 		}
-		whole := r.withImpliedParts(dayOf(int(from.Unix() / secondsADay)))
-		d := dayOf(int(next.Unix() / secondsADay))
-		if !whole.match(&d) {
+
+		// A rule that names no day takes it from the start, as FREQ=WEEKLY takes the weekday.
+		explicit := r.withImpliedParts(dayOf(int(from.Unix() / secondsADay)))
+		nextDay := dayOf(int(next.Unix() / secondsADay))
+		if !explicit.match(&nextDay) {
 			t.Fatalf("%s: %s does not match", r, next)
 		}
+
 		if r.interval > 1 || r.setPositions != nil {
 			return
 		}
-		for n := int(from.Unix()/secondsADay) + 1; n < d.epochDay; n++ {
-			if between := dayOf(n); whole.match(&between) {
+		for n := int(from.Unix()/secondsADay) + 1; n < nextDay.epochDay; n++ {
+			if between := dayOf(n); explicit.match(&between) {
 				t.Fatalf("%s from %s: %s was left out", r, from.Format(time.DateOnly), time.Unix(int64(n)*secondsADay, 0).UTC())
 			}
 		}
 	})
 }
 
-// Next is monotonic in the start date, provided that the rule derives no parts from that date and has no INTERVAL.
+// A later start never gives an earlier next date, provided that the days of the rule do not depend on the start.
 func TestNextIsMonotone(t *testing.T) {
 	testseed.Check(t, func(t *rapid.T) {
 		r, err := Parse(rules(t))
 		if err != nil {
-			t.SkipNow()
+			t.SkipNow() // it never matches
 		}
+		// An interval, and a day that the rule leaves open, would depend on the start. So both are fixed here.
 		r.interval = 1
 		r = r.withImpliedParts(dayOf(rapid.IntRange(-30_000, 50_000).Draw(t, "start")))
+
 		a, b := dates(t, "a"), dates(t, "b")
 		if a.After(b) {
 			a, b = b, a
 		}
-		first, _, ok := r.next(a, early, nil)
-		second, _, okSecond := r.next(b, early, nil)
-		if ok && okSecond && first.After(second) || okSecond && !ok && b.Sub(a) < time.Hour {
-			t.Fatalf("%s: after %s comes %s, after %s %s", r, a, first, b, second)
+		afterA, _, foundA := r.next(a, early, nil)
+		afterB, _, foundB := r.next(b, early, nil)
+		outOfOrder := foundA && foundB && afterA.After(afterB)
+		sameDayDisagrees := foundB && !foundA && b.Sub(a) < time.Hour
+		if outOfOrder || sameDayDisagrees {
+			t.Fatalf("%s: after %s comes %s, after %s %s", r, a, afterA, b, afterB)
 		}
 	})
 }
@@ -114,14 +125,14 @@ func TestNextIsMonotone(t *testing.T) {
 func TestCountIsExact(t *testing.T) {
 	testseed.Check(t, func(t *rapid.T) {
 		count := rapid.IntRange(1, 20).Draw(t, "count")
-		every := rapid.SampledFrom(freqNames[:3]).Draw(t, "freq")
+		every := rapid.SampledFrom(freqNames[:yearly]).Draw(t, "freq") // daily, weekly or monthly
 		e := repeating(dates(t, "start").Format(time.DateOnly), fmt.Sprintf("FREQ=%s;COUNT=%d", every, count))
 		for done := 1; ; done++ {
 			date, repeat, ok, err := Next(e, early)
 			if err != nil {
 				t.Fatal(err)
 			}
-			if !ok {
+			if !ok { // the series has ended
 				if done != count {
 					t.Fatalf("it was done %d times, want %d", done, count)
 				}
@@ -132,11 +143,16 @@ func TestCountIsExact(t *testing.T) {
 	})
 }
 
-// FuzzRule checks that any rule text and date are handled in bounded time.
+// FuzzRule checks that any text is either refused as an invalid repeat or gets a stable canonical spelling.
+// fromDone makes the to-do repeat from its completion.
 func FuzzRule(f *testing.F) {
-	for _, text := range []string{"FREQ=DAILY", "FREQ=WEEKLY;INTERVAL=2;BYDAY=TU,SU;WKST=SU", "FREQ=MONTHLY;BYDAY=-1FR,+2MO;BYSETPOS=1,-1",
-		"FREQ=YEARLY;BYMONTH=2;BYMONTHDAY=29,-1;COUNT=3", "FREQ=YEARLY;BYWEEKNO=53,-1;BYDAY=MO;UNTIL=20301231T235959Z", "FREQ=YEARLY;BYYEARDAY=366,-366",
-		"FREQ=YEARLY;BYMONTH=2;BYMONTHDAY=30", "RRULE:freq=daily;interval=10000;count=1000000", "FREQ=DAILY;BYHOUR=1", ";;==", "FREQ=YEARLY;INTERVAL=4;BYMONTH=2;BYMONTHDAY=29"} {
+	for _, text := range []string{
+		"FREQ=DAILY", "FREQ=WEEKLY;INTERVAL=2;BYDAY=TU,SU;WKST=SU", "FREQ=MONTHLY;BYDAY=-1FR,+2MO;BYSETPOS=1,-1",
+		"FREQ=YEARLY;BYMONTH=2;BYMONTHDAY=29,-1;COUNT=3", "FREQ=YEARLY;BYWEEKNO=53,-1;BYDAY=MO;UNTIL=20301231T235959Z",
+		"FREQ=YEARLY;BYYEARDAY=366,-366", "FREQ=YEARLY;BYMONTH=2;BYMONTHDAY=30",
+		"RRULE:freq=daily;interval=10000;count=1000000", "FREQ=DAILY;BYHOUR=1", ";;==",
+		"FREQ=YEARLY;INTERVAL=4;BYMONTH=2;BYMONTHDAY=29",
+	} {
 		f.Add(text, "2024-02-29", true)
 		f.Add(text, "9999-12-31", false)
 	}
@@ -151,13 +167,15 @@ func FuzzRule(f *testing.F) {
 		if again, err := Check(spelling); err != nil || again != spelling || len(spelling) > todo.MaxRepeat {
 			t.Fatalf("%q became %q and then %q, %v", text, spelling, again, err)
 		}
+
+		// Completing the to-do on its date gives a valid later date and a canonical rule.
 		e := repeating(date, spelling)
 		if fromDone {
 			e.More.RepeatFrom = todo.FromDone
 		}
 		done, _ := time.Parse(time.DateOnly, date)
 		next, repeat, ok, err := Next(e, done)
-		if err != nil || !ok {
+		if err != nil || !ok { // the date is invalid, or the series has ended
 			return
 		}
 		if next <= date || todo.Date(next) != nil {
