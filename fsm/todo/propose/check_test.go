@@ -2,6 +2,7 @@ package propose
 
 import (
 	"reflect"
+	"slices"
 	"testing"
 	_ "time/tzdata"
 
@@ -14,6 +15,7 @@ func TestCheckNormalisesFields(t *testing.T) {
 	shared := &todo.More{Time: "09:30", TZ: "Europe/Berlin", Repeat: "byday=th,mo;freq=weekly",
 		Remind: []string{"PT0M", "-PT90M"}}
 	before := *shared
+	before.Remind = slices.Clone(shared.Remind)
 	cmd := todo.Command{Ops: []todo.Op{{Kind: todo.Add, List: "bob",
 		Fields: todo.Fields{Title: "a", Date: "2026-11-28", More: shared}}}}
 	if err := Check(&cmd); err != nil {
