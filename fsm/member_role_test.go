@@ -6,21 +6,24 @@ import (
 	"todod/fsm/todo"
 )
 
+// goldenRoles adds two non-voters, and promotes the first.
 func goldenRoles(n *node) {
 	n.do(joinAs("copy1", NonVoter), joinAs("copy2", NonVoter), new(Promote{"copy1"}.Command(Root)))
 }
 
+// joinAs returns the command that records a member with a status.
 func joinAs(id string, status Status) *Command {
 	return &Command{Type: TypeMember, Version: 2, Payload: Member{ID: id, Folder: "of " + id, Status: status}.Encode()}
 }
 
 // A member is recorded again whenever its addresses change, and a request to join may arrive late.
+// Neither changes whether the member votes. A voter has the status Known.
 func TestOnlyPromoteChangesARole(t *testing.T) {
 	n := newCurrentNode(t)
 	for i, step := range []struct {
 		cmd    *Command
 		code   todo.Code
-		status Status
+		status Status // of n2 afterwards
 	}{
 		{joinAs("n2", NonVoter), todo.OK, NonVoter},
 		{joinAs("n2", Known), todo.OK, NonVoter},
@@ -30,7 +33,7 @@ func TestOnlyPromoteChangesARole(t *testing.T) {
 	} {
 		res := n.do(step.cmd)[0]
 		if m, _, _ := n.r.Member("n2"); res.Code != step.code || m.Status != step.status {
-			t.Errorf("step %d: code %d, status %d", i, res.Code, m.Status)
+			t.Errorf("step %d: got code %d and status %d, want %d and %d", i, res.Code, m.Status, step.code, step.status)
 		}
 	}
 }

@@ -17,16 +17,23 @@ func TestAuditOfMembers(t *testing.T) {
 		n.addPeople("ann")
 		byAnn := func(c *Command) *Command { c.Principal = hashOf("ann"); return c }
 		token := func(id, replace string) *Command {
-			return byAnn(&Command{Type: TypeToken, Version: 1, Payload: JoinToken{ID: id, End: 1e6, Nodes: 1, Replace: replace}.Encode()})
+			joinToken := JoinToken{ID: id, End: 1e6, Nodes: 1, Replace: replace}
+			return byAnn(&Command{Type: TypeToken, Version: 1, Payload: joinToken.Encode()})
 		}
 		member := func(folder, http, token string, status Status) *Command {
 			return memberCommand(Member{ID: "n2", Folder: folder, HTTP: http, Token: token, Status: status})
 		}
 		for _, c := range []*Command{
-			token("t1", ""), token("t1", ""),
-			member("f1", "a:1", "unknown", Known), member("f1", "a:1", "t1", Known), member("f1", "b:1", "", Known),
-			byAnn(member("f1", "", "", Removed)), member("f1", "", "", Removed), member("f1", "a:1", "", Known),
-			token("t2", "n2"), member("f2", "a:1", "t2", Known),
+			token("t1", ""),
+			token("t1", ""),                       // a repeat
+			member("f1", "a:1", "unknown", Known), // refused
+			member("f1", "a:1", "t1", Known),
+			member("f1", "b:1", "", Known), // a new address
+			byAnn(member("f1", "", "", Removed)),
+			member("f1", "", "", Removed),  // a repeat
+			member("f1", "a:1", "", Known), // refused
+			token("t2", "n2"),              // lets a new node replace n2
+			member("f2", "a:1", "t2", Known),
 		} {
 			n.do(c)
 		}
@@ -35,7 +42,7 @@ func TestAuditOfMembers(t *testing.T) {
 		records, _ := v.Audit(0, 100)
 		var got []string
 		for _, a := range slices.Backward(records) {
-			if a.Action != AuditAdd {
+			if a.Action != AuditAdd { // leave out the creation of ann's account
 				got = append(got, fmt.Sprintf("%s: %s %s", a.Who, a.Action, a.Of))
 			}
 		}

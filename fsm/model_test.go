@@ -13,6 +13,9 @@ import (
 	"todod/fsm/todo"
 )
 
+// modelEpoch is the epoch of the cluster in TestModel. An ETag consists of an epoch and a rev.
+const modelEpoch = 7
+
 // model is a simple implementation of lists without any regard for speed.
 type model struct {
 	lists map[string][]todo.Entry
@@ -29,6 +32,7 @@ func (m *model) clone() *model {
 	return c
 }
 
+// do returns the state after a command, its code, and the index of the refused operation. It leaves m unchanged.
 func (m *model) do(cmd *todo.Command, now int64) (*model, todo.Code, int) {
 	next, changed := m.clone(), false
 	next.rev++
@@ -45,12 +49,15 @@ func (m *model) do(cmd *todo.Command, now int64) (*model, todo.Code, int) {
 	return next, todo.OK, 0
 }
 
+// op applies one operation to the model. It returns the expected code, and whether anything changed.
 func (m *model) op(op *todo.Op, now int64) (todo.Code, bool) {
 	entries, exists := m.lists[op.List]
 	at := slices.IndexFunc(entries, func(e todo.Entry) bool { return e.ID == op.ID })
+
+	// The operation's condition is checked against the rev of its entry, or else of its list.
 	rev := m.revs[op.List]
 	switch op.Kind {
-	case todo.Add:
+	case todo.Add: // creates its list if necessary
 	case todo.DeleteList:
 		if !exists {
 			return todo.NoList, false
@@ -64,9 +71,10 @@ func (m *model) op(op *todo.Op, now int64) (todo.Code, bool) {
 		}
 		rev = entries[at].Rev
 	}
-	if !modelHolds(op.If, exists, todo.ETag{Epoch: 7, Rev: rev}) {
+	if !modelHolds(op.If, exists, todo.ETag{Epoch: modelEpoch, Rev: rev}) {
 		return todo.Precondition, false
 	}
+
 	switch op.Kind {
 	case todo.Add:
 		m.ids[op.List]++
@@ -78,16 +86,17 @@ func (m *model) op(op *todo.Op, now int64) (todo.Code, bool) {
 		delete(m.lists, op.List)
 		delete(m.revs, op.List)
 		return todo.OK, true
-	default:
+	default: // Put replaces all fields, and Patch those in Fields.Set
 		was := entries[at]
 		e := &entries[at]
-		if set := op.Fields.Set; op.Kind == todo.Put || set&todo.FieldTitle != 0 {
+		set := op.Fields.Set
+		if op.Kind == todo.Put || set&todo.FieldTitle != 0 {
 			e.Title = op.Fields.Title
 		}
-		if set := op.Fields.Set; op.Kind == todo.Put || set&todo.FieldDate != 0 {
+		if op.Kind == todo.Put || set&todo.FieldDate != 0 {
 			e.Date = op.Fields.Date
 		}
-		if set := op.Fields.Set; op.Kind == todo.Put || set&todo.FieldDone != 0 {
+		if op.Kind == todo.Put || set&todo.FieldDone != 0 {
 			e.Done = op.Fields.Done
 		}
 		if *e == was {
@@ -111,11 +120,12 @@ func completedAt(done bool, now int64) *todo.More {
 
 func sameEntry(a, b todo.Entry) bool { return a.Same(&b) }
 
+// modelHolds evaluates If-Match and If-None-Match for an entry or list with the ETag at.
 func modelHolds(c todo.Condition, exists bool, at todo.ETag) bool {
-	one := func(tags []todo.ETag) bool {
+	matches := func(tags []todo.ETag) bool {
 		return exists && (slices.Contains(tags, at) || slices.Contains(tags, todo.AnyETag))
 	}
-	return (len(c.Match) == 0 || one(c.Match)) && (len(c.NoneMatch) == 0 || !one(c.NoneMatch))
+	return (len(c.Match) == 0 || matches(c.Match)) && (len(c.NoneMatch) == 0 || !matches(c.NoneMatch))
 }
 
 var (
@@ -126,11 +136,15 @@ var (
 		if rapid.IntRange(0, 4).Draw(t, "any") == 0 {
 			return todo.AnyETag
 		}
-		return todo.ETag{Epoch: rapid.SampledFrom([]uint64{7, 7, 7, 6}).Draw(t, "epoch"), Rev: rapid.Uint64Range(1, 60).Draw(t, "rev")}
+		epoch := rapid.SampledFrom([]uint64{modelEpoch, modelEpoch, modelEpoch, modelEpoch - 1}).Draw(t, "epoch")
+		return todo.ETag{Epoch: epoch, Rev: rapid.Uint64Range(1, 60).Draw(t, "rev")}
 	})
 	genOp = rapid.Custom(func(t *rapid.T) todo.Op {
 		op := todo.Op{
-			Kind: rapid.SampledFrom([]todo.Kind{1, 1, 1, 1, 1, 2, 3, 3, 4, 4, 5}).Draw(t, "kind"),
+			Kind: rapid.SampledFrom([]todo.Kind{
+				todo.Add, todo.Add, todo.Add, todo.Add, todo.Add,
+				todo.Put, todo.Patch, todo.Patch, todo.Delete, todo.Delete, todo.DeleteList,
+			}).Draw(t, "kind"),
 			List: genList.Draw(t, "list"), ID: rapid.Uint64Range(1, 6).Draw(t, "id"),
 			Fields: todo.Fields{Set: todo.FieldSet(rapid.IntRange(0, 7).Draw(t, "set")), Title: genTitle.Draw(t, "title"),
 				Date: genDate.Draw(t, "date"), Done: rapid.Bool().Draw(t, "done")},
@@ -177,11 +191,11 @@ func TestModel(t *testing.T) {
 			plain.r.Abandon()
 			packed.r.Abandon()
 		}()
-		term := &Command{Type: TypeTerm, Version: 1, Payload: Term{"n1", 7}.Encode()}
+		term := &Command{Type: TypeTerm, Version: 1, Payload: Term{"n1", modelEpoch}.Encode()}
 		plain.do(term)
 		packed.do(term)
 		m := &model{map[string][]todo.Entry{}, map[string]uint64{}, map[string]uint64{}, 0}
-		var waiting []*Command
+		var waiting []*Command // applied by plain, and not yet by packed
 		var saved *model
 		var file bytes.Buffer
 		pack := func() {
@@ -198,7 +212,8 @@ func TestModel(t *testing.T) {
 					waiting = append(waiting, c)
 					res := plain.do(c)[0]
 					next, code, at := m.do(&cmd, testTime)
-					if m = next; res.Code != code || res.At != at || res.Rev != m.rev {
+					m = next
+					if res.Code != code || res.At != at || res.Rev != m.rev {
 						t.Fatalf("got %+v, want code %d at %d, rev %d", res, code, at, m.rev)
 					}
 				}
@@ -242,12 +257,13 @@ func TestModel(t *testing.T) {
 				pack()
 				for _, n := range []*node{plain, packed} {
 					n.stageBackup(file.Bytes())
-					n.do(restoreCommand(file.Bytes(), 7))
+					n.do(restoreCommand(file.Bytes(), modelEpoch))
 				}
 				m = m.restored(saved)
 			},
-			"": func(t *rapid.T) { m.compare(t, plain) },
+			"": func(t *rapid.T) { m.compare(t, plain) }, // runs after each action
 		})
+
 		pack()
 		m.compare(t, packed)
 		plain.flushAndCheck()
@@ -262,7 +278,7 @@ func checkDeleteAll(t *rapid.T, n *node, m *model) {
 	for name := range m.lists {
 		n.do(todoCommand(deleteListOp(name)))
 	}
-	n.doAt(30*dayMS, purgeCommand(1000))
+	n.doAt(30*dayMS, purgeCommand(1000)) // the trash has expired by then
 	n.sweepInStepsOf(3)
 	v := n.view()
 	defer v.Close()
@@ -282,6 +298,7 @@ func (m *model) compare(t *rapid.T, n *node) {
 		t.Fatalf("lists are %+v, the model has %d", lists, len(m.lists))
 	}
 	for _, l := range lists {
+		// The list's counters.
 		want := m.lists[l.Name]
 		open := uint64(0)
 		for _, e := range want {
@@ -290,15 +307,22 @@ func (m *model) compare(t *rapid.T, n *node) {
 			}
 		}
 		if l.Entries != uint64(len(want)) || l.Open != open || l.Rev != m.revs[l.Name] || l.LastID != m.ids[l.Name] {
-			t.Fatalf("list %+v, the model has %d entries, %d open, rev %d, id %d", l, len(want), open, m.revs[l.Name], m.ids[l.Name])
+			t.Fatalf("list %+v, the model has %d entries, %d open, rev %d, id %d",
+				l, len(want), open, m.revs[l.Name], m.ids[l.Name])
 		}
+
+		// Queries by date and by completion.
 		done := true
-		for _, q := range []Query{{}, {Date: "2018-12-19"}, {From: "2018-12-19"}, {To: "2018-12-18"}, {From: "2018-12-18", To: "2018-12-19"},
-			{Done: &done}, {Date: "2018-12-19", Done: &done}, {Date: "2018-12-19", From: "2019-01-01"}} {
+		for _, q := range []Query{
+			{}, {Date: "2018-12-19"}, {From: "2018-12-19"}, {To: "2018-12-18"}, {From: "2018-12-18", To: "2018-12-19"},
+			{Done: &done}, {Date: "2018-12-19", Done: &done}, {Date: "2018-12-19", From: "2019-01-01"},
+		} {
 			if got := pages(t, v, l.Name, q); !slices.EqualFunc(got, selectEntries(want, q), sameEntry) {
 				t.Fatalf("%q %+v: got %+v, want %+v", l.Name, q, got, selectEntries(want, q))
 			}
 		}
+
+		// Each entry by its ID.
 		for _, e := range want {
 			if got, ok := v.Entry(l.Name, e.ID); !ok || !got.Same(&e) {
 				t.Fatalf("entry %+v, want %+v", got, e)
@@ -320,19 +344,22 @@ func pages(t *rapid.T, v *View, list string, q Query) (all []todo.Entry) {
 			t.Fatalf("a page of %d and more to come", len(page))
 		}
 		q.After = Position{ID: page[1].ID}
-		if q.Date+q.From+q.To != "" {
+		if q.Date+q.From+q.To != "" { // such a query is sorted by date, so its cursor has a date
 			q.After.Date = page[1].Date
 		}
 	}
 }
 
+// selectEntries is the model of a query. A query with a date leaves out undated entries, and sorts by date.
 func selectEntries(all []todo.Entry, q Query) (chosen []todo.Entry) {
 	dated := q.Date+q.From+q.To != ""
 	for _, e := range all {
-		switch {
-		case q.Done != nil && e.Done != *q.Done, dated && e.Date == "", q.Date != "" && e.Date != q.Date,
-			e.Date < q.From, q.To != "" && e.Date > q.To:
-		default:
+		wrongState := q.Done != nil && e.Done != *q.Done
+		lacksDate := dated && e.Date == ""
+		otherDay := q.Date != "" && e.Date != q.Date
+		tooEarly := e.Date < q.From
+		tooLate := q.To != "" && e.Date > q.To
+		if !wrongState && !lacksDate && !otherDay && !tooEarly && !tooLate {
 			chosen = append(chosen, e)
 		}
 	}
@@ -345,26 +372,29 @@ func selectEntries(all []todo.Entry, q Query) (chosen []todo.Entry) {
 // The same commands give the same state, however they are packed into log entries and batches, and whenever flushes
 // happen.
 func TestBatchingIndependence(t *testing.T) {
-	l := newLoad(t, 5, withIdempotencyKeys)
+	const lists = 5
+	l := newLoad(t, lists, withIdempotencyKeys)
 	var cmds []*Command
 	for i := range 600 {
 		c := l.add()
-		c.Session = 1
+		c.Session = 1 // the session that each node opens below
 		if i%7 == 0 && i > 0 {
 			c = cmds[i-1] // sent twice
 		}
 		cmds = append(cmds, c)
 	}
+
+	// Each packing must give the same state as the first.
 	var first *node
-	for _, size := range []int{1, 3, 50, 600} {
-		for _, together := range []int{1, 64} {
+	for _, commandsPerEntry := range []int{1, 3, 50, 600} {
+		for _, entriesPerBatch := range []int{1, 64} {
 			n := newNode(t)
 			n.do(sessionCommand("n1", "boot1"))
 			before := len(n.log)
-			for chunk := range slices.Chunk(cmds, size) {
+			for chunk := range slices.Chunk(cmds, commandsPerEntry) {
 				n.append(chunk...)
 			}
-			for i, batch := range slices.Collect(slices.Chunk(n.log[before:], together)) {
+			for i, batch := range slices.Collect(slices.Chunk(n.log[before:], entriesPerBatch)) {
 				n.r.ApplyBatch(batch)
 				if i%3 == 1 {
 					n.flushAndCheck()
@@ -377,7 +407,9 @@ func TestBatchingIndependence(t *testing.T) {
 			wantSameState(t, first, n)
 		}
 	}
+
+	// The commands took effect, but not their duplicates.
 	if _, rev := first.r.Applied(); rev == 0 || rev >= 600 {
-		t.Errorf("rev %d after 600 commands, some of them sent twice", rev)
+		t.Errorf("got rev %d after 600 commands, some of them sent twice, want 1 to 599", rev)
 	}
 }

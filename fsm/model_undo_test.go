@@ -7,49 +7,77 @@ import (
 	"todod/fsm/todo"
 )
 
-// undo resets what a rev changed, except entries that were changed since. It fails if nothing is left.
+// undo reverts the changes of a rev, except in entries that were changed since. It reports false if the rev cannot
+// be undone, or if it skips entries and reverts none.
 func (m *trashModel) undo(rev uint64) bool {
 	r, known := m.revs[rev]
-	if i := m.newestDeleted(r.deleted); i >= 0 && m.deletedLists[i].rev == rev {
+	if i := m.newestDeleted(r.deleted); i >= 0 && m.deletedLists[i].rev == rev { // the rev deleted a list
 		return m.untrashList(r.deleted, r.deleted) == todo.OK
 	}
 	if !known || r.permanent {
 		return false
 	}
-	stays := map[todo.Ref]bool{}
+
+	skipped := map[todo.Ref]bool{}
 	for _, ref := range r.touched {
-		before, was := r.before[ref]
-		after, is := r.after[ref]
-		now, live := m.live[ref]
-		shows := was && is && (before.title == after.title || now.title == after.title) && (before.done == after.done || now.done == after.done) &&
-			(before.parent == after.parent || now.parent == after.parent)
-		stays[ref] = is != live || is && !shows && !m.unchangedSince(ref, now.rev, rev) || was && !is && !m.unchangedSince(ref, m.trash[ref].deletedRev, rev)
+		skipped[ref] = m.blocksUndo(ref, &r, rev)
 	}
+
+	// Try the undo on a copy. If it would leave a subtask without its parent, skip more entries and try again.
 	for {
 		next := m.clone()
 		changed := false
 		for _, ref := range r.touched {
-			changed = !stays[ref] && next.undoOne(ref, &r, m.unchangedSince(ref, m.live[ref].rev, rev)) || changed
+			if skipped[ref] {
+				continue
+			}
+			exact := m.unchangedSince(ref, m.live[ref].rev, rev)
+			reverted := next.undoOne(ref, &r, exact)
+			changed = changed || reverted
 		}
-		found := false
+		newConflict := false
 		for _, ref := range next.conflicts(&r) {
-			found = found || !stays[ref]
-			stays[ref] = true
+			newConflict = newConflict || !skipped[ref]
+			skipped[ref] = true
 		}
-		if !found {
+		if !newConflict {
 			*m = *next
-			return changed || !slices.Contains(slices.Collect(maps.Values(stays)), true)
+			anySkipped := slices.Contains(slices.Collect(maps.Values(skipped)), true)
+			return changed || !anySkipped
 		}
 	}
 }
 
+// blocksUndo reports whether a later change keeps an entry out of the undo of a rev. r holds that rev's changes.
+func (m *trashModel) blocksUndo(ref todo.Ref, r *modelRev, rev uint64) bool {
+	before, liveBefore := r.before[ref]
+	after, liveAfter := r.after[ref]
+	now, liveNow := m.live[ref]
+	if liveAfter != liveNow { // it was deleted or restored since
+		return true
+	}
+	if !liveAfter { // it must still be in the trash as the rev left it
+		return liveBefore && !m.unchangedSince(ref, m.trash[ref].deletedRev, rev)
+	}
+
+	// An edit can be undone as long as each field that it changed has kept its new value.
+	titleKept := before.title == after.title || now.title == after.title
+	doneKept := before.done == after.done || now.done == after.done
+	parentKept := before.parent == after.parent || now.parent == after.parent
+	if liveBefore && titleKept && doneKept && parentKept {
+		return false
+	}
+	return !m.unchangedSince(ref, now.rev, rev)
+}
+
 // undoOne resets an entry to what it was before a rev, and reports whether that changes it.
+// exact says that the entry has had no other change since that rev.
 func (m *trashModel) undoOne(ref todo.Ref, r *modelRev, exact bool) bool {
-	before, was := r.before[ref]
-	after, is := r.after[ref]
+	before, liveBefore := r.before[ref]
+	after, liveAfter := r.after[ref]
 	now := m.live[ref]
 	switch {
-	case was && is:
+	case liveBefore && liveAfter: // the rev edited it: reset only the fields that the rev changed
 		e := now
 		if before.title != after.title {
 			e.title = before.title
@@ -65,39 +93,41 @@ func (m *trashModel) undoOne(ref todo.Ref, r *modelRev, exact bool) bool {
 		}
 		e.rev = m.rev
 		m.live[ref] = e
-	case was:
+	case liveBefore: // the rev deleted it
 		delete(m.trash, ref)
-		before.rev, exact = m.rev, true
+		before.rev = m.rev
+		exact = true
 		m.live[ref] = before
-	case is:
+	case liveAfter: // the rev added or restored it
 		m.discard(ref, 0)
 	default:
 		return false
 	}
-	if exact {
+	if exact { // the entry is back in its earlier state, so the rev before can be undone too
 		m.revertedTo[entryAtRev{ref, m.rev}] = r.prior[ref]
 	}
 	return true
 }
 
-// conflicts returns the entries that an undo must skip because they have subtasks or their parent is gone. A restored entry
-// moves to the top level instead.
+// conflicts looks for subtasks that have no parent after a trial undo of r. It returns the entries that the undo must
+// skip to avoid them. A subtask that the undo has restored moves to the top level instead.
 func (m *trashModel) conflicts(r *modelRev) (refs []todo.Ref) {
 	for ref, e := range m.live {
-		above := todo.Ref{List: ref.List, ID: e.parent}
-		if _, there := m.live[above]; e.parent == 0 || there {
+		parent := todo.Ref{List: ref.List, ID: e.parent}
+		if _, there := m.live[parent]; e.parent == 0 || there {
 			continue
 		}
-		_, was := r.before[ref]
-		switch _, is := r.after[ref]; {
-		case was && !is:
+		before, liveBefore := r.before[ref]
+		after, liveAfter := r.after[ref]
+		switch {
+		case liveBefore && !liveAfter: // the undo has restored the subtask
 			e.parent = 0
 			m.live[ref] = e
-			delete(m.revertedTo, entryAtRev{ref, m.rev})
-		case was && r.before[ref].parent == e.parent && r.after[ref].parent != e.parent:
+			delete(m.revertedTo, entryAtRev{ref, m.rev}) // this is not its earlier state
+		case liveBefore && before.parent == e.parent && after.parent != e.parent: // the undo gave it a deleted parent
 			refs = append(refs, ref)
-		default:
-			refs = append(refs, above)
+		default: // the undo has deleted the parent
+			refs = append(refs, parent)
 		}
 	}
 	return refs

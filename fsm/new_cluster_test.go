@@ -31,16 +31,24 @@ func TestForceNewCluster(t *testing.T) {
 	index, _ := n.r.Applied()
 	titles := n.titles("bob")
 	conf := raft.Configuration{Servers: []raft.Server{{ID: "n1", Address: "host:1"}}}
-	for _, bad := range []NewCluster{{Index: index, Term: 9, Epoch: epoch + 1}, {Index: index + 1, Term: 9, Epoch: epoch}, {Index: index + 1, Epoch: epoch + 1}} {
-		if func() error {
-			m := n.r.meta
-			defer func() { n.r.meta = m }()
-			return n.r.forceNewCluster(&bad)
-		}() == nil {
+
+	// A new cluster needs a higher index, another epoch and a term.
+	for _, bad := range []NewCluster{
+		{Index: index, Term: 9, Epoch: epoch + 1},
+		{Index: index + 1, Term: 9, Epoch: epoch},
+		{Index: index + 1, Epoch: epoch + 1},
+	} {
+		saved := n.r.meta
+		err := n.r.forceNewCluster(&bad)
+		n.r.meta = saved
+		if err == nil {
 			t.Errorf("%+v was accepted", bad)
 		}
 	}
-	if err := n.r.ForceNewCluster(NewCluster{Node: "n1", Index: index + 1, Term: 9, Conf: conf, Epoch: epoch + 1}); err != nil {
+
+	// The file of the new cluster has the old rev, and n1 as its only member.
+	valid := NewCluster{Node: "n1", Index: index + 1, Term: 9, Conf: conf, Epoch: epoch + 1}
+	if err := n.r.ForceNewCluster(valid); err != nil {
 		t.Fatal(err)
 	}
 	n.flushAndCheck()
@@ -51,18 +59,21 @@ func TestForceNewCluster(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if st.Index != index+1 || st.Term != 9 || st.Rev != rev || st.Epoch != epoch+1 || !reflect.DeepEqual(st.Servers, conf.Servers) ||
-		len(st.Members) != 1 || st.Members[0].Folder != "Fn1" {
-		t.Errorf("the file says %+v", st)
+	onlyN1 := reflect.DeepEqual(st.Servers, conf.Servers) && len(st.Members) == 1 && st.Members[0].Folder == "Fn1"
+	if st.Index != index+1 || st.Term != 9 || st.Rev != rev || st.Epoch != epoch+1 || !onlyN1 {
+		t.Errorf("the file has %+v, want %+v at rev %d", st, valid, rev)
 	}
+
 	n.log = nil // the new cluster starts with an empty log
 	n.open()
 	if h := n.r.Hash(); h.Chain != st.Chain || h.Set != st.Set {
-		t.Errorf("hashes %+v and %+v", h, st)
+		t.Errorf("got the hashes %+v, want those of %+v", h, st)
 	}
 	if got := n.titles("bob"); got != titles {
 		t.Errorf("bob has %q, had %q", got, titles)
 	}
+
+	// The two old sessions and the member n2 are forgotten. Idempotency keys and the rev carry over.
 	n.log = []*raft.Log{{Index: index + 1}}
 	if res := n.do(late)[0]; res.Code != SessionClosed {
 		t.Errorf("late command of the old cluster: got code %v, want SessionClosed", res.Code)
@@ -85,7 +96,7 @@ func TestForceNewCluster(t *testing.T) {
 // Inspect changes nothing, even if there is no replica.
 func TestInspect(t *testing.T) {
 	n := newNode(t)
-	applyWorkload(n, 0, 20)
+	applyWorkload(n, 0, 20) // 20 steps, which make 22 log entries
 	if err := n.r.Close(); err != nil {
 		t.Fatal(err)
 	}
@@ -97,10 +108,11 @@ func TestInspect(t *testing.T) {
 	if after := fmt.Sprint(listing(t, n.dir)); after != before {
 		t.Errorf("before %s, after %s", before, after)
 	}
+
 	if st, err := Inspect(t.TempDir()); err != nil || st.Index != 0 {
-		t.Errorf("an empty folder: %+v, %v", st, err)
+		t.Errorf("an empty folder: got %+v, %v, want index 0", st, err)
 	}
-	n.open()
+	n.open() // for the node's cleanup
 }
 
 // listing returns the names, times and sizes of the files in a folder.

@@ -26,13 +26,17 @@ func newMember(t *testing.T, id string) *member {
 	return m
 }
 
+// start runs Raft over the member's replica, with short timeouts.
 func (m *member) start(t *testing.T) {
 	t.Helper()
 	cfg := raft.DefaultConfig()
 	cfg.LocalID, cfg.LogOutput = m.id, io.Discard
-	cfg.HeartbeatTimeout, cfg.ElectionTimeout, cfg.LeaderLeaseTimeout = 100*time.Millisecond, 100*time.Millisecond, 100*time.Millisecond
-	cfg.CommitTimeout, cfg.TrailingLogs, cfg.SnapshotThreshold = 5*time.Millisecond, 4, 1<<40
-	cfg.NoSnapshotRestoreOnStart = true
+	const timeout = 100 * time.Millisecond
+	cfg.HeartbeatTimeout, cfg.ElectionTimeout, cfg.LeaderLeaseTimeout = timeout, timeout, timeout
+	cfg.CommitTimeout = 5 * time.Millisecond
+	cfg.TrailingLogs = 4                // a snapshot truncates nearly all of the log
+	cfg.SnapshotThreshold = 1 << 40     // only the test takes snapshots
+	cfg.NoSnapshotRestoreOnStart = true // the replica's file already has the state
 	r, err := raft.NewRaft(cfg, m.r, m.store, m.store, m.r.Snapshots(), m.trans)
 	if err != nil {
 		t.Fatal(err)
@@ -86,24 +90,29 @@ func TestCatchUpUnderRaft(t *testing.T) {
 	one.trans.Connect(two.trans.LocalAddr(), two.trans)
 	two.trans.Connect(one.trans.LocalAddr(), one.trans)
 	one.start(t)
-	wait(t, one.raft.BootstrapCluster(raft.Configuration{Servers: []raft.Server{{ID: "one", Address: one.trans.LocalAddr()}}}))
+	alone := raft.Configuration{Servers: []raft.Server{{ID: "one", Address: one.trans.LocalAddr()}}}
+	wait(t, one.raft.BootstrapCluster(alone))
 	one.waitForLeadership(t)
+
+	// The leader takes a snapshot after every ten commands, and so loses the start of its log.
 	for i := range 30 {
 		one.propose(t, addCommand("bob", fmt.Sprint(i)))
 		if i%10 == 9 {
 			wait(t, one.raft.Barrier(5*time.Second))
 			snapshot := one.raft.Snapshot()
 			wait(t, snapshot)
-			if meta, rc, err := snapshot.Open(); err != nil || meta.Size == 0 {
-				t.Fatalf("the snapshot is %+v, %v", meta, err)
-			} else {
-				rc.Close()
+			meta, rc, err := snapshot.Open()
+			if err != nil || meta.Size == 0 {
+				t.Fatalf("the snapshot is %+v, %v, want some contents", meta, err)
 			}
+			rc.Close()
 		}
 	}
 	if first, _ := one.store.FirstIndex(); first < 20 {
 		t.Fatalf("first log index: got %d, want at least 20", first)
 	}
+
+	// The second node joins and catches up.
 	two.start(t)
 	// As a voter, a node that restarts slowly would cost the leader its quorum.
 	wait(t, one.raft.AddNonvoter("two", two.trans.LocalAddr(), 0, 5*time.Second))
@@ -132,7 +141,8 @@ func TestCatchUpUnderRaft(t *testing.T) {
 	}
 	v := two.view()
 	defer v.Close()
-	if list, _ := v.List("bob"); list.Entries != 34 || list.Open != 34 {
-		t.Errorf("bob is %+v", list)
+	const added = 30 + 1 + 3
+	if list, _ := v.List("bob"); list.Entries != added || list.Open != added {
+		t.Errorf("the list is %+v, want %d open entries", list, added)
 	}
 }

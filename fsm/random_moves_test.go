@@ -11,72 +11,93 @@ import (
 	"todod/fsm/todo"
 )
 
-// watchMove returns a check for after a command. From version 4, a moved time keeps its instant if one of the lists keeps its zone.
+// watchMove is called before a command, and returns a check for its result. From version 4, a to-do that is moved
+// alone keeps its due date, time and time zone, if either list has a fixed zone.
 func (g *randomLog) watchMove(ops []todo.Op) (check func(Result)) {
-	op, keeps := ops[0], false
+	op := ops[0]
 	if len(ops) > 1 || op.Kind != todo.Move {
 		return func(Result) {}
 	}
+
 	var old todo.Entry
+	fixedZone := false
 	g.read(func(v *View) {
 		old, _ = v.Entry(op.List, op.ID)
 		for _, name := range []string{op.List, op.To} {
 			l, _ := v.List(name)
-			keeps = keeps || l.KeepsZone(len(v.Shares(name)) > 0)
+			fixedZone = fixedZone || l.KeepsZone(len(v.Shares(name)) > 0)
 		}
 	})
+
 	return func(res Result) {
 		was := old.More.Get()
-		if res.Code != todo.OK || g.history[len(g.history)-1].Version < movedInstantsVersion || !keeps || was.Time == "" {
+		version := g.history[len(g.history)-1].Version // of the move
+		if res.Code != todo.OK || version < movedInstantsVersion || !fixedZone || was.Time == "" {
 			return
 		}
 		g.read(func(v *View) {
-			from, to, e := first(v.List(op.List)), first(v.List(op.To)), res.Items[0].Entry
-			want, is := cmp.Or(was.TZ, from.Zone()), e.More.Get()
-			if got := cmp.Or(is.TZ, to.Zone()); e.Date != old.Date || is.Time != was.Time || want != "" && got != want {
-				g.t.Errorf("rev %d moved %s %s in %q to %s %s in %q", res.Rev, old.Date, was.Time, want, e.Date, is.Time, got)
+			from, _ := v.List(op.List)
+			to, _ := v.List(op.To)
+			moved := res.Items[0].Entry
+			is := moved.More.Get()
+			// A to-do without a zone of its own has the zone of its list.
+			oldZone, newZone := cmp.Or(was.TZ, from.Zone()), cmp.Or(is.TZ, to.Zone())
+			zoneChanged := oldZone != "" && newZone != oldZone
+			if moved.Date != old.Date || is.Time != was.Time || zoneChanged {
+				g.t.Errorf("rev %d moved %s %s in %q to %s %s in %q",
+					res.Rev, old.Date, was.Time, oldZone, moved.Date, is.Time, newZone)
 			}
 		})
 	}
 }
 
-// A reminder waits while its to-do moves, and other to-dos and lists are deleted.
+// A reminder waits for delivery while its to-do moves, and other to-dos and lists are deleted. After each random step,
+// the reminder must name the to-do's current place.
 func TestWaitingReminderOutlastsRandomMoves(t *testing.T) {
+	actions := []string{"move", "move", "undo", "erase", "purge", "delete list", "purge list", "sweep"}
 	for _, seed := range testseed.Cases(t, 100) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			n, r := newFamily(t), rand.New(rand.NewPCG(seed, 5))
 			n.do(as("ann", addReminderOp("l", "Pills")))
 			n.elapsed += 1000
 			n.fireAt(n.elapsed, "l", 1)
-			list, id, moved, steps := "l", uint64(1), uint64(0), []string{}
+
+			list, id := "l", uint64(1) // where the to-do is
+			var moveRev uint64         // of its last move
+			var steps []string
 			do := func(ops ...todo.Op) Result { return n.do(as("ann", ops...))[0] }
 			for range 25 {
-				other, step := string("labc"[r.IntN(4)]), []string{"move", "move", "undo", "erase", "purge", "delete list", "purge list", "sweep"}[r.IntN(8)]
+				other := string("labc"[r.IntN(4)]) // one of four lists
+				step := actions[r.IntN(len(actions))]
 				switch {
 				case step == "move" && other != list:
 					res := do(moveToListOp(list, id, other))
-					list, id, moved = other, res.Items[0].Entry.ID, res.Rev
-				case step == "undo" && moved > 0:
-					if res := do(todo.Op{Kind: todo.Undo, Rev: moved}); res.Code == todo.OK { // it is refused if the old list is gone
-						moved = res.Rev // the next undo moves it again
+					list, id, moveRev = other, res.Items[0].Entry.ID, res.Rev
+				case step == "undo" && moveRev > 0:
+					res := do(todo.Op{Kind: todo.Undo, Rev: moveRev})
+					if res.Code == todo.OK { // it is refused if the old list is gone
+						moveRev = res.Rev // the next undo moves it again
 					}
 					list, id = n.find("Pills", "l", "a", "b", "c")
-				case step == "erase":
+				case step == "erase": // the copies that moves have left in the trash
 					n.account(hashOf("ann"), EraseMoved{other, []uint64{1, 2, 3, 4}})
 				case step == "purge":
-					do(deleteAndPurgeOps(other, do(addOp(other, "x")).Items[0].Entry.ID)...)
+					added := do(addOp(other, "x")).Items[0].Entry
+					do(deleteAndPurgeOps(other, added.ID)...)
 				case step == "delete list" && other != list:
 					do(deleteListOp(other))
 				case step == "purge list" && other != list:
 					do(todo.Op{Kind: todo.PurgeList, List: other})
 				case step == "sweep":
 					n.do(sweepCommand(100))
-				default:
+				default: // the step is not possible now
 					continue
 				}
 				steps = append(steps, step+" "+other)
-				if all := n.waitingFor("ann"); len(all) != 1 || len(all[0].Reminders) != 1 || placeOf(&all[0].Reminders[0]) != fmt.Sprint("Pills ", list, " ", id) {
-					t.Fatalf("after %s, it is %d in %s: %+v", strings.Join(steps, ", "), id, list, all)
+
+				all, want := n.waitingFor("ann"), fmt.Sprint("Pills ", list, " ", id)
+				if len(all) != 1 || len(all[0].Reminders) != 1 || placeOf(&all[0].Reminders[0]) != want {
+					t.Fatalf("after %s: got %+v, want one reminder of %s", strings.Join(steps, ", "), all, want)
 				}
 			}
 		})
@@ -98,17 +119,21 @@ func (n *node) find(title string, lists ...string) (string, uint64) {
 	return "", 0
 }
 
+// placeOf formats a reminder as "TITLE LIST ID".
 func placeOf(x *Reminder) string { return fmt.Sprint(x.Title, " ", x.List, " ", x.ID) }
 
+// A reminder could not be delivered to ann, bob and eve. Its to-do then moves to the list a, and the old list is purged.
+// Ann and eve see the failed reminder with its new place. Bob cannot read the list a, and sees none.
 func TestFailedReminderFollowsItsToDoOutOfADeletedList(t *testing.T) {
 	n := newFamily(t)
 	n.do(as("ann", addReminderOp("l", "Pills")), as("ann", addOp("a", "x")), as("ann", shareOp("a", "eve", todo.Read)))
 	n.elapsed += 1000
 	n.fireAt(n.elapsed, "l", 1)
 	n.failAll()
+
 	n.do(as("ann", moveToListOp("l", 1, "a")), as("ann", todo.Op{Kind: todo.PurgeList, List: "l"}))
 	for _, when := range []string{"before the sweep", "after it"} {
-		for name, want := range map[string]string{"ann": "Pills a 2", "eve": "Pills ann/a 2", "bob": ""} {
+		for name, want := range map[string]string{"ann": "Pills a 2", "eve": "Pills ann/a 2", "bob": ""} { // title, list, ID
 			got := ""
 			for _, m := range n.failedOf(name) {
 				got += placeOf(&m.Reminders[0])
@@ -117,7 +142,7 @@ func TestFailedReminderFollowsItsToDoOutOfADeletedList(t *testing.T) {
 				t.Errorf("%s, %s has %q, want %q", when, name, got, want)
 			}
 		}
-		n.do(sweepCommand(100))
+		n.do(sweepCommand(100)) // removes the rows of the purged list
 		n.crash()
 	}
 }
@@ -125,7 +150,8 @@ func TestFailedReminderFollowsItsToDoOutOfADeletedList(t *testing.T) {
 // Ann's lists are in Berlin and in Tokyo.
 func TestMovedReminderKeepsItsZone(t *testing.T) {
 	n := newFamily(t)
-	n.do(as("ann", zoneOp("l", berlin)), as("ann", addOp("a", "x")), as("ann", zoneOp("a", tokyo)), as("ann", timedReminderOp("l")))
+	n.do(as("ann", zoneOp("l", berlin)), as("ann", addOp("a", "x")), as("ann", zoneOp("a", tokyo)),
+		as("ann", timedReminderOp("l")))
 	n.elapsed += 1000
 	n.fireAt(n.elapsed, "l", 1)
 	n.do(as("ann", moveToListOp("l", 1, "a")))
@@ -140,6 +166,7 @@ func timedReminderOp(list string) todo.Op {
 	return op
 }
 
+// goldenMovedReminders moves a to-do whose reminder waits for delivery, and purges its old list.
 func goldenMovedReminders(n *node) {
 	n.addPeople("mo")
 	n.account(hashOf("mo"), Target{ID: "mo", Kind: "webhook"})

@@ -33,8 +33,10 @@ type replayedEntry struct {
 // replayLog applies a log to a new replica in dir, and writes a replayOutput as gob.
 func replayLog(dir string, input replayInput, setLimits func(*Replica), to io.Writer) error {
 	var replica *Replica
+	// A restore in the log asks for its backup, which a running node would fetch from a peer.
 	fetch := func(_ context.Context, restore RestoreBackup) error {
-		_, err := replica.StageBackup(bytes.NewReader(input.Backups[restore.Hash]), false)
+		const fromClient = false
+		_, err := replica.StageBackup(bytes.NewReader(input.Backups[restore.Hash]), fromClient)
 		return err
 	}
 	replica, err := Open(Config{Dir: dir, NoSync: true, Fetch: fetch})

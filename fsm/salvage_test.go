@@ -13,13 +13,13 @@ import (
 	"todod/fsm/todo"
 )
 
-// Each block of a replica with files in a list and in the trash is overwritten in turn. Salvage refuses, or it loses only the files
-// that it names. The counts of comments, chunks and quotas are right afterwards.
+// A replica has attached files in a list and in the trash. Each of its blocks is overwritten in turn. Salvage refuses
+// the replica, or loses only the files that it names. The counts of comments, chunks and quotas are right afterwards.
 func TestSalvageLosesOnlyNamedFiles(t *testing.T) {
 	const block = 4096
 	n := newFamily(t)
 	n.do(as("bob", addOp("l", "first"), addOp("l", "in the trash"), addOp("l", "last")))
-	files := map[uint64][]byte{}
+	files := map[uint64][]byte{} // by the ID of their to-do
 	for id := range uint64(3) {
 		files[id+1] = randomBytes(4*ChunkSize + int(id))
 		n.attach("bob", "l", id+1, files[id+1])
@@ -32,54 +32,67 @@ func TestSalvageLosesOnlyNamedFiles(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	named, refused, headers := map[string]int{}, 0, 0
+	timesLost := map[string]int{} // by the description of a file
+	refused, headers := 0, 0
 	for at := 0; at < len(bytes.TrimRight(whole, "\x00")); at += block {
 		damaged := slices.Concat(whole[:at], bytes.Repeat([]byte{0xBD}, block), whole[at+block:])
 		_, lost, err := Salvage(bytes.NewReader(damaged), int64(len(damaged)), "")
-		if errors.Is(err, ErrCorrupt) {
+		if errors.Is(err, ErrCorrupt) { // the block held more than attached files
 			refused++
 			continue
 		} else if err != nil {
 			t.Fatal(err)
 		}
-		if len(lost) == 0 {
+		if len(lost) == 0 { // nothing needed the block
 			continue
 		}
-		beginsPage := bytes.Contains(whole[at:at+block], []byte(string(tabChunk)+"file ")) && whole[at+8] == 2 && whole[at+9] == 0
+
+		// A full recovery is slow. Try it for the first loss of each file, and for the header of each page with chunks.
+		isLeafHeader := whole[at+8] == 2 && whole[at+9] == 0 // the flags of a bbolt page
+		hasChunkKey := bytes.Contains(whole[at:at+block], []byte(string(tabChunk)+"file "))
+		beginsPage := isLeafHeader && hasChunkKey
 		if beginsPage {
 			headers++
 		}
-		if named[lost[0]]++; named[lost[0]] == 1 || beginsPage {
+		timesLost[lost[0]]++
+		if timesLost[lost[0]] == 1 || beginsPage {
 			wantRecovered(t, n, damaged, lost, files)
 		}
 	}
+
+	// The damage has reached each file, other rows, and page headers.
 	for id := range files {
-		if named[lostPhoto(id)] < 3*ChunkSize/block {
-			t.Errorf("most blocks of the file of to-do %d should cost only that file: %v", id, named)
+		if timesLost[lostPhoto(id)] < 3*ChunkSize/block {
+			t.Errorf("most blocks of the file of to-do %d should cost only that file: %v", id, timesLost)
 		}
 	}
 	if refused == 0 || headers == 0 {
-		t.Errorf("%d blocks with other rows were refused, and %d page headers skipped", refused, headers)
+		t.Errorf("%d blocks with other rows were refused, and %d page headers skipped, want some of each", refused, headers)
 	}
 }
 
-// wantRecovered recovers the damaged file of a node.
-func wantRecovered(t *testing.T, was *node, damaged []byte, lost []string, files map[uint64][]byte) {
+// wantRecovered salvages a damaged copy of a node's replica, and starts a new cluster from it. Only the attachments
+// named in lost may be missing. files has the contents of all attachments, by the ID of their to-do.
+func wantRecovered(t *testing.T, original *node, damaged []byte, lost []string, files map[uint64][]byte) {
 	t.Helper()
 	dir := t.TempDir()
 	st, _, err := Salvage(bytes.NewReader(damaged), int64(len(damaged)), dir)
 	if err != nil {
 		t.Fatal(err)
 	}
-	n := openNode(t, dir, slices.Clone(was.log))
-	n.elapsed = was.elapsed
+	n := openNode(t, dir, slices.Clone(original.log))
+	n.elapsed = original.elapsed
 	if dropped, err := n.r.DropLostFiles(); err != nil || !slices.Equal(dropped, lost) {
 		t.Fatalf("named %v, dropped %v: %v", lost, dropped, err)
 	}
+	// The new cluster takes the next log index, so the test's log needs an entry there.
 	n.log = append(n.log, &raft.Log{Index: st.Index + 1, Term: st.Term, Type: raft.LogNoop})
-	if err := n.r.ForceNewCluster(NewCluster{Node: "n1", Index: st.Index + 1, Term: st.Term, Epoch: st.Epoch + 1}); err != nil {
+	cluster := NewCluster{Node: "n1", Index: st.Index + 1, Term: st.Term, Epoch: st.Epoch + 1}
+	if err := n.r.ForceNewCluster(cluster); err != nil {
 		t.Fatal(err)
 	}
+
+	// The other attachments and all lists and to-dos are left, and the node takes writes.
 	want := 0
 	for id, data := range files {
 		if !slices.Contains(lost, lostPhoto(id)) {
@@ -90,7 +103,7 @@ func wantRecovered(t *testing.T, was *node, damaged []byte, lost []string, files
 		t.Errorf("after losing %v, files take %d bytes, want %d", lost, used, want)
 	}
 	for _, table := range []byte{tabList, tabEntry, tabTrash} {
-		if !slices.Equal(n.keysOf(string(table)), was.keysOf(string(table))) {
+		if !slices.Equal(n.keysOf(string(table)), original.keysOf(string(table))) {
 			t.Errorf("rows of table %c are lost", table)
 		}
 	}
@@ -98,6 +111,7 @@ func wantRecovered(t *testing.T, was *node, damaged []byte, lost []string, files
 	n.flushAndCheck()
 }
 
+// lostPhoto returns the words with which Salvage names the attachment of a to-do.
 func lostPhoto(id uint64) string {
 	return fmt.Sprintf(`the file "tap.jpg" of to-do %d in the list l`, id)
 }

@@ -22,10 +22,11 @@ func (n *node) secret(key string) string {
 	return s.Value
 }
 
+// SetSecret stores a value, or deletes it if the value is empty. With Compare, the stored value must equal Old.
 func TestSecrets(t *testing.T) {
 	n := newNode(t)
 	for i, s := range []struct {
-		later int64
+		later int64 // ms since the previous step
 		set   SetSecret
 		want  todo.Code
 		value string // after the command
@@ -86,6 +87,6 @@ func TestGlobalSignOutDeletesSecrets(t *testing.T) {
 	v := n.view()
 	defer v.Close()
 	if got := v.SecretKeys(""); !slices.Equal(got, []string{SecretNames}) {
-		t.Errorf("%q are left", got)
+		t.Errorf("%q are left, want only SecretNames", got)
 	}
 }

@@ -6,9 +6,11 @@ import (
 	"todod/fsm/todo"
 )
 
+// sectionsOp sets a list's view and its sections, with one name on each line.
 func sectionsOp(list, names, view string) todo.Op {
 	return todo.Op{Kind: todo.PatchList, List: list,
-		ListFields: &todo.ListFields{Set: todo.ListSections | todo.ListView, ListMore: todo.ListMore{Sections: names, View: view}}}
+		ListFields: &todo.ListFields{Set: todo.ListSections | todo.ListView,
+			ListMore: todo.ListMore{Sections: names, View: view}}}
 }
 
 func renameSectionOp(list, from, to string) todo.Op {
@@ -24,6 +26,7 @@ func goldenSections(n *node) {
 	}
 }
 
+// A list's sections can be renamed, merged and removed, and each change can be undone.
 func TestSectionsOfList(t *testing.T) {
 	n := newCurrentNode(t)
 	want := func(list, names, view string) {
@@ -35,22 +38,26 @@ func TestSectionsOfList(t *testing.T) {
 		}
 	}
 	n.do(addCommand("shop", "Milk"), todoCommand(sectionsOp("shop", "Fruit\nDairy\nBread", todo.Board)))
-	for _, step := range [][3]string{
+
+	for _, step := range []struct{ from, to, want string }{
 		{"Dairy", "Cheese", "Fruit\nCheese\nBread"},
-		{"Fruit", "Bread", "Dairy\nBread"},
-		{"Bread", "", "Fruit\nDairy"},
+		{"Fruit", "Bread", "Dairy\nBread"}, // merges the two
+		{"Bread", "", "Fruit\nDairy"},      // removes it
 	} {
-		rev := n.do(todoCommand(renameSectionOp("shop", step[0], step[1])))[0].Rev
-		want("shop", step[2], todo.Board)
+		rev := n.do(todoCommand(renameSectionOp("shop", step.from, step.to)))[0].Rev
+		want("shop", step.want, todo.Board)
 		n.want(todo.OK, todoCommand(todo.Op{Kind: todo.Undo, Rev: rev}))
 		want("shop", "Fruit\nDairy\nBread", todo.Board)
 	}
+
+	// Renaming an unknown section, or a section to its own name, changes nothing.
 	for _, op := range []todo.Op{renameSectionOp("shop", "Fish", "Meat"), renameSectionOp("shop", "Fruit", "Fruit")} {
 		if res := n.do(todoCommand(op))[0]; res.Code != todo.OK || res.Items[0].Changed {
 			t.Errorf("%+v: got %+v, want no change", op.Section, res)
 		}
 	}
 
+	// The sections and the view survive the trash, a restore of a backup and a crash.
 	n.do(todoCommand(deleteListOp("shop")), todoCommand(todo.Op{Kind: todo.UntrashList, List: "shop", To: "market"}))
 	backup := n.backup()
 	n.do(todoCommand(sectionsOp("market", "", "")))
@@ -66,9 +73,12 @@ func TestSectionsNeedVersion2(t *testing.T) {
 	addWith := func(m todo.ListMore) todo.Op {
 		return todo.Op{Kind: todo.AddList, List: "a", ListFields: &todo.ListFields{Set: todo.ListTitle, ListMore: m}}
 	}
-	for _, op := range []todo.Op{sectionsOp("a", "", ""), renameSectionOp("a", "A", ""), addWith(todo.ListMore{Sections: "A"}), addWith(todo.ListMore{View: todo.Board})} {
+	for _, op := range []todo.Op{
+		sectionsOp("a", "", ""), renameSectionOp("a", "A", ""),
+		addWith(todo.ListMore{Sections: "A"}), addWith(todo.ListMore{View: todo.Board}),
+	} {
 		if c := todoCommand(op); c.Version != 2 {
-			t.Errorf("%+v has version %d", op, c.Version)
+			t.Errorf("%+v has version %d, want 2", op, c.Version)
 		}
 	}
 }

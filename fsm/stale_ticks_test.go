@@ -6,12 +6,14 @@ import (
 	"todod/fsm/todo"
 )
 
+// seenTick completes an entry for a client that last saw it at the rev seen.
 func seenTick(list string, id, seen uint64) todo.Op {
 	op := doneOp(list, id)
 	op.Seen = seen
 	return op
 }
 
+// untickOp reopens an entry.
 func untickOp(list string, id uint64) todo.Op {
 	return todo.Op{Kind: todo.Patch, List: list, ID: id, Fields: todo.Fields{Set: todo.FieldDone}}
 }
@@ -24,26 +26,31 @@ func goldenStaleTick(n *node) {
 	n.want(todo.OK, as("ida", seenTick("ticks", 1, seen), seenTick("ticks", 2, seen)))
 }
 
-// Butter has the subtask Salted. Each case changes the list after the user saw it, and then ticks Butter, Salted and Jam in one batch.
+// A late completion (tick) is dropped if the history shows that the to-do or its parent was reopened after the user saw
+// it. Butter has the subtask Salted. Each case changes the list after the user saw it, and then ticks Butter, Salted
+// and Jam in one batch.
 func TestStaleTicks(t *testing.T) {
-	tick, untick := doneOp("shop", 1), untickOp("shop", 1)
-	title := func(text string) todo.Op {
-		return todo.Op{Kind: todo.Patch, List: "shop", ID: 1, Fields: todo.Fields{Set: todo.FieldTitle, Title: text}}
-	}
+	const butterID, saltedID, jamID = 1, 2, 3
+	tick, untick := doneOp("shop", butterID), untickOp("shop", butterID)
+	title := func(text string) todo.Op { return titleOp("shop", butterID, text) }
 	for name, c := range map[string]struct {
 		meanwhile      []todo.Op
-		traces         uint64 // that the history of a to-do keeps; 0: as usual
+		traces         uint64 // how many changes the history of a to-do keeps; 0: as usual
 		butter, salted bool   // whether they are done in the end
 	}{
-		"nothing":              {nil, 0, true, true},
-		"a new title":          {[]todo.Op{title("Ghee")}, 0, true, true},
-		"completed":            {[]todo.Op{tick}, 0, true, true},
-		"reopened":             {[]todo.Op{tick, untick}, 0, false, false},
-		"completed and undone": {[]todo.Op{tick, {Kind: todo.Undo, Rev: 2}}, 0, false, false},
-		"reopened and changed": {[]todo.Op{tick, untick, title("Ghee"), commentOp("shop", 1, "Two"), deleteOp("shop", 1),
-			{Kind: todo.Untrash, List: "shop", ID: 1}}, 0, false, false},
-		"the subtask was reopened": {[]todo.Op{doneOp("shop", 2), untickOp("shop", 2)}, 0, true, false},
-		"the history was trimmed":  {[]todo.Op{tick, untick, title("Ghee"), title("Lard")}, 2, true, true},
+		"nothing":              {butter: true, salted: true},
+		"a new title":          {meanwhile: []todo.Op{title("Ghee")}, butter: true, salted: true},
+		"completed":            {meanwhile: []todo.Op{tick}, butter: true, salted: true},
+		"reopened":             {meanwhile: []todo.Op{tick, untick}},
+		"completed and undone": {meanwhile: []todo.Op{tick, {Kind: todo.Undo, Rev: 2}}},
+		"reopened and changed": {meanwhile: []todo.Op{tick, untick, title("Ghee"), commentOp("shop", butterID, "Two"),
+			deleteOp("shop", butterID), untrashOp("shop", butterID)}},
+		"the subtask was reopened": {
+			meanwhile: []todo.Op{doneOp("shop", saltedID), untickOp("shop", saltedID)}, butter: true,
+		},
+		"the history was trimmed": { // so the reopening is forgotten
+			meanwhile: []todo.Op{tick, untick, title("Ghee"), title("Lard")}, traces: 2, butter: true, salted: true,
+		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			n := newCurrentNode(t)
@@ -51,13 +58,15 @@ func TestStaleTicks(t *testing.T) {
 				n.r.limits.tracesPerEntry = c.traces
 			}
 			salted := addOp("shop", "Salted")
-			salted.ParentOf = 1
+			salted.ParentOf = 1 // the first operation of the batch
 			seen := n.want(todo.OK, todoCommand(addOp("shop", "Butter"), salted, addOp("shop", "Jam"))).Rev
 			for _, op := range c.meanwhile {
 				n.want(todo.OK, todoCommand(op))
 			}
+
 			for _, attempt := range []string{"first attempt", "retry"} {
-				batch := todoCommand(seenTick("shop", 1, seen), seenTick("shop", 2, seen), seenTick("shop", 3, seen))
+				batch := todoCommand(
+					seenTick("shop", butterID, seen), seenTick("shop", saltedID, seen), seenTick("shop", jamID, seen))
 				items := n.want(todo.OK, keyed(batch, "the key of the ticks")).Items
 				for i, want := range []bool{c.butter, c.salted, true} {
 					if e := items[i].Entry; e.Done != want {
@@ -69,8 +78,10 @@ func TestStaleTicks(t *testing.T) {
 	}
 }
 
+// Two clients complete (tick) the same occurrence of a daily to-do. It advances only once.
 func TestStaleTickOfARepeat(t *testing.T) {
 	n := newCurrentNode(t)
+	// seen is the rev that the client saw, and at is the rev from which the next date was computed.
 	tick := func(seen, at uint64) Result {
 		op := seenTick("home", 1, seen)
 		op.At, op.Next = at, &todo.Next{Date: "2023-11-17", Repeat: "FREQ=DAILY"}
@@ -79,30 +90,37 @@ func TestStaleTickOfARepeat(t *testing.T) {
 	cat := addOp("home", "Cat")
 	cat.Fields.Date, cat.Fields.More = "2023-11-16", &todo.More{Repeat: "FREQ=DAILY"}
 	added := n.want(todo.OK, todoCommand(cat)).Rev
+
 	ticked := tick(added, added).Rev
 	if again := tick(added, added).Items[0]; again.Changed || again.Entry.Date != "2023-11-17" {
-		t.Errorf("a second tick of the occurrence gave %+v", again)
+		t.Errorf("a second tick of the occurrence gave %+v, want no change", again)
 	}
+
+	// A tick from before the repeat was removed still completes the to-do.
 	n.want(todo.OK, todoCommand(todo.Op{Kind: todo.Patch, List: "home", ID: 1, Fields: todo.Fields{Set: todo.FieldRepeat}}))
 	if last := n.want(todo.OK, todoCommand(seenTick("home", 1, ticked))).Items[0]; !last.Entry.Done {
 		t.Error("removing the repeat counted as reopening")
 	}
 }
 
-// Bins repeats, and has the subtask Paper with the subtask Boxes. A late tick must not reach the next occurrence of any of them.
+// Bins repeats, and has the subtask Paper with the subtask Boxes. Bins is completed or skipped, and then a delayed
+// completion (tick) arrives. If the user made it before that change, it must not reach the next occurrence.
 func TestStaleTickOfAPastOccurrence(t *testing.T) {
+	const binsID, paperID, boxesID = 1, 2, 3
+	const complete todo.Action = 0
+	const before, after = -1, 1
 	for name, c := range map[string]struct {
 		action  todo.Action // of the change to Bins
 		id      uint64      // that is ticked
 		made    int64       // ms after that change
-		changed bool
+		changed bool        // whether the tick takes effect
 	}{
-		"skipped":                        {todo.Skip, 1, -1, false},
-		"the parent was completed later": {0, 2, -1, false},
-		"so was the parent's parent":     {0, 3, -1, false},
-		"the parent was skipped later":   {todo.Skip, 2, -1, false},
-		"made after that skip":           {todo.Skip, 2, 1, true},
-		"made after that completion":     {0, 2, 1, true},
+		"skipped":                        {todo.Skip, binsID, before, false},
+		"the parent was completed later": {complete, paperID, before, false},
+		"so was the parent's parent":     {complete, boxesID, before, false},
+		"the parent was skipped later":   {todo.Skip, paperID, before, false},
+		"made after that skip":           {todo.Skip, paperID, after, true},
+		"made after that completion":     {complete, paperID, after, true},
 	} {
 		t.Run(name, func(t *testing.T) {
 			n := newCurrentNode(t)
@@ -110,12 +128,16 @@ func TestStaleTickOfAPastOccurrence(t *testing.T) {
 			bins.Fields.Date, bins.Fields.More = "2023-11-16", &todo.More{Repeat: "FREQ=DAILY"}
 			paper.ParentOf, boxes.ParentOf = 1, 2
 			seen := n.want(todo.OK, todoCommand(bins, paper, boxes)).Rev
-			first := doneOp("home", 1)
+
+			// Bins advances to its next occurrence.
+			first := doneOp("home", binsID)
 			first.Action, first.At, first.Next = c.action, seen, &todo.Next{Date: "2023-11-17", Repeat: "FREQ=DAILY"}
 			res := n.want(todo.OK, todoCommand(first))
+
+			// The delayed tick arrives.
 			late := seenTick("home", c.id, seen)
 			late.Made = res.Time + c.made
-			if c.id == 1 {
+			if c.id == binsID { // the tick of a repeating to-do carries its next date
 				late.At, late.Next = res.Rev, &todo.Next{Date: "2023-11-18", Repeat: "FREQ=DAILY"}
 			}
 			if got := n.want(todo.OK, todoCommand(late)).Items[0]; got.Changed != c.changed {
@@ -130,7 +152,7 @@ func TestStaleTickAfterAMove(t *testing.T) {
 	n := newCurrentNode(t)
 	seen := n.want(todo.OK, todoCommand(addOp("shop", "Butter"), addOp("shop", "Jam"))).Rev
 	n.want(todo.OK, todoCommand(doneOp("shop", 1)))
-	n.want(todo.OK, todoCommand(todo.Op{Kind: todo.Move, List: "shop", ID: 1, To: "market"}, todo.Op{Kind: todo.Move, List: "shop", ID: 2, To: "market"}))
+	n.want(todo.OK, todoCommand(moveToListOp("shop", 1, "market"), moveToListOp("shop", 2, "market")))
 	n.want(todo.OK, todoCommand(untickOp("market", 1)))
 	items := n.want(todo.OK, todoCommand(seenTick("market", 1, seen), seenTick("market", 2, seen))).Items
 	if items[0].Entry.Done || !items[1].Entry.Done {

@@ -14,26 +14,33 @@ import (
 	"todod/fsm/todo"
 )
 
+// Each table constant in the source, such as tabEntry, needs its own letter and a consistent row in tableSpecs.
 func TestEveryTableIsDescribed(t *testing.T) {
 	files, _ := filepath.Glob("*.go")
-	declared, constant := map[byte]bool{}, regexp.MustCompile(`\b(tab[A-Z]\w*) += '(.)'`)
+	declared := map[byte]bool{}
+	constant := regexp.MustCompile(`\b(tab[A-Z]\w*) += '(.)'`)
 	for _, file := range files {
 		text, err := os.ReadFile(file)
 		if err != nil {
 			t.Fatal(err)
 		}
 		for _, m := range constant.FindAllSubmatch(text, -1) {
-			switch table := tableOf(m[2][0]); {
+			name, letter := m[1], m[2][0]
+			table := tableOf(letter)
+			// A table has a validator exactly if backups hold its plain rows.
+			wrongValidator := (table.record == recRow) != (table.valid != nil)
+			backedUpButEmptied := table.record != 0 && table.onRestore == emptied
+			switch {
 			case table.since == 0 || table.since > releaseVersion || table.scope == 0 || table.onRestore == 0:
-				t.Errorf("%s needs a complete row in tableSpecs", m[1])
+				t.Errorf("%s needs a complete row in tableSpecs", name)
 			case declared[table.letter]:
-				t.Errorf("%s has the letter of another table", m[1])
-			case (table.record == recRow) != (table.valid != nil), table.record != 0 && table.onRestore == emptied:
-				t.Errorf("%s: record, valid and onRestore do not fit together", m[1])
+				t.Errorf("%s has the letter of another table", name)
+			case wrongValidator, backedUpButEmptied:
+				t.Errorf("%s: record, valid and onRestore do not fit together", name)
 			case table.inList() && table.onRestore == merged:
-				t.Errorf("%s cannot be merged: a restore gives lists new numbers", m[1])
+				t.Errorf("%s cannot be merged: a restore gives lists new numbers", name)
 			}
-			declared[m[2][0]] = true
+			declared[letter] = true
 		}
 	}
 	if len(declared) != len(tableSpecs) {
@@ -41,11 +48,16 @@ func TestEveryTableIsDescribed(t *testing.T) {
 	}
 }
 
-// An older program decodes these rows before it learns the cluster's version. With one more value it would report damage.
+// The stored layout of version 1 is frozen, because older programs read it. The expected values never change.
 func TestVersion1Layout(t *testing.T) {
-	if got := []int{len(new(meta).Append(nil)), len(Settings{}.Encode()), len(new(Person).append(nil))}; !slices.Equal(got, []int{28, 2, 6}) {
-		t.Errorf("meta, Settings and Person have %v values: put new ones into new rows", got)
+	// An older program decodes these rows before it learns the cluster's version. With one more value it would report
+	// damage. Each zero value takes one byte.
+	valueCounts := []int{len(new(meta).Append(nil)), len(Settings{}.Encode()), len(new(Person).append(nil))}
+	if !slices.Equal(valueCounts, []int{28, 2, 6}) {
+		t.Errorf("meta, Settings and Person have %v values: put new ones into new rows", valueCounts)
 	}
+
+	// No table or command type joins or leaves version 1.
 	letters := ""
 	for _, table := range tableSpecs {
 		if table.since == 1 {
@@ -56,14 +68,25 @@ func TestVersion1Layout(t *testing.T) {
 		t.Errorf("the tables of version 1 are %s", letters)
 	}
 	for typ, spec := range commandTable {
-		if (spec.since == 1) != (typ >= 1 && typ <= 17 || typ >= 20 && typ <= 24) || spec.since > releaseVersion {
+		inVersion1 := (typ >= 1 && typ <= 17) || (typ >= 20 && typ <= 24)
+		if (spec.since == 1) != inVersion1 || spec.since > releaseVersion {
 			t.Errorf("command type %d is of version %d", typ, spec.since)
 		}
 	}
-	numbers := []int{opMore, opAt, opRev, opTo, opWhere, opIDOf, opUnder, opNext, opMay, opList, moreFirst, moreCompleted, morePlace, moreAdder,
-		listTitle, listColour, listArchived, listSort, listWas, listDeleted, listTZ, listProps, listAddress}
-	if !slices.Equal(numbers, []int{1, 2, 4, 5, 6, 7, 8, 9, 10, 20, 1, 100, 101, 102, 1, 2, 3, 4, 5, 6, 7, 8, 9}) {
-		t.Errorf("operands and fields have the numbers %v", numbers)
+
+	// The tags of operands, of entry fields and of list fields keep their numbers.
+	numbers := []int{
+		opMore, opAt, opRev, opTo, opWhere, opIDOf, opUnder, opNext, opMay, opList,
+		moreFirst, moreCompleted, morePlace, moreAdder,
+		listTitle, listColour, listArchived, listSort, listWas, listDeleted, listTZ, listProps, listAddress,
+	}
+	want := []int{
+		1, 2, 4, 5, 6, 7, 8, 9, 10, 20,
+		1, 100, 101, 102,
+		1, 2, 3, 4, 5, 6, 7, 8, 9,
+	}
+	if !slices.Equal(numbers, want) {
+		t.Errorf("operands and fields have the numbers %v, want %v", numbers, want)
 	}
 }
 
@@ -78,22 +101,29 @@ func (n *node) plant(keys ...string) {
 	}
 }
 
+// After a list is purged, the background sweep removes its rows from every table that is keyed by list.
 func TestSweepEmptiesEveryTableOfAList(t *testing.T) {
 	n := newCurrentNode(t)
-	n.do(addCommand("l", "a"), addCommand("l", "b"), todoCommand(commentOp("l", 1, "c")), todoCommand(deleteOp("l", 2)), todoCommand(todo.Op{Kind: todo.PurgeList, List: "l"}))
+	n.do(addCommand("l", "a"), addCommand("l", "b"), todoCommand(commentOp("l", 1, "c")),
+		todoCommand(deleteOp("l", 2)), todoCommand(todo.Op{Kind: todo.PurgeList, List: "l"}))
+
+	// Give the list a row in each such table that the commands left empty.
+	const listNum, entryID = 1, 1
 	for _, table := range tableSpecs {
-		if table.inList() && n.keysOf(numKey(table.letter, 1)) == nil {
-			n.plant(numKey(table.letter, 1, 1))
+		if table.inList() && n.keysOf(numKey(table.letter, listNum)) == nil {
+			n.plant(numKey(table.letter, listNum, entryID))
 		}
 	}
+
 	n.sweepInStepsOf(2)
 	for _, table := range tableSpecs {
-		if table.inList() && n.keysOf(numKey(table.letter, 1)) != nil {
+		if table.inList() && n.keysOf(numKey(table.letter, listNum)) != nil {
 			t.Errorf("table %c keeps rows of the list", table.letter)
 		}
 	}
 }
 
+// A node with a rich history restores its own backup. Each table is emptied or keeps its rows, as tableSpecs says.
 func TestRestoreFollowsTheTables(t *testing.T) {
 	n := newNode(t)
 	goldenHistory(n)
@@ -103,52 +133,75 @@ func TestRestoreFollowsTheTables(t *testing.T) {
 	for _, table := range tableSpecs {
 		before[table.letter] = n.keysOf(string(table.letter))
 	}
+
 	n.restoreFrom(n.backup())
 	for _, table := range tableSpecs {
 		was, is := before[table.letter], n.keysOf(string(table.letter))
-		if table.onRestore == emptied && is != nil || (table.onRestore == merged || table.record != 0) && len(is) < len(was) {
+		mustBeEmpty := table.onRestore == emptied
+		mustKeepRows := table.onRestore == merged || table.record != 0 // backups hold the tables that have a record
+		if (mustBeEmpty && is != nil) || (mustKeepRows && len(is) < len(was)) {
 			t.Errorf("table %c had %d rows and has %d", table.letter, len(was), len(is))
 		}
 	}
 }
 
-// A row in tableSpecs is all that a new table needs. The restore gives the list b another number.
+// A row in tableSpecs is all that a new table needs to be swept, backed up and restored. The test invents the table #,
+// whose rows belong to entries, and the table ~, whose rows belong to people.
 func TestNewTableIsBackedUpAndSwept(t *testing.T) {
 	defer func(was []tableSpec) { tableSpecs = was }(tableSpecs)
-	known, valid := tableSpecs, func(_ string, payload []byte) bool { return string(payload) == "x" }
-	tableSpecs = sortTables(append(slices.Clone(known), tableSpec{'#', 2, scopeEntry, replaced, recRow, valid}, tableSpec{'~', 2, scopePerson, merged, recRow, valid}))
+	known := tableSpecs
+	valid := func(_ string, payload []byte) bool { return string(payload) == "x" }
+	tableSpecs = sortTables(append(slices.Clone(known),
+		tableSpec{letter: '#', since: 2, scope: scopeEntry, onRestore: replaced, record: recRow, valid: valid},
+		tableSpec{letter: '~', since: 2, scope: scopePerson, onRestore: merged, record: recRow, valid: valid}))
+
+	const listB, restoredListB = 1, 2 // the restore gives the list another number
+	const stays, goes = 1, 2          // IDs
 	n := newCurrentNode(t)
 	n.do(addCommand("b", "stays"), addCommand("b", "goes"), addCommand("a", "x"))
-	n.plant(numKey('#', 1, 1)+"comment", numKey('#', 1, 2)+"comment", "~ann")
-	n.do(todoCommand(deleteOp("b", 2), todo.Op{Kind: todo.Purge, List: "b", ID: 2}))
+	n.plant(numKey('#', listB, stays)+"comment", numKey('#', listB, goes)+"comment", "~ann")
+	n.do(todoCommand(deleteAndPurgeOps("b", goes)...))
+
+	// The purged entry's row is neither kept nor restored. The rows of people are merged.
 	backup, other := n.backup(), newCurrentNode(t)
 	n.sweepInStepsOf(1)
 	other.plant("~bob")
 	other.restoreFrom(backup)
 	got := slices.Concat(n.keysOf("#"), other.keysOf("#"), other.keysOf("~"))
-	if want := []string{numKey('#', 1, 1) + "comment", numKey('#', 2, 1) + "comment", "~ann", "~bob"}; !slices.Equal(got, want) {
+	want := []string{numKey('#', listB, stays) + "comment", numKey('#', restoredListB, stays) + "comment", "~ann", "~bob"}
+	if !slices.Equal(got, want) {
 		t.Errorf("got %q, want %q", got, want)
 	}
+
+	// A program that does not know the tables refuses the backup.
 	tableSpecs = known
 	if _, err := CheckBackup(bytes.NewReader(backup)); err == nil {
 		t.Error("the rows of an unknown table were dropped")
 	}
 }
 
+// The cluster's version selects the format in a backup's first line. A backup of a future version is refused.
 func TestBackupFormatFollowsTheVersion(t *testing.T) {
 	n := nodeWithMaxVersion(t, MaxVersion+1)
 	for _, c := range []struct {
 		version uint64
 		begins  string
 		err     error
-	}{{1, "todod backup 1\n", nil}, {2, "todod backup 3\n", nil}, {3, "todod backup 4\n", nil}, {4, "todod backup 5\n", nil}, {MaxVersion + 1, "todod backup ", ErrUnknown}} {
+	}{
+		{1, "todod backup 1\n", nil},
+		{2, "todod backup 3\n", nil},
+		{3, "todod backup 4\n", nil},
+		{4, "todod backup 5\n", nil},
+		{MaxVersion + 1, "todod backup ", ErrUnknown},
+	} {
 		n.do(addCommand("l", "x"), versionCommand(c.version))
 		var b bytes.Buffer
 		if _, err := n.r.Backup(&b, BackupInfo{}); err != nil {
 			t.Fatal(err)
 		}
-		if _, err := CheckBackup(bytes.NewReader(b.Bytes())); !bytes.HasPrefix(b.Bytes(), []byte(c.begins)) || !errors.Is(err, c.err) {
-			t.Errorf("version %d: %.15q, %v", c.version, b.Bytes(), err)
+		_, err := CheckBackup(bytes.NewReader(b.Bytes()))
+		if !bytes.HasPrefix(b.Bytes(), []byte(c.begins)) || !errors.Is(err, c.err) {
+			t.Errorf("version %d: got %.15q and %v, want %q and %v", c.version, b.Bytes(), err, c.begins, c.err)
 		}
 	}
 }

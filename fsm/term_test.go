@@ -8,23 +8,33 @@ import (
 	"todod/fsm/todo"
 )
 
-// A command batched in one term is refused if it is logged in another. Its list process may have a successor by then.
+// A command that a leader batched in one Raft term is refused if it is logged in another. Another leader may have
+// ordered the writes to its list in between.
 func TestCommandsOfAnotherTermAreRefused(t *testing.T) {
 	n := newNode(t)
 	entry := func(index, logged, batched uint64) []Result {
-		return n.r.Apply(&raft.Log{Index: index, Term: logged,
-			Data: EncodeLogEntry(EntryHeader{Term: batched, Time: testTime}, []*Command{addCommand("bob", "x")})}).([]Result)
+		data := EncodeLogEntry(EntryHeader{Term: batched, Time: testTime}, []*Command{addCommand("bob", "x")})
+		return n.r.Apply(&raft.Log{Index: index, Term: logged, Data: data}).([]Result)
 	}
 	for i, c := range []struct {
 		logged, batched uint64
 		want            todo.Code
-	}{{3, 3, todo.OK}, {4, 3, StaleTerm}, {4, 5, StaleTerm}, {4, 0, todo.OK}} {
+	}{
+		{logged: 3, batched: 3, want: todo.OK},
+		{logged: 4, batched: 3, want: StaleTerm},
+		{logged: 4, batched: 5, want: StaleTerm},
+		{logged: 4, batched: 0, want: todo.OK}, // not bound to a term
+	} {
+		index := uint64(i + 1)
 		before := n.r.Hash()
-		res := entry(uint64(i+1), c.logged, c.batched)
+		res := entry(index, c.logged, c.batched)
 		if len(res) != 1 || res[0].Code != c.want {
-			t.Errorf("batched in %d, logged in %d: %+v", c.batched, c.logged, res)
+			t.Errorf("batched in %d, logged in %d: got %+v, want code %d", c.batched, c.logged, res, c.want)
 		}
-		if after := n.r.Hash(); c.want != todo.OK && (after.Set != before.Set || after.Chain != before.Chain || after.Index != uint64(i+1)) {
+
+		after := n.r.Hash()
+		onlyIndexAdvanced := after.Set == before.Set && after.Chain == before.Chain && after.Index == index
+		if c.want != todo.OK && !onlyIndexAdvanced {
 			t.Errorf("a refused entry changed the state: %v, %v", before, after)
 		}
 	}

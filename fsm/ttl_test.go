@@ -48,6 +48,7 @@ func goldenLifetimes(n *node) {
 	goldenTravellingValues(n)
 }
 
+// goldenRenewals puts a value with a TTL twice. Only an Expire that names the rev of the second put deletes it.
 func goldenRenewals(n *node) {
 	put := valueOp("renewed", "k", "up", 30)
 	created := n.want(todo.OK, as("val", put))
@@ -59,13 +60,15 @@ func goldenRenewals(n *node) {
 	n.want(todo.OK, as("val", todo.Op{Kind: todo.Undo, Rev: renewed.Rev}))
 	expired := n.want(todo.OK, as("val", expireOp(renewed)))
 
+	// The expired value is gone permanently.
 	n.wantExpiring("renewed")
 	n.want(todo.NoEntry, as("val", expireOp(renewed)))
 	n.want(todo.NotInTrash, as("val", todo.Op{Kind: todo.Untrash, List: "renewed", ID: 1}))
 	n.want(todo.UndoExpired, as("val", todo.Op{Kind: todo.Undo, Rev: expired.Rev}))
 }
 
-// goldenToDosNeverExpire turns a value into a to-do in each possible way.
+// goldenToDosNeverExpire turns a value with a TTL into a to-do in each possible way. The to-do then refuses the put of
+// a value, and outlasts an Expire.
 func goldenToDosNeverExpire(n *node) {
 	for _, change := range []todo.Op{
 		titleOp("titled", 1, "Milk"),
@@ -79,16 +82,19 @@ func goldenToDosNeverExpire(n *node) {
 		n.want(todo.OK, as("val", change))
 		n.want(todo.NotAValue, as("val", put))
 
-		changed := n.want(todo.OK, as("val", check))
+		changed := n.want(todo.OK, as("val", check)) // reads the current rev
 		n.want(todo.OK, as("val", expireOp(changed)))
-		n.want(todo.OK, as("val", check))
-		n.wantExpiring(change.List)
+		n.want(todo.OK, as("val", check)) // it still exists
+		n.wantExpiring(change.List)       // no key has a TTL
 	}
 }
 
 // goldenTravellingValues follows a TTL through an undo, the trash, a copy and a move.
+// wantExpiring takes a list, and the keys in it that have a TTL.
 func goldenTravellingValues(n *node) {
 	n.want(todo.OK, as("val", valueOp("here", "k", "up", todo.MaxTTL)))
+
+	// A put without a TTL, a completion and a delete each end the TTL. Their undo brings it back.
 	for _, change := range []todo.Op{valueOp("here", "k", "up", 0), doneOp("here", 1), deleteOp("here", 1)} {
 		changed := n.want(todo.OK, as("val", change))
 		n.wantExpiring("here")
@@ -96,6 +102,7 @@ func goldenTravellingValues(n *node) {
 		n.wantExpiring("here", "k")
 	}
 
+	// A copy has no TTL, and a moved value keeps its TTL.
 	n.want(todo.OK, as("val", todo.Op{Kind: todo.Copy, List: "here", ID: 1, To: "copied"}))
 	n.wantExpiring("copied")
 	n.want(todo.OK, as("val", moveToListOp("here", 1, "there")))
@@ -103,6 +110,8 @@ func goldenTravellingValues(n *node) {
 	n.wantExpiring("there", "k")
 }
 
+// A backup names the lowest cluster version that can restore it. That is 7 once the data has had a TTL, and 5 for
+// plain values. A restore replaces that state with the backup's.
 func TestBackupNeedsVersion7OnlyAfterATTL(t *testing.T) {
 	n := newNode(t)
 	n.do(versionCommand(ttlVersion))
@@ -119,19 +128,20 @@ func TestBackupNeedsVersion7OnlyAfterATTL(t *testing.T) {
 		n.flushAndCheck()
 	}
 
-	n.want(todo.OK, todoCommand(valueOp("app", "k", "up", 0)))
+	const noTTL = 0
+	n.want(todo.OK, todoCommand(valueOp("app", "k", "up", noTTL)))
 	wantNeeds("before any TTL", 5)
-	unused := n.backup()
+	withoutTTL := n.backup()
 
 	n.want(todo.OK, todoCommand(valueOp("app", "k", "up", 30)))
-	used := n.backup()
-	n.want(todo.OK, todoCommand(valueOp("app", "k", "up", 0)))
+	withTTL := n.backup()
+	n.want(todo.OK, todoCommand(valueOp("app", "k", "up", noTTL)))
 	wantNeeds("with a TTL in the history", 7)
 
-	restore(unused, 9)
+	restore(withoutTTL, restoredEpoch)
 	wantNeeds("after a restore without a TTL", 5)
 
-	restore(used, 10)
+	restore(withTTL, restoredEpoch+1)
 	wantNeeds("after a restore with a TTL", 7)
 	n.wantExpiring("app", "k")
 }

@@ -11,10 +11,13 @@ func unplanned(ops ...todo.Op) *Command {
 	return new(TodoCommand(&todo.Command{Ops: ops, Unplanned: true}))
 }
 
+// putMoreOp creates or replaces the to-do with the key k, with the given optional fields.
 func putMoreOp(more todo.More) todo.Op {
-	return todo.Op{Kind: todo.Put, List: "plans", Key: "k", Fields: todo.Fields{Title: "Rent", Date: "2027-01-04", More: more.Normalized()}}
+	return todo.Op{Kind: todo.Put, List: "plans", Key: "k",
+		Fields: todo.Fields{Title: "Rent", Date: "2027-01-04", More: more.Normalized()}}
 }
 
+// calendarX is a value of the extension field X with data from a calendar app.
 const calendarX = `{"ical":["X-A:b"]}`
 
 func goldenUnplanned(n *node) {
@@ -25,7 +28,9 @@ func goldenUnplanned(n *node) {
 	}
 }
 
-// Apply refuses an unplanned edit only if it involves calendar data. So writers that race for any other to-do never conflict.
+// An edit that affects calendar data in the extension field X needs a plan: a node prepares it from the current to-do.
+// An unplanned edit has skipped that step, on the node's guess. Apply refuses it only if it involves calendar data.
+// So writers that race for any other to-do never conflict.
 func TestUnplannedEdits(t *testing.T) {
 	t.Parallel()
 	rename := todo.Op{Kind: todo.Patch, List: "plans", Key: "k", Fields: todo.Fields{Set: todo.FieldTitle, Title: "Loan"}}
@@ -54,9 +59,11 @@ func TestUnplannedEdits(t *testing.T) {
 		}
 
 		// The guess is no part of the request, so the same edit with a plan is its retry.
+		// It replays a success, and is applied anew after a refusal.
 		again := n.do(keyed(todoCommand(c.edit), key))[0]
-		if again.Code != todo.OK || again.Replayed != (c.want == todo.OK) {
-			t.Errorf("%s with a plan: code %d, replayed %v", name, again.Code, again.Replayed)
+		wantReplay := c.want == todo.OK
+		if again.Code != todo.OK || again.Replayed != wantReplay {
+			t.Errorf("%s with a plan: got code %d, replayed %v, want OK, %v", name, again.Code, again.Replayed, wantReplay)
 		}
 	}
 }

@@ -20,10 +20,12 @@ func TestViewsReuseTransactions(t *testing.T) {
 	n := newNode(t)
 	n.do(addCommand("bob", "one"))
 	n.flushAndCheck()
+
+	// Two transactions stay open in the pool. titles opens a third view, which reuses one of them.
 	one, two := n.view(), n.view()
 	n.wantOpenTransactions(t, "two views", 2)
 	one.Close()
-	one.Close()
+	one.Close() // a second Close does nothing
 	two.Close()
 	n.wantOpenTransactions(t, "both views closed", 2)
 	n.do(addCommand("bob", "two"))
@@ -32,7 +34,8 @@ func TestViewsReuseTransactions(t *testing.T) {
 	}
 	n.wantOpenTransactions(t, "third view closed", 2)
 
-	over := n.view()
+	// At each step of a flush, only a view in use keeps its transaction. Views that close meanwhile are not pooled.
+	inUse := n.view()
 	n.r.store.Step = func(step string) {
 		if !strings.HasPrefix(step, "flush: ") {
 			return
@@ -44,7 +47,9 @@ func TestViewsReuseTransactions(t *testing.T) {
 		n.wantOpenTransactions(t, step+", and a view", 1)
 	}
 	n.flush()
-	over.Close()
+
+	// A transaction from before the flush is not pooled either, but a new transaction is.
+	inUse.Close()
 	n.wantOpenTransactions(t, "after the flush", 0)
 	if got := n.titles("bob"); got != "one two" {
 		t.Errorf("after the flush a view has %q", got)
@@ -62,7 +67,8 @@ func TestTransactionPoolIsBounded(t *testing.T) {
 	for _, v := range views {
 		v.Close()
 	}
-	n.wantOpenTransactions(t, "all views closed", 64)
+	const poolSize = 64
+	n.wantOpenTransactions(t, "all views closed", poolSize)
 	if err := n.r.Close(); err != nil {
 		t.Error(err)
 	}
@@ -77,6 +83,7 @@ func TestNestedScans(t *testing.T) {
 	defer v.Close()
 	for range 2 { // first with new cursors, then with reused ones
 		seen := ""
+		// For each entry, collect the titles of the entries after it.
 		v.Scan("bob", &Query{}, func(e *todo.Entry) bool {
 			id := e.ID
 			v.Scan("bob", &Query{After: Position{ID: id}}, func(e *todo.Entry) bool {
@@ -113,9 +120,12 @@ func TestEntriesOfADayWithGaps(t *testing.T) {
 			t.Errorf("got %q, want %q", got, want)
 		}
 	}
+
 	see("1 2 4 5 6 7")
 	n.flushAndCheck()
 	see("1 2 4 5 6 7")
+
+	// Changes in memory overlay the rows in the file.
 	n.do(todoCommand(titleOp("bob", 2, "two")), todoCommand(deleteOp("bob", 5)), on("8", day))
 	see("1 two 4 6 7 8")
 	n.flushAndCheck()

@@ -10,13 +10,14 @@ import (
 	"todod/fsm/todo"
 )
 
-// applyWorkload applies a log that writes to every table.
+// applyWorkload applies the steps from (inclusive) to (exclusive) of a fixed log with a mix of entries: adds, changes of
+// Raft's configuration, members and sweeps. The pattern repeats every ten steps.
 func applyWorkload(n *node, from, to int) {
 	for i := from; i < to; i++ {
 		switch {
-		case i == 0:
+		case i == 0: // open the client session, and begin a term
 			n.do(sessionCommand("n1", "boot"), &Command{Type: TypeTerm, Version: 1, Payload: Term{"n1", 7}.Encode()})
-		case i%10 == 7:
+		case i%10 == 7: // an entry of Raft itself, which is no command
 			conf := raft.Configuration{Servers: []raft.Server{{ID: "n1", Address: raft.ServerAddress(fmt.Sprint("host:", i))}}}
 			last := n.log[len(n.log)-1].Index
 			log := &raft.Log{Index: last + 1, Term: 1, Type: raft.LogConfiguration, Data: raft.EncodeConfiguration(conf)}
@@ -24,10 +25,12 @@ func applyWorkload(n *node, from, to int) {
 			n.r.Apply(log)
 		case i%10 == 9:
 			n.do(sweepCommand(3))
-		default:
+		default: // an add in the session; two neighbouring steps share an idempotency key
+			const session = 1
 			number := uint64(i)
-			name := fmt.Sprint("list", i%4)
-			n.do(numbered(keyed(addCommand(name, fmt.Sprint("t", i)), fmt.Sprint("key", i/2)), 1, number, max(1, number-3)))
+			lowestUnanswered := max(1, number-3)
+			add := keyed(addCommand(fmt.Sprint("list", i%4), fmt.Sprint("t", i)), fmt.Sprint("key", i/2))
+			n.do(numbered(add, session, number, lowestUnanswered))
 			if i%10 == 6 {
 				n.do(memberCommand(Member{ID: fmt.Sprint("n", i), Folder: fmt.Sprint("f", i), Status: Known}))
 			}
@@ -35,20 +38,23 @@ func applyWorkload(n *node, from, to int) {
 	}
 }
 
-// applyTrashWorkload applies a log with a day between its steps. It begins with the steps of applyWorkload; later ones use what exists
-// by then.
+// applyTrashWorkload applies a range of steps of a fixed log. The first ten steps are those of applyWorkload. The later
+// ones cycle through trashSteps, one on each day, so that trash expires. All of their commands must succeed.
 func applyTrashWorkload(n *node, from, to int) {
 	n.tb.Helper()
+	const warmUpSteps, session = 10, 1
 	for i := from; i < to; i++ {
-		switch {
-		case i < 10:
+		if i < warmUpSteps {
 			applyWorkload(n, i, i+1)
-		default:
-			for _, c := range trashSteps[(i-10)%len(trashSteps)](n, i) {
-				number := n.log[len(n.log)-1].Index + 1000
-				if res := n.doAt(int64(i)*dayMS, numbered(c, 1, number, number-3)); res.Code != todo.OK {
-					n.tb.Fatalf("step %d, command type %v: got code %d, want OK", i, c.Type, res.Code)
-				}
+			continue
+		}
+		step := trashSteps[(i-warmUpSteps)%len(trashSteps)]
+		for _, c := range step(n, i) {
+			number := n.log[len(n.log)-1].Index + 1000 // above all numbers that the session has used
+			lowestUnanswered := number - 3
+			res := n.doAt(int64(i)*dayMS, numbered(c, session, number, lowestUnanswered))
+			if res.Code != todo.OK {
+				n.tb.Fatalf("step %d, command type %v: got code %d, want OK", i, c.Type, res.Code)
 			}
 		}
 	}
@@ -57,9 +63,12 @@ func applyTrashWorkload(n *node, from, to int) {
 // trashSteps are the steps of applyTrashWorkload, in order. Some depend on the previous step.
 var trashSteps = []func(n *node, i int) []*Command{
 	func(_ *node, i int) []*Command { // a tree, and an entry with a UID
-		below := todo.Op{Kind: todo.Add, List: "a", Fields: todo.Fields{Title: "below", More: &todo.More{Notes: "n"}}, ParentOf: 1}
-		known := todo.Op{Kind: todo.Add, List: "a", Fields: todo.Fields{Title: "known", More: &todo.More{UID: fmt.Sprint("uid", i), Tags: []string{"home"}}}}
-		return []*Command{todoCommand(addOp("a", "to stay"), below, known, addOp("a", "to go")), todoCommand(addOp("a", fmt.Sprint("above ", i)), below), todoCommand(addOp("b", "to stay"))}
+		below := todo.Op{Kind: todo.Add, List: "a",
+			Fields: todo.Fields{Title: "below", More: &todo.More{Notes: "n"}}, ParentOf: 1}
+		known := todo.Op{Kind: todo.Add, List: "a",
+			Fields: todo.Fields{Title: "known", More: &todo.More{UID: fmt.Sprint("uid", i), Tags: []string{"home"}}}}
+		return []*Command{todoCommand(addOp("a", "to stay"), below, known, addOp("a", "to go")),
+			todoCommand(addOp("a", fmt.Sprint("above ", i)), below), todoCommand(addOp("b", "to stay"))}
 	},
 	func(n *node, i int) []*Command {
 		return []*Command{todoCommand(titleOp("a", newestID(n, "a"), fmt.Sprint("title ", i)))}
@@ -85,18 +94,20 @@ var trashSteps = []func(n *node, i int) []*Command{
 	func(n *node, _ int) []*Command { return []*Command{todoCommand(purgeOp("a", lastTrashedID(n, "a")))} },
 	func(*node, int) []*Command { return []*Command{purgeCommand(2), purgeCommand(1000), sweepCommand(2)} },
 	func(_ *node, i int) []*Command {
-		named := todo.Op{Kind: todo.PatchList, List: "a", ListFields: &todo.ListFields{Set: todo.ListTitle, ListMore: todo.ListMore{Title: fmt.Sprint("A ", i)}}}
+		named := todo.Op{Kind: todo.PatchList, List: "a",
+			ListFields: &todo.ListFields{Set: todo.ListTitle, ListMore: todo.ListMore{Title: fmt.Sprint("A ", i)}}}
 		return []*Command{todoCommand(named), todoCommand(addOp("gone", "x"), deleteListOp("gone"))}
 	},
 }
 
-func matchingIDs(n *node, list string, good func(e *todo.Entry) bool) (ids []uint64) {
+// matchingIDs returns the IDs of the entries of a list that match. It fails the test if there are none.
+func matchingIDs(n *node, list string, matches func(e *todo.Entry) bool) (ids []uint64) {
 	n.tb.Helper()
 	v := n.view()
 	defer v.Close()
 	page, _ := v.Entries(list, Query{Limit: todo.MaxPage})
 	for i := range page {
-		if good(&page[i]) {
+		if matches(&page[i]) {
 			ids = append(ids, page[i].ID)
 		}
 	}
@@ -130,7 +141,9 @@ func lastTrashedID(n *node, list string) (id uint64) {
 	page, _ := v.Trash(list, 0, todo.MaxPage)
 	rev := uint64(0)
 	for i := range page {
-		if t := &page[i]; t.Root == 0 && t.Kind == todo.Deleted && t.Rev >= rev {
+		t := &page[i]
+		deletedDirectly := t.Root == 0 && t.Kind == todo.Deleted // neither with its parent, nor by a move
+		if deletedDirectly && t.Rev >= rev {
 			id, rev = t.Entry.ID, t.Rev
 		}
 	}
@@ -155,21 +168,27 @@ func backupThenWriteTrash(t testing.TB) (b []byte, n *node) {
 	return b, n
 }
 
-// wantRowsInAllTables expects a row in each table of lists after a number of steps, and no trash that is too old.
-func wantRowsInAllTables(t *testing.T, n *node, to int) {
+// wantRowsInAllTables checks a node after a number of steps of applyTrashWorkload, which takes one step a day.
+// Each table of lists must have a row, and no trash may be too old.
+func wantRowsInAllTables(t *testing.T, n *node, steps int) {
 	t.Helper()
 	all := append(slices.Clone(listTables), tabPlace)
 	if got := nonEmptyTables(n, all...); got != string(all) {
 		t.Errorf("got rows in tables %q, want %q", got, all)
 	}
+
 	v := n.view()
 	defer v.Close()
 	if s := v.Settings(); s.TrashDays < 25 || s.TrashDays >= 30 {
-		t.Errorf("the settings are %+v", s)
+		t.Errorf("the settings are %+v, want the 25 to 29 days of trash that the workload sets", s)
 	}
+
+	// The workload purges once in each cycle, so expired trash may stay for one more cycle.
+	maxAgeDays := int64(30 + len(trashSteps))
 	page, _ := v.Trash("a", 0, todo.MaxPage)
 	for i := range page {
-		if day := (page[i].At - testTime) / dayMS; day+30+int64(len(trashSteps)) < int64(to) {
+		day := (page[i].At - testTime) / dayMS
+		if int64(steps)-day > maxAgeDays {
 			t.Errorf("the trash holds an expired entry of day %d", day)
 		}
 	}
