@@ -62,10 +62,13 @@ func TestSecretsAreNotBackedUp(t *testing.T) {
 	for _, key := range []string{"ca/key", "ca/old", "cb"} {
 		n.setSecret(SetSecret{Key: key, Value: "known secret"})
 	}
-	if b := n.backup(); bytes.Contains(b, []byte("known")) {
+	backup := n.backup()
+	if bytes.Contains(backup, []byte("known")) {
 		t.Error("a backup has a secret")
-	} else {
-		n.restoreAs(Root, b)
+	}
+
+	if code := n.restoreAs(Root, backup); code != todo.OK {
+		t.Fatalf("the restore gave code %d, want OK", code)
 	}
 	v := n.view()
 	defer v.Close()
