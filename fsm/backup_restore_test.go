@@ -15,12 +15,6 @@ import (
 	"todod/fsm/todo"
 )
 
-// Who sends a backup to StageBackup. Only a client's backup must follow the present rules for texts.
-const (
-	stagedByClient = true
-	stagedByPeer   = false
-)
-
 // backupThenWrite returns a backup, and a node whose cluster continued after it.
 func backupThenWrite(t testing.TB) (b []byte, n *node) {
 	n = populatedNode(t)

@@ -49,14 +49,6 @@ func editRows(t *testing.T, n *node, change func(b *bolt.Bucket) error) {
 	}
 }
 
-// damageOpenFile changes the rows in the file of a running node, without its replica knowing.
-func (n *node) damageOpenFile(damage func(b *bolt.Bucket) error) {
-	n.tb.Helper()
-	if err := n.r.store.DB().Update(func(tx *bolt.Tx) error { return damage(tx.Bucket(rowsBucket)) }); err != nil {
-		n.tb.Fatal(err)
-	}
-}
-
 // recoverError calls f and returns the error that a View method panicked with.
 func recoverError(f func()) (err error) {
 	defer func() {

@@ -27,11 +27,16 @@ func (n *node) backup() []byte {
 	return b.Bytes()
 }
 
+// Who sends a backup to StageBackup. Only a client's backup must follow the present rules for texts.
+const (
+	stagedByClient = true
+	stagedByPeer   = false
+)
+
 // stageBackup gives the node a backup file, so that it can apply the command that restores it.
 func (n *node) stageBackup(b []byte) {
 	n.tb.Helper()
-	const fromClient = true
-	if _, err := n.r.StageBackup(bytes.NewReader(b), fromClient); err != nil {
+	if _, err := n.r.StageBackup(bytes.NewReader(b), stagedByClient); err != nil {
 		n.tb.Fatal(err)
 	}
 }

@@ -43,6 +43,14 @@ func (n *node) keysOf(prefix string) []string {
 	return v.rows.Keys(prefix, prefixEnd(prefix), 1<<20)
 }
 
+// damageOpenFile changes the rows in the file of a running node, without its replica knowing.
+func (n *node) damageOpenFile(damage func(b *bolt.Bucket) error) {
+	n.tb.Helper()
+	if err := n.r.store.DB().Update(func(tx *bolt.Tx) error { return damage(tx.Bucket(rowsBucket)) }); err != nil {
+		n.tb.Fatal(err)
+	}
+}
+
 // flipBit returns a function that damages a stored row by flipping a bit in its middle.
 func flipBit(key string) func(b *bolt.Bucket) error {
 	return func(b *bolt.Bucket) error {
