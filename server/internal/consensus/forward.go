@@ -45,7 +45,9 @@ func (f *forwarder) submit(req *pipeline.Request) {
 }
 
 // mayCallMore reports whether a slow disk allows a call beyond maxForwards. The caller holds mu.
-func (f *forwarder) mayCallMore() bool { return f.drains < maxSlowForwards && f.g.syncsDominate() }
+func (f *forwarder) mayCallMore() bool {
+	return f.drains < maxSlowForwards && f.queuedBytes <= maxSlowForwardBytes && f.g.syncsDominate()
+}
 
 // abandon takes the place of drain after the group has stopped, and fails the waiting commands.
 func (f *forwarder) abandon() {
@@ -71,11 +73,12 @@ func (f *forwarder) drain() {
 }
 
 // takeBatch removes as many commands from the queue as fit in one call. The first command is taken whatever its size.
-// If the queue is empty, the calling drain counts as ended.
+// If it returns none, the calling drain counts as ended.
 func (f *forwarder) takeBatch() []*pipeline.Request {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	if len(f.queue) == 0 {
+	leftToOthers := f.drains > maxForwards && f.queuedBytes > maxSlowForwardBytes
+	if len(f.queue) == 0 || leftToOthers {
 		f.drains--
 		return nil
 	}

@@ -24,7 +24,9 @@ const (
 	// maxForwards is the number of batches that a follower sends to the leader at a time.
 	maxForwards = 4
 	// maxSlowForwards is that number on a slow disk, where a write that waits for a free call misses a whole commit.
-	maxSlowForwards = 64
+	// The further batches have up to maxSlowForwardBytes, so that they cannot fill a narrow link.
+	maxSlowForwards     = 64
+	maxSlowForwardBytes = 16 << 10
 	// maxForwardBytes bounds a forwarded batch, and maxForwardOps its answer: each operation is answered with an entry
 	// of up to 4 KB, and a frame between peers holds 16 MiB.
 	maxForwardBytes = 1 << 20
