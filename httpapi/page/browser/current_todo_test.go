@@ -107,7 +107,7 @@ func TestDetailsShowTheCurrentToDo(t *testing.T) {
 	})
 }
 
-// One arrow leads from a to-do that was sent elsewhere to the next row at its old place, also if the details can scroll.
+// One arrow leads from a postponed to-do to the next row at its old place, also if the details can scroll.
 func TestTriageWithOpenDetails(t *testing.T) {
 	t.Parallel()
 	node := start(t, 1)[0]
@@ -129,14 +129,18 @@ func TestTriageWithOpenDetails(t *testing.T) {
 	b.keys(kb.ArrowDown)
 	b.waitCurrent("Soup")
 
-	// Soup goes to another list.
+	// Its own list changes nothing.
+	b.keys("m")
+	b.retype("dialog input", "home")
+	b.wait("!" + query("dialog[open]"))
+	b.waitCurrent("Soup")
+
+	// A move to another list needs no arrow.
 	b.keys("m")
 	b.retype("dialog input", "kitchen")
 	waitStored(t, node, "kitchen", "title", "Soup")
-	b.waitFocusOn("aside.details")
-	b.saveScreenshot("moved")
-	b.keys(kb.ArrowDown)
 	b.waitCurrent("Bins")
+	b.saveScreenshot("moved")
 
 	// A delete needs no arrow, by its key or in the palette.
 	b.keys(kb.Delete)

@@ -2,8 +2,8 @@
 
 import { h, setProp } from "../base/view.ts";
 import { findList, listDialog } from "../ui/list_dialog.ts";
-import { actionTargets, deleteEntries, isSelecting, moveToList, toggleDone } from "../ui/actions.ts";
-import { editEntries } from "../data/changes.ts";
+import { actionTargets, deleteEntries, isSelecting, keysReachToDos, moveToList, screenEntries, toggleDone } from "../ui/actions.ts";
+import { editEntries, findEntry } from "../data/changes.ts";
 import { orderedLists } from "../data/preferences.ts";
 import { lastTabPath } from "../data/last_tabs.ts";
 import { navigate, route } from "../data/route.ts";
@@ -20,7 +20,7 @@ import { signedInAs } from "../data/session.ts";
 import { theme } from "../ui/theme.ts";
 import { signOut } from "./sign_out.ts";
 import { reschedule } from "./when_picker.ts";
-import { deleteAndMoveOn } from "./keys.ts";
+import { deleteAndMoveOn, moveOnFrom } from "./keys.ts";
 import { mineTitle } from "./mine.ts";
 import { t } from "../base/messages.ts";
 import type { Entry } from "../base/types.ts";
@@ -68,7 +68,20 @@ export function commandDialog(label: string, commands: Command[], other?: (text:
 
 const listCommands = (run: (name: string) => void): Command[] => orderedLists().map(({ name }) => ({ text: listTitle(name), run: () => run(name) }));
 
-export const chooseList = (todos: Entry[]) => commandDialog(t.setList, listCommands((name) => moveToList(todos, name)), (text) => (findList(text) ? undefined : { text: `${t.newList}: ${text}`, run: () => moveToList(todos, text) }));
+/** chooseList moves to-dos to another list. They get new ids there, so open details move on as after a delete. */
+export function chooseList(todos: Entry[]): void {
+  const move = (to: string): void => {
+    const before = screenEntries()();
+    moveToList(todos, to);
+
+    const { open } = route();
+    const hasOpenToDoLeft = open && !findEntry(open.list, open.id);
+    if (hasOpenToDoLeft && keysReachToDos()) moveOnFrom(todos, before);
+  };
+  const newList = (text: string): Command | undefined =>
+    findList(text) ? undefined : { text: `${t.newList}: ${text}`, run: () => move(text) };
+  commandDialog(t.setList, listCommands(move), newList);
+}
 
 export const chooseAssignee = (todos: Entry[]) => void import("./selection_actions.ts").then((m) => m.chooseAssignee(todos), toast);
 export const chooseSection = (todos: Entry[]) => void import("./selection_actions.ts").then((m) => m.chooseSection(todos), toast);
