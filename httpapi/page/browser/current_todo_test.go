@@ -79,7 +79,9 @@ func TestDetailsShowTheCurrentToDo(t *testing.T) {
 	})
 	b.step(t, "End and Home scroll after a click, and k still moves on", func(t *testing.T) {
 		b.click("aside .top")
+		b.eval(query("aside.details") + `.addEventListener("scrollend", () => (window.hasScrolled = true))`)
 		b.keys(kb.End)
+		b.wait("window.hasScrolled") // Home must not arrive during the animation
 		b.wait(`((e) => e.scrollTop + e.clientHeight >= e.scrollHeight - 1)(` + query("aside.details") + `)`)
 		b.keys(kb.Home)
 		b.wait(query("aside.details") + ".scrollTop === 0")
