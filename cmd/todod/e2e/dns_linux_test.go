@@ -154,7 +154,11 @@ func TestE2EDNSTokenStaysSecret_Slow(t *testing.T) {
 		"--dns command --dns-token-file " + dnsToken + " " + homeName:        "cannot be read",
 		"--dns command --dns-token-file token --server 127.0.0.1:5454 a.org": "run 'todod setup' there, as root",
 	} {
-		if out := seen.run(n1, setup+args, false, says); strings.Count(out, "\n") != 1 {
+		line := setup + args
+		if strings.Contains(args, "--dns-wait") { // a repeated flag would get a remark
+			line = strings.Replace(line, "--dns-wait 1s ", "", 1)
+		}
+		if out := seen.run(n1, line, false, says); strings.Count(out, "\n") != 1 {
 			t.Errorf("%s printed more than a line:\n%s", args, out)
 		}
 	}
