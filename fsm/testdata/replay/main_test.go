@@ -22,8 +22,8 @@ func TestMain(*testing.M) {
 // setSmallLimits sets the same limits as newRandomLog.
 func setSmallLimits(r *Replica) {
 	r.limits.trash = 12
-	r.limits.traces = 8
+	r.limits.tracesPerEntry = 8
 	r.limits.historyBytes = 20_000
 	r.limits.keys = 25
-	r.limits.changeFew = 20
+	r.limits.minChanges = 20
 }
