@@ -239,11 +239,18 @@ func (w *world) checkNotRecorded(wipedID string) {
 	}
 }
 
-// checkFolders verifies the checksums in the folder of each stopped node. A node may have put its replica aside as
-// damaged only if the story caused the damage.
-func (w *world) checkFolders() {
+// stopAndCheckFolders stops the nodes, and verifies the checksums in their folders. A node may have put its replica
+// aside as damaged only if the story caused the damage.
+func (w *world) stopAndCheckFolders() {
+	// After a removal, repairAll does not wait for a join. A node has no replica before it is admitted.
+	stillJoining := map[string]bool{}
+	for _, id := range w.ids[w.size:] {
+		stillJoining[id] = len(w.gone) > 0 && w.node(id) != nil && w.groupOf(id) == nil
+	}
+
+	w.close()
 	for _, id := range w.ids {
-		if w.wiped[id] {
+		if w.wiped[id] || stillJoining[id] {
 			continue
 		}
 		if err := fsm.Check(w.path(id)); err != nil {

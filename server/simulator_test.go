@@ -369,8 +369,7 @@ func (w *world) run() {
 	if way := w.lostHistoryWay(); way != "" && w.checkLostHistory(way) {
 		return
 	}
-	w.close()
-	w.checkFolders()
+	w.stopAndCheckFolders()
 }
 
 // startClients starts the guest, the streams and three clients of the owner. They run until w.ctx ends.
