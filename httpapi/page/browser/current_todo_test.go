@@ -168,6 +168,7 @@ func TestDeleteInTheDetails(t *testing.T) {
 	// Delete on a subtask or a comment only gives a hint.
 	b.keyOn("Parcel", kb.Enter)
 	b.waitFocusOn("aside.details")
+	b.wait(query("aside .sub input"))
 	b.eval(query("aside .sub input") + ".focus()")
 	b.keys(kb.Delete)
 	b.waitText(".toasts", "use their menu")
