@@ -36,8 +36,13 @@ export interface Credentials {
 export function readCredentials(): Credentials {
   const all = signal<Credential[]>([]);
   const report = (error: unknown): void => toast(problemText(error));
-  const reload = (): Promise<void> =>
-    requestWithCookie<{ tokens: Credential[] }>("GET", "/v1/tokens").then((page) => all.set(page.tokens), report);
+  let reads = 0;
+  const reload = (): Promise<void> => {
+    const readNumber = ++reads;
+    return requestWithCookie<{ tokens: Credential[] }>("GET", "/v1/tokens").then((page) => {
+      if (readNumber === reads) all.set(page.tokens); // only the latest read counts
+    }, report);
+  };
   const item = (c: Credential): HTMLElement => {
     const end = (): void => void requestWithCookie("DELETE", `/v1/tokens/${c.id}`).then(reload, report);
     const button =
