@@ -75,8 +75,9 @@ func TestActivityAmongOtherLists(t *testing.T) {
 	t.Run("linked", func(t *testing.T) { activityAmongOtherLists(t, newCurrentNode(t), 2) })
 }
 
-// activityAmongOtherLists separates two changes of the list l by more changes of another list than one page scans. The
-// first page of l's activity must have onFirstPage of the two, and all pages together must have both.
+// activityAmongOtherLists checks the paging of a list's activity, its feed of recent changes. It separates two changes
+// of the list l by more changes of another list than one page may scan. The first page must have onFirstPage of the
+// two changes, and all pages together must have both.
 func activityAmongOtherLists(t *testing.T, n *node, onFirstPage int) {
 	n.addPeople("ann", "eve")
 	n.do(as("ann", shareOp("l", "eve", todo.Write)), as("eve", addOp("ann/l", "first")))

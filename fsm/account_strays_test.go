@@ -67,19 +67,29 @@ func TestStraySharesGrantNothingAndEnd(t *testing.T) {
 	}
 }
 
-// A stray share was made before there were accounts, and has a name in place of an account ID. Release 0.3.0 wrote two
-// records for it into backups. Members at that release refuse them, so staging must drop them.
+// A stray share was made before there were accounts, so it has a name in place of an account ID. Release 0.3.0 wrote
+// two records for it into backups, and members at that release refuse them. Staging, which stores a backup on a node
+// before its restore, must therefore drop them.
 func TestStagingDropsStrayShares(t *testing.T) {
-	clean := nodeWithStrayShare(t, 3).backup()
-	end := bytes.LastIndex(clean[:len(clean)-sha256.Size], []byte{recEnd, recordVersion})
-	// withShare inserts the two records before the end record, and corrects the hash. person has three letters.
+	const lastVersionWithStrayShares = 3
+	clean := nodeWithStrayShare(t, lastVersionWithStrayShares).backup() // this release leaves the share out
+
+	// A backup is a series of records, an end record, and the SHA-256 of all that.
+	hashAt := len(clean) - sha256.Size
+	endRecordAt := bytes.LastIndex(clean[:hashAt], []byte{recEnd, recordVersion})
+	record := func(kind byte, payload []byte) []byte { return appendBytes([]byte{kind, recordVersion}, payload) }
+	// withShare returns the backup with the two records of a stray share for the person, and with a correct hash.
 	withShare := func(person string) []byte {
-		shareRecord := []byte("s\x01\x05\x03" + person + "\x02")
-		sharedAtRecord := []byte("r\x01\x072\x03" + person + "\x01\x02")
-		body := slices.Concat(clean[:end], shareRecord, sharedAtRecord, clean[end:len(clean)-sha256.Size])
+		const sharedAtRev = 2
+		personAndRight := append(appendBytes(nil, person), byte(todo.Write))
+		personAndRev := appendBytes(appendBytes([]byte{tabSharedAt}, person), []byte{sharedAtRev})
+		body := slices.Concat(clean[:endRecordAt],
+			record(recShare, personAndRight), record(recRow, personAndRev), clean[endRecordAt:hashAt])
 		sum := sha256.Sum256(body)
 		return append(body, sum[:]...)
 	}
+
+	// The backup of the old release is valid.
 	old, n := withShare("bob"), newCurrentNode(t)
 	hash := hex.EncodeToString(old[len(old)-sha256.Size:])
 	if about, err := CheckBackup(bytes.NewReader(old)); err != nil || about.Hash != hash {

@@ -23,26 +23,33 @@ func (n *node) sendChunks(file string, data []byte) {
 	}
 }
 
-// goldenReservations adds the commands of upload reservations to the golden log, whose results must never change.
+// goldenReservations adds upload reservations to the golden log, a recorded log that later releases must replay to the
+// same state. A reservation holds room for a file until a comment attaches it. The people nan and ned exist already.
 func goldenReservations(n *node) {
 	if n.r.GroupVersion() < reservationsVersion {
 		return
 	}
+	const list, todoID = "reserved", 1
+	const idempotencyKey, noKey = "k", ""
 	data := []byte("a reserved file")
-	n.want(todo.OK, as("nan", addOp("reserved", "tap")))
-	n.want(todo.OK, as("nan", shareOp("reserved", "ned", todo.Write)))
+	n.want(todo.OK, as("nan", addOp(list, "tap")))
+	n.want(todo.OK, as("nan", shareOp(list, "ned", todo.Write)))
 
-	// A retry with the idempotency key k replaces the first upload, and is attached.
-	n.sendChunks(n.reserve(todo.OK, "nan", "reserved", "k", len(data)), data)
-	file := n.reserve(todo.OK, "nan", "reserved", "k", len(data))
-	n.sendChunks(file, data)
-	n.want(todo.OK, as("nan", attachOp("reserved", 1, data, file)))
+	// A retry with the same idempotency key replaces the first upload, and is attached.
+	firstFile := n.reserve(todo.OK, "nan", list, idempotencyKey, len(data))
+	n.sendChunks(firstFile, data)
+	retriedFile := n.reserve(todo.OK, "nan", list, idempotencyKey, len(data))
+	n.sendChunks(retriedFile, data)
+	n.want(todo.OK, as("nan", attachOp(list, todoID, data, retriedFile)))
 
-	// One reservation of 9 bytes is ended, and another stays open.
-	n.want(todo.OK, new(Reservation{File: n.reserve(todo.OK, "nan", "reserved", "", 9)}.Command("")))
-	n.reserve(todo.OK, "ned", "nan/reserved", "k", 9)
+	// Nan's next reservation is ended by a command that names only its file. Ned's stays open.
+	const size = 9
+	endedFile := n.reserve(todo.OK, "nan", list, noKey, size)
+	n.want(todo.OK, new(Reservation{File: endedFile}.Command("")))
+	n.reserve(todo.OK, "ned", "nan/reserved", idempotencyKey, size)
 
-	// A guest's move records who keeps the right to the comment. Renaming an account records a rev.
+	// Two other commands also store extra data. Ned's move to a list of his own records who keeps the right to the
+	// comment. Renaming his account, and renaming it back, records a rev.
 	n.want(todo.OK, as("ned", todo.Op{Kind: todo.Move, List: "nan/reserved", ID: 1, To: "taken"}))
 	n.account(Root, SetPerson{Person{ID: idOf("ned"), Name: "nick"}}, SetPerson{Person{ID: idOf("ned"), Name: "ned"}})
 }

@@ -76,13 +76,16 @@ func TestUploadSteps(t *testing.T) {
 // A backup holds only the files that are attached to a comment. It is refused if such a file is not intact.
 func TestBackupHasWholeAttachmentsOnly(t *testing.T) {
 	n, other := newFamily(t), newCurrentNode(t)
-	data := randomBytes(70*ChunkSize + 1) // more than one transaction of the builder
+	const fullChunks = 70 // a restore needs more than one transaction for so many
+	data := randomBytes(fullChunks*ChunkSize + 1)
+
+	// Of three files, one stays attached, one is purged with its to-do, and one is uploaded but never attached.
 	n.do(as("ann", addOp("l", "stays"), addOp("l", "goes"), addOp("a", "gets the first number")))
 	n.attach("bob", "ann/l", 1, data)
 	n.attach("bob", "ann/l", 2, []byte("a purged file"))
 	n.do(as("ann", deleteOp("l", 2), purgeOp("l", 2)))
 	n.upload([]byte("a loose file"))
-	n.account(Root, SetSetting{SettingAttachments, "1"})
+	n.account(Root, SetSetting{SettingAttachments, "1"}) // limits all attachments to 1 MiB
 	backup := n.backup()
 	if bytes.Contains(backup, []byte("a purged file")) || bytes.Contains(backup, []byte("a loose file")) {
 		t.Error("the backup has a file without a comment")
@@ -97,12 +100,13 @@ func TestBackupHasWholeAttachmentsOnly(t *testing.T) {
 
 	// The file gets a changed byte, loses its last chunk, or has that chunk twice. The backup's own hash is right.
 	body := backup[:len(backup)-sha256.Size]
-	last := bytes.Index(body, data[70*ChunkSize-8:70*ChunkSize]) + 8 // where the last chunk's record begins
-	const recordSize = 4                                             // a header, and the file's last byte
-	for message, changed := range map[string][]byte{
-		"another SHA-256": slices.Concat(body[:last-1], []byte{^body[last-1]}, body[last:]),
-		"lacks a part":    slices.Concat(body[:last], body[last+recordSize:]),
-		"out of place":    slices.Concat(body[:last+recordSize], body[last:]),
+	endOfFullChunks := data[fullChunks*ChunkSize-8 : fullChunks*ChunkSize]
+	lastChunkAt := bytes.Index(body, endOfFullChunks) + len(endOfFullChunks)
+	const recordSize = 4                             // the last chunk's header, and the file's last byte
+	for message, changed := range map[string][]byte{ // by a part of the expected error
+		"another SHA-256": slices.Concat(body[:lastChunkAt-1], []byte{^body[lastChunkAt-1]}, body[lastChunkAt:]),
+		"lacks a part":    slices.Concat(body[:lastChunkAt], body[lastChunkAt+recordSize:]),
+		"out of place":    slices.Concat(body[:lastChunkAt+recordSize], body[lastChunkAt:]),
 	} {
 		sum := sha256.Sum256(changed)
 		_, err := CheckBackup(bytes.NewReader(append(changed, sum[:]...)))
@@ -134,13 +138,13 @@ func (n *node) readableComments() map[string]string {
 	defer v.Close()
 	all := map[string]string{}
 	for _, key := range n.keysOf(string(tabComment)) {
-		listNum, id := lastNum(key[:1+8]), lastNum(key[:1+2*8]) // a table's letter, then numbers of 8 bytes
+		listNum, id := entryOfKey(key)
 		c := decodeComment(key, v.rows.Get(key))
 		e, live := v.rows.entry(listNum, id)
-		if t, _ := v.rows.trashed(listNum, id); !live && t.Kind == todo.Deleted {
-			e = t.Entry
+		if trashed, _ := v.rows.trashed(listNum, id); !live && trashed.Kind == todo.Deleted {
+			e = trashed.Entry
 		}
-		if c.File != nil {
+		if c.File != nil { // a file is known by its hash
 			c.Text = string(c.File.SHA256[:])
 		}
 		if e.ID != 0 && v.rows.exists(listNum, id) { // purged to-dos keep their comment rows until a sweep
@@ -150,8 +154,9 @@ func (n *node) readableComments() map[string]string {
 	return all
 }
 
-// randomCommentCommand returns random operations for bob, who may write all three lists. adds is 1 if they add a
-// comment, -1 if they delete one, and otherwise 0.
+// randomCommentCommand returns random operations that add or delete comments, or move, delete and restore their to-dos.
+// They are meant for bob, who may write all three lists. adds is 1 if they add a comment, -1 if they delete one, and
+// otherwise 0. The ranges of the roll are the weights of the choices.
 func (n *node) randomCommentCommand(random *rand.Rand) (ops []todo.Op, adds int) {
 	lists := []string{"ann/l", "ann/m", "own"}
 	list, to := lists[random.IntN(3)], lists[random.IntN(3)]
@@ -171,17 +176,18 @@ func (n *node) randomCommentCommand(random *rand.Rand) (ops []todo.Op, adds int)
 			add.Fields.More = &todo.More{Parent: id}
 		}
 		return []todo.Op{add}, 1
-	case roll < 9:
+	case roll < 9: // a comment on an existing to-do
 		return []todo.Op{commentOp(list, id, unique)}, 1
 	case roll < 13: // a file; one in four has two chunks
-		data := append(make([]byte, random.IntN(4)/3*ChunkSize), unique...)
+		leadingZeros := random.IntN(4) / 3 * ChunkSize
+		data := append(make([]byte, leadingZeros), unique...)
 		return []todo.Op{attachOp(list, id, data, n.upload(data))}, 1
-	case roll < 15:
+	case roll < 15: // the deletion of one of the first three comments
 		return []todo.Op{deleteCommentOp(list, id, 1+random.Uint64N(3))}, -1
 	case roll < 20:
 		return []todo.Op{move}, 0
 	case roll < 23: // one batch moves a to-do, and then moves it on or deletes it
-		second := todo.Op{Kind: todo.Move, List: to, IDOf: 1, To: lists[random.IntN(3)]}
+		second := todo.Op{Kind: todo.Move, List: to, IDOf: 1, To: lists[random.IntN(3)]} // IDOf: the first op's to-do
 		if roll == 22 {
 			second.Kind = todo.Delete
 		}

@@ -26,7 +26,8 @@ type craftedRecord struct {
 
 type craftedBackup []craftedRecord
 
-// encode returns the file of a cluster with the given version. Ann and Bob come before the records.
+// encode returns a backup file with the records of b, correct counts and a correct hash, as a cluster of the given
+// version would write it. The records of two people, ann and bob, come first, so that the others can refer to them.
 func (b craftedBackup) encode(t *testing.T, version uint64) *bytes.Buffer {
 	t.Helper()
 	var file bytes.Buffer
@@ -135,7 +136,8 @@ func TestRecordOfADeletedEntry(t *testing.T) {
 // An entry that moved to another list leaves a record in the trash. Its title may be erased, but its other fields must
 // be valid.
 func TestRecordOfAMovedEntry(t *testing.T) {
-	list := craftList(0, 0)
+	const entries, open = 0, 0
+	list := craftList(entries, open)
 	moved := func(toList, title, date string) craftedRecord {
 		entry := todo.Entry{ID: 1, Title: title, Date: date}
 		return craftTrash(todo.Trashed{Kind: todo.MovedAway, List: toList, ID: 1, Entry: entry})
@@ -150,7 +152,8 @@ func TestRecordOfAMovedEntry(t *testing.T) {
 		"erased, with an invalid date": {list, moved("work", erased, "2023-13-01")},
 	})
 
-	// The rules for texts differ between releases, so a node skips them for a backup that the log already names.
+	// A backup from a peer is one that the log already names. The rules for texts differ between releases, so the
+	// node must accept it even with an invalid list name and title.
 	file := craftedBackup{list, moved("", "\xff", "")}.encode(t, atVersion6)
 	if _, err := newNode(t).r.StageBackup(file, stagedByPeer); err != nil {
 		t.Errorf("staging without the rules for texts failed: %v", err)

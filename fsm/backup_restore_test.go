@@ -170,6 +170,8 @@ func crashInRestoreOfBackup(t *testing.T, b []byte, n *node) {
 	t.Helper()
 	n.flush()
 	n.do(addCommand("bob", "not flushed"))
+
+	// want starts with the same log as n.
 	want := newNode(t)
 	for _, log := range n.log {
 		want.r.Apply(log)
@@ -178,7 +180,7 @@ func crashInRestoreOfBackup(t *testing.T, b []byte, n *node) {
 
 	// Both nodes stage the backup. want goes ahead, and logs the restore and two adds.
 	var crashes crashRecorder
-	crashes.watch(n)
+	crashes.watch(n) // the store reports its own steps; crashes.at adds those of the test
 	crashes.at("before")
 	n.stageBackup(b)
 	want.stageBackup(b)
@@ -188,8 +190,10 @@ func crashInRestoreOfBackup(t *testing.T, b []byte, n *node) {
 	}
 
 	// n applies the restore.
-	restoreEntry := want.log[len(want.log)-3]
-	n.log = want.log[:len(want.log)-2] // committed before it is applied
+	const addsAfterRestore = 2
+	firstAdd := len(want.log) - addsAfterRestore
+	restoreEntry := want.log[firstAdd-1]
+	n.log = want.log[:firstAdd] // the restore is committed before it is applied
 	crashes.at("committed")
 	n.r.Apply(restoreEntry)
 	crashes.at("switched")
@@ -197,7 +201,7 @@ func crashInRestoreOfBackup(t *testing.T, b []byte, n *node) {
 	// n applies the two adds, takes a snapshot, and truncates its log.
 	last := want.log[len(want.log)-1].Index
 	n.log = want.log
-	n.r.ApplyBatch(want.log[len(want.log)-2:])
+	n.r.ApplyBatch(want.log[firstAdd:])
 	if err := n.snapshot(last); err != nil {
 		t.Fatal(err)
 	}
@@ -205,7 +209,9 @@ func crashInRestoreOfBackup(t *testing.T, b []byte, n *node) {
 	crashes.at("cut")
 	wantSameState(t, want, n)
 
-	for i := range crashes.images { // each finds the backup staged, or gets it from another node
+	// Restart each copy. One that has not staged the backup gets it from another node. The names are the steps that
+	// must have been copied.
+	for i := range crashes.images {
 		crashes.images[i].fetch = b
 	}
 	crashes.check(t, want, "before", "stage: checked", "stage: synced", "stage: renamed", "staged", "committed",
@@ -365,11 +371,13 @@ func TestInvalidBackupOrRestoreIsRefused(t *testing.T) {
 	}
 
 	// A restore must be alone in its log entry and outside any client session, with an epoch and a hash.
+	const session, number, lowestUnanswered = 1, 1, 1
+	notAHash := RestoreBackup{Hash: "x", Size: 1, Epoch: restoredEpoch}
 	for what, c := range map[string]*Command{
 		"batched":        restoreCommand(b, restoredEpoch),
 		"of epoch 0":     restoreCommand(b, 0),
-		"numbered":       numbered(restoreCommand(b, restoredEpoch), 1, 1, 1),
-		"without a hash": {Type: TypeRestore, Version: 1, Payload: RestoreBackup{"x", 1, 9}.Encode()},
+		"numbered":       numbered(restoreCommand(b, restoredEpoch), session, number, lowestUnanswered),
+		"without a hash": {Type: TypeRestore, Version: 1, Payload: notAHash.Encode()},
 		"cut":            {Type: TypeRestore, Version: 1, Payload: restoreCommand(b, restoredEpoch).Payload[:9]},
 	} {
 		n := newNode(t)

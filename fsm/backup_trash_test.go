@@ -99,7 +99,8 @@ func TestInconsistentTrashInBackupIsRefused(t *testing.T) {
 			w.info.Trash++
 		}
 	}
-	// trace writes a history record. count numbers the changes of one entry.
+	// trace returns a step that writes the record of one change in an entry's history. count numbers the changes of
+	// that entry, from 1 for the oldest. Likewise, trash above writes the record of a deleted entry.
 	trace := func(id, count uint64, t todo.Trace) func(*backupWriter) {
 		return func(w *backupWriter) {
 			w.writeRecord(recTrace, appendTrace(appendUvarints(nil, id, count), &t))

@@ -82,8 +82,9 @@ func TestConcurrency(t *testing.T) {
 	follower.flushAndCheck()
 }
 
-// readPairs reads seven lists in turn until it is stopped. Entries are only added, and in pairs, so each view must have
-// an even number that matches the list's counters. If forward is set, the rev must never fall.
+// readPairs reads seven lists in turn until it is stopped, while a writer adds entries to them in pairs. Each view must
+// show an even number of entries that matches the list's counters, or it has seen half of a command. If forward is set,
+// the rev must also never fall from one view to the next.
 func readPairs(t *testing.T, r *Replica, stop *atomic.Bool, firstList int, forward bool) {
 	lastRev := uint64(0)
 	for i := firstList; !stop.Load(); i++ {
@@ -95,7 +96,7 @@ func readPairs(t *testing.T, r *Replica, stop *atomic.Bool, firstList int, forwa
 		name := fmt.Sprint("list", i%7)
 		list, ok := v.List(name)
 		count := 0
-		for q := (Query{Limit: 100, Date: "2018-12-19"}); ; {
+		for q := (Query{Limit: 100, Date: "2018-12-19"}); ; { // all entries have this date
 			page, more := v.Entries(name, q)
 			count += len(page)
 			if !more {

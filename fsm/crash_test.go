@@ -38,8 +38,9 @@ func (c *crashRecorder) watch(n *node) {
 	n.r.store.Step = c.at
 }
 
-// check starts a node from every recorded copy of the folder, and replays the log. Each must reach the state of want,
-// which never crashed, and leave no temporary files. There must be a copy for each of the steps.
+// check simulates a restart after each recorded crash. It starts a node from the copy of the folder, and replays the
+// log. The node must reach the state of want, which never crashed, and leave no temporary files. steps names the points
+// at which a crash must have been recorded.
 func (c *crashRecorder) check(t *testing.T, want *node, steps ...string) {
 	t.Helper()
 	seen := map[string]bool{}
@@ -47,7 +48,7 @@ func (c *crashRecorder) check(t *testing.T, want *node, steps ...string) {
 		seen[img.step] = true
 		t.Run(fmt.Sprintf("%d %s", i, img.step), func(t *testing.T) {
 			n := openNode(t, img.dir, img.log)
-			n.fetch = func(context.Context, RestoreBackup) error {
+			n.fetch = func(context.Context, RestoreBackup) error { // plays the peer that has the backup of a restore
 				_, err := n.r.StageBackup(bytes.NewReader(img.fetch), stagedByPeer)
 				return err
 			}
@@ -92,7 +93,7 @@ func TestCrashInFlush(t *testing.T) {
 // after each snapshot, as Raft does. c.at copies the folder as a crash would leave it, and c.check restarts each copy.
 func TestCrashInSnapshot(t *testing.T) {
 	n, want := newNode(t), newNode(t)
-	applyTrashWorkload(want, 0, 80)
+	applyTrashWorkload(want, 0, 80) // the same 80 steps of a fixed log that n gets below, ten at a time
 	var c crashRecorder
 	c.watch(n)
 	for i := range 8 {
@@ -106,6 +107,8 @@ func TestCrashInSnapshot(t *testing.T) {
 		n.truncate(last - 1)
 		c.at("truncated")
 	}
+
+	// Each copy must reach the state of want. The names are the steps that must have been copied.
 	c.check(t, want, "applied", "snapshot: begun", "flush: the rows are frozen", "flush: the rows are in the file",
 		"snapshot: the replica is durable", "snapshot", "truncated")
 }
@@ -127,8 +130,10 @@ func TestSnapshotCountsBarriers(t *testing.T) {
 	}
 }
 
-// A crash while a snapshot is installed leaves the old or the new replica.
+// A follower installs the leader's snapshot, and may crash at any step of that. It must restart with its old or the new
+// replica, and reach the leader's state from the log.
 func TestCrashInSnapshotInstall(t *testing.T) {
+	// The leader has applied 80 steps of a fixed log, and the follower n only 45.
 	leader := newNode(t)
 	applyTrashWorkload(leader, 0, 80)
 	leader.flush()
@@ -153,7 +158,7 @@ func TestCrashInSnapshotInstall(t *testing.T) {
 		t.Errorf("restored %+v, sent %+v", got, want)
 	}
 
-	// Each copy restarts, and reaches the leader's state with the log.
+	// Each copy restarts, and must reach the leader's state. The names are the steps that must have been copied.
 	c.check(t, leader, "receive: some is written", "receive: all is written",
 		"receive: the file is durable", "receive: the file is checked",
 		"restore: the old file is closed", "restore: the new file is in place", "restore: the new file is open", "restored")
@@ -170,7 +175,8 @@ func TestCrashInCreate(t *testing.T) {
 	n.flushAndCheck()
 }
 
-// Index and configuration of a received replica are those that Raft gives, not those in the file.
+// A snapshot is a copy of the leader's replica file. After installing one and restarting, a node must report the index,
+// term and configuration that Raft gave with the snapshot, not those in the file.
 func TestInstalledSnapshotUsesRaftMetadata(t *testing.T) {
 	leader, n := newNode(t), newNode(t)
 	applyWorkload(leader, 0, 9)
@@ -219,7 +225,8 @@ func TestInstalledSnapshotUsesRaftMetadata(t *testing.T) {
 	}
 }
 
-// A received replica that is damaged or truncated is refused, and nothing changes.
+// A follower refuses a snapshot, which is the leader's replica file, if it is damaged or truncated. Its own state does
+// not change. The file has unused bytes, so some files with a flipped bit may be accepted.
 func TestDamagedSnapshotIsRefused(t *testing.T) {
 	leader := newNode(t)
 	applyWorkload(leader, 0, 40)
@@ -248,7 +255,8 @@ func TestDamagedSnapshotIsRefused(t *testing.T) {
 	before := n.r.Hash()
 	accepted := 0
 	for name, file := range files {
-		sink, err := n.r.Snapshots().Create(raft.SnapshotVersionMax, 1000, 1, raft.Configuration{}, 0, nil)
+		const index, term = 1000, 1 // beyond the leader's log
+		sink, err := n.r.Snapshots().Create(raft.SnapshotVersionMax, index, term, raft.Configuration{}, 0, nil)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -259,7 +267,7 @@ func TestDamagedSnapshotIsRefused(t *testing.T) {
 			if !strings.HasPrefix(name, "bit") {
 				t.Errorf("%s was accepted", name)
 			}
-			if _, err := os.Stat(n.r.received.path); err != nil {
+			if _, err := os.Stat(n.r.received.path); err != nil { // an accepted file waits there for its installation
 				t.Error(err)
 			}
 		}
@@ -303,6 +311,8 @@ func TestSnapshotInstallAbortsOutgoingStream(t *testing.T) {
 		stream.Close()
 		t.Fatal("the restore waits for the stream")
 	}
+
+	// The installation has aborted the outgoing stream, and n has the leader's state.
 	if _, err := io.Copy(io.Discard, stream); err == nil {
 		t.Error("the aborted stream ended without an error")
 	}
@@ -314,8 +324,8 @@ func TestSnapshotInstallAbortsOutgoingStream(t *testing.T) {
 	n.flushAndCheck()
 }
 
-// A snapshot fails if another replica is installed before its Persist: raising the new replica to the old one's index
-// would skip log entries.
+// Raft takes a snapshot in two steps, Snapshot and Persist. If the leader's snapshot is installed between them, Persist
+// must fail. Otherwise it would mark the installed, older state with the node's higher index, and skip log entries.
 func TestPersistFailsAfterSnapshotInstall(t *testing.T) {
 	leader, n := newNode(t), newNode(t)
 	applyWorkload(leader, 0, 20)
@@ -360,10 +370,11 @@ func TestOverlappingSnapshots(t *testing.T) {
 		t.Fatal(err)
 	}
 	applyWorkload(n, 12, 15)
-	if err := n.snapshot(index + 2); err != nil {
+	if err := n.snapshot(index + 2); err != nil { // the later snapshot, from start to end
 		t.Fatal(err)
 	}
 
+	// Now persist the older one. The file must stay durable up to the last applied entry.
 	sink, err := n.r.Snapshots().Create(raft.SnapshotVersionMax, index, 1, raft.Configuration{}, 0, nil)
 	if err != nil {
 		t.Fatal(err)
@@ -371,7 +382,7 @@ func TestOverlappingSnapshots(t *testing.T) {
 	if err := errors.Join(older.Persist(sink), sink.Close()); err != nil {
 		t.Fatal(err)
 	}
-	if sink.ID() != replicaID {
+	if sink.ID() != replicaID { // the replica's file is the only snapshot, so the ID is constant
 		t.Errorf("got snapshot ID %q, want replicaID", sink.ID())
 	}
 	now, _ := n.r.Applied()
@@ -381,7 +392,8 @@ func TestOverlappingSnapshots(t *testing.T) {
 	n.flushAndCheck()
 }
 
-// Log entries that the file holds are skipped if they are applied again.
+// After a restart, Raft may apply log entries again that the replica's file already holds. They must give no results,
+// and leave the state alone.
 func TestReplayedEntriesAreSkipped(t *testing.T) {
 	n := newNode(t)
 	applyWorkload(n, 0, 40)

@@ -244,14 +244,17 @@ func TestBadEntriesHalt(t *testing.T) {
 	flipped := append([]byte(nil), good...)
 	flipped[len(flipped)/2] ^= 1
 	newer := append([]byte(nil), good[:len(good)-crcSize]...)
-	newer[2] = logEntryVersion + 1 // the byte of the format version
+	newer[len(magic)] = logEntryVersion + 1 // the format version follows the magic bytes
 	// afterAdd returns a log entry in which c follows a valid add.
 	afterAdd := func(c *Command) []byte {
 		return EncodeLogEntry(EntryHeader{Time: testTime}, []*Command{addCommand("bob", "x"), c})
 	}
 	payload := addCommand("bob", "x").Payload
 	unknownOp := todoCommand(addOp("bob", "x"))
-	unknownOp.Payload[2] = 99 // the byte of the operation's kind
+	const kindAt = 2 // in a payload, after the flags and the number of operations
+	unknownOp.Payload[kindAt] = 99
+
+	// Malformed bytes are damage. A well-formed value that only a newer release could know is unknown.
 	cases := map[string]struct {
 		data []byte
 		want error

@@ -16,7 +16,8 @@ import (
 func newBusyFamily(t *testing.T) (n *node, annsList, evesList uint64) {
 	n = newFamily(t)
 	n.want(todo.OK, as("eve", addOp("private", "x")))
-	n.want(todo.OK, as("ann", choreOp("l", "bins", "bob")))
+	const assignee = "bob"
+	n.want(todo.OK, as("ann", choreOp("l", "bins", assignee)))
 
 	for round := range 3 {
 		n.want(todo.OK, as("ann", titleOp("l", 1, fmt.Sprint("bins ", round))))

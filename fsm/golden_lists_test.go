@@ -8,13 +8,14 @@ func goldenLists(n *node) {
 	goldenListOps(n)
 }
 
-// goldenEntryOps puts operations on entries into the golden log. It leaves the lists whole, copies and moved.
+// goldenEntryOps adds operations on entries to the golden log, a recorded log that later releases must replay to the
+// same state. So it checks no results, and includes refusals. It creates the lists "whole", "copies" and "moved".
 func goldenEntryOps(n *node) {
 	const dentist, subtask, finished = 1, 2, 3 // entry IDs; copies of the first two get the same IDs
 
 	// In a batch, ParentOf and IDOf refer to earlier operations by their position.
 	more := allFields
-	more.Completed, more.Place, more.Parent = 0, todo.Place{}, 0
+	more.Completed, more.Place, more.Parent = 0, todo.Place{}, 0 // the first entry is open, unmoved and at the top
 	n.do(todoCommand(
 		todo.Op{Kind: todo.Add, List: "whole", Fields: todo.Fields{Title: "Dentist", Date: "2018-12-19", More: &more}},
 		todo.Op{Kind: todo.Add, List: "whole", ParentOf: 1, Fields: todo.Fields{Title: "bring the card"}},
@@ -34,7 +35,8 @@ func goldenEntryOps(n *node) {
 		todoCommand(moveToListOp("copies", dentist, "moved")),
 		todoCommand(titleOp("copies", dentist, "x")))
 
-	// At is the rev of the entry from which an operation was computed. That of the reopening is outdated.
+	// Complete one entry and reopen another. At is the entry's rev from which an operation was computed. It is current
+	// for the completion, and outdated for the reopening.
 	doneRev := n.do(todoCommand(doneOp("moved", subtask)))[0].Items[0].Entry.Rev
 	complete := doneOp("whole", dentist)
 	complete.At = addRev - 1 // the first batch
@@ -44,7 +46,8 @@ func goldenEntryOps(n *node) {
 	n.do(todoCommand(complete), todoCommand(reopen))
 }
 
-// goldenListOps puts operations on lists into the golden log. It uses the lists that goldenEntryOps has left.
+// goldenListOps adds operations on lists to the golden log, a recorded log that later releases must replay to the same
+// state. So it checks no results. The lists "whole" and "moved" exist already.
 func goldenListOps(n *node) {
 	// Rename a list while setting its fields, and create an empty list.
 	const sixFields = 1<<6 - 1 // a bit for each field below

@@ -117,8 +117,9 @@ func eachRelease(t *testing.T, check func(t *testing.T, dir string)) {
 	}
 }
 
-// applyGolden applies a release's log to a node that already has the entries up to the index after. A line of the log
-// is "entry HEX", "conf HEX" for a Raft configuration, or "state REV HASHES", which the node must match at that point.
+// applyGolden replays the log that a release has recorded in dir, and checks that the node reaches the recorded states.
+// The node already has the entries up to the index after. A line of the log is "entry HEX", "conf HEX" for a Raft
+// configuration, or "state REV HASHES", which the node must match at that point.
 func applyGolden(t *testing.T, dir string, n *node, after uint64) {
 	t.Helper()
 	f, err := os.Open(filepath.Join(dir, "log.txt"))
@@ -167,15 +168,15 @@ func applyGolden(t *testing.T, dir string, n *node, after uint64) {
 	n.flushAndCheck()
 }
 
-// writeGolden writes the golden files of this release to dir: a log, a replica at the middle of that log, a backup,
-// and the state after the restore of that backup.
+// writeGolden writes this release's golden files to dir. Later releases must reach the same states from them. They are
+// a log, a replica at the middle of that log, a backup, and the state after the restore of that backup.
 func writeGolden(t *testing.T, dir string) {
 	if err := os.MkdirAll(dir, 0o755); err != nil {
 		t.Fatal(err)
 	}
 	n := newNode(t)
 	goldenHistory(n)
-	backup := goldenNamesakes(t, n)
+	backup := goldenNamesakes(t, n) // from another node, where other people have two of the same names
 
 	// Replay the log on a second node, to record the state after every tenth entry and after the last.
 	const stateEvery = 10
@@ -199,6 +200,7 @@ func writeGolden(t *testing.T, dir string) {
 		}
 	}
 
+	// Restore the backup, to record the state after it.
 	n.stageBackup(backup)
 	n.elapsed = 0 // the test that reads restored.txt restores at this time too
 	n.do(restoreCommand(backup, restoredEpoch))
@@ -228,9 +230,9 @@ var goldenSteps = []func(n *node){
 // Its log becomes the golden log, from which later releases must reach the same state. The values are arbitrary.
 func goldenHistory(n *node) {
 	goldenUpgrade(n)
-	n.do(versionCommand(releaseVersion)) // this one is stamped with the new version
+	n.do(versionCommand(releaseVersion)) // again, so that the log has this command at the new version too
 	applyWorkload(n, 0, 50)
-	n.do(markCommand())
+	n.do(markCommand()) // the point at which nodes compare their hashes
 
 	// Edit entries of the workload's lists. Then delete, recreate, restore and purge a list.
 	n.do(todoCommand(addOp("list0", "x"),
@@ -250,7 +252,9 @@ func goldenHistory(n *node) {
 
 	// Settings, a new member, cleanup, reminders, and a retry with an idempotency key.
 	n.do(&Command{Type: TypeSettings, Version: 1, Payload: Settings{TrashDays: 7, EventsMiB: 9}.Encode()})
-	n.do(joinTokenCommand("t1", time.Hour, 2, ""), memberCommand(Member{"n7", "f7", "http7", "raft7", Known, "t1"}))
+	const nodes, replacesNobody = 2, ""
+	n.do(joinTokenCommand("t1", time.Hour, nodes, replacesNobody),
+		memberCommand(Member{"n7", "f7", "http7", "raft7", Known, "t1"}))
 	n.do(purgeCommand(10), sweepCommand(10))
 	goldenReminders(n)
 	n.do(keyed(addCommand("list3", "again"), "a key of its own"), keyed(addCommand("list3", "again"), "a key of its own"))
@@ -263,14 +267,15 @@ func goldenHistory(n *node) {
 		step(n)
 	}
 	goldenHooks(n)
-	goldenTime(n) // last, so that it finds rows in every table
+	goldenTime(n) // sets the cluster's time; it comes last, so that it finds rows in every table
 }
 
-// goldenReminders rings alarms, then delivers, postpones, fails and requeues messages.
+// goldenReminders adds reminders and each outcome of their delivery to the golden log, a recorded log that later
+// releases must replay to the same state. A target is a destination for messages, which wait in the outbox.
 func goldenReminders(n *node) {
 	n.do(todoCommand(addReminderOp("rings", "a", "-PT15M"), addReminderOp("rings", "b"), addReminderOp("rings", "c")),
 		targetCommand(Target{ID: "t1", Kind: "webhook", Address: "https://example.org", Secret: "s"}))
-	n.do(deliveryCommand(&n.outbox()[0], Delivered, noRetry)) // the message that a new target gets
+	n.do(deliveryCommand(&n.outbox()[0], Delivered, noRetry)) // the greeting that a new target gets
 
 	// Entries 1 and 2 ring. Their message is postponed, given up and sent again.
 	n.elapsed += 1000
@@ -282,7 +287,7 @@ func goldenReminders(n *node) {
 	v.Close()
 	n.do(deliveryCommand(&failed[0], SendAgain, noRetry))
 
-	// Mute the list, set and clear preferences, and add and remove a second target.
+	// Mute the list, and set and clear preferences. Add a second target, and remove it by sending only its ID.
 	n.account("", Mute{List: "rings", On: true},
 		Preference{"lists", `["rings"]`}, Preference{"filters", "[]"}, Preference{"filters", ""})
 	n.do(targetCommand(Target{ID: "t2", Kind: "ntfy", Address: "https://example.org"}), targetCommand(Target{ID: "t2"}))
@@ -329,23 +334,25 @@ func TestGoldenHistory(t *testing.T) {
 	}
 }
 
-// goldenAccounts applies every command on accounts. They come last: afterwards the others need a principal.
+// goldenAccounts adds the commands on accounts to the golden log, a recorded log that later releases must replay to the
+// same state. Once there are accounts, commands need a principal: Root, or the hash of a session's or token's secret.
 func goldenAccounts(n *node) {
-	// ann signs in with a session, and bob asks for a token that is limited to one list.
+	// Create ann, bob and eve. With their invitation links, ann gets a session and bob a token for only one list.
 	n.account("", addPerson("ann", Admin))
 	n.account(Root, addPerson("bob", defaultRole), addPerson("eve", defaultRole),
 		SignIn{Credential: Credential{Hash: hashOf("ann"), Idle: dayMS}, Link: hashOf("link of ann"), Password: "p"})
 	n.account("", SignIn{Credential: Credential{Hash: hashOf("bob"), Lists: []string{"own"}, Token: true, Name: "curl"},
 		Link: hashOf("link of bob"), Password: "p"})
 
+	// ann shares lists. bob's token tries a shared list, and the list "own" to which it is limited.
 	n.do(as("ann", shareOp("list0", "eve", todo.Read)),
 		as("ann", shareOp("list0", "bob", todo.Read)),
 		as("ann", shareOp("new", "bob", todo.Write)),
 		as("bob", addOp("ann/new", "x")),
 		as("bob", addOp("own", "x")))
-	n.setSecret(SetSecret{Key: "ca", Value: "k"})
+	n.setSecret(SetSecret{Key: "ca", Value: "k"}) // a secret of the cluster
 
-	// ann records a backup in the audit log, renames and dismisses bob, and signs out.
+	// ann marks her session as used, records a backup in the audit log, renames and dismisses bob, and signs out.
 	n.account(hashOf("ann"), Seen{}, Note{AuditBackup, "f"},
 		SetPerson{Person{ID: idOf("bob"), Name: "rob", Role: Dismissed}}, SignOut{})
 }

@@ -23,11 +23,11 @@ func goldenUpgrade(n *node) {
 	n.wantTitles("early", 1, 0, []string{"first", "second", "third", "second"})
 }
 
-// goldenFullHistory edits the to-do of goldenUpgrade more often than its history has room for. So the golden log covers
-// the eviction of changes in the old layout, and in the new layout beyond an anchor (an index row for every
-// anchorEvery changes).
+// goldenFullHistory edits one to-do more often than its history has room for, so that the golden log covers the
+// eviction of old changes. The to-do is older than cluster version 6, so its history begins in the old storage layout.
+// The new layout indexes one change in every anchorEvery, and the edits are enough to evict such a change too.
 func goldenFullHistory(n *node) {
-	const changes = todo.MaxTraces + anchorEvery + 2
+	const changes = todo.MaxTraces + anchorEvery + 2 // MaxTraces is the room in a history
 	var cmds []*Command
 	for i := range changes {
 		c := todoCommand(titleOp("early", 1, fmt.Sprint(i)))
@@ -60,15 +60,16 @@ func goldenLinkedSweep(n *node) {
 	n.sweepInStepsOf(1)
 }
 
-// goldenMissingTodos applies each outcome of the operations that allow for a missing to-do: a patch with Create, a
-// delete with MissingOK, and Check. It follows goldenDefaultReminders, which gives rex a default reminder.
+// goldenMissingTodos adds to the golden log each outcome of the operations that allow for a missing to-do: a patch with
+// Create, a delete with MissingOK, and Check, which only tests a condition. rex has a default reminder by now, which
+// the created to-do must get.
 func goldenMissingTodos(n *node) {
 	exists := todo.Condition{Match: []todo.ETag{todo.AnyETag}}
 	absent := todo.Condition{NoneMatch: []todo.ETag{todo.AnyETag}}
 	drop := func(list string, id uint64) todo.Op {
 		return todo.Op{Kind: todo.Delete, List: list, ID: id, MissingOK: true}
 	}
-	create := parcelOp("tickets", "")
+	create := parcelOp("tickets", "") // the fields of a to-do that asks for the default reminder
 	create.Kind = todo.Patch
 	create.Key = "t1"
 	create.Create = true
@@ -108,19 +109,21 @@ func goldenMissingTodos(n *node) {
 // goldenAuditedMembers lets a node join, change its address, leave and be replaced. The audit log records only the join
 // tokens, the joins and the removal.
 func goldenAuditedMembers(n *node) {
+	const nodes, replacesNobody = 1, ""
+	// member records a state of the node n20. folder is the ID of its data folder, and token is its join token.
 	member := func(folder, http, token string, status Status) *Command {
 		return memberCommand(Member{ID: "n20", Folder: folder, HTTP: http, Token: token, Status: status})
 	}
 	for _, c := range []*Command{
-		joinTokenCommand("t20", time.Hour, 1, ""),
-		joinTokenCommand("t20", time.Hour, 1, ""), // a repeat
-		member("f20", "a:1", "unknown", Known),    // refused for its token
-		member("f20", "a:1", "t20", Known),        // joins
-		member("f20", "b:1", "", Known),           // a new address
+		joinTokenCommand("t20", time.Hour, nodes, replacesNobody),
+		joinTokenCommand("t20", time.Hour, nodes, replacesNobody), // a repeat
+		member("f20", "a:1", "unknown", Known),                    // refused for its token
+		member("f20", "a:1", "t20", Known),                        // joins
+		member("f20", "b:1", "", Known),                           // a new address
 		member("f20", "", "", Removed),
-		member("f20", "", "", Removed),               // a repeat
-		joinTokenCommand("t21", time.Hour, 1, "n20"), // allows a replacement of n20
-		member("f21", "a:1", "t21", Known),
+		member("f20", "", "", Removed),                   // a repeat
+		joinTokenCommand("t21", time.Hour, nodes, "n20"), // allows a replacement of n20
+		member("f21", "a:1", "t21", Known),               // the replacement joins
 	} {
 		c.Principal = Root
 		n.do(c)

@@ -125,7 +125,8 @@ func (n *node) entryFor(name, list string, id uint64) todo.Entry {
 	return e
 }
 
-// titlesFor returns the titles of a list as a person sees it, "-" if they do not see the list.
+// titlesFor returns the first ten titles of a list as a person sees it, joined by spaces. It returns "-" if they do not
+// see the list, and "signed out" if they have no valid session.
 func (n *node) titlesFor(name, list string) string {
 	n.tb.Helper()
 	v := n.view()

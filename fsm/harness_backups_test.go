@@ -68,8 +68,8 @@ func (n *node) restoreFrom(backup []byte) {
 	n.want(todo.OK, restoreCommand(backup, uint64(len(n.log))+restoredEpoch))
 }
 
-// backupRecords returns the joined payloads of a backup's records, for comparing two backups. It leaves out the highest
-// entry ID of each list in ignoreIDsOf.
+// backupRecords returns the joined payloads of a backup's records, for comparing two backups. A restore never lowers
+// the highest entry ID of a list, so the caller can leave out that ID for the lists in ignoreIDsOf.
 func backupRecords(t *testing.T, b []byte, ignoreIDsOf ...string) (all []byte) {
 	t.Helper()
 	r := &backupReader{in: bufio.NewReader(bytes.NewReader(b)), sum: sha256.New()}

@@ -12,13 +12,13 @@ import (
 // file, and that the replica has reported no fatal error.
 func (n *node) flushAndCheck() {
 	n.tb.Helper()
-	bytes := 0
-	counted := n.r.store.Waiting(func(key string, row []byte) bool {
-		bytes += len(key) + len(row)
+	summedBytes := 0
+	countedBytes := n.r.store.Waiting(func(key string, row []byte) bool { // visits the unflushed rows
+		summedBytes += len(key) + len(row)
 		return true
 	})
-	if counted != bytes {
-		n.tb.Fatalf("unflushed bytes: got %d, want %d", counted, bytes)
+	if countedBytes != summedBytes {
+		n.tb.Fatalf("unflushed bytes: got %d, want %d", countedBytes, summedBytes)
 	}
 
 	n.flush()
@@ -69,6 +69,7 @@ func (n *node) checkUsage() {
 	}
 
 	// The owner of a list pays for the list, its entries, its trash, and its comments with their files.
+	// Each call of add takes the account, a number of rows and their bytes.
 	const rowOverhead = 100 // bytes
 	charge := func(key string) int { return len(v.rows.Raw(key)) + rowOverhead }
 	lists := 0
@@ -86,6 +87,7 @@ func (n *node) checkUsage() {
 			want[poolStorage].add(owner, 1, charge(key)+comment.FileSize())
 		})
 	})
+	// The table of payers has a row for each list, and one that says how far the storage is counted.
 	if got := len(n.keysOf(string(tabPayer))); got != lists+1 {
 		n.tb.Fatalf("got %d rows of payers, want one for each of %d lists and one for the cursor", got, lists)
 	}
@@ -97,7 +99,8 @@ func (n *node) checkUsage() {
 		}
 	})
 
-	// A change in the history counts for its author. tabHeld lists the changes as PERSON/KEY.
+	// A change in the history counts for its author. An index lists these changes, with keys that end in "/" and the
+	// key of the change's own row.
 	const changeOverhead = 64 // bytes
 	each(string([]byte{tabHeld, poolHistory}), func(key string) {
 		_, changeKey, _ := strings.Cut(key, "/")
@@ -112,8 +115,9 @@ func (n *node) checkUsage() {
 	}
 }
 
-// checkHistory checks that each stored change is found in its entry's history, also from a cursor, and that the indexes
-// of the history agree with the stored changes.
+// checkHistory checks that the history's indexes agree with its stored changes, which the code calls traces. It scans
+// all changes and compares them with each entry's history, with the spans (counts of a list's changes in a range of
+// revs), and with the index by entry.
 func (n *node) checkHistory() {
 	n.tb.Helper()
 	v := n.view()
@@ -125,9 +129,9 @@ func (n *node) checkHistory() {
 	v.rows.ScanBack(prefixEnd(string(tabTraces)), string(tabTraces), func(key string, payload []byte) bool {
 		t := v.rows.traceByRev(placeOfTrace(key), payload)
 		e, _ := v.rows.entry(t.listNum, t.entryID)
-		entry := tracePlace{e.Rev, t.listNum, t.entryID}
+		entry := tracePlace{e.Rev, t.listNum, t.entryID} // a read of the history starts at the entry's current rev
 		countsByEntry[entry] = append(countsByEntry[entry], t.count)
-		if t.linked { // the older layout has no spans
+		if t.linked { // stored in the layout of cluster version 6; the older layout has no spans
 			wantSpans[spanKey(t.tracePlace)]++
 		}
 		if from := v.rows.firstTraceRev(t.listNum); t.rev < from {

@@ -104,8 +104,9 @@ func (n *node) checkComments() (used int64) {
 	return n.checkThreads()
 }
 
-// checkThreads checks that each entry counts its comments and files correctly, and that no comment or chunk of a file
-// is left without an entry. It returns the bytes of all attachments. The node must have finished its sweeps.
+// checkThreads recounts the comments and files of each entry, live or in the trash, and compares them with the entry's
+// own counters (its Thread). No comment or chunk of a file may be left without an entry. It returns the bytes of all
+// attachments. The node must have finished its sweeps, which delete the rows of purged entries.
 func (n *node) checkThreads() (used int64) {
 	n.tb.Helper()
 	v := n.view()
@@ -114,13 +115,14 @@ func (n *node) checkThreads() (used int64) {
 
 	comments, chunks := 0, 0
 	for _, key := range slices.Concat(n.keysOf(string(tabEntry)), n.keysOf(string(tabTrash))) {
-		if len(key) != keyLen(2) { // the counter of a list's trash, which has no entry ID
+		const listAndEntry = 2                // the numbers in the key of an entry
+		if len(key) != keyLen(listAndEntry) { // the counter of a list's trash, which has no entry ID
 			continue
 		}
-		if key[0] == tabTrash && isMovedCopy(v.rows.Get(key)) { // the comments have moved with the entry
+		if key[0] == tabTrash && isMovedCopy(v.rows.Get(key)) { // a move left this row, and took the comments along
 			continue
 		}
-		num, id := firstNum(key), lastNum(key)
+		num, id := entryOfKey(key)
 		e, live := v.rows.entry(num, id)
 		if !live {
 			trashed, _ := v.rows.trashed(num, id)

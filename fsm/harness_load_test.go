@@ -33,7 +33,8 @@ const (
 	noIdempotencyKeys   = false
 )
 
-// newLoad opens a replica that syncs and flushes as in production, for adds to a number of lists.
+// newLoad opens a replica that syncs and flushes as in production, and returns a generator of adds for it. The adds are
+// spread over the given number of lists, and have idempotency keys if keyed is set.
 func newLoad(tb testing.TB, lists int, keyed bool) *load {
 	tb.Helper()
 	r, err := Open(Config{Dir: tb.TempDir(), Fatal: func(err error) { tb.Error(err) }})

@@ -131,8 +131,9 @@ func (n *node) replay() {
 	}
 }
 
-// append adds a log entry with the commands, and does not apply it. Unless n.late is set, the commands get the
-// cluster's version, as they would from a leader.
+// append adds a log entry with the commands to the node's log, and does not apply it. It logs copies that are
+// stamped with the cluster's version, as a leader would. If n.late is set, the commands keep their own version, as if
+// they were proposed before an upgrade.
 func (n *node) append(cmds ...*Command) *raft.Log {
 	if !n.late {
 		cmds = slices.Clone(cmds)

@@ -55,8 +55,8 @@ func trashOf(n *node, list string) string {
 	}
 }
 
-// historyOf returns the changes of an entry after it was added, the newest first, read in pages of two.
-// Each is "REV:KIND OLD>NEW", with the titles if they changed. It returns "none" if the entry does not exist.
+// historyOf describes the changes of an entry after it was added, the newest first. Each is "REV:KIND OLD>NEW", with
+// the titles if they changed. It returns "none" if the entry does not exist. It reads pages of two, to test the cursor.
 func historyOf(n *node, list string, id uint64) string {
 	n.tb.Helper()
 	v := n.view()

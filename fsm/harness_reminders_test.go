@@ -96,8 +96,8 @@ func (n *node) waitingFor(target string) (all []Message) {
 	return all
 }
 
-// sendAfter lets some ms pass, and delivers the messages that are then due, as a leader would. It returns
-// "TARGET: CONTENTS" for each, sorted and joined by "; ".
+// sendAfter lets some ms pass, and delivers the reminders and notices of changes that are then due, as a leader would.
+// It returns "TARGET: CONTENTS" for each message, sorted and joined by "; ". A target is a person's destination.
 func (n *node) sendAfter(after int64) string {
 	n.tb.Helper()
 	n.elapsed += after
@@ -107,7 +107,7 @@ func (n *node) sendAfter(after int64) string {
 			break
 		}
 		v := n.view()
-		to, sent := v.Deliverable(&m, time.UnixMilli(testTime+n.elapsed))
+		to, sent := v.Deliverable(&m, time.UnixMilli(testTime+n.elapsed)) // the message as it would be sent now
 		v.Close()
 
 		var parts []string

@@ -43,6 +43,9 @@ func (n *node) keysOf(prefix string) []string {
 	return v.rows.Keys(prefix, prefixEnd(prefix), 1<<20)
 }
 
+// entryOfKey returns the two numbers that follow the table's letter in the key of an entry, trash row or comment.
+func entryOfKey(key string) (listNum, id uint64) { return firstNum(key), lastNum(key[:keyLen(2)]) }
+
 // damageOpenFile changes the rows in the file of a running node, without its replica knowing.
 func (n *node) damageOpenFile(damage func(b *bolt.Bucket) error) {
 	n.tb.Helper()

@@ -20,7 +20,8 @@ func installSnapshot(from, to *node) error {
 	return to.r.Restore(rc)
 }
 
-// receiveSnapshot is installSnapshot without the last step: the snapshot is received and not installed.
+// receiveSnapshot streams a snapshot of one node into a new sink of another, as Raft does. It closes the sink, which
+// checks the file, and does not install the snapshot.
 func receiveSnapshot(from, to *node) (raft.SnapshotSink, error) {
 	meta, rc, err := from.r.Snapshots().Open(replicaID)
 	if err != nil {
@@ -39,8 +40,8 @@ func receiveSnapshot(from, to *node) (raft.SnapshotSink, error) {
 	return sink, sink.Close()
 }
 
-// snapshot takes a node's own snapshot of all entries up to index, as Raft does. The last may be barriers that never
-// reached the replica.
+// snapshot takes the node's own snapshot of all log entries up to index, with the calls that Raft makes. index may be
+// above the applied index, because Raft does not pass barrier entries to the replica.
 func (n *node) snapshot(index uint64) error {
 	snap, err := n.r.Snapshot()
 	if err != nil {

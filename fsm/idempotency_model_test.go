@@ -41,7 +41,8 @@ func (k *keyTable) rows() (keys []string) {
 	return keys
 }
 
-// send applies a request with an idempotency key, compares the outcome with the model in k.kept, and updates the model.
+// send applies the command c with an idempotency key, checks the outcome against the model, and updates the model.
+// request identifies the contents of c. k.kept holds the keys that the replica must have, with their first results.
 func (k *keyTable) send(t *rapid.T, key, request string, c *Command) {
 	limits := k.n.r.limits
 	before := k.n.r.meta
@@ -88,17 +89,19 @@ func (k *keyTable) send(t *rapid.T, key, request string, c *Command) {
 	k.kept = append(k.kept, modelKey{key, request, k.now, res})
 }
 
-// checkEvictions checks which idempotency keys the last command has deleted, and drops them from the model. Only the
-// two oldest may go. A key stays for keyLife, or for keyMinLife if the table is full.
+// checkEvictions checks which idempotency keys the last command has deleted from the replica, and drops them from the
+// model's list k.kept, which is ordered by age. Only the two oldest may go. A key must stay for keyLife, or for the
+// shorter keyMinLife if the table is full.
 func (k *keyTable) checkEvictions(t *rapid.T) {
 	limits := k.n.r.limits
-	rows := k.rows()
+	rows := k.rows() // the hashes of the keys that the replica still has
 
 	gone := 0
 	for gone < len(k.kept) && !slices.Contains(rows, keyHash("", k.kept[gone].key)) {
 		e := k.kept[gone]
 		// The model does not count bytes, so a table with a small limit in bytes may be full at any time.
-		mayBeFull := uint64(len(k.kept)-gone) >= limits.keys || limits.keyBytes < 1<<20
+		limitedByBytes := limits.keyBytes < 1<<20
+		mayBeFull := uint64(len(k.kept)-gone) >= limits.keys || limitedByBytes
 		minAge := limits.keyLife
 		if mayBeFull {
 			minAge = limits.keyMinLife
@@ -121,7 +124,8 @@ func (k *keyTable) checkEvictions(t *rapid.T) {
 }
 
 // The table of idempotency keys agrees with a model and keeps its limits, for any sequence of requests, pauses, flushes
-// and crashes. keyTable.send checks each result.
+// and crashes. model.send checks that a retry gets its first result, that another request with a stored key is refused,
+// and that keys are evicted oldest first and never early.
 func TestIdempotencyKeyModel(t *testing.T) {
 	dir := t.TempDir()
 	testseed.Check(t, func(t *rapid.T) {

@@ -8,7 +8,8 @@ import (
 
 func deleteKeyOp(list, key string) todo.Op { return todo.Op{Kind: todo.Delete, List: list, Key: key} }
 
-// goldenKeys puts operations that name a to-do by its key into the golden log.
+// goldenKeys adds operations that name a to-do by a key instead of its ID to the golden log. Later releases must replay
+// that log to the same state, so it checks no results. A to-do's key is its UID. keyed adds an idempotency key.
 func goldenKeys(n *node) {
 	n.addPeople("kay")
 	onlyNew := putKeyOp("keys", "a/b", "refused")

@@ -14,11 +14,12 @@ func addToSectionOp(list, section string) todo.Op {
 	return todo.Op{Kind: todo.Add, List: list, Fields: todo.Fields{Title: "Butter", More: &todo.More{Section: section}}}
 }
 
-// goldenLateChanges applies changes that were made offline and sent late, and other actions on a chore whose assignees
-// take turns. It goes on from goldenTurns, where ida shares the daily chore 1 with jon.
+// goldenLateChanges adds changes that were made offline and sent late to the golden log, with other actions on a chore
+// whose assignees take turns. ida already shares the list "chores" with jon, and its to-do 1 repeats daily.
 func goldenLateChanges(n *node) {
 	const longAgo = 1 // Unix ms
 	const noAction = 0
+	// lateTick returns an old completion of the chore. It has the next date, and the rev on which that is based.
 	lateTick := func(action todo.Action) todo.Op {
 		op := doneOp("chores", 1)
 		op.At = n.entryFor("ida", "chores", 1).Rev
@@ -31,6 +32,7 @@ func goldenLateChanges(n *node) {
 	// ida completes the chore, jon takes that completion back, and ida skips the occurrence.
 	n.elapsed += 1000
 	n.want(todo.OK, as("ida", lateTick(noAction)))
+	// A reopening names the completion that it takes back by its time.
 	last := &todo.More{Completed: n.entryFor("ida", "chores", 1).More.Completed}
 	reopen := todo.Op{Kind: todo.Patch, List: "ida/chores", ID: 1, Action: todo.Reopen, Fields: todo.Fields{More: last}}
 	n.want(todo.OK, as("jon", reopen))

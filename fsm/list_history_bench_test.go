@@ -12,10 +12,12 @@ import (
 // agedPuts is enough puts to fill the history, and to replace a part of it.
 const agedPuts = 600_000
 
-// puts encodes n puts of new 100-byte titles under random keys, as log entries of 200 commands.
+// puts encodes n puts of new 100-byte titles as log entries, for a benchmark to apply. Each put draws one of the given
+// number of keys, and each key belongs to one list.
 func (l *load) puts(n, keys int) (logs []*raft.Log) {
-	for ; n > 0; n -= 200 {
-		cmds := make([]*Command, min(n, 200))
+	const commandsPerEntry = 200
+	for ; n > 0; n -= commandsPerEntry {
+		cmds := make([]*Command, min(n, commandsPerEntry))
 		for i := range cmds {
 			key := l.rng.IntN(keys)
 			c := l.add() // for its number in the session; the payload is replaced

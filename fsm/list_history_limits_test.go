@@ -155,8 +155,8 @@ func TestCursorsWorkAcrossTheRise(t *testing.T) {
 	}
 }
 
-// Once a to-do or its list is purged, no backup has its old titles, and the sweeps erase them from both layouts of the
-// history. Only the change log, which lasts a day, may keep them.
+// Once a to-do or its list is purged, no backup has its old titles. Sweeps, which delete leftover rows in steps, then
+// erase the titles from the replica. Only the change log, which lasts a day, may keep them.
 func TestPurgeErasesOldTitles(t *testing.T) {
 	for name, purge := range map[string]func(n *node){
 		"to-do": func(n *node) { n.do(todoCommand(deleteAndPurgeOps("l", 1)...)) },
@@ -171,6 +171,7 @@ func TestPurgeErasesOldTitles(t *testing.T) {
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
+			// The to-do gets ten secret titles in the history's old storage layout, and 90 in the new one.
 			n := newIndexedNode(t)
 			n.do(addCommand("l", "secret 0"), addCommand("other", "x"))
 			n.retitle("l", 1, "secret", 1, 10)
@@ -191,11 +192,12 @@ func TestPurgeErasesOldTitles(t *testing.T) {
 					t.Fatalf("a sweep of %d rows deleted %d changes", sweepRows, deleted)
 				}
 			}
-			n.wantTitles("other", 1, fromNewestChange, countdown("kept", 3, 1))
+			n.wantTitles("other", 1, fromNewestChange, countdown("kept", 3, 1)) // the other to-do keeps its history
 
 			v := n.view()
 			defer v.Close()
-			v.rows.Scan("!", "\xff", func(key string, payload []byte) bool { // all tables
+			const belowAllTables, aboveAllTables = "!", "\xff" // a key begins with the letter of its table
+			v.rows.Scan(belowAllTables, aboveAllTables, func(key string, payload []byte) bool {
 				if key[0] != tabChange && strings.Contains(string(payload), "secret") {
 					t.Errorf("the row %q has an old title", key)
 				}

@@ -94,7 +94,8 @@ func TestChangesFollowRenamedLists(t *testing.T) {
 	})
 }
 
-// writeAtRandom applies a random command to the node, and records in the model which lists it changed.
+// writeAtRandom applies a random add, move, rename or deletion of a list to the node. If that changes anything, it
+// records the rev in the model for each list that was touched. m.home is the list that the test's client follows.
 func (m *namesModel) writeAtRandom(rt *rapid.T, n *node) {
 	pool := []string{"home", "a", "b", "c", "ho"} // "ho" is a prefix of another name
 	list := rapid.SampledFrom(pool).Draw(rt, "list")
@@ -124,7 +125,7 @@ func (m *namesModel) writeAtRandom(rt *rapid.T, n *node) {
 	}
 
 	switch ops[0].Kind {
-	case todo.PatchList:
+	case todo.PatchList: // a rename
 		m.rename(res.Rev, list, other)
 		if len(ops) > 1 { // the batch
 			m.touch(res.Rev, other, list)
@@ -149,8 +150,9 @@ type syncedCopy struct {
 func (c *syncedCopy) syncPage(rt *rapid.T, n *node, list string) (more bool) {
 	v := n.view()
 	defer v.Close()
-	d, ok := v.Delta(list, c.since, rapid.IntRange(1, 4).Draw(rt, "limit"), 1<<20)
-	if !ok || d.Replaced {
+	const maxBytes = 1 << 20
+	d, ok := v.Delta(list, c.since, rapid.IntRange(1, 4).Draw(rt, "limit"), maxBytes)
+	if !ok || d.Replaced { // the followed list is only ever renamed, so no other list may take its place
 		rt.Fatalf("Delta gave %+v, %v, want one that does not replace the list", d, ok)
 	}
 	for _, e := range d.Entries {
@@ -163,11 +165,13 @@ func (c *syncedCopy) syncPage(rt *rapid.T, n *node, list string) (more bool) {
 	return c.since < v.Rev()
 }
 
-// checkChanges compares the changes of each list with the model, starting from every rev.
+// checkChanges checks that each list's feed of changes has exactly the revs that the model has recorded for that list.
+// It reads the feed from every possible rev.
 func (m *namesModel) checkChanges(rt *rapid.T, v *View) {
+	const maxChanges, maxBytes = 1000, 1 << 20
 	for name, l := range m.lists {
 		for since := range v.Rev() + 1 {
-			changes, _, ok := v.Changes(name, since, 1000, 1<<20)
+			changes, _, ok := v.Changes(name, since, maxChanges, maxBytes)
 			want := slices.DeleteFunc(slices.Clone(l.revs), func(rev uint64) bool { return rev <= since })
 			// Only maxNames former names are kept. A read from before the last forgotten rename must be refused.
 			if forgotten := len(l.renamed) - maxNames; forgotten > 0 && since < l.renamed[forgotten-1] {

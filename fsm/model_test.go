@@ -49,7 +49,8 @@ func (m *model) do(cmd *todo.Command, now int64) (*model, todo.Code, int) {
 	return next, todo.OK, 0
 }
 
-// op applies one operation to the model. It returns the expected code, and whether anything changed.
+// op applies one operation to the model, a simple copy of the lists. It returns the code that the replica must give,
+// and whether anything changed. m.rev is already the rev of the operation's command.
 func (m *model) op(op *todo.Op, now int64) (todo.Code, bool) {
 	entries, exists := m.lists[op.List]
 	at := slices.IndexFunc(entries, func(e todo.Entry) bool { return e.ID == op.ID })
@@ -99,7 +100,7 @@ func (m *model) op(op *todo.Op, now int64) (todo.Code, bool) {
 		if op.Kind == todo.Put || set&todo.FieldDone != 0 {
 			e.Done = op.Fields.Done
 		}
-		if *e == was {
+		if *e == was { // an edit that changes nothing keeps the old rev
 			return todo.OK, false
 		}
 		if e.Done != was.Done {
@@ -180,27 +181,27 @@ func (m *model) restored(saved *model) *model {
 	return next
 }
 
-// Two nodes apply the same commands. One gets each in its own log entry and never flushes. The other gets them in
-// batches, flushes, crashes, takes snapshots and receives replicas. Both restore its backups. Both must agree with the
-// model, and have equal hashes.
+// Two nodes apply the same random commands. The direct node gets each in its own log entry and never flushes. The other
+// gets them in batches, flushes, crashes, takes snapshots and receives replicas. Both restore its backups. Each result
+// and all reads must agree with a simple model, and both nodes must end with equal hashes.
 func TestModel(t *testing.T) {
 	dir := t.TempDir()
 	testseed.Check(t, func(t *rapid.T) {
-		plain, packed := rapidPair(t, dir)
+		direct, batched := rapidPair(t, dir)
 		defer func() {
-			plain.r.Abandon()
-			packed.r.Abandon()
+			direct.r.Abandon()
+			batched.r.Abandon()
 		}()
-		term := &Command{Type: TypeTerm, Version: 1, Payload: Term{"n1", modelEpoch}.Encode()}
-		plain.do(term)
-		packed.do(term)
+		term := &Command{Type: TypeTerm, Version: 1, Payload: Term{Node: "n1", Epoch: modelEpoch}.Encode()} // for ETags
+		direct.do(term)
+		batched.do(term)
 		m := &model{map[string][]todo.Entry{}, map[string]uint64{}, map[string]uint64{}, 0}
-		var waiting []*Command // applied by plain, and not yet by packed
-		var saved *model
+		var waiting []*Command // applied by direct, and not yet by batched
+		var saved *model       // the model at the time of the backup in file
 		var file bytes.Buffer
-		pack := func() {
+		sendBatch := func() {
 			if len(waiting) > 0 {
-				packed.do(waiting...)
+				batched.do(waiting...)
 				waiting = nil
 			}
 		}
@@ -210,7 +211,7 @@ func TestModel(t *testing.T) {
 					cmd := todo.Command{Ops: genOps.Draw(t, "ops")}
 					c := &Command{Type: TypeTodo, Version: 1, Payload: EncodeTodo(&cmd)}
 					waiting = append(waiting, c)
-					res := plain.do(c)[0]
+					res := direct.do(c)[0]
 					next, code, at := m.do(&cmd, testTime)
 					m = next
 					if res.Code != code || res.At != at || res.Rev != m.rev {
@@ -218,34 +219,34 @@ func TestModel(t *testing.T) {
 					}
 				}
 			},
-			"pack":  func(*rapid.T) { pack() },
-			"flush": func(*rapid.T) { packed.flushAndCheck() },
-			"crash": func(*rapid.T) { packed.crash() },
-			"sweep": func(t *rapid.T) {
+			"pack":  func(*rapid.T) { sendBatch() },
+			"flush": func(*rapid.T) { batched.flushAndCheck() },
+			"crash": func(*rapid.T) { batched.crash() },
+			"sweep": func(t *rapid.T) { // deletes a few rows of purged lists, which no read may notice
 				c := sweepCommand(rapid.Uint64Range(1, 5).Draw(t, "rows"))
-				plain.do(c)
+				direct.do(c)
 				waiting = append(waiting, c)
 			},
 			"snapshot": func(t *rapid.T) {
-				index, _ := packed.r.Applied()
-				if err := packed.snapshot(index); err != nil {
+				index, _ := batched.r.Applied()
+				if err := batched.snapshot(index); err != nil {
 					t.Fatal(err)
 				}
 			},
-			"receive": func(t *rapid.T) {
-				packed.flushAndCheck()
+			"receive": func(t *rapid.T) { // a new node installs batched's snapshot, and takes its place
+				batched.flushAndCheck()
 				other := rapidNode(t, dir)
-				if err := installSnapshot(packed, other); err != nil {
+				if err := installSnapshot(batched, other); err != nil {
 					t.Fatal(err)
 				}
-				packed.r.Abandon()
-				other.log = packed.log
-				packed = other
+				batched.r.Abandon()
+				other.log = batched.log
+				batched = other
 			},
 			"backup": func(t *rapid.T) {
-				pack()
+				sendBatch()
 				file.Reset()
-				if _, err := packed.r.Backup(&file, BackupInfo{}); err != nil {
+				if _, err := batched.r.Backup(&file, BackupInfo{}); err != nil {
 					t.Fatal(err)
 				}
 				saved = m
@@ -254,22 +255,22 @@ func TestModel(t *testing.T) {
 				if saved == nil {
 					t.Skip("no backup yet")
 				}
-				pack()
-				for _, n := range []*node{plain, packed} {
+				sendBatch()
+				for _, n := range []*node{direct, batched} {
 					n.stageBackup(file.Bytes())
 					n.do(restoreCommand(file.Bytes(), modelEpoch))
 				}
 				m = m.restored(saved)
 			},
-			"": func(t *rapid.T) { m.compare(t, plain) }, // runs after each action
+			"": func(t *rapid.T) { m.compare(t, direct) }, // runs after each action
 		})
 
-		pack()
-		m.compare(t, packed)
-		plain.flushAndCheck()
-		packed.flushAndCheck()
-		wantSameState(t, plain, packed)
-		checkDeleteAll(t, packed, m)
+		sendBatch()
+		m.compare(t, batched)
+		direct.flushAndCheck()
+		batched.flushAndCheck()
+		wantSameState(t, direct, batched)
+		checkDeleteAll(t, batched, m) // deleting all lists must leave no row of an entry
 	})
 }
 
@@ -331,7 +332,7 @@ func (m *model) compare(t *rapid.T, n *node) {
 	}
 }
 
-// pages reads a query in pages of two.
+// pages returns all entries that match a query. It reads them in pages of two, to test the cursor.
 func pages(t *rapid.T, v *View, list string, q Query) (all []todo.Entry) {
 	q.Limit = 2
 	for {
@@ -374,6 +375,8 @@ func selectEntries(all []todo.Entry, q Query) (chosen []todo.Entry) {
 func TestBatchingIndependence(t *testing.T) {
 	const lists = 5
 	l := newLoad(t, lists, withIdempotencyKeys)
+
+	// Make 600 adds that are numbered in a client session. Every seventh repeats the one before it.
 	var cmds []*Command
 	for i := range 600 {
 		c := l.add()

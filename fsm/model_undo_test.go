@@ -7,14 +7,14 @@ import (
 	"todod/fsm/todo"
 )
 
-// undo reverts the changes of a rev, except in entries that were changed since. It reports false if the rev cannot
-// be undone, or if it skips entries and reverts none.
+// undo is the model of undoing a rev. It reverts that rev's changes, except in entries that were changed since.
+// It reports false if the rev cannot be undone, or if it skips entries and reverts none.
 func (m *trashModel) undo(rev uint64) bool {
 	r, known := m.revs[rev]
-	if i := m.newestDeleted(r.deleted); i >= 0 && m.deletedLists[i].rev == rev { // the rev deleted a list
-		return m.untrashList(r.deleted, r.deleted) == todo.OK
+	if i := m.newestDeleted(r.deletedList); i >= 0 && m.deletedLists[i].rev == rev { // the rev deleted a list
+		return m.untrashList(r.deletedList, r.deletedList) == todo.OK
 	}
-	if !known || r.permanent {
+	if !known || r.permanent { // the rev does not exist, purged something, or deleted a list that cannot come back
 		return false
 	}
 
@@ -31,8 +31,8 @@ func (m *trashModel) undo(rev uint64) bool {
 			if skipped[ref] {
 				continue
 			}
-			exact := m.unchangedSince(ref, m.live[ref].rev, rev)
-			reverted := next.undoOne(ref, &r, exact)
+			untouchedSince := m.unchangedSince(ref, m.live[ref].rev, rev)
+			reverted := next.undoOne(ref, &r, untouchedSince)
 			changed = changed || reverted
 		}
 		newConflict := false
@@ -48,7 +48,8 @@ func (m *trashModel) undo(rev uint64) bool {
 	}
 }
 
-// blocksUndo reports whether a later change keeps an entry out of the undo of a rev. r holds that rev's changes.
+// blocksUndo reports whether a later change keeps an entry out of the undo of a rev. r holds the entries that were live
+// before and after that rev. An entry that is not live is in the trash, or does not exist.
 func (m *trashModel) blocksUndo(ref todo.Ref, r *modelRev, rev uint64) bool {
 	before, liveBefore := r.before[ref]
 	after, liveAfter := r.after[ref]
@@ -67,11 +68,13 @@ func (m *trashModel) blocksUndo(ref todo.Ref, r *modelRev, rev uint64) bool {
 	if liveBefore && titleKept && doneKept && parentKept {
 		return false
 	}
+
+	// The rev added or restored the entry, or one of its edits was overwritten. Then any later change blocks the undo.
 	return !m.unchangedSince(ref, now.rev, rev)
 }
 
-// undoOne resets an entry to what it was before a rev, and reports whether that changes it.
-// exact says that the entry has had no other change since that rev.
+// undoOne resets an entry to what it was before the rev whose changes are r, and reports whether that changes it.
+// exact says that the entry has had no other change since that rev, so the undo restores its earlier state in full.
 func (m *trashModel) undoOne(ref todo.Ref, r *modelRev, exact bool) bool {
 	before, liveBefore := r.before[ref]
 	after, liveAfter := r.after[ref]
@@ -96,21 +99,22 @@ func (m *trashModel) undoOne(ref todo.Ref, r *modelRev, exact bool) bool {
 	case liveBefore: // the rev deleted it
 		delete(m.trash, ref)
 		before.rev = m.rev
-		exact = true
+		exact = true // the whole earlier state comes back
 		m.live[ref] = before
 	case liveAfter: // the rev added or restored it
 		m.discard(ref, 0)
-	default:
+	default: // it was live neither before nor after the rev
 		return false
 	}
 	if exact { // the entry is back in its earlier state, so the rev before can be undone too
-		m.revertedTo[entryAtRev{ref, m.rev}] = r.prior[ref]
+		m.revertedTo[entryAtRev{ref, m.rev}] = r.priorRev[ref]
 	}
 	return true
 }
 
-// conflicts looks for subtasks that have no parent after a trial undo of r. It returns the entries that the undo must
-// skip to avoid them. A subtask that the undo has restored moves to the top level instead.
+// conflicts looks for subtasks that have no parent after m has tried to undo a rev. r holds the entries that were live
+// before and after that rev. It returns the entries that the undo must skip to avoid such orphans. A subtask that the
+// undo has restored is no conflict: it moves to the top level instead.
 func (m *trashModel) conflicts(r *modelRev) (refs []todo.Ref) {
 	for ref, e := range m.live {
 		parent := todo.Ref{List: ref.List, ID: e.parent}
@@ -123,7 +127,7 @@ func (m *trashModel) conflicts(r *modelRev) (refs []todo.Ref) {
 		case liveBefore && !liveAfter: // the undo has restored the subtask
 			e.parent = 0
 			m.live[ref] = e
-			delete(m.revertedTo, entryAtRev{ref, m.rev}) // this is not its earlier state
+			delete(m.revertedTo, entryAtRev{ref, m.rev}) // without its parent, it no longer counts as fully reverted
 		case liveBefore && before.parent == e.parent && after.parent != e.parent: // the undo gave it a deleted parent
 			refs = append(refs, ref)
 		default: // the undo has deleted the parent

@@ -11,8 +11,9 @@ import (
 	"todod/fsm/todo"
 )
 
-// watchMove is called before a command, and returns a check for its result. From version 4, a to-do that is moved
-// alone keeps its due date, time and time zone, if either list has a fixed zone.
+// watchMove notes a to-do's due time before the operations are sent, and returns a check for their result. From cluster
+// version 4, a to-do that is moved alone must keep its due date, time and time zone, if either list has a fixed zone.
+// For any other command, the check does nothing.
 func (g *randomLog) watchMove(ops []todo.Op) (check func(Result)) {
 	op := ops[0]
 	if len(ops) > 1 || op.Kind != todo.Move {
@@ -25,14 +26,16 @@ func (g *randomLog) watchMove(ops []todo.Op) (check func(Result)) {
 		old, _ = v.Entry(op.List, op.ID)
 		for _, name := range []string{op.List, op.To} {
 			l, _ := v.List(name)
-			fixedZone = fixedZone || l.KeepsZone(len(v.Shares(name)) > 0)
+			shared := len(v.Shares(name)) > 0
+			fixedZone = fixedZone || l.KeepsZone(shared)
 		}
 	})
 
 	return func(res Result) {
 		was := old.More.Get()
-		version := g.history[len(g.history)-1].Version // of the move
-		if res.Code != todo.OK || version < movedInstantsVersion || !fixedZone || was.Time == "" {
+		version := g.sentCommands[len(g.sentCommands)-1].Version // of the move
+		ruleApplies := version >= movedInstantsVersion && fixedZone && was.Time != ""
+		if res.Code != todo.OK || !ruleApplies {
 			return
 		}
 		g.read(func(v *View) {
@@ -58,6 +61,8 @@ func TestWaitingReminderOutlastsRandomMoves(t *testing.T) {
 	for _, seed := range testseed.Cases(t, 100) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			n, r := newFamily(t), rand.New(rand.NewPCG(seed, 5))
+
+			// The reminder of ann's to-do rings. Its message stays in the outbox, since nothing delivers it.
 			n.do(as("ann", addReminderOp("l", "Pills")))
 			n.elapsed += 1000
 			n.fireAt(n.elapsed, "l", 1)
@@ -81,14 +86,14 @@ func TestWaitingReminderOutlastsRandomMoves(t *testing.T) {
 					list, id = n.find("Pills", "l", "a", "b", "c")
 				case step == "erase": // the copies that moves have left in the trash
 					n.account(hashOf("ann"), EraseMoved{other, []uint64{1, 2, 3, 4}})
-				case step == "purge":
+				case step == "purge": // another to-do
 					added := do(addOp(other, "x")).Items[0].Entry
 					do(deleteAndPurgeOps(other, added.ID)...)
 				case step == "delete list" && other != list:
 					do(deleteListOp(other))
 				case step == "purge list" && other != list:
 					do(todo.Op{Kind: todo.PurgeList, List: other})
-				case step == "sweep":
+				case step == "sweep": // deletes the leftover rows of whatever was purged
 					n.do(sweepCommand(100))
 				default: // the step is not possible now
 					continue
@@ -125,11 +130,11 @@ func placeOf(x *Reminder) string { return fmt.Sprint(x.Title, " ", x.List, " ", 
 // A reminder could not be delivered to ann, bob and eve. Its to-do then moves to the list a, and the old list is purged.
 // Ann and eve see the failed reminder with its new place. Bob cannot read the list a, and sees none.
 func TestFailedReminderFollowsItsToDoOutOfADeletedList(t *testing.T) {
-	n := newFamily(t)
+	n := newFamily(t) // ann shares the list l with bob and eve
 	n.do(as("ann", addReminderOp("l", "Pills")), as("ann", addOp("a", "x")), as("ann", shareOp("a", "eve", todo.Read)))
 	n.elapsed += 1000
-	n.fireAt(n.elapsed, "l", 1)
-	n.failAll()
+	n.fireAt(n.elapsed, "l", 1) // the reminder rings
+	n.failAll()                 // its deliveries are given up
 
 	n.do(as("ann", moveToListOp("l", 1, "a")), as("ann", todo.Op{Kind: todo.PurgeList, List: "l"}))
 	for _, when := range []string{"before the sweep", "after it"} {
@@ -143,7 +148,7 @@ func TestFailedReminderFollowsItsToDoOutOfADeletedList(t *testing.T) {
 			}
 		}
 		n.do(sweepCommand(100)) // removes the rows of the purged list
-		n.crash()
+		n.crash()               // restarts the node, which must change nothing
 	}
 }
 

@@ -8,10 +8,13 @@ import (
 	"todod/fsm/todo"
 )
 
-// goldenNotices applies the commands for notices, snoozes and the daily summary, as a part of the golden log.
+// goldenNotices adds notices of changes, snoozes and the daily summary to the golden log, a recorded log that later
+// releases must replay to the same state. So it checks no results.
 func goldenNotices(n *node) {
 	n.addPeople("nan", "ned")
 	n.do(as("nan", shareOp("chores", "ned", todo.Write)))
+
+	// Ned gets two targets (destinations for messages), asks for notices on both, and for a summary at 07:00.
 	n.account(hashOf("ned"), Target{ID: "n1", Kind: "ntfy", Notices: true}, Target{ID: "n2", Kind: "mail"},
 		ChooseNotices{"n2", true},
 		Notify{"nan/chores", listNotices}, Preference{SummaryAt, "07:00"})
@@ -21,7 +24,7 @@ func goldenNotices(n *node) {
 		as("nan", assignOp("chores", 1, "ned")), as("nan", doneOp("chores", 2)))
 	n.do(quietly(as("nan", addOp("chores", "imported"))))
 
-	// Ned snoozes two to-dos, and the second moves out of his reach.
+	// Ned snoozes to-do 1 for 10 ms and to-do 3 for a day. The second moves to a list that he cannot see.
 	n.account(hashOf("ned"), n.snoozeFor("nan/chores", 1, 10), n.snoozeFor("nan/chores", 3, dayMS))
 	n.do(as("nan", todo.Op{Kind: todo.Move, List: "chores", ID: 3, To: "private"}))
 

@@ -13,8 +13,9 @@ import (
 	"todod/fsm/todo"
 )
 
-// A replica has attached files in a list and in the trash. Each of its blocks is overwritten in turn. Salvage refuses
-// the replica, or loses only the files that it names. The counts of comments, chunks and quotas are right afterwards.
+// Salvage recovers a damaged replica file if the damage costs only attachments, and names those that are lost.
+// Here a replica has attachments in a list and in the trash, and each of its blocks is overwritten in turn. Salvage
+// must refuse the replica, or lose only the named files and leave correct counts of comments, chunks and quotas.
 func TestSalvageLosesOnlyNamedFiles(t *testing.T) {
 	const block = 4096
 	n := newFamily(t)
@@ -34,8 +35,10 @@ func TestSalvageLosesOnlyNamedFiles(t *testing.T) {
 
 	timesLost := map[string]int{} // by the description of a file
 	refused, headers := 0, 0
-	for at := 0; at < len(bytes.TrimRight(whole, "\x00")); at += block {
-		damaged := slices.Concat(whole[:at], bytes.Repeat([]byte{0xBD}, block), whole[at+block:])
+	const garbage = 0xBD
+	usedSize := len(bytes.TrimRight(whole, "\x00"))
+	for at := 0; at < usedSize; at += block {
+		damaged := slices.Concat(whole[:at], bytes.Repeat([]byte{garbage}, block), whole[at+block:])
 		_, lost, err := Salvage(bytes.NewReader(damaged), int64(len(damaged)), "")
 		if errors.Is(err, ErrCorrupt) { // the block held more than attached files
 			refused++
@@ -48,8 +51,9 @@ func TestSalvageLosesOnlyNamedFiles(t *testing.T) {
 		}
 
 		// A full recovery is slow. Try it for the first loss of each file, and for the header of each page with chunks.
-		isLeafHeader := whole[at+8] == 2 && whole[at+9] == 0 // the flags of a bbolt page
-		hasChunkKey := bytes.Contains(whole[at:at+block], []byte(string(tabChunk)+"file "))
+		const flagsAt, leafFlag = 8, 2 // a bbolt page has two bytes of flags after its ID
+		isLeafHeader := whole[at+flagsAt] == leafFlag && whole[at+flagsAt+1] == 0
+		hasChunkKey := bytes.Contains(whole[at:at+block], []byte(string(tabChunk)+"file ")) // the test's file IDs
 		beginsPage := isLeafHeader && hasChunkKey
 		if beginsPage {
 			headers++

@@ -96,6 +96,8 @@ func replayHere(t *testing.T, input replayInput, small limits) replayOutput {
 	return decodeReplay(t, output.Bytes())
 }
 
+// replayInRelease lets an earlier release apply a log, and returns its results and hashes. program is that release's
+// build of replayLog, which reads and writes gob on its standard streams.
 func replayInRelease(t *testing.T, input replayInput, program string) replayOutput {
 	var encoded bytes.Buffer
 	if err := gob.NewEncoder(&encoded).Encode(input); err != nil {

@@ -36,13 +36,13 @@ func TestStaleTicks(t *testing.T) {
 	for name, c := range map[string]struct {
 		meanwhile      []todo.Op
 		traces         uint64 // how many changes the history of a to-do keeps; 0: as usual
-		butter, salted bool   // whether they are done in the end
+		butter, salted bool   // whether they are done in the end; Jam always is
 	}{
 		"nothing":              {butter: true, salted: true},
 		"a new title":          {meanwhile: []todo.Op{title("Ghee")}, butter: true, salted: true},
 		"completed":            {meanwhile: []todo.Op{tick}, butter: true, salted: true},
 		"reopened":             {meanwhile: []todo.Op{tick, untick}},
-		"completed and undone": {meanwhile: []todo.Op{tick, {Kind: todo.Undo, Rev: 2}}},
+		"completed and undone": {meanwhile: []todo.Op{tick, {Kind: todo.Undo, Rev: 2}}}, // rev 2 is the tick
 		"reopened and changed": {meanwhile: []todo.Op{tick, untick, title("Ghee"), commentOp("shop", butterID, "Two"),
 			deleteOp("shop", butterID), untrashOp("shop", butterID)}},
 		"the subtask was reopened": {
@@ -78,7 +78,8 @@ func TestStaleTicks(t *testing.T) {
 	}
 }
 
-// Two clients complete (tick) the same occurrence of a daily to-do. It advances only once.
+// Two clients complete (tick) the same occurrence of a daily to-do. It advances only once, because the second tick
+// names a rev from before the first. Removing the repeat, however, does not make an earlier tick stale.
 func TestStaleTickOfARepeat(t *testing.T) {
 	n := newCurrentNode(t)
 	// seen is the rev that the client saw, and at is the rev from which the next date was computed.
@@ -126,10 +127,10 @@ func TestStaleTickOfAPastOccurrence(t *testing.T) {
 			n := newCurrentNode(t)
 			bins, paper, boxes := addOp("home", "Bins"), addOp("home", "Paper"), addOp("home", "Boxes")
 			bins.Fields.Date, bins.Fields.More = "2023-11-16", &todo.More{Repeat: "FREQ=DAILY"}
-			paper.ParentOf, boxes.ParentOf = 1, 2
+			paper.ParentOf, boxes.ParentOf = 1, 2 // the positions of their parents in the batch
 			seen := n.want(todo.OK, todoCommand(bins, paper, boxes)).Rev
 
-			// Bins advances to its next occurrence.
+			// Bins advances to its next occurrence. Next is the new date, and At is the rev from which it was computed.
 			first := doneOp("home", binsID)
 			first.Action, first.At, first.Next = c.action, seen, &todo.Next{Date: "2023-11-17", Repeat: "FREQ=DAILY"}
 			res := n.want(todo.OK, todoCommand(first))

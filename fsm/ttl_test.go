@@ -48,9 +48,11 @@ func goldenLifetimes(n *node) {
 	goldenTravellingValues(n)
 }
 
-// goldenRenewals puts a value with a TTL twice. Only an Expire that names the rev of the second put deletes it.
+// goldenRenewals puts a value with a TTL twice, for the golden log. The second put renews the TTL. An Expire, which
+// names the rev of a put, must delete the value only if it names the second. val is the person who sends the commands.
 func goldenRenewals(n *node) {
-	put := valueOp("renewed", "k", "up", 30)
+	const list, key, value, ttl = "renewed", "k", "up", 30
+	put := valueOp(list, key, value, ttl)
 	created := n.want(todo.OK, as("val", put))
 	renewed := n.want(todo.OK, keyed(as("val", put), "the key of a renewal"))
 	n.want(todo.Precondition, as("val", expireOp(created)))
@@ -61,14 +63,15 @@ func goldenRenewals(n *node) {
 	expired := n.want(todo.OK, as("val", expireOp(renewed)))
 
 	// The expired value is gone permanently.
-	n.wantExpiring("renewed")
+	n.wantExpiring(list) // no key has a TTL
 	n.want(todo.NoEntry, as("val", expireOp(renewed)))
-	n.want(todo.NotInTrash, as("val", todo.Op{Kind: todo.Untrash, List: "renewed", ID: 1}))
+	n.want(todo.NotInTrash, as("val", todo.Op{Kind: todo.Untrash, List: list, ID: 1}))
 	n.want(todo.UndoExpired, as("val", todo.Op{Kind: todo.Undo, Rev: expired.Rev}))
 }
 
-// goldenToDosNeverExpire turns a value with a TTL into a to-do in each possible way. The to-do then refuses the put of
-// a value, and outlasts an Expire.
+// goldenToDosNeverExpire is a part of the golden log. A value is an entry that a program stores under a key, here with
+// a TTL. A new title, a date, a comment or a subtask turns it into a person's to-do. The to-do must then refuse the put
+// of a value, and outlast an Expire. Each change has a list of its own.
 func goldenToDosNeverExpire(n *node) {
 	for _, change := range []todo.Op{
 		titleOp("titled", 1, "Milk"),
@@ -76,8 +79,9 @@ func goldenToDosNeverExpire(n *node) {
 		commentOp("commented", 1, "Keep this"),
 		{Kind: todo.Add, List: "parent", Fields: todo.Fields{Title: "Subtask", More: &todo.More{Parent: 1}}},
 	} {
-		put := valueOp(change.List, "k", "up", 30)
-		check := todo.Op{Kind: todo.Check, List: change.List, Key: "k"}
+		const key, value, ttl = "k", "up", 30
+		put := valueOp(change.List, key, value, ttl)
+		check := todo.Op{Kind: todo.Check, List: change.List, Key: key}
 		n.want(todo.OK, as("val", put))
 		n.want(todo.OK, as("val", change))
 		n.want(todo.NotAValue, as("val", put))
@@ -89,8 +93,9 @@ func goldenToDosNeverExpire(n *node) {
 	}
 }
 
-// goldenTravellingValues follows a TTL through an undo, the trash, a copy and a move.
-// wantExpiring takes a list, and the keys in it that have a TTL.
+// goldenTravellingValues is a part of the golden log. It puts a value with a TTL under the key k in the list "here",
+// and follows the TTL through an undo, the trash, a copy and a move. wantExpiring takes a list, and the keys in it that
+// must have a TTL.
 func goldenTravellingValues(n *node) {
 	n.want(todo.OK, as("val", valueOp("here", "k", "up", todo.MaxTTL)))
 

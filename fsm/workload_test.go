@@ -10,8 +10,9 @@ import (
 	"todod/fsm/todo"
 )
 
-// applyWorkload applies the steps from (inclusive) to (exclusive) of a fixed log with a mix of entries: adds, changes of
-// Raft's configuration, members and sweeps. The pattern repeats every ten steps.
+// applyWorkload fills a node with a mix of log entries: adds, changes of Raft's configuration, members and sweeps.
+// It applies the steps from (inclusive) to (exclusive) of a fixed log, so nodes with the same steps have the same state.
+// The pattern repeats every ten steps, and the places in it are arbitrary.
 func applyWorkload(n *node, from, to int) {
 	for i := from; i < to; i++ {
 		switch {
@@ -23,7 +24,7 @@ func applyWorkload(n *node, from, to int) {
 			log := &raft.Log{Index: last + 1, Term: 1, Type: raft.LogConfiguration, Data: raft.EncodeConfiguration(conf)}
 			n.log = append(n.log, log)
 			n.r.Apply(log)
-		case i%10 == 9:
+		case i%10 == 9: // a step of background cleanup
 			n.do(sweepCommand(3))
 		default: // an add in the session; two neighbouring steps share an idempotency key
 			const session = 1
@@ -31,15 +32,16 @@ func applyWorkload(n *node, from, to int) {
 			lowestUnanswered := max(1, number-3)
 			add := keyed(addCommand(fmt.Sprint("list", i%4), fmt.Sprint("t", i)), fmt.Sprint("key", i/2))
 			n.do(numbered(add, session, number, lowestUnanswered))
-			if i%10 == 6 {
+			if i%10 == 6 { // a node also joins
 				n.do(memberCommand(Member{ID: fmt.Sprint("n", i), Folder: fmt.Sprint("f", i), Status: Known}))
 			}
 		}
 	}
 }
 
-// applyTrashWorkload applies a range of steps of a fixed log. The first ten steps are those of applyWorkload. The later
-// ones cycle through trashSteps, one on each day, so that trash expires. All of their commands must succeed.
+// applyTrashWorkload applies the steps from (inclusive) to (exclusive) of a fixed log that fills the trash and the
+// history. Ten steps of applyWorkload come first, and open a client session. The later steps cycle through trashSteps,
+// which add, edit, delete, restore and purge to-dos. Step i is on day i, so that trash expires. All must succeed.
 func applyTrashWorkload(n *node, from, to int) {
 	n.tb.Helper()
 	const warmUpSteps, session = 10, 1
@@ -168,11 +170,11 @@ func backupThenWriteTrash(t testing.TB) (b []byte, n *node) {
 	return b, n
 }
 
-// wantRowsInAllTables checks a node after a number of steps of applyTrashWorkload, which takes one step a day.
-// Each table of lists must have a row, and no trash may be too old.
+// wantRowsInAllTables checks that applyTrashWorkload, which takes one step a day, has done its job after a number of
+// steps. Each table for the entries of lists must have a row, and expired trash must have been purged.
 func wantRowsInAllTables(t *testing.T, n *node, steps int) {
 	t.Helper()
-	all := append(slices.Clone(listTables), tabPlace)
+	all := append(slices.Clone(listTables), tabPlace) // each table is named by one letter
 	if got := nonEmptyTables(n, all...); got != string(all) {
 		t.Errorf("got rows in tables %q, want %q", got, all)
 	}

@@ -76,8 +76,8 @@ func (m *memory) Children(num, parent uint64, limit int) (ids []uint64) {
 	return ids[:min(limit, len(ids))]
 }
 
-// Around returns up to limit positions of the list num that follow at, or precede it if back is set, nearest first.
-// If there are more, edge is the last position returned.
+// Around returns the positions of up to limit entries next to at in the manual order of the list num, nearest first.
+// They follow at, or precede it if back is set. If there are more, edge is the last position returned.
 func (m *memory) Around(num uint64, at Position, back bool, limit int) (found []Position, edge Position, more bool) {
 	for key, e := range m.entries {
 		if p := e.Position(); key.num == num && beyond(at, p, back) {
@@ -152,7 +152,8 @@ const firstChangeAt = 1000
 // now returns the time of the last change. Each takes a millisecond.
 func (m *memory) now() int64 { return firstChangeAt - 1 + int64(m.rev) }
 
-// do runs a command. If the command is accepted and changes something, do stores its changes under the next rev.
+// do plays the replica's part for one command. A Txn decides the command and stages its changes. If it is accepted and
+// changes something, do copies the staged lists, entries, history and trash into the maps under the next rev.
 func (m *memory) do(cmd Command) Decision {
 	txn := NewTxn(m)
 	txn.Rules = m.rules
@@ -169,7 +170,7 @@ func (m *memory) do(cmd Command) Decision {
 	}
 	for _, e := range txn.Entries {
 		m.entries[entryKey{e.Num, e.Entry.ID}] = e.Entry
-		if e.Gone {
+		if e.Gone { // it has left the list
 			delete(m.entries, entryKey{e.Num, e.Entry.ID})
 		}
 		if trace, ok := e.Trace(m.rev); ok { // the entry's history record
@@ -179,7 +180,7 @@ func (m *memory) do(cmd Command) Decision {
 	}
 	for _, t := range txn.Trash {
 		m.trash[entryKey{t.Num, t.Now.Entry.ID}] = t.Now
-		if t.Gone {
+		if t.Gone { // it has left the trash
 			delete(m.trash, entryKey{t.Num, t.Now.Entry.ID})
 		}
 	}
@@ -216,8 +217,8 @@ func (m *memory) clone() *memory {
 	return &c
 }
 
-// shape describes the list bob: for each entry its ID, its parent after <, and * if it is done. Those in the trash follow
-// after a bar.
+// shape describes the tree of the list bob, as in "1 2<1*|3". Each entry has its ID, its parent after <, and * if it is
+// done. The entries in the trash follow the bar.
 func (m *memory) shape() string {
 	var live, trash []string
 	num := m.List("bob").Num

@@ -16,10 +16,11 @@ func TestPersonName(t *testing.T) {
 		strings.Repeat("x", MaxPersonName+1): "", strings.Repeat("x", 1000): "",
 	} {
 		got, err := PersonName(name)
-		if got != want || (err == nil) != (want != "") {
+		wantAccepted := want != ""
+		if got != want || (err == nil) != wantAccepted {
 			t.Errorf("%q: got %q, %v, want %q", name, got, err, want)
 		}
-		if again, err := PersonName(got); want != "" && (again != got || err != nil) {
+		if again, err := PersonName(got); wantAccepted && (again != got || err != nil) {
 			t.Errorf("%q: got %q, %v, want it unchanged", got, again, err)
 		}
 	}

@@ -37,7 +37,8 @@ func instant(t testing.TB, text string) time.Time {
 // utcText formats the time of an alarm in RFC 3339.
 func utcText(a todo.Alarm) string { return time.UnixMilli(a.At).UTC().Format(time.RFC3339) }
 
-// entry reads a to-do like "2026-12-24 08:00 Europe/Berlin remind=-PT15M,PT0S repeat=FREQ=DAILY".
+// entry builds a to-do from a text like "2026-12-24 08:00 Europe/Berlin remind=-PT15M,PT0S repeat=FREQ=DAILY".
+// The word "done" completes it, and "from-done" makes it repeat from its completion.
 func entry(text string) *todo.Entry {
 	e := &todo.Entry{More: &todo.More{}}
 	for _, word := range strings.Fields(text) {

@@ -232,7 +232,8 @@ func TestErrorsPointAtTheColumn(t *testing.T) {
 	}
 }
 
-// Param turns a query parameter of a URL, such as due=today, into a filter.
+// Param turns a query parameter of a URL, such as due=today, into a filter. The first table has the canonical text of
+// that filter, and the second a part of the error for an invalid value.
 func TestParameters(t *testing.T) {
 	for _, try := range []struct{ name, value, canonical string }{
 		{"q", "oat milk", `"oat milk"`},
@@ -244,7 +245,7 @@ func TestParameters(t *testing.T) {
 		{"overdue", "false", "!overdue"},
 		{"due", "today", "due=today"},
 		{"due", "<=today+7", "due<=today+7"},
-		{"due", "<=today 7", "due<=today+7"},
+		{"due", "<=today 7", "due<=today+7"}, // a URL turns + into a space
 		{"priority", "1", "p1"},
 		{"priority", "<=3", "p<=3"},
 		{"parent", "7", "parent:7"},

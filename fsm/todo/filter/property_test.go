@@ -32,7 +32,7 @@ func genFilter() *rapid.Generator[string] {
 	return rapid.Custom(func(t *rapid.T) string { return drawFilter(t, 4) })
 }
 
-// drawFilter generates a filter with random spaces and parentheses.
+// drawFilter generates the text of a valid filter with random spaces and parentheses, at most depth operators deep.
 func drawFilter(t *rapid.T, depth int) string {
 	if depth == 0 || rapid.IntRange(0, 3).Draw(t, "leaf") == 0 {
 		return rapid.SampledFrom(someTerms).Draw(t, "term")
@@ -79,7 +79,10 @@ func genEntry() *rapid.Generator[todo.Entry] {
 			Notes:     rapid.SampledFrom(append(texts, "")).Draw(t, "notes"),
 			Tags:      rapid.SampledFrom([][]string{nil, {"home"}, {"Home", "next week"}}).Draw(t, "tags"),
 			Completed: near.Draw(t, "completed"),
-			Place:     todo.Place{Hi: rapid.Uint64Range(0, 3).Draw(t, "hi"), Lo: rapid.Uint64Range(0, 1).Draw(t, "lo")},
+			Place: todo.Place{ // in the manual order
+				Hi: rapid.Uint64Range(0, 3).Draw(t, "hi"),
+				Lo: rapid.Uint64Range(0, 1).Draw(t, "lo"),
+			},
 		}
 		if e.Date != "" && rapid.Bool().Draw(t, "timed") { // a time needs a date
 			e.More.Time = rapid.SampledFrom([]string{"00:00", "09:30", "23:59"}).Draw(t, "time")
@@ -170,14 +173,14 @@ func sortValue(s *Sorter, f field, e *todo.Entry) []string {
 	if more == nil {
 		more = &todo.More{}
 	}
-	number := func(numbers ...uint64) (padded []string) {
+	number := func(numbers ...uint64) (padded []string) { // zeros in front make text order equal numeric order
 		for _, n := range numbers {
 			padded = append(padded, fmt.Sprintf("%020d", n))
 		}
 		return padded
 	}
 
-	date, clock := s.due(e)
+	date, clock := s.due(e) // in the reader's zone; clock is "" for an all-day entry
 	switch {
 	case f == fieldID:
 		return number(e.ID)
@@ -195,7 +198,7 @@ func sortValue(s *Sorter, f field, e *todo.Entry) []string {
 	case f == fieldPriority:
 		return number(uint64(more.Priority))
 	case f == fieldTitle:
-		return []string{string(appendTitle(nil, e.Title))}
+		return []string{string(appendTitle(nil, e.Title))} // folded and truncated
 	case f == fieldCreated:
 		return number(uint64(e.Created))
 	case f == fieldUpdated:

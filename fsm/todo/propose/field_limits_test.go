@@ -36,7 +36,7 @@ func TestEveryFieldHasALimit(t *testing.T) {
 // Every text field that people read refuses an escape character, which could control their terminal.
 func TestTextFieldsRefuseControlCharacters(t *testing.T) {
 	for _, row := range todo.FieldTable {
-		if row.DAV || row.Set == todo.FieldX { // people do not read these
+		if row.DAV || row.Set == todo.FieldX { // internal fields and extension data, which people do not read
 			continue
 		}
 		m := &todo.More{}
@@ -45,7 +45,7 @@ func TestTextFieldsRefuseControlCharacters(t *testing.T) {
 			*value = "a\x1bb"
 		case *[]string:
 			*value = []string{"a", "a\x1bb"}
-		default:
+		default: // the field holds no text
 			continue
 		}
 		wantRefused(t, row, m, "control characters")

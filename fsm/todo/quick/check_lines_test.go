@@ -56,8 +56,9 @@ func checkLines(t *testing.T, lang, table string) {
 	}
 }
 
-// checkRemarks parses each row "typed => result" of a table. A row without a result must stay the title, without a
-// remark to the user. With the result "!" it must stay the title, with any remark.
+// checkRemarks parses each row "typed => result" of a table, and compares the outcome with result, remarks included.
+// A remark is a hint to the user, and is written after "| ! ". A row without a result must stay the title, without a
+// remark. With the result "!" it must stay the title, with any remark. Rows that begin with // are comments.
 // It returns the number of rows, and of those without a result.
 func checkRemarks(t *testing.T, o Options, table string) (lines, undated int) {
 	t.Helper()

@@ -21,6 +21,7 @@ func comingPhrases(lang string) (phrases []string) {
 		return phrases
 	}
 
+	// A language is a table that translates its words and idioms into English.
 	var days []string
 	for word, english := range languages[lang].words {
 		if _, isWeekday := weekdays[english]; isWeekday {
@@ -39,7 +40,7 @@ func comingPhrases(lang string) (phrases []string) {
 	for _, day := range days {
 		phrases = append(phrases, day+" "+thisWeek, thisWeek+" "+day)
 	}
-	return append(phrases, "am Wochenende", "ce week-end", "este fin de semana")
+	return append(phrases, "am Wochenende", "ce week-end", "este fin de semana") // "at the weekend" in all three
 }
 
 func TestNoPhraseForAComingDayGivesAPastOne(t *testing.T) {

@@ -12,7 +12,7 @@ import (
 	"todod/fsm/todo"
 )
 
-// rules generates arbitrary RFC 5545 rules.
+// rules generates the text of a random recurrence rule (an RRULE of RFC 5545), such as "FREQ=MONTHLY;BYDAY=2MO".
 func rules(t *rapid.T) string {
 	freq := rapid.SampledFrom(freqNames[:]).Draw(t, "freq")
 	parts := []string{"FREQ=" + freq}
